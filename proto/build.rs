@@ -57,7 +57,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 /// The length of `PARTNER_METHODS` is part of its released type, so these rpcs are only in `ALL_PARTNER_METHODS`.
 const ADDED_AFTER_0_3: [&str; 2] = ["AnnounceShop", "ProbeSales"];
 
-/// Writes down which rpcs partners may call: an array of `Method`, the place of each in it, and its `Rpc`.
+/// Generates the table of partner rpcs: an array of `Method`, and an index constant and `Rpc` impl for each.
 fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
     let files = descriptors.file.iter();
     let partners = files.filter(|file| file.package() == "onsale.channel.v1");
@@ -69,15 +69,15 @@ fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
     let (added, released): (Vec<_>, Vec<_>) =
         methods.partition(|(_, method)| ADDED_AFTER_0_3.contains(&method.name()));
     let released_count = released.len();
-    let (mut rows, mut places, mut count) = (String::new(), String::new(), 0);
+    let (mut rows, mut constants, mut count) = (String::new(), String::new(), 0);
     let mut requests = String::new();
     for (service, method) in released.into_iter().chain(added) {
         let (name, is_stream) = (method.name(), method.server_streaming());
         let path = format!("/onsale.channel.v1.{service}/{name}");
         let label = snake_case(name);
-        let place = label.to_uppercase();
+        let constant = label.to_uppercase();
         rows += &format!("Method {{ path: {path:?}, label: {label:?}, is_stream: {is_stream} }},");
-        places += &format!("pub const {place}: usize = {count};");
+        constants += &format!("pub const {constant}: usize = {count};");
         let [request, response] = [method.input_type(), method.output_type()]
             .map(|message| message.replace(".onsale.channel.v1.", "channel::v1::"));
         requests += &format!(
@@ -86,13 +86,13 @@ fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
         count += 1;
     }
     format!(
-        "/// What partners may call.
+        "/// All rpcs that partners may call.
         #[doc(hidden)]
         pub const ALL_PARTNER_METHODS: [Method; {count}] = [{rows}];
         /// The partner rpcs of release 0.3.
         pub const PARTNER_METHODS: [Method; {released_count}] = *ALL_PARTNER_METHODS.first_chunk().unwrap();
         /// Indices in `PARTNER_METHODS`. Those of later rpcs lie beyond its end.
-        pub mod partner_method {{ {places} }}
+        pub mod partner_method {{ {constants} }}
         {requests}"
     )
 }

@@ -1,4 +1,4 @@
-//! The packed forms and the way of a batch through a sale actor on a solo replica.
+//! Benchmarks the packed formats, and a batch's path through a sale actor on an in-memory replica.
 //!
 //! `cargo bench -p actors --bench codec`
 
@@ -19,9 +19,9 @@ use domain::command::Command;
 use domain::ids::{IdempotencyKey, Revision};
 use domain::outcome::{Done, SeatRun, SeatRuns};
 use domain::rules::SaleRules;
-use solo::{Solo, confirm, hold_one, put_record};
+use solo::{TestNode, confirm, hold_one, put_record};
 
-fn forms(criterion: &mut Criterion) {
+fn formats(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("codec");
     let mut records = Vec::new();
     for number in 0..1000 {
@@ -68,7 +68,7 @@ fn forms(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Hold and confirm of one seat each, in batches of 500 pairs, in test mode so that it never ends.
+/// Holds and confirms single seats in batches of 500 pairs. Test mode lets the sale be reset when it sells out.
 fn actor(criterion: &mut Criterion) {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -78,8 +78,8 @@ fn actor(criterion: &mut Criterion) {
         test_mode: true,
         ..SaleRules::default()
     };
-    let solo = runtime.block_on(Solo::start(Config::default(), Faults::default()));
-    let sale = runtime.block_on(solo.open_sale(1, 2000, &rules));
+    let node = runtime.block_on(TestNode::start(Config::default(), Faults::default()));
+    let sale = runtime.block_on(node.open_sale(1, 2000, &rules));
     let mut group = criterion.benchmark_group("actor");
     group.throughput(Throughput::Elements(1000));
     let mut hold: u128 = 1;
@@ -89,15 +89,15 @@ fn actor(criterion: &mut Criterion) {
             bencher.iter(|| {
                 let mut records = Vec::with_capacity(100_000);
                 for number in hold..hold + 500 {
-                    put_record(solo.key(), hold_one(number), &mut records);
-                    put_record(solo.key(), confirm(number), &mut records);
+                    put_record(node.key(), hold_one(number), &mut records);
+                    put_record(node.key(), confirm(number), &mut records);
                 }
                 hold += 500;
                 runtime.block_on(async {
                     if hold % 20_000 < 500 {
-                        solo.ask(&sale, Command::ReopenSale).await;
+                        node.ask(&sale, Command::ReopenSale).await;
                     }
-                    let mut answers = solo.submit(&sale, records, Duration::from_secs(10));
+                    let mut answers = node.submit(&sale, records, Duration::from_secs(10));
                     for _ in 0..1000 {
                         answers.next().await;
                     }
@@ -108,5 +108,5 @@ fn actor(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, forms, actor);
+criterion_group!(benches, formats, actor);
 criterion_main!(benches);

@@ -1,5 +1,5 @@
-//! How many callers a sold-out sale refuses a second: alone, and while others join, give seats back or let them expire.
-//! An entry of the log takes a millisecond.
+//! Measures how many holds a sold-out sale rejects per second: alone, and while other buyers join, release seats or let
+//! them expire. Each log entry takes a millisecond to commit.
 //!
 //! `cargo bench -p actors --bench refusals`
 
@@ -17,19 +17,18 @@ use actors::{Config, SaleHandle};
 use domain::command::Command;
 use domain::ids::{HoldId, VisitorId};
 use domain::rules::SaleRules;
-use solo::{NOW_MS, Solo, hold_one, put_record};
+use solo::{NOW_MS, TestNode, hold_one, put_record};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 const CALLERS: u128 = 16;
 const CALLS: u128 = 64;
 const MEASURED: Duration = Duration::from_secs(2);
-/// Between two of the other commands.
+/// The interval between the other buyers' commands.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// The other commands during the rush.
 #[derive(Clone, Copy)]
-enum Beside {
+enum OtherLoad {
     Nothing,
     Joins,
     Releases,
@@ -38,57 +37,63 @@ enum Beside {
 
 fn main() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let quiet = runtime.block_on(refused_per_s(Beside::Nothing));
+    let quiet = runtime.block_on(refused_per_s(OtherLoad::Nothing));
     println!("quiet: {quiet:.0} refusals a second");
-    for (name, beside) in [
-        ("joins", Beside::Joins),
-        ("releases", Beside::Releases),
-        ("expiries", Beside::Expiries),
+    for (name, load) in [
+        ("joins", OtherLoad::Joins),
+        ("releases", OtherLoad::Releases),
+        ("expiries", OtherLoad::Expiries),
     ] {
-        let rate = runtime.block_on(refused_per_s(beside));
+        let rate = runtime.block_on(refused_per_s(load));
         println!("with {name}: {rate:.0}, {:.2} of that", rate / quiet);
     }
 }
 
-async fn refused_per_s(beside: Beside) -> f64 {
-    let solo = Arc::new(Solo::start(Config::default(), Faults::default()).await);
+async fn refused_per_s(load: OtherLoad) -> f64 {
+    let node = Arc::new(TestNode::start(Config::default(), Faults::default()).await);
     let rules = SaleRules {
-        hold_ttl_ms: match beside {
-            Beside::Expiries => 100,
+        hold_ttl_ms: match load {
+            OtherLoad::Expiries => 100,
             _ => 600_000,
         },
         ..SaleRules::default()
     };
-    let sale = solo.open_sale(1, 1, &rules).await;
-    solo.group.commit_ms.store(1, Ordering::SeqCst);
+    let sale = node.open_sale(1, 1, &rules).await;
+    node.group.commit_ms.store(1, Ordering::SeqCst);
     let refused = Arc::new(AtomicU64::new(0));
     let (held, mut holds) = mpsc::unbounded_channel();
     let mut tasks = JoinSet::new();
     for caller in 1..=CALLERS {
-        let (solo, sale, refused) = (solo.clone(), sale.clone(), refused.clone());
-        tasks.spawn(ask_on(solo, sale, caller << 64, refused, held.clone()));
+        let (node, sale, refused) = (node.clone(), sale.clone(), refused.clone());
+        tasks.spawn(request_seats(
+            node,
+            sale,
+            caller << 64,
+            refused,
+            held.clone(),
+        ));
     }
-    let clock = solo.clone();
+    let clock = node.clone();
     tasks.spawn(async move {
-        let begun = Instant::now();
+        let started = Instant::now();
         loop {
             tokio::time::sleep(Duration::from_millis(1)).await;
-            let now_ms = NOW_MS + begun.elapsed().as_millis() as u64;
+            let now_ms = NOW_MS + started.elapsed().as_millis() as u64;
             clock.clock.0.store(now_ms, Ordering::SeqCst);
         }
     });
-    let others = solo.clone();
+    let others = node.clone();
     tasks.spawn(async move {
         for number in 1.. {
             tokio::time::sleep(PAUSE).await;
-            let command = match beside {
-                Beside::Nothing | Beside::Expiries => continue,
-                Beside::Joins => Command::JoinRoom {
+            let command = match load {
+                OtherLoad::Nothing | OtherLoad::Expiries => continue,
+                OtherLoad::Joins => Command::JoinRoom {
                     visitor: VisitorId(number),
                     class: 0,
                     party: 1,
                 },
-                Beside::Releases => match holds.recv().await {
+                OtherLoad::Releases => match holds.recv().await {
                     Some(hold) => Command::ReleaseHold { hold },
                     None => return,
                 },
@@ -97,14 +102,14 @@ async fn refused_per_s(beside: Beside) -> f64 {
         }
     });
     tokio::time::sleep(MEASURED / 4).await;
-    let (begun, before) = (Instant::now(), refused.load(Ordering::SeqCst));
+    let (started, before) = (Instant::now(), refused.load(Ordering::SeqCst));
     tokio::time::sleep(MEASURED).await;
-    (refused.load(Ordering::SeqCst) - before) as f64 / begun.elapsed().as_secs_f64()
+    (refused.load(Ordering::SeqCst) - before) as f64 / started.elapsed().as_secs_f64()
 }
 
-/// Asks for a seat at a time, as many at once as a session does, and without a pause.
-async fn ask_on(
-    solo: Arc<Solo>,
+/// Requests single seats continuously, in batches of the size that a session uses.
+async fn request_seats(
+    node: Arc<TestNode>,
     sale: SaleHandle,
     first: u128,
     refused: Arc<AtomicU64>,
@@ -112,8 +117,8 @@ async fn ask_on(
 ) {
     for hold in (first..).step_by(CALLS as usize) {
         let mut records = Vec::new();
-        (0..CALLS).for_each(|number| put_record(solo.key(), hold_one(hold + number), &mut records));
-        let mut answers = solo.submit(&sale, records, Duration::from_secs(5));
+        (0..CALLS).for_each(|number| put_record(node.key(), hold_one(hold + number), &mut records));
+        let mut answers = node.submit(&sale, records, Duration::from_secs(5));
         for _ in 0..CALLS {
             match answers.next().await {
                 (number, Answer::Done { .. }) => {

@@ -1,9 +1,8 @@
-//! The admission actor of a sale: on the leader, for as long as it leads, it lets visitors in.
+//! The admission actor, which runs on a sale's leader and admits visitors from the waiting room.
 //!
-//! Every quarter of a second it looks at the sale, asks `domain::waiting_room::pace` how many more are to come
-//! in, lets the operator's ceiling bound them (`governor`, on the injected clock) and proposes
-//! `ReleaseVisitors`. It keeps nothing that must survive: after a failover the next one goes on at the
-//! rate that the room itself shows, with an empty burst. While the node has set its [`Halt`], it proposes nothing.
+//! Four times a second it samples the sale, asks `domain::waiting_room::pace` how many visitors to admit, applies the
+//! operator's rate limit and proposes `ReleaseVisitors`. It has no durable state: after a failover, its successor
+//! resumes at the rate recorded in the room, without a burst. It proposes nothing while the node's [`Halt`] is set.
 
 mod payments;
 
@@ -14,7 +13,7 @@ use std::time::Duration;
 
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::waiting_room::pace::{Look, Pace};
+use domain::waiting_room::pace::{LoadSample, Pace};
 use governor::middleware::NoOpMiddleware;
 use governor::state::{InMemoryState, NotKeyed};
 use governor::{Quota, RateLimiter};
@@ -27,16 +26,14 @@ use crate::clock::Clock;
 use crate::codec::record;
 use crate::leader_task::LeaderTask;
 use crate::metrics::SaleMetrics;
-use crate::payment_worker::Known;
-use crate::sale::{RoomLook, SaleHandle};
+use crate::payment_worker::ProvidersSlot;
+use crate::sale::{RoomSample, SaleHandle};
 
-/// Between two looks at the sale.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// A release that was not decided in this time is given up; the next look says anew how many.
-const RELEASE_LIMIT: Duration = Duration::from_secs(2);
+const TICK_INTERVAL: Duration = Duration::from_millis(250);
+/// How long to wait for the outcome of `ReleaseVisitors`. The next tick recomputes the number to admit.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Stops all admission on a node, for a time in which visitors could not use their passes. No part of any sale's state.
-/// Cheap to clone.
+/// A shared switch that stops all admission on a node while visitors could not use their passes. It is not replicated.
 #[derive(Clone, Debug, Default)]
 pub struct Halt(Arc<AtomicBool>);
 
@@ -50,32 +47,30 @@ impl Halt {
     }
 }
 
-/// What an admission actor has told about its pace, for whoever reports it.
+/// The admission rates of a sale, published for reporting. All rates are per 1,000 seconds.
 #[derive(Debug, Default)]
 pub struct Flow {
-    /// An admission actor has looked at the sale, and has not ended.
-    is_steered: AtomicBool,
+    is_running: AtomicBool,
     is_halted: AtomicBool,
-    /// Visitors a second, in thousandths: what it aims at; 0 while nobody is let in here, or nobody on
-    /// purpose.
+    /// The target rate. It is 0 if this node does not run admission, or deliberately admits nobody.
     target: AtomicU64,
-    /// Passes a second that the sale can serve, in thousandths; 0 while not known.
+    /// The rate of passes that the sale can serve, or 0 if unknown.
     capacity: AtomicU64,
-    /// Over the last seconds, a second, in thousandths.
+    /// This rate and the next two are averaged over the last few seconds.
     joined: AtomicU64,
     released: AtomicU64,
     sold: AtomicU64,
-    /// The count of the actor that is here, see `Flow::looks_due`.
-    looks_due: Mutex<Arc<AtomicU64>>,
+    /// The current actor's counter; see [`Flow::looks_due`].
+    ticks_due: Mutex<Arc<AtomicU64>>,
 }
 
 impl Flow {
-    /// Whether somebody lets visitors in here.
+    /// Returns whether an admission actor is running on this node and has sampled the sale.
     pub fn is_steered(&self) -> bool {
-        self.is_steered.load(Ordering::Relaxed)
+        self.is_running.load(Ordering::Relaxed)
     }
 
-    /// Returns whether the last look let nobody in because of the node's [`Halt`].
+    /// Returns whether the last tick admitted nobody because of the node's [`Halt`].
     pub fn is_halted(&self) -> bool {
         self.is_halted.load(Ordering::Relaxed)
     }
@@ -100,79 +95,80 @@ impl Flow {
         self.sold.load(Ordering::Relaxed)
     }
 
-    /// Looks at the sale that have become due since the one under way began: they are made as one when it
-    /// has ended.
+    /// Returns the number of ticks that became due since the current one began. They are coalesced into one.
     pub fn looks_due(&self) -> u64 {
-        self.looks().load(Ordering::Relaxed)
+        self.tick_counter().load(Ordering::Relaxed)
     }
 
-    /// The count of an actor that begins. The timer of the one before may still count once.
-    fn count_looks(&self) -> Arc<AtomicU64> {
-        let mut looks = self.looks();
-        *looks = Arc::default();
-        Arc::clone(&looks)
+    /// Installs a new counter, because the previous actor's timer may still increment the old one.
+    fn reset_ticks(&self) -> Arc<AtomicU64> {
+        let mut counter = self.tick_counter();
+        *counter = Arc::default();
+        Arc::clone(&counter)
     }
 
-    fn looks(&self) -> MutexGuard<'_, Arc<AtomicU64>> {
-        self.looks_due
+    fn tick_counter(&self) -> MutexGuard<'_, Arc<AtomicU64>> {
+        self.ticks_due
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn tell(&self, pace: &Pace, is_halted: bool) {
+    fn publish_pace(&self, pace: &Pace, is_halted: bool) {
         self.is_halted.store(is_halted, Ordering::Relaxed);
-        self.is_steered.store(true, Ordering::Relaxed);
+        self.is_running.store(true, Ordering::Relaxed);
         self.target.store(pace.aim(), Ordering::Relaxed);
         self.capacity
             .store(pace.capacity().unwrap_or(0), Ordering::Relaxed);
     }
 
-    fn tell_rates(&self, rates: &Rates) {
-        for (told, rate) in [&self.joined, &self.released, &self.sold]
+    fn publish_rates(&self, rates: &Rates) {
+        for (gauge, rate) in [&self.joined, &self.released, &self.sold]
             .into_iter()
-            .zip(rates.smooth)
+            .zip(rates.averages)
         {
-            told.store(rate, Ordering::Relaxed);
+            gauge.store(rate, Ordering::Relaxed);
         }
     }
 
-    fn end(&self) {
-        self.is_steered.store(false, Ordering::Relaxed);
+    fn reset(&self) {
+        self.is_running.store(false, Ordering::Relaxed);
         self.is_halted.store(false, Ordering::Relaxed);
-        for told in [
+        for gauge in [
             &self.target,
             &self.capacity,
             &self.joined,
             &self.released,
             &self.sold,
         ] {
-            told.store(0, Ordering::Relaxed);
+            gauge.store(0, Ordering::Relaxed);
         }
-        self.count_looks();
+        self.reset_ticks();
     }
 }
 
-/// How fast three counts rise, smoothed over some seconds.
+/// Moving averages of the rates at which visitors join, visitors are admitted and tickets are sold.
 #[derive(Default)]
 struct Rates {
     last: Option<[u64; 3]>,
-    /// A second, in thousandths.
-    smooth: [u64; 3],
+    /// Per 1,000 seconds.
+    averages: [u64; 3],
 }
 
-/// Of this time a rate forgets two thirds.
-const SMOOTH: Duration = Duration::from_secs(3);
+/// The time constant of the moving averages.
+const SMOOTHING: Duration = Duration::from_secs(3);
 
 impl Rates {
-    fn look(&mut self, counts: [u64; 3], since: Duration) {
+    fn update(&mut self, counts: [u64; 3], elapsed: Duration) {
         let Some(last) = self.last.replace(counts) else {
             return;
         };
-        let us = u64::try_from(since.as_micros()).unwrap_or(u64::MAX).max(1);
-        let share = thousandths(since, SMOOTH);
-        for ((smooth, count), last) in self.smooth.iter_mut().zip(counts).zip(last) {
+        let us = u64::try_from(elapsed.as_micros())
+            .unwrap_or(u64::MAX)
+            .max(1);
+        let weight = thousandths(elapsed, SMOOTHING);
+        for ((average, count), last) in self.averages.iter_mut().zip(counts).zip(last) {
             let rate = count.saturating_sub(last).saturating_mul(1_000_000_000) / us;
-            *smooth = (*smooth * (1000 - share) + rate * share) / 1000;
+            *average = (*average * (1000 - weight) + rate * weight) / 1000;
         }
     }
 }
@@ -188,34 +184,32 @@ struct State {
     throttle: Throttle,
     payments: PaymentCeiling,
     rates: Rates,
-    looked: Instant,
-    looks_due: Arc<AtomicU64>,
+    last_tick: Instant,
+    ticks_due: Arc<AtomicU64>,
 }
 
-/// Look at the sale.
 struct Tick;
 
-/// Starts the admission actor of a sale that leads; it stops by itself when the sale does not any
-/// more.
+/// Starts the admission actor on a sale's leader. The actor stops itself when leadership is lost.
 pub(crate) async fn spawn(
     sale: SaleHandle,
     clock: Arc<dyn Clock>,
     metrics: Arc<SaleMetrics>,
     halt: Halt,
-    providers: Known,
+    providers: ProvidersSlot,
     supervisor: ActorCell,
 ) -> Result<(), SpawnErr> {
     let state = State {
         throttle: Throttle::new(None, &clock),
         payments: PaymentCeiling::new(providers),
-        looks_due: sale.flow().count_looks(),
+        ticks_due: sale.flow().reset_ticks(),
         sale,
         clock,
         metrics,
         halt,
         pace: None,
         rates: Rates::default(),
-        looked: Instant::now(),
+        last_tick: Instant::now(),
     };
     Actor::spawn_linked(None, Admission, state, supervisor).await?;
     Ok(())
@@ -231,7 +225,7 @@ impl Actor for Admission {
         this: ActorRef<Tick>,
         state: State,
     ) -> Result<State, ActorProcessingErr> {
-        tokio::spawn(tick(this, Arc::clone(&state.looks_due)));
+        tokio::spawn(tick(this, Arc::clone(&state.ticks_due)));
         Ok(state)
     }
 
@@ -241,14 +235,14 @@ impl Actor for Admission {
         _: Tick,
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
-        state.looks_due.store(0, Ordering::Relaxed);
-        let begun = Instant::now();
-        match state.sale.room_look().await {
-            Ok(Some(look)) => {
-                state.let_in(look).await;
-                state.metrics.observe_look(begun.elapsed());
+        state.ticks_due.store(0, Ordering::Relaxed);
+        let started = Instant::now();
+        match state.sale.sample_room().await {
+            Ok(Some(sample)) => {
+                state.admit(sample).await;
+                state.metrics.observe_admission(started.elapsed());
             }
-            // Leads no more, is frozen, or has left the node.
+            // The sale has lost leadership, is frozen, or has left this node.
             Ok(None) | Err(_) => this.stop(None),
         }
         Ok(())
@@ -259,21 +253,24 @@ impl Actor for Admission {
         _: ActorRef<Tick>,
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
-        state.sale.flow().end();
-        state.sale.shared.leader_tasks.end(LeaderTask::Admission);
+        state.sale.flow().reset();
+        state
+            .sale
+            .shared
+            .leader_tasks
+            .mark_stopped(LeaderTask::Admission);
         Ok(())
     }
 }
 
-/// Until the actor stops. Its mailbox has no bound of its own: while a look waits there, those that become
-/// due are only counted.
-async fn tick(admission: ActorRef<Tick>, looks_due: Arc<AtomicU64>) {
-    let mut looks = interval(LOOK_EVERY);
-    // The first comes at once.
-    looks.tick().await;
+/// Sends ticks until the actor stops. Its mailbox is unbounded, so while one tick is queued, others are only counted.
+async fn tick(admission: ActorRef<Tick>, ticks_due: Arc<AtomicU64>) {
+    let mut timer = interval(TICK_INTERVAL);
+    // An interval's first tick completes immediately.
+    timer.tick().await;
     loop {
-        looks.tick().await;
-        let is_first = looks_due.fetch_add(1, Ordering::Relaxed) == 0;
+        timer.tick().await;
+        let is_first = ticks_due.fetch_add(1, Ordering::Relaxed) == 0;
         if !is_alive(&admission) || (is_first && admission.send_message(Tick).is_err()) {
             return;
         }
@@ -286,14 +283,14 @@ fn is_alive(admission: &ActorRef<Tick>) -> bool {
 }
 
 impl State {
-    async fn let_in(&mut self, look: RoomLook) {
-        let RoomLook {
+    async fn admit(&mut self, sample: RoomSample) {
+        let RoomSample {
             room,
             recent_rate,
             let_in_lately,
             plan,
             passed,
-        } = look;
+        } = sample;
         let mut ceilings = plan.ceilings;
         let payable = self.payments.per_minute(&self.sale, &room).await;
         ceilings.per_minute = ceilings.per_minute.into_iter().chain(payable).min();
@@ -303,9 +300,9 @@ impl State {
         pace.set_ceilings(ceilings);
         self.throttle.set(plan.ceilings.per_minute, &self.clock);
         let census = room.census;
-        let since = self.looked.elapsed();
-        self.looked = Instant::now();
-        let seen = Look {
+        let elapsed = self.last_tick.elapsed();
+        self.last_tick = Instant::now();
+        let input = LoadSample {
             at_ms: room.now_ms.max(self.clock.now_ms()),
             waiting: census.waiting,
             released: census.released,
@@ -313,13 +310,13 @@ impl State {
             used: &passed.used,
             uses: passed.uses,
             tickets: passed.tickets,
-            // Seats that are too few for the party of anybody let nobody in.
+            // Available seats do not count if they are too few for every waiting party.
             free: if room.finds_enough {
                 room.free.into()
             } else {
                 0
             },
-            busy: thousandths(passed.busy, since),
+            busy: thousandths(passed.busy, elapsed),
             hold_p99_ms: passed.hold_p99_ms,
             pass_life_ms: plan.pass_life_ms,
             pass_tickets: plan.pass_tickets,
@@ -327,21 +324,21 @@ impl State {
         };
         let is_halted = self.halt.is_on();
         let up_to = if is_halted {
-            pace.stand_still(&seen);
+            pace.stand_still(&input);
             census.released
         } else {
-            pace.look(&seen)
+            pace.sample(&input)
         };
-        self.sale.flow().tell(pace, is_halted);
+        self.sale.flow().publish_pace(pace, is_halted);
         let counts = [census.joined, census.released, room.sold.into()];
-        self.rates.look(counts, since);
-        self.sale.flow().tell_rates(&self.rates);
+        self.rates.update(counts, elapsed);
+        self.sale.flow().publish_rates(&self.rates);
         if room.is_paused || !room.lets_in() {
             return;
         }
-        let may = self.throttle.pass(up_to.saturating_sub(census.released));
-        if may > 0 {
-            self.release(census.released + may).await;
+        let allowed = self.throttle.acquire(up_to.saturating_sub(census.released));
+        if allowed > 0 {
+            self.release(census.released + allowed).await;
         }
     }
 
@@ -357,34 +354,34 @@ impl State {
         if record::encode(&request, &mut records).is_err() {
             return;
         }
-        let latest = Instant::now() + RELEASE_LIMIT;
-        let (release, decided) = Calls::one(records.into(), latest);
+        let deadline = Instant::now() + RELEASE_TIMEOUT;
+        let (release, reply) = Calls::one(records.into(), deadline);
         if self.sale.submit(release).is_ok() {
-            // However it went, the next look counts who was let in.
-            decided.by(latest).await;
+            // The outcome does not matter, because the next tick reads how many were admitted.
+            reply.by(deadline).await;
         }
     }
 }
 
 fn thousandths(part: Duration, whole: Duration) -> u64 {
-    let of = |duration: Duration| u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
-    (of(part).saturating_mul(1000) / of(whole).max(1)).min(1000)
+    let micros = |duration: Duration| u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
+    (micros(part).saturating_mul(1000) / micros(whole).max(1)).min(1000)
 }
 
-/// The operator's ceiling as a token bucket, on the node's disciplined clock.
+/// A token bucket on the node's clock that enforces the operator's rate limit.
 struct Throttle {
     per_minute: Option<u32>,
     limiter: Option<Limiter>,
-    /// The limiter would wait for a clock that has been stepped back from this reading.
+    /// The last clock reading. If the clock is stepped back, the limiter must be rebuilt, or it would stall.
     read_ms: u64,
 }
 
-type Limiter = RateLimiter<NotKeyed, InMemoryState, Disciplined, NoOpMiddleware<Duration>>;
+type Limiter = RateLimiter<NotKeyed, InMemoryState, LimiterClock, NoOpMiddleware<Duration>>;
 
 #[derive(Clone)]
-struct Disciplined(Arc<dyn Clock>);
+struct LimiterClock(Arc<dyn Clock>);
 
-impl governor::clock::Clock for Disciplined {
+impl governor::clock::Clock for LimiterClock {
     type Instant = Duration;
 
     fn now(&self) -> Duration {
@@ -392,16 +389,16 @@ impl governor::clock::Clock for Disciplined {
     }
 }
 
-/// Looks in a minute: as much as one look may let in is what may come at once.
-const LOOKS_PER_MINUTE: u32 = 240;
+/// The burst size is one tick's share of the rate.
+const TICKS_PER_MINUTE: u32 = 240;
 
 impl Throttle {
     fn new(per_minute: Option<u32>, clock: &Arc<dyn Clock>) -> Throttle {
         let limiter = per_minute.and_then(NonZeroU32::new).map(|rate| {
-            let burst = NonZeroU32::MIN.saturating_add(rate.get() / LOOKS_PER_MINUTE);
+            let burst = NonZeroU32::MIN.saturating_add(rate.get() / TICKS_PER_MINUTE);
             let quota = Quota::per_minute(rate).allow_burst(burst);
-            let limiter = RateLimiter::direct_with_clock(quota, Disciplined(Arc::clone(clock)));
-            // Begins empty: a new leader lets nobody in whom the one before has let in already.
+            let limiter = RateLimiter::direct_with_clock(quota, LimiterClock(Arc::clone(clock)));
+            // Start empty, because the previous leader may have just used the burst.
             while limiter.check().is_ok() {}
             limiter
         });
@@ -419,8 +416,8 @@ impl Throttle {
         }
     }
 
-    /// How many of `wanted` may come in now.
-    fn pass(&self, wanted: u64) -> u64 {
+    /// Takes up to `wanted` tokens, and returns how many it got.
+    fn acquire(&self, wanted: u64) -> u64 {
         match (&self.limiter, self.per_minute) {
             (Some(limiter), _) => {
                 (0..wanted).take_while(|_| limiter.check().is_ok()).count() as u64
@@ -435,29 +432,29 @@ impl Throttle {
 mod tests {
     use super::*;
 
-    struct Hand(AtomicU64);
+    struct ManualClock(AtomicU64);
 
-    impl Clock for Hand {
+    impl Clock for ManualClock {
         fn now_ms(&self) -> u64 {
             self.0.load(Ordering::Relaxed)
         }
     }
 
     #[test]
-    fn the_throttle_holds_the_ceiling_and_begins_empty() {
-        let hand = Arc::new(Hand(AtomicU64::new(1_700_000_000_000)));
-        let clock: Arc<dyn Clock> = Arc::clone(&hand) as _;
+    fn throttle_starts_empty_and_enforces_the_limit() {
+        let manual = Arc::new(ManualClock(AtomicU64::new(1_700_000_000_000)));
+        let clock: Arc<dyn Clock> = Arc::clone(&manual) as _;
         let mut throttle = Throttle::new(Some(600), &clock);
-        assert_eq!(throttle.pass(100), 0);
-        let mut let_in = 0;
+        assert_eq!(throttle.acquire(100), 0);
+        let mut admitted = 0;
         for _ in 0..240 {
-            hand.0.fetch_add(250, Ordering::Relaxed);
-            let_in += throttle.pass(1_000);
+            manual.0.fetch_add(250, Ordering::Relaxed);
+            admitted += throttle.acquire(1_000);
         }
-        assert!((598..=603).contains(&let_in), "{let_in} in a minute");
+        assert!((598..=603).contains(&admitted), "{admitted} in a minute");
         throttle.set(Some(0), &clock);
-        assert_eq!(throttle.pass(5), 0, "a ceiling of none lets nobody in");
+        assert_eq!(throttle.acquire(5), 0, "a limit of 0 admits nobody");
         throttle.set(None, &clock);
-        assert_eq!(throttle.pass(5), 5);
+        assert_eq!(throttle.acquire(5), 5);
     }
 }

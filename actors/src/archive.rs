@@ -8,23 +8,24 @@ use std::sync::{Arc, OnceLock};
 use domain::Sale;
 
 pub trait Archive: std::fmt::Debug + Send + Sync {
-    /// Keeps bytes for as long as the result lives, and no longer. Blocks.
+    /// Stores the bytes until the returned value is dropped. Blocks.
     fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>>;
 
-    /// Writes down what those need to know who look at every sale again and again. See `SaleHandle::read_or_note`.
+    /// Summarises a sale for periodic scans, so that they need not load it. See `SaleHandle::read_or_note`.
     fn note(&self, sale: &Sale, now_ms: u64) -> Note;
 }
 
 pub trait ArchivedBytes: Send + Sync {
-    /// Returns the bytes as they were put, or fails. Blocks.
+    /// Reads the stored bytes back. Blocks.
     fn read(&self) -> io::Result<Vec<u8>>;
 }
 
+/// A cached summary of an archived sale.
 pub struct Note {
     pub content: Box<dyn Any + Send + Sync>,
-    /// From then on it is written again before it is read, Unix milliseconds.
+    /// The Unix time at which the summary expires and must be recomputed.
     pub until_ms: u64,
 }
 
 /// Set once, before the node's groups start.
-pub(crate) type Known = Arc<OnceLock<Arc<dyn Archive>>>;
+pub(crate) type ArchiveSlot = Arc<OnceLock<Arc<dyn Archive>>>;

@@ -7,9 +7,9 @@ use tokio::sync::{Mutex, oneshot};
 
 #[derive(Default)]
 pub(crate) struct Background {
-    /// Without them the work is done in tasks of the runtime.
+    /// The node's background threads. If unset, work runs in ordinary Tokio tasks.
     pub lanes: OnceLock<Arc<dyn Lanes>>,
-    turn: Arc<Mutex<()>>,
+    serial: Arc<Mutex<()>>,
 }
 
 impl Background {
@@ -20,7 +20,7 @@ impl Background {
         }
     }
 
-    /// Does work that blocks; `None`: it broke off.
+    /// Runs blocking work. Returns `None` if it panicked or was cancelled.
     pub async fn work<T: Send + 'static>(
         &self,
         name: &str,
@@ -32,15 +32,15 @@ impl Background {
         result.await.ok()
     }
 
-    /// Does what `work` does, one at a time on this node. Work whose caller gives up before its turn is not done.
-    pub async fn work_in_turn<T: Send + 'static>(
+    /// Like `work`, but runs one job at a time on this node. A job is skipped if its caller gives up while it waits.
+    pub async fn work_serially<T: Send + 'static>(
         &self,
         name: &str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Option<T> {
-        let turn = Arc::clone(&self.turn).lock_owned().await;
+        let guard = Arc::clone(&self.serial).lock_owned().await;
         let work = move || {
-            let _turn = turn;
+            let _guard = guard;
             work()
         };
         self.work(name, work).await

@@ -1,28 +1,28 @@
-//! Deliberate bugs of sale actors, for proving that the simulation would find them. As in
-//! `cluster::bugs`: nothing of it is compiled without the feature `bugs`.
+//! Deliberate bugs in the sale actors, which prove that the simulation would detect them. As in `cluster::bugs`, they
+//! are compiled only with the `bugs` feature.
 
 cluster::deliberate_bugs! {
-    /// Each replica expires by the clock of its own node.
+    /// Each replica expires holds by its own node's clock.
     ExpiryByOwnClock => "holds expire by each replica's own clock",
-    /// A node's clock is its wall clock, whatever the others' show.
+    /// A node trusts its own wall clock and ignores those of its peers.
     WallClockStamps => "a leader stamps with its own wall clock",
-    /// Keys are remembered by the leader's process, not by the sale.
+    /// Idempotency keys are stored in the leader's process instead of the sale.
     DedupByNode => "keys are remembered by a node-local map",
-    /// A sold-out sale says so without asking whether it still leads.
+    /// A sale answers "sold out" without confirming that it is still the leader.
     RefusedUnproved => "a refusal without proof of leadership",
-    /// A call that is under way when its deadline passes is told to have failed.
+    /// A call that is in flight at its deadline is reported as failed instead of unknown.
     OverdueIsFailed => "a call under way at its deadline is reported as failed",
-    /// A panic is written down, and the sale goes on with what it left.
+    /// A panic is only logged, and the sale continues with half-updated state.
     PanicPassesBy => "a sale goes on after its logic panicked",
-    /// A frozen sale's last good state is taken for the sale.
+    /// A snapshot stores a frozen sale's last good state as if the sale were live.
     FrostNotInSnapshot => "snapshots forget that a sale is frozen",
-    /// A released sale goes on from its last checkpoint, without what followed.
+    /// An unfrozen sale resumes from its last checkpoint without replaying the journal.
     JournalForgotten => "a released sale forgets its journal",
-    /// What was asked of a payment provider once is taken for done, whether or not it answered.
+    /// A request to a payment provider counts as done even if it got no response.
     AskedIsDone => "a payment provider is asked only once",
 }
 
-/// Gives every record in `records` another key, the same for the same `salt`.
+/// Changes the idempotency key of every record, deterministically for a given `salt`.
 #[cfg(feature = "bugs")]
 pub fn rekey(records: &mut [u8], salt: u32) {
     let mut at = 0;

@@ -1,4 +1,4 @@
-//! Calls on their way to a sale, and the way their answers go back.
+//! Batches of calls to a sale, and the channels that return their answers.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -9,23 +9,22 @@ use tokio::time::{Instant, timeout_at};
 use crate::codec::answer::{self, Answer, AnswerDetail};
 use crate::trace::{Stage, Traced};
 
-/// Where answers go: a session stream, a waiting unary call, a peer's forward stream.
+/// A sink for answers: a session stream, a waiting unary call, or a peer's forwarding stream.
 pub trait Answers: Send + Sync + 'static {
-    /// Takes packed answers (`onsale.channel.v1.SessionResponse.packed`), one per call, each
-    /// carrying its call id. Called from the sale actor: it never blocks. What it queues is
-    /// bounded by the calls its owner lets be outstanding.
+    /// Accepts packed answers (`onsale.channel.v1.SessionResponse.packed`), each with its call ID. The sale actor calls
+    /// this, so it must not block. The sink bounds its queue by limiting the number of outstanding calls.
     fn answer(&self, packed: Bytes, count: u32);
 }
 
-/// The callers' own ids of their calls, in the form they travel in: one u32 little-endian each, so
-/// that a batch passes gateway, peer and owner without being unpacked. Clones share the bytes.
+/// Caller-assigned call IDs in their wire format, one little-endian `u32` each, so that a batch reaches the sale
+/// without being unpacked. Clones share the bytes.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct CallIds(Bytes);
 
 const ID_LEN: usize = 4;
 
 impl CallIds {
-    /// Ids that came packed; `None` when the last one is cut off.
+    /// Wraps packed IDs. Returns `None` if the last one is truncated.
     pub fn packed(bytes: Bytes) -> Option<CallIds> {
         bytes.len().is_multiple_of(ID_LEN).then_some(CallIds(bytes))
     }
@@ -57,7 +56,7 @@ impl CallIds {
         CallIds(self.0.slice(..(count * ID_LEN).min(self.0.len())))
     }
 
-    /// Takes away and returns what stands behind the first `count` ids.
+    /// Removes and returns the IDs after the first `count`.
     pub fn split_off(&mut self, count: usize) -> CallIds {
         CallIds(self.0.split_off((count * ID_LEN).min(self.0.len())))
     }
@@ -80,63 +79,68 @@ impl std::fmt::Debug for CallIds {
     }
 }
 
-/// Commands of one caller for one sale, in sequence. Every call is answered exactly once.
+/// An ordered batch of commands from one caller to one sale. Every call is answered exactly once.
 pub struct Calls {
-    /// Command records, one after the other (`onsale.log.v1.Commands.records`).
+    /// Concatenated command records (`onsale.log.v1.Commands.records`).
     pub records: Bytes,
-    /// One per record: put into its answer.
+    /// One ID per record, which is echoed in its answer.
     pub call_ids: CallIds,
-    /// After this nobody waits: what is not yet proposed is dropped and answered as failed
-    /// (DEADLINE_PASSED).
+    /// Calls that have not been proposed by this time fail with `DEADLINE_PASSED`.
     pub deadline: Instant,
     pub answers: Arc<dyn Answers>,
-    /// Only of calls that are traced.
     pub trace: Option<Arc<Traced>>,
 }
 
-/// The answer to one call, when it comes.
-pub struct Reply(oneshot::Receiver<Whole>);
+/// The pending answer to a single call.
+pub struct Reply(oneshot::Receiver<DetailedAnswer>);
 
-/// An answer with what it tells besides.
-type Whole = (Answer, Option<AnswerDetail>);
+type DetailedAnswer = (Answer, Option<AnswerDetail>);
 
-struct Slot(Mutex<Option<oneshot::Sender<Whole>>>);
+struct ReplySender(Mutex<Option<oneshot::Sender<DetailedAnswer>>>);
 
-impl Answers for Slot {
+impl Answers for ReplySender {
     fn answer(&self, packed: Bytes, _count: u32) {
-        let waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let sender = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         let answer = answer::decode_detailed(&packed).next();
-        let whole = answer.map_or((Answer::Unknown, None), |(_, answer, told)| (answer, told));
-        if let Some(waiting) = waiting {
+        let answer = answer.map_or((Answer::Unknown, None), |(_, it, detail)| (it, detail));
+        if let Some(sender) = sender {
             // The caller may have given up.
-            let _ = waiting.send(whole);
+            let _ = sender.send(answer);
         }
     }
 }
 
-/// Returns where the answer to one call goes, and where it comes out.
+/// Creates a channel for the answer to a single call.
 pub fn one_answer() -> (Arc<dyn Answers>, Reply) {
-    let (told, answered) = oneshot::channel();
-    (Arc::new(Slot(Mutex::new(Some(told)))), Reply(answered))
+    let (sender, receiver) = oneshot::channel();
+    (
+        Arc::new(ReplySender(Mutex::new(Some(sender)))),
+        Reply(receiver),
+    )
 }
 
 impl Reply {
-    /// Waits for the answer. Every call is answered; should that fail, the truth is that nobody knows.
-    pub async fn by(self, latest: Instant) -> Answer {
-        self.told_by(latest).await.0
+    /// Waits for the answer. Returns `Answer::Unknown` if none arrives by the deadline.
+    pub async fn by(self, deadline: Instant) -> Answer {
+        self.detailed_by(deadline).await.0
     }
 
-    /// As `by`, with what the answer tells besides.
-    pub async fn told_by(self, latest: Instant) -> (Answer, Option<AnswerDetail>) {
-        match timeout_at(latest, self.0).await {
-            Ok(Ok(whole)) => whole,
+    /// Like `by`, but also returns the answer's detail.
+    pub async fn detailed_by(self, deadline: Instant) -> (Answer, Option<AnswerDetail>) {
+        match timeout_at(deadline, self.0).await {
+            Ok(Ok(answer)) => answer,
             Ok(Err(_)) | Err(_) => (Answer::Unknown, None),
         }
+    }
+
+    #[deprecated = "renamed to `detailed_by`"]
+    pub async fn told_by(self, deadline: Instant) -> (Answer, Option<AnswerDetail>) {
+        self.detailed_by(deadline).await
     }
 }
 
 impl Calls {
-    /// One command of one caller.
+    /// Creates a batch of one command.
     pub fn one(records: Bytes, deadline: Instant) -> (Calls, Reply) {
         let (answers, reply) = one_answer();
         let calls = Calls {
@@ -149,6 +153,7 @@ impl Calls {
         (calls, reply)
     }
 
+    /// Records that the calls have reached `stage`, if they are traced.
     pub fn reach(&self, stage: Stage) {
         if let Some(traced) = &self.trace {
             traced.reach(stage);

@@ -1,4 +1,4 @@
-//! The node's disciplined clock: the one source of the stamps that leaders put on batches.
+//! The node's disciplined clock, the only source of the timestamps that leaders put on batches.
 //!
 //! It advances by the node's monotonic clock, and is slewed towards the nodes' wall clocks by at most 1 %. A wall clock
 //! that jumps therefore neither expires a hold nor revives one. The node steps it only to a time that is confirmed.
@@ -10,22 +10,22 @@ use tokio::time::Instant;
 
 use crate::bugs::{Bug, planted};
 
-/// Where a leader reads the time. Injected, so that tests and simulations move it by hand.
+/// A leader's source of time. It is injected so that tests and simulations can control it.
 pub trait Clock: Send + Sync + 'static {
     /// Unix milliseconds.
     fn now_ms(&self) -> u64;
 
-    /// The latest that any node's wall clock shows, as far as is known; never earlier than `now_ms`.
+    /// Returns the latest known wall time of any node. It is never earlier than `now_ms`.
     fn latest_ms(&self) -> u64 {
         self.now_ms()
     }
 
-    /// Whether the time may be put on batches: a node's own wall clock alone is not to be trusted.
+    /// Returns whether the clock may timestamp batches. A node's own wall clock alone is not trusted.
     fn is_set(&self) -> bool {
         true
     }
 
-    /// Returns whether the real time may be later than `latest_ms`, so that no key can be called too new.
+    /// Returns whether the real time may be later than `latest_ms`. If so, no key may be rejected as too new.
     #[doc(hidden)]
     fn may_be_slow(&self) -> bool {
         false
@@ -58,7 +58,7 @@ pub fn believes_own_clock() -> bool {
     planted(Bug::WallClockStamps)
 }
 
-/// Milliseconds of correction per second at most.
+/// The maximum rate of correction.
 const SLEW_MS_PER_S: u64 = 10;
 
 /// The clock of a real node.
@@ -78,7 +78,7 @@ impl DisciplinedClock {
         }
     }
 
-    /// Tells the clock what a majority of wall clocks say in the median, Unix milliseconds.
+    /// Steers the clock towards the median of a majority of the nodes' wall clocks, in Unix milliseconds.
     pub fn follow(&self, median_ms: u64) {
         let elapsed_ms = self.elapsed_ms();
         if let Ok(mut state) = self.state.lock() {
@@ -95,7 +95,7 @@ impl DisciplinedClock {
         }
     }
 
-    /// Tells the clock the latest that any node's wall clock shows, Unix milliseconds.
+    /// Records the latest wall time of any node, in Unix milliseconds.
     pub fn hear(&self, latest_ms: u64) {
         let elapsed_ms = self.elapsed_ms();
         if let Ok(mut state) = self.state.lock() {
@@ -129,19 +129,19 @@ impl Clock for DisciplinedClock {
     }
 }
 
-/// The arithmetic of the clock, free of any clock.
+/// The pure arithmetic of [`DisciplinedClock`]. Callers pass in the monotonic time as `elapsed_ms`.
 #[derive(Clone, Debug)]
 pub struct Discipline {
     /// The last reading and the monotonic time it was made at.
     read_ms: u64,
     read_at_ms: u64,
-    /// What is still to be corrected.
+    /// The offset that remains to be corrected.
     behind_ms: i64,
-    /// Before the first median the clock may be set, because nothing was stamped by it yet.
-    followed: bool,
-    /// The latest wall clock of any node, and the monotonic time at which it was told.
-    heard_ms: u64,
-    heard_at_ms: u64,
+    /// Whether a median has been received. The first one may step the clock, because nothing was timestamped before it.
+    is_synced: bool,
+    /// The latest wall time of any node, and the monotonic time at which it was reported.
+    wall_max_ms: u64,
+    wall_max_at_ms: u64,
 }
 
 impl Discipline {
@@ -150,9 +150,9 @@ impl Discipline {
             read_ms: wall_ms,
             read_at_ms: 0,
             behind_ms: 0,
-            followed: false,
-            heard_ms: 0,
-            heard_at_ms: 0,
+            is_synced: false,
+            wall_max_ms: 0,
+            wall_max_at_ms: 0,
         }
     }
 
@@ -175,15 +175,15 @@ impl Discipline {
         self.read_ms
     }
 
-    /// The latest wall clock, gone on; `now_ms` where that is later.
+    /// Returns the latest reported wall time, extrapolated to the present, or `now_ms` if that is later.
     pub fn latest_ms(&mut self, elapsed_ms: u64) -> u64 {
-        let since_ms = elapsed_ms.saturating_sub(self.heard_at_ms);
-        let heard_ms = self.heard_ms.saturating_add(since_ms);
-        self.now_ms(elapsed_ms).max(heard_ms)
+        let since_ms = elapsed_ms.saturating_sub(self.wall_max_at_ms);
+        let wall_max_ms = self.wall_max_ms.saturating_add(since_ms);
+        self.now_ms(elapsed_ms).max(wall_max_ms)
     }
 
     pub fn hear(&mut self, elapsed_ms: u64, latest_ms: u64) {
-        (self.heard_ms, self.heard_at_ms) = (latest_ms, elapsed_ms);
+        (self.wall_max_ms, self.wall_max_at_ms) = (latest_ms, elapsed_ms);
     }
 
     fn step(&mut self, elapsed_ms: u64, to_ms: u64) {
@@ -192,8 +192,8 @@ impl Discipline {
 
     pub fn follow(&mut self, elapsed_ms: u64, median_ms: u64) {
         let now_ms = self.now_ms(elapsed_ms);
-        if !self.followed || planted(Bug::WallClockStamps) {
-            self.followed = true;
+        if !self.is_synced || planted(Bug::WallClockStamps) {
+            self.is_synced = true;
             return self.step(elapsed_ms, median_ms);
         }
         let difference = i128::from(median_ms) - i128::from(now_ms);
@@ -201,10 +201,10 @@ impl Discipline {
     }
 }
 
-/// The median of the clocks that are known, when they are a majority of `nodes`.
+/// Returns the median of the clocks, or `None` unless they are a majority of `nodes`.
 pub fn median_ms(mut clocks_ms: Vec<u64>, nodes: usize) -> Option<u64> {
     if planted(Bug::WallClockStamps) {
-        // The node's own comes first.
+        // The node's own clock is the first.
         return clocks_ms.first().copied();
     }
     if clocks_ms.len() * 2 <= nodes {
@@ -265,9 +265,9 @@ mod tests {
         assert_eq!(clock.now_ms(10_000), 11_100);
     }
 
-    /// Even if a majority of wall clocks leapt, which one wrong clock of three cannot make of them.
+    /// Assumes that a majority of wall clocks jump. One wrong clock of three would not even move the median.
     #[test]
-    fn clocks_that_leap_two_hours_open_no_lobby_early_and_end_no_passes_at_once() {
+    fn clock_jumps_neither_open_the_room_nor_expire_passes_early() {
         use domain::ids::{ChannelId, PartnerId, VisitorId};
         use domain::waiting_room::pace::Ceilings;
         use domain::waiting_room::shuffle::Seed;
@@ -275,7 +275,7 @@ mod tests {
 
         const NOW_MS: u64 = 1_000_000_000;
         let leap_ms = 7_200_000;
-        let everybodys = LaneRules {
+        let public_lane = LaneRules {
             channel: None,
             class: None,
             weight: 1,
@@ -288,7 +288,7 @@ mod tests {
             pass_life_ms: 600_000,
             pass_tickets: 4,
             ceilings: Ceilings::default(),
-            lanes: vec![everybodys],
+            lanes: vec![public_lane],
         };
         let mut room = WaitingRoom::new(1, plan).expect("a valid plan");
         let mut clock = Discipline::new(NOW_MS);
@@ -301,12 +301,12 @@ mod tests {
                 class: 0,
                 party: 1,
             };
-            room.join(&arrival, clock.now_ms(0)).expect("comes in");
+            room.join(&arrival, clock.now_ms(0)).unwrap();
         }
         let mut opened_ms = None;
         let mut ended_ms = None;
         for elapsed_ms in (0..700_000).step_by(250) {
-            // To and fro, every five minutes.
+            // The wall clocks jump forward or back every five minutes.
             let leap_ms = if (elapsed_ms / 300_000) % 2 == 0 {
                 leap_ms
             } else {
@@ -324,8 +324,8 @@ mod tests {
                 ended_ms = Some(elapsed_ms);
             }
         }
-        // To one in a hundred of the time that passed.
-        let (opened_ms, ended_ms) = (opened_ms.expect("opens"), ended_ms.expect("end"));
+        // Both times are accurate to about 1 %.
+        let (opened_ms, ended_ms) = (opened_ms.unwrap(), ended_ms.unwrap());
         assert!((59_000..=60_000).contains(&opened_ms), "{opened_ms}");
         assert!(
             (594_000..=607_000).contains(&(ended_ms - opened_ms)),

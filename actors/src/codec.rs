@@ -1,6 +1,6 @@
-//! Packed little-endian forms and durable snapshots: conversion between bytes and the domain.
+//! Converts between domain types and bytes: packed little-endian records and durable snapshots.
 //!
-//! Conversions destructure fully, so that a new field does not compile until every form knows it.
+//! Conversions destructure exhaustively, so that a new field does not compile until every format handles it.
 
 pub mod answer;
 pub mod command;
@@ -60,7 +60,7 @@ impl<'a> Fields<'a> {
         self.array().map(u64::from_le_bytes)
     }
 
-    /// Ids and keys travel as UUIDs do: in network order.
+    /// Reads an ID or key. Like UUIDs, they are big-endian.
     #[inline]
     pub fn id(&mut self) -> Option<u128> {
         self.array().map(u128::from_be_bytes)

@@ -1,25 +1,25 @@
-//! What can be set for the sale actors of a node. Values only.
+//! Settings of a node's sale actors.
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// Commands that may wait in a sale's queue; one more is refused as busy.
+    /// The capacity of a sale's command queue. Further commands fail as busy.
     pub queue_commands: usize,
-    /// Commands closed into one proposal.
+    /// The maximum number of commands in one proposal.
     pub batch_commands: usize,
     pub batch_bytes: usize,
-    /// Proposals of one sale under way.
+    /// The maximum number of proposals that one sale has in flight.
     pub in_flight: usize,
-    /// Changes kept for watchers at most; a small sale keeps eight a seat, 4,096 at least.
+    /// The maximum number of changes retained for watchers. A small sale retains eight per seat, but at least 512.
     pub changes_kept: usize,
-    /// Applied bytes a sale keeps beside the image of its last good state at most before it takes
-    /// another; a small sale does it at twice its state, 64 KiB at least.
+    /// The maximum size of the journal of applied commands before a sale takes a new checkpoint. A small sale takes one
+    /// at twice the size of its state, but at least 64 KiB.
     pub journal_bytes: usize,
-    /// A move whose sale has been fenced for this long is undone.
+    /// A move between groups is rolled back if it has blocked the sale's writes for this long.
     pub move_pause_max_ms: u64,
-    /// A group keeps its copy of a sale that has moved away for this long. Backups of groups that end no further apart
-    /// always have a whole copy.
+    /// How long a group keeps its copy of a sale that has moved away. If the backups of two groups end within this time
+    /// of each other, one of them has a complete copy.
     pub move_keep_ms: u64,
-    /// A finished sale leaves memory when it has had no command for this long, if the node has a shelf.
+    /// A finished sale is offloaded from memory after this long without a command, if the node has an archive.
     pub rest_after_ms: u64,
 }
 

@@ -1,37 +1,37 @@
-//! A fault switch for tests: makes the sale's logic panic on a chosen command, so that freezing
-//! can be tried on the real path. Off unless a test sets it; no configuration reaches it.
+//! Fault injection for tests: makes a sale panic on a chosen command, to exercise the real code that freezes a sale
+//! after a panic. No configuration can enable it.
 
 use domain::ids::IdempotencyKey;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Faults {
-    /// The command with this key panics as if in its check half.
+    /// The command with this key panics during validation, before it changes any state.
     pub panic_in_check: Option<IdempotencyKey>,
-    /// The command with this key panics as if in its change half.
+    /// The command with this key panics while it changes the state.
     pub panic_in_change: Option<IdempotencyKey>,
-    /// The command with this key is passed over, as on a node whose memory lied: on one replica
-    /// alone its state is another's no more.
+    /// The command with this key is skipped. On a single replica, this simulates divergence caused by memory
+    /// corruption.
     pub passed_over: Option<IdempotencyKey>,
 }
 
 impl Faults {
-    pub(crate) fn strike(&self, key: IdempotencyKey) {
-        self.strike_check_half(key);
+    pub(crate) fn inject(&self, key: IdempotencyKey) {
+        self.inject_in_check(key);
         assert!(
             self.panic_in_change != Some(key),
             "fault switch: change half"
         );
     }
 
-    pub(crate) fn strike_check_half(&self, key: IdempotencyKey) {
+    pub(crate) fn inject_in_check(&self, key: IdempotencyKey) {
         assert!(self.panic_in_check != Some(key), "fault switch: check half");
     }
 
-    pub(crate) fn passes_over(&self, key: IdempotencyKey) -> bool {
+    pub(crate) fn skips(&self, key: IdempotencyKey) -> bool {
         self.passed_over == Some(key)
     }
 
-    pub(crate) fn strikes_change_half(&self, key: IdempotencyKey) -> bool {
+    pub(crate) fn panics_in_change(&self, key: IdempotencyKey) -> bool {
         self.panic_in_change == Some(key)
     }
 }

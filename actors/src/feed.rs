@@ -1,5 +1,5 @@
-//! Changes of all sales of a node, for its index. Never in the way of a sale: when the reader
-//! falls behind, the sale is marked as gapped and the reader takes its state anew.
+//! Streams the changes of all sales on a node to its search index. It never blocks a sale: if the reader falls behind,
+//! changes are dropped, and the reader gets a gap marker and reloads that sale.
 
 #[doc(hidden)]
 pub use crate::compat::in_feed::*;
@@ -11,49 +11,50 @@ use domain::change::{Change, Fact};
 use domain::ids::SaleId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-/// One step of the feed.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Reservation as Room;
+
 #[derive(Clone, Debug)]
 pub enum FeedItem {
     Changes {
         sale: SaleId,
         changes: Arc<[Change]>,
-        room: Room,
+        room: Reservation,
     },
-    /// Changes of this sale were left out: take its state anew.
+    /// Changes of this sale were dropped, so the reader must reload its state.
     Gap { sale: SaleId },
 }
 
-/// The room that changes take while they wait: given back when they are read. Changes that did not
-/// come through a sale's feed take none.
+/// The queue capacity that a batch of changes occupies, released on drop. The default value occupies none.
 #[derive(Clone, Debug, Default)]
-pub struct Room {
-    _taken: Option<Arc<OwnedSemaphorePermit>>,
+pub struct Reservation {
+    _permit: Option<Arc<OwnedSemaphorePermit>>,
 }
 
-/// Batches that may wait for the reader: those of a thousand busy sales in a second.
+/// The maximum number of queued batches: one second's worth from a thousand busy sales.
 const FEED_MAX: usize = 65_536;
-/// Changes that may wait: some 40 MB.
+/// The maximum number of queued changes, about 40 MB.
 const CHANGES_MAX: usize = 500_000;
 
-/// Ends of holds that are kept of the gaps: as many as a node knows buyers' habits of.
+/// Matches the number of buyers whose behaviour a node tracks.
 const MISSED_MAX: usize = 1 << 16;
 
-/// The latest ends of holds that fell into gaps. Unlike orders, they cannot be taken from a sale's state later.
+/// The most recent dropped changes that ended a hold. Unlike orders, they cannot be recovered from the sale's state.
 #[derive(Clone, Default)]
 pub struct Missed(Arc<Mutex<VecDeque<Fact>>>);
 
 impl Missed {
     pub fn keep(&self, changes: &[Change]) {
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut facts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for Change { fact, .. } in changes {
             if matches!(
                 fact,
                 Fact::HoldReleased { .. } | Fact::HoldExpired { .. } | Fact::OrderPlaced { .. }
             ) {
-                if kept.len() == MISSED_MAX {
-                    kept.pop_front();
+                if facts.len() == MISSED_MAX {
+                    facts.pop_front();
                 }
-                kept.push_back(*fact);
+                facts.push_back(*fact);
             }
         }
     }
@@ -63,13 +64,13 @@ impl Missed {
     }
 }
 
-/// Sales with a gap that could not yet be told; bounded by the sales of the node.
+/// Sales whose gap has not been reported yet. It is bounded by the number of sales on the node.
 type Gaps = Arc<Mutex<BTreeSet<SaleId>>>;
 
 #[derive(Clone)]
 pub(crate) struct FeedSender {
-    to: Arc<std::sync::OnceLock<mpsc::Sender<FeedItem>>>,
-    room: Arc<Semaphore>,
+    sender: Arc<std::sync::OnceLock<mpsc::Sender<FeedItem>>>,
+    capacity: Arc<Semaphore>,
     gaps: Gaps,
     pub missed: Missed,
 }
@@ -77,8 +78,8 @@ pub(crate) struct FeedSender {
 impl Default for FeedSender {
     fn default() -> FeedSender {
         FeedSender {
-            to: Arc::default(),
-            room: Arc::new(Semaphore::new(CHANGES_MAX)),
+            sender: Arc::default(),
+            capacity: Arc::new(Semaphore::new(CHANGES_MAX)),
             gaps: Gaps::default(),
             missed: Missed::default(),
         }
@@ -86,43 +87,45 @@ impl Default for FeedSender {
 }
 
 impl FeedSender {
-    /// Starts feeding; `None` when somebody reads already.
+    /// Starts the feed. Returns `None` if it already has a reader.
     pub fn subscribe(&self) -> Option<mpsc::Receiver<FeedItem>> {
         let (sender, receiver) = mpsc::channel(FEED_MAX);
-        self.to.set(sender).ok().map(|()| receiver)
+        self.sender.set(sender).ok().map(|()| receiver)
     }
 
     pub fn offer(&self, sale: SaleId, changes: &[Change]) {
-        let Some(to) = self.to.get() else { return };
+        let Some(sender) = self.sender.get() else {
+            return;
+        };
         let Ok(mut gaps) = self.gaps.lock() else {
             return;
         };
-        // Up to the first that finds no room: a reader that lags costs its writers nothing.
+        // Stop as soon as the channel is full, so that a lagging reader costs the sales nothing.
         while let Some(gapped) = gaps.first().copied()
-            && to.try_send(FeedItem::Gap { sale: gapped }).is_ok()
+            && sender.try_send(FeedItem::Gap { sale: gapped }).is_ok()
         {
             gaps.pop_first();
         }
-        if gaps.contains(&sale) || !self.send(to, sale, changes) {
+        if gaps.contains(&sale) || !self.send(sender, sale, changes) {
             gaps.insert(sale);
             self.missed.keep(changes);
         }
     }
 
-    /// Copies them for a reader that has room; false when it has none.
-    fn send(&self, to: &mpsc::Sender<FeedItem>, sale: SaleId, changes: &[Change]) -> bool {
-        let takes = changes.len().min(CHANGES_MAX) as u32;
-        let Ok(place) = to.try_reserve() else {
+    /// Queues a copy of the changes. Returns `false` if the feed is full.
+    fn send(&self, sender: &mpsc::Sender<FeedItem>, sale: SaleId, changes: &[Change]) -> bool {
+        let count = changes.len().min(CHANGES_MAX) as u32;
+        let Ok(slot) = sender.try_reserve() else {
             return false;
         };
-        let Ok(taken) = Arc::clone(&self.room).try_acquire_many_owned(takes) else {
+        let Ok(permit) = Arc::clone(&self.capacity).try_acquire_many_owned(count) else {
             return false;
         };
-        place.send(FeedItem::Changes {
+        slot.send(FeedItem::Changes {
             sale,
             changes: changes.into(),
-            room: Room {
-                _taken: Some(Arc::new(taken)),
+            room: Reservation {
+                _permit: Some(Arc::new(permit)),
             },
         });
         true
@@ -136,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn changes_that_nobody_reads_are_bounded_however_large_the_batches_are() {
+    fn unread_changes_are_bounded_regardless_of_batch_size() {
         let sender = FeedSender::default();
         let mut reader = sender.subscribe().expect("the first reader");
         let change = Change {
@@ -150,34 +153,22 @@ mod tests {
         }
         sender.offer(SaleId(2), &half);
         for _ in 0..2 {
-            let fed = reader.try_recv().expect("there was room for two");
-            assert!(matches!(
-                fed,
-                FeedItem::Changes {
-                    sale: SaleId(1),
-                    ..
-                }
-            ));
+            let item = reader.try_recv().expect("there was room for two");
+            assert!(matches!(item, FeedItem::Changes { sale, .. } if sale.0 == 1));
         }
-        let fed = reader.try_recv().expect("a gap takes no room");
-        assert!(matches!(fed, FeedItem::Gap { sale: SaleId(1) }));
+        let item = reader.try_recv().expect("a gap takes no room");
+        assert!(matches!(item, FeedItem::Gap { sale: SaleId(1) }));
         assert!(reader.try_recv().is_err());
-        // What was read gave its room back.
+        // Reading has freed the capacity.
         sender.offer(SaleId(3), &half);
-        let fed = reader.try_recv().expect("the other gap is told first");
-        assert!(matches!(fed, FeedItem::Gap { sale: SaleId(2) }));
-        let fed = reader.try_recv().expect("there is room again");
-        assert!(matches!(
-            fed,
-            FeedItem::Changes {
-                sale: SaleId(3),
-                ..
-            }
-        ));
+        let item = reader.try_recv().expect("the other gap is reported first");
+        assert!(matches!(item, FeedItem::Gap { sale: SaleId(2) }));
+        let item = reader.try_recv().expect("there is room again");
+        assert!(matches!(item, FeedItem::Changes { sale, .. } if sale.0 == 3));
     }
 
     #[test]
-    fn the_latest_ends_of_holds_outlive_a_gap() {
+    fn most_recent_hold_endings_survive_a_gap() {
         let sender = FeedSender::default();
         let _reader = sender.subscribe();
         let expired = |hold: usize| Change {

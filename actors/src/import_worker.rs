@@ -1,4 +1,5 @@
-//! Brings a sale's import to its end, on the leader: applies the decision, or obtains one if the importing node is gone.
+//! Completes the two-phase commit of an import on a sale's leader. It applies the decision, or asks the coordinating
+//! event for it if the importing node has gone.
 //!
 //! Pending work is derived from the sale (`domain::import`), so the next leader continues.
 
@@ -12,10 +13,10 @@ use tokio::time::sleep;
 
 use crate::leader_task::LeaderTask;
 use crate::sale::SaleHandle;
-use crate::season_coordinator::{Events, Known};
+use crate::season_coordinator::{Events, EventsSlot};
 
-const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// The pause after a step that led nowhere.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// The delay after a step that made no progress.
 const BACK_OFF: Duration = Duration::from_secs(1);
 
 /// Takes a step that is due, and returns whether the import has advanced.
@@ -36,28 +37,23 @@ pub async fn take_step(events: &dyn Events, import: &Import, mut step: Step) -> 
 }
 
 /// Runs until the sale has no import, or this replica does not lead it.
-pub(crate) async fn run(sale: SaleHandle, events: Known) {
+pub(crate) async fn run(sale: SaleHandle, events: EventsSlot) {
     while let Some(events) = events.get() {
-        let look = sale.read_led(|sale, now_ms| {
-            let import = sale.desk().imports.current.as_ref()?;
-            Some((
-                Import {
-                    batches: Vec::new(),
-                    ..*import
-                },
-                import.step_due(now_ms),
-            ))
+        let pending = sale.read_as_leader(|sale, now_ms| {
+            let import = sale.after_sale_header().imports.current.as_ref()?;
+            let batches = Vec::new();
+            Some((Import { batches, ..*import }, import.step_due(now_ms)))
         });
-        let Ok(Some(Some((import, step)))) = look.await else {
+        let Ok(Some(Some((import, step)))) = pending.await else {
             break;
         };
         let Some(step) = step else {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
             continue;
         };
         if !take_step(&**events, &import, step).await {
             sleep(BACK_OFF).await;
         }
     }
-    sale.shared.leader_tasks.end(LeaderTask::Imports);
+    sale.shared.leader_tasks.mark_stopped(LeaderTask::Imports);
 }

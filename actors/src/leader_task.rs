@@ -15,13 +15,13 @@ const LOG_TARGET: &str = "actors::duty";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
 pub(crate) enum LeaderTask {
-    /// Lets visitors into a sale with a waiting room.
+    /// Admits visitors from the waiting room.
     Admission = 1,
-    /// Does what is due at payment providers.
+    /// Makes pending requests to payment providers.
     Payments = 2,
-    /// Sweeps orders and delivers post.
+    /// Runs bulk operations on orders and delivers notifications.
     Errands = 4,
-    /// Takes season tickets through their other events.
+    /// Commits season tickets across their events.
     Seasons = 8,
     /// Applies or aborts an import.
     Imports = 16,
@@ -36,99 +36,93 @@ impl LeaderTask {
         LeaderTask::Imports,
     ];
 
-    fn is_called_for(self, sale: &Sale) -> bool {
+    fn is_needed(self, sale: &Sale) -> bool {
         match self {
             LeaderTask::Admission => sale.room().is_some(),
             LeaderTask::Payments => sale.has_payments_due(),
-            LeaderTask::Errands => sale.has_errands(),
+            LeaderTask::Errands => sale.has_background_work(),
             LeaderTask::Seasons => sale.has_seasons_due(),
-            LeaderTask::Imports => sale.desk().imports.current.is_some(),
+            LeaderTask::Imports => sale.after_sale_header().imports.current.is_some(),
         }
     }
 
-    async fn begin(
+    async fn spawn(
         self,
         sale: SaleHandle,
-        around: &SaleContext,
+        context: &SaleContext,
         supervisor: ActorCell,
     ) -> Result<(), SpawnErr> {
-        let (clock, metrics) = (Arc::clone(&around.clock), Arc::clone(&around.metrics));
         match self {
             LeaderTask::Admission => {
-                let (halt, providers) = (around.halt.clone(), Arc::clone(&around.providers));
-                admission::spawn(sale, clock, metrics, halt, providers, supervisor).await
+                let (clock, metrics) = (Arc::clone(&context.clock), Arc::clone(&context.metrics));
+                let (halt, providers) = (context.halt.clone(), Arc::clone(&context.providers));
+                return admission::spawn(sale, clock, metrics, halt, providers, supervisor).await;
             }
             LeaderTask::Errands => {
-                tokio::spawn(outbox_worker::run(sale, Arc::clone(&around.post)));
-                Ok(())
+                tokio::spawn(outbox_worker::run(sale, Arc::clone(&context.destinations)));
             }
             LeaderTask::Payments => {
-                tokio::spawn(payment_worker::run(sale, Arc::clone(&around.providers)));
-                Ok(())
+                tokio::spawn(payment_worker::run(sale, Arc::clone(&context.providers)));
             }
             LeaderTask::Imports => {
-                tokio::spawn(import_worker::run(sale, Arc::clone(&around.events)));
-                Ok(())
+                tokio::spawn(import_worker::run(sale, Arc::clone(&context.events)));
             }
             LeaderTask::Seasons => {
-                tokio::spawn(season_coordinator::run(sale, Arc::clone(&around.events)));
-                Ok(())
+                tokio::spawn(season_coordinator::run(sale, Arc::clone(&context.events)));
             }
         }
+        Ok(())
     }
 }
 
-/// The duties that a sale calls for on this replica, and those that have their actor. One bit each.
+/// Bit sets of the tasks that a sale needs on this replica, and of those that are running.
 #[derive(Default)]
 pub(crate) struct LeaderTasks {
-    called_for: AtomicU32,
-    done: AtomicU32,
+    needed: AtomicU32,
+    running: AtomicU32,
 }
 
 impl LeaderTasks {
-    /// Says what the sale calls for now; `None`: this replica does not lead.
-    pub fn call_for(&self, led: Option<&Sale>) {
-        let called_for = led.map_or(0, |sale| {
-            let called_for = LeaderTask::ALL
-                .iter()
-                .filter(|task| task.is_called_for(sale));
-            called_for.fold(0, |bits, task| bits | *task as u32)
+    /// Recomputes which tasks are needed. `sale` is `None` if this replica is not the leader.
+    pub fn update_needed(&self, sale: Option<&Sale>) {
+        let needed = sale.map_or(0, |sale| {
+            let needed = LeaderTask::ALL.iter().filter(|task| task.is_needed(sale));
+            needed.fold(0, |bits, task| bits | *task as u32)
         });
-        if self.called_for.load(Ordering::Relaxed) != called_for {
-            self.called_for.store(called_for, Ordering::Release);
+        if self.needed.load(Ordering::Relaxed) != needed {
+            self.needed.store(needed, Ordering::Release);
         }
     }
 
-    /// Begins what is called for and has no actor yet.
-    pub async fn begin(sale: &SaleHandle, around: &SaleContext, supervisor: &ActorCell) {
+    pub async fn spawn_missing(sale: &SaleHandle, context: &SaleContext, supervisor: &ActorCell) {
         let leader_tasks = &sale.shared.leader_tasks;
-        let called_for = leader_tasks.called_for.load(Ordering::Acquire);
+        let needed = leader_tasks.needed.load(Ordering::Acquire);
         for task in LeaderTask::ALL {
             let bit = task as u32;
-            if called_for & bit == 0 || leader_tasks.done.fetch_or(bit, Ordering::AcqRel) & bit != 0
+            if needed & bit == 0 || leader_tasks.running.fetch_or(bit, Ordering::AcqRel) & bit != 0
             {
                 continue;
             }
-            let begun = task.begin(sale.clone(), around, supervisor.clone()).await;
-            if let Err(error) = begun {
+            let result = task.spawn(sale.clone(), context, supervisor.clone()).await;
+            if let Err(error) = result {
                 tracing::error!(target: LOG_TARGET, sale = sale.id().0, duty = ?task, %error, "cannot start a leader task");
-                leader_tasks.end(task);
+                leader_tasks.mark_stopped(task);
             }
         }
     }
 
-    pub fn are_called_for(&self) -> bool {
-        self.called_for.load(Ordering::Acquire) != 0
+    pub fn any_needed(&self) -> bool {
+        self.needed.load(Ordering::Acquire) != 0
     }
 
-    /// Returns whether a duty waits for its actor.
-    pub fn wait(&self) -> bool {
-        let called_for = self.called_for.load(Ordering::Acquire);
-        called_for & !self.done.load(Ordering::Acquire) != 0
+    /// Returns whether a needed task is not running.
+    pub fn any_missing(&self) -> bool {
+        let needed = self.needed.load(Ordering::Acquire);
+        needed & !self.running.load(Ordering::Acquire) != 0
     }
 
-    /// The duty's actor has ended; another one may begin.
-    pub fn end(&self, task: LeaderTask) {
-        self.done.fetch_and(!(task as u32), Ordering::Release);
+    /// Records that a task has stopped, so that it can be spawned again.
+    pub fn mark_stopped(&self, task: LeaderTask) {
+        self.running.fetch_and(!(task as u32), Ordering::Release);
     }
 }

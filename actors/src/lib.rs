@@ -1,6 +1,7 @@
-//! Sale actors around the pure domain. The only reader of a clock.
+//! The actors that run sales. A *sale* is the state of one event. This crate wraps the pure `domain` logic with queues,
+//! batching, replication and a clock.
 //!
-//! Who may call whom:
+//! Calls flow as follows:
 //!
 //! ```text
 //!   cluster ──(Machine)──► sales::GroupSales ──deliver, barrier, restore──┐
@@ -16,7 +17,7 @@
 //!   cluster ◄──(Group: propose, read barrier)─────────────────────────────┘
 //! ```
 //!
-//! `moves` takes a sale from one group to another, through the logs of both and the cluster map.
+//! `moves` transfers a sale between Raft groups, using the logs of both and the cluster map.
 //!
 //! An actor never waits for the cluster; the cluster may wait for an actor's queue.
 

@@ -1,21 +1,16 @@
-//! The one bounded queue of an actor: a ring that holds the messages and a doorbell that wakes
-//! the actor once for all that waits.
+//! An actor's bounded message queue, with one wake-up for everything that is waiting.
 //!
-//! ractor's own mailbox is unbounded and costs an allocation and a round of its ports for each
-//! message, which a sale that gets one command at a time would pay for each command. Here it
-//! carries one message, `Begin`: in its handler the actor answers the doorbell until it is stopped.
-//! Commands, deliveries, reads and barriers share the ring, so a read can never overtake a
-//! delivery. What may not wait and is bounded by its cause (what became of a proposal, a tick)
-//! comes as notes.
+//! ractor's own mailbox is unbounded, and costs an allocation and a poll of all its ports per message. So it carries
+//! only [`Begin`], whose handler drains this queue until the actor stops. Commands, log entries, reads and barriers
+//! share one queue, so a read never overtakes a log entry. *Notes* use a second queue that never blocks, for events
+//! whose number is bounded elsewhere, such as proposal results and ticks.
 //!
-//! What nobody waits for, as deliveries on a replica that does not lead, can be left without a
-//! ring: the first after a quiet time rings, and those that follow wait until they weigh something,
-//! something else rings, or the actor is reminded of them. So thousands of sales that follow are
-//! woken a few times a second, and not for every entry.
+//! A message that no caller waits for, such as a log entry on a follower, can be *deferred*. The first one after an
+//! idle period wakes the actor. Later ones wait until their total weight reaches a threshold, another message wakes the
+//! actor, or `flush` is called. Thousands of followers thus wake a few times a second instead of once per entry.
 //!
-//! The actor takes all that waits at once, under one lock, and leaves its own emptied buffer in
-//! place: thousands of sales that get a message now and then always touch the same few lines of
-//! memory.
+//! The actor takes all messages under one lock by swapping buffers, so a mostly idle sale keeps touching the same few
+//! cache lines.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -27,79 +22,76 @@ use futures::task::AtomicWaker;
 use ractor::ActorRef;
 use tokio::sync::Notify;
 
-/// The one message of an actor with a mailbox: it begins to answer its doorbell.
+/// The only ractor message. It starts the loop that drains the mailbox.
 #[derive(Debug)]
 pub struct Begin;
 
-/// The actor has ended; the message comes back.
+/// The actor has stopped. Contains the unsent message.
 #[derive(Debug)]
-pub struct Refused<M>(pub M);
+pub struct SendError<M>(pub M);
 
-/// Why a message was not queued; it comes back.
 #[derive(Debug)]
-pub enum Unsent<M> {
+pub enum TrySendError<M> {
     Full(M),
-    /// The actor has ended.
     Closed(M),
 }
 
 pub struct Mailbox<M, N> {
     queues: Mutex<Queues<M, N>>,
     messages_max: usize,
-    bell: Bell,
-    /// The bell was rung for something that was left, not long ago: what is left now waits.
-    is_lulled: AtomicBool,
-    /// Told when the ring was emptied while somebody waited for room.
-    room: Notify,
+    signal: Signal,
+    /// Whether a deferred message woke the actor recently, so that further ones wait.
+    is_deferring: AtomicBool,
+    /// Wakes blocked senders when the queue is drained.
+    has_space: Notify,
     actor: OnceLock<ActorRef<Begin>>,
 }
 
 struct Queues<M, N> {
-    ring: VecDeque<M>,
+    messages: VecDeque<M>,
     notes: VecDeque<N>,
-    /// Weight of what was left since the bell was last rung for it.
-    left: usize,
-    /// The weight that `try_add` queues before it rings. See `wait_for`.
+    /// The total weight of the messages deferred since the last wake-up.
+    deferred_weight: usize,
+    /// The weight that `try_add` queues before it wakes the actor. See `wait_for`.
     awaited_weight: usize,
-    /// Somebody waits for room.
-    is_awaited: bool,
+    /// Whether a sender is waiting for space.
+    has_waiters: bool,
     is_closed: bool,
 }
 
-/// Rung by whoever leaves something, answered by the actor.
+/// A wake-up flag, set by senders and cleared by the actor.
 #[derive(Default)]
-struct Bell {
-    rung: AtomicBool,
+struct Signal {
+    is_set: AtomicBool,
     stopped: AtomicBool,
     actor: AtomicWaker,
 }
 
-/// What the actor has taken from its mailbox and not handled yet; at most as much as the mailbox
-/// holds.
+/// The messages that the actor has taken from its mailbox but not yet handled.
 pub struct Inbox<M, N> {
-    pub ring: VecDeque<M>,
+    pub messages: VecDeque<M>,
     pub notes: VecDeque<N>,
 }
 
 impl<M, N> Default for Inbox<M, N> {
     fn default() -> Self {
         Inbox {
-            ring: VecDeque::new(),
+            messages: VecDeque::new(),
             notes: VecDeque::new(),
         }
     }
 }
 
-/// What is left rings when it weighs so much.
-const LEFT_MAX: usize = 128;
+/// The total weight at which deferred messages wake the actor.
+const DEFERRED_MAX: usize = 128;
 
-/// Whether a message rings.
+/// When a message wakes the actor. The numbers are the message's weight.
 #[derive(Clone, Copy)]
-enum Ring {
+enum Wake {
     Now,
-    /// When what was left has become heavy; this weighs so much.
-    Later(usize),
-    /// When this weight completes what the actor waits for.
+    /// After an idle period, or once the deferred messages weigh `DEFERRED_MAX`.
+    Deferred(usize),
+    /// Once the weight passed to `wait_for` has been queued.
     WhenEnough(usize),
 }
 
@@ -107,137 +99,136 @@ impl<M, N> Mailbox<M, N> {
     pub fn new(messages_max: usize) -> Mailbox<M, N> {
         Mailbox {
             queues: Mutex::new(Queues {
-                ring: VecDeque::new(),
+                messages: VecDeque::new(),
                 notes: VecDeque::new(),
-                left: 0,
+                deferred_weight: 0,
                 awaited_weight: 0,
-                is_awaited: false,
+                has_waiters: false,
                 is_closed: false,
             }),
             messages_max,
-            bell: Bell::default(),
-            is_lulled: AtomicBool::new(false),
-            room: Notify::new(),
+            signal: Signal::default(),
+            is_deferring: AtomicBool::new(false),
+            has_space: Notify::new(),
             actor: OnceLock::new(),
         }
     }
 
-    /// Lets the actor begin.
+    /// Attaches the actor and starts its loop.
     pub fn connect(&self, actor: ActorRef<Begin>) {
-        // An actor that has ended at once needs no beginning.
+        // This fails only if the actor has already stopped.
         let _ = actor.cast(Begin);
         let _ = self.actor.set(actor);
     }
 
     /// Queues a message unless the queue is full.
-    pub fn try_send(&self, message: M) -> Result<(), Unsent<M>> {
-        self.push(message, false, Ring::Now)
+    pub fn try_send(&self, message: M) -> Result<(), TrySendError<M>> {
+        self.push(message, false, Wake::Now)
     }
 
-    /// Works like `try_send`, but does not ring while the actor waits for more weight.
-    pub fn try_add(&self, message: M, weight: usize) -> Result<(), Unsent<M>> {
-        self.push(message, false, Ring::WhenEnough(weight))
+    /// Like `try_send`, but does not wake the actor while it waits for more weight.
+    pub fn try_add(&self, message: M, weight: usize) -> Result<(), TrySendError<M>> {
+        self.push(message, false, Wake::WhenEnough(weight))
     }
 
-    /// Called by the actor: until its next `take`, `try_add` rings only once this weight has been added.
+    /// Called by the actor: until its next `take`, `try_add` wakes it only once this weight has been added.
     pub fn wait_for(&self, weight: usize) {
         self.lock().awaited_weight = weight;
     }
 
     /// Queues a message, waiting for room. Fails only when the actor has ended.
-    pub async fn send(&self, message: M) -> Result<(), Refused<M>> {
-        self.send_ringing(message, Ring::Now).await
+    pub async fn send(&self, message: M) -> Result<(), SendError<M>> {
+        self.send_with(message, Wake::Now).await
     }
 
-    /// As `send`, for a message that nobody waits for: the actor comes to it in its own time,
-    /// between two calls of `remind` at the latest.
-    pub async fn leave(&self, message: M, weight: usize) -> Result<(), Refused<M>> {
-        self.send_ringing(message, Ring::Later(weight)).await
+    /// Like `send`, but may delay the wake-up until the next `flush`.
+    pub async fn send_deferred(&self, message: M, weight: usize) -> Result<(), SendError<M>> {
+        self.send_with(message, Wake::Deferred(weight)).await
     }
 
-    /// Returns whether what is left now waits for `remind`.
-    pub fn is_lulled(&self) -> bool {
-        self.is_lulled.load(Ordering::Acquire)
+    /// Returns whether `flush` needs to be called.
+    pub fn is_deferring(&self) -> bool {
+        self.is_deferring.load(Ordering::Acquire)
     }
 
-    /// Prefetches the lock and the doorbell.
-    pub fn warm(&self) {
+    /// Loads the lock and the signal into the CPU cache.
+    pub fn prefetch(&self) {
         std::hint::black_box((self.queues.is_poisoned(), self.messages_max));
-        std::hint::black_box((self.is_lulled(), self.is_stopped()));
+        std::hint::black_box((self.is_deferring(), self.is_stopped()));
     }
 
     pub fn is_stopped(&self) -> bool {
-        self.bell.stopped.load(Ordering::SeqCst)
+        self.signal.stopped.load(Ordering::SeqCst)
     }
 
-    /// To be called every so often: rings for what was left.
-    pub fn remind(&self) {
-        if !self.is_lulled() {
+    /// Wakes the actor if deferred messages are waiting. Must be called periodically.
+    pub fn flush(&self) {
+        if !self.is_deferring() {
             return;
         }
         let mut queues = self.lock();
-        if queues.ring.is_empty() {
-            self.is_lulled.store(false, Ordering::Release);
+        if queues.messages.is_empty() {
+            self.is_deferring.store(false, Ordering::Release);
             return;
         }
-        queues.left = 0;
+        queues.deferred_weight = 0;
         drop(queues);
-        self.ring();
+        self.wake();
     }
 
-    async fn send_ringing(&self, mut message: M, ring: Ring) -> Result<(), Refused<M>> {
+    async fn send_with(&self, mut message: M, wake: Wake) -> Result<(), SendError<M>> {
         loop {
-            // Made before the queue is looked at: room made in between is not missed.
-            let room = self.room.notified();
-            match self.push(message, true, ring) {
+            // Register before checking the queue, so that a notification in between is not lost.
+            let has_space = self.has_space.notified();
+            match self.push(message, true, wake) {
                 Ok(()) => return Ok(()),
-                Err(Unsent::Closed(message)) => return Err(Refused(message)),
-                Err(Unsent::Full(back)) => message = back,
+                Err(TrySendError::Closed(message)) => return Err(SendError(message)),
+                Err(TrySendError::Full(unsent)) => message = unsent,
             }
-            room.await;
+            has_space.await;
         }
     }
 
-    /// Hands in a note. After the actor's end it is dropped: nobody waits for it any more.
+    /// Queues a note, or drops it if the actor has stopped.
     pub fn note(&self, note: N) {
         let mut queues = self.lock();
         if !queues.is_closed {
             queues.notes.push_back(note);
             drop(queues);
-            self.ring();
+            self.wake();
         }
     }
 
-    /// Messages that wait and that the actor has not taken yet.
+    /// Returns the number of queued messages.
     pub fn waiting(&self) -> usize {
-        self.lock().ring.len()
+        self.lock().messages.len()
     }
 
-    /// Called by the actor: takes all that waits into an inbox that has been emptied.
+    /// Called by the actor: moves everything that is queued into an empty inbox.
     pub fn take(&self, inbox: &mut Inbox<M, N>) {
-        // An emptied ring begins at its first place again.
-        inbox.ring.clear();
+        // `clear` rewinds a ring buffer to its first slot.
+        inbox.messages.clear();
         inbox.notes.clear();
         let mut queues = self.lock();
-        std::mem::swap(&mut queues.ring, &mut inbox.ring);
+        std::mem::swap(&mut queues.messages, &mut inbox.messages);
         std::mem::swap(&mut queues.notes, &mut inbox.notes);
         queues.awaited_weight = 0;
-        let is_awaited = std::mem::take(&mut queues.is_awaited);
+        let has_waiters = std::mem::take(&mut queues.has_waiters);
         drop(queues);
-        if is_awaited {
-            self.room.notify_waiters();
+        if has_waiters {
+            self.has_space.notify_waiters();
         }
     }
 
-    /// Called by the actor: waits until there is something in the queue; `false` when it is to end.
-    pub async fn rung(&self) -> bool {
-        poll_fn(|waiting| {
-            if self.bell.answered() {
+    /// Called by the actor: waits for a wake-up. Returns `false` if the actor should stop.
+    pub async fn wait(&self) -> bool {
+        poll_fn(|context| {
+            if self.signal.take() {
                 return Poll::Ready(());
             }
-            self.bell.actor.register(waiting.waker());
-            // Rung while the waker was left: nobody would call.
-            if self.bell.answered() {
+            self.signal.actor.register(context.waker());
+            // Check again, in case the signal was set before the waker was registered.
+            if self.signal.take() {
                 Poll::Ready(())
             } else {
                 Poll::Pending
@@ -247,63 +238,64 @@ impl<M, N> Mailbox<M, N> {
         !self.is_stopped()
     }
 
-    /// Ends the actor after what it is doing.
+    /// Stops the actor after its current work.
     pub fn stop(&self) {
         if let Some(actor) = self.actor.get() {
             actor.stop(None);
         }
-        self.bell.stopped.store(true, Ordering::SeqCst);
-        self.ring();
+        self.signal.stopped.store(true, Ordering::SeqCst);
+        self.wake();
     }
 
-    /// Called at the actor's end: what comes is refused from now on, and what waits is given back.
+    /// Rejects all further messages, and returns those that are still queued.
     pub fn close(&self) -> Inbox<M, N> {
         let mut queues = self.lock();
         queues.is_closed = true;
-        let left = Inbox {
-            ring: std::mem::take(&mut queues.ring),
+        let remaining = Inbox {
+            messages: std::mem::take(&mut queues.messages),
             notes: std::mem::take(&mut queues.notes),
         };
         drop(queues);
-        self.room.notify_waiters();
-        left
+        self.has_space.notify_waiters();
+        remaining
     }
 
-    fn push(&self, message: M, waits: bool, ring: Ring) -> Result<(), Unsent<M>> {
+    fn push(&self, message: M, waits: bool, wake: Wake) -> Result<(), TrySendError<M>> {
         let mut queues = self.lock();
         if queues.is_closed {
-            return Err(Unsent::Closed(message));
+            return Err(TrySendError::Closed(message));
         }
-        if queues.ring.len() >= self.messages_max {
-            queues.is_awaited |= waits;
-            return Err(Unsent::Full(message));
+        if queues.messages.len() >= self.messages_max {
+            queues.has_waiters |= waits;
+            return Err(TrySendError::Full(message));
         }
-        queues.ring.push_back(message);
-        let rings = match ring {
-            Ring::Now => true,
-            Ring::WhenEnough(weight) => {
+        queues.messages.push_back(message);
+        let wakes = match wake {
+            Wake::Now => true,
+            Wake::WhenEnough(weight) => {
                 queues.awaited_weight = queues.awaited_weight.saturating_sub(weight);
                 queues.awaited_weight == 0
             }
-            Ring::Later(weight) => {
-                queues.left += weight;
-                // Under the lock, as `remind` wakes it from its lull.
-                !self.is_lulled.swap(true, Ordering::AcqRel) || queues.left >= LEFT_MAX
+            Wake::Deferred(weight) => {
+                queues.deferred_weight += weight;
+                // This must happen under the lock, because `flush` clears the flag under it.
+                !self.is_deferring.swap(true, Ordering::AcqRel)
+                    || queues.deferred_weight >= DEFERRED_MAX
             }
         };
-        if rings {
-            queues.left = 0;
+        if wakes {
+            queues.deferred_weight = 0;
         }
         drop(queues);
-        if rings {
-            self.ring();
+        if wakes {
+            self.wake();
         }
         Ok(())
     }
 
-    fn ring(&self) {
-        if !self.bell.rung.swap(true, Ordering::SeqCst) {
-            self.bell.actor.wake();
+    fn wake(&self) {
+        if !self.signal.is_set.swap(true, Ordering::SeqCst) {
+            self.signal.actor.wake();
         }
     }
 
@@ -312,9 +304,9 @@ impl<M, N> Mailbox<M, N> {
     }
 }
 
-impl Bell {
-    fn answered(&self) -> bool {
-        self.rung.swap(false, Ordering::SeqCst)
+impl Signal {
+    fn take(&self) -> bool {
+        self.is_set.swap(false, Ordering::SeqCst)
     }
 }
 

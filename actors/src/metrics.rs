@@ -1,5 +1,4 @@
-//! What the sale actors of a node count. Methods are verbs of the domain; labels come from closed
-//! sets, never from ids.
+//! Prometheus metrics of a node's sale actors. Labels come from fixed sets, never from IDs.
 
 use std::array;
 use std::time::Duration;
@@ -12,16 +11,16 @@ use proto::channel::v1::RejectionReason;
 
 use crate::size::Size;
 
-/// A round of a sale, in seconds: a command alone takes some tens of microseconds, and a sale whose rounds
-/// take a twentieth of a second lets everybody wait.
+/// Buckets for one pass over a sale's queue. A single command takes tens of microseconds, and 50 ms delays every
+/// caller.
 const ROUND_SECONDS: [f64; 6] = [0.000_02, 0.000_1, 0.000_5, 0.002_5, 0.01, 0.05];
-/// A look at a waiting room, in seconds; there is one every quarter of a second.
-const LOOK_SECONDS: [f64; 6] = [0.001, 0.005, 0.025, 0.1, 0.25, 1.0];
+/// Buckets for one admission tick, which runs every 250 ms.
+const ADMISSION_SECONDS: [f64; 6] = [0.001, 0.005, 0.025, 0.1, 0.25, 1.0];
 
-/// Reasons of rejections, by their durable numbers; 0 is none.
+/// Rejection reasons are indexed by their stored number. Index 0 means unspecified.
 const REASONS: usize = Rejection::NUMBERS.len() + 1;
 
-/// Static handles, made once from the node's registry.
+/// Metric handles, registered once per node.
 pub struct SaleMetrics {
     commands: IntCounter,
     done: IntCounter,
@@ -30,19 +29,18 @@ pub struct SaleMetrics {
     batches: IntCounter,
     batch_commands: Histogram,
     round_seconds: Histogram,
-    look_seconds: Histogram,
+    admission_seconds: Histogram,
     frozen: IntGauge,
-    resting: IntGauge,
+    archived: IntGauge,
     loads: IntCounter,
     rush: IntGauge,
     actors_failed: IntCounter,
-    /// In the sequence of `Size::ALL`.
-    by_size: [OfSize; 3],
+    /// In the order of `Size::ALL`.
+    by_size: [SizeCounters; 3],
 }
 
-/// Of events of one size.
-struct OfSize {
-    /// By number of the reason.
+/// The counters for events of one size class.
+struct SizeCounters {
     refusals: [IntCounter; REASONS],
     holds_placed: IntCounter,
     holds_split: IntCounter,
@@ -78,28 +76,17 @@ impl SaleMetrics {
              eight is sampled.",
             ROUND_SECONDS.to_vec(),
         )?;
-        let look_seconds = histogram(
+        let admission_seconds = histogram(
             "onsale_queue_look_seconds",
             "Time to admit waiting-room visitors, from reading the sale to logging the \
              decision, in seconds.",
-            LOOK_SECONDS.to_vec(),
+            ADMISSION_SECONDS.to_vec(),
         )?;
-        let frozen = IntGauge::new(
-            "onsale_sale_frozen",
-            "Sales frozen on this node after a panic.",
-        )?;
-        registry.register(Box::new(frozen.clone()))?;
-        let resting = IntGauge::new(
-            "onsale_sale_resting",
-            "Finished sales that this node has archived to disk and removed from memory.",
-        )?;
-        registry.register(Box::new(resting.clone()))?;
-        let rush = IntGauge::new(
-            "onsale_sale_rush",
-            "1 while this node prioritises selling and defers indexing and buyer \
-             statistics.",
-        )?;
-        registry.register(Box::new(rush.clone()))?;
+        let gauge = |name: &str, help: &str| -> Result<IntGauge, prometheus::Error> {
+            let gauge = IntGauge::new(name, help)?;
+            registry.register(Box::new(gauge.clone()))?;
+            Ok(gauge)
+        };
         Ok(SaleMetrics {
             commands: counter(
                 "onsale_sale_commands_total",
@@ -120,19 +107,28 @@ impl SaleMetrics {
             )?,
             batch_commands,
             round_seconds,
-            look_seconds,
-            frozen,
-            resting,
+            admission_seconds,
+            frozen: gauge(
+                "onsale_sale_frozen",
+                "Sales frozen on this node after a panic.",
+            )?,
+            archived: gauge(
+                "onsale_sale_resting",
+                "Finished sales that this node has archived to disk and removed from memory.",
+            )?,
             loads: counter(
                 "onsale_sale_loads_total",
                 "Loads of an archived sale from disk, for a read or a command.",
             )?,
-            rush,
+            rush: gauge(
+                "onsale_sale_rush",
+                "1 while this node prioritises selling and defers indexing and buyer statistics.",
+            )?,
             actors_failed: counter(
                 "onsale_sale_actors_failed_total",
                 "Sale and waiting-room actors that stopped because of an internal error.",
             )?,
-            by_size: BySize::new(registry)?.of_all(),
+            by_size: register_by_size(registry)?,
         })
     }
 
@@ -150,50 +146,50 @@ impl SaleMetrics {
         self.batch_commands.observe(commands as f64);
     }
 
-    pub(crate) fn observe_round(&self, took: Duration) {
-        self.round_seconds.observe(took.as_secs_f64());
+    pub(crate) fn observe_round(&self, elapsed: Duration) {
+        self.round_seconds.observe(elapsed.as_secs_f64());
     }
 
-    pub(crate) fn observe_look(&self, took: Duration) {
-        self.look_seconds.observe(took.as_secs_f64());
+    pub(crate) fn observe_admission(&self, elapsed: Duration) {
+        self.admission_seconds.observe(elapsed.as_secs_f64());
     }
 
     pub(crate) fn observe_refused_without_entry(&self, calls: usize) {
         self.refused_without_entry.inc_by(calls as u64);
     }
 
-    /// A caller of this node's sale is told no.
+    /// Counts a rejection that this node returned to a caller.
     pub(crate) fn observe_refusal(&self, size: Size, rejection: Rejection) {
-        let refusals = &self.of(size).refusals;
+        let refusals = &self.counters(size).refusals;
         if let Some(counter) = refusals.get(usize::from(rejection.about().number)) {
             counter.inc();
         }
     }
 
-    /// What a batch changed, on the leader.
+    /// Counts the changes of a batch. Only the leader calls this.
     pub(crate) fn observe_changes(&self, size: Size, changes: &[Change]) {
         let mut count = ChangeCount::default();
         for change in changes {
             count.add(&change.fact);
         }
-        let of_size = self.of(size);
-        for (counter, by) in [
-            (&of_size.holds_placed, count.holds_placed),
-            (&of_size.holds_split, count.holds_split),
-            (&of_size.holds_expired, count.holds_expired),
-            (&of_size.holds_released, count.holds_released),
-            (&of_size.orders_placed, count.orders_placed),
-            (&of_size.orders_cancelled, count.orders_cancelled),
-            (&of_size.seats_held, count.seats_held),
-            (&of_size.seats_sold, count.seats_sold),
+        let counters = self.counters(size);
+        for (counter, amount) in [
+            (&counters.holds_placed, count.holds_placed),
+            (&counters.holds_split, count.holds_split),
+            (&counters.holds_expired, count.holds_expired),
+            (&counters.holds_released, count.holds_released),
+            (&counters.orders_placed, count.orders_placed),
+            (&counters.orders_cancelled, count.orders_cancelled),
+            (&counters.seats_held, count.seats_held),
+            (&counters.seats_sold, count.seats_sold),
         ] {
-            if by > 0 {
-                counter.inc_by(by);
+            if amount > 0 {
+                counter.inc_by(amount);
             }
         }
     }
 
-    fn of(&self, size: Size) -> &OfSize {
+    fn counters(&self, size: Size) -> &SizeCounters {
         let [small, middle, large] = &self.by_size;
         match size {
             Size::Small => small,
@@ -210,12 +206,12 @@ impl SaleMetrics {
         self.frozen.inc();
     }
 
-    pub(crate) fn observe_released(&self) {
+    pub(crate) fn observe_unfrozen(&self) {
         self.frozen.dec();
     }
 
-    pub(crate) fn observe_resting(&self, more: i64) {
-        self.resting.add(more);
+    pub(crate) fn observe_archived(&self, delta: i64) {
+        self.archived.add(delta);
     }
 
     pub(crate) fn observe_load(&self) {
@@ -227,91 +223,69 @@ impl SaleMetrics {
     }
 }
 
-/// The metrics of which there is one for each size.
-struct BySize {
-    refusals: IntCounterVec,
-    holds_placed: IntCounterVec,
-    holds_split: IntCounterVec,
-    holds_expired: IntCounterVec,
-    holds_released: IntCounterVec,
-    orders_placed: IntCounterVec,
-    orders_cancelled: IntCounterVec,
-    seats_held: IntCounterVec,
-    seats_sold: IntCounterVec,
+fn register_by_size(registry: &Registry) -> Result<[SizeCounters; 3], prometheus::Error> {
+    let register = |name: &str, help: &str, labels: &[&str]| {
+        let counters = IntCounterVec::new(Opts::new(name, help), labels)?;
+        registry.register(Box::new(counters.clone()))?;
+        Result::<_, prometheus::Error>::Ok(counters)
+    };
+    let by_size = |name: &str, help: &str| register(name, help, &["size"]);
+    let refusals = register(
+        "onsale_sale_refusals_total",
+        "Calls rejected by sales this node leads, by the reason reported to callers.",
+        &["size", "reason"],
+    )?;
+    let holds_placed = by_size(
+        "onsale_sale_holds_placed_total",
+        "Holds placed in sales this node leads.",
+    )?;
+    let holds_split = by_size(
+        "onsale_sale_holds_split_total",
+        "Holds whose seats are not all side by side, in sales this node leads.",
+    )?;
+    let holds_expired = by_size(
+        "onsale_sale_holds_expired_total",
+        "Holds that expired unpaid, in sales this node leads.",
+    )?;
+    let holds_released = by_size(
+        "onsale_sale_holds_released_total",
+        "Holds released by buyers, in sales this node leads.",
+    )?;
+    let orders_placed = by_size(
+        "onsale_sale_orders_placed_total",
+        "Orders placed in sales this node leads.",
+    )?;
+    let orders_cancelled = by_size(
+        "onsale_sale_orders_cancelled_total",
+        "Orders cancelled in sales this node leads.",
+    )?;
+    let seats_held = by_size(
+        "onsale_sale_seats_held_total",
+        "Seats held in sales this node leads.",
+    )?;
+    let seats_sold = by_size(
+        "onsale_sale_seats_sold_total",
+        "Seats ordered in sales this node leads.",
+    )?;
+    Ok(Size::ALL.map(|size| {
+        let labelled = |counters: &IntCounterVec| counters.with_label_values(&[size.name()]);
+        SizeCounters {
+            refusals: array::from_fn(|number| {
+                refusals.with_label_values(&[size.name(), reason_label(number).as_str()])
+            }),
+            holds_placed: labelled(&holds_placed),
+            holds_split: labelled(&holds_split),
+            holds_expired: labelled(&holds_expired),
+            holds_released: labelled(&holds_released),
+            orders_placed: labelled(&orders_placed),
+            orders_cancelled: labelled(&orders_cancelled),
+            seats_held: labelled(&seats_held),
+            seats_sold: labelled(&seats_sold),
+        }
+    }))
 }
 
-impl BySize {
-    fn new(registry: &Registry) -> Result<BySize, prometheus::Error> {
-        let counters = |name: &str, help: &str, labels: &[&str]| {
-            let counters = IntCounterVec::new(Opts::new(name, help), labels)?;
-            registry.register(Box::new(counters.clone()))?;
-            Result::<_, prometheus::Error>::Ok(counters)
-        };
-        let of_size = |name: &str, help: &str| counters(name, help, &["size"]);
-        Ok(BySize {
-            refusals: counters(
-                "onsale_sale_refusals_total",
-                "Calls rejected by sales this node leads, by the reason reported to callers.",
-                &["size", "reason"],
-            )?,
-            holds_placed: of_size(
-                "onsale_sale_holds_placed_total",
-                "Holds placed in sales this node leads.",
-            )?,
-            holds_split: of_size(
-                "onsale_sale_holds_split_total",
-                "Holds whose seats are not all side by side, in sales this node leads.",
-            )?,
-            holds_expired: of_size(
-                "onsale_sale_holds_expired_total",
-                "Holds that expired unpaid, in sales this node leads.",
-            )?,
-            holds_released: of_size(
-                "onsale_sale_holds_released_total",
-                "Holds released by buyers, in sales this node leads.",
-            )?,
-            orders_placed: of_size(
-                "onsale_sale_orders_placed_total",
-                "Orders placed in sales this node leads.",
-            )?,
-            orders_cancelled: of_size(
-                "onsale_sale_orders_cancelled_total",
-                "Orders cancelled in sales this node leads.",
-            )?,
-            seats_held: of_size(
-                "onsale_sale_seats_held_total",
-                "Seats held in sales this node leads.",
-            )?,
-            seats_sold: of_size(
-                "onsale_sale_seats_sold_total",
-                "Seats ordered in sales this node leads.",
-            )?,
-        })
-    }
-
-    fn of_all(&self) -> [OfSize; 3] {
-        Size::ALL.map(|size| {
-            let of = |counters: &IntCounterVec| counters.with_label_values(&[size.name()]);
-            OfSize {
-                refusals: array::from_fn(|number| {
-                    let reason = reason_label(number);
-                    self.refusals
-                        .with_label_values(&[size.name(), reason.as_str()])
-                }),
-                holds_placed: of(&self.holds_placed),
-                holds_split: of(&self.holds_split),
-                holds_expired: of(&self.holds_expired),
-                holds_released: of(&self.holds_released),
-                orders_placed: of(&self.orders_placed),
-                orders_cancelled: of(&self.orders_cancelled),
-                seats_held: of(&self.seats_held),
-                seats_sold: of(&self.seats_sold),
-            }
-        })
-    }
-}
-
-/// `sold_out` of `REJECTION_REASON_SOLD_OUT`.
+/// Returns a label such as `sold_out` for the number of `REJECTION_REASON_SOLD_OUT`.
 fn reason_label(number: usize) -> String {
     let reason = i32::try_from(number)
         .ok()
@@ -322,7 +296,7 @@ fn reason_label(number: usize) -> String {
     name.to_ascii_lowercase()
 }
 
-/// Outcomes of one batch, counted before they are told to the shared counters.
+/// The outcomes of one batch, summed locally before they are added to the shared counters.
 #[derive(Default)]
 pub(crate) struct OutcomeCount {
     pub done: u64,
@@ -338,10 +312,10 @@ impl OutcomeCount {
     }
 }
 
-/// Changes of one batch, likewise.
+/// The changes of one batch, summed locally before they are added to the shared counters.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct ChangeCount {
-    /// Of the hold that is being told: its seats are told run by run, before it is.
+    /// The seat runs of the current hold. Each is reported as a change before `HoldPlaced` itself.
     runs: u64,
     holds_placed: u64,
     holds_split: u64,
@@ -389,7 +363,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_reason_that_callers_are_told_has_its_own_label() {
+    fn every_rejection_reason_has_a_unique_label() {
         let labels: BTreeSet<String> = (0..REASONS).map(reason_label).collect();
         assert_eq!(labels.len(), REASONS);
         assert!(labels.contains("sold_out") && labels.contains("room_closed"));
@@ -398,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_is_counted_once() {
+    fn each_change_is_counted_once() {
         let registry = Registry::new();
         let metrics = SaleMetrics::new(&registry).expect("registers");
         let fact = |fact| Change {

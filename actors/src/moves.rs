@@ -1,4 +1,7 @@
-//! Moves a sale to another group while it sells.
+//! Moves a sale to another Raft group while it keeps selling.
+//!
+//! The source sends the target an image of the sale, and then its *tail*: the commands applied since. Finally it
+//! *fences* the sale, which stops its writes, and sends the rest. The moves of a sale are numbered from 1.
 //!
 //! ```text
 //!   map      copying ─────────────────────────────── committed ──────────────── no move
@@ -7,11 +10,11 @@
 //!                                                  └──── pause ────┘
 //! ```
 //!
-//! The change of the map to `committed` commits the move; one to `undone` in its place has the fence lifted. The leader of
-//! the source takes a move up to there (`carry`). Everything else is done by whoever leads a group, from what the group has
-//! and what the map says (`reconcile`), so it makes no difference who has crashed.
+//! The move takes effect when the cluster map changes to `committed`. If it changes to `undone` instead, the fence is
+//! lifted. The source's leader drives the move up to that point (`driver`). Each group's leader derives all other steps
+//! from the group's state and the map (`reconcile`), so any node may crash at any time.
 
-mod carry;
+mod driver;
 mod reconcile;
 mod relist;
 mod step;
@@ -37,13 +40,13 @@ use crate::Sales;
 pub use crate::compat::in_moves::*;
 pub use relist::RelistFailure;
 
-/// The way to the cluster map and to the leader of any group.
+/// Access to the cluster map and to the leader of any group.
 #[async_trait]
 pub trait ClusterAccess: Send + Sync {
     /// Returns this node's copy of the map, which may be behind.
     fn map(&self) -> Arc<Map>;
 
-    /// Returns a map that has the change.
+    /// Commits a change, and returns a map that includes it.
     async fn change_map(&self, change: Change) -> Result<Arc<Map>, MapFailure>;
 
     /// Calls `Sales::take_step` at the group's leader, once.
@@ -54,21 +57,22 @@ pub trait ClusterAccess: Send + Sync {
         step: MoveStep,
     ) -> Option<TakeStepResponse>;
 
-    /// Returns the most bytes of one proposal.
+    /// Returns the maximum size of a proposal.
     fn entry_bytes_max(&self) -> usize;
 }
 
-/// Makes a sale's new state from the one at its fence, or says why the move is to be undone.
+/// Builds a sale's new state from its state at the fence. An error rolls the move back.
 pub type Rewrite = Box<dyn FnOnce(&SaleImage) -> Result<Sale, String> + Send>;
 
-/// A move that is committed.
+/// Statistics of a committed move.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moved {
     pub from: GroupId,
-    /// From proposing the fence until the target decided; `None`: it has not said so yet.
+    /// The time from proposing the fence until the target accepted commands, or `None` if it has not confirmed that
+    /// yet.
     pub pause: Option<Duration>,
     pub copied_bytes: u64,
-    /// Those of them that were sent in the pause.
+    /// The part of `copied_bytes` that was sent during the pause.
     pub paused_bytes: u64,
 }
 
@@ -78,44 +82,43 @@ pub enum MoveFailure {
     UnknownSale,
     #[error("this node does not lead the event's group")]
     NotLeader(GroupId),
-    /// Nothing was begun.
+    /// The move was not started.
     #[error("{0}")]
     Refused(String),
-    /// The move was begun and will never be committed.
+    /// The move was started but will never be committed.
     #[error("the move was rolled back, and the event stays in its group: {0}")]
     Undone(String),
     #[error(transparent)]
     Map(MapFailure),
 }
 
-/// The moves of the groups that this node leads.
+/// Runs the moves of the groups that this node leads.
 pub struct Mover {
     sales: Arc<Sales>,
-    road: Arc<dyn ClusterAccess>,
+    cluster: Arc<dyn ClusterAccess>,
     /// The copies that a task of this node is working on.
     busy: Mutex<BTreeSet<(GroupId, SaleId)>>,
 }
 
-/// The time for one answer of a group's leader. It may have to build a large sale first.
-const STEP_LIMIT: Duration = Duration::from_secs(10);
-/// The pause before a step is tried again.
-const STEP_PAUSE: Duration = Duration::from_millis(20);
+/// How long to wait for a group's leader, which may have to rebuild a large sale first.
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 impl Mover {
-    /// Looks after the moves of this node's groups until it is dropped.
-    pub fn start(sales: Arc<Sales>, road: Arc<dyn ClusterAccess>) -> Arc<Mover> {
+    /// Starts reconciling the moves of this node's groups, until the `Mover` is dropped.
+    pub fn start(sales: Arc<Sales>, cluster: Arc<dyn ClusterAccess>) -> Arc<Mover> {
         let mover = Arc::new(Mover {
             sales,
-            road,
+            cluster,
             busy: Mutex::default(),
         });
-        tokio::spawn(reconcile::look_out(Arc::downgrade(&mover)));
+        tokio::spawn(reconcile::run(Arc::downgrade(&mover)));
         mover
     }
 
-    fn take_turn(self: &Arc<Self>, group: GroupId, sale: SaleId) -> Option<Turn> {
+    fn try_lock(self: &Arc<Self>, group: GroupId, sale: SaleId) -> Option<MoveGuard> {
         let mut busy = self.busy.lock().unwrap_or_else(PoisonError::into_inner);
-        busy.insert((group, sale)).then(|| Turn {
+        busy.insert((group, sale)).then(|| MoveGuard {
             mover: Arc::clone(self),
             group,
             sale,
@@ -123,14 +126,14 @@ impl Mover {
     }
 }
 
-/// The right of one task of this node to work on one group's copy of a sale.
-struct Turn {
+/// Gives one task on this node exclusive access to one group's copy of a sale.
+struct MoveGuard {
     mover: Arc<Mover>,
     group: GroupId,
     sale: SaleId,
 }
 
-impl Drop for Turn {
+impl Drop for MoveGuard {
     fn drop(&mut self) {
         let busy = self.mover.busy.lock();
         let mut busy = busy.unwrap_or_else(PoisonError::into_inner);
@@ -138,36 +141,34 @@ impl Drop for Turn {
     }
 }
 
-impl Turn {
+impl MoveGuard {
     /// Returns the map with everything that was committed before the call.
-    async fn present_map(&self) -> Result<Arc<Map>, MapFailure> {
-        let nothing = Change::ExtendTrail(ExtendTrail::default());
-        self.mover.road.change_map(nothing).await
+    async fn latest_map(&self) -> Result<Arc<Map>, MapFailure> {
+        let no_op = Change::ExtendTrail(ExtendTrail::default());
+        self.mover.cluster.change_map(no_op).await
     }
 
-    /// Takes a step in the own group, if this node leads it.
-    async fn step_here(&self, number: u32, step: Step) -> Option<TakeStepResponse> {
+    /// Proposes a step in the guard's own group. Returns `None` unless this node leads it.
+    async fn local_step(&self, number: u32, step: Step) -> Option<TakeStepResponse> {
         let step = MoveStep {
             number,
             step: Some(step),
         };
-        self.mover
-            .sales
-            .take_step(self.group, self.sale, step)
-            .await
+        let sales = &self.mover.sales;
+        sales.take_step(self.group, self.sale, step).await
     }
 
-    /// Takes a step in another group. It is repeated until that answers, so the caller sets a limit.
-    async fn step_at(&self, group: GroupId, number: u32, step: Step) -> TakeStepResponse {
+    /// Proposes a step in another group. It retries until that group responds, so the caller must set a timeout.
+    async fn remote_step(&self, group: GroupId, number: u32, step: Step) -> TakeStepResponse {
         let step = MoveStep {
             number,
             step: Some(step),
         };
         loop {
-            let taken = self.mover.road.take_step(group, self.sale, step.clone());
-            match timeout(STEP_LIMIT, taken).await {
-                Ok(Some(told)) => return told,
-                Ok(None) | Err(_) => sleep(STEP_PAUSE).await,
+            let request = self.mover.cluster.take_step(group, self.sale, step.clone());
+            match timeout(STEP_TIMEOUT, request).await {
+                Ok(Some(response)) => return response,
+                Ok(None) | Err(_) => sleep(RETRY_DELAY).await,
             }
         }
     }

@@ -26,18 +26,19 @@ pub trait Destinations: Send + Sync {
     async fn deliver(&self, sale: &SaleHandle, from: Position) -> Round;
 }
 
+/// The result of one delivery attempt.
 #[derive(Debug, Default)]
 pub struct Round {
     /// The commands that record what was delivered.
     pub records: Vec<Service>,
-    /// Set if the destination failed: the least time that it asked to be left alone.
+    /// Set if the destination failed, to the minimum retry delay that it requested.
     pub failed: Option<Duration>,
 }
 
-/// Told once, when the node has started.
-pub(crate) type Known = Arc<OnceLock<Arc<dyn Destinations>>>;
+/// Set once, when the node has started.
+pub(crate) type DestinationsSlot = Arc<OnceLock<Arc<dyn Destinations>>>;
 
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const BACK_OFF_MAX: Duration = Duration::from_secs(300);
 
 /// Proposes a command as the sale's leader, and returns whether it was decided.
@@ -45,64 +46,66 @@ pub async fn record(sale: &SaleHandle, command: Command<'static>) -> bool {
     crate::payment_worker::record(sale, command).await
 }
 
-/// Runs until the sale has no errands, or this replica does not lead it.
-pub(crate) async fn run(sale: SaleHandle, post: Known) {
-    let mut lanes: BTreeMap<String, JoinHandle<()>> = BTreeMap::new();
+/// Runs until the sale has nothing to deliver or sweep, or this replica no longer leads it.
+pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot) {
+    let mut tasks: BTreeMap<String, JoinHandle<()>> = BTreeMap::new();
     loop {
-        let look = sale.read_led(|sale, now_ms| {
-            let due = sale.post_due().map(|position| position.destination.clone());
-            (
-                sale.has_errands(),
-                sale.is_sweep_due(now_ms),
-                due.collect::<Vec<_>>(),
-            )
+        let read = sale.read_as_leader(|sale, now_ms| {
+            let due = sale
+                .pending_destinations()
+                .map(|position| position.destination.clone());
+            let due: Vec<_> = due.collect();
+            (sale.has_background_work(), sale.is_sweep_due(now_ms), due)
         });
-        let Ok(Some((true, is_sweep_due, destinations))) = look.await else {
+        let Ok(Some((true, is_sweep_due, names))) = read.await else {
             break;
         };
-        lanes.retain(|_, lane| !lane.is_finished());
-        if let Some(post) = post.get() {
-            for name in destinations {
-                let begin = |name: &String| {
-                    tokio::spawn(follow(sale.clone(), Arc::clone(post), name.clone()))
+        tasks.retain(|_, task| !task.is_finished());
+        if let Some(destinations) = destinations.get() {
+            for name in names {
+                let spawn = |name: &String| {
+                    tokio::spawn(drain(sale.clone(), Arc::clone(destinations), name.clone()))
                 };
-                lanes.entry(name).or_insert_with_key(begin);
+                tasks.entry(name).or_insert_with_key(spawn);
             }
         }
         if !(is_sweep_due && record(&sale, Service::SweepOrders.into()).await) {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
-    lanes.values().for_each(JoinHandle::abort);
-    sale.shared.leader_tasks.end(LeaderTask::Errands);
+    tasks.values().for_each(JoinHandle::abort);
+    sale.shared.leader_tasks.mark_stopped(LeaderTask::Errands);
 }
 
-/// Takes one destination through all news. It waits twice as long after each failure, and never gives up.
-async fn follow(sale: SaleHandle, post: Arc<dyn Destinations>, name: String) {
-    let mut back_off = LOOK_EVERY;
+/// Delivers all pending notifications to one destination, retrying indefinitely with exponential backoff.
+async fn drain(sale: SaleHandle, destinations: Arc<dyn Destinations>, name: String) {
+    let mut back_off = POLL_INTERVAL;
     loop {
         let name = name.clone();
-        let look = sale
-            .read_led(move |sale, _| sale.post_due().find(|due| due.destination == name).cloned());
-        let Ok(Some(Some(position))) = look.await else {
+        let read = sale.read_as_leader(move |sale, _| {
+            sale.pending_destinations()
+                .find(|due| due.destination == name)
+                .cloned()
+        });
+        let Ok(Some(Some(position))) = read.await else {
             return;
         };
         let Round {
             records,
             mut failed,
-        } = post.deliver(&sale, position).await;
+        } = destinations.deliver(&sale, position).await;
         for service in records {
             if !record(&sale, service.into()).await {
                 failed.get_or_insert_default();
                 break;
             }
-            back_off = LOOK_EVERY;
+            back_off = POLL_INTERVAL;
         }
-        if let Some(asked) = failed {
-            sleep(back_off.max(asked)).await;
+        if let Some(retry_after) = failed {
+            sleep(back_off.max(retry_after)).await;
             back_off = BACK_OFF_MAX.min(2 * back_off);
         } else {
-            back_off = LOOK_EVERY;
+            back_off = POLL_INTERVAL;
         }
     }
 }

@@ -15,7 +15,7 @@ use async_trait::async_trait;
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use domain::price::Word;
-use domain::sale::Due;
+use domain::sale::PaymentTask;
 use domain::{Money, Sale};
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
@@ -32,8 +32,14 @@ use crate::sale::SaleHandle;
 /// The payment providers that a node is configured with.
 #[async_trait]
 pub trait Providers: Send + Sync {
-    /// Does what is due and returns what the sale has to record; `None`: the provider does not answer.
-    async fn settle(&self, sale: SaleId, due: &Due, terms: Terms) -> Option<Vec<Command<'static>>>;
+    /// Makes a pending request. Returns the commands that record its result, or `None` if the provider does not
+    /// respond.
+    async fn settle(
+        &self,
+        sale: SaleId,
+        due: &PaymentTask,
+        terms: Terms,
+    ) -> Option<Vec<Command<'static>>>;
 
     /// Returns whether any provider of this sale has a rate limit.
     fn has_limits(&self, _sale: SaleId) -> bool {
@@ -52,10 +58,10 @@ pub trait Providers: Send + Sync {
     }
 }
 
-/// The facts by which a provider finds a payment again.
+/// The details with which a provider can look up a payment.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Terms {
-    /// The price; for a refund, the money that its charge took.
+    /// The price or, for a refund, the amount of the original charge.
     pub money: Money,
     /// The log time at which the payment was started, Unix milliseconds.
     pub started_ms: u64,
@@ -64,17 +70,18 @@ pub struct Terms {
 }
 
 impl Terms {
-    fn of(sale: &Sale, due: &Due) -> Terms {
+    fn new(sale: &Sale, due: &PaymentTask) -> Terms {
         let Some(payment) = sale.payment(due.order()) else {
             return Terms::default();
         };
         let refunded = payment.charges.iter().find(|charge| {
-            matches!(due, Due::Refund { reference, provider, .. }
+            matches!(due, PaymentTask::Refund { reference, provider, .. }
                 if *reference == charge.reference && *provider == payment.taker(charge))
         });
         let mut parts = refunded.into_iter().flat_map(|charge| charge.parts());
-        let part =
-            parts.find(|part| matches!(due, Due::Refund { number, .. } if *number == part.number));
+        let part = parts.find(
+            |part| matches!(due, PaymentTask::Refund { number, .. } if *number == part.number),
+        );
         Terms {
             money: refunded.map_or(payment.money, |charge| charge.money),
             started_ms: payment.asked_at_ms,
@@ -83,40 +90,40 @@ impl Terms {
     }
 }
 
-/// Told once, when the node has started.
-pub(crate) type Known = Arc<OnceLock<Arc<dyn Providers>>>;
+/// Set once, when the node has started.
+pub(crate) type ProvidersSlot = Arc<OnceLock<Arc<dyn Providers>>>;
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// A provider tells of most payments by itself, long before this.
-const ASK_AFTER_MS: u64 = 10_000;
+const REFILL_INTERVAL: Duration = Duration::from_secs(1);
+/// The age at which a payment is first polled. Most webhooks arrive long before.
+const POLL_AFTER_MS: u64 = 10_000;
 /// The steps that run at once in one lane.
-const TOGETHER: usize = 32;
-/// What a provider said is told to the sale within this, or asked for again.
-const RECORD_LIMIT: Duration = Duration::from_secs(5);
+const CONCURRENCY: usize = 32;
+/// If a provider's response is not recorded within this time, the request is repeated.
+const RECORD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// One step for one order. It is never empty.
-type Job = Vec<(Terms, Due)>;
+type Job = Vec<(Terms, PaymentTask)>;
 
 #[derive(Default)]
 struct Lane {
-    /// Every look replaces the queue, so a step that is no longer due does not start.
+    /// Every refill replaces the queue, so a step that is no longer due does not start.
     queue: VecDeque<Job>,
     running: usize,
-    /// The steps that went unanswered since the last look or answer.
+    /// The number of steps that got no response since the last refill or success.
     failures: usize,
 }
 
 /// Runs until nothing is due, or this replica no longer leads.
-pub(crate) async fn run(sale: SaleHandle, providers: Known) {
+pub(crate) async fn run(sale: SaleHandle, providers: ProvidersSlot) {
     let (mut schedule, mut lanes) = (Schedule::default(), BTreeMap::new());
     let mut running = FuturesUnordered::new();
-    while let Some((updated, level)) = look(&sale, schedule, &mut lanes).await {
+    while let Some((updated, level)) = refill(&sale, schedule, &mut lanes).await {
         schedule = updated;
-        let next_look = Instant::now() + LOOK_EVERY;
+        let next_refill = Instant::now() + REFILL_INTERVAL;
         loop {
             for (name, lane) in &mut lanes {
-                // A failure keeps its place until the next look, which slows the calls to a provider that is down.
-                while lane.running + lane.failures < TOGETHER
+                // A failure occupies its slot until the next refill, which throttles calls to a provider that is down.
+                while lane.running + lane.failures < CONCURRENCY
                     && let Some(job) = lane.queue.pop_front()
                 {
                     let (name, key) = (name.clone(), schedule::key(&job[0].1));
@@ -124,13 +131,13 @@ pub(crate) async fn run(sale: SaleHandle, providers: Known) {
                     lane.running += 1;
                     let task =
                         tokio::spawn(settle(sale.clone(), Arc::clone(&providers), job, level));
-                    running.push(task.map(move |ended| (name, key, ended.unwrap_or(false))));
+                    running.push(task.map(move |result| (name, key, result.unwrap_or(false))));
                 }
             }
             let (name, key, is_answered) = tokio::select! {
                 biased;
-                () = sleep_until(next_look) => break,
-                Some(ended) = running.next() => ended,
+                () = sleep_until(next_refill) => break,
+                Some(result) = running.next() => result,
             };
             schedule.end(key, is_answered, Instant::now());
             let lane = lanes.entry(name).or_default();
@@ -138,27 +145,27 @@ pub(crate) async fn run(sale: SaleHandle, providers: Known) {
             lane.failures = if is_answered { 0 } else { lane.failures + 1 };
         }
     }
-    sale.shared.leader_tasks.end(LeaderTask::Payments);
+    sale.shared.leader_tasks.mark_stopped(LeaderTask::Payments);
 }
 
 /// Fills the lanes with what is due. Returns the schedule and the sale's log level, or `None` if there is nothing to wait for.
-async fn look(
+async fn refill(
     sale: &SaleHandle,
     mut schedule: Schedule,
     lanes: &mut BTreeMap<LaneName, Lane>,
 ) -> Option<(Schedule, u32)> {
     let now = Instant::now();
-    let read = sale.read_led(move |sale, now_ms| {
-        let before_ms = now_ms.saturating_sub(ASK_AFTER_MS);
-        let free = sale.payments_due(before_ms, usize::MAX, |order, step| {
-            schedule.is_free((order, step), now)
+    let read = sale.read_as_leader(move |sale, now_ms| {
+        let before_ms = now_ms.saturating_sub(POLL_AFTER_MS);
+        let ready = sale.payments_due(before_ms, usize::MAX, |order, step| {
+            schedule.is_ready((order, step), now)
         });
-        let job = |step: &[Due]| -> Job {
+        let job = |step: &[PaymentTask]| -> Job {
             step.iter()
-                .map(|due| (Terms::of(sale, due), due.clone()))
+                .map(|due| (Terms::new(sale, due), due.clone()))
                 .collect()
         };
-        let queues = schedule.queues(&free, now).into_iter();
+        let queues = schedule.queues(&ready, now).into_iter();
         let queues: Vec<(LaneName, VecDeque<Job>)> = queues
             .map(|(name, steps)| (name, steps.into_iter().map(job).collect()))
             .collect();
@@ -177,14 +184,14 @@ async fn look(
 }
 
 /// Returns whether the provider answered every request.
-async fn settle(sale: SaleHandle, providers: Known, job: Job, level: u32) -> bool {
+async fn settle(sale: SaleHandle, providers: ProvidersSlot, job: Job, level: u32) -> bool {
     let Some(providers) = providers.get() else {
         return false;
     };
     let sale = &sale;
     let settled = job.into_iter().map(|(terms, due)| async move {
         for command in providers.settle(sale.id(), &due, terms).await? {
-            // The last one may close the payment: then nobody asks again.
+            // Stop at a failure. A later command may close the payment, and then this one would never be retried.
             if command.level() <= level && !record(sale, command).await {
                 break;
             }
@@ -194,7 +201,7 @@ async fn settle(sale: SaleHandle, providers: Known, job: Job, level: u32) -> boo
     join_all(settled).await.iter().all(Option::is_some)
 }
 
-/// Returns whether the sale has decided it. What is not recorded is asked for again.
+/// Proposes a command, and returns whether it was applied or rejected. If not, the work stays pending.
 pub(crate) async fn record(sale: &SaleHandle, command: Command<'static>) -> bool {
     record_with_key(sale, IdempotencyKey(0), command).await
 }
@@ -216,11 +223,11 @@ pub async fn record_with_key(
     if record::encode(&request, &mut records).is_err() {
         return false;
     }
-    let latest = Instant::now() + RECORD_LIMIT;
-    let (call, decided) = Calls::one(records.into(), latest);
+    let deadline = Instant::now() + RECORD_TIMEOUT;
+    let (call, reply) = Calls::one(records.into(), deadline);
     sale.submit(call).is_ok()
         && matches!(
-            decided.by(latest).await,
+            reply.by(deadline).await,
             Answer::Done { .. } | Answer::Rejected { .. }
         )
 }

@@ -1,6 +1,6 @@
-//! Recognises a rush: a time in which this node's sales change so fast that all other work should wait.
+//! Detects a *rush*: a period in which this node's sales change so fast that background work should wait.
 //!
-//! The index and the learning of buyers' habits ask. Their changes wait in the feed meanwhile, as far as it has room.
+//! Indexing and buyer statistics pause during a rush. Their input waits in the feed, up to its capacity.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -11,15 +11,14 @@ use tokio::time::{Duration, Instant};
 const CHANGES_PER_S: u128 = 80_000;
 /// The shortest time over which a rate is computed. Over no time, a single change would exceed any rate.
 const WINDOW_MIN: Duration = Duration::from_millis(100);
-/// The calm that ends a rush.
-const CALM: Duration = Duration::from_secs(1);
-/// The longest that other work waits. A load that lasts longer is the node's ordinary one.
-const LONGEST: Duration = Duration::from_secs(60);
+/// A rush ends after this long below the threshold.
+const COOLDOWN: Duration = Duration::from_secs(1);
+/// The maximum length of a rush. A load that lasts longer is treated as normal.
+const DURATION_MAX: Duration = Duration::from_secs(60);
+/// The quiet time after which `DURATION_MAX` starts counting again, so that bursts cannot starve background work.
+const RESET_AFTER: Duration = Duration::from_secs(10);
 
-/// The calm after which `LONGEST` counts from the start again, so that bursts cannot starve other work.
-const RESPITE: Duration = Duration::from_secs(10);
-
-/// The state of one node. Cheap to clone.
+/// A shared handle to a node's rush state.
 #[derive(Clone, Default)]
 pub struct Rush(Arc<Shared>);
 
@@ -39,34 +38,34 @@ impl Rush {
     }
 }
 
-/// Begins and ends rushes by what was counted between two looks.
-pub(crate) struct Lookout {
+/// Starts and ends rushes, based on the number of changes between two samples.
+pub(crate) struct RushDetector {
     rush: Rush,
-    looked: Instant,
-    /// The first and the last look that found the present rush.
-    seen: Option<(Instant, Instant)>,
+    sampled_at: Instant,
+    /// The times of the current rush's first and last samples above the threshold.
+    period: Option<(Instant, Instant)>,
 }
 
-impl Lookout {
-    pub(crate) fn new(rush: Rush, now: Instant) -> Lookout {
-        Lookout {
+impl RushDetector {
+    pub(crate) fn new(rush: Rush, now: Instant) -> RushDetector {
+        RushDetector {
             rush,
-            looked: now,
-            seen: None,
+            sampled_at: now,
+            period: None,
         }
     }
 
     /// Returns whether there is a rush now.
-    pub(crate) fn look(&mut self, now: Instant) -> bool {
+    pub(crate) fn sample(&mut self, now: Instant) -> bool {
         let changes = u128::from(self.rush.0.changes.swap(0, Ordering::Relaxed));
-        let passed = now - std::mem::replace(&mut self.looked, now);
-        if changes * 1000 > CHANGES_PER_S * passed.max(WINDOW_MIN).as_millis() {
-            self.seen = Some((self.seen.map_or(now, |(first, _)| first), now));
+        let elapsed = now - std::mem::replace(&mut self.sampled_at, now);
+        if changes * 1000 > CHANGES_PER_S * elapsed.max(WINDOW_MIN).as_millis() {
+            self.period = Some((self.period.map_or(now, |(first, _)| first), now));
         }
-        self.seen = self.seen.filter(|(_, last)| now - *last < RESPITE);
+        self.period = self.period.filter(|(_, last)| now - *last < RESET_AFTER);
         let is_on = self
-            .seen
-            .is_some_and(|(first, last)| now - first < LONGEST && now - last < CALM);
+            .period
+            .is_some_and(|(first, last)| now - first < DURATION_MAX && now - last < COOLDOWN);
         self.rush.0.is_on.store(is_on, Ordering::Relaxed);
         is_on
     }
@@ -77,24 +76,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_few_changes_at_startup_are_no_rush() {
+    fn few_changes_at_startup_do_not_start_a_rush() {
         for micros in [0, 900, 2_000] {
             let (rush, now) = (Rush::default(), Instant::now());
-            let mut lookout = Lookout::new(rush.clone(), now);
+            let mut detector = RushDetector::new(rush.clone(), now);
             rush.count(500);
-            assert!(!lookout.look(now + Duration::from_micros(micros)));
+            assert!(!detector.sample(now + Duration::from_micros(micros)));
         }
     }
 
     #[test]
-    fn a_rush_ends_with_calm_or_after_a_minute() {
+    fn rush_ends_after_cooldown_or_one_minute() {
         let (rush, mut now) = (Rush::default(), Instant::now());
-        let mut lookout = Lookout::new(rush.clone(), now);
+        let mut detector = RushDetector::new(rush.clone(), now);
         let mut after = |tenths: u32, changes: usize| {
             for _ in 0..tenths {
                 now += Duration::from_millis(100);
                 rush.count(changes);
-                lookout.look(now);
+                detector.sample(now);
             }
             rush.is_on()
         };
@@ -106,7 +105,7 @@ mod tests {
         assert!(after(600, 9_000));
         assert!(!after(1, 9_000));
         assert!(!after(20, 0));
-        assert!(!after(1, 9_000), "a short calm is no respite");
+        assert!(!after(1, 9_000), "a short pause does not reset the limit");
         assert!(!after(100, 0));
         assert!(after(1, 9_000));
     }

@@ -1,32 +1,32 @@
-//! A sale actor: the handle outside, the actor inside.
+//! The actor that owns one sale.
 //!
-//! The handle is cheap to clone and all anybody sees. Inside, `owner` is the state and what it
-//! does with each message; `actor` is the ractor shell around it.
+//! Other code uses only the cloneable [`SaleHandle`]. `owner` holds the state and handles messages, and `actor` runs it
+//! under ractor. A command passes through `collect` (batching), `in_flight` (replication), `apply` and `responder`.
 
 mod active;
 mod actor;
-mod ahead;
-mod answering;
 mod apply;
 mod archive;
 mod change_log;
 mod collect;
 mod fence;
+mod future_keys;
 mod handle;
 mod in_flight;
 mod journal;
+mod load_meter;
 mod message;
 mod owner;
+mod prefetch;
 mod probe;
 mod reads;
 mod refuse;
+mod responder;
 mod stats;
 mod tail;
 mod time;
-mod turnstile;
 mod view;
 mod waiting_room;
-mod warm;
 
 #[doc(hidden)]
 pub use crate::compat::in_sale::*;
@@ -37,12 +37,15 @@ pub(crate) use archive::ArchivedSale;
 pub use change_log::{ChangeFeed, WatchFailure, WatchedChange};
 pub use handle::{ReadFailure, SaleHandle};
 pub(crate) use journal::{Body, Frozen, JournalEntry};
+pub use load_meter::LoadSample;
 pub(crate) use message::{Creation, Delivery, DeliveryBody, SalePart};
 pub(crate) use owner::SaleContext;
 pub use stats::StatsReading;
-pub(crate) use tail::{Head, Stretch};
-pub use turnstile::Passed;
+pub(crate) use tail::{TailChunk, TailStart};
 pub use view::{
     Bookings, Exported, FreezeState, Remarks, SaleStats, SeatsView, SectionSeats, Summary,
 };
-pub use waiting_room::{Places, Proof, Published, RoomLook, RoomReport, RoomView};
+pub use waiting_room::{Places, Proof, Published, RoomReport, RoomSample, RoomView};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{LoadSample as Passed, RoomSample as RoomLook};

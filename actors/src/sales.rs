@@ -1,10 +1,10 @@
-//! All sales of a node: who is here, their groups' machines, their supervisor, their ticks.
+//! All sales on a node: their registry, their groups' state machines, their supervisor and the timer that ticks them.
 
 mod arrival;
-mod here;
+mod deleted;
 pub(crate) mod level;
 mod machine;
-mod retired;
+mod registry;
 mod snapshot;
 mod supervisor;
 
@@ -15,8 +15,7 @@ use bytes::Bytes;
 use cluster::components::Lanes;
 use cluster::group::{Group, ProposeReply, Proposed};
 use cluster::level::Level;
-use cluster::machine::Machine;
-use cluster::machine::Machines;
+use cluster::machine::{Machine, Machines};
 use cluster::types::GroupId;
 use domain::ids::SaleId;
 use domain::rules::SaleRules;
@@ -38,32 +37,31 @@ use crate::feed::{FeedItem, FeedSender, Missed};
 use crate::leader_task::LeaderTasks;
 use crate::metrics::SaleMetrics;
 use crate::payment_worker::Providers;
-use crate::rush::{Lookout, Rush};
+use crate::rush::{Rush, RushDetector};
 use crate::sale::SaleHandle;
 pub(crate) use arrival::encode_head;
 pub use machine::GroupSales;
-pub(crate) use machine::copies::Copy;
+pub(crate) use machine::copies::CopyState;
 pub use snapshot::encode_sale;
 
-/// How often alarms are looked at.
+/// How often the sales' timers are checked.
 const TICK: std::time::Duration = std::time::Duration::from_millis(25);
-/// Ticks between two reminders of what was left to sales that follow.
-const REMIND_TICKS: u32 = 4;
-/// Ticks between two reminders in a rush: each wake of a sale begins with cold caches.
-const RUSHED_REMIND_TICKS: u32 = 20;
+/// The number of ticks between flushes of the log entries that followers have deferred.
+const FLUSH_TICKS: u32 = 4;
+/// The same under heavy load. It is longer, because a sale starts with cold caches each time it wakes.
+const RUSH_FLUSH_TICKS: u32 = 20;
 
 /// The sales of a node.
 pub struct Sales {
-    around: crate::sale::SaleContext,
+    context: crate::sale::SaleContext,
     supervisor: ActorCell,
-    /// Only says who is here: the sales' state is in their actors.
-    here: RwLock<here::Here>,
+    registry: RwLock<registry::NodeRegistry>,
     feed: FeedSender,
-    /// Creations this node has proposed and somebody waits for; bounded by the API's calls.
+    /// The callers that wait for a creation that this node has proposed. The number of API calls bounds it.
     creating: std::sync::Mutex<BTreeMap<u64, oneshot::Sender<Result<(), CreateFailure>>>>,
     next_creation: std::sync::atomic::AtomicU64,
-    /// The cluster's log level, to which the groups that are led here follow.
-    reached: level::GroupLevel,
+    /// The cluster's log level. This node raises the groups that it leads to that level.
+    cluster_level: level::GroupLevel,
     groups: std::sync::Mutex<Vec<Weak<GroupSales>>>,
 }
 
@@ -83,7 +81,7 @@ pub enum CreateFailure {
     Unknown,
 }
 
-/// The sales whose audit trails are read.
+/// Selects the sales whose audit logs are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AuditScope {
     /// Deleted sales too. A frozen sale fails the read.
@@ -95,7 +93,7 @@ pub enum AuditScope {
 }
 
 impl Sales {
-    /// `proposer` names this node and incarnation: no two may be alike.
+    /// `proposer` must uniquely identify this node and incarnation.
     pub async fn start(
         config: Config,
         clock: Arc<dyn Clock>,
@@ -106,7 +104,7 @@ impl Sales {
         let metrics = Arc::new(metrics);
         let supervisor = supervisor::spawn(Arc::clone(&metrics)).await?;
         let feed = FeedSender::default();
-        let around = crate::sale::SaleContext {
+        let context = crate::sale::SaleContext {
             config: Arc::new(config),
             clock: Arc::clone(&clock),
             metrics,
@@ -116,20 +114,20 @@ impl Sales {
             halt: Default::default(),
             faults,
             providers: Default::default(),
-            post: Default::default(),
+            destinations: Default::default(),
             events: Default::default(),
             archive: Default::default(),
             background: Default::default(),
             proposer,
         };
         let sales = Arc::new(Sales {
-            around,
+            context,
             supervisor,
-            here: RwLock::default(),
+            registry: RwLock::default(),
             feed,
             creating: Default::default(),
             next_creation: Default::default(),
-            reached: Default::default(),
+            cluster_level: Default::default(),
             groups: Default::default(),
         });
         tokio::spawn(tick(Arc::downgrade(&sales), sales.rush()));
@@ -138,83 +136,86 @@ impl Sales {
 
     /// The sale, when a replica of it is on this node.
     pub fn get(&self, sale: SaleId) -> Option<SaleHandle> {
-        self.here.read().ok()?.get(sale).cloned()
+        self.registry.read().ok()?.get(sale).cloned()
     }
 
     /// Returns the IDs of this node's sales in order, without touching the sales.
     pub fn ids(&self) -> Vec<SaleId> {
-        self.here.read().map(|here| here.ids()).unwrap_or_default()
+        self.registry
+            .read()
+            .map(|registry| registry.ids())
+            .unwrap_or_default()
     }
 
     /// All sales of this node.
     pub fn all(&self) -> Vec<SaleHandle> {
-        self.here
+        self.registry
             .read()
-            .map(|here| here.sales().cloned().collect())
+            .map(|registry| registry.sales().cloned().collect())
             .unwrap_or_default()
     }
 
     /// Returns the replicas that have calls or entries waiting, a deadline, or a leader task. Fenced ones count too.
     pub fn active(&self) -> Vec<SaleHandle> {
         let mut active = Vec::new();
-        self.around
+        self.context
             .active
             .for_each(|sale| active.push(sale.clone()));
         active
     }
 
-    /// Says once which payment providers there are; those that are told later are not taken.
+    /// Sets the payment providers. As with the other setters, only the first call has an effect.
     pub fn pay_through(&self, providers: Arc<dyn Providers>) {
-        let _known = self.around.providers.set(providers);
+        let _already_set = self.context.providers.set(providers);
     }
 
-    /// Says once which destinations there are for post.
-    pub fn post_through(&self, post: Arc<dyn crate::outbox_worker::Destinations>) {
-        let _known = self.around.post.set(post);
+    /// Sets the destinations for notifications.
+    pub fn post_through(&self, destinations: Arc<dyn crate::outbox_worker::Destinations>) {
+        let _already_set = self.context.destinations.set(destinations);
     }
 
-    /// Says once how a sale reaches the other events of a season ticket.
+    /// Sets the client with which a sale reaches the other events of a season ticket.
     pub fn reach_through(&self, events: Arc<dyn crate::season_coordinator::Events>) {
-        let _known = self.around.events.set(events);
+        let _already_set = self.context.events.set(events);
     }
 
-    /// Says once where long work is done. Without that it is done in tasks of the runtime.
+    /// Sets the threads for long-running work, which otherwise runs in Tokio tasks.
     pub fn work_in(&self, lanes: Arc<dyn Lanes>) {
-        let _known = self.background().lanes.set(lanes);
+        let _already_set = self.background().lanes.set(lanes);
     }
 
-    /// Says once, before any group starts, where finished sales rest. Without that they stay in memory.
-    pub fn rest_on(&self, archive: Arc<dyn crate::archive::Archive>) {
-        let _known = self.around.archive.set(archive);
+    /// Sets the archive for finished sales, which otherwise stay in memory. Call it before any group starts.
+    pub fn set_archive(&self, archive: Arc<dyn crate::archive::Archive>) {
+        let _already_set = self.context.archive.set(archive);
     }
 
-    /// Puts those finished sales to rest that nothing has needed since the last call, one after the other. `starts_at_ms`
-    /// returns an event's start as the cluster map has it, or 0.
-    pub async fn put_to_rest(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
+    /// Archives the finished sales that have not been used since the last call, one at a time. `starts_at_ms` returns
+    /// an event's start from the cluster map, or 0.
+    pub async fn archive_all_finished(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
         self.archive_finished(&self.ids(), starts_at_ms).await;
     }
 
-    /// Works like `put_to_rest`, for these sales only.
+    /// Like `archive_all_finished`, for these sales only.
     pub async fn archive_finished(&self, ids: &[SaleId], starts_at_ms: impl Fn(SaleId) -> u64) {
         for id in ids {
             let Some(sale) = self.get(*id) else { continue };
-            if let Some(candidate) = sale.drowse(starts_at_ms(sale.id())).await
+            if let Some(candidate) = sale.archive_candidate(starts_at_ms(sale.id())).await
                 && let Some(Some(archived)) = self
                     .background()
                     .work("rest", move || candidate.store())
                     .await
             {
-                sale.rest(archived).await;
+                sale.offload(archived).await;
             }
         }
     }
 
     pub(crate) fn background(&self) -> &Background {
-        &self.around.background
+        &self.context.background
     }
 
     pub(crate) fn config(&self) -> &Config {
-        &self.around.config
+        &self.context.config
     }
 
     /// Returns the machines of the groups that have a replica here.
@@ -228,25 +229,28 @@ impl Sales {
         machines.rfind(|machine| machine.group() == group)
     }
 
-    /// Returns whether this node's replica of a group has anything of a sale: also a fenced one, or pieces.
+    /// Returns whether this node's replica of a group has any copy of a sale, even a fenced or partial one.
     pub async fn has_copy(&self, group: GroupId, sale: SaleId) -> bool {
         match self.machine(group) {
-            Some(machine) => machine.copy(sale).await != Copy::None,
+            Some(machine) => machine.copy(sale).await != CopyState::None,
             None => false,
         }
     }
 
-    /// Returns whether any replica here has all of a sale: also a fenced one, or one that is not opened yet.
+    /// Returns whether any replica here has a complete copy of a sale, even a fenced or not yet activated one.
     pub async fn has_whole_copy(&self, sale: SaleId) -> bool {
         for machine in self.machines() {
-            if !matches!(machine.copy(sale).await, Copy::None | Copy::Arriving(_)) {
+            if !matches!(
+                machine.copy(sale).await,
+                CopyState::None | CopyState::Arriving(_)
+            ) {
                 return true;
             }
         }
         false
     }
 
-    /// Takes a step of a move into the log of a group that this node leads; `None`: it does not, or the outcome is unknown.
+    /// Proposes a step of a move. Returns `None` if this node does not lead the group or the outcome is unknown.
     pub async fn take_step(
         &self,
         group: GroupId,
@@ -256,28 +260,27 @@ impl Sales {
         self.machine(group)?.take_step(sale, step).await
     }
 
-    /// The changes of all sales, for one reader; `None` when there is one already.
+    /// Subscribes to the changes of all sales. Returns `None` if there is already a subscriber.
     pub fn feed(&self) -> Option<mpsc::Receiver<FeedItem>> {
         self.feed.subscribe()
     }
 
-    /// Returns the place of the ends of holds for which the feed had no room.
+    /// Returns the buffer of hold endings that were dropped from the feed.
     pub fn missed(&self) -> Missed {
         self.feed.missed.clone()
     }
 
     /// Returns the switch that stops admission to all waiting rooms that this node leads.
     pub fn halt(&self) -> crate::admission::Halt {
-        self.around.halt.clone()
+        self.context.halt.clone()
     }
 
     /// Returns the signal for work that waits while this node is in a rush.
     pub fn rush(&self) -> Rush {
-        self.around.rush.clone()
+        self.context.rush.clone()
     }
 
-    /// Proposes a sale on its group's leader and waits until it is there. Creating a sale that is
-    /// there already is a success: the step can be repeated.
+    /// Creates a sale on its group's leader, and waits until it exists. It is idempotent.
     pub async fn create(
         &self,
         group: &dyn Group,
@@ -305,9 +308,8 @@ impl Sales {
         if let Ok(mut creating) = self.creating.lock() {
             creating.insert(proposal, done);
         }
-        let became = propose(group, entry).await;
-        let failure = match became {
-            // The delivery came first and told what came of it.
+        let failure = match propose(group, entry).await {
+            // Applying the entry has already sent the result.
             Proposed::Committed { .. } => {
                 return created.await.unwrap_or(Err(CreateFailure::Unknown));
             }
@@ -322,26 +324,23 @@ impl Sales {
         Err(failure)
     }
 
-    /// Proposes that a frozen sale is taken up again.
+    /// Proposes to unfreeze a sale.
     pub async fn release(&self, sale: &SaleHandle) -> Proposed {
-        let entry = self.entry(
-            sale.id(),
-            0,
-            log::part::Body::ReleaseSale(log::ReleaseSale {}),
-        );
+        let body = log::part::Body::ReleaseSale(log::ReleaseSale {});
+        let entry = self.entry(sale.id(), 0, body);
         propose(sale.shared.group.as_ref(), entry).await
     }
 
-    /// Proposes that a sale is forgotten. One that somebody has something of stays: `get` tells afterwards.
+    /// Proposes to delete a sale. A sale that is in use survives, which the caller can detect with `get`.
     pub async fn delete(&self, sale: &SaleHandle) -> Proposed {
-        // Deletions and bylines begin at the same log level.
-        let byline = cluster::author::byline(cluster::author::LEVEL).unwrap_or_default();
-        let delete = log::part::Body::DeleteSale(log::DeleteSale { byline });
+        // Deletions and audit principals were introduced at the same log level.
+        let principal = cluster::author::byline(cluster::author::LEVEL).unwrap_or_default();
+        let delete = log::part::Body::DeleteSale(log::DeleteSale { byline: principal });
         let entry = self.entry(sale.id(), 0, delete);
         propose(sale.shared.group.as_ref(), entry).await
     }
 
-    /// Returns the audit trails of a group's sales, with all that was acknowledged. Only the group's leader can.
+    /// Returns the audit logs of a group's sales, including every acknowledged record. It works only on the leader.
     pub async fn trails(
         &self,
         group: GroupId,
@@ -350,30 +349,31 @@ impl Sales {
     ) -> Result<Vec<(SaleId, Arc<domain::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
         let machine = self.machine(group);
         let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
-        machine.trails(scope, wanted).await
+        machine.audit_logs(scope, wanted).await
     }
 
-    /// The latest that any node's clock shows, Unix milliseconds; the end of time before that is known.
+    /// Returns the latest wall time of any node in Unix milliseconds, or `u64::MAX` until the clock is set.
     pub fn latest_ms(&self) -> u64 {
-        let clock = &self.around.clock;
-        match clock.is_set() {
-            true => clock.latest_ms(),
-            false => u64::MAX,
+        let clock = &self.context.clock;
+        if clock.is_set() {
+            clock.latest_ms()
+        } else {
+            u64::MAX
         }
     }
 
-    /// The cluster's log level has risen: the groups that this node leads follow it in their logs.
-    pub fn follow_level(&self, reached: Level) {
-        self.reached.raise(reached);
+    /// Records the cluster's new log level. The groups that this node leads are raised to it shortly afterwards.
+    pub fn follow_level(&self, cluster_level: Level) {
+        self.cluster_level.raise(cluster_level);
     }
 
-    /// Groups that have left the node are forgotten on the way.
+    /// Raises groups to the cluster's log level, and prunes those that have left this node.
     fn raise_groups(&self) {
-        let reached = self.reached.get();
+        let cluster_level = self.cluster_level.get();
         let mut groups = self.groups.lock().unwrap_or_else(PoisonError::into_inner);
         groups.retain(|group| match group.upgrade() {
             Some(group) => {
-                group.raise_level(reached);
+                group.raise_level(cluster_level);
                 true
             }
             None => false,
@@ -383,16 +383,16 @@ impl Sales {
     fn entry(&self, sale: SaleId, proposal: u64, body: log::part::Body) -> Bytes {
         let part = log::Part {
             sale_id: sale.0,
-            at_ms: self.around.clock.now_ms(),
-            proposer: self.around.proposer,
+            at_ms: self.context.clock.now_ms(),
+            proposer: self.context.proposer,
             proposal,
             body: Some(body),
         };
         log::Entry { parts: vec![part] }.encode_to_vec().into()
     }
 
-    fn created(&self, proposer: u64, proposal: u64, result: Result<(), CreateFailure>) {
-        if proposer != self.around.proposer {
+    fn report_creation(&self, proposer: u64, proposal: u64, result: Result<(), CreateFailure>) {
+        if proposer != self.context.proposer {
             return;
         }
         let waiting = self
@@ -401,31 +401,41 @@ impl Sales {
             .ok()
             .and_then(|mut creating| creating.remove(&proposal));
         if let Some(done) = waiting {
-            // Who asked may have given up.
+            // The caller may have given up.
             let _ = done.send(result);
         }
     }
 
-    fn arrive(&self, handle: SaleHandle, came_by: u32) {
-        if let Ok(mut here) = self.here.write() {
-            here.add(handle, came_by);
+    fn register(&self, handle: SaleHandle, move_number: u32) {
+        if let Ok(mut registry) = self.registry.write() {
+            registry.add(handle, move_number);
         }
     }
 
-    /// Takes a copy out of what the node finds. Its actor goes on.
-    fn hide(&self, handle: &SaleHandle) {
-        if let Ok(mut here) = self.here.write() {
-            here.remove(handle);
+    /// Removes a copy from the registry without stopping its actor.
+    fn unregister(&self, handle: &SaleHandle) {
+        if let Ok(mut registry) = self.registry.write() {
+            registry.remove(handle);
         }
     }
 
-    fn leave(&self, handle: &SaleHandle) {
-        self.hide(handle);
+    fn remove(&self, handle: &SaleHandle) {
+        self.unregister(handle);
         handle.stop();
+    }
+
+    #[deprecated = "renamed to `set_archive`"]
+    pub fn rest_on(&self, archive: Arc<dyn crate::archive::Archive>) {
+        self.set_archive(archive)
+    }
+
+    #[deprecated = "renamed to `archive_all_finished`"]
+    pub async fn put_to_rest(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
+        self.archive_all_finished(starts_at_ms).await
     }
 }
 
-/// The cluster's way to the sales: makes the machine of each group that starts here.
+/// The factory with which the cluster creates the state machine of each group on this node.
 pub struct SaleMachines(pub Arc<Sales>);
 
 impl Machines for SaleMachines {
@@ -438,52 +448,50 @@ impl Machines for SaleMachines {
     }
 }
 
-/// Proposes in the term this node believes to lead in.
+/// Proposes an entry in this node's current term.
 async fn propose(group: &dyn Group, entry: Bytes) -> Proposed {
-    let (became, told) = oneshot::channel();
+    let (sender, receiver) = oneshot::channel();
     let reply: ProposeReply = Box::new(move |result| {
-        let _ = became.send(result);
+        let _ = sender.send(result);
     });
     match group.propose(group.leadership().term, entry, reply) {
-        Ok(()) => told.await.unwrap_or(Proposed::Unknown),
+        Ok(()) => receiver.await.unwrap_or(Proposed::Unknown),
         Err(_) => Proposed::NotLeader { leader: None },
     }
 }
 
-/// Looks at the alarms of the active sales until the node ends.
+/// Drives the timers, deferred messages and leader tasks of the active sales, until the node stops.
 async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
-    let mut lookout = Lookout::new(rush, Instant::now());
+    let mut detector = RushDetector::new(rush, Instant::now());
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut last_ms = 0;
-    for number in (0..RUSHED_REMIND_TICKS).cycle() {
-        let is_due = number % REMIND_TICKS == 0;
+    for number in (0..RUSH_FLUSH_TICKS).cycle() {
+        let is_due = number % FLUSH_TICKS == 0;
         interval.tick().await;
         let Some(sales) = sales.upgrade() else { return };
-        let now_ms = sales.around.clock.now_ms();
+        let now_ms = sales.context.clock.now_ms();
         // After a step of the clock, every timer has to be set again.
         let before_ms = std::mem::replace(&mut last_ms, now_ms);
         let has_stepped = now_ms.abs_diff(before_ms) > 1_000;
-        let reminds = number == 0 || is_due && !sales.around.rush.is_on();
+        let flushes = number == 0 || is_due && !sales.context.rush.is_on();
         let mut lacking_tasks = Vec::new();
-        sales.around.active.for_each(|sale| {
+        sales.context.active.for_each(|sale| {
             sale.tick(if has_stepped { u64::MAX - 1 } else { now_ms });
-            if reminds {
-                sale.remind();
+            if flushes {
+                sale.flush();
             }
-            if sale.shared.leader_tasks.wait() {
+            if sale.shared.leader_tasks.any_missing() {
                 lacking_tasks.push(sale.clone());
             }
         });
         if is_due {
             sales.raise_groups();
-            sales
-                .around
-                .metrics
-                .observe_rush(lookout.look(Instant::now()));
+            let is_rush = detector.sample(Instant::now());
+            sales.context.metrics.observe_rush(is_rush);
         }
         for sale in lacking_tasks {
-            LeaderTasks::begin(&sale, &sales.around, &sales.supervisor).await;
+            LeaderTasks::spawn_missing(&sale, &sales.context, &sales.supervisor).await;
         }
     }
 }

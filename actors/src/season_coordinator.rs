@@ -19,7 +19,7 @@ use tokio::time::sleep;
 use crate::leader_task::LeaderTask;
 use crate::sale::SaleHandle;
 
-/// The way to the leader of any sale, on this node or another.
+/// A client for the leader of any sale, on this node or another.
 #[async_trait]
 pub trait Events: Send + Sync {
     /// Sends a command and returns its answer within a few seconds.
@@ -27,53 +27,54 @@ pub trait Events: Send + Sync {
 }
 
 /// Set once, when the node has started.
-pub(crate) type Known = Arc<OnceLock<Arc<dyn Events>>>;
+pub(crate) type EventsSlot = Arc<OnceLock<Arc<dyn Events>>>;
 
-const LOOK_EVERY: Duration = Duration::from_millis(5);
-/// The pause after a step that led nowhere.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The delay after a step that made no progress.
 const BACK_OFF: Duration = Duration::from_millis(250);
-/// The most steps under way at once.
+/// The maximum number of concurrent steps.
 const STEPS_MAX: usize = 256;
 
-/// Asks the errand's events at once, and records the conclusion in its own. Returns whether that was done.
-pub async fn take_step(events: &dyn Events, errand: &SeasonStep, now_ms: u64) -> bool {
-    let asks = errand.asks.iter();
-    let heard = join_all(asks.map(|(event, command)| events.ask(*event, command))).await;
-    match errand.conclude(&heard, now_ms) {
-        Some(conclusion) => events.ask(errand.home, &conclusion).await == StepReply::Done,
+/// Sends a step's commands to all its events concurrently, and records the conclusion in the coordinating event.
+/// Returns whether that succeeded.
+pub async fn take_step(events: &dyn Events, step: &SeasonStep, now_ms: u64) -> bool {
+    let requests = step.asks.iter();
+    let replies = join_all(requests.map(|(event, command)| events.ask(*event, command))).await;
+    match step.conclude(&replies, now_ms) {
+        Some(conclusion) => events.ask(step.home, &conclusion).await == StepReply::Done,
         None => false,
     }
 }
 
-/// Runs until the sale has no errand, or this replica does not lead it.
-pub(crate) async fn run(sale: SaleHandle, events: Known) {
-    let mut steps: BTreeMap<OrderId, JoinHandle<()>> = BTreeMap::new();
+/// Runs until the sale has no pending step, or this replica no longer leads it.
+pub(crate) async fn run(sale: SaleHandle, events: EventsSlot) {
+    let mut tasks: BTreeMap<OrderId, JoinHandle<()>> = BTreeMap::new();
     let mut last = OrderId(0);
     while let Some(events) = events.get() {
-        steps.retain(|_, step| !step.is_finished());
-        let busy: Vec<OrderId> = steps.keys().copied().collect();
-        let look = sale.read_led(move |sale, now_ms| {
+        tasks.retain(|_, task| !task.is_finished());
+        let busy: Vec<OrderId> = tasks.keys().copied().collect();
+        let read = sale.read_as_leader(move |sale, now_ms| {
             let due = sale.seasons_due(last);
-            let free = due.filter(|order| busy.binary_search(order).is_err());
-            let errands = free.filter_map(|order| sale.season_errand(order));
-            let errands: Vec<SeasonStep> = errands.take(STEPS_MAX - busy.len()).collect();
-            (sale.has_seasons_due(), errands, now_ms)
+            let ready = due.filter(|order| busy.binary_search(order).is_err());
+            let steps = ready.filter_map(|order| sale.season_errand(order));
+            let steps: Vec<SeasonStep> = steps.take(STEPS_MAX - busy.len()).collect();
+            (sale.has_seasons_due(), steps, now_ms)
         });
-        let Ok(Some((true, errands, now_ms))) = look.await else {
+        let Ok(Some((true, steps, now_ms))) = read.await else {
             break;
         };
-        for errand in errands {
-            last = errand.order;
+        for step in steps {
+            last = step.order;
             let events = Arc::clone(events);
-            let step = tokio::spawn(async move {
-                if !take_step(&*events, &errand, now_ms).await {
+            let task = tokio::spawn(async move {
+                if !take_step(&*events, &step, now_ms).await {
                     sleep(BACK_OFF).await;
                 }
             });
-            steps.insert(last, step);
+            tasks.insert(last, task);
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
-    steps.values().for_each(JoinHandle::abort);
-    sale.shared.leader_tasks.end(LeaderTask::Seasons);
+    tasks.values().for_each(JoinHandle::abort);
+    sale.shared.leader_tasks.mark_stopped(LeaderTask::Seasons);
 }

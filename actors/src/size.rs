@@ -1,5 +1,5 @@
-//! How large an event is: the class by which figures of sales are told apart, where a series for each
-//! event would be too many. It stays the same for as long as the event is there.
+//! The size class of an event. Metrics use it as a label, because a time series per event would be too many. It stays
+//! the same for the event's lifetime.
 
 use domain::sale::Counts;
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use domain::after_sale::{Deal, TEXT_MAX};
 use domain::command::{Command, CommandKind, Request, Service};
 use domain::ids::PartnerId;
-use domain::price::{List, PurchaseOptions, Who, Word};
+use domain::price::{Audience, List, PurchaseOptions, Word};
 use domain::{PriceList, Sale};
 use units::text::{self, Names};
 use xxhash_rust::xxh3::xxh3_64;
@@ -16,7 +16,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::codec::command::Scratch;
 use crate::codec::record::{self, Records, Spelling};
 
-/// The most codes that fold alike and are compared with a typed one.
+/// The maximum number of similar codes that are compared with a typed one.
 const SIMILAR_MAX: usize = 32;
 
 /// Keeps an index of the current price list, from the first time that a name is not found as typed.
@@ -27,7 +27,7 @@ struct Index {
     prices: Arc<PriceList>,
     types: Names,
     members: Names,
-    /// The hash of each key of each code, with the positions of its audience and of the code there. Sorted.
+    /// Sorted triples of the hash of a code's normalised form, the index in `audiences`, and the code's index there.
     codes: Vec<(u64, u32, u32)>,
 }
 
@@ -79,7 +79,7 @@ impl Speller {
 
     /// Returns the respelled options, or `None` if nothing changes.
     pub fn options(&mut self, sale: &Sale, typed: &PurchaseOptions) -> Option<PurchaseOptions> {
-        let mut meant: Option<PurchaseOptions> = None;
+        let mut resolved: Option<PurchaseOptions> = None;
         let copy = || typed.clone();
         if let Some((line, trip)) = sale.inventory().line.as_ref().zip(typed.trip.as_ref())
             && line.trip(trip).is_none()
@@ -91,7 +91,7 @@ impl Speller {
                     .and_then(|at| Word::new(&line.stops[at]))
                     .unwrap_or(name)
             };
-            meant.get_or_insert_with(copy).trip = Some((stop(trip.0), stop(trip.1)));
+            resolved.get_or_insert_with(copy).trip = Some((stop(trip.0), stop(trip.1)));
         }
         if let Some((_, prices)) = sale.price_list() {
             let list = &prices.list;
@@ -100,25 +100,25 @@ impl Speller {
                     && !list.types.iter().any(|kind| ticket.kind.is(&kind.id))
                     && let Some(kind) = self.index(&prices).ticket_type(ticket.kind.as_str())
                 {
-                    meant.get_or_insert_with(copy).tickets[at].kind = kind;
+                    resolved.get_or_insert_with(copy).tickets[at].kind = kind;
                 }
             }
             for (at, code) in typed.codes.iter().enumerate() {
                 if !code.is_empty()
-                    && !audiences(list).any(|who| who.knows(code))
+                    && !audiences(list).any(|buyers| buyers.knows(code))
                     && let Some(code) = self.index(&prices).code(code.as_str())
                 {
-                    meant.get_or_insert_with(copy).codes[at] = code;
+                    resolved.get_or_insert_with(copy).codes[at] = code;
                 }
             }
             if !typed.member.is_empty()
                 && !members(list).any(|class| typed.member.is(class))
                 && let Some(class) = self.index(&prices).member(typed.member.as_str())
             {
-                meant.get_or_insert_with(copy).member = class;
+                resolved.get_or_insert_with(copy).member = class;
             }
         }
-        meant.filter(|meant| meant != typed)
+        resolved.filter(|resolved| resolved != typed)
     }
 
     fn index(&mut self, prices: &Arc<PriceList>) -> &Index {
@@ -130,8 +130,8 @@ impl Speller {
 impl Index {
     fn new(prices: &Arc<PriceList>) -> Index {
         let mut codes = Vec::new();
-        for (audience, who) in (0..).zip(audiences(&prices.list)) {
-            for (at, code) in (0..).zip(&who.codes) {
+        for (audience, buyers) in (0..).zip(audiences(&prices.list)) {
+            for (at, code) in (0..).zip(&buyers.codes) {
                 codes.extend(hashes(code).map(|hash| (hash, audience, at)));
             }
         }
@@ -161,8 +161,8 @@ impl Index {
                 .take_while(move |entry| entry.0 == hash)
         });
         let similar = entries.take(SIMILAR_MAX).filter_map(|(_, audience, at)| {
-            let who = audiences(&self.prices.list).nth(*audience as usize)?;
-            who.codes.get(*at as usize)
+            let buyers = audiences(&self.prices.list).nth(*audience as usize)?;
+            buyers.codes.get(*at as usize)
         });
         let similar: Vec<&String> = similar.collect();
         if similar.is_empty() {
@@ -197,14 +197,14 @@ fn respell_service(
             if policy.referral(referral).is_some() {
                 return None;
             }
-            let codes = Names::of_codes(policy.referrals.iter().map(|known| &known.code));
+            let codes = Names::of_codes(policy.referrals.iter().map(|it| &it.code));
             *referral = policy.referrals[codes.find(referral)?].code.clone();
         }
         Service::JoinGroup { name, .. } => *name = group_name(sale, partner, name)?,
-        Service::MakeDeal { ask } => {
+        Service::MakeDeal { ask: request } => {
             let mut keys = Spelling::of(record)?.voucher_keys();
             let key = keys.find(|key| sale.voucher(*key).is_some())?;
-            ask.deal = Deal::Voucher { key };
+            request.deal = Deal::Voucher { key };
         }
         _ => return None,
     }
@@ -225,13 +225,13 @@ pub fn group_name(sale: &Sale, partner: PartnerId, typed: &str) -> Option<String
         .cloned()
 }
 
-fn audiences(list: &List) -> impl Iterator<Item = &Who> {
+fn audiences(list: &List) -> impl Iterator<Item = &Audience> {
     let of_types = list.types.iter().map(|kind| &kind.who);
     of_types.chain(list.limits.iter().map(|limits| &limits.who))
 }
 
 fn members(list: &List) -> impl Iterator<Item = &String> {
-    audiences(list).flat_map(|who| &who.members)
+    audiences(list).flat_map(|buyers| &buyers.members)
 }
 
 fn hashes(code: &str) -> impl Iterator<Item = u64> {

@@ -1,38 +1,36 @@
-//! What a traced call carries through a sale: whose trace it is part of, and when it came to which
-//! stage on this node. A call that is not traced carries none of it, which costs a branch.
+//! Records when a traced call reaches each stage on this node. An untraced call pays only for a branch.
 //!
-//! Makes no spans and knows no sampling: the node does, which also begins one of these. Nothing of it is
-//! in an entry of the log or in a sale's state.
+//! The node does the sampling and turns these timestamps into spans. Nothing here is written to the log or to a sale.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use tokio::time::Instant;
 
-/// Whose trace something is part of (W3C Trace Context).
+/// A W3C Trace Context.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Context {
     pub trace_id: u128,
-    /// The span that what happens next is a child of; 0: the trace begins here.
+    /// The parent span, or 0 if the trace starts here.
     pub span_id: u64,
-    /// The caller's `tracestate`, passed on as it came; empty when there was none.
+    /// The caller's `tracestate`, unchanged. It may be empty.
     pub state: Arc<str>,
 }
 
-/// What calls come to, in this sequence.
+/// The stages of a call, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
     /// Sent to the node that owns the sale.
     Sent,
     /// Taken from the sale's queue.
     Taken,
-    /// Found hopeless: leadership is to be proved.
+    /// Parked, to be rejected without a log entry once leadership is confirmed.
     SetAside,
     /// Proposed to the group as part of a batch.
     Proposed,
     /// Committed: on the disks of a majority, and in the sale's queue again.
     Committed,
-    /// Answered. Noted by whoever waits for the answers.
+    /// Answered. The receiver of the answers records this stage.
     Answered,
 }
 
@@ -47,13 +45,13 @@ impl Stage {
     ];
 }
 
-/// Calls of one caller on their way through this node.
+/// The trace of one caller's batch of calls on this node.
 #[derive(Debug)]
 pub struct Traced {
     context: Context,
     began: Instant,
-    /// Nanoseconds since it began, at least one; zero: not reached. Calls that were split come to a
-    /// stage more than once; the last counts.
+    /// Nanoseconds from the start to each stage, or 0 if it was not reached. A batch that was split reaches a stage
+    /// more than once, and the last time counts.
     reached: [AtomicU64; Stage::ALL.len()],
     log_index: AtomicU64,
     /// Commands in the batch.
@@ -84,15 +82,15 @@ impl Traced {
     }
 
     pub fn reach_at(&self, stage: Stage, at: Instant) {
-        let since = at.saturating_duration_since(self.began).as_nanos();
-        let since = u64::try_from(since).unwrap_or(u64::MAX).max(1);
-        self.reached[stage as usize].fetch_max(since, Ordering::Relaxed);
+        let nanos = at.saturating_duration_since(self.began).as_nanos();
+        let nanos = u64::try_from(nanos).unwrap_or(u64::MAX).max(1);
+        self.reached[stage as usize].fetch_max(nanos, Ordering::Relaxed);
     }
 
     pub fn reached(&self, stage: Stage) -> Option<Instant> {
         match self.reached[stage as usize].load(Ordering::Relaxed) {
             0 => None,
-            since => Some(self.began + std::time::Duration::from_nanos(since)),
+            nanos => Some(self.began + std::time::Duration::from_nanos(nanos)),
         }
     }
 
@@ -104,33 +102,33 @@ impl Traced {
         self.commands.fetch_max(commands.into(), Ordering::Relaxed);
     }
 
-    /// The entry that decided, if it was one.
+    /// Returns the index of the log entry that decided the calls, if any.
     pub fn log_index(&self) -> Option<u64> {
         Some(self.log_index.load(Ordering::Relaxed)).filter(|index| *index > 0)
     }
 
-    /// How many commands travelled in one batch.
+    /// Returns the number of commands in the proposal.
     pub fn batch_commands(&self) -> Option<u64> {
         Some(self.commands.load(Ordering::Relaxed)).filter(|commands| *commands > 0)
     }
 }
 
-/// Traced calls of one proposal. While there is one, its sale's deliveries are stamped.
+/// The traced calls of one proposal. While it exists, the sale's deliveries record their commit time.
 pub(crate) struct TracedBatch {
     calls: Vec<Arc<Traced>>,
-    under_way: Arc<AtomicUsize>,
+    in_flight: Arc<AtomicUsize>,
 }
 
 impl TracedBatch {
     /// `None` when none of the batch's calls is traced.
-    pub fn new(calls: Vec<Arc<Traced>>, under_way: &Arc<AtomicUsize>) -> Option<Box<TracedBatch>> {
+    pub fn new(calls: Vec<Arc<Traced>>, in_flight: &Arc<AtomicUsize>) -> Option<Box<TracedBatch>> {
         if calls.is_empty() {
             return None;
         }
-        under_way.fetch_add(1, Ordering::Relaxed);
+        in_flight.fetch_add(1, Ordering::Relaxed);
         Some(Box::new(TracedBatch {
             calls,
-            under_way: Arc::clone(under_way),
+            in_flight: Arc::clone(in_flight),
         }))
     }
 
@@ -148,6 +146,6 @@ impl TracedBatch {
 
 impl Drop for TracedBatch {
     fn drop(&mut self) {
-        self.under_way.fetch_sub(1, Ordering::Relaxed);
+        self.in_flight.fetch_sub(1, Ordering::Relaxed);
     }
 }

@@ -1,10 +1,11 @@
-//! Gates, returns, exchanges, resale, disputes and leases by seed, beside a naive list of tickets and a provider's own books.
+//! Simulates scans, returns, exchanges, resales, disputes and leases, and compares the sale with two simple models: a
+//! list of tickets and a payment provider's records.
 //!
-//! Even seeds sell at plain prices, and every refund is worked out here to the cent. Odd seeds sell with discounts, and only
-//! the sums have to agree. A second replica is restored from snapshots all the time, as after a change of leader.
+//! Even seeds sell at flat prices, and the model predicts every refund to the cent. Odd seeds sell with discounts, and
+//! only the totals have to agree. A second replica is repeatedly restored from a snapshot, as after a leader change.
 //! Two seeds in five begin at log level 2 or 3, and are upgraded halfway.
 
-mod deeds;
+mod actions;
 mod provider;
 mod revenue;
 mod staff;
@@ -24,129 +25,130 @@ use domain::{Feature, PriceList, Sale, Ticket, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::fuzz::samples::{self, START_MS};
-use crate::layer1::{Draw, prices};
+use crate::layer1::{Rng, prices};
 
-/// The number of times that each kind of command was carried out, or a rare case occurred.
+/// The number of times that each kind of command succeeded, or a rare case occurred.
 pub type Report = BTreeMap<&'static str, u64>;
 
 const PARTNER: PartnerId = PartnerId(1);
-const PLAIN_PRICES: [i64; 2] = [1_000, 500];
+const FLAT_PRICES: [i64; 2] = [1_000, 500];
 
-/// A ticket as its holder knows it.
+/// The expected state of a ticket.
 #[derive(Clone, Copy, Debug)]
-struct Known {
+struct ModelTicket {
     ticket: Ticket,
     /// `None` after a goodwill refund, which all tickets of an order share.
     paid: Option<i64>,
-    /// Its price in the plain list. A return refunds a resale premium only up to that.
-    listed: i64,
-    /// The share that comes back, by the policy at its purchase.
-    percent: i64,
-    is_good: bool,
+    /// The ticket's price in `FLAT_PRICES`. A return refunds a resale premium only up to this amount.
+    list_price: i64,
+    /// The percentage that a return refunds, under the policy at the time of purchase.
+    refund_percent: i64,
+    is_valid: bool,
     has_entered: bool,
     reissued_ms: u64,
+    /// The asking price, if the ticket is offered for resale.
     offer: Option<i64>,
 }
 
-struct House {
+struct Simulation {
     sale: Sale,
     replica: Sale,
-    draw: Draw,
+    rng: Rng,
     now_ms: u64,
-    asked: u64,
-    is_plain: bool,
-    percent: i64,
-    tickets: Vec<Known>,
-    lease: Option<deeds::Lease>,
+    last_id: u64,
+    has_flat_prices: bool,
+    refund_percent: i64,
+    tickets: Vec<ModelTicket>,
+    lease: Option<actions::Lease>,
     provider: provider::Provider,
     report: Report,
     /// The revenue before a time, as it was last reported.
-    reported: Option<(u64, revenue::Sums)>,
-    wrong: Option<String>,
+    past_revenue: Option<(u64, revenue::Sums)>,
+    /// The first mismatch between the sale and the models.
+    failure: Option<String>,
 }
 
-/// Runs a seed over so many steps, and then cancels the event.
+/// Runs `steps` random actions, and then cancels the event.
 pub fn run(seed: u64, steps: usize) -> Result<Report, String> {
-    let mut house = House::open(seed)?;
+    let mut sim = Simulation::new(seed)?;
     for step in 0..steps {
         if step == steps / 2 {
-            house.sale.raise_level(Feature::HIGHEST_LEVEL);
-            house.replica.raise_level(Feature::HIGHEST_LEVEL);
+            sim.sale.raise_level(Feature::HIGHEST_LEVEL);
+            sim.replica.raise_level(Feature::HIGHEST_LEVEL);
         }
-        house.now_ms += house.draw.random_range(0..10_000);
-        house.step();
+        sim.now_ms += sim.rng.random_range(0..10_000);
+        sim.step();
         if step % 16 == 0 {
-            house.look()?;
+            sim.check()?;
         }
     }
-    house.serve(Service::CancelEvent);
-    house.look()?;
-    house.serve(Service::SweepOrders);
-    house
-        .tickets
-        .iter_mut()
-        .for_each(|known| known.is_good = false);
-    house.come_to_rest();
-    house.pay_debts();
-    house.look()?;
-    Ok(house.report)
+    sim.service(Service::CancelEvent);
+    sim.check()?;
+    sim.service(Service::SweepOrders);
+    for model in &mut sim.tickets {
+        model.is_valid = false;
+    }
+    sim.settle_all();
+    sim.pay_debts();
+    sim.check()?;
+    Ok(sim.report)
 }
 
 /// Returns the sale after `shared` steps of a seed, and `more` steps that differ by `branch`. No two branches share an ID.
 pub fn branch(seed: u64, shared: usize, branch: u64, more: usize) -> Result<Sale, String> {
-    let mut house = House::open(seed)?;
+    let mut sim = Simulation::new(seed)?;
     for step in 0..shared + more {
         if step == shared {
-            house.draw = Draw::seed_from_u64(seed ^ branch << 32);
-            house.asked += branch << 20;
+            sim.rng = Rng::seed_from_u64(seed ^ branch << 32);
+            sim.last_id += branch << 20;
         }
-        house.now_ms += house.draw.random_range(0..10_000);
-        house.step();
+        sim.now_ms += sim.rng.random_range(0..10_000);
+        sim.step();
     }
-    Ok(house.sale)
+    Ok(sim.sale)
 }
 
-impl House {
-    fn open(seed: u64) -> Result<House, String> {
+impl Simulation {
+    fn new(seed: u64) -> Result<Simulation, String> {
         let mut sale = Sale::new(&samples::venue(), SaleRules::default(), seed)
-            .map_err(|fault| fault.to_string())?;
+            .map_err(|error| error.to_string())?;
         sale.raise_level(match seed % 5 {
             4 => Feature::Prices.level(),
             3 => Feature::Reversals.level(),
             _ => Feature::HIGHEST_LEVEL,
         });
-        let mut house = House {
+        let mut sim = Simulation {
             replica: sale.clone(),
             sale,
-            draw: Draw::seed_from_u64(seed),
+            rng: Rng::seed_from_u64(seed),
             now_ms: START_MS,
-            asked: 0,
-            is_plain: seed.is_multiple_of(2),
-            percent: 0,
+            last_id: 0,
+            has_flat_prices: seed.is_multiple_of(2),
+            refund_percent: 0,
             tickets: Vec::new(),
             lease: None,
             provider: provider::Provider::default(),
             report: Report::new(),
-            reported: None,
-            wrong: None,
+            past_revenue: None,
+            failure: None,
         };
-        let plain = Arc::new(PriceList {
-            list: List::plain(&PLAIN_PRICES),
+        let flat = Arc::new(PriceList {
+            list: List::plain(&FLAT_PRICES),
             source: String::new(),
         });
-        house.ask(Command::SetPrices(if house.is_plain {
-            plain
+        sim.apply(Command::SetPrices(if sim.has_flat_prices {
+            flat
         } else {
             prices::list((seed / 2) as u8, 2)
         }));
-        house.ask(Command::OpenSale);
-        house.change_policy();
-        Ok(house)
+        sim.apply(Command::OpenSale);
+        sim.change_policy();
+        Ok(sim)
     }
 
-    /// Has both replicas decide a command as the log carries it. Returns whether it was carried out.
-    fn ask(&mut self, command: Command<'_>) -> bool {
-        let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.fresh());
+    /// Encodes and decodes a command as the log would, and applies it to both replicas. Returns whether it succeeded.
+    fn apply(&mut self, command: Command<'_>) -> bool {
+        let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.next_id());
         let (mut bytes, mut scratch) = (Vec::new(), Scratch::default());
         let request = Request {
             partner: PARTNER,
@@ -156,7 +158,7 @@ impl House {
             command,
         };
         record::encode(&request, &mut bytes).expect("a short command");
-        let request = record::decode(&bytes, &mut scratch).expect("was just written");
+        let request = record::decode(&bytes, &mut scratch).expect("the record was just encoded");
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         let other = self.replica.apply(self.now_ms, &request, &mut Vec::new());
         self.expect("the restored replica's outcome", &other, &outcome);
@@ -165,92 +167,74 @@ impl House {
             self.replica.digest(),
             self.sale.digest(),
         );
-        let is_done = matches!(outcome, Outcome::Done(_));
-        *self
-            .report
-            .entry(request.command.kind().about().name)
-            .or_default() += u64::from(is_done);
-        is_done
+        let succeeded = matches!(outcome, Outcome::Done(_));
+        let name = request.command.kind().about().name;
+        *self.report.entry(name).or_default() += u64::from(succeeded);
+        succeeded
     }
 
-    fn serve(&mut self, service: Service) -> bool {
-        self.ask(service.into())
+    fn service(&mut self, service: Service) -> bool {
+        self.apply(service.into())
     }
 
-    fn fresh(&mut self) -> u128 {
-        self.asked += 1;
-        self.asked.into()
+    fn next_id(&mut self) -> u128 {
+        self.last_id += 1;
+        self.last_id.into()
     }
 
-    fn expect<T: PartialEq + std::fmt::Debug>(&mut self, what: &str, found: T, expected: T) {
-        if found != expected {
-            self.wrong.get_or_insert(format!(
-                "command {}: {what} is {found:?}, not {expected:?}",
-                self.asked
+    fn expect<T: PartialEq + std::fmt::Debug>(&mut self, subject: &str, actual: T, expected: T) {
+        if actual != expected {
+            self.failure.get_or_insert(format!(
+                "command {}: {subject} is {actual:?}, not {expected:?}",
+                self.last_id
             ));
         }
     }
 
-    /// Lists the tickets of an order, if it has just been placed.
-    fn receive(&mut self, order: OrderId) -> bool {
-        let Some((tickets, priced)) = self
-            .sale
-            .tickets(order)
-            .ok()
-            .zip(self.sale.price_of_order(order))
+    /// Adds a new order's tickets to the model. Returns `false` if the order has not been placed.
+    fn add_tickets(&mut self, order: OrderId) -> bool {
+        let (Ok(tickets), Some(priced)) =
+            (self.sale.tickets(order), self.sale.price_of_order(order))
         else {
             return false;
         };
-        self.tickets
-            .extend(
-                tickets
-                    .into_iter()
-                    .zip(&priced.price.tickets)
-                    .map(|(ticket, paid)| Known {
-                        ticket,
-                        paid: Some(paid.price),
-                        // Only the first row has the first category.
-                        listed: PLAIN_PRICES
-                            [usize::from(ticket.place.section > 0 || ticket.place.seat >= 8)],
-                        percent: self.percent,
-                        is_good: true,
-                        has_entered: false,
-                        reissued_ms: 0,
-                        offer: None,
-                    }),
-            );
+        for (ticket, paid) in tickets.into_iter().zip(&priced.price.tickets) {
+            // Only the first row has the first category.
+            let category = usize::from(ticket.place.section > 0 || ticket.place.seat >= 8);
+            self.tickets.push(ModelTicket {
+                ticket,
+                paid: Some(paid.price),
+                list_price: FLAT_PRICES[category],
+                refund_percent: self.refund_percent,
+                is_valid: true,
+                has_entered: false,
+                reissued_ms: 0,
+                offer: None,
+            });
+        }
         true
     }
 
-    fn look(&mut self) -> Result<(), String> {
-        self.expect(
-            "what is violated",
-            invariants::check(&self.sale),
-            Vec::new(),
-        );
-        let good = self
-            .tickets
-            .iter()
-            .filter(|known| known.is_good)
-            .map(|known| known.ticket)
-            .collect();
+    /// Compares the sale with the model, and then restores the second replica from its own snapshot.
+    fn check(&mut self) -> Result<(), String> {
+        let violations = invariants::check(&self.sale);
+        self.expect("the list of violations", violations, Vec::new());
+        let valid = self.tickets.iter().filter(|it| it.is_valid);
+        let valid = valid.map(|it| it.ticket).collect();
         let sold: Vec<Ticket> = self
             .sale
             .orders()
             .filter_map(|order| self.sale.tickets(order.id).ok())
             .flatten()
             .collect();
-        self.expect("the list of good tickets", sold, good);
+        self.expect("the list of valid tickets", sold, valid);
         self.check_revenue();
         let state = self.replica.export();
-        self.expect(
-            "the restored replica's hash",
-            state.hash(),
-            self.sale.full_hash(),
-        );
-        self.wrong.take().map_or(Ok(()), Err)?;
-        let read = chapters::read(&chapters::write(&state)).map_err(|fault| fault.to_string())?;
-        self.replica = Sale::restore(read).map_err(|fault| fault.to_string())?;
+        self.expect("the replica's hash", state.hash(), self.sale.full_hash());
+        self.failure.take().map_or(Ok(()), Err)?;
+        let decoded =
+            chapters::read(&chapters::write(&state)).map_err(|error| error.to_string())?;
+        self.replica = Sale::restore(decoded).map_err(|error| error.to_string())?;
         Ok(())
     }
 }

@@ -1,8 +1,8 @@
-//! Fuzz targets: whatever comes in from outside or off a disk, fed with anything at all.
+//! Fuzz targets for the code that parses requests, files and stored data.
 //!
-//! A target is a function of bytes that panics when a property does not hold. `drive` runs it as a
-//! bounded test on stable Rust, over small valid inputs made in code and changed by `mutate`;
-//! `chaos-tests/fuzz/` gives the same functions to libFuzzer. Ticket codes come with what they belong to.
+//! A target is a function that takes bytes, and panics if a property does not hold. On stable Rust, `drive` runs it for
+//! a bounded time over mutations of small valid inputs. `chaos-tests/fuzz/` gives the same functions to libFuzzer.
+//! Ticket codes are tested in their own crate.
 
 pub mod admin_bodies;
 mod answers;
@@ -11,7 +11,6 @@ mod commands;
 mod config;
 pub mod drive;
 mod entries;
-mod feed;
 mod layouts;
 mod log_recovery;
 mod mutate;
@@ -20,31 +19,31 @@ mod passes;
 pub mod peer_frames;
 mod plans;
 mod price_lists;
+mod reader;
 mod sale_snapshot;
 pub(crate) mod samples;
 mod sequences;
 mod session_packed;
 mod snapshot_file;
 
-/// One target.
 pub struct Target {
     pub name: &'static str,
-    /// What is fed, in a few words.
-    pub what: &'static str,
+    /// A short description of the input.
+    pub description: &'static str,
     /// Panics on a property that does not hold.
     pub run: fn(&[u8]),
-    /// Small valid inputs, to be changed.
+    /// Returns small valid inputs to mutate.
     pub corpus: fn() -> Vec<Vec<u8>>,
-    /// Texts that mean something to the reader.
+    /// A dictionary of tokens that the parser recognises.
     pub words: &'static [&'static str],
-    /// Inputs that `cargo test` tries.
+    /// The number of inputs that `cargo test` tries.
     pub cases: u64,
 }
 
 pub static TARGETS: [Target; 17] = [
     Target {
         name: "partner_requests",
-        what: "every request message of onsale.channel.v1, up to the command record",
+        description: "every request message of onsale.channel.v1, up to the command record",
         run: partner_requests::run,
         corpus: partner_requests::corpus,
         words: &[],
@@ -52,7 +51,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "session_packed",
-        what: "packed calls of a session",
+        description: "packed calls of a session",
         run: session_packed::run,
         corpus: session_packed::corpus,
         words: &[],
@@ -60,7 +59,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "peer_frames",
-        what: "every request message of onsale.cluster.v1, up to Raft's own types",
+        description: "every request message of onsale.cluster.v1, up to Raft's own types",
         run: peer_frames::run,
         corpus: peer_frames::corpus,
         words: &[],
@@ -68,7 +67,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "commands",
-        what: "command records: the codec, and applying them to a sale",
+        description: "command records: the codec, and applying them to a sale",
         run: commands::run,
         corpus: commands::corpus,
         words: &[],
@@ -76,7 +75,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "answers",
-        what: "packed answers, by all three that read them",
+        description: "packed answers, through all three decoders",
         run: answers::run,
         corpus: answers::corpus,
         words: &[],
@@ -84,7 +83,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "entries",
-        what: "entries of the log and of the cluster map, and what they make",
+        description: "entries of the log and of the cluster map, decoded and applied",
         run: entries::run,
         corpus: entries::corpus,
         words: &[],
@@ -92,7 +91,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "log_recovery",
-        what: "the files of a log, checksums put right or not",
+        description: "log files, with or without repaired checksums",
         run: log_recovery::run,
         corpus: log_recovery::corpus,
         words: &[],
@@ -100,7 +99,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "snapshot_file",
-        what: "a snapshot's file, checksums put right or not",
+        description: "snapshot files, with or without repaired checksums",
         run: snapshot_file::run,
         corpus: snapshot_file::corpus,
         words: &[],
@@ -108,7 +107,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "sale_snapshot",
-        what: "a sale's state in a snapshot, restored, and commands applied to it",
+        description: "a sale's state in a snapshot, restored, and commands applied to it",
         run: sale_snapshot::run,
         corpus: sale_snapshot::corpus,
         words: &[],
@@ -116,7 +115,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "plans",
-        what: "seating plans in JSON",
+        description: "seating plans in JSON",
         run: plans::run,
         corpus: plans::corpus,
         words: plans::WORDS,
@@ -124,7 +123,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "price_lists",
-        what: "price lists in TOML, and what tickets cost by them",
+        description: "price lists in TOML, and the prices computed from them",
         run: price_lists::run,
         corpus: price_lists::corpus,
         words: price_lists::WORDS,
@@ -132,7 +131,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "layouts",
-        what: "stored layouts, packed or not",
+        description: "stored layouts, packed or not",
         run: layouts::run,
         corpus: layouts::corpus,
         words: &[],
@@ -140,7 +139,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "config",
-        what: "a node's configuration in TOML",
+        description: "a node's configuration in TOML",
         run: config::run,
         corpus: config::corpus,
         words: config::WORDS,
@@ -148,7 +147,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "admin_bodies",
-        what: "JSON bodies and queries of the cluster API",
+        description: "JSON bodies and queries of the cluster API",
         run: admin_bodies::run,
         corpus: admin_bodies::corpus,
         words: admin_bodies::WORDS,
@@ -156,7 +155,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "passes",
-        what: "passes and tokens of waiting rooms, forged or with any claims",
+        description: "passes and tokens of waiting rooms, forged or with any claims",
         run: passes::run,
         corpus: passes::corpus,
         words: passes::WORDS,
@@ -164,7 +163,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "command_line",
-        what: "command lines of the binary",
+        description: "command lines of the binary",
         run: command_line::run,
         corpus: command_line::corpus,
         words: command_line::WORDS,
@@ -172,7 +171,7 @@ pub static TARGETS: [Target; 17] = [
     },
     Target {
         name: "sequences",
-        what: "sequences of commands and faults of replicas, beside the naive reference",
+        description: "sequences of commands and replica faults, against the reference model",
         run: sequences::run,
         corpus: sequences::corpus,
         words: &[],
@@ -180,12 +179,11 @@ pub static TARGETS: [Target; 17] = [
     },
 ];
 
-/// The target of this name.
 pub fn target(name: &str) -> Option<&'static Target> {
     TARGETS.iter().find(|target| target.name == name)
 }
 
-/// Runs the target of this name on one input.
+/// Runs the named target on one input.
 ///
 /// # Panics
 ///

@@ -1,9 +1,10 @@
-//! The judge: what clients saw, checked against what may be.
+//! A linearizability checker for histories of client calls.
 //!
-//! `record` is the format of a history. `check` walks one sale's history in the order that its answers
-//! claim (revisions) and rejects it if no legal run of a sale gives these answers in real time.
-//! `generate` makes legal histories of any length from the real domain. It knows no node and no
-//! transport: layers 2 and 3 write the histories that it reads.
+//! `record` defines the format of a history. `check` replays each sale's history in the order of the revisions in its
+//! responses, and rejects it if no legal execution could have given those responses at those times. To test the
+//! checker, `generate` produces legal histories from the real domain, and `mutate` corrupts them.
+//!
+//! The checker knows nothing about nodes or transports. `sim` and `procs` record the histories that it reads.
 
 pub mod check;
 pub mod generate;

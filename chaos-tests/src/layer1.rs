@@ -1,22 +1,21 @@
-//! Layer 1: the pure domain by seed.
+//! Layer 1: a seeded simulation of the pure domain, without network, disks or threads.
 //!
-//! One seed draws a house, its rules, a crowd and a set of faults (`plan`). The crowd asks and calls
-//! back (`crowd`), leaders stamp and propose (`proposers`), replicas apply the log at their own pace,
-//! crash, replay and restore (`stage`), and a naive sale beside them says what the answer must be
-//! (`reference`); `prices` has price lists for it. `run` drives it; `shrink` makes a failure small. It knows no network, disk or
-//! thread: those are the layers above.
+//! A seed determines the venue, its rules, the buyers and the faults (`plan`). Buyers make calls (`crowd`), and leaders
+//! timestamp and propose them (`proposers`). Replicas apply the log at their own pace, crash and recover (`harness`),
+//! while a naive model predicts every response (`reference`). `run` drives the simulation, and `shrink` minimises a
+//! failure.
 
-pub mod asked;
+mod call_queue;
 pub mod crowd;
-mod errands;
+pub mod entry;
 pub mod faults;
+pub mod harness;
 pub mod plan;
 pub mod prices;
 pub mod proposers;
 pub mod reference;
 pub mod run;
 pub mod shrink;
-pub mod stage;
 
-/// The generator of all that a seed draws.
-pub type Draw = rand::rngs::Xoshiro256PlusPlus;
+/// The source of all seeded randomness.
+pub type Rng = rand::rngs::Xoshiro256PlusPlus;

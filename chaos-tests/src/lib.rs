@@ -1,17 +1,17 @@
-//! Faults injected into public surfaces; nothing depends on it.
+//! Simulations, fault injection, fuzzing and load tests. No other crate depends on this one.
 //!
-//! ```text
-//!   bin/domain   layer1   the pure domain by seed: replicas of one log beside a naive reference
-//!                money    payments by seed, beside a provider's own books
-//!                after_sale  gates, returns and books by seed
-//!   bin/sim      sim      the whole cluster in one thread by seed
-//!   bin/procs    procs    real nodes under real faults
-//!   bin/operator operator the manuals' routines by seed, on real nodes that sell
-//!   bin/judge    history  what clients saw, checked: nothing sold twice, nothing acknowledged lost
-//!   bin/fuzz     fuzz     whatever comes in, fed with anything; cargo fuzz runs the same
-//!   bin/load     load     more than three real nodes can do, and memory over time
-//!   bin/bugs     bugs     deliberate bugs, and which layer finds them in how many seeds
-//! ```
+//! | module | binary | purpose |
+//! |---|---|---|
+//! | `layer1` | `domain` | simulates replicas of one sale, and compares them with a reference model |
+//! | `money` | | simulates payments, and compares the ledger with the provider's records |
+//! | `after_sale` | | simulates scans, returns, exchanges and disputes |
+//! | `sim` | `sim` | simulates a whole cluster deterministically in one thread |
+//! | `procs` | `procs` | injects faults into real node processes |
+//! | `operator` | `operator` | runs the manual's operating procedures on real nodes while they sell |
+//! | `history` | `judge` | checks histories of client calls for linearizability |
+//! | `fuzz` | `fuzz` | fuzzes parsers, with the same targets as `cargo fuzz` |
+//! | `load` | `load` | measures real nodes under overload and sustained load |
+//! | `bugs` | `bugs` | counts the seeds that the simulations need to detect deliberate bugs |
 
 pub mod after_sale;
 #[cfg(feature = "bugs")]

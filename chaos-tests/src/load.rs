@@ -1,18 +1,18 @@
-//! Load shapes: what three real nodes do when more is offered than they can do.
+//! Load tests that measure how real nodes behave when they are offered more than they can serve.
 //!
-//! Open loop: visitors come when they come (Poisson, in steps), whether or not anybody is served, and
-//! each waits from the moment it meant to call. One visitor is one call: a hold of one place that its
-//! buyer never confirms, so that it ends by itself a second later and the house never sells out.
+//! The load is open-loop: visitors arrive by a Poisson process whether or not others have been served, and latency
+//! counts from the intended arrival. Each visitor makes one call, which holds one place. The hold expires a second
+//! later, so the event never sells out.
 //!
-//! The nodes are processes with fsync on, on the first core; the load has the last one. `curve` offers
-//! parts and multiples of the capacity, `storm` lets clients retry through a fault, `soak` watches
-//! memory. `onsale bench` measures how fast the nodes are; this measures what is left of that.
+//! The nodes are processes with fsync enabled. They run on half of the cores, and the load generator on the other half.
+//! `curve` offers fractions and multiples of their capacity, `storm` has clients retry through a fault, and `soak`
+//! watches memory. To measure peak throughput instead, use `onsale bench`.
 
 pub mod arrivals;
+pub mod connection;
 pub mod curve;
-pub mod line;
+pub mod fixture;
 pub mod run;
-pub mod scene;
 pub mod soak;
 pub mod storm;
 pub mod tally;

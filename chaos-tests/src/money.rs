@@ -1,7 +1,9 @@
-//! Payments by seed. Buyers pay late, slowly, twice, too little or never. Providers refund, refuse and decide disputes, and
-//! report all of it late, repeatedly and in any order. Their books are kept here, and must equal the ledger in the end.
+//! A seeded simulation of payments. Buyers pay late, slowly, twice, too little or never. Providers refund, refuse
+//! refunds and resolve disputes, and their webhooks arrive late, repeatedly and in any order. At the end, the sale's
+//! ledger must match the providers' own records.
 //!
-//! Some buyers pay at a second provider, whose names for charges are the same. Every fourth seed allows no slow payments.
+//! Some buyers pay through a second provider, which uses the same charge references as the first. Every fourth seed
+//! disallows slow payments, which are direct debits and bank transfers.
 
 mod audit;
 mod provider;
@@ -19,38 +21,45 @@ use domain::price::Word;
 use domain::{ChargeDisposition, Feature, Money, Payment, Sale, Stage, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
-use self::provider::{Entry, Taken};
+use self::provider::{Charge, ChargeKey};
 use crate::fuzz::samples::{self, START_MS};
-use crate::layer1::{Draw, prices};
+use crate::layer1::{Rng, prices};
 
 /// The number of times that each case occurred.
 pub type Report = BTreeMap<&'static str, u64>;
 
-/// What is wrong, in a sentence.
-pub type Wrong = String;
+/// A description of a failed check.
+pub type Violation = String;
 
-/// Where most orders are paid, and where some are that should not be.
+/// Payments are started with the first provider. The second one sends unexpected charges.
 const PROVIDERS: [&str; 2] = ["sandbox", "other"];
 
-struct Till {
+/// A webhook or API response on its way from a provider to the sale.
+struct Message {
+    at_ms: u64,
+    order: u128,
+    commands: Vec<Command<'static>>,
+}
+
+struct Simulation {
     sale: Sale,
-    draw: Draw,
+    rng: Rng,
     now_ms: u64,
-    asked: u64,
-    /// Holds that were placed, with their buyers.
+    last_id: u64,
+    /// The IDs of all holds that were placed.
     holds: Vec<u128>,
-    /// Orders that wait for money, and what they cost.
-    begun: Vec<(u128, Money)>,
-    books: BTreeMap<Entry, Taken>,
-    /// Orders for which a provider takes no money any more.
+    /// The orders whose payment was started with a provider, and their prices.
+    started: Vec<(u128, Money)>,
+    /// The providers' own records.
+    charges: BTreeMap<ChargeKey, Charge>,
+    /// The orders for which a provider has stopped accepting money.
     closed: BTreeSet<(u128, &'static str)>,
-    /// Messages that are under way, each with its arrival time and its order.
-    news: Vec<(u64, u128, Vec<Command<'static>>)>,
-    /// What has arrived, to explain a failure.
-    heard: Vec<(u128, Command<'static>)>,
+    in_flight: Vec<Message>,
+    /// The applied commands and their orders, which are printed on failure.
+    log: Vec<(u128, Command<'static>)>,
     /// The debits that are pending at the provider.
     debits: BTreeMap<u128, Money>,
-    /// Orders whose debit was reported while their hold was waiting.
+    /// The orders whose debit was reported while their hold was active, so that their seats must be kept.
     promised: BTreeSet<u128>,
     /// The money in the bank account for each order that is paid by transfer.
     transfers: BTreeMap<u128, i64>,
@@ -62,21 +71,22 @@ struct Till {
 }
 
 const PARTNER: PartnerId = PartnerId(1);
-const OWN_WORD: &[u8] = b"own";
+/// The payment reference of orders whose money the partner collects itself.
+const PARTNER_PAYMENT: &[u8] = b"own";
 
-/// Runs a seed over so many steps.
-pub fn run(seed: u64, steps: usize) -> Result<Report, Wrong> {
-    let mut till = Till {
+/// Runs `steps` random actions, settles all payments, and audits the ledger.
+pub fn run(seed: u64, steps: usize) -> Result<Report, Violation> {
+    let mut sim = Simulation {
         sale: samples::sale(),
-        draw: Draw::seed_from_u64(seed),
+        rng: Rng::seed_from_u64(seed),
         now_ms: START_MS,
-        asked: 0,
+        last_id: 0,
         holds: Vec::new(),
-        begun: Vec::new(),
-        books: BTreeMap::new(),
+        started: Vec::new(),
+        charges: BTreeMap::new(),
         closed: BTreeSet::new(),
-        news: Vec::new(),
-        heard: Vec::new(),
+        in_flight: Vec::new(),
+        log: Vec::new(),
         debits: BTreeMap::new(),
         promised: BTreeSet::new(),
         transfers: BTreeMap::new(),
@@ -84,22 +94,22 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, Wrong> {
         over: BTreeSet::new(),
         report: Report::default(),
     };
-    till.sale.raise_level(Feature::HIGHEST_LEVEL);
-    till.ask(Command::SetPrices(prices::list(2, 2)));
-    till.ask(Command::OpenSale);
+    sim.sale.raise_level(Feature::HIGHEST_LEVEL);
+    sim.apply(Command::SetPrices(prices::list(2, 2)));
+    sim.apply(Command::OpenSale);
     if !seed.is_multiple_of(4) {
         let policy = slow::policy();
-        till.tell(0, Service::SetPolicy { policy }.into())?;
+        sim.deliver(0, Service::SetPolicy { policy }.into())?;
     }
     for step in 0..steps {
-        till.step()?;
+        sim.step()?;
         if step % 32 == 0 {
-            till.look()?;
+            sim.check_invariants()?;
         }
     }
-    till.come_to_rest()?;
-    till.compare()?;
-    Ok(till.report)
+    sim.settle_all()?;
+    sim.compare()?;
+    Ok(sim.report)
 }
 
 fn reference(text: &[u8]) -> PaymentReference {
@@ -110,14 +120,14 @@ fn word(text: &str) -> Word {
     Word::new(text).unwrap_or_default()
 }
 
-impl Till {
-    fn ask(&mut self, command: Command<'_>) -> Outcome {
-        self.asked += 1;
+impl Simulation {
+    fn apply(&mut self, command: Command<'_>) -> Outcome {
+        self.last_id += 1;
         let request = Request {
             partner: PARTNER,
             channel: ChannelId(1),
-            key: IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | u128::from(self.asked)),
-            hash: self.asked,
+            key: IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | u128::from(self.last_id)),
+            hash: self.last_id,
             command,
         };
         self.sale.apply(self.now_ms, &request, &mut Vec::new())
@@ -127,50 +137,52 @@ impl Till {
         *self.report.entry(case).or_default() += u64::from(has_occurred);
     }
 
-    fn fresh(&mut self) -> u128 {
-        self.asked += 1;
-        u128::from(self.asked)
+    fn next_id(&mut self) -> u128 {
+        self.last_id += 1;
+        u128::from(self.last_id)
     }
 
-    fn pick<T: Clone>(&mut self, of: &[T]) -> Option<T> {
-        match of.len() {
+    fn pick<T: Clone>(&mut self, items: &[T]) -> Option<T> {
+        match items.len() {
             0 => None,
-            len => of.get(self.draw.random_range(0..len)).cloned(),
+            len => items.get(self.rng.random_range(0..len)).cloned(),
         }
     }
 
-    fn pick_begun(&mut self, from: usize) -> Option<(u128, Money)> {
-        let at = self.draw.random_range(from..self.begun.len().max(from + 1));
-        self.begun.get(at).copied()
+    fn pick_started(&mut self, from: usize) -> Option<(u128, Money)> {
+        let at = self
+            .rng
+            .random_range(from..self.started.len().max(from + 1));
+        self.started.get(at).copied()
     }
 
     fn pick_hold(&mut self, from: usize) -> Option<HoldId> {
-        let at = self.draw.random_range(from..self.holds.len().max(from + 1));
+        let at = self.rng.random_range(from..self.holds.len().max(from + 1));
         self.holds.get(at).copied().map(HoldId)
     }
 
-    fn step(&mut self) -> Result<(), Wrong> {
-        self.now_ms += self.draw.random_range(0..4_000);
-        self.hear()?;
-        match self.draw.random_range(0..100) {
+    fn step(&mut self) -> Result<(), Violation> {
+        self.now_ms += self.rng.random_range(0..4_000);
+        self.deliver_due()?;
+        match self.rng.random_range(0..100) {
             0..25 => self.hold(),
-            25..50 => self.begin(),
+            25..50 => self.start_payment(),
             50..75 => self.pay(),
-            75..85 => self.settle()?,
+            75..85 => self.poll()?,
             85..93 => self.change_mind(),
-            93..95 => _ = self.ask(Command::SetPrices(prices::list(self.now_ms as u8, 2))),
-            95 => self.pay_for_nothing(),
-            96 if self.asked.is_multiple_of(4) => {
+            93..95 => _ = self.apply(Command::SetPrices(prices::list(self.now_ms as u8, 2))),
+            95 => self.pay_unknown_order(),
+            96 if self.last_id.is_multiple_of(4) => {
                 let (since_ms, to_ms) = (self.now_ms - 60_000, self.now_ms + 120_000);
-                self.ask(Service::SkipGap { since_ms, to_ms }.into());
+                self.apply(Service::SkipGap { since_ms, to_ms }.into());
                 self.now_ms = to_ms;
             }
             96 => self.now_ms += 120_000,
-            97 => self.send_back(),
+            97 => self.refund_unmatched(),
             _ => self.restart()?,
         }
-        match self.draw.random_range(0..100) {
-            0..14 => self.interfere(),
+        match self.rng.random_range(0..100) {
+            0..14 => self.outside_change(),
             14..16 => self.end_debit()?,
             16..19 => self.transfer(),
             19..22 => self.resolve_stops()?,
@@ -180,9 +192,9 @@ impl Till {
     }
 
     fn hold(&mut self) {
-        let hold = self.fresh();
-        let quantity = self.draw.random_range(1..=3);
-        let lines = match self.draw.random_range(0..4) {
+        let hold = self.next_id();
+        let quantity = self.rng.random_range(1..=3);
+        let lines = match self.rng.random_range(0..4) {
             0 => [HoldLine::General {
                 section: 1,
                 quantity,
@@ -195,8 +207,8 @@ impl Till {
                 split: true,
             }],
         };
-        let buyer = BuyerId(self.draw.random_range(1..40));
-        let placed = self.ask(Command::PlaceHold(PlaceHold {
+        let buyer = BuyerId(self.rng.random_range(1..40));
+        let placed = self.apply(Command::PlaceHold(PlaceHold {
             hold: HoldId(hold),
             buyer,
             ttl_ms: 60_000,
@@ -211,13 +223,13 @@ impl Till {
         }
     }
 
-    fn begin(&mut self) {
+    fn start_payment(&mut self) {
         let Some(hold) = self.pick_hold(0) else {
             return;
         };
-        let order = self.fresh();
-        let is_transfer = self.draw.random_bool(0.12);
-        let started = self.ask(Command::StartPayment {
+        let order = self.next_id();
+        let is_transfer = self.rng.random_bool(0.12);
+        let started = self.apply(Command::StartPayment {
             hold,
             order: OrderId(order),
             provider: word(if is_transfer {
@@ -227,25 +239,22 @@ impl Till {
             }),
         });
         if matches!(started, Outcome::Done(_)) {
-            let due = self
-                .sale
-                .payment(OrderId(order))
-                .map(|payment| payment.money);
+            let due = self.sale.payment(OrderId(order)).map(|it| it.money);
             if is_transfer {
                 self.transfers.extend(due.map(|_| (order, 0)));
             } else {
-                self.begun.push((order, due.unwrap_or_default()));
+                self.started.push((order, due.unwrap_or_default()));
             }
         }
     }
 
-    /// A buyer pays, perhaps again, and not always what was asked for.
+    /// Pays for a recent order, possibly a second time, and sometimes with the wrong amount or currency.
     fn pay(&mut self) {
-        let newest = self.begun.len().saturating_sub(8);
-        let Some((order, due)) = self.pick_begun(newest) else {
+        let newest = self.started.len().saturating_sub(8);
+        let Some((order, due)) = self.pick_started(newest) else {
             return;
         };
-        let money = match self.draw.random_range(0..20) {
+        let money = match self.rng.random_range(0..20) {
             0 => Money {
                 amount: due.amount - 1,
                 ..due
@@ -256,35 +265,36 @@ impl Till {
             },
             _ => due,
         };
-        match self.draw.random_range(0..12) {
-            0 => self.take(order, PROVIDERS[1], money),
+        match self.rng.random_range(0..12) {
+            0 => self.charge(order, PROVIDERS[1], money),
             _ if self.debits.contains_key(&order) => {}
             1..4 => self.start_debit(order, money),
-            _ => self.take(order, PROVIDERS[0], money),
+            _ => self.charge(order, PROVIDERS[0], money),
         }
     }
 
-    fn pay_for_nothing(&mut self) {
-        let order = self.fresh();
-        self.take(order, PROVIDERS[0], Money::new("EUR", 700));
+    fn pay_unknown_order(&mut self) {
+        let order = self.next_id();
+        self.charge(order, PROVIDERS[0], Money::new("EUR", 700));
     }
 
-    /// Delivers the messages whose time has come.
-    fn hear(&mut self) -> Result<(), Wrong> {
-        let mut due = Vec::from_iter(self.news.extract_if(.., |it| it.0 <= self.now_ms));
-        due.sort_by_key(|it| it.0);
-        for (_, order, commands) in due {
-            // What is due at this moment comes before the message.
-            self.ask(Command::ExpireHolds);
-            for command in commands {
-                self.tell(order, command)?;
+    /// Delivers the messages that are due.
+    fn deliver_due(&mut self) -> Result<(), Violation> {
+        let mut due = Vec::from_iter(self.in_flight.extract_if(.., |it| it.at_ms <= self.now_ms));
+        due.sort_by_key(|it| it.at_ms);
+        for message in due {
+            // Expire holds first, so that the checks see the state in which the message is applied.
+            self.apply(Command::ExpireHolds);
+            for command in message.commands {
+                self.deliver(message.order, command)?;
             }
         }
         Ok(())
     }
 
-    /// Applies a command that must be accepted. Money that comes in time buys, and a payment that is over stays over.
-    fn tell(&mut self, order: u128, command: Command<'static>) -> Result<(), Wrong> {
+    /// Applies a command that must succeed. Checks that a timely payment creates its order, that the ledger balances,
+    /// and that a final state stays final.
+    fn deliver(&mut self, order: u128, command: Command<'static>) -> Result<(), Violation> {
         let was_over = self.check_finality(order)?;
         let payment = self.sale.payment(OrderId(order));
         let waiting = payment.filter(|it| {
@@ -296,94 +306,82 @@ impl Till {
             self.promised.insert(order);
         }
         let charges = |sale: &Sale| sale.payment(OrderId(order)).map(|it| it.charges.len());
-        let before = (self.sale.counts().orders, charges(&self.sale));
-        let outcome = self.ask(command.clone());
-        self.heard.push((order, command));
+        let (old_orders, old_charges) = (self.sale.counts().orders, charges(&self.sale));
+        let outcome = self.apply(command.clone());
+        self.log.push((order, command));
         if !matches!(outcome, Outcome::Done(_)) {
             return self.require(false, order, &format!("the answer is {outcome:?}"));
         }
-        self.count(
-            "paid late",
-            self.sale.counts().orders > before.0 && !is_waiting,
-        );
-        self.count(
-            "money after the end",
-            was_over && charges(&self.sale) > before.1,
-        );
+        let has_new_order = self.sale.counts().orders > old_orders;
+        self.count("paid late", has_new_order && !is_waiting);
+        let has_new_charge = charges(&self.sale) > old_charges;
+        self.count("money after the end", was_over && has_new_charge);
         self.check_finality(order)?;
-        self.require(
-            self.sale.books().imbalance() == 0,
-            order,
-            "the ledger is unbalanced",
-        )?;
-        self.require(
-            !must_buy || self.sale.order(OrderId(order)).is_some(),
-            order,
-            "it was paid in time, and there is no order",
-        )
+        let is_balanced = self.sale.ledger().imbalance() == 0;
+        self.require(is_balanced, order, "the ledger is unbalanced")?;
+        let has_order = self.sale.order(OrderId(order)).is_some();
+        self.require(!must_buy || has_order, order, "paid in time, but no order")
     }
 
-    /// Returns whether a payment is over.
-    fn check_finality(&mut self, order: u128) -> Result<bool, Wrong> {
+    /// Checks that a payment that was over is still over. Returns whether it is over now.
+    fn check_finality(&mut self, order: u128) -> Result<bool, Violation> {
         let payment = self.sale.payment(OrderId(order));
         let is_over = payment.is_some_and(|it| it.stage == Stage::Over && !it.is_open);
         self.over.extend(is_over.then_some(order));
-        self.require(
-            is_over == self.over.contains(&order),
-            order,
-            "a final state has changed",
-        )?;
+        let is_stable = is_over == self.over.contains(&order);
+        self.require(is_stable, order, "a final state has changed")?;
         Ok(is_over)
     }
 
+    /// Releases, extends or confirms a recent hold, abandons a payment, or cancels an order.
     fn change_mind(&mut self) {
         let newest = self.holds.len().saturating_sub(6);
         let Some(hold) = self.pick_hold(newest) else {
             return;
         };
-        let order = OrderId(self.fresh());
-        let payment = reference(OWN_WORD);
-        let paid = self.begun.iter().map(|(order, _)| OrderId(*order));
+        let order = OrderId(self.next_id());
+        let payment = reference(PARTNER_PAYMENT);
+        let paid = self.started.iter().map(|(order, _)| OrderId(*order));
         let paid: Vec<_> = paid
             .chain(self.transfers.keys().copied().map(OrderId))
             .collect();
-        match self.draw.random_range(0..5) {
+        match self.rng.random_range(0..5) {
             0 => {
                 self.given_up.insert(hold.0);
-                self.ask(Command::ReleaseHold { hold });
+                self.apply(Command::ReleaseHold { hold });
             }
             1 => {
-                _ = self.ask(Command::ExtendHold {
+                _ = self.apply(Command::ExtendHold {
                     hold,
                     ttl_ms: 90_000,
                 })
             }
             2 => {
-                _ = self.ask(Command::ConfirmHold {
+                _ = self.apply(Command::ConfirmHold {
                     hold,
                     order,
                     payment,
                 })
             }
             3 => {
-                if let Some(&(order, _)) = self.begun.last() {
+                if let Some(&(order, _)) = self.started.last() {
                     self.given_up.insert(order);
-                    self.ask(slow::note(order, PaymentNote::Abandoned));
+                    self.apply(slow::note(order, PaymentNote::Abandoned));
                 }
             }
             _ => {
                 if let Some(order) = self.pick(&paid)
-                    && let Outcome::Done(_) = self.ask(Command::CancelOrder { order })
+                    && let Outcome::Done(_) = self.apply(Command::CancelOrder { order })
                 {
                     self.given_up.insert(order.0);
-                    self.heard.push((order.0, Command::CancelOrder { order }));
+                    self.log.push((order.0, Command::CancelOrder { order }));
                 }
             }
         }
     }
 
-    /// Somebody has looked at money that fits nothing.
-    fn send_back(&mut self) {
+    /// Refunds a charge that matches no order, as staff would.
+    fn refund_unmatched(&mut self) {
         let unmatched = self.sale.unmatched_payments().next();
         let found = unmatched.and_then(|payment| {
             let mut charges = payment.charges.iter();
@@ -391,45 +389,46 @@ impl Till {
             Some((payment.order, charge.reference.clone()))
         });
         if let Some((order, reference)) = found {
-            self.ask(Command::RefundCharge { order, reference });
+            self.apply(Command::RefundCharge { order, reference });
         }
     }
 
-    fn restart(&mut self) -> Result<(), Wrong> {
+    fn restart(&mut self) -> Result<(), Violation> {
         let state = self.sale.export();
         let hash = state.hash();
-        let state = chapters::read(&chapters::write(&state)).map_err(|fault| fault.to_string())?;
-        self.sale = Sale::restore(state).map_err(|fault| format!("not restored: {fault}"))?;
-        match self.sale.full_hash() == hash {
-            true => Ok(()),
-            false => Err("restored, it is another sale".to_owned()),
+        let state = chapters::read(&chapters::write(&state)).map_err(|error| error.to_string())?;
+        self.sale = Sale::restore(state).map_err(|error| format!("not restored: {error}"))?;
+        if self.sale.full_hash() == hash {
+            Ok(())
+        } else {
+            Err("the sale differs after a restore".to_owned())
         }
     }
 
-    fn look(&self) -> Result<(), Wrong> {
+    fn check_invariants(&self) -> Result<(), Violation> {
         match invariants::check(&self.sale).first() {
             None => Ok(()),
             Some(violation) => Err(format!("{violation:?}")),
         }
     }
 
-    /// All news arrives, all holds end, and providers do what is due.
-    fn come_to_rest(&mut self) -> Result<(), Wrong> {
-        self.decide_disputes();
+    /// Advances time until every message has arrived, every hold has ended and no payment work is due.
+    fn settle_all(&mut self) -> Result<(), Violation> {
+        self.resolve_disputes();
         while !self.debits.is_empty() {
             self.end_debit()?;
         }
         for _ in 0..200 {
             self.now_ms += 25 * 3_600_000;
-            self.hear()?;
-            self.ask(Command::ExpireHolds);
-            self.ask(Service::SweepOrders.into());
+            self.deliver_due()?;
+            self.apply(Command::ExpireHolds);
+            self.apply(Service::SweepOrders.into());
             self.resolve_stops()?;
-            if !self.sale.has_payments_due() && self.news.is_empty() {
+            if !self.sale.has_payments_due() && self.in_flight.is_empty() {
                 return Ok(());
             }
-            self.settle()?;
+            self.poll()?;
         }
-        Err("payments do not come to rest".to_owned())
+        Err("payments never settle".to_owned())
     }
 }

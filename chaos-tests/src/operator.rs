@@ -1,14 +1,15 @@
-//! A seeded operator, who follows the manuals on real nodes that sell and crash meanwhile. `bin/operator` runs it.
+//! Runs the manual's operating procedures, called *routines*, on real nodes that keep selling and sometimes crash.
+//! `bin/operator` is the entry point.
 //!
 //! ```text
 //! maintenance, disasters, faults ──► fleet     processes, clocks, configuration files and `onsale ctl`
-//!                   buyer, audit ──► shop      the partner's gRPC and the gates
-//!                                └─► purchase  what each buyer was told
-//!                          staff ──► script    plays the `features`, with a `browser` and `mocks`
+//!                   buyer, audit ──► shop      the partner's gRPC calls and the gates
+//!                                └─► purchase  what was acknowledged to each buyer
+//!                          staff ──► script    runs the scripts of `features`, with a `browser` and mock servers
 //!                                └─► state     compares the state before and after a routine
 //! ```
 //!
-//! A seed fixes the routines, their variants and the crashes. Timing is the machine's.
+//! A seed determines the routines, their variants and the crashes, but not the timing.
 
 mod audit;
 mod browser;
@@ -47,8 +48,8 @@ use shop::Shop;
 use staff::Staff;
 
 const ROUTINES_PER_SEED: usize = 3;
-/// The limit of every wait. Only a failing seed reaches it, also on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(120);
+/// The timeout of every wait. It is long enough that only a failing seed reaches it, even on a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A procedure from the manuals, or a fault. Each begins and ends with three active nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -89,10 +90,10 @@ pub struct Programs {
 pub type Tally = BTreeMap<String, usize>;
 
 /// Returns the routines of a seed.
-pub fn draw(seed: u64, among: &[Routine]) -> Vec<Routine> {
+pub fn pick_routines(seed: u64, choices: &[Routine]) -> Vec<Routine> {
     let mut rng = StdRng::seed_from_u64(seed);
-    let drawn = (0..ROUTINES_PER_SEED).filter_map(|_| among.choose(&mut rng));
-    drawn.copied().collect()
+    let picked = (0..ROUTINES_PER_SEED).filter_map(|_| choices.choose(&mut rng));
+    picked.copied().collect()
 }
 
 /// Runs one seed in an empty directory, with an audit after each routine. The error is the first violation.
@@ -119,9 +120,10 @@ struct Operator {
     crowd: Crowd,
     staff: Staff,
     /// Buys when a routine needs an order at a certain step.
-    clerk: Buyer,
-    /// Email addresses that the cluster must have, and those that it must not have any more.
+    buyer: Buyer,
+    /// The email addresses that the cluster must still have.
     people: Vec<String>,
+    /// The email addresses that must have been erased.
     erased: Vec<String>,
     tally: Tally,
 }
@@ -136,7 +138,7 @@ impl Operator {
     ) -> Result<Operator> {
         use Routine::{Clock, Erase, Move, RestoreEarlier, Shed, SingleClock, Upgrade};
         let mut rng = StdRng::seed_from_u64(!seed);
-        // The release has known faults in the other routines.
+        // Start on the release only if these routines alone precede the upgrade. It has known bugs in the others.
         let first = routines
             .iter()
             .find(|it| !matches!(it, Move | Erase | Shed));
@@ -148,18 +150,18 @@ impl Operator {
         let shifts_clocks = routines.iter().any(|it| matches!(it, Clock | SingleClock));
         let library =
             shifts_clocks.then(|| fake_time().context("cannot shift clocks: install libfaketime"));
-        let fleet = Fleet::found(
+        let fleet = Fleet::bootstrap(
             &programs.current,
             installed,
             library.transpose()?,
             directory,
         )?;
         let shop = Arc::new(Shop::open(&fleet)?);
-        let [mut clerk, buyers @ ..] = [(); 3].map(|()| Buyer::new(&shop, rng.random()));
+        let [mut buyer, buyers @ ..] = [(); 3].map(|()| Buyer::new(&shop, rng.random()));
         let erasures = routines
             .iter()
             .filter(|it| matches!(it, Erase | RestoreEarlier));
-        let people = (0..=erasures.count()).map(|_| clerk.buy_with_email());
+        let people = (0..=erasures.count()).map(|_| buyer.buy_with_email());
         let mut operator = Operator {
             staff: Staff::new(features, &fleet.network, &shop, &mut rng)?,
             people: people.collect::<Result<_>>()?,
@@ -169,17 +171,17 @@ impl Operator {
             rng,
             fleet,
             shop,
-            clerk,
+            buyer,
         };
-        operator.play(1, "setup")?;
+        operator.run_script(1, "setup")?;
         operator.make_changes("changes by staff")?;
         Ok(operator)
     }
 
     fn perform(&mut self, routine: Routine) -> Result<()> {
         self.note(&format!("routine {routine}"));
-        self.crowd.admit();
-        self.crowd.rush()?;
+        self.crowd.start();
+        self.crowd.burst()?;
         match routine {
             Routine::Drain => self.drain(),
             Routine::Promote => self.exchange_machine(),
@@ -210,17 +212,18 @@ impl Operator {
     }
 
     /// Repeats a command of `onsale ctl` until it succeeds. A node may crash during the first attempt.
-    fn ctl(&mut self, words: &str) -> Result<String> {
-        self.ctl_unless(words, None)
+    fn ctl(&mut self, args: &str) -> Result<String> {
+        self.ctl_unless(args, None)
     }
 
-    /// Works like `ctl`. A repeated attempt may also be refused with the words `done`, if an earlier one took effect.
-    fn ctl_unless(&mut self, words: &str, done: Option<&str>) -> Result<String> {
-        let asked = self.any_member();
-        let first = self.begin_amid_crash(asked, words)?;
+    /// Like `ctl`, but also accepts a retry whose error contains `done`, which shows that an earlier attempt took
+    /// effect.
+    fn ctl_unless(&mut self, args: &str, done: Option<&str>) -> Result<String> {
+        let node = self.any_member();
+        let first = self.spawn_with_crash(node, args)?;
         self.fleet.finish(first).or_else(|_| {
-            self.fleet.until(&format!("`{words}` succeeds"), |fleet| {
-                match fleet.ctl(asked, words) {
+            self.fleet.until(&format!("`{args}` succeeds"), |fleet| {
+                match fleet.ctl(node, args) {
                     Err(error) if done.is_some_and(|done| error.to_string().contains(done)) => {
                         Ok(String::new())
                     }
@@ -231,9 +234,9 @@ impl Operator {
     }
 
     /// Starts a command of `onsale ctl`, and sometimes kills and restarts a node while it runs.
-    fn begin_amid_crash(&mut self, asked: u64, words: &str) -> Result<Command> {
+    fn spawn_with_crash(&mut self, node: u64, args: &str) -> Result<Command> {
         let victim = self.any_member();
-        let command = self.fleet.begin_ctl(asked, words)?;
+        let command = self.fleet.spawn_ctl(node, args)?;
         if self.sometimes(0.2, "crashes during a command") {
             self.pause(150);
             self.fleet.kill(victim);
@@ -251,7 +254,7 @@ impl Operator {
         std::thread::sleep(Duration::from_millis(self.rng.random_range(0..ms_max)));
     }
 
-    /// Draws whether a variant of a routine happens, and counts it.
+    /// Randomly decides whether a variant of a routine happens, and counts it.
     fn sometimes(&mut self, probability: f64, variant: &str) -> bool {
         let happens = self.rng.random_bool(probability);
         if happens {
@@ -260,23 +263,23 @@ impl Operator {
         happens
     }
 
-    fn note(&mut self, what: &str) {
-        self.fleet.log(&format!("# {what}"));
-        *self.tally.entry(what.into()).or_default() += 1;
+    fn note(&mut self, label: &str) {
+        self.fleet.log(&format!("# {label}"));
+        *self.tally.entry(label.into()).or_default() += 1;
     }
 }
 
-/// Repeats an attempt, less and less often, until it succeeds. An outer error ends the wait at once.
+/// Retries with backoff until an attempt succeeds. An outer error ends the wait immediately.
 fn until<T>(goal: &str, mut attempt: impl FnMut() -> Result<Result<T>>) -> Result<T> {
-    let begun = Instant::now();
+    let started = Instant::now();
     loop {
         match attempt()? {
             Ok(value) => return Ok(value),
-            Err(error) if begun.elapsed() > PATIENCE => {
+            Err(error) if started.elapsed() > TIMEOUT => {
                 return Err(error.context(format!("timed out waiting until {goal}")));
             }
             Err(_) => std::thread::sleep(
-                Duration::from_millis(50) + begun.elapsed().min(PATIENCE / 10) / 4,
+                Duration::from_millis(50) + started.elapsed().min(TIMEOUT / 10) / 4,
             ),
         }
     }

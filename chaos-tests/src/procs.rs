@@ -1,22 +1,21 @@
-//! Real processes: clusters of the real node, driven through the public gRPC, under real faults.
+//! Layer 3: injects real faults into clusters of node processes, while buyers use the public gRPC API.
 //!
-//! ```text
-//!   bin/procs ─ scenario ─┬─ stage ─┬─ cluster ─ process, disk, network, limits   the nodes' ground
-//!               mix       │         ├─ shop ──── wires, buyer, chronicle          who buys, and what is written
-//!               patching  │         ├─ theatre                                    gates and returns
-//!               failover ─┘         └─ nemesis ─ kill, pause, partition, …        one fault each
-//!                                   verdict ─── history, tools::demo::audit      what must be true
-//!   leftovers: what was made of the machine, on disk, so that another process can take it back
-//! ```
+//! - `scenario`, `mix`, `patching` and `failover` define the runs, and `harness` executes them.
+//! - `cluster` starts the nodes, each with its own `process`, `disk`, `network` namespace and resource `limits`.
+//! - `shop` runs the buyers and records their history. `check_in_sale` scans and returns tickets.
+//! - `nemesis` injects and heals faults, and `verdict` checks the result.
+//! - `leftovers` records every system resource on disk, so that another process can clean up after a killed run.
 //!
-//! It knows the nodes' command line, configuration and public APIs, and nothing of their inside.
+//! The tests use only the nodes' command line, configuration and public APIs.
 
+pub mod check_in_sale;
 pub mod cluster;
 pub mod disk;
 pub mod facility;
 pub mod failover;
 pub mod fault;
 pub mod filter;
+pub mod harness;
 pub mod leftovers;
 pub mod limits;
 pub mod mix;
@@ -31,32 +30,29 @@ pub mod released;
 pub mod scenario;
 pub mod shell;
 pub mod shop;
-pub mod stage;
-pub mod sum;
-pub mod theatre;
+pub mod summary;
 pub mod verdict;
 
-/// Whose the harness is: 0 is root.
-pub fn user() -> u32 {
+/// Returns the effective user ID, which is 0 for root.
+pub fn user_id() -> u32 {
     // SAFETY: the call takes nothing and cannot fail.
     unsafe { libc::geteuid() }
 }
 
-/// Why the harness cannot go on; not what it found.
-pub type Trouble = Box<dyn std::error::Error + Send + Sync>;
+/// An error that prevents a run from continuing, as opposed to a violation that it has found.
+pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// The trouble that words describe.
-pub fn trouble(words: impl Into<String>) -> Trouble {
-    words.into().into()
+pub fn box_error(message: impl Into<String>) -> BoxError {
+    message.into().into()
 }
 
-/// A trouble and what is behind it, on one line.
-pub fn words(trouble: &Trouble) -> String {
-    let mut words = trouble.to_string();
-    let mut behind = trouble.source();
-    while let Some(cause) = behind {
-        words.push_str(&format!(": {cause}"));
-        behind = cause.source();
+/// Formats an error and its causes on one line.
+pub fn error_chain(error: &BoxError) -> String {
+    let mut text = error.to_string();
+    let mut source = error.source();
+    while let Some(cause) = source {
+        text.push_str(&format!(": {cause}"));
+        source = cause.source();
     }
-    words
+    text
 }

@@ -1,31 +1,32 @@
-//! The whole cluster in one thread by seed: real nodes (Raft, log, network, sale actors, gateway,
-//! the partners' gRPC) on simulated links, disks and clocks, with faults drawn from the seed.
+//! A deterministic simulation of a whole cluster in one thread. Real nodes (Raft, log, sale actors, gateway and gRPC)
+//! run on simulated links, disks and clocks. A seed chooses the workload and the faults.
 //!
 //! ```text
-//! run ─┬─ plan        what this seed does: sizes, faults, intensities
-//!      ├─ world       hosts, links, time; starts, crashes and restarts nodes
-//!      │   ├─ computer    what outlives a process: disks and clock
-//!      │   ├─ node        the software of a host: the product's engine
-//!      │   ├─ panics      a panic of any task ends the run
-//!      │   └─ components  what is injected into it
-//!      ├─ setup       a partner, its key, and sales that are open
-//!      ├─ inventory   a sale of passes, trips and time slots, and its checks
-//!      ├─ nemesis     carries the faults out and heals them
-//!      ├─ operation   an operator grows the cluster, drains, promotes, replaces nodes, step by step
-//!      ├─ sites       a second site, which takes over as planned or by force
-//!      ├─ operator    runs the waiting rooms meanwhile
-//!      ├─ shop        the partners' host: buyers and what they were told
-//!      ├─ provider    takes buyers' money, and tells nodes of it as badly as the seed wants
-//!      ├─ witness     what every replica applied at every index
-//!      ├─ retelling   the same once more from the first entry on, and who was let in before whom
-//!      └─ verdict     what must be true in the end
-//! sum ── run         many seeds
+//! run ─┬─ plan           the sizes, workloads and faults of a seed
+//!      ├─ simulator      hosts, links and time; starts, crashes and restarts nodes
+//!      │   ├─ computer       disks and clock, which outlive a process
+//!      │   ├─ node           runs the real engine on a host
+//!      │   ├─ components     the simulated dependencies of that engine
+//!      │   └─ panics         ends the run if any task panics
+//!      ├─ setup          creates partners, API keys and sales
+//!      ├─ inventory      a sale of festival passes, trips and time slots
+//!      ├─ nemesis        injects and heals faults
+//!      ├─ procedure      adds, drains, promotes and replaces nodes, step by step
+//!      ├─ sites          a standby site, for planned and forced takeovers
+//!      ├─ room_operator  sends operator commands to waiting rooms
+//!      ├─ shop           the clients, and the history of their calls
+//!      ├─ provider       an unreliable payment provider
+//!      ├─ apply_monitor  checks that replicas apply the same entries
+//!      ├─ replay         replays the whole log, and checks the order of admission
+//!      └─ verdict        checks the final state
+//! summary                adds up the results of many seeds
 //! ```
 
+pub mod apply_monitor;
 pub mod components;
 pub mod computer;
 pub mod counts;
-pub mod deed;
+pub mod coverage;
 pub mod entropy;
 pub mod fault;
 mod http;
@@ -33,18 +34,17 @@ mod inventory;
 pub mod links;
 pub mod nemesis;
 pub mod node;
-pub mod operation;
-pub mod operator;
 mod panics;
 pub mod plan;
+pub mod procedure;
 pub mod provider;
-pub mod retelling;
+pub mod replay;
+pub mod room_operator;
 pub mod run;
 pub mod setup;
 pub mod shop;
+pub mod simulator;
 pub mod sites;
-pub mod sum;
+pub mod summary;
 pub mod trace;
 pub mod verdict;
-pub mod witness;
-pub mod world;

@@ -1,25 +1,25 @@
-//! Layer 1 in small runs. A failure prints the one command that repeats it.
+//! Short runs of the domain simulations (layer 1). A failure prints how to reproduce it.
 
 use chaos_tests::layer1::faults::Counts;
-use chaos_tests::layer1::run::{CarriedOut, run};
+use chaos_tests::layer1::run::{Successes, run};
 use chaos_tests::money;
 
 const SEEDS: u64 = 10_000;
 
 const COMMANDS: usize = 200;
 
-/// Which commands of these seeds were carried out, and what happened meanwhile.
-fn run_all(seeds: impl Iterator<Item = u64>) -> (CarriedOut, Counts) {
-    let (mut done, mut faults) = (CarriedOut::default(), Counts::default());
+/// Runs these seeds, and returns the counts of successful commands and of faults.
+fn run_all(seeds: impl Iterator<Item = u64>) -> (Successes, Counts) {
+    let (mut done, mut faults) = (Successes::default(), Counts::default());
     for seed in seeds {
         match run(seed, COMMANDS) {
             Ok(report) => {
-                done.add(&report.carried_out);
+                done.add(&report.successes);
                 faults.add(&report.faults);
             }
             Err(failure) => panic!(
                 "{}\nrepeat it: cargo run -p chaos-tests --release --bin domain -- --seed {seed} --commands {COMMANDS}",
-                failure.wrong
+                failure.violation
             ),
         }
     }
@@ -29,27 +29,27 @@ fn run_all(seeds: impl Iterator<Item = u64>) -> (CarriedOut, Counts) {
 #[test]
 fn replicas_match_the_reference_on_the_seeds_of_this_commit() {
     let (done, _) = run_all(crate::seeds::of_commit(500));
-    let all: u64 = done.iter().map(|(_, times)| times).sum();
-    assert!(all > 5_000, "only {all} commands were carried out");
+    let total: u64 = done.iter().map(|(_, times)| times).sum();
+    assert!(total > 5_000, "only {total} commands were carried out");
 }
 
 #[test]
 #[ignore = "slow: 10,000 seeds"]
-fn replicas_do_what_the_reference_does() {
+fn replicas_match_the_reference_on_many_seeds() {
     let threads = std::thread::available_parallelism().map_or(1, |threads| threads.get());
-    let ran: Vec<(CarriedOut, Counts)> = std::thread::scope(|scope| {
-        let share = |first| scope.spawn(move || run_all((first..SEEDS).step_by(threads)));
-        let running: Vec<_> = (0..threads as u64).map(share).collect();
-        let joined = running.into_iter().map(|thread| thread.join());
-        joined.map(|ran| ran.expect("no violation")).collect()
+    let results: Vec<(Successes, Counts)> = std::thread::scope(|scope| {
+        let spawn = |first| scope.spawn(move || run_all((first..SEEDS).step_by(threads)));
+        let handles: Vec<_> = (0..threads as u64).map(spawn).collect();
+        let joined = handles.into_iter().map(|thread| thread.join());
+        joined.map(|result| result.expect("no violation")).collect()
     });
-    let (mut done, mut faults) = (CarriedOut::default(), Counts::default());
-    for (more, happened) in ran {
-        done.add(&more);
-        faults.add(&happened);
+    let (mut done, mut faults) = (Successes::default(), Counts::default());
+    for (commands, counts) in results {
+        done.add(&commands);
+        faults.add(&counts);
     }
-    let all: u64 = done.iter().map(|(_, times)| times).sum();
-    assert!(all > SEEDS * 20, "only {all} commands were carried out");
+    let total: u64 = done.iter().map(|(_, times)| times).sum();
+    assert!(total > SEEDS * 20, "only {total} commands were carried out");
     assert_eq!(faults.missing(), Vec::<&str>::new(), "never happened");
     assert_eq!(done.missing(), Vec::<&str>::new(), "never carried out");
 }
@@ -59,10 +59,10 @@ fn sum_of(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -> mon
     let (mut report, mut failures) = (money::Report::new(), Vec::new());
     for seed in 0..seeds {
         match run(seed) {
-            Ok(ran) => ran
+            Ok(result) => result
                 .into_iter()
                 .for_each(|(name, times)| *report.entry(name).or_default() += times),
-            Err(wrong) => failures.push(format!("seed {seed}: {wrong}")),
+            Err(error) => failures.push(format!("seed {seed}: {error}")),
         }
     }
     let failed = failures.len();
@@ -75,13 +75,13 @@ fn sum_of(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -> mon
 }
 
 #[test]
-fn every_payment_buys_or_goes_back_or_is_listed() {
+fn charges_pay_or_are_refunded_or_unmatched() {
     check_payments(500);
 }
 
 #[test]
 #[ignore = "slow: 2,000 seeds"]
-fn every_payment_buys_or_goes_back_or_is_listed_on_more_seeds() {
+fn charges_pay_or_are_refunded_or_unmatched_on_more_seeds() {
     check_payments(2_000);
 }
 
@@ -129,17 +129,17 @@ fn the_same_seed_gives_the_same_run() {
 }
 
 #[test]
-fn a_failure_shrinks_to_what_it_needs() {
+fn failure_shrinks_to_the_necessary_events() {
     use std::time::Duration;
 
+    use chaos_tests::layer1::harness::{Event, Harness};
     use chaos_tests::layer1::plan::Plan;
     use chaos_tests::layer1::run::Failure;
     use chaos_tests::layer1::shrink::{describe, shrink};
-    use chaos_tests::layer1::stage::{Event, Stage};
 
-    // Nothing is wrong with the domain, so a crash of a replica that does not exist has to do.
-    let plan = Plan::draw(3, 50);
-    let mut stage = Stage::new(&plan).expect("a house");
+    // The domain has no known bug, so provoke a failure by crashing a replica that does not exist.
+    let plan = Plan::from_seed(3, 50);
+    let mut harness = Harness::new(&plan).expect("a valid plan");
     let events = vec![
         Event::Snapshot { replica: 0 },
         Event::Inspect { replica: 1 },
@@ -148,30 +148,30 @@ fn a_failure_shrinks_to_what_it_needs() {
             keeps_snapshot: true,
         },
     ];
-    let played = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
+    let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
         events
             .iter()
             .cloned()
-            .try_for_each(|event| stage.step(event).map(|_| ()))
+            .try_for_each(|event| harness.step(event).map(|_| ()))
     }));
-    assert!(played.is_err(), "there is no such replica");
+    assert!(result.is_err(), "there is no such replica");
     let failure = Failure {
         plan,
-        wrong: "no such replica".to_owned(),
+        violation: "no such replica".to_owned(),
         events,
     };
-    let (fewer, _) = shrink(&failure, Duration::from_secs(5));
-    assert_eq!(describe(&fewer).len(), 1, "{fewer:?}");
+    let (shrunk, _) = shrink(&failure, Duration::from_secs(5));
+    assert_eq!(describe(&shrunk).len(), 1, "{shrunk:?}");
 }
 
 #[test]
-fn gates_returns_and_books_agree_with_a_naive_list() {
+fn after_sale_matches_a_naive_model() {
     check_after_sale(160);
 }
 
 #[test]
 #[ignore = "slow: 400 seeds"]
-fn gates_returns_and_books_agree_with_a_naive_list_on_more_seeds() {
+fn after_sale_matches_a_naive_model_on_more_seeds() {
     check_after_sale(400);
 }
 

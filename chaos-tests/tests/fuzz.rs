@@ -1,49 +1,47 @@
-//! Every fuzz target as a bounded test: its corpus, inputs that once failed, and changed inputs from a
-//! fixed seed. `--bin fuzz` runs them for longer, `cargo fuzz` without end.
+//! Runs every fuzz target briefly on its corpus, its regression inputs, and mutations from a fixed seed. Use `--bin
+//! fuzz` or `cargo fuzz` for longer runs.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use chaos_tests::fuzz::drive::{Until, drive, kept, to_hex};
+use chaos_tests::fuzz::drive::{Until, drive, regressions, to_hex};
 use chaos_tests::fuzz::{TARGETS, admin_bodies, partner_requests, peer_frames, target};
 
 const SEED: u64 = 1;
 
-/// What a folder's files say between two texts, in each line that has both.
-fn told_between(folder: &str, before: &str, after: &str) -> BTreeSet<String> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("..")
-        .join(folder);
-    let mut told = BTreeSet::new();
-    for file in folder.read_dir().expect("a folder of the project") {
+/// Collects the text between `before` and `after` from every line of a directory's files.
+fn extract_names(dir: &str, before: &str, after: &str) -> BTreeSet<String> {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(dir);
+    let mut names = BTreeSet::new();
+    for file in dir.read_dir().expect("a source directory") {
         let text = std::fs::read_to_string(file.expect("listed").path()).expect("readable");
         for line in text.lines() {
             if let Some((_, rest)) = line.split_once(before)
                 && let Some((name, _)) = rest.split_once(after)
             {
-                told.insert(name.trim_start_matches("stream ").to_owned());
+                names.insert(name.trim_start_matches("stream ").to_owned());
             }
         }
     }
-    told
+    names
 }
 
-/// Messages of a service definition, and bodies of the cluster API, that no target is fed.
+/// Covers the request messages of all gRPC services, and the request bodies of the HTTP API.
 #[test]
-fn every_request_and_body_is_fed_to_a_target() {
-    let requests = |folder: &str| -> BTreeSet<String> {
-        let rpcs = told_between(folder, "  rpc ", ") returns");
+fn every_request_type_has_a_fuzz_target() {
+    let requests = |dir: &str| -> BTreeSet<String> {
+        let rpcs = extract_names(dir, "  rpc ", ") returns");
         rpcs.iter()
             .filter_map(|rpc| rpc.split_once('('))
             .map(|(_, name)| name.trim_start_matches("stream ").to_owned())
             .collect()
     };
-    let bodies = told_between("node/services/api/src/requests", "pub struct ", " {");
+    let bodies = extract_names("node/services/api/src/requests", "pub struct ", " {");
     let bodies: BTreeSet<String> = bodies
         .iter()
         .map(|name| name.trim_end_matches("<'a>").to_owned())
         .collect();
-    // Parts of bodies, and what one is turned into.
+    // These types are parts of bodies, or are derived from one.
     let parts = [
         "Channel",
         "Span",
@@ -53,7 +51,7 @@ fn every_request_and_body_is_fed_to_a_target() {
         "ReinstatedPrice",
         "Lost",
     ];
-    for (told, fed, except) in [
+    for (names, fuzzed, except) in [
         (
             requests("proto/onsale/channel/v1"),
             partner_requests::MESSAGES,
@@ -66,26 +64,26 @@ fn every_request_and_body_is_fed_to_a_target() {
         ),
         (bodies, admin_bodies::BODIES, &parts),
     ] {
-        assert!(told.len() >= 8, "{told:?}");
-        let fed: BTreeSet<&str> = fed.iter().chain(except).copied().collect();
-        let left: Vec<_> = told
+        assert!(names.len() >= 8, "{names:?}");
+        let fuzzed: BTreeSet<&str> = fuzzed.iter().chain(except).copied().collect();
+        let missing: Vec<_> = names
             .iter()
-            .filter(|name| !fed.contains(&name[..]))
+            .filter(|name| !fuzzed.contains(&name[..]))
             .collect();
-        assert!(left.is_empty(), "nothing is fed with {left:?}");
+        assert!(missing.is_empty(), "no fuzz target covers {missing:?}");
     }
 }
 
-fn holds(name: &str) {
+fn run_target(name: &str) {
     let target = target(name).expect("a target of this name");
     let until = Until::Inputs(target.cases);
-    let kept = kept(name).expect("readable");
-    match drive(target, &kept, SEED, until) {
-        Ok(tried) => assert!(tried >= target.cases),
-        Err(found) => panic!(
+    let corpus = regressions(name).expect("readable");
+    match drive(target, &corpus, SEED, until) {
+        Ok(count) => assert!(count >= target.cases),
+        Err(failure) => panic!(
             "{}\nrepeat it: cargo run -p chaos-tests --bin fuzz -- --target {name} --hex {}",
-            found.why,
-            to_hex(&found.input)
+            failure.message,
+            to_hex(&failure.input)
         ),
     }
 }
@@ -94,7 +92,7 @@ macro_rules! targets {
     ($($name:ident)*) => {
         $(#[test]
         fn $name() {
-            holds(stringify!($name));
+            run_target(stringify!($name));
         })*
 
         #[test]

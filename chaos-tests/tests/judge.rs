@@ -1,14 +1,14 @@
-//! The judge: it accepts what happened and rejects what cannot have.
+//! Tests that the history checker accepts real histories and rejects impossible ones.
 
 mod spec;
 mod windows;
 
 use chaos_tests::history::check::{Verdict, check};
-use chaos_tests::history::generate::{Wanted, generate};
+use chaos_tests::history::generate::{Options, generate};
 use chaos_tests::history::record::{Outcome, Record, read, write};
 
-fn wanted(seed: u64) -> Wanted {
-    Wanted {
+fn options(seed: u64) -> Options {
+    Options {
         seed,
         ops: 600,
         clients: 1 + seed as u32 % 12,
@@ -23,16 +23,16 @@ fn wanted(seed: u64) -> Wanted {
 }
 
 #[test]
-fn what_happened_is_legal() {
+fn generated_histories_are_legal() {
     let mut undecided = 0;
     for seed in 0..600 {
-        let records = generate(&wanted(seed));
+        let records = generate(&options(seed));
         let (verdict, tally) = check(&records);
         assert!(tally.ops >= 600 && tally.finals == 2, "{tally:?}");
         match verdict {
-            // Callers who never ask again may leave more ways open than are searched.
-            Verdict::Undecided(_) if wanted(seed).retried < 100 => undecided += 1,
-            verdict => assert_eq!(verdict, Verdict::Legal, "seed {seed}, {:?}", wanted(seed)),
+            // Without retries, there may be more possible outcomes than the checker searches.
+            Verdict::Undecided(_) if options(seed).retried < 100 => undecided += 1,
+            verdict => assert_eq!(verdict, Verdict::Legal, "seed {seed}, {:?}", options(seed)),
         }
     }
     println!("{undecided} undecided");
@@ -40,68 +40,67 @@ fn what_happened_is_legal() {
 }
 
 #[test]
-fn a_history_is_written_and_read_back() {
-    let records = generate(&wanted(4));
+fn history_survives_a_round_trip() {
+    let records = generate(&options(4));
     let mut text = Vec::new();
     write(&records, &mut text).expect("memory");
     assert_eq!(read(text.as_slice()).expect("what was written"), records);
 }
 
-/// The end-of-run checks: each lie about a replica's end is found.
 #[test]
-fn a_replica_that_lost_something_is_illegal() {
-    let records = generate(&wanted(27));
+fn corrupted_final_state_is_illegal() {
+    let records = generate(&options(27));
     assert_eq!(check(&records).0, Verdict::Legal);
-    type Lie = (&'static str, fn(&mut Record));
-    let lies: [Lie; 5] = [
+    type Corruption = (&'static str, fn(&mut Record));
+    let corruptions: [Corruption; 5] = [
         ("an acknowledged order is gone", |record| {
-            if let Record::Final(end) = record {
-                end.orders.pop();
+            if let Record::Final(state) = record {
+                state.orders.pop();
             }
         }),
         ("a paid order is cancelled", |record| {
-            if let Record::Final(end) = record
-                && let Some(order) = end.orders.iter_mut().find(|order| order.paid)
+            if let Record::Final(state) = record
+                && let Some(order) = state.orders.iter_mut().find(|order| order.paid)
             {
                 order.paid = false;
             }
         }),
         ("a seat is gone", |record| {
-            if let Record::Final(end) = record {
-                end.seen.sold.pop();
+            if let Record::Final(state) = record {
+                state.seen.sold.pop();
             }
         }),
         ("a hold outlives its deadline", |record| {
-            if let Record::Final(end) = record {
-                end.now_ms += 1_000_000;
+            if let Record::Final(state) = record {
+                state.now_ms += 1_000_000;
             }
         }),
         ("a seat is sold and held", |record| {
-            if let Record::Final(end) = record {
-                let twice = end.seen.sold[0];
-                end.seen.held.push(twice);
+            if let Record::Final(state) = record {
+                let run = state.seen.sold[0];
+                state.seen.held.push(run);
             }
         }),
     ];
-    for (lie, tell) in lies {
+    for (name, corrupt) in corruptions {
         let mut changed = records.clone();
-        changed.iter_mut().rev().take(1).for_each(tell);
-        assert_ne!(changed, records, "{lie}");
-        assert!(matches!(check(&changed).0, Verdict::Illegal(_)), "{lie}");
+        changed.iter_mut().rev().take(1).for_each(corrupt);
+        assert_ne!(changed, records, "{name}");
+        assert!(matches!(check(&changed).0, Verdict::Illegal(_)), "{name}");
     }
 }
 
 #[test]
 fn two_answers_under_one_key_are_illegal() {
-    let mut records = generate(&wanted(4));
-    let again = records.iter().find_map(|record| match record {
+    let mut records = generate(&options(4));
+    let duplicate = records.iter().find_map(|record| match record {
         Record::Op(op) if matches!(op.outcome, Outcome::Done(_)) => Some(op.clone()),
         _ => None,
     });
-    let mut again = again.expect("something was done");
-    if let Outcome::Done(done) = &mut again.outcome {
+    let mut duplicate = duplicate.expect("something was done");
+    if let Outcome::Done(done) = &mut duplicate.outcome {
         done.revision += 1;
     }
-    records.push(Record::Op(again));
+    records.push(Record::Op(duplicate));
     assert!(matches!(check(&records).0, Verdict::Illegal(_)));
 }

@@ -1,13 +1,14 @@
-//! Hold, confirm and expire with failover and retry: every interleaving of a small scope.
+//! Model-checks every interleaving of hold, confirm, expiry, failover and retry within small bounds.
 //!
-//! Scope: one seat, two buyers, two nodes, one failover, four ticks of time with the second node's
-//! clock one tick behind, a hold of two ticks, at most two attempts a call, two proposals under way,
-//! five entries. Decisions are made by the real domain, by replaying the log. A leader's end keeps
-//! any number of its proposals and discards the rest; whoever waits is not told which.
+//! The model has one seat, two buyers, two nodes, one failover and four ticks, with the second node's clock one tick
+//! behind. A hold lasts two ticks. There are at most two attempts per call, two pending proposals and five log entries.
+//!
+//! The real domain makes the decisions by replaying the log. A failover commits any prefix of the pending proposals and
+//! discards the rest, and waiting buyers do not learn which.
 
 use std::num::NonZeroUsize;
 
-use chaos_tests::layer1::asked::{Action, Asked, Call, Place};
+use chaos_tests::layer1::entry::{Action, Call, HoldRequest, LogEntry};
 use domain::Sale;
 use domain::command::HoldLine;
 use domain::ids::{OrderId, SeatRef};
@@ -30,7 +31,7 @@ const LOG_MAX: usize = 5;
 const START_MS: u64 = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Ask {
+enum Op {
     Place(u8),
     Confirm(u8),
     /// The leader's sweep.
@@ -39,10 +40,10 @@ enum Ask {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Answer {
-    /// With the deadline of a hold, in ticks.
+    /// Success, with the hold's deadline in ticks.
     Done(u8),
     Rejected,
-    /// Refused because the hold ran out.
+    /// Rejected because the hold has expired.
     TooLate,
 }
 
@@ -50,26 +51,26 @@ enum Answer {
 struct Entry {
     at: u8,
     term: u8,
-    ask: Ask,
+    op: Op,
 }
 
-/// A buyer holds, then confirms; what was last told stays.
+/// A buyer who places a hold and then confirms it, with the responses received so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct Buyer {
-    waits: bool,
+    is_waiting: bool,
     attempts: u8,
     hold: Option<Answer>,
     order: Option<Answer>,
 }
 
-/// The sale after the log, as far as properties ask.
+/// The parts of the sale's state that the properties need.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct View {
     now: u8,
     held_by: Option<u8>,
     deadline: u8,
     orders: [bool; 2],
-    sound: bool,
+    is_valid: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -83,27 +84,27 @@ struct State {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Move {
+enum Step {
     Tick,
-    Ask(u8),
+    Request(u8),
     Sweep,
     Commit,
-    Tell(u8),
+    Respond(u8),
     TimeOut(u8),
-    /// Another node leads; so many proposals of the last one were committed all the same.
+    /// The other node becomes leader, after this many pending proposals are committed.
     FailOver(usize),
 }
 
-struct Selling {
+struct SaleModel {
     bug: Option<domain::bugs::Bug>,
 }
 
-impl Selling {
-    fn sound() -> Selling {
-        Selling { bug: None }
+impl SaleModel {
+    fn without_bug() -> SaleModel {
+        SaleModel { bug: None }
     }
 
-    /// The sale after these entries, and the answer to the last.
+    /// Returns the sale's state after these entries, and the answer to the last one.
     fn replay(&self, entries: impl Iterator<Item = Entry>) -> (View, Answer) {
         domain::bugs::plant(self.bug);
         let venue = Venue {
@@ -119,11 +120,11 @@ impl Selling {
             hold_ttl_ms: u32::from(TTL),
             ..SaleRules::default()
         };
-        let mut sale = Sale::new(&venue, rules, 1).expect("a house of one seat");
+        let mut sale = Sale::new(&venue, rules, 1).expect("a valid venue");
         apply(&mut sale, 0, 0, Action::Open);
         let mut answer = Answer::Rejected;
         for entry in entries {
-            answer = match apply(&mut sale, entry.at, key(entry.ask), action(entry.ask)) {
+            answer = match apply(&mut sale, entry.at, key(entry.op), action(entry.op)) {
                 Outcome::Done(done) => {
                     Answer::Done(done.deadline_ms.saturating_sub(START_MS) as u8)
                 }
@@ -137,7 +138,7 @@ impl Selling {
             held_by: hold.map(|hold| hold.id.0 as u8),
             deadline: hold.map_or(0, |hold| (hold.deadline_ms - START_MS) as u8),
             orders: [0, 1].map(|buyer| sale.order(OrderId(buyer)).is_some()),
-            sound: invariants::check(&sale).is_empty(),
+            is_valid: invariants::check(&sale).is_empty(),
         };
         (view, answer)
     }
@@ -152,7 +153,7 @@ impl Selling {
 }
 
 fn apply(sale: &mut Sale, at: u8, key: u128, action: Action) -> Outcome {
-    let asked = Asked {
+    let input = LogEntry {
         at_ms: START_MS + u64::from(at),
         call: Call {
             partner: 1,
@@ -162,21 +163,21 @@ fn apply(sale: &mut Sale, at: u8, key: u128, action: Action) -> Outcome {
             action,
         },
     };
-    sale.apply(asked.at_ms, &asked.call.request(), &mut Vec::new())
+    sale.apply(input.at_ms, &input.call.request(), &mut Vec::new())
 }
 
-fn key(ask: Ask) -> u128 {
-    match ask {
-        Ask::Expire => 0,
-        Ask::Place(buyer) => 10 + u128::from(buyer),
-        Ask::Confirm(buyer) => 20 + u128::from(buyer),
+fn key(op: Op) -> u128 {
+    match op {
+        Op::Expire => 0,
+        Op::Place(buyer) => 10 + u128::from(buyer),
+        Op::Confirm(buyer) => 20 + u128::from(buyer),
     }
 }
 
-fn action(ask: Ask) -> Action {
-    match ask {
-        Ask::Expire => Action::Expire,
-        Ask::Place(buyer) => Action::Place(Box::new(Place {
+fn action(op: Op) -> Action {
+    match op {
+        Op::Expire => Action::Expire,
+        Op::Place(buyer) => Action::Place(Box::new(HoldRequest {
             hold: u128::from(buyer),
             buyer: u128::from(buyer),
             ttl_ms: 0,
@@ -187,7 +188,7 @@ fn action(ask: Ask) -> Action {
             }],
             sections: Vec::new(),
         })),
-        Ask::Confirm(buyer) => Action::Confirm {
+        Op::Confirm(buyer) => Action::Confirm {
             hold: u128::from(buyer),
             order: u128::from(buyer),
         },
@@ -195,26 +196,26 @@ fn action(ask: Ask) -> Action {
 }
 
 impl State {
-    /// The leader's clock: that of the second node is behind.
+    /// Reads the leader's clock. The second node's is one tick behind.
     fn clock(&self) -> u8 {
         self.tick.saturating_sub(self.term % 2)
     }
 }
 
 impl Buyer {
-    /// What the buyer wants next, the same again if it was not told.
-    fn wants(&self, number: u8) -> Option<Ask> {
+    /// Returns the buyer's next request, which is a retry if the last one was not answered.
+    fn next_op(&self, number: u8) -> Option<Op> {
         match (self.hold, self.order) {
-            (None, _) => Some(Ask::Place(number)),
-            (Some(Answer::Done(_)), None) => Some(Ask::Confirm(number)),
+            (None, _) => Some(Op::Place(number)),
+            (Some(Answer::Done(_)), None) => Some(Op::Confirm(number)),
             _ => None,
         }
     }
 }
 
-impl Model for Selling {
+impl Model for SaleModel {
     type State = State;
-    type Action = Move;
+    type Action = Step;
 
     fn init_states(&self) -> Vec<State> {
         vec![State {
@@ -224,88 +225,84 @@ impl Model for Selling {
             tick: 0,
             buyers: [Buyer::default(); 2],
             view: View {
-                sound: true,
+                is_valid: true,
                 ..View::default()
             },
         }]
     }
 
-    fn actions(&self, state: &State, moves: &mut Vec<Move>) {
+    fn actions(&self, state: &State, steps: &mut Vec<Step>) {
         if state.tick < TICK_MAX {
-            moves.push(Move::Tick);
+            steps.push(Step::Tick);
         }
-        let room =
+        let has_room =
             state.proposed.len() < PROPOSED_MAX && state.log.len() + state.proposed.len() < LOG_MAX;
         for number in 0..2 {
             let buyer = &state.buyers[usize::from(number)];
-            if !buyer.waits {
-                let asks = buyer.attempts < ATTEMPTS_MAX && buyer.wants(number).is_some();
-                if asks && room {
-                    moves.push(Move::Ask(number));
+            if !buyer.is_waiting {
+                let may_send = buyer.attempts < ATTEMPTS_MAX && buyer.next_op(number).is_some();
+                if may_send && has_room {
+                    steps.push(Step::Request(number));
                 }
                 continue;
             }
-            moves.push(Move::TimeOut(number));
-            let told = |(entry, _): &(Entry, Answer)| {
-                entry.term == state.term && Some(entry.ask) == buyer.wants(number)
+            steps.push(Step::TimeOut(number));
+            let is_answer = |(entry, _): &(Entry, Answer)| {
+                entry.term == state.term && Some(entry.op) == buyer.next_op(number)
             };
-            if state.log.iter().any(told) {
-                moves.push(Move::Tell(number));
+            if state.log.iter().any(is_answer) {
+                steps.push(Step::Respond(number));
             }
         }
-        let sweeps = state.proposed.iter().all(|entry| entry.ask != Ask::Expire);
+        let may_sweep = state.proposed.iter().all(|entry| entry.op != Op::Expire);
         let due = state.view.held_by.is_some() && state.view.deadline <= state.clock();
-        if due && sweeps && room {
-            moves.push(Move::Sweep);
+        if due && may_sweep && has_room {
+            steps.push(Step::Sweep);
         }
         if !state.proposed.is_empty() {
-            moves.push(Move::Commit);
+            steps.push(Step::Commit);
         }
         if state.term < TERM_MAX {
-            moves.extend((0..=state.proposed.len()).map(Move::FailOver));
+            steps.extend((0..=state.proposed.len()).map(Step::FailOver));
         }
     }
 
-    fn next_state(&self, state: &State, chosen: Move) -> Option<State> {
+    fn next_state(&self, state: &State, step: Step) -> Option<State> {
         let mut next = state.clone();
-        let mut propose = |ask: Ask| {
-            // A leader's stamps do not go back within its term; the next leader's may.
+        let mut propose = |op: Op| {
+            // A leader's timestamps never go back within its term, but the next leader's may.
             let last = state.proposed.last().map_or(0, |entry| entry.at);
             next.proposed.push(Entry {
                 at: state.clock().max(last),
                 term: state.term,
-                ask,
+                op,
             });
         };
-        match chosen {
-            Move::Tick => next.tick += 1,
-            Move::Ask(number) => {
-                propose(state.buyers[usize::from(number)].wants(number)?);
+        match step {
+            Step::Tick => next.tick += 1,
+            Step::Request(number) => {
+                propose(state.buyers[usize::from(number)].next_op(number)?);
                 let buyer = &mut next.buyers[usize::from(number)];
-                buyer.waits = true;
+                buyer.is_waiting = true;
                 buyer.attempts += 1;
             }
-            Move::Sweep => propose(Ask::Expire),
-            Move::Commit => self.commit(&mut next),
-            Move::Tell(number) => {
+            Step::Sweep => propose(Op::Expire),
+            Step::Commit => self.commit(&mut next),
+            Step::Respond(number) => {
                 let buyer = &mut next.buyers[usize::from(number)];
-                let wanted = buyer.wants(number)?;
-                let told = state
-                    .log
-                    .iter()
-                    .rev()
-                    .find(|(entry, _)| entry.ask == wanted);
-                let answer = told.map(|(_, answer)| *answer);
-                match wanted {
-                    Ask::Place(_) => buyer.hold = answer,
+                let op = buyer.next_op(number)?;
+                let latest = state.log.iter().rev().find(|(entry, _)| entry.op == op);
+                let answer = latest.map(|(_, answer)| *answer);
+                match op {
+                    Op::Place(_) => buyer.hold = answer,
                     _ => buyer.order = answer,
                 }
-                buyer.waits = false;
+                buyer.is_waiting = false;
                 buyer.attempts = 0;
             }
-            Move::TimeOut(number) => next.buyers[usize::from(number)].waits = false,
-            Move::FailOver(kept) => {
-                for _ in 0..kept {
+            Step::TimeOut(number) => next.buyers[usize::from(number)].is_waiting = false,
+            Step::FailOver(committed) => {
+                for _ in 0..committed {
                     self.commit(&mut next);
                 }
                 next.proposed.clear();
@@ -315,21 +312,21 @@ impl Model for Selling {
         Some(next)
     }
 
-    fn properties(&self) -> Vec<Property<Selling>> {
+    fn properties(&self) -> Vec<Property<SaleModel>> {
         vec![
             Property::always("the seat has one owner", |_, state: &State| {
                 let view = &state.view;
                 let owners = usize::from(view.held_by.is_some())
                     + view.orders.iter().filter(|order| **order).count();
-                view.sound && owners <= 1
+                view.is_valid && owners <= 1
             }),
-            Property::always("an order that was told of is there", |_, state: &State| {
-                let told =
+            Property::always("an acknowledged order exists", |_, state: &State| {
+                let is_acked =
                     |buyer: usize| matches!(state.buyers[buyer].order, Some(Answer::Done(_)));
-                (0..2).all(|buyer| !told(buyer) || state.view.orders[buyer])
+                (0..2).all(|buyer| !is_acked(buyer) || state.view.orders[buyer])
             }),
             Property::always(
-                "a hold that was told of lasts as told",
+                "an acknowledged hold lasts until its deadline",
                 |_, state: &State| {
                     (0..2).all(|buyer| match state.buyers[buyer].hold {
                         Some(Answer::Done(deadline)) if state.view.now < deadline => {
@@ -350,8 +347,8 @@ impl Model for Selling {
             }),
             Property::always("one key, one answer", |_, state: &State| {
                 state.log.iter().all(|(entry, answer)| {
-                    let same = |(other, told): &(Entry, Answer)| {
-                        other.ask != entry.ask || told == answer || entry.ask == Ask::Expire
+                    let same = |(other, reply): &(Entry, Answer)| {
+                        other.op != entry.op || reply == answer || entry.op == Op::Expire
                     };
                     state.log.iter().all(same)
                 })
@@ -359,15 +356,15 @@ impl Model for Selling {
             Property::sometimes(
                 "a retry after a failover is answered as the first",
                 |_, state: &State| {
-                    let twice = |(entry, answer): &(Entry, Answer)| {
+                    let is_retry = |(entry, answer): &(Entry, Answer)| {
                         let before = |(other, _): &(Entry, Answer)| {
-                            other.ask == entry.ask && other.term < entry.term
+                            other.op == entry.op && other.term < entry.term
                         };
-                        matches!(entry.ask, Ask::Confirm(_))
+                        matches!(entry.op, Op::Confirm(_))
                             && matches!(answer, Answer::Done(_))
                             && state.log.iter().any(before)
                     };
-                    state.log.iter().any(twice)
+                    state.log.iter().any(is_retry)
                 },
             ),
             Property::sometimes("a confirmation comes too late", |_, state: &State| {
@@ -379,12 +376,12 @@ impl Model for Selling {
             Property::sometimes(
                 "the second buyer gets what the first let go",
                 |_, state: &State| {
-                    let let_go = matches!(state.buyers[0].hold, Some(Answer::Done(_)));
-                    let_go && state.view.orders[1]
+                    let first_held = matches!(state.buyers[0].hold, Some(Answer::Done(_)));
+                    first_held && state.view.orders[1]
                 },
             ),
             Property::sometimes(
-                "an order is there that nobody was told of",
+                "an order exists that was never acknowledged",
                 |_, state: &State| {
                     state.term > 0 && state.view.orders[0] && state.buyers[0].order.is_none()
                 },
@@ -397,7 +394,7 @@ impl Model for Selling {
 #[ignore = "slow: visits every state of the model"]
 fn every_interleaving_is_safe() {
     let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    let checker = Selling::sound()
+    let checker = SaleModel::without_bug()
         .checker()
         .threads(threads)
         .spawn_bfs()
@@ -406,9 +403,9 @@ fn every_interleaving_is_safe() {
     checker.assert_properties();
 }
 
-/// The model would show what it is for.
+/// Shows that the model is large enough to expose real bugs.
 #[test]
-fn the_model_finds_what_is_planted() {
+fn model_detects_deliberate_bugs() {
     use domain::bugs::Bug;
 
     for bug in [
@@ -417,8 +414,8 @@ fn the_model_finds_what_is_planted() {
         Bug::OnlySweepsExpire,
         Bug::DeadlineOffByOne,
     ] {
-        let selling = Selling { bug: Some(bug) };
-        let checker = selling
+        let model = SaleModel { bug: Some(bug) };
+        let checker = model
             .checker()
             .finish_when(stateright::HasDiscoveries::AnyFailures)
             .threads(1)

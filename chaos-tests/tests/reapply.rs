@@ -1,4 +1,5 @@
-//! Merging a recording, over seeded histories with returns, exchanges, resales, vouchers, disputes, leases and scans.
+//! Tests re-applying a *recording*, the changes that a sale made after a restore point, to the restored sale. The
+//! random histories include returns, exchanges, resales, vouchers, disputes, leases and scans.
 
 use std::collections::BTreeSet;
 
@@ -13,18 +14,20 @@ const SEEDS: u64 = 150;
 
 struct History {
     seed: u64,
+    /// The sale at the restore point, and at the end of the recording.
     base: Sale,
     last: Sale,
     recording: Recording,
 }
 
-fn shared(seed: u64) -> usize {
+/// Returns the number of steps before the restore point.
+fn base_steps(seed: u64) -> usize {
     seed as usize * 7 % 120
 }
 
 fn histories() -> impl Iterator<Item = History> {
     (0..SEEDS).map(|seed| {
-        let [base, last] = [0, 120].map(|more| branch(seed, shared(seed), 1, more).unwrap());
+        let [base, last] = [0, 120].map(|more| branch(seed, base_steps(seed), 1, more).unwrap());
         let text = Recording::new(base.export(), last.export())
             .unwrap()
             .encode()
@@ -39,27 +42,27 @@ fn histories() -> impl Iterator<Item = History> {
 }
 
 impl History {
-    /// Also checks that a second merge changes nothing.
+    /// Merges the recording into a sale, and checks that a second merge changes nothing.
     fn merge(&self, current: &Sale, choices: &Choices) -> (Sale, Report) {
         let merge = |sale: &Sale| {
             let merged = self.recording.merge(&sale.export(), choices);
-            merged.unwrap_or_else(|why| panic!("seed {}: {why:#}", self.seed))
+            merged.unwrap_or_else(|reason| panic!("seed {}: {reason:#}", self.seed))
         };
         let (sale, report) = merge(current);
-        let (_, again) = merge(&sale);
-        assert!(again.changes_nothing(), "seed {}: {again:?}", self.seed);
+        let (_, second) = merge(&sale);
+        assert!(second.changes_nothing(), "seed {}: {second:?}", self.seed);
         (sale, report)
     }
 
-    fn must_be_whole(&self, sale: &Sale) {
+    fn assert_complete(&self, sale: &Sale) {
         let (seed, last) = (self.seed, &self.last);
         assert_eq!(invariants::check(sale), [], "seed {seed}");
         assert_eq!(sale.counts().orders, last.counts().orders, "seed {seed}");
         for order in last.orders() {
-            assert_eq!(seen(sale, order.id), seen(last, order.id), "seed {seed}");
+            assert_eq!(view(sale, order.id), view(last, order.id), "seed {seed}");
         }
         assert!(
-            sale.books().balances().eq(last.books().balances()),
+            sale.ledger().balances().eq(last.ledger().balances()),
             "seed {seed}"
         );
         assert_eq!(
@@ -67,17 +70,22 @@ impl History {
             last.export().payments,
             "seed {seed}"
         );
-        assert_eq!(sale.desk().tally, last.desk().tally, "seed {seed}");
+        assert_eq!(
+            sale.after_sale_header().tally,
+            last.after_sale_header().tally,
+            "seed {seed}"
+        );
         assert_eq!(sale.policy(), self.base.policy(), "seed {seed}");
     }
 }
 
-/// What a buyer and a gate know of an order. A ticket's code follows from its number, its order and its generation.
-fn seen(sale: &Sale, id: OrderId) -> String {
+/// Formats what a buyer and a gate can observe of an order. A ticket's code follows from its number, order and
+/// generation.
+fn view(sale: &Sale, id: OrderId) -> String {
     let tickets = sale.tickets(id).unwrap_or_default();
     let stubs = Vec::from_iter(tickets.iter().map(|it| {
         let stub = sale
-            .stub(it.number)
+            .ticket_record(it.number)
             .map(|stub| (&stub.scans, stub.offer, stub.is_given));
         (stub, sale.holder(it.number))
     }));
@@ -100,15 +108,19 @@ fn recording_brings_back_every_ticket_and_the_ledger() {
     for history in histories() {
         let (sale, report) = history.merge(&history.base, &Choices::default());
         assert!(report.unfit.is_empty(), "seed {}: {report:?}", history.seed);
-        history.must_be_whole(&sale);
+        history.assert_complete(&sale);
         assert_eq!(sale.export().purposes, history.last.export().purposes);
-        assert!(sale.books().postings().eq(history.last.books().postings()));
+        assert!(
+            sale.ledger()
+                .postings()
+                .eq(history.last.ledger().postings())
+        );
     }
 }
 
 #[test]
 fn skipped_order_shifts_no_number_and_can_come_back_later() {
-    let mut returned = 0;
+    let mut restored = 0;
     for history in histories() {
         let History {
             seed, base, last, ..
@@ -125,27 +137,27 @@ fn skipped_order_shifts_no_number_and_can_come_back_later() {
         };
         let (sale, report) = history.merge(base, &choices);
         for id in later {
-            let is_out = id == skipped || report.unfit.contains_key(&id);
-            returned += u64::from(!is_out);
+            let is_excluded = id == skipped || report.unfit.contains_key(&id);
+            restored += u64::from(!is_excluded);
             assert_eq!(
-                seen(&sale, id),
-                seen(if is_out { base } else { last }, id),
+                view(&sale, id),
+                view(if is_excluded { base } else { last }, id),
                 "seed {seed}"
             );
         }
-        history.must_be_whole(&history.merge(&sale, &Choices::default()).0);
+        history.assert_complete(&history.merge(&sale, &Choices::default()).0);
     }
-    assert!(returned > 5 * SEEDS, "{returned}");
+    assert!(restored > 5 * SEEDS, "{restored}");
 }
 
 #[test]
 fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
-    let (mut returned, mut renumbered) = (0, 0);
+    let (mut restored, mut renumbered) = (0, 0);
     for (history, allows_new_codes) in histories().zip([false, false, true].into_iter().cycle()) {
         let History {
             seed, base, last, ..
         } = &history;
-        let current = branch(*seed, shared(*seed), 2, 1 + *seed as usize % 20).unwrap();
+        let current = branch(*seed, base_steps(*seed), 2, 1 + *seed as usize % 20).unwrap();
         let (sale, report) = history.merge(
             &current,
             &Choices {
@@ -160,7 +172,7 @@ fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
             .map(|it| it.id)
             .filter(|id| last.order(*id).is_none())
         {
-            assert_eq!(seen(&sale, id), seen(&current, id), "seed {seed}");
+            assert_eq!(view(&sale, id), view(&current, id), "seed {seed}");
         }
         for id in last
             .orders()
@@ -173,26 +185,26 @@ fn sales_since_the_restore_stay_and_codes_change_only_if_allowed() {
                 "seed {seed}"
             );
             if sale.order(id).is_some() && !report.renumbered.contains(&id) {
-                assert_eq!(seen(&sale, id), seen(last, id), "seed {seed}");
-                returned += 1;
+                assert_eq!(view(&sale, id), view(last, id), "seed {seed}");
+                restored += 1;
             }
         }
-        let mut postings = current.books().postings().zip(sale.books().postings());
+        let mut postings = current.ledger().postings().zip(sale.ledger().postings());
         assert!(
             postings.all(|(before, after)| before == after),
             "seed {seed}"
         );
     }
     assert!(
-        returned > 3 * SEEDS && renumbered > 0,
-        "{returned} {renumbered}"
+        restored > 3 * SEEDS && renumbered > 0,
+        "{restored} {renumbered}"
     );
 }
 
 #[test]
 fn recording_of_another_event_is_refused() {
-    let (one, other) = (histories().next().unwrap(), branch(1, 0, 1, 0).unwrap());
-    let refusal = one
+    let (history, other) = (histories().next().unwrap(), branch(1, 0, 1, 0).unwrap());
+    let refusal = history
         .recording
         .merge(&other.export(), &Choices::default())
         .unwrap_err();
@@ -226,13 +238,13 @@ fn refund_that_a_provider_has_paid_is_never_skipped_silently() {
     assert!(refunded > 10, "{refunded}");
 }
 
-/// As after a forced takeover.
+/// A forced takeover can leave such a copy.
 #[test]
 fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
     for history in histories() {
         let History { seed, last, .. } = &history;
-        let mut copy = branch(*seed, shared(*seed), 1, 60).unwrap();
-        // The copy's own holds are in the way until they expire.
+        let mut copy = branch(*seed, base_steps(*seed), 1, 60).unwrap();
+        // The copy's own holds block the seats until they expire.
         let expiry = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
@@ -249,7 +261,7 @@ fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
             "seed {seed}"
         );
         assert!(
-            sale.books().balances().eq(last.books().balances()),
+            sale.ledger().balances().eq(last.ledger().balances()),
             "seed {seed}"
         );
     }
@@ -258,12 +270,12 @@ fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
 #[test]
 fn lost_ticket_secret_changes_codes_only_if_allowed() {
     let History { base, last, .. } = histories().nth(5).unwrap();
-    let with = |sale: &Sale, secret| {
+    let with_secret = |sale: &Sale, secret| {
         let mut state = sale.export();
         state.gate.secret = secret;
         state
     };
-    let recording = Recording::new(base.export(), with(&last, Some([1; 32]))).unwrap();
+    let recording = Recording::new(base.export(), with_secret(&last, Some([1; 32]))).unwrap();
     let recording = Recording::decode(&recording.encode().unwrap()).unwrap();
     let valid = last.orders().filter(|it| it.state != OrderState::Cancelled);
     let valid: BTreeSet<OrderId> = valid.map(|it| it.id).collect();
@@ -274,7 +286,9 @@ fn lost_ticket_secret_changes_codes_only_if_allowed() {
             allows_new_codes,
             ..Choices::default()
         };
-        let (sale, report) = recording.merge(&with(&base, secret), &choices).unwrap();
+        let (sale, report) = recording
+            .merge(&with_secret(&base, secret), &choices)
+            .unwrap();
         assert_eq!(sale.ticket_secret(), secret);
         report
     };
@@ -283,7 +297,11 @@ fn lost_ticket_secret_changes_codes_only_if_allowed() {
     for secret in [None, Some([2; 32])] {
         let refused = merge(secret, false).unfit;
         assert!(lost.iter().all(|id| refused.contains_key(*id)));
-        assert!(refused.values().any(|why| why.contains("ticket secret")));
+        assert!(
+            refused
+                .values()
+                .any(|reason| reason.contains("ticket secret"))
+        );
         assert_eq!(merge(secret, true).renumbered, valid);
     }
 }

@@ -3,7 +3,7 @@
 
 use std::process::{Command, Output};
 
-use chaos_tests::sim::deed::Deed;
+use chaos_tests::sim::coverage::Activity;
 
 fn sim(args: &[&str]) -> Output {
     let sim = env!("CARGO_BIN_EXE_sim");
@@ -11,19 +11,19 @@ fn sim(args: &[&str]) -> Output {
 }
 
 #[track_caller]
-fn passes(args: &[&str]) -> String {
+fn run_ok(args: &[&str]) -> String {
     let output = sim(args);
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
-    // Some of the few seeds' faults may not come to pass; violations never may.
+    // With few seeds, some enabled faults may not occur, so check the violations instead of the exit status.
     assert!(text.contains(" 0 violations"), "{text}\n{errors}");
     text.into_owned()
 }
 
 #[track_caller]
-fn passes_with_seeds_of_commit(count: u64, args: &[&str]) {
+fn run_commit_seeds(count: u64, args: &[&str]) {
     let seeds = format!("{:?}", crate::seeds::of_commit(count));
-    let output = passes(&[args, &["--seeds", &seeds]].concat());
+    let output = run_ok(&[args, &["--seeds", &seeds]].concat());
     assert!(
         output.contains(&format!("\n{count} seeds, 0 violations")),
         "{output}"
@@ -32,99 +32,99 @@ fn passes_with_seeds_of_commit(count: u64, args: &[&str]) {
 
 /// `.ci/full/simulation` runs 200 seeds, beginning with these.
 #[test]
-fn drawn_faults_break_no_promise() {
-    passes_with_seeds_of_commit(5, &[]);
+fn random_faults_cause_no_violation() {
+    run_commit_seeds(5, &[]);
 }
 
 #[test]
 #[ignore = "slow: simulates whole clusters"]
 fn power_cuts_of_all_nodes_lose_nothing_acknowledged() {
-    passes_with_seeds_of_commit(3, &["--power-cuts"]);
+    run_commit_seeds(3, &["--power-cuts"]);
 }
 
 #[test]
 #[ignore = "slow: simulates whole clusters"]
-fn waiting_rooms_keep_their_word() {
-    passes_with_seeds_of_commit(4, &["--rooms"]);
+fn waiting_rooms_stay_consistent_under_faults() {
+    run_commit_seeds(4, &["--rooms"]);
 }
 
-/// Money that comes late, twice or for nothing, under faults, against the books of the provider that took it.
-/// Some of these seeds have the theatre, with its gates, returns and exchanges.
+/// Compares late, duplicate and unmatched charges with the provider's ledger, under faults. Some of these seeds also
+/// scan, return and exchange tickets.
 #[test]
 #[ignore = "slow: simulates whole clusters"]
-fn all_money_buys_goes_back_or_is_listed() {
-    let output = passes(&["--prices", "--seeds", "8..12"]);
-    for deed in Deed::OF_TICKETS.into_iter().chain([
-        Deed::Sweep,
-        Deed::RateLimit,
-        Deed::RefundOutside,
-        Deed::SettleDispute,
-        Deed::PaySlowly,
-        Deed::Bounce,
+fn payments_match_the_provider_under_faults() {
+    let output = run_ok(&["--prices", "--seeds", "8..12"]);
+    for activity in Activity::AFTER_SALE.into_iter().chain([
+        Activity::Sweep,
+        Activity::RateLimit,
+        Activity::RefundOutside,
+        Activity::SettleDispute,
+        Activity::PayByDebit,
+        Activity::Bounce,
     ]) {
-        let never = format!("{} was enabled and NEVER HAPPENED", deed.name());
+        let never = format!("{} was enabled and NEVER HAPPENED", activity.name());
         assert!(
-            output.contains(deed.name()) && !output.contains(&never),
-            "{deed:?}: {output}"
+            output.contains(activity.name()) && !output.contains(&never),
+            "{activity:?}: {output}"
         );
     }
 }
 
-/// Many buyers at all of five nodes spend one budget at once: nothing beyond it, and all that divides evenly.
+/// Many buyers on five nodes race for one budget. They must use every whole discount in it, and no more.
 #[test]
 #[ignore = "slow: simulates whole clusters"]
-fn a_coupon_is_spent_to_its_end_through_five_nodes() {
-    let output = passes(&["--rush", "--seeds", "0..2"]);
+fn coupon_budget_is_spent_exactly_across_five_nodes() {
+    let output = run_ok(&["--rush", "--seeds", "0..2"]);
     assert!(!output.contains("NEVER HAPPENED"), "{output}");
 }
 
 #[test]
 #[ignore = "slow: simulates whole clusters"]
-fn nodes_that_are_given_up_and_taken_back_cost_no_order() {
-    let output = passes(&["--repairs", "--seeds", "0..2"]);
-    for deed in [Deed::GiveUp, Deed::TakeBack] {
-        let never = format!("{} was enabled and NEVER HAPPENED", deed.name());
+fn automatic_repair_loses_no_order() {
+    let output = run_ok(&["--repairs", "--seeds", "0..2"]);
+    for activity in [Activity::NodeAbsent, Activity::NodePresent] {
+        let never = format!("{} was enabled and NEVER HAPPENED", activity.name());
         assert!(
-            output.contains(deed.name()) && !output.contains(&never),
+            output.contains(activity.name()) && !output.contains(&never),
             "{output}"
         );
     }
 }
 
-/// A node that was drained is sent the log from its start, the time in which it was alone included.
+/// A drained node later receives the whole log, including the period in which it was the only node.
 #[test]
 #[ignore = "slow: simulates whole clusters"]
 fn clusters_that_began_with_one_node_keep_their_history() {
-    passes_with_seeds_of_commit(4, &["--grown", "--faults", "drain_and_promote"]);
+    run_commit_seeds(4, &["--grown", "--faults", "drain_and_promote"]);
 }
 
-/// A frozen sale and a replica that differs, amid what makes either harder.
+/// Combines a poison pill and a divergent replica with faults that complicate their handling.
 #[test]
 #[ignore = "slow: simulates whole clusters"]
-fn faults_of_the_logic_stop_what_they_strike_and_nothing_else() {
+fn logic_faults_are_contained() {
     let faults = "poison_pill,replica_differs,kill_node,power_cut_one,leader_transfer";
-    let output = passes(&["--faults", faults, "--seeds", "0..4"]);
+    let output = run_ok(&["--faults", faults, "--seeds", "0..4"]);
     assert!(!output.contains("NEVER HAPPENED"), "{output}");
 }
 
-/// An operator moves sales between groups amid what breaks a move off.
+/// Moves sales between groups during faults that interrupt moves.
 #[test]
 #[ignore = "slow: simulates whole clusters"]
 fn sales_that_are_moved_lose_nothing() {
     let faults = "kill_leader,power_cut_one,partition_halves";
-    let output = passes(&["--moves", "--faults", faults, "--seeds", "0..2"]);
+    let output = run_ok(&["--moves", "--faults", faults, "--seeds", "0..2"]);
     assert!(
         !output.contains("move_sale was enabled and NEVER"),
         "{output}"
     );
 }
 
-/// Runs seeds until the summary of one counts all these faults and deeds. The first one usually does, but any change of
-/// timing makes it another run.
+/// Runs seeds until one exercises all the named faults and activities. The first usually does, but any change of timing
+/// in the code changes its run.
 #[track_caller]
-fn passes_and_counts(first: u64, faults: &str, names: &[&str]) {
+fn run_until_covered(first: u64, faults: &str, names: &[&str]) {
     let has_all = (first..first + 12).any(|seed| {
-        let output = passes(&[
+        let output = run_ok(&[
             "--seed",
             &seed.to_string(),
             "--inventory",
@@ -143,7 +143,7 @@ fn passes_and_counts(first: u64, faults: &str, names: &[&str]) {
 
 #[test]
 fn passes_trips_and_slots_survive_planned_takeovers() {
-    passes_and_counts(
+    run_until_covered(
         1,
         "kill_node,planned_takeover",
         &[
@@ -156,10 +156,10 @@ fn passes_trips_and_slots_survive_planned_takeovers() {
     );
 }
 
-/// A standby's fast clock must not make its copy pass for newer than it is.
+/// A standby's fast clock must not make its copy appear newer than it is.
 #[test]
 fn a_forced_takeover_loses_only_what_it_announces() {
-    passes_and_counts(
+    run_until_covered(
         3,
         "clock_drift,forced_takeover",
         &["forced_takeover", "order_lost_as_announced"],
@@ -168,20 +168,19 @@ fn a_forced_takeover_loses_only_what_it_announces() {
 
 #[test]
 fn two_processes_of_a_seed_are_compared() {
-    let output = passes(&["--seed", "0", "--twice"]);
+    let output = run_ok(&["--seed", "0", "--twice"]);
     assert!(output.contains("1 seeds in two processes"), "{output}");
 }
 
-/// Runs that once failed.
 #[test]
 #[ignore = "slow: simulates whole clusters"]
-fn the_corpus_passes() {
+fn regression_seeds_pass() {
     let corpus = include_str!("../corpus/sim_seeds.txt");
     for line in corpus.lines() {
         let run = line.split('#').next().unwrap_or_default();
         let args: Vec<&str> = run.split_whitespace().collect();
         if !args.is_empty() {
-            passes(&args);
+            run_ok(&args);
         }
     }
 }
@@ -189,9 +188,9 @@ fn the_corpus_passes() {
 #[test]
 #[ignore = "slow: simulates whole clusters"]
 fn a_seed_in_two_processes_leaves_the_same_trace() {
-    let folder = tempfile::tempdir().expect("a folder");
-    // Six and seven nodes, session streams, replaced computers, waiting rooms and the theatre among them.
-    for (seed, more) in [
+    let dir = tempfile::tempdir().expect("a directory");
+    // These seeds cover six and seven nodes, session streams, node replacement, waiting rooms and after-sale calls.
+    for (seed, flag) in [
         ("3", None),
         ("5", None),
         ("6", None),
@@ -204,11 +203,11 @@ fn a_seed_in_two_processes_leaves_the_same_trace() {
         ("0", Some("--inventory")),
     ] {
         let traces = ["first", "second"].map(|name| {
-            let file = folder.path().join(name);
+            let file = dir.path().join(name);
             let path = file.to_str().expect("a plain path");
             let args = ["--seed", seed, "--plain", "--trace", path];
-            let args: Vec<&str> = args.into_iter().chain(more).collect();
-            passes(&args);
+            let args: Vec<&str> = args.into_iter().chain(flag).collect();
+            run_ok(&args);
             std::fs::read(file).expect("a trace")
         });
         assert!(traces[0].len() > 100_000, "the trace is not empty");

@@ -1,5 +1,5 @@
-//! Measures the node's log on a real folder: `cargo run --release -p cluster --example log_speed
-//! [FOLDER]`. Prints the median of three runs per load. Not a test: nothing is asserted.
+//! Benchmarks the write-ahead log on a real directory, and prints the median of three runs for each load:
+//! `cargo run --release -p cluster --example log_speed [DIRECTORY]`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,51 +16,55 @@ use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::type_config::TypeConfigExt;
 use tokio::task::JoinSet;
 
-/// Each lane on a thread of its own.
+/// Runs each of the log's workers on its own thread.
 struct Threads;
 
 impl Lanes for Threads {
     fn run(&self, name: &str, future: BoxFuture<'static, ()>) {
-        let lane = move || {
+        let worker = move || {
             tokio::runtime::Builder::new_current_thread()
                 .enable_time()
                 .build()
-                .expect("a runtime for a lane")
+                .expect("the runtime should build")
                 .block_on(future);
         };
         std::thread::Builder::new()
             .name(name.to_owned())
-            .spawn(lane)
-            .expect("a thread for a lane");
+            .spawn(worker)
+            .expect("the thread should start");
     }
 }
 
 struct Abort;
 
 impl Halt for Abort {
-    fn halt(&self, why: &str) {
-        eprintln!("{why}");
+    fn halt(&self, reason: &str) {
+        eprintln!("{reason}");
         std::process::abort();
     }
 }
 
-/// One caller that appends `batch` entries at a time to a group of its own, `in_flight` appends
-/// unanswered at most.
+/// Each caller appends `batch` entries at a time to its own group, with at most `in_flight` appends unacknowledged.
 struct Load {
-    name: &'static str,
     callers: u32,
     batch: u64,
     in_flight: usize,
 }
 
-const RUN: Duration = Duration::from_secs(2);
+/// Rates per second.
+struct Throughput {
+    entries: f64,
+    fsyncs: f64,
+}
+
+const RUN_DURATION: Duration = Duration::from_secs(2);
 const PAYLOAD: &[u8] = &[7; 100];
 
-async fn caller(mut store: GroupLog<TokioRuntime>, batch: u64, in_flight: usize) -> u64 {
-    let began = Instant::now();
+async fn append_loop(mut store: GroupLog<TokioRuntime>, batch: u64, in_flight: usize) -> u64 {
+    let started = Instant::now();
     let mut next = 1;
-    let mut answers = std::collections::VecDeque::new();
-    while began.elapsed() < RUN {
+    let mut acks = std::collections::VecDeque::new();
+    while started.elapsed() < RUN_DURATION {
         let entries = (next..next + batch).map(|index| Entry {
             log_id: LogId {
                 leader_id: CommittedLeaderId::new(1),
@@ -70,16 +74,16 @@ async fn caller(mut store: GroupLog<TokioRuntime>, batch: u64, in_flight: usize)
         });
         let entries: Vec<Entry> = entries.collect();
         next += batch;
-        let (reply, answer) = Types::<TokioRuntime>::oneshot();
+        let (reply, ack) = Types::<TokioRuntime>::oneshot();
         let append = store.append(entries, IOFlushed::signal(reply)).await;
         append.expect("an append is queued");
-        answers.push_back(answer);
-        if answers.len() == in_flight
-            && let Some(answer) = answers.pop_front()
+        acks.push_back(ack);
+        if acks.len() == in_flight
+            && let Some(ack) = acks.pop_front()
         {
-            answer.await.expect("an answer").expect("a sync");
+            ack.await.unwrap().expect("the sync should succeed");
         }
-        // As Raft would: what is applied and in a snapshot goes.
+        // Purge old entries, as Raft does after a snapshot.
         if next % 100_000 < batch {
             let leader_id = CommittedLeaderId::new(1);
             let index = next.saturating_sub(50_000).max(1);
@@ -89,14 +93,14 @@ async fn caller(mut store: GroupLog<TokioRuntime>, batch: u64, in_flight: usize)
                 .expect("a purge");
         }
     }
-    for answer in answers {
-        answer.await.expect("an answer").expect("a sync");
+    for ack in acks {
+        ack.await.unwrap().expect("the sync should succeed");
     }
     next - 1
 }
 
-async fn run(folder: &Path, load: &Load) -> (f64, f64, f64) {
-    let disk = Arc::new(FolderDisk::open(folder).expect("the folder opens"));
+async fn run(dir: &Path, load: &Load) -> Throughput {
+    let disk = Arc::new(FolderDisk::open(dir).expect("the directory opens"));
     let metrics = LogMetrics::unregistered().expect("metrics");
     let log = Log::open(
         disk,
@@ -106,21 +110,19 @@ async fn run(folder: &Path, load: &Load) -> (f64, f64, f64) {
         metrics,
     );
     let log = log.await.expect("the log opens");
-    let began = Instant::now();
+    let started = Instant::now();
     let mut callers = JoinSet::new();
     for group in 0..load.callers {
-        callers.spawn(caller(log.group(group), load.batch, load.in_flight));
+        callers.spawn(append_loop(log.group(group), load.batch, load.in_flight));
     }
     let entries: u64 = callers.join_all().await.into_iter().sum();
-    let seconds = began.elapsed().as_secs_f64();
+    let seconds = started.elapsed().as_secs_f64();
     let fsyncs = log.metrics().fsyncs() as f64;
     log.close().await;
-    let appends = entries as f64 / load.batch as f64;
-    (
-        entries as f64 / seconds,
-        appends / seconds,
-        fsyncs / seconds,
-    )
+    Throughput {
+        entries: entries as f64 / seconds,
+        fsyncs: fsyncs / seconds,
+    }
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
@@ -134,21 +136,20 @@ async fn main() {
     ];
     for (name, callers, batch, in_flight) in loads {
         let load = Load {
-            name,
             callers,
             batch,
             in_flight,
         };
         let mut runs = Vec::new();
         for _ in 0..3 {
-            let folder = tempfile::tempdir_in(&parent).expect("a folder to measure in");
-            runs.push(run(folder.path(), &load).await);
+            let dir = tempfile::tempdir_in(&parent).expect("the directory should be writable");
+            runs.push(run(dir.path(), &load).await);
         }
-        runs.sort_by(|left, right| left.0.total_cmp(&right.0));
-        let (entries, appends, fsyncs) = runs[1];
+        runs.sort_by(|left, right| left.entries.total_cmp(&right.entries));
+        let Throughput { entries, fsyncs } = runs[1];
+        let appends = entries / batch as f64;
         println!(
-            "{:28} {entries:>10.0} entries/s {appends:>8.0} appends/s {fsyncs:>7.0} fsyncs/s",
-            load.name
+            "{name:28} {entries:>10.0} entries/s {appends:>8.0} appends/s {fsyncs:>7.0} fsyncs/s"
         );
     }
 }

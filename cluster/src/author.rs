@@ -1,5 +1,5 @@
-//! The person for whom a task works. The HTTP API names one around the work of each call, and whatever that work
-//! proposes takes the byline along into its log entry. So no handler has to pass it on, and none can forget to.
+//! Attributes log entries to the person who caused them. The HTTP API sets a task-local author for each request, and
+//! every proposal copies its audit record (a `Byline`) into the entry. Handlers therefore cannot forget to pass it on.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,12 +10,12 @@ use proto::log::v1::Byline;
 
 use crate::level::{self, Level};
 
-/// The log level from which on entries may have bylines.
+/// The first log level at which entries may name their author.
 pub const LEVEL: Level = level::AUDIT_LOG;
 
 #[derive(Debug)]
 pub struct Author {
-    byline: Bytes,
+    record: Bytes,
     is_recorded: AtomicBool,
 }
 
@@ -24,9 +24,9 @@ tokio::task_local! {
 }
 
 impl Author {
-    pub fn new(byline: &Byline) -> Arc<Author> {
+    pub fn new(record: &Byline) -> Arc<Author> {
         Arc::new(Author {
-            byline: byline.encode_to_vec().into(),
+            record: record.encode_to_vec().into(),
             is_recorded: AtomicBool::new(false),
         })
     }
@@ -35,11 +35,11 @@ impl Author {
     pub fn with_unknown_outcome(&self) -> Arc<Author> {
         Author::new(&Byline {
             is_outcome_unknown: true,
-            ..Byline::decode(self.byline.clone()).unwrap_or_default()
+            ..Byline::decode(self.record.clone()).unwrap_or_default()
         })
     }
 
-    /// Returns whether a proposal has taken the byline along, or another node has taken the call over.
+    /// Returns whether a proposal carries the audit record, or the request was forwarded to another node.
     pub fn is_recorded(&self) -> bool {
         self.is_recorded.load(Ordering::Acquire)
     }
@@ -49,28 +49,28 @@ impl Author {
     }
 }
 
-/// Does work for an author. Tasks that the work spawns have none.
+/// Runs `work` on behalf of `author`. Spawned tasks do not inherit the author.
 pub async fn within<F: Future>(author: Option<Arc<Author>>, work: F) -> F::Output {
     CURRENT.scope(author, work).await
 }
 
-/// Proposes a change that concerns an organiser but no event, so that the organiser can find its record. Replicas store
-/// a byline without decoding it, so this needs no new log level.
+/// Runs a proposal that concerns an organiser but no event, and tags its audit record so that the organiser can find
+/// it. Replicas store the record without decoding it, so this needs no new log level.
 pub async fn concerning<F: Future>(organiser: &str, proposal: F) -> F::Output {
-    let author = byline(LEVEL).map(|byline| {
+    let author = byline(LEVEL).map(|record| {
         Author::new(&Byline {
             organiser: organiser.into(),
-            ..Byline::decode(byline).unwrap_or_default()
+            ..Byline::decode(record).unwrap_or_default()
         })
     });
     within(author, proposal).await
 }
 
-/// Returns the byline for an entry that is about to be proposed; `None`: no person asks, or the cluster has not reached
-/// the level of bylines.
-pub fn byline(reached: Level) -> Option<Bytes> {
+/// Returns the encoded audit record for an entry that is about to be proposed. Returns `None` if the task has no
+/// author, or the cluster has not reached [`LEVEL`].
+pub fn byline(cluster_level: Level) -> Option<Bytes> {
     let author = CURRENT.try_with(Clone::clone).ok().flatten();
-    let author = author.filter(|_| reached >= LEVEL)?;
+    let author = author.filter(|_| cluster_level >= LEVEL)?;
     author.set_recorded();
-    Some(author.byline.clone())
+    Some(author.record.clone())
 }

@@ -1,15 +1,14 @@
-//! Deliberate bugs of replication and storage, for proving that the simulation would find them.
+//! Deliberate replication and storage bugs, which prove that the simulation would find real ones.
 //!
-//! Without the feature `bugs`, `planted` is the constant `false` and nothing of this is compiled into a
-//! node. With it a thread plants at most one bug at a time: a simulation runs in one thread. Called
-//! where each bug would be made. `actors` and the node have their own, by the same macro.
+//! Code checks `planted` at the place of each bug. Without the `bugs` feature, it is the constant `false`. With the
+//! feature, each thread can enable one bug, since a simulation runs on one thread. Other crates use the same macro.
 
-/// An enumeration of bugs, each with the name reports call it by, and the switch that plants one.
+/// Defines the `Bug` enum, each bug's name in reports, and the functions `plant` and `planted`.
 #[macro_export]
 macro_rules! deliberate_bugs {
     ($($(#[$doc:meta])* $bug:ident => $name:literal,)*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[cfg_attr(not(feature = "bugs"), allow(dead_code))] // each is named where it would be made
+        #[cfg_attr(not(feature = "bugs"), allow(dead_code))] // some are used only with the feature
         pub enum Bug { $($(#[$doc])* $bug,)* }
 
         #[cfg(feature = "bugs")]
@@ -31,13 +30,13 @@ macro_rules! deliberate_bugs {
                 static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
             }
 
-            /// Plants a bug in this thread, or none.
+            /// Enables a bug on this thread. `None` disables it again.
             pub fn plant(bug: Option<Bug>) {
                 PLANTED.set(bug);
             }
 
             pub fn planted(bug: Bug) -> bool {
-                // A thread that is ending plants nothing any more.
+                // The thread-local is unavailable while the thread exits.
                 PLANTED.try_with(Cell::get).is_ok_and(|planted| planted == Some(bug))
             }
         }
@@ -56,48 +55,48 @@ macro_rules! deliberate_bugs {
 }
 
 deliberate_bugs! {
-    /// A follower accepts what it was sent before it has looked at it.
+    /// A follower acknowledges entries before it has processed them.
     AckBeforeQuorum => "an acknowledgement before a quorum has it",
-    /// Who waits for a write is answered before the disk has synced it.
+    /// A write is acknowledged before the disk has synced it.
     AckBeforeSync => "an acknowledgement before the sync",
     /// The log is written and never synced.
     SyncSkipped => "the log is never synced",
-    /// A sync that failed is asked again, and the kernel says yes.
+    /// A failed sync is retried, and the kernel reports success although the data is lost.
     SyncRetried => "a failed sync is tried again",
-    /// Openraft's default: a leader goes on in its term after a restart.
+    /// A leader resumes its term after a restart, which is openraft's default.
     LeaderRestored => "a restarted leader resumes its term",
-    /// Recovery reads entries and no votes.
+    /// Recovery restores entries but not votes.
     VoteForgotten => "a restarted node votes again in the same term",
-    /// A leader takes itself for one, and reads, until it is told of another.
+    /// A deposed leader serves reads until it learns of its successor.
     ReadUnproved => "a read without proof of leadership",
     /// A new leader reads before it has applied what the old one acknowledged.
     ReadOvertakes => "a read overtakes a delivery",
-    /// A damaged record and all behind it are taken for a torn write.
+    /// A damaged record and everything after it are treated as a torn write.
     TruncatedAtDamage => "the log is cut at a damaged record",
-    /// What a torn write left behind the end of the log stays there.
+    /// The remains of a torn write stay after the end of the log.
     TornTailKept => "a torn write is not cleared away",
-    /// A proposal that was discarded here is told to have failed for certain.
+    /// A locally discarded proposal is reported as failed, although it may still commit.
     DiscardedIsFailed => "a discarded proposal is reported as failed",
-    /// The state of a snapshot is taken when it is written, not when it was asked for.
+    /// A snapshot captures the state when it is written instead of when it was requested.
     BarrierLate => "a snapshot's barrier is queued too late",
-    /// A snapshot counts, and the log before it goes, while its bytes are in the page cache.
+    /// The log is purged up to a snapshot that is still only in the page cache.
     SnapshotUnsynced => "a snapshot is not synced",
-    /// As above, of a snapshot that a leader sent.
+    /// Like `SnapshotUnsynced`, for a snapshot received from the leader.
     InstalledUnsynced => "an installed snapshot is not synced",
-    /// A replica whose digest is not the majority's is written down, and goes on.
+    /// A replica whose digest differs from the majority's is reported but keeps running.
     DifferenceUnheeded => "a replica that differs goes on",
-    /// That a replica was stopped is known to the process alone.
+    /// The fact that a replica was stopped is not persisted.
     StopForgotten => "a restart takes a stopped replica up again",
-    /// A replica that came back stands for election by whatever membership its log has just reached.
+    /// A returning replica stands for election under an outdated membership while it catches up.
     StandsAsAnother => "a returning replica stands for election on an old membership",
-    /// Nothing is written down when a replica leaves its node.
+    /// Removing a replica from its node leaves no record on disk.
     LeaveUnnoted => "a replica that leaves its node leaves no note",
-    /// A call that names another folder of this node is answered.
+    /// The node answers a request that is addressed to another of its incarnations.
     NameUnchecked => "the identity of a data directory is not checked",
-    /// The first founder does not wait until all of them have said that they are new.
+    /// The first founder does not wait until all founders have confirmed that they are new.
     FoundedAlone => "a founder founds alone",
-    /// A node runs on whatever folder is mounted.
+    /// A node starts on another node's data directory.
     OthersFolderTaken => "the data directory of another node is accepted",
-    /// The log alone is taken for the whole folder.
+    /// A node starts although its snapshot directory is missing.
     HalfFolderTaken => "an incomplete data directory is accepted",
 }

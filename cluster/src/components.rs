@@ -1,7 +1,6 @@
-//! What is injected so that a whole cluster can run in one simulated thread: network, time,
-//! randomness, threads, the end of the process. Separate from `Config`, which is only values.
+//! The injected dependencies that let a whole cluster run on one simulated thread: disks, network, time, randomness,
+//! threads and process exit. Plain settings are in `Config`.
 
-use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -17,29 +16,29 @@ use crate::types::NodeId;
 
 pub use crate::production::production;
 
-/// A byte connection.
+/// A bidirectional byte stream.
 pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Io for T {}
 
-/// Who is at the other end of a connection, as far as a certificate has proved it.
+/// The identity that a client certificate has proved.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Certified {
-    /// There was no certificate: whoever calls shows a secret.
+    /// The client presented no certificate, and must authenticate with a secret.
     #[default]
     Nobody,
     Node(NodeId),
-    /// Who has the API key of this id.
+    /// The holder of the API key with this ID.
     Key(Arc<str>),
 }
 
-/// A connection that somebody has opened to this node.
+/// An inbound connection.
 pub struct Accepted {
     pub io: Box<dyn Io>,
     pub certified: Certified,
 }
 
 impl Accepted {
-    /// A connection without a certificate.
+    /// Wraps a connection that has no client certificate.
     pub fn plain(io: impl Io) -> Accepted {
         Accepted {
             io: Box::new(io),
@@ -88,10 +87,10 @@ impl AsyncWrite for Accepted {
     }
 }
 
-/// The connections that come in at one address.
+/// A listener's stream of inbound connections.
 pub type Incoming = BoxStream<'static, io::Result<Accepted>>;
 
-/// Connections between nodes. The real one is tokio's TCP, with TLS around it where there are certificates.
+/// The transport between nodes. Production uses TCP, with TLS if certificates are configured.
 #[async_trait]
 pub trait Net: Send + Sync + 'static {
     /// Connects to `host:port` of a peer listener.
@@ -100,12 +99,12 @@ pub trait Net: Send + Sync + 'static {
     async fn listen(&self, address: &str) -> io::Result<Incoming>;
 }
 
-/// Wall time, read in one place. Monotonic time is `tokio::time::Instant` everywhere.
+/// The only source of wall-clock time. Monotonic time always comes from `tokio::time::Instant`.
 pub trait WallClock: Send + Sync + 'static {
-    /// Unix milliseconds.
+    /// Returns the Unix time in milliseconds.
     fn now_ms(&self) -> u64;
 
-    /// The same in nanoseconds, as fine as the clock has it: spans of one call are shorter than that.
+    /// Returns the Unix time in nanoseconds, for trace spans that are shorter than a millisecond.
     fn now_ns(&self) -> u64 {
         self.now_ms().saturating_mul(1_000_000)
     }
@@ -131,23 +130,22 @@ pub trait WallClock: Send + Sync + 'static {
 
 /// Ends the process: production aborts, a simulation marks the node as crashed.
 pub trait Halt: Send + Sync + 'static {
-    fn halt(&self, why: &str);
+    fn halt(&self, reason: &str);
 }
 
-/// Where a writer that may block runs: a thread of its own, or a task in simulation.
+/// Runs background workers that may block: each on its own thread in production, and as a task in simulation.
 pub trait Lanes: Send + Sync + 'static {
     fn run(&self, name: &str, future: BoxFuture<'static, ()>);
 
-    /// As `run`, for long work that may wait: others have the processor before it, the more the higher
-    /// its niceness (0 to 19), where that can be said.
+    /// Like `run`, but at a lower CPU priority if the platform supports it. `niceness` ranges from 0 to 19.
     fn run_behind(&self, name: &str, niceness: i32, future: BoxFuture<'static, ()>) {
         let _ = niceness;
         self.run(name, future);
     }
 }
 
-/// Entered around every future that calls into Raft: identity in production, the seeded
-/// randomness of the simulated node otherwise.
+/// Wraps every future that calls into Raft. The simulation installs the node's seeded randomness; production does
+/// nothing.
 pub trait Scope: Send + Sync + 'static {
     fn enter<'a>(&self, future: BoxFuture<'a, ()>) -> BoxFuture<'a, ()>;
 }
@@ -155,16 +153,14 @@ pub trait Scope: Send + Sync + 'static {
 /// Everything injected into the cluster part of a node.
 #[derive(Clone)]
 pub struct Components {
-    /// The folder of the log.
     pub log_disk: Arc<dyn Disk>,
-    /// The folder of snapshots.
     pub snapshot_disk: Arc<dyn Disk>,
     pub net: Arc<dyn Net>,
     pub wall: Arc<dyn WallClock>,
     pub halt: Arc<dyn Halt>,
     pub lanes: Arc<dyn Lanes>,
     pub scope: Arc<dyn Scope>,
-    /// Seed of this node and incarnation.
+    /// The random seed, which differs for each node and each start.
     pub seed: u64,
 }
 

@@ -1,15 +1,13 @@
-//! Values the cluster part of a node is started with. Plain: no file, no environment; reading them
-//! is the binary's.
+//! The settings of a node's cluster layer. The server reads them from its configuration file and environment.
 
 use std::time::Duration;
 
 use crate::types::NodeId;
 
-/// A node as it is written down before any cluster exists.
+/// A node's ID and addresses (each `host:port`), as configured before the cluster exists.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Founder {
     pub id: NodeId,
-    /// `host:port` each.
     pub peer_address: String,
     pub partner_address: String,
     pub http_address: String,
@@ -20,43 +18,43 @@ pub struct Config {
     pub node_id: NodeId,
     /// The nodes that form a new cluster. Read on an empty disk only; empty on a node that joins.
     pub founders: Vec<Founder>,
-    /// Where others reach this node: what it tells them when it takes the place of a lost one. Empty
-    /// addresses leave those that the cluster knows.
+    /// This node's advertised addresses, which it announces when it replaces a lost node. An empty address keeps the
+    /// one in the cluster map.
     pub this: Founder,
-    /// `host:port` this node listens on for its peers; what they dial stands in the map.
+    /// The `host:port` on which this node listens for peers. Peers dial the address in the cluster map.
     pub listen_address: String,
-    /// What peers show each other. Never empty in production.
+    /// The shared secret that authenticates peers. Never empty in production.
     pub secret: String,
     /// How many sale groups a new cluster gets.
     pub sale_groups: u32,
-    /// How many nodes carry a group.
+    /// The number of replicas of each group.
     pub replicas: usize,
-    /// Where this node stands; empty: not named. Nodes of one site and zone may fail together.
+    /// This node's location, or empty if unspecified. Nodes in the same site and zone may fail together.
     pub site: String,
     pub zone: String,
-    /// While this node leads the root group, a node that is silent for so long loses its replicas. 0: never.
+    /// While this node leads the root group, it moves replicas off nodes that are silent this long. 0 disables that.
     pub repair_after_ms: u64,
     pub heartbeat_ms: u64,
     pub election_min_ms: u64,
     pub election_max_ms: u64,
-    /// A sync of the log that takes longer, and longer than an election, ends the process. Leaderships
-    /// are handed over long before, so this may outlast what a busy or shared disk does now and then.
+    /// The process halts if a log sync takes longer than both this and an election timeout. Leadership is transferred
+    /// long before that, so the limit can be high enough to tolerate a busy or shared disk.
     pub sync_max_ms: u64,
-    /// Entries of the log kept behind a snapshot, for followers a little behind.
+    /// The number of entries that a snapshot covers but the log retains, for slightly lagging followers.
     pub keep_entries: u64,
-    /// The least time for which an applied entry stays in the log, so that a backup can read it.
+    /// The minimum time for which an applied entry stays in the log, so that a backup can read it.
     pub purge_delay_ms: u64,
-    /// A group is snapshotted after so many bytes of entries.
+    /// A group takes a snapshot after this many bytes of entries.
     pub snapshot_after_bytes: u64,
-    /// The least time from the end of one scrub to the next. Erasures in between share that one.
+    /// The minimum pause between scrubs, which remove erased data from disk. Erasures during a pause share a scrub.
     pub scrub_pause_ms: u64,
-    /// Proposed entries of one group on their way at once.
+    /// The maximum number of uncommitted entries that a group proposes.
     pub in_flight_entries: usize,
     /// Proposals are merged into one entry up to this size.
     pub entry_bytes_max: usize,
-    /// Replicas compare their digests after every so many entries, and when a group is at rest.
+    /// Replicas compare their state digests at this interval of entries, and when a group is idle.
     pub digest_entries: u64,
-    /// Paces followers as under load, however little is written. For the simulation, whose buyers are few.
+    /// Paces followers as if under heavy load. The simulation needs this, because it has few buyers.
     pub is_always_busy: bool,
     pub log: crate::log::Config,
 }
@@ -108,13 +106,13 @@ impl Config {
         Duration::from_millis(self.sync_max_ms.max(self.election_max_ms))
     }
 
-    /// How long a peer may take to answer before its connection is given up.
-    pub(crate) fn request_limit(&self) -> Duration {
+    /// Returns how long a peer may take to respond before its connection is dropped.
+    pub(crate) fn request_timeout(&self) -> Duration {
         self.election_max()
     }
 
-    /// How long a proposal may stay without an outcome before it is called unknown.
-    pub(crate) fn proposal_limit(&self) -> Duration {
+    /// Returns how long a proposal may be pending before its outcome is reported as unknown.
+    pub(crate) fn proposal_timeout(&self) -> Duration {
         self.election_max() * 4
     }
 }

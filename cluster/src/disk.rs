@@ -1,6 +1,6 @@
-//! The disk as the log and the snapshots see it. Production: files of one folder, calls that
-//! block, used only by the log's own thread. Simulation: bytes in memory with faults, calls that
-//! sleep. Nothing else in the workspace touches a file that must survive.
+//! The storage interface of the log and the snapshots; all of a node's durable state goes through it. In production, it
+//! is a directory whose calls block, so only dedicated threads use it. In simulation, it is memory with injected faults
+//! and delays.
 
 use std::io;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ pub mod folder;
 pub mod memory;
 
 /// One open file. All positions are bytes from the file's start.
-#[allow(clippy::len_without_is_empty)] // nobody asks a file whether it is empty
+#[allow(clippy::len_without_is_empty)] // no caller needs it
 #[async_trait]
 pub trait File: Send + Sync {
     async fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
@@ -20,22 +20,21 @@ pub trait File: Send + Sync {
     /// Reads up to `len` bytes; fewer only at the end of the file.
     async fn read_at(&self, offset: u64, len: usize) -> io::Result<Vec<u8>>;
 
-    /// Returns when everything written to this file is on the medium. After an error the state of
-    /// the file is unknown: it is never called again.
+    /// Makes all writes to this file durable. After an error, the file's state is unknown and it must not be used
+    /// again.
     async fn sync(&self) -> io::Result<()>;
 
-    /// Reserves space, so that writes below `len` find room and do not change the file's length; the file
-    /// then has that length and reads as zeros. The file system still notes which places were written.
-    /// Zeros written beforehand would spare that, and write the whole log twice.
+    /// Extends the file to `len` with reserved space that reads as zeros, so that later writes neither run out of space
+    /// nor change the length. The file system still has to record which extents were written. Writing zeros in advance
+    /// would avoid that, but would write the whole log twice.
     async fn preallocate(&self, len: u64) -> io::Result<()>;
 
     async fn len(&self) -> io::Result<u64>;
 
-    /// Cuts the file.
     async fn truncate(&self, len: u64) -> io::Result<()>;
 
-    /// Prepares reserved bytes that were never written for small writes: their syncs then need not change the file's
-    /// metadata. The bytes read as zeros before and after.
+    /// Zero-fills reserved space that was never written, so that syncing small writes to it does not have to update the
+    /// file's metadata. The contents do not change.
     async fn pave(&self, _offset: u64, _len: usize) -> io::Result<()> {
         Ok(())
     }
@@ -46,11 +45,11 @@ pub trait File: Send + Sync {
         None
     }
 
-    /// Hints that the synced bytes before `end` will hardly be read, so their cache may be reused.
+    /// Hints that the synced bytes before `end` are unlikely to be read, and can leave the page cache.
     fn uncache(&self, _end: u64) {}
 }
 
-/// One folder (no sub-folders; names are plain).
+/// A flat directory, without subdirectories.
 #[async_trait]
 pub trait Disk: Send + Sync + 'static {
     /// Creates a file that must not exist.
@@ -58,13 +57,13 @@ pub trait Disk: Send + Sync + 'static {
     async fn open(&self, name: &str) -> io::Result<Arc<dyn File>>;
     async fn rename(&self, from: &str, to: &str) -> io::Result<()>;
     async fn remove(&self, name: &str) -> io::Result<()>;
-    /// Names in the folder, sorted.
+    /// Returns the file names in sorted order.
     async fn list(&self) -> io::Result<Vec<String>>;
     /// Makes creations, renames and removals durable.
     async fn sync_dir(&self) -> io::Result<()>;
 }
 
-/// Whether a call failed for want of room: nothing is broken, and it may be tried again later.
+/// Returns whether a call failed for lack of space. Nothing is damaged then, and the call can be retried later.
 pub(crate) fn is_full(error: &io::Error) -> bool {
     matches!(
         error.kind(),

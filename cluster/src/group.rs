@@ -1,28 +1,28 @@
-//! A cheap handle to this node's replica of one group: what an actor may ask of Raft.
+//! The interface through which an actor uses this node's replica of a Raft group.
 //!
-//! Object safe and free of openraft's types, so that `actors` can be tested on a solo replica.
+//! It is object safe and free of openraft's types, so that `actors` can be tested without a cluster.
 
 use async_trait::async_trait;
 use bytes::Bytes;
 
 use crate::types::{GroupId, NodeId, Term};
 
-/// What became of a proposal. Success is not told here: it is the delivery of the entry.
+/// The outcome of a proposal. Its result is not reported here, but follows from applying the entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Proposed {
-    /// Committed at this index; the delivery came first.
+    /// Committed at this index, and already delivered to the state machine.
     Committed { index: u64 },
-    /// Never appended: certainly without effect.
+    /// Never appended, so it certainly has no effect.
     NotLeader { leader: Option<NodeId> },
-    /// Never appended: the disk of this node has no room for another segment of the log.
+    /// Never appended, because this node's disk has no space for another log segment.
     DiskFull,
-    /// Never appended: longer than an entry of this node's log may be.
+    /// Never appended, because it exceeds the maximum size of an entry.
     TooLarge { bytes_max: usize },
-    /// May still happen: leadership changed, a deadline passed, the replica stops.
+    /// The proposal may still commit. Leadership changed, a deadline passed, or the replica is stopping.
     Unknown,
 }
 
-/// Called once with what became of a proposal; never blocks.
+/// Called once with a proposal's outcome. It must not block.
 pub type ProposeReply = Box<dyn FnOnce(Proposed) + Send>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -33,7 +33,7 @@ pub enum BarrierFailure {
     Unproved,
 }
 
-/// Who leads the group, as far as this node knows.
+/// The group's leader and term, as far as this node knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Leadership {
     pub leader: Option<NodeId>,
@@ -44,14 +44,13 @@ pub struct Leadership {
 pub trait Group: Send + Sync + 'static {
     fn id(&self) -> GroupId;
 
-    /// Queues a proposal, fenced to `term`: it is appended only if this node still leads in that
-    /// term. Proposals queued while entries commit travel together: their bytes are put one after
-    /// the other in one entry, so each must be a protobuf message whose concatenation is their
-    /// merge (`onsale.log.v1.Entry`). When the bounded queue is full the reply is handed back.
+    /// Queues a proposal, which is appended only if this node still leads in `term`. Queued proposals are concatenated
+    /// into one entry, so each must be a protobuf message that merges by concatenation (`onsale.log.v1.Entry`). Returns
+    /// `reply` as the error if the queue is full.
     fn propose(&self, term: Term, entry: Bytes, reply: ProposeReply) -> Result<(), ProposeReply>;
 
-    /// Proves, by a round to a quorum begun after this call, that this node leads, and waits until
-    /// everything committed before is handed over. Many callers share a round.
+    /// Confirms this node's leadership with a quorum round that starts after this call, and waits until all earlier
+    /// commits have been delivered to the state machine. Concurrent callers share a round.
     async fn read_barrier(&self) -> Result<u64, BarrierFailure>;
 
     fn leadership(&self) -> Leadership;

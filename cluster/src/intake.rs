@@ -1,6 +1,5 @@
-//! What peers and disks hand in, read without a node. A running node reads with the same functions
-//! in their places; these are for whoever feeds them anything. Each reads its bytes and writes what
-//! it understood, so that the two can be compared.
+//! Entry points for fuzzing the decoders of peer messages and snapshot files. Each function decodes its input with the
+//! same code as a running node and encodes it again, so that the fuzzer can compare the two.
 
 use prost::Message as _;
 use proto::cluster::v1 as pb;
@@ -9,7 +8,7 @@ use crate::snapshot::format;
 use crate::types::GroupId;
 use crate::wire::{self, Malformed};
 
-/// Why bytes are not what they should be.
+/// A decoding error.
 #[derive(Debug, thiserror::Error)]
 pub enum Unreadable {
     #[error("invalid message: {0}")]
@@ -20,7 +19,7 @@ pub enum Unreadable {
     Snapshot(String),
 }
 
-/// A request on a lane.
+/// Re-encodes a request frame of a lane, the stream that carries Raft messages between two nodes.
 pub fn lane_request(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     use pb::lane_request::Request;
     let mut frame = pb::LaneRequest::decode(frame)?;
@@ -44,27 +43,27 @@ pub fn lane_request(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     Ok(frame.encode_to_vec())
 }
 
-/// An answer on a lane.
+/// Re-encodes a response frame of a lane.
 pub fn lane_response(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     use pb::lane_response::Response;
     let mut frame = pb::LaneResponse::decode(frame)?;
     frame.response = Some(match frame.response.take() {
         None => return Err(Malformed("the frame has no response").into()),
         Some(Response::Append(append)) => {
-            Response::Append(wire::appended(wire::read_appended(append)?))
+            Response::Append(wire::append_result(wire::read_append_result(append)?))
         }
         Some(Response::Vote(answer)) => {
-            Response::Vote(wire::ballot_answer(&wire::read_ballot_answer(answer)?))
+            Response::Vote(wire::ballot_result(&wire::read_ballot_result(answer)?))
         }
         Some(Response::PreVote(answer)) => {
-            Response::PreVote(wire::ballot_answer(&wire::read_ballot_answer(answer)?))
+            Response::PreVote(wire::ballot_result(&wire::read_ballot_result(answer)?))
         }
         Some(other @ (Response::TransferLeader(_) | Response::Refused(_))) => other,
     });
     Ok(frame.encode_to_vec())
 }
 
-/// The first chunk of a snapshot that a leader sends.
+/// Re-encodes the first chunk of a snapshot that a leader sends.
 pub fn snapshot_chunk(chunk: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let mut request = pb::InstallSnapshotRequest::decode(chunk)?;
     let header = request
@@ -84,13 +83,13 @@ pub fn snapshot_chunk(chunk: &[u8]) -> Result<Vec<u8>, Unreadable> {
     Ok(request.encode_to_vec())
 }
 
-/// A snapshot's file: the state in it, and the file written again.
+/// Decodes a snapshot file, and returns its state and the re-encoded file.
 pub fn snapshot_file(group: GroupId, file: &[u8]) -> Result<(Vec<u8>, Vec<u8>), Unreadable> {
-    let unreadable = |why: String| Unreadable::Snapshot(why);
+    let unreadable = Unreadable::Snapshot;
     let (meta, state) =
         format::decode(group, file).map_err(|damage| unreadable(damage.to_string()))?;
     let level = format::level(group, file).map_err(|damage| unreadable(damage.to_string()))?;
-    let again = format::encode(group, &meta, &state, level)
+    let encoded = format::encode(group, &meta, &state, level)
         .map_err(|error| unreadable(error.to_string()))?;
-    Ok((state, again))
+    Ok((state, encoded))
 }

@@ -1,23 +1,22 @@
-//! Log levels: which commands, changes and formats may stand in a cluster's logs and snapshots.
+//! Log levels version the commands and formats in a cluster's logs and snapshots. They are unrelated to verbosity.
 //!
-//! Nodes are upgraded one after the other, and an upgraded node can be taken back as long as nothing was
-//! written that its old version cannot read. So a new format waits for its level, and the level is raised
-//! by command once every node knows it. It stands in the cluster map and, because each group has a
-//! sequence of its own, in the log of each group: entries before that point are decided as they always
-//! were, on every replica and after every restart.
+//! Nodes are upgraded one at a time, and can be rolled back as long as nothing was written that the old version cannot
+//! read. A new format is therefore used only from its level on, and an operator raises the level once every node
+//! supports it. The level is stored in the cluster map, and also in each group's log, because each log has its own
+//! order. Entries before that point keep their old behaviour, on every replica and after every restart.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use proto::log::v1::LogLevel;
 
-/// A log level. Rises, never falls.
+/// A log level. A cluster's level never decreases.
 pub type Level = u32;
 
-/// What the first release knows.
+/// The level of the first release.
 pub const FIRST: Level = 1;
 
-/// The highest level that this version knows.
+/// The highest level that this version supports.
 pub const HIGHEST: Level = 4;
 
 // The levels of the features that this crate implements. `actors` asserts that they match `domain::Feature`.
@@ -32,7 +31,7 @@ pub const SCHEDULES: Level = 3;
 #[doc(hidden)]
 pub const OPEN_ENDED_EVENTS: Level = 4;
 
-/// The first release of onsale that knows a level; for the levels of this version.
+/// Returns the first release that supports `level`, which must not exceed [`HIGHEST`].
 pub const fn release(level: Level) -> &'static str {
     match level {
         ..=FIRST => "0.1.0",
@@ -42,7 +41,7 @@ pub const fn release(level: Level) -> &'static str {
     }
 }
 
-/// A level that only later versions know.
+/// The error for a level that only newer versions support.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "log level {level} is not supported by this version (the highest is {HIGHEST}): start \
@@ -50,11 +49,11 @@ pub const fn release(level: Level) -> &'static str {
 )]
 pub struct LaterLevel {
     pub level: Level,
-    /// The first release that knows it, as whoever raised the level has written down.
+    /// The first release that supports the level, as recorded by the node that raised it.
     pub release: String,
 }
 
-/// Reads a level: absent is the first. Refuses one that this version does not know.
+/// Decodes a level, where absent means the first. Fails if this version does not support it.
 pub fn read(stored: Option<&LogLevel>) -> Result<Level, LaterLevel> {
     match stored {
         None => Ok(FIRST),
@@ -66,7 +65,7 @@ pub fn read(stored: Option<&LogLevel>) -> Result<Level, LaterLevel> {
     }
 }
 
-/// Writes a level: the first is absent, so that the first release finds nothing new.
+/// Encodes a level. The first is omitted, so that the first release sees no unknown field.
 pub fn write(level: Level) -> Option<LogLevel> {
     (level > FIRST).then(|| LogLevel {
         level,
@@ -74,17 +73,16 @@ pub fn write(level: Level) -> Option<LogLevel> {
     })
 }
 
-/// The cluster's log level as far as this node has heard. Told by the root group's machine, asked by
-/// whoever writes a file.
+/// The cluster's log level as far as this node knows. The root state machine raises it, and file writers read it.
 #[derive(Clone, Default)]
-pub(crate) struct Reached(Arc<AtomicU32>);
+pub(crate) struct SharedLevel(Arc<AtomicU32>);
 
-impl Reached {
+impl SharedLevel {
     pub(crate) fn get(&self) -> Level {
         self.0.load(Ordering::Acquire).max(FIRST)
     }
 
-    pub(crate) fn reach(&self, level: Level) {
+    pub(crate) fn raise(&self, level: Level) {
         self.0.fetch_max(level, Ordering::AcqRel);
     }
 }
@@ -94,20 +92,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_level_is_read_as_it_was_written() {
+    fn level_round_trips() {
         for level in FIRST..=HIGHEST {
             assert_eq!(read(write(level).as_ref()), Ok(level));
         }
-        assert_eq!(write(FIRST), None, "the first release would stop at it");
+        assert_eq!(write(FIRST), None, "the first release rejects this field");
     }
 
     #[test]
-    fn a_later_level_is_refused_with_the_release_to_take() {
+    fn unsupported_level_error_names_the_required_release() {
         let later = LogLevel {
             level: HIGHEST + 1,
             release: "9.8.7".into(),
         };
-        let refused = read(Some(&later)).expect_err("not known here").to_string();
-        assert!(refused.contains("start onsale 9.8.7 or later"), "{refused}");
+        let error = read(Some(&later)).unwrap_err().to_string();
+        assert!(error.contains("start onsale 9.8.7 or later"), "{error}");
     }
 }

@@ -1,16 +1,16 @@
-//! Replication and placement. The only crate that names openraft; it knows no seat.
+//! Replication and placement. This is the only crate that uses openraft, and it knows nothing about ticketing.
 //!
 //! ```text
-//!   node  Cluster: the handle; starts, watches, reconciles, shuts down
-//!    ├── map        the root group's state (pure)      ── placement  who carries what (pure)
-//!    ├── replica    one group's replica: openraft, batcher, barriers, leadership
-//!    │     ├── network   lanes between peers, snapshots on their way
-//!    │     ├── snapshot  files of state
+//!   node  the `Cluster` handle: startup, monitoring, reconciliation, shutdown
+//!    ├── map        the root group's state (pure)      ── placement  assigns replicas to nodes (pure)
+//!    ├── replica    one group's replica: openraft, batching, read barriers, leadership
+//!    │     ├── network   streams between peers, snapshot transfer
+//!    │     ├── snapshot  snapshot files
 //!    │     └── log       one write-ahead log for all groups
-//!    └── components, production, runtime, seeded   what is injected
-//!  restore  makes a folder out of a backup's states
-//!  author   the person for whom a task works
-//!  machine, group   the two seams to the application
+//!    └── components, production, runtime, seeded   injected dependencies
+//!  restore  builds a data directory from a backup
+//!  author   attributes log entries to a person
+//!  machine, group   the two interfaces to the application
 //! ```
 
 pub mod author;
@@ -20,8 +20,8 @@ pub mod bugs;
 mod bugs;
 pub mod components;
 mod config;
+mod data_dir;
 pub mod disk;
-mod folder;
 pub mod group;
 pub mod intake;
 pub mod level;
@@ -44,9 +44,12 @@ pub mod types;
 mod wire;
 
 pub use config::{Config, Founder};
-pub use folder::BadFolder;
+pub use data_dir::BadFolder;
 pub use metrics::ClusterMetrics;
 pub use network::date::DateLayer;
 pub use network::peers::PeerChannel;
-pub use node::{Cluster, Levels, RaiseFailure, Standing, StartCluster};
+pub use node::{Cluster, DigestStatus, Levels, RaiseFailure, StartCluster};
 pub use replica::{GroupStatus, HandOverRefused, ReplicaStartFailure, ReplicaState};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::DigestStatus as Standing;

@@ -1,14 +1,13 @@
-//! One write-ahead log per node for all its Raft groups: segments of a [`Disk`](crate::disk::Disk),
-//! one writer, one sync for everything that waits. Knows openraft's storage traits and nothing of
-//! what an entry means.
+//! The node's write-ahead log, shared by all its Raft groups. One writer appends to segment files on a [`Disk`], and
+//! one sync covers all waiting requests. The log implements openraft's storage traits, and does not interpret entries.
 //!
-//! [`Log::open`] reads the log back and starts three lanes: the writer, the keeper of the files and
-//! the reader of old entries. [`Log::group`] gives a group's view to openraft. The bytes are told
-//! in `format.rs`, what is cut and what is refused in `recover.rs`.
+//! [`Log::open`] recovers the log and starts three workers: the writer, the file manager, and the reader of old
+//! entries. [`Log::group`] returns one group's view for openraft. `format.rs` describes the bytes, and `recover.rs`
+//! explains which damage is repaired. An entry is *live* until it is purged or truncated.
 //!
-//! What cannot be told apart: if whole sectors of the last writes are lost although the disk said
-//! they were synced, and no mark reached the disk since (`Config::mark_after_ms`), the log looks as
-//! if those writes had never come to their end. No flipped bit and no cut file looks so.
+//! One failure is undetectable. If the disk loses whole sectors of the last writes after reporting them synced, and no
+//! acknowledgement mark was written since (`Config::mark_after_ms`), those writes look as if they had never finished.
+//! Flipped bits and truncated files are always detected.
 
 use std::io;
 use std::sync::Arc;
@@ -20,7 +19,7 @@ use crate::bugs::{Bug, planted};
 use crate::components::{Halt, Lanes};
 use crate::disk::Disk;
 use crate::types::{Entry, GroupId, LogId, Vote};
-use files::Files;
+use files::FileManager;
 use read::Reader;
 use recover::{Recovered, recover};
 use request::{Read, Request};
@@ -46,19 +45,20 @@ mod writer;
 pub use metrics::LogMetrics;
 pub use store::GroupLog;
 
-/// Requests that may wait for the writer.
-const QUEUE: usize = 4096;
-/// Reads that may wait for the reader.
-const READS: usize = 64;
-const LANES: usize = 3;
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::OpenError as OpenFault;
+
+const WRITE_QUEUE_LEN: usize = 4096;
+const READ_QUEUE_LEN: usize = 64;
+const WORKERS: usize = 3;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// Length of a segment file, in bytes. An entry must fit one.
+    /// The length of a segment file. An entry must fit into one segment.
     pub segment_bytes: u64,
-    /// Recent entries kept in memory, over all groups, in bytes.
+    /// The size of the cache of recent entries, which all groups share.
     pub cache_bytes: usize,
-    /// How soon after a sync it is written down beside the log that it happened, in milliseconds.
+    /// The delay between a sync and recording it in the acknowledgement mark (see `mark.rs`).
     pub mark_after_ms: u64,
 }
 
@@ -72,31 +72,29 @@ impl Default for Config {
     }
 }
 
-/// Why a log cannot be opened.
+/// An error from [`Log::open`].
 #[derive(Debug, thiserror::Error)]
-pub enum OpenFault {
+pub enum OpenError {
     #[error("disk error: {0}")]
     Io(#[from] io::Error),
-    /// The log is not what was written. It is left as it is: the node must be rebuilt from its
-    /// peers.
+    /// The log is damaged. It is left untouched, and the node must be rebuilt from its peers.
     #[error("segment {segment} of the log is corrupt at byte {offset}: {why}")]
     Corrupt {
         segment: u64,
         offset: u64,
         why: &'static str,
     },
-    /// The file that tells how far the log was acknowledged is not what was written.
+    /// The file that records how much of the log was acknowledged is damaged.
     #[error("the log's acknowledgement mark is corrupt: {0}")]
     Mark(&'static str),
 }
 
-/// Whether a file of the log's folder belongs to the log itself.
-pub(crate) fn is_part_of_log(name: &str) -> bool {
+pub(crate) fn is_segment_file(name: &str) -> bool {
     segment::number(name).is_some()
 }
 
-/// Returns whether all segments below a number are durably gone from the log's folder.
-pub(crate) async fn is_gone_below(disk: &dyn Disk, number: u64) -> io::Result<bool> {
+/// Returns whether all segments below `number` have been durably removed.
+pub(crate) async fn is_removed_below(disk: &dyn Disk, number: u64) -> io::Result<bool> {
     let names = disk.list().await?;
     let mut segments = names.iter().filter_map(|name| segment::number(name));
     if segments.any(|segment| segment < number) {
@@ -105,16 +103,15 @@ pub(crate) async fn is_gone_below(disk: &dyn Disk, number: u64) -> io::Result<bo
     disk.sync_dir().await.map(|()| true)
 }
 
-fn corrupt(segment: u64, offset: u64, why: &'static str) -> OpenFault {
-    OpenFault::Corrupt {
+fn corrupt(segment: u64, offset: u64, reason: &'static str) -> OpenError {
+    OpenError::Corrupt {
         segment,
         offset,
-        why,
+        why: reason,
     }
 }
 
-/// A handle to the log; cheap to clone. The log ends when all handles are gone, or by
-/// [`Log::close`].
+/// A cheaply cloneable handle to the log. The log stops when the last handle is dropped, or on [`Log::close`].
 #[derive(Clone)]
 pub struct Log {
     inner: Arc<Inner>,
@@ -128,14 +125,14 @@ struct Inner {
 }
 
 impl Log {
-    /// Reads the log back and starts its lanes. The lanes need a tokio context with time.
+    /// Recovers the log and starts its workers, which need a tokio runtime with timers.
     pub async fn open(
         disk: Arc<dyn Disk>,
         config: Config,
         halt: Arc<dyn Halt>,
         lanes: Arc<dyn Lanes>,
         metrics: LogMetrics,
-    ) -> Result<Log, OpenFault> {
+    ) -> Result<Log, OpenError> {
         let Recovered {
             mut groups,
             segments,
@@ -146,11 +143,11 @@ impl Log {
         } = recover(&*disk, config.segment_bytes).await?;
         if planted(Bug::VoteForgotten) {
             for group in groups.values_mut() {
-                group.marks.vote = None;
+                group.meta.vote = None;
             }
         }
-        let marks = groups.iter().map(|(group, state)| (*group, state.marks));
-        let marks = marks.collect();
+        let meta = groups.iter().map(|(group, state)| (*group, state.meta));
+        let meta = meta.collect();
         let mut state = State::new(groups, segments, position.last);
         let released = state.release_segments();
         let marked = position.last.sequence;
@@ -158,11 +155,11 @@ impl Log {
         if released {
             shared.changed.notify_one();
         }
-        let (requests, queue) = mpsc::channel(QUEUE);
-        let (reads, read_queue) = mpsc::channel(READS);
+        let (requests, queue) = mpsc::channel(WRITE_QUEUE_LEN);
+        let (reads, read_queue) = mpsc::channel(READ_QUEUE_LEN);
         let (ready, ready_queue) = mpsc::channel(1);
         if let Some(segment) = prepared {
-            // The queue is empty and holds one.
+            // This cannot fail, because the channel is empty.
             let _ = ready.try_send(segment);
         }
         let writer = Writer {
@@ -171,10 +168,10 @@ impl Log {
             prepared: ready_queue,
             appender: position.segment.file.appender(position.offset),
             position,
-            marks,
+            meta,
             cache_bytes: config.cache_bytes,
         };
-        let files = Files {
+        let files = FileManager {
             disk,
             shared: shared.clone(),
             prepared: ready,
@@ -188,9 +185,9 @@ impl Log {
             shared: shared.clone(),
             queue: read_queue,
         };
-        start(&*lanes, "log", &shared, writer.run());
-        start(&*lanes, "log-files", &shared, files.run());
-        start(&*lanes, "log-read", &shared, reader.run());
+        spawn_worker(&*lanes, "log", &shared, writer.run());
+        spawn_worker(&*lanes, "log-files", &shared, files.run());
+        spawn_worker(&*lanes, "log-read", &shared, reader.run());
         Ok(Log {
             inner: Arc::new(Inner {
                 requests,
@@ -201,68 +198,63 @@ impl Log {
         })
     }
 
-    /// Bytes an entry may have. Longer ones are a fault of the storage, which ends the node: who
-    /// proposes looks here first.
+    /// Returns the maximum size of an entry. Proposers must check it, because appending a larger entry is a storage
+    /// error that halts the node.
     pub(crate) fn entry_bytes_max(&self) -> usize {
         usize::try_from(self.inner.entry_bytes_max).unwrap_or(usize::MAX)
     }
 
-    /// Groups of which anything is known.
+    /// Returns the groups that have any state in the log.
     pub fn groups(&self) -> Vec<GroupId> {
         self.inner.shared.lock().groups.keys().copied().collect()
     }
 
-    /// Whether there is or was an entry of a group; a vote alone does not count.
-    pub(crate) fn holds(&self, group: GroupId) -> bool {
+    /// Returns whether the group has or had an entry. A vote alone does not count.
+    pub(crate) fn has_entries(&self, group: GroupId) -> bool {
         let state = self.inner.shared.lock();
-        let known = state.groups.get(&group);
-        known.is_some_and(|state| state.marks.last.is_some())
+        let log = state.groups.get(&group);
+        log.is_some_and(|state| state.meta.last.is_some())
     }
 
     pub(crate) fn last_index(&self, group: GroupId) -> u64 {
         let state = self.inner.shared.lock();
-        let last = state.groups.get(&group).and_then(|state| state.marks.last);
+        let last = state.groups.get(&group).and_then(|state| state.meta.last);
         last.map_or(0, |last| last.index)
     }
 
     /// Returns a group's last entry that is known to be committed, and from there on the last one of each term.
     pub(crate) fn tail(&self, group: GroupId) -> (Option<LogId>, Vec<LogId>) {
         let state = self.inner.shared.lock();
-        let Some(known) = state.groups.get(&group) else {
+        let Some(log) = state.groups.get(&group) else {
             return (None, Vec::new());
         };
-        let marks = known.marks;
-        let committed = marks.committed.max(marks.purged).min(marks.last);
+        let meta = log.meta;
+        let committed = meta.committed.max(meta.purged).min(meta.last);
         let index = |id: Option<LogId>| id.map_or(0, |id| id.index);
-        let mut ends: Vec<LogId> = committed.into_iter().collect();
-        for id in (index(committed)..=index(marks.last)).filter_map(|index| known.id_at(index)) {
-            ends.pop_if(|end| end.leader_id == id.leader_id);
-            ends.push(id);
+        let mut term_ends: Vec<LogId> = committed.into_iter().collect();
+        for id in (index(committed)..=index(meta.last)).filter_map(|index| log.id_at(index)) {
+            term_ends.pop_if(|end| end.leader_id == id.leader_id);
+            term_ends.push(id);
         }
-        (committed, ends)
+        (committed, term_ends)
     }
 
-    /// The last entry of a group that was let go because a snapshot stands for it.
+    /// Returns the last entry that was purged because a snapshot covers it.
     pub(crate) fn purged(&self, group: GroupId) -> Option<LogId> {
-        let state = self.inner.shared.lock();
-        state
-            .groups
-            .get(&group)
-            .and_then(|state| state.marks.purged)
+        self.inner.shared.lock().groups.get(&group)?.meta.purged
     }
 
-    /// A group's log, as openraft sees it. One at a time per group.
+    /// Returns a group's log storage for openraft. Use only one at a time for each group.
     pub fn group<R>(&self, group: GroupId) -> GroupLog<R> {
         GroupLog::new(self.clone(), group)
     }
 
-    /// All live entries of a group, as they can be read back.
+    /// Reads all live entries of a group.
     pub async fn entries(&self, group: GroupId) -> io::Result<Vec<Entry>> {
-        let log = GroupLog::<()>::new(self.clone(), group);
-        log.read(0, u64::MAX, usize::MAX).await
+        self.read(group, 0..u64::MAX, usize::MAX).await
     }
 
-    /// Reads live entries of a group in a range of indexes: as many as fit `bytes_max`, and at least one if there is one.
+    /// Reads as many live entries in `range` as fit in `bytes_max`, but at least one if any exists.
     pub(crate) async fn read(
         &self,
         group: GroupId,
@@ -273,8 +265,8 @@ impl Log {
         log.read(range.start, range.end, bytes_max).await
     }
 
-    /// Groups whose live entries keep the oldest segment, with the bytes of all their live
-    /// entries. While there is but one segment nothing is kept needlessly.
+    /// Returns the groups whose live entries prevent removing the oldest segment, each with the total size of its live
+    /// entries. Returns nothing if there is only one segment.
     pub fn pinning(&self) -> Vec<(GroupId, u64)> {
         let state = self.inner.shared.lock();
         if state.segments.len() < 2 {
@@ -284,19 +276,19 @@ impl Log {
         state.pins().map(|group| (group, bytes(group))).collect()
     }
 
-    /// Bytes of a group's live entries.
+    /// Returns the size of a group's live entries in bytes.
     pub fn size(&self, group: GroupId) -> u64 {
         let state = self.inner.shared.lock();
         state.groups.get(&group).map_or(0, |state| state.bytes)
     }
 
-    /// Segments in use.
+    /// Returns the number of segments in use.
     pub fn segments(&self) -> usize {
         self.inner.shared.lock().segments.len()
     }
 
-    /// How long the present write has taken so far, if one is under way: waiting for a segment,
-    /// writing, syncing. While the disk is full nothing is under way: room is waited for, and no sync.
+    /// Returns the elapsed time of the write in progress, including its sync and any wait for a segment. Waiting for
+    /// space on a full disk does not count.
     pub fn writing_for(&self) -> Option<Duration> {
         let state = self.inner.shared.lock();
         if state.full && state.wants_segment {
@@ -305,8 +297,8 @@ impl Log {
         state.writing_since.map(|since| since.elapsed())
     }
 
-    /// The disk has no room for the next segment: proposals are refused before the present one is
-    /// full. It is tried again every second.
+    /// Returns whether the disk lacks space for the next segment, so that proposals can be refused before the current
+    /// one fills up. The allocation is retried every second.
     pub fn is_full(&self) -> bool {
         self.inner.shared.lock().full
     }
@@ -315,41 +307,31 @@ impl Log {
         &self.inner.shared.metrics
     }
 
-    /// Drops all that is known of a group that has left this node, but for a vote. It is at least
-    /// `vote`: the leader that let the node go. Should the group come back to this node, no older
-    /// leader is listened to, and no second vote is given in a term.
+    /// Drops all state of a group that has left this node, except its vote. That is raised to at least `vote`, which
+    /// names the leader that removed the node. If the group returns, the node therefore neither follows an older leader
+    /// nor votes twice in a term.
     pub async fn forget(&self, group: GroupId, vote: Option<Vote>) -> io::Result<()> {
         let permit = self.permit().await?;
         let vote = {
             let mut state = self.inner.shared.lock();
-            let known = state.groups.get(&group).and_then(|state| state.marks.vote);
-            // Of one term, the vote for the leader that came of it is the later one.
-            let later =
-                |known: &Vote| vote.is_none_or(|vote| vote.leader_id.term < known.leader_id.term);
-            let vote = known.filter(later).or(vote);
+            let stored = state.groups.get(&group).and_then(|state| state.meta.vote);
+            // Within one term, the vote for the elected leader is the newer one.
+            let is_newer =
+                |stored: &Vote| vote.is_none_or(|vote| vote.leader_id.term < stored.leader_id.term);
+            let vote = stored.filter(is_newer).or(vote);
             state.forget(group, vote);
             vote
         };
-        let (reply, answer) = tokio::sync::oneshot::channel();
-        permit.send(Request::Forget {
-            group,
-            vote,
-            done: Box::new(|result| {
-                let _ = reply.send(result);
-            }),
-        });
-        answer.await.map_err(|_| self.failure())?
+        let (done, response) = request::completion();
+        permit.send(Request::Forget { group, vote, done });
+        response.await.map_err(|_| self.failure())?
     }
 
-    /// Begins a new segment. Returns a number such that all that was appended before is in segments below it.
-    pub(crate) async fn turn(&self) -> io::Result<u64> {
-        let (reply, answer) = tokio::sync::oneshot::channel();
-        self.permit().await?.send(Request::Turn {
-            done: Box::new(|result| {
-                let _ = reply.send(result);
-            }),
-        });
-        answer.await.map_err(|_| self.failure())??;
+    /// Starts a new segment. Returns a number such that all earlier appends are in segments below it.
+    pub(crate) async fn rotate(&self) -> io::Result<u64> {
+        let (done, response) = request::completion();
+        self.permit().await?.send(Request::Rotate { done });
+        response.await.map_err(|_| self.failure())??;
         let state = self.inner.shared.lock();
         Ok(state.segments.keys().last().copied().unwrap_or(0))
     }
@@ -360,21 +342,20 @@ impl Log {
         let stored = state.segments.range(..segment);
         let stored = stored.flat_map(|(_, used)| &used.highest);
         let live = stored.filter(|(group, index)| state.purged.get(group) < Some(index));
-        // Later segments come later and win.
+        // Segments are in ascending order, so the last index of each group wins.
         live.map(|(group, index)| (*group, *index)).collect()
     }
 
-    /// Writes what is queued, then ends the log; later calls fail. Returns when nothing of it
-    /// touches the disk any more.
+    /// Writes the queued requests and stops the log; later calls fail. Returns once no worker uses the disk.
     pub async fn close(&self) {
-        let mut ended = self.inner.shared.ended.subscribe();
-        // A queue that is closed belongs to a lane that has ended.
+        let mut exited = self.inner.shared.exited.subscribe();
+        // Sending fails only if the worker has already exited.
         let _ = self.inner.requests.send(Request::Close).await;
         let _ = self.inner.reads.send(Read::Close).await;
-        let _ = ended.wait_for(|ended| *ended == LANES).await;
+        let _ = exited.wait_for(|exited| *exited == WORKERS).await;
     }
 
-    /// Room for one request to the writer.
+    /// Reserves a slot in the writer's queue.
     async fn permit(&self) -> io::Result<mpsc::Permit<'_, Request>> {
         if let Some(failure) = &self.inner.shared.lock().failure {
             return Err(failure.error());
@@ -383,32 +364,32 @@ impl Log {
         permit.map_err(|_| self.failure())
     }
 
-    /// Why a lane does not answer.
+    /// Returns the reason why the workers have stopped.
     fn failure(&self) -> io::Error {
         let failure = self.inner.shared.lock().failure.clone();
         failure.unwrap_or_else(state::Failure::closed).error()
     }
 }
 
-/// Counts the end of a lane, when it has let go of everything; also if it panics.
-struct Ended(Arc<Shared>);
+/// Counts a worker's exit after it has released its resources, even if it panics.
+struct ExitGuard(Arc<Shared>);
 
-impl Drop for Ended {
+impl Drop for ExitGuard {
     fn drop(&mut self) {
-        self.0.ended.send_modify(|ended| *ended += 1);
+        self.0.exited.send_modify(|exited| *exited += 1);
     }
 }
 
-fn start(
+fn spawn_worker(
     lanes: &dyn Lanes,
     name: &str,
     shared: &Arc<Shared>,
-    lane: impl Future<Output = ()> + Send + 'static,
+    worker: impl Future<Output = ()> + Send + 'static,
 ) {
-    let ended = Ended(shared.clone());
+    let guard = ExitGuard(shared.clone());
     let counted = async move {
-        let _ended = ended;
-        lane.await;
+        let _guard = guard;
+        worker.await;
     };
     lanes.run(name, Box::pin(counted));
 }

@@ -1,4 +1,4 @@
-//! How a group reaches the application: the one trait between replication and what is replicated.
+//! The state machine trait, through which a Raft group drives the application.
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -7,7 +7,10 @@ use proto::cluster::v1::Inventory;
 
 use crate::types::{GroupId, Term};
 
-/// One committed entry, delivered exactly once per replica and incarnation, in log sequence.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::MachineError as MachineFault;
+
+/// A committed entry. A replica receives each entry exactly once per process, in log order.
 #[derive(Clone, Debug)]
 pub struct Committed {
     pub group: GroupId,
@@ -16,9 +19,9 @@ pub struct Committed {
     pub payload: Bytes,
 }
 
-/// What stands in the way of a machine; any of these stops the replica, never the promise.
+/// A state machine error. It stops the replica, which must not continue with a wrong state.
 #[derive(Debug, thiserror::Error)]
-pub enum MachineFault {
+pub enum MachineError {
     #[error("the entry at index {index} cannot be read: {why}")]
     Unreadable { index: u64, why: String },
     #[error("the snapshot cannot be restored: {0}")]
@@ -27,56 +30,54 @@ pub enum MachineFault {
     Stopped,
 }
 
-/// Makes bytes of a state that was taken: of a large one that is long work, which no thread that
-/// answers others may do.
+/// Serialises a captured state. This can take long, so it must not run on a thread that serves requests.
 pub type Encode = Box<dyn FnOnce() -> Bytes + Send>;
 
-/// The application's side of one replica of one group. Implemented by the sales of a group (crate
-/// `actors`) and by the cluster map of the root group (here).
+/// The application's side of a replica. `actors` implements it for sale groups, and `map` for the root group.
+///
+/// The state may be split among actors, each with its own queue. A *barrier* is a message in all those queues, after
+/// everything delivered so far and before anything delivered later.
 #[async_trait]
 pub trait Machine: Send + Sync + 'static {
-    /// Hands an entry to its owners' queues. *Applied* means handed over: it may wait for room in
-    /// a queue, never for the cluster.
-    async fn deliver(&self, entry: Committed) -> Result<(), MachineFault>;
+    /// Queues an entry for its actors, after which Raft counts it as applied. This may wait for space in a queue, but
+    /// never for the cluster.
+    async fn deliver(&self, entry: Committed) -> Result<(), MachineError>;
 
-    /// Queues snapshot barriers behind everything delivered so far and before anything delivered
-    /// later; the returned future resolves, when the owners have answered, to the whole state.
+    /// Queues a snapshot barrier. The returned future resolves to the whole state once all actors have responded.
     async fn snapshot(
         &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineFault>>, MachineFault>;
+    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError>;
 
-    /// Replaces the state, through the owners' queues. Callers that wait are answered as unknown.
-    /// Returns when all owners have answered.
-    async fn restore(&self, snapshot: Bytes) -> Result<(), MachineFault>;
+    /// Replaces the state, and returns once all actors have done so. Pending requests get an unknown outcome.
+    async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError>;
 
-    /// Queues digest barriers behind everything delivered so far and before anything delivered
-    /// later; the returned future resolves to one number over the whole state. Replicas that were
-    /// delivered the same must answer the same: a minority that does not is stopped.
-    async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault>;
+    /// Queues a digest barrier. The returned future resolves to a hash of the whole state. Replicas that received the
+    /// same entries must return the same hash, and a minority that differs is stopped.
+    async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineError>>, MachineError>;
 
-    /// Returns the index of the last entry that erased something of which no file may keep a copy; 0 if none did. A
-    /// snapshot keeps it. Every node scrubs its files behind such an entry.
+    /// Returns the index of the last entry that erased data which must not remain in any file, or 0. Snapshots preserve
+    /// this index. After such an entry, every node removes the old copies from its disk.
     fn erased(&self) -> u64 {
         0
     }
 
-    /// Entries that were handed over and wait for their owners.
+    /// Returns the number of delivered entries that still wait in the actors' queues.
     fn behind(&self) -> u64 {
         0
     }
 
-    /// Returns the sales that it would have after some more entries, and changes nothing. The first of these entries may
-    /// have been delivered already.
-    async fn inventory(&self, _coming: Vec<Bytes>) -> Inventory {
+    /// Returns the sales that the machine would hold after applying `_entries`, without applying them. The first
+    /// entries may already have been delivered.
+    async fn inventory(&self, _entries: Vec<Bytes>) -> Inventory {
         Inventory::default()
     }
 
-    /// Leadership of this replica changed. `Some(term)`: it leads in that term and has applied
-    /// everything committed before it; `None`: it does not lead.
+    /// Reports a leadership change. `Some(term)` means that this replica leads in that term and has applied all earlier
+    /// commits. `None` means that it does not lead.
     async fn lead(&self, term: Option<Term>);
 }
 
-/// Makes the machine of a group when a replica of it starts on this node.
+/// Creates a group's state machine when its replica starts on this node.
 pub trait Machines: Send + Sync + 'static {
     fn machine(
         &self,

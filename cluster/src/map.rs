@@ -1,9 +1,10 @@
-//! The cluster map: nodes, placement, sales, partners and keys, replicated by the root group.
-//! Pure: `apply` is total and the same on every replica. Who changes it is [`change`]; who carries
-//! it in the root group is [`machine`].
+//! The cluster map: nodes, placement, sales, partners and keys, replicated by the root group. `apply` is pure and
+//! total, so all replicas agree. [`change`] proposes changes, and [`machine`] is the root group's state machine.
 
-mod brake;
+mod assignment;
+pub(crate) mod audit_log;
 pub(crate) mod change;
+mod feature_flag;
 mod group;
 mod hall;
 mod identity_provider;
@@ -14,22 +15,20 @@ mod listing;
 pub(crate) mod machine;
 mod mail_server;
 mod node;
+mod overrides;
 mod partner;
 mod pass_key;
 mod payment_account;
 mod profile;
 mod rejection;
-mod release;
 mod rewind;
 mod sale;
 mod series;
 mod sites;
 mod snapshot;
-mod stay;
-mod stray;
 mod till;
-pub(crate) mod trail;
 mod trust;
+mod unmatched_payment;
 mod upload;
 
 use std::collections::BTreeMap;
@@ -44,6 +43,9 @@ use proto::log::v1::{
 use crate::level::{self, Level};
 use crate::types::{GroupId, NodeId};
 
+pub use assignment::{Assignment, MOVES_LEVEL, MOVES_MAX, Move, MoveStage, sale_index};
+pub use audit_log::RootAuditLog;
+pub use feature_flag::{BUCKETS, RELEASES_MAX};
 pub use group::Placement;
 pub use hall::Halls;
 pub use invitation::Invitation;
@@ -54,41 +56,46 @@ pub use partner::Partner;
 pub use pass_key::PassKey;
 pub use profile::Profile;
 pub use rejection::MapRejection;
-pub use release::{BUCKETS, RELEASES_MAX};
 #[doc(hidden)]
-pub use rewind::{Rewound, Undone};
+pub use rewind::{RewindReport, UndoneChanges};
 pub use sale::{SaleEntry, SaleState};
-pub use sites::{Description, Expelled, Seizure};
+pub use sites::{Description, Expelled, Fencing};
 pub use snapshot::BadMapSnapshot;
-pub use stay::{MOVES_LEVEL, MOVES_MAX, Move, MoveStage, Stay, sale_index};
-pub use stray::{STRAYS_MAX, Stray, StrayId};
 pub use till::Tills;
-pub use trail::Trail;
 pub use trust::{Trust, TrustPurpose};
+pub use unmatched_payment::{STRAYS_MAX, UnmatchedId, UnmatchedPayment};
 pub use upload::Uploads;
 
-/// One version of the map. Readers hold it as long as they like.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    Assignment as Stay, Fencing as Seizure, RootAuditLog as Trail, UnmatchedId as StrayId,
+    UnmatchedPayment as Stray,
+};
+
+/// One version of the map. Readers may hold it indefinitely.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Map {
     pub nodes: BTreeMap<NodeId, NodeEntry>,
-    /// Of the nodes that name a site or a zone, or are absent.
+    /// Only nodes that have a site or a zone, or are marked absent, have a description.
     pub descriptions: BTreeMap<NodeId, Description>,
-    /// What forced takeovers have left behind.
-    pub seizure: Seizure,
+    /// The state of forced takeovers by a standby site.
+    pub seizure: Fencing,
     pub groups: BTreeMap<GroupId, Placement>,
     pub sales: BTreeMap<u64, SaleEntry>,
-    /// Of the sales that have begun a move.
-    pub stays: BTreeMap<u64, Stay>,
+    /// The group assignments of sales that have started a move between groups.
+    pub stays: BTreeMap<u64, Assignment>,
     pub partners: BTreeMap<u32, Partner>,
     pub keys: BTreeMap<String, ApiKey>,
-    /// In the sequence of being made.
+    /// The keys that sign waiting-room passes, oldest first.
     pub pass_keys: Vec<PassKey>,
-    /// By event and partner: the key whose tokens are taken.
+    /// The keys whose tokens are accepted, by event and partner.
     pub trusts: BTreeMap<(u64, u32), Trust>,
-    pub strays: BTreeMap<StrayId, Stray>,
+    /// Payments that match no sale.
+    pub strays: BTreeMap<UnmatchedId, UnmatchedPayment>,
     pub invitations: BTreeMap<String, Invitation>,
-    /// By breaker; the one on partners' calls has no name.
+    /// Manual overrides, by circuit breaker. The empty name is the override that sheds partners' calls.
     pub brakes: BTreeMap<String, PutBrake>,
+    /// Feature flags, by name.
     pub releases: BTreeMap<String, PutRelease>,
     /// The catalogue's entries, by sale.
     pub listings: BTreeMap<u64, Listing>,
@@ -105,18 +112,18 @@ pub struct Map {
     pub identity_providers: BTreeMap<String, PutIdentityProvider>,
     /// By name.
     pub payment_accounts: BTreeMap<String, Arc<PutPaymentAccount>>,
-    /// By sale: the accounts that it offers instead of its organiser's default.
+    /// The accounts that each sale offers instead of its organiser's default.
     pub payment_bindings: BTreeMap<u64, Vec<String>>,
     #[doc(hidden)]
     pub keyring: Option<proto::log::v1::Keyring>,
-    /// Rises by one with each change that was not rejected.
+    /// The number of accepted changes.
     pub version: u64,
-    /// What the log level was raised to; 0 before it ever was.
+    /// The log level, or 0 if it was never raised.
     raised_to: Level,
 }
 
 impl Map {
-    /// Carries a change out, or says why not and changes nothing.
+    /// Applies a change. A rejected change leaves the map untouched.
     pub fn apply(&mut self, change: &Change) -> Result<(), MapRejection> {
         match change {
             Change::PutNode(put) => self.put_node(put),
@@ -137,13 +144,13 @@ impl Map {
             Change::DescribeSale(describe) => self.describe_sale(describe),
             Change::RemoveSale(remove) => self.remove_sale(remove),
             Change::MoveSale(change) => self.move_sale(change),
-            // The trail beside the map takes these.
+            // These change only the audit log, which is stored beside the map.
             Change::ExtendTrail(_) | Change::PutAuditKey(_) => Ok(()),
-            Change::PutStray(put) => self.put_stray(put),
+            Change::PutStray(put) => self.put_unmatched_payment(put),
             Change::PutInvitation(put) => self.put_invitation(put),
             Change::TakeInvitation(take) => self.take_invitation(take),
-            Change::PutBrake(put) => self.put_brake(put),
-            Change::PutRelease(put) => self.put_release(put),
+            Change::PutBrake(put) => self.put_override(put),
+            Change::PutRelease(put) => self.put_flag(put),
             Change::AppendToTill(change) => self.tills.append(change),
             Change::PutHall(put) => self.halls.put(put),
             Change::RemoveHall(remove) => self.halls.remove(remove),
@@ -159,17 +166,17 @@ impl Map {
             Change::PutSeriesMember(put) => self.put_series_member(put),
             Change::PutListing(put) => self.change_listing(put),
         }?;
-        // A map from a snapshot may say anything; it must not stop the root group.
+        // A snapshot may contain any version, and an overflow must not stop the root group.
         self.version = self.version.saturating_add(1);
         Ok(())
     }
 
-    /// What may stand in the cluster's logs and snapshots.
+    /// Returns the level that determines which formats the cluster's logs and snapshots may use.
     pub fn log_level(&self) -> Level {
         self.raised_to.max(level::FIRST)
     }
 
-    /// Raising to a level that is reached already changes nothing: the step can be repeated.
+    /// Raises the log level. A level that was already reached is ignored, so retries are safe.
     fn raise_level(&mut self, raise: &LogLevel) -> Result<(), MapRejection> {
         let raised = level::read(Some(raise)).map_err(|_| MapRejection::BadValue)?;
         if self.log_level() < level::SCHEDULES && raised >= level::OPEN_ENDED_EVENTS {

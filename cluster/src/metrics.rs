@@ -1,5 +1,4 @@
-//! What the cluster part measures, per group. Groups are few and fixed, so their number may be a
-//! label.
+//! Raft and cluster metrics. Groups are few and fixed, so the group ID is safe to use as a label.
 
 use std::time::Duration;
 
@@ -13,11 +12,11 @@ use crate::types::{GroupId, Term};
 
 const GROUP: &[&str] = &["group"];
 
-/// Of a snapshot, in seconds: a quiet group's is written in a few milliseconds, that of a stadium in a
-/// fraction of a second, and one that a full disk holds up takes long.
+/// Histogram buckets for snapshots. A quiet group takes milliseconds, a stadium a fraction of a second, and a full disk
+/// much longer.
 const SNAPSHOT_SECONDS: [f64; 6] = [0.005, 0.025, 0.1, 0.5, 2.5, 10.0];
 
-/// Made once per node; cheap to clone.
+/// Created once per node, and cheap to clone.
 #[derive(Clone)]
 pub struct ClusterMetrics {
     leader: IntGaugeVec,
@@ -26,20 +25,20 @@ pub struct ClusterMetrics {
     apply_index: IntGaugeVec,
     snapshot_index: IntGaugeVec,
     snapshot_timestamp: GaugeVec,
-    /// Of all groups, as are those of installing.
+    /// Both snapshot histograms cover all groups.
     snapshot_write_seconds: Histogram,
     snapshot_install_seconds: Histogram,
     in_flight: IntGaugeVec,
     elections_won: IntCounterVec,
     pre_votes: IntCounterVec,
     entries: IntCounterVec,
-    /// Of all groups: as many buckets for each would be most of a node's series.
+    /// Covers all groups, because per-group buckets would make up most of a node's series.
     proposals_per_entry: Histogram,
     digest_agreed: IntGaugeVec,
     digest_mismatches: IntCounterVec,
     silent_peers: IntGauge,
     unreachable_from: IntGauge,
-    strangers: IntGauge,
+    unrecognised: IntGauge,
     absent_nodes: IntGauge,
     underreplicated: IntGauge,
     standby_lag: Gauge,
@@ -75,7 +74,7 @@ impl ClusterMetrics {
             "onsale_cluster_unreachable_from_peers",
             "Peers that respond to this node, but report that they cannot reach it.",
         )?;
-        let strangers = IntGauge::new(
+        let unrecognised = IntGauge::new(
             "onsale_cluster_lost_folders",
             "Peers running on a data directory that the cluster does not recognise, because \
              the original is lost or not mounted.",
@@ -154,7 +153,7 @@ impl ClusterMetrics {
             )?,
             silent_peers: register(registry, silent_peers)?,
             unreachable_from: register(registry, unreachable_from)?,
-            strangers: register(registry, strangers)?,
+            unrecognised: register(registry, unrecognised)?,
         })
     }
 
@@ -178,12 +177,11 @@ impl ClusterMetrics {
         self.standby_lag.set(lag.as_secs_f64());
     }
 
-    pub(crate) fn set_strangers(&self, peers: usize) {
-        self.strangers.set(gauge(peers as u64));
+    pub(crate) fn set_unrecognised_peers(&self, peers: usize) {
+        self.unrecognised.set(gauge(peers as u64));
     }
 
-    /// A replica is gone from this node: what it told last must not stand for ever. What was counted
-    /// stays counted.
+    /// Removes the gauges of a replica that has left this node, so that they do not stay stale. Counters remain.
     pub(crate) fn forget(&self, group: GroupId) {
         let label = group.to_string();
         for gauges in [
@@ -195,7 +193,7 @@ impl ClusterMetrics {
             &self.in_flight,
             &self.digest_agreed,
         ] {
-            // Nothing was told of a replica that never ran.
+            // A replica that never ran has no series.
             gauges.remove_label_values(&[label.as_str()]).ok();
         }
         let timestamps = &self.snapshot_timestamp;
@@ -233,7 +231,7 @@ fn register<C: Collector + Clone + 'static>(
     Ok(collector)
 }
 
-/// One group's, without a lookup per observation.
+/// One group's metrics, with the label already resolved.
 #[derive(Clone)]
 pub(crate) struct GroupMetrics {
     leader: IntGauge,
@@ -279,23 +277,23 @@ impl GroupMetrics {
         self.snapshot_index.set(gauge(index));
     }
 
-    /// The replica has ended: it leads nothing, and nothing of it is under way.
-    pub(crate) fn end(&self) {
+    /// Resets the gauges that would be misleading for a stopped replica.
+    pub(crate) fn set_stopped(&self) {
         self.leader.set(0);
         self.in_flight.set(0);
     }
 
-    /// The newest snapshot is of this moment, Unix milliseconds.
+    /// Sets the time of the newest snapshot, given in Unix milliseconds.
     pub(crate) fn set_snapshot_time(&self, at_ms: u64) {
         self.snapshot_timestamp.set(at_ms as f64 / 1000.0);
     }
 
-    pub(crate) fn observe_snapshot_written(&self, took: Duration) {
-        self.snapshot_write_seconds.observe(took.as_secs_f64());
+    pub(crate) fn observe_snapshot_written(&self, elapsed: Duration) {
+        self.snapshot_write_seconds.observe(elapsed.as_secs_f64());
     }
 
-    pub(crate) fn observe_snapshot_installed(&self, took: Duration) {
-        self.snapshot_install_seconds.observe(took.as_secs_f64());
+    pub(crate) fn observe_snapshot_installed(&self, elapsed: Duration) {
+        self.snapshot_install_seconds.observe(elapsed.as_secs_f64());
     }
 
     pub(crate) fn set_progress(

@@ -1,13 +1,14 @@
-//! Raft's network over long-lived gRPC lanes: what openraft calls to reach one replica of one
-//! group. Two lanes a peer: *log* (appends, pipelined) and *control* (votes, heartbeats,
-//! transfers), so that a full log lane never costs a leadership. Snapshots dial for themselves.
+//! Implements openraft's network traits on *lanes*: long-lived bidirectional gRPC streams that all groups share.
+//!
+//! Each peer has a *log* lane for pipelined appends, and a *control* lane for votes, heartbeats and leadership
+//! transfers, so that a congested log lane cannot cause an election. Each snapshot uses its own connection.
 
 pub(crate) mod connection;
 pub(crate) mod date;
 pub(crate) mod dialer;
-pub(crate) mod door;
-pub(crate) mod echoes;
 pub(crate) mod fence;
+pub(crate) mod guard;
+pub(crate) mod heartbeat_acks;
 pub(crate) mod incoming;
 pub(crate) mod introduction;
 pub(crate) mod lane;
@@ -18,7 +19,6 @@ pub(crate) mod secret;
 pub(crate) mod send_snapshot;
 pub(crate) mod server;
 
-use std::future::Future;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
@@ -32,25 +32,27 @@ use openraft::raft::{
     StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
 use proto::cluster::v1 as pb;
+use proto::cluster::v1::lane_request::Request;
+use proto::cluster::v1::lane_response::Response;
 
-use crate::folder::Name;
+use crate::data_dir::Identity;
 use crate::metrics::GroupMetrics;
 use crate::snapshot::SnapshotFile;
-use crate::types::{GroupId, LogId, NodeId, Peer, ROOT_GROUP, SnapshotMeta, Types, Vote};
-use crate::wire::{self, Append, AppendRefused, Appended, Ballot};
+use crate::types::{GroupId, LogId, NodeId, Peer, ROOT_GROUP, Types, Vote};
+use crate::wire::{self, Append, AppendRefused, AppendResult, Ballot};
 
-use connection::LaneFailure;
-use echoes::Echoes;
+use connection::LaneError;
+use heartbeat_acks::HeartbeatAcks;
 use pace::{Acknowledged, Paced, Spare};
 use peers::{PeerLink, Peers};
 
-type SnapshotOf = openraft::Snapshot<crate::types::CommittedLeaderId, NodeId, Peer, SnapshotFile>;
+type Snapshot = openraft::Snapshot<crate::types::CommittedLeaderId, NodeId, Peer, SnapshotFile>;
 
-/// Makes the clients of one group's replicas.
+/// Creates the clients for one group's remote replicas.
 pub(crate) struct Network<R> {
     group: GroupId,
     spare: Spare,
-    echoes: Arc<Echoes>,
+    acks: Arc<HeartbeatAcks>,
     peers: Arc<Peers>,
     metrics: GroupMetrics,
     runtime: PhantomData<fn() -> R>,
@@ -61,13 +63,13 @@ impl<R> Network<R> {
         group: GroupId,
         peers: Arc<Peers>,
         metrics: GroupMetrics,
-        echoes: Arc<Echoes>,
+        acks: Arc<HeartbeatAcks>,
         is_always_busy: bool,
     ) -> Self {
         Network {
             group,
             spare: Spare::new(is_always_busy),
-            echoes,
+            acks,
             peers,
             metrics,
             runtime: PhantomData,
@@ -75,17 +77,17 @@ impl<R> Network<R> {
     }
 
     fn client(&self, target: NodeId, peer: &Peer, kind: Kind) -> Client<R> {
-        let name = Name {
+        let id = Identity {
             node: target,
-            life: peer.life,
+            incarnation: peer.life,
         };
         Client {
             group: self.group,
             target,
             kind,
             spare: self.spare.clone(),
-            echoes: self.echoes.clone(),
-            link: self.peers.link(name, &peer.address),
+            acks: self.acks.clone(),
+            link: self.peers.link(id, &peer.address),
             peers: self.peers.clone(),
             metrics: self.metrics.clone(),
             runtime: PhantomData,
@@ -108,17 +110,17 @@ impl<R: AsyncRuntime> RaftNetworkFactory<Types<R>> for Network<R> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Replication,
-    /// Single appends on the control lane, never behind a full log lane.
+    /// Sends single appends on the control lane, so they never queue behind entries.
     Heartbeat,
 }
 
-/// Reaches one replica of one group.
+/// A client for one remote replica of one group.
 pub(crate) struct Client<R> {
     group: GroupId,
     target: NodeId,
     kind: Kind,
     spare: Spare,
-    echoes: Arc<Echoes>,
+    acks: Arc<HeartbeatAcks>,
     link: Arc<PeerLink>,
     peers: Arc<Peers>,
     metrics: GroupMetrics,
@@ -126,10 +128,7 @@ pub(crate) struct Client<R> {
 }
 
 impl<R: AsyncRuntime> Client<R> {
-    async fn call(
-        &self,
-        request: pb::lane_request::Request,
-    ) -> Result<pb::lane_response::Response, RPCError<Types<R>>> {
+    async fn call(&self, request: Request) -> Result<Response, RPCError<Types<R>>> {
         let connection = self.link.control.connection().await.map_err(rpc_error)?;
         connection
             .call(self.group, request)
@@ -137,45 +136,41 @@ impl<R: AsyncRuntime> Client<R> {
             .map_err(rpc_error)
     }
 
-    async fn append(&self, request: Append) -> Result<Appended, RPCError<Types<R>>> {
-        let request = pb::lane_request::Request::Append(wire::append(request));
-        match self.call(request).await? {
-            pb::lane_response::Response::Append(response) => {
-                wire::read_appended(response).map_err(network_error)
-            }
+    async fn append(&self, request: Append) -> Result<AppendResult, RPCError<Types<R>>> {
+        match self.call(Request::Append(wire::append(request))).await? {
+            Response::Append(response) => wire::read_append_result(response).map_err(network_error),
             _ => Err(network_error(wire::Malformed(
                 "unexpected response to an append request",
             ))),
         }
     }
 
-    async fn heartbeat(&self, request: Append) -> Result<Appended, RPCError<Types<R>>> {
-        let (term, number) = (request.vote.leader_id.term, self.echoes.number());
-        let answer = self.append(request).await?;
-        if !matches!(answer, Err(AppendRefused::HigherVote(_))) {
-            self.echoes.hear(self.target, term, number);
+    async fn heartbeat(&self, request: Append) -> Result<AppendResult, RPCError<Types<R>>> {
+        let (term, number) = (request.vote.leader_id.term, self.acks.next_number());
+        let response = self.append(request).await?;
+        if !matches!(response, Err(AppendRefused::HigherVote(_))) {
+            self.acks.record(self.target, term, number);
         }
-        Ok(answer)
+        Ok(response)
     }
 
-    async fn ballot(
+    async fn request_vote(
         &self,
         request: VoteRequest<Types<R>>,
-        wrap: fn(pb::VoteRequest) -> pb::lane_request::Request,
+        wrap: fn(pb::VoteRequest) -> Request,
     ) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
-        use pb::lane_response::Response;
         let request = wire::ballot(&Ballot {
             vote: request.vote,
             last_log_id: request.last_log_id,
             leadership_transfer: request.leadership_transfer,
         });
         match self.call(wrap(request)).await? {
-            Response::Vote(answer) | Response::PreVote(answer) => {
-                let answer = wire::read_ballot_answer(answer).map_err(network_error)?;
+            Response::Vote(response) | Response::PreVote(response) => {
+                let response = wire::read_ballot_result(response).map_err(network_error)?;
                 Ok(VoteResponse {
-                    vote: answer.vote,
-                    vote_granted: answer.granted,
-                    last_log_id: answer.last_log_id,
+                    vote: response.vote,
+                    vote_granted: response.granted,
+                    last_log_id: response.last_log_id,
                 })
             }
             _ => Err(network_error(wire::Malformed(
@@ -217,32 +212,28 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         Box::pin(async move {
             if self.kind == Kind::Heartbeat {
                 let client = &*self;
-                let answers = input.then(move |request| async move {
+                let responses = input.then(move |request| async move {
                     client.heartbeat(untyped(request)).await.map(stream_result)
                 });
-                return Ok(answers.boxed());
+                return Ok(responses.boxed());
             }
-            let connection = self
-                .link
-                .log
-                .connection_or_delay()
-                .await
-                .map_err(rpc_error)?;
+            let lane = &self.link.log;
+            let connection = lane.connection_or_delay().await.map_err(rpc_error)?;
             let input = input.map(untyped);
             let acknowledged = Acknowledged::default();
-            // Changes of the map are few, and callers expect them on every node at once.
+            // The root group is not paced: its changes are rare, and callers expect them on every node promptly.
             let input = if self.group == ROOT_GROUP {
                 input.left_stream()
             } else {
                 Paced::new(input, self.spare.clone(), acknowledged.clone()).right_stream()
             };
-            let answers = pipeline::run(connection, self.group, input).map(move |answer| {
-                if let Ok(Ok(matching)) = answer {
-                    acknowledged.reach(matching);
+            let responses = pipeline::run(connection, self.group, input).map(move |response| {
+                if let Ok(Ok(matching)) = response {
+                    acknowledged.set(matching);
                 }
-                answer.map(stream_result).map_err(rpc_error)
+                response.map(stream_result).map_err(rpc_error)
             });
-            Ok(answers.boxed())
+            Ok(responses.boxed())
         })
     }
 
@@ -251,7 +242,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         request: VoteRequest<Types<R>>,
         _option: RPCOption,
     ) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
-        self.ballot(request, pb::lane_request::Request::Vote).await
+        self.request_vote(request, Request::Vote).await
     }
 
     async fn pre_vote(
@@ -260,25 +251,25 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         _option: RPCOption,
     ) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
         self.metrics.count_pre_vote();
-        self.ballot(request, pb::lane_request::Request::PreVote)
-            .await
+        self.request_vote(request, Request::PreVote).await
     }
 
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        snapshot: SnapshotOf,
+        snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Types<R>>, StreamingError<Types<R>>> {
-        let SnapshotOf { meta, snapshot } = snapshot;
-        let sending = self.send_snapshot(vote, meta, snapshot);
+        let Snapshot { meta, snapshot } = snapshot;
+        let (peers, link) = (&self.peers, &self.link);
+        let sending = send_snapshot::send(peers, link, self.group, vote, meta, snapshot);
         tokio::select! {
             closed = cancel => Err(StreamingError::Closed(closed)),
             sent = sending => match sent {
                 Ok(vote) => Ok(SnapshotResponse::new(vote)),
                 Err(failure) => {
-                    // Unreachable: openraft then waits before it sends the whole file again.
+                    // `Unreachable` makes openraft back off before it sends the whole file again.
                     let text = format!("cannot send a snapshot to node {}: {failure}", self.target);
                     Err(StreamingError::Unreachable(Unreachable::from_string(text)))
                 }
@@ -291,17 +282,14 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         request: TransferLeaderRequest<Types<R>>,
         _option: RPCOption,
     ) -> Result<openraft::raft::TransferLeaderResponse<Types<R>>, RPCError<Types<R>>> {
-        let asked = pb::TransferLeaderRequest {
+        let transfer = pb::TransferLeaderRequest {
             from: Some(wire::vote(request.from_leader())),
             to: *request.to_node_id(),
             last_log_id: request.last_log_id().map(wire::log_id),
         };
-        match self
-            .call(pb::lane_request::Request::TransferLeader(asked))
-            .await?
-        {
-            pb::lane_response::Response::TransferLeader(answer) if answer.accepted => Ok(Ok(())),
-            pb::lane_response::Response::TransferLeader(answer) => Err(network_error(answer.why)),
+        match self.call(Request::TransferLeader(transfer)).await? {
+            Response::TransferLeader(response) if response.accepted => Ok(Ok(())),
+            Response::TransferLeader(response) => Err(network_error(response.why)),
             _ => Err(network_error(wire::Malformed(
                 "unexpected response to a leadership transfer",
             ))),
@@ -318,17 +306,6 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
     }
 }
 
-impl<R: AsyncRuntime> Client<R> {
-    async fn send_snapshot(
-        &self,
-        vote: Vote,
-        meta: SnapshotMeta,
-        file: SnapshotFile,
-    ) -> Result<Vote, send_snapshot::SendFailure> {
-        send_snapshot::send(&self.peers, &self.link, self.group, vote, meta, file).await
-    }
-}
-
 fn untyped<R: AsyncRuntime>(request: AppendEntriesRequest<Types<R>>) -> Append {
     Append {
         vote: request.vote,
@@ -338,34 +315,29 @@ fn untyped<R: AsyncRuntime>(request: AppendEntriesRequest<Types<R>>) -> Append {
     }
 }
 
-fn stream_result<R: AsyncRuntime>(appended: Appended) -> StreamAppendResult<Types<R>> {
-    appended.map_err(|refused| match refused {
+fn stream_result<R: AsyncRuntime>(appended: AppendResult) -> StreamAppendResult<Types<R>> {
+    appended.map_err(|refusal| match refusal {
         AppendRefused::Conflict(at) => StreamAppendError::Conflict::<Types<R>>(at),
         AppendRefused::HigherVote(vote) => StreamAppendError::HigherVote(vote),
     })
 }
 
-fn network_error<R: AsyncRuntime>(why: impl ToString) -> RPCError<Types<R>> {
-    RPCError::Network(NetworkError::from_string(why))
+fn network_error<R: AsyncRuntime>(reason: impl ToString) -> RPCError<Types<R>> {
+    RPCError::Network(NetworkError::from_string(reason))
 }
 
-fn rpc_error<R: AsyncRuntime>(failure: LaneFailure) -> RPCError<Types<R>> {
+fn rpc_error<R: AsyncRuntime>(failure: LaneError) -> RPCError<Types<R>> {
     match failure {
-        // Openraft waits after this kind only; a lane that just broke is retried at once.
-        LaneFailure::Unreachable(_) | LaneFailure::Refused(_) => {
+        // Openraft backs off only after `Unreachable`. A lane that has just broken is retried at once.
+        LaneError::Unreachable(_) | LaneError::Refused(_) => {
             RPCError::Unreachable(Unreachable::from_string(failure))
         }
-        LaneFailure::Broken | LaneFailure::TimedOut | LaneFailure::Malformed(_) => {
-            network_error(failure)
-        }
+        LaneError::Broken | LaneError::TimedOut | LaneError::Malformed(_) => network_error(failure),
     }
 }
 
-/// The last log id an append asks for, as the answer tells it when all went well.
-pub(crate) fn last_of(append: &Append) -> Option<LogId> {
-    append
-        .entries
-        .last()
-        .map(|entry| entry.log_id)
-        .or(append.prev_log_id)
+/// Returns the log ID that a follower reports after it has accepted all of `append`.
+pub(crate) fn last_id(append: &Append) -> Option<LogId> {
+    let last = append.entries.last().map(|entry| entry.log_id);
+    last.or(append.prev_log_id)
 }

@@ -1,32 +1,32 @@
-//! The running cluster part of a node, and the cheap handle to it.
+//! A node's running cluster layer, and `Cluster`, the handle to it. Each submodule adds one responsibility to both.
 
 mod absence;
-mod acquaintance;
 mod addresses;
 mod admin;
 mod clocks;
 mod controller;
+mod copy_detection;
 pub(crate) mod cross_check;
 mod erasures;
 mod expulsion;
 mod freshness;
 mod gossip;
-mod hand_over;
+mod handshake;
 mod history;
+mod leader_transfer;
 mod level;
 mod maintenance;
 mod members;
 mod problem_reports;
 mod reachability;
-mod recollection;
 mod reconcile;
 mod redundancy;
 mod replace;
 mod scrub;
-mod seizure;
 mod standby;
 mod start;
 mod takeover;
+mod takeover_steps;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,14 +39,14 @@ use tokio::task::JoinHandle;
 
 use crate::components::Components;
 use crate::config::Config;
-use crate::folder::{Folder, Name};
+use crate::data_dir::{DataDir, Identity};
 use crate::group::Group;
 use crate::log::Log;
 use crate::map::Map;
 use crate::map::change::MapChanger;
-use crate::map::machine::Published;
-use crate::network::door::{Callers, Miscalled};
+use crate::map::machine::SharedMap;
 use crate::network::fence::Fence;
+use crate::network::guard::{Callers, Misaddressed};
 use crate::network::peers::{PeerChannel, PeerLink, Peers};
 use crate::replica::registry::Replicas;
 use crate::replica::{GroupStatus, Replica, ReplicaStartFailure};
@@ -54,21 +54,24 @@ use crate::snapshot::SnapshotStore;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 use cross_check::CrossCheck;
 
-pub use acquaintance::Stranger;
 pub use admin::{AdminFailure, MapFailure};
-pub use cross_check::Standing;
+pub use cross_check::DigestStatus;
 pub use erasures::{Indexes, ScrubReport};
+pub use handshake::Exclusion;
 pub use history::LogPiece;
 pub use level::{Levels, RaiseFailure};
 pub use start::{StartCluster, StartFailure};
-pub use takeover::{Copy as StandbyCopy, Loss, Seized, Survey, endangered};
+pub use takeover::{Copy as StandbyCopy, ForcedTakeover, Loss, Survey, endangered};
 
 pub use crate::machine::Machines;
 
-/// A cheap handle; the node runs until `shutdown`.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{DigestStatus as Standing, Exclusion as Stranger, ForcedTakeover as Seized};
+
+/// A cheaply cloneable handle to the node, which runs until `shutdown`.
 #[derive(Clone)]
 pub struct Cluster {
-    inner: Arc<Inner>,
+    inner: Arc<Node>,
 }
 
 type StartSale = Box<
@@ -77,44 +80,43 @@ type StartSale = Box<
         + Sync,
 >;
 
-pub(crate) struct Inner {
+pub(crate) struct Node {
     config: Config,
-    folder: Folder,
-    /// The folder was made from a backup.
+    dir: DataDir,
+    /// Whether the data directory was restored from a backup.
     is_restored: bool,
     components: Components,
     log: Log,
     snapshots: SnapshotStore,
-    lingering: history::Lingering,
+    purge_delays: history::PurgeDelays,
     replicas: Arc<Replicas>,
     peers: Arc<Peers>,
-    published: Arc<Published>,
+    published: Arc<SharedMap>,
     changer: Arc<MapChanger>,
     gossip: gossip::Gossip,
     usage: Mutex<Vec<proto::cluster::v1::Usage>>,
     problems: Mutex<Option<proto::cluster::v1::ProblemReport>>,
     check: Arc<CrossCheck>,
     pub(crate) erasures: erasures::Erasures,
-    miscalled: Arc<Miscalled>,
+    misaddressed: Arc<Misaddressed>,
     callers: Arc<Callers>,
     fence: Arc<Fence>,
     completeness: standby::Completeness,
     /// Held while this node takes a step of a forced takeover.
-    seizing: tokio::sync::Mutex<()>,
-    /// Held while this node directs a forced takeover.
-    directing: tokio::sync::Mutex<()>,
-    /// Nobody else speaks in the name of this folder: its replicas may stand for election.
-    settled: Arc<AtomicBool>,
-    /// A founder that belongs to a cluster knows this node by another folder.
-    met_as_another: AtomicBool,
+    takeover_step_lock: tokio::sync::Mutex<()>,
+    /// Held while this node coordinates a forced takeover.
+    coordinator_lock: tokio::sync::Mutex<()>,
+    /// Set once no other process is found to use this identity. Only then may the replicas stand for election.
+    is_verified: Arc<AtomicBool>,
+    /// Whether a founder that already belongs to a cluster knows this node by another data directory.
+    has_lost_dir: AtomicBool,
     /// The cluster has removed this node, so its map receives no more changes.
     is_removed: AtomicBool,
-    /// A founder whose cluster has expelled this node and would take it in again; 0: none was met.
+    /// A founder whose cluster has expelled this node and would let it rejoin, or 0.
     inviter: AtomicU64,
-    /// Nodes whose lost folders the root group is letting go of while this node leads it, with the
-    /// lives of the new ones.
+    /// The nodes that this root leader is replacing, with the incarnation IDs of their new data directories.
     replacing: Mutex<BTreeMap<NodeId, u64>>,
-    /// Starts a replica of a sale group; knows the runtime.
+    /// Starts a replica of a sale group. The closure hides the async runtime's type.
     start_sale: StartSale,
     stop: watch::Sender<bool>,
     tasks: Mutex<Vec<JoinHandle<()>>>,
@@ -129,35 +131,35 @@ impl Cluster {
         self.inner.published.map()
     }
 
-    /// Returns a cheap copy of the cluster's audit trail, as this node has it.
-    pub fn trail(&self) -> crate::map::Trail {
-        self.inner.published.trail().clone()
+    /// Returns a cheap copy of this node's replica of the root audit log.
+    pub fn audit_log(&self) -> crate::map::RootAuditLog {
+        self.inner.published.audit_log().clone()
     }
 
-    /// Tells each new version of the map.
+    /// Subscribes to the map's version.
     pub fn map_version(&self) -> watch::Receiver<u64> {
         self.inner.published.version()
     }
 
-    /// Bytes that one proposal may have on this node, and on others with the same configuration.
+    /// Returns the maximum size of a proposal on this node, and on others with the same configuration.
     pub fn entry_bytes_max(&self) -> usize {
         self.inner.log.entry_bytes_max()
     }
 
-    /// The local replica of a group.
+    /// Returns the local replica of a group.
     pub fn group(&self, id: GroupId) -> Option<Arc<dyn Group>> {
         self.inner.replicas.get(id).map(|replica| replica.handle())
     }
 
-    /// Who leads a group, to the best of this node's knowledge. For a group not carried here, and
-    /// while nobody is known to lead, some replica of it: it knows better.
+    /// Returns a group's leader as far as this node knows. If that is unknown and the group has no replica here,
+    /// returns one of its replicas, which can redirect the caller.
     pub fn leader(&self, id: GroupId) -> Option<NodeId> {
         self.inner.leader(id).or_else(|| {
             let map = self.inner.published.map();
             let placement = map.groups.get(&id)?;
             let mut others = placement.replicas.iter().copied();
-            let carried_here = placement.replicas.contains(&self.node_id());
-            if carried_here { None } else { others.next() }
+            let is_local = placement.replicas.contains(&self.node_id());
+            if is_local { None } else { others.next() }
         })
     }
 
@@ -171,24 +173,20 @@ impl Cluster {
         })
     }
 
-    /// A channel to a node's peer listener, connecting when used. `None`: the node is unknown.
+    /// Returns a lazily connecting channel to a peer, or `None` if the node is unknown.
     pub fn peer(&self, node: NodeId) -> Option<PeerChannel> {
         self.inner.link(node).map(|link| link.channel())
     }
 
-    /// The local replicas, by group.
+    /// Returns the status of each local replica, ordered by group.
     pub fn status(&self) -> Vec<GroupStatus> {
         let replicas = self.inner.replicas.all();
-        replicas
-            .iter()
-            .map(|(_, replica)| replica.status())
-            .collect()
+        replicas.iter().map(|(_, it)| it.status()).collect()
     }
 
-    /// How the replicas here stand among the others of their groups, as far as they were compared;
-    /// those that were stopped included.
-    pub fn standings(&self) -> BTreeMap<GroupId, Standing> {
-        self.inner.check.standings()
+    /// Returns the result of comparing each local replica's state digest with its group's, including stopped replicas.
+    pub fn standings(&self) -> BTreeMap<GroupId, DigestStatus> {
+        self.inner.check.statuses()
     }
 
     /// Returns whether the groups that this node leads refuse commands for lack of disk space.
@@ -197,45 +195,45 @@ impl Cluster {
         self.inner.log.is_full()
     }
 
-    /// The groups whose replica here was stopped because it differed from the others.
+    /// Returns the groups whose local replica was stopped because it diverged from the majority.
     pub fn stopped_groups(&self) -> Vec<GroupId> {
-        let standings = self.standings().into_iter();
-        standings
-            .filter(|(_, standing)| standing.is_stopped())
+        let statuses = self.standings().into_iter();
+        statuses
+            .filter(|(_, status)| status.is_stopped())
             .map(|(group, _)| group)
             .collect()
     }
 
-    /// The groups whose replica here differs from another's while no majority tells who is right.
+    /// Returns the groups whose local replica differs from another, without a majority to decide which is right.
     pub fn disputed_groups(&self) -> Vec<GroupId> {
-        let standings = self.standings().into_iter();
-        standings
-            .filter(|(_, standing)| matches!(standing, Standing::Disputed { .. }))
+        let statuses = self.standings().into_iter();
+        statuses
+            .filter(|(_, status)| matches!(status, DigestStatus::Disputed { .. }))
             .map(|(group, _)| group)
             .collect()
     }
 
-    /// What the peers' wall clocks showed, Unix milliseconds, and when that was.
+    /// Returns each peer's last wall-clock reading in Unix milliseconds, and when it was taken.
     pub fn peer_clocks(&self) -> BTreeMap<NodeId, (u64, tokio::time::Instant)> {
         self.inner.gossip.clocks()
     }
 
-    /// Returns whether the map here is of a time in which this node was a member. One that is sent the root group's
-    /// log from its start passes through all that the cluster ever was, even a single node.
+    /// Returns whether the local map has reached the point at which this node became a member. A new node replays the
+    /// root group's log from the start, and so passes through every earlier state, even a single-node cluster.
     pub fn takes_part(&self) -> bool {
         let inner = &self.inner;
         let root = inner.replicas.get(ROOT_GROUP);
         root.is_some_and(|root| {
             let status = root.status();
-            let listed = root.listed(inner.config.node_id);
-            let is_itself = listed.is_some_and(|life| inner.folder.is_meant_by(life));
+            let listed = root.member_incarnation(inner.config.node_id);
+            let is_itself = listed.is_some_and(|incarnation| inner.dir.matches(incarnation));
             is_itself && status.applied >= status.members_index
         })
     }
 
-    /// Why this node takes no part in the cluster although it runs, if that is so.
-    pub fn stranger(&self) -> Option<Stranger> {
-        self.inner.stranger()
+    /// Returns the reason why this running node is excluded from the cluster, if it is.
+    pub fn exclusion(&self) -> Option<Exclusion> {
+        self.inner.exclusion()
     }
 
     /// Returns whether the cluster has removed this node. Its map is then out of date for good.
@@ -246,7 +244,7 @@ impl Cluster {
     /// Returns whether this node's data directory belongs to a cluster, or once did.
     pub fn has_joined(&self) -> bool {
         let root = self.inner.replicas.get(ROOT_GROUP);
-        root.is_some_and(|root| acquaintance::is_member(root.as_ref()))
+        root.is_some_and(|root| handshake::is_member(root.as_ref()))
     }
 
     /// Returns a founder that runs a restored or recovered cluster, which this empty node has to join instead of founding one.
@@ -254,12 +252,12 @@ impl Cluster {
         Some(self.inner.inviter.load(Ordering::Acquire)).filter(|node| *node != 0)
     }
 
-    /// Nodes that answer with another folder than the cluster counts on.
+    /// Returns the nodes that run on another data directory than the cluster expects.
     pub fn replaceable(&self) -> BTreeSet<NodeId> {
-        self.inner.gossip.strangers()
+        self.inner.gossip.unrecognised()
     }
 
-    /// Recovered, and caught up with what was committed when this node came back.
+    /// Returns whether the node has recovered, and has applied everything that was committed when it started.
     pub fn ready(&self) -> bool {
         let inner = &self.inner;
         let ready = |group| {
@@ -267,17 +265,27 @@ impl Cluster {
             // In a rolling restart the next node hands its leaderships to this one.
             replica.is_some_and(|replica| replica.is_ready() && replica.may_lead())
         };
-        if !ready(ROOT_GROUP) || self.stranger().is_some() {
+        if !ready(ROOT_GROUP) || self.exclusion().is_some() {
             return false;
         }
         let map = inner.published.map();
         let placed = !map.groups.is_empty() || inner.config.sale_groups == 0;
         placed && map.holds(inner.config.node_id).all(ready)
     }
+
+    #[deprecated = "renamed to `audit_log`"]
+    pub fn trail(&self) -> crate::map::RootAuditLog {
+        self.audit_log()
+    }
+
+    #[deprecated = "renamed to `exclusion`"]
+    pub fn stranger(&self) -> Option<Exclusion> {
+        self.exclusion()
+    }
 }
 
-impl Inner {
-    /// Who certainly said that it leads, or whom the local replica follows.
+impl Node {
+    /// Returns the leader that the local replica follows or, without a replica, the one that gossip reports.
     fn leader(&self, group: GroupId) -> Option<NodeId> {
         match self.replicas.get(group) {
             Some(replica) => replica.handle().leadership().leader,
@@ -287,30 +295,33 @@ impl Inner {
 
     fn link(&self, node: NodeId) -> Option<Arc<PeerLink>> {
         let map = self.published.map();
-        let known = map.nodes.get(&node).map(|entry| entry.peer_address.clone());
-        let address = known.or_else(|| {
-            // Before the map is written the founders' list stands for it.
+        let address = map.nodes.get(&node).map(|entry| entry.peer_address.clone());
+        let address = address.or_else(|| {
+            // Until the map is first written, use the configured founders.
             let mut founders = self.config.founders.iter();
             let founder = founders.find(|founder| founder.id == node)?;
             Some(founder.peer_address.clone())
         })?;
         let root = self.replicas.get(ROOT_GROUP);
         // Right after a start the newest members are not known to be committed yet.
-        let life = root.and_then(|root| root.surely_listed(node).or_else(|| root.listed(node)));
-        let life = life.unwrap_or(0);
-        Some(self.peers.link_at(Name { node, life }, &address))
+        let incarnation = root.and_then(|root| {
+            root.committed_incarnation(node)
+                .or_else(|| root.member_incarnation(node))
+        });
+        let incarnation = incarnation.unwrap_or(0);
+        Some(self.peers.link_at(Identity { node, incarnation }, &address))
     }
 
-    /// The other nodes, as the map has them.
+    /// Returns the other nodes in the map.
     fn others(&self) -> Vec<NodeId> {
         let map = self.published.map();
         let others = map.nodes.keys().copied();
         others.filter(|node| *node != self.config.node_id).collect()
     }
 
-    /// Whether the map here is as new as the cluster's was when this node started. While the root
-    /// group's log is replayed it passes through old ones.
-    fn knows_the_map(&self) -> bool {
+    /// Returns whether the local map is at least as new as the cluster's was when this node started. Replaying the root
+    /// group's log passes through outdated maps.
+    fn has_current_map(&self) -> bool {
         let root = self.replicas.get(ROOT_GROUP);
         root.is_some_and(|root| root.is_ready())
     }
@@ -321,7 +332,7 @@ impl Inner {
             .is_some_and(|root| root.handle().leadership().leader == Some(self.config.node_id))
     }
 
-    fn keep(&self, task: JoinHandle<()>) {
+    fn track_task(&self, task: JoinHandle<()>) {
         let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
         tasks.push(task);
     }

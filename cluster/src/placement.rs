@@ -1,6 +1,6 @@
-//! Who should carry and lead what: pure functions from the map and what is observed to the next
-//! steps. Nothing here acts; the node carries steps out, and a step planned on an old placement is
-//! refused by its epoch. Planning again after any failure is always safe.
+//! Plans which nodes hold and lead each group. Pure functions derive the next steps from the map and the observed
+//! state, and the node executes them. The epoch rejects a step that was planned for an old placement, so planning again
+//! after any failure is safe.
 
 mod leaders;
 mod members;
@@ -16,21 +16,21 @@ use crate::types::{GroupId, NodeId};
 pub(crate) use members::{
     MemberStep, Members, lacks_founders, sale_members, step as member_step, tolerated,
 };
-pub(crate) use repair::may_give_up;
+pub(crate) use repair::check_repair;
 pub(crate) use replicas::place_on;
-pub(crate) use zones::{exposed_by, spread_root_members};
+pub(crate) use zones::{critical_zones, spread_root_members};
 
-/// Voters of the root group at most: more would only slow its commits.
+/// The maximum number of voters in the root group. More would only slow its commits.
 pub(crate) const ROOT_VOTERS_MAX: usize = 5;
 
 /// What the root group's leader knows of the running cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Observed {
-    /// Nodes that answered lately, this one among them.
+    /// The nodes that have responded recently, including this one.
     pub(crate) alive: BTreeSet<NodeId>,
-    /// Nodes whose disks have no room: they take no proposals of sales.
+    /// The nodes whose disks are full, and which therefore refuse proposals for sales.
     pub(crate) full: BTreeSet<NodeId>,
-    /// By sale group, as its leader tells it.
+    /// Each sale group's state, as reported by its leader.
     pub(crate) groups: BTreeMap<GroupId, ObservedGroup>,
 }
 
@@ -38,22 +38,22 @@ pub(crate) struct Observed {
 pub(crate) struct ObservedGroup {
     pub(crate) leader: NodeId,
     pub(crate) voters: BTreeSet<NodeId>,
-    /// The voters that would lead at once. The others have not applied what they were sent, or may not
-    /// stand for election yet: if they were given the leadership, nobody would answer.
-    pub(crate) able: BTreeSet<NodeId>,
+    /// The voters that could lead immediately. The others are still applying entries or may not stand for election yet,
+    /// so a transfer to them would stall the group.
+    pub(crate) electable: BTreeSet<NodeId>,
     pub(crate) learners: BTreeSet<NodeId>,
 }
 
-/// One thing to do. Every one may be repeated.
+/// An action for the controller. Every step is safe to repeat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// Place a group; refused when its epoch moved on.
+    /// Sets a group's replicas, unless its epoch has changed.
     Place {
         group: GroupId,
         replicas: Vec<NodeId>,
         expected_epoch: u64,
     },
-    /// Hand a group's leadership over.
+    /// Transfers a group's leadership.
     MoveLeader {
         group: GroupId,
         from: NodeId,
@@ -61,21 +61,18 @@ pub(crate) enum Step {
     },
 }
 
-/// What to do next. New groups are placed all at once; of everything else one step at a time, and
-/// none before the last one shows.
+/// Returns the next steps. New groups are placed all at once. Any other change is made one step at a time, and only
+/// after the previous step has taken effect.
 pub(crate) fn plan(map: &Map, observed: &Observed, sale_groups: u32, replicas: usize) -> Vec<Step> {
     let new = replicas::place_new(map, sale_groups, replicas);
     if !new.is_empty() {
         return new;
     }
-    let moved = replicas::move_one(map, observed, replicas);
-    if let Some(step) = moved {
-        return vec![step];
-    }
-    leaders::move_one(map, observed).into_iter().collect()
+    let step = replicas::move_one(map, observed, replicas);
+    Vec::from_iter(step.or_else(|| leaders::move_one(map, observed)))
 }
 
-/// Returns the nodes that may carry replicas and vote.
+/// Returns the nodes that may hold replicas and vote.
 fn active(map: &Map) -> impl Iterator<Item = NodeId> + '_ {
     let active = map.nodes.values();
     active

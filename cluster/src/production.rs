@@ -1,4 +1,4 @@
-//! The real world: folders on a disk, TCP, threads, the system's clock, and an end by abort.
+//! The production implementations of `Components`: directories on disk, TCP, threads, the system clock, and abort.
 
 use std::io;
 use std::path::Path;
@@ -16,7 +16,7 @@ use tokio_stream::wrappers::TcpListenerStream;
 use crate::components::{Accepted, Components, Halt, Incoming, Io, Lanes, Net, Scope, WallClock};
 use crate::disk::folder::FolderDisk;
 
-/// Everything real, with `log` and `snapshots` as folders of `data_dir`.
+/// Creates the production components, which store their data in `log` and `snapshots` under `data_dir`.
 pub fn production(data_dir: &Path) -> io::Result<Components> {
     let log = data_dir.join("log");
     let snapshots = data_dir.join("snapshots");
@@ -60,7 +60,7 @@ pub struct SystemWall;
 
 impl WallClock for SystemWall {
     fn now_ms(&self) -> u64 {
-        // A clock before 1970 is as wrong as any other: the median of the nodes decides.
+        // A clock before 1970 is just another wrong clock, which the median of all nodes corrects.
         let since = SystemTime::now().duration_since(UNIX_EPOCH);
         since.map_or(0, |since| since.as_millis() as u64)
     }
@@ -75,13 +75,13 @@ impl WallClock for SystemWall {
 pub struct Abort;
 
 impl Halt for Abort {
-    fn halt(&self, why: &str) {
-        eprintln!("onsale: fatal error: {why}");
+    fn halt(&self, reason: &str) {
+        eprintln!("onsale: fatal error: {reason}");
         std::process::abort();
     }
 }
 
-/// A thread for each lane, with the timers of the runtime it was started from.
+/// Runs each worker on its own thread, using the timers of the current runtime.
 pub struct Threads;
 
 impl Lanes for Threads {
@@ -89,19 +89,19 @@ impl Lanes for Threads {
         let runtime = tokio::runtime::Handle::current();
         let thread = std::thread::Builder::new().name(name.into());
         if let Err(error) = thread.spawn(move || runtime.block_on(future)) {
-            // A node without its writer is no node.
+            // A node cannot work without these threads.
             Abort.halt(&format!("cannot start the {name} thread: {error}"));
         }
     }
 
     fn run_behind(&self, name: &str, niceness: i32, future: BoxFuture<'static, ()>) {
-        let behind = async move {
-            // On Linux a priority belongs to a thread, and threads that it starts inherit it. Where it is
-            // refused the work is merely less polite.
+        let niced = async move {
+            // On Linux, a priority applies to this thread and those that it starts. If the call fails, the work runs at
+            // normal priority.
             let _refused = rustix::process::setpriority_process(None, niceness);
             future.await;
         };
-        self.run(name, Box::pin(behind));
+        self.run(name, Box::pin(niced));
     }
 }
 

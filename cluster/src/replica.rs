@@ -1,6 +1,5 @@
-//! One replica of one group: openraft, its state machine adapter and the tasks beside it (batcher,
-//! read barriers, leadership watch). Openraft's runtime parameter ends here: the node and the
-//! network see [`Replica`].
+//! One replica of one group: openraft, its state machine adapter, and the tasks that batch proposals, serve read
+//! barriers and watch leadership. The [`Replica`] trait hides openraft's runtime parameter from the rest of the crate.
 
 pub(crate) mod adapter;
 mod barriers;
@@ -12,10 +11,10 @@ mod freshness;
 mod handle;
 mod leadership;
 mod outstanding;
-pub(crate) mod profile;
 mod purges;
+pub(crate) mod raft_config;
+mod raft_replica;
 pub(crate) mod registry;
-mod running;
 mod slots;
 pub(crate) mod status;
 
@@ -29,14 +28,14 @@ use crate::group::Group;
 use crate::machine::Machine;
 use crate::snapshot::SnapshotFile;
 use crate::types::{GroupId, LogId, NodeId, Peer, SnapshotMeta, Vote};
-use crate::wire::{Append, Appended, Ballot, BallotAnswer};
+use crate::wire::{Append, AppendResult, Ballot, BallotResult};
 
 use digests::Digests;
 use freshness::Freshness;
-pub(crate) use running::{Starting, start};
+pub(crate) use raft_replica::{ReplicaContext, start};
 pub use status::{GroupStatus, ReplicaState};
 
-/// Why a replica cannot be started.
+/// The reason why a replica cannot start.
 #[derive(Debug, thiserror::Error)]
 pub enum ReplicaStartFailure {
     #[error("group {group}: {why}")]
@@ -48,7 +47,7 @@ pub enum ReplicaStartFailure {
     },
 }
 
-/// A leadership that is not handed over.
+/// The reason why a leadership transfer was refused.
 #[derive(Debug, thiserror::Error)]
 pub enum HandOverRefused {
     #[error("this replica is not the leader")]
@@ -68,7 +67,7 @@ pub enum HandOverRefused {
     Stopped,
 }
 
-/// A change of members that did not happen, or not certainly.
+/// The reason why a membership change failed, or may have failed.
 #[derive(Debug, thiserror::Error)]
 pub enum MembersFailure {
     #[error("this replica is not the leader")]
@@ -77,47 +76,47 @@ pub enum MembersFailure {
     Refused(String),
 }
 
-/// A replica, free of openraft's type parameters. Answers of Raft itself are values; an `Err` of a
-/// string says that the replica has stopped.
+/// A replica without openraft's type parameters. Raft's own responses, including refusals, are `Ok` values. An outer
+/// `Err(String)` means that the replica has stopped.
 #[async_trait]
 pub(crate) trait Replica: Send + Sync + 'static {
     fn handle(&self) -> Arc<dyn Group>;
     fn status(&self) -> GroupStatus;
-    /// Whether it has caught up, once, with what its leader had committed.
+    /// Returns whether the replica has caught up with its leader's commit index at least once.
     fn is_ready(&self) -> bool;
-    /// Returns whether it would take a leadership that is handed to it: not at once after a restart.
+    /// Returns whether it would accept a leadership transfer, which it does not right after a restart.
     fn may_lead(&self) -> bool;
-    /// The life by which the newest membership lists a node; `None` where it does not.
-    fn listed(&self, node: NodeId) -> Option<u64>;
-    /// The same of the newest membership that is committed.
-    fn surely_listed(&self, node: NodeId) -> Option<u64>;
-    /// The members by the newest membership.
+    /// Returns a node's incarnation ID in the newest membership, or `None` if it is not a member.
+    fn member_incarnation(&self, node: NodeId) -> Option<u64>;
+    /// Returns a node's incarnation ID in the newest committed membership.
+    fn committed_incarnation(&self, node: NodeId) -> Option<u64>;
+    /// Returns the newest membership's nodes.
     fn members(&self) -> BTreeMap<NodeId, Peer>;
-    /// Where the newest committed membership stands in the log.
+    /// Returns the log ID of the newest committed membership.
     fn members_at(&self) -> Option<LogId>;
-    /// Entries that are known to be committed and not applied, those that wait for their owners among them.
-    fn behind(&self) -> u64;
+    /// Returns the number of committed entries that are unapplied or still in the state machine's queues.
+    fn backlog(&self) -> u64;
     fn freshness(&self) -> &Freshness;
     /// See `Machine::erased`.
     fn erased(&self) -> u64;
     /// Returns its machine, unless it has stopped.
     fn machine(&self) -> Option<Arc<dyn Machine>>;
-    /// Bytes of entries applied since the newest snapshot.
+    /// Returns the size of the entries applied since the newest snapshot.
     fn bytes_since_snapshot(&self) -> u64;
 
-    /// What the machine stood at, by log index.
+    /// Returns the recent state digests.
     fn digests(&self) -> Arc<Digests>;
-    /// Has a digest taken of the state as it stands.
+    /// Requests a digest of the current state.
     async fn digest(&self);
 
     fn append_stream(
         &self,
         input: BoxStream<'static, Append>,
-    ) -> BoxStream<'static, Result<Appended, String>>;
-    async fn append(&self, append: Append) -> Result<Appended, String>;
-    async fn vote(&self, ballot: Ballot) -> Result<BallotAnswer, String>;
-    async fn pre_vote(&self, ballot: Ballot) -> Result<BallotAnswer, String>;
-    /// The leader asks this replica to take over, or to let another.
+    ) -> BoxStream<'static, Result<AppendResult, String>>;
+    async fn append(&self, append: Append) -> Result<AppendResult, String>;
+    async fn vote(&self, ballot: Ballot) -> Result<BallotResult, String>;
+    async fn pre_vote(&self, ballot: Ballot) -> Result<BallotResult, String>;
+    /// Handles the leader's request to transfer leadership to `to`, which may be another node.
     async fn accept_transfer(
         &self,
         from: Vote,
@@ -131,18 +130,18 @@ pub(crate) trait Replica: Send + Sync + 'static {
         file: SnapshotFile,
     ) -> Result<Vote, String>;
 
-    /// Writes the first membership; without effect on a replica that has one.
+    /// Writes the first membership. Does nothing if the replica already has one.
     async fn initialize(&self, members: BTreeMap<NodeId, Peer>) -> Result<(), MembersFailure>;
     async fn add_learner(&self, node: NodeId, peer: Peer) -> Result<(), MembersFailure>;
     async fn set_voters(&self, voters: BTreeSet<NodeId>) -> Result<(), MembersFailure>;
     async fn remove_learners(&self, nodes: BTreeSet<NodeId>) -> Result<(), MembersFailure>;
-    /// Begins to hand leadership to a voter that has kept up.
-    async fn hand_over(&self, to: NodeId) -> Result<(), HandOverRefused>;
+    /// Starts transferring leadership to a voter that has caught up.
+    async fn transfer_to(&self, to: NodeId) -> Result<(), HandOverRefused>;
     /// Begins a snapshot. The log that it covers is purged later, by `maintenance`.
     async fn take_snapshot(&self) -> Result<(), String>;
-    /// Lets go of entries that the newest snapshot covers, up to an index: called until they are gone.
+    /// Asks to purge entries up to `upto`, which a snapshot must cover. Call it repeatedly until they are gone.
     async fn purge(&self, upto: u64) -> Result<(), String>;
-    /// Gives no vote before the log reaches an index that this node had acknowledged.
-    async fn must_reach(&self, index: u64);
+    /// Withholds votes until the log reaches `index`, which this node had acknowledged earlier.
+    async fn abstain_until(&self, index: u64);
     async fn shutdown(&self);
 }

@@ -1,14 +1,12 @@
-//! The responder given to Raft with each proposal: one call, certain. Dropped unanswered (the
-//! replica stops, the message was never taken) it calls too, with `None`.
-//!
-//! A callback and not a channel, so that no task has to wait for each entry.
+//! The responder that Raft receives with each proposal. It is a callback instead of a channel, so that no task has to
+//! wait for each entry.
 
 use openraft::RaftTypeConfig;
 use openraft::raft::responder::Responder;
 
 type Call<T> = Box<dyn FnOnce(Option<T>) + Send>;
 
-/// Calls exactly once: with the result, or with `None` when dropped.
+/// Calls a function exactly once: with the result, or with `None` if Raft drops it, as when the replica stops.
 pub struct Callback<T> {
     call: Option<Call<T>>,
 }

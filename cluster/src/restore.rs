@@ -1,7 +1,7 @@
-//! Makes a node's folder out of states, without a cluster: what a restore from a backup needs of this crate.
+//! Builds a node's data directory from the states in a backup, without a running cluster.
 //!
-//! The folder has a new life, and it alone is a member of each group. So no node of the cluster that the states came from
-//! is listened to, and other nodes come in as they do into any cluster of one. Those that the map expels are stopped.
+//! The directory gets a new incarnation ID, and is the only member of each group. It therefore ignores the nodes of the
+//! original cluster, and new nodes join it like any single-node cluster. Old nodes that the map expels are stopped.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -11,12 +11,12 @@ use bytes::Bytes;
 use openraft::storage::RaftLogStorage as _;
 
 use crate::components::Components;
-use crate::folder::Found;
-use crate::level::Reached;
+use crate::data_dir::Inspection;
+use crate::level::SharedLevel;
 use crate::log::{self, Log, LogMetrics};
 use crate::machine::Machine;
-use crate::map::machine::{Published, RootMachine};
-use crate::map::{Map, NodeEntry, Placement, Trail};
+use crate::map::machine::{RootMachine, SharedMap};
+use crate::map::{Map, NodeEntry, Placement, RootAuditLog};
 use crate::network::fence::Fence;
 use crate::snapshot::{SnapshotStore, format};
 use crate::types::{
@@ -24,10 +24,13 @@ use crate::types::{
     StoredMembership, Vote,
 };
 
-/// The file beside the snapshots that tells a restored folder from one that has founded a cluster.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::write_data_dir as make_folder;
+
+/// The file that distinguishes a restored data directory from one that has founded a cluster.
 pub(crate) const NOTE: Note = Note::Restored;
 
-/// The file that is not empty until a start has found none of the expelled nodes running.
+/// The file that stays non-empty until a start has confirmed that no expelled node is running.
 pub(crate) const UNCHECKED_NOTE: Note = Note::Unchecked;
 
 /// The small files beside the snapshots. They describe one data directory, and are not in a backup.
@@ -45,7 +48,7 @@ impl Note {
     /// The arms also declare what a restore does with each file.
     pub(crate) fn name(self) -> &'static str {
         match self {
-            // Written by `make_folder`.
+            // Written by `write_data_dir`.
             Note::Restored => "restored",
             Note::Unchecked => "predecessors-unchecked",
             Note::Expelled => "expelled",
@@ -62,7 +65,7 @@ const INDEX_STEP: u64 = 1 << 32;
 
 /// Returns the index at which the logs of a restored cluster begin, if its backup ends before `end`.
 pub fn first_index_after(end: u64) -> u64 {
-    // The predecessor went on a little beyond its backup.
+    // The original cluster may have continued a little beyond its backup.
     (end + INDEX_STEP / 2).next_multiple_of(INDEX_STEP)
 }
 
@@ -77,12 +80,12 @@ pub fn unpack_snapshot(group: GroupId, file: &[u8]) -> io::Result<(u64, Bytes)> 
     Ok((meta.last_log_id.map_or(0, |last| last.index), state.into()))
 }
 
-/// The root group's machine without a group.
-pub struct LoneRoot(Arc<Published>);
+/// The root group's state machine on its own, without Raft, for replaying a backup.
+pub struct LoneRoot(Arc<SharedMap>);
 
 impl Default for LoneRoot {
     fn default() -> Self {
-        LoneRoot(Published::new(Reached::default()))
+        LoneRoot(SharedMap::new(SharedLevel::default()))
     }
 }
 
@@ -91,27 +94,28 @@ impl LoneRoot {
         Arc::new(RootMachine::new(self.0.clone()))
     }
 
-    /// Returns the map and the audit trail after what was delivered.
-    pub fn state(&self) -> (Map, Trail) {
-        (Map::clone(&self.0.map()), self.0.trail().clone())
+    /// Returns the map and the audit log after the entries delivered so far.
+    pub fn state(&self) -> (Map, RootAuditLog) {
+        (Map::clone(&self.0.map()), self.0.audit_log().clone())
     }
 }
 
-/// Everything that a new folder is to hold.
+/// The contents of a restored data directory.
 pub struct Contents {
-    /// The one node of the new cluster.
+    /// The only node of the new cluster.
     pub node: NodeEntry,
-    /// Its nodes and placements are replaced. Its fence stays.
+    /// The cluster map. Its nodes and placements are replaced, but its list of expelled nodes is kept.
     pub map: Map,
-    pub trail: Trail,
-    /// The state of each sale group of the map, as its machine's snapshot has it.
+    /// The root group's audit log.
+    pub trail: RootAuditLog,
+    /// The state machine snapshot of each sale group in the map.
     pub states: BTreeMap<GroupId, Bytes>,
-    /// The index at which all logs go on: beyond every index that a state mentions.
+    /// The index at which all logs continue. It must exceed every index that a state mentions.
     pub index: u64,
 }
 
 /// Writes the contents into empty disks. Returns when they are durable.
-pub async fn make_folder(
+pub async fn write_data_dir(
     components: &Components,
     config: log::Config,
     contents: Contents,
@@ -119,7 +123,7 @@ pub async fn make_folder(
     let Contents {
         node,
         mut map,
-        trail,
+        trail: audit_log,
         mut states,
         index,
     } = contents;
@@ -129,29 +133,29 @@ pub async fn make_folder(
         ));
     }
     let id = node.id;
-    let found = Found::look(components, id).await;
-    let found = found.map_err(io::Error::other)?;
+    let inspection = Inspection::read(components, id).await;
+    let inspection = inspection.map_err(io::Error::other)?;
     let metrics = LogMetrics::unregistered().map_err(io::Error::other)?;
     let (halt, lanes) = (components.halt.clone(), components.lanes.clone());
     let log = Log::open(components.log_disk.clone(), config, halt, lanes, metrics).await;
     let log = log.map_err(io::Error::other)?;
 
-    let written = async {
+    let write = async {
         if !log.groups().is_empty() {
             return Err(io::Error::other(
                 "the data directory already contains data: restore into an empty one",
             ));
         }
-        let level = Reached::default();
-        level.reach(map.log_level());
+        let level = SharedLevel::default();
+        level.raise(map.log_level());
         let snapshots = SnapshotStore::open(components, level).await?;
-        let folder = found.take(components, false).await;
+        let dir = inspection.claim(components, false).await;
         snapshots
             .write_note(NOTE, format!("at index {index}\n"))
             .await?;
         let peer = Peer {
             address: node.peer_address.clone(),
-            life: folder.map_err(io::Error::other)?.name.life,
+            life: dir.map_err(io::Error::other)?.id.incarnation,
         };
         let members = Membership::new(vec![BTreeSet::from([id])], BTreeMap::from([(id, peer)]));
         let last = LogId::new(CommittedLeaderId::new(1), index);
@@ -167,23 +171,23 @@ pub async fn make_folder(
             snapshots.write_note(UNCHECKED_NOTE, "yes\n".into()).await?;
         }
         for placement in map.groups.values_mut() {
-            // Under its first epoch a group would be founded anew.
+            // In epoch 1, the group would be initialised again.
             *placement = Placement {
                 replicas: vec![id],
                 epoch: placement.epoch.max(1).saturating_add(1),
             };
         }
-        states.insert(ROOT_GROUP, trail.encode_behind(map.encode()));
+        states.insert(ROOT_GROUP, audit_log.encode_after(map.encode()));
         for (group, state) in states {
             snapshots.save(group, &meta, state).await?;
             let mut log = log.group::<openraft::TokioRuntime>(group);
             log.purge(last).await?;
-            // A vote returns when it is durable, and with it the purge.
+            // Saving the vote waits for a sync, which also makes the purge durable.
             log.save_vote(&Vote::new(1, id)).await?;
         }
         Ok(())
     };
-    let written = written.await;
+    let result = write.await;
     log.close().await;
-    written
+    result
 }

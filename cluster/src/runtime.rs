@@ -10,7 +10,7 @@ use openraft::{AsyncRuntime, Instant as _, OptionalSend};
 
 type Instant = <Tokio as AsyncRuntime>::Instant;
 
-/// The distance between the moments at which ticks fire.
+/// Deadlines are rounded up to multiples of this interval.
 const GRID: Duration = Duration::from_millis(25);
 /// Shorter waits stay exact, so that a short heartbeat is not stretched.
 const EXACT_WAIT_MAX: Duration = Duration::from_millis(20);

@@ -1,5 +1,5 @@
-//! The runtime and the scope of a simulated node: Raft's randomness comes from a seed. Never used in
-//! production, where election timeouts must differ by themselves.
+//! The runtime and scope of a simulated node, which draw Raft's randomness from a seed. Production never uses them,
+//! because its election timeouts must be truly random.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -8,10 +8,10 @@ use openraft_rt::deterministic_rng::DeterministicRng;
 
 use crate::components::Scope;
 
-/// Tokio with seeded randomness; every entry into Raft outside a [`SeededScope`] panics.
+/// Tokio with seeded randomness. Any call into Raft outside a [`SeededScope`] panics.
 pub type SeededRuntime = DeterministicRng<openraft::TokioRuntime>;
 
-/// Gives each task that may enter Raft the next seed of its node and incarnation.
+/// Gives each task that may call into Raft the next seed of this process.
 pub struct SeededScope(AtomicU64);
 
 impl SeededScope {

@@ -1,12 +1,12 @@
-//! Snapshot files of all groups: written on a lane of their own (the disk's calls block), checked
-//! when read, the newest one kept. Who decides when a snapshot is taken is the replica; what is in
-//! it is the machine's.
+//! Stores the snapshot files of all groups. A dedicated thread writes them, because disk calls block. They are verified
+//! when read, and only each group's newest is kept. The replica decides when to take a snapshot, and the state machine
+//! provides its content.
 
 pub(crate) mod format;
 mod receiving;
 mod store;
 
-pub(crate) use receiving::Receiving;
+pub(crate) use receiving::IncomingSnapshot;
 pub(crate) use store::{SnapshotFile, SnapshotStore};
 
 #[cfg(test)]

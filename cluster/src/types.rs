@@ -1,5 +1,5 @@
-//! Openraft's type parameters, fixed once. Generic over the runtime `R`: tokio's in production,
-//! the deterministic wrapper around it in simulation. Nothing outside this crate sees openraft.
+//! The type parameters for openraft. They are generic only over the runtime `R`, which is tokio in production and a
+//! deterministic wrapper around it in simulation.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -7,7 +7,7 @@ use std::marker::PhantomData;
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 
-/// A node's id, as its operator configured it. Which of its folders is meant, a [`Peer`] says.
+/// A node's configured ID. A [`Peer`] also identifies its data directory.
 pub type NodeId = u64;
 
 /// A Raft group. 0 is the root group.
@@ -16,16 +16,15 @@ pub type GroupId = u32;
 /// A Raft term.
 pub type Term = u64;
 
-/// The root group: nodes, placement, partners.
+/// The group that replicates the cluster map.
 pub const ROOT_GROUP: GroupId = 0;
 
-/// Where a node is reached by its peers, as Raft's membership carries it.
+/// A member's details, as stored in a Raft membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Peer {
     /// `host:port` of the peer listener.
     pub address: String,
-    /// The life of the folder that is a member; 0 where the membership was written by a version that
-    /// gave folders no lives.
+    /// The incarnation ID of the member's data directory, or 0 if an older version wrote the membership.
     pub life: u64,
 }
 
@@ -35,7 +34,7 @@ impl fmt::Display for Peer {
     }
 }
 
-/// What an entry carries: opaque here, encoded once, shared by log, network and cache.
+/// An entry's opaque content. It is encoded once, and shared by the log, the network and the cache.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Payload(pub Bytes);
 
@@ -51,7 +50,7 @@ impl fmt::Display for Payload {
     }
 }
 
-/// Openraft's configuration of types.
+/// Openraft's type configuration.
 pub struct Types<R>(PhantomData<fn() -> R>);
 
 /// The standard leader id: one leader per term, so that a term alone fences a proposal.
@@ -87,7 +86,7 @@ impl<R: AsyncRuntime> openraft::RaftTypeConfig for Types<R> {
     type ErrorSource = openraft::impls::BoxedErrorSource;
 }
 
-// Derives would ask the same of `R`, which never exists as a value.
+// Deriving these traits would require them of `R`, which never exists as a value.
 impl<R> fmt::Debug for Types<R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Types")

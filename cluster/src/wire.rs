@@ -1,5 +1,5 @@
-//! Between Raft's types and what travels: pure conversions, payload bytes shared, never copied.
-//! Used by the lanes on both sides, the snapshot files and nobody else.
+//! Converts between Raft's types and their protobuf forms, for peer messages and snapshot files. `x` encodes and
+//! `read_x` decodes. Payload bytes are shared, never copied.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use crate::types::{
     StoredMembership, Vote,
 };
 
-/// A frame that cannot be what a peer of our version sent.
+/// The error for a frame that no correct peer would send.
 #[derive(Debug, thiserror::Error)]
 #[error("malformed frame: {0}")]
 pub struct Malformed(pub &'static str);
@@ -23,22 +23,22 @@ pub struct Append {
     pub leader_commit: Option<LogId>,
 }
 
-/// What an append came to.
-pub type Appended = Result<Option<LogId>, AppendRefused>;
+/// The follower's last matching log ID, or its reason for refusing an append.
+pub type AppendResult = Result<Option<LogId>, AppendRefused>;
 
 pub enum AppendRefused {
     Conflict(LogId),
     HigherVote(Vote),
 }
 
-/// A vote request of either kind, without its type parameter.
+/// A vote or pre-vote request, without openraft's type parameter.
 pub struct Ballot {
     pub vote: Vote,
     pub last_log_id: Option<LogId>,
     pub leadership_transfer: bool,
 }
 
-pub struct BallotAnswer {
+pub struct BallotResult {
     pub vote: Vote,
     pub last_log_id: Option<LogId>,
     pub granted: bool,
@@ -77,9 +77,9 @@ pub fn read_log_id(id: pb::LogId) -> LogId {
     }
 }
 
-pub fn membership(log_id_of: Option<&LogId>, membership: &Membership) -> pb::Membership {
+pub fn membership(id: Option<&LogId>, membership: &Membership) -> pb::Membership {
     pb::Membership {
-        log_id: log_id_of.map(log_id),
+        log_id: id.map(log_id),
         configs: membership
             .get_joint_config()
             .iter()
@@ -117,7 +117,7 @@ pub fn read_membership(from: pb::Membership) -> Result<StoredMembership, Malform
         .collect();
     let log_id = from.log_id.map(read_log_id);
     if configs.is_empty() && members.is_empty() {
-        // Nothing was ever agreed: openraft's own empty membership.
+        // An uninitialised group has openraft's empty membership.
         return Ok(StoredMembership::new(log_id, Membership::default()));
     }
     let membership =
@@ -176,7 +176,7 @@ fn read_entry(from: pb::LogEntry) -> Result<Entry, Malformed> {
     Ok(Entry { log_id, payload })
 }
 
-pub fn appended(outcome: Appended) -> pb::AppendResponse {
+pub fn append_result(outcome: AppendResult) -> pb::AppendResponse {
     use pb::append_response::Outcome;
     pb::AppendResponse {
         outcome: Some(match outcome {
@@ -191,23 +191,17 @@ pub fn appended(outcome: Appended) -> pb::AppendResponse {
     }
 }
 
-pub fn read_appended(response: pb::AppendResponse) -> Result<Appended, Malformed> {
+pub fn read_append_result(response: pb::AppendResponse) -> Result<AppendResult, Malformed> {
     use pb::append_response::Outcome;
-    Ok(
-        match response
-            .outcome
-            .ok_or(Malformed("the outcome is missing"))?
-        {
-            Outcome::Accepted(accepted) => Ok(accepted.matching.map(read_log_id)),
-            Outcome::Conflict(conflict) => {
-                let at = conflict
-                    .conflict
-                    .ok_or(Malformed("a conflict has no log position"))?;
-                Err(AppendRefused::Conflict(read_log_id(at)))
-            }
-            Outcome::HigherVote(higher) => Err(AppendRefused::HigherVote(read_vote(Some(higher))?)),
-        },
-    )
+    let outcome = response.outcome;
+    Ok(match outcome.ok_or(Malformed("the outcome is missing"))? {
+        Outcome::Accepted(accepted) => Ok(accepted.matching.map(read_log_id)),
+        Outcome::Conflict(pb::AppendConflict { conflict }) => {
+            let at = conflict.ok_or(Malformed("a conflict has no log position"))?;
+            Err(AppendRefused::Conflict(read_log_id(at)))
+        }
+        Outcome::HigherVote(higher) => Err(AppendRefused::HigherVote(read_vote(Some(higher))?)),
+    })
 }
 
 pub fn ballot(request: &Ballot) -> pb::VoteRequest {
@@ -226,18 +220,18 @@ pub fn read_ballot(request: pb::VoteRequest) -> Result<Ballot, Malformed> {
     })
 }
 
-pub fn ballot_answer(answer: &BallotAnswer) -> pb::VoteResponse {
+pub fn ballot_result(result: &BallotResult) -> pb::VoteResponse {
     pb::VoteResponse {
-        vote: Some(vote(&answer.vote)),
-        last_log_id: answer.last_log_id.as_ref().map(log_id),
-        granted: answer.granted,
+        vote: Some(vote(&result.vote)),
+        last_log_id: result.last_log_id.as_ref().map(log_id),
+        granted: result.granted,
     }
 }
 
-pub fn read_ballot_answer(answer: pb::VoteResponse) -> Result<BallotAnswer, Malformed> {
-    Ok(BallotAnswer {
-        vote: read_vote(answer.vote)?,
-        last_log_id: answer.last_log_id.map(read_log_id),
-        granted: answer.granted,
+pub fn read_ballot_result(result: pb::VoteResponse) -> Result<BallotResult, Malformed> {
+    Ok(BallotResult {
+        vote: read_vote(result.vote)?,
+        last_log_id: result.last_log_id.map(read_log_id),
+        granted: result.granted,
     })
 }

@@ -1,12 +1,12 @@
-//! The node's log against openraft's own suite, against damage of every byte and bit, against
-//! failing calls and power cuts. Real log, disks in memory or in a folder.
+//! Tests the write-ahead log with openraft's storage suite, corruption of every byte and bit, failing disk calls and
+//! power failures. The disks are in memory or in a temporary directory.
 
 mod damage;
 mod faults;
 mod golden;
-mod ground;
 mod parity;
 mod power;
 mod segments;
 mod store;
 mod suite;
+mod support;

@@ -1,12 +1,12 @@
-//! Several real nodes in one process over loopback gRPC, with a toy machine: elections,
-//! replication, restarts, snapshots, partitions, members. Each node has its own runtime, so that
-//! killing it kills every task at once, as the end of a process does.
+//! Tests of several real nodes in one process, over loopback gRPC and with a toy state machine. Each node has its own
+//! runtime, so killing it stops all its tasks at once, like a process exit.
 
+mod data_dirs;
 mod digests;
 mod failover;
-mod folders;
 mod full_disk;
-mod hand_over;
+mod harness;
+mod leader_transfer;
 mod members;
 mod network;
 mod one_way;
@@ -18,7 +18,6 @@ mod returning;
 mod secret;
 mod sites;
 mod snapshots;
-mod stage;
 mod too_large;
 mod toy;
 mod watchdog;

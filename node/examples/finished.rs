@@ -1,7 +1,7 @@
-//! How much memory finished events take: `cargo run --release -p onsale --example finished [events [seats]]` starts one
-//! real node (this very program), sells so many events out by the public gRPC and closes them, once with
-//! `sale.rest_after_s` and once without. The figures are resident memory above the empty node's, as JSON on the standard
-//! output: when all are closed, and after snapshots and a restart.
+//! Measures the memory of finished events: `cargo run --release -p onsale --example finished [events [seats]]`.
+//!
+//! It starts one node, sells out the events through gRPC and closes them, once with offloading to disk
+//! (`sale.rest_after_s`) and once without. It prints the growth in resident memory as JSON, before and after a restart.
 
 #[path = "measured/node.rs"]
 mod node;
@@ -15,7 +15,7 @@ use tools::load::venue;
 use tools::local::api::{self, NewEvent};
 use tools::local::{Local, metrics};
 
-use self::node::PATIENCE;
+use self::node::TIMEOUT;
 
 /// Memory is read when it has stayed within a megabyte for this long.
 const SETTLE: Duration = Duration::from_secs(10);
@@ -25,14 +25,14 @@ fn main() -> anyhow::Result<ExitCode> {
 }
 
 fn compare() -> anyhow::Result<Value> {
-    let number = |at, default| {
+    let argument = |index, default| {
         std::env::args()
-            .nth(at)
+            .nth(index)
             .map_or(Ok(default), |text| text.parse::<u32>())
     };
-    let events = number(1, 10).context("how many events?")?;
-    let sections = number(2, 20_000)
-        .context("how many seats has each?")?
+    let events = argument(1, 10).context("how many events?")?;
+    let sections = argument(2, 20_000)
+        .context("how many seats per event?")?
         .div_ceil(1_000);
     Ok(json!({
         "events": events,
@@ -45,17 +45,15 @@ fn compare() -> anyhow::Result<Value> {
 fn measure(events: u32, sections: u32, rest_after_s: u32) -> anyhow::Result<Value> {
     let mut settings = node::settings()?;
     settings.base.sale.rest_after_s = rest_after_s;
-    // Caches fill up to their size whatever rests, and a restart is to begin from snapshots.
+    // Small caches keep their contents out of the measurement. Frequent snapshots let the restart begin from one.
     (settings.base.log.cache_mib, settings.base.index.cache_mib) = (4, 16);
     settings.base.raft.snapshot_after_mib = 1;
     let mut local = Local::start(settings)?;
-    let at_rest = if rest_after_s > 0 { events } else { 0 };
+    let offloaded = if rest_after_s > 0 { events } else { 0 };
     let (api, empty_mb) = (local.api(), settled_mb(&local, 0)?);
-    let (plan, key) = (
-        venue::plan("Arena", sections, 1_000),
-        api.partner("finished")?.key,
-    );
-    let mut last = 0;
+    let plan = venue::plan("Arena", sections, 1_000);
+    let key = api.partner("finished")?.key;
+    let mut event_id = 0;
     for number in 0..events {
         let event = NewEvent {
             name: &format!("Night {number}"),
@@ -65,42 +63,43 @@ fn measure(events: u32, sections: u32, rest_after_s: u32) -> anyhow::Result<Valu
             plan: &plan,
             dedupe: false,
         };
-        last = api.open_event(&event)?.event_id;
-        node::sell_out(&local, &key, last, sections * 1_000)?;
-        api.command(last, "close")?;
+        event_id = api.open_event(&event)?.event_id;
+        node::sell_out(&local, &key, event_id, sections * 1_000)?;
+        api.command(event_id, "close")?;
     }
-    let closed_mb = settled_mb(&local, at_rest)? - empty_mb;
+    let closed_mb = settled_mb(&local, offloaded)? - empty_mb;
     local.kill(0);
     local.restart(0)?;
-    local.wait_ready(0, PATIENCE)?;
-    let restarted_mb = settled_mb(&local, at_rest)? - empty_mb;
-    let begun = Instant::now();
-    api.read(last, "seats")?;
+    local.wait_ready(0, TIMEOUT)?;
+    let restarted_mb = settled_mb(&local, offloaded)? - empty_mb;
+    let started = Instant::now();
+    api.read(event_id, "seats")?;
     Ok(json!({
         "empty_node_mb": empty_mb,
         "all_closed_mb": closed_mb,
         "restarted_mb": restarted_mb,
-        "events_at_rest": at_rest,
-        "first_read_ms": begun.elapsed().as_millis() as u64,
+        "events_at_rest": offloaded,
+        "first_read_ms": started.elapsed().as_millis() as u64,
     }))
 }
 
-/// Returns resident memory once so many events rest and it has stopped changing, or after `PATIENCE`.
+/// Returns resident memory once `expected` events are offloaded and it has stopped changing, or after `TIMEOUT`.
 ///
-/// The allocator gives freed pages back only when it frees another one, a second or more later. Reading the metrics makes it do so.
-fn settled_mb(local: &Local, at_rest: u32) -> anyhow::Result<f64> {
-    let latest = Instant::now() + PATIENCE;
-    let mut steady = (Instant::now(), 0.0);
+/// The allocator releases freed pages only when it frees another one at least a second later. Reading the metrics
+/// triggers that.
+fn settled_mb(local: &Local, expected: u32) -> anyhow::Result<f64> {
+    let deadline = Instant::now() + TIMEOUT;
+    let (mut stable_since, mut stable_mb) = (Instant::now(), 0.0);
     loop {
         std::thread::sleep(Duration::from_secs(1));
         let text = api::metrics(&local.nodes()[0].http_address)?;
-        let resting = metrics::sum(&text, "onsale_sale_resting") as u32;
+        let offloaded = metrics::sum(&text, "onsale_sale_resting") as u32;
         let (now, mb) = (Instant::now(), node::resident_mb(local));
-        if resting != at_rest || (mb - steady.1).abs() > 1.0 {
-            steady = (now, mb);
+        if offloaded != expected || (mb - stable_mb).abs() > 1.0 {
+            (stable_since, stable_mb) = (now, mb);
         }
-        if now > latest || now >= steady.0 + SETTLE {
-            ensure!(resting == at_rest, "{resting} events rest, not {at_rest}");
+        if now > deadline || now >= stable_since + SETTLE {
+            ensure!(offloaded == expected, "offloaded {offloaded} of {expected}");
             return Ok(mb);
         }
     }

@@ -1,14 +1,15 @@
-//! How many orders a second the index takes in: `cargo run --release -p onsale --example
-//! index_rate [orders]`. Every order is a hold placed and confirmed, by 50,000 buyers of two
-//! partners, over 100 sales; half of the holds are confirmed in a later drain than they were placed
-//! in. The worker runs as fast as it can; sled writes to a temporary folder.
+//! Measures how many orders per second the index ingests: `cargo run --release -p onsale --example index_rate
+//! [orders]`.
+//!
+//! 50,000 buyers of two partners place and confirm holds in 100 sales. Half of the holds are confirmed in a later
+//! batch. The worker is not rate-limited, and sled writes to a temporary directory.
 
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use actors::feed::{Fed, Room};
+use actors::feed::{Fed, Reservation};
 use actors::sale::Bookings;
 use async_trait::async_trait;
 use domain::change::{Change, Fact};
@@ -19,7 +20,7 @@ use tokio::sync::mpsc;
 const SALES: u64 = 100;
 const BATCH: u64 = 500;
 
-/// Sales that had nothing when the index first looked, and the revisions they have reached.
+/// The current revision of each sale. Every sale is empty when the index first loads it.
 struct Revisions(Vec<AtomicU64>);
 
 #[async_trait]
@@ -42,7 +43,7 @@ impl Source for Revisions {
     }
 }
 
-/// The changes of one sale, round after round.
+/// Generates the changes of one sale, a batch at a time.
 #[derive(Default)]
 struct Sale {
     revision: u64,
@@ -72,7 +73,7 @@ impl Sale {
             add(order(hold));
         }
         for n in 0..BATCH {
-            // Like a UUIDv7: the time, then what looks random.
+            // The ID resembles a UUIDv7: a timestamp followed by pseudorandom bits.
             let mixed = (round << 20 | sale << 10 | n).wrapping_mul(0x9e37_79b9_7f4a_7c15);
             let hold = u128::from(at_ms) << 80 | u128::from(mixed);
             add(Fact::HoldPlaced {
@@ -92,23 +93,29 @@ impl Sale {
     }
 }
 
-async fn run(orders: u64, folder: &Path) -> Result<f64, Box<dyn std::error::Error>> {
-    let (feed, fed) = mpsc::channel(4096);
+async fn run(orders: u64, directory: &Path) -> Result<f64, Box<dyn std::error::Error>> {
+    let (feed, inbox) = mpsc::channel(4096);
     let (ticker, ticks) = mpsc::channel(1);
     let metrics = IndexMetrics::new(&prometheus::Registry::new())?;
     let config = Config {
         rows_per_s_max: u32::MAX,
     };
-    let opener = Box::new(SledOpener::new(folder, 64));
+    let opener = Box::new(SledOpener::new(directory, 64));
     let source = Arc::new(Revisions((0..SALES).map(|_| AtomicU64::new(0)).collect()));
-    let (index, worker) =
-        Index::with_ticks(config, opener, source.clone(), fed, metrics.clone(), ticks);
+    let (index, worker) = Index::with_ticks(
+        config,
+        opener,
+        source.clone(),
+        inbox,
+        metrics.clone(),
+        ticks,
+    );
     std::thread::spawn(move || {
         if let Ok(runtime) = tokio::runtime::Builder::new_current_thread().build() {
             runtime.block_on(worker.run());
         }
     });
-    // The sales are taken in, empty, before the clock starts.
+    // Let the index load the empty sales before the measurement starts.
     for _ in 0..10 {
         ticker.send(1).await?;
     }
@@ -125,10 +132,10 @@ async fn run(orders: u64, folder: &Path) -> Result<f64, Box<dyn std::error::Erro
         feed.send(Fed::Changes {
             sale,
             changes,
-            room: Room::default(),
+            room: Reservation::default(),
         })
         .await?;
-        // About as much as comes together in one tick at 40,000 orders a second.
+        // Four batches are about what arrives in one tick at 40,000 orders per second.
         if round % 4 == 3 {
             ticker.send(1).await?;
         }
@@ -152,8 +159,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     let mut rates = Vec::new();
     for _ in 0..3 {
-        let folder = tempfile::tempdir()?;
-        let rate = run(orders, folder.path()).await?;
+        let directory = tempfile::tempdir()?;
+        let rate = run(orders, directory.path()).await?;
         println!("{orders} orders: {rate:.0} orders/s");
         rates.push(rate);
     }

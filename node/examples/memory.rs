@@ -1,7 +1,7 @@
-//! How much memory a node takes: `cargo run --release -p onsale --example memory [idle events [program]]`
-//! starts one real node (this very program, or the named one), puts an event of 100,000 seats on sale, sells it out
-//! by the public gRPC, and does the same with 10,000 idle events of 500 seats on another node. The
-//! figures are resident memory above the empty node's, as JSON on the standard output.
+//! Measures a node's memory: `cargo run --release -p onsale --example memory [idle events [program]]`.
+//!
+//! One node sells out an event of 100,000 seats through gRPC, and another hosts 10,000 idle events of 500 seats. The
+//! nodes run `program`, or else this executable. The growth in resident memory is printed as JSON.
 
 #[path = "measured/node.rs"]
 mod node;
@@ -15,7 +15,7 @@ use tools::load::venue;
 use tools::local::Local;
 use tools::local::api::NewEvent;
 
-/// For what is done in the background after a request: archives, snapshots, freed memory.
+/// The time allowed for background work after a request: archiving, snapshots and releasing memory.
 const SETTLE: Duration = Duration::from_secs(5);
 const SEATS: u32 = 100_000;
 
@@ -24,20 +24,33 @@ fn main() -> anyhow::Result<ExitCode> {
 }
 
 fn measure() -> anyhow::Result<Value> {
-    let idle_events = match std::env::args().nth(1) {
+    let idle_events: u32 = match std::env::args().nth(1) {
         Some(text) => text.parse().context("how many idle events?")?,
         None => 10_000,
     };
-    let (empty, on_sale, sold_out) = one_large_event()?;
-    let (idle_empty, idle) = idle(idle_events)?;
-    let above = |mb: f64, empty: f64| ((mb - empty).max(0.0) * 1e6).round() / 1e6;
+    let local = start()?;
+    let empty = settled_mb(&local);
+    let event = open_event(&local, "Stadium", &venue::plan("Stadium", 100, 1000))?;
+    let on_sale = settled_mb(&local);
+    node::sell_out(&local, &local.api().partner("memory")?.key, event, SEATS)?;
+    let sold_out = settled_mb(&local);
+    drop(local);
+
+    let local = start()?;
+    let idle_empty = settled_mb(&local);
+    let plan = venue::plan("Hall", 1, 500);
+    for number in 0..idle_events {
+        open_event(&local, &format!("Hall {number}"), &plan)?;
+    }
+    let idle = settled_mb(&local);
+    let growth = |mb: f64, empty: f64| ((mb - empty).max(0.0) * 1e6).round() / 1e6;
     Ok(json!({
         "empty_node_mb": empty,
         "seats": SEATS,
-        "on_sale_mb": above(on_sale, empty),
-        "sold_out_mb": above(sold_out, empty),
+        "on_sale_mb": growth(on_sale, empty),
+        "sold_out_mb": growth(sold_out, empty),
         "idle_events": idle_events,
-        "idle_events_mb": above(idle, idle_empty),
+        "idle_events_mb": growth(idle, idle_empty),
     }))
 }
 
@@ -49,12 +62,12 @@ fn start() -> anyhow::Result<Local> {
     Local::start(settings)
 }
 
-fn resident(local: &Local) -> f64 {
+fn settled_mb(local: &Local) -> f64 {
     std::thread::sleep(SETTLE);
     node::resident_mb(local)
 }
 
-fn open(local: &Local, name: &str, plan: &[u8]) -> anyhow::Result<u64> {
+fn open_event(local: &Local, name: &str, plan: &[u8]) -> anyhow::Result<u64> {
     let event = NewEvent {
         name,
         venue: "Memory",
@@ -64,25 +77,4 @@ fn open(local: &Local, name: &str, plan: &[u8]) -> anyhow::Result<u64> {
         dedupe: false,
     };
     Ok(local.api().open_event(&event)?.event_id)
-}
-
-/// Resident memory of the empty node, with the event on sale, and with every seat an order.
-fn one_large_event() -> anyhow::Result<(f64, f64, f64)> {
-    let local = start()?;
-    let empty = resident(&local);
-    let event = open(&local, "Stadium", &venue::plan("Stadium", 100, 1000))?;
-    let on_sale = resident(&local);
-    node::sell_out(&local, &local.api().partner("memory")?.key, event, SEATS)?;
-    Ok((empty, on_sale, resident(&local)))
-}
-
-/// Resident memory of an empty node and with so many events of 500 seats on sale.
-fn idle(events: u32) -> anyhow::Result<(f64, f64)> {
-    let local = start()?;
-    let empty = resident(&local);
-    let plan = venue::plan("Hall", 1, 500);
-    for number in 0..events {
-        open(&local, &format!("Hall {number}"), &plan)?;
-    }
-    Ok((empty, resident(&local)))
 }

@@ -1,4 +1,4 @@
-//! The command line: one subcommand, one module.
+//! Parses the command line, and dispatches each subcommand to its module.
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -64,8 +64,8 @@ pub enum Command {
 }
 
 impl Cli {
-    /// Reads the command line and does what it says. Whatever is wrong, with a flag, a file or the
-    /// work itself, ends as one line on standard error and a status that is not zero.
+    /// Parses the arguments and runs the command. Any error becomes one line on standard error and a non-zero exit
+    /// status.
     pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         let arguments: Vec<_> = arguments.into_iter().collect();
         let names = ctl::EventNames::default();
@@ -76,24 +76,25 @@ impl Cli {
                 Command::VerifyQueue(args) => args.look_up(&names)?,
                 _ => return cli.command.run(),
             }
+            // Parse again, now that event names can be resolved to IDs.
             parse()?.command.run()
         };
         match parse() {
             Ok(cli) => match run(cli) {
                 Ok(()) => ExitCode::SUCCESS,
                 Err(error) => {
-                    eprintln!("onsale: {}", one_line(&said(&error)));
+                    eprintln!("onsale: {}", one_line(&error_chain(&error)));
                     ExitCode::FAILURE
                 }
             },
-            Err(told) if !told.use_stderr() => {
-                // Help or the version; a reader that closed the pipe has seen enough.
-                let _ = told.print();
+            Err(help) if !help.use_stderr() => {
+                // This is the help or the version. Ignore a closed pipe.
+                let _ = help.print();
                 ExitCode::SUCCESS
             }
-            Err(wrong) => {
-                eprintln!("onsale: {}", usage_line(&wrong.to_string()));
-                ExitCode::from(USAGE)
+            Err(error) => {
+                eprintln!("onsale: {}", usage_line(&error.to_string()));
+                ExitCode::from(EXIT_USAGE)
             }
         }
     }
@@ -110,38 +111,39 @@ impl Cli {
     }
 }
 
-/// The error and its causes; a cause that the words before it end in is not said again.
-fn said(error: &anyhow::Error) -> String {
-    let mut causes = error.chain().map(|cause| cause.to_string());
-    let first = causes.next().unwrap_or_default();
-    causes.fold(first, |said, cause| match said.ends_with(&cause) {
-        true => said,
-        false => format!("{said}: {cause}"),
-    })
+/// Joins an error and its causes, skipping a cause that the text already ends with.
+fn error_chain(error: &anyhow::Error) -> String {
+    let mut text = error.to_string();
+    for cause in error.chain().skip(1).map(|cause| cause.to_string()) {
+        if !text.ends_with(&cause) {
+            text = format!("{text}: {cause}");
+        }
+    }
+    text
 }
 
-/// The status of a command line that cannot be understood, as most programs have it.
-const USAGE: u8 = 2;
+/// The conventional exit status for a usage error.
+const EXIT_USAGE: u8 = 2;
 
-/// A missing subcommand is an error like any other, not a page of help.
+/// Makes a missing subcommand an ordinary error instead of a help page.
 fn with_one_line_errors(command: clap::Command) -> clap::Command {
     command
         .arg_required_else_help(false)
         .mut_subcommands(with_one_line_errors)
 }
 
-/// What is wrong, without the usage and the pointers to the help that come after it.
+/// Reduces a clap error to one line, without the usage text that follows it.
 fn usage_line(text: &str) -> String {
     let text = text.strip_prefix("error: ").unwrap_or(text);
     let end = ["\nUsage:", "\nFor more information"]
         .iter()
-        .filter_map(|mark| text.find(mark))
+        .filter_map(|marker| text.find(marker))
         .min();
-    let what = one_line(&text[..end.unwrap_or(text.len())]);
-    format!("{what} (see --help)")
+    let message = one_line(&text[..end.unwrap_or(text.len())]);
+    format!("{message} (see --help)")
 }
 
-/// Messages of libraries may go over lines.
+/// Joins the lines of a message, because libraries may produce several.
 fn one_line(text: &str) -> String {
     let text = units::text::safe_line(text);
     let words: Vec<&str> = text.split_whitespace().collect();
@@ -192,17 +194,17 @@ mod tests {
 
     #[derive(Debug, thiserror::Error)]
     #[error("the log cannot be opened: {0}")]
-    struct Repeats(#[source] std::io::Error);
+    struct QuotesCause(#[source] std::io::Error);
 
     #[test]
-    fn no_cause_is_said_twice() {
+    fn cause_is_not_printed_twice() {
         let cause = || std::io::Error::other("the mark is missing");
-        let repeats = anyhow::Error::from(Repeats(cause())).context("node 1");
+        let quoting = anyhow::Error::from(QuotesCause(cause())).context("node 1");
         assert_eq!(
-            said(&repeats),
+            error_chain(&quoting),
             "node 1: the log cannot be opened: the mark is missing"
         );
         let plain = Err::<(), _>(cause()).context("node 1").unwrap_err();
-        assert_eq!(said(&plain), "node 1: the mark is missing");
+        assert_eq!(error_chain(&plain), "node 1: the mark is missing");
     }
 }

@@ -1,24 +1,24 @@
-//! The operators' API as somebody else's program meets it: a real cluster, asked at any of its nodes.
+//! Tests of the admin HTTP API and `onsale ctl` against real nodes.
 
 mod accounting;
 mod after_sale;
 mod aliases;
-pub mod ask;
 mod audit;
 mod backup;
-mod calls;
+mod basics;
 mod captcha;
 mod catalogue;
 mod certificates;
 mod check_in;
 mod checklist;
+pub mod client;
 mod controls;
 mod counter;
 mod counter_refunds;
+mod examples;
+mod forwarding;
 mod halls;
-mod hop;
 mod imports;
-mod kinds;
 mod mail_server;
 mod matrix;
 mod moves;
@@ -51,10 +51,11 @@ use tools::local::Local;
 
 use crate::support::nodes::start;
 
-/// A hall of seats with rows, in the format of seats.pretix.eu.
+/// A seating plan with rows, in the format of seats.pretix.eu.
 const HALL: &str = include_str!("plans/hall.json");
 
-/// Groups have one replica each: what a node does not carry it passes on. The nodes end with this process.
+/// The cluster that tests share. Each group has one replica, so nodes must forward requests for the groups that they do
+/// not host. The nodes exit with this process.
 static CLUSTER: LazyLock<Local> = LazyLock::new(|| {
     let mut base = Config::default();
     base.cluster.replicas = 1;

@@ -1,6 +1,5 @@
-//! 160 bookers at once ask for the best seats of a house of 8,000, each by plain gRPC calls to
-//! three real nodes: every seat is sold, and nobody is refused while seats were free at the
-//! revision of the refusal.
+//! 160 concurrent clients buy the best available of 8,000 seats, with unary gRPC calls to three nodes. Every seat must
+//! be sold once, and no request may be refused while enough seats were free at the refusal's revision.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,14 +25,13 @@ use crate::support::partner::{confirm_call, hold_call, new_keys, new_runtime};
 const BOOKERS: u64 = 160;
 const SEATS: u64 = 8_000;
 const SEED: u64 = 160;
-const CALL_LIMIT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 type Seats = SeatsServiceClient<InterceptedService<Channel, Bearer>>;
 
-/// A refusal and the most seats that may have been free at its revision.
 #[derive(Clone, Copy, Debug)]
 struct Refusal {
-    asked: u64,
+    quantity: u64,
     revision: u64,
     reason: u16,
 }
@@ -43,30 +41,30 @@ fn everybody_gets_a_seat_while_there_is_one() {
     eprintln!("seed {SEED}; repeat with: cargo test --workspace bookers::");
     let local = crate::support::nodes::start(3, Config::default());
     let api = local.api();
-    let partner = api.partner("Bookers").expect("a partner is made");
+    let partner = api.partner("Bookers").unwrap();
     let plan = venue::plan("Eight thousand", 8, 1000);
     let event = api
         .open_event(&new_event("Bookers", "Eight thousand", 1800, &plan))
-        .expect("an event is opened");
+        .unwrap();
     let runtime = new_runtime();
     let sale = sell(local.partner_addresses(), &partner.key, event.event_id);
     runtime.block_on(async {
         tokio::time::timeout(Duration::from_secs(120), sale)
             .await
-            .expect("the house is sold out in time");
+            .expect("the event sells out in time");
     });
 }
 
 async fn sell(nodes: Vec<String>, key: &str, event: u64) {
     let net: Arc<dyn Net> = Arc::new(Tcp);
-    let key = Bearer::new(key).expect("a key is text");
-    let client = Client::unary(&net, &nodes, key.clone()).expect("addresses are valid");
+    let key = Bearer::new(key).unwrap();
+    let client = Client::unary(&net, &nodes, key.clone()).unwrap();
     let mut seats = seats_client(&net, &nodes[0], &key).await;
     let before = seats_now(&mut seats, event).await;
     assert_eq!(before.sold, 0);
     let (sold_out, is_sold_out) = watch::channel(false);
 
-    let watcher = tokio::spawn(history(
+    let watcher = tokio::spawn(free_seat_history(
         seats_client(&net, &nodes[1], &key).await,
         event,
         before.revision,
@@ -85,10 +83,10 @@ async fn sell(nodes: Vec<String>, key: &str, event: u64) {
     }
     let mut owners = BTreeMap::new();
     let mut refusals = Vec::new();
-    while let Some(told) = bookers.join_next().await {
-        let told = told.expect("a booker does not panic");
-        refusals.extend(told.refusals);
-        for run in told.seats {
+    while let Some(outcome) = bookers.join_next().await {
+        let outcome = outcome.expect("a booker does not panic");
+        refusals.extend(outcome.refusals);
+        for run in outcome.seats {
             for seat in (run.first..).take(run.count.into()) {
                 let before = owners.insert((run.section, seat), ());
                 assert!(before.is_none(), "seat {seat} of {} twice", run.section);
@@ -96,7 +94,7 @@ async fn sell(nodes: Vec<String>, key: &str, event: u64) {
         }
     }
     let free_after = watcher.await.expect("the watcher does not panic");
-    assert_eq!(owners.len() as u64, SEATS, "seats told to bookers");
+    assert_eq!(owners.len() as u64, SEATS, "seats confirmed to bookers");
     let after = seats_now(&mut seats, event).await;
     assert_eq!((after.sold, after.held), (SEATS, 0));
 
@@ -112,7 +110,10 @@ async fn sell(nodes: Vec<String>, key: &str, event: u64) {
             .range(..=refusal.revision)
             .next_back()
             .map_or(SEATS, |(_, free)| *free);
-        assert!(free < refusal.asked, "{free} seats were free: {refusal:?}");
+        assert!(
+            free < refusal.quantity,
+            "{free} seats were free: {refusal:?}"
+        );
     }
 }
 
@@ -125,32 +126,32 @@ struct Booker {
 }
 
 #[derive(Default)]
-struct Told {
+struct Outcome {
     seats: Vec<Run>,
     refusals: Vec<Refusal>,
 }
 
 impl Booker {
-    /// Books for parties of up to four, who sit apart when they must, then for singles, until the
-    /// house is sold out.
-    async fn run(mut self) -> Told {
-        let mut told = Told::default();
-        let mut most = 4;
+    /// Books up to four seats at a time, adjacent if possible. After the first refusal it books single seats until the
+    /// event is sold out.
+    async fn run(mut self) -> Outcome {
+        let mut outcome = Outcome::default();
+        let mut party_max = 4;
         loop {
-            let quantity = self.rng.random_range(1..=most);
-            if self.book(quantity, &mut told).await {
+            let quantity = self.rng.random_range(1..=party_max);
+            if self.book(quantity, &mut outcome).await {
                 continue;
             }
-            most = 1;
-            // What is held may only be sold; the watcher sees when all is.
+            party_max = 1;
+            // Other bookers may still be confirming their holds. The watcher reports when every seat is sold.
             if quantity == 1 && *self.sold_out.borrow() {
-                return told;
+                return outcome;
             }
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
 
-    async fn book(&mut self, quantity: u16, told: &mut Told) -> bool {
+    async fn book(&mut self, quantity: u16, outcome: &mut Outcome) -> bool {
         let (hold, order) = (self.keys.make(), self.keys.make());
         let line = Line::Best {
             quantity,
@@ -161,32 +162,38 @@ impl Booker {
             sections: Vec::new(),
         };
         let place = hold_call(hold, 0, vec![line]);
-        if let Answer::Rejected { revision, why } = self.call(hold, place).await {
-            told.refusals.push(Refusal {
-                asked: quantity.into(),
+        if let Answer::Rejected {
+            revision,
+            why: rejection,
+        } = self.call(hold, place).await
+        {
+            outcome.refusals.push(Refusal {
+                quantity: quantity.into(),
                 revision,
-                reason: why.reason,
+                reason: rejection.reason,
             });
             return false;
         }
         let confirm = confirm_call(hold, order, "bookers".to_owned());
         match self.call(order, confirm).await {
-            Answer::Done { seats, .. } => told.seats.extend(seats),
-            Answer::Rejected { why, .. } => panic!("a confirmation was refused: {why:?}"),
+            Answer::Done { seats, .. } => outcome.seats.extend(seats),
+            Answer::Rejected { why: rejection, .. } => {
+                panic!("a confirmation was refused: {rejection:?}")
+            }
         }
         true
     }
 
     async fn call(&self, key: [u8; 16], call: Call) -> Answer {
         self.client
-            .call(self.event, key, call, CALL_LIMIT)
+            .call(self.event, key, call, TIMEOUT)
             .await
-            .expect("an answer")
+            .unwrap()
     }
 }
 
 async fn seats_client(net: &Arc<dyn Net>, node: &str, key: &Bearer) -> Seats {
-    let channel = connect::connect(net, node).await.expect("a connection");
+    let channel = connect::connect(net, node).await.unwrap();
     SeatsServiceClient::with_interceptor(channel, key.clone())
 }
 
@@ -201,17 +208,17 @@ async fn seats_now(seats: &mut Seats, event: u64) -> Counts {
         event_id: event,
         linearizable: true,
     };
-    let answer = seats.get_seats(request).await.expect("seats").into_inner();
-    let ones = |plane: &[u8]| -> u64 { plane.iter().map(|b| u64::from(b.count_ones())).sum() };
+    let response = seats.get_seats(request).await.unwrap().into_inner();
+    let ones = |bitmap: &[u8]| -> u64 { bitmap.iter().map(|b| u64::from(b.count_ones())).sum() };
     Counts {
-        revision: answer.revision,
-        held: answer.sections.iter().map(|one| ones(&one.held)).sum(),
-        sold: answer.sections.iter().map(|one| ones(&one.sold)).sum(),
+        revision: response.revision,
+        held: response.sections.iter().map(|it| ones(&it.held)).sum(),
+        sold: response.sections.iter().map(|it| ones(&it.sold)).sum(),
     }
 }
 
-/// How many seats were free after each revision, from the change feed.
-async fn history(
+/// Follows the change feed until the event is sold out. Returns the number of free seats after each revision.
+async fn free_seat_history(
     mut seats: Seats,
     event: u64,
     from_revision: u64,
@@ -221,16 +228,12 @@ async fn history(
         event_id: event,
         from_revision,
     };
-    let mut feed = seats
-        .watch_seats(request)
-        .await
-        .expect("a feed")
-        .into_inner();
+    let mut feed = seats.watch_seats(request).await.unwrap().into_inner();
     let (mut free, mut sold) = (SEATS, 0);
     let mut free_after = BTreeMap::new();
     while sold < SEATS {
-        let message = feed.message().await.expect("the feed goes on");
-        for change in message.expect("the feed goes on").changes {
+        let message = feed.message().await.unwrap();
+        for change in message.expect("the feed stays open").changes {
             let count = u64::from(change.count);
             if change.from == SeatState::Free as i32 {
                 free -= count;

@@ -1,11 +1,13 @@
-//! What a node and its command line do with what they cannot or need not take: a real process,
-//! spoken to as a partner or a person does.
+//! Tests of a single node through its partner API and command line, mostly with invalid input, overload and other edge
+//! cases.
 
 mod apply;
-mod ask;
-mod boards;
+mod cardinality;
 mod cli;
+mod client;
 mod creation;
+mod dashboards;
+mod event_problems;
 mod forecast;
 mod hostile;
 mod metrics;
@@ -14,6 +16,4 @@ mod orders;
 mod overload;
 mod refusals;
 mod season;
-mod series;
 mod tracing;
-mod trouble;

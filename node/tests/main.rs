@@ -1,10 +1,10 @@
-//! Whole nodes, as partners, operators and released programs use them.
+//! Tests whole nodes in the ways that partners, operators and clients of earlier releases use them.
 //!
 //! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
 
 mod admin;
-mod boards;
 mod bookers;
+mod dashboards;
 mod edge;
 mod manual;
 mod membership;

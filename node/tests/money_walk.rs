@@ -1,7 +1,8 @@
 //! A seeded random walk over the public API of a real node and the sandbox provider.
 //!
-//! The walk keeps its own books of what each buyer paid and got back, and compares them with the orders, reports,
-//! ledger, settlement and provider. It ends by cancelling its events and refunding whatever was kept.
+//! The walk keeps its own record of what each buyer paid and got back, and compares it with the orders, reports,
+//! ledger, settlement and provider. It ends by cancelling its events and refunding all *kept* money: the part of a
+//! cancelled ticket's price that the organiser retained.
 
 mod audit;
 mod changes;
@@ -50,7 +51,7 @@ exchange = { before = "1 d", fee = "2.50" }
 
 type Step = fn(&mut Walk<'_>) -> anyhow::Result<()>;
 
-/// Each step with its weight. An error is a refusal, after which the books must be unchanged.
+/// Each step's name, weight and function. An error is a refusal, after which all balances must be unchanged.
 const STEPS: [(&str, usize, Step); 18] = [
     ("buy", 4, purchases::buy),
     ("voucher", 1, purchases::with_voucher),
@@ -114,7 +115,7 @@ impl<'a> Walk<'a> {
         Walk {
             site,
             random: StdRng::seed_from_u64(seed),
-            events: [(); 2].map(|()| site.open(&prices, &format!("{POLICY}{terms}"))),
+            events: [(); 2].map(|()| site.open_event(&prices, &format!("{POLICY}{terms}"))),
             price_step,
             orders: Vec::new(),
             paid: Vec::new(),
@@ -127,9 +128,9 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn pick<T: Clone>(&mut self, among: &[T]) -> anyhow::Result<T> {
-        anyhow::ensure!(!among.is_empty(), "nothing to choose from");
-        Ok(among[self.random.random_range(0..among.len())].clone())
+    fn pick<T: Clone>(&mut self, choices: &[T]) -> anyhow::Result<T> {
+        anyhow::ensure!(!choices.is_empty(), "nothing to choose from");
+        Ok(choices[self.random.random_range(0..choices.len())].clone())
     }
 
     /// Picks some tickets of a recent order, so that changes pile up on the same orders.
@@ -145,15 +146,15 @@ impl<'a> Walk<'a> {
             .collect();
         let order = self.pick(&recent)?;
         let mut places = order.places.clone().unwrap();
-        let (certain, share) = (self.pick(&places)?, self.pick(&[0.0, 0.0, 0.5, 1.0])?);
-        places.retain(|place| *place == certain || self.random.random_bool(share));
+        let (required, share) = (self.pick(&places)?, self.pick(&[0.0, 0.0, 0.5, 1.0])?);
+        places.retain(|place| *place == required || self.random.random_bool(share));
         print!("buyer {}, {places:?} of {}: ", order.buyer, order.route());
         Ok((order, places))
     }
 
     fn remove(&mut self, from: &Order, places: &[u32]) {
-        let is_it = |order: &&mut Order| (order.event, &order.id) == (from.event, &from.id);
-        let left = &mut self.orders.iter_mut().find(is_it).unwrap().places;
+        let is_same = |order: &&mut Order| (order.event, &order.id) == (from.event, &from.id);
+        let left = &mut self.orders.iter_mut().find(is_same).unwrap().places;
         left.as_mut()
             .unwrap()
             .retain(|place| !places.contains(place));
@@ -170,17 +171,17 @@ fn run(seeds: Range<u64>, steps: usize) {
     let site = Site::start();
     let weighted = STEPS.iter().flat_map(|step| vec![*step; step.1]);
     let weighted: Vec<_> = weighted.collect();
-    let mut done = BTreeMap::<&str, u32>::new();
+    let mut successes = BTreeMap::<&str, u32>::new();
     for seed in seeds {
         println!("seed {seed}");
         let mut walk = Walk::new(&site, seed);
         for number in 1..=steps {
             let (name, _, step) = walk.pick(&weighted).unwrap();
             print!("{number} {name}: ");
-            let outcome = step(&mut walk).map_err(|why| why.to_string());
+            let outcome = step(&mut walk).map_err(|error| error.to_string());
             println!("{outcome:?}");
             if outcome.is_ok() {
-                *done.entry(name).or_default() += 1;
+                *successes.entry(name).or_default() += 1;
             }
             if number % 25 == 0 {
                 walk.audit();
@@ -189,18 +190,18 @@ fn run(seeds: Range<u64>, steps: usize) {
         walk.reconcile();
         walk.wind_up();
     }
-    println!("{done:?}");
-    assert_eq!(done.len(), STEPS.len(), "some step never succeeded");
+    println!("{successes:?}");
+    assert_eq!(successes.len(), STEPS.len(), "some step never succeeded");
 }
 
 #[test]
-fn the_books_agree_after_short_walks() {
+fn accounts_agree_after_short_walks() {
     run(203..205, 100);
 }
 
 #[test]
 #[ignore = "slow: takes 4,000 steps"]
-fn the_books_agree_after_long_walks() {
+fn accounts_agree_after_long_walks() {
     let first = std::env::var("ONSALE_SEED").map_or(8, |seed| seed.parse().unwrap());
     run(first..first + 40, 100);
 }

@@ -1,4 +1,4 @@
-//! Spans as a collector gets them: a real receiver of OTLP over gRPC, and none.
+//! Exports spans over OTLP/gRPC to a collector that works, is down, or does not respond.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -35,19 +35,19 @@ impl TraceService for Receiver {
         &self,
         request: Request<ExportTraceServiceRequest>,
     ) -> Result<Response<ExportTraceServiceResponse>, Status> {
-        self.0.send(request.into_inner()).expect("the test waits");
+        self.0.send(request.into_inner()).unwrap();
         Ok(Response::new(ExportTraceServiceResponse::default()))
     }
 }
 
-async fn receiver() -> (
+async fn start_collector() -> (
     SocketAddr,
     mpsc::UnboundedReceiver<ExportTraceServiceRequest>,
 ) {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let (received, requests) = mpsc::unbounded_channel();
-    let service = TraceServiceServer::new(Receiver(received));
+    let (sender, requests) = mpsc::unbounded_channel();
+    let service = TraceServiceServer::new(Receiver(sender));
     let server = Server::builder().add_service(service);
     tokio::spawn(server.serve_with_incoming(TcpListenerStream::new(listener)));
     (address, requests)
@@ -60,19 +60,20 @@ fn tracer(endpoint: &str) -> (Tracer, prometheus::Registry) {
         calls_per_s: 100_000,
     };
     let wall = Arc::new(SystemWall);
-    let tracer = Tracer::new(3, wall, 7, &settings, &registry).expect("registers");
-    let collector = Collector::start(endpoint, 3, tracer.metrics().clone()).expect("an address");
+    let tracer = Tracer::new(3, wall, 7, &settings, &registry).unwrap();
+    let collector = Collector::start(endpoint, 3, tracer.metrics().clone()).unwrap();
     tracer.send_to(Arc::new(collector));
     (tracer, registry)
 }
 
-fn call(tracer: &Tracer) {
+/// Traces one failed call that the gateway forwards to another node. It produces six spans.
+fn trace_call(tracer: &Tracer) {
     let call = tracer.call("place_hold", Some(PARENT), || Some("shop=1"));
-    let call = call.expect("is traced");
-    let leg = call.leg(4711, 1, 0).expect("the first is told");
+    let call = call.unwrap();
+    let leg = call.leg(4711, 1, 0).unwrap();
     leg.goes_to(2);
     let context = context::pack(leg.traced().context());
-    let visit = Visit::begin(tracer, &context, 4711, 1).expect("is traced");
+    let visit = Visit::begin(tracer, &context, 4711, 1).unwrap();
     visit.answered();
     drop(visit);
     leg.answered();
@@ -81,39 +82,41 @@ fn call(tracer: &Tracer) {
     call.end(true);
 }
 
-fn spans(registry: &prometheus::Registry, fate: &str) -> u64 {
+/// Reads the counter of spans with this outcome. Exported spans have the label `told`.
+fn span_count(registry: &prometheus::Registry, outcome: &str) -> u64 {
     let families = registry.gather();
     let family = families
         .iter()
         .find(|family| family.name() == "onsale_trace_spans_total")
-        .expect("is registered");
-    let has = |metric: &&prometheus::proto::Metric| metric.get_label()[0].value() == fate;
-    let metric = family.get_metric().iter().find(has).expect("is there");
+        .unwrap();
+    let has_outcome =
+        |metric: &&prometheus::proto::Metric| metric.get_label()[0].value() == outcome;
+    let metric = family.get_metric().iter().find(has_outcome).unwrap();
     metric.get_counter().get_value() as u64
 }
 
 #[tokio::test]
-async fn a_collector_gets_the_spans_as_they_were() {
-    let (address, mut requests) = receiver().await;
+async fn collector_receives_spans_unchanged() {
+    let (address, mut requests) = start_collector().await;
     let (tracer, registry) = tracer(&format!("http://{address}"));
-    call(&tracer);
+    trace_call(&tracer);
 
-    let limit = Duration::from_secs(20);
-    let request = tokio::time::timeout(limit, requests.recv()).await;
-    let request = request.expect("in time").expect("comes");
+    let timeout = Duration::from_secs(20);
+    let request = tokio::time::timeout(timeout, requests.recv()).await;
+    let request = request.expect("no timeout").unwrap();
     let [resource] = &request.resource_spans[..] else {
         panic!("{request:?}")
     };
-    let attributes = &resource.resource.as_ref().expect("says who").attributes;
+    let attributes = &resource.resource.as_ref().unwrap().attributes;
     let instance = attributes.iter().find(|a| a.key == "service.instance.id");
     let instance = instance.and_then(|a| a.value.clone()?.value);
     assert_eq!(instance, Some(Any::StringValue("3".into())));
-    let spans_told: Vec<&Span> = resource.scope_spans[0].spans.iter().collect();
+    let exported: Vec<&Span> = resource.scope_spans[0].spans.iter().collect();
     let named = |name: &str| {
-        let found = spans_told.iter().find(|span| span.name == name);
-        *found.unwrap_or_else(|| panic!("{name} in {spans_told:?}"))
+        let found = exported.iter().find(|span| span.name == name);
+        *found.unwrap_or_else(|| panic!("{name} in {exported:?}"))
     };
-    for span in &spans_told {
+    for span in &exported {
         assert_eq!(
             span.trace_id,
             0x4bf92f3577b34da6a3ce929d0e0e4736_u128.to_be_bytes()
@@ -128,7 +131,7 @@ async fn a_collector_gets_the_spans_as_they_were() {
     let call = named("place_hold");
     assert_eq!(call.parent_span_id, 0x00f067aa0ba902b7_u64.to_be_bytes());
     assert_eq!(call.kind(), SpanKind::Server);
-    let status = call.status.as_ref().expect("has one");
+    let status = call.status.as_ref().unwrap();
     assert_eq!(status.code(), StatusCode::Error);
     let code = call
         .attributes
@@ -140,109 +143,105 @@ async fn a_collector_gets_the_spans_as_they_were() {
     assert_eq!(gateway.parent_span_id, call.span_id);
     assert_eq!(gateway.kind(), SpanKind::Client);
     assert_eq!(named("sale").parent_span_id, gateway.span_id);
-    let told = async {
-        while spans(&registry, "told") < spans_told.len() as u64 {
+    let all_counted = async {
+        while span_count(&registry, "told") < exported.len() as u64 {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    tokio::time::timeout(limit, told).await.expect("is counted");
-    assert_eq!(spans(&registry, "dropped"), 0);
+    tokio::time::timeout(timeout, all_counted).await.unwrap();
+    assert_eq!(span_count(&registry, "dropped"), 0);
 }
 
 #[tokio::test]
-async fn a_collector_that_is_away_costs_spans_and_no_time() {
+async fn unreachable_collector_drops_spans_without_blocking() {
     // A port that was free a moment ago.
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     drop(listener);
     let (tracer, registry) = tracer(&format!("http://{address}"));
-    let begun = std::time::Instant::now();
+    let start = std::time::Instant::now();
     for _ in 0..10_000 {
-        call(&tracer);
+        trace_call(&tracer);
     }
-    assert!(begun.elapsed() < Duration::from_secs(10), "{begun:?}");
-    assert!(spans(&registry, "dropped") > 0, "the queue is bounded");
-    let all = async {
-        // Of each call: itself, gateway, link, reply; and the owner's, with one stage.
-        while spans(&registry, "dropped") < 10_000 * 6 {
+    assert!(start.elapsed() < Duration::from_secs(10), "{start:?}");
+    assert!(span_count(&registry, "dropped") > 0, "the queue is bounded");
+    let all_counted = async {
+        // Six spans per call: the call, gateway, link and reply, plus the owner's span and its one stage.
+        while span_count(&registry, "dropped") < 10_000 * 6 {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    let limit = Duration::from_secs(60);
-    tokio::time::timeout(limit, all)
-        .await
-        .expect("all are counted");
-    assert_eq!(spans(&registry, "told"), 0);
+    let timeout = Duration::from_secs(60);
+    tokio::time::timeout(timeout, all_counted).await.unwrap();
+    assert_eq!(span_count(&registry, "told"), 0);
 }
 
 #[tokio::test]
-async fn what_waits_is_told_before_the_node_goes() {
-    let (address, mut requests) = receiver().await;
+async fn flush_exports_queued_spans() {
+    let (address, mut requests) = start_collector().await;
     let (tracer, registry) = tracer(&format!("http://{address}"));
     for _ in 0..600 {
-        call(&tracer);
+        trace_call(&tracer);
     }
     assert!(tracer.flush(Duration::from_secs(20)).await);
-    assert_eq!(spans(&registry, "told"), 600 * 6);
-    let mut told = 0;
+    assert_eq!(span_count(&registry, "told"), 600 * 6);
+    let mut exported = 0;
     while let Ok(request) = requests.try_recv() {
-        told += request.resource_spans[0].scope_spans[0].spans.len();
+        exported += request.resource_spans[0].scope_spans[0].spans.len();
     }
-    assert_eq!(told, 600 * 6);
-    assert!(tracer.flush(Duration::from_secs(20)).await, "of nothing");
+    assert_eq!(exported, 600 * 6);
+    assert!(tracer.flush(Duration::from_secs(20)).await, "empty flush");
 }
 
 #[tokio::test]
-async fn a_collector_that_does_not_answer_keeps_no_node() {
-    // Takes connections and says nothing.
+async fn flush_times_out_if_the_collector_does_not_respond() {
+    // This listener accepts connections but never responds.
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let (tracer, _) = tracer(&format!("http://{address}"));
-    call(&tracer);
-    let begun = std::time::Instant::now();
+    trace_call(&tracer);
+    let start = std::time::Instant::now();
     assert!(!tracer.flush(Duration::from_millis(200)).await);
-    assert!(begun.elapsed() < Duration::from_secs(2), "{begun:?}");
+    assert!(start.elapsed() < Duration::from_secs(2), "{start:?}");
 }
 
-/// A real process, asked once and told to go at once.
+/// Sends one request to a real process, and terminates it immediately afterwards.
 #[tokio::test]
-async fn a_node_that_leaves_tells_what_it_traced_last() {
-    let (address, mut requests) = receiver().await;
-    let folder = tempfile::tempdir().expect("a folder");
-    let [peer, partner, http] = tools::local::ports::free(|_| false).expect("ports are free");
+async fn node_exports_its_last_spans_at_shutdown() {
+    let (address, mut requests) = start_collector().await;
+    let dir = tempfile::tempdir().unwrap();
+    let [peer, partner, http] = tools::local::ports::free(|_| false).unwrap();
     let http = format!("127.0.0.1:{http}");
     let config = format!(
-        "[node]\nid = 1\ndata_dir = {:?}\npeer_address = \"127.0.0.1:{}\"\n\
-         partner_address = \"127.0.0.1:{}\"\nhttp_address = {http:?}\n\
+        "[node]\nid = 1\ndata_dir = {:?}\npeer_address = \"127.0.0.1:{peer}\"\n\
+         partner_address = \"127.0.0.1:{partner}\"\nhttp_address = {http:?}\n\
          [http]\noperator_key = \"0123456789abcdef0123456789abcdef\"\n\
          [trace]\notlp_endpoint = \"http://{address}\"\n",
-        folder.path().join("data"),
-        peer,
-        partner,
+        dir.path().join("data"),
     );
-    let file = folder.path().join("node.toml");
-    std::fs::write(&file, config).expect("is written");
-    let log = folder.path().join("node.log");
-    let node = Process::start(ONSALE.as_ref(), &file, &log).expect("starts");
-    let asked = tokio::task::spawn_blocking(move || {
-        let until = std::time::Instant::now() + Duration::from_secs(30);
+    let file = dir.path().join("node.toml");
+    std::fs::write(&file, config).unwrap();
+    let log = dir.path().join("node.log");
+    let node = Process::start(ONSALE.as_ref(), &file, &log).unwrap();
+    let responded = tokio::task::spawn_blocking(move || {
+        let deadline = std::time::Instant::now() + Duration::from_secs(30);
         loop {
-            let answer = ureq::get(format!("http://{http}/v1/nodes"))
+            let response = ureq::get(format!("http://{http}/v1/nodes"))
                 .header("authorization", "Bearer 0123456789abcdef0123456789abcdef")
                 .header("traceparent", PARENT)
                 .call();
-            match answer {
+            match response {
                 Ok(_) => return true,
-                Err(_) if std::time::Instant::now() > until => return false,
+                Err(_) if std::time::Instant::now() > deadline => return false,
                 Err(_) => std::thread::sleep(Duration::from_millis(20)),
             }
         }
     });
-    let asked = asked.await.expect("asks");
-    let left = tokio::task::spawn_blocking(move || node.terminate(Duration::from_secs(120)));
-    let left = left.await.expect("waits").expect("ends");
-    assert!(asked && left.is_some_and(|status| status.success()));
-    let request = requests.recv().await.expect("was told");
+    let responded = responded.await.unwrap();
+    let exit = tokio::task::spawn_blocking(move || node.terminate(Duration::from_secs(120)));
+    let exit = exit.await.unwrap().unwrap();
+    assert!(responded && exit.is_some_and(|status| status.success()));
+    let request = requests.recv().await.unwrap();
     let span = &request.resource_spans[0].scope_spans[0].spans[0];
     assert_eq!(span.parent_span_id, 0x00f067aa0ba902b7_u64.to_be_bytes());
 }

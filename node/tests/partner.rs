@@ -1,17 +1,17 @@
-//! What a channel partner meets: the gRPC services of one node, over loopback, with a real client.
+//! Tests the partners' gRPC services with a real client, over loopback.
 
 mod bad_input;
 mod baskets;
 mod cluster;
 mod discovery;
-mod full;
-mod house;
+mod fixture;
 mod metrics;
+mod overload;
 mod payments;
 mod prices;
-mod room;
 mod selling;
 mod session;
 mod tickets;
 mod tracing;
+mod waiting_room;
 mod watching;

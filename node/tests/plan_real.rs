@@ -1,9 +1,9 @@
-//! Plans as they are found outside: `seat_guid` repeated in every block, `uuid` unique. Small ones of
-//! our own with the same defect, and a real stadium from `../shared/data/plans`.
+//! Imports seating plans with a defect that real ones have: `seat_guid` repeats in every block, and only `uuid` is
+//! unique. Uses small plans of our own, and a real stadium from `../shared/data/plans`.
 
-use plan::{self, Options, PlanFault};
+use plan::{self, Options, PlanError};
 
-/// Two blocks of one zone that count their rows and seats from the start again.
+/// Builds a plan with two blocks in one zone, which both number their rows and seats from the start.
 fn two_blocks() -> String {
     let mut rows = Vec::new();
     for block in 0..2 {
@@ -42,54 +42,47 @@ fn with_dedupe() -> Options {
 }
 
 #[test]
-fn blocks_that_count_from_the_start_again() {
+fn blocks_with_the_same_numbering_are_deduplicated() {
     let text = two_blocks();
-    let fault = plan::read(text.as_bytes(), &Options::default()).expect_err("duplicates");
-    let PlanFault::Duplicates { ids, seats, .. } = fault else {
-        panic!("{fault}");
+    let error = plan::read(text.as_bytes(), &Options::default()).expect_err("duplicates");
+    let PlanError::Duplicates { ids, seats, .. } = error else {
+        panic!("{error}");
     };
     assert_eq!((ids, seats), (21, 42));
 
-    let imported = plan::read(text.as_bytes(), &with_dedupe()).expect("told apart by uuid");
+    let imported = plan::read(text.as_bytes(), &with_dedupe()).expect("the UUIDs are unique");
     assert_eq!(imported.report.seats, 45);
     assert_eq!(imported.report.renamed_seats, 42);
     assert_eq!(imported.report.aisles, 0);
     let section = &imported.seat_map.sections[0];
-    assert_eq!(
-        section.rows.len(),
-        6,
-        "rows of one label in two blocks are two rows"
-    );
-    let again = plan::read(text.as_bytes(), &with_dedupe()).expect("the same again");
-    assert_eq!(again.seat_map, imported.seat_map);
+    assert_eq!(section.rows.len(), 6, "each block has its own rows");
+    let reimported = plan::read(text.as_bytes(), &with_dedupe()).unwrap();
+    assert_eq!(reimported.seat_map, imported.seat_map);
 }
 
-/// What a plan that names seats alike must do: be refused by default, be told apart by `uuid`, and
-/// come back the same when it is written and read.
-fn told_apart(bytes: &[u8], duplicates: (u32, u32)) -> plan::Imported {
-    let fault = plan::read(bytes, &Options::default()).expect_err("duplicates");
-    let PlanFault::Duplicates { ids, seats, .. } = fault else {
-        panic!("{fault}");
+/// Asserts that a plan with duplicate seat IDs is refused by default, is accepted when deduplicated by `uuid`, and
+/// survives a round trip.
+fn import_deduped(bytes: &[u8], duplicate_ids: u32, affected_seats: u32) -> plan::Imported {
+    let error = plan::read(bytes, &Options::default()).expect_err("duplicates");
+    let PlanError::Duplicates { ids, seats, .. } = error else {
+        panic!("{error}");
     };
-    assert_eq!((ids, seats), duplicates);
-    let imported = plan::read(bytes, &with_dedupe()).expect("told apart by uuid");
-    assert!(
-        imported.report.warnings.is_empty(),
-        "{:#?}",
-        imported.report
-    );
-    assert_eq!(imported.report.rows_put_in_sequence, 0);
+    assert_eq!((ids, seats), (duplicate_ids, affected_seats));
+    let imported = plan::read(bytes, &with_dedupe()).expect("the UUIDs are unique");
+    let report = &imported.report;
+    assert!(report.warnings.is_empty(), "{report:#?}");
+    assert_eq!(report.rows_put_in_sequence, 0);
     let written = plan::write(&imported.seat_map);
-    let again = plan::read(&written, &Options::default()).expect("our own plan");
-    assert_eq!(again.seat_map, imported.seat_map);
+    let reimported = plan::read(&written, &Options::default()).unwrap();
+    assert_eq!(reimported.seat_map, imported.seat_map);
     imported
 }
 
-/// Slanted blocks, fractions of units, rows listed from the back, a stage, a second zone that is
-/// moved: what the real stadium has, on one screen.
+/// The hall has the real stadium's features in miniature: slanted blocks, fractional coordinates, rows listed from the
+/// back, a stage, and a second zone with an offset.
 #[test]
-fn a_hall_with_slanted_blocks() {
-    let imported = told_apart(include_bytes!("plans/hall.json"), (40, 108));
+fn hall_with_slanted_blocks_is_imported() {
+    let imported = import_deduped(include_bytes!("plans/hall.json"), 40, 108);
     let report = &imported.report;
     assert_eq!((report.sections, report.rows, report.seats), (2, 16, 120));
     assert_eq!(report.categories, 3);
@@ -102,13 +95,13 @@ fn a_hall_with_slanted_blocks() {
 
 #[test]
 #[ignore = "external-data: needs ../shared/data/plans"]
-fn the_real_stadium() {
+fn real_stadium_is_imported() {
     let path = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../../shared/data/plans/stadium.json"
     );
     let bytes = std::fs::read(path).expect("the published plan");
-    let imported = told_apart(&bytes, (126, 546));
+    let imported = import_deduped(&bytes, 126, 546);
     let report = &imported.report;
     assert_eq!((report.sections, report.rows, report.seats), (2, 90, 738));
     assert_eq!(report.categories, 5);

@@ -1,12 +1,12 @@
-//! Whatever layout the reader can make, the writer's plan reads back as the same layout, and the
-//! stored form of it too. On failure proptest prints the plan and the seed that repeats it.
+//! Checks that any imported seating layout survives a round trip through the plan format and through its stored form.
+//! On failure, proptest prints the plan and the seed that reproduces it.
 
 use std::fmt::Write as _;
 
 use plan::{self, Options};
 use proptest::prelude::*;
 
-/// A row: where it starts, its steps to the right and down, and its seats' categories.
+/// A row's x and y position, and for each seat its x and y offset from the previous seat and its category.
 type Row = (i32, i32, Vec<(i8, i8, usize)>);
 
 const CATEGORIES: [&str; 7] = [
@@ -93,21 +93,21 @@ proptest! {
         let places: usize = zones.iter().map(places).sum();
         let read = plan::read(text.as_bytes(), &Options::default());
         if places == 0 {
-            prop_assert_eq!(read.expect_err("nothing to sell"), plan::PlanFault::Empty);
+            prop_assert_eq!(read.expect_err("nothing to sell"), plan::PlanError::Empty);
             return Ok(());
         }
-        let first = read.expect("a good plan");
+        let first = read.unwrap();
         prop_assert_eq!((first.report.seats + first.report.standing) as usize, places);
 
         let written = plan::write(&first.seat_map);
-        let second = plan::read(&written, &Options::default()).expect("our own plan");
+        let second = plan::read(&written, &Options::default()).unwrap();
         prop_assert_eq!(&second.seat_map, &first.seat_map);
-        // Only the focal point is not in the layout; it is the middle of the size in both.
+        // The focal point is the only part of the venue that the layout omits. Both use the centre of the plan.
         prop_assert_eq!(&second.venue, &first.venue);
         prop_assert_eq!(&plan::write(&second.seat_map), &written);
 
-        let (etag, packed) = plan::layout_bytes(&first.seat_map).expect("in memory");
-        let (again, layout) = plan::layout_from_bytes(&packed).expect("packed by us");
+        let (etag, packed) = plan::layout_bytes(&first.seat_map).unwrap();
+        let (again, layout) = plan::layout_from_bytes(&packed).unwrap();
         prop_assert_eq!(again, etag);
         prop_assert_eq!(layout, first.seat_map);
     }
@@ -116,9 +116,9 @@ proptest! {
 #[test]
 fn the_shipped_plans_survive_being_written_and_read() {
     for shipped in [plan::BOWL, plan::THEATRE] {
-        let first = plan::read(shipped, &Options::default()).expect("a shipped plan");
+        let first = plan::read(shipped, &Options::default()).unwrap();
         let written = plan::write(&first.seat_map);
-        let second = plan::read(&written, &Options::default()).expect("our own plan");
+        let second = plan::read(&written, &Options::default()).unwrap();
         assert_eq!(second.seat_map, first.seat_map);
     }
 }

@@ -1,30 +1,31 @@
-//! Payment providers, each against a twin on this machine that answers as its documentation says. No live service is called.
+//! Tests each payment provider against a local mock that follows the provider's documentation. No live service is
+//! called.
 //!
 //! ```text
-//! suite, particulars ─ the node's provider code ─┐
-//! checkout ─ a real node, a browser, the CLI ────┴─ stage ─ server (faults) ─ twins
+//! suite, quirks ─ the node's provider code ───┐
+//! checkout ─ a real node, a browser, the CLI ─┴─ test_env ─ server (injects faults) ─ mock_apis
 //! ```
 
 pub mod accounts;
-mod big_day;
 mod browser;
 mod budget;
 mod checkout;
+mod external_refunds;
+mod fixture;
+mod hosted_pages;
 pub mod keys;
+mod large_statement;
 mod limits;
-mod outside;
-mod page;
-mod pages;
-mod particulars;
+mod mock_apis;
+mod payment_link;
+mod quirks;
 mod refusals;
 mod server;
-mod stage;
 mod suite;
+mod test_env;
 mod transcript;
-mod twins;
-mod venue;
 
-/// Makes a module of tests for each provider from functions that take its name.
+/// Generates a module of tests for each provider, from functions that take the provider's name.
 macro_rules! for_providers {
     ($($provider:ident)+: $tests:tt) => { $(for_providers!(@one $provider $tests);)+ };
     (@one $provider:ident [$($file:ident::$test:ident),+ $(,)?]) => {
@@ -35,14 +36,14 @@ macro_rules! for_providers {
 }
 
 for_providers!(sandbox stripe paypal alipay wechatpay unionpay: [
-    suite::a_payment_is_begun_paid_and_refunded,
-    suite::a_fault_at_any_request_makes_nothing_twice,
+    suite::payment_is_started_paid_and_refunded,
+    suite::fault_at_any_request_duplicates_nothing,
     suite::closing_ends_an_unpaid_payment_and_finds_a_paid_one,
-    suite::news_mean_the_same_twice_and_late,
-    suite::forged_news_are_refused,
-    suite::a_refund_is_pending_and_ends_later,
+    suite::repeated_and_late_webhooks_report_the_same_charge,
+    suite::forged_webhooks_are_rejected,
+    suite::pending_refund_finishes_later,
     suite::reused_refund_number_counts_only_what_was_paid,
     suite::reused_refund_number_of_a_whole_refund_pays_the_rest_once,
-    suite::amounts_and_order_numbers_keep_to_its_limits,
+    suite::amounts_and_order_numbers_respect_the_providers_limits,
     checkout::a_node_sells_refunds_and_reconciles,
 ]);

@@ -1,13 +1,11 @@
-//! A waiting room on three real nodes, whose leader is killed while visitors come and again while they
-//! are let in: no place is lost, doubled or changed, nobody holds seats without a pass that is theirs,
-//! a pass buys once however often it is shown, and the published evidence is true.
+//! Runs a waiting room on three real nodes. The leader is killed once while visitors join, and again while they are
+//! admitted. No queue position may be lost, duplicated or changed; a hold needs the visitor's own pass; a pass cannot
+//! be overspent; and the published evidence must verify.
 //!
-//! One evening in one test, told here; its stories: `crowd` who comes, where they stand and when they are
-//! let in; `floods` who comes like a bot; `tokens` passes, and what partners sign themselves; `session`
-//! the same by the session stream.
+//! This is one test with two partners, `crowd` and `club`. Its steps are in the submodules.
 
-mod crowd;
 mod floods;
+mod positions;
 mod session;
 mod tokens;
 
@@ -18,9 +16,9 @@ use cluster::components::Net;
 use onsale::config::Config;
 use onsale_api::requests::{ArmQueue, QueueLane};
 use onsale_audit::waiting_room::Evidence;
-use proto::channel::v1::RejectionReason;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::session_service_client::SessionServiceClient;
+use proto::channel::v1::{Place, RejectionReason};
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tools::load::call::Id;
@@ -28,25 +26,25 @@ use tools::load::connect::{self, Bearer, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, Visitors, venue};
 use tools::local::Local;
-use tools::local::api::{Api, moment_in};
+use tools::local::api::{Api, time_in};
 
 use crate::support::nodes::new_event;
 use crate::support::partner::new_keys;
 
-const LIMIT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const CROWD: usize = 3_000;
 const MEMBERS: usize = 500;
 const PASS_TICKETS: u16 = 4;
 
 type Admission = AdmissionServiceClient<InterceptedService<Channel, Bearer>>;
 
-/// A partner with its clients.
+/// A partner's clients, and the IDs of its visitors.
 struct Partner {
     client: Client,
     visitors: Visitors,
-    /// To each node.
-    plain: Vec<Admission>,
-    /// To the first.
+    /// One client for each node, without retries.
+    nodes: Vec<Admission>,
+    /// A client for the first node.
     session: SessionServiceClient<InterceptedService<Channel, Bearer>>,
     ids: Vec<Id>,
 }
@@ -55,106 +53,112 @@ impl Partner {
     fn new(local: &Local, key: &str, keys: &mut Keys, count: usize) -> Partner {
         let net: Arc<dyn Net> = Arc::new(Tcp);
         let nodes = local.partner_addresses();
-        let bearer = Bearer::new(key).expect("a key is text");
-        let plain = |address: &String| {
-            let channel = connect::connect_lazily(&net, address).expect("an address");
+        let bearer = Bearer::new(key).unwrap();
+        let admission = |address: &String| {
+            let channel = connect::connect_lazily(&net, address).unwrap();
             AdmissionServiceClient::with_interceptor(channel, bearer.clone())
         };
         Partner {
-            client: Client::unary(&net, &nodes, bearer.clone()).expect("addresses"),
-            visitors: Visitors::new(&net, &nodes, bearer.clone()).expect("addresses"),
-            plain: nodes.iter().map(plain).collect(),
+            client: Client::unary(&net, &nodes, bearer.clone()).unwrap(),
+            visitors: Visitors::new(&net, &nodes, bearer.clone()).unwrap(),
+            nodes: nodes.iter().map(admission).collect(),
             session: SessionServiceClient::with_interceptor(
-                connect::connect_lazily(&net, &nodes[0]).expect("an address"),
+                connect::connect_lazily(&net, &nodes[0]).unwrap(),
                 bearer.clone(),
             ),
             ids: (0..count).map(|_| keys.make()).collect(),
         }
     }
 
-    /// A hold of `quantity` seats, as the sale decides it.
-    async fn hold(&self, event: u64, key: Id, buyer: Id, pass: &str, quantity: u16) -> Held {
-        let place = Call::PlaceHold {
+    /// Returns the queue positions of all of this partner's visitors.
+    async fn places(&self, event: u64) -> Vec<Place> {
+        self.visitors.places(event, &self.ids).await.unwrap()
+    }
+
+    /// Tries to hold the best `quantity` seats.
+    async fn hold(&self, event: u64, key: Id, buyer: Id, pass: &str, quantity: u16) -> HoldResult {
+        let call = Call::PlaceHold {
             pass: pass.to_owned(),
             hold: key,
             buyer,
             ttl_s: 0,
             lines: vec![Line::best(quantity)],
         };
-        match self.client.call(event, key, place, LIMIT).await {
+        match self.client.call(event, key, call, TIMEOUT).await {
             Ok(Answer::Done { .. }) => Ok(()),
             Ok(Answer::Rejected { why, .. }) => {
-                Err(RejectionReason::try_from(i32::from(why.reason)).expect("is known"))
+                Err(RejectionReason::try_from(i32::from(why.reason)).unwrap())
             }
-            Err(gave_up) => panic!("no answer: {gave_up}"),
+            Err(error) => panic!("no answer: {error}"),
         }
     }
 }
 
-type Held = Result<(), RejectionReason>;
+type HoldResult = Result<(), RejectionReason>;
 
 #[test]
-fn a_room_on_three_nodes() {
+fn waiting_room_survives_leader_failures() {
     let mut local = crate::support::nodes::start(3, Config::default());
     let api = local.api();
-    let crowd_key = api.partner("Crowd").expect("a partner is made").key;
-    let club_made = api.partner("Club").expect("a partner is made");
+    let crowd_key = api.partner("Crowd").unwrap().key;
+    let club_info = api.partner("Club").unwrap();
     let plan = venue::plan("Hall", 10, 500);
     let event = api
         .create_event(&new_event("Night", "Hall", 1800, &plan))
-        .expect("an event is created")
+        .unwrap()
         .event_id;
-    api.arm_queue(event, &queue()).expect("the room is armed");
+    api.arm_queue(event, &room_settings())
+        .expect("the waiting room is enabled");
 
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let by_flood = runtime.block_on(async {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let flood_joins = runtime.block_on(async {
         let mut keys = new_keys(7);
         let crowd = Partner::new(&local, &crowd_key, &mut keys, CROWD);
-        let club = Partner::new(&local, &club_made.key, &mut keys, MEMBERS);
-        crowd::gather(&mut local, &api, event, &crowd, &club).await;
-        crowd::strangers_are_told_nothing(event, &crowd, &club).await;
-        floods::a_flood_is_challenged(event, &crowd, &mut keys).await;
-        session::by_session(event, &crowd, &mut keys).await;
-        let by_flood = floods::a_flood_by_session_is_challenged(event, &crowd, &mut keys).await;
+        let club = Partner::new(&local, &club_info.key, &mut keys, MEMBERS);
+        positions::fill_lobby(&mut local, &api, event, &crowd, &club).await;
+        positions::check_partner_isolation(event, &crowd, &club).await;
+        floods::check_address_flood(event, &crowd, &mut keys).await;
+        session::check_calls(event, &crowd, &mut keys).await;
+        let flood_joins = floods::check_device_flood(event, &crowd, &mut keys).await;
         let without = crowd.hold(event, keys.make(), crowd.ids[0], "", 1).await;
         assert_eq!(without, Err(RejectionReason::NotOnSale));
 
         crate::support::nodes::close_lobby(&api, event);
-        let before = crowd::shuffled(event, &crowd).await;
+        let before = positions::await_shuffle(event, &crowd).await;
         let leader = leader(&local, &api, event);
         local.kill(leader);
-        local.restart(leader).expect("it starts again");
-        let admitted = crowd::first_admitted(event, &crowd).await;
-        crowd::same_places(event, &crowd, &before).await;
+        local.restart(leader).expect("the node restarts");
+        let admitted = positions::first_admitted(event, &crowd).await;
+        positions::assert_unchanged(event, &crowd, &before).await;
         local
-            .wait_ready(leader, Duration::from_secs(60))
-            .expect("it is back");
+            .wait_ready(leader, TIMEOUT)
+            .expect("the node is ready");
 
         let (visitor, pass) = &admitted[0];
         keys.tick(tokio::time::Instant::now());
-        tokens::only_ones_own_pass(event, &crowd, &club, &mut keys, &admitted).await;
-        api.rotate_pass_key().expect("a new key signs");
-        tokens::a_partners_own_room(&api, event, &club, club_made.partner_id, &mut keys).await;
-        tokens::only_with_the_clubs_tokens(&api, event, &club, club_made.partner_id, &mut keys)
-            .await;
-        floods::who_lets_holds_go_is_challenged(event, &crowd, &mut keys, &admitted[2]).await;
-        tokens::buys_once(event, &crowd, &mut keys, *visitor, pass).await;
-        crowd::watched_until_the_end(&api, event, &crowd, &before).await;
-        by_flood
+        tokens::check_pass_ownership(event, &crowd, &club, &mut keys, &admitted).await;
+        api.rotate_pass_key().expect("the key is rotated");
+        let club_id = club_info.partner_id;
+        tokens::check_external_room(&api, event, &club, club_id, &mut keys).await;
+        tokens::check_enqueue_tokens(&api, event, &club, club_id, &mut keys).await;
+        floods::check_hold_churn(event, &crowd, &mut keys, &admitted[2]).await;
+        tokens::check_pass_limit(event, &crowd, &mut keys, *visitor, pass).await;
+        positions::check_watch_until_close(&api, event, &crowd, &before).await;
+        flood_joins
     });
 
     let file = api.evidence(event).expect("the evidence is published");
-    let verdict = Evidence::verify(&file, None).expect("is true");
-    let came = CROWD + MEMBERS + floods::FLOOD + session::CAME + by_flood;
-    assert_eq!(verdict.lobby as usize, came);
+    let verdict = Evidence::verify(&file, None).expect("the evidence verifies");
+    let in_lobby = CROWD + MEMBERS + floods::FLOOD + session::JOINED + flood_joins;
+    assert_eq!(verdict.lobby as usize, in_lobby);
     assert!(verdict.released > 0);
-    assert_eq!(verdict.removed, 1, "one left");
-    let queue = api.queue(event).expect("is shown");
-    assert_eq!(queue.joined as usize, came + tokens::JOINED, "nobody twice");
+    assert_eq!(verdict.removed, 1, "one visitor left");
+    let queue = api.queue(event).unwrap();
+    assert_eq!(queue.joined as usize, in_lobby + tokens::JOINED);
 }
 
-/// Members have two turns of three.
-fn queue() -> ArmQueue {
+/// Configures two lanes. The club's members (class 1) get two of every three admissions.
+fn room_settings() -> ArmQueue {
     let lane = |class, weight| QueueLane {
         channel: None,
         class,
@@ -162,8 +166,8 @@ fn queue() -> ArmQueue {
     };
     ArmQueue {
         high_demand: false,
-        lobby_at: moment_in(Duration::ZERO),
-        opens_at: moment_in(crate::support::nodes::FAR_AHEAD),
+        lobby_at: time_in(Duration::ZERO),
+        opens_at: time_in(crate::support::nodes::FAR_AHEAD),
         beacon: false,
         pass_life_s: 600,
         pass_tickets: PASS_TICKETS,
@@ -175,12 +179,12 @@ fn queue() -> ArmQueue {
 }
 
 fn leader(local: &Local, api: &Api, event: u64) -> usize {
-    let until = Instant::now() + LIMIT;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
-        let leader = api.event(event).expect("is there").leader;
+        let leader = api.event(event).unwrap().leader;
         match leader.and_then(|id| local.index_of(id)) {
             Some(index) if local.is_running(index) => return index,
-            _ => assert!(Instant::now() < until, "nobody leads"),
+            _ => assert!(Instant::now() < deadline, "the event has no leader"),
         }
         std::thread::sleep(Duration::from_millis(50));
     }

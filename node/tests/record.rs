@@ -1,4 +1,5 @@
-//! Records a release from its own program, as `released/README.md` describes.
+//! Runs a released program and records its responses and data, which the compatibility tests replay against later
+//! versions. See `released/README.md`.
 
 // Without a test harness, the helpers of the tests in here are unused.
 #[allow(dead_code, unused_imports)]
@@ -23,16 +24,16 @@ use serde::Serialize;
 use serde_json::Value;
 
 use record::{crash, data};
-use released::ask::Caller;
-use released::opened::Opened;
+use released::fixture::Fixture;
+use released::http::HttpClient;
 use released::player::Player;
 use released::release::{D47903F1, Release};
-use released::step::{Answered, Step};
-use released::{command_lines, configs, folders, metrics, shape, unfinished};
+use released::step::{Outcome, Step};
+use released::{command_lines, configs, data_dirs, metrics, shape, unfinished};
 
 /// The release that is recorded.
 const RELEASE: Release = D47903F1;
-/// The calls are played several times, to see which parts of the answers vary.
+/// The calls are played several times, to find the parts of the responses that vary.
 const ROUNDS: usize = 3;
 
 /// Arguments select parts by name. The default is all of them.
@@ -61,7 +62,7 @@ fn main() {
         "the parts are {names:?}"
     );
     for (name, record) in PARTS {
-        if selected.is_empty() || selected.iter().any(|one| one == name) {
+        if selected.is_empty() || selected.iter().any(|it| it == name) {
             record();
         }
     }
@@ -76,21 +77,18 @@ fn program() -> PathBuf {
 fn record_interfaces() {
     let local = support::nodes::start_program(&program(), 1, Config::default());
     let document =
-        Caller::new(&local.nodes()[0].http_address).ask("", "GET", "/v1/openapi.json", &[]);
-    write(
-        "openapi.json",
-        String::from_utf8(document.body).expect("is text"),
-    );
+        HttpClient::new(&local.nodes()[0].http_address).call("", "GET", "/v1/openapi.json", &[]);
+    write("openapi.json", String::from_utf8(document.body).unwrap());
 
-    // The description is this build's, so its flags must be those that the released program lists.
+    // The commands are described from this build's parser, so its flags must match the released program's.
     let commands = command_lines::describe(cli::Cli::command());
     for command in &commands {
         let help = |program: &Path| {
             let mut help = Command::new(program);
             let help = help.args(&command.words).arg("--help").output();
-            let help = String::from_utf8(help.expect("it starts").stdout).expect("is text");
-            let (_, usage) = help.split_once("Usage: ").expect("is help");
-            usage.split_once(' ').expect("has words").1.to_owned()
+            let help = String::from_utf8(help.unwrap().stdout).unwrap();
+            let (_, usage) = help.split_once("Usage: ").unwrap();
+            usage.split_once(' ').unwrap().1.to_owned()
         };
         assert_eq!(help(&program()), help(Path::new(support::program::ONSALE)));
     }
@@ -105,39 +103,33 @@ fn record_calls() {
     for round in 0..ROUNDS {
         let mut player = Player::start(RELEASE, &program());
         record_answers(&mut player, "calls.jsonl", round);
-        let lines = metrics::write(&player.metrics());
+        let lines = metrics::summarise(&player.metrics());
         rounds_metrics.push(BTreeSet::from_iter(lines.lines().map(str::to_owned)));
     }
-    let always = rounds_metrics.into_iter().reduce(|one, other| {
-        for line in one.symmetric_difference(&other) {
+    let common = rounds_metrics.into_iter().reduce(|a, b| {
+        for line in a.symmetric_difference(&b) {
             eprintln!("not recorded, because it is not always there: {line}");
         }
-        &one & &other
+        &a & &b
     });
-    let lines = always.expect("there are rounds").into_iter();
-    write(
-        "metrics.txt",
-        String::from_iter(lines.map(|one| one + "\n")),
-    );
+    let lines = common.unwrap().into_iter();
+    write("metrics.txt", String::from_iter(lines.map(|it| it + "\n")));
 }
 
 fn record_links() {
     for (round, (name, ..)) in data::HISTORIES.into_iter().enumerate() {
-        let mut opened = Opened::start_program(RELEASE, name, &program());
+        let mut fixture = Fixture::start_program(RELEASE, name, &program());
         // The tests play it before and after the upgrade.
-        record_answers(&mut opened.player, "links.jsonl", round);
-        record_answers(&mut opened.player, "links.jsonl", round + 1);
+        record_answers(&mut fixture.player, "links.jsonl", round);
+        record_answers(&mut fixture.player, "links.jsonl", round + 1);
     }
 }
 
 fn record_outcomes() {
     for round in 0..ROUNDS {
         let record = |program: &Path, script| {
-            record_answers(
-                &mut unfinished::open(RELEASE, program).player,
-                script,
-                round,
-            );
+            let mut fixture = unfinished::open(RELEASE, program);
+            record_answers(&mut fixture.player, script, round);
         };
         record(&program(), "outcome.jsonl");
         for (script, delay_s) in unfinished::TIMED_SCRIPTS {
@@ -148,7 +140,7 @@ fn record_outcomes() {
     }
 }
 
-/// Plays a script and writes the shapes of the answers into it. Rounds after the first widen them.
+/// Plays a script and writes the shape of each response into it. Later rounds widen the shapes to cover what varies.
 fn record_answers(player: &mut Player, script: &str, round: usize) {
     let mut steps = RELEASE.lines(script);
     play_all(player, &mut steps, |step, mut answer| {
@@ -156,23 +148,23 @@ fn record_answers(player: &mut Player, script: &str, round: usize) {
             eprintln!("refused: {}: {}", step.name(), answer.body);
         }
         for field in &step.varies {
-            folders::forget(&mut answer.body, field);
+            data_dirs::remove_field(&mut answer.body, field);
         }
-        let mut body = shape::of(&answer.body);
-        // A shape that was set to `any` in the file stays so.
-        let counts = |before: &&Answered| round > 0 || before.body == shape::ANY;
-        if let Some(before) = step.answer.as_ref().filter(counts) {
-            let heads = [before, &answer].map(|one| (one.status, &one.kind));
+        let mut body = shape::infer(&answer.body);
+        // A shape that the file sets to `any` is preserved.
+        let applies = |before: &&Outcome| round > 0 || before.body == shape::ANY;
+        if let Some(before) = step.answer.as_ref().filter(applies) {
+            let heads = [before, &answer].map(|it| (it.status, &it.kind));
             assert_eq!(heads[0], heads[1], "{}: {}", step.name(), answer.body);
             body = shape::merge(&before.body, &body);
         }
-        step.answer = Some(Answered { body, ..answer });
+        step.answer = Some(Outcome { body, ..answer });
     });
     write_lines(script, &steps);
 }
 
 /// Passes each step's answer to `inspect`. Fails only at the end, so that one run reports every failing step.
-fn play_all(player: &mut Player, steps: &mut [Step], inspect: impl Fn(&mut Step, Answered)) {
+fn play_all(player: &mut Player, steps: &mut [Step], inspect: impl Fn(&mut Step, Outcome)) {
     let mut failed = Vec::new();
     for step in steps {
         let played = catch_unwind(AssertUnwindSafe(|| {
@@ -180,12 +172,8 @@ fn play_all(player: &mut Player, steps: &mut [Step], inspect: impl Fn(&mut Step,
                 crash::interrupt(player, step);
             } else if let Some(answer) = player.play(step) {
                 for part in step.keep.values() {
-                    assert!(
-                        answer.part(part).is_some(),
-                        "{} lacks {part}: {}",
-                        step.name(),
-                        answer.body
-                    );
+                    let (name, body) = (step.name(), &answer.body);
+                    assert!(answer.select(part).is_some(), "{name} lacks {part}: {body}");
                 }
                 inspect(step, answer);
             }
@@ -203,9 +191,9 @@ fn play_all(player: &mut Player, steps: &mut [Step], inspect: impl Fn(&mut Step,
 fn check_coverage(steps: &[Step]) {
     let mut missing = Vec::new();
     let document: Value = RELEASE.json("openapi.json");
-    let paths = document["paths"].as_object().expect("has paths");
+    let paths = document["paths"].as_object().unwrap();
     let operations = paths.iter().flat_map(|(path, methods)| {
-        let methods = methods.as_object().expect("has methods").keys();
+        let methods = methods.as_object().unwrap().keys();
         methods.map(move |method| format!("{} {path}", method.to_uppercase()))
     });
     for operation in operations {
@@ -230,10 +218,10 @@ fn check_coverage(steps: &[Step]) {
 }
 
 fn write(name: &str, content: impl AsRef<[u8]>) {
-    std::fs::write(RELEASE.path(name), content).expect("can be written");
+    std::fs::write(RELEASE.path(name), content).unwrap();
 }
 
 fn write_lines(name: &str, values: &[impl Serialize]) {
-    let line = |value| serde_json::to_string(value).expect("is JSON") + "\n";
+    let line = |value| serde_json::to_string(value).unwrap() + "\n";
     write(name, String::from_iter(values.iter().map(line)));
 }

@@ -1,19 +1,19 @@
-//! Holds this version to every release: programs written against a release keep working, and its data opens whole.
+//! Checks compatibility with every release: programs written against a release keep working, and its data opens intact.
 //! `released/README.md` describes what is recorded and how to record the next release.
 
-pub mod ask;
 pub mod browser;
 pub mod calls;
 pub mod command_lines;
 pub mod configs;
-pub mod evening;
-pub mod folders;
+pub mod data_dirs;
+pub mod fixture;
+pub mod http;
 pub mod metrics;
-pub mod opened;
 pub mod pack;
 pub mod player;
 pub mod release;
 pub mod rpc;
+pub mod scenario;
 pub mod services;
 pub mod shape;
 pub mod shop;

@@ -1,4 +1,4 @@
-//! The protobuf codec of all services: tonic's own, with buffers that begin at the size of a usual call.
+//! The Protobuf codec of all services. It is tonic's, with smaller initial buffers that fit a typical call.
 
 use std::marker::PhantomData;
 
@@ -6,9 +6,9 @@ use prost::Message;
 use tonic::codec::BufferSettings;
 use tonic_prost::{ProstDecoder, ProstEncoder};
 
-/// Every call allocates two buffers, of 8 KiB by default. They grow where a message needs it.
+/// Every call allocates two buffers, which tonic would make 8 KiB each. They grow as needed.
 const BUFFER_BYTES: usize = 256;
-/// Messages of a stream are sent on when they have this many bytes, as by default.
+/// A stream is flushed once this many bytes are buffered. This is tonic's default.
 const YIELD_BYTES: usize = 32 << 10;
 
 /// Encodes `T` and decodes `U`.

@@ -2,13 +2,13 @@
 //!
 //! One message is written by hand: [`seat_map`] keeps its largest field as bytes. `codec` sizes the services' buffers.
 //!
-//! One package per audience and promise: [`channel`] for partners (stable for years),
-//! [`cluster`] between nodes (one version apart), [`log`] for our own past (readable for ever).
+//! Each package has its own compatibility promise: [`channel`] stays stable for partners for years, [`cluster`] works
+//! between nodes one version apart, and [`log`] stays readable indefinitely.
 
 mod codec;
 pub mod seat_map;
 
-/// What channel partners call.
+/// The partner API.
 pub mod channel {
     pub mod v1 {
         #![allow(clippy::all, missing_docs)] // generated
@@ -17,7 +17,7 @@ pub mod channel {
     }
 }
 
-/// What nodes say to each other.
+/// The protocol between nodes.
 pub mod cluster {
     pub mod v1 {
         #![allow(clippy::all, missing_docs)] // generated
@@ -43,7 +43,7 @@ pub struct Method {
     pub path: &'static str,
     /// Its name in metrics.
     pub label: &'static str,
-    /// Whether its answers go on for as long as both sides like.
+    /// Whether the server streams its responses.
     pub is_stream: bool,
 }
 

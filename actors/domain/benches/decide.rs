@@ -1,7 +1,7 @@
-//! How long decisions take at 20,000 seats, over whole sell-throughs.
+//! Measures how long a sale of 20,000 seats takes to apply commands. Run it with `cargo bench -p domain`.
 //!
-//! `cargo bench -p domain`. Each figure is the mean over a sale that is sold out and reopened, so it
-//! holds fresh and nearly empty trees alike. `place` is `PlaceHold` alone, idempotency included.
+//! Each result is the mean over a sale that repeatedly sells out and reopens, so it covers both an empty and a nearly
+//! full venue. `place_hold` measures `PlaceHold` alone, including its idempotency check.
 
 #![allow(
     missing_docs,
@@ -16,13 +16,13 @@ use domain::change::Change;
 use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use domain::outcome::Outcome;
-use domain::price::{Given, Kind, Rule, Scratch, Terms, Ticket};
+use domain::price::{Kind, Rule, RuleInputs, Scratch, Terms, Ticket};
 use domain::rules::SaleRules;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 
-/// `sections` blocks of rows of 25 seats, 20,000 seats in all.
+/// Returns a venue of 20,000 seats in rows of 25, divided into `sections` equal sections.
 fn venue(sections: usize) -> Venue {
     let rows = 800 / sections;
     let seat = |row: i32, seat: i32| SeatPlan {
@@ -44,33 +44,33 @@ fn venue(sections: usize) -> Venue {
     }
 }
 
-struct Office {
+struct Driver {
     sale: Sale,
     changes: Vec<Change>,
-    asked: u64,
+    sequence: u64,
 }
 
-impl Office {
-    fn new(sections: usize) -> Office {
+impl Driver {
+    fn new(sections: usize) -> Driver {
         let rules = SaleRules {
             test_mode: true,
             ..SaleRules::default()
         };
-        let sale = Sale::new(&venue(sections), rules, 7).expect("valid");
-        let mut office = Office {
+        let sale = Sale::new(&venue(sections), rules, 7).unwrap();
+        let mut driver = Driver {
             sale,
             changes: Vec::with_capacity(1 << 16),
-            asked: 0,
+            sequence: 0,
         };
-        office.ask(Command::OpenSale);
-        office
+        driver.apply(Command::OpenSale);
+        driver
     }
 
-    fn ask(&mut self, command: Command<'_>) -> Outcome {
-        self.asked += 1;
-        // Half a microsecond apart, as under full load; the rest of the key as good as random.
-        let at_ms = 1_000_000 + self.asked / 2_000;
-        let random = self.asked.wrapping_mul(0x9E37_79B9_7F4A_7C15);
+    fn apply(&mut self, command: Command<'_>) -> Outcome {
+        self.sequence += 1;
+        // Commands arrive half a microsecond apart, as under full load. The rest of the key is pseudo-random.
+        let at_ms = 1_000_000 + self.sequence / 2_000;
+        let random = self.sequence.wrapping_mul(0x9E37_79B9_7F4A_7C15);
         let key = IdempotencyKey(u128::from(at_ms) << 80 | u128::from(random));
         let request = Request {
             partner: PartnerId(1),
@@ -84,7 +84,8 @@ impl Office {
     }
 
     fn id(&self) -> u128 {
-        u128::from(self.asked) << 64 | u128::from(self.asked.wrapping_mul(0xD6E8_FEB8_6659_FD93))
+        u128::from(self.sequence) << 64
+            | u128::from(self.sequence.wrapping_mul(0xD6E8_FEB8_6659_FD93))
     }
 
     fn place(&mut self, quantity: u16) -> Option<HoldId> {
@@ -96,7 +97,7 @@ impl Office {
             split: false,
         }];
         let hold = HoldId(self.id());
-        let ask = PlaceHold {
+        let place = PlaceHold {
             token: None,
             wishes: None,
             hold,
@@ -106,33 +107,33 @@ impl Office {
             seats: &[],
             sections: &[],
         };
-        match self.ask(Command::PlaceHold(ask)) {
+        match self.apply(Command::PlaceHold(place)) {
             Outcome::Done(_) => Some(hold),
             Outcome::Rejected(_) => None,
         }
     }
 
     fn confirm(&mut self, hold: HoldId) {
-        let payment = PaymentReference::new(b"pay_0123456789abcdef").expect("short");
-        black_box(self.ask(Command::ConfirmHold {
+        let payment = PaymentReference::new(b"pay_0123456789abcdef").unwrap();
+        black_box(self.apply(Command::ConfirmHold {
             hold,
             order: OrderId(hold.0),
             payment,
         }));
     }
 
-    /// Sells out and reopens: the time of each sale's commands without the reopening.
+    /// Places `operations` holds, reopening the sale when it sells out. Returns the time taken, without the reopening.
     fn sell_through(
         &mut self,
         operations: u64,
         mut size: impl FnMut(u64) -> u16,
         confirm: bool,
     ) -> Duration {
-        let mut spent = Duration::ZERO;
+        let mut elapsed = Duration::ZERO;
         let mut done = 0;
         let mut open: Vec<HoldId> = Vec::new();
         while done < operations {
-            let begin = Instant::now();
+            let start = Instant::now();
             let mut is_sold_out = false;
             while done < operations {
                 match self.place(size(done)) {
@@ -145,15 +146,15 @@ impl Office {
                 }
                 done += 1;
             }
-            spent += begin.elapsed();
+            elapsed += start.elapsed();
             if is_sold_out {
                 for hold in open.drain(..) {
-                    self.ask(Command::ReleaseHold { hold });
+                    self.apply(Command::ReleaseHold { hold });
                 }
-                self.ask(Command::ReopenSale);
+                self.apply(Command::ReopenSale);
             }
         }
-        spent
+        elapsed
     }
 }
 
@@ -168,16 +169,16 @@ fn decisions(c: &mut Criterion) {
             group.bench_function(
                 format!("best_{quantity}_of_20000_in_{sections}_sections"),
                 |b| {
-                    let mut office = Office::new(sections);
-                    b.iter_custom(|n| office.sell_through(n, |_| quantity, false));
+                    let mut driver = Driver::new(sections);
+                    b.iter_custom(|n| driver.sell_through(n, |_| quantity, false));
                 },
             );
         }
     }
     group.bench_function("best_1_to_8_mixed", |b| {
-        let mut office = Office::new(40);
+        let mut driver = Driver::new(40);
         b.iter_custom(|n| {
-            office.sell_through(
+            driver.sell_through(
                 n,
                 |at| 1 + (at.wrapping_mul(0x9E37_79B9) >> 8) as u16 % 8,
                 false,
@@ -195,30 +196,30 @@ fn operations(c: &mut Criterion) {
         .warm_up_time(Duration::from_millis(500));
     for quantity in [1_u16, 4] {
         group.bench_function(format!("best_{quantity}"), |b| {
-            let mut office = Office::new(1);
-            b.iter_custom(|n| office.sell_through(n, |_| quantity, true));
+            let mut driver = Driver::new(1);
+            b.iter_custom(|n| driver.sell_through(n, |_| quantity, true));
         });
     }
     group.bench_function("with_2000_abandoned_holds", |b| {
-        let mut office = Office::new(1);
+        let mut driver = Driver::new(1);
         for _ in 0..2_000 {
-            office.place(1);
+            driver.place(1);
         }
-        b.iter_custom(|n| office.sell_through(n, |_| 1, true));
+        b.iter_custom(|n| driver.sell_through(n, |_| 1, true));
     });
     group.bench_function("chosen_seat", |b| {
-        let mut office = Office::new(1);
+        let mut driver = Driver::new(1);
         let mut seat = 0_u32;
         b.iter(|| {
             if seat == 20_000 {
-                office.ask(Command::ReopenSale);
+                driver.apply(Command::ReopenSale);
                 seat = 0;
             }
             let seats = [SeatRef { section: 0, seat }];
             seat += 1;
-            let hold = HoldId(office.id());
+            let hold = HoldId(driver.id());
             let lines = [HoldLine::Seats { count: 1 }];
-            let ask = PlaceHold {
+            let place = PlaceHold {
                 token: None,
                 wishes: None,
                 hold,
@@ -228,8 +229,8 @@ fn operations(c: &mut Criterion) {
                 seats: &seats,
                 sections: &[],
             };
-            black_box(office.ask(Command::PlaceHold(ask)));
-            office.confirm(hold);
+            black_box(driver.apply(Command::PlaceHold(place)));
+            driver.confirm(hold);
         });
     });
     group.finish();
@@ -241,14 +242,14 @@ fn refusals(c: &mut Criterion) {
         .throughput(Throughput::Elements(1))
         .measurement_time(Duration::from_secs(2))
         .warm_up_time(Duration::from_millis(500));
-    let mut office = Office::new(40);
-    while let Some(hold) = office.place(8) {
-        office.confirm(hold);
+    let mut driver = Driver::new(40);
+    while let Some(hold) = driver.place(8) {
+        driver.confirm(hold);
     }
-    while let Some(hold) = office.place(1) {
-        office.confirm(hold);
+    while let Some(hold) = driver.place(1) {
+        driver.confirm(hold);
     }
-    group.bench_function("through_apply", |b| b.iter(|| black_box(office.place(2))));
+    group.bench_function("through_apply", |b| b.iter(|| black_box(driver.place(2))));
     group.bench_function("hopeless", |b| {
         let lines = [HoldLine::BestAvailable {
             quantity: 2,
@@ -257,7 +258,7 @@ fn refusals(c: &mut Criterion) {
             accessible: false,
             split: false,
         }];
-        let ask = PlaceHold {
+        let place = PlaceHold {
             token: None,
             wishes: None,
             hold: HoldId(1),
@@ -270,9 +271,9 @@ fn refusals(c: &mut Criterion) {
         let mut n = 0_u128;
         b.iter(|| {
             n += 1;
-            let now_ms = office.sale.now_ms();
+            let now_ms = driver.sale.now_ms();
             let key = IdempotencyKey(u128::from(now_ms + 1_000) << 80 | n);
-            let command = Command::PlaceHold(ask);
+            let command = Command::PlaceHold(place);
             let request = Request {
                 partner: PartnerId(1),
                 channel: ChannelId(1),
@@ -280,13 +281,13 @@ fn refusals(c: &mut Criterion) {
                 hash: 1,
                 command,
             };
-            black_box(office.sale.hopeless(&request, now_ms))
+            black_box(driver.sale.hopeless(&request, now_ms))
         });
     });
     group.finish();
 }
 
-/// Four tickets under fifty rules, of which each kind takes something off.
+/// Prices four tickets under fifty rules. Every kind of rule gives a discount.
 fn prices(c: &mut Criterion) {
     let kinds = [
         Kind::Percent { off_ppm: 10_000 },
@@ -315,14 +316,14 @@ fn prices(c: &mut Criterion) {
         best_of: None,
         gives_rest: false,
     });
-    let terms = Terms::new(1, 100, rules.collect()).expect("valid");
-    let given = Given {
+    let terms = Terms::new(1, 100, rules.collect()).unwrap();
+    let context = RuleInputs {
         now_ms: 1,
         open: u64::MAX,
         stock: &[],
         are_rest: false,
     };
-    let listed = [0, 0, 1, 1].map(|kind| Ticket {
+    let undiscounted = [0, 0, 1, 1].map(|kind| Ticket {
         kind,
         section: None,
         price: 5_000,
@@ -331,8 +332,8 @@ fn prices(c: &mut Criterion) {
     let mut scratch = Scratch::default();
     c.bench_function("price/four_tickets_fifty_rules", |b| {
         b.iter(|| {
-            let mut tickets = black_box(listed);
-            terms.price(&given, &mut tickets, &mut scratch, |_| {});
+            let mut tickets = black_box(undiscounted);
+            terms.price(&context, &mut tickets, &mut scratch, |_| {});
             tickets
         });
     });

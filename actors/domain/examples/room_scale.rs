@@ -1,11 +1,9 @@
-//! What a waiting room costs: memory of a visitor, joins, the shuffle, places told, letting in, and
-//! the proof.
+//! Measures a waiting room's memory per visitor, and the time to join, look up positions, admit and verify the order.
 //!
-//! `cargo run --release -p domain --example room_scale [visitors]` (a million without) counts what the
-//! allocator hands out, the most of it at any time included. Seconds are the processor's where the system
-//! tells them (Linux), so that what else runs on the machine hardly counts.
+//! Run it with `cargo run --release -p domain --example room_scale [visitors]`. The default is a million visitors. On
+//! Linux, times are CPU time, so other processes hardly affect them.
 
-// The rules of purity are for the sale: this prints, and counts with atomics and a clock.
+// The purity lints are meant for the library. This example prints, and uses atomics and a clock.
 #![allow(
     clippy::disallowed_macros,
     clippy::disallowed_types,
@@ -21,62 +19,62 @@ use domain::room::pace::Ceilings;
 use domain::room::shuffle::{Seed, verify};
 use domain::room::{Arrival, LaneRules, Plan, Room};
 
-struct Counting;
+struct CountingAllocator;
 
-static TAKEN: AtomicUsize = AtomicUsize::new(0);
-static MOST: AtomicUsize = AtomicUsize::new(0);
+static ALLOCATED: AtomicUsize = AtomicUsize::new(0);
+static PEAK: AtomicUsize = AtomicUsize::new(0);
 
 // SAFETY: every call goes to the system's allocator unchanged.
-unsafe impl GlobalAlloc for Counting {
+unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        let before = TAKEN.fetch_add(layout.size(), Ordering::Relaxed);
-        MOST.fetch_max(before + layout.size(), Ordering::Relaxed);
+        let before = ALLOCATED.fetch_add(layout.size(), Ordering::Relaxed);
+        PEAK.fetch_max(before + layout.size(), Ordering::Relaxed);
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn dealloc(&self, memory: *mut u8, layout: Layout) {
-        TAKEN.fetch_sub(layout.size(), Ordering::Relaxed);
+        ALLOCATED.fetch_sub(layout.size(), Ordering::Relaxed);
         unsafe { System.dealloc(memory, layout) }
     }
 }
 
 #[global_allocator]
-static ALLOCATOR: Counting = Counting;
+static ALLOCATOR: CountingAllocator = CountingAllocator;
 
 fn id(visitor: u64) -> VisitorId {
     let mixed = visitor.wrapping_mul(0x9E37_79B9_7F4A_7C15);
     VisitorId(u128::from(mixed) << 64 | u128::from(mixed.rotate_left(29)))
 }
 
-/// Seconds that this thread has run.
-fn ran_s() -> Option<f64> {
-    let told = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
-    let nanoseconds: f64 = told.split(' ').next()?.parse().ok()?;
+/// Returns the CPU time of this thread, if the system reports it.
+fn cpu_seconds() -> Option<f64> {
+    let stats = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
+    let nanoseconds: f64 = stats.split(' ').next()?.parse().ok()?;
     Some(nanoseconds / 1e9)
 }
 
-fn timed(act: impl FnOnce()) -> f64 {
-    let (start, ran) = (Instant::now(), ran_s());
-    act();
-    match (ran, ran_s()) {
+fn timed(action: impl FnOnce()) -> f64 {
+    let (start, cpu_start) = (Instant::now(), cpu_seconds());
+    action();
+    match (cpu_start, cpu_seconds()) {
         (Some(before), Some(after)) => after - before,
         _ => start.elapsed().as_secs_f64(),
     }
 }
 
-/// Does something to each visitor and says how many a second.
-fn pass(what: &str, visitors: u64, mut each: impl FnMut(u64)) {
-    let seconds = timed(|| (0..visitors).for_each(&mut each));
+/// Runs `action` for each visitor and prints the rate.
+fn measure(label: &str, visitors: u64, mut action: impl FnMut(u64)) {
+    let seconds = timed(|| (0..visitors).for_each(&mut action));
     let rate = visitors as f64 / seconds / 1e6;
-    println!("{what}: {seconds:.3} s, {rate:.2} million/s");
+    println!("{label}: {seconds:.3} s, {rate:.2} million/s");
 }
 
 fn main() {
     let visitors: u64 = match std::env::args().nth(1) {
-        Some(text) => text.parse().expect("how many visitors?"),
+        Some(text) => text.parse().expect("the argument is a number of visitors"),
         None => 1_000_000,
     };
-    let everybodys = LaneRules {
+    let public_lane = LaneRules {
         channel: None,
         class: None,
         weight: 1,
@@ -89,11 +87,11 @@ fn main() {
         pass_life_ms: 600_000,
         pass_tickets: 4,
         ceilings: Ceilings::default(),
-        lanes: vec![everybodys],
+        lanes: vec![public_lane],
     };
-    let before = TAKEN.load(Ordering::Relaxed);
+    let before = ALLOCATED.load(Ordering::Relaxed);
     let mut room = Room::new(1, plan).expect("a valid plan");
-    pass("joins", visitors, |visitor| {
+    measure("joins", visitors, |visitor| {
         let arrival = Arrival {
             visitor: id(visitor),
             partner: PartnerId(1),
@@ -101,26 +99,26 @@ fn main() {
             class: 0,
             party: 1,
         };
-        room.join(&arrival, visitor / 1_000).expect("room for all");
+        room.join(&arrival, visitor / 1_000).unwrap();
     });
     let megabytes = |bytes: usize| bytes as f64 / 1e6;
-    let taken = TAKEN.load(Ordering::Relaxed) - before;
-    let most = MOST.load(Ordering::Relaxed) - before;
+    let used = ALLOCATED.load(Ordering::Relaxed) - before;
+    let peak = PEAK.load(Ordering::Relaxed) - before;
     println!(
         "memory: {:.1} MB, {:.1} MB at most while it grew, {:.1} bytes a visitor",
-        megabytes(taken),
-        megabytes(most),
-        taken as f64 / visitors as f64,
+        megabytes(used),
+        megabytes(peak),
+        used as f64 / visitors as f64,
     );
     println!("opening: {:.6} s", timed(|| room.pass_time(1_000_000)));
     let mut sum = 0_u64;
-    pass("places told (the shuffle)", visitors, |visitor| {
-        let status = room.status(id(visitor), PartnerId(1)).expect("has come");
+    measure("places told (the shuffle)", visitors, |visitor| {
+        let status = room.status(id(visitor), PartnerId(1)).unwrap();
         sum = sum.wrapping_add(u64::from(status.number));
     });
     assert_eq!(sum, visitors * (visitors - 1) / 2);
     let mut released = 0;
-    pass("letting in", visitors, |visitor| {
+    measure("letting in", visitors, |visitor| {
         room.release(visitor + 1, u32::MAX, 1_000_000 + visitor / 1_000, |_| {
             released += 1
         });

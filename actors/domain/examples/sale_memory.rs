@@ -1,8 +1,8 @@
-//! How much memory sales take: idle ones of 500 seats, and one of 100,000 seats on sale.
+//! Measures the heap memory of an idle sale of 500 seats, and of a sale of 100,000 seats before and after it sells out.
 //!
-//! `cargo run --release -p domain --example sale_memory` counts what the allocator hands out.
+//! Run it with `cargo run --release -p domain --example sale_memory`.
 
-// The rules of purity are for the sale: this prints and counts with atomics.
+// The purity lints are meant for the library. This example prints and uses atomics.
 #![allow(clippy::disallowed_macros, clippy::disallowed_types)]
 
 use std::alloc::{GlobalAlloc, Layout, System};
@@ -15,25 +15,25 @@ use domain::outcome::Outcome;
 use domain::rules::SaleRules;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
-struct Counting;
+struct CountingAllocator;
 
-static TAKEN: AtomicUsize = AtomicUsize::new(0);
+static ALLOCATED: AtomicUsize = AtomicUsize::new(0);
 
 // SAFETY: every call goes to the system's allocator unchanged.
-unsafe impl GlobalAlloc for Counting {
+unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        TAKEN.fetch_add(layout.size(), Ordering::Relaxed);
+        ALLOCATED.fetch_add(layout.size(), Ordering::Relaxed);
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn dealloc(&self, memory: *mut u8, layout: Layout) {
-        TAKEN.fetch_sub(layout.size(), Ordering::Relaxed);
+        ALLOCATED.fetch_sub(layout.size(), Ordering::Relaxed);
         unsafe { System.dealloc(memory, layout) }
     }
 }
 
 #[global_allocator]
-static ALLOCATOR: Counting = Counting;
+static ALLOCATOR: CountingAllocator = CountingAllocator;
 
 fn venue(rows: i32) -> Venue {
     let seat = |x: i32, y: i32| SeatPlan {
@@ -55,7 +55,7 @@ fn venue(rows: i32) -> Venue {
     }
 }
 
-fn ask(sale: &mut Sale, n: u64, command: Command<'_>) -> Outcome {
+fn apply(sale: &mut Sale, n: u64, command: Command<'_>) -> Outcome {
     let key = IdempotencyKey(u128::from(1_000_000 + n / 1_000) << 80 | u128::from(n + 1));
     let request = Request {
         partner: PartnerId(1),
@@ -68,25 +68,25 @@ fn ask(sale: &mut Sale, n: u64, command: Command<'_>) -> Outcome {
 }
 
 fn main() {
-    let before = TAKEN.load(Ordering::Relaxed);
+    let before = ALLOCATED.load(Ordering::Relaxed);
     let small = venue(20);
-    let own = TAKEN.load(Ordering::Relaxed) - before;
+    let venue_bytes = ALLOCATED.load(Ordering::Relaxed) - before;
     let sales: Vec<Sale> = (0..100)
         .filter_map(|seed| Sale::new(&small, SaleRules::default(), seed).ok())
         .collect();
-    let taken = TAKEN.load(Ordering::Relaxed) - before - own;
-    println!("idle sale of 500 seats: {} bytes", taken / sales.len());
+    let used = ALLOCATED.load(Ordering::Relaxed) - before - venue_bytes;
+    println!("idle sale of 500 seats: {} bytes", used / sales.len());
     drop(sales);
 
-    let before = TAKEN.load(Ordering::Relaxed);
+    let before = ALLOCATED.load(Ordering::Relaxed);
     let Ok(mut sale) = Sale::new(&venue(4_000), SaleRules::default(), 1) else {
         return;
     };
     println!(
         "new sale of 100,000 seats: {} KB",
-        (TAKEN.load(Ordering::Relaxed) - before) / 1_000
+        (ALLOCATED.load(Ordering::Relaxed) - before) / 1_000
     );
-    ask(&mut sale, 0, Command::OpenSale);
+    apply(&mut sale, 0, Command::OpenSale);
     let mut n = 1_u64;
     loop {
         let quantity = 1 + (n % 4) as u16;
@@ -109,26 +109,20 @@ fn main() {
             seats: &[],
             sections: &[],
         };
-        if let Outcome::Rejected(_) = ask(&mut sale, n, Command::PlaceHold(place)) {
+        if let Outcome::Rejected(_) = apply(&mut sale, n, Command::PlaceHold(place)) {
             break;
         }
-        let Some(payment) = PaymentReference::new(b"pay") else {
-            return;
+        let confirm = Command::ConfirmHold {
+            hold,
+            order: OrderId(hold.0),
+            payment: PaymentReference::new(b"pay").unwrap(),
         };
-        ask(
-            &mut sale,
-            n + 1,
-            Command::ConfirmHold {
-                hold,
-                order: OrderId(hold.0),
-                payment,
-            },
-        );
+        apply(&mut sale, n + 1, confirm);
         n += 2;
     }
     println!(
         "the same sold out: {} KB, {:?}",
-        (TAKEN.load(Ordering::Relaxed) - before) / 1_000,
+        (ALLOCATED.load(Ordering::Relaxed) - before) / 1_000,
         sale.counts()
     );
 }

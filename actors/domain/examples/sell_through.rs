@@ -1,12 +1,11 @@
-//! Sells a 20,000-seat bowl out to parties of 1 to 8, three ways, and reports how they sit.
+//! Sells out a 20,000-seat arena to parties of 1 to 8, and compares best-available seating with two baselines.
 //!
 //! `cargo run --release -p domain --example sell_through [SEEDS]`
 //!
-//! Each party asks once for seats side by side; if there are none it is split (best available) or
-//! served seat by seat (the baselines), unless too few seats are left, when it goes away. The
-//! baselines: *first fit* takes the first adjacent free seats by number; *greedy nearest* the
-//! adjacent seats closest to the focal point, whatever they leave behind. An orphan is a free seat
-//! with no free neighbour; they are counted when 95 % is sold, because at the end none can be left.
+//! Each party asks once for adjacent seats. If there are none, it is split into pieces. If too few seats remain, it
+//! leaves. The *first fit* baseline takes the lowest-numbered adjacent seats. *Greedy nearest* takes those closest to
+//! the focal point, whatever gaps that leaves. An *orphan* is an available seat with no available neighbour. Orphans
+//! are counted when 95% of the seats are sold, because none remain at the end.
 
 #![allow(
     clippy::disallowed_macros,
@@ -56,9 +55,9 @@ fn bowl() -> Venue {
     Venue { sections }
 }
 
-struct Draw(u64);
+struct Rng(u64);
 
-impl Draw {
+impl Rng {
     fn below(&mut self, end: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mut z = self.0;
@@ -67,8 +66,8 @@ impl Draw {
         (z ^ (z >> 31)) % end
     }
 
-    /// Parties as box offices see them: mostly two, many fours.
-    fn party(&mut self) -> u16 {
+    /// Draws a party size from a typical distribution: mostly two, and often four.
+    fn party_size(&mut self) -> u16 {
         match self.below(100) {
             0..12 => 1,
             12..55 => 2,
@@ -85,19 +84,22 @@ impl Draw {
 #[derive(Default)]
 struct Report {
     parties: u32,
+    /// Parties of more than one.
     groups: u32,
     split: u32,
+    /// Split parties in which someone sits alone.
     alone: u32,
     refused: u32,
     sold: u32,
     orphans_at_95: u32,
     free_runs_at_95: u32,
-    /// Over the first half of the house: at the end every seat is sold, whoever chose.
-    distance_of_half: u64,
-    half: u32,
+    /// The total distance from the focal point of the first half of the seats sold. Over all seats, it would be the
+    /// same for every strategy.
+    first_half_distance: u64,
+    first_half_seats: u32,
     ns_per_party: u128,
-    /// Distance from the largest piece of each split group to its others, added up, in tenths of the plan's unit.
-    apart: u64,
+    /// The total `spread` of all split parties.
+    spread: u64,
 }
 
 impl Report {
@@ -111,22 +113,22 @@ impl Report {
             self.refused,
             share(self.split, self.groups),
             self.alone,
-            self.apart / u64::from(self.split.max(1)),
+            self.spread / u64::from(self.split.max(1)),
             self.orphans_at_95,
             self.free_runs_at_95,
-            self.distance_of_half / u64::from(self.half.max(1)),
+            self.first_half_distance / u64::from(self.first_half_seats.max(1)),
             self.ns_per_party,
         );
     }
 
-    fn far(&mut self, total: u32, distance: u64, seats: u32) {
+    fn add_distance(&mut self, total: u32, distance: u64, seats: u32) {
         if self.sold * 2 < total {
-            self.distance_of_half += distance;
-            self.half += seats;
+            self.first_half_distance += distance;
+            self.first_half_seats += seats;
         }
     }
 
-    fn count(&mut self, party: u16, pieces: &[u16]) {
+    fn add_party(&mut self, party: u16, pieces: &[u16]) {
         self.parties += 1;
         self.groups += u32::from(party > 1);
         self.split += u32::from(pieces.len() > 1);
@@ -135,15 +137,16 @@ impl Report {
     }
 }
 
-/// Taken seats by number over the venue, stretches, distances: what the baselines see.
-struct Plain {
+/// A flat view of the venue, with seats numbered across all sections.
+struct SeatMap {
     taken: Vec<bool>,
+    /// The start and end of each range of adjacent seats between aisles.
     stretches: Vec<(usize, usize)>,
     distance: Vec<u64>,
 }
 
-impl Plain {
-    fn new(venue: &Venue) -> Plain {
+impl SeatMap {
+    fn new(venue: &Venue) -> SeatMap {
         let (mut stretches, mut distance) = (Vec::new(), Vec::new());
         for section in &venue.sections {
             let SectionPlan::Seated {
@@ -157,10 +160,8 @@ impl Plain {
             for row in rows {
                 let mut first = distance.len();
                 for (at, seat) in row.seats.iter().enumerate() {
-                    let (dx, dy) = (
-                        u64::from(seat.x.abs_diff(*focal_x)),
-                        u64::from(seat.y.abs_diff(*focal_y)),
-                    );
+                    let dx = u64::from(seat.x.abs_diff(*focal_x));
+                    let dy = u64::from(seat.y.abs_diff(*focal_y));
                     distance.push((dx * dx + dy * dy).isqrt());
                     if seat.aisle_after || at + 1 == row.seats.len() {
                         stretches.push((first, distance.len()));
@@ -169,38 +170,34 @@ impl Plain {
                 }
             }
         }
-        Plain {
+        SeatMap {
             taken: vec![false; distance.len()],
             stretches,
             distance,
         }
     }
 
-    fn runs(&self) -> Vec<usize> {
-        let mut runs = Vec::new();
-        for (first, end) in &self.stretches {
-            let mut run = 0;
-            for at in *first..*end {
-                if self.taken[at] {
-                    runs.push(run);
-                    run = 0;
-                } else {
-                    run += 1;
-                }
-            }
-            runs.push(run);
+    /// Returns the length of each run of adjacent available seats.
+    fn free_runs(&self) -> Vec<usize> {
+        self.stretches
+            .iter()
+            .flat_map(|(first, end)| self.taken[*first..*end].split(|taken| *taken))
+            .map(|run| run.len())
+            .filter(|length| *length > 0)
+            .collect()
+    }
+
+    /// Records the gaps between sold seats when 95% of the venue is first sold.
+    fn record_gaps(&self, report: &mut Report) {
+        if report.free_runs_at_95 == 0 && report.sold * 20 >= self.taken.len() as u32 * 19 {
+            let runs = self.free_runs();
+            report.orphans_at_95 = runs.iter().filter(|run| **run == 1).count() as u32;
+            report.free_runs_at_95 = runs.len() as u32;
         }
-        runs.retain(|run| *run > 0);
-        runs
     }
 
-    fn fill_in(&self, report: &mut Report) {
-        let runs = self.runs();
-        report.orphans_at_95 = runs.iter().filter(|run| **run == 1).count() as u32;
-        report.free_runs_at_95 = runs.len() as u32;
-    }
-
-    /// The first (first fit) or nearest window of `n`.
+    /// Returns the start of `n` adjacent available seats: the nearest to the focal point if `nearest`, or else the
+    /// first.
     fn window(&self, n: usize, nearest: bool) -> Option<usize> {
         let mut best: Option<(u64, usize)> = None;
         for (first, end) in &self.stretches {
@@ -222,13 +219,13 @@ impl Plain {
 }
 
 fn baseline(venue: &Venue, seed: u64, nearest: bool) -> Report {
-    let mut plain = Plain::new(venue);
-    let mut draw = Draw(seed);
+    let mut map = SeatMap::new(venue);
+    let mut rng = Rng(seed);
     let mut report = Report::default();
-    let total = plain.taken.len() as u32;
-    let begin = Instant::now();
+    let total = map.taken.len() as u32;
+    let started = Instant::now();
     while report.sold < total {
-        let party = draw.party();
+        let party = rng.party_size();
         if u32::from(party) > total - report.sold {
             report.refused += 1;
             if report.refused > 200 {
@@ -236,40 +233,33 @@ fn baseline(venue: &Venue, seed: u64, nearest: bool) -> Report {
             }
             continue;
         }
-        // Together, else in the largest pieces that fit.
+        // Seat the party together if possible, and otherwise in the largest pieces that fit.
         let mut pieces = Vec::new();
         let mut left = usize::from(party);
         let mut size = left;
         while left > 0 {
             size = size.min(left);
-            match plain.window(size, nearest) {
+            match map.window(size, nearest) {
                 Some(start) => {
-                    plain.taken[start..start + size].fill(true);
-                    report.far(
-                        total,
-                        plain.distance[start..start + size].iter().sum(),
-                        size as u32,
-                    );
+                    map.taken[start..start + size].fill(true);
+                    let distance = map.distance[start..start + size].iter().sum();
+                    report.add_distance(total, distance, size as u32);
                     pieces.push(size as u16);
                     left -= size;
                 }
                 None => size -= 1,
             }
         }
-        report.count(party, &pieces);
-        if report.orphans_at_95 == 0
-            && report.free_runs_at_95 == 0
-            && report.sold * 20 >= total * 19
-        {
-            plain.fill_in(&mut report);
-        }
+        report.add_party(party, &pieces);
+        map.record_gaps(&mut report);
     }
-    report.ns_per_party = begin.elapsed().as_nanos() / u128::from(report.parties.max(1));
+    report.ns_per_party = started.elapsed().as_nanos() / u128::from(report.parties.max(1));
     report
 }
 
-/// From the middle of the largest piece to those of the others, added up; in one section.
-fn apart(venue: &Venue, runs: &[SeatRun]) -> u64 {
+/// Sums the distances from the centre of a party's largest piece to the centres of its other pieces. All pieces must be
+/// in one section.
+fn spread(venue: &Venue, runs: &[SeatRun]) -> u64 {
     let mut pieces: Vec<Vec<(i64, i64)>> = Vec::new();
     for run in runs {
         let SectionPlan::Seated { rows, .. } = &venue.sections[usize::from(run.section)] else {
@@ -281,48 +271,48 @@ fn apart(venue: &Venue, runs: &[SeatRun]) -> u64 {
                 move |(at, seat): (usize, &SeatPlan)| (*seat, seat.aisle_after || at == last);
             row.seats.iter().enumerate().map(ends)
         });
-        let mut goes_on = false;
+        let mut continues = false;
         for (seat, ends) in seats.skip(run.first as usize).take(run.count.into()) {
             let place = (i64::from(seat.x), i64::from(seat.y));
             match pieces.last_mut() {
-                Some(piece) if goes_on => piece.push(place),
+                Some(piece) if continues => piece.push(place),
                 _ => pieces.push(vec![place]),
             }
-            goes_on = !ends;
+            continues = !ends;
         }
     }
     pieces.sort_by_key(|piece| std::cmp::Reverse(piece.len()));
-    let middles = pieces.iter().map(|piece| {
+    let centres = pieces.iter().map(|piece| {
         let count = piece.len() as i64;
         let sum = piece
             .iter()
             .fold((0, 0), |sum, (x, y)| (sum.0 + x, sum.1 + y));
         (sum.0 / count, sum.1 / count)
     });
-    let middles: Vec<(i64, i64)> = middles.collect();
-    let from = |(x, y): &(i64, i64)| {
-        let (dx, dy) = (x - middles[0].0, y - middles[0].1);
+    let centres: Vec<(i64, i64)> = centres.collect();
+    let distance = |(x, y): &(i64, i64)| {
+        let (dx, dy) = (x - centres[0].0, y - centres[0].1);
         (dx * dx + dy * dy).unsigned_abs().isqrt()
     };
-    middles.iter().map(from).sum()
+    centres.iter().map(distance).sum()
 }
 
-/// Asks a sale, each time under a new key.
+/// Applies commands to a sale, each with a new idempotency key.
 #[derive(Default)]
-struct Clerk {
-    asked: u128,
+struct Client {
+    sequence: u128,
     changes: Vec<Change>,
 }
 
-impl Clerk {
-    fn ask(&mut self, sale: &mut Sale, command: Command<'_>) -> Outcome {
-        self.asked += 1;
+impl Client {
+    fn apply(&mut self, sale: &mut Sale, command: Command<'_>) -> Outcome {
+        self.sequence += 1;
         self.changes.clear();
         let request = Request {
             partner: PartnerId(1),
             channel: ChannelId(1),
-            key: IdempotencyKey(1_000 << 80 | self.asked),
-            hash: self.asked as u64,
+            key: IdempotencyKey(1_000 << 80 | self.sequence),
+            hash: self.sequence as u64,
             command,
         };
         sale.apply(1_000, &request, &mut self.changes)
@@ -332,29 +322,28 @@ impl Clerk {
         let place = PlaceHold {
             token: None,
             wishes: None,
-            hold: HoldId(self.asked + 1),
+            hold: HoldId(self.sequence + 1),
             buyer: BuyerId(1),
             ttl_ms: 0,
             lines: &[line],
             seats,
             sections: &[],
         };
-        self.ask(sale, Command::PlaceHold(place))
+        self.apply(sale, Command::PlaceHold(place))
     }
 }
 
-/// A house where people have chosen six seats of ten by themselves, here and there: how far apart parties of eight
-/// then sit, a thousand of them one after the other.
+/// Holds 60% of the seats at random, then prints how far apart the next 500 parties of eight sit.
 fn scattered(venue: &Venue, seed: u64, level: u32) {
     let mut sale = Sale::new(venue, SaleRules::default(), seed).expect("the bowl is valid");
     sale.raise_level(level);
-    let (mut clerk, mut draw) = (Clerk::default(), Draw(seed));
-    clerk.ask(&mut sale, Command::OpenSale);
+    let (mut client, mut rng) = (Client::default(), Rng(seed));
+    client.apply(&mut sale, Command::OpenSale);
     for section in 0..SECTIONS as u16 {
         for seat in 0..(ROWS * SEATS) as u32 {
-            if draw.below(10) < 6 {
+            if rng.below(10) < 6 {
                 let line = HoldLine::Seats { count: 1 };
-                clerk.hold(&mut sale, line, &[SeatRef { section, seat }]);
+                client.hold(&mut sale, line, &[SeatRef { section, seat }]);
             }
         }
     }
@@ -365,14 +354,14 @@ fn scattered(venue: &Venue, seed: u64, level: u32) {
         accessible: false,
         split: true,
     };
-    let (mut far, mut parties, mut pieces) = (0, 0, 0);
+    let (mut total_spread, mut parties, mut pieces) = (0, 0, 0);
     let mut times = Vec::new();
     for _ in 0..500 {
-        let begin = Instant::now();
-        let outcome = clerk.hold(&mut sale, line, &[]);
-        times.push(begin.elapsed().as_micros());
+        let started = Instant::now();
+        let outcome = client.hold(&mut sale, line, &[]);
+        times.push(started.elapsed().as_micros());
         if let Outcome::Done(done) = outcome {
-            far += apart(venue, done.seats.as_slice());
+            total_spread += spread(venue, done.seats.as_slice());
             parties += 1;
             pieces += done.seats.as_slice().len();
         }
@@ -380,25 +369,25 @@ fn scattered(venue: &Venue, seed: u64, level: u32) {
     times.sort_unstable();
     println!(
         "scattered, level {level}: {parties} parties of 8 in {pieces} pieces, {} apart, {} us in the median, {} us at most",
-        far / parties.max(1),
+        total_spread / parties.max(1),
         times[times.len() / 2],
         times[times.len() - 1],
     );
 }
 
-fn ours(venue: &Venue, seed: u64, level: u32) -> Report {
+fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
     let mut sale = Sale::new(venue, SaleRules::default(), seed).expect("the bowl is valid");
     sale.raise_level(level);
-    let mut plain = Plain::new(venue);
-    let mut draw = Draw(seed);
+    let mut map = SeatMap::new(venue);
+    let mut rng = Rng(seed);
     let mut report = Report::default();
-    let total = plain.taken.len() as u32;
-    let mut clerk = Clerk::default();
-    let mut ask = |sale: &mut Sale, command: Command<'_>| clerk.ask(sale, command);
-    ask(&mut sale, Command::OpenSale);
-    let mut spent = 0_u128;
+    let total = map.taken.len() as u32;
+    let mut client = Client::default();
+    let mut apply = |sale: &mut Sale, command: Command<'_>| client.apply(sale, command);
+    apply(&mut sale, Command::OpenSale);
+    let mut elapsed_ns = 0_u128;
     while report.sold < total {
-        let party = draw.party();
+        let party = rng.party_size();
         let hold = HoldId(u128::from(report.parties) + 1);
         let lines = [HoldLine::BestAvailable {
             quantity: party,
@@ -417,8 +406,8 @@ fn ours(venue: &Venue, seed: u64, level: u32) -> Report {
             seats: &[],
             sections: &[],
         };
-        let begin = Instant::now();
-        let outcome = ask(&mut sale, Command::PlaceHold(place));
+        let started = Instant::now();
+        let outcome = apply(&mut sale, Command::PlaceHold(place));
         let Outcome::Done(done) = outcome else {
             report.refused += 1;
             if report.refused > 200 {
@@ -426,8 +415,8 @@ fn ours(venue: &Venue, seed: u64, level: u32) -> Report {
             }
             continue;
         };
-        let payment = PaymentReference::new(b"paid").expect("short");
-        ask(
+        let payment = PaymentReference::new(b"paid").unwrap();
+        apply(
             &mut sale,
             Command::ConfirmHold {
                 hold,
@@ -435,30 +424,25 @@ fn ours(venue: &Venue, seed: u64, level: u32) -> Report {
                 payment,
             },
         );
-        spent += begin.elapsed().as_nanos();
-        report.apart += apart(venue, done.seats.as_slice());
+        elapsed_ns += started.elapsed().as_nanos();
+        report.spread += spread(venue, done.seats.as_slice());
         let mut pieces = Vec::new();
         for run in done.seats.as_slice() {
             let first = usize::from(run.section) * ROWS * SEATS + run.first as usize;
             for at in first..first + usize::from(run.count) {
-                plain.taken[at] = true;
-                report.far(total, plain.distance[at], 1);
-                let joins = at > first && !plain.stretches.iter().any(|(start, _)| *start == at);
+                map.taken[at] = true;
+                report.add_distance(total, map.distance[at], 1);
+                let joins = at > first && !map.stretches.iter().any(|(start, _)| *start == at);
                 match pieces.last_mut() {
                     Some(piece) if joins => *piece += 1,
                     _ => pieces.push(1),
                 }
             }
         }
-        report.count(party, &pieces);
-        if report.orphans_at_95 == 0
-            && report.free_runs_at_95 == 0
-            && report.sold * 20 >= total * 19
-        {
-            plain.fill_in(&mut report);
-        }
+        report.add_party(party, &pieces);
+        map.record_gaps(&mut report);
     }
-    report.ns_per_party = spent / u128::from(report.parties.max(1));
+    report.ns_per_party = elapsed_ns / u128::from(report.parties.max(1));
     let sold: u32 = (0..SECTIONS as u16)
         .map(|section| match sale.planes(section) {
             Some(SectionPlanes::Seated { sold, .. }) => {
@@ -479,8 +463,8 @@ fn main() {
     let venue = bowl();
     for seed in 1..=seeds {
         println!("seed {seed}, {} seats", SECTIONS * ROWS * SEATS);
-        ours(&venue, seed, 1).print("level 1");
-        ours(&venue, seed, 2).print("best available");
+        best_available(&venue, seed, 1).print("level 1");
+        best_available(&venue, seed, 2).print("best available");
         scattered(&venue, seed, 1);
         scattered(&venue, seed, 2);
         baseline(&venue, seed, false).print("first fit");

@@ -1,6 +1,7 @@
 //! After-sale state: everything that follows a purchase. The commands in `command/service.rs` change it.
 //!
-//! No single row is ever removed from its tables, so their order is the same on every replica and after a restore.
+//! Rows are never removed individually from its tables, so their order is the same on every replica and after a
+//! restore. An *envelope* is an encrypted record of personal data in the sale's vault.
 
 mod case;
 mod debts;
@@ -35,10 +36,10 @@ use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
+use crate::chunked_vec::ChunkedVec;
 use crate::id_table::IdTable;
 use crate::ids::OrderId;
-use crate::ledger::{KnownShares, Ledger};
-use crate::pieces::Pieces;
+use crate::ledger::{CachedShares, Ledger};
 use crate::policy::Policy;
 use crate::recent::Recent;
 use crate::schedule::{Schedule, Timetable};
@@ -50,9 +51,9 @@ pub const TEXT_MAX: usize = 400;
 
 #[derive(Clone, Debug)]
 pub(crate) struct AfterSale {
-    pub(crate) desk: AfterSaleHeader,
+    pub(crate) header: AfterSaleHeader,
     pub(crate) ledger: Ledger,
-    pub(crate) known_shares: Recent<KnownShares>,
+    pub(crate) share_cache: Recent<CachedShares>,
     pub(crate) cases: IdTable<Case>,
     pub(crate) ticket_records: ticket_records::TicketRecords,
     /// The amount left on each voucher.
@@ -72,37 +73,37 @@ pub(crate) struct AfterSale {
     pub(crate) transfers: IdTable<u128>,
     /// The envelope of each reminder, by the number of its first one.
     pub(crate) reminders: IdTable<u32>,
-    /// Unfinished payments by buyer.
-    pub(crate) watched: IdTable<u32>,
-    pub(crate) unusual: Pieces<Unusual>,
-    pub(crate) outbox: Pieces<OutboxEntry>,
+    /// The number of unfinished payments of each buyer.
+    pub(crate) payment_tries: IdTable<u32>,
+    pub(crate) unusual: ChunkedVec<Unusual>,
+    pub(crate) outbox: ChunkedVec<OutboxEntry>,
     /// The groups of buyers, by partner and name.
     pub(crate) groups: IdTable<Group>,
-    /// Every order that had to find a group, after its deadline. The deadlines never go back.
-    pub(crate) gatherings: Pieces<(u64, OrderId)>,
+    /// The deadline and ID of every order that had to find a group, sorted by deadline.
+    pub(crate) gatherings: ChunkedVec<(u64, OrderId)>,
     /// Derived from the newest policy.
     pub(crate) timetable: Timetable,
-    /// The rules of an event without a policy.
-    plain: Arc<Policy>,
+    /// Applies until a policy is set.
+    default_policy: Arc<Policy>,
 }
 
-/// The part of the office that stays small.
+/// The part of the after-sale state that stays small.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleHeader {
-    /// Each policy with the number of the first order that has it.
+    /// Each policy, with the number of the first order to which it applies.
     pub policies: Vec<(u32, Arc<Policy>)>,
     pub fate: EventStatus,
-    /// The number of orders that have been told of the fate, or refunded for it.
+    /// The number of orders that have been notified of, or refunded for, a postponement or cancellation.
     pub swept: u32,
     pub reminded: u32,
-    /// The number of unusual orders that a person has looked at.
+    /// The number of unusual orders that staff have reviewed.
     pub reviewed: u32,
     pub positions: Vec<Position>,
     pub leases: Vec<OrderId>,
     /// The ends of the settlement periods that are closed, Unix milliseconds.
     pub closed_ms: Vec<u64>,
     pub tally: Tally,
-    /// The number of gatherings whose deadline has been dealt with.
+    /// The number of group-buying deadlines that have been processed.
     pub gathered: u32,
     /// `None` until the first `SetSchedule`.
     pub schedule: Option<Schedule>,
@@ -120,7 +121,7 @@ pub struct AfterSaleHeader {
 pub enum EventStatus {
     #[default]
     AsPlanned,
-    /// The first `orders`, and those chosen before `at_ms`, may come back in full until `answer_until_ms`.
+    /// The first `orders` orders, and those chosen before `at_ms`, are fully refundable until `answer_until_ms`.
     Postponed {
         starts_at_ms: u64,
         answer_until_ms: u64,
@@ -144,7 +145,7 @@ stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases 
 stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
 stored!(Tally: entered returned exchanged resold);
 
-/// Returns the key under which a table keeps a text.
+/// Hashes a text into a table key.
 pub fn key_of(text: impl AsRef<[u8]>) -> u128 {
     let hash: [u8; 32] = Sha256::digest(text).into();
     u128::from_le_bytes(hash.first_chunk().copied().unwrap_or_default())
@@ -179,38 +180,38 @@ impl AfterSale {
 
     /// Returns the policy under which an order was placed.
     pub(crate) fn policy_at(&self, order: u32) -> &Arc<Policy> {
-        let policies = &self.desk.policies;
-        let found = policies.iter().rfind(|(from, _)| *from <= order);
-        found.map_or(&self.plain, |(_, policy)| policy)
+        let found = self.header.policies.iter().rfind(|it| it.0 <= order);
+        found.map_or(&self.default_policy, |(_, policy)| policy)
     }
 
-    /// Adds news, if the event has anybody to tell.
-    pub(crate) fn tell(&mut self, level: u32, at_ms: u64, subject: u32, what: OutboxTopic) {
+    /// Appends an entry to the outbox, if the event has a destination that may want it.
+    pub(crate) fn notify(&mut self, level: u32, at_ms: u64, subject: u32, topic: OutboxTopic) {
         let is_for_systems = matches!(
-            what,
+            topic,
             OutboxTopic::Placed | OutboxTopic::PaymentChanged | OutboxTopic::Posting
         );
-        if self.desk.has_chosen_destinations() || !is_for_systems && self.desk.uses_default_email()
+        if self.header.has_chosen_destinations()
+            || !is_for_systems && self.header.uses_default_email()
         {
-            if what.is_level_2_invoicing() {
+            if topic.is_level_2_invoicing() {
                 self.level_2_invoicing
                     .insert((subject, self.outbox.len() as u32));
             }
-            let entry = OutboxEntry::new(level, at_ms, subject, what);
+            let entry = OutboxEntry::new(level, at_ms, subject, topic);
             self.outbox.push(entry);
         }
     }
 
-    /// Counts one more under a key and returns the count; 0 if the table is full.
-    pub(crate) fn count_watched(&mut self, key: u128) -> u32 {
-        if self.watched.len() < ROWS_MAX || self.watched.contains(key) {
-            self.watched
-                .change(key, |count| *count = count.saturating_add(1));
+    /// Increments a buyer's unfinished payments and returns the count, or 0 if the table is full.
+    pub(crate) fn count_payment_try(&mut self, key: u128) -> u32 {
+        if self.payment_tries.len() < ROWS_MAX || self.payment_tries.contains(key) {
+            self.payment_tries
+                .update(key, |count| *count = count.saturating_add(1));
         }
-        self.watched.get(key).copied().unwrap_or(0)
+        self.payment_tries.get(key).copied().unwrap_or(0)
     }
 
-    pub(crate) fn flag(&mut self, order: OrderId, at_ms: u64, why: Anomaly) {
+    pub(crate) fn flag_unusual(&mut self, order: OrderId, at_ms: u64, why: Anomaly) {
         let is_listed = self
             .unusual
             .last()

@@ -5,32 +5,32 @@
 
 use std::sync::Arc;
 
+use crate::chunked_vec::ChunkedVec;
 use crate::ledger::{Ledger, Posting};
-use crate::pieces::Pieces;
 use crate::stored::Stored;
 
-/// The kind of the record that ends a deleted sale's trail. No command has this number.
+/// The kind of the last record of a deleted sale. No command has this number.
 pub const DELETION: u8 = u8::MAX;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Log time. It never goes back.
+    /// Log time, which never decreases.
     pub at_ms: u64,
     /// The number of the command's kind, or `DELETION`.
     pub kind: u8,
-    /// The number of the rejection; 0: the command was carried out.
+    /// The number of the rejection, or 0 if the command succeeded.
     pub rejection: u16,
-    /// The person and the call, as the log entry has them. The sale does not read it.
+    /// The audit actor: the person and their call, copied from the log entry. It is opaque to the sale.
     pub byline: Arc<Vec<u8>>,
 }
 
 stored!(Record: at_ms kind rejection byline);
 
-/// A cheap copy of all that an audit reads of a sale.
+/// A cheap copy of a sale's audit records and ledger.
 #[derive(Clone, Debug)]
 pub struct AuditLog {
-    pub(crate) records: Pieces<Record>,
-    /// How often a sale in test mode was reopened: each trial has books of its own. `None`: the sale is real.
+    pub(crate) records: ChunkedVec<Record>,
+    /// How often a sale in test mode was reopened, since each run has its own ledger. `None` for a live sale.
     pub trial: Option<u32>,
     pub books: Ledger,
 }
@@ -49,8 +49,8 @@ impl AuditLog {
     }
 
     /// Returns a record, counted from 0.
-    pub fn record(&self, at: usize) -> Option<&Record> {
-        self.records.get(at)
+    pub fn record(&self, index: usize) -> Option<&Record> {
+        self.records.get(index)
     }
 
     pub fn is_empty(&self) -> bool {

@@ -1,21 +1,21 @@
-//! Bits of words, by number.
+//! Helpers for bitmaps of 64-bit words.
 
-/// The numbers of the bits that are set, ascending.
-pub(crate) fn set_bits(plane: &[u64]) -> impl Iterator<Item = u32> {
-    (0_u32..).step_by(64).zip(plane).flat_map(|(base, word)| {
-        let mut left = *word;
+/// Returns the indexes of the set bits, in ascending order.
+pub(crate) fn set_bits(words: &[u64]) -> impl Iterator<Item = u32> {
+    (0_u32..).step_by(64).zip(words).flat_map(|(base, word)| {
+        let mut remaining = *word;
         core::iter::from_fn(move || {
-            if left == 0 {
+            if remaining == 0 {
                 return None;
             }
-            let bit = left.trailing_zeros();
-            left &= left.wrapping_sub(1);
+            let bit = remaining.trailing_zeros();
+            remaining &= remaining.wrapping_sub(1);
             Some(base.wrapping_add(bit))
         })
     })
 }
 
-/// The lowest `count` bits, all of them from 64 on.
+/// Returns a mask of the lowest `count` bits. All bits are set if `count` is 64 or more.
 pub(crate) fn low_bits(count: u32) -> u64 {
     u64::MAX
         .checked_shr(64_u32.saturating_sub(count))

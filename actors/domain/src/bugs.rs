@@ -1,12 +1,12 @@
 //! Deliberate bugs, for proving that the tests would find them.
 //!
-//! Without the feature `bugs`, `planted` is the constant `false` and nothing of this is compiled into a
-//! node. With it a thread plants at most one bug at a time. Called where each bug would be made.
+//! Code calls `planted` at the point where a bug would occur. Without the `bugs` feature, it is the constant `false`,
+//! so no bug is compiled into a node. With the feature, each thread can enable one bug at a time.
 
 macro_rules! bugs {
     ($($group:ident { $($(#[$doc:meta])* $bug:ident => $name:literal,)* })*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[cfg_attr(not(feature = "bugs"), allow(dead_code))] // each is named where it would be made
+        #[cfg_attr(not(feature = "bugs"), allow(dead_code))] // some are used only with the feature
         pub enum Bug { $($($(#[$doc])* $bug,)*)* }
 
         #[cfg(feature = "bugs")]
@@ -22,61 +22,52 @@ macro_rules! bugs {
 
 bugs! {
     OF_SALES {
-        /// A success is not remembered: a retry is carried out again.
+        /// The idempotency key of a successful command is not recorded, so a retry runs again.
         KeyForgotten => "a success is not remembered",
-        /// The table of keys is the replica's own: a snapshot does not carry it.
+        /// Snapshots omit the idempotency keys.
         KeysNotInSnapshot => "snapshots forget the keys",
-        /// The body is not compared: another request under a used key gets the old answer.
+        /// A different request with a used idempotency key gets the old response.
         BodyNotCompared => "another request under a used key is answered",
-        /// A forgotten key raises no watermark: a retry a day later is a second order.
+        /// Evicting a key does not raise the watermark, so a retry a day later creates a second order.
         WatermarkForgotten => "a key a day old is carried out again",
         /// A rejected second line leaves the seats of the first taken.
         HalfAHold => "a hold over two sections is not atomic",
-        /// The stamp of the leader is taken for the time: it may go back.
+        /// The leader's timestamp is used as is, so log time can go backwards.
         StampIsTime => "a leader's clock is taken for log time",
-        /// Only the sweep expires: a late payment still gets the seats.
+        /// Holds expire only in the periodic sweep, so a late payment still gets the seats.
         OnlySweepsExpire => "a hold not swept yet is confirmed late",
-        /// What is due expires in the sequence of the table, which differs after a restore.
+        /// Overdue holds expire in table order, which differs after a restore.
         TableOrder => "holds expire in the order of a hash table",
-        /// A deadline is one millisecond longer than it was told.
+        /// A hold expires one millisecond after its reported deadline.
         DeadlineOffByOne => "a hold lives one tick too long",
-        /// A released hold still counts for its buyer and channel.
         ReleaseKeepsLimit => "a released hold still counts for the limit",
-        /// A cancelled order's seats stay sold.
         CancelForgetsSeats => "a cancelled order keeps its seats",
-        /// An order can be cancelled twice: its seats are taken from who has them by then.
+        /// The second cancellation frees seats that may belong to another buyer by then.
         CancelTwice => "an order is cancelled twice",
         /// A hold may be extended for ever.
         ExtensionPastCap => "an extension goes past the longest life",
-        /// What other channels are guaranteed is sold to whoever comes.
+        /// Seats that are guaranteed to other channels are sold to any caller.
         FloorIgnored => "a channel's floor is ignored",
-        /// One place more than there is.
         StandingOversold => "a standing area is oversold by one",
-        /// Whoever knows a hold's id may pay for it.
+        /// Any partner that knows a hold's ID may confirm it.
         HoldOfAnybody => "a hold of another partner is confirmed",
-        /// Discounts give away more than they may.
         BudgetOverspent => "a discount gives away more than its budget",
-        /// A hold that ends unpaid keeps what it had reserved of discounts.
+        /// A hold that ends unpaid keeps its reservation of discount budgets.
         BudgetLost => "a lapsed hold keeps its part of a budget",
     }
     OF_MONEY {
-        /// The same callback is money again.
+        /// A repeated webhook is recorded as a second charge.
         ChargeCountedTwice => "a payment that is told twice counts twice",
-        /// Takes an order as paid after any amount.
         AmountNotCompared => "any amount pays for an order",
-        /// Sends nothing back when an order is paid twice.
         SecondPaymentKept => "a second payment of one order is kept",
-        /// The order is cancelled and nobody gives the money back.
         RefundForgotten => "a cancelled order is not refunded",
-        /// Money that comes when the hold has ended is kept, and nobody gets anything for it.
+        /// A payment that arrives after its hold has ended yields neither tickets nor a refund.
         LateMoneyForgotten => "money that comes late is forgotten",
-        /// Lets a partner confirm an order as paid that is being paid at a provider.
         PaidTwoWays => "a hold is confirmed while its payment is open",
-        /// A refund that fails after it was confirmed is not made again.
+        /// A refund that fails after it was confirmed is not retried.
         RefundFailureIgnored => "a refund that fails later stays undone",
-        /// An order that gets its places back late takes nothing of its discounts.
+        /// An order that regains its seats after a late payment does not use up discount budgets.
         LateOrderUncounted => "a late order does not count for its discounts",
-        /// The order is there before its money.
         OrderBeforeMoney => "an order is placed before it is paid",
     }
     OF_SERVICE {
@@ -94,21 +85,21 @@ bugs! {
         EarlierReportForgotten => "a box office's earlier report is forgotten",
     }
     OF_ROOMS {
-        /// The gateway has looked at the pass; what it was used for is kept nowhere.
+        /// The gateway verifies a pass, but the sale does not record its use.
         PassAtTheEdge => "a pass is checked only at the edge",
-        /// As above, of a token of a partner's own room.
+        /// The same bug, for a token from a partner's own waiting room.
         TokenUnspent => "what was bought with a partner's token is not kept",
-        /// The next place is the one behind the last who waits, which a restored lane counts anew.
+        /// A restored lane derives the next queue position from the last waiting visitor.
         PlacesRepeated => "places are repeated after a failover",
-        /// The lot is drawn where the lobby closes, on each replica for itself.
+        /// Each replica picks its own shuffle seed when the lobby closes.
         SeedOfReplica => "each replica draws the lobby's seed",
-        /// Who goes or is taken out leaves no line in the evidence.
+        /// A visitor who leaves or is removed is missing from the published evidence.
         RemovalUntold => "a removal is not in the evidence",
-        /// Others are let in before a party, and nothing says why.
+        /// Later visitors are admitted before a party, and no reason is recorded.
         PassedOverUntold => "a party is passed over without a word",
-        /// A replica that was restored lets visitors in while the others are paused.
+        /// A restored replica admits visitors while the others are paused.
         PauseNotInSnapshot => "snapshots forget that a room is paused",
-        /// A party for which exactly enough is left has to wait.
+        /// A party has to wait although exactly enough tickets are left.
         PassedOverNeedlessly => "a party is passed over without need",
     }
 }
@@ -121,10 +112,10 @@ mod switch {
 
     thread_local! {
         static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
-        static DRAWN: Cell<u64> = const { Cell::new(0) };
+        static COUNTER: Cell<u64> = const { Cell::new(0) };
     }
 
-    /// Plants a bug in this thread, or none.
+    /// Enables a bug in this thread. `None` disables it.
     pub fn plant(bug: Option<Bug>) {
         PLANTED.set(bug);
     }
@@ -133,12 +124,11 @@ mod switch {
         PLANTED.get() == Some(bug)
     }
 
-    /// Another value each time it is asked for in this thread.
+    /// Returns a different value on each call in this thread.
     pub(crate) fn draw() -> [u8; 32] {
-        let drawn = DRAWN.get().wrapping_add(1);
-        DRAWN.set(drawn);
+        COUNTER.set(COUNTER.get().wrapping_add(1));
         let mut value = [0; 32];
-        value[..8].copy_from_slice(&drawn.to_le_bytes());
+        value[..8].copy_from_slice(&COUNTER.get().to_le_bytes());
         value
     }
 }

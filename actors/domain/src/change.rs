@@ -22,8 +22,7 @@ pub enum SeatState {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fact {
-    /// The seats of the run changed from one state to another (for general admission: as many
-    /// of the capacity).
+    /// The seats of the run changed state. For general admission, only the run's count matters.
     SeatsChanged {
         run: SeatRun,
         from: SeatState,
@@ -41,7 +40,7 @@ pub enum Fact {
         seats: u32,
         deadline_ms: u64,
     },
-    /// The hold stands on, with so many seats and until this deadline.
+    /// An active hold now has this number of seats and this deadline.
     HoldChanged {
         hold: HoldId,
         seats: u32,
@@ -65,7 +64,7 @@ pub enum Fact {
         partner: PartnerId,
         seats: u32,
     },
-    /// Some tickets of the order went back; it has so many left.
+    /// Some of the order's tickets were returned, and `seats` remain.
     OrderShrunk {
         order: OrderId,
         seats: u32,
@@ -73,7 +72,7 @@ pub enum Fact {
     OrderCancelled {
         order: OrderId,
     },
-    /// Test mode only: every order was forgotten and its seats are free.
+    /// Test mode only: all orders were deleted, and their seats are available again.
     SaleReopened {
         seats: u32,
     },

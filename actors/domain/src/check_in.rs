@@ -11,13 +11,14 @@ pub const CHECK_OUT_MAX: usize = 1_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckInPolicy {
-    /// A ticket enters if any way lets it. Without any, each ticket enters once.
+    /// A ticket is admitted if any of these rules allows it. Without rules, each ticket enters once.
     pub ways: Vec<EntryRule>,
-    /// Sorted pairs of a time and the milliseconds to add from then on, so that the event's days begin at multiples of a day.
+    /// Sorted pairs of a timestamp and the offset that applies from then on. Adding the offset aligns the event's local
+    /// days with multiples of `DAY_MS`.
     pub offsets: Vec<(u64, i64)>,
 }
 
-/// One way in. An empty list and a 0 set no condition.
+/// The conditions under which a ticket is admitted. An empty list or a 0 means no restriction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EntryRule {
     pub types: Vec<String>,
@@ -30,13 +31,13 @@ pub struct EntryRule {
     pub weekdays: u8,
     pub entries_max: u32,
     pub per_day_max: u32,
-    /// The least time between two entries.
+    /// The minimum time between two entries.
     pub pause_ms: u64,
     /// A ticket that is inside enters again only after an exit was scanned.
     pub needs_exit: bool,
 }
 
-/// A passage through a gate.
+/// An entry or exit at a gate.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Scan {
     /// Chosen by the scanner. A scan that is sent again counts once.
@@ -44,13 +45,13 @@ pub struct Scan {
     pub at_ms: u64,
     pub gate: String,
     pub is_exit: bool,
-    /// The scanner decided alone, and the person has passed.
+    /// The scanner decided offline, and has already let the person through.
     pub is_offline: bool,
-    /// Set if the code of an offline scan was dead, or its ticket blocked.
+    /// Set if an offline scan accepted an invalid code or a blocked ticket.
     pub fault: Option<Reason>,
 }
 
-/// The reasons of a refusal.
+/// The reason why a scan is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
     Invalid,
@@ -65,9 +66,10 @@ pub enum Reason {
     MediumInvalid,
 }
 
-/// The condition of a way that a scan does not meet, the easiest to overcome first.
+/// A condition of an entry rule that a scan fails. Variants are ordered from the easiest to overcome to the hardest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Obstacle {
+    /// The scan is at the wrong door for the rule with this index.
     Door {
         way: usize,
     },
@@ -86,19 +88,19 @@ pub enum Obstacle {
     Late {
         until_ms: u64,
     },
-    /// No way is for this type and section.
+    /// No rule applies to this ticket type and section.
     NoWay,
 }
 
-/// The facts about a ticket that ways ask for.
+/// The ticket type and section, which select the entry rules.
 #[derive(Clone, Copy, Debug)]
 pub struct Bearer<'a> {
     pub kind: &'a str,
-    /// `None`: not known, as for a ticket sold after a scanner's kit was made. Every section is then given the benefit.
+    /// `None` matches every section. It is used for tickets sold after a scanner's offline bundle was built.
     pub section: Option<u16>,
 }
 
-/// A passage that would have been refused had all gates known everything.
+/// An entry that would have been refused if all scanners had been online.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conflict {
     pub reason: Reason,
@@ -114,7 +116,7 @@ stored!(Reason: 1 Invalid, 2 Canceled, 3 Revoked, 4 Blocked, 5 Product, 6 Invali
     9 Ambiguous, 10 MediumInvalid);
 
 impl Reason {
-    /// Returns the name that pretix's scanners know.
+    /// Returns the name that pretix's scanners use.
     pub fn name(self) -> &'static str {
         match self {
             Reason::Invalid => "invalid",
@@ -145,7 +147,7 @@ impl Obstacle {
 }
 
 impl Scan {
-    /// Returns whether it was the ticket's holder who passed.
+    /// Returns whether the scan used the ticket's valid code, and so counts as an entry or exit of its holder.
     pub fn counts(&self) -> bool {
         matches!(self.fault, None | Some(Reason::Blocked))
     }
@@ -160,8 +162,14 @@ impl Scan {
 }
 
 impl CheckInPolicy {
-    /// Judges a scan after those in `before`, oldest first. A refusal names the obstacle of the nearest way in.
-    pub fn judge(&self, bearer: Bearer<'_>, before: &[Scan], scan: &Scan) -> Result<(), Obstacle> {
+    /// Evaluates a scan, given the earlier ones (oldest first). A refusal reports the rule that came closest to
+    /// passing.
+    pub fn evaluate(
+        &self,
+        bearer: Bearer<'_>,
+        before: &[Scan],
+        scan: &Scan,
+    ) -> Result<(), Obstacle> {
         if scan.is_exit {
             return Ok(());
         }
@@ -169,18 +177,14 @@ impl CheckInPolicy {
             entries_max: if planted(Bug::EntersTwice) { 2 } else { 1 },
             ..EntryRule::default()
         }];
-        let ways = if self.ways.is_empty() {
+        let rules = if self.ways.is_empty() {
             &once[..]
         } else {
             &self.ways
         };
         let mut nearest = Obstacle::NoWay;
-        for way in ways
-            .iter()
-            .enumerate()
-            .filter(|(_, way)| way.is_for(bearer))
-        {
-            match self.hardest(way, before, scan) {
+        for (index, rule) in rules.iter().enumerate().filter(|it| it.1.is_for(bearer)) {
+            match self.worst_obstacle(index, rule, before, scan) {
                 None => return Ok(()),
                 Some(obstacle) => nearest = nearest.min(obstacle),
             }
@@ -188,18 +192,14 @@ impl CheckInPolicy {
         Err(nearest)
     }
 
-    fn hardest(
+    fn worst_obstacle(
         &self,
-        (number, way): (usize, &EntryRule),
+        index: usize,
+        rule: &EntryRule,
         before: &[Scan],
         scan: &Scan,
     ) -> Option<Obstacle> {
-        let EntryRule {
-            from_ms,
-            until_ms,
-            weekdays,
-            ..
-        } = *way;
+        let (from_ms, until_ms, weekdays) = (rule.from_ms, rule.until_ms, rule.weekdays);
         let day = self.day(scan.at_ms);
         let entries = || before.iter().filter(|scan| scan.is_entry());
         let today = || {
@@ -208,25 +208,24 @@ impl CheckInPolicy {
                 .take_while(|entry| self.day(entry.at_ms) >= day)
         };
         let last = before.iter().rfind(|scan| scan.counts());
-        let again_ms = entries()
-            .next_back()
-            .map_or(0, |entry| entry.at_ms.saturating_add(way.pause_ms));
+        let last_entry = entries().next_back();
+        let next_ms = last_entry.map_or(0, |entry| entry.at_ms.saturating_add(rule.pause_ms));
         Some(if until_ms > 0 && scan.at_ms >= until_ms {
             Obstacle::Late { until_ms }
-        } else if way.entries_max > 0 && entries().count() >= way.entries_max as usize {
+        } else if rule.entries_max > 0 && entries().count() >= rule.entries_max as usize {
             Obstacle::Used
-        } else if !way.is_on_day(day) {
+        } else if !rule.is_on_day(day) {
             Obstacle::Weekday { weekdays }
-        } else if way.per_day_max > 0 && today().count() >= way.per_day_max as usize {
+        } else if rule.per_day_max > 0 && today().count() >= rule.per_day_max as usize {
             Obstacle::UsedToday
-        } else if way.needs_exit && last.is_some_and(|last| !last.is_exit) {
+        } else if rule.needs_exit && last.is_some_and(|last| !last.is_exit) {
             Obstacle::Inside
         } else if scan.at_ms < from_ms {
             Obstacle::Early { from_ms }
-        } else if way.pause_ms > 0 && scan.at_ms < again_ms {
-            Obstacle::Pause { until_ms: again_ms }
-        } else if !way.is_at_gate(&scan.gate) {
-            Obstacle::Door { way: number }
+        } else if rule.pause_ms > 0 && scan.at_ms < next_ms {
+            Obstacle::Pause { until_ms: next_ms }
+        } else if !rule.is_at_gate(&scan.gate) {
+            Obstacle::Door { way: index }
         } else {
             return None;
         })
@@ -242,26 +241,24 @@ impl CheckInPolicy {
     }
 
     fn day(&self, at_ms: u64) -> i64 {
-        let behind = self
-            .offsets
-            .partition_point(|(from_ms, _)| *from_ms <= at_ms);
-        let offset = self.offsets.get(behind.saturating_sub(1));
+        let end = self.offsets.partition_point(|(from, _)| *from <= at_ms);
+        let offset = self.offsets.get(end.saturating_sub(1));
         let offset_ms = offset.map_or(0, |(_, offset_ms)| *offset_ms);
         (at_ms as i64).saturating_add(offset_ms).div_euclid(DAY_MS)
     }
 
-    /// Replays a ticket's scans by their own times, so the sequence of uploads does not matter.
+    /// Finds conflicts by replaying a ticket's scans in timestamp order, so the order of uploads does not matter.
     pub fn conflicts(&self, bearer: Bearer<'_>, scans: &[Scan]) -> Vec<Conflict> {
-        // Up to the first offline scan the sale decided everything itself.
-        let doubtful = scans
+        // The sale itself checked every scan before the first offline one.
+        let unchecked = scans
             .iter()
             .enumerate()
             .skip_while(|(_, scan)| !scan.is_offline);
-        let conflicts = doubtful
+        let conflicts = unchecked
             .filter(|(_, scan)| !scan.is_exit)
             .filter_map(|(at, scan)| {
                 let before = scans.get(..at)?;
-                let refusal = self.judge(bearer, before, scan).err();
+                let refusal = self.evaluate(bearer, before, scan).err();
                 Some(Conflict {
                     reason: scan.fault.or(refusal.map(Obstacle::reason))?,
                     scan: scan.clone(),
@@ -270,20 +267,21 @@ impl CheckInPolicy {
             });
         conflicts.collect()
     }
+
+    #[deprecated = "renamed to `evaluate`"]
+    pub fn judge(&self, bearer: Bearer<'_>, before: &[Scan], scan: &Scan) -> Result<(), Obstacle> {
+        self.evaluate(bearer, before, scan)
+    }
 }
 
 impl EntryRule {
     fn is_for(&self, Bearer { kind, section }: Bearer<'_>) -> bool {
         self.is_for_type(kind)
-            && (self.sections.is_empty() || section.is_none_or(|one| self.sections.contains(&one)))
+            && (self.sections.is_empty() || section.is_none_or(|it| self.sections.contains(&it)))
     }
 
     pub(crate) fn is_for_type(&self, kind: &str) -> bool {
-        self.types.is_empty()
-            || self
-                .types
-                .iter()
-                .any(|known| known.eq_ignore_ascii_case(kind))
+        self.types.is_empty() || self.types.iter().any(|it| it.eq_ignore_ascii_case(kind))
     }
 
     fn is_on_day(&self, day: i64) -> bool {
@@ -294,21 +292,21 @@ impl EntryRule {
 
     /// Returns whether the rule applies at a gate.
     pub fn is_at_gate(&self, gate: &str) -> bool {
-        let is_of = |door: &String| {
+        let has_gate = |door: &String| {
             gate.split_at_checked(door.len())
                 .is_some_and(|(front, rest)| {
                     front.eq_ignore_ascii_case(door) && (rest.is_empty() || rest.starts_with('-'))
                 })
         };
-        self.doors.is_empty() || self.doors.iter().any(is_of)
+        self.doors.is_empty() || self.doors.iter().any(has_gate)
     }
 }
 
-/// Returns a name or the id of a medium as it is compared: without ASCII blanks and punctuation, and with the capitals of
-/// the Latin, Greek and Cyrillic alphabets made small. The table is our own, because Unicode's changes between versions.
+/// Normalizes a name or a wristband ID for comparison: removes ASCII whitespace and punctuation, and lowercases Latin,
+/// Greek and Cyrillic letters. The table is hard-coded because Unicode's case mapping changes between versions.
 pub fn folded(text: &str) -> String {
-    let small = |letter: char| {
-        let code = u32::from(letter);
+    let lowercase = |c: char| {
+        let code = u32::from(c);
         let code = match code {
             0x41..=0x5a | 0xc0..=0xde | 0x391..=0x3ab | 0x410..=0x42f => code.saturating_add(0x20),
             0x400..=0x40f => code.saturating_add(0x50),
@@ -316,10 +314,10 @@ pub fn folded(text: &str) -> String {
             0x139..=0x148 | 0x179..=0x17e => code.saturating_add(code & 1),
             _ => code,
         };
-        char::from_u32(code).unwrap_or(letter)
+        char::from_u32(code).unwrap_or(c)
     };
     let letters = text
         .chars()
-        .filter(|letter| !letter.is_ascii() || letter.is_ascii_alphanumeric());
-    letters.map(small).collect()
+        .filter(|c| !c.is_ascii() || c.is_ascii_alphanumeric());
+    letters.map(lowercase).collect()
 }

@@ -1,7 +1,7 @@
-//! What can be asked of a sale. Each command has its file, in two halves: the first checks and may refuse, the
-//! second changes and cannot fail.
+//! The commands of a sale, and their dispatch.
 //!
-//! A new command is a file and a row in `table.rs`.
+//! Each command has its own file and a row in `table.rs`. It runs in two phases: the first validates and may reject,
+//! and the second, which starts at `self.changing = true`, mutates the sale and cannot fail.
 
 #[macro_use]
 mod declare;
@@ -157,14 +157,14 @@ use crate::sale::Sale;
 use crate::waiting_room::Plan;
 use crate::waiting_room::merkle::Hash;
 
-/// One command with who asks and the key that makes a retry safe.
+/// A command with its caller and its idempotency key.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Request<'a> {
     pub partner: PartnerId,
     pub channel: ChannelId,
-    /// Zero for what the leader proposes by itself, which is never remembered.
+    /// Zero for commands that the leader proposes itself, which are never deduplicated.
     pub key: IdempotencyKey,
-    /// Hash over kind and body as they were sent: tells a retry from another request.
+    /// The hash of the kind and the body as sent. It distinguishes a retry from a different request with the same key.
     pub hash: u64,
     pub command: Command<'a>,
 }
@@ -175,7 +175,7 @@ pub enum Command<'a> {
     PauseSale,
     ResumeSale,
     CloseSale,
-    /// Only in test mode: everything sold is free again and its orders are forgotten; holds stay.
+    /// Test mode only: deletes all orders and makes their seats available. Holds stay.
     ReopenSale,
     SetRules(Box<SaleRules>),
     BlockSeats {
@@ -184,16 +184,16 @@ pub enum Command<'a> {
     UnblockSeats {
         seats: &'a [SeatRef],
     },
-    /// Blocks seats and says what they are kept for. From log level 2 on.
+    /// Blocks seats for a named purpose. From log level 2 on.
     BlockSeatsFor {
         purpose: &'a str,
         seats: &'a [SeatRef],
     },
-    /// All seats that are kept for the purpose. From log level 2 on.
+    /// Unblocks all seats that are blocked for the purpose. From log level 2 on.
     UnblockPurpose {
         purpose: &'a str,
     },
-    /// What the box office is to know of the event; empty: nothing. From log level 2 on.
+    /// Sets the event's note for the box office. An empty note clears it. From log level 2 on.
     SetNote {
         note: &'a str,
     },
@@ -208,7 +208,7 @@ pub enum Command<'a> {
     ReleaseHold {
         hold: HoldId,
     },
-    /// Some seats of a hold. From log level 2 on.
+    /// Releases some seats of a hold. From log level 2 on.
     ReleaseSeats {
         hold: HoldId,
         seats: SeatRuns,
@@ -221,7 +221,7 @@ pub enum Command<'a> {
     CancelOrder {
         order: OrderId,
     },
-    /// A ticket of an order, by its place there, gets another code. From log level 2 on.
+    /// Issues a new code for the ticket at index `place` of an order. From log level 2 on.
     ReissueTicket {
         order: OrderId,
         place: u16,
@@ -230,62 +230,62 @@ pub enum Command<'a> {
     SetTicketSecret {
         secret: [u8; 32],
     },
-    /// The order waits for money from a provider; from log level 2 on.
+    /// Makes an order await payment through a provider; from log level 2 on.
     StartPayment {
         hold: HoldId,
         order: OrderId,
         provider: Word,
     },
-    /// A provider has taken money; from log level 2 on.
+    /// Records money that a provider has collected; from log level 2 on.
     RecordCharge {
         order: OrderId,
         charge: Box<ChargeName>,
         money: Money,
-        /// It may take more for the same order.
+        /// Whether the provider may still collect more for this order.
         is_open: bool,
     },
-    /// How a refund of a charge went; from log level 2 on.
+    /// Records the result of a refund; from log level 2 on.
     RecordRefund {
         order: OrderId,
         charge: Box<ChargeName>,
         number: u16,
         is_done: bool,
     },
-    /// A provider takes no money for the order, and has taken none; from log level 2 on.
+    /// Records that a provider has closed a payment without collecting anything; from log level 2 on.
     ClosePayment {
         order: OrderId,
         provider: Word,
     },
-    /// Sends money back that fits no order; from log level 2 on.
+    /// Refunds a charge that matches no order; from log level 2 on.
     RefundCharge {
         order: OrderId,
         reference: PaymentReference,
     },
-    /// Everything that follows a purchase.
+    /// A command outside the purchase path. `table.rs` lists them.
     Service(Box<Service>),
     /// Proposed by the leader when something is due; it only moves the sale's `now`.
     ExpireHolds,
 
-    /// Gives an announced sale a waiting room, which opens the sale when it opens.
+    /// Adds a waiting room to an announced sale. The sale opens when the room does.
     OpenRoom(Box<Plan>),
     MoveRoom {
         lobby_at_ms: u64,
         open_at_ms: u64,
     },
-    /// What an operator sets in a room that is there; all of it at once.
+    /// Changes the settings of an existing waiting room, atomically.
     SetRoom(SetRoom<'a>),
     SetBeacon {
         beacon: Hash,
     },
-    /// Takes a visitor out by a rule, whose number they are told. With a partner from log level 2 on.
+    /// Removes a visitor, who is shown the reason code. `partner` needs log level 2.
     RemoveVisitor {
         visitor: VisitorId,
-        /// Needed where visitors of several partners have the key.
+        /// Needed if several partners have a visitor with this ID.
         partner: Option<PartnerId>,
         reason: u32,
     },
-    /// Who comes is one and the same person as a buyer with this id. Never remembered under its
-    /// key: who is there keeps their place.
+    /// Adds a visitor, whose ID is also their buyer ID. The idempotency key is not recorded, because a visitor who
+    /// joins again simply keeps their position.
     JoinRoom {
         visitor: VisitorId,
         class: u8,
@@ -295,7 +295,7 @@ pub enum Command<'a> {
     LeaveRoom {
         visitor: VisitorId,
     },
-    /// Proposed by the leader: visitors are let in until so many were over all time.
+    /// Proposed by the leader: admits visitors until the total number admitted reaches `up_to`.
     ReleaseVisitors {
         up_to: u64,
     },
@@ -320,7 +320,7 @@ impl Command<'_> {
     pub fn level(&self) -> u32 {
         match self {
             Command::SetPrices(prices) => prices.list.level(),
-            Command::PlaceHold(ask) if ask.wishes.is_some() => Feature::PurchaseOptions.level(),
+            Command::PlaceHold(hold) if hold.wishes.is_some() => Feature::PurchaseOptions.level(),
             Command::ConfirmHold { payment, .. } if payment.is_long() => {
                 Feature::PurchaseOptions.level()
             }
@@ -377,7 +377,7 @@ impl Command<'_> {
 }
 
 impl Sale {
-    /// Carries a command out, or says why not.
+    /// Executes or rejects a command.
     pub(crate) fn decide(
         &mut self,
         request: &Request<'_>,
@@ -398,7 +398,7 @@ impl Sale {
             Command::UnblockPurpose { purpose } => self.unblock_purpose(purpose, changes),
             Command::SetNote { note } => self.set_note(note),
             Command::SetPrices(list) => self.set_prices(list),
-            Command::PlaceHold(ask) => self.place_hold(request, ask, changes),
+            Command::PlaceHold(hold) => self.place_hold(request, hold, changes),
             Command::ChangeHold(change) => self.change_hold(request, change, changes),
             Command::ExtendHold { hold, ttl_ms } => {
                 self.extend_hold(request, *hold, *ttl_ms, changes)
@@ -419,7 +419,7 @@ impl Sale {
                 hold,
                 order,
                 provider,
-            } => self.start_payment(request, (*hold, *order), *provider, changes),
+            } => self.start_payment(request, *hold, *order, *provider, changes),
             Command::RecordCharge {
                 order,
                 charge,
@@ -436,14 +436,14 @@ impl Sale {
                 self.close_payment(*order, *provider, changes)
             }
             Command::RefundCharge { order, reference } => self.refund_charge(*order, reference),
-            Command::Service(service) => self.serve(request, service, changes),
+            Command::Service(service) => self.apply_service(request, service, changes),
             Command::ExpireHolds => Ok(self.done(0, SeatRuns::default())),
             Command::OpenRoom(plan) => self.open_room(plan),
             Command::MoveRoom {
                 lobby_at_ms,
                 open_at_ms,
             } => self.move_room(*lobby_at_ms, *open_at_ms),
-            Command::SetRoom(set) => self.set_room(set),
+            Command::SetRoom(settings) => self.set_room(settings),
             Command::SetBeacon { beacon } => self.set_beacon(*beacon, changes),
             Command::RemoveVisitor {
                 visitor,

@@ -1,13 +1,13 @@
-//! Outcomes as words, so that they can be mixed into digests and hashes.
+//! Encodes command outcomes as 64-bit words, so that they can be mixed into digests.
 //!
-//! The numbers are part of what replicas compare: never change one, only add.
+//! Replicas compare these digests, so an existing encoding must never change.
 
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::rejection::{Packed, Rejection};
 
 impl SeatRun {
-    /// The run in one word.
+    /// Packs the run into one word.
     pub(crate) fn word(&self) -> u64 {
         u64::from(self.section) << 48 | u64::from(self.count) << 32 | u64::from(self.first)
     }
@@ -21,7 +21,7 @@ fn pair(high: u32, low: u32) -> u64 {
     u64::from(high) << 32 | u64::from(low)
 }
 
-/// Returns the rejection's number and what is in the way. Some of the first rejections have words of their own kind.
+/// Returns the rejection's number and two words of details. Some of the oldest rejections have their own layout.
 pub(crate) fn rejection_words(rejection: Rejection) -> [u64; 3] {
     use Rejection::*;
     let Packed {
@@ -35,7 +35,7 @@ pub(crate) fn rejection_words(rejection: Rejection) -> [u64; 3] {
     let seat = seat_word(SeatRef { section, seat });
     match rejection {
         UnknownSection { section } | WrongSectionKind { section } => [number, section.into(), 0],
-        // Which they are follows from the state, which has a digest of its own.
+        // The remaining seats follow from the state, which has its own digest.
         SeatTaken { count, .. } | SeatBlocked { count, .. } => [number, seat, count.into()],
         TooManySeats { asked, max } => [number, pair(asked, max), 0],
         LimitPerBuyer { limit, already } => [number, pair(limit, already), 0],

@@ -13,6 +13,6 @@ pub struct Hold {
     pub placed_at_ms: u64,
     /// Log time, Unix milliseconds: from this time on the hold is expired.
     pub deadline_ms: u64,
-    /// Sorted by section and seat, neighbours joined.
+    /// Sorted by section and seat, with adjacent seats merged into runs.
     pub seats: SeatRuns,
 }

@@ -4,21 +4,21 @@ use crate::ids::{BuyerId, HoldId, SeatRef};
 use crate::price::PurchaseOptions;
 use crate::waiting_room::Token;
 
-/// Seats set aside for a buyer. All lines or none.
+/// A request to hold seats. Either all lines succeed or none does.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct PlaceHold<'a> {
     pub hold: HoldId,
     pub buyer: BuyerId,
-    /// 0 takes the channel's or the sale's hold time.
+    /// 0 means the channel's or the sale's default.
     pub ttl_ms: u32,
     pub lines: &'a [HoldLine],
-    /// Seats of the `Seats` lines, one after the other.
+    /// The seats of all `Seats` lines, concatenated.
     pub seats: &'a [SeatRef],
-    /// Sections of the `BestAvailable` lines, one after the other.
+    /// The sections of all `BestAvailable` lines, concatenated.
     pub sections: &'a [u16],
-    /// Of a buyer who comes from a partner's own waiting room.
+    /// The admission token of a buyer who comes from a partner's own waiting room.
     pub token: Option<Token>,
-    /// Types of tickets, codes, the most it may cost. From log level 2 on.
+    /// The purchase options: ticket types, promo codes and the maximum price. From log level 2 on.
     pub wishes: Option<&'a PurchaseOptions>,
 }
 
@@ -35,7 +35,7 @@ pub enum HoldLine {
         section_count: u16,
         /// Wheelchair places with companions beside them, instead of ordinary seats.
         accessible: bool,
-        /// When the group cannot sit together, the fewest pieces will do.
+        /// Allows a party that cannot sit together to be split into as few parts as possible.
         split: bool,
     },
     General {

@@ -1,18 +1,17 @@
-//! A map from a 128-bit id to a record: a slab of records and a seeded index over it.
+//! A map from a 128-bit ID to a record, built from a slab and a seeded hash index. It stores holds, orders and buyers.
 //!
-//! Records keep their place until removed; places are used again. Nothing may depend on the
-//! sequence of places, because a restored sale fills them in another sequence. Called by the sale
-//! for its holds, orders and buyers.
+//! A record keeps its slot until it is removed, and slots are reused. No decision may depend on slot order, because a
+//! restored sale fills the slots differently. The `warm` methods only prefetch memory.
 
 use core::hint::black_box;
 
+use crate::chunked_vec::ChunkedVec;
 use crate::digest::hash_id;
-use crate::pieces::Pieces;
 use crate::tag_index::TagIndex;
-use crate::warm::Lines;
+use crate::warm::CacheLines;
 
-/// The records by place, with their ids; a vacant place has none.
-pub(crate) type Slab<V> = Pieces<Option<(u128, V)>>;
+/// The ID and record in each slot, or `None` if it is vacant.
+pub(crate) type Slab<V> = ChunkedVec<Option<(u128, V)>>;
 
 #[derive(Clone, Debug)]
 pub(crate) struct IdTable<V> {
@@ -22,11 +21,11 @@ pub(crate) struct IdTable<V> {
     vacant: Vec<u32>,
 }
 
-/// Returns the record in a place, if it has this id.
+/// Returns the record in a slot, if it has this ID.
 #[inline]
-fn record<V>(slab: &Slab<V>, reference: u32, id: u128) -> Option<&V> {
-    let (taken, value) = slab.get(reference as usize)?.as_ref()?;
-    (*taken == id).then_some(value)
+fn record<V>(slab: &Slab<V>, slot: u32, id: u128) -> Option<&V> {
+    let (stored_id, value) = slab.get(slot as usize)?.as_ref()?;
+    (*stored_id == id).then_some(value)
 }
 
 impl<V: Clone> IdTable<V> {
@@ -39,7 +38,6 @@ impl<V: Clone> IdTable<V> {
         }
     }
 
-    /// See `Sale::warm`.
     #[inline]
     pub(crate) fn warm(&self) {
         black_box(*self.index.home(0));
@@ -47,26 +45,25 @@ impl<V: Clone> IdTable<V> {
         black_box(self.vacant.last().copied());
     }
 
-    /// As `warm`, for a record that is about to be asked for.
+    /// Prefetches the index entry of a record that is about to be looked up.
     #[inline]
-    pub(crate) fn warm_id<'a>(&'a self, id: u128, lines: &mut Lines<'a>) {
+    pub(crate) fn warm_id<'a>(&'a self, id: u128, lines: &mut CacheLines<'a>) {
         lines.add(self.index.home(hash_id(self.seed, id)));
     }
 
-    /// Returns the place that probably has this id, without reading it. See `Sale::warm`.
+    /// Returns the slot that probably has this ID, without reading it, so that it can be prefetched.
     #[inline]
-    pub(crate) fn likely(&self, id: u128) -> Option<&Option<(u128, V)>> {
-        self.index.find_map(hash_id(self.seed, id), |reference| {
-            self.slab.get(reference as usize)
-        })
+    pub(crate) fn likely_slot(&self, id: u128) -> Option<&Option<(u128, V)>> {
+        self.index
+            .find_map(hash_id(self.seed, id), |slot| self.slab.get(slot as usize))
     }
 
-    /// Touches the places that the next `count` records will take. See `Sale::warm`.
+    /// Prefetches the slots that the next `count` insertions will use.
     #[inline]
     pub(crate) fn warm_vacant(&self, count: usize) {
-        let places = self.vacant.iter().rev().take(count);
-        let places = places.filter_map(|reference| self.slab.get(*reference as usize));
-        black_box(places.filter(|place| place.is_some()).count());
+        let entries = self.vacant.iter().rev().take(count);
+        let entries = entries.filter_map(|slot| self.slab.get(*slot as usize));
+        black_box(entries.filter(|entry| entry.is_some()).count());
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -75,8 +72,8 @@ impl<V: Clone> IdTable<V> {
 
     #[inline]
     fn find(&self, id: u128) -> Option<u32> {
-        self.index.find(hash_id(self.seed, id), |reference| {
-            record(&self.slab, reference, id).is_some()
+        self.index.find(hash_id(self.seed, id), |slot| {
+            record(&self.slab, slot, id).is_some()
         })
     }
 
@@ -90,22 +87,19 @@ impl<V: Clone> IdTable<V> {
         if self.len() == 0 {
             return None;
         }
-        self.index.find_map(hash_id(self.seed, id), |reference| {
-            record(&self.slab, reference, id)
-        })
+        self.index
+            .find_map(hash_id(self.seed, id), |slot| record(&self.slab, slot, id))
     }
 
     #[inline]
     pub(crate) fn get_mut(&mut self, id: u128) -> Option<&mut V> {
-        let reference = self.find(id)?;
-        self.slab
-            .get_mut(reference as usize)?
-            .as_mut()
-            .map(|(_, value)| value)
+        let slot = self.find(id)?;
+        let (_, value) = self.slab.get_mut(slot as usize)?.as_mut()?;
+        Some(value)
     }
 
-    /// Changes a record, which begins as the default if there is none.
-    pub(crate) fn change(&mut self, id: u128, change: impl FnOnce(&mut V))
+    /// Updates a record, inserting the default first if there is none.
+    pub(crate) fn update(&mut self, id: u128, update: impl FnOnce(&mut V))
     where
         V: Default,
     {
@@ -113,11 +107,11 @@ impl<V: Clone> IdTable<V> {
             self.insert(id, V::default());
         }
         if let Some(value) = self.get_mut(id) {
-            change(value);
+            update(value);
         }
     }
 
-    /// All records as they are now.
+    /// Returns a cheap copy-on-write snapshot of all records.
     pub(crate) fn slab(&self) -> Slab<V> {
         self.slab.clone()
     }
@@ -125,62 +119,62 @@ impl<V: Clone> IdTable<V> {
     /// Adds a record under an id that is not in use.
     #[inline]
     pub(crate) fn insert(&mut self, id: u128, value: V) {
-        let reference = match self.vacant.pop() {
-            Some(reference) => {
-                if let Some(place) = self.slab.get_mut(reference as usize) {
-                    *place = Some((id, value));
+        let slot = match self.vacant.pop() {
+            Some(slot) => {
+                if let Some(entry) = self.slab.get_mut(slot as usize) {
+                    *entry = Some((id, value));
                 }
-                reference
+                slot
             }
             None => {
-                let reference = self.slab.len() as u32;
+                let slot = self.slab.len() as u32;
                 self.slab.push(Some((id, value)));
-                reference
+                slot
             }
         };
-        self.index.insert(hash_id(self.seed, id), reference);
+        self.index.insert(hash_id(self.seed, id), slot);
     }
 
     #[inline]
     pub(crate) fn remove(&mut self, id: u128) -> Option<V> {
-        let reference = self.index.take(hash_id(self.seed, id), |reference| {
-            record(&self.slab, reference, id).is_some()
+        let slot = self.index.take(hash_id(self.seed, id), |slot| {
+            record(&self.slab, slot, id).is_some()
         })?;
-        self.vacant.push(reference);
-        let (_, value) = self.slab.get_mut(reference as usize)?.take()?;
+        self.vacant.push(slot);
+        let (_, value) = self.slab.get_mut(slot as usize)?.take()?;
         Some(value)
     }
 
-    /// Forgets all records and keeps the room for as many.
+    /// Removes all records, but keeps the capacity.
     pub(crate) fn clear(&mut self) {
         self.index.clear();
         self.slab.clear();
         self.vacant.clear();
     }
 
-    /// In the sequence of places: sort what you take from it, unless nothing is ever removed.
+    /// Iterates in slot order. Callers must sort the result, unless no record is ever removed.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &V> {
         self.slab.iter().flatten().map(|(_, value)| value)
     }
 
-    /// The last that was added first, if nothing is ever removed singly.
+    /// Iterates from newest to oldest, provided that no record was removed individually.
     pub(crate) fn latest(&self) -> impl Iterator<Item = (u128, &V)> {
         let records = self.slab.iter().rev().flatten();
         records.map(|(id, value)| (*id, value))
     }
 
-    /// The record that was added as the n-th, if nothing is ever removed singly.
+    /// Returns the nth record in insertion order, provided that no record was removed individually.
     pub(crate) fn nth(&self, number: u32) -> Option<(u128, &V)> {
         let (id, value) = self.slab.get(number as usize)?.as_ref()?;
         Some((*id, value))
     }
 
-    /// Returns the number of places, vacant ones included.
-    pub(crate) fn places(&self) -> u32 {
+    /// Returns the number of slots, including vacant ones.
+    pub(crate) fn slot_count(&self) -> u32 {
         self.slab.len() as u32
     }
 
-    /// As `iter`, with the ids.
+    /// Like `iter`, but with the IDs.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (u128, &V)> {
         self.slab.iter().flatten().map(|(id, value)| (*id, value))
     }

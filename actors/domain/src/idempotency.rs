@@ -1,19 +1,17 @@
-//! What was answered to whom: the table that makes a retry safe.
+//! The idempotency table, which maps (partner, key) to (request hash, outcome) so that retries are safe.
 //!
-//! (partner, key) leads to (request hash, outcome). Successes stay for 24 h of log time or
-//! `max(65,536, 4 × seats)` entries, whichever ends first; rejections in a ring of 65,536 (of both
-//! up to 64 more, because they are evicted 64 at once). A success that
-//! leaves the table raises its partner's watermark to the time its key was made; a key that is not
-//! newer than the watermark and not in the table is `KeyExpired`, because nobody knows any more
-//! whether it was carried out. A forgotten rejection changed nothing, so its request may be decided
-//! again; before log level 2 it raised the watermark, too. Rejections of the key itself (`KeyReused`, `KeyExpired`,
-//! `KeyFromFuture`, `KeyMissing`) are not remembered: they say nothing about the request.
+//! Successes are kept for 24 h of log time, up to `max(65,536, 4 × seats)` entries, and rejections in a ring of 65,536.
+//! Each can hold 64 more, because eviction works in batches. Rejections of the key itself (`KeyReused`, `KeyExpired`,
+//! `KeyFromFuture`, `KeyMissing`) are not stored, since they say nothing about the request.
 //!
-//! From log level 4 on, only the leader refuses keys from the future, because log time lags while the clock is
-//! provisional. Such a key is remembered for 24 h from its own time, and expires no keys of the present.
+//! Keys are UUIDv7s, so each has a timestamp. Evicting a success raises its partner's *watermark* to that timestamp. An
+//! unknown key at or below the watermark is `KeyExpired`, because it may have been executed. An evicted rejection
+//! changed nothing, so its request may run again; it raises the watermark only before log level 2.
 //!
-//! Two queues of slots in insertion sequence and one index over both. The queues are state, the
-//! index is a cache. Called by `Sale::apply` before and after each command, and by `hopeless`.
+//! From log level 4 on, only the leader refuses keys from the future, because log time lags while a clock jump is
+//! unconfirmed. Such a key is kept for 24 h from its own timestamp, and does not expire current keys.
+//!
+//! The table is two FIFO queues with one index over both. The queues are replicated state, and the index is derived.
 
 mod generations;
 mod records;
@@ -24,33 +22,33 @@ pub use records::{RememberedRejection, RememberedSuccess, Watermark};
 use core::hint::black_box;
 
 use crate::bugs::{Bug, planted};
+use crate::chunked_vec::ChunkedVec;
 use crate::features::Feature;
 use crate::ids::{IdempotencyKey, PartnerId};
 use crate::outcome::Outcome;
-use crate::pieces::Pieces;
 use crate::rejection::Rejection;
-use crate::warm::Lines;
+use crate::warm::CacheLines;
 use generations::Generations;
 use slot::{Key, RejectionSlot, SuccessSlot};
 
-/// How long a success is remembered, log time.
-pub const REMEMBERED_MS: u64 = 24 * 60 * 60 * 1000;
+/// How long a success is kept, in log time.
+pub const RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// How far a key may be ahead of log time without being from the future.
 pub const AHEAD_MAX_MS: u64 = 5 * 60 * 1000;
 
-/// Rejections remembered, and the least number of successes.
+/// The capacity for rejections, and the minimum capacity for successes.
 pub const RING: usize = 65_536;
 
-/// Full queues are let grow by this many and lose as many at once. Replicas must agree on it.
-pub const EVICTED_AT_ONCE: usize = 64;
+/// A full queue grows by this many entries, and then evicts as many at once. Replicas must agree on this value.
+pub const EVICTION_BATCH: usize = 64;
 
-/// What the table knows of a key.
+/// The result of looking up a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Recall {
+pub(crate) enum Lookup {
     Fresh,
     /// A retry: the outcome of the first attempt.
-    Known(Outcome),
+    Retry(Outcome),
     Refused(Rejection),
 }
 
@@ -58,28 +56,28 @@ pub(crate) enum Recall {
 pub(crate) struct Idempotency {
     seed: u64,
     successes_max: usize,
-    successes: Pieces<SuccessSlot>,
-    /// The number of the oldest success; numbers count up and wrap.
+    successes: ChunkedVec<SuccessSlot>,
+    /// The sequence number of the oldest success. Sequence numbers wrap around.
     first_success: u32,
-    rejections: Pieces<RejectionSlot>,
+    rejections: ChunkedVec<RejectionSlot>,
     first_rejection: u32,
     index: Generations,
-    /// By partner: the latest time of a key that was evicted.
+    /// The newest timestamp of an evicted key for each partner, sorted by partner.
     watermarks: Vec<Watermark>,
-    /// Before log level 2 forgotten rejections raise the watermark.
+    /// Whether evicted rejections raise the watermark, as they do before log level 2.
     marks_rejections: bool,
     accepts_future_keys: bool,
 }
 
-/// What is remembered at one moment.
+/// A point-in-time copy of the table.
 #[derive(Clone, Debug)]
-pub(crate) struct Remembered {
-    successes: Pieces<SuccessSlot>,
-    rejections: Pieces<RejectionSlot>,
+pub(crate) struct IdempotencyImage {
+    successes: ChunkedVec<SuccessSlot>,
+    rejections: ChunkedVec<RejectionSlot>,
     pub(crate) watermarks: Vec<Watermark>,
 }
 
-impl Remembered {
+impl IdempotencyImage {
     pub(crate) fn len(&self) -> usize {
         self.successes.len().saturating_add(self.rejections.len())
     }
@@ -93,7 +91,7 @@ impl Remembered {
     }
 }
 
-/// A reference into the index: the slot's number, and which queue in the lowest bit.
+/// The index stores *references*: a slot's sequence number, masked by this, followed by one bit that selects the queue.
 const NUMBER_MASK: u32 = (1 << 30) - 1;
 
 fn success_reference(number: u32) -> u32 {
@@ -104,8 +102,8 @@ fn rejection_reference(number: u32) -> u32 {
     (number & NUMBER_MASK) << 1 | 1
 }
 
-/// Returns the place of a slot in the queue that begins with the number `first`.
-fn place(reference: u32, first: u32) -> usize {
+/// Returns a slot's offset in the queue whose oldest sequence number is `first`.
+fn offset(reference: u32, first: u32) -> usize {
     ((reference >> 1).wrapping_sub(first) & NUMBER_MASK) as usize
 }
 
@@ -119,9 +117,9 @@ impl Idempotency {
         Idempotency {
             seed,
             successes_max: (seats as usize).saturating_mul(4).max(RING),
-            successes: Pieces::default(),
+            successes: ChunkedVec::default(),
             first_success: 0,
-            rejections: Pieces::default(),
+            rejections: ChunkedVec::default(),
             first_rejection: 0,
             index: Generations::default(),
             watermarks: Vec::new(),
@@ -136,23 +134,23 @@ impl Idempotency {
         self.accepts_future_keys = Feature::ProvisionalTime.is_active_at(level);
     }
 
-    /// See `Sale::warm`.
+    /// Prefetches both ends of the success queue.
     #[inline]
     pub(crate) fn warm(&self) {
         black_box(self.successes.first().map(|slot| slot.at_ms));
         black_box(self.successes.last().map(|slot| slot.at_ms));
     }
 
-    /// As `warm`, for a key that is about to be recalled.
+    /// Prefetches the index entry of a key that is about to be looked up.
     #[inline]
     pub(crate) fn warm_key<'a>(
         &'a self,
         partner: PartnerId,
         key: IdempotencyKey,
-        lines: &mut Lines<'a>,
+        lines: &mut CacheLines<'a>,
     ) {
         let hash = self.hash(Key::new(partner, key));
-        lines.add(self.index.of(key.made_at_ms()).home(hash));
+        lines.add(self.index.for_time(key.made_at_ms()).home(hash));
     }
 
     #[inline]
@@ -161,40 +159,37 @@ impl Idempotency {
     }
 
     fn success(&self, reference: u32) -> Option<&SuccessSlot> {
-        self.successes.get(place(reference, self.first_success))
+        self.successes.get(offset(reference, self.first_success))
     }
 
     fn rejection(&self, reference: u32) -> Option<&RejectionSlot> {
-        self.rejections.get(place(reference, self.first_rejection))
+        self.rejections.get(offset(reference, self.first_rejection))
     }
 
     #[inline]
     fn find(&self, key: Key, hash: u64) -> Option<u32> {
-        self.index
-            .of(key.made_at_ms())
-            .find(hash, |reference| match reference & 1 {
-                0 => self.success(reference).is_some_and(|slot| slot.key == key),
-                _ => self
-                    .rejection(reference)
-                    .is_some_and(|slot| slot.key == key),
-            })
+        let index = self.index.for_time(key.made_at_ms());
+        index.find(hash, |reference| match reference & 1 {
+            0 => self.success(reference).is_some_and(|it| it.key == key),
+            _ => self.rejection(reference).is_some_and(|it| it.key == key),
+        })
     }
 
-    /// What to make of a request with this key and hash at `now_ms`.
+    /// Classifies a request as new, a retry, or one with an unusable key.
     #[inline]
-    pub(crate) fn recall(
+    pub(crate) fn lookup(
         &self,
         partner: PartnerId,
         key: IdempotencyKey,
         hash: u64,
         now_ms: u64,
-    ) -> Recall {
+    ) -> Lookup {
         if key.0 == 0 {
-            return Recall::Refused(Rejection::KeyMissing);
+            return Lookup::Refused(Rejection::KeyMissing);
         }
         let slot_key = Key::new(partner, key);
         if let Some(reference) = self.find(slot_key, self.hash(slot_key)) {
-            let known = match reference & 1 {
+            let stored = match reference & 1 {
                 0 => self
                     .success(reference)
                     .map(|slot| (slot.request_hash, Outcome::Done(slot.done()))),
@@ -202,32 +197,33 @@ impl Idempotency {
                     .rejection(reference)
                     .map(|slot| (slot.request_hash, Outcome::Rejected(slot.rejection))),
             };
-            if let Some((known_hash, outcome)) = known {
-                return match known_hash == hash || planted(Bug::BodyNotCompared) {
-                    true => Recall::Known(outcome),
-                    false => Recall::Refused(Rejection::KeyReused),
+            if let Some((stored_hash, outcome)) = stored {
+                return if stored_hash == hash || planted(Bug::BodyNotCompared) {
+                    Lookup::Retry(outcome)
+                } else {
+                    Lookup::Refused(Rejection::KeyReused)
                 };
             }
         }
         let made_at_ms = key.made_at_ms();
         if is_future(made_at_ms, now_ms) && !self.accepts_future_keys {
-            return Recall::Refused(Rejection::KeyFromFuture);
+            return Lookup::Refused(Rejection::KeyFromFuture);
         }
         match self.watermark(partner) {
             Some(watermark_ms)
                 if made_at_ms <= watermark_ms
-                    && self.may_be_forgotten(made_at_ms, watermark_ms, now_ms) =>
+                    && self.may_be_evicted(made_at_ms, watermark_ms, now_ms) =>
             {
-                Recall::Refused(Rejection::KeyExpired)
+                Lookup::Refused(Rejection::KeyExpired)
             }
-            _ => Recall::Fresh,
+            _ => Lookup::Fresh,
         }
     }
 
-    /// Judges a key below its watermark. A watermark in the future may come from a wrong clock, so keys of the present
-    /// are then compared with how far back the table reaches.
+    /// Returns whether a key below its watermark may have been evicted. A watermark in the future may come from a wrong
+    /// clock, so current keys are then compared with how far back the table reaches.
     #[cold]
-    fn may_be_forgotten(&self, made_at_ms: u64, watermark_ms: u64, now_ms: u64) -> bool {
+    fn may_be_evicted(&self, made_at_ms: u64, watermark_ms: u64, now_ms: u64) -> bool {
         if !self.accepts_future_keys
             || !is_future(watermark_ms, now_ms)
             || is_future(made_at_ms, now_ms)
@@ -238,7 +234,7 @@ impl Idempotency {
             Some(oldest) if self.successes.len() >= self.successes_max => {
                 made_at_ms <= oldest.at_ms
             }
-            _ => !is_future(made_at_ms, now_ms.saturating_sub(REMEMBERED_MS)),
+            _ => !is_future(made_at_ms, now_ms.saturating_sub(RETENTION_MS)),
         }
     }
 
@@ -259,7 +255,7 @@ impl Idempotency {
         let hash = self.hash(key);
         let reference = match outcome {
             Outcome::Done(done) => {
-                if self.successes.len() >= self.successes_most() {
+                if self.successes.len() >= self.success_capacity() {
                     self.evict_successes();
                 }
                 let number = self.first_success.wrapping_add(self.successes.len() as u32);
@@ -268,7 +264,7 @@ impl Idempotency {
                 success_reference(number)
             }
             Outcome::Rejected(rejection) => {
-                if self.rejections.len() >= RING.saturating_add(EVICTED_AT_ONCE) {
+                if self.rejections.len() >= RING.saturating_add(EVICTION_BATCH) {
                     self.evict_rejections();
                 }
                 let number = self
@@ -298,18 +294,18 @@ impl Idempotency {
         }
     }
 
-    /// Forgets the successes that are 24 h old.
+    /// Evicts the successes that are 24 h old.
     #[inline]
-    pub(crate) fn forget_old(&mut self, now_ms: u64) {
-        while self.has_old(now_ms) {
+    pub(crate) fn evict_expired(&mut self, now_ms: u64) {
+        while self.has_expired(now_ms) {
             self.evict_success();
         }
     }
 
-    /// Whether something is to be forgotten, which may make other keys ones that nobody knows of.
+    /// Returns whether an eviction is due, which may raise a watermark and so expire other keys.
     #[inline]
-    pub(crate) fn has_old(&self, now_ms: u64) -> bool {
-        let is_old = |at_ms: u64| at_ms.saturating_add(REMEMBERED_MS) <= now_ms;
+    pub(crate) fn has_expired(&self, now_ms: u64) -> bool {
+        let is_old = |at_ms: u64| at_ms.saturating_add(RETENTION_MS) <= now_ms;
         self.successes.first().is_some_and(|oldest| {
             let made_at_ms = oldest.key.made_at_ms();
             is_old(oldest.at_ms) && (!is_future(made_at_ms, oldest.at_ms) || is_old(made_at_ms))
@@ -319,17 +315,17 @@ impl Idempotency {
     #[inline(never)]
     fn evict_successes(&mut self) {
         // The oldest slots have left the caches: reading them together lets the misses overlap.
-        for at in 0..EVICTED_AT_ONCE {
+        for at in 0..EVICTION_BATCH {
             black_box(self.successes.get(at).map(|slot| slot.key.partner));
         }
-        for _ in 0..EVICTED_AT_ONCE {
+        for _ in 0..EVICTION_BATCH {
             self.evict_success();
         }
     }
 
     #[inline(never)]
     fn evict_rejections(&mut self) {
-        for _ in 0..EVICTED_AT_ONCE {
+        for _ in 0..EVICTION_BATCH {
             self.evict_rejection();
         }
     }
@@ -339,7 +335,7 @@ impl Idempotency {
             self.successes.drop_first();
             let reference = success_reference(self.first_success);
             self.first_success = self.first_success.wrapping_add(1);
-            self.unlist(key, reference);
+            self.unindex(key, reference);
             self.raise_watermark(key);
         }
     }
@@ -349,31 +345,29 @@ impl Idempotency {
             self.rejections.drop_first();
             let reference = rejection_reference(self.first_rejection);
             self.first_rejection = self.first_rejection.wrapping_add(1);
-            self.unlist(key, reference);
+            self.unindex(key, reference);
             if self.marks_rejections {
                 self.raise_watermark(key);
             }
         }
     }
 
-    /// Takes a key whose slot is gone out of the index.
+    /// Removes an evicted key from the index.
     #[inline]
-    fn unlist(&mut self, key: Key, reference: u32) {
-        let is_there = |reference: u32| match reference & 1 {
-            0 => place(reference, self.first_success) < self.successes.len(),
-            _ => place(reference, self.first_rejection) < self.rejections.len(),
+    fn unindex(&mut self, key: Key, reference: u32) {
+        let is_live = |reference: u32| match reference & 1 {
+            0 => offset(reference, self.first_success) < self.successes.len(),
+            _ => offset(reference, self.first_rejection) < self.rejections.len(),
         };
         let entry = || (key.hash(self.seed), reference);
-        self.index.forget(key.made_at_ms(), entry, is_there);
+        self.index.remove(key.made_at_ms(), entry, is_live);
     }
 
     #[inline]
     fn watermark(&self, partner: PartnerId) -> Option<u64> {
-        let at = self
-            .watermarks
-            .binary_search_by_key(&partner, |mark| mark.partner)
-            .ok()?;
-        self.watermarks.get(at).map(|mark| mark.made_at_ms)
+        let marks = &self.watermarks;
+        let at = marks.binary_search_by_key(&partner, |it| it.partner).ok()?;
+        marks.get(at).map(|mark| mark.made_at_ms)
     }
 
     fn raise_watermark(&mut self, key: Key) {
@@ -408,26 +402,25 @@ impl Idempotency {
         self.index.len()
     }
 
-    pub(crate) fn is_found(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
+    pub(crate) fn contains(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
         let key = Key::new(partner, key);
         self.find(key, self.hash(key)).is_some()
     }
 
-    /// The most successes that are ever kept.
-    pub(crate) fn successes_most(&self) -> usize {
-        self.successes_max.saturating_add(EVICTED_AT_ONCE)
+    /// Returns the most successes that the table can hold.
+    pub(crate) fn success_capacity(&self) -> usize {
+        self.successes_max.saturating_add(EVICTION_BATCH)
     }
 
-    /// All that is remembered now.
-    pub(crate) fn remembered(&self) -> Remembered {
-        Remembered {
+    pub(crate) fn image(&self) -> IdempotencyImage {
+        IdempotencyImage {
             successes: self.successes.clone(),
             rejections: self.rejections.clone(),
             watermarks: self.watermarks.clone(),
         }
     }
 
-    /// Fills an empty table. `false` if what is given cannot have been a table.
+    /// Fills an empty table from a snapshot. Returns `false` if the data is inconsistent.
     pub(crate) fn restore(
         &mut self,
         successes: &[RememberedSuccess],
@@ -435,26 +428,23 @@ impl Idempotency {
         watermarks: Vec<Watermark>,
         now_ms: u64,
     ) -> bool {
-        // The next success is remembered at `now_ms`, so none before it may be later.
-        let in_sequence = watermarks.is_sorted_by(|a, b| a.partner < b.partner)
+        // The next success is stored at `now_ms`, so no existing one may be later.
+        let is_sorted = watermarks.is_sorted_by(|a, b| a.partner < b.partner)
             && successes.is_sorted_by_key(|success| success.at_ms)
             && successes.last().is_none_or(|last| last.at_ms <= now_ms);
-        if !in_sequence
-            || successes.len() > self.successes_most()
-            || rejections.len() > RING.saturating_add(EVICTED_AT_ONCE)
+        if !is_sorted
+            || successes.len() > self.success_capacity()
+            || rejections.len() > RING.saturating_add(EVICTION_BATCH)
         {
             return false;
         }
         for success in successes {
-            if success.key.0 == 0 || self.is_found(success.partner, success.key) {
+            if success.key.0 == 0 || self.contains(success.partner, success.key) {
                 return false;
             }
+            let ttl_ms = success.done.deadline_ms.checked_sub(success.at_ms);
             let deadline_fits = success.done.deadline_ms == 0
-                || success
-                    .done
-                    .deadline_ms
-                    .checked_sub(success.at_ms)
-                    .is_some_and(|ttl| ttl > 0 && ttl <= u64::from(u32::MAX));
+                || ttl_ms.is_some_and(|ttl| ttl > 0 && ttl <= u64::from(u32::MAX));
             if !deadline_fits {
                 return false;
             }
@@ -468,7 +458,7 @@ impl Idempotency {
             );
         }
         for rejection in rejections {
-            if rejection.key.0 == 0 || self.is_found(rejection.partner, rejection.key) {
+            if rejection.key.0 == 0 || self.contains(rejection.partner, rejection.key) {
                 return false;
             }
             let outcome = Outcome::Rejected(rejection.rejection);

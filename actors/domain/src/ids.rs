@@ -12,11 +12,11 @@ pub struct HoldId(pub u128);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct OrderId(pub u128);
 
-/// An opaque key of who buys: never a name or an address.
+/// An opaque key that identifies a buyer. It is never a name or an address.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BuyerId(pub u128);
 
-/// Who waits in a waiting room: an opaque key under which all partners know the same person.
+/// An opaque key that identifies a visitor in a waiting room. Partners may share it for the same person.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct VisitorId(pub u128);
 
@@ -25,7 +25,7 @@ pub struct VisitorId(pub u128);
 pub struct IdempotencyKey(pub u128);
 
 impl IdempotencyKey {
-    /// The time the key claims to have been made, Unix milliseconds.
+    /// Returns the timestamp in the key, in Unix milliseconds.
     pub fn made_at_ms(self) -> u64 {
         (self.0 >> 80) as u64
     }
@@ -35,7 +35,7 @@ impl IdempotencyKey {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PartnerId(pub u32);
 
-/// A sales channel of a partner: what quotas are counted by.
+/// A partner's sales channel. Quotas apply per channel.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ChannelId(pub u16);
 
@@ -46,6 +46,6 @@ pub struct SeatRef {
     pub seat: u32,
 }
 
-/// The sale's own sequence number of changes; survives a move to another group.
+/// The sequence number of a sale's changes. It is preserved when the sale moves to another Raft group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Revision(pub u64);

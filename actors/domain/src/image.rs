@@ -1,7 +1,6 @@
-//! A sale as it is at one moment, to be told later: what takes long of an export is done with it, by
-//! another thread if one likes, while the sale goes on.
+//! A cheap point-in-time copy of a sale, for snapshots, journals and the search index.
 //!
-//! Called by who keeps a state: snapshots, journals, the index.
+//! The slow part of an export runs on the image, possibly on another thread, while the sale keeps applying commands.
 
 mod earned;
 
@@ -11,13 +10,13 @@ use std::sync::Arc;
 
 use crate::after_sale::AfterSaleImage;
 use crate::audit_log::Record;
+use crate::chunked_vec::ChunkedVec;
 use crate::hold::Hold;
 use crate::id_table::Slab;
-use crate::idempotency::Remembered;
+use crate::idempotency::IdempotencyImage;
 use crate::ids::{OrderId, Revision};
 use crate::order::Order;
 use crate::orders::{Feed, OrderRecord, Payment, Prices, PricesImage};
-use crate::pieces::Pieces;
 use crate::rejection::Phase;
 use crate::rules::SaleRules;
 use crate::sale::Sale;
@@ -29,7 +28,7 @@ use crate::vault::VaultImage;
 use crate::venue::Venue;
 use crate::waiting_room::state::RoomState;
 
-/// Shares with the sale, and with other images of it, whatever did not change in between.
+/// Shares unchanged data with the sale and with its other images.
 #[derive(Clone, Debug)]
 pub struct SaleImage {
     venue: Arc<Venue>,
@@ -40,11 +39,11 @@ pub struct SaleImage {
     digest: u64,
     level: u32,
     seating: SeatingImage,
-    bills: Slab<OrderRecord>,
+    orders: Slab<OrderRecord>,
     prices: Option<PricesImage>,
-    remembered: Remembered,
+    idempotency: IdempotencyImage,
     room: Option<RoomState>,
-    audit_log: Pieces<Record>,
+    audit_log: ChunkedVec<Record>,
     ticket_codes: TicketCodes,
     payments: Option<Slab<Payment>>,
     feed: Feed,
@@ -54,8 +53,8 @@ pub struct SaleImage {
     vault: Option<Box<VaultImage>>,
 }
 
-/// Visitors take little: so many, as a power of two, count as one row.
-const VISITORS_A_ROW_BITS: u32 = 6;
+/// Visitors are small, so 2^6 of them count as one row.
+const VISITORS_PER_ROW_LOG2: u32 = 6;
 
 impl Sale {
     pub fn image(&self) -> SaleImage {
@@ -68,15 +67,15 @@ impl Sale {
             digest: self.digest,
             level: self.level,
             seating: self.seating.image(),
-            bills: self.orders.slab(),
+            orders: self.orders.slab(),
             prices: self.orders.prices_image(),
-            remembered: self.memory.remembered(),
+            idempotency: self.idempotency.image(),
             room: self.room.as_ref().map(|room| room.export()),
             audit_log: self.audit_log.clone(),
             ticket_codes: self.ticket_codes.clone(),
             payments: self.orders.payments_slab(),
             feed: self.orders.feed().clone(),
-            after_sale: self.is_served.then(|| {
+            after_sale: self.has_after_sale.then(|| {
                 let forfeits = self.orders.prices().map(Prices::forfeits);
                 Box::new(self.after_sale.image(forfeits.unwrap_or_default()))
             }),
@@ -114,33 +113,32 @@ impl SaleImage {
         self.vault.is_some()
     }
 
-    /// How large it is: holds, orders, keys, and visitors, of which some count as one.
+    /// Estimates the image's size from its holds, orders, idempotency keys and visitors.
     pub fn rows(&self) -> usize {
         let visitors = self.room.as_ref().map_or(0, |room| room.visitors.len());
         self.seating
             .rows()
-            .saturating_add(self.bills.len())
-            .saturating_add(self.remembered.len())
-            .saturating_add(visitors >> VISITORS_A_ROW_BITS)
+            .saturating_add(self.orders.len())
+            .saturating_add(self.idempotency.len())
+            .saturating_add(visitors >> VISITORS_PER_ROW_LOG2)
     }
 
-    /// In the sequence in which they expire: by (deadline, id).
+    /// Returns the holds in expiry order: by deadline, then ID.
     pub fn holds(&self) -> Vec<Hold> {
         self.seating.holds()
     }
 
-    /// In the sequence in which they were placed.
+    /// Returns the orders, oldest first.
     pub fn orders(&self) -> Vec<Order> {
-        let bills = self.bills.iter().flatten();
-        let whole = bills.filter_map(|(id, bill)| {
-            let sold = self.seating.sold(bill.sold)?;
-            Some(Order::of(OrderId(*id), bill, sold))
+        let records = self.orders.iter().flatten();
+        let orders = records.filter_map(|(id, record)| {
+            let sold = self.seating.sold(record.sold)?;
+            Some(Order::from_parts(OrderId(*id), record, sold))
         });
-        whole.collect()
+        orders.collect()
     }
 
-    /// The whole state, written out. Equal sales have equal states, whatever way they came there.
-    /// Orders that were paid through a provider, or wait for that; sorted.
+    /// Returns the pending and completed provider payments, sorted by order ID.
     pub fn payments(&self) -> Vec<Payment> {
         let slab = self.payments.iter().flat_map(Slab::iter).flatten();
         let mut payments: Vec<Payment> = slab.map(|(_, payment)| payment.clone()).collect();
@@ -148,6 +146,7 @@ impl SaleImage {
         payments
     }
 
+    /// Exports the full state. Equal sales have equal states, whether they were replayed or restored.
     pub fn state(&self) -> SaleState {
         SaleState {
             venue: Venue::clone(&self.venue),
@@ -162,9 +161,9 @@ impl SaleImage {
             holds: self.holds(),
             orders: self.orders(),
             ended: self.seating.ended().to_vec(),
-            successes: self.remembered.successes(),
-            rejections: self.remembered.rejections(),
-            watermarks: self.remembered.watermarks.clone(),
+            successes: self.idempotency.successes(),
+            rejections: self.idempotency.rejections(),
+            watermarks: self.idempotency.watermarks.clone(),
             room: self.room.clone(),
             purposes: self.seating.purposes().to_vec(),
             note: self.note.clone(),

@@ -73,7 +73,7 @@ pub struct ImportedOrder {
     pub contact: Option<Arc<Envelope>>,
     /// Whether the contact is sent the tickets.
     pub is_announced: bool,
-    /// The events of its season ticket, the first one first. Empty for an ordinary order.
+    /// The events of its season ticket, starting with the coordinating one. Empty for an ordinary order.
     pub season: Vec<SaleId>,
 }
 
@@ -104,10 +104,11 @@ pub struct Import {
     pub id: u128,
     pub event: SaleId,
     pub home: SaleId,
+    /// The log time of the latest step.
     pub heard_at_ms: u64,
     /// `None` until it is decided.
     pub is_committed: Option<bool>,
-    /// What is staged and not applied yet.
+    /// The items that are staged and not yet applied.
     pub batches: Vec<Arc<Vec<Item>>>,
 }
 
@@ -136,7 +137,7 @@ impl Imports {
     pub fn outcome(&self, id: u128) -> Option<bool> {
         self.ended
             .iter()
-            .find_map(|(known, is_committed)| (*known == id).then_some(*is_committed))
+            .find_map(|(ended, is_committed)| (*ended == id).then_some(*is_committed))
     }
 
     pub(crate) fn pinned_holds(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {

@@ -1,8 +1,9 @@
-//! What must always be true of a sale, checked slowly and independently of the sums it keeps.
+//! Checks a sale's invariants by recomputing them, without trusting its cached counters. Property tests, debug builds
+//! and chaos tests call this.
 //!
-//! Written once; property tests, debug builds and chaos tests call it.
+//! Each check calls `claim` with the invariant's name, whether it holds, and details for the report.
 
-// Never called while a command is applied; an overflow here is a violation found.
+// This never runs while a command is applied, and an overflow here would itself reveal a violation.
 #![allow(clippy::arithmetic_side_effects)]
 
 mod after_sale;
@@ -18,29 +19,29 @@ use crate::violation::Claim;
 use crate::waiting_room::WaitingRoom;
 use crate::waiting_room::shuffle::verify;
 
-/// All violations; none is what is wanted.
+/// Returns all violations.
 pub fn check(sale: &Sale) -> Vec<Violation> {
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     let mut claim = |invariant: &'static str, holds: bool, detail: String| {
         if !holds {
-            found.push(Violation { invariant, detail });
+            violations.push(Violation { invariant, detail });
         }
     };
     sale.seating.check(sale.now_ms, &mut claim);
     check_orders(sale, &mut claim);
     sale.orders.check(&sale.seating, &mut claim);
     check_payments(sale, &mut claim);
-    if sale.is_served {
+    if sale.has_after_sale {
         sale.check_after_sale(&mut claim);
         sale.check_reversals(&mut claim);
     }
-    check_memory(sale, &mut claim);
+    check_idempotency(sale, &mut claim);
     check_room(sale, &mut claim);
     sale.check_seasons(&mut claim);
-    found
+    violations
 }
 
-/// The part of `check` that costs next to nothing, for after every command.
+/// Runs the checks that are cheap enough to follow every command.
 pub fn check_cheap(sale: &Sale) -> Option<Violation> {
     let due_ms = sale.next_due_ms();
     if sale.due_ms != due_ms {
@@ -52,26 +53,24 @@ pub fn check_cheap(sale: &Sale) -> Option<Violation> {
     sale.seating.check_cheap(sale.now_ms)
 }
 
-/// Each order has its own seats on the floor, which are sold as long as it is paid, and nothing else is sold.
+/// Checks that each order has its own seats, that they are sold exactly while it is paid, and that nothing else is
+/// sold.
 fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
     let mut numbers = BTreeSet::new();
     let mut cancelled = 0;
-    for (number, (id, bill)) in (0..).zip(sale.orders.bills()) {
-        if bill.sold.count() != number {
-            claim(
-                "an order's number is that of its seats",
-                false,
-                format!("{number} {bill:?}"),
-            );
+    for (number, (id, record)) in (0..).zip(sale.orders.records()) {
+        if record.sold.index() != number {
+            let detail = format!("{number} {record:?}");
+            claim("an order's number is that of its seats", false, detail);
         }
-        let is_cancelled = bill.state == OrderState::Cancelled;
+        let is_cancelled = record.state == OrderState::Cancelled;
         cancelled += usize::from(is_cancelled);
-        let sold = sale.seating.sold(bill.sold);
-        let agree = sold.is_some_and(|sold| sold.is_back == is_cancelled);
+        let sold = sale.seating.sold(record.sold);
+        let is_consistent = sold.is_some_and(|sold| sold.is_returned == is_cancelled);
         claim(
             "an order has seats of its own",
-            agree && numbers.insert(bill.sold),
-            format!("{id:?} {bill:?} {sold:?}"),
+            is_consistent && numbers.insert(record.sold),
+            format!("{id:?} {record:?} {sold:?}"),
         );
     }
     let sold = sale.seating.sold_len();
@@ -90,48 +89,37 @@ fn check_orders(sale: &Sale, claim: &mut Claim<'_>) {
 fn check_payments(sale: &Sale, claim: &mut Claim<'_>) {
     claim(
         "payments stand as their orders and holds do",
-        sale.payments_are_sound(),
+        sale.payments_are_consistent(),
         format!("{:?}", sale.payment_counts()),
     );
 }
 
-fn check_memory(sale: &Sale, claim: &mut Claim<'_>) {
-    let memory = sale.memory.remembered();
-    let (successes, rejections) = (memory.successes(), memory.rejections());
-    let watermarks = &memory.watermarks;
-    let remembered = successes.len() + rejections.len();
+fn check_idempotency(sale: &Sale, claim: &mut Claim<'_>) {
+    let image = sale.idempotency.image();
+    let (successes, rejections) = (image.successes(), image.rejections());
+    let watermarks = &image.watermarks;
+    let count = successes.len() + rejections.len();
     claim(
         "the key index covers the table",
-        sale.memory.index_len() == remembered,
-        format!("{remembered}"),
+        sale.idempotency.index_len() == count,
+        format!("{count}"),
     );
-    let keys = successes
-        .iter()
-        .map(|success| (success.partner, success.key));
-    let refused = rejections
-        .iter()
-        .map(|rejection| (rejection.partner, rejection.key));
+    let keys = successes.iter().map(|it| (it.partner, it.key));
+    let refused = rejections.iter().map(|it| (it.partner, it.key));
     for (partner, key) in keys.chain(refused) {
-        // There are many of them: words only for one that is missing.
-        if !sale.memory.is_found(partner, key) {
-            claim(
-                "a remembered key is found",
-                false,
-                format!("{partner:?} {key:?}"),
-            );
+        // There are many keys, so format the details only for a missing one.
+        if !sale.idempotency.contains(partner, key) {
+            let detail = format!("{partner:?} {key:?}");
+            claim("a remembered key is found", false, detail);
         }
     }
-    let within = successes.len() <= sale.memory.successes_most();
-    claim(
-        "the table is bounded",
-        within,
-        format!("{}", successes.len()),
-    );
+    let fits = successes.len() <= sale.idempotency.success_capacity();
+    claim("the table is bounded", fits, successes.len().to_string());
     let sorted = watermarks.is_sorted_by(|a, b| a.partner < b.partner);
     claim("watermarks are sorted", sorted, format!("{watermarks:?}"));
 }
 
-/// What the room counts and derives is what its plain values say.
+/// Checks that the waiting room's counters and derived data match its exported state.
 fn check_room(sale: &Sale, claim: &mut Claim<'_>) {
     let Some(room) = &sale.room else { return };
     match WaitingRoom::restore(sale.hash_seed, room.export()) {
@@ -140,7 +128,7 @@ fn check_room(sale: &Sale, claim: &mut Claim<'_>) {
             restored.census() == room.census(),
             format!("{:?}, not {:?}", room.census(), restored.census()),
         ),
-        Err(fault) => claim("the room can be restored", false, format!("{fault:?}")),
+        Err(error) => claim("the room can be restored", false, format!("{error:?}")),
     }
     let due = room.next_event_ms().filter(|at_ms| *at_ms <= sale.now_ms);
     claim(

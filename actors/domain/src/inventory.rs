@@ -1,9 +1,8 @@
-//! The kinds of tickets that an event sells beside single seats, and when and to whom its sections are on sale.
+//! Inventory rules: the ticket kinds beyond single seats (passes, add-ons, tables, trips), and when and to whom
+//! sections are on sale. They are plain data in the policy, and `seating/roles.rs` enforces them.
 //!
-//! It is a part of the policy and only says how things are. The floor keeps to it (`seating/roles.rs`).
-//!
-//! No table says which places make one ticket: that follows from the places of a hold or an order and from what is said here.
-//! So passes, additions, tables and the line's coaches cannot change once anything is held or sold.
+//! Which places form one ticket is not stored, but derived from a hold's or an order's places and these rules. Passes,
+//! add-ons, tables and coaches therefore cannot change once anything is held or sold.
 
 use crate::bounds::ROWS_MAX;
 use crate::check_in::folded;
@@ -14,7 +13,7 @@ use crate::price::{ID_MAX, Word};
 pub const SLOTS_MAX: usize = 1_000;
 /// The most stops of a line.
 pub const STOPS_MAX: usize = 64;
-/// The most seats times legs of a line: a trip's seat is looked for among all of them.
+/// The limit on a line's seats times its legs, because finding a seat for a trip searches all of them.
 pub const SEAT_LEGS_MAX: u32 = 100_000;
 
 /// The default is an event of single places that are all on sale to everybody.
@@ -30,7 +29,8 @@ pub struct Inventory {
     pub corporate: Vec<Corporate>,
 }
 
-/// A standing section whose ticket also takes a place in others. Its own capacity limits the passes.
+/// A festival pass: a standing section whose tickets also take a place in other sections. Its own capacity limits the
+/// number of passes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pass {
     pub section: u16,
@@ -38,21 +38,22 @@ pub struct Pass {
     pub includes: Vec<u16>,
 }
 
-/// A standing section that is sold only beside other tickets, at most one for each. No limit or quota counts it.
+/// An add-on, such as parking: a standing section that is sold only with other tickets, at most one per ticket. It does
+/// not count towards limits or quotas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Addition {
     pub section: u16,
-    /// The sections of those tickets; empty: any.
+    /// The sections of the qualifying tickets, or empty for any.
     pub with: Vec<u16>,
 }
 
-/// A train or a ship. Each coach is a section for each leg, and a trip takes the same seat in all its legs.
+/// A train or ferry route. Each coach has one section per leg, and a trip takes the same seat on all its legs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     pub stops: Vec<String>,
     /// The sections of each coach, leg by leg.
     pub coaches: Vec<Vec<u16>>,
-    /// The multiple of the list price that a trip costs, by its first stop and then by its legs less one.
+    /// The multiple of the list price that a trip costs, indexed as `fares[first_stop][legs - 1]`.
     pub fares: Vec<Vec<u16>>,
     /// For each stop, the minutes after the event's start. Empty without a timetable.
     pub minutes: Vec<u32>,
@@ -65,7 +66,7 @@ pub struct Trip {
     pub to: u16,
 }
 
-/// A section that is a time of entry. Unix milliseconds.
+/// A section that represents a timed-entry slot. Times are Unix milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub section: u16,
@@ -73,16 +74,16 @@ pub struct Slot {
     pub sold_until_ms: u64,
 }
 
-/// Terms on which sections are on sale. A section that batches name is sold only by one of them. An empty list and a 0
-/// set no condition.
+/// A release batch: conditions under which sections are on sale. A section that appears in any batch is sold only
+/// through its batches. An empty list or a 0 means no restriction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Batch {
-    /// Sorted; never none.
+    /// Sorted, and never empty.
     pub sections: Vec<u16>,
     pub channels: Vec<ChannelId>,
     pub from_ms: u64,
     pub until_ms: u64,
-    /// It sells until so many places of its sections are held or sold, by whichever batch.
+    /// The batch sells until this many places of its sections are held or sold, through any batch.
     pub up_to: u32,
 }
 
@@ -103,7 +104,7 @@ stored!(Batch: sections channels from_ms until_ms up_to);
 stored!(Corporate: channel hold_ms tickets_max);
 
 impl Inventory {
-    /// Checks the bounds that keep the work of a hold small. Whether it fits a venue is the floor's to say.
+    /// Checks the bounds that keep a hold cheap. `seating` checks whether the inventory fits the venue.
     pub fn is_sound(&self) -> bool {
         let is_set = |sections: &[u16]| !sections.is_empty() && sections.is_sorted_by(|a, b| a < b);
         let rows = [
@@ -118,12 +119,12 @@ impl Inventory {
                 .all(|pass| is_set(&pass.includes) && pass.includes.len() <= ROWS_MAX)
             && self.batches.iter().all(|batch| is_set(&batch.sections))
             && (self.corporate.iter()).all(|terms| terms.hold_ms > 0 && terms.tickets_max > 0)
-            && self.line.as_ref().is_none_or(Line::is_sound)
+            && self.line.as_ref().is_none_or(Line::is_valid)
     }
 
-    /// Returns whether both make the same tickets of the same places.
-    pub(crate) fn makes_tickets_as(&self, other: &Inventory) -> bool {
-        let coaches = |of: &Inventory| of.line.as_ref().map(|line| line.coaches.clone());
+    /// Returns whether both inventories group places into tickets in the same way.
+    pub(crate) fn has_same_tickets(&self, other: &Inventory) -> bool {
+        let coaches = |it: &Inventory| it.line.as_ref().map(|line| line.coaches.clone());
         self.passes == other.passes
             && self.additions == other.additions
             && self.tables == other.tables
@@ -132,9 +133,9 @@ impl Inventory {
 }
 
 impl Line {
-    fn is_sound(&self) -> bool {
+    fn is_valid(&self) -> bool {
         let legs = self.stops.len().saturating_sub(1);
-        let mut names: Vec<String> = self.stops.iter().map(folded_name).collect();
+        let mut names: Vec<String> = self.stops.iter().map(|stop| folded(stop)).collect();
         names.sort_unstable();
         (2..=STOPS_MAX).contains(&self.stops.len())
             && names.is_sorted_by(|a, b| a < b)
@@ -165,12 +166,8 @@ impl Line {
     }
 }
 
-fn folded_name(name: impl AsRef<str>) -> String {
-    folded(name.as_ref())
-}
-
 impl Batch {
-    /// Returns whether a channel may buy by it at some time; `None` stands for any channel.
+    /// Returns whether the batch is open to a channel, regardless of time. `None` means any channel.
     pub(crate) fn is_for(&self, channel: Option<ChannelId>) -> bool {
         self.channels.is_empty() || channel.is_none_or(|channel| self.channels.contains(&channel))
     }

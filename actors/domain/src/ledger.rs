@@ -8,30 +8,30 @@ mod posted;
 mod shares;
 
 pub use posted::Posted;
-pub(crate) use shares::{KnownShares, Parties, Shares};
+pub(crate) use shares::{CachedShares, Parties, Shares};
 
 use std::sync::Arc;
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use crate::chunked_vec::ChunkedVec;
 use crate::digest::mix;
 use crate::ids::{OrderId, PartnerId};
 use crate::orders::{ChargeDisposition, DisputeStage, Payment};
-use crate::pieces::Pieces;
 use crate::price::{Word, sum};
 
-/// A code of ISO 4217.
+/// An ISO 4217 code.
 pub type Currency = [u8; 3];
 
-/// A `provider` is a place in `Ledger::providers`.
+/// A `provider` is an index into `Ledger::providers`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Account {
-    /// Taken and not yet paid out.
+    /// Money that a provider has collected and not yet paid out.
     Provider {
         provider: u32,
     },
     Bank,
-    /// Taken from us until a dispute is decided.
+    /// Money that is withheld until a dispute is decided.
     Disputed {
         provider: u32,
     },
@@ -44,7 +44,7 @@ pub enum Account {
         rate_ppm: u32,
     },
     Vouchers,
-    /// Promised and not yet confirmed.
+    /// Refunds that are owed and that the provider has not confirmed yet.
     RefundsDue {
         provider: u32,
     },
@@ -57,7 +57,7 @@ pub enum Account {
     FeeIncome,
     ProviderCost,
     PromotionCost,
-    /// Money that one event has taken for the parts of season tickets. Over all their events it sums to zero.
+    /// Season-ticket money that one event has collected for others. It sums to zero across all their events.
     Seasons,
 }
 
@@ -76,25 +76,25 @@ pub enum Cause {
     Exchange,
     Resale,
     Referral,
-    /// Money came that pays for nothing, or is sent back.
+    /// A charge that pays for no order arrived, or is to be refunded.
     Stray,
     /// A provider confirmed a refund, or said that it failed.
     Refund,
     Dispute,
     /// An operator recorded a payout, a fee or a voucher.
     Transfer,
-    /// The money of an earlier trial.
+    /// The balances carried over when a sale in test mode is reset.
     Opening,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Posting {
-    /// Log time. It never goes back, so a period that is over cannot change.
+    /// Log time. It never decreases, so a closed period cannot change.
     pub at_ms: u64,
     pub cause: Cause,
-    /// 0: of no order.
+    /// 0 if the posting belongs to no order.
     pub order: OrderId,
-    /// Sorted by currency and account. Equal sales share them.
+    /// Sorted by currency and account. Identical sales share the allocation.
     pub legs: Arc<[Leg]>,
 }
 
@@ -108,21 +108,21 @@ stored_as! {
 stored!(Cause: 1 Sale, 2 Return, 3 Exchange, 4 Resale, 5 Referral, 6 Stray, 7 Refund, 8 Dispute, 9 Transfer, 10 Opening);
 stored!(Posting: at_ms cause order legs);
 
-/// A clone shares the postings, so reports are worked out beside the sale.
+/// A clone shares the postings, so reports can be computed outside the sale actor.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
     providers: Vec<Word>,
-    postings: Pieces<Posting>,
-    /// Derived from the postings, and sorted by `Leg::rank`, which stands beside each.
+    postings: ChunkedVec<Posting>,
+    /// Each account's `Leg::rank` and balance, sorted by rank. Derived from the postings.
     balances: Vec<(u64, Leg)>,
     /// The sum of a hash of each provider and each posting with its number. It is derived, so a restored ledger has the
     /// same one. Backups record digests, so the hashes must not change.
     digest: u64,
-    /// Empty between commands.
+    /// The legs of the posting under construction. Empty between commands.
     drafted: Vec<Leg>,
 }
 
-/// Returns the sum of each currency, of legs that are sorted by it.
+/// Returns the total of each currency. The legs must be sorted by currency.
 fn totals(legs: &[Leg]) -> impl Iterator<Item = i64> {
     let currencies = legs.chunk_by(|a, b| a.currency == b.currency);
     currencies.map(|legs| sum(legs.iter().map(|leg| leg.amount)))
@@ -174,8 +174,13 @@ impl Cause {
 }
 
 impl Posting {
-    pub fn is_even(&self) -> bool {
+    pub fn is_balanced(&self) -> bool {
         totals(&self.legs).all(|total| total == 0)
+    }
+
+    #[deprecated = "renamed to `is_balanced`"]
+    pub fn is_even(&self) -> bool {
+        self.is_balanced()
     }
 }
 
@@ -185,9 +190,9 @@ impl Ledger {
         for name in providers {
             ledger.add_provider(name);
         }
-        postings
-            .into_iter()
-            .for_each(|posting| ledger.keep(posting));
+        for posting in postings {
+            ledger.append(posting);
+        }
         ledger
     }
 
@@ -229,13 +234,11 @@ impl Ledger {
 
     /// Returns the balances that are not zero.
     pub fn balances(&self) -> impl Iterator<Item = Leg> {
-        self.balances
-            .iter()
-            .map(|(_, leg)| *leg)
-            .filter(|leg| leg.amount != 0)
+        let legs = self.balances.iter().map(|(_, leg)| *leg);
+        legs.filter(|leg| leg.amount != 0)
     }
 
-    /// Returns by how many minor units the balances miss zero.
+    /// Returns how far the sum of the balances is from zero, in minor units.
     pub fn imbalance(&self) -> u64 {
         let balances: Vec<Leg> = self.balances().collect();
         totals(&balances)
@@ -243,11 +246,11 @@ impl Ledger {
             .fold(0, u64::saturating_add)
     }
 
-    /// Returns the number of a provider, which it gets when it is first named.
+    /// Returns a provider's number, assigning one on first use.
     pub(crate) fn provider(&mut self, name: Word) -> u32 {
-        let known = self.providers.iter().position(|known| *known == name);
-        let number = known.unwrap_or(self.providers.len());
-        if known.is_none() {
+        let found = self.providers.iter().position(|it| *it == name);
+        let number = found.unwrap_or(self.providers.len());
+        if found.is_none() {
             self.add_provider(name);
         }
         number as u32
@@ -271,7 +274,7 @@ impl Ledger {
         }
     }
 
-    /// Drafts where a payment's money is, times `sign`. The legs sum to the part that pays for tickets.
+    /// Drafts the current balances of a payment, multiplied by `sign`. The legs sum to the part that pays for tickets.
     pub(crate) fn draft_cash(&mut self, payment: &Payment, sign: i64) {
         for charge in &payment.charges {
             let provider = self.provider(payment.taker(charge));
@@ -279,16 +282,14 @@ impl Ledger {
                 let amount = debit.wrapping_sub(credit).wrapping_mul(sign);
                 self.draft(account, charge.money.currency, amount);
             };
-            leg(
-                Account::Provider { provider },
-                charge.money.amount,
-                charge.refunded(),
-            );
+            let at_provider = Account::Provider { provider };
+            leg(at_provider, charge.money.amount, charge.refunded());
             leg(Account::RefundsDue { provider }, 0, charge.owed());
             if charge.lot == ChargeDisposition::Unmatched && !charge.is_lost() {
                 leg(Account::Unmatched { provider }, 0, charge.unmatched());
             } else if charge.advance() != 0 {
-                // What no refund can ever offset was paid twice, and is the organiser's loss.
+                // The part of an advance that no future refund can offset was refunded twice, and is the organiser's
+                // loss.
                 let left = if charge.lot == ChargeDisposition::Pays {
                     payment.left()
                 } else {
@@ -298,23 +299,19 @@ impl Ledger {
                 leg(Account::RefundsDue { provider }, usable, 0);
                 leg(Account::Organiser, charge.advance(), usable);
             }
-            // A bank transfer goes back from the account that received it.
+            // A bank transfer is refunded from the account that received it.
             if let manual @ 1.. = charge.refunded_manually()
                 && !payment.taker(charge).is(Payment::BANK_TRANSFER)
             {
-                leg(Account::Provider { provider }, manual, 0);
+                leg(at_provider, manual, 0);
                 leg(Account::Bank, 0, manual);
             }
             if let Some(dispute) = charge.dispute() {
-                leg(
-                    Account::Provider { provider },
-                    charge.outside().reinstated,
-                    dispute.fee,
-                );
+                leg(at_provider, charge.outside().reinstated, dispute.fee);
                 leg(Account::Organiser, 0, charge.outside().reinstated);
                 leg(Account::ProviderCost, dispute.fee, 0);
                 if dispute.stage != DisputeStage::Won {
-                    leg(Account::Provider { provider }, 0, charge.disputed());
+                    leg(at_provider, 0, charge.disputed());
                 }
                 if dispute.stage == DisputeStage::Open {
                     leg(Account::Disputed { provider }, charge.disputed(), 0);
@@ -323,14 +320,15 @@ impl Ledger {
         }
     }
 
-    /// Charges the organiser with what the draft lacks. Only a lost dispute can take more than its tickets were worth.
+    /// Balances the draft at the organiser's expense, such as when a lost dispute takes more than its tickets were
+    /// worth.
     pub(crate) fn draft_loss(&mut self) {
         for leg in self.drafted.clone() {
             self.draft(Account::Organiser, leg.currency, leg.amount.wrapping_neg());
         }
     }
 
-    /// Posts the draft and returns its number; `None`: no money has moved.
+    /// Posts the draft and returns the posting's number, or `None` if no money has moved.
     pub(crate) fn post(&mut self, at_ms: u64, cause: Cause, order: OrderId) -> Option<u32> {
         let legs = self.take_draft();
         self.post_legs(at_ms, cause, order, legs)
@@ -340,7 +338,7 @@ impl Ledger {
         !self.drafted.is_empty()
     }
 
-    /// Empties the draft, and returns its legs as a posting has them.
+    /// Empties the draft, and returns its non-zero legs, sorted.
     fn take_draft(&mut self) -> Arc<[Leg]> {
         self.drafted.retain(|leg| leg.amount != 0);
         self.drafted.sort_unstable_by_key(Leg::rank);
@@ -362,7 +360,7 @@ impl Ledger {
             return None;
         }
         let number = self.postings.len() as u32;
-        self.keep(Posting {
+        self.append(Posting {
             at_ms,
             cause,
             order,
@@ -372,7 +370,7 @@ impl Ledger {
     }
 
     #[inline]
-    fn keep(&mut self, posting: Posting) {
+    fn append(&mut self, posting: Posting) {
         let order = posting.order.0;
         let number_and_cause = (self.postings.len() as u64) << 8 | posting.cause as u64;
         let mut hash =
@@ -382,11 +380,11 @@ impl Ledger {
         for leg in posting.legs.iter() {
             let rank = leg.rank();
             hash = mix(hash ^ rank, leg.amount as u64);
-            if (self.balances.get(at)).is_none_or(|(known, _)| *known != rank) {
-                at = self.balances.partition_point(|(known, _)| *known < rank);
+            if (self.balances.get(at)).is_none_or(|(other, _)| *other != rank) {
+                at = self.balances.partition_point(|(other, _)| *other < rank);
             }
             match self.balances.get_mut(at) {
-                Some((known, balance)) if *known == rank => {
+                Some((other, balance)) if *other == rank => {
                     balance.amount = balance.amount.wrapping_add(leg.amount);
                 }
                 _ => self.balances.insert(at, (rank, *leg)),

@@ -1,7 +1,7 @@
-//! The pure sale. `Sale::apply` decides one command at a time, by log time alone.
+//! The deterministic state machine of one event's sale. `Sale::apply` decides one command at a time, and its only clock
+//! is the timestamp in the replicated log (*log time*).
 //!
-//! No async, clock, I/O, randomness, floats, maps with random sequence, serde or tracing.
-//! The sale actor calls it; it calls nobody.
+//! The crate uses no async, I/O, randomness, floats, unordered maps, serde or tracing. The sale actor drives it.
 //!
 //! ```text
 //!   request ──► sale ──► command (one file each) ──► outcome + changes
@@ -54,6 +54,7 @@ pub mod bugs;
 mod bugs;
 pub mod change;
 pub mod check_in;
+mod chunked_vec;
 pub mod command;
 mod compat;
 mod digest;
@@ -74,7 +75,6 @@ pub mod order;
 mod orders;
 pub mod outcome;
 mod payment_reference;
-mod pieces;
 pub mod policy;
 pub mod price;
 pub mod promo_codes;

@@ -14,7 +14,7 @@ pub struct Order {
     pub payment: PaymentReference,
     /// Log time of the confirmation, Unix milliseconds.
     pub placed_at_ms: u64,
-    /// Of a cancelled order: the seats it had.
+    /// For a cancelled order, the seats that it last had.
     pub seats: SeatRuns,
     pub state: OrderState,
 }
@@ -22,6 +22,6 @@ pub struct Order {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OrderState {
     Paid,
-    /// Its seats went back at once.
+    /// The order's seats have been released.
     Cancelled,
 }

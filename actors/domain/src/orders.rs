@@ -21,7 +21,7 @@ pub use payments::{
 pub(crate) use payments::{Payments, Verdict};
 pub use price_list::PriceList;
 pub use prices::{Forfeit, PricesState};
-pub(crate) use prices::{NewPrice, Owners, Prices, PricesImage, Wanted};
+pub(crate) use prices::{NewPrice, Owners, PriceQuery, Prices, PricesImage};
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ use crate::payment_reference::PaymentReference;
 use crate::price::{Price, Word};
 use crate::rejection::Rejection;
 use crate::seating::{Seating, Sold, SoldNumber};
-use crate::warm::Lines;
+use crate::warm::CacheLines;
 use payments::NewPayment;
 
 /// An order without its seats.
@@ -52,22 +52,23 @@ pub(crate) struct OrderRecord {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Orders {
-    /// Nothing is ever removed singly, so its sequence is the sequence of placing.
-    bills: IdTable<OrderRecord>,
-    /// Derived, not exported.
+    /// Orders are never removed individually, so this is in placement order.
+    records: IdTable<OrderRecord>,
+    /// The number of cancelled orders. Derived from the records.
     cancelled: usize,
-    /// Of a sale that has a price list.
+    /// `None` until the sale has a price list.
     prices: Option<Box<Prices>>,
-    /// Of a sale in which somebody has paid through a provider.
+    /// `None` until the first payment through a provider.
     payments: Option<Box<Payments>>,
     feed: Feed,
+    hash_seed: u64,
 }
 
-/// An order id that a check found free.
+/// An order ID that has been checked to be unused.
 #[must_use]
 pub(crate) struct NewOrder(OrderId);
 
-/// An order that a check found fit to be cancelled.
+/// An order that has been checked to be cancellable.
 #[must_use]
 pub(crate) struct Cancellable {
     order: OrderId,
@@ -83,72 +84,79 @@ impl Cancellable {
 impl Orders {
     pub(crate) fn new(hash_seed: u64) -> Orders {
         Orders {
-            bills: IdTable::new(hash_seed),
+            records: IdTable::new(hash_seed),
             cancelled: 0,
             prices: None,
             payments: None,
             feed: Feed::default(),
+            hash_seed,
         }
     }
 
-    /// See `Sale::warm`.
+    /// Prefetches the order table.
     pub(crate) fn warm(&self) {
-        self.bills.warm();
+        self.records.warm();
     }
 
-    /// See `Sale::warm_for`.
+    /// Prefetches the index entries of an order.
     #[inline]
-    pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut Lines<'a>) {
-        self.bills.warm_id(order.0, lines);
+    pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut CacheLines<'a>) {
+        self.records.warm_id(order.0, lines);
         if let Some(payments) = &self.payments {
             payments.table().warm_id(order.0, lines);
         }
     }
 
-    /// How many orders there are, cancelled ones included.
+    /// Returns the number of orders, including cancelled ones.
     pub(crate) fn len(&self) -> usize {
-        self.bills.len()
+        self.records.len()
     }
 
     pub(crate) fn cancelled(&self) -> usize {
         self.cancelled
     }
 
-    pub(crate) fn bill(&self, id: OrderId) -> Option<&OrderRecord> {
-        self.bills.get(id.0)
+    pub(crate) fn get(&self, id: OrderId) -> Option<&OrderRecord> {
+        self.records.get(id.0)
     }
 
-    /// The order that was placed as the n-th, counted from 0.
+    /// Returns the nth order that was placed, counted from 0.
     pub(crate) fn nth(&self, number: u32) -> Option<OrderId> {
-        self.bills.nth(number).map(|(id, _)| OrderId(id))
+        self.records.nth(number).map(|(id, _)| OrderId(id))
     }
 
-    /// In the sequence in which they were placed.
-    pub(crate) fn bills(&self) -> impl Iterator<Item = (OrderId, &OrderRecord)> {
-        self.bills.entries().map(|(id, bill)| (OrderId(id), bill))
+    /// Iterates from oldest to newest.
+    pub(crate) fn records(&self) -> impl Iterator<Item = (OrderId, &OrderRecord)> {
+        self.records
+            .entries()
+            .map(|(id, record)| (OrderId(id), record))
     }
 
-    /// The last first.
+    /// Iterates from newest to oldest.
     pub(crate) fn latest(&self) -> impl Iterator<Item = (OrderId, &OrderRecord)> {
-        self.bills.latest().map(|(id, bill)| (OrderId(id), bill))
+        self.records
+            .latest()
+            .map(|(id, record)| (OrderId(id), record))
     }
 
-    /// All bills as they are now.
+    /// Returns a copy-on-write snapshot of all records.
     pub(crate) fn slab(&self) -> Slab<OrderRecord> {
-        self.bills.slab()
+        self.records.slab()
     }
 
     pub(crate) fn check_new(&self, id: OrderId) -> Result<NewOrder, Rejection> {
         let is_awaited = |payments: &Payments| payments.contains(id);
-        match self.bills.contains(id.0) || self.payments().is_some_and(is_awaited) {
-            true => Err(Rejection::OrderIdInUse),
-            false => Ok(NewOrder(id)),
+        if self.records.contains(id.0) || self.payments().is_some_and(is_awaited) {
+            Err(Rejection::OrderIdInUse)
+        } else {
+            Ok(NewOrder(id))
         }
     }
 
-    /// Works like `check_new` for an id that was promised before. Money that has come for it since fits no order.
-    pub(crate) fn check_unbilled(&self, id: OrderId) -> Result<NewOrder, Rejection> {
-        if self.bills.contains(id.0) {
+    /// Works like `check_new` for an ID that was reserved earlier. Any money that has arrived for it since is
+    /// unmatched, and does not block it.
+    pub(crate) fn check_unplaced(&self, id: OrderId) -> Result<NewOrder, Rejection> {
+        if self.records.contains(id.0) {
             return Err(Rejection::OrderIdInUse);
         }
         Ok(NewOrder(id))
@@ -163,19 +171,19 @@ impl Orders {
         Ok(Cancellable { order, sold })
     }
 
-    /// Finds the partner's order, if it is paid. Returns where its seats stand.
+    /// Checks that an order is the partner's and not cancelled, and returns the number of its seats in `seating`.
     pub(crate) fn check_paid(
         &self,
         id: OrderId,
         partner: PartnerId,
     ) -> Result<SoldNumber, Rejection> {
-        match self.bill(id) {
+        match self.get(id) {
             None => Err(Rejection::UnknownOrder),
-            Some(bill) if bill.partner != partner => Err(Rejection::OrderOfAnotherPartner),
-            Some(bill) if bill.state == OrderState::Cancelled && !planted(Bug::CancelTwice) => {
+            Some(record) if record.partner != partner => Err(Rejection::OrderOfAnotherPartner),
+            Some(record) if record.state == OrderState::Cancelled && !planted(Bug::CancelTwice) => {
                 Err(Rejection::OrderCancelled)
             }
-            Some(bill) => Ok(bill.sold),
+            Some(record) => Ok(record.sold),
         }
     }
 
@@ -183,36 +191,35 @@ impl Orders {
         self.prices.as_deref()
     }
 
-    /// Returns what the price list and its rules ask for the tickets that an order has now.
+    /// Returns the price of an order's current tickets according to its price list.
     pub(crate) fn price_of(&self, order: OrderId) -> Option<&Arc<Price>> {
-        self.prices()?.of_order(self.bill(order)?.sold)
+        self.prices()?.of_order(self.get(order)?.sold)
     }
 
     pub(crate) fn prices_mut(&mut self) -> Option<&mut Prices> {
         self.prices.as_deref_mut()
     }
 
-    /// Returns whether this is the price list by which is sold.
-    pub(crate) fn sells_by(&self, list: &PriceList) -> bool {
+    pub(crate) fn is_current_list(&self, list: &PriceList) -> bool {
         let prices = self.prices();
-        let present = prices.and_then(|prices| prices.list(prices.version()));
-        present.is_some_and(|present| **present == *list)
+        let current = prices.and_then(|prices| prices.list(prices.version()));
+        current.is_some_and(|current| **current == *list)
     }
 
-    /// Forgets price lists that nobody has bought by.
-    pub(crate) fn forget_prices(&mut self, seating: &Seating) {
+    /// Drops the price lists that no hold, order or late payment uses.
+    pub(crate) fn drop_unused_lists(&mut self, seating: &Seating) {
         let lapsed = self.lapsed_versions();
-        let bills = &self.bills;
+        let records = &self.records;
         if let Some(prices) = &mut self.prices {
-            prices.forget_unused(&lapsed, &Owners { seating, bills });
+            prices.drop_unused(&lapsed, &Owners { seating, records });
         }
     }
 
-    /// Counts anew what discounts have given away, after the rules have changed who is one person.
+    /// Recounts the usage of discounts, such as after the rules have changed which buyer IDs are one person.
     pub(crate) fn recount_prices(&mut self, seating: &Seating) {
-        let bills = &self.bills;
+        let records = &self.records;
         if let Some(prices) = &mut self.prices {
-            prices.recount(&Owners { seating, bills });
+            prices.recount(&Owners { seating, records });
         }
     }
 
@@ -221,7 +228,7 @@ impl Orders {
         list.fits_beside(self.prices().map_or((0, 0), Prices::size))
     }
 
-    /// As `has_room_for`, once those are forgotten that nobody has bought by.
+    /// Works like `has_room_for`, assuming that unused lists are dropped first.
     pub(crate) fn can_make_room_for(&self, list: &PriceList, abridges: bool) -> bool {
         let lapsed = self.lapsed_versions();
         if abridges && let Some(prices) = self.prices() {
@@ -231,7 +238,7 @@ impl Orders {
         list.fits_beside(used.unwrap_or((0, 0)))
     }
 
-    /// The price lists of orders whose hold has ended while their money may still come.
+    /// Returns the price list versions of expired holds whose payment may still arrive.
     fn lapsed_versions(&self) -> Vec<u32> {
         let payments = self.payments().into_iter().flat_map(Payments::all);
         let lapsed = payments.filter_map(|payment| payment.lapsed.as_ref());
@@ -241,7 +248,7 @@ impl Orders {
         versions
     }
 
-    /// Sells by this list from now on.
+    /// Makes this the current price list.
     pub(crate) fn put_prices(&mut self, list: &Arc<PriceList>, hash_seed: u64, seating: &Seating) {
         match &mut self.prices {
             None => self.prices = Some(Box::new(Prices::new(Arc::clone(list), hash_seed))),
@@ -253,21 +260,21 @@ impl Orders {
         }
     }
 
-    /// Notes that a hold ended unpaid.
+    /// Releases an expired hold's discounts. A late payment may still buy its seats.
     #[inline]
-    pub(crate) fn end_hold(&mut self, hold: &Hold, seating: &Seating) {
+    pub(crate) fn expire_hold(&mut self, hold: &Hold, seating: &Seating) {
         if let Some(prices) = &mut self.prices {
-            let price = prices.give_back(hold.id, seating.buyer(hold.partner, hold.buyer));
+            let price = prices.release(hold.id, seating.buyer(hold.partner, hold.buyer));
             if let Some(payments) = &mut self.payments {
                 payments.end_hold(hold, price);
             }
         }
     }
 
-    /// As `end_hold`, of one that was let go: money that comes late goes back, and takes no seats again.
-    pub(crate) fn let_go(&mut self, hold: &Hold, seating: &Seating) {
+    /// Works like `expire_hold`, but a late payment is always refunded.
+    pub(crate) fn release_hold(&mut self, hold: &Hold, seating: &Seating) {
         if let Some(prices) = &mut self.prices {
-            prices.give_back(hold.id, seating.buyer(hold.partner, hold.buyer));
+            prices.release(hold.id, seating.buyer(hold.partner, hold.buyer));
             if let Some(payments) = &mut self.payments {
                 payments.end_hold(hold, None);
             }
@@ -278,9 +285,9 @@ impl Orders {
         self.payments.as_deref()
     }
 
-    /// Refuses what would change a hold whose money may come at any moment.
+    /// Rejects changes to a hold whose payment may arrive at any time.
     #[inline]
-    pub(crate) fn check_unawaited(&self, hold: HoldId) -> Result<(), Rejection> {
+    pub(crate) fn check_no_open_payment(&self, hold: HoldId) -> Result<(), Rejection> {
         match self.payments() {
             Some(payments) if payments.awaited_by(hold).is_some() && !planted(Bug::PaidTwoWays) => {
                 Err(Rejection::PaymentOpen)
@@ -289,7 +296,7 @@ impl Orders {
         }
     }
 
-    /// Returns what a hold costs; `None`: it has no price.
+    /// Returns the price of a hold, if it has one.
     pub(crate) fn owed_for(&self, hold: HoldId) -> Option<Money> {
         let prices = self.prices()?;
         let price = prices.of_hold(hold)?;
@@ -297,20 +304,22 @@ impl Orders {
         Some(Money::new(&list.list.currency, price.total))
     }
 
-    pub(crate) fn check_payments(&self) -> Result<(), Rejection> {
-        self.payments().map_or(Ok(()), Payments::check)
+    pub(crate) fn check_payment_capacity(&self) -> Result<(), Rejection> {
+        self.payments().map_or(Ok(()), Payments::check_capacity)
     }
 
-    /// Has an order wait for money from a provider.
+    /// Opens a provider payment for a future order.
     pub(crate) fn await_payment(
         &mut self,
         NewOrder(order): NewOrder,
         hold: &Hold,
-        (provider, money, deal): (Word, Money, Option<Box<Deal>>),
-        (at_ms, hash_seed): (u64, u64),
+        provider: Word,
+        money: Money,
+        deal: Option<Box<Deal>>,
+        at_ms: u64,
     ) {
         let new = NewPayment::new(order, hold, provider, money, deal, at_ms);
-        self.payments_or_new(hash_seed).begin(new);
+        self.payments_or_new(self.hash_seed).begin(new);
     }
 
     fn payments_or_new(&mut self, hash_seed: u64) -> &mut Payments {
@@ -318,40 +327,39 @@ impl Orders {
         payments.get_or_insert_with(|| Box::new(Payments::new(hash_seed)))
     }
 
-    /// Says what is to happen with money that came for an order.
-    pub(crate) fn judge(
+    /// Decides what to do with a charge.
+    pub(crate) fn classify_charge(
         &self,
         order: OrderId,
         name: &ChargeName,
         money: Money,
     ) -> Result<Verdict, Rejection> {
         match self.payments() {
-            Some(payments) => payments.judge(order, name, money),
-            None => Ok(Verdict::Kept(ChargeDisposition::Unmatched)),
+            Some(payments) => payments.classify(order, name, money),
+            None => Ok(Verdict::Unused(ChargeDisposition::Unmatched)),
         }
     }
 
-    /// Keeps money that was judged. What pays makes the order fit to be placed.
+    /// Stores a classified charge. If it pays for the order, the caller places the order with the returned ID.
     pub(crate) fn record_charge(
         &mut self,
         order: OrderId,
         name: &ChargeName,
-        judged: (Money, ChargeDisposition),
-        (at_ms, hash_seed): (u64, u64),
+        charge: (Money, ChargeDisposition),
+        at_ms: u64,
     ) -> NewOrder {
-        let payments = self.payments_or_new(hash_seed);
-        payments.record(order, name, judged, at_ms);
+        let payments = self.payments_or_new(self.hash_seed);
+        payments.record(order, name, charge, at_ms);
         NewOrder(order)
     }
 
-    /// Notes that a provider takes no more money for an order.
+    /// Closes an order's payment, unless the provider reports that it is still open.
     pub(crate) fn close_unless(&mut self, is_open: bool, order: OrderId, provider: Word) {
         if !is_open && let Some(payments) = &mut self.payments {
             payments.close(order, provider);
         }
     }
 
-    /// The changes of payments that a command asks for by name.
     pub(crate) fn payments_mut(&mut self) -> Result<&mut Payments, Rejection> {
         self.payments
             .as_deref_mut()
@@ -359,24 +367,24 @@ impl Orders {
     }
 
     #[inline]
-    pub(crate) fn place(&mut self, NewOrder(id): NewOrder, bill: OrderRecord) {
-        if bill.state == OrderState::Cancelled {
+    pub(crate) fn place(&mut self, NewOrder(id): NewOrder, record: OrderRecord) {
+        if record.state == OrderState::Cancelled {
             self.cancelled = self.cancelled.saturating_add(1);
         }
         if let Some(prices) = &mut self.prices {
-            prices.sell(bill.hold, id, bill.sold);
+            prices.sell(record.hold, id, record.sold);
         }
-        self.bills.insert(id.0, bill);
+        self.records.insert(id.0, record);
     }
 
-    /// Notes the order as cancelled. Returns where its seats stand.
+    /// Marks the order as cancelled, and returns the number of its seats in `seating`.
     pub(crate) fn cancel(
         &mut self,
         Cancellable { order, sold }: Cancellable,
         seating: &Seating,
     ) -> SoldNumber {
-        if let Some(bill) = self.bills.get_mut(order.0) {
-            bill.state = OrderState::Cancelled;
+        if let Some(record) = self.records.get_mut(order.0) {
+            record.state = OrderState::Cancelled;
         }
         self.cancelled = self.cancelled.saturating_add(1);
         if let Some(prices) = &mut self.prices {
@@ -389,8 +397,8 @@ impl Orders {
         self.payments().map(Payments::slab)
     }
 
-    /// Returns whether each payment fits its hold or its order, and no two wait for one hold.
-    pub(crate) fn payments_are_sound(&self) -> bool {
+    /// Returns whether each payment matches its hold or order, and no two are pending for the same hold.
+    pub(crate) fn payments_are_valid(&self) -> bool {
         let Some(payments) = self.payments() else {
             return true;
         };
@@ -400,21 +408,16 @@ impl Orders {
                     && (payment.deal.is_some()
                         || self.owed_for(payment.hold) == Some(payment.money))
             }
-            // It comes before its order: see `check_seasons`.
+            // A season ticket's payment precedes its order. `check_seasons` covers it.
             _ if payment.is_for_season() => true,
-            // Money that was kept, credited or lost outlives its order.
-            _ if payment
-                .paying()
-                .is_some_and(|charge| charge.later.is_some()) =>
-            {
-                true
-            }
-            _ => (self.bill(payment.order)).is_some_and(|bill| bill.state == OrderState::Paid),
+            // Money that was retained, credited or lost outlives its order.
+            _ if payment.paying().is_some_and(|it| it.later.is_some()) => true,
+            _ => (self.get(payment.order)).is_some_and(|record| record.state == OrderState::Paid),
         };
-        payments.is_filed() && payments.unsound(pays).next().is_none()
+        payments.indexes_are_valid() && payments.inconsistent(pays).next().is_none()
     }
 
-    /// Adds payments whose holds and orders are there.
+    /// Restores payments, after their holds and orders. Returns `false` if there is a duplicate.
     pub(crate) fn restore_payments(&mut self, payments: Vec<Payment>, hash_seed: u64) -> bool {
         (payments.into_iter()).all(|payment| self.payments_or_new(hash_seed).add(payment))
     }
@@ -423,7 +426,7 @@ impl Orders {
         self.prices.as_ref().map(|prices| prices.image())
     }
 
-    /// Adds the prices of holds and of orders that are there.
+    /// Restores prices, after their holds and orders. Returns `false` if they are inconsistent.
     pub(crate) fn restore_prices(
         &mut self,
         state: PricesState,
@@ -443,12 +446,12 @@ impl Orders {
             match &mut self.prices {
                 None => self.prices = Some(Box::new(Prices::new(list, hash_seed))),
                 Some(prices) => {
-                    // All is counted below.
+                    // Everything is recounted below.
                     let _ = prices.put(list);
                 }
             }
         }
-        let bills = &self.bills;
+        let records = &self.records;
         let Some(prices) = &mut self.prices else {
             return of_holds.is_empty() && of_orders.is_empty() && codes.0.is_empty();
         };
@@ -456,50 +459,48 @@ impl Orders {
         let fits = |places: Option<u32>, tickets: usize| {
             places.and_then(|places| usize::try_from(places).ok()) == Some(tickets)
         };
-        let is_sound = of_holds.into_iter().all(|(id, price)| {
+        let is_valid = of_holds.into_iter().all(|(id, price)| {
             let places = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats));
             fits(places, price.tickets.len()) && prices.restore_hold(id, price)
         }) && of_orders.into_iter().all(|(id, price)| {
-            bills.get(id.0).is_some_and(|bill| {
-                let sold = seating.sold(bill.sold);
+            records.get(id.0).is_some_and(|record| {
+                let sold = seating.sold(record.sold);
                 let places = sold.map(|sold| seating.tickets_in(&sold.seats));
-                fits(places, price.tickets.len()) && prices.restore_order(id, bill.sold, price)
+                fits(places, price.tickets.len()) && prices.restore_order(id, record.sold, price)
             })
         });
-        prices.recount(&Owners { seating, bills });
-        is_sound
+        prices.recount(&Owners { seating, records });
+        is_valid
     }
 
-    /// Forgets all orders.
+    /// Deletes all orders, and refunds their payments.
     pub(crate) fn clear(&mut self, seating: &Seating, at_ms: u64) {
-        self.bills.clear();
+        self.records.clear();
         self.cancelled = 0;
-        let bills = &self.bills;
+        let records = &self.records;
         if let Some(prices) = &mut self.prices {
-            prices.clear_orders(&Owners { seating, bills });
+            prices.clear_orders(&Owners { seating, records });
         }
         if let Some(payments) = &mut self.payments {
             payments.cancel_all(at_ms);
         }
-        self.feed.later.clear();
+        self.feed.changes.clear();
     }
 
     pub(crate) fn end_test_payments(&mut self, hash_seed: u64) {
-        let kept = self
-            .payments
-            .take()
-            .map(|known| Box::new(known.after_test(hash_seed)));
-        self.payments = kept.filter(|kept| kept.all().next().is_some());
+        let old = self.payments.take();
+        let remaining = old.map(|old| Box::new(old.after_test(hash_seed)));
+        self.payments = remaining.filter(|it| it.all().next().is_some());
     }
 
-    /// Notes that a trial begins anew.
-    pub(crate) fn begin_trial(&mut self) {
-        self.feed.trials = self.feed.trials.saturating_add(1);
+    /// Starts a new epoch of the order feed, after a sale in test mode was reset.
+    pub(crate) fn start_feed_epoch(&mut self) {
+        self.feed.epoch = self.feed.epoch.saturating_add(1);
     }
 }
 
 impl Order {
-    pub(crate) fn of(id: OrderId, bill: &OrderRecord, sold: &Sold) -> Order {
+    pub(crate) fn from_parts(id: OrderId, record: &OrderRecord, sold: &Sold) -> Order {
         let OrderRecord {
             hold,
             partner,
@@ -507,13 +508,13 @@ impl Order {
             placed_at_ms,
             state,
             sold: _,
-        } = bill;
+        } = record;
         let Sold {
             partner: _,
             buyer,
             channel,
             seats,
-            is_back: _,
+            is_returned: _,
         } = sold;
         Order {
             id,

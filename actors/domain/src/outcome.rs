@@ -1,4 +1,4 @@
-//! What a command led to: done, or a replicated, deterministic "no".
+//! The outcome of a command: a success or a deterministic rejection.
 
 use crate::ids::Revision;
 use crate::rejection::Rejection;
@@ -13,9 +13,9 @@ pub enum Outcome {
 pub struct Done {
     /// The sale's revision after this command (of its first execution, for a retry).
     pub revision: Revision,
-    /// Of the hold that was placed or extended, log time in Unix milliseconds; else 0.
+    /// The deadline of the hold that was placed or extended, in Unix milliseconds of log time. Otherwise 0.
     pub deadline_ms: u64,
-    /// What was held, sold or freed.
+    /// The seats that were held, sold or released.
     pub seats: SeatRuns,
 }
 
@@ -27,7 +27,7 @@ pub struct SeatRun {
     pub first: u32,
 }
 
-/// A few runs; one is stored in place, because most holds are one run.
+/// A list of runs. A single run is stored inline, because most holds have only one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SeatRuns {
     One(SeatRun),
@@ -55,7 +55,7 @@ impl SeatRuns {
         }
     }
 
-    /// Seats in all.
+    /// Returns the total number of seats.
     pub fn seats(&self) -> u32 {
         self.as_slice().iter().map(|run| u32::from(run.count)).sum()
     }

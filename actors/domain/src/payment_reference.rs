@@ -2,33 +2,32 @@
 
 use std::sync::Arc;
 
-/// The payment provider's reference, kept as given. A usual one is stored in place.
+/// A provider's reference, verbatim. One of typical length needs no allocation.
 #[derive(Clone, PartialEq, Eq)]
-pub struct PaymentReference(Kept);
+pub struct PaymentReference(Repr);
 
-/// Short references are always kept in place, so that equal ones are equal here.
+/// Short references are always inline, so the derived equality is correct.
 #[derive(Clone, PartialEq, Eq)]
-enum Kept {
-    Inside { len: u8, bytes: [u8; INSIDE_MAX] },
-    Apart(Arc<[u8]>),
+enum Repr {
+    Inline { len: u8, bytes: [u8; INLINE_MAX] },
+    Heap(Arc<[u8]>),
 }
 
-const INSIDE_MAX: usize = 38;
+const INLINE_MAX: usize = 38;
 
 impl Default for PaymentReference {
-    /// An empty one.
     fn default() -> PaymentReference {
-        PaymentReference(Kept::Inside {
+        PaymentReference(Repr::Inline {
             len: 0,
-            bytes: [0; INSIDE_MAX],
+            bytes: [0; INLINE_MAX],
         })
     }
 }
 
 impl PaymentReference {
     pub const LEN_MAX: usize = 255;
-    /// Longest of the first release. Others may be in a log from log level 2 on.
-    const FIRST_MAX: usize = 40;
+    /// The limit in the first release. Longer references need log level 2.
+    const LEVEL_1_MAX: usize = 40;
 
     /// `None` when longer than `LEN_MAX`.
     #[inline]
@@ -36,27 +35,27 @@ impl PaymentReference {
         if reference.len() > Self::LEN_MAX {
             return None;
         }
-        let mut bytes = [0; INSIDE_MAX];
+        let mut bytes = [0; INLINE_MAX];
         Some(PaymentReference(match bytes.get_mut(..reference.len()) {
-            Some(inside) => {
-                inside.copy_from_slice(reference);
+            Some(prefix) => {
+                prefix.copy_from_slice(reference);
                 let len = reference.len() as u8;
-                Kept::Inside { len, bytes }
+                Repr::Inline { len, bytes }
             }
-            None => Kept::Apart(reference.into()),
+            None => Repr::Heap(reference.into()),
         }))
     }
 
     pub fn as_bytes(&self) -> &[u8] {
         match &self.0 {
-            Kept::Inside { len, bytes } => bytes.get(..usize::from(*len)).unwrap_or(&[]),
-            Kept::Apart(bytes) => bytes,
+            Repr::Inline { len, bytes } => bytes.get(..usize::from(*len)).unwrap_or(&[]),
+            Repr::Heap(bytes) => bytes,
         }
     }
 
     /// Returns whether the first release could not read it.
     pub fn is_long(&self) -> bool {
-        self.as_bytes().len() > Self::FIRST_MAX
+        self.as_bytes().len() > Self::LEVEL_1_MAX
     }
 }
 

@@ -1,7 +1,7 @@
-//! The organiser's rules beside prices: the inventory, entry, returns, handing on, commission and post.
+//! An event's policy: the organiser's rules for inventory, check-in, refunds, transfers, commission and notifications.
 //!
-//! An order keeps the rules about money and handing on that held when it was placed. The inventory, entry, post and the event's start are
-//! always those of the newest policy.
+//! An order keeps the rules about money and transfers that applied when it was placed. Inventory, check-in,
+//! notifications and the event's start always follow the newest policy.
 
 pub use crate::bounds::ROWS_MAX;
 #[doc(hidden)]
@@ -23,12 +23,12 @@ pub const GROUP_MAX: u16 = 100;
 /// The default is the behaviour of an event without a policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Policy {
-    /// The file that it was read from.
+    /// The source file, verbatim.
     pub source: String,
     /// The event's start, Unix milliseconds.
     pub starts_at_ms: u64,
     pub entry: CheckInPolicy,
-    /// `None`: tickets come back and are exchanged at any time, for all that they cost.
+    /// `None` allows returns and exchanges at any time, at full value.
     pub returns: Option<Returns>,
     pub handover: TransferPolicy,
     pub sellers: Vec<Seller>,
@@ -36,13 +36,13 @@ pub struct Policy {
     pub suppliers: Vec<Supplier>,
     /// Ids of price rules whose discount the platform bears; the organiser gets the full price.
     pub platform_pays: Vec<String>,
-    /// Names of the nodes' destinations that get this event's post.
+    /// The names of the configured destinations that get this event's notifications.
     pub destinations: Vec<String>,
     /// The file has an empty list of destinations, which turns the default email off.
     pub is_silent: bool,
     /// Buyers get no static codes. An order keeps the value that held when it was placed.
     pub is_rotating_only: bool,
-    /// The time at which reminders go out; 0: the event takes none.
+    /// The time at which reminders are sent, or 0 if the policy sets none.
     pub remind_at_ms: u64,
     /// The opening that reminders announce.
     pub opens_at_ms: u64,
@@ -56,7 +56,7 @@ pub struct Policy {
     pub statement_descriptor: String,
 }
 
-/// The longest that seats are kept for a slow payment: 45 days, because a hold's life in milliseconds has 32 bits.
+/// The longest that seats are kept for a slow payment: 45 days, because a hold's TTL is 32 bits of milliseconds.
 pub const SLOW_PAYMENT_MAX_MS: u64 = 45 * 86_400_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -87,21 +87,21 @@ pub struct BankAccount {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Returns {
-    /// The earliest first. After the last one nothing comes back.
+    /// The refund tiers, earliest first. No returns are accepted after the last one.
     pub ladder: Vec<RefundTier>,
-    /// Booking fees go back with their tickets.
+    /// Whether booking fees are refunded with their tickets.
     pub with_fees: bool,
-    /// Ticket types that are neither returned nor exchanged.
+    /// Ticket types that can be neither returned nor exchanged.
     pub never: Vec<String>,
     /// `None`: no exchanges.
     pub exchange: Option<RefundTier>,
 }
 
-/// The terms that hold until some time before the event.
+/// Refund terms that apply until `before_ms` before the event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RefundTier {
     pub before_ms: u64,
-    /// The share of the price that goes back, in millionths.
+    /// The share of the price that is refunded, in millionths.
     pub share_ppm: u32,
     /// The amount kept for each ticket.
     pub fee: i64,
@@ -146,7 +146,7 @@ pub enum SellerKind {
     PointOfSale,
 }
 
-/// A code that earns a partner commission on orders that anybody sold.
+/// A code that earns a partner commission on an order, regardless of who sold it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Referral {
     pub code: String,
@@ -171,13 +171,13 @@ pub struct Groups {
     pub within_ms: u64,
 }
 
-/// The limits beyond which an order is listed as unusual; 0 switches one off.
+/// The thresholds above which an order is flagged as unusual. 0 disables a threshold.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Watch {
     pub paying_max_ms: u64,
     /// Payments that one buyer may begin without finishing one.
     pub tries_max: u32,
-    /// Orders that may go to one postal or mail address.
+    /// The most orders for one postal or email address.
     pub per_address_max: u32,
 }
 
@@ -200,38 +200,29 @@ impl Policy {
     /// Checks the bounds that keep the work of a command small.
     pub fn is_sound(&self) -> bool {
         let returns = self.returns.as_ref();
-        let ladder = returns.map_or(&[][..], |returns| &returns.ladder);
+        let tiers = returns.map_or(&[][..], |returns| &returns.ladder);
         let exchange = returns.and_then(|returns| returns.exchange.as_ref());
-        let rungs = ladder.iter().chain(exchange);
-        let mut terms = (rungs.map(|rung| (rung.share_ppm, rung.fee)))
-            .chain(
-                self.sellers
-                    .iter()
-                    .map(|one| (one.share_ppm, one.per_ticket)),
-            )
-            .chain(self.referrals.iter().map(|one| (one.share_ppm, 0)))
-            .chain(self.suppliers.iter().map(|one| (one.share_ppm, 0)));
+        let all_tiers = tiers.iter().chain(exchange);
+        let mut terms = (all_tiers.map(|tier| (tier.share_ppm, tier.fee)))
+            .chain(self.sellers.iter().map(|it| (it.share_ppm, it.per_ticket)))
+            .chain(self.referrals.iter().map(|it| (it.share_ppm, 0)))
+            .chain(self.suppliers.iter().map(|it| (it.share_ppm, 0)));
+        let (entry_rules, transfer) = (&self.entry.ways, self.bank_transfer.as_ref());
         let rows = [
-            ladder.len(),
-            self.entry
-                .ways
-                .len()
-                .saturating_sub(self.inventory.slots.len()),
+            tiers.len(),
+            entry_rules.len().saturating_sub(self.inventory.slots.len()),
             self.suppliers.len(),
             self.platform_pays.len(),
             self.destinations.len(),
         ];
         terms.all(|(share, amount)| share <= WHOLE_PPM && (0..=AMOUNT_MAX).contains(&amount))
-            && ladder.is_sorted_by(|a, b| a.before_ms > b.before_ms)
+            && tiers.is_sorted_by(|a, b| a.before_ms > b.before_ms)
             && rows.iter().all(|rows| *rows <= ROWS_MAX)
             && self.sellers.len().max(self.referrals.len()) <= PARTNERS_MAX
             && self.entry.offsets.is_sorted()
             && self.inventory.is_sound()
             && self.slow_payment_ms <= SLOW_PAYMENT_MAX_MS
-            && self
-                .bank_transfer
-                .as_ref()
-                .is_none_or(|it| it.keep_ms() <= SLOW_PAYMENT_MAX_MS)
+            && transfer.is_none_or(|it| it.keep_ms() <= SLOW_PAYMENT_MAX_MS)
             && self.groups.as_ref().is_none_or(|groups| {
                 (2..=GROUP_MAX).contains(&groups.buyers) && groups.types.len() <= TYPES_MAX
             })

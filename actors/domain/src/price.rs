@@ -1,11 +1,11 @@
-//! Prices of tickets: those of the list, less what rules take off, one after the other, with fees and taxes. A sale asks
-//! for them when it places a hold (`orders/prices.rs`).
+//! The pricing engine: list prices, less discount rules, plus fees and taxes. `orders/prices.rs` calls it for each
+//! hold.
 //!
-//! Each rule sees what those before it have left. All amounts are whole minor units of one currency. The caller decides
-//! who may have a rule at all (a channel, members, a code), and says which are open.
+//! Rules apply in order, each to the prices that the earlier ones have left. Amounts are minor units of one currency.
+//! The caller decides which rules are *open* to a buyer, by channel, membership or promo code.
 //!
-//! A list keeps the arithmetic with which it was set: `discount` for corrected lists, and `legacy::discounts` for
-//! those of log level 2.
+//! A list keeps the arithmetic with which it was set: `discount` for *corrected* lists (log level 3 and later), and
+//! `legacy::discounts` for older ones.
 
 mod carry;
 mod discount;
@@ -15,51 +15,54 @@ mod list;
 mod marks;
 mod offer;
 mod options;
+mod order_price;
 mod packing;
 mod plain;
 mod share;
 mod solver;
 mod tax;
-mod whole;
 
 #[doc(hidden)]
 pub use crate::compat::in_price::*;
 pub(crate) use carry::{Located, Unearned};
 pub use fee::{Fee, FeeLine, FeePer};
 pub use list::{
-    CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced, Who,
+    Audience, CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, TYPES_MAX, TicketType, Unpriced,
 };
 pub use marks::Marks;
 pub use options::{PurchaseOptions, TicketChoice, Word};
+pub(crate) use order_price::apply_fare;
+pub use order_price::{Basket, Off, Paid, Price, Spot};
 pub(crate) use plain::{part_of, sum};
 pub(crate) use share::share;
 pub use tax::{Per, Round, Taxes};
-pub(crate) use whole::times;
-pub use whole::{Basket, Off, Paid, Price, Spot};
 
-/// The largest amount in a price list: thousands of them still add up to a whole number of 64 bits.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{Audience as Who, RuleInputs as Given, TermsError as Fault};
+
+/// The largest amount in a price list. Thousands of them can be added without overflowing an `i64`.
 pub const AMOUNT_MAX: i64 = 1_000_000_000_000_000;
-/// Tickets of an order that has a price.
+/// The most tickets in a priced order.
 pub const TICKETS_MAX: usize = 1_000;
-/// A ticket's rules are a mask of 64 bits.
+/// The most rules in a list, because sets of rules are 64-bit masks.
 pub const RULES_MAX: usize = 64;
 /// Shares are counted in millionths.
 pub const WHOLE_PPM: u32 = 1_000_000;
 
+/// A price list's discount rules and rounding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Terms {
-    /// The smallest amount that can be charged.
+    /// The smallest unit that can be charged.
     step: i64,
-    /// No ticket is sold below it, whatever the rules say.
+    /// The minimum price of a ticket after discounts.
     floor: i64,
-    /// In the sequence in which they apply.
+    /// In the order in which they apply.
     rules: Vec<Rule>,
     is_corrected: bool,
 }
 
-/// Why there are no such terms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub enum TermsError {
     TooManyRules,
     /// An amount below 0 or above `AMOUNT_MAX`, or a step of 0.
     Amount,
@@ -72,24 +75,25 @@ pub enum Fault {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rule {
     pub kind: Kind,
-    /// Types of tickets it looks at; empty: all.
+    /// The ticket types to which the rule applies, or empty for all.
     pub types: Vec<u16>,
-    /// Sections of the hall whose tickets it looks at, sorted; empty: all.
+    /// The sorted sections to which the rule applies, or empty for all.
     pub sections: Vec<u16>,
-    /// The event starts on another day or at another hour than the rule is for, so nobody has it. Worked out before the
-    /// list is put, because it takes a time zone.
+    /// The event starts outside the rule's days or hours, so the rule never applies. This is computed before the list
+    /// is set, because it needs a time zone.
     pub misses_slot: bool,
     /// Set if the rule is for certain days or hours, and the plan has sections with and without a time slot.
     pub add_on_slots: Option<AddOnSlots>,
-    /// From this log time on, and before that; 0: always.
+    /// The rule applies from this log time until `until_ms`, exclusive. 0 means no bound.
     pub from_ms: u64,
     pub until_ms: u64,
-    /// Least number of tickets, and the least that is left of their prices when its turn comes.
+    /// The minimum number of tickets.
     pub min_count: u16,
+    /// The minimum total of the tickets after earlier rules.
     pub min_total: i64,
-    /// Rules with one name here stand side by side, and only the one that takes off most applies.
+    /// Adjacent rules with the same value compete, and only the largest discount applies.
     pub best_of: Option<u8>,
-    /// Gives what is left of its budget rather than nothing.
+    /// Whether to grant the rest of the budget when it does not cover the full discount.
     pub gives_rest: bool,
 }
 
@@ -104,48 +108,49 @@ pub struct AddOnSlots {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Off each ticket.
+    /// A percentage off each ticket.
     Percent { off_ppm: u32 },
-    /// Off the order, shared by price.
+    /// A fixed amount off the order, divided among its tickets by price.
     Amount { off: i64 },
-    /// In each full group so many tickets are reduced: the cheapest, and of equal ones the earlier.
+    /// Discounts the cheapest `take` of every `group` tickets, as in "three for two". Ties go to the earlier ticket.
     Cheapest { group: u16, take: u16, off_ppm: u32 },
-    /// Tickets cost this until so many were sold.
+    /// An early-bird tier: the first `until_sold` tickets cost `price`.
     First { until_sold: u32, price: i64 },
-    /// So many tickets of these types cost this together.
+    /// A set of tickets, given as (type, count) pairs, costs `price` in total.
     Bundle { of: Vec<(u16, u16)>, price: i64 },
-    /// Each ticket costs this.
+    /// A fixed price for each ticket.
     Set { price: i64 },
 }
 
-/// The limits of the rules in one order.
+/// The circumstances of an order that decide which rules it can get.
 #[derive(Clone, Copy, Debug)]
-pub struct Given<'a> {
+pub struct RuleInputs<'a> {
     pub now_ms: u64,
-    /// The rules that this order may have at all, as bits.
+    /// The bit mask of the rules for which the buyer is eligible.
     pub open: u64,
     /// Stock of each rule. Rules beyond its end have no limit.
     pub stock: &'a [Stock],
-    /// The tickets stay of an order of which others came back: they keep the tiers among their rules, and get no others.
+    /// Whether these tickets remain after a partial return. They then keep their early-bird tiers, and get no new ones.
     pub are_rest: bool,
 }
 
+/// The remaining availability of a rule.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stock {
-    /// Tickets of its tier that were sold before.
+    /// The number of tickets already sold in its tier.
     pub sold: u32,
-    /// What is left of its budget; `None`: no limit.
+    /// The remaining budget, or `None` if it is unlimited.
     pub budget: Option<i64>,
-    /// The buyer has had it in as many orders as one buyer may.
+    /// Whether the buyer has reached the per-buyer limit.
     pub is_had: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ticket {
     pub kind: u16,
-    /// Section of its place; `None`: not known.
+    /// `None` if the section is unknown.
     pub section: Option<u16>,
-    /// Its price in the list, then what is left of it.
+    /// The list price on input, and the discounted price on output.
     pub price: i64,
     /// The rules that have changed the price.
     pub rules: u64,
@@ -156,64 +161,62 @@ pub struct Ticket {
 pub enum Skip {
     NotOpen,
     Time,
-    /// The event starts at a time that it is not for.
+    /// The event starts outside the rule's days or hours.
     Slot,
     /// No ticket is in one of its sections.
     Section,
     MinCount,
     MinTotal,
     Budget,
-    /// This buyer has had it as often as one may.
+    /// The buyer has reached the per-buyer limit.
     UsesPerBuyer,
     /// Too few tickets of its types.
     Incomplete,
-    /// Another of the same name takes off more.
+    /// A competing rule gives a larger discount.
     BestOf,
-    /// Nothing could be taken off any more.
+    /// The prices could not be reduced any further.
     Floor,
 }
 
-/// One rule's part in one price.
+/// A step in the explanation of a price.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     Off { rule: u8, ticket: u16, amount: i64 },
     Skipped { rule: u8, why: Skip },
 }
 
-/// Buffers that are used again from order to order.
+/// Buffers that are reused across orders.
 #[derive(Clone, Debug, Default)]
 pub struct Scratch {
-    /// What the present rule takes off each ticket.
+    /// The current rule's discount on each ticket.
     pub(crate) off: Vec<i64>,
-    /// Of several that stand side by side, the best.
+    /// The discounts of the best competing rule so far.
     pub(crate) best: Vec<i64>,
     pub(crate) order: Vec<u16>,
-    pub(crate) rests: Vec<share::Rest>,
+    pub(crate) rests: Vec<share::Remainder>,
     pub(crate) weights: Vec<i64>,
     pub(crate) shares: Vec<i64>,
     items: Vec<discount::Item>,
-    taken: Vec<Off>,
+    discounts: Vec<Off>,
 }
 
-impl Given<'_> {
+impl RuleInputs<'_> {
     pub(crate) fn stock_of(&self, rule: u8) -> Stock {
-        self.stock
-            .get(usize::from(rule))
-            .copied()
-            .unwrap_or_default()
+        let stock = self.stock.get(usize::from(rule));
+        stock.copied().unwrap_or_default()
     }
 }
 
 impl Rule {
     /// Checks the conditions that do not depend on the tickets.
-    pub(crate) fn check_open(&self, number: u8, given: &Given<'_>) -> Result<(), Skip> {
-        if given.open.wrapping_shr(number.into()) & 1 == 0 {
+    pub(crate) fn check_open(&self, number: u8, inputs: &RuleInputs<'_>) -> Result<(), Skip> {
+        if inputs.open.wrapping_shr(number.into()) & 1 == 0 {
             Err(Skip::NotOpen)
-        } else if given.now_ms < self.from_ms || (1..=given.now_ms).contains(&self.until_ms) {
+        } else if inputs.now_ms < self.from_ms || (1..=inputs.now_ms).contains(&self.until_ms) {
             Err(Skip::Time)
         } else if self.misses_slot && self.add_on_slots.is_none() {
             Err(Skip::Slot)
-        } else if given.stock_of(number).is_had {
+        } else if inputs.stock_of(number).is_had {
             Err(Skip::UsesPerBuyer)
         } else {
             Ok(())
@@ -234,7 +237,6 @@ impl Kind {
 }
 
 impl Default for Terms {
-    /// Without rules.
     fn default() -> Terms {
         Terms {
             step: 1,
@@ -246,25 +248,23 @@ impl Default for Terms {
 }
 
 impl Terms {
-    pub fn new(step: i64, floor: i64, rules: Vec<Rule>) -> Result<Terms, Fault> {
+    pub fn new(step: i64, floor: i64, rules: Vec<Rule>) -> Result<Terms, TermsError> {
         if rules.len() > RULES_MAX {
-            return Err(Fault::TooManyRules);
+            return Err(TermsError::TooManyRules);
         }
         let amounts = rules
             .iter()
             .flat_map(|rule| [rule.kind.amount(), rule.min_total]);
         let is_amount = |amount: i64| (0..=AMOUNT_MAX).contains(&amount);
         if step < 1 || ![step, floor].into_iter().chain(amounts).all(is_amount) {
-            return Err(Fault::Amount);
+            return Err(TermsError::Amount);
         }
         for (at, rule) in rules.iter().enumerate().skip(1) {
             let before = rules.get(..at).unwrap_or_default();
-            let is_known = before.iter().any(|known| known.best_of == rule.best_of);
-            let is_next = before
-                .last()
-                .is_some_and(|last| last.best_of == rule.best_of);
-            if rule.best_of.is_some() && is_known && !is_next {
-                return Err(Fault::BestOfApart { rule: at });
+            let is_repeated = before.iter().any(|it| it.best_of == rule.best_of);
+            let is_next = before.last().is_some_and(|it| it.best_of == rule.best_of);
+            if rule.best_of.is_some() && is_repeated && !is_next {
+                return Err(TermsError::BestOfApart { rule: at });
             }
         }
         Ok(Terms {
@@ -275,11 +275,10 @@ impl Terms {
         })
     }
 
-    /// The same terms for an event: of each rule its sections there, and whether the event starts at a time that it is not
-    /// for.
-    pub fn for_event(mut self, of_rule: impl Fn(usize, &Rule) -> (Vec<u16>, bool)) -> Terms {
+    /// Binds the rules to an event. `resolve` returns each rule's `sections` and `misses_slot`.
+    pub fn for_event(mut self, resolve: impl Fn(usize, &Rule) -> (Vec<u16>, bool)) -> Terms {
         for (at, rule) in self.rules.iter_mut().enumerate() {
-            (rule.sections, rule.misses_slot) = of_rule(at, rule);
+            (rule.sections, rule.misses_slot) = resolve(at, rule);
         }
         self
     }
@@ -313,47 +312,43 @@ impl Terms {
         self.floor
     }
 
-    /// In the sequence in which they apply.
+    /// Returns the rules in the order in which they apply.
     pub fn rules(&self) -> &[Rule] {
         &self.rules
     }
 
-    /// Puts each ticket's price where its list price was, and tells every step.
+    /// Discounts the tickets in place, and reports every step.
     pub fn price(
         &self,
-        given: &Given<'_>,
+        inputs: &RuleInputs<'_>,
         tickets: &mut [Ticket],
         scratch: &mut Scratch,
-        tell: impl FnMut(Step),
+        on_step: impl FnMut(Step),
     ) {
-        self.price_in(
-            (given, &discount::Context::default()),
-            tickets,
-            scratch,
-            tell,
-        );
+        let context = discount::Context::default();
+        self.price_in((inputs, &context), tickets, scratch, on_step);
     }
 
     fn price_in(
         &self,
-        (given, context): (&Given<'_>, &discount::Context<'_>),
+        (inputs, context): (&RuleInputs<'_>, &discount::Context<'_>),
         tickets: &mut [Ticket],
         scratch: &mut Scratch,
-        tell: impl FnMut(Step),
+        on_step: impl FnMut(Step),
     ) {
         if !self.is_corrected {
-            self.discount_at_level_2(given, tickets, scratch, tell);
+            self.discount_at_level_2(inputs, tickets, scratch, on_step);
         } else if !self.rules.is_empty() {
-            self.discount((given, context), tickets, scratch, tell);
+            self.discount((inputs, context), tickets, scratch, on_step);
         }
     }
 
-    /// What a percentage takes off a price: the rest is rounded to a step, halves up.
-    pub(crate) fn part(&self, price: i64, off_ppm: u32) -> i64 {
+    /// Returns a percentage discount, such that the remaining price is rounded half up to a step.
+    pub(crate) fn percent_off(&self, price: i64, off_ppm: u32) -> i64 {
         let left_ppm = i64::from(WHOLE_PPM.saturating_sub(off_ppm));
         let step = self.step.max(1);
         let whole = i64::from(WHOLE_PPM).saturating_mul(step);
-        let (steps, rest) = share::divided(price, left_ppm, whole);
+        let (steps, rest) = share::mul_div_rem(price, left_ppm, whole);
         let rounded = steps.saturating_add(i64::from(rest >= whole.saturating_sub(rest)));
         price.saturating_sub(rounded.saturating_mul(step))
     }

@@ -1,5 +1,5 @@
-//! Promo codes: those that were added beside the price list, those that a buyer has `entered`, and the `book` that
-//! counts their uses.
+//! Promo codes. This file stores the codes that were added separately from the price list. `entered` describes the
+//! codes that a buyer typed, and `book` looks them up and counts their uses.
 //!
 //! Codes belong to a rule or ticket type by its ID, so they and their counts outlive a version of the list.
 
@@ -12,7 +12,7 @@ pub use entered::{CodeState, EnteredCode, EnteredCodes};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::price::{List, Who};
+use crate::price::{Audience, List};
 use crate::sale::Sale;
 
 /// The number of codes that can be added to one event.
@@ -34,7 +34,7 @@ pub struct Target {
     pub id: String,
 }
 
-/// Maps the folded form in which a typed code arrives to the spelling that a price list would store.
+/// Maps the normalized form of a typed code to the spelling that a price list would store.
 pub type Codes = BTreeMap<String, String>;
 
 /// The generated and imported codes. No target has an empty set.
@@ -61,26 +61,27 @@ impl Target {
         }
     }
 
-    fn is(&self, kind: TargetKind, id: &str) -> bool {
+    fn matches(&self, kind: TargetKind, id: &str) -> bool {
         self.kind == kind && self.id.eq_ignore_ascii_case(id)
     }
 
     /// Returns the rule's position in a list, if this is one of its rules.
     pub fn rule_in(&self, list: &List) -> Option<u8> {
         let mut rules = (0..=u8::MAX).zip(&list.limits);
-        rules.find_map(|(at, rule)| self.is(TargetKind::Rule, &rule.id).then_some(at))
+        rules.find_map(|(at, rule)| self.matches(TargetKind::Rule, &rule.id).then_some(at))
     }
 
-    /// Returns its conditions in a list, if it needs a code there.
-    pub fn who_in<'a>(&self, list: &'a List) -> Option<&'a Who> {
+    /// Returns the target's eligibility conditions in `list`, if they require a code.
+    pub fn who_in<'a>(&self, list: &'a List) -> Option<&'a Audience> {
         list.code_targets()
-            .find_map(|(kind, id, who)| self.is(kind, id).then_some(who))
+            .find_map(|(kind, id, audience)| self.matches(kind, id).then_some(audience))
     }
 
+    /// Returns whether a use of the target's codes is released when its tickets are returned.
     fn reopens_in(&self, list: &List) -> bool {
         list.limits
             .iter()
-            .all(|rule| rule.reopens || !self.is(TargetKind::Rule, &rule.id))
+            .all(|rule| rule.reopens || !self.matches(TargetKind::Rule, &rule.id))
     }
 }
 
@@ -90,20 +91,20 @@ impl AddedCodes {
     }
 }
 
-impl Who {
+impl Audience {
     /// Returns whether a buyer must enter a code, even if none exists yet.
     pub fn needs_code(&self) -> bool {
         !self.codes.is_empty() || self.uses_per_code.is_some()
     }
 
     pub fn code_limit(&self) -> Option<u32> {
-        self.uses_per_code.filter(|most| *most != UNLIMITED)
+        self.uses_per_code.filter(|max| *max != UNLIMITED)
     }
 }
 
 impl List {
     /// Returns the ticket types and rules that need a code, with their IDs.
-    pub fn code_targets(&self) -> impl Iterator<Item = (TargetKind, &str, &Who)> {
+    pub fn code_targets(&self) -> impl Iterator<Item = (TargetKind, &str, &Audience)> {
         let types = self
             .types
             .iter()
@@ -112,13 +113,15 @@ impl List {
             .limits
             .iter()
             .map(|it| (TargetKind::Rule, &*it.id, &it.who));
-        types.chain(rules).filter(|(_, _, who)| who.needs_code())
+        types
+            .chain(rules)
+            .filter(|(_, _, audience)| audience.needs_code())
     }
 
     /// Returns whether the list has `uses_per_code`, which needs log level 3.
     pub fn limits_codes(&self) -> bool {
         self.code_targets()
-            .any(|(_, _, who)| who.uses_per_code.is_some())
+            .any(|(_, _, audience)| audience.uses_per_code.is_some())
     }
 }
 

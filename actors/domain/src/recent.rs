@@ -1,10 +1,10 @@
-//! The last few results of a computation that a rush repeats: most buyers want one of a handful of baskets.
+//! Caches the last few results of a computation. During an on-sale, most buyers request one of a handful of baskets.
 //!
-//! A cache and no part of the state. A restored sale begins without it and must decide alike.
+//! The cache is not part of the replicated state. A restored sale starts without it and must make the same decisions.
 
 use std::collections::VecDeque;
 
-const KEPT: usize = 16;
+const CAPACITY: usize = 16;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Recent<T>(VecDeque<T>);
@@ -17,12 +17,12 @@ impl<T> Default for Recent<T> {
 
 impl<T> Recent<T> {
     #[inline]
-    pub(crate) fn find(&self, is_it: impl Fn(&T) -> bool) -> Option<&T> {
-        self.0.iter().find(|known| is_it(known))
+    pub(crate) fn find(&self, predicate: impl Fn(&T) -> bool) -> Option<&T> {
+        self.0.iter().find(|entry| predicate(entry))
     }
 
     pub(crate) fn add(&mut self, result: T) {
-        self.0.truncate(KEPT - 1);
+        self.0.truncate(CAPACITY - 1);
         self.0.push_front(result);
     }
 }

@@ -1,7 +1,6 @@
-//! Facts about the world that made a command fail. Each says what is in the way.
+//! The reasons for which a sale rejects a command, each with the details that the caller needs.
 //!
-//! A new rejection is a row in the table below and a name under the same number in
-//! `onsale.channel.v1.RejectionReason`.
+//! To add one, add a row to the table below and a value with the same number to `onsale.channel.v1.RejectionReason`.
 
 #[macro_use]
 mod table;
@@ -29,7 +28,7 @@ pub enum Phase {
 impl Phase {
     const ALL: [Phase; 4] = [Phase::Announced, Phase::Open, Phase::Paused, Phase::Closed];
 
-    /// Returns the number that stands for it in snapshots and answers.
+    /// Returns the number that represents the phase in snapshots and responses.
     pub const fn number(self) -> u64 {
         self as u64
     }
@@ -41,16 +40,15 @@ impl Phase {
     }
 }
 
-// Numbers stand in snapshots, in answers and in partners' programs for ever.
+// The numbers must never change: snapshots, responses and partners' programs depend on them.
 rejections! {
-    // number, name, what is in the way and where it is packed, class, a retry, for a person
+    // Columns: number, name, { detail: type => slot in `Packed` }, class, retry advice, message.
     1  UnknownSection { section: u16 => section }
         Unusable Never "the event has no such section";
     2  UnknownSeat { seat: SeatRef => seat }
         Unusable Never "the section has no such seat";
     3  DuplicateSeat { seat: SeatRef => seat }
         Unusable WithOtherSeats "a seat is listed twice";
-    /// No line, or a line that asks for nothing.
     4  EmptyHold
         Unusable Never "the request, or one of its lines, contains no seats";
     5  TooManySeats { asked: u32 => a, max: u32 => b }
@@ -70,23 +68,22 @@ rejections! {
         Unusable Never "the rules conflict with each other or with the seating plan";
     12 NotOnSale { phase: Phase => a }
         Conflict Never "the event is not on sale";
-    /// Seats of one line that are held or sold: the first of them, how many, and which. Bit n of `which`
-    /// is the n-th seat behind the first, in the sequence they were asked for; it ends with the 63rd.
+    /// Some seats of one line are held or sold. `seat` is the first of them and `count` is their number. Bit n of
+    /// `which` is set if the nth requested seat after `seat` is taken, up to the 63rd.
     13 SeatTaken { seat: SeatRef => seat, count: u16 => a, which: u64 => b }
         Conflict WithOtherSeats "some of the seats are already held or sold";
-    /// As `SeatTaken`.
+    /// Has the same details as `SeatTaken`.
     14 SeatBlocked { seat: SeatRef => seat, count: u16 => a, which: u64 => b }
         Conflict WithOtherSeats "some of the seats are blocked";
-    /// Only for `BlockSeats` and `UnblockSeats`: the seat is not in the state that needs.
+    /// This and the next are returned only by `BlockSeats` and `UnblockSeats`.
     15 SeatNotFree { seat: SeatRef => seat }
         Conflict Never "the seat is not available";
     16 SeatNotBlocked { seat: SeatRef => seat }
         Conflict Never "the seat is not blocked";
-    /// Seats match and are free, but not so many side by side.
     17 NotEnoughAdjacent { longest: u16 => a, free: u32 => b }
         Conflict WithOtherSeats "enough seats are available, but not side by side";
-    /// Fewer free than asked. `held` of the matching ones may come back, none before
-    /// `next_deadline_ms`, when the next hold of the whole sale ends (0: none is held).
+    /// `held` matching seats may become available again. `next_deadline_ms` is the earliest deadline of any hold in the
+    /// sale, or 0 if nothing is held.
     18 SoldOut { free: u32 => low, held: u32 => high, next_deadline_ms: u64 => b }
         Conflict Never "fewer seats are available than were requested";
     19 LimitPerBuyer { limit: u32 => a, already: u32 => b }
@@ -117,13 +114,11 @@ rejections! {
         Outdated Never "the idempotency key is too old to check whether it was already used";
     32 KeyFromFuture
         Unusable Never "the idempotency key's timestamp is in the future: check the caller's clock";
-    /// No key was given.
     33 KeyMissing
         Unusable Never "an idempotency key is required";
-    /// The check half of the command panicked; nothing changed.
+    /// The command panicked during its checks, before it changed anything.
     34 Bug
         Fault Never "internal error: the request failed and no changes were made";
-    /// The sale has a waiting room, and the buyer was not let in.
     35 QueueRequired
         Conflict Later "the event has a waiting room: the buyer needs a pass from it";
     36 NoRoom
@@ -147,30 +142,27 @@ rejections! {
         Forbidden Never "the visitor was removed from the waiting room";
     45 PassExpired
         Conflict Never "the pass has expired";
-    /// More tickets than the pass is still good for.
     46 PassSpent { left: u16 => a }
         Conflict Never "the pass does not cover this many tickets";
     47 RoomFull
         UsedUp Never "the waiting room is full";
-    /// A pass that is none, or somebody else's.
     48 PassInvalid { fault: PassFault => a }
         Forbidden Never "the pass is not valid here";
-    /// Takes nobody new.
     49 RoomClosed
         Conflict Never "the waiting room is closed to new visitors";
     50 SeatNotHeld { seat: SeatRef => seat }
         Conflict Never "the hold does not contain these seats";
     51 SeveralVisitors
         Conflict Never "visitors of several partners have this key: specify the partner";
-    /// Taken, blocked or free: there is none. From log level 2 on; before it, `SoldOut`.
+    /// No seat matches, whatever its state. Before log level 2, this case is `SoldOut`.
     52 NoSuchSeats
         Unusable Never "the event has no seats that match this category, seat type and section";
-    /// `at` is the place in the request, counted from 0.
+    /// `at` is the zero-based index in the request.
     53 UnknownTicketType { at: u16 => a }
         Unusable Never "the price list has no such ticket type";
     54 TicketTypesUneven { named: u32 => a, tickets: u32 => b }
         Unusable Never "the ticket types do not add up to the number of seats requested";
-    /// Types are counted from 0 in the sequence of the price list.
+    /// `ticket_type` is the zero-based index in the price list.
     55 TicketTypeNotSoldHere { ticket_type: u16 => a, category: u16 => b }
         Conflict WithOtherSeats "tickets of this type are not sold in this category";
     56 TicketTypeNotOnSale { ticket_type: u16 => a }
@@ -193,7 +185,7 @@ rejections! {
         UsedUp Never "the event has reached its storage limit for price list versions";
     64 UnknownTicket
         Unknown Never "there is no such ticket";
-    /// Nobody has asked for the code of a ticket yet.
+    /// The secret is created when the first ticket code is requested.
     65 NoTicketSecret
         Conflict Later "the event has no tickets yet";
     66 AnotherCurrency
@@ -213,7 +205,7 @@ rejections! {
         Conflict Never "the ticket has already been checked in";
     73 OrderDisputed
         Conflict Never "the order's payment is disputed";
-    /// `until_ms` is when the last chance ended; 0: there never was one.
+    /// `until_ms` is the deadline that passed, or 0 if returns were never allowed.
     74 NotReturnable { until_ms: u64 => a }
         Conflict Never "the event's policy does not allow returning these tickets, or the deadline has \
              passed";
@@ -264,7 +256,7 @@ rejections! {
     95 TicketGivenAway
         Conflict Never "a ticket in the order was transferred to someone else: specify which tickets you \
              mean";
-    /// `from_ms` is when its next batch for this channel begins; 0: there is none.
+    /// `from_ms` is when the section's next batch goes on sale in this channel, or 0 if there is none.
     96 SectionNotOnSale { section: u16 => section, from_ms: u64 => a }
         Conflict WithOtherSeats "the section is not on sale now, or not in this channel";
     97 NotWhole { section: u16 => section }
@@ -340,8 +332,8 @@ rejections! {
 }
 
 impl Rejection {
-    /// Returns whether it names a batch that has not begun.
-    pub(crate) fn is_to_come(self) -> bool {
+    /// Returns whether the rejection refers to a batch of tickets that goes on sale later.
+    pub(crate) fn is_future_batch(self) -> bool {
         matches!(self, Rejection::SectionNotOnSale { from_ms: 1.., .. })
     }
 
@@ -351,7 +343,7 @@ impl Rejection {
             NotOnSale {
                 phase: Phase::Announced | Phase::Paused,
             } => Retry::Later,
-            SectionNotOnSale { .. } if self.is_to_come() => Retry::Later,
+            SectionNotOnSale { .. } if self.is_future_batch() => Retry::Later,
             SoldOut { held, .. } if held > 0 => Retry::Later,
             // A smaller party may find room.
             SoldOut { free, .. } if free > 0 => Retry::WithOtherSeats,

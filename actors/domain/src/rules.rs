@@ -1,36 +1,36 @@
-//! What the organiser sets for a sale: hold times, limits, quotas.
+//! The organiser's settings for a sale: hold lifetimes, purchase limits and channel quotas.
 
 use crate::ids::ChannelId;
 
-/// What a channel may sell, and how long its holds live.
+/// The quota and hold lifetime of one sales channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChannelRules {
     pub channel: ChannelId,
-    /// Seats kept for this channel alone.
+    /// The number of seats reserved for this channel.
     pub floor: u32,
-    /// Most seats this channel may have held and sold together; `u32::MAX` is no cap.
+    /// The maximum number of held and sold seats in this channel, or `u32::MAX` for no limit.
     pub cap: u32,
-    /// Hold time of this channel; 0 takes the sale's.
+    /// Overrides the sale's hold lifetime unless it is 0.
     pub hold_ttl_ms: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SaleRules {
-    /// Hold time when the caller asks for none, milliseconds.
+    /// The default lifetime of a hold.
     pub hold_ttl_ms: u32,
-    /// Longest life of a hold from its placing, extensions included, milliseconds.
+    /// The maximum lifetime of a hold, including extensions.
     pub hold_life_max_ms: u32,
-    /// Most seats one buyer may have held and bought together; 0 is no limit.
+    /// The maximum number of held and bought seats per buyer, or 0 for no limit.
     pub buyer_limit: u32,
-    /// Most seats in one hold.
+    /// The maximum number of seats in one hold.
     pub hold_seats_max: u32,
-    /// A buyer's key is the same person whichever partner sends it; else each partner's keys are its own. Before log
-    /// level 2 it always is.
+    /// Whether a buyer key identifies the same person across partners, as it always does before log level 2. Otherwise
+    /// each partner has its own namespace.
     pub shared_buyers: bool,
-    /// A sale for trials: `ReopenSale` is allowed.
+    /// Allows `ReopenSale`.
     pub test_mode: bool,
-    /// Sorted by channel, each at most once. The seats that are no channel's floor are the
-    /// shared rest; a channel that is not listed has floor 0 and no cap.
+    /// Sorted by channel, without duplicates. All channels share the seats that no `floor` reserves. An unlisted
+    /// channel has no reserved seats and no cap.
     pub channels: Vec<ChannelRules>,
 }
 

@@ -1,9 +1,10 @@
-//! The sale: one event's seats, holds, orders and limits, and the way in.
+//! `Sale` holds all the state of one event: its seats, holds, orders, limits and check-ins.
 //!
-//! `apply` is the only way to change it; what each command does is in `command/`. It knows no batches, nodes or
-//! bytes. The sale actor calls it with what the log committed.
+//! The sale actor changes it by passing committed log entries to `apply`, and `command/` implements each command. The
+//! sale knows nothing about batches, nodes or wire formats.
 
 mod after_sale;
+mod anomalies;
 mod apply;
 mod audit_log;
 mod basket;
@@ -32,7 +33,6 @@ mod vault;
 mod views;
 mod waiting_room;
 mod warm;
-mod watch;
 
 pub use crate::bounds::{FIRST_LEVEL, TIME_MAX_MS};
 #[doc(hidden)]
@@ -44,13 +44,13 @@ pub use groups::GroupNow;
 pub(crate) use groups::group_key;
 pub use invoices::IssuedInvoice;
 pub(crate) use invoices::{apportion, with_tax};
-pub(crate) use on_sale::Way;
+pub(crate) use on_sale::SaleAction;
 pub use order_history::{OrderEnding, OrderHistory};
-pub use payments::{Due, PaymentCounts, Step};
+pub use payments::{PaymentCounts, PaymentTask, Step};
 pub(crate) use postings::draw;
 pub use prices::{Enquiry, Priced};
 pub use returns::{BuyerTerms, CounterQuote, DatedTier, ReturnQuote, TicketTerms};
-pub(crate) use returns::{Leaving, Rest};
+pub(crate) use returns::{Removal, Repricing};
 pub use revenue::{RevenueItem, RevenueLine};
 pub use views::{Counts, HoldNow};
 pub use warm::{Touches, Upcoming};
@@ -60,12 +60,12 @@ use std::sync::Arc;
 use crate::after_sale::{AfterSale, AfterSaleState};
 use crate::audit_log::Record;
 use crate::change::{Change, Fact, SeatState};
+use crate::chunked_vec::ChunkedVec;
 use crate::features::Feature;
 use crate::idempotency::Idempotency;
 use crate::ids::{Revision, SeatRef};
 use crate::orders::Orders;
 use crate::outcome::SeatRun;
-use crate::pieces::Pieces;
 use crate::price::Spot;
 use crate::rejection::Phase;
 use crate::rules::SaleRules;
@@ -73,8 +73,11 @@ use crate::season::Seasons;
 use crate::seating::Seating;
 use crate::ticket::TicketCodes;
 use crate::vault::Vault;
-use crate::venue::{Venue, VenueFault};
+use crate::venue::{Venue, VenueError};
 use crate::waiting_room::WaitingRoom;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::PaymentTask as Due;
 
 #[derive(Clone, Debug)]
 pub struct Sale {
@@ -82,27 +85,28 @@ pub struct Sale {
     pub(crate) hash_seed: u64,
     pub(crate) phase: Phase,
     pub(crate) now_ms: u64,
-    /// When log time alone changes something next; `u64::MAX`: never. Derived after every command.
+    /// The next log time at which something is due, such as a hold's expiry, or `u64::MAX`. Updated after every
+    /// command.
     pub(crate) due_ms: u64,
     pub(crate) revision: Revision,
     pub(crate) digest: u64,
-    /// See `level`.
     pub(crate) level: u32,
     pub(crate) seating: Seating,
     pub(crate) orders: Orders,
     pub(crate) ticket_codes: TicketCodes,
     pub(crate) after_sale: Box<AfterSale>,
-    /// Prices, money or a service have opened the office. Until then no command looks into it, and no snapshot has it.
-    pub(crate) is_served: bool,
+    /// Set once prices, money or a service command have activated `after_sale`. Until then, commands ignore that state
+    /// and snapshots omit it.
+    pub(crate) has_after_sale: bool,
     pub(crate) room: Option<Box<WaitingRoom>>,
     /// `None` until the sale has a part in a season ticket.
     pub(crate) seasons: Option<Box<Seasons>>,
     pub(crate) vault: Box<Vault>,
-    pub(crate) memory: Idempotency,
-    /// For the box office; empty: none.
+    pub(crate) idempotency: Idempotency,
+    /// A note for the box office, which may be empty.
     pub(crate) note: String,
-    /// Only grows, also when a trial is begun anew.
-    pub(crate) audit_log: Pieces<Record>,
+    /// Append-only, even when a test-mode sale is reset.
+    pub(crate) audit_log: ChunkedVec<Record>,
     /// See `is_changing`.
     pub(crate) changing: bool,
     /// Reused by `price_of`; not part of the state.
@@ -110,8 +114,8 @@ pub struct Sale {
 }
 
 impl Sale {
-    /// A sale that is announced, with all seats free. The seed is logged with its creation.
-    pub fn new(venue: &Venue, rules: SaleRules, hash_seed: u64) -> Result<Sale, VenueFault> {
+    /// Creates an announced sale with all seats available. `hash_seed` comes from the log entry that creates it.
+    pub fn new(venue: &Venue, rules: SaleRules, hash_seed: u64) -> Result<Sale, VenueError> {
         let seating = Seating::new(venue, rules, hash_seed)?;
         Ok(Sale {
             venue: Arc::new(venue.clone()),
@@ -122,23 +126,23 @@ impl Sale {
             revision: Revision(0),
             digest: hash_seed,
             level: FIRST_LEVEL,
-            memory: Idempotency::new(hash_seed, seating.seats_total()),
+            idempotency: Idempotency::new(hash_seed, seating.seats_total()),
             seating,
             orders: Orders::new(hash_seed),
             ticket_codes: TicketCodes::default(),
             after_sale: Box::new(AfterSale::new(hash_seed, AfterSaleState::default())),
-            is_served: false,
+            has_after_sale: false,
             room: None,
             seasons: None,
             vault: Box::default(),
             note: String::new(),
-            audit_log: Pieces::default(),
+            audit_log: ChunkedVec::default(),
             changing: false,
             pricing_buffers: Default::default(),
         })
     }
 
-    /// Returns the log level by whose rules commands are decided now.
+    /// Returns the log level: the version of the replicated log's rules under which commands are decided.
     pub fn level(&self) -> u32 {
         self.level
     }
@@ -150,10 +154,10 @@ impl Sale {
         feature.is_active_at(self.level)
     }
 
-    /// The log has come to a higher level. It never goes back.
+    /// Raises the log level. A lower value is ignored.
     pub fn raise_level(&mut self, level: u32) {
         self.level = self.level.max(level);
-        self.memory.raise_level(self.level);
+        self.idempotency.raise_level(self.level);
         self.seating.raise_level(self.level);
     }
 
@@ -168,17 +172,16 @@ impl Sale {
         });
     }
 
-    /// Tells that seats went from one state to another.
+    /// Emits a state change for each run of seats.
     #[inline]
-    pub(crate) fn tell_seats(
+    pub(crate) fn emit_seats(
         &mut self,
         runs: &[SeatRun],
         from: SeatState,
         to: SeatState,
         changes: &mut Vec<Change>,
     ) {
-        for run in runs {
-            let run = *run;
+        for &run in runs {
             self.emit(changes, Fact::SeatsChanged { run, from, to });
         }
     }

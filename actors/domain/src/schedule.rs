@@ -1,4 +1,4 @@
-//! When an event takes place, and an index of the times that its policy sets. `sale/schedule.rs` combines the two.
+//! An event's dates, and an index of the times that its policy sets. `sale/schedule.rs` combines the two.
 
 use std::collections::BTreeMap;
 
@@ -15,12 +15,12 @@ pub struct Schedule {
     /// `None`: the event has no date.
     pub starts_at_ms: Option<u64>,
     pub ends_at_ms: Option<u64>,
-    /// The sales window, as far as the organiser has set it.
+    /// The sales window, if the organiser has set one.
     pub sale_opens_at_ms: Option<u64>,
     pub sale_closes_at_ms: Option<u64>,
     /// How often the date or venue has changed. Buyers are notified when this number rises.
     pub moves: u32,
-    /// Until when the last change entitles them to a full refund.
+    /// The deadline for the full refund that the last change entitles buyers to.
     pub refund_until_ms: u64,
 }
 
@@ -32,13 +32,13 @@ impl Schedule {
     pub const NO_END: u64 = u64::MAX;
 
     /// Returns the end that the organiser has set.
-    pub(crate) fn given_end_ms(self) -> Option<u64> {
+    pub(crate) fn explicit_end_ms(self) -> Option<u64> {
         self.ends_at_ms.filter(|at_ms| *at_ms != Schedule::NO_END)
     }
 
     /// Returns what `Sale::sale_closes_ms` would under this schedule and a policy.
     pub fn sale_closes_ms(&self, policy: &Policy) -> Option<u64> {
-        let timetable = Timetable::of(policy);
+        let timetable = Timetable::new(policy);
         let ends_ms = timetable.event_ends_ms(self.starts_at_ms, self.ends_at_ms);
         timetable
             .gates_close_ms()
@@ -48,7 +48,7 @@ impl Schedule {
     }
 }
 
-/// The slots and entry rules of a policy by section. It is derived, and in no snapshot.
+/// A policy's time slots and entry rules, indexed by section. It is derived, so snapshots omit it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timetable {
     slots: BTreeMap<u16, Slot>,
@@ -70,7 +70,7 @@ fn end_of(rule: &EntryRule) -> Option<u64> {
 }
 
 impl Timetable {
-    pub(crate) fn of(policy: &Policy) -> Timetable {
+    pub(crate) fn new(policy: &Policy) -> Timetable {
         let (all, slots) = (&policy.entry.ways, policy.inventory.slots.iter());
         let mut rules: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for (at, rule) in all.iter().enumerate() {

@@ -1,7 +1,8 @@
-//! Season tickets: one order over several events, sold and cancelled in all of them or in none.
+//! Season tickets: one order that spans several events, and is sold or cancelled in all of them atomically.
 //!
-//! Each event has its own part, a plain order under the same id. The parts change together in *rounds* of two-phase commit:
-//! round 0 is the purchase, each later one an attempt to cancel. The sale of the first event decides and remembers.
+//! Each event has its own *part*, an ordinary order with the same ID. The parts change together in *rounds* of
+//! two-phase commit, which the first event's sale coordinates. Round 0 is the purchase, and each later round is an
+//! attempt to cancel. To *pin* a part is to prepare it, and to *settle* it is to commit or abort.
 //!
 //! ```text
 //!   first event                                   each other event
@@ -12,9 +13,10 @@
 //!   FinishSeason
 //! ```
 //!
-//! A pinned part cannot refuse any more: its hold has no deadline, and `guard` keeps other commands off it. The leader's
-//! commands name their round, so they may come twice, late, or from a leader that was replaced. No sale calls another:
-//! `step` says what the first event's leader has to send. `money` follows a payment that a provider has taken for all parts.
+//! A pinned part can no longer refuse: its hold has no deadline, and `guard` rejects other commands on it. The leader's
+//! commands carry their round, so duplicates, late arrivals and commands from a former leader are harmless. Sales never
+//! call each other: `step` returns what the first event's leader must send. `money` tracks a single provider payment
+//! for all parts.
 
 mod dispute;
 mod guard;
@@ -38,26 +40,26 @@ use crate::rejection::{Packed, Rejection};
 use crate::sale::Sale;
 use crate::stored::Stored;
 
-/// The most events of one season ticket.
+/// The maximum number of events in a season ticket.
 pub const EVENTS_MAX: usize = 64;
-/// The round that buys; later ones cancel.
+/// The number of the purchase round.
 pub const PURCHASE: u32 = 0;
 
-/// A season ticket as one of its events knows it.
+/// One event's record of a season ticket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Season {
     pub terms: Terms,
-    /// Empty in all events but the first.
+    /// The other events. Only the first event stores them.
     pub others: Vec<SaleId>,
     pub standing: Standing,
-    /// The last round that this event has heard of.
+    /// The latest round that has reached this event.
     pub round: u32,
     pub stage: Stage,
-    /// The reason why that round was called off. Only the first event knows it.
+    /// Why that round was aborted. Only the first event stores it.
     pub refusal: Option<Refusal>,
-    /// This event's share of a provider's payment; `None`: the partner has collected the money.
+    /// This event's share of a provider's payment, or `None` if the partner collected the money.
     pub share: Option<Share>,
-    /// Each event's share that has not been promised back. Only the first event knows them.
+    /// Each event's share, net of refunds. Only the first event stores them.
     pub kept: Vec<(SaleId, i64)>,
     pub dispute: SeasonDispute,
 }
@@ -71,7 +73,7 @@ pub struct Terms {
     pub payment: PaymentReference,
 }
 
-/// The result of the rounds that are decided.
+/// The season ticket's status after the rounds that have been decided.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
     Unsold,
@@ -82,24 +84,22 @@ pub enum Standing {
 /// The progress of the last round in one event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// The decision is awaited. `deadline_ms` is the one that a pinned hold gets back; 0 in a cancellation.
-    Pinned {
-        since_ms: u64,
-        deadline_ms: u64,
-    },
-    /// The first event has decided, and does not know yet that all others have followed.
+    /// Waiting for the decision. `deadline_ms` is restored to the hold on abort, and is 0 in a cancellation.
+    Pinned { since_ms: u64, deadline_ms: u64 },
+    /// The first event has decided, and is waiting for the others to acknowledge.
     Decided,
+    /// No round is in progress.
     AtRest,
 }
 
-/// An event's "no" to a round.
+/// An event's vote against a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refusal {
     pub event: SaleId,
     pub why: Rejection,
 }
 
-// It begins with an event ID, which is far too small to look like a marker.
+// The encoding starts with an event ID, which is far too small to be mistaken for an extension marker.
 stored!(Season: terms others standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
 stored!(Standing: 1 Unsold, 2 Sold, 3 Cancelled);
@@ -173,7 +173,7 @@ impl Season {
         }
     }
 
-    /// Returns whether this is the record of the event that decides.
+    /// Returns whether this record belongs to the coordinating event.
     pub fn is_first(&self) -> bool {
         !self.others.is_empty()
     }
@@ -186,8 +186,8 @@ impl Season {
         self.stage == Stage::AtRest
     }
 
-    /// Returns the refusal for a caller who has to go through the first event.
-    fn elsewhere(&self) -> Rejection {
+    /// Returns the rejection that directs a caller to the first event.
+    fn redirect_to_first(&self) -> Rejection {
         Rejection::PartOfSeason {
             first_event_id: self.terms.first.0,
         }
@@ -199,14 +199,14 @@ impl Sale {
         self.seasons.as_ref()?.get(order)
     }
 
-    /// Finds a partner's season ticket in the event that decides it.
+    /// Finds a partner's season ticket, which this event must coordinate.
     pub fn season_of(&self, order: OrderId, partner: PartnerId) -> Result<&Season, Rejection> {
         match self.season(order) {
             None => Err(Rejection::UnknownOrder),
             Some(season) if season.terms.partner != partner => {
                 Err(Rejection::OrderOfAnotherPartner)
             }
-            Some(season) if !season.is_first() => Err(season.elsewhere()),
+            Some(season) if !season.is_first() => Err(season.redirect_to_first()),
             Some(season) => Ok(season),
         }
     }

@@ -31,8 +31,8 @@ pub(crate) use ended::ENDED_MAX;
 pub use ended::{EndedHold, Ending};
 pub(crate) use image::SeatingImage;
 pub use on_sale::Availability;
-pub(crate) use on_sale::Occasion;
-pub(crate) use pick::{Closed, Composed, Picked, Terms};
+pub(crate) use on_sale::SaleContext;
+pub(crate) use pick::{ClosedCategories, Composed, Picked, Terms};
 pub use purposes::Purpose;
 pub use seats::SectionPlanes;
 pub(crate) use sold::{Sold, SoldNumber};
@@ -44,17 +44,17 @@ use std::sync::Arc;
 
 use crate::bounds::FIRST_LEVEL;
 use crate::change::SeatState;
+use crate::chunked_vec::ChunkedVec;
 use crate::features::Feature;
 use crate::id_table::IdTable;
 use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
-use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 use crate::rules::SaleRules;
-use crate::venue::{Venue, VenueFault};
-use crate::warm::Lines;
+use crate::venue::{Venue, VenueError};
+use crate::warm::CacheLines;
 use deadlines::Deadlines;
-use ended::Ended;
-pub(crate) use holds::{Earmark, KeptHold};
+use ended::EndedHolds;
+pub(crate) use holds::{CheckedHold, HoldEntry};
 use limits::Usage;
 use pick::Scratch;
 use purposes::Purposes;
@@ -67,35 +67,35 @@ pub(crate) struct Seating {
     /// See `Sale::level`.
     level: u32,
     rules: SaleRules,
-    /// `None`: the event has no inventory.
+    /// Each section's role in passes, trips, tables and add-ons, or `None` if the event has none of these.
     roles: Option<Arc<Roles>>,
     seats: Seats,
-    holds: IdTable<KeptHold>,
+    holds: IdTable<HoldEntry>,
     deadlines: Deadlines,
-    /// Nothing is ever removed singly, so its sequence is the sequence of selling.
-    sold: Pieces<Sold>,
-    /// The sold places that are no heads of tickets: derived.
-    sold_behind: u32,
+    /// In order of sale, because individual entries are never removed.
+    sold: ChunkedVec<Sold>,
+    /// The number of sold places beyond each ticket's first, such as the later legs of a trip. Derived.
+    sold_extra: u32,
     /// Standing places that count as sold without an order. Derived from `Case::occupied`.
     occupied: Vec<crate::outcome::SeatRun>,
-    /// Sums over holds and what is sold: derived, not exported.
+    /// Seat counts per buyer and channel. Derived, so snapshots omit them.
     usage: Usage,
-    ended: Ended,
+    ended: EndedHolds,
     /// Purposes of blocked seats.
     purposes: Purposes,
-    /// The seats with a purpose that are held or sold: derived.
+    /// House seats that are currently held or sold. Derived.
     lent: BTreeSet<SeatRef>,
-    /// Buffers that `pick` uses again. They hold nothing between two commands.
+    /// Reusable buffers for `pick`, which are empty between commands.
     scratch: Scratch,
 }
 
 impl Seating {
-    /// All seats free.
+    /// Creates the seating with all seats available.
     pub(crate) fn new(
         venue: &Venue,
         rules: SaleRules,
         hash_seed: u64,
-    ) -> Result<Seating, VenueFault> {
+    ) -> Result<Seating, VenueError> {
         let seating = Seating {
             hash_seed,
             level: FIRST_LEVEL,
@@ -105,17 +105,17 @@ impl Seating {
             seats: Seats::new(venue)?,
             holds: IdTable::new(hash_seed),
             deadlines: Deadlines::default(),
-            sold: Pieces::default(),
-            sold_behind: 0,
+            sold: ChunkedVec::default(),
+            sold_extra: 0,
             occupied: Vec::new(),
-            ended: Ended::default(),
+            ended: EndedHolds::default(),
             purposes: Purposes::default(),
             lent: BTreeSet::new(),
             scratch: Scratch::default(),
         };
         match seating.check_rules(&seating.rules) {
             Ok(()) => Ok(seating),
-            Err(_) => Err(VenueFault::RulesInvalid),
+            Err(_) => Err(VenueError::RulesInvalid),
         }
     }
 
@@ -130,7 +130,7 @@ impl Seating {
 
     /// See `Sale::warm_for`.
     #[inline]
-    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut Lines<'a>) {
+    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
         self.holds.warm_id(hold.0, lines);
     }
 
@@ -142,7 +142,7 @@ impl Seating {
 
     /// See `Sale::warm_seats`.
     pub(crate) fn warm_seats(&self, seats: &[SeatRef]) {
-        // Best available gives one section after the other, whose rows stay in the cache.
+        // Best available fills one section at a time, so its rows are already cached.
         if seats
             .windows(2)
             .any(|pair| matches!(pair, [a, b] if a.section != b.section))
@@ -157,7 +157,7 @@ impl Seating {
         &'a self,
         partner: PartnerId,
         buyer: BuyerId,
-        lines: &mut Lines<'a>,
+        lines: &mut CacheLines<'a>,
     ) {
         self.usage.warm_buyer(partner, buyer, lines);
     }
@@ -175,17 +175,17 @@ impl Seating {
         &self.rules
     }
 
-    /// Seats and standing places in all.
+    /// Returns the total number of seats and standing places.
     pub(crate) fn seats_total(&self) -> u32 {
         self.seats.layout.seats_total
     }
 
-    /// Seats in this state over the whole venue.
+    /// Returns the number of seats in `state` across the venue.
     pub(crate) fn seats_in(&self, state: SeatState) -> u32 {
         self.seats.totals.get(state as usize).copied().unwrap_or(0)
     }
 
-    /// Returns whether a section has seats; else it has standing places.
+    /// Returns whether a section has seats rather than standing places.
     pub(crate) fn is_seated(&self, section: u16) -> bool {
         self.seats.general(section).is_none()
     }
@@ -200,18 +200,18 @@ impl Seating {
         self.seats.orphans()
     }
 
-    /// Returns whether seats are set aside for a hold that is not there yet. A command that is cut off then leaves
-    /// the planes wrong.
+    /// Returns whether seats are reserved for a hold that does not exist yet. A panic at that point leaves the seat map
+    /// inconsistent.
     pub(crate) fn is_picking(&self) -> bool {
         self.scratch.reserved > 0
     }
 
-    /// Seats held and sold by channel, sorted; a channel once there stays.
+    /// See `Sale::channel_seats`.
     pub(crate) fn channel_seats(&self) -> &[(ChannelId, u32)] {
-        self.usage.of_channels()
+        self.usage.by_channel()
     }
 
-    /// Seats a channel has held and sold.
+    /// See `Sale::channel_used`.
     pub(crate) fn channel_used(&self, channel: ChannelId) -> u32 {
         self.usage.of_channel(channel)
     }
@@ -220,20 +220,18 @@ impl Seating {
     pub(crate) fn oversold_seats(&self) -> u64 {
         let taken = |state| u64::from(self.seats_in(state));
         let taken = taken(SeatState::Held).saturating_add(taken(SeatState::Sold));
-        let twice =
-            (self.usage.of_all()).saturating_sub(taken.saturating_sub(self.taken_uncounted()));
-        let beyond = self.seats.generals.iter().map(|general| {
+        let double_booked =
+            (self.usage.total()).saturating_sub(taken.saturating_sub(self.taken_uncounted()));
+        let over_capacity = self.seats.generals.iter().map(|general| {
             let taken = u64::from(general.held).saturating_add(general.sold.into());
             taken.saturating_sub(general.capacity.into())
         });
-        beyond.fold(twice, u64::saturating_add)
+        over_capacity.fold(double_booked, u64::saturating_add)
     }
 
-    /// Returns whether a sale of these seats can have such rules: times and sizes are not zero, a hold may live as
-    /// long as it is given, channels are sorted and each there once, no channel is guaranteed more than it may have,
-    /// and what is guaranteed fits into the venue.
+    /// Checks that the rules are consistent, and that the seats reserved for channels fit in the venue.
     pub(crate) fn check_rules(&self, rules: &SaleRules) -> Result<(), Rejection> {
-        let floors = rules
+        let reserved = rules
             .channels
             .iter()
             .map(|channel| u64::from(channel.floor))
@@ -245,10 +243,11 @@ impl Seating {
             && rules.channels.iter().all(|channel| {
                 channel.floor <= channel.cap && channel.hold_ttl_ms <= rules.hold_life_max_ms
             })
-            && floors <= u64::from(self.seats_total());
-        match valid {
-            true => Ok(()),
-            false => Err(Rejection::RulesInvalid),
+            && reserved <= u64::from(self.seats_total());
+        if valid {
+            Ok(())
+        } else {
+            Err(Rejection::RulesInvalid)
         }
     }
 
@@ -259,6 +258,6 @@ impl Seating {
 }
 
 #[cfg(test)]
-// The lint is for what decides sales: a test ends where something is not as it says.
+// The lint protects production code; tests may panic.
 #[allow(clippy::expect_used)]
 mod tests;

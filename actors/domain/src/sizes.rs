@@ -1,17 +1,17 @@
-//! How large the records may be that each hold of a rush passes through. What is rare goes into a box or a table of
-//! its own: a sale with 400,000 holds pays for every byte here, in memory and in caches.
+//! Compile-time size limits for the records on the hot path. A sale with 400,000 holds pays for every byte in memory
+//! and cache misses, so put rarely used data in a box or a separate table.
 
 use crate::change::Change;
 use crate::command::Command;
 use crate::orders::OrderRecord;
 use crate::outcome::Outcome;
 use crate::rejection::Rejection;
-use crate::seating::{KeptHold, Sold};
+use crate::seating::{HoldEntry, Sold};
 
 const _: () = assert!(size_of::<Command<'_>>() <= 128);
 const _: () = assert!(size_of::<Outcome>() <= 40);
 const _: () = assert!(size_of::<Rejection>() <= 24);
 const _: () = assert!(size_of::<Change>() <= 80);
-const _: () = assert!(size_of::<KeptHold>() <= 96);
+const _: () = assert!(size_of::<HoldEntry>() <= 96);
 const _: () = assert!(size_of::<Sold>() <= 48);
 const _: () = assert!(size_of::<OrderRecord>() <= 80);

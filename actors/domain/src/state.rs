@@ -1,7 +1,6 @@
-//! A sale's whole state as plain values: what snapshots, moves and full hashes are made of.
+//! A sale's complete state as plain values, used for snapshots, moves between groups and state hashes.
 //!
-//! Caches and sums are not in it: trees, indexes, counts per buyer and channel are derived again
-//! on restore. This crate gives it no byte format; the outermost crates convert it.
+//! Caches, indexes and counters are omitted, and are rebuilt on restore. Other crates define the byte format.
 
 mod export;
 mod hash;
@@ -9,7 +8,7 @@ mod restore;
 
 pub use crate::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
 pub use crate::seating::{EndedHold, Ending};
-pub use restore::StateFault;
+pub use restore::StateError;
 
 use crate::after_sale::AfterSaleState;
 use crate::audit_log::Record;
@@ -26,6 +25,9 @@ use crate::vault::VaultState;
 use crate::venue::Venue;
 use crate::waiting_room::state::RoomState;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::StateError as StateFault;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SaleState {
     pub venue: Venue,
@@ -35,38 +37,38 @@ pub struct SaleState {
     pub now_ms: u64,
     pub revision: Revision,
     pub digest: u64,
-    /// The log level by whose rules it decides.
+    /// The log level under which commands are decided.
     pub level: u32,
-    /// By section.
+    /// The seat states of each section.
     pub planes: Vec<SectionPlanes>,
-    /// In the sequence in which they expire: by (deadline, id).
+    /// Sorted by deadline, then by ID.
     pub holds: Vec<Hold>,
-    /// In the sequence in which they were placed.
+    /// Oldest first.
     pub orders: Vec<Order>,
-    /// Oldest first: the confirmed ones, then the released and expired ones.
+    /// Recently ended holds, oldest first. Before log level 3, the confirmed ones come first.
     pub ended: Vec<EndedHold>,
-    /// Oldest first.
+    /// The idempotency cache's successes, oldest first.
     pub successes: Vec<RememberedSuccess>,
-    /// Oldest first.
+    /// The idempotency cache's rejections, oldest first.
     pub rejections: Vec<RememberedRejection>,
     /// Sorted by partner, each at most once.
     pub watermarks: Vec<Watermark>,
     pub room: Option<RoomState>,
-    /// What blocked seats are kept for, sorted by name.
+    /// The purposes of blocked seats, sorted by name.
     pub purposes: Vec<Purpose>,
     pub note: String,
-    /// Oldest first.
+    /// The audit log, oldest first.
     pub trail: Vec<Record>,
-    /// Without lists: the sale has no prices.
+    /// Has no lists if the sale has no prices.
     pub prices: PricesState,
     pub gate: TicketCodes,
     /// Sorted by order.
     pub payments: Vec<Payment>,
     pub feed: FeedState,
-    /// `None`: it was never opened.
+    /// The after-sale state, or `None` if it was never used.
     pub office: Option<AfterSaleState>,
-    /// In the sequence in which the sale first heard of them.
+    /// Season-ticket records, in order of creation.
     pub seasons: Vec<(OrderId, Season)>,
-    /// `None`: it was never used.
+    /// Encrypted personal data, or `None` if the vault was never used.
     pub vault: Option<VaultState>,
 }

@@ -1,8 +1,8 @@
-//! The one byte form of everything that follows a purchase: logs, snapshots and the full hash all use it.
+//! The binary encoding of after-sale commands and state, shared by the log, snapshots and the state hash.
 //!
-//! Numbers are little-endian, lists and texts follow a 32-bit count, variants follow their number. Each value has exactly
-//! one encoding. `stored!` names every field, so a new one does not compile until it has its place; golden bytes in the
-//! tests keep the places that exist. `extension` describes how a released struct or variant gains fields.
+//! Numbers are little-endian, lists and strings have a 32-bit length prefix, and enum variants start with their number.
+//! Each value has exactly one encoding. `stored!` must list every field, so a new one does not compile until it is
+//! encoded, and golden tests pin the existing layout. `extension` describes how to add fields to a released type.
 
 #[macro_use]
 pub(crate) mod extension;
@@ -13,6 +13,7 @@ use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, VisitorId};
 use crate::outcome::SeatRun;
 
 pub trait Stored: Sized {
+    /// Appends the value's encoding to `out`.
     fn put(&self, out: &mut Vec<u8>);
 
     /// Reads a value off the front of `bytes`.
@@ -39,6 +40,7 @@ pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
+/// Implements `Stored` for an enum, as `stored!(Type: 1 Variant { field })`, or a struct, as `stored!(Type: field)`.
 macro_rules! stored {
     ($type:ident: $(
         $number:literal $variant:ident $({ $( $field:ident )* $([ $( $tag:literal $extension:ident ),+ ])? })?
@@ -188,7 +190,7 @@ impl<T: Stored> Stored for Vec<T> {
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
-        // The list grows by what is really there, whatever the count claims.
+        // The count is untrusted, so do not preallocate from it.
         let mut items = Vec::new();
         for _ in 0..u32::take(bytes)? {
             items.push(T::take(bytes)?);

@@ -1,33 +1,32 @@
-//! Open addressing over 32-bit references: the index of every table in the sale.
+//! An open-addressing hash index from hashes to 32-bit references, used by every table in a sale.
 //!
-//! It stores a 32-bit tag of the hash and a reference beside it; keys stay with the caller, who
-//! says whether a reference is the one looked for. Its layout is a cache and no part of the state:
-//! nothing may depend on the sequence of its entries.
+//! Each entry is a *tag* (32 bits of the hash) and a reference. The caller stores the keys, and confirms a match
+//! through a callback. The layout is not part of the replicated state, so nothing may depend on the order of entries.
 
-/// Entries of a bucket.
-const PLACES: usize = 7;
-/// Entries of the average bucket at which the index grows.
+/// The number of entries in a bucket.
+const SLOTS: usize = 7;
+/// The index grows when buckets hold this many entries on average.
 const LOAD_MAX: usize = 5;
-/// The lowest and the highest bit of each place's mark.
+/// Masks for the lowest and the highest bit of each slot's control byte.
 const LOW_BITS: u64 = 0x0001_0101_0101_0101;
 const HIGH_BITS: u64 = LOW_BITS << 7;
-/// One in the count that `Bucket::head` keeps above the marks.
-const PASSED_ONE: u64 = 1 << 56;
+/// Adds 1 to the overflow count in the top byte of `Bucket::head`.
+const OVERFLOW_ONE: u64 = 1 << 56;
 
-/// One cache line, searched without a branch for each place.
+/// One cache line, whose slots are matched all at once.
 #[derive(Clone, Copy, Debug, Default)]
 #[repr(align(64))]
 struct Bucket {
-    /// A mark for each place, 0 if it is empty. The highest byte counts the entries that found the bucket full and went
-    /// on; at 255 it stays.
+    /// A control byte for each slot: 0 if it is empty, otherwise the high bit and 7 bits of its tag. The top byte
+    /// counts the entries that overflowed past this bucket, and sticks at 255.
     head: u64,
     /// Tags and references.
-    entries: [(u32, u32); PLACES],
+    entries: [(u32, u32); SLOTS],
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TagIndex {
-    /// A power of two of them, or none.
+    /// The length is 0 or a power of two.
     buckets: Vec<Bucket>,
     len: usize,
 }
@@ -36,40 +35,40 @@ fn tag_of(hash: u64) -> u32 {
     (hash >> 32) as u32
 }
 
-fn mark_of(tag: u32) -> u64 {
+fn control_byte(tag: u32) -> u64 {
     u64::from(tag >> 25 | 0x80)
 }
 
-/// Returns the places whose high bits are set.
-fn places(mut bits: u64) -> impl Iterator<Item = usize> {
+/// Returns the slots whose high bit is set in `bits`.
+fn slots(mut bits: u64) -> impl Iterator<Item = usize> {
     core::iter::from_fn(move || {
-        let place = (bits != 0).then(|| (bits.trailing_zeros() >> 3) as usize);
+        let slot = (bits != 0).then(|| (bits.trailing_zeros() >> 3) as usize);
         bits &= bits.wrapping_sub(1);
-        place
+        slot
     })
 }
 
 impl Bucket {
-    /// Returns the taken places that have this tag's mark, and rarely another one.
+    /// Returns the occupied slots whose control byte matches the tag, with rare false positives.
     #[inline]
     fn candidates(&self, tag: u32) -> impl Iterator<Item = usize> + use<> {
-        let differs = self.head ^ mark_of(tag).wrapping_mul(LOW_BITS);
-        places(differs.wrapping_sub(LOW_BITS) & !differs & HIGH_BITS)
+        let diff = self.head ^ control_byte(tag).wrapping_mul(LOW_BITS);
+        slots(diff.wrapping_sub(LOW_BITS) & !diff & HIGH_BITS)
     }
 
-    fn passed(&self) -> u8 {
+    fn overflows(&self) -> u8 {
         (self.head >> 56) as u8
     }
 
-    fn set_mark(&mut self, place: usize, mark: u64) {
-        let shift = (place << 3) as u32;
-        self.head = self.head & !0xff_u64.wrapping_shl(shift) | mark.wrapping_shl(shift);
+    fn set_control(&mut self, slot: usize, byte: u64) {
+        let shift = (slot << 3) as u32;
+        self.head = self.head & !0xff_u64.wrapping_shl(shift) | byte.wrapping_shl(shift);
     }
 }
 
 impl TagIndex {
     /// Returns an index that takes `len` references without growing.
-    pub(crate) fn with_room(len: usize) -> TagIndex {
+    pub(crate) fn with_capacity(len: usize) -> TagIndex {
         TagIndex {
             buckets: vec![Bucket::default(); len.div_ceil(LOAD_MAX).next_power_of_two()],
             len: 0,
@@ -85,10 +84,10 @@ impl TagIndex {
         self.len = 0;
     }
 
-    /// The reference with this hash that `is_it` accepts.
+    /// Returns the first reference with this hash that `is_match` accepts.
     #[inline]
-    pub(crate) fn find(&self, hash: u64, mut is_it: impl FnMut(u32) -> bool) -> Option<u32> {
-        self.find_map(hash, |reference| is_it(reference).then_some(reference))
+    pub(crate) fn find(&self, hash: u64, mut is_match: impl FnMut(u32) -> bool) -> Option<u32> {
+        self.find_map(hash, |reference| is_match(reference).then_some(reference))
     }
 
     /// Returns the first result that `read` has for a reference with this hash.
@@ -99,17 +98,17 @@ impl TagIndex {
         mut read: impl FnMut(u32) -> Option<T>,
     ) -> Option<T> {
         let tag = tag_of(hash);
-        for at in self.path(tag) {
+        for at in self.probe(tag) {
             let bucket = self.buckets.get(at)?;
-            for place in bucket.candidates(tag) {
-                let (known, reference) = *bucket.entries.get(place)?;
-                if known == tag
+            for slot in bucket.candidates(tag) {
+                let (stored, reference) = *bucket.entries.get(slot)?;
+                if stored == tag
                     && let Some(found) = read(reference)
                 {
                     return Some(found);
                 }
             }
-            if bucket.passed() == 0 {
+            if bucket.overflows() == 0 {
                 break;
             }
         }
@@ -135,48 +134,48 @@ impl TagIndex {
     /// Removes the reference and leaves no tombstone.
     #[inline]
     pub(crate) fn remove(&mut self, hash: u64, reference: u32) -> bool {
-        self.take(hash, |known| known == reference).is_some()
+        self.take(hash, |stored| stored == reference).is_some()
     }
 
     /// Removes and returns the reference that `find` would return.
     #[inline]
-    pub(crate) fn take(&mut self, hash: u64, is_it: impl Fn(u32) -> bool) -> Option<u32> {
+    pub(crate) fn take(&mut self, hash: u64, is_match: impl Fn(u32) -> bool) -> Option<u32> {
         let tag = tag_of(hash);
-        for (passed, at) in self.path(tag).enumerate() {
+        for (distance, at) in self.probe(tag).enumerate() {
             let Some(bucket) = self.buckets.get_mut(at) else {
                 break;
             };
-            for place in bucket.candidates(tag) {
-                let (known, reference) = *bucket.entries.get(place)?;
-                if known != tag || !is_it(reference) {
+            for slot in bucket.candidates(tag) {
+                let (stored, reference) = *bucket.entries.get(slot)?;
+                if stored != tag || !is_match(reference) {
                     continue;
                 }
-                bucket.set_mark(place, 0);
+                bucket.set_control(slot, 0);
                 self.len = self.len.saturating_sub(1);
-                for at in self.path(tag).take(passed) {
+                for at in self.probe(tag).take(distance) {
                     if let Some(bucket) = self.buckets.get_mut(at)
-                        && bucket.passed() < u8::MAX
+                        && bucket.overflows() < u8::MAX
                     {
-                        bucket.head = bucket.head.wrapping_sub(PASSED_ONE);
+                        bucket.head = bucket.head.wrapping_sub(OVERFLOW_ONE);
                     }
                 }
                 return Some(reference);
             }
-            if bucket.passed() == 0 {
+            if bucket.overflows() == 0 {
                 break;
             }
         }
         None
     }
 
-    /// Moves the references that `stays` accepts into an index with room for `len`.
+    /// Rebuilds the index with capacity for `len`, retaining the references that `keep` accepts.
     #[cold]
-    pub(crate) fn rebuild(&mut self, len: usize, stays: impl Fn(u32) -> bool) {
-        let old = core::mem::replace(self, TagIndex::with_room(len));
+    pub(crate) fn rebuild(&mut self, len: usize, keep: impl Fn(u32) -> bool) {
+        let old = core::mem::replace(self, TagIndex::with_capacity(len));
         for bucket in &old.buckets {
-            for place in places(bucket.head & HIGH_BITS) {
-                if let Some(&(tag, reference)) = bucket.entries.get(place)
-                    && stays(reference)
+            for slot in slots(bucket.head & HIGH_BITS) {
+                if let Some(&(tag, reference)) = bucket.entries.get(slot)
+                    && keep(reference)
                 {
                     self.insert(u64::from(tag) << 32, reference);
                 }
@@ -184,30 +183,30 @@ impl TagIndex {
         }
     }
 
-    /// Returns the buckets that a tag tries. The step is odd, so each comes once.
+    /// Returns a tag's probe sequence. The step is odd, so it visits each bucket once.
     #[inline]
-    fn path(&self, tag: u32) -> impl Iterator<Item = usize> + use<> {
+    fn probe(&self, tag: u32) -> impl Iterator<Item = usize> + use<> {
         let mask = self.buckets.len().wrapping_sub(1);
         let step = (tag >> 24 | 1) as usize;
         (0..self.buckets.len())
-            .map(move |tried| tried.wrapping_mul(step).wrapping_add(tag as usize) & mask)
+            .map(move |attempt| attempt.wrapping_mul(step).wrapping_add(tag as usize) & mask)
     }
 
     #[inline]
     fn put(&mut self, tag: u32, reference: u32) {
-        for at in self.path(tag) {
+        for at in self.probe(tag) {
             let Some(bucket) = self.buckets.get_mut(at) else {
                 return;
             };
-            if let Some(place) = places(!bucket.head & HIGH_BITS).next()
-                && let Some(entry) = bucket.entries.get_mut(place)
+            if let Some(slot) = slots(!bucket.head & HIGH_BITS).next()
+                && let Some(entry) = bucket.entries.get_mut(slot)
             {
                 *entry = (tag, reference);
-                bucket.set_mark(place, mark_of(tag));
+                bucket.set_control(slot, control_byte(tag));
                 self.len = self.len.wrapping_add(1);
                 return;
             }
-            bucket.head = bucket.head.checked_add(PASSED_ONE).unwrap_or(bucket.head);
+            bucket.head = bucket.head.checked_add(OVERFLOW_ONE).unwrap_or(bucket.head);
         }
     }
 }
@@ -218,7 +217,7 @@ mod tests {
     use crate::digest::mix;
 
     #[test]
-    fn what_was_inserted_is_found_until_removed() {
+    fn entries_are_found_until_removed() {
         let mut index = TagIndex::default();
         let hash = |n: u32| mix(u64::from(n), 3);
         for n in 0..5_000_u32 {
@@ -234,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_hashes_are_told_apart() {
+    fn colliding_entries_are_distinguished() {
         let mut index = TagIndex::default();
         for n in 0..600 {
             index.insert(u64::MAX, n);
@@ -247,12 +246,12 @@ mod tests {
     }
 
     #[test]
-    fn coming_and_going_at_full_load_leaves_no_trace() {
-        let mut index = TagIndex::with_room(320);
+    fn churn_at_full_load_leaves_no_tombstones() {
+        let mut index = TagIndex::with_capacity(320);
         let hash = |n: u32| crate::digest::hash_id(3, n.into());
         for n in 0..20_320_u32 {
             if let Some(old) = n.checked_sub(320) {
-                assert_eq!(index.find(hash(old), |known| known == old), Some(old));
+                assert_eq!(index.find(hash(old), |stored| stored == old), Some(old));
                 assert!(index.remove(hash(old), old));
                 assert!(!index.remove(hash(old), old));
             }

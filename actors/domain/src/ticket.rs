@@ -6,14 +6,14 @@ use std::sync::Arc;
 use crate::ids::{OrderId, SeatRef};
 use crate::inventory::Trip;
 
-/// A ticket by its order's number in the sale and its place there, both counted from 0.
+/// Identifies a ticket by its order's index in the sale and its own position in the order, both zero-based.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TicketNumber {
     pub order: u32,
     pub place: u16,
 }
 
-/// A ticket that was given out anew so many times: older codes are dead.
+/// A ticket that was reissued `generation` times. Codes of earlier generations are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reissued {
     pub ticket: TicketNumber,
@@ -26,44 +26,44 @@ pub struct Ticket {
     pub number: TicketNumber,
     pub order: OrderId,
     pub generation: u16,
-    /// Its type in the order's price list; `None`: the order has no price.
+    /// The index of its type in the order's price list, or `None` if the order has no price.
     pub kind: Option<u16>,
-    /// Its head: `Sale::places_of_ticket` has the others.
+    /// Its seat or standing place. For a pass or trip this is the first one, and `Sale::places_of_ticket` returns all.
     pub place: SeatRef,
-    /// The stops of a ticket on a line.
+    /// The stops of a train or bus ticket.
     pub trip: Option<Trip>,
-    /// The section of its trip's last leg, or that of its head.
+    /// The section of its trip's last leg, or that of `place`.
     pub last_section: u16,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TicketCodes {
-    /// Signs the codes of all tickets. The first one stays.
+    /// Signs the codes of all tickets. Once set, it never changes.
     pub secret: Option<[u8; 32]>,
-    /// Sorted by ticket, each once.
+    /// Sorted by ticket, without duplicates.
     pub reissued: Arc<Vec<Reissued>>,
 }
 
 impl TicketCodes {
     fn find(&self, ticket: TicketNumber) -> Result<usize, usize> {
         self.reissued
-            .binary_search_by_key(&ticket, |known| known.ticket)
+            .binary_search_by_key(&ticket, |entry| entry.ticket)
     }
 
     pub(crate) fn generation(&self, ticket: TicketNumber) -> u16 {
         let at = self.find(ticket).ok();
-        let known = at.and_then(|at| self.reissued.get(at));
-        known.map_or(0, |known| known.generation)
+        let entry = at.and_then(|at| self.reissued.get(at));
+        entry.map_or(0, |entry| entry.generation)
     }
 
-    /// Makes the ticket's next code the good one.
+    /// Advances the ticket's generation, which invalidates its current code.
     pub(crate) fn reissue(&mut self, ticket: TicketNumber) {
         let found = self.find(ticket);
         let reissued = Arc::make_mut(&mut self.reissued);
         match found {
             Ok(at) => {
-                if let Some(known) = reissued.get_mut(at) {
-                    known.generation = known.generation.saturating_add(1);
+                if let Some(entry) = reissued.get_mut(at) {
+                    entry.generation = entry.generation.saturating_add(1);
                 }
             }
             Err(at) => {
@@ -73,18 +73,19 @@ impl TicketCodes {
         }
     }
 
-    /// Forgets what was given out anew.
+    /// Resets every ticket to generation 0.
     pub(crate) fn clear(&mut self) {
         self.reissued = Arc::default();
     }
 
-    /// Returns whether each entry is of a ticket that there is; `places` says how many an order has.
-    pub(crate) fn is_sound(&self, places: impl Fn(u32) -> Option<u32>) -> bool {
+    /// Returns whether the entries are sorted and refer to existing tickets. `count` returns an order's number of
+    /// tickets.
+    pub(crate) fn is_valid(&self, count: impl Fn(u32) -> Option<u32>) -> bool {
         self.reissued.is_sorted_by(|a, b| a.ticket < b.ticket)
-            && (self.reissued.iter()).all(|known| {
-                known.generation > 0
-                    && places(known.ticket.order)
-                        .is_some_and(|places| u32::from(known.ticket.place) < places)
+            && (self.reissued.iter()).all(|entry| {
+                entry.generation > 0
+                    && count(entry.ticket.order)
+                        .is_some_and(|count| u32::from(entry.ticket.place) < count)
             })
     }
 }

@@ -4,7 +4,7 @@
 
 use crate::ids::{OrderId, PartnerId};
 
-/// The partner for which a clerk sells who has no other.
+/// The default partner for clerks who are not assigned to one.
 pub const HOUSE_BOX_OFFICE: PartnerId = PartnerId(60_001);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub enum Purpose {
     Payout,
 }
 
-/// Who handles the money of a command, and how.
+/// The clerk, cash session and payment method of a counter transaction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tender {
     /// The clerk's key ID.

@@ -1,8 +1,10 @@
-//! The vault: all personal data of one event, as envelopes that a sale can compare and erase but never open.
+//! The vault stores an event's personal data as encrypted *envelopes*. A sale can find them by *tags* (keyed hashes)
+//! and erase them, but cannot decrypt them.
 //!
-//! Orders, tickets and reminders refer to an envelope by its number. Only erasure and the end of retention remove one, and
-//! its number is never used again. An envelope that was replaced stays until then, so that it is still found and erased.
-//! The envelopes of unpaid orders and of visitors are found by their origin instead, and go as soon as they are not needed.
+//! Orders, tickets and reminders refer to an envelope by a number that is never reused. Their envelopes are removed
+//! only by erasure or when retention ends; even a replaced one stays until then, so that it can still be found and
+//! erased. Envelopes of unpaid orders and visitors are looked up by origin instead, and are removed as soon as they are
+//! no longer needed.
 
 mod envelope;
 mod terms;
@@ -16,28 +18,31 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use crate::chunked_vec::ChunkedVec;
 use crate::ids::{ChannelId, HoldId, OrderId, PartnerId};
-use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 
-/// The most envelopes that an event takes over its life.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::VaultEntry as Kept;
+
+/// The maximum number of envelopes over an event's lifetime.
 const ENVELOPES_MAX: u32 = 1 << 22;
-/// The most envelopes that one command erases or names.
+/// The maximum number of envelopes that one command can erase or refer to.
 pub const AT_ONCE_MAX: usize = 1_000;
-/// The most holders that can be named before payment. They have to fit into one command.
+/// The maximum number of holders that can be named before payment. They must fit in one command.
 pub const CHECKOUT_HOLDERS_MAX: usize = 100;
-/// The wrong document numbers that cost no waiting. Each further one doubles the wait.
+/// The number of wrong document numbers at which the lockout starts. Each further one doubles it.
 const MISSES_FREE: u32 = 3;
 const FIRST_WAIT_MS: u64 = 60_000;
 
 #[derive(Clone, Debug, Default)]
 pub struct Vault {
-    ledger: VaultHeader,
-    kept: Pieces<Option<Kept>>,
-    /// The remaining fields are derived from `kept`.
+    header: VaultHeader,
+    entries: ChunkedVec<Option<VaultEntry>>,
+    /// This and the following fields are indexes derived from `entries`.
     tagged: BTreeSet<(Tag, u32)>,
     by_purpose: BTreeSet<(Purpose, u32)>,
-    /// The orders that go to each address, where the policy counts them.
+    /// The number of orders for each address, if the policy counts them.
     addressed: BTreeMap<Tag, u32>,
     checkouts: BTreeSet<(OrderId, u32)>,
     /// The envelope of each visitor who has a contact, by the visitor's number.
@@ -47,40 +52,40 @@ pub struct Vault {
     by_key: BTreeMap<u64, u32>,
 }
 
-/// The part of the vault that stays small.
+/// The vault's settings and counters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VaultHeader {
-    /// Each version of the terms, with the number of the first envelope that came under it.
+    /// Each version of the terms, with the number of the first envelope stored under it.
     pub terms: Vec<(u32, Arc<Terms>)>,
-    /// The envelopes that were erased on request, and those whose retention ended.
+    /// The numbers of envelopes that were erased on request, and whose retention ended.
     pub erased: u32,
     pub expired: u32,
-    /// The commands that asked for either, whatever they found.
+    /// The number of erasure and expiry commands, including those that removed nothing.
     pub erasures: u64,
-    /// The times that somebody was shown personal data unmasked.
+    /// How many times personal data was shown unmasked.
     pub readings: u64,
 }
 
-/// An envelope with what the sale knows about it.
+/// An envelope and its metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Kept {
+pub struct VaultEntry {
     pub envelope: Arc<Envelope>,
     pub partner: PartnerId,
-    /// Staff gave it for the partner's order. The subject is the partner's, but the partner may not reach the envelope.
+    /// Staff entered it for the partner's order. The person is the partner's customer, but the partner has no access.
     pub by_staff: bool,
     pub origin: Origin,
-    /// The earlier envelope of the same person whose place it took. That one may lack the tags of this one.
+    /// The same person's previous envelope, which may not share this one's tags.
     pub replaces: Option<u32>,
-    /// The log time at which it came.
+    /// The log time at which it was stored.
     pub at_ms: u64,
-    /// The addresses that it has brought to its order and that were counted.
+    /// The addresses that it added to the per-address order counts.
     pub counted: Vec<Tag>,
-    /// The wrong document numbers that were tried at gates, and the time of the last.
+    /// The number of wrong document numbers tried at gates, and the time of the last attempt.
     pub misses: u32,
     pub missed_ms: u64,
 }
 
-/// The thing for which an envelope was given.
+/// The record that an envelope belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
     Order {
@@ -98,7 +103,7 @@ pub enum Origin {
         order: OrderId,
         hold: Option<HoldId>,
         place: Option<u16>,
-        /// The name of the buying group that the order joins, or 0. Unlike a text, a number makes no entry larger.
+        /// The buying group that the order joins, or 0. It is a number because a string would enlarge every entry.
         group: u64,
     },
     /// The contact of the person to whom a ticket was given.
@@ -132,21 +137,22 @@ pub enum Reading {
     Export,
     List,
     Order,
+    /// The offline bundle of a ticket scanner.
     Kit,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VaultState {
     pub ledger: VaultHeader,
-    pub kept: Vec<Option<Kept>>,
+    pub kept: Vec<Option<VaultEntry>>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct VaultImage(VaultHeader, Pieces<Option<Kept>>);
+pub(crate) struct VaultImage(VaultHeader, ChunkedVec<Option<VaultEntry>>);
 
 stored!(VaultState: ledger kept);
 stored!(VaultHeader: terms erased expired erasures readings);
-stored!(Kept: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
+stored!(VaultEntry: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
 stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place group },
     5 Recipient { order place }, 6 Visitor { number is_waitlisted }, 10 Entrant { number }, 11 Waitlist { channel party },
     20 Note { order });
@@ -169,7 +175,7 @@ impl Origin {
     }
 }
 
-impl Kept {
+impl VaultEntry {
     /// Returns the time before which no further document number may be tried.
     pub fn locked_until_ms(&self) -> u64 {
         self.misses.checked_sub(MISSES_FREE).map_or(0, |doublings| {
@@ -180,8 +186,8 @@ impl Kept {
 }
 
 impl Vault {
-    pub fn ledger(&self) -> &VaultHeader {
-        &self.ledger
+    pub fn header(&self) -> &VaultHeader {
+        &self.header
     }
 
     /// Returns the newest terms.
@@ -189,32 +195,32 @@ impl Vault {
         self.terms_at(u32::MAX)
     }
 
-    /// Returns the terms under which an envelope came.
+    /// Returns the terms under which an envelope was stored.
     pub fn terms_at(&self, number: u32) -> &Terms {
-        let found = self.ledger.terms.iter().rfind(|(from, _)| *from <= number);
-        found.map_or(&terms::USUAL, |(_, terms)| terms)
+        let found = self.header.terms.iter().rfind(|(from, _)| *from <= number);
+        found.map_or(&terms::DEFAULT, |(_, terms)| terms)
     }
 
-    /// Returns the number of envelopes that ever came.
+    /// Returns the number of envelopes ever stored.
     pub fn taken(&self) -> u32 {
-        self.kept.len() as u32
+        self.entries.len() as u32
     }
 
-    /// Returns the number of envelopes that are here now.
+    /// Returns the number of envelopes currently stored.
     pub fn held(&self) -> u32 {
         self.by_purpose.len() as u32
     }
 
-    pub fn get(&self, number: u32) -> Option<&Kept> {
-        self.kept.get(number as usize)?.as_ref()
+    pub fn get(&self, number: u32) -> Option<&VaultEntry> {
+        self.entries.get(number as usize)?.as_ref()
     }
 
     /// Returns the envelope that an order, a ticket or a reminder refers to, unless it was erased.
     pub fn envelope(&self, number: Option<u32>) -> Option<&Arc<Envelope>> {
-        self.get(number?).map(|kept| &kept.envelope)
+        self.get(number?).map(|entry| &entry.envelope)
     }
 
-    /// Returns the envelopes with a tag, from a number on.
+    /// Returns the numbers of the envelopes with a tag, starting at `from`.
     pub fn tagged(&self, tag: Tag, from: u32) -> impl DoubleEndedIterator<Item = u32> {
         let found = self.tagged.range((tag, from)..=(tag, u32::MAX));
         found.map(|(_, number)| *number)
@@ -227,24 +233,24 @@ impl Vault {
             .map(|(tag, _)| *tag)
     }
 
-    /// Returns the master key that all present envelopes are sealed under.
+    /// Returns the `Envelope::master` that all stored envelopes share.
     pub fn master(&self) -> Option<u64> {
         let any = self.by_purpose.first().map(|(_, number)| *number);
         Some(self.envelope(any)?.master)
     }
 
-    /// Refuses another master key than the one that all present envelopes are sealed under.
+    /// Rejects a master key that differs from that of the stored envelopes.
     pub fn check_master(&self, master: u64) -> Result<(), Rejection> {
         match self.master() {
-            Some(known) if known != master => Err(Rejection::OtherMasterKey),
+            Some(current) if current != master => Err(Rejection::OtherMasterKey),
             _ => Ok(()),
         }
     }
 
     /// Returns the time at which an envelope's retention ends. `ends_ms` is the end of the event.
-    pub fn until_ms(&self, kept: &Kept, ends_ms: u64) -> u64 {
-        let keep_ms = self.terms().of(kept.origin.purpose()).keep_ms();
-        kept.at_ms.max(ends_ms).saturating_add(keep_ms)
+    pub fn until_ms(&self, entry: &VaultEntry, ends_ms: u64) -> u64 {
+        let keep_ms = self.terms().of(entry.origin.purpose()).keep_ms();
+        entry.at_ms.max(ends_ms).saturating_add(keep_ms)
     }
 
     /// Returns the envelopes whose retention has ended.
@@ -253,13 +259,13 @@ impl Vault {
             let all = self.by_purpose.range((purpose, 0)..=(purpose, u32::MAX));
             all.map(|(_, number)| *number).take_while(move |number| {
                 self.get(*number)
-                    .is_some_and(|kept| self.until_ms(kept, ends_ms) <= now_ms)
+                    .is_some_and(|entry| self.until_ms(entry, ends_ms) <= now_ms)
             })
         })
     }
 
     pub(crate) fn check_new(&self, envelope: &Envelope) -> Result<(), Rejection> {
-        if !envelope.is_sound() {
+        if !envelope.is_valid() {
             return Err(Rejection::NotSealed);
         }
         if self.taken() >= ENVELOPES_MAX {
@@ -268,7 +274,7 @@ impl Vault {
         self.check_master(envelope.master)
     }
 
-    /// Works like `check_new` for envelopes that come together.
+    /// Works like `check_new` for a batch of envelopes.
     pub(crate) fn check_all<'a>(
         &self,
         envelopes: impl Iterator<Item = &'a Arc<Envelope>>,
@@ -295,14 +301,14 @@ impl Vault {
     pub(crate) fn checkouts(
         &self,
         orders: RangeInclusive<OrderId>,
-    ) -> impl Iterator<Item = (OrderId, u32, &Kept)> {
+    ) -> impl Iterator<Item = (OrderId, u32, &VaultEntry)> {
         let found = self
             .checkouts
             .range((*orders.start(), 0)..=(*orders.end(), u32::MAX));
         found.filter_map(|(order, number)| Some((*order, *number, self.get(*number)?)))
     }
 
-    pub(crate) fn visitor(&self, visitor: u32) -> Option<&Kept> {
+    pub(crate) fn visitor(&self, visitor: u32) -> Option<&VaultEntry> {
         self.get(*self.visitors.get(&visitor)?)
     }
 
@@ -319,8 +325,8 @@ impl Vault {
 
     /// Gives an entry of the waiting list another party size, or makes it a visitor. Its purpose stays the same.
     pub(crate) fn change_waitlisted(&mut self, number: u32, origin: Origin) {
-        if let Some(Some(kept)) = self.kept.get_mut(number as usize) {
-            kept.origin = origin;
+        if let Some(Some(entry)) = self.entries.get_mut(number as usize) {
+            entry.origin = origin;
         }
         if let Origin::Visitor {
             number: visitor, ..
@@ -336,14 +342,14 @@ impl Vault {
     }
 
     /// Adds an envelope, or a gap where one was erased. Returns its number.
-    pub(crate) fn push(&mut self, kept: Option<Kept>) -> u32 {
+    pub(crate) fn push(&mut self, entry: Option<VaultEntry>) -> u32 {
         let number = self.taken();
-        if let Some(kept) = &kept {
-            self.count_key(&kept.envelope, 1);
-            let tags = kept.envelope.tags.indexed();
+        if let Some(entry) = &entry {
+            self.count_key(&entry.envelope, 1);
+            let tags = entry.envelope.tags.indexed();
             self.tagged.extend(tags.map(|tag| (tag, number)));
-            self.by_purpose.insert((kept.origin.purpose(), number));
-            match kept.origin {
+            self.by_purpose.insert((entry.origin.purpose(), number));
+            match entry.origin {
                 Origin::Checkout { order, .. } => _ = self.checkouts.insert((order, number)),
                 Origin::Visitor {
                     number: visitor, ..
@@ -351,12 +357,12 @@ impl Vault {
                 Origin::Waitlist { .. } => _ = self.waitlist.insert(number),
                 _ => {}
             }
-            for address in &kept.counted {
+            for address in &entry.counted {
                 let orders = self.addressed.entry(*address).or_default();
                 *orders = orders.saturating_add(1);
             }
         }
-        self.kept.push(kept);
+        self.entries.push(entry);
         number
     }
 
@@ -366,31 +372,31 @@ impl Vault {
         for number in numbers {
             self.remove(*number);
         }
-        self.ledger.erasures = self.ledger.erasures.saturating_add(1);
+        self.header.erasures = self.header.erasures.saturating_add(1);
         before.saturating_sub(self.held())
     }
 
     /// Removes an envelope with its key and tags. This alone does not count as an erasure.
-    pub(crate) fn remove(&mut self, number: u32) -> Option<Kept> {
-        let kept = self.kept.get_mut(number as usize)?.take()?;
-        self.count_key(&kept.envelope, -1);
-        for tag in kept.envelope.tags.indexed() {
+    pub(crate) fn remove(&mut self, number: u32) -> Option<VaultEntry> {
+        let entry = self.entries.get_mut(number as usize)?.take()?;
+        self.count_key(&entry.envelope, -1);
+        for tag in entry.envelope.tags.indexed() {
             self.tagged.remove(&(tag, number));
         }
-        self.by_purpose.remove(&(kept.origin.purpose(), number));
-        match kept.origin {
+        self.by_purpose.remove(&(entry.origin.purpose(), number));
+        match entry.origin {
             Origin::Checkout { order, .. } => _ = self.checkouts.remove(&(order, number)),
             Origin::Visitor { number, .. } => _ = self.visitors.remove(&number),
             Origin::Waitlist { .. } => _ = self.waitlist.remove(&number),
             _ => {}
         }
-        for address in &kept.counted {
+        for address in &entry.counted {
             match self.orders_to(*address).saturating_sub(1) {
                 0 => self.addressed.remove(address),
                 orders => self.addressed.insert(*address, orders),
             };
         }
-        Some(kept)
+        Some(entry)
     }
 
     #[doc(hidden)]
@@ -406,54 +412,65 @@ impl Vault {
         }
     }
 
-    /// Replaces an envelope's wrapped key, unless the envelope is gone or is another one.
+    /// Replaces an envelope's wrapped key, unless the envelope was removed or does not match `fingerprint`.
     pub(crate) fn rewrap(&mut self, number: u32, fingerprint: u128, key: &[u8]) {
-        let Some(Some(kept)) = self.kept.get_mut(number as usize) else {
+        let Some(Some(entry)) = self.entries.get_mut(number as usize) else {
             return;
         };
         let new = Arc::new(Envelope {
             key: key.to_vec(),
-            ..Envelope::clone(&kept.envelope)
+            ..Envelope::clone(&entry.envelope)
         });
-        if new.fingerprint() == fingerprint && new.is_sound() {
-            let old = core::mem::replace(&mut kept.envelope, Arc::clone(&new));
+        if new.fingerprint() == fingerprint && new.is_valid() {
+            let old = core::mem::replace(&mut entry.envelope, Arc::clone(&new));
             self.count_key(&old, -1);
             self.count_key(&new, 1);
         }
     }
 
     pub(crate) fn header_mut(&mut self) -> &mut VaultHeader {
-        &mut self.ledger
+        &mut self.header
     }
 
-    pub(crate) fn note_miss(&mut self, number: u32, now_ms: u64) {
-        if let Some(Some(kept)) = self.kept.get_mut(number as usize) {
-            (kept.misses, kept.missed_ms) = (kept.misses.saturating_add(1), now_ms);
+    pub(crate) fn record_miss(&mut self, number: u32, now_ms: u64) {
+        if let Some(Some(entry)) = self.entries.get_mut(number as usize) {
+            (entry.misses, entry.missed_ms) = (entry.misses.saturating_add(1), now_ms);
         }
     }
 
     /// Returns `None` for a vault that was never used.
     pub(crate) fn image(&self) -> Option<Box<VaultImage>> {
-        let is_used = self.taken() > 0 || self.ledger != VaultHeader::default();
-        is_used.then(|| Box::new(VaultImage(self.ledger.clone(), self.kept.clone())))
+        let is_used = self.taken() > 0 || self.header != VaultHeader::default();
+        is_used.then(|| Box::new(VaultImage(self.header.clone(), self.entries.clone())))
     }
 
-    /// Returns `None` for a state that no vault can have had.
+    /// Returns `None` if the state is invalid.
     pub(crate) fn restore(state: VaultState) -> Option<Vault> {
-        let VaultState { ledger, kept } = state;
-        let is_sound = ledger.terms.iter().all(|(_, terms)| terms.is_sound())
-            && kept.iter().flatten().is_sorted_by_key(|kept| kept.at_ms);
+        let VaultState {
+            ledger: header,
+            kept: entries,
+        } = state;
+        let is_valid = header.terms.iter().all(|(_, terms)| terms.is_sound())
+            && entries
+                .iter()
+                .flatten()
+                .is_sorted_by_key(|entry| entry.at_ms);
         let mut vault = Vault {
-            ledger,
+            header,
             ..Vault::default()
         };
-        for kept in kept {
-            if let Some(kept) = &kept {
-                vault.check_new(&kept.envelope).ok()?;
+        for entry in entries {
+            if let Some(entry) = &entry {
+                vault.check_new(&entry.envelope).ok()?;
             }
-            vault.push(kept);
+            vault.push(entry);
         }
-        is_sound.then_some(vault)
+        is_valid.then_some(vault)
+    }
+
+    #[deprecated = "renamed to `header`"]
+    pub fn ledger(&self) -> &VaultHeader {
+        self.header()
     }
 }
 

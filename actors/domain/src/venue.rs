@@ -1,15 +1,14 @@
-//! The venue as the sale needs it: sections, rows, seats, aisles. Labels live outside.
+//! The geometry of a venue: sections, rows, seats and aisles. Names and labels are stored outside the domain.
 
-/// Attributes of a seat, a set of bits.
+/// A seat's attributes as bit flags.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Attributes(pub u8);
 
 impl Attributes {
     /// A wheelchair place.
     pub const ACCESSIBLE: Attributes = Attributes(1);
-    /// A seat for who comes with somebody in a wheelchair place.
+    /// A seat for a wheelchair user's companion.
     pub const COMPANION: Attributes = Attributes(2);
-    /// The view is restricted.
     pub const RESTRICTED_VIEW: Attributes = Attributes(4);
 
     pub fn contains(self, other: Attributes) -> bool {
@@ -22,7 +21,7 @@ impl Attributes {
 pub struct SeatPlan {
     pub x: i32,
     pub y: i32,
-    /// Index of the price category; 0 is the dearest.
+    /// The index of the price category, where 0 is the most expensive.
     pub category: u16,
     pub attributes: Attributes,
     /// An aisle (or the row's end) follows: the next seat of the row is not adjacent.
@@ -31,15 +30,15 @@ pub struct SeatPlan {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RowPlan {
-    /// In physical sequence along the row.
+    /// In physical order along the row.
     pub seats: Vec<SeatPlan>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SectionPlan {
-    /// Rows of seats. Seat indices count through the rows in sequence.
+    /// Rows of seats. Seat indexes continue from one row to the next.
     Seated {
-        /// The point best seats are close to, in the seats' coordinates.
+        /// The point that the best seats are closest to, such as the stage.
         focal_x: i32,
         focal_y: i32,
         rows: Vec<RowPlan>,
@@ -55,7 +54,7 @@ pub struct Venue {
 }
 
 impl Venue {
-    /// How many price categories there are: one more than the last that a place has.
+    /// Returns the number of price categories: the highest index in use, plus one.
     pub fn categories(&self) -> usize {
         let of_section = |section: &SectionPlan| match section {
             SectionPlan::General { category, .. } => Some(*category),
@@ -69,12 +68,12 @@ impl Venue {
     }
 }
 
-/// Most seats of a venue, capacities included.
+/// The maximum number of seats and standing places in a venue.
 pub const SEATS_MAX: u32 = 10_000_000;
 
-/// Why a venue cannot be sold.
+/// The reason why a sale cannot be created for a venue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum VenueFault {
+pub enum VenueError {
     TooManySections {
         sections: usize,
     },
@@ -91,17 +90,20 @@ pub enum VenueFault {
     RulesInvalid,
 }
 
-impl core::fmt::Display for VenueFault {
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::VenueError as VenueFault;
+
+impl core::fmt::Display for VenueError {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {
-            VenueFault::TooManySections { sections } => {
+            VenueError::TooManySections { sections } => {
                 write!(
                     f,
                     "the venue has {sections} sections, but the limit is 65,535"
                 )
             }
-            VenueFault::TooManySeats { max } => write!(f, "the venue has more than {max} seats"),
-            VenueFault::RowTooLong {
+            VenueError::TooManySeats { max } => write!(f, "the venue has more than {max} seats"),
+            VenueError::RowTooLong {
                 section,
                 row,
                 seats,
@@ -111,9 +113,9 @@ impl core::fmt::Display for VenueFault {
                     "row {row} of section {section} has {seats} seats, more than 65,535"
                 )
             }
-            VenueFault::RulesInvalid => write!(f, "the rules of the sale are not valid"),
+            VenueError::RulesInvalid => write!(f, "the rules of the sale are not valid"),
         }
     }
 }
 
-impl core::error::Error for VenueFault {}
+impl core::error::Error for VenueError {}

@@ -1,4 +1,4 @@
-//! How each part of a sale reports a broken invariant. `invariants` collects the reports.
+//! Types for reporting a broken invariant. `invariants` collects the reports from each part of a sale.
 
 /// An invariant that does not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -7,4 +7,5 @@ pub struct Violation {
     pub detail: String,
 }
 
+/// A callback that takes an invariant's name, whether it holds, and details to report if it does not.
 pub(crate) type Claim<'a> = dyn FnMut(&'static str, bool, String) + 'a;

@@ -1,30 +1,28 @@
-//! The waiting room of a sale: who waits, in which sequence, who was let in and what their passes
-//! are still good for.
+//! A sale's waiting room: the queue of visitors, and the *passes* that let admitted visitors hold tickets.
 //!
-//! Before the sale opens visitors gather in the lobby; when it closes, by log time, the lobby is
-//! shuffled by a seed whose hash was published before (`shuffle`), and whoever comes later stands
-//! behind in the sequence of coming. Visitors wait in lanes (a partner's share, members,
-//! wheelchair users), which are served by weight, each in sequence. The room knows no seats and no
-//! clock: who is to be let in, and when, is decided outside (`pace`) and comes as a command.
+//! Visitors who arrive before the sale opens wait in the *lobby*. At the opening, the lobby is shuffled with a seed
+//! whose hash was published in advance (`shuffle`). Later visitors queue behind it in arrival order. The queue has
+//! *lanes*, such as for a partner, members or wheelchair users, which are served by weight. The room knows nothing
+//! about seats and has no clock: `pace` decides how many to *release* (admit), and that arrives as a command.
 //!
-//! A visitor costs 24 bytes and some 8 of index and lane, so that ten million fit into one node.
+//! A visitor takes 24 bytes, plus about 8 in the index and lane, so ten million fit on one node.
 //!
 //! ```text
 //!   join ─► lobby ─(opening: shuffle)─► lanes ─ release by weight ─► pass ─ spend ─► served
 //!             └────────── leave, remove: never without a reason ──────┘ └ time over ► expired
 //! ```
 
-mod gone;
+mod external;
 mod index;
 mod lane;
 mod leaving;
 mod members;
 pub mod merkle;
 pub mod options;
-mod outside;
 pub mod pace;
 mod passes;
 pub mod permutation;
+mod position_set;
 mod proof;
 pub mod shuffle;
 pub mod state;
@@ -37,11 +35,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use crate::bugs::{Bug, planted};
 use crate::ids::{ChannelId, PartnerId, VisitorId};
 use crate::rejection::PassFault;
+use external::TokenUsage;
+pub use external::{TOKEN_LIFE_MAX_MS, Token};
 pub use lane::LaneProgress;
 use lane::{Lane, Next};
 use merkle::Hash;
-use outside::Outside;
-pub use outside::{TOKEN_LIFE_MAX_MS, Token};
 use pace::Ceilings;
 use passes::Pass;
 use shuffle::Seed;
@@ -49,43 +47,42 @@ pub use status::{Status, Turn};
 pub use visitors::VisitorPhase;
 use visitors::{Visitor, Visitors};
 
-/// Lanes of a room at most.
 pub const LANES_MAX: usize = 64;
 
-/// Visitors passed over by one command at most, so that none takes long; the next goes on.
-const PASSES_MAX: u32 = 4096;
+/// The maximum number of visitors that one command skips, which bounds its run time. The next command continues.
+const SKIPS_MAX: u32 = 4096;
 
-/// What a room is opened with.
+/// A waiting room's settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// From when on visitors may come.
+    /// When visitors can start joining.
     pub lobby_at_ms: u64,
-    /// When the lobby closes and the first are let in.
+    /// When the lobby closes and admission starts.
     pub open_at_ms: u64,
-    /// Chosen at random by whoever proposes the room; secret until the lobby has closed.
+    /// Chosen at random by the node that proposes the room, and secret until the lobby closes.
     pub seed: Seed,
-    /// An outside value is mixed into the seed after the lobby has closed; until then nobody is let in.
+    /// Whether admission waits for a public random value, which is mixed into the seed after the lobby closes.
     pub waits_for_beacon: bool,
-    /// A pass is good for so long, and for so many tickets.
+    /// The lifetime of a pass, and the number of tickets that it covers.
     pub pass_life_ms: u32,
     pub pass_tickets: u16,
     pub ceilings: Ceilings,
-    /// A visitor takes the first lane that is theirs; at least one is everybody's.
+    /// A visitor joins the first lane that matches. At least one lane must match everyone.
     pub lanes: Vec<LaneRules>,
 }
 
-/// Whose lane it is and how often its turn comes.
+/// The visitors that a lane accepts, and its share of admissions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LaneRules {
-    /// `None`: of any channel.
+    /// `None` matches any channel.
     pub channel: Option<ChannelId>,
-    /// `None`: of any class.
+    /// `None` matches any class.
     pub class: Option<u8>,
-    /// Of all the weights of lanes where somebody waits, this share of those let in. At least 1.
+    /// Non-empty lanes are served in proportion to their weights. Must be at least 1.
     pub weight: u16,
 }
 
-/// Who comes.
+/// A visitor's request to join.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arrival {
     pub visitor: VisitorId,
@@ -93,90 +90,88 @@ pub struct Arrival {
     pub channel: ChannelId,
     /// A priority class that the partner vouches for; 0 is ordinary.
     pub class: u8,
-    /// Tickets wanted together, at least 1: all or none.
+    /// The number of tickets wanted, at least 1. The visitor is admitted only while that many are left.
     pub party: u8,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// Weights of 0, no lane for everybody, too many lanes, an opening before the lobby.
+    /// The settings are invalid: see `is_valid`.
     PlanInvalid,
     LobbyNotOpen {
         lobby_at_ms: u64,
     },
-    /// The time has come already.
     LobbyClosed,
-    /// No beacon is waited for, or not yet.
+    /// The room does not use a beacon, or is not waiting for it now.
     NoBeaconAwaited,
     UnknownVisitor,
-    /// Visitors of several partners have the key, and none was named.
+    /// Visitors of several partners have the key, and no partner was specified.
     SeveralVisitors,
-    /// Came through another partner, whose visitor they stay.
+    /// The visitor already joined through another partner.
     ElsewhereAlready,
     Removed {
         reason: u32,
     },
-    /// Not let in yet.
     NotAdmitted,
     PassExpired,
-    /// More tickets than the pass is still good for.
+    /// The request exceeds the tickets left on the pass.
     PassSpent {
         left: u16,
     },
-    /// A token that lives longer than any may, or of somebody who has a pass here, and the reverse.
+    /// An external token lives too long, or the visitor mixes such a token with a pass from this room.
     PassInvalid(PassFault),
     Full,
-    /// Takes nobody any more; who is here keeps their place.
+    /// The room accepts no new visitors.
     Closed,
 }
 
-/// Why somebody does not wait any more although nobody let them in.
+/// Why a visitor was taken out of the room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// They went away.
+    /// The visitor chose to leave.
     Left,
-    /// By a rule; which one, the operator's record with this number says.
+    /// An operator removed the visitor under the rule with this number.
     Rule(u32),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Removal {
-    /// The visitor's number in the sequence of coming.
+    /// The visitor's arrival number.
     pub number: u32,
     pub at_ms: u64,
     pub reason: Reason,
 }
 
-/// Where a visitor stands after coming.
+/// The result of joining.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Joined {
-    /// In the sequence of coming, all lanes together.
+    /// The visitor's arrival number across all lanes.
     pub number: u32,
     pub is_new: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoomPhase {
-    /// Until the opening: visitors come, none is let in.
+    /// Before the opening: visitors can join, but none is admitted.
     Gathering,
     /// The lobby has closed and waits for the beacon.
     AwaitsBeacon,
     Open,
 }
 
-/// How many are where.
+/// The number of visitors in each state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Census {
-    /// Have come, whatever became of them.
+    /// All visitors who ever joined.
     pub joined: u64,
     pub waiting: u64,
-    /// Were ever let in.
+    /// All visitors who were ever admitted.
     pub released: u64,
-    /// Have a pass and have not used it yet.
+    /// Admitted visitors who have not used their pass yet.
     pub at_the_desk: u64,
-    /// Took tickets.
+    /// Visitors who held tickets with their pass.
     pub served: u64,
-    /// Let their pass run out unused: no-shows.
+    /// Visitors whose pass expired unused.
     pub expired: u64,
     pub left: u64,
     pub removed: u64,
@@ -190,27 +185,26 @@ pub struct WaitingRoom {
     is_closed: bool,
     visitors: Visitors,
     lanes: Vec<Lane>,
-    /// Over everybody who came before the lobby closed.
+    /// A Merkle tree over the visitors who joined before the lobby closed.
     tree: merkle::Tree,
     /// If set, the evidence lists aliases instead of visitor keys. `RoomOptions` stores it.
     alias_secret: Option<Hash>,
     shuffled_by: Option<Seed>,
     beacon: Option<Hash>,
     removals: Vec<Removal>,
-    /// Those of the removals who left after their pass had ended. They still count as served or expired.
+    /// Visitors in `removals` who left after their pass had ended. They still count as served or expired.
     departed: BTreeSet<u32>,
-    /// Visitors' numbers in the sequence in which they were let in.
+    /// Visitor numbers in order of admission.
     released: Vec<u32>,
-    /// Passes whose time is not over, by visitor's number.
+    /// The active passes, by visitor number.
     passes: BTreeMap<u32, Pass>,
-    /// In the sequence in which they were given.
-    ends: VecDeque<(u64, u32)>,
-    outside: Outside,
+    /// The expiry time and visitor number of each pass, in order of issue.
+    expiries: VecDeque<(u64, u32)>,
+    external: TokenUsage,
     census: Census,
 }
 
 impl WaitingRoom {
-    /// A room where nobody is yet.
     pub fn new(hash_seed: u64, plan: Plan) -> Result<WaitingRoom, Refusal> {
         if !is_valid(&plan) {
             return Err(Refusal::PlanInvalid);
@@ -229,21 +223,21 @@ impl WaitingRoom {
             departed: BTreeSet::new(),
             released: Vec::new(),
             passes: BTreeMap::new(),
-            ends: VecDeque::new(),
-            outside: Outside::default(),
+            expiries: VecDeque::new(),
+            external: TokenUsage::default(),
             census: Census::default(),
             plan,
         })
     }
 
-    /// Says whether visitors' keys are their partner's own, so that two partners' visitors with one key are two.
-    /// Set before anybody comes.
+    /// Sets whether visitor keys are scoped to their partner, so that equal keys from two partners are two visitors.
+    /// Call this before anyone joins.
     pub fn with_own_keys(mut self, own_keys: bool) -> WaitingRoom {
         self.visitors.own_keys = own_keys;
         self
     }
 
-    /// Returns an empty room with a stricter plan, aliases and this one's settings, until the lobby has closed.
+    /// Returns an empty copy of this room with a stricter plan and visitor aliases. Fails once the lobby has closed.
     pub(crate) fn for_high_demand(
         &self,
         hash_seed: u64,
@@ -271,7 +265,7 @@ impl WaitingRoom {
         self.census
     }
 
-    /// Returns the numbers of all who were let in, in that sequence.
+    /// Returns the numbers of all admitted visitors, in order of admission.
     pub fn released(&self) -> &[u32] {
         &self.released
     }
@@ -280,7 +274,7 @@ impl WaitingRoom {
         self.phase
     }
 
-    /// The lanes, and how many wait in each.
+    /// Returns each lane's rules and its number of waiting visitors.
     pub fn lanes(&self) -> impl Iterator<Item = (LaneRules, u64)> {
         let waiting = self.lanes.iter().map(|lane| u64::from(lane.waiting()));
         self.plan.lanes.iter().copied().zip(waiting)
@@ -294,17 +288,16 @@ impl WaitingRoom {
         self.is_paused
     }
 
-    /// While paused nobody is let in; passes that were given go on.
+    /// Pauses or resumes admission. Existing passes stay valid.
     pub fn set_paused(&mut self, is_paused: bool) {
         self.is_paused = is_paused;
     }
 
-    /// Whether newcomers are turned away.
     pub fn is_closed(&self) -> bool {
         self.is_closed
     }
 
-    /// Closed to newcomers the room is drained by letting in who waits.
+    /// Closes the room to new visitors, or reopens it. Waiting visitors are still admitted.
     pub fn set_closed(&mut self, is_closed: bool) {
         self.is_closed = is_closed;
     }
@@ -313,7 +306,7 @@ impl WaitingRoom {
         self.plan.ceilings = ceilings;
     }
 
-    /// Moves lobby and opening, as long as the lobby has not closed: who waits keeps waiting.
+    /// Reschedules the lobby and the opening, unless the lobby has closed. Waiting visitors stay.
     pub fn move_times(&mut self, lobby_at_ms: u64, open_at_ms: u64) -> Result<(), Refusal> {
         if self.phase != RoomPhase::Gathering {
             return Err(Refusal::LobbyClosed);
@@ -326,7 +319,7 @@ impl WaitingRoom {
         Ok(())
     }
 
-    /// New weights, by lane; whose lane it is stays.
+    /// Sets the weight of each lane.
     pub fn set_weights(&mut self, weights: &[u16]) -> Result<(), Refusal> {
         if weights.len() != self.lanes.len() || weights.contains(&0) {
             return Err(Refusal::PlanInvalid);
@@ -339,34 +332,35 @@ impl WaitingRoom {
         Ok(())
     }
 
-    /// When log time alone changes something next: the opening, or the end of a pass.
+    /// Returns when the next timer is due: the opening, or the expiry of a pass.
     pub fn next_event_ms(&self) -> Option<u64> {
         let opening = (self.phase == RoomPhase::Gathering).then_some(self.plan.open_at_ms);
-        let end = self.ends.front().map(|(ends_ms, _)| *ends_ms);
-        let outside = self.outside.next_end_ms();
-        [opening, end, outside].into_iter().flatten().min()
+        let end = self.expiries.front().map(|(ends_ms, _)| *ends_ms);
+        let external = self.external.next_expiry_ms();
+        [opening, end, external].into_iter().flatten().min()
     }
 
-    /// What log time alone does. Called before every command of the sale.
+    /// Closes the lobby and expires passes if they are due. The sale calls this before applying a command.
     pub fn pass_time(&mut self, now_ms: u64) {
         if self.phase == RoomPhase::Gathering && now_ms >= self.plan.open_at_ms {
             self.lanes.iter_mut().for_each(Lane::close_lobby);
-            match self.plan.waits_for_beacon {
-                true => self.phase = RoomPhase::AwaitsBeacon,
-                false => self.open(),
+            if self.plan.waits_for_beacon {
+                self.phase = RoomPhase::AwaitsBeacon;
+            } else {
+                self.open()
             }
         }
-        self.outside.pass_time(now_ms);
-        while let Some((ends_ms, number)) = self.ends.front().copied()
+        self.external.expire(now_ms);
+        while let Some((ends_ms, number)) = self.expiries.front().copied()
             && ends_ms <= now_ms
         {
-            self.ends.pop_front();
+            self.expiries.pop_front();
             self.end_pass(number);
-            self.drop_ended();
+            self.drop_stale_expiries();
         }
     }
 
-    /// The outside value, made known after the lobby has closed.
+    /// Sets the public random value and opens the room.
     pub fn set_beacon(&mut self, beacon: Hash) -> Result<(), Refusal> {
         if self.phase != RoomPhase::AwaitsBeacon {
             return Err(Refusal::NoBeaconAwaited);
@@ -376,21 +370,20 @@ impl WaitingRoom {
         Ok(())
     }
 
-    /// Somebody comes. Who is here already keeps their place; who has left and comes back stands at
-    /// the end.
+    /// Adds a visitor. One who is already present keeps their position, and one who left rejoins at the back.
     pub fn join(&mut self, arrival: &Arrival, now_ms: u64) -> Result<Joined, Refusal> {
         if now_ms < self.plan.lobby_at_ms {
             return Err(Refusal::LobbyNotOpen {
                 lobby_at_ms: self.plan.lobby_at_ms,
             });
         }
-        let before = self.visitors.find(arrival.visitor, arrival.partner);
-        if let Some((number, known)) = before {
-            match known.phase() {
+        let previous = self.visitors.find(arrival.visitor, arrival.partner);
+        if let Some((number, existing)) = previous {
+            match existing.phase() {
                 VisitorPhase::Removed => return Err(self.removal_of(number)),
                 VisitorPhase::Left => {}
                 _ if self.departed.contains(&number) => {}
-                _ if known.partner != arrival.partner => {
+                _ if existing.partner != arrival.partner => {
                     return Err(Refusal::ElsewhereAlready);
                 }
                 _ => {
@@ -408,16 +401,10 @@ impl WaitingRoom {
         if u16::from(arrival.party) > left {
             return Err(Refusal::PassSpent { left });
         }
-        let before = before.map(|(before, _)| before);
-        let Some(at) = self.lane_of(arrival) else {
-            return Err(Refusal::PlanInvalid);
-        };
-        let Some(lane) = self.lanes.get_mut(at) else {
-            return Err(Refusal::PlanInvalid);
-        };
-        let Some(number) = self.visitors.next_number() else {
-            return Err(Refusal::Full);
-        };
+        let previous = previous.map(|(previous, _)| previous);
+        let at = self.lane_of(arrival).ok_or(Refusal::PlanInvalid)?;
+        let lane = self.lanes.get_mut(at).ok_or(Refusal::PlanInvalid)?;
+        let number = self.visitors.next_number().ok_or(Refusal::Full)?;
         lane.add(number);
         let lane = at as u8;
         let seconds = now_ms
@@ -426,7 +413,7 @@ impl WaitingRoom {
         let joined_s = seconds.and_then(|seconds| u32::try_from(seconds).ok());
         let visitor = Visitor::new(arrival, lane);
         self.visitors
-            .push(visitor, joined_s.unwrap_or(u32::MAX), before);
+            .push(visitor, joined_s.unwrap_or(u32::MAX), previous);
         if self.phase == RoomPhase::Gathering {
             let listed = self.listed_as(number, arrival.visitor);
             let leaf = shuffle::leaf(number, listed, lane, arrival.party.max(1));
@@ -440,64 +427,65 @@ impl WaitingRoom {
         })
     }
 
-    /// Whether anybody may be let in while so many tickets are left.
+    /// Returns whether any visitor can be admitted while `left` tickets remain.
     pub fn may_let_in(&self, left: u32) -> bool {
-        left > 0 && self.lanes.iter().any(|lane| lane.may_let_in(left))
+        left > 0 && self.lanes.iter().any(|lane| lane.may_admit(left))
     }
 
-    /// Lets visitors in until so many were let in over all time, or nobody waits whose party would find
-    /// enough while so many tickets are left; tells each to `released`. Said twice it does nothing the
-    /// second time.
-    pub fn release(&mut self, up_to: u64, left: u32, now_ms: u64, mut released: impl FnMut(u32)) {
+    /// Admits visitors until `up_to` have been admitted in total, or no waiting party fits in the `left` tickets. Calls
+    /// `on_admit` for each. The target is cumulative, so repeating a call is harmless.
+    pub fn release(&mut self, up_to: u64, left: u32, now_ms: u64, mut on_admit: impl FnMut(u32)) {
         if self.phase != RoomPhase::Open || self.is_paused || left == 0 {
             return;
         }
-        let mut passes = PASSES_MAX;
+        let mut skips = SKIPS_MAX;
         while self.census.released < up_to {
-            let Some(number) = self.next(left, &mut passes) else {
+            let Some(number) = self.next(left, &mut skips) else {
                 return;
             };
             let ends_ms = now_ms.saturating_add(u64::from(self.plan.pass_life_ms));
             self.passes.insert(number, Pass { ends_ms, spent: 0 });
-            self.ends.push_back((ends_ms, number));
+            self.expiries.push_back((ends_ms, number));
             self.visitors.set_phase(number, VisitorPhase::Admitted);
             self.released.push(number);
             self.census.released = self.census.released.saturating_add(1);
             self.census.waiting = self.census.waiting.saturating_sub(1);
             self.census.at_the_desk = self.census.at_the_desk.saturating_add(1);
-            released(number);
+            on_admit(number);
         }
     }
 
-    /// Takes the next visitor out of the lane whose turn it is: smooth weighted round robin over the
-    /// lanes where somebody waits for whom enough is left, so that turns are spread evenly and none is
-    /// saved up.
-    fn next(&mut self, left: u32, passes: &mut u32) -> Option<u32> {
+    /// Dequeues the next visitor, using smooth weighted round robin over the lanes that have an eligible one. Turns are
+    /// spread evenly, and an idle lane saves none up.
+    fn next(&mut self, left: u32, skips: &mut u32) -> Option<u32> {
         let mut total = 0_i64;
-        let mut turn: Option<(&mut Lane, Next)> = None;
+        let mut chosen: Option<(&mut Lane, Next)> = None;
         for lane in &mut self.lanes {
-            let Some(next) = lane.turn(left, &mut self.visitors, passes) else {
+            let Some(next) = lane.find_next(left, &mut self.visitors, skips) else {
                 continue;
             };
             total = total.saturating_add(lane.earn());
-            turn = match turn {
-                Some((best, its)) if best.credit() >= lane.credit() => Some((best, its)),
+            chosen = match chosen {
+                Some((best, best_next)) if best.credit() >= lane.credit() => {
+                    Some((best, best_next))
+                }
                 _ => Some((lane, next)),
             };
         }
-        let (lane, next) = turn?;
+        let (lane, next) = chosen?;
         lane.pay(total);
         lane.take(next);
         Some(next.number)
     }
 
-    /// Shuffles the lobby: from here on places are known.
+    /// Shuffles the lobby, which fixes everyone's position.
     fn open(&mut self) {
         let seed = self.plan.seed.mixed_with(self.beacon.as_ref());
         #[cfg(feature = "bugs")]
-        let seed = match planted(Bug::SeedOfReplica) {
-            true => seed.mixed_with(Some(&crate::bugs::draw())),
-            false => seed,
+        let seed = if planted(Bug::SeedOfReplica) {
+            seed.mixed_with(Some(&crate::bugs::draw()))
+        } else {
+            seed
         };
         for (number, lane) in (0_u8..).zip(&mut self.lanes) {
             lane.shuffle(&seed, number);
@@ -516,11 +504,7 @@ impl WaitingRoom {
     }
 
     fn removal_of(&self, number: u32) -> Refusal {
-        let removal = self
-            .removals
-            .iter()
-            .rev()
-            .find(|removal| removal.number == number);
+        let removal = self.removals.iter().rfind(|it| it.number == number);
         match removal.map(|removal| removal.reason) {
             Some(Reason::Rule(reason)) => Refusal::Removed { reason },
             Some(Reason::Left) | None => Refusal::UnknownVisitor,

@@ -1,5 +1,5 @@
-//! Reads of memory that is needed soon, so that they overlap: a hint to the processor, without any
-//! effect on what is decided. See `Sale::warm`.
+//! Prefetches memory with ordinary reads, so that cache misses overlap. This never affects a decision. See
+//! `Sale::warm`.
 
 use core::hint::black_box;
 
@@ -8,27 +8,28 @@ pub(crate) fn warm_first<T: Copy>(items: &[T]) {
     black_box(items.first().copied());
 }
 
-/// The most seats that are warmed together.
+/// The maximum number of seats that are prefetched together.
 pub(crate) const AHEAD: usize = 32;
 
-/// Words that `Lines` reads in one go.
+/// The number of reads that `CacheLines` batches.
 const LINES_MAX: usize = 96;
 
-/// Cache lines to be read together. With hashing between two reads, the processor would overlap only a few.
-pub(crate) struct Lines<'a> {
+/// Collects addresses and then reads them back to back. If hashing ran between the reads, the CPU would overlap only a
+/// few.
+pub(crate) struct CacheLines<'a> {
     words: [&'a u64; LINES_MAX],
     len: usize,
 }
 
-impl<'a> Lines<'a> {
-    /// Reads the lines that `name` adds.
+impl<'a> CacheLines<'a> {
+    /// Prefetches the cache lines that `collect` adds.
     #[inline]
-    pub(crate) fn warm(name: impl FnOnce(&mut Lines<'a>)) {
-        let mut lines = Lines {
+    pub(crate) fn warm(collect: impl FnOnce(&mut CacheLines<'a>)) {
+        let mut lines = CacheLines {
             words: [&0; LINES_MAX],
             len: 0,
         };
-        name(&mut lines);
+        collect(&mut lines);
         lines.read();
     }
 
@@ -37,8 +38,8 @@ impl<'a> Lines<'a> {
         if self.len == LINES_MAX {
             self.read();
         }
-        if let Some(place) = self.words.get_mut(self.len) {
-            *place = word;
+        if let Some(slot) = self.words.get_mut(self.len) {
+            *slot = word;
             self.len = self.len.wrapping_add(1);
         }
     }

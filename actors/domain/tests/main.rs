@@ -1,10 +1,10 @@
-//! The pure sale through its public interface.
+//! Tests the sale's state machine through its public interface.
 //!
 //! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
 
-mod at_prices;
 mod model;
 mod policy;
+mod priced_sale;
 mod prices;
 mod purity;
 mod scripts;

@@ -1,18 +1,18 @@
-//! Random commands against a naive reference, and other properties of the whole sale.
+//! Property tests of the whole sale, including random commands checked against a naive reference model.
 //!
-//! Every random test draws from a seed that proptest chooses, shrinks and prints; to repeat one,
-//! pass the seed to the function that the test calls.
+//! Proptest chooses, shrinks and prints each test's seed. To reproduce a failure, pass the seed to the function that
+//! the test calls.
 
-// The rules of purity are for the sale: tests print their seeds.
+// The purity lints are meant for the library. Tests print their seeds.
 #![allow(clippy::disallowed_macros)]
 
-mod best;
-mod draw;
+mod best_available;
+mod buyer_limit;
 mod eviction;
+mod fuzz;
 mod image;
+mod random;
 mod reference;
 mod seating;
-mod shops;
 mod steps;
-mod total;
 mod walk;

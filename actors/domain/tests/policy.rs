@@ -1,8 +1,11 @@
-//! Policies as organisers write them, and what a sale does by them.
+//! Tests sales under policies and price lists in the TOML format that organisers write.
+//!
+//! The fixtures are `shop`, with three standing sections, and `test_event`, which loads an example from `config/`.
 
-#![allow(clippy::disallowed_macros, clippy::disallowed_methods)]
+#![allow(clippy::disallowed_macros, clippy::disallowed_types)]
 
 mod baskets;
+mod caches;
 mod contacts;
 mod counter;
 mod counter_refunds;
@@ -10,13 +13,12 @@ mod delivery;
 mod entry;
 mod exchanges;
 mod festival;
-mod files;
 mod groups;
-mod house;
 mod house_seats;
 mod month;
 mod museum;
 mod on_sale;
+mod parsing;
 mod postings;
 mod pricing;
 mod promo_codes;
@@ -24,10 +26,10 @@ mod queue;
 mod railway;
 mod returns;
 mod reversals;
-mod rush;
 mod schedule;
 mod shop;
 mod slow_payments;
+mod test_event;
 mod test_mode;
 mod vault;
 mod walk;

@@ -1,18 +1,20 @@
-//! Prices against the 25 orders in `prices/cases.json`, whose expected results are model-labelled.
+//! Checks the price calculation against the 25 orders in `prices/cases.json`, and with property tests.
+//!
+//! The expected results in that file were labelled by a model; see `prices/README.md`.
 
-// The rules of purity are for the sale: this test panics on a case that it cannot read.
+// The purity lints are meant for the library. This test panics on a case that it cannot read.
 #![allow(clippy::disallowed_macros)]
 
 use std::collections::BTreeMap;
 
 use domain::price::{
-    Fault, Given, Kind, Per, Round, Rule, Scratch, Skip, Step, Stock, Taxes, Terms, Ticket,
-    WHOLE_PPM,
+    Kind, Per, Round, Rule, RuleInputs, Scratch, Skip, Step, Stock, Taxes, Terms, TermsError,
+    Ticket, WHOLE_PPM,
 };
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-/// `"12.5"` percent in millionths.
+/// Converts a percentage such as `"12.5"` to parts per million.
 fn ppm(percent: &Value) -> u32 {
     let text = percent.as_str().expect("a percentage");
     let (whole, part) = text.split_once('.').unwrap_or((text, ""));
@@ -20,8 +22,8 @@ fn ppm(percent: &Value) -> u32 {
     whole.parse::<u32>().unwrap() * 10_000 + part.parse::<u32>().unwrap()
 }
 
-/// Milliseconds of `2026-06-01T00:00:00Z`; days are enough to tell before from after.
-fn moment(text: &str) -> u64 {
+/// Joins the digits of a timestamp into a number. That is not a real time, but it sorts like one.
+fn timestamp(text: &str) -> u64 {
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
     digits.parse().unwrap()
 }
@@ -45,7 +47,7 @@ impl Case<'_> {
         let rules = case["rules"].as_array().unwrap();
         let number = |rule: &Value, name: &str| rule[name].as_i64().unwrap_or(0);
         let mut names: Vec<&str> = Vec::new();
-        let made = rules.iter().map(|rule| Rule {
+        let parsed = rules.iter().map(|rule| Rule {
             kind: match rule["kind"].as_str().unwrap() {
                 "percent" => Kind::Percent {
                     off_ppm: ppm(&rule["off"]),
@@ -78,12 +80,12 @@ impl Case<'_> {
             misses_slot: false,
             add_on_slots: None,
             from_ms: 0,
-            until_ms: rule["until"].as_str().map_or(0, moment),
+            until_ms: rule["until"].as_str().map_or(0, timestamp),
             min_count: number(rule, "min_count") as u16,
             min_total: number(rule, "min_total"),
             best_of: rule["best_of"].as_str().map(|name| {
-                let known = names.iter().position(|known| *known == name);
-                known.unwrap_or_else(|| {
+                let index = names.iter().position(|it| *it == name);
+                index.unwrap_or_else(|| {
                     names.push(name);
                     names.len() - 1
                 }) as u8
@@ -91,7 +93,7 @@ impl Case<'_> {
             gives_rest: rule["give_rest"] == true,
         });
         let step = case["step"].as_i64().unwrap_or(1);
-        let terms = Terms::new(step, number(case, "floor"), made.collect()).expect("valid");
+        let terms = Terms::new(step, number(case, "floor"), parsed.collect()).unwrap();
         let stock = rules.iter().map(|rule| Stock {
             sold: number(case, "sold") as u32,
             budget: rule["budget"].as_i64(),
@@ -116,22 +118,23 @@ impl Case<'_> {
         tickets.collect()
     }
 
-    fn price(&self, tickets: &mut [Ticket], are_rest: bool) -> Vec<Step> {
-        let now_ms = self.case["now"].as_str().map_or(1, moment);
-        let given = Given {
+    fn price(&self, tickets: &mut [Ticket], is_remainder: bool) -> Vec<Step> {
+        let now_ms = self.case["now"].as_str().map_or(1, timestamp);
+        let context = RuleInputs {
             now_ms,
             open: u64::MAX,
             stock: &self.stock,
-            are_rest,
+            are_rest: is_remainder,
         };
         let mut steps = Vec::new();
         self.terms
-            .price(&given, tickets, &mut Scratch::default(), |step| {
+            .price(&context, tickets, &mut Scratch::default(), |step| {
                 steps.push(step)
             });
         steps
     }
 
+    /// Returns the tax and the gross total.
     fn taxes(&self, prices: &[i64], per: &str) -> (i64, i64) {
         let taxes = &self.case["taxes"];
         let included = taxes["included"] == true;
@@ -161,28 +164,23 @@ impl Case<'_> {
         (tax, if included { sum } else { sum + tax })
     }
 
-    /// What comes back when these tickets do and `refunded` has come back already.
-    fn refund(&self, total: i64, steps: &[Step], gone: &[Value], refunded: i64) -> i64 {
-        let mut stays = self.tickets();
+    /// Returns the further refund that is due for the `returned` tickets, if `refunded` has been paid already.
+    fn refund(&self, total: i64, steps: &[Step], returned: &[Value], refunded: i64) -> i64 {
+        let mut remaining = self.tickets();
         for step in steps {
             if let Step::Off { rule, ticket, .. } = *step {
-                stays[usize::from(ticket)].rules |= 1 << rule;
+                remaining[usize::from(ticket)].rules |= 1 << rule;
             }
         }
-        let ids = self.case["tickets"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .map(|ticket| &ticket["id"]);
-        let kept: Vec<bool> = ids.map(|id| !gone.contains(id)).collect();
-        let mut kept = kept.into_iter();
-        stays.retain(|_| kept.next().unwrap());
-        self.price(&mut stays, true);
-        let owed: i64 = stays.iter().map(|ticket| ticket.price).sum();
+        let mut tickets = self.case["tickets"].as_array().unwrap().iter();
+        remaining.retain(|_| !returned.contains(&tickets.next().unwrap()["id"]));
+        self.price(&mut remaining, true);
+        let owed: i64 = remaining.iter().map(|ticket| ticket.price).sum();
         (total - refunded - owed).max(0)
     }
 
-    fn expect(&self) -> Value {
+    /// Prices the case, and returns the result in the format of its `expect` field.
+    fn evaluate(&self) -> Value {
         let (case, rules) = (self.case, self.case["rules"].as_array().unwrap());
         let ids: Vec<&Value> = case["tickets"]
             .as_array()
@@ -207,8 +205,8 @@ impl Case<'_> {
                         -amount
                     ]));
                 }
-                Step::Skipped { rule, why } => {
-                    let why = match why {
+                Step::Skipped { rule, why: reason } => {
+                    let reason = match reason {
                         Skip::NotOpen => "not_open",
                         Skip::Time => "time",
                         Skip::Slot => "slot",
@@ -221,71 +219,70 @@ impl Case<'_> {
                         Skip::BestOf => "best_of",
                         Skip::Floor => "floor",
                     };
-                    skipped.push(json!([rules[usize::from(rule)]["id"], why]));
+                    skipped.push(json!([rules[usize::from(rule)]["id"], reason]));
                 }
             }
         }
         let sum: i64 = prices.iter().sum();
-        let mut got = json!({"prices": prices, "total": sum, "trace": trace});
+        let mut actual = json!({"prices": prices, "total": sum, "trace": trace});
         if !skipped.is_empty() {
-            got["skipped"] = json!(skipped);
+            actual["skipped"] = json!(skipped);
         }
         if let Some(per) = case["taxes"]["per"].as_str() {
             let (tax, total) = self.taxes(&prices, per);
-            (got["tax"], got["total"], got["net"]) = (json!(tax), json!(total), json!(total - tax));
+            (actual["tax"], actual["total"], actual["net"]) =
+                (json!(tax), json!(total), json!(total - tax));
         }
-        let want = &case["expect"];
-        if let Some(modes) = want["by_mode"].as_object() {
-            // The total made from the net belongs to invoices.
+        let expected = &case["expect"];
+        if let Some(modes) = expected["by_mode"].as_object() {
+            // Only invoices derive a total from the net amount, so that mode is not checked here.
             let modes = modes.keys().map(|mode| match mode.as_str() {
-                "net_total" => (mode.clone(), want["by_mode"][mode].clone()),
+                "net_total" => (mode.clone(), expected["by_mode"][mode].clone()),
                 _ => {
                     let (tax, total) = self.taxes(&prices, mode);
                     (mode.clone(), json!({"tax": tax, "total": total}))
                 }
             });
-            got["by_mode"] = Value::Object(modes.collect());
+            actual["by_mode"] = Value::Object(modes.collect());
         }
-        if let Some(returns) = want["returns"].as_array() {
-            let returned = returns.iter().map(|wanted| {
-                let gone = wanted["tickets"].as_array().unwrap();
-                let refund = self.refund(sum, &steps, gone, 0);
-                let mut back = json!({"tickets": gone, "refund": refund});
-                if let Some(then) = wanted["then"]["tickets"].as_array() {
-                    let both: Vec<Value> = gone.iter().chain(then).cloned().collect();
-                    back["then"] =
+        if let Some(returns) = expected["returns"].as_array() {
+            let results = returns.iter().map(|entry| {
+                let returned = entry["tickets"].as_array().unwrap();
+                let refund = self.refund(sum, &steps, returned, 0);
+                let mut result = json!({"tickets": returned, "refund": refund});
+                if let Some(then) = entry["then"]["tickets"].as_array() {
+                    let both: Vec<Value> = returned.iter().chain(then).cloned().collect();
+                    result["then"] =
                         json!({"tickets": then, "refund": self.refund(sum, &steps, &both, refund)});
                 }
-                back
+                result
             });
-            got["returns"] = returned.collect();
+            actual["returns"] = results.collect();
         }
-        got
+        actual
     }
 }
 
 #[test]
 fn orders_cost_what_the_cases_expect() {
-    let cases: Vec<Value> =
-        serde_json::from_str(include_str!("prices/cases.json")).expect("is JSON");
+    let cases: Vec<Value> = serde_json::from_str(include_str!("prices/cases.json")).unwrap();
     for (case, is_corrected) in cases.iter().flat_map(|case| [(case, false), (case, true)]) {
         let released = case.get("level_2").filter(|_| !is_corrected);
-        let mut want = released.unwrap_or(&case["expect"]).clone();
-        // What a provider is sent is not the price's concern.
-        want.as_object_mut().unwrap().remove("sent");
-        let mut made = Case::new(case);
-        made.terms.set_corrected(is_corrected);
-        let got = made.expect();
-        assert_eq!(got, want, "{}", case["id"]);
+        let mut expected = released.unwrap_or(&case["expect"]).clone();
+        // The amount sent to a payment provider is not part of the price calculation.
+        expected.as_object_mut().unwrap().remove("sent");
+        let mut parsed = Case::new(case);
+        parsed.terms.set_corrected(is_corrected);
+        let actual = parsed.evaluate();
+        assert_eq!(actual, expected, "{}", case["id"]);
     }
     assert_eq!(cases.len(), 25);
     assert_eq!(WHOLE_PPM, 1_000_000);
 }
 
-#[test]
-fn terms_that_could_not_be_kept_are_refused() {
-    let off = |off, best_of| Rule {
-        kind: Kind::Amount { off },
+fn plain_rule(kind: Kind) -> Rule {
+    Rule {
+        kind,
         types: vec![],
         sections: vec![],
         misses_slot: false,
@@ -294,23 +291,34 @@ fn terms_that_could_not_be_kept_are_refused() {
         until_ms: 0,
         min_count: 0,
         min_total: 0,
-        best_of,
+        best_of: None,
         gives_rest: false,
-    };
-    let refused = |step, rules| Terms::new(step, 0, rules).err();
-    assert_eq!(refused(1, vec![off(1, None); 64]), None);
-    assert_eq!(
-        refused(1, vec![off(1, None); 65]),
-        Some(Fault::TooManyRules)
-    );
-    assert_eq!(refused(0, vec![]), Some(Fault::Amount));
-    assert_eq!(refused(1, vec![off(i64::MAX, None)]), Some(Fault::Amount));
-    assert_eq!(refused(1, vec![off(-1, None)]), Some(Fault::Amount));
-    let apart = vec![off(1, Some(0)), off(1, None), off(1, Some(0))];
-    assert_eq!(refused(1, apart), Some(Fault::BestOfApart { rule: 2 }));
+    }
 }
 
-fn rule() -> impl Strategy<Value = Rule> {
+#[test]
+fn invalid_terms_are_rejected() {
+    let off = |off, best_of| Rule {
+        best_of,
+        ..plain_rule(Kind::Amount { off })
+    };
+    let error = |step, rules| Terms::new(step, 0, rules).err();
+    assert_eq!(error(1, vec![off(1, None); 64]), None);
+    assert_eq!(
+        error(1, vec![off(1, None); 65]),
+        Some(TermsError::TooManyRules)
+    );
+    assert_eq!(error(0, vec![]), Some(TermsError::Amount));
+    assert_eq!(
+        error(1, vec![off(i64::MAX, None)]),
+        Some(TermsError::Amount)
+    );
+    assert_eq!(error(1, vec![off(-1, None)]), Some(TermsError::Amount));
+    let apart = vec![off(1, Some(0)), off(1, None), off(1, Some(0))];
+    assert_eq!(error(1, apart), Some(TermsError::BestOfApart { rule: 2 }));
+}
+
+fn any_rule() -> impl Strategy<Value = Rule> {
     let price = 0..20_000_i64;
     let off = 0..=WHOLE_PPM;
     let kind = prop_oneof![
@@ -339,17 +347,13 @@ fn rule() -> impl Strategy<Value = Rule> {
     (kind, types, sections, limits).prop_map(|(kind, types, sections, limits)| {
         let (min_count, min_total, best_of, gives_rest) = limits;
         Rule {
-            kind,
             types,
             sections: sections.into_iter().collect(),
-            misses_slot: false,
-            add_on_slots: None,
-            from_ms: 0,
-            until_ms: 0,
             min_count,
             min_total,
             best_of,
             gives_rest,
+            ..plain_rule(kind)
         }
     })
 }
@@ -357,90 +361,77 @@ fn rule() -> impl Strategy<Value = Rule> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 4_000, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Each price is its list price less what the steps say, is no fraction of a step too low, and no budget is overspent.
+    /// Each price is its list price minus the reported discounts. No price falls below the floor, and no budget is
+    /// exceeded.
     #[test]
-    fn every_price_explains_itself(
-        rules in prop::collection::vec(rule(), 0..8),
+    fn reported_steps_account_for_every_price(
+        rules in prop::collection::vec(any_rule(), 0..8),
         lists in prop::collection::vec((0..2_u16, 0..10_000_i64), 1..9),
         budgets in prop::collection::vec(prop::option::of(0..5_000_i64), 8),
         floor in 0..500_i64,
         is_corrected in any::<bool>(),
     ) {
         let Ok(mut terms) = Terms::new(1, floor, rules.clone()) else {
-            // Drawn with one name here and there.
+            // The generated rules of a best-of group are not adjacent.
             return Ok(());
         };
         terms.set_corrected(is_corrected);
         let stock: Vec<Stock> = budgets.iter().map(|budget| Stock { sold: 3, budget: *budget, is_had: false }).collect();
-        let given = Given { now_ms: 1, open: u64::MAX, stock: &stock, are_rest: false };
+        let context = RuleInputs { now_ms: 1, open: u64::MAX, stock: &stock, are_rest: false };
         let mut tickets: Vec<Ticket> = lists
             .iter()
             .map(|(kind, price)| Ticket { kind: *kind, section: u16::try_from(price % 4).ok(), price: *price, rules: 0 })
             .collect();
-        let (mut left, mut spent, mut told) = (lists.clone(), [0_i64; 8], [0_u8; 8]);
-        terms.price(&given, &mut tickets, &mut Scratch::default(), |step| match step {
+        let (mut left, mut spent, mut reports) = (lists.clone(), [0_i64; 8], [0_u8; 8]);
+        terms.price(&context, &mut tickets, &mut Scratch::default(), |step| match step {
             Step::Off { rule, ticket, amount } => {
                 left[usize::from(ticket)].1 -= amount;
                 spent[usize::from(rule)] += amount;
-                told[usize::from(rule)] |= 1;
+                reports[usize::from(rule)] |= 1;
             }
-            Step::Skipped { rule, .. } => told[usize::from(rule)] |= 2,
+            Step::Skipped { rule, .. } => reports[usize::from(rule)] |= 2,
         });
         for (number, ((ticket, (_, list)), (_, left))) in tickets.iter().zip(&lists).zip(&left).enumerate() {
             prop_assert_eq!(ticket.price, *left, "ticket {}", number);
             prop_assert!(ticket.price >= floor.min(*list));
         }
         for (number, _) in rules.iter().enumerate() {
-            prop_assert!(told[number] == 1 || told[number] == 2, "rule {} says both or nothing", number);
+            prop_assert!(reports[number] == 1 || reports[number] == 2, "rule {} must be either applied or skipped", number);
             prop_assert!(budgets[number].is_none_or(|budget| spent[number] <= budget));
         }
     }
 
-    /// Against exact fractions: a percentage is off by half a step at most, and a share by less than a unit.
+    /// Compared with exact fractions, a percentage errs by at most half a step, and a share by less than one minor
+    /// unit.
     #[test]
-    fn roundings_lose_nothing(
+    fn rounding_errors_are_bounded(
         prices in prop::collection::vec(0..1_000_000_000_000_i64, 1..20),
         off_ppm in 0..=WHOLE_PPM,
         off in 0..1_000_000_000_000_i64,
         step in 1..200_i64,
     ) {
-        let only = |kind| {
-            let rule = Rule {
-                kind,
-                types: vec![],
-                sections: vec![],
-                misses_slot: false,
-                add_on_slots: None,
-                from_ms: 0,
-                until_ms: 0,
-                min_count: 0,
-                min_total: 0,
-                best_of: None,
-                gives_rest: false,
-            };
-            Terms::new(step, 0, vec![rule]).expect("valid")
-        };
+        let only = |kind| Terms::new(step, 0, vec![plain_rule(kind)]).unwrap();
         let priced = |terms: Terms| {
             let mut tickets: Vec<Ticket> =
                 prices.iter().map(|price| Ticket { kind: 0, section: None, price: *price, rules: 0 }).collect();
-            let given = Given { now_ms: 1, open: u64::MAX, stock: &[], are_rest: false };
-            terms.price(&given, &mut tickets, &mut Scratch::default(), |_| {});
+            let context = RuleInputs { now_ms: 1, open: u64::MAX, stock: &[], are_rest: false };
+            terms.price(&context, &mut tickets, &mut Scratch::default(), |_| {});
             tickets.iter().map(|ticket| i128::from(ticket.price)).collect::<Vec<i128>>()
         };
         let whole = i128::from(WHOLE_PPM);
-        for (now, list) in priced(only(Kind::Percent { off_ppm })).iter().zip(&prices) {
+        for (price, list) in priced(only(Kind::Percent { off_ppm })).iter().zip(&prices) {
             let exact = i128::from(*list) * (whole - i128::from(off_ppm));
-            // A price that would rise by the rounding stays.
-            let is_near = (now * whole - exact).abs() * 2 <= i128::from(step) * whole;
-            prop_assert!(is_near || *now == i128::from(*list) && *now * whole >= exact);
+            // A price stays unchanged if rounding would raise it.
+            let is_near = (price * whole - exact).abs() * 2 <= i128::from(step) * whole;
+            prop_assert!(is_near || *price == i128::from(*list) && *price * whole >= exact);
         }
         let sum: i128 = prices.iter().map(|price| i128::from(*price)).sum();
         let off = i128::from(off);
         let shared = priced(only(Kind::Amount { off: off as i64 }));
         prop_assert_eq!(shared.iter().sum::<i128>(), (sum - off).max(0));
-        for (now, list) in shared.iter().zip(&prices) {
-            let taken = i128::from(*list) - now;
-            prop_assert!((taken * sum - off.min(sum) * i128::from(*list)).abs() < sum.max(1));
+        for (price, list) in shared.iter().zip(&prices) {
+            let discount = i128::from(*list) - price;
+            prop_assert!((discount * sum - off.min(sum) * i128::from(*list)).abs() < sum.max(1));
         }
     }
 }

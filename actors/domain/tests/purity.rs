@@ -1,42 +1,41 @@
-//! The domain stays pure and readable: checked over its sources, beside `clippy.toml`.
+//! Scans the domain's sources to keep them deterministic and readable. This complements the lints in `clippy.toml`.
 
-// It reads the sources that it judges.
+// These tests read files.
 #![allow(clippy::disallowed_methods)]
 
 use std::path::{Path, PathBuf};
 
 use domain::command::CommandKind;
 
-fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(folder).expect("a folder") {
-        let path = entry.expect("an entry").path();
-        match path.is_dir() {
-            true => sources(&path, found),
-            false => found.push(path),
+fn collect_paths(directory: &Path, paths: &mut Vec<PathBuf>) {
+    for entry in std::fs::read_dir(directory).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            collect_paths(&path, paths)
+        } else {
+            paths.push(path)
         }
     }
 }
 
-/// Path and text of every source file.
+/// Returns the path and text of every source file.
 fn files() -> Vec<(String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut found = Vec::new();
-    sources(&root, &mut found);
-    found
+    let mut paths = Vec::new();
+    collect_paths(&root, &mut paths);
+    paths
         .into_iter()
         .map(|path| {
-            (
-                path.display().to_string(),
-                std::fs::read_to_string(&path).expect("text"),
-            )
+            let text = std::fs::read_to_string(&path).unwrap();
+            (path.display().to_string(), text)
         })
         .collect()
 }
 
 #[test]
-fn nothing_but_hashes_is_depended_on() {
+fn domain_depends_only_on_hash_crates() {
     let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml");
-    let manifest = std::fs::read_to_string(manifest).expect("the manifest");
+    let manifest = std::fs::read_to_string(manifest).unwrap();
     let dependencies = manifest
         .split("[dependencies]")
         .nth(1)
@@ -51,25 +50,25 @@ fn nothing_but_hashes_is_depended_on() {
 }
 
 #[test]
-fn no_source_names_what_is_impure() {
+fn sources_use_no_impure_features() {
     let banned = [
         ("std::time", "time comes only from the log"),
         ("std::fs", "no I/O"),
         ("std::net", "no I/O"),
         ("std::io", "no I/O"),
         ("std::thread", "one command at a time"),
-        ("std::env", "what is decided depends on the log alone"),
-        ("HashMap", "its sequence differs between replicas"),
-        ("HashSet", "its sequence differs between replicas"),
+        ("std::env", "decisions depend only on the log"),
+        ("HashMap", "its iteration order differs between replicas"),
+        ("HashSet", "its iteration order differs between replicas"),
         ("f32", "floats round differently"),
         ("f64", "floats round differently"),
         ("async ", "the domain never waits"),
         ("unsafe ", "forbidden"),
-        (".unwrap()", "apply is total"),
-        (".expect(", "apply is total"),
-        ("panic!", "apply is total"),
+        (".unwrap()", "apply must not panic"),
+        (".expect(", "apply must not panic"),
+        ("panic!", "apply must not panic"),
     ];
-    // Tests may do as they like, in a file of their own or at the end of another.
+    // Unit tests are exempt, whether in their own file or at the end of another.
     for (path, text) in files()
         .into_iter()
         .filter(|(path, _)| !path.ends_with("tests.rs"))
@@ -87,9 +86,9 @@ fn no_source_names_what_is_impure() {
 }
 
 #[test]
-fn every_file_opens_with_what_it_is_and_stays_small() {
+fn every_file_has_a_header_and_stays_small() {
     for (path, text) in files() {
-        assert!(text.starts_with("//!"), "{path} does not say what it is");
+        assert!(text.starts_with("//!"), "{path} has no header comment");
         let lines = text.lines().count();
         assert!(lines < 600, "{path} has {lines} lines: split it");
     }

@@ -1,6 +1,6 @@
-//! Runs the scripts in `tests/scripts`: one situation each, told as a clerk would tell it.
+//! Runs the scripts in `tests/scripts`. Each describes one scenario in words that a box-office clerk can read.
 //!
-//! A script has the hall, then lines with a request and, after `->`, what must come of it:
+//! A script defines a hall, and then has one request per line, with the expected outcome after `->`:
 //!
 //! ```text
 //! hall
@@ -18,10 +18,10 @@
 //! 10:02 seats stalls                             -> sss..... ........
 //! ```
 //!
-//! `repeat` sends the line before it once more with the same key; `key N` at a line's end gives the
-//! key, `made HH:MM` its time.
+//! `repeat` resends the previous request with the same idempotency key. At the end of a line, `key N` sets the key, and
+//! `made HH:MM` sets the time at which it was created.
 
-// It reads script files and prints which one failed.
+// This test reads files and reports which script failed.
 #![allow(clippy::disallowed_macros, clippy::disallowed_methods)]
 
 use std::collections::BTreeMap;
@@ -41,7 +41,7 @@ const MIDNIGHT_MS: u64 = 1_767_225_600_000;
 #[derive(Default)]
 struct Hall {
     names: Vec<String>,
-    /// By section: the lengths of its rows, nothing for standing places.
+    /// The row lengths of each section. Empty for a standing section.
     rows: Vec<Vec<u32>>,
     venue: Venue,
 }
@@ -65,7 +65,7 @@ impl Hall {
             .collect();
         self.rows
             .push(rows.iter().map(|row| row.seats.len() as u32).collect());
-        // In front of the middle of the first row.
+        // The focal point is in front of the middle of the first row.
         let middle = rows
             .first()
             .map_or(0, |row| (row.seats.len() as i32 - 1) * 5);
@@ -76,14 +76,15 @@ impl Hall {
         });
     }
 
+    /// Returns a section's index. An unknown name gets an invalid index, so that scripts can test its rejection.
     fn section(&self, name: &str) -> u16 {
         self.names
             .iter()
-            .position(|known| known == name)
+            .position(|it| it == name)
             .map_or(99, |at| at as u16)
     }
 
-    /// `A3` of a section.
+    /// Parses a seat name such as `A3`.
     fn seat(&self, section: u16, name: &str) -> SeatRef {
         let row = name.as_bytes()[0] - b'A';
         let number: u32 = name[1..].parse().expect("a seat number");
@@ -110,14 +111,11 @@ impl Hall {
     }
 
     fn full_name(&self, seat: SeatRef) -> String {
-        format!(
-            "{} {}",
-            self.names[usize::from(seat.section)],
-            self.name(seat)
-        )
+        let section = &self.names[usize::from(seat.section)];
+        format!("{section} {}", self.name(seat))
     }
 
-    /// `stalls A1-A3 B2, balcony A1`.
+    /// Parses a list of seats such as `stalls A1-A3 B2, balcony A1`.
     fn seats(&self, words: &str) -> Vec<SeatRef> {
         let mut seats = Vec::new();
         for part in words.split(',') {
@@ -135,8 +133,8 @@ impl Hall {
 
 fn row_plan(row: &str, y: i32) -> RowPlan {
     let mut seats: Vec<SeatPlan> = Vec::new();
-    for sign in row.chars() {
-        let attributes = match sign {
+    for symbol in row.chars() {
+        let attributes = match symbol {
             '|' => {
                 seats
                     .last_mut()
@@ -149,7 +147,7 @@ fn row_plan(row: &str, y: i32) -> RowPlan {
             'r' => Attributes::RESTRICTED_VIEW,
             _ => Attributes::default(),
         };
-        let category = sign.to_digit(10).unwrap_or(0) as u16;
+        let category = symbol.to_digit(10).unwrap_or(0) as u16;
         let x = seats.len() as i32 * 10;
         seats.push(SeatPlan {
             x,
@@ -167,12 +165,12 @@ fn minutes(text: &str) -> u64 {
     hours.parse::<u64>().expect("hours") * 60 + minutes.parse::<u64>().expect("minutes")
 }
 
-fn clock(at_ms: u64) -> String {
+fn format_time(at_ms: u64) -> String {
     let minutes = (at_ms - MIDNIGHT_MS) / 60_000;
     format!("{:02}:{:02}", minutes / 60, minutes % 60)
 }
 
-fn rules(words: &str) -> SaleRules {
+fn parse_rules(words: &str) -> SaleRules {
     let mut rules = SaleRules::default();
     let number = |text: &str| {
         text.trim_end_matches(" min")
@@ -216,38 +214,39 @@ fn rules(words: &str) -> SaleRules {
     rules
 }
 
-/// A name as an id: the same name, the same id.
+/// Derives an ID from a name.
 fn id(name: &str) -> u128 {
     name.bytes().fold(1, |id, byte| id << 8 | u128::from(byte))
 }
 
-/// Takes `word VALUE` out of a request.
+/// Removes `word VALUE` from a request, and returns the value.
 fn take<'a>(request: &mut Vec<&'a str>, word: &str) -> Option<&'a str> {
-    let at = request.iter().position(|known| *known == word)?;
+    let at = request.iter().position(|it| *it == word)?;
     let value = *request.get(at + 1)?;
     request.drain(at..at + 2);
     Some(value)
 }
 
 fn take_flag(request: &mut Vec<&str>, word: &str) -> bool {
-    let at = request.iter().position(|known| *known == word);
+    let at = request.iter().position(|it| *it == word);
     at.map(|at| request.remove(at)).is_some()
 }
 
-struct Play {
+struct Runner {
     hall: Hall,
     sale: Sale,
-    asked: u128,
-    last: String,
+    last_key: u128,
+    last_request: String,
 }
 
-impl Play {
-    fn perform(&mut self, line: &str) -> String {
+impl Runner {
+    /// Executes one request, and returns its outcome as text.
+    fn execute(&mut self, line: &str) -> String {
         let line = if line.ends_with(" repeat") {
             let time = line.split_whitespace().next().expect("a time");
-            format!("{time} {}", self.last)
+            format!("{time} {}", self.last_request)
         } else {
-            self.asked += 1;
+            self.last_key += 1;
             let (time, request) = line.split_once(' ').expect("a time and a request");
             let request = request.trim();
             let keyed = request.contains(" key ")
@@ -256,38 +255,39 @@ impl Play {
             let request = if keyed {
                 request.to_owned()
             } else {
-                format!("{request} key {} made {time}", self.asked)
+                format!("{request} key {} made {time}", self.last_key)
             };
-            self.last = request.clone();
+            self.last_request = request.clone();
             format!("{time} {request}")
         };
         let mut words: Vec<&str> = line.split_whitespace().collect();
         let at_ms = MIDNIGHT_MS + minutes(words.remove(0)) * 60_000;
+        // In a `rules` request, `channel` belongs to the rules and does not identify the caller.
         let is_rules = words.first() == Some(&"rules");
-        let asker = if is_rules {
+        let caller = if is_rules {
             &mut Vec::new()
         } else {
             &mut words
         };
         let partner =
-            take(asker, "partner").map_or(1, |partner| partner.parse().expect("a partner"));
+            take(caller, "partner").map_or(1, |partner| partner.parse().expect("a partner"));
         let channel =
-            take(asker, "channel").map_or(1, |channel| channel.parse().expect("a channel"));
+            take(caller, "channel").map_or(1, |channel| channel.parse().expect("a channel"));
         words.retain(|word| !matches!(*word, "by" | "over"));
         let key: u128 = take(&mut words, "key").map_or(0, |key| key.parse().expect("a key"));
-        let made_ms =
-            take(&mut words, "made").map_or(at_ms, |made| MIDNIGHT_MS + minutes(made) * 60_000);
+        let key_ms =
+            take(&mut words, "made").map_or(at_ms, |time| MIDNIGHT_MS + minutes(time) * 60_000);
         let key = if key == 0 {
             0
         } else {
-            u128::from(made_ms) << 80 | key
+            u128::from(key_ms) << 80 | key
         };
         let hash = words
             .join(" ")
             .bytes()
             .fold(7_u64, |hash, byte| hash.wrapping_mul(31) + u64::from(byte));
         let (sale, hall) = (&mut self.sale, &self.hall);
-        let mut ask = |command: Command<'_>| {
+        let mut apply = |command: Command<'_>| {
             let (partner, channel) = (PartnerId(partner), ChannelId(channel));
             let request = Request {
                 partner,
@@ -296,33 +296,33 @@ impl Play {
                 hash,
                 command,
             };
-            told(hall, &sale.apply(at_ms, &request, &mut Vec::new()))
+            describe(hall, &sale.apply(at_ms, &request, &mut Vec::new()))
         };
         let rest = |from: usize| words[from..].join(" ");
         match words[0] {
-            "open" => ask(Command::OpenSale),
-            "pause" => ask(Command::PauseSale),
-            "resume" => ask(Command::ResumeSale),
-            "close" => ask(Command::CloseSale),
-            "reopen" => ask(Command::ReopenSale),
-            "sweep" => ask(Command::ExpireHolds),
-            "rules" => ask(Command::SetRules(Box::new(rules(&rest(1))))),
-            "block" => ask(Command::BlockSeats {
+            "open" => apply(Command::OpenSale),
+            "pause" => apply(Command::PauseSale),
+            "resume" => apply(Command::ResumeSale),
+            "close" => apply(Command::CloseSale),
+            "reopen" => apply(Command::ReopenSale),
+            "sweep" => apply(Command::ExpireHolds),
+            "rules" => apply(Command::SetRules(Box::new(parse_rules(&rest(1))))),
+            "block" => apply(Command::BlockSeats {
                 seats: &self.hall.seats(&rest(1)),
             }),
-            "unblock" => ask(Command::UnblockSeats {
+            "unblock" => apply(Command::UnblockSeats {
                 seats: &self.hall.seats(&rest(1)),
             }),
             "extend" => {
                 let ttl_ms = words
                     .get(3)
                     .map_or(0, |time| time.parse::<u32>().expect("minutes") * 60_000);
-                ask(Command::ExtendHold {
+                apply(Command::ExtendHold {
                     hold: HoldId(id(words[1])),
                     ttl_ms,
                 })
             }
-            "release" => ask(Command::ReleaseHold {
+            "release" => apply(Command::ReleaseHold {
                 hold: HoldId(id(words[1])),
             }),
             "free" => {
@@ -335,21 +335,21 @@ impl Play {
                 };
                 let runs: Vec<SeatRun> = seats.iter().map(run).collect();
                 let seats = SeatRuns::from_slice(&runs);
-                ask(Command::ReleaseSeats { hold, seats })
+                apply(Command::ReleaseSeats { hold, seats })
             }
             "confirm" => {
                 let (hold, order) = (HoldId(id(words[1])), OrderId(id(words[3])));
-                let payment = PaymentReference::new(b"card 1").expect("short");
-                ask(Command::ConfirmHold {
+                let payment = PaymentReference::new(b"card 1").unwrap();
+                apply(Command::ConfirmHold {
                     hold,
                     order,
                     payment,
                 })
             }
-            "cancel" => ask(Command::CancelOrder {
+            "cancel" => apply(Command::CancelOrder {
                 order: OrderId(id(words[1])),
             }),
-            "seats" => self.drawn(words[1]),
+            "seats" => self.seat_map(words[1]),
             "look" => {
                 let counts = self.sale.counts();
                 format!(
@@ -359,19 +359,19 @@ impl Play {
             }
             buyer => {
                 assert_eq!(words.get(1), Some(&"holds"), "unknown request: {line}");
-                let mut wish = words[2..].to_vec();
-                let hold = HoldId(id(take(&mut wish, "as").expect("as HOLD")));
-                let ttl_ms = take(&mut wish, "for")
+                let mut spec = words[2..].to_vec();
+                let hold = HoldId(id(take(&mut spec, "as").expect("as HOLD")));
+                let ttl_ms = take(&mut spec, "for")
                     .map_or(0, |time| time.parse::<u32>().expect("minutes") * 60_000);
-                wish.retain(|word| *word != "min");
-                let wish = wish.join(" ");
+                spec.retain(|word| *word != "min");
+                let spec = spec.join(" ");
                 let (mut lines, mut seats, mut sections) = (Vec::new(), Vec::new(), Vec::new());
-                for line in wish.split(" and ") {
+                for line in spec.split(" and ") {
                     lines.push(hold_line(&self.hall, line, &mut seats, &mut sections));
                 }
                 let buyer = BuyerId(id(buyer));
                 let (lines, seats, sections) = (&lines, &seats, &sections);
-                ask(Command::PlaceHold(PlaceHold {
+                apply(Command::PlaceHold(PlaceHold {
                     token: None,
                     wishes: None,
                     hold,
@@ -385,7 +385,8 @@ impl Play {
         }
     }
 
-    fn drawn(&self, section: &str) -> String {
+    /// Draws a section's seats as held (`h`), sold (`s`), blocked (`x`) or available (`.`).
+    fn seat_map(&self, section: &str) -> String {
         let section = self.hall.section(section);
         let Some(SectionPlanes::Seated {
             held,
@@ -417,8 +418,8 @@ impl Play {
     }
 }
 
-/// `best 4 [together|split] [accessible] [category N|category N or cheaper] [in a, b]`,
-/// `3 standing in floor`, or seats.
+/// Parses `best 4 [together|split] [accessible] [category N|category N or cheaper] [in a, b]`,
+/// `3 standing in floor`, or a list of seats. Appends the seats and sections that it names.
 fn hold_line(
     hall: &Hall,
     line: &str,
@@ -471,8 +472,8 @@ fn hold_line(
     }
 }
 
-/// The outcome in words.
-fn told(hall: &Hall, outcome: &Outcome) -> String {
+/// Formats an outcome as scripts write it.
+fn describe(hall: &Hall, outcome: &Outcome) -> String {
     let done = match outcome {
         Outcome::Rejected(rejection) => return format!("refused: {}", refusal(hall, *rejection)),
         Outcome::Done(done) => done,
@@ -489,20 +490,23 @@ fn told(hall: &Hall, outcome: &Outcome) -> String {
             })
         };
         let (first, last) = (run.first, run.first + u32::from(run.count) - 1);
-        let _ = match hall.rows[usize::from(run.section)].is_empty() {
-            true => write!(text, " {} standing", run.count),
-            false if first == last => write!(text, " {}", seat(first)),
-            false => write!(text, " {}-{}", seat(first), seat(last)),
+        let _ = if hall.rows[usize::from(run.section)].is_empty() {
+            write!(text, " {} standing", run.count)
+        } else if first == last {
+            write!(text, " {}", seat(first))
+        } else {
+            write!(text, " {}-{}", seat(first), seat(last))
         };
     }
     let seats: Vec<String> = parts.into_values().collect();
     let until = match done.deadline_ms {
         0 => String::new(),
-        deadline_ms => format!(", until {}", clock(deadline_ms)),
+        deadline_ms => format!(", until {}", format_time(deadline_ms)),
     };
-    match seats.is_empty() {
-        true => format!("done{until}"),
-        false => format!("done: {}{until}", seats.join(", ")),
+    if seats.is_empty() {
+        format!("done{until}")
+    } else {
+        format!("done: {}{until}", seats.join(", "))
     }
 }
 
@@ -527,7 +531,10 @@ fn refusal(hall: &Hall, rejection: Rejection) -> String {
         Rejection::UnknownSection { .. } => "there is no such section".to_owned(),
         Rejection::WrongSectionKind { .. } => "seated and standing mixed up".to_owned(),
         Rejection::EmptyHold => "nothing was asked for".to_owned(),
-        Rejection::TooManySeats { asked, max } => format!("{asked} seats are more than {max}"),
+        Rejection::TooManySeats {
+            asked: requested,
+            max,
+        } => format!("{requested} seats are more than {max}"),
         Rejection::NotOnSale { phase } | Rejection::PhaseForbids { phase } => {
             format!("the sale is {phase:?}").to_lowercase()
         }
@@ -546,7 +553,7 @@ fn refusal(hall: &Hall, rejection: Rejection) -> String {
         } => {
             format!(
                 "{free} free, {held} held, the first until {}",
-                clock(next_deadline_ms)
+                format_time(next_deadline_ms)
             )
         }
         Rejection::LimitPerBuyer { limit, already } => {
@@ -554,15 +561,16 @@ fn refusal(hall: &Hall, rejection: Rejection) -> String {
         }
         Rejection::ChannelQuota { left } => format!("the channel has {left} left"),
         Rejection::ExtensionTooLong { latest_deadline_ms } => {
-            format!("not beyond {}", clock(latest_deadline_ms))
+            format!("not beyond {}", format_time(latest_deadline_ms))
         }
         other => format!("{other:?}"),
     }
 }
 
+/// Runs a script, and returns its failures.
 fn run(name: &str, script: &str) -> Vec<String> {
     let mut hall = Hall::default();
-    let mut set = SaleRules::default();
+    let mut sale_rules = SaleRules::default();
     let mut lines = script
         .lines()
         .enumerate()
@@ -573,9 +581,9 @@ fn run(name: &str, script: &str) -> Vec<String> {
         hall.add(line);
     }
     if let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with("rules:")) {
-        set = rules(line.trim_start_matches("rules:"));
+        sale_rules = parse_rules(line.trim_start_matches("rules:"));
     }
-    let mut sale = Sale::new(&hall.venue, set, 1).expect("a valid hall");
+    let mut sale = Sale::new(&hall.venue, sale_rules, 1).expect("a valid hall");
     if let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with("log level ")) {
         sale.raise_level(
             line.trim_start_matches("log level ")
@@ -583,27 +591,27 @@ fn run(name: &str, script: &str) -> Vec<String> {
                 .expect("a level"),
         );
     }
-    let mut play = Play {
+    let mut runner = Runner {
         hall,
         sale,
-        asked: 0,
-        last: String::new(),
+        last_key: 0,
+        last_request: String::new(),
     };
     let mut failures = Vec::new();
     for (number, line) in lines {
         let (request, expected) = line
             .split_once("->")
             .unwrap_or_else(|| panic!("{name}: no -> in {line}"));
-        let got = play.perform(request.trim());
-        if got != expected.trim() {
+        let actual = runner.execute(request.trim());
+        if actual != expected.trim() {
             failures.push(format!(
-                "{name}:{}: {}\n   wanted {}\n   got    {got}",
+                "{name}:{}: {}\n   wanted {}\n   got    {actual}",
                 number + 1,
                 request.trim(),
                 expected.trim()
             ));
         }
-        let violations = invariants::check(&play.sale);
+        let violations = invariants::check(&runner.sale);
         if !violations.is_empty() {
             failures.push(format!("{name}:{}: {violations:?}", number + 1));
         }
@@ -612,22 +620,19 @@ fn run(name: &str, script: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_script_comes_out_as_told() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scripts");
-    let mut paths: Vec<_> = std::fs::read_dir(folder)
-        .expect("the scripts")
-        .map(|entry| entry.expect("an entry").path())
+fn every_script_has_its_expected_outcomes() {
+    let directory = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scripts");
+    let mut paths: Vec<_> = std::fs::read_dir(directory)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "txt"))
         .collect();
     paths.sort();
     assert!(paths.len() >= 25, "only {} scripts", paths.len());
     let mut failures = Vec::new();
     for path in paths {
-        let script = std::fs::read_to_string(&path).expect("a script");
-        failures.extend(run(
-            &path.file_name().expect("a name").to_string_lossy(),
-            &script,
-        ));
+        let script = std::fs::read_to_string(&path).unwrap();
+        failures.extend(run(&path.file_name().unwrap().to_string_lossy(), &script));
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

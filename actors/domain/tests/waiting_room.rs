@@ -1,8 +1,10 @@
-//! The waiting room from outside: `sequence` who stands where, and what proves it; `parties` who is let
-//! in when little is left; `reference` a naive book beside the room; `sale` what it means for the sale; `pace` how fast visitors are let in.
+//! Tests the waiting room through its public interface.
+//!
+//! `ordering` covers queue positions and their proof, `parties` admission when few tickets remain, `sale` the effect on
+//! holds, and `pace` the admission rate. `reference` compares the room with a naive model.
 
+mod ordering;
 mod pace;
 mod parties;
 mod reference;
 mod sale;
-mod sequence;

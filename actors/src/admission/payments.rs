@@ -1,4 +1,4 @@
-//! The ceiling that payment providers put on a waiting room.
+//! Limits a waiting room's admission rate to the rate of payments that the providers accept.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use domain::Sale;
 use domain::price::Word;
 use tokio::time::Instant;
 
-use crate::payment_worker::Known;
+use crate::payment_worker::ProvidersSlot;
 use crate::sale::{RoomView, SaleHandle};
 
 const UPDATE_EVERY: Duration = Duration::from_secs(1);
@@ -16,7 +16,7 @@ const SAMPLE: usize = 64;
 const SOLD_WITHOUT_PROVIDER: u64 = 100;
 
 pub(super) struct PaymentCeiling {
-    providers: Known,
+    providers: ProvidersSlot,
     per_minute: Option<u32>,
     updated: Option<Instant>,
     /// The tickets sold before this leader saw a visitor admitted.
@@ -24,7 +24,7 @@ pub(super) struct PaymentCeiling {
 }
 
 impl PaymentCeiling {
-    pub fn new(providers: Known) -> PaymentCeiling {
+    pub fn new(providers: ProvidersSlot) -> PaymentCeiling {
         PaymentCeiling {
             providers,
             per_minute: None,
@@ -33,14 +33,14 @@ impl PaymentCeiling {
         }
     }
 
-    /// Returns the visitors a minute whose payments the providers can take; `None`: there is no limit.
+    /// Returns how many visitors per minute the providers can take payments from, or `None` if there is no limit.
     pub async fn per_minute(&mut self, sale: &SaleHandle, room: &RoomView) -> Option<u32> {
         let providers = self.providers.get().filter(|it| it.has_limits(sale.id()))?;
         if self.updated.is_some_and(|at| at.elapsed() < UPDATE_EVERY) {
             return self.per_minute;
         }
         self.updated = Some(Instant::now());
-        let Ok(Some(recent)) = sale.read_led(|sale, _| recent_providers(sale)).await else {
+        let Ok(Some(recent)) = sale.read_as_leader(|sale, _| recent_providers(sale)).await else {
             return self.per_minute;
         };
         if room.census.released == 0 {
@@ -60,8 +60,8 @@ impl PaymentCeiling {
 }
 
 fn recent_providers(sale: &Sale) -> Vec<Word> {
-    let places = (0..sale.payment_places()).rev().take(SAMPLE);
-    let payments = places.filter_map(|place| sale.payment_at(place));
+    let indexes = (0..sale.payment_places()).rev().take(SAMPLE);
+    let payments = indexes.filter_map(|index| sale.payment_at(index));
     payments
         .filter(|it| it.money.amount > 0)
         .map(|it| it.provider)

@@ -1,5 +1,5 @@
-//! Packed answers (`onsale.channel.v1.SessionResponse.packed`): from the sale actor to the caller
-//! without another form in between.
+//! Encodes and decodes packed answers (`onsale.channel.v1.SessionResponse.packed`). The sale actor writes this format
+//! directly, and it reaches the caller without conversion.
 
 #[doc(hidden)]
 pub use crate::compat::in_codec_answer::*;
@@ -13,33 +13,33 @@ use proto::channel::v1::Payment;
 
 use super::Fields;
 
-/// What an answer tells beside what was done.
+/// Extra data that follows a successful answer.
 #[derive(Clone, Debug, PartialEq)]
 pub enum AnswerDetail {
-    /// To whoever said what a hold is to cost.
+    /// Returned for a hold that was placed with purchase options.
     Cost(Cost),
-    /// To whoever has an order wait for money.
+    /// Returned when a payment is started.
     Payment(Box<Payment>),
 }
 
-/// What a hold costs.
+/// The price of a hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cost {
     pub total: i64,
-    /// Within the total.
+    /// The tax included in the total.
     pub tax: i64,
-    /// Of each place, after all rules and without fees.
+    /// The price of each ticket, after all pricing rules and without fees.
     pub tickets: Vec<i64>,
 }
 
-/// Where the answer was decided.
+/// The sale's revision and the log index at which a call was decided.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct At {
     pub revision: Revision,
     pub log_index: u64,
 }
 
-/// What a caller is told.
+/// The result of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     Done {
@@ -50,12 +50,12 @@ pub enum Answer {
         at: At,
         rejection: Rejection,
     },
-    /// Certainly without effect.
+    /// The call definitely had no effect.
     Failed {
         reason: FailureReason,
         retry_after_ms: u32,
     },
-    /// May still happen.
+    /// The call may have taken effect, or may still do so.
     Unknown,
 }
 
@@ -66,7 +66,7 @@ const UNKNOWN: u8 = 3;
 
 const HEADER_LEN: usize = 24;
 
-/// Stands where rejections say when to try again, if a payment is told.
+/// Marks a successful answer that carries a payment. It uses the header byte that holds a rejection's retry hint.
 const PAYMENT: u8 = 1;
 
 fn put_header(out: &mut Vec<u8>, len: usize, status: u8, retry: u8, call_id: u32, at: At) {
@@ -82,29 +82,23 @@ fn put_header(out: &mut Vec<u8>, len: usize, status: u8, retry: u8, call_id: u32
     out.extend_from_slice(&bytes);
 }
 
-/// Runs that fit an answer's length.
+/// The number of seat runs that fit in an answer's 16-bit length.
 const RUNS_MAX: usize = (u16::MAX as usize - HEADER_LEN - 10) / 8;
 
-/// Tickets whose prices fit beside all seats.
+/// The maximum number of ticket prices in an answer, which leaves room for the seats.
 const TICKETS_MAX: usize = 1_000;
 
-/// As `put_done`, with the price behind the seats.
-pub fn put_priced(call_id: u32, log_index: u64, done: &Done, told: &Price, out: &mut Vec<u8>) {
+/// Like `put_done`, but appends the price after the seats.
+pub fn put_priced(call_id: u32, log_index: u64, done: &Done, price: &Price, out: &mut Vec<u8>) {
     let start = out.len();
     put_done(call_id, log_index, done, out);
-    let Price {
-        total,
-        tax,
-        tickets,
-        ..
-    } = told;
-    let tickets = tickets.get(..TICKETS_MAX).unwrap_or(tickets);
+    let tickets = price.tickets.get(..TICKETS_MAX).unwrap_or(&price.tickets);
     let len = out.len() - start + 18 + tickets.len() * 8;
     let Ok(len) = u16::try_from(len) else {
         return;
     };
-    out.extend_from_slice(&total.to_le_bytes());
-    out.extend_from_slice(&tax.to_le_bytes());
+    out.extend_from_slice(&price.total.to_le_bytes());
+    out.extend_from_slice(&price.tax.to_le_bytes());
     out.extend_from_slice(&(tickets.len() as u16).to_le_bytes());
     for ticket in tickets {
         out.extend_from_slice(&ticket.price.to_le_bytes());
@@ -112,7 +106,7 @@ pub fn put_priced(call_id: u32, log_index: u64, done: &Done, told: &Price, out: 
     out[start..start + 2].copy_from_slice(&len.to_le_bytes());
 }
 
-/// As `put_done`, with how the order's payment stands behind the seats.
+/// Like `put_done`, but appends the status of the order's payment after the seats.
 pub fn put_payment(
     call_id: u32,
     log_index: u64,
@@ -138,17 +132,11 @@ pub fn put_done(call_id: u32, log_index: u64, done: &Done, out: &mut Vec<u8>) {
     } = done;
     let runs = seats.as_slice();
     let runs = runs.get(..RUNS_MAX).unwrap_or(runs);
-    put_header(
-        out,
-        10 + runs.len() * 8,
-        DONE,
-        0,
-        call_id,
-        At {
-            revision: *revision,
-            log_index,
-        },
-    );
+    let at = At {
+        revision: *revision,
+        log_index,
+    };
+    put_header(out, 10 + runs.len() * 8, DONE, 0, call_id, at);
     out.extend_from_slice(&deadline_ms.to_le_bytes());
     out.extend_from_slice(&(runs.len() as u16).to_le_bytes());
     for SeatRun {
@@ -163,8 +151,8 @@ pub fn put_done(call_id: u32, log_index: u64, done: &Done, out: &mut Vec<u8>) {
     }
 }
 
-pub fn put_rejected(call_id: u32, at: At, rejected: Rejection, out: &mut Vec<u8>) {
-    let retry = match rejected.retry() {
+pub fn put_rejected(call_id: u32, at: At, rejection: Rejection, out: &mut Vec<u8>) {
+    let retry = match rejection.retry() {
         Retry::Never => 0,
         Retry::Later => 1,
         Retry::WithOtherSeats => 2,
@@ -175,7 +163,7 @@ pub fn put_rejected(call_id: u32, at: At, rejected: Rejection, out: &mut Vec<u8>
         seat,
         a,
         b,
-    } = rejected.pack();
+    } = rejection.pack();
     put_header(out, 24, REJECTED, retry, call_id, at);
     out.extend_from_slice(&reason.to_le_bytes());
     out.extend_from_slice(&section.to_le_bytes());
@@ -194,15 +182,13 @@ pub fn put_unknown(call_id: u32, out: &mut Vec<u8>) {
     put_header(out, 0, UNKNOWN, 0, call_id, At::default());
 }
 
-/// Appends what the sale decided.
 pub fn put_outcome(call_id: u32, at: At, outcome: &Outcome, out: &mut Vec<u8>) {
     match outcome {
         Outcome::Done(done) => put_done(call_id, at.log_index, done, out),
-        Outcome::Rejected(rejected) => put_rejected(call_id, at, *rejected, out),
+        Outcome::Rejected(rejection) => put_rejected(call_id, at, *rejection, out),
     }
 }
 
-/// Appends any answer.
 pub fn encode(call_id: u32, answer: &Answer, out: &mut Vec<u8>) {
     match answer {
         Answer::Done { log_index, done } => put_done(call_id, *log_index, done, out),
@@ -215,7 +201,7 @@ pub fn encode(call_id: u32, answer: &Answer, out: &mut Vec<u8>) {
     }
 }
 
-/// The answers in a run of bytes, with their call ids. Ends at the first that cannot be read.
+/// Iterates over packed answers and their call IDs, stopping at the first malformed one.
 pub fn decode(packed: &[u8]) -> impl Iterator<Item = (u32, Answer)> + '_ {
     decode_detailed(packed).map(|(call_id, answer, _)| (call_id, answer))
 }
@@ -229,22 +215,22 @@ pub fn decode_detailed(
         let len = usize::from(u16::from_le_bytes(*rest.first_chunk()?));
         let (answer, after) = rest.split_at_checked(len)?;
         rest = after;
-        let tells_payment = answer.get(3) == Some(&PAYMENT);
+        let has_payment = answer.get(3) == Some(&PAYMENT);
         let mut fields = Fields(answer);
         let (call_id, answer) = decode_one(&mut fields)?;
-        let told = match answer {
-            Answer::Done { .. } if tells_payment => {
+        let detail = match answer {
+            Answer::Done { .. } if has_payment => {
                 let payment = Payment::decode(fields.0).ok();
                 payment.map(|payment| AnswerDetail::Payment(Box::new(payment)))
             }
-            Answer::Done { .. } => cost(&mut fields).map(AnswerDetail::Cost),
+            Answer::Done { .. } => decode_cost(&mut fields).map(AnswerDetail::Cost),
             _ => None,
         };
-        Some((call_id, answer, told))
+        Some((call_id, answer, detail))
     })
 }
 
-fn cost(fields: &mut Fields<'_>) -> Option<Cost> {
+fn decode_cost(fields: &mut Fields<'_>) -> Option<Cost> {
     let (total, tax) = (fields.u64()? as i64, fields.u64()? as i64);
     let tickets = (0..fields.u16()?).map(|_| Some(fields.u64()? as i64));
     Some(Cost {
@@ -316,7 +302,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_come_back_as_they_went() {
+    fn answers_round_trip() {
         let run = SeatRun {
             section: 3,
             count: 4,
@@ -374,31 +360,31 @@ mod tests {
         };
         let mut priced = packed.clone();
         put_priced(99, 13, &done, &price, &mut priced);
-        let told = decode_detailed(&priced).map(|(call_id, _, told)| (call_id, told));
-        let told: Vec<_> = told.filter(|(_, told)| told.is_some()).collect();
+        let detail = decode_detailed(&priced).map(|(call_id, _, detail)| (call_id, detail));
+        let detail: Vec<_> = detail.filter(|(_, detail)| detail.is_some()).collect();
         let cost = AnswerDetail::Cost(Cost {
             total: 10_400,
             tax: 700,
             tickets: vec![6_000, 4_000],
         });
-        assert_eq!(told, [(99, Some(cost))]);
+        assert_eq!(detail, [(99, Some(cost))]);
 
         let payment = Payment {
             amount: 10_400,
             ..Payment::default()
         };
-        let mut begun = Vec::new();
-        put_payment(7, 14, &done, &payment, &mut begun);
-        encode(8, &Answer::Unknown, &mut begun);
-        let told: Vec<_> = decode_detailed(&begun)
-            .map(|(call_id, _, told)| (call_id, told))
+        let mut with_payment = Vec::new();
+        put_payment(7, 14, &done, &payment, &mut with_payment);
+        encode(8, &Answer::Unknown, &mut with_payment);
+        let detail: Vec<_> = decode_detailed(&with_payment)
+            .map(|(call_id, _, detail)| (call_id, detail))
             .collect();
         let payment = AnswerDetail::Payment(Box::new(payment));
-        assert_eq!(told, [(7, Some(payment)), (8, None)]);
+        assert_eq!(detail, [(7, Some(payment)), (8, None)]);
 
-        let back: Vec<_> = decode(&packed).collect();
-        assert_eq!(back.len(), answers.len());
-        for (call_id, (id, answer)) in back.iter().enumerate() {
+        let decoded: Vec<_> = decode(&packed).collect();
+        assert_eq!(decoded.len(), answers.len());
+        for (call_id, (id, answer)) in decoded.iter().enumerate() {
             assert_eq!(*id, call_id as u32);
             assert_eq!(answer, &answers[call_id]);
         }

@@ -1,4 +1,4 @@
-//! Bodies of command records, one layout per kind.
+//! Encodes and decodes the bodies of command records. Each kind of command has its own layout.
 
 pub mod options;
 mod payments;
@@ -25,24 +25,26 @@ use prost::Message as _;
 
 use super::{Fields, prices, rules, waiting_room};
 
-/// A record whose bytes are no command.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::OPTIONS_LEVEL as SAYS_MORE;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("malformed command record")]
 pub struct Malformed;
 
-/// Lists of the command decoded last; kept to be filled again.
+/// Reusable buffers from which a decoded command borrows its lists.
 #[derive(Default, Debug)]
 pub struct Scratch {
     lines: Vec<HoldLine>,
     seats: Vec<SeatRef>,
-    /// Or weights of lanes.
+    /// Also used for the weights of waiting-room lanes.
     sections: Vec<u16>,
     text: String,
-    wishes: PurchaseOptions,
+    options: PurchaseOptions,
 }
 
-/// The log level from which on holds may say what is wanted beside seats, and references of payments may be long.
-pub const SAYS_MORE: u8 = Feature::PurchaseOptions.level() as u8;
+/// The first log level that allows purchase options on holds, and long payment references.
+pub const OPTIONS_LEVEL: u8 = Feature::PurchaseOptions.level() as u8;
 
 /// Seconds that fit in 32 bits as milliseconds.
 const TTL_MAX_S: u32 = u32::MAX / 1000;
@@ -160,7 +162,7 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
         } => {
             out.extend_from_slice(&visitor.0.to_be_bytes());
             out.push(*class);
-            // One ticket goes without saying.
+            // A party of one is the default and is omitted.
             if *party > 1 {
                 out.push(*party);
             }
@@ -227,7 +229,7 @@ fn put_run(run: SeatRun, out: &mut Vec<u8>) {
     out.extend_from_slice(&count.to_le_bytes());
 }
 
-/// Returns whether a partner may send such a call packed in a session, as far as the length of its body tells.
+/// Returns whether a partner may send this kind of call packed in a session, and the body has a plausible length.
 pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
     match kind {
         CommandKind::PlaceHold => place_hold::BODY_LENS.contains(&body.len()),
@@ -243,14 +245,14 @@ pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
             body.len() == 16
         }
         CommandKind::JoinRoom => body.len() == 17,
-        // Made of a hold with a pass, and a call of its own.
+        // The node derives the first from a hold with a pass. The others have their own rpcs.
         CommandKind::PlaceHoldWithToken
         | CommandKind::ReleaseSeats
         | CommandKind::ChangeHold
         | CommandKind::ReissueTicket
         | CommandKind::StartPayment
         | domain::service_kinds!() => false,
-        // Not a partner's.
+        // Partners cannot send these.
         CommandKind::OpenSale
         | CommandKind::PauseSale
         | CommandKind::ResumeSale
@@ -279,8 +281,7 @@ pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
     }
 }
 
-/// Reads a body, as far as a record of this level may say something: see `Header::level`. Anything left over is
-/// malformed too.
+/// Decodes a body, allowing only the fields of the record's `level` (see `Header::level`). Trailing bytes are an error.
 #[inline(always)]
 pub fn decode_body<'a>(
     kind: CommandKind,
@@ -289,7 +290,7 @@ pub fn decode_body<'a>(
     scratch: &'a mut Scratch,
 ) -> Result<Command<'a>, Malformed> {
     let mut fields = Fields(body);
-    // The commands of a rush are built in their caller's frame, without being copied.
+    // The most frequent commands are built in the caller's stack frame, to avoid a copy.
     let command = match kind {
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
             Command::PlaceHold(place_hold::decode(level, &mut fields, scratch).ok_or(Malformed)?)
@@ -310,7 +311,7 @@ fn decode_confirmation<'a>(level: u8, fields: &mut Fields<'_>) -> Option<Command
     let order = OrderId(fields.id()?);
     let len = usize::from(fields.u8()?);
     let payment = PaymentReference::new(fields.take(len)?)?;
-    if level < SAYS_MORE && payment.is_long() {
+    if level < OPTIONS_LEVEL && payment.is_long() {
         return None;
     }
     Some(Command::ConfirmHold {
@@ -363,9 +364,9 @@ fn decode_fields<'a>(
         }
         CommandKind::ChangeHold => {
             let by_post = flag(fields)?;
-            let ask = place_hold::decode(SAYS_MORE, fields, scratch)?;
-            let change = ChangeHold::to(ask, by_post);
-            (change.ask(BuyerId(0)) == ask).then_some(Command::ChangeHold(change))?
+            let hold = place_hold::decode(OPTIONS_LEVEL, fields, scratch)?;
+            let change = ChangeHold::to(hold, by_post);
+            (change.ask(BuyerId(0)) == hold).then_some(Command::ChangeHold(change))?
         }
         CommandKind::ExtendHold => Command::ExtendHold {
             hold: HoldId(fields.id()?),
@@ -454,10 +455,11 @@ fn decode_fields<'a>(
         CommandKind::JoinRoom => Command::JoinRoom {
             visitor: VisitorId(fields.id()?),
             class: fields.u8()?,
-            party: match fields.is_empty() {
-                true => 1,
-                // What says less than it could is not written as it is read.
-                false => fields.u8().filter(|party| *party > 1)?,
+            party: if fields.is_empty() {
+                1
+            } else {
+                // An explicit 0 or 1 would not re-encode to the same bytes.
+                fields.u8().filter(|party| *party > 1)?
             },
         },
         CommandKind::LeaveRoom => Command::LeaveRoom {
@@ -470,8 +472,7 @@ fn decode_fields<'a>(
 }
 
 fn decode_ttl(fields: &mut Fields<'_>) -> Option<u32> {
-    // One too long for milliseconds counts as the longest that is not, which is written as it is read:
-    // no hold may live so long.
+    // Clamp a TTL that overflows in milliseconds to a value that still round-trips. No hold may last that long anyway.
     fields.u32().map(|ttl_s| ttl_s.min(TTL_MAX_S) * 1000)
 }
 
@@ -500,7 +501,7 @@ fn decode_seats<'a>(fields: &mut Fields<'_>, seats: &'a mut Vec<SeatRef>) -> Opt
     Some(seats)
 }
 
-/// A purpose without a name is none.
+/// Rejects an empty purpose.
 fn decode_purpose<'a>(fields: &mut Fields<'_>, text: &'a mut String) -> Option<&'a str> {
     let len = usize::from(fields.u8().filter(|len| *len > 0)?);
     decode_text(fields.take(len)?, text)

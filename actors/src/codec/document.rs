@@ -1,5 +1,5 @@
-//! Documents (`onsale.log.v1.Document`): commands that do not fit a record, whose length has 16 bits. The
-//! same kinds and bodies as records, so that a command means the same in both.
+//! Documents (`onsale.log.v1.Document`) carry commands that exceed a record's 16-bit length. They use the same kinds
+//! and bodies as records, so a command means the same in both.
 
 use domain::command::{CommandKind, Request};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
@@ -38,7 +38,7 @@ pub fn from_proto<'a>(
         channel,
         key,
         bytes,
-        // Read by whoever applies the request.
+        // The sale reads this audit principal when it applies the request.
         byline: _,
     } = document;
     let key: [u8; 16] = key.as_ref().try_into().map_err(|_| Malformed)?;

@@ -60,7 +60,7 @@ impl<'a> CommandsPart<'a> {
     }
 
     /// Returns the parts of an entry, or `None` if it has any other content or form and needs the general decoder.
-    pub fn all_of(mut entry: &'a [u8]) -> Option<Vec<Self>> {
+    pub fn parse_entry(mut entry: &'a [u8]) -> Option<Vec<Self>> {
         let mut parts = Vec::new();
         while !entry.is_empty() {
             let part = &mut nested(PARTS, &mut entry)?;
@@ -132,9 +132,9 @@ mod tests {
             let mut entry = part.to_entry().repeat(3);
             prop_assert_eq!(&entry, &generated(&[part; 3]).encode_to_vec());
             let expected = (!numbers.contains(&0)).then(|| vec![part; 3]);
-            prop_assert_eq!(CommandsPart::all_of(&entry), expected);
+            prop_assert_eq!(CommandsPart::parse_entry(&entry), expected);
             entry[damage.0] = damage.1;
-            if let Some(parts) = CommandsPart::all_of(&entry) {
+            if let Some(parts) = CommandsPart::parse_entry(&entry) {
                 prop_assert_eq!(log::Entry::decode(&entry[..]), Ok(generated(&parts)));
             }
         }

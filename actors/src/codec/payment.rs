@@ -1,4 +1,4 @@
-//! How the payment of an order stands, as partners are told (`onsale.channel.v1.Payment`).
+//! Builds the payment status of an order as partners see it (`onsale.channel.v1.Payment`).
 
 use bytes::Bytes;
 use domain::hold::Hold;
@@ -10,15 +10,18 @@ use domain::season::{PURCHASE, Season, Standing};
 use domain::{Charge, Sale, Stage};
 use proto::channel::v1::{BankTransfer, Payment, PaymentState};
 
-/// A page closes so long before its hold ends, or a quarter of the hold's life if that is less: who pays in the last
-/// moment still gets the places.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::status as told;
+
+/// The payment page closes this long before the hold expires, or a quarter of the hold's lifetime if that is less, so
+/// that a buyer who pays at the last second still gets the seats.
 const MARGIN_MS: u64 = 30_000;
 
-/// Tells a partner of one of its own orders. The page's address is the caller's to add.
-pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rejection> {
+/// Returns the payment status of one of the partner's own orders. The caller fills in the payment page's URL.
+pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rejection> {
     let Some(payment) = sale.payment(id) else {
         return match (sale.order(id), sale.price_of_order(id)) {
-            (Some(order), Some(priced)) if order.partner == partner => free(&order, &priced),
+            (Some(order), Some(priced)) if order.partner == partner => free_status(&order, &priced),
             _ => Err(Rejection::UnknownPayment),
         };
     };
@@ -48,7 +51,7 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
         state: match payment.stage {
             Stage::Awaiting if payment.is_processing() => PaymentState::Processing,
             Stage::Awaiting => PaymentState::Awaiting,
-            Stage::Paid if payment.is_for_season() => of_season(sale.season(id)),
+            Stage::Paid if payment.is_for_season() => season_state(sale.season(id)),
             Stage::Paid if is_cancelled() => PaymentState::Over,
             Stage::Paid => PaymentState::Paid,
             Stage::Over if payment.is_open => PaymentState::Closing,
@@ -90,8 +93,9 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
     })
 }
 
-/// Returns the state of a payment whose money has come for a season ticket. It is paid once every event has its order.
-fn of_season(season: Option<&Season>) -> PaymentState {
+/// Returns the state of a season ticket's payment after the money has arrived. It is paid once every event has its
+/// order.
+fn season_state(season: Option<&Season>) -> PaymentState {
     let Some(season) = season else {
         return PaymentState::Over;
     };
@@ -103,8 +107,8 @@ fn of_season(season: Option<&Season>) -> PaymentState {
     }
 }
 
-/// An order that cost nothing has no payment.
-fn free(order: &Order, priced: &Priced) -> Result<Payment, Rejection> {
+/// Builds the status of a free order, which has no stored payment.
+fn free_status(order: &Order, priced: &Priced) -> Result<Payment, Rejection> {
     if priced.price.total > 0 {
         return Err(Rejection::UnknownPayment);
     }
@@ -122,8 +126,9 @@ fn free(order: &Order, priced: &Priced) -> Result<Payment, Rejection> {
 }
 
 fn pay_until_ms(hold: &Hold) -> u64 {
-    let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
-    hold.deadline_ms.saturating_sub(MARGIN_MS.min(life_ms / 4))
+    let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+    hold.deadline_ms
+        .saturating_sub(MARGIN_MS.min(lifetime_ms / 4))
 }
 
 fn bytes(id: u128) -> Bytes {

@@ -1,11 +1,11 @@
-//! Price lists and prices, to and from their durable forms. What a list's parts say of one another the sale checks.
+//! Converts price lists and locked prices to and from their stored forms. The sale validates a list's cross-references.
 
 use std::sync::Arc;
 
 use domain::PriceList;
 use domain::price::{
-    AddOnSlots, Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes, Terms,
-    TicketType, Who,
+    AddOnSlots, Audience, Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule,
+    Taxes, Terms, TicketType,
 };
 use domain::stored::Stored;
 use proto::log::v1 as log;
@@ -17,8 +17,8 @@ const NOT_SOLD: i64 = -1;
 /// Set in a price's number of discounts if its promo codes follow.
 const HAS_CODES: u32 = 1 << 31;
 
-pub fn to_proto(known: &PriceList) -> log::PriceList {
-    let PriceList { list, source } = known;
+pub fn to_proto(price_list: &PriceList) -> log::PriceList {
+    let PriceList { list, source } = price_list;
     let List {
         currency,
         decimals,
@@ -109,7 +109,7 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
     Some(PriceList { list, source })
 }
 
-fn wide(numbers: &[u16]) -> Vec<u32> {
+fn widen(numbers: &[u16]) -> Vec<u32> {
     numbers.iter().copied().map(u32::from).collect()
 }
 
@@ -118,24 +118,24 @@ fn narrow(numbers: &[u32]) -> Option<Vec<u16>> {
     numbers.map(|number| u16::try_from(*number).ok()).collect()
 }
 
-fn who_to_proto(who: &Who) -> Option<log::Buyers> {
-    let Who {
+fn buyers_to_proto(buyers: &Audience) -> Option<log::Buyers> {
+    let Audience {
         channels,
         members,
         codes,
         uses_per_code,
-    } = who;
-    (*who != Who::default()).then(|| log::Buyers {
-        channels: wide(channels),
+    } = buyers;
+    (*buyers != Audience::default()).then(|| log::Buyers {
+        channels: widen(channels),
         uses_per_code: *uses_per_code,
         members: members.clone(),
         codes: codes.clone(),
     })
 }
 
-fn who_from_proto(buyers: Option<&log::Buyers>) -> Option<Who> {
+fn buyers_from_proto(buyers: Option<&log::Buyers>) -> Option<Audience> {
     let Some(buyers) = buyers else {
-        return Some(Who::default());
+        return Some(Audience::default());
     };
     let log::Buyers {
         channels,
@@ -143,7 +143,7 @@ fn who_from_proto(buyers: Option<&log::Buyers>) -> Option<Who> {
         codes,
         uses_per_code,
     } = buyers;
-    Some(Who {
+    Some(Audience {
         channels: narrow(channels)?,
         uses_per_code: *uses_per_code,
         members: members.clone(),
@@ -159,7 +159,7 @@ fn type_to_proto(kind: &TicketType) -> log::TicketType {
         most,
         from_ms,
         until_ms,
-        who,
+        who: buyers,
     } = kind;
     let name = |(language, name): &(String, String)| log::LocalName {
         language: language.clone(),
@@ -172,7 +172,7 @@ fn type_to_proto(kind: &TicketType) -> log::TicketType {
         most: u32::from(*most),
         from_ms: *from_ms,
         until_ms: *until_ms,
-        buyers: who_to_proto(who),
+        buyers: buyers_to_proto(buyers),
     }
 }
 
@@ -194,7 +194,7 @@ fn type_from_proto(stored: &log::TicketType) -> Option<TicketType> {
         most: u16::try_from(*most).ok()?,
         from_ms: *from_ms,
         until_ms: *until_ms,
-        who: who_from_proto(buyers.as_ref())?,
+        who: buyers_from_proto(buyers.as_ref())?,
     })
 }
 
@@ -214,12 +214,12 @@ fn fee_to_proto(fee: &Fee) -> log::Fee {
         name: name.clone(),
         amount: *amount,
         share: *share_ppm,
-        types: wide(types),
+        types: widen(types),
         on_free_tickets: *on_free_tickets,
         by_post: *by_post,
         per_order: *per == FeePer::Order,
         tax: *tax_ppm,
-        channels: wide(channels),
+        channels: widen(channels),
     }
 }
 
@@ -268,7 +268,7 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
     } = rule;
     let Limits {
         id,
-        who,
+        who: buyers,
         budget,
         uses,
         uses_per_buyer,
@@ -290,24 +290,24 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
             until_sold: *until_sold,
             price: *price,
         }),
-        Kind::Bundle { of, price } => RuleKind::Bundle(log::BundleRule {
-            types: of.iter().map(|(kind, _)| u32::from(*kind)).collect(),
-            counts: of.iter().map(|(_, count)| u32::from(*count)).collect(),
+        Kind::Bundle { of: items, price } => RuleKind::Bundle(log::BundleRule {
+            types: items.iter().map(|(kind, _)| u32::from(*kind)).collect(),
+            counts: items.iter().map(|(_, count)| u32::from(*count)).collect(),
             price: *price,
         }),
         Kind::Set { price } => RuleKind::Set(*price),
     };
     log::PriceRule {
         id: id.clone(),
-        buyers: who_to_proto(who),
+        buyers: buyers_to_proto(buyers),
         budget: *budget,
         uses: *uses,
         stays_used: !reopens,
-        types: wide(types),
-        sections: wide(sections),
+        types: widen(types),
+        sections: widen(sections),
         add_on_slots: add_on_slots.as_ref().map(|add_ons| log::AddOnSlots {
-            untimed: wide(&add_ons.untimed),
-            slots: wide(&add_ons.slots),
+            untimed: widen(&add_ons.untimed),
+            slots: widen(&add_ons.slots),
         }),
         misses_slot: *misses_slot,
         uses_per_buyer: *uses_per_buyer,
@@ -362,8 +362,11 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
             if types.len() != counts.len() {
                 return None;
             }
-            let of = types.into_iter().zip(counts).collect();
-            Kind::Bundle { of, price: *price }
+            let items = types.into_iter().zip(counts).collect();
+            Kind::Bundle {
+                of: items,
+                price: *price,
+            }
         }
         RuleKind::Set(price) => Kind::Set { price: *price },
     };
@@ -391,7 +394,7 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
     };
     let limits = Limits {
         id: id.clone(),
-        who: who_from_proto(buyers.as_ref())?,
+        who: buyers_from_proto(buyers.as_ref())?,
         budget: *budget,
         uses: *uses,
         uses_per_buyer: *uses_per_buyer,
@@ -400,7 +403,7 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
     Some((rule, limits))
 }
 
-/// Stands before the count of tickets, which is never this high, in a price that has an origin.
+/// A marker that precedes a price's origin. It takes the place of the ticket count, which is never this high.
 const ORIGIN_FOLLOWS: u16 = u16::MAX;
 
 /// Appends the price of a hold or an order under its id.

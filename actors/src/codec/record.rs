@@ -1,7 +1,8 @@
-//! Command records: how a command travels from the gateway through the log to every replica.
+//! Command records, the format in which a command travels from the gateway through the log to every replica.
 //!
-//! The layout is written down at `onsale.log.v1.Commands`. A record is made once, at the edge;
-//! queue, log and network copy its bytes.
+//! The layout is documented at `onsale.log.v1.Commands`. A record is encoded once, by the node that receives the call.
+//! Queues, the log and the network only copy its bytes. Byte 3 of the header holds flags and a *log level*: the version
+//! of the log format that the record needs.
 
 mod spelling;
 
@@ -24,25 +25,24 @@ use super::command::{Malformed, Scratch, decode_body, encode_body};
 /// Bytes before the body.
 pub const HEADER_LEN: usize = 26;
 
-/// Set beside the level in a header: the record ends in a byline and that one's length.
+/// Header flag: the record ends with an audit principal and its length.
 const HAS_PRINCIPAL: u8 = 128;
 
-/// Set beside the level in a header: the hold named no time, and the node has put one in.
-const HAS_GIVEN_TTL: u8 = 64;
+/// Header flag: the hold specified no TTL, and the node has filled one in.
+const HAS_DEFAULT_TTL: u8 = 64;
 
-/// Set beside the level in a header: a [`Spelling`] follows the body.
+/// Header flag: a [`Spelling`] follows the body.
 const HAS_SPELLING: u8 = 32;
 
-const MARKS: u8 = HAS_PRINCIPAL | HAS_GIVEN_TTL | HAS_SPELLING;
+const FLAGS: u8 = HAS_PRINCIPAL | HAS_DEFAULT_TTL | HAS_SPELLING;
 
-/// The log level from which on a record may have marks.
-const MARKS_LEVEL: u8 = Feature::RecordMarks.level() as u8;
+/// The first log level that allows header flags.
+const FLAGS_LEVEL: u8 = Feature::RecordMarks.level() as u8;
 
-/// What stands before a record's body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header {
     pub kind: CommandKind,
-    /// The log level from which on the body may say what it says; 0: that of the kind.
+    /// The log level that the body needs, or 0 if the level of `kind` is enough.
     pub says_from: u8,
     pub partner: PartnerId,
     pub channel: ChannelId,
@@ -50,17 +50,18 @@ pub struct Header {
 }
 
 impl Header {
-    /// Returns the log level from which on a group's log may hold the record.
+    /// Returns the lowest log level at which a group may store the record.
     pub fn level(&self) -> u32 {
         self.kind.about().level.max(self.says_from.into())
     }
 }
 
-/// Returns the level that a record's header names beside its kind.
+/// Returns the value of [`Header::says_from`] for a command.
 pub fn says_from(command: &Command<'_>) -> u8 {
-    match command.level() > command.kind().about().level {
-        true => command.level() as u8,
-        false => 0,
+    if command.level() > command.kind().about().level {
+        command.level() as u8
+    } else {
+        0
     }
 }
 
@@ -68,7 +69,7 @@ pub fn says_from(command: &Command<'_>) -> u8 {
 pub fn put_header(out: &mut Vec<u8>, header: Header, body_len: usize) -> Option<()> {
     let Header {
         kind,
-        says_from,
+        says_from: level,
         partner,
         channel,
         key,
@@ -77,7 +78,7 @@ pub fn put_header(out: &mut Vec<u8>, header: Header, body_len: usize) -> Option<
     let mut bytes = [0; HEADER_LEN];
     bytes[0..2].copy_from_slice(&len.to_le_bytes());
     bytes[2] = kind as u8;
-    bytes[3] = says_from;
+    bytes[3] = level;
     bytes[4..8].copy_from_slice(&partner.0.to_le_bytes());
     bytes[8..10].copy_from_slice(&channel.0.to_le_bytes());
     bytes[10..26].copy_from_slice(&key.0.to_be_bytes());
@@ -85,8 +86,8 @@ pub fn put_header(out: &mut Vec<u8>, header: Header, body_len: usize) -> Option<
     Some(())
 }
 
-/// Appends the record of a request, if it can be read again: nobody looks at it before the log has it. The request's
-/// `hash` is not stored: it follows from the bytes.
+/// Appends the record of a request. It checks that the record decodes, because nothing else does before it reaches the
+/// log. The request's `hash` is not stored, because it is derived from the bytes.
 pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed> {
     let Request {
         partner,
@@ -106,10 +107,10 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
     put_header(out, header, 0).ok_or(Malformed)?;
     encode_body(command, out)?;
     let body = out.get(start + HEADER_LEN..).unwrap_or_default();
-    let is_sound =
+    let is_valid =
         decode_body(header.kind, header.says_from, body, &mut Scratch::default()).is_ok();
     match u16::try_from(out.len() - start) {
-        Ok(len) if is_sound => {
+        Ok(len) if is_valid => {
             out[start..start + 2].copy_from_slice(&len.to_le_bytes());
             Ok(())
         }
@@ -120,31 +121,30 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
     }
 }
 
-/// Splits a record into header and body; `None`: it is cut off, or of a kind that this version does not know. The
-/// slice is one whole record, as `Records` gives it.
+/// Splits a complete record into header and body. Returns `None` if it is truncated or of an unknown kind.
 #[inline(always)]
 pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     let mut fields = Fields(record);
     let _len = fields.u16()?;
     let kind = CommandKind::from_number(fields.u8()?)?;
-    let mut says_from = fields.u8()?;
+    let mut level = fields.u8()?;
     let partner = PartnerId(fields.u32()?);
     let channel = ChannelId(fields.u16()?);
     let key = IdempotencyKey(fields.id()?);
-    if says_from & MARKS != 0 {
-        if says_from & HAS_PRINCIPAL != 0 {
+    if level & FLAGS != 0 {
+        if level & HAS_PRINCIPAL != 0 {
             fields.0 = split_principal(fields.0)?.0;
         }
-        if says_from & HAS_SPELLING != 0 {
+        if level & HAS_SPELLING != 0 {
             fields.0 = Spelling::split(fields.0)?.0;
-            says_from = (says_from & !MARKS).max(SPELLING_LEVEL);
+            level = (level & !FLAGS).max(SPELLING_LEVEL);
         }
-        says_from = (says_from & !MARKS).max(MARKS_LEVEL);
+        level = (level & !FLAGS).max(FLAGS_LEVEL);
     }
     Some((
         Header {
             kind,
-            says_from,
+            says_from: level,
             partner,
             channel,
             key,
@@ -153,14 +153,14 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     ))
 }
 
-/// Splits what follows a header into body and byline.
+/// Splits the bytes after the header into body and principal.
 #[cold]
 fn split_principal(rest: &[u8]) -> Option<(&[u8], &[u8])> {
     let (rest, len) = rest.split_last_chunk()?;
     rest.split_at_checked(rest.len().checked_sub(u16::from_le_bytes(*len).into())?)
 }
 
-/// Returns the byline of a whole record; it is empty unless a person asked for the command.
+/// Returns a record's audit principal, which is empty unless a person issued the command.
 #[inline(always)]
 pub fn principal(record: &[u8]) -> &[u8] {
     if record.get(3).is_none_or(|level| level & HAS_PRINCIPAL == 0) {
@@ -170,25 +170,25 @@ pub fn principal(record: &[u8]) -> &[u8] {
     parts.map_or(&[], |(_, principal)| principal)
 }
 
-/// Returns a whole record with a byline at its end; `None` when it would be too long, or has one. A retry is known by
-/// its body alone, so it may come under another byline.
+/// Returns a copy of the record with a principal appended, or `None` if it would be too long or already has one. The
+/// principal is not hashed, so a retry may carry a different one.
 pub fn with_principal(record: &[u8], principal: &[u8]) -> Option<Vec<u8>> {
     let principal_len = u16::try_from(principal.len()).ok()?;
-    let mut whole = [record, principal, &principal_len.to_le_bytes()].concat();
-    let len = u16::try_from(whole.len()).ok()?;
+    let mut out = [record, principal, &principal_len.to_le_bytes()].concat();
+    let len = u16::try_from(out.len()).ok()?;
     let level = record.get(3).filter(|level| *level & HAS_PRINCIPAL == 0)?;
-    whole[..2].copy_from_slice(&len.to_le_bytes());
-    whole[3] = level | HAS_PRINCIPAL;
-    Some(whole)
+    out[..2].copy_from_slice(&len.to_le_bytes());
+    out[3] = level | HAS_PRINCIPAL;
+    Some(out)
 }
 
-/// The number of the kind of a whole record, as `Records` gives it.
+/// Returns the kind of a record as its raw number.
 #[inline]
 pub fn kind_number(record: &[u8]) -> u8 {
     record.get(2).copied().unwrap_or_default()
 }
 
-/// Notes in a record of `PLACE_HOLD` that the buyer's pass was checked.
+/// Marks a `PLACE_HOLD` record as having a verified waiting-room pass.
 pub fn note_pass(record: &mut [u8]) {
     if let Some(at) = record
         .get_mut(2)
@@ -198,10 +198,10 @@ pub fn note_pass(record: &mut [u8]) {
     }
 }
 
-/// Puts what a token says into the record of `PLACE_HOLD` at the end of `out`.
+/// Inserts an admission token into the `PLACE_HOLD` record that extends from `start` to the end of `out`.
 pub fn put_token(out: &mut Vec<u8>, start: usize, token: Token) {
     let Token { ends_ms, tickets } = token;
-    let said = ends_ms
+    let encoded = ends_ms
         .to_le_bytes()
         .into_iter()
         .chain(tickets.to_le_bytes());
@@ -209,21 +209,21 @@ pub fn put_token(out: &mut Vec<u8>, start: usize, token: Token) {
     if out.len() < body {
         return;
     }
-    out.splice(body..body, said);
+    out.splice(body..body, encoded);
     let len = (out.len() - start) as u16;
     out[start..start + 2].copy_from_slice(&len.to_le_bytes());
     out[start + 2] = CommandKind::PlaceHoldWithToken as u8;
 }
 
-/// Whose hold a body of `PLACE_HOLD` asks for, as it came from the partner.
+/// Returns the buyer from a `PLACE_HOLD` body as the partner sent it, without a token.
 pub fn buyer(body: &[u8]) -> Option<BuyerId> {
     let mut fields = Fields(body);
     let _hold = fields.id()?;
     fields.id().map(BuyerId)
 }
 
-/// Returns where the hold id stands in the body of a hold; `None`: the command is no hold.
-fn hold_at(kind: CommandKind) -> Option<usize> {
+/// Returns the offset of the hold ID in the body, or `None` if the command does not place a hold.
+fn hold_offset(kind: CommandKind) -> Option<usize> {
     match kind {
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => Some(0),
         CommandKind::PlaceHoldWithToken => Some(10),
@@ -231,35 +231,34 @@ fn hold_at(kind: CommandKind) -> Option<usize> {
     }
 }
 
-/// Returns where the time stands in the body of a hold.
-fn ttl_at(kind: CommandKind) -> Option<Range<usize>> {
-    hold_at(kind).map(|at| at + 32..at + 36)
+fn ttl_range(kind: CommandKind) -> Option<Range<usize>> {
+    hold_offset(kind).map(|at| at + 32..at + 36)
 }
 
-/// Returns the buyer of a hold and the seconds that it names; `None`: the command is no hold.
+/// Returns a hold's buyer and requested TTL in seconds, or `None` if the command does not place a hold.
 pub fn hold_terms(kind: CommandKind, body: &[u8]) -> Option<(BuyerId, u32)> {
-    let mut fields = Fields(body.get(hold_at(kind)?..)?);
+    let mut fields = Fields(body.get(hold_offset(kind)?..)?);
     let _hold = fields.id()?;
     Some((BuyerId(fields.id()?), fields.u32()?))
 }
 
-/// Puts a time into the whole record of a hold that names none, and leaves any other record as it is. A retry is known by
-/// what the partner asked, so it may come with another given time, or with none.
+/// Sets the TTL of a hold that specifies none, and leaves other records unchanged. The hash covers only what the
+/// partner sent, so a retry may get a different default TTL, or none.
 pub fn give_ttl(record: &mut [u8], ttl_s: u32) {
-    let at = CommandKind::from_number(kind_number(record)).and_then(ttl_at);
-    let named = at.and_then(|at| record.get_mut(HEADER_LEN..)?.get_mut(at));
-    if let Some(named) = named.filter(|named| **named == [0; 4]) {
-        named.copy_from_slice(&ttl_s.to_le_bytes());
-        record[3] |= HAS_GIVEN_TTL;
+    let at = CommandKind::from_number(kind_number(record)).and_then(ttl_range);
+    let ttl = at.and_then(|at| record.get_mut(HEADER_LEN..)?.get_mut(at));
+    if let Some(ttl) = ttl.filter(|ttl| **ttl == [0; 4]) {
+        ttl.copy_from_slice(&ttl_s.to_le_bytes());
+        record[3] |= HAS_DEFAULT_TTL;
     }
 }
 
-/// Returns the hash of a hold without the time that it was given; `None`: the command is no hold.
+/// Hashes a hold as the partner sent it. Returns `None` if the command does not place a hold.
 #[cold]
-fn hash_as_asked(kind: CommandKind, body: &[u8]) -> Option<u64> {
-    let mut asked = body.to_vec();
-    asked.get_mut(ttl_at(kind)?)?.fill(0);
-    Some(xxh3_64_with_seed(&asked, hash_seed(kind)))
+fn hash_without_ttl(kind: CommandKind, body: &[u8]) -> Option<u64> {
+    let mut original = body.to_vec();
+    original.get_mut(ttl_range(kind)?)?.fill(0);
+    Some(xxh3_64_with_seed(&original, hash_seed(kind)))
 }
 
 #[inline(always)]
@@ -271,7 +270,7 @@ fn hash_seed(kind: CommandKind) -> u64 {
     }
 }
 
-/// Glances at the ids at the front of a record, for `Sale::warm_for`. Only the commands of a rush are worth it.
+/// Peeks at a record's IDs so that `Sale::warm_for` can prefetch. Only the most frequent commands are worth it.
 #[inline]
 pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
     let (header, body) = split(record)?;
@@ -297,7 +296,7 @@ pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
 /// Returns the first seat that a hold names, for `Sale::warm_seats`.
 #[inline]
 pub(crate) fn chosen_seat(record: &[u8]) -> Option<SeatRef> {
-    let at = hold_at(CommandKind::from_number(kind_number(record))?)?;
+    let at = hold_offset(CommandKind::from_number(kind_number(record))?)?;
     super::command::place_hold::first_seat(record.get(HEADER_LEN + at..)?)
 }
 
@@ -305,16 +304,16 @@ pub(crate) fn chosen_seat(record: &[u8]) -> Option<SeatRef> {
 #[inline(always)]
 pub fn decode<'a>(record: &'a [u8], scratch: &'a mut Scratch) -> Result<Request<'a>, Malformed> {
     let (header, body) = split(record).ok_or(Malformed)?;
-    let mut given = None;
+    let mut original_hash = None;
     if record[3] & HAS_SPELLING != 0 {
-        given = Some(Spelling::of(record).ok_or(Malformed)?.hash);
-    } else if record[3] & HAS_GIVEN_TTL != 0 {
-        given = Some(hash_as_asked(header.kind, body).ok_or(Malformed)?);
+        original_hash = Some(Spelling::of(record).ok_or(Malformed)?.hash);
+    } else if record[3] & HAS_DEFAULT_TTL != 0 {
+        original_hash = Some(hash_without_ttl(header.kind, body).ok_or(Malformed)?);
     }
-    read_hashed(header, body, given, scratch)
+    read_hashed(header, body, original_hash, scratch)
 }
 
-/// As `decode`, of a record that was split.
+/// Like `decode`, for a record that has already been split.
 #[inline(always)]
 pub fn read<'a>(
     header: Header,
@@ -324,28 +323,28 @@ pub fn read<'a>(
     read_hashed(header, body, None, scratch)
 }
 
-/// Reads like `read`, with the `given` hash in place of the body's.
+/// Like `read`, but uses `original_hash`, if there is one, instead of hashing the body.
 #[inline(always)]
 fn read_hashed<'a>(
     header: Header,
     body: &'a [u8],
-    given: Option<u64>,
+    original_hash: Option<u64>,
     scratch: &'a mut Scratch,
 ) -> Result<Request<'a>, Malformed> {
     let Header {
         kind,
-        says_from,
+        says_from: level,
         partner,
         channel,
         key,
     } = header;
-    let mut hash = given.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
-    let command = decode_body(kind, says_from, body, scratch)?;
+    let mut hash = original_hash.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
+    let command = decode_body(kind, level, body, scratch)?;
     if let domain::command::Command::Service(service) = &command
-        && given.is_none()
-        && let Some(repeated) = service.as_asked()
+        && original_hash.is_none()
+        && let Some(original) = service.as_asked()
     {
-        hash = xxh3_64_with_seed(&repeated, hash_seed(kind));
+        hash = xxh3_64_with_seed(&original, hash_seed(kind));
     }
     Ok(Request {
         partner,
@@ -356,8 +355,7 @@ fn read_hashed<'a>(
     })
 }
 
-/// The records in a run of bytes, one whole record at a time. Stops at the first that is cut off;
-/// `rest` then is not empty.
+/// Iterates over concatenated records. It stops at a truncated record, which then remains in `rest`.
 #[derive(Clone, Debug)]
 pub struct Records<'a> {
     rest: &'a [u8],

@@ -1,4 +1,4 @@
-//! Rules of a sale, to and from their durable message.
+//! Converts a sale's rules to and from their stored Protobuf message.
 
 use domain::ids::ChannelId;
 use domain::rules::{ChannelRules, SaleRules};

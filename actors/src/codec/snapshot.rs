@@ -1,5 +1,5 @@
-//! A sale's whole state, to and from its durable messages. `chapters` is the current format and `legacy` the first one.
-//! This file encodes the rows that they share.
+//! Converts a sale's state to and from a snapshot. `chapters` is the current format and `legacy` the original one. This
+//! file encodes the rows that they share.
 
 pub mod chapters;
 mod legacy;
@@ -16,14 +16,14 @@ use domain::order::{Order, OrderState};
 use domain::outcome::{Done, SeatRun, SeatRuns};
 use domain::rejection::{Packed, Rejection};
 use domain::state::{
-    EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateFault, Watermark,
+    EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateError, Watermark,
 };
 use domain::{Feature, Sale, SectionPlanes};
 use proto::log::v1 as log;
 
 use super::Fields;
 
-/// Why durable bytes are not a sale.
+/// An error in decoding a sale's snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unreadable {
     #[error("the field {0} cannot be read")]
@@ -43,7 +43,7 @@ pub enum Unreadable {
     Later { kind: u32, version: u32 },
 }
 
-/// The state of a sale as a snapshot of a group with this log level holds it.
+/// Encodes a sale's state in the snapshot format of the given log level.
 pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
     let mut snapshot = log::SaleSnapshot::default();
     if Feature::SnapshotChapters.is_active_at(level) {
@@ -54,7 +54,7 @@ pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
     snapshot
 }
 
-/// Restores what `write` has written, at whatever level.
+/// Restores a sale from either format.
 pub fn read(
     contents: Option<&log::SaleContents>,
     chapters: &[log::Chapter],
@@ -65,8 +65,8 @@ pub fn read(
     }
 }
 
-fn inconsistent(fault: StateFault) -> Unreadable {
-    Unreadable::Inconsistent(fault.to_string())
+fn inconsistent(error: StateError) -> Unreadable {
+    Unreadable::Inconsistent(error.to_string())
 }
 
 pub(super) fn pack<T>(items: &[T], put: fn(&T, &mut Vec<u8>)) -> Bytes {
@@ -374,13 +374,8 @@ fn planes_from_proto(planes: &log::SectionPlanes) -> Option<SectionPlanes> {
     })
 }
 
-/// Words as little-endian bytes.
 pub fn words_to_bytes(words: &[u64]) -> Bytes {
-    words
-        .iter()
-        .flat_map(|word| word.to_le_bytes())
-        .collect::<Vec<u8>>()
-        .into()
+    words.iter().flat_map(|word| word.to_le_bytes()).collect()
 }
 
 fn bytes_to_words(bytes: &[u8]) -> Option<Vec<u64>> {

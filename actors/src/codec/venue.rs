@@ -1,4 +1,4 @@
-//! The venue, to and from its durable message.
+//! Converts a venue to and from its stored Protobuf message.
 
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use proto::log::v1 as log;
@@ -51,7 +51,7 @@ fn section_to_proto(section: &SectionPlan) -> log::VenueSection {
     }
 }
 
-/// `None` when the bytes do not fit the rows.
+/// Returns `None` if the packed seats do not match the row lengths.
 pub fn from_proto(venue: &log::Venue) -> Option<Venue> {
     let log::Venue { sections } = venue;
     Some(Venue {

@@ -1,4 +1,4 @@
-//! A waiting room, to and from its durable messages (`onsale.log.v1.RoomPlan`, `RoomContents`).
+//! Converts a waiting room to and from its stored messages (`onsale.log.v1.RoomPlan` and `RoomContents`).
 
 use bytes::Bytes;
 use domain::ids::{ChannelId, PartnerId, VisitorId};
@@ -46,7 +46,7 @@ pub fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
     }
 }
 
-/// `None` when a number does not fit or the seed is no seed.
+/// Returns `None` if a number is out of range or the seed has the wrong length.
 pub fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
     let log::RoomPlan {
         lobby_at_ms,
@@ -65,14 +65,8 @@ pub fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
             weight,
         } = *lane;
         Some(LaneRules {
-            channel: match channel {
-                Some(channel) => Some(ChannelId(channel.try_into().ok()?)),
-                None => None,
-            },
-            class: match class {
-                Some(class) => Some(class.try_into().ok()?),
-                None => None,
-            },
+            channel: channel.map(u16::try_from).transpose().ok()?.map(ChannelId),
+            class: class.map(u8::try_from).transpose().ok()?,
             weight: weight.try_into().ok()?,
         })
     };
@@ -155,7 +149,7 @@ pub(super) fn to_proto(room: &RoomState) -> log::RoomContents {
     }
 }
 
-/// `None` when something cannot be read; whether it fits together is found out by the sale.
+/// Returns `None` if a field is malformed. The sale checks that the fields are consistent.
 pub(super) fn from_proto(room: &log::RoomContents) -> Option<RoomState> {
     let log::RoomContents {
         plan,
@@ -183,9 +177,10 @@ pub(super) fn from_proto(room: &log::RoomContents) -> Option<RoomState> {
         is_paused: *paused,
         is_closed: *closed,
         own_keys: *own_keys,
-        beacon: match beacon.is_empty() {
-            true => None,
-            false => Some(beacon.as_ref().try_into().ok()?),
+        beacon: if beacon.is_empty() {
+            None
+        } else {
+            Some(beacon.as_ref().try_into().ok()?)
         },
         lobby_len: *lobby_len,
         visitors: unpack(visitors, visitor)?.into_iter().collect(),
@@ -404,7 +399,7 @@ mod tests {
     }
 
     #[test]
-    fn a_room_comes_back_as_it_went() {
+    fn room_round_trips() {
         let state = state();
         assert_eq!(from_proto(&to_proto(&state)), Some(state.clone()));
         let other = RoomState {
@@ -419,28 +414,28 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_room_is_refused() {
+    fn malformed_room_is_rejected() {
         let good = to_proto(&state());
-        let refused = |change: &dyn Fn(&mut log::RoomContents)| {
+        let rejects = |change: &dyn Fn(&mut log::RoomContents)| {
             let mut room = good.clone();
             change(&mut room);
             assert_eq!(from_proto(&room), None);
         };
-        refused(&|room| room.plan = None);
-        refused(&|room| room.phase = 3);
-        refused(&|room| room.beacon = vec![1; 31].into());
-        refused(&|room| room.visitors.truncate(room.visitors.len() - 1));
-        refused(&|room| room.released.truncate(3));
-        refused(&|room| room.passes.truncate(1));
-        refused(&|room| room.outside.truncate(1));
-        let plan = |change: &dyn Fn(&mut log::RoomPlan)| {
-            refused(&|room| change(room.plan.as_mut().expect("a plan")));
+        rejects(&|room| room.plan = None);
+        rejects(&|room| room.phase = 3);
+        rejects(&|room| room.beacon = vec![1; 31].into());
+        rejects(&|room| room.visitors.truncate(room.visitors.len() - 1));
+        rejects(&|room| room.released.truncate(3));
+        rejects(&|room| room.passes.truncate(1));
+        rejects(&|room| room.outside.truncate(1));
+        let rejects_plan = |change: &dyn Fn(&mut log::RoomPlan)| {
+            rejects(&|room| change(room.plan.as_mut().expect("a plan")));
         };
-        plan(&|plan| plan.seed.truncate(31));
-        plan(&|plan| plan.pass_tickets = 65_536);
-        plan(&|plan| plan.lanes[0].channel = Some(65_536));
-        plan(&|plan| plan.lanes[0].class = Some(256));
-        plan(&|plan| plan.ceilings = None);
-        plan(&|plan| plan.lanes[0].weight = 65_536);
+        rejects_plan(&|plan| plan.seed.truncate(31));
+        rejects_plan(&|plan| plan.pass_tickets = 65_536);
+        rejects_plan(&|plan| plan.lanes[0].channel = Some(65_536));
+        rejects_plan(&|plan| plan.lanes[0].class = Some(256));
+        rejects_plan(&|plan| plan.ceilings = None);
+        rejects_plan(&|plan| plan.lanes[0].weight = 65_536);
     }
 }

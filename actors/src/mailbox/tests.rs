@@ -6,127 +6,127 @@ use tokio::time::timeout;
 
 use super::*;
 
-fn taken<N>(mailbox: &Mailbox<u32, N>) -> (Vec<u32>, Vec<N>) {
+fn drain<N>(mailbox: &Mailbox<u32, N>) -> (Vec<u32>, Vec<N>) {
     let mut inbox = Inbox::default();
     mailbox.take(&mut inbox);
-    (inbox.ring.into(), inbox.notes.into())
+    (inbox.messages.into(), inbox.notes.into())
 }
 
 #[test]
-fn a_full_ring_gives_the_message_back() {
+fn full_queue_returns_the_message() {
     let mailbox = Mailbox::<u32, ()>::new(2);
     assert!(mailbox.try_send(1).is_ok());
     assert!(mailbox.try_send(2).is_ok());
-    assert!(matches!(mailbox.try_send(3), Err(Unsent::Full(3))));
-    assert_eq!(taken(&mailbox).0, [1, 2]);
+    assert!(matches!(mailbox.try_send(3), Err(TrySendError::Full(3))));
+    assert_eq!(drain(&mailbox).0, [1, 2]);
     assert!(mailbox.try_send(3).is_ok(), "there is room again");
 }
 
 #[test]
-fn who_waits_for_room_keeps_the_sequence() {
+fn blocked_sender_preserves_order() {
     let mailbox = Mailbox::<u32, ()>::new(1);
     assert!(mailbox.try_send(1).is_ok());
     let mut waiting = Box::pin(mailbox.send(2));
     assert!(waiting.as_mut().now_or_never().is_none());
-    assert_eq!(taken(&mailbox).0, [1]);
+    assert_eq!(drain(&mailbox).0, [1]);
     assert!(matches!(waiting.now_or_never(), Some(Ok(()))));
-    assert!(matches!(mailbox.try_send(3), Err(Unsent::Full(3))));
-    assert_eq!(taken(&mailbox).0, [2]);
+    assert!(matches!(mailbox.try_send(3), Err(TrySendError::Full(3))));
+    assert_eq!(drain(&mailbox).0, [2]);
 }
 
 #[tokio::test]
-async fn the_doorbell_rings_once_for_all_that_waits() {
+async fn actor_wakes_once_for_all_queued_messages() {
     let mailbox = Mailbox::<u32, &str>::new(8);
-    assert!(mailbox.rung().now_or_never().is_none(), "nobody was here");
+    assert!(mailbox.wait().now_or_never().is_none(), "nothing was sent");
     assert!(mailbox.try_send(1).is_ok());
     mailbox.note("a tick");
     assert!(mailbox.send(2).await.is_ok());
-    assert!(mailbox.rung().await);
-    assert_eq!(taken(&mailbox), (vec![1, 2], vec!["a tick"]));
-    assert!(mailbox.rung().now_or_never().is_none(), "answered already");
-    assert_eq!(taken(&mailbox), (vec![], vec![]));
+    assert!(mailbox.wait().await);
+    assert_eq!(drain(&mailbox), (vec![1, 2], vec!["a tick"]));
+    assert!(mailbox.wait().now_or_never().is_none(), "already woken");
+    assert_eq!(drain(&mailbox), (vec![], vec![]));
 }
 
-/// Whether leaving a message of this weight rings.
-fn left(mailbox: &Mailbox<u32, ()>, message: u32, weight: usize) -> bool {
-    let queued = mailbox.leave(message, weight).now_or_never();
+/// Sends a deferred message, and returns whether it woke the actor.
+fn defer_wakes(mailbox: &Mailbox<u32, ()>, message: u32, weight: usize) -> bool {
+    let queued = mailbox.send_deferred(message, weight).now_or_never();
     assert!(matches!(queued, Some(Ok(()))), "there is room");
-    rings(mailbox)
+    is_woken(mailbox)
 }
 
-fn rings(mailbox: &Mailbox<u32, ()>) -> bool {
-    mailbox.rung().now_or_never().is_some()
-}
-
-#[test]
-fn what_is_left_rings_once_and_is_then_reminded_of() {
-    let mailbox = Mailbox::new(512);
-    assert!(left(&mailbox, 1, 1), "the first for a while");
-    assert_eq!(taken(&mailbox).0, [1]);
-    assert!(!left(&mailbox, 2, 1));
-    assert!(!left(&mailbox, 3, 1));
-    mailbox.remind();
-    assert!(rings(&mailbox));
-    assert_eq!(taken(&mailbox).0, [2, 3]);
-    assert!(!left(&mailbox, 4, 1), "it was busy since the reminder");
-    mailbox.remind();
-    assert!(rings(&mailbox));
-    assert_eq!(taken(&mailbox).0, [4]);
-    mailbox.remind();
-    assert!(!rings(&mailbox), "nothing was left");
-    assert!(left(&mailbox, 5, 1), "the first for a while");
+fn is_woken(mailbox: &Mailbox<u32, ()>) -> bool {
+    mailbox.wait().now_or_never().is_some()
 }
 
 #[test]
-fn what_is_left_rings_when_it_is_heavy() {
+fn deferred_messages_wake_once_and_then_wait_for_a_flush() {
     let mailbox = Mailbox::new(512);
-    assert!(left(&mailbox, 1, 1));
-    assert!(!left(&mailbox, 2, LEFT_MAX - 1));
-    assert!(left(&mailbox, 3, 1));
-    assert!(!left(&mailbox, 4, LEFT_MAX - 1), "weighed anew");
-    assert!(left(&mailbox, 5, LEFT_MAX));
-    assert_eq!(taken(&mailbox).0, [1, 2, 3, 4, 5]);
+    assert!(defer_wakes(&mailbox, 1, 1), "first after an idle period");
+    assert_eq!(drain(&mailbox).0, [1]);
+    assert!(!defer_wakes(&mailbox, 2, 1));
+    assert!(!defer_wakes(&mailbox, 3, 1));
+    mailbox.flush();
+    assert!(is_woken(&mailbox));
+    assert_eq!(drain(&mailbox).0, [2, 3]);
+    assert!(!defer_wakes(&mailbox, 4, 1), "not idle since the flush");
+    mailbox.flush();
+    assert!(is_woken(&mailbox));
+    assert_eq!(drain(&mailbox).0, [4]);
+    mailbox.flush();
+    assert!(!is_woken(&mailbox), "nothing was deferred");
+    assert!(defer_wakes(&mailbox, 5, 1), "first after an idle period");
 }
 
 #[test]
-fn a_message_that_rings_takes_along_what_was_left_before_it() {
+fn deferred_messages_wake_at_the_weight_limit() {
     let mailbox = Mailbox::new(512);
-    assert!(left(&mailbox, 1, 1));
-    assert_eq!(taken(&mailbox).0, [1]);
-    assert!(!left(&mailbox, 2, 1));
+    assert!(defer_wakes(&mailbox, 1, 1));
+    assert!(!defer_wakes(&mailbox, 2, DEFERRED_MAX - 1));
+    assert!(defer_wakes(&mailbox, 3, 1));
+    assert!(!defer_wakes(&mailbox, 4, DEFERRED_MAX - 1), "weight reset");
+    assert!(defer_wakes(&mailbox, 5, DEFERRED_MAX));
+    assert_eq!(drain(&mailbox).0, [1, 2, 3, 4, 5]);
+}
+
+#[test]
+fn urgent_message_flushes_deferred_ones() {
+    let mailbox = Mailbox::new(512);
+    assert!(defer_wakes(&mailbox, 1, 1));
+    assert_eq!(drain(&mailbox).0, [1]);
+    assert!(!defer_wakes(&mailbox, 2, 1));
     assert!(mailbox.try_send(3).is_ok());
-    assert!(rings(&mailbox));
-    assert_eq!(taken(&mailbox).0, [2, 3]);
+    assert!(is_woken(&mailbox));
+    assert_eq!(drain(&mailbox).0, [2, 3]);
 }
 
 #[test]
-fn whoever_comes_after_the_end_gets_the_message_back() {
+fn closed_mailbox_returns_the_message() {
     let mailbox = Mailbox::<u32, ()>::new(1);
     assert!(mailbox.try_send(1).is_ok());
     let mut waiting = Box::pin(mailbox.send(2));
     assert!(waiting.as_mut().now_or_never().is_none());
-    assert_eq!(mailbox.close().ring, [1]);
-    assert!(matches!(waiting.now_or_never(), Some(Err(Refused(2)))));
-    assert!(matches!(mailbox.try_send(3), Err(Unsent::Closed(3))));
+    assert_eq!(mailbox.close().messages, [1]);
+    assert!(matches!(waiting.now_or_never(), Some(Err(SendError(2)))));
+    assert!(matches!(mailbox.try_send(3), Err(TrySendError::Closed(3))));
     mailbox.note(());
-    assert_eq!(taken(&mailbox), (vec![], vec![]));
+    assert_eq!(drain(&mailbox), (vec![], vec![]));
 }
 
 #[tokio::test]
-async fn stop_wakes_the_actor_and_tells_it_to_end() {
+async fn stop_wakes_the_actor() {
     let mailbox = Arc::new(Mailbox::<u32, ()>::new(1));
     let waiting = tokio::spawn({
         let mailbox = Arc::clone(&mailbox);
-        async move { mailbox.rung().await }
+        async move { mailbox.wait().await }
     });
     tokio::task::yield_now().await;
     mailbox.stop();
     assert!(!waiting.await.expect("no panic"));
 }
 
-/// A message that comes while the actor turns to sleep must wake it: many races, real threads.
+/// Uses real threads to race messages against the actor going to sleep.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_ring_is_missed() {
+async fn no_wake_up_is_lost() {
     const MESSAGES: u32 = 50_000;
     let mailbox = Arc::new(Mailbox::<u32, ()>::new(4));
     let sending = tokio::spawn({
@@ -140,10 +140,10 @@ async fn no_ring_is_missed() {
     let mut expected = 0;
     let mut inbox = Inbox::default();
     while expected < MESSAGES {
-        let rung = timeout(Duration::from_secs(10), mailbox.rung()).await;
-        assert!(rung.expect("a ring was missed"));
+        let woken = timeout(Duration::from_secs(10), mailbox.wait()).await;
+        assert!(woken.expect("a wake-up was lost"));
         mailbox.take(&mut inbox);
-        for message in inbox.ring.drain(..) {
+        for message in inbox.messages.drain(..) {
             assert_eq!(message, expected);
             expected += 1;
         }

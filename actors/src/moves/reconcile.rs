@@ -1,52 +1,56 @@
-//! Finishes and undoes moves on the leaders of their groups. It keeps nothing, so the next leader goes on.
+//! Completes or rolls back the moves of sales, by comparing each group's copy with the cluster map. It runs on the
+//! group's leader and is stateless, so a new leader simply continues.
 
 use std::collections::BTreeSet;
 use std::sync::Weak;
 use std::time::Duration;
 
 use cluster::machine::Machine as _;
-use cluster::map::{Move, MoveStage, Stay};
+use cluster::map::{Assignment, MoveStage};
 use cluster::types::GroupId;
 use domain::ids::SaleId;
 use proto::log::v1::move_step::Step;
 use proto::log::v1::{DiscardCopy, FenceSale, LiftFence, OpenArrival};
 use tokio::time::{sleep, timeout};
 
-use super::step::{NextStep, due};
-use super::{Mover, STEP_LIMIT, Turn};
-use crate::sales::Copy;
+use super::step::{NextStep, next_step};
+use super::{MoveGuard, Mover, STEP_TIMEOUT};
+use crate::sales::CopyState;
 
 const LOG_TARGET: &str = "actors::moves::tend";
 
-const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// Sales whose moves have ended are looked at once in so many looks: only a restore leaves anything to do about them.
-const LOOKS_PER_SURVEY: u32 = 50;
-/// The pause after an errand that led nowhere.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// Sales with no move in progress are rarely checked, because only a restore can leave work for them.
+const POLLS_PER_FULL_SCAN: u32 = 50;
+/// The delay after a step that made no progress.
 const BACK_OFF: Duration = Duration::from_millis(250);
-/// The time for which an errand asks another group.
-const ASK_LIMIT: Duration = STEP_LIMIT;
 
-/// Begins a task for each sale that seems to need one. Sales that were never moved are not looked at.
-pub(super) async fn look_out(mover: Weak<Mover>) {
-    for look in (0..LOOKS_PER_SURVEY).cycle() {
-        let is_survey = look == 0;
-        sleep(LOOK_EVERY).await;
+/// Spawns a task for each sale that appears to need a step. Sales that were never moved are ignored.
+pub(super) async fn run(mover: Weak<Mover>) {
+    for poll in (0..POLLS_PER_FULL_SCAN).cycle() {
+        let is_full_scan = poll == 0;
+        sleep(POLL_INTERVAL).await;
         let Some(mover) = mover.upgrade() else { return };
-        let map = mover.road.map();
+        let map = mover.cluster.map();
         for machine in mover.sales.machines().iter().filter(|it| it.leads()) {
             let group = machine.group();
-            let stays = map
+            let assignments = map
                 .stays
                 .iter()
-                .filter(|(_, stay)| is_survey || stay.moving.is_some());
-            let mut sales: BTreeSet<SaleId> = stays.map(|(id, _)| SaleId(*id)).collect();
-            sales.extend(machine.moved_sales(is_survey).await);
+                .filter(|(_, assignment)| is_full_scan || assignment.moving.is_some());
+            let mut sales: BTreeSet<SaleId> = assignments.map(|(id, _)| SaleId(*id)).collect();
+            sales.extend(machine.moved_sales(is_full_scan).await);
             for sale in sales {
-                if due(group, machine.copy(sale).await, map.stay(sale.0).as_ref()).is_some()
-                    && let Some(turn) = mover.take_turn(group, sale)
+                if next_step(
+                    group,
+                    machine.copy(sale).await,
+                    map.assignment(sale.0).as_ref(),
+                )
+                .is_some()
+                    && let Some(guard) = mover.try_lock(group, sale)
                 {
                     tokio::spawn(async move {
-                        if turn.tend().await.is_none() {
+                        if guard.reconcile().await.is_none() {
                             sleep(BACK_OFF).await;
                         }
                     });
@@ -56,86 +60,89 @@ pub(super) async fn look_out(mover: Weak<Mover>) {
     }
 }
 
-impl Turn {
-    /// Does the errand that is due. Returns `None` if there is none or it failed.
-    pub(super) async fn tend(&self) -> Option<()> {
-        let (errand, copy, stay) = self.find_errand().await?;
+impl MoveGuard {
+    /// Performs the next step. Returns `None` if there is none or it failed.
+    pub(super) async fn reconcile(&self) -> Option<()> {
+        let (step, copy, assignment) = self.find_step().await?;
         tracing::debug!(
             target: LOG_TARGET,
             sale = self.sale.0,
             group = self.group,
-            ?errand,
+            errand = ?step,
             "reconciling an event move"
         );
-        match errand {
-            NextStep::Lift(number) => self.own(number, Step::Lift(LiftFence {})).await,
-            NextStep::Open(number) => self.own(number, Step::Open(OpenArrival {})).await,
-            NextStep::Discard(number) => self.own(number, Step::Discard(DiscardCopy {})).await,
+        match step {
+            NextStep::Lift(number) => self.propose(number, Step::Lift(LiftFence {})).await,
+            NextStep::Open(number) => self.propose(number, Step::Open(OpenArrival {})).await,
+            NextStep::Discard(number) => self.propose(number, Step::Discard(DiscardCopy {})).await,
             NextStep::Undo => {
-                let (stay, stage) = (stay?, MoveStage::Undone);
-                let moving = Some(Move {
-                    stage,
-                    ..stay.moving?
-                });
-                self.replace(
-                    &stay,
-                    Stay {
-                        moving,
-                        ..stay.clone()
-                    },
-                )
-                .await
+                let current = assignment?;
+                let mut undone = current.clone();
+                undone.moving.as_mut()?.stage = MoveStage::Undone;
+                self.replace(&current, undone).await
             }
             NextStep::ClearTarget(to) => {
-                let stay = stay?;
-                let discard = self.step_at(to, stay.moves, Step::Discard(DiscardCopy {}));
-                let told = timeout(ASK_LIMIT, discard).await.ok()?;
-                self.end(&stay, to, told.erased_index).await
+                let assignment = assignment?;
+                let discard = self.remote_step(to, assignment.moves, Step::Discard(DiscardCopy {}));
+                let response = timeout(STEP_TIMEOUT, discard).await.ok()?;
+                self.end(&assignment, to, response.erased_index).await
             }
             NextStep::End => {
                 let erased_index = self.mover.sales.machine(self.group)?.erased();
-                self.end(&stay?, self.group, erased_index).await
+                self.end(&assignment?, self.group, erased_index).await
             }
-            NextStep::GiveWay => self.give_way(copy, &stay?).await,
+            NextStep::GiveWay => self.resolve_duplicate(copy, &assignment?).await,
         }
     }
 
-    /// Lifts the fence if that is due.
-    pub(super) async fn tend_fence(&self) {
-        if let Some((NextStep::Lift(number), ..)) = self.find_errand().await {
-            self.own(number, Step::Lift(LiftFence {})).await;
+    pub(super) async fn lift_fence_if_due(&self) {
+        if let Some((NextStep::Lift(number), ..)) = self.find_step().await {
+            self.propose(number, Step::Lift(LiftFence {})).await;
         }
     }
 
-    /// Reads the map between two looks at the copy that agree: both were so at one moment. What is done then has effect only
-    /// on that copy or that stay, and a move that the map has decided stays decided.
-    async fn find_errand(&self) -> Option<(NextStep, Copy, Option<Stay>)> {
+    /// Returns the next step and the states from which it follows. The copy is read before and after the map, so if it
+    /// is unchanged, both states held at the same instant. The step stays safe afterwards, because it takes effect only
+    /// on that exact copy or assignment, and the map never reverses the outcome of a move.
+    async fn find_step(&self) -> Option<(NextStep, CopyState, Option<Assignment>)> {
         let machine = self.mover.sales.machine(self.group)?;
-        let look = || async {
+        let read_copy = || async {
             if machine.prove().await {
                 Some(machine.copy(self.sale).await)
             } else {
                 None
             }
         };
-        let copy = look().await?;
-        let stay = self.present_map().await.ok()?.stay(self.sale.0);
-        if look().await? != copy {
+        let copy = read_copy().await?;
+        let assignment = self.latest_map().await.ok()?.assignment(self.sale.0);
+        if read_copy().await? != copy {
             return None;
         }
-        Some((due(self.group, copy, stay.as_ref())?, copy, stay))
+        Some((
+            next_step(self.group, copy, assignment.as_ref())?,
+            copy,
+            assignment,
+        ))
     }
 
-    async fn give_way(&self, copy: Copy, stay: &Stay) -> Option<()> {
-        let (came_by, last) = match copy {
-            Copy::Deciding { came_by } => (came_by, came_by),
-            Copy::Fenced { came_by, by } => (came_by, by),
-            Copy::Arrived(number) => (number, number),
-            Copy::None | Copy::Arriving(_) => return None,
+    /// Handles a complete copy of a sale that the map assigns to another group. See [`NextStep::GiveWay`].
+    async fn resolve_duplicate(&self, copy: CopyState, assignment: &Assignment) -> Option<()> {
+        let (came_by, last_move) = match copy {
+            CopyState::Active { came_by } => (came_by, came_by),
+            CopyState::Fenced {
+                came_by,
+                number: by,
+            } => (came_by, by),
+            CopyState::Arrived(number) => (number, number),
+            CopyState::None | CopyState::Arriving(_) => return None,
         };
-        let open = self.step_at(stay.group, stay.came_by, Step::Open(OpenArrival {}));
-        if !timeout(ASK_LIMIT, open).await.ok()?.is_whole {
-            let (sale, group, named) = (self.sale.0, self.group, stay.group);
+        let open = self.remote_step(
+            assignment.group,
+            assignment.came_by,
+            Step::Open(OpenArrival {}),
+        );
+        if !timeout(STEP_TIMEOUT, open).await.ok()?.is_whole {
+            let (sale, group, named) = (self.sale.0, self.group, assignment.group);
             tracing::warn!(
                 target: LOG_TARGET,
                 sale,
@@ -143,48 +150,54 @@ impl Turn {
                 named,
                 "the cluster map assigns the sale to a group that has no copy of it"
             );
-            let claimed = Stay {
+            let claimed = Assignment {
                 group,
                 came_by,
-                moves: stay.moves.max(last).max(1),
+                moves: assignment.moves.max(last_move).max(1),
                 moving: None,
-                traces: stay.traces.clone(),
+                traces: assignment.traces.clone(),
             };
-            return self.replace(stay, claimed).await;
+            return self.replace(assignment, claimed).await;
         }
-        if let Copy::Deciding { came_by } = copy {
-            let number = stay.moves.max(last).max(1);
-            return self.own(number, Step::Fence(FenceSale { came_by })).await;
+        if let CopyState::Active { came_by } = copy {
+            let number = assignment.moves.max(last_move).max(1);
+            return self
+                .propose(number, Step::Fence(FenceSale { came_by }))
+                .await;
         }
-        if stay
-            .moving
-            .is_some_and(|moving| moving.stage == MoveStage::Committed)
-        {
-            sleep(Duration::from_millis(
-                self.mover.sales.config().move_keep_ms,
-            ))
-            .await;
+        if assignment.moving.map(|it| it.stage) == Some(MoveStage::Committed) {
+            let keep_ms = self.mover.sales.config().move_keep_ms;
+            sleep(Duration::from_millis(keep_ms)).await;
         }
-        self.own(last, Step::Discard(DiscardCopy {})).await
+        self.propose(last_move, Step::Discard(DiscardCopy {})).await
     }
 
-    async fn end(&self, stay: &Stay, cleared: GroupId, erased_index: u64) -> Option<()> {
-        let mut ended = Stay {
+    /// Removes the move from the map, and records up to which index the `cleared` group's log may hold personal data.
+    async fn end(
+        &self,
+        assignment: &Assignment,
+        cleared: GroupId,
+        erased_index: u64,
+    ) -> Option<()> {
+        let mut ended = Assignment {
             moving: None,
-            ..stay.clone()
+            ..assignment.clone()
         };
         if erased_index > 0 {
             ended.traces.insert(cleared, erased_index);
         }
-        self.replace(stay, ended).await
+        self.replace(assignment, ended).await
     }
 
-    async fn replace(&self, stay: &Stay, next: Stay) -> Option<()> {
-        let changed = self.mover.road.change_map(stay.replace(self.sale.0, &next));
+    async fn replace(&self, assignment: &Assignment, next: Assignment) -> Option<()> {
+        let changed = self
+            .mover
+            .cluster
+            .change_map(assignment.replace(self.sale.0, &next));
         changed.await.ok().map(drop)
     }
 
-    async fn own(&self, number: u32, step: Step) -> Option<()> {
-        self.step_here(number, step).await.map(drop)
+    async fn propose(&self, number: u32, step: Step) -> Option<()> {
+        self.local_step(number, step).await.map(drop)
     }
 }

@@ -1,10 +1,10 @@
-//! Compares the map with the groups after a forced takeover, which may have cut their logs at different moments. It runs
-//! on a node that has a replica of every group. Once a sale is listed, `reconcile` lifts its fence or opens it.
+//! Repairs the cluster map after a forced takeover, which may have truncated the groups' logs at different times. It
+//! runs on a node with a replica of every group. Once a sale is in the map again, `reconcile` reactivates it.
 
 use std::cmp::Reverse;
 
 use cluster::machine::Machine as _;
-use cluster::map::{SaleState, Stay};
+use cluster::map::{Assignment, SaleState};
 use cluster::node::MapFailure;
 use domain::ids::SaleId;
 use domain::rejection::Phase;
@@ -15,7 +15,7 @@ use proto::log::v1::{self as log, ReserveSale, SetSaleState};
 use super::Mover;
 use crate::sales::GroupSales;
 
-/// A failure after which the comparison can be repeated.
+/// An error after which the repair can be retried.
 #[derive(Debug, thiserror::Error)]
 pub enum RelistFailure {
     #[error("event {0} cannot be read")]
@@ -25,18 +25,18 @@ pub enum RelistFailure {
 }
 
 impl Mover {
-    /// Brings the map up to the sales that the groups have. Returns those that it lacked.
+    /// Adds the sales that exist in a group but not in the map, and returns their IDs.
     pub async fn relist(&self) -> Result<Vec<SaleId>, RelistFailure> {
         let (machines, mut copies) = (self.sales.machines(), Vec::new());
         for machine in &machines {
             let sales = machine.inventory(Vec::new()).await.sales;
             copies.extend(sales.into_iter().map(|copy| (machine, copy)));
         }
-        // The first copy of a sale is listed: the last one that has decided.
+        // The first copy of each sale wins, so sort the most recently active one first.
         copies.sort_by_key(|(_, copy)| (copy.sale_id, copy.is_arrival, Reverse(copy.came_by)));
         let mut relisted = Vec::new();
         for (machine, copy) in copies {
-            if !self.road.map().sales.contains_key(&copy.sale_id) {
+            if !self.cluster.map().sales.contains_key(&copy.sale_id) {
                 self.reserve(machine, copy.sale_id).await?;
                 relisted.push(SaleId(copy.sale_id));
             }
@@ -46,11 +46,11 @@ impl Mover {
         Ok(relisted)
     }
 
-    /// Returns the sales of the map that no group has. One that is fenced, or whole in another group than the map names,
-    /// is not lost: the groups' leaders mend that.
+    /// Returns the sales in the map that no group has. A sale that is fenced, or complete in another group than the map
+    /// says, is not lost, because `reconcile` repairs that.
     pub async fn lost(&self) -> Vec<SaleId> {
         let mut lost = Vec::new();
-        for listed in self.road.map().inventory().listed {
+        for listed in self.cluster.map().inventory().listed {
             if !self.sales.has_whole_copy(SaleId(listed.sale_id)).await {
                 lost.push(SaleId(listed.sale_id));
             }
@@ -67,7 +67,7 @@ impl Mover {
             test_mode: test_mode.ok_or(RelistFailure::Unread(sale_id))?,
             ..ReserveSale::default()
         });
-        self.road.change_map(reserve).await?;
+        self.cluster.change_map(reserve).await?;
         tracing::warn!(
             sale_id,
             "restored an event that was missing from the cluster map"
@@ -75,14 +75,20 @@ impl Mover {
         Ok(())
     }
 
-    /// Only a sale whose creation was finished can have been moved, been frozen by a command or gone on sale.
+    /// Marks a sale as created if it was moved, froze or went on sale, because each of those requires a finished
+    /// creation.
     async fn finish_creation(
         &self,
         machine: &GroupSales,
         copy: &WholeSale,
     ) -> Result<(), RelistFailure> {
         let sale_id = copy.sale_id;
-        let listed = self.road.map().sales.get(&sale_id).map(|entry| entry.state);
+        let listed = self
+            .cluster
+            .map()
+            .sales
+            .get(&sale_id)
+            .map(|entry| entry.state);
         if listed != Some(SaleState::Reserved) {
             return Ok(());
         }
@@ -95,28 +101,38 @@ impl Mover {
         }
         let state = log::SaleState::Opened.into();
         let opened = Change::SetSaleState(SetSaleState { sale_id, state });
-        self.road.change_map(opened).await?;
+        self.cluster.change_map(opened).await?;
         Ok(())
     }
 
-    /// Writes down the move that has brought a sale to the group that the map names. Its log indexes are read by that number.
+    /// Records the number of the move that brought a sale to its assigned group. That number is needed to interpret the
+    /// sale's log indexes.
     async fn catch_up_with_moves(
         &self,
         machine: &GroupSales,
         copy: &WholeSale,
     ) -> Result<(), MapFailure> {
-        let is_behind = |stay: &Stay| {
-            stay.group == machine.group() && stay.moving.is_none() && stay.moves < copy.came_by
+        let is_behind = |assignment: &Assignment| {
+            assignment.group == machine.group()
+                && assignment.moving.is_none()
+                && assignment.moves < copy.came_by
         };
-        let Some(stay) = self.road.map().stay(copy.sale_id).filter(is_behind) else {
+        let Some(assignment) = self
+            .cluster
+            .map()
+            .assignment(copy.sale_id)
+            .filter(is_behind)
+        else {
             return Ok(());
         };
-        let next = Stay {
+        let next = Assignment {
             came_by: copy.came_by,
             moves: copy.came_by.max(copy.stopped_by),
-            ..stay.clone()
+            ..assignment.clone()
         };
-        let changed = self.road.change_map(stay.replace(copy.sale_id, &next));
+        let changed = self
+            .cluster
+            .change_map(assignment.replace(copy.sale_id, &next));
         changed.await.map(drop)
     }
 }

@@ -1,58 +1,65 @@
-//! Decides a leader's next step for a sale, from what its group has and what the map says. Pure.
+//! A pure function that chooses the next step of a sale's move, from a group's copy and the cluster map.
 //!
-//! One rule covers crashes and restores alike: the group that the map names has the sale if it has a whole copy. Only if
-//! it has none, which takes a restore from logs that end at different times, another group's copy is written into the map.
+//! One rule covers both crashes and restores: the group assigned by the map owns the sale if it has a complete copy.
+//! Otherwise the map is changed to a group that has one. That can only happen after a restore from logs that end at
+//! different times.
 
-use cluster::map::{MoveStage, Stay};
+use cluster::map::{Assignment, MoveStage};
 use cluster::types::GroupId;
 
-use crate::sales::Copy;
+use crate::sales::CopyState;
 
-/// The numbers are those of moves.
+/// Each `u32` is the number of the move that the step belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum NextStep {
-    /// Undoes a move that nobody carries.
+    /// Rolls back a move that has no driver.
     Undo,
+    /// Lifts the fence, so that the source accepts writes again.
     Lift(u32),
+    /// Activates a copy that has arrived completely.
     Open(u32),
     Discard(u32),
-    /// Has the target of an undone move discard its pieces, and ends the move.
+    /// Makes the target of a rolled-back move discard its copy, and ends the move.
     ClearTarget(GroupId),
-    /// Gives up a whole copy if the group that the map names has one, and otherwise claims the sale.
+    /// Discards a complete copy if the assigned group has one too, and otherwise claims the sale.
     GiveWay,
-    /// Ends a decided move whose source has nothing left.
+    /// Ends a committed or rolled-back move whose source has no copy left.
     End,
 }
 
-/// Returns what is due in a group while no task of its leader carries a move of the sale.
-pub(super) fn due(group: GroupId, copy: Copy, stay: Option<&Stay>) -> Option<NextStep> {
-    let Some(stay) = stay else {
+/// Returns a group's next step, assuming that its leader is not driving a move of the sale.
+pub(super) fn next_step(
+    group: GroupId,
+    copy: CopyState,
+    assignment: Option<&Assignment>,
+) -> Option<NextStep> {
+    let Some(assignment) = assignment else {
         return match copy {
-            Copy::Arriving(number) => Some(NextStep::Discard(number)),
+            CopyState::Arriving(number) => Some(NextStep::Discard(number)),
             _ => None,
         };
     };
-    let stage = stay.moving.map(|moving| moving.stage);
-    if stay.group == group {
+    let stage = assignment.moving.map(|moving| moving.stage);
+    if assignment.group == group {
         return match (copy, stage) {
             (_, Some(MoveStage::Copying)) => Some(NextStep::Undo),
-            (Copy::Fenced { by, .. }, _) => Some(NextStep::Lift(by)),
-            (Copy::Arrived(number), _) => Some(NextStep::Open(number)),
-            (Copy::Arriving(number), _) => Some(NextStep::Discard(number)),
+            (CopyState::Fenced { number: by, .. }, _) => Some(NextStep::Lift(by)),
+            (CopyState::Arrived(number), _) => Some(NextStep::Open(number)),
+            (CopyState::Arriving(number), _) => Some(NextStep::Discard(number)),
             // The target may have the only copy.
-            (Copy::None, Some(MoveStage::Undone)) => Some(NextStep::End),
-            (_, Some(MoveStage::Undone)) => Some(NextStep::ClearTarget(stay.moving?.to)),
+            (CopyState::None, Some(MoveStage::Undone)) => Some(NextStep::End),
+            (_, Some(MoveStage::Undone)) => Some(NextStep::ClearTarget(assignment.moving?.to)),
             _ => None,
         };
     }
     match (copy, stage) {
         (_, Some(MoveStage::Copying)) => None,
-        (Copy::None, Some(MoveStage::Committed)) if stay.moving?.from == group => {
+        (CopyState::None, Some(MoveStage::Committed)) if assignment.moving?.from == group => {
             Some(NextStep::End)
         }
-        (Copy::None, _) => None,
-        (Copy::Arriving(number), _) => Some(NextStep::Discard(number)),
-        (Copy::Arrived(_) | Copy::Fenced { .. } | Copy::Deciding { .. }, _) => {
+        (CopyState::None, _) => None,
+        (CopyState::Arriving(number), _) => Some(NextStep::Discard(number)),
+        (CopyState::Arrived(_) | CopyState::Fenced { .. } | CopyState::Active { .. }, _) => {
             Some(NextStep::GiveWay)
         }
     }

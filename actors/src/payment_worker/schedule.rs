@@ -5,24 +5,24 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use domain::ids::OrderId;
-use domain::sale::{Due, Step};
+use domain::sale::{PaymentTask, Step};
 use tokio::time::Instant;
 
 use crate::bugs::{Bug, planted};
 
 /// The time between two attempts that the provider has answered.
-const REST: Duration = Duration::from_secs(30);
-/// Refunds and debits can stay pending for days, so the rest doubles after this many answers, up to 16 minutes.
+const INTERVAL: Duration = Duration::from_secs(30);
+/// Refunds and debits can stay pending for days, so the interval doubles after this many answers, up to 16 minutes.
 const ANSWERS_PER_DOUBLING: u32 = 10;
 const DOUBLINGS_MAX: u32 = 5;
-/// The steps that wait in one lane.
+/// The maximum number of steps queued in one lane.
 const QUEUE_MAX: usize = 1_000;
 
 pub(super) type Key = (OrderId, Step);
 /// A provider and a kind of step.
 pub(super) type LaneName = (String, u8);
 
-pub(super) fn key(due: &Due) -> Key {
+pub(super) fn key(due: &PaymentTask) -> Key {
     (due.order(), due.step())
 }
 
@@ -40,35 +40,37 @@ struct Attempts {
 }
 
 impl Attempts {
-    fn rest(&self) -> Duration {
+    fn delay(&self) -> Duration {
         match self.failures {
-            _ if planted(Bug::AskedIsDone) => REST * 1_000,
-            0 => REST * (1 << (self.answers / ANSWERS_PER_DOUBLING).min(DOUBLINGS_MAX)),
-            failures => Duration::from_secs(1 << failures.min(DOUBLINGS_MAX)).min(REST),
+            _ if planted(Bug::AskedIsDone) => INTERVAL * 1_000,
+            0 => INTERVAL * (1 << (self.answers / ANSWERS_PER_DOUBLING).min(DOUBLINGS_MAX)),
+            failures => Duration::from_secs(1 << failures.min(DOUBLINGS_MAX)).min(INTERVAL),
         }
     }
 }
 
 impl Schedule {
     /// Notes that a step is still due, and returns whether it may start.
-    pub fn is_free(&self, key: Key, now: Instant) -> bool {
+    pub fn is_ready(&self, key: Key, now: Instant) -> bool {
         self.0.get(&key).is_none_or(|attempts| {
             attempts.is_due.set(true);
-            attempts.ended.is_some_and(|at| at + attempts.rest() <= now)
+            attempts
+                .ended
+                .is_some_and(|at| at + attempts.delay() <= now)
         })
     }
 
-    /// Sorts the free steps into lanes. The least recently tried come first, so a backlog starves none of them.
+    /// Sorts the ready steps into lanes. The least recently tried come first, so a backlog starves none of them.
     pub fn queues<'a>(
         &mut self,
-        free: &'a [Due],
+        ready: &'a [PaymentTask],
         now: Instant,
-    ) -> BTreeMap<LaneName, Vec<&'a [Due]>> {
+    ) -> BTreeMap<LaneName, Vec<&'a [PaymentTask]>> {
         self.0
-            .retain(|_, it| it.is_due.take() || it.ended.is_none_or(|at| now < at + REST));
-        let mut lanes: BTreeMap<_, Vec<&[Due]>> = BTreeMap::new();
+            .retain(|_, it| it.is_due.take() || it.ended.is_none_or(|at| now < at + INTERVAL));
+        let mut lanes: BTreeMap<_, Vec<&[PaymentTask]>> = BTreeMap::new();
         // All refunds of one order are one step.
-        for step in free.chunk_by(|a, b| key(a) == key(b)) {
+        for step in ready.chunk_by(|a, b| key(a) == key(b)) {
             let kind = match step[0].step() {
                 Step::Ask => 0,
                 Step::Close => 1,
@@ -113,21 +115,21 @@ mod tests {
             (Schedule::default(), Instant::now(), vec![0; open]);
         for second in 0..seconds {
             let now = start + Duration::from_secs(second);
-            let due = (0..open as u128).map(|order| Due::Ask {
+            let due = (0..open as u128).map(|order| PaymentTask::Ask {
                 order: OrderId(order),
                 provider: Default::default(),
                 is_over: false,
             });
-            let free: Vec<_> = due.filter(|due| schedule.is_free(key(due), now)).collect();
+            let ready: Vec<_> = due.filter(|due| schedule.is_ready(key(due), now)).collect();
             for step in schedule
-                .queues(&free, now)
+                .queues(&ready, now)
                 .into_values()
                 .flatten()
                 .take(per_s)
             {
                 let key = key(&step[0]);
                 schedule.start(key);
-                assert!(!schedule.is_free(key, now + REST * 100));
+                assert!(!schedule.is_ready(key, now + INTERVAL * 100));
                 schedule.end(key, is_answered, now);
                 counts[key.0.0 as usize] += 1;
             }

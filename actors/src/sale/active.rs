@@ -35,12 +35,12 @@ impl ActiveSales {
 }
 
 impl Shared {
-    /// Returns whether the sale has an alarm, a leader task, or entries that are or may soon be waiting.
+    /// Returns whether the sale has a timer, a leader task, or entries that are or may soon be waiting.
     pub(super) fn is_active(&self) -> bool {
-        self.alarm_ms.load(Ordering::Acquire) < u64::MAX
-            || self.applied.load(Ordering::Acquire) < self.handed_over.load(Ordering::Acquire)
-            || self.mailbox.is_lulled()
-            || self.leader_tasks.are_called_for()
+        self.wake_at_ms.load(Ordering::Acquire) < u64::MAX
+            || self.applied.load(Ordering::Acquire) < self.delivered.load(Ordering::Acquire)
+            || self.mailbox.is_deferring()
+            || self.leader_tasks.any_needed()
     }
 
     fn stays_listed(&self) -> bool {

@@ -1,4 +1,4 @@
-//! The ractor shell of a sale: life cycle, supervision, and one round for all that waits.
+//! Runs a sale as a ractor actor: startup, shutdown, and the loop that handles its queued messages in *rounds*.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -9,7 +9,6 @@ use cluster::group::Group;
 use domain::Sale;
 use domain::change::Change;
 use domain::ids::{Revision, SaleId};
-use domain::sale::Counts;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -27,7 +26,6 @@ use crate::mailbox::{Begin, Inbox, Mailbox};
 use crate::sales::level::GroupLevel;
 use crate::size::Size;
 
-/// What a sale actor begins with.
 pub(crate) struct SpawnArgs {
     pub id: SaleId,
     pub creation: Arc<Creation>,
@@ -39,13 +37,13 @@ pub(crate) struct SpawnArgs {
 pub(crate) enum Origin {
     Created(Box<Sale>),
     Restored(Body),
-    /// From another group, with its last changes there.
+    /// The sale has moved from another group. Includes its most recent changes there.
     Moved(Box<Sale>, Vec<Change>),
 }
 
 struct SaleActor;
 
-/// What the actor decides with; until it begins.
+/// Holds the worker until `Begin` moves it into its own task.
 type ActorState = Option<Worker>;
 
 struct Worker {
@@ -54,29 +52,29 @@ struct Worker {
     rounds: u32,
 }
 
-/// The task in which a sale answers its doorbell: woken for each delivery, it is polled alone,
-/// without the ports and the supervision around the actor, which waits for its end.
-struct Answering(JoinHandle<()>);
+/// Aborts the worker's task on drop. The worker has its own task so that a wake-up polls only the mailbox, and not
+/// ractor's ports and supervision.
+struct WorkerTask(JoinHandle<()>);
 
-impl Drop for Answering {
+impl Drop for WorkerTask {
     fn drop(&mut self) {
         self.0.abort();
     }
 }
 
-/// Messages handled before other actors get their turn.
+/// The number of messages after which the actor yields.
 const MESSAGES_PER_ROUND: usize = 256;
 
-/// A delivery of so many commands ends its round, so that answers and acknowledgements leave before the next.
+/// A log entry with this many commands ends the round, so that answers and acknowledgements go out before the next one.
 const LONG_COMMANDS: u32 = 256;
 
-/// Of so many rounds one is timed: a sale that gets one command at a time has a round for each.
+/// Only one round in this many is timed, because a sale may run a round for every single command.
 const TIMED_EVERY: u32 = 8;
 
-/// Messages that may wait; commands are counted on their own.
+/// The mailbox's capacity. Commands have a separate limit.
 const MESSAGES_MAX: usize = 4096;
 
-/// Each seat held, sold, and as often given back.
+/// Enough for each seat to be held, sold and returned.
 const CHANGES_PER_SEAT: usize = 8;
 const CHANGES_MIN: usize = 512;
 
@@ -90,8 +88,8 @@ thread_local! {
 
 /// Starts the actor of a sale under its supervisor.
 pub(crate) async fn spawn(
-    birth: SpawnArgs,
-    around: SaleContext,
+    args: SpawnArgs,
+    context: SaleContext,
     group: Arc<dyn Group>,
     supervisor: ActorCell,
 ) -> Result<SaleHandle, SpawnErr> {
@@ -101,36 +99,38 @@ pub(crate) async fn spawn(
         applied_index,
         level,
         origin,
-    } = birth;
+    } = args;
     let mut recent = Vec::new();
     let state = match origin {
         Origin::Moved(sale, changes) => {
             recent = changes;
-            State::live(*sale, around.config.journal_bytes)
+            State::live(*sale, context.config.journal_bytes)
         }
-        Origin::Created(sale) => State::live(*sale, around.config.journal_bytes),
-        Origin::Restored(body) => State::from_body(body, around.config.journal_bytes),
+        Origin::Created(sale) => State::live(*sale, context.config.journal_bytes),
+        Origin::Restored(body) => State::from_body(body, context.config.journal_bytes),
     };
     let revision = state.revision();
-    around.metrics.observe_resting(state.is_resting().into());
+    context.metrics.observe_archived(state.is_archived().into());
     if state.is_frozen() {
-        around.metrics.observe_frozen();
+        context.metrics.observe_frozen();
     }
-    let kept_max = changes_kept(&state, around.config.changes_kept);
+    let capacity = change_log_capacity(&state, context.config.changes_kept);
     let before = |first: &Change| Revision(first.revision.0.saturating_sub(1));
-    let (mut change_log, moved) = ChangeLog::new(recent.first().map_or(revision, before), kept_max);
+    // Seeding the log lets watchers resume after a move.
+    let (mut change_log, revisions) =
+        ChangeLog::new(recent.first().map_or(revision, before), capacity);
     change_log.push(&recent);
     let shared = Arc::new(Shared {
         id,
         group: Arc::clone(&group),
         mailbox: Mailbox::new(MESSAGES_MAX),
         queued: AtomicUsize::new(0),
-        queued_max: around.config.queue_commands,
-        handed_over: AtomicU64::new(0),
+        queued_max: context.config.queue_commands,
+        delivered: AtomicU64::new(0),
         applied: AtomicU64::new(0),
-        alarm_ms: AtomicU64::new(u64::MAX),
+        wake_at_ms: AtomicU64::new(u64::MAX),
         is_listed: AtomicBool::new(false),
-        moved,
+        latest_revision: revisions,
         watchers: AtomicUsize::new(0),
         leader_tasks: LeaderTasks::default(),
         flow: Flow::default(),
@@ -139,7 +139,7 @@ pub(crate) async fn spawn(
     let now_ms = state.now_ms();
     let owner = Owner {
         id,
-        around,
+        context,
         group,
         shared: Arc::clone(&shared),
         creation,
@@ -151,7 +151,7 @@ pub(crate) async fn spawn(
         group_term: None,
         is_fenced: false,
         tail: None,
-        was_needed: true,
+        was_used: true,
         level,
         time: SaleTime::new(now_ms),
         next_proposal: 1,
@@ -161,13 +161,13 @@ pub(crate) async fn spawn(
         stalled: None,
         refusals: Default::default(),
         expiring: false,
-        turnstile: Default::default(),
+        meter: Default::default(),
         keys_until_ms: 0,
         scratch: Default::default(),
         speller: Default::default(),
         changes: Vec::new(),
     };
-    // No name: ractor's registry is global to the process, where simulated nodes live together.
+    // The actor is unnamed, because ractor's registry is global and simulated nodes share a process.
     let worker = Worker {
         owner,
         inbox: Inbox::default(),
@@ -178,23 +178,15 @@ pub(crate) async fn spawn(
     Ok(SaleHandle { shared })
 }
 
-/// A small sale keeps fewer changes: its seats are soon told anew.
-fn changes_kept(state: &State, changes_max: usize) -> usize {
+/// A small sale retains fewer changes, because a watcher can cheaply reload all of its seats.
+fn change_log_capacity(state: &State, changes_max: usize) -> usize {
     let counts = match state {
         State::Live { sale, .. } => sale.counts(),
         State::Archived(archived) => archived.summary.counts,
         State::Frozen(_) => Default::default(),
     };
-    let Counts {
-        free,
-        held,
-        sold,
-        blocked,
-        ..
-    } = counts;
-    ((free + held + sold + blocked) as usize * CHANGES_PER_SEAT)
-        .max(CHANGES_MIN)
-        .min(changes_max)
+    let seats = (counts.free + counts.held + counts.sold + counts.blocked) as usize;
+    (seats * CHANGES_PER_SEAT).max(CHANGES_MIN).min(changes_max)
 }
 
 impl Actor for SaleActor {
@@ -210,7 +202,7 @@ impl Actor for SaleActor {
         Ok(state)
     }
 
-    /// Answers the doorbell for as long as the sale is here.
+    /// Runs the worker until the sale leaves this node.
     async fn handle(
         &self,
         _: ActorRef<Begin>,
@@ -220,10 +212,10 @@ impl Actor for SaleActor {
         let Some(worker) = state.take() else {
             return Ok(());
         };
-        let mut answering = Answering(tokio::spawn(answer(worker)));
-        match (&mut answering.0).await {
+        let mut task = WorkerTask(tokio::spawn(run(worker)));
+        match (&mut task.0).await {
             Ok(()) => Ok(()),
-            Err(ended) => match ended.try_into_panic() {
+            Err(error) => match error.try_into_panic() {
                 Ok(panic) => std::panic::resume_unwind(panic),
                 Err(cancelled) => Err(cancelled.into()),
             },
@@ -231,12 +223,12 @@ impl Actor for SaleActor {
     }
 }
 
-async fn answer(mut worker: Worker) {
+async fn run(mut worker: Worker) {
     let shared = Arc::clone(&worker.owner.shared);
-    while shared.mailbox.rung().await {
-        worker.owner.warm();
+    while shared.mailbox.wait().await {
+        worker.owner.prefetch();
         shared.mailbox.take(&mut worker.inbox);
-        while one_round(&mut worker) {
+        while run_round(&mut worker) {
             tokio::task::yield_now().await;
         }
         if let Some(commands) = worker.owner.commands_awaited() {
@@ -246,37 +238,37 @@ async fn answer(mut worker: Worker) {
 }
 
 impl Drop for Worker {
-    /// However the actor ends: who waits for an answer learns that none comes.
+    /// Answers all waiting callers, however the actor stops.
     fn drop(&mut self) {
         let Worker { owner, inbox, .. } = self;
-        let left = owner.shared.mailbox.close();
-        let messages = std::mem::take(&mut inbox.ring).into_iter().chain(left.ring);
+        let remaining = owner.shared.mailbox.close();
+        let messages = std::mem::take(&mut inbox.messages)
+            .into_iter()
+            .chain(remaining.messages);
         let has_failed = std::thread::panicking();
-        // What failed the actor may strike again; a second panic that gets out ends the process.
-        let told = catch_unwind(AssertUnwindSafe(|| {
+        // The same bug may panic again, and a second uncaught panic would abort the process.
+        let result = catch_unwind(AssertUnwindSafe(|| {
             if has_failed {
-                owner.tell_group();
+                owner.report_failure();
             }
-            owner.end(messages);
+            owner.shut_down(messages);
         }));
-        if told.is_err() {
+        if result.is_err() {
             tracing::error!(
                 sale = owner.id.0,
                 "cannot notify all callers of a failed actor"
             );
         }
-        owner
-            .around
-            .metrics
-            .observe_resting(-i64::from(owner.state.is_resting()));
+        let metrics = &owner.context.metrics;
+        metrics.observe_archived(-i64::from(owner.state.is_archived()));
         if owner.state.is_frozen() {
-            owner.around.metrics.observe_released();
+            metrics.observe_unfrozen();
         }
     }
 }
 
-/// Handles what was taken, up to a round's worth; whether there is more of it.
-fn one_round(worker: &mut Worker) -> bool {
+/// Handles up to one round of messages from the inbox. Returns whether any remain.
+fn run_round(worker: &mut Worker) -> bool {
     let Worker {
         owner,
         inbox,
@@ -284,41 +276,41 @@ fn one_round(worker: &mut Worker) -> bool {
     } = worker;
     let is_timed = rounds.is_multiple_of(TIMED_EVERY);
     *rounds = rounds.wrapping_add(1);
-    let has_room = owner.has_room();
-    let begun = (is_timed || has_room).then(Instant::now);
+    let has_waiting_room = owner.has_waiting_room();
+    let started = (is_timed || has_waiting_room).then(Instant::now);
     owner.changes = CHANGES.take();
-    let mut warmed = 0;
+    let mut prefetched = 0;
     for number in 0..MESSAGES_PER_ROUND {
-        if number >= warmed {
-            warmed = number + owner.warm_for(&inbox.ring);
+        if number >= prefetched {
+            prefetched = number + owner.prefetch_for(&inbox.messages);
         }
-        let Some(message) = inbox.ring.pop_front() else {
+        let Some(message) = inbox.messages.pop_front() else {
             break;
         };
         let is_long = is_long(&message);
-        owner.on(message);
+        owner.handle(message);
         if is_long {
             break;
         }
     }
-    // After the ring: what became of a proposal is told after its delivery.
-    if inbox.ring.is_empty() {
+    // Notes come last, because a proposal's result must be handled after its log entry.
+    if inbox.messages.is_empty() {
         inbox.notes.drain(..).for_each(|note| owner.note(note));
     }
-    owner.settle();
+    owner.finish_round();
     debug_assert!(owner.changes.is_empty());
     owner.changes.shrink_to(CHANGES_BUFFERED);
     CHANGES.set(std::mem::take(&mut owner.changes));
-    if let Some(begun) = begun {
-        let took = begun.elapsed();
+    if let Some(started) = started {
+        let elapsed = started.elapsed();
         if is_timed {
-            owner.around.metrics.observe_round(took);
+            owner.context.metrics.observe_round(elapsed);
         }
-        if has_room {
-            owner.turnstile.work(took);
+        if has_waiting_room {
+            owner.meter.record_busy(elapsed);
         }
     }
-    !inbox.ring.is_empty()
+    !inbox.messages.is_empty()
 }
 
 fn is_long(message: &Message) -> bool {

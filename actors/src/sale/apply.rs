@@ -1,8 +1,8 @@
-//! Applying what the log committed, on every replica alike, and answering the callers on the one
-//! that proposed it.
+//! Applies committed log entries identically on every replica, and answers the callers on the node that proposed them.
 //!
-//! A panic of the sale's logic is caught here. In the check half nothing has changed: the command
-//! is rejected as `Bug`. In the change half the sale is frozen at that command.
+//! Panics in the domain logic are caught here. If one occurs during validation, nothing has changed, and the command is
+//! rejected as `Bug`. If one occurs during a state change, the sale is *frozen*: it fails all commands until an
+//! operator has it rebuilt from its last checkpoint and the journal of commands since.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering;
@@ -17,13 +17,13 @@ use domain::rejection::Rejection;
 use domain::{Sale, SaleImage};
 use proto::log::v1 as log;
 
-use super::answering::{Answering, Piece};
 use super::journal::{Journal, JournalEntry};
 use super::message::{Delivery, DeliveryBody};
 use super::owner::{Owner, State};
+use super::prefetch::{PREFETCH_BATCH, prefetch_next};
+use super::responder::{Caller, Responder};
 use super::view::FreezeState;
 use super::waiting_room::buyer_of;
-use super::warm::{WARMED_AT_ONCE, warm_next};
 use crate::bugs::{Bug, planted};
 use crate::codec::answer::{At, FailureReason};
 use crate::codec::command::{Malformed, Scratch};
@@ -32,20 +32,20 @@ use crate::codec::{document, payment};
 use crate::faults::Faults;
 use crate::metrics::OutcomeCount;
 
-/// What one command led to.
+/// The result of applying one command.
 pub(super) enum Applied {
     Decided(Outcome),
-    /// The change half panicked: the sale may not be touched again.
-    Broken(String),
+    /// The command panicked while changing the state, so the sale must not be used again.
+    Panicked(String),
 }
 
-/// Changes after which a round reports them: a short list stays in the processor's cache.
+/// Changes are published once this many have accumulated, so that the buffer stays in the CPU cache.
 const CHANGES_MAX: usize = 48;
 
 impl Owner {
     pub(super) fn deliver(&mut self, delivery: Delivery) {
         if self.is_fenced {
-            return self.pass_over(&delivery);
+            return self.skip(&delivery);
         }
         if self.tail.is_some() {
             self.add_to_tail(&delivery);
@@ -60,76 +60,74 @@ impl Owner {
             committed_at,
         } = delivery;
         self.applied_index = index;
-        self.keep_to_level(level);
+        self.follow_level(level);
         match body {
             DeliveryBody::Commands { count, records } => {
-                let pieces = if proposer == self.around.proposer {
+                let callers = if proposer == self.context.proposer {
                     self.expiring = false;
                     self.time_commit(at_ms);
                     self.in_flight.take(proposal).map(|in_flight| {
                         if let Some(since) = in_flight.since {
-                            self.turnstile.serve(count, since.elapsed());
+                            self.meter.record_latency(count, since.elapsed());
                         }
                         if let Some(traced) = &in_flight.traced {
                             traced.commit(committed_at, index, count);
                         }
-                        in_flight.pieces
+                        in_flight.callers
                     })
                 } else {
                     None
                 };
-                self.around.metrics.observe_delivered(count);
-                self.apply_records(index, at_ms, count, records, pieces.unwrap_or_default());
+                self.context.metrics.observe_delivered(count);
+                self.apply_records(index, at_ms, count, records, callers.unwrap_or_default());
             }
             DeliveryBody::Document(document) => {
-                let in_flight = match proposer == self.around.proposer {
-                    true => self.in_flight.take(proposal),
-                    false => None,
-                };
-                let pieces = in_flight.map(|in_flight| in_flight.pieces);
-                self.around.metrics.observe_delivered(1);
-                self.apply_document(index, at_ms, &document, pieces.unwrap_or_default());
+                let is_own = proposer == self.context.proposer;
+                let in_flight = is_own.then(|| self.in_flight.take(proposal)).flatten();
+                let callers = in_flight.map(|in_flight| in_flight.callers);
+                self.context.metrics.observe_delivered(1);
+                self.apply_document(index, at_ms, &document, callers.unwrap_or_default());
             }
-            DeliveryBody::Release => {
-                self.release();
-                self.keep_to_level(level);
+            DeliveryBody::Unfreeze => {
+                self.unfreeze();
+                self.follow_level(level);
             }
         }
-        self.time.see(at_ms);
+        self.time.advance_to(at_ms);
         self.shared.applied.fetch_add(1, Ordering::Relaxed);
         if self.changes.len() >= CHANGES_MAX {
-            self.tell_changes();
+            self.publish_changes();
         }
     }
 
-    /// From the first entry behind a raised level on the sale decides by that. What its journal holds was
-    /// decided before, so it begins anew; a frozen sale is raised when it is taken up again.
-    fn keep_to_level(&mut self, level: Level) {
+    /// Raises the sale to the entry's log level. The journal restarts, because its commands were decided under the old
+    /// rules. A frozen sale is raised when it is unfrozen.
+    fn follow_level(&mut self, level: Level) {
         if let State::Live { sale, journal } = &mut self.state
             && sale.level() != level
         {
             sale.raise_level(level);
-            *journal = Journal::new(sale, self.around.config.journal_bytes);
+            *journal = Journal::new(sale, self.context.config.journal_bytes);
         }
     }
 
-    /// Hands what has changed since the last time to watchers and the index.
-    pub(super) fn tell_changes(&mut self) {
+    /// Publishes the buffered changes to watchers and the index.
+    pub(super) fn publish_changes(&mut self) {
         if self.changes.is_empty() {
             return;
         }
         if self.term.is_some() {
-            self.around
+            self.context
                 .metrics
                 .observe_changes(self.size, &self.changes);
         }
         self.change_log.push(&self.changes);
-        // A watcher counts itself, and then asks through the mailbox before it waits.
+        // No wake-up is lost, because a watcher registers and then reads through the mailbox before it waits.
         if self.shared.watchers.load(Ordering::Relaxed) > 0 {
             self.change_log.wake();
         }
-        self.around.rush.count(self.changes.len());
-        self.around.feed.offer(self.id, &self.changes);
+        self.context.rush.count(self.changes.len());
+        self.context.feed.offer(self.id, &self.changes);
         self.changes.clear();
     }
 
@@ -139,155 +137,152 @@ impl Owner {
         at_ms: u64,
         commands: u32,
         records: Bytes,
-        pieces: Vec<Piece>,
+        callers: Vec<Caller>,
     ) {
-        let at_ms = match planted(Bug::ExpiryByOwnClock) {
-            true => self.around.clock.now_ms().max(at_ms),
-            false => at_ms,
+        let at_ms = if planted(Bug::ExpiryByOwnClock) {
+            self.context.clock.now_ms().max(at_ms)
+        } else {
+            at_ms
         };
-        let mut answering = Answering::new(pieces);
-        let mut broken: Option<(u32, String)> = None;
+        let mut responder = Responder::new(callers);
+        let mut panicked: Option<(u32, String)> = None;
         let mut has_erased = false;
         let mut count = OutcomeCount::default();
         if let State::Live { sale, journal } = &mut self.state {
-            let watches = self.term.is_some() && sale.room().is_some();
-            // Counted once in the cluster, where somebody is told.
-            let tells = answering.has_callers();
-            let erasures = sale.vault().ledger().erasures;
-            let mut ahead = Records::new(&records);
+            let tracks_passes = self.term.is_some() && sale.room().is_some();
+            // Only the node that answers counts a rejection, so that it is counted once per cluster.
+            let has_callers = responder.has_callers();
+            let erasures = sale.vault().header().erasures;
+            let mut lookahead = Records::new(&records);
             for (number, bytes) in (0..).zip(Records::new(&records)) {
-                if commands > WARMED_AT_ONCE && number % WARMED_AT_ONCE == 0 {
-                    warm_next(sale, &mut ahead);
+                if commands > PREFETCH_BATCH && number % PREFETCH_BATCH == 0 {
+                    prefetch_next(sale, &mut lookahead);
                 }
                 let before = sale.revision();
                 let request = record::decode(bytes, &mut self.scratch);
                 let buyer = match &request {
-                    Ok(request) if watches => buyer_of(request),
+                    Ok(request) if tracks_passes => buyer_of(request),
                     _ => None,
                 };
-                let asks = request.as_ref().ok().and_then(Asks::of);
-                let (changes, faults) = (&mut self.changes, &self.around.faults);
+                let detail = request.as_ref().ok().and_then(DetailRequest::for_request);
+                let (changes, faults) = (&mut self.changes, &self.context.faults);
                 let principal = record::principal(bytes);
-                match apply_read(sale, at_ms, &request, principal, changes, faults) {
+                match apply_decoded(sale, at_ms, &request, principal, changes, faults) {
                     Applied::Decided(outcome) => {
                         count.add(&outcome);
-                        if tells && let Outcome::Rejected(rejection) = outcome {
-                            self.around.metrics.observe_refusal(self.size, rejection);
+                        if has_callers && let Outcome::Rejected(rejection) = outcome {
+                            self.context.metrics.observe_refusal(self.size, rejection);
                         }
                         if let Some(buyer) = buyer {
-                            self.turnstile.pass(sale, before, buyer, &outcome);
+                            self.meter.record_hold(sale, before, buyer, &outcome);
                         }
-                        let is_told = match (&outcome, asks.filter(|_| tells)) {
-                            (Outcome::Done(done), Some(asks)) => {
-                                asks.tell(sale, index, done, &mut answering)
+                        let is_answered = match (&outcome, detail.filter(|_| has_callers)) {
+                            (Outcome::Done(done), Some(detail)) => {
+                                detail.respond(sale, index, done, &mut responder)
                             }
                             _ => false,
                         };
-                        if !is_told {
-                            let revision = sale.revision();
-                            let log_index = index;
+                        if !is_answered {
                             let at = At {
-                                revision,
-                                log_index,
+                                revision: sale.revision(),
+                                log_index: index,
                             };
-                            answering.put(at, &outcome);
+                            responder.put(at, &outcome);
                         }
                     }
-                    Applied::Broken(why) => {
-                        broken = Some((number, why));
+                    Applied::Panicked(message) => {
+                        panicked = Some((number, message));
                         break;
                     }
                 }
             }
-            match &broken {
-                // The journal of a sale that freezes is written to snapshots, with the state that it follows.
-                None if sale.vault().ledger().erasures != erasures => {
-                    *journal = Journal::new(sale, self.around.config.journal_bytes);
+            match &panicked {
+                // Restart the journal after an erasure. If the sale froze, the old checkpoint and journal would be
+                // written to snapshots with the erased data.
+                None if sale.vault().header().erasures != erasures => {
+                    *journal = Journal::new(sale, self.context.config.journal_bytes);
                 }
                 None => {
                     journal.add(at_ms, &records);
-                    journal.cut_when_long(sale);
+                    journal.checkpoint_if_full(sale);
                 }
                 Some((number, _)) => {
-                    let good: usize = Records::new(&records)
+                    let applied_len: usize = Records::new(&records)
                         .take(*number as usize)
                         .map(<[u8]>::len)
                         .sum();
-                    journal.add(at_ms, &records[..good]);
-                    // The records are asked, because a half-changed sale is never read.
-                    has_erased = Records::new(&records[..good])
+                    journal.add(at_ms, &records[..applied_len]);
+                    // Inspect the records, because a half-changed sale must not be read.
+                    has_erased = Records::new(&records[..applied_len])
                         .filter_map(|bytes| CommandKind::from_number(record::kind_number(bytes)))
                         .any(|kind| kind.erases());
                 }
             }
         }
-        self.around
+        self.context
             .metrics
             .observe_outcomes(count.done, count.rejected);
-        if let Some((command, why)) = broken {
+        if let Some((command, message)) = panicked {
             self.freeze(FreezeState {
                 log_index: index,
                 command,
-                why,
+                why: message,
             });
         }
         if has_erased {
-            self.fold_journal();
+            self.compact_journal();
         }
         if matches!(self.state, State::Frozen(_)) {
             for _ in Records::new(&records) {
-                // Those before the panic were answered; the rest was certainly not carried out.
-                answering.put_failed(FailureReason::SaleFrozen);
+                // Commands before the panic were already answered. The rest definitely had no effect.
+                responder.put_failed(FailureReason::SaleFrozen);
             }
         }
     }
 
-    /// As `apply_records`, of one command. It is not kept in the journal, which begins anew behind it.
+    /// Like `apply_records`, for one oversized command. It is not journaled; a new checkpoint is taken after it
+    /// instead.
     fn apply_document(
         &mut self,
         index: u64,
         at_ms: u64,
         document: &log::Document,
-        pieces: Vec<Piece>,
+        callers: Vec<Caller>,
     ) {
-        let mut answering = Answering::new(pieces);
+        let mut responder = Responder::new(callers);
         let State::Live { sale, journal } = &mut self.state else {
-            answering.put_failed(FailureReason::SaleFrozen);
+            responder.put_failed(FailureReason::SaleFrozen);
             return;
         };
-        let (changes, faults) = (&mut self.changes, &self.around.faults);
-        // Checked before it was proposed.
+        let (changes, faults) = (&mut self.changes, &self.context.faults);
         let applied = match document::from_proto(document, &mut self.scratch) {
             Ok(request) => apply_request(sale, at_ms, &request, &document.byline, changes, faults),
+            // The document was validated before it was proposed.
             Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
         };
-        // What a long list needs is not kept for the next command.
+        // Free the buffers, which a document may have made very large.
         self.scratch = Scratch::default();
         match applied {
             Applied::Decided(outcome) => {
                 let mut count = OutcomeCount::default();
                 count.add(&outcome);
-                self.around
+                self.context
                     .metrics
                     .observe_outcomes(count.done, count.rejected);
-                let revision = sale.revision();
-                let log_index = index;
-                answering.put(
-                    At {
-                        revision,
-                        log_index,
-                    },
-                    &outcome,
-                );
-                *journal = Journal::new(sale, self.around.config.journal_bytes);
+                let at = At {
+                    revision: sale.revision(),
+                    log_index: index,
+                };
+                responder.put(at, &outcome);
+                *journal = Journal::new(sale, self.context.config.journal_bytes);
             }
-            Applied::Broken(why) => {
+            Applied::Panicked(message) => {
                 self.freeze(FreezeState {
                     log_index: index,
                     command: 0,
-                    why,
+                    why: message,
                 });
-                answering.put_failed(FailureReason::SaleFrozen);
+                responder.put_failed(FailureReason::SaleFrozen);
             }
         }
     }
@@ -310,12 +305,12 @@ impl Owner {
         self.fail_waiting(FailureReason::SaleFrozen);
     }
 
-    /// Replaces a frozen sale's checkpoint and journal by the state that they lead to, which lacks what was erased.
-    fn fold_journal(&mut self) {
+    /// Replays a frozen sale's journal into a new checkpoint, which no longer contains erased personal data.
+    fn compact_journal(&mut self) {
         let State::Frozen(frozen) = &mut self.state else {
             return;
         };
-        match replay(&frozen.checkpoint, &frozen.journal, &self.around.faults) {
+        match replay(&frozen.checkpoint, &frozen.journal, &self.context.faults) {
             Ok(sale) => (frozen.checkpoint, frozen.journal) = (sale.image().into(), Vec::new()),
             Err(why) => tracing::error!(
                 sale = self.id.0,
@@ -325,22 +320,22 @@ impl Owner {
         }
     }
 
-    /// Takes a frozen sale up again: its last good state and the journal, without the command that
-    /// broke it. Every replica comes to the same state.
-    fn release(&mut self) {
-        self.tell_changes();
+    /// Rebuilds a frozen sale from its checkpoint and journal, without the command that panicked. Every replica reaches
+    /// the same state.
+    fn unfreeze(&mut self) {
+        self.publish_changes();
         let State::Frozen(frozen) = &self.state else {
             return;
         };
-        let journal = match planted(Bug::JournalForgotten) {
-            true => &[][..],
-            false => &frozen.journal,
+        let journal = if planted(Bug::JournalForgotten) {
+            &[][..]
+        } else {
+            &frozen.journal
         };
-        let replayed = replay(&frozen.checkpoint, journal, &self.around.faults);
-        match replayed {
+        match replay(&frozen.checkpoint, journal, &self.context.faults) {
             Ok(sale) => {
                 tracing::warn!(sale = self.id.0, "frozen sale released");
-                self.set_state(State::live(sale, self.around.config.journal_bytes));
+                self.set_state(State::live(sale, self.context.config.journal_bytes));
                 self.change_log.restart(self.revision());
             }
             Err(why) => tracing::error!(sale = self.id.0, why, "frozen sale cannot be released"),
@@ -348,51 +343,51 @@ impl Owner {
     }
 }
 
-/// What a caller wants to know beside what was done.
+/// The extra data that a command's successful answer should carry.
 #[derive(Clone, Copy)]
-enum Asks {
-    /// Says what the hold is to cost, and so wants to know the price.
+enum DetailRequest {
+    /// The price of a hold that has purchase options.
     Price(HoldId, PartnerId),
     Payment(OrderId, PartnerId),
 }
 
-impl Asks {
-    fn of(request: &Request<'_>) -> Option<Asks> {
+impl DetailRequest {
+    fn for_request(request: &Request<'_>) -> Option<DetailRequest> {
         let partner = request.partner;
         match &request.command {
-            Command::PlaceHold(ask) if ask.wishes.is_some() => Some(Asks::Price(ask.hold, partner)),
-            Command::StartPayment { order, .. } => Some(Asks::Payment(*order, partner)),
+            Command::PlaceHold(it) if it.wishes.is_some() => {
+                Some(DetailRequest::Price(it.hold, partner))
+            }
+            Command::StartPayment { order, .. } => Some(DetailRequest::Payment(*order, partner)),
             Command::Service(service) => match &**service {
-                Service::MakeDeal { ask } => Some(Asks::Payment(ask.order, partner)),
-                Service::PaySeason { order, .. } => Some(Asks::Payment(*order, partner)),
+                Service::MakeDeal { ask: deal } => {
+                    Some(DetailRequest::Payment(deal.order, partner))
+                }
+                Service::PaySeason { order, .. } => Some(DetailRequest::Payment(*order, partner)),
                 _ => None,
             },
             _ => None,
         }
     }
 
-    /// Answers with it; `false`: there is nothing to tell any more.
-    fn tell(self, sale: &Sale, log_index: u64, done: &Done, answering: &mut Answering) -> bool {
+    /// Writes the answer with its detail. Returns `false`, without writing, if the detail no longer exists.
+    fn respond(self, sale: &Sale, log_index: u64, done: &Done, responder: &mut Responder) -> bool {
         match self {
-            Asks::Price(hold, partner) => {
-                let priced = sale.price_told(hold, partner, &done.seats);
-                let told =
-                    priced.map(|priced| answering.put_priced(log_index, done, &priced.price));
-                told.is_some()
-            }
-            Asks::Payment(order, partner) => {
-                let told = payment::told(sale, order, partner);
-                let told = told.map(|payment| answering.put_payment(log_index, done, &payment));
-                told.is_ok()
-            }
+            DetailRequest::Price(hold, partner) => sale
+                .reported_price(hold, partner, &done.seats)
+                .map(|priced| responder.put_priced(log_index, done, &priced.price))
+                .is_some(),
+            DetailRequest::Payment(order, partner) => payment::status(sale, order, partner)
+                .map(|payment| responder.put_payment(log_index, done, &payment))
+                .is_ok(),
         }
     }
 }
 
-/// Applies what a record says. It was checked where it was made; one that is no command all the same, as an older
-/// node may have let through, is rejected as `Bug` on every replica alike.
+/// Applies a decoded record. Records are validated when they are encoded, but an older node may have let a malformed
+/// one through. Every replica rejects that as `Bug`.
 #[inline(always)]
-fn apply_read(
+fn apply_decoded(
     sale: &mut Sale,
     at_ms: u64,
     request: &Result<Request<'_>, Malformed>,
@@ -415,12 +410,12 @@ fn apply_request(
     changes: &mut Vec<Change>,
     faults: &Faults,
 ) -> Applied {
-    if faults.passes_over(request.key) {
+    if faults.skips(request.key) {
         return Applied::Decided(Outcome::Rejected(Rejection::Bug));
     }
     let changes_before = changes.len();
     let result = catch_unwind(AssertUnwindSafe(|| {
-        faults.strike(request.key);
+        faults.inject(request.key);
         if principal.is_empty() {
             sale.apply(at_ms, request, changes)
         } else {
@@ -431,9 +426,9 @@ fn apply_request(
         Ok(outcome) => Applied::Decided(outcome),
         Err(panic) => {
             let why = panic_message(panic.as_ref());
-            if sale.is_changing() || faults.strikes_change_half(request.key) {
+            if sale.is_changing() || faults.panics_in_change(request.key) {
                 changes.truncate(changes_before);
-                Applied::Broken(why)
+                Applied::Panicked(why)
             } else {
                 tracing::error!(why, "a command was rejected because of an internal error");
                 Applied::Decided(Outcome::Rejected(Rejection::Bug))
@@ -450,13 +445,13 @@ fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     }
 }
 
-/// The state after a checkpoint and a journal.
+/// Rebuilds a sale from a checkpoint and a journal.
 fn replay(
     checkpoint: &SaleImage,
     journal: &[JournalEntry],
     faults: &Faults,
 ) -> Result<Sale, String> {
-    let mut sale = Sale::restore(checkpoint.state()).map_err(|fault| format!("{fault:?}"))?;
+    let mut sale = Sale::restore(checkpoint.state()).map_err(|error| format!("{error:?}"))?;
     let mut scratch = Scratch::default();
     let mut changes = Vec::new();
     for JournalEntry { at_ms, records } in journal {
@@ -465,16 +460,16 @@ fn replay(
             // Every one of these was applied before without a panic.
             let request = record::decode(bytes, &mut scratch);
             let principal = record::principal(bytes);
-            match apply_read(&mut sale, *at_ms, &request, principal, &mut changes, faults) {
+            match apply_decoded(&mut sale, *at_ms, &request, principal, &mut changes, faults) {
                 Applied::Decided(_) => {}
-                Applied::Broken(why) => return Err(why),
+                Applied::Panicked(message) => return Err(message),
             }
         }
     }
     Ok(sale)
 }
 
-/// Applies a part that the sale was given in another group, as it was applied there.
+/// Replays a log entry that the sale applied in its previous group during a move.
 pub(crate) fn apply_part(
     sale: &mut Sale,
     part: &log::Part,
@@ -482,11 +477,11 @@ pub(crate) fn apply_part(
     faults: &Faults,
 ) -> Result<(), String> {
     let mut scratch = Scratch::default();
-    let mut apply = |request: Result<Request<'_>, Malformed>, principal: &[u8]| match apply_read(
+    let mut apply = |request: Result<Request<'_>, Malformed>, principal: &[u8]| match apply_decoded(
         sale, part.at_ms, &request, principal, changes, faults,
     ) {
         Applied::Decided(_) => Ok(()),
-        Applied::Broken(why) => Err(why),
+        Applied::Panicked(message) => Err(message),
     };
     match &part.body {
         Some(log::part::Body::Commands(commands)) => {

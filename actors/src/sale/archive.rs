@@ -1,5 +1,5 @@
-//! An archived sale: its state is in the node's archive, and only what is polled of every sale stays in memory. Any
-//! command, or a read that needs more, loads it first.
+//! Offloads finished sales to the node's archive. Only the summaries that are polled for every sale stay in memory. Any
+//! command, or a read that needs more, loads the sale again.
 
 use std::io;
 use std::sync::atomic::Ordering;
@@ -12,10 +12,10 @@ use domain::{Sale, SaleImage};
 use prost::Message as _;
 use proto::log::v1 as log;
 
-use super::answering::fail_calls;
 use super::handle::{ReadFailure, SaleHandle};
 use super::message::{Creation, Message};
 use super::owner::{Owner, SaleContext, State};
+use super::responder::fail_calls;
 use super::view::{Remarks, SaleStats, Summary};
 use crate::archive::{ArchivedBytes, Note};
 use crate::codec::answer::FailureReason;
@@ -26,7 +26,7 @@ const LOG_TARGET: &str = "actors::sale::rest";
 /// An event that nobody has closed is over when this much time has passed since its start and the end of its entry.
 const OVER_AFTER_MS: u64 = 86_400_000;
 
-/// How often a sale is read from the shelf before an entry of the log fails it.
+/// The number of attempts to load a sale for a log entry, before the actor fails.
 const DELIVERY_ATTEMPTS: usize = 3;
 /// The delay that callers are given when their sale cannot be loaded.
 const RETRY_MS: u32 = 1_000;
@@ -37,35 +37,35 @@ pub(crate) struct ArchivedSale {
     pub len: usize,
     pub has_vault: bool,
     pub(super) summary: Summary,
-    pub(super) figures: SaleStats,
+    pub(super) stats: SaleStats,
     pub(super) remarks: Remarks,
     note: Mutex<Note>,
 }
 
-/// The figures of a sale that stay in memory, taken while it is there.
-struct Outline {
+/// The summaries that stay in memory after a sale is archived.
+struct Resident {
     has_vault: bool,
     summary: Summary,
-    figures: SaleStats,
+    stats: SaleStats,
     remarks: Remarks,
     note: Note,
 }
 
-/// A sale that may rest, to be written out away from its actor.
+/// A copy of a finished sale, to be written to the archive outside its actor.
 pub(crate) struct ArchiveCandidate {
-    outline: Outline,
+    resident: Resident,
     image: SaleImage,
     layout: Bytes,
     level: Level,
-    around: SaleContext,
+    context: SaleContext,
 }
 
-impl Outline {
-    /// Returns `None` unless the sale is finished: closed or over, long without a command, and with nothing that time or a
-    /// leader would change. `starts_at_ms` is the start that the cluster map has; 0: none is known.
-    fn of_finished(sale: &Sale, starts_at_ms: u64, around: &SaleContext) -> Option<Outline> {
-        let (archive, now_ms) = (around.archive.get()?, around.clock.now_ms());
-        if now_ms.saturating_sub(sale.now_ms()) < around.config.rest_after_ms {
+impl Resident {
+    /// Returns `None` unless the sale is finished: closed or over, idle for long enough, and without pending deadlines
+    /// or leader tasks. `starts_at_ms` is the event's start in the cluster map, or 0 if unknown.
+    fn if_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> Option<Resident> {
+        let (archive, now_ms) = (context.archive.get()?, context.clock.now_ms());
+        if now_ms.saturating_sub(sale.now_ms()) < context.config.rest_after_ms {
             return None;
         }
         let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS))
@@ -74,47 +74,40 @@ impl Outline {
         let is_finished = (sale.phase() == Phase::Closed || is_over)
             && sale.next_deadline_ms().is_none()
             && !sale.has_debts()
-            && sale.desk().rebookings.is_empty()
+            && sale.after_sale_header().rebookings.is_empty()
             && sale.check_no_import().is_ok()
             && !sale.vault().has_checkouts()
-            && !(sale.has_payments_due() || sale.has_errands() || sale.has_seasons_due())
-            && sale.office_counts(now_ms) == sale.office_counts(u64::MAX);
-        is_finished.then(|| Outline {
+            && !(sale.has_payments_due() || sale.has_background_work() || sale.has_seasons_due())
+            && sale.after_sale_counts(now_ms) == sale.after_sale_counts(u64::MAX);
+        is_finished.then(|| Resident {
             has_vault: sale.image().has_vault(),
-            summary: Summary::of(sale, now_ms),
-            figures: SaleStats::of(sale, 0, now_ms),
-            remarks: Remarks::of(sale),
+            summary: Summary::new(sale, now_ms),
+            stats: SaleStats::new(sale, 0, now_ms),
+            remarks: Remarks::new(sale),
             note: archive.note(sale, now_ms),
         })
     }
 
-    /// Blocks. A sale for which the shelf has no room stays in memory.
+    /// Writes the snapshot to the archive, blocking. If that fails, the sale stays in memory.
     fn store(
         self,
         snapshot: &log::SaleSnapshot,
-        around: &SaleContext,
+        context: &SaleContext,
     ) -> Option<Arc<ArchivedSale>> {
         let bytes = snapshot.encode_to_vec();
         let len = bytes.len();
-        let stored = around.archive.get()?.put(bytes);
+        let stored = context.archive.get()?.put(bytes);
         let stored = stored.inspect_err(
             |error| tracing::warn!(target: LOG_TARGET, %error, "cannot archive a finished sale; it stays in memory"),
         );
-        let Outline {
-            has_vault,
-            summary,
-            figures,
-            remarks,
-            note,
-        } = self;
         Some(Arc::new(ArchivedSale {
             stored: stored.ok()?,
             len,
-            has_vault,
-            summary,
-            figures,
-            remarks,
-            note: Mutex::new(note),
+            has_vault: self.has_vault,
+            summary: self.summary,
+            stats: self.stats,
+            remarks: self.remarks,
+            note: Mutex::new(self.note),
         }))
     }
 }
@@ -126,23 +119,23 @@ impl ArchiveCandidate {
             layout: self.layout,
             ..write(&self.image.state(), self.level)
         };
-        self.outline.store(&snapshot, &self.around)
+        self.resident.store(&snapshot, &self.context)
     }
 }
 
 impl ArchivedSale {
-    /// Shelves a sale that was just read from a group's snapshot, if it is finished. Blocks.
-    pub fn of_restored(
+    /// Archives a sale that was just read from a group's snapshot, if it is finished. Blocks.
+    pub fn from_restored(
         sale: &Sale,
         snapshot: &log::SaleSnapshot,
-        around: &SaleContext,
+        context: &SaleContext,
     ) -> Option<Arc<ArchivedSale>> {
-        Outline::of_finished(sale, 0, around)?.store(snapshot, around)
+        Resident::if_finished(sale, 0, context)?.store(snapshot, context)
     }
 
     /// Returns the sale and its layout. Blocks.
-    fn load(&self, around: &SaleContext) -> Option<(Box<Sale>, Bytes)> {
-        around.metrics.observe_load();
+    fn load(&self, context: &SaleContext) -> Option<(Box<Sale>, Bytes)> {
+        context.metrics.observe_load();
         let loaded = self.snapshot().and_then(|it| {
             let sale = read(it.contents.as_ref(), &it.chapters).map_err(io::Error::other)?;
             Ok((Box::new(sale), Bytes::copy_from_slice(&it.layout)))
@@ -153,13 +146,16 @@ impl ArchivedSale {
         loaded.ok()
     }
 
-    fn noted<N: 'static, T>(&self, now_ms: u64, noted: impl FnOnce(&N) -> Option<T>) -> Option<T> {
+    fn read_note<N: 'static, T>(
+        &self,
+        now_ms: u64,
+        read_note: impl FnOnce(&N) -> Option<T>,
+    ) -> Option<T> {
         let note = self.note.lock().unwrap_or_else(PoisonError::into_inner);
-        noted(
-            note.content
-                .downcast_ref()
-                .filter(|_| now_ms < note.until_ms)?,
-        )
+        let content = note.content.downcast_ref::<N>();
+        content
+            .filter(|_| now_ms < note.until_ms)
+            .and_then(read_note)
     }
 
     /// Returns the sale's part of a snapshot, without its id and index. Blocks.
@@ -169,52 +165,52 @@ impl ArchivedSale {
 }
 
 impl SaleHandle {
-    /// Returns the sale if it may rest, and nothing has needed it since the last call.
-    pub(crate) async fn drowse(&self, starts_at_ms: u64) -> Option<ArchiveCandidate> {
-        self.glance(move |owner| owner.drowse(starts_at_ms))
+    /// Returns a copy of the sale if it is finished and has not been used since the last call.
+    pub(crate) async fn archive_candidate(&self, starts_at_ms: u64) -> Option<ArchiveCandidate> {
+        self.inspect(move |owner| owner.archive_candidate(starts_at_ms))
             .await
             .ok()?
     }
 
-    /// Drops the sale's tables, unless something has needed them since `drowse`.
-    pub(crate) async fn rest(&self, archived: Arc<ArchivedSale>) {
-        // A sale that has left the node takes no memory either.
-        let _stopped = self.glance(move |owner| owner.rest(archived)).await;
+    /// Frees the sale's state, unless it has been used since `archive_candidate`.
+    pub(crate) async fn offload(&self, archived: Arc<ArchivedSale>) {
+        // If the actor has stopped, its memory is already free.
+        let _stopped = self.inspect(move |owner| owner.offload(archived)).await;
     }
 
-    /// As `read_now`, for callers that ask all sales again and again: it keeps none in memory, and one at rest answers from
-    /// the note that the shelf has written of it.
+    /// Like `read_now`, for periodic scans of all sales. It does not keep a sale in memory. An archived sale is
+    /// answered from its cached [`Note`] if possible, and otherwise loaded temporarily.
     pub async fn read_or_note<N: 'static, T: Send + 'static>(
         &self,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
-        noted: impl FnOnce(&N) -> Option<T> + Send + 'static,
+        read_note: impl FnOnce(&N) -> Option<T> + Send + 'static,
     ) -> Result<T, ReadFailure> {
-        let glance = move |owner: &mut Owner| {
+        let inspect = move |owner: &mut Owner| {
             let now_ms = owner.now_ms();
             Ok::<_, ReadFailure>(match owner.archived() {
-                Some(archived) => Err((Arc::clone(archived), owner.around.clone(), now_ms, read)),
+                Some(archived) => Err((Arc::clone(archived), owner.context.clone(), now_ms, read)),
                 None => Ok(read(owner.live()?, now_ms)),
             })
         };
-        let (archived, around, now_ms, read) = match self.glance(glance).await?? {
-            Ok(read) => return Ok(read),
-            Err(at_rest) => at_rest,
+        let (archived, context, now_ms, read) = match self.inspect(inspect).await?? {
+            Ok(value) => return Ok(value),
+            Err(archived) => archived,
         };
-        if let Some(noted) = archived.noted(now_ms, noted) {
-            return Ok(noted);
+        if let Some(value) = archived.read_note(now_ms, read_note) {
+            return Ok(value);
         }
-        let background = Arc::clone(&around.background);
+        let background = Arc::clone(&context.background);
         let load = move || {
-            let (sale, _layout) = archived.load(&around)?;
-            let note = around.archive.get()?.note(&sale, now_ms);
+            let (sale, _layout) = archived.load(&context)?;
+            let note = context.archive.get()?.note(&sale, now_ms);
             *archived.note.lock().unwrap_or_else(PoisonError::into_inner) = note;
             Some(read(&sale, now_ms))
         };
-        let read = background.work_in_turn("load", load).await;
-        read.flatten().ok_or(ReadFailure::Stopped)
+        let value = background.work_serially("load", load).await;
+        value.flatten().ok_or(ReadFailure::Stopped)
     }
 
-    /// As `read`, for callers that ask all sales once: one at rest is loaded for this read alone, away from its actor.
+    /// Like `read`, for a one-off scan of all sales. An archived sale is loaded temporarily, outside its actor.
     pub async fn peek<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Sale) -> T + Send + 'static,
@@ -223,18 +219,18 @@ impl SaleHandle {
             .await
     }
 
-    /// Returns the last index that the sale was handed, and its image at that.
+    /// Returns the sale's last applied log index and its image at that index.
     pub(super) async fn image(&self) -> Result<(u64, SaleImage), ReadFailure> {
         loop {
-            let glance =
+            let inspect =
                 |owner: &mut Owner| (owner.applied_index, owner.live().map(Sale::image).ok());
-            let (index, image) = self.glance(glance).await?;
+            let (index, image) = self.inspect(inspect).await?;
             if let Some(image) = image {
                 return Ok((index, image));
             }
             let image = self.peek(Sale::image).await?;
-            // It may have been brought back and changed in between.
-            if self.glance(|owner| owner.applied_index).await? == index {
+            // The sale may have been loaded and changed in the meantime.
+            if self.inspect(|owner| owner.applied_index).await? == index {
                 return Ok((index, image));
             }
         }
@@ -242,29 +238,29 @@ impl SaleHandle {
 }
 
 impl Owner {
-    fn drowse(&mut self, starts_at_ms: u64) -> Option<ArchiveCandidate> {
-        if std::mem::take(&mut self.was_needed) || !self.is_quiet() {
+    fn archive_candidate(&mut self, starts_at_ms: u64) -> Option<ArchiveCandidate> {
+        if std::mem::take(&mut self.was_used) || !self.is_idle() {
             return None;
         }
         let sale = self.live().ok()?;
         Some(ArchiveCandidate {
-            outline: Outline::of_finished(sale, starts_at_ms, &self.around)?,
+            resident: Resident::if_finished(sale, starts_at_ms, &self.context)?,
             image: sale.image(),
             layout: self.creation.layout.clone(),
             level: self.level.get(),
-            around: self.around.clone(),
+            context: self.context.clone(),
         })
     }
 
-    fn is_quiet(&self) -> bool {
+    fn is_idle(&self) -> bool {
         self.shared.queued.load(Ordering::Acquire) == 0
             && self.in_flight.len() == 0
             && self.stalled.is_none()
-            && !self.is_copied()
+            && !self.is_being_copied()
     }
 
-    fn rest(&mut self, archived: Arc<ArchivedSale>) {
-        if self.was_needed || !self.is_quiet() || self.live().is_err() {
+    fn offload(&mut self, archived: Arc<ArchivedSale>) {
+        if self.was_used || !self.is_idle() || self.live().is_err() {
             return;
         }
         self.set_state(State::Archived(archived));
@@ -272,15 +268,15 @@ impl Owner {
             layout: Bytes::new(),
         });
         self.change_log.restart(self.revision());
-        (self.scratch, self.waiting, self.turnstile) = Default::default();
+        (self.scratch, self.waiting, self.meter) = Default::default();
     }
 
-    /// Brings the sale back if it rests and a message needs it. The shelf forgets it then, so no erasure leaves a copy there.
+    /// Loads an archived sale for a message. The archive then drops its copy, so that erased data cannot survive there.
     ///
-    /// Returns the message, unless the sale cannot be loaded now: then its caller is told so. Only an entry of the log cannot
-    /// be refused. It fails the actor, which stops the replica; a restart has the sale from the group's snapshot and log.
+    /// Returns the message, or fails it and returns `None` if loading fails. A log entry cannot be failed, so the actor
+    /// panics instead. That stops the replica, and a restart recovers the sale from the group's snapshot and log.
     #[cold]
-    pub(super) fn wake_for(&mut self, message: Message) -> Option<Message> {
+    pub(super) fn load_for(&mut self, message: Message) -> Option<Message> {
         let State::Archived(archived) = &self.state else {
             return Some(message);
         };
@@ -289,9 +285,9 @@ impl Owner {
         } else {
             1
         };
-        if let Some((sale, layout)) = (0..attempts).find_map(|_| archived.load(&self.around)) {
+        if let Some((sale, layout)) = (0..attempts).find_map(|_| archived.load(&self.context)) {
             self.creation = Arc::new(Creation { layout });
-            self.set_state(State::live(*sale, self.around.config.journal_bytes));
+            self.set_state(State::live(*sale, self.context.config.journal_bytes));
             return Some(message);
         }
         match message {
@@ -303,13 +299,13 @@ impl Owner {
             Message::Document(mut import) => {
                 import.caller.answer_failed(FailureReason::Busy, RETRY_MS)
             }
-            // A reader learns it from the end of its reply.
+            // Dropping a read closes its reply channel.
             _ => {}
         }
         None
     }
 
-    /// Returns `None` of a fenced sale too, which is not read.
+    /// Also returns `None` if the sale is fenced for a move, because it must not be read then.
     fn archived(&self) -> Option<&Arc<ArchivedSale>> {
         match &self.state {
             State::Archived(archived) if !self.is_fenced => Some(archived),

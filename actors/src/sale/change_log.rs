@@ -1,9 +1,8 @@
-//! The last changes of a sale, for watchers: gap-free from a revision, or `Compacted`.
+//! A ring buffer of a sale's recent changes. A watcher gets every change after its revision, or `Compacted`.
 //!
-//! A ring of changes, so that a sale that nobody watches costs nothing but the copy into it. What a
-//! watcher asks for is copied out once and shared with all who ask the same, as watchers that keep
-//! up do. The actor never waits for a watcher: a feed asks for what comes after its revision when
-//! the revision has moved.
+//! An unwatched sale pays only for the copy into the buffer. The last query's result is cached, so watchers that keep
+//! up share one copy. The actor never waits for a watcher: it announces a new revision, and each watcher pulls the
+//! changes.
 
 use std::collections::VecDeque;
 use std::hint::black_box;
@@ -19,8 +18,7 @@ use super::handle::SaleHandle;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WatchFailure {
-    /// Changes after that revision are no longer all kept: take a snapshot and start from its
-    /// revision.
+    /// Some changes after that revision were evicted. The watcher must take a snapshot and resume from its revision.
     #[error("the changes after that revision are no longer kept")]
     Compacted,
     /// The revision is ahead of this replica's.
@@ -30,12 +28,12 @@ pub enum WatchFailure {
     Stopped,
 }
 
-/// A change as watchers see it. Without the ids of holds, orders and buyers it takes less than half the room.
+/// A change as watchers see it. Omitting the hold, order and buyer IDs more than halves its size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WatchedChange {
     pub revision: Revision,
     pub at_ms: u64,
-    /// The seats that moved, with their state before and after.
+    /// The seats that changed, with their old and new state.
     pub seats: Option<(SeatRun, SeatState, SeatState)>,
 }
 
@@ -52,66 +50,64 @@ impl From<&Change> for WatchedChange {
     }
 }
 
-/// The actor's side.
+/// The buffer, which the actor owns.
 pub(crate) struct ChangeLog {
     ring: VecDeque<WatchedChange>,
-    kept_max: usize,
+    capacity: usize,
     /// Everything after this revision is kept.
     from: Revision,
     to: Revision,
-    moved: watch::Sender<Revision>,
-    /// What was asked for last, since the last change.
-    asked: Option<Asked>,
+    latest: watch::Sender<Revision>,
+    /// The last query, until the next change.
+    cached: Option<CachedQuery>,
 }
 
-struct Asked {
+struct CachedQuery {
     after: Revision,
     changes: Arc<[WatchedChange]>,
 }
 
-/// Changes told at once; a reader far behind asks again.
-const CHANGES_AT_ONCE: usize = 4096;
+/// The maximum number of changes per query.
+const PAGE_SIZE: usize = 4096;
 
 impl ChangeLog {
-    pub fn new(at: Revision, kept_max: usize) -> (ChangeLog, watch::Receiver<Revision>) {
-        let (sender, moved) = watch::channel(at);
-        (
-            ChangeLog {
-                ring: VecDeque::new(),
-                kept_max,
-                from: at,
-                to: at,
-                moved: sender,
-                asked: None,
-            },
-            moved,
-        )
+    pub fn new(at: Revision, capacity: usize) -> (ChangeLog, watch::Receiver<Revision>) {
+        let (sender, latest) = watch::channel(at);
+        let log = ChangeLog {
+            ring: VecDeque::new(),
+            capacity,
+            from: at,
+            to: at,
+            latest: sender,
+            cached: None,
+        };
+        (log, latest)
     }
 
-    /// See `Sale::warm`.
-    pub fn warm(&self) {
+    /// Loads the end of the buffer into the CPU cache.
+    pub fn prefetch(&self) {
         black_box(self.ring.back().map(|change| change.revision));
     }
 
     /// Adds the changes of one batch. Watchers learn of them from `wake`.
     pub fn push(&mut self, changes: &[Change]) {
         let Some(last) = changes.last() else { return };
-        self.asked = None;
-        let over = (self.ring.len() + changes.len()).saturating_sub(self.kept_max);
-        let (old, new) = (over.min(self.ring.len()), changes);
-        if let Some(gone) = self.ring.drain(..old).next_back() {
-            self.from = gone.revision;
+        self.cached = None;
+        let excess = (self.ring.len() + changes.len()).saturating_sub(self.capacity);
+        let (old, new) = (excess.min(self.ring.len()), changes);
+        if let Some(evicted) = self.ring.drain(..old).next_back() {
+            self.from = evicted.revision;
         }
-        // A batch longer than what is kept.
-        let (left_out, kept) = new.split_at(over - old);
-        if let Some(gone) = left_out.last() {
-            self.from = gone.revision;
+        // The batch itself may exceed the capacity.
+        let (skipped, retained) = new.split_at(excess - old);
+        if let Some(evicted) = skipped.last() {
+            self.from = evicted.revision;
         }
-        self.ring.extend(kept.iter().map(WatchedChange::from));
+        self.ring.extend(retained.iter().map(WatchedChange::from));
         self.to = last.revision;
     }
 
-    /// The changes that came first after `after`.
+    /// Returns the first page of changes after a revision.
     pub fn after(&mut self, after: Revision) -> Result<Arc<[WatchedChange]>, WatchFailure> {
         if after < self.from {
             return Err(WatchFailure::Compacted);
@@ -119,63 +115,63 @@ impl ChangeLog {
         if after > self.to {
             return Err(WatchFailure::FromTheFuture);
         }
-        if let Some(asked) = &self.asked
-            && asked.after == after
+        if let Some(cached) = &self.cached
+            && cached.after == after
         {
-            return Ok(Arc::clone(&asked.changes));
+            return Ok(Arc::clone(&cached.changes));
         }
         let start = self.ring.partition_point(|change| change.revision <= after);
-        let end = self.ring.len().min(start + CHANGES_AT_ONCE);
+        let end = self.ring.len().min(start + PAGE_SIZE);
         let changes: Arc<[WatchedChange]> = self.ring.range(start..end).copied().collect();
-        self.asked = Some(Asked {
+        self.cached = Some(CachedQuery {
             after,
             changes: Arc::clone(&changes),
         });
         Ok(changes)
     }
 
-    /// Forgets everything: a snapshot took the sale to `at`. Feeds end with `Compacted`.
+    /// Clears the buffer after a snapshot has moved the sale to `at`. Feeds that are behind end with `Compacted`.
     pub fn restart(&mut self, at: Revision) {
         self.ring = VecDeque::new();
-        self.asked = None;
+        self.cached = None;
         self.from = at;
         self.to = at;
         self.wake();
     }
 
-    /// Has the watchers ask again.
+    /// Announces the latest revision to watchers.
     pub fn wake(&self) {
-        self.moved.send_replace(self.to);
+        self.latest.send_replace(self.to);
     }
 }
 
-/// A watcher's side.
+/// A watcher's cursor in a sale's changes.
 pub struct ChangeFeed {
     sale: SaleHandle,
     at: Revision,
-    moved: watch::Receiver<Revision>,
+    latest: watch::Receiver<Revision>,
 }
 
 impl ChangeFeed {
     pub(crate) fn new(
         sale: SaleHandle,
         at: Revision,
-        moved: watch::Receiver<Revision>,
+        latest: watch::Receiver<Revision>,
     ) -> ChangeFeed {
         sale.shared.watchers.fetch_add(1, Ordering::Relaxed);
-        ChangeFeed { sale, at, moved }
+        ChangeFeed { sale, at, latest }
     }
 
-    /// The changes that came next; waits until there are some. Never skips one.
+    /// Waits for the next changes and returns them. It never skips one.
     pub async fn next(&mut self) -> Result<Arc<[WatchedChange]>, WatchFailure> {
         loop {
-            self.moved.borrow_and_update();
+            self.latest.borrow_and_update();
             let changes = self.sale.changes_after(self.at).await?;
             if let Some(last) = changes.last() {
                 self.at = last.revision;
                 return Ok(changes);
             }
-            self.moved
+            self.latest
                 .changed()
                 .await
                 .map_err(|_| WatchFailure::Stopped)?;
@@ -204,13 +200,13 @@ mod tests {
     }
 
     fn revisions(log: &mut ChangeLog, after: u64) -> Result<Vec<u64>, WatchFailure> {
-        let told = log.after(Revision(after))?;
-        Ok(told.iter().map(|change| change.revision.0).collect())
+        let changes = log.after(Revision(after))?;
+        Ok(changes.iter().map(|change| change.revision.0).collect())
     }
 
     #[test]
     fn the_last_changes_are_kept_and_older_ones_are_compacted() {
-        let (mut log, _moved) = ChangeLog::new(Revision(10), 5);
+        let (mut log, _latest) = ChangeLog::new(Revision(10), 5);
         log.push(&changes(11..=13));
         assert_eq!(revisions(&mut log, 10), Ok(vec![11, 12, 13]));
         assert_eq!(revisions(&mut log, 13), Ok(vec![]));
@@ -221,8 +217,8 @@ mod tests {
     }
 
     #[test]
-    fn of_a_batch_longer_than_what_is_kept_the_end_is_kept() {
-        let (mut log, _moved) = ChangeLog::new(Revision(0), 5);
+    fn oversized_batch_keeps_its_last_changes() {
+        let (mut log, _latest) = ChangeLog::new(Revision(0), 5);
         log.push(&changes(1..=2));
         log.push(&changes(3..=11));
         assert_eq!(revisions(&mut log, 6), Ok(vec![7, 8, 9, 10, 11]));
@@ -231,11 +227,11 @@ mod tests {
 
     #[test]
     fn a_snapshot_forgets_everything_before_it() {
-        let (mut log, moved) = ChangeLog::new(Revision(0), 5);
+        let (mut log, latest) = ChangeLog::new(Revision(0), 5);
         log.push(&changes(1..=2));
         log.restart(Revision(40));
         assert_eq!(revisions(&mut log, 2), Err(WatchFailure::Compacted));
         assert_eq!(revisions(&mut log, 40), Ok(vec![]));
-        assert_eq!(*moved.borrow(), Revision(40));
+        assert_eq!(*latest.borrow(), Revision(40));
     }
 }

@@ -1,5 +1,5 @@
-//! Collecting calls into batches: what waits when the owner settles becomes one proposal, bounded
-//! in commands and bytes, a few under way at once, no linger.
+//! Collects waiting calls into batches and proposes them to the sale's Raft group. A batch is limited in commands and
+//! bytes, a few may be in flight at once, and there is no linger timer.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -15,11 +15,11 @@ use prost::Message as _;
 use proto::log::v1 as log;
 use tokio::time::Instant;
 
-use super::ahead::AHEAD_OF_LOG_MAX_MS;
-use super::answering::{Answering, Piece, fail_calls, split_calls};
+use super::future_keys::AHEAD_OF_LOG_MAX_MS;
 use super::in_flight::InFlight;
 use super::message::{Import, Note};
 use super::owner::{Owner, State, Waiting};
+use super::responder::{Caller, Responder, split_calls};
 #[cfg(feature = "bugs")]
 use crate::bugs::{Bug, planted};
 use crate::calls::Calls;
@@ -30,34 +30,33 @@ use crate::codec::entry::CommandsPart;
 use crate::codec::record::{self, Records};
 use crate::trace::{Stage, Traced, TracedBatch};
 
-/// A batch that is being filled.
+/// A batch that is being filled. See [`InFlight`] for the fields.
 #[derive(Default)]
 struct Batch {
     records: Vec<u8>,
     commands: usize,
-    /// When the first of its calls came.
     since: Option<Instant>,
-    pieces: Vec<Piece>,
+    callers: Vec<Caller>,
     traced: Vec<Arc<Traced>>,
-    frees: bool,
-    takes: usize,
+    frees_seats: bool,
+    seat_requests: usize,
 }
 
-/// Commands that make a batch worth a place behind others under way.
+/// The minimum size of a batch that is proposed while others are in flight.
 const PARTIAL_COMMANDS_MIN: usize = 128;
-/// Behind this many proposals, only full batches follow. Those fill a link with a long round trip.
+/// With this many proposals in flight, only full batches follow, to saturate a link with a long round trip.
 const PARTIAL_BATCHES_MAX: usize = 4;
-/// A quorum is distant if no commit was faster than this, of at least `SLOW_COMMITS_MIN`.
+/// The quorum counts as distant after `SLOW_COMMITS_MIN` commits, if none of them was faster than this.
 const SLOW_COMMIT_MS: u64 = 15;
 const SLOW_COMMITS_MIN: u8 = 8;
 
 impl Owner {
-    pub(super) fn close_batches(&mut self) {
+    pub(super) fn propose_batches(&mut self) {
         self.retry_stalled();
         self.skip_gap();
-        // What comes before the clock is set waits: a wrong stamp would end holds early, for good.
+        // Calls wait until the clock is set, because a wrong timestamp would irreversibly expire holds.
         while self.term.is_some()
-            && self.around.clock.is_set()
+            && self.context.clock.is_set()
             && self.stalled.is_none()
             && self.may_propose()
         {
@@ -65,7 +64,7 @@ impl Owner {
             if batch.commands == 0 {
                 continue;
             }
-            self.around.metrics.observe_batch(batch.commands);
+            self.context.metrics.observe_batch(batch.commands);
             self.propose(batch);
         }
     }
@@ -73,7 +72,7 @@ impl Owner {
     /// Returns whether the waiting calls should be proposed now. The more proposals are in flight, the larger the next
     /// must be, because replicas pay much the same for a small batch as for a large one.
     fn may_propose(&self) -> bool {
-        let config = &self.around.config;
+        let config = &self.context.config;
         match self.in_flight.len() {
             0 => !self.waiting.is_empty(),
             in_flight if in_flight >= config.in_flight => false,
@@ -90,11 +89,11 @@ impl Owner {
     /// Returns whether a batch of any size may follow those in flight. With a distant quorum, that saves its callers a
     /// round trip. Half of the pipeline stays free for full batches.
     fn may_overlap(&self) -> bool {
-        let (config, slots) = (&self.around.config, 2 * self.in_flight.len());
+        let (config, slots) = (&self.context.config, 2 * self.in_flight.len());
         self.slow_commits >= Some(SLOW_COMMITS_MIN)
             && slots < config.in_flight
             && slots * config.batch_commands < config.queue_commands
-            && !self.around.rush.is_on()
+            && !self.context.rush.is_on()
     }
 
     /// One fast commit shows that later delays come from load, which small batches would make worse.
@@ -106,18 +105,18 @@ impl Owner {
     }
 
     /// Returns how many commands must arrive before another batch can follow those in flight. Fewer need not wake the
-    /// actor: the next delivery or alarm does. A sale with a waiting room times each call from its arrival.
+    /// actor: the next log entry or tick does. A sale with a waiting room times each call from its arrival.
     pub(super) fn commands_awaited(&self) -> Option<usize> {
         let is_batching = self.in_flight.len() > 0
             && self.term.is_some()
-            && !self.has_room()
+            && !self.has_waiting_room()
             && !self.may_overlap();
         let queued = self.shared.queued.load(Ordering::Relaxed);
         is_batching.then(|| self.partial_commands_min().saturating_sub(queued))
     }
 
     fn partial_commands_min(&self) -> usize {
-        PARTIAL_COMMANDS_MIN.min(self.around.config.batch_commands)
+        PARTIAL_COMMANDS_MIN.min(self.context.config.batch_commands)
     }
 
     /// Returns whether the waiting calls reach either amount.
@@ -131,10 +130,8 @@ impl Owner {
     }
 
     fn fill_batch(&mut self) -> Batch {
-        let (commands_max, bytes_max) = (
-            self.around.config.batch_commands,
-            self.around.config.batch_bytes,
-        );
+        let config = &self.context.config;
+        let (commands_max, bytes_max) = (config.batch_commands, config.batch_bytes);
         let now = Instant::now();
         let mut batch = Batch::default();
         let waiting = self.waiting.iter().take(commands_max);
@@ -143,40 +140,39 @@ impl Owner {
         while let Some(Waiting {
             calls,
             since,
-            is_for_the_log,
+            must_propose,
         }) = self.waiting.pop_front()
         {
             if calls.deadline <= now {
-                self.leave_queue(calls.call_ids.len());
-                fail_calls(calls, FailureReason::DeadlinePassed, 0);
+                self.fail_queued(calls, FailureReason::DeadlinePassed);
                 continue;
             }
-            let room = commands_max - batch.commands;
-            if room == 0
+            let space = commands_max - batch.commands;
+            if space == 0
                 || (batch.commands > 0 && batch.records.len() + calls.records.len() > bytes_max)
             {
                 self.waiting.push_front(Waiting {
                     calls,
                     since,
-                    is_for_the_log,
+                    must_propose,
                 });
                 break;
             }
-            let calls = if calls.call_ids.len() > room {
-                let (now, later) = split_calls(calls, room);
+            let calls = if calls.call_ids.len() > space {
+                let (front, rest) = split_calls(calls, space);
                 self.waiting.push_front(Waiting {
-                    calls: later,
+                    calls: rest,
                     since,
-                    is_for_the_log,
+                    must_propose,
                 });
-                now
+                front
             } else {
                 calls
             };
-            let calls = if is_for_the_log {
+            let calls = if must_propose {
                 Some(calls)
             } else {
-                self.set_aside_for_refusal(calls, batch.frees, batch.takes)
+                self.try_park(calls, batch.frees_seats, batch.seat_requests)
             };
             if let Some(calls) = calls {
                 self.leave_queue(calls.call_ids.len());
@@ -187,8 +183,8 @@ impl Owner {
         batch
     }
 
-    /// Adds calls to a batch; those of an unknown kind, without a pass that they need or with a
-    /// key from the future are answered at once.
+    /// Adds calls to a batch. A call is answered at once instead if its kind is unknown, it lacks a required pass, or
+    /// its key is from the future.
     fn add(&mut self, calls: Calls, batch: &mut Batch) {
         let Calls {
             records,
@@ -198,36 +194,35 @@ impl Owner {
             trace,
         } = calls;
         batch.traced.extend(trace);
-        // True whoever leads, so no revision is told by which it would be judged.
+        // These rejections do not depend on the sale's revision, so they report none.
         let at = At::default();
         let level = self.level.get();
         let mut refused = Vec::new();
         let mut refused_count = 0;
-        let mut good: Vec<u32> = Vec::new();
+        let mut accepted: Vec<u32> = Vec::new();
         let start = batch.records.len();
-        for (place, (call_id, bytes)) in call_ids.iter().zip(Records::new(&records)).enumerate() {
-            let refuses = match record::split(bytes) {
-                // That a sale has a room never ends, and holds are refused before it opens: so this needs no
-                // proof of leadership.
-                Some((header, _)) if header.kind.lacks_pass() && self.has_room() => {
+        for (index, (call_id, bytes)) in call_ids.iter().zip(Records::new(&records)).enumerate() {
+            let is_refused = match record::split(bytes) {
+                // A waiting room is never removed, and holds are rejected before it opens, so this needs no proof of
+                // leadership.
+                Some((header, _)) if header.kind.lacks_pass() && self.has_waiting_room() => {
                     put_rejected(call_id, at, Rejection::QueueRequired, &mut refused);
                     true
                 }
-                Some((header, _)) if self.is_ahead(header.partner, header.key) => {
+                Some((header, _)) if self.is_future_key(header.partner, header.key) => {
                     put_rejected(call_id, at, Rejection::KeyFromFuture, &mut refused);
                     true
                 }
-                // The cluster has come to the level and this group is about to: the gateway tries again,
-                // as it does while nobody leads.
+                // The cluster has reached this log level and the group is about to. `NoLeader` makes the gateway retry.
                 Some((header, _)) if header.level() > level => {
                     put_failed(call_id, FailureReason::NoLeader, 0, &mut refused);
                     true
                 }
-                // What it says was read where the record was made.
+                // The body was validated when the record was encoded.
                 Some((header, _)) => {
                     let seats = header.kind.about().seats;
-                    batch.frees |= seats == Seats::Frees;
-                    batch.takes += usize::from(seats == Seats::Takes);
+                    batch.frees_seats |= seats == Seats::Frees;
+                    batch.seat_requests += usize::from(seats == Seats::Takes);
                     false
                 }
                 None => {
@@ -235,115 +230,105 @@ impl Owner {
                     true
                 }
             };
-            match refuses {
-                true => {
-                    if refused_count == 0 {
-                        // So far all were good, and none was copied yet. Ids may repeat: count.
-                        let before = bytes.as_ptr() as usize - records.as_ptr() as usize;
-                        batch.records.extend_from_slice(&records[..before]);
-                        good.extend(call_ids.iter().take(place));
-                    }
-                    refused_count += 1;
+            if is_refused {
+                if refused_count == 0 {
+                    // Copy the records accepted so far. IDs may repeat, so take them by position.
+                    let before = bytes.as_ptr() as usize - records.as_ptr() as usize;
+                    batch.records.extend_from_slice(&records[..before]);
+                    accepted.extend(call_ids.iter().take(index));
                 }
-                false if refused_count > 0 => {
-                    good.push(call_id);
-                    batch.records.extend_from_slice(bytes);
-                }
-                false => {}
+                refused_count += 1;
+            } else if refused_count > 0 {
+                accepted.push(call_id);
+                batch.records.extend_from_slice(bytes);
             }
         }
-        let good = if refused_count == 0 {
+        let accepted = if refused_count == 0 {
             batch.records.extend_from_slice(&records);
             call_ids
         } else {
             answers.answer(refused.into(), refused_count);
-            good.into_iter().collect()
+            accepted.into_iter().collect()
         };
-        debug_assert_eq!(good.len(), Records::new(&batch.records[start..]).count());
-        batch.commands += good.len();
-        batch.pieces.push(Piece::new(answers, good, deadline));
+        debug_assert_eq!(
+            accepted.len(),
+            Records::new(&batch.records[start..]).count()
+        );
+        batch.commands += accepted.len();
+        batch.callers.push(Caller::new(answers, accepted, deadline));
     }
 
     fn propose(&mut self, batch: Batch) {
         let proposal = self.next_proposal;
         self.next_proposal += 1;
-        let Batch {
-            records,
-            commands,
-            pieces,
-            traced,
-            frees,
-            takes,
-            since,
-        } = batch;
+        let records = batch.records;
         #[cfg(feature = "bugs")]
         let records = {
             let mut records = records;
             if planted(Bug::DedupByNode) {
-                crate::bugs::rekey(&mut records, self.around.proposer as u32);
+                crate::bugs::rekey(&mut records, self.context.proposer as u32);
             }
             records
         };
         let part = CommandsPart {
             sale_id: self.id.0,
             at_ms: self.stamp(),
-            proposer: self.around.proposer,
+            proposer: self.context.proposer,
             proposal,
-            count: commands as u32,
+            count: batch.commands as u32,
             records: &records,
         };
-        let entry = part.to_entry();
-        self.hand_over(
-            InFlight {
-                proposal,
-                pieces,
-                traced: TracedBatch::new(traced, &self.shared.traced),
-                frees,
-                takes,
-                since,
-            },
-            entry,
-        );
+        let in_flight = InFlight {
+            proposal,
+            callers: batch.callers,
+            traced: TracedBatch::new(batch.traced, &self.shared.traced),
+            frees_seats: batch.frees_seats,
+            seat_requests: batch.seat_requests,
+            since: batch.since,
+        };
+        self.send_proposal(in_flight, part.to_entry());
     }
 
-    /// Proposes a document by itself, whatever waits: it is as long as many batches.
-    pub(super) fn bring_in(&mut self, import: Import) {
+    /// Proposes an oversized command as its own entry, ahead of any waiting calls. It is as large as many batches.
+    pub(super) fn propose_document(&mut self, import: Import) {
         let Import {
             document,
             mut caller,
         } = import;
-        let refused = match &self.state {
+        let failure = match &self.state {
             _ if self.term.is_none() || !Feature::Documents.is_active_at(self.level.get()) => {
                 Some(FailureReason::NoLeader)
             }
             State::Frozen(_) => Some(FailureReason::SaleFrozen),
-            _ if self.stalled.is_some() || !self.around.clock.is_set() => Some(FailureReason::Busy),
+            _ if self.stalled.is_some() || !self.context.clock.is_set() => {
+                Some(FailureReason::Busy)
+            }
             _ => None,
         };
         let request = document::from_proto(&document, &mut self.scratch);
-        let (partner, key) = match (refused, request.map(|it| (it.partner, it.key))) {
+        let (partner, key) = match (failure, request.map(|it| (it.partner, it.key))) {
             (Some(reason), _) => return caller.answer_failed(reason, 0),
             (None, Err(_)) => return caller.answer_failed(FailureReason::BadRequest, 0),
-            (None, Ok(asked)) => asked,
+            (None, Ok(ids)) => ids,
         };
         if key.made_at_ms() > self.now_ms().saturating_add(AHEAD_OF_LOG_MAX_MS)
-            && self.is_ahead(partner, key)
+            && self.is_future_key(partner, key)
         {
             let outcome = Outcome::Rejected(Rejection::KeyFromFuture);
-            return Answering::new(vec![caller]).put(At::default(), &outcome);
+            return Responder::new(vec![caller]).put(At::default(), &outcome);
         }
         let proposal = self.next_proposal;
         self.next_proposal += 1;
         let entry = self.entry(proposal, log::part::Body::Document(document));
         let in_flight = InFlight {
             proposal,
-            pieces: vec![caller],
+            callers: vec![caller],
             traced: None,
-            frees: true,
-            takes: 0,
+            frees_seats: true,
+            seat_requests: 0,
             since: None,
         };
-        self.hand_over(in_flight, entry);
+        self.send_proposal(in_flight, entry);
     }
 
     fn entry(&mut self, proposal: u64, body: log::part::Body) -> Bytes {
@@ -351,40 +336,36 @@ impl Owner {
         let part = log::Part {
             sale_id: self.id.0,
             at_ms,
-            proposer: self.around.proposer,
+            proposer: self.context.proposer,
             proposal,
             body: Some(body),
         };
         log::Entry { parts: vec![part] }.encode_to_vec().into()
     }
 
-    /// After a fault of the actor: an entry with nothing in it, whose delivery finds the queue closed and
-    /// stops the group's replica here. Calls do not get to the sale any more, and a group at rest would
-    /// have no other entry by which to find out.
-    pub(super) fn tell_group(&mut self) {
+    /// Called after the actor has panicked. Proposes an empty entry, whose delivery finds the mailbox closed and stops
+    /// this replica. An idle group would otherwise never notice, because calls no longer reach the sale.
+    pub(super) fn report_failure(&mut self) {
         let Some(term) = self.term else { return };
         let entry = self.entry(0, log::part::Body::Commands(log::Commands::default()));
-        // Where the queue is full there are entries enough, and digests among them.
+        // A full queue means that the group is busy, so one of its periodic digests will detect the failure.
         let _full = self.group.propose(term, entry, Box::new(|_| ()));
     }
 
     fn retry_stalled(&mut self) {
         if let Some((in_flight, entry)) = self.stalled.take() {
-            self.hand_over(in_flight, entry);
+            self.send_proposal(in_flight, entry);
         }
     }
 
-    fn hand_over(&mut self, in_flight: InFlight, entry: Bytes) {
+    fn send_proposal(&mut self, in_flight: InFlight, entry: Bytes) {
         let Some(term) = self.term else {
-            for mut piece in in_flight.pieces {
-                piece.answer_failed(FailureReason::NoLeader, 0);
-            }
-            return;
+            return in_flight.fail(FailureReason::NoLeader);
         };
         let (proposal, shared) = (in_flight.proposal, Arc::clone(&self.shared));
-        let reply = Box::new(move |became: Proposed| {
-            let failure = match became {
-                // Its delivery answers.
+        let reply = Box::new(move |result: Proposed| {
+            let failure = match result {
+                // The callers are answered when the entry is applied.
                 Proposed::Committed { .. } => return,
                 Proposed::NotLeader { .. } => Some(FailureReason::NoLeader),
                 Proposed::DiskFull => Some(FailureReason::DiskFull),
@@ -404,7 +385,7 @@ impl Owner {
         }
     }
 
-    /// Proposes `ExpireHolds` when a hold is due and nothing is under way that would expire it.
+    /// Proposes `ExpireHolds` if a hold has expired and no proposal is in flight, since any entry expires holds.
     pub(super) fn expire_when_due(&mut self) {
         let State::Live { sale, .. } = &self.state else {
             return;
@@ -413,7 +394,7 @@ impl Owner {
             .next_deadline_ms()
             .is_some_and(|deadline_ms| deadline_ms <= self.now_ms());
         if !due
-            || !self.around.clock.is_set()
+            || !self.context.clock.is_set()
             || self.term.is_none()
             || self.expiring
             || self.in_flight.len() > 0
@@ -422,19 +403,20 @@ impl Owner {
             return;
         }
         self.expiring = true;
-        self.propose_own(Command::ExpireHolds);
+        self.propose_internal(Command::ExpireHolds);
     }
 
-    /// Returns the time of the next entry. It stays before a gap until `SkipGap` has been proposed.
+    /// Returns the next entry's timestamp. If the clock has stepped over a [`Gap`], the timestamp stays before it until
+    /// `SkipGap` has been proposed.
     fn stamp(&mut self) -> u64 {
         // The clock publishes a gap before it steps, so the time has to be read first.
-        let clock_ms = self.around.clock.now_ms();
+        let clock_ms = self.context.clock.now_ms();
         let at_ms = self.gap().map_or(clock_ms, |gap| gap.from_ms);
         self.time.stamp(at_ms)
     }
 
     fn gap(&self) -> Option<Gap> {
-        let gap = self.around.clock.gap_after(self.time.last_ms())?;
+        let gap = self.context.clock.gap_after(self.time.last_ms())?;
         let is_live = matches!(self.state, State::Live { .. });
         (is_live && Feature::ProvisionalTime.is_active_at(self.level.get())).then_some(gap)
     }
@@ -447,12 +429,12 @@ impl Owner {
                 since_ms, to_ms, ..
             }) = self.gap()
         {
-            self.propose_own(Service::SkipGap { since_ms, to_ms }.into());
-            self.time.see(to_ms);
+            self.propose_internal(Service::SkipGap { since_ms, to_ms }.into());
+            self.time.advance_to(to_ms);
         }
     }
 
-    fn propose_own(&mut self, command: Command<'_>) {
+    fn propose_internal(&mut self, command: Command<'_>) {
         let request = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
@@ -462,7 +444,7 @@ impl Owner {
         };
         let mut batch = Batch {
             commands: 1,
-            frees: true,
+            frees_seats: true,
             ..Batch::default()
         };
         if record::encode(&request, &mut batch.records).is_ok() {

@@ -1,4 +1,4 @@
-//! The fence of a sale that is being moved. Behind it this copy neither leads, nor applies, nor is read.
+//! Fences a sale that is moving to another group. A fenced copy does not propose, apply or serve reads.
 
 use std::sync::atomic::Ordering;
 
@@ -10,18 +10,16 @@ impl Owner {
     pub(super) fn fence(&mut self, is_fenced: bool) {
         self.is_fenced = is_fenced;
         self.lead(self.group_term);
-        // Watchers learn that nothing more comes from here.
+        // Wake the watchers, so that their feeds end.
         self.change_log.wake();
     }
 
-    /// Passes over a part behind the fence. Every replica does, so its calls are certainly without effect.
-    pub(super) fn pass_over(&mut self, delivery: &Delivery) {
-        if delivery.proposer == self.around.proposer
+    /// Skips a log entry that follows the fence. Every replica does so, so its calls definitely have no effect.
+    pub(super) fn skip(&mut self, delivery: &Delivery) {
+        if delivery.proposer == self.context.proposer
             && let Some(in_flight) = self.in_flight.take(delivery.proposal)
         {
-            for mut piece in in_flight.pieces {
-                piece.answer_failed(FailureReason::NoLeader, 0);
-            }
+            in_flight.fail(FailureReason::NoLeader);
         }
         self.shared.applied.fetch_add(1, Ordering::Relaxed);
     }

@@ -1,4 +1,4 @@
-//! The outside of a sale actor: what the rest of the node can do with a sale.
+//! The handle through which the rest of the node sends messages to a sale's actor.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -11,14 +11,14 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
 use super::active::ActiveSales;
-use super::answering::{Piece, fail_calls};
 use super::message::{Delivery, DeliveryBody, Import, Message, Note, Read, SalePart};
 use super::owner::Owner;
+use super::responder::{Caller, fail_calls};
 use crate::admission::Flow;
 use crate::calls::{Answers, Calls};
 use crate::codec::answer::FailureReason;
 use crate::leader_task::LeaderTasks;
-use crate::mailbox::{Mailbox, Unsent};
+use crate::mailbox::{Mailbox, TrySendError};
 
 /// A sale that has a replica on this node. Cheap to clone.
 #[derive(Clone)]
@@ -26,7 +26,7 @@ pub struct SaleHandle {
     pub(crate) shared: Arc<Shared>,
 }
 
-/// What handle and actor share; no part of the sale's state.
+/// Unreplicated state that the handles and the actor share.
 pub(crate) struct Shared {
     pub id: SaleId,
     pub group: Arc<dyn Group>,
@@ -34,19 +34,19 @@ pub(crate) struct Shared {
     /// Commands in the queue or waiting to be proposed.
     pub queued: AtomicUsize,
     pub queued_max: usize,
-    /// Entries of the log that were handed over, and those of them that were applied.
-    pub handed_over: AtomicU64,
+    /// The number of log entries delivered to the mailbox, and the number applied.
+    pub delivered: AtomicU64,
     pub applied: AtomicU64,
-    /// When the actor wants a tick, node clock.
-    pub alarm_ms: AtomicU64,
+    /// When the actor needs its next tick, by the node's clock.
+    pub wake_at_ms: AtomicU64,
     /// Whether the sale is in `ActiveSales`.
     pub is_listed: AtomicBool,
-    pub moved: watch::Receiver<Revision>,
-    /// Feeds that wait for changes here.
+    pub latest_revision: watch::Receiver<Revision>,
+    /// The number of open change feeds.
     pub watchers: AtomicUsize,
     pub leader_tasks: LeaderTasks,
     pub flow: Flow,
-    /// Proposals with traced calls under way: deliveries are stamped for them.
+    /// The number of proposals in flight with traced calls. While there are any, deliveries record their commit time.
     pub traced: Arc<AtomicUsize>,
 }
 
@@ -69,8 +69,8 @@ impl SaleHandle {
         self.shared.group.id()
     }
 
-    /// Queues calls. They come back when the queue is full: busy. On a replica that does not lead, or
-    /// whose actor has ended, every call is answered as failed with NO_LEADER, certainly without effect.
+    /// Queues calls, or returns them if the queue is full. If this replica is not the leader or its actor has stopped,
+    /// every call fails with `NO_LEADER` and has no effect.
     pub fn submit(&self, calls: Calls) -> Result<(), Calls> {
         let commands = calls.call_ids.len();
         let before = self.shared.queued.fetch_add(commands, Ordering::AcqRel);
@@ -78,13 +78,13 @@ impl SaleHandle {
             self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
             return Err(calls);
         }
-        let Err(refused) = self.shared.mailbox.try_add(Message::Calls(calls), commands) else {
+        let Err(error) = self.shared.mailbox.try_add(Message::Calls(calls), commands) else {
             return Ok(());
         };
         self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
-        match refused {
-            Unsent::Full(Message::Calls(calls)) => Err(calls),
-            Unsent::Closed(Message::Calls(calls)) => {
+        match error {
+            TrySendError::Full(Message::Calls(calls)) => Err(calls),
+            TrySendError::Closed(Message::Calls(calls)) => {
                 fail_calls(calls, FailureReason::NoLeader, 0);
                 Ok(())
             }
@@ -92,16 +92,16 @@ impl SaleHandle {
         }
     }
 
-    /// Proposes one command of any length; answered once, under call id 0, as calls are.
+    /// Proposes one command of any length. It is answered exactly once, with call ID 0.
     pub fn import(&self, document: log::Document, answers: Arc<dyn Answers>, deadline: Instant) {
-        let caller = Piece::new(answers, [0].into_iter().collect(), deadline);
+        let caller = Caller::new(answers, [0].into_iter().collect(), deadline);
         let import = Message::Document(Box::new(Import { document, caller }));
-        let Err(refused) = self.shared.mailbox.try_send(import) else {
+        let Err(error) = self.shared.mailbox.try_send(import) else {
             return;
         };
-        let (reason, message) = match refused {
-            Unsent::Full(message) => (FailureReason::Busy, message),
-            Unsent::Closed(message) => (FailureReason::NoLeader, message),
+        let (reason, message) = match error {
+            TrySendError::Full(message) => (FailureReason::Busy, message),
+            TrySendError::Closed(message) => (FailureReason::NoLeader, message),
         };
         if let Message::Document(mut import) = message {
             import.caller.answer_failed(reason, 0);
@@ -113,25 +113,24 @@ impl SaleHandle {
         self.shared.queued.load(Ordering::Relaxed)
     }
 
-    /// Entries that were handed over and wait to be applied. To the group they count as applied.
+    /// Returns the number of entries that were delivered but not yet applied. The group counts them as applied.
     pub fn unapplied_entries(&self) -> u64 {
         let applied = self.shared.applied.load(Ordering::Relaxed);
-        let handed_over = self.shared.handed_over.load(Ordering::Relaxed);
-        handed_over.saturating_sub(applied)
+        let delivered = self.shared.delivered.load(Ordering::Relaxed);
+        delivered.saturating_sub(applied)
     }
 
-    /// Messages that wait for the sale's actor, deliveries of the log among them; what it has taken in
-    /// one go and not come to yet is not seen.
+    /// Returns the number of messages in the mailbox, including log entries, but not those that the actor has taken.
     pub fn queued_messages(&self) -> usize {
         self.shared.mailbox.waiting()
     }
 
-    /// How fast visitors are let in, told by the admission actor where there is one.
+    /// Returns the waiting room's admission rates.
     pub fn flow(&self) -> &Flow {
         &self.shared.flow
     }
 
-    /// Waits until leadership is proved and everything committed before is handed over.
+    /// Waits until leadership is confirmed and all previously committed entries have been delivered.
     pub async fn prove(&self) -> Result<u64, ReadFailure> {
         Ok(self.shared.group.read_barrier().await?)
     }
@@ -144,18 +143,16 @@ impl SaleHandle {
         active: &ActiveSales,
     ) -> Result<(), ReadFailure> {
         let shared = &self.shared;
-        shared.handed_over.fetch_add(1, Ordering::Relaxed);
+        shared.delivered.fetch_add(1, Ordering::Relaxed);
         active.add(shared);
         if is_awaited && shared.traced.load(Ordering::Relaxed) > 0 {
             delivery.committed_at = Some(Instant::now());
         }
-        let may_wait = !is_awaited && shared.watchers.load(Ordering::Relaxed) == 0;
+        let may_defer = !is_awaited && shared.watchers.load(Ordering::Relaxed) == 0;
         let queued = match delivery.body {
-            DeliveryBody::Commands { count, .. } if may_wait => {
-                shared
-                    .mailbox
-                    .leave(Message::Deliver(delivery), count as usize)
-                    .await
+            DeliveryBody::Commands { count, .. } if may_defer => {
+                let message = Message::Deliver(delivery);
+                shared.mailbox.send_deferred(message, count as usize).await
             }
             _ => shared.mailbox.send(Message::Deliver(delivery)).await,
         };
@@ -170,19 +167,19 @@ impl SaleHandle {
         self.send(Message::Fence(is_fenced)).await
     }
 
-    /// Queues a barrier; the part comes once everything before it was handled.
+    /// Requests the sale's part of a snapshot, taken after all earlier messages.
     pub(crate) async fn barrier(&self) -> Result<oneshot::Receiver<SalePart>, ReadFailure> {
-        self.queue(Message::Glance, Owner::part).await
+        self.queue(Message::Inspect, Owner::part).await
     }
 
-    /// Works like `barrier`, but first brings back a sale that rests.
-    pub(crate) async fn awake_part(&self) -> Result<SalePart, ReadFailure> {
-        self.look(Owner::part).await
+    /// Like `barrier`, but loads an archived sale first and waits for the result.
+    pub(crate) async fn loaded_part(&self) -> Result<SalePart, ReadFailure> {
+        self.query(Owner::part).await
     }
 
-    /// Queues a digest; it comes once everything before it was handled.
+    /// Requests the sale's digest, taken after all earlier messages.
     pub(crate) async fn digest(&self) -> Result<oneshot::Receiver<u64>, ReadFailure> {
-        self.queue(Message::Glance, |owner| owner.digest()).await
+        self.queue(Message::Inspect, |owner| owner.digest()).await
     }
 
     pub(crate) async fn restore(&self, part: SalePart) -> Result<(), ReadFailure> {
@@ -192,43 +189,40 @@ impl SaleHandle {
         restored.await.map_err(|_| ReadFailure::Stopped)
     }
 
-    /// Wakes the actor when its alarm is due.
+    /// Wakes the actor if its timer has expired.
     pub(crate) fn tick(&self, now_ms: u64) {
-        if self.shared.alarm_ms.load(Ordering::Acquire) <= now_ms {
-            self.shared.alarm_ms.store(u64::MAX, Ordering::Release);
+        if self.shared.wake_at_ms.load(Ordering::Acquire) <= now_ms {
+            self.shared.wake_at_ms.store(u64::MAX, Ordering::Release);
             self.shared.mailbox.note(Note::Tick);
         }
     }
 
-    /// Wakes the actor for what was left to it.
-    pub(crate) fn remind(&self) {
-        self.shared.mailbox.remind();
+    /// Wakes the actor if deferred messages are waiting.
+    pub(crate) fn flush(&self) {
+        self.shared.mailbox.flush();
     }
 
     pub(crate) fn stop(&self) {
         self.shared.mailbox.stop();
     }
 
-    /// Queues a read, which is done once everything before it was handled.
+    /// Queues a read, which runs after all earlier messages.
     pub(super) async fn queue<T: Send + 'static>(
         &self,
         message: fn(Read) -> Message,
-        look: impl FnOnce(&mut Owner) -> T + Send + 'static,
+        read: impl FnOnce(&mut Owner) -> T + Send + 'static,
     ) -> Result<oneshot::Receiver<T>, ReadFailure> {
         let (reply, answer) = oneshot::channel();
-        let look = message(Box::new(move |owner| {
+        let read = message(Box::new(move |owner| {
             // The reader may have given up; nothing depends on it here.
-            let _ = reply.send(look(owner));
+            let _ = reply.send(read(owner));
         }));
-        self.send(look).await?;
+        self.send(read).await?;
         Ok(answer)
     }
 
     async fn send(&self, message: Message) -> Result<(), ReadFailure> {
-        self.shared
-            .mailbox
-            .send(message)
-            .await
-            .map_err(|_| ReadFailure::Stopped)
+        let result = self.shared.mailbox.send(message).await;
+        result.map_err(|_| ReadFailure::Stopped)
     }
 }

@@ -1,28 +1,28 @@
-//! Proposals under way and the callers that wait for them.
+//! Tracks a sale's uncommitted proposals and the callers that wait for them.
 
 use std::collections::VecDeque;
 
 use tokio::time::Instant;
 
-use super::answering::Piece;
+use super::responder::Caller;
 use crate::bugs::{Bug, planted};
 use crate::codec::answer::FailureReason;
 use crate::trace::TracedBatch;
 
-/// One proposal that was handed to the group.
+/// A batch that has been proposed to the Raft group.
 pub(crate) struct InFlight {
     pub proposal: u64,
-    pub pieces: Vec<Piece>,
+    pub callers: Vec<Caller>,
     pub traced: Option<Box<TracedBatch>>,
-    /// It holds a command that may free seats, or open the sale: a refusal that came after it waits for it.
-    pub frees: bool,
-    /// Its commands that take seats: a retry of one may not be refused before it is decided.
-    pub takes: usize,
-    /// When the first of its calls came, where that is counted.
+    /// Whether a command may free seats or open the sale. If so, later calls cannot be rejected until it is applied.
+    pub frees_seats: bool,
+    /// The number of commands that take seats. A retry of one must not be rejected before the original is applied.
+    pub seat_requests: usize,
+    /// When its first call arrived. Measured only for sales with a waiting room.
     pub since: Option<Instant>,
 }
 
-/// In the sequence of proposing, which is the sequence of the log.
+/// Proposals in the order in which they were made, which is also their order in the log.
 #[derive(Default)]
 pub(crate) struct InFlights {
     proposals: VecDeque<InFlight>,
@@ -34,23 +34,20 @@ impl InFlights {
     }
 
     /// Returns the callers of the proposal that is expected to commit next.
-    pub fn next_callers(&self) -> &[Piece] {
+    pub fn next_callers(&self) -> &[Caller] {
         self.proposals
             .front()
-            .map_or(&[], |oldest| &oldest.pieces[..])
+            .map_or(&[], |oldest| &oldest.callers[..])
     }
 
     pub fn push(&mut self, in_flight: InFlight) {
         self.proposals.push_back(in_flight);
     }
 
-    /// Takes out a proposal, wherever it stands: one that was lost may stand before it.
+    /// Removes a proposal. It need not be the oldest, because an earlier one may have been lost.
     pub fn take(&mut self, proposal: u64) -> Option<InFlight> {
-        let at = self
-            .proposals
-            .iter()
-            .position(|in_flight| in_flight.proposal == proposal)?;
-        self.proposals.remove(at)
+        let at = self.proposals.iter().position(|it| it.proposal == proposal);
+        self.proposals.remove(at?)
     }
 
     pub fn drain(&mut self) -> impl Iterator<Item = InFlight> + '_ {
@@ -59,51 +56,60 @@ impl InFlights {
 
     /// The newest proposal that may free seats.
     pub fn last_that_frees(&self) -> Option<u64> {
+        Some(self.proposals.iter().rfind(|it| it.frees_seats)?.proposal)
+    }
+
+    /// The newest proposal that may free seats, or may contain the first attempt of a retried hold.
+    pub fn last_affecting_seats(&self) -> Option<u64> {
         let mut newest = self.proposals.iter().rev();
-        newest
-            .find(|in_flight| in_flight.frees)
-            .map(|in_flight| in_flight.proposal)
+        Some(
+            newest
+                .find(|it| it.frees_seats || it.seat_requests > 0)?
+                .proposal,
+        )
     }
 
-    /// The newest proposal that may free seats, or hold the first attempt of a call that comes now.
-    pub fn last_that_matters(&self) -> Option<u64> {
-        let mut newest = self.proposals.iter().rev();
-        let matters = newest.find(|in_flight| in_flight.frees || in_flight.takes > 0);
-        matters.map(|in_flight| in_flight.proposal)
+    /// Returns the number of commands in flight that may take seats.
+    pub fn seat_requests(&self) -> usize {
+        self.proposals
+            .iter()
+            .map(|in_flight| in_flight.seat_requests)
+            .sum()
     }
 
-    /// Commands that may take what is free now, before any that comes later.
-    pub fn takes(&self) -> usize {
-        self.proposals.iter().map(|in_flight| in_flight.takes).sum()
-    }
-
-    /// Returns whether a proposal up to this one is still under way.
+    /// Returns whether this proposal or an earlier one is still in flight.
     pub fn has_any_up_to(&self, proposal: u64) -> bool {
-        let mut oldest = self.proposals.iter();
-        oldest.any(|in_flight| in_flight.proposal <= proposal)
+        self.proposals.iter().any(|it| it.proposal <= proposal)
     }
 
-    pub fn give_up(&mut self, now: Instant) {
+    pub fn time_out(&mut self, now: Instant) {
         for in_flight in &mut self.proposals {
-            in_flight.give_up(now);
+            in_flight.time_out(now);
         }
     }
 }
 
 impl InFlight {
-    /// Answers callers whose deadline passed while their commands were under way: unknown.
-    pub fn give_up(&mut self, now: Instant) {
-        for piece in &mut self.pieces {
-            if piece.deadline <= now && planted(Bug::OverdueIsFailed) {
-                piece.answer_failed(FailureReason::DeadlinePassed, 0);
-            } else if piece.deadline <= now {
-                piece.answer_unknown();
+    /// Fails all calls. The proposal must be certain to have no effect.
+    pub fn fail(self, reason: FailureReason) {
+        for mut caller in self.callers {
+            caller.answer_failed(reason, 0);
+        }
+    }
+
+    /// Answers `Unknown` to the callers whose deadline has passed, because their commands may still commit.
+    pub fn time_out(&mut self, now: Instant) {
+        for caller in &mut self.callers {
+            if caller.deadline <= now && planted(Bug::OverdueIsFailed) {
+                caller.answer_failed(FailureReason::DeadlinePassed, 0);
+            } else if caller.deadline <= now {
+                caller.answer_unknown();
             }
         }
     }
 
-    /// Whether all who waited for it have given up; nobody ever waits for what the sale itself asks.
+    /// Returns whether every caller's deadline has passed. An internal proposal has no callers and is never overdue.
     pub fn is_overdue(&self, now: Instant) -> bool {
-        !self.pieces.is_empty() && self.pieces.iter().all(|piece| piece.deadline <= now)
+        !self.callers.is_empty() && self.callers.iter().all(|caller| caller.deadline <= now)
     }
 }

@@ -1,11 +1,10 @@
-//! The last good state and what followed it, so that a sale whose logic panics can be frozen at
-//! that command and taken up again: the bytes of a half-changed sale are never read.
+//! A checkpoint of a sale and a journal of the commands applied since. If the domain logic panics, the sale is
+//! *frozen*, and later rebuilt from these two, so that its half-changed state is never read.
 //!
-//! The journal copies the committed bytes, because they are parts of entries and frames that would
-//! all have to be kept for one sale's part. It is cut by an image of the present sale once it is twice
-//! as long as what it follows, so a small sale keeps little: an image keeps what the sale has left
-//! behind since. A large sale cuts it sooner, because its image shares nearly everything and costs less than fresh memory.
-//! An idle sale keeps only what it was created with.
+//! The journal copies the records, because a slice would keep whole log entries and network frames alive. A new
+//! checkpoint is taken when the journal reaches twice the size of the old one, which also frees the outdated rows that
+//! the old one retains. A large sale takes one sooner, because a checkpoint shares most of its memory with the sale and
+//! is cheaper than a growing journal. An idle sale keeps only its initial checkpoint.
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -17,7 +16,7 @@ use domain::{Payment, Sale, SaleImage};
 use super::archive::ArchivedSale;
 use super::view::FreezeState;
 
-/// What a sale is on this replica.
+/// An immutable copy of a sale's state on this replica.
 pub(crate) enum Body {
     Live(Arc<SaleImage>),
     Frozen(Frozen),
@@ -29,7 +28,7 @@ impl Body {
         matches!(self, Body::Frozen(_))
     }
 
-    /// Returns whether its vault was ever used.
+    /// Returns whether the sale has ever stored personal data.
     pub fn has_vault(&self) -> bool {
         match self {
             Body::Live(image) => image.has_vault(),
@@ -38,8 +37,8 @@ impl Body {
         }
     }
 
-    /// Returns whether it may go: nobody holds anything, has bought or has paid, and nobody can. A frozen sale may have
-    /// sold more than its last good state says.
+    /// Returns whether the sale may be deleted: it has no holds, orders or unsettled money, and is not on sale. A
+    /// frozen sale never qualifies, because it may have sold more than its checkpoint shows.
     pub fn is_unused(&self) -> bool {
         let Body::Live(image) = self else {
             return false;
@@ -47,8 +46,9 @@ impl Body {
         let state = image.state();
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
-        let mut vouchers = state.office.iter().flat_map(|office| &office.vouchers);
-        let is_settled = payments.all(Payment::is_at_rest) && vouchers.all(|(_, left)| *left == 0);
+        let mut vouchers = state.office.iter().flat_map(|it| &it.vouchers);
+        let is_settled =
+            payments.all(Payment::is_at_rest) && vouchers.all(|(_, balance)| *balance == 0);
         // Other events may still wait for this one's decision, or a buyer for the refund of its part.
         let mut seasons = state.seasons.iter().map(|(_, season)| season);
         let is_settled =
@@ -57,7 +57,7 @@ impl Body {
     }
 }
 
-/// A frozen sale: its last good state, what followed, and where it stopped.
+/// A frozen sale: the command that panicked, the last checkpoint, and the commands in between.
 #[derive(Clone)]
 pub(crate) struct Frozen {
     pub freeze_state: FreezeState,
@@ -65,7 +65,7 @@ pub(crate) struct Frozen {
     pub journal: Vec<JournalEntry>,
 }
 
-/// Command records that were applied at one time.
+/// Command records that were applied with the same timestamp.
 #[derive(Clone, Debug)]
 pub(crate) struct JournalEntry {
     pub at_ms: u64,
@@ -74,76 +74,75 @@ pub(crate) struct JournalEntry {
 
 pub(crate) struct Journal {
     checkpoint: Arc<SaleImage>,
-    /// One after the other: `at_ms` u64 and length u32, little-endian, then the records. In chunks,
-    /// because one array that grows is copied as a whole now and then, and the sale waits.
+    /// Each entry is `at_ms` (`u64`) and a length (`u32`), both little-endian, followed by the records. Chunks avoid
+    /// the pauses of reallocating one large buffer.
     chunks: Vec<Vec<u8>>,
-    /// Bytes of all of them.
+    /// The total size of the chunks.
     len: usize,
     bytes_max: usize,
-    cut_at: usize,
+    limit: usize,
 }
 
 const ENTRY_HEADER_LEN: usize = 12;
 /// No chunk grows beyond this, unless a single entry is longer.
 const CHUNK_BYTES: usize = 1 << 20;
-/// A journal is not cut below this.
-const CUT_MIN_BYTES: usize = 64 << 10;
-/// A journal is cut at this length, or at an eighth of its checkpoint if that is more.
-const CUT_LARGE_BYTES: usize = 4 << 20;
-/// A row of a checkpoint takes about so many bytes.
+/// The smallest size limit of a journal.
+const LIMIT_MIN: usize = 64 << 10;
+/// The size limit for a large sale, unless an eighth of its checkpoint is more.
+const LIMIT_LARGE: usize = 4 << 20;
+/// The approximate size of one row in a checkpoint.
 const ROW_BYTES: usize = 96;
 
 impl Journal {
     pub fn new(sale: &Sale, bytes_max: usize) -> Journal {
-        Journal::behind(Arc::new(sale.image()), bytes_max)
+        Journal::with_checkpoint(Arc::new(sale.image()), bytes_max)
     }
 
-    fn behind(checkpoint: Arc<SaleImage>, bytes_max: usize) -> Journal {
-        let cut_at = cut_at(ROW_BYTES * checkpoint.rows());
+    fn with_checkpoint(checkpoint: Arc<SaleImage>, bytes_max: usize) -> Journal {
+        let limit = size_limit(ROW_BYTES * checkpoint.rows());
         Journal {
             checkpoint,
             chunks: Vec::new(),
             len: 0,
             bytes_max,
-            cut_at: cut_at.min(bytes_max),
+            limit: limit.min(bytes_max),
         }
     }
 
-    /// See `Sale::warm`.
-    pub fn warm(&self) {
+    /// Loads the end of the journal into the CPU cache.
+    pub fn prefetch(&self) {
         black_box(self.chunks.last().map(|chunk| chunk.last().copied()));
     }
 
     pub fn add(&mut self, at_ms: u64, records: &[u8]) {
         let len = ENTRY_HEADER_LEN + records.len();
-        let begun = self.chunks.last();
-        if begun.is_none_or(|chunk| chunk.len() + len > CHUNK_BYTES) {
-            // The first begins small, as most sales are.
-            let room = begun.map_or(len, |_| CHUNK_BYTES.max(len));
-            self.chunks.push(Vec::with_capacity(room));
+        let last = self.chunks.last();
+        if last.is_none_or(|chunk| chunk.len() + len > CHUNK_BYTES) {
+            // The first chunk starts small, because most sales are small.
+            let capacity = last.map_or(len, |_| CHUNK_BYTES.max(len));
+            self.chunks.push(Vec::with_capacity(capacity));
         }
         let Some(chunk) = self.chunks.last_mut() else {
             return;
         };
         chunk.extend_from_slice(&at_ms.to_le_bytes());
-        // The records of one entry: far below 4 GiB.
+        // A log entry is far smaller than 4 GiB.
         chunk.extend_from_slice(&(records.len() as u32).to_le_bytes());
         chunk.extend_from_slice(records);
         self.len += len;
     }
 
-    /// Starts anew from the present state once the journal is long.
-    pub fn cut_when_long(&mut self, sale: &Sale) {
-        if self.len > self.cut_at {
+    pub fn checkpoint_if_full(&mut self, sale: &Sale) {
+        if self.len > self.limit {
             *self = Journal::new(sale, self.bytes_max);
         }
     }
 
-    /// An image of the present was made for another reason: a journal that would soon need one too takes
-    /// it along. Others keep what they have, so that a sale at rest is not kept twice.
-    pub fn take_along(&mut self, present: &Arc<SaleImage>) {
-        if self.len > self.cut_at / 4 {
-            *self = Journal::behind(Arc::clone(present), self.bytes_max);
+    /// Adopts a current image as the checkpoint if one would soon be needed anyway. A short journal declines it, so
+    /// that an idle sale is not held in memory twice.
+    pub fn offer_checkpoint(&mut self, image: &Arc<SaleImage>) {
+        if self.len > self.limit / 4 {
+            *self = Journal::with_checkpoint(Arc::clone(image), self.bytes_max);
         }
     }
 
@@ -158,9 +157,9 @@ impl Journal {
     }
 }
 
-fn cut_at(checkpoint_bytes: usize) -> usize {
+fn size_limit(checkpoint_bytes: usize) -> usize {
     (2 * checkpoint_bytes)
-        .clamp(CUT_MIN_BYTES, CUT_LARGE_BYTES)
+        .clamp(LIMIT_MIN, LIMIT_LARGE)
         .max(checkpoint_bytes / 8)
 }
 
@@ -201,26 +200,23 @@ mod tests {
     }
 
     #[test]
-    fn what_was_added_comes_back_entry_by_entry() {
+    fn entries_round_trip() {
         let mut journal = Journal::new(&sale(), 1 << 20);
         let entries: [(u64, &[u8]); 3] = [(5, b"one"), (5, b""), (9, b"three")];
         for (at_ms, records) in entries {
             journal.add(at_ms, records);
         }
-        let back = journal.freeze(freeze_state()).journal;
-        let back: Vec<(u64, &[u8])> = back
+        let restored = journal.freeze(freeze_state()).journal;
+        let restored: Vec<(u64, &[u8])> = restored
             .iter()
             .map(|entry| (entry.at_ms, &entry.records[..]))
             .collect();
-        assert_eq!(back, entries);
-        assert!(
-            journal.freeze(freeze_state()).journal.is_empty(),
-            "handed over"
-        );
+        assert_eq!(restored, entries);
+        assert!(journal.freeze(freeze_state()).journal.is_empty());
     }
 
     #[test]
-    fn a_journal_of_many_chunks_comes_back_as_it_was() {
+    fn entries_round_trip_across_chunks() {
         let mut journal = Journal::new(&sale(), 1 << 30);
         let lens = [1, CHUNK_BYTES / 2, CHUNK_BYTES / 2, 3 * CHUNK_BYTES, 0, 7];
         let entry = |number: usize| vec![number as u8; lens[number % lens.len()]];
@@ -232,26 +228,22 @@ mod tests {
             .sum();
         assert_eq!(journal.len, len);
         assert!(journal.chunks.len() > 6, "{}", journal.chunks.len());
-        let back = journal.freeze(freeze_state()).journal;
-        assert_eq!(back.len(), 20);
-        for (number, JournalEntry { at_ms, records }) in back.iter().enumerate() {
+        let restored = journal.freeze(freeze_state()).journal;
+        assert_eq!(restored.len(), 20);
+        for (number, JournalEntry { at_ms, records }) in restored.iter().enumerate() {
             assert!(*at_ms == number as u64 && records[..] == entry(number));
         }
     }
 
     #[test]
-    fn a_long_journal_begins_anew_from_the_present_state() {
+    fn full_journal_takes_a_new_checkpoint() {
         let mut sale = sale();
         let mut journal = Journal::new(&sale, 1 << 20);
-        journal.add(1, &vec![0; CUT_MIN_BYTES - 2 * ENTRY_HEADER_LEN]);
-        journal.cut_when_long(&sale);
-        assert_eq!(
-            journal.freeze(freeze_state()).journal.len(),
-            1,
-            "not long yet"
-        );
+        journal.add(1, &vec![0; LIMIT_MIN - 2 * ENTRY_HEADER_LEN]);
+        journal.checkpoint_if_full(&sale);
+        assert_eq!(journal.freeze(freeze_state()).journal.len(), 1, "not full");
         let mut journal = Journal::new(&sale, 1 << 20);
-        journal.add(1, &vec![0; CUT_MIN_BYTES]);
+        journal.add(1, &vec![0; LIMIT_MIN]);
         let sweep = domain::command::Request {
             partner: domain::ids::PartnerId(0),
             channel: domain::ids::ChannelId(0),
@@ -260,7 +252,7 @@ mod tests {
             command: domain::command::Command::ExpireHolds,
         };
         sale.apply(77, &sweep, &mut Vec::new());
-        journal.cut_when_long(&sale);
+        journal.checkpoint_if_full(&sale);
         let frozen = journal.freeze(freeze_state());
         assert!(frozen.journal.is_empty());
         assert_eq!(frozen.checkpoint.now_ms(), 77);
@@ -268,32 +260,35 @@ mod tests {
     }
 
     #[test]
-    fn an_image_made_for_another_reason_cuts_a_journal_that_is_not_short() {
+    fn offered_checkpoint_is_adopted_unless_the_journal_is_short() {
         let sale = sale();
         let mut journal = Journal::new(&sale, 1 << 20);
-        let present = Arc::new(sale.image());
-        let short = CUT_MIN_BYTES / 4 - ENTRY_HEADER_LEN;
+        let image = Arc::new(sale.image());
+        let short = LIMIT_MIN / 4 - ENTRY_HEADER_LEN;
         journal.add(1, &vec![0; short]);
-        journal.take_along(&present);
-        assert!(!Arc::ptr_eq(&journal.checkpoint, &present), "short");
+        journal.offer_checkpoint(&image);
+        assert!(!Arc::ptr_eq(&journal.checkpoint, &image), "short");
         journal.add(2, b"one");
-        journal.take_along(&present);
+        journal.offer_checkpoint(&image);
         let frozen = journal.freeze(freeze_state());
-        assert!(Arc::ptr_eq(&frozen.checkpoint, &present));
+        assert!(Arc::ptr_eq(&frozen.checkpoint, &image));
         assert!(frozen.journal.is_empty());
     }
 
     #[test]
     fn large_sale_keeps_a_journal_shorter_than_its_state() {
-        assert_eq!([1, 10, 80].map(|mib| cut_at(mib << 20) >> 20), [2, 4, 10]);
+        assert_eq!(
+            [1, 10, 80].map(|mib| size_limit(mib << 20) >> 20),
+            [2, 4, 10]
+        );
     }
 
     #[test]
-    fn no_journal_outgrows_what_is_allowed() {
+    fn journal_respects_the_configured_limit() {
         let sale = sale();
         let mut journal = Journal::new(&sale, 100);
         journal.add(1, &[0; 100]);
-        journal.cut_when_long(&sale);
+        journal.checkpoint_if_full(&sale);
         assert!(journal.freeze(freeze_state()).journal.is_empty());
     }
 }

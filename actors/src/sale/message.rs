@@ -1,4 +1,4 @@
-//! What can wait in a sale's queue.
+//! The messages that a sale's actor handles.
 
 use std::sync::Arc;
 
@@ -11,9 +11,9 @@ use proto::log::v1 as log;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::answering::Piece;
 use super::journal::Body;
 use super::owner::Owner;
+use super::responder::Caller;
 use crate::calls::Calls;
 use crate::codec::answer::FailureReason;
 
@@ -23,34 +23,35 @@ pub(crate) enum Message {
     Document(Box<Import>),
     /// A committed part for this sale.
     Deliver(Delivery),
-    /// Leadership was proved (or not) after the refusals that wait had arrived.
+    /// The result of the leadership check for calls that are to be rejected without a log entry.
     Proved(Result<u64, BarrierFailure>),
+    /// This node leads the group in the given term, or no longer does.
     Lead(Option<Term>),
-    /// Puts up the fence of a move, or lifts it.
+    /// Stops or resumes all activity, for a move to another group.
     Fence(bool),
-    /// Becomes what a snapshot says.
+    /// Replaces the state with a snapshot.
     Restore {
         part: Box<SalePart>,
         done: oneshot::Sender<()>,
     },
-    /// Reads the sale after everything delivered before it, and answers whoever asked.
-    Look(Read),
-    /// A `Look` that leaves a resting sale where it is, and keeps none from resting.
-    Glance(Read),
+    /// Runs a closure after all earlier messages, loading the sale if it is archived.
+    Read(Read),
+    /// Like `Read`, but neither loads an archived sale nor delays archiving.
+    Inspect(Read),
 }
 
 pub(crate) type Read = Box<dyn FnOnce(&mut Owner) + Send>;
 
-/// One part of a committed entry.
+/// One sale's part of a committed log entry.
 pub(crate) struct Delivery {
     pub index: u64,
     pub at_ms: u64,
     pub proposer: u64,
     pub proposal: u64,
-    /// That of the group's log at this entry.
+    /// The group's log level at this entry.
     pub level: Level,
     pub body: DeliveryBody,
-    /// When it was committed, where that is asked for.
+    /// Set only while calls are being traced.
     pub committed_at: Option<Instant>,
 }
 
@@ -61,19 +62,18 @@ pub(crate) enum DeliveryBody {
     },
     /// One command of any length.
     Document(Box<log::Document>),
-    /// Take up a frozen sale again.
-    Release,
+    Unfreeze,
 }
 
-/// A document on its way into the log, and who waits for its answer.
+/// An oversized command to be proposed, and its caller.
 pub(crate) struct Import {
     pub document: log::Document,
-    pub caller: Piece,
+    pub caller: Caller,
 }
 
-/// What may not wait in the ring.
+/// An event that bypasses the mailbox's capacity limit.
 pub(crate) enum Note {
-    /// A proposal was not committed as far as is known; with a `failure` it never will be.
+    /// A proposal is not known to be committed. If `failure` is set, it never will be.
     Lost {
         proposal: u64,
         failure: Option<FailureReason>,
@@ -81,7 +81,7 @@ pub(crate) enum Note {
     Tick,
 }
 
-/// What a sale was created with and keeps for reading.
+/// Immutable data from the sale's creation that only readers need.
 pub(crate) struct Creation {
     pub layout: Bytes,
 }

@@ -1,5 +1,5 @@
-//! The owner of one sale: its state and what it does with each message. Synchronous; it never
-//! waits for the cluster. The ractor shell in `actor` calls it.
+//! The state of a sale's actor, and its message dispatch. It is synchronous and never waits for the cluster. `actor`
+//! calls it, and sibling modules implement the larger handlers.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,18 +14,17 @@ use domain::{Feature, Sale};
 use tokio::time::Instant;
 use xxhash_rust::xxh3::Xxh3;
 
-use super::answering::fail_calls;
 use super::archive::ArchivedSale;
 use super::change_log::ChangeLog;
 use super::handle::Shared;
 use super::in_flight::{InFlight, InFlights};
 use super::journal::{Body, Frozen, Journal};
+use super::load_meter::LoadMeter;
 use super::message::{Creation, Message, Note, SalePart};
 use super::refuse::Refusals;
+use super::responder::fail_calls;
 use super::tail::Tail;
 use super::time::SaleTime;
-use super::turnstile::Turnstile;
-use super::view::FreezeState;
 use crate::bugs::{Bug, planted};
 use crate::calls::Calls;
 use crate::clock::Clock;
@@ -42,7 +41,7 @@ use crate::size::Size;
 use crate::spelling::Speller;
 use crate::trace::Stage;
 
-/// What every sale of a node is given.
+/// The node-wide services that all sales share.
 #[derive(Clone)]
 pub(crate) struct SaleContext {
     pub config: Arc<Config>,
@@ -53,65 +52,65 @@ pub(crate) struct SaleContext {
     pub rush: Rush,
     pub halt: crate::admission::Halt,
     pub faults: Faults,
-    pub providers: payment_worker::Known,
-    pub post: crate::outbox_worker::Known,
-    pub events: crate::season_coordinator::Known,
-    pub archive: crate::archive::Known,
+    pub providers: payment_worker::ProvidersSlot,
+    pub destinations: crate::outbox_worker::DestinationsSlot,
+    pub events: crate::season_coordinator::EventsSlot,
+    pub archive: crate::archive::ArchiveSlot,
     pub background: Arc<crate::background::Background>,
-    /// This node and incarnation, in parts it proposes.
+    /// Identifies this node and incarnation in the entries that it proposes.
     pub proposer: u64,
 }
 
 pub(crate) struct Owner {
     pub(super) id: SaleId,
-    pub(super) around: SaleContext,
+    pub(super) context: SaleContext,
     pub(super) group: Arc<dyn Group>,
     pub(super) shared: Arc<Shared>,
     pub(super) creation: Arc<Creation>,
     pub(super) state: State,
-    /// The event's. Of a sale that is frozen from the start it is told when it is released.
+    /// The event's size class, for metrics. If the sale starts frozen, it is corrected when the sale is unfrozen.
     pub(super) size: Size,
     pub(super) change_log: ChangeLog,
     pub(super) applied_index: u64,
-    /// Leading, in this term.
+    /// The current term if this replica leads the sale.
     pub(super) term: Option<Term>,
-    /// The term in which this node leads the group. A fenced sale is not led all the same.
+    /// The current term if this node leads the group. Unlike `term`, it stays set while the sale is fenced for a move.
     pub(super) group_term: Option<Term>,
     pub(super) is_fenced: bool,
     pub(super) tail: Option<Box<Tail>>,
-    /// Something has needed the sale's tables since it was last asked whether it may rest.
-    pub(super) was_needed: bool,
-    /// Up to which log level commands may be proposed.
+    /// Whether the sale's full state was used since it was last considered for archiving.
+    pub(super) was_used: bool,
+    /// The highest log level of commands that may be proposed.
     pub(super) level: GroupLevel,
     pub(super) time: SaleTime,
     pub(super) next_proposal: u64,
     /// Calls that are not yet proposed.
     pub(super) waiting: VecDeque<Waiting>,
     pub(super) in_flight: InFlights,
-    /// The commits of this term, as long as all were slow. See `may_overlap`.
+    /// The number of commits in this term, or `None` once one was fast. See `may_overlap`.
     pub(super) slow_commits: Option<u8>,
-    /// Closed, but the group's queue was full.
+    /// A batch and its encoded entry that must be proposed again, because the group's queue was full.
     pub(super) stalled: Option<(InFlight, Bytes)>,
     pub(super) refusals: Refusals,
-    /// An `ExpireHolds` is under way.
+    /// Whether an `ExpireHolds` is in flight.
     pub(super) expiring: bool,
-    pub(super) turnstile: Turnstile,
-    /// Keys made up to this time are taken: see `ahead`.
+    pub(super) meter: LoadMeter,
+    /// Idempotency keys up to this timestamp are accepted. See `future_keys`.
     pub(super) keys_until_ms: u64,
     pub(super) scratch: Scratch,
     pub(super) speller: Speller,
-    /// Changes of this round that are not told yet. The buffer is the thread's, lent for the round.
+    /// This round's unpublished changes, in a thread-local buffer that is borrowed for the round.
     pub(super) changes: Vec<Change>,
 }
 
-/// Calls in the queue of what is to be proposed.
+/// Calls that wait to be proposed.
 pub(super) struct Waiting {
     pub calls: Calls,
-    /// When they came, where that is counted.
+    /// When they arrived. Measured only for sales with a waiting room.
     pub since: Option<Instant>,
-    /// They were set aside once and could not be refused: the log decides. Set aside again, they
-    /// would go round and round for as long as leadership cannot be proved.
-    pub is_for_the_log: bool,
+    /// Set after an attempt to reject them without a log entry has failed. Another attempt could loop for as long as
+    /// leadership cannot be confirmed.
+    pub must_propose: bool,
 }
 
 pub(super) enum State {
@@ -121,32 +120,32 @@ pub(super) enum State {
 }
 
 /// How soon a proposal that found the group's queue full is tried again.
-const STALLED_MS: u64 = 25;
-/// How often a sale with calls under way looks whether their deadlines have passed.
-const CALLERS_MS: u64 = 200;
-/// A full disk is looked at again after a second; who asks sooner is told the same.
+const STALLED_RETRY_MS: u64 = 25;
+/// How often the deadlines of pending calls are checked.
+const DEADLINE_CHECK_MS: u64 = 200;
+/// A full disk is rechecked once a second, so an earlier retry would fail too.
 const DISK_FULL_RETRY_MS: u32 = 1_000;
 
 impl Owner {
-    pub fn on(&mut self, message: Message) {
+    pub fn handle(&mut self, message: Message) {
         if !matches!(message, Message::Calls(_) | Message::Deliver(_)) {
-            self.tell_changes();
+            self.publish_changes();
         }
         if matches!(
             message,
-            Message::Calls(_) | Message::Document(_) | Message::Deliver(_) | Message::Look(_)
+            Message::Calls(_) | Message::Document(_) | Message::Deliver(_) | Message::Read(_)
         ) {
-            self.was_needed = true;
-            if self.state.is_resting() {
-                return self
-                    .wake_for(message)
-                    .into_iter()
-                    .for_each(|it| self.on(it));
+            self.was_used = true;
+            if self.state.is_archived() {
+                if let Some(message) = self.load_for(message) {
+                    self.handle(message);
+                }
+                return;
             }
         }
         match message {
-            Message::Calls(calls) => self.take_in(calls),
-            Message::Document(import) => self.bring_in(*import),
+            Message::Calls(calls) => self.enqueue(calls),
+            Message::Document(import) => self.propose_document(*import),
             Message::Deliver(delivery) => self.deliver(delivery),
             Message::Proved(proof) => self.on_proved(proof.is_ok()),
             Message::Lead(term) => self.lead(term),
@@ -155,7 +154,7 @@ impl Owner {
                 self.restore(*part);
                 let _ = done.send(());
             }
-            Message::Look(look) | Message::Glance(look) => look(self),
+            Message::Read(read) | Message::Inspect(read) => read(self),
         }
     }
 
@@ -166,26 +165,24 @@ impl Owner {
         }
     }
 
-    /// After a run of messages: proposes what waits and says when to be woken at the latest.
-    pub fn settle(&mut self) {
-        self.tell_changes();
-        self.close_batches();
+    /// Runs after a round of messages: proposes waiting calls and schedules the next tick.
+    pub fn finish_round(&mut self) {
+        self.publish_changes();
+        self.propose_batches();
         self.prove_refusals();
-        self.set_alarm();
-        let led = self.term.and(self.live().ok());
-        self.shared.leader_tasks.call_for(led);
+        self.schedule_tick();
+        let led_sale = self.term.and(self.live().ok());
+        self.shared.leader_tasks.update_needed(led_sale);
         if self.shared.is_active() {
-            self.around.active.add(&self.shared);
+            self.context.active.add(&self.shared);
         }
     }
 
-    fn take_in(&mut self, mut calls: Calls) {
+    fn enqueue(&mut self, mut calls: Calls) {
         if self.term.is_none() {
-            self.leave_queue(calls.call_ids.len());
-            fail_calls(calls, FailureReason::NoLeader, 0);
-        } else if matches!(self.state, State::Frozen(_)) {
-            self.leave_queue(calls.call_ids.len());
-            fail_calls(calls, FailureReason::SaleFrozen, 0);
+            self.fail_queued(calls, FailureReason::NoLeader);
+        } else if self.state.is_frozen() {
+            self.fail_queued(calls, FailureReason::SaleFrozen);
         } else {
             calls.reach(Stage::Taken);
             if let State::Live { sale, .. } = &self.state
@@ -198,8 +195,8 @@ impl Owner {
             }
             self.waiting.push_back(Waiting {
                 calls,
-                since: self.has_room().then(Instant::now),
-                is_for_the_log: false,
+                since: self.has_waiting_room().then(Instant::now),
+                must_propose: false,
             });
         }
     }
@@ -209,7 +206,12 @@ impl Owner {
         Feature::AnySpelling.is_active_at(self.level.get())
     }
 
-    /// Commands left the queue whose length `SaleHandle::submit` bounds.
+    pub(super) fn fail_queued(&self, calls: Calls, reason: FailureReason) {
+        self.leave_queue(calls.call_ids.len());
+        fail_calls(calls, reason, 0);
+    }
+
+    /// Releases the queue capacity that `SaleHandle::submit` reserved.
     pub(super) fn leave_queue(&self, commands: usize) {
         self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
     }
@@ -222,43 +224,35 @@ impl Owner {
         }
         self.term = term;
         self.slow_commits = Some(0);
-        self.turnstile = Turnstile::default();
+        self.meter = LoadMeter::default();
         self.expiring = false;
-        // What was proposed in the old term is answered when its proposal's fate is told.
+        // Proposals of the old term are answered when their result arrives.
         if term.is_none() {
             self.fail_waiting(FailureReason::NoLeader);
         }
     }
 
-    /// Answers everything that was not proposed: certainly without effect.
+    /// Fails all calls that have not been proposed.
     pub(super) fn fail_waiting(&mut self, reason: FailureReason) {
-        // One by one: should telling one of them fail the actor, the others still wait to be told.
+        // Pop them one at a time, so that the rest can still be answered if one answer panics.
         while let Some(Waiting { calls, .. }) = self.waiting.pop_front() {
-            self.leave_queue(calls.call_ids.len());
-            fail_calls(calls, reason, 0);
+            self.fail_queued(calls, reason);
         }
         while let Some(calls) = self.refusals.pop() {
-            self.leave_queue(calls.call_ids.len());
-            fail_calls(calls, reason, 0);
+            self.fail_queued(calls, reason);
         }
         if let Some((in_flight, _)) = self.stalled.take() {
-            for mut piece in in_flight.pieces {
-                piece.answer_failed(reason, 0);
-            }
+            in_flight.fail(reason);
         }
     }
 
-    /// The actor ends, with these messages not handled. What was not proposed is certainly without
-    /// effect; what becomes of the rest nobody will know here.
-    pub fn end(&mut self, left: impl Iterator<Item = Message>) {
+    /// Answers every caller when the actor stops. Calls that were not proposed fail, and the rest are `Unknown`.
+    pub fn shut_down(&mut self, unhandled: impl Iterator<Item = Message>) {
         self.fail_waiting(FailureReason::NoLeader);
         self.forget_proposals();
-        for message in left {
+        for message in unhandled {
             match message {
-                Message::Calls(calls) => {
-                    self.leave_queue(calls.call_ids.len());
-                    fail_calls(calls, FailureReason::NoLeader, 0);
-                }
+                Message::Calls(calls) => self.fail_queued(calls, FailureReason::NoLeader),
                 Message::Document(mut import) => {
                     import.caller.answer_failed(FailureReason::NoLeader, 0);
                 }
@@ -269,8 +263,8 @@ impl Owner {
 
     fn forget_proposals(&mut self) {
         for in_flight in self.in_flight.drain() {
-            for mut piece in in_flight.pieces {
-                piece.answer_unknown();
+            for mut caller in in_flight.callers {
+                caller.answer_unknown();
             }
         }
     }
@@ -280,51 +274,43 @@ impl Owner {
         let Some(in_flight) = self.in_flight.take(proposal) else {
             return;
         };
-        for mut piece in in_flight.pieces {
+        for mut caller in in_flight.callers {
             match failure {
                 Some(FailureReason::DiskFull) => {
-                    piece.answer_failed(FailureReason::DiskFull, DISK_FULL_RETRY_MS);
+                    caller.answer_failed(FailureReason::DiskFull, DISK_FULL_RETRY_MS);
                 }
-                Some(reason) => piece.answer_failed(reason, 0),
-                None => piece.answer_unknown(),
+                Some(reason) => caller.answer_failed(reason, 0),
+                None => caller.answer_unknown(),
             }
         }
     }
 
     fn on_tick(&mut self) {
         let now = Instant::now();
-        self.in_flight.give_up(now);
+        self.in_flight.time_out(now);
         self.fail_stalled(now);
         self.fail_overdue(now);
         self.expire_when_due();
     }
 
-    /// A batch that finds no room in the group's queue: dropped when nobody waits for it any more.
+    /// Drops the stalled batch once the deadlines of all its callers have passed.
     fn fail_stalled(&mut self, now: Instant) {
         let Some((mut in_flight, entry)) = self.stalled.take() else {
             return;
         };
         if in_flight.is_overdue(now) {
-            for mut piece in in_flight.pieces {
-                piece.answer_failed(FailureReason::DeadlinePassed, 0);
-            }
-            return;
+            return in_flight.fail(FailureReason::DeadlinePassed);
         }
-        in_flight.give_up(now);
+        in_flight.time_out(now);
         self.stalled = Some((in_flight, entry));
     }
 
-    /// Calls whose deadline passed while they waited behind what is under way.
+    /// Fails the calls whose deadline passed before they could be proposed.
     fn fail_overdue(&mut self, now: Instant) {
         for calls in self.refusals.take_overdue(now) {
-            self.leave_queue(calls.call_ids.len());
-            fail_calls(calls, FailureReason::DeadlinePassed, 0);
+            self.fail_queued(calls, FailureReason::DeadlinePassed);
         }
-        if self
-            .waiting
-            .iter()
-            .all(|waiting| waiting.calls.deadline > now)
-        {
+        if self.waiting.iter().all(|it| it.calls.deadline > now) {
             return;
         }
         for _ in 0..self.waiting.len() {
@@ -334,53 +320,53 @@ impl Owner {
             if waiting.calls.deadline > now {
                 self.waiting.push_back(waiting);
             } else {
-                self.leave_queue(waiting.calls.call_ids.len());
-                fail_calls(waiting.calls, FailureReason::DeadlinePassed, 0);
+                self.fail_queued(waiting.calls, FailureReason::DeadlinePassed);
             }
         }
     }
 
-    /// The time by which this node decides about the sale.
+    /// Returns the timestamp that a command would get now.
     pub(super) fn now_ms(&self) -> u64 {
-        let clock = &self.around.clock;
+        let clock = &self.context.clock;
         // Leader tasks act on this time, so an unchecked clock must not advance it.
         let clock_ms = if clock.is_set() { clock.now_ms() } else { 0 };
         self.time.now_ms(clock_ms)
     }
 
-    /// Asks for a tick when the first deadline may have passed: a hold's, or a caller's.
-    fn set_alarm(&self) {
+    /// Schedules a tick for the earliest deadline of a hold or a caller.
+    fn schedule_tick(&self) {
         let deadline_ms = match &self.state {
             State::Live { sale, .. } if self.term.is_some() => sale.next_deadline_ms(),
             _ => None,
         };
-        let waits = !self.waiting.is_empty() || self.in_flight.len() > 0;
-        if deadline_ms.is_none() && !waits && self.stalled.is_none() {
-            return self.shared.alarm_ms.store(u64::MAX, Ordering::Release);
+        let has_callers = !self.waiting.is_empty() || self.in_flight.len() > 0;
+        if deadline_ms.is_none() && !has_callers && self.stalled.is_none() {
+            return self.shared.wake_at_ms.store(u64::MAX, Ordering::Release);
         }
-        let clock_ms = self.around.clock.now_ms();
-        // The alarm stands on the node's clock, the deadline on the sale's time.
+        let clock_ms = self.context.clock.now_ms();
+        // Convert the deadline from the sale's time to the node's clock.
         let hold_ms = deadline_ms.map_or(u64::MAX, |at| {
             clock_ms + at.saturating_sub(self.time.now_ms(clock_ms))
         });
-        let alarm_ms = if !self.around.clock.is_set() && (waits || hold_ms < u64::MAX) {
-            // A clock that is not set yet may be set back: what is due by it might never come.
+        let wake_at_ms = if !self.context.clock.is_set() && (has_callers || hold_ms < u64::MAX) {
+            // An unset clock may still step backwards and never reach the deadline, so tick at once.
             0
         } else if self.stalled.is_some() {
-            clock_ms + STALLED_MS
-        } else if waits {
-            hold_ms.min(clock_ms + CALLERS_MS)
+            clock_ms + STALLED_RETRY_MS
+        } else if has_callers {
+            hold_ms.min(clock_ms + DEADLINE_CHECK_MS)
         } else {
             hold_ms
         };
-        self.shared.alarm_ms.store(alarm_ms, Ordering::Release);
+        self.shared.wake_at_ms.store(wake_at_ms, Ordering::Release);
     }
 
+    /// Returns the sale's part of a group snapshot.
     pub(super) fn part(&mut self) -> SalePart {
         let body = match &mut self.state {
             State::Live { sale, journal } => {
                 let image = Arc::new(sale.image());
-                journal.take_along(&image);
+                journal.offer_checkpoint(&image);
                 Body::Live(image)
             }
             State::Frozen(frozen) if planted(Bug::FrostNotInSnapshot) => {
@@ -397,22 +383,17 @@ impl Owner {
         }
     }
 
-    /// What replicas compare. Of a frozen sale nothing is digested but where it froze, which is the
-    /// same on every replica: its last good state is not, for each cuts its journal by itself.
+    /// Returns the hash that replicas compare. For a frozen sale it covers only the position of the panic, because each
+    /// replica takes checkpoints at different times.
     pub(super) fn digest(&self) -> u64 {
         match &self.state {
             State::Live { sale, .. } => sale.digest(),
             State::Archived(archived) => archived.summary.digest,
             State::Frozen(frozen) => {
-                let FreezeState {
-                    log_index,
-                    command,
-                    why: _,
-                } = &frozen.freeze_state;
                 let mut hasher = Xxh3::new();
                 hasher.update(b"frozen");
-                hasher.update(&log_index.to_le_bytes());
-                hasher.update(&command.to_le_bytes());
+                hasher.update(&frozen.freeze_state.log_index.to_le_bytes());
+                hasher.update(&frozen.freeze_state.command.to_le_bytes());
                 hasher.digest()
             }
         }
@@ -430,24 +411,24 @@ impl Owner {
         self.applied_index = applied_index;
         self.creation = creation;
         self.tail = None;
-        self.was_needed = true;
-        let state = State::from_body(body, self.around.config.journal_bytes);
+        self.was_used = true;
+        let state = State::from_body(body, self.context.config.journal_bytes);
         self.set_state(state);
-        self.time.see(self.state.now_ms());
+        self.time.advance_to(self.state.now_ms());
         self.change_log.restart(self.revision());
     }
 
-    /// The gauge counts the replicas that are frozen here, another those that rest.
+    /// Replaces the state, and updates the gauges of frozen and archived sales.
     pub(super) fn set_state(&mut self, state: State) {
         let was_frozen = self.state.is_frozen();
         self.size = state.size().unwrap_or(self.size);
-        let more = i64::from(state.is_resting()) - i64::from(self.state.is_resting());
-        self.around.metrics.observe_resting(more);
+        let delta = i64::from(state.is_archived()) - i64::from(self.state.is_archived());
+        self.context.metrics.observe_archived(delta);
         self.state = state;
         self.speller = Speller::default();
         match (was_frozen, self.state.is_frozen()) {
-            (false, true) => self.around.metrics.observe_frozen(),
-            (true, false) => self.around.metrics.observe_released(),
+            (false, true) => self.context.metrics.observe_frozen(),
+            (true, false) => self.context.metrics.observe_unfrozen(),
             _ => {}
         }
     }
@@ -466,7 +447,7 @@ impl State {
         }
     }
 
-    pub fn is_resting(&self) -> bool {
+    pub fn is_archived(&self) -> bool {
         matches!(self, State::Archived(_))
     }
 
@@ -483,7 +464,7 @@ impl State {
         }
     }
 
-    /// Where the sale's own time stands.
+    /// Returns the sale's log time.
     pub fn now_ms(&self) -> u64 {
         match self {
             State::Live { sale, .. } => sale.now_ms(),
@@ -505,10 +486,10 @@ impl State {
             Body::Frozen(frozen) => State::Frozen(Box::new(frozen)),
             Body::Archived(archived) => State::Archived(archived),
             Body::Live(image) => {
-                // The part was made from a sale that was restored and checked a moment ago.
+                // The image comes from a sale that was just restored and validated.
                 match Sale::restore(image.state()) {
                     Ok(sale) => State::live(sale, journal_bytes),
-                    Err(fault) => unreachable!("a checked state was refused: {fault:?}"),
+                    Err(error) => unreachable!("a checked state was refused: {error:?}"),
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! Judges an idempotency key as that of a command would be, without a log entry.
+//! Checks whether an idempotency key would be accepted, without writing a log entry.
 
 use domain::ids::{IdempotencyKey, PartnerId};
 use domain::rejection::Rejection;
@@ -14,7 +14,7 @@ impl SaleHandle {
         partner: PartnerId,
         key: IdempotencyKey,
     ) -> Option<Rejection> {
-        let judge = move |owner: &mut Owner| {
+        let check = move |owner: &mut Owner| {
             // This comes first, so that a probe's key never confirms a provisional clock.
             let now_ms = owner.now_ms();
             if let Some(rejection) = owner.live().ok()?.key_rejection(partner, key, now_ms) {
@@ -22,10 +22,10 @@ impl SaleHandle {
             }
             // No attempt is in flight whose retry would need the raised limit.
             let limit_ms = owner.keys_until_ms;
-            let is_ahead = owner.is_ahead(partner, key);
+            let is_future = owner.is_future_key(partner, key);
             owner.keys_until_ms = limit_ms;
-            is_ahead.then_some(Rejection::KeyFromFuture)
+            is_future.then_some(Rejection::KeyFromFuture)
         };
-        self.glance(judge).await.ok()?
+        self.inspect(check).await.ok()?
     }
 }

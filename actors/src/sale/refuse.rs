@@ -1,14 +1,13 @@
-//! Refusing without a log entry what is hopeless on the applied state: sold out, not on sale.
+//! Rejects holds without a log entry if they cannot succeed, because the event is sold out or not on sale.
 //!
-//! Such a refusal is linearizable only if leadership is proved after the call arrived and the
-//! decision is made on everything committed before. So hopeless calls are set aside, one shared
-//! round proves leadership, and they are decided again when its proof comes through the queue
-//! behind all deliveries. A command under way that could free seats, or a hold under way that could be
-//! this call's first attempt, is waited for: sent into the log, the calls of a rush would each make the
-//! next one follow. No record is left.
+//! Such a rejection is linearizable only if leadership is confirmed after the call arrived, and everything committed
+//! before has been applied. So the calls are *parked*, one read barrier confirms leadership for all of them, and they
+//! are checked again when its result arrives through the mailbox, after all earlier log entries. The rejection is not
+//! stored.
 //!
-//! Where a few seats come back, as many calls go into the log as can take them, in the sequence in which
-//! they came, and the others wait for what becomes of those.
+//! Parked calls also wait for any proposal in flight that could free seats or contain their own first attempt. If they
+//! were proposed instead, each would force the next call into the log too. When a few seats become available, just
+//! enough calls to take them are proposed, in order of arrival, and the rest wait for the outcome.
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -18,7 +17,6 @@ use domain::command::{Command, Seats};
 use domain::rejection::{Phase, Rejection};
 use tokio::time::Instant;
 
-use super::answering::fail_calls;
 use super::message::Message;
 use super::owner::{Owner, State, Waiting};
 use crate::bugs::{Bug, planted};
@@ -29,85 +27,89 @@ use crate::codec::record::{self, Records};
 use crate::faults::Faults;
 use crate::trace::Stage;
 
-/// With no more seats free than these, calls wait while others before them may take them all.
-const FEW: u32 = 64;
+/// With at most this many seats available, calls are parked while earlier ones may take them all.
+const FEW_SEATS: u32 = 64;
 
-/// How often calls that had their proof wait once more. Then they are told in time, however many seats come and go.
+/// How often calls may be parked again after a barrier. The limit ensures a timely answer while seats come and go.
 const WAITS_MAX: u8 = 2;
 
-/// Calls that are refused unless something changes. They count in the sale's queue until they are answered.
+/// The parked calls. They count towards the sale's queue limit until they are answered.
 #[derive(Default)]
 pub(super) struct Refusals {
-    /// Wait for the round that is under way.
-    proving: VecDeque<SetAside>,
-    /// Had their proof and were not refused: they wait once more behind a proposal, or go into the log. Empty but
-    /// while the proof is handled.
-    kept: Vec<SetAside>,
-    /// Wait for the next round, in the sequence in which they came.
-    arrived: VecDeque<SetAside>,
-    round_runs: bool,
+    /// Calls that wait for the running barrier.
+    proving: VecDeque<Parked>,
+    /// Calls that will be parked again or proposed. It is empty except during `on_proved`.
+    undecided: Vec<Parked>,
+    /// Calls that wait for the next barrier, in order of arrival.
+    arrived: VecDeque<Parked>,
+    is_proving: bool,
 }
 
-struct SetAside {
+struct Parked {
     calls: Calls,
-    /// They are decided after this proposal, if it is under way.
-    behind: Option<u64>,
-    /// How often they had their proof and were told to wait once more.
+    /// The proposal that must finish before these calls are decided.
+    after_proposal: Option<u64>,
+    /// How often they have been parked again.
     waits: u8,
 }
 
-/// Chances of calls that come now, by the applied state.
+/// The chances of a new hold, judging by the applied state.
 enum Outlook {
-    /// Nothing is free, or nothing is on sale.
+    /// No seat is available, or the sale is not open.
     Hopeless,
-    /// Others that came before may take all that is free.
-    Late,
+    /// Earlier calls may take all available seats.
+    Contended,
     Good,
 }
 
 impl Refusals {
     fn is_empty(&self) -> bool {
-        self.arrived.is_empty() && self.proving.is_empty() && self.kept.is_empty()
+        self.arrived.is_empty() && self.proving.is_empty() && self.undecided.is_empty()
     }
 
-    /// The last of those that wait.
+    /// Removes the most recently parked calls.
     pub fn pop(&mut self) -> Option<Calls> {
         let last = self.arrived.pop_back().or_else(|| self.proving.pop_back());
-        let last = last.or_else(|| self.kept.pop());
-        last.map(|aside| aside.calls)
+        let last = last.or_else(|| self.undecided.pop());
+        last.map(|parked| parked.calls)
     }
 
-    /// Takes out the calls that wait for a round and whose deadline has passed.
+    /// Removes the calls whose deadline has passed, among those that wait for the next barrier.
     pub fn take_overdue(&mut self, now: Instant) -> Vec<Calls> {
-        if self.arrived.iter().all(|aside| aside.calls.deadline > now) {
+        if self
+            .arrived
+            .iter()
+            .all(|parked| parked.calls.deadline > now)
+        {
             return Vec::new();
         }
         let arrived = std::mem::take(&mut self.arrived).into_iter();
-        let (in_time, overdue): (VecDeque<SetAside>, VecDeque<SetAside>) =
-            arrived.partition(|aside| aside.calls.deadline > now);
+        let (in_time, overdue): (VecDeque<Parked>, VecDeque<Parked>) =
+            arrived.partition(|parked| parked.calls.deadline > now);
         self.arrived = in_time;
-        overdue.into_iter().map(|aside| aside.calls).collect()
+        overdue.into_iter().map(|parked| parked.calls).collect()
     }
 }
 
 impl Owner {
-    /// Sets calls aside that will all be refused, or likely so; gives back what must go through the log. The batch
-    /// that is being filled may free seats, and `takes` of its commands may take some.
-    pub(super) fn set_aside_for_refusal(
+    /// Parks calls that are certain or likely to be rejected, or returns them if they must be proposed. The last two
+    /// parameters describe the batch that is being filled.
+    pub(super) fn try_park(
         &mut self,
         calls: Calls,
-        frees: bool,
-        takes: usize,
+        frees_seats: bool,
+        seat_requests: usize,
     ) -> Option<Calls> {
-        let outlook = self.outlook(takes);
+        let outlook = self.outlook(seat_requests);
         if matches!(outlook, Outlook::Good) {
             return Some(calls);
         }
-        let behind = match frees || takes > 0 {
-            true => Some(self.next_proposal),
-            false => self.in_flight.last_that_matters(),
+        let after_proposal = if frees_seats || seat_requests > 0 {
+            Some(self.next_proposal)
+        } else {
+            self.in_flight.last_affecting_seats()
         };
-        if behind.is_none() && planted(Bug::RefusedUnproved) {
+        if after_proposal.is_none() && planted(Bug::RefusedUnproved) {
             let mut packed = Vec::new();
             if self.refuse_all(&calls, Some(&mut packed)) {
                 let count = calls.call_ids.len() as u32;
@@ -117,14 +119,14 @@ impl Owner {
             }
         }
         let can_wait = match outlook {
-            Outlook::Late => only_takes(&calls),
+            Outlook::Contended => only_requests_seats(&calls),
             _ => self.refuse_all(&calls, None),
         };
         if can_wait {
             calls.reach(Stage::SetAside);
-            self.refusals.arrived.push_back(SetAside {
+            self.refusals.arrived.push_back(Parked {
                 calls,
-                behind,
+                after_proposal,
                 waits: 0,
             });
             None
@@ -133,24 +135,25 @@ impl Owner {
         }
     }
 
-    /// A cheap look, so that a sale with seats left pays nothing.
-    fn outlook(&self, takes: usize) -> Outlook {
+    /// This check is cheap, so that a sale with seats left is not slowed down.
+    fn outlook(&self, seat_requests: usize) -> Outlook {
         let State::Live { sale, .. } = &self.state else {
             return Outlook::Good;
         };
         let free = sale.free_to_admit();
         if sale.phase_at(sale.now_ms()) != Phase::Open || free == 0 {
             Outlook::Hopeless
-        } else if free <= FEW
-            && (!self.refusals.is_empty() || takes + self.in_flight.takes() >= free as usize)
+        } else if free <= FEW_SEATS
+            && (!self.refusals.is_empty()
+                || seat_requests + self.in_flight.seat_requests() >= free as usize)
         {
-            Outlook::Late
+            Outlook::Contended
         } else {
             Outlook::Good
         }
     }
 
-    /// Whether every call is hopeless; appends the refusals to `packed`.
+    /// Returns whether every call is certain to be rejected, and appends the rejections to `packed`.
     fn refuse_all(&mut self, calls: &Calls, mut packed: Option<&mut Vec<u8>>) -> bool {
         let now_ms = self.now_ms();
         let State::Live { sale, .. } = &mut self.state else {
@@ -160,30 +163,30 @@ impl Owner {
             revision: sale.revision(),
             log_index: self.applied_index,
         };
-        let mut told = Vec::new();
+        let mut rejections = Vec::new();
         for (call_id, bytes) in calls.call_ids.iter().zip(Records::new(&calls.records)) {
-            let (scratch, faults) = (&mut self.scratch, &self.around.faults);
-            let Some(rejection) = hopeless(sale, bytes, now_ms, scratch, faults) else {
+            let (scratch, faults) = (&mut self.scratch, &self.context.faults);
+            let Some(rejection) = certain_rejection(sale, bytes, now_ms, scratch, faults) else {
                 return false;
             };
             if let Some(packed) = packed.as_deref_mut() {
-                told.push(rejection);
+                rejections.push(rejection);
                 put_rejected(call_id, at, rejection, packed);
             }
         }
-        for rejection in told {
-            self.around.metrics.observe_refusal(self.size, rejection);
+        for rejection in rejections {
+            self.context.metrics.observe_refusal(self.size, rejection);
         }
         true
     }
 
-    /// Starts a round when calls wait for one and none runs.
+    /// Starts a read barrier if parked calls are ready for one and none is running.
     pub(super) fn prove_refusals(&mut self) {
-        if self.refusals.round_runs {
+        if self.refusals.is_proving {
             return;
         }
-        while let Some(aside) = self.refusals.arrived.front()
-            && !aside.behind.is_some_and(|behind| self.is_under_way(behind))
+        while let Some(parked) = self.refusals.arrived.front()
+            && !parked.after_proposal.is_some_and(|it| self.is_pending(it))
         {
             self.refusals
                 .proving
@@ -192,90 +195,89 @@ impl Owner {
         if self.refusals.proving.is_empty() {
             return;
         }
-        self.refusals.round_runs = true;
+        self.refusals.is_proving = true;
         let (group, shared) = (Arc::clone(&self.group), Arc::clone(&self.shared));
         tokio::spawn(async move {
             let proof = group.read_barrier().await;
-            // Through the ring, so that it comes behind every delivery before it.
+            // Use the mailbox, so that the result follows every earlier log entry.
             let _ = shared.mailbox.send(Message::Proved(proof)).await;
         });
     }
 
     /// Returns whether a proposal, or one before it, may still be decided.
-    fn is_under_way(&self, proposal: u64) -> bool {
+    fn is_pending(&self, proposal: u64) -> bool {
         let mut stalled = self.stalled.iter();
         self.in_flight.has_any_up_to(proposal)
             || stalled.any(|(in_flight, _)| in_flight.proposal <= proposal)
     }
 
     pub(super) fn on_proved(&mut self, proved: bool) {
-        self.refusals.round_runs = false;
+        self.refusals.is_proving = false;
         let may_refuse = proved && self.term.is_some();
-        // Seats may come free while they wait: who asked first is served first.
-        let frees = self.in_flight.last_that_frees();
+        // Seats that are freed in the meantime must go to the earliest calls.
+        let last_freeing = self.in_flight.last_that_frees();
         let free = match &self.state {
             State::Live { sale, .. } => sale.free_to_admit() as usize,
             State::Frozen(_) | State::Archived(_) => 0,
         };
-        let mut takes = self.in_flight.takes();
-        while let Some(SetAside { calls, waits, .. }) = self.refusals.proving.pop_front() {
+        let mut seat_requests = self.in_flight.seat_requests();
+        while let Some(Parked { calls, waits, .. }) = self.refusals.proving.pop_front() {
             let may_wait = may_refuse && waits < WAITS_MAX;
             let count = calls.call_ids.len();
-            let behind = if may_wait && frees.is_some() {
-                frees
+            let after_proposal = if may_wait && last_freeing.is_some() {
+                last_freeing
             } else {
                 let mut packed = Vec::with_capacity(count * 48);
                 if may_refuse && self.refuse_all(&calls, Some(&mut packed)) {
                     self.leave_queue(count);
-                    self.around.metrics.observe_refused_without_entry(count);
+                    self.context.metrics.observe_refused_without_entry(count);
                     calls.answers.answer(packed.into(), count as u32);
                     continue;
                 }
-                (may_wait && takes >= free).then_some(self.next_proposal)
+                (may_wait && seat_requests >= free).then_some(self.next_proposal)
             };
-            if behind.is_none() {
-                takes += count;
+            if after_proposal.is_none() {
+                seat_requests += count;
             }
-            self.refusals.kept.push(SetAside {
+            self.refusals.undecided.push(Parked {
                 calls,
-                behind,
+                after_proposal,
                 waits: waits + 1,
             });
         }
-        // The last first: each is put before all that waits in its queue, so they keep their sequence.
-        while let Some(aside) = self.refusals.kept.pop() {
-            match aside.behind {
-                Some(_) => self.refusals.arrived.push_front(aside),
-                None => self.return_to_log(aside.calls),
+        // Pushing to the front in reverse preserves the order.
+        while let Some(parked) = self.refusals.undecided.pop() {
+            match parked.after_proposal {
+                Some(_) => self.refusals.arrived.push_front(parked),
+                None => self.return_to_log(parked.calls),
             }
         }
     }
 
-    /// The log decides after all.
+    /// Queues parked calls to be proposed after all.
     fn return_to_log(&mut self, calls: Calls) {
         if self.term.is_some() {
             self.waiting.push_front(Waiting {
                 calls,
                 since: None,
-                is_for_the_log: true,
+                must_propose: true,
             });
         } else {
-            self.leave_queue(calls.call_ids.len());
-            fail_calls(calls, FailureReason::NoLeader, 0);
+            self.fail_queued(calls, FailureReason::NoLeader);
         }
     }
 }
 
-/// Returns whether all calls ask for seats. Any other among them must not wait.
-fn only_takes(calls: &Calls) -> bool {
+/// Returns whether all calls request seats. Other commands must not be parked.
+fn only_requests_seats(calls: &Calls) -> bool {
     Records::new(&calls.records).all(|bytes| {
         record::split(bytes).is_some_and(|(header, _)| header.kind.about().seats == Seats::Takes)
     })
 }
 
-/// Why a record would be refused on the present state, if that is certain. Should the sale's logic
-/// panic, it is not: the log decides, where such a command is rejected as a bug.
-fn hopeless(
+/// Returns the rejection that a record is certain to get. If the check panics, it returns `None`, so that the command
+/// goes through the log and is rejected there as a bug.
+fn certain_rejection(
     sale: &mut domain::Sale,
     bytes: &[u8],
     now_ms: u64,
@@ -286,9 +288,9 @@ fn hopeless(
     let Command::PlaceHold(_) = request.command else {
         return None;
     };
-    let looked = catch_unwind(AssertUnwindSafe(|| {
-        faults.strike_check_half(request.key);
+    let result = catch_unwind(AssertUnwindSafe(|| {
+        faults.inject_in_check(request.key);
         sale.hopeless(&request, now_ms)
     }));
-    looked.ok().flatten()
+    result.ok().flatten()
 }

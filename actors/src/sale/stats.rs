@@ -28,26 +28,26 @@ impl StatsReading {
         let shared = &sale.shared;
         now_ms < self.until_ms
             && std::ptr::eq(self.replica.as_ptr(), Arc::as_ptr(shared))
-            && shared.handed_over.load(Ordering::Relaxed) == self.applied
+            && shared.delivered.load(Ordering::Relaxed) == self.applied
             && shared.group.leadership().term == self.term
     }
 }
 
 impl SaleHandle {
-    /// Works like `figures`, but the result can be reused.
+    /// Works like `stats`, but the result can be reused.
     pub async fn read_stats(&self) -> Result<Option<StatsReading>, ReadFailure> {
-        self.glance(|owner| owner.read_stats()).await
+        self.inspect(|owner| owner.read_stats()).await
     }
 }
 
 impl Owner {
     fn read_stats(&self) -> Option<StatsReading> {
-        let until_ms = self.around.clock.now_ms().saturating_add(LIFETIME_MS);
-        let (stats, later_ms) = (self.figures()?, self.now_ms().saturating_add(LIFETIME_MS));
+        let until_ms = self.context.clock.now_ms().saturating_add(LIFETIME_MS);
+        let (stats, later_ms) = (self.stats()?, self.now_ms().saturating_add(LIFETIME_MS));
         let changes_with_time = stats.room.is_some()
             || self.live().is_ok_and(|sale| {
                 sale.phase_at(later_ms) != stats.phase
-                    || sale.office_counts(later_ms) != stats.office
+                    || sale.after_sale_counts(later_ms) != stats.office
             });
         Some(StatsReading {
             stats,

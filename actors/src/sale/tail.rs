@@ -1,4 +1,5 @@
-//! What a sale is given after an image of it was taken for a move. Only the node that carries the move out keeps it.
+//! Records the *tail* of a sale that is moving to another group: the log entries applied after its image was taken.
+//! Only the node that drives the move records it.
 
 use std::sync::{Arc, Weak};
 
@@ -12,30 +13,29 @@ use super::message::{Delivery, DeliveryBody, SalePart};
 use super::owner::{Owner, State};
 use crate::codec::record::{Records, kind_number};
 
-/// The most bytes that wait to be sent.
+/// The maximum size of the unsent tail.
 const BYTES_MAX: usize = 64 << 20;
 
 const FROZEN: &str = "the sale is frozen";
-const LEFT: &str = "the sale has left this node";
+const STOPPED: &str = "the sale has left this node";
 
 pub(super) struct Tail {
-    /// Length-delimited parts, or why they would not lead to the sale's state.
+    /// Length-delimited `Part` messages, or the reason why they can no longer reproduce the sale's state.
     parts: Result<Vec<u8>, &'static str>,
     level: Level,
-    /// The tail ends with its `Head`.
-    wanted: Weak<()>,
+    keep_alive: Weak<()>,
 }
 
-/// The state that a tail follows.
-pub(crate) struct Head {
+/// The image that a tail follows.
+pub(crate) struct TailStart {
     pub part: SalePart,
     pub level: Level,
-    /// The tail is kept for as long as this is.
-    pub wanted: Arc<()>,
+    /// Recording stops when this is dropped.
+    pub keep_alive: Arc<()>,
 }
 
-/// What a sale was given since it was last asked, and where that has led.
-pub(crate) struct Stretch {
+/// The entries recorded since the last `take_tail`.
+pub(crate) struct TailChunk {
     pub parts: Vec<u8>,
     pub has_vault: bool,
     /// The sale's digest, once it is fenced.
@@ -43,47 +43,46 @@ pub(crate) struct Stretch {
 }
 
 impl SaleHandle {
-    pub(crate) async fn begin_tail(&self) -> Result<Head, &'static str> {
-        self.look(Owner::begin_tail).await.map_err(|_| LEFT)?
+    pub(crate) async fn begin_tail(&self) -> Result<TailStart, &'static str> {
+        self.query(Owner::begin_tail).await.map_err(|_| STOPPED)?
     }
 
-    pub(crate) async fn take_tail(&self) -> Result<Stretch, &'static str> {
-        self.look(Owner::take_tail).await.map_err(|_| LEFT)?
+    pub(crate) async fn take_tail(&self) -> Result<TailChunk, &'static str> {
+        self.query(Owner::take_tail).await.map_err(|_| STOPPED)?
     }
 }
 
 impl Owner {
-    /// Returns whether a move is copying the sale.
-    pub(super) fn is_copied(&self) -> bool {
+    pub(super) fn is_being_copied(&self) -> bool {
         self.tail
             .as_ref()
-            .is_some_and(|tail| tail.wanted.strong_count() > 0)
+            .is_some_and(|tail| tail.keep_alive.strong_count() > 0)
     }
 
-    fn begin_tail(&mut self) -> Result<Head, &'static str> {
+    fn begin_tail(&mut self) -> Result<TailStart, &'static str> {
         if self.state.is_frozen() {
             return Err(FROZEN);
         }
-        let (level, wanted) = (self.level.get(), Arc::new(()));
+        let (level, keep_alive) = (self.level.get(), Arc::new(()));
         self.tail = Some(Box::new(Tail {
             parts: Ok(Vec::new()),
             level,
-            wanted: Arc::downgrade(&wanted),
+            keep_alive: Arc::downgrade(&keep_alive),
         }));
-        Ok(Head {
+        Ok(TailStart {
             part: self.part(),
             level,
-            wanted,
+            keep_alive,
         })
     }
 
-    fn take_tail(&mut self) -> Result<Stretch, &'static str> {
+    fn take_tail(&mut self) -> Result<TailChunk, &'static str> {
         let tail = self.tail.as_mut().ok_or("a snapshot replaced the sale")?;
-        let parts = std::mem::take(tail.parts.as_mut().map_err(|why| *why)?);
+        let parts = std::mem::take(tail.parts.as_mut().map_err(|error| *error)?);
         let State::Live { sale, .. } = &self.state else {
             return Err(FROZEN);
         };
-        Ok(Stretch {
+        Ok(TailChunk {
             parts,
             has_vault: sale.vault().taken() > 0,
             last_digest: self.is_fenced.then(|| sale.digest()),
@@ -91,15 +90,16 @@ impl Owner {
     }
 
     pub(super) fn add_to_tail(&mut self, delivery: &Delivery) {
-        self.tail.take_if(|tail| tail.wanted.strong_count() == 0);
+        self.tail
+            .take_if(|tail| tail.keep_alive.strong_count() == 0);
         if let Some(tail) = &mut self.tail
-            && let Err(why) = tail.add(delivery, self.state.is_frozen())
+            && let Err(error) = tail.add(delivery, self.state.is_frozen())
         {
-            tail.parts = Err(why);
+            tail.parts = Err(error);
         }
-        // No receipt may be given for an erasure that the target's pieces do not have yet. Its callers learn that its outcome
-        // is unknown, and ask again.
-        if self.tail.is_some() && delivery.proposer == self.around.proposer && erases(delivery) {
+        // An erasure must not be acknowledged while the target's copy still contains the data. Dropping the proposal
+        // answers `Unknown`, so its callers retry.
+        if self.tail.is_some() && delivery.proposer == self.context.proposer && erases(delivery) {
             drop(self.in_flight.take(delivery.proposal));
         }
     }
@@ -116,7 +116,7 @@ fn erases(delivery: &Delivery) -> bool {
 
 impl Tail {
     fn add(&mut self, delivery: &Delivery, is_frozen: bool) -> Result<(), &'static str> {
-        let parts = self.parts.as_mut().map_err(|why| *why)?;
+        let parts = self.parts.as_mut().map_err(|error| *error)?;
         if is_frozen {
             return Err(FROZEN);
         } else if delivery.level != self.level {
@@ -130,8 +130,8 @@ impl Tail {
                 records: records.clone(),
             }),
             DeliveryBody::Document(document) => log::part::Body::Document((**document).clone()),
-            // Nothing to a sale that is not frozen.
-            DeliveryBody::Release => return Ok(()),
+            // This has no effect on a sale that is not frozen.
+            DeliveryBody::Unfreeze => return Ok(()),
         };
         let part = log::Part {
             at_ms: delivery.at_ms,

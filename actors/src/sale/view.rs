@@ -1,10 +1,6 @@
-//! What readers of a sale are given.
+//! The read-only views of a sale that `SaleHandle` returns.
 
 use bytes::Bytes;
-use domain::Purpose;
-use domain::Sale;
-use domain::SaleImage;
-use domain::SectionPlanes;
 use domain::after_sale::EventStatus;
 use domain::hold::Hold;
 use domain::ids::{ChannelId, Revision};
@@ -13,6 +9,7 @@ use domain::rejection::Phase;
 use domain::rules::SaleRules;
 use domain::sale::{Counts, PaymentCounts};
 use domain::state::SaleState;
+use domain::{Purpose, Sale, SaleImage, SectionPlanes};
 
 use super::waiting_room::RoomView;
 use crate::codec::snapshot::words_to_bytes;
@@ -39,7 +36,7 @@ pub struct SectionSeats {
     pub blocked_count: u32,
 }
 
-/// What an actor believes.
+/// The status of a sale on this replica.
 #[derive(Clone, Debug)]
 pub struct Summary {
     pub phase: Phase,
@@ -50,15 +47,15 @@ pub struct Summary {
     pub now_ms: u64,
     pub next_deadline_ms: Option<u64>,
     pub rules: SaleRules,
-    /// Set when the sale's logic panicked and it waits to be released.
+    /// Set if the sale has stopped after a panic, and waits for an operator to unfreeze it.
     pub frozen: Option<FreezeState>,
-    /// This replica leads in this term.
+    /// The current term, if this replica is the leader.
     pub leads: Option<u64>,
     pub waiting_commands: usize,
     pub in_flight: usize,
 }
 
-/// What a node's gauges add up over the sales it leads.
+/// The statistics that a node sums over the sales that it leads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SaleStats {
     pub phase: Phase,
@@ -73,12 +70,12 @@ pub struct SaleStats {
     pub room: Option<RoomView>,
 }
 
-/// What operators have written down for the box office.
+/// The operators' notes for the box office.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Remarks {
-    /// Of the event; empty: none.
+    /// The event's note, which may be empty.
     pub note: String,
-    /// What blocked seats are kept for, sorted by name. Of a frozen sale none is told.
+    /// Blocked seats by purpose, sorted by name. Empty for a frozen sale.
     pub purposes: Vec<Purpose>,
     /// Like `purposes`, with the house seats that are held or sold.
     pub including_sold: Vec<Purpose>,
@@ -92,7 +89,9 @@ pub struct Remarks {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FreezeState {
     pub log_index: u64,
+    /// The position, within the log entry, of the command that panicked.
     pub command: u32,
+    /// The panic message.
     pub why: String,
 }
 
@@ -103,7 +102,7 @@ pub struct Exported {
     pub state: SaleState,
 }
 
-/// What the index keeps of a sale.
+/// The part of a sale that the search index stores.
 #[derive(Clone, Debug)]
 pub struct Bookings {
     pub revision: Revision,
@@ -112,8 +111,8 @@ pub struct Bookings {
 }
 
 impl Summary {
-    /// Leaves out what only the sale's actor knows.
-    pub(super) fn of(sale: &Sale, now_ms: u64) -> Summary {
+    /// The caller fills in the fields that only the actor knows.
+    pub(super) fn new(sale: &Sale, now_ms: u64) -> Summary {
         Summary {
             phase: sale.phase_at(now_ms),
             counts: sale.counts(),
@@ -130,8 +129,8 @@ impl Summary {
         }
     }
 
-    /// As `of`, from the last good state, and without counts.
-    pub(super) fn of_frozen(checkpoint: &SaleImage, freeze_state: &FreezeState) -> Summary {
+    /// Summarises a frozen sale's checkpoint, without seat counts.
+    pub(super) fn from_frozen(checkpoint: &SaleImage, freeze_state: &FreezeState) -> Summary {
         Summary {
             phase: checkpoint.phase(),
             counts: Default::default(),
@@ -150,7 +149,7 @@ impl Summary {
 }
 
 impl SaleStats {
-    pub(super) fn of(sale: &Sale, applied_index: u64, now_ms: u64) -> SaleStats {
+    pub(super) fn new(sale: &Sale, applied_index: u64, now_ms: u64) -> SaleStats {
         SaleStats {
             phase: sale.phase_at(now_ms),
             counts: sale.counts(),
@@ -158,20 +157,20 @@ impl SaleStats {
             orphan_seats: sale.orphan_seats(),
             channel_seats: sale.channel_seats().to_vec(),
             payments: sale.payment_counts(),
-            office: sale.office_counts(now_ms),
-            room: RoomView::of(sale, applied_index, now_ms),
+            office: sale.after_sale_counts(now_ms),
+            room: RoomView::new(sale, applied_index, now_ms),
         }
     }
 }
 
 impl Remarks {
-    pub(super) fn of(sale: &Sale) -> Remarks {
+    pub(super) fn new(sale: &Sale) -> Remarks {
         Remarks {
             note: sale.note().to_owned(),
             purposes: sale.blocked_by_purpose(),
             including_sold: sale.purposes().to_vec(),
             blocked: sale.counts().blocked,
-            is_cancelled: sale.desk().fate == EventStatus::Cancelled,
+            is_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
             has_waiting_room: sale.room().is_some(),
         }
     }

@@ -1,4 +1,4 @@
-//! The waiting room as its sale's actor has it: what is read of it, and who may hold seats at all.
+//! The read-only views of a sale's waiting room, and the actor methods that build them.
 
 use domain::Sale;
 use domain::command::{Command, Request};
@@ -8,16 +8,15 @@ use domain::waiting_room::merkle::Hash;
 use domain::waiting_room::shuffle::{Evidence, Line};
 use domain::waiting_room::{Census, LaneRules, Plan, RoomPhase, Status, WaitingRoom};
 
+use super::load_meter::LoadSample;
 use super::owner::{Owner, State};
-use super::turnstile::Passed;
 
-/// A room and what is left to sell, on one replica at one moment.
+/// A snapshot of a waiting room and the remaining inventory on one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoomView {
     pub applied_index: u64,
     /// Log time of the last command.
     pub now_ms: u64,
-    /// Of the sale.
     pub sale_phase: Phase,
     pub phase: RoomPhase,
     pub is_paused: bool,
@@ -30,43 +29,43 @@ pub struct RoomView {
     pub free: u32,
     pub held: u32,
     pub sold: u32,
-    /// The tickets of batches that have yet to begin.
+    /// The number of tickets in batches that are not on sale yet.
     pub later: u32,
-    /// Whether what is free is enough for the party of anybody who waits, as far as is known.
+    /// Whether the available tickets are enough for at least one waiting party, as far as is known.
     pub finds_enough: bool,
 }
 
 impl RoomView {
-    /// Returns whether nothing is left, may come back or is yet to come.
+    /// Returns whether no ticket is available, held, or due to go on sale later.
     pub fn is_sold_out(&self) -> bool {
         self.free == 0 && self.held == 0 && self.later == 0
     }
 
-    /// Whether anybody can be let in: the lobby is shuffled and the sale sells.
+    /// Returns whether visitors can be admitted: the lobby has been shuffled and the sale is open.
     pub fn lets_in(&self) -> bool {
         self.phase == RoomPhase::Open && self.sale_phase == Phase::Open
     }
 }
 
-/// Where some visitors stand, in the sequence they were asked for.
+/// The queue status of some visitors, in the order of the request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Places {
     pub room: RoomView,
-    /// `None` for who never came.
+    /// `None` for a visitor who never joined.
     pub statuses: Vec<Option<Status>>,
 }
 
-/// All an operator sees of a room.
+/// The operator's view of a waiting room.
 #[derive(Clone, Debug)]
 pub struct RoomReport {
     pub room: RoomView,
-    /// With the seed, which is no operator's to see before the lobby has closed.
+    /// Includes the seed, which must be hidden from operators until the lobby has closed.
     pub plan: Plan,
-    /// With those who wait.
+    /// Each lane with its number of waiting visitors.
     pub lanes: Vec<(LaneRules, u64)>,
 }
 
-/// What anybody may check a room by.
+/// The public evidence with which anyone can verify the order of admission.
 #[derive(Clone, Debug)]
 pub struct Published {
     pub evidence: Evidence,
@@ -74,35 +73,35 @@ pub struct Published {
     pub lines: Vec<Line>,
 }
 
-/// A visitor's own line and its path to the root.
+/// A visitor's entry in the evidence, with its Merkle proof.
 #[derive(Clone, Debug)]
 pub struct Proof {
     pub number: u32,
     pub status: Status,
-    /// Empty for who came after the lobby had closed.
+    /// Empty for a visitor who joined after the lobby had closed.
     pub path: Vec<Hash>,
     /// Set if the evidence lists an alias.
     pub salt: Option<Hash>,
     pub evidence: Evidence,
 }
 
-/// What the admission actor looks at.
+/// The input of one tick of the admission actor.
 #[derive(Clone, Debug)]
-pub struct RoomLook {
+pub struct RoomSample {
     pub room: RoomView,
-    /// See `WaitingRoom::recent_rate`.
+    /// The recent admission rate, at which a new leader resumes.
     pub recent_rate: u64,
-    /// See `WaitingRoom::let_in_lately`.
+    /// The number of recently admitted visitors.
     pub let_in_lately: u64,
     pub plan: Plan,
-    pub passed: Passed,
+    pub passed: LoadSample,
 }
 
 impl RoomView {
-    pub(super) fn of(sale: &Sale, applied_index: u64, now_ms: u64) -> Option<RoomView> {
+    pub(super) fn new(sale: &Sale, applied_index: u64, now_ms: u64) -> Option<RoomView> {
         let room = sale.room()?;
         let (plan, counts) = (room.plan(), sale.counts());
-        // Visitors are let in for tickets, and not for places whose batch has yet to begin.
+        // Admission counts only the tickets that are already on sale.
         let (free, later) = sale.tickets_left(now_ms);
         Some(RoomView {
             applied_index,
@@ -126,8 +125,7 @@ impl RoomView {
 }
 
 impl Owner {
-    /// Whether anybody is let in here: only then it is worth counting.
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_waiting_room(&self) -> bool {
         self.room().is_some()
     }
 
@@ -139,7 +137,7 @@ impl Owner {
     }
 
     fn room_view(&self) -> Option<RoomView> {
-        RoomView::of(self.room()?.0, self.applied_index, self.now_ms())
+        RoomView::new(self.room()?.0, self.applied_index, self.now_ms())
     }
 
     pub(super) fn places(&self, visitors: &[(VisitorId, PartnerId)]) -> Option<Places> {
@@ -184,27 +182,27 @@ impl Owner {
         })
     }
 
-    /// Only while this replica leads.
-    pub(super) fn room_look(&mut self) -> Option<RoomLook> {
+    /// Takes a sample and resets the load meter. Returns `None` unless this replica leads.
+    pub(super) fn sample_room(&mut self) -> Option<RoomSample> {
         self.term?;
         let room = self.room_view()?;
-        let (sale, known) = self.room()?;
-        let (plan, recent_rate) = (known.plan().clone(), known.recent_rate(sale.now_ms()));
-        let let_in_lately = known.let_in_lately(sale.now_ms());
-        Some(RoomLook {
+        let (sale, state) = self.room()?;
+        let (plan, recent_rate) = (state.plan().clone(), state.recent_rate(sale.now_ms()));
+        let recently_admitted = state.let_in_lately(sale.now_ms());
+        Some(RoomSample {
             room,
             recent_rate,
-            let_in_lately,
+            let_in_lately: recently_admitted,
             plan,
-            passed: self.turnstile.take(),
+            passed: self.meter.take(),
         })
     }
 }
 
-/// For whom a request asks for a hold, and through whom, if it is a visitor of the room here.
+/// Returns the buyer and partner of a hold, unless it was admitted by another waiting room's token.
 pub(super) fn buyer_of(request: &Request<'_>) -> Option<(BuyerId, PartnerId)> {
     match &request.command {
-        Command::PlaceHold(ask) if ask.token.is_none() => Some((ask.buyer, request.partner)),
+        Command::PlaceHold(hold) if hold.token.is_none() => Some((hold.buyer, request.partner)),
         _ => None,
     }
 }

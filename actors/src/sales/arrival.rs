@@ -1,5 +1,6 @@
-//! A sale on its way to a group. The group's state is only the pieces; each replica builds the sale from them on the side, as
-//! they come, so that neither the group's other sales nor the end of the move wait for that.
+//! Receives a sale that is moving to this group. Only the raw *pieces* are replicated state. Each replica rebuilds the
+//! sale from them in the background as they arrive, so that this delays neither the group's other sales nor the move's
+//! end.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,22 +20,23 @@ use crate::codec::snapshot::read;
 use crate::faults::Faults;
 use crate::sale::{Creation, SalePart, apply_part};
 
-/// The last changes that come along, for watchers that are a little behind.
+/// The number of recent changes that are carried over, for watchers that are slightly behind.
 const CHANGES_KEPT: usize = 16_384;
 
 pub(super) struct Arrival {
+    /// The number of the move.
     pub number: u32,
     pub received: u64,
     pub has_vault: bool,
-    pub is_whole: bool,
+    pub is_complete: bool,
     /// The time of its last piece; 0 after a snapshot, which does not keep it.
     pub at_ms: u64,
-    /// Over all pieces.
+    /// The hash of all pieces so far.
     pub digest: u64,
     pieces: watch::Sender<Vec<log::MovePiece>>,
     /// The bytes that the builder has applied, or why it has stopped.
     progress: Progress,
-    built: oneshot::Receiver<Built>,
+    rebuilt: oneshot::Receiver<RebuiltSale>,
 }
 
 pub(super) type Progress = watch::Receiver<Result<Applied, String>>;
@@ -42,18 +44,18 @@ pub(super) type Progress = watch::Receiver<Result<Applied, String>>;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Applied {
     bytes: u64,
-    is_whole: bool,
+    is_complete: bool,
 }
 
-pub(super) struct Built {
+pub(super) struct RebuiltSale {
     pub sale: Box<Sale>,
     pub creation: Arc<Creation>,
     pub recent: VecDeque<Change>,
-    /// The sale's count of erasures in the first message. If it has risen, the pieces hold what is erased.
+    /// The sale's erasure count in the initial image. If it has risen since, the pieces contain erased data.
     pub erasures_before: u64,
 }
 
-/// Returns the first message of a move's pieces.
+/// Encodes the image of a sale, which is the first message of a move.
 pub(crate) fn encode_head(part: &SalePart, level: Level) -> Option<Vec<u8>> {
     let head = log::GroupSnapshot {
         sales: vec![part_to_proto(part, level).ok()?],
@@ -65,39 +67,39 @@ pub(crate) fn encode_head(part: &SalePart, level: Level) -> Option<Vec<u8>> {
 
 impl Arrival {
     pub fn begin(number: u32, sales: &Sales) -> Arrival {
-        let (pieces, coming) = watch::channel(Vec::new());
+        let (pieces, incoming) = watch::channel(Vec::new());
         let (report, progress) = watch::channel(Ok(Applied::default()));
-        let (done, built) = oneshot::channel();
-        let faults = sales.around.faults;
+        let (done, rebuilt) = oneshot::channel();
+        let faults = sales.context.faults;
         sales.background().run("arrival", async move {
-            match build(coming, &report, &faults).await {
+            match build(incoming, &report, &faults).await {
                 // The arrival may have been discarded.
-                Ok(built) => drop(done.send(built)),
-                Err(why) => drop(report.send_replace(Err(why))),
+                Ok(rebuilt) => drop(done.send(rebuilt)),
+                Err(error) => drop(report.send_replace(Err(error))),
             }
         });
         Arrival {
             number,
             received: 0,
             has_vault: false,
-            is_whole: false,
+            is_complete: false,
             at_ms: 0,
             digest: number.into(),
             pieces,
             progress,
-            built,
+            rebuilt,
         }
     }
 
-    /// Takes the piece that comes next, and no other.
+    /// Appends a piece, unless it is a duplicate or out of order.
     pub fn add(&mut self, piece: log::MovePiece, at_ms: u64) {
-        if self.is_whole || piece.offset != self.received {
+        if self.is_complete || piece.offset != self.received {
             return;
         }
         self.received += piece.bytes.len() as u64;
         self.at_ms = at_ms;
         self.has_vault |= piece.has_vault;
-        self.is_whole = piece.digest.is_some();
+        self.is_complete = piece.digest.is_some();
         self.digest = xxh3_64_with_seed(&piece.bytes, self.digest);
         self.pieces.send_modify(|pieces| pieces.push(piece));
     }
@@ -111,10 +113,10 @@ impl Arrival {
         let mut progress = self.progress.clone();
         let goal = Applied {
             bytes: self.received,
-            is_whole: self.is_whole,
+            is_complete: self.is_complete,
         };
         async move {
-            let is_reached = |now: &Result<Applied, _>| !now.as_ref().is_ok_and(|now| *now < goal);
+            let is_reached = |it: &Result<Applied, _>| !it.as_ref().is_ok_and(|it| *it < goal);
             match progress.wait_for(is_reached).await {
                 Ok(reached) => reached.clone().map(drop),
                 Err(_) => Err("the copy was not built".into()),
@@ -122,57 +124,58 @@ impl Arrival {
         }
     }
 
-    /// Waits for the sale that a whole arrival makes.
-    pub async fn finish(self) -> Result<Built, String> {
+    /// Waits until a complete arrival has been rebuilt.
+    pub async fn finish(self) -> Result<RebuiltSale, String> {
         self.applied().await?;
-        self.built.await.map_err(|ended| ended.to_string())
+        self.rebuilt.await.map_err(|error| error.to_string())
     }
 }
 
 async fn build(
-    mut coming: watch::Receiver<Vec<log::MovePiece>>,
+    mut incoming: watch::Receiver<Vec<log::MovePiece>>,
     report: &watch::Sender<Result<Applied, String>>,
     faults: &Faults,
-) -> Result<Built, String> {
-    let (mut unread, mut built, mut next) = (BytesMut::new(), None::<Built>, 0);
+) -> Result<RebuiltSale, String> {
+    let (mut unread, mut rebuilt, mut next) = (BytesMut::new(), None::<RebuiltSale>, 0);
     loop {
-        let piece = coming.wait_for(|pieces| pieces.len() > next).await;
+        let piece = incoming.wait_for(|pieces| pieces.len() > next).await;
         let piece = piece.map_err(|_| "the copy was discarded")?[next].clone();
         next += 1;
         unread.extend_from_slice(&piece.bytes);
         while let Some(message) = take_message(&mut unread) {
-            match &mut built {
-                Some(built) => built.apply(message, faults)?,
+            match &mut rebuilt {
+                Some(rebuilt) => rebuilt.apply(message, faults)?,
                 None => {
-                    built = Some(Built::read(message)?);
-                    // Gives back the room that the first message took.
+                    rebuilt = Some(RebuiltSale::read(message)?);
+                    // Free the large buffer that held the image.
                     unread = BytesMut::from(&unread[..]);
                 }
             }
         }
         let applied = Ok(Applied {
             bytes: piece.offset + piece.bytes.len() as u64,
-            is_whole: piece.digest.is_some(),
+            is_complete: piece.digest.is_some(),
         });
         let Some(digest) = piece.digest else {
             report.send_modify(|progress| *progress = applied);
             continue;
         };
-        let whole = built.filter(|built| unread.is_empty() && built.sale.digest() == digest);
-        let whole = whole.ok_or("the copy's digest does not match the sale's")?;
+        let complete =
+            rebuilt.filter(|rebuilt| unread.is_empty() && rebuilt.sale.digest() == digest);
+        let complete = complete.ok_or("the copy's digest does not match the sale's")?;
         report.send_modify(|progress| *progress = applied);
-        return Ok(whole);
+        return Ok(complete);
     }
 }
 
-/// Returns the sale that some pieces begin with.
+/// Decodes the initial image from the pieces.
 pub(super) fn read_head(pieces: &[log::MovePiece]) -> Option<Box<Sale>> {
     let mut unread = BytesMut::new();
     let head = pieces.iter().find_map(|piece| {
         unread.extend_from_slice(&piece.bytes);
         take_message(&mut unread)
     });
-    Some(Built::read(head?).ok()?.sale)
+    Some(RebuiltSale::read(head?).ok()?.sale)
 }
 
 /// Splits off the next message, if all of it is there.
@@ -183,20 +186,20 @@ fn take_message(unread: &mut BytesMut) -> Option<Bytes> {
     (rest.len() >= len).then(|| unread.split_to(start + len).split_off(start).freeze())
 }
 
-impl Built {
-    fn read(message: Bytes) -> Result<Built, String> {
-        let head = log::GroupSnapshot::decode(message).map_err(|why| why.to_string())?;
-        let level = level::read(head.log_level.as_ref()).map_err(|why| why.to_string())?;
+impl RebuiltSale {
+    fn read(message: Bytes) -> Result<RebuiltSale, String> {
+        let head = log::GroupSnapshot::decode(message).map_err(|error| error.to_string())?;
+        let level = level::read(head.log_level.as_ref()).map_err(|error| error.to_string())?;
         let [snapshot] = &head.sales[..] else {
             return Err("the copy does not start with exactly one sale".into());
         };
         let sale = read(snapshot.contents.as_ref(), &snapshot.chapters);
-        let mut sale = Box::new(sale.map_err(|why| why.to_string())?);
+        let mut sale = Box::new(sale.map_err(|error| error.to_string())?);
         sale.raise_level(level);
-        // Copied, or it would keep the whole message.
+        // Copy the layout, because a slice would keep the whole message alive.
         let layout = Bytes::copy_from_slice(&snapshot.layout);
-        Ok(Built {
-            erasures_before: sale.vault().ledger().erasures,
+        Ok(RebuiltSale {
+            erasures_before: sale.vault().header().erasures,
             sale,
             creation: Arc::new(Creation { layout }),
             recent: VecDeque::new(),
@@ -204,7 +207,7 @@ impl Built {
     }
 
     fn apply(&mut self, message: Bytes, faults: &Faults) -> Result<(), String> {
-        let part = log::Part::decode(message).map_err(|why| why.to_string())?;
+        let part = log::Part::decode(message).map_err(|error| error.to_string())?;
         let mut changes = Vec::new();
         apply_part(&mut self.sale, &part, &mut changes, faults)?;
         self.recent.extend(changes);
@@ -215,6 +218,6 @@ impl Built {
 
     /// Returns whether the pieces hold personal data that the sale has erased since.
     pub fn has_erased(&self) -> bool {
-        self.sale.vault().ledger().erasures != self.erasures_before
+        self.sale.vault().header().erasures != self.erasures_before
     }
 }

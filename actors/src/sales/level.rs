@@ -1,5 +1,5 @@
-//! The log level of one group, shared by its machine, which hears of it from the log, with the sales that
-//! are asked what may be proposed.
+//! A group's log level: the version of the commands and rules in its log. The state machine sets it, and the group's
+//! sales read it to decide what they may propose.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -18,8 +18,8 @@ const _: () = {
     assert!(level::OPEN_ENDED_EVENTS == Feature::OpenEndedEvents.level());
 };
 
-/// Only rises. A sale that reads it early proposes nothing too soon: what it proposes then comes behind the
-/// entry that raised it.
+/// The level never decreases. A sale may read it before applying earlier entries, which is safe: anything that it then
+/// proposes follows the entry that raised the level.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct GroupLevel(Arc<AtomicU32>);
 

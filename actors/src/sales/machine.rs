@@ -1,7 +1,8 @@
-//! The sales of one group as a replicated machine: hands committed parts to their owners' queues.
+//! The Raft state machine of a group of sales. It splits each committed entry into per-sale *parts*, and delivers them
+//! to the sales' actors. It also creates and deletes sales, and builds the group's snapshots and digests.
 
 pub(super) mod copies;
-mod stock;
+mod forecast;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -12,7 +13,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use cluster::group::Group;
 use cluster::level::{self, Level};
-use cluster::machine::{Committed, Encode, Machine, MachineFault};
+use cluster::machine::{Committed, Encode, Machine, MachineError};
 use cluster::map::sale_index;
 use cluster::types::{GroupId, Term};
 use domain::Sale;
@@ -27,10 +28,10 @@ use proto::log::v1 as log;
 use tokio::sync::{Mutex, oneshot};
 use xxhash_rust::xxh3::Xxh3;
 
-use self::copies::{Copies, Moved};
-use self::stock::Stock;
+use self::copies::{Copies, MoveState};
+use self::forecast::Forecast;
+use super::deleted::DeletedSales;
 use super::level::GroupLevel;
-use super::retired::Retired;
 use super::snapshot::{encode_group, part_from_proto};
 use super::{AuditScope, CreateFailure, Sales};
 use crate::codec::entry::CommandsPart;
@@ -40,19 +41,19 @@ use crate::sale::{
     Body, Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, SpawnArgs, spawn,
 };
 
-/// One replica's sales of a group. Its registry is touched in log sequence only.
+/// The sales of one replica of a group. Its registry is modified only in log order.
 pub struct GroupSales {
     group: GroupId,
     handle: Arc<dyn Group>,
     sales: Arc<Sales>,
-    /// That of the group's log, after everything delivered.
+    /// The log level as of the last delivered entry.
     level: GroupLevel,
     leads: AtomicBool,
-    /// A part that raises the level is under way.
+    /// Whether a proposal to raise the level is in flight.
     raising: Arc<AtomicBool>,
-    /// See `Machine::erased`.
-    erased: AtomicU64,
-    /// A move has reached this group at some time.
+    /// The index of the last entry that erased personal data.
+    erased_index: AtomicU64,
+    /// Whether this group has ever taken part in a move.
     has_moves: AtomicBool,
     registry: Mutex<Registry>,
 }
@@ -60,10 +61,10 @@ pub struct GroupSales {
 #[derive(Default)]
 struct Registry {
     sales: BTreeMap<SaleId, SaleHandle>,
-    /// What each sale answered last, or will: asked again only after another delivery, so that
-    /// thousands of idle sales are not woken for every digest of their group.
+    /// Each sale's digest, cached until its next delivery, so that a group's digest does not wake thousands of idle
+    /// sales.
     digests: BTreeMap<SaleId, SaleDigest>,
-    retired: Retired,
+    deleted: DeletedSales,
     copies: Copies,
     term: Option<Term>,
 }
@@ -71,17 +72,17 @@ struct Registry {
 type SaleDigest = Shared<oneshot::Receiver<u64>>;
 
 impl Registry {
-    /// The digests of all sales after what was delivered so far, in the sequence of their ids.
-    async fn digests(&mut self) -> Result<Vec<(SaleId, SaleDigest)>, MachineFault> {
+    /// Returns the digests of all sales as of the last delivered entry, in order of ID.
+    async fn digests(&mut self) -> Result<Vec<(SaleId, SaleDigest)>, MachineError> {
         let mut digests = Vec::with_capacity(self.sales.len());
         for (id, sale) in &self.sales {
             let digest = match self.digests.get(id) {
-                Some(known) => known.clone(),
+                Some(cached) => cached.clone(),
                 None => {
-                    let asked = sale.digest().await.map_err(|_| MachineFault::Stopped)?;
-                    let asked = asked.shared();
-                    self.digests.insert(*id, asked.clone());
-                    asked
+                    let pending = sale.digest().await.map_err(|_| MachineError::Stopped)?;
+                    let pending = pending.shared();
+                    self.digests.insert(*id, pending.clone());
+                    pending
                 }
             };
             digests.push((*id, digest));
@@ -99,28 +100,27 @@ impl GroupSales {
             level: GroupLevel::default(),
             leads: AtomicBool::new(false),
             raising: Arc::default(),
-            erased: AtomicU64::new(0),
+            erased_index: AtomicU64::new(0),
             has_moves: AtomicBool::new(false),
             registry: Mutex::default(),
         }
     }
 
-    /// On the leader: brings the group's log to the level that the cluster has reached.
-    pub(super) fn raise_level(&self, reached: Level) {
-        let Some(raise) = level::write(reached) else {
+    /// Proposes to raise the group to the cluster's log level, if this node leads it.
+    pub(super) fn raise_level(&self, target: Level) {
+        let Some(raise) = level::write(target) else {
             return;
         };
-        if self.level.get() >= reached
+        if self.level.get() >= target
             || !self.leads.load(Ordering::Acquire)
             || self.raising.swap(true, Ordering::AcqRel)
         {
             return;
         }
-        let entry = self
-            .sales
-            .entry(SaleId(0), 0, log::part::Body::RaiseLevel(raise));
+        let body = log::part::Body::RaiseLevel(raise);
+        let entry = self.sales.entry(SaleId(0), 0, body);
         let raising = Arc::clone(&self.raising);
-        // Raised or not: the next tick looks again.
+        // If this fails, the next tick retries.
         let reply = Box::new(move |_| raising.store(false, Ordering::Release));
         let term = self.handle.leadership().term;
         if self.handle.propose(term, entry, reply).is_err() {
@@ -133,7 +133,7 @@ impl GroupSales {
     }
 
     /// See `Sales::trails`.
-    pub(super) async fn trails(
+    pub(super) async fn audit_logs(
         &self,
         scope: AuditScope,
         wanted: impl Fn(SaleId) -> bool,
@@ -141,20 +141,20 @@ impl GroupSales {
         let proof = self.handle.read_barrier().await;
         proof.map_err(ReadFailure::Unproved)?;
         let registry = self.registry.lock().await;
-        let retired = registry.retired.iter();
-        let retired = retired.filter(|(id, _)| scope != AuditScope::Undeleted && wanted(*id));
-        let mut trails: Vec<_> = retired.cloned().collect();
+        let deleted = registry.deleted.iter();
+        let deleted = deleted.filter(|(id, _)| scope != AuditScope::Undeleted && wanted(*id));
+        let mut audit_logs: Vec<_> = deleted.cloned().collect();
         let live = registry.sales.values().filter(|sale| wanted(sale.id()));
-        let live = live.filter(|sale| registry.copies.of(sale.id()).fenced_by == 0);
+        let live = live.filter(|sale| registry.copies.get(sale.id()).fenced_by == 0);
         let live: Vec<SaleHandle> = live.cloned().collect();
         drop(registry);
         for sale in live {
-            match sale.peek(Sale::trails).await {
+            match sale.peek(Sale::audit_log).await {
                 Err(ReadFailure::Frozen) if scope == AuditScope::Unfrozen => {}
-                read => trails.push((sale.id(), Arc::new(read?))),
+                read => audit_logs.push((sale.id(), Arc::new(read?))),
             }
         }
-        Ok(trails)
+        Ok(audit_logs)
     }
 
     async fn deliver_part(
@@ -162,7 +162,7 @@ impl GroupSales {
         registry: &mut Registry,
         index: u64,
         part: log::Part,
-    ) -> Result<(), MachineFault> {
+    ) -> Result<(), MachineError> {
         let log::Part {
             sale_id,
             at_ms,
@@ -177,36 +177,36 @@ impl GroupSales {
                 DeliveryBody::Commands { count, records }
             }
             Some(log::part::Body::Document(document)) => {
-                check_kind(document.kind).map_err(|why| MachineFault::Unreadable { index, why })?;
+                check_kind(document.kind).map_err(|why| MachineError::Unreadable { index, why })?;
                 DeliveryBody::Document(Box::new(document))
             }
-            Some(log::part::Body::ReleaseSale(log::ReleaseSale {})) => DeliveryBody::Release,
+            Some(log::part::Body::ReleaseSale(log::ReleaseSale {})) => DeliveryBody::Unfreeze,
             Some(log::part::Body::RaiseLevel(raise)) => {
                 let raised =
-                    level::read(Some(&raise)).map_err(|later| MachineFault::Unreadable {
+                    level::read(Some(&raise)).map_err(|error| MachineError::Unreadable {
                         index,
-                        why: later.to_string(),
+                        why: error.to_string(),
                     })?;
                 self.level.raise(raised);
                 return Ok(());
             }
             Some(log::part::Body::CreateSale(create)) => {
                 let created = self.create(registry, index, sale, create).await;
-                self.sales.created(proposer, proposal, created);
+                self.sales.report_creation(proposer, proposal, created);
                 return Ok(());
             }
-            Some(log::part::Body::DeleteSale(log::DeleteSale { byline })) => {
+            Some(log::part::Body::DeleteSale(log::DeleteSale { byline: principal })) => {
                 return self
-                    .delete(registry, index, at_ms, sale, byline.to_vec())
+                    .delete(registry, index, at_ms, sale, principal.to_vec())
                     .await;
             }
             Some(log::part::Body::MoveStep(step)) => {
                 return self.apply_step(registry, index, at_ms, sale, step).await;
             }
             None => {
-                // A kind of part this version does not know: stop rather than skip.
+                // This version does not know the kind of part. Skipping it would cause divergence, so stop.
                 let why = LATER_VERSION.to_owned();
-                return Err(MachineFault::Unreadable { index, why });
+                return Err(MachineError::Unreadable { index, why });
             }
         };
         let delivery = Delivery {
@@ -218,7 +218,7 @@ impl GroupSales {
             body,
             committed_at: None,
         };
-        self.hand_over(registry, sale, delivery).await
+        self.enqueue(registry, sale, delivery).await
     }
 
     /// Delivers an entry that has only commands. `parts` borrow from `payload`.
@@ -227,15 +227,15 @@ impl GroupSales {
         index: u64,
         payload: &Bytes,
         parts: Vec<CommandsPart<'_>>,
-    ) -> Result<(), MachineFault> {
+    ) -> Result<(), MachineError> {
         let mut registry = self.registry.lock().await;
         let sales = parts
             .iter()
             .filter_map(|part| registry.sales.get(&SaleId(part.sale_id)));
-        // All lookups come first, so that nothing stands between the cache misses.
+        // Do all lookups before prefetching, so that the cache misses overlap.
         let sales: Vec<&SaleHandle> = sales.collect();
         for sale in &sales {
-            sale.shared.warm();
+            sale.shared.prefetch();
         }
         for part in parts {
             self.check_records(index, part.records)?;
@@ -251,40 +251,40 @@ impl GroupSales {
                 },
                 committed_at: None,
             };
-            self.hand_over(&mut registry, SaleId(part.sale_id), delivery)
+            self.enqueue(&mut registry, SaleId(part.sale_id), delivery)
                 .await?;
         }
         Ok(())
     }
 
-    fn check_records(&self, index: u64, records: &[u8]) -> Result<(), MachineFault> {
-        if check_kinds(records).map_err(|why| MachineFault::Unreadable { index, why })? {
-            self.erased.store(index, Ordering::Release);
+    fn check_records(&self, index: u64, records: &[u8]) -> Result<(), MachineError> {
+        if check_kinds(records).map_err(|why| MachineError::Unreadable { index, why })? {
+            self.erased_index.store(index, Ordering::Release);
         }
         Ok(())
     }
 
     /// Queues a delivery for its sale, with the group's log index converted to the sale's.
-    async fn hand_over(
+    async fn enqueue(
         &self,
         registry: &mut Registry,
         sale: SaleId,
         mut delivery: Delivery,
-    ) -> Result<(), MachineFault> {
+    ) -> Result<(), MachineError> {
         registry.digests.remove(&sale);
         let Some(handle) = registry.sales.get(&sale) else {
-            // A part for a sale that was never created here is a rejection without anybody to tell.
+            // The sale does not exist here, so the part has no effect and no caller to answer.
             return Ok(());
         };
-        let around = &self.sales.around;
-        delivery.index = sale_index(registry.copies.of(sale).came_by, delivery.index);
+        let context = &self.sales.context;
+        delivery.index = sale_index(registry.copies.get(sale).came_by, delivery.index);
         // Callers also wait for what this node proposed before it lost the leadership.
-        let is_awaited = registry.term.is_some() || delivery.proposer == around.proposer;
-        let queued = handle.deliver(delivery, is_awaited, &around.active).await;
-        queued.map_err(|_| MachineFault::Stopped)
+        let is_awaited = registry.term.is_some() || delivery.proposer == context.proposer;
+        let queued = handle.deliver(delivery, is_awaited, &context.active).await;
+        queued.map_err(|_| MachineError::Stopped)
     }
 
-    /// Every replica comes to the same decision: the venue and the rules are all there is.
+    /// Creates a sale. The outcome depends only on the venue and rules, so all replicas agree.
     async fn create(
         &self,
         registry: &mut Registry,
@@ -301,91 +301,86 @@ impl GroupSales {
             rules: sale_rules,
             hash_seed,
         } = create;
-        let invalid = |why: &str| CreateFailure::Invalid(why.to_owned());
-        let plan = plan
-            .as_ref()
-            .and_then(venue::from_proto)
-            .ok_or_else(|| invalid("venue"))?;
-        let sale_rules = sale_rules
-            .as_ref()
-            .and_then(rules::from_proto)
-            .ok_or_else(|| invalid("rules"))?;
-        let made = catch_unwind(AssertUnwindSafe(|| Sale::new(&plan, sale_rules, hash_seed)))
+        let invalid = |reason: &str| CreateFailure::Invalid(reason.to_owned());
+        let plan = plan.as_ref().and_then(venue::from_proto);
+        let plan = plan.ok_or_else(|| invalid("venue"))?;
+        let sale_rules = sale_rules.as_ref().and_then(rules::from_proto);
+        let sale_rules = sale_rules.ok_or_else(|| invalid("rules"))?;
+        let result = catch_unwind(AssertUnwindSafe(|| Sale::new(&plan, sale_rules, hash_seed)))
             .map_err(|_| invalid("the sale's logic panicked"))?;
-        let mut sale = made.map_err(|fault| CreateFailure::Invalid(format!("{fault:?}")))?;
+        let mut sale = result.map_err(|error| CreateFailure::Invalid(format!("{error:?}")))?;
         sale.raise_level(self.level.get());
-        let birth = SpawnArgs {
+        let args = SpawnArgs {
             id,
             creation: Arc::new(Creation { layout }),
             applied_index: index,
             level: self.level.clone(),
             origin: Origin::Created(Box::new(sale)),
         };
-        self.settle(registry, birth)
+        self.spawn_sale(registry, args)
             .await
             .map_err(|_| CreateFailure::Unknown)
     }
 
-    /// Forgets a sale that nobody has anything of; any other stays. Every replica decides it on the same state.
+    /// Deletes a sale if it is unused, and keeps its audit log. Every replica decides on the same state.
     async fn delete(
         &self,
         registry: &mut Registry,
         index: u64,
         at_ms: u64,
         id: SaleId,
-        byline: Vec<u8>,
-    ) -> Result<(), MachineFault> {
-        let is_fenced = registry.copies.of(id).fenced_by > 0;
+        principal: Vec<u8>,
+    ) -> Result<(), MachineError> {
+        let is_fenced = registry.copies.get(id).fenced_by > 0;
         let Some(handle) = registry.sales.get(&id).filter(|_| !is_fenced) else {
             return Ok(());
         };
-        let part = handle
-            .awake_part()
-            .await
-            .map_err(|_| MachineFault::Stopped)?;
+        let part = handle.loaded_part().await;
+        let part = part.map_err(|_| MachineError::Stopped)?;
         if part.body.is_unused() {
-            let trails = handle.read(move |sale| sale.last_trails(at_ms, byline));
-            let trails = trails.await.map_err(|_| MachineFault::Stopped)?;
-            registry.retired.keep(id, trails);
+            let audit_logs = handle.read(move |sale| sale.final_audit_log(at_ms, principal));
+            let audit_logs = audit_logs.await.map_err(|_| MachineError::Stopped)?;
+            registry.deleted.add(id, audit_logs);
             if part.body.has_vault() {
-                self.erased.store(index, Ordering::Release);
+                self.erased_index.store(index, Ordering::Release);
             }
-            self.forget(registry, id);
+            self.remove(registry, id);
         }
         Ok(())
     }
 
-    fn forget(&self, registry: &mut Registry, id: SaleId) {
+    fn remove(&self, registry: &mut Registry, id: SaleId) {
         registry.digests.remove(&id);
-        registry.copies.set(id, Moved::default());
+        registry.copies.set(id, MoveState::default());
         if let Some(handle) = registry.sales.remove(&id) {
-            self.sales.leave(&handle);
+            self.sales.remove(&handle);
         }
     }
 
-    async fn settle(&self, registry: &mut Registry, birth: SpawnArgs) -> Result<(), MachineFault> {
-        let around = self.sales.around.clone();
+    async fn spawn_sale(
+        &self,
+        registry: &mut Registry,
+        args: SpawnArgs,
+    ) -> Result<(), MachineError> {
+        let context = self.sales.context.clone();
         let supervisor = self.sales.supervisor.clone();
-        let handle = spawn(birth, around, Arc::clone(&self.handle), supervisor)
+        let handle = spawn(args, context, Arc::clone(&self.handle), supervisor)
             .await
-            .map_err(|_| MachineFault::Stopped)?;
+            .map_err(|_| MachineError::Stopped)?;
         if registry.term.is_some() {
-            handle
-                .lead(registry.term)
-                .await
-                .map_err(|_| MachineFault::Stopped)?;
+            let result = handle.lead(registry.term).await;
+            result.map_err(|_| MachineError::Stopped)?;
         }
         registry.sales.insert(handle.id(), handle.clone());
-        self.show(registry, &handle).await
+        self.publish_fence(registry, &handle).await
     }
 }
 
-/// Why a replica stops at an entry that it could only pass over.
+/// The error with which a replica stops at an entry that it does not understand.
 const LATER_VERSION: &str = "a later version of onsale wrote it: start that version on this node";
 
-/// Refuses records of a kind that this version does not know. A replica that went on without such a
-/// command would hold another state than those that carried it out. A malformed record of a known kind
-/// is another matter: every version rejects it alike.
+/// Fails on a record of an unknown kind, because a replica that skipped it would diverge from those that applied it. A
+/// malformed record of a known kind is safe, because every version rejects it.
 ///
 /// Returns whether one of the records erases personal data.
 fn check_kinds(records: &[u8]) -> Result<bool, String> {
@@ -400,36 +395,36 @@ fn check_kinds(records: &[u8]) -> Result<bool, String> {
 }
 
 fn check_kind(number: u32) -> Result<(), String> {
-    let known = u8::try_from(number).ok().and_then(CommandKind::from_number);
-    match known {
+    let kind = u8::try_from(number).ok().and_then(CommandKind::from_number);
+    match kind {
         Some(_) => Ok(()),
         None => Err(format!("a command of kind {number}: {LATER_VERSION}")),
     }
 }
 
-/// Whether an entry has fields that this version does not know: decoded, they are gone, and what is left
-/// is shorter than what was read. Commands are looked at by kind, so that a busy sale pays nothing here.
-fn says_more(entry: &log::Entry, len: usize) -> bool {
+/// Detects unknown fields by their length, since decoding drops them. Entries that contain only commands are skipped
+/// for speed; `check_kinds` covers those.
+fn has_unknown_fields(entry: &log::Entry, len: usize) -> bool {
     let is_commands = |part: &log::Part| matches!(part.body, Some(log::part::Body::Commands(_)));
     !entry.parts.iter().all(is_commands) && entry.encoded_len() != len
 }
 
 #[async_trait]
 impl Machine for GroupSales {
-    async fn deliver(&self, entry: Committed) -> Result<(), MachineFault> {
+    async fn deliver(&self, entry: Committed) -> Result<(), MachineError> {
         let Committed {
             group: _,
             term: _,
             index,
             payload,
         } = entry;
-        if let Some(parts) = CommandsPart::all_of(&payload) {
+        if let Some(parts) = CommandsPart::parse_entry(&payload) {
             return self.deliver_commands(index, &payload, parts).await;
         }
-        let unreadable = |why: String| MachineFault::Unreadable { index, why };
+        let unreadable = |why: String| MachineError::Unreadable { index, why };
         let len = payload.len();
-        let entry = log::Entry::decode(payload).map_err(|why| unreadable(why.to_string()))?;
-        if says_more(&entry, len) {
+        let entry = log::Entry::decode(payload).map_err(|error| unreadable(error.to_string()))?;
+        if has_unknown_fields(&entry, len) {
             return Err(unreadable(LATER_VERSION.to_owned()));
         }
         let mut registry = self.registry.lock().await;
@@ -441,83 +436,83 @@ impl Machine for GroupSales {
 
     async fn snapshot(
         &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineFault>>, MachineFault> {
+    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
         let registry = self.registry.lock().await;
         let (level, erased_index) = (self.level.get(), self.erased());
-        let retired = registry.retired.clone();
+        let deleted = registry.deleted.clone();
         let (moved, arrivals) = registry.copies.write();
         let sales = Arc::clone(&self.sales);
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
-            parts.push(sale.barrier().await.map_err(|_| MachineFault::Stopped)?);
+            parts.push(sale.barrier().await.map_err(|_| MachineError::Stopped)?);
         }
         Ok(Box::pin(async move {
-            let mut taken = Vec::with_capacity(parts.len());
+            let mut images = Vec::with_capacity(parts.len());
             for part in parts {
-                taken.push(part.await.map_err(|_| MachineFault::Stopped)?);
+                images.push(part.await.map_err(|_| MachineError::Stopped)?);
             }
-            let has_resting = taken
+            let has_archived = images
                 .iter()
                 .any(|part| matches!(part.body, Body::Archived(_)));
             let encode = move || {
                 let rest = log::GroupSnapshot {
                     sales: Vec::new(),
                     log_level: level::write(level),
-                    retired: retired.write(),
+                    retired: deleted.write(),
                     erased_index,
                     moved,
                     arrivals,
                 };
-                encode_group(&taken, level, &rest)
+                encode_group(&images, level, &rest)
             };
-            if !has_resting {
+            if !has_archived {
                 let encode =
                     || encode().unwrap_or_else(|error| unreachable!("no file is read: {error}"));
                 return Ok(Box::new(encode) as Encode);
             }
-            // Done here, where a file that cannot be read can stop the replica.
+            // Encode now, while an unreadable archive file can still be reported as an error.
             let encoded = sales.background().work("snapshot", encode).await;
-            let bytes = encoded.ok_or(MachineFault::Stopped)?.map_err(|error| {
+            let bytes = encoded.ok_or(MachineError::Stopped)?.map_err(|error| {
                 tracing::error!(%error, "cannot read an archived sale");
-                MachineFault::Stopped
+                MachineError::Stopped
             })?;
             Ok(Box::new(move || bytes) as Encode)
         }))
     }
 
-    async fn restore(&self, snapshot: Bytes) -> Result<(), MachineFault> {
-        let bad = |why: String| MachineFault::BadSnapshot(why);
+    async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError> {
+        let bad = MachineError::BadSnapshot;
         let log::GroupSnapshot {
             sales,
             log_level,
-            retired,
+            retired: deleted,
             erased_index,
             moved,
             arrivals,
-        } = log::GroupSnapshot::decode(snapshot).map_err(|why| bad(why.to_string()))?;
-        let level = level::read(log_level.as_ref()).map_err(|later| bad(later.to_string()))?;
+        } = log::GroupSnapshot::decode(snapshot).map_err(|error| bad(error.to_string()))?;
+        let level = level::read(log_level.as_ref()).map_err(|error| bad(error.to_string()))?;
         let parts = sales
             .into_iter()
             .map(|sale| {
-                part_from_proto(sale, &self.sales.around).map_err(|why| bad(why.to_string()))
+                part_from_proto(sale, &self.sales.context).map_err(|error| bad(error.to_string()))
             })
             .collect::<Result<Vec<_>, _>>()?;
-        let retired = Retired::read(&retired);
-        let retired =
-            retired.ok_or_else(|| bad("the audit logs of deleted sales are not valid".into()))?;
+        let deleted = DeletedSales::read(&deleted);
+        let deleted =
+            deleted.ok_or_else(|| bad("the audit logs of deleted sales are not valid".into()))?;
         let mut registry = self.registry.lock().await;
-        registry.retired = retired;
+        registry.deleted = deleted;
         self.level.raise(level);
-        self.erased.store(erased_index, Ordering::Release);
+        self.erased_index.store(erased_index, Ordering::Release);
         registry.digests.clear();
-        let gone: Vec<SaleId> = registry
+        let removed: Vec<SaleId> = registry
             .sales
             .keys()
             .filter(|id| parts.iter().all(|part| part.sale != **id))
             .copied()
             .collect();
-        for id in gone {
-            self.forget(&mut registry, id);
+        for id in removed {
+            self.remove(&mut registry, id);
         }
         registry.copies = Copies::read(&moved, arrivals, &self.sales);
         let has_moves = !registry.copies.is_empty();
@@ -526,63 +521,63 @@ impl Machine for GroupSales {
             match registry.sales.get(&part.sale).cloned() {
                 Some(handle) => {
                     let restored = handle.restore(part).await;
-                    restored.map_err(|_| MachineFault::Stopped)?;
-                    self.show(&registry, &handle).await?;
+                    restored.map_err(|_| MachineError::Stopped)?;
+                    self.publish_fence(&registry, &handle).await?;
                 }
                 None => {
-                    let birth = SpawnArgs {
+                    let args = SpawnArgs {
                         id: part.sale,
                         creation: part.creation,
                         applied_index: part.applied_index,
                         level: self.level.clone(),
                         origin: Origin::Restored(part.body),
                     };
-                    self.settle(&mut registry, birth).await?;
+                    self.spawn_sale(&mut registry, args).await?;
                 }
             }
         }
         Ok(())
     }
 
-    async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault> {
+    async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineError>>, MachineError> {
         let mut registry = self.registry.lock().await;
-        let (digests, retired) = (registry.digests().await?, registry.retired.digest());
+        let (digests, deleted) = (registry.digests().await?, registry.deleted.digest());
         let copies = registry.copies.digest();
         Ok(Box::pin(async move {
             let mut hasher = Xxh3::new();
             for (sale, digest) in digests {
-                let digest = digest.await.map_err(|_| MachineFault::Stopped)?;
+                let digest = digest.await.map_err(|_| MachineError::Stopped)?;
                 hasher.update(&sale.0.to_le_bytes());
                 hasher.update(&digest.to_le_bytes());
             }
-            for more in retired.into_iter().chain(copies) {
-                hasher.update(&more.to_le_bytes());
+            for digest in deleted.into_iter().chain(copies) {
+                hasher.update(&digest.to_le_bytes());
             }
             Ok(hasher.digest())
         }))
     }
 
     fn erased(&self) -> u64 {
-        self.erased.load(Ordering::Acquire)
+        self.erased_index.load(Ordering::Acquire)
     }
 
     fn behind(&self) -> u64 {
-        let mut most = 0;
-        self.sales.around.active.for_each(|sale| {
+        let mut max = 0;
+        self.sales.context.active.for_each(|sale| {
             if sale.group() == self.group {
-                most = sale.unapplied_entries().max(most);
+                max = sale.unapplied_entries().max(max);
             }
         });
-        most
+        max
     }
 
-    async fn inventory(&self, coming: Vec<Bytes>) -> Inventory {
-        let mut stock = Stock::of(&*self.registry.lock().await);
-        let entries = coming.into_iter().flat_map(log::Entry::decode);
+    async fn inventory(&self, unapplied: Vec<Bytes>) -> Inventory {
+        let mut forecast = Forecast::new(&*self.registry.lock().await);
+        let entries = unapplied.into_iter().flat_map(log::Entry::decode);
         for part in entries.flat_map(|entry| entry.parts) {
-            stock.foresee(part);
+            forecast.apply(part);
         }
-        stock.inventory()
+        forecast.inventory()
     }
 
     async fn lead(&self, term: Option<Term>) {
@@ -604,7 +599,7 @@ impl Machine for GroupSales {
 impl Drop for GroupSales {
     fn drop(&mut self) {
         for handle in self.registry.get_mut().sales.values() {
-            self.sales.leave(handle);
+            self.sales.remove(handle);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! A sale's part of its group's snapshot, to and from bytes.
+//! Encodes and decodes each sale's part of its group's snapshot.
 
 use std::io;
 use std::sync::Arc;
@@ -15,10 +15,10 @@ use crate::sale::{
     ArchivedSale, Body, Creation, FreezeState, Frozen, JournalEntry, SaleContext, SalePart,
 };
 
-/// What stands around a shelved sale in a snapshot: its id, its index and its length.
+/// The maximum overhead of an archived sale in a snapshot: its ID, index and length.
 const FRAME_BYTES_MAX: usize = 64;
 
-/// One sale as it stands in a snapshot; also what an audit reads.
+/// Encodes one sale in the legacy snapshot format, as audits read it.
 pub fn encode_sale(
     sale: SaleId,
     layout: Bytes,
@@ -34,7 +34,7 @@ pub fn encode_sale(
     }
 }
 
-/// Writes a group's snapshot, one sale after the other, with `rest` behind them. Only a sale that rests can fail it.
+/// Encodes a group's snapshot one sale at a time, followed by `rest`. Only reading an archived sale can fail.
 pub(super) fn encode_group(
     parts: &[SalePart],
     level: Level,
@@ -46,19 +46,19 @@ pub(super) fn encode_group(
     });
     let mut bytes = Vec::with_capacity(stored.sum());
     for part in parts {
-        // Messages that follow each other are read as their merge.
-        let one = log::GroupSnapshot {
+        // Protobuf merges concatenated messages when it decodes them.
+        let message = log::GroupSnapshot {
             sales: vec![part_to_proto(part, level)?],
             ..log::GroupSnapshot::default()
         };
-        bytes.reserve(one.encoded_len());
-        one.encode(&mut bytes)?;
+        bytes.reserve(message.encoded_len());
+        message.encode(&mut bytes)?;
     }
     rest.encode(&mut bytes)?;
     Ok(bytes.into())
 }
 
-/// As the log level of the group has it. The bytes of a sale that rests are taken as they are, without building it.
+/// Encodes a sale in the format of the group's log level. An archived sale's bytes are copied without rebuilding it.
 pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::SaleSnapshot> {
     let SalePart {
         sale,
@@ -110,14 +110,14 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
     })
 }
 
-/// Reads a part and proves it by restoring it once. A finished sale goes to the shelf before the next is read.
+/// Decodes a sale and validates it by restoring it. A finished sale is archived at once, before the next is decoded.
 pub(super) fn part_from_proto(
     snapshot: log::SaleSnapshot,
-    around: &SaleContext,
+    context: &SaleContext,
 ) -> Result<SalePart, Unreadable> {
     let sale = read(snapshot.contents.as_ref(), &snapshot.chapters)?;
-    let may_rest = snapshot.frozen.is_none().then_some(&sale);
-    let archived = may_rest.and_then(|sale| ArchivedSale::of_restored(sale, &snapshot, around));
+    let live = snapshot.frozen.is_none().then_some(&sale);
+    let archived = live.and_then(|sale| ArchivedSale::from_restored(sale, &snapshot, context));
     let log::SaleSnapshot {
         sale_id,
         applied_index,
@@ -126,7 +126,7 @@ pub(super) fn part_from_proto(
         frozen,
         chapters: _,
     } = snapshot;
-    // Copied, or it would keep the whole snapshot in memory.
+    // Copy the layout, because a slice would keep the whole snapshot alive.
     let layout = Bytes::copy_from_slice(if archived.is_some() { &[] } else { &layout });
     let image = Arc::new(sale.image());
     let body = match frozen {

@@ -1,11 +1,10 @@
 //! The supervisor of a node's sale actors.
 //!
-//! The sales' logic cannot fail an actor: `sale::apply` catches its panics and freezes the sale.
-//! What fails an actor is a bug of the actor itself, after which its state cannot be trusted. It is
-//! not restarted: its queue closes, whoever waits is told, and a leader proposes an entry with nothing in
-//! it, so that a delivery fails and the replica of its group stops, however quiet the group is. The group
-//! is led on another node; here its sales are down until the replica is rebuilt
-//! (`onsale ctl groups rebuild`) or the node is started again.
+//! The domain logic cannot crash an actor, because `sale::apply` catches its panics. A crash is therefore a bug in the
+//! actor itself. Its state cannot be trusted, so it is not restarted: its mailbox closes and its callers are answered.
+//! On a leader it also proposes an empty entry, whose delivery fails and stops the replica even if the group is idle.
+//! Another node then leads the group. On this node, the group's sales are down until the replica is rebuilt (`onsale
+//! ctl groups rebuild`) or the node restarts.
 
 use std::sync::Arc;
 

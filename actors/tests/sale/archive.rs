@@ -1,4 +1,4 @@
-//! A finished sale leaves memory, and nothing outside its node can tell.
+//! Tests that archiving a finished sale is invisible outside its node.
 
 use std::io;
 use std::sync::Arc;
@@ -15,21 +15,22 @@ use domain::ids::{OrderId, SaleId};
 use domain::rules::SaleRules;
 use domain::{Feature, Sale};
 
-use crate::solo::{NOW_MS, Solo, confirm, hold_one};
+use crate::solo::{NOW_MS, TestNode, confirm, hold_one};
 
 const DAY_MS: u64 = 86_400_000;
 
-/// Counts what lies on it by the references to itself.
+/// An in-memory archive. Each stored sale holds a reference to the flag, so its reference count shows how many there
+/// are.
 #[derive(Debug, Default)]
-struct Counted(Arc<IsBroken>);
+struct MockArchive(Arc<IsBroken>);
 
 type IsBroken = AtomicBool;
 
-struct Kept(Vec<u8>, Arc<IsBroken>);
+struct MockBytes(Vec<u8>, Arc<IsBroken>);
 
-impl Archive for Counted {
+impl Archive for MockArchive {
     fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>> {
-        Ok(Box::new(Kept(bytes, Arc::clone(&self.0))))
+        Ok(Box::new(MockBytes(bytes, Arc::clone(&self.0))))
     }
 
     fn note(&self, _: &Sale, now_ms: u64) -> Note {
@@ -40,7 +41,7 @@ impl Archive for Counted {
     }
 }
 
-impl ArchivedBytes for Kept {
+impl ArchivedBytes for MockBytes {
     fn read(&self) -> io::Result<Vec<u8>> {
         if self.1.load(Ordering::SeqCst) {
             return Err(io::Error::other("too many open files"));
@@ -49,89 +50,84 @@ impl ArchivedBytes for Kept {
     }
 }
 
-async fn node() -> (Solo, Arc<Counted>) {
-    let (solo, shelf) = (
-        Solo::start(Config::default(), Faults::default()).await,
-        Arc::<Counted>::default(),
-    );
-    solo.sales.rest_on(shelf.clone());
-    (solo, shelf)
+async fn start() -> (TestNode, Arc<MockArchive>) {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let archive = Arc::<MockArchive>::default();
+    node.sales.set_archive(archive.clone());
+    (node, archive)
 }
 
-/// A sale with one order, which is closed if that is said.
-async fn sold(solo: &Solo, id: u64, is_closed: bool) -> SaleHandle {
-    let sale = solo.open_sale(id, 2, &SaleRules::default()).await;
+async fn sale_with_order(node: &TestNode, id: u64, is_closed: bool) -> SaleHandle {
+    let sale = node.open_sale(id, 2, &SaleRules::default()).await;
     let commands = [hold_one(1), confirm(1)].into_iter();
     for command in commands.chain(is_closed.then_some(Command::CloseSale)) {
-        assert!(matches!(
-            solo.ask(&sale, command).await,
-            Answer::Done { .. }
-        ));
+        let answer = node.ask(&sale, command).await;
+        assert!(matches!(answer, Answer::Done { .. }));
     }
     sale
 }
 
-/// Returns how many sales rest after two rounds.
-async fn rounds(solo: &Solo, starts_at_ms: u64) -> f64 {
+/// Runs the two passes that archiving needs, and returns the number of archived sales.
+async fn run_archiver(node: &TestNode, starts_at_ms: u64) -> f64 {
     for _ in 0..2 {
-        solo.sales.put_to_rest(|_| starts_at_ms).await;
+        node.sales.archive_all_finished(|_| starts_at_ms).await;
     }
-    solo.metric("onsale_sale_resting")
+    node.metric("onsale_sale_resting")
 }
 
-async fn outside(solo: &Solo) -> (Bytes, u64) {
-    let encode = solo.machine.snapshot().await.unwrap().await.unwrap();
-    (
-        encode(),
-        solo.machine.digest().await.unwrap().await.unwrap(),
-    )
+/// Returns the group's snapshot and digest.
+async fn replica_state(node: &TestNode) -> (Bytes, u64) {
+    (node.snapshot().await, node.digest().await)
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_what_is_closed_or_over_and_idle_rests() {
-    let (solo, _shelf) = node().await;
-    let (closed, _open) = (sold(&solo, 1, true).await, sold(&solo, 2, false).await);
-    assert_eq!(rounds(&solo, 0).await, 0.0, "not idle yet");
-    solo.clock.0.fetch_add(2 * DAY_MS, Ordering::SeqCst);
+async fn only_finished_idle_sales_are_archived() {
+    let (node, _archive) = start().await;
+    let (closed, _open) = (
+        sale_with_order(&node, 1, true).await,
+        sale_with_order(&node, 2, false).await,
+    );
+    assert_eq!(run_archiver(&node, 0).await, 0.0, "not idle yet");
+    node.clock.0.fetch_add(2 * DAY_MS, Ordering::SeqCst);
     for _ in 0..3 {
         closed.order(OrderId(1)).await.unwrap();
-        solo.sales.put_to_rest(|_| 0).await;
+        node.sales.archive_all_finished(|_| 0).await;
     }
-    assert_eq!(solo.metric("onsale_sale_resting"), 0.0, "somebody reads it");
-    assert_eq!(
-        rounds(&solo, NOW_MS + 2 * DAY_MS).await,
-        1.0,
-        "the other has only begun"
-    );
-    assert_eq!(rounds(&solo, NOW_MS).await, 2.0);
+    assert_eq!(node.metric("onsale_sale_resting"), 0.0, "still being read");
+    let archived = run_archiver(&node, NOW_MS + 2 * DAY_MS).await;
+    assert_eq!(archived, 1.0, "the open event has only just started");
+    assert_eq!(run_archiver(&node, NOW_MS).await, 2.0);
 }
 
 #[tokio::test(start_paused = true)]
-async fn snapshots_digests_and_figures_are_the_same_and_load_nothing() {
+async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading() {
     for level in FIRST..=HIGHEST {
-        let (solo, _shelf) = node().await;
-        solo.sales.follow_level(level);
+        let (node, _archive) = start().await;
+        node.sales.follow_level(level);
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
-        let (sale, _open) = (sold(&solo, 1, true).await, sold(&solo, 2, false).await);
-        solo.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
-        let seen = async || {
-            let looks = (
+        let (sale, _open) = (
+            sale_with_order(&node, 1, true).await,
+            sale_with_order(&node, 2, false).await,
+        );
+        node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+        let observe = async || {
+            let views = (
                 sale.summary().await,
                 sale.figures().await,
                 sale.remarks().await,
             );
-            (outside(&solo).await, format!("{looks:?}"))
+            (replica_state(&node).await, format!("{views:?}"))
         };
-        let before = seen().await;
-        assert_eq!(rounds(&solo, 0).await, 1.0);
-        assert_eq!(seen().await, before);
-        assert_eq!(solo.metric("onsale_sale_loads_total"), 0.0);
+        let before = observe().await;
+        assert_eq!(run_archiver(&node, 0).await, 1.0);
+        assert_eq!(observe().await, before);
+        assert_eq!(node.metric("onsale_sale_loads_total"), 0.0);
 
-        let (restarted, _shelf) = node().await;
+        let (restarted, _archive) = start().await;
         restarted.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
         restarted.machine.restore(before.0.0.clone()).await.unwrap();
         assert_eq!(restarted.metric("onsale_sale_resting"), 1.0);
-        assert_eq!(outside(&restarted).await, before.0);
+        assert_eq!(replica_state(&restarted).await, before.0);
         let sale = restarted.sales.get(SaleId(1)).unwrap();
         assert_eq!(sale.layout().await.unwrap(), "layout");
     }
@@ -139,87 +135,81 @@ async fn snapshots_digests_and_figures_are_the_same_and_load_nothing() {
 
 #[tokio::test(start_paused = true)]
 async fn sale_archived_during_an_upgrade_agrees_with_replayed_and_restored_replicas() {
-    let (solo, _shelf) = node().await;
+    let (node, _archive) = start().await;
     let raise = async |level| {
-        solo.sales.follow_level(level);
+        node.sales.follow_level(level);
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     };
     raise(Feature::LedgerDigest.level() - 1).await;
-    let sale = solo.open_sale(1, 2, &SaleRules::default()).await;
-    solo.sell_at_a_price(&sale, 1).await;
-    solo.ask(&sale, Command::CloseSale).await;
-    solo.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
-    assert_eq!(rounds(&solo, 0).await, 1.0);
-    let cut = async || (Some(outside(&solo).await.0), solo.group.log().len());
-    let before = cut().await;
+    let sale = node.open_sale(1, 2, &SaleRules::default()).await;
+    node.sell_at_a_price(&sale, 1).await;
+    node.ask(&sale, Command::CloseSale).await;
+    node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    assert_eq!(run_archiver(&node, 0).await, 1.0);
+    let checkpoint = async || (Some(replica_state(&node).await.0), node.group.log().len());
+    let before = checkpoint().await;
     raise(HIGHEST).await;
-    let after = cut().await;
-    solo.ask(&sale, Command::CancelOrder { order: OrderId(1) })
+    let after = checkpoint().await;
+    node.ask(&sale, Command::CancelOrder { order: OrderId(1) })
         .await;
-    assert_eq!(sale.read(|sale| sale.books().postings_len()).await, Ok(2));
+    assert_eq!(sale.read(|sale| sale.ledger().postings_len()).await, Ok(2));
 
     for (snapshot, applied) in [(None, 0), before, after] {
-        let (replica, _shelf) = node().await;
+        let (replica, _archive) = start().await;
         if let Some(snapshot) = snapshot {
             replica.machine.restore(snapshot).await.unwrap();
         }
-        let entries = solo.group.log()[applied..].to_vec();
+        let entries = node.group.log()[applied..].to_vec();
         for entry in entries {
             replica.machine.deliver(entry).await.unwrap();
         }
-        assert_eq!(outside(&replica).await.1, outside(&solo).await.1);
+        assert_eq!(
+            replica_state(&replica).await.1,
+            replica_state(&node).await.1
+        );
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_late_command_brings_the_sale_back_and_clears_the_shelf() {
-    let (solo, shelf) = node().await;
-    let sale = sold(&solo, 1, true).await;
-    solo.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
-    assert_eq!(rounds(&solo, 0).await, 1.0);
-    let noted = async || {
+async fn late_command_loads_the_sale_and_removes_it_from_the_archive() {
+    let (node, archive) = start().await;
+    let sale = sale_with_order(&node, 1, true).await;
+    node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    assert_eq!(run_archiver(&node, 0).await, 1.0);
+    let read_note = async || {
         sale.read_or_note(|_, _| 0, |at_ms: &u64| Some(*at_ms))
             .await
             .unwrap()
     };
+    assert_eq!(read_note().await, NOW_MS + DAY_MS);
+    assert_eq!(node.metric("onsale_sale_loads_total"), 0.0);
+    node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    assert_eq!(read_note().await, 0, "the note has expired");
     assert_eq!(
-        (noted().await, solo.metric("onsale_sale_loads_total")),
-        (NOW_MS + DAY_MS, 0.0)
-    );
-    solo.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
-    let renewed = (noted().await, noted().await);
-    assert_eq!(
-        renewed,
-        (0, NOW_MS + 2 * DAY_MS),
-        "an old note is written again"
+        read_note().await,
+        NOW_MS + 2 * DAY_MS,
+        "the note was renewed"
     );
     assert_eq!(sale.bookings().await.unwrap().orders.len(), 1);
-    assert_eq!(
-        (
-            solo.metric("onsale_sale_resting"),
-            Arc::strong_count(&shelf.0)
-        ),
-        (1.0, 2)
-    );
+    assert_eq!(node.metric("onsale_sale_resting"), 1.0);
+    assert_eq!(Arc::strong_count(&archive.0), 2);
     let cancel = Command::CancelOrder { order: OrderId(1) };
-    assert!(matches!(solo.ask(&sale, cancel).await, Answer::Done { .. }));
+    assert!(matches!(node.ask(&sale, cancel).await, Answer::Done { .. }));
     assert_eq!(sale.summary().await.unwrap().counts.sold, 0);
-    assert_eq!(
-        (rounds(&solo, 0).await, Arc::strong_count(&shelf.0)),
-        (0.0, 1)
-    );
+    assert_eq!(run_archiver(&node, 0).await, 0.0);
+    assert_eq!(Arc::strong_count(&archive.0), 1);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_shelf_that_fails_for_a_while_fails_calls_and_not_the_replica() {
-    let (solo, shelf) = node().await;
-    let sale = sold(&solo, 1, true).await;
-    solo.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
-    assert_eq!(rounds(&solo, 0).await, 1.0);
-    let cancel = || solo.ask(&sale, Command::CancelOrder { order: OrderId(1) });
-    shelf.0.store(true, Ordering::SeqCst);
+async fn archive_outage_fails_calls_but_not_the_replica() {
+    let (node, archive) = start().await;
+    let sale = sale_with_order(&node, 1, true).await;
+    node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    assert_eq!(run_archiver(&node, 0).await, 1.0);
+    let cancel = || node.ask(&sale, Command::CancelOrder { order: OrderId(1) });
+    archive.0.store(true, Ordering::SeqCst);
     assert!(sale.order(OrderId(1)).await.is_err() && sale.export().await.is_err());
     assert!(matches!(cancel().await, Answer::Failed { .. }));
-    shelf.0.store(false, Ordering::SeqCst);
+    archive.0.store(false, Ordering::SeqCst);
     assert!(matches!(cancel().await, Answer::Done { .. }));
 }

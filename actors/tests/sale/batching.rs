@@ -1,9 +1,8 @@
-//! When a leader proposes the calls that wait.
+//! Tests when a leader proposes its waiting calls.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::codec::answer::Answer;
 use actors::faults::Faults;
 use actors::sale::Summary;
 use actors::{Config, SaleHandle};
@@ -13,17 +12,17 @@ use crate::solo::*;
 
 /// Reads twice, because a sale proposes at the end of the round that answers the first read.
 async fn settled(sale: &SaleHandle) -> Summary {
-    sale.summary().await.expect("reads");
-    sale.summary().await.expect("reads")
+    sale.summary().await.unwrap();
+    sale.summary().await.unwrap()
 }
 
-fn submit_holds(solo: &Solo, sale: &SaleHandle, count: usize) -> Collected {
+fn submit_holds(node: &TestNode, sale: &SaleHandle, count: usize) -> AnswerStream {
     let mut records = Vec::new();
     for _ in 0..count {
-        let key = solo.key();
+        let key = node.key();
         put_record(key, hold_one(key.0), &mut records);
     }
-    solo.submit(sale, records, Duration::from_secs(30))
+    node.submit(sale, records, Duration::from_secs(30))
 }
 
 #[tokio::test]
@@ -33,9 +32,9 @@ async fn only_full_batches_deepen_the_pipeline() {
         queue_commands: 1200,
         ..Config::default()
     };
-    let solo = Solo::start(config, Faults::default()).await;
-    let sale = solo.open_sale(1, 10, &SaleRules::default()).await;
-    solo.commit(false);
+    let node = TestNode::start(config, Faults::default()).await;
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    node.commit(false);
     let steps = [
         (1, 1),
         (127, 1),
@@ -47,42 +46,42 @@ async fn only_full_batches_deepen_the_pipeline() {
         (600, 6),
     ];
     for (calls, in_flight) in steps {
-        submit_holds(&solo, &sale, calls);
+        submit_holds(&node, &sale, calls);
         assert_eq!(settled(&sale).await.in_flight, in_flight);
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn calls_behind_a_proposal_wake_the_actor_only_as_a_batch() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 20, &SaleRules::default()).await;
-    solo.commit(false);
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 20, &SaleRules::default()).await;
+    node.commit(false);
     let mut callers = Vec::new();
     for (calls, unread) in [(1, 0), (1, 1), (126, 2), (1, 0), (1, 1)] {
-        callers.push(submit_holds(&solo, &sale, calls));
+        callers.push(submit_holds(&node, &sale, calls));
         tokio::time::sleep(Duration::from_millis(1)).await;
         assert_eq!(sale.queued_messages(), unread);
     }
-    solo.commit(true);
+    node.commit(true);
     for mut answers in callers {
-        assert!(matches!(answers.next().await.1, Answer::Done { .. }));
+        assert_done(&answers.next().await.1);
     }
 }
 
 #[tokio::test]
 async fn single_calls_overlap_only_while_every_commit_was_slow() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 10, &SaleRules::default()).await;
-    solo.lead(Some(2)).await;
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    node.lead(Some(2)).await;
     let commit = async |calls: usize, commit_ms: u64| {
-        solo.commit(false);
+        node.commit(false);
         let (mut callers, mut in_flight) = (Vec::new(), 0);
         for _ in 0..calls {
-            callers.push(submit_holds(&solo, &sale, 1));
+            callers.push(submit_holds(&node, &sale, 1));
             in_flight = settled(&sale).await.in_flight;
         }
-        solo.clock.0.fetch_add(commit_ms, Ordering::SeqCst);
-        solo.commit(true);
+        node.clock.0.fetch_add(commit_ms, Ordering::SeqCst);
+        node.commit(true);
         for mut answers in callers {
             answers.next().await;
         }

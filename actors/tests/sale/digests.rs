@@ -1,4 +1,4 @@
-//! What replicas of a group compare, and what a snapshot proves of itself.
+//! Tests the digests that replicas compare, and the integrity checks of snapshots.
 
 use actors::Config;
 use actors::codec::answer::Answer;
@@ -12,98 +12,92 @@ use proto::log::v1 as log;
 
 use crate::solo::*;
 
-const ODD: IdempotencyKey = IdempotencyKey((NOW_MS as u128) << 80 | 7 << 76 | 0xdead);
+const FAULT_KEY: IdempotencyKey = IdempotencyKey((NOW_MS as u128) << 80 | 7 << 76 | 0xdead);
 
-async fn digest(solo: &Solo) -> u64 {
-    let digest = solo.machine.digest().await.expect("queues");
-    digest.await.expect("answers")
+/// Starts a replica with two sales and a fixed history, which includes a command with `FAULT_KEY`.
+async fn replica(config: Config, faults: Faults) -> TestNode {
+    let node = TestNode::start(config, faults).await;
+    let idle = node.open_sale(2, 1, &SaleRules::default()).await;
+    let sale = node.open_sale(1, 2, &SaleRules::default()).await;
+    node.ask(&idle, hold_one(1)).await;
+    node.ask(&sale, hold_one(2)).await;
+    node.ask_with_key(&sale, FAULT_KEY, hold_one(3)).await;
+    node
 }
 
-/// Two sales and a command of a chosen key: what every replica is delivered.
-async fn replica(config: Config, faults: Faults) -> Solo {
-    let solo = Solo::start(config, faults).await;
-    let idle = solo.open_sale(2, 1, &SaleRules::default()).await;
-    let sale = solo.open_sale(1, 2, &SaleRules::default()).await;
-    solo.ask(&idle, hold_one(1)).await;
-    solo.ask(&sale, hold_one(2)).await;
-    solo.ask_with_key(&sale, ODD, hold_one(3)).await;
-    solo
-}
-
-async fn go_on(solo: &Solo) {
-    let sale = solo.sales.get(SaleId(1)).expect("is here");
-    solo.ask(&sale, hold_one(4)).await;
+async fn place_another_hold(node: &TestNode) {
+    let sale = node.sales.get(SaleId(1)).unwrap();
+    node.ask(&sale, hold_one(4)).await;
 }
 
 #[tokio::test]
-async fn replicas_that_applied_the_same_stand_at_the_same_digest() {
-    let here = replica(Config::default(), Faults::default()).await;
-    let there = replica(Config::default(), Faults::default()).await;
-    assert_eq!(digest(&here).await, digest(&there).await);
-    assert_eq!(digest(&here).await, digest(&here).await, "asked twice");
-    let before = digest(&here).await;
-    go_on(&here).await;
-    go_on(&there).await;
-    assert_ne!(digest(&here).await, before);
-    assert_eq!(digest(&here).await, digest(&there).await);
+async fn replicas_with_the_same_log_have_the_same_digest() {
+    let left = replica(Config::default(), Faults::default()).await;
+    let right = replica(Config::default(), Faults::default()).await;
+    assert_eq!(left.digest().await, right.digest().await);
+    assert_eq!(left.digest().await, left.digest().await, "asked twice");
+    let before = left.digest().await;
+    place_another_hold(&left).await;
+    place_another_hold(&right).await;
+    assert_ne!(left.digest().await, before);
+    assert_eq!(left.digest().await, right.digest().await);
 
-    let snapshot = here.machine.snapshot().await.expect("queues");
-    let snapshot = snapshot.await.expect("answers")();
-    let restored = Solo::start(Config::default(), Faults::default()).await;
+    let snapshot = left.snapshot().await;
+    let restored = TestNode::start(Config::default(), Faults::default()).await;
     restored.open_sale(3, 1, &SaleRules::default()).await;
-    assert_ne!(digest(&restored).await, digest(&here).await);
+    assert_ne!(restored.digest().await, left.digest().await);
     restored.machine.restore(snapshot).await.expect("restores");
-    assert_eq!(digest(&restored).await, digest(&here).await);
+    assert_eq!(restored.digest().await, left.digest().await);
 }
 
 #[tokio::test]
-async fn a_replica_that_passed_a_command_over_stands_elsewhere_for_good() {
+async fn skipped_command_changes_the_digest_permanently() {
     let faults = Faults {
-        passed_over: Some(ODD),
+        passed_over: Some(FAULT_KEY),
         ..Faults::default()
     };
-    let here = replica(Config::default(), Faults::default()).await;
-    let there = replica(Config::default(), faults).await;
-    assert_ne!(digest(&here).await, digest(&there).await);
-    go_on(&here).await;
-    go_on(&there).await;
-    assert_ne!(digest(&here).await, digest(&there).await);
+    let left = replica(Config::default(), Faults::default()).await;
+    let right = replica(Config::default(), faults).await;
+    assert_ne!(left.digest().await, right.digest().await);
+    place_another_hold(&left).await;
+    place_another_hold(&right).await;
+    assert_ne!(left.digest().await, right.digest().await);
 }
 
 #[tokio::test]
-async fn a_sale_frozen_on_all_replicas_is_no_difference_and_frozen_on_one_is() {
+async fn frozen_replicas_agree_with_each_other_but_not_with_a_healthy_one() {
     let faults = Faults {
-        panic_in_change: Some(ODD),
+        panic_in_change: Some(FAULT_KEY),
         ..Faults::default()
     };
-    let here = replica(Config::default(), faults).await;
-    // This one exports its state anew after every batch: what it last kept is another state.
+    let left = replica(Config::default(), faults).await;
+    // This replica takes a checkpoint after every batch, so it freezes with a different one.
     let eager = Config {
         journal_bytes: 1,
         ..Config::default()
     };
-    let there = replica(eager, faults).await;
-    let sound = replica(Config::default(), Faults::default()).await;
-    let sale = here.sales.get(SaleId(1)).expect("is here");
-    assert!(sale.summary().await.expect("reads").frozen.is_some());
-    assert_eq!(digest(&here).await, digest(&there).await);
-    assert_ne!(digest(&here).await, digest(&sound).await);
+    let right = replica(eager, faults).await;
+    let healthy = replica(Config::default(), Faults::default()).await;
+    let sale = left.sales.get(SaleId(1)).unwrap();
+    assert!(sale.summary().await.unwrap().frozen.is_some());
+    assert_eq!(left.digest().await, right.digest().await);
+    assert_ne!(left.digest().await, healthy.digest().await);
 
-    for node in [&here, &there] {
-        let sale = node.sales.get(SaleId(1)).expect("is here");
+    for node in [&left, &right] {
+        let sale = node.sales.get(SaleId(1)).unwrap();
         node.sales.release(&sale).await;
-        go_on(node).await;
-        assert!(sale.summary().await.expect("reads").frozen.is_none());
+        place_another_hold(node).await;
+        assert!(sale.summary().await.unwrap().frozen.is_none());
     }
-    assert_eq!(digest(&here).await, digest(&there).await);
+    assert_eq!(left.digest().await, right.digest().await);
 }
 
-/// A sale in which every field of the durable message has something to say.
-async fn eventful() -> (Solo, log::GroupSnapshot) {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 3, &SaleRules::default()).await;
+/// Returns a node and a snapshot in which every field is populated.
+async fn populated() -> (TestNode, log::GroupSnapshot) {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 3, &SaleRules::default()).await;
     for hold in 1..=6 {
-        solo.ask(&sale, hold_one(hold)).await;
+        node.ask(&sale, hold_one(hold)).await;
     }
     let release = Command::ReleaseHold { hold: HoldId(1) };
     let seats = [SeatRef {
@@ -113,21 +107,19 @@ async fn eventful() -> (Solo, log::GroupSnapshot) {
     let block = Command::BlockSeats { seats: &seats };
     let too_many: [HoldLine; 1] = [best(200)];
     for command in [release, confirm(2), block, hold_lines(9, &too_many)] {
-        let answer = solo.ask(&sale, command).await;
+        let answer = node.ask(&sale, command).await;
         let decided = matches!(answer, Answer::Done { .. } | Answer::Rejected { .. });
         assert!(decided, "{answer:?}");
     }
-    let snapshot = solo.machine.snapshot().await.expect("queues");
-    let snapshot = snapshot.await.expect("answers")();
-    let decoded = log::GroupSnapshot::decode(snapshot).expect("decodes");
-    (solo, decoded)
+    let decoded = log::GroupSnapshot::decode(node.snapshot().await).expect("decodes");
+    (node, decoded)
 }
 
 #[tokio::test]
-async fn a_flipped_bit_in_a_state_is_refused_by_the_hash_over_it() {
-    let (_solo, group) = eventful().await;
+async fn flipped_bit_in_a_snapshot_is_detected() {
+    let (_node, group) = populated().await;
     let contents = group.sales[0].contents.as_ref().expect("has contents");
-    let sound = snapshot::restore(contents).expect("is sound");
+    let healthy = snapshot::restore(contents).unwrap();
     let bytes = contents.encode_to_vec();
     let mut refused = 0;
     for position in 0..bytes.len() {
@@ -140,9 +132,9 @@ async fn a_flipped_bit_in_a_state_is_refused_by_the_hash_over_it() {
             };
             match snapshot::restore(&contents) {
                 Err(_) => refused += 1,
-                // A flag may be written as any number but 0: such a bit says nothing.
+                // Any non-zero value decodes as `true`, so some flips are harmless.
                 Ok(sale) => assert!(
-                    sale.export() == sound.export(),
+                    sale.export() == healthy.export(),
                     "bit {bit} of byte {position} of {} went through",
                     bytes.len()
                 ),
@@ -157,18 +149,13 @@ async fn a_flipped_bit_in_a_state_is_refused_by_the_hash_over_it() {
 }
 
 #[tokio::test]
-async fn a_snapshot_that_is_refused_leaves_the_replica_as_it_was() {
-    let (solo, mut group) = eventful().await;
-    let before = digest(&solo).await;
+async fn rejected_snapshot_leaves_the_replica_unchanged() {
+    let (node, mut group) = populated().await;
+    let before = node.digest().await;
     let contents = group.sales[0].contents.as_mut().expect("has contents");
     contents.full_hash ^= 1;
     let damaged = group.encode_to_vec();
-    let refused = solo.machine.restore(damaged.into()).await;
-    assert!(
-        refused
-            .expect_err("is refused")
-            .to_string()
-            .contains("hash")
-    );
-    assert_eq!(digest(&solo).await, before);
+    let error = node.machine.restore(damaged.into()).await.unwrap_err();
+    assert!(error.to_string().contains("hash"));
+    assert_eq!(node.digest().await, before);
 }

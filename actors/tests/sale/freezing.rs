@@ -1,3 +1,5 @@
+//! Tests panics in the domain logic, which either reject the command or freeze the sale until it is rebuilt.
+
 use std::time::Duration;
 
 use actors::Config;
@@ -14,14 +16,8 @@ use crate::solo::*;
 
 const POISON: IdempotencyKey = IdempotencyKey((NOW_MS as u128) << 80 | 7 << 76 | 0xdead);
 
-fn frozen(answer: &Answer) -> bool {
-    matches!(
-        answer,
-        Answer::Failed {
-            reason: FailureReason::SaleFrozen,
-            ..
-        }
-    )
+fn is_frozen(answer: &Answer) -> bool {
+    failure(answer) == Some(FailureReason::SaleFrozen)
 }
 
 #[tokio::test]
@@ -30,49 +26,37 @@ async fn a_panic_while_checking_is_rejected_as_a_bug_and_changes_nothing() {
         panic_in_check: Some(POISON),
         ..Faults::default()
     };
-    let solo = Solo::start(Config::default(), faults).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    let answer = solo.ask_with_key(&sale, POISON, hold_one(1)).await;
-    assert!(
-        matches!(
-            answer,
-            Answer::Rejected {
-                rejection: Rejection::Bug,
-                ..
-            }
-        ),
-        "{answer:?}"
-    );
-    assert!(matches!(
-        solo.ask(&sale, hold_one(2)).await,
-        Answer::Done { .. }
-    ));
-    assert_eq!(sale.summary().await.expect("reads").counts.held, 1);
+    let node = TestNode::start(Config::default(), faults).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    let answer = node.ask_with_key(&sale, POISON, hold_one(1)).await;
+    assert_eq!(rejection(&answer), Some(Rejection::Bug), "{answer:?}");
+    assert_done(&node.ask(&sale, hold_one(2)).await);
+    assert_eq!(sale.summary().await.unwrap().counts.held, 1);
 }
 
-/// Else it would fail the actor, and so its group's replica; and, sent again, that of the next leader.
+/// Otherwise the panic would stop the leader's replica, and a retry would stop the next leader's too.
 #[tokio::test]
-async fn a_panic_while_looking_whether_a_hold_is_hopeless_is_a_bug_too() {
+async fn panic_in_the_sold_out_fast_path_is_rejected_as_a_bug() {
     let faults = Faults {
         panic_in_check: Some(POISON),
         ..Faults::default()
     };
-    let solo = Solo::start(Config::default(), faults).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
+    let node = TestNode::start(Config::default(), faults).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
-        solo.ask(&sale, hold_one(hold)).await;
+        node.ask(&sale, hold_one(hold)).await;
     }
-    let rejection = async |key, hold| match solo.ask_with_key(&sale, key, hold_one(hold)).await {
+    let rejection = async |key, hold| match node.ask_with_key(&sale, key, hold_one(hold)).await {
         Answer::Rejected { rejection, .. } => rejection,
         answer => panic!("{answer:?}"),
     };
     assert_eq!(rejection(POISON, 11).await, Rejection::Bug);
-    let sold_out = rejection(solo.key(), 12).await;
+    let sold_out = rejection(node.key(), 12).await;
     assert!(
         matches!(sold_out, Rejection::SoldOut { .. }),
         "{sold_out:?}"
     );
-    assert_eq!(solo.metric("onsale_sale_actors_failed_total"), 0.0);
+    assert_eq!(node.metric("onsale_sale_actors_failed_total"), 0.0);
 }
 
 #[tokio::test]
@@ -81,42 +65,36 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
         panic_in_change: Some(POISON),
         ..Faults::default()
     };
-    let solo = Solo::start(
-        Config {
-            journal_bytes: 300,
-            ..Config::default()
-        },
-        faults,
-    )
-    .await;
-    let sale = solo.open_sale(1, 10, &SaleRules::default()).await;
-    let other = solo.open_sale(2, 10, &SaleRules::default()).await;
+    let config = Config {
+        journal_bytes: 300,
+        ..Config::default()
+    };
+    let node = TestNode::start(config, faults).await;
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    let other = node.open_sale(2, 10, &SaleRules::default()).await;
     for hold in 1..=9 {
-        assert!(matches!(
-            solo.ask(&sale, hold_one(hold)).await,
-            Answer::Done { .. }
-        ));
+        assert_done(&node.ask(&sale, hold_one(hold)).await);
     }
-    let before = sale.export().await.expect("reads");
+    let before = sale.export().await.unwrap();
     let mut records = Vec::new();
-    put_record(solo.key(), hold_one(10), &mut records);
+    put_record(node.key(), hold_one(10), &mut records);
     put_record(POISON, hold_one(11), &mut records);
-    put_record(solo.key(), hold_one(12), &mut records);
-    let mut answers = solo.submit(&sale, records, Duration::from_secs(5));
+    put_record(node.key(), hold_one(12), &mut records);
+    let mut answers = node.submit(&sale, records, Duration::from_secs(5));
     assert!(
         matches!(answers.next().await.1, Answer::Done { .. }),
         "before the panic"
     );
-    assert!(frozen(&answers.next().await.1), "the one that broke it");
-    assert!(frozen(&answers.next().await.1), "after it");
+    assert!(is_frozen(&answers.next().await.1), "the one that broke it");
+    assert!(is_frozen(&answers.next().await.1), "after it");
 
-    assert!(frozen(&solo.ask(&sale, hold_one(13)).await));
+    assert!(is_frozen(&node.ask(&sale, hold_one(13)).await));
     assert_eq!(
         sale.seats(false).await.err(),
         Some(ReadFailure::Frozen),
         "a half-changed sale is never read"
     );
-    // Nobody may be told that an order or a room is not there: they are.
+    // Reads must fail, instead of wrongly reporting that an order or room does not exist.
     let frozen_read = ReadFailure::Frozen;
     assert_eq!(sale.hold(HoldId(1)).await, Err(frozen_read));
     assert_eq!(sale.order(OrderId(1)).await, Err(frozen_read));
@@ -128,61 +106,44 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
         sale.proof(VisitorId(1), PartnerId(1)).await.err(),
         Some(frozen_read)
     );
-    let frost = sale
-        .summary()
-        .await
-        .expect("reads")
-        .frozen
-        .expect("is frozen");
-    assert_eq!(frost.command, 1);
+    let freeze_state = sale.summary().await.unwrap().frozen.expect("is frozen");
+    assert_eq!(freeze_state.command, 1);
     assert!(
-        matches!(solo.ask(&other, hold_one(1)).await, Answer::Done { .. }),
-        "the others go on"
+        matches!(node.ask(&other, hold_one(1)).await, Answer::Done { .. }),
+        "other sales are unaffected"
     );
 
-    // The frozen sale travels in a snapshot and is still frozen there.
-    let snapshot = solo
-        .machine
-        .snapshot()
-        .await
-        .expect("queues")
-        .await
-        .expect("answers")();
-    let elsewhere = Solo::start(Config::default(), faults).await;
-    elsewhere.machine.restore(snapshot).await.expect("restores");
-    let copy = elsewhere.sales.get(SaleId(1)).expect("is here");
-    assert_eq!(copy.summary().await.expect("reads").frozen, Some(frost));
+    // The sale stays frozen when it is restored from a snapshot.
+    let snapshot = node.snapshot().await;
+    let replica = TestNode::start(Config::default(), faults).await;
+    replica.machine.restore(snapshot).await.expect("restores");
+    let copy = replica.sales.get(SaleId(1)).unwrap();
+    assert_eq!(copy.summary().await.unwrap().frozen, Some(freeze_state));
 
-    for (node, sale) in [(&solo, &sale), (&elsewhere, &copy)] {
+    for (node, sale) in [(&node, &sale), (&replica, &copy)] {
         assert_eq!(node.metric("onsale_sale_frozen"), 1.0);
-        let became = node.sales.release(sale).await;
-        assert!(matches!(became, cluster::group::Proposed::Committed { .. }));
-        assert_eq!(sale.summary().await.expect("reads").frozen, None);
+        let result = node.sales.release(sale).await;
+        assert!(matches!(result, cluster::group::Proposed::Committed { .. }));
+        assert_eq!(sale.summary().await.unwrap().frozen, None);
         assert_eq!(node.metric("onsale_sale_frozen"), 0.0);
-        assert_eq!(sale.summary().await.expect("reads").counts.held, 10);
+        assert_eq!(sale.summary().await.unwrap().counts.held, 10);
     }
-    let (here, there) = (
-        sale.export().await.expect("reads"),
-        copy.export().await.expect("reads"),
-    );
-    assert_eq!(here.state, there.state, "released alike everywhere");
-    assert!(here.state.revision > before.state.revision);
-    assert!(matches!(
-        solo.ask(&sale, hold_one(14)).await,
-        Answer::Done { .. }
-    ));
+    let state = sale.export().await.unwrap().state;
+    assert_eq!(state, copy.export().await.unwrap().state);
+    assert!(state.revision > before.state.revision);
+    assert_done(&node.ask(&sale, hold_one(14)).await);
 }
 
 #[tokio::test]
-async fn a_sale_that_freezes_right_behind_an_erasure_keeps_nothing_of_the_envelope() {
+async fn freezing_right_after_an_erasure_retains_no_erased_data() {
     const KEY: &[u8] = b"the wrapped key of an envelope";
     let faults = Faults {
         panic_in_change: Some(POISON),
         ..Faults::default()
     };
-    let solo = Solo::start(Config::default(), faults).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    crate::levels::raise(&solo).await;
+    let node = TestNode::start(Config::default(), faults).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    crate::levels::raise(&node).await;
     let envelope = Envelope {
         master: 1,
         key: KEY.into(),
@@ -196,24 +157,22 @@ async fn a_sale_that_freezes_right_behind_an_erasure_keeps_nothing_of_the_envelo
         referral: String::new(),
     };
     for command in [hold_one(1), confirm(1), describe.into()] {
-        let done = solo.ask(&sale, command).await;
-        assert!(matches!(done, Answer::Done { .. }), "{done:?}");
+        assert_done(&node.ask(&sale, command).await);
     }
     let has_key = async || {
-        let taken = solo.machine.snapshot().await.expect("queues");
-        let snapshot = taken.await.expect("answers")();
+        let snapshot = node.snapshot().await;
         snapshot.windows(KEY.len()).any(|bytes| bytes == KEY)
     };
     assert!(has_key().await);
 
     let (erase, mut records) = (Service::EraseEnvelopes { numbers: vec![0] }, Vec::new());
-    put_record(solo.key(), erase.into(), &mut records);
+    put_record(node.key(), erase.into(), &mut records);
     put_record(POISON, hold_one(2), &mut records);
-    let mut answers = solo.submit(&sale, records, Duration::from_secs(5));
-    assert!(matches!(answers.next().await.1, Answer::Done { .. }));
-    assert!(frozen(&answers.next().await.1));
+    let mut answers = node.submit(&sale, records, Duration::from_secs(5));
+    assert_done(&answers.next().await.1);
+    assert!(is_frozen(&answers.next().await.1));
     assert!(!has_key().await);
-    solo.sales.release(&sale).await;
-    let erased = sale.read(|sale| sale.vault().ledger().erased).await;
+    node.sales.release(&sale).await;
+    let erased = sale.read(|sale| sale.vault().header().erased).await;
     assert_eq!(erased, Ok(1));
 }

@@ -1,9 +1,8 @@
-//! Idempotency keys whose time is not ours: a partner's servers have clocks of their own.
+//! Tests idempotency keys from partner servers whose clocks run fast.
 
 use std::time::Duration;
 
 use actors::Config;
-use actors::codec::answer::Answer;
 use actors::codec::record::Records;
 use actors::faults::Faults;
 use bytes::Bytes;
@@ -16,75 +15,65 @@ use proto::log::v1 as log;
 
 use crate::solo::*;
 
-/// A key as one of the partner's servers makes it whose clock is `ahead_ms` ahead.
-fn key_ahead(solo: &Solo, ahead_ms: u64) -> IdempotencyKey {
-    IdempotencyKey(solo.key().0 + (u128::from(ahead_ms) << 80))
+/// Returns a key whose timestamp is `ahead_ms` in the future.
+fn key_ahead(node: &TestNode, ahead_ms: u64) -> IdempotencyKey {
+    IdempotencyKey(node.key().0 + (u128::from(ahead_ms) << 80))
 }
 
-fn rejection(answer: &Answer) -> Option<Rejection> {
-    match answer {
-        Answer::Rejected { rejection, .. } => Some(*rejection),
-        _ => None,
-    }
-}
-
-/// More refusals than a sale remembers, from a server whose clock is three minutes ahead.
+/// A server that is three minutes fast sends more failing calls than the sale remembers keys for.
 #[tokio::test]
-async fn a_fast_clock_does_not_have_the_neighbours_refused() {
+async fn fast_clock_does_not_lock_out_the_partners_other_servers() {
     const BATCH: usize = 1_000;
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for _ in 0..67 {
         let mut records = Vec::new();
         for _ in 0..BATCH {
-            let nobodys = Command::ReleaseHold { hold: HoldId(9) };
-            put_record(key_ahead(&solo, 180_000), nobodys, &mut records);
+            let release = Command::ReleaseHold { hold: HoldId(9) };
+            put_record(key_ahead(&node, 180_000), release, &mut records);
         }
-        let mut answers = solo.submit(&sale, records, Duration::from_secs(20));
+        let mut answers = node.submit(&sale, records, Duration::from_secs(20));
         for _ in 0..BATCH {
             let (_, answer) = answers.next().await;
             assert_eq!(rejection(&answer), Some(Rejection::KeyFromFuture));
         }
     }
-    let held = solo.ask(&sale, hold_one(1)).await;
-    assert!(matches!(held, Answer::Done { .. }), "{held:?}");
+    assert_done(&node.ask(&sale, hold_one(1)).await);
 }
 
 #[tokio::test]
 async fn a_clock_some_seconds_ahead_does_no_harm() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    let key = key_ahead(&solo, 9_000);
-    let held = solo.ask_with_key(&sale, key, hold_one(1)).await;
-    assert!(matches!(held, Answer::Done { .. }), "{held:?}");
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    let key = key_ahead(&node, 9_000);
+    assert_done(&node.ask_with_key(&sale, key, hold_one(1)).await);
 }
 
-/// What an earlier leader let into the log was carried out: a retry must learn that.
+/// An earlier leader accepted the key, so a retry must learn that the command was applied.
 #[tokio::test]
-async fn a_retry_of_what_was_carried_out_gets_its_answer_whatever_its_time() {
-    let (before, solo) = (
-        Solo::start(Config::default(), Faults::default()).await,
-        Solo::start(Config::default(), Faults::default()).await,
+async fn retry_of_an_applied_command_succeeds_even_with_a_future_key() {
+    let (old_leader, node) = (
+        TestNode::start(Config::default(), Faults::default()).await,
+        TestNode::start(Config::default(), Faults::default()).await,
     );
-    let sale = before.open_sale(1, 1, &SaleRules::default()).await;
-    before.ask(&sale, hold_one(1)).await;
-    let key = key_ahead(&before, 180_000);
-    let entries = before.group.log().clone();
+    let sale = old_leader.open_sale(1, 1, &SaleRules::default()).await;
+    old_leader.ask(&sale, hold_one(1)).await;
+    let key = key_ahead(&old_leader, 180_000);
+    let entries = old_leader.group.log().clone();
     let last = entries.len() - 1;
     for (at, mut committed) in entries.into_iter().enumerate() {
         if at == last {
             committed.payload = with_key(&committed.payload, key);
         }
-        solo.machine.deliver(committed).await.unwrap();
+        node.machine.deliver(committed).await.unwrap();
     }
-    let sale = solo.sales.get(domain::ids::SaleId(1)).unwrap();
-    let again = solo.ask_with_key(&sale, key, hold_one(1)).await;
-    assert!(matches!(again, Answer::Done { .. }), "{again:?}");
-    let other = solo.ask_with_key(&sale, key_ahead(&solo, 180_000), hold_one(2));
+    let sale = node.sales.get(domain::ids::SaleId(1)).unwrap();
+    assert_done(&node.ask_with_key(&sale, key, hold_one(1)).await);
+    let other = node.ask_with_key(&sale, key_ahead(&node, 180_000), hold_one(2));
     assert_eq!(rejection(&other.await), Some(Rejection::KeyFromFuture));
 }
 
-/// The entry of one command, as if it had been sent with this key.
+/// Replaces the key in a log entry that has one command.
 fn with_key(payload: &Bytes, key: IdempotencyKey) -> Bytes {
     let mut entry = log::Entry::decode(payload.clone()).unwrap();
     let Some(log::part::Body::Commands(commands)) = &mut entry.parts[0].body else {

@@ -1,3 +1,5 @@
+//! Tests how calls are answered when leadership changes or commits stall.
+
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -11,26 +13,17 @@ use domain::rules::SaleRules;
 use crate::solo::*;
 
 fn no_leader(answer: &Answer) -> bool {
-    matches!(
-        answer,
-        Answer::Failed {
-            reason: FailureReason::NoLeader,
-            ..
-        }
-    )
+    failure(answer) == Some(FailureReason::NoLeader)
 }
 
 #[tokio::test]
-async fn a_replica_that_does_not_lead_says_so() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    solo.lead(None).await;
-    assert!(no_leader(&solo.ask(&sale, hold_one(1)).await));
-    solo.lead(Some(2)).await;
-    assert!(matches!(
-        solo.ask(&sale, hold_one(1)).await,
-        Answer::Done { .. }
-    ));
+async fn follower_answers_no_leader() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    node.lead(None).await;
+    assert!(no_leader(&node.ask(&sale, hold_one(1)).await));
+    node.lead(Some(2)).await;
+    assert_done(&node.ask(&sale, hold_one(1)).await);
 }
 
 #[tokio::test]
@@ -40,21 +33,21 @@ async fn losing_leadership_resolves_every_caller() {
         in_flight: 2,
         ..Config::default()
     };
-    let solo = Solo::start(config, Faults::default()).await;
-    let sale = solo.open_sale(1, 10, &SaleRules::default()).await;
-    solo.commit(false);
+    let node = TestNode::start(config, Faults::default()).await;
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    node.commit(false);
     let mut records = Vec::new();
     for hold in 1..=20 {
-        put_record(solo.key(), hold_one(hold), &mut records);
+        put_record(node.key(), hold_one(hold), &mut records);
     }
-    let mut answers = solo.submit(&sale, records, Duration::from_secs(30));
-    while sale.summary().await.expect("reads").in_flight < 2 {
+    let mut answers = node.submit(&sale, records, Duration::from_secs(30));
+    while sale.summary().await.unwrap().in_flight < 2 {
         tokio::task::yield_now().await;
     }
-    // One proposal's fate is unknown, the other was certainly not appended, the rest waited.
-    solo.group.lose_next.store(1, Ordering::SeqCst);
-    solo.lead(None).await;
-    solo.commit(true);
+    // One proposal's outcome is unknown, the other was not appended, and the remaining calls were still queued.
+    node.group.lose_next.store(1, Ordering::SeqCst);
+    node.lead(None).await;
+    node.commit(true);
     let (mut unknown, mut failed) = (0, 0);
     for _ in 0..20 {
         match answers.next().await.1 {
@@ -64,30 +57,30 @@ async fn losing_leadership_resolves_every_caller() {
         }
     }
     assert_eq!((unknown, failed), (5, 15));
-    assert_eq!(sale.summary().await.expect("reads").counts.held, 0);
+    assert_eq!(sale.summary().await.unwrap().counts.held, 0);
 }
 
 #[tokio::test]
 async fn a_proposal_of_an_old_term_has_no_effect() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    solo.commit(false);
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    node.commit(false);
     let mut records = Vec::new();
-    put_record(solo.key(), hold_one(1), &mut records);
-    let mut answers = solo.submit(&sale, records, Duration::from_secs(30));
-    while sale.summary().await.expect("reads").in_flight == 0 {
+    put_record(node.key(), hold_one(1), &mut records);
+    let mut answers = node.submit(&sale, records, Duration::from_secs(30));
+    while sale.summary().await.unwrap().in_flight == 0 {
         tokio::task::yield_now().await;
     }
-    solo.lead(None).await;
-    solo.lead(Some(2)).await;
-    solo.commit(true);
+    node.lead(None).await;
+    node.lead(Some(2)).await;
+    node.commit(true);
     assert!(no_leader(&answers.next().await.1));
-    assert_eq!(sale.summary().await.expect("reads").counts.free, 10);
+    assert_eq!(sale.summary().await.unwrap().counts.free, 10);
 }
 
-/// The alarm stands on the node's clock: it goes on until the task is ended.
-fn tick(solo: &Solo) -> tokio::task::JoinHandle<()> {
-    let clock = solo.clock.clone();
+/// Advances the node's clock, which drives the sale's timers, until the task is aborted.
+fn tick(node: &TestNode) -> tokio::task::JoinHandle<()> {
+    let clock = node.clock.clone();
     tokio::spawn(async move {
         loop {
             clock.0.fetch_add(25, Ordering::SeqCst);
@@ -96,102 +89,101 @@ fn tick(solo: &Solo) -> tokio::task::JoinHandle<()> {
     })
 }
 
-/// That nothing was tried.
-async fn is_told_at_the_deadline(solo: &Solo, mut answers: Collected) {
-    let ticking = tick(solo);
-    let told = tokio::time::timeout(Duration::from_secs(10), answers.next()).await;
+async fn assert_deadline_passed(node: &TestNode, mut answers: AnswerStream) {
+    let ticking = tick(node);
+    let answer = tokio::time::timeout(Duration::from_secs(10), answers.next()).await;
     ticking.abort();
-    let late = Answer::Failed {
+    let expected = Answer::Failed {
         reason: FailureReason::DeadlinePassed,
         retry_after_ms: 0,
     };
-    assert_eq!(told.expect("is told").1, late);
+    assert_eq!(answer.expect("answered in time").1, expected);
 }
 
 #[tokio::test]
-async fn a_caller_in_flight_is_told_unknown_at_its_deadline() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    solo.commit(false);
+async fn call_in_flight_is_unknown_at_its_deadline() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    node.commit(false);
     let mut records = Vec::new();
-    put_record(solo.key(), hold_one(1), &mut records);
-    let mut answers = solo.submit(&sale, records, Duration::from_millis(50));
-    let ticking = tick(&solo);
+    put_record(node.key(), hold_one(1), &mut records);
+    let mut answers = node.submit(&sale, records, Duration::from_millis(50));
+    let ticking = tick(&node);
     assert!(matches!(answers.next().await.1, Answer::Unknown));
     ticking.abort();
-    solo.commit(true);
-    while sale.summary().await.expect("reads").counts.held == 0 {
+    node.commit(true);
+    while sale.summary().await.unwrap().counts.held == 0 {
         tokio::task::yield_now().await;
     }
     assert_eq!(answers.try_next(), None, "answered once");
 }
 
 #[tokio::test]
-async fn a_caller_that_waits_behind_a_stuck_proposal_is_told_at_its_deadline() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 2, &SaleRules::default()).await;
-    solo.commit(false);
+async fn call_behind_a_stuck_proposal_fails_at_its_deadline() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 2, &SaleRules::default()).await;
+    node.commit(false);
     let mut first = Vec::new();
-    put_record(solo.key(), hold_one(1), &mut first);
-    let _stuck = solo.submit(&sale, first, Duration::from_secs(30));
-    while sale.summary().await.expect("reads").in_flight == 0 {
+    put_record(node.key(), hold_one(1), &mut first);
+    let _stuck = node.submit(&sale, first, Duration::from_secs(30));
+    while sale.summary().await.unwrap().in_flight == 0 {
         tokio::task::yield_now().await;
     }
     let mut second = Vec::new();
-    put_record(solo.key(), hold_one(2), &mut second);
-    let answers = solo.submit(&sale, second, Duration::from_millis(50));
-    is_told_at_the_deadline(&solo, answers).await;
+    put_record(node.key(), hold_one(2), &mut second);
+    let answers = node.submit(&sale, second, Duration::from_millis(50));
+    assert_deadline_passed(&node, answers).await;
 }
 
 #[tokio::test]
-async fn a_caller_whose_batch_finds_the_groups_queue_full_is_told_at_its_deadline() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 2, &SaleRules::default()).await;
-    solo.commit(false);
-    // The group takes one out when it has its turn, and waits: so the queue is filled twice.
+async fn call_blocked_by_a_full_group_queue_fails_at_its_deadline() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 2, &SaleRules::default()).await;
+    node.commit(false);
+    // The mock group dequeues one proposal before it blocks, so the queue must be filled twice.
     for _ in 0..2 {
-        let fill = || solo.group.propose(1, Bytes::new(), Box::new(|_| {}));
+        let fill = || node.group.propose(1, Bytes::new(), Box::new(|_| {}));
         while fill().is_ok() {}
         tokio::task::yield_now().await;
     }
     let mut records = Vec::new();
-    put_record(solo.key(), hold_one(1), &mut records);
-    let answers = solo.submit(&sale, records, Duration::from_millis(50));
-    is_told_at_the_deadline(&solo, answers).await;
+    put_record(node.key(), hold_one(1), &mut records);
+    let answers = node.submit(&sale, records, Duration::from_millis(50));
+    assert_deadline_passed(&node, answers).await;
 }
 
-/// A hand-over is under way: the replica leads by its own account, and nothing can be proved.
+/// During a leadership transfer, the replica still believes that it leads, but read barriers fail.
 #[tokio::test]
-async fn what_cannot_be_proved_hopeless_goes_to_the_log_once() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
+async fn sold_out_call_is_proposed_after_one_failed_barrier() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
-        solo.ask(&sale, hold_one(hold)).await;
+        node.ask(&sale, hold_one(hold)).await;
     }
-    solo.group.leads.store(false, Ordering::SeqCst);
-    assert!(no_leader(&solo.ask(&sale, hold_one(11)).await));
-    let barriers = solo.group.barriers.load(Ordering::SeqCst);
+    node.group.leads.store(false, Ordering::SeqCst);
+    assert!(no_leader(&node.ask(&sale, hold_one(11)).await));
+    let barriers = node.group.barriers.load(Ordering::SeqCst);
     assert_eq!(barriers, 1, "one proof was tried");
 }
 
 #[tokio::test]
-async fn a_leader_whose_clock_is_behind_lets_holds_end() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
+async fn holds_expire_under_a_leader_whose_clock_is_behind() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
     let rules = SaleRules {
         hold_ttl_ms: 200,
         ..SaleRules::default()
     };
-    let sale = solo.open_sale(1, 1, &rules).await;
-    solo.ask(&sale, hold_one(1)).await;
-    assert_eq!(sale.summary().await.expect("reads").counts.held, 1);
-    // The next leader's clock is two hours behind what the log has seen, and runs.
-    solo.lead(None).await;
-    solo.clock.0.fetch_sub(7_200_000, Ordering::SeqCst);
-    solo.lead(Some(2)).await;
-    let begun = tokio::time::Instant::now();
-    while sale.summary().await.expect("reads").counts.held == 1 {
-        assert!(begun.elapsed() < Duration::from_secs(10), "it never ends");
+    let sale = node.open_sale(1, 1, &rules).await;
+    node.ask(&sale, hold_one(1)).await;
+    assert_eq!(sale.summary().await.unwrap().counts.held, 1);
+    // The next leader's clock runs two hours behind the log.
+    node.lead(None).await;
+    node.clock.0.fetch_sub(7_200_000, Ordering::SeqCst);
+    node.lead(Some(2)).await;
+    let started = tokio::time::Instant::now();
+    while sale.summary().await.unwrap().counts.held == 1 {
+        assert!(started.elapsed() < Duration::from_secs(10), "it never ends");
         tokio::time::sleep(Duration::from_millis(5)).await;
-        solo.clock.0.fetch_add(5, Ordering::SeqCst);
+        node.clock.0.fetch_add(5, Ordering::SeqCst);
     }
 }

@@ -1,5 +1,5 @@
-//! The log level of a group: what stands before it is as the first release had it, what came with it is
-//! proposed behind it only.
+//! Tests a group's log level, the version of its log format. Until it is raised, the group behaves like the first
+//! release. Deletion and oversized commands need level 2, so they are tested here too.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use actors::codec::answer::{Answer, FailureReason};
 use actors::codec::document;
 use actors::faults::Faults;
 use bytes::Bytes;
-use cluster::machine::MachineFault;
+use cluster::machine::MachineError;
 use domain::PriceList;
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
@@ -22,26 +22,21 @@ use tokio::time::Instant;
 
 use crate::solo::*;
 
-async fn snapshot(solo: &Solo) -> Bytes {
-    let taken = solo.machine.snapshot().await.expect("queues");
-    taken.await.expect("answers")()
-}
-
-fn has_raised(solo: &Solo) -> bool {
-    solo.group.log().iter().any(|committed| {
+fn has_raised(node: &TestNode) -> bool {
+    node.group.log().iter().any(|committed| {
         let entry = log::Entry::decode(committed.payload.clone()).expect("an entry");
         let mut parts = entry.parts.iter();
         parts.any(|part| matches!(part.body, Some(log::part::Body::RaiseLevel(_))))
     })
 }
 
-/// The cluster has come to level 2, and the group follows in its log.
-pub async fn raise(solo: &Solo) {
-    solo.sales.follow_level(2);
-    while !has_raised(solo) {
+/// Raises the cluster to level 2, and waits until the group has logged that.
+pub async fn raise(node: &TestNode) {
+    node.sales.follow_level(2);
+    while !has_raised(node) {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    // The entry is delivered when whatever is proposed behind it is answered.
+    // The entry may not be applied yet, but it will be before any later proposal is answered.
 }
 
 fn seats(count: u32) -> Vec<SeatRef> {
@@ -50,74 +45,71 @@ fn seats(count: u32) -> Vec<SeatRef> {
 }
 
 #[tokio::test]
-async fn nothing_of_a_level_is_proposed_before_the_group_has_come_to_it() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
+async fn command_is_not_proposed_before_the_group_reaches_its_level() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     let note = Command::SetNote {
         note: "Doors at 18:30",
     };
-    let entries = solo.group.log().len();
-    let refused = solo.ask(&sale, note.clone()).await;
+    let entries = node.group.log().len();
+    let refused = node.ask(&sale, note.clone()).await;
     let no_leader = Answer::Failed {
         reason: FailureReason::NoLeader,
         retry_after_ms: 0,
     };
     assert_eq!(refused, no_leader, "the gateway tries again");
-    assert_eq!(solo.group.log().len(), entries, "nothing was proposed");
+    assert_eq!(node.group.log().len(), entries, "nothing was proposed");
 
-    raise(&solo).await;
-    let done = solo.ask(&sale, note).await;
-    assert!(matches!(done, Answer::Done { .. }), "{done:?}");
-    assert_eq!(sale.remarks().await.expect("reads").note, "Doors at 18:30");
+    raise(&node).await;
+    assert_done(&node.ask(&sale, note).await);
+    assert_eq!(sale.remarks().await.unwrap().note, "Doors at 18:30");
 }
 
 #[tokio::test]
-async fn a_sale_is_deleted_only_while_nobody_has_anything_of_it() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    raise(&solo).await;
-    let is_gone = async || {
-        solo.sales.delete(&sale).await;
-        solo.sales.get(SaleId(1)).is_none()
+async fn only_an_unused_sale_can_be_deleted() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    raise(&node).await;
+    let try_delete = async || {
+        node.sales.delete(&sale).await;
+        node.sales.get(SaleId(1)).is_none()
     };
-    assert!(!is_gone().await, "it is on sale");
-    let held = solo.ask(&sale, hold_one(1)).await;
-    assert!(matches!(held, Answer::Done { .. }), "{held:?}");
-    solo.ask(&sale, Command::CloseSale).await;
-    assert!(!is_gone().await, "somebody holds a seat");
-    solo.ask(&sale, Command::ReleaseHold { hold: HoldId(1) })
+    assert!(!try_delete().await, "it is on sale");
+    assert_done(&node.ask(&sale, hold_one(1)).await);
+    node.ask(&sale, Command::CloseSale).await;
+    assert!(!try_delete().await, "somebody holds a seat");
+    node.ask(&sale, Command::ReleaseHold { hold: HoldId(1) })
         .await;
-    assert!(is_gone().await);
+    assert!(try_delete().await);
 
-    // An order keeps its event for ever, paid or cancelled.
-    let sold = solo.open_sale(2, 1, &SaleRules::default()).await;
+    // Any order prevents deletion, even a cancelled one.
+    let sold = node.open_sale(2, 1, &SaleRules::default()).await;
     for command in [hold_one(2), confirm(2), Command::CloseSale] {
-        let done = solo.ask(&sold, command).await;
-        assert!(matches!(done, Answer::Done { .. }), "{done:?}");
+        assert_done(&node.ask(&sold, command).await);
     }
-    solo.sales.delete(&sold).await;
-    assert!(solo.sales.get(SaleId(2)).is_some(), "somebody paid");
+    node.sales.delete(&sold).await;
+    assert!(node.sales.get(SaleId(2)).is_some(), "somebody paid");
     let cancel = Command::CancelOrder { order: OrderId(2) };
-    solo.ask(&sold, cancel).await;
-    solo.sales.delete(&sold).await;
-    assert!(solo.sales.get(SaleId(2)).is_some(), "and has a claim");
+    node.ask(&sold, cancel).await;
+    node.sales.delete(&sold).await;
+    assert!(node.sales.get(SaleId(2)).is_some(), "a refund may be owed");
 
-    // A replica that reads the log again comes to the same.
-    let again = Solo::start(Config::default(), Faults::default()).await;
-    let log = solo.group.log().clone();
+    // Replaying the log gives the same result.
+    let replica = TestNode::start(Config::default(), Faults::default()).await;
+    let log = node.group.log().clone();
     for committed in log {
-        again.machine.deliver(committed).await.expect("is known");
+        replica.machine.deliver(committed).await.unwrap();
     }
-    assert!(again.sales.get(SaleId(1)).is_none());
-    assert_eq!(snapshot(&again).await, snapshot(&solo).await);
+    assert!(replica.sales.get(SaleId(1)).is_none());
+    assert_eq!(replica.snapshot().await, node.snapshot().await);
 }
 
-/// Whoever let go of a hold may have paid all the same.
+/// A buyer may have paid even though the hold was released.
 #[tokio::test]
-async fn a_sale_stays_while_money_for_it_is_at_a_payment_provider() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    raise(&solo).await;
+async fn open_payment_prevents_deletion() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    raise(&node).await;
     let prices = PriceList {
         list: List::plain(&[1_000; 4]),
         source: String::new(),
@@ -137,90 +129,91 @@ async fn a_sale_stays_while_money_for_it_is_at_a_payment_provider() {
         Command::CloseSale,
     ];
     for command in commands {
-        let done = solo.ask(&sale, command).await;
-        assert!(matches!(done, Answer::Done { .. }), "{done:?}");
+        assert_done(&node.ask(&sale, command).await);
     }
-    solo.sales.delete(&sale).await;
-    assert!(solo.sales.get(SaleId(1)).is_some(), "it may have been paid");
+    node.sales.delete(&sale).await;
+    assert!(node.sales.get(SaleId(1)).is_some(), "it may have been paid");
     let close = Command::ClosePayment { order, provider };
-    solo.ask(&sale, close).await;
-    solo.sales.delete(&sale).await;
-    assert!(solo.sales.get(SaleId(1)).is_none());
+    node.ask(&sale, close).await;
+    node.sales.delete(&sale).await;
+    assert!(node.sales.get(SaleId(1)).is_none());
 }
 
 #[tokio::test]
-async fn a_snapshot_is_that_of_the_first_release_until_the_level_rises() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    solo.ask(&sale, hold_one(1)).await;
-    let before = log::GroupSnapshot::decode(snapshot(&solo).await).expect("decodes");
+async fn snapshot_uses_the_legacy_format_until_the_level_rises() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    node.ask(&sale, hold_one(1)).await;
+    let before = log::GroupSnapshot::decode(node.snapshot().await).expect("decodes");
     assert_eq!(before.log_level, None);
     assert!(before.sales[0].contents.is_some() && before.sales[0].chapters.is_empty());
 
-    raise(&solo).await;
-    let kept = seats(2);
+    raise(&node).await;
+    let blocked = seats(2);
     let block = Command::BlockSeatsFor {
         purpose: "camera",
-        seats: &kept[1..],
+        seats: &blocked[1..],
     };
-    let done = solo.ask(&sale, block).await;
-    assert!(matches!(done, Answer::Done { .. }), "{done:?}");
-    let bytes = snapshot(&solo).await;
+    assert_done(&node.ask(&sale, block).await);
+    let bytes = node.snapshot().await;
     let after = log::GroupSnapshot::decode(bytes.clone()).expect("decodes");
-    assert_eq!(after.log_level.expect("is written").level, 2);
+    assert_eq!(after.log_level.unwrap().level, 2);
     assert!(after.sales[0].contents.is_none() && after.sales[0].chapters.len() == 4);
 
-    // Another replica goes on from either, and from the later one at its level.
+    // Another replica can restore either snapshot, and adopts its level.
     for (from, level) in [
         (Bytes::from(before.encode_to_vec()), None),
         (bytes, Some(2)),
     ] {
-        let there = Solo::start(Config::default(), Faults::default()).await;
-        there.machine.restore(from).await.expect("opens");
-        let taken = log::GroupSnapshot::decode(snapshot(&there).await).expect("decodes");
-        assert_eq!(taken.log_level.map(|stored| stored.level), level);
-        let handle = there.sales.get(SaleId(1)).expect("is here");
-        let purposes = handle.remarks().await.expect("reads").purposes;
+        let replica = TestNode::start(Config::default(), Faults::default()).await;
+        replica.machine.restore(from).await.unwrap();
+        let restored = log::GroupSnapshot::decode(replica.snapshot().await).expect("decodes");
+        assert_eq!(restored.log_level.map(|stored| stored.level), level);
+        let handle = replica.sales.get(SaleId(1)).unwrap();
+        let purposes = handle.remarks().await.unwrap().purposes;
         assert_eq!(purposes.len(), usize::from(level.is_some()));
     }
 }
 
 #[tokio::test]
 async fn a_chapter_or_a_level_of_a_later_version_stops_the_restore() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    solo.open_sale(1, 1, &SaleRules::default()).await;
-    raise(&solo).await;
-    solo.announce_sale(2, 1, &SaleRules::default()).await;
-    let sound = log::GroupSnapshot::decode(snapshot(&solo).await).expect("decodes");
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    node.open_sale(1, 1, &SaleRules::default()).await;
+    raise(&node).await;
+    node.announce_sale(2, 1, &SaleRules::default()).await;
+    let valid = log::GroupSnapshot::decode(node.snapshot().await).expect("decodes");
 
-    let mut unknown = sound.clone();
+    let mut unknown = valid.clone();
     unknown.sales[0].chapters[0].kind = 99;
-    let mut newer = sound.clone();
+    let mut newer = valid.clone();
     newer.sales[0].chapters[0].version = 2;
-    let mut later = sound.clone();
+    let mut later = valid.clone();
     later.log_level = Some(log::LogLevel {
         level: 77,
         release: "9.8.7".into(),
     });
-    let mut damaged = sound;
+    let mut damaged = valid;
     damaged.sales[0].chapters[1].hash ^= 1;
-    for (snapshot, why) in [
+    for (snapshot, expected) in [
         (unknown, "chapter 99"),
         (newer, "chapter 1 in version 2"),
         (later, "start onsale 9.8.7 or later"),
         (damaged, "chapter 2 is damaged"),
     ] {
-        let there = Solo::start(Config::default(), Faults::default()).await;
-        let refused = there.machine.restore(snapshot.encode_to_vec().into()).await;
-        let refused = refused.expect_err(why).to_string();
-        assert!(refused.contains(why), "{refused}");
+        let replica = TestNode::start(Config::default(), Faults::default()).await;
+        let error = replica
+            .machine
+            .restore(snapshot.encode_to_vec().into())
+            .await;
+        let error = error.expect_err(expected).to_string();
+        assert!(error.contains(expected), "{error}");
     }
 }
 
 #[tokio::test]
 async fn a_level_of_a_later_version_stops_the_replica() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    solo.open_sale(1, 1, &SaleRules::default()).await;
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    node.open_sale(1, 1, &SaleRules::default()).await;
     let raise = log::LogLevel {
         level: 77,
         release: "9.8.7".into(),
@@ -231,14 +224,14 @@ async fn a_level_of_a_later_version_stops_the_replica() {
             ..log::Part::default()
         }],
     };
-    let last = solo.group.log().last().expect("entries").clone();
-    let delivered = solo.machine.deliver(cluster::machine::Committed {
+    let last = node.group.log().last().expect("entries").clone();
+    let delivered = node.machine.deliver(cluster::machine::Committed {
         payload: entry.encode_to_vec().into(),
         ..last
     });
     match delivered.await {
-        Err(MachineFault::Unreadable { why, .. }) => assert!(why.contains("9.8.7"), "{why}"),
-        went_on => panic!("{went_on:?}"),
+        Err(MachineError::Unreadable { why, .. }) => assert!(why.contains("9.8.7"), "{why}"),
+        other => panic!("{other:?}"),
     }
 }
 
@@ -247,14 +240,14 @@ const STADIUM_ROWS: usize = 3_000;
 
 #[tokio::test]
 async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, STADIUM_ROWS, &SaleRules::default()).await;
-    raise(&solo).await;
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, STADIUM_ROWS, &SaleRules::default()).await;
+    raise(&node).await;
     let all = seats(STADIUM_ROWS as u32 * 10);
     let request = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
-        key: solo.key(),
+        key: node.key(),
         hash: 0,
         command: Command::BlockSeatsFor {
             purpose: "rehearsal",
@@ -264,7 +257,7 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
     let mut first = None;
     for _ in 0..2 {
         let document = document::to_proto(&request).expect("encodes");
-        let (collector, mut collected) = Collected::new();
+        let (collector, mut collected) = AnswerStream::new();
         let deadline = Instant::now() + Duration::from_secs(20);
         sale.import(document, collector as Arc<_>, deadline);
         let (_, answer) = collected.next().await;
@@ -274,10 +267,10 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
         assert_eq!(done.seats.seats(), all.len() as u32);
         assert_eq!(*first.get_or_insert(done.clone()), done, "the first answer");
     }
-    let blocked = sale.remarks().await.expect("reads");
+    let blocked = sale.remarks().await.unwrap();
     assert_eq!(blocked.blocked, all.len() as u32);
     assert_eq!(blocked.purposes[0].name, "rehearsal");
-    let refused = solo.ask(&sale, hold_one(1)).await;
+    let refused = node.ask(&sale, hold_one(1)).await;
     let Answer::Rejected { rejection, .. } = refused else {
         panic!("{refused:?}");
     };
@@ -286,47 +279,38 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
         "{rejection:?}"
     );
 
-    // A replica that is told the same log stands where this one does.
-    let log = solo.group.log().clone();
-    let there = Solo::start(Config::default(), Faults::default()).await;
+    // A replica that replays the log reaches the same digest.
+    let log = node.group.log().clone();
+    let replica = TestNode::start(Config::default(), Faults::default()).await;
     for committed in log {
-        there.machine.deliver(committed).await.expect("is taken");
+        replica.machine.deliver(committed).await.unwrap();
     }
-    let mut digests = Vec::new();
-    for node in [&solo, &there] {
-        let digest = node.machine.digest().await.expect("queues");
-        digests.push(digest.await.expect("answers"));
-    }
-    assert_eq!(digests[0], digests[1]);
+    assert_eq!(node.digest().await, replica.digest().await);
 }
 
 #[tokio::test]
-async fn a_sale_stays_while_a_voucher_for_it_is_worth_something() {
+async fn voucher_with_a_balance_prevents_deletion() {
     use domain::command::{Service, Transfer};
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.announce_sale(1, 1, &SaleRules::default()).await;
-    raise(&solo).await;
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.announce_sale(1, 1, &SaleRules::default()).await;
+    raise(&node).await;
     let prices = PriceList {
         list: List::plain(&[1_000; 4]),
         source: String::new(),
     };
-    solo.ask(&sale, Command::SetPrices(prices.into())).await;
+    node.ask(&sale, Command::SetPrices(prices.into())).await;
     for amount in [500_i64, -500] {
         let transfer = Transfer::VoucherSold {
             key: 1,
             provider: None,
         };
-        solo.ask(
-            &sale,
-            Service::RecordTransfer {
-                reference: amount.to_string(),
-                transfer,
-                amount,
-            }
-            .into(),
-        )
-        .await;
-        solo.sales.delete(&sale).await;
-        assert_eq!(solo.sales.get(SaleId(1)).is_some(), amount > 0);
+        let record = Service::RecordTransfer {
+            reference: amount.to_string(),
+            transfer,
+            amount,
+        };
+        node.ask(&sale, record.into()).await;
+        node.sales.delete(&sale).await;
+        assert_eq!(node.sales.get(SaleId(1)).is_some(), amount > 0);
     }
 }

@@ -1,23 +1,23 @@
-//! Sale actors on a solo in-memory replica with a manual clock: the real actor, mailbox, codec and
-//! domain; only consensus is absent.
+//! Tests of sale actors on a single in-memory replica with a manual clock. The actor, mailbox, codec and domain are
+//! real, and only consensus is mocked.
 
+mod actor_crash;
 mod archive;
 mod audit_log;
 mod batching;
 mod digests;
-mod failing;
 mod freezing;
-mod handling;
 mod idle;
 mod keys;
-mod later;
 mod leadership;
 mod levels;
 mod moves;
+mod newer_version;
 mod outbox;
 mod seasons;
 mod selling;
 mod solo;
 mod stats;
+mod timing;
 mod traced;
 mod watching;

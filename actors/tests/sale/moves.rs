@@ -1,6 +1,6 @@
-//! A sale goes to another group while it sells: whole, once, and whatever breaks off on the way.
+//! Tests that moving a sale between groups leaves exactly one complete copy, wherever the move is interrupted.
 
-mod stage;
+mod harness;
 mod takeover;
 
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ use proto::log::v1::move_step::Step;
 use proto::log::v1::{FenceSale, MoveStep, RemoveSale};
 use tokio::time::sleep;
 
-use self::stage::{PILL, SALE, Stage};
+use self::harness::{MoveFixture, POISON, SALE};
 use crate::solo::{hold_one, put_record};
 
 fn is_last_piece(step: &MoveStep) -> bool {
@@ -27,17 +27,17 @@ fn is_last_piece(step: &MoveStep) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sale_goes_there_and_back_with_its_keys_and_its_watchers() {
+async fn idempotency_keys_and_watchers_survive_a_move_and_a_move_back() {
     for is_one_node in [true, false] {
-        let stage = Stage::selling(is_one_node).await;
-        let movers = stage.movers();
+        let fixture = MoveFixture::selling(is_one_node).await;
+        let movers = fixture.movers();
         for (from, to) in [(1, 2), (2, 1)] {
-            let old = stage.placed().unwrap();
+            let old = fixture.routed_sale().unwrap();
             let mut at = old.summary().await.unwrap().revision;
             let mut feed = old.watch(at).await.unwrap();
             let moved = movers[from - 1].move_sale(SALE, to).await.expect("moves");
             assert!(moved.pause.is_some() && moved.paused_bytes * 10 < moved.copied_bytes);
-            let new = stage.placed().expect("sells at once");
+            let new = fixture.routed_sale().expect("sells at once");
             assert_eq!(new.group(), to);
             assert_eq!(old.seats(true).await.err(), Some(ReadFailure::Stopped));
             let end = loop {
@@ -47,13 +47,13 @@ async fn a_sale_goes_there_and_back_with_its_keys_and_its_watchers() {
                 }
             };
             assert_eq!(end, WatchFailure::Stopped);
-            assert!(stage.buy().await);
+            assert!(fixture.buy().await);
             let next = new.watch(at).await.unwrap().next().await.unwrap();
             assert_eq!(next[0].revision.0, at.0 + 1);
-            let held = stage.held.lock().unwrap().clone();
-            stage.must_have(&held).await;
-            let counts = stage.settled().await.summary().await.unwrap().counts;
-            assert_eq!(counts.held as usize, stage.held.lock().unwrap().len());
+            let held = fixture.held.lock().unwrap().clone();
+            fixture.assert_holds(&held).await;
+            let counts = fixture.settled().await.summary().await.unwrap().counts;
+            assert_eq!(counts.held as usize, fixture.held.lock().unwrap().len());
         }
     }
 }
@@ -61,54 +61,61 @@ async fn a_sale_goes_there_and_back_with_its_keys_and_its_watchers() {
 /// A move succeeds only if the copy, which applies the holds placed meanwhile, reaches the source's digest.
 #[tokio::test(start_paused = true)]
 async fn sale_with_postings_keeps_its_digest_in_a_move() {
-    let stage = Stage::selling(false).await;
-    let (solo, sale) = (&stage.groups[0], stage.placed().unwrap());
-    solo.ask(&sale, Command::ReleaseHold { hold: HoldId(1) })
+    let fixture = MoveFixture::selling(false).await;
+    let (node, sale) = (&fixture.groups[0], fixture.routed_sale().unwrap());
+    node.ask(&sale, Command::ReleaseHold { hold: HoldId(1) })
         .await;
-    solo.sell_at_a_price(&sale, 900).await;
-    let movers = stage.movers();
+    node.sell_at_a_price(&sale, 900).await;
+    let movers = fixture.movers();
     movers[0].move_sale(SALE, 2).await.expect("moves");
-    let moved = stage.settled().await;
-    assert_eq!(moved.read(|sale| sale.books().postings_len()).await, Ok(1));
+    let moved = fixture.settled().await;
+    assert_eq!(moved.read(|sale| sale.ledger().postings_len()).await, Ok(1));
 }
 
-/// Every crash is such a cut, and so is a restore from backups that end at different times.
+/// Truncates the logs of source, target and map at every combination of lengths. That covers every crash, and every
+/// restore from backups that end at different times.
 #[tokio::test(start_paused = true)]
-async fn every_cut_of_the_three_logs_heals_to_one_sale() {
-    let stage = Stage::selling(true).await;
-    let first = stage.cut();
-    let movers = stage.movers();
+async fn every_truncation_of_the_three_logs_recovers_to_one_sale() {
+    let fixture = MoveFixture::selling(true).await;
+    let first = fixture.log_lengths();
+    let movers = fixture.movers();
     movers[0].move_sale(SALE, 2).await.expect("moves");
-    let opened = stage.cut();
-    stage.is_buying.store(false, Ordering::SeqCst);
-    assert!(stage.buy().await);
-    stage.settled().await;
-    let (last, held) = (stage.cut(), stage.held.lock().unwrap().clone());
-    let crashes: BTreeMap<_, _> = stage.moments.lock().unwrap().iter().copied().collect();
+    let opened = fixture.log_lengths();
+    fixture.is_buying.store(false, Ordering::SeqCst);
+    assert!(fixture.buy().await);
+    fixture.settled().await;
+    let (last, held) = (fixture.log_lengths(), fixture.held.lock().unwrap().clone());
+    let crashes: BTreeMap<_, _> = fixture
+        .crash_points
+        .lock()
+        .unwrap()
+        .iter()
+        .copied()
+        .collect();
     assert!(crashes.len() > 10, "{crashes:?}");
     let mut ends = [0, 0];
     for source in first[0]..=last[0] {
         for target in first[1]..=last[1] {
             for maps in first[2]..=last[2] {
                 let cut = [source, target, maps];
-                // The source discards its copy long after the target is whole.
+                // This cannot occur, because the source keeps its copy until long after the target's is complete.
                 if source > opened[0] && target < opened[1] - 1 {
                     continue;
                 }
                 let is_one_node = (source + target + maps) % 2 == 0;
-                let mut again = stage.restarted(is_one_node, cut).await;
+                let mut restarted = fixture.restarted(is_one_node, cut).await;
                 if crashes.contains_key(&cut) {
-                    // Replicas that were away from before the move are sent snapshots of this moment.
-                    let behind = stage.restarted(!is_one_node, first).await;
-                    behind.install(&again).await;
-                    again = behind;
+                    // Also test replicas that missed the whole move so far, and catch up from a snapshot.
+                    let behind = fixture.restarted(!is_one_node, first).await;
+                    behind.install(&restarted).await;
+                    restarted = behind;
                 }
-                let _movers = again.movers();
-                let sale = again.settled().await;
+                let _movers = restarted.movers();
+                let sale = restarted.settled().await;
                 ends[sale.group() as usize - 1] += 1;
-                let told = crashes.get(&cut).copied().unwrap_or(1);
-                again.must_have(&held[..told]).await;
-                assert!(again.buy().await, "{cut:?}");
+                let acknowledged = crashes.get(&cut).copied().unwrap_or(1);
+                restarted.assert_holds(&held[..acknowledged]).await;
+                assert!(restarted.buy().await, "{cut:?}");
             }
         }
     }
@@ -117,47 +124,40 @@ async fn every_cut_of_the_three_logs_heals_to_one_sale() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn calls_behind_the_fence_fail_without_effect_and_nothing_is_deleted() {
-    let stage = Stage::selling(true).await;
-    let (solo, sale) = (&stage.groups[0], stage.placed().unwrap());
+async fn fenced_sale_fails_calls_and_cannot_be_deleted() {
+    let fixture = MoveFixture::selling(true).await;
+    let (node, sale) = (&fixture.groups[0], fixture.routed_sale().unwrap());
     let fence = MoveStep {
         number: 1,
         step: Some(Step::Fence(FenceSale { came_by: 0 })),
     };
-    solo.commit(false);
+    node.commit(false);
     let mut records = Vec::new();
-    put_record(solo.key(), hold_one(500), &mut records);
-    let (_, mut answers) = tokio::join!(solo.sales.take_step(1, SALE, fence), async {
+    put_record(node.key(), hold_one(500), &mut records);
+    let (_, mut answers) = tokio::join!(node.sales.take_step(1, SALE, fence), async {
         sleep(Duration::from_millis(1)).await;
-        let answers = solo.submit(&sale, records, Duration::from_secs(5));
+        let answers = node.submit(&sale, records, Duration::from_secs(5));
         sleep(Duration::from_millis(1)).await;
-        solo.commit(true);
+        node.commit(true);
         answers
     });
     let (_, answer) = answers.next().await;
-    assert!(
-        matches!(
-            answer,
-            Answer::Failed {
-                reason: FailureReason::NoLeader,
-                ..
-            }
-        ),
-        "{answer:?}"
-    );
-    solo.sales.delete(&sale).await;
+    let failed =
+        matches!(answer, Answer::Failed { reason, .. } if reason == FailureReason::NoLeader);
+    assert!(failed, "{answer:?}");
+    node.sales.delete(&sale).await;
     // The map knows no such move, so the fence is lifted.
-    let _movers = stage.movers();
-    let counts = stage.settled().await.summary().await.unwrap().counts;
+    let _movers = fixture.movers();
+    let counts = fixture.settled().await.summary().await.unwrap().counts;
     assert_eq!(counts.held, 1);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_target_that_falls_silent_in_the_pause_has_the_move_undone() {
-    let stage = Stage::selling(false).await;
-    let movers = stage.movers();
+async fn move_is_rolled_back_if_the_target_stops_responding_during_the_pause() {
+    let fixture = MoveFixture::selling(false).await;
+    let movers = fixture.movers();
     let mut is_silent = false;
-    *stage.hook.lock().unwrap() = Box::new(move |step| {
+    *fixture.hook.lock().unwrap() = Box::new(move |step| {
         is_silent |= is_last_piece(step);
         !is_silent
     });
@@ -166,34 +166,37 @@ async fn a_target_that_falls_silent_in_the_pause_has_the_move_undone() {
         failure.to_string().contains("the pause took more than"),
         "{failure}"
     );
-    stage.is_buying.store(false, Ordering::SeqCst);
+    fixture.is_buying.store(false, Ordering::SeqCst);
     assert!(
-        stage.buy().await,
+        fixture.buy().await,
         "it sells while the target is still silent"
     );
-    assert_eq!(stage.stay().moving.unwrap().stage, MoveStage::Undone);
-    *stage.hook.lock().unwrap() = Box::new(|_| true);
-    assert_eq!(stage.settled().await.group(), 1);
+    assert_eq!(
+        fixture.assignment().moving.unwrap().stage,
+        MoveStage::Undone
+    );
+    *fixture.hook.lock().unwrap() = Box::new(|_| true);
+    assert_eq!(fixture.settled().await.group(), 1);
     movers[0].move_sale(SALE, 2).await.expect("moves now");
-    let held = stage.held.lock().unwrap().clone();
-    stage.must_have(&held).await;
+    let held = fixture.held.lock().unwrap().clone();
+    fixture.assert_holds(&held).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_second_move_and_a_removal_wait_for_the_first() {
-    let stage = Stage::selling(true).await;
-    let [mover, _] = stage.movers();
-    let (one, other) = tokio::join!(mover.move_sale(SALE, 2), mover.move_sale(SALE, 2));
+    let fixture = MoveFixture::selling(true).await;
+    let [mover, _] = fixture.movers();
+    let (first, second) = tokio::join!(mover.move_sale(SALE, 2), mover.move_sale(SALE, 2));
     assert!(
-        one.is_ok() && matches!(other, Err(MoveFailure::Refused(_))),
-        "{one:?} {other:?}"
+        first.is_ok() && matches!(second, Err(MoveFailure::Refused(_))),
+        "{first:?} {second:?}"
     );
     assert!(matches!(
         mover.move_sale(SALE, 1).await,
         Err(MoveFailure::Refused(_))
     ));
     let remove = |moves| {
-        stage.change_map(Change::RemoveSale(RemoveSale {
+        fixture.change_map(Change::RemoveSale(RemoveSale {
             sale_id: SALE.0,
             moves,
         }))
@@ -201,11 +204,8 @@ async fn a_second_move_and_a_removal_wait_for_the_first() {
     let is_refused =
         |removed| matches!(removed, Err(MapFailure::Rejected(MapRejection::EpochMoved)));
     assert!(is_refused(remove(1).await));
-    stage.settled().await;
-    assert!(
-        is_refused(remove(0).await),
-        "its caller has not heard of the move"
-    );
+    fixture.settled().await;
+    assert!(is_refused(remove(0).await), "the move count is stale");
     assert!(matches!(
         mover.move_sale(SALE, 9).await,
         Err(MoveFailure::Refused(_))
@@ -213,40 +213,43 @@ async fn a_second_move_and_a_removal_wait_for_the_first() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sale_that_freezes_stays_where_it_is() {
-    let stage = Stage::selling(true).await;
-    let (solo, sale, [mover, _]) = (&stage.groups[0], stage.placed().unwrap(), stage.movers());
-    solo.group.commit_ms.store(10, Ordering::SeqCst);
+async fn frozen_sale_cannot_be_moved() {
+    let fixture = MoveFixture::selling(true).await;
+    let (node, sale, [mover, _]) = (
+        &fixture.groups[0],
+        fixture.routed_sale().unwrap(),
+        fixture.movers(),
+    );
+    node.group.commit_ms.store(10, Ordering::SeqCst);
     let (moved, _) = tokio::join!(mover.move_sale(SALE, 2), async {
         sleep(Duration::from_millis(5)).await;
-        solo.ask_with_key(&sale, PILL, Command::PauseSale).await
+        node.ask_with_key(&sale, POISON, Command::PauseSale).await
     });
     assert!(
-        matches!(&moved, Err(MoveFailure::Undone(why)) if why.contains("frozen")),
+        matches!(&moved, Err(MoveFailure::Undone(reason)) if reason.contains("frozen")),
         "{moved:?}"
     );
-    assert_eq!(stage.settled().await.group(), 1);
-    let again = mover.move_sale(SALE, 2).await;
+    assert_eq!(fixture.settled().await.group(), 1);
+    let retry = mover.move_sale(SALE, 2).await;
     assert!(
-        matches!(&again, Err(MoveFailure::Refused(why)) if why.contains("frozen")),
-        "{again:?}"
+        matches!(&retry, Err(MoveFailure::Refused(reason)) if reason.contains("frozen")),
+        "{retry:?}"
     );
-    solo.sales.release(&sale).await;
-    mover
-        .move_sale(SALE, 2)
-        .await
-        .expect("moves once it is released");
-    let held = stage.held.lock().unwrap().clone();
-    stage.must_have(&held).await;
+    node.sales.release(&sale).await;
+    mover.move_sale(SALE, 2).await.expect("moves once unfrozen");
+    let held = fixture.held.lock().unwrap().clone();
+    fixture.assert_holds(&held).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
-    let stage = Stage::selling(false).await;
-    let movers = stage.movers();
+    let fixture = MoveFixture::selling(false).await;
+    let movers = fixture.movers();
     let failed = movers[0].rewrite_sale(SALE, 2, Box::new(|_| Err("it does not fit".into())));
-    assert!(matches!(failed.await, Err(MoveFailure::Undone(why)) if why == "it does not fit"));
-    assert_eq!(stage.settled().await.group(), 1);
+    assert!(
+        matches!(failed.await, Err(MoveFailure::Undone(reason)) if reason == "it does not fit")
+    );
+    assert_eq!(fixture.settled().await.group(), 1);
 
     let rewrite = |image: &domain::SaleImage| {
         let mut state = image.state();
@@ -257,8 +260,12 @@ async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
         .rewrite_sale(SALE, 2, Box::new(rewrite))
         .await
         .unwrap();
-    let note = stage.settled().await.read(|sale| sale.export().note).await;
+    let note = fixture
+        .settled()
+        .await
+        .read(|sale| sale.export().note)
+        .await;
     assert_eq!(note.unwrap(), "rewritten");
-    let held = stage.held.lock().unwrap().clone();
-    stage.must_have(&held).await;
+    let held = fixture.held.lock().unwrap().clone();
+    fixture.assert_holds(&held).await;
 }

@@ -15,22 +15,17 @@ use tokio::time::{Instant, advance, sleep};
 
 use crate::solo::*;
 
-/// The destination `down` fails until a moment.
+/// Mock destinations. The one named `down` fails until `recovers_at`.
 struct Receivers {
-    back: Instant,
+    recovers_at: Instant,
     failures: AtomicU32,
 }
 
 #[async_trait::async_trait]
 impl Destinations for Receivers {
-    async fn deliver(
-        &self,
-        _: &SaleHandle,
-        Position {
-            destination, next, ..
-        }: Position,
-    ) -> Round {
-        if destination == "down" && Instant::now() < self.back {
+    async fn deliver(&self, _: &SaleHandle, from: Position) -> Round {
+        let (destination, next) = (from.destination, from.next);
+        if destination == "down" && Instant::now() < self.recovers_at {
             self.failures.fetch_add(1, Ordering::Relaxed);
             return Round {
                 records: Vec::new(),
@@ -51,15 +46,15 @@ impl Destinations for Receivers {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_receiver_that_is_down_for_a_day_is_left_in_peace_delays_nobody_and_gets_everything() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
+async fn destination_that_is_down_gets_backoff_delays_no_other_and_catches_up() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
     let receivers = Arc::new(Receivers {
-        back: Instant::now() + Duration::from_secs(86_400),
+        recovers_at: Instant::now() + Duration::from_secs(86_400),
         failures: 0.into(),
     });
-    solo.sales.post_through(Arc::clone(&receivers) as _);
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    crate::levels::raise(&solo).await;
+    node.sales.post_through(Arc::clone(&receivers) as _);
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    crate::levels::raise(&node).await;
     let policy = Arc::new(Policy {
         destinations: vec!["down".into(), "up".into()],
         ..Policy::default()
@@ -71,7 +66,7 @@ async fn a_receiver_that_is_down_for_a_day_is_left_in_peace_delays_nobody_and_ge
         hold_one(2),
         confirm(2),
     ] {
-        solo.ask(&sale, command).await;
+        node.ask(&sale, command).await;
     }
     for (minutes, positions) in [(1, [0, 2]), (1_430, [0, 2]), (15, [2, 2])] {
         for _ in 0..minutes {
@@ -79,9 +74,14 @@ async fn a_receiver_that_is_down_for_a_day_is_left_in_peace_delays_nobody_and_ge
             sleep(Duration::from_millis(100)).await;
         }
         let read = sale.read(|sale| {
-            Vec::from_iter(sale.desk().positions.iter().map(|position| position.next))
+            Vec::from_iter(
+                sale.after_sale_header()
+                    .positions
+                    .iter()
+                    .map(|position| position.next),
+            )
         });
-        assert_eq!(read.await.expect("lives"), positions);
+        assert_eq!(read.await.unwrap(), positions);
     }
     assert!((200..320).contains(&receivers.failures.load(Ordering::Relaxed)));
 }

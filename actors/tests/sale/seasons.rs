@@ -1,7 +1,8 @@
-//! A season ticket is sold in all its events or in none, whichever leader dies at whichever step.
+//! Tests the two-phase commit of season tickets: a ticket is sold in all of its events or in none, whichever leader
+//! crashes at whichever step. Event 0 coordinates each *round*, and first *pins* the hold in every other event.
 
-mod league;
 mod paid;
+mod simulation;
 
 use domain::check_in::Scan;
 use domain::command::{Command, Service};
@@ -13,21 +14,22 @@ use domain::rejection::Rejection;
 use domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, Standing, StepReply};
 use domain::{Sale, TicketNumber};
 
-use self::league::{
-    CRASHES, Crash, EVENTS, HOLD, League, Meddle, ORDER, PARTNER, START_MS, TTL_MS, buy, payment,
+use self::simulation::{
+    CRASHES, Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, START_MS, Simulation, TTL_MS, buy,
+    payment,
 };
 
-/// The commands of a round without trouble: a pin and a settlement for each other event, the decision and the end.
+/// The number of commands in a fault-free round: a pin and a settlement for each other event, the decision and the end.
 const COMMANDS: usize = 2 * EVENTS;
 const CANCEL: Service = Service::CancelSeason { order: ORDER };
 
-/// Returns no crash, and each kind of crash at one command.
+/// Returns one crash plan for each kind of crash at a command, and one plan without a crash.
 fn crashes_at(at: usize) -> impl Iterator<Item = Vec<(usize, Crash)>> {
     let each = CRASHES.map(|crash| vec![(at, crash)]);
     each.into_iter().chain([Vec::new()])
 }
 
-/// Returns each crash at each command, alone and with each later one, also among the commands that the first makes necessary.
+/// Returns every plan with up to two crashes. The second may hit a retry that the first has caused.
 fn single_and_double_crashes() -> Vec<Vec<(usize, Crash)>> {
     let mut all = vec![Vec::new()];
     for first in (0..COMMANDS).flat_map(crashes_at).flatten() {
@@ -38,23 +40,23 @@ fn single_and_double_crashes() -> Vec<Vec<(usize, Crash)>> {
     all
 }
 
-/// Begins a round as a partner does whose first answer was lost with its leader.
-fn begin(league: &mut League, command: Service, crashes: &[(usize, Crash)]) {
-    let (key, sent) = (league.key(), league.sent.len());
-    league.crashes = (crashes.iter().map(|(at, crash)| (sent + at, *crash))).collect();
+/// Starts a round twice with the same key, like a partner whose first answer was lost in a failover.
+fn begin(sim: &mut Simulation, command: Service, crashes: &[(usize, Crash)]) {
+    let key = sim.key();
+    sim.plan(crashes);
     for _ in 0..2 {
-        league.replace(0);
-        let begun = league.ask_as(0, (PARTNER, key), command.clone().into());
-        assert_eq!(begun, Ok(()));
+        sim.fail_over(0);
+        let result = sim.apply_as(0, PARTNER, key, command.clone().into());
+        assert_eq!(result, Ok(()));
     }
 }
 
-fn bought() -> League {
-    let mut league = League::with_holds();
-    league.must(0, buy());
-    league.finish();
-    assert_eq!(league.sent.len(), COMMANDS);
-    league
+fn bought() -> Simulation {
+    let mut sim = Simulation::with_holds();
+    sim.apply_ok(0, buy());
+    sim.finish();
+    assert_eq!(sim.sent.len(), COMMANDS);
+    sim
 }
 
 fn refusal(event: usize, why: Rejection) -> Option<Refusal> {
@@ -80,272 +82,252 @@ fn confirm(hold: HoldId, order: OrderId) -> Command<'static> {
 }
 
 #[test]
-fn a_purchase_outlives_any_one_or_two_crashes() {
-    let held = League::with_holds();
+fn purchase_survives_any_one_or_two_crashes() {
+    let held = Simulation::with_holds();
     for crashes in single_and_double_crashes() {
-        let mut league = held.clone();
-        begin(&mut league, buy(), &crashes);
-        league.finish();
-        assert_eq!(league.orders(), [Some(Paid); EVENTS], "{crashes:?}");
-        assert!(
-            crashes
-                .first()
-                .is_none_or(|(at, _)| *at < league.sent.len())
-        );
-        league.echo();
-        for sale in &league.sales {
+        let mut sim = held.clone();
+        begin(&mut sim, buy(), &crashes);
+        sim.finish();
+        assert_eq!(sim.orders(), [Some(Paid); EVENTS], "{crashes:?}");
+        assert!(crashes.first().is_none_or(|it| it.0 < sim.sent.len()));
+        sim.assert_replay_is_harmless();
+        for sale in &sim.sales {
             assert_eq!((sale.counts().sold, sale.counts().held), (2, 0));
         }
     }
 }
 
 #[test]
-fn a_cancellation_outlives_any_one_or_two_crashes() {
+fn cancellation_survives_any_one_or_two_crashes() {
     let bought = bought();
     for crashes in single_and_double_crashes() {
-        let mut league = bought.clone();
-        begin(&mut league, CANCEL, &crashes);
-        league.finish();
-        assert_eq!(league.orders(), [Some(Cancelled); EVENTS], "{crashes:?}");
-        league.echo();
-        assert!(league.sales.iter().all(|sale| sale.counts().free == 10));
-        assert_eq!(league.ask(0, CANCEL), Err(Rejection::OrderCancelled));
+        let mut sim = bought.clone();
+        begin(&mut sim, CANCEL, &crashes);
+        sim.finish();
+        assert_eq!(sim.orders(), [Some(Cancelled); EVENTS], "{crashes:?}");
+        sim.assert_replay_is_harmless();
+        assert!(sim.sales.iter().all(|sale| sale.counts().free == 10));
+        assert_eq!(sim.apply(0, CANCEL), Err(Rejection::OrderCancelled));
     }
 }
 
 #[test]
-fn whatever_happens_to_one_hold_at_any_step_all_are_sold_or_none() {
-    let meddlings: [(&str, Meddle); 8] = [
-        ("expires", |league, _| league.pass(TTL_MS)),
-        ("is silent too long", |league, event| {
-            league.down = Some(event).filter(|event| *event > 0);
+fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step() {
+    let interferences: [(&str, Interference); 8] = [
+        ("expires", |sim, _| sim.advance(TTL_MS)),
+        ("is silent too long", |sim, event| {
+            sim.down = Some(event).filter(|event| *event > 0);
         }),
-        ("is released", |league, event| {
-            let _any = league.ask(event, Command::ReleaseHold { hold: HOLD });
+        ("is released", |sim, event| {
+            let _result = sim.apply(event, Command::ReleaseHold { hold: HOLD });
         }),
-        ("loses a place", |league, event| {
+        ("loses a place", |sim, event| {
             let seats = SeatRuns::One(SeatRun {
                 section: 0,
                 count: 1,
                 first: 0,
             });
-            let _any = league.ask(event, Command::ReleaseSeats { hold: HOLD, seats });
+            let _result = sim.apply(event, Command::ReleaseSeats { hold: HOLD, seats });
         }),
-        ("is bought alone", |league, event| {
-            let _any = league.ask(event, confirm(HOLD, OrderId(99)));
+        ("is bought alone", |sim, event| {
+            let _result = sim.apply(event, confirm(HOLD, OrderId(99)));
         }),
-        ("waits for a provider", |league, event| {
+        ("waits for a provider", |sim, event| {
             let (order, provider) = (OrderId(99), Word::new("sandbox").expect("is short"));
-            let _any = league.ask(
-                event,
-                Command::StartPayment {
-                    hold: HOLD,
-                    order,
-                    provider,
-                },
-            );
+            let start = Command::StartPayment {
+                hold: HOLD,
+                order,
+                provider,
+            };
+            let _result = sim.apply(event, start);
         }),
-        ("loses its order's id", |league, event| {
-            league.hold(event, HoldId(99));
-            let _any = league.ask(event, confirm(HoldId(99), ORDER));
+        ("loses its order's id", |sim, event| {
+            sim.hold(event, HoldId(99));
+            let _result = sim.apply(event, confirm(HoldId(99), ORDER));
         }),
-        ("is in a trial that begins again", |league, event| {
-            if league.sales[event].order(ORDER).is_none() {
-                let _any = league.ask(event, Command::ReopenSale);
+        ("is in a test sale that is reset", |sim, event| {
+            if sim.sales[event].order(ORDER).is_none() {
+                let _result = sim.apply(event, Command::ReopenSale);
             }
         }),
     ];
-    let held = League::with_holds();
-    for (name, meddle) in meddlings {
-        let mut standings = Vec::new();
+    let held = Simulation::with_holds();
+    for (name, interfere) in interferences {
+        let mut outcomes = Vec::new();
         for (at, event) in (0..COMMANDS).flat_map(|at| (0..EVENTS).map(move |event| (at, event))) {
             for crashes in crashes_at(at) {
                 let case = format!("hold {event} {name} before command {at}, {crashes:?}");
-                let mut league = held.clone();
-                league.meddling = Some((at, event, meddle));
-                begin(&mut league, buy(), &crashes);
-                if (0..4).all(|_| league.step()) {
-                    league.pass(DECIDE_WITHIN_MS);
-                    league.step();
+                let mut sim = held.clone();
+                sim.interference = Some((at, event, interfere));
+                begin(&mut sim, buy(), &crashes);
+                if (0..4).all(|_| sim.step()) {
+                    sim.advance(DECIDE_WITHIN_MS);
+                    sim.step();
                 }
-                league.down = None;
-                league.finish();
-                league.echo();
-                league.pass(TTL_MS);
+                sim.down = None;
+                sim.finish();
+                sim.assert_replay_is_harmless();
+                sim.advance(TTL_MS);
 
-                let is_sold = league.season().standing == Standing::Sold;
-                assert_eq!(is_sold, league.season().refusal.is_none(), "{case}");
-                for sale in &league.sales {
+                let is_sold = sim.season().standing == Standing::Sold;
+                assert_eq!(is_sold, sim.season().refusal.is_none(), "{case}");
+                for sale in &sim.sales {
                     let part = sale.order(ORDER).filter(|order| order.hold == HOLD);
                     let places = part.map(|order| order.seats.seats());
                     assert_eq!(places, is_sold.then_some(2), "{case}");
                     assert_eq!(sale.counts().held, 0, "{case}");
                 }
-                standings.push(is_sold);
+                outcomes.push(is_sold);
             }
         }
-        assert!(standings.contains(&true), "{name}: never sold");
-        let is_harmless = name.contains("trial");
-        assert_eq!(standings.contains(&false), !is_harmless, "{name}");
+        assert!(outcomes.contains(&true), "{name}: never sold");
+        let is_harmless = name.contains("reset");
+        assert_eq!(outcomes.contains(&false), !is_harmless, "{name}");
     }
 }
 
 #[test]
-fn a_silent_event_ends_the_purchase_and_the_holds_get_their_deadlines_back() {
-    let mut league = League::with_holds();
-    league.must(
-        1,
-        Command::ExtendHold {
-            hold: HOLD,
-            ttl_ms: 60_000,
-        },
-    );
-    league.down = Some(2);
-    league.must(0, buy());
-    league.pass(0);
-    league.step();
-    league.pass(DECIDE_WITHIN_MS - 1);
-    league.step();
-    let deadlines = |league: &League| {
-        let holds = league.sales.iter().map(|sale| sale.hold(HOLD));
+fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines() {
+    let mut sim = Simulation::with_holds();
+    let (hold, ttl_ms) = (HOLD, 60_000);
+    sim.apply_ok(1, Command::ExtendHold { hold, ttl_ms });
+    sim.down = Some(2);
+    sim.apply_ok(0, buy());
+    sim.advance(0);
+    sim.step();
+    sim.advance(DECIDE_WITHIN_MS - 1);
+    sim.step();
+    let deadlines = |sim: &Simulation| {
+        let holds = sim.sales.iter().map(|sale| sale.hold(HOLD));
         holds
             .map(|hold| Some(hold?.deadline_ms))
             .collect::<Vec<_>>()
     };
-    assert_eq!(deadlines(&league), [Some(PINNED_MS), Some(PINNED_MS), None]);
+    assert_eq!(deadlines(&sim), [Some(PINNED_MS), Some(PINNED_MS), None]);
 
-    league.pass(1);
-    league.step();
-    league.step();
-    league.pass(1);
-    assert_eq!(
-        league.season().refusal,
-        refusal(2, Rejection::SeasonTimedOut)
-    );
-    assert_eq!(deadlines(&league), [None, Some(START_MS + 60_000), None]);
+    sim.advance(1);
+    sim.step();
+    sim.step();
+    sim.advance(1);
+    assert_eq!(sim.season().refusal, refusal(2, Rejection::SeasonTimedOut));
+    assert_eq!(deadlines(&sim), [None, Some(START_MS + 60_000), None]);
     assert!(
-        league.sales[0].has_seasons_due(),
-        "the silent one has to be told"
+        sim.sales[0].has_seasons_due(),
+        "event 2 must still be notified"
     );
 
-    // It is deleted instead.
-    let errand = league.sales[0].season_errand(ORDER).expect("is due");
-    let end = errand.conclude(&[StepReply::Done, StepReply::Gone], league.now_ms);
-    league.must(0, end.expect("nobody else waits"));
-    assert!(!league.sales[0].has_seasons_due());
+    // Event 2 is deleted before it responds.
+    let step = sim.sales[0].season_errand(ORDER).expect("is due");
+    let end = step.conclude(&[StepReply::Done, StepReply::Gone], sim.now_ms);
+    sim.apply_ok(0, end.expect("nobody else waits"));
+    assert!(!sim.sales[0].has_seasons_due());
 }
 
 #[test]
-fn a_pin_that_comes_after_its_refusal_pins_nothing() {
-    let mut league = League::with_holds();
-    league.must(1, Command::ReleaseHold { hold: HOLD });
-    begin(&mut league, buy(), &[(1, Crash::ReceiverBefore)]);
-    league.finish();
-    assert_eq!(league.season().refusal, refusal(1, Rejection::HoldReleased));
-    league.replace(2);
-    let (event, late) = league.sent[1].clone();
-    assert_eq!(league.deliver(event, &late), Err(Rejection::SeasonTimedOut));
-    league.must(2, confirm(HOLD, OrderId(99)));
+fn pin_that_arrives_after_the_abort_has_no_effect() {
+    let mut sim = Simulation::with_holds();
+    sim.apply_ok(1, Command::ReleaseHold { hold: HOLD });
+    begin(&mut sim, buy(), &[(1, Crash::ReceiverBefore)]);
+    sim.finish();
+    assert_eq!(sim.season().refusal, refusal(1, Rejection::HoldReleased));
+    sim.fail_over(2);
+    let (event, late) = sim.sent[1].clone();
+    assert_eq!(sim.deliver(event, &late), Err(Rejection::SeasonTimedOut));
+    sim.apply_ok(2, confirm(HOLD, OrderId(99)));
 }
 
 #[test]
-fn of_two_leaders_the_first_decision_in_the_log_counts() {
+fn first_logged_decision_wins_between_two_leaders() {
     let decide = |refusal| Service::DecideSeason {
         order: ORDER,
         round: 0,
         refusal,
     };
-    let no = refusal(1, Rejection::SeasonTimedOut);
-    for (first, second, orders) in [(None, no, Some(Paid)), (no, None, None)] {
-        let mut league = League::with_holds();
-        begin(&mut league, buy(), &[(EVENTS - 1, Crash::SenderBefore)]);
-        league.step();
-        league.must(0, decide(first));
-        league.must(0, decide(second));
-        league.finish();
-        assert_eq!(league.orders(), [orders; EVENTS]);
+    let abort = refusal(1, Rejection::SeasonTimedOut);
+    for (first, second, orders) in [(None, abort, Some(Paid)), (abort, None, None)] {
+        let mut sim = Simulation::with_holds();
+        begin(&mut sim, buy(), &[(EVENTS - 1, Crash::SenderBefore)]);
+        sim.step();
+        sim.apply_ok(0, decide(first));
+        sim.apply_ok(0, decide(second));
+        sim.finish();
+        assert_eq!(sim.orders(), [orders; EVENTS]);
     }
 }
 
 #[test]
-fn a_ticket_that_enters_at_any_step_is_never_refunded() {
+fn ticket_scanned_during_a_cancellation_is_never_refunded() {
     let bought = bought();
     let mut refused = 0;
     for (at, event) in (0..COMMANDS).flat_map(|at| (0..EVENTS).map(move |event| (at, event))) {
         for crashes in crashes_at(at) {
-            let mut league = bought.clone();
-            let enter: Meddle = |league, event| _ = league.ask(event, scan());
-            league.meddling = Some((COMMANDS + at, event, enter));
-            begin(&mut league, CANCEL, &crashes);
-            league.finish();
-            league.echo();
-            if league.sales[event].desk().tally.entered == 0 {
-                assert_eq!(league.orders(), [Some(Cancelled); EVENTS]);
+            let mut sim = bought.clone();
+            let enter: Interference = |sim, event| _ = sim.apply(event, scan());
+            sim.interference = Some((COMMANDS + at, event, enter));
+            begin(&mut sim, CANCEL, &crashes);
+            sim.finish();
+            sim.assert_replay_is_harmless();
+            if sim.sales[event].after_sale_header().tally.entered == 0 {
+                assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
                 continue;
             }
             refused += 1;
-            assert_eq!(league.orders(), [Some(Paid); EVENTS]);
-            assert_eq!(
-                league.season().refusal,
-                refusal(event, Rejection::TicketUsed)
-            );
-            league.must(0, scan());
+            assert_eq!(sim.orders(), [Some(Paid); EVENTS]);
+            assert_eq!(sim.season().refusal, refusal(event, Rejection::TicketUsed));
+            sim.apply_ok(0, scan());
         }
     }
     assert!(refused > 0);
 }
 
 #[test]
-fn a_part_goes_back_alone_only_by_the_organiser() {
-    let mut league = bought();
+fn only_the_organiser_can_cancel_a_single_part() {
+    let mut sim = bought();
     let (order, first_event_id) = (ORDER, 0);
-    let alone = Err(Rejection::PartOfSeason { first_event_id });
+    let rejected = Err(Rejection::PartOfSeason { first_event_id });
     for event in 0..EVENTS {
-        assert_eq!(league.ask(event, Command::CancelOrder { order }), alone);
-        let some = Service::ReturnTickets {
+        assert_eq!(sim.apply(event, Command::CancelOrder { order }), rejected);
+        let partial_return = Service::ReturnTickets {
             order,
             places: vec![0],
             refund_least: 0,
         };
-        assert_eq!(league.ask(event, some), alone);
+        assert_eq!(sim.apply(event, partial_return), rejected);
     }
-    assert_eq!(league.ask(1, CANCEL), alone);
-    let stranger = (PartnerId(2), league.key());
-    let refused = league.ask_as(0, stranger, CANCEL.into());
+    assert_eq!(sim.apply(1, CANCEL), rejected);
+    let key = sim.key();
+    let refused = sim.apply_as(0, PartnerId(2), key, CANCEL.into());
     assert_eq!(refused, Err(Rejection::OrderOfAnotherPartner));
 
-    league.must(1, Service::CancelEvent);
-    league.must(1, Service::SweepOrders);
-    assert_eq!(league.orders(), [Some(Paid), Some(Cancelled), Some(Paid)]);
-    league.must(0, CANCEL);
-    assert_eq!(league.ask(0, CANCEL), Err(Rejection::SeasonUnderWay));
-    league.finish();
-    assert_eq!(league.orders(), [Some(Cancelled); EVENTS]);
+    sim.apply_ok(1, Service::CancelEvent);
+    sim.apply_ok(1, Service::SweepOrders);
+    assert_eq!(sim.orders(), [Some(Paid), Some(Cancelled), Some(Paid)]);
+    sim.apply_ok(0, CANCEL);
+    assert_eq!(sim.apply(0, CANCEL), Err(Rejection::SeasonUnderWay));
+    sim.finish();
+    assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
 }
 
 #[test]
-fn a_trial_forgets_its_season_tickets() {
-    let mut league = bought();
-    league.must(1, Command::ReopenSale);
-    league.hold(1, HOLD);
-    league.must(1, confirm(HOLD, ORDER));
-    league.replace(1);
-    league.must(0, CANCEL);
-    league.finish();
+fn resetting_a_test_sale_forgets_its_season_tickets() {
+    let mut sim = bought();
+    sim.apply_ok(1, Command::ReopenSale);
+    sim.hold(1, HOLD);
+    sim.apply_ok(1, confirm(HOLD, ORDER));
+    sim.fail_over(1);
+    sim.apply_ok(0, CANCEL);
+    sim.finish();
     // The new order only shares the id.
-    assert_eq!(
-        league.orders(),
-        [Some(Cancelled), Some(Paid), Some(Cancelled)]
-    );
+    assert_eq!(sim.orders(), [Some(Cancelled), Some(Paid), Some(Cancelled)]);
 }
 
 #[test]
 fn the_hash_covers_season_tickets_and_a_pin_without_its_record_is_not_restored() {
-    let mut league = League::with_holds();
-    league.must(0, buy());
-    let mut state = league.sales[0].export();
+    let mut sim = Simulation::with_holds();
+    sim.apply_ok(0, buy());
+    let mut state = sim.sales[0].export();
     state.seasons.clear();
-    assert_ne!(state.hash(), league.sales[0].full_hash());
-    let fault = Sale::restore(state).err();
-    assert_eq!(fault, Some(domain::state::StateFault::Seasons));
+    assert_ne!(state.hash(), sim.sales[0].full_hash());
+    let error = Sale::restore(state).err();
+    assert_eq!(error, Some(domain::state::StateError::Seasons));
 }

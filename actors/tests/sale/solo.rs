@@ -1,4 +1,5 @@
-//! A replica of one: commits in memory what is proposed, in sequence, when the test lets it.
+//! The test fixture: a node whose Raft group is a single in-memory replica. It commits proposals in order, and a test
+//! can pause it, lose proposals or change its leadership.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -6,7 +7,7 @@ use std::time::Duration;
 
 use actors::calls::{Answers, Calls};
 use actors::clock::Clock;
-use actors::codec::answer::{Answer, decode};
+use actors::codec::answer::{Answer, FailureReason, decode};
 use actors::codec::record;
 use actors::faults::Faults;
 use actors::metrics::SaleMetrics;
@@ -18,12 +19,13 @@ use cluster::machine::{Committed, Machine, Machines};
 use cluster::types::{GroupId, Term};
 use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-/// 2026-11-21, in Unix milliseconds; keys are made at the same time.
+/// The clock's initial time, in November 2026.
 pub const NOW_MS: u64 = 1_795_000_000_000;
 
 pub struct ManualClock(pub AtomicU64);
@@ -40,27 +42,26 @@ struct Proposal {
     reply: ProposeReply,
 }
 
-/// The group of one replica.
-pub struct SoloGroup {
+pub struct MockGroup {
     id: GroupId,
     proposals: mpsc::Sender<Proposal>,
     term: AtomicU64,
     pub leads: AtomicBool,
     committing: watch::Sender<bool>,
-    /// How long an entry takes, in milliseconds.
+    /// The simulated commit latency.
     pub commit_ms: AtomicU64,
-    /// What is queued now is lost, and its callers are told that its fate is unknown.
+    /// The number of upcoming proposals to drop with an `Unknown` result.
     pub lose_next: AtomicUsize,
     pub entries: AtomicU64,
     pub barriers: AtomicU64,
-    /// What was committed, for whoever builds the replica anew.
+    /// The committed entries, for replay on another replica.
     log: Mutex<Vec<Committed>>,
-    /// The machine could not take an entry: the replica is no more.
+    /// Set when the state machine fails an entry, which stops the replica.
     pub stopped: watch::Sender<bool>,
 }
 
 #[async_trait]
-impl Group for SoloGroup {
+impl Group for MockGroup {
     fn id(&self) -> GroupId {
         self.id
     }
@@ -89,14 +90,14 @@ impl Group for SoloGroup {
     }
 }
 
-impl SoloGroup {
+impl MockGroup {
     pub fn log(&self) -> MutexGuard<'_, Vec<Committed>> {
         self.log.lock().expect("unpoisoned")
     }
 }
 
 async fn commit(
-    group: Arc<SoloGroup>,
+    group: Arc<MockGroup>,
     machine: Arc<dyn Machine>,
     mut queue: mpsc::Receiver<Proposal>,
     mut committing: watch::Receiver<bool>,
@@ -134,35 +135,35 @@ async fn commit(
     }
 }
 
-/// A node of one replica with a clock moved by hand.
-pub struct Solo {
+/// A node that leads one group and has a manual clock.
+pub struct TestNode {
     pub sales: Arc<Sales>,
-    pub group: Arc<SoloGroup>,
+    pub group: Arc<MockGroup>,
     pub machine: Arc<dyn Machine>,
     pub clock: Arc<ManualClock>,
     registry: prometheus::Registry,
     next_id: AtomicU64,
 }
 
-impl Solo {
-    pub async fn start(config: Config, faults: Faults) -> Solo {
-        Solo::start_in(1, config, faults).await
+impl TestNode {
+    pub async fn start(config: Config, faults: Faults) -> TestNode {
+        TestNode::start_in(1, config, faults).await
     }
 
-    pub async fn start_in(group: GroupId, config: Config, faults: Faults) -> Solo {
+    pub async fn start_in(group: GroupId, config: Config, faults: Faults) -> TestNode {
         let clock = Arc::new(ManualClock(AtomicU64::new(NOW_MS)));
         let registry = prometheus::Registry::new();
         let metrics = SaleMetrics::new(&registry).expect("registers");
         let sales = Sales::start(config, clock.clone(), metrics, faults, 77)
             .await
             .expect("starts");
-        Solo::lead_group(group, sales, clock, registry).await
+        TestNode::lead_group(group, sales, clock, registry).await
     }
 
-    /// The same node leads another group.
-    pub async fn beside(&self) -> Solo {
+    /// Starts another group on the same node.
+    pub async fn add_group(&self) -> TestNode {
         let (sales, clock) = (self.sales.clone(), self.clock.clone());
-        Solo::lead_group(self.group.id + 1, sales, clock, self.registry.clone()).await
+        TestNode::lead_group(self.group.id + 1, sales, clock, self.registry.clone()).await
     }
 
     async fn lead_group(
@@ -170,10 +171,10 @@ impl Solo {
         sales: Arc<Sales>,
         clock: Arc<ManualClock>,
         registry: prometheus::Registry,
-    ) -> Solo {
+    ) -> TestNode {
         let (proposals, queue) = mpsc::channel(64);
-        let (committing, committing_seen) = watch::channel(true);
-        let group = Arc::new(SoloGroup {
+        let (committing, enabled) = watch::channel(true);
+        let group = Arc::new(MockGroup {
             id,
             proposals,
             term: AtomicU64::new(1),
@@ -188,13 +189,8 @@ impl Solo {
         });
         let machine = SaleMachines(Arc::clone(&sales)).machine(id, group.clone());
         machine.lead(Some(1)).await;
-        tokio::spawn(commit(
-            group.clone(),
-            machine.clone(),
-            queue,
-            committing_seen,
-        ));
-        Solo {
+        tokio::spawn(commit(group.clone(), machine.clone(), queue, enabled));
+        TestNode {
             sales,
             group,
             machine,
@@ -204,7 +200,15 @@ impl Solo {
         }
     }
 
-    /// The value of a metric without labels; of a histogram, how much was observed.
+    pub async fn snapshot(&self) -> Bytes {
+        self.machine.snapshot().await.unwrap().await.unwrap()()
+    }
+
+    pub async fn digest(&self) -> u64 {
+        self.machine.digest().await.unwrap().await.unwrap()
+    }
+
+    /// Returns the value of an unlabelled metric, or a histogram's sample count.
     pub fn metric(&self, name: &str) -> f64 {
         let families = self.registry.gather();
         let family = families.iter().find(|family| family.name() == name);
@@ -213,6 +217,7 @@ impl Solo {
         metric.get_gauge().get_value() + metric.get_counter().get_value() + observed
     }
 
+    /// Resumes or pauses commits.
     pub fn commit(&self, on: bool) {
         self.group.committing.send_replace(on);
     }
@@ -225,17 +230,14 @@ impl Solo {
         self.machine.lead(term).await;
     }
 
-    /// A sale of `rows` rows of ten seats, open.
+    /// Creates and opens a sale with `rows` rows of ten seats.
     pub async fn open_sale(&self, id: u64, rows: usize, rules: &SaleRules) -> SaleHandle {
         let sale = self.announce_sale(id, rows, rules).await;
-        assert!(matches!(
-            self.ask(&sale, Command::OpenSale).await,
-            Answer::Done { .. }
-        ));
+        assert_done(&self.ask(&sale, Command::OpenSale).await);
         sale
     }
 
-    /// The same, not open yet.
+    /// Creates a sale without opening it.
     pub async fn announce_sale(&self, id: u64, rows: usize, rules: &SaleRules) -> SaleHandle {
         let layout = Bytes::from_static(b"layout");
         let id = SaleId(id);
@@ -243,10 +245,10 @@ impl Solo {
             .create(self.group.as_ref(), id, layout, &venue(rows), rules, 42)
             .await
             .expect("creates");
-        self.sales.get(id).expect("is here")
+        self.sales.get(id).unwrap()
     }
 
-    /// Sells a ticket at a price, which makes a posting.
+    /// Sells a priced ticket, which creates a ledger posting.
     pub async fn sell_at_a_price(&self, sale: &SaleHandle, hold: u128) {
         let prices = domain::PriceList {
             list: domain::price::List::plain(&[1_000; 4]),
@@ -257,8 +259,7 @@ impl Solo {
             hold_one(hold),
             confirm(hold),
         ] {
-            let answer = self.ask(sale, command).await;
-            assert!(matches!(answer, Answer::Done { .. }), "{answer:?}");
+            assert_done(&self.ask(sale, command).await);
         }
     }
 
@@ -283,10 +284,16 @@ impl Solo {
         answers.next().await.1
     }
 
-    /// Submits records with call ids from 0 on.
-    pub fn submit(&self, sale: &SaleHandle, records: Vec<u8>, timeout: Duration) -> Collected {
+    pub fn submit_one(&self, sale: &SaleHandle, command: Command<'_>) -> AnswerStream {
+        let mut record = Vec::new();
+        put_record(self.key(), command, &mut record);
+        self.submit(sale, record, Duration::from_secs(5))
+    }
+
+    /// Submits records with call IDs that count from 0.
+    pub fn submit(&self, sale: &SaleHandle, records: Vec<u8>, timeout: Duration) -> AnswerStream {
         let count = record::Records::new(&records).count() as u32;
-        let (collector, collected) = Collected::new();
+        let (collector, collected) = AnswerStream::new();
         let calls = Calls {
             records: records.into(),
             call_ids: (0..count).collect(),
@@ -296,6 +303,26 @@ impl Solo {
         };
         assert!(sale.submit(calls).is_ok(), "queue full");
         collected
+    }
+}
+
+#[track_caller]
+pub fn assert_done(answer: &Answer) {
+    let is_done = matches!(answer, Answer::Done { .. });
+    assert!(is_done, "{answer:?}");
+}
+
+pub fn rejection(answer: &Answer) -> Option<Rejection> {
+    match answer {
+        Answer::Rejected { rejection, .. } => Some(*rejection),
+        _ => None,
+    }
+}
+
+pub fn failure(answer: &Answer) -> Option<FailureReason> {
+    match answer {
+        Answer::Failed { reason, .. } => Some(*reason),
+        _ => None,
     }
 }
 
@@ -315,27 +342,30 @@ pub struct Collector(Mutex<mpsc::UnboundedSender<(u32, Answer)>>);
 impl Answers for Collector {
     fn answer(&self, packed: Bytes, count: u32) {
         let answers: Vec<_> = decode(&packed).collect();
-        assert_eq!(answers.len(), count as usize, "the count tells the answers");
+        assert_eq!(answers.len(), count as usize);
         let sender = self.0.lock().expect("unpoisoned");
         for answer in answers {
-            // A test that is over listens no more.
-            let _over = sender.send(answer);
+            // The test may have dropped the receiver.
+            let _ = sender.send(answer);
         }
     }
 }
 
-/// Answers as they came.
-pub struct Collected(mpsc::UnboundedReceiver<(u32, Answer)>);
+/// Receives answers with their call IDs, in order of arrival.
+pub struct AnswerStream(mpsc::UnboundedReceiver<(u32, Answer)>);
 
-impl Collected {
-    pub fn new() -> (Arc<Collector>, Collected) {
+impl AnswerStream {
+    pub fn new() -> (Arc<Collector>, AnswerStream) {
         let (sender, receiver) = mpsc::unbounded_channel();
-        (Arc::new(Collector(Mutex::new(sender))), Collected(receiver))
+        (
+            Arc::new(Collector(Mutex::new(sender))),
+            AnswerStream(receiver),
+        )
     }
 
     pub async fn next(&mut self) -> (u32, Answer) {
-        let waited = tokio::time::timeout(Duration::from_secs(20), self.0.recv()).await;
-        waited.expect("an answer comes").expect("the sale answers")
+        let result = tokio::time::timeout(Duration::from_secs(20), self.0.recv()).await;
+        result.expect("no timeout").expect("the sale answers")
     }
 
     pub fn try_next(&mut self) -> Option<(u32, Answer)> {

@@ -1,26 +1,26 @@
-//! When a reading of a sale's statistics may be reused.
+//! Tests when cached statistics of a sale may be reused.
 
 use actors::Config;
 use actors::faults::Faults;
 use domain::rules::SaleRules;
 
-use crate::solo::{NOW_MS, Solo, hold_one};
+use crate::solo::{NOW_MS, TestNode, hold_one};
 
 #[tokio::test(start_paused = true)]
 async fn a_reading_is_current_until_a_command_a_new_term_or_its_expiry() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 2, &SaleRules::default()).await;
-    let other = solo.open_sale(2, 2, &SaleRules::default()).await;
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 2, &SaleRules::default()).await;
+    let other = node.open_sale(2, 2, &SaleRules::default()).await;
     let reading = sale.read_stats().await.unwrap().unwrap();
     assert!(!reading.is_current(&other, NOW_MS));
-    solo.ask(&other, hold_one(1)).await;
+    node.ask(&other, hold_one(1)).await;
     assert!(reading.is_current(&sale, NOW_MS + 60_000));
     assert!(!reading.is_current(&sale, NOW_MS + 600_000));
-    solo.ask(&sale, hold_one(1)).await;
+    node.ask(&sale, hold_one(1)).await;
     assert!(!reading.is_current(&sale, NOW_MS));
 
     let reading = sale.read_stats().await.unwrap().unwrap();
     assert!(reading.is_current(&sale, NOW_MS));
-    solo.lead(Some(9)).await;
+    node.lead(Some(9)).await;
     assert!(!reading.is_current(&sale, NOW_MS));
 }

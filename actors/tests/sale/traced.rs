@@ -1,4 +1,4 @@
-//! Traced calls come to their stages in sequence; what is refused without an entry says so.
+//! Tests the stages that a traced call records.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,15 +13,15 @@ use tokio::time::Instant;
 
 use crate::solo::*;
 
-fn traced_hold(solo: &Solo, hold: u128) -> (Calls, Collected, Arc<Traced>) {
-    let (collector, answers) = Collected::new();
+fn traced_hold(node: &TestNode, hold: u128) -> (Calls, AnswerStream, Arc<Traced>) {
+    let (collector, answers) = AnswerStream::new();
     let traced = Arc::new(Traced::begin(Context {
         trace_id: 7,
         span_id: 8,
         state: "".into(),
     }));
     let mut records = Vec::new();
-    put_record(solo.key(), hold_one(hold), &mut records);
+    put_record(node.key(), hold_one(hold), &mut records);
     let calls = Calls {
         records: records.into(),
         call_ids: [1].into_iter().collect(),
@@ -33,16 +33,16 @@ fn traced_hold(solo: &Solo, hold: u128) -> (Calls, Collected, Arc<Traced>) {
 }
 
 #[tokio::test]
-async fn a_traced_call_comes_to_each_stage_in_sequence() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
-    let (calls, mut answers, traced) = traced_hold(&solo, 1);
+async fn traced_call_reaches_each_stage_in_order() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    let (calls, mut answers, traced) = traced_hold(&node, 1);
     assert!(sale.submit(calls).is_ok());
     let answer = answers.next().await.1;
     let Answer::Done { log_index, .. } = answer else {
         panic!("{answer:?}")
     };
-    let at = |stage| traced.reached(stage).expect("came to it");
+    let at = |stage| traced.reached(stage).unwrap();
     assert!(traced.began() <= at(Stage::Taken));
     assert!(at(Stage::Taken) <= at(Stage::Proposed));
     assert!(at(Stage::Proposed) <= at(Stage::Committed));
@@ -52,13 +52,13 @@ async fn a_traced_call_comes_to_each_stage_in_sequence() {
 }
 
 #[tokio::test]
-async fn what_is_refused_without_an_entry_was_never_proposed() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 1, &SaleRules::default()).await;
+async fn sold_out_call_is_parked_and_never_proposed() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     for hold in 1..=10 {
-        solo.ask(&sale, hold_one(hold)).await;
+        node.ask(&sale, hold_one(hold)).await;
     }
-    let (calls, mut answers, traced) = traced_hold(&solo, 11);
+    let (calls, mut answers, traced) = traced_hold(&node, 11);
     assert!(sale.submit(calls).is_ok());
     let answer = answers.next().await.1;
     assert!(matches!(answer, Answer::Rejected { .. }), "{answer:?}");

@@ -1,5 +1,6 @@
+//! Tests the change feeds of a sale and of the whole node.
+
 use actors::Config;
-use actors::codec::answer::Answer;
 use actors::faults::Faults;
 use actors::feed::FeedItem;
 use actors::sale::WatchFailure;
@@ -9,46 +10,34 @@ use domain::rules::SaleRules;
 use crate::solo::*;
 
 #[tokio::test]
-async fn a_watcher_sees_every_change_once_and_in_sequence() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 10, &SaleRules::default()).await;
-    let mut feed = sale.watch(Revision(0)).await.expect("watches");
-    let mut seen = 0;
+async fn watcher_sees_every_change_once_and_in_order() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    let mut feed = sale.watch(Revision(0)).await.unwrap();
+    let mut count = 0;
     for hold in 1..=20 {
-        assert!(matches!(
-            solo.ask(&sale, hold_one(hold)).await,
-            Answer::Done { .. }
-        ));
+        assert_done(&node.ask(&sale, hold_one(hold)).await);
         if hold % 5 == 0 {
-            for change in feed.next().await.expect("watches").iter().copied() {
-                seen += 1;
-                assert_eq!(change.revision, Revision(seen), "no gap");
+            for change in feed.next().await.unwrap().iter().copied() {
+                count += 1;
+                assert_eq!(change.revision, Revision(count), "no gap");
             }
         }
     }
-    assert_eq!(
-        Revision(seen),
-        sale.summary().await.expect("reads").revision
-    );
+    assert_eq!(Revision(count), sale.summary().await.unwrap().revision);
 }
 
 #[tokio::test]
-async fn a_reader_too_far_behind_is_told() {
-    let solo = Solo::start(
-        Config {
-            changes_kept: 8,
-            ..Config::default()
-        },
-        Faults::default(),
-    )
-    .await;
-    let sale = solo.open_sale(1, 10, &SaleRules::default()).await;
-    let mut feed = sale.watch(Revision(0)).await.expect("watches");
+async fn lagging_watcher_gets_compacted() {
+    let config = Config {
+        changes_kept: 8,
+        ..Config::default()
+    };
+    let node = TestNode::start(config, Faults::default()).await;
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    let mut feed = sale.watch(Revision(0)).await.unwrap();
     for hold in 1..=20 {
-        assert!(matches!(
-            solo.ask(&sale, hold_one(hold)).await,
-            Answer::Done { .. }
-        ));
+        assert_done(&node.ask(&sale, hold_one(hold)).await);
     }
     assert_eq!(feed.next().await.err(), Some(WatchFailure::Compacted));
     assert_eq!(
@@ -59,25 +48,22 @@ async fn a_reader_too_far_behind_is_told() {
         sale.watch(Revision(1_000_000)).await.err(),
         Some(WatchFailure::FromTheFuture)
     );
-    let now = sale.summary().await.expect("reads").revision;
+    let now = sale.summary().await.unwrap().revision;
     assert!(sale.watch(now).await.is_ok());
 }
 
 #[tokio::test]
-async fn the_node_feed_has_all_changes_or_says_where_it_has_not() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let mut feed = solo.sales.feed().expect("first reader");
-    assert!(solo.sales.feed().is_none(), "one reader");
-    let sale = solo.open_sale(1, 10, &SaleRules::default()).await;
-    assert!(matches!(
-        solo.ask(&sale, hold_one(1)).await,
-        Answer::Done { .. }
-    ));
+async fn node_feed_delivers_all_changes_to_its_one_reader() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let mut feed = node.sales.feed().expect("first reader");
+    assert!(node.sales.feed().is_none(), "one reader");
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    assert_done(&node.ask(&sale, hold_one(1)).await);
     let mut last = Revision(0);
-    while last < sale.summary().await.expect("reads").revision {
-        match feed.recv().await.expect("feeds") {
+    while last < sale.summary().await.unwrap().revision {
+        match feed.recv().await.unwrap() {
             FeedItem::Changes { changes, .. } => last = changes.last().expect("not empty").revision,
-            FeedItem::Gap { .. } => panic!("nothing was left out"),
+            FeedItem::Gap { .. } => panic!("unexpected gap"),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The provider's own books: charges, refunds that may fail weeks later or are made in its dashboard, and disputes.
-//! It reports everything twice.
+//! A model of the payment provider's records: charges, disputes, and refunds that may fail weeks later or are made in
+//! its dashboard. The provider sends every webhook twice.
 
 use std::collections::BTreeMap;
 
@@ -9,34 +9,39 @@ use domain::command::{Command, PaymentNote, PaymentReference, Service};
 use domain::ids::OrderId;
 use domain::ledger::Account;
 use domain::price::Word;
-use domain::sale::Due;
+use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
 use rand::RngExt as _;
 
-use super::House;
+use super::Simulation;
 
 #[derive(Default)]
 pub(super) struct Provider {
-    /// Open payment pages, each with the ticket that is given for its order.
-    pub pages: Vec<(OrderId, Money, Option<usize>)>,
-    taken: BTreeMap<OrderId, Taken>,
+    pub checkouts: Vec<Checkout>,
+    charges: BTreeMap<OrderId, Charge>,
 }
 
-struct Taken {
+/// An open payment page.
+pub(super) struct Checkout {
+    pub order: OrderId,
+    pub money: Money,
+    /// The index of the ticket that the order will replace.
+    pub old_ticket: Option<usize>,
+}
+
+struct Charge {
     amount: i64,
     refunds: BTreeMap<u16, i64>,
-    outside: i64,
+    refunded_outside: i64,
     is_reversed: bool,
     dispute: Option<Dispute>,
 }
 
-impl Taken {
-    fn left(&self) -> i64 {
-        let disputed = self
-            .dispute
-            .filter(|dispute| dispute.stage != DisputeStage::Won);
+impl Charge {
+    fn remaining(&self) -> i64 {
+        let disputed = self.dispute.filter(|it| it.stage != DisputeStage::Won);
         self.amount
-            - self.outside
+            - self.refunded_outside
             - self.refunds.values().sum::<i64>()
             - disputed.map_or(0, |dispute| dispute.amount)
     }
@@ -51,83 +56,81 @@ pub(super) fn name() -> Word {
     Word::new("sandbox").unwrap_or_default()
 }
 
-fn charge() -> Box<ChargeName> {
+fn charge_name() -> Box<ChargeName> {
     Box::new(ChargeName {
         provider: name(),
         reference: PaymentReference::new(b"ch").unwrap_or_default(),
     })
 }
 
-impl House {
-    fn tell(&mut self, news: Command<'static>) {
-        let is_taken = self.ask(news.clone()) && self.ask(news);
-        self.expect("whether news is taken", is_taken, true);
+impl Simulation {
+    fn notify(&mut self, webhook: impl Into<Command<'static>>) {
+        let webhook: Command<'static> = webhook.into();
+        let is_accepted = self.apply(webhook.clone()) && self.apply(webhook);
+        self.expect("whether a webhook is accepted", is_accepted, true);
     }
 
     pub(super) fn pay(&mut self) {
-        if !self.provider.pages.is_empty() {
-            let at = self.draw.random_range(0..self.provider.pages.len());
-            let (order, money, given) = self.provider.pages.remove(at);
-            self.provider.taken.insert(
+        if !self.provider.checkouts.is_empty() {
+            let at = self.rng.random_range(0..self.provider.checkouts.len());
+            let checkout = self.provider.checkouts.remove(at);
+            let Checkout { order, money, .. } = checkout;
+            self.provider.charges.insert(
                 order,
-                Taken {
+                Charge {
                     amount: money.amount,
                     refunds: BTreeMap::new(),
-                    outside: 0,
+                    refunded_outside: 0,
                     is_reversed: false,
                     dispute: None,
                 },
             );
-            self.tell(Command::RecordCharge {
+            self.notify(Command::RecordCharge {
                 order,
-                charge: charge(),
+                charge: charge_name(),
                 money,
                 is_open: false,
             });
-            self.placed(order, given);
+            self.track_order(order, checkout.old_ticket);
         }
     }
 
-    /// Reports that the money for the newest page is on its way.
+    /// Reports a pending direct debit for the newest checkout.
     pub(super) fn debit(&mut self) {
-        if let Some(&(order, ..)) = self.provider.pages.last() {
-            let (provider, note) = (name(), PaymentNote::Pending);
-            self.tell(
-                Service::NotePayment {
-                    order,
-                    provider,
-                    note,
-                }
-                .into(),
-            );
+        if let Some(&Checkout { order, .. }) = self.provider.checkouts.last() {
+            self.notify(Service::NotePayment {
+                order,
+                provider: name(),
+                note: PaymentNote::Pending,
+            });
         }
     }
 
-    /// Refunds a part of a recent charge, which ends no ticket, or reverses all that is left of it.
+    /// Refunds part of a recent charge in the dashboard, which leaves its tickets valid, or reverses all that remains.
     pub(super) fn refund_outside(&mut self) {
-        let (reference, nth) = (self.fresh().to_string(), self.draw.random_range(0..4));
-        let Some((&order, taken)) = self.provider.taken.iter_mut().rev().nth(nth) else {
+        let (reference, nth) = (self.next_id().to_string(), self.rng.random_range(0..4));
+        let Some((&order, charge)) = self.provider.charges.iter_mut().rev().nth(nth) else {
             return;
         };
-        let is_whole = taken.dispute.is_none() && self.draw.random_bool(0.4);
-        let unpromised = self.sale.payment(order).map_or(0, Payment::left);
-        let (amount, kind) = if is_whole {
-            (taken.left(), OutsideKind::Reversal)
+        let is_reversal = charge.dispute.is_none() && self.rng.random_bool(0.4);
+        let refundable = self.sale.payment(order).map_or(0, Payment::left);
+        let (amount, kind) = if is_reversal {
+            (charge.remaining(), OutsideKind::Reversal)
         } else {
-            (unpromised.min(taken.left()) / 3, OutsideKind::Refund)
+            (refundable.min(charge.remaining()) / 3, OutsideKind::Refund)
         };
         if amount == 0 {
             return;
         }
-        taken.outside += amount;
-        taken.is_reversed |= is_whole;
-        *self.report.entry("reversal").or_default() += u64::from(is_whole);
-        let mut family = vec![order];
-        family.extend(self.sale.case(order).into_iter().flat_map(|it| &it.heirs));
-        for known in &mut self.tickets {
-            if family.contains(&known.ticket.order) {
-                known.paid = None;
-                known.is_good &= !is_whole || unpromised == 0;
+        charge.refunded_outside += amount;
+        charge.is_reversed |= is_reversal;
+        *self.report.entry("reversal").or_default() += u64::from(is_reversal);
+        let mut related = vec![order];
+        related.extend(self.sale.case(order).into_iter().flat_map(|it| &it.heirs));
+        for model in &mut self.tickets {
+            if related.contains(&model.ticket.order) {
+                model.paid = None;
+                model.is_valid &= !is_reversal || refundable == 0;
             }
         }
         let refund = OutsideRefund {
@@ -136,29 +139,30 @@ impl House {
             kind,
             has_failed: false,
         };
-        self.tell(
-            Service::RecordOutsideRefund {
-                order,
-                charge: *charge(),
-                refund,
-            }
-            .into(),
-        );
+        self.notify(Service::RecordOutsideRefund {
+            order,
+            charge: *charge_name(),
+            refund,
+        });
     }
 
-    /// Has staff pay the refunds that the provider has refused, or that have failed too often.
-    fn refund_by_hand(&mut self) {
+    /// Records manual refunds in place of those that the provider has refused, or that have failed too often.
+    fn refund_manually(&mut self) {
         for order in Vec::from_iter(self.sale.stopped_payments().map(|it| it.order)) {
-            let is_done = self.serve(Service::RecordManualRefund {
+            let succeeded = self.service(Service::RecordManualRefund {
                 order,
-                charge: *charge(),
+                charge: *charge_name(),
                 amount: 0,
                 reference: String::new(),
                 at_provider: false,
                 force: false,
             });
-            let is_allowed = !self.provider.taken[&order].is_disputed();
-            self.expect("whether a refund by hand is recorded", is_done, is_allowed);
+            let is_allowed = !self.provider.charges[&order].is_disputed();
+            self.expect(
+                "whether a refund by hand is recorded",
+                succeeded,
+                is_allowed,
+            );
         }
     }
 
@@ -174,55 +178,51 @@ impl House {
 
     pub(super) fn is_disputed(&self, order: OrderId) -> bool {
         self.provider
-            .taken
+            .charges
             .iter()
-            .any(|(payment, taken)| taken.is_disputed() && self.pays_for(*payment, order))
+            .any(|(payment, charge)| charge.is_disputed() && self.pays_for(*payment, order))
     }
 
-    /// Has an old refund fail, and makes those that are due.
-    pub(super) fn settle(&mut self) {
-        self.refund_by_hand();
-        let nth = self.draw.random_range(0..=self.provider.taken.len());
-        let old = self.provider.taken.iter_mut().nth(nth);
+    /// Fails one earlier refund, and executes the refunds that are due.
+    pub(super) fn process_refunds(&mut self) {
+        self.refund_manually();
+        let nth = self.rng.random_range(0..=self.provider.charges.len());
+        let old = self.provider.charges.iter_mut().nth(nth);
         if let Some((order, (number, _))) =
-            old.and_then(|(order, taken)| Some((*order, taken.refunds.pop_first()?)))
+            old.and_then(|(order, charge)| Some((*order, charge.refunds.pop_first()?)))
         {
-            self.tell(Command::RecordRefund {
+            self.notify(Command::RecordRefund {
                 order,
-                charge: charge(),
+                charge: charge_name(),
                 number,
                 is_done: false,
             });
         }
         for due in self.sale.payments_due(0, usize::MAX, |_, _| true) {
-            if let Due::Refund {
+            if let PaymentTask::Refund {
                 order,
                 number,
                 money,
                 ..
             } = due
             {
-                if self.sale.has(Feature::RefundFailures) && self.draw.random_bool(0.1) {
-                    let (charge, reason, request_id) = (*charge(), "too old".into(), String::new());
-                    self.tell(
-                        Service::StopRefund {
-                            order,
-                            charge,
-                            number,
-                            reason,
-                            request_id,
-                        }
-                        .into(),
-                    );
+                if self.sale.has(Feature::RefundFailures) && self.rng.random_bool(0.1) {
+                    self.notify(Service::StopRefund {
+                        order,
+                        charge: *charge_name(),
+                        number,
+                        reason: "too old".into(),
+                        request_id: String::new(),
+                    });
                     continue;
                 }
-                let taken = self.provider.taken.get_mut(&order).expect("was paid");
-                let is_new =
-                    taken.refunds.insert(number, money.amount).is_none() && taken.left() >= 0;
+                let charge = self.provider.charges.get_mut(&order).expect("a paid order");
+                let is_new = charge.refunds.insert(number, money.amount).is_none()
+                    && charge.remaining() >= 0;
                 self.expect("whether a refund is new and covered", is_new, true);
-                self.tell(Command::RecordRefund {
+                self.notify(Command::RecordRefund {
                     order,
-                    charge: charge(),
+                    charge: charge_name(),
                     number,
                     is_done: true,
                 });
@@ -230,75 +230,72 @@ impl House {
         }
     }
 
-    /// Decides the dispute that is open, or opens one.
+    /// Resolves the open dispute, or opens one if there is none.
     pub(super) fn dispute(&mut self) {
-        let mut all = self.provider.taken.iter();
-        let open = all.clone().find(|(_, taken)| taken.is_disputed());
-        let Some((&order, taken)) =
-            open.or_else(|| all.rfind(|(_, taken)| taken.dispute.is_none() && !taken.is_reversed))
-        else {
+        let mut charges = self.provider.charges.iter();
+        let open = charges.clone().find(|(_, charge)| charge.is_disputed());
+        let Some((&order, charge)) = open.or_else(|| {
+            charges.rfind(|(_, charge)| charge.dispute.is_none() && !charge.is_reversed)
+        }) else {
             return;
         };
         let opened = Dispute {
             stage: DisputeStage::Open,
-            amount: taken.left() / self.draw.random_range(1..=2),
+            amount: charge.remaining() / self.rng.random_range(1..=2),
             fee: 2_000,
         };
-        let stage = if self.draw.random() {
+        let stage = if self.rng.random() {
             DisputeStage::Won
         } else {
             DisputeStage::Lost
         };
-        let mut dispute = taken
-            .dispute
-            .map_or(opened, |known| Dispute { stage, ..known });
-        if dispute.stage == DisputeStage::Lost && self.draw.random() {
+        let mut dispute = charge.dispute.map_or(opened, |it| Dispute { stage, ..it });
+        if dispute.stage == DisputeStage::Lost && self.rng.random() {
             dispute.amount /= 5;
             *self.report.entry("dispute settled in part").or_default() += 1;
         }
         for at in 0..self.tickets.len() {
-            self.tickets[at].is_good &= dispute.stage != DisputeStage::Lost
+            self.tickets[at].is_valid &= dispute.stage != DisputeStage::Lost
                 || !self.pays_for(order, self.tickets[at].ticket.order);
         }
         self.provider
-            .taken
+            .charges
             .entry(order)
-            .and_modify(|taken| taken.dispute = Some(dispute));
-        // The news of its opening comes again after its end.
+            .and_modify(|charge| charge.dispute = Some(dispute));
+        // The webhook that opened the dispute is delivered again after the one that closed it.
         for dispute in [dispute, opened] {
-            self.tell(
-                Service::RecordDispute {
-                    order,
-                    charge: *charge(),
-                    dispute,
-                }
-                .into(),
-            );
+            self.notify(Service::RecordDispute {
+                order,
+                charge: *charge_name(),
+                dispute,
+            });
         }
     }
 
-    /// Ends all that is open. Then the provider's account in the sale's books is the only one left, and is what it says itself.
-    pub(super) fn come_to_rest(&mut self) {
-        if self.provider.taken.values().any(Taken::is_disputed) {
+    /// Settles all disputes and refunds. Of the provider's ledger accounts, only the main one may then have a balance,
+    /// which must match the provider's own records.
+    pub(super) fn settle_all(&mut self) {
+        if self.provider.charges.values().any(Charge::is_disputed) {
             self.dispute();
         }
-        self.settle();
-        self.refund_by_hand();
-        let own = self
+        self.process_refunds();
+        self.refund_manually();
+        let expected = self
             .provider
-            .taken
+            .charges
             .values()
-            .map(|taken| taken.left() - taken.dispute.map_or(0, |dispute| dispute.fee));
-        let own = Some((Account::Provider { provider: 0 }, own.sum())).filter(|(_, sum)| *sum != 0);
+            .map(|charge| charge.remaining() - charge.dispute.map_or(0, |dispute| dispute.fee));
+        let expected =
+            Some((Account::Provider { provider: 0 }, expected.sum())).filter(|(_, sum)| *sum != 0);
         let booked = self
             .sale
-            .books()
+            .ledger()
             .balances()
             .filter(|leg| leg.account.provider().is_some());
         self.expect(
             "the provider's balance",
             booked.map(|leg| (leg.account, leg.amount)).collect(),
-            Vec::from_iter(own),
+            Vec::from_iter(expected),
         );
     }
 }

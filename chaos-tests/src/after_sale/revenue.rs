@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use domain::Feature;
 use domain::sale::RevenueItem::{self, *};
 
-use super::House;
+use super::Simulation;
 
 /// The sums by time and item.
 pub(super) type Sums = BTreeMap<(u64, RevenueItem), i64>;
 
-impl House {
+impl Simulation {
     pub(super) fn check_revenue(&mut self) {
         let mut sums = Sums::new();
         self.sale
@@ -29,22 +29,21 @@ impl House {
                 Discounts | Vouchers | ProviderFees => {}
             }
         }
-        let good = self.tickets.iter().filter(|known| known.is_good).count();
-        self.expect("the number of reported tickets", tickets, good as i64);
+        let valid = self.tickets.iter().filter(|model| model.is_valid).count();
+        self.expect("the number of reported tickets", tickets, valid as i64);
         self.expect("the revenue that is on no account", unexplained, 0_i64);
 
         let before = |end_ms: u64| {
-            Sums::from_iter(
-                sums.clone()
-                    .into_iter()
-                    .filter(|((at_ms, _), _)| *at_ms < end_ms),
-            )
+            let mut past = sums.clone();
+            past.retain(|(at_ms, _), _| *at_ms < end_ms);
+            past
         };
-        if let Some((end_ms, reported)) = self.reported.take() {
+        // The revenue of a past period must never change.
+        if let Some((end_ms, reported)) = self.past_revenue.take() {
             self.expect("the revenue of the past", before(end_ms), reported);
         }
         let now_ms = self.sale.now_ms();
-        self.reported = self
+        self.past_revenue = self
             .sale
             .has(Feature::Reversals)
             .then(|| (now_ms, before(now_ms)));

@@ -1,20 +1,22 @@
-//! Refunds, cancellations and payouts by staff, each with what the naive list expects of it.
+//! Refunds, cancellations and payouts by staff. Each one checks its outcome against the model.
+//!
+//! A parameter named `at` is an index into the model's list of tickets.
 
 use domain::Feature;
 use domain::command::Service;
 use domain::ids::OrderId;
 use rand::RngExt as _;
 
-use super::House;
+use super::Simulation;
 
-impl House {
-    /// Returns the resale premium that is at stake when one ticket leaves an order.
-    pub(super) fn leaving_premium(&self, order: OrderId) -> i64 {
-        let good = self
+impl Simulation {
+    /// Returns the resale premium that is refunded with one ticket. Only an order's last valid ticket carries it.
+    pub(super) fn refundable_premium(&self, order: OrderId) -> i64 {
+        let valid = self
             .tickets
             .iter()
-            .filter(|it| it.is_good && it.ticket.order == order);
-        if self.sale.has(Feature::ResalePremiums) && good.count() == 1 {
+            .filter(|it| it.is_valid && it.ticket.order == order);
+        if self.sale.has(Feature::ResalePremiums) && valid.count() == 1 {
             self.sale.premium(order)
         } else {
             0
@@ -22,50 +24,40 @@ impl House {
     }
 
     pub(super) fn take_back(&mut self, at: usize) {
-        let ((order, place), known) = (self.name(at), self.tickets[at]);
-        let premium = self.leaving_premium(order);
+        let ((order, place), model) = (self.order_and_place(at), self.tickets[at]);
+        let premium = self.refundable_premium(order);
         let service = Service::TakeBack {
             order,
             places: vec![place],
         };
         let is_blocked = self.sale.has(Feature::DisputeSettlement) && self.is_disputed(order);
-        let is_allowed = known.is_good && !self.is_leased(order) && !is_blocked;
-        self.refund(
-            at,
-            service,
-            is_allowed,
-            known.paid.map(|paid| paid + premium),
-        );
+        let is_allowed = model.is_valid && !self.is_leased(order) && !is_blocked;
+        let amount = model.paid.map(|paid| paid + premium);
+        self.refund(at, service, is_allowed, amount);
     }
 
     pub(super) fn void(&mut self, at: usize) {
-        let (order, place) = self.name(at);
+        let (order, place) = self.order_and_place(at);
         let service = Service::VoidTickets {
             order,
             places: vec![place],
         };
-        let is_allowed = self.tickets[at].is_good && !self.is_leased(order);
+        let is_allowed = self.tickets[at].is_valid && !self.is_leased(order);
         self.refund(at, service, is_allowed, Some(0));
     }
 
     pub(super) fn goodwill(&mut self, at: usize) {
-        let (order, _) = self.name(at);
-        let most = self.sale.refundable(order).unwrap_or(0);
-        let amount = [100, most, most + 100][self.draw.random_range(0..3)];
-        let is_done = self.serve(Service::RefundAmount { order, amount });
-        self.expect(
-            "whether an amount is refunded",
-            is_done,
-            (1..=most).contains(&amount),
-        );
-        if is_done {
-            self.expect(
-                "what is left to refund",
-                self.sale.refundable(order),
-                Ok(most - amount),
-            );
-            for known in &mut self.tickets {
-                known.paid.take_if(|_| known.ticket.order == order);
+        let (order, _) = self.order_and_place(at);
+        let max = self.sale.refundable(order).unwrap_or(0);
+        let amount = [100, max, max + 100][self.rng.random_range(0..3)];
+        let succeeded = self.service(Service::RefundAmount { order, amount });
+        let is_allowed = (1..=max).contains(&amount);
+        self.expect("whether an amount is refunded", succeeded, is_allowed);
+        if succeeded {
+            let remaining = self.sale.refundable(order);
+            self.expect("the refundable amount", remaining, Ok(max - amount));
+            for model in &mut self.tickets {
+                model.paid.take_if(|_| model.ticket.order == order);
             }
         }
     }
@@ -78,7 +70,7 @@ impl House {
             .collect();
         if !debts.is_empty() {
             let settle = Service::SettleDebts { debts };
-            let outcomes = [self.serve(settle.clone()), self.serve(settle)];
+            let outcomes = [self.service(settle.clone()), self.service(settle)];
             self.expect("whether debts are settled twice", outcomes, [true, false]);
         }
         self.expect("whether debts are left", self.sale.has_debts(), false);

@@ -1,7 +1,7 @@
-//! The table bug → layer → seeds needed: `bugs [--rounds N] [--only NAME] [--json FILE]`.
+//! Mutation testing: enables each deliberate bug in turn, and prints how many seeds a simulation needs to detect it.
 //!
-//! The bugs are compiled only with the feature `bugs`; built without, this program builds itself with
-//! it and hands over.
+//! The bugs are compiled only with the `bugs` feature. Without it, this program runs itself again through Cargo, with
+//! the feature enabled.
 
 use std::process::ExitCode;
 
@@ -26,18 +26,18 @@ fn main() -> ExitCode {
 
 #[cfg(feature = "bugs")]
 fn main() -> ExitCode {
-    hunt::main()
+    search::main()
 }
 
 #[cfg(feature = "bugs")]
-mod hunt {
+mod search {
     use std::ops::Range;
     use std::path::PathBuf;
     use std::process::ExitCode;
     use std::sync::Mutex;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use chaos_tests::bugs::{Case, Found, hunt_in_simulation, layer1_cases, layer2_cases, median};
+    use chaos_tests::bugs::{Case, Detection, layer1_cases, layer2_cases, median, simulate_bug};
     use clap::Parser;
     use serde_json::json;
 
@@ -76,40 +76,41 @@ mod hunt {
     pub fn main() -> ExitCode {
         let args = Args::parse();
         if let (Some(name), Some(seed)) = (&args.hunt, args.seed) {
-            return one(&args, name, seed);
+            return run_one(&args, name, seed);
         }
-        // A bug may well make the domain panic: that is a finding, not noise.
+        // A bug may make the domain panic. That is reported as a detection, so the panic need not be printed.
         std::panic::set_hook(Box::new(|_| {}));
-        let hunter = match std::env::current_exe() {
-            Ok(hunter) => hunter,
+        let executable = match std::env::current_exe() {
+            Ok(executable) => executable,
             Err(error) => {
                 eprintln!("this program does not know where it is: {error}");
                 return ExitCode::FAILURE;
             }
         };
         let domain = layer1_cases().into_iter().map(|case| (case, args.rounds));
-        let whole = layer2_cases(&hunter).into_iter();
-        let whole = whole.map(|case| (case, args.cluster_rounds));
-        let wanted = |case: &Case| {
+        let cluster = layer2_cases(&executable).into_iter();
+        let cluster = cluster.map(|case| (case, args.cluster_rounds));
+        let is_selected = |case: &Case| {
             args.only
                 .as_ref()
                 .is_none_or(|only| case.name.contains(only))
         };
         let cases: Vec<_> = domain
-            .chain(whole)
-            .filter(|(case, _)| wanted(case))
+            .chain(cluster)
+            .filter(|(case, _)| is_selected(case))
             .collect();
-        let found = hunt_all(&args, &cases);
-        match report(&args, &cases, &found) {
-            true => ExitCode::SUCCESS,
-            false => ExitCode::FAILURE,
+        let results = search_all(&args, &cases);
+        if report(&args, &cases, &results) {
+            ExitCode::SUCCESS
+        } else {
+            ExitCode::FAILURE
         }
     }
 
-    fn one(args: &Args, name: &str, seed: u64) -> ExitCode {
-        match hunt_in_simulation(name, seed, args.trace.as_deref()) {
-            Ok(wrong) => {
-                println!("{}", wrong.unwrap_or_default());
+    fn run_one(args: &Args, name: &str, seed: u64) -> ExitCode {
+        match simulate_bug(name, seed, args.trace.as_deref()) {
+            Ok(violation) => {
+                println!("{}", violation.unwrap_or_default());
                 ExitCode::SUCCESS
             }
             Err(error) => {
@@ -119,22 +120,22 @@ mod hunt {
         }
     }
 
-    fn hunt_all(args: &Args, cases: &[(Case, u64)]) -> Vec<Option<Found>> {
+    fn search_all(args: &Args, cases: &[(Case, u64)]) -> Vec<Option<Detection>> {
         let next = AtomicUsize::new(0);
-        let found = Mutex::new((0..cases.len()).map(|_| None).collect::<Vec<_>>());
+        let results = Mutex::new((0..cases.len()).map(|_| None).collect::<Vec<_>>());
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         let work = || {
             while let Some((case, rounds)) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
                 let rounds: Vec<Range<u64>> = (1..=*rounds)
                     .map(|round| round * 1_000_000..round * 1_000_000 + args.seeds_max)
                     .collect();
-                let what = case.find(&rounds);
-                eprintln!("{}: {:?}", case.name, what.seeds_needed);
-                // Two layers may look for one bug.
+                let result = case.search(&rounds);
+                eprintln!("{}: {:?}", case.name, result.seeds_needed);
+                // Compare addresses, because two layers may have a case with the same name.
                 let is_this = |(other, _): &(Case, u64)| std::ptr::eq(other, case);
                 let at = cases.iter().position(is_this);
-                if let (Some(at), Ok(mut found)) = (at, found.lock()) {
-                    found[at] = Some(what);
+                if let (Some(at), Ok(mut results)) = (at, results.lock()) {
+                    results[at] = Some(result);
                 }
             }
         };
@@ -143,34 +144,35 @@ mod hunt {
                 scope.spawn(work);
             }
         });
-        found.into_inner().unwrap_or_default()
+        results.into_inner().unwrap_or_default()
     }
 
-    fn report(args: &Args, cases: &[(Case, u64)], found: &[Option<Found>]) -> bool {
+    /// Prints the results. Returns whether every bug was detected without a false positive.
+    fn report(args: &Args, cases: &[(Case, u64)], results: &[Option<Detection>]) -> bool {
         let (mut rows, mut medians) = (Vec::new(), Vec::new());
-        let mut false_alarms = 0;
+        let mut false_positives = 0;
         println!("| bug | layer | seeds needed (median of rounds) |");
         println!("|---|---|---|");
-        for ((case, rounds), found) in cases.iter().zip(found) {
-            let median = found.as_ref().and_then(Found::median);
+        for ((case, rounds), result) in cases.iter().zip(results) {
+            let median = result.as_ref().and_then(Detection::median);
             medians.extend(median);
             let needed = median.map_or("not found".to_owned(), |seeds| seeds.to_string());
             println!(
                 "| {} | {} | {needed} ({rounds} rounds) |",
                 case.name, case.layer
             );
-            let alarms = found.as_ref().map(|found| &found.false_alarms);
-            for (seed, wrong) in alarms.into_iter().flatten() {
-                false_alarms += 1;
-                eprintln!("seed {seed} without \"{}\": {wrong}", case.name);
+            let spurious = result.as_ref().map(|it| &it.false_positives);
+            for (seed, violation) in spurious.into_iter().flatten() {
+                false_positives += 1;
+                eprintln!("seed {seed} without \"{}\": {violation}", case.name);
             }
             rows.push(json!({
                 "bug": case.name,
                 "layer": case.layer,
-                "seeds_needed": found.as_ref().map(|found| &found.seeds_needed),
+                "seeds_needed": result.as_ref().map(|it| &it.seeds_needed),
                 "median_seeds": median,
-                "wrong": found.as_ref().and_then(|found| found.wrong.as_ref()),
-                "false_alarms": alarms,
+                "wrong": result.as_ref().and_then(|it| it.violation.as_ref()),
+                "false_alarms": spurious,
             }));
         }
         let (bugs, found) = (cases.len(), medians.len());
@@ -178,11 +180,11 @@ mod hunt {
             "bugs": bugs,
             "found": found,
             "median_seeds": median(medians),
-            "false_alarms": false_alarms,
+            "false_alarms": false_positives,
             "table": rows,
         });
         println!(
-            "{found} of {bugs} found, median {} seeds, {false_alarms} false alarms",
+            "{found} of {bugs} found, median {} seeds, {false_positives} false alarms",
             report["median_seeds"]
         );
         if let Some(path) = &args.json
@@ -191,6 +193,6 @@ mod hunt {
             eprintln!("{}: {error}", path.display());
             return false;
         }
-        found == bugs && false_alarms == 0
+        found == bugs && false_positives == 0
     }
 }

@@ -1,4 +1,4 @@
-//! Layer 1 from the shell: `domain --seed N | --seeds A..B [--commands N] [--json FILE]`.
+//! Runs the domain simulation (`layer1`) over a range of seeds, and prints a JSON report.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use chaos_tests::layer1::faults::Counts;
-use chaos_tests::layer1::run::{CarriedOut, Failure, run};
+use chaos_tests::layer1::run::{Failure, Successes, run};
 use chaos_tests::layer1::shrink::{describe, shrink};
 use clap::Parser;
 use serde_json::json;
@@ -19,7 +19,7 @@ struct Args {
     #[arg(long, conflicts_with = "seeds")]
     seed: Option<u64>,
     /// Run the seeds in the range A..B, which excludes B.
-    #[arg(long, value_parser = range, default_value = "0..1000")]
+    #[arg(long, value_parser = parse_range, default_value = "0..1000")]
     seeds: Range<u64>,
     /// Number of commands per seed.
     #[arg(long, default_value_t = 2_000)]
@@ -29,20 +29,21 @@ struct Args {
     json: Option<PathBuf>,
 }
 
-fn range(text: &str) -> Result<Range<u64>, String> {
+fn parse_range(text: &str) -> Result<Range<u64>, String> {
     let parsed = text
         .split_once("..")
         .and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
     parsed
-        .filter(|range: &Range<u64>| !range.is_empty())
+        .filter(|seeds: &Range<u64>| !seeds.is_empty())
         .ok_or_else(|| format!("{text} is not a range like 0..1000"))
 }
 
-/// Events of a failure that are shown.
+/// The number of final events that are printed for a failure.
 const TAIL: usize = 40;
 
-/// From so many commands on, a fault that never happened, and a command that was never carried out, means that nothing was proved about it.
-const COVERAGE_FROM: u64 = 200_000;
+/// A run with at least this many commands fails if a kind of fault never occurred or a kind of command never succeeded,
+/// because it proves nothing about that kind.
+const COVERAGE_THRESHOLD: u64 = 200_000;
 
 fn main() -> ExitCode {
     let args = Args::parse();
@@ -50,12 +51,12 @@ fn main() -> ExitCode {
         Some(seed) => seed..seed + 1,
         None => args.seeds.clone(),
     };
-    // A panic of the domain is reported with its seed.
+    // Panics are caught and reported with their seed.
     std::panic::set_hook(Box::new(|_| {}));
     let started = Instant::now();
     let (mut commands, mut applied, mut done) = (0, 0, 0);
     let mut faults = Counts::default();
-    let mut carried_out = CarriedOut::default();
+    let mut successes = Successes::default();
     let mut failures = Vec::new();
     for seed in seeds.clone() {
         match run(seed, args.commands) {
@@ -64,10 +65,10 @@ fn main() -> ExitCode {
                 applied += report.applied;
                 done += report.done;
                 faults.add(&report.faults);
-                carried_out.add(&report.carried_out);
+                successes.add(&report.successes);
             }
             Err(failure) => {
-                explain(&failure);
+                print_failure(&failure);
                 failures.push(seed);
             }
         }
@@ -75,11 +76,12 @@ fn main() -> ExitCode {
     let seconds = started.elapsed().as_secs_f64();
     let cpu_seconds = cpu_seconds();
     let commands_per_s = (commands as f64 / cpu_seconds) as u64;
-    let (missing, never) = match commands >= COVERAGE_FROM {
-        true => (faults.missing(), carried_out.missing()),
-        false => (Vec::new(), Vec::new()),
+    let (missing_faults, missing_commands) = if commands >= COVERAGE_THRESHOLD {
+        (faults.missing(), successes.missing())
+    } else {
+        (Vec::new(), Vec::new())
     };
-    let by_kind = carried_out.iter().collect::<BTreeMap<_, _>>();
+    let by_kind = successes.iter().collect::<BTreeMap<_, _>>();
     let report = json!({
         "seeds": seeds.end - seeds.start,
         "violations": failures.len(),
@@ -91,9 +93,9 @@ fn main() -> ExitCode {
         "cpu_seconds": cpu_seconds,
         "commands_per_s": commands_per_s,
         "faults": faults.to_json(),
-        "faults_that_never_happened": missing,
+        "faults_that_never_happened": missing_faults,
         "carried_out": by_kind,
-        "commands_never_carried_out": never,
+        "commands_never_carried_out": missing_commands,
     });
     println!("{report:#}");
     if let Some(path) = &args.json
@@ -102,26 +104,27 @@ fn main() -> ExitCode {
         eprintln!("{}: {error}", path.display());
         return ExitCode::FAILURE;
     }
-    match failures.is_empty() && missing.is_empty() && never.is_empty() {
-        true => ExitCode::SUCCESS,
-        false => ExitCode::FAILURE,
+    if failures.is_empty() && missing_faults.is_empty() && missing_commands.is_empty() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
     }
 }
 
-/// What this process has used of its one core: others may share it.
+/// Returns this process's CPU time, which unlike wall time does not depend on other load.
 fn cpu_seconds() -> f64 {
     let used = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
     used.tv_sec as f64 + used.tv_nsec as f64 / 1e9
 }
 
-fn explain(failure: &Failure) {
+fn print_failure(failure: &Failure) {
     let (seed, commands) = (failure.plan.seed, failure.plan.commands);
     let command = format!("cargo run -p chaos-tests --release --bin domain -- --seed {seed}");
-    eprintln!("seed {seed}: {}", failure.wrong);
+    eprintln!("seed {seed}: {}", failure.violation);
     eprintln!("repeat it: {command} --commands {commands}");
-    let (events, wrong) = shrink(failure, Duration::from_secs(5));
+    let (events, violation) = shrink(failure, Duration::from_secs(5));
     eprintln!(
-        "{} events, shrunk to {}, after which: {wrong}",
+        "{} events, shrunk to {}, after which: {violation}",
         failure.events.len(),
         events.len()
     );

@@ -1,11 +1,11 @@
-//! Fuzz targets from the shell, on stable Rust: `fuzz [--target NAME] [--seconds N] [--json FILE]`.
-//! `cargo fuzz` (see `chaos-tests/fuzz/`) runs the same functions with coverage.
+//! Runs the fuzz targets on stable Rust. `cargo fuzz` (see `chaos-tests/fuzz/`) runs the same functions with coverage
+//! guidance.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use chaos_tests::fuzz::drive::{Until, drive, fails, from_hex, kept, to_hex};
+use chaos_tests::fuzz::drive::{Until, catch_panic, drive, from_hex, regressions, to_hex};
 use chaos_tests::fuzz::{TARGETS, Target, target};
 use clap::Parser;
 use serde_json::json;
@@ -14,7 +14,7 @@ use serde_json::json;
 #[derive(Parser)]
 struct Args {
     /// Run only this target. Defaults to all targets.
-    #[arg(long, value_parser = named)]
+    #[arg(long, value_parser = parse_target)]
     target: Option<&'static str>,
     /// List the targets and exit.
     #[arg(long)]
@@ -36,7 +36,7 @@ struct Args {
     json: Option<PathBuf>,
 }
 
-fn named(name: &str) -> Result<&'static str, String> {
+fn parse_target(name: &str) -> Result<&'static str, String> {
     match target(name) {
         Some(target) => Ok(target.name),
         None => {
@@ -48,55 +48,57 @@ fn named(name: &str) -> Result<&'static str, String> {
 
 fn main() -> ExitCode {
     let args = Args::parse();
-    let chosen: Vec<&Target> = TARGETS
+    let targets: Vec<&Target> = TARGETS
         .iter()
         .filter(|target| args.target.is_none_or(|name| name == target.name))
         .collect();
     if args.list {
-        chosen.iter().for_each(|target| println!("{}", target.name));
+        targets
+            .iter()
+            .for_each(|target| println!("{}", target.name));
         return ExitCode::SUCCESS;
     }
-    if let Some(folder) = &args.corpus {
-        return match write_corpus(&chosen, folder) {
+    if let Some(dir) = &args.corpus {
+        return match write_corpus(&targets, dir) {
             Ok(()) => ExitCode::SUCCESS,
-            Err(error) => told(&format!("{}: {error}", folder.display())),
+            Err(error) => fail(&format!("{}: {error}", dir.display())),
         };
     }
     if let Some(hex) = &args.hex {
         let Some(input) = from_hex(hex) else {
-            return told("--hex: pairs of hexadecimal digits");
+            return fail("--hex: pairs of hexadecimal digits");
         };
-        return match fails(chosen[0], &input) {
+        return match catch_panic(targets[0], &input) {
             None => ExitCode::SUCCESS,
-            Some(why) => told(&why),
+            Some(message) => fail(&message),
         };
     }
-    // What a target finds is reported with the input that shows it.
+    // Panics are caught and reported with the input that caused them.
     std::panic::set_hook(Box::new(|_| {}));
     let mut reports = Vec::new();
     let (mut executions, mut crashes) = (0, 0);
-    for target in chosen {
-        let began = Instant::now();
-        let until = Until::Time(began + Duration::from_secs(args.seconds));
-        let kept = match kept(target.name) {
-            Ok(kept) => kept,
-            Err(error) => return told(&error.to_string()),
+    for target in targets {
+        let started = Instant::now();
+        let until = Until::Time(started + Duration::from_secs(args.seconds));
+        let saved = match regressions(target.name) {
+            Ok(saved) => saved,
+            Err(error) => return fail(&error.to_string()),
         };
-        let found = drive(target, &kept, args.seed, until);
-        let tried = found.as_ref().copied().unwrap_or(0);
-        let crash = found.err().map(|found| {
-            eprintln!("{}: {}", target.name, found.why);
-            let hex = to_hex(&found.input);
+        let result = drive(target, &saved, args.seed, until);
+        let count = result.as_ref().copied().unwrap_or(0);
+        let crash = result.err().map(|crash| {
+            eprintln!("{}: {}", target.name, crash.message);
+            let hex = to_hex(&crash.input);
             eprintln!("repeat it: --target {} --hex {hex}", target.name);
-            json!({ "why": found.why, "hex": hex })
+            json!({ "why": crash.message, "hex": hex })
         });
-        executions += tried;
+        executions += count;
         crashes += u32::from(crash.is_some());
-        eprintln!("{}: {tried} inputs of {}", target.name, target.what);
+        eprintln!("{}: {count} inputs of {}", target.name, target.description);
         reports.push(json!({
             "target": target.name,
-            "executions": tried,
-            "seconds": began.elapsed().as_secs_f64(),
+            "executions": count,
+            "seconds": started.elapsed().as_secs_f64(),
             "crash": crash,
         }));
     }
@@ -110,7 +112,7 @@ fn main() -> ExitCode {
     if let Some(path) = &args.json
         && let Err(error) = std::fs::write(path, format!("{report:#}\n"))
     {
-        return told(&format!("{}: {error}", path.display()));
+        return fail(&format!("{}: {error}", path.display()));
     }
     match crashes {
         0 => ExitCode::SUCCESS,
@@ -118,18 +120,18 @@ fn main() -> ExitCode {
     }
 }
 
-fn told(why: &str) -> ExitCode {
-    eprintln!("{why}");
+fn fail(message: &str) -> ExitCode {
+    eprintln!("{message}");
     ExitCode::FAILURE
 }
 
-fn write_corpus(targets: &[&Target], folder: &std::path::Path) -> std::io::Result<()> {
+fn write_corpus(targets: &[&Target], dir: &std::path::Path) -> std::io::Result<()> {
     for target in targets {
-        let folder = folder.join(target.name);
-        std::fs::create_dir_all(&folder)?;
-        let kept = kept(target.name)?;
-        for (number, input) in (target.corpus)().iter().chain(&kept).enumerate() {
-            std::fs::write(folder.join(format!("sample-{number}")), input)?;
+        let dir = dir.join(target.name);
+        std::fs::create_dir_all(&dir)?;
+        let saved = regressions(target.name)?;
+        for (number, input) in (target.corpus)().iter().chain(&saved).enumerate() {
+            std::fs::write(dir.join(format!("sample-{number}")), input)?;
         }
     }
     Ok(())

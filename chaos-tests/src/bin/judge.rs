@@ -1,4 +1,4 @@
-//! The judge from the shell: `judge FILE [--json FILE]`, or `judge --generate N FILE` to write one.
+//! Checks a history file for linearizability, or writes a legal history with `--generate`.
 
 use std::fs::File;
 use std::io::{BufReader, BufWriter};
@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use chaos_tests::history::check::{Verdict, check};
-use chaos_tests::history::generate::{Wanted, generate};
+use chaos_tests::history::generate::{Options, generate};
 use chaos_tests::history::record::{read, write};
 use clap::Parser;
 use serde_json::json;
@@ -32,7 +32,7 @@ fn main() -> ExitCode {
     let args = Args::parse();
     let result = match args.generate {
         Some(ops) => write_history(&args.history, ops, args.seed),
-        None => judge(&args),
+        None => check_file(&args),
     };
     result.unwrap_or_else(|error| {
         eprintln!("{}: {error}", args.history.display());
@@ -41,7 +41,7 @@ fn main() -> ExitCode {
 }
 
 fn write_history(path: &Path, ops: usize, seed: u64) -> std::io::Result<ExitCode> {
-    let records = generate(&Wanted {
+    let records = generate(&Options {
         seed,
         ops,
         clients: 64,
@@ -57,7 +57,7 @@ fn write_history(path: &Path, ops: usize, seed: u64) -> std::io::Result<ExitCode
     Ok(ExitCode::SUCCESS)
 }
 
-fn judge(args: &Args) -> std::io::Result<ExitCode> {
+fn check_file(args: &Args) -> std::io::Result<ExitCode> {
     let started = Instant::now();
     let records = read(BufReader::new(File::open(&args.history)?))?;
     let read_s = started.elapsed().as_secs_f64();
@@ -65,14 +65,14 @@ fn judge(args: &Args) -> std::io::Result<ExitCode> {
     if tally.ops == 0 {
         return Err(std::io::Error::other("there is no call to judge"));
     }
-    let (name, why) = match &verdict {
+    let (name, reason) = match &verdict {
         Verdict::Legal => ("legal", None),
-        Verdict::Illegal(why) => ("illegal", Some(why)),
-        Verdict::Undecided(why) => ("undecided", Some(why)),
+        Verdict::Illegal(reason) => ("illegal", Some(reason)),
+        Verdict::Undecided(reason) => ("undecided", Some(reason)),
     };
     let report = json!({
         "verdict": name,
-        "why": why,
+        "why": reason,
         "sales": tally.sales,
         "operations": tally.ops,
         "unanswered": tally.unknown,

@@ -1,6 +1,6 @@
-//! Load shapes from the shell: `load [--shape curve|storm|soak|all] [--seconds N] [--json FILE]`.
+//! Runs the load tests against real nodes, and prints a JSON report.
 //!
-//! The nodes are this program too, started with `serve`.
+//! When its first argument is `serve`, this program runs as a node.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -8,11 +8,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use chaos_tests::load::curve::{self, Curve, TIMES};
+use chaos_tests::load::curve::{self, Curve, FACTORS};
+use chaos_tests::load::fixture::{Cluster, Target};
 use chaos_tests::load::run::capacity;
-use chaos_tests::load::scene::{Cluster, Scene};
 use chaos_tests::load::soak::{self, Soak};
-use chaos_tests::load::storm::{self, Storm, Times, Trigger};
+use chaos_tests::load::storm::{self, Phases, Storm, Trigger};
 use clap::{Parser, ValueEnum};
 use serde::Serialize;
 
@@ -29,7 +29,7 @@ struct Args {
     #[arg(long, value_enum)]
     trigger: Option<Trigger>,
     /// Load before and after a storm, as a fraction of capacity.
-    #[arg(long, default_value_t = storm::CALM)]
+    #[arg(long, default_value_t = storm::BASE_LOAD)]
     calm: f64,
     /// Duration of the soak test, in seconds.
     #[arg(long, default_value_t = 120, value_parser = clap::value_parser!(u64).range(2..=86_400))]
@@ -66,20 +66,17 @@ struct Report {
 }
 
 fn main() -> ExitCode {
-    if std::env::args_os()
-        .nth(1)
-        .is_some_and(|first| first == "serve")
-    {
+    if std::env::args_os().nth(1).is_some_and(|it| it == "serve") {
         return cli::Cli::run(std::env::args_os());
     }
     let args = Args::parse();
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build();
-    let measured = runtime
+    let result = runtime
         .context("cannot start a runtime")
         .and_then(|runtime| runtime.block_on(measure(&args)));
-    let report = match measured {
+    let report = match result {
         Ok(report) => report,
         Err(error) => {
             eprintln!("{error:#}");
@@ -94,9 +91,10 @@ fn main() -> ExitCode {
         eprintln!("{}: {error}", file.display());
         return ExitCode::FAILURE;
     }
-    match report.accepted {
-        true => ExitCode::SUCCESS,
-        false => ExitCode::FAILURE,
+    if report.accepted {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
     }
 }
 
@@ -106,10 +104,10 @@ async fn measure(args: &Args) -> anyhow::Result<Report> {
         cores: std::thread::available_parallelism().map_or(0, usize::from),
         ..Report::default()
     };
-    let asked = |shape| args.shape == shape || args.shape == Shape::All;
-    if asked(Shape::Curve) {
-        let (cluster, scene) = start(args).await?;
-        let mut tell = |point: &curve::Point| {
+    let is_selected = |shape| args.shape == shape || args.shape == Shape::All;
+    if is_selected(Shape::Curve) {
+        let (cluster, target) = start(args).await?;
+        let mut print = |point: &curve::Point| {
             eprintln!(
                 "{:>6} x: {:>9.0}/s offered, {:>9.0}/s sent, {:>8.0}/s served; p50 {:.1} ms, p99 {:.1} ms, \
                  p99.9 {:.1} ms; {} refused, {} not taken, {} late",
@@ -128,32 +126,33 @@ async fn measure(args: &Args) -> anyhow::Result<Report> {
                 eprintln!("          {shortfall}");
             }
         };
-        report.curve =
-            Some(curve::measure(&cluster, &scene, args.seed, seconds, &TIMES, &mut tell).await?);
+        report.curve = Some(
+            curve::measure(&cluster, &target, args.seed, seconds, &FACTORS, &mut print).await?,
+        );
     }
-    if asked(Shape::Storm) {
+    if is_selected(Shape::Storm) {
         let all = [Trigger::Nothing, Trigger::LeaderKilled, Trigger::Overload];
         let triggers = args.trigger.as_ref().map_or(&all[..], std::slice::from_ref);
         for &trigger in triggers {
-            let (mut cluster, scene) = start(args).await?;
-            let per_s = capacity(&scene, args.seed, seconds / 2).await?;
-            let times = Times {
-                calm: args.calm,
+            let (mut cluster, target) = start(args).await?;
+            let per_s = capacity(&target, args.seed, seconds / 2).await?;
+            let phases = Phases {
+                base_load: args.calm,
                 before: seconds,
                 trigger: seconds / 2,
                 after: 3 * seconds,
             };
             let storm =
-                storm::measure(&mut cluster, &scene, args.seed, trigger, times, per_s).await?;
+                storm::measure(&mut cluster, &target, args.seed, trigger, phases, per_s).await?;
             eprintln!("{storm:?}");
             report.storms.push(storm);
         }
     }
-    if asked(Shape::Soak) {
-        let (cluster, scene) = start(args).await?;
-        let per_s = capacity(&scene, args.seed, seconds / 2).await?;
-        let time = Duration::from_secs(args.soak_seconds);
-        let soak = soak::measure(&cluster, &scene, args.seed, time, per_s).await?;
+    if is_selected(Shape::Soak) {
+        let (cluster, target) = start(args).await?;
+        let per_s = capacity(&target, args.seed, seconds / 2).await?;
+        let duration = Duration::from_secs(args.soak_seconds);
+        let soak = soak::measure(&cluster, &target, args.seed, duration, per_s).await?;
         eprintln!("{soak:?}");
         report.soak = Some(soak);
     }
@@ -162,9 +161,9 @@ async fn measure(args: &Args) -> anyhow::Result<Report> {
     Ok(report)
 }
 
-async fn start(args: &Args) -> anyhow::Result<(Cluster, Rc<Scene>)> {
+async fn start(args: &Args) -> anyhow::Result<(Cluster, Rc<Target>)> {
     let this = std::env::current_exe().context("cannot tell where this program's file is")?;
     let executable = args.onsale.clone().unwrap_or(this);
-    let (cluster, scene) = Cluster::start(&executable, args.nodes as usize).await?;
-    Ok((cluster, Rc::new(scene)))
+    let (cluster, target) = Cluster::start(&executable, args.nodes as usize).await?;
+    Ok((cluster, Rc::new(target)))
 }

@@ -1,4 +1,4 @@
-//! `operator`: runs seeds of the seeded operator side by side, and sums up what they did and checked.
+//! Runs seeds of the operator test in parallel, and prints totals of their actions and checks.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -15,7 +15,7 @@ use clap::{Parser, ValueEnum as _};
 #[derive(Parser)]
 struct Args {
     /// Run the seeds in the range A..B, which excludes B.
-    #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..20")]
+    #[arg(long, value_name = "A..B", value_parser = parse_range, default_value = "0..20")]
     seeds: Range<u64>,
     /// Number of seeds to run in parallel. They mostly wait, so this can exceed the number of CPUs.
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u16).range(1..))]
@@ -31,7 +31,7 @@ struct Args {
     routines: Vec<Routine>,
 }
 
-fn range(text: &str) -> Result<Range<u64>> {
+fn parse_range(text: &str) -> Result<Range<u64>> {
     let (first, end) = text.split_once("..").context("expected A..B")?;
     let seeds = first.parse::<u64>()?..end.parse()?;
     ensure!(!seeds.is_empty(), "B must be greater than A");
@@ -61,21 +61,21 @@ fn main() -> Result<ExitCode> {
             });
         }
     });
-    let (mut sum, mut clean, mut failed) = (Tally::new(), 0, Vec::new());
+    let (mut sum, mut passed, mut failed) = (Tally::new(), 0, Vec::new());
     for (seed, outcome) in outcomes.try_iter() {
         let Some(tally) = outcome? else {
             failed.push(seed);
             continue;
         };
-        clean += 1;
-        for (what, count) in tally {
-            *sum.entry(what).or_default() += count;
+        passed += 1;
+        for (label, count) in tally {
+            *sum.entry(label).or_default() += count;
         }
     }
-    for (what, count) in sum {
-        println!("{count:>7} {what}");
+    for (label, count) in sum {
+        println!("{count:>7} {label}");
     }
-    println!("{clean} seeds clean, {} failed {failed:?}", failed.len());
+    println!("{passed} seeds clean, {} failed {failed:?}", failed.len());
     Ok(ExitCode::from(u8::from(!failed.is_empty())))
 }
 
@@ -91,21 +91,16 @@ fn run(
         flags += &format!(" --released {}", released.display());
     }
     let routines = if args.routines.is_empty() {
-        operator::draw(seed, Routine::value_variants())
+        operator::pick_routines(seed, Routine::value_variants())
     } else {
         flags += &format!(" --routines {}", list(&args.routines));
-        operator::draw(seed, &args.routines)
+        operator::pick_routines(seed, &args.routines)
     };
-    let (begun, directory) = (
-        Instant::now(),
-        tempfile::TempDir::with_prefix(format!("operator-{seed}-"))?,
-    );
+    let started = Instant::now();
+    let directory = tempfile::TempDir::with_prefix(format!("operator-{seed}-"))?;
     let outcome = operator::run(seed, &routines, programs, features, directory.path());
-    let title = format!(
-        "seed {seed} ({}; {} s)",
-        list(&routines),
-        begun.elapsed().as_secs()
-    );
+    let seconds = started.elapsed().as_secs();
+    let title = format!("seed {seed} ({}; {seconds} s)", list(&routines));
     match &outcome {
         Ok(_) => println!("{title} ok"),
         Err(error) => println!(

@@ -1,5 +1,5 @@
-//! `procs`: real nodes under real faults. `procs --list` names the scenarios; what this machine cannot
-//! do is SKIPPED, with the reason.
+//! Runs fault scenarios against real node processes. `procs --list` prints their names. A scenario that this machine
+//! cannot run is reported as SKIPPED, with the reason.
 
 use std::fs::File;
 use std::io::BufWriter;
@@ -8,11 +8,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use chaos_tests::history::record;
-use chaos_tests::procs::cluster::{self, Founded, Plan};
+use chaos_tests::procs::cluster::{self, Bootstrap, Plan};
 use chaos_tests::procs::facility::{Facilities, Need};
-use chaos_tests::procs::scenario::{self, Scenario, Wishes};
-use chaos_tests::procs::sum::{Outcome, Sum};
-use chaos_tests::procs::{Trouble, leftovers, released, words};
+use chaos_tests::procs::scenario::{self, Options, Scenario};
+use chaos_tests::procs::summary::{Outcome, Summary};
+use chaos_tests::procs::{BoxError, error_chain, leftovers, released};
 use clap::Parser;
 
 /// Inject faults into real nodes while buyers use the public API.
@@ -73,17 +73,18 @@ fn main() -> ExitCode {
     if std::env::args().nth(1).as_deref() == Some("serve") {
         return cli::Cli::run(std::env::args_os());
     }
-    match act(&Args::parse()) {
+    match run(&Args::parse()) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            eprintln!("procs: {}", words(&error));
+            eprintln!("procs: {}", error_chain(&error));
             ExitCode::FAILURE
         }
     }
 }
 
-fn act(args: &Args) -> Result<bool, Trouble> {
+/// Returns whether the run passed.
+fn run(args: &Args) -> Result<bool, BoxError> {
     if args.list {
         for scenario in scenario::ALL {
             println!("{:22} {}", scenario.name, scenario.about);
@@ -96,63 +97,64 @@ fn act(args: &Args) -> Result<bool, Trouble> {
     if args.cleanup {
         return Ok(true);
     }
-    let chosen = choose(&args.scenario)?;
-    let wishes = wishes(args)?;
-    println!("procs: the node is {}", wishes.plan.binary.display());
-    let facilities = Facilities::find(&wishes.plan.work, wishes.plan.second_binary.is_some())?;
-    if let Some(lack) = facilities.lacks(Need::Namespaces) {
-        println!("procs: {lack}: nodes stand on loopback, buyers come through a proxy");
+    let scenarios = choose(&args.scenario)?;
+    let options = options(args)?;
+    println!("procs: the node is {}", options.plan.binary.display());
+    let facilities =
+        Facilities::probe(&options.plan.work_dir, options.plan.second_binary.is_some())?;
+    if let Some(reason) = facilities.lacks(Need::Namespaces) {
+        println!("procs: {reason}: nodes stand on loopback, buyers come through a proxy");
     }
-    let mut sum = Sum::default();
-    for scenario in chosen {
-        let mut report = scenario.run(&wishes, &facilities);
+    let mut summary = Summary::default();
+    for scenario in scenarios {
+        let mut report = scenario.run(&options, &facilities);
         println!("{report}");
-        if let Some(folder) = &args.histories
+        if let Some(dir) = &args.histories
             && !matches!(report.outcome, Outcome::Skipped(_))
         {
-            std::fs::create_dir_all(folder)?;
-            let file = File::create(folder.join(format!("{}.jsonl", report.name)))?;
+            std::fs::create_dir_all(dir)?;
+            let file = File::create(dir.join(format!("{}.jsonl", report.name)))?;
             record::write(&report.records, BufWriter::new(file))?;
         }
         report.records = Vec::new();
-        sum.reports.push(report);
+        summary.reports.push(report);
         if let Some(file) = &args.json {
-            std::fs::write(file, sum.json())?;
+            std::fs::write(file, summary.json())?;
         }
     }
-    println!("{sum}");
-    Ok(sum.is_good())
+    println!("{summary}");
+    Ok(summary.is_success())
 }
 
-fn choose(names: &[String]) -> Result<Vec<&'static Scenario>, Trouble> {
-    let mut chosen = Vec::new();
+fn choose(names: &[String]) -> Result<Vec<&'static Scenario>, BoxError> {
+    let mut scenarios = Vec::new();
     for name in names {
         match name.as_str() {
-            "all" => chosen.extend(scenario::ALL),
-            name => chosen.push(scenario::by_name(name).ok_or_else(|| {
+            "all" => scenarios.extend(scenario::ALL),
+            name => scenarios.push(scenario::by_name(name).ok_or_else(|| {
                 format!("there is no scenario {name}; `procs --list` names them")
             })?),
         }
     }
-    Ok(chosen)
+    Ok(scenarios)
 }
 
-fn wishes(args: &Args) -> Result<Wishes, Trouble> {
+fn options(args: &Args) -> Result<Options, BoxError> {
     let plan = Plan {
         nodes: 3,
         binary: match &args.binary {
             Some(file) => file.canonicalize()?,
-            None => beside()?,
+            None => default_binary()?,
         },
-        second_binary: other_version(args)?,
-        work: args.work.clone().unwrap_or_else(cluster::work),
+        second_binary: old_binary(args)?,
+        work_dir: args.work.clone().unwrap_or_else(cluster::default_work_dir),
         disk_mib: 192,
-        wrong_clocks: false,
+        fake_clocks: false,
         fast: args.profile == "fast",
         sale_groups: 2,
-        founded: Founded::Together,
+        bootstrap: Bootstrap::Together,
     };
-    Ok(Wishes {
+    Ok(Options {
         plan,
         seed: args.seed,
         buyers: args.buyers,
@@ -163,28 +165,29 @@ fn wishes(args: &Args) -> Result<Wishes, Trouble> {
     })
 }
 
-fn needs_other(name: &str) -> bool {
+fn needs_old_binary(name: &str) -> bool {
     let scenario = scenario::by_name(name);
-    let mut strikes = scenario.iter().flat_map(|scenario| scenario.strikes);
-    strikes.any(|(kind, _)| kind.need() == Need::SecondBinary)
+    let mut faults = scenario.iter().flat_map(|scenario| scenario.faults);
+    faults.any(|(kind, _)| kind.need() == Need::SecondBinary)
 }
 
-/// Builds the released version only for a scenario that is asked for by its name: it takes some minutes.
-fn other_version(args: &Args) -> Result<Option<PathBuf>, Trouble> {
+/// Returns the older binary. Building it takes minutes, so it is built only if an explicitly named scenario needs it.
+fn old_binary(args: &Args) -> Result<Option<PathBuf>, BoxError> {
     Ok(match &args.second_binary {
         Some(file) => Some(file.canonicalize()?),
-        None if args.scenario.iter().any(|name| needs_other(name)) => released::build(),
-        None => released::built(),
+        None if args.scenario.iter().any(|name| needs_old_binary(name)) => released::build(),
+        None => released::find(),
     })
 }
 
-/// `onsale` beside this program, or this program itself should it be newer: it is a node too.
-fn beside() -> Result<PathBuf, Trouble> {
+/// Returns the `onsale` in this program's directory. If that is missing or older, returns this program, which can also
+/// run as a node.
+fn default_binary() -> Result<PathBuf, BoxError> {
     let this = std::env::current_exe()?;
     let other = this.with_file_name("onsale");
-    let made = |file: &PathBuf| std::fs::metadata(file).and_then(|data| data.modified());
-    Ok(match (made(&other), made(&this)) {
-        (Ok(theirs), Ok(ours)) if theirs >= ours => other,
+    let modified = |file: &PathBuf| std::fs::metadata(file).and_then(|data| data.modified());
+    Ok(match (modified(&other), modified(&this)) {
+        (Ok(other_time), Ok(this_time)) if other_time >= this_time => other,
         _ => this,
     })
 }

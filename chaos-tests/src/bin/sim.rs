@@ -1,5 +1,5 @@
-//! `sim`: whole clusters by seed. Prints what each seed does before it runs, and for a failure one
-//! command that repeats it and the end of its trace.
+//! Runs the cluster simulation over a range of seeds. Prints each seed's plan and, for a failure, the command that
+//! reproduces it and the end of its trace.
 
 use std::io::Read;
 use std::ops::Range;
@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 
 use chaos_tests::sim::fault::Kind;
 use chaos_tests::sim::plan::Plan;
-use chaos_tests::sim::run::{Outcome, run};
-use chaos_tests::sim::sum::Sum;
+use chaos_tests::sim::run::{RunResult, run};
+use chaos_tests::sim::summary::Summary;
 use clap::Parser;
 
 /// Simulate whole clusters deterministically, with network, disk, process and clock faults.
@@ -23,7 +23,7 @@ struct Args {
     #[arg(long, conflicts_with = "seeds")]
     seed: Option<u64>,
     /// Run the seeds in the range A..B, which excludes B.
-    #[arg(long, value_parser = range, default_value = "0..20")]
+    #[arg(long, value_parser = parse_range, default_value = "0..20")]
     seeds: Range<u64>,
     /// Write the report to this file as JSON.
     #[arg(long, value_name = "FILE")]
@@ -32,7 +32,7 @@ struct Args {
     #[arg(long, value_name = "FILE", requires = "seed")]
     trace: Option<PathBuf>,
     /// Inject these faults, separated by commas, instead of random ones.
-    #[arg(long, value_parser = kind, value_delimiter = ',')]
+    #[arg(long, value_parser = parse_fault, value_delimiter = ',')]
     faults: Option<Vec<Kind>>,
     /// Cut the power of all nodes at once during slow syncs, instead of using a random plan.
     #[arg(long)]
@@ -84,32 +84,31 @@ struct Args {
     child: bool,
 }
 
-/// One seed may take so long; they take seconds.
-const SEED_LIMIT: Duration = Duration::from_secs(900);
-/// Between two looks whether one has ended.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// Before the figures that a child tells.
-const FIGURES: &str = "figures ";
-/// Before the hash of its trace.
-const TRACE: &str = "trace of all ";
+/// A seed normally takes a few seconds.
+const SEED_TIMEOUT: Duration = Duration::from_secs(900);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Precedes the statistics in a child's output.
+const STATS_PREFIX: &str = "figures ";
+/// Precedes the trace hash in a child's output.
+const TRACE_PREFIX: &str = "trace of all ";
 
-fn range(text: &str) -> Result<Range<u64>, String> {
+fn parse_range(text: &str) -> Result<Range<u64>, String> {
     let parts = text.split_once("..").ok_or("not A..B")?;
     let number = |text: &str| text.parse::<u64>().map_err(|error| error.to_string());
     Ok(number(parts.0)?..number(parts.1)?)
 }
 
-fn kind(name: &str) -> Result<Kind, String> {
-    let known = || {
+fn parse_fault(name: &str) -> Result<Kind, String> {
+    let unknown = || {
         let names: Vec<_> = Kind::ALL.iter().map(|kind| kind.name()).collect();
         format!("no such fault; there are {}", names.join(", "))
     };
-    Kind::by_name(name).ok_or_else(known)
+    Kind::by_name(name).ok_or_else(unknown)
 }
 
 fn main() -> ExitCode {
     let args = Args::parse();
-    match listen(&args).and_then(|()| simulate(&args)) {
+    match init_logging(&args).and_then(|()| simulate(&args)) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
@@ -119,12 +118,12 @@ fn main() -> ExitCode {
     }
 }
 
-/// Somebody always listens, if only to say no: spans that nobody was ever asked about would be offered to
-/// the `log` crate, one by one, a fourteenth of a run.
-fn listen(args: &Args) -> std::io::Result<()> {
+/// Always installs a subscriber, even if it discards everything. Without one, `tracing` offers every span to the `log`
+/// crate, which takes about 7% of a run.
+fn init_logging(args: &Args) -> std::io::Result<()> {
     let Some(filter) = &args.log else {
-        let nobody = tracing::subscriber::NoSubscriber::new();
-        return tracing::subscriber::set_global_default(nobody).map_err(std::io::Error::other);
+        let discard = tracing::subscriber::NoSubscriber::new();
+        return tracing::subscriber::set_global_default(discard).map_err(std::io::Error::other);
     };
     tracing_subscriber::fmt()
         .with_env_filter(filter)
@@ -135,40 +134,40 @@ fn listen(args: &Args) -> std::io::Result<()> {
 }
 
 fn simulate(args: &Args) -> std::io::Result<bool> {
-    let sum = match args.seed {
-        Some(seed) if args.twice => many(args, seed..seed + 1)?,
-        Some(seed) => one(args, seed)?,
-        None => many(args, args.seeds.clone())?,
+    let summary = match args.seed {
+        Some(seed) if args.twice => run_seeds(args, seed..seed + 1)?,
+        Some(seed) => run_seed(args, seed)?,
+        None => run_seeds(args, args.seeds.clone())?,
     };
     if args.child {
-        println!("{FIGURES}{}", sum.figures());
+        println!("{STATS_PREFIX}{}", summary.encode());
     } else {
-        println!("{sum}");
+        println!("{summary}");
     }
     if let Some(file) = &args.json {
-        std::fs::write(file, sum.json())?;
+        std::fs::write(file, summary.json())?;
     }
-    Ok(sum.is_good())
+    Ok(summary.is_success())
 }
 
-fn one(args: &Args, seed: u64) -> std::io::Result<Sum> {
-    let plan = plan(args, seed);
-    let began = Instant::now();
+fn run_seed(args: &Args, seed: u64) -> std::io::Result<Summary> {
+    let plan = build_plan(args, seed);
+    let started = Instant::now();
     let outcome = run(plan.clone(), args.trace.as_deref())?;
-    tell(args, &plan, &outcome, began.elapsed());
+    print_outcome(args, &plan, &outcome, started.elapsed());
     if args.child {
-        println!("{TRACE}{:016x} {}", outcome.hash, outcome.events);
+        println!("{TRACE_PREFIX}{:016x} {}", outcome.hash, outcome.events);
     }
-    let mut sum = Sum::default();
-    sum.add(&plan, &outcome, began.elapsed());
-    Ok(sum)
+    let mut summary = Summary::default();
+    summary.add(&plan, &outcome, started.elapsed());
+    Ok(summary)
 }
 
-/// Each seed in a process of its own: libraries keep counters for the whole process, and a seed that
-/// failed must fail again when it is run alone.
-fn many(args: &Args, seeds: Range<u64>) -> std::io::Result<Sum> {
+/// Runs each seed in its own process. Some libraries keep process-wide counters, and a failing seed must fail again
+/// when it runs alone.
+fn run_seeds(args: &Args, seeds: Range<u64>) -> std::io::Result<Summary> {
     let next = AtomicU64::new(seeds.start);
-    let sum = Mutex::new(Sum::default());
+    let summary = Mutex::new(Summary::default());
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     let jobs = args.jobs.unwrap_or(processors).max(1);
     let work = || -> std::io::Result<()> {
@@ -177,104 +176,110 @@ fn many(args: &Args, seeds: Range<u64>) -> std::io::Result<Sum> {
             if seed >= seeds.end {
                 return Ok(());
             }
-            let told = child(args, seed)?;
-            print!("{}", told.text);
-            let is_same = match args.twice {
-                true => Some(is_told_again(args, seed, &told)?),
-                false => None,
+            let output = run_child(args, seed)?;
+            print!("{}", output.text);
+            let is_same = if args.twice {
+                Some(is_deterministic(args, seed, &output)?)
+            } else {
+                None
             };
-            let mut sum = sum.lock().unwrap_or_else(PoisonError::into_inner);
-            match told.sum {
-                Some(told) => sum.merge(&told),
-                None => sum.add_lost(seed),
+            let mut summary = summary.lock().unwrap_or_else(PoisonError::into_inner);
+            match output.summary {
+                Some(part) => summary.merge(&part),
+                None => summary.add_crashed(seed),
             }
             if let Some(is_same) = is_same {
-                sum.add_twin(seed, is_same);
+                summary.add_rerun(seed, is_same);
             }
         }
     };
     std::thread::scope(|scope| {
         let workers: Vec<_> = (0..jobs).map(|_| scope.spawn(work)).collect();
-        let ended = workers.into_iter().map(|worker| worker.join());
-        ended
-            .map(|ended| ended.unwrap_or_else(|_| Err(std::io::Error::other("a worker panicked"))))
-            .collect::<std::io::Result<Vec<()>>>()
+        let panicked = || Err(std::io::Error::other("a worker panicked"));
+        let results = workers
+            .into_iter()
+            .map(|it| it.join().unwrap_or_else(|_| panicked()));
+        results.collect::<std::io::Result<Vec<()>>>()
     })?;
-    Ok(sum.into_inner().unwrap_or_else(PoisonError::into_inner))
+    Ok(summary.into_inner().unwrap_or_else(PoisonError::into_inner))
 }
 
-/// What a process told of its seed.
-struct Child {
+/// The output of the child process that ran one seed.
+struct ChildOutput {
     text: String,
-    /// Hash and length.
+    /// The trace's hash and length.
     trace: Option<String>,
-    /// `None` of one that ended, or had to be ended, before it told what it came to.
-    sum: Option<Sum>,
+    /// `None` if the process exited or was killed before it printed its statistics.
+    summary: Option<Summary>,
 }
 
-fn child(args: &Args, seed: u64) -> std::io::Result<Child> {
+fn run_child(args: &Args, seed: u64) -> std::io::Result<ChildOutput> {
     let mut command = Command::new(std::env::current_exe()?);
     command.args(["--child", "--seed", &seed.to_string()]);
-    command.args(choices(args));
+    command.args(plan_arguments(args));
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn()?;
-    let (said, complained) = (child.stdout.take(), child.stderr.take());
-    let (said, complained) = (read_aside(said), read_aside(complained));
-    let began = Instant::now();
+    let stdout = spawn_reader(child.stdout.take());
+    let stderr = spawn_reader(child.stderr.take());
+    let started = Instant::now();
     let status = loop {
         match child.try_wait()? {
             Some(status) => break status,
-            None if began.elapsed() > SEED_LIMIT => child.kill()?,
+            None if started.elapsed() > SEED_TIMEOUT => child.kill()?,
             None => {}
         }
-        std::thread::sleep(LOOK_EVERY);
+        std::thread::sleep(POLL_INTERVAL);
     };
-    let said = said.join().unwrap_or_default();
-    let (said, figures) = said.rsplit_once(FIGURES).unwrap_or((&said, ""));
-    let (text, trace) = match said.rsplit_once(TRACE) {
+    let stdout = stdout.join().unwrap_or_default();
+    let (stdout, stats) = stdout.rsplit_once(STATS_PREFIX).unwrap_or((&stdout, ""));
+    let (text, trace) = match stdout.rsplit_once(TRACE_PREFIX) {
         Some((text, trace)) => (text, Some(trace.trim().to_owned())),
-        None => (said, None),
+        None => (stdout, None),
     };
     let mut text = text.to_owned();
-    let sum = Sum::read(figures);
-    if sum.is_none() {
-        let why = complained.join().unwrap_or_default();
+    let summary = Summary::decode(stats);
+    if summary.is_none() {
+        let reason = stderr.join().unwrap_or_default();
         text.push_str(&format!(
-            "--- seed {seed} FAILED: {status}, it told no figures: {why}\n"
+            "--- seed {seed} FAILED: {status}, without statistics: {reason}\n"
         ));
     }
-    Ok(Child { text, trace, sum })
+    Ok(ChildOutput {
+        text,
+        trace,
+        summary,
+    })
 }
 
-/// Whether another process leaves the same trace of this seed.
-fn is_told_again(args: &Args, seed: u64, first: &Child) -> std::io::Result<bool> {
-    let second = child(args, seed)?;
+/// Runs the seed again in another process, and returns whether the traces match.
+fn is_deterministic(args: &Args, seed: u64, first: &ChildOutput) -> std::io::Result<bool> {
+    let second = run_child(args, seed)?;
     let is_same = first.trace.is_some() && first.trace == second.trace;
     if !is_same {
         let (one, other) = (&first.trace, &second.trace);
-        let choices = choices(args).join(" ");
+        let arguments = plan_arguments(args).join(" ");
         println!(
             "--- seed {seed} FAILED: two processes leave two traces, {one:?} and {other:?}\n    \
-             again, each to a file: sim --seed {seed} {choices} --trace FILE"
+             again, each to a file: sim --seed {seed} {arguments} --trace FILE"
         );
     }
     Ok(is_same)
 }
 
-/// All that comes through a pipe, read beside whatever else goes on.
-fn read_aside(pipe: Option<impl Read + Send + 'static>) -> JoinHandle<String> {
+/// Reads a pipe to its end on a background thread.
+fn spawn_reader(pipe: Option<impl Read + Send + 'static>) -> JoinHandle<String> {
     std::thread::spawn(move || {
         let mut bytes = Vec::new();
         if let Some(mut pipe) = pipe {
-            // What came until then is told.
+            // On an error, return what has been read so far.
             let _ = pipe.read_to_end(&mut bytes);
         }
         String::from_utf8_lossy(&bytes).into_owned()
     })
 }
 
-/// What changes the plan, as arguments.
-fn choices(args: &Args) -> Vec<String> {
+/// Returns the command-line arguments that affect the plan.
+fn plan_arguments(args: &Args) -> Vec<String> {
     let flags = [
         (args.power_cuts, "--power-cuts"),
         (args.grown, "--grown"),
@@ -290,25 +295,25 @@ fn choices(args: &Args) -> Vec<String> {
         (args.no_operators, "--no-operators"),
     ];
     let set = flags.into_iter().filter(|(is_set, _)| *is_set);
-    let mut choices: Vec<String> = set.map(|(_, flag)| flag.to_owned()).collect();
+    let mut arguments: Vec<String> = set.map(|(_, flag)| flag.to_owned()).collect();
     if let Some(faults) = &args.faults {
         let names: Vec<_> = faults.iter().map(|kind| kind.name()).collect();
-        choices.extend(["--faults".to_owned(), names.join(",")]);
+        arguments.extend(["--faults".to_owned(), names.join(",")]);
     }
-    choices
+    arguments
 }
 
-fn plan(args: &Args, seed: u64) -> Plan {
+fn build_plan(args: &Args, seed: u64) -> Plan {
     let mut plan = if args.power_cuts {
         Plan::power_cuts(seed)
     } else if args.rush {
         Plan::rush(seed)
     } else if args.repairs {
         Plan::repairs(seed)
-    } else if choices(args).is_empty() {
-        Plan::draw(seed).with_drawn_extras()
+    } else if plan_arguments(args).is_empty() {
+        Plan::from_seed(seed).with_drawn_extras()
     } else {
-        Plan::draw(seed)
+        Plan::from_seed(seed)
     };
     if args.grown {
         plan = plan.grown();
@@ -342,37 +347,35 @@ fn plan(args: &Args, seed: u64) -> Plan {
     plan.fitted_to_takeovers()
 }
 
-/// One piece, so that seeds that run at once do not mix.
-fn tell(args: &Args, plan: &Plan, outcome: &Outcome, took: Duration) {
-    let Outcome {
+/// Prints everything in one call, so that the output of parallel seeds does not interleave.
+fn print_outcome(args: &Args, plan: &Plan, outcome: &RunResult, elapsed: Duration) {
+    let RunResult {
         seed,
         violations,
         simulated,
         commands,
         hash,
-        last,
+        trace_tail: last,
         ..
     } = outcome;
     let mut text = format!(
         "{plan}\n    {:.1} s simulated in {:.1} s, {commands} calls, trace {hash:016x}",
         simulated.as_secs_f64(),
-        took.as_secs_f64()
+        elapsed.as_secs_f64()
     );
     if !violations.is_empty() {
-        text.push_str("\n--- seed ");
-        text.push_str(&seed.to_string());
-        text.push_str(" FAILED:");
+        text.push_str(&format!("\n--- seed {seed} FAILED:"));
         for violation in violations {
             text.push_str("\n    ");
             text.push_str(violation);
         }
-        let mut again =
+        let mut command =
             format!("cargo run -p chaos-tests --release --bin sim -- --seed {seed} --trace t.txt");
-        for choice in choices(args) {
-            again.push(' ');
-            again.push_str(&choice);
+        for argument in plan_arguments(args) {
+            command.push(' ');
+            command.push_str(&argument);
         }
-        text.push_str(&format!("\n    again: {again}"));
+        text.push_str(&format!("\n    again: {command}"));
         // The trace comes last, because CI systems cut long output.
         text.push_str("\n--- the end of its trace:\n");
         text.push_str(&last.join("\n"));

@@ -1,38 +1,38 @@
-//! The bugs of sales in the domain, hunted by layer 1, and those of payments, hunted beside a provider's books. Those of
-//! waiting rooms are layer 2's.
+//! The deliberate bugs in sales, payments and after-sale commands, which the domain simulations must detect. Bugs in
+//! waiting rooms need a cluster, and are in `layer2`.
 
 use domain::bugs::{Bug, plant};
 
-use crate::bugs::{Case, Planted};
+use crate::bugs::{BugState, Case};
 use crate::layer1::run::run;
 use crate::{after_sale, money};
 
-/// Commands a seed: short runs find a bug in more seeds and in less time.
+/// Commands per seed. Short runs need more seeds to detect a bug, but less time.
 const COMMANDS: usize = 1_000;
 
-/// Steps of a seed of payments.
+/// Steps per seed in the payment and after-sale simulations.
 const STEPS: usize = 400;
 
 pub fn cases() -> Vec<Case> {
-    let of_sale = |seed| run(seed, COMMANDS).err().map(|failure| failure.wrong);
-    let of_money = |seed| money::run(seed, STEPS).err();
-    let sales = (Bug::OF_SALES.iter()).map(|bug| case(*bug, "domain by seed", of_sale));
-    let payments = (Bug::OF_MONEY.iter()).map(|bug| case(*bug, "payments by seed", of_money));
-    let of_service = |seed| after_sale::run(seed, STEPS).err();
+    let run_sale = |seed| run(seed, COMMANDS).err().map(|failure| failure.violation);
+    let run_money = |seed| money::run(seed, STEPS).err();
+    let sales = (Bug::OF_SALES.iter()).map(|bug| case(*bug, "domain by seed", run_sale));
+    let payments = (Bug::OF_MONEY.iter()).map(|bug| case(*bug, "payments by seed", run_money));
+    let run_service = |seed| after_sale::run(seed, STEPS).err();
     let services =
-        (Bug::OF_SERVICE.iter()).map(|bug| case(*bug, "after the sale by seed", of_service));
+        (Bug::OF_SERVICE.iter()).map(|bug| case(*bug, "after the sale by seed", run_service));
     sales.chain(payments).chain(services).collect()
 }
 
-fn case(bug: Bug, layer: &str, find: fn(u64) -> Option<String>) -> Case {
+fn case(bug: Bug, layer: &str, run_seed: fn(u64) -> Option<String>) -> Case {
     Case {
         name: bug.name(),
         layer: layer.to_owned(),
-        hunt: Box::new(move |seed, planted| {
-            plant((planted == Planted::Yes).then_some(bug));
-            let found = find(seed);
+        run: Box::new(move |seed, state| {
+            plant((state == BugState::Enabled).then_some(bug));
+            let violation = run_seed(seed);
             plant(None);
-            found
+            violation
         }),
     }
 }

@@ -1,8 +1,10 @@
-//! The bugs of waiting rooms, payments, replication, storage, actors and gateway, hunted by whole clusters in simulation. Each
-//! seed runs in a process of its own, which is given up when it does not end: some bugs make a run go
-//! on for ever, or end the process, and either is found out by that.
+//! The deliberate bugs in waiting rooms, payments, replication, storage, actors and the gateway, which the cluster
+//! simulation must detect.
+//!
+//! Each seed runs in its own process with a timeout. Some bugs hang or abort the process, and either counts as a
+//! detection.
 
-mod shape;
+mod tune;
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -13,21 +15,21 @@ use cluster::bugs::Bug as Replication;
 use domain::bugs::Bug as Domain;
 use onsale_auth::bugs::Bug as Gateway;
 
-use crate::bugs::{Case, Planted};
+use crate::bugs::{BugState, Case};
 use crate::sim::fault::Kind;
 use crate::sim::plan::Plan;
 use crate::sim::run::run_after;
 
-/// What a run with a bug may take, of real time.
-const LIMIT: Duration = Duration::from_secs(90);
+/// The wall-clock limit of one run.
+const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// The layer of hunts in which every sale is behind a waiting room begins so.
+/// The prefix of `Case::layer` when every sale has a waiting room.
 pub const ROOMS: &str = "cluster by seed, waiting rooms";
 
-/// That of hunts in which buyers pay at a provider begins so.
+/// The prefix of `Case::layer` when buyers pay through a provider.
 pub const PAYMENTS: &str = "cluster by seed, payments";
 
-/// Before the name of a bug: its hunt without it.
+/// This prefix on a bug's name selects the control run, in which the bug is disabled.
 const CONTROL: &str = "without ";
 
 #[derive(Clone, Copy)]
@@ -38,16 +40,16 @@ enum Bug {
     Gateway(Gateway),
 }
 
-/// Which faults bring a bug to light.
-enum Ground {
-    /// As any seed draws them.
-    Drawn,
+/// The faults and workload that expose a bug.
+enum Conditions {
+    /// The seed's ordinary random plan.
+    Random,
     /// Power cuts of all nodes while syncs are slow.
     PowerCuts,
-    /// These alone, one soon after the other.
+    /// Only these faults, in quick succession.
     Faults(&'static [Kind]),
-    /// As above, in a cluster and among partners of this shape.
-    Shaped(&'static [Kind], fn(&mut Plan)),
+    /// Like `Faults`, with a function that adjusts the cluster and workload.
+    Tuned(&'static [Kind], fn(&mut Plan)),
 }
 
 impl Bug {
@@ -57,8 +59,8 @@ impl Bug {
         let replication = Replication::ALL.iter().copied().map(Bug::Replication);
         let actors = Actors::ALL.iter().copied().map(Bug::Actors);
         let gateway = Gateway::ALL.iter().copied().map(Bug::Gateway);
-        let of_sales = rooms.chain(money);
-        of_sales.chain(replication).chain(actors).chain(gateway)
+        let domain_bugs = rooms.chain(money);
+        domain_bugs.chain(replication).chain(actors).chain(gateway)
     }
 
     fn name(self) -> &'static str {
@@ -79,95 +81,103 @@ impl Bug {
         }
     }
 
-    fn ground(self) -> Ground {
+    fn conditions(self) -> Conditions {
         use Replication::*;
         match self {
             Bug::Domain(bug) => match bug {
                 Domain::PlacesRepeated => {
-                    Ground::Shaped(&[Kind::KillNode, Kind::KillLeader], shape::queued)
+                    Conditions::Tuned(&[Kind::KillNode, Kind::KillLeader], tune::queued)
                 }
                 Domain::PassedOverUntold | Domain::PassedOverNeedlessly => {
-                    Ground::Shaped(&[Kind::KillLeader], shape::scarce)
+                    Conditions::Tuned(&[Kind::KillLeader], tune::scarce)
                 }
                 Domain::PauseNotInSnapshot | Domain::TokenUnspent | Domain::RemovalUntold => {
-                    Ground::Shaped(&[Kind::KillLeader], shape::run)
+                    Conditions::Tuned(&[Kind::KillLeader], tune::operated)
                 }
                 _ if Domain::OF_MONEY.contains(&bug) => {
-                    Ground::Shaped(&[Kind::KillLeader], shape::paying)
+                    Conditions::Tuned(&[Kind::KillLeader], tune::paying)
                 }
-                _ => Ground::Shaped(&[Kind::KillLeader], shape::queued),
+                _ => Conditions::Tuned(&[Kind::KillLeader], tune::queued),
             },
             Bug::Replication(bug) => match bug {
-                AckBeforeQuorum => Ground::Faults(&[Kind::PartitionHalves, Kind::KillLeader]),
-                AckBeforeSync | LeaderRestored => Ground::PowerCuts,
-                SyncSkipped | SnapshotUnsynced => Ground::Faults(&[Kind::PowerCutOne]),
-                SyncRetried => Ground::Faults(&[Kind::FailedSync, Kind::PowerCutOne]),
-                VoteForgotten => Ground::Faults(&[Kind::KillAll, Kind::KillLeader]),
+                AckBeforeQuorum => Conditions::Faults(&[Kind::PartitionHalves, Kind::KillLeader]),
+                AckBeforeSync | LeaderRestored => Conditions::PowerCuts,
+                SyncSkipped | SnapshotUnsynced => Conditions::Faults(&[Kind::PowerCutOne]),
+                SyncRetried => Conditions::Faults(&[Kind::FailedSync, Kind::PowerCutOne]),
+                VoteForgotten => Conditions::Faults(&[Kind::KillAll, Kind::KillLeader]),
                 TornTailKept => {
-                    Ground::Shaped(&[Kind::PowerCutAll, Kind::PowerCutOne], shape::torn)
+                    Conditions::Tuned(&[Kind::PowerCutAll, Kind::PowerCutOne], tune::torn_writes)
                 }
-                ReadUnproved => Ground::Shaped(&[Kind::LeaderInMinority], shape::watched),
-                ReadOvertakes => Ground::Shaped(&[Kind::KillLeader], shape::watched_closely),
-                TruncatedAtDamage => Ground::Faults(&[Kind::LogBitFlip, Kind::KillLeader]),
-                DiscardedIsFailed => Ground::Shaped(&[Kind::LeaderDeposed], shape::hurried),
-                BarrierLate => Ground::Faults(&[Kind::KillNode]),
-                InstalledUnsynced => Ground::Faults(&[Kind::PowerCutOne, Kind::PowerCutAll]),
-                DifferenceUnheeded => Ground::Faults(&[Kind::ReplicaDiffers]),
+                ReadUnproved => Conditions::Tuned(&[Kind::LeaderInMinority], tune::many_readers),
+                ReadOvertakes => Conditions::Tuned(&[Kind::KillLeader], tune::slow_apply),
+                TruncatedAtDamage => Conditions::Faults(&[Kind::LogBitFlip, Kind::KillLeader]),
+                DiscardedIsFailed => Conditions::Tuned(&[Kind::LeaderDeposed], tune::busy_leader),
+                BarrierLate => Conditions::Faults(&[Kind::KillNode]),
+                InstalledUnsynced => Conditions::Faults(&[Kind::PowerCutOne, Kind::PowerCutAll]),
+                DifferenceUnheeded => Conditions::Faults(&[Kind::ReplicaDiffers]),
                 StandsAsAnother | LeaveUnnoted => {
-                    Ground::Shaped(&[Kind::DrainAndPromote], shape::grown)
+                    Conditions::Tuned(&[Kind::DrainAndPromote], tune::grown)
                 }
-                NameUnchecked | FoundedAlone => Ground::Shaped(&[Kind::EmptyDisk], shape::founded),
-                OthersFolderTaken => Ground::Faults(&[Kind::CopiedFolder]),
-                HalfFolderTaken => Ground::Faults(&[Kind::HalfFolder]),
-                StopForgotten => Ground::Faults(&[Kind::ReplicaDiffers, Kind::KillNode]),
+                NameUnchecked | FoundedAlone => {
+                    Conditions::Tuned(&[Kind::EmptyDisk], tune::founded)
+                }
+                OthersFolderTaken => Conditions::Faults(&[Kind::CopiedDataDir]),
+                HalfFolderTaken => Conditions::Faults(&[Kind::PartialDataDir]),
+                StopForgotten => Conditions::Faults(&[Kind::ReplicaDiffers, Kind::KillNode]),
             },
             Bug::Actors(bug) => match bug {
-                Actors::ExpiryByOwnClock => Ground::Drawn,
-                Actors::WallClockStamps => Ground::Faults(&[Kind::ClockForward, Kind::KillLeader]),
-                Actors::DedupByNode => Ground::Shaped(
-                    &[Kind::KillLeader, Kind::LeaderTransfer, Kind::DuplicateCall],
-                    shape::repeated,
-                ),
-                Actors::RefusedUnproved => Ground::Shaped(&[Kind::LeaderDeposed], shape::sold_out),
-                Actors::OverdueIsFailed => Ground::Shaped(&[Kind::SlowDisk], shape::impatient),
-                Actors::PanicPassesBy | Actors::JournalForgotten => {
-                    Ground::Faults(&[Kind::PoisonPill])
+                Actors::ExpiryByOwnClock => Conditions::Random,
+                Actors::WallClockStamps => {
+                    Conditions::Faults(&[Kind::ClockForward, Kind::KillLeader])
                 }
-                Actors::AskedIsDone => Ground::Shaped(&[Kind::KillLeader], shape::paying),
-                Actors::FrostNotInSnapshot => Ground::Faults(&[Kind::PoisonPill, Kind::KillNode]),
+                Actors::DedupByNode => Conditions::Tuned(
+                    &[Kind::KillLeader, Kind::LeaderTransfer, Kind::DuplicateCall],
+                    tune::repeated,
+                ),
+                Actors::RefusedUnproved => {
+                    Conditions::Tuned(&[Kind::LeaderDeposed], tune::sold_out)
+                }
+                Actors::OverdueIsFailed => Conditions::Tuned(&[Kind::SlowDisk], tune::timeouts),
+                Actors::PanicPassesBy | Actors::JournalForgotten => {
+                    Conditions::Faults(&[Kind::PoisonPill])
+                }
+                Actors::AskedIsDone => Conditions::Tuned(&[Kind::KillLeader], tune::paying),
+                Actors::FrostNotInSnapshot => {
+                    Conditions::Faults(&[Kind::PoisonPill, Kind::KillNode])
+                }
             },
             Bug::Gateway(bug) => match bug {
-                Gateway::OrderUnproved => Ground::Shaped(&[Kind::LeaderDeposed], shape::deposed),
+                Gateway::OrderUnproved => Conditions::Tuned(&[Kind::LeaderDeposed], tune::deposed),
                 Gateway::PlaceUnproved | Gateway::ClaimUnproved => {
-                    Ground::Shaped(&[Kind::LeaderDeposed], shape::claimed)
+                    Conditions::Tuned(&[Kind::LeaderDeposed], tune::stale_rooms)
                 }
                 Gateway::SentIsNeverSent | Gateway::DoubtForgotten => {
-                    Ground::Shaped(&[Kind::KillLeader], shape::cut_short)
+                    Conditions::Tuned(&[Kind::KillLeader], tune::unanswered)
                 }
                 Gateway::AnswerUnchecked
                 | Gateway::ChallengeOfNode
                 | Gateway::DevicesUncounted
                 | Gateway::HoldsUnminded
-                | Gateway::SlowIsWelcome => Ground::Shaped(&[Kind::KillLeader], shape::wary),
-                Gateway::SentAgainUnderNewKey => Ground::Drawn,
+                | Gateway::SlowIsWelcome => Conditions::Tuned(&[Kind::KillLeader], tune::bots),
+                Gateway::SentAgainUnderNewKey => Conditions::Random,
             },
         }
     }
 }
 
-impl Ground {
+impl Conditions {
     fn plan(&self, seed: u64) -> Plan {
         let plan = match self {
-            Ground::Drawn => Plan::draw(seed),
-            Ground::PowerCuts => Plan::power_cuts(seed),
-            Ground::Faults(faults) => Plan::focused(seed, faults),
-            Ground::Shaped(faults, shape) => {
+            Conditions::Random => Plan::from_seed(seed),
+            Conditions::PowerCuts => Plan::power_cuts(seed),
+            Conditions::Faults(faults) => Plan::focused(seed, faults),
+            Conditions::Tuned(faults, adjust) => {
                 let mut plan = Plan::focused(seed, faults);
-                shape(&mut plan);
+                adjust(&mut plan);
                 plan
             }
         };
-        // None of these bugs needs the theatre.
+        // None of these bugs needs the extra sale whose tickets are scanned, returned and exchanged.
         Plan {
             theatre: false,
             ..plan
@@ -176,9 +186,9 @@ impl Ground {
 
     fn layer(&self) -> String {
         match self {
-            Ground::Drawn => "cluster by seed".to_owned(),
-            Ground::PowerCuts => "cluster by seed, power cuts of all nodes".to_owned(),
-            Ground::Faults(faults) | Ground::Shaped(faults, _) => {
+            Conditions::Random => "cluster by seed".to_owned(),
+            Conditions::PowerCuts => "cluster by seed, power cuts of all nodes".to_owned(),
+            Conditions::Faults(faults) | Conditions::Tuned(faults, _) => {
                 let names: Vec<_> = faults.iter().map(|kind| kind.name()).collect();
                 let names = names.join(" and ").replace('_', " ");
                 let plan = self.plan(0);
@@ -192,24 +202,28 @@ impl Ground {
     }
 }
 
-/// `hunter` is the program that runs `hunt` when it is called with `--hunt NAME --seed N`.
-pub fn cases(hunter: &Path) -> Vec<Case> {
+/// `executable` must call `simulate_bug` when it is run with `--hunt NAME --seed N`.
+pub fn cases(executable: &Path) -> Vec<Case> {
     let case = |bug: Bug| {
-        let hunter = hunter.to_owned();
+        let executable = executable.to_owned();
         Case {
             name: bug.name(),
-            layer: bug.ground().layer(),
-            hunt: Box::new(move |seed, planted| match planted {
-                Planted::Yes => hunt_apart(&hunter, bug.name(), seed),
-                Planted::No => hunt_apart(&hunter, &[CONTROL, bug.name()].concat(), seed),
+            layer: bug.conditions().layer(),
+            run: Box::new(move |seed, state| match state {
+                BugState::Enabled => run_child(&executable, bug.name(), seed),
+                BugState::Disabled => run_child(&executable, &[CONTROL, bug.name()].concat(), seed),
             }),
         }
     };
     Bug::all().map(case).collect()
 }
 
-/// One seed with the bug of this name, in this process: what is wrong.
-pub fn hunt(name: &str, seed: u64, trace: Option<&Path>) -> std::io::Result<Option<String>> {
+/// Runs one seed with the named bug in this process, and returns the first violation.
+pub fn simulate_bug(
+    name: &str,
+    seed: u64,
+    trace: Option<&Path>,
+) -> std::io::Result<Option<String>> {
     let (name, is_control) = match name.strip_prefix(CONTROL) {
         Some(name) => (name, true),
         None => (name, false),
@@ -221,36 +235,30 @@ pub fn hunt(name: &str, seed: u64, trace: Option<&Path>) -> std::io::Result<Opti
             bug.plant();
         }
     };
-    let outcome = run_after(plant, bug.ground().plan(seed), trace)?;
+    let outcome = run_after(plant, bug.conditions().plan(seed), trace)?;
     Ok(outcome.violations.into_iter().next())
 }
 
-fn hunt_apart(hunter: &Path, name: &str, seed: u64) -> Option<String> {
-    let mut command = Command::new(hunter);
+fn run_child(executable: &Path, name: &str, seed: u64) -> Option<String> {
+    let mut command = Command::new(executable);
     command.args(["--hunt", name, "--seed", &seed.to_string()]);
     let spawned = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
-    let mut child = match spawned {
-        Ok(child) => child,
-        Err(error) => panic!("{}: {error}", hunter.display()),
-    };
-    let began = Instant::now();
-    while began.elapsed() < LIMIT {
-        match child.try_wait() {
-            Ok(Some(_)) => break,
-            _ => std::thread::sleep(Duration::from_millis(20)),
-        }
+    let mut child = spawned.unwrap_or_else(|error| panic!("{}: {error}", executable.display()));
+    let started = Instant::now();
+    while started.elapsed() < TIMEOUT && !matches!(child.try_wait(), Ok(Some(_))) {
+        std::thread::sleep(Duration::from_millis(20));
     }
     if matches!(child.try_wait(), Ok(None)) {
-        // It may have ended in between: that is found below.
+        // Errors are ignored, because the child may have just exited.
         child.kill().ok();
         child.wait().ok();
-        return Some("the run does not come to an end".to_owned());
+        return Some("the run timed out".to_owned());
     }
     let output = child.wait_with_output().ok()?;
     if !output.status.success() {
-        return Some("the run's process ended itself".to_owned());
+        return Some("the run's process crashed".to_owned());
     }
-    let told = String::from_utf8_lossy(&output.stdout);
-    let told = told.trim();
-    (!told.is_empty()).then(|| told.to_owned())
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    let stdout = stdout.trim();
+    (!stdout.is_empty()).then(|| stdout.to_owned())
 }

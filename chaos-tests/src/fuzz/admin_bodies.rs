@@ -1,4 +1,4 @@
-//! JSON bodies and queries of the cluster API: turned into the words of `api`, or into a problem.
+//! Fuzzes the JSON bodies and queries of the HTTP API. Each must convert to a valid value, or fail with a 4xx problem.
 
 use bytes::Bytes;
 use domain::ids::IdempotencyKey;
@@ -12,7 +12,7 @@ use onsale_api::timestamp;
 use proto::channel::v1::SeatMap;
 use serde::Deserialize;
 
-/// By name; the place is the first byte of an input.
+/// The names of the fuzzed request types. An input's first byte is an index into this list.
 pub const BODIES: &[&str] = &[
     "CreateEvent",
     "CreateEventQuery",
@@ -91,7 +91,7 @@ pub const BODIES: &[&str] = &[
     "ConfirmClock",
 ];
 
-/// The first byte says which body the rest is; one stands for texts that are no bodies.
+/// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
 pub fn run(data: &[u8]) {
     let Some((kind, json)) = data.split_first() else {
         return;
@@ -99,225 +99,216 @@ pub fn run(data: &[u8]) {
     let body = Bytes::copy_from_slice(json);
     let key = IdempotencyKey(7);
     match usize::from(*kind) % BODIES.len() {
-        0 => told(read::<CreateEvent<'_>>(&body), |event| {
+        0 => check(read::<CreateEvent<'_>>(&body), |event| {
             let event = event.into_event(key, &body, false)?;
             let plan = event.plan.as_ptr() as usize;
-            let whole = body.as_ptr() as usize;
+            let start = body.as_ptr() as usize;
             assert!(
-                (whole..=whole + body.len()).contains(&plan),
-                "the plan is not copied"
+                (start..=start + body.len()).contains(&plan),
+                "the plan must borrow from the body"
             );
-            named(&event.name);
+            assert_valid_name(&event.name);
             Ok(())
         }),
-        1 => told(read::<CreateEventQuery>(&body), |query| {
-            named(&query.into_event(key, &body)?.name);
+        1 => check(read::<CreateEventQuery>(&body), |query| {
+            assert_valid_name(&query.into_event(key, &body)?.name);
             Ok(())
         }),
-        2 => told(read::<Rules>(&body), |rules| {
+        2 => check(read::<Rules>(&body), |rules| {
             let rules = rules.into_domain(true)?;
             assert!(rules.channels.is_sorted_by_key(|channel| channel.channel));
             Ok(())
         }),
-        3 => told(read::<SeatList>(&body), |list| {
+        3 => check(read::<SeatList>(&body), |list| {
             let seats = list.into_domain(&SeatMap::default())?;
             assert!((1..=SEATS_MAX).contains(&seats.len()));
             Ok(())
         }),
-        4 => told(read::<AddPartner>(&body), |partner| partner.check()),
-        5 => told(read::<AddKey>(&body), |key| key.into_key().map(|_| ())),
-        6 => told(read::<Join>(&body), |join| join.into_node().map(drop)),
-        7 => told(read::<Transfer>(&body), |_| Ok(())),
-        8 => told(read::<SearchQuery>(&body), |query| {
+        4 => check(read::<AddPartner>(&body), |partner| partner.check()),
+        5 => check(read::<AddKey>(&body), |key| key.into_key().map(|_| ())),
+        6 => check(read::<Join>(&body), |join| join.into_node().map(drop)),
+        7 => check(read::<Transfer>(&body), |_| Ok(())),
+        8 => check(read::<SearchQuery>(&body), |query| {
             let search = query.into_search(&["held", "paid"])?;
             assert!((1..=1_000).contains(&search.page_size));
             Ok(())
         }),
-        10 => told(read::<ArmQueue>(&body), |room| {
+        10 => check(read::<ArmQueue>(&body), |room| {
             let room = room.into_domain()?;
             assert!(room.open_at_ms >= room.lobby_at_ms && !room.lanes.is_empty());
             Ok(())
         }),
-        11 => told(read::<QueueSettings>(&body), |_| Ok(())),
-        12 => told(read::<MoveQueue>(&body), |times| {
+        11 => check(read::<QueueSettings>(&body), |_| Ok(())),
+        12 => check(read::<MoveQueue>(&body), |times| {
             let (lobby_at_ms, open_at_ms) = times.into_domain()?;
             assert!(open_at_ms >= lobby_at_ms);
             Ok(())
         }),
-        13 => told(read::<Beacon>(&body), |beacon| {
+        13 => check(read::<Beacon>(&body), |beacon| {
             beacon.into_domain().map(drop)
         }),
-        14 => told(read::<RemoveVisitor>(&body), |visitor| {
+        14 => check(read::<RemoveVisitor>(&body), |visitor| {
             visitor.into_domain().map(drop)
         }),
-        15 => told(read::<Trust>(&body), |trust| trust.into_domain().map(drop)),
-        16 => told(read::<ProposePrices>(&body), |prices| {
+        15 => check(read::<Trust>(&body), |trust| trust.into_domain().map(drop)),
+        16 => check(read::<ProposePrices>(&body), |prices| {
             let categories = prices.into_categories()?;
-            categories.iter().for_each(|category| named(&category.name));
+            categories
+                .iter()
+                .for_each(|category| assert_valid_name(&category.name));
             Ok(())
         }),
-        17 => told(read::<DecidePrices>(&body), |decision| {
+        17 => check(read::<DecidePrices>(&body), |decision| {
             decision.into_decision().map(drop)
         }),
-        18 => told(read::<Note>(&body), |note| {
+        18 => check(read::<Note>(&body), |note| {
             let text = note.into_text()?;
-            assert!(
-                !text
-                    .chars()
-                    .any(|letter| letter.is_control() && letter != '\n')
-            );
+            assert!(!text.chars().any(|it| it.is_control() && it != '\n'));
             Ok(())
         }),
-        19 => told(read::<Replace>(&body), |_| Ok(())),
-        20 => told(read::<ChangeEvent>(&body), |change| {
+        19 => check(read::<Replace>(&body), |_| Ok(())),
+        20 => check(read::<ChangeEvent>(&body), |change| {
             let change = change.into_change()?;
             change.details.create(change.starts_at.as_deref())?;
-            change.name.iter().for_each(|name| named(name));
+            change.name.iter().for_each(|name| assert_valid_name(name));
             Ok(())
         }),
-        21 => told(read::<TicketCode>(&body), |code| {
-            named(&code.into_text()?);
+        21 => check(read::<TicketCode>(&body), |code| {
+            assert_valid_name(&code.into_text()?);
             Ok(())
         }),
-        22 => told(read::<RefundCharge>(&body), |refund| {
+        22 => check(read::<RefundCharge>(&body), |refund| {
             assert!(!refund.into_reference()?.as_bytes().is_empty());
             Ok(())
         }),
-        23 => told(read::<Invite>(&body), |invite| {
+        23 => check(read::<Invite>(&body), |invite| {
             let (id, _) = invite.into_invitation()?;
             assert_eq!(id.len(), 32);
             Ok(())
         }),
-        24 => told(read::<requests::Redeem>(&body), |ask| {
-            ask.checked().map(drop)
+        24 => check(read::<requests::Redeem>(&body), |request| {
+            request.checked().map(drop)
         }),
-        25 => told(read::<requests::Upload>(&body), |ask| {
-            ask.checked().map(drop)
+        25 => check(read::<requests::Upload>(&body), |request| {
+            request.checked().map(drop)
         }),
-        26 => told(read::<requests::TakeBack>(&body), |ask| {
-            requests::places("places", &ask.places).map(drop)
+        26 => check(read::<requests::TakeBack>(&body), |request| {
+            requests::places("places", &request.places).map(drop)
         }),
-        27 => told(read::<requests::ReportLease>(&body), |ask| {
-            requests::places("sold", &ask.sold).map(drop)
+        27 => check(read::<requests::ReportLease>(&body), |request| {
+            requests::places("sold", &request.sold).map(drop)
         }),
-        28 => told(read::<requests::TakeLease>(&body), |ask| {
-            ask.until_ms(1).and(ask.runs(&SeatMap::default())).map(drop)
+        28 => check(read::<requests::TakeLease>(&body), |it| {
+            it.until_ms(1).and(it.runs(&SeatMap::default())).map(drop)
         }),
-        29 => told(read::<requests::Period>(&body), |ask| {
-            ask.bounds().map(drop)
+        29 => check(read::<requests::Period>(&body), |request| {
+            request.bounds().map(drop)
         }),
-        30 => told(read::<requests::BookTransfer>(&body), |ask| {
-            ask.into_service(&prices::Currency::of("EUR").expect("is one"), None, None)
-                .map(drop)
+        30 => check(read::<requests::BookTransfer>(&body), |request| {
+            let euro = prices::Currency::of("EUR").expect("a valid currency");
+            request.into_service(&euro, None, None).map(drop)
         }),
-        31 => told(read::<requests::Postpone>(&body), |ask| {
-            requests::instant("starts_at", &ask.starts_at).map(drop)
+        31 => check(read::<requests::Postpone>(&body), |request| {
+            requests::instant("starts_at", &request.starts_at).map(drop)
         }),
-        32 => told(read::<requests::CancelEvent>(&body), |_| Ok(())),
-        33 => told(read::<requests::EndLease>(&body), |_| Ok(())),
-        34 => told(read::<requests::Through>(&body), |_| Ok(())),
-        35 => told(read::<requests::Receipt>(&body), |_| Ok(())),
-        36 => told(read::<requests::Collected>(&body), |_| Ok(())),
-        37 => told(read::<requests::CatalogueQuery>(&body), |ask| {
-            ask.into_request().map(drop)
+        32 => check(read::<requests::CancelEvent>(&body), |_| Ok(())),
+        33 => check(read::<requests::EndLease>(&body), |_| Ok(())),
+        34 => check(read::<requests::Through>(&body), |_| Ok(())),
+        35 => check(read::<requests::Receipt>(&body), |_| Ok(())),
+        36 => check(read::<requests::Collected>(&body), |_| Ok(())),
+        37 => check(read::<requests::CatalogueQuery>(&body), |request| {
+            request.into_request().map(drop)
         }),
-        38 => told(read(&body), |listing| {
-            let media = requests::listing(1, listing)?.media;
-            assert!(
-                media
-                    .iter()
-                    .all(|medium| medium.url.to_lowercase().starts_with("http"))
-            );
+        38 => check(read(&body), |listing| {
+            for medium in &requests::listing(1, listing)?.media {
+                assert!(medium.url.to_lowercase().starts_with("http"));
+            }
             Ok(())
         }),
-        39 => told(read::<requests::CounterHold>(&body), |ask| {
-            assert!(ask.into_request(1, key)?.lines.len() <= 100);
+        39 => check(read::<requests::CounterHold>(&body), |request| {
+            assert!(request.into_request(1, key)?.lines.len() <= 100);
             Ok(())
         }),
-        40 => told(read::<requests::CounterOrder>(&body), |ask| {
-            ask.into_domain().map(drop)
+        40 => check(read::<requests::CounterOrder>(&body), |request| {
+            request.into_domain().map(drop)
         }),
-        41 => told(read::<requests::OrderQuery>(&body), |ask| {
-            assert!((1..=1_000).contains(&ask.filter().and(ask.page())?.0));
+        41 => check(read::<requests::OrderQuery>(&body), |request| {
+            assert!((1..=1_000).contains(&request.filter().and(request.page())?.0));
             Ok(())
         }),
-        42 => told(read::<requests::ReportQuery>(&body), |ask| {
-            ask.compared().map(drop)
+        42 => check(read::<requests::ReportQuery>(&body), |request| {
+            request.compared().map(drop)
         }),
-        43 => told(read::<requests::FormatQuery>(&body), |_| Ok(())),
-        44 => told(read::<requests::Holder>(&body), |ask| {
-            ask.into_person().map(drop)
+        43 => check(read::<requests::FormatQuery>(&body), |_| Ok(())),
+        44 => check(read::<requests::Holder>(&body), |request| {
+            request.into_person().map(drop)
         }),
-        45 => told(read::<requests::OnePlace>(&body), |ask| {
-            requests::places("place", ask.place.as_slice()).map(drop)
+        45 => check(read::<requests::OnePlace>(&body), |request| {
+            requests::places("place", request.place.as_slice()).map(drop)
         }),
-        46 => told(read::<requests::Rehearsal>(&body), |_| Ok(())),
-        47 => told(read::<requests::ChangePrivacy>(&body), |ask| {
-            assert!(ask.onto(Default::default())?.is_sound());
+        46 => check(read::<requests::Rehearsal>(&body), |_| Ok(())),
+        47 => check(read::<requests::ChangePrivacy>(&body), |request| {
+            assert!(request.onto(Default::default())?.is_sound());
             Ok(())
         }),
-        48 => told(read::<requests::SubjectQuery>(&body), |ask| {
-            ask.wanted().map(drop)
+        48 => check(read::<requests::SubjectQuery>(&body), |request| {
+            request.wanted().map(drop)
         }),
-        49 => told(read::<requests::ErasureQuery>(&body), |ask| {
-            ask.indexes().map(drop)
+        49 => check(read::<requests::ErasureQuery>(&body), |request| {
+            request.indexes().map(drop)
         }),
-        50 => told(read::<requests::Reinstate>(&body), |ask| {
-            ask.checked().map(drop)
+        50 => check(read::<requests::Reinstate>(&body), |request| {
+            request.checked().map(drop)
         }),
-        51 => told(read::<requests::TakeOver>(&body), |ask| {
-            ask.loss().map(drop)
+        51 => check(read::<requests::TakeOver>(&body), |request| {
+            request.loss().map(drop)
         }),
-        52 => told(read::<requests::MoveEvent>(&body), |_| Ok(())),
-        53 => told(read::<requests::SetShedding>(&body), |ask| {
-            ask.checked().map(drop)
+        52 => check(read::<requests::MoveEvent>(&body), |_| Ok(())),
+        53 => check(read::<requests::SetShedding>(&body), |request| {
+            request.checked().map(drop)
         }),
-        54 => told(read::<requests::SetBreaker>(&body), |ask| {
-            ask.checked().map(drop)
+        54 => check(read::<requests::SetBreaker>(&body), |request| {
+            request.checked().map(drop)
         }),
-        55 => told(read::<requests::SetRelease>(&body), |ask| {
-            assert!(ask.onto(None, [0; 16])?.buckets <= 10_000);
+        55 => check(read::<requests::SetRelease>(&body), |request| {
+            assert!(request.onto(None, [0; 16])?.buckets <= 10_000);
             Ok(())
         }),
-        56 => told(read::<requests::Recover>(&body), |_| Ok(())),
-        57 => told(read::<requests::SetAddresses>(&body), |ask| ask.check()),
-        58 => told(read::<requests::Reapply>(&body), |ask| {
-            onsale_backup::reapply::read_request(&ask).map(drop)
+        56 => check(read::<requests::Recover>(&body), |_| Ok(())),
+        57 => check(read::<requests::SetAddresses>(&body), |it| it.check()),
+        58 => check(read::<requests::Reapply>(&body), |request| {
+            onsale_backup::reapply::read_request(&request).map(drop)
         }),
-        59 => told(read::<requests::Goodwill>(&body), |_| Ok(())),
-        60 => told(read::<requests::DebtQuery>(&body), |_| Ok(())),
-        61 => told(read::<requests::DebtPaid>(&body), |_| Ok(())),
-        62 => told(read::<requests::RefundPaid>(&body), |_| Ok(())),
-        63 => told(read::<requests::GenerateCodes>(&body), |ask| {
-            onsale_api::promo_codes::generate(
-                b"",
-                &ask.prefix.unwrap_or_default(),
-                ask.count.min(10),
-            )
-            .map(drop)
+        59 => check(read::<requests::Goodwill>(&body), |_| Ok(())),
+        60 => check(read::<requests::DebtQuery>(&body), |_| Ok(())),
+        61 => check(read::<requests::DebtPaid>(&body), |_| Ok(())),
+        62 => check(read::<requests::RefundPaid>(&body), |_| Ok(())),
+        63 => check(read::<requests::GenerateCodes>(&body), |request| {
+            let prefix = request.prefix.unwrap_or_default();
+            onsale_api::promo_codes::generate(b"", &prefix, request.count.min(10)).map(drop)
         }),
         // Any input serves as the file, and one that is JSON also as the options.
-        64 => told(
+        64 => check(
             Some(read::<requests::ImportCodes>(&body).unwrap_or_default()),
-            |ask| onsale_api::promo_codes::read_file(&body, &ask).map(drop),
+            |request| onsale_api::promo_codes::read_file(&body, &request).map(drop),
         ),
-        65 => told(read::<requests::RemoveCodes>(&body), |ask| {
-            requests::code_target(&ask.rule, &ask.ticket_type).map(drop)
+        65 => check(read::<requests::RemoveCodes>(&body), |request| {
+            requests::code_target(&request.rule, &request.ticket_type).map(drop)
         }),
-        66 => told(read::<requests::RevokeKeyQuery>(&body), |_| Ok(())),
-        67 => told(read::<requests::SelectMessages>(&body), |_| Ok(())),
-        68 => told(read::<requests::EmailPart>(&body), |_| Ok(())),
-        69 => told(read::<requests::EmailQuery>(&body), |_| Ok(())),
-        70 => told(read::<requests::TestMessage>(&body), |_| Ok(())),
-        71 => told(read::<requests::QueueOptions>(&body), |options| {
+        66 => check(read::<requests::RevokeKeyQuery>(&body), |_| Ok(())),
+        67 => check(read::<requests::SelectMessages>(&body), |_| Ok(())),
+        68 => check(read::<requests::EmailPart>(&body), |_| Ok(())),
+        69 => check(read::<requests::EmailQuery>(&body), |_| Ok(())),
+        70 => check(read::<requests::TestMessage>(&body), |_| Ok(())),
+        71 => check(read::<requests::QueueOptions>(&body), |options| {
             options.into_domain([7; 32]).map(drop)
         }),
-        72 => told(read::<requests::Reserve>(&body), |ask| {
-            ask.person().map(drop)
+        72 => check(read::<requests::Reserve>(&body), |request| {
+            request.person().map(drop)
         }),
-        73 => told(read::<requests::VoucherCode>(&body), |_| Ok(())),
-        74 => told(read::<requests::ConfirmClock>(&body), |_| Ok(())),
-        _ => text(&body),
+        73 => check(read::<requests::VoucherCode>(&body), |_| Ok(())),
+        74 => check(read::<requests::ConfirmClock>(&body), |_| Ok(())),
+        _ => check_text(&body),
     }
 }
 
@@ -325,21 +316,21 @@ fn read<'a, T: Deserialize<'a>>(body: &'a Bytes) -> Option<T> {
     serde_json::from_slice(body).ok()
 }
 
-/// Whatever is refused is refused as the caller's mistake, with a reason.
-fn told<T>(body: Option<T>, take: impl FnOnce(T) -> Result<(), Problem>) {
-    if let Some(Err(problem)) = body.map(take) {
+/// Asserts that a failed conversion is a client error with an explanation.
+fn check<T>(body: Option<T>, convert: impl FnOnce(T) -> Result<(), Problem>) {
+    if let Some(Err(problem)) = body.map(convert) {
         assert!((400..500).contains(&problem.status), "{problem:?}");
         assert!(!problem.detail.is_empty());
     }
 }
 
-fn named(name: &str) {
+fn assert_valid_name(name: &str) {
     assert!(!name.trim().is_empty() && name.chars().count() <= 200);
     assert!(!name.chars().any(char::is_control));
 }
 
-/// Ids, keys and moments, as they stand in paths, headers and queries.
-fn text(body: &Bytes) {
+/// Fuzzes the IDs, keys and timestamps that appear in paths, headers and queries.
+fn check_text(body: &Bytes) {
     let Ok(text) = std::str::from_utf8(body) else {
         return;
     };
@@ -499,12 +490,6 @@ pub fn corpus() -> Vec<Vec<u8>> {
         (9, "onsale_00010203_000102030405060708090a0b0c0d0e0f"),
         (9, "0192f000-0000-7000-8000-000000000001"),
     ];
-    inputs
-        .iter()
-        .map(|(kind, text)| {
-            let mut input = vec![*kind];
-            input.extend_from_slice(text.as_bytes());
-            input
-        })
-        .collect()
+    let encode = |(kind, text): (u8, &str)| [&[kind][..], text.as_bytes()].concat();
+    inputs.map(encode).to_vec()
 }

@@ -1,4 +1,4 @@
-//! Packed answers: the codec, the gateway's look at their heads and a partner's reader agree.
+//! Fuzzes packed answers. Three decoders must agree: the codec, the gateway's header scan and a partner's client.
 
 use actors::codec::answer::{self, Answer, At};
 use domain::ids::Revision;
@@ -8,22 +8,25 @@ use onsale_engine::answers::heads;
 use proto::channel::v1::FailureReason;
 use tools::load::packed::{Answers, Outcome};
 
-/// A run of answers.
+/// The input is a sequence of packed answers.
 pub fn run(data: &[u8]) {
     let decoded: Vec<(u32, Answer)> = answer::decode(data).collect();
-    let mut written = Vec::new();
+    let mut encoded = Vec::new();
     for (call_id, answer) in &decoded {
-        answer::encode(*call_id, answer, &mut written);
+        answer::encode(*call_id, answer, &mut encoded);
     }
-    let again: Vec<(u32, Answer)> = answer::decode(&written).collect();
-    assert_eq!(again, decoded);
-    // The gateway looks at less of an answer, so it goes on where the codec does not.
-    let seen: Vec<u32> = heads(data).map(|head| head.call_id).collect();
-    let known: Vec<u32> = decoded.iter().map(|(call_id, _)| *call_id).collect();
-    assert!(seen.starts_with(&known), "{seen:?} but {known:?}");
-    // A partner reads reasons as numbers, so it too goes on.
-    let read = Answers::new(data).map_while(Result::ok);
-    for (packed, (call_id, answer)) in read.zip(&decoded) {
+    let reread: Vec<(u32, Answer)> = answer::decode(&encoded).collect();
+    assert_eq!(reread, decoded);
+    // The gateway reads only the headers, so it may continue past an answer that the codec rejects.
+    let scanned: Vec<u32> = heads(data).map(|head| head.call_id).collect();
+    let call_ids: Vec<u32> = decoded.iter().map(|(call_id, _)| *call_id).collect();
+    assert!(
+        scanned.starts_with(&call_ids),
+        "{scanned:?} but {call_ids:?}"
+    );
+    // The client does not validate reason codes, so it may continue too.
+    let client_answers = Answers::new(data).map_while(Result::ok);
+    for (packed, (call_id, answer)) in client_answers.zip(&decoded) {
         assert_eq!(packed.call_id, *call_id);
         match (packed.outcome, answer) {
             (Outcome::Done { deadline_ms, runs }, Answer::Done { log_index, done }) => {
@@ -38,12 +41,12 @@ pub fn run(data: &[u8]) {
             (
                 Outcome::Failed { retry_after_ms, .. },
                 Answer::Failed {
-                    retry_after_ms: told,
+                    retry_after_ms: expected,
                     ..
                 },
-            ) => assert_eq!(retry_after_ms, *told),
+            ) => assert_eq!(retry_after_ms, *expected),
             (Outcome::Unknown, Answer::Unknown) => {}
-            (outcome, answer) => panic!("{outcome:?} is read where {answer:?} stands"),
+            (outcome, answer) => panic!("{answer:?} was decoded as {outcome:?}"),
         }
     }
 }
@@ -83,14 +86,12 @@ pub fn corpus() -> Vec<Vec<u8>> {
         };
         Rejection::unpack(packed).map(|rejection| Answer::Rejected { at, rejection })
     }));
-    let mut all = Vec::new();
-    let mut each = Vec::new();
+    let mut inputs = Vec::new();
     for (call_id, answer) in (0..).zip(&answers) {
-        answer::encode(call_id, answer, &mut all);
-        let mut one = Vec::new();
-        answer::encode(call_id, answer, &mut one);
-        each.push(one);
+        let mut bytes = Vec::new();
+        answer::encode(call_id, answer, &mut bytes);
+        inputs.push(bytes);
     }
-    each.push(all);
-    each
+    inputs.push(inputs.concat());
+    inputs
 }

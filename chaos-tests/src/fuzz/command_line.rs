@@ -1,4 +1,4 @@
-//! Command lines of the binary: understood, or refused with something to say.
+//! Fuzzes the command line of `onsale`. It must parse, or fail with a message.
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt as _;
@@ -6,12 +6,12 @@ use std::os::unix::ffi::OsStringExt as _;
 use clap::Parser as _;
 use cli::Cli;
 
-/// Words, each ended by a zero.
+/// The input is a list of NUL-separated arguments.
 pub fn run(data: &[u8]) {
     let words = data.split(|byte| *byte == 0);
     let words = words.map(|word| OsString::from_vec(word.to_vec()));
-    if let Err(refused) = Cli::try_parse_from(std::iter::once("onsale".into()).chain(words)) {
-        assert!(!refused.to_string().is_empty());
+    if let Err(error) = Cli::try_parse_from(std::iter::once("onsale".into()).chain(words)) {
+        assert!(!error.to_string().is_empty());
     }
 }
 

@@ -1,59 +1,50 @@
-//! Command records: read in any condition, written back the same, and applied to a sale whatever they
-//! say.
+//! Fuzzes command records. Every record that decodes must survive a round trip, and apply to a sale without breaking an
+//! invariant.
 
-use actors::codec::command::{SAYS_MORE, Scratch, decode_body};
+use actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body};
 use actors::codec::record::{self, Records};
 use domain::command::{CommandKind, Request};
 use domain::{Sale, invariants};
 
 use super::samples::{self, START_MS};
 
-/// A run of records, as an entry of the log carries it.
+/// The input is a sequence of records, as in a log entry.
 pub fn run(data: &[u8]) {
     let mut sale = samples::sale();
     let mut replica = sale.clone();
     let mut scratch = Scratch::default();
     for (at, record) in (0..).zip(Records::new(data)) {
         if let Ok(request) = record::decode(record, &mut scratch) {
-            comes_back(&request);
-            applies(&mut sale, &mut replica, START_MS + at * 977, &request);
+            assert_round_trip(&request);
+            apply_to_both(&mut sale, &mut replica, START_MS + at * 977, &request);
         }
     }
     let violations = invariants::check(&sale);
-    assert_eq!(violations, [], "after all");
-    restores(&sale);
+    assert_eq!(violations, [], "after the last command");
+    assert_restores(&sale);
     if let Some((number, body)) = data.split_first()
         && let Some(kind) = CommandKind::from_number(*number)
     {
-        let _ = decode_body(kind, SAYS_MORE, body, &mut scratch);
+        let _ = decode_body(kind, OPTIONS_LEVEL, body, &mut scratch);
     }
 }
 
-/// The hash follows from the bytes, which may say the same in several ways.
-fn comes_back(request: &Request<'_>) {
+/// Ignores the request's hash. It is computed from the bytes, and one command may have several encodings.
+fn assert_round_trip(request: &Request<'_>) {
     let mut once = Vec::new();
     record::encode(request, &mut once).expect("was decoded from a record");
     let mut scratch = Scratch::default();
-    let again = record::decode(&once, &mut scratch).expect("our own record");
+    let decoded = record::decode(&once, &mut scratch).expect("our own record");
     let mut twice = Vec::new();
-    record::encode(&again, &mut twice).expect("as long as before");
+    record::encode(&decoded, &mut twice).expect("as long as before");
     assert_eq!(twice, once);
-    let unhashed = |request: &Request<'_>| {
-        format!(
-            "{:?}",
-            (
-                request.partner,
-                request.channel,
-                request.key,
-                &request.command
-            )
-        )
-    };
-    assert_eq!(unhashed(&again), unhashed(request));
+    let unhashed =
+        |it: &Request<'_>| format!("{:?}", (it.partner, it.channel, it.key, &it.command));
+    assert_eq!(unhashed(&decoded), unhashed(request));
 }
 
-/// Any command is answered, the same on both replicas.
-pub fn applies(sale: &mut Sale, replica: &mut Sale, at_ms: u64, request: &Request<'_>) {
+/// Applies a command to two replicas, and asserts that they agree and keep the invariants.
+pub fn apply_to_both(sale: &mut Sale, replica: &mut Sale, at_ms: u64, request: &Request<'_>) {
     let (mut changes, mut replicated) = (Vec::new(), Vec::new());
     let outcome = sale.apply(at_ms, request, &mut changes);
     assert!(!sale.is_changing());
@@ -63,8 +54,8 @@ pub fn applies(sale: &mut Sale, replica: &mut Sale, at_ms: u64, request: &Reques
     assert_eq!(invariants::check_cheap(sale), None, "after {request:?}");
 }
 
-/// What is exported is restored as the same sale.
-pub fn restores(sale: &Sale) {
+/// Asserts that exporting and restoring a sale does not change it.
+pub fn assert_restores(sale: &Sale) {
     let state = sale.export();
     let hash = sale.full_hash();
     let restored = Sale::restore(state.clone()).expect("a sale's own state");
@@ -73,13 +64,13 @@ pub fn restores(sale: &Sale) {
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let mut each = Vec::new();
+    let mut inputs = Vec::new();
     samples::commands(&mut |request| {
         let mut record = Vec::new();
         if record::encode(&request, &mut record).is_ok() {
-            each.push(record);
+            inputs.push(record);
         }
     });
-    each.push(samples::records());
-    each
+    inputs.push(samples::records());
+    inputs
 }

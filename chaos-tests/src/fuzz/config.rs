@@ -1,4 +1,4 @@
-//! A node's configuration in TOML: taken, or refused with the line and the key.
+//! Fuzzes a node's TOML configuration. It must survive a round trip, or fail with an error that names the line or key.
 
 use std::path::Path;
 
@@ -11,19 +11,19 @@ pub fn run(data: &[u8]) {
     let file = Path::new("node.toml");
     match Config::parse(text, file) {
         Ok(config) => {
-            if let Err(fault) = config.check() {
-                assert!(!fault.key.is_empty() && !fault.why.is_empty());
+            if let Err(error) = config.check() {
+                assert!(!error.key.is_empty() && !error.why.is_empty());
             }
-            // What TOML has no words for is no configuration that was read from it.
+            // A configuration that came from TOML must be representable in TOML.
             let written = toml::to_string(&config).expect("was read from TOML");
-            let again = Config::parse(&written, file).expect("our own text");
-            assert_eq!(again, config);
+            let reparsed = Config::parse(&written, file).expect("our own text");
+            assert_eq!(reparsed, config);
         }
         Err(ConfigError::Malformed { line, why, .. }) => {
             assert!(line >= 1 && line <= text.lines().count() + 1, "line {line}");
             assert!(!why.is_empty());
         }
-        Err(other) => panic!("nothing was read from a file: {other}"),
+        Err(other) => panic!("unexpected kind of error: {other}"),
     }
 }
 

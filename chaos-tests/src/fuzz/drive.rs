@@ -1,5 +1,5 @@
-//! Runs a target over its corpus and over changed inputs, from a seed. Used by `tests/fuzz.rs` and by
-//! the binary.
+//! A simple seeded fuzzer: runs a target over its corpus and mutations of it. `tests/fuzz.rs` and the `fuzz` binary use
+//! it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -9,14 +9,14 @@ use rand::{RngExt as _, SeedableRng as _};
 
 use super::Target;
 use super::mutate::mutate;
-use crate::layer1::Draw;
+use crate::layer1::Rng;
 use crate::layer1::run::panic_text;
 
-/// An input on which a property does not hold, made as short as could be in a few seconds.
+/// A failing input, minimised for a few seconds, and its panic message.
 #[derive(Debug)]
-pub struct Found {
+pub struct Crash {
     pub input: Vec<u8>,
-    pub why: String,
+    pub message: String,
 }
 
 /// When to stop.
@@ -35,109 +35,99 @@ impl Until {
     }
 }
 
-/// Changed inputs that are kept to be changed further.
-const KEPT: usize = 64;
-const SHRINK_FOR: Duration = Duration::from_secs(5);
+/// The number of mutated inputs that are kept for further mutation.
+const POOL_SIZE: usize = 64;
+const SHRINK_TIME: Duration = Duration::from_secs(5);
 
-/// Tries `kept` and the corpus as they are, then changed inputs; how many it tried.
-pub fn drive(target: &Target, kept: &[Vec<u8>], seed: u64, until: Until) -> Result<u64, Found> {
-    let mut draw = Draw::seed_from_u64(seed);
+/// Runs the corpus and `saved` unchanged, and then mutations of them. Returns the number of inputs tried.
+pub fn drive(target: &Target, saved: &[Vec<u8>], seed: u64, until: Until) -> Result<u64, Crash> {
+    let mut rng = Rng::seed_from_u64(seed);
     let mut corpus = (target.corpus)();
-    corpus.extend_from_slice(kept);
+    corpus.extend_from_slice(saved);
     let mut tried = 0;
     for input in corpus.iter().chain([&Vec::new()]) {
         attempt(target, input)?;
         tried += 1;
     }
-    let mut changed: Vec<Vec<u8>> = Vec::new();
+    let mut pool: Vec<Vec<u8>> = Vec::new();
     while !until.is_over(tried) {
-        let from = match changed.is_empty() || draw.random_bool(0.7) {
-            true => &corpus,
-            false => &changed,
+        let source = if pool.is_empty() || rng.random_bool(0.7) {
+            &corpus
+        } else {
+            &pool
         };
-        let mut input = from[draw.random_range(0..from.len())].clone();
-        mutate(&mut input, &mut draw, &corpus, target.words);
+        let mut input = source[rng.random_range(0..source.len())].clone();
+        mutate(&mut input, &mut rng, &corpus, target.words);
         attempt(target, &input)?;
         tried += 1;
-        if changed.len() < KEPT {
-            changed.push(input);
+        if pool.len() < POOL_SIZE {
+            pool.push(input);
         } else {
-            changed[draw.random_range(0..KEPT)] = input;
+            pool[rng.random_range(0..POOL_SIZE)] = input;
         }
     }
     Ok(tried)
 }
 
-fn attempt(target: &Target, input: &[u8]) -> Result<(), Found> {
-    match fails(target, input) {
+fn attempt(target: &Target, input: &[u8]) -> Result<(), Crash> {
+    match catch_panic(target, input) {
         None => Ok(()),
-        Some(why) => Err(shrunk(target, input.to_vec(), why)),
+        Some(message) => Err(shrink(target, input.to_vec(), message)),
     }
 }
 
-/// What is wrong with the target on this input, if anything is.
-pub fn fails(target: &Target, input: &[u8]) -> Option<String> {
+/// Runs the target on one input, and returns the message if it panics.
+pub fn catch_panic(target: &Target, input: &[u8]) -> Option<String> {
     catch_unwind(AssertUnwindSafe(|| (target.run)(input)))
         .err()
         .map(|panic| panic_text(panic.as_ref()))
 }
 
-/// Leaves out pieces as long as it fails, whatever it fails with.
-fn shrunk(target: &Target, mut input: Vec<u8>, mut why: String) -> Found {
-    let until = Instant::now() + SHRINK_FOR;
-    let mut piece = input.len().div_ceil(2).max(1);
+/// Removes ever smaller chunks from the input for as long as it still fails, with any message.
+fn shrink(target: &Target, mut input: Vec<u8>, mut message: String) -> Crash {
+    let until = Instant::now() + SHRINK_TIME;
+    let mut chunk = input.len().div_ceil(2).max(1);
     loop {
         let mut at = 0;
         while at < input.len() && Instant::now() < until {
             let mut shorter = input.clone();
-            shorter.drain(at..(at + piece).min(input.len()));
-            match fails(target, &shorter) {
-                Some(still) => (input, why) = (shorter, still),
-                None => at += piece,
+            shorter.drain(at..(at + chunk).min(input.len()));
+            match catch_panic(target, &shorter) {
+                Some(new_message) => (input, message) = (shorter, new_message),
+                None => at += chunk,
             }
         }
-        if piece == 1 || Instant::now() >= until {
-            return Found { input, why };
+        if chunk == 1 || Instant::now() >= until {
+            return Crash { input, message };
         }
-        piece = piece.div_ceil(2);
+        chunk = chunk.div_ceil(2);
     }
 }
 
-/// Inputs on which a property of this target once did not hold, from the sources this was built of: one
-/// file each, digits of its bytes.
-pub fn kept(name: &str) -> std::io::Result<Vec<Vec<u8>>> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
+/// Loads the inputs on which this target once failed. Each is a file of hexadecimal digits in the source tree.
+pub fn regressions(name: &str) -> std::io::Result<Vec<Vec<u8>>> {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("corpus/fuzz")
         .join(name);
-    if !folder.is_dir() {
+    if !dir.is_dir() {
         return Ok(Vec::new());
     }
-    let files = folder.read_dir()?.map(|file| Ok(file?.path()));
+    let files = dir.read_dir()?.map(|file| Ok(file?.path()));
     let mut files = files.collect::<std::io::Result<Vec<_>>>()?;
     files.sort();
     let read = |file: &PathBuf| {
         let text = std::fs::read_to_string(file)?;
-        let no_digits = || std::io::Error::other(format!("{} is no digits", file.display()));
-        from_hex(&text).ok_or_else(no_digits)
+        let invalid = || std::io::Error::other(format!("{} is not hexadecimal", file.display()));
+        from_hex(&text).ok_or_else(invalid)
     };
     files.iter().map(read).collect()
 }
 
-/// Bytes as digits, and back.
 pub fn to_hex(bytes: &[u8]) -> String {
     hex::encode(bytes)
 }
 
-/// `None` when it is not pairs of digits.
+/// Decodes hexadecimal digits, ignoring whitespace.
 pub fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digits: Vec<u8> = text
-        .bytes()
-        .filter(|byte| !byte.is_ascii_whitespace())
-        .collect();
-    let (pairs, rest) = digits.as_chunks::<2>();
-    let byte = |pair: &[u8; 2]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    match rest.is_empty() {
-        true => pairs.iter().map(byte).collect(),
-        false => None,
-    }
+    hex::decode(text.split_ascii_whitespace().collect::<String>()).ok()
 }

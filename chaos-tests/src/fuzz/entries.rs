@@ -1,5 +1,5 @@
-//! Entries of the log: of sales, decoded and made into what they create; of the cluster map, applied to
-//! a map that goes through its snapshot and back.
+//! Fuzzes log entries. A sale group's entries must survive a round trip, and create only valid sales. The cluster map's
+//! entries are applied to a map, which must then survive a round trip through its snapshot.
 
 use actors::codec::command::Scratch;
 use actors::codec::record::Records;
@@ -10,42 +10,40 @@ use prost::Message;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
-use super::commands::restores;
+use super::commands::assert_restores;
 use super::partner_requests::tagged;
 use super::samples::{self, START_MS};
 
-/// The first byte says which message the rest is.
+/// The first byte selects the message type.
 pub fn run(data: &[u8]) {
     let Some((kind, bytes)) = data.split_first() else {
         return;
     };
     match kind % 3 {
-        0 => entry(bytes),
-        1 => map_entry(bytes),
-        _ => map_snapshot(bytes),
+        0 => check_entry(bytes),
+        1 => check_map_entry(bytes),
+        _ => check_map_snapshot(bytes),
     }
 }
 
-fn entry(bytes: &[u8]) {
+fn check_entry(bytes: &[u8]) {
     let Ok(entry) = log::Entry::decode(bytes) else {
         return;
     };
-    // Proposals are merged by putting their bytes one after the other.
+    // Proposals are merged by concatenating their bytes.
     let twice = log::Entry::decode(&[bytes, bytes].concat()[..]).expect("merges");
     let parts = [&entry.parts[..], &entry.parts[..]].concat();
     assert_eq!(twice.parts, parts);
-    assert_eq!(
-        log::Entry::decode(&entry.encode_to_vec()[..]),
-        Ok(entry.clone())
-    );
+    let decoded = log::Entry::decode(&entry.encode_to_vec()[..]);
+    assert_eq!(decoded.as_ref(), Ok(&entry));
     for part in entry.parts {
         match part.body {
             Some(log::part::Body::Commands(commands)) => {
                 Records::new(&commands.records).for_each(drop);
             }
-            Some(log::part::Body::CreateSale(create)) => created(&create),
+            Some(log::part::Body::CreateSale(create)) => check_create_sale(&create),
             Some(log::part::Body::Document(document)) => {
-                // Either refused or a command; which is the records' target to judge.
+                // Decoding must not panic. The `commands` target checks the commands themselves.
                 let _read = document::from_proto(&document, &mut Scratch::default()).is_ok();
             }
             Some(
@@ -59,79 +57,71 @@ fn entry(bytes: &[u8]) {
     }
 }
 
-/// Either refused or a sound sale.
-fn created(create: &log::CreateSale) {
+/// Asserts that the entry is rejected or creates a valid sale.
+fn check_create_sale(create: &log::CreateSale) {
     let Some(plan) = create.venue.as_ref().and_then(venue::from_proto) else {
         return;
     };
     let Some(sale_rules) = create.rules.as_ref().and_then(rules::from_proto) else {
         return;
     };
-    assert_eq!(
-        venue::from_proto(&venue::to_proto(&plan)),
-        Some(plan.clone())
-    );
-    assert_eq!(
-        rules::from_proto(&rules::to_proto(&sale_rules)),
-        Some(sale_rules.clone())
-    );
+    let decoded = venue::from_proto(&venue::to_proto(&plan));
+    assert_eq!(decoded.as_ref(), Some(&plan));
+    let decoded = rules::from_proto(&rules::to_proto(&sale_rules));
+    assert_eq!(decoded.as_ref(), Some(&sale_rules));
     if let Ok(sale) = Sale::new(&plan, sale_rules, create.hash_seed) {
         assert_eq!(invariants::check(&sale), []);
-        restores(&sale);
+        assert_restores(&sale);
     }
 }
 
-fn map_entry(bytes: &[u8]) {
+fn check_map_entry(bytes: &[u8]) {
     let mut map = Map::default();
     if let Ok(entry) = log::MapEntry::decode(bytes) {
         apply(&mut map, &entry);
     }
 }
 
-/// The map as it stands in a snapshot, and changes after it.
-fn map_snapshot(bytes: &[u8]) {
+/// Restores a map from a snapshot, and applies the sample changes to it.
+fn check_map_snapshot(bytes: &[u8]) {
     let Ok(mut map) = Map::decode(bytes.to_vec().into()) else {
         return;
     };
-    survives(&map);
+    assert_round_trip(&map);
     let entry = log::MapEntry {
-        changes: changes().into_iter().map(change).collect(),
+        changes: changes().into_iter().map(proposal).collect(),
     };
     apply(&mut map, &entry);
 }
 
-/// A change that is rejected leaves no trace; one that is not, counts once.
+/// A rejected change must leave the map untouched, and an accepted one must increment its version.
 fn apply(map: &mut Map, entry: &log::MapEntry) {
-    for change in entry
-        .changes
-        .iter()
-        .filter_map(|change| change.change.as_ref())
-    {
+    for change in entry.changes.iter().filter_map(|it| it.change.as_ref()) {
         let before = map.clone();
         match map.apply(change) {
             Ok(()) => assert_eq!(map.version, before.version.saturating_add(1)),
-            Err(_) => assert_eq!(*map, before, "rejected and changed"),
+            Err(_) => assert_eq!(*map, before, "a rejected change modified the map"),
         }
     }
-    survives(map);
+    assert_round_trip(map);
 }
 
-fn survives(map: &Map) {
-    let back = Map::decode(map.encode()).expect("our own snapshot");
-    assert_eq!(back, *map);
+fn assert_round_trip(map: &Map) {
+    let decoded = Map::decode(map.encode()).expect("our own snapshot");
+    assert_eq!(decoded, *map);
 }
 
-fn change(change: Change) -> log::MapChange {
+fn proposal(proposal: Change) -> log::MapChange {
     log::MapChange {
         proposer: 1,
         proposal: 2,
         at_ms: START_MS,
         record: None,
-        change: Some(change),
+        change: Some(proposal),
     }
 }
 
-/// A node, a placement, a sale, a partner and a key come and go.
+/// Returns sample changes, which add and remove nodes, groups, a sale, keys and settings.
 fn changes() -> Vec<Change> {
     let node = |node_id, state: log::NodeState| {
         Change::PutNode(log::PutNode {
@@ -325,11 +315,11 @@ pub fn corpus() -> Vec<Vec<u8>> {
         ],
     };
     let map_entry = log::MapEntry {
-        changes: changes().into_iter().map(change).collect(),
+        changes: changes().into_iter().map(proposal).collect(),
     };
     let mut map = Map::default();
     for change in changes().iter().take(10) {
-        // What is rejected is not in the sample.
+        // Rejected changes are simply left out of the sample.
         let _ = map.apply(change);
     }
     let mut snapshot = vec![2];

@@ -1,9 +1,9 @@
-//! Stored layouts: unpacked within bounds, decoded, and written as a plan.
+//! Fuzzes stored seat maps: decompresses them within the size limit, decodes them, and exports them as a seating plan.
 
 use prost::Message;
 use proto::channel::v1 as pb;
 
-/// The lowest bit of the first byte: the rest is not packed yet.
+/// If the lowest bit of the first byte is set, the rest of the input is compressed first.
 pub fn run(data: &[u8]) {
     let Some((flags, bytes)) = data.split_first() else {
         return;
@@ -16,12 +16,12 @@ pub fn run(data: &[u8]) {
         return;
     };
     let (etag, packed) = plan::layout_bytes(&layout).expect("in memory");
-    let (again, same) = plan::layout_from_bytes(&packed).expect("packed by us");
-    // By bytes: a position that is no number is not equal to itself.
-    assert_eq!(same.encode_to_vec(), layout.encode_to_vec());
-    assert_eq!(again, etag);
+    let (decoded_etag, decoded) = plan::layout_from_bytes(&packed).expect("packed by us");
+    // Compare the encodings, because a NaN coordinate is not equal to itself.
+    assert_eq!(decoded.encode_to_vec(), layout.encode_to_vec());
+    assert_eq!(decoded_etag, etag);
     let text = plan::write(&layout);
-    // Whether it is a good plan is for the reader to say.
+    // The plan may be invalid, but reading it must not panic.
     let _ = plan::read(&text, &plan::Options::default());
 }
 
@@ -68,10 +68,6 @@ pub fn corpus() -> Vec<Vec<u8>> {
     };
     let plain = layout.encode_to_vec();
     let packed = zstd::bulk::compress(&plain, 1).unwrap_or_default();
-    let input = |flags: u8, bytes: &[u8]| {
-        let mut input = vec![flags];
-        input.extend_from_slice(bytes);
-        input
-    };
+    let input = |flags: u8, bytes: &[u8]| [&[flags][..], bytes].concat();
     vec![input(1, &plain), input(0, &packed)]
 }

@@ -1,5 +1,7 @@
-//! The files of a log in any condition: opened or refused. Refused, they are as they were; opened, every
-//! entry can be read back, now and after the next start, and the node is not ended.
+//! Fuzzes recovery of the write-ahead log from arbitrary files.
+//!
+//! If the log refuses to open, the files must be unchanged. If it opens, every entry must be readable, both now and
+//! after a restart, and the log must not halt the node.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,9 +15,10 @@ use cluster::types::{Entry, GroupId};
 use futures::future::BoxFuture;
 
 use super::drive::from_hex;
-use super::feed::Feed;
+use super::reader::Reader;
 
 const SECTOR: usize = 512;
+/// The payload bytes of a sector. The remaining four hold its stamp.
 const DATA: usize = 508;
 const BATCH_HEADER: usize = 28;
 const FRAME_HEADER: usize = 36;
@@ -23,40 +26,37 @@ const MARK: &str = "acknowledged.mark";
 const FILE_MAX: u32 = 32 << 10;
 const FILES_MAX: usize = 8;
 
-/// The lowest bit of the first byte: put the checksums right. Then files: a number (0 is the mark, all
-/// others are segments), the file's length, how many bytes follow; the rest of the file is zeros.
+/// If the lowest bit of the first byte is set, the checksums are repaired. Each file then has a number (0 for the
+/// acknowledgement mark, otherwise a segment), a length and length-prefixed contents, which are padded with zeros.
 pub fn run(data: &[u8]) {
-    let mut feed = Feed::new(data);
-    let seals = feed.u8() & 1 == 1;
+    let mut reader = Reader::new(data);
+    let repair = reader.u8() & 1 == 1;
     let mut files = BTreeMap::new();
-    while !feed.is_empty() && files.len() < FILES_MAX {
-        let (number, len) = (feed.u64(), feed.u32().min(FILE_MAX) as usize);
-        let given = feed.u32().min(FILE_MAX) as usize;
-        let mut bytes = feed.take(given).to_vec();
+    while !reader.is_empty() && files.len() < FILES_MAX {
+        let (number, len) = (reader.u64(), reader.u32().min(FILE_MAX) as usize);
+        let content_len = reader.u32().min(FILE_MAX) as usize;
+        let mut bytes = reader.take(content_len).to_vec();
         bytes.resize(len, 0);
         files.insert(number, bytes);
     }
-    if seals {
-        seal(&mut files);
+    if repair {
+        repair_files(&mut files);
     }
     let disk = MemoryDisk::new(1);
     for (number, bytes) in files {
-        disk.put(&name(number), bytes);
+        disk.put(&file_name(number), bytes);
     }
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
         .build()
         .expect("a runtime");
-    runtime
-        .block_on(async {
-            // Time passes only when nothing else can: whoever waits for ever is found out at once.
-            tokio::time::timeout(Duration::from_secs(3600), recover(&disk)).await
-        })
-        .expect("recovery comes to its end");
+    // Paused time advances only when every task is idle, so a hang is detected immediately.
+    let recovery = async { tokio::time::timeout(Duration::from_secs(3600), recover(&disk)).await };
+    runtime.block_on(recovery).expect("recovery must not hang");
 }
 
-fn name(number: u64) -> String {
+fn file_name(number: u64) -> String {
     match number {
         0 => MARK.to_owned(),
         number => format!("{number:016}.wal"),
@@ -66,10 +66,10 @@ fn name(number: u64) -> String {
 async fn recover(disk: &MemoryDisk) {
     let before = all_bytes(disk);
     let Ok(first) = contents(disk).await else {
-        assert_eq!(all_bytes(disk), before, "refused and changed");
+        assert_eq!(all_bytes(disk), before, "a failed open changed the files");
         return;
     };
-    let second = contents(disk).await.expect("opened once, it opens again");
+    let second = contents(disk).await.expect("the log must reopen");
     assert_eq!(second, first);
 }
 
@@ -83,7 +83,7 @@ fn all_bytes(disk: &MemoryDisk) -> BTreeMap<String, Vec<u8>> {
 type Contents = BTreeMap<GroupId, Vec<Entry>>;
 
 /// Opens the log, reads all of it and closes it.
-async fn contents(disk: &MemoryDisk) -> Result<Contents, cluster::log::OpenFault> {
+async fn contents(disk: &MemoryDisk) -> Result<Contents, cluster::log::OpenError> {
     let config = Config {
         segment_bytes: 4096,
         cache_bytes: 1 << 16,
@@ -95,49 +95,43 @@ async fn contents(disk: &MemoryDisk) -> Result<Contents, cluster::log::OpenFault
         disk.attach(),
         config,
         halted.clone(),
-        Arc::new(Tasks),
+        Arc::new(TokioLanes),
         metrics,
     )
     .await?;
-    let mut all = BTreeMap::new();
+    let mut groups = BTreeMap::new();
     for group in log.groups() {
-        let entries = log
-            .entries(group)
-            .await
-            .expect("was checked when it was opened");
+        let entries = log.entries(group).await.expect("verified on opening");
         let indexes = entries.iter().map(|entry| entry.log_id.index);
         let first = entries.first().map_or(0, |entry| entry.log_id.index);
-        assert!(indexes.eq((first..).take(entries.len())), "without holes");
-        all.insert(group, entries);
+        assert!(indexes.eq((first..).take(entries.len())), "log has a gap");
+        groups.insert(group, entries);
     }
     log.close().await;
-    assert!(
-        !halted.0.load(Ordering::SeqCst),
-        "a log that opens is sound"
-    );
-    Ok(all)
+    assert!(!halted.0.load(Ordering::SeqCst), "the log halted the node");
+    Ok(groups)
 }
 
 #[derive(Default)]
 struct Halted(AtomicBool);
 
 impl Halt for Halted {
-    fn halt(&self, _why: &str) {
+    fn halt(&self, _reason: &str) {
         self.0.store(true, Ordering::SeqCst);
     }
 }
 
-struct Tasks;
+struct TokioLanes;
 
-impl Lanes for Tasks {
+impl Lanes for TokioLanes {
     fn run(&self, _name: &str, future: BoxFuture<'static, ()>) {
         tokio::spawn(future);
     }
 }
 
-/// Puts stamps and checksums right, as far as the lengths lead: a second reading of the description at
-/// `cluster::log::format`.
-fn seal(files: &mut BTreeMap<u64, Vec<u8>>) {
+/// Repairs sector stamps and checksums, as far as the length fields allow. This is an independent implementation of the
+/// format that `cluster::log::format` describes.
+fn repair_files(files: &mut BTreeMap<u64, Vec<u8>>) {
     let mut chain = 0;
     let mut sequence = None;
     let mut chains = BTreeMap::new();
@@ -150,7 +144,7 @@ fn seal(files: &mut BTreeMap<u64, Vec<u8>>) {
         bytes[16..24].copy_from_slice(&len.to_le_bytes());
         put_crc(bytes, 24, 0);
         let mut at = SECTOR;
-        while let Some(sectors) = seal_batch(*number, &mut bytes[at..], &mut chain, &mut sequence) {
+        while let Some(sectors) = fix_batch(*number, &mut bytes[at..], &mut chain, &mut sequence) {
             chains.insert(sequence, chain);
             at += sectors * SECTOR;
         }
@@ -166,8 +160,9 @@ fn seal(files: &mut BTreeMap<u64, Vec<u8>>) {
     }
 }
 
-/// The first batch keeps its sequence number, the others follow it. `None` when there is no batch.
-fn seal_batch(
+/// Repairs one batch and returns its length in sectors, or `None` if no batch starts here. The first batch keeps its
+/// sequence number, and later ones are renumbered to follow it.
+fn fix_batch(
     number: u64,
     bytes: &mut [u8],
     chain: &mut u32,
@@ -184,12 +179,12 @@ fn seal_batch(
         .flat_map(|s| &s[..DATA])
         .copied()
         .collect();
-    let this = match *sequence {
+    let current = match *sequence {
         Some(last) => u64::wrapping_add(last, 1),
         None => u64_at(&data, 8),
     };
-    *sequence = Some(this);
-    data[8..16].copy_from_slice(&this.to_le_bytes());
+    *sequence = Some(current);
+    data[8..16].copy_from_slice(&current.to_le_bytes());
     data[20..24].copy_from_slice(&chain.to_le_bytes());
     *chain = put_crc(&mut data, BATCH_HEADER - 4, 0);
     let end = BATCH_HEADER + len;
@@ -208,12 +203,12 @@ fn seal_batch(
         .enumerate()
     {
         sector[..DATA].copy_from_slice(data);
-        sector[DATA..].copy_from_slice(&stamp(number, this, at as u64).to_le_bytes());
+        sector[DATA..].copy_from_slice(&stamp(number, current, at as u64).to_le_bytes());
     }
     Some(sectors)
 }
 
-/// Writes the checksum of the first `at` bytes behind them.
+/// Writes the checksum of the first `at` bytes directly after them.
 fn put_crc(bytes: &mut [u8], at: usize, seed: u32) -> u32 {
     let crc = crc(seed, &bytes[..at]);
     bytes[at..at + 4].copy_from_slice(&crc.to_le_bytes());
@@ -237,25 +232,20 @@ fn stamp(number: u64, sequence: u64, at: u64) -> u32 {
 }
 
 fn u32_at(bytes: &[u8], at: usize) -> u32 {
-    let mut four = [0; 4];
-    four.copy_from_slice(&bytes[at..at + 4]);
-    u32::from_le_bytes(four)
+    u32::from_le_bytes(std::array::from_fn(|offset| bytes[at + offset]))
 }
 
 fn u64_at(bytes: &[u8], at: usize) -> u64 {
     u64::from(u32_at(bytes, at)) | u64::from(u32_at(bytes, at + 4)) << 32
 }
 
-/// The log whose bytes are written down for ever, as it is, and with numbers at their end.
+/// Returns the golden log, both unchanged and with counters near their maximum.
 pub fn corpus() -> Vec<Vec<u8>> {
     let golden = golden();
-    let input = |seals: u8, files: &BTreeMap<u64, Vec<u8>>| {
-        let mut input = vec![seals];
+    let input = |repair: u8, files: &BTreeMap<u64, Vec<u8>>| {
+        let mut input = vec![repair];
         for (number, bytes) in files {
-            let end = bytes
-                .iter()
-                .rposition(|byte| *byte != 0)
-                .map_or(0, |at| at + 1);
+            let end = bytes.iter().rposition(|it| *it != 0).map_or(0, |at| at + 1);
             input.extend(number.to_le_bytes());
             input.extend((bytes.len() as u32).to_le_bytes());
             input.extend((end as u32).to_le_bytes());
@@ -264,7 +254,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         input
     };
     let mut inputs = vec![input(0, &golden), input(1, &golden)];
-    // A log of another number of segments, as after years.
+    // High segment numbers, as after years of use.
     for last in [1000, u64::MAX - 1, u64::MAX] {
         let shift = last - golden.keys().last().copied().unwrap_or(0);
         let moved = golden.iter().map(|(number, bytes)| match number {
@@ -273,33 +263,29 @@ pub fn corpus() -> Vec<Vec<u8>> {
         });
         inputs.push(input(1, &moved.collect()));
     }
-    // The last batch, entry or mark there can be.
-    let first = golden
-        .keys()
-        .find(|number| **number > 0)
-        .copied()
-        .unwrap_or(1);
+    // The highest possible numbers in a batch, an entry and the mark.
+    let first = golden.keys().copied().find(|it| *it > 0).unwrap_or(1);
     for at in [8, BATCH_HEADER + 16, BATCH_HEADER + 24, 52, 100] {
         for value in [u64::MAX, u64::MAX - 1] {
-            let mut bent = golden.clone();
-            if let Some(bytes) = bent.get_mut(&first) {
+            let mut altered = golden.clone();
+            if let Some(bytes) = altered.get_mut(&first) {
                 bytes[SECTOR + at..SECTOR + at + 8].copy_from_slice(&value.to_le_bytes());
             }
-            inputs.push(input(1, &bent));
+            inputs.push(input(1, &altered));
         }
     }
     for at in [8, 16] {
-        let mut bent = golden.clone();
-        if let Some(mark) = bent.get_mut(&0) {
+        let mut altered = golden.clone();
+        if let Some(mark) = altered.get_mut(&0) {
             mark[at..at + 8].fill(0xff);
             mark[SECTOR + at..SECTOR + at + 8].fill(0xff);
         }
-        inputs.push(input(1, &bent));
+        inputs.push(input(1, &altered));
     }
     inputs
 }
 
-/// The golden log of `cluster/tests/log`: lines of a name, a length and the bytes.
+/// Loads the golden log of `cluster/tests/log`. Each line has a file's name, length and hexadecimal contents.
 fn golden() -> BTreeMap<u64, Vec<u8>> {
     let text = include_str!("../../../cluster/tests/log/golden.hex");
     text.lines()

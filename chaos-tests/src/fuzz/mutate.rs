@@ -1,14 +1,13 @@
-//! Small changes to inputs: what a disk, a network or a careless writer does to bytes, and numbers
-//! at the edges of their types.
+//! Mutates fuzz inputs: flips, inserts, deletes and splices bytes, and substitutes boundary values for numbers.
 
 use rand::RngExt as _;
 
-use crate::layer1::Draw;
+use crate::layer1::Rng;
 
 /// No input grows beyond this.
 const LEN_MAX: usize = 64 << 10;
 
-const EDGES: [u64; 12] = [
+const BOUNDARIES: [u64; 12] = [
     0,
     1,
     0x7f,
@@ -23,64 +22,62 @@ const EDGES: [u64; 12] = [
     u64::MAX,
 ];
 
-/// Changes `input` one to several times. `others` are inputs to take parts from.
-pub fn mutate(input: &mut Vec<u8>, draw: &mut Draw, others: &[Vec<u8>], words: &[&str]) {
-    let times = 1 << draw.random_range(0..4);
-    for _ in 0..draw.random_range(1..=times) {
-        change(input, draw, others, words);
+/// Applies one to eight mutations to `input`. They may splice in parts of `others` and dictionary `words`.
+pub fn mutate(input: &mut Vec<u8>, rng: &mut Rng, others: &[Vec<u8>], words: &[&str]) {
+    let times = 1 << rng.random_range(0..4);
+    for _ in 0..rng.random_range(1..=times) {
+        mutate_once(input, rng, others, words);
     }
     input.truncate(LEN_MAX);
 }
 
-fn change(input: &mut Vec<u8>, draw: &mut Draw, others: &[Vec<u8>], words: &[&str]) {
+fn mutate_once(input: &mut Vec<u8>, rng: &mut Rng, others: &[Vec<u8>], words: &[&str]) {
     let len = input.len();
-    let at = draw.random_range(0..=len);
-    match draw.random_range(0..12) {
-        0 | 1 if at < len => input[at] ^= 1 << draw.random_range(0..8),
-        2 if at < len => input[at] = draw.random(),
-        3 | 4 => number(input, at, draw),
+    let at = rng.random_range(0..=len);
+    match rng.random_range(0..12) {
+        0 | 1 if at < len => input[at] ^= 1 << rng.random_range(0..8),
+        2 if at < len => input[at] = rng.random(),
+        3 | 4 => replace_number(input, at, rng),
         5 => {
-            let end = (at + part(len, draw)).min(len);
+            let end = (at + chunk_len(len, rng)).min(len);
             input.drain(at..end);
         }
         6 => {
-            let end = (at + part(len, draw)).min(len);
+            let end = (at + chunk_len(len, rng)).min(len);
             let copy = input[at..end].to_vec();
-            let to = draw.random_range(0..=len);
+            let to = rng.random_range(0..=len);
             insert(input, to, &copy);
         }
         7 => {
-            let new: Vec<u8> = (0..draw.random_range(1..9))
-                .map(|_| draw.random())
-                .collect();
+            let new: Vec<u8> = (0..rng.random_range(1..9)).map(|_| rng.random()).collect();
             insert(input, at, &new);
         }
         8 => input.truncate(at),
         9 if !others.is_empty() => {
-            let other = &others[draw.random_range(0..others.len())];
-            let from = draw.random_range(0..=other.len());
-            let end = (from + part(other.len(), draw)).min(other.len());
-            let piece = &other[from..end];
-            if draw.random_bool(0.5) {
-                insert(input, at, piece);
+            let other = &others[rng.random_range(0..others.len())];
+            let from = rng.random_range(0..=other.len());
+            let end = (from + chunk_len(other.len(), rng)).min(other.len());
+            let chunk = &other[from..end];
+            if rng.random_bool(0.5) {
+                insert(input, at, chunk);
             } else {
-                overwrite(input, at, piece);
+                overwrite(input, at, chunk);
             }
         }
         10 if !words.is_empty() => {
-            let word = words[draw.random_range(0..words.len())].as_bytes();
-            if draw.random_bool(0.5) {
+            let word = words[rng.random_range(0..words.len())].as_bytes();
+            if rng.random_bool(0.5) {
                 insert(input, at, word);
             } else {
                 overwrite(input, at, word);
             }
         }
         11 => {
-            let end = (at + part(len, draw)).min(len);
-            let value = if draw.random_bool(0.5) {
+            let end = (at + chunk_len(len, rng)).min(len);
+            let value = if rng.random_bool(0.5) {
                 0
             } else {
-                draw.random()
+                rng.random()
             };
             input[at..end].fill(value);
         }
@@ -88,26 +85,26 @@ fn change(input: &mut Vec<u8>, draw: &mut Draw, others: &[Vec<u8>], words: &[&st
     }
 }
 
-/// Overwrites a little-endian number, or the digits of a written one.
-fn number(input: &mut Vec<u8>, at: usize, draw: &mut Draw) {
-    let edge = EDGES[draw.random_range(0..EDGES.len())];
-    let edge = edge.wrapping_add(draw.random_range(0..3)).wrapping_sub(1);
+/// Overwrites a little-endian or decimal number with a value at or next to a boundary.
+fn replace_number(input: &mut Vec<u8>, at: usize, rng: &mut Rng) {
+    let value = BOUNDARIES[rng.random_range(0..BOUNDARIES.len())];
+    let value = value.wrapping_add(rng.random_range(0..3)).wrapping_sub(1);
     let digits = input[at..].iter().take_while(|byte| byte.is_ascii_digit());
     let digits = digits.count();
-    if digits > 0 && draw.random_bool(0.7) {
-        input.splice(at..at + digits, edge.to_string().into_bytes());
+    if digits > 0 && rng.random_bool(0.7) {
+        input.splice(at..at + digits, value.to_string().into_bytes());
         return;
     }
-    let len = 1 << draw.random_range(0..4);
-    overwrite(input, at, &edge.to_le_bytes()[..len]);
+    let len = 1 << rng.random_range(0..4);
+    overwrite(input, at, &value.to_le_bytes()[..len]);
 }
 
-/// Mostly a few bytes, sometimes up to all.
-fn part(len: usize, draw: &mut Draw) -> usize {
-    match draw.random_range(0..4) {
-        0 => draw.random_range(0..=len),
-        1 => draw.random_range(0..=len.min(64)),
-        _ => draw.random_range(0..=len.min(8)),
+/// Returns a random length, which is usually small and at most `len`.
+fn chunk_len(len: usize, rng: &mut Rng) -> usize {
+    match rng.random_range(0..4) {
+        0 => rng.random_range(0..=len),
+        1 => rng.random_range(0..=len.min(64)),
+        _ => rng.random_range(0..=len.min(8)),
     }
 }
 

@@ -1,10 +1,10 @@
-//! Every request message of partners: decoded, turned into a command record where it is a command,
-//! and read back as the owner reads it.
+//! Fuzzes every request message of the partner API. Each must survive a round trip. A command is also converted to a
+//! command record, which the sale's leader must be able to decode.
 
 use std::fmt::Debug;
 
 use actors::codec::command::Scratch;
-use actors::codec::record::{self, Header, Records};
+use actors::codec::record::{self, Records};
 use domain::command::{AskedBy, Request, Retry};
 use domain::ids::{ChannelId, PartnerId};
 use onsale_grpc::records::{Stamp, ToRecord};
@@ -18,13 +18,13 @@ pub const STAMP: Stamp = Stamp {
     channel: ChannelId(4),
 };
 
-/// Every request message, and what is done with it; its place is the first byte of an input.
+/// Defines `MESSAGES` and `run` from a table with each message's index, name and check.
 macro_rules! messages {
     ($($number:literal $message:ident => $read:expr;)*) => {
-        /// By name, as in the service definitions.
+        /// The message names, as in the service definitions.
         pub const MESSAGES: &[&str] = &[$(stringify!($message)),*];
 
-        /// The first byte says which message the rest is.
+        /// The first byte selects the message type.
         pub fn run(data: &[u8]) {
             let Some((kind, bytes)) = data.split_first() else {
                 return;
@@ -116,26 +116,26 @@ messages! {
     72 AnnounceShopRequest => query::<pb::AnnounceShopRequest>;
 }
 
-/// What is decoded is written so that it decodes to the same.
-fn message<M: Message + Default + PartialEq + Debug>(bytes: &[u8]) -> Option<M> {
+/// Decodes a message, and asserts that it survives a round trip.
+fn round_trip<M: Message + Default + PartialEq + Debug>(bytes: &[u8]) -> Option<M> {
     let message = M::decode(bytes).ok()?;
-    let again = M::decode(&message.encode_to_vec()[..]);
-    assert_eq!(again.as_ref(), Ok(&message));
+    let decoded = M::decode(&message.encode_to_vec()[..]);
+    assert_eq!(decoded.as_ref(), Ok(&message));
     Some(message)
 }
 
 fn query<M: Message + Default + PartialEq + Debug>(bytes: &[u8]) {
-    message::<M>(bytes);
+    round_trip::<M>(bytes);
 }
 
 fn command<M: Message + Default + PartialEq + Debug + ToRecord>(bytes: &[u8]) {
-    if let Some(message) = message::<M>(bytes) {
+    if let Some(message) = round_trip::<M>(bytes) {
         to_record(&message);
     }
 }
 
 fn session(bytes: &[u8]) {
-    let Some(request) = message::<pb::SessionRequest>(bytes) else {
+    let Some(request) = round_trip::<pb::SessionRequest>(bytes) else {
         return;
     };
     for call in request.calls {
@@ -153,15 +153,14 @@ fn session(bytes: &[u8]) {
     }
 }
 
-/// Either refused, each bad field named and nothing written, or one whole record that is the
-/// partner's own.
+/// Asserts that the conversion either reports the invalid fields and writes nothing, or appends exactly one record.
 fn to_record(request: &dyn ToRecord) {
-    const BEFORE: &[u8] = b"what stood there";
+    const BEFORE: &[u8] = b"existing content";
     let mut out = BEFORE.to_vec();
     match request.to_record(STAMP, &mut out) {
         Err(violations) => {
             assert!(!violations.is_empty(), "refused without a reason");
-            assert_eq!(out, BEFORE, "refused and written");
+            assert_eq!(out, BEFORE, "a refused request wrote output");
         }
         Ok(()) => {
             let bytes = &out[BEFORE.len()..];
@@ -173,26 +172,20 @@ fn to_record(request: &dyn ToRecord) {
     }
 }
 
-/// A record made from a partner's request decodes, and encodes to the same bytes.
+/// Asserts that a record is attributed to the calling partner, decodes, and encodes to the same bytes.
 fn check(record: &[u8]) {
     let (header, _) = record::split(record).expect("a header");
-    let Header {
-        kind,
-        says_from: _,
-        partner,
-        channel,
-        key,
-    } = header;
-    let about = kind.about();
-    assert_eq!(about.asked_by, AskedBy::Partner, "{kind:?}");
-    assert_eq!((partner, channel), (STAMP.partner, STAMP.channel));
-    let is_remembered = about.retry == Retry::Remembered;
-    assert_eq!(key.0 != 0, is_remembered, "what is remembered has a key");
+    let about = header.kind.about();
+    assert_eq!(about.asked_by, AskedBy::Partner, "{:?}", header.kind);
+    assert_eq!(header.partner, STAMP.partner);
+    assert_eq!(header.channel, STAMP.channel);
+    let needs_key = about.retry == Retry::Remembered;
+    assert_eq!(header.key.0 != 0, needs_key, "idempotency key");
     let mut scratch = Scratch::default();
     let request: Request<'_> = record::decode(record, &mut scratch).expect("a command");
-    let mut again = Vec::new();
-    record::encode(&request, &mut again).expect("fits");
-    assert_eq!(again, record);
+    let mut encoded = Vec::new();
+    record::encode(&request, &mut encoded).expect("fits");
+    assert_eq!(encoded, record);
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
@@ -359,7 +352,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
     ]
 }
 
-/// A message behind the byte that says which it is.
+/// Encodes a message, prefixed with the byte that selects its type.
 pub fn tagged(kind: u8, message: &impl Message) -> Vec<u8> {
     let mut input = vec![kind];
     input.extend(message.encode_to_vec());

@@ -1,5 +1,8 @@
-//! Passes, tokens of a partner's own room and tokens to join with: any text, and any claims that the
-//! right key has signed. What is taken says what it was taken for, and is the one text that was signed.
+//! Fuzzes three kinds of signed token: waiting-room passes, tokens from a partner's own waiting room, and tokens that
+//! permit joining a queue.
+//!
+//! An input is either arbitrary text, which must be rejected as a forgery, or arbitrary claims that are signed with the
+//! right key, which may be accepted only for what they state.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -17,10 +20,10 @@ const PARTNER: PartnerId = PartnerId(3);
 const CHANNEL: ChannelId = ChannelId(2);
 const NOW_MS: u64 = 1_800_000_000_000;
 const SECRET: [u8; 32] = [7; 32];
-/// The class that a join names itself.
+/// The priority class in the join request. It applies if the token has none.
 const CLASS: u32 = 5;
 
-/// An input that begins so is header and claims, a line each, which are signed here.
+/// Marks an input that has a header and claims, on one line each, for this target to sign.
 const SIGNED: u8 = b'+';
 
 struct Keys;
@@ -52,71 +55,63 @@ pub fn run(data: &[u8]) {
         Some((&SIGNED, lines)) => {
             let mut parts = lines.splitn(2, |byte| *byte == b'\n');
             let mut part = || parts.next().unwrap_or_default();
-            said(part(), part());
+            check_signed(part(), part());
         }
-        _ => forged(data),
+        _ => check_forged(data),
     }
 }
 
-/// Whatever text it is, it was not signed, unless it is the one that was.
-fn forged(text: &[u8]) {
-    let is_good = check(&[key()], text, EVENT, VISITOR, PARTNER, CHANNEL).is_ok();
-    assert!(
-        !is_good || text == good().as_bytes(),
-        "another text is taken"
-    );
+/// Asserts that every text is rejected, except the one valid pass in the corpus.
+fn check_forged(text: &[u8]) {
+    let is_accepted = check(&[key()], text, EVENT, VISITOR, PARTNER, CHANNEL).is_ok();
     let token = read_token(&key().public, text, EVENT, VISITOR, NOW_MS);
-    let class = std::str::from_utf8(text).map(enter);
-    if text != good().as_bytes() {
-        assert!(token.is_err(), "another text is a token");
-        // Without any text nobody comes in either.
-        assert!(
-            !matches!(class, Ok(Some(_))),
-            "another text lets a visitor join"
-        );
+    let class = std::str::from_utf8(text).map(join_class);
+    if text != valid_pass().as_bytes() {
+        assert!(!is_accepted, "a forged pass was accepted");
+        assert!(token.is_err(), "a forged token was accepted");
+        // This includes the empty token.
+        assert!(!matches!(class, Ok(Some(_))), "a forger joined the queue");
     }
 }
 
-/// Signed as it should be: what is taken says so.
-fn said(header: &[u8], claims: &[u8]) {
+/// Signs the header and claims, and asserts that the result of every verifier that accepts them matches the claims.
+fn check_signed(header: &[u8], claims: &[u8]) {
     let mut token = URL_SAFE_NO_PAD.encode(header);
     token.push('.');
     token.push_str(&URL_SAFE_NO_PAD.encode(claims));
     let signature = SigningKey::from_bytes(&SECRET).sign(token.as_bytes());
     token.push('.');
     token.push_str(&URL_SAFE_NO_PAD.encode(signature.to_bytes()));
-    let is_pass = check(&[key()], token.as_bytes(), EVENT, VISITOR, PARTNER, CHANNEL);
-    let taken = read_token(&key().public, token.as_bytes(), EVENT, VISITOR, NOW_MS);
-    let class = enter(&token);
+    let pass = check(&[key()], token.as_bytes(), EVENT, VISITOR, PARTNER, CHANNEL);
+    let external = read_token(&key().public, token.as_bytes(), EVENT, VISITOR, NOW_MS);
+    let class = join_class(&token);
     if token.len() > PASS_LEN_MAX {
-        assert!(is_pass.is_err() && taken.is_err() && class.is_none());
+        assert!(pass.is_err() && external.is_err() && class.is_none());
     }
-    if is_pass.is_err() && taken.is_err() && class.is_none() {
+    if pass.is_err() && external.is_err() && class.is_none() {
         return;
     }
-    // What it says beside is skipped by whoever reads it, and need not even be text.
+    // The verifiers skip unknown fields, which therefore need not even be valid UTF-8.
     let read = serde_json::from_slice::<Value>;
     let (Ok(header), Ok(claims)) = (read(header), read(claims)) else {
         return;
     };
     let number = |name: &str| claims[name].as_u64();
-    assert!(header["alg"] == "EdDSA" || is_pass.is_err() && header["alg"] == "Ed25519");
+    assert!(header["alg"] == "EdDSA" || pass.is_err() && header["alg"] == "Ed25519");
     assert_eq!(number("evt"), Some(EVENT.0));
     let sub = claims["sub"].as_str().unwrap_or_default();
     let digits: String = sub.chars().filter(char::is_ascii_hexdigit).collect();
     assert_eq!(digits.to_lowercase(), format!("{:032x}", VISITOR.0));
-    if is_pass.is_ok() {
+    if pass.is_ok() {
         assert_eq!(sub, digits.to_lowercase());
-        assert_eq!(
-            (&header["kid"], &header["typ"]),
-            (&key().key_id.into(), &"JWT".into())
-        );
+        assert_eq!(header["kid"], Value::from(key().key_id));
+        assert_eq!(header["typ"], "JWT");
         assert_eq!(number("ptr"), Some(PARTNER.0.into()));
         assert_eq!(number("chn"), Some(CHANNEL.0.into()));
     }
-    // Whole or not.
+    // The expiry may be fractional.
     let exp_ms = claims["exp"].as_f64().map(|exp| (exp * 1000.0) as u64);
-    if let Ok(Token { ends_ms, tickets }) = taken {
+    if let Ok(Token { ends_ms, tickets }) = external {
         assert_eq!(exp_ms, Some(ends_ms));
         let signed = claims.get("max").filter(|max| !max.is_null());
         assert_eq!(signed.map_or(Some(1), Value::as_u64), Some(tickets.into()));
@@ -129,14 +124,14 @@ fn said(header: &[u8], claims: &[u8]) {
     }
 }
 
-/// The class in which somebody who shows this joins, if they do.
-fn enter(token: &str) -> Option<u32> {
+/// Returns the priority class in which the token's bearer joins, or `None` if the token is rejected.
+fn join_class(token: &str) -> Option<u32> {
     let policy = JoinPolicy::of(&Keys, EVENT, PARTNER);
     assert!(policy.asks());
     policy.enter(VISITOR, token, CLASS, NOW_MS).ok()
 }
 
-fn good() -> String {
+fn valid_pass() -> String {
     let claims = Claims {
         event: EVENT,
         visitor: VISITOR,
@@ -176,22 +171,22 @@ pub const WORDS: &[&str] = &[
 ];
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let good = good();
+    let pass = valid_pass();
     let part = |at: usize| -> Vec<u8> {
-        let part = good.split('.').nth(at).unwrap_or_default();
+        let part = pass.split('.').nth(at).unwrap_or_default();
         URL_SAFE_NO_PAD.decode(part).expect("our own text")
     };
     let signed = |header: &[u8], claims: &[u8]| [b"+", header, b"\n", claims].concat();
     let (header, claims) = (part(0), part(1));
     let evt = EVENT.0;
     let sub = VISITOR.0;
-    let own =
+    let external =
         format!(r#"{{"evt":{evt},"sub":"{sub:032x}","exp":1800000060,"max":2,"iss":"club"}}"#);
     let join = format!(r#"{{"evt":{evt},"sub":"{sub:032x}","exp":1800000060,"cls":1}}"#);
     vec![
-        good.clone().into_bytes(),
+        pass.clone().into_bytes(),
         signed(&header, &claims),
-        signed(&header, own.as_bytes()),
+        signed(&header, external.as_bytes()),
         signed(br#"{"alg":"EdDSA"}"#, join.as_bytes()),
         b"..".to_vec(),
         vec![b'a'; PASS_LEN_MAX + 1],

@@ -1,5 +1,5 @@
-//! Every request message of other nodes: decoded, turned into Raft's own types where it is Raft's,
-//! and written again.
+//! Fuzzes the messages between nodes. Each must survive a round trip, which for Raft messages includes the conversion
+//! to Raft's own types.
 
 use std::fmt::Debug;
 
@@ -13,7 +13,7 @@ use proto::log::v1 as log;
 use super::partner_requests::tagged;
 use super::samples;
 
-/// By name, as in the service definitions; the place is the first byte of an input.
+/// The message names, as in the service definitions. An input's first byte is an index into this list.
 pub const MESSAGES: &[&str] = &[
     "LaneRequest",
     "LaneResponse",
@@ -33,50 +33,49 @@ pub const MESSAGES: &[&str] = &[
     "RelayShopRequest",
 ];
 
-/// The first byte says which message the rest is.
 pub fn run(data: &[u8]) {
     let Some((kind, bytes)) = data.split_first() else {
         return;
     };
     match usize::from(*kind) % MESSAGES.len() {
-        0 => stable(bytes, intake::lane_request),
-        1 => stable(bytes, intake::lane_response),
-        2 => stable(bytes, intake::snapshot_chunk),
-        3 => message::<pb::ListDigestsRequest>(bytes),
-        4 => message::<pb::ChangeMapRequest>(bytes),
-        5 => message::<pb::HandOverRequest>(bytes),
-        6 => message::<pb::GetClockRequest>(bytes),
+        0 => assert_stable(bytes, intake::lane_request),
+        1 => assert_stable(bytes, intake::lane_response),
+        2 => assert_stable(bytes, intake::snapshot_chunk),
+        3 => round_trip::<pb::ListDigestsRequest>(bytes),
+        4 => round_trip::<pb::ChangeMapRequest>(bytes),
+        5 => round_trip::<pb::HandOverRequest>(bytes),
+        6 => round_trip::<pb::GetClockRequest>(bytes),
         7 => {
-            message::<pb::ForwardRequest>(bytes);
+            round_trip::<pb::ForwardRequest>(bytes);
             if let Ok(request) = pb::ForwardRequest::decode(bytes) {
                 for batch in &request.batches {
                     Records::new(&batch.records).for_each(drop);
                 }
             }
         }
-        8 => message::<pb::ListLedGroupsRequest>(bytes),
-        9 => message::<pb::MeetRequest>(bytes),
-        10 => message::<pb::ReplaceNodeRequest>(bytes),
-        11 => message::<pb::FindEnvelopesRequest>(bytes),
-        12 => message::<pb::TakeOverRequest>(bytes),
-        13 => message::<pb::TakeStepRequest>(bytes),
-        14 => message::<pb::GetKeyStatusRequest>(bytes),
-        _ => message::<pb::RelayShopRequest>(bytes),
+        8 => round_trip::<pb::ListLedGroupsRequest>(bytes),
+        9 => round_trip::<pb::MeetRequest>(bytes),
+        10 => round_trip::<pb::ReplaceNodeRequest>(bytes),
+        11 => round_trip::<pb::FindEnvelopesRequest>(bytes),
+        12 => round_trip::<pb::TakeOverRequest>(bytes),
+        13 => round_trip::<pb::TakeStepRequest>(bytes),
+        14 => round_trip::<pb::GetKeyStatusRequest>(bytes),
+        _ => round_trip::<pb::RelayShopRequest>(bytes),
     }
 }
 
-/// What was understood reads back as the same.
-fn stable(bytes: &[u8], read: fn(&[u8]) -> Result<Vec<u8>, intake::Unreadable>) {
+/// `read` decodes and re-encodes a message. Asserts that a second pass changes nothing.
+fn assert_stable(bytes: &[u8], read: fn(&[u8]) -> Result<Vec<u8>, intake::Unreadable>) {
     if let Ok(once) = read(bytes) {
         let twice = read(&once).expect("our own bytes");
         assert_eq!(twice, once);
     }
 }
 
-fn message<M: Message + Default + PartialEq + Debug>(bytes: &[u8]) {
+fn round_trip<M: Message + Default + PartialEq + Debug>(bytes: &[u8]) {
     if let Ok(message) = M::decode(bytes) {
-        let again = M::decode(&message.encode_to_vec()[..]);
-        assert_eq!(again, Ok(message));
+        let decoded = M::decode(&message.encode_to_vec()[..]);
+        assert_eq!(decoded, Ok(message));
     }
 }
 

@@ -1,14 +1,15 @@
-//! Seating plans in JSON: taken in whole within the bounds, or refused with a place in the file.
+//! Fuzzes seating plans in JSON. A plan must be imported completely and within the limits, or fail with an error whose
+//! position is inside the file.
 
 use std::fmt::Write as _;
 
 use domain::rules::SaleRules;
 use domain::{Sale, invariants};
-use plan::{self, Imported, Options, PlanFault};
+use plan::{self, Imported, Options, PlanError};
 
 const SEATS_MAX: u32 = 2_000;
 
-/// The lowest bit of the first byte: make ids where they are missing. The rest is the plan.
+/// The lowest bit of the first byte sets `Options::dedupe`. The rest of the input is the plan.
 pub fn run(data: &[u8]) {
     let Some((flags, text)) = data.split_first() else {
         return;
@@ -19,11 +20,11 @@ pub fn run(data: &[u8]) {
         ..Options::default()
     };
     match plan::read(text, &options) {
-        Ok(imported) => sound(&imported),
-        Err(fault) => {
-            let told = fault.to_string();
-            assert!(!told.is_empty() && told.len() < 64 << 10, "{told}");
-            if let PlanFault::Malformed { line, .. } = fault {
+        Ok(imported) => assert_valid(&imported),
+        Err(error) => {
+            let message = error.to_string();
+            assert!(!message.is_empty() && message.len() < 64 << 10, "{message}");
+            if let PlanError::Malformed { line, .. } = error {
                 let lines = text.iter().filter(|byte| **byte == b'\n').count();
                 assert!(line <= lines + 1);
             }
@@ -31,21 +32,14 @@ pub fn run(data: &[u8]) {
     }
 }
 
-fn sound(imported: &Imported) {
+fn assert_valid(imported: &Imported) {
     let report = &imported.report;
     assert!(report.seats <= SEATS_MAX);
-    assert!(
-        report.seats > 0 || report.standing > 0,
-        "there is something to sell"
-    );
+    assert!(report.seats > 0 || report.standing > 0, "the plan is empty");
     let sections = imported.seat_map.sections.len();
     assert_eq!(imported.venue.sections.len(), sections);
-    let seats = imported
-        .seat_map
-        .sections
-        .iter()
-        .flat_map(|section| &section.rows);
-    let seats: usize = seats.map(|row| row.seats.len()).sum();
+    let rows = imported.seat_map.sections.iter().flat_map(|it| &it.rows);
+    let seats: usize = rows.map(|row| row.seats.len()).sum();
     assert_eq!(seats, report.seats as usize);
     for seat in &imported.blocked {
         assert!(usize::from(seat.section) < sections);
@@ -54,8 +48,8 @@ fn sound(imported: &Imported) {
         assert_eq!(invariants::check(&sale), []);
     }
     let (etag, packed) = plan::layout_bytes(&imported.seat_map).expect("in memory");
-    let (again, layout) = plan::layout_from_bytes(&packed).expect("packed by us");
-    assert_eq!((again, &layout), (etag, &imported.seat_map));
+    let (decoded_etag, layout) = plan::layout_from_bytes(&packed).expect("packed by us");
+    assert_eq!((decoded_etag, &layout), (etag, &imported.seat_map));
     let _ = plan::write(&imported.seat_map);
 }
 
@@ -92,7 +86,7 @@ pub const WORDS: &[&str] = &[
     "{\"a\":{\"a\":{\"a\":{\"a\":",
 ];
 
-/// A plan with all that the format has, our extensions included.
+/// Returns a plan that uses every feature of the format, including our extensions.
 fn sample() -> String {
     let mut seats = String::new();
     for number in 0..6 {
@@ -119,8 +113,8 @@ fn sample() -> String {
     )
 }
 
-/// More seats than may be, in the fewest bytes.
-fn too_many() -> String {
+/// Returns a compact plan with many identical seats.
+fn many_seats() -> String {
     let seat = "{\"seat_guid\":\"\",\"seat_number\":\"\",\"position\":{\"x\":0,\"y\":0},\"category\":\"\"},";
     let seats = seat.repeat(SEATS_MAX as usize / 4);
     format!(
@@ -132,16 +126,12 @@ fn too_many() -> String {
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let input = |flags: u8, text: &str| {
-        let mut input = vec![flags];
-        input.extend_from_slice(text.as_bytes());
-        input
-    };
+    let input = |flags: u8, text: &str| [&[flags][..], text.as_bytes()].concat();
     let deep = |open: &str| format!("{{\"name\":{}", open.repeat(20_000));
     vec![
         input(0, &sample()),
         input(1, &sample()),
-        input(1, &too_many()),
+        input(1, &many_seats()),
         input(0, &deep("[")),
         input(0, &deep("{\"a\":")),
     ]

@@ -1,9 +1,10 @@
-//! Price lists in TOML: read as a whole, or refused with a place for each fault; and what tickets cost by them.
+//! Fuzzes price lists in TOML. A list must yield consistent quotes, or fail with errors that each have a valid line
+//! number.
 
-use prices::{Ask, Asked, Event, PriceList, Section};
+use prices::{Event, PriceList, QuoteRequest, Section, TicketRequest};
 
-/// Days are enough to tell before from after.
-fn moment(text: &str) -> Option<i64> {
+/// Parses a timestamp as the number YYYYMMDD, which is enough to order dates.
+fn parse_date(text: &str) -> Option<i64> {
     let digits = text.chars().filter(char::is_ascii_digit).take(8);
     digits.collect::<String>().parse().ok()
 }
@@ -12,51 +13,43 @@ pub fn run(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else {
         return;
     };
-    // A policy is read by the same parts.
+    // Policies share the parser.
     if let Ok(policy) = super::samples::services::policy(text) {
-        assert!(policy.is_sound(), "what was read can be put");
+        assert!(policy.is_sound(), "a parsed policy must be valid");
     }
-    match PriceList::read(text, moment) {
-        Ok(list) => sells(&list),
-        Err(faults) => {
-            assert!(!faults.0.is_empty(), "refused without a fault");
+    match PriceList::read(text, parse_date) {
+        Ok(list) => check_quotes(&list),
+        Err(errors) => {
+            assert!(!errors.0.is_empty(), "refused without an error");
             let lines = text.matches('\n').count() + 1;
-            assert!(
-                faults
-                    .0
-                    .iter()
-                    .all(|fault| (1..=lines).contains(&fault.line))
-            );
+            assert!(errors.0.iter().all(|it| (1..=lines).contains(&it.line)));
         }
     }
 }
 
-/// Whatever the rules are, no ticket costs less than nothing, and all of them add up to the total.
-fn sells(read: &PriceList) {
+/// Asserts that no ticket has a negative price, and that prices, fees and tax add up to the total.
+fn check_quotes(parsed: &PriceList) {
     let PriceList {
         list,
         categories,
         sections,
         ..
-    } = read;
+    } = parsed;
     let name = |Section { name, .. }: &Section| name.clone();
-    let named: Vec<String> = sections.iter().map(name).collect();
+    let names: Vec<String> = sections.iter().map(name).collect();
     let event = Event {
         categories: &categories.iter().map(String::as_str).collect::<Vec<_>>(),
-        sections: &named.iter().map(String::as_str).collect::<Vec<_>>(),
+        sections: &names.iter().map(String::as_str).collect::<Vec<_>>(),
         starts_at_ms: None,
     };
-    let (kept, _) = read.for_event(&event);
-    assert_eq!(
-        &kept, list,
-        "its own categories and sections are in their sequence"
-    );
-    assert!(list.is_sound(), "what was read can be put");
+    let (bound, _) = parsed.for_event(&event);
+    assert_eq!(&bound, list, "a matching event must not alter the list");
+    assert!(list.is_sound(), "a parsed price list must be valid");
     for category in categories {
         for kind in &list.types {
-            let ask = Ask {
-                tickets: [None, named.first(), named.last()]
-                    .map(|section| Asked {
+            let request = QuoteRequest {
+                tickets: [None, names.first(), names.last()]
+                    .map(|section| TicketRequest {
                         category,
                         kind: Some(&kind.id),
                         section: section.map(String::as_str),
@@ -64,9 +57,9 @@ fn sells(read: &PriceList) {
                     .into(),
                 now_ms: 20_270_101,
                 starts_at_ms: Some(1_800_000_000_000),
-                ..Ask::default()
+                ..QuoteRequest::default()
             };
-            let Ok(quote) = read.quote(&ask) else {
+            let Ok(quote) = parsed.quote(&request) else {
                 continue;
             };
             assert!(quote.tickets.iter().all(|ticket| ticket.price >= 0));
@@ -76,9 +69,10 @@ fn sells(read: &PriceList) {
             });
             let parts = parts.chain(quote.fees.iter().map(|(_, fee)| *fee));
             let sum = parts.fold(0, i64::saturating_add);
-            let total = match list.taxes.included {
-                true => sum,
-                false => sum.saturating_add(quote.tax),
+            let total = if list.taxes.included {
+                sum
+            } else {
+                sum.saturating_add(quote.tax)
             };
             assert_eq!(quote.total, total);
         }

@@ -1,5 +1,5 @@
-//! A sale's state as a snapshot has it: restored or refused, never believed; and commands applied to
-//! whatever was restored.
+//! Fuzzes a sale's snapshot. Restoring must reject an invalid state. A restored sale must keep its invariants under
+//! further commands.
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
@@ -8,25 +8,25 @@ use domain::invariants;
 use prost::Message;
 use proto::log::v1 as log;
 
-use super::commands::{applies, restores};
-use super::feed::Feed;
+use super::commands::{apply_to_both, assert_restores};
+use super::reader::Reader;
 use super::samples::{self, START_MS};
 
 /// Commands applied to one restored state.
 const COMMANDS_MAX: usize = 64;
 
-/// Two bytes say how long the state is; behind it are command records.
+/// The input is a two-byte length, a snapshot of that length, and command records.
 pub fn run(data: &[u8]) {
-    let mut feed = Feed::new(data);
-    let len = usize::from(feed.u16());
-    let state = feed.take(len);
+    let mut reader = Reader::new(data);
+    let len = usize::from(reader.u16());
+    let state = reader.take(len);
     if let Ok(contents) = log::SaleContents::decode(state) {
-        go_on(contents, feed.rest());
+        restore_and_apply(contents, reader.rest());
     }
 }
 
-/// Restores the state, its hash put right, and goes on with it.
-pub fn go_on(mut contents: log::SaleContents, records: &[u8]) {
+/// Restores a sale, repairing the snapshot's hash if necessary, and applies the records to it.
+pub fn restore_and_apply(mut contents: log::SaleContents, records: &[u8]) {
     let mut sale = match restore(&contents) {
         Ok(sale) => sale,
         Err(Unreadable::Hash { restored, .. }) => {
@@ -36,18 +36,16 @@ pub fn go_on(mut contents: log::SaleContents, records: &[u8]) {
         Err(_) => return,
     };
     assert_eq!(invariants::check(&sale), [], "as restored");
-    let again = to_proto(&sale.export());
-    let twin = restore(&again).expect("our own state");
-    assert_eq!(twin.export(), sale.export());
-    let mut replica = twin;
+    let mut replica = restore(&to_proto(&sale.export())).expect("our own state");
+    assert_eq!(replica.export(), sale.export());
     let mut scratch = Scratch::default();
     for (at, record) in (0..).zip(Records::new(records).take(COMMANDS_MAX)) {
         if let Ok(request) = record::decode(record, &mut scratch) {
-            applies(&mut sale, &mut replica, START_MS + at * 977, &request);
+            apply_to_both(&mut sale, &mut replica, START_MS + at * 977, &request);
         }
     }
     assert_eq!(invariants::check(&sale), [], "after the commands");
-    restores(&sale);
+    assert_restores(&sale);
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
@@ -58,5 +56,5 @@ pub fn corpus() -> Vec<Vec<u8>> {
         input.extend(samples::records());
         input
     };
-    vec![input(&samples::sale()), input(&samples::sold())]
+    vec![input(&samples::sale()), input(&samples::sale_with_orders())]
 }

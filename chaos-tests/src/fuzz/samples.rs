@@ -1,4 +1,4 @@
-//! Valid values that several targets start from.
+//! A sample venue, sale and command of every kind, from which several fuzz targets start.
 
 use std::sync::LazyLock;
 
@@ -16,23 +16,23 @@ use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use domain::waiting_room::pace::Ceilings;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan, Token};
-use domain::{ChargeName, Money, Sale};
+use domain::{Money, Sale};
 
 use crate::layer1::prices;
 
 mod seasons;
 pub mod services;
 
-/// Log time of the first command, Unix milliseconds.
+/// The log time of the first command, in Unix milliseconds.
 pub const START_MS: u64 = 1_795_000_000_000;
 
-/// A key made at `START_MS`.
+/// Returns a UUIDv7 key with the timestamp `START_MS`.
 pub fn key(number: u64) -> IdempotencyKey {
     let version_7: u128 = 7 << 76 | 2 << 62;
     IdempotencyKey(u128::from(START_MS) << 80 | version_7 | u128::from(number))
 }
 
-/// Two rows with an aisle and a wheelchair place, and room to stand.
+/// Returns a venue with a standing area and two rows, each with an aisle and a wheelchair space.
 pub fn venue() -> Venue {
     let seat = |x: i32, y: i32| SeatPlan {
         x: x * 10,
@@ -78,12 +78,9 @@ pub fn rules() -> SaleRules {
     }
 }
 
-/// A sale of that venue that is announced.
+/// Returns a sale of the sample venue that has not opened yet.
 pub fn sale() -> Sale {
-    match Sale::new(&venue(), rules(), 7) {
-        Ok(sale) => sale,
-        Err(fault) => unreachable!("{fault}"),
-    }
+    Sale::new(&venue(), rules(), 7).expect("the sample venue and rules are valid")
 }
 
 const CHOSEN: &[SeatRef] = &[seat(1), seat(2)];
@@ -124,17 +121,17 @@ fn place(hold: u128, token: Option<Token>) -> Command<'static> {
     })
 }
 
-/// A hold that says types, a code, a class and the most it may cost.
-fn picky() -> Command<'static> {
-    static WISHES: LazyLock<PurchaseOptions> = LazyLock::new(|| {
+/// Returns a hold with ticket types, a promo code, a membership and a maximum total.
+fn hold_with_options() -> Command<'static> {
+    static OPTIONS: LazyLock<PurchaseOptions> = LazyLock::new(|| {
         let word = |text| Word::new(text).unwrap_or_default();
-        let wish = |kind, count| TicketChoice {
+        let choice = |kind, count| TicketChoice {
             kind: word(kind),
             count,
         };
         PurchaseOptions {
             trip: None,
-            tickets: vec![wish("adult", 2), wish("", 1)],
+            tickets: vec![choice("adult", 2), choice("", 1)],
             codes: vec![word("FRIENDS")],
             member: word("gold"),
             total_max: Some(9_000),
@@ -142,7 +139,7 @@ fn picky() -> Command<'static> {
     });
     match place(6, None) {
         Command::PlaceHold(place) => Command::PlaceHold(PlaceHold {
-            wishes: Some(&WISHES),
+            wishes: Some(&OPTIONS),
             ..place
         }),
         other => other,
@@ -153,17 +150,12 @@ fn confirm(hold: u128) -> Command<'static> {
     Command::ConfirmHold {
         hold: HoldId(hold),
         order: OrderId(10 + hold),
-        payment: PaymentReference::new(b"pay-1").unwrap_or_else(|| unreachable!("short")),
+        payment: PaymentReference::new(b"pay-1").expect("a short reference"),
     }
 }
 
-/// What a provider calls a charge.
-fn charged() -> PaymentReference {
-    PaymentReference::new(b"ch_1").unwrap_or_default()
-}
-
-/// A waiting room for everybody that opens in a second.
-fn plan() -> Plan {
+/// Returns a waiting room with one lane, which opens a second after `START_MS`.
+fn room_plan() -> Plan {
     Plan {
         lobby_at_ms: START_MS,
         open_at_ms: START_MS + 1000,
@@ -184,10 +176,11 @@ fn plan() -> Plan {
     }
 }
 
-/// Returns samples of one kind, each with its turn: in the sequence of turns most are carried out.
+/// Returns the samples of one kind, each with a rank. Most samples succeed when all are applied in order of rank.
 fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
     let visitor = VisitorId(5);
     let purpose = "sponsor";
+    let provider = services::charge().provider;
     match kind {
         CommandKind::OpenSale => vec![(0, Command::OpenSale)],
         CommandKind::BlockSeats => vec![(1, Command::BlockSeats { seats: BLOCKED })],
@@ -196,16 +189,13 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
             (3, place(2, None)),
             (4, place(3, None)),
             (16, place(4, None)),
-            (31, picky()),
+            (31, hold_with_options()),
         ],
         CommandKind::ChangeHold => {
             let change = domain::command::ChangeHold {
                 hold: HoldId(2),
                 lines: &[HoldLine::Seats { count: 1 }],
-                seats: &[SeatRef {
-                    section: 0,
-                    seat: 9,
-                }],
+                seats: const { &[seat(9)] },
                 sections: &[],
                 wishes: None,
                 by_post: true,
@@ -238,7 +228,6 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         }
         CommandKind::StartPayment => {
             let (hold, order) = (HoldId(4), OrderId(14));
-            let provider = Word::new("sandbox").unwrap_or_default();
             let start = Command::StartPayment {
                 hold,
                 order,
@@ -249,37 +238,28 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         CommandKind::RecordCharge => {
             let charge = |order, amount| Command::RecordCharge {
                 order: OrderId(order),
-                charge: Box::new(ChargeName {
-                    provider: Word::new("sandbox").unwrap_or_default(),
-                    reference: charged(),
-                }),
+                charge: Box::new(services::charge()),
                 money: Money::new("EUR", amount),
                 is_open: true,
             };
             vec![(19, charge(14, 9)), (19, charge(15, 9))]
         }
         CommandKind::RefundCharge => {
-            let (order, reference) = (OrderId(15), charged());
+            let (order, reference) = (OrderId(15), services::charge().reference);
             vec![(20, Command::RefundCharge { order, reference })]
         }
         CommandKind::RecordRefund => {
             let refund = Command::RecordRefund {
                 order: OrderId(15),
-                charge: Box::new(ChargeName {
-                    provider: Word::new("sandbox").unwrap_or_default(),
-                    reference: charged(),
-                }),
+                charge: Box::new(services::charge()),
                 number: 0,
                 is_done: true,
             };
             vec![(21, refund)]
         }
         CommandKind::ClosePayment => {
-            let close = Command::ClosePayment {
-                order: OrderId(14),
-                provider: Word::new("sandbox").unwrap_or_default(),
-            };
-            vec![(21, close)]
+            let order = OrderId(14);
+            vec![(21, Command::ClosePayment { order, provider })]
         }
         CommandKind::UnblockSeats => vec![(10, Command::UnblockSeats { seats: BLOCKED })],
         CommandKind::SetRules => {
@@ -301,14 +281,14 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
         CommandKind::SetNote => vec![(18, Command::SetNote { note: purpose })],
         CommandKind::UnblockPurpose => vec![(19, Command::UnblockPurpose { purpose })],
         CommandKind::CloseSale => vec![(20, Command::CloseSale)],
-        // That a pass was checked does not change the command.
+        // This has the same body as `PlaceHold`.
         CommandKind::PlaceHoldWithPass => vec![],
-        // The sale has no waiting room: what follows is here for its bytes.
+        // The sale has no waiting room, so the following samples only exercise the encoding.
         CommandKind::PlaceHoldWithToken => {
             let (ends_ms, tickets) = (START_MS + 60_000, 4);
             vec![(21, place(5, Some(Token { ends_ms, tickets })))]
         }
-        CommandKind::OpenRoom => vec![(22, Command::OpenRoom(Box::new(plan())))],
+        CommandKind::OpenRoom => vec![(22, Command::OpenRoom(Box::new(room_plan())))],
         CommandKind::MoveRoom => {
             let (lobby_at_ms, open_at_ms) = (START_MS, START_MS + 5000);
             let times = Command::MoveRoom {
@@ -321,7 +301,7 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
             let set = SetRoom {
                 is_paused: true,
                 is_closed: false,
-                ceilings: plan().ceilings,
+                ceilings: room_plan().ceilings,
                 weights: &[2],
             };
             vec![(24, Command::SetRoom(set))]
@@ -371,7 +351,7 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::payments()),
             );
             all.filter(|(_, service)| service.kind() == kind)
-                .map(|(turn, service)| (turn, service.into()))
+                .map(|(rank, service)| (rank, service.into()))
                 .collect()
         }
         CommandKind::LeaveRoom => vec![(29, Command::LeaveRoom { visitor })],
@@ -379,19 +359,20 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
     }
 }
 
-/// Gives every kind of command to `see`, in a sequence in which most are carried out.
-pub fn commands(see: &mut dyn FnMut(Request<'_>)) {
+/// Calls `visit` with every kind of command, in an order in which most of them succeed.
+pub fn commands(visit: &mut dyn FnMut(Request<'_>)) {
     let kinds = CommandKind::ALL.iter();
     let mut samples: Vec<_> = kinds.flat_map(|kind| of_kind(*kind)).collect();
-    samples.sort_by_key(|(turn, _)| *turn);
+    samples.sort_by_key(|(rank, _)| *rank);
     for (number, (_, command)) in (1..).zip(samples) {
-        let is_remembered = command.kind().about().retry == Retry::Remembered;
-        see(Request {
+        let needs_key = command.kind().about().retry == Retry::Remembered;
+        visit(Request {
             partner: PartnerId(1),
             channel: ChannelId(1),
-            key: match is_remembered {
-                true => key(number),
-                false => IdempotencyKey(0),
+            key: if needs_key {
+                key(number)
+            } else {
+                IdempotencyKey(0)
             },
             hash: number,
             command,
@@ -399,24 +380,22 @@ pub fn commands(see: &mut dyn FnMut(Request<'_>)) {
     }
 }
 
-/// The sample commands as one run of records.
+/// Returns the sample commands as concatenated records.
 pub fn records() -> Vec<u8> {
     let mut records = Vec::new();
     commands(&mut |request| {
-        if actors::codec::record::encode(&request, &mut records).is_err() {
-            unreachable!("a short command");
-        }
+        actors::codec::record::encode(&request, &mut records).expect("a short command");
     });
     records
 }
 
-/// The sale after all sample commands but the last few, which free it again.
-pub fn sold() -> Sale {
+/// Returns the sale after the first twelve sample commands, when it has holds and orders.
+pub fn sale_with_orders() -> Sale {
     let mut sale = sale();
-    let mut left = 12;
+    let mut remaining = 12;
     commands(&mut |request| {
-        if left > 0 {
-            left -= 1;
+        if remaining > 0 {
+            remaining -= 1;
             sale.apply(START_MS, &request, &mut Vec::new());
         }
     });

@@ -1,65 +1,56 @@
-//! Packed calls of a session: split by sale, or refused, each exactly once; and what partners read of
-//! the refusals.
+//! Fuzzes the packed calls of a session stream. Each call is either routed to its sale or refused, never both, and a
+//! partner's client must be able to decode the refusals.
 
 use std::sync::Arc;
 
 use actors::codec::record::{self, Records};
 use domain::command::AskedBy;
-use onsale_grpc::records::{ForSale, NoPassKeys, Splitter, count};
+use onsale_grpc::records::{NoPassKeys, Splitter, count};
 use tools::load::call::{Call, Line};
 use tools::load::packed::{Answers, Head, Writer};
 
-use super::feed::Feed;
 use super::partner_requests::STAMP;
+use super::reader::Reader;
 
-/// Two bytes say how many calls there is room for; the rest is two messages on one stream.
+/// The input is a two-byte limit on calls, a two-byte length of the first message, and two messages.
 pub fn run(data: &[u8]) {
-    let mut feed = Feed::new(data);
-    let room = usize::from(feed.u16() % 64);
-    let first = usize::from(feed.u16());
+    let mut reader = Reader::new(data);
+    let capacity = usize::from(reader.u16() % 64);
+    let first_len = usize::from(reader.u16());
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
-    let packed = feed.take(first);
-    message(&mut splitter, packed, room);
-    message(&mut splitter, feed.rest(), room);
+    let packed = reader.take(first_len);
+    check_message(&mut splitter, packed, capacity);
+    check_message(&mut splitter, reader.rest(), capacity);
 }
 
-fn message(splitter: &mut Splitter, packed: &[u8], room: usize) {
-    let taken = splitter.packed(packed, room, 50);
-    let mut split = 0;
-    for ForSale {
-        sale: _,
-        records,
-        call_ids,
-    } in splitter.take_sales()
-    {
-        let mut whole = Records::new(&records);
-        let mut found = 0;
-        for record in whole.by_ref() {
-            found += 1;
+fn check_message(splitter: &mut Splitter, packed: &[u8], capacity: usize) {
+    let accepted = splitter.packed(packed, capacity, 50);
+    let mut routed = 0;
+    for sale in splitter.take_sales() {
+        let mut records = Records::new(&sale.records);
+        let mut record_count = 0;
+        for record in records.by_ref() {
+            record_count += 1;
             let (header, _) = record::split(record).expect("a header");
             assert_eq!(header.kind.about().asked_by, AskedBy::Partner);
-            assert_eq!(
-                (header.partner, header.channel),
-                (STAMP.partner, STAMP.channel)
-            );
+            assert_eq!(header.partner, STAMP.partner);
+            assert_eq!(header.channel, STAMP.channel);
             assert_eq!(record[3], 0);
         }
-        assert!(whole.rest().is_empty());
-        assert_eq!(found, call_ids.len());
-        split += found;
+        assert!(records.rest().is_empty());
+        assert_eq!(record_count, sale.call_ids.len());
+        routed += record_count;
     }
-    assert!(split <= room);
-    if let Ok(taken) = taken {
-        assert_eq!(taken, split);
+    assert!(routed <= capacity);
+    if let Ok(accepted) = accepted {
+        assert_eq!(accepted, routed);
     }
     let refused = splitter.take_refused().map_or(0, |(answers, count)| {
-        let read = Answers::new(&answers)
-            .filter(|answer| answer.is_ok())
-            .count();
-        assert_eq!(read, count as usize);
-        read
+        let decoded = Answers::new(&answers).filter(Result::is_ok).count();
+        assert_eq!(decoded, count as usize);
+        decoded
     });
-    assert!(split + refused <= count(packed), "an answer to no call");
+    assert!(routed + refused <= count(packed), "more results than calls");
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
@@ -101,21 +92,18 @@ pub fn corpus() -> Vec<Vec<u8>> {
     ];
     for (call_id, call) in (0..).zip(&calls) {
         for event in 1..4 {
-            let key = id(9);
-            writer.call(
-                Head {
-                    call_id,
-                    event,
-                    key,
-                },
-                call,
-            );
+            let head = Head {
+                call_id,
+                event,
+                key: id(9),
+            };
+            writer.call(head, call);
         }
     }
     let packed = writer.take();
-    let input = |room: u16, first: u16| {
-        let mut input = room.to_le_bytes().to_vec();
-        input.extend(first.to_le_bytes());
+    let input = |capacity: u16, first_len: u16| {
+        let mut input = capacity.to_le_bytes().to_vec();
+        input.extend(first_len.to_le_bytes());
         input.extend_from_slice(&packed);
         input
     };

@@ -1,44 +1,44 @@
-//! A snapshot's file: taken as it is, or with its checksums put right so that what is behind them is
-//! read too; then the state in it, as the sales of a group read it.
+//! Fuzzes snapshot files, and then restores the sales in them. Checksums are optionally repaired, so that mutations
+//! reach the code after the integrity check.
 
 use cluster::intake;
 use prost::Message;
 use proto::log::v1 as log;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::feed::Feed;
+use super::reader::Reader;
 use super::sale_snapshot;
 use super::samples;
 
-/// Bytes of the fixed header, as `cluster::snapshot::format` has it.
+/// The length of the fixed header in `cluster::snapshot::format`.
 const HEADER: usize = 46;
 const GROUP: u32 = 3;
-/// No small file says so much: memory is spent on what is there, not on what is claimed.
+/// No fuzz input decompresses to this size. Memory must be allocated for actual data, not for a claimed length.
 const STATE_MAX: usize = 64 << 20;
 
-/// The lowest bit of the first byte: put the checksums right. The rest is the file.
+/// If the lowest bit of the first byte is set, the checksums are repaired. The rest of the input is the file.
 pub fn run(data: &[u8]) {
-    let mut feed = Feed::new(data);
-    let seals = feed.u8() & 1 == 1;
-    let mut file = feed.rest().to_vec();
-    if seals {
-        seal(&mut file);
+    let mut reader = Reader::new(data);
+    let repair = reader.u8() & 1 == 1;
+    let mut file = reader.rest().to_vec();
+    if repair {
+        repair_checksums(&mut file);
     }
-    let Ok((state, again)) = intake::snapshot_file(GROUP, &file) else {
+    let Ok((state, encoded)) = intake::snapshot_file(GROUP, &file) else {
         return;
     };
     assert!(state.len() <= STATE_MAX);
-    let (same, _) = intake::snapshot_file(GROUP, &again).expect("our own file");
-    assert_eq!(same, state);
+    let (decoded, _) = intake::snapshot_file(GROUP, &encoded).expect("our own file");
+    assert_eq!(decoded, state);
     if let Ok(snapshot) = log::GroupSnapshot::decode(&state[..]) {
         for contents in snapshot.sales.into_iter().filter_map(|sale| sale.contents) {
-            sale_snapshot::go_on(contents, &[]);
+            sale_snapshot::restore_and_apply(contents, &[]);
         }
     }
 }
 
-/// Puts both checksums right, as far as the lengths in the header lead to bytes that are there.
-fn seal(file: &mut [u8]) {
+/// Repairs both checksums. Lengths in the header are clamped to the size of the file.
+fn repair_checksums(file: &mut [u8]) {
     let Some(header) = file.first_chunk::<HEADER>() else {
         return;
     };
@@ -57,8 +57,8 @@ fn seal(file: &mut [u8]) {
     file[42..HEADER].copy_from_slice(&checksum.finalize().to_le_bytes());
 }
 
-/// Files made here: a second writer of the format, from its description.
-fn file(state: &[u8], claimed: u64) -> Vec<u8> {
+/// Builds a snapshot file. This is an independent implementation of the documented format.
+fn build_file(state: &[u8], state_len: u64) -> Vec<u8> {
     let compressed = zstd::bulk::compress(state, 1).unwrap_or_default();
     let meta = proto::cluster::v1::SnapshotHeader {
         last_log_id: Some(proto::cluster::v1::LogId { term: 2, index: 9 }),
@@ -79,16 +79,16 @@ fn file(state: &[u8], claimed: u64) -> Vec<u8> {
     file.extend(GROUP.to_le_bytes());
     file.extend((meta.len() as u32).to_le_bytes());
     file.extend((compressed.len() as u64).to_le_bytes());
-    file.extend(claimed.to_le_bytes());
+    file.extend(state_len.to_le_bytes());
     file.extend([0; 12]);
     file.extend(meta);
     file.extend(compressed);
-    seal(&mut file);
+    repair_checksums(&mut file);
     file
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let sale = samples::sold();
+    let sale = samples::sale_with_orders();
     let contents = actors::codec::snapshot::to_proto(&sale.export());
     let state = log::GroupSnapshot {
         retired: Vec::new(),
@@ -114,25 +114,20 @@ pub fn corpus() -> Vec<Vec<u8>> {
         log_level: None,
     }
     .encode_to_vec();
-    let input = |seals: u8, file: Vec<u8>| {
-        let mut input = vec![seals];
-        input.extend(file);
-        input
-    };
-    let sound = file(&state, state.len() as u64);
+    let input = |flags: u8, file: Vec<u8>| [vec![flags], file].concat();
+    let valid = build_file(&state, state.len() as u64);
     vec![
-        input(0, sound.clone()),
-        input(1, sound),
-        input(1, file(&[], 0)),
-        // A frame that claims nearly all there is, under a header that believes it.
-        input(1, claims_too_much()),
+        input(0, valid.clone()),
+        input(1, valid),
+        input(1, build_file(&[], 0)),
+        input(1, oversized_file()),
     ]
 }
 
-/// A sound file but for two lengths: the header's, and the one in the compressed frame itself.
-fn claims_too_much() -> Vec<u8> {
+/// Returns a file that is valid, except that both its header and its zstd frame claim an enormous size.
+fn oversized_file() -> Vec<u8> {
     const CLAIMED: u64 = 1 << 62;
-    let mut file = file(&[], CLAIMED);
+    let mut file = build_file(&[], CLAIMED);
     let meta_len = u32::from_le_bytes([file[14], file[15], file[16], file[17]]) as usize;
     file.truncate(HEADER + meta_len);
     // RFC 8878: magic; descriptor with an 8-byte content size; window; that size; a last empty block.
@@ -141,6 +136,6 @@ fn claims_too_much() -> Vec<u8> {
     frame.extend([0x01, 0x00, 0x00]);
     file[18..26].copy_from_slice(&(frame.len() as u64).to_le_bytes());
     file.extend(frame);
-    seal(&mut file);
+    repair_checksums(&mut file);
     file
 }

@@ -1,39 +1,38 @@
-//! Whether a history could have come from one sale that does one thing at a time.
+//! Checks that a history is linearizable: that it could have come from one sale that executes one call at a time.
 //!
-//! Every answer names the sale's revision, so the order of what was done is *given* and need not be
-//! searched for: the time is that of sorting. In that order
+//! Every response carries the sale's revision, so the order of operations is known, and checking takes about as long as
+//! sorting. In that order:
 //!
-//! - real time must not be contradicted: what returned before another was invoked is not behind it;
-//! - every step must be legal, and every read and rejection true at the revision it names;
-//! - every revision must be accounted for, by what was acknowledged, by holds that ran out in the
-//!   sequence of their deadlines, or by calls whose outcome is unknown, each of them once at most.
+//! - a call that returned before another was invoked must not come after it;
+//! - every write must be legal, and every read and rejection must be true at its revision;
+//! - every revision must be explained by an acknowledged call, by holds that expire in deadline order, or by a call
+//!   with an unknown outcome, which may take effect at most once.
 //!
-//! So nothing acknowledged can be left out of a history or put into it. Only where unknown calls leave
-//! a choice is there a search, and it is bounded.
+//! An acknowledged call therefore cannot be lost or invented. A bounded search is needed only where calls with unknown
+//! outcomes allow several explanations.
 
 mod attempts;
-mod fill;
+mod gaps;
 mod order;
 mod state;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::history::record::{Final, House, Op, Record};
+use crate::history::record::{Final, Op, Record, Setup};
 use attempts::{Item, Pending};
-use fill::{Care, Step};
+use gaps::{Effort, Step};
 use state::State;
 
-/// What the judge says of a history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
     Legal,
-    /// Why no sale can have answered like this.
+    /// No sale could have given these responses, for the stated reason.
     Illegal(String),
-    /// Too many calls with unknown outcome: the search was given up. The first thing that did not fit.
+    /// The search gave up, because too many calls have an unknown outcome. Holds the first mismatch.
     Undecided(String),
 }
 
-/// What the history was made of.
+/// The size of a history.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     pub sales: usize,
@@ -42,24 +41,24 @@ pub struct Tally {
     pub finals: usize,
 }
 
-/// Choices that are kept for later, and how often they are taken up, before the search is given up.
-const CHOICES_MAX: usize = 64;
-const RETURNS_MAX: usize = 200;
+/// The search remembers this many branch points, and forgets older ones.
+const BRANCHES_MAX: usize = 64;
+const BACKTRACKS_MAX: usize = 200;
 
-/// Checks every sale of the history by itself.
+/// Checks each sale in the history independently.
 pub fn check(records: &[Record]) -> (Verdict, Tally) {
     #[derive(Default)]
-    struct OfSale<'a> {
-        house: Option<&'a House>,
+    struct SaleRecords<'a> {
+        setup: Option<&'a Setup>,
         ops: Vec<&'a Op>,
         finals: Vec<&'a Final>,
     }
-    let mut sales: BTreeMap<u64, OfSale<'_>> = BTreeMap::new();
+    let mut sales: BTreeMap<u64, SaleRecords<'_>> = BTreeMap::new();
     for record in records {
         match record {
-            Record::House(house) => sales.entry(house.sale).or_default().house = Some(house),
+            Record::House(setup) => sales.entry(setup.sale).or_default().setup = Some(setup),
             Record::Op(op) => sales.entry(op.sale).or_default().ops.push(op),
-            Record::Final(end) => sales.entry(end.sale).or_default().finals.push(end),
+            Record::Final(state) => sales.entry(state.sale).or_default().finals.push(state),
         }
     }
     let mut tally = Tally {
@@ -67,104 +66,108 @@ pub fn check(records: &[Record]) -> (Verdict, Tally) {
         ..Tally::default()
     };
     let mut verdict = Verdict::Legal;
-    for (sale, OfSale { house, ops, finals }) in sales {
+    for (sale, SaleRecords { setup, ops, finals }) in sales {
         tally.ops += ops.len();
         tally.unknown += ops.iter().filter(|op| op.returned.is_none()).count();
         tally.finals += finals.len();
-        let of_sale = match house {
-            Some(house) => check_sale(house, &ops, &finals),
-            None => Verdict::Illegal("there is no house".to_owned()),
+        let result = match setup {
+            Some(setup) => check_sale(setup, &ops, &finals),
+            None => Verdict::Illegal("no `house` record".to_owned()),
         };
-        match (&verdict, of_sale) {
+        match (&verdict, result) {
             (Verdict::Illegal(_), _) | (_, Verdict::Legal) => {}
-            (_, Verdict::Illegal(why)) => verdict = Verdict::Illegal(format!("sale {sale}: {why}")),
-            (_, Verdict::Undecided(why)) => {
-                verdict = Verdict::Undecided(format!("sale {sale}: {why}"));
+            (_, Verdict::Illegal(reason)) => {
+                verdict = Verdict::Illegal(format!("sale {sale}: {reason}"))
+            }
+            (_, Verdict::Undecided(reason)) => {
+                verdict = Verdict::Undecided(format!("sale {sale}: {reason}"));
             }
         }
     }
     (verdict, tally)
 }
 
-fn check_sale(house: &House, ops: &[&Op], finals: &[&Final]) -> Verdict {
-    let (items, pending) = match attempts::grouped(ops, finals) {
+fn check_sale(setup: &Setup, ops: &[&Op], finals: &[&Final]) -> Verdict {
+    let (items, pending) = match attempts::group(ops, finals) {
         Ok(grouped) => grouped,
-        Err(why) => return Verdict::Illegal(why),
+        Err(reason) => return Verdict::Illegal(reason),
     };
-    match order::check(&items) {
-        Ok(()) => {
-            let walk = |care| walk(State::new(house, pending.len()), &items, &pending, care);
-            match walk(Care::Quick) {
-                Verdict::Undecided(_) => walk(Care::Thorough),
-                verdict => verdict,
-            }
-        }
-        Err(why) => Verdict::Illegal(why),
+    if let Err(reason) = order::check(&items) {
+        return Verdict::Illegal(reason);
+    }
+    let replay = |effort| replay(State::new(setup, pending.len()), &items, &pending, effort);
+    match replay(Effort::Quick) {
+        Verdict::Undecided(_) => replay(Effort::Thorough),
+        verdict => verdict,
     }
 }
 
-/// A place where there was more than one way on.
-struct Choice {
+/// A point at which a gap in the revisions had several explanations.
+struct Branch {
     at: usize,
     state: State,
-    others: Vec<Vec<Step>>,
+    untried: Vec<Vec<Step>>,
 }
 
-/// Goes through the items in sequence; where unknown calls leave a choice, comes back to the other
-/// ways when the first leads nowhere.
-fn walk(mut state: State, items: &[Item<'_>], pending: &[Pending<'_>], care: Care) -> Verdict {
-    let mut choices: VecDeque<Choice> = VecDeque::new();
-    let (mut dropped, mut returns) = (false, 0);
-    let mut first_wrong = None;
+/// Replays the items in order. On a mismatch, backtracks to the latest gap that has another explanation.
+fn replay(
+    mut state: State,
+    items: &[Item<'_>],
+    pending: &[Pending<'_>],
+    effort: Effort,
+) -> Verdict {
+    let mut branches: VecDeque<Branch> = VecDeque::new();
+    let (mut gave_up, mut backtracks) = (false, 0);
+    let mut first_mismatch = None;
     let mut at = 0;
-    let mut given: Option<Vec<Step>> = None;
+    let mut next_path: Option<Vec<Step>> = None;
     while at < items.len() {
         let item = &items[at];
-        let result = match given.take() {
-            Some(fill) => fill::carry_out(&mut state, &fill, pending),
-            None => {
-                fill::fills(&mut state, item, pending, care, &mut dropped).and_then(|mut ways| {
-                    let first = ways.remove(0);
-                    if !ways.is_empty() {
-                        choices.push_back(Choice {
+        let result = match next_path.take() {
+            Some(path) => gaps::apply(&mut state, &path, pending),
+            None => gaps::explain(&mut state, item, pending, effort, &mut gave_up).and_then(
+                |mut paths| {
+                    let first = paths.remove(0);
+                    if !paths.is_empty() {
+                        branches.push_back(Branch {
                             at,
                             state: state.clone(),
-                            others: ways,
+                            untried: paths,
                         });
-                        if choices.len() > CHOICES_MAX {
-                            choices.pop_front();
-                            dropped = true;
+                        if branches.len() > BRANCHES_MAX {
+                            branches.pop_front();
+                            gave_up = true;
                         }
                     }
-                    fill::carry_out(&mut state, &first, pending)
-                })
-            }
+                    gaps::apply(&mut state, &first, pending)
+                },
+            ),
         };
-        match result.and_then(|()| state.follow(item)) {
+        match result.and_then(|()| state.replay(item)) {
             Ok(()) => at += 1,
-            Err(why) => {
-                let why = format!("{}: {why}", item.name());
-                first_wrong.get_or_insert(why);
-                returns += 1;
-                let Some(mut choice) = choices.pop_back() else {
+            Err(reason) => {
+                let reason = format!("{}: {reason}", item.name());
+                first_mismatch.get_or_insert(reason);
+                backtracks += 1;
+                let Some(mut branch) = branches.pop_back() else {
                     break;
                 };
-                if returns > RETURNS_MAX {
-                    dropped = true;
+                if backtracks > BACKTRACKS_MAX {
+                    gave_up = true;
                     break;
                 }
-                at = choice.at;
-                state = choice.state.clone();
-                given = choice.others.pop();
-                if !choice.others.is_empty() {
-                    choices.push_back(choice);
+                at = branch.at;
+                state = branch.state.clone();
+                next_path = branch.untried.pop();
+                if !branch.untried.is_empty() {
+                    branches.push_back(branch);
                 }
             }
         }
     }
-    match (at == items.len(), first_wrong, dropped) {
+    match (at == items.len(), first_mismatch, gave_up) {
         (true, ..) => Verdict::Legal,
-        (false, Some(why), false) => Verdict::Illegal(why),
-        (false, why, _) => Verdict::Undecided(why.unwrap_or_default()),
+        (false, Some(reason), false) => Verdict::Illegal(reason),
+        (false, reason, _) => Verdict::Undecided(reason.unwrap_or_default()),
     }
 }

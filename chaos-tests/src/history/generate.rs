@@ -1,7 +1,7 @@
-//! Legal histories of any length: clients that overlap, and the real domain that answers them.
+//! Generates legal histories of any length, with a discrete-event simulation of concurrent clients that call the real
+//! domain.
 
-use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::BTreeMap;
 
 use domain::Sale;
 use domain::outcome::{self, SeatRuns};
@@ -12,42 +12,42 @@ use domain::{SectionPlanes, command::CategoryChoice, command::HoldLine, ids::Sea
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::history::record::{
-    Call, Done, Final, FinalHold, FinalOrder, House, Id, Op, Outcome, Reason, Record, Rejected,
-    Run, SectionSize, Seen,
+    Call, Done, Final, FinalHold, FinalOrder, Id, Op, Outcome, Reason, Record, Rejected, Run,
+    SeatView, SectionSize, Setup,
 };
-use crate::layer1::Draw;
-use crate::layer1::asked::{self, Action, Place};
+use crate::layer1::Rng;
+use crate::layer1::entry::{self, Action, HoldRequest};
 
 #[derive(Clone, Copy, Debug)]
-pub struct Wanted {
+pub struct Options {
     pub seed: u64,
     pub ops: usize,
     pub clients: u32,
     pub rows: u32,
     pub seats_in_row: u32,
     pub hold_ttl_ms: u32,
-    /// Answers that get lost, in 1,000.
+    /// The number of calls in 1,000 that get no response.
     pub lost: u32,
-    /// Of these, retried with the same key, in 100.
+    /// The percentage of unanswered calls that are retried with the same key.
     pub retried: u32,
-    /// Reads in 1,000 calls.
+    /// The number of reads in 1,000 calls.
     pub reads: u32,
-    /// Replicas read at the end.
+    /// The number of final replica states to record.
     pub finals: u32,
 }
 
-/// Log time at the start, Unix milliseconds.
+/// The log time at the start, in Unix milliseconds.
 const START_MS: u64 = 1_795_000_000_000;
 
-enum Moment {
+enum Event {
     Invoke {
-        again: Option<Op>,
+        retry: Option<Op>,
     },
-    /// The call reaches the sale, or is lost before, or its answer is lost.
-    Decide {
+    /// The call reaches the sale, unless it is lost on the way. Its response may be lost too.
+    Execute {
         op: Op,
-        reaches: bool,
-        told: bool,
+        arrives: bool,
+        acked: bool,
     },
 }
 
@@ -57,25 +57,25 @@ struct Client {
     orders: Vec<Id>,
 }
 
-struct Town {
-    wanted: Wanted,
-    draw: Draw,
+struct Generator {
+    options: Options,
+    rng: Rng,
     sale: Sale,
     clients: Vec<Client>,
-    moments: BinaryHeap<Reverse<(u64, u64, usize)>>,
-    /// What happens at a moment, by its number.
-    what: Vec<Option<Moment>>,
+    /// The future events and their clients, by time and then in the order of scheduling.
+    events: BTreeMap<(u64, u64), (usize, Event)>,
+    scheduled: u64,
     next_id: u128,
     index: u64,
     next_client: u32,
     ops: Vec<Op>,
 }
 
-/// A legal history: house, ops by the time they were invoked, finals.
-pub fn generate(wanted: &Wanted) -> Vec<Record> {
-    let rows = (0..wanted.rows as i32)
+/// Returns a legal history: the sale's setup, the operations in order of invocation, and the final states.
+pub fn generate(options: &Options) -> Vec<Record> {
+    let rows = (0..options.rows as i32)
         .map(|row| RowPlan {
-            seats: (0..wanted.seats_in_row as i32)
+            seats: (0..options.seats_in_row as i32)
                 .map(|at| SeatPlan {
                     x: at * 10,
                     y: row * 10,
@@ -92,69 +92,66 @@ pub fn generate(wanted: &Wanted) -> Vec<Record> {
         }],
     };
     let rules = SaleRules {
-        hold_ttl_ms: wanted.hold_ttl_ms,
-        hold_life_max_ms: wanted.hold_ttl_ms.saturating_mul(4),
+        hold_ttl_ms: options.hold_ttl_ms,
+        hold_life_max_ms: options.hold_ttl_ms.saturating_mul(4),
         ..SaleRules::default()
     };
-    let sale = Sale::new(&venue, rules, wanted.seed)
-        .unwrap_or_else(|fault| unreachable!("a plain house is refused: {fault:?}"));
-    let mut town = Town {
-        wanted: *wanted,
-        draw: Draw::seed_from_u64(wanted.seed),
+    let sale = Sale::new(&venue, rules, options.seed).expect("the venue is valid");
+    let mut generator = Generator {
+        options: *options,
+        rng: Rng::seed_from_u64(options.seed),
         sale,
         clients: Vec::new(),
-        moments: BinaryHeap::new(),
-        what: Vec::new(),
+        events: BTreeMap::new(),
+        scheduled: 0,
         next_id: 0,
         index: 0,
-        next_client: wanted.clients,
+        next_client: options.clients,
         ops: Vec::new(),
     };
-    town.live();
-    let mut records = vec![Record::House(House {
+    generator.run();
+    let mut records = vec![Record::House(Setup {
         sale: 1,
-        sections: vec![SectionSize::Seats(wanted.rows * wanted.seats_in_row)],
+        sections: vec![SectionSize::Seats(options.rows * options.seats_in_row)],
     })];
-    let finals = (0..wanted.finals).map(|replica| town.end(replica));
+    let finals = (0..options.finals).map(|replica| generator.final_state(replica));
     let finals: Vec<Record> = finals.map(Record::Final).collect();
-    let mut ops = town.ops;
+    let mut ops = generator.ops;
     ops.sort_by_key(|op| op.invoke);
     records.extend(ops.into_iter().map(Record::Op));
     records.extend(finals);
     records
 }
 
-impl Town {
-    fn live(&mut self) {
+impl Generator {
+    fn run(&mut self) {
         let open = Op {
             client: u32::MAX - 2,
             ..self.op(0, Call::Govern, None)
         };
-        self.decide(1, 0, open, true, true);
-        for number in 0..self.wanted.clients {
+        self.execute(1, 0, open, true, true);
+        for number in 0..self.options.clients {
             self.clients.push(Client {
                 number,
                 holds: Vec::new(),
                 orders: Vec::new(),
             });
-            let at = 20 + self.draw.random_range(0..20);
-            self.at(at, number as usize, Moment::Invoke { again: None });
+            let at = 20 + self.rng.random_range(0..20);
+            self.schedule(at, number as usize, Event::Invoke { retry: None });
         }
-        while let Some(Reverse((now, number, client))) = self.moments.pop() {
-            match self.what[number as usize].take() {
-                Some(Moment::Invoke { again }) => self.invoke(now, client, again),
-                Some(Moment::Decide { op, reaches, told }) => {
-                    self.decide(now, client, op, reaches, told);
+        while let Some(((now, _), (client, event))) = self.events.pop_first() {
+            match event {
+                Event::Invoke { retry } => self.invoke(now, client, retry),
+                Event::Execute { op, arrives, acked } => {
+                    self.execute(now, client, op, arrives, acked);
                 }
-                None => {}
             }
         }
     }
 
-    fn at(&mut self, time: u64, client: usize, moment: Moment) {
-        let number = self.what.len() as u64;
-        self.what.push(Some(moment));
-        self.moments.push(Reverse((time, number, client)));
+    fn schedule(&mut self, time: u64, client: usize, event: Event) {
+        self.events.insert((time, self.scheduled), (client, event));
+        self.scheduled += 1;
     }
 
     fn id(&mut self) -> Id {
@@ -162,7 +159,7 @@ impl Town {
         Id(self.next_id)
     }
 
-    fn op(&mut self, invoke: u64, call: Call, asked: Option<Vec<Run>>) -> Op {
+    fn op(&mut self, invoke: u64, call: Call, chosen: Option<Vec<Run>>) -> Op {
         let key = match call {
             Call::Read { .. } => Id(0),
             _ => Id(u128::from(START_MS) << 80 | self.id().0),
@@ -172,45 +169,45 @@ impl Town {
             client: 0,
             key,
             call,
-            asked,
+            asked: chosen,
             ttl_ms: matches!(call, Call::Place { .. })
-                .then_some(u64::from(self.wanted.hold_ttl_ms)),
+                .then_some(u64::from(self.options.hold_ttl_ms)),
             invoke,
             returned: None,
             outcome: Outcome::Unknown,
         }
     }
 
-    fn invoke(&mut self, now: u64, client: usize, again: Option<Op>) {
-        if self.ops.len() >= self.wanted.ops {
+    fn invoke(&mut self, now: u64, client: usize, retry: Option<Op>) {
+        if self.ops.len() >= self.options.ops {
             return;
         }
-        let mut op = match again {
+        let mut op = match retry {
             Some(op) => Op { invoke: now, ..op },
             None => self.choose(now, client),
         };
         op.client = self.clients[client].number;
-        let lost = self.draw.random_range(0..1_000) < self.wanted.lost;
-        let reaches = !lost || self.draw.random_bool(0.5);
-        let at = now + self.draw.random_range(1..30);
-        let told = !lost;
-        self.at(at, client, Moment::Decide { op, reaches, told });
+        let lost = self.rng.random_range(0..1_000) < self.options.lost;
+        let arrives = !lost || self.rng.random_bool(0.5);
+        let at = now + self.rng.random_range(1..30);
+        let acked = !lost;
+        self.schedule(at, client, Event::Execute { op, arrives, acked });
     }
 
     fn choose(&mut self, now: u64, client: usize) -> Op {
-        if self.draw.random_range(0..1_000) < self.wanted.reads {
+        if self.rng.random_range(0..1_000) < self.options.reads {
             return self.op(now, Call::Read { stale: false }, None);
         }
-        // Mostly the client's own, at times what another client knows.
-        let from = match self.draw.random_range(0..8) {
-            0 => self.draw.random_range(0..self.clients.len()),
+        // Occasionally use another client's hold or order.
+        let from = match self.rng.random_range(0..8) {
+            0 => self.rng.random_range(0..self.clients.len()),
             _ => client,
         };
         let Client { holds, orders, .. } = &self.clients[from];
-        let hold = holds.get(self.draw.random_range(0..holds.len().max(1)));
-        let order = orders.get(self.draw.random_range(0..orders.len().max(1)));
+        let hold = holds.get(self.rng.random_range(0..holds.len().max(1)));
+        let order = orders.get(self.rng.random_range(0..orders.len().max(1)));
         let (hold, order) = (hold.map(|(hold, _)| *hold), order.copied());
-        let call = match (self.draw.random_range(0..100), hold, order) {
+        let call = match (self.rng.random_range(0..100), hold, order) {
             (0..30, Some(hold), _) => Call::Confirm {
                 hold,
                 order: self.id(),
@@ -225,14 +222,12 @@ impl Town {
 
     fn place(&mut self, now: u64) -> Op {
         let hold = self.id();
-        let seats = self.wanted.rows * self.wanted.seats_in_row;
-        let first = self.draw.random_range(0..seats);
-        let count = self.draw.random_range(1..=3).min(seats - first);
-        let asked = match self.wanted.retried < 100 || self.draw.random_bool(0.3) {
-            true => Some(vec![Run(0, first, count as u16)]),
-            false => None,
-        };
-        self.op(now, Call::Place { hold }, asked)
+        let seats = self.options.rows * self.options.seats_in_row;
+        let first = self.rng.random_range(0..seats);
+        let count = self.rng.random_range(1..=3).min(seats - first);
+        let picks_seats = self.options.retried < 100 || self.rng.random_bool(0.3);
+        let chosen = picks_seats.then(|| vec![Run(0, first, count as u16)]);
+        self.op(now, Call::Place { hold }, chosen)
     }
 
     fn action(&self, op: &Op) -> Action {
@@ -260,7 +255,7 @@ impl Town {
                         Vec::new(),
                     ),
                 };
-                Action::Place(Box::new(Place {
+                Action::Place(Box::new(HoldRequest {
                     hold: hold.0,
                     buyer: 1,
                     ttl_ms: 0,
@@ -283,71 +278,69 @@ impl Town {
         }
     }
 
-    fn decide(&mut self, now: u64, client: usize, mut op: Op, reaches: bool, told: bool) {
+    fn execute(&mut self, now: u64, client: usize, mut op: Op, arrives: bool, acked: bool) {
         let at_ms = START_MS + now;
         self.index += 1;
-        let outcome = match (op.call, reaches) {
-            (Call::Read { .. }, _) => Outcome::Seen(self.seen()),
+        let outcome = match (op.call, arrives) {
+            (Call::Read { .. }, _) => Outcome::Seen(self.view()),
             (_, false) => Outcome::Unknown,
             (_, true) => {
-                let call = asked::Call {
+                let call = entry::Call {
                     partner: 1,
                     channel: 1,
                     key: op.key.0,
                     hash: op.key.0 as u64,
                     action: self.action(&op),
                 };
-                let decided = self.sale.apply(at_ms, &call.request(), &mut Vec::new());
-                self.told(at_ms, decided)
+                let result = self.sale.apply(at_ms, &call.request(), &mut Vec::new());
+                self.to_outcome(at_ms, result)
             }
         };
-        // So many are never told; some learn that nothing can have happened.
-        if told {
+        if acked {
             op.outcome = outcome;
-            let returned = now + self.draw.random_range(1..30);
+            let returned = now + self.rng.random_range(1..30);
             op.returned = Some(returned);
             if let Some(client) = self.clients.get_mut(client) {
-                client.learn(&op);
+                client.observe(&op);
             }
             self.ops.push(op);
-            let next = returned + self.draw.random_range(1..20);
+            let next = returned + self.rng.random_range(1..20);
             if now > 1 {
-                self.at(next, client, Moment::Invoke { again: None });
+                self.schedule(next, client, Event::Invoke { retry: None });
             }
             return;
         }
-        let fails = !reaches && self.draw.random_range(0..4) == 0;
-        let later = now + self.draw.random_range(20..200);
+        // Some callers learn that a lost call certainly had no effect.
+        let fails = !arrives && self.rng.random_range(0..4) == 0;
+        let later = now + self.rng.random_range(20..200);
         if fails {
             op.outcome = Outcome::Failed;
             op.returned = Some(later);
         }
         self.ops.push(op.clone());
         let is_read = matches!(op.call, Call::Read { .. });
-        let again = !is_read && self.draw.random_range(0..100) < self.wanted.retried;
-        if !again && !fails {
-            // As far as order goes, who was not answered is gone and another comes.
+        let retry = !is_read && self.rng.random_range(0..100) < self.options.retried;
+        if !retry && !fails {
+            // An abandoned call stays open for ever, so the client continues under a new number.
             self.clients[client].number = self.next_client;
             self.next_client += 1;
         }
-        let again = again.then_some(Op {
+        let retry = retry.then_some(Op {
             outcome: Outcome::Unknown,
             returned: None,
             ..op
         });
-        self.at(later + 1, client, Moment::Invoke { again });
+        self.schedule(later + 1, client, Event::Invoke { retry });
     }
 
-    fn told(&self, at_ms: u64, decided: outcome::Outcome) -> Outcome {
+    fn to_outcome(&self, at_ms: u64, result: outcome::Outcome) -> Outcome {
         let (index, at_ms) = (self.index, Some(at_ms));
-        match decided {
+        match result {
             outcome::Outcome::Done(done) => Outcome::Done(Done {
                 index,
                 revision: done.revision.0,
-                // A retry's answer is that of the first attempt: it tells no time.
-                at_ms: (done.revision == self.sale.revision())
-                    .then_some(at_ms)
-                    .flatten(),
+                // A retry gets the first attempt's response, whose log time is not known here.
+                at_ms: at_ms.filter(|_| done.revision == self.sale.revision()),
                 deadline_ms: done.deadline_ms,
                 runs: runs(&done.seats),
             }),
@@ -360,18 +353,14 @@ impl Town {
         }
     }
 
-    fn seen(&self) -> Seen {
-        let (mut held, mut sold) = (Vec::new(), Vec::new());
-        if let Some(SectionPlanes::Seated {
-            held: held_plane,
-            sold: sold_plane,
-            ..
-        }) = self.sale.planes(0)
-        {
-            held = plane_runs(&held_plane);
-            sold = plane_runs(&sold_plane);
-        }
-        Seen {
+    fn view(&self) -> SeatView {
+        let (held, sold) = match self.sale.planes(0) {
+            Some(SectionPlanes::Seated { held, sold, .. }) => {
+                (bitmap_runs(&held), bitmap_runs(&sold))
+            }
+            _ => (Vec::new(), Vec::new()),
+        };
+        SeatView {
             index: self.index,
             revision: self.sale.revision().0,
             held,
@@ -380,7 +369,7 @@ impl Town {
         }
     }
 
-    fn end(&self, replica: u32) -> Final {
+    fn final_state(&self, replica: u32) -> Final {
         let holds = self.sale.holds().map(|hold| FinalHold {
             hold: Id(hold.id.0),
             deadline_ms: hold.deadline_ms,
@@ -395,7 +384,7 @@ impl Town {
             sale: 1,
             replica,
             now_ms: self.sale.now_ms(),
-            seen: self.seen(),
+            seen: self.view(),
             holds: holds.collect(),
             orders: orders.collect(),
         }
@@ -403,7 +392,7 @@ impl Town {
 }
 
 impl Client {
-    fn learn(&mut self, op: &Op) {
+    fn observe(&mut self, op: &Op) {
         let Outcome::Done(done) = &op.outcome else {
             return;
         };
@@ -412,7 +401,7 @@ impl Client {
             Call::Confirm { order, .. } => self.orders.push(order),
             _ => {}
         }
-        // The old ones are tried long after they have ended, but not for ever.
+        // Keep the last few IDs, so that holds and orders are also used after they have ended.
         if self.holds.len() > 6 {
             self.holds.remove(0);
         }
@@ -428,9 +417,10 @@ fn runs(seats: &SeatRuns) -> Vec<Run> {
         .collect()
 }
 
-fn plane_runs(plane: &[u64]) -> Vec<Run> {
+/// Converts a bitmap of seats to runs of adjacent seats.
+fn bitmap_runs(bitmap: &[u64]) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
-    for (at, word) in plane.iter().enumerate() {
+    for (at, word) in bitmap.iter().enumerate() {
         for bit in (0..64).filter(|bit| word >> bit & 1 == 1) {
             let seat = (at * 64 + bit) as u32;
             match runs.last_mut() {

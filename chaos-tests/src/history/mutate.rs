@@ -1,21 +1,22 @@
-//! Changes a history as a broken system would: answers swapped, dropped, given twice, old, or made up.
+//! Corrupts a history as a broken system would, by swapping, dropping, duplicating or forging responses, or making a
+//! read stale.
 //!
-//! It does not know whether what comes out is still legal; who uses it must find out.
+//! The result may happen to be legal. The caller has to find out.
 
 use rand::RngExt as _;
 
 use crate::history::record::{Call, Done, Id, Op, Outcome, Record, Run};
-use crate::layer1::Draw;
+use crate::layer1::Rng;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mutation {
-    /// Two calls get each other's answers.
+    /// Two calls get each other's responses.
     Swap,
-    /// What happened is not in the history.
+    /// A successful call is removed.
     Drop,
-    /// Another call gets an answer that was given already.
+    /// A new call gets a copy of an existing response.
     Duplicate,
-    /// A read gets what an earlier one got.
+    /// A read gets the response of an earlier one.
     StaleRead,
     /// A call that was refused or unknown is acknowledged.
     Forge,
@@ -31,18 +32,14 @@ impl Mutation {
     ];
 }
 
-/// A changed copy; none if there is nothing to change in this way.
-pub fn mutate(records: &[Record], mutation: Mutation, draw: &mut Draw) -> Option<Vec<Record>> {
+/// Returns a mutated copy, or `None` if the mutation does not apply.
+pub fn mutate(records: &[Record], mutation: Mutation, rng: &mut Rng) -> Option<Vec<Record>> {
     let mut records = records.to_vec();
-    let pick = |records: &[Record], draw: &mut Draw, fits: &dyn Fn(&Op) -> bool| {
-        let fitting: Vec<usize> = records
-            .iter()
-            .enumerate()
-            .filter(|(_, record)| matches!(record, Record::Op(op) if fits(op)))
-            .map(|(at, _)| at)
-            .collect();
-        let len = fitting.len();
-        (len > 0).then(|| fitting[draw.random_range(0..len)])
+    let pick = |records: &[Record], rng: &mut Rng, fits: &dyn Fn(&Op) -> bool| {
+        let is_candidate = |at: &usize| matches!(&records[*at], Record::Op(op) if fits(op));
+        let candidates: Vec<usize> = (0..records.len()).filter(is_candidate).collect();
+        let len = candidates.len();
+        (len > 0).then(|| candidates[rng.random_range(0..len)])
     };
     let op = |records: &[Record], at: usize| match &records[at] {
         Record::Op(op) => Some(op.clone()),
@@ -51,8 +48,8 @@ pub fn mutate(records: &[Record], mutation: Mutation, draw: &mut Draw) -> Option
     let is_done = |op: &Op| matches!(op.outcome, Outcome::Done(_));
     match mutation {
         Mutation::Swap => {
-            let first = pick(&records, draw, &is_done)?;
-            let second = pick(&records, draw, &is_done)?;
+            let first = pick(&records, rng, &is_done)?;
+            let second = pick(&records, rng, &is_done)?;
             let (mut a, mut b) = (op(&records, first)?, op(&records, second)?);
             std::mem::swap(&mut a.outcome, &mut b.outcome);
             records[first] = Record::Op(a);
@@ -60,13 +57,13 @@ pub fn mutate(records: &[Record], mutation: Mutation, draw: &mut Draw) -> Option
             (first != second).then_some(records)
         }
         Mutation::Drop => {
-            let at = pick(&records, draw, &is_done)?;
+            let at = pick(&records, rng, &is_done)?;
             records.remove(at);
             Some(records)
         }
         Mutation::Duplicate => {
-            let from = pick(&records, draw, &is_done)?;
-            let answer = op(&records, from)?;
+            let from = pick(&records, rng, &is_done)?;
+            let original = op(&records, from)?;
             let end = records.iter().filter_map(|record| match record {
                 Record::Op(op) => op.returned,
                 _ => None,
@@ -74,44 +71,44 @@ pub fn mutate(records: &[Record], mutation: Mutation, draw: &mut Draw) -> Option
             let end = end.max()?;
             records.push(Record::Op(Op {
                 client: u32::MAX,
-                key: Id(answer.key.0 ^ 1 << 70),
-                invoke: draw.random_range(0..=end),
+                key: Id(original.key.0 ^ 1 << 70),
+                invoke: rng.random_range(0..=end),
                 returned: Some(end + 1),
-                ..answer
+                ..original
             }));
             Some(records)
         }
         Mutation::StaleRead => {
             let is_read = |op: &Op| matches!(op.outcome, Outcome::Seen(_));
-            let from = pick(&records, draw, &is_read)?;
+            let from = pick(&records, rng, &is_read)?;
             let old = op(&records, from)?;
             let newer =
                 |op: &Op| is_read(op) && op.invoke > old.invoke && op.outcome != old.outcome;
-            let at = pick(&records, draw, &newer)?;
+            let at = pick(&records, rng, &newer)?;
             let mut read = op(&records, at)?;
             read.outcome = old.outcome;
             records[at] = Record::Op(read);
             Some(records)
         }
         Mutation::Forge => {
-            let is_other = |op: &Op| !is_done(op) && !matches!(op.call, Call::Read { .. });
-            let at = pick(&records, draw, &is_other)?;
+            let is_unacked = |op: &Op| !is_done(op) && !matches!(op.call, Call::Read { .. });
+            let at = pick(&records, rng, &is_unacked)?;
             let mut op = op(&records, at)?;
             let (index, revision) = match &op.outcome {
                 Outcome::Rejected(rejected) => (rejected.index, rejected.revision),
-                _ => (draw.random_range(1..20), draw.random_range(0..30)),
+                _ => (rng.random_range(1..20), rng.random_range(0..30)),
             };
             op.outcome = Outcome::Done(Done {
                 index,
-                revision: revision + draw.random_range(0..4),
+                revision: revision + rng.random_range(0..4),
                 at_ms: None,
                 deadline_ms: 0,
                 runs: match &op.asked {
-                    Some(asked) => asked.clone(),
-                    None => vec![Run(0, draw.random_range(0..4), 1)],
+                    Some(chosen) => chosen.clone(),
+                    None => vec![Run(0, rng.random_range(0..4), 1)],
                 },
             });
-            op.returned = Some(op.returned.unwrap_or(op.invoke + draw.random_range(1..100)));
+            op.returned = Some(op.returned.unwrap_or(op.invoke + rng.random_range(1..100)));
             records[at] = Record::Op(op);
             Some(records)
         }

@@ -1,8 +1,8 @@
-//! A history: one JSON value a line.
+//! The file format of a history: one JSON record per line.
 //!
-//! First a `house` for each sale, then an `op` for each attempt of a call, then a `final` for each
-//! replica that was read at the end. Times are of one clock, in any unit. A retry is an attempt of its
-//! own under the same key. Ids are hexadecimal.
+//! A history has a `house` record that describes each sale's venue, an `op` for each attempt of a call, and a `final`
+//! for each replica that was read at the end. All times come from one clock, in any unit. A retry is a separate attempt
+//! with the same key. IDs are hexadecimal.
 
 use std::fmt;
 use std::io::{self, BufRead, Write};
@@ -12,13 +12,14 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Record {
-    House(House),
+    House(Setup),
     Op(Op),
     Final(Final),
 }
 
+/// The size of each section of a sale's venue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct House {
+pub struct Setup {
     pub sale: u64,
     pub sections: Vec<SectionSize>,
 }
@@ -38,14 +39,14 @@ pub struct Op {
     /// The idempotency key; zero for reads.
     pub key: Id,
     pub call: Call,
-    /// The seats that the caller chose, sorted and joined; none if the sale was to choose.
+    /// The seats that the caller chose, sorted and merged into runs. `None` for best available.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub asked: Option<Vec<Run>>,
-    /// How long a hold lasts at least, if the caller knows.
+    /// The hold's minimum lifetime, if the caller knows it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl_ms: Option<u64>,
     pub invoke: u64,
-    /// None if no answer came.
+    /// `None` if there was no response.
     #[serde(rename = "return")]
     pub returned: Option<u64>,
     pub outcome: Outcome,
@@ -74,7 +75,7 @@ pub enum Call {
     Unblock,
     /// Opens, pauses, resumes or closes the sale, or sets its rules.
     Govern,
-    /// All seats; `stale` if the caller did not ask for the present state.
+    /// Reads the state of all seats. `stale` is set if the caller did not ask for a linearizable read.
     Read {
         stale: bool,
     },
@@ -85,23 +86,24 @@ pub enum Call {
 pub enum Outcome {
     Done(Done),
     Rejected(Rejected),
-    Seen(Seen),
-    /// Certainly without effect.
+    /// The response to a read.
+    Seen(SeatView),
+    /// The call certainly had no effect.
     Failed,
-    /// It may have happened, or may still happen.
+    /// The call may have taken effect, or may still do so.
     Unknown,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Done {
-    /// Of the log; 0 if the answer may have come with a later entry than the one that did it, because
-    /// somebody on the way may have sent the call again.
+    /// The log index. It is 0 if an intermediary may have retried the call, because the response may then report a
+    /// later entry than the one that took effect.
     pub index: u64,
     pub revision: u64,
-    /// Log time, if it can be known: a hold's deadline less the time it was asked for.
+    /// The log time, if it can be derived: a hold's deadline minus its requested lifetime.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at_ms: Option<u64>,
-    /// Of a hold that was placed or extended.
+    /// The deadline of a hold that was placed or extended.
     #[serde(default)]
     pub deadline_ms: u64,
     pub runs: Vec<Run>,
@@ -138,9 +140,9 @@ pub enum Reason {
     },
 }
 
-/// What a read showed: every seat that is not free.
+/// The result of a read: every seat that is not available.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Seen {
+pub struct SeatView {
     pub index: u64,
     pub revision: u64,
     pub held: Vec<Run>,
@@ -154,7 +156,7 @@ pub struct Final {
     pub sale: u64,
     pub replica: u32,
     pub now_ms: u64,
-    pub seen: Seen,
+    pub seen: SeatView,
     pub holds: Vec<FinalHold>,
     pub orders: Vec<FinalOrder>,
 }
@@ -173,11 +175,11 @@ pub struct FinalOrder {
     pub runs: Vec<Run>,
 }
 
-/// Section, first seat, how many; for general admission the first is 0.
+/// A run of adjacent seats: the section, the first seat and the count. For general admission, the first seat is 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Run(pub u16, pub u32, pub u16);
 
-/// A hold, an order or a key.
+/// The ID of a hold or order, or an idempotency key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Id(pub u128);
 
@@ -212,9 +214,9 @@ impl<'de> Deserialize<'de> for Id {
 }
 
 /// Reads a history; the error names the line.
-pub fn read(from: impl BufRead) -> io::Result<Vec<Record>> {
+pub fn read(reader: impl BufRead) -> io::Result<Vec<Record>> {
     let mut records = Vec::new();
-    for (number, line) in from.lines().enumerate() {
+    for (number, line) in reader.lines().enumerate() {
         let line = line?;
         if line.trim().is_empty() {
             continue;
@@ -226,10 +228,10 @@ pub fn read(from: impl BufRead) -> io::Result<Vec<Record>> {
     Ok(records)
 }
 
-pub fn write(records: &[Record], mut to: impl Write) -> io::Result<()> {
+pub fn write(records: &[Record], mut writer: impl Write) -> io::Result<()> {
     for record in records {
-        serde_json::to_writer(&mut to, record)?;
-        to.write_all(b"\n")?;
+        serde_json::to_writer(&mut writer, record)?;
+        writer.write_all(b"\n")?;
     }
     Ok(())
 }

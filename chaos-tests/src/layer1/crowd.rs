@@ -1,54 +1,56 @@
-//! Who asks: buyers as in life, and their calls back.
+//! Generates the workload: realistic buyers, the organiser's staff, and their follow-up calls.
 //!
-//! Every kind of buyer is a partner of its own, so that what a caller does with an answer follows from
-//! who asked. Time here is true time; leaders stamp with clocks of their own.
+//! Each kind of buyer is a separate partner, so a call's partner determines how its caller reacts to the response. The
+//! crowd keeps the true time; leaders timestamp calls with their own clocks.
 
-mod wishes;
+mod holds;
 
 use domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
 use domain::rejection::Rejection;
 use domain::venue::{SectionPlan, Venue};
 use rand::RngExt as _;
 
-use crate::layer1::Draw;
-use crate::layer1::asked::{Action, Call};
-use crate::layer1::errands::Errands;
+use crate::layer1::Rng;
+use crate::layer1::call_queue::CallQueue;
+use crate::layer1::entry::{Action, Call};
 use crate::layer1::faults::{Counts, Fault};
-use crate::layer1::plan::{Habits, Plan, Strengths, rules};
+use crate::layer1::plan::{FaultRates, Plan, Workload, rules};
 
 pub const RUSH: u32 = 1;
 pub const FAMILIES: u32 = 2;
 pub const HOARDERS: u32 = 3;
 pub const RESELLERS: u32 = 4;
 pub const BOTS: u32 = 5;
-pub const OFFICE: u32 = 6;
+pub const STAFF: u32 = 6;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// True time at the start of every run, Unix milliseconds.
+/// The true time at the start of every run, in Unix milliseconds.
 pub const START_MS: u64 = 1_795_000_000_000;
 
-/// Ids and keys of the recent past, some of them no longer good.
-const PAST: usize = 64;
+/// The number of recent holds, orders and keys that are kept for reuse. Some of them are no longer valid.
+const RECENT_MAX: usize = 64;
 
 pub struct Crowd {
-    draw: Draw,
-    habits: Habits,
-    strengths: Strengths,
+    rng: Rng,
+    workload: Workload,
+    rates: FaultRates,
     venue: Venue,
-    /// Seats of each seated section; `None` is general admission.
+    /// The number of seats in each section, or `None` for general admission.
     sections: Vec<Option<u32>>,
     pub now_ms: u64,
     number: u64,
-    errands: Errands,
+    queue: CallQueue,
     holds: Vec<u128>,
+    /// Recent order IDs, each with its partner.
     orders: Vec<(u32, u128)>,
+    /// Recent idempotency keys, each with its partner.
     keys: Vec<(u32, u128)>,
-    pub happened: Counts,
+    pub fault_counts: Counts,
 }
 
 impl Crowd {
-    pub fn new(plan: &Plan, draw: Draw) -> Crowd {
+    pub fn new(plan: &Plan, rng: Rng) -> Crowd {
         let seats = |section: &SectionPlan| match section {
             SectionPlan::Seated { rows, .. } => {
                 Some(rows.iter().map(|row| row.seats.len() as u32).sum())
@@ -56,93 +58,92 @@ impl Crowd {
             SectionPlan::General { .. } => None,
         };
         Crowd {
-            draw,
-            habits: plan.habits,
-            strengths: plan.faults,
+            rng,
+            workload: plan.workload,
+            rates: plan.faults,
             venue: plan.venue.clone(),
             sections: plan.venue.sections.iter().map(seats).collect(),
             now_ms: START_MS,
             number: 0,
-            errands: Errands::default(),
+            queue: CallQueue::default(),
             holds: Vec::new(),
             orders: Vec::new(),
             keys: Vec::new(),
-            happened: Counts::default(),
+            fault_counts: Counts::default(),
         }
     }
 
-    fn hits(&mut self, in_10_000: u32) -> bool {
-        in_10_000 > 0 && self.draw.random_range(0..10_000) < in_10_000
+    fn chance(&mut self, in_10_000: u32) -> bool {
+        in_10_000 > 0 && self.rng.random_range(0..10_000) < in_10_000
     }
 
-    /// The next call that somebody makes.
     pub fn next_call(&mut self) -> Call {
         if self.number == 0 {
-            return self.call(OFFICE, Action::Open);
+            return self.call(STAFF, Action::Open);
         }
-        if self.hits(self.strengths.night) {
-            self.happened.count(Fault::Night);
-            self.now_ms += DAY_MS + self.draw.random_range(0..3_600_000);
+        if self.chance(self.rates.idle_day) {
+            self.fault_counts.count(Fault::IdleDay);
+            self.now_ms += DAY_MS + self.rng.random_range(0..3_600_000);
         }
-        self.now_ms += self.draw.random_range(0..=self.habits.gap_max_ms);
-        if let Some(next_ms) = self.errands.next_ms()
+        self.now_ms += self.rng.random_range(0..=self.workload.gap_max_ms);
+        if let Some(next_ms) = self.queue.next_ms()
             && next_ms > self.now_ms
             && next_ms < self.now_ms + 600_000
-            && self.draw.random_range(0..4) == 0
+            && self.rng.random_range(0..4) == 0
         {
-            // Nobody new comes until somebody calls back.
+            // Skip ahead to the next scheduled call.
             self.now_ms = next_ms;
         }
-        if let Some(errand) = self.errands.take_due(self.now_ms) {
-            if let Some(fault) = errand.fault {
-                self.happened.count(fault);
+        if let Some(scheduled) = self.queue.take_due(self.now_ms) {
+            if let Some(fault) = scheduled.fault {
+                self.fault_counts.count(fault);
             }
-            return errand.call;
+            return scheduled.call;
         }
         let call = self.arrival();
-        let call = self.spoil_key(call);
-        self.echo(&call);
+        let call = self.maybe_corrupt_key(call);
+        self.maybe_repeat(&call);
         call
     }
 
-    /// Sends the call again some time, or long after.
-    fn echo(&mut self, call: &Call) {
-        if self.hits(self.strengths.duplicate) {
-            for _ in 0..self.draw.random_range(1..=3) {
-                let due_ms = self.now_ms + self.draw.random_range(0..30_000);
-                self.errands
+    /// Sometimes schedules duplicates of a call, either soon or after its key has expired.
+    fn maybe_repeat(&mut self, call: &Call) {
+        if self.chance(self.rates.duplicate) {
+            for _ in 0..self.rng.random_range(1..=3) {
+                let due_ms = self.now_ms + self.rng.random_range(0..30_000);
+                self.queue
                     .add(due_ms, call.clone(), Some(Fault::DuplicateCallback));
             }
         }
-        if self.hits(self.strengths.old_key) {
-            let due_ms = self.now_ms + DAY_MS + self.draw.random_range(0..600_000);
-            self.errands.add(due_ms, call.clone(), Some(Fault::OldKey));
+        if self.chance(self.rates.old_key) {
+            let due_ms = self.now_ms + DAY_MS + self.rng.random_range(0..600_000);
+            self.queue.add(due_ms, call.clone(), Some(Fault::OldKey));
         }
     }
 
-    fn spoil_key(&mut self, mut call: Call) -> Call {
-        if !self.hits(self.strengths.bad_key) {
+    fn maybe_corrupt_key(&mut self, mut call: Call) -> Call {
+        if !self.chance(self.rates.bad_key) {
             return call;
         }
-        match self.draw.random_range(0..3) {
+        match self.rng.random_range(0..3) {
             0 => {
-                self.happened.count(Fault::KeyMissing);
+                self.fault_counts.count(Fault::KeyMissing);
                 call.key = 0;
             }
             1 => {
-                self.happened.count(Fault::KeyFromFuture);
+                self.fault_counts.count(Fault::KeyFromFuture);
                 call.key = key(self.now_ms + 3 * 3_600_000, self.number);
             }
             _ if !self.keys.is_empty() => {
-                self.happened.count(Fault::KeyReused);
-                (call.partner, call.key) = self.keys[self.draw.random_range(0..self.keys.len())];
+                self.fault_counts.count(Fault::KeyReused);
+                (call.partner, call.key) = self.keys[self.rng.random_range(0..self.keys.len())];
             }
             _ => {}
         }
         call
     }
 
-    /// A fresh call with a fresh key.
+    /// Creates a call with a new idempotency key.
     fn call(&mut self, partner: u32, action: Action) -> Call {
         self.number += 1;
         let call = Call {
@@ -158,82 +159,74 @@ impl Crowd {
     }
 
     fn fresh_id(&mut self) -> u128 {
-        // Random above, so that the sequence of ids is not the sequence of time.
-        u128::from(self.draw.random::<u64>()) << 64 | u128::from(self.number + 1)
+        // The high bits are random, so that IDs do not sort by time.
+        u128::from(self.rng.random::<u64>()) << 64 | u128::from(self.number + 1)
     }
 
     fn arrival(&mut self) -> Call {
-        let Habits {
-            rush,
-            families,
-            hoarders,
-            resellers,
-            bots,
-            office,
-            ..
-        } = self.habits;
-        let mut left = self.draw.random_range(0..100_u32);
+        let mut roll = self.rng.random_range(0..100_u32);
         for (share, partner) in [
-            (office, OFFICE),
-            (rush, RUSH),
-            (families, FAMILIES),
-            (hoarders, HOARDERS),
-            (resellers, RESELLERS),
-            (bots, BOTS),
+            (self.workload.staff, STAFF),
+            (self.workload.rush, RUSH),
+            (self.workload.families, FAMILIES),
+            (self.workload.hoarders, HOARDERS),
+            (self.workload.resellers, RESELLERS),
+            (self.workload.bots, BOTS),
         ] {
-            if left < share {
+            if roll < share {
                 return match partner {
-                    OFFICE => self.office(),
-                    BOTS if self.draw.random_range(0..3) == 0 => self.meddle(),
+                    STAFF => self.staff_call(),
+                    BOTS if self.rng.random_range(0..3) == 0 => self.dubious_call(),
                     buyer => self.place(buyer),
                 };
             }
-            left -= share;
+            roll -= share;
         }
         self.place(RUSH)
     }
 
     fn place(&mut self, partner: u32) -> Call {
-        let hold = match self.holds.is_empty() || self.draw.random_range(0..40) > 0 {
-            true => self.fresh_id(),
-            false => self.known_hold(),
+        let hold = if self.holds.is_empty() || self.rng.random_range(0..40) > 0 {
+            self.fresh_id()
+        } else {
+            self.recent_hold()
         };
-        let place = self.wish(partner, hold);
+        let place = self.hold_request(partner, hold);
         let call = self.call(partner, Action::Place(Box::new(place)));
         remember(&mut self.holds, hold, self.number);
-        if self.hits(self.strengths.reordered) {
+        if self.chance(self.rates.reordered) {
             // The payment's callback overtakes the hold.
             let order = self.fresh_id();
-            let due_ms = self.now_ms + self.draw.random_range(1..5_000);
-            self.errands.add(due_ms, call, None);
-            self.happened.count(Fault::ReorderedCallback);
+            let due_ms = self.now_ms + self.rng.random_range(1..5_000);
+            self.queue.add(due_ms, call, None);
+            self.fault_counts.count(Fault::ReorderedCallback);
             return self.call(partner, Action::Confirm { hold, order });
         }
         call
     }
 
-    fn known_hold(&mut self) -> u128 {
+    fn recent_hold(&mut self) -> u128 {
         match self.holds.len() {
             0 => 1,
-            len => self.holds[self.draw.random_range(0..len)],
+            len => self.holds[self.rng.random_range(0..len)],
         }
     }
 
-    fn known_order(&mut self) -> (u32, u128) {
+    fn recent_order(&mut self) -> (u32, u128) {
         match self.orders.len() {
             0 => (BOTS, 1),
-            len => self.orders[self.draw.random_range(0..len)],
+            len => self.orders[self.rng.random_range(0..len)],
         }
     }
 
-    /// Somebody tries what may not be theirs, or what is long gone.
-    fn meddle(&mut self) -> Call {
-        let (hold, (owner, order)) = (self.known_hold(), self.known_order());
-        let partner = match self.draw.random_range(0..4) {
+    /// Returns a call on a recent hold or order, which may belong to another partner or may have ended.
+    fn dubious_call(&mut self) -> Call {
+        let (hold, (owner, order)) = (self.recent_hold(), self.recent_order());
+        let partner = match self.rng.random_range(0..4) {
             0 => BOTS,
             _ => owner,
         };
-        let action = match self.draw.random_range(0..8) {
+        let action = match self.rng.random_range(0..8) {
             0 | 1 => Action::Confirm {
                 hold,
                 order: self.fresh_id(),
@@ -241,57 +234,57 @@ impl Crowd {
             2 => Action::Confirm { hold, order },
             6 => Action::Reissue {
                 order,
-                place: self.draw.random_range(0..3),
+                place: self.rng.random_range(0..3),
             },
             3 => Action::Release { hold },
             5 => Action::ReleaseSeats {
                 hold,
                 seats: SeatRuns::One(SeatRun {
-                    section: self.draw.random_range(0..3),
-                    count: self.draw.random_range(0..3),
-                    first: self.draw.random_range(0..60),
+                    section: self.rng.random_range(0..3),
+                    count: self.rng.random_range(0..3),
+                    first: self.rng.random_range(0..60),
                 }),
             },
             4 => Action::Extend {
                 hold,
-                ttl_ms: self.draw.random_range(0..2_000_000),
+                ttl_ms: self.rng.random_range(0..2_000_000),
             },
             _ => Action::Cancel { order },
         };
         self.call(partner, action)
     }
 
-    fn office(&mut self) -> Call {
-        let action = match self.draw.random_range(0..16) {
+    fn staff_call(&mut self) -> Call {
+        let action = match self.rng.random_range(0..16) {
             0..=2 => Action::Block(self.chosen_seats(4)),
             3 | 4 => Action::Unblock(self.chosen_seats(2)),
             5 => self.house_seats(),
             6 => Action::Pause,
             7..=9 => Action::Resume,
             10 => Action::Open,
-            11 if self.draw.random_range(0..40) == 0 => Action::Close,
+            11 if self.rng.random_range(0..40) == 0 => Action::Close,
             12 | 13 => Action::Reopen,
             14 => {
-                let mut wanted = rules(&mut self.draw, &self.venue);
-                if self.draw.random_range(0..6) == 0 {
-                    wanted.hold_ttl_ms = 0;
+                let mut new_rules = rules(&mut self.rng, &self.venue);
+                if self.rng.random_range(0..6) == 0 {
+                    new_rules.hold_ttl_ms = 0;
                 }
-                Action::SetRules(Box::new(wanted))
+                Action::SetRules(Box::new(new_rules))
             }
-            15 if self.draw.random_range(0..4) > 0 => Action::SetPrices {
-                number: self.draw.random_range(0..8),
+            15 if self.rng.random_range(0..4) > 0 => Action::SetPrices {
+                number: self.rng.random_range(0..8),
                 categories: self.venue.categories() as u16,
             },
-            15 => Action::TicketSecret(self.draw.random_range(0..8)),
+            15 => Action::TicketSecret(self.rng.random_range(0..8)),
             _ => Action::Expire,
         };
-        self.call(OFFICE, action)
+        self.call(STAFF, action)
     }
 
-    /// Seats kept for a sponsor or a camera, or a word to the box office about them.
+    /// Blocks or unblocks seats for a sponsor or a camera, or sets a note about them.
     fn house_seats(&mut self) -> Action {
-        let purpose = ["sponsor", "camera"][self.draw.random_range(0..2)].to_owned();
-        match self.draw.random_range(0..4) {
+        let purpose = ["sponsor", "camera"][self.rng.random_range(0..2)].to_owned();
+        match self.rng.random_range(0..4) {
             0 | 1 => Action::BlockFor {
                 purpose,
                 seats: self.chosen_seats(4),
@@ -301,8 +294,8 @@ impl Crowd {
         }
     }
 
-    /// What the caller does now that the answer is known.
-    pub fn learn(&mut self, call: &Call, outcome: &Outcome) {
+    /// Lets the caller react to a response.
+    pub fn observe(&mut self, call: &Call, outcome: &Outcome) {
         let done = match outcome {
             Outcome::Done(done) => done,
             Outcome::Rejected(Rejection::SoldOut {
@@ -314,79 +307,80 @@ impl Crowd {
             Outcome::Rejected(_) => return,
         };
         match &call.action {
-            Action::Place(place) => self.held(call.partner, place.hold, done),
-            Action::Confirm { order, .. } => self.paid(call.partner, *order),
-            Action::Extend { hold, .. } if self.draw.random_range(0..2) == 0 => {
+            Action::Place(place) => self.on_held(call.partner, place.hold, done),
+            Action::Confirm { order, .. } => self.on_paid(call.partner, *order),
+            Action::Extend { hold, .. } if self.rng.random_range(0..2) == 0 => {
                 self.pay(call.partner, *hold, done.deadline_ms);
             }
             Action::Pause => {
-                let resume = self.call(OFFICE, Action::Resume);
-                let within_ms = 20 * (self.habits.gap_max_ms + 1);
-                let due_ms = self.now_ms + self.draw.random_range(0..within_ms);
-                self.errands.add(due_ms, resume, None);
+                let resume = self.call(STAFF, Action::Resume);
+                let within_ms = 20 * (self.workload.gap_max_ms + 1);
+                let due_ms = self.now_ms + self.rng.random_range(0..within_ms);
+                self.queue.add(due_ms, resume, None);
             }
             _ => {}
         }
     }
 
-    /// Sold out: at times everybody waits for holds to end, or somebody gives an order back.
+    /// Reacts to a sell-out: sometimes waits for holds to expire, cancels an order or reopens the sale.
     fn wait_for_returns(&mut self, next_deadline_ms: u64) {
-        match self.draw.random_range(0..32) {
+        match self.rng.random_range(0..32) {
             0 if next_deadline_ms < self.now_ms + DAY_MS => {
                 self.now_ms = self.now_ms.max(next_deadline_ms);
             }
             1..=3 => {
-                let (owner, order) = self.known_order();
-                let within_ms = 10 * (self.habits.gap_max_ms + 1);
-                self.later(owner, Action::Cancel { order }, within_ms);
+                let (owner, order) = self.recent_order();
+                let within_ms = 10 * (self.workload.gap_max_ms + 1);
+                self.schedule(owner, Action::Cancel { order }, within_ms);
             }
-            4 => self.later(OFFICE, Action::Reopen, 20 * (self.habits.gap_max_ms + 1)),
+            4 => self.schedule(STAFF, Action::Reopen, 20 * (self.workload.gap_max_ms + 1)),
             _ => {}
         }
     }
 
-    /// The caller was not told: the same call with the same key, later.
-    pub fn ask_again(&mut self, call: &Call) {
-        let due_ms = self.now_ms + self.draw.random_range(10..60_000);
-        self.errands.add(due_ms, call.clone(), None);
+    /// Schedules a retry with the same key, after the caller got no response.
+    pub fn retry(&mut self, call: &Call) {
+        let due_ms = self.now_ms + self.rng.random_range(10..60_000);
+        self.queue.add(due_ms, call.clone(), None);
     }
 
-    fn held(&mut self, partner: u32, hold: u128, done: &Done) {
-        let (pays, gives_back, extends) = match partner {
+    fn on_held(&mut self, partner: u32, hold: u128, done: &Done) {
+        // The percentages of holds that are paid, released and extended. The others are abandoned.
+        let (pays, releases, extends) = match partner {
             RUSH => (85, 5, 0),
             FAMILIES => (65, 5, 20),
             HOARDERS => (15, 25, 50),
             RESELLERS => (90, 5, 2),
             _ => (50, 20, 10),
         };
-        let drawn = self.draw.random_range(0..100);
-        if drawn < pays {
+        let roll = self.rng.random_range(0..100);
+        if roll < pays {
             self.pay(partner, hold, done.deadline_ms);
-        } else if drawn < pays + gives_back {
-            let action = match self.draw.random_range(0..2) {
+        } else if roll < pays + releases {
+            let action = match self.rng.random_range(0..2) {
                 0 => Action::Release { hold },
                 _ => Action::ReleaseSeats {
                     hold,
-                    seats: self.some_of(&done.seats),
+                    seats: self.subset(&done.seats),
                 },
             };
-            self.later(partner, action, 40_000);
-        } else if drawn < pays + gives_back + extends {
-            let ttl_ms = match self.draw.random_range(0..3) {
+            self.schedule(partner, action, 40_000);
+        } else if roll < pays + releases + extends {
+            let ttl_ms = match self.rng.random_range(0..3) {
                 0 => 0,
-                _ => self.draw.random_range(1..2_500_000),
+                _ => self.rng.random_range(1..2_500_000),
             };
-            self.later(partner, Action::Extend { hold, ttl_ms }, 25_000);
+            self.schedule(partner, Action::Extend { hold, ttl_ms }, 25_000);
         }
     }
 
-    /// Some of the seats of a hold, in no sequence.
-    fn some_of(&mut self, held: &SeatRuns) -> SeatRuns {
+    /// Returns a random subset of a hold's seats, unsorted.
+    fn subset(&mut self, held: &SeatRuns) -> SeatRuns {
         let mut runs = Vec::new();
         for run in held.as_slice().iter().rev() {
-            let skipped = self.draw.random_range(0..=run.count);
+            let skipped = self.rng.random_range(0..=run.count);
             let first = run.first + u32::from(skipped);
-            let count = self.draw.random_range(0..=run.count - skipped);
+            let count = self.rng.random_range(0..=run.count - skipped);
             if count > 0 {
                 runs.push(SeatRun {
                     first,
@@ -398,58 +392,56 @@ impl Crowd {
         SeatRuns::from_slice(&runs)
     }
 
-    fn later(&mut self, partner: u32, action: Action, within_ms: u64) {
-        let due_ms = self.now_ms + self.draw.random_range(0..within_ms);
+    fn schedule(&mut self, partner: u32, action: Action, within_ms: u64) {
+        let due_ms = self.now_ms + self.rng.random_range(0..within_ms);
         let call = self.call(partner, action);
-        self.echo(&call);
-        self.errands.add(due_ms, call, None);
+        self.maybe_repeat(&call);
+        self.queue.add(due_ms, call, None);
     }
 
     fn pay(&mut self, partner: u32, hold: u128, deadline_ms: u64) {
         let order = self.fresh_id();
         let call = self.call(partner, Action::Confirm { hold, order });
-        self.echo(&call);
-        if self.hits(self.strengths.late) {
-            let late_ms = deadline_ms.max(self.now_ms) + self.draw.random_range(0..60_000);
-            self.errands.add(late_ms, call, Some(Fault::LateCallback));
+        self.maybe_repeat(&call);
+        if self.chance(self.rates.late) {
+            let late_ms = deadline_ms.max(self.now_ms) + self.rng.random_range(0..60_000);
+            self.queue.add(late_ms, call, Some(Fault::LateCallback));
             return;
         }
-        let due_ms = self.now_ms + self.draw.random_range(500..20_000);
-        if self.hits(self.strengths.reordered) {
+        let due_ms = self.now_ms + self.rng.random_range(500..20_000);
+        if self.chance(self.rates.reordered) {
             let cancel = self.call(partner, Action::Cancel { order });
-            self.errands.add(
-                due_ms.saturating_sub(400),
-                cancel,
-                Some(Fault::ReorderedCallback),
-            );
+            let fault = Some(Fault::ReorderedCallback);
+            self.queue.add(due_ms.saturating_sub(400), cancel, fault);
         }
-        self.errands.add(due_ms, call, None);
+        self.queue.add(due_ms, call, None);
     }
 
-    fn paid(&mut self, partner: u32, order: u128) {
+    fn on_paid(&mut self, partner: u32, order: u128) {
         remember(&mut self.orders, (partner, order), self.number);
-        let regrets = match partner {
+        let cancel_percent = match partner {
             RESELLERS => 40,
             HOARDERS => 30,
             _ => 12,
         };
-        if self.draw.random_range(0..100) < regrets {
-            self.later(partner, Action::Cancel { order }, 120_000);
+        if self.rng.random_range(0..100) < cancel_percent {
+            self.schedule(partner, Action::Cancel { order }, 120_000);
         }
     }
 }
 
-/// Keeps the last few.
-fn remember<T>(past: &mut Vec<T>, new: T, number: u64) {
-    match past.len() < PAST {
-        true => past.push(new),
-        false => past[number as usize % PAST] = new,
+/// Adds an item to a bounded list, overwriting an older one when the list is full.
+fn remember<T>(recent: &mut Vec<T>, new: T, number: u64) {
+    if recent.len() < RECENT_MAX {
+        recent.push(new)
+    } else {
+        recent[number as usize % RECENT_MAX] = new;
     }
 }
 
-/// A key made at this time: the form of a UUIDv7.
-fn key(made_at_ms: u64, number: u64) -> u128 {
-    u128::from(made_at_ms) << 80 | 7 << 76 | u128::from(number)
+/// Returns an idempotency key in the form of a UUIDv7 with the given timestamp.
+fn key(at_ms: u64, number: u64) -> u128 {
+    u128::from(at_ms) << 80 | 7 << 76 | u128::from(number)
 }
 
 fn channel_of(partner: u32) -> u16 {

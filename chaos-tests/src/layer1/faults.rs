@@ -1,10 +1,9 @@
-//! The kinds of fault of layer 1, and how often each happened.
+//! The faults that the domain simulation injects, and counters for them.
 
 use serde_json::{Map, Value};
 
 macro_rules! faults {
     ($($(#[$doc:meta])* $kind:ident => $name:literal,)*) => {
-        /// What can go wrong around the pure domain.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Fault { $($(#[$doc])* $kind,)* }
 
@@ -24,37 +23,37 @@ faults! {
     /// A replica loses memory and snapshot and replays the whole log.
     CrashToNothing => "crash_to_nothing",
     Snapshot => "snapshot",
-    /// A replica far behind gets the state of another.
+    /// A follower installs the leader's snapshot.
     SnapshotInstalled => "snapshot_installed",
     /// A replica falls behind the log.
     Lag => "lag",
-    /// Another node leads in a new term, by its own clock.
+    /// A new term begins, and timestamps come from the new leader's clock.
     LeaderChange => "leader_change",
     ClockJumpForward => "clock_jump_forward",
     ClockJumpBack => "clock_jump_back",
-    /// A leader's stamps jump to and fro.
+    /// A leader's timestamps oscillate.
     ClockStrobe => "clock_strobe",
-    /// Nobody asks for longer than the table of keys remembers.
-    Night => "night",
-    /// Committed, but the caller is not told.
+    /// No call arrives for more than a day, so idempotency keys expire.
+    IdleDay => "night",
+    /// A command is committed, but its response is lost.
     AnswerLost => "answer_lost",
-    /// Never committed, and the caller is not told.
+    /// A command is never committed, and the caller gets no response.
     ProposalDiscarded => "proposal_discarded",
-    /// A call comes twice with the same key.
+    /// A call arrives again with the same key.
     DuplicateCallback => "duplicate_callback",
-    /// A call comes after the hold's deadline.
+    /// A call arrives after the hold's deadline.
     LateCallback => "late_callback",
-    /// What belongs after another call comes before it.
+    /// A call overtakes the one that it depends on.
     ReorderedCallback => "reordered_callback",
-    /// A call comes again a day later.
+    /// A call is repeated a day later.
     OldKey => "old_key",
-    /// Another request under a key that was used.
+    /// A different request reuses an idempotency key.
     KeyReused => "key_reused",
     KeyMissing => "key_missing",
     KeyFromFuture => "key_from_future",
 }
 
-/// How often each kind happened.
+/// The number of times that each kind of fault occurred.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts([u64; Fault::ALL.len()]);
 
@@ -63,26 +62,26 @@ impl Counts {
         self.0[fault as usize] += 1;
     }
 
-    pub fn of(&self, fault: Fault) -> u64 {
+    pub fn get(&self, fault: Fault) -> u64 {
         self.0[fault as usize]
     }
 
     pub fn add(&mut self, other: &Counts) {
-        for (sum, more) in self.0.iter_mut().zip(other.0) {
-            *sum += more;
+        for (sum, count) in self.0.iter_mut().zip(other.0) {
+            *sum += count;
         }
     }
 
-    /// Kinds that never happened.
+    /// Returns the names of the faults that never occurred.
     pub fn missing(&self) -> Vec<&'static str> {
-        let kinds = Fault::ALL.iter().filter(|fault| self.of(**fault) == 0);
+        let kinds = Fault::ALL.iter().filter(|fault| self.get(**fault) == 0);
         kinds.map(|fault| fault.name()).collect()
     }
 
     pub fn to_json(self) -> Value {
         let pairs = Fault::ALL
             .iter()
-            .map(|fault| (fault.name().to_owned(), self.of(*fault).into()));
+            .map(|fault| (fault.name().to_owned(), self.get(*fault).into()));
         Value::Object(pairs.collect::<Map<String, Value>>())
     }
 }

@@ -1,14 +1,14 @@
-//! What a seed draws before anything happens: house, rules, habits of the crowd, faults.
+//! The configuration that a seed generates for a run: the venue, its rules, the workload and the fault rates.
 //!
-//! Swarm testing: each fault is off in about half of the seeds and of another strength in each of the
-//! others, so that no fault hides what only comes about without it.
+//! This is swarm testing: each fault is disabled in about half of the seeds, and has a random rate in the others, so
+//! that no fault can mask a bug that appears only without it.
 
 use domain::ids::ChannelId;
 use domain::rules::{ChannelRules, SaleRules};
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use rand::{RngExt as _, SeedableRng as _};
 
-use crate::layer1::Draw;
+use crate::layer1::Rng;
 
 #[derive(Clone, Debug)]
 pub struct Plan {
@@ -17,32 +17,32 @@ pub struct Plan {
     pub replicas: usize,
     pub venue: Venue,
     pub rules: SaleRules,
-    pub habits: Habits,
-    pub faults: Strengths,
+    pub workload: Workload,
+    pub faults: FaultRates,
 }
 
-/// Shares of arrivals by kind of buyer, in 100.
+/// The percentage of new calls that comes from each kind of caller.
 #[derive(Clone, Copy, Debug)]
-pub struct Habits {
-    /// Two people who take the best seats and pay.
+pub struct Workload {
+    /// Small parties that take the best available seats and pay.
     pub rush: u32,
     /// Large parties, some with wheelchairs, who sit apart if they must.
     pub families: u32,
-    /// Hold what they can get, extend, and seldom pay.
+    /// Buyers who hold what they can, extend their holds, and seldom pay.
     pub hoarders: u32,
-    /// Buy in bulk on a channel of their own and give much of it back.
+    /// Bulk buyers with their own channel, who cancel many orders.
     pub resellers: u32,
-    /// Go for chosen seats all at once, try others' holds, send anything.
+    /// Bots that compete for specific seats, use other partners' holds and send nonsense.
     pub bots: u32,
-    /// The box office: blocks seats, changes rules, pauses.
-    pub office: u32,
-    /// Most milliseconds between two arrivals.
+    /// Staff who block seats, change the rules and pause the sale.
+    pub staff: u32,
+    /// The longest gap between two calls.
     pub gap_max_ms: u64,
 }
 
-/// How many times in 10,000 chances a fault happens; 0 is never.
+/// How often each fault occurs in 10,000 opportunities.
 #[derive(Clone, Copy, Debug)]
-pub struct Strengths {
+pub struct FaultRates {
     pub crash: u32,
     pub snapshot: u32,
     pub install: u32,
@@ -50,7 +50,7 @@ pub struct Strengths {
     pub leader_change: u32,
     pub clock_jump: u32,
     pub clock_strobe: u32,
-    pub night: u32,
+    pub idle_day: u32,
     pub answer_lost: u32,
     pub discarded: u32,
     pub duplicate: u32,
@@ -61,35 +61,35 @@ pub struct Strengths {
 }
 
 impl Plan {
-    pub fn draw(seed: u64, commands: usize) -> Plan {
-        let mut draw = Draw::seed_from_u64(seed);
-        let venue = venue(&mut draw);
-        let rules = rules(&mut draw, &venue);
+    pub fn from_seed(seed: u64, commands: usize) -> Plan {
+        let mut rng = Rng::seed_from_u64(seed);
+        let venue = venue(&mut rng);
+        let rules = rules(&mut rng, &venue);
         Plan {
             seed,
             commands,
-            replicas: draw.random_range(2..=4),
+            replicas: rng.random_range(2..=4),
             rules,
-            habits: habits(&mut draw),
-            faults: strengths(&mut draw, commands),
+            workload: workload(&mut rng),
+            faults: fault_rates(&mut rng, commands),
             venue,
         }
     }
 }
 
-/// Small enough that seats are fought for and every one of them can be looked at naively.
-fn venue(draw: &mut Draw) -> Venue {
-    let sections = (0..draw.random_range(1..=3))
-        .map(|_| match draw.random_range(0..4) {
+/// Generates a venue that is small enough for buyers to compete for seats, and for an exhaustive search.
+fn venue(rng: &mut Rng) -> Venue {
+    let sections = (0..rng.random_range(1..=3))
+        .map(|_| match rng.random_range(0..4) {
             0 => SectionPlan::General {
-                capacity: draw.random_range(0..40),
+                capacity: rng.random_range(0..40),
                 category: 0,
             },
             _ => SectionPlan::Seated {
-                focal_x: draw.random_range(0..120),
+                focal_x: rng.random_range(0..120),
                 focal_y: -20,
-                rows: (0..draw.random_range(1..=5))
-                    .map(|y| row(draw, y * 10))
+                rows: (0..rng.random_range(1..=5))
+                    .map(|y| row(rng, y * 10))
                     .collect(),
             },
         })
@@ -97,144 +97,139 @@ fn venue(draw: &mut Draw) -> Venue {
     Venue { sections }
 }
 
-fn row(draw: &mut Draw, y: i32) -> RowPlan {
-    // A long row is a stretch over more than one word of the bit planes.
-    let (seats, aisle_in) = match draw.random_range(0..24) {
-        0 => (draw.random_range(65..90), 200),
-        _ => (draw.random_range(0..14), 9),
+fn row(rng: &mut Rng, y: i32) -> RowPlan {
+    // A long row spans more than one word of the seat bitmaps.
+    let (seats, aisle_odds) = match rng.random_range(0..24) {
+        0 => (rng.random_range(65..90), 200),
+        _ => (rng.random_range(0..14), 9),
     };
-    let categories = draw.random_range(1..=2);
-    let mut category = draw.random_range(0..categories);
+    let categories = rng.random_range(1..=2);
+    let mut category = rng.random_range(0..categories);
     let seats = (0..seats)
         .map(|x| {
-            if draw.random_range(0..8) == 0 {
-                category = draw.random_range(0..categories);
+            if rng.random_range(0..8) == 0 {
+                category = rng.random_range(0..categories);
             }
             SeatPlan {
                 x: x * 10,
                 y,
                 category,
-                attributes: match draw.random_range(0..28) {
+                attributes: match rng.random_range(0..28) {
                     0 => Attributes::ACCESSIBLE,
                     1 => Attributes::COMPANION,
                     2 => Attributes::RESTRICTED_VIEW,
                     _ => Attributes::default(),
                 },
-                aisle_after: draw.random_range(0..aisle_in) == 0,
+                aisle_after: rng.random_range(0..aisle_odds) == 0,
             }
         })
         .collect();
     RowPlan { seats }
 }
 
-/// Seats of the venue, capacities included.
-pub fn seats_of(venue: &Venue) -> u32 {
-    let of = |section: &SectionPlan| match section {
+/// Returns the number of seats and standing places.
+pub fn total_capacity(venue: &Venue) -> u32 {
+    let size = |section: &SectionPlan| match section {
         SectionPlan::Seated { rows, .. } => rows.iter().map(|row| row.seats.len() as u32).sum(),
         SectionPlan::General { capacity, .. } => *capacity,
     };
-    venue.sections.iter().map(of).sum()
+    venue.sections.iter().map(size).sum()
 }
 
-/// Rules that are valid for the venue.
-pub fn rules(draw: &mut Draw, venue: &Venue) -> SaleRules {
-    let seats = seats_of(venue);
-    let limits_channels = draw.random_bool(0.6);
+/// Generates rules that are valid for the venue.
+pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
+    let seats = total_capacity(venue);
+    let limits_channels = rng.random_bool(0.6);
     let channels = (1..=4)
-        .filter(|_| limits_channels && draw.random_bool(0.6))
+        .filter(|_| limits_channels && rng.random_bool(0.6))
         .collect::<Vec<u16>>();
     let channels = channels
         .into_iter()
         .map(|channel| {
-            let floor = draw.random_range(0..=seats / 5);
+            let floor = rng.random_range(0..=seats / 5);
             ChannelRules {
                 channel: ChannelId(channel),
                 floor,
-                cap: match draw.random_bool(0.5) {
-                    true => u32::MAX,
-                    false => floor + draw.random_range(seats / 8..=seats),
+                cap: if rng.random_bool(0.5) {
+                    u32::MAX
+                } else {
+                    floor + rng.random_range(seats / 8..=seats)
                 },
-                hold_ttl_ms: match draw.random_bool(0.3) {
-                    true => draw.random_range(20_000..300_000),
-                    false => 0,
+                hold_ttl_ms: if rng.random_bool(0.3) {
+                    rng.random_range(20_000..300_000)
+                } else {
+                    0
                 },
             }
         })
         .collect();
-    let hold_ttl_ms = draw.random_range(30_000..600_000);
+    let hold_ttl_ms = rng.random_range(30_000..600_000);
     SaleRules {
         hold_ttl_ms,
-        hold_life_max_ms: draw.random_range(600_000..1_800_000),
-        buyer_limit: match draw.random_bool(0.5) {
-            true => draw.random_range(4..12),
-            false => 0,
+        hold_life_max_ms: rng.random_range(600_000..1_800_000),
+        buyer_limit: if rng.random_bool(0.5) {
+            rng.random_range(4..12)
+        } else {
+            0
         },
-        hold_seats_max: draw.random_range(6..30),
+        hold_seats_max: rng.random_range(6..30),
         shared_buyers: false,
-        test_mode: draw.random_bool(0.6),
+        test_mode: rng.random_bool(0.6),
         channels,
     }
 }
 
-fn habits(draw: &mut Draw) -> Habits {
-    let [
-        mut rush,
-        mut families,
-        mut hoarders,
-        mut resellers,
-        mut bots,
-    ] = [0; 5].map(|_: u32| match draw.random_bool(0.7) {
-        true => draw.random_range(1..100),
-        false => 0,
+fn workload(rng: &mut Rng) -> Workload {
+    let weights = [0_u32; 5].map(|_| {
+        if rng.random_bool(0.7) {
+            rng.random_range(1..100_u32)
+        } else {
+            0
+        }
     });
-    let sum = (rush + families + hoarders + resellers + bots).max(1);
-    for share in [
-        &mut rush,
-        &mut families,
-        &mut hoarders,
-        &mut resellers,
-        &mut bots,
-    ] {
-        *share = *share * 100 / sum;
-    }
-    Habits {
+    let sum = weights.iter().sum::<u32>().max(1);
+    let [rush, families, hoarders, resellers, bots] = weights.map(|weight| weight * 100 / sum);
+    Workload {
         rush,
         families,
         hoarders,
         resellers,
         bots,
-        office: draw.random_range(0..6),
-        gap_max_ms: match draw.random_range(0..3) {
-            0 => draw.random_range(2..50),
-            1 => draw.random_range(50..2_000),
-            _ => draw.random_range(2_000..20_000),
+        staff: rng.random_range(0..6),
+        gap_max_ms: match rng.random_range(0..3) {
+            0 => rng.random_range(2..50),
+            1 => rng.random_range(50..2_000),
+            _ => rng.random_range(2_000..20_000),
         },
     }
 }
 
-fn strengths(draw: &mut Draw, commands: usize) -> Strengths {
-    // A state holds every key of the run, so that taking or restoring one costs time with its length:
-    // long runs do it as often as short ones, not more often.
-    let heavy = (1_000_000 / commands.max(100)) as u32;
-    let mut some = |most: u32| match draw.random_bool(0.5) {
-        true => draw.random_range(1..=most.max(1)),
-        false => 0,
+fn fault_rates(rng: &mut Rng, commands: usize) -> FaultRates {
+    // A snapshot holds every idempotency key so far, so its cost grows with the run. Scale the rate so that long runs
+    // take and restore no more snapshots than short ones.
+    let costly = (1_000_000 / commands.max(100)) as u32;
+    let mut rate = |max: u32| {
+        if rng.random_bool(0.5) {
+            rng.random_range(1..=max.max(1))
+        } else {
+            0
+        }
     };
-    Strengths {
-        crash: some(heavy / 40),
-        snapshot: some(heavy / 40),
-        install: some(heavy / 80),
-        lag: some(5_000),
-        leader_change: some(200),
-        clock_jump: some(100),
-        clock_strobe: some(2_000),
-        night: some(20),
-        answer_lost: some(800),
-        discarded: some(800),
-        duplicate: some(1_500),
-        late: some(2_000),
-        reordered: some(1_000),
-        old_key: some(400),
-        bad_key: some(150),
+    FaultRates {
+        crash: rate(costly / 40),
+        snapshot: rate(costly / 40),
+        install: rate(costly / 80),
+        lag: rate(5_000),
+        leader_change: rate(200),
+        clock_jump: rate(100),
+        clock_strobe: rate(2_000),
+        idle_day: rate(20),
+        answer_lost: rate(800),
+        discarded: rate(800),
+        duplicate: rate(1_500),
+        late: rate(2_000),
+        reordered: rate(1_000),
+        old_key: rate(400),
+        bad_key: rate(150),
     }
 }

@@ -1,11 +1,12 @@
-//! Price lists that offices put: small budgets and tiers, so that they are used up and come back within one run.
+//! Generates price lists. Their discount budgets and tiers are small, so that they run out and are replenished within
+//! one run.
 
 use std::sync::Arc;
 
 use domain::PriceList;
-use domain::price::{Kind, Limits, List, Rule, Terms, Who};
+use domain::price::{Audience, Kind, Limits, List, Rule, Terms};
 
-/// A list for so many categories; each number is another one.
+/// Returns a price list with `categories` categories. Each `number` gives a different list.
 pub fn list(number: u8, categories: u16) -> Arc<PriceList> {
     let rule = |kind| Rule {
         kind,
@@ -22,13 +23,13 @@ pub fn list(number: u8, categories: u16) -> Arc<PriceList> {
     };
     let limits = |id: &str, budget, uses, uses_per_buyer| Limits {
         id: id.to_owned(),
-        who: Who::default(),
+        who: Audience::default(),
         budget,
         uses,
         uses_per_buyer,
         reopens: !number.is_multiple_of(5),
     };
-    let kinds = vec![
+    let rules = vec![
         rule(Kind::First {
             until_sold: 6,
             price: 500,
@@ -40,17 +41,13 @@ pub fn list(number: u8, categories: u16) -> Arc<PriceList> {
         .map(|category| 1_000 + 100 * i64::from(category) + i64::from(number))
         .collect();
     let mut list = List::plain(&prices);
+    let lucky_per_buyer = number.is_multiple_of(4).then_some(1);
     list.limits = vec![
         limits("early", None, None, None),
         limits("friends", Some(1_000), None, Some(2)),
-        limits(
-            "lucky",
-            None,
-            Some(3),
-            number.is_multiple_of(4).then_some(1),
-        ),
+        limits("lucky", None, Some(3), lucky_per_buyer),
     ];
-    list.terms = Terms::new(1, 0, kinds).unwrap_or_default();
+    list.terms = Terms::new(1, 0, rules).unwrap_or_default();
     let source = format!("list {number}");
     Arc::new(PriceList { list, source })
 }

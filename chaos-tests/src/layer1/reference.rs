@@ -1,8 +1,7 @@
-//! A naive sale: one entry a seat, no planes, no trees, no packed table.
+//! A naive reference model of a sale, without the domain's bitmaps, trees and packed tables.
 //!
-//! It shares the words (commands, rejections, runs) with the domain and no decision. It foretells every
-//! answer exactly, which seats included. It is fast because the houses of layer 1 are small, not
-//! because it is clever: every search looks at every seat.
+//! It shares types with the domain, but no decision logic, and predicts every response exactly, including the choice of
+//! seats. Every search scans all seats, which is fast enough because the simulated venues are small.
 
 mod keys;
 mod limits;
@@ -18,18 +17,18 @@ use domain::rejection::{Phase, Rejection};
 use domain::rules::SaleRules;
 use domain::venue::Venue;
 
-use crate::layer1::asked::{Action, Asked, Call};
+use crate::layer1::entry::{Action, Call, LogEntry};
 pub use crate::layer1::reference::keys::COMMANDS_MAX;
 use crate::layer1::reference::keys::Keys;
-use crate::layer1::reference::limits::Used;
+use crate::layer1::reference::limits::Usage;
 use crate::layer1::reference::notes::Notes;
 pub use crate::layer1::reference::seating::{Section, State};
 
-/// How many ended holds of either kind are still told apart from unknown ones.
+/// The number of recently confirmed holds, and of released or expired ones, that can be distinguished from unknown IDs.
 const ENDED_MAX: u64 = 1_024;
 
 #[derive(Clone, Debug)]
-pub struct Held {
+pub struct Hold {
     buyer: u128,
     partner: u32,
     channel: u16,
@@ -39,7 +38,7 @@ pub struct Held {
 }
 
 #[derive(Clone, Debug)]
-pub struct Ordered {
+pub struct Order {
     buyer: u128,
     partner: u32,
     channel: u16,
@@ -47,22 +46,23 @@ pub struct Ordered {
     pub paid: bool,
 }
 
-/// How holds ended: by id the last ending, and how many had ended by then.
+/// Remembers why recent holds ended.
 #[derive(Default)]
-struct Ended {
+struct EndedHolds {
     count: u64,
+    /// For each hold ID, the value of `count` when it last ended, and the rejection that explains it.
     last: HashMap<u128, (u64, Rejection)>,
 }
 
-impl Ended {
-    fn record(&mut self, hold: u128, why: Rejection) {
+impl EndedHolds {
+    fn record(&mut self, hold: u128, reason: Rejection) {
         self.count += 1;
-        self.last.insert(hold, (self.count, why));
+        self.last.insert(hold, (self.count, reason));
     }
 
     fn explain(&self, hold: u128) -> Option<Rejection> {
-        let (number, why) = self.last.get(&hold)?;
-        (self.count - number < ENDED_MAX).then_some(*why)
+        let (number, reason) = self.last.get(&hold)?;
+        (self.count - number < ENDED_MAX).then_some(*reason)
     }
 }
 
@@ -72,24 +72,25 @@ pub struct Reference {
     phase: Phase,
     pub now_ms: u64,
     pub revision: u64,
-    pub holds: HashMap<u128, Held>,
-    /// By (deadline, hold).
+    pub holds: HashMap<u128, Hold>,
+    /// The deadline and ID of each hold, in order of expiry.
     pub deadlines: BTreeSet<(u64, u128)>,
-    pub orders: HashMap<u128, Ordered>,
-    /// In the sequence in which they were placed.
+    pub orders: HashMap<u128, Order>,
+    /// The order IDs, oldest first.
     pub order_ids: Vec<u128>,
-    /// Free, held, sold, blocked seats.
+    /// The number of seats in each `State`.
     pub totals: [u32; 4],
-    used: Used,
-    confirmed: Ended,
-    given_back: Ended,
+    usage: Usage,
+    confirmed: EndedHolds,
+    released: EndedHolds,
     keys: Keys,
     notes: Notes,
-    /// How often each ticket was given out anew, by order and place.
+    /// The number of times that each ticket was reissued, by order and position in it.
     pub reissued: BTreeMap<(u128, u16), u16>,
     pub ticket_secret: Option<u8>,
-    /// What the rest of a hold would cost that loses seats now, where that is more than the whole costs.
-    pub dearer: Option<u64>,
+    /// The model has no prices. Before a partial release that would make a hold more expensive, the harness sets this
+    /// to the new total.
+    pub higher_total: Option<u64>,
 }
 
 impl Reference {
@@ -107,33 +108,30 @@ impl Reference {
             orders: HashMap::new(),
             order_ids: Vec::new(),
             totals: [seats, 0, 0, 0],
-            used: Used::default(),
-            confirmed: Ended::default(),
-            given_back: Ended::default(),
+            usage: Usage::default(),
+            confirmed: EndedHolds::default(),
+            released: EndedHolds::default(),
             keys: Keys::default(),
             notes: Notes::default(),
             reissued: BTreeMap::new(),
             ticket_secret: None,
-            dearer: None,
+            higher_total: None,
         }
     }
 
-    /// The answer that must be given.
-    pub fn apply(&mut self, asked: &Asked) -> Outcome {
-        let call = &asked.call;
-        self.now_ms = self.now_ms.max(asked.at_ms);
+    /// Applies a command, and returns the outcome that the real sale must produce.
+    pub fn apply(&mut self, entry: &LogEntry) -> Outcome {
+        let call = &entry.call;
+        self.now_ms = self.now_ms.max(entry.at_ms);
         self.expire_due();
         if call.action == Action::Expire {
             return self.done(0, SeatRuns::default());
         }
-        if let Some(outcome) = self.keys.recall(call, self.now_ms) {
+        if let Some(outcome) = self.keys.lookup(call, self.now_ms) {
             return outcome;
         }
-        let outcome = match self.decide(call) {
-            Ok(outcome) => outcome,
-            Err(rejection) => Outcome::Rejected(rejection),
-        };
-        self.keys.remember(call, self.now_ms, &outcome);
+        let outcome = self.decide(call).unwrap_or_else(Outcome::Rejected);
+        self.keys.record(call, self.now_ms, &outcome);
         outcome
     }
 
@@ -142,16 +140,16 @@ impl Reference {
             && deadline_ms <= self.now_ms
         {
             if let Some(hold) = self.take_hold(id) {
-                self.shift(&hold.runs, State::Held, State::Free);
-                self.used
-                    .give_back(hold.buyer, hold.channel, hold.runs.seats());
-                self.given_back.record(id, Rejection::HoldExpired);
+                self.move_seats(&hold.runs, State::Held, State::Free);
+                self.usage
+                    .remove(hold.buyer, hold.channel, hold.runs.seats());
+                self.released.record(id, Rejection::HoldExpired);
                 self.revision += 1;
             }
         }
     }
 
-    fn take_hold(&mut self, id: u128) -> Option<Held> {
+    fn take_hold(&mut self, id: u128) -> Option<Hold> {
         let hold = self.holds.remove(&id)?;
         self.deadlines.remove(&(hold.deadline_ms, id));
         Some(hold)
@@ -167,10 +165,10 @@ impl Reference {
 
     fn decide(&mut self, call: &Call) -> Result<Outcome, Rejection> {
         match &call.action {
-            Action::Open => self.phase_to(&[Phase::Announced], Phase::Open),
-            Action::Pause => self.phase_to(&[Phase::Open], Phase::Paused),
-            Action::Resume => self.phase_to(&[Phase::Paused], Phase::Open),
-            Action::Close => self.phase_to(
+            Action::Open => self.set_phase(&[Phase::Announced], Phase::Open),
+            Action::Pause => self.set_phase(&[Phase::Open], Phase::Paused),
+            Action::Resume => self.set_phase(&[Phase::Paused], Phase::Open),
+            Action::Close => self.set_phase(
                 &[Phase::Announced, Phase::Open, Phase::Paused],
                 Phase::Closed,
             ),
@@ -179,13 +177,13 @@ impl Reference {
             Action::Block(seats) => self.mark(seats, State::Free, State::Blocked),
             Action::Unblock(seats) => {
                 let outcome = self.mark(seats, State::Blocked, State::Free)?;
-                self.on_sale_again(seats);
+                self.clear_purposes(seats);
                 Ok(outcome)
             }
             Action::BlockFor { purpose, seats } => self.block_for(purpose, seats),
             Action::UnblockPurpose(purpose) => Ok(self.unblock_purpose(purpose)),
             Action::SetNote(note) => Ok(self.set_note(note)),
-            // What holds cost changes nothing about who gets which seat: see `dearer`.
+            // Prices do not affect who gets which seat, except through `higher_total`.
             Action::SetPrices { .. } => Ok(self.done(0, SeatRuns::default())),
             Action::Place(place) => self.place(call, place),
             Action::Extend { hold, ttl_ms } => self.extend(call, *hold, *ttl_ms),
@@ -204,7 +202,7 @@ impl Reference {
         }
     }
 
-    fn phase_to(&mut self, from: &[Phase], to: Phase) -> Result<Outcome, Rejection> {
+    fn set_phase(&mut self, from: &[Phase], to: Phase) -> Result<Outcome, Rejection> {
         if !from.contains(&self.phase) {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
@@ -213,14 +211,14 @@ impl Reference {
         Ok(self.done(0, SeatRuns::default()))
     }
 
-    /// The partner's hold must be there.
-    fn own_hold(&self, call: &Call, id: u128) -> Result<&Held, Rejection> {
+    /// Returns a hold if it is active and belongs to the calling partner.
+    fn own_hold(&self, call: &Call, id: u128) -> Result<&Hold, Rejection> {
         match self.holds.get(&id) {
             Some(hold) if hold.partner == call.partner => Ok(hold),
             Some(_) => Err(Rejection::HoldOfAnotherPartner),
-            // Released and expired holds are told before confirmed ones.
+            // If an ID was used twice, a release or expiry takes precedence over a confirmation.
             None => Err(self
-                .given_back
+                .released
                 .explain(id)
                 .or_else(|| self.confirmed.explain(id))
                 .unwrap_or(Rejection::UnknownHold)),
@@ -233,14 +231,14 @@ impl Reference {
         }
         let hold = self.own_hold(call, id)?;
         let (before_ms, runs) = (hold.deadline_ms, hold.runs.clone());
-        let wanted_ms = self.now_ms + self.ttl_ms(hold.channel, ttl_ms);
+        let requested_ms = self.now_ms + self.ttl_ms(hold.channel, ttl_ms);
         let latest_deadline_ms = hold.placed_at_ms + u64::from(self.rules.hold_life_max_ms);
         let mut deadline_ms = before_ms;
-        if wanted_ms > before_ms {
-            if wanted_ms > latest_deadline_ms {
+        if requested_ms > before_ms {
+            if requested_ms > latest_deadline_ms {
                 return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
             }
-            deadline_ms = wanted_ms;
+            deadline_ms = requested_ms;
         }
         self.deadlines.remove(&(before_ms, id));
         self.deadlines.insert((deadline_ms, id));
@@ -253,13 +251,11 @@ impl Reference {
 
     fn release(&mut self, call: &Call, id: u128) -> Result<Outcome, Rejection> {
         self.own_hold(call, id)?;
-        let Some(hold) = self.take_hold(id) else {
-            return Err(Rejection::UnknownHold);
-        };
-        self.shift(&hold.runs, State::Held, State::Free);
-        self.used
-            .give_back(hold.buyer, hold.channel, hold.runs.seats());
-        self.given_back.record(id, Rejection::HoldReleased);
+        let hold = self.take_hold(id).ok_or(Rejection::UnknownHold)?;
+        self.move_seats(&hold.runs, State::Held, State::Free);
+        self.usage
+            .remove(hold.buyer, hold.channel, hold.runs.seats());
+        self.released.record(id, Rejection::HoldReleased);
         self.revision += 1;
         Ok(self.done(0, hold.runs))
     }
@@ -268,13 +264,13 @@ impl Reference {
         &mut self,
         call: &Call,
         id: u128,
-        asked: &[SeatRun],
+        requested: &[SeatRun],
     ) -> Result<Outcome, Rejection> {
         let hold = self.own_hold(call, id)?.clone();
-        let mut asked = asked.to_vec();
-        asked.sort_by_key(|run| (run.section, run.first, run.count));
+        let mut requested = requested.to_vec();
+        requested.sort_by_key(|run| (run.section, run.first, run.count));
         let mut freed = Vec::new();
-        for run in &asked {
+        for run in &requested {
             let first = self.places(run).next().ok_or(Rejection::EmptyHold)?;
             if !self.is_general(run.section) && freed.contains(&first) {
                 return Err(Rejection::DuplicateSeat { seat: first });
@@ -285,24 +281,24 @@ impl Reference {
             return Err(Rejection::EmptyHold);
         }
         let held = hold.runs.as_slice().iter();
-        let mut kept: Vec<SeatRef> = held.flat_map(|run| self.places(run)).collect();
+        let mut remaining: Vec<SeatRef> = held.flat_map(|run| self.places(run)).collect();
         for seat in &freed {
-            let at = kept.iter().position(|held| held == seat);
+            let at = remaining.iter().position(|held| held == seat);
             let at = at.ok_or(Rejection::SeatNotHeld { seat: *seat })?;
-            kept.remove(at);
+            remaining.remove(at);
         }
-        if kept.is_empty() {
+        if remaining.is_empty() {
             return self.release(call, id);
         }
-        if let Some(total) = self.dearer {
+        if let Some(total) = self.higher_total {
             return Err(Rejection::PriceAboveMaximum { total });
         }
-        let (freed, kept) = (self.runs_of(&freed), self.runs_of(&kept));
-        self.shift(&freed, State::Held, State::Free);
-        self.used.give_back(hold.buyer, hold.channel, freed.seats());
+        let (freed, remaining) = (self.runs_of(&freed), self.runs_of(&remaining));
+        self.move_seats(&freed, State::Held, State::Free);
+        self.usage.remove(hold.buyer, hold.channel, freed.seats());
         self.revision += 1;
         if let Some(hold) = self.holds.get_mut(&id) {
-            hold.runs = kept;
+            hold.runs = remaining;
         }
         Ok(self.done(hold.deadline_ms, freed))
     }
@@ -312,7 +308,7 @@ impl Reference {
         matches!(section, Some(Section::General { .. }))
     }
 
-    /// Each place of a run by itself. Those of general admission are all alike.
+    /// Expands a run into single places. General-admission places are interchangeable, and all have seat number 0.
     fn places(&self, run: &SeatRun) -> impl Iterator<Item = SeatRef> + use<> {
         let (section, first) = (run.section, run.first);
         let is_general = self.is_general(section);
@@ -322,7 +318,7 @@ impl Reference {
         })
     }
 
-    /// Sorted places as runs.
+    /// Merges sorted places into runs.
     fn runs_of(&self, places: &[SeatRef]) -> SeatRuns {
         let (standing, seats): (Vec<SeatRef>, Vec<SeatRef>) =
             (places.iter()).partition(|place| self.is_general(place.section));
@@ -332,7 +328,7 @@ impl Reference {
             count: places.len() as u16,
             first: 0,
         });
-        joined(&seats, general.collect())
+        merge_runs(&seats, general.collect())
     }
 
     fn confirm(&mut self, call: &Call, id: u128, order: u128) -> Result<Outcome, Rejection> {
@@ -340,17 +336,15 @@ impl Reference {
         if self.orders.contains_key(&order) {
             return Err(Rejection::OrderIdInUse);
         }
-        let Some(hold) = self.take_hold(id) else {
-            return Err(Rejection::UnknownHold);
-        };
-        self.shift(&hold.runs, State::Held, State::Sold);
+        let hold = self.take_hold(id).ok_or(Rejection::UnknownHold)?;
+        self.move_seats(&hold.runs, State::Held, State::Sold);
         self.confirmed.record(id, Rejection::HoldConfirmed);
         self.revision += 1;
         let outcome = self.done(0, hold.runs.clone());
         self.order_ids.push(order);
         self.orders.insert(
             order,
-            Ordered {
+            Order {
                 buyer: hold.buyer,
                 partner: hold.partner,
                 channel: hold.channel,
@@ -361,7 +355,6 @@ impl Reference {
         Ok(outcome)
     }
 
-    /// Counts how often each ticket was given out anew.
     fn reissue(&mut self, call: &Call, id: u128, place: u16) -> Result<Outcome, Rejection> {
         let order = self.orders.get(&id).ok_or(Rejection::UnknownOrder)?;
         if order.partner != call.partner {
@@ -386,14 +379,9 @@ impl Reference {
             return Err(Rejection::OrderCancelled);
         }
         order.paid = false;
-        let Ordered {
-            buyer,
-            channel,
-            runs,
-            ..
-        } = order.clone();
-        self.shift(&runs, State::Sold, State::Free);
-        self.used.give_back(buyer, channel, runs.seats());
+        let (buyer, channel, runs) = (order.buyer, order.channel, order.runs.clone());
+        self.move_seats(&runs, State::Sold, State::Free);
+        self.usage.remove(buyer, channel, runs.seats());
         self.revision += 1;
         Ok(self.done(0, runs))
     }
@@ -410,13 +398,13 @@ impl Reference {
             if let Some(order) = self.orders.remove(&id)
                 && order.paid
             {
-                self.used
-                    .give_back(order.buyer, order.channel, order.runs.seats());
+                self.usage
+                    .remove(order.buyer, order.channel, order.runs.seats());
             }
         }
-        // One change for each run of sold seats, whoever had them.
+        // Each run of adjacent sold seats takes one revision, even if it spans several orders.
         for section in &mut self.sections {
-            let (runs, seats) = section.free_the_sold();
+            let (runs, seats) = section.free_sold();
             self.revision += runs;
             self.totals[State::Sold as usize] -= seats;
             self.totals[State::Free as usize] += seats;
@@ -426,11 +414,12 @@ impl Reference {
         Ok(self.done(0, SeatRuns::default()))
     }
 
+    /// Blocks or unblocks seats.
     fn mark(&mut self, seats: &[SeatRef], from: State, to: State) -> Result<Outcome, Rejection> {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
         }
-        let sorted = self.seats_once(seats)?;
+        let sorted = self.sorted_seats(seats)?;
         for seat in seats {
             if self.state(*seat)? != from {
                 return Err(match from {
@@ -439,28 +428,25 @@ impl Reference {
                 });
             }
         }
-        let runs = joined(&sorted, Vec::new());
-        self.shift(&runs, from, to);
+        let runs = merge_runs(&sorted, Vec::new());
+        self.move_seats(&runs, from, to);
         Ok(self.done(0, runs))
     }
 
     fn state(&self, seat: SeatRef) -> Result<State, Rejection> {
-        match self.sections.get(usize::from(seat.section)) {
-            None => Err(Rejection::UnknownSection {
-                section: seat.section,
-            }),
-            Some(Section::General { .. }) => Err(Rejection::WrongSectionKind {
-                section: seat.section,
-            }),
+        let section = seat.section;
+        match self.sections.get(usize::from(section)) {
+            None => Err(Rejection::UnknownSection { section }),
+            Some(Section::General { .. }) => Err(Rejection::WrongSectionKind { section }),
             Some(Section::Seats(seats)) => match seats.get(seat.seat as usize) {
                 None => Err(Rejection::UnknownSeat { seat }),
-                Some(found) => Ok(found.state),
+                Some(model) => Ok(model.state),
             },
         }
     }
 
-    /// The seats sorted, if all of them exist and none is named twice.
-    fn seats_once(&self, seats: &[SeatRef]) -> Result<Vec<SeatRef>, Rejection> {
+    /// Sorts the seats, and checks that all of them exist and none is listed twice.
+    fn sorted_seats(&self, seats: &[SeatRef]) -> Result<Vec<SeatRef>, Rejection> {
         for seat in seats {
             self.state(*seat)?;
         }
@@ -472,10 +458,10 @@ impl Reference {
         }
     }
 
-    /// Moves the seats of the runs, one change for each.
-    fn shift(&mut self, runs: &SeatRuns, from: State, to: State) {
+    /// Changes the state of seats. Each run takes one revision.
+    fn move_seats(&mut self, runs: &SeatRuns, from: State, to: State) {
         for run in runs.as_slice() {
-            self.sections[usize::from(run.section)].shift(*run, from, to);
+            self.sections[usize::from(run.section)].move_seats(*run, from, to);
             self.totals[from as usize] -= u32::from(run.count);
             self.totals[to as usize] += u32::from(run.count);
             self.revision += 1;
@@ -483,8 +469,8 @@ impl Reference {
     }
 }
 
-/// Sorted seats as runs beside those of general admission.
-fn joined(sorted: &[SeatRef], mut runs: Vec<SeatRun>) -> SeatRuns {
+/// Merges sorted seats into runs, and adds them to the general-admission `runs`.
+fn merge_runs(sorted: &[SeatRef], mut runs: Vec<SeatRun>) -> SeatRuns {
     for seat in sorted {
         match runs.last_mut() {
             Some(run)

@@ -1,4 +1,4 @@
-//! One seed from its first call to its last check.
+//! Runs one seed of the domain simulation, from its first call to its final checks.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -6,182 +6,178 @@ use domain::command::CommandKind;
 use domain::outcome::Outcome;
 use rand::{RngExt as _, SeedableRng as _};
 
-use crate::layer1::Draw;
-use crate::layer1::asked::{Action, Asked, Call};
+use crate::layer1::Rng;
 use crate::layer1::crowd::Crowd;
+use crate::layer1::entry::{Action, Call, LogEntry};
 use crate::layer1::faults::{Counts, Fault};
+use crate::layer1::harness::{Event, Harness, Violation};
 use crate::layer1::plan::Plan;
-use crate::layer1::proposers::{Fate, Proposers};
+use crate::layer1::proposers::{Delivery, Proposers};
 use crate::layer1::reference::COMMANDS_MAX;
-use crate::layer1::stage::{Event, Stage, Wrong};
 
-/// What a run came to.
+/// The statistics of a successful run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// Entries of the log.
+    /// The number of log entries.
     pub commands: u64,
-    /// Of these, carried out.
+    /// The number of entries that succeeded.
     pub done: u64,
-    /// Commands applied, on all replicas and in replays.
+    /// The number of times that any replica applied a command, including replays.
     pub applied: u64,
     pub faults: Counts,
-    pub carried_out: CarriedOut,
+    pub successes: Successes,
     pub digest: u64,
 }
 
-/// How often a command of each kind was carried out, in the sequence of `CommandKind::ALL`.
+/// The number of successful commands of each kind, in the order of `CommandKind::ALL`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CarriedOut([u64; CommandKind::ALL.len()]);
+pub struct Successes([u64; CommandKind::ALL.len()]);
 
-impl Default for CarriedOut {
-    fn default() -> CarriedOut {
-        CarriedOut([0; CommandKind::ALL.len()])
+impl Default for Successes {
+    fn default() -> Successes {
+        Successes([0; CommandKind::ALL.len()])
     }
 }
 
-impl CarriedOut {
+impl Successes {
     fn count(&mut self, action: &Action) {
         let kind = action.kind();
-        for (known, times) in CommandKind::ALL.iter().zip(&mut self.0) {
-            *times += u64::from(*known == kind);
+        for (other, count) in CommandKind::ALL.iter().zip(&mut self.0) {
+            *count += u64::from(*other == kind);
         }
     }
 
-    pub fn add(&mut self, other: &CarriedOut) {
-        for (sum, more) in self.0.iter_mut().zip(other.0) {
-            *sum += more;
+    pub fn add(&mut self, other: &Successes) {
+        for (sum, count) in self.0.iter_mut().zip(other.0) {
+            *sum += count;
         }
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&'static str, u64)> {
         let kinds = CommandKind::ALL.iter().zip(self.0);
-        let tried = kinds.filter(|(kind, _)| Action::has(**kind));
-        tried.map(|(kind, times)| (kind.about().name, times))
+        let covered = kinds.filter(|(kind, _)| Action::covers(**kind));
+        covered.map(|(kind, count)| (kind.about().name, count))
     }
 
-    /// Kinds of which none was.
+    /// Returns the kinds of command that never succeeded.
     pub fn missing(&self) -> Vec<&'static str> {
-        let missing = self.iter().filter(|(_, times)| *times == 0);
+        let missing = self.iter().filter(|(_, count)| *count == 0);
         missing.map(|(kind, _)| kind).collect()
     }
 }
 
-/// A run in which something was wrong.
 #[derive(Debug)]
 pub struct Failure {
     pub plan: Plan,
-    pub wrong: Wrong,
-    /// All that happened, the last event being the one that showed it.
+    pub violation: Violation,
+    /// All events of the run. The last one revealed the violation.
     pub events: Vec<Event>,
 }
 
-/// Every so many commits the followers that are awake catch up.
+/// Followers that are not lagging catch up after this many commits.
 const CATCH_UP_EVERY: usize = 16;
 
-/// A replica is sent back to nothing only while the log is this short.
+/// A crash loses the snapshot only while the log is at most this long.
 const REPLAY_MAX: usize = 4_000;
 
-/// Runs a seed over so many commands, at most `COMMANDS_MAX`.
+/// Runs a seed for `commands` commands, but at most `COMMANDS_MAX`.
 pub fn run(seed: u64, commands: usize) -> Result<Report, Box<Failure>> {
-    let plan = Plan::draw(seed, commands.min(COMMANDS_MAX));
-    let mut stage = match Stage::new(&plan) {
-        Ok(stage) => stage,
-        Err(wrong) => {
+    let plan = Plan::from_seed(seed, commands.min(COMMANDS_MAX));
+    let mut harness = match Harness::new(&plan) {
+        Ok(harness) => harness,
+        Err(violation) => {
             let events = Vec::new();
             return Err(Box::new(Failure {
                 plan,
-                wrong,
+                violation,
                 events,
             }));
         }
     };
-    // A panic of the domain is a finding like any other.
-    let played = catch_unwind(AssertUnwindSafe(|| play(&plan, &mut stage)));
-    let wrong = match played {
+    // A panic in the domain is reported like any other violation.
+    let result = catch_unwind(AssertUnwindSafe(|| simulate(&plan, &mut harness)));
+    let violation = match result {
         Ok(Ok(report)) => return Ok(report),
-        Ok(Err(wrong)) => wrong,
+        Ok(Err(violation)) => violation,
         Err(panic) => panic_text(panic.as_ref()),
     };
     Err(Box::new(Failure {
         plan,
-        wrong,
-        events: stage.events,
+        violation,
+        events: harness.events,
     }))
 }
 
-/// What a panic said.
+/// Describes a caught panic.
 pub fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic
         .downcast_ref::<String>()
         .map(String::as_str)
         .or_else(|| panic.downcast_ref::<&str>().copied());
-    format!("panicked: {}", text.unwrap_or("without words"))
+    format!("panicked: {}", text.unwrap_or("no message"))
 }
 
-fn play(plan: &Plan, stage: &mut Stage) -> Result<Report, Wrong> {
-    let stream = |number: u64| Draw::seed_from_u64(plan.seed.wrapping_mul(8).wrapping_add(number));
+fn simulate(plan: &Plan, harness: &mut Harness) -> Result<Report, Violation> {
+    let stream = |number: u64| Rng::seed_from_u64(plan.seed.wrapping_mul(8).wrapping_add(number));
     let mut crowd = Crowd::new(plan, stream(1));
     let mut proposers = Proposers::new(plan, stream(2));
-    let mut misfortune = Misfortune {
-        draw: stream(3),
-        awake_from: vec![0; plan.replicas],
+    let mut injector = Injector {
+        rng: stream(3),
+        resume_at: vec![0; plan.replicas],
     };
-    let mut happened = Counts::default();
+    let mut faults = Counts::default();
     let mut report = Report::default();
-    while stage.len() < plan.commands {
-        let mut at_ms = proposers.stamp(crowd.now_ms, &mut happened);
-        if proposers.leader != stage.leader() {
-            stage.step(Event::Lead {
+    while harness.len() < plan.commands {
+        let mut at_ms = proposers.stamp(crowd.now_ms, &mut faults);
+        if proposers.leader != harness.leader() {
+            harness.step(Event::Lead {
                 replica: proposers.leader,
             })?;
         }
-        let due_ms = stage.next_deadline_ms().filter(|due_ms| *due_ms <= at_ms);
+        let due_ms = harness.next_deadline_ms().filter(|due_ms| *due_ms <= at_ms);
         if let Some(due_ms) = due_ms
-            && misfortune.draw.random_range(0..4) == 0
+            && injector.rng.random_range(0..4) == 0
         {
-            // The clock read just the deadline, or the last moment before: where off by one shows.
-            at_ms = due_ms - misfortune.draw.random_range(0..2);
+            // Stamp the command at the deadline or just before it, to expose off-by-one errors.
+            at_ms = due_ms - injector.rng.random_range(0..2);
         }
-        let sweeps = due_ms.is_some() && misfortune.draw.random_range(0..3) == 0;
-        let call = match sweeps {
-            true => expiry(),
-            false => crowd.next_call(),
+        let sweeps = due_ms.is_some() && injector.rng.random_range(0..3) == 0;
+        let (call, delivery) = if sweeps {
+            (expiry(), Delivery::Answered)
+        } else {
+            (crowd.next_call(), proposers.delivery(&mut faults))
         };
-        let fate = match sweeps {
-            true => Fate::Answered,
-            false => proposers.fate(&mut happened),
-        };
-        if fate == Fate::Discarded {
-            crowd.ask_again(&call);
+        if delivery == Delivery::Discarded {
+            crowd.retry(&call);
             continue;
         }
-        let event = stage.events.len();
-        let outcome = stage.step(Event::Commit(Asked { at_ms, call }))?;
-        let (Some(outcome), Event::Commit(asked)) = (outcome, &stage.events[event]) else {
+        let event = harness.events.len();
+        let outcome = harness.step(Event::Commit(LogEntry { at_ms, call }))?;
+        let (Some(outcome), Event::Commit(entry)) = (outcome, &harness.events[event]) else {
             continue;
         };
         if matches!(outcome, Outcome::Done(_)) {
             report.done += 1;
-            report.carried_out.count(&asked.call.action);
+            report.successes.count(&entry.call.action);
         }
-        match fate {
-            Fate::AnswerLost => crowd.ask_again(&asked.call),
-            _ => crowd.learn(&asked.call, &outcome),
+        match delivery {
+            Delivery::AnswerLost => crowd.retry(&entry.call),
+            _ => crowd.observe(&entry.call, &outcome),
         }
-        misfortune.strike(plan, stage, &mut happened)?;
+        injector.inject(plan, harness, &mut faults)?;
     }
-    stage.finish()?;
-    happened.add(&crowd.happened);
+    harness.finish()?;
+    faults.add(&crowd.fault_counts);
     Ok(Report {
-        commands: stage.len() as u64,
-        applied: stage.applied,
-        faults: happened,
-        digest: stage.digest(),
+        commands: harness.len() as u64,
+        applied: harness.applied,
+        faults,
+        digest: harness.digest(),
         ..report
     })
 }
 
-/// What a leader proposes when something is due.
+/// Returns the command that a leader proposes when a hold is due to expire.
 fn expiry() -> Call {
     Call {
         partner: 0,
@@ -192,64 +188,65 @@ fn expiry() -> Call {
     }
 }
 
-/// What happens to replicas.
-struct Misfortune {
-    draw: Draw,
-    /// By replica: the length of the log from which it applies again.
-    awake_from: Vec<usize>,
+/// Injects snapshots, crashes and lag into replicas.
+struct Injector {
+    rng: Rng,
+    /// For each replica, the log length at which it stops lagging.
+    resume_at: Vec<usize>,
 }
 
-impl Misfortune {
-    fn hits(&mut self, in_10_000: u32) -> bool {
-        in_10_000 > 0 && self.draw.random_range(0..10_000) < in_10_000
+impl Injector {
+    fn chance(&mut self, in_10_000: u32) -> bool {
+        in_10_000 > 0 && self.rng.random_range(0..10_000) < in_10_000
     }
 
-    fn strike(
+    fn inject(
         &mut self,
         plan: &Plan,
-        stage: &mut Stage,
-        happened: &mut Counts,
-    ) -> Result<(), Wrong> {
-        let strengths = plan.faults;
-        let at = self.draw.random_range(0..plan.replicas);
-        if self.hits(strengths.snapshot) {
-            happened.count(Fault::Snapshot);
-            stage.step(Event::Snapshot { replica: at })?;
+        harness: &mut Harness,
+        faults: &mut Counts,
+    ) -> Result<(), Violation> {
+        let rates = plan.faults;
+        let at = self.rng.random_range(0..plan.replicas);
+        if self.chance(rates.snapshot) {
+            faults.count(Fault::Snapshot);
+            harness.step(Event::Snapshot { replica: at })?;
         }
-        if self.hits(strengths.crash) {
-            let keeps_snapshot = stage.len() > REPLAY_MAX || self.draw.random_range(0..4) > 0;
-            happened.count(match keeps_snapshot {
-                true => Fault::CrashToSnapshot,
-                false => Fault::CrashToNothing,
+        if self.chance(rates.crash) {
+            let keeps_snapshot = harness.len() > REPLAY_MAX || self.rng.random_range(0..4) > 0;
+            faults.count(if keeps_snapshot {
+                Fault::CrashToSnapshot
+            } else {
+                Fault::CrashToNothing
             });
-            stage.step(Event::Crash {
+            harness.step(Event::Crash {
                 replica: at,
                 keeps_snapshot,
             })?;
         }
-        if self.hits(strengths.install) && at != stage.leader() {
-            happened.count(Fault::SnapshotInstalled);
-            let from = stage.leader();
-            stage.step(Event::Install { from, to: at })?;
+        if self.chance(rates.install) && at != harness.leader() {
+            faults.count(Fault::SnapshotInstalled);
+            let from = harness.leader();
+            harness.step(Event::Install { from, to: at })?;
         }
-        if stage.len().is_multiple_of(CATCH_UP_EVERY) {
-            if self.hits(strengths.lag) {
-                happened.count(Fault::Lag);
-                self.awake_from[at] = stage.len() + self.draw.random_range(1..400);
+        if harness.len().is_multiple_of(CATCH_UP_EVERY) {
+            if self.chance(rates.lag) {
+                faults.count(Fault::Lag);
+                self.resume_at[at] = harness.len() + self.rng.random_range(1..400);
             }
             for replica in 0..plan.replicas {
-                if self.awake_from[replica] <= stage.len() {
+                if self.resume_at[replica] <= harness.len() {
                     let entries = usize::MAX;
-                    stage.step(Event::Advance { replica, entries })?;
+                    harness.step(Event::Advance { replica, entries })?;
                 }
             }
         }
-        if self.draw.random_range(0..INSPECTED_ONCE_IN) == 0 {
-            stage.step(Event::Inspect { replica: at })?;
+        if self.rng.random_range(0..INSPECT_ODDS) == 0 {
+            harness.step(Event::Inspect { replica: at })?;
         }
         Ok(())
     }
 }
 
-/// The slow checks look at the whole state, so that they come once in so many commands.
-const INSPECTED_ONCE_IN: u32 = 1_000;
+/// The slow checks read the whole state, so they run about once in this many commands.
+const INSPECT_ODDS: u32 = 1_000;

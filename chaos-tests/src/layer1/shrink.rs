@@ -1,33 +1,29 @@
-//! Makes a failure small: leaves out events as long as something is still wrong.
+//! Minimises a failure by removing events for as long as the run still fails.
 //!
-//! Not always the same thing is wrong with fewer events; whatever remains is a failure of its own.
+//! The shorter run may violate a different check, which is still a real failure.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
+use crate::layer1::harness::{Event, Harness, Violation};
 use crate::layer1::plan::Plan;
 use crate::layer1::run::{Failure, panic_text};
-use crate::layer1::stage::{Event, Stage, Wrong};
 
-/// The fewest events that still fail, as found within the time, and what is then wrong.
-pub fn shrink(failure: &Failure, within: Duration) -> (Vec<Event>, Wrong) {
+/// Returns the shortest failing sequence that was found within `budget`, and its violation.
+pub fn shrink(failure: &Failure, budget: Duration) -> (Vec<Event>, Violation) {
     let started = Instant::now();
-    let mut wrong = failure.wrong.clone();
+    let mut violation = failure.violation.clone();
     let mut events = failure.events.clone();
     let mut chunk = events.len().div_ceil(2).max(1);
-    while started.elapsed() < within {
+    while started.elapsed() < budget {
         let mut shrunk = false;
         let mut from = 0;
-        while from < events.len() && started.elapsed() < within {
+        while from < events.len() && started.elapsed() < budget {
             let end = (from + chunk).min(events.len());
-            let fewer: Vec<Event> = events[..from]
-                .iter()
-                .chain(&events[end..])
-                .cloned()
-                .collect();
-            match fails(&failure.plan, fewer) {
-                Some((shorter, now_wrong)) => {
-                    (events, wrong, shrunk) = (shorter, now_wrong, true);
+            let fewer = [&events[..from], &events[end..]].concat();
+            match replay(&failure.plan, fewer) {
+                Some((shorter, message)) => {
+                    (events, violation, shrunk) = (shorter, message, true);
                 }
                 None => from = end,
             }
@@ -38,34 +34,34 @@ pub fn shrink(failure: &Failure, within: Duration) -> (Vec<Event>, Wrong) {
             _ => chunk = chunk.div_ceil(2),
         }
     }
-    (events, wrong)
+    (events, violation)
 }
 
-/// The events up to where they fail, if they do, the final checks included.
-fn fails(plan: &Plan, events: Vec<Event>) -> Option<(Vec<Event>, Wrong)> {
-    let mut stage = Stage::new(plan).ok()?;
-    let given = events.len();
-    let played = catch_unwind(AssertUnwindSafe(|| {
+/// Replays events and the final checks. On failure, returns the events up to that point and the violation.
+fn replay(plan: &Plan, events: Vec<Event>) -> Option<(Vec<Event>, Violation)> {
+    let mut harness = Harness::new(plan).ok()?;
+    let len = events.len();
+    let result = catch_unwind(AssertUnwindSafe(|| {
         events
             .into_iter()
-            .try_for_each(|event| stage.step(event).map(|_| ()))
-            .and_then(|()| stage.finish())
+            .try_for_each(|event| harness.step(event).map(|_| ()))
+            .and_then(|()| harness.finish())
     }));
-    let wrong = match played {
+    let violation = match result {
         Ok(Ok(())) => return None,
-        Ok(Err(wrong)) => wrong,
+        Ok(Err(violation)) => violation,
         Err(panic) => panic_text(panic.as_ref()),
     };
-    // What `finish` added it adds again.
-    let mut events = stage.events;
-    events.truncate(given);
-    Some((events, wrong))
+    // Drop the events that `finish` appended. The next replay appends them again.
+    let mut events = harness.events;
+    events.truncate(len);
+    Some((events, violation))
 }
 
-/// One line an event.
+/// Formats each event as one line.
 pub fn describe(events: &[Event]) -> Vec<String> {
     let line = |event: &Event| match event {
-        Event::Commit(asked) => asked.to_string(),
+        Event::Commit(entry) => entry.to_string(),
         other => format!("{other:?}"),
     };
     events.iter().map(line).collect()

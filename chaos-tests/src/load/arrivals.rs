@@ -1,21 +1,21 @@
-//! When visitors come: a Poisson process whose rate changes in steps, from a seed. Knows no network.
+//! Generates visitors' arrival times: a seeded Poisson process whose rate changes in steps.
 
 use std::time::Duration;
 
 use rand::RngExt as _;
 
-use crate::layer1::Draw;
+use crate::layer1::Rng;
 
-/// So many visitors a second, for so long.
+/// A period with a constant arrival rate.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Step {
-    pub time: Duration,
+    pub duration: Duration,
     pub per_s: f64,
 }
 
 /// Times are microseconds since the start.
 pub struct Arrivals {
-    draw: Draw,
+    rng: Rng,
     steps: Vec<Step>,
     /// The step that `next_us` is in.
     at: usize,
@@ -24,8 +24,8 @@ pub struct Arrivals {
 }
 
 impl Arrivals {
-    /// `share` is the part of all visitors that come here: parts of a Poisson process are one each.
-    pub fn new(draw: Draw, steps: &[Step], share: f64) -> Arrivals {
+    /// `share` is this generator's fraction of all visitors. A random subset of a Poisson process is itself one.
+    pub fn new(rng: Rng, steps: &[Step], share: f64) -> Arrivals {
         let steps: Vec<Step> = steps
             .iter()
             .map(|step| Step {
@@ -34,7 +34,7 @@ impl Arrivals {
             })
             .collect();
         let mut arrivals = Arrivals {
-            draw,
+            rng,
             step_end_us: micros(steps.first()),
             steps,
             at: 0,
@@ -44,20 +44,20 @@ impl Arrivals {
         arrivals
     }
 
-    /// Who has come by now and was not given yet, by the time at which each came.
+    /// Consumes the arrivals up to `now_us`, and returns their times.
     pub fn due(&mut self, now_us: u64) -> impl Iterator<Item = u64> + '_ {
         std::iter::from_fn(move || {
             if self.at >= self.steps.len() || self.next_us > now_us as f64 {
                 return None;
             }
-            let came_us = self.next_us as u64;
+            let arrived_us = self.next_us as u64;
             self.advance();
-            Some(came_us)
+            Some(arrived_us)
         })
     }
 
-    /// Counts who else has come by now, without the time of each: for those nobody can take in, of whom
-    /// there may be millions a second.
+    /// Consumes the arrivals up to `now_us`, and returns only their number. Under overload, millions of visitors a
+    /// second may be turned away, which is too many to generate individually.
     pub fn skip(&mut self, now_us: u64) -> u64 {
         let mut skipped = 0;
         while let Some(step) = self.steps.get(self.at)
@@ -65,7 +65,7 @@ impl Arrivals {
         {
             let until_us = self.step_end_us.min(now_us as f64);
             let mean = (until_us - self.next_us).max(0.0) * step.per_s / 1e6;
-            // The one whose time is known, and a Poisson number of others: near enough to normal.
+            // Count the arrival at `next_us`, plus a normal approximation of the Poisson number of later ones.
             skipped += 1 + (mean + mean.sqrt() * self.normal()).round().max(0.0) as u64;
             self.next_us = until_us;
             self.advance();
@@ -73,22 +73,23 @@ impl Arrivals {
         skipped
     }
 
-    /// Irwin and Hall's sum of twelve.
+    /// Approximates a standard normal variable by the Irwin-Hall sum of twelve uniform ones.
     fn normal(&mut self) -> f64 {
-        (0..12).map(|_| self.draw.random::<f64>()).sum::<f64>() - 6.0
+        (0..12).map(|_| self.rng.random::<f64>()).sum::<f64>() - 6.0
     }
 
     fn advance(&mut self) {
         while let Some(step) = self.steps.get(self.at) {
-            let gap_us = match step.per_s > 0.0 {
-                true => -(1.0 - self.draw.random::<f64>()).ln() / step.per_s * 1e6,
-                false => f64::INFINITY,
+            let gap_us = if step.per_s > 0.0 {
+                -(1.0 - self.rng.random::<f64>()).ln() / step.per_s * 1e6
+            } else {
+                f64::INFINITY
             };
             if self.next_us + gap_us < self.step_end_us {
                 self.next_us += gap_us;
                 return;
             }
-            // Without memory: the next step may begin anew where this one ends.
+            // The process is memoryless, so it can restart at the beginning of the next step.
             self.next_us = self.step_end_us;
             self.at += 1;
             self.step_end_us += micros(self.steps.get(self.at));
@@ -97,7 +98,7 @@ impl Arrivals {
 }
 
 fn micros(step: Option<&Step>) -> f64 {
-    step.map_or(0.0, |step| step.time.as_secs_f64() * 1e6)
+    step.map_or(0.0, |step| step.duration.as_secs_f64() * 1e6)
 }
 
 #[cfg(test)]
@@ -108,66 +109,62 @@ mod tests {
 
     fn step(seconds: u64, per_s: f64) -> Step {
         Step {
-            time: Duration::from_secs(seconds),
+            duration: Duration::from_secs(seconds),
             per_s,
         }
     }
 
-    fn all(seed: u64, steps: &[Step]) -> Vec<u64> {
-        let mut arrivals = Arrivals::new(Draw::seed_from_u64(seed), steps, 1.0);
+    fn arrival_times(seed: u64, steps: &[Step]) -> Vec<u64> {
+        let mut arrivals = Arrivals::new(Rng::seed_from_u64(seed), steps, 1.0);
         arrivals.due(u64::MAX).collect()
     }
 
     #[test]
-    fn each_step_has_its_rate_and_nobody_comes_in_a_pause() {
+    fn arrivals_follow_the_rate_of_each_step() {
         let steps = [step(10, 1_000.0), step(5, 0.0), step(10, 4_000.0)];
-        let came = all(7, &steps);
-        assert!(came.is_sorted());
+        let times = arrival_times(7, &steps);
+        assert!(times.is_sorted());
         let within = |from: u64, to: u64| {
-            came.iter()
+            times
+                .iter()
                 .filter(|us| (from * 1_000_000..to * 1_000_000).contains(*us))
                 .count()
         };
-        let near = |count: usize, expected: f64| {
-            // Six standard deviations.
-            assert!(
-                (count as f64 - expected).abs() < 6.0 * expected.sqrt(),
-                "{count}"
-            );
+        let assert_near = |count: usize, expected: f64| {
+            // Allow six standard deviations.
+            let error = (count as f64 - expected).abs();
+            assert!(error < 6.0 * expected.sqrt(), "{count}");
         };
-        near(within(0, 10), 10_000.0);
+        assert_near(within(0, 10), 10_000.0);
         assert_eq!(within(10, 15), 0);
-        near(within(15, 25), 40_000.0);
+        assert_near(within(15, 25), 40_000.0);
         assert_eq!(within(25, 1_000), 0);
     }
 
     #[test]
-    fn who_is_skipped_is_counted() {
+    fn skipped_arrivals_are_counted() {
         let steps = [step(10, 200_000.0), step(10, 50_000.0)];
-        let mut arrivals = Arrivals::new(Draw::seed_from_u64(5), &steps, 0.5);
-        let mut came = 0;
+        let mut arrivals = Arrivals::new(Rng::seed_from_u64(5), &steps, 0.5);
+        let mut sum = 0;
         for now_us in (0..=20_000_000).step_by(1_000) {
-            came += arrivals.due(now_us).take(3).count() as u64;
-            came += arrivals.skip(now_us);
+            sum += arrivals.due(now_us).take(3).count() as u64;
+            sum += arrivals.skip(now_us);
         }
         let expected = 1_250_000.0;
-        assert!((came as f64 - expected).abs() < 0.01 * expected, "{came}");
+        assert!((sum as f64 - expected).abs() < 0.01 * expected, "{sum}");
         assert_eq!(arrivals.skip(u64::MAX), 0);
     }
 
     #[test]
-    fn gaps_vary_as_a_poisson_process_has_them_and_repeat_by_seed() {
-        let came = all(3, &[step(20, 1_000.0)]);
-        let gaps: Vec<f64> = came
-            .windows(2)
-            .map(|two| (two[1] - two[0]) as f64)
-            .collect();
+    fn gaps_are_exponential_and_determined_by_the_seed() {
+        let times = arrival_times(3, &[step(20, 1_000.0)]);
+        let gaps: Vec<f64> = times.windows(2).map(|it| (it[1] - it[0]) as f64).collect();
         let mean = gaps.iter().sum::<f64>() / gaps.len() as f64;
         let variance = gaps.iter().map(|gap| (gap - mean).powi(2)).sum::<f64>() / gaps.len() as f64;
         // The standard deviation of an exponential gap is its mean.
         let ratio = variance.sqrt() / mean;
         assert!((0.95..1.05).contains(&ratio), "{ratio}");
-        assert_eq!(came, all(3, &[step(20, 1_000.0)]));
-        assert_ne!(came, all(4, &[step(20, 1_000.0)]));
+        assert_eq!(times, arrival_times(3, &[step(20, 1_000.0)]));
+        assert_ne!(times, arrival_times(4, &[step(20, 1_000.0)]));
     }
 }

@@ -1,4 +1,4 @@
-//! One run of the load: its connections, for as long as visitors come.
+//! Runs one load over several connections, and measures the cluster's capacity.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -10,99 +10,100 @@ use tokio::time::Instant;
 use tools::load::keys::Keys;
 
 use super::arrivals::{Arrivals, Step};
-use super::line::{Line, Pace, Retries, Shared};
-use super::scene::Scene;
+use super::connection::{Connection, Pace, Retries, Shared};
+use super::fixture::Target;
 use super::tally::Tally;
-use crate::layer1::Draw;
+use crate::layer1::Rng;
 
-/// Connections of a run.
-pub const LINES: usize = 4;
+pub const CONNECTIONS: usize = 4;
 
-/// Who comes, and what they put up with.
+/// The arrival pattern and the behaviour of visitors.
 #[derive(Clone, Debug)]
 pub struct Load {
     pub seed: u64,
     pub steps: Vec<Step>,
-    /// Instead of the steps' rates: so many at a time, each followed by the next.
+    /// If set, ignores the steps' rates and keeps this many calls in flight.
     pub closed: Option<usize>,
-    /// Being told later is not being served.
-    pub in_time: Duration,
+    /// A visitor whose response takes longer counts as late, not as served.
+    pub timeout: Duration,
     pub retries: Option<Retries>,
-    /// Visitors who come before do not count for the latency.
+    /// Visitors who arrive during this initial period are left out of the latency.
     pub warmup: Duration,
 }
 
 impl Load {
-    pub fn time(&self) -> Duration {
-        self.steps.iter().map(|step| step.time).sum()
+    pub fn duration(&self) -> Duration {
+        self.steps.iter().map(|step| step.duration).sum()
     }
 }
 
-/// Runs the load beside `meanwhile`, which may do something to the nodes; ends when both have ended.
+/// Runs the load concurrently with `task`, which may observe or disturb the nodes. Returns when both have finished.
 pub async fn run<T>(
-    scene: &Rc<Scene>,
+    target: &Rc<Target>,
     load: &Load,
-    meanwhile: impl Future<Output = anyhow::Result<T>>,
+    task: impl Future<Output = anyhow::Result<T>>,
 ) -> anyhow::Result<(Rc<Shared>, T)> {
-    let began = Instant::now();
+    let started = Instant::now();
     let us = |time: Duration| time.as_micros() as u64;
     let shared = Rc::new(Shared {
-        tally: Tally::new(us(load.warmup)..us(load.time()))?,
-        began,
-        in_time: load.in_time,
+        tally: Tally::new(us(load.warmup)..us(load.duration()))?,
+        started,
+        timeout: load.timeout,
         retries: load.retries,
-        end: began + load.time(),
+        end: started + load.duration(),
     });
     let set = LocalSet::new();
-    let mut lines = JoinSet::new();
-    for number in 0..LINES {
-        let seed = load
-            .seed
-            .wrapping_mul(LINES as u64)
-            .wrapping_add(number as u64);
-        let draw = Draw::seed_from_u64(seed);
+    let mut tasks = JoinSet::new();
+    for number in 0..CONNECTIONS {
+        let base = load.seed.wrapping_mul(CONNECTIONS as u64);
+        let seed = base.wrapping_add(number as u64);
+        let rng = Rng::seed_from_u64(seed);
         let pace = match load.closed {
-            Some(most) => Pace::Closed(most / LINES),
-            None => Pace::Open(Arrivals::new(draw.clone(), &load.steps, 1.0 / LINES as f64)),
+            Some(max) => Pace::Closed(max / CONNECTIONS),
+            None => Pace::Open(Arrivals::new(
+                rng.clone(),
+                &load.steps,
+                1.0 / CONNECTIONS as f64,
+            )),
         };
-        // Keys of different runs and connections differ.
-        let keys = Keys::new(seed ^ scene.wall.now_ms() << 16, &scene.wall);
-        let line = Line::new(Rc::clone(scene), Rc::clone(&shared), pace, keys, draw);
-        lines.spawn_local_on(line.run(), &set);
+        // Idempotency keys must differ between runs and connections.
+        let keys = Keys::new(seed ^ target.wall.now_ms() << 16, &target.wall);
+        let client = Connection::new(Rc::clone(target), Rc::clone(&shared), pace, keys, rng);
+        tasks.spawn_local_on(client.run(), &set);
     }
     let all = async {
-        while let Some(ended) = lines.join_next().await {
-            match ended {
-                Ok(ended) => ended.context("a connection of the load failed")?,
+        while let Some(result) = tasks.join_next().await {
+            match result {
+                Ok(result) => result.context("a connection of the load failed")?,
                 Err(panic) => bail!("a connection of the load failed: {panic}"),
             }
         }
         anyhow::Ok(())
     };
-    let (ended, did) = set.run_until(async { tokio::join!(all, meanwhile) }).await;
-    ended?;
-    Ok((shared, did?))
+    let (result, output) = set.run_until(async { tokio::join!(all, task) }).await;
+    result?;
+    Ok((shared, output?))
 }
 
-/// Visitors a second that the nodes serve when as many wait as they like, after they have done so for
-/// twice the time: a young sale remembers little, and a node that was just started takes no snapshot yet.
-pub async fn capacity(scene: &Rc<Scene>, seed: u64, time: Duration) -> anyhow::Result<f64> {
+/// Measures closed-loop throughput for `time`, after a warm-up of twice as long. A new cluster would be misleadingly
+/// fast, because its sale has little state and its nodes are not taking snapshots yet.
+pub async fn capacity(target: &Rc<Target>, seed: u64, time: Duration) -> anyhow::Result<f64> {
     let warmup = 2 * time;
     let load = Load {
         seed,
         steps: vec![Step {
-            time: warmup + time,
+            duration: warmup + time,
             per_s: 0.0,
         }],
         closed: Some(OUTSTANDING),
-        in_time: Duration::from_secs(60),
+        timeout: Duration::from_secs(60),
         retries: None,
         warmup,
     };
-    let (shared, ()) = run(scene, &load, async { Ok(()) }).await?;
+    let (shared, ()) = run(target, &load, async { Ok(()) }).await?;
     let us = |time: Duration| time.as_micros() as u64;
-    Ok(shared.tally.goodput_per_s(us(warmup)..us(load.time())))
+    Ok(shared.tally.goodput_per_s(us(warmup)..us(load.duration())))
 }
 
-/// Calls without an answer at a time that keep three nodes busy.
+/// Enough calls in flight to saturate three nodes.
 const OUTSTANDING: usize = 8_192;

@@ -1,5 +1,5 @@
-//! Retry storm: clients that call again with a budget, a trigger, its release, and how soon the nodes do
-//! again what they did before, while everybody is still calling again.
+//! A retry storm: disturbs the cluster while clients retry within a budget, and measures how soon goodput recovers
+//! after the disturbance ends.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,9 +8,9 @@ use serde::Serialize;
 use tokio::time::sleep;
 
 use super::arrivals::Step;
-use super::line::Retries;
+use super::connection::Retries;
+use super::fixture::{Cluster, Target};
 use super::run::{self, Load};
-use super::scene::{Cluster, Scene};
 use super::tally::{Counts, SLOT_US};
 
 /// What starts the storm.
@@ -25,15 +25,15 @@ pub enum Trigger {
     Nothing,
 }
 
-/// How much of the capacity comes when nothing is wrong, unless said.
-pub const CALM: f64 = 0.5;
+/// The default load outside the disturbance, as a fraction of the capacity.
+pub const BASE_LOAD: f64 = 0.5;
 const OVERLOAD: f64 = 10.0;
-/// Goodput counts as back when this part of who comes is served within a second of coming.
-pub const BACK: f64 = 0.95;
-pub const WITHIN: Duration = Duration::from_secs(10);
-/// Before the trigger, goodput must be this part of what is offered.
-const WELL: f64 = 0.5;
-/// Goodput is looked at over so long.
+/// The cluster has recovered when it serves this fraction of visitors within a second.
+pub const RECOVERED: f64 = 0.95;
+pub const RECOVERY_MAX: Duration = Duration::from_secs(10);
+/// Before the trigger, goodput must be at least this fraction of the offered load.
+const HEALTHY: f64 = 0.5;
+/// The length of the sliding window over which goodput is measured.
 const WINDOW_US: u64 = 10 * SLOT_US;
 
 #[derive(Debug, Serialize)]
@@ -44,25 +44,24 @@ pub struct Storm {
     pub before_per_s: f64,
     /// The worst second after the trigger began.
     pub worst_per_s: f64,
-    /// From the release until who came was served at once again, for good; absent when it never was so.
+    /// The time from the end of the trigger until lasting recovery, or `None` if the cluster did not recover.
     pub recovered_s: Option<f64>,
-    /// Each second after the release, and how many of a hundred who came in it were served at once.
+    /// For each second after the trigger, the percentage of its visitors who were served within a second.
     pub at_once_percent: Vec<u64>,
-    /// From the release until the last second with too few answers. Not judged: a pause that is made up
-    /// for within a second, as when a disk is slow for a moment, puts answers from one second into the
-    /// next, before a storm as after it.
+    /// The time from the end of the trigger until the last second with low goodput. It is only reported, because even
+    /// without a storm a brief pause, such as a slow sync, shifts responses into the next second.
     pub even_s: Option<f64>,
     pub within_s: f64,
-    /// Goodput of each second, from the first that comes.
+    /// The goodput in each second of the run.
     pub each_s: Vec<u64>,
     pub visitors: Counts,
     pub accepted: bool,
 }
 
-/// How long each part lasts, and how much of the capacity comes.
+/// The base load, as a fraction of the capacity, and the duration of each phase.
 #[derive(Clone, Copy, Debug)]
-pub struct Times {
-    pub calm: f64,
+pub struct Phases {
+    pub base_load: f64,
     pub before: Duration,
     pub trigger: Duration,
     pub after: Duration,
@@ -70,78 +69,80 @@ pub struct Times {
 
 pub async fn measure(
     cluster: &mut Cluster,
-    scene: &Rc<Scene>,
+    target: &Rc<Target>,
     seed: u64,
     trigger: Trigger,
-    times: Times,
+    phases: Phases,
     capacity_per_s: f64,
 ) -> anyhow::Result<Storm> {
-    let offered_per_s = capacity_per_s * times.calm;
+    let offered_per_s = capacity_per_s * phases.base_load;
     let step = |time, factor: f64| Step {
-        time,
+        duration: time,
         per_s: offered_per_s * factor,
     };
     let during = match trigger {
         Trigger::LeaderKilled | Trigger::Nothing => 1.0,
-        Trigger::Overload => OVERLOAD / times.calm,
+        Trigger::Overload => OVERLOAD / phases.base_load,
     };
     let load = Load {
         seed,
         steps: vec![
-            step(times.before, 1.0),
-            step(times.trigger, during),
-            step(times.after, 1.0),
+            step(phases.before, 1.0),
+            step(phases.trigger, during),
+            step(phases.after, 1.0),
         ],
         closed: None,
-        in_time: Duration::from_secs(10),
+        timeout: Duration::from_secs(10),
         retries: Some(Retries {
             budget: 1.0,
             patience: Duration::from_secs(5),
         }),
-        warmup: times.before / 3,
+        warmup: phases.before / 3,
     };
-    let leader = scene.leader;
-    let pull = async {
-        sleep(times.before).await;
+    let leader = target.leader;
+    let disturb = async {
+        sleep(phases.before).await;
         if trigger == Trigger::LeaderKilled {
             cluster.local.kill(leader);
         }
-        sleep(times.trigger).await;
+        sleep(phases.trigger).await;
         if trigger == Trigger::LeaderKilled {
             cluster.restart(leader)?;
         }
         Ok(())
     };
-    let (shared, ()) = run::run(scene, &load, pull).await?;
+    let (shared, ()) = run::run(target, &load, disturb).await?;
     let us = |time: Duration| time.as_micros() as u64;
     let tally = &shared.tally;
-    let (pulled, released) = (us(times.before), us(times.before + times.trigger));
-    let end = us(load.time());
-    let before_per_s = tally.goodput_per_s(us(load.warmup)..pulled);
+    let (trigger_start, trigger_end) = (us(phases.before), us(phases.before + phases.trigger));
+    let end = us(load.duration());
+    let before_per_s = tally.goodput_per_s(us(load.warmup)..trigger_start);
     let windows = |from: u64| (from..end - WINDOW_US).step_by(SLOT_US as usize);
     let goodput = |from: u64| tally.goodput_per_s(from..from + WINDOW_US);
-    let worst_per_s = windows(pulled).map(goodput).fold(f64::INFINITY, f64::min);
-    let who_came = |from: u64| tally.sum(from..from + WINDOW_US);
-    let waits = |from: &u64| {
-        let came = who_came(*from);
-        (came.at_once as f64) < BACK * came.offered as f64
+    let worst_per_s = windows(trigger_start)
+        .map(goodput)
+        .fold(f64::INFINITY, f64::min);
+    let counts_at = |from: u64| tally.sum(from..from + WINDOW_US);
+    let is_slow = |from: &u64| {
+        let counts = counts_at(*from);
+        (counts.at_once as f64) < RECOVERED * counts.offered as f64
     };
-    // Fewer come in one second than in another: who came and was served is enough.
+    // Arrivals fluctuate, so a window need not serve more visitors than arrived in it.
     let is_uneven = |from: &u64| {
-        let came_per_s = who_came(*from).offered as f64 * 1e6 / WINDOW_US as f64;
-        goodput(*from) < BACK * before_per_s.min(came_per_s)
+        let arrivals_per_s = counts_at(*from).offered as f64 * 1e6 / WINDOW_US as f64;
+        goodput(*from) < RECOVERED * before_per_s.min(arrivals_per_s)
     };
-    // Nothing came back that was not there, or was never gone.
-    let was_well = before_per_s >= WELL * offered_per_s;
-    let was_hurt = trigger != Trigger::LeaderKilled || worst_per_s < before_per_s / 2.0;
-    // For good: after the last second that was worse.
-    let behind = |last: Option<u64>| match last {
+    // Recovery proves nothing unless the cluster was healthy before, and killing the leader had an effect.
+    let was_healthy = before_per_s >= HEALTHY * offered_per_s;
+    let had_effect = trigger != Trigger::LeaderKilled || worst_per_s < before_per_s / 2.0;
+    // Recovery counts from the last bad window, unless that is too close to the end of the run.
+    let recovery_s = |last: Option<u64>| match last {
         None => Some(0.0),
         Some(from) if from + 2 * WINDOW_US >= end => None,
-        Some(from) => Some((from + WINDOW_US - released) as f64 / 1e6),
+        Some(from) => Some((from + WINDOW_US - trigger_end) as f64 / 1e6),
     };
-    let recovered_s = behind(windows(released).filter(waits).last());
-    let even_s = behind(windows(released).filter(is_uneven).last());
+    let recovered_s = recovery_s(windows(trigger_end).filter(is_slow).last());
+    let even_s = recovery_s(windows(trigger_end).filter(is_uneven).last());
     Ok(Storm {
         trigger,
         seed,
@@ -150,21 +151,21 @@ pub async fn measure(
         worst_per_s,
         recovered_s,
         even_s,
-        at_once_percent: (released..end)
+        at_once_percent: (trigger_end..end)
             .step_by(WINDOW_US as usize)
             .map(|from| {
-                let came = who_came(from);
-                came.at_once * 100 / came.offered.max(1)
+                let counts = counts_at(from);
+                counts.at_once * 100 / counts.offered.max(1)
             })
             .collect(),
-        within_s: WITHIN.as_secs_f64(),
+        within_s: RECOVERY_MAX.as_secs_f64(),
         each_s: (0..end)
             .step_by(WINDOW_US as usize)
             .map(|from| goodput(from) as u64)
             .collect(),
         visitors: tally.sum(0..end),
-        accepted: was_well
-            && was_hurt
-            && recovered_s.is_some_and(|seconds| seconds <= WITHIN.as_secs_f64()),
+        accepted: was_healthy
+            && had_effect
+            && recovered_s.is_some_and(|seconds| seconds <= RECOVERY_MAX.as_secs_f64()),
     })
 }

@@ -1,5 +1,5 @@
-//! What became of visitors, by the tenth of a second in which each came, and how long those waited who
-//! were served. One thread: shared by all connections without a lock.
+//! Counts visitors' outcomes by their 100 ms slot of arrival, and records the latency of those who were served. All
+//! connections run on one thread, and share the tally without a lock.
 
 use std::cell::RefCell;
 use std::ops::Range;
@@ -7,37 +7,35 @@ use std::ops::Range;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
-/// Length of a slot.
 pub const SLOT_US: u64 = 100_000;
-/// Who is served within this time has not waited.
+/// The latency limit of `Counts::at_once`.
 const AT_ONCE_US: u64 = 1_000_000;
 const LATENCY_MAX_US: u64 = 120_000_000;
 
-/// Visitors of a time. Each ends in one of: served, late, refused, sold out, unknown, not taken, given
-/// up; or it is still waiting.
+/// The outcomes of the visitors who arrived in a period. Each one is still waiting, or ends as `served`, `late`,
+/// `refused`, `sold_out`, `unknown`, `not_taken` or `gave_up`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Counts {
-    /// Who came.
+    /// Visitors who arrived.
     pub offered: u64,
-    /// Calls put on the wire, those made again included.
+    /// Calls that were sent, including retries.
     pub sent: u64,
-    /// Made again.
     pub retried: u64,
-    /// Told that the place is held, in time.
+    /// Holds that were granted within the timeout.
     pub served: u64,
-    /// Of those, told within a second of coming.
+    /// Holds that were granted within a second of the visitor's arrival.
     pub at_once: u64,
-    /// Told so when it was too late.
+    /// Holds that were granted after the timeout.
     pub late: u64,
-    /// Told to come back.
+    /// Calls that failed with a retryable error.
     pub refused: u64,
-    /// Told that there is no place.
+    /// Calls that the sale rejected.
     pub sold_out: u64,
-    /// Told that nobody knows.
+    /// Calls whose outcome is unknown.
     pub unknown: u64,
-    /// Never reached a node: the connection was full or down.
+    /// Calls that never reached a node, because the connection was full or down.
     pub not_taken: u64,
-    /// Stopped calling again.
+    /// Visitors who stopped retrying.
     pub gave_up: u64,
 }
 
@@ -72,10 +70,10 @@ impl Counts {
 
 pub struct Tally {
     slots: RefCell<Vec<Counts>>,
-    /// Served by the time of the answer, for how goodput recovers.
+    /// The number of served visitors by the slot of their response, from which goodput is computed.
     answered: RefCell<Vec<u64>>,
     latency: RefCell<Histogram<u64>>,
-    /// Only who came within this time counts for the latency.
+    /// Latency is recorded only for visitors who arrive in this period.
     measured_us: Range<u64>,
 }
 
@@ -89,25 +87,25 @@ impl Tally {
         })
     }
 
-    /// Counts something about who came at this time.
-    pub fn count(&self, came_us: u64, what: impl FnOnce(&mut Counts)) {
+    /// Updates the counts of the slot in which a visitor arrived.
+    pub fn count(&self, arrived_us: u64, update: impl FnOnce(&mut Counts)) {
         let mut slots = self.slots.borrow_mut();
-        let at = (came_us / SLOT_US) as usize;
+        let at = (arrived_us / SLOT_US) as usize;
         if slots.len() <= at {
             slots.resize(at + 1, Counts::default());
         }
-        what(&mut slots[at]);
+        update(&mut slots[at]);
     }
 
-    /// A visitor was served.
-    pub fn served(&self, came_us: u64, now_us: u64) {
-        let at_once = now_us.saturating_sub(came_us) <= AT_ONCE_US;
-        self.count(came_us, |counts| {
+    /// Records that a visitor was served.
+    pub fn served(&self, arrived_us: u64, now_us: u64) {
+        let at_once = now_us.saturating_sub(arrived_us) <= AT_ONCE_US;
+        self.count(arrived_us, |counts| {
             counts.served += 1;
             counts.at_once += u64::from(at_once);
         });
-        if self.measured_us.contains(&came_us) {
-            let waited_us = now_us.saturating_sub(came_us).max(1);
+        if self.measured_us.contains(&arrived_us) {
+            let waited_us = now_us.saturating_sub(arrived_us).max(1);
             self.latency.borrow_mut().saturating_record(waited_us);
         }
         let mut answered = self.answered.borrow_mut();
@@ -118,7 +116,7 @@ impl Tally {
         answered[at] += 1;
     }
 
-    /// Sums over the visitors who came in this time.
+    /// Sums the counts of the visitors who arrived in a period.
     pub fn sum(&self, us: Range<u64>) -> Counts {
         let slots = self.slots.borrow();
         let mut sum = Counts::default();
@@ -129,7 +127,7 @@ impl Tally {
         sum
     }
 
-    /// Visitors told in this time that they are served, a second.
+    /// Returns the rate at which visitors were served in a period.
     pub fn goodput_per_s(&self, us: Range<u64>) -> f64 {
         let answered = self.answered.borrow();
         let (from, to) = ((us.start / SLOT_US) as usize, (us.end / SLOT_US) as usize);
@@ -147,11 +145,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn visitors_count_when_they_came_and_goodput_when_they_are_told() {
-        let tally = Tally::new(0..SLOT_US * 2).expect("bounds that are good");
-        for came_us in [0, SLOT_US, SLOT_US * 2] {
-            tally.count(came_us, |counts| counts.offered += 1);
-            tally.served(came_us, came_us + SLOT_US);
+    fn visitors_count_at_arrival_and_goodput_at_response() {
+        let tally = Tally::new(0..SLOT_US * 2).unwrap();
+        for arrived_us in [0, SLOT_US, SLOT_US * 2] {
+            tally.count(arrived_us, |counts| counts.offered += 1);
+            tally.served(arrived_us, arrived_us + SLOT_US);
         }
         assert_eq!(tally.sum(0..SLOT_US * 2).served, 2);
         assert_eq!(tally.sum(0..SLOT_US * 3).offered, 3);
@@ -161,8 +159,8 @@ mod tests {
     }
 
     #[test]
-    fn who_has_waited_for_longer_than_a_second_was_not_served_at_once() {
-        let tally = Tally::new(0..1).expect("bounds that are good");
+    fn at_once_excludes_waits_over_a_second() {
+        let tally = Tally::new(0..1).unwrap();
         tally.served(7, 7 + AT_ONCE_US);
         tally.served(7, 8 + AT_ONCE_US);
         let counts = tally.sum(0..SLOT_US);

@@ -1,4 +1,4 @@
-//! Bank debits that clear or bounce, and bank transfers of any amount, both in time or late.
+//! Slow payments: direct debits that clear or bounce, and bank transfers of any amount. Either may arrive late.
 
 use std::sync::Arc;
 
@@ -8,9 +8,9 @@ use domain::policy::{BankTransferPolicy, Policy};
 use domain::{ChargeName, Money, Payment};
 use rand::RngExt as _;
 
-use super::{PROVIDERS, Till, Wrong, reference, word};
+use super::{PROVIDERS, Simulation, Violation, reference, word};
 
-/// How long the organiser keeps seats for slow money.
+/// How long seats are kept for a slow payment.
 const KEEP_MS: u64 = 200_000;
 
 pub(super) fn policy() -> Arc<Policy> {
@@ -40,7 +40,7 @@ pub(super) fn pending(order: u128) -> Command<'static> {
     note(order, PaymentNote::Pending)
 }
 
-impl Till {
+impl Simulation {
     pub(super) fn start_debit(&mut self, order: u128, money: Money) {
         if !self.closed.contains(&(order, PROVIDERS[0])) {
             self.debits.insert(order, money);
@@ -49,11 +49,11 @@ impl Till {
     }
 
     /// Ends the oldest debit. If it was reported in time, its seats must have been kept.
-    pub(super) fn end_debit(&mut self) -> Result<(), Wrong> {
+    pub(super) fn end_debit(&mut self) -> Result<(), Violation> {
         let Some((order, money)) = self.debits.pop_first() else {
             return Ok(());
         };
-        self.ask(Command::ExpireHolds);
+        self.apply(Command::ExpireHolds);
         let payment = self.sale.payment(OrderId(order)).filter(|it| {
             self.promised.contains(&order)
                 && it.charges.is_empty()
@@ -62,38 +62,34 @@ impl Till {
         if let Some(payment) = payment {
             let age_ms = self.now_ms - payment.asked_at_ms;
             let is_held = payment.is_processing() && self.sale.hold(payment.hold).is_some();
-            self.require(
-                is_held || age_ms >= KEEP_MS,
-                order,
-                "a pending debit lost its seats",
-            )?;
+            let is_right = is_held || age_ms >= KEEP_MS;
+            self.require(is_right, order, "a pending debit lost its seats")?;
             self.count("seats kept for a debit", is_held && age_ms > 90_000);
             self.count("debit too slow", !is_held);
         }
-        if self.draw.random_bool(0.7) {
-            self.take(order, PROVIDERS[0], money);
+        if self.rng.random_bool(0.7) {
+            self.charge(order, PROVIDERS[0], money);
         } else {
             self.count("debit bounced", true);
             self.closed.insert((order, PROVIDERS[0]));
-            let mut facts = self.standing(order, PROVIDERS[0]);
+            let mut facts = self.status(order, PROVIDERS[0]);
             facts.insert(0, note(order, PaymentNote::refused("insufficient funds")));
             self.send(order, &facts, false);
         }
         Ok(())
     }
 
-    /// Books the price, half of it or too much for the newest transfer. Its statement may be uploaded again.
+    /// Transfers the price, half of it or too much for the newest order that is paid by transfer. The bank statement
+    /// may be uploaded more than once.
     pub(super) fn transfer(&mut self) {
-        let reference = reference(self.fresh().to_string().as_bytes());
-        let Some((&order, left)) = self.transfers.iter_mut().next_back() else {
+        let reference = reference(self.next_id().to_string().as_bytes());
+        let Some((&order, balance)) = self.transfers.iter_mut().next_back() else {
             return;
         };
-        let price = self
-            .sale
-            .payment(OrderId(order))
-            .map_or(0, |it| it.money.amount);
-        let amount = [price, (price + 1) / 2, price + 300][self.draw.random_range(0..3)];
-        *left += amount;
+        let payment = self.sale.payment(OrderId(order));
+        let price = payment.map_or(0, |it| it.money.amount);
+        let amount = [price, (price + 1) / 2, price + 300][self.rng.random_range(0..3)];
+        *balance += amount;
         let booking = Command::RecordCharge {
             order: OrderId(order),
             charge: Box::new(ChargeName {

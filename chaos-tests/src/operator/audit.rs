@@ -1,4 +1,5 @@
-//! Holds the cluster to what buyers were told and to the provider's statement. It knows nothing about the routines.
+//! Checks the cluster against what was acknowledged to buyers, and against the provider's statement. The checks are the
+//! same for every routine.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,9 +13,9 @@ use super::purchase::{Fact, Purchase};
 use super::shop::Shop;
 
 impl Operator {
-    /// Returns all purchases. The crowd must not be admitted.
+    /// Returns all purchases. The crowd must be stopped.
     pub(super) fn purchases(&mut self) -> impl Iterator<Item = &mut Purchase> {
-        let buyers = self.crowd.buyers.iter_mut().chain([&mut self.clerk]);
+        let buyers = self.crowd.buyers.iter_mut().chain([&mut self.buyer]);
         buyers.flat_map(|buyer| &mut buyer.purchases)
     }
 
@@ -22,10 +23,10 @@ impl Operator {
         self.fleet.log("audit");
         let shop = self.shop.clone();
         for purchase in self.purchases().filter(|it| !it.may_be_torn) {
-            resolve_doubts(&shop, purchase)?;
+            resolve_uncertain(&shop, purchase)?;
             check_tickets(&shop, purchase)?;
         }
-        let buyers = self.crowd.buyers.iter().chain([&self.clerk]);
+        let buyers = self.crowd.buyers.iter().chain([&self.buyer]);
         let purchases: Vec<&Purchase> = buyers.flat_map(|buyer| &buyer.purchases).collect();
         check_seats(&shop, &purchases)?;
         // Refunds reach the provider after they are acknowledged.
@@ -44,17 +45,13 @@ impl Operator {
         Ok(())
     }
 
-    /// Shows every code that was ever issued at a gate, which uses the tickets up.
+    /// Scans every code that was ever issued. This uses up the tickets, so it must come last.
     pub(super) fn final_audit(&mut self) -> Result<()> {
         let (shop, mut tally) = (self.shop.clone(), std::mem::take(&mut self.tally));
         let mut seats = BTreeSet::new();
         for purchase in self.purchases() {
-            for (index, ticket) in purchase
-                .tickets
-                .iter()
-                .chain(&purchase.lost_tickets)
-                .enumerate()
-            {
+            let tickets = purchase.tickets.iter().chain(&purchase.lost_tickets);
+            for (index, ticket) in tickets.enumerate() {
                 let refusal = shop.scan(ticket)?;
                 let was_used = refusal.as_deref() == Some("already_redeemed");
                 let is_valid = refusal.is_none() || was_used;
@@ -72,7 +69,7 @@ impl Operator {
                 );
             }
             let is_checked = purchase.order.is_certain() && !purchase.may_be_torn;
-            for (what, counts) in [
+            for (label, applies) in [
                 ("checked orders", is_checked),
                 (
                     "checked orders paid at the provider",
@@ -97,7 +94,7 @@ impl Operator {
                     purchase.may_be_torn,
                 ),
             ] {
-                *tally.entry(what.into()).or_default() += usize::from(counts);
+                *tally.entry(label.into()).or_default() += usize::from(applies);
             }
         }
         self.tally = tally;
@@ -118,8 +115,8 @@ impl Operator {
 }
 
 /// Does what a partner does after a disaster: it looks up its last payments and repeats its last refunds.
-fn resolve_doubts(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
-    if !purchase.is_in_doubt() {
+fn resolve_uncertain(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
+    if !purchase.is_uncertain() {
         return Ok(());
     }
     if purchase.payment != Fact::No {
@@ -140,37 +137,34 @@ fn resolve_doubts(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
     Ok(())
 }
 
-/// Checks that an order has exactly the codes that its buyer has. An uncertain order must be whole or absent, and is
-/// certain from then on.
+/// Checks that an order has exactly the codes that its buyer received. An uncertain order must be complete or absent,
+/// and is certain from then on.
 fn check_tickets(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
-    let found = shop.tickets(purchase)?;
+    let actual = shop.tickets(purchase)?;
     if purchase.order == Fact::Maybe {
-        purchase.order = Fact::acknowledged(!found.is_empty());
+        purchase.order = Fact::acknowledged(!actual.is_empty());
         purchase.lost_tickets = std::mem::take(&mut purchase.tickets);
-        purchase.lost_tickets.retain(|it| !found.contains(it));
+        purchase.lost_tickets.retain(|it| !actual.contains(it));
     }
     let is_sold = purchase.order.is_certain();
     if is_sold && purchase.tickets.is_empty() {
-        purchase.tickets.clone_from(&found);
+        purchase.tickets.clone_from(&actual);
     }
     ensure!(
-        purchase.valid_tickets().eq(&found) && (!is_sold || found.len() == purchase.size()),
-        "an order has other tickets than its buyer was given: {found:?} for {purchase:?}"
+        purchase.valid_tickets().eq(&actual) && (!is_sold || actual.len() == purchase.size()),
+        "an order has other tickets than its buyer was given: {actual:?} for {purchase:?}"
     );
     Ok(())
 }
 
 /// Checks that no seat is in two orders, and that the cluster has sold no others.
 fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
-    let (torn, whole): (Vec<&Purchase>, Vec<&Purchase>) =
+    let (torn, intact): (Vec<&Purchase>, Vec<&Purchase>) =
         purchases.iter().partition(|it| it.may_be_torn);
     for event in &shop.events {
         let mut seats = BTreeSet::new();
-        for ticket in whole
-            .iter()
-            .flat_map(|it| it.valid_tickets())
-            .filter(|it| it.event == *event)
-        {
+        let tickets = intact.iter().flat_map(|it| it.valid_tickets());
+        for ticket in tickets.filter(|it| it.event == *event) {
             ensure!(
                 seats.insert(&ticket.seat),
                 "a seat has two valid tickets: {ticket:?}"
@@ -180,10 +174,10 @@ fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
         let sold = view["seats"]["sold"]
             .as_u64()
             .context("the event has no count of seats")?;
-        let known = seats.len();
+        let count = seats.len();
         ensure!(
-            (known..=known + torn.len()).contains(&(sold as usize)),
-            "event {event} has sold {sold} seats, but buyers have {known}"
+            (count..=count + torn.len()).contains(&(sold as usize)),
+            "event {event} has sold {sold} seats, but buyers have {count}"
         );
     }
     Ok(())
@@ -194,9 +188,12 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
     let (mut accounts, mut movements) = (BTreeMap::<String, i64>::new(), String::new());
     for event in &shop.events {
         let path = format!("/v1/events/{event}/books");
-        let books: Value = fleet.network.get(fleet.members[0], &path)?;
-        ensure!(books["imbalance"] == 0, "the ledger is unbalanced: {books}");
-        for row in books["balances"].as_array().into_iter().flatten() {
+        let ledger: Value = fleet.network.get(fleet.members[0], &path)?;
+        ensure!(
+            ledger["imbalance"] == 0,
+            "the ledger is unbalanced: {ledger}"
+        );
+        for row in ledger["balances"].as_array().into_iter().flatten() {
             let kind = row["account"].as_str().and_then(|it| it.split(':').next());
             let (kind, amount) = kind
                 .zip(row["amount"].as_i64())
@@ -211,19 +208,19 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
     let mut at_provider: i64 = statement.iter().map(|row| row.amount).sum();
     let mut at_shop = 0;
     for purchase in purchases {
-        let name = purchase.name();
+        let name = purchase.reference();
         let rows = statement.iter().filter(|row| row.payment == name);
         if purchase.is_payment_lost || purchase.may_be_torn {
-            // The manuals leave this money to a reconciliation, unless a late callback has reported it.
+            // The manual leaves this money to reconciliation, unless a late webhook has reported it.
             let unknown = rows.filter(|row| !movements.contains(&format!("{:?}", row.reference)));
             at_provider -= unknown.map(|row| row.amount).sum::<i64>();
         } else if purchase.payment == Fact::No {
             at_shop += purchase.value();
         } else {
-            let kept: i64 = rows.map(|row| row.amount).sum();
+            let net: i64 = rows.map(|row| row.amount).sum();
             ensure!(
-                kept == purchase.value(),
-                "the provider keeps {kept} for {purchase:?}"
+                net == purchase.value(),
+                "the provider keeps {net} for {purchase:?}"
             );
         }
     }

@@ -31,30 +31,19 @@ impl Browser {
         let mut path = String::from(if path == "." { &self.path } else { path });
         let mut form = (!form.is_empty()).then(|| format!("{form}{}", self.hidden));
         for _ in 0..REDIRECTS_MAX {
-            let cookies = Vec::from_iter(
-                self.cookies
-                    .iter()
-                    .map(|(name, value)| format!("{name}={value}")),
-            )
-            .join("; ");
+            let pairs = self.cookies.iter().map(|(k, v)| format!("{k}={v}"));
+            let cookies = Vec::from_iter(pairs).join("; ");
             let headers = [
                 ("content-type", "application/x-www-form-urlencoded"),
                 ("cookie", &cookies),
             ];
             let method = if form.is_some() { "POST" } else { "GET" };
             let body = form.take().unwrap_or_default();
-            let response = network.request(
-                method,
-                &format!("{origin}{path}"),
-                &headers,
-                body.as_bytes(),
-            )?;
+            let url = format!("{origin}{path}");
+            let response = network.request(method, &url, &headers, body.as_bytes())?;
             for header in response.headers().get_all("set-cookie") {
-                let cookie = header
-                    .to_str()?
-                    .split(';')
-                    .next()
-                    .and_then(|it| it.split_once('='));
+                let pair = header.to_str()?.split(';').next();
+                let cookie = pair.and_then(|it| it.split_once('='));
                 self.cookies
                     .extend(cookie.map(|(name, value)| (name.into(), value.into())));
             }

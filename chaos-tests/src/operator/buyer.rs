@@ -1,4 +1,5 @@
-//! Buyers who purchase, pay, ask for refunds and check in. Each marks a fact as uncertain before it makes the call.
+//! Buyers who purchase, pay, request refunds and check in. A buyer marks a step as `Fact::Maybe` before making its
+//! call, so that the step stays uncertain if no response arrives.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -17,9 +18,10 @@ use super::purchase::{Fact, Purchase};
 use super::shop::{CutOff, FULL_PRICE, PROMO_PRICE, SEATS_PER_SECTION, Shop};
 use super::until;
 
-/// The number of actions that follow each other without a pause in a rush.
-const RUSH: u32 = 12;
-/// After a rush, every action lengthens the pause by this. A slow machine then has hardly more to do than a fast one.
+/// The number of actions in a burst, which follow each other without a pause.
+const BURST: u32 = 12;
+/// After a burst, each action lengthens the pause by this much, so that a slow machine gets little more work than a
+/// fast one.
 const SLOWDOWN: Duration = Duration::from_millis(200);
 
 pub struct Buyer {
@@ -54,10 +56,8 @@ impl Buyer {
         let first = self.rng.random_range(0..events.len());
         events.rotate_left(first);
         let (seats, line) = if is_season {
-            (
-                1,
-                Line::Seats(vec![(1, self.rng.random_range(0..SEATS_PER_SECTION))]),
-            )
+            let seat = self.rng.random_range(0..SEATS_PER_SECTION);
+            (1, Line::Seats(vec![(1, seat)]))
         } else {
             // The best seats are sold again as soon as a refund or a disaster frees them.
             events.truncate(1);
@@ -82,7 +82,7 @@ impl Buyer {
         }))
     }
 
-    /// Buys with money that the shop collects.
+    /// Buys without a provider, as a shop that collects the money itself.
     pub fn buy(&mut self, is_season: bool) -> Result<()> {
         let Some(index) = self.hold(is_season)? else {
             return Ok(());
@@ -93,15 +93,13 @@ impl Buyer {
         collect(&self.shop, purchase, is_sold)
     }
 
-    /// Returns the email address that the new order has.
+    /// Places an order with a new email address, and returns the address.
     pub fn buy_with_email(&mut self) -> Result<String> {
         self.buy(false)?;
         let email = format!("buyer-{}@example.org", self.purchases.len());
         let purchase = self.purchases.last().context("nothing is on sale")?;
-        ensure!(
-            self.shop.set_email(purchase, &email)?,
-            "the email address is rejected"
-        );
+        let is_accepted = self.shop.set_email(purchase, &email)?;
+        ensure!(is_accepted, "the email address is rejected");
         Ok(email)
     }
 
@@ -119,10 +117,8 @@ impl Buyer {
 
     /// Pays the oldest open payment.
     pub fn pay(&mut self) -> Result<()> {
-        let open = self
-            .purchases
-            .iter_mut()
-            .find_map(|it| Some((it.page.take()?, it)));
+        let mut purchases = self.purchases.iter_mut();
+        let open = purchases.find_map(|it| Some((it.page.take()?, it)));
         let Some((page, purchase)) = open else {
             return Ok(());
         };
@@ -168,7 +164,7 @@ fn collect(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<()> {
             "an acknowledged order lacks tickets: {purchase:?}"
         );
         if purchase.is_season() {
-            // The other events may have numbered their parts after the acknowledgement.
+            // Renew the timestamp, because the other events may have numbered their tickets after the acknowledgement.
             purchase.order = Fact::acknowledged(true);
         }
     }
@@ -182,9 +178,9 @@ fn newest_unused(purchases: &mut [Purchase]) -> Option<&mut Purchase> {
     sold.rfind(|it| it.refund == Fact::No && it.scan == Fact::No)
 }
 
-/// Buyers who act on their own threads while they are admitted.
+/// Buyers who run on background threads between `start` and `finish`.
 pub struct Crowd {
-    /// Empty while they are admitted.
+    /// Empty while the threads run.
     pub buyers: Vec<Buyer>,
     shop: Arc<Shop>,
     threads: Vec<JoinHandle<Result<Buyer>>>,
@@ -194,7 +190,7 @@ pub struct Crowd {
 #[derive(Default)]
 struct Pace {
     is_over: AtomicBool,
-    /// Actions since the last rush began.
+    /// The number of actions since the last burst began.
     actions: AtomicU32,
 }
 
@@ -208,7 +204,7 @@ impl Crowd {
         }
     }
 
-    pub fn admit(&mut self) {
+    pub fn start(&mut self) {
         self.pace = Arc::default();
         for mut buyer in self.buyers.drain(..) {
             let pace = Arc::clone(&self.pace);
@@ -219,42 +215,39 @@ impl Crowd {
                         outcome => outcome?,
                     }
                     let actions = pace.actions.fetch_add(1, Relaxed);
-                    std::thread::park_timeout(SLOWDOWN * actions.saturating_sub(RUSH));
+                    std::thread::park_timeout(SLOWDOWN * actions.saturating_sub(BURST));
                 }
                 Ok(buyer)
             }));
         }
     }
 
-    /// Starts a rush and returns in the middle of it, so that the operator's next step meets calls in flight.
-    pub fn rush(&mut self) -> Result<()> {
+    /// Starts a burst and returns in the middle of it, so that calls are in flight during the operator's next step.
+    pub fn burst(&mut self) -> Result<()> {
         self.pace.actions.store(0, Relaxed);
         self.threads.iter().for_each(|it| it.thread().unpark());
         until("buyers are served", || {
             if self.threads.iter().any(JoinHandle::is_finished) {
                 self.cut_off()?;
             }
-            Ok((self.pace.actions.load(Relaxed) >= RUSH / 3)
+            Ok((self.pace.actions.load(Relaxed) >= BURST / 3)
                 .then_some(())
                 .context("their calls get no answer"))
         })
     }
 
-    /// Lets each buyer complete the present action.
+    /// Stops the buyers after their current action.
     pub fn finish(&mut self) -> Result<()> {
         self.pace.is_over.store(true, Relaxed);
         while let Some(thread) = self.threads.pop() {
             thread.thread().unpark();
-            self.buyers.push(
-                thread
-                    .join()
-                    .map_err(|_| anyhow!("a buyer has panicked"))??,
-            );
+            let result = thread.join().map_err(|_| anyhow!("a buyer has panicked"))?;
+            self.buyers.push(result?);
         }
         Ok(())
     }
 
-    /// Sends the buyers away without the answers that they are waiting for.
+    /// Stops the buyers without waiting for their outstanding responses.
     pub fn cut_off(&mut self) -> Result<()> {
         self.shop.is_cut_off.store(true, Relaxed);
         self.finish()?;

@@ -1,10 +1,10 @@
-//! The routines that may lose the last seconds, from `backup-and-restore.md`, `restore-point.md`, `membership.md`
-//! and `standby-site.md` in `docs/how-to/`.
+//! The disaster-recovery procedures, which may lose the last few seconds of writes. They follow
+//! `backup-and-restore.md`, `membership.md` and `standby-site.md` in `docs/operator/`.
 //!
-//! Each one establishes the time before which everything must survive, and then kills the nodes in a rush.
+//! Each one determines the time before which every write must survive, and kills the nodes during a burst of purchases.
 
 use anyhow::{Context as _, Result, ensure};
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use onsale_backup::Backup;
 use rand::RngExt as _;
 
@@ -15,13 +15,13 @@ use super::{Operator, now_ms};
 impl Operator {
     pub(super) fn restore_earlier(&mut self) -> Result<()> {
         self.await_backup()?;
-        self.clerk.start_payment(self.rng.random())?;
-        self.crowd.rush()?;
+        self.buyer.start_payment(self.rng.random())?;
+        self.crowd.burst()?;
         let point = (now_ms(), self.staff.expected.clone());
-        self.clerk.pay()?;
+        self.buyer.pay()?;
         self.make_changes("changes by staff after a restore point")?;
         if self.rng.random() {
-            self.clerk.refund()?;
+            self.buyer.refund()?;
         }
         if self.sometimes(0.3, "erasures after the restore point") {
             self.erase()?;
@@ -35,17 +35,17 @@ impl Operator {
         self.restore(Some(point))
     }
 
-    /// Restores the latest state, or a point with its time and the state at that time.
+    /// Restores the latest backup. With `point`, which is a time and the expected state then, restores to that time.
     pub(super) fn restore(&mut self, point: Option<(u64, State)>) -> Result<()> {
         self.await_backup()?;
-        let heir = self.any_member();
+        let target = self.any_member();
         let moving = if self.sometimes(0.3, "moves in flight at a disaster") {
-            let command = self.draw_move()?;
-            Some(self.fleet.begin_ctl(heir, &command)?)
+            let command = self.random_move()?;
+            Some(self.fleet.spawn_ctl(target, &command)?)
         } else {
             None
         };
-        self.crowd.rush()?;
+        self.crowd.burst()?;
         self.pause(500);
         let mut lost = self.lose_members()?;
         drop(moving);
@@ -53,16 +53,16 @@ impl Operator {
         self.fleet
             .log(&format!("the backup is complete until {complete_ms}"));
         for purchase in self.purchases() {
-            purchase.doubt_from(complete_ms);
+            purchase.allow_loss_from(complete_ms);
         }
         let from = backup.to_string_lossy();
         if point.is_none() && self.sometimes(0.3, "backups with a damaged head") {
-            std::fs::write(backup.join(format!("heads/{heir}")), "")?;
+            std::fs::write(backup.join(format!("heads/{target}")), "")?;
         } else {
             self.fleet.run(&["verify-backup", "--from", &from])?;
         }
 
-        self.fleet.begin_backup();
+        self.fleet.next_backup();
         let to = self.fleet.backup().display().to_string();
         let mut command = vec!["restore"];
         if self.sometimes(0.6, "restores in place") {
@@ -70,20 +70,19 @@ impl Operator {
             self.fleet.members = std::mem::take(&mut lost);
         } else {
             command.extend(["--from", &from]);
-            self.fleet.wipe(heir)?;
-            self.fleet.configure(heir)?;
-            self.fleet.members = vec![heir];
-            lost.retain(|it| *it != heir);
+            self.fleet.wipe(target)?;
+            self.fleet.configure(target)?;
+            self.fleet.members = vec![target];
+            lost.retain(|it| *it != target);
         }
-        let at = point.as_ref().map(|(at_ms, _)| moment_text(*at_ms));
+        let at = point.as_ref().map(|(at_ms, _)| time_text(*at_ms));
         command.extend(at.iter().flat_map(|at| ["--at", at]));
         let mut output = String::new();
         for node in self.fleet.members.clone() {
             let data = self.fleet.data(node).display().to_string();
             let config = format!("{data}.toml");
-            output += &self
-                .fleet
-                .run(&[&command[..], &["--config", &config, &data]].concat())?;
+            let args = [&command[..], &["--config", &config, &data]].concat();
+            output += &self.fleet.run(&args)?;
         }
         for node in self.fleet.members.clone() {
             self.fleet.start(node)?;
@@ -96,16 +95,11 @@ impl Operator {
         self.reopen(&lost)
     }
 
-    /// Brings back the later orders, and resumes the sales that the restore has paused for a review.
+    /// Reinstates the orders placed after the restore point, and resumes the sales that the restore paused for review.
     fn reinstate(&mut self, output: &str) -> Result<()> {
-        let mut files = self
-            .fleet
-            .members
-            .iter()
-            .map(|node| self.fleet.data(*node).join("gap.json"));
-        let gap = files
-            .find(|it| it.exists())
-            .context("no node has gap.json")?;
+        let nodes = self.fleet.members.iter();
+        let mut files = nodes.map(|node| self.fleet.data(*node).join("gap.json"));
+        let gap = files.find(|it| it.exists()).context("no gap.json")?;
         self.ctl(&format!("orders reinstate '{}'", gap.display()))?;
         for event in self.staff.open_events() {
             let resume = format!("events resume {event}");
@@ -123,7 +117,7 @@ impl Operator {
             "nodes recover --lost {},{} --accept-data-loss",
             lost[0], lost[1]
         ))?;
-        self.change_backup()?;
+        self.switch_backup()?;
         self.reopen(&lost)
     }
 
@@ -132,30 +126,30 @@ impl Operator {
         let standbys = self.add_standbys(count)?;
         let lost = self.lose_all_but(standbys)?;
         let force = format!("standby take-over {} --force", self.fleet.site);
-        let asked = self.any_member();
+        let node = self.any_member();
         let propose = |fleet: &mut Fleet| {
-            let (Ok(output) | Err(output)) = fleet.ctl(asked, &force).map_err(|it| it.to_string());
+            let (Ok(output) | Err(output)) = fleet.ctl(node, &force).map_err(|it| it.to_string());
             let (_, since) = output
                 .rsplit_once("--lose-since ")
                 .context(output.clone())?;
             Ok(format!("{force} --lose-since {since}"))
         };
-        let words = self.fleet.until("the takeover states its loss", propose)?;
-        let first = self.begin_amid_crash(asked, &words)?;
+        let args = self.fleet.until("the takeover states its loss", propose)?;
+        let first = self.spawn_with_crash(node, &args)?;
         if self.fleet.finish(first).is_err() {
             self.fleet.until("the takeover succeeds", |fleet| {
-                fleet.ctl(asked, &words).or_else(|_| {
-                    // A standby that has restarted may vouch only for an earlier time.
-                    let words = propose(fleet)?;
-                    fleet.ctl(asked, &words)
+                fleet.ctl(node, &args).or_else(|_| {
+                    // After a restart, a standby may be able to guarantee only an earlier time.
+                    let args = propose(fleet)?;
+                    fleet.ctl(node, &args)
                 })
             })?;
         }
-        self.change_backup()?;
+        self.switch_backup()?;
         self.reopen(&lost)
     }
 
-    /// Kills all members, sends the buyers away, and returns the lost nodes.
+    /// Kills all members, stops the buyers, and returns the lost nodes.
     fn lose_members(&mut self) -> Result<Vec<u64>> {
         let lost = std::mem::take(&mut self.fleet.members);
         lost.iter().for_each(|node| self.fleet.kill(*node));
@@ -164,7 +158,7 @@ impl Operator {
     }
 
     fn lose_all_but(&mut self, survivors: Vec<u64>) -> Result<Vec<u64>> {
-        let complete_ms = self.await_copies(&survivors)?;
+        let complete_ms = self.await_caught_up(&survivors)?;
         self.fleet
             .log(&format!("the survivors are complete until {complete_ms}"));
         self.fleet.members.retain(|it| !survivors.contains(it));
@@ -172,22 +166,22 @@ impl Operator {
         if is_stale {
             self.fleet.kill(survivors[0]);
         }
-        self.crowd.rush()?;
+        self.crowd.burst()?;
         let lost = self.lose_members()?;
         if is_stale {
             self.fleet.start(survivors[0])?;
         }
         self.fleet.members = survivors;
         for purchase in self.purchases() {
-            purchase.doubt_from(complete_ms);
-            purchase.may_be_torn |= purchase.is_season() && purchase.is_in_doubt();
+            purchase.allow_loss_from(complete_ms);
+            purchase.may_be_torn |= purchase.is_season() && purchase.is_uncertain();
             purchase.page.take_if(|_| purchase.may_be_torn);
         }
         Ok(lost)
     }
 
-    fn change_backup(&mut self) -> Result<()> {
-        self.fleet.begin_backup();
+    fn switch_backup(&mut self) -> Result<()> {
+        self.fleet.next_backup();
         for node in self.fleet.members.clone() {
             self.fleet.restart(node)?;
             self.fleet.await_ready(node)?;
@@ -195,11 +189,11 @@ impl Operator {
         Ok(())
     }
 
-    /// Lets buyers in again, and brings the cluster back to three nodes.
+    /// Audits the recovered cluster, restarts the buyers, and grows the cluster back to three nodes.
     fn reopen(&mut self, lost: &[u64]) -> Result<()> {
         self.fleet.await_redundancy()?;
         self.audit()?;
-        self.crowd.admit();
+        self.crowd.start();
         if self.sometimes(0.5, "reboots of the lost nodes") {
             let old: Result<Vec<_>> = lost.iter().map(|node| self.fleet.boot(*node)).collect();
             for mut process in old? {
@@ -212,32 +206,28 @@ impl Operator {
         self.grow()
     }
 
-    /// Waits until these nodes have applied all that is acknowledged now, and returns the time of the call.
-    pub(super) fn await_copies(&mut self, nodes: &[u64]) -> Result<u64> {
-        let begun_ms = now_ms();
+    /// Waits until `nodes` have applied everything acknowledged so far. Returns the time at which the wait began.
+    pub(super) fn await_caught_up(&mut self, nodes: &[u64]) -> Result<u64> {
+        let start_ms = now_ms();
         let before = self.fleet.await_redundancy()?;
-        self.fleet
-            .await_groups(&format!("nodes {nodes:?} have caught up"), |group| {
-                let replicas = before
-                    .iter()
-                    .filter(|it| it.group_id == group.group_id)
-                    .flat_map(|it| &it.members);
-                let goal = replicas.map(|it| it.last_log).max();
-                nodes.iter().all(|node| {
-                    group
-                        .members
-                        .iter()
-                        .any(|it| it.node_id == *node && Some(it.applied) >= goal)
-                })
-            })?;
-        Ok(begun_ms)
+        let goal = format!("nodes {nodes:?} have caught up");
+        self.fleet.await_groups(&goal, |group| {
+            let earlier = before.iter().filter(|it| it.group_id == group.group_id);
+            let replicas = earlier.flat_map(|it| &it.members);
+            let last = replicas.map(|it| it.last_log).max();
+            nodes.iter().all(|node| {
+                let mut members = group.members.iter();
+                members.any(|it| it.node_id == *node && Some(it.applied) >= last)
+            })
+        })?;
+        Ok(start_ms)
     }
 
     fn await_backup(&mut self) -> Result<()> {
-        let begun_ms = now_ms();
+        let start_ms = now_ms();
         self.fleet.until("the backup has caught up", |fleet| {
             let until_ms = backed_up_until_ms(fleet)?;
-            ensure!(until_ms > begun_ms, "it ends at {}", moment_text(until_ms));
+            ensure!(until_ms > start_ms, "it ends at {}", time_text(until_ms));
             Ok(())
         })
     }

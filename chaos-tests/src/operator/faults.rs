@@ -8,7 +8,7 @@ use super::Operator;
 use crate::procs::proxy::Proxy;
 
 const HOUR_S: i64 = 3_600;
-/// These pass the deadline of a hold, the next on-sale, and the end of every event and retention period.
+/// Long enough to pass, in turn, a hold's deadline, the next on-sale, and the end of every event and retention period.
 const JUMPS_S: [i64; 3] = [HOUR_S, 48 * HOUR_S, 730 * 24 * HOUR_S];
 
 impl Operator {
@@ -40,14 +40,14 @@ impl Operator {
             },
         )?;
         self.make_leader(node)?;
-        self.play(node, "sell")?;
-        self.crowd.rush()?;
+        self.run_script(node, "sell")?;
+        self.crowd.burst()?;
         // Lets retention and the schedules run.
         std::thread::sleep(std::time::Duration::from_secs(3));
         let at_boot = self.sometimes(0.3, "clock corrections at boot");
         self.set_clock(node, 0, at_boot)?;
         self.await_clock(node, "confirmed")?;
-        self.play(node, "sell")
+        self.run_script(node, "sell")
     }
 
     fn set_clock(&mut self, node: u64, offset_s: i64, at_boot: bool) -> Result<()> {
@@ -62,16 +62,13 @@ impl Operator {
     }
 
     fn await_clock(&mut self, node: u64, state: &str) -> Result<()> {
-        self.fleet.until(
-            &format!("node {node} reports its clock as `{state}`"),
-            |fleet| {
-                let clock: Value = fleet
-                    .network
-                    .get(node, &format!("/v1/nodes/{node}/clock"))?;
-                ensure!(clock["state"] == state, "{clock}");
-                Ok(())
-            },
-        )
+        let goal = format!("node {node} reports its clock as `{state}`");
+        let path = format!("/v1/nodes/{node}/clock");
+        self.fleet.until(&goal, |fleet| {
+            let clock: Value = fleet.network.get(node, &path)?;
+            ensure!(clock["state"] == state, "{clock}");
+            Ok(())
+        })
     }
 
     /// Blocks the connections that the peers open to a leader. The connections that it opens still work.
@@ -79,28 +76,23 @@ impl Operator {
         let node = self.any_member();
         let address = self.fleet.network.peer(node);
         let relay = Proxy::start(&address)?;
-        self.ctl(&format!(
-            "nodes set-address {node} --peer-address {}",
-            relay.address()
-        ))?;
+        let set_address = format!("nodes set-address {node} --peer-address");
+        self.ctl(&format!("{set_address} {}", relay.address()))?;
         self.make_leader(node)?;
-        self.crowd.rush()?;
+        self.crowd.burst()?;
         if self.sometimes(0.4, "partitions that block only responses") {
-            relay.shut_responses();
+            relay.block_responses();
         } else {
-            relay.shut();
+            relay.block();
         }
         for other in self.fleet.members.clone() {
             if other != node {
-                self.play(other, "sell")?;
+                self.run_script(other, "sell")?;
             }
         }
-        ensure!(relay.open() > 0, "the partition has blocked nothing");
-        self.play(node, "sell")?;
-        self.ctl(&format!(
-            "nodes set-address {node} --peer-address {address}"
-        ))
-        .map(drop)
+        ensure!(relay.unblock() > 0, "the partition has blocked nothing");
+        self.run_script(node, "sell")?;
+        self.ctl(&format!("{set_address} {address}")).map(drop)
     }
 
     /// Makes a node lead one of the buyers' events.

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 
 pub struct Features {
     pub(super) scripts: Scripts,
-    pub(super) state: Description,
+    pub(super) state: StateSpec,
 }
 
 #[derive(Deserialize)]
@@ -23,19 +23,20 @@ pub(super) struct Scripts {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Description {
+pub(super) struct StateSpec {
+    /// The requests whose responses make up the state, one per line.
     pub reads: String,
     /// Fields that identify an element of an array.
     pub ids: Vec<String>,
     /// Patterns of the fields that may differ, for each routine or `always`.
     pub varies: BTreeMap<String, Vec<String>>,
-    pub listed: Vec<Listed>,
+    pub listed: Vec<RestoreRule>,
 }
 
-/// What a restore to a point may do if it prints a certain line.
+/// The changes that a point-in-time restore may make, provided that its output contains `line`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Listed {
+pub(super) struct RestoreRule {
     pub line: String,
     /// Fields that may return to their values at the restore point.
     #[serde(default)]
@@ -72,15 +73,11 @@ mod tests {
     /// Returns whether a step calls an operation such as `GET /v1/tills/{till_id}`.
     fn calls(step: &str, operation: &str) -> bool {
         let words = step.split([' ', '?']);
-        let call = Vec::from_iter(
-            words
-                .skip(if step.starts_with("AS ") { 2 } else { 0 })
-                .take(2),
-        )
-        .join(" ");
+        let skipped = if step.starts_with("AS ") { 2 } else { 0 };
+        let call = Vec::from_iter(words.skip(skipped).take(2)).join(" ");
         let mut segments = call.split('/').zip(operation.split('/'));
         call.split('/').count() == operation.split('/').count()
-            && segments.all(|(given, wanted)| given == wanted || wanted.starts_with('{'))
+            && segments.all(|(actual, pattern)| actual == pattern || pattern.starts_with('{'))
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The machines of one seed: their processes, files and command line.
+//! Manages the nodes of one seed: their processes, configuration files and clocks, and the commands run against them.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -11,12 +11,12 @@ use std::sync::atomic::Ordering;
 use anyhow::{Context as _, Result, bail, ensure};
 use onsale::config::Config;
 use onsale_api::responses::{GroupList, GroupView};
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use tools::local::process::Process;
 use tools::local::provider::{Provider, Running};
 
 use super::network::{KEY, MACHINES, Network};
-use super::{PATIENCE, now_ms, until};
+use super::{TIMEOUT, now_ms, until};
 
 pub const SALE_GROUPS: u64 = 2;
 const FOUNDERS: [u64; 3] = [1, 2, 3];
@@ -31,13 +31,14 @@ pub struct Fleet {
     pub site: &'static str,
     /// Whether empty nodes start with `cluster.founders`, as they may until a node is added or removed.
     pub uses_founders: bool,
-    /// The program of commands, and the one with which nodes start.
+    /// The binary under test, which runs the commands.
     pub current: PathBuf,
+    /// The binary with which nodes start. Before an upgrade, it is the older release.
     pub installed: PathBuf,
     /// The library that shifts the nodes' clocks, in seeds that need it.
     fake_time: Option<PathBuf>,
     processes: BTreeMap<u64, Process>,
-    /// The part of each node's configuration that is its own.
+    /// The node-specific part of each configuration file.
     identities: BTreeMap<u64, String>,
     payment_config: String,
     backups: u32,
@@ -52,7 +53,7 @@ pub struct Command {
 
 impl Fleet {
     /// Starts the payment provider and a cluster of three.
-    pub fn found(
+    pub fn bootstrap(
         current: &Path,
         installed: &Path,
         fake_time: Option<PathBuf>,
@@ -92,12 +93,8 @@ impl Fleet {
 
     pub fn log(&self, text: &str) {
         // The journal only explains a failure, so it must not cause one.
-        let _ = writeln!(
-            &self.journal,
-            "{} {}",
-            moment_text(now_ms()),
-            text.trim_end()
-        );
+        let time = time_text(now_ms());
+        let _ = writeln!(&self.journal, "{time} {}", text.trim_end());
     }
 
     pub fn data(&self, node: u64) -> PathBuf {
@@ -108,12 +105,12 @@ impl Fleet {
         self.directory.join(format!("backup-{}", self.backups))
     }
 
-    /// Names an empty place as `backup.to` in the files that are written from now on.
-    pub fn begin_backup(&mut self) {
+    /// Switches `backup.to` to a new, empty directory in all configuration files written from now on.
+    pub fn next_backup(&mut self) {
         self.backups += 1;
     }
 
-    /// Writes a node's configuration, with only such keys as the release knows too.
+    /// Writes a node's configuration, using only keys that the older release also accepts.
     pub fn configure(&self, node: u64) -> Result<PathBuf> {
         let file = self.data(node).with_extension("toml");
         let lines = [
@@ -129,7 +126,7 @@ impl Fleet {
         Ok(file)
     }
 
-    /// Kills a node and takes its data away. The directory is kept under another name, to explain a failure.
+    /// Kills a node and removes its data. The directory is kept under another name for debugging.
     pub fn wipe(&mut self, node: u64) -> Result<()> {
         self.kill(node);
         let data = self.data(node);
@@ -144,19 +141,17 @@ impl Fleet {
     pub fn start_empty(&mut self, node: u64) -> Result<()> {
         self.wipe(node)?;
         self.uses_founders &= FOUNDERS.contains(&node);
-        let way_in = if self.uses_founders {
+        let membership = if self.uses_founders {
             let founders = FOUNDERS.map(|it| format!("{{ {} }}", self.network.keys(it)));
             format!("founders = [{}]", founders.join(", "))
         } else {
             let other = self.members.iter().find(|it| **it != node);
-            format!(
-                "join = {:?}",
-                self.network.http(*other.context("no node is left")?)
-            )
+            let address = self.network.http(*other.context("no node is left")?);
+            format!("join = {address:?}")
         };
         let (keys, site, data) = (self.network.keys(node), self.site, self.data(node));
         let identity = format!(
-            "node = {{ {keys}, threads = 1, background_niceness = 0, site = {site:?}, data_dir = {data:?} }}\ncluster.{way_in}"
+            "node = {{ {keys}, threads = 1, background_niceness = 0, site = {site:?}, data_dir = {data:?} }}\ncluster.{membership}"
         );
         self.identities.insert(node, identity);
         self.set_clock(node, 0)?;
@@ -181,7 +176,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Starts a node that may end by itself. Buyers call it like any other.
+    /// Starts a node without supervising it, so it is allowed to exit. Buyers call it like any other node.
     pub fn boot(&self, node: u64) -> Result<Process> {
         self.log(&format!("start node {node}"));
         self.network.booted.fetch_or(1 << node, Ordering::Relaxed);
@@ -201,11 +196,8 @@ impl Fleet {
             "--config",
             &config.to_string_lossy(),
         ];
-        Ok(Process::run(
-            Path::new("env"),
-            &arguments.map(OsStr::new),
-            &log,
-        )?)
+        let arguments = arguments.map(OsStr::new);
+        Ok(Process::run(Path::new("env"), &arguments, &log)?)
     }
 
     /// Shifts a node's wall clock. A running node sees the change within a second.
@@ -228,19 +220,14 @@ impl Fleet {
     /// Stops a node with SIGTERM, and starts it with the present configuration and program.
     pub fn restart(&mut self, node: u64) -> Result<()> {
         self.log(&format!("stop node {node}"));
-        let process = self
-            .processes
-            .remove(&node)
-            .context("the node is not running")?;
-        ensure!(
-            process.terminate(PATIENCE)?.is_some(),
-            "node {node} ignores SIGTERM"
-        );
+        let process = self.processes.remove(&node).context("not running")?;
+        let status = process.terminate(TIMEOUT)?;
+        ensure!(status.is_some(), "node {node} ignores SIGTERM");
         self.configure(node)?;
         self.start(node)
     }
 
-    fn begin(&self, arguments: &[&str]) -> Result<Command> {
+    fn spawn(&self, arguments: &[&str]) -> Result<Command> {
         self.log(&format!("$ onsale {}", arguments.join(" ")));
         let arguments: Vec<&OsStr> = arguments.iter().map(OsStr::new).collect();
         let output = tempfile::NamedTempFile::new_in(&self.directory)?;
@@ -248,21 +235,22 @@ impl Fleet {
         Ok(Command { process, output })
     }
 
-    /// Starts `onsale ctl`. Spaces separate the words, except between single quotes.
-    pub fn begin_ctl(&self, node: u64, words: &str) -> Result<Command> {
+    /// Starts `onsale ctl`. Spaces separate the arguments, except between single quotes.
+    pub fn spawn_ctl(&self, node: u64, line: &str) -> Result<Command> {
         let url = format!("http://{}", self.network.http(node));
         let mut arguments = vec!["ctl", "--url", &url, "--key", KEY];
-        for (index, part) in words.split('\'').enumerate() {
+        for (index, part) in line.split('\'').enumerate() {
             if index % 2 == 1 {
                 arguments.push(part);
             } else {
                 arguments.extend(part.split_whitespace());
             }
         }
-        self.begin(&arguments)
+        self.spawn(&arguments)
     }
 
-    /// Returns a command for `ctl rollout --run` that has `finish` restart the node.
+    /// Returns a hook for `ctl rollout --run`. It writes the node's ID to a file, and waits until `finish` has
+    /// restarted that node.
     pub fn restart_hook(&self) -> String {
         let directory = &self.directory;
         format!(
@@ -287,14 +275,14 @@ impl Fleet {
     }
 
     pub fn run(&mut self, arguments: &[&str]) -> Result<String> {
-        self.finish(self.begin(arguments)?)
+        self.finish(self.spawn(arguments)?)
     }
 
-    pub fn ctl(&mut self, node: u64, words: &str) -> Result<String> {
-        self.finish(self.begin_ctl(node, words)?)
+    pub fn ctl(&mut self, node: u64, line: &str) -> Result<String> {
+        self.finish(self.spawn_ctl(node, line)?)
     }
 
-    /// Repeats an attempt until it succeeds. Fails at once if a node ends by itself.
+    /// Retries until an attempt succeeds. Fails immediately if a node exits unexpectedly.
     pub fn until<T>(
         &mut self,
         goal: &str,
@@ -340,10 +328,8 @@ impl Fleet {
             .try_for_each(|node| self.await_ready(*node))?;
         self.await_groups(&format!("nodes {members:?} carry every group"), |group| {
             let has = |node: &u64, state| {
-                group
-                    .members
-                    .iter()
-                    .any(|it| it.node_id == *node && it.state == state)
+                let mut replicas = group.members.iter();
+                replicas.any(|it| it.node_id == *node && it.state == state)
             };
             let votes =
                 |node| members.contains(node) && (has(node, "leader") || has(node, "follower"));

@@ -1,5 +1,5 @@
-//! The routines that must lose nothing, from `membership.md`, `standby-site.md`, `move-events.md`, `personal-data.md`,
-//! `master-key.md`, `load-shedding.md` and `upgrade.md` in `docs/how-to/`.
+//! The routines that must lose nothing, from `membership.md`, `standby-site.md`, `../reference/privacy.md`,
+//! `master-key.md`, `on-sale-day.md` and `upgrade.md` in `docs/operator/`.
 
 use std::fs;
 
@@ -26,7 +26,7 @@ impl Operator {
         self.ctl(&format!("nodes promote {node}")).map(drop)
     }
 
-    /// Adds a fourth node, and takes any of the four out.
+    /// Adds a fourth node, and then removes a random one of the four.
     pub(super) fn exchange_machine(&mut self) -> Result<()> {
         self.add_node()?;
         if !self.sometimes(0.6, "drains right after a promotion") {
@@ -110,13 +110,13 @@ impl Operator {
         (0..count).map(add).collect()
     }
 
-    /// Moves to a site of three for good, or to a site of one and back.
+    /// Either moves permanently to a site with three nodes, or moves to a site with one node and back.
     pub(super) fn take_over(&mut self) -> Result<()> {
         let home = self.fleet.site;
-        let is_for_good = self.sometimes(0.3, "takeovers by three standbys");
-        let mut standbys = self.add_standbys(if is_for_good { 3 } else { 1 })?;
+        let is_permanent = self.sometimes(0.3, "takeovers by three standbys");
+        let mut standbys = self.add_standbys(if is_permanent { 3 } else { 1 })?;
         self.switch_site(&mut standbys)?;
-        if !is_for_good {
+        if !is_permanent {
             self.fleet.site = home;
             self.switch_site(&mut standbys)?;
         }
@@ -126,10 +126,10 @@ impl Operator {
     }
 
     fn switch_site(&mut self, standbys: &mut Vec<u64>) -> Result<()> {
-        self.await_copies(standbys)?;
-        self.crowd.rush()?;
+        self.await_caught_up(standbys)?;
+        self.crowd.burst()?;
         let old = self.fleet.members.len();
-        // Nodes of both sites may be asked, and may crash.
+        // A node of either site may receive the command, or crash during it.
         self.fleet.members.append(standbys);
         self.ctl(&format!("standby take-over {}", self.fleet.site))?;
         standbys.extend(self.fleet.members.drain(..old));
@@ -137,19 +137,17 @@ impl Operator {
     }
 
     pub(super) fn move_event(&mut self) -> Result<()> {
-        let command = self.draw_move()?;
+        let command = self.random_move()?;
         self.ctl(&command).map(drop)
     }
 
     /// Returns the command that moves one of the events to another group.
-    pub(super) fn draw_move(&mut self) -> Result<String> {
+    pub(super) fn random_move(&mut self) -> Result<String> {
         let event = self.shop.events[self.rng.random_range(0..self.shop.events.len())];
         let view = self.shop.http(&format!("/v1/events/{event}"), None)?;
         let group = view["group"].as_u64().context("the event has no group")?;
-        Ok(format!(
-            "events move {event} --to {}",
-            group % SALE_GROUPS + 1
-        ))
+        let target = group % SALE_GROUPS + 1;
+        Ok(format!("events move {event} --to {target}"))
     }
 
     /// Erases a person. The nodes scrub their files during the next routines.
@@ -164,10 +162,8 @@ impl Operator {
     pub(super) fn rotate_key(&mut self) -> Result<()> {
         let [file, next] = ["master.key", "next.key"].map(|it| self.fleet.directory.join(it));
         let install = |keys: &str| fs::write(&next, keys).and_then(|()| fs::rename(&next, &file));
-        let (old, new) = (
-            fs::read_to_string(&file)?,
-            hex::encode(self.rng.random::<[u8; 32]>()),
-        );
+        let old = fs::read_to_string(&file)?;
+        let new = hex::encode(self.rng.random::<[u8; 32]>());
         let before = self.shop.http("/v1/master-key", None)?;
         install(&format!("{old}\n{new}"))?;
         self.ctl_unless("master-key rotate", Some("no node has a new key"))?;
@@ -182,17 +178,17 @@ impl Operator {
         install(&new)?;
         let node = self.any_member();
         self.fleet.restart(node)?;
-        self.play(node, "use-secrets")
+        self.run_script(node, "use-secrets")
     }
 
-    /// Sheds calls, while a buyer who is at the provider must still get tickets.
+    /// Enables load shedding. A buyer who has already started paying must still get tickets.
     pub(super) fn shed(&mut self) -> Result<()> {
         let class = ["watching", "holds", "payments"][self.rng.random_range(0..3)];
-        self.clerk.start_payment(false)?;
+        self.buyer.start_payment(false)?;
         self.ctl(&format!("shed {class} --for 15m"))?;
-        self.clerk.pay()?;
+        self.buyer.pay()?;
         self.ctl("shed --off")?;
-        self.clerk.buy(false)
+        self.buyer.buy(false)
     }
 
     pub(super) fn upgrade(&mut self) -> Result<()> {
@@ -201,10 +197,8 @@ impl Operator {
             self.staff.allowed.new_fields = true;
             self.fleet.installed = self.fleet.current.clone();
         }
-        self.ctl(&format!(
-            "rollout --watch-s 0 --run '{}'",
-            self.fleet.restart_hook()
-        ))?;
+        let hook = self.fleet.restart_hook();
+        self.ctl(&format!("rollout --watch-s 0 --run '{hook}'"))?;
         self.ctl("upgrade finish").map(drop)
     }
 }

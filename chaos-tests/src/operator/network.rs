@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use ureq::http::{Request, Response};
 
-use super::PATIENCE;
+use super::TIMEOUT;
 
 pub const KEY: &str = "the-key-of-the-seeded-operator";
 pub const MACHINES: RangeInclusive<u64> = 1..=6;
@@ -41,7 +41,7 @@ impl Network {
             .http_status_as_error(false);
         Ok(Network {
             host,
-            agent: config.timeout_global(Some(PATIENCE / 8)).build().into(),
+            agent: config.timeout_global(Some(TIMEOUT / 8)).build().into(),
             booted: AtomicU64::new(0),
             _claim,
         })
@@ -71,10 +71,10 @@ impl Network {
         )
     }
 
-    /// Returns the machines that are switched on in turn, like a load balancer without health checks.
-    pub fn balance(&self, turn: usize) -> Option<u64> {
+    /// Picks a running machine round-robin, like a load balancer without health checks.
+    pub fn round_robin(&self, counter: usize) -> Option<u64> {
         let booted = self.booted.load(Ordering::Relaxed);
-        let index = turn.checked_rem(booted.count_ones() as usize)?;
+        let index = counter.checked_rem(booted.count_ones() as usize)?;
         MACHINES.filter(|node| booted & (1 << node) != 0).nth(index)
     }
 
@@ -84,10 +84,8 @@ impl Network {
 
     /// Makes one request, which is a POST if it has a body.
     pub fn send(&self, node: u64, path: &str, body: Option<&Value>) -> Result<String> {
-        let (url, key) = (
-            format!("http://{}{path}", self.http(node)),
-            format!("Bearer {KEY}"),
-        );
+        let url = format!("http://{}{path}", self.http(node));
+        let key = format!("Bearer {KEY}");
         let headers = [
             ("authorization", key.as_str()),
             ("content-type", "application/json"),
@@ -119,9 +117,7 @@ impl Network {
             self.agent.run(request.body(body)?)?
         };
         let (head, mut body) = response.into_parts();
-        Ok(Response::from_parts(
-            head,
-            String::from_utf8_lossy(&body.read_to_vec()?).into(),
-        ))
+        let text = String::from_utf8_lossy(&body.read_to_vec()?).into_owned();
+        Ok(Response::from_parts(head, text))
     }
 }

@@ -1,4 +1,4 @@
-//! What a buyer was told about one purchase. The audit holds the cluster to it.
+//! A buyer's record of which steps of a purchase were acknowledged. The audit checks the cluster against it.
 
 use bytes::Bytes;
 
@@ -14,7 +14,7 @@ pub struct Purchase {
     pub seats: usize,
     /// The price of one ticket, in cents.
     pub price: i64,
-    /// The start of a payment at the provider. `No`: the shop collects the money.
+    /// Whether a payment was started with the provider. If not, the shop collects the money.
     pub payment: Fact,
     /// The provider's page, until the buyer pays.
     pub page: Option<String>,
@@ -25,11 +25,11 @@ pub struct Purchase {
     pub is_refund_partial: bool,
     /// The check-in of the first ticket.
     pub scan: Fact,
-    /// Tickets from the last seconds before a disaster that the cluster has lost. They must open no gate.
+    /// Tickets from the last seconds before a disaster, which the cluster has lost. Gates must refuse them.
     pub lost_tickets: Vec<Ticket>,
-    /// Whether a disaster has lost the start of the payment, so that only the provider knows the money.
+    /// Whether a disaster lost the start of the payment, so that only the provider has a record of it.
     pub is_payment_lost: bool,
-    /// Whether a forced takeover has cut through this season ticket, which may then be in only some events.
+    /// Whether a forced takeover interrupted this season ticket, which may then exist in only some of its events.
     pub may_be_torn: bool,
 }
 
@@ -65,7 +65,7 @@ impl Fact {
         matches!(self, Fact::Since(_))
     }
 
-    pub fn doubt_from(&mut self, from_ms: u64) {
+    pub fn allow_loss_from(&mut self, from_ms: u64) {
         if matches!(*self, Fact::Since(at_ms) if at_ms >= from_ms) {
             *self = Fact::Maybe;
         }
@@ -77,8 +77,8 @@ impl Purchase {
         Bytes::copy_from_slice(&self.id.to_be_bytes())
     }
 
-    /// Returns the provider's name for the payment.
-    pub fn name(&self) -> String {
+    /// Returns the payment's reference at the provider.
+    pub fn reference(&self) -> String {
         format!("{}-{:032x}", self.events[0], self.id)
     }
 
@@ -86,19 +86,19 @@ impl Purchase {
         self.events.len() > 1
     }
 
-    pub fn is_in_doubt(&self) -> bool {
+    pub fn is_uncertain(&self) -> bool {
         [self.payment, self.order, self.refund].contains(&Fact::Maybe)
     }
 
     /// Allows the cluster to have lost what it acknowledged from this time on.
-    pub fn doubt_from(&mut self, from_ms: u64) {
+    pub fn allow_loss_from(&mut self, from_ms: u64) {
         for fact in [
             &mut self.payment,
             &mut self.order,
             &mut self.refund,
             &mut self.scan,
         ] {
-            fact.doubt_from(from_ms);
+            fact.allow_loss_from(from_ms);
         }
     }
 

@@ -1,4 +1,4 @@
-//! Plays scripts of HTTP requests against one node and its shop. `scripts.toml` describes their syntax.
+//! Runs scripts of HTTP requests against one node and its storefront. `scripts.toml` describes their syntax.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use serde_json::Value;
 
 use super::browser::Browser;
@@ -15,7 +15,7 @@ use super::network::{KEY, Network};
 use super::shop::Shop;
 use super::{now_ms, until};
 
-pub struct Player {
+pub struct Runner {
     pub variables: BTreeMap<String, String>,
     features: Arc<Features>,
     network: Arc<Network>,
@@ -23,9 +23,9 @@ pub struct Player {
     browser: Browser,
 }
 
-impl Player {
-    pub fn new(features: &Arc<Features>, network: &Arc<Network>, shop: &Arc<Shop>) -> Player {
-        Player {
+impl Runner {
+    pub fn new(features: &Arc<Features>, network: &Arc<Network>, shop: &Arc<Shop>) -> Runner {
+        Runner {
             variables: BTreeMap::new(),
             features: Arc::clone(features),
             network: Arc::clone(network),
@@ -38,14 +38,14 @@ impl Player {
         let scripts = &self.features.scripts;
         let script = scripts.named.get(name).or(scripts.changes.get(name));
         for step in steps(script.with_context(|| format!("there is no script {name}"))?) {
-            self.play(node, &step)
+            self.run_step(node, &step)
                 .with_context(|| format!("script {name}, `{step}`"))?;
         }
         Ok(())
     }
 
-    fn play(&mut self, node: u64, step: &str) -> Result<()> {
-        let step = self.fill_in(step)?;
+    fn run_step(&mut self, node: u64, step: &str) -> Result<()> {
+        let step = self.expand(step)?;
         if let Some(rest) = step.strip_prefix("RUN ") {
             let (name, arguments) = first_word(rest);
             for (name, value) in arguments.split(' ').filter_map(|it| it.split_once('=')) {
@@ -121,14 +121,12 @@ impl Player {
         let url = format!("http://{}{path}", self.network.http(node));
         let response = self.network.request(method, &url, &headers, &body)?;
         let (status, text) = (response.status().as_u16(), response.into_body());
-        Ok((
-            status,
-            serde_json::from_str(&text).unwrap_or(Value::String(text)),
-        ))
+        let body = serde_json::from_str(&text).unwrap_or(Value::String(text));
+        Ok((status, body))
     }
 
     /// Replaces each `${name}`. Fails if a variable is not set.
-    pub fn fill_in(&self, text: &str) -> Result<String> {
+    pub fn expand(&self, text: &str) -> Result<String> {
         let mut parts = text.split("${");
         let mut filled = String::from(parts.next().unwrap_or_default());
         for part in parts {
@@ -136,12 +134,10 @@ impl Player {
             if name == "uuid" {
                 filled += &format!("{:032x}", self.shop.id());
             } else if let Some(days) = name.strip_suffix(" days") {
-                filled += &moment_text((now_ms() / 60_000 + days.parse::<u64>()? * 1_440) * 60_000);
+                filled += &time_text((now_ms() / 60_000 + days.parse::<u64>()? * 1_440) * 60_000);
             } else {
-                filled += self
-                    .variables
-                    .get(name)
-                    .with_context(|| format!("{name} is not set"))?;
+                let value = self.variables.get(name);
+                filled += value.with_context(|| format!("{name} is not set"))?;
             }
             filled += rest;
         }
@@ -150,10 +146,8 @@ impl Player {
 
     /// Returns the values of the variables whose names start with `event.`.
     pub fn events(&self) -> Vec<String> {
-        let events = self
-            .variables
-            .iter()
-            .filter(|(name, _)| name.starts_with("event."));
+        let variables = self.variables.iter();
+        let events = variables.filter(|(name, _)| name.starts_with("event."));
         events.map(|(_, id)| id.clone()).collect()
     }
 }

@@ -1,4 +1,5 @@
-//! A partner with two events. It repeats each call under its key, at the next machine, until the outcome is certain.
+//! A partner's client for two test events. It retries each call with the same idempotency key, on the next machine,
+//! until the outcome is certain.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -27,7 +28,7 @@ use tools::local::api::{Api, NewEvent};
 use super::fleet::Fleet;
 use super::network::{KEY, MACHINES, Network};
 use super::purchase::{Fact, Purchase, Ticket};
-use super::{PATIENCE, until};
+use super::{TIMEOUT, until};
 
 pub const SEATS_PER_SECTION: u32 = 100;
 pub const FULL_PRICE: i64 = 3_000;
@@ -53,7 +54,7 @@ pub struct Shop {
     pub is_cut_off: AtomicBool,
     network: Arc<Network>,
     nodes: BTreeMap<u64, Node>,
-    turn: AtomicUsize,
+    counter: AtomicUsize,
     keys: Mutex<Keys>,
     runtime: tokio::runtime::Runtime,
 }
@@ -101,7 +102,7 @@ impl Shop {
             events,
             is_cut_off: AtomicBool::new(false),
             network,
-            turn: AtomicUsize::new(0),
+            counter: AtomicUsize::new(0),
             keys: Mutex::new(Keys::new(0, &clock)),
             runtime,
         })
@@ -139,7 +140,7 @@ impl Shop {
     pub fn confirm(&self, purchase: &Purchase) -> Result<bool> {
         let (event_id, idempotency_key) = (purchase.events[0], self.key());
         let (hold_id, order_id) = (purchase.id_bytes(), purchase.id_bytes());
-        let payment_reference = purchase.name();
+        let payment_reference = purchase.reference();
         if !purchase.is_season() {
             let request = pb::ConfirmHoldRequest {
                 event_id,
@@ -217,9 +218,9 @@ impl Shop {
                 with_orders: false,
             };
             let season = call!(self, SeasonServiceClient::get_season, request);
-            let is_owed = purchase.order.is_certain();
+            let must_exist = purchase.order.is_certain();
             ensure!(
-                season.is_some() || !is_owed,
+                season.is_some() || !must_exist,
                 "an acknowledged season ticket is unknown: {purchase:?}"
             );
             let is_settled = season.as_ref().is_none_or(|it| it.settled);
@@ -296,13 +297,11 @@ impl Shop {
         Ok(call!(self, AfterSaleServiceClient::describe_order, request).is_some())
     }
 
-    /// Shows a ticket at a gate. Returns the reason if it does not pass.
+    /// Scans a ticket at a gate. Returns the reason if it is refused.
     pub fn scan(&self, ticket: &Ticket) -> Result<Option<String>> {
         let scan = json!({ "gate": "north", "code": ticket.code, "scan_id": self.id() as u32 });
-        let verdict = self.http(
-            &format!("/v1/events/{}/gate/redeem", ticket.event),
-            Some(&scan),
-        )?;
+        let path = format!("/v1/events/{}/gate/redeem", ticket.event);
+        let verdict = self.http(&path, Some(&scan))?;
         Ok((verdict["passes"] != true)
             .then(|| verdict["reason"].as_str().unwrap_or_default().into()))
     }
@@ -318,7 +317,7 @@ impl Shop {
     }
 
     pub fn http(&self, path: &str, body: Option<&Value>) -> Result<Value> {
-        let text = self.persist(path, |node| self.network.send(node, path, body))?;
+        let text = self.retry(path, |node| self.network.send(node, path, body))?;
         Ok(serde_json::from_str(&text)?)
     }
 
@@ -328,14 +327,12 @@ impl Shop {
         request: M,
         send: fn(Node, M) -> F,
     ) -> Result<Option<T>> {
-        self.persist(name, |node| {
-            let sent = send(self.nodes[&node].clone(), request.clone());
-            match self
-                .runtime
-                .block_on(async { tokio::time::timeout(PATIENCE / 8, sent).await })?
-            {
+        self.retry(name, |node| {
+            let future = send(self.nodes[&node].clone(), request.clone());
+            let timed = async { tokio::time::timeout(TIMEOUT / 8, future).await };
+            match self.runtime.block_on(timed)? {
                 Ok(answer) => Ok(Some(answer.into_inner())),
-                Err(status) if matches!(unary::judge(&status), Verdict::Rejected { .. }) => {
+                Err(status) if matches!(unary::classify(&status), Verdict::Rejected { .. }) => {
                     Ok(None)
                 }
                 Err(status) => Err(status.into()),
@@ -343,16 +340,16 @@ impl Shop {
         })
     }
 
-    fn persist<T>(&self, name: &str, attempt: impl Fn(u64) -> Result<T>) -> Result<T> {
-        let mut turn = self.turn.fetch_add(1, Ordering::Relaxed);
+    fn retry<T>(&self, name: &str, attempt: impl Fn(u64) -> Result<T>) -> Result<T> {
+        let mut counter = self.counter.fetch_add(1, Ordering::Relaxed);
         until(&format!("{name} is answered"), || {
             ensure!(!self.is_cut_off.load(Ordering::Relaxed), CutOff);
-            turn += 1;
-            Ok(self
+            counter += 1;
+            let node = self
                 .network
-                .balance(turn)
-                .context("no node is running")
-                .and_then(&attempt))
+                .round_robin(counter)
+                .context("no node is running");
+            Ok(node.and_then(&attempt))
         })
     }
 }

@@ -13,13 +13,13 @@ use serde_json::json;
 
 use super::features::Features;
 use super::network::Network;
-use super::script::{Player, matches, steps};
+use super::script::{Runner, matches, steps};
 use super::shop::Shop;
 use super::state::{Allowed, Fields, State, flatten};
 use super::{Operator, Routine, until};
 
 pub struct Staff {
-    pub player: Player,
+    pub runner: Runner,
     pub expected: State,
     /// What the current routine may change.
     pub allowed: Allowed,
@@ -41,8 +41,8 @@ impl Staff {
             accounts::answer(&Request::read(stream)?, stream, "sk_test_secret")
         });
         let smtp = Server::start(listen(), |stream| smtp::run_session(stream, drop));
-        let mut player = Player::new(features, network, shop);
-        player.variables.extend([
+        let mut runner = Runner::new(features, network, shop);
+        runner.variables.extend([
             ("mock".into(), format!("http://{}", http.address)),
             ("smtp_port".into(), smtp.address.port().to_string()),
             ("busy.1".into(), shop.events[0].to_string()),
@@ -51,7 +51,7 @@ impl Staff {
         let mut changes = Vec::from_iter(features.scripts.changes.keys().cloned());
         changes.shuffle(rng);
         Ok(Staff {
-            player,
+            runner,
             expected: State::new(),
             allowed: Allowed::default(),
             changes,
@@ -60,18 +60,18 @@ impl Staff {
         })
     }
 
-    /// Fills in texts for one event. Leaves out those about something that this seed has not created.
-    fn fill_in(&self, texts: &[String], event: &str) -> Vec<String> {
+    /// Expands the variables in `texts` for one event. Skips texts that refer to something this seed has not created.
+    fn expand(&self, texts: &[String], event: &str) -> Vec<String> {
         let texts = texts.iter().map(|it| it.replace("${event}", event));
         texts
-            .filter_map(|it| self.player.fill_in(&it).ok())
+            .filter_map(|it| self.runner.expand(&it).ok())
             .collect()
     }
 
     /// Returns a response's fields, or none if its subject or the caller's key does not exist.
     fn read(&mut self, node: u64, request: &str) -> Result<Fields> {
         let mut fields = Fields::new();
-        match self.player.send_once(node, request)? {
+        match self.runner.send_once(node, request)? {
             (401 | 404, _) => {}
             (status, body) => {
                 ensure!(status < 300, "{request} at node {node}: {status} {body}");
@@ -82,12 +82,12 @@ impl Staff {
         Ok(fields)
     }
 
-    /// Takes a node's state as the expected one.
+    /// Records a node's current state as the expected one.
     fn record(&mut self, node: u64) -> Result<()> {
         let reads = steps(&self.features.state.reads);
         self.expected.clear();
-        for event in self.player.events() {
-            for request in self.fill_in(&reads, &event) {
+        for event in self.runner.events() {
+            for request in self.expand(&reads, &event) {
                 if !self.expected.contains_key(&request) {
                     let fields = until("the state is readable", || Ok(self.read(node, &request)))?;
                     self.expected.insert(request, fields);
@@ -99,19 +99,19 @@ impl Staff {
 
     /// Allows a restore to `point` to undo what its output lists.
     pub fn allow_listed(&mut self, point: State, output: &str) {
-        for event in self.player.events() {
+        for event in self.runner.events() {
             for rule in &self.features.state.listed {
-                let lines = self.fill_in(&[format!("*{}*", rule.line)], &event);
+                let lines = self.expand(&[format!("*{}*", rule.line)], &event);
                 if lines
                     .iter()
                     .any(|it| output.lines().any(|line| matches(it, line)))
                 {
                     self.allowed
                         .undone
-                        .extend(self.fill_in(&rule.undoes, &event));
+                        .extend(self.expand(&rule.undoes, &event));
                     self.allowed
                         .altered
-                        .extend(self.fill_in(&rule.alters, &event));
+                        .extend(self.expand(&rule.alters, &event));
                 }
             }
         }
@@ -125,31 +125,28 @@ impl Staff {
                 .get(&format!("GET /v1/events/{event}"))?
                 .get("/phase")
         };
-        let mut events = self.player.events();
+        let mut events = self.runner.events();
         events.retain(|event| phase(event) == Some(&json!("open")));
         events
     }
 }
 
 impl Operator {
-    pub(super) fn play(&mut self, node: u64, script: &str) -> Result<()> {
+    pub(super) fn run_script(&mut self, node: u64, script: &str) -> Result<()> {
         self.fleet.log(&format!("script {script} at node {node}"));
-        self.staff.player.run(node, script)
+        self.staff.runner.run(node, script)
     }
 
-    /// Makes a third of the remaining changes, and records the state once every member has it.
-    pub(super) fn make_changes(&mut self, tallied_as: &str) -> Result<()> {
+    /// Makes a third of the remaining changes, and records the state once every member has applied them.
+    pub(super) fn make_changes(&mut self, label: &str) -> Result<()> {
         let node = self.any_member();
-        for change in self
-            .staff
-            .changes
-            .split_off(self.staff.changes.len() * 2 / 3)
-        {
-            self.play(node, &change)?;
-            *self.tally.entry(tallied_as.into()).or_default() += 1;
+        let first = self.staff.changes.len() * 2 / 3;
+        for change in self.staff.changes.split_off(first) {
+            self.run_script(node, &change)?;
+            *self.tally.entry(label.into()).or_default() += 1;
         }
-        self.play(node, "settle")?;
-        self.await_copies(&self.fleet.members.clone())?;
+        self.run_script(node, "settle")?;
+        self.await_caught_up(&self.fleet.members.clone())?;
         self.staff.record(node)
     }
 
@@ -164,28 +161,26 @@ impl Operator {
                 .split(' ')
                 .any(|it| it == "always" || it == routine.to_string())
             {
-                allowed.altered.extend(staff.fill_in(patterns, "*"));
+                allowed.altered.extend(staff.expand(patterns, "*"));
             }
         }
         let mut pending = std::mem::take(&mut staff.expected);
-        *self
-            .tally
-            .entry("checked fields of the state".into())
-            .or_default() += pending.values().map(Fields::len).sum::<usize>();
+        let count = self.tally.entry("checked fields of the state".into());
+        *count.or_default() += pending.values().map(Fields::len).sum::<usize>();
         self.fleet.until("the state is as it was before", |_| {
             let mut violations = Vec::new();
             pending.retain(|request, _| !staff.expected.contains_key(request));
             for (request, before) in &pending {
                 let after = staff.read(node, request)?;
-                let found = allowed.violations(request, before, &after);
-                if found.is_empty() {
+                let differences = allowed.violations(request, before, &after);
+                if differences.is_empty() {
                     staff.expected.insert(request.clone(), after);
                 }
-                violations.extend(found);
+                violations.extend(differences);
             }
             ensure!(violations.is_empty(), "\n    {}", violations.join("\n    "));
             Ok(())
         })?;
-        self.play(node, "use-secrets")
+        self.run_script(node, "use-secrets")
     }
 }

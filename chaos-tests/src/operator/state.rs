@@ -40,8 +40,9 @@ pub fn flatten(value: Value, ids: &[String], path: String, fields: &mut Fields) 
 /// optionally followed by ` = ` and the new value.
 #[derive(Default)]
 pub struct Allowed {
+    /// Fields that may take any value.
     pub altered: Vec<String>,
-    /// Fields that may have their values in `point`.
+    /// Fields that may revert to their values in `point`, the state at the restore point.
     pub undone: Vec<String>,
     pub point: State,
     /// Whether responses may gain fields, as they do in an upgrade.
@@ -49,19 +50,19 @@ pub struct Allowed {
 }
 
 impl Allowed {
-    /// Describes each difference between two responses to a request that is not allowed.
+    /// Compares two responses to a request, and describes each difference that is not allowed.
     pub fn violations(&self, request: &str, before: &Fields, after: &Fields) -> Vec<String> {
-        let new = after
+        let added = after
             .keys()
             .filter(|it| !self.new_fields && !before.contains_key(*it));
         let mut violations = Vec::new();
-        for path in before.keys().chain(new) {
-            let [was, is] = [before, after].map(|it| it.get(path).unwrap_or(&Value::Null));
-            if was == is {
+        for path in before.keys().chain(added) {
+            let [old, new] = [before, after].map(|it| it.get(path).unwrap_or(&Value::Null));
+            if old == new {
                 continue;
             }
             let field = format!("{request} {path}");
-            let outcome = format!("{field} = {is}");
+            let outcome = format!("{field} = {new}");
             let is_in = |patterns: &[String]| {
                 patterns
                     .iter()
@@ -70,7 +71,7 @@ impl Allowed {
             let at_point = self.point.get(request).and_then(|it| it.get(path));
             let is_undone = is_in(&self.undone) && at_point == after.get(path);
             if !is_undone && !is_in(&self.altered) {
-                violations.push(format!("{field} was {was}, and is {is}"));
+                violations.push(format!("{field} was {old}, and is {new}"));
             }
         }
         // No rule excuses these.
@@ -127,10 +128,6 @@ mod tests {
         let hidden = fields(json!({ "draft": true, "phase": "paused" }));
         let shown = fields(json!({ "phase": "open" }));
         assert_eq!(allowed.violations("GET /listing", &hidden, &shown).len(), 2);
-        assert!(
-            allowed
-                .violations("GET /listing", &shown, &hidden)
-                .is_empty()
-        );
+        assert_eq!(allowed.violations("GET /listing", &shown, &hidden).len(), 0);
     }
 }

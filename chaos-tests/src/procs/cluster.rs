@@ -1,5 +1,7 @@
-//! A cluster of real nodes and the ground each stands on: its namespace, its disk, its limits. It
-//! starts, stops and finds them; it injects nothing and buys nothing.
+//! Starts, stops and monitors a cluster of node processes. Each node gets its own network namespace, disk and resource
+//! limits, where the machine supports them.
+//!
+//! A parameter named `at` is a node's index, which is its ID minus one.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
@@ -17,51 +19,51 @@ use super::disk::Disk;
 use super::facility::Facilities;
 use super::leftovers::{Ledger, Leftover};
 use super::limits::Limits;
-use super::namespace::Visit;
+use super::namespace::NamespaceGuard;
 use super::network::Network;
-use super::process::{Birth, Process};
+use super::process::{LaunchOptions, Process};
 use super::proxy::Proxy;
-use super::{Trouble, trouble};
+use super::{BoxError, box_error};
 
-/// What a cluster is made of.
+/// The configuration of a cluster.
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub nodes: usize,
-    /// The node's program.
+    /// The program under test.
     pub binary: PathBuf,
-    /// Another version of it.
+    /// An older version, for tests of upgrades and mixed versions.
     pub second_binary: Option<PathBuf>,
-    /// Where disks and logs lie.
-    pub work: PathBuf,
+    /// The directory for disks and logs.
+    pub work_dir: PathBuf,
     pub disk_mib: u64,
-    /// Whether the nodes' wall clocks can be made wrong.
-    pub wrong_clocks: bool,
-    /// Heartbeat 40 ms, election 150 to 250 ms, instead of the defaults.
+    /// Whether the nodes run under libfaketime, so that their wall clocks can be shifted.
+    pub fake_clocks: bool,
+    /// Whether to use a 40 ms heartbeat and an election timeout of 150 to 250 ms instead of the defaults.
     pub fast: bool,
     pub sale_groups: u32,
-    pub founded: Founded,
+    pub bootstrap: Bootstrap,
 }
 
-/// How a cluster comes into being.
+/// How a cluster is first formed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Founded {
-    /// All nodes found it together.
+pub enum Bootstrap {
+    /// All nodes are founders.
     Together,
-    /// The first node founds it alone, as plain `serve` does. The others have to join.
+    /// The first node starts alone, as with plain `serve`. The others must join.
     Alone,
-    /// All nodes found it together and run the second binary. A cluster that this version founds is closed to older
-    /// versions from its first second on.
+    /// All nodes are founders and run the second binary. A cluster that the current version creates never accepts older
+    /// versions.
     BySecondBinary,
 }
 
 pub struct Cluster {
-    // Dropped first: the nodes, then the thread's stay among the buyers, then everything that was made.
+    // The drop order matters: stop the nodes, leave the buyers' namespace, and finally let the ledger clean up.
     pub nodes: Vec<Node>,
-    _visit: Option<Visit>,
+    _namespace: Option<NamespaceGuard>,
     pub network: Option<Network>,
     pub plan: Plan,
     facilities: Facilities,
-    folder: PathBuf,
+    dir: PathBuf,
     operator_key: String,
     secret: String,
     ledger: Arc<Ledger>,
@@ -72,97 +74,97 @@ pub struct Node {
     peer_address: String,
     partner_address: String,
     pub http_address: String,
-    /// Between the buyers and the node, where there is no namespace.
+    /// A proxy between the buyers and the node, used if namespaces are unavailable.
     pub proxy: Option<Proxy>,
     pub disk: Option<Disk>,
     pub limits: Limits,
     pub binary: PathBuf,
-    folder: PathBuf,
-    /// How long its log was when this binary was installed.
-    log_before: usize,
+    dir: PathBuf,
+    /// The length of the node's log when `binary` was installed.
+    log_offset: usize,
     process: Option<Process>,
 }
 
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Recovery on a busy machine may take a while.
-pub const READY_WITHIN: Duration = Duration::from_secs(60);
-/// A process that was killed and is not held by its disk is gone by then.
-const GONE_WITHIN: Duration = Duration::from_secs(20);
+pub const READY_TIMEOUT: Duration = Duration::from_secs(60);
+/// A killed process exits within this time, unless it is blocked on a frozen disk.
+const KILL_TIMEOUT: Duration = Duration::from_secs(20);
 
 impl Cluster {
-    /// Starts the nodes and waits until each is ready. This thread is among the buyers from then on.
-    pub fn start(plan: Plan, facilities: &Facilities) -> Result<Cluster, Trouble> {
+    /// Starts the nodes and waits until all are ready. Moves the calling thread into the buyers' network namespace.
+    pub fn start(plan: Plan, facilities: &Facilities) -> Result<Cluster, BoxError> {
         let ledger = Ledger::open()?;
-        let folder = plan.work.join(ledger.name());
-        ledger.note(Leftover::Folder(folder.clone()))?;
-        std::fs::create_dir_all(&folder)?;
-        let (mut network, mut visit) = (None, None);
+        let dir = plan.work_dir.join(ledger.name());
+        ledger.record(Leftover::Folder(dir.clone()))?;
+        std::fs::create_dir_all(&dir)?;
+        let (mut network, mut guard) = (None, None);
         if facilities.isolates() {
-            let made = Network::make(&ledger)?;
-            visit = Some(made.visit()?);
-            network = Some(made);
+            let created = Network::create(&ledger)?;
+            guard = Some(created.enter_clients()?);
+            network = Some(created);
         }
         let mut cluster = Cluster {
             nodes: Vec::new(),
-            _visit: visit,
+            _namespace: guard,
             network,
             facilities: facilities.clone(),
-            folder,
+            dir,
             operator_key: secret(),
             secret: secret(),
             ledger,
             plan,
         };
-        let founders = match cluster.plan.founded {
-            Founded::Alone => 1,
-            Founded::Together | Founded::BySecondBinary => cluster.plan.nodes,
+        let founders = match cluster.plan.bootstrap {
+            Bootstrap::Alone => 1,
+            Bootstrap::Together | Bootstrap::BySecondBinary => cluster.plan.nodes,
         };
         for _ in 0..founders {
             cluster.prepare()?;
         }
-        let founders: Vec<Founder> = match cluster.plan.founded {
-            Founded::Alone => Vec::new(),
-            Founded::Together | Founded::BySecondBinary => {
+        let founders: Vec<Founder> = match cluster.plan.bootstrap {
+            Bootstrap::Alone => Vec::new(),
+            Bootstrap::Together | Bootstrap::BySecondBinary => {
                 cluster.nodes.iter().map(Node::founder).collect()
             }
         };
-        let binary = match cluster.plan.founded {
-            Founded::BySecondBinary => cluster.plan.second_binary.clone(),
-            Founded::Together | Founded::Alone => Some(cluster.plan.binary.clone()),
+        let binary = match cluster.plan.bootstrap {
+            Bootstrap::BySecondBinary => cluster.plan.second_binary.clone(),
+            Bootstrap::Together | Bootstrap::Alone => Some(cluster.plan.binary.clone()),
         };
-        let binary = binary.ok_or_else(|| trouble("there is no second binary"))?;
+        let binary = binary.ok_or_else(|| box_error("there is no second binary"))?;
         for at in 0..cluster.nodes.len() {
             cluster.install(at, &binary);
             cluster.configure(at, &founders, "")?;
             cluster.launch(at)?;
         }
-        cluster.wait_ready(READY_WITHIN)?;
+        cluster.wait_ready(READY_TIMEOUT)?;
         Ok(cluster)
     }
 
-    /// One more node that asks to be taken in; its place.
-    pub fn join(&mut self) -> Result<usize, Trouble> {
-        let through = self.responsive()?;
-        let through = self.nodes[through].http_address.clone();
+    /// Starts a new node that joins the cluster, and returns its index.
+    pub fn join(&mut self) -> Result<usize, BoxError> {
+        let contact = self.ready_node()?;
+        let contact = self.nodes[contact].http_address.clone();
         let at = self.prepare()?;
-        self.configure(at, &[], &through)?;
+        self.configure(at, &[], &contact)?;
         self.launch(at)?;
-        self.wait_one_ready(at, READY_WITHIN)?;
+        self.wait_one_ready(at, READY_TIMEOUT)?;
         Ok(at)
     }
 
-    fn prepare(&mut self) -> Result<usize, Trouble> {
+    fn prepare(&mut self) -> Result<usize, BoxError> {
         let at = self.nodes.len();
         let id = at as u64 + 1;
-        let folder = self.folder.join(format!("n{id}"));
+        let dir = self.dir.join(format!("n{id}"));
         let mut disk = None;
         if self.facilities.disks {
-            disk = Some(Disk::make(&self.ledger, &folder, self.plan.disk_mib)?);
+            disk = Some(Disk::create(&self.ledger, &dir, self.plan.disk_mib)?);
         } else {
-            std::fs::create_dir_all(&folder)?;
+            std::fs::create_dir_all(&dir)?;
         }
         let (host, [peer, partner, http]) = match &mut self.network {
-            Some(network) => (network.add()?.to_string(), [7300, 7100, 7200]),
+            Some(network) => (network.add_node()?.to_string(), [7300, 7100, 7200]),
             None => ("127.0.0.1".to_owned(), self.free_ports()?),
         };
         let partner_address = format!("{host}:{partner}");
@@ -177,20 +179,20 @@ impl Cluster {
             http_address: format!("{host}:{http}"),
             proxy,
             disk,
-            limits: Limits::make(&self.ledger, id, &self.facilities.controllers)?,
+            limits: Limits::create(&self.ledger, id, &self.facilities.controllers)?,
             binary: self.plan.binary.clone(),
-            folder,
-            log_before: 0,
+            dir,
+            log_offset: 0,
             process: None,
         });
-        self.set_wrong(at, "+0")?;
+        self.shift_clock(at, "+0")?;
         Ok(at)
     }
 
-    /// Ports of loopback that no node has, one that is down for a moment included.
-    fn free_ports(&self) -> Result<[u16; 3], Trouble> {
+    /// Returns loopback ports that no node is configured to use, including nodes that are temporarily down.
+    fn free_ports(&self) -> Result<[u16; 3], BoxError> {
         let is_taken = |port: u16| {
-            let ending = format!(":{port}");
+            let suffix = format!(":{port}");
             let mut nodes = self.nodes.iter();
             nodes.any(|node| {
                 let addresses = [
@@ -198,22 +200,20 @@ impl Cluster {
                     &node.partner_address,
                     &node.http_address,
                 ];
-                addresses.iter().any(|address| address.ends_with(&ending))
+                addresses.iter().any(|address| address.ends_with(&suffix))
             })
         };
-        ports::free(is_taken).map_err(|error| trouble(format!("no free port on loopback: {error}")))
+        ports::free(is_taken)
+            .map_err(|error| box_error(format!("no free port on loopback: {error}")))
     }
 
-    fn configure(&self, at: usize, founders: &[Founder], join: &str) -> Result<(), Trouble> {
+    fn configure(&self, at: usize, founders: &[Founder], join: &str) -> Result<(), BoxError> {
         let node = &self.nodes[at];
         let mut config = Config::default();
         config.node.id = node.id;
-        config.node.data_dir = node.folder.join("data");
+        config.node.data_dir = node.dir.join("data");
         config.node.peer_address.clone_from(&node.peer_address);
-        config
-            .node
-            .partner_address
-            .clone_from(&node.partner_address);
+        config.node.partner_address = node.partner_address.clone();
         config.node.http_address.clone_from(&node.http_address);
         config.cluster.founders = founders.to_vec();
         config.cluster.join = join.to_owned();
@@ -224,7 +224,7 @@ impl Cluster {
             _ => 5,
         };
         config.http.operator_key.clone_from(&self.operator_key);
-        // Small, so that segments come and go in a short run.
+        // Small segments are created and deleted even in a short run.
         config.log.segment_mib = SEGMENT_MIB;
         config.raft.entry_bytes_max = ENTRY_BYTES_MAX;
         config.index.cache_mib = 8;
@@ -238,17 +238,17 @@ impl Cluster {
         Ok(())
     }
 
-    /// Has a node run this program from its next start on.
+    /// Sets the binary that a node runs from its next start.
     pub fn install(&mut self, at: usize, binary: &Path) {
-        self.nodes[at].log_before = self.log_of(at).len();
+        self.nodes[at].log_offset = self.log_of(at).len();
         self.nodes[at].binary = binary.to_owned();
     }
 
-    /// Starts a node's process; it is not yet ready.
-    pub fn launch(&mut self, at: usize) -> Result<(), Trouble> {
+    /// Starts a node's process without waiting for it to be ready.
+    pub fn launch(&mut self, at: usize) -> Result<(), BoxError> {
         let (config, log) = (self.file(at, "toml"), self.file(at, "log"));
         let mut environment = Vec::new();
-        if let (true, Some(library)) = (self.plan.wrong_clocks, &self.facilities.fake_time) {
+        if let (true, Some(library)) = (self.plan.fake_clocks, &self.facilities.fake_time) {
             let set = |name: &str, value: String| (name.to_owned(), value);
             let wall = self.file(at, "wall").to_string_lossy().into_owned();
             environment.extend([
@@ -260,7 +260,7 @@ impl Cluster {
         }
         let node = &self.nodes[at];
         let network = self.network.as_ref();
-        let birth = Birth {
+        let options = LaunchOptions {
             program: &node.binary,
             config: &config,
             log: &log,
@@ -268,50 +268,50 @@ impl Cluster {
             limits: &node.limits,
             environment: &environment,
         };
-        let process = Process::start(&self.ledger, &birth);
+        let process = Process::start(&self.ledger, &options);
         let process =
-            process.map_err(|error| trouble(format!("{}: {error}", node.binary.display())))?;
+            process.map_err(|error| box_error(format!("{}: {error}", node.binary.display())))?;
         self.nodes[at].process = Some(process);
         Ok(())
     }
 
-    /// Makes a node's wall clock wrong by so much, as `+7200` or `-7200` seconds.
-    pub fn set_wrong(&self, at: usize, offset: &str) -> Result<(), Trouble> {
+    /// Shifts a node's wall clock by an offset in seconds, such as `+7200` or `-7200`.
+    pub fn shift_clock(&self, at: usize, offset: &str) -> Result<(), BoxError> {
         let (wall, draft) = (self.file(at, "wall"), self.file(at, "draft"));
         std::fs::write(&draft, format!("{offset}\n"))?;
         std::fs::rename(draft, wall)?;
         Ok(())
     }
 
-    pub fn kill(&mut self, at: usize) -> Result<(), Trouble> {
+    pub fn kill(&mut self, at: usize) -> Result<(), BoxError> {
         if let Some(process) = &self.nodes[at].process {
             process.kill();
         }
-        self.gone(at)
+        self.reap(at)
     }
 
-    /// Kills several at once, or as nearly as can be.
-    pub fn kill_all_of(&mut self, places: &[usize]) -> Result<(), Trouble> {
-        self.kill_at_once(places);
-        self.all_gone(places)
+    /// Kills several nodes as nearly simultaneously as possible, and waits for them to exit.
+    pub fn kill_all_of(&mut self, nodes: &[usize]) -> Result<(), BoxError> {
+        self.send_kill(nodes);
+        self.reap_all(nodes)
     }
 
-    pub fn kill_at_once(&self, places: &[usize]) {
-        for at in places {
+    pub fn send_kill(&self, nodes: &[usize]) {
+        for at in nodes {
             self.signal(*at, libc::SIGKILL);
         }
     }
 
-    /// Waits until the processes that were killed are no more.
-    pub fn all_gone(&mut self, places: &[usize]) -> Result<(), Trouble> {
-        places.iter().try_for_each(|at| self.gone(*at))
+    /// Waits for killed processes to exit.
+    pub fn reap_all(&mut self, nodes: &[usize]) -> Result<(), BoxError> {
+        nodes.iter().try_for_each(|at| self.reap(*at))
     }
 
-    fn gone(&mut self, at: usize) -> Result<(), Trouble> {
+    fn reap(&mut self, at: usize) -> Result<(), BoxError> {
         if let Some(mut process) = self.nodes[at].process.take()
-            && process.wait(GONE_WITHIN)?.is_none()
+            && process.wait(KILL_TIMEOUT)?.is_none()
         {
-            return Err(trouble(format!("node {} cannot be killed", at + 1)));
+            return Err(box_error(format!("node {} cannot be killed", at + 1)));
         }
         Ok(())
     }
@@ -322,47 +322,51 @@ impl Cluster {
         }
     }
 
-    /// SIGTERM, and waits for an end in good order.
-    pub fn terminate(&mut self, at: usize, within: Duration) -> Result<(), Trouble> {
+    /// Sends SIGTERM, and fails unless the node shuts down cleanly.
+    pub fn terminate(&mut self, at: usize, timeout: Duration) -> Result<(), BoxError> {
         let Some(mut process) = self.nodes[at].process.take() else {
             return Ok(());
         };
         process.signal(libc::SIGTERM);
-        match process.wait(within)? {
+        match process.wait(timeout)? {
             Some(status) if status.success() && !self.has_panicked(at) => Ok(()),
-            Some(status) => Err(trouble(format!(
+            Some(status) => Err(box_error(format!(
                 "node {} ended with {status} after SIGTERM{}",
                 at + 1,
-                self.last_words(at)
+                self.log_tail(at)
             ))),
             None => {
                 process.kill();
-                Err(trouble(format!("node {} does not end", at + 1)))
+                Err(box_error(format!("node {} does not end", at + 1)))
             }
         }
     }
 
-    /// How a node's process ended, if it has; it counts as not running from then on.
-    pub fn ended(&mut self, at: usize) -> Result<Option<ExitStatus>, Trouble> {
+    /// Returns the exit status if a node has exited. The node then no longer counts as running.
+    pub fn exit_status(&mut self, at: usize) -> Result<Option<ExitStatus>, BoxError> {
         let Some(process) = &mut self.nodes[at].process else {
             return Ok(None);
         };
-        let status = process.ended()?;
+        let status = process.try_wait()?;
         if status.is_some() {
             self.nodes[at].process = None;
         }
         Ok(status)
     }
 
-    /// Waits for a node's process to end by itself. `None` if it did not.
-    pub fn wait_end(&mut self, at: usize, within: Duration) -> Result<Option<ExitStatus>, Trouble> {
-        let until = Instant::now() + within;
+    /// Waits for a node to exit by itself. Returns `None` on timeout.
+    pub fn wait_exit(
+        &mut self,
+        at: usize,
+        timeout: Duration,
+    ) -> Result<Option<ExitStatus>, BoxError> {
+        let deadline = Instant::now() + timeout;
         loop {
-            let status = self.ended(at)?;
-            if status.is_some() || Instant::now() > until {
+            let status = self.exit_status(at)?;
+            if status.is_some() || Instant::now() > deadline {
                 return Ok(status);
             }
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -376,51 +380,41 @@ impl Cluster {
             .collect()
     }
 
-    /// Waits until every node that runs is ready. Trouble if one has ended.
-    pub fn wait_ready(&mut self, within: Duration) -> Result<(), Trouble> {
-        let until = Instant::now() + within;
+    /// Waits until every running node is ready. Fails if one exits.
+    pub fn wait_ready(&mut self, timeout: Duration) -> Result<(), BoxError> {
+        let deadline = Instant::now() + timeout;
         self.running().into_iter().try_for_each(|at| {
-            self.wait_one_ready(at, until.saturating_duration_since(Instant::now()))
+            self.wait_one_ready(at, deadline.saturating_duration_since(Instant::now()))
         })
     }
 
-    pub fn wait_one_ready(&mut self, at: usize, within: Duration) -> Result<(), Trouble> {
-        let until = Instant::now() + within;
+    pub fn wait_one_ready(&mut self, at: usize, timeout: Duration) -> Result<(), BoxError> {
+        let (id, deadline) = (at + 1, Instant::now() + timeout);
         loop {
-            if let Some(status) = self.ended(at)? {
-                let words = self.last_words(at);
-                return Err(trouble(format!(
-                    "node {} ended with {status}{words}",
-                    at + 1
-                )));
+            if let Some(status) = self.exit_status(at)? {
+                let tail = self.log_tail(at);
+                return Err(box_error(format!("node {id} ended with {status}{tail}")));
             }
             if api::is_ready(&self.nodes[at].http_address) {
                 return Ok(());
             }
-            if Instant::now() > until {
-                let words = self.last_words(at);
-                return Err(trouble(format!(
-                    "node {} is not ready after {} s{words}",
-                    at + 1,
-                    within.as_secs()
-                )));
+            if Instant::now() > deadline {
+                let (seconds, tail) = (timeout.as_secs(), self.log_tail(at));
+                return Err(format!("node {id} is not ready after {seconds} s{tail}").into());
             }
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
-    /// A node that says it is ready.
-    fn responsive(&self) -> Result<usize, Trouble> {
-        let running = self.running();
-        let found = running
-            .into_iter()
-            .find(|at| api::is_ready(&self.nodes[*at].http_address));
-        found.ok_or_else(|| trouble("no node is ready"))
+    fn ready_node(&self) -> Result<usize, BoxError> {
+        let mut running = self.running().into_iter();
+        let found = running.find(|at| api::is_ready(&self.nodes[*at].http_address));
+        found.ok_or_else(|| box_error("no node is ready"))
     }
 
-    /// The cluster API of these nodes.
-    pub fn api_of(&self, places: &[usize]) -> Api {
-        let addresses = places
+    /// Returns an HTTP API client that uses only the given nodes.
+    pub fn api_of(&self, nodes: &[usize]) -> Api {
+        let addresses = nodes
             .iter()
             .map(|at| self.nodes[*at].http_address.clone())
             .collect();
@@ -431,7 +425,7 @@ impl Cluster {
         self.api_of(&self.running())
     }
 
-    /// Where buyers reach each node.
+    /// Returns the address at which buyers reach each node.
     pub fn partner_addresses(&self) -> Vec<String> {
         let address = |node: &Node| match &node.proxy {
             Some(proxy) => proxy.address().to_owned(),
@@ -440,19 +434,18 @@ impl Cluster {
         self.nodes.iter().map(address).collect()
     }
 
-    pub fn network(&mut self) -> Result<&mut Network, Trouble> {
+    pub fn network(&mut self) -> Result<&mut Network, BoxError> {
         let network = self.network.as_mut();
-        network.ok_or_else(|| trouble("there are no namespaces"))
+        network.ok_or_else(|| box_error("there are no namespaces"))
     }
 
-    pub fn disk(&mut self, at: usize) -> Result<&mut Disk, Trouble> {
+    pub fn disk(&mut self, at: usize) -> Result<&mut Disk, BoxError> {
         let disk = self.nodes[at].disk.as_mut();
-        disk.ok_or_else(|| trouble("there is no disk"))
+        disk.ok_or_else(|| box_error("there is no disk"))
     }
 
-    /// Where a node keeps what must survive.
-    pub fn data(&self, at: usize) -> PathBuf {
-        self.nodes[at].folder.join("data")
+    pub fn data_dir(&self, at: usize) -> PathBuf {
+        self.nodes[at].dir.join("data")
     }
 
     pub fn log_of(&self, at: usize) -> String {
@@ -462,33 +455,35 @@ impl Cluster {
     /// Returns what a node has logged since its present binary was installed.
     pub fn log_of_binary(&self, at: usize) -> String {
         let log = self.log_of(at);
-        log.get(self.nodes[at].log_before..)
+        log.get(self.nodes[at].log_offset..)
             .unwrap_or_default()
             .to_owned()
     }
 
-    fn file(&self, at: usize, end: &str) -> PathBuf {
-        self.folder.join(format!("node-{}.{end}", at + 1))
+    fn file(&self, at: usize, extension: &str) -> PathBuf {
+        self.dir.join(format!("node-{}.{extension}", at + 1))
     }
 
-    /// Whether a thread did, which by itself ends no process. What another version does is not judged.
+    /// Checks the log, because a panicking thread does not end the process. Panics of the older binary are ignored.
     fn has_panicked(&self, at: usize) -> bool {
         self.nodes[at].binary == self.plan.binary && self.log_of_binary(at).contains("panicked at")
     }
 
-    fn last_words(&self, at: usize) -> String {
+    fn log_tail(&self, at: usize) -> String {
         let log = self.log_of(at);
         let lines: Vec<&str> = log.lines().collect();
-        let rest = lines.len().saturating_sub(8);
-        // What a panic says stands long before the last line of those who miss the panicked task.
+        let tail_start = lines.len().saturating_sub(8);
+        // Also include panic messages, which may come long before the errors that they cause in other tasks.
         let panics = |at: &usize| {
             lines[at.saturating_sub(1)..=*at]
                 .iter()
                 .any(|line| line.contains("panicked at"))
         };
-        let told = (0..rest).filter(panics).chain(rest..lines.len());
-        let lines: Vec<&str> = told.map(|at| lines[at]).collect();
-        format!("; its last words:\n  {}", lines.join("\n  "))
+        let shown = (0..tail_start)
+            .filter(panics)
+            .chain(tail_start..lines.len());
+        let lines: Vec<&str> = shown.map(|at| lines[at]).collect();
+        format!("; the end of its log:\n  {}", lines.join("\n  "))
     }
 }
 
@@ -496,7 +491,7 @@ impl Drop for Cluster {
     fn drop(&mut self) {
         for node in &mut self.nodes {
             if let Some(disk) = &mut node.disk {
-                // It may hang: then nothing on it can end.
+                // A process that is blocked on a frozen disk cannot be killed.
                 let _ = disk.thaw();
             }
         }
@@ -521,37 +516,38 @@ impl Node {
 const SEGMENT_MIB: u64 = 1;
 const ENTRY_BYTES_MAX: usize = 256 << 10;
 
-/// Where disks lie unless somebody says otherwise: in memory, where there is such a place.
-pub fn work() -> PathBuf {
+/// Returns the default directory for disks: shared memory if it has enough space, otherwise the temporary directory.
+pub fn default_work_dir() -> PathBuf {
     let memory = PathBuf::from("/dev/shm");
-    let room = rustix::fs::statvfs(&memory).map_or(0, |found| found.f_bavail * found.f_frsize);
-    match room >= MEMORY_BYTES_MIN {
-        true => memory,
-        false => std::env::temp_dir(),
+    let free = rustix::fs::statvfs(&memory).map_or(0, |stats| stats.f_bavail * stats.f_frsize);
+    if free >= MEMORY_BYTES_MIN {
+        memory
+    } else {
+        std::env::temp_dir()
     }
 }
 
-/// What five disks may come to take.
+/// Enough space for five disks.
 const MEMORY_BYTES_MIN: u64 = 2 << 30;
 
-/// Only what is not as it is by default: another version of the node does not know each value of this one.
-fn toml_of(config: &Config) -> Result<String, Trouble> {
-    let mut told = Table::try_from(config)?;
-    leave_out(&mut told, &Table::try_from(Config::default())?);
-    Ok(toml::to_string(&told)?)
+/// Serialises only the values that differ from the defaults, because an older binary does not know every key.
+fn toml_of(config: &Config) -> Result<String, BoxError> {
+    let mut table = Table::try_from(config)?;
+    remove_defaults(&mut table, &Table::try_from(Config::default())?);
+    Ok(toml::to_string(&table)?)
 }
 
-fn leave_out(told: &mut Table, known: &Table) {
-    told.retain(|name, value| match (value, known.get(name)) {
-        (Value::Table(told), Some(Value::Table(known))) => {
-            leave_out(told, known);
-            !told.is_empty()
+fn remove_defaults(table: &mut Table, defaults: &Table) {
+    table.retain(|name, value| match (value, defaults.get(name)) {
+        (Value::Table(table), Some(Value::Table(defaults))) => {
+            remove_defaults(table, defaults);
+            !table.is_empty()
         }
-        (value, known) => known != Some(value),
+        (value, defaults) => defaults != Some(value),
     });
 }
 
-/// 32 hexadecimal digits nobody can guess.
+/// Returns 32 random hexadecimal digits.
 fn secret() -> String {
     let mut rng: StdRng = rand::make_rng();
     format!("{:016x}{:016x}", rng.next_u64(), rng.next_u64())
@@ -562,14 +558,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_configuration_names_what_is_not_as_by_default_and_reads_as_the_same() {
-        assert_eq!(toml_of(&Config::default()).expect("is told"), "");
+    fn config_omits_defaults_and_round_trips() {
+        assert_eq!(toml_of(&Config::default()).unwrap(), "");
         let mut config = Config::default();
         config.node.id = 7;
         config.raft.election_max_ms = 250;
-        let told = toml_of(&config).expect("is told");
-        assert_eq!(told, "[node]\nid = 7\n\n[raft]\nelection_max_ms = 250\n");
-        let read: Config = toml::from_str(&told).expect("reads");
-        assert_eq!(Table::try_from(read), Table::try_from(config));
+        let text = toml_of(&config).unwrap();
+        assert_eq!(text, "[node]\nid = 7\n\n[raft]\nelection_max_ms = 250\n");
+        let parsed: Config = toml::from_str(&text).unwrap();
+        assert_eq!(Table::try_from(parsed), Table::try_from(config));
     }
 }

@@ -1,5 +1,4 @@
-//! A node's disk: an ext4 file system of its own in a file. Its power can be cut, it can hang, and it
-//! can be full.
+//! A node's disk: an ext4 file system in a loop-mounted image. It can lose power, hang or fill up.
 
 use std::ffi::CString;
 use std::fs::File;
@@ -14,39 +13,35 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::leftovers::{Ledger, Leftover};
-use super::{Trouble, shell};
+use super::{BoxError, shell};
 
 pub struct Disk {
     image: PathBuf,
-    /// Where it is mounted.
-    folder: PathBuf,
+    /// The mount point.
+    dir: PathBuf,
     ledger: Arc<Ledger>,
-    /// Thaws the file system should this process die.
+    /// A process that thaws the file system if this one dies.
     watchdog: Option<Child>,
 }
 
-/// `_IOR('X', 125, u32)`: the file system stops at once, as if the power were gone.
+/// `_IOR('X', 125, u32)`: shuts the file system down immediately, like a power cut.
 const EXT4_IOC_SHUTDOWN: libc::c_ulong = 0x8004_587d;
-/// What is not yet in the journal is lost.
+/// The shutdown flag that discards everything not yet committed to the journal.
 const NO_LOG_FLUSH: u32 = 2;
 const FIFREEZE: libc::c_ulong = 0xc004_5877;
 const FITHAW: libc::c_ulong = 0xc004_5878;
 
 impl Disk {
-    /// Makes and mounts a file system of so many MiB, at `folder`.
-    pub fn make(ledger: &Arc<Ledger>, folder: &Path, mib: u64) -> Result<Disk, Trouble> {
-        let image = folder.with_extension("img");
-        File::create(&image)?.set_len(mib << 20)?;
-        shell::run(
-            "mkfs.ext4",
-            &["-q", "-F", "-m", "0", &image.to_string_lossy()],
-        )?;
-        std::fs::create_dir_all(folder)?;
-        ledger.note(Leftover::Frozen(folder.to_owned()))?;
-        ledger.note(Leftover::Mount(folder.to_owned()))?;
+    /// Creates a file system of `mib` MiB, and mounts it at `dir`.
+    pub fn create(ledger: &Arc<Ledger>, dir: &Path, mib: u64) -> Result<Disk, BoxError> {
+        let image = dir.with_extension("img");
+        format_image(&image, mib)?;
+        std::fs::create_dir_all(dir)?;
+        ledger.record(Leftover::Frozen(dir.to_owned()))?;
+        ledger.record(Leftover::Mount(dir.to_owned()))?;
         let disk = Disk {
             image,
-            folder: folder.to_owned(),
+            dir: dir.to_owned(),
             ledger: Arc::clone(ledger),
             watchdog: None,
         };
@@ -54,62 +49,58 @@ impl Disk {
         Ok(disk)
     }
 
-    fn mount(&self) -> Result<(), Trouble> {
-        let (image, folder) = (self.image.to_string_lossy(), self.folder.to_string_lossy());
-        // The loop device goes with the mount.
-        shell::run("mount", &["-o", "loop,noatime", &image, &folder])?;
+    fn mount(&self) -> Result<(), BoxError> {
+        let (image, dir) = (self.image.to_string_lossy(), self.dir.to_string_lossy());
+        // The loop device is released on unmount.
+        shell::run("mount", &["-o", "loop,noatime", &image, &dir])?;
         Ok(())
     }
 
-    /// The power is gone: what was not synced is lost, and every write fails from now on.
+    /// Simulates a power cut: unsynced data is lost, and all further writes fail.
     pub fn cut_power(&self) -> io::Result<()> {
         let mut flags = NO_LOG_FLUSH;
-        control(&self.folder, EXT4_IOC_SHUTDOWN, &raw mut flags)
+        ioctl(&self.dir, EXT4_IOC_SHUTDOWN, &raw mut flags)
     }
 
-    /// The power is back. No process may have a file of it open.
-    pub fn restore_power(&self) -> Result<(), Trouble> {
-        unmount(&self.folder)?;
+    /// Remounts the disk after a power cut. No process may have a file open on it.
+    pub fn restore_power(&self) -> Result<(), BoxError> {
+        unmount(&self.dir)?;
         self.mount()
     }
 
-    /// Another disk in the same place: everything is lost.
-    pub fn replace(&self, mib: u64) -> Result<(), Trouble> {
-        unmount(&self.folder)?;
+    /// Replaces the disk with an empty one.
+    pub fn replace(&self, mib: u64) -> Result<(), BoxError> {
+        unmount(&self.dir)?;
         std::fs::remove_file(&self.image)?;
-        File::create(&self.image)?.set_len(mib << 20)?;
-        shell::run(
-            "mkfs.ext4",
-            &["-q", "-F", "-m", "0", &self.image.to_string_lossy()],
-        )?;
+        format_image(&self.image, mib)?;
         self.mount()
     }
 
-    /// Writes hang from now on, unkillably, until `thaw`, or until `limit` has passed, whatever
-    /// becomes of this process.
-    pub fn freeze(&mut self, limit: Duration) -> Result<(), Trouble> {
+    /// Makes writes block uninterruptibly until `thaw`. A watchdog thaws the disk after `limit`, even if this process
+    /// has died.
+    pub fn freeze(&mut self, limit: Duration) -> Result<(), BoxError> {
         let mut watchdog = Command::new("sh");
         watchdog
             .args(["-c", "sleep \"$1\" && exec fsfreeze --unfreeze \"$2\""])
             .arg("thaw")
             .arg(format!("{:.1}", limit.as_secs_f64()))
-            .arg(&self.folder)
+            .arg(&self.dir)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .process_group(0);
         self.watchdog = Some(watchdog.spawn()?);
-        self.ledger.note(Leftover::Frozen(self.folder.clone()))?;
-        control(&self.folder, FIFREEZE, std::ptr::null_mut())?;
+        self.ledger.record(Leftover::Frozen(self.dir.clone()))?;
+        ioctl(&self.dir, FIFREEZE, std::ptr::null_mut())?;
         Ok(())
     }
 
-    /// Does nothing to a disk that does not hang.
-    pub fn thaw(&mut self) -> Result<(), Trouble> {
+    /// Does nothing if the disk is not frozen.
+    pub fn thaw(&mut self) -> Result<(), BoxError> {
         if let Some(mut watchdog) = self.watchdog.take() {
-            // An error means that the watchdog was first.
-            let _ = thaw(&self.folder);
-            // The whole group: the shell waits for a `sleep`.
+            // An error means that the watchdog has already thawed the disk.
+            let _ = thaw(&self.dir);
+            // Kill the whole process group, which includes the shell's `sleep`.
             // SAFETY: the child was not waited for, so the id is still its own.
             unsafe { libc::kill(-(watchdog.id() as libc::pid_t), libc::SIGKILL) };
             watchdog.wait()?;
@@ -117,55 +108,62 @@ impl Disk {
         Ok(())
     }
 
-    /// Takes all the room there is; the bytes taken.
+    /// Allocates all free space, and returns the number of bytes allocated.
     pub fn fill(&self) -> io::Result<u64> {
         let file = File::create(self.ballast())?;
-        let mut taken: u64 = 0;
+        let mut size: u64 = 0;
         let mut step: i64 = 16 << 20;
         while step >= 4096 {
             // SAFETY: the descriptor is open for the length of the call.
-            let failed = unsafe { libc::posix_fallocate(file.as_raw_fd(), taken as i64, step) };
-            match failed {
-                0 => taken += step as u64,
+            let errno = unsafe { libc::posix_fallocate(file.as_raw_fd(), size as i64, step) };
+            match errno {
+                0 => size += step as u64,
                 libc::ENOSPC => step /= 2,
                 other => return Err(io::Error::from_raw_os_error(other)),
             }
         }
-        Ok(taken)
+        Ok(size)
     }
 
-    pub fn empty(&self) -> io::Result<()> {
+    pub fn remove_ballast(&self) -> io::Result<()> {
         std::fs::remove_file(self.ballast())
     }
 
     fn ballast(&self) -> PathBuf {
-        self.folder.join("ballast")
+        self.dir.join("ballast")
     }
 
     /// `major:minor` of the loop device.
     pub fn device(&self) -> io::Result<String> {
-        let device = std::fs::metadata(&self.folder)?.dev();
+        let device = std::fs::metadata(&self.dir)?.dev();
         Ok(format!("{}:{}", libc::major(device), libc::minor(device)))
     }
 }
 
-pub fn thaw(folder: &Path) -> io::Result<()> {
-    control(folder, FITHAW, std::ptr::null_mut())
+fn format_image(image: &Path, mib: u64) -> Result<(), BoxError> {
+    File::create(image)?.set_len(mib << 20)?;
+    let path = image.to_string_lossy();
+    shell::run("mkfs.ext4", &["-q", "-F", "-m", "0", &path])?;
+    Ok(())
 }
 
-pub fn unmount(folder: &Path) -> io::Result<()> {
-    let path = CString::new(folder.as_os_str().as_bytes())?;
-    // SAFETY: the path is a string that ends with a zero.
+pub fn thaw(dir: &Path) -> io::Result<()> {
+    ioctl(dir, FITHAW, std::ptr::null_mut())
+}
+
+pub fn unmount(dir: &Path) -> io::Result<()> {
+    let path = CString::new(dir.as_os_str().as_bytes())?;
+    // SAFETY: the path is a NUL-terminated string.
     match unsafe { libc::umount2(path.as_ptr(), 0) } {
         0 => Ok(()),
         _ => Err(io::Error::last_os_error()),
     }
 }
 
-fn control(folder: &Path, request: libc::c_ulong, argument: *mut u32) -> io::Result<()> {
-    let folder = File::open(folder)?;
+fn ioctl(dir: &Path, request: libc::c_ulong, argument: *mut u32) -> io::Result<()> {
+    let dir = File::open(dir)?;
     // SAFETY: the three requests take a pointer to an integer, or none.
-    match unsafe { libc::ioctl(folder.as_raw_fd(), request as _, argument) } {
+    match unsafe { libc::ioctl(dir.as_raw_fd(), request as _, argument) } {
         0 => Ok(()),
         _ => Err(io::Error::last_os_error()),
     }

@@ -1,5 +1,5 @@
-//! What this machine offers, found out by trying. What is missing makes scenarios SKIPPED, with the
-//! reason, never passed.
+//! Probes which fault-injection facilities this machine offers. A scenario that needs a missing one is reported as
+//! SKIPPED with the reason, never as passed.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -9,19 +9,19 @@ use super::filter::{Filter, Rule};
 use super::leftovers::{Ledger, Leftover};
 use super::limits::Controller;
 use super::network::Network;
-use super::{Trouble, shell, user};
+use super::{BoxError, shell, user_id};
 
-/// What a kind of fault cannot do without.
+/// The facility that a kind of fault requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Need {
     Nothing,
     /// Network namespaces and `nft`.
     Namespaces,
-    /// `tc … tbf`.
+    /// Bandwidth limits with `tc` and `tbf`.
     Shaper,
-    /// ext4 in a file, mounted.
+    /// Loop-mounted ext4 images.
     Disks,
-    /// Disks, and the control group that slows writes.
+    /// `Disks`, and the cgroup controller that throttles writes.
     Throttle,
     Memory,
     Cpu,
@@ -36,7 +36,7 @@ pub struct Facilities {
     pub shaper: bool,
     pub disks: bool,
     pub controllers: Vec<Controller>,
-    /// The library that shows a process another time.
+    /// The path of libfaketime.
     pub fake_time: Option<PathBuf>,
     pub second_binary: bool,
 }
@@ -56,40 +56,41 @@ pub fn fake_time() -> Option<PathBuf> {
 }
 
 impl Facilities {
-    /// Tries each; `work` is where disks would lie.
-    pub fn find(work: &Path, second_binary: bool) -> Result<Facilities, Trouble> {
-        let mut found = Facilities {
+    /// Tries out each facility. The test disk is created in `work_dir`.
+    pub fn probe(work_dir: &Path, second_binary: bool) -> Result<Facilities, BoxError> {
+        let mut result = Facilities {
             fake_time: fake_time(),
             second_binary,
             ..Facilities::default()
         };
-        if user() != 0 {
-            return Ok(found);
+        if user_id() != 0 {
+            return Ok(result);
         }
         let ledger = Ledger::open()?;
-        if let Ok(mut network) = Network::make(&ledger)
-            && network.add().is_ok()
+        if let Ok(mut network) = Network::create(&ledger)
+            && network.add_node().is_ok()
         {
-            found.namespaces = true;
-            found.shaper = network
-                .shape(0, 1000, std::time::Duration::from_millis(50))
-                .is_ok();
-            found.filter = filters(&network).is_ok();
+            result.namespaces = true;
+            let latency = std::time::Duration::from_millis(50);
+            result.shaper = network.shape(0, 1000, latency).is_ok();
+            result.filter = probe_filter(&network).is_ok();
         }
-        found.disks = mounts(&ledger, &work.join(ledger.name())).is_ok();
-        found.controllers = Controller::ALL.to_vec();
-        found.controllers.retain(|controller| controller.is_there());
-        Ok(found)
+        result.disks = probe_mounts(&ledger, &work_dir.join(ledger.name())).is_ok();
+        result.controllers = Controller::ALL.to_vec();
+        result
+            .controllers
+            .retain(|controller| controller.is_available());
+        Ok(result)
     }
 
-    /// Whether nodes get namespaces of their own; else they stand on loopback.
+    /// Returns whether each node gets its own network namespace. Otherwise all nodes use loopback.
     pub fn isolates(&self) -> bool {
         self.namespaces && self.filter
     }
 
-    /// What is missing for a need.
+    /// Returns the reason if a facility is unavailable.
     pub fn lacks(&self, need: Need) -> Option<&'static str> {
-        let (is_there, what) = match need {
+        let (is_available, reason) = match need {
             Need::Nothing => (true, ""),
             Need::Namespaces => (self.isolates(), "no root, no network namespaces, or no nft"),
             Need::Shaper => (self.isolates() && self.shaper, "no root, or no tbf"),
@@ -112,7 +113,7 @@ impl Facilities {
                 "no --second-binary, and chaos-tests/released has built none",
             ),
         };
-        (!is_there).then_some(what)
+        (!is_available).then_some(reason)
     }
 
     fn has(&self, controller: Controller) -> bool {
@@ -120,20 +121,20 @@ impl Facilities {
     }
 }
 
-fn filters(network: &Network) -> Result<(), Trouble> {
+fn probe_filter(network: &Network) -> Result<(), BoxError> {
     let mut filter = Filter::default();
     filter.add(0, Rule::Reset(Network::address(1)));
     filter.add(0, Rule::Loss(1));
     filter.apply(0, network.node(0))?;
-    filter.lift(0, network.node(0))?;
+    filter.remove(0, network.node(0))?;
     Ok(())
 }
 
-fn mounts(ledger: &Arc<Ledger>, work: &Path) -> Result<(), Trouble> {
+fn probe_mounts(ledger: &Arc<Ledger>, work_dir: &Path) -> Result<(), BoxError> {
     shell::run("mkfs.ext4", &["-V"])?;
-    ledger.note(Leftover::Folder(work.to_owned()))?;
-    std::fs::create_dir_all(work)?;
-    let disk = Disk::make(ledger, &work.join("disk"), 16)?;
+    ledger.record(Leftover::Folder(work_dir.to_owned()))?;
+    std::fs::create_dir_all(work_dir)?;
+    let disk = Disk::create(ledger, &work_dir.join("disk"), 16)?;
     disk.cut_power()?;
     disk.restore_power()
 }

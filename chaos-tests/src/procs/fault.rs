@@ -1,4 +1,5 @@
-//! The kinds of fault, by name, by what means each is brought about, and what it needs of the machine.
+//! The faults that can be injected into real processes, each with its name, its mechanism and the facility that it
+//! requires.
 
 use super::facility::Need;
 
@@ -42,12 +43,12 @@ pub enum Kind {
     Patching,
 }
 
-/// How a fault is begun and ended.
+/// How a fault is injected and healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Means {
+pub enum Mechanism {
     Kill,
     Pause,
-    /// Rules of the nodes' filters: one ends by lifting all of them.
+    /// Firewall rules. Healing one such fault removes the rules of all of them.
     Filter,
     Relay,
     Shaper,
@@ -148,12 +149,12 @@ impl Kind {
         }
     }
 
-    pub fn means(self) -> Means {
+    pub fn mechanism(self) -> Mechanism {
         match self {
             Kind::KillLeader | Kind::KillFollower | Kind::KillMajority | Kind::KillAll => {
-                Means::Kill
+                Mechanism::Kill
             }
-            Kind::PauseLeaderShort | Kind::PauseLeader | Kind::PauseFollower => Means::Pause,
+            Kind::PauseLeaderShort | Kind::PauseLeader | Kind::PauseFollower => Mechanism::Pause,
             Kind::PartitionHalves
             | Kind::PartitionRing
             | Kind::PartitionBridge
@@ -161,23 +162,23 @@ impl Kind {
             | Kind::LeaderIsolated
             | Kind::ClientsCutOff
             | Kind::ConnectionsReset
-            | Kind::PacketLoss => Means::Filter,
-            Kind::Delay | Kind::Duplicate | Kind::Reorder => Means::Relay,
-            Kind::Bandwidth => Means::Shaper,
-            Kind::PowerCutOne | Kind::PowerCutAll => Means::PowerCut,
-            Kind::DiskFull => Means::DiskFull,
-            Kind::DiskSlow => Means::DiskSlow,
-            Kind::DiskHung => Means::DiskHung,
-            Kind::ClockForward | Kind::ClockBackward | Kind::ClockStrobe => Means::Clock,
-            Kind::MemoryLimit => Means::Memory,
-            Kind::CpuQuota => Means::Cpu,
-            Kind::RollingRestart => Means::RollingRestart,
-            Kind::LeaderTransfer => Means::LeaderTransfer,
-            Kind::JoinDrain => Means::JoinDrain,
-            Kind::LostDisk => Means::LostDisk,
-            Kind::TwoVersions => Means::TwoVersions,
-            Kind::Upgrade => Means::Upgrade,
-            Kind::Patching => Means::Patching,
+            | Kind::PacketLoss => Mechanism::Filter,
+            Kind::Delay | Kind::Duplicate | Kind::Reorder => Mechanism::Relay,
+            Kind::Bandwidth => Mechanism::Shaper,
+            Kind::PowerCutOne | Kind::PowerCutAll => Mechanism::PowerCut,
+            Kind::DiskFull => Mechanism::DiskFull,
+            Kind::DiskSlow => Mechanism::DiskSlow,
+            Kind::DiskHung => Mechanism::DiskHung,
+            Kind::ClockForward | Kind::ClockBackward | Kind::ClockStrobe => Mechanism::Clock,
+            Kind::MemoryLimit => Mechanism::Memory,
+            Kind::CpuQuota => Mechanism::Cpu,
+            Kind::RollingRestart => Mechanism::RollingRestart,
+            Kind::LeaderTransfer => Mechanism::LeaderTransfer,
+            Kind::JoinDrain => Mechanism::JoinDrain,
+            Kind::LostDisk => Mechanism::LostDisk,
+            Kind::TwoVersions => Mechanism::TwoVersions,
+            Kind::Upgrade => Mechanism::Upgrade,
+            Kind::Patching => Mechanism::Patching,
         }
     }
 

@@ -1,23 +1,23 @@
-//! What a node's network refuses, as rules of `nft` in its namespace: everything is refused on its way
-//! in, so that each direction between two nodes is a rule of its own.
+//! Firewall rules, which `nft` applies in each node's network namespace. Only incoming packets are filtered, so each
+//! direction between two nodes has its own rule.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use super::Trouble;
+use super::BoxError;
 use super::namespace::Namespace;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
-    /// Nothing from there arrives.
+    /// Drops all packets from this address.
     Drop(Ipv4Addr),
-    /// What comes from there is answered with a reset.
+    /// Answers TCP packets from this address with a reset.
     Reset(Ipv4Addr),
-    /// So many packets of a hundred are lost, wherever they come from.
+    /// Drops this percentage of all packets.
     Loss(u32),
 }
 
-/// The rules of all nodes, by place.
+/// The rules of all nodes, by node index.
 #[derive(Default)]
 pub struct Filter {
     rules: BTreeMap<usize, Vec<Rule>>,
@@ -26,28 +26,28 @@ pub struct Filter {
 const TABLE: &str = "onsale_chaos";
 
 impl Filter {
-    pub fn add(&mut self, at: usize, rule: Rule) {
-        self.rules.entry(at).or_default().push(rule);
+    pub fn add(&mut self, node: usize, rule: Rule) {
+        self.rules.entry(node).or_default().push(rule);
     }
 
-    /// The places that have rules.
-    pub fn places(&self) -> Vec<usize> {
+    /// Returns the nodes that have rules.
+    pub fn nodes(&self) -> Vec<usize> {
         self.rules.keys().copied().collect()
     }
 
-    /// Puts the rules of a place into force, instead of those before.
-    pub fn apply(&self, at: usize, space: &Namespace) -> Result<(), Trouble> {
-        let rules = self.rules.get(&at).map_or(&[][..], Vec::as_slice);
-        space.run("nft", &["-f", "-"], &script(rules))?;
+    /// Installs a node's rules, replacing any earlier ones.
+    pub fn apply(&self, node: usize, namespace: &Namespace) -> Result<(), BoxError> {
+        let rules = self.rules.get(&node).map_or(&[][..], Vec::as_slice);
+        namespace.run("nft", &["-f", "-"], &script(rules))?;
         Ok(())
     }
 
-    /// Takes a place's rules out of force; how many packets they met.
-    pub fn lift(&mut self, at: usize, space: &Namespace) -> Result<u64, Trouble> {
-        self.rules.remove(&at);
-        let met = packets(&space.run("nft", &["list", "table", "inet", TABLE], "")?);
-        space.run("nft", &["delete", "table", "inet", TABLE], "")?;
-        Ok(met)
+    /// Removes a node's rules, and returns the number of packets that they matched.
+    pub fn remove(&mut self, node: usize, namespace: &Namespace) -> Result<u64, BoxError> {
+        self.rules.remove(&node);
+        let matched = packets(&namespace.run("nft", &["list", "table", "inet", TABLE], "")?);
+        namespace.run("nft", &["delete", "table", "inet", TABLE], "")?;
+        Ok(matched)
     }
 }
 
@@ -70,7 +70,7 @@ fn script(rules: &[Rule]) -> String {
     script
 }
 
-/// The sum of all counters in a listing.
+/// Sums the packet counters in the output of `nft list`.
 fn packets(listing: &str) -> u64 {
     let counted = listing.split("counter packets ").skip(1);
     counted

@@ -1,7 +1,9 @@
-//! What the harness makes of the machine, written down before it is made: namespaces, mounts, control
-//! groups, folders, processes. A run takes its own back at its end; a later run, or `procs --cleanup`,
-//! takes back what one left behind that was killed. Nothing that is not written down is touched, and a
-//! process only if it is still the same one.
+//! Tracks and cleans up the system resources that a run creates: namespaces, mounts, cgroups, directories and
+//! processes.
+//!
+//! Each resource is recorded in a file, the *ledger*, before it is created. A run cleans up when it ends. If it is
+//! killed, the next run or `procs --cleanup` does so instead. Only recorded resources are touched, and a process is
+//! killed only if its start time shows that its PID has not been reused.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, Write as _};
@@ -13,13 +15,13 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-use super::{shell, user};
+use super::{shell, user_id};
 
-/// One thing to take back.
+/// A resource to clean up. The variants are in cleanup order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Leftover {
-    /// In the sequence in which they are taken back: what is frozen can be neither killed nor unmounted.
+    /// A file system that may be frozen. Until it is thawed, it cannot be unmounted, nor its users killed.
     Frozen(PathBuf),
     Process {
         pid: i32,
@@ -31,40 +33,40 @@ pub enum Leftover {
     Folder(PathBuf),
 }
 
-/// The first line of a ledger.
+/// The first line of a ledger: the PID and start time of the process that writes it.
 #[derive(Serialize, Deserialize)]
 struct Owner {
     pid: i32,
     began: u64,
 }
 
-/// The ledger of one cluster. Dropping it takes everything back.
+/// The record of one cluster's resources. Dropping it cleans them up.
 pub struct Ledger {
     path: PathBuf,
     name: String,
-    written: Mutex<(File, Vec<Leftover>)>,
+    state: Mutex<(File, Vec<Leftover>)>,
 }
 
-/// How long what is busy may take to become free.
-const PATIENCE: Duration = Duration::from_secs(10);
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// How long cleanup waits for busy resources.
+const TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Ledger {
-    /// A new one; its name is not used by any other on this machine.
+    /// Creates a ledger with a name that is unique on this machine.
     pub fn open() -> io::Result<Arc<Ledger>> {
         static NUMBER: AtomicU64 = AtomicU64::new(0);
         let pid = std::process::id() as i32;
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let name = format!("onsale-{pid}-{number}");
-        let path = own_shelf()?.join(format!("{name}.ledger"));
+        let path = owned_ledger_dir()?.join(format!("{name}.ledger"));
         let mut file = File::create(&path)?;
-        let began = began(pid).unwrap_or(0);
+        let began = start_time(pid).unwrap_or(0);
         writeln!(file, "{}", serde_json::to_string(&Owner { pid, began })?)?;
         file.sync_data()?;
         Ok(Arc::new(Ledger {
             path,
             name,
-            written: Mutex::new((file, Vec::new())),
+            state: Mutex::new((file, Vec::new())),
         }))
     }
 
@@ -72,85 +74,88 @@ impl Ledger {
         &self.name
     }
 
-    /// To be called before the thing is made; of a process, right after.
-    pub fn note(&self, leftover: Leftover) -> io::Result<()> {
-        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
-        writeln!(written.0, "{}", serde_json::to_string(&leftover)?)?;
-        written.1.push(leftover);
+    /// Records a resource. Call this before creating it or, for a process, immediately afterwards.
+    pub fn record(&self, leftover: Leftover) -> io::Result<()> {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        writeln!(state.0, "{}", serde_json::to_string(&leftover)?)?;
+        state.1.push(leftover);
         Ok(())
     }
 }
 
 impl Drop for Ledger {
     fn drop(&mut self) {
-        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
-        let left = take_back(&mut written.1);
-        for what in &left {
-            eprintln!("procs: cannot take back {what}; try `procs --cleanup`");
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let left = clean_up(&mut state.1);
+        for resource in &left {
+            eprintln!("procs: cannot take back {resource}; try `procs --cleanup`");
         }
         if left.is_empty() {
-            // It is empty; should it stay, the next run finds nothing in it to do.
+            // If the file remains, the next run merely finds nothing to clean up.
             let _ = fs::remove_file(&self.path);
         }
     }
 }
 
-/// Takes back what dead runs left behind; says what was done, one line a ledger.
+/// Cleans up after runs that were killed. Returns one message per ledger.
 pub fn sweep() -> io::Result<Vec<String>> {
-    let mut said = Vec::new();
-    for entry in fs::read_dir(own_shelf()?)? {
+    let mut messages = Vec::new();
+    for entry in fs::read_dir(owned_ledger_dir()?)? {
         let path = entry?.path();
-        if path.extension().is_some_and(|end| end == "ledger") {
-            said.extend(sweep_one(&path)?);
+        if path.extension().is_some_and(|it| it == "ledger") {
+            messages.extend(sweep_one(&path)?);
         }
     }
-    Ok(said)
+    Ok(messages)
 }
 
 fn sweep_one(path: &Path) -> io::Result<Option<String>> {
     let mut lines = BufReader::new(File::open(path)?).lines();
     let first = lines.next().transpose()?.unwrap_or_default();
-    if let Ok(Owner { pid, began: born }) = serde_json::from_str(&first)
-        && began(pid) == Some(born)
+    if let Ok(Owner {
+        pid,
+        began: started,
+    }) = serde_json::from_str(&first)
+        && start_time(pid) == Some(started)
     {
         return Ok(None);
     }
-    // The last line may be torn: then what it was to announce was not made.
-    let mut found: Vec<Leftover> = lines
+    // The last line may be torn, in which case its resource was never created.
+    let mut leftovers: Vec<Leftover> = lines
         .map_while(Result::ok)
         .filter_map(|line| serde_json::from_str(&line).ok())
         .collect();
-    let count = found.len();
-    let left = take_back(&mut found);
-    if left.is_empty() {
-        fs::remove_file(path)?;
+    let count = leftovers.len();
+    let left = clean_up(&mut leftovers);
+    if !left.is_empty() {
+        let left = left.join(", ");
+        return Ok(Some(format!("{}: left: {left}", path.display())));
     }
-    Ok(Some(match left.is_empty() {
-        true => format!("{}: {count} things taken back", path.display()),
-        false => format!("{}: left: {}", path.display(), left.join(", ")),
-    }))
+    fs::remove_file(path)?;
+    let message = format!("{}: {count} things taken back", path.display());
+    Ok(Some(message))
 }
 
-/// What could not be taken back.
-fn take_back(leftovers: &mut Vec<Leftover>) -> Vec<String> {
+/// Removes the resources, and describes those that could not be removed.
+fn clean_up(leftovers: &mut Vec<Leftover>) -> Vec<String> {
     leftovers.sort();
     leftovers.dedup();
-    let until = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     let mut left = Vec::new();
     for leftover in leftovers.drain(..) {
-        while !take_one_back(&leftover) {
-            if Instant::now() > until {
+        while !try_remove(&leftover) {
+            if Instant::now() > deadline {
                 left.push(format!("{leftover:?}"));
                 break;
             }
-            std::thread::sleep(LOOK_AGAIN);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
     left
 }
 
-/// Whether it is gone.
-fn take_one_back(leftover: &Leftover) -> bool {
+/// Returns whether the resource is gone.
+fn try_remove(leftover: &Leftover) -> bool {
     match leftover {
         Leftover::Frozen(mount) => {
             if is_mounted(mount) {
@@ -159,13 +164,16 @@ fn take_one_back(leftover: &Leftover) -> bool {
             }
             true
         }
-        Leftover::Process { pid, began: born } => {
-            if began(*pid) != Some(*born) {
+        Leftover::Process {
+            pid,
+            began: started,
+        } => {
+            if start_time(*pid) != Some(*started) {
                 return true;
             }
             // SAFETY: the call takes two integers; the process is the one that was started.
             unsafe { libc::kill(*pid, libc::SIGKILL) };
-            // A child of this process stays until it is waited for; it holds nothing any more.
+            // A child of this process remains a zombie until it is reaped, but holds no resources.
             is_zombie(*pid)
         }
         Leftover::Mount(mount) => {
@@ -175,7 +183,7 @@ fn take_one_back(leftover: &Leftover) -> bool {
             }
             !is_mounted(mount)
         }
-        Leftover::Cgroup(folder) => match fs::remove_dir(folder) {
+        Leftover::Cgroup(dir) => match fs::remove_dir(dir) {
             Ok(()) => true,
             Err(error) => error.kind() == io::ErrorKind::NotFound,
         },
@@ -186,58 +194,60 @@ fn take_one_back(leftover: &Leftover) -> bool {
             }
             !path.exists()
         }
-        Leftover::Folder(folder) => match fs::remove_dir_all(folder) {
+        Leftover::Folder(dir) => match fs::remove_dir_all(dir) {
             Ok(()) => true,
             Err(error) => error.kind() == io::ErrorKind::NotFound,
         },
     }
 }
 
-/// Where the ledgers lie: each user has a folder of their own, which others may read.
-pub fn shelf() -> PathBuf {
-    let name = match user() {
+/// Returns the directory of the current user's ledgers. Other users may read it.
+pub fn ledger_dir() -> PathBuf {
+    let name = match user_id() {
         0 => "onsale-procs".to_owned(),
         user => format!("onsale-procs-{user}"),
     };
     std::env::temp_dir().join(name)
 }
 
-/// What somebody else wrote down is not to be carried out.
-fn own_shelf() -> io::Result<PathBuf> {
-    let shelf = shelf();
-    fs::create_dir_all(&shelf)?;
-    let found = fs::symlink_metadata(&shelf)?;
-    match found.is_dir() && found.uid() == user() {
-        true => Ok(shelf),
-        false => Err(io::Error::other(format!(
-            "{} is somebody else's",
-            shelf.display()
-        ))),
+/// Creates the ledger directory and checks its owner, so that another user's ledger is never acted on.
+fn owned_ledger_dir() -> io::Result<PathBuf> {
+    let dir = ledger_dir();
+    fs::create_dir_all(&dir)?;
+    let metadata = fs::symlink_metadata(&dir)?;
+    if metadata.is_dir() && metadata.uid() == user_id() {
+        Ok(dir)
+    } else {
+        Err(io::Error::other(format!(
+            "{} belongs to another user",
+            dir.display()
+        )))
     }
 }
 
-/// When a process began, in ticks since the machine did; its id may be given again to another.
-pub fn began(pid: i32) -> Option<u64> {
-    field_of_stat(pid, 19)?.parse().ok()
+/// Returns a process's start time in ticks since boot, which distinguishes processes with the same PID.
+pub fn start_time(pid: i32) -> Option<u64> {
+    stat_field(pid, 19)?.parse().ok()
 }
 
 fn is_zombie(pid: i32) -> bool {
-    matches!(field_of_stat(pid, 0).as_deref(), Some("Z" | "X") | None)
+    matches!(stat_field(pid, 0).as_deref(), Some("Z" | "X") | None)
 }
 
-/// Counted behind the name, which may hold anything; the state is number 0.
-fn field_of_stat(pid: i32, number: usize) -> Option<String> {
+/// Returns a field of `/proc/PID/stat`. Fields are counted after the process name, which may contain spaces, so the
+/// state is field 0.
+fn stat_field(pid: i32, number: usize) -> Option<String> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let rest = stat.rsplit_once(')')?.1;
     rest.split_ascii_whitespace().nth(number).map(str::to_owned)
 }
 
-fn is_mounted(folder: &Path) -> bool {
+fn is_mounted(dir: &Path) -> bool {
     let Ok(mounts) = fs::read_to_string("/proc/self/mounts") else {
         return false;
     };
-    let folder = folder.to_string_lossy();
+    let dir = dir.to_string_lossy();
     mounts
         .lines()
-        .any(|line| line.split(' ').nth(1) == Some(&folder))
+        .any(|line| line.split(' ').nth(1) == Some(&dir))
 }

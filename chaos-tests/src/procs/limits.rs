@@ -1,4 +1,4 @@
-//! What a node's process may use, by control groups of version 1: memory, processor time, writes.
+//! Limits a node's memory, CPU time and disk writes with cgroups v1.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -17,7 +17,7 @@ pub enum Controller {
 impl Controller {
     pub const ALL: [Controller; 3] = [Controller::Memory, Controller::Cpu, Controller::Blkio];
 
-    fn folder(self) -> &'static Path {
+    fn dir(self) -> &'static Path {
         Path::new(match self {
             Controller::Memory => "/sys/fs/cgroup/memory",
             Controller::Cpu => "/sys/fs/cgroup/cpu",
@@ -25,46 +25,44 @@ impl Controller {
         })
     }
 
-    /// Whether this process may make groups of it.
-    pub fn is_there(self) -> bool {
-        let probe = self
-            .folder()
-            .join(format!("onsale-{}-probe", std::process::id()));
-        self.folder().join("cgroup.procs").exists()
+    /// Returns whether this process can create cgroups under the controller.
+    pub fn is_available(self) -> bool {
+        let name = format!("onsale-{}-probe", std::process::id());
+        let probe = self.dir().join(name);
+        self.dir().join("cgroup.procs").exists()
             && fs::create_dir(&probe).is_ok()
             && fs::remove_dir(&probe).is_ok()
     }
 }
 
-/// The groups of one node, of those controllers that are there.
+/// One node's cgroups, one for each available controller.
 #[derive(Default)]
 pub struct Limits {
     groups: Vec<(Controller, PathBuf)>,
 }
 
 impl Limits {
-    pub fn make(ledger: &Arc<Ledger>, node: u64, controllers: &[Controller]) -> io::Result<Limits> {
+    pub fn create(
+        ledger: &Arc<Ledger>,
+        node: u64,
+        controllers: &[Controller],
+    ) -> io::Result<Limits> {
         let mut groups = Vec::new();
         for controller in controllers {
             let name = format!("{}-n{node}", ledger.name());
-            let group = controller.folder().join(name);
-            ledger.note(Leftover::Cgroup(group.clone()))?;
+            let group = controller.dir().join(name);
+            ledger.record(Leftover::Cgroup(group.clone()))?;
             fs::create_dir(&group)?;
             groups.push((*controller, group));
         }
         Ok(Limits { groups })
     }
 
-    /// Files to which a process writes "0" to be in the groups.
-    pub fn entrances(&self) -> io::Result<Vec<File>> {
-        let groups = self.groups.iter();
-        groups
-            .map(|(_, group)| {
-                OpenOptions::new()
-                    .write(true)
-                    .open(group.join("cgroup.procs"))
-            })
-            .collect()
+    /// Opens each group's `cgroup.procs`. A process joins a group by writing "0" to that file.
+    pub fn procs_files(&self) -> io::Result<Vec<File>> {
+        let open = |path: PathBuf| OpenOptions::new().write(true).open(path);
+        let paths = self.groups.iter().map(|(_, dir)| dir.join("cgroup.procs"));
+        paths.map(open).collect()
     }
 
     pub fn set(&self, controller: Controller, file: &str, value: &str) -> io::Result<()> {
@@ -75,16 +73,16 @@ impl Limits {
         fs::read_to_string(self.group(controller)?.join(file))
     }
 
-    /// As much memory and processor time as there is.
-    pub fn lift(&self) {
-        // A controller that is not there has limited nothing.
+    /// Removes the memory and CPU limits.
+    pub fn reset(&self) {
+        // An error means that the controller is unavailable, so there is no limit to remove.
         let _ = self.set(Controller::Memory, "memory.limit_in_bytes", "-1");
         let _ = self.set(Controller::Cpu, "cpu.cfs_quota_us", "-1");
     }
 
     fn group(&self, controller: Controller) -> io::Result<&Path> {
-        let found = self.groups.iter().find(|(known, _)| *known == controller);
-        let (_, group) = found.ok_or(io::ErrorKind::Unsupported)?;
+        let entry = self.groups.iter().find(|(kind, _)| *kind == controller);
+        let (_, group) = entry.ok_or(io::ErrorKind::Unsupported)?;
         Ok(group)
     }
 }

@@ -1,5 +1,5 @@
-//! Faults drawn from a seed: which, when, for how long, two at a time. A seed repeats the plan, not the
-//! run: real processes and a real kernel are never twice the same.
+//! The `mix` scenario: injects random faults for random durations, up to two at a time. A seed reproduces the choice of
+//! faults, but not the timing of real processes.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -8,23 +8,22 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 
-use super::Trouble;
+use super::BoxError;
 use super::cluster::Plan;
 use super::facility::{Facilities, Need};
-use super::fault::{Kind, Means};
-use super::nemesis::Active;
-use super::scenario::Wishes;
-use super::stage::{Ending, Stage};
+use super::fault::{Kind, Mechanism};
+use super::harness::{Harness, RunResult};
+use super::nemesis::ActiveFault;
+use super::scenario::Options;
 
-/// Faults at once.
-const AT_ONCE: usize = 2;
-/// Nodes of a ring in which some do not reach each other.
-const LEAST_RING: usize = 4;
-const LOOK_EVERY: Duration = Duration::from_millis(50);
-const LIMIT: Duration = Duration::from_secs(240);
+const CONCURRENT_MAX: usize = 2;
+/// In a smaller ring, every node would still reach every other.
+const RING_NODES_MIN: usize = 4;
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const TIMEOUT: Duration = Duration::from_secs(240);
 
-/// Kinds that leave no node to another fault, or that need all nodes to go well.
-fn is_alone(kind: Kind) -> bool {
+/// Returns whether a fault must run alone, because it affects all nodes or needs all of them to be healthy.
+fn is_exclusive(kind: Kind) -> bool {
     matches!(
         kind,
         Kind::KillMajority
@@ -42,22 +41,19 @@ fn is_alone(kind: Kind) -> bool {
     )
 }
 
-/// Whether two faults may be there at once.
-fn goes_with(one: Kind, other: Kind) -> bool {
-    let is_either_alone = is_alone(one) || is_alone(other);
-    let lift_each_other = [one, other]
-        .iter()
-        .all(|kind| kind.means() == Means::Filter);
-    !is_either_alone && !lift_each_other
+fn can_overlap(a: Kind, b: Kind) -> bool {
+    let any_exclusive = is_exclusive(a) || is_exclusive(b);
+    // Healing either of two firewall faults would heal the other too.
+    let both_filter = a.mechanism() == Mechanism::Filter && b.mechanism() == Mechanism::Filter;
+    !any_exclusive && !both_filter
 }
 
-/// Lists the faults that may be drawn here. A cluster whose nodes come and go is a scenario of its own, and so is
-/// one that is closed to the other version.
+/// Returns the faults to choose from. Wrong clocks, membership changes and upgrades have their own scenarios.
 fn kinds(facilities: &Facilities, nodes: usize) -> Vec<Kind> {
     let mut kinds = Kind::ALL.to_vec();
     kinds.retain(|kind| {
         facilities.lacks(kind.need()).is_none()
-            && (*kind != Kind::PartitionRing || nodes >= LEAST_RING)
+            && (*kind != Kind::PartitionRing || nodes >= RING_NODES_MIN)
             && kind.need() != Need::FakeTime
             && !matches!(
                 kind,
@@ -67,74 +63,79 @@ fn kinds(facilities: &Facilities, nodes: usize) -> Vec<Kind> {
     kinds
 }
 
-/// The faults of a seed in their sequence; each kind comes before any comes again.
-fn draw(kinds: &[Kind], rng: &mut StdRng) -> Vec<Kind> {
-    let mut drawn = kinds.to_vec();
-    drawn.shuffle(rng);
-    drawn
+/// Shuffles the faults, so that each occurs once before any is repeated.
+fn shuffled(kinds: &[Kind], rng: &mut StdRng) -> Vec<Kind> {
+    let mut chosen = kinds.to_vec();
+    chosen.shuffle(rng);
+    chosen
 }
 
-pub fn play(plan: Plan, wishes: &Wishes, facilities: &Facilities) -> Result<Ending, Trouble> {
+pub fn run(plan: Plan, options: &Options, facilities: &Facilities) -> Result<RunResult, BoxError> {
     let kinds = kinds(facilities, plan.nodes);
-    let mut rng = StdRng::seed_from_u64(wishes.seed);
-    let mut queue = draw(&kinds, &mut rng);
-    let limit = LIMIT + wishes.mix;
-    let mut stage = Stage::open(plan, facilities, wishes.buyers, wishes.seed, limit)?;
-    if let Err(error) = stage.run_one_version() {
-        stage.give_up(&error);
-        return Ok(stage.finish(Vec::new()));
+    let mut rng = StdRng::seed_from_u64(options.seed);
+    let mut queue = shuffled(&kinds, &mut rng);
+    let limit = TIMEOUT + options.mix;
+    let mut harness = Harness::start(plan, facilities, options.buyers, options.seed, limit)?;
+    if let Err(error) = harness.run_current_version() {
+        harness.abort(&error);
+        return Ok(harness.finish(Vec::new()));
     }
-    let (mut active, mut drawn) = (Vec::new(), BTreeSet::new());
-    let until = Instant::now() + wishes.mix;
-    while Instant::now() < until {
+    let (mut active, mut chosen) = (Vec::new(), BTreeSet::new());
+    let deadline = Instant::now() + options.mix;
+    while Instant::now() < deadline {
         if queue.is_empty() {
-            queue = draw(&kinds, &mut rng);
+            queue = shuffled(&kinds, &mut rng);
         }
-        if let Err(error) = go_on(&mut stage, &mut rng, &mut queue, &mut active, &mut drawn) {
-            stage.give_up(&error);
+        if let Err(error) = step(&mut harness, &mut rng, &mut queue, &mut active, &mut chosen) {
+            harness.abort(&error);
             break;
         }
     }
     let active = active.into_iter().map(|(fault, _)| fault).collect();
-    let mut ending = stage.finish(active);
-    for kind in drawn {
-        // A disk that was full for a moment need not have been noticed.
-        let may_pass = kind == Kind::DiskFull || ending.was_cut_short;
-        if ending.counts.get(&kind).copied().unwrap_or(0) == 0 && !may_pass {
+    let mut result = harness.finish(active);
+    for kind in chosen {
+        // A node may not notice a disk that was full only briefly.
+        let is_excused = kind == Kind::DiskFull || result.was_aborted;
+        if result.counts.get(&kind).copied().unwrap_or(0) == 0 && !is_excused {
             let text = format!("{} was drawn and never happened", kind.name());
-            ending.found.push(text);
+            result.violations.push(text);
         }
     }
-    Ok(ending)
+    Ok(result)
 }
 
-/// Ends what is due, begins the next fault of the queue when it may, and lets some time pass.
-fn go_on(
-    stage: &mut Stage,
+/// Heals the faults that have expired, injects the next one if possible, and waits for a random time.
+fn step(
+    harness: &mut Harness,
     rng: &mut StdRng,
     queue: &mut Vec<Kind>,
-    active: &mut Vec<(Active, Duration)>,
-    drawn: &mut BTreeSet<Kind>,
-) -> Result<(), Trouble> {
-    let is_over = |(fault, time): &(Active, Duration)| fault.began.elapsed() >= *time;
-    while let Some(over) = active.iter().position(is_over) {
-        let (fault, _) = active.swap_remove(over);
-        stage.end(fault)?;
+    active: &mut Vec<(ActiveFault, Duration)>,
+    chosen: &mut BTreeSet<Kind>,
+) -> Result<(), BoxError> {
+    let is_over =
+        |(fault, duration): &(ActiveFault, Duration)| fault.started.elapsed() >= *duration;
+    while let Some(index) = active.iter().position(is_over) {
+        let (fault, _) = active.swap_remove(index);
+        harness.end(fault)?;
     }
-    let fits = |next: Kind| active.iter().all(|(fault, _)| goes_with(fault.kind, next));
-    if active.len() < AT_ONCE
+    let fits = |next: Kind| {
+        active
+            .iter()
+            .all(|(fault, _)| can_overlap(fault.kind, next))
+    };
+    if active.len() < CONCURRENT_MAX
         && let Some(kind) = queue.pop_if(|next| fits(*next))
     {
-        drawn.insert(kind);
-        let time = Duration::from_millis(rng.random_range(200..3_000));
-        match stage.begin(kind)? {
+        chosen.insert(kind);
+        let duration = Duration::from_millis(rng.random_range(200..3_000));
+        match harness.begin(kind)? {
             Some(fault) => {
-                println!("      {} for {} ms", kind.name(), time.as_millis());
-                active.push((fault, time));
+                println!("      {} for {} ms", kind.name(), duration.as_millis());
+                active.push((fault, duration));
             }
-            // There is no node for it now: later.
+            // No suitable node is available, so try this fault again later.
             None => queue.insert(0, kind),
         }
     }
-    stage.pass(LOOK_EVERY * rng.random_range(1..20))
+    harness.run_for(POLL_INTERVAL * rng.random_range(1..20))
 }

@@ -1,4 +1,4 @@
-//! Network namespaces by name, and the thread's way into them and back.
+//! Creates named network namespaces, and runs commands and threads in them.
 
 use std::fs::File;
 use std::io;
@@ -8,7 +8,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use super::leftovers::{Ledger, Leftover};
-use super::{Trouble, shell};
+use super::{BoxError, shell};
 
 pub struct Namespace {
     name: String,
@@ -16,14 +16,14 @@ pub struct Namespace {
 }
 
 impl Namespace {
-    pub fn make(ledger: &Arc<Ledger>, suffix: &str) -> Result<Namespace, Trouble> {
+    pub fn create(ledger: &Arc<Ledger>, suffix: &str) -> Result<Namespace, BoxError> {
         let name = format!("{}-{suffix}", ledger.name());
-        ledger.note(Leftover::Namespace(name.clone()))?;
+        ledger.record(Leftover::Namespace(name.clone()))?;
         shell::run("ip", &["netns", "add", &name])?;
         let file = File::open(format!("/run/netns/{name}"))?;
-        let made = Namespace { name, file };
-        made.ip("link set lo up")?;
-        Ok(made)
+        let namespace = Namespace { name, file };
+        namespace.ip("link set lo up")?;
+        Ok(namespace)
     }
 
     pub fn name(&self) -> &str {
@@ -34,40 +34,40 @@ impl Namespace {
         self.file.as_raw_fd()
     }
 
-    /// Commands of `ip`, one a line, carried out in it.
-    pub fn ip(&self, lines: &str) -> Result<(), Trouble> {
+    /// Runs `ip` commands in the namespace, one per line.
+    pub fn ip(&self, lines: &str) -> Result<(), BoxError> {
         let mut command = Command::new("ip");
         command.args(["-n", &self.name, "-batch", "-"]);
-        shell::feed(&mut command, lines)?;
+        shell::run_with_input(&mut command, lines)?;
         Ok(())
     }
 
-    /// Runs a program in it.
-    pub fn run(&self, program: &str, arguments: &[&str], input: &str) -> Result<String, Trouble> {
+    /// Runs a program in the namespace, and returns its output.
+    pub fn run(&self, program: &str, arguments: &[&str], input: &str) -> Result<String, BoxError> {
         let mut command = Command::new(program);
         command.args(arguments);
         let namespace = self.descriptor();
         // SAFETY: between fork and exec only one system call is made.
         unsafe { command.pre_exec(move || enter(namespace)) };
-        shell::feed(&mut command, input)
+        shell::run_with_input(&mut command, input)
     }
 
-    /// This thread, and threads it starts later, are in it until the visit is dropped.
-    pub fn visit(&self) -> io::Result<Visit> {
-        let home = File::open("/proc/thread-self/ns/net")?;
+    /// Moves this thread into the namespace until the guard is dropped. Threads that it starts meanwhile inherit it.
+    pub fn enter_scoped(&self) -> io::Result<NamespaceGuard> {
+        let original = File::open("/proc/thread-self/ns/net")?;
         enter(self.descriptor())?;
-        Ok(Visit { home })
+        Ok(NamespaceGuard { original })
     }
 }
 
-/// A thread's stay in a namespace; to be dropped on the same thread.
-pub struct Visit {
-    home: File,
+/// Returns a thread to its original namespace. It must be dropped on that thread.
+pub struct NamespaceGuard {
+    original: File,
 }
 
-impl Drop for Visit {
+impl Drop for NamespaceGuard {
     fn drop(&mut self) {
-        if let Err(error) = enter(self.home.as_raw_fd()) {
+        if let Err(error) = enter(self.original.as_raw_fd()) {
             eprintln!("procs: a thread cannot leave a network namespace: {error}");
         }
     }

@@ -1,5 +1,5 @@
-//! Faults, each begun and ended. Who begins one must end it: a fault that is dropped is only healed
-//! with the whole cluster.
+//! Injects and heals faults, like a Jepsen nemesis. The caller must pass every `ActiveFault` to `end`; a dropped one
+//! lasts until the whole cluster is healed.
 
 mod clocks;
 mod disks;
@@ -13,128 +13,127 @@ use std::time::{Duration, Instant};
 
 use rand::seq::SliceRandom as _;
 
-use super::Trouble;
-use super::fault::{Kind, Means};
-use super::stage::Stage;
+use super::BoxError;
+use super::fault::{Kind, Mechanism};
+use super::harness::Harness;
 
-/// A fault that has begun.
-pub struct Active {
+pub struct ActiveFault {
     pub kind: Kind,
-    /// The nodes it has in its hands.
+    /// The indexes of the affected nodes.
     pub nodes: Vec<usize>,
-    pub began: Instant,
-    /// A counter of the machine's when it began, where that tells whether it happened.
-    before: u64,
+    pub started: Instant,
+    /// The initial value of a kernel counter, for faults whose effect is measured by one.
+    baseline: u64,
 }
 
-/// The node that founds a cluster alone.
+/// The index of the node that starts a cluster alone.
 const FOUNDER: usize = 0;
 
-/// A disk is frozen, or being filled, for no longer.
+/// The longest time for which a disk is frozen or being filled.
 pub const FAULT_MAX: Duration = Duration::from_secs(20);
 
-impl Stage {
-    /// Begins a fault on nodes that no other has. `None` if there are none for it now.
-    pub fn begin(&mut self, kind: Kind) -> Result<Option<Active>, Trouble> {
+impl Harness {
+    /// Injects a fault into nodes that no other fault affects. Returns `None` if there are no suitable nodes.
+    pub fn begin(&mut self, kind: Kind) -> Result<Option<ActiveFault>, BoxError> {
         let Some(nodes) = self.choose(kind)? else {
             return Ok(None);
         };
-        self.shop.set_stormy(true);
-        self.afflicted.extend(&nodes);
-        let mut active = Active {
+        self.shop.set_has_faults(true);
+        self.faulted.extend(&nodes);
+        let mut active = ActiveFault {
             kind,
             nodes,
-            began: Instant::now(),
-            before: 0,
+            started: Instant::now(),
+            baseline: 0,
         };
-        match kind.means() {
-            Means::Kill => self.kill(&active)?,
-            Means::Pause => self.pause(&active),
-            Means::Filter => self.filter(&active)?,
-            Means::Relay => self.twist(&active)?,
-            Means::Shaper => self.shape(&active)?,
-            Means::PowerCut => self.cut_power(&active)?,
-            Means::DiskFull => self.fill_disk(&active)?,
-            Means::DiskSlow => active.before = self.slow_disk(&active)?,
-            Means::DiskHung => self.hang_disk(&active)?,
-            Means::Clock => self.turn_clock(&active)?,
-            Means::Memory => self.limit_memory(&active)?,
-            Means::Cpu => active.before = self.limit_cpu(&active)?,
-            Means::RollingRestart => self.restart_rolling()?,
-            Means::LeaderTransfer => self.transfer_leader(&active)?,
-            Means::JoinDrain => self.join_and_drain(&active)?,
-            Means::LostDisk => self.lose_disk(&active)?,
-            Means::TwoVersions => self.mix_versions(&active)?,
-            Means::Upgrade => self.upgrade()?,
-            Means::Patching => self.patch(&active)?,
+        match kind.mechanism() {
+            Mechanism::Kill => self.kill(&active)?,
+            Mechanism::Pause => self.pause(&active),
+            Mechanism::Filter => self.add_filters(&active)?,
+            Mechanism::Relay => self.impair_link(&active)?,
+            Mechanism::Shaper => self.shape(&active)?,
+            Mechanism::PowerCut => self.cut_power(&active)?,
+            Mechanism::DiskFull => self.fill_disk(&active)?,
+            Mechanism::DiskSlow => active.baseline = self.throttle_disk(&active)?,
+            Mechanism::DiskHung => self.hang_disk(&active)?,
+            Mechanism::Clock => self.skew_clock(&active)?,
+            Mechanism::Memory => self.limit_memory(&active)?,
+            Mechanism::Cpu => active.baseline = self.limit_cpu(&active)?,
+            Mechanism::RollingRestart => self.restart_rolling()?,
+            Mechanism::LeaderTransfer => self.transfer_leader(&active)?,
+            Mechanism::JoinDrain => self.join_and_drain(&active)?,
+            Mechanism::LostDisk => self.lose_disk(&active)?,
+            Mechanism::TwoVersions => self.mix_versions(&active)?,
+            Mechanism::Upgrade => self.upgrade()?,
+            Mechanism::Patching => self.patch(&active)?,
         }
         Ok(Some(active))
     }
 
-    /// Ends it, and counts it if it happened.
-    pub fn end(&mut self, active: Active) -> Result<(), Trouble> {
-        let times = match active.kind.means() {
-            Means::Kill | Means::PowerCut => self.raise(&active)?,
-            Means::Pause => self.resume(&active),
-            Means::Filter => self.unfilter(&active)?,
-            Means::Relay => self.untwist(&active)?,
-            Means::Shaper => self.unshape(&active)?,
-            Means::DiskFull => self.empty_disk(&active)?,
-            Means::DiskSlow => self.unslow_disk(&active)?,
-            Means::DiskHung => self.thaw_disk(&active)?,
-            Means::Clock => self.right_clock(&active)?,
-            Means::Memory => self.unlimit_memory(&active)?,
-            Means::Cpu => self.unlimit_cpu(&active)?,
-            Means::TwoVersions => self.unmix_versions(&active)?,
-            // These are over when they have begun.
-            Means::RollingRestart
-            | Means::LeaderTransfer
-            | Means::JoinDrain
-            | Means::LostDisk
-            | Means::Upgrade
-            | Means::Patching => 1,
+    /// Heals a fault, and counts it if it had an effect.
+    pub fn end(&mut self, active: ActiveFault) -> Result<(), BoxError> {
+        let count = match active.kind.mechanism() {
+            Mechanism::Kill | Mechanism::PowerCut => self.restart_nodes(&active)?,
+            Mechanism::Pause => self.resume(&active),
+            Mechanism::Filter => self.remove_filters(&active)?,
+            Mechanism::Relay => self.restore_link(&active)?,
+            Mechanism::Shaper => self.unshape(&active)?,
+            Mechanism::DiskFull => self.empty_disk(&active)?,
+            Mechanism::DiskSlow => self.unthrottle_disk(&active)?,
+            Mechanism::DiskHung => self.thaw_disk(&active)?,
+            Mechanism::Clock => self.reset_clock(&active)?,
+            Mechanism::Memory => self.unlimit_memory(&active)?,
+            Mechanism::Cpu => self.unlimit_cpu(&active)?,
+            Mechanism::TwoVersions => self.unmix_versions(&active)?,
+            // These run to completion in `begin`.
+            Mechanism::RollingRestart
+            | Mechanism::LeaderTransfer
+            | Mechanism::JoinDrain
+            | Mechanism::LostDisk
+            | Mechanism::Upgrade
+            | Mechanism::Patching => 1,
         };
-        let may_end: &[usize] = match active.kind {
-            // A node whose syncs take too long ends itself, whatever it is that keeps them.
+        let may_exit: &[usize] = match active.kind {
+            // A node exits if its syncs take too long, whatever the cause.
             Kind::DiskHung | Kind::DiskSlow | Kind::CpuQuota => &active.nodes,
             _ => &[],
         };
         for at in &active.nodes {
-            self.afflicted.remove(at);
+            self.faulted.remove(at);
         }
-        self.watch(may_end)?;
-        self.happened(active.kind, times);
+        self.check_exits(may_exit)?;
+        self.count_fault(active.kind, count);
         Ok(())
     }
 
-    /// Ends whatever a fault left that was begun and could not be ended.
-    pub fn heal(&mut self) -> Result<(), Trouble> {
+    /// Removes the effects of any fault that was not ended normally.
+    pub fn heal(&mut self) -> Result<(), BoxError> {
         if let Some(network) = &mut self.cluster.network {
             network.heal()?;
         }
         for node in &mut self.cluster.nodes {
             if let Some(disk) = &mut node.disk {
                 disk.thaw()?;
-                // There is none unless the disk was filled.
-                let _ = disk.empty();
+                // The ballast file exists only if the disk was filled.
+                let _ = disk.remove_ballast();
             }
             if let Some(proxy) = &node.proxy {
-                proxy.open();
+                proxy.unblock();
             }
-            node.limits.lift();
+            node.limits.reset();
         }
         for at in self.cluster.running() {
             self.cluster.signal(at, libc::SIGCONT);
-            self.cluster.set_wrong(at, "+0")?;
+            self.cluster.shift_clock(at, "+0")?;
         }
-        self.afflicted.clear();
+        self.faulted.clear();
         Ok(())
     }
 
-    /// The nodes a fault strikes.
-    fn choose(&mut self, kind: Kind) -> Result<Option<Vec<usize>>, Trouble> {
+    /// Chooses the nodes that a fault affects.
+    fn choose(&mut self, kind: Kind) -> Result<Option<Vec<usize>>, BoxError> {
         let healthy = self.healthy();
-        let all = healthy.len();
+        let count = healthy.len();
         Ok(match kind {
             Kind::KillLeader
             | Kind::PauseLeaderShort
@@ -157,20 +156,20 @@ impl Stage {
                 let leader = self.leader()?;
                 healthy.contains(&leader).then(|| vec![leader])
             }
-            Kind::KillFollower | Kind::PauseFollower => Some(vec![self.a_follower()?]),
+            Kind::KillFollower | Kind::PauseFollower => Some(vec![self.random_follower()?]),
             Kind::PowerCutOne | Kind::MemoryLimit | Kind::LostDisk | Kind::JoinDrain => {
-                self.any_healthy().map(|at| vec![at])
+                self.random_healthy().map(|at| vec![at])
             }
             Kind::KillMajority => {
                 let leader = self.leader()?;
                 let mut others: Vec<usize> =
                     healthy.into_iter().filter(|at| *at != leader).collect();
                 others.shuffle(&mut self.rng);
-                others.truncate(all / 2);
+                others.truncate(count / 2);
                 others.push(leader);
                 Some(others)
             }
-            Kind::PartitionRing if all < 4 => None,
+            Kind::PartitionRing if count < 4 => None,
             Kind::KillAll
             | Kind::PowerCutAll
             | Kind::PartitionHalves

@@ -1,5 +1,5 @@
-//! The network of a cluster: a namespace for each node and one for the buyers, joined by a bridge in
-//! a namespace of its own. Nothing of it touches the machine's own network.
+//! Builds a cluster's virtual network: a namespace for each node and one for the clients, joined by a bridge in its own
+//! namespace. The host's network is not touched.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -7,28 +7,30 @@ use std::time::Duration;
 
 use super::filter::{Filter, Rule};
 use super::leftovers::Ledger;
-use super::namespace::{Namespace, Visit};
-use super::relay::{Relay, Tally, Twist};
-use super::{Trouble, trouble};
+use super::namespace::{Namespace, NamespaceGuard};
+use super::relay::{Impairment, Relay, RelayStats};
+use super::{BoxError, box_error};
 
 pub struct Network {
     ledger: Arc<Ledger>,
     bridge: Namespace,
-    /// Where the buyers and the harness are.
+    /// The namespace of the buyers and the harness.
     clients: Namespace,
     nodes: Vec<Namespace>,
     filter: Filter,
+    /// The running relays, each with its node's index.
     relays: Vec<(usize, Relay)>,
+    /// The nodes whose bandwidth is limited.
     shaped: Vec<usize>,
 }
 
 const CLIENTS: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 100);
 
 impl Network {
-    pub fn make(ledger: &Arc<Ledger>) -> Result<Network, Trouble> {
-        let bridge = Namespace::make(ledger, "bridge")?;
+    pub fn create(ledger: &Arc<Ledger>) -> Result<Network, BoxError> {
+        let bridge = Namespace::create(ledger, "bridge")?;
         bridge.ip("link add br0 type bridge forward_delay 0 stp_state 0\nlink set br0 up")?;
-        let clients = Namespace::make(ledger, "clients")?;
+        let clients = Namespace::create(ledger, "clients")?;
         let network = Network {
             ledger: Arc::clone(ledger),
             bridge,
@@ -38,152 +40,157 @@ impl Network {
             relays: Vec::new(),
             shaped: Vec::new(),
         };
-        network.join(&network.clients, "clients", CLIENTS)?;
+        network.attach(&network.clients, "clients", CLIENTS)?;
         Ok(network)
     }
 
-    /// One more node's place; its address.
-    pub fn add(&mut self) -> Result<Ipv4Addr, Trouble> {
-        let at = self.nodes.len();
-        let space = Namespace::make(&self.ledger, &format!("n{}", at + 1))?;
-        let address = Self::address(at);
-        self.join(&space, &port(at), address)?;
-        self.nodes.push(space);
+    /// Creates the namespace of the next node, and returns its address.
+    pub fn add_node(&mut self) -> Result<Ipv4Addr, BoxError> {
+        let index = self.nodes.len();
+        let netns = Namespace::create(&self.ledger, &format!("n{}", index + 1))?;
+        let address = Self::address(index);
+        self.attach(&netns, &port(index), address)?;
+        self.nodes.push(netns);
         Ok(address)
     }
 
-    fn join(&self, space: &Namespace, port: &str, address: Ipv4Addr) -> Result<(), Trouble> {
+    fn attach(&self, netns: &Namespace, port: &str, address: Ipv4Addr) -> Result<(), BoxError> {
         self.bridge.ip(&format!(
             "link add {port} type veth peer name eth0 netns {}\nlink set {port} master br0 up",
-            space.name()
+            netns.name()
         ))?;
-        space.ip(&format!("addr add {address}/24 dev eth0\nlink set eth0 up"))
+        netns.ip(&format!("addr add {address}/24 dev eth0\nlink set eth0 up"))
     }
 
-    pub fn address(at: usize) -> Ipv4Addr {
-        Ipv4Addr::new(10, 77, 0, at as u8 + 1)
+    pub fn address(index: usize) -> Ipv4Addr {
+        Ipv4Addr::new(10, 77, 0, index as u8 + 1)
     }
 
-    pub fn node(&self, at: usize) -> &Namespace {
-        &self.nodes[at]
+    pub fn node(&self, index: usize) -> &Namespace {
+        &self.nodes[index]
     }
 
-    /// This thread goes where the buyers are.
-    pub fn visit(&self) -> Result<Visit, Trouble> {
-        Ok(self.clients.visit()?)
+    /// Moves this thread into the clients' namespace until the guard is dropped.
+    pub fn enter_clients(&self) -> Result<NamespaceGuard, BoxError> {
+        Ok(self.clients.enter_scoped()?)
     }
 
-    /// Nothing goes from one to the other; the way back stays.
-    pub fn cut(&mut self, from: usize, to: usize) -> Result<(), Trouble> {
-        self.refuse(to, Rule::Drop(Self::address(from)))
+    /// Drops packets in one direction only.
+    pub fn cut(&mut self, from: usize, to: usize) -> Result<(), BoxError> {
+        self.add_rule(to, Rule::Drop(Self::address(from)))
     }
 
-    pub fn cut_clients(&mut self, to: usize) -> Result<(), Trouble> {
-        self.refuse(to, Rule::Drop(CLIENTS))
+    pub fn cut_clients(&mut self, to: usize) -> Result<(), BoxError> {
+        self.add_rule(to, Rule::Drop(CLIENTS))
     }
 
-    /// Everybody else's packets are answered with resets.
-    pub fn reset(&mut self, at: usize) -> Result<(), Trouble> {
-        let others = (0..self.nodes.len()).filter(|other| *other != at);
+    /// Answers all packets to the node with TCP resets.
+    pub fn reset(&mut self, index: usize) -> Result<(), BoxError> {
+        let others = (0..self.nodes.len()).filter(|other| *other != index);
         for from in others.map(Self::address).chain([CLIENTS]) {
-            self.filter.add(at, Rule::Reset(from));
+            self.filter.add(index, Rule::Reset(from));
         }
-        self.filter.apply(at, &self.nodes[at])
+        self.filter.apply(index, &self.nodes[index])
     }
 
-    pub fn lose(&mut self, at: usize, percent: u32) -> Result<(), Trouble> {
-        self.refuse(at, Rule::Loss(percent))
+    pub fn drop_packets(&mut self, index: usize, percent: u32) -> Result<(), BoxError> {
+        self.add_rule(index, Rule::Loss(percent))
     }
 
-    fn refuse(&mut self, at: usize, rule: Rule) -> Result<(), Trouble> {
-        self.filter.add(at, rule);
-        self.filter.apply(at, &self.nodes[at])
+    fn add_rule(&mut self, index: usize, rule: Rule) -> Result<(), BoxError> {
+        self.filter.add(index, rule);
+        self.filter.apply(index, &self.nodes[index])
     }
 
-    /// Ends what was refused at these places; how many packets it met.
-    pub fn open(&mut self, places: &[usize]) -> Result<u64, Trouble> {
-        let mut met = 0;
-        for at in self.filter.places() {
-            if places.contains(&at) {
-                met += self.filter.lift(at, &self.nodes[at])?;
+    /// Removes these nodes' filter rules, and returns how many packets matched them.
+    pub fn clear_rules(&mut self, nodes: &[usize]) -> Result<u64, BoxError> {
+        let mut packets = 0;
+        for index in self.filter.nodes() {
+            if nodes.contains(&index) {
+                packets += self.filter.remove(index, &self.nodes[index])?;
             }
         }
-        Ok(met)
+        Ok(packets)
     }
 
-    /// All of a node's frames go over a wire with faults.
-    pub fn twist(&mut self, at: usize, twist: Twist, seed: u64) -> Result<(), Trouble> {
-        let (port, near, far) = (port(at), format!("near{at}"), format!("far{at}"));
+    /// Routes all of a node's frames through a relay that delays, duplicates or reorders them.
+    pub fn start_relay(
+        &mut self,
+        index: usize,
+        impairment: Impairment,
+        seed: u64,
+    ) -> Result<(), BoxError> {
+        let (port, near, far) = (port(index), format!("near{index}"), format!("far{index}"));
         self.bridge.ip(&format!(
             "link add {near} type veth peer name {far}\nlink set {near} master br0 up\n\
              link set {far} up"
         ))?;
         let relay = {
-            let _visit = self.bridge.visit()?;
-            Relay::start(&port, &far, twist, seed)?
+            let _guard = self.bridge.enter_scoped()?;
+            Relay::start(&port, &far, impairment, seed)?
         };
-        self.relays.push((at, relay));
+        self.relays.push((index, relay));
         self.bridge.ip(&format!("link set {port} nomaster"))
     }
 
-    pub fn untwist(&mut self, at: usize) -> Result<Tally, Trouble> {
-        let found = self.relays.iter().position(|(place, _)| *place == at);
-        let found = found.ok_or_else(|| trouble("there is no relay"))?;
+    pub fn stop_relay(&mut self, index: usize) -> Result<RelayStats, BoxError> {
+        let position = self.relays.iter().position(|(node, _)| *node == index);
+        let position = position.ok_or_else(|| box_error("there is no relay"))?;
         self.bridge
-            .ip(&format!("link set {} master br0", port(at)))?;
-        let tally = self.relays.swap_remove(found).1.stop()?;
-        self.bridge.ip(&format!("link delete near{at}"))?;
-        Ok(tally)
+            .ip(&format!("link set {} master br0", port(index)))?;
+        let stats = self.relays.swap_remove(position).1.stop()?;
+        self.bridge.ip(&format!("link delete near{index}"))?;
+        Ok(stats)
     }
 
-    /// So many kilobits a second each way, with a queue of so long.
-    pub fn shape(&mut self, at: usize, kbit: u32, queue: Duration) -> Result<(), Trouble> {
+    /// Limits a node to `kbit` kilobits per second in each direction. Packets wait for at most `queue`.
+    pub fn shape(&mut self, index: usize, kbit: u32, queue: Duration) -> Result<(), BoxError> {
         let (rate, latency) = (format!("{kbit}kbit"), format!("{}ms", queue.as_millis()));
-        let port = port(at);
-        self.shaped.push(at);
-        for (space, device) in [(&self.nodes[at], "eth0"), (&self.bridge, port.as_str())] {
+        let port = port(index);
+        self.shaped.push(index);
+        for (netns, device) in [(&self.nodes[index], "eth0"), (&self.bridge, port.as_str())] {
             let add = ["qdisc", "replace", "dev", device, "root", "tbf", "rate"];
             let rest = [rate.as_str(), "burst", "16kb", "latency", latency.as_str()];
-            space.run("tc", &[&add[..], &rest[..]].concat(), "")?;
+            netns.run("tc", &[&add[..], &rest[..]].concat(), "")?;
         }
         Ok(())
     }
 
-    /// Ends it; how many packets had to wait or were lost.
-    pub fn unshape(&mut self, at: usize) -> Result<u64, Trouble> {
-        self.shaped.retain(|shaped| *shaped != at);
-        let port = port(at);
-        let mut met = 0;
-        for (space, device) in [(&self.nodes[at], "eth0"), (&self.bridge, port.as_str())] {
-            met += overlimits(&space.run("tc", &["-s", "qdisc", "show", "dev", device], "")?);
-            space.run("tc", &["qdisc", "delete", "dev", device, "root"], "")?;
+    /// Lifts the bandwidth limit, and returns how many packets it delayed or dropped.
+    pub fn unshape(&mut self, index: usize) -> Result<u64, BoxError> {
+        self.shaped.retain(|shaped| *shaped != index);
+        let port = port(index);
+        let mut packets = 0;
+        for (netns, device) in [(&self.nodes[index], "eth0"), (&self.bridge, port.as_str())] {
+            packets += overlimits(&netns.run("tc", &["-s", "qdisc", "show", "dev", device], "")?);
+            netns.run("tc", &["qdisc", "delete", "dev", device, "root"], "")?;
         }
-        Ok(met)
+        Ok(packets)
     }
 
-    /// Ends whatever there is.
-    pub fn heal(&mut self) -> Result<(), Trouble> {
-        self.open(&self.filter.places())?;
-        for at in 0..self.nodes.len() {
-            if self.relays.iter().any(|(place, _)| *place == at) {
-                self.untwist(at)?;
+    /// Ends all network faults.
+    pub fn heal(&mut self) -> Result<(), BoxError> {
+        self.clear_rules(&self.filter.nodes())?;
+        for index in 0..self.nodes.len() {
+            if self.relays.iter().any(|(node, _)| *node == index) {
+                self.stop_relay(index)?;
             }
-            if self.shaped.contains(&at) {
-                self.unshape(at)?;
+            if self.shaped.contains(&index) {
+                self.unshape(index)?;
             }
         }
         Ok(())
     }
 }
 
-fn port(at: usize) -> String {
-    format!("node{at}")
+fn port(index: usize) -> String {
+    format!("node{index}")
 }
 
-/// From `tc -s`: `… (dropped 3, overlimits 40 requeues 0)`.
+/// Sums the `overlimits` in the output of `tc -s`: `… (dropped 3, overlimits 40 requeues 0)`.
 fn overlimits(text: &str) -> u64 {
-    let counted = text.split("overlimits ").skip(1);
-    counted
+    let parts = text.split("overlimits ").skip(1);
+    parts
         .filter_map(|rest| rest.split(' ').next()?.parse::<u64>().ok())
         .sum()
 }

@@ -1,5 +1,5 @@
-//! A cluster that one node founded alone and that grew while it sold: the founder is drained, restarted and promoted
-//! again and again. The sales must never go back on any node.
+//! The `patching` scenario. One node founds a cluster, which grows during the sale. The founder is then repeatedly
+//! drained, restarted and promoted, as for OS patches. A sale's revision must never go back on any node.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,118 +12,119 @@ use tools::local::api::Api;
 use super::cluster::Plan;
 use super::facility::Facilities;
 use super::fault::Kind;
-use super::scenario::Wishes;
-use super::stage::{Ending, Stage};
-use super::{Trouble, trouble};
+use super::harness::{Harness, RunResult};
+use super::scenario::Options;
+use super::{BoxError, box_error};
 
-/// How often the founder goes and comes back in one round.
-const TIMES: u32 = 10;
-const LOOK_EVERY: Duration = Duration::from_millis(20);
-const LIMIT: Duration = Duration::from_secs(120);
-/// Draining, a restart and promoting, each with the moves of replicas that follow.
-const EACH: Duration = Duration::from_secs(60);
+const CYCLES_PER_ROUND: u32 = 10;
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const BASE_TIMEOUT: Duration = Duration::from_secs(120);
+/// The time allowed for one drain, restart and promotion, including the replica moves that they cause.
+const CYCLE_TIMEOUT: Duration = Duration::from_secs(60);
 
-pub fn play(plan: Plan, wishes: &Wishes, facilities: &Facilities) -> Result<Ending, Trouble> {
-    let (nodes, times) = (plan.nodes, TIMES * wishes.rounds);
-    let limit = LIMIT + EACH * times;
-    let mut stage = Stage::open(plan, facilities, wishes.buyers, wishes.seed, limit)?;
-    if let Err(error) = patch(&mut stage, nodes, times) {
-        stage.give_up(&error);
+pub fn run(plan: Plan, options: &Options, facilities: &Facilities) -> Result<RunResult, BoxError> {
+    let (nodes, cycles) = (plan.nodes, CYCLES_PER_ROUND * options.rounds);
+    let limit = BASE_TIMEOUT + CYCLE_TIMEOUT * cycles;
+    let mut harness = Harness::start(plan, facilities, options.buyers, options.seed, limit)?;
+    if let Err(error) = patch(&mut harness, nodes, cycles) {
+        harness.abort(&error);
     }
-    Ok(stage.finish(Vec::new()))
+    Ok(harness.finish(Vec::new()))
 }
 
-fn patch(stage: &mut Stage, nodes: usize, times: u32) -> Result<(), Trouble> {
-    stage.grow(nodes)?;
-    let watch = Watch::begin(stage);
-    let patched = (0..times).try_for_each(|_| {
-        watch.mark(stage)?;
-        stage.strike(Kind::Patching, Duration::ZERO)?;
-        stage.sells_on()
+fn patch(harness: &mut Harness, nodes: usize, cycles: u32) -> Result<(), BoxError> {
+    harness.grow(nodes)?;
+    let monitor = RevisionMonitor::start(harness);
+    let result = (0..cycles).try_for_each(|_| {
+        monitor.raise_floors(harness)?;
+        harness.inject(Kind::Patching, Duration::ZERO)?;
+        harness.wait_until_selling()
     });
-    stage.found.extend(watch.end()?);
-    patched
+    harness.violations.extend(monitor.stop()?);
+    result
 }
 
-/// Asks every node again and again at which revision the sales are. A node answers from its own copy, which is a moment
-/// old, or asks the leader; so what may never be undercut is what all of them have shown.
-struct Watch {
+/// Polls every node for the sales' revisions. A node may answer from a slightly stale replica or ask the leader, so the
+/// only safe lower bound is a revision that all nodes have reported.
+struct RevisionMonitor {
     nodes: Vec<Api>,
     shared: Arc<Shared>,
-    /// Ends with what went wrong, in words.
+    /// Returns the violations that it observed.
     thread: JoinHandle<Vec<String>>,
 }
 
 #[derive(Default)]
 struct Shared {
-    /// The revision of each sale that every node has shown.
-    marks: Mutex<BTreeMap<u64, u64>>,
-    is_over: AtomicBool,
+    /// The revision that every node has reported, by event ID.
+    floors: Mutex<BTreeMap<u64, u64>>,
+    is_stopped: AtomicBool,
 }
 
-impl Watch {
-    fn begin(stage: &Stage) -> Watch {
-        let nodes = 0..stage.cluster.nodes.len();
-        let nodes: Vec<Api> = nodes.map(|at| stage.cluster.api_of(&[at])).collect();
+impl RevisionMonitor {
+    fn start(harness: &Harness) -> RevisionMonitor {
+        let nodes = 0..harness.cluster.nodes.len();
+        let nodes: Vec<Api> = nodes
+            .map(|index| harness.cluster.api_of(&[index]))
+            .collect();
         let shared = Arc::new(Shared::default());
-        // A thread is in the namespace of the one that starts it: here among the buyers.
+        // The thread inherits this thread's network namespace, which is that of the clients.
         let thread = std::thread::spawn({
             let (nodes, shared) = (nodes.clone(), Arc::clone(&shared));
             move || shared.watch(&nodes)
         });
-        Watch {
+        RevisionMonitor {
             nodes,
             shared,
             thread,
         }
     }
 
-    /// Waits until every node shows each sale as far as it is now. From then on none may show less.
-    fn mark(&self, stage: &Stage) -> Result<(), Trouble> {
-        for event in &stage.events {
-            let now = stage.cluster.api().event(*event)?.revision;
-            stage.wait("every node shows the same revision", |_| {
+    /// Waits until every node reports each sale's current revision, and makes that the new lower bound.
+    fn raise_floors(&self, harness: &Harness) -> Result<(), BoxError> {
+        for event in &harness.events {
+            let now = harness.cluster.api().event(*event)?.revision;
+            harness.wait("every node shows the same revision", |_| {
                 let shows = |api: &Api| api.event_now(*event).is_ok_and(|it| it.revision >= now);
                 Ok(self.nodes.iter().all(shows))
             })?;
-            self.shared.marks().insert(*event, now);
+            self.shared.floors().insert(*event, now);
         }
         Ok(())
     }
 
-    fn end(self) -> Result<Vec<String>, Trouble> {
-        self.shared.is_over.store(true, Ordering::Relaxed);
-        let found = self.thread.join();
-        found.map_err(|_| trouble("the thread that watches revisions panicked"))
+    fn stop(self) -> Result<Vec<String>, BoxError> {
+        self.shared.is_stopped.store(true, Ordering::Relaxed);
+        let violations = self.thread.join();
+        violations.map_err(|_| box_error("the thread that watches revisions panicked"))
     }
 }
 
 impl Shared {
     fn watch(&self, nodes: &[Api]) -> Vec<String> {
-        let mut found = Vec::new();
-        while !self.is_over.load(Ordering::Relaxed) {
-            for (at, api) in nodes.iter().enumerate() {
-                // Taken before the question: the answer may be older than a mark that is set meanwhile.
-                let marks = self.marks().clone();
-                for (event, mark) in marks {
+        let mut violations = Vec::new();
+        while !self.is_stopped.load(Ordering::Relaxed) {
+            for (index, api) in nodes.iter().enumerate() {
+                // Copied before the request, because the response may be older than a floor that is raised meanwhile.
+                let floors = self.floors().clone();
+                for (event, floor) in floors {
                     // A node that restarts does not answer.
-                    if let Ok(now) = api.event_now(event)
-                        && now.revision < mark
+                    if let Ok(sale) = api.event_now(event)
+                        && sale.revision < floor
                     {
-                        found.push(format!(
-                            "every node had shown revision {mark} of sale {event}, then node {} showed {}",
-                            at + 1,
-                            now.revision
+                        violations.push(format!(
+                            "every node had shown revision {floor} of sale {event}, then node {} showed {}",
+                            index + 1,
+                            sale.revision
                         ));
                     }
                 }
             }
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
-        found
+        violations
     }
 
-    fn marks(&self) -> MutexGuard<'_, BTreeMap<u64, u64>> {
-        self.marks.lock().unwrap_or_else(PoisonError::into_inner)
+    fn floors(&self) -> MutexGuard<'_, BTreeMap<u64, u64>> {
+        self.floors.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

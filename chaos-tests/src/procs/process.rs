@@ -1,5 +1,4 @@
-//! One node's process: started in its namespace and its control groups, signalled, waited for. It
-//! ends with the thread that started it.
+//! Runs a node's process in its network namespace and control groups. The process dies with the thread that started it.
 
 use std::io;
 use std::os::fd::{AsRawFd as _, RawFd};
@@ -19,8 +18,7 @@ pub struct Process {
     child: Child,
 }
 
-/// What a node is started with.
-pub struct Birth<'a> {
+pub struct LaunchOptions<'a> {
     pub program: &'a Path,
     pub config: &'a Path,
     pub log: &'a Path,
@@ -30,56 +28,58 @@ pub struct Birth<'a> {
 }
 
 impl Process {
-    /// `PROGRAM serve --config FILE`, its output appended to the log.
-    pub fn start(ledger: &Arc<Ledger>, birth: &Birth<'_>) -> io::Result<Process> {
-        let entrances = birth.limits.entrances()?;
-        let mut command = child_command(birth.program, &[], birth.log)?;
-        command.args(["serve", "--config"]).arg(birth.config);
-        command.envs(birth.environment.iter().cloned());
-        let space = birth.namespace;
+    /// Runs `PROGRAM serve --config FILE`, and appends its output to the log.
+    pub fn start(ledger: &Arc<Ledger>, options: &LaunchOptions<'_>) -> io::Result<Process> {
+        let cgroup_files = options.limits.procs_files()?;
+        let mut command = child_command(options.program, &[], options.log)?;
+        command.args(["serve", "--config"]).arg(options.config);
+        command.envs(options.environment.iter().cloned());
+        let netns = options.namespace;
         // SAFETY: between fork and exec only async-signal-safe calls are made: write
         // and setns; the descriptors stay open until the child has been started.
         unsafe {
             command.pre_exec(move || {
-                for entrance in &entrances {
-                    if libc::write(entrance.as_raw_fd(), c"0".as_ptr().cast(), 1) != 1 {
+                for file in &cgroup_files {
+                    if libc::write(file.as_raw_fd(), c"0".as_ptr().cast(), 1) != 1 {
                         return Err(io::Error::last_os_error());
                     }
                 }
-                space.map_or(Ok(()), namespace::enter)
+                netns.map_or(Ok(()), namespace::enter)
             });
         }
         let child = command.spawn()?;
         let pid = child.id() as i32;
-        if let Some(began) = leftovers::began(pid) {
-            ledger.note(Leftover::Process { pid, began })?;
+        if let Some(start_time) = leftovers::start_time(pid) {
+            ledger.record(Leftover::Process {
+                pid,
+                began: start_time,
+            })?;
         }
         Ok(Process { child })
     }
 
     pub fn signal(&self, signal: libc::c_int) {
-        // SAFETY: the child was not waited for, so the id is still its own.
+        // SAFETY: the child has not been reaped, so its PID cannot have been reused.
         unsafe { libc::kill(self.child.id() as libc::pid_t, signal) };
     }
 
-    /// `kill -9`, without waiting: a process with a hung disk ends when the disk does not hang any more.
+    /// Sends SIGKILL without waiting, because a process that is blocked on a hung disk exits only when it thaws.
     pub fn kill(&self) {
         self.signal(libc::SIGKILL);
     }
 
-    /// How it ended, if it has.
-    pub fn ended(&mut self) -> io::Result<Option<ExitStatus>> {
+    pub fn try_wait(&mut self) -> io::Result<Option<ExitStatus>> {
         self.child.try_wait()
     }
 
-    /// Waits for its end; `None` if it did not come.
-    pub fn wait(&mut self, within: Duration) -> io::Result<Option<ExitStatus>> {
-        let until = Instant::now() + within;
+    /// Waits for the process to exit. Returns `None` on timeout.
+    pub fn wait(&mut self, timeout: Duration) -> io::Result<Option<ExitStatus>> {
+        let deadline = Instant::now() + timeout;
         loop {
             if let Some(status) = self.child.try_wait()? {
                 return Ok(Some(status));
             }
-            if Instant::now() > until {
+            if Instant::now() > deadline {
                 return Ok(None);
             }
             std::thread::sleep(Duration::from_millis(2));
@@ -87,7 +87,6 @@ impl Process {
     }
 }
 
-/// Whether the kernel or somebody else killed it, rather than that it ended itself.
 pub fn was_killed(status: ExitStatus) -> bool {
     status.signal() == Some(libc::SIGKILL)
 }

@@ -1,5 +1,5 @@
-//! A way to a listener that can be shut, for machines where namespaces cannot be made: a relay of bytes
-//! between partners and one node, in this process. While it is shut nothing passes and nothing is told.
+//! An in-process TCP proxy in front of one node, which simulates partitions where network namespaces are unavailable.
+//! While it is blocked, it holds data back without reporting an error to either side.
 
 use std::io;
 use std::net::TcpListener;
@@ -13,10 +13,10 @@ use tokio::sync::watch;
 
 pub struct Proxy {
     address: String,
-    /// Whether requests, and whether responses, are blocked.
-    shut: [watch::Sender<bool>; 2],
-    held_up: Arc<AtomicU64>,
-    /// Ends the relay when it is dropped.
+    /// Whether each direction is blocked: first requests, then responses.
+    blocked: [watch::Sender<bool>; 2],
+    stalls: Arc<AtomicU64>,
+    /// Stops the proxy when it is dropped.
     _runtime: Runtime,
 }
 
@@ -31,36 +31,36 @@ impl Proxy {
             .worker_threads(1)
             .enable_all()
             .build()?;
-        let shut = [false; 2].map(watch::Sender::new);
-        let gates = shut.each_ref().map(watch::Sender::subscribe);
-        let held_up = Arc::new(AtomicU64::new(0));
+        let blocked = [false; 2].map(watch::Sender::new);
+        let gates = blocked.each_ref().map(watch::Sender::subscribe);
+        let stalls = Arc::new(AtomicU64::new(0));
         let listener = {
-            let _inside = runtime.enter();
+            let _guard = runtime.enter();
             tokio::net::TcpListener::from_std(listener)?
         };
-        let (to, held) = (to.to_owned(), Arc::clone(&held_up));
+        let (to, counter) = (to.to_owned(), Arc::clone(&stalls));
         runtime.spawn(async move {
-            while let Ok((here, _)) = listener.accept().await {
-                let (to, [requests, responses], held) =
-                    (to.clone(), gates.clone(), Arc::clone(&held));
+            while let Ok((client, _)) = listener.accept().await {
+                let (to, [requests, responses], counter) =
+                    (to.clone(), gates.clone(), Arc::clone(&counter));
                 tokio::spawn(async move {
-                    let Ok(there) = TcpStream::connect(&to).await else {
+                    let Ok(server) = TcpStream::connect(&to).await else {
                         return;
                     };
-                    let ((from_here, to_here), (from_there, to_there)) =
-                        (here.into_split(), there.into_split());
-                    // A connection that breaks on one side is let go on both.
+                    let ((from_client, to_client), (from_server, to_server)) =
+                        (client.into_split(), server.into_split());
+                    // When either side closes, both connections are dropped.
                     tokio::select! {
-                        _ = carry(from_here, to_there, requests, &held) => {}
-                        _ = carry(from_there, to_here, responses, &held) => {}
+                        _ = forward(from_client, to_server, requests, &counter) => {}
+                        _ = forward(from_server, to_client, responses, &counter) => {}
                     }
                 });
             }
         });
         Ok(Proxy {
             address,
-            shut,
-            held_up,
+            blocked,
+            stalls,
             _runtime: runtime,
         })
     }
@@ -69,29 +69,29 @@ impl Proxy {
         &self.address
     }
 
-    pub fn shut(&self) {
-        self.shut[0].send_replace(true);
-        self.shut_responses();
+    pub fn block(&self) {
+        self.blocked[0].send_replace(true);
+        self.block_responses();
     }
 
-    pub fn shut_responses(&self) {
-        self.shut[1].send_replace(true);
+    pub fn block_responses(&self) {
+        self.blocked[1].send_replace(true);
     }
 
-    /// How often something was held up meanwhile.
-    pub fn open(&self) -> u64 {
-        for gate in &self.shut {
+    /// Lets data flow again, and returns how many reads were held back.
+    pub fn unblock(&self) -> u64 {
+        for gate in &self.blocked {
             gate.send_replace(false);
         }
-        self.held_up.swap(0, Ordering::Relaxed)
+        self.stalls.swap(0, Ordering::Relaxed)
     }
 }
 
-async fn carry(
+async fn forward(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
     mut gate: watch::Receiver<bool>,
-    held_up: &AtomicU64,
+    stalls: &AtomicU64,
 ) -> io::Result<()> {
     let mut buffer = vec![0; READ_BYTES];
     loop {
@@ -100,9 +100,9 @@ async fn carry(
             return Ok(());
         }
         if *gate.borrow() {
-            held_up.fetch_add(1, Ordering::Relaxed);
+            stalls.fetch_add(1, Ordering::Relaxed);
         }
-        if gate.wait_for(|shut| !shut).await.is_err() {
+        if gate.wait_for(|blocked| !blocked).await.is_err() {
             return Ok(());
         }
         to.write_all(&buffer[..count]).await?;

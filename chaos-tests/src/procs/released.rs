@@ -1,26 +1,25 @@
-//! The node's program as it was released. The script `released` of this folder knows which release that is, where
-//! its program lies, and how it is built.
+//! Finds or builds the binaries of earlier releases through the script `chaos-tests/released`.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The released program, if it was built here before.
-pub fn built() -> Option<PathBuf> {
-    ask(&["--if-built"])
+/// Returns the binary of the script's default release, if it has already been built.
+pub fn find() -> Option<PathBuf> {
+    run_script(&["--if-built"])
 }
 
-/// The program of the release with this commit ID, if it was built here before.
-pub fn built_of(commit: &str) -> Option<PathBuf> {
-    ask(&["--if-built", commit])
+/// Returns the binary of the release with this commit ID, if it has already been built.
+pub fn find_commit(commit: &str) -> Option<PathBuf> {
+    run_script(&["--if-built", commit])
 }
 
-/// Builds it where it is missing, which takes some minutes and is told on standard error.
+/// Builds the default release if necessary. This takes minutes, and reports progress on standard error.
 pub fn build() -> Option<PathBuf> {
-    ask(&[])
+    run_script(&[])
 }
 
-/// `None` also where the sources are not, which a copied program may not notice else.
-fn ask(arguments: &[&str]) -> Option<PathBuf> {
+/// Returns the path that the script prints, or `None` if it fails or the source tree is missing.
+fn run_script(arguments: &[&str]) -> Option<PathBuf> {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("released");
     let mut command = Command::new(script);
     command.args(arguments).stdin(Stdio::null());
@@ -30,7 +29,7 @@ fn ask(arguments: &[&str]) -> Option<PathBuf> {
         command.stderr(Stdio::inherit());
     }
     let output = command.output().ok()?;
-    let said = String::from_utf8(output.stdout).ok()?;
-    let program = PathBuf::from(said.trim_end());
+    let stdout = String::from_utf8(output.stdout).ok()?;
+    let program = PathBuf::from(stdout.trim_end());
     (output.status.success() && program.is_file()).then_some(program)
 }

@@ -1,43 +1,43 @@
-//! Scenarios by name: how many nodes, which faults, for how long.
+//! Defines and runs the named scenarios. Each has a cluster size and a list of faults.
 
 use std::time::{Duration, Instant};
 
-use super::cluster::{Founded, Plan};
+use super::cluster::{Bootstrap, Plan};
 use super::facility::{Facilities, Need};
 use super::fault::Kind;
-use super::stage::{Ending, Stage};
-use super::sum::{Outcome, Report};
-use super::{Trouble, failover, mix, patching, words};
+use super::harness::{Harness, RunResult};
+use super::summary::{Outcome, Report};
+use super::{BoxError, error_chain, failover, mix, patching};
 
 pub struct Scenario {
     pub name: &'static str,
     pub about: &'static str,
     pub nodes: usize,
-    /// Each in turn, for so many milliseconds, the sale going on in between.
-    pub strikes: &'static [(Kind, u64)],
+    /// The faults to inject in order, each with its duration in milliseconds. Sales must resume after each.
+    pub faults: &'static [(Kind, u64)],
 }
 
-/// What the command line adds.
+/// Options from the command line.
 #[derive(Clone, Debug)]
-pub struct Wishes {
+pub struct Options {
     pub plan: Plan,
     pub seed: u64,
     pub buyers: u32,
-    /// How often each scenario's faults strike.
+    /// How often each scenario's faults are repeated.
     pub rounds: u32,
+    /// How many failovers a failover scenario causes.
     pub kills: u32,
-    /// How long the mix goes on.
+    /// The duration of the `mix` scenario.
     pub mix: Duration,
-    /// More or fewer nodes than the scenario says.
+    /// Overrides the scenario's cluster size.
     pub nodes: Option<usize>,
 }
 
-/// Between two faults.
-const REST: Duration = Duration::from_millis(700);
-/// Beyond what the strikes themselves take.
-const LIMIT: Duration = Duration::from_secs(300);
-/// What the sale may take to go on after each.
-const AFTER_EACH: Duration = Duration::from_secs(15);
+const PAUSE_BETWEEN_FAULTS: Duration = Duration::from_millis(700);
+/// The time allowed for a scenario apart from its faults.
+const BASE_TIMEOUT: Duration = Duration::from_secs(300);
+/// The time allowed for sales to resume after each fault.
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(15);
 const DISK_MIB: u64 = 192;
 /// Small enough to be filled, large enough for an empty cluster.
 const SMALL_DISK_MIB: u64 = 64;
@@ -48,7 +48,7 @@ macro_rules! scenarios {
             name: $name,
             about: $about,
             nodes: $nodes,
-            strikes: &[$((Kind::$kind, $ms)),*],
+            faults: &[$((Kind::$kind, $ms)),*],
         }),*];
     };
 }
@@ -127,97 +127,98 @@ pub fn by_name(name: &str) -> Option<&'static Scenario> {
 }
 
 impl Scenario {
-    /// What keeps it from being run here.
-    pub fn lacks(&self, facilities: &Facilities) -> Option<&'static str> {
-        let mut kinds = self.strikes.iter().map(|(kind, _)| *kind);
+    /// Returns why this machine cannot run the scenario, if it cannot.
+    pub fn skip_reason(&self, facilities: &Facilities) -> Option<&'static str> {
+        let mut kinds = self.faults.iter().map(|(kind, _)| *kind);
         kinds.find_map(|kind| facilities.lacks(kind.need()))
     }
 
-    /// Runs it; whatever goes wrong is in the report.
-    pub fn run(&self, wishes: &Wishes, facilities: &Facilities) -> Report {
-        let began = Instant::now();
+    /// Runs the scenario, and records any failure in the report.
+    pub fn run(&self, options: &Options, facilities: &Facilities) -> Report {
+        let started = Instant::now();
         let mut report = Report::new(self.name);
-        if let Some(lack) = self.lacks(facilities) {
-            report.outcome = Outcome::Skipped(lack.to_owned());
+        if let Some(reason) = self.skip_reason(facilities) {
+            report.outcome = Outcome::Skipped(reason.to_owned());
             return report;
         }
-        match self.play(wishes, facilities, &mut report) {
-            Ok(ending) => report.close(ending, self.strikes.iter().map(|(kind, _)| *kind)),
-            Err(error) => report.fail(format!("no fault struck: {}", words(&error))),
+        match self.execute(options, facilities, &mut report) {
+            Ok(result) => report.record_result(result, self.faults.iter().map(|(kind, _)| *kind)),
+            Err(error) => report.fail(format!("no fault struck: {}", error_chain(&error))),
         }
-        report.seconds = began.elapsed().as_secs_f64();
+        report.seconds = started.elapsed().as_secs_f64();
         report
     }
 
-    fn play(
+    fn execute(
         &self,
-        wishes: &Wishes,
+        options: &Options,
         facilities: &Facilities,
         report: &mut Report,
-    ) -> Result<Ending, Trouble> {
-        let plan = self.plan(wishes);
+    ) -> Result<RunResult, BoxError> {
+        let plan = self.plan(options);
         if self.name.starts_with("failover") {
-            return failover::play(self.strikes[0].0, plan, wishes, facilities, report);
+            return failover::run(self.faults[0].0, plan, options, facilities, report);
         }
         if self.name == "mix" {
-            return mix::play(plan, wishes, facilities);
+            return mix::run(plan, options, facilities);
         }
         if self.name == "patching" {
-            return patching::play(plan, wishes, facilities);
+            return patching::run(plan, options, facilities);
         }
-        let time: u64 = self.strikes.iter().map(|(_, ms)| ms).sum();
-        let each = AFTER_EACH * self.strikes.len() as u32 + Duration::from_millis(time);
-        let limit = LIMIT + each * wishes.rounds;
-        let mut stage = Stage::open(plan, facilities, wishes.buyers, wishes.seed, limit)?;
-        // A finished upgrade is finished.
+        let fault_ms: u64 = self.faults.iter().map(|(_, ms)| ms).sum();
+        let per_round =
+            RECOVERY_TIMEOUT * self.faults.len() as u32 + Duration::from_millis(fault_ms);
+        let limit = BASE_TIMEOUT + per_round * options.rounds;
+        let mut harness = Harness::start(plan, facilities, options.buyers, options.seed, limit)?;
+        // An upgrade cannot be repeated.
         let rounds = if self.has(Kind::Upgrade) {
             1
         } else {
-            wishes.rounds
+            options.rounds
         };
         for _ in 0..rounds {
-            if let Err(error) = self.strike_all(&mut stage) {
-                stage.give_up(&error);
+            if let Err(error) = self.inject_all(&mut harness) {
+                harness.abort(&error);
                 break;
             }
         }
-        // Whatever went wrong, what buyers were told must be true.
-        Ok(stage.finish(Vec::new()))
+        // Even after an error, the responses that buyers received must be checked.
+        Ok(harness.finish(Vec::new()))
     }
 
-    fn strike_all(&self, stage: &mut Stage) -> Result<(), Trouble> {
-        for (kind, ms) in self.strikes {
-            stage.strike(*kind, Duration::from_millis(*ms))?;
-            stage.sells_on()?;
-            stage.pass(REST)?;
+    fn inject_all(&self, harness: &mut Harness) -> Result<(), BoxError> {
+        for (kind, ms) in self.faults {
+            harness.inject(*kind, Duration::from_millis(*ms))?;
+            harness.wait_until_selling()?;
+            harness.run_for(PAUSE_BETWEEN_FAULTS)?;
         }
         Ok(())
     }
 
     fn has(&self, kind: Kind) -> bool {
-        self.strikes.iter().any(|(strike, _)| *strike == kind)
+        self.faults.iter().any(|(fault, _)| *fault == kind)
     }
 
-    fn plan(&self, wishes: &Wishes) -> Plan {
-        let needs = |need| self.strikes.iter().any(|(kind, _)| kind.need() == need);
-        let mixes_versions = self.name == "mix" && wishes.plan.second_binary.is_some();
+    fn plan(&self, options: &Options) -> Plan {
+        let needs = |need| self.faults.iter().any(|(kind, _)| kind.need() == need);
+        let mixes_versions = self.name == "mix" && options.plan.second_binary.is_some();
         let founded = if self.has(Kind::Patching) {
-            Founded::Alone
+            Bootstrap::Alone
         } else if needs(Need::SecondBinary) || mixes_versions {
-            Founded::BySecondBinary
+            Bootstrap::BySecondBinary
         } else {
-            Founded::Together
+            Bootstrap::Together
         };
         Plan {
-            nodes: wishes.nodes.unwrap_or(self.nodes),
-            wrong_clocks: needs(Need::FakeTime),
+            nodes: options.nodes.unwrap_or(self.nodes),
+            fake_clocks: needs(Need::FakeTime),
             disk_mib: if self.has(Kind::DiskFull) {
                 SMALL_DISK_MIB
             } else {
                 DISK_MIB
             },
-            founded,
-            ..wishes.plan.clone()
+            bootstrap: founded,
+            ..options.plan.clone()
         }
     }
 }

@@ -1,10 +1,10 @@
-//! The partners' side: buyers with idempotency keys on a runtime of their own, over the public gRPC,
-//! and the chronicle of what they asked and were told. They decide nothing about who is right.
+//! Generates the workload: buyers that call the public gRPC API with idempotency keys, on their own Tokio runtime.
+//! Their calls are recorded here, and checked later by `verdict`.
 
 pub mod buyer;
 pub mod call;
-pub mod chronicle;
-pub mod wires;
+pub mod connections;
+pub mod recorder;
 
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,77 +13,77 @@ use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
 
-use super::{Trouble, trouble};
-use chronicle::Chronicle;
-use wires::Wires;
+use super::{BoxError, box_error};
+use connections::Connections;
+use recorder::Recorder;
 
-/// What buyers share.
-pub struct Street {
-    pub wires: Wires,
-    pub chronicle: Chronicle,
+/// State that all buyers share.
+pub struct ShopContext {
+    pub connections: Connections,
+    pub recorder: Recorder,
     pub sales: Vec<u64>,
-    /// True while something may send a call again without its caller knowing.
-    stormy: AtomicBool,
+    /// True while faults may make a gateway resend a call without the caller's knowledge.
+    has_faults: AtomicBool,
     closing: AtomicBool,
-    /// The most attempts that any wish took since the last look.
-    attempts_most: AtomicU32,
-    /// After this nobody asks again; milliseconds of the chronicle's clock.
-    patience_ends_ms: AtomicU64,
+    /// The highest number of attempts that a request has needed since the last reset.
+    max_attempts: AtomicU32,
+    /// The time on the recorder's clock at which buyers stop retrying.
+    retry_until_ms: AtomicU64,
 }
 
 pub struct Shop {
-    street: Arc<Street>,
+    context: Arc<ShopContext>,
     runtime: Option<Runtime>,
     buyers: Mutex<Vec<JoinHandle<()>>>,
 }
 
-/// How long buyers ask again after the shop has closed.
-const PATIENCE: Duration = Duration::from_secs(30);
+/// How long buyers keep retrying after the shop has closed.
+const RETRY_PERIOD: Duration = Duration::from_secs(30);
 
 impl Shop {
-    /// Opens on the network this thread is in, with so many buyers.
+    /// Starts the buyers in the calling thread's network namespace.
     pub fn open(
         addresses: &[String],
         key: &str,
         sales: &[u64],
         buyers: u32,
         seed: u64,
-    ) -> Result<Shop, Trouble> {
+    ) -> Result<Shop, BoxError> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
             .enable_all()
             .build()?;
-        let wires = {
-            let _inside = runtime.enter();
-            Wires::new(addresses, key)?
+        let connections = {
+            let _guard = runtime.enter();
+            Connections::new(addresses, key)?
         };
-        let street = Arc::new(Street {
-            wires,
-            chronicle: Chronicle::new(),
+        let context = Arc::new(ShopContext {
+            connections,
+            recorder: Recorder::new(),
             sales: sales.to_vec(),
-            stormy: AtomicBool::new(false),
+            has_faults: AtomicBool::new(false),
             closing: AtomicBool::new(false),
-            attempts_most: AtomicU32::new(0),
-            patience_ends_ms: AtomicU64::new(u64::MAX),
+            max_attempts: AtomicU32::new(0),
+            retry_until_ms: AtomicU64::new(u64::MAX),
         });
         let shop = Shop {
-            street,
+            context,
             runtime: Some(runtime),
             buyers: Mutex::default(),
         };
         for number in 0..buyers {
-            let street = Arc::clone(&shop.street);
-            shop.spawn(async move { buyer::buy(&street, number, seed).await });
+            let context = Arc::clone(&shop.context);
+            shop.spawn(async move { buyer::buy(&context, number, seed).await });
         }
         Ok(shop)
     }
 
-    /// Buyers go to this node too from now on.
-    pub fn reach(&self, address: &str) -> Result<(), Trouble> {
+    /// Adds a node for buyers to call.
+    pub fn add_node(&self, address: &str) -> Result<(), BoxError> {
         let runtime = self.runtime.as_ref();
-        let runtime = runtime.ok_or_else(|| trouble("the shop is closed"))?;
-        let _inside = runtime.enter();
-        self.street.wires.add(address)
+        let runtime = runtime.ok_or_else(|| box_error("the shop is closed"))?;
+        let _guard = runtime.enter();
+        self.context.connections.add(address)
     }
 
     pub fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
@@ -93,47 +93,46 @@ impl Shop {
         }
     }
 
-    pub fn street(&self) -> &Arc<Street> {
-        &self.street
+    pub fn context(&self) -> &Arc<ShopContext> {
+        &self.context
     }
 
-    pub fn chronicle(&self) -> &Chronicle {
-        &self.street.chronicle
+    pub fn recorder(&self) -> &Recorder {
+        &self.context.recorder
     }
 
-    /// A fault begins or has ended.
-    pub fn set_stormy(&self, stormy: bool) {
-        self.street.stormy.store(stormy, Ordering::Relaxed);
+    pub fn set_has_faults(&self, has_faults: bool) {
+        self.context.has_faults.store(has_faults, Ordering::Relaxed);
     }
 
-    /// The most attempts that any wish took since the last time this was asked.
-    pub fn attempts_most(&self) -> u32 {
-        self.street.attempts_most.swap(0, Ordering::Relaxed)
+    /// Returns and resets the highest number of attempts that a request has needed.
+    pub fn take_max_attempts(&self) -> u32 {
+        self.context.max_attempts.swap(0, Ordering::Relaxed)
     }
 
-    /// Waits until so many more wishes have been carried out.
-    pub fn sells(&self, count: u64, within: Duration) -> Result<Duration, Trouble> {
-        let began = Instant::now();
-        let before = self.chronicle().done();
-        while self.chronicle().done() < before + count {
-            if began.elapsed() > within {
-                let sold = self.chronicle().done() - before;
-                return Err(trouble(format!(
-                    "only {sold} wishes were carried out within {} s, the last answer: {}",
-                    within.as_secs(),
-                    self.chronicle().last_trouble()
+    /// Waits until `count` more writes have succeeded, and returns how long that took.
+    pub fn wait_for_writes(&self, count: u64, timeout: Duration) -> Result<Duration, BoxError> {
+        let started = Instant::now();
+        let before = self.recorder().write_count();
+        while self.recorder().write_count() < before + count {
+            if started.elapsed() > timeout {
+                let sold = self.recorder().write_count() - before;
+                return Err(box_error(format!(
+                    "only {sold} writes succeeded within {} s; last error: {}",
+                    timeout.as_secs(),
+                    self.recorder().last_error()
                 )));
             }
             std::thread::sleep(Duration::from_millis(5));
         }
-        Ok(began.elapsed())
+        Ok(started.elapsed())
     }
 
-    /// Buyers finish what they are at, and go.
-    pub fn close(&mut self) -> Result<(), Trouble> {
-        let ends = self.chronicle().now_ns() / 1_000_000 + PATIENCE.as_millis() as u64;
-        self.street.patience_ends_ms.store(ends, Ordering::Relaxed);
-        self.street.closing.store(true, Ordering::Relaxed);
+    /// Stops the buyers, and waits for them to finish their current purchases.
+    pub fn close(&mut self) -> Result<(), BoxError> {
+        let end_ms = self.recorder().now_ns() / 1_000_000 + RETRY_PERIOD.as_millis() as u64;
+        self.context.retry_until_ms.store(end_ms, Ordering::Relaxed);
+        self.context.closing.store(true, Ordering::Relaxed);
         let buyers: Vec<_> = {
             let mut buyers = self.buyers.lock().unwrap_or_else(PoisonError::into_inner);
             buyers.drain(..).collect()
@@ -141,23 +140,22 @@ impl Shop {
         let Some(runtime) = &self.runtime else {
             return Ok(());
         };
-        let limit = PATIENCE + Duration::from_secs(10);
+        let timeout = RETRY_PERIOD + Duration::from_secs(10);
         runtime.block_on(async {
-            let gone = async {
+            let join_all = async {
                 for buyer in buyers {
                     buyer.await?;
                 }
-                Ok::<(), Trouble>(())
+                Ok::<(), BoxError>(())
             };
-            let gone = tokio::time::timeout(limit, gone).await;
-            gone.map_err(|_| trouble("a buyer waits for an answer for ever"))?
+            let result = tokio::time::timeout(timeout, join_all).await;
+            result.map_err(|_| box_error("a buyer never received a response"))?
         })
     }
 
-    /// Has something done on the shop's runtime, and waits for it.
-    pub fn wait_for<T>(&self, work: impl Future<Output = T>) -> Result<T, Trouble> {
+    pub fn block_on<T>(&self, work: impl Future<Output = T>) -> Result<T, BoxError> {
         let runtime = self.runtime.as_ref();
-        let runtime = runtime.ok_or_else(|| trouble("the shop is closed"))?;
+        let runtime = runtime.ok_or_else(|| box_error("the shop is closed"))?;
         Ok(runtime.block_on(work))
     }
 }
@@ -165,27 +163,27 @@ impl Shop {
 impl Drop for Shop {
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
-            // Without waiting for calls that nobody answers.
+            // Do not wait for calls that may never be answered.
             runtime.shutdown_background();
         }
     }
 }
 
-impl Street {
+impl ShopContext {
     pub fn is_closing(&self) -> bool {
         self.closing.load(Ordering::Relaxed)
     }
 
-    fn is_stormy(&self) -> bool {
-        self.stormy.load(Ordering::Relaxed)
+    fn has_faults(&self) -> bool {
+        self.has_faults.load(Ordering::Relaxed)
     }
 
-    fn is_patient(&self) -> bool {
-        let now_ms = self.chronicle.now_ns() / 1_000_000;
-        now_ms < self.patience_ends_ms.load(Ordering::Relaxed)
+    fn may_retry(&self) -> bool {
+        let now_ms = self.recorder.now_ns() / 1_000_000;
+        now_ms < self.retry_until_ms.load(Ordering::Relaxed)
     }
 
-    fn took(&self, attempts: u32) {
-        self.attempts_most.fetch_max(attempts, Ordering::Relaxed);
+    fn record_attempts(&self, attempts: u32) {
+        self.max_attempts.fetch_max(attempts, Ordering::Relaxed);
     }
 }

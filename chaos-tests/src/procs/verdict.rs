@@ -1,5 +1,5 @@
-//! The end of a run: every replica's raw snapshot, every acknowledged order read one by one, the
-//! chronicle before the judge.
+//! Checks the final state of a run: audits every replica's snapshot, reads back every acknowledged order, and runs the
+//! history checker on the recorded calls.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -15,178 +15,188 @@ use tools::demo::audit::{self, Replica};
 use tools::demo::ledger::Told;
 use tools::load;
 
-use super::shop::call::runs_of_plane;
-use super::shop::chronicle::Bought;
-use super::stage::Stage;
-use super::theatre::Theatre;
-use super::{Trouble, trouble};
+use super::check_in_sale::CheckInSale;
+use super::harness::Harness;
+use super::shop::call::runs_of_bitmap;
+use super::shop::recorder::AckedOrder;
+use super::{BoxError, box_error};
 use crate::history::check::{self, Tally};
 use crate::history::record::{
-    Final, FinalHold, FinalOrder, House, Id, Record, Run, SectionSize, Seen,
+    Final, FinalHold, FinalOrder, Id, Record, Run, SeatView, SectionSize, Setup,
 };
-use crate::sim::deed::Deed;
+use crate::sim::coverage::Activity;
 
-/// What a run came to.
 #[derive(Debug, Default)]
 pub struct Verdict {
-    /// The replicas and the orders were looked at; of a run that was given up they may not have been.
+    /// Whether replicas and orders were checked. An aborted run may not get that far.
     pub is_audited: bool,
     pub acknowledged: u64,
-    /// The theatre's acknowledged entries and returns.
+    /// The acknowledged check-ins and ticket returns.
     pub entered: u64,
     pub returned: u64,
-    /// Acknowledged orders that are not where they must be.
+    /// The number of acknowledged orders that are missing or altered.
     pub lost: u64,
-    /// Places sold more often than there are.
+    /// The number of places sold twice or beyond capacity.
     pub oversold: u64,
-    /// What is wrong, in words.
-    pub wrong: Vec<String>,
-    /// The judge could not decide: too many calls of unknown outcome.
+    pub violations: Vec<String>,
+    /// Set if too many calls have an unknown outcome for the history checker to decide.
     pub undecided: Option<String>,
     pub operations: usize,
     pub unanswered: usize,
     pub records: Vec<Record>,
 }
 
-/// Replicas come to rest within this.
-const REST_WITHIN: Duration = Duration::from_secs(20);
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
-const READ_LIMIT: Duration = Duration::from_secs(2);
-const VISIT_LIMIT: Duration = Duration::from_secs(90);
-const READS: usize = 10;
-/// Orders read at once.
+const CONVERGE_TIMEOUT: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
+const VISIT_TIMEOUT: Duration = Duration::from_secs(90);
+const READ_ATTEMPTS: usize = 10;
+/// The number of concurrent order reads.
 const READERS: usize = 16;
 
-/// One replica of one sale, read twice: by the domain's own decoder, and by the audit's.
-struct End {
+/// One replica of a sale, decoded independently by the demo's audit (`replica`) and by the product (`state`).
+struct ReplicaDump {
     replica: Replica,
     state: SaleState,
     index: u64,
-    broken: Vec<String>,
+    errors: Vec<String>,
 }
 
-pub fn pass(stage: &Stage) -> Result<Verdict, Trouble> {
+pub fn check_run(harness: &Harness) -> Result<Verdict, BoxError> {
     let mut verdict = Verdict::default();
-    let mut records = stage.shop.chronicle().records();
-    let orders = stage.shop.chronicle().orders();
+    let mut records = harness.shop.recorder().records();
+    let orders = harness.shop.recorder().orders();
     verdict.acknowledged = orders.len() as u64;
-    for event in &stage.events {
-        let ends = at_rest(stage, *event)?;
-        let first = ends.first().ok_or_else(|| trouble("there is no replica"))?;
-        records.push(Record::House(house(*event, &first.state)));
-        for end in &ends {
-            let broken = end.broken.iter();
-            let node = end.replica.node;
+    for event in &harness.events {
+        let dumps = wait_converged(harness, *event)?;
+        let first = dumps
+            .first()
+            .ok_or_else(|| box_error("there is no replica"))?;
+        records.push(Record::House(venue_record(*event, &first.state)));
+        for dump in &dumps {
+            let errors = dump.errors.iter();
+            let node = dump.replica.node;
             verdict
-                .wrong
-                .extend(broken.map(|broken| format!("sale {event} on node {node}: {broken}")));
-            records.push(Record::Final(final_of(*event, end)));
+                .violations
+                .extend(errors.map(|error| format!("sale {event} on node {node}: {error}")));
+            records.push(Record::Final(final_record(*event, dump)));
         }
-        audit_replicas(*event, &ends, &orders, &mut verdict);
+        audit_replicas(*event, &dumps, &orders, &mut verdict);
     }
-    if let Some(theatre) = &stage.theatre {
-        audit_theatre(stage, theatre, &mut verdict)?;
+    if let Some(sale) = &harness.check_in_sale {
+        audit_check_in(harness, sale, &mut verdict)?;
     }
-    read_orders(stage, &orders, &mut verdict)?;
-    judge(&records, &mut verdict);
+    read_orders(harness, &orders, &mut verdict)?;
+    check_history(&records, &mut verdict);
     verdict.is_audited = true;
     verdict.records = records;
     Ok(verdict)
 }
 
-/// Visits the theatre once more, and compares all that its patron was told with what the leader has.
-/// The other replicas must have the leader's seats, orders and digest.
-fn audit_theatre(stage: &Stage, theatre: &Theatre, verdict: &mut Verdict) -> Result<(), Trouble> {
-    let mut wrong = Vec::new();
-    let visit = async { tokio::time::timeout(VISIT_LIMIT, theatre.visit()).await? };
-    if let Err(why) = stage.shop.wait_for(visit)? {
-        wrong.push(format!("a visit fails after the faults: {why:#}"));
+/// Makes one more visit to the check-in sale, and compares all its responses with the leader's state. The other
+/// replicas must have the leader's seats, orders and digest.
+fn audit_check_in(
+    harness: &Harness,
+    sale: &CheckInSale,
+    verdict: &mut Verdict,
+) -> Result<(), BoxError> {
+    let mut violations = Vec::new();
+    let visit = async { tokio::time::timeout(VISIT_TIMEOUT, sale.visit()).await? };
+    if let Err(reason) = harness.shop.block_on(visit)? {
+        violations.push(format!("a visit fails after the faults: {reason:#}"));
     }
-    let ends = at_rest(stage, theatre.event)?;
-    let first = ends.first().ok_or_else(|| trouble("there is no replica"))?;
-    let seen = theatre.read(&stage.cluster.api())?;
-    let book = theatre.book();
-    wrong.extend(book.judge(&seen));
-    for end in &ends {
-        let node = end.replica.node;
-        let found = end.broken.iter();
-        wrong.extend(found.map(|found| format!("on node {node}: {found}")));
-        if (end.state.digest, end.state.hash()) != (first.state.digest, first.state.hash()) {
-            wrong.push(format!("the replica on node {node} differs"));
+    let dumps = wait_converged(harness, sale.event)?;
+    let first = dumps
+        .first()
+        .ok_or_else(|| box_error("there is no replica"))?;
+    let view = sale.read(&harness.cluster.api())?;
+    let expected = sale.expected();
+    violations.extend(expected.check(&view));
+    for dump in &dumps {
+        let node = dump.replica.node;
+        let errors = dump.errors.iter();
+        violations.extend(errors.map(|it| format!("on node {node}: {it}")));
+        if (dump.state.digest, dump.state.hash()) != (first.state.digest, first.state.hash()) {
+            violations.push(format!("the replica on node {node} differs"));
         }
     }
-    let deeds = book.deeds();
-    (verdict.entered, verdict.returned) = (deeds.of(Deed::Enter), deeds.of(Deed::Return));
+    let coverage = expected.coverage();
+    (verdict.entered, verdict.returned) = (
+        coverage.get(Activity::Enter),
+        coverage.get(Activity::Return),
+    );
     if verdict.entered == 0 || verdict.returned == 0 {
-        wrong.push("no ticket has entered, or none was returned".into());
+        violations.push("no ticket has entered, or none was returned".into());
     }
-    let wrong = wrong.iter().map(|wrong| format!("the theatre: {wrong}"));
-    verdict.wrong.extend(wrong);
+    let violations = violations.iter().map(|it| format!("check-in sale: {it}"));
+    verdict.violations.extend(violations);
     Ok(())
 }
 
-/// All replicas of a sale, once they are at rest and alike; as they are, if they never are.
-fn at_rest(stage: &Stage, event: u64) -> Result<Vec<End>, Trouble> {
-    let until = Instant::now() + REST_WITHIN;
+/// Returns all replicas of a sale once they agree, or in their latest state after a timeout.
+fn wait_converged(harness: &Harness, event: u64) -> Result<Vec<ReplicaDump>, BoxError> {
+    let deadline = Instant::now() + CONVERGE_TIMEOUT;
     loop {
-        let ends = ends(stage, event)?;
-        let stand = |end: &End| (end.index, end.state.revision, end.state.digest);
-        let alike = ends.windows(2).all(|two| stand(&two[0]) == stand(&two[1]));
-        if alike || Instant::now() > until {
-            return Ok(ends);
+        let dumps = dump_replicas(harness, event)?;
+        let position = |dump: &ReplicaDump| (dump.index, dump.state.revision, dump.state.digest);
+        let agree = dumps
+            .windows(2)
+            .all(|pair| position(&pair[0]) == position(&pair[1]));
+        if agree || Instant::now() > deadline {
+            return Ok(dumps);
         }
-        std::thread::sleep(LOOK_AGAIN);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
-fn ends(stage: &Stage, event: u64) -> Result<Vec<End>, Trouble> {
-    let api = stage.cluster.api();
+fn dump_replicas(harness: &Harness, event: u64) -> Result<Vec<ReplicaDump>, BoxError> {
+    let api = harness.cluster.api();
     let group = api.event(event)?.group;
     let groups = api.groups()?;
-    let group = groups.iter().find(|known| known.group_id == group);
+    let group = groups.iter().find(|it| it.group_id == group);
     let voters = &group
-        .ok_or_else(|| trouble("the sale's group is not known"))?
+        .ok_or_else(|| box_error("the sale's group is not known"))?
         .voters;
-    let mut ends = Vec::new();
+    let mut dumps = Vec::new();
     for id in voters {
-        let node = &stage.cluster.nodes[*id as usize - 1];
+        let node = &harness.cluster.nodes[*id as usize - 1];
         let dump = api.dump(&node.http_address, *id, event)?;
         let replica = audit::read(*id, &dump.bytes)?;
         let decoded = SaleSnapshot::decode(&dump.bytes[..])?;
         let contents = decoded
             .contents
-            .ok_or_else(|| trouble("an empty snapshot"))?;
-        // This proves the hash over the whole state too.
+            .ok_or_else(|| box_error("an empty snapshot"))?;
+        // Restoring also verifies the hash of the full state.
         let sale = snapshot::restore(&contents)?;
-        let broken = domain::invariants::check(&sale);
-        ends.push(End {
+        let errors = domain::invariants::check(&sale);
+        dumps.push(ReplicaDump {
             replica,
             index: decoded.applied_index,
             state: sale.export(),
-            broken: broken.iter().map(|found| format!("{found:?}")).collect(),
+            errors: errors.iter().map(|it| format!("{it:?}")).collect(),
         });
     }
-    Ok(ends)
+    Ok(dumps)
 }
 
-fn house(sale: u64, state: &SaleState) -> House {
+fn venue_record(sale: u64, state: &SaleState) -> Setup {
     let size = |planes: &SectionPlanes| match planes {
         SectionPlanes::Seated { seats, .. } => SectionSize::Seats(*seats),
         SectionPlanes::General { capacity, .. } => SectionSize::Capacity(*capacity),
     };
-    House {
+    Setup {
         sale,
         sections: state.planes.iter().map(size).collect(),
     }
 }
 
-fn final_of(sale: u64, end: &End) -> Final {
-    let mut seen = Seen {
-        index: end.index,
-        revision: end.state.revision.0,
-        ..Seen::default()
+fn final_record(sale: u64, dump: &ReplicaDump) -> Final {
+    let mut view = SeatView {
+        index: dump.index,
+        revision: dump.state.revision.0,
+        ..SeatView::default()
     };
-    for (number, planes) in end.state.planes.iter().enumerate() {
+    for (number, planes) in dump.state.planes.iter().enumerate() {
         let section = number as u16;
         match planes {
             SectionPlanes::Seated {
@@ -195,13 +205,14 @@ fn final_of(sale: u64, end: &End) -> Final {
                 sold,
                 blocked,
             } => {
-                let runs = |words| runs_of_plane(section, *seats, &snapshot::words_to_bytes(words));
-                seen.held.extend(runs(held));
-                seen.sold.extend(runs(sold));
-                seen.blocked.extend(runs(blocked));
+                let runs =
+                    |words| runs_of_bitmap(section, *seats, &snapshot::words_to_bytes(words));
+                view.held.extend(runs(held));
+                view.sold.extend(runs(sold));
+                view.blocked.extend(runs(blocked));
             }
             SectionPlanes::General { held, sold, .. } => {
-                for (count, to) in [(held, &mut seen.held), (sold, &mut seen.sold)] {
+                for (count, to) in [(held, &mut view.held), (sold, &mut view.sold)] {
                     if *count > 0 {
                         to.push(Run(section, 0, *count as u16));
                     }
@@ -209,21 +220,21 @@ fn final_of(sale: u64, end: &End) -> Final {
             }
         }
     }
-    let holds = end.state.holds.iter().map(|hold| FinalHold {
+    let holds = dump.state.holds.iter().map(|hold| FinalHold {
         hold: Id(hold.id.0),
         deadline_ms: hold.deadline_ms,
         runs: runs(&hold.seats),
     });
-    let orders = end.state.orders.iter().map(|order| FinalOrder {
+    let orders = dump.state.orders.iter().map(|order| FinalOrder {
         order: Id(order.id.0),
         paid: order.state == OrderState::Paid,
         runs: runs(&order.seats),
     });
     Final {
         sale,
-        replica: end.replica.node as u32,
-        now_ms: end.state.now_ms,
-        seen,
+        replica: dump.replica.node as u32,
+        now_ms: dump.state.now_ms,
+        seen: view,
         holds: holds.collect(),
         orders: orders.collect(),
     }
@@ -235,23 +246,25 @@ fn runs(seats: &SeatRuns) -> Vec<Run> {
         .collect()
 }
 
-/// What buyers were told against what each replica holds, by the demo's audit.
+/// Compares the acknowledged orders with each replica, using the demo's audit.
 fn audit_replicas(
     event: u64,
-    ends: &[End],
-    orders: &BTreeMap<(u64, Id), Bought>,
+    dumps: &[ReplicaDump],
+    orders: &BTreeMap<(u64, Id), AckedOrder>,
     verdict: &mut Verdict,
 ) {
-    let of_event = orders.iter().filter(|((sale, _), _)| *sale == event);
-    let kept = of_event.clone().filter(|(_, bought)| !bought.cancel_tried);
-    let told: Vec<Told> = kept
-        .map(|((_, order), bought)| Told {
+    let event_orders = orders.iter().filter(|((sale, _), _)| *sale == event);
+    let uncancelled = event_orders
+        .clone()
+        .filter(|(_, acked)| !acked.cancel_tried);
+    let expected: Vec<Told> = uncancelled
+        .map(|((_, order), acked)| Told {
             order: order.0.to_be_bytes(),
-            seats: bought.seats.iter().map(to_load).collect(),
+            seats: acked.seats.iter().map(to_load).collect(),
         })
         .collect();
-    let standing: BTreeMap<u16, u32> = match ends.first() {
-        Some(end) => end
+    let standing: BTreeMap<u16, u32> = match dumps.first() {
+        Some(dump) => dump
             .state
             .planes
             .iter()
@@ -260,29 +273,28 @@ fn audit_replicas(
             .collect(),
         None => BTreeMap::new(),
     };
-    let replicas: Vec<Replica> = ends.iter().map(|end| end.replica.clone()).collect();
-    let findings = audit::audit(&told, &replicas, &standing);
+    let replicas: Vec<Replica> = dumps.iter().map(|dump| dump.replica.clone()).collect();
+    let findings = audit::audit(&expected, &replicas, &standing);
     verdict.oversold += findings.oversold;
     verdict.lost += findings.lost_orders;
     if !findings.replicas_agree {
         verdict
-            .wrong
+            .violations
             .push(format!("sale {event}: the replicas differ"));
     }
     let faults = findings.faults.iter();
     verdict
-        .wrong
+        .violations
         .extend(faults.map(|fault| format!("sale {event}: {fault}")));
-    // An order that somebody tried to cancel is there all the same.
-    for ((_, order), bought) in of_event.filter(|(_, bought)| bought.cancel_tried) {
-        for end in ends {
-            let mut there = end.state.orders.iter();
-            let found = there.find(|known| known.id.0 == order.0);
-            if found.is_none_or(|found| runs(&found.seats) != bought.seats) {
+    // An order must still exist even if it may have been cancelled.
+    for ((_, order), acked) in event_orders.filter(|(_, acked)| acked.cancel_tried) {
+        for dump in dumps {
+            let stored = dump.state.orders.iter().find(|it| it.id.0 == order.0);
+            if stored.is_none_or(|it| runs(&it.seats) != acked.seats) {
                 verdict.lost += 1;
-                let node = end.replica.node;
-                verdict.wrong.push(format!(
-                    "sale {event}: order {order}, cancelled perhaps, is not so on node {node}"
+                let node = dump.replica.node;
+                verdict.violations.push(format!(
+                    "sale {event}: possibly cancelled order {order} is missing or altered on node {node}"
                 ));
             }
         }
@@ -305,74 +317,75 @@ fn to_load(run: &Run) -> load::Run {
     }
 }
 
-/// Every acknowledged order can be read from a node, one after the other, as its buyer was told.
+/// Checks that the API returns every acknowledged order as it was acknowledged.
 fn read_orders(
-    stage: &Stage,
-    orders: &BTreeMap<(u64, Id), Bought>,
+    harness: &Harness,
+    orders: &BTreeMap<(u64, Id), AckedOrder>,
     verdict: &mut Verdict,
-) -> Result<(), Trouble> {
+) -> Result<(), BoxError> {
     let list: Vec<_> = orders.iter().collect();
-    let at = stage.cluster.running();
-    let wrong = stage.shop.wait_for(async {
-        let share = list.len().div_ceil(READERS).max(1);
+    let nodes = harness.cluster.running();
+    let violations = harness.shop.block_on(async {
+        let chunk_len = list.len().div_ceil(READERS).max(1);
         let reads = list
-            .chunks(share)
-            .map(|orders| read_share(stage, orders, &at));
+            .chunks(chunk_len)
+            .map(|orders| read_chunk(harness, orders, &nodes));
         futures::future::join_all(reads).await
     })?;
-    for text in wrong.into_iter().flatten() {
+    for text in violations.into_iter().flatten() {
         verdict.lost += 1;
-        verdict.wrong.push(text);
+        verdict.violations.push(text);
     }
     Ok(())
 }
 
-async fn read_share(
-    stage: &Stage,
-    orders: &[(&(u64, Id), &Bought)],
+async fn read_chunk(
+    harness: &Harness,
+    orders: &[(&(u64, Id), &AckedOrder)],
     nodes: &[usize],
 ) -> Vec<String> {
-    let street = stage.shop.street();
-    let mut wrong = Vec::new();
-    for (number, ((sale, order), bought)) in orders.iter().enumerate() {
+    let context = harness.shop.context();
+    let mut violations = Vec::new();
+    for (number, ((sale, order), acked)) in orders.iter().enumerate() {
         let mut read = None;
-        for attempt in 0..READS {
-            let at = nodes[(number + attempt) % nodes.len()];
-            match street.read_order(at, *sale, *order, READ_LIMIT).await {
-                Ok(told) => {
-                    read = Some(told);
+        for attempt in 0..READ_ATTEMPTS {
+            let node = nodes[(number + attempt) % nodes.len()];
+            match context.read_order(node, *sale, *order, READ_TIMEOUT).await {
+                Ok(response) => {
+                    read = Some(response);
                     break;
                 }
-                Err(_) => tokio::time::sleep(LOOK_AGAIN).await,
+                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
         let text = match read {
             None => "cannot be read".to_owned(),
             Some(None) => "is unknown".to_owned(),
             Some(Some((paid, seats))) => {
-                let same = seats == bought.seats && (paid || bought.cancel_tried);
-                match same {
-                    true => continue,
-                    false => format!("is {paid} {seats:?}, was told {:?}", bought.seats),
+                let same = seats == acked.seats && (paid || acked.cancel_tried);
+                if same {
+                    continue;
+                } else {
+                    format!("is {seats:?} (paid: {paid}), not {:?}", acked.seats)
                 }
             }
         };
-        wrong.push(format!(
+        violations.push(format!(
             "sale {sale}: the acknowledged order {order} {text}"
         ));
     }
-    wrong
+    violations
 }
 
-fn judge(records: &[Record], verdict: &mut Verdict) {
-    let (judged, tally) = check::check(records);
+fn check_history(records: &[Record], verdict: &mut Verdict) {
+    let (result, tally) = check::check(records);
     let Tally { ops, unknown, .. } = tally;
     (verdict.operations, verdict.unanswered) = (ops, unknown);
-    match judged {
+    match result {
         check::Verdict::Legal => {}
-        check::Verdict::Illegal(why) => {
-            verdict.wrong.push(format!("the history is illegal: {why}"))
-        }
-        check::Verdict::Undecided(why) => verdict.undecided = Some(why),
+        check::Verdict::Illegal(reason) => verdict
+            .violations
+            .push(format!("the history is illegal: {reason}")),
+        check::Verdict::Undecided(reason) => verdict.undecided = Some(reason),
     }
 }

@@ -1,5 +1,4 @@
-//! What is injected into a simulated node: links of the simulation as its network, tasks instead of
-//! threads, a wall clock that can be wrong, and an end of the process that the world carries out.
+//! Simulated implementations of a node's dependencies: the network, worker threads, the wall clock and process exit.
 
 use std::io;
 use std::pin::Pin;
@@ -16,70 +15,65 @@ use turmoil::net::{TcpListener, TcpStream};
 use super::computer::Computer;
 use super::trace::Trace;
 
-/// Peers listen here; what crosses these connections is part of the trace, byte by byte.
+/// The port for peers. Every byte on these connections is part of the trace.
 pub const PEER_PORT: u16 = 7101;
-/// Partners listen here. Their answers carry maps without a sequence and their bytes are not traced:
-/// what the answers say is.
+/// The port for partners. Responses contain unordered maps, so the trace has their meaning instead of their bytes.
 pub const PARTNER_PORT: u16 = 7201;
 
-/// The simulated links, as one host sees them.
-pub struct Links {
+/// One host's access to the simulated network.
+#[derive(Clone)]
+pub struct SimNet {
     pub trace: Trace,
     pub host: String,
-    /// `None` for a host that never ends itself.
+    /// `None` for a host that is not a node, and so never exits.
     pub computer: Option<Arc<Computer>>,
 }
 
 #[async_trait]
-impl Net for Links {
+impl Net for SimNet {
     async fn dial(&self, address: &str) -> io::Result<Box<dyn Io>> {
-        let stream = TcpStream::connect(split(address)?).await;
+        let stream = TcpStream::connect(split_address(address)?).await;
         let outcome = if stream.is_ok() { "dialled" } else { "refused" };
         self.trace
             .event(&self.host, outcome, format_args!("{address}"));
-        Ok(Box::new(self.watched(stream?, address)?))
+        Ok(Box::new(self.traced(stream?, address)?))
     }
 
     async fn listen(&self, address: &str) -> io::Result<Incoming> {
-        let (_, port) = split(address)?;
+        let (_, port) = split_address(address)?;
         let listener = TcpListener::bind(("0.0.0.0", port)).await?;
-        let links = Links {
-            trace: self.trace.clone(),
-            host: self.host.clone(),
-            computer: self.computer.clone(),
-        };
-        let here = format!("here:{port}");
+        let net = self.clone();
+        let local = format!("here:{port}");
         let accepted = futures::stream::unfold(
-            (listener, links, here),
-            |(listener, links, here)| async move {
+            (listener, net, local),
+            |(listener, net, local)| async move {
                 let accepted = listener.accept().await;
                 let stream = accepted.and_then(|(stream, from)| {
-                    links
-                        .trace
-                        .event(&links.host, "accepted", format_args!("{from} at {here}"));
-                    Ok(Accepted::plain(links.watched(stream, &here)?))
+                    net.trace
+                        .event(&net.host, "accepted", format_args!("{from} at {local}"));
+                    Ok(Accepted::plain(net.traced(stream, &local)?))
                 });
-                Some((stream, (listener, links, here)))
+                Some((stream, (listener, net, local)))
             },
         );
         Ok(accepted.boxed())
     }
 }
 
-impl Links {
-    fn watched(&self, stream: TcpStream, address: &str) -> io::Result<Watched> {
-        let (_, port) = split(address)?;
-        Ok(Watched {
+impl SimNet {
+    fn traced(&self, stream: TcpStream, address: &str) -> io::Result<TracedStream> {
+        let (_, port) = split_address(address)?;
+        Ok(TracedStream {
             stream,
             trace: self.trace.clone(),
             host: self.host.clone(),
             computer: self.computer.clone(),
-            is_peers: port == PEER_PORT,
+            is_peer: port == PEER_PORT,
         })
     }
 }
 
-fn split(address: &str) -> io::Result<(&str, u16)> {
+fn split_address(address: &str) -> io::Result<(&str, u16)> {
     let parts = address.rsplit_once(':');
     parts
         .and_then(|(host, port)| Some((host, port.parse().ok()?)))
@@ -87,15 +81,15 @@ fn split(address: &str) -> io::Result<(&str, u16)> {
 }
 
 /// A connection whose writes are part of the trace.
-struct Watched {
+struct TracedStream {
     stream: TcpStream,
     trace: Trace,
     host: String,
     computer: Option<Arc<Computer>>,
-    is_peers: bool,
+    is_peer: bool,
 }
 
-impl AsyncRead for Watched {
+impl AsyncRead for TracedStream {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -105,7 +99,7 @@ impl AsyncRead for Watched {
     }
 }
 
-impl AsyncWrite for Watched {
+impl AsyncWrite for TracedStream {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -114,12 +108,12 @@ impl AsyncWrite for Watched {
         if self
             .computer
             .as_ref()
-            .is_some_and(|computer| computer.is_mute())
+            .is_some_and(|computer| computer.is_halted())
         {
             return Poll::Pending;
         }
         let written = Pin::new(&mut self.stream).poll_write(cx, buf);
-        if let (Poll::Ready(Ok(length)), true) = (&written, self.is_peers) {
+        if let (Poll::Ready(Ok(length)), true) = (&written, self.is_peer) {
             self.trace.bytes(&self.host, &buf[..*length]);
         }
         written
@@ -134,34 +128,33 @@ impl AsyncWrite for Watched {
     }
 }
 
-/// Writers that may block are tasks here: the simulated disk sleeps instead.
-pub struct Tasks;
+/// Runs blocking writers as tasks instead of threads, because the simulated disk sleeps instead of blocking.
+pub struct TaskLanes;
 
-impl Lanes for Tasks {
+impl Lanes for TaskLanes {
     fn run(&self, _: &str, future: BoxFuture<'static, ()>) {
         tokio::spawn(future);
     }
 }
 
-/// The wall clock of a computer.
-pub struct Wall(pub Arc<Computer>);
+pub struct SimWallClock(pub Arc<Computer>);
 
-impl WallClock for Wall {
+impl WallClock for SimWallClock {
     fn now_ms(&self) -> u64 {
         self.0.wall_ms()
     }
 }
 
-/// Marks the process as ended; the world crashes the host before it runs again.
-pub struct End {
+/// Marks the process as exited. The simulator crashes the host before it can run again.
+pub struct SimHalt {
     pub computer: Arc<Computer>,
     pub trace: Trace,
 }
 
-impl Halt for End {
-    fn halt(&self, why: &str) {
+impl Halt for SimHalt {
+    fn halt(&self, reason: &str) {
         self.trace
-            .event(&self.computer.name, "halt", format_args!("{why}"));
-        self.computer.halt(why);
+            .event(&self.computer.name, "halt", format_args!("{reason}"));
+        self.computer.halt(reason);
     }
 }

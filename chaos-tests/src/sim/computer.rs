@@ -1,5 +1,4 @@
-//! A computer: what outlives the processes that run on it. Its disks and its clock are here, and
-//! what the world must know of the process that runs now.
+//! A simulated machine: its disks and wall clock, which outlive processes, and the state of its current process.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -12,14 +11,14 @@ use futures::future::BoxFuture;
 use onsale_engine::gateway::Gateway;
 use tokio::sync::mpsc;
 
-/// 2026-11-18, in Unix milliseconds: when every run begins.
-pub const BEGIN_MS: u64 = 1_795_000_000_000;
+/// The start of every run: 2026-11-18, in Unix milliseconds.
+pub const START_MS: u64 = 1_795_000_000_000;
 
-/// Simulated milliseconds since the run began, as the world tells them.
+/// The true simulated time, in milliseconds since the start of the run.
 #[derive(Clone, Default)]
-pub struct Now(Arc<AtomicU64>);
+pub struct SimTime(Arc<AtomicU64>);
 
-impl Now {
+impl SimTime {
     pub fn set(&self, ms: u64) {
         self.0.store(ms, Ordering::Relaxed);
     }
@@ -29,45 +28,45 @@ impl Now {
     }
 }
 
-/// A running node, for those who may ask it.
+/// Direct access to the services of a running node.
 #[derive(Clone)]
-pub struct Hands {
+pub struct NodeHandle {
     pub cluster: Cluster,
     pub sales: Arc<Sales>,
     pub gateway: Gateway,
     pub mover: Arc<actors::moves::Mover>,
 }
 
-/// Something to be done inside of the host.
-pub type Order = Box<dyn FnOnce(Hands) -> BoxFuture<'static, ()> + Send>;
+/// A task to spawn inside a node's process.
+pub type Job = Box<dyn FnOnce(NodeHandle) -> BoxFuture<'static, ()> + Send>;
 
 pub struct Computer {
     pub id: NodeId,
     pub name: String,
     pub log_disk: MemoryDisk,
     pub snapshot_disk: MemoryDisk,
-    now: Now,
-    /// Its memory is a new one: processes that start from now on pass nothing over.
+    now: SimTime,
+    /// Whether the faulty RAM was replaced, so that later processes no longer skip the command with `skip_key`.
     has_new_memory: AtomicBool,
-    /// Its configuration names a node to join instead of founders: the next process reads it.
+    /// Whether later processes are configured to join a cluster instead of founding one.
     joins: AtomicBool,
-    /// The process has ended itself: nothing it still does may be seen by anybody.
-    mute: AtomicBool,
+    /// Whether the process has exited. Anything that its tasks still do must stay invisible.
+    is_halted: AtomicBool,
     state: Mutex<State>,
 }
 
 #[derive(Default)]
 struct State {
-    clock: WallState,
-    /// Folders that are not mounted, from the one that was taken away last on.
-    drawer: Vec<Folders>,
+    clock: ClockSkew,
+    /// A stack of the directories that were unmounted.
+    unmounted: Vec<DataDirs>,
     incarnation: u64,
     process: Process,
 }
 
-/// All files of the log's folder and of that of the snapshots.
+/// The contents of the log and snapshot directories.
 #[derive(Clone, Default)]
-struct Folders {
+struct DataDirs {
     log: Files,
     snapshots: Files,
 }
@@ -80,45 +79,44 @@ enum Process {
     Off,
     Starting,
     Running {
-        hands: Hands,
-        orders: mpsc::UnboundedSender<Order>,
+        handle: NodeHandle,
+        jobs: mpsc::UnboundedSender<Job>,
     },
-    /// It ended itself, or did not come up; why.
-    Ended(String),
+    /// The process exited or failed to start, for this reason.
+    Exited(String),
 }
 
-/// How wrong the wall clock is.
+/// The error of a wall clock.
 #[derive(Clone, Copy, Default)]
-struct WallState {
+struct ClockSkew {
     offset_us: i64,
     drift_ppm: i64,
-    /// Offset and drift count from here.
+    /// The simulated time at which `offset_us` applied, and from which drift accumulates.
     since_ms: u64,
 }
 
 impl Computer {
-    pub fn new(id: NodeId, seed: u64, now: Now) -> Arc<Computer> {
+    pub fn new(id: NodeId, seed: u64, now: SimTime) -> Arc<Computer> {
         Arc::new(Computer {
             id,
-            name: name(id),
+            name: host_name(id),
             log_disk: MemoryDisk::new(seed ^ id << 8),
             snapshot_disk: MemoryDisk::new(seed ^ id << 8 ^ 1),
             now,
             has_new_memory: AtomicBool::new(false),
             joins: AtomicBool::new(false),
-            mute: AtomicBool::new(false),
+            is_halted: AtomicBool::new(false),
             state: Mutex::default(),
         })
     }
 
-    /// What the wall clock shows, Unix milliseconds.
+    /// Reads the wall clock, in Unix milliseconds.
     pub fn wall_ms(&self) -> u64 {
         let now_ms = self.now.ms();
         let offset_us = self.lock().clock.offset_us(now_ms);
-        (BEGIN_MS + now_ms).saturating_add_signed(offset_us / 1_000)
+        (START_MS + now_ms).saturating_add_signed(offset_us / 1_000)
     }
 
-    /// Sets the clock wrong by so much from now on.
     pub fn jump_clock(&self, by_ms: i64) {
         let now_ms = self.now.ms();
         let clock = &mut self.lock().clock;
@@ -126,7 +124,7 @@ impl Computer {
         clock.since_ms = now_ms;
     }
 
-    /// Lets the clock run too fast or too slow from now on.
+    /// Makes the clock run fast or slow from now on.
     pub fn drift_clock(&self, ppm: i64) {
         let now_ms = self.now.ms();
         let clock = &mut self.lock().clock;
@@ -135,13 +133,12 @@ impl Computer {
         clock.drift_ppm = ppm;
     }
 
-    /// The clock is right again.
-    pub fn mend_clock(&self) {
-        self.lock().clock = WallState::default();
+    pub fn reset_clock(&self) {
+        self.lock().clock = ClockSkew::default();
     }
 
-    /// As an operator does with the first node of a cluster that has grown: it must never found another.
-    pub fn let_join(&self) {
+    /// Reconfigures the founder of a cluster that has grown, as an operator would: it must never found another.
+    pub fn configure_to_join(&self) {
         self.joins.store(true, Ordering::Relaxed);
     }
 
@@ -149,56 +146,55 @@ impl Computer {
         self.joins.load(Ordering::Relaxed)
     }
 
-    /// Takes both folders away, so that the next process finds them empty. The power was cut just now.
+    /// Replaces both directories with empty ones. Like the other mount operations, this must follow a power cut.
     pub fn unmount(&self) {
-        let folders = self.folders();
-        self.put(Folders::default());
-        self.lock().drawer.push(folders);
+        let dirs = self.read_dirs();
+        self.write_dirs(DataDirs::default());
+        self.lock().unmounted.push(dirs);
     }
 
-    /// Puts the folders back that were taken away last; what is there now is lost. The power was cut
-    /// just now.
+    /// Restores the most recently unmounted directories, and discards the current contents.
     pub fn mount(&self) {
-        let folders = self.lock().drawer.pop();
-        self.put(folders.unwrap_or_default());
+        let dirs = self.lock().unmounted.pop();
+        self.write_dirs(dirs.unwrap_or_default());
     }
 
-    /// Takes both folders away and puts one of them back: that of the log, or that of the snapshots. The
-    /// power was cut just now.
+    /// Unmounts both directories, and then provides only the log or only the snapshots.
     pub fn mount_half(&self, has_log: bool) {
-        let whole = self.folders();
+        let dirs = self.read_dirs();
         self.unmount();
-        self.put(match has_log {
-            true => Folders {
-                log: whole.log,
+        self.write_dirs(if has_log {
+            DataDirs {
+                log: dirs.log,
                 snapshots: Files::new(),
-            },
-            false => Folders {
+            }
+        } else {
+            DataDirs {
                 log: Files::new(),
-                snapshots: whole.snapshots,
-            },
+                snapshots: dirs.snapshots,
+            }
         });
     }
 
-    /// Takes both folders away and puts copies of another computer's there. The power was cut just now.
+    /// Unmounts both directories, and replaces them with copies of another computer's.
     pub fn mount_copy_of(&self, other: &Computer) {
         self.unmount();
-        self.put(other.folders());
+        self.write_dirs(other.read_dirs());
     }
 
-    fn folders(&self) -> Folders {
+    fn read_dirs(&self) -> DataDirs {
         let files = |disk: &MemoryDisk| -> Files {
             let names = disk.names().into_iter();
             let files = names.filter_map(|name| disk.bytes(&name).map(|bytes| (name, bytes)));
             files.collect()
         };
-        Folders {
+        DataDirs {
             log: files(&self.log_disk),
             snapshots: files(&self.snapshot_disk),
         }
     }
 
-    fn put(&self, Folders { log, snapshots }: Folders) {
+    fn write_dirs(&self, DataDirs { log, snapshots }: DataDirs) {
         for (disk, files) in [(&self.log_disk, log), (&self.snapshot_disk, snapshots)] {
             disk.names().iter().for_each(|name| disk.delete(name));
             for (name, bytes) in files {
@@ -207,7 +203,7 @@ impl Computer {
         }
     }
 
-    pub fn renew_memory(&self) {
+    pub fn replace_memory(&self) {
         self.has_new_memory.store(true, Ordering::Relaxed);
     }
 
@@ -215,65 +211,63 @@ impl Computer {
         self.has_new_memory.load(Ordering::Relaxed)
     }
 
-    /// A process starts; its number tells it from all before.
-    pub fn begin(&self) -> u64 {
+    /// Records the start of a process, and returns its incarnation number.
+    pub fn mark_starting(&self) -> u64 {
         let mut state = self.lock();
         state.incarnation += 1;
-        self.mute.store(false, Ordering::Relaxed);
+        self.is_halted.store(false, Ordering::Relaxed);
         state.process = Process::Starting;
         state.incarnation
     }
 
-    pub fn started(&self, hands: Hands, orders: mpsc::UnboundedSender<Order>) {
-        self.set(Process::Running { hands, orders });
+    pub fn mark_running(&self, handle: NodeHandle, jobs: mpsc::UnboundedSender<Job>) {
+        self.set_process(Process::Running { handle, jobs });
     }
 
-    /// The process ends itself. What it does until the world takes it down reaches no disk.
-    pub fn halt(&self, why: &str) {
-        self.mute.store(true, Ordering::Relaxed);
+    /// Records that the process has exited. Its tasks can no longer write to the disks.
+    pub fn halt(&self, reason: &str) {
+        self.is_halted.store(true, Ordering::Relaxed);
         self.log_disk.kill();
         self.snapshot_disk.kill();
         let mut state = self.lock();
-        if !matches!(state.process, Process::Ended(_)) {
-            state.process = Process::Ended(why.to_owned());
+        if !matches!(state.process, Process::Exited(_)) {
+            state.process = Process::Exited(reason.to_owned());
         }
     }
 
-    /// Whether the process has ended itself and only waits to be taken down.
-    pub fn is_mute(&self) -> bool {
-        self.mute.load(Ordering::Relaxed)
+    /// Returns whether the process has exited, even if the simulator has not yet stopped its tasks.
+    pub fn is_halted(&self) -> bool {
+        self.is_halted.load(Ordering::Relaxed)
     }
 
-    /// The host is no more.
-    pub fn switched_off(&self) {
-        self.set(Process::Off);
+    pub fn mark_off(&self) {
+        self.set_process(Process::Off);
     }
 
-    /// Why the process ended itself.
-    pub fn ended(&self) -> Option<String> {
+    pub fn exit_reason(&self) -> Option<String> {
         match &self.lock().process {
-            Process::Ended(why) => Some(why.clone()),
+            Process::Exited(reason) => Some(reason.clone()),
             _ => None,
         }
     }
 
-    pub fn hands(&self) -> Option<Hands> {
+    pub fn handle(&self) -> Option<NodeHandle> {
         match &self.lock().process {
-            Process::Running { hands, .. } => Some(hands.clone()),
+            Process::Running { handle, .. } => Some(handle.clone()),
             _ => None,
         }
     }
 
-    /// Has it done on the host; `false` when no process runs.
-    pub fn order(&self, order: Order) -> bool {
+    /// Spawns a job in the node's process. Returns `false` if no process is running.
+    pub fn spawn(&self, job: Job) -> bool {
         match &self.lock().process {
-            Process::Running { orders, .. } => orders.send(order).is_ok(),
+            Process::Running { jobs, .. } => jobs.send(job).is_ok(),
             _ => false,
         }
     }
 
-    /// Dropped outside of the lock: what a process held may call back.
-    fn set(&self, process: Process) {
+    /// Drops the old state outside the lock, because its destructors may call back into this computer.
+    fn set_process(&self, process: Process) {
         let old = std::mem::replace(&mut self.lock().process, process);
         drop(old);
     }
@@ -283,14 +277,14 @@ impl Computer {
     }
 }
 
-impl WallState {
+impl ClockSkew {
     fn offset_us(&self, now_ms: u64) -> i64 {
-        let passed_ms = now_ms.saturating_sub(self.since_ms) as i64;
-        self.offset_us + passed_ms * self.drift_ppm / 1_000
+        let elapsed_ms = now_ms.saturating_sub(self.since_ms) as i64;
+        self.offset_us + elapsed_ms * self.drift_ppm / 1_000
     }
 }
 
-/// The host's name on the simulated network.
-pub fn name(id: NodeId) -> String {
+/// Returns a node's name on the simulated network.
+pub fn host_name(id: NodeId) -> String {
     format!("n{id}")
 }

@@ -1,16 +1,15 @@
-//! What may happen in a run, by kind, and how often each kind did. Kinds are of faults (`fault`), and of
-//! what operators and visitors of waiting rooms do and meet (`deed`).
+//! Counts how often each kind of fault (`fault`) or workload activity (`coverage`) occurred in a run.
 
 use std::collections::BTreeMap;
 
-/// A kind of something that happens.
+/// An enum whose variants have names for reports.
 pub trait Named: Copy + Ord + 'static {
-    /// What reports and counters say.
     fn name(self) -> &'static str;
 
     fn by_name(name: &str) -> Option<Self>;
 }
 
+/// Defines an enum with a name for each variant, and implements `Named` for it.
 macro_rules! kinds {
     ($(#[$doc:meta])* $name:ident: $($kind:ident = $text:literal),+ $(,)?) => {
         $(#[$doc])*
@@ -60,7 +59,7 @@ impl<K: Copy + Ord> Counts<K> {
         }
     }
 
-    pub fn of(&self, kind: K) -> u64 {
+    pub fn get(&self, kind: K) -> u64 {
         self.0.get(&kind).copied().unwrap_or(0)
     }
 

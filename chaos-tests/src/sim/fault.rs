@@ -1,4 +1,4 @@
-//! The kinds of faults, by name, how often each one happened, and the keys of commands that bring some out.
+//! Lists the kinds of simulated fault, and the idempotency keys that trigger faults in a sale's logic.
 
 use cluster::types::NodeId;
 use domain::ids::IdempotencyKey;
@@ -6,11 +6,10 @@ use domain::ids::IdempotencyKey;
 use super::counts::{self, kinds};
 use super::shop::key;
 
-/// How often each kind happened.
 pub type Counts = counts::Counts<Kind>;
 
 kinds! {
-    /// A kind of fault. Its name is what reports and counters say.
+    /// A kind of fault, with its name in reports and on the command line.
     Kind:
     PartitionHalves = "partition_halves",
     PartitionRing = "partition_ring",
@@ -55,45 +54,45 @@ kinds! {
     DrainAndPromote = "drain_and_promote",
     EmptyDisk = "empty_disk",
     NotMounted = "not_mounted",
-    CopiedFolder = "copied_folder",
-    HalfFolder = "half_folder",
+    CopiedDataDir = "copied_folder",
+    PartialDataDir = "half_folder",
     MoveSale = "move_sale",
     PlannedTakeover = "planned_takeover",
     ForcedTakeover = "forced_takeover",
 }
 
-/// Seeds draw from the kinds before this one: one more to draw from would make another run of every
-/// seed. Later ones are asked for by name or drawn apart.
-pub const DRAWN: usize = Kind::LeaderDeposed as usize;
+/// The main draw chooses among this many leading kinds. Raising the number would change the run of every seed, so later
+/// kinds are requested by name or drawn from separate random streams.
+pub const MAIN_KIND_COUNT: usize = Kind::LeaderDeposed as usize;
 
-/// Drawn apart, each by itself, of a run that has any fault.
-pub const DRAWN_APART: [Kind; 2] = [Kind::PoisonPill, Kind::ReplicaDiffers];
+/// Each of these is drawn independently, in runs that have any fault.
+pub const LOGIC_FAULTS: [Kind; 2] = [Kind::PoisonPill, Kind::ReplicaDiffers];
 
-/// Of a third of the runs that have any fault, one of these.
-pub const FOLDERS: [Kind; 4] = [
+/// A third of the runs that have any fault get one of these.
+pub const DATA_DIR_FAULTS: [Kind; 4] = [
     Kind::EmptyDisk,
     Kind::NotMounted,
-    Kind::CopiedFolder,
-    Kind::HalfFolder,
+    Kind::CopiedDataDir,
+    Kind::PartialDataDir,
 ];
 
-/// On a command under this key the logic of every replica panics.
-pub const PILL: IdempotencyKey = IdempotencyKey(key(0, 1 << 42));
+/// A command with this key makes every replica of the sale panic.
+pub const POISON_KEY: IdempotencyKey = IdempotencyKey(key(0, 1 << 42));
 
-/// A command under this key is passed over by this node, and by no other.
-pub const fn odd_key(node: NodeId) -> IdempotencyKey {
+/// Returns the key of a command that only this node skips, which makes its replica diverge.
+pub const fn skip_key(node: NodeId) -> IdempotencyKey {
     IdempotencyKey(key(0, (1 << 43) + node))
 }
 
 impl Kind {
-    /// What a plan may draw. The others come with these: torn and lost writes with power cuts.
-    pub fn is_drawn(self) -> bool {
+    /// Returns whether a plan may choose this kind. Torn and lost writes occur only as effects of power cuts.
+    pub fn is_selectable(self) -> bool {
         !matches!(self, Kind::TornWrites | Kind::LostWrites)
     }
 
-    /// May strike a cluster of one or two nodes that is being grown: what it takes down comes back by
-    /// itself, with all that it had.
-    pub fn spares_few(self) -> bool {
+    /// Returns whether a growing cluster of one or two nodes tolerates this fault: affected nodes come back by
+    /// themselves with all their data.
+    pub fn is_safe_while_growing(self) -> bool {
         matches!(
             self,
             Kind::KillNode
@@ -114,24 +113,24 @@ impl Kind {
         matches!(self, Kind::PlannedTakeover | Kind::ForcedTakeover)
     }
 
-    /// Leaves a group without one of its voters until an operator has seen to it: no two may do so at once.
-    pub fn takes_a_voter(self) -> bool {
+    /// Returns whether a group lacks a voter until an operator intervenes. Two such faults must not overlap.
+    pub fn removes_voter(self) -> bool {
         self.needs_replacement() || self == Kind::ReplicaDiffers
     }
 
-    /// Takes a node out of service until an operator has brought it back, under its old id.
-    pub fn needs_service(self) -> bool {
+    /// Returns whether a node is out of service until an operator brings it back under its old ID.
+    pub fn needs_maintenance(self) -> bool {
         matches!(
             self,
             Kind::DrainAndPromote
                 | Kind::EmptyDisk
                 | Kind::NotMounted
-                | Kind::CopiedFolder
-                | Kind::HalfFolder
+                | Kind::CopiedDataDir
+                | Kind::PartialDataDir
         )
     }
 
-    /// Takes a computer out of the cluster for good: another takes its place.
+    /// Returns whether a computer leaves the cluster permanently, and a new one replaces it.
     pub fn needs_replacement(self) -> bool {
         matches!(
             self,

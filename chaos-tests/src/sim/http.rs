@@ -1,4 +1,4 @@
-//! HTTP on simulated links, for hosts that are asked by a node or a payment provider. One function answers all requests.
+//! A minimal HTTP server on the simulated network, for the payment provider and the nodes' test endpoints.
 
 use std::error::Error;
 use std::future::Future;
@@ -14,47 +14,43 @@ use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 
-use super::components::Links;
+use super::components::SimNet;
 
 /// A status and a body.
-pub type Answer = (u16, Vec<u8>);
+pub type Reply = (u16, Vec<u8>);
 
-/// Answers whoever dials this address, for as long as the host runs.
-pub async fn serve<Answers, Answered>(
-    links: &Links,
-    address: &str,
-    answer: Answers,
-) -> io::Result<()>
+/// Passes every request to `handler`, for as long as the host runs.
+pub async fn serve<F, Fut>(net: &SimNet, address: &str, handler: F) -> io::Result<()>
 where
-    Answers: Fn(Request<Bytes>) -> Answered + Clone + Send + Sync + 'static,
-    Answered: Future<Output = Answer> + Send,
+    F: Fn(Request<Bytes>) -> Fut + Clone + Send + Sync + 'static,
+    Fut: Future<Output = Reply> + Send,
 {
-    let mut incoming = links.listen(address).await?;
+    let mut incoming = net.listen(address).await?;
     while let Some(accepted) = incoming.next().await {
         let Ok(stream) = accepted else { continue };
-        let answer = answer.clone();
+        let handler = handler.clone();
         tokio::spawn(async move {
-            let service = service_fn(|request| answer_one(&answer, request));
+            let service = service_fn(|request| respond(&handler, request));
             let mut server = http1::Builder::new();
             server.auto_date_header(false).header_read_timeout(None);
-            // The caller sees that it broke off.
+            // The client notices a broken connection itself.
             let _ = server.serve_connection(TokioIo::new(stream), service).await;
         });
     }
     Ok(())
 }
 
-async fn answer_one<Answers, Answered>(
-    answer: &Answers,
+async fn respond<F, Fut>(
+    handler: &F,
     request: Request<Incoming>,
 ) -> Result<Response<Full<Bytes>>, Box<dyn Error + Send + Sync>>
 where
-    Answers: Fn(Request<Bytes>) -> Answered,
-    Answered: Future<Output = Answer>,
+    F: Fn(Request<Bytes>) -> Fut,
+    Fut: Future<Output = Reply>,
 {
     let (head, body) = request.into_parts();
     let body = body.collect().await?.to_bytes();
-    let (status, body) = answer(Request::from_parts(head, body)).await;
+    let (status, body) = handler(Request::from_parts(head, body)).await;
     let response = Response::builder().status(status);
     Ok(response.body(Full::new(body.into()))?)
 }

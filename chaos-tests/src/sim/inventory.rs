@@ -1,5 +1,5 @@
-//! One sale with multi-day passes, train trips and time slots: its sections, what buyers ask of it, and its own checks.
-//! `verdict` checks its orders and its seat map like those of any sale.
+//! Defines a sale of multi-day passes, train trips and time slots, with its random holds and its own checks. `verdict`
+//! also checks its orders and seat map like those of any sale.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -10,22 +10,22 @@ use domain::venue::{SectionPlan, Venue};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 
-use super::computer::BEGIN_MS;
-use super::deed::{Counts, Deed};
+use super::computer::START_MS;
+use super::coverage::{Activity, Counts};
 use super::plan::Plan;
 use super::setup::seated;
-use super::shop::ledger::{Ledger, Line, Run, Told, Wish};
+use super::shop::history::{History, Intent, Line, Outcome, Run};
 
-/// The event id.
+/// The event ID.
 pub const SALE: u64 = 4_900;
 pub const STOPS: [&str; 5] = ["Hamburg", "Hannover", "Kassel", "Frankfurt", "Basel"];
 
-/// The sections of the one coach. All later sections are standing places.
+/// The single coach has one section for each leg of the route. All later sections are standing areas.
 const LEGS: Range<u32> = 0..4;
 const DAYS: Range<u32> = 4..7;
 /// The section of each pass, and its days. The passes compete with each other and with day tickets.
 const PASSES: [(u32, Range<u32>); 2] = [(7, 4..7), (8, 5..7)];
-/// This slot stops selling while faults strike.
+/// This slot stops selling during the fault phase.
 const EARLY_SLOT: u32 = 9;
 const LATE_SLOT: u32 = 10;
 const COACH_ROWS: usize = 2;
@@ -73,13 +73,13 @@ pub fn policy(plan: &Plan) -> Policy {
 
 fn sold_until_ms(plan: &Plan, section: u32) -> u64 {
     match section {
-        EARLY_SLOT => BEGIN_MS + plan.safety.as_millis() as u64,
-        _ => BEGIN_MS + 24 * 3_600_000,
+        EARLY_SLOT => START_MS + plan.fault_phase.as_millis() as u64,
+        _ => START_MS + 24 * 3_600_000,
     }
 }
 
-/// Draws the one line of a hold.
-pub fn draw(rng: &mut StdRng) -> Line {
+/// Returns a random line for a single-line hold.
+pub fn random_line(rng: &mut StdRng) -> Line {
     let quantity = rng.random_range(1..=3);
     if rng.random_bool(0.3) {
         let from = rng.random_range(LEGS);
@@ -91,21 +91,22 @@ pub fn draw(rng: &mut StdRng) -> Line {
     }
 }
 
-/// Checks that holds and orders are whole, and that nothing is oversold or held after its time. Counts what was sold.
-pub fn judge(plan: &Plan, ledger: &Ledger, deeds: &mut Counts) -> Vec<String> {
-    let mut found = Vec::new();
-    let mut report = |what: String| found.push(format!("sale {SALE}: {what}"));
-    let mut asked = BTreeMap::new();
-    for act in ledger.acts.iter().filter(|act| act.sale == SALE) {
-        match &act.wish {
-            Wish::Place { lines, ttl_s, .. } => {
-                let (hold, line) = (act.hold, &lines[0]);
-                asked.insert(hold, line);
+/// Checks that holds and orders are complete, and that nothing is oversold or held after its slot has closed. Counts
+/// the kinds of ticket sold.
+pub fn check(plan: &Plan, history: &History, coverage: &mut Counts) -> Vec<String> {
+    let mut violations = Vec::new();
+    let mut report = |message: String| violations.push(format!("sale {SALE}: {message}"));
+    let mut hold_lines = BTreeMap::new();
+    for call in history.records.iter().filter(|call| call.sale == SALE) {
+        match &call.intent {
+            Intent::Place { lines, ttl_s, .. } => {
+                let (hold, line) = (call.hold, &lines[0]);
+                hold_lines.insert(hold, line);
                 let is_early =
                     matches!(line, Line::Places { section, .. } if *section == EARLY_SLOT);
-                match &act.told {
-                    Told::Done(held) => {
-                        if !is_whole(line, &held.seats) {
+                match &call.outcome {
+                    Outcome::Done(held) => {
+                        if !is_complete(line, &held.seats) {
                             report(format!("hold {hold:x} of {line:?} has {:?}", held.seats));
                         }
                         let placed_ms = held.deadline_ms - u64::from(*ttl_s) * 1_000;
@@ -113,9 +114,9 @@ pub fn judge(plan: &Plan, ledger: &Ledger, deeds: &mut Counts) -> Vec<String> {
                             report(format!("hold {hold:x} was placed after its slot closed"));
                         }
                     }
-                    Told::Rejected(reason) if reason == "SECTION_NOT_ON_SALE" => {
+                    Outcome::Rejected(reason) if reason == "SECTION_NOT_ON_SALE" => {
                         if is_early {
-                            deeds.add(Deed::CloseSlot, 1);
+                            coverage.add(Activity::CloseSlot, 1);
                         } else {
                             report(format!("{line:?} was refused as not on sale"));
                         }
@@ -123,38 +124,41 @@ pub fn judge(plan: &Plan, ledger: &Ledger, deeds: &mut Counts) -> Vec<String> {
                     _ => {}
                 }
             }
-            // An order whose answer was lost must be whole too.
-            Wish::Confirm { order } => {
-                let Some(Some(seen)) = ledger.orders.get(&(SALE, *order)) else {
+            // An order whose response was lost must be complete too.
+            Intent::Confirm { order } => {
+                let Some(Some(actual)) = history.orders.get(&(SALE, *order)) else {
                     continue;
                 };
-                let line = asked[&act.hold];
-                if !is_whole(line, &seen.seats) {
-                    report(format!("order {order:x} of {line:?} has {:?}", seen.seats));
+                let line = hold_lines[&call.hold];
+                if !is_complete(line, &actual.seats) {
+                    report(format!(
+                        "order {order:x} of {line:?} has {:?}",
+                        actual.seats
+                    ));
                 }
-                let deed = match line {
+                let activity = match line {
                     Line::Places { section, .. } if DAYS.contains(section) => continue,
-                    Line::Places { section, .. } if *section < EARLY_SLOT => Deed::SellPass,
-                    Line::Places { .. } => Deed::SellSlot,
-                    _ => Deed::SellTrip,
+                    Line::Places { section, .. } if *section < EARLY_SLOT => Activity::SellPass,
+                    Line::Places { .. } => Activity::SellSlot,
+                    _ => Activity::SellTrip,
                 };
-                deeds.add(deed, 1);
+                coverage.add(activity, 1);
             }
             _ => {}
         }
     }
     // `verdict` checks that these are the counts of the paid orders.
-    let seats = ledger.seats.get(&SALE).into_iter();
-    for (section, sold) in seats.flat_map(|seen| &seen.sold_standing) {
+    let seats = history.seats.get(&SALE).into_iter();
+    for (section, sold) in seats.flat_map(|actual| &actual.sold_standing) {
         if *sold > CAPACITY {
             report(format!("section {section} has sold {sold} of {CAPACITY}"));
         }
     }
-    found
+    violations
 }
 
 /// Returns whether these are exactly a line's places: all days of a pass, or the same seats in every leg of a trip.
-fn is_whole(line: &Line, runs: &[Run]) -> bool {
+fn is_complete(line: &Line, runs: &[Run]) -> bool {
     let (sections, quantity): (BTreeSet<u32>, _) = match line {
         Line::Trip { legs, quantity } => (legs.clone().collect(), *quantity),
         Line::Places { section, quantity } => {
@@ -180,14 +184,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_ticket_is_whole_with_exactly_its_places() {
+    fn ticket_is_complete_only_with_exactly_its_places() {
         let has = |line: &Line, runs: &[(u32, u32, u32)]| {
             let runs = runs.iter().map(|&(section, first, count)| Run {
                 section,
                 first,
                 count,
             });
-            is_whole(line, &runs.collect::<Vec<_>>())
+            is_complete(line, &runs.collect::<Vec<_>>())
         };
         let (section, legs, quantity) = (8, 1..3, 2);
         let pass = Line::Places { section, quantity };

@@ -1,94 +1,92 @@
-//! Which links are cut or held, and for whose sake: a link works again when the last fault on it has
-//! ended.
+//! Tracks overlapping faults on network links. A link works again only when the last fault on it has ended.
 
 use std::collections::BTreeMap;
 
 use turmoil::Sim;
 
-/// Names a fault on links.
-pub type LinkFault = u64;
+pub type LinkFaultId = u64;
 
-/// What a fault does to links.
+/// A fault on a set of `(from, to)` host pairs.
 #[derive(Clone, Debug)]
-pub enum Damage {
-    /// Nothing gets from the first to the second, and what is on its way is lost.
+pub enum LinkFault {
+    /// Drops all messages in that direction, including those in flight.
     Cut(Vec<(String, String)>),
-    /// Everything waits until the fault ends.
+    /// Delays all messages until the fault ends.
     Hold(Vec<(String, String)>),
 }
 
-/// What one link is in.
+/// The combined effect of all faults on one link.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct State {
-    /// From the name that sorts first to the other.
-    cut_there: bool,
+    /// The forward direction starts at the host whose name sorts first.
+    cut_forward: bool,
     cut_back: bool,
     held: bool,
 }
 
 #[derive(Default)]
-pub struct Links {
-    faults: BTreeMap<LinkFault, Damage>,
+pub struct LinkFaults {
+    faults: BTreeMap<LinkFaultId, LinkFault>,
     states: BTreeMap<(String, String), State>,
-    next: LinkFault,
+    last_id: LinkFaultId,
 }
 
-impl Links {
-    pub fn damage(&mut self, sim: &mut Sim<'_>, damage: Damage) -> LinkFault {
-        self.next += 1;
-        self.faults.insert(self.next, damage);
-        self.carry_out(sim);
-        self.next
+impl LinkFaults {
+    pub fn add(&mut self, sim: &mut Sim<'_>, fault: LinkFault) -> LinkFaultId {
+        self.last_id += 1;
+        self.faults.insert(self.last_id, fault);
+        self.apply(sim);
+        self.last_id
     }
 
-    pub fn mend(&mut self, sim: &mut Sim<'_>, fault: LinkFault) {
-        self.faults.remove(&fault);
-        self.carry_out(sim);
+    pub fn remove(&mut self, sim: &mut Sim<'_>, id: LinkFaultId) {
+        self.faults.remove(&id);
+        self.apply(sim);
     }
 
-    fn carry_out(&mut self, sim: &mut Sim<'_>) {
-        let wanted = self.wanted();
-        let known = self.states.keys().chain(wanted.keys());
-        let pairs: std::collections::BTreeSet<_> = known.cloned().collect();
+    fn apply(&mut self, sim: &mut Sim<'_>) {
+        let desired = self.desired();
+        let keys = self.states.keys().chain(desired.keys());
+        let pairs: std::collections::BTreeSet<_> = keys.cloned().collect();
         for pair in pairs {
             let old = self.states.get(&pair).copied().unwrap_or_default();
-            let new = wanted.get(&pair).copied().unwrap_or_default();
+            let new = desired.get(&pair).copied().unwrap_or_default();
             if old != new {
-                change(sim, &pair, old, new);
+                set_link_state(sim, &pair, old, new);
             }
         }
-        self.states = wanted;
+        self.states = desired;
     }
 
-    fn wanted(&self) -> BTreeMap<(String, String), State> {
-        let mut wanted: BTreeMap<(String, String), State> = BTreeMap::new();
-        for damage in self.faults.values() {
-            let (Damage::Cut(links) | Damage::Hold(links)) = damage;
+    fn desired(&self) -> BTreeMap<(String, String), State> {
+        let mut desired: BTreeMap<(String, String), State> = BTreeMap::new();
+        for fault in self.faults.values() {
+            let (LinkFault::Cut(links) | LinkFault::Hold(links)) = fault;
             for (from, to) in links {
-                let there = from < to;
-                let pair = if there { (from, to) } else { (to, from) };
-                let state = wanted.entry((pair.0.clone(), pair.1.clone())).or_default();
-                match damage {
-                    Damage::Hold(_) => state.held = true,
-                    Damage::Cut(_) if there => state.cut_there = true,
-                    Damage::Cut(_) => state.cut_back = true,
+                let is_forward = from < to;
+                let pair = if is_forward { (from, to) } else { (to, from) };
+                let state = desired.entry((pair.0.clone(), pair.1.clone())).or_default();
+                match fault {
+                    LinkFault::Hold(_) => state.held = true,
+                    LinkFault::Cut(_) if is_forward => state.cut_forward = true,
+                    LinkFault::Cut(_) => state.cut_back = true,
                 }
             }
         }
-        wanted
+        desired
     }
 }
 
-fn change(sim: &mut Sim<'_>, (a, b): &(String, String), old: State, new: State) {
+fn set_link_state(sim: &mut Sim<'_>, (a, b): &(String, String), old: State, new: State) {
     let (a, b) = (a.as_str(), b.as_str());
     if old.held {
         sim.release(a, b);
     }
     sim.repair(a, b);
-    if new.held && !new.cut_there && !new.cut_back {
+    if new.held && !new.cut_forward && !new.cut_back {
         sim.hold(a, b);
     }
-    if new.cut_there {
+    if new.cut_forward {
         sim.partition_oneway(a, b);
     }
     if new.cut_back {

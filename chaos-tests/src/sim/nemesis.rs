@@ -1,12 +1,12 @@
-//! Carries out what the plan drew: one fault after the other, overlapping, each ended after a time of
-//! its own, all of them healed in the end. Counts what really happened.
+//! The fault injector. It starts the plan's faults one by one, lets them overlap, ends each after a random time, and
+//! finally heals everything. It counts only faults that took effect.
 
 mod disks;
 mod logic;
+mod maintenance;
 mod moves;
 mod network;
 mod nodes;
-mod service;
 mod takeover;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,469 +19,467 @@ use rand::{RngExt as _, SeedableRng as _};
 use tokio::sync::oneshot::Receiver;
 
 use super::fault::{Counts, Kind};
-use super::links::LinkFault;
-use super::operation::Operation;
+use super::links::LinkFaultId;
 use super::plan::Plan;
+use super::procedure::Procedure;
 use super::shop::Shop;
-use super::world::World;
-use logic::Logic;
+use super::simulator::Simulator;
+use logic::LogicFaults;
 
 pub struct Nemesis {
     plan: Arc<Plan>,
     shop: Shop,
     rng: StdRng,
-    /// Drawn and not yet seen to strike; these come first.
-    owed: Vec<Kind>,
-    next: Duration,
-    /// From then on only what has not struck yet strikes.
+    /// Enabled faults that have not been injected yet. They take priority.
+    pending: Vec<Kind>,
+    next_at: Duration,
+    /// After this time, only faults that have not occurred yet are injected.
     until: Duration,
-    active: Vec<Active>,
+    active: Vec<ActiveFault>,
     counts: Counts,
-    struck: BTreeSet<Kind>,
-    /// Power cuts that wait for a moment at which something is lost.
-    cuts: Vec<PowerCut>,
-    /// Leaderships asked to be handed over, until the answer.
+    injected: BTreeSet<Kind>,
+    /// Power cuts that wait until there are unsynced writes to lose.
+    power_cuts: Vec<PowerCut>,
+    /// Leadership transfers that await their response.
     transfers: Vec<Receiver<bool>>,
-    /// As above, of a leader that is not to hear of the one that follows.
+    /// A pending transfer whose old leader must not learn of its successor.
     deposed: Option<Deposed>,
-    /// The next node that is at a snapshot file loses its process.
-    interrupts: bool,
-    /// Processes that were asked to leave in good order, until they have.
-    leaving: BTreeMap<NodeId, Leaving>,
-    /// Computers whose disk was touched: these may end themselves or refuse to start.
-    suspects: BTreeSet<NodeId>,
-    /// Computers whose bytes were changed, and until when they may take to be ready: after that they
-    /// are replaced.
-    damaged: BTreeMap<NodeId, Duration>,
+    /// Whether to kill the next node that writes a snapshot file.
+    kill_on_snapshot: bool,
+    /// Nodes that are shutting down gracefully.
+    shutdowns: BTreeMap<NodeId, Shutdown>,
+    /// Nodes that had a disk fault, and so may exit or refuse to start.
+    may_exit: BTreeSet<NodeId>,
+    /// Nodes with corrupted data. Each is replaced unless it is ready by the given time.
+    corrupted: BTreeMap<NodeId, Duration>,
     replacement: Option<Replacement>,
-    /// A node that is out of service, and what an operator does until it is back.
-    service: Option<Service>,
-    /// The cluster is being grown: only what spares few nodes strikes.
+    /// The operator's procedure that is in progress, such as bringing a node back into service.
+    maintenance: Option<Maintenance>,
+    /// While the cluster grows, only faults that one or two nodes can survive are injected.
     is_growing: bool,
-    logic: Logic,
+    logic: LogicFaults,
     moves: moves::Moves,
-    /// Who was taken out for good.
-    pub gone: BTreeSet<NodeId>,
+    /// Nodes that have left the cluster permanently.
+    pub removed: BTreeSet<NodeId>,
     violations: Vec<String>,
 }
 
-struct Active {
-    ends: Duration,
+struct ActiveFault {
+    ends_at: Duration,
     undo: Undo,
 }
 
 struct Replacement {
     old: NodeId,
-    operation: Operation,
+    procedure: Procedure,
 }
 
-struct Service {
+struct Maintenance {
     kind: Kind,
-    operation: Operation,
+    procedure: Procedure,
 }
 
 struct PowerCut {
     kind: Kind,
     nodes: Vec<NodeId>,
-    /// The latest moment.
-    limit: Duration,
+    /// The power is cut at this time even if there is nothing to lose.
+    deadline: Duration,
 }
 
 struct Deposed {
     leader: NodeId,
-    asked: Receiver<bool>,
+    response: Receiver<bool>,
 }
 
-struct Leaving {
-    left: Receiver<()>,
-    limit: Duration,
+struct Shutdown {
+    done: Receiver<()>,
+    deadline: Duration,
 }
 
-/// How a fault ends.
+/// The action that ends a fault.
 enum Undo {
-    Links(LinkFault),
+    Links(LinkFaultId),
     Loss,
     Delay,
     Disk(NodeId),
     Clock(NodeId),
-    /// The next jump of a clock that jumps to and fro.
+    /// Makes the next jump of an oscillating clock.
     Strobe {
         node: NodeId,
         by_ms: i64,
-        left: u32,
+        jumps_left: u32,
     },
-    /// No node at a snapshot was met.
+    /// Stops waiting for a node to write a snapshot.
     Interrupt,
 }
 
 impl Nemesis {
     pub fn new(plan: &Arc<Plan>, shop: &Shop) -> Nemesis {
-        let mut owed = plan.faults.clone();
-        // The shop sees to these.
-        owed.retain(|kind| *kind != Kind::DuplicateCall);
-        // These have a pace of their own.
-        owed.retain(|kind| *kind != Kind::MoveSale);
-        owed.reverse();
+        let mut pending = plan.faults.clone();
+        // The shop sends duplicate calls, and moves have their own schedule.
+        pending.retain(|kind| !matches!(kind, Kind::DuplicateCall | Kind::MoveSale));
+        pending.reverse();
         Nemesis {
             plan: plan.clone(),
             shop: shop.clone(),
             rng: StdRng::seed_from_u64(plan.seed ^ 0x6e65_6d65_7369_7300),
-            owed,
-            next: Duration::ZERO,
+            pending,
+            next_at: Duration::ZERO,
             until: Duration::MAX,
             active: Vec::new(),
             counts: Counts::default(),
-            struck: BTreeSet::new(),
-            cuts: Vec::new(),
+            injected: BTreeSet::new(),
+            power_cuts: Vec::new(),
             transfers: Vec::new(),
             deposed: None,
-            interrupts: false,
-            leaving: BTreeMap::new(),
-            suspects: BTreeSet::new(),
-            damaged: BTreeMap::new(),
+            kill_on_snapshot: false,
+            shutdowns: BTreeMap::new(),
+            may_exit: BTreeSet::new(),
+            corrupted: BTreeMap::new(),
             replacement: None,
-            service: None,
-            is_growing: plan.alone.is_some(),
-            logic: Logic::default(),
+            maintenance: None,
+            is_growing: plan.solo_time.is_some(),
+            logic: LogicFaults::default(),
             moves: moves::Moves::default(),
-            gone: BTreeSet::new(),
+            removed: BTreeSet::new(),
             violations: Vec::new(),
         }
     }
 
-    /// All nodes are there: from now on everything may strike.
-    pub fn is_grown(&mut self) {
+    /// Allows all kinds of fault, now that all nodes have joined.
+    pub fn finish_growth(&mut self) {
         self.is_growing = false;
     }
 
-    /// Faults strike as drawn until then; after it only those that are missing.
-    pub fn plays_until(&mut self, until: Duration) {
+    pub fn set_end(&mut self, until: Duration) {
         self.until = until;
     }
 
-    /// Called between ticks while faults may strike.
-    pub fn strike(&mut self, world: &mut World) {
-        self.tend(world);
-        if self.logic.wants_quiet() {
+    /// Advances the active faults, and injects another if one is due. Call it between ticks of the fault phase.
+    pub fn tick(&mut self, sim: &mut Simulator) {
+        self.advance(sim);
+        if self.logic.excludes_other_faults() {
             return;
         }
-        self.begin_move(world);
-        let is_alone = self.active.is_empty() && self.deposed.is_none();
-        if world.elapsed() < self.next || !(is_alone || self.plan.overlaps) {
+        self.begin_move(sim);
+        let is_idle = self.active.is_empty() && self.deposed.is_none();
+        if sim.elapsed() < self.next_at || !(is_idle || self.plan.overlaps) {
             return;
         }
-        let is_late = world.elapsed() > self.until;
-        let pause_max = if is_late { 600 } else { self.plan.between_ms };
+        let is_late = sim.elapsed() > self.until;
+        let pause_max = if is_late { 600 } else { self.plan.fault_gap_ms };
         let pause = self.rng.random_range(200..=pause_max);
-        self.next = world.elapsed() + Duration::from_millis(pause);
-        let drawn = match is_late {
-            true => self.missing(world),
-            false => self.plan.faults.clone(),
+        self.next_at = sim.elapsed() + Duration::from_millis(pause);
+        let candidates = if is_late {
+            self.missing(sim)
+        } else {
+            self.plan.faults.clone()
         };
-        let Some(kind) = self.owed.pop().or_else(|| self.any(&drawn)) else {
+        let Some(kind) = self.pending.pop().or_else(|| self.choose(&candidates)) else {
             return;
         };
         if matches!(kind, Kind::DuplicateCall | Kind::MoveSale) {
             return;
         }
-        let begun = self.begin(world, kind);
-        match begun {
-            Some(what) => {
-                world
-                    .trace
-                    .event("fault", kind.name(), format_args!("{what}"));
-                if !told_later(kind) {
+        match self.begin(sim, kind) {
+            Some(detail) => {
+                sim.trace
+                    .event("fault", kind.name(), format_args!("{detail}"));
+                if !counts_on_effect(kind) {
                     self.counts.add(kind, 1);
                 }
-                self.struck.insert(kind);
+                self.injected.insert(kind);
             }
-            // Not possible at the moment: it stays owed.
-            None if !self.struck.contains(&kind) => {
-                self.owed.insert(0, kind);
+            // The fault is not possible right now, so try it again later.
+            None if !self.injected.contains(&kind) => {
+                self.pending.insert(0, kind);
             }
             None => {}
         }
     }
 
-    /// Ends what is due and goes on with what takes several steps.
-    pub fn tend(&mut self, world: &mut World) {
-        let now = world.elapsed();
-        let (due, rest) = std::mem::take(&mut self.active)
+    /// Ends the faults that are due, and advances those that take several steps.
+    pub fn advance(&mut self, sim: &mut Simulator) {
+        let now = sim.elapsed();
+        let (due, rest): (Vec<ActiveFault>, _) = std::mem::take(&mut self.active)
             .into_iter()
-            .partition(|active| active.ends <= now);
+            .partition(|active| active.ends_at <= now);
         self.active = rest;
-        let due: Vec<Active> = due;
         for active in due {
-            self.end(world, active.undo);
+            self.end(sim, active.undo);
         }
-        self.see_ends(world);
-        self.see_cuts(world);
-        self.see_transfers();
-        self.see_deposed(world);
-        self.see_snapshots(world);
-        self.see_leaving(world);
-        self.see_damaged(world);
-        self.tend_logic(world);
-        self.see_moves(world);
+        self.check_exits(sim);
+        self.poll_power_cuts(sim);
+        self.poll_transfers();
+        self.poll_deposed(sim);
+        self.poll_snapshots(sim);
+        self.poll_shutdowns(sim);
+        self.poll_corrupted(sim);
+        self.advance_logic(sim);
+        self.poll_moves(sim);
         if let Some(replacement) = &mut self.replacement
-            && replacement.operation.advance(world, &mut self.rng)
+            && replacement.procedure.advance(sim, &mut self.rng)
         {
-            self.gone.insert(replacement.old);
+            self.removed.insert(replacement.old);
             self.replacement = None;
         }
-        if let Some(service) = &mut self.service
-            && service.operation.advance(world, &mut self.rng)
+        if let Some(maintenance) = &mut self.maintenance
+            && maintenance.procedure.advance(sim, &mut self.rng)
         {
-            self.counts.add(service.kind, 1);
-            self.violations.append(&mut service.operation.violations);
-            self.service = None;
+            self.counts.add(maintenance.kind, 1);
+            self.violations
+                .append(&mut maintenance.procedure.violations);
+            self.maintenance = None;
         }
-        self.see_lost_site(world);
+        self.poll_lost_site(sim);
     }
 
-    /// Ends everything and brings everybody back.
-    pub fn heal(&mut self, world: &mut World) {
-        self.cuts.clear();
+    /// Ends all faults, and restarts the nodes that are temporarily down.
+    pub fn heal(&mut self, sim: &mut Simulator) {
+        self.power_cuts.clear();
         self.deposed = None;
-        self.heal_logic(world);
+        self.heal_logic(sim);
         for active in std::mem::take(&mut self.active) {
-            let strobes = match active.undo {
-                // One more jump would begin another.
+            let undo = match active.undo {
+                // Another jump would schedule yet another.
                 Undo::Strobe { node, .. } => Undo::Clock(node),
                 undo => undo,
             };
-            self.end(world, strobes);
+            self.end(sim, undo);
         }
-        for id in world.computers.keys().copied().collect::<Vec<_>>() {
-            self.mend_disk(world, id);
-            world.computers[&id].mend_clock();
+        for id in sim.computers.keys().copied().collect::<Vec<_>>() {
+            self.reset_disks(sim, id);
+            sim.computers[&id].reset_clock();
         }
-        world.bring_all_back();
-        world.trace.event("fault", "healed", format_args!(""));
+        sim.restart_all();
+        sim.trace.event("fault", "healed", format_args!(""));
     }
 
-    /// Nothing takes its course any more.
+    /// Returns whether all multi-step faults and procedures have finished.
     pub fn is_done(&self) -> bool {
         self.replacement.is_none()
-            && self.service.is_none()
-            && self.leaving.is_empty()
-            && self.damaged.is_empty()
+            && self.maintenance.is_none()
+            && self.shutdowns.is_empty()
+            && self.corrupted.is_empty()
             && self.moves.unfinished().is_none()
             && self.logic.is_over()
     }
 
-    /// Where stands what is not done yet.
+    /// Describes a fault or procedure that is still in progress.
     pub fn unfinished(&self) -> Option<String> {
         let replacement = self.replacement.as_ref();
-        let replacement = replacement.map(|replacement| &replacement.operation);
-        let service = self.service.as_ref().map(|service| &service.operation);
-        let operation = replacement.or(service);
-        let operation = operation.map(|operation| operation.to_string());
-        let operation = operation.or_else(|| self.moves.unfinished());
-        operation.or_else(|| self.logic.unfinished())
+        let replacement = replacement.map(|replacement| &replacement.procedure);
+        let maintenance = self
+            .maintenance
+            .as_ref()
+            .map(|maintenance| &maintenance.procedure);
+        let procedure = replacement.or(maintenance);
+        let procedure = procedure.map(|procedure| procedure.to_string());
+        let procedure = procedure.or_else(|| self.moves.unfinished());
+        procedure.or_else(|| self.logic.unfinished())
     }
 
-    /// Kinds that are enabled and have not happened yet.
-    pub fn missing(&self, world: &World) -> Vec<Kind> {
-        let counts = self.happened(world);
+    /// Returns the enabled kinds that have not occurred yet.
+    pub fn missing(&self, sim: &Simulator) -> Vec<Kind> {
+        let counts = self.fault_counts(sim);
         let enabled = self.plan.faults.iter().copied();
-        let missing = enabled.filter(|kind| *kind != Kind::DuplicateCall && counts.of(*kind) == 0);
+        let missing = enabled.filter(|kind| *kind != Kind::DuplicateCall && counts.get(*kind) == 0);
         missing.collect()
     }
 
-    /// Everybody is whole again: from now on nobody has a reason to end.
-    pub fn trust(&mut self, world: &mut World) {
-        self.see_ends(world);
-        self.suspects.clear();
+    /// Treats any later exit of a node as a violation. Call it once the cluster has recovered.
+    pub fn forbid_exits(&mut self, sim: &mut Simulator) {
+        self.check_exits(sim);
+        self.may_exit.clear();
     }
 
-    /// What happened, and what should not have.
-    pub fn report(mut self, world: &mut World) -> (Counts, Vec<String>) {
-        self.see_ends(world);
-        (self.happened(world), self.violations)
+    /// Returns the fault counts and the violations.
+    pub fn report(mut self, sim: &mut Simulator) -> (Counts, Vec<String>) {
+        self.check_exits(sim);
+        (self.fault_counts(sim), self.violations)
     }
 
-    fn happened(&self, world: &World) -> Counts {
+    fn fault_counts(&self, sim: &Simulator) -> Counts {
         let mut counts = self.counts.clone();
-        for computer in world.computers.values() {
+        for computer in sim.computers.values() {
             for disk in [&computer.log_disk, &computer.snapshot_disk] {
-                let happened = disk.happened();
-                counts.add(Kind::TornWrites, happened.sectors_arrived);
-                let lost = happened.sectors_lost + happened.names_lost;
+                let stats = disk.happened();
+                counts.add(Kind::TornWrites, stats.sectors_arrived);
+                let lost = stats.sectors_lost + stats.names_lost;
                 counts.add(Kind::LostWrites, lost);
-                counts.add(Kind::ReadError, happened.failed_reads);
-                counts.add(Kind::WriteError, happened.failed_writes);
-                counts.add(Kind::FailedSync, happened.failed_syncs);
-                counts.add(Kind::DiskFull, happened.full);
-                counts.add(Kind::HungDisk, happened.hung);
+                counts.add(Kind::ReadError, stats.failed_reads);
+                counts.add(Kind::WriteError, stats.failed_writes);
+                counts.add(Kind::FailedSync, stats.failed_syncs);
+                counts.add(Kind::DiskFull, stats.full);
+                counts.add(Kind::HungDisk, stats.hung);
             }
         }
         counts
     }
 
-    fn begin(&mut self, world: &mut World, kind: Kind) -> Option<String> {
+    /// Starts a fault, and returns its description for the trace. Returns `None` if it is not possible right now.
+    fn begin(&mut self, sim: &mut Simulator, kind: Kind) -> Option<String> {
         use Kind::*;
-        if self.is_growing && !kind.spares_few() {
+        if self.is_growing && !kind.is_safe_while_growing() {
             return None;
         }
-        // A group that changes its members may count on each of them.
-        let takes_one = kind.needs_replacement() || kind.needs_service();
-        if takes_one && (self.logic.lacks_a_voter() || self.service.is_some()) {
+        // During a membership change, a group may need every one of its members.
+        let removes_node = kind.needs_replacement() || kind.needs_maintenance();
+        if removes_node && (self.logic.lacks_a_voter() || self.maintenance.is_some()) {
             return None;
         }
         match kind {
             PartitionHalves | PartitionRing | PartitionBridge | PartitionOneWay
             | LeaderInMinority | ClientsCutOff | LinksHeld | SwizzleClog | MessageLoss | Delay => {
-                self.harm_network(world, kind)
+                self.inject_network_fault(sim, kind)
             }
             KillNode | KillLeader | KillAll | GracefulRestart | PowerCutOne | PowerCutAll
             | Suspend | LeaderTransfer | LeaderDeposed | MembershipChange | SnapshotInterrupted
-            | ClockForward | ClockBack | ClockDrift | ClockStrobe => self.harm_node(world, kind),
-            SlowDisk | HungDisk | WriteError | ReadError | FailedSync | DiskFull | LogBitFlip
-            | SnapshotBitFlip | MisdirectedWrite | LostDisk => self.harm_disk(world, kind),
-            PoisonPill | ReplicaDiffers => self.harm_logic(world, kind),
-            DrainAndPromote | EmptyDisk | NotMounted | CopiedFolder | HalfFolder => {
-                self.begin_service(world, kind)
+            | ClockForward | ClockBack | ClockDrift | ClockStrobe => {
+                self.inject_node_fault(sim, kind)
             }
-            PlannedTakeover | ForcedTakeover => self.begin_takeover(world, kind),
+            SlowDisk | HungDisk | WriteError | ReadError | FailedSync | DiskFull | LogBitFlip
+            | SnapshotBitFlip | MisdirectedWrite | LostDisk => self.inject_disk_fault(sim, kind),
+            PoisonPill | ReplicaDiffers => self.inject_logic_fault(sim, kind),
+            DrainAndPromote | EmptyDisk | NotMounted | CopiedDataDir | PartialDataDir => {
+                self.begin_maintenance(sim, kind)
+            }
+            PlannedTakeover | ForcedTakeover => self.begin_takeover(sim, kind),
             TornWrites | LostWrites | DuplicateCall | MoveSale => None,
         }
     }
 
-    fn end(&mut self, world: &mut World, undo: Undo) {
+    fn end(&mut self, sim: &mut Simulator, undo: Undo) {
         match undo {
-            Undo::Links(fault) => world.mend(fault),
-            Undo::Loss => world.sim.set_fail_rate(0.0),
-            Undo::Delay => world.sim.set_max_message_latency(self.plan.latency.1),
-            Undo::Disk(node) => self.mend_disk(world, node),
-            Undo::Clock(node) => world.computers[&node].mend_clock(),
-            Undo::Strobe { node, by_ms, left } => self.strobe(world, node, by_ms, left),
-            Undo::Interrupt => self.stop_interrupting(world),
+            Undo::Links(fault) => sim.repair_links(fault),
+            Undo::Loss => sim.turmoil.set_fail_rate(0.0),
+            Undo::Delay => sim.turmoil.set_max_message_latency(self.plan.latency.1),
+            Undo::Disk(node) => self.reset_disks(sim, node),
+            Undo::Clock(node) => sim.computers[&node].reset_clock(),
+            Undo::Strobe {
+                node,
+                by_ms,
+                jumps_left,
+            } => self.strobe(sim, node, by_ms, jumps_left),
+            Undo::Interrupt => self.stop_interrupting(sim),
         }
-        world.trace.event("fault", "ended", format_args!(""));
+        sim.trace.event("fault", "ended", format_args!(""));
     }
 
-    /// Processes that ended themselves: for a reason, or not.
-    fn see_ends(&mut self, world: &mut World) {
-        for (id, why) in std::mem::take(&mut world.ends) {
-            if self.gone.contains(&id) {
-                if why.contains(takeover::EXPELLED) {
-                    world.leave_down(id);
+    /// Checks that each process that exited had a reason to.
+    fn check_exits(&mut self, sim: &mut Simulator) {
+        for (id, reason) in std::mem::take(&mut sim.exits) {
+            if self.removed.contains(&id) {
+                if reason.contains(takeover::EXPELLED) {
+                    sim.retire(id);
                 }
                 continue;
             }
-            let is_damage = why.starts_with("it does not start") && why.contains("corrupt");
-            if self.damaged.contains_key(&id) && why.starts_with("it does not start") {
-                self.give_up(world, id);
-            } else if is_damage {
-                self.violations
-                    .push(format!("n{id} finds damage that nobody did: {why}"));
-            } else if !self.suspects.contains(&id) {
+            let is_corrupt = reason.starts_with("it does not start") && reason.contains("corrupt");
+            if self.corrupted.contains_key(&id) && reason.starts_with("it does not start") {
+                self.abandon_node(sim, id);
+            } else if is_corrupt {
                 self.violations.push(format!(
-                    "n{id} ended itself without any fault of its disk: {why}"
+                    "n{id} reports corruption that was not injected: {reason}"
                 ));
+            } else if !self.may_exit.contains(&id) {
+                self.violations
+                    .push(format!("n{id} exited without a disk fault: {reason}"));
             }
         }
     }
 
-    /// A damaged node that is not whole again in time will not be: the operator gives it up.
-    fn see_damaged(&mut self, world: &mut World) {
-        let now = world.elapsed();
+    /// Replaces a node with corrupted data if it has not recovered in time.
+    fn poll_corrupted(&mut self, sim: &mut Simulator) {
+        let now = sim.elapsed();
         let is_ready = |id: NodeId| {
-            let hands = world.hands(id);
-            hands.is_some_and(|hands| hands.cluster.ready())
+            let handle = sim.handle(id);
+            handle.is_some_and(|handle| handle.cluster.ready())
         };
-        self.damaged
-            .retain(|id, until| !world.is_up(*id) || *until > now || !is_ready(*id));
-        let late = self.damaged.iter().find(|(_, until)| **until <= now);
+        self.corrupted
+            .retain(|id, until| !sim.is_up(*id) || *until > now || !is_ready(*id));
+        let late = self.corrupted.iter().find(|(_, until)| **until <= now);
         if let Some(id) = late.map(|(id, _)| *id) {
-            self.give_up(world, id);
+            self.abandon_node(sim, id);
         }
     }
 
-    fn give_up(&mut self, world: &mut World, id: NodeId) {
-        self.damaged.remove(&id);
-        world.leave_down(id);
-        self.replace(world, id);
+    fn abandon_node(&mut self, sim: &mut Simulator, id: NodeId) {
+        self.corrupted.remove(&id);
+        sim.retire(id);
+        self.replace(sim, id);
     }
 
-    fn see_leaving(&mut self, world: &mut World) {
-        let now = world.elapsed();
-        let mut left = Vec::new();
-        for (id, leaving) in &mut self.leaving {
-            let is_over = leaving.left.try_recv().is_ok() || leaving.limit <= now;
-            if is_over || !world.is_up(*id) {
-                left.push(*id);
+    fn poll_shutdowns(&mut self, sim: &mut Simulator) {
+        let now = sim.elapsed();
+        let mut stopped = Vec::new();
+        for (id, shutdown) in &mut self.shutdowns {
+            let is_over = shutdown.done.try_recv().is_ok() || shutdown.deadline <= now;
+            if is_over || !sim.is_up(*id) {
+                stopped.push(*id);
             }
         }
-        for id in left {
-            self.leaving.remove(&id);
-            if world.is_up(id) {
-                let until = self.soon(world);
-                world.kill(id, Some(until));
+        for id in stopped {
+            self.shutdowns.remove(&id);
+            if sim.is_up(id) {
+                let until = self.restart_time(sim);
+                sim.kill(id, Some(until));
             }
         }
     }
 
-    /// Puts a new computer in the place of one that will not serve again.
-    fn replace(&mut self, world: &mut World, old: NodeId) {
-        let new = world
-            .computers
-            .keys()
-            .next_back()
-            .map_or(1, |last| last + 1);
-        world.add(new);
-        let operation = Operation::replacement(&self.plan, old, new);
-        self.replacement = Some(Replacement { old, operation });
+    /// Starts to replace a node with a new computer.
+    fn replace(&mut self, sim: &mut Simulator, old: NodeId) {
+        let new = sim.computers.keys().next_back().map_or(1, |last| last + 1);
+        sim.add(new);
+        let procedure = Procedure::replacement(&self.plan, old, new);
+        self.replacement = Some(Replacement { old, procedure });
     }
 
-    fn for_a_while(&mut self, world: &World, undo: Undo, ms: std::ops::Range<u64>) {
-        let ends = world.elapsed() + Duration::from_millis(self.rng.random_range(ms));
-        self.active.push(Active { ends, undo });
+    fn schedule_undo(&mut self, sim: &Simulator, undo: Undo, ms: std::ops::Range<u64>) {
+        let ends_at = sim.elapsed() + Duration::from_millis(self.rng.random_range(ms));
+        self.active.push(ActiveFault { ends_at, undo });
     }
 
-    /// When what goes down now comes back.
-    fn soon(&mut self, world: &World) -> Duration {
-        world.elapsed() + Duration::from_millis(self.rng.random_range(100..4_000))
+    /// Returns a random time at which a node that goes down now should restart.
+    fn restart_time(&mut self, sim: &Simulator) -> Duration {
+        sim.elapsed() + Duration::from_millis(self.rng.random_range(100..4_000))
     }
 
-    fn any<T: Copy>(&mut self, of: &[T]) -> Option<T> {
-        if of.is_empty() {
+    fn choose<T: Copy>(&mut self, items: &[T]) -> Option<T> {
+        if items.is_empty() {
             return None;
         }
-        Some(of[self.rng.random_range(0..of.len())])
+        Some(items[self.rng.random_range(0..items.len())])
     }
 
-    fn any_up(&mut self, world: &World) -> Option<NodeId> {
-        self.any(&world.up())
+    fn random_node(&mut self, sim: &Simulator) -> Option<NodeId> {
+        self.choose(&sim.up())
     }
 
-    /// A node that leads some group, the root group among them.
-    fn any_leader(&mut self, world: &World) -> Option<NodeId> {
+    /// Returns a random node that leads a group, which may be the root group.
+    fn random_leader(&mut self, sim: &Simulator) -> Option<NodeId> {
         let leads = |id: &NodeId| {
-            let hands = world.hands(*id);
-            hands.is_some_and(|hands| {
+            let handle = sim.handle(*id);
+            handle.is_some_and(|handle| {
                 let groups = 0..=self.plan.sale_groups;
                 groups
                     .into_iter()
-                    .any(|group| hands.cluster.leader(group) == Some(*id))
+                    .any(|group| handle.cluster.leader(group) == Some(*id))
             })
         };
-        let leaders: Vec<NodeId> = world.up().into_iter().filter(leads).collect();
-        self.any(&leaders)
+        let leaders: Vec<NodeId> = sim.up().into_iter().filter(leads).collect();
+        self.choose(&leaders)
     }
 
-    /// A node whose clock may be set wrong: the one that is wrong already, while there is one. Time is
-    /// what a majority says, so no more than one clock is wrong at once.
-    fn any_clock(&mut self, world: &World) -> Option<NodeId> {
+    /// Chooses the node for a clock fault. Cluster time follows the majority, so only one clock may be wrong at once:
+    /// if one is already wrong, it is chosen again.
+    fn clock_target(&mut self, sim: &Simulator) -> Option<NodeId> {
         let wrong = self.active.iter().find_map(|active| match active.undo {
             Undo::Clock(node) | Undo::Strobe { node, .. } => Some(node),
             _ => None,
         });
-        match wrong {
-            Some(node) => Some(node),
-            None => self.any_up(world),
-        }
+        wrong.or_else(|| self.random_node(sim))
     }
 
     fn shuffle<T>(&mut self, items: &mut [T]) {
@@ -491,8 +489,8 @@ impl Nemesis {
     }
 }
 
-/// Counted when it is seen to happen, not when it was set.
-fn told_later(kind: Kind) -> bool {
+/// Returns whether a fault is counted when its effect is observed, instead of when it is injected.
+fn counts_on_effect(kind: Kind) -> bool {
     matches!(
         kind,
         Kind::ReadError
@@ -510,8 +508,8 @@ fn told_later(kind: Kind) -> bool {
             | Kind::DrainAndPromote
             | Kind::EmptyDisk
             | Kind::NotMounted
-            | Kind::CopiedFolder
-            | Kind::HalfFolder
+            | Kind::CopiedDataDir
+            | Kind::PartialDataDir
             | Kind::PlannedTakeover
             | Kind::ForcedTakeover
     )

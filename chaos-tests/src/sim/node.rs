@@ -1,8 +1,7 @@
-//! The software of a host: the product's engine on simulated components. It never returns, because
-//! a host whose software returned is not ticked any more.
+//! Runs the real engine on a simulated host. The host's future never completes, because turmoil would stop ticking it.
 
 pub mod gate;
-pub mod news;
+pub mod webhook;
 
 use std::sync::Arc;
 
@@ -15,36 +14,36 @@ use prometheus::Registry;
 use tokio::sync::mpsc;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::components::{End, Links, Tasks, Wall};
-use super::computer::{Computer, Hands, Order};
+use super::apply_monitor::ApplyMonitor;
+use super::components::{SimHalt, SimNet, SimWallClock, TaskLanes};
+use super::computer::{Computer, Job, NodeHandle};
 use super::trace::Trace;
-use super::witness::Witness;
 
-/// All a process is started with.
+/// The inputs for starting a node's process.
 #[derive(Clone)]
-pub struct Software {
+pub struct NodeProcess {
     pub computer: Arc<Computer>,
     pub settings: Settings,
-    /// Minds what becomes of holds.
-    pub is_wary: bool,
+    /// Whether the outcomes of holds feed bot detection.
+    pub detects_bots: bool,
     pub has_gates: bool,
     pub seed: u64,
     pub trace: Trace,
-    pub witness: Witness,
+    pub monitor: ApplyMonitor,
 }
 
-impl Software {
+impl NodeProcess {
     pub async fn run(self) -> turmoil::Result {
-        let Software {
+        let NodeProcess {
             computer,
             mut settings,
-            is_wary,
+            detects_bots,
             has_gates,
             seed,
             trace,
-            witness,
+            monitor,
         } = self;
-        let incarnation = computer.begin();
+        let incarnation = computer.mark_starting();
         let host = computer.name.clone();
         if computer.has_new_memory() {
             settings.faults.passed_over = None;
@@ -55,7 +54,7 @@ impl Software {
         trace.event(&host, "start", format_args!("incarnation {incarnation}"));
         let name = [computer.id.to_le_bytes(), incarnation.to_le_bytes()].concat();
         let seed = xxh3_64_with_seed(&name, seed);
-        let links = || Links {
+        let net = || SimNet {
             trace: trace.clone(),
             host: host.clone(),
             computer: Some(computer.clone()),
@@ -63,55 +62,54 @@ impl Software {
         let components = Components {
             log_disk: computer.log_disk.attach(),
             snapshot_disk: computer.snapshot_disk.attach(),
-            net: Arc::new(links()),
-            wall: Arc::new(Wall(computer.clone())),
-            halt: Arc::new(End {
+            net: Arc::new(net()),
+            wall: Arc::new(SimWallClock(computer.clone())),
+            halt: Arc::new(SimHalt {
                 computer: computer.clone(),
                 trace: trace.clone(),
             }),
-            lanes: Arc::new(Tasks),
+            lanes: Arc::new(TaskLanes),
             scope: Arc::new(SeededScope::new(seed)),
             seed,
         };
         let provider = settings.partners.providers.find("").cloned();
-        let machines = |sales| witness.machines(sales, &host, &trace);
+        let machines = |sales| monitor.machines(sales, &host, &trace);
         let registry = Registry::new();
         let start = Cluster::start_seeded;
         let starting = Engine::start_with(start, settings, &components, &registry, machines);
         match starting.await {
             Ok(engine) => {
                 trace.event(&host, "started", format_args!(""));
-                if is_wary {
-                    learn(&engine);
+                if detects_bots {
+                    follow_holds(&engine);
                 }
-                let hands = Hands {
+                let handle = NodeHandle {
                     cluster: engine.cluster.clone(),
                     sales: Arc::clone(&engine.sales),
                     gateway: engine.gateway.clone(),
                     mover: Arc::clone(&engine.mover),
                 };
                 if has_gates {
-                    tokio::spawn(gate::listen(links(), hands.clone()));
+                    tokio::spawn(gate::listen(net(), handle.clone()));
                 }
                 if let Some(provider) = provider {
-                    let listening =
-                        news::listen(links(), computer.clone(), hands.clone(), provider);
-                    tokio::spawn(listening);
+                    let server = webhook::listen(net(), computer.clone(), handle.clone(), provider);
+                    tokio::spawn(server);
                 }
-                serve(&computer, hands).await;
+                run_jobs(&computer, handle).await;
             }
-            Err(failure) => {
-                let why = format!("it does not start: {failure:#}");
-                trace.event(&host, "failed", format_args!("{why}"));
-                computer.halt(&why);
+            Err(error) => {
+                let reason = format!("it does not start: {error:#}");
+                trace.event(&host, "failed", format_args!("{reason}"));
+                computer.halt(&reason);
             }
         }
         std::future::pending().await
     }
 }
 
-/// Whoever judges those that join is told of holds, as in a whole node.
-fn learn(engine: &Engine) {
+/// Feeds the outcomes of holds to the waiting room's risk scoring, as a real node does.
+fn follow_holds(engine: &Engine) {
     if let Some(feed) = engine.sales.feed() {
         let (missed, rush) = (engine.sales.missed(), engine.sales.rush());
         tokio::spawn(follow(
@@ -124,10 +122,10 @@ fn learn(engine: &Engine) {
     }
 }
 
-async fn serve(computer: &Computer, hands: Hands) {
-    let (orders, mut queue) = mpsc::unbounded_channel::<Order>();
-    computer.started(hands.clone(), orders);
-    while let Some(order) = queue.recv().await {
-        tokio::spawn(order(hands.clone()));
+async fn run_jobs(computer: &Computer, handle: NodeHandle) {
+    let (jobs, mut queue) = mpsc::unbounded_channel::<Job>();
+    computer.mark_running(handle.clone(), jobs);
+    while let Some(job) = queue.recv().await {
+        tokio::spawn(job(handle.clone()));
     }
 }

@@ -1,38 +1,38 @@
-//! Panics inside of a simulation. Tokio catches the panic of a task and goes on; here every panic ends the run, except
-//! those of pills.
+//! Makes any panic in a simulation fail the run, although Tokio catches the panics of tasks. The deliberate panics of
+//! poison pills are exempt.
 
 use std::cell::RefCell;
 use std::sync::Once;
 
 use turmoil::Sim;
 
-/// How the panics of `actors::Faults` begin.
-const OF_A_PILL: &str = "fault switch:";
+/// The prefix of the panic messages that `actors::Faults` injects.
+const INJECTED_PREFIX: &str = "fault switch:";
 
 thread_local! {
-    static FIRST: RefCell<Option<String>> = const { RefCell::new(None) };
+    static FIRST_PANIC: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 /// Runs all hosts for one tick. Fails if anything on this thread has panicked since the last one.
 pub fn step(sim: &mut Sim<'_>) -> Result<(), String> {
     static HOOK: Once = Once::new();
-    HOOK.call_once(listen);
+    HOOK.call_once(install_hook);
     sim.step().map_err(|error| error.to_string())?;
-    FIRST.take().map_or(Ok(()), Err)
+    FIRST_PANIC.take().map_or(Ok(()), Err)
 }
 
-fn listen() {
-    let before = std::panic::take_hook();
+fn install_hook() {
+    let previous_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         let text = panic.payload().downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| panic.payload().downcast_ref::<&str>().copied());
-        if !text.is_some_and(|text| text.starts_with(OF_A_PILL)) {
-            // A thread that is ending simulates nothing any more.
-            let _ = FIRST.try_with(|first| {
+        if !text.is_some_and(|text| text.starts_with(INJECTED_PREFIX)) {
+            // The thread-local is gone while a thread exits, but its simulation is over by then.
+            let _ = FIRST_PANIC.try_with(|first| {
                 first.borrow_mut().get_or_insert_with(|| panic.to_string());
             });
         }
-        before(panic);
+        previous_hook(panic);
     }));
 }
 
@@ -40,24 +40,24 @@ fn listen() {
 mod tests {
     use super::*;
 
-    fn step_with_a_task_that_says(last_words: &'static str) -> Result<(), String> {
+    fn step_with_panic(message: &'static str) -> Result<(), String> {
         let mut sim = turmoil::Builder::new().build();
         sim.host("node", move || async move {
-            tokio::spawn(async move { panic!("{last_words}") });
+            tokio::spawn(async move { panic!("{message}") });
             std::future::pending().await
         });
         step(&mut sim)
     }
 
     #[test]
-    fn a_panic_of_a_task_that_nobody_awaits_ends_the_run() {
-        let found = step_with_a_task_that_says("out of bounds").unwrap_err();
-        assert!(found.contains("out of bounds"), "{found}");
+    fn panic_in_detached_task_ends_the_run() {
+        let error = step_with_panic("out of bounds").unwrap_err();
+        assert!(error.contains("out of bounds"), "{error}");
     }
 
     #[test]
-    fn a_pill_does_not_end_the_run() {
-        let stepped = step_with_a_task_that_says("fault switch: change half");
-        assert_eq!(stepped, Ok(()));
+    fn poison_pill_does_not_end_the_run() {
+        let result = step_with_panic("fault switch: change half");
+        assert_eq!(result, Ok(()));
     }
 }

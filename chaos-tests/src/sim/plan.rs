@@ -1,5 +1,5 @@
-//! What one seed does: the cluster's size and settings, the load, and a subset of all faults.
-//! Everything is drawn before the run begins, so that it can be printed first.
+//! Derives a run's plan from its seed: the cluster's size and settings, the workloads, and the enabled faults.
+//! Everything is drawn before the run starts, so that the plan can be printed first.
 
 use std::fmt;
 use std::time::Duration;
@@ -15,16 +15,16 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::components::{PARTNER_PORT, PEER_PORT};
-use super::computer::name;
-use super::deed::Deed;
-use super::fault::{DRAWN, DRAWN_APART, FOLDERS, Kind, PILL, odd_key};
+use super::computer::host_name;
+use super::coverage::Activity;
+use super::fault::{DATA_DIR_FAULTS, Kind, LOGIC_FAULTS, MAIN_KIND_COUNT, POISON_KEY, skip_key};
 use super::setup::room;
 use super::sites::{EAST, WEST};
 use super::{inventory, provider};
 
-/// Raft's times, in milliseconds.
+/// Raft's timers, in milliseconds.
 #[derive(Clone, Copy, Debug)]
-pub struct Times {
+pub struct RaftTimers {
     pub heartbeat: u64,
     pub election_min: u64,
     pub election_max: u64,
@@ -33,105 +33,98 @@ pub struct Times {
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub seed: u64,
-    /// As many as there are when all faults may strike: 1 to this.
+    /// The size of the fully grown cluster. Node IDs start at 1.
     pub nodes: u64,
-    /// The cluster begins with node 1, sells for so long, and is grown while it sells. `None`: all
-    /// nodes are founders.
-    pub alone: Option<Duration>,
+    /// How long node 1 sells alone before the others join. `None` means that all nodes are founders.
+    pub solo_time: Option<Duration>,
     pub replicas: usize,
     pub sale_groups: u32,
     pub sales: u64,
     pub rows: usize,
     pub standing: u32,
-    /// Buyers at work at once.
-    pub workers: usize,
-    /// Of a hundred calls, so many over session streams, the others one by one.
+    /// The number of concurrent buyers.
+    pub buyers: usize,
+    /// The share of calls that use session streams instead of unary RPCs.
     pub sessions_percent: u32,
-    /// The longest a buyer rests between two calls.
-    pub rest_ms: u64,
+    /// A buyer's longest pause between two calls.
+    pub pause_ms: u64,
     pub hold_ttl_s: u32,
     pub call_timeout: Duration,
     pub tick: Duration,
+    /// The minimum and maximum message latency.
     pub latency: (Duration, Duration),
     pub random_order: bool,
-    pub times: Times,
+    pub timers: RaftTimers,
     pub keep_entries: u64,
     pub snapshot_after_bytes: u64,
     pub segment_bytes: u64,
     pub cache_bytes: usize,
-    /// What the disks are like without any fault.
+    /// The behaviour of a healthy disk.
     pub disk: Faults,
-    /// Enabled, each of which strikes at least once when the run is long enough.
+    /// The enabled faults. Each occurs at least once if the run is long enough.
     pub faults: Vec<Kind>,
-    /// How long faults strike.
-    pub safety: Duration,
-    /// From one fault to the next, at most.
-    pub between_ms: u64,
-    /// Whether a fault may strike before the one before it has ended.
+    pub fault_phase: Duration,
+    /// The longest time from one fault to the next.
+    pub fault_gap_ms: u64,
+    /// Whether a fault may start before the previous one has ended.
     pub overlaps: bool,
-    /// Who only looks, all the time, at what anybody was told.
+    /// The number of clients that only read, to detect stale responses.
     pub watchers: usize,
     /// How long after its answer a call may be repeated.
     pub repeats_after_ms: u64,
-    /// So many sales, the first ones, have a waiting room: none in most runs.
+    /// How many of the sales, starting with the first, have a waiting room. Most runs have none.
     pub rooms: u64,
-    /// Who come to waiting rooms at once, each with some company.
+    /// The number of concurrent waiting-room visitors, each of whom may bring a group.
     pub visitors: usize,
-    /// Somebody runs the rooms while faults strike, and visitors look at them in every way there is.
+    /// Whether an operator changes the rooms during faults, and visitors use every kind of status call.
     pub operators: bool,
-    /// With operators: passes are signed by another key from some time on.
+    /// Whether the key that signs passes is rotated. Requires `operators`.
     pub rotates_key: bool,
-    /// With operators: nodes suspect devices and hoarders early, and somebody tries them.
-    pub wary: bool,
-    /// With rooms: there is so little that parties find too little left.
+    /// Whether nodes have low thresholds for bot detection, and bots test them. Requires `operators`.
+    pub detects_bots: bool,
+    /// Whether the venue is so small that waiting parties get skipped. Requires `rooms`.
     pub scarce: bool,
     /// Sales without a waiting room have a price list, and some buyers pay at a provider.
     pub has_prices: bool,
-    /// Who pay there, all at once.
+    /// The number of concurrent buyers who pay at the provider.
     pub payers: usize,
-    /// Nobody does anything but spend one coupon, through all nodes at once.
+    /// Whether the only workload is a race for one coupon through all nodes.
     pub is_rush: bool,
-    /// Nodes stand in three zones, and one that is silent for a second loses its replicas.
+    /// Whether nodes are in three zones, and lose their replicas after being unresponsive for a second.
     pub repairs: bool,
-    /// With payments: there is one more sale, whose tickets are scanned, returned and exchanged.
+    /// Whether there is a `THEATRE` event. Requires payments.
     pub theatre: bool,
-    /// With the theatre: its event is cancelled while faults strike.
+    /// Whether that event is cancelled during the fault phase.
     pub cancels_theatre: bool,
     /// Buyers also go to a sale of passes, trips and time slots.
     pub has_inventory: bool,
 }
 
-/// The theatre's event id. It is not among `sale_ids`: only its patrons go there.
+/// The ID of the event whose tickets are scanned, returned and exchanged. Only `shop::patron` buys them, so it is not
+/// among `sale_ids`.
 pub const THEATRE: u64 = 4_800;
 
-/// Set for all nodes of all runs.
+/// The cluster secret.
 const SECRET: &str = "between simulated peers";
 const FAULTS_MAX: usize = 7;
-/// Each kind that is drawn apart is in one run of so many.
-const ONE_IN_APART: u32 = 5;
-/// Faults are drawn apart from sizes: a new kind changes no other draw.
+/// Each independently drawn fault is enabled in one of this many runs.
+const RARE_FAULT_ODDS: u32 = 5;
+
+// Each feature has its own random stream, so that adding a draw to one does not change the others.
 const FAULTS_SEED: u64 = 0x6661_756c_7473_0000;
-/// And faults of the sales' logic apart from others.
 const LOGIC_SEED: u64 = 0x6c6f_6769_6300_0000;
-/// And what befalls folders.
-const FOLDERS_SEED: u64 = 0x666f_6c64_6572_7300;
-/// So are waiting rooms.
+const DATA_DIR_SEED: u64 = 0x666f_6c64_6572_7300;
 const ROOMS_SEED: u64 = 0x726f_6f6d_7300_0000;
-/// And whether they have operators.
 const OPERATORS_SEED: u64 = 0x6f70_6572_6174_0000;
-/// So is how a cluster grows that begins with one node.
 const GROWTH_SEED: u64 = 0x6772_6f77_7468_0000;
-/// And whether tickets have prices.
 const PRICES_SEED: u64 = 0x7072_6963_6564_0000;
-/// And what is asked of those who come.
-const WARY_SEED: u64 = 0x7761_7279_0000_0000;
-/// The theatre is drawn apart too. This value leaves the runs of `corpus/` without one.
+const BOTS_SEED: u64 = 0x7761_7279_0000_0000;
+/// Chosen so that no run in `corpus/` has a theatre.
 const THEATRE_SEED: u64 = 0x706c_6179_000e_4000;
-/// The stream of `with_drawn_extras`.
 const EXTRAS_SEED: u64 = 0x6578_7472_6173_0000;
 
-/// When a wary node asks for more: soon, because a run is short.
-pub const WARY: RiskLimits = RiskLimits {
+/// The thresholds for bot detection. They are low because runs are short.
+pub const BOT_LIMITS: RiskLimits = RiskLimits {
     address_per_min: 0,
     device_per_min: 4,
     slow_beyond: 3,
@@ -139,18 +132,18 @@ pub const WARY: RiskLimits = RiskLimits {
     abandoned_per_100: 50,
 };
 const DIGEST_ENTRIES: u64 = 16;
-/// A seed times this has its two highest bits at 01 when its run begins with one node: one in four,
-/// evenly, and none of those that `corpus/` and the tests name for what they once showed.
-const GROWN: u64 = 0x342f_22ba_e20c_ea4b;
-/// Rows and places of a house before which parties are passed over.
+/// A run starts with one node if the top two bits of its seed times this are 01. That selects one seed in four, evenly,
+/// and none of the regression seeds in `corpus/` or the tests.
+const GROWTH_MULTIPLIER: u64 = 0x342f_22ba_e20c_ea4b;
+/// The rows and standing places of a venue so small that waiting parties get skipped.
 const SCARCE: (usize, u32) = (3, 8);
-/// Places that are free for those who try it.
-const WARY_STANDING: u32 = 200;
-/// As above, for those who pay at a provider and keep some orders each.
+/// Extra standing places for the bots.
+const BOTS_STANDING: u32 = 200;
+/// Extra standing places for the buyers who pay at a provider, since each keeps some orders.
 const PAYERS_STANDING: u32 = 100;
 
 impl Plan {
-    pub fn draw(seed: u64) -> Plan {
+    pub fn from_seed(seed: u64) -> Plan {
         let mut rng = StdRng::seed_from_u64(seed);
         let usual = [3, 3, 3, 4, 5][rng.random_range(0..5)];
         // Seven nodes of which five vote in the root group are slow to simulate: one run in eight.
@@ -158,20 +151,20 @@ impl Plan {
             5 => 6 + seed / 8 % 2,
             _ => usual,
         };
-        let times = [(40, 150, 250), (100, 400, 600), (250, 1_000, 1_500)];
-        let (heartbeat, election_min, election_max) = times[rng.random_range(0..3)];
+        let timers = [(40, 150, 250), (100, 400, 600), (250, 1_000, 1_500)];
+        let (heartbeat, election_min, election_max) = timers[rng.random_range(0..3)];
         let latency_max = rng.random_range(1..=if heartbeat == 40 { 8 } else { 30 });
         let sync_ms = [0..1, 0..4, 2..20][rng.random_range(0..3)].clone();
         let mut rooms_rng = StdRng::seed_from_u64(seed ^ ROOMS_SEED);
         let has_rooms = rooms_rng.random_range(0..4) == 0;
         let visitors = rooms_rng.random_range(3..=10);
-        let mut wary_rng = StdRng::seed_from_u64(seed ^ WARY_SEED);
+        let mut bots_rng = StdRng::seed_from_u64(seed ^ BOTS_SEED);
         let mut prices_rng = StdRng::seed_from_u64(seed ^ PRICES_SEED);
         let mut theatre_rng = StdRng::seed_from_u64(seed ^ THEATRE_SEED);
-        let drawn = Plan {
+        let base = Plan {
             seed,
             nodes,
-            alone: None,
+            solo_time: None,
             replicas: if nodes >= 5 && rng.random_bool(0.5) {
                 5
             } else {
@@ -181,9 +174,9 @@ impl Plan {
             sales: rng.random_range(1..=3),
             rows: rng.random_range(3..=20),
             standing: rng.random_range(10..=100),
-            workers: rng.random_range(3..=16),
+            buyers: rng.random_range(3..=16),
             sessions_percent: [0, 30, 100][rng.random_range(0..3)],
-            rest_ms: rng.random_range(20..=400),
+            pause_ms: rng.random_range(20..=400),
             hold_ttl_s: rng.random_range(2..=8),
             call_timeout: Duration::from_millis(rng.random_range(800..=5_000)),
             tick: Duration::from_millis(2),
@@ -192,7 +185,7 @@ impl Plan {
                 Duration::from_millis(latency_max),
             ),
             random_order: rng.random_bool(0.5),
-            times: Times {
+            timers: RaftTimers {
                 heartbeat,
                 election_min,
                 election_max,
@@ -206,17 +199,17 @@ impl Plan {
                 ..Faults::default()
             },
             faults: draw_faults(seed),
-            safety: Duration::from_secs(rng.random_range(15..=40)),
-            between_ms: rng.random_range(1_000..=6_000),
+            fault_phase: Duration::from_secs(rng.random_range(15..=40)),
+            fault_gap_ms: rng.random_range(1_000..=6_000),
             overlaps: true,
             watchers: 0,
             repeats_after_ms: 0,
             rooms: 0,
             visitors,
             operators: StdRng::seed_from_u64(seed ^ OPERATORS_SEED).random_bool(0.7),
-            rotates_key: wary_rng.random_bool(0.5),
-            wary: wary_rng.random_bool(0.5),
-            scarce: wary_rng.random_bool(0.5),
+            rotates_key: bots_rng.random_bool(0.5),
+            detects_bots: bots_rng.random_bool(0.5),
+            scarce: bots_rng.random_bool(0.5),
             has_prices: prices_rng.random_range(0..3) == 0,
             payers: prices_rng.random_range(3..=10),
             is_rush: false,
@@ -225,14 +218,15 @@ impl Plan {
             cancels_theatre: theatre_rng.random_bool(0.5),
             has_inventory: false,
         };
-        let rooms = match has_rooms {
-            true => rooms_rng.random_range(1..=drawn.sales),
-            false => 0,
+        let rooms = if has_rooms {
+            rooms_rng.random_range(1..=base.sales)
+        } else {
+            0
         };
-        let drawn = Plan { rooms, ..drawn }.in_its_house();
-        match seed.wrapping_mul(GROWN) >> 62 {
-            1 => drawn.grown(),
-            _ => drawn,
+        let base = Plan { rooms, ..base }.fit_venue();
+        match seed.wrapping_mul(GROWTH_MULTIPLIER) >> 62 {
+            1 => base.grown(),
+            _ => base,
         }
     }
 
@@ -256,21 +250,21 @@ impl Plan {
         if !self.has_second_site() {
             return self;
         }
-        (self.faults).retain(|kind| !kind.takes_a_voter() && !kind.needs_service());
+        (self.faults).retain(|kind| !kind.removes_voter() && !kind.needs_maintenance());
         if self.faults.contains(&Kind::ForcedTakeover) {
             // The checks of all these assume that nothing acknowledged is ever lost, or that both sites stay.
-            let unfit = [Kind::PoisonPill, Kind::MoveSale, Kind::PlannedTakeover];
-            self.faults.retain(|kind| !unfit.contains(kind));
+            let incompatible = [Kind::PoisonPill, Kind::MoveSale, Kind::PlannedTakeover];
+            self.faults.retain(|kind| !incompatible.contains(kind));
             (self.rooms, self.watchers, self.has_prices) = (0, 0, false);
         }
         Plan {
             nodes: 3,
-            alone: None,
+            solo_time: None,
             replicas: 3,
             // Six replicas of every group are slow to simulate.
             sale_groups: self.sale_groups.min(2),
-            workers: self.workers.min(6),
-            safety: self.safety.min(Duration::from_secs(20)),
+            buyers: self.buyers.min(6),
+            fault_phase: self.fault_phase.min(Duration::from_secs(20)),
             ..self
         }
     }
@@ -279,10 +273,9 @@ impl Plan {
         self.faults.iter().any(|kind| kind.is_takeover())
     }
 
-    /// The same in a cluster that began with one node and has sold much before it grew, and whose nodes
-    /// are drained and promoted again.
+    /// Changes the plan so that one node sells a lot before the others join, and nodes are drained and promoted.
     pub fn grown(self) -> Plan {
-        if self.alone.is_some() {
+        if self.solo_time.is_some() {
             return self;
         }
         let mut rng = StdRng::seed_from_u64(self.seed ^ GROWTH_SEED);
@@ -290,19 +283,19 @@ impl Plan {
         if !faults.contains(&Kind::DrainAndPromote) {
             faults.push(Kind::DrainAndPromote);
         }
-        // Most keep the log from its first entry on, as long as it is short.
+        // Most runs keep the whole log, as long as it is short.
         let keeps_all = rng.random_range(0..4) > 0;
         Plan {
             nodes: [3, 4, 4, 4, 5][rng.random_range(0..5)],
-            alone: Some(Duration::from_millis(rng.random_range(2_000..=12_000))),
+            solo_time: Some(Duration::from_millis(rng.random_range(2_000..=12_000))),
             replicas: 3,
             // With one group nothing moves back to a node that was drained.
             sale_groups: rng.random_range(2..=3),
             sales: self.sales.max(2),
             rows: self.rows.max(10),
             standing: self.standing + rng.random_range(200..=1_000),
-            workers: self.workers.max(8),
-            rest_ms: self.rest_ms.min(100),
+            buyers: self.buyers.max(8),
+            pause_ms: self.pause_ms.min(100),
             watchers: rng.random_range(1..=2),
             keep_entries: if keeps_all { 2_000 } else { self.keep_entries },
             snapshot_after_bytes: if keeps_all {
@@ -310,35 +303,35 @@ impl Plan {
             } else {
                 self.snapshot_after_bytes
             },
-            safety: self.safety + Duration::from_secs(15),
+            fault_phase: self.fault_phase + Duration::from_secs(15),
             faults,
             ..self
         }
     }
 
-    /// The same on twelve founders, where most nodes have no replica of a given sale.
+    /// Changes the plan to twelve founders, so that most nodes have no replica of a given sale.
     pub fn large(self) -> Plan {
         Plan {
             nodes: 12,
-            alone: None,
+            solo_time: None,
             replicas: 3,
             sale_groups: 12,
             sales: 12,
-            workers: self.workers.max(24),
+            buyers: self.buyers.max(24),
             ..self
         }
     }
 
-    /// The same with a waiting room before every sale.
+    /// Gives every sale a waiting room.
     pub fn with_rooms(self) -> Plan {
         Plan {
             rooms: self.sales,
             ..self
         }
-        .in_its_house()
+        .fit_venue()
     }
 
-    /// The same with a price list for every sale, and none behind a waiting room.
+    /// Gives every sale a price list, and removes the waiting rooms.
     pub fn with_prices(self) -> Plan {
         Plan {
             rooms: 0,
@@ -348,30 +341,30 @@ impl Plan {
         }
     }
 
-    /// Buyers at all of five nodes spend the budget of one coupon at once. No fault strikes.
+    /// Plans a run without faults, in which buyers on five nodes race for one coupon's budget.
     pub fn rush(seed: u64) -> Plan {
         Plan {
             nodes: 5,
-            alone: None,
+            solo_time: None,
             replicas: 5,
             sale_groups: 1,
             sales: 1,
             rows: 20,
             standing: 1_000,
-            workers: 0,
-            rest_ms: 20,
+            buyers: 0,
+            pause_ms: 20,
             hold_ttl_s: 2,
             faults: Vec::new(),
-            safety: Duration::from_secs(15),
+            fault_phase: Duration::from_secs(15),
             payers: 40,
             is_rush: true,
             theatre: false,
-            ..Plan::draw(seed)
+            ..Plan::from_seed(seed)
         }
         .with_prices()
     }
 
-    /// Five nodes in three zones that repair the cluster by themselves, amid kills and partitions.
+    /// Plans five nodes in three zones, with automatic repair during kills and partitions.
     pub fn repairs(seed: u64) -> Plan {
         use Kind::*;
         let faults = [
@@ -385,74 +378,74 @@ impl Plan {
         Plan {
             nodes: 5,
             sale_groups: 3,
-            times: Times {
+            timers: RaftTimers {
                 heartbeat: 40,
                 election_min: 150,
                 election_max: 250,
             },
             latency: (Duration::ZERO, Duration::from_millis(8)),
-            workers: 4,
-            safety: Duration::from_secs(20),
-            between_ms: 4_000,
+            buyers: 4,
+            fault_phase: Duration::from_secs(20),
+            fault_gap_ms: 4_000,
             repairs: true,
             ..Plan::focused(seed, &faults)
         }
     }
 
-    /// Power cuts of all nodes at once under load, again and again, while syncs are slow: the plan
-    /// that found acknowledged writes lost in openraft's default configuration. It stays.
+    /// Plans repeated power cuts of all nodes under load, with slow syncs. Keep this plan: it showed that openraft's
+    /// default configuration loses acknowledged writes.
     pub fn power_cuts(seed: u64) -> Plan {
         Plan {
             nodes: 3,
-            alone: None,
+            solo_time: None,
             replicas: 3,
             sale_groups: 3,
             sales: 3,
             rows: 20,
             standing: 200,
-            workers: 24,
-            rest_ms: 20,
+            buyers: 24,
+            pause_ms: 20,
             disk: Faults {
                 sync_ms: Some(10..25),
                 ..Faults::default()
             },
             faults: vec![Kind::PowerCutAll],
-            safety: Duration::from_secs(40),
-            between_ms: 6_000,
-            ..Plan::draw(seed)
+            fault_phase: Duration::from_secs(40),
+            fault_gap_ms: 6_000,
+            ..Plan::from_seed(seed)
         }
     }
 
-    /// Three nodes under load, small snapshots, and nothing but these faults in quick succession.
+    /// Plans three busy nodes with frequent snapshots, and only these faults in quick succession.
     pub fn focused(seed: u64, faults: &[Kind]) -> Plan {
-        let drawn = Plan::draw(seed);
-        // Every other house is sold out most of the time.
+        let base = Plan::from_seed(seed);
+        // With odd seeds, the venue is sold out most of the time.
         let (rows, standing) = match seed % 2 {
             0 => (20, 200),
             _ => (3, 12),
         };
         Plan {
             nodes: 3,
-            alone: None,
+            solo_time: None,
             replicas: 3,
             rows,
             standing,
-            call_timeout: drawn.call_timeout.min(Duration::from_millis(1_500)),
-            workers: drawn.workers.max(10),
-            rest_ms: drawn.rest_ms.min(120),
-            keep_entries: drawn.keep_entries.min(20),
-            snapshot_after_bytes: drawn.snapshot_after_bytes.min(16 << 10),
+            call_timeout: base.call_timeout.min(Duration::from_millis(1_500)),
+            buyers: base.buyers.max(10),
+            pause_ms: base.pause_ms.min(120),
+            keep_entries: base.keep_entries.min(20),
+            snapshot_after_bytes: base.snapshot_after_bytes.min(16 << 10),
             faults: faults.to_vec(),
-            safety: Duration::from_secs(30),
-            between_ms: 2_000,
+            fault_phase: Duration::from_secs(30),
+            fault_gap_ms: 2_000,
             rooms: 0,
             scarce: false,
             has_prices: false,
-            ..drawn
+            ..base
         }
     }
 
-    /// Nobody runs the rooms, and what only comes with an operator is not there either.
+    /// Disables the room operator, and the features that require one.
     pub fn without_operators(self) -> Plan {
         Plan {
             operators: false,
@@ -464,62 +457,62 @@ impl Plan {
         self.operators && self.rooms > 0
     }
 
-    /// Whether the key that signs passes changes while they are good.
+    /// Returns whether the signing key is rotated while passes are valid.
     pub fn rotates_key(&self) -> bool {
         self.has_operators() && self.rotates_key
     }
 
-    pub fn is_wary(&self) -> bool {
-        self.has_operators() && self.wary
+    pub fn detects_bots(&self) -> bool {
+        self.has_operators() && self.detects_bots
     }
 
-    /// What has to come to pass besides the faults.
-    pub fn deeds(&self) -> Vec<Deed> {
-        use Deed::*;
-        let mut deeds = Vec::new();
+    /// Returns the activities that this plan is expected to exercise.
+    pub fn activities(&self) -> Vec<Activity> {
+        use Activity::*;
+        let mut activities = Vec::new();
         if self.has_operators() {
-            deeds.extend([Pause, Resume, Close, Reopen, Move, Remove]);
+            activities.extend([Pause, Resume, Close, Reopen, Move, Remove]);
             let mut rooms = self.room_ids();
             if rooms.any(|sale| room::draw(self, sale).waits_for_beacon) {
-                deeds.push(Beacon);
+                activities.push(Beacon);
             }
         }
         if self.rotates_key() {
-            deeds.extend([RotateKey, SecondKey]);
+            activities.extend([RotateKey, SecondKey]);
         }
-        if self.is_wary() {
-            deeds.extend([Suspect, Prove, Slow, Hoard]);
+        if self.detects_bots() {
+            activities.extend([SuspectDevice, SolveChallenge, SlowLane, SuspectHoarder]);
         }
         if self.is_scarce() {
-            deeds.extend([PassOver, ComeFirst]);
+            activities.extend([SkipParty, AdmitSkipped]);
         }
         if self.is_rush {
-            deeds.extend([TakeOff, UseUp]);
+            activities.extend([Discount, DiscountUsedUp]);
         } else if self.has_payments() {
-            deeds.extend(Deed::OF_MONEY);
+            activities.extend(Activity::PAYMENTS);
         }
         if self.repairs {
-            deeds.extend([GiveUp, TakeBack]);
+            activities.extend([NodeAbsent, NodePresent]);
         }
         if self.has_inventory {
-            deeds.extend([SellPass, SellTrip, SellSlot, CloseSlot]);
+            activities.extend([SellPass, SellTrip, SellSlot, CloseSlot]);
         }
         if self.has_theatre() {
-            deeds.extend(Deed::OF_TICKETS);
-            deeds.extend(self.cancels_theatre.then_some(Sweep));
+            activities.extend(Activity::AFTER_SALE);
+            activities.extend(self.cancels_theatre.then_some(Sweep));
         }
-        deeds
+        activities
     }
 
-    /// Whether parties at a waiting room come to find too little left.
     fn is_scarce(&self) -> bool {
-        self.rooms > 0 && self.scarce && !self.is_wary()
+        self.rooms > 0 && self.scarce && !self.detects_bots()
     }
 
-    fn in_its_house(self) -> Plan {
-        let (rows, standing) = match self.is_scarce() {
-            true => SCARCE,
-            false => (self.rows, self.standing),
+    fn fit_venue(self) -> Plan {
+        let (rows, standing) = if self.is_scarce() {
+            SCARCE
+        } else {
+            (self.rows, self.standing)
         };
         Plan {
             rows,
@@ -529,37 +522,36 @@ impl Plan {
     }
 
     pub fn standing(&self) -> u32 {
-        match (self.is_wary(), self.has_payments()) {
-            (true, _) => self.standing + WARY_STANDING,
+        match (self.detects_bots(), self.has_payments()) {
+            (true, _) => self.standing + BOTS_STANDING,
             (false, true) => self.standing + PAYERS_STANDING,
             (false, false) => self.standing,
         }
     }
 
-    /// Event ids.
+    /// Returns the event IDs of the ordinary sales.
     pub fn sale_ids(&self) -> impl Iterator<Item = u64> {
         (1..=self.sales).map(|sale| 4_700 + sale)
     }
 
-    /// The group that carries this event's sale.
+    /// Returns the group in which a sale is created.
     pub fn group_of(&self, sale: u64) -> GroupId {
         let mut sales = self.sale_ids();
         let number = sales.position(|id| id == sale).unwrap_or(0);
         1 + number as GroupId % self.sale_groups
     }
 
-    /// Events with a waiting room.
+    /// Returns the IDs of the events with a waiting room.
     pub fn room_ids(&self) -> impl Iterator<Item = u64> {
         self.sale_ids().take(self.rooms as usize)
     }
 
-    /// Events with a price list.
+    /// Returns the IDs of the events with a price list.
     pub fn priced_ids(&self) -> impl Iterator<Item = u64> {
         let priced = if self.has_prices { usize::MAX } else { 0 };
         self.sale_ids().skip(self.rooms as usize).take(priced)
     }
 
-    /// Whether there is a payment provider.
     pub fn has_payments(&self) -> bool {
         self.priced_ids().next().is_some()
     }
@@ -579,9 +571,9 @@ impl Plan {
         self.shop_ids().chain(self.has_theatre().then_some(THEATRE))
     }
 
-    /// Nodes that the cluster begins with: 1 to this.
+    /// Returns the number of nodes that the cluster starts with.
     pub fn founders(&self) -> u64 {
-        match self.alone {
+        match self.solo_time {
             Some(_) => 1,
             None => self.nodes,
         }
@@ -596,11 +588,11 @@ impl Plan {
         });
         let is_founder = id <= self.founders();
         let site = if is_founder { WEST } else { EAST };
-        let Times {
+        let RaftTimers {
             heartbeat,
             election_min,
             election_max,
-        } = self.times;
+        } = self.timers;
         Settings {
             cluster: cluster::Config {
                 node_id: id,
@@ -623,7 +615,7 @@ impl Plan {
                 heartbeat_ms: heartbeat,
                 election_min_ms: election_min,
                 election_max_ms: election_max,
-                // Runs are short: a disk that hangs is to be found out in them.
+                // A hung disk must be detected within a short run.
                 sync_max_ms: election_max,
                 keep_entries: self.keep_entries,
                 snapshot_after_bytes: self.snapshot_after_bytes,
@@ -638,84 +630,90 @@ impl Plan {
                 ..cluster::Config::default()
             },
             partners: onsale_grpc::Config {
-                risk: match self.is_wary() {
-                    true => WARY,
-                    false => onsale_grpc::Config::default().risk,
+                risk: if self.detects_bots() {
+                    BOT_LIMITS
+                } else {
+                    onsale_grpc::Config::default().risk
                 },
-                providers: match self.has_payments() {
-                    true => Providers::from(&provider::config()),
-                    false => Providers::default(),
+                providers: if self.has_payments() {
+                    Providers::from(&provider::config())
+                } else {
+                    Providers::default()
                 },
                 ..onsale_grpc::Config::default()
             },
             sales: actors::Config {
-                // Runs are short, and a sale is to move several times in one.
+                // A sale should be able to move several times in a short run.
                 move_keep_ms: 500,
                 ..actors::Config::default()
             },
             partner_address: partner_address(id),
             faults: LogicFaults {
-                panic_in_change: Some(PILL),
-                passed_over: Some(odd_key(id)),
+                panic_in_change: Some(POISON_KEY),
+                passed_over: Some(skip_key(id)),
                 ..LogicFaults::default()
             },
             ..Settings::default()
         }
     }
 
-    /// Runs are short: where a replica is to be found out, replicas compare more often.
+    /// Makes replicas compare digests more often if a divergence must be detected within the run.
     fn digest_entries(&self) -> u64 {
-        match self.faults.contains(&Kind::ReplicaDiffers) {
-            true => DIGEST_ENTRIES,
-            false => cluster::Config::default().digest_entries,
+        if self.faults.contains(&Kind::ReplicaDiffers) {
+            DIGEST_ENTRIES
+        } else {
+            cluster::Config::default().digest_entries
         }
     }
 
-    /// The longest an undisturbed cluster may take to have leaders.
+    /// Returns the longest time that a healthy cluster may take to elect its leaders.
     pub fn election_limit(&self) -> Duration {
-        Duration::from_millis(self.times.election_max * 6) + Duration::from_secs(2)
+        Duration::from_millis(self.timers.election_max * 6) + Duration::from_secs(2)
     }
 }
 
 fn draw_faults(seed: u64) -> Vec<Kind> {
     let mut rng = StdRng::seed_from_u64(seed ^ FAULTS_SEED);
-    let mut drawn: Vec<Kind> = Vec::new();
+    let mut faults: Vec<Kind> = Vec::new();
     // One run in eight goes without any fault.
     if rng.random_range(0..8) == 0 {
-        return drawn;
+        return faults;
     }
-    let enabled = rng.random_range(1..=FAULTS_MAX);
-    while drawn.len() < enabled {
-        let kind = Kind::ALL[rng.random_range(0..DRAWN)];
-        // A run replaces one computer at most: three nodes can spare one.
-        let replaced = drawn.iter().any(|kind| kind.needs_replacement());
-        if kind.is_drawn() && !drawn.contains(&kind) && !(replaced && kind.needs_replacement()) {
-            drawn.push(kind);
+    let count = rng.random_range(1..=FAULTS_MAX);
+    while faults.len() < count {
+        let kind = Kind::ALL[rng.random_range(0..MAIN_KIND_COUNT)];
+        // A run replaces at most one computer, since a cluster of three can lose only one.
+        let has_replacement = faults.iter().any(|kind| kind.needs_replacement());
+        if kind.is_selectable()
+            && !faults.contains(&kind)
+            && !(has_replacement && kind.needs_replacement())
+        {
+            faults.push(kind);
         }
     }
-    let mut apart = StdRng::seed_from_u64(seed ^ LOGIC_SEED);
-    for kind in DRAWN_APART {
-        let takes_another = kind.takes_a_voter() && drawn.iter().any(|kind| kind.takes_a_voter());
-        if apart.random_range(0..ONE_IN_APART) == 0 && !takes_another {
-            drawn.push(kind);
+    let mut logic_rng = StdRng::seed_from_u64(seed ^ LOGIC_SEED);
+    for kind in LOGIC_FAULTS {
+        let conflicts = kind.removes_voter() && faults.iter().any(|kind| kind.removes_voter());
+        if logic_rng.random_range(0..RARE_FAULT_ODDS) == 0 && !conflicts {
+            faults.push(kind);
         }
     }
-    let mut folders = StdRng::seed_from_u64(seed ^ FOLDERS_SEED);
-    if folders.random_range(0..3) == 0 {
-        drawn.push(FOLDERS[folders.random_range(0..FOLDERS.len())]);
+    let mut dir_rng = StdRng::seed_from_u64(seed ^ DATA_DIR_SEED);
+    if dir_rng.random_range(0..3) == 0 {
+        faults.push(DATA_DIR_FAULTS[dir_rng.random_range(0..DATA_DIR_FAULTS.len())]);
     }
-    if folders.random_range(0..ONE_IN_APART) == 0 {
-        drawn.push(Kind::DrainAndPromote);
+    if dir_rng.random_range(0..RARE_FAULT_ODDS) == 0 {
+        faults.push(Kind::DrainAndPromote);
     }
-    drawn
+    faults
 }
 
 pub fn peer_address(id: NodeId) -> String {
-    format!("{}:{PEER_PORT}", name(id))
+    format!("{}:{PEER_PORT}", host_name(id))
 }
 
 pub fn partner_address(id: NodeId) -> String {
-    format!("{}:{PARTNER_PORT}", name(id))
+    format!("{}:{PARTNER_PORT}", host_name(id))
 }
 
 impl fmt::Display for Plan {
@@ -728,15 +726,15 @@ impl fmt::Display for Plan {
              {} s of faults: {}",
             self.seed,
             self.nodes,
-            match self.alone {
-                Some(alone) => format!(" after {} s with one", alone.as_secs()),
+            match self.solo_time {
+                Some(solo_time) => format!(" after {} s with one", solo_time.as_secs()),
                 None => String::new(),
             },
             self.replicas,
             self.sale_groups,
             self.sales,
             self.rows * 10 + self.standing() as usize,
-            self.workers,
+            self.buyers,
             self.sessions_percent,
             match self.rooms {
                 0 => String::new(),
@@ -748,13 +746,14 @@ impl fmt::Display for Plan {
                         ""
                     },
                     if self.rotates_key() { ", two keys" } else { "" },
-                    if self.is_wary() { ", wary" } else { "" },
+                    if self.detects_bots() { ", wary" } else { "" },
                     self.visitors
                 ),
             },
-            match self.has_payments() {
-                true => format!("prices and {} who pay at a provider, ", self.payers),
-                false => String::new(),
+            if self.has_payments() {
+                format!("prices and {} who pay at a provider, ", self.payers)
+            } else {
+                String::new()
             },
             match (self.has_theatre(), self.cancels_theatre) {
                 (true, true) => "a theatre that cancels, ",
@@ -766,13 +765,13 @@ impl fmt::Display for Plan {
             } else {
                 ""
             },
-            self.times.election_min,
-            self.times.election_max,
+            self.timers.election_min,
+            self.timers.election_max,
             self.latency.0.as_millis(),
             self.latency.1.as_millis(),
             self.disk.sync_ms.clone().unwrap_or_default(),
             self.snapshot_after_bytes >> 10,
-            self.safety.as_secs(),
+            self.fault_phase.as_secs(),
             if names.is_empty() {
                 "none".to_owned()
             } else {

@@ -1,31 +1,31 @@
-//! The payment provider of the simulated world: a host with books of its own, which nodes call by their own client. It takes
-//! money as buyers bring it, and misbehaves as the seed draws: money comes late, twice, short or in another currency, for an
-//! order that nobody has placed; news come never, late or again and again; refunds fail, at once or long after; for a while
-//! nobody answers. Debits take their time or bounce, requests meet a rate limit, and money leaves through the dashboard or a
-//! dispute. It knows no sale: `verdict::money` compares its books with them.
+//! A simulated payment provider with its own ledger, which nodes call through their real client.
+//!
+//! It misbehaves at random. Charges arrive late, twice, short, in the wrong currency or for unknown orders. Webhooks
+//! are lost, late or repeated. Refunds fail immediately or much later, and debits are slow or bounce. There are
+//! outages, rate limits, dashboard refunds and disputes. `verdict::money` compares its ledger with the sales.
 
-mod answers;
-pub mod books;
-mod news;
+mod api;
+pub mod ledger;
+mod webhook;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use books::Books;
 use cluster::types::NodeId;
-use news::News;
+use ledger::ProviderLedger;
 use onsale_engine::forward::Forward;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig};
 use payments::PaymentId;
-use payments::sandbox::{Ask, AskRefund, Charge, RefundState};
+use payments::sandbox::{AskRefund, Charge, PaymentRequest, RefundState};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
+use webhook::Webhook;
 
-use super::components::Links;
-use super::computer::{BEGIN_MS, Now};
-use super::deed::{Counts, Deed};
+use super::components::SimNet;
+use super::computer::{START_MS, SimTime};
+use super::coverage::{Activity, Counts};
 use super::http;
 use super::plan::{Plan, THEATRE};
 use super::trace::Trace;
@@ -34,11 +34,11 @@ use super::trace::Trace;
 pub const HOST: &str = "bank";
 const ADDRESS: &str = "bank:7301";
 const SECRET: &str = "between the provider and the nodes";
-/// It draws apart from everybody else.
+/// Gives the provider its own random stream.
 const SEED: u64 = 0x6261_6e6b_0000_0000;
-const TURN: Duration = Duration::from_millis(20);
+const TICK: Duration = Duration::from_millis(20);
 
-/// A cheap handle, shared with the world outside of the host.
+/// A cheap handle that also works outside the provider's host.
 #[derive(Clone)]
 pub struct Provider {
     inner: Arc<Inner>,
@@ -46,64 +46,63 @@ pub struct Provider {
 
 struct Inner {
     trace: Trace,
-    now: Now,
-    desk: Mutex<Desk>,
+    now: SimTime,
+    bank: Mutex<Bank>,
 }
 
-struct Desk {
-    books: Books,
+/// The provider's mutable state.
+struct Bank {
+    ledger: ProviderLedger,
     rng: StdRng,
-    /// By the simulated millisecond at which it is due.
-    agenda: BTreeMap<(u64, u64), Event>,
-    /// Numbers charges, news and what is on the agenda.
-    number: u64,
-    /// Nodes that take news.
+    /// Future events, by due time in milliseconds and sequence number.
+    queue: BTreeMap<(u64, u64), Event>,
+    /// The last sequence number of a charge or a scheduled event.
+    sequence: u64,
+    /// The nodes that receive webhooks.
     nodes: Vec<NodeId>,
-    /// Events that it has money for which nobody has ordered.
-    events: Vec<u64>,
+    /// The sales that may receive charges for unknown orders.
+    sales: Vec<u64>,
     is_down: bool,
-    /// From now on it does everything well.
-    is_calm: bool,
-    /// News that were sent and not answered yet.
-    sent: usize,
-    deeds: Counts,
+    /// Whether the fault phase is over.
+    is_healed: bool,
+    /// The number of webhooks that await a response.
+    in_flight: usize,
+    coverage: Counts,
 }
 
 enum Event {
-    /// Money arrives.
     Charge {
         id: PaymentId,
         amount: i64,
         currency: String,
     },
-    /// Money arrives for an order that nobody has placed.
-    Stray,
-    /// A refund ends otherwise than it began.
+    /// A charge arrives for an unknown order.
+    UnmatchedCharge,
+    /// A refund changes to its final state.
     Refund {
         id: PaymentId,
-        ask: AskRefund,
+        request: AskRefund,
         state: RefundState,
     },
     /// A debit fails.
     Bounce(PaymentId),
     /// A dispute is settled for a part of its amount.
     Settle(PaymentId),
-    News(News),
-    GoDown,
-    ComeBack,
+    Webhook(Webhook),
+    OutageStart,
+    OutageEnd,
 }
 
-/// What a buyer meets on the payment page.
+/// The result of a visit to the payment page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Page {
+pub enum PayResult {
     Paid,
-    /// Nobody answers.
     Down,
-    /// It takes no money, or none any more.
+    /// The link is invalid or expired, or the payment is closed.
     Closed,
 }
 
-/// The nodes' configuration of it.
+/// Returns the nodes' configuration for this provider.
 pub fn config() -> PaymentConfig {
     let provider = ProviderConfig {
         name: HOST.into(),
@@ -118,101 +117,104 @@ pub fn config() -> PaymentConfig {
 }
 
 impl Provider {
-    pub fn new(plan: &Plan, trace: &Trace, now: &Now) -> Provider {
-        let mut desk = Desk {
-            books: Books::default(),
+    pub fn new(plan: &Plan, trace: &Trace, now: &SimTime) -> Provider {
+        let mut bank = Bank {
+            ledger: ProviderLedger::default(),
             rng: StdRng::seed_from_u64(plan.seed ^ SEED),
-            agenda: BTreeMap::new(),
-            number: 0,
+            queue: BTreeMap::new(),
+            sequence: 0,
             nodes: (1..=plan.founders()).collect(),
-            events: plan.priced_ids().collect(),
+            sales: plan.priced_ids().collect(),
             is_down: false,
-            is_calm: false,
-            sent: 0,
-            deeds: Counts::default(),
+            is_healed: false,
+            in_flight: 0,
+            coverage: Counts::default(),
         };
         if !plan.is_rush {
-            desk.plan(now.ms(), 3_000..15_000, Event::GoDown);
-            desk.plan(now.ms(), 3_000..15_000, Event::Stray);
+            bank.schedule(now.ms(), 3_000..15_000, Event::OutageStart);
+            bank.schedule(now.ms(), 3_000..15_000, Event::UnmatchedCharge);
         }
         Provider {
             inner: Arc::new(Inner {
                 trace: trace.clone(),
                 now: now.clone(),
-                desk: Mutex::new(desk),
+                bank: Mutex::new(bank),
             }),
         }
     }
 
-    /// The software of its host.
-    pub async fn open(self) -> turmoil::Result {
-        let links = Arc::new(Links {
+    /// Runs the provider's host.
+    pub async fn run(self) -> turmoil::Result {
+        let net = Arc::new(SimNet {
             trace: self.inner.trace.clone(),
             host: HOST.to_owned(),
             computer: None,
         });
-        let forward = Forward::new(Arc::clone(&links) as _);
-        let desk = self.clone();
+        let forward = Forward::new(Arc::clone(&net) as _);
+        let provider = self.clone();
         tokio::spawn(async move {
-            http::serve(&links, ADDRESS, move |request| desk.clone().answer(request)).await
+            http::serve(&net, ADDRESS, move |request| {
+                provider.clone().reply(request)
+            })
+            .await
         });
         loop {
-            sleep(TURN).await;
-            for event in self.due() {
-                self.carry_out(event, &forward);
+            sleep(TICK).await;
+            for event in self.take_due() {
+                self.handle_event(event, &forward);
             }
         }
     }
 
-    /// All faults have ended, these nodes take news: nothing fails from now on, and what is under way comes to its end.
-    pub fn calm_down(&self, nodes: Vec<NodeId>) {
-        let mut desk = self.desk();
-        desk.nodes = nodes;
-        desk.is_calm = true;
-        desk.is_down = false;
+    /// Stops injecting failures, and sends webhooks to these nodes. Events that are already scheduled still occur.
+    pub fn heal(&self, nodes: Vec<NodeId>) {
+        let mut bank = self.bank();
+        bank.nodes = nodes;
+        bank.is_healed = true;
+        bank.is_down = false;
     }
 
-    pub fn hear_of(&self, node: NodeId) {
-        self.desk().nodes.push(node);
+    pub fn add_node(&self, node: NodeId) {
+        self.bank().nodes.push(node);
     }
 
-    /// Returns whether nothing is under way any more but what nodes ask for.
-    pub fn is_at_rest(&self) -> bool {
-        let desk = self.desk();
-        desk.agenda.is_empty() && desk.sent == 0
+    /// Returns whether no event is scheduled and no webhook is in flight.
+    pub fn is_idle(&self) -> bool {
+        let bank = self.bank();
+        bank.queue.is_empty() && bank.in_flight == 0
     }
 
-    pub fn books(&self) -> Books {
-        self.desk().books.clone()
+    pub fn ledger(&self) -> ProviderLedger {
+        self.bank().ledger.clone()
     }
 
-    /// What it did wrong, and how often.
-    pub fn deeds(&self) -> Counts {
-        self.desk().deeds.clone()
+    /// Returns how often each kind of misbehaviour occurred.
+    pub fn coverage(&self) -> Counts {
+        self.bank().coverage.clone()
     }
 
-    /// A buyer pays on the page with this address.
-    pub fn pay(&self, url: &str) -> Page {
+    /// Pays on the page at `url`, as a buyer would.
+    pub fn pay(&self, url: &str) -> PayResult {
         let now_ms = self.inner.now.ms();
-        let mut desk = self.desk();
-        if desk.is_down {
-            return Page::Down;
+        let mut bank = self.bank();
+        if bank.is_down {
+            return PayResult::Down;
         }
         let query = url.split_once('?').map_or("", |(_, query)| query);
-        let ask = Ask::from_query(query, SECRET.as_bytes());
-        let named = ask.map(|ask| (ask.payment.parse::<PaymentId>(), ask));
-        let Ok((Ok(id), ask)) = named else {
-            let found = format!("a buyer was sent to {url}, which is no payment page");
-            desk.books.wrong.push(found);
-            return Page::Closed;
+        let request = PaymentRequest::from_query(query, SECRET.as_bytes());
+        let parsed = request.map(|request| (request.payment.parse::<PaymentId>(), request));
+        let Ok((Ok(id), request)) = parsed else {
+            let violation = format!("a buyer was sent to {url}, which is not a payment page");
+            bank.ledger.violations.push(violation);
+            return PayResult::Closed;
         };
-        if !desk.books.takes(id) || BEGIN_MS + now_ms >= ask.until_s * 1_000 {
-            return Page::Closed;
+        if !bank.ledger.accepts(id) || START_MS + now_ms >= request.until_s * 1_000 {
+            return PayResult::Closed;
         }
-        if id.event != THEATRE && desk.rng.random_bool(0.25) && desk.books.start_debit(id) {
-            desk.tell(now_ms, id);
-            let (amount, currency) = (ask.amount, ask.currency);
-            let end = if desk.rng.random_bool(0.7) {
+        if id.event != THEATRE && bank.rng.random_bool(0.25) && bank.ledger.start_debit(id) {
+            bank.notify(now_ms, id);
+            let (amount, currency) = (request.amount, request.currency);
+            let end = if bank.rng.random_bool(0.7) {
                 Event::Charge {
                     id,
                     amount,
@@ -221,20 +223,20 @@ impl Provider {
             } else {
                 Event::Bounce(id)
             };
-            desk.plan(now_ms, 1_000..11_000, end);
-            return Page::Paid;
+            bank.schedule(now_ms, 1_000..11_000, end);
+            return PayResult::Paid;
         }
-        let (amount, currency) = match desk.rng.random_range(0..20) {
-            0 => (ask.amount - 1, ask.currency),
-            1 => (ask.amount, "CHF".to_owned()),
-            _ => (ask.amount, ask.currency),
+        let (amount, currency) = match bank.rng.random_range(0..20) {
+            0 => (request.amount - 1, request.currency),
+            1 => (request.amount, "CHF".to_owned()),
+            _ => (request.amount, request.currency),
         };
-        let times = 1 + u32::from(desk.rng.random_range(0..8) == 0);
-        let takes_more = desk.rng.random_range(0..5) == 0;
-        desk.books.await_money(id, times, takes_more);
+        let times = 1 + u32::from(bank.rng.random_range(0..8) == 0);
+        let stays_open = bank.rng.random_range(0..5) == 0;
+        bank.ledger.expect_charges(id, times, stays_open);
         for _ in 0..times {
-            let within_ms = match desk.rng.random_range(0..5) {
-                0 if !desk.is_calm => 2_000..12_000,
+            let delay_ms = match bank.rng.random_range(0..5) {
+                0 if !bank.is_healed => 2_000..12_000,
                 _ => 0..300,
             };
             let charge = Event::Charge {
@@ -242,140 +244,140 @@ impl Provider {
                 amount,
                 currency: currency.clone(),
             };
-            desk.plan(now_ms, within_ms, charge);
+            bank.schedule(now_ms, delay_ms, charge);
         }
-        Page::Paid
+        PayResult::Paid
     }
 
     /// Refunds all or a part of a payment in the dashboard, or opens a dispute.
-    pub fn take_back(&self, id: PaymentId) {
-        let (now_ms, mut desk) = (self.inner.now.ms(), self.desk());
-        let divisor = desk.rng.random_range(1..=3);
-        if desk.rng.random() {
-            desk.books.open_dispute(id);
-            desk.plan(now_ms, 500..8_000, Event::Settle(id));
-        } else if desk.books.refund_outside(id, divisor) {
-            desk.count(Deed::RefundOutside);
+    pub fn refund_or_dispute(&self, id: PaymentId) {
+        let (now_ms, mut bank) = (self.inner.now.ms(), self.bank());
+        let divisor = bank.rng.random_range(1..=3);
+        if bank.rng.random() {
+            bank.ledger.open_dispute(id);
+            bank.schedule(now_ms, 500..8_000, Event::Settle(id));
+        } else if bank.ledger.refund_outside(id, divisor) {
+            bank.count(Activity::RefundOutside);
         }
-        desk.tell(now_ms, id);
-        desk.insist(now_ms, id);
+        bank.notify(now_ms, id);
+        bank.notify_reliably(now_ms, id);
     }
 
-    fn due(&self) -> Vec<Event> {
-        let mut desk = self.desk();
-        let later = desk.agenda.split_off(&(self.inner.now.ms() + 1, 0));
-        let due = std::mem::replace(&mut desk.agenda, later);
+    fn take_due(&self) -> Vec<Event> {
+        let mut bank = self.bank();
+        let later = bank.queue.split_off(&(self.inner.now.ms() + 1, 0));
+        let due = std::mem::replace(&mut bank.queue, later);
         due.into_values().collect()
     }
 
-    fn carry_out(&self, event: Event, forward: &Forward) {
+    fn handle_event(&self, event: Event, forward: &Forward) {
         let now_ms = self.inner.now.ms();
-        let mut desk = self.desk();
+        let mut bank = self.bank();
         match event {
             Event::Charge {
                 id,
                 amount,
                 currency,
             } => {
-                self.note("charge", format_args!("{id} {amount} {currency}"));
-                let is_debit = desk.books.standing(id).is_processing;
-                desk.take(id, amount, currency);
-                desk.tell(now_ms, id);
+                self.trace("charge", format_args!("{id} {amount} {currency}"));
+                let is_debit = bank.ledger.status(id).is_processing;
+                bank.add_charge(id, amount, currency);
+                bank.notify(now_ms, id);
                 // Nodes poll a pending debit too rarely for the length of a run.
                 if is_debit {
-                    desk.insist(now_ms, id);
+                    bank.notify_reliably(now_ms, id);
                 }
             }
             Event::Bounce(id) => {
-                desk.books.bounce(id);
-                desk.count(Deed::Bounce);
-                desk.insist(now_ms, id);
+                bank.ledger.bounce(id);
+                bank.count(Activity::Bounce);
+                bank.notify_reliably(now_ms, id);
             }
             Event::Settle(id) => {
-                if desk.books.settle_dispute(id) {
-                    desk.count(Deed::SettleDispute);
-                    desk.insist(now_ms, id);
+                if bank.ledger.settle_dispute(id) {
+                    bank.count(Activity::SettleDispute);
+                    bank.notify_reliably(now_ms, id);
                 }
             }
-            Event::Stray => {
-                if desk.is_calm {
+            Event::UnmatchedCharge => {
+                if bank.is_healed {
                     return;
                 }
-                let order = desk.rng.random();
-                let at = order as usize % desk.events.len();
-                let event = desk.events[at];
+                let order = bank.rng.random();
+                let index = order as usize % bank.sales.len();
+                let event = bank.sales[index];
                 let id = PaymentId { event, order };
-                self.note("stray", format_args!("{id}"));
-                desk.books.await_money(id, 1, false);
-                desk.take(id, 700, "EUR".to_owned());
-                // Nobody will ask for it.
-                desk.insist(now_ms, id);
-                desk.plan(now_ms, 8_000..30_000, Event::Stray);
+                self.trace("stray", format_args!("{id}"));
+                bank.ledger.expect_charges(id, 1, false);
+                bank.add_charge(id, 700, "EUR".to_owned());
+                // No node will poll an unknown payment.
+                bank.notify_reliably(now_ms, id);
+                bank.schedule(now_ms, 8_000..30_000, Event::UnmatchedCharge);
             }
-            Event::Refund { id, ask, state } => {
-                self.note("refund", format_args!("{id} {ask:?} ends: {state:?}"));
-                desk.books.end_refund(id, &ask, state);
-                // Somebody may have heard that it was done, and will not ask.
-                desk.insist(now_ms, id);
+            Event::Refund { id, request, state } => {
+                self.trace("refund", format_args!("{id} {request:?} ends: {state:?}"));
+                bank.ledger.end_refund(id, &request, state);
+                // A node that saw the refund succeed will not poll it again.
+                bank.notify_reliably(now_ms, id);
             }
-            Event::News(news) => {
-                if desk.is_down {
-                    desk.put_off(now_ms, news);
+            Event::Webhook(webhook) => {
+                if bank.is_down {
+                    bank.retry_later(now_ms, webhook);
                     return;
                 }
-                let known = desk.nodes.len();
-                let at = desk.rng.random_range(0..known);
-                let node = desk.nodes[at];
-                desk.sent += 1;
-                drop(desk);
-                tokio::spawn(self.clone().send(forward.clone(), node, news));
+                let count = bank.nodes.len();
+                let index = bank.rng.random_range(0..count);
+                let node = bank.nodes[index];
+                bank.in_flight += 1;
+                drop(bank);
+                tokio::spawn(self.clone().send(forward.clone(), node, webhook));
             }
-            Event::GoDown => {
-                if !desk.is_calm {
-                    desk.is_down = true;
-                    desk.plan(now_ms, 2_000..12_000, Event::ComeBack);
+            Event::OutageStart => {
+                if !bank.is_healed {
+                    bank.is_down = true;
+                    bank.schedule(now_ms, 2_000..12_000, Event::OutageEnd);
                 }
             }
-            Event::ComeBack => {
-                desk.is_down = false;
-                if !desk.is_calm {
-                    desk.plan(now_ms, 4_000..20_000, Event::GoDown);
+            Event::OutageEnd => {
+                bank.is_down = false;
+                if !bank.is_healed {
+                    bank.schedule(now_ms, 4_000..20_000, Event::OutageStart);
                 }
             }
         }
     }
 
-    fn note(&self, kind: &str, what: std::fmt::Arguments<'_>) {
-        self.inner.trace.event(HOST, kind, what);
+    fn trace(&self, kind: &str, detail: std::fmt::Arguments<'_>) {
+        self.inner.trace.event(HOST, kind, detail);
     }
 
-    fn desk(&self) -> MutexGuard<'_, Desk> {
-        let desk = &self.inner.desk;
-        desk.lock().unwrap_or_else(PoisonError::into_inner)
+    fn bank(&self) -> MutexGuard<'_, Bank> {
+        let bank = &self.inner.bank;
+        bank.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Desk {
-    /// Puts an event on the agenda, at a moment that is drawn.
-    fn plan(&mut self, now_ms: u64, within_ms: std::ops::Range<u64>, event: Event) {
-        let at_ms = now_ms + self.rng.random_range(within_ms);
-        self.number += 1;
-        self.agenda.insert((at_ms, self.number), event);
+impl Bank {
+    /// Schedules an event after a random delay.
+    fn schedule(&mut self, now_ms: u64, delay_ms: std::ops::Range<u64>, event: Event) {
+        let at_ms = now_ms + self.rng.random_range(delay_ms);
+        self.sequence += 1;
+        self.queue.insert((at_ms, self.sequence), event);
     }
 
-    fn take(&mut self, id: PaymentId, amount: i64, currency: String) {
-        self.number += 1;
+    fn add_charge(&mut self, id: PaymentId, amount: i64, currency: String) {
+        self.sequence += 1;
         let charge = Charge {
-            id: format!("ch_{}", self.number),
+            id: format!("ch_{}", self.sequence),
             amount,
             currency,
             ..Charge::default()
         };
-        self.books.take(id, charge);
+        self.ledger.add_charge(id, charge);
     }
 
-    fn count(&mut self, deed: Deed) {
-        self.deeds.add(deed, 1);
+    fn count(&mut self, activity: Activity) {
+        self.coverage.add(activity, 1);
     }
 }
 
@@ -387,12 +389,12 @@ mod tests {
 
     use super::*;
 
-    /// Nobody asks about a payment that is closed, and a leader may be lost between two charges.
+    /// A closed payment is never polled, and the leader may fail between two charges.
     #[test]
     fn nodes_close_a_payment_with_the_last_of_its_charges() {
         let id = PaymentId { event: 7, order: 1 };
-        let mut books = Books::default();
-        books.await_money(id, 2, false);
+        let mut ledger = ProviderLedger::default();
+        ledger.expect_charges(id, 2, false);
         for number in 1..=2 {
             let charge = Charge {
                 id: format!("ch_{number}"),
@@ -400,18 +402,18 @@ mod tests {
                 currency: "EUR".into(),
                 ..Charge::default()
             };
-            books.take(id, charge);
+            ledger.add_charge(id, charge);
         }
-        let body = serde_json::to_vec(&books.standing(id)).expect("JSON");
-        let timestamp = (BEGIN_MS / 1_000).to_string();
+        let body = serde_json::to_vec(&ledger.status(id)).expect("JSON");
+        let timestamp = (START_MS / 1_000).to_string();
         let headers = Headers {
             id: "news",
             timestamp: &timestamp,
             signature: &standard::sign(SECRET.as_bytes(), "news", &timestamp, &body),
         };
         let providers = Providers::from(&config());
-        let provider = providers.find(HOST).expect("nodes know it");
-        let (_, commands) = provider.read(headers, &body, BEGIN_MS).expect("its news");
+        let provider = providers.find(HOST).expect("configured");
+        let (_, commands) = provider.read(headers, &body, START_MS).expect("valid");
         let open = commands.iter().filter_map(|command| match command {
             Command::RecordCharge { is_open, .. } => Some(*is_open),
             _ => None,

@@ -1,5 +1,5 @@
-//! One seed from its first tick to its verdict: faults strike while buyers buy, everything is
-//! healed, and then the cluster must live, agree, and have what it told.
+//! Runs one seed. Faults are injected while buyers buy, and are then healed. The cluster must then make progress,
+//! converge, and agree with every response that it gave.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -11,340 +11,350 @@ use cluster::types::NodeId;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
-use super::deed;
+use super::coverage;
 use super::entropy::without_entropy;
 use super::fault::{self, Kind};
 use super::inventory;
 use super::nemesis::Nemesis;
-use super::operation::{Operation, Step};
-use super::operator::Operator;
 use super::plan::Plan;
+use super::procedure::{Procedure, Step};
 use super::provider::{self, Provider};
-use super::retelling;
+use super::replay;
+use super::room_operator::RoomOperator;
 use super::setup;
 use super::shop::Shop;
+use super::simulator::{SHOP, Simulator};
 use super::sites::EAST;
 use super::trace::Trace;
 use super::verdict::{self, Replica, inspect};
-use super::world::{SHOP, World};
 
-/// What came of a seed.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub struct RunResult {
     pub seed: u64,
     pub violations: Vec<String>,
     pub faults: fault::Counts,
-    pub deeds: deed::Counts,
+    pub coverage: coverage::Counts,
     pub simulated: Duration,
-    /// Calls of buyers, retries and reads too.
+    /// The number of client calls, including retries and reads.
     pub commands: u64,
-    /// Wishes told to be carried out.
+    /// The number of acknowledged writes.
     pub done: usize,
     pub hash: u64,
     pub events: u64,
-    /// The end of the trace.
-    pub last: Vec<String>,
+    pub trace_tail: Vec<String>,
 }
 
 /// How long the healed cluster is watched while it sells.
-const LIVES_FOR: Duration = Duration::from_secs(4);
-/// How long a healed cluster may take to be whole again, beyond an election: moving replicas to a new
-/// computer takes the planner several turns.
-const RESTORE_LIMIT: Duration = Duration::from_secs(60);
-/// How long faults go on beyond the plan when some that are enabled have not struck yet.
+const LIVENESS_TIME: Duration = Duration::from_secs(4);
+/// The time for recovery after healing, in addition to an election. Moving replicas to a new computer takes several
+/// rounds of placement.
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
+/// The longest extension of the fault phase for enabled faults that have not occurred yet.
 const OVERTIME: Duration = Duration::from_secs(40);
-/// How long a waiting room may take to let somebody in once it is open: passes of those who do not show
-/// up have to end first.
-const LETS_IN_FOR: Duration = Duration::from_secs(40);
-/// How long an operator may take to leave a room as it shall stay, once it is open.
-const OPERATES_FOR: Duration = Duration::from_secs(20);
-/// How long it may take until a cluster that began with one node has its other nodes.
-const GROWS_FOR: Duration = Duration::from_secs(90);
-/// How long it may take until no money is under way any more: nodes ask about each payment every half minute.
-const PAYS_UP_FOR: Duration = Duration::from_secs(150);
-const PAYS_EVERY: Duration = Duration::from_secs(1);
-const SETTLE_LIMIT: Duration = Duration::from_secs(40);
-/// Between two looks at all replicas.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
-const ASK_LIMIT: Duration = Duration::from_secs(5);
+/// The time for an open waiting room to admit a visitor. The passes of no-shows may have to expire first.
+const ADMISSION_TIMEOUT: Duration = Duration::from_secs(40);
+/// The time for the operator to bring an open room into its final state.
+const OPERATOR_TIMEOUT: Duration = Duration::from_secs(20);
+const GROWTH_TIMEOUT: Duration = Duration::from_secs(90);
+/// The time for all payments and refunds to settle. Nodes poll each payment every 30 seconds.
+const PAYMENTS_TIMEOUT: Duration = Duration::from_secs(150);
+const PAYMENTS_INTERVAL: Duration = Duration::from_secs(1);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(40);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Runs a plan, on a thread of its own. With a file, the whole trace goes there.
-pub fn run(plan: Plan, file: Option<&Path>) -> std::io::Result<Outcome> {
+/// Runs a plan on its own thread, and writes the full trace to `file` if one is given.
+pub fn run(plan: Plan, file: Option<&Path>) -> std::io::Result<RunResult> {
     run_after(|| {}, plan, file)
 }
 
-/// As `run`; before anything else something is done on the run's thread.
+/// Like `run`, but first calls `before` on the run's thread.
 pub fn run_after(
     before: impl FnOnce() + Send,
     plan: Plan,
     file: Option<&Path>,
-) -> std::io::Result<Outcome> {
-    let ran = without_entropy(plan.seed, || {
+) -> std::io::Result<RunResult> {
+    let result = without_entropy(plan.seed, || {
         before();
-        run_here(plan, file)
+        run_on_this_thread(plan, file)
     });
-    ran.unwrap_or_else(|_| Err(std::io::Error::other("the simulation's thread panicked")))
+    result.unwrap_or_else(|_| Err(std::io::Error::other("the simulation's thread panicked")))
 }
 
-fn run_here(plan: Plan, file: Option<&Path>) -> std::io::Result<Outcome> {
+fn run_on_this_thread(plan: Plan, file: Option<&Path>) -> std::io::Result<RunResult> {
     let trace = Trace::new(file)?;
     let plan = Arc::new(plan);
-    let mut course = Course::default();
-    let ran = catch_unwind(AssertUnwindSafe(|| {
-        let mut world = World::new(&plan, trace.clone());
-        let failed = course.run(&mut world, &plan).err();
-        course.simulated = world.elapsed();
-        course.violations.extend(failed);
-        course.violations.extend(world.witness.violations());
+    let mut runner = Runner::default();
+    let result = catch_unwind(AssertUnwindSafe(|| {
+        let mut sim = Simulator::new(&plan, trace.clone());
+        let error = runner.run(&mut sim, &plan).err();
+        runner.simulated = sim.elapsed();
+        runner.violations.extend(error);
+        runner.violations.extend(sim.monitor.violations());
     }));
-    if let Err(panic) = ran {
+    if let Err(panic) = result {
         let text = panic.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
-        let found = format!("panicked: {}", text.unwrap_or("without a word"));
-        course.simulated = trace.now();
-        course.violations.push(found);
+        let violation = format!("panicked: {}", text.unwrap_or("no message"));
+        runner.simulated = trace.now();
+        runner.violations.push(violation);
     }
     trace.flush()?;
-    Ok(Outcome {
+    Ok(RunResult {
         seed: plan.seed,
-        violations: course.violations,
-        faults: course.faults,
-        deeds: course.deeds,
-        simulated: course.simulated,
-        commands: course.commands,
-        done: course.done,
+        violations: runner.violations,
+        faults: runner.faults,
+        coverage: runner.coverage,
+        simulated: runner.simulated,
+        commands: runner.commands,
+        done: runner.done,
         hash: trace.hash(),
         events: trace.lines(),
-        last: trace.last(),
+        trace_tail: trace.tail(),
     })
 }
 
-/// The operator who grows a cluster draws apart from everybody else.
+/// Gives the procedures that add nodes their own random stream.
 const GROWTH_SEED: u64 = 0x6a6f_696e_0000_0000;
 
+/// Accumulates the results of a run, so that they survive a panic.
 #[derive(Default)]
-struct Course {
+struct Runner {
     violations: Vec<String>,
     faults: fault::Counts,
-    deeds: deed::Counts,
+    coverage: coverage::Counts,
     simulated: Duration,
     commands: u64,
     done: usize,
 }
 
-impl Course {
-    fn run(&mut self, world: &mut World, plan: &Arc<Plan>) -> Result<(), String> {
-        let bearers = setup::set_up(world, plan)?;
-        let shop = Shop::new(plan, &world.trace, &world.now, bearers);
-        let open = shop.clone();
-        world.sim.host(SHOP, move || open.clone().open());
+impl Runner {
+    fn run(&mut self, sim: &mut Simulator, plan: &Arc<Plan>) -> Result<(), String> {
+        let api_keys = setup::set_up(sim, plan)?;
+        let shop = Shop::new(plan, &sim.trace, &sim.now, api_keys);
+        let host = shop.clone();
+        sim.turmoil.host(SHOP, move || host.clone().run());
         if let Some(provider) = shop.provider().cloned() {
             let host = provider::HOST;
-            world.sim.host(host, move || provider.clone().open());
+            sim.turmoil.host(host, move || provider.clone().run());
         }
-        let lived = self.live(world, plan, &shop);
-        let ledger = shop.ledger();
-        self.commands = ledger.calls;
-        self.done = ledger.done_since(0);
-        self.faults.add(Kind::DuplicateCall, ledger.duplicates);
-        self.deeds.merge(&ledger.deeds);
-        self.deeds.merge(&ledger.tickets.deeds());
-        self.violations.extend(ledger.violations.iter().cloned());
-        lived
+        let result = self.run_phases(sim, plan, &shop);
+        let history = shop.history();
+        self.commands = history.calls;
+        self.done = history.done_since(0);
+        self.faults.add(Kind::DuplicateCall, history.duplicates);
+        self.coverage.merge(&history.coverage);
+        self.coverage.merge(&history.tickets.coverage());
+        self.violations.extend(history.violations.iter().cloned());
+        result
     }
 
-    fn live(&mut self, world: &mut World, plan: &Arc<Plan>, shop: &Shop) -> Result<(), String> {
+    fn run_phases(
+        &mut self,
+        sim: &mut Simulator,
+        plan: &Arc<Plan>,
+        shop: &Shop,
+    ) -> Result<(), String> {
         let mut nemesis = Nemesis::new(plan, shop);
-        let mut operator = Operator::new(plan, shop);
-        let mut lived = self.struggle(world, plan, shop, &mut nemesis, &mut operator);
-        if lived.is_ok() {
-            lived = self.conclude(world, plan, shop);
+        let mut operator = RoomOperator::new(plan, shop);
+        let mut result = self.run_workload(sim, plan, shop, &mut nemesis, &mut operator);
+        if result.is_ok() {
+            result = self.check_final_state(sim, plan, shop);
         }
-        let (counts, found) = nemesis.report(world);
+        let (counts, violations) = nemesis.report(sim);
         self.faults.merge(&counts);
-        self.violations.extend(found);
-        self.deeds.merge(operator.counts());
+        self.violations.extend(violations);
+        self.coverage.merge(operator.counts());
         if plan.repairs {
-            self.count_repairs(world);
+            self.count_repairs(sim);
         }
-        lived
+        result
     }
 
-    /// Counts the repairs by their records in the audit trail.
-    fn count_repairs(&mut self, world: &World) {
-        let Some(hands) = world.up().into_iter().find_map(|id| world.hands(id)) else {
+    /// Counts the repairs by their records in the audit log.
+    fn count_repairs(&mut self, sim: &Simulator) {
+        let Some(handle) = sim.up().into_iter().find_map(|id| sim.handle(id)) else {
             return;
         };
-        let trail = hands.cluster.trail();
-        for (deed, words) in [
-            (deed::Deed::GiveUp, "is absent"),
-            (deed::Deed::TakeBack, "is present"),
+        let audit_log = handle.cluster.audit_log();
+        for (activity, suffix) in [
+            (coverage::Activity::NodeAbsent, "is absent"),
+            (coverage::Activity::NodePresent, "is present"),
         ] {
-            let records = trail
+            let records = audit_log
                 .iter()
-                .filter(|record| record.subject.ends_with(words));
-            self.deeds.add(deed, records.count() as u64);
+                .filter(|record| record.subject.ends_with(suffix));
+            self.coverage.add(activity, records.count() as u64);
         }
     }
 
-    /// What everybody has in the end, against what everybody was told.
-    fn conclude(&mut self, world: &mut World, plan: &Plan, shop: &Shop) -> Result<(), String> {
-        let settled = self.settle(world, plan);
-        self.audit(world, shop)?;
-        if let Some(lost_ms) = world.witness.lost_ms() {
-            world
-                .trace
+    /// Compares the final state of all replicas with the responses that clients received.
+    fn check_final_state(
+        &mut self,
+        sim: &mut Simulator,
+        plan: &Plan,
+        shop: &Shop,
+    ) -> Result<(), String> {
+        let settled = self.settle(sim, plan);
+        self.audit(sim, shop)?;
+        if let Some(lost_ms) = sim.monitor.lost_ms() {
+            sim.trace
                 .event("fault", "may lose", format_args!("{lost_ms:?}"));
-            shop.ledger().accept_loss(&lost_ms);
+            shop.history().accept_loss(&lost_ms);
         }
         let replicas = match settled {
             Ok(replicas) => replicas,
-            Err(why) => {
-                // What buyers were told is looked for all the same.
-                self.violations.extend(verdict::missed(&shop.ledger()));
-                return Err(why);
+            Err(reason) => {
+                // Acknowledged orders can be checked even if the replicas did not converge.
+                self.violations
+                    .extend(verdict::check_orders_only(&shop.history()));
+                return Err(reason);
             }
         };
-        let found = verdict::judge(plan, &replicas, &shop.ledger());
-        self.violations.extend(found);
-        let found = inventory::judge(plan, &shop.ledger(), &mut self.deeds);
-        self.violations.extend(found);
+        let violations = verdict::check(plan, &replicas, &shop.history());
+        self.violations.extend(violations);
+        let violations = inventory::check(plan, &shop.history(), &mut self.coverage);
+        self.violations.extend(violations);
         if let Some(provider) = shop.provider() {
-            let found = verdict::money::judge(plan, &replicas, &provider.books(), &shop.ledger());
-            self.violations.extend(found);
-            self.deeds.merge(&provider.deeds());
-            self.deeds
-                .add(deed::Deed::RefundPart, provider.books().parts_refunded());
+            let violations =
+                verdict::money::check(plan, &replicas, &provider.ledger(), &shop.history());
+            self.violations.extend(violations);
+            self.coverage.merge(&provider.coverage());
+            self.coverage.add(
+                coverage::Activity::RefundPart,
+                provider.ledger().partial_refunds(),
+            );
         }
-        let retold = retelling::retell(&world.witness.entries(), &replicas);
-        self.deeds.merge(&retold.deeds);
-        self.violations.extend(retold.compare(&replicas));
+        let replayed = replay::replay_log(&sim.monitor.entries(), &replicas);
+        self.coverage.merge(&replayed.coverage);
+        self.violations.extend(replayed.compare(&replicas));
         Ok(())
     }
 
-    /// Faults, healing, and life after it.
-    fn struggle(
+    /// Runs the fault phase, heals the cluster, checks that it makes progress, and stops the workload.
+    fn run_workload(
         &mut self,
-        world: &mut World,
+        sim: &mut Simulator,
         plan: &Plan,
         shop: &Shop,
         nemesis: &mut Nemesis,
-        operator: &mut Operator,
+        operator: &mut RoomOperator,
     ) -> Result<(), String> {
-        if let Some(alone) = plan.alone {
-            world.run_for(alone)?;
-            grow(world, plan, shop, nemesis)?;
+        if let Some(alone) = plan.solo_time {
+            sim.run_for(alone)?;
+            grow(sim, plan, shop, nemesis)?;
         }
         if plan.has_second_site() {
-            add_standbys(world, plan, shop)?;
+            add_standbys(sim, plan, shop)?;
         }
-        let safety = world.elapsed() + plan.safety;
-        nemesis.plays_until(safety);
-        operator.plays_until(safety);
-        let is_owed = |nemesis: &Nemesis, operator: &Operator, world: &World| {
-            !nemesis.missing(world).is_empty() || operator.owes()
+        let faults_end = sim.elapsed() + plan.fault_phase;
+        nemesis.set_end(faults_end);
+        operator.set_end(faults_end);
+        let has_missing = |nemesis: &Nemesis, operator: &RoomOperator, sim: &Simulator| {
+            !nemesis.missing(sim).is_empty() || operator.has_missing_actions()
         };
-        while world.elapsed() < safety
-            || (world.elapsed() < safety + OVERTIME && is_owed(nemesis, operator, world))
+        while sim.elapsed() < faults_end
+            || (sim.elapsed() < faults_end + OVERTIME && has_missing(nemesis, operator, sim))
         {
-            nemesis.strike(world);
-            operator.tend(world);
-            world.step()?;
+            nemesis.tick(sim);
+            operator.tick(sim);
+            sim.step()?;
         }
-        nemesis.heal(world);
+        nemesis.heal(sim);
         operator.end();
-        let restored = world.run_until(plan.election_limit() + RESTORE_LIMIT, |world| {
-            nemesis.tend(world);
-            operator.tend(world);
-            nemesis.is_done() && all_ready(world)
+        let restored = sim.run_until(plan.election_limit() + RECOVERY_TIMEOUT, |sim| {
+            nemesis.advance(sim);
+            operator.tick(sim);
+            nemesis.is_done() && all_ready(sim)
         })?;
         if !restored {
-            let why = nemesis.unfinished();
-            let why = why.unwrap_or_else(|| "nothing takes its course".into());
-            let mut what = format!("not restored: {why}");
-            for id in not_ready(world) {
-                let hands = world.hands(id);
-                let told = hands.map(|hands| hands.cluster.status());
-                what += &format!("\nn{id} is not ready: {told:?}");
+            let reason = nemesis.unfinished();
+            let reason = reason.unwrap_or_else(|| "no fault is in progress".into());
+            let mut message = format!("not restored: {reason}");
+            for id in not_ready(sim) {
+                let handle = sim.handle(id);
+                let states = handle.map(|handle| handle.cluster.status());
+                message += &format!("\nn{id} is not ready: {states:?}");
             }
-            return Err(what);
+            return Err(message);
         }
-        nemesis.trust(world);
-        shop.calm_down(world.up());
-        let healed_ms = world.now.ms();
-        // Where every sale is behind a room, all may wait for passes of those who do not show up.
-        let lives_for = match plan.rooms < plan.sales {
-            true => LIVES_FOR,
-            false => LETS_IN_FOR,
+        nemesis.forbid_exits(sim);
+        shop.heal(sim.up());
+        let healed_ms = sim.now.ms();
+        // If every sale has a waiting room, all buyers may have to wait for the passes of no-shows to expire.
+        let timeout = if plan.rooms < plan.sales {
+            LIVENESS_TIME
+        } else {
+            ADMISSION_TIMEOUT
         };
-        let lives = world.run_until(plan.election_limit() + lives_for, |world| {
-            operator.tend(world);
-            shop.ledger().done_since(healed_ms) > 0 && world.now.ms() > healed_ms + 4_000
+        let is_live = sim.run_until(plan.election_limit() + timeout, |sim| {
+            operator.tick(sim);
+            shop.history().done_since(healed_ms) > 0 && sim.now.ms() > healed_ms + 4_000
         })?;
-        if !lives {
-            return Err("the healed cluster carries nothing out".into());
+        if !is_live {
+            return Err("the healed cluster makes no progress".into());
         }
-        let limit = plan.safety + plan.election_limit() + OPERATES_FOR;
-        let is_left = world.run_until(limit, |world| {
-            operator.tend(world);
+        let timeout = plan.fault_phase + plan.election_limit() + OPERATOR_TIMEOUT;
+        let is_finished = sim.run_until(timeout, |sim| {
+            operator.tick(sim);
             operator.unfinished().is_none()
         })?;
-        if let (false, Some(sale)) = (is_left, operator.unfinished()) {
+        if let (false, Some(sale)) = (is_finished, operator.unfinished()) {
             return Err(format!("the operator of sale {sale} has no answer"));
         }
-        self.let_in(world, plan)?;
+        self.await_admissions(sim, plan)?;
         shop.close();
-        let patience = (plan.call_timeout + Duration::from_secs(3)) * 24;
-        if !world.run_until(patience, |_| shop.working() == 0)? {
-            let working = shop.working();
-            return Err(format!("{working} buyers never came to an end"));
+        let timeout = (plan.call_timeout + Duration::from_secs(3)) * 24;
+        if !sim.run_until(timeout, |_| shop.active_clients() == 0)? {
+            let working = shop.active_clients();
+            return Err(format!("{working} clients never finished"));
         }
-        // Deadlines of holds that nobody comes back to.
-        world.run_for(Duration::from_secs(u64::from(plan.hold_ttl_s)))?;
+        // Let abandoned holds expire.
+        sim.run_for(Duration::from_secs(u64::from(plan.hold_ttl_s)))?;
         match shop.provider() {
-            Some(provider) => self.pay_up(world, provider),
+            Some(provider) => self.settle_payments(sim, provider),
             None => Ok(()),
         }
     }
 
-    /// Nodes ask for all payments that are open, and send back what they owe.
-    fn pay_up(&mut self, world: &mut World, provider: &Provider) -> Result<(), String> {
-        let limit = world.elapsed() + PAYS_UP_FOR;
+    /// Waits until nodes have resolved all open payments and paid all refunds.
+    fn settle_payments(&mut self, sim: &mut Simulator, provider: &Provider) -> Result<(), String> {
+        let deadline = sim.elapsed() + PAYMENTS_TIMEOUT;
         loop {
             let mut due = BTreeSet::new();
-            for id in world.up() {
-                let told = world.answer(id, ASK_LIMIT, inspect)?.unwrap_or_default();
-                let money = told.iter().filter_map(|replica| {
+            for id in sim.up() {
+                let states = sim.run_on(id, CALL_TIMEOUT, inspect)?.unwrap_or_default();
+                let money = states.iter().filter_map(|replica| {
                     let is_due = replica.money.as_ref()?.is_due;
                     is_due.then_some((replica.sale, replica.node))
                 });
                 due.extend(money);
             }
-            if due.is_empty() && provider.is_at_rest() {
+            if due.is_empty() && provider.is_idle() {
                 return Ok(());
             }
-            if world.elapsed() > limit {
-                // The verdict says what is wrong of which money.
-                let found = format!("money does not come to rest: {due:?}");
-                self.violations.push(found);
+            if sim.elapsed() > deadline {
+                // Continue, so that the final checks can name the affected payments.
+                let violation = format!("payments do not settle: {due:?}");
+                self.violations.push(violation);
                 return Ok(());
             }
-            world.run_for(PAYS_EVERY)?;
+            sim.run_for(PAYMENTS_INTERVAL)?;
         }
     }
 
-    /// Every waiting room opens, and lets somebody in who waits for what is left.
-    fn let_in(&mut self, world: &mut World, plan: &Plan) -> Result<(), String> {
+    /// Checks that every waiting room opens, and admits a visitor if enough tickets are left for one.
+    fn await_admissions(&mut self, sim: &mut Simulator, plan: &Plan) -> Result<(), String> {
         let mut first: BTreeMap<u64, u64> = BTreeMap::new();
-        let limit = world.elapsed() + plan.safety + plan.election_limit() + LETS_IN_FOR;
+        let deadline = sim.elapsed() + plan.fault_phase + plan.election_limit() + ADMISSION_TIMEOUT;
         loop {
             let mut idle: BTreeMap<u64, String> = plan
                 .room_ids()
                 .map(|sale| (sale, "is not open".into()))
                 .collect();
-            for id in world.up() {
-                let told = world.answer(id, ASK_LIMIT, inspect)?.unwrap_or_default();
-                for Replica { sale, room, .. } in told {
+            for id in sim.up() {
+                let states = sim.run_on(id, CALL_TIMEOUT, inspect)?.unwrap_or_default();
+                for Replica { sale, room, .. } in states {
                     let Some(room) = room.filter(|room| room.is_open) else {
                         continue;
                     };
@@ -352,50 +362,50 @@ impl Course {
                     let before = *first.entry(sale).or_insert(released);
                     if released > before || room.is_drained() {
                         idle.remove(&sale);
-                    } else if let Some(why) = idle.get_mut(&sale) {
-                        *why = format!("has {} free for {:?}", room.free, room.census);
+                    } else if let Some(reason) = idle.get_mut(&sale) {
+                        *reason = format!("has {} free for {:?}", room.free, room.census);
                     }
                 }
             }
             if idle.is_empty() {
                 return Ok(());
             }
-            if world.elapsed() > limit {
+            if sim.elapsed() > deadline {
                 return Err(format!("waiting rooms let nobody in: {idle:?}"));
             }
-            world.run_for(LOOK_EVERY)?;
+            sim.run_for(POLL_INTERVAL)?;
         }
     }
 
-    /// Waits until all replicas are alike and at rest.
-    fn settle(&mut self, world: &mut World, plan: &Plan) -> Result<Vec<Replica>, String> {
-        let limit = world.elapsed() + SETTLE_LIMIT;
+    /// Waits until all replicas are idle and identical.
+    fn settle(&mut self, sim: &mut Simulator, plan: &Plan) -> Result<Vec<Replica>, String> {
+        let deadline = sim.elapsed() + SETTLE_TIMEOUT;
         loop {
             let mut replicas = Vec::new();
-            for id in world.up() {
-                let told = world.answer(id, ASK_LIMIT, inspect)?;
-                let told = told.ok_or_else(|| format!("n{id} does not say what it has"))?;
-                replicas.extend(told);
+            for id in sim.up() {
+                let states = sim.run_on(id, CALL_TIMEOUT, inspect)?;
+                let states = states.ok_or_else(|| format!("n{id} did not report its state"))?;
+                replicas.extend(states);
             }
-            match verdict::unsettled(plan, &replicas) {
+            match verdict::unsettled_reason(plan, &replicas) {
                 None => return Ok(replicas),
-                Some(why) if world.elapsed() > limit => {
-                    return Err(format!("not settled: {why}"));
+                Some(reason) if sim.elapsed() > deadline => {
+                    return Err(format!("not settled: {reason}"));
                 }
-                Some(_) => world.run_for(LOOK_EVERY)?,
+                Some(_) => sim.run_for(POLL_INTERVAL)?,
             }
         }
     }
 
-    fn audit(&mut self, world: &mut World, shop: &Shop) -> Result<(), String> {
+    fn audit(&mut self, sim: &mut Simulator, shop: &Shop) -> Result<(), String> {
         let auditor = shop.clone();
-        let (done, mut audited) = tokio::sync::oneshot::channel();
-        shop.run_errand(Box::pin(async move {
-            // The world may have given up.
+        let (done, mut receiver) = tokio::sync::oneshot::channel();
+        shop.spawn_job(Box::pin(async move {
+            // The run may have stopped waiting.
             done.send(auditor.audit().await).ok();
         }));
         let mut result = None;
-        world.run_until(Duration::from_secs(120), |_| match audited.try_recv() {
+        sim.run_until(Duration::from_secs(120), |_| match receiver.try_recv() {
             Ok(audit) => {
                 result = Some(audit);
                 true
@@ -403,68 +413,73 @@ impl Course {
             Err(_) => false,
         })?;
         result.unwrap_or_else(|| {
-            let up = world.up();
-            let hands = up.iter().filter_map(|id| world.hands(*id));
-            let told: Vec<_> = hands.map(|hands| hands.cluster.status()).collect();
-            Err(format!("the audit does not come to an end: {told:?}"))
+            let up = sim.up();
+            let handles = up.iter().filter_map(|id| sim.handle(*id));
+            let states: Vec<_> = handles.map(|handle| handle.cluster.status()).collect();
+            Err(format!("the audit timed out: {states:?}"))
         })
     }
 }
 
-/// An operator has the other nodes join one after the other, while buyers buy and some faults strike.
-fn grow(world: &mut World, plan: &Plan, shop: &Shop, nemesis: &mut Nemesis) -> Result<(), String> {
+/// Adds the remaining nodes one by one, during the sale and some faults.
+fn grow(
+    sim: &mut Simulator,
+    plan: &Plan,
+    shop: &Shop,
+    nemesis: &mut Nemesis,
+) -> Result<(), String> {
     let mut rng = StdRng::seed_from_u64(plan.seed ^ GROWTH_SEED);
-    let limit = world.elapsed() + plan.election_limit() + GROWS_FOR;
-    let mut carry_out = |world: &mut World, steps: &[Step], about: Vec<NodeId>| {
-        let mut joining = Operation::new(plan, about, steps.iter().copied());
-        while !joining.advance(world, &mut rng) {
-            nemesis.strike(world);
-            world.step()?;
-            if world.elapsed() > limit {
-                return Err(format!("the cluster does not grow: {joining}"));
+    let deadline = sim.elapsed() + plan.election_limit() + GROWTH_TIMEOUT;
+    let mut run_steps = |sim: &mut Simulator, steps: &[Step], targets: Vec<NodeId>| {
+        let mut procedure = Procedure::new(plan, targets, steps.iter().copied());
+        while !procedure.advance(sim, &mut rng) {
+            nemesis.tick(sim);
+            sim.step()?;
+            if sim.elapsed() > deadline {
+                return Err(format!("the cluster does not grow: {procedure}"));
             }
         }
         Ok(())
     };
     for node in plan.founders() + 1..=plan.nodes {
-        world.add(node);
-        carry_out(world, &[Step::Add(node), Step::Promote(node)], vec![node])?;
-        shop.hear_of(node);
+        sim.add(node);
+        run_steps(sim, &[Step::Add(node), Step::Promote(node)], vec![node])?;
+        shop.add_node(node);
     }
-    carry_out(world, &[Step::Settle], Vec::new())?;
-    nemesis.is_grown();
+    run_steps(sim, &[Step::Settle], Vec::new())?;
+    nemesis.finish_growth();
     for node in 1..=plan.founders() {
-        world.computers[&node].let_join();
+        sim.computers[&node].configure_to_join();
     }
     Ok(())
 }
 
-/// Adds the second site while buyers buy, before any fault strikes.
-fn add_standbys(world: &mut World, plan: &Plan, shop: &Shop) -> Result<(), String> {
+/// Adds the second site during the sale, before the first fault.
+fn add_standbys(sim: &mut Simulator, plan: &Plan, shop: &Shop) -> Result<(), String> {
     let mut rng = StdRng::seed_from_u64(plan.seed ^ GROWTH_SEED);
-    EAST.nodes.into_iter().for_each(|node| world.add(node));
+    EAST.nodes.into_iter().for_each(|node| sim.add(node));
     let steps = [EAST.nodes.map(Step::Add), EAST.nodes.map(Step::StandBy)];
     let steps = steps
         .into_iter()
         .flatten()
         .chain([Step::CatchUp, Step::Settle]);
-    let mut joining = Operation::new(plan, EAST.nodes.into(), steps);
-    if !world.run_until(GROWS_FOR, |world| joining.advance(world, &mut rng))? {
-        return Err(format!("the second site does not join: {joining}"));
+    let mut procedure = Procedure::new(plan, EAST.nodes.into(), steps);
+    if !sim.run_until(GROWTH_TIMEOUT, |sim| procedure.advance(sim, &mut rng))? {
+        return Err(format!("the second site does not join: {procedure}"));
     }
-    EAST.nodes.into_iter().for_each(|node| shop.hear_of(node));
+    EAST.nodes.into_iter().for_each(|node| shop.add_node(node));
     Ok(())
 }
 
-fn all_ready(world: &World) -> bool {
-    not_ready(world).is_empty()
+fn all_ready(sim: &Simulator) -> bool {
+    not_ready(sim).is_empty()
 }
 
-fn not_ready(world: &World) -> Vec<NodeId> {
-    let mut up = world.up();
+fn not_ready(sim: &Simulator) -> Vec<NodeId> {
+    let mut up = sim.up();
     up.retain(|id| {
-        let hands = world.hands(*id);
-        !hands.is_some_and(|hands| hands.cluster.ready())
+        let handle = sim.handle(*id);
+        !handle.is_some_and(|handle| handle.cluster.ready())
     });
     up
 }

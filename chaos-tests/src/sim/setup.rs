@@ -1,5 +1,5 @@
-//! Brings a cluster up to the moment partners may buy: nodes ready, a partner with a key, sales
-//! created in their groups and open, or behind a waiting room that opens them.
+//! Prepares a simulated cluster for selling: starts the nodes, creates partners and their API keys, and creates the
+//! sales. Each sale is either opened, or given a waiting room that opens it.
 
 pub mod prices;
 pub mod room;
@@ -23,36 +23,35 @@ use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 use tokio::sync::mpsc;
 
-use super::computer::Hands;
+use super::computer::NodeHandle;
 use super::plan::{Plan, THEATRE};
-use super::shop::wires::Bearers;
-use super::world::World;
+use super::shop::connections::ApiKeys;
+use super::simulator::Simulator;
 use super::{inventory, shop};
 
 pub use room::CLUB;
 
-const LIMIT: Duration = Duration::from_secs(30);
-/// One step of it, on one node.
-const STEP_LIMIT: Duration = Duration::from_secs(8);
-/// Who asks first.
-const FIRST: u64 = 1;
-/// Keys of the setup, apart from the buyers'.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
+const STEP_TIMEOUT: Duration = Duration::from_secs(8);
+/// The node that receives the setup's requests.
+const FIRST_NODE: u64 = 1;
+/// The first number of the setup's idempotency keys, distinct from those of the buyers.
 const KEYS: u64 = 1 << 40;
 const PRICES_KEYS: u64 = 3 << 39;
 const THEATRE_ROWS: usize = 30;
 
-/// Returns the partners' keys.
-pub fn set_up(world: &mut World, plan: &Arc<Plan>) -> Result<Bearers, String> {
+/// Starts the cluster and its sales, and returns the partners' API keys.
+pub fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, String> {
     for id in 1..=plan.founders() {
-        world.add(id);
+        sim.add(id);
     }
     let groups = plan.sale_groups as usize;
-    let ready = world.run_until(LIMIT, |world| {
-        let ids = world.up();
+    let ready = sim.run_until(STARTUP_TIMEOUT, |sim| {
+        let ids = sim.up();
         ids.iter().all(|id| {
-            let hands = world.hands(*id);
-            hands.is_some_and(|hands| {
-                hands.cluster.ready() && hands.cluster.map().groups.len() == groups
+            let handle = sim.handle(*id);
+            handle.is_some_and(|handle| {
+                handle.cluster.ready() && handle.cluster.map().groups.len() == groups
             })
         })
     })?;
@@ -60,29 +59,29 @@ pub fn set_up(world: &mut World, plan: &Arc<Plan>) -> Result<Bearers, String> {
         return Err("the cluster does not come up".into());
     }
     let shop = key::make([7; 36]);
-    let mut bearers = Bearers {
+    let mut api_keys = ApiKeys {
         shop: shop.text.clone(),
         club: String::new(),
     };
     for change in partner(room::SHOP, "web shop", shop) {
-        change_map(world, change)?;
+        change_map(sim, change)?;
     }
     if plan.rooms > 0 {
         let club = key::make([9; 36]);
-        bearers.club = club.text.clone();
+        api_keys.club = club.text.clone();
         for change in partner(room::CLUB, "club", club) {
-            change_map(world, change)?;
+            change_map(sim, change)?;
         }
-        change_map(world, room::pass_key(plan.seed, world.now.ms()))?;
+        change_map(sim, room::pass_key(plan.seed, sim.now.ms()))?;
     }
     for sale in plan.all_ids() {
-        create(world, plan, sale, plan.group_of(sale))?;
+        create_sale(sim, plan, sale, plan.group_of(sale))?;
     }
-    Ok(bearers)
+    Ok(api_keys)
 }
 
-/// Each partner has a channel with its own number.
-fn partner(number: u16, name: &str, made: NewKey) -> [Change; 2] {
+/// Returns the map changes that create a partner and its API key. Its channel has the same number as the partner.
+fn partner(number: u16, name: &str, new_key: NewKey) -> [Change; 2] {
     let partner_id = u32::from(number);
     let partner = Change::PutPartner(log::PutPartner {
         partner_id,
@@ -90,29 +89,34 @@ fn partner(number: u16, name: &str, made: NewKey) -> [Change; 2] {
         channel: number.into(),
     });
     let key = Change::PutKey(log::PutKey {
-        key_id: made.key_id,
+        key_id: new_key.key_id,
         partner_id,
-        salt: made.salt.into(),
-        hash: made.hash.into(),
+        salt: new_key.salt.into(),
+        hash: new_key.hash.into(),
         operator: false,
         access: None,
     });
     [partner, key]
 }
 
-/// Has the map changed; tried again until it is.
-fn change_map(world: &mut World, change: Change) -> Result<(), String> {
-    repeat(world, "the map is changed", |world| {
+/// Changes the cluster map, with retries.
+fn change_map(sim: &mut Simulator, change: Change) -> Result<(), String> {
+    retry(sim, "the map is changed", |sim| {
         let change = change.clone();
-        world.answer(FIRST, STEP_LIMIT, |hands| async move {
-            hands.cluster.change_map(change).await.is_ok()
+        sim.run_on(FIRST_NODE, STEP_TIMEOUT, |handle| async move {
+            handle.cluster.change_map(change).await.is_ok()
         })
     })
 }
 
-fn create(world: &mut World, plan: &Arc<Plan>, sale: u64, group: GroupId) -> Result<(), String> {
+fn create_sale(
+    sim: &mut Simulator,
+    plan: &Arc<Plan>,
+    sale: u64,
+    group: GroupId,
+) -> Result<(), String> {
     change_map(
-        world,
+        sim,
         Change::ReserveSale(log::ReserveSale {
             sale_id: sale,
             group_id: group,
@@ -120,21 +124,21 @@ fn create(world: &mut World, plan: &Arc<Plan>, sale: u64, group: GroupId) -> Res
             ..log::ReserveSale::default()
         }),
     )?;
-    for trust in room::trusts(plan, sale) {
-        change_map(world, trust)?;
+    for trust in room::trust_changes(plan, sale) {
+        change_map(sim, trust)?;
     }
-    repeat(world, "the sale is created", |world| {
-        let hands = world.hands(FIRST);
-        let Some(leader) = hands.and_then(|hands| hands.cluster.leader(group)) else {
+    retry(sim, "the sale is created", |sim| {
+        let handle = sim.handle(FIRST_NODE);
+        let Some(leader) = handle.and_then(|handle| handle.cluster.leader(group)) else {
             return Ok(None);
         };
         let plan = plan.clone();
-        world.answer(leader, STEP_LIMIT, move |hands| async move {
-            create_here(&hands, &plan, sale, group).await
+        sim.run_on(leader, STEP_TIMEOUT, move |handle| async move {
+            create_on_leader(&handle, &plan, sale, group).await
         })
     })?;
     change_map(
-        world,
+        sim,
         Change::SetSaleState(log::SetSaleState {
             sale_id: sale,
             state: log::SaleState::Opened.into(),
@@ -142,10 +146,10 @@ fn create(world: &mut World, plan: &Arc<Plan>, sale: u64, group: GroupId) -> Res
     )?;
     if sale == THEATRE || plan.priced_ids().any(|id| id == sale) {
         let list = prices::list(plan, sale)?;
-        put_terms(world, sale, || Command::SetPrices(Arc::clone(&list)))?;
+        put_terms(sim, sale, || Command::SetPrices(Arc::clone(&list)))?;
         if sale != THEATRE && !plan.is_rush {
-            put_terms(world, sale, || {
-                // Some debits take longer.
+            put_terms(sim, sale, || {
+                // Some simulated debits take longer than this limit.
                 let policy = Arc::new(domain::policy::Policy {
                     slow_payment_ms: 9_000,
                     ..Default::default()
@@ -154,50 +158,50 @@ fn create(world: &mut World, plan: &Arc<Plan>, sale: u64, group: GroupId) -> Res
             })?;
         }
     } else if sale == inventory::SALE {
-        put_terms(world, sale, || {
+        put_terms(sim, sale, || {
             let policy = Arc::new(inventory::policy(plan));
             Service::SetPolicy { policy }.into()
         })?;
     }
     if plan.room_ids().any(|id| id == sale) {
-        return room::arm(world, plan, sale);
+        return room::enable(sim, plan, sale);
     }
-    repeat(world, "the sale is open", |world| {
-        world.answer(FIRST, STEP_LIMIT, move |hands| async move {
-            is_done(&hands, sale, Command::OpenSale).await
+    retry(sim, "the sale is open", |sim| {
+        sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
+            submit_opening(&handle, sale, Command::OpenSale).await
         })
     })
 }
 
 /// Sets a sale's price list or its policy.
 fn put_terms(
-    world: &mut World,
+    sim: &mut Simulator,
     sale: u64,
-    put: impl Fn() -> Command<'static>,
+    command: impl Fn() -> Command<'static>,
 ) -> Result<(), String> {
-    repeat(world, "the sale has its prices or its policy", |world| {
-        let put = put();
-        world.answer(FIRST, STEP_LIMIT, move |hands| async move {
-            // Founders raise the level as soon as they have heard of one another.
+    retry(sim, "the sale has its prices or its policy", |sim| {
+        let command = command();
+        sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
+            // The founders raise the log level as soon as they have heard from each other.
             let may_have_prices =
-                Feature::CorrectedPrices.is_active_at(hands.cluster.map().log_level());
-            let key = shop::key(0, PRICES_KEYS + ((put.kind() as u64) << 24) + sale);
+                Feature::CorrectedPrices.is_active_at(handle.cluster.map().log_level());
+            let key = shop::key(0, PRICES_KEYS + ((command.kind() as u64) << 24) + sale);
             may_have_prices
                 && matches!(
-                    decide(&hands, sale, key, put).await,
-                    Some(Decided::Done { .. })
+                    submit(&handle, sale, key, command).await,
+                    Some(Decision::Done { .. })
                 )
         })
     })
 }
 
-/// Whether one key is one person at this sale, whichever partner sends it.
+/// Returns whether a buyer key identifies the same person across partners in this sale.
 pub fn shares_keys(sale: u64) -> bool {
     sale.is_multiple_of(2)
 }
 
-async fn create_here(hands: &Hands, plan: &Plan, sale: u64, group: GroupId) -> bool {
-    let Some(group) = hands.cluster.group(group) else {
+async fn create_on_leader(handle: &NodeHandle, plan: &Plan, sale: u64, group: GroupId) -> bool {
+    let Some(group) = handle.cluster.group(group) else {
         return false;
     };
     let venue = match sale {
@@ -210,7 +214,7 @@ async fn create_here(hands: &Hands, plan: &Plan, sale: u64, group: GroupId) -> b
         ..SaleRules::default()
     };
     let layout = Bytes::from_static(b"no layout");
-    let created = hands.sales.create(
+    let created = handle.sales.create(
         group.as_ref(),
         SaleId(sale),
         layout,
@@ -221,19 +225,25 @@ async fn create_here(hands: &Hands, plan: &Plan, sale: u64, group: GroupId) -> b
     created.await.is_ok()
 }
 
-/// What became of an organiser's command.
+/// The definite outcome of an organiser's command.
 #[derive(Clone, Copy, Debug)]
-pub enum Decided {
+pub enum Decision {
     Done { log_index: u64 },
     Rejected(Rejection),
 }
 
-/// An organiser's command, which may be tried again under the same key; `None`: it may have happened.
-pub async fn decide(hands: &Hands, sale: u64, key: u128, command: Command<'_>) -> Option<Decided> {
-    struct Told(mpsc::Sender<Bytes>);
-    impl Answers for Told {
+/// Submits an organiser's command through a node's gateway. Returns `None` if it failed or its outcome is unknown, in
+/// which case it can be retried with the same key.
+pub async fn submit(
+    handle: &NodeHandle,
+    sale: u64,
+    key: u128,
+    command: Command<'_>,
+) -> Option<Decision> {
+    struct ReplySink(mpsc::Sender<Bytes>);
+    impl Answers for ReplySink {
         fn answer(&self, packed: Bytes, _: u32) {
-            // Nobody waits any more.
+            // The caller may have stopped waiting.
             self.0.try_send(packed).ok();
         }
     }
@@ -246,41 +256,41 @@ pub async fn decide(hands: &Hands, sale: u64, key: u128, command: Command<'_>) -
     };
     let mut records = Vec::new();
     record::encode(&request, &mut records).ok()?;
-    let (told, mut answer) = mpsc::channel(1);
+    let (sender, mut receiver) = mpsc::channel(1);
     let calls = Calls {
         records: records.into(),
         call_ids: [0].into_iter().collect(),
         deadline: tokio::time::Instant::now() + Duration::from_secs(5),
-        answers: Arc::new(Told(told)),
+        answers: Arc::new(ReplySink(sender)),
         trace: None,
     };
-    hands.gateway.submit(SaleId(sale), calls);
-    let packed = answer.recv().await?;
+    handle.gateway.submit(SaleId(sale), calls);
+    let packed = receiver.recv().await?;
     match decode(&packed).next()?.1 {
-        Answer::Done { log_index, .. } => Some(Decided::Done { log_index }),
-        Answer::Rejected { rejection, .. } => Some(Decided::Rejected(rejection)),
+        Answer::Done { log_index, .. } => Some(Decision::Done { log_index }),
+        Answer::Rejected { rejection, .. } => Some(Decision::Rejected(rejection)),
         Answer::Failed { .. } | Answer::Unknown => None,
     }
 }
 
-/// A command of the setup, of which each sale gets one.
-async fn is_done(hands: &Hands, sale: u64, command: Command<'_>) -> bool {
-    let decided = decide(hands, sale, shop::key(0, KEYS + sale), command).await;
-    matches!(decided, Some(Decided::Done { .. }))
+/// Submits the command that opens a sale or its room, and returns whether it succeeded. Each sale has one key for this.
+async fn submit_opening(handle: &NodeHandle, sale: u64, command: Command<'_>) -> bool {
+    let decision = submit(handle, sale, shop::key(0, KEYS + sale), command).await;
+    matches!(decision, Some(Decision::Done { .. }))
 }
 
-fn repeat(
-    world: &mut World,
-    what: &str,
-    mut attempt: impl FnMut(&mut World) -> Result<Option<bool>, String>,
+fn retry(
+    sim: &mut Simulator,
+    goal: &str,
+    mut attempt: impl FnMut(&mut Simulator) -> Result<Option<bool>, String>,
 ) -> Result<(), String> {
     for _ in 0..20 {
-        if attempt(world)? == Some(true) {
+        if attempt(sim)? == Some(true) {
             return Ok(());
         }
-        world.run_for(Duration::from_millis(200))?;
+        sim.run_for(Duration::from_millis(200))?;
     }
-    Err(format!("not reached: {what}"))
+    Err(format!("not reached: {goal}"))
 }
 
 /// Returns a section with rows of ten seats.

@@ -1,26 +1,25 @@
-//! The partners' host: buyers who hold, confirm, release, cancel and look, some of whom pay at a provider, and visitors who
-//! wait to be let in, over the public gRPC, and what they were told. They decide nothing about who is right: `verdict`
-//! does.
+//! The simulated host of all clients. Buyers, payers and waiting-room visitors call the public gRPC API, and record the
+//! responses in a shared `History`. `verdict` compares that with the final state.
 
 pub mod admission;
 pub mod audit;
+mod bots;
 pub mod buyer;
 pub mod call;
-pub mod guests;
-pub mod ledger;
-mod outside;
+pub mod connections;
+mod coupon_race;
+pub mod history;
 mod patron;
 mod payer;
-mod places;
+pub mod queue_history;
+mod queue_status;
 mod request;
-mod rush;
 mod session;
-mod suspects;
+mod token_buyer;
 mod tokens;
 mod unary;
 mod visitor;
 mod watcher;
-pub mod wires;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -29,14 +28,14 @@ use cluster::types::NodeId;
 use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 
-use super::computer::{BEGIN_MS, Now};
+use super::computer::{START_MS, SimTime};
 use super::plan::Plan;
 use super::provider::Provider;
 use super::trace::Trace;
-use ledger::Ledger;
-use wires::{Bearers, Wires};
+use connections::{ApiKeys, Connections};
+use history::History;
 
-/// A cheap handle, shared with the world outside of the host.
+/// A cheap handle that also works outside the shop's host.
 #[derive(Clone)]
 pub struct Shop {
     inner: Arc<Inner>,
@@ -45,145 +44,109 @@ pub struct Shop {
 struct Inner {
     plan: Arc<Plan>,
     trace: Trace,
-    now: Now,
-    wires: Wires,
-    /// Nodes partners know of.
+    now: SimTime,
+    connections: Connections,
+    /// The nodes that clients may call.
     nodes: Mutex<Vec<NodeId>>,
-    ledger: Mutex<Ledger>,
+    history: Mutex<History>,
     stop: AtomicBool,
-    calm: AtomicBool,
-    working: AtomicUsize,
+    is_healed: AtomicBool,
+    active_clients: AtomicUsize,
     keys: AtomicU64,
-    /// True once duplicates are sent on purpose.
+    /// Whether the `duplicate_call` fault is enabled.
     duplicates: bool,
-    errands: Mutex<Errands>,
-    /// Where buyers pay; `None`: nothing has a price.
+    job_sender: mpsc::UnboundedSender<Job>,
+    job_receiver: Mutex<Option<mpsc::UnboundedReceiver<Job>>>,
+    /// `None` if no sale has prices.
     provider: Option<Provider>,
 }
 
-type Errand = BoxFuture<'static, ()>;
-type Errands = (
-    mpsc::UnboundedSender<Errand>,
-    Option<mpsc::UnboundedReceiver<Errand>>,
-);
+type Job = BoxFuture<'static, ()>;
 
 impl Shop {
-    pub fn new(plan: &Arc<Plan>, trace: &Trace, now: &Now, bearers: Bearers) -> Shop {
+    pub fn new(plan: &Arc<Plan>, trace: &Trace, now: &SimTime, api_keys: ApiKeys) -> Shop {
         let provider = plan.has_payments().then(|| Provider::new(plan, trace, now));
         let duplicates = plan.faults.contains(&super::fault::Kind::DuplicateCall);
-        let (errands, queue) = mpsc::unbounded_channel();
+        let (job_sender, job_receiver) = mpsc::unbounded_channel();
         Shop {
             inner: Arc::new(Inner {
                 plan: plan.clone(),
                 trace: trace.clone(),
                 now: now.clone(),
-                wires: Wires::new(trace, bearers),
+                connections: Connections::new(trace, api_keys),
                 nodes: Mutex::new((1..=plan.founders()).collect()),
-                ledger: Mutex::default(),
+                history: Mutex::default(),
                 stop: AtomicBool::new(false),
-                calm: AtomicBool::new(false),
-                working: AtomicUsize::new(0),
+                is_healed: AtomicBool::new(false),
+                active_clients: AtomicUsize::new(0),
                 keys: AtomicU64::new(1),
                 duplicates,
-                errands: Mutex::new((errands, Some(queue))),
+                job_sender,
+                job_receiver: Mutex::new(Some(job_receiver)),
                 provider,
             }),
         }
     }
 
-    /// The software of the shop's host.
-    pub async fn open(self) -> turmoil::Result {
-        for number in 0..self.inner.plan.workers {
-            self.inner.working.fetch_add(1, Ordering::Relaxed);
-            let shop = self.clone();
-            tokio::spawn(async move {
-                buyer::buy(&shop, number as u64).await;
-                shop.inner.working.fetch_sub(1, Ordering::Relaxed);
-            });
+    /// Runs the shop's host.
+    pub async fn run(self) -> turmoil::Result {
+        let plan = &self.inner.plan;
+        for number in 0..plan.buyers as u64 {
+            self.spawn_client(|shop| async move { buyer::run(&shop, number).await });
         }
-        for number in 0..self.inner.plan.watchers {
-            self.inner.working.fetch_add(1, Ordering::Relaxed);
-            let shop = self.clone();
-            tokio::spawn(async move {
-                watcher::watch(&shop, number as u64).await;
-                shop.inner.working.fetch_sub(1, Ordering::Relaxed);
-            });
+        for number in 0..plan.watchers as u64 {
+            self.spawn_client(|shop| async move { watcher::run(&shop, number).await });
         }
-        for (number, sale) in self.inner.plan.room_ids().enumerate() {
-            self.inner.working.fetch_add(1, Ordering::Relaxed);
-            let shop = self.clone();
-            tokio::spawn(async move {
-                outside::come(&shop, number as u64, sale).await;
-                shop.inner.working.fetch_sub(1, Ordering::Relaxed);
-            });
-            self.inner.working.fetch_add(1, Ordering::Relaxed);
-            let shop = self.clone();
-            tokio::spawn(async move {
-                suspects::come(&shop, number as u64, sale).await;
-                shop.inner.working.fetch_sub(1, Ordering::Relaxed);
-            });
+        for (number, sale) in (0_u64..).zip(plan.room_ids()) {
+            self.spawn_client(|shop| async move { token_buyer::run(&shop, number, sale).await });
+            self.spawn_client(|shop| async move { bots::run(&shop, number, sale).await });
         }
-        let visitors = match self.inner.plan.rooms {
-            0 => 0,
-            _ => self.inner.plan.visitors,
+        let visitors = if plan.rooms > 0 { plan.visitors } else { 0 };
+        for number in 0..visitors as u64 {
+            self.spawn_client(|shop| async move { visitor::run(&shop, number).await });
+        }
+        let payers = if plan.has_payments() { plan.payers } else { 0 };
+        for number in 0..payers as u64 {
+            if plan.is_rush {
+                self.spawn_client(|shop| async move { coupon_race::run(&shop, number).await });
+            } else {
+                self.spawn_client(|shop| async move { payer::run(&shop, number).await });
+            }
+        }
+        if plan.has_theatre() {
+            self.spawn_client(|shop| async move { patron::run(&shop).await });
+        }
+        let mut jobs = {
+            let slot = self.inner.job_receiver.lock();
+            let mut slot = slot.unwrap_or_else(PoisonError::into_inner);
+            slot.take().ok_or("the shop can run only once")?
         };
-        for number in 0..visitors {
-            self.inner.working.fetch_add(1, Ordering::Relaxed);
-            let shop = self.clone();
-            tokio::spawn(async move {
-                visitor::visit(&shop, number as u64).await;
-                shop.inner.working.fetch_sub(1, Ordering::Relaxed);
-            });
-        }
-        let payers = match self.inner.provider {
-            Some(_) => self.inner.plan.payers,
-            None => 0,
-        };
-        for number in 0..payers {
-            self.inner.working.fetch_add(1, Ordering::Relaxed);
-            let shop = self.clone();
-            tokio::spawn(async move {
-                match shop.inner.plan.is_rush {
-                    true => rush::spend(&shop, number as u64).await,
-                    false => payer::pay(&shop, number as u64).await,
-                }
-                shop.inner.working.fetch_sub(1, Ordering::Relaxed);
-            });
-        }
-        if self.inner.plan.has_theatre() {
-            self.inner.working.fetch_add(1, Ordering::Relaxed);
-            let shop = self.clone();
-            tokio::spawn(async move {
-                patron::attend(&shop).await;
-                shop.inner.working.fetch_sub(1, Ordering::Relaxed);
-            });
-        }
-        let mut errands = {
-            let mut errands = self
-                .inner
-                .errands
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner);
-            errands.1.take().ok_or("the shop opens once")?
-        };
-        while let Some(errand) = errands.recv().await {
-            tokio::spawn(errand);
+        while let Some(job) = jobs.recv().await {
+            tokio::spawn(job);
         }
         std::future::pending().await
     }
 
-    /// Has something done on the shop's host.
-    pub fn run_errand(&self, errand: Errand) {
-        let errands = self
-            .inner
-            .errands
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        // The shop's host never ends.
-        errands.0.send(errand).ok();
+    /// Spawns a client, and counts it as active until it returns.
+    fn spawn_client<F>(&self, client: impl FnOnce(Shop) -> F)
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        self.inner.active_clients.fetch_add(1, Ordering::Relaxed);
+        let (shop, client) = (self.clone(), client(self.clone()));
+        tokio::spawn(async move {
+            client.await;
+            shop.inner.active_clients.fetch_sub(1, Ordering::Relaxed);
+        });
     }
 
-    /// Buyers finish what they are at and go home.
+    /// Spawns a task on the shop's host from outside it.
+    pub fn spawn_job(&self, job: Job) {
+        // The shop's host never stops, so this cannot fail.
+        self.inner.job_sender.send(job).ok();
+    }
+
+    /// Asks all clients to stop after their current purchase.
     pub fn close(&self) {
         self.inner.stop.store(true, Ordering::Relaxed);
     }
@@ -192,49 +155,47 @@ impl Shop {
         self.inner.stop.load(Ordering::Relaxed)
     }
 
-    /// Buyers, visitors and watchers still at work.
-    pub fn working(&self) -> usize {
-        self.inner.working.load(Ordering::Relaxed)
+    pub fn active_clients(&self) -> usize {
+        self.inner.active_clients.load(Ordering::Relaxed)
     }
 
-    pub fn ledger(&self) -> MutexGuard<'_, Ledger> {
-        let ledger = &self.inner.ledger;
-        ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    pub fn history(&self) -> MutexGuard<'_, History> {
+        let history = &self.inner.history;
+        history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// All faults have ended, these nodes serve: from now on every call is answered in time.
-    pub fn calm_down(&self, nodes: Vec<NodeId>) {
+    /// Switches to these nodes after the fault phase. From now on, every call must be answered in time.
+    pub fn heal(&self, nodes: Vec<NodeId>) {
         if let Some(provider) = &self.inner.provider {
-            provider.calm_down(nodes.clone());
+            provider.heal(nodes.clone());
         }
         *self.nodes_lock() = nodes;
         // A simulated connection that lost a segment never recovers.
-        self.inner.wires.give_all_up();
-        self.inner.calm.store(true, Ordering::Relaxed);
+        self.inner.connections.disconnect_all();
+        self.inner.is_healed.store(true, Ordering::Relaxed);
     }
 
-    /// Partners are told of one more node.
-    pub fn hear_of(&self, node: NodeId) {
+    pub fn add_node(&self, node: NodeId) {
         if let Some(provider) = &self.inner.provider {
-            provider.hear_of(node);
+            provider.add_node(node);
         }
         self.nodes_lock().push(node);
     }
 
-    /// Turns to these nodes because the first site is lost. Revisions may go back.
+    /// Switches to these nodes because the first site is lost. Revisions may go back.
     pub fn change_sites(&self, nodes: &[NodeId]) {
         *self.nodes_lock() = nodes.to_vec();
-        let mut ledger = self.ledger();
-        ledger.site_lost_ms = Some(self.now_ms());
-        ledger.revisions.clear();
+        let mut history = self.history();
+        history.site_lost_ms = Some(self.now_ms());
+        history.revisions.clear();
     }
 
     pub fn provider(&self) -> Option<&Provider> {
         self.inner.provider.as_ref()
     }
 
-    fn is_calm(&self) -> bool {
-        self.inner.calm.load(Ordering::Relaxed)
+    fn is_healed(&self) -> bool {
+        self.inner.is_healed.load(Ordering::Relaxed)
     }
 
     fn nodes(&self) -> Vec<NodeId> {
@@ -246,7 +207,7 @@ impl Shop {
         nodes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A fresh UUIDv7 of the true time.
+    /// Returns a new UUIDv7 with the true simulated time.
     pub fn key(&self) -> u128 {
         let number = self.inner.keys.fetch_add(1, Ordering::Relaxed);
         key(self.inner.now.ms(), number)
@@ -257,7 +218,7 @@ impl Shop {
     }
 }
 
-/// The key with this number made at this simulated time.
+/// Builds a UUIDv7 from a simulated time and a sequence number.
 pub const fn key(now_ms: u64, number: u64) -> u128 {
-    ((BEGIN_MS + now_ms) as u128) << 80 | 7 << 76 | 2 << 62 | number as u128
+    ((START_MS + now_ms) as u128) << 80 | 7 << 76 | 2 << 62 | number as u128
 }

@@ -1,4 +1,4 @@
-//! The two sites of a run with takeovers, and what an operator asks of their nodes. `operation` takes the steps.
+//! Defines the two sites of a run with takeovers, and the takeover calls that `procedure` makes.
 
 use std::collections::BTreeSet;
 
@@ -6,9 +6,9 @@ use cluster::ReplicaState;
 use cluster::node::Loss;
 use cluster::types::{NodeId, ROOT_GROUP};
 
-use super::computer::{BEGIN_MS, Hands};
-use super::witness::Witness;
-use super::world::World;
+use super::apply_monitor::ApplyMonitor;
+use super::computer::{NodeHandle, START_MS};
+use super::simulator::Simulator;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Site {
@@ -29,41 +29,46 @@ pub const EAST: Site = Site {
 
 impl Site {
     /// Returns whether this site leads every group, and has all their votes.
-    pub fn sells(self, world: &World) -> bool {
-        let hands = self.nodes.iter().filter_map(|id| world.hands(*id));
-        let statuses = hands.flat_map(|hands| hands.cluster.status());
+    pub fn is_active(self, sim: &Simulator) -> bool {
+        let handles = self.nodes.iter().filter_map(|id| sim.handle(*id));
+        let statuses = handles.flat_map(|handle| handle.cluster.status());
         let led = statuses.filter(|status| {
             status.state == ReplicaState::Leader
                 && status.settled
                 && status.voters.iter().eq(&self.nodes)
         });
         let led: BTreeSet<_> = led.map(|status| status.group).collect();
-        led.into_iter().eq(ROOT_GROUP..=world.plan().sale_groups)
+        led.into_iter().eq(ROOT_GROUP..=sim.plan().sale_groups)
     }
 }
 
-/// Returns the moment from which a forced takeover may lose orders, in Unix milliseconds, or 0 if that is unknown.
-pub async fn complete_until_ms(hands: &Hands) -> Result<u64, String> {
-    let survey = hands.cluster.survey(Some(EAST.name)).await;
+/// Returns the time from which a forced takeover may lose orders, in Unix milliseconds, or 0 if that is unknown.
+pub async fn complete_until_ms(handle: &NodeHandle) -> Result<u64, String> {
+    let survey = handle.cluster.survey(Some(EAST.name)).await;
     if survey.nodes != EAST.nodes || !survey.silent.is_empty() || !survey.missing.is_empty() {
         return Err(format!("the second site is incomplete: {survey:?}"));
     }
-    let moments = survey.copies.values().map(|copy| copy.complete_until_ms);
-    Ok(moments.min().unwrap_or(0))
+    let times = survey.copies.values().map(|copy| copy.complete_until_ms);
+    Ok(times.min().unwrap_or(0))
 }
 
-/// Runs both commands of a forced takeover: reads the moment, and accepts the loss since then.
-pub async fn force(hands: &Hands, witness: &Witness) -> anyhow::Result<()> {
-    let since_ms = complete_until_ms(hands).await.map_err(anyhow::Error::msg)?;
-    witness.accept_loss(since_ms.saturating_sub(BEGIN_MS));
+/// Runs both commands of a forced takeover: reads how far the copies are complete, and accepts any later loss.
+pub async fn force_takeover(handle: &NodeHandle, monitor: &ApplyMonitor) -> anyhow::Result<()> {
+    let since_ms = complete_until_ms(handle)
+        .await
+        .map_err(anyhow::Error::msg)?;
+    monitor.accept_loss(since_ms.saturating_sub(START_MS));
     let loss = Loss {
         since_ms,
         sales: BTreeSet::new(),
     };
-    let cluster = &hands.cluster;
-    if let Some(seized) = cluster.seize(EAST.name, &loss, &BTreeSet::new()).await? {
-        hands.mover.relist().await?;
-        cluster.finish_seizure(&seized).await?;
+    let cluster = &handle.cluster;
+    if let Some(takeover) = cluster
+        .force_takeover(EAST.name, &loss, &BTreeSet::new())
+        .await?
+    {
+        handle.mover.relist().await?;
+        cluster.finish_takeover(&takeover).await?;
     }
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! What happened, event by event. The hash covers everything; lines are kept for people: all of
-//! them in a file when asked for, the last ones always.
+//! Records the events of a run. A hash covers all of them, so that two runs can be compared. The latest lines are kept
+//! in memory for failure reports, and the full trace can be written to a file.
 
 use std::collections::VecDeque;
 use std::fmt::{self, Write as _};
@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use xxhash_rust::xxh3::Xxh3;
 
-/// Lines shown after a failure.
-const LAST: usize = 400;
+/// The number of lines shown after a failure.
+const TAIL_LINES: usize = 400;
 
 /// A handle to the trace of one run.
 #[derive(Clone)]
@@ -23,21 +23,21 @@ pub struct Trace {
 struct Inner {
     hash: Xxh3,
     lines: u64,
-    last: VecDeque<String>,
+    tail: VecDeque<String>,
     file: Option<BufWriter<File>>,
     now: Duration,
     line: String,
 }
 
 impl Trace {
-    /// With a file, every line is written to it.
+    /// Creates a trace that also writes every line to `file`, if one is given.
     pub fn new(file: Option<&Path>) -> io::Result<Trace> {
         let file = file.map(File::create).transpose()?.map(BufWriter::new);
         Ok(Trace {
             inner: Arc::new(Mutex::new(Inner {
                 hash: Xxh3::new(),
                 lines: 0,
-                last: VecDeque::with_capacity(LAST),
+                tail: VecDeque::with_capacity(TAIL_LINES),
                 file,
                 now: Duration::ZERO,
                 line: String::new(),
@@ -45,7 +45,7 @@ impl Trace {
         })
     }
 
-    /// Tells the time of the events to come.
+    /// Sets the timestamp of later events.
     pub fn set_now(&self, now: Duration) {
         self.lock().now = now;
     }
@@ -54,8 +54,7 @@ impl Trace {
         self.lock().now
     }
 
-    /// One line: when, where, what.
-    pub fn event(&self, host: &str, kind: &str, what: fmt::Arguments<'_>) {
+    pub fn event(&self, host: &str, kind: &str, detail: fmt::Arguments<'_>) {
         let mut inner = self.lock();
         let now = inner.now;
         let mut line = std::mem::take(&mut inner.line);
@@ -63,25 +62,24 @@ impl Trace {
         // Writing to a string does not fail.
         let _ = write!(
             line,
-            "{:>4}.{:03} {host:<5} {kind:<10} {what}",
+            "{:>4}.{:03} {host:<5} {kind:<10} {detail}",
             now.as_secs(),
             now.subsec_millis()
         );
         inner.hash.update(line.as_bytes());
         inner.lines += 1;
-        if inner.last.len() == LAST {
-            inner.last.pop_front();
+        if inner.tail.len() == TAIL_LINES {
+            inner.tail.pop_front();
         }
-        let shown = line.clone();
-        inner.last.push_back(shown);
+        inner.tail.push_back(line.clone());
         if let Some(file) = &mut inner.file {
-            // A trace that cannot be written is noticed by who reads it.
+            // A write error must not affect the run. The reader will notice the gap.
             let _ = writeln!(file, "{line}");
         }
         inner.line = line;
     }
 
-    /// Bytes put on a link: in the hash, and in the file as a checksum.
+    /// Records bytes sent on a link. They enter the hash in full, and the file as a checksum.
     pub fn bytes(&self, host: &str, bytes: &[u8]) {
         let mut inner = self.lock();
         let now = inner.now.as_millis() as u64;
@@ -104,12 +102,11 @@ impl Trace {
         self.lock().lines
     }
 
-    /// The last lines, oldest first.
-    pub fn last(&self) -> Vec<String> {
-        self.lock().last.iter().cloned().collect()
+    /// Returns the latest lines, oldest first.
+    pub fn tail(&self) -> Vec<String> {
+        self.lock().tail.iter().cloned().collect()
     }
 
-    /// Puts what is written so far into the file.
     pub fn flush(&self) -> io::Result<()> {
         self.lock()
             .file

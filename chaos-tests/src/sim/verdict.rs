@@ -1,5 +1,5 @@
-//! What must be true in the end: replicas alike, everything that was acknowledged there, nothing
-//! that was refused, no seat sold twice, nobody left waiting.
+//! Checks the final state of a simulation. Replicas must be identical and idle, acknowledged writes present, refused
+//! writes absent, and no seat sold twice.
 
 pub mod money;
 mod passes;
@@ -13,62 +13,62 @@ use cluster::types::NodeId;
 use domain::Sale;
 use domain::ids::SaleId;
 
-use super::computer::{BEGIN_MS, Hands};
+use super::computer::{NodeHandle, START_MS};
 use super::fault::Kind;
 use super::plan::{Plan, THEATRE};
-use super::shop::ledger::{Act, Granted, Ledger, OrderSeen, Run, Told, Wish};
-use money::MoneySeen;
-use rooms::RoomSeen;
-use tickets::TicketsSeen;
+use super::shop::history::{CallRecord, History, Intent, OrderView, Outcome, Receipt, Run};
+use money::MoneyView;
+use rooms::RoomView;
+use tickets::TicketsView;
 
-/// How far the sales' time may be from the true one: what a node's clock is slewed by in a run.
-const CLOCKS_DIFFER_MS: u64 = 1_000;
+/// How far a sale's time may be from the true time, given how much a node's clock can be slewed in a run.
+const CLOCK_SKEW_MS: u64 = 1_000;
 
-/// What one replica says of one sale.
+/// The state of one sale on one node.
 #[derive(Clone, Debug)]
 pub struct Replica {
     pub node: NodeId,
     pub sale: u64,
     pub summary: Summary,
-    /// The hash over the whole state; `None` of a frozen sale.
+    /// The hash of the full state, or `None` if the sale is frozen.
     pub full_hash: Option<u64>,
     /// Invariants of the sale that do not hold.
     pub broken: Vec<String>,
-    pub room: Option<RoomSeen>,
-    /// Of a sale with prices.
-    pub money: Option<MoneySeen>,
-    /// Set for the theatre.
-    pub tickets: Option<TicketsSeen>,
+    pub room: Option<RoomView>,
+    /// Set if the sale has prices.
+    pub money: Option<MoneyView>,
+    /// Set for the `THEATRE` event.
+    pub tickets: Option<TicketsView>,
 }
 
-/// Asks all sales of a node.
-pub async fn inspect(hands: Hands) -> Vec<Replica> {
+/// Reads the state of every sale on a node.
+pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
     let mut replicas = Vec::new();
-    for handle in hands.sales.all() {
-        let SaleId(sale) = handle.id();
-        let Ok(summary) = handle.summary().await else {
+    for actor in handle.sales.all() {
+        let SaleId(sale) = actor.id();
+        let Ok(summary) = actor.summary().await else {
             continue;
         };
         let (mut full_hash, mut broken) = (None, Vec::new());
         let (mut room, mut money, mut tickets) = (None, None, None);
         let is_theatre = sale == THEATRE;
-        if let Ok(exported) = handle.export().await {
+        if let Ok(exported) = actor.export().await {
             full_hash = Some(exported.state.hash());
             let orders = exported.state.orders.clone();
             let payments = exported.state.payments.clone();
             match Sale::restore(exported.state) {
                 Ok(sale) => {
                     let violations = domain::invariants::check(&sale);
-                    broken.extend(violations.iter().map(|found| format!("{found:?}")));
-                    room = RoomSeen::of(&sale, &orders);
-                    money = MoneySeen::of(&sale, payments);
-                    tickets = is_theatre.then(|| TicketsSeen::of(&sale));
+                    broken.extend(violations.iter().map(|it| format!("{it:?}")));
+                    room = RoomView::new(&sale, &orders);
+                    money = MoneyView::new(&sale, payments);
+                    tickets = is_theatre.then(|| TicketsView::new(&sale));
                 }
-                Err(fault) => broken.push(format!("its state cannot be restored: {fault:?}")),
+                Err(error) => broken.push(format!("its state cannot be restored: {error:?}")),
             }
         }
         replicas.push(Replica {
-            node: hands.cluster.node_id(),
+            node: handle.cluster.node_id(),
             sale,
             summary,
             full_hash,
@@ -81,15 +81,15 @@ pub async fn inspect(hands: Hands) -> Vec<Replica> {
     replicas
 }
 
-/// Why the replicas are not yet as many as there must be, alike and at rest, if they are not.
-pub fn unsettled(plan: &Plan, replicas: &[Replica]) -> Option<String> {
+/// Returns why the replicas have not converged: some are missing, busy or different.
+pub fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<String> {
     for sale in plan.all_ids() {
-        let told = replicas.iter().filter(|replica| replica.sale == sale);
+        let copies = replicas.iter().filter(|replica| replica.sale == sale);
         let has_standbys = plan.faults.contains(&Kind::PlannedTakeover);
         let sites = if has_standbys { 2 } else { 1 };
-        let (told, must) = (told.count(), plan.replicas * sites);
-        if told < must {
-            return Some(format!("sale {sale} has {told} replicas of {must}"));
+        let (count, expected) = (copies.count(), plan.replicas * sites);
+        if count < expected {
+            return Some(format!("sale {sale} has {count} replicas of {expected}"));
         }
     }
     let mut first: BTreeMap<u64, &Replica> = BTreeMap::new();
@@ -107,8 +107,8 @@ pub fn unsettled(plan: &Plan, replicas: &[Replica]) -> Option<String> {
             let held = summary.counts.held;
             return Some(format!("sale {sale} on n{node} still holds {held} seats"));
         }
-        let known = first.entry(*sale).or_insert(replica);
-        let told = |replica: &Replica| {
+        let baseline = first.entry(*sale).or_insert(replica);
+        let state = |replica: &Replica| {
             let Summary {
                 applied_index,
                 revision,
@@ -117,125 +117,127 @@ pub fn unsettled(plan: &Plan, replicas: &[Replica]) -> Option<String> {
             } = replica.summary;
             (applied_index, revision, digest, replica.full_hash)
         };
-        if told(known) != told(replica) {
+        if state(baseline) != state(replica) {
             return Some(format!(
                 "sale {sale}: n{} says {:?}, n{node} says {:?}",
-                known.node,
-                told(known),
-                told(replica)
+                baseline.node,
+                state(baseline),
+                state(replica)
             ));
         }
     }
     None
 }
 
-/// Everything that can be told from the replicas and the ledger.
-pub fn judge(plan: &Plan, replicas: &[Replica], ledger: &Ledger) -> Vec<String> {
-    let mut found = Vec::new();
+/// Checks the replicas against the clients' history, and returns the violations.
+pub fn check(plan: &Plan, replicas: &[Replica], history: &History) -> Vec<String> {
+    let mut errors = Vec::new();
     for replica in replicas {
         let Replica { node, sale, .. } = replica;
         let broken = replica.broken.iter();
-        found.extend(broken.map(|broken| format!("sale {sale} on n{node}: {broken}")));
-        if let Some(seen) = &replica.tickets {
-            let wrong = ledger.tickets.judge(seen).into_iter();
-            found.extend(wrong.map(|wrong| format!("sale {sale} on n{node}: {wrong}")));
+        errors.extend(broken.map(|broken| format!("sale {sale} on n{node}: {broken}")));
+        if let Some(view) = &replica.tickets {
+            let mismatches = history.tickets.check(view).into_iter();
+            errors.extend(mismatches.map(|error| format!("sale {sale} on n{node}: {error}")));
         }
-        if let Some(frost) = &replica.summary.frozen {
-            found.push(format!("sale {sale} on n{node} is frozen: {frost:?}"));
+        if let Some(freeze) = &replica.summary.frozen {
+            errors.push(format!("sale {sale} on n{node} is frozen: {freeze:?}"));
         }
     }
-    check_orders(ledger, &mut found);
-    passes::check(plan, replicas, ledger, &mut found);
-    rooms::check(replicas, &ledger.guests, &mut found);
-    check_seats(ledger, &mut found);
-    check_revisions(ledger, &mut found);
+    check_orders(history, &mut errors);
+    passes::check(plan, replicas, history, &mut errors);
+    rooms::check(replicas, &history.queue, &mut errors);
+    check_seats(history, &mut errors);
+    check_revisions(history, &mut errors);
     if !plan.faults.contains(&Kind::Suspend) {
-        // A monotonic clock that leaps takes the sales' time with it; nothing promises otherwise.
-        check_expiry(ledger, &mut found);
+        // A jump of the monotonic clock moves the sale's time too, so holds may then expire early.
+        check_expiry(history, &mut errors);
     }
-    found
+    errors
 }
 
-/// Orders that are not as their buyers were told, where the replicas cannot be compared.
-pub fn missed(ledger: &Ledger) -> Vec<String> {
-    let mut found = Vec::new();
-    check_orders(ledger, &mut found);
-    found
+/// Checks only the orders, for a run whose replicas did not converge.
+pub fn check_orders_only(history: &History) -> Vec<String> {
+    let mut errors = Vec::new();
+    check_orders(history, &mut errors);
+    errors
 }
 
-/// Orders are there exactly as their buyers were told.
-fn check_orders(ledger: &Ledger, found: &mut Vec<String>) {
-    let mut cancels: BTreeMap<(u64, u128), &Act> = BTreeMap::new();
-    let mut held: BTreeMap<(u64, u128), &Granted> = BTreeMap::new();
-    for act in &ledger.acts {
-        match (&act.wish, &act.told) {
-            (Wish::Cancel { order }, _) => {
-                cancels.insert((act.sale, *order), act);
+/// Checks that each order's final state matches the responses that its buyer received.
+fn check_orders(history: &History, errors: &mut Vec<String>) {
+    let mut cancels: BTreeMap<(u64, u128), &CallRecord> = BTreeMap::new();
+    let mut held: BTreeMap<(u64, u128), &Receipt> = BTreeMap::new();
+    for call in &history.records {
+        match (&call.intent, &call.outcome) {
+            (Intent::Cancel { order }, _) => {
+                cancels.insert((call.sale, *order), call);
             }
-            (Wish::Place { .. }, Told::Done(granted)) => {
-                held.insert((act.sale, act.hold), granted);
+            (Intent::Place { .. }, Outcome::Done(receipt)) => {
+                held.insert((call.sale, call.hold), receipt);
             }
             _ => {}
         }
     }
-    for act in &ledger.acts {
-        let Wish::Confirm { order } = act.wish else {
+    for call in &history.records {
+        let Intent::Confirm { order } = call.intent else {
             continue;
         };
-        let seen = ledger.orders.get(&(act.sale, order));
-        let cancel = cancels.get(&(act.sale, order)).map(|cancel| &cancel.told);
-        if let Some(wrong) = wrong_order(act, seen, cancel) {
-            found.push(format!("sale {}: order {order:x} {wrong}", act.sale));
+        let view = history.orders.get(&(call.sale, order));
+        let cancel = cancels
+            .get(&(call.sale, order))
+            .map(|cancel| &cancel.outcome);
+        if let Some(error) = order_error(call, view, cancel) {
+            errors.push(format!("sale {}: order {order:x} {error}", call.sale));
         }
-        let hold = held.get(&(act.sale, act.hold));
-        if let (Told::Done(sold), Some(hold)) = (&act.told, hold)
+        let hold = held.get(&(call.sale, call.hold));
+        if let (Outcome::Done(sold), Some(hold)) = (&call.outcome, hold)
             && sorted(&sold.seats) != sorted(&hold.seats)
         {
-            let (sale, sold, hold) = (act.sale, &sold.seats, &hold.seats);
-            found.push(format!(
+            let (sale, sold, hold) = (call.sale, &sold.seats, &hold.seats);
+            errors.push(format!(
                 "sale {sale}: order {order:x} got {sold:?} of a hold of {hold:?}"
             ));
         }
     }
 }
 
-fn wrong_order(
-    act: &Act,
-    seen: Option<&Option<OrderSeen>>,
-    cancel: Option<&Told>,
+fn order_error(
+    call: &CallRecord,
+    view: Option<&Option<OrderView>>,
+    cancel: Option<&Outcome>,
 ) -> Option<String> {
-    let Some(seen) = seen else {
+    let Some(view) = view else {
         return Some("was not read".into());
     };
-    match (&act.told, seen) {
-        (Told::Done(_), None) => Some("was acknowledged and is not there".into()),
-        (Told::Done(granted), Some(seen)) if sorted(&granted.seats) != sorted(&seen.seats) => {
-            let (told, has) = (&granted.seats, &seen.seats);
-            Some(format!("was told {told:?} and has {has:?}"))
+    match (&call.outcome, view) {
+        (Outcome::Done(_), None) => Some("was acknowledged and is not there".into()),
+        (Outcome::Done(receipt), Some(view)) if sorted(&receipt.seats) != sorted(&view.seats) => {
+            let (expected, actual) = (&receipt.seats, &view.seats);
+            Some(format!("was sold {expected:?} but has {actual:?}"))
         }
-        (Told::Done(_), Some(seen)) => match cancel {
-            None | Some(Told::Failed(_) | Told::Rejected(_)) if !seen.is_paid => {
+        (Outcome::Done(_), Some(view)) => match cancel {
+            None | Some(Outcome::Failed(_) | Outcome::Rejected(_)) if !view.is_paid => {
                 Some("was acknowledged and is cancelled".into())
             }
-            Some(Told::Done(_)) if seen.is_paid => {
-                Some("was told to be cancelled and is paid".into())
+            Some(Outcome::Done(_)) if view.is_paid => {
+                Some("is paid after an acknowledged cancellation".into())
             }
             _ => None,
         },
-        (Told::Rejected(reason) | Told::Failed(reason), Some(_)) => {
-            Some(format!("is there, and its buyer was told {reason}"))
+        (Outcome::Rejected(reason) | Outcome::Failed(reason), Some(_)) => {
+            Some(format!("exists, but was refused with {reason}"))
         }
-        (Told::Rejected(_) | Told::Failed(_), None) | (Told::Unknown, _) => None,
+        (Outcome::Rejected(_) | Outcome::Failed(_), None) | (Outcome::Unknown, _) => None,
     }
 }
 
-/// The paid orders' seats are the sold seats, each in one order.
-fn check_seats(ledger: &Ledger, found: &mut Vec<String>) {
-    for (sale, seen) in &ledger.seats {
+/// Checks that the sold seats are exactly those of the paid orders, and that each is in one order.
+fn check_seats(history: &History, errors: &mut Vec<String>) {
+    for (sale, view) in &history.seats {
         let mut seats = BTreeSet::new();
-        let mut standing = seen.sold_standing.clone();
+        let mut standing = view.sold_standing.clone();
         standing.values_mut().for_each(|sold| *sold = 0);
-        for ((_, order), read) in ledger.orders.range((*sale, 0)..=(*sale, u128::MAX)) {
+        for ((_, order), read) in history.orders.range((*sale, 0)..=(*sale, u128::MAX)) {
             let paid = read.iter().filter(|read| read.is_paid);
             for run in paid.flat_map(|paid| &paid.seats) {
                 let section = run.section;
@@ -245,86 +247,87 @@ fn check_seats(ledger: &Ledger, found: &mut Vec<String>) {
                 }
                 for seat in run.first..run.first + run.count {
                     if !seats.insert((section, seat)) {
-                        found.push(format!(
+                        errors.push(format!(
                             "sale {sale}: seat {seat} of section {section} is sold twice, once in order {order:x}"
                         ));
                     }
                 }
             }
         }
-        if seats != seen.sold_seats || standing != seen.sold_standing {
-            let differing: Vec<_> = seats.symmetric_difference(&seen.sold_seats).collect();
-            found.push(format!(
+        if seats != view.sold_seats || standing != view.sold_standing {
+            let differing: Vec<_> = seats.symmetric_difference(&view.sold_seats).collect();
+            errors.push(format!(
                 "sale {sale}: orders and seat map differ: seats {differing:?}, standing {standing:?} against {:?}",
-                seen.sold_standing
+                view.sold_standing
             ));
         }
-        if seen.held > 0 {
-            let held = seen.held;
-            found.push(format!(
+        if view.held > 0 {
+            let held = view.held;
+            errors.push(format!(
                 "sale {sale}: {held} seats are held after every deadline"
             ));
         }
     }
 }
 
-/// A wish that was answered before another was asked stands before it, and no two changes share a
-/// revision.
-fn check_revisions(ledger: &Ledger, found: &mut Vec<String>) {
-    let mut by_sale: BTreeMap<u64, Vec<(&Act, u64)>> = BTreeMap::new();
-    for act in &ledger.acts {
-        if let Told::Done(granted) = &act.told {
-            let acts = by_sale.entry(act.sale).or_default();
-            acts.push((act, granted.revision));
+/// Checks that no two writes share a revision, and that revisions agree with real-time order.
+fn check_revisions(history: &History, errors: &mut Vec<String>) {
+    let mut by_sale: BTreeMap<u64, Vec<(&CallRecord, u64)>> = BTreeMap::new();
+    for call in &history.records {
+        if let Outcome::Done(receipt) = &call.outcome {
+            let calls = by_sale.entry(call.sale).or_default();
+            calls.push((call, receipt.revision));
         }
     }
-    for (sale, mut acts) in by_sale {
-        acts.sort_by_key(|(_, revision)| *revision);
-        for pair in acts.windows(2) {
-            let ((one, revision), (other, again)) = (pair[0], pair[1]);
-            if revision == again {
-                found.push(format!(
-                    "sale {sale}: revision {revision} was told to {:x} and to {:x}",
-                    one.key, other.key
+    for (sale, mut calls) in by_sale {
+        calls.sort_by_key(|(_, revision)| *revision);
+        for pair in calls.windows(2) {
+            let ((first, revision), (second, next)) = (pair[0], pair[1]);
+            if revision == next {
+                errors.push(format!(
+                    "sale {sale}: revision {revision} was returned to {:x} and to {:x}",
+                    first.key, second.key
                 ));
             }
         }
-        // From the last revision down: none may have been over before a later one was asked for
-        // and yet have a higher revision.
-        let mut told_first = u64::MAX;
-        for (act, revision) in acts.iter().rev() {
-            if told_first < act.asked_ms {
-                found.push(format!(
+        // No write with a higher revision may have finished before this one started.
+        let mut earliest_done_ms = u64::MAX;
+        for (call, revision) in calls.iter().rev() {
+            if earliest_done_ms < call.sent_ms {
+                errors.push(format!(
                     "sale {sale}: {} {:x} was asked for after a higher revision than its {revision} \
-                     had been told",
-                    act.wish.name(),
-                    act.key
+                     had been returned",
+                    call.intent.name(),
+                    call.key
                 ));
             }
-            told_first = told_first.min(act.told_ms);
+            earliest_done_ms = earliest_done_ms.min(call.done_ms);
         }
     }
 }
 
-/// No hold ends before its deadline by more than clocks may differ.
-fn check_expiry(ledger: &Ledger, found: &mut Vec<String>) {
+/// Checks that no hold expires before its deadline, allowing for clock skew.
+fn check_expiry(history: &History, errors: &mut Vec<String>) {
     let mut deadlines: BTreeMap<(u64, u128), u64> = BTreeMap::new();
-    for act in &ledger.acts {
-        if let (Wish::Place { .. } | Wish::Extend, Told::Done(granted)) = (&act.wish, &act.told) {
-            let known = deadlines.entry((act.sale, act.hold)).or_default();
-            *known = granted.deadline_ms.max(*known);
+    for call in &history.records {
+        if let (Intent::Place { .. } | Intent::Extend, Outcome::Done(receipt)) =
+            (&call.intent, &call.outcome)
+        {
+            let latest = deadlines.entry((call.sale, call.hold)).or_default();
+            *latest = receipt.deadline_ms.max(*latest);
         }
     }
-    for act in &ledger.acts {
-        let expired = matches!(&act.told, Told::Rejected(reason) if reason == "HOLD_EXPIRED");
-        let deadline = deadlines.get(&(act.sale, act.hold));
+    for call in &history.records {
+        let expired =
+            matches!(&call.outcome, Outcome::Rejected(reason) if reason == "HOLD_EXPIRED");
+        let deadline = deadlines.get(&(call.sale, call.hold));
         if let (true, Some(deadline_ms)) = (expired, deadline) {
-            let told_ms = BEGIN_MS + act.told_ms;
-            if told_ms + CLOCKS_DIFFER_MS < *deadline_ms {
-                let early_ms = deadline_ms - told_ms;
-                let Act { sale, hold, .. } = act;
-                found.push(format!(
-                    "sale {sale}: hold {hold:x} was told to be over {early_ms} ms before its deadline"
+            let done_ms = START_MS + call.done_ms;
+            if done_ms + CLOCK_SKEW_MS < *deadline_ms {
+                let early_ms = deadline_ms - done_ms;
+                let CallRecord { sale, hold, .. } = call;
+                errors.push(format!(
+                    "sale {sale}: hold {hold:x} was reported as expired {early_ms} ms before its deadline"
                 ));
             }
         }

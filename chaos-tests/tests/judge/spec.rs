@@ -1,7 +1,7 @@
-//! A sale of a few seats for the general linearizability tester. It shares no code with the judge.
+//! A sequential specification of a small sale, for stateright's linearizability tester. It shares no code with the
+//! history checker.
 //!
-//! A window's seats are chosen by the caller, and its answers tell log time except for reads, so that
-//! every step is decided.
+//! Each step is deterministic, because callers choose their seats and every write's response includes the log time.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ enum Seat {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Ending {
+enum HoldEnd {
     Confirmed,
     Released,
     Expired,
@@ -28,11 +28,11 @@ pub struct Spec {
     index: u64,
     now_ms: u64,
     seats: Vec<Seat>,
-    /// Deadlines.
+    /// The deadline of each active hold.
     holds: BTreeMap<Id, u64>,
-    /// Seats, and whether they are paid.
+    /// The seats of each order, and whether it is paid.
     orders: BTreeMap<Id, (Vec<usize>, bool)>,
-    ended: BTreeMap<Id, Ending>,
+    ended: BTreeMap<Id, HoldEnd>,
 }
 
 fn seats_of(runs: &[Run]) -> Vec<usize> {
@@ -40,9 +40,9 @@ fn seats_of(runs: &[Run]) -> Vec<usize> {
     runs.iter().flat_map(seats).collect()
 }
 
-/// How many runs the sorted seats make.
-fn runs(seats: &[usize]) -> u64 {
-    let starts = |at: &usize| *at == 0 || seats[at - 1] + 1 != seats[*at];
+/// Counts the runs of consecutive numbers in the sorted seats.
+fn count_runs(seats: &[usize]) -> u64 {
+    let starts = |index: &usize| *index == 0 || seats[index - 1] + 1 != seats[*index];
     (0..seats.len()).filter(starts).count() as u64
 }
 
@@ -60,21 +60,21 @@ impl Spec {
     }
 
     fn held_by(&self, hold: Id) -> Vec<usize> {
-        let held = |at: &usize| self.seats[*at] == Seat::Held(hold);
+        let held = |index: &usize| self.seats[*index] == Seat::Held(hold);
         (0..self.seats.len()).filter(held).collect()
     }
 
-    fn end(&mut self, hold: Id, ending: Ending, to: Seat) -> Vec<usize> {
+    fn end_hold(&mut self, hold: Id, ending: HoldEnd, to: Seat) -> Vec<usize> {
         let seats = self.held_by(hold);
-        for at in &seats {
-            self.seats[*at] = to;
+        for index in &seats {
+            self.seats[*index] = to;
         }
         self.holds.remove(&hold);
         self.ended.insert(hold, ending);
         seats
     }
 
-    /// The hold with the first deadline runs out.
+    /// Expires the hold with the earliest deadline. Returns `false` if there is none.
     fn expire_one(&mut self) -> bool {
         let first = self
             .holds
@@ -84,27 +84,27 @@ impl Spec {
             return false;
         };
         self.now_ms = self.now_ms.max(deadline_ms);
-        let seats = self.end(id, Ending::Expired, Seat::Free);
-        self.revision += runs(&seats) + 1;
+        let seats = self.end_hold(id, HoldEnd::Expired, Seat::Free);
+        self.revision += count_runs(&seats) + 1;
         true
     }
 
-    /// Carries the call out if it can be: the seats concerned, and the revisions it takes.
+    /// Executes a call if it is valid. Returns its seats, and the number of revisions that it uses.
     fn apply(&mut self, op: &Op, deadline_ms: u64) -> Option<(Vec<usize>, u64)> {
         match op.call {
             Call::Govern => Some((Vec::new(), 1)),
             Call::Place { hold } => {
                 let seats = seats_of(op.asked.as_deref()?);
-                let free = |at: &usize| self.seats.get(*at) == Some(&Seat::Free);
+                let free = |index: &usize| self.seats.get(*index) == Some(&Seat::Free);
                 if self.holds.contains_key(&hold) || !seats.iter().all(free) {
                     return None;
                 }
-                for at in &seats {
-                    self.seats[*at] = Seat::Held(hold);
+                for index in &seats {
+                    self.seats[*index] = Seat::Held(hold);
                 }
                 self.holds.insert(hold, deadline_ms);
-                let width = runs(&seats) + 1;
-                Some((seats, width))
+                let revisions = count_runs(&seats) + 1;
+                Some((seats, revisions))
             }
             Call::Extend { hold } => {
                 let old_ms = *self.holds.get(&hold)?;
@@ -116,19 +116,19 @@ impl Spec {
             }
             Call::Release { hold } => {
                 self.holds.get(&hold)?;
-                let seats = self.end(hold, Ending::Released, Seat::Free);
-                let width = runs(&seats) + 1;
-                Some((seats, width))
+                let seats = self.end_hold(hold, HoldEnd::Released, Seat::Free);
+                let revisions = count_runs(&seats) + 1;
+                Some((seats, revisions))
             }
             Call::Confirm { hold, order } => {
                 self.holds.get(&hold)?;
                 if self.orders.contains_key(&order) {
                     return None;
                 }
-                let seats = self.end(hold, Ending::Confirmed, Seat::Sold(order));
+                let seats = self.end_hold(hold, HoldEnd::Confirmed, Seat::Sold(order));
                 self.orders.insert(order, (seats.clone(), true));
-                let width = runs(&seats) + 1;
-                Some((seats, width))
+                let revisions = count_runs(&seats) + 1;
+                Some((seats, revisions))
             }
             Call::Cancel { order } => {
                 let (seats, paid) = self.orders.get_mut(&order)?;
@@ -136,17 +136,17 @@ impl Spec {
                     return None;
                 }
                 let seats = seats.clone();
-                for at in &seats {
-                    self.seats[*at] = Seat::Free;
+                for index in &seats {
+                    self.seats[*index] = Seat::Free;
                 }
-                let width = runs(&seats) + 1;
-                Some((seats, width))
+                let revisions = count_runs(&seats) + 1;
+                Some((seats, revisions))
             }
             Call::Block | Call::Unblock | Call::Read { .. } => None,
         }
     }
 
-    /// Holds run out until `revision` is reached; then log time is as told.
+    /// Expires holds until `revision` is reached, and sets the log time. Returns whether that state is consistent.
     fn advance(&mut self, revision: u64, at_ms: Option<u64>) -> bool {
         while self.revision < revision {
             if !self.expire_one() {
@@ -166,7 +166,7 @@ impl Spec {
         self.revision == revision && !due
     }
 
-    fn is_true(&self, call: Call, reason: &Reason) -> bool {
+    fn is_justified(&self, call: Call, reason: &Reason) -> bool {
         let (hold, order) = match call {
             Call::Place { hold } | Call::Extend { hold } | Call::Release { hold } => (hold, Id(0)),
             Call::Confirm { hold, order } => (hold, order),
@@ -181,9 +181,9 @@ impl Spec {
                 .get(*seat as usize)
                 .is_some_and(|seat| *seat != Seat::Free),
             Reason::HoldInUse => self.holds.contains_key(&hold),
-            Reason::HoldReleased => ended(Ending::Released),
-            Reason::HoldExpired => ended(Ending::Expired),
-            Reason::HoldConfirmed => ended(Ending::Confirmed),
+            Reason::HoldReleased => ended(HoldEnd::Released),
+            Reason::HoldExpired => ended(HoldEnd::Expired),
+            Reason::HoldConfirmed => ended(HoldEnd::Confirmed),
             Reason::UnknownHold => !self.holds.contains_key(&hold),
             Reason::OrderInUse => self.orders.contains_key(&order),
             Reason::UnknownOrder => !self.orders.contains_key(&order),
@@ -197,13 +197,13 @@ impl SequentialSpec for Spec {
     type Op = Op;
     type Ret = Outcome;
 
-    /// A call that was never answered: it happens, or it is refused.
+    /// Executes an unanswered call, unless it would be rejected.
     fn invoke(&mut self, op: &Op) -> Outcome {
         let deadline_ms = u64::MAX;
         let mut next = self.clone();
-        if let Some((_, width)) = next.apply(op, deadline_ms) {
+        if let Some((_, revisions)) = next.apply(op, deadline_ms) {
             *self = next;
-            self.revision += width;
+            self.revision += revisions;
         }
         Outcome::Unknown
     }
@@ -211,38 +211,38 @@ impl SequentialSpec for Spec {
     fn is_valid_step(&mut self, op: &Op, ret: &Outcome) -> bool {
         match ret {
             Outcome::Done(done) => {
-                let told = seats_of(&done.runs);
-                let width = match op.call {
+                let seats = seats_of(&done.runs);
+                let revisions = match op.call {
                     Call::Govern | Call::Extend { .. } => 1,
                     _ => done.runs.len() as u64 + 1,
                 };
-                let Some(before) = done.revision.checked_sub(width) else {
+                let Some(before) = done.revision.checked_sub(revisions) else {
                     return false;
                 };
                 if done.index < self.index || !self.advance(before, done.at_ms) {
                     return false;
                 }
-                let chosen = op.asked.as_ref().is_none_or(|asked| *asked == done.runs);
+                let seats_match = op.asked.as_ref().is_none_or(|it| *it == done.runs);
                 let applied = self.apply(op, done.deadline_ms);
                 self.revision = done.revision;
                 self.index = done.index;
-                chosen && applied == Some((told, width))
+                seats_match && applied == Some((seats, revisions))
             }
             Outcome::Rejected(rejected) => {
                 rejected.index >= self.index
                     && self.advance(rejected.revision, rejected.at_ms)
-                    && self.is_true(op.call, &rejected.reason)
+                    && self.is_justified(op.call, &rejected.reason)
             }
-            Outcome::Seen(seen) => {
-                if seen.index < self.index || !self.advance(seen.revision, None) {
+            Outcome::Seen(view) => {
+                if view.index < self.index || !self.advance(view.revision, None) {
                     return false;
                 }
-                let has = |state: fn(&Seat) -> bool| -> Vec<usize> {
+                let seats_where = |state: fn(&Seat) -> bool| -> Vec<usize> {
                     let seats = 0..self.seats.len();
-                    seats.filter(|at| state(&self.seats[*at])).collect()
+                    seats.filter(|index| state(&self.seats[*index])).collect()
                 };
-                has(|seat| matches!(seat, Seat::Held(_))) == seats_of(&seen.held)
-                    && has(|seat| matches!(seat, Seat::Sold(_))) == seats_of(&seen.sold)
+                seats_where(|seat| matches!(seat, Seat::Held(_))) == seats_of(&view.held)
+                    && seats_where(|seat| matches!(seat, Seat::Sold(_))) == seats_of(&view.sold)
             }
             Outcome::Failed | Outcome::Unknown => false,
         }

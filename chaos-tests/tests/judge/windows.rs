@@ -1,35 +1,35 @@
-//! Small windows, changed, before the judge and before a general linearizability tester.
+//! Compares the history checker with stateright's linearizability tester on mutations of short histories (*windows*).
 //!
-//! Whether a changed window is still legal is decided by the tester, which tries every order and
-//! shares nothing with the judge. A window that stays legal does not count as mutated, and the judge
-//! must accept it; one that does not must be rejected.
+//! The tester tries every order and shares no code with the checker, so it decides whether a mutated window is still
+//! legal. The checker must reach the same verdict.
 
 use std::collections::BTreeMap;
 
 use chaos_tests::history::check::{Verdict, check};
-use chaos_tests::history::generate::{Wanted, generate};
+use chaos_tests::history::generate::{Options, generate};
 use chaos_tests::history::mutate::{Mutation, mutate};
 use chaos_tests::history::record::{Call, Id, Op, Outcome, Reason, Record, Rejected, SectionSize};
-use chaos_tests::layer1::Draw;
+use chaos_tests::layer1::Rng;
 use rand::SeedableRng as _;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
 use crate::judge::spec::Spec;
 
-const MUTATED: usize = 12_000;
+/// The number of illegal mutations to test.
+const ILLEGAL_CASES: usize = 12_000;
 
-/// Either holds run out and every answer arrives, or answers get lost and no hold runs out: a call
-/// that nobody was answered tells no time, so the tester could not know when it expires what.
+/// Generates a history with either expiring holds or lost responses, but not both. An unanswered call has no known log
+/// time, so the tester could not know which holds it expires.
 fn window(seed: u64) -> Vec<Record> {
-    let loses = seed.is_multiple_of(2);
-    let mut records = generate(&Wanted {
+    let is_lossy = seed.is_multiple_of(2);
+    let mut records = generate(&Options {
         seed,
         ops: 7 + seed as usize % 5,
         clients: 2 + seed as u32 / 2 % 3,
         rows: 1,
         seats_in_row: 5,
-        hold_ttl_ms: if loses { 100_000_000 } else { 60 },
-        lost: if loses { 150 } else { 0 },
+        hold_ttl_ms: if is_lossy { 100_000_000 } else { 60 },
+        lost: if is_lossy { 150 } else { 0 },
         retried: 0,
         reads: 200,
         finals: 0,
@@ -38,8 +38,8 @@ fn window(seed: u64) -> Vec<Record> {
     records
 }
 
-/// One more call after all others, that is refused: it tells the last revision and log time.
-fn closing(records: &[Record], seed: u64) -> Record {
+/// Returns a rejected call that follows all others, and so pins the final revision and log time.
+fn closing_call(records: &[Record], seed: u64) -> Record {
     let ops = || {
         records.iter().filter_map(|record| match record {
             Record::Op(op) => Some(op),
@@ -47,19 +47,19 @@ fn closing(records: &[Record], seed: u64) -> Record {
         })
     };
     let end = ops().map(|op| op.returned.unwrap_or(op.invoke)).max();
-    let told = ops().filter_map(|op| match &op.outcome {
+    let positions = ops().filter_map(|op| match &op.outcome {
         Outcome::Done(done) => Some((done.revision, done.index, done.at_ms)),
-        Outcome::Rejected(no) => Some((no.revision, no.index, no.at_ms)),
-        Outcome::Seen(seen) => Some((seen.revision, seen.index, None)),
+        Outcome::Rejected(it) => Some((it.revision, it.index, it.at_ms)),
+        Outcome::Seen(it) => Some((it.revision, it.index, None)),
         Outcome::Failed | Outcome::Unknown => None,
     });
     let (mut revision, mut index, mut at_ms) = (0, 0, None);
-    for (this_revision, this_index, this_at_ms) in told {
+    for (this_revision, this_index, this_at_ms) in positions {
         revision = revision.max(this_revision);
         index = index.max(this_index);
         at_ms = at_ms.max(this_at_ms);
     }
-    let loses = seed.is_multiple_of(2);
+    let is_lossy = seed.is_multiple_of(2);
     let end = end.unwrap_or(0);
     Record::Op(Op {
         sale: 1,
@@ -73,8 +73,8 @@ fn closing(records: &[Record], seed: u64) -> Record {
         outcome: Outcome::Rejected(Rejected {
             index: index + 1,
             revision,
-            // With holds that run out, a later time would have to have ended them.
-            at_ms: at_ms.filter(|_| loses),
+            // If holds can expire, a later time would require them to have expired.
+            at_ms: at_ms.filter(|_| is_lossy),
             reason: Reason::Other {
                 name: "the end".to_owned(),
             },
@@ -90,7 +90,7 @@ fn is_linearizable(records: &[Record]) -> bool {
         },
         _ => None,
     });
-    let mut tester = LinearizabilityTester::new(Spec::new(seats.expect("one house")));
+    let mut tester = LinearizabilityTester::new(Spec::new(seats.expect("one venue")));
     let mut events: Vec<(u64, bool, &Op)> = Vec::new();
     for record in records {
         if let Record::Op(op) = record {
@@ -98,27 +98,28 @@ fn is_linearizable(records: &[Record]) -> bool {
             events.extend(op.returned.map(|returned| (returned, true, op)));
         }
     }
-    // What happens at the same time is concurrent.
+    // Invocations sort before returns, so that calls which touch in time are concurrent.
     events.sort_by_key(|(at, is_return, _)| (*at, *is_return));
     for (_, is_return, op) in events {
-        let told = match is_return {
-            false => tester.on_invoke(op.client, op.clone()),
-            true => tester.on_return(op.client, op.outcome.clone()),
+        let result = if is_return {
+            tester.on_return(op.client, op.outcome.clone())
+        } else {
+            tester.on_invoke(op.client, op.clone())
         };
-        told.unwrap_or_else(|why| panic!("{why}"));
+        result.unwrap_or_else(|reason| panic!("{reason}"));
     }
     tester.is_consistent()
 }
 
 #[test]
 #[ignore = "slow: runs a general linearizability tester"]
-fn the_judge_and_the_general_tester_agree() {
+fn history_checker_agrees_with_stateright() {
     let (mut illegal, mut legal, mut by_kind) = (0, 0, BTreeMap::new());
     let mut seed = 0;
-    while illegal < MUTATED {
+    while illegal < ILLEGAL_CASES {
         seed += 1;
         let records = window(seed);
-        let closing = closing(&records, seed);
+        let closing = closing_call(&records, seed);
         let with_end = |mut records: Vec<Record>| {
             records.push(closing.clone());
             records
@@ -130,30 +131,27 @@ fn the_judge_and_the_general_tester_agree() {
             Verdict::Legal,
             "seed {seed}: {unchanged:#?}"
         );
-        let mut draw = Draw::seed_from_u64(seed);
+        let mut rng = Rng::seed_from_u64(seed);
         for mutation in Mutation::ALL {
-            let Some(changed) = mutate(&records, mutation, &mut draw) else {
+            let Some(mutated) = mutate(&records, mutation, &mut rng) else {
                 continue;
             };
-            let changed = with_end(changed);
-            let verdict = check(&changed).0;
-            match is_linearizable(&changed) {
-                true => {
-                    legal += 1;
-                    assert_eq!(
-                        verdict,
-                        Verdict::Legal,
-                        "seed {seed}, {mutation:?}: {changed:#?}"
-                    );
-                }
-                false => {
-                    illegal += 1;
-                    *by_kind.entry(mutation).or_insert(0) += 1;
-                    assert!(
-                        matches!(verdict, Verdict::Illegal(_)),
-                        "seed {seed}, {mutation:?}: {verdict:?} {changed:#?}"
-                    );
-                }
+            let mutated = with_end(mutated);
+            let verdict = check(&mutated).0;
+            if is_linearizable(&mutated) {
+                legal += 1;
+                assert_eq!(
+                    verdict,
+                    Verdict::Legal,
+                    "seed {seed}, {mutation:?}: {mutated:#?}"
+                );
+            } else {
+                illegal += 1;
+                *by_kind.entry(mutation).or_insert(0) += 1;
+                assert!(
+                    matches!(verdict, Verdict::Illegal(_)),
+                    "seed {seed}, {mutation:?}: {verdict:?} {mutated:#?}"
+                );
             }
         }
     }

@@ -13,7 +13,7 @@ pub struct Appender {
     file: fs::File,
     /// The offset of the block in which the next append begins.
     block_offset: u64,
-    /// What that block holds so far.
+    /// The bytes already written to that block.
     partial: Vec<u8>,
     buffer: Vec<u8>,
 }
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     /// Returns a file beside the test program, because the temporary directory may not support direct I/O.
-    fn file_of(bytes: &[u8]) -> fs::File {
+    fn temp_file(bytes: &[u8]) -> fs::File {
         let program = std::env::current_exe().unwrap();
         let file = tempfile::tempfile_in(program.parent().unwrap()).unwrap();
         file.write_all_at(bytes, 0).unwrap();
@@ -98,7 +98,7 @@ mod tests {
         let mut expected = vec![0; 5 * BLOCK];
         let mut offset = BLOCK + 512;
         expected[..offset].fill(9);
-        let file = file_of(&expected);
+        let file = temp_file(&expected);
         let mut appender = Appender::open(&file, offset as u64).unwrap();
         for (byte, len, zeros) in [(1, 512, 0), (2, 7168, 0), (3, 512, BLOCK), (4, 7680, 0)] {
             appender.append(&vec![byte; len], zeros).unwrap();
@@ -113,6 +113,6 @@ mod tests {
 
     #[test]
     fn file_that_ends_within_a_block_has_no_appender() {
-        assert!(Appender::open(&file_of(&[0; BLOCK + 512]), 512).is_none());
+        assert!(Appender::open(&temp_file(&[0; BLOCK + 512]), 512).is_none());
     }
 }

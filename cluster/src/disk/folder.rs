@@ -1,5 +1,5 @@
-//! A folder of real files. Its calls block: only lanes that may block use it. Errors keep the
-//! operating system's code.
+//! Implements [`Disk`] on a real directory. Its calls block, so only dedicated threads may use it. Errors preserve the
+//! operating system's error code.
 
 use std::fs;
 use std::io;
@@ -16,19 +16,19 @@ use super::{Disk, File};
 
 const LOCK: &str = "lock";
 
-/// One folder, held exclusively: a second process that opens it is refused until this one ends.
+/// An exclusively locked directory. No other process can open it until this one releases it.
 pub struct FolderDisk {
     path: PathBuf,
-    /// The lock lives as long as this is open.
+    /// The lock is held for as long as this file is open.
     _lock: fs::File,
-    /// The folder itself, to sync it.
-    folder: fs::File,
+    /// The handle that `sync_dir` syncs.
+    dir: fs::File,
 }
 
 impl FolderDisk {
-    /// Opens the folder, making it if need be. `WouldBlock` says that another process has it.
+    /// Opens the directory, creating it if necessary. Fails with `WouldBlock` if another process holds the lock.
     pub fn open(path: &Path) -> io::Result<FolderDisk> {
-        make(path)?;
+        create_dir_durably(path)?;
         let lock = fs::OpenOptions::new()
             .create(true)
             .truncate(false)
@@ -38,37 +38,35 @@ impl FolderDisk {
         Ok(FolderDisk {
             path: path.to_owned(),
             _lock: lock,
-            folder: fs::File::open(path)?,
+            dir: fs::File::open(path)?,
         })
     }
 
     fn path(&self, name: &str) -> io::Result<PathBuf> {
-        let plain = !name.is_empty() && !name.contains('/') && !name.starts_with('.');
-        if !plain || name == LOCK {
-            let why = format!("{name:?} is not a valid file name");
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+        let is_plain = !name.is_empty() && !name.contains('/') && !name.starts_with('.');
+        if !is_plain || name == LOCK {
+            let reason = format!("{name:?} is not a valid file name");
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, reason));
         }
         Ok(self.path.join(name))
     }
 }
 
-/// Makes a folder, and those above it that are missing. Each name must survive a power cut, or what
-/// is acknowledged inside goes with it.
-fn make(path: &Path) -> io::Result<()> {
+/// Creates a directory and its missing ancestors. Each parent is synced, or a power failure could lose the directory
+/// along with the acknowledged writes in it.
+fn create_dir_durably(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         return Ok(());
     }
-    let Some(parent) = path.parent() else {
-        return Err(io::ErrorKind::NotFound.into());
-    };
+    let parent = path.parent().ok_or(io::ErrorKind::NotFound)?;
     let parent = if parent.as_os_str().is_empty() {
         Path::new(".")
     } else {
         parent
     };
-    make(parent)?;
+    create_dir_durably(parent)?;
     match fs::create_dir(path) {
-        // Another node on this machine has just made it.
+        // Another node on this machine may have just created it.
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
         _ => {}
     }
@@ -83,7 +81,7 @@ impl Disk for FolderDisk {
             .read(true)
             .write(true)
             .open(self.path(name)?)?;
-        Ok(Arc::new(FolderFile(file)))
+        Ok(Arc::new(OsFile(file)))
     }
 
     async fn open(&self, name: &str) -> io::Result<Arc<dyn File>> {
@@ -91,7 +89,7 @@ impl Disk for FolderDisk {
             .read(true)
             .write(true)
             .open(self.path(name)?)?;
-        Ok(Arc::new(FolderFile(file)))
+        Ok(Arc::new(OsFile(file)))
     }
 
     async fn rename(&self, from: &str, to: &str) -> io::Result<()> {
@@ -104,11 +102,11 @@ impl Disk for FolderDisk {
 
     async fn list(&self) -> io::Result<Vec<String>> {
         let mut names = Vec::new();
-        for item in fs::read_dir(&self.path)? {
-            let item = item?;
-            if let Ok(name) = item.file_name().into_string()
+        for entry in fs::read_dir(&self.path)? {
+            let entry = entry?;
+            if let Ok(name) = entry.file_name().into_string()
                 && name != LOCK
-                && item.file_type()?.is_file()
+                && entry.file_type()?.is_file()
             {
                 names.push(name);
             }
@@ -118,14 +116,14 @@ impl Disk for FolderDisk {
     }
 
     async fn sync_dir(&self) -> io::Result<()> {
-        Ok(rustix::fs::fsync(&self.folder)?)
+        Ok(rustix::fs::fsync(&self.dir)?)
     }
 }
 
-struct FolderFile(fs::File);
+struct OsFile(fs::File);
 
 #[async_trait]
-impl File for FolderFile {
+impl File for OsFile {
     async fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         self.0.write_all_at(bytes, offset)
     }
@@ -150,11 +148,11 @@ impl File for FolderFile {
     }
 
     async fn preallocate(&self, len: u64) -> io::Result<()> {
-        // A signal may interrupt a long reservation, which is then begun anew.
+        // A signal may interrupt a long reservation, which is then retried.
         let reserve = || rustix::fs::fallocate(&self.0, FallocateFlags::empty(), 0, len);
         match rustix::io::retry_on_intr(reserve) {
             Ok(()) => Ok(()),
-            // Some file systems cannot reserve: the length alone is kept then.
+            // Some file systems cannot reserve space, so only set the length.
             Err(rustix::io::Errno::OPNOTSUPP) => self.0.set_len(len),
             Err(error) => Err(error.into()),
         }
@@ -165,7 +163,8 @@ impl File for FolderFile {
     }
 
     async fn pave(&self, offset: u64, len: usize) -> io::Result<()> {
-        // In small pieces, or the system caches them as one, and each later write pays for all of it.
+        // Write small pieces. The kernel would cache a large one as a unit, and each later write would pay for all of
+        // it.
         let zeros = [0; 16 << 10];
         (0..len).step_by(zeros.len()).try_for_each(|at| {
             self.0

@@ -1,10 +1,9 @@
-//! Disks in memory, for simulation and tests. A [`MemoryDisk`] is the medium: it lives outside of
-//! the simulated host and outlasts its crashes. [`MemoryDisk::attach`] gives what the host sees
-//! from one start to the next crash; what an earlier incarnation began never completes.
+//! An in-memory disk with fault injection, for simulation and tests. A [`MemoryDisk`] lives outside the simulated host
+//! and survives its crashes. [`MemoryDisk::attach`] returns the host's view for one boot; calls from an earlier boot
+//! never complete.
 //!
-//! The model of a power cut: a sector of 512 bytes is written wholly or not at all; of what was
-//! not synced any subset of sectors may have arrived; of the folder's changes that were not
-//! synced any prefix. A killed process loses nothing: attach again without [`MemoryDisk::crash`].
+//! In a power failure, each 512-byte sector is written atomically. Any subset of the unsynced sectors, and any prefix
+//! of the unsynced directory changes, may survive. Killing only the process loses nothing.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,29 +18,31 @@ use rand::{RngExt, SeedableRng};
 use super::{Disk, File};
 use inode::{Inode, SECTOR};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::FaultCounts as Happened;
+
 mod inode;
 
 /// How soon a hung sync notices that the disk works again.
-const HUNG_LOOK_AGAIN: Duration = Duration::from_millis(5);
+const HUNG_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// Faults to come, counted over all calls of the disk. The default is a disk without faults.
+/// The faults to inject. The default injects none.
 #[derive(Clone, Debug, Default)]
 pub struct Faults {
-    /// The call with this number (from 1, counted since [`MemoryDisk::set_faults`]) fails once.
-    /// A sync that fails drops what it should have made durable, and later syncs succeed, as
-    /// Linux does it. A write that fails may have written its first sectors.
+    /// Fails the call with this number, counted from 1 since [`MemoryDisk::set_faults`]. As on Linux, a failed sync
+    /// drops the dirty data, and later syncs succeed. A failed write may have written its first sectors.
     pub fail_call: Option<u64>,
     /// The next call of this kind fails, once.
     pub fail_next: Option<Call>,
-    /// Bytes that files may take in all; beyond, `StorageFull`.
+    /// The limit on the total size of all files. Exceeding it fails with `StorageFull`.
     pub capacity_bytes: Option<u64>,
-    /// How long a sync takes, in milliseconds; drawn from the seed.
+    /// The range from which each sync's duration is drawn.
     pub sync_ms: Option<Range<u64>>,
-    /// Syncs do not return before the faults are set anew.
+    /// Blocks all syncs until this flag is cleared.
     pub hung: bool,
 }
 
-/// The kinds of calls that may be told to fail.
+/// The kinds of call that can be made to fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Call {
     Read,
@@ -51,46 +52,46 @@ pub enum Call {
     Other,
 }
 
-/// What befell a disk since it was made, so that a test can tell whether its faults happened.
+/// Counts the faults since the disk was created, so that a test can check that they occurred.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Happened {
+pub struct FaultCounts {
     pub failed_reads: u64,
     pub failed_writes: u64,
     pub failed_syncs: u64,
-    /// Writes and reservations refused for want of room.
+    /// Writes and reservations refused for lack of space.
     pub full: u64,
     /// Syncs that hung.
     pub hung: u64,
-    /// Sectors that were not synced when the power failed, and arrived all the same.
+    /// Unsynced sectors that survived a power failure.
     pub sectors_arrived: u64,
-    /// Sectors that were not synced when the power failed, and are lost.
+    /// Unsynced sectors that were lost in a power failure.
     pub sectors_lost: u64,
-    /// Changes of the folder lost when the power failed.
+    /// Directory changes that were lost in a power failure.
     pub names_lost: u64,
 }
 
-/// The medium. Cloning gives another view of the same bytes; [`MemoryDisk::fork`] copies them.
+/// A simulated disk. Clones share the same bytes; [`MemoryDisk::fork`] copies them.
 #[derive(Clone)]
 pub struct MemoryDisk {
     medium: Arc<Mutex<Medium>>,
 }
 
 struct Medium {
-    /// Names as a running host sees them.
+    /// The directory as the running host sees it.
     names: BTreeMap<String, Arc<Mutex<Inode>>>,
-    /// Names as of the last sync of the folder.
+    /// The directory as of its last sync.
     durable_names: BTreeMap<String, Arc<Mutex<Inode>>>,
-    /// What happened to names since, in sequence.
-    unsynced: Vec<NameChange>,
-    incarnation: u64,
+    /// The directory changes since that sync, in order.
+    unsynced: Vec<DirChange>,
+    boot: u64,
     rng: StdRng,
     faults: Faults,
     calls: u64,
-    happened: Happened,
+    counts: FaultCounts,
 }
 
 #[derive(Clone)]
-enum NameChange {
+enum DirChange {
     Link(String, Arc<Mutex<Inode>>),
     Unlink(String),
     Rename(String, String),
@@ -102,70 +103,69 @@ impl MemoryDisk {
             names: BTreeMap::new(),
             durable_names: BTreeMap::new(),
             unsynced: Vec::new(),
-            incarnation: 0,
+            boot: 0,
             rng: StdRng::seed_from_u64(seed),
             faults: Faults::default(),
             calls: 0,
-            happened: Happened::default(),
+            counts: FaultCounts::default(),
         };
         MemoryDisk {
             medium: Arc::new(Mutex::new(medium)),
         }
     }
 
-    /// The disk as the host of this incarnation sees it.
+    /// Returns the host's view of the disk, which works until the next crash or kill.
     pub fn attach(&self) -> Arc<dyn Disk> {
         Arc::new(Attached {
-            incarnation: self.lock().incarnation,
+            boot: self.lock().boot,
             disk: self.clone(),
         })
     }
 
-    /// Sets faults and begins to count calls anew.
+    /// Replaces the faults and resets the call counter.
     pub fn set_faults(&self, faults: Faults) {
         let mut medium = self.lock();
         medium.faults = faults;
         medium.calls = 0;
     }
 
-    /// Calls since the faults were set.
+    /// Returns the number of calls since the faults were set.
     pub fn calls(&self) -> u64 {
         self.lock().calls
     }
 
-    /// What befell the disk so far.
-    pub fn happened(&self) -> Happened {
-        self.lock().happened
+    /// Returns how often each fault has occurred.
+    pub fn happened(&self) -> FaultCounts {
+        self.lock().counts
     }
 
-    /// The power fails: what was not synced may be lost or torn, and nothing that was begun
-    /// completes. Attach again to go on.
+    /// Simulates a power failure. Unsynced data may be lost or torn, and pending calls never complete. Attach again to
+    /// continue.
     pub fn crash(&self) {
         let mut medium = self.lock();
-        medium.incarnation += 1;
+        medium.boot += 1;
         let medium = &mut *medium;
-        let arrived = medium.rng.random_range(0..=medium.unsynced.len());
-        medium.happened.names_lost += (medium.unsynced.len() - arrived) as u64;
+        let survived = medium.rng.random_range(0..=medium.unsynced.len());
+        medium.counts.names_lost += (medium.unsynced.len() - survived) as u64;
         let mut names = std::mem::take(&mut medium.durable_names);
-        for change in medium.unsynced.drain(..).take(arrived) {
-            change.make(&mut names);
+        for change in medium.unsynced.drain(..).take(survived) {
+            change.apply(&mut names);
         }
         for inode in names.values() {
-            let cut = lock(inode).power_cut(&mut medium.rng);
-            medium.happened.sectors_arrived += cut.arrived as u64;
-            medium.happened.sectors_lost += cut.lost as u64;
+            let outcome = lock(inode).power_cut(&mut medium.rng);
+            medium.counts.sectors_arrived += outcome.survived as u64;
+            medium.counts.sectors_lost += outcome.lost as u64;
         }
         medium.names = names.clone();
         medium.durable_names = names;
     }
 
-    /// The process ends, the machine stays up: nothing written is lost, and nothing that was begun
-    /// completes. Attach again to go on.
+    /// Simulates killing the process. No data is lost, but pending calls never complete. Attach again to continue.
     pub fn kill(&self) {
-        self.lock().incarnation += 1;
+        self.lock().boot += 1;
     }
 
-    /// Another medium with the same bytes, all of them durable.
+    /// Returns an independent copy in which all bytes are durable.
     pub fn fork(&self, seed: u64) -> MemoryDisk {
         let fork = MemoryDisk::new(seed);
         for (name, inode) in &self.lock().names {
@@ -174,26 +174,26 @@ impl MemoryDisk {
         fork
     }
 
-    /// Whether something that was written would be lost or torn if the power failed now.
+    /// Returns whether a power failure now could lose or tear a write.
     pub fn has_unsynced(&self) -> bool {
         let medium = self.lock();
         let mut inodes = medium.names.values();
         inodes.any(|inode| lock(inode).is_dirty())
     }
 
-    /// Names in the folder, sorted.
+    /// Returns the file names in sorted order.
     pub fn names(&self) -> Vec<String> {
         self.lock().names.keys().cloned().collect()
     }
 
-    /// What a file reads as, if it is there.
+    /// Returns a file's contents, if it exists.
     pub fn bytes(&self, name: &str) -> Option<Vec<u8>> {
         let inode = self.lock().names.get(name).cloned()?;
         let bytes = lock(&inode).bytes().to_vec();
         Some(bytes)
     }
 
-    /// Puts a file there, durably, behind the back of the host.
+    /// Creates or replaces a file durably, bypassing the host.
     pub fn put(&self, name: &str, bytes: Vec<u8>) {
         let mut medium = self.lock();
         let inode = Arc::new(Mutex::new(Inode::durable(bytes)));
@@ -201,7 +201,7 @@ impl MemoryDisk {
         medium.durable_names.insert(name.to_owned(), inode);
     }
 
-    /// Takes a file away, durably, behind the back of the host.
+    /// Deletes a file durably, bypassing the host.
     pub fn delete(&self, name: &str) {
         let mut medium = self.lock();
         medium.names.remove(name);
@@ -214,12 +214,11 @@ impl MemoryDisk {
         lock(&inode).flip(byte, bit);
     }
 
-    /// Makes it so, durably, that an earlier write of `sectors` at sector `meant` went to sector `found`
-    /// instead: there it stands, and where it was meant to go are zeros. Panics when the file ends
-    /// before.
-    pub fn misdirect(&self, name: &str, meant: usize, found: usize, sectors: usize) {
+    /// Simulates a misdirected write: durably moves `sectors` sectors from sector `intended` to sector `actual`, and
+    /// leaves zeros behind. Panics if the file is too short.
+    pub fn misdirect(&self, name: &str, intended: usize, actual: usize, sectors: usize) {
         let inode = self.lock().names[name].clone();
-        lock(&inode).misdirect(meant, found, sectors);
+        lock(&inode).misdirect(intended, actual, sectors);
     }
 
     fn lock(&self) -> MutexGuard<'_, Medium> {
@@ -227,16 +226,16 @@ impl MemoryDisk {
     }
 }
 
-impl NameChange {
-    fn make(self, names: &mut BTreeMap<String, Arc<Mutex<Inode>>>) {
+impl DirChange {
+    fn apply(self, names: &mut BTreeMap<String, Arc<Mutex<Inode>>>) {
         match self {
-            NameChange::Link(name, inode) => {
+            DirChange::Link(name, inode) => {
                 names.insert(name, inode);
             }
-            NameChange::Unlink(name) => {
+            DirChange::Unlink(name) => {
                 names.remove(&name);
             }
-            NameChange::Rename(from, to) => {
+            DirChange::Rename(from, to) => {
                 if let Some(inode) = names.remove(&from) {
                     names.insert(to, inode);
                 }
@@ -246,55 +245,52 @@ impl NameChange {
 }
 
 impl Medium {
-    /// Counts a call; says whether it fails.
+    /// Counts a call, and fails if a fault is scheduled for it.
     fn call(&mut self, call: Call) -> io::Result<()> {
         self.calls += 1;
-        let told = self.faults.fail_next == Some(call);
-        if told {
-            self.faults.fail_next = None;
-        }
-        if !told && self.faults.fail_call != Some(self.calls) {
+        let scheduled = self.faults.fail_next.take_if(|kind| *kind == call);
+        if scheduled.is_none() && self.faults.fail_call != Some(self.calls) {
             return Ok(());
         }
         match call {
-            Call::Read => self.happened.failed_reads += 1,
-            Call::Write => self.happened.failed_writes += 1,
-            Call::Sync => self.happened.failed_syncs += 1,
+            Call::Read => self.counts.failed_reads += 1,
+            Call::Write => self.counts.failed_writes += 1,
+            Call::Sync => self.counts.failed_syncs += 1,
             Call::Rename | Call::Other => {}
         }
-        Err(injected())
+        Err(io::Error::other("injected fault"))
     }
 
-    fn change(&mut self, change: NameChange) {
-        change.clone().make(&mut self.names);
+    fn change(&mut self, change: DirChange) {
+        change.clone().apply(&mut self.names);
         self.unsynced.push(change);
     }
 
-    fn room_for(&mut self, grown: u64) -> io::Result<()> {
+    fn check_space(&mut self, growth: u64) -> io::Result<()> {
         let Some(capacity) = self.faults.capacity_bytes else {
             return Ok(());
         };
-        let taken = self.names.values().map(|inode| lock(inode).len());
-        if taken.sum::<u64>() + grown > capacity {
-            self.happened.full += 1;
+        let sizes = self.names.values().map(|inode| lock(inode).len());
+        if sizes.sum::<u64>() + growth > capacity {
+            self.counts.full += 1;
             return Err(io::ErrorKind::StorageFull.into());
         }
         Ok(())
     }
 }
 
-/// One incarnation's view.
+/// The host's view of the disk during one boot.
 struct Attached {
     disk: MemoryDisk,
-    incarnation: u64,
+    boot: u64,
 }
 
 impl Attached {
-    /// The medium, if this incarnation still runs; a host that crashed waits for ever.
-    async fn alive(&self) -> MutexGuard<'_, Medium> {
+    /// Locks the medium. Never returns if the host has crashed or was killed since it attached.
+    async fn medium(&self) -> MutexGuard<'_, Medium> {
         {
             let medium = self.disk.lock();
-            if medium.incarnation == self.incarnation {
+            if medium.boot == self.boot {
                 return medium;
             }
         }
@@ -305,7 +301,7 @@ impl Attached {
         Arc::new(AttachedFile {
             host: Attached {
                 disk: self.disk.clone(),
-                incarnation: self.incarnation,
+                boot: self.boot,
             },
             inode,
         })
@@ -315,51 +311,51 @@ impl Attached {
 #[async_trait]
 impl Disk for Attached {
     async fn create(&self, name: &str) -> io::Result<Arc<dyn File>> {
-        let mut medium = self.alive().await;
+        let mut medium = self.medium().await;
         medium.call(Call::Other)?;
         if medium.names.contains_key(name) {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
         let inode = Arc::new(Mutex::new(Inode::default()));
-        medium.change(NameChange::Link(name.to_owned(), inode.clone()));
+        medium.change(DirChange::Link(name.to_owned(), inode.clone()));
         Ok(self.file(inode))
     }
 
     async fn open(&self, name: &str) -> io::Result<Arc<dyn File>> {
-        let mut medium = self.alive().await;
+        let mut medium = self.medium().await;
         medium.call(Call::Other)?;
         let inode = medium.names.get(name).cloned();
         Ok(self.file(inode.ok_or(io::ErrorKind::NotFound)?))
     }
 
     async fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        let mut medium = self.alive().await;
+        let mut medium = self.medium().await;
         medium.call(Call::Rename)?;
         if !medium.names.contains_key(from) {
             return Err(io::ErrorKind::NotFound.into());
         }
-        medium.change(NameChange::Rename(from.to_owned(), to.to_owned()));
+        medium.change(DirChange::Rename(from.to_owned(), to.to_owned()));
         Ok(())
     }
 
     async fn remove(&self, name: &str) -> io::Result<()> {
-        let mut medium = self.alive().await;
+        let mut medium = self.medium().await;
         medium.call(Call::Other)?;
         if !medium.names.contains_key(name) {
             return Err(io::ErrorKind::NotFound.into());
         }
-        medium.change(NameChange::Unlink(name.to_owned()));
+        medium.change(DirChange::Unlink(name.to_owned()));
         Ok(())
     }
 
     async fn list(&self) -> io::Result<Vec<String>> {
-        let mut medium = self.alive().await;
+        let mut medium = self.medium().await;
         medium.call(Call::Other)?;
         Ok(medium.names.keys().cloned().collect())
     }
 
     async fn sync_dir(&self) -> io::Result<()> {
-        let mut medium = self.alive().await;
+        let mut medium = self.medium().await;
         medium.call(Call::Sync)?;
         medium.durable_names = medium.names.clone();
         medium.unsynced.clear();
@@ -375,91 +371,87 @@ struct AttachedFile {
 #[async_trait]
 impl File for AttachedFile {
     async fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let mut medium = self.host.alive().await;
-        let call = medium.call(Call::Write);
+        let mut medium = self.host.medium().await;
+        let result = medium.call(Call::Write);
         let mut inode = lock(&self.inode);
-        let grown = (offset + bytes.len() as u64).saturating_sub(inode.len());
-        if grown > 0 {
+        let growth = (offset + bytes.len() as u64).saturating_sub(inode.len());
+        if growth > 0 {
             drop(inode);
-            medium.room_for(grown)?;
+            medium.check_space(growth)?;
             inode = lock(&self.inode);
         }
-        let take = match &call {
+        let written_len = match &result {
             Ok(()) => bytes.len(),
-            // The kernel copies page by page, so what arrived ends with a sector.
+            // The kernel copies page by page, so a partial write ends at a sector boundary.
             Err(_) => medium.rng.random_range(0..=bytes.len()) / SECTOR * SECTOR,
         };
-        inode.write(offset, &bytes[..take]);
-        call
+        inode.write(offset, &bytes[..written_len]);
+        result
     }
 
     async fn read_at(&self, offset: u64, len: usize) -> io::Result<Vec<u8>> {
-        let mut medium = self.host.alive().await;
+        let mut medium = self.host.medium().await;
         medium.call(Call::Read)?;
         Ok(lock(&self.inode).read(offset, len))
     }
 
     async fn sync(&self) -> io::Result<()> {
         let delay = {
-            let mut medium = self.host.alive().await;
+            let mut medium = self.host.medium().await;
             let range = medium.faults.sync_ms.clone();
-            let drawn = range.map(|range| medium.rng.random_range(range));
-            let call = medium.call(Call::Sync);
-            if call.is_err() {
+            let delay = range.map(|range| medium.rng.random_range(range));
+            let result = medium.call(Call::Sync);
+            if result.is_err() {
                 lock(&self.inode).drop_dirty();
-                return call;
+                return result;
             }
-            drawn
+            delay
         };
         if let Some(delay) = delay {
             tokio::time::sleep(Duration::from_millis(delay)).await;
         }
-        let mut hangs = false;
+        let mut is_counted = false;
         loop {
             {
-                let mut medium = self.host.alive().await;
+                let mut medium = self.host.medium().await;
                 if !medium.faults.hung {
                     break;
                 }
-                medium.happened.hung += u64::from(!hangs);
-                hangs = true;
+                medium.counts.hung += u64::from(!is_counted);
+                is_counted = true;
             }
-            tokio::time::sleep(HUNG_LOOK_AGAIN).await;
+            tokio::time::sleep(HUNG_POLL_INTERVAL).await;
         }
         // A crash in between leaves the host waiting here.
-        let _medium = self.host.alive().await;
+        let _medium = self.host.medium().await;
         lock(&self.inode).make_durable();
         Ok(())
     }
 
     async fn preallocate(&self, len: u64) -> io::Result<()> {
-        let mut medium = self.host.alive().await;
+        let mut medium = self.host.medium().await;
         medium.call(Call::Other)?;
-        let grown = len.saturating_sub(lock(&self.inode).len());
-        medium.room_for(grown)?;
+        let growth = len.saturating_sub(lock(&self.inode).len());
+        medium.check_space(growth)?;
         lock(&self.inode).grow(len);
         Ok(())
     }
 
     async fn len(&self) -> io::Result<u64> {
-        let mut medium = self.host.alive().await;
+        let mut medium = self.host.medium().await;
         medium.call(Call::Other)?;
         Ok(lock(&self.inode).len())
     }
 
     async fn truncate(&self, len: u64) -> io::Result<()> {
-        let mut medium = self.host.alive().await;
+        let mut medium = self.host.medium().await;
         medium.call(Call::Other)?;
         lock(&self.inode).truncate(len);
         Ok(())
     }
 }
 
-fn injected() -> io::Error {
-    io::Error::other("injected fault")
-}
-
-/// A panic elsewhere leaves the bytes as they were: they are read on.
+/// Ignores poisoning, because a panic elsewhere leaves the bytes intact.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

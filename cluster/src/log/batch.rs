@@ -1,51 +1,41 @@
-//! The buffer in which one write is put together: frames one after the other, stamped sector by
-//! sector. Payloads are copied once, into this buffer. Used by the writer only.
+//! The buffer in which the writer assembles one write: consecutive frames, with a stamp at the end of each sector (see
+//! `format.rs`). Payloads are copied only once, into this buffer.
 
 use super::format::{BATCH_HEADER, BatchHeader, DATA, FRAME_HEADER, FrameHeader, Kind};
 use super::format::{SECTOR, STAMP, stamp};
 use crate::types::GroupId;
 
+#[derive(Default)]
 pub struct Batch {
     bytes: Vec<u8>,
-    number: u64,
+    segment: u64,
     sequence: u64,
-    /// The last checksum of the batch before.
-    before: u32,
-    heads: Vec<FrameHead>,
+    /// The last checksum of the previous batch.
+    chain: u32,
+    pending: Vec<PendingFrame>,
     len: usize,
 }
 
-/// A frame not chained yet: the batch header, which seeds the first checksum, is known only when
-/// all frames are in.
-struct FrameHead {
+/// A frame whose header is not written yet. The batch header seeds the checksum chain, and is known only after the last
+/// frame has been added.
+struct PendingFrame {
     header: FrameHeader,
-    at: usize,
+    offset: usize,
 }
 
 impl Batch {
-    pub fn new() -> Self {
-        Batch {
-            bytes: Vec::new(),
-            number: 0,
-            sequence: 0,
-            before: 0,
-            heads: Vec::new(),
-            len: 0,
-        }
-    }
-
-    /// Begins batch `sequence` of segment `number`, to follow the checksum `chain`.
-    pub fn begin(&mut self, number: u64, sequence: u64, chain: u32) {
+    /// Starts batch `sequence` in `segment`, continuing from the checksum `chain`.
+    pub fn begin(&mut self, segment: u64, sequence: u64, chain: u32) {
         self.bytes.clear();
-        self.heads.clear();
+        self.pending.clear();
         self.len = 0;
-        self.number = number;
+        self.segment = segment;
         self.sequence = sequence;
-        self.before = chain;
+        self.chain = chain;
         self.put(&[0; BATCH_HEADER]);
     }
 
-    /// Adds a frame and returns where it begins, in bytes from the batch's start.
+    /// Adds a frame, and returns its offset in the batch.
     pub fn frame(
         &mut self,
         kind: Kind,
@@ -55,53 +45,53 @@ impl Batch {
         body: &[u8],
     ) -> usize {
         let header = FrameHeader::new(kind, group, index, term, body);
-        let at = self.bytes.len();
+        let offset = self.bytes.len();
         self.put(&[0; FRAME_HEADER]);
         self.put(body);
         self.len += FRAME_HEADER + body.len();
-        self.heads.push(FrameHead { header, at });
-        at
+        self.pending.push(PendingFrame { header, offset });
+        offset
     }
 
     pub fn frames(&self) -> usize {
-        self.heads.len()
+        self.pending.len()
     }
 
-    /// Bytes the batch takes in the file.
+    /// Returns the batch's size on disk.
     pub fn file_len(&self) -> usize {
         Self::file_len_of(self.len)
     }
 
-    /// Bytes a batch with `len` bytes of frames takes in the file.
+    /// Returns the size on disk of a batch with `len` bytes of frames.
     pub fn file_len_of(len: usize) -> usize {
         (BATCH_HEADER + len).div_ceil(DATA) * SECTOR
     }
 
-    /// Bytes of frames so far.
+    /// Returns the total size of the frames so far.
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// Closes the batch: what to write, and the checksum the next batch follows.
+    /// Finishes the batch. Returns the bytes to write, and the checksum from which the next batch continues.
     pub fn finish(&mut self) -> (&[u8], u32) {
         let header = BatchHeader::new(
-            self.heads.len() as u32,
+            self.pending.len() as u32,
             self.sequence,
             self.len as u32,
-            self.before,
+            self.chain,
         );
         self.patch(0, &header.encode());
         let mut chain = header.crc;
-        let mut heads = std::mem::take(&mut self.heads);
-        for head in &mut heads {
-            let bytes = head.header.follow(chain);
-            self.patch(head.at, &bytes);
-            chain = head.header.crc;
+        let mut pending = std::mem::take(&mut self.pending);
+        for frame in &mut pending {
+            let bytes = frame.header.encode_chained(chain);
+            self.patch(frame.offset, &bytes);
+            chain = frame.header.crc;
         }
-        self.heads = heads;
+        self.pending = pending;
         self.bytes.resize(self.file_len(), 0);
         for (at, sector) in self.bytes.chunks_exact_mut(SECTOR).enumerate() {
-            let stamp = stamp(self.number, self.sequence, at);
+            let stamp = stamp(self.segment, self.sequence, at);
             sector[DATA..].copy_from_slice(&stamp.to_le_bytes());
         }
         (&self.bytes, chain)
@@ -116,7 +106,7 @@ impl Batch {
             }
             let (head, tail) = bytes.split_at(room);
             self.bytes.extend_from_slice(head);
-            // The room of the stamp; the position never rests inside it.
+            // Reserve the stamp now, so that the buffer never ends inside one.
             self.bytes.extend_from_slice(&[0; STAMP]);
             bytes = tail;
         }

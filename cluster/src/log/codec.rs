@@ -1,5 +1,4 @@
-//! Raft's values as the bodies of frames, and back. An application payload is its own body.
-//! Used by the writer, recovery and the reader.
+//! Encodes and decodes Raft's values as the bodies of log frames. An application payload is stored unchanged.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,9 +11,9 @@ use proto::cluster::v1 as wire;
 use super::format::{COUNT_MAX, Kind, u64_at};
 use crate::types::{CommittedLeaderId, Entry, EntryPayload, LogId, NodeId, Payload, Peer, Vote};
 
-/// What is known about a group besides its entries; the body of a group state frame.
+/// A group's state apart from its entries. It is the body of a `GroupState` frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Marks {
+pub struct GroupMeta {
     pub vote: Option<Vote>,
     pub committed: Option<LogId>,
     pub purged: Option<LogId>,
@@ -22,8 +21,8 @@ pub struct Marks {
     pub last: Option<LogId>,
 }
 
-impl Marks {
-    /// Entries behind `after` go, purged ones excepted; says whether there were any.
+impl GroupMeta {
+    /// Records the removal of all unpurged entries after `after`. Returns whether there were any.
     pub fn truncate_after(&mut self, after: Option<LogId>) -> bool {
         let keep = match (after, self.purged) {
             (Some(after), Some(purged)) if purged.index > after.index => Some(purged),
@@ -38,7 +37,7 @@ impl Marks {
         true
     }
 
-    /// Entries up to and with `upto` go.
+    /// Records the removal of all entries up to and including `upto`.
     pub fn purge(&mut self, upto: LogId) {
         if self.purged.is_none_or(|purged| purged.index < upto.index) {
             self.purged = Some(upto);
@@ -54,7 +53,7 @@ const VOTE_COMMITTED: u8 = 2;
 const COMMITTED: u8 = 4;
 const PURGED: u8 = 8;
 const LAST: u8 = 16;
-const MARKS_LEN: usize = 72;
+const META_LEN: usize = 72;
 
 pub fn log_id(term: u64, index: u64) -> LogId {
     LogId {
@@ -74,7 +73,7 @@ pub fn entry_body(entry: &Entry) -> (Kind, Cow<'_, [u8]>) {
     }
 }
 
-/// Bytes of an entry's body, near enough to count memory and messages by.
+/// Returns the approximate size of an entry's body, for limiting memory use and message sizes.
 pub fn entry_len(entry: &Entry) -> usize {
     match &entry.payload {
         EntryPayload::Blank => 0,
@@ -138,7 +137,7 @@ fn decode_membership(body: &[u8]) -> Option<Membership<NodeId, Peer>> {
 
 pub const VOTE_LEN: usize = 9;
 
-/// A vote's body; its term stands in the frame's header.
+/// Encodes a vote without its term, which is in the frame's header.
 pub fn encode_vote(vote: &Vote) -> [u8; VOTE_LEN] {
     let mut body = [0; VOTE_LEN];
     body[..8].copy_from_slice(&vote.leader_id.voted_for.to_le_bytes());
@@ -155,14 +154,14 @@ pub fn decode_vote(term: u64, body: &[u8]) -> Option<Vote> {
     Some(vote)
 }
 
-pub fn encode_marks(marks: &Marks) -> [u8; MARKS_LEN] {
-    let Marks {
+pub fn encode_meta(meta: &GroupMeta) -> [u8; META_LEN] {
+    let GroupMeta {
         vote,
         committed,
         purged,
         last,
-    } = marks;
-    let mut body = [0; MARKS_LEN];
+    } = meta;
+    let mut body = [0; META_LEN];
     let mut put = |at: usize, value: u64| body[at..at + 8].copy_from_slice(&value.to_le_bytes());
     let mut flags = 0;
     if let Some(vote) = vote {
@@ -185,8 +184,8 @@ pub fn encode_marks(marks: &Marks) -> [u8; MARKS_LEN] {
     body
 }
 
-pub fn decode_marks(body: &[u8]) -> Option<Marks> {
-    if body.len() != MARKS_LEN {
+pub fn decode_meta(body: &[u8]) -> Option<GroupMeta> {
+    if body.len() != META_LEN {
         return None;
     }
     let flags = body[0];
@@ -200,8 +199,8 @@ pub fn decode_marks(body: &[u8]) -> Option<Marks> {
     });
     let (committed, purged, last) = (id(COMMITTED, 24), id(PURGED, 40), id(LAST, 56));
     let ids = [committed, purged, last];
-    let is_sound = ids.iter().flatten().all(|id| id.index <= COUNT_MAX);
-    is_sound.then_some(Marks {
+    let is_valid = ids.iter().flatten().all(|id| id.index <= COUNT_MAX);
+    is_valid.then_some(GroupMeta {
         vote,
         committed,
         purged,

@@ -1,5 +1,5 @@
-//! The lane beside the writer: prepares the next segment before it is needed, writes down how far
-//! the log was acknowledged, removes segments nothing needs. None of it stands in an append's way.
+//! The worker that keeps file management off the append path. It prepares the next segment in advance, writes the
+//! acknowledgement mark, and removes obsolete segments.
 
 use std::io;
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use super::segment::{self, Segment};
 use super::state::Shared;
 use crate::disk::{self, Disk};
 
-/// How long to wait for room on a full disk before trying again.
+/// How long to wait before retrying on a full disk.
 const FULL_RETRY: Duration = Duration::from_secs(1);
 
-pub struct Files {
+pub struct FileManager {
     pub disk: Arc<dyn Disk>,
     pub shared: Arc<Shared>,
     /// Holds one prepared segment.
@@ -24,16 +24,17 @@ pub struct Files {
     pub next_number: u64,
     pub segment_bytes: u64,
     pub mark_file: MarkFile,
+    /// The sequence number in the last mark that was written.
     pub marked: u64,
     pub mark_after: Duration,
 }
 
-impl Files {
-    /// Runs until the writer has ended or a call fails; a failure ends the log.
+impl FileManager {
+    /// Runs until the writer exits or a disk call fails. A failure halts the node.
     pub async fn run(mut self) {
-        if let Err((doing, error)) = self.work().await {
-            let failure = self.shared.fail(doing, &error);
-            self.shared.halt.halt(&failure.why);
+        if let Err((operation, error)) = self.work().await {
+            let failure = self.shared.fail(operation, &error);
+            self.shared.halt.halt(&failure.reason);
         }
     }
 
@@ -70,8 +71,8 @@ impl Files {
         self.remove().await.map_err(|e| ("removing a segment", e))
     }
 
-    /// The next segment, or nothing while the disk is full: that is no failure yet, the segment in
-    /// use has room left.
+    /// Prepares the next segment. Returns `None` if the disk is full, which is not yet a failure, because the current
+    /// segment still has space.
     async fn prepare(&mut self) -> io::Result<Option<Segment>> {
         let prepared = segment::prepare(&*self.disk, self.next_number, self.segment_bytes).await;
         let full = prepared.as_ref().is_err_and(disk::is_full);
@@ -107,17 +108,17 @@ impl Files {
         Ok(())
     }
 
-    /// Removes the oldest first and makes each removal durable, so that no gap can appear.
+    /// Removes obsolete segments, oldest first. Each removal is synced, so that a crash cannot leave a gap.
     async fn remove(&mut self) -> io::Result<()> {
-        while let Some(number) = self.unneeded() {
+        while let Some(number) = self.pop_obsolete() {
             self.disk.remove(&segment::name(number)).await?;
             self.disk.sync_dir().await?;
         }
         Ok(())
     }
 
-    fn unneeded(&self) -> Option<u64> {
-        self.shared.lock().unneeded.pop_front()
+    fn pop_obsolete(&self) -> Option<u64> {
+        self.shared.lock().obsolete.pop_front()
     }
 }
 

@@ -1,9 +1,8 @@
-//! The bytes of a segment. Pure: no file is touched here. Used by the writer, by recovery and by
-//! the reader.
+//! The byte format of a log segment. This module does no I/O.
 //!
-//! A segment is a row of 512-byte sectors: 508 bytes of data and a 4-byte stamp. Sector 0 is the
-//! file header, written when the file is prepared. Behind it stand *batches*; one batch is what one
-//! write carried, it begins on a sector and owns whole sectors:
+//! A segment is a sequence of 512-byte sectors, each with 508 bytes of data and a 4-byte stamp. Sector 0 is the file
+//! header, written when the file is prepared. *Batches* follow it. A batch is the content of one write, and occupies
+//! whole sectors:
 //!
 //! ```text
 //! sector 0   magic u32 | version u32 | number u64 | file length u64 | crc u32 | zeros
@@ -13,17 +12,15 @@
 //!            | header crc u32 | body
 //! ```
 //!
-//! All integers are little-endian. Each checksum over a header is seeded by the one before it, so
-//! the frames and batches of a log form one chain: a frame that is valid in itself but stands in
-//! the wrong place is not accepted.
+//! All integers are little-endian. Each header's checksum is seeded with the previous one, so all frames and batches
+//! form one chain, and a valid frame in the wrong place is rejected.
 //!
-//! The stamp tells a torn write from damage. A disk writes a sector wholly or not at all, so after
-//! a power cut each sector of the last batch is either zeros, as it was prepared, or carries the
-//! stamp of exactly that batch and place. Anything else is damage, and so is a batch with all its
-//! stamps in place whose checksums fail.
+//! Stamps distinguish a torn write from corruption. A disk writes a sector atomically, so after a power failure each
+//! sector of the last batch is either still zero, or has the stamp for exactly that batch and position. Anything else
+//! is corruption, as is a batch with correct stamps but a wrong checksum.
 //!
-//! A batch may share a block of 4,096 bytes with one that was acknowledged before. So a disk with such
-//! sectors must keep, over a power cut, the bytes of a sector that a write does not change.
+//! A batch may share a 4,096-byte block with an acknowledged one. A disk with sectors of that size must therefore
+//! preserve, across a power failure, the bytes of a sector that a write does not change.
 
 use crc32fast::Hasher;
 
@@ -40,27 +37,27 @@ const SEGMENT_MAGIC: u32 = 0x4c53_4e4f; // "ONSL"
 const BATCH_MAGIC: u32 = 0x4853_5442; // "BTSH"
 const VERSION: u32 = 1;
 
-/// No index, sequence number or segment's number comes near this: a larger one was never written, and
-/// whatever is counted on from it would not fit.
+/// The limit for indexes, sequence numbers and segment numbers. A larger value can only be corrupt, and counting on
+/// from it could overflow.
 pub const COUNT_MAX: u64 = u64::MAX >> 1;
 
-/// What a frame says. The numbers are durable.
+/// The type of a frame. The numbers are stored on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Kind {
-    /// Opens a segment; as many group states follow as its index says.
+    /// Starts a segment. Its index is the number of `GroupState` frames that follow.
     Checkpoint = 1,
-    /// All that is known about a group at the segment's start, its entries excepted.
+    /// A group's metadata at the start of the segment.
     GroupState = 2,
     Application = 3,
     Blank = 4,
     Membership = 5,
     Vote = 6,
-    /// Entries behind this log id are gone.
+    /// Removes the entries after this log ID.
     TruncateAfter = 7,
-    /// All entries behind the purged ones are gone.
+    /// Removes all unpurged entries.
     TruncateAll = 8,
-    /// Entries up to and with this log id are gone.
+    /// Removes the entries up to and including this log ID.
     Purge = 9,
     Committed = 10,
     /// The group has left this node.
@@ -99,7 +96,7 @@ pub struct FrameHeader {
 }
 
 impl FrameHeader {
-    /// A header without its own checksum, which [`Self::follow`] adds.
+    /// Creates a header without its own checksum, which [`Self::encode_chained`] adds.
     pub fn new(kind: Kind, group: GroupId, index: u64, term: u64, body: &[u8]) -> Self {
         FrameHeader {
             len: body.len() as u32,
@@ -112,8 +109,8 @@ impl FrameHeader {
         }
     }
 
-    /// Makes this the header of a frame that follows the checksum `chain`.
-    pub fn follow(&mut self, chain: u32) -> [u8; FRAME_HEADER] {
+    /// Computes the header's checksum, continuing from `chain`, and encodes the header.
+    pub fn encode_chained(&mut self, chain: u32) -> [u8; FRAME_HEADER] {
         let mut bytes = self.encode();
         self.crc = crc(chain, &bytes[..FRAME_HEADER - 4]);
         bytes[FRAME_HEADER - 4..].copy_from_slice(&self.crc.to_le_bytes());
@@ -132,7 +129,7 @@ impl FrameHeader {
         bytes
     }
 
-    /// Reads a header without looking at the chain: for a frame whose place is known.
+    /// Decodes a header without verifying the chain, for a frame whose location is already known.
     pub fn decode(bytes: &[u8]) -> Option<FrameHeader> {
         if bytes.len() < FRAME_HEADER || bytes[9..12] != [0; 3] {
             return None;
@@ -148,7 +145,7 @@ impl FrameHeader {
         })
     }
 
-    /// Reads a header that must follow the checksum `chain`.
+    /// Decodes a header, and verifies that its checksum continues from `chain`.
     pub fn decode_chained(bytes: &[u8], chain: u32) -> Option<FrameHeader> {
         let header = Self::decode(bytes)?;
         (crc(chain, &bytes[..FRAME_HEADER - 4]) == header.crc).then_some(header)
@@ -158,11 +155,11 @@ impl FrameHeader {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchHeader {
     pub frames: u32,
-    /// Counts the batches of the log, over all segments, from 1.
+    /// The batch's number, counted from 1 across all segments.
     pub sequence: u64,
-    /// Bytes of all frames.
+    /// The total size of the frames.
     pub len: u32,
-    /// The last checksum of the batch before.
+    /// The last checksum of the previous batch.
     pub chain: u32,
     /// The header's own checksum; seeds the first frame.
     pub crc: u32,
@@ -206,13 +203,13 @@ impl BatchHeader {
         (crc(0, &bytes[..BATCH_HEADER - 4]) == header.crc).then_some(header)
     }
 
-    /// Sectors the batch owns.
+    /// Returns the number of sectors that the batch occupies.
     pub fn sectors(&self) -> usize {
         (BATCH_HEADER + self.len as usize).div_ceil(DATA)
     }
 }
 
-/// Sector 0 of segment `number`.
+/// Encodes sector 0 of segment `number`.
 pub fn segment_header(number: u64, file_len: u64) -> [u8; SECTOR] {
     let mut bytes = [0; SECTOR];
     bytes[0..4].copy_from_slice(&SEGMENT_MAGIC.to_le_bytes());
@@ -224,10 +221,10 @@ pub fn segment_header(number: u64, file_len: u64) -> [u8; SECTOR] {
     bytes
 }
 
-/// The stamp of sector `at` of batch `sequence` in segment `number`: never near zero, so that no
-/// single flipped bit makes a written sector look like one that never was.
-pub fn stamp(number: u64, sequence: u64, at: usize) -> u32 {
-    let mixed = mix(mix(mix(number) ^ sequence) ^ at as u64);
+/// Returns the stamp for a sector of batch `sequence` in segment `number`. Two bits are always set, so that one flipped
+/// bit cannot make a written sector look unwritten.
+pub fn stamp(number: u64, sequence: u64, sector: usize) -> u32 {
+    let mixed = mix(mix(mix(number) ^ sequence) ^ sector as u64);
     (mixed >> 32) as u32 | 0x8000_0001
 }
 
@@ -239,7 +236,7 @@ fn mix(value: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// Where the frame that begins at byte `offset` of a file and has `len` bytes of data ends.
+/// Returns the file offset at which `len` bytes of data that start at `offset` end, allowing for stamps.
 pub fn end_of(offset: u64, len: usize) -> u64 {
     let in_sector = offset as usize % SECTOR;
     let sectors_passed = (in_sector + len) / DATA;

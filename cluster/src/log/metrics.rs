@@ -1,15 +1,14 @@
-//! What the log tells about itself. Made from a registry that is passed in: simulated nodes share
-//! a process.
+//! Metrics of the write-ahead log. The registry is passed in, because simulated nodes share a process.
 
 use std::time::Duration;
 
 use prometheus::{Gauge, Histogram, HistogramOpts, IntCounter, IntGauge, Registry};
 
-/// Cheap to clone; all clones count together.
+/// Clones share the same metrics.
 #[derive(Clone)]
 pub struct LogMetrics {
     fsync_seconds: Histogram,
-    under_way_seconds: Gauge,
+    write_elapsed: Gauge,
     fsyncs: IntCounter,
     mark_fsyncs: IntCounter,
     written_bytes: IntCounter,
@@ -23,7 +22,7 @@ impl LogMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let metrics = Self::unregistered()?;
         registry.register(Box::new(metrics.fsync_seconds.clone()))?;
-        registry.register(Box::new(metrics.under_way_seconds.clone()))?;
+        registry.register(Box::new(metrics.write_elapsed.clone()))?;
         registry.register(Box::new(metrics.fsyncs.clone()))?;
         registry.register(Box::new(metrics.mark_fsyncs.clone()))?;
         registry.register(Box::new(metrics.written_bytes.clone()))?;
@@ -34,7 +33,7 @@ impl LogMetrics {
         Ok(metrics)
     }
 
-    /// Counts without being scraped.
+    /// Creates metrics that are not exported.
     pub fn unregistered() -> prometheus::Result<Self> {
         let from_50_us = prometheus::exponential_buckets(0.000_05, 2.0, 17)?;
         let from_1_frame = prometheus::exponential_buckets(1.0, 4.0, 8)?;
@@ -46,7 +45,7 @@ impl LogMetrics {
                 )
                 .buckets(from_50_us),
             )?,
-            under_way_seconds: Gauge::new(
+            write_elapsed: Gauge::new(
                 "onsale_log_write_under_way_seconds",
                 "Elapsed time of the log write in progress, including its fsync, in \
                  seconds. 0 when idle.",
@@ -81,12 +80,10 @@ impl LogMetrics {
         })
     }
 
-    /// Syncs of the log so far.
     pub fn fsyncs(&self) -> u64 {
         self.fsyncs.get()
     }
 
-    /// Bytes written to the log so far.
     pub fn written_bytes(&self) -> u64 {
         self.written_bytes.get()
     }
@@ -98,9 +95,9 @@ impl LogMetrics {
         self.batch_frames.observe(frames as f64);
     }
 
-    /// Told by who watches the log: a sync that does not end is in no histogram.
-    pub(crate) fn set_under_way(&self, so_far: Duration) {
-        self.under_way_seconds.set(so_far.as_secs_f64());
+    /// Called by the watchdog, because a sync that never finishes does not appear in the histogram.
+    pub(crate) fn set_write_elapsed(&self, elapsed: Duration) {
+        self.write_elapsed.set(elapsed.as_secs_f64());
     }
 
     pub(super) fn count_mark(&self) {

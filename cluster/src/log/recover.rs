@@ -1,20 +1,19 @@
-//! Reads the log back at start. Everything is looked at before anything is changed: a log that is
-//! refused stays as it was found.
+//! Recovers the log at startup. It validates everything before it changes anything, so a rejected log stays untouched.
 //!
-//! Only what was never acknowledged is cut: a last batch of which sectors are missing, with nothing
-//! behind it, that no mark speaks of. All else that is not exactly what was written is corruption.
-//! What is read back is written again and synced before it counts: an earlier process may have read
-//! an error from its last sync, after which the pages look clean and are on no disk.
+//! Only unacknowledged data is discarded: a final batch that lacks sectors, is followed by nothing, and is not covered
+//! by the acknowledgement mark. Any other deviation is corruption. Batches after the mark are rewritten and synced
+//! before they are trusted, because a failed sync in the previous process leaves pages that look clean but are not on
+//! disk.
 
 use std::collections::BTreeMap;
 
 use super::format::COUNT_MAX;
 use super::mark::{self, Mark, MarkFile};
 use super::replay::Replay;
-use super::scan::{Scan, Scanned, Tail};
+use super::scan::{Scanned, Scanner, Tail};
 use super::segment::{self, Segment};
 use super::state::{GroupState, SegmentUse};
-use super::{OpenFault, corrupt};
+use super::{OpenError, corrupt};
 use crate::bugs::{Bug, planted};
 use crate::disk::Disk;
 use crate::types::GroupId;
@@ -40,14 +39,21 @@ pub struct Position {
     pub last: Mark,
 }
 
-/// Bytes of one segment from the first batch that no mark speaks of.
+/// The byte range of a segment's batches that the acknowledgement mark does not cover.
 struct Unmarked {
     number: u64,
     from: u64,
     to: u64,
 }
 
-pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, OpenFault> {
+/// The byte range that a torn write may have reached.
+struct TornWrite {
+    segment: Segment,
+    from: u64,
+    to: u64,
+}
+
+pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, OpenError> {
     let names = disk.list().await?;
     let mut numbers: Vec<u64> = names
         .iter()
@@ -58,28 +64,24 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
         return Err(corrupt(*last, 0, "the segment number is out of range"));
     }
     let has = |wanted| names.iter().any(|name| name == wanted);
-    let has_twin = has(mark::TWIN);
-    if !has(mark::NAME) {
-        // It is made before all else.
-        if has_twin || !numbers.is_empty() {
-            return Err(OpenFault::Mark("the file is missing"));
+    let has_secondary = has(mark::SECONDARY);
+    if !has(mark::PRIMARY) {
+        // The primary mark file is created before any other file.
+        if has_secondary || !numbers.is_empty() {
+            return Err(OpenError::Mark("the file is missing"));
         }
         let mark_file = MarkFile::create(disk).await?;
-        return begin(disk, segment_bytes, mark_file).await;
+        return init(disk, segment_bytes, mark_file).await;
     }
-    let opened = MarkFile::open(disk, has_twin).await?;
-    let (mut mark_file, mark) = opened.map_err(OpenFault::Mark)?;
+    let opened = MarkFile::open(disk, has_secondary).await?;
+    let (mut mark_file, mark) = opened.map_err(OpenError::Mark)?;
     if numbers.is_empty() {
         if mark != Mark::default() {
             return Err(corrupt(1, 0, "the segments are missing"));
         }
-        return begin(disk, segment_bytes, mark_file).await;
+        return init(disk, segment_bytes, mark_file).await;
     }
-    let found = look(disk, &numbers, mark).await?;
-
-    // From here on the log is known to be good, and is made to stay so.
-    segment::remove_unfinished(disk).await?;
-    let Found {
+    let LogContents {
         mut used,
         mut unused,
         replay,
@@ -87,7 +89,10 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
         torn,
         last,
         tail,
-    } = found;
+    } = read_segments(disk, &numbers, mark).await?;
+
+    // The log is valid. Now clean it up and make it durable.
+    segment::remove_unfinished(disk).await?;
     for range in unmarked {
         let file = &used[&range.number].segment.file;
         let bytes = file
@@ -95,7 +100,7 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
             .await?;
         file.write_at(range.from, &bytes).await?;
     }
-    if let Some((segment, from, to)) = torn
+    if let Some(TornWrite { segment, from, to }) = torn
         && !planted(Bug::TornTailKept)
     {
         tracing::warn!(
@@ -112,7 +117,7 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
         used.segment.file.sync().await?;
     }
     let mut next_number = numbers.last().map_or(1, |last| last + 1);
-    // Two can be left over when the power fails while one is taken into use.
+    // A power failure during rotation can leave two unused segments.
     while unused.len() > 1
         && let Some(segment) = unused.pop()
     {
@@ -130,8 +135,8 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
             last,
         },
         None => Position {
-            // The first segment was prepared and nothing more.
-            segment: prepared.take().ok_or(OpenFault::Mark("no segment"))?,
+            // The first segment was prepared but never written.
+            segment: prepared.take().ok_or(OpenError::Mark("no segment"))?,
             offset: super::format::SECTOR as u64,
             unused: true,
             last,
@@ -147,12 +152,12 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
     })
 }
 
-/// A log that has no segment yet.
-async fn begin(
+/// Initialises a log that has no segment yet.
+async fn init(
     disk: &dyn Disk,
     segment_bytes: u64,
     mut mark_file: MarkFile,
-) -> Result<Recovered, OpenFault> {
+) -> Result<Recovered, OpenError> {
     let none = Mark::default();
     mark_file.resume(disk, none, none).await?;
     let segment = segment::prepare(disk, 1, segment_bytes).await?;
@@ -171,29 +176,25 @@ async fn begin(
     })
 }
 
-struct Found {
+#[derive(Default)]
+struct LogContents {
     used: BTreeMap<u64, SegmentUse>,
     unused: Vec<Segment>,
     replay: Replay,
     unmarked: Vec<Unmarked>,
-    /// A segment and the bytes in it that a torn write may have reached.
-    torn: Option<(Segment, u64, u64)>,
+    torn: Option<TornWrite>,
     last: Mark,
     /// Where the next batch goes in the last used segment.
     tail: u64,
 }
 
-/// Reads all segments, changes nothing.
-async fn look(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<Found, OpenFault> {
-    let mut found = Found {
-        used: BTreeMap::new(),
-        unused: Vec::new(),
-        replay: Replay::default(),
-        unmarked: Vec::new(),
-        torn: None,
-        last: Mark::default(),
-        tail: 0,
-    };
+/// Reads and validates all segments without changing them.
+async fn read_segments(
+    disk: &dyn Disk,
+    numbers: &[u64],
+    mark: Mark,
+) -> Result<LogContents, OpenError> {
+    let mut log = LogContents::default();
     let oldest = numbers[0];
     for (at, &number) in numbers.iter().enumerate() {
         if number != oldest + at as u64 {
@@ -202,52 +203,51 @@ async fn look(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<Found, Ope
         let file = disk.open(&segment::name(number)).await?;
         let len = file.len().await?;
         let bytes = file.read_at(0, len as usize).await?;
-        let mut scan = Scan::new(number, &bytes)?;
+        let mut scan = Scanner::new(number, &bytes)?;
         let segment = Segment { number, file, len };
-        // The first batch of the oldest segment tells its own sequence, unless it is the log's
-        // first.
+        // If earlier segments were removed, take the start of the chain from the first remaining batch.
         if at == 0 && number > 1 {
-            found.last = scan.before_first()?;
+            log.last = scan.before_first()?;
         }
         let mut highest = BTreeMap::new();
         loop {
             let from = scan.offset();
-            let scanned = match scan.next(found.last) {
-                Err(OpenFault::Corrupt { .. }) if planted(Bug::TruncatedAtDamage) => {
+            let scanned = match scan.next(log.last) {
+                Err(OpenError::Corrupt { .. }) if planted(Bug::TruncatedAtDamage) => {
                     Scanned::End(Tail::Torn { to: len })
                 }
                 scanned => scanned?,
             };
             match scanned {
-                Scanned::Batch { mark: read, frames } => {
-                    if planted(Bug::TruncatedAtDamage) && found.torn.is_some() {
+                Scanned::Batch {
+                    mark: batch,
+                    frames,
+                } => {
+                    if planted(Bug::TruncatedAtDamage) && log.torn.is_some() {
                         break;
                     }
-                    if found.torn.is_some() || !found.unused.is_empty() {
+                    if log.torn.is_some() || !log.unused.is_empty() {
                         return Err(corrupt(number, from, "a batch follows a torn batch"));
                     }
-                    found
-                        .replay
+                    log.replay
                         .batch(number, from, &frames, &mut highest, at == 0)?;
-                    if read.sequence == mark.sequence && read.chain != mark.chain {
-                        return Err(corrupt(
-                            number,
-                            from,
-                            "the batch does not match the acknowledgement mark",
-                        ));
+                    if batch.sequence == mark.sequence && batch.chain != mark.chain {
+                        let reason = "the batch does not match the acknowledgement mark";
+                        return Err(corrupt(number, from, reason));
                     }
-                    if read.sequence > mark.sequence {
-                        extend(&mut found.unmarked, number, from, scan.offset());
+                    if batch.sequence > mark.sequence {
+                        extend(&mut log.unmarked, number, from, scan.offset());
                     }
-                    found.last = read;
-                    found.tail = scan.offset();
+                    log.last = batch;
+                    log.tail = scan.offset();
                 }
                 Scanned::End(tail) => {
                     if let Tail::Torn { to } = tail {
-                        if found.torn.is_some() && !planted(Bug::TruncatedAtDamage) {
+                        if log.torn.is_some() && !planted(Bug::TruncatedAtDamage) {
                             return Err(corrupt(number, from, "two batches are torn"));
                         }
-                        found.torn = Some((segment.clone(), from, to));
+                        let segment = segment.clone();
+                        log.torn = Some(TornWrite { segment, from, to });
                     }
                     break;
                 }
@@ -257,26 +257,22 @@ async fn look(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<Found, Ope
             if at == 0 && number > 1 {
                 return Err(corrupt(number, 0, "the oldest segment is empty"));
             }
-            found.unused.push(segment);
+            log.unused.push(segment);
         } else {
-            found.used.insert(number, SegmentUse { segment, highest });
-            found.replay.trim(&mut found.used);
+            log.used.insert(number, SegmentUse { segment, highest });
+            log.replay.trim(&mut log.used);
         }
     }
-    let number = found.used.keys().last().copied().unwrap_or(oldest);
-    if found.last.sequence < mark.sequence && !planted(Bug::TruncatedAtDamage) {
-        let why = "acknowledged batches are missing at the end";
-        return Err(corrupt(number, found.tail, why));
+    let number = log.used.keys().last().copied().unwrap_or(oldest);
+    if log.last.sequence < mark.sequence && !planted(Bug::TruncatedAtDamage) {
+        let reason = "acknowledged batches are missing at the end";
+        return Err(corrupt(number, log.tail, reason));
     }
-    if found.unused.len() > 2 {
-        return Err(corrupt(
-            number,
-            found.tail,
-            "too many unused segments follow",
-        ));
+    if log.unused.len() > 2 {
+        return Err(corrupt(number, log.tail, "too many unused segments follow"));
     }
-    found.replay.finish(number, found.tail)?;
-    Ok(found)
+    log.replay.finish(number, log.tail)?;
+    Ok(log)
 }
 
 fn extend(ranges: &mut Vec<Unmarked>, number: u64, from: u64, to: u64) {

@@ -1,53 +1,47 @@
-//! Rebuilds what the log knows of its groups from the frames read back. Used by recovery.
+//! Rebuilds each group's in-memory state from the frames that recovery reads.
 
 use std::collections::BTreeMap;
 
-use super::codec::{Marks, decode_entry, decode_marks, decode_vote, log_id};
+use super::codec::{GroupMeta, decode_entry, decode_meta, decode_vote, log_id};
 use super::format::{COUNT_MAX, Kind};
 use super::scan::Frame;
-use super::state::{GroupState, Place, SegmentUse};
-use super::{OpenFault, corrupt};
+use super::state::{GroupState, Location, SegmentUse};
+use super::{OpenError, corrupt};
 use crate::types::{GroupId, LogId};
 
 #[derive(Default)]
 pub struct Replay {
-    groups: BTreeMap<GroupId, Replayed>,
-    /// Truncations and departures not yet applied to what keeps segments.
-    cuts: Vec<(GroupId, Cut)>,
+    groups: BTreeMap<GroupId, ReplayedGroup>,
+    /// Truncations that `trim` has yet to apply to earlier segments. `None` removes all of the group's entries.
+    truncations: Vec<(GroupId, Option<LogId>)>,
 }
 
 #[derive(Default)]
-struct Replayed {
+struct ReplayedGroup {
     state: GroupState,
-    /// Entries up to this index stood in segments that are gone: all of them must turn out to be
-    /// purged or truncated.
-    absent_to: Option<u64>,
-}
-
-enum Cut {
-    After(Option<LogId>),
-    Forget,
+    /// Entries up to this index were in removed segments, so later frames must purge or truncate all of them.
+    missing_up_to: Option<u64>,
 }
 
 impl Replay {
-    /// Takes the frames of a batch in. `highest` gathers the highest index of each group in the
-    /// segment; `oldest` says that nothing is known from segments before.
+    /// Replays the batch at offset `from` of segment `number`. `highest` collects each group's highest index in the
+    /// segment, and `is_oldest` says that no earlier segment exists.
     pub fn batch(
         &mut self,
         number: u64,
         from: u64,
         frames: &[Frame],
         highest: &mut BTreeMap<GroupId, u64>,
-        oldest: bool,
-    ) -> Result<(), OpenFault> {
-        let fault = |why| corrupt(number, from, why);
+        is_oldest: bool,
+    ) -> Result<(), OpenError> {
+        let to_error = |reason| corrupt(number, from, reason);
         let begins_segment = from == super::format::SECTOR as u64;
         let mut frames = frames.iter();
         if begins_segment {
-            self.checkpoint(&mut frames, oldest).map_err(fault)?;
+            self.checkpoint(&mut frames, is_oldest).map_err(to_error)?;
         }
         for frame in frames {
-            self.frame(number, frame, highest).map_err(fault)?;
+            self.frame(number, frame, highest).map_err(to_error)?;
         }
         Ok(())
     }
@@ -55,35 +49,36 @@ impl Replay {
     fn checkpoint(
         &mut self,
         frames: &mut std::slice::Iter<'_, Frame>,
-        oldest: bool,
+        is_oldest: bool,
     ) -> Result<(), &'static str> {
         let Some(head) = frames.next().filter(|f| f.header.kind == Kind::Checkpoint) else {
             return Err("the segment does not begin with a checkpoint");
         };
-        let mut stated: BTreeMap<GroupId, Marks> = BTreeMap::new();
+        let mut checkpoint: BTreeMap<GroupId, GroupMeta> = BTreeMap::new();
         for _ in 0..head.header.index {
             let frame = frames.next().filter(|f| f.header.kind == Kind::GroupState);
             let frame = frame.ok_or("the checkpoint is not complete")?;
-            let marks = decode_marks(&frame.body).ok_or("a group state cannot be read")?;
-            stated.insert(frame.header.group, marks);
+            let meta = decode_meta(&frame.body).ok_or("a group state cannot be read")?;
+            checkpoint.insert(frame.header.group, meta);
         }
-        if oldest {
-            for (group, marks) in stated {
-                let first_live = marks.purged.map_or(0, |purged| purged.index + 1);
-                let last = marks.last.map(|last| last.index);
-                let replayed = Replayed {
-                    state: GroupState::new(marks),
-                    absent_to: last.filter(|last| *last >= first_live),
+        if is_oldest {
+            for (group, meta) in checkpoint {
+                let first_live = meta.purged.map_or(0, |purged| purged.index + 1);
+                let last = meta.last.map(|last| last.index);
+                let replayed = ReplayedGroup {
+                    state: GroupState::new(meta),
+                    missing_up_to: last.filter(|last| *last >= first_live),
                 };
                 self.groups.insert(group, replayed);
             }
             return Ok(());
         }
-        let known = self.groups.iter();
-        let same = known
-            .map(|(group, known)| (*group, known.state.marks))
-            .eq(stated);
-        same.then_some(())
+        let replayed = self.groups.iter();
+        let is_consistent = replayed
+            .map(|(group, replayed)| (*group, replayed.state.meta))
+            .eq(checkpoint);
+        is_consistent
+            .then_some(())
             .ok_or("the checkpoint contradicts earlier segments")
     }
 
@@ -105,37 +100,37 @@ impl Replay {
             Kind::Application | Kind::Blank | Kind::Membership => {
                 decode_entry(header.kind, header.term, header.index, frame.body.clone())
                     .ok_or("an entry cannot be read")?;
-                let place = Place {
+                let location = Location {
                     segment: number,
                     offset: frame.offset,
                     len: header.len,
                 };
                 state
-                    .push_slot(id, header.len, 0, Some(place))
+                    .push_slot(id, header.len, 0, Some(location))
                     .ok_or("an entry is out of order")?;
                 let highest = highest.entry(group).or_insert(id.index);
                 *highest = id.index.max(*highest);
             }
             Kind::Vote => {
                 let vote = decode_vote(header.term, &frame.body).ok_or("a vote cannot be read")?;
-                state.marks.vote = Some(vote);
+                state.meta.vote = Some(vote);
             }
             Kind::TruncateAfter | Kind::TruncateAll => {
                 let after = (header.kind == Kind::TruncateAfter).then_some(id);
                 state.truncate_after(after);
-                let kept = state.marks.last.map(|last| last.index);
-                replayed.absent_to = replayed.absent_to.min(kept);
-                cut(highest, group, after);
-                self.cuts.push((group, Cut::After(after)));
+                let last_index = state.meta.last.map(|last| last.index);
+                replayed.missing_up_to = replayed.missing_up_to.min(last_index);
+                truncate(highest, group, after);
+                self.truncations.push((group, after));
             }
             Kind::Purge => {
                 state.purge(id);
             }
-            Kind::Committed => state.marks.committed = Some(id),
+            Kind::Committed => state.meta.committed = Some(id),
             Kind::Forget => {
                 self.groups.remove(&group);
                 highest.remove(&group);
-                self.cuts.push((group, Cut::Forget));
+                self.truncations.push((group, None));
             }
             Kind::Checkpoint | Kind::GroupState => {
                 return Err("a checkpoint appears in the middle of a segment");
@@ -144,33 +139,25 @@ impl Replay {
         Ok(())
     }
 
-    /// Applies what was cut to what keeps the segments read so far.
+    /// Applies the newest segment's truncations to earlier segments, so that removed entries do not pin them.
     pub fn trim(&mut self, used: &mut BTreeMap<u64, SegmentUse>) {
         let Some((&newest, _)) = used.last_key_value() else {
             return;
         };
-        for (group, what) in self.cuts.drain(..) {
+        for (group, after) in self.truncations.drain(..) {
             for (_, used) in used.range_mut(..newest) {
-                match what {
-                    Cut::After(after) => cut(&mut used.highest, group, after),
-                    Cut::Forget => {
-                        used.highest.remove(&group);
-                    }
-                }
+                truncate(&mut used.highest, group, after);
             }
         }
     }
 
-    /// All frames are read: no group may lack an entry it counts as live.
-    pub fn finish(&self, number: u64, offset: u64) -> Result<(), OpenFault> {
+    /// Checks, after the last frame, that no group is missing a live entry.
+    pub fn finish(&self, number: u64, offset: u64) -> Result<(), OpenError> {
         for replayed in self.groups.values() {
-            let purged = replayed.state.marks.purged.map(|purged| purged.index);
-            if replayed.absent_to > purged {
-                return Err(corrupt(
-                    number,
-                    offset,
-                    "entries of removed segments are missing",
-                ));
+            let purged = replayed.state.meta.purged.map(|purged| purged.index);
+            if replayed.missing_up_to > purged {
+                let reason = "entries of removed segments are missing";
+                return Err(corrupt(number, offset, reason));
             }
         }
         Ok(())
@@ -184,7 +171,7 @@ impl Replay {
     }
 }
 
-fn cut(highest: &mut BTreeMap<GroupId, u64>, group: GroupId, after: Option<LogId>) {
+fn truncate(highest: &mut BTreeMap<GroupId, u64>, group: GroupId, after: Option<LogId>) {
     match (after, highest.get_mut(&group)) {
         (Some(after), Some(highest)) => *highest = after.index.min(*highest),
         (None, Some(_)) => {

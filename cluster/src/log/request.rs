@@ -1,22 +1,30 @@
-//! What is asked of the writer's and the reader's lanes.
+//! Requests to the log's writer and reader.
 
 use std::io;
 use std::sync::Arc;
 
 use tokio::sync::oneshot;
 
-use super::state::Place;
+use super::state::Location;
 use crate::disk::File;
 use crate::types::{Entry, GroupId, LogId, Vote};
 
-/// Called once: the request is durable, or the log has failed. Never blocks.
+/// Called once, when the request is durable or the log has failed. It must not block.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
+
+/// Returns a completion callback, and the receiver of its result.
+pub fn completion() -> (Done, oneshot::Receiver<io::Result<()>>) {
+    let (sender, receiver) = oneshot::channel();
+    // The caller may have stopped waiting.
+    let done = move |result| drop(sender.send(result));
+    (Box::new(done), receiver)
+}
 
 pub enum Request {
     Append {
         group: GroupId,
-        /// Of the first entry; the others follow it.
-        ticket: u64,
+        /// The first entry's serial number. The other entries have consecutive ones.
+        serial: u64,
         entries: Vec<Entry>,
         done: Done,
     },
@@ -36,25 +44,25 @@ pub enum Request {
     },
     Forget {
         group: GroupId,
-        /// The one thing that stays known of the group.
+        /// The only state of the group that is retained.
         vote: Option<Vote>,
         done: Done,
     },
-    /// Ends the present segment early.
-    Turn {
+    /// Starts a new segment before the current one is full.
+    Rotate {
         done: Done,
     },
     Close,
 }
 
 impl Request {
-    /// Whoever waits for this request, if somebody does.
+    /// Returns the request's completion callback, if it has one.
     pub fn into_done(self) -> Option<Done> {
         match self {
             Request::Append { done, .. }
             | Request::Vote { done, .. }
             | Request::TruncateAfter { done, .. }
-            | Request::Turn { done }
+            | Request::Rotate { done }
             | Request::Forget { done, .. } => Some(done),
             Request::Purge { .. } | Request::Close => None,
         }
@@ -64,16 +72,16 @@ impl Request {
 pub enum Read {
     Entries {
         group: GroupId,
-        wanted: Vec<Wanted>,
+        refs: Vec<EntryRef>,
         reply: oneshot::Sender<io::Result<Vec<Entry>>>,
     },
     Close,
 }
 
-/// One entry to read.
-pub struct Wanted {
+/// Locates an entry to read from disk.
+pub struct EntryRef {
     pub file: Arc<dyn File>,
-    pub place: Place,
+    pub location: Location,
     pub index: u64,
     pub term: u64,
 }

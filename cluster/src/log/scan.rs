@@ -1,5 +1,5 @@
-//! Reads the batches of one segment, held in memory, in sequence. Decides what is a batch, what is
-//! a torn write and what is damage; knows nothing of groups. Used by recovery.
+//! Parses the batches of one segment for recovery, and distinguishes a torn write from corruption. It does not
+//! interpret the frames.
 
 use bytes::Bytes;
 
@@ -8,9 +8,9 @@ use super::format::{
     segment_header, stamp, u32_at, unstamp,
 };
 use super::mark::Mark;
-use super::{OpenFault, corrupt};
+use super::{OpenError, corrupt};
 
-pub struct Scan<'a> {
+pub struct Scanner<'a> {
     number: u64,
     bytes: &'a [u8],
     offset: usize,
@@ -24,7 +24,7 @@ pub enum Scanned {
 
 pub enum Tail {
     Clean,
-    /// A write that did not come to its end reached bytes up to `to`.
+    /// An interrupted write left data up to the offset `to`.
     Torn {
         to: u64,
     },
@@ -32,25 +32,25 @@ pub enum Tail {
 
 pub struct Frame {
     pub header: FrameHeader,
-    /// Of its header, in bytes from the file's start.
+    /// The file offset of the frame's header.
     pub offset: u64,
     pub body: Bytes,
 }
 
-/// What one sector behind the last batch is.
-enum Found {
-    Nothing,
+/// The state of a sector after the last valid batch.
+enum Sector {
+    Empty,
     Stamped,
-    Damage,
+    Damaged,
 }
 
-impl<'a> Scan<'a> {
-    pub fn new(number: u64, bytes: &'a [u8]) -> Result<Self, OpenFault> {
+impl<'a> Scanner<'a> {
+    pub fn new(number: u64, bytes: &'a [u8]) -> Result<Self, OpenError> {
         if bytes.len() < SECTOR || bytes[..SECTOR] != segment_header(number, bytes.len() as u64) {
-            let why = "the file is truncated or its header is damaged";
-            return Err(corrupt(number, 0, why));
+            let reason = "the file is truncated or its header is damaged";
+            return Err(corrupt(number, 0, reason));
         }
-        Ok(Scan {
+        Ok(Scanner {
             number,
             bytes,
             offset: SECTOR,
@@ -66,8 +66,8 @@ impl<'a> Scan<'a> {
         self.batches
     }
 
-    /// The batch before the first one here, as that one tells it.
-    pub fn before_first(&self) -> Result<Mark, OpenFault> {
+    /// Returns the mark of the batch before this segment, according to the header of the segment's first batch.
+    pub fn before_first(&self) -> Result<Mark, OpenError> {
         let header = self.bytes.get(SECTOR..).and_then(BatchHeader::decode);
         let header = header.ok_or_else(|| self.corrupt("the first batch is damaged"))?;
         Ok(Mark {
@@ -76,19 +76,19 @@ impl<'a> Scan<'a> {
         })
     }
 
-    /// The batch that follows `last`, or what stands in its place.
-    pub fn next(&mut self, last: Mark) -> Result<Scanned, OpenFault> {
+    /// Reads the batch that follows `last`, or the end of the segment.
+    pub fn next(&mut self, last: Mark) -> Result<Scanned, OpenError> {
         let sequence = last.sequence.saturating_add(1);
         if sequence > COUNT_MAX {
             return Err(self.corrupt("the sequence number is out of range"));
         }
-        match self.found(sequence, 0) {
+        match self.classify(sequence, 0) {
             None => return Ok(Scanned::End(Tail::Clean)),
-            Some(Found::Damage) => {
+            Some(Sector::Damaged) => {
                 return Err(self.corrupt("a sector has unexpected contents"));
             }
-            Some(Found::Nothing) => return self.tail(sequence, None),
-            Some(Found::Stamped) => {}
+            Some(Sector::Empty) => return self.tail(sequence, None),
+            Some(Sector::Stamped) => {}
         }
         let header = BatchHeader::decode(&self.bytes[self.offset..])
             .filter(|header| header.sequence == sequence)
@@ -101,10 +101,10 @@ impl<'a> Scan<'a> {
             return Err(self.corrupt("a batch extends past the end of the file"));
         }
         for at in 1..sectors {
-            match self.found(sequence, at) {
-                Some(Found::Stamped) => {}
-                Some(Found::Nothing) => return self.tail(sequence, Some(sectors)),
-                Some(Found::Damage) | None => {
+            match self.classify(sequence, at) {
+                Some(Sector::Stamped) => {}
+                Some(Sector::Empty) => return self.tail(sequence, Some(sectors)),
+                Some(Sector::Damaged) | None => {
                     return Err(self.corrupt("a sector has unexpected contents"));
                 }
             }
@@ -112,12 +112,12 @@ impl<'a> Scan<'a> {
         self.batch(header)
     }
 
-    /// Reads a batch of which all sectors are in place: whatever fails now is damage.
-    fn batch(&mut self, header: BatchHeader) -> Result<Scanned, OpenFault> {
+    /// Reads a batch whose sectors are all present, so any error is corruption.
+    fn batch(&mut self, header: BatchHeader) -> Result<Scanned, OpenError> {
         let len = BATCH_HEADER + header.len as usize;
-        let whole = header.sectors() * DATA;
+        let padded_len = header.sectors() * DATA;
         let mut data = Vec::new();
-        unstamp(self.bytes, self.offset, whole, &mut data);
+        unstamp(self.bytes, self.offset, padded_len, &mut data);
         if !is_zero(&data[len..]) {
             return Err(self.corrupt("the padding of a batch is damaged"));
         }
@@ -158,18 +158,18 @@ impl<'a> Scan<'a> {
         Ok(Scanned::Batch { mark, frames })
     }
 
-    /// The log ends here: what is left of batch `sequence` is a torn write if every sector is
-    /// either untouched or exactly what that write would have put there.
-    fn tail(&self, sequence: u64, sectors: Option<usize>) -> Result<Scanned, OpenFault> {
+    /// Checks the end of the log. The remains of batch `sequence` are a torn write only if every sector is either empty
+    /// or has that write's stamp.
+    fn tail(&self, sequence: u64, sectors: Option<usize>) -> Result<Scanned, OpenError> {
         let mut to = None;
         let mut at = 0;
-        while let Some(found) = self.found(sequence, at) {
-            match found {
-                Found::Nothing => {}
-                Found::Stamped if sectors.is_none_or(|sectors| at < sectors) => {
+        while let Some(sector) = self.classify(sequence, at) {
+            match sector {
+                Sector::Empty => {}
+                Sector::Stamped if sectors.is_none_or(|sectors| at < sectors) => {
                     to = Some((self.offset + (at + 1) * SECTOR) as u64);
                 }
-                Found::Stamped | Found::Damage => {
+                Sector::Stamped | Sector::Damaged => {
                     return Err(self.corrupt("there is data after the end of the log"));
                 }
             }
@@ -178,20 +178,20 @@ impl<'a> Scan<'a> {
         Ok(Scanned::End(to.map_or(Tail::Clean, |to| Tail::Torn { to })))
     }
 
-    /// Sector `at` of a batch that begins at the present offset; `None` behind the file's end.
-    fn found(&self, sequence: u64, at: usize) -> Option<Found> {
+    /// Classifies sector `at` of the batch at the current offset. Returns `None` past the end of the file.
+    fn classify(&self, sequence: u64, at: usize) -> Option<Sector> {
         let from = self.offset + at * SECTOR;
         let sector = self.bytes.get(from..from + SECTOR)?;
         Some(if is_zero(sector) {
-            Found::Nothing
+            Sector::Empty
         } else if u32_at(sector, DATA) == stamp(self.number, sequence, at) {
-            Found::Stamped
+            Sector::Stamped
         } else {
-            Found::Damage
+            Sector::Damaged
         })
     }
 
-    fn corrupt(&self, why: &'static str) -> OpenFault {
-        corrupt(self.number, self.offset as u64, why)
+    fn corrupt(&self, reason: &'static str) -> OpenError {
+        corrupt(self.number, self.offset as u64, reason)
     }
 }

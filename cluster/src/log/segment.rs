@@ -1,5 +1,4 @@
-//! Files of segments: their names, and how a new one comes to be. Used by the files' lane and by
-//! recovery.
+//! Names and creates the log's segment files.
 
 use std::io;
 use std::sync::Arc;
@@ -23,13 +22,13 @@ pub fn name(number: u64) -> String {
     format!("{number:016}{SUFFIX}")
 }
 
-/// The number of the segment a file name stands for.
+/// Parses a segment's number from its file name.
 pub fn number(name: &str) -> Option<u64> {
     name.strip_suffix(SUFFIX)?.parse().ok()
 }
 
-/// Makes an empty segment durable. The name appears only when the file is whole, so a segment
-/// that is shorter than its header says was cut by something else than this log.
+/// Durably creates an empty segment. The file gets its name only once it is complete, so a segment that is shorter than
+/// its header states must have been truncated externally.
 pub async fn prepare(disk: &dyn Disk, number: u64, len: u64) -> io::Result<Segment> {
     let len = len.next_multiple_of(SECTOR as u64);
     remove_unfinished(disk).await?;
@@ -42,7 +41,7 @@ pub async fn prepare(disk: &dyn Disk, number: u64, len: u64) -> io::Result<Segme
     Ok(Segment { number, file, len })
 }
 
-/// Removes what a preparation that did not come to its end left behind.
+/// Removes the temporary file of an interrupted `prepare`.
 pub async fn remove_unfinished(disk: &dyn Disk) -> io::Result<()> {
     match disk.remove(PREPARING).await {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),

@@ -1,6 +1,5 @@
-//! What the log knows in memory, shared by its lanes and its handles under one short lock: per
-//! group the marks, where each entry stands, and the recent entries themselves; which segments are
-//! in use; whether the log has failed. Nothing here touches the disk.
+//! The log's in-memory state, which its workers and handles share under one briefly held lock. It has each group's
+//! metadata, entry locations and cached entries, the segments in use, and any failure. This module does no I/O.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -9,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use super::codec::{Marks, entry_len, log_id};
+use super::codec::{GroupMeta, entry_len, log_id};
 use super::format::FRAME_HEADER;
 use super::mark::Mark;
 use super::metrics::LogMetrics;
@@ -17,16 +16,15 @@ use super::segment::Segment;
 use crate::components::Halt;
 use crate::types::{Entry, GroupId, LogId, Vote};
 
-/// Shared by the handles and the lanes. Holds no sender of a queue, so that the lanes end when the
-/// last handle is gone.
+/// The state that handles and workers share. It holds no queue sender, so the workers exit with the last handle.
 pub struct Shared {
     state: Mutex<State>,
     pub metrics: LogMetrics,
     pub halt: Arc<dyn Halt>,
-    /// Something to mark or to remove.
+    /// Wakes the file manager to write the acknowledgement mark or remove segments.
     pub changed: Notify,
-    /// How many lanes have ended.
-    pub ended: watch::Sender<usize>,
+    /// The number of workers that have exited.
+    pub exited: watch::Sender<usize>,
 }
 
 impl Shared {
@@ -37,35 +35,34 @@ impl Shared {
             metrics,
             halt,
             changed: Notify::new(),
-            ended: watch::Sender::new(0),
+            exited: watch::Sender::new(0),
         }
     }
 
     pub fn lock(&self) -> MutexGuard<'_, State> {
-        // A panic elsewhere must not hide the log from those who can still answer their callers.
+        // Ignore poisoning, so that other threads can still respond to their callers after a panic.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The log has failed for good: later calls fail, nothing is retried. The caller answers who
-    /// waits and then halts.
-    pub fn fail(&self, doing: &str, error: &io::Error) -> Failure {
+    /// Marks the log as permanently failed. The caller must fail the waiting requests, and then halt the node.
+    pub fn fail(&self, operation: &str, error: &io::Error) -> Failure {
         let mut state = self.lock();
         let failure = state.failure.get_or_insert_with(|| Failure {
             kind: error.kind(),
             closed: false,
-            why: format!("the log has failed while {doing}: {error}"),
+            reason: format!("the log has failed while {operation}: {error}"),
         });
         failure.clone()
     }
 }
 
-/// Why no call succeeds any more.
+/// The reason why all further calls fail.
 #[derive(Clone, Debug)]
 pub struct Failure {
     kind: io::ErrorKind,
-    /// Nothing went wrong: the log was closed.
+    /// Whether the log was closed normally.
     pub closed: bool,
-    pub why: String,
+    pub reason: String,
 }
 
 impl Failure {
@@ -73,22 +70,22 @@ impl Failure {
         Failure {
             kind: io::ErrorKind::BrokenPipe,
             closed: true,
-            why: "the log is closed".to_owned(),
+            reason: "the log is closed".to_owned(),
         }
     }
 
     pub fn error(&self) -> io::Error {
-        io::Error::new(self.kind, self.why.clone())
+        io::Error::new(self.kind, self.reason.clone())
     }
 }
 
-/// Where a frame stands.
+/// A frame's location on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct Location {
     pub segment: u64,
-    /// Of its header, in bytes from the file's start.
+    /// The file offset of the frame's header.
     pub offset: u64,
-    /// Of its body, in bytes.
+    /// The length of the frame's body.
     pub len: u32,
 }
 
@@ -97,28 +94,28 @@ pub struct State {
     pub groups: BTreeMap<GroupId, GroupState>,
     /// Segments that hold a batch; the last one is written to.
     pub segments: BTreeMap<u64, SegmentUse>,
-    /// Segments nothing needs, to be removed by the files' lane, oldest first.
-    pub unneeded: VecDeque<u64>,
-    /// Up to where entries of a group are gone for good, as synced.
+    /// The segments that the file manager should remove, oldest first.
+    pub obsolete: VecDeque<u64>,
+    /// The index up to which each group is durably purged.
     pub purged: BTreeMap<GroupId, u64>,
     pub acknowledged: Mark,
     pub failure: Option<Failure>,
-    /// When the write that is under way began.
+    /// The start of the write in progress.
     pub writing_since: Option<Instant>,
-    /// It waits for the next segment.
+    /// Whether the writer is waiting for the next segment.
     pub wants_segment: bool,
-    /// The disk has no room for the next segment.
+    /// Whether the disk lacks space for the next segment.
     pub full: bool,
-    recent: VecDeque<Recent>,
+    /// The cached entries of all groups in append order, for eviction.
+    recent: VecDeque<CacheKey>,
     cached_bytes: usize,
-    tickets: u64,
+    last_serial: u64,
 }
 
-/// A cached entry, in the sequence of appending over all groups.
-struct Recent {
+struct CacheKey {
     group: GroupId,
     index: u64,
-    ticket: u64,
+    serial: u64,
 }
 
 /// A segment and the highest live index of each group in it.
@@ -129,36 +126,39 @@ pub struct SegmentUse {
 
 #[derive(Default)]
 pub struct GroupState {
-    pub marks: Marks,
-    /// One per entry, without holes, up to `marks.last`.
+    pub meta: GroupMeta,
+    /// One slot for each live entry, without gaps, up to `meta.last`.
     slots: VecDeque<Slot>,
-    /// The last of the entries.
+    /// A suffix of the live entries.
     cached: VecDeque<Entry>,
-    /// Bytes of all entries, with their frames.
+    /// The size of all live entries, including their frame headers.
     pub bytes: u64,
-    /// Truncations queued for the writer: until they are written, entries on the disk may be others
-    /// than those here.
+    /// While a truncation waits for the writer, the entries on disk may differ from those in memory.
     truncations_queued: u64,
 }
 
 #[derive(Clone, Copy)]
 struct Slot {
     term: u64,
-    /// Tells an entry from one that stood at the same index before it.
-    ticket: u64,
-    /// Bytes of the body.
+    /// Distinguishes this entry from a truncated one that had the same index.
+    serial: u64,
+    /// The length of the body.
     len: u32,
-    place: Option<Place>,
+    location: Option<Location>,
 }
 
-/// One entry as it can be had.
-pub enum Piece {
+/// A cached entry, or the location from which it must be read.
+pub enum Lookup {
     Cached(Entry),
-    Stored { place: Place, index: u64, term: u64 },
+    Stored {
+        location: Location,
+        index: u64,
+        term: u64,
+    },
 }
 
 impl State {
-    /// What recovery found.
+    /// Creates the state from the results of recovery.
     pub fn new(
         groups: BTreeMap<GroupId, GroupState>,
         segments: BTreeMap<u64, SegmentUse>,
@@ -166,7 +166,7 @@ impl State {
     ) -> Self {
         let purged = groups
             .iter()
-            .filter_map(|(group, state)| Some((*group, state.marks.purged?.index)));
+            .filter_map(|(group, state)| Some((*group, state.meta.purged?.index)));
         State {
             purged: purged.collect(),
             groups,
@@ -176,23 +176,28 @@ impl State {
         }
     }
 
-    /// Takes entries into memory and returns the ticket of the first. Refuses a hole.
+    /// Caches new entries, and returns the first one's serial number. Fails unless they directly follow the last entry.
     pub fn append(&mut self, group: GroupId, entries: &[Entry]) -> io::Result<u64> {
-        let first_ticket = self.tickets + 1;
+        let first_serial = self.last_serial + 1;
         let state = self.groups.entry(group).or_default();
-        state.expect(entries)?;
+        state.check_contiguous(entries)?;
         for entry in entries {
-            self.tickets += 1;
-            state.push_slot(entry.log_id, entry_len(entry) as u32, self.tickets, None);
+            self.last_serial += 1;
+            state.push_slot(
+                entry.log_id,
+                entry_len(entry) as u32,
+                self.last_serial,
+                None,
+            );
             state.cached.push_back(entry.clone());
             self.cached_bytes += cost(entry);
-            self.recent.push_back(Recent {
+            self.recent.push_back(CacheKey {
                 group,
                 index: entry.log_id.index,
-                ticket: self.tickets,
+                serial: self.last_serial,
             });
         }
-        Ok(first_ticket)
+        Ok(first_serial)
     }
 
     pub fn truncate_after(&mut self, group: GroupId, after: Option<LogId>) -> bool {
@@ -203,18 +208,18 @@ impl State {
         freed.is_some()
     }
 
-    /// A truncation goes into the write that is put together.
-    pub fn truncation_taken(&mut self, group: GroupId) {
+    /// Records that the writer has added a queued truncation to its batch.
+    pub fn dequeue_truncation(&mut self, group: GroupId) {
         if let Some(state) = self.groups.get_mut(&group) {
             state.truncations_queued = state.truncations_queued.saturating_sub(1);
         }
     }
 
-    /// What is committed of a group, while its log on the disk is the beginning of the one here. What
-    /// is committed may stand at an index where the disk still has an entry that is to go.
+    /// Returns a group's commit position if it is safe to persist. It is not while a truncation is queued, because the
+    /// disk may still hold a superseded entry at that index.
     pub fn committed_on_disk(&self, group: GroupId) -> Option<LogId> {
         let state = self.groups.get(&group)?;
-        let committed = state.marks.committed;
+        let committed = state.meta.committed;
         committed.filter(|_| state.truncations_queued == 0)
     }
 
@@ -228,26 +233,26 @@ impl State {
             self.cached_bytes -= state.cached.iter().map(cost).sum::<usize>();
         }
         if vote.is_some() {
-            self.groups.entry(group).or_default().marks.vote = vote;
+            self.groups.entry(group).or_default().meta.vote = vote;
         }
     }
 
-    /// An entry was synced at this place.
-    pub fn stored(&mut self, group: GroupId, index: u64, ticket: u64, place: Place) {
-        if let Some(used) = self.segments.get_mut(&place.segment) {
+    /// Records where an entry was synced.
+    pub fn on_entry_synced(&mut self, group: GroupId, index: u64, serial: u64, location: Location) {
+        if let Some(used) = self.segments.get_mut(&location.segment) {
             let highest = used.highest.entry(group).or_insert(index);
             *highest = index.max(*highest);
         }
         let state = self.groups.get_mut(&group);
         if let Some(slot) = state.and_then(|state| state.slot_mut(index))
-            && slot.ticket == ticket
+            && slot.serial == serial
         {
-            slot.place = Some(place);
+            slot.location = Some(location);
         }
     }
 
-    /// A truncation was synced: what it cut no longer keeps a segment.
-    pub fn stored_truncation(&mut self, group: GroupId, after: Option<LogId>) {
+    /// Records a synced truncation. The removed entries no longer pin their segments.
+    pub fn on_truncation_synced(&mut self, group: GroupId, after: Option<LogId>) {
         for used in self.segments.values_mut() {
             match (after, used.highest.get_mut(&group)) {
                 (Some(after), Some(highest)) => *highest = after.index.min(*highest),
@@ -259,33 +264,32 @@ impl State {
         }
     }
 
-    /// A purge was synced.
-    pub fn stored_purge(&mut self, group: GroupId, upto: LogId) {
+    pub fn on_purge_synced(&mut self, group: GroupId, upto: LogId) {
         let purged = self.purged.entry(group).or_insert(upto.index);
         *purged = upto.index.max(*purged);
     }
 
-    /// That a group has left was synced.
-    pub fn stored_forget(&mut self, group: GroupId) {
+    /// Records that a group's removal was synced.
+    pub fn on_forget_synced(&mut self, group: GroupId) {
         self.purged.remove(&group);
         for used in self.segments.values_mut() {
             used.highest.remove(&group);
         }
     }
 
-    /// Hands the oldest segments over for removal as long as nothing in them is needed.
+    /// Queues the oldest segments for removal, up to the first with a live entry. Returns whether it queued any.
     pub fn release_segments(&mut self) -> bool {
         let mut released = false;
         while self.segments.len() > 1 && self.pins().next().is_none() {
             if let Some((number, _)) = self.segments.pop_first() {
-                self.unneeded.push_back(number);
+                self.obsolete.push_back(number);
                 released = true;
             }
         }
         released
     }
 
-    /// Groups with live entries in the oldest segment.
+    /// Returns the groups with live entries in the oldest segment.
     pub fn pins(&self) -> impl Iterator<Item = GroupId> + '_ {
         let oldest = self.segments.values().next();
         let groups = oldest.into_iter().flat_map(|used| &used.highest);
@@ -300,25 +304,25 @@ impl State {
 
     /// Drops the oldest cached entries that can be read from disk until the cache is small enough.
     pub fn evict(&mut self, bytes_max: usize) {
-        // Behind a live entry of an idle group those of busy ones may long be gone.
+        // An idle group's entry at the front of the queue lets stale keys of busy groups pile up behind it.
         let cached: usize = self.groups.values().map(|group| group.cached.len()).sum();
         if self.recent.len() > 2 * cached + 1024 {
             let groups = &mut self.groups;
             self.recent.retain(|recent| {
                 let state = groups.get_mut(&recent.group);
                 let slot = state.and_then(|state| state.slot_mut(recent.index));
-                slot.is_some_and(|slot| slot.ticket == recent.ticket)
+                slot.is_some_and(|slot| slot.serial == recent.serial)
             });
         }
         while let Some(oldest) = self.recent.front() {
             let state = self.groups.get_mut(&oldest.group);
             let live = state.and_then(|state| {
                 let slot = *state.slot_mut(oldest.index)?;
-                (slot.ticket == oldest.ticket).then_some((state, slot))
+                (slot.serial == oldest.serial).then_some((state, slot))
             });
-            // What was truncated or purged left the cache then.
+            // Truncated and purged entries have already left the cache.
             if let Some((state, slot)) = live {
-                if self.cached_bytes <= bytes_max || slot.place.is_none() {
+                if self.cached_bytes <= bytes_max || slot.location.is_none() {
                     return;
                 }
                 if let Some(entry) = state.cached.pop_front() {
@@ -335,10 +339,9 @@ impl State {
 }
 
 impl GroupState {
-    /// A group without entries.
-    pub fn new(marks: Marks) -> Self {
+    pub fn new(meta: GroupMeta) -> Self {
         GroupState {
-            marks,
+            meta,
             ..GroupState::default()
         }
     }
@@ -348,7 +351,7 @@ impl GroupState {
     }
 
     fn next(&self) -> u64 {
-        self.marks.last.map_or(0, |last| last.index + 1)
+        self.meta.last.map_or(0, |last| last.index + 1)
     }
 
     fn slot_mut(&mut self, index: u64) -> Option<&mut Slot> {
@@ -356,56 +359,51 @@ impl GroupState {
         self.slots.get_mut(usize::try_from(at).ok()?)
     }
 
-    /// Refuses entries that would leave a hole or stand over others.
-    fn expect(&self, entries: &[Entry]) -> io::Result<()> {
-        let mut last = self.marks.last.map(|last| last.index);
+    /// Fails if the entries would leave a gap or overwrite others.
+    fn check_contiguous(&self, entries: &[Entry]) -> io::Result<()> {
+        let mut last = self.meta.last.map(|last| last.index);
         for entry in entries {
             let index = entry.log_id.index;
             if last.is_some_and(|last| index != last + 1) {
-                let (id, last) = (entry.log_id, self.marks.last);
-                let why = format!("entry {id} does not follow the last one, {last:?}");
-                return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+                let (id, last) = (entry.log_id, self.meta.last);
+                let reason = format!("entry {id} does not follow the last one, {last:?}");
+                return Err(io::Error::new(io::ErrorKind::InvalidInput, reason));
             }
             last = Some(index);
         }
         Ok(())
     }
 
-    /// Takes the next entry in; `None` if it is not the next.
+    /// Adds the slot for an entry. Returns `None` unless the entry directly follows the last one.
     pub fn push_slot(
         &mut self,
         id: LogId,
         len: u32,
-        ticket: u64,
-        place: Option<Place>,
+        serial: u64,
+        location: Option<Location>,
     ) -> Option<()> {
-        if self
-            .marks
-            .last
-            .is_some_and(|last| id.index != last.index + 1)
-        {
+        if self.meta.last.is_some() && id.index != self.next() {
             return None;
         }
         self.slots.push_back(Slot {
             term: *id.leader_id,
-            ticket,
+            serial,
             len,
-            place,
+            location,
         });
         self.bytes += (FRAME_HEADER as u64) + u64::from(len);
-        self.marks.last = Some(id);
+        self.meta.last = Some(id);
         Some(())
     }
 
-    /// Drops entries behind `after`; returns the bytes of cache freed, or `None` if there was
-    /// nothing to drop.
+    /// Drops the entries after `after`. Returns the cache bytes freed, or `None` if there was nothing to drop.
     pub fn truncate_after(&mut self, after: Option<LogId>) -> Option<usize> {
-        let dropped_to = self.next();
-        if !self.marks.truncate_after(after) {
+        let old_end = self.next();
+        if !self.meta.truncate_after(after) {
             return None;
         }
         let mut freed = 0;
-        for _ in self.next()..dropped_to {
+        for _ in self.next()..old_end {
             let Some(slot) = self.slots.pop_back() else {
                 break;
             };
@@ -417,7 +415,7 @@ impl GroupState {
         Some(freed)
     }
 
-    /// Drops entries up to and with `upto`; returns the bytes of cache freed.
+    /// Drops the entries up to and including `upto`. Returns the cache bytes freed.
     pub fn purge(&mut self, upto: LogId) -> usize {
         let mut freed = 0;
         while !self.slots.is_empty() && self.first() <= upto.index {
@@ -431,40 +429,39 @@ impl GroupState {
                 self.bytes -= (FRAME_HEADER as u64) + u64::from(slot.len);
             }
         }
-        self.marks.purge(upto);
+        self.meta.purge(upto);
         freed
     }
 
-    /// Entries from `from` up to, not with, `to`, as far as they are there and fit `bytes_max`;
-    /// always at least one if there is one.
-    pub fn pieces(&self, from: u64, to: u64, bytes_max: usize) -> Vec<Piece> {
+    /// Looks up as many live entries in `from..to` as fit in `bytes_max`, but at least one if any exists.
+    pub fn look_up(&self, from: u64, to: u64, bytes_max: usize) -> Vec<Lookup> {
         let from = from.max(self.first());
         let to = to.min(self.next());
         let cached_from = self.next() - self.cached.len() as u64;
-        let mut pieces = Vec::with_capacity((to.saturating_sub(from) as usize).min(1024));
+        let mut lookups = Vec::with_capacity((to.saturating_sub(from) as usize).min(1024));
         let mut bytes = 0;
         for index in from..to {
             let slot = self.slots[(index - self.first()) as usize];
             bytes += slot.len as usize + FRAME_HEADER;
-            if bytes > bytes_max && !pieces.is_empty() {
+            if bytes > bytes_max && !lookups.is_empty() {
                 break;
             }
-            let piece = match (index.checked_sub(cached_from), slot.place) {
-                (Some(at), _) => Piece::Cached(self.cached[at as usize].clone()),
-                (None, Some(place)) => Piece::Stored {
-                    place,
+            let lookup = match (index.checked_sub(cached_from), slot.location) {
+                (Some(at), _) => Lookup::Cached(self.cached[at as usize].clone()),
+                (None, Some(location)) => Lookup::Stored {
+                    location,
                     index,
                     term: slot.term,
                 },
-                // An entry leaves the cache only when it has a place.
+                // Unreachable: an entry is evicted only after it has been synced.
                 (None, None) => break,
             };
-            pieces.push(piece);
+            lookups.push(lookup);
         }
-        pieces
+        lookups
     }
 
-    /// The log id at an index, if the entry is here.
+    /// Returns the log ID of the live entry at `index`.
     pub fn id_at(&self, index: u64) -> Option<LogId> {
         let at = index.checked_sub(self.first())?;
         let slot = self.slots.get(usize::try_from(at).ok()?)?;
@@ -472,7 +469,7 @@ impl GroupState {
     }
 }
 
-/// What an entry counts in the cache: its payload and its own size.
+/// Returns the size that an entry occupies in the cache.
 fn cost(entry: &Entry) -> usize {
     entry_len(entry) + size_of::<Entry>()
 }

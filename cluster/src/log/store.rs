@@ -1,9 +1,8 @@
-//! One group's log as openraft sees it.
+//! Implements openraft's storage traits for one group of the shared log.
 //!
-//! Appends return when they are queued and are answered together when their sync is through. A
-//! vote and a truncation return when they are durable: openraft installs a snapshot behind what it
-//! cut, and that snapshot has a sync of its own. A purge returns when it is queued: the log is one
-//! sequence, so whatever is acknowledged later is durable only with it.
+//! An append returns once it is queued, and is acknowledged after its sync. A vote or a truncation returns once it is
+//! durable, because openraft may install a snapshot after truncating, and snapshots are synced separately. A purge
+//! returns once it is queued: the log is sequential, so any later acknowledgement implies that the purge is durable.
 
 use std::fmt::{self, Debug};
 use std::io;
@@ -17,14 +16,14 @@ use tokio::sync::oneshot;
 
 use super::Log;
 use super::codec::entry_len;
-use super::request::{Read, Request, Wanted};
-use super::state::Piece;
+use super::request::{EntryRef, Read, Request, completion};
+use super::state::Lookup;
 use crate::types::{Entry, GroupId, LogId, Types, Vote};
 
-/// Entries given to a peer at once, in bytes.
+/// The maximum size of the entries in one message to a peer.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
 
-/// A handle to one group's log; its clones are the readers.
+/// A handle to one group's log. Clones serve as openraft's log readers.
 pub struct GroupLog<R> {
     log: Log,
     group: GroupId,
@@ -52,8 +51,7 @@ impl<R> GroupLog<R> {
         }
     }
 
-    /// Entries from `from` up to, not with, `to`, as many as fit `bytes_max`, at least one if
-    /// there is one.
+    /// Reads as many live entries in `from..to` as fit in `bytes_max`, but at least one if any exists.
     pub(super) async fn read(
         &self,
         from: u64,
@@ -61,23 +59,27 @@ impl<R> GroupLog<R> {
         bytes_max: usize,
     ) -> io::Result<Vec<Entry>> {
         let inner = &self.log.inner;
-        let mut wanted = Vec::new();
+        let mut refs = Vec::new();
         let mut cached = Vec::new();
         {
             let state = inner.shared.lock();
             let Some(group) = state.groups.get(&self.group) else {
                 return Ok(Vec::new());
             };
-            for piece in group.pieces(from, to, bytes_max) {
-                match piece {
-                    Piece::Cached(entry) => cached.push(entry),
-                    Piece::Stored { place, index, term } => {
-                        let used = state.segments.get(&place.segment);
+            for lookup in group.look_up(from, to, bytes_max) {
+                match lookup {
+                    Lookup::Cached(entry) => cached.push(entry),
+                    Lookup::Stored {
+                        location,
+                        index,
+                        term,
+                    } => {
+                        let used = state.segments.get(&location.segment);
                         let used =
                             used.ok_or_else(|| io::Error::other("a log segment is missing"))?;
-                        wanted.push(Wanted {
+                        refs.push(EntryRef {
                             file: used.segment.file.clone(),
-                            place,
+                            location,
                             index,
                             term,
                         });
@@ -85,19 +87,19 @@ impl<R> GroupLog<R> {
                 }
             }
         }
-        if wanted.is_empty() {
+        if refs.is_empty() {
             return Ok(cached);
         }
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let read = Read::Entries {
             group: self.group,
-            wanted,
+            refs,
             reply,
         };
         let failure = || self.log.failure();
         inner.reads.send(read).await.map_err(|_| failure())?;
-        let mut entries = answer.await.map_err(|_| failure())??;
-        // The cache holds the last entries: they follow what was read.
+        let mut entries = response.await.map_err(|_| failure())??;
+        // The cache holds the newest entries, so they follow those from disk.
         entries.append(&mut cached);
         Ok(entries)
     }
@@ -116,7 +118,7 @@ impl<R: AsyncRuntime> RaftLogReader<Types<R>> for GroupLog<R> {
         self.read(from, to, MESSAGE_BYTES_MAX).await
     }
 
-    /// Reads piece by piece: what is to be applied may be larger than memory.
+    /// Reads in chunks, because the entries to apply may not fit in memory.
     async fn entries_stream<RB>(
         &mut self,
         range: RB,
@@ -126,21 +128,21 @@ impl<R: AsyncRuntime> RaftLogReader<Types<R>> for GroupLog<R> {
     {
         let (from, to) = bounds(&range);
         let log = self.clone();
-        let read = Vec::new().into_iter();
+        let chunk = Vec::new().into_iter();
         stream::try_unfold(
-            (log, from, read),
-            move |(log, mut from, mut read)| async move {
+            (log, from, chunk),
+            move |(log, mut from, mut chunk)| async move {
                 loop {
-                    if let Some(entry) = read.next() {
+                    if let Some(entry) = chunk.next() {
                         let entry: Entry = entry;
                         from = entry.log_id.index + 1;
-                        return Ok(Some((entry, (log, from, read))));
+                        return Ok(Some((entry, (log, from, chunk))));
                     }
                     let entries = log.read(from, to, MESSAGE_BYTES_MAX).await?;
                     if entries.is_empty() {
                         return Ok(None);
                     }
-                    read = entries.into_iter();
+                    chunk = entries.into_iter();
                 }
             },
         )
@@ -148,12 +150,11 @@ impl<R: AsyncRuntime> RaftLogReader<Types<R>> for GroupLog<R> {
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
         let state = self.log.inner.shared.lock();
-        Ok(state.groups.get(&self.group).and_then(|g| g.marks.vote))
+        Ok(state.groups.get(&self.group).and_then(|g| g.meta.vote))
     }
 
-    /// The last log id of each leader, from the index in memory: no entry is read. (openraft's page
-    /// on this method speaks of the first ones; its own implementation, its suite and
-    /// `LogIdList` mean the last.)
+    /// Returns each leader's last log ID from the in-memory index. Openraft documents this method as returning the
+    /// first IDs, but its own implementation, test suite and `LogIdList` use the last.
     async fn get_key_log_ids(&mut self, range: RangeInclusive<LogId>) -> io::Result<Vec<LogId>> {
         let state = self.log.inner.shared.lock();
         let Some(group) = state.groups.get(&self.group) else {
@@ -178,11 +179,11 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for GroupLog<R> {
 
     async fn get_log_state(&mut self) -> io::Result<LogState<Types<R>>> {
         let state = self.log.inner.shared.lock();
-        let marks = state.groups.get(&self.group).map(|group| group.marks);
-        let marks = marks.unwrap_or_default();
+        let meta = state.groups.get(&self.group).map(|group| group.meta);
+        let meta = meta.unwrap_or_default();
         Ok(LogState {
-            last_purged_log_id: marks.purged,
-            last_log_id: marks.last,
+            last_purged_log_id: meta.purged,
+            last_log_id: meta.last,
         })
     }
 
@@ -191,34 +192,28 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for GroupLog<R> {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        let (reply, answer) = oneshot::channel();
+        let (done, response) = completion();
+        let (group, vote) = (self.group, *vote);
         let permit = self.log.permit().await?;
         {
             let mut state = self.log.inner.shared.lock();
-            state.groups.entry(self.group).or_default().marks.vote = Some(*vote);
+            state.groups.entry(group).or_default().meta.vote = Some(vote);
         }
-        permit.send(Request::Vote {
-            group: self.group,
-            vote: *vote,
-            done: Box::new(|result| {
-                // Who asked may have gone.
-                let _ = reply.send(result);
-            }),
-        });
-        answer.await.map_err(|_| self.log.failure())?
+        permit.send(Request::Vote { group, vote, done });
+        response.await.map_err(|_| self.log.failure())?
     }
 
-    /// Kept in memory; it reaches the disk with the next write that is made anyhow.
+    /// Updates only memory. The value reaches the disk with the next write.
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         let mut state = self.log.inner.shared.lock();
-        state.groups.entry(self.group).or_default().marks.committed = committed;
+        state.groups.entry(self.group).or_default().meta.committed = committed;
         Ok(())
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         let state = self.log.inner.shared.lock();
-        let marks = state.groups.get(&self.group).map(|group| group.marks);
-        Ok(marks.and_then(|marks| marks.committed.min(marks.last)))
+        let meta = state.groups.get(&self.group).map(|group| group.meta);
+        Ok(meta.and_then(|meta| meta.committed.min(meta.last)))
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types<R>>) -> io::Result<()>
@@ -229,17 +224,14 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for GroupLog<R> {
         let entries: Vec<Entry> = entries.into_iter().collect();
         let longest = entries.iter().map(entry_len).max().unwrap_or(0);
         if longest as u64 > self.log.inner.entry_bytes_max {
-            let why = format!("an entry of {longest} bytes is too large for a segment");
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+            let reason = format!("an entry of {longest} bytes is too large for a segment");
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, reason));
         }
         let permit = self.log.permit().await?;
-        let ticket = {
-            let mut state = self.log.inner.shared.lock();
-            state.append(self.group, &entries)?
-        };
+        let serial = self.log.inner.shared.lock().append(self.group, &entries)?;
         permit.send(Request::Append {
             group: self.group,
-            ticket,
+            serial,
             entries,
             done: Box::new(|result| callback.io_completed(result)),
         });
@@ -248,23 +240,13 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for GroupLog<R> {
 
     async fn truncate_after(&mut self, after: Option<LogId>) -> io::Result<()> {
         let permit = self.log.permit().await?;
-        let cut = {
-            let mut state = self.log.inner.shared.lock();
-            state.truncate_after(self.group, after)
-        };
-        if !cut {
+        let group = self.group;
+        if !self.log.inner.shared.lock().truncate_after(group, after) {
             return Ok(());
         }
-        let (reply, answer) = oneshot::channel();
-        permit.send(Request::TruncateAfter {
-            group: self.group,
-            after,
-            done: Box::new(|result| {
-                // Who asked may have gone.
-                let _ = reply.send(result);
-            }),
-        });
-        answer.await.map_err(|_| self.log.failure())?
+        let (done, response) = completion();
+        permit.send(Request::TruncateAfter { group, after, done });
+        response.await.map_err(|_| self.log.failure())?
     }
 
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {

@@ -1,6 +1,6 @@
-//! The one writer of the log, a lane of its own. Everything queued while a sync runs forms the
-//! next write: one buffer, one write, one sync; then all who waited for it are answered. The first
-//! error ends the log: who waits gets the error, the node halts, nothing is retried.
+//! The log's single writer, which implements group commit. All requests that arrive during a sync share the next write
+//! and sync, and are then acknowledged together. The first error is fatal: waiting requests fail, the node halts, and
+//! nothing is retried.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -10,26 +10,27 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::batch::Batch;
-use super::codec::{Marks, VOTE_LEN, encode_marks, encode_vote, entry_body, log_id};
+use super::codec::{GroupMeta, VOTE_LEN, encode_meta, encode_vote, entry_body, log_id};
 use super::format::{FRAME_HEADER, Kind, SECTOR};
 use super::mark::Mark;
 use super::recover::Position;
 use super::request::{Done, Request};
 use super::segment::Segment;
-use super::state::{Failure, Place, SegmentUse, Shared};
+use super::state::{Failure, Location, SegmentUse, Shared};
 use crate::bugs::{Bug, planted};
 use crate::disk::direct::Appender;
 use crate::types::{GroupId, LogId, Vote};
 
-/// Requests taken from the queue at once.
-const TAKE: usize = 1024;
-/// Frames of one write, in bytes: a larger write would only delay the answers of its first part.
+/// The maximum number of requests to take from the queue at once.
+const RECV_MAX: usize = 1024;
+/// The maximum size of one write's frames. A larger write would only delay its first requests.
 const BATCH_BYTES_MAX: usize = 4 << 20;
-/// Written bytes leave the system's cache in steps of this size: the log has a cache of its own.
-const UNCACHED_BYTES: u64 = 2 << 20;
-/// A small write that enters a stretch of this size paves the rest of it. Larger ones would double the disk's work.
-const PAVED_BYTES: u64 = 256 << 10;
-const SMALL_BYTES: usize = 16 << 10;
+/// Written bytes are dropped from the page cache in steps of this size, because the log has its own cache.
+const UNCACHE_STEP: u64 = 2 << 20;
+/// A small write that enters a chunk of this size zero-fills the rest of it (see `File::pave`). Doing so for large
+/// writes would double the disk's work.
+const FILL_CHUNK: u64 = 256 << 10;
+const SMALL_WRITE: usize = 16 << 10;
 const VOTE_FRAME: usize = FRAME_HEADER + VOTE_LEN;
 
 pub struct Writer {
@@ -39,27 +40,28 @@ pub struct Writer {
     pub position: Position,
     /// Writes at `position` with direct I/O, where the disk allows it.
     pub appender: Option<Appender>,
-    /// What the log says of each group up to the last frame written.
-    pub marks: BTreeMap<GroupId, Marks>,
+    /// Each group's metadata as of the last frame written.
+    pub meta: BTreeMap<GroupId, GroupMeta>,
     pub cache_bytes: usize,
 }
 
-/// What becomes true in memory when the write is durable.
+/// A change to apply to the in-memory state once the write is durable.
 enum Effect {
     Stored {
         group: GroupId,
         index: u64,
-        ticket: u64,
+        serial: u64,
         at: usize,
         len: u32,
     },
     Truncated(GroupId, Option<LogId>),
     Purged(GroupId, LogId),
     Forgotten(GroupId),
-    Turned,
+    Rotated,
 }
 
-/// The write being put together.
+/// The write that is being assembled.
+#[derive(Default)]
 struct Write {
     batch: Batch,
     effects: Vec<Effect>,
@@ -69,21 +71,17 @@ struct Write {
 impl Writer {
     /// Runs until all handles are gone, the log is closed, or it has failed.
     pub async fn run(mut self) {
-        let mut taken = Vec::with_capacity(TAKE);
-        let mut pending = VecDeque::with_capacity(TAKE);
-        let mut write = Write {
-            batch: Batch::new(),
-            effects: Vec::new(),
-            done: Vec::new(),
-        };
+        let mut received = Vec::with_capacity(RECV_MAX);
+        let mut pending = VecDeque::with_capacity(RECV_MAX);
+        let mut write = Write::default();
         let mut closing = false;
-        while !closing && self.queue.recv_many(&mut taken, TAKE).await > 0 {
-            pending.extend(taken.drain(..));
+        while !closing && self.queue.recv_many(&mut received, RECV_MAX).await > 0 {
+            pending.extend(received.drain(..));
             while !pending.is_empty() && !closing {
                 match self.write(&mut pending, &mut write).await {
                     Ok(closed) => closing = closed,
-                    Err((doing, error)) => {
-                        self.fail(doing, &error, pending, write.done).await;
+                    Err((operation, error)) => {
+                        self.fail(operation, &error, pending, write.done).await;
                         return;
                     }
                 }
@@ -96,8 +94,7 @@ impl Writer {
         self.refuse(pending).await;
     }
 
-    /// Forms one write of what is pending, makes it durable and answers. Says whether the log was
-    /// closed.
+    /// Writes, syncs and acknowledges one batch of pending requests. Returns whether the log was closed.
     async fn write(
         &mut self,
         pending: &mut VecDeque<Request>,
@@ -114,11 +111,11 @@ impl Writer {
             state.writing_since = Some(Instant::now());
         }
         self.begin(write);
-        // A turn never waits for a segment: on a full disk it would hold up all other writes.
-        let turns = matches!(pending.front(), Some(Request::Turn { .. }))
+        // A requested rotation never waits for a segment, because on a full disk it would block all other writes.
+        let rotates = matches!(pending.front(), Some(Request::Rotate { .. }))
             && !self.position.unused
             && !self.prepared.is_empty();
-        if turns || !self.fits(write, first_len(pending)) {
+        if rotates || !self.fits(write, first_len(pending)) {
             self.shared.lock().wants_segment = true;
             let rotated = self.rotate().await;
             {
@@ -129,8 +126,8 @@ impl Writer {
             rotated.map_err(|e| ("switching to a new segment", e))?;
             self.begin(write);
             if !self.fits(write, first_len(pending)) {
-                let why = "an entry is larger than a segment";
-                let error = io::Error::new(io::ErrorKind::InvalidInput, why);
+                let reason = "an entry is larger than a segment";
+                let error = io::Error::new(io::ErrorKind::InvalidInput, reason);
                 return Err(("writing", error));
             }
         }
@@ -171,35 +168,28 @@ impl Writer {
         }
         let metrics = &self.shared.metrics;
         metrics.observe_batch(frames, len, sync_began.elapsed());
-        self.settle(
-            write,
-            Mark {
-                sequence: self.position.last.sequence + 1,
-                chain,
-            },
-        );
+        let sequence = self.position.last.sequence + 1;
+        self.apply_effects(write, Mark { sequence, chain });
         self.position.offset += len as u64;
         for done in write.done.drain(..) {
             done(Ok(()));
         }
-        let beyond = self.position.offset % UNCACHED_BYTES;
-        if beyond < len as u64 {
-            self.position
-                .segment
-                .file
-                .uncache(self.position.offset - beyond);
+        let remainder = self.position.offset % UNCACHE_STEP;
+        if remainder < len as u64 {
+            let end = self.position.offset - remainder;
+            self.position.segment.file.uncache(end);
         }
         Ok(closed)
     }
 
     async fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         let (segment, offset) = (&self.position.segment, self.position.offset);
-        let paving = to_pave(offset, bytes.len(), segment.len);
+        let fill = to_fill(offset, bytes.len(), segment.len);
         if let Some(appender) = &mut self.appender {
-            return appender.append(bytes, paving.map_or(0, |(_, len)| len));
+            return appender.append(bytes, fill.map_or(0, |(_, len)| len));
         }
         segment.file.write_at(offset, bytes).await?;
-        if let Some((offset, len)) = paving {
+        if let Some((offset, len)) = fill {
             segment.file.pave(offset, len).await?;
         }
         Ok(())
@@ -210,20 +200,20 @@ impl Writer {
         let Mark { sequence, chain } = self.position.last;
         write.batch.begin(number, sequence + 1, chain);
         if self.position.unused {
-            let groups = self.marks.len() as u64;
+            let groups = self.meta.len() as u64;
             write.batch.frame(Kind::Checkpoint, 0, groups, 0, &[]);
-            for (group, marks) in &self.marks {
-                let body = encode_marks(marks);
+            for (group, meta) in &self.meta {
+                let body = encode_meta(meta);
                 write.batch.frame(Kind::GroupState, *group, 0, 0, &body);
             }
         }
     }
 
-    /// Whether `len` more bytes of frames fit this write, with a committed mark for each group.
+    /// Returns whether `len` more bytes fit into this write, leaving space for a `Committed` frame for each group.
     fn fits(&self, write: &Write, len: usize) -> bool {
-        let reserved = (self.marks.len() + 1) * FRAME_HEADER;
-        let whole = Batch::file_len_of(write.batch.len() + len + reserved) as u64;
-        self.position.offset + whole <= self.position.segment.len
+        let reserved = (self.meta.len() + 1) * FRAME_HEADER;
+        let file_len = Batch::file_len_of(write.batch.len() + len + reserved) as u64;
+        self.position.offset + file_len <= self.position.segment.len
             && (write.effects.is_empty() || write.batch.len() + len <= BATCH_BYTES_MAX)
     }
 
@@ -237,18 +227,18 @@ impl Writer {
         Ok(())
     }
 
-    /// Adds a request to the write; what does not fit comes back.
+    /// Adds a request to the write, and returns the part that does not fit.
     fn put(&mut self, write: &mut Write, request: Request) -> Option<Request> {
-        if !self.fits(write, front_len(&request)) {
+        if !self.fits(write, min_len(&request)) {
             return Some(request);
         }
         match request {
             Request::Append {
                 group,
-                ticket,
+                serial,
                 entries,
                 done,
-            } => return self.put_entries(write, group, ticket, entries, done),
+            } => return self.put_entries(write, group, serial, entries, done),
             Request::Vote { group, vote, done } => {
                 self.put_vote(write, group, &vote);
                 write.done.push(done);
@@ -260,35 +250,35 @@ impl Writer {
                 };
                 let batch = &mut write.batch;
                 batch.frame(kind, group, id.index, *id.leader_id, &[]);
-                self.marks.entry(group).or_default().truncate_after(after);
-                self.shared.lock().truncation_taken(group);
+                self.meta.entry(group).or_default().truncate_after(after);
+                self.shared.lock().dequeue_truncation(group);
                 write.effects.push(Effect::Truncated(group, after));
                 write.done.push(done);
             }
             Request::Purge { group, upto } => {
                 let batch = &mut write.batch;
                 batch.frame(Kind::Purge, group, upto.index, *upto.leader_id, &[]);
-                self.marks.entry(group).or_default().purge(upto);
+                self.meta.entry(group).or_default().purge(upto);
                 write.effects.push(Effect::Purged(group, upto));
             }
             Request::Forget { group, vote, done } => {
                 write.batch.frame(Kind::Forget, group, 0, 0, &[]);
-                self.marks.remove(&group);
-                // In the same write: the power may fail before it or after it, never between.
+                self.meta.remove(&group);
+                // Both frames share a write, so a power failure cannot separate them.
                 if let Some(vote) = vote {
                     self.put_vote(write, group, &vote);
                 }
                 write.effects.push(Effect::Forgotten(group));
                 write.done.push(done);
             }
-            Request::Turn { done } if !write.effects.is_empty() || !write.done.is_empty() => {
-                return Some(Request::Turn { done });
+            Request::Rotate { done } if !write.effects.is_empty() || !write.done.is_empty() => {
+                return Some(Request::Rotate { done });
             }
-            Request::Turn { done } if self.position.unused => {
-                write.effects.push(Effect::Turned);
+            Request::Rotate { done } if self.position.unused => {
+                write.effects.push(Effect::Rotated);
                 write.done.push(done);
             }
-            Request::Turn { done } => {
+            Request::Rotate { done } => {
                 done(Err(io::Error::other("the next log segment is not ready")))
             }
             Request::Close => {}
@@ -299,27 +289,27 @@ impl Writer {
     fn put_vote(&mut self, write: &mut Write, group: GroupId, vote: &Vote) {
         let (term, body) = (vote.leader_id.term, encode_vote(vote));
         write.batch.frame(Kind::Vote, group, 0, term, &body);
-        self.marks.entry(group).or_default().vote = Some(*vote);
+        self.meta.entry(group).or_default().vote = Some(*vote);
     }
 
     fn put_entries(
         &mut self,
         write: &mut Write,
         group: GroupId,
-        ticket: u64,
+        serial: u64,
         mut entries: Vec<crate::types::Entry>,
         done: Done,
     ) -> Option<Request> {
         let mut last = None;
-        for (taken, entry) in entries.iter().enumerate() {
+        for (position, entry) in entries.iter().enumerate() {
             let (kind, body) = entry_body(entry);
             if !self.fits(write, FRAME_HEADER + body.len()) {
-                let rest = entries.split_off(taken);
-                self.appended(group, last);
-                let ticket = ticket + taken as u64;
+                let rest = entries.split_off(position);
+                self.set_last(group, last);
+                let serial = serial + position as u64;
                 let request = Request::Append {
                     group,
-                    ticket,
+                    serial,
                     entries: rest,
                     done,
                 };
@@ -331,42 +321,42 @@ impl Writer {
             write.effects.push(Effect::Stored {
                 group,
                 index: id.index,
-                ticket: ticket + taken as u64,
+                serial: serial + position as u64,
                 at,
                 len: body.len() as u32,
             });
             last = Some(id);
         }
-        self.appended(group, last);
+        self.set_last(group, last);
         write.done.push(done);
         None
     }
 
-    fn appended(&mut self, group: GroupId, last: Option<LogId>) {
+    fn set_last(&mut self, group: GroupId, last: Option<LogId>) {
         if last.is_some() {
-            self.marks.entry(group).or_default().last = last;
+            self.meta.entry(group).or_default().last = last;
         }
     }
 
-    /// What is committed travels with a write that is made anyhow.
+    /// Piggybacks changed commit positions on this write.
     fn put_committed(&mut self, write: &mut Write) {
         let state = self.shared.lock();
-        for (group, marks) in &mut self.marks {
+        for (group, meta) in &mut self.meta {
             let committed = state.committed_on_disk(*group);
-            let written = marks.last.map(|last| last.index);
+            let written = meta.last.map(|last| last.index);
             if let Some(id) = committed.filter(|id| Some(id.index) <= written)
-                && marks.committed != Some(id)
+                && meta.committed != Some(id)
             {
                 let term = *id.leader_id;
                 let batch = &mut write.batch;
                 batch.frame(Kind::Committed, *group, id.index, term, &[]);
-                marks.committed = Some(id);
+                meta.committed = Some(id);
             }
         }
     }
 
-    /// The write is durable.
-    fn settle(&mut self, write: &mut Write, mark: Mark) {
+    /// Updates the in-memory state after the write has been synced.
+    fn apply_effects(&mut self, write: &mut Write, mark: Mark) {
         let mut state = self.shared.lock();
         let segment = self.position.segment.number;
         if self.position.unused {
@@ -383,26 +373,26 @@ impl Writer {
                 Effect::Stored {
                     group,
                     index,
-                    ticket,
+                    serial,
                     at,
                     len,
                 } => {
                     let offset = self.position.offset + at as u64;
-                    let place = Place {
+                    let location = Location {
                         segment,
                         offset,
                         len,
                     };
-                    state.stored(group, index, ticket, place);
+                    state.on_entry_synced(group, index, serial, location);
                 }
-                Effect::Truncated(group, after) => state.stored_truncation(group, after),
+                Effect::Truncated(group, after) => state.on_truncation_synced(group, after),
                 Effect::Purged(group, upto) => {
-                    state.stored_purge(group, upto);
+                    state.on_purge_synced(group, upto);
                     reclaim = true;
                 }
-                Effect::Turned => reclaim = true,
+                Effect::Rotated => reclaim = true,
                 Effect::Forgotten(group) => {
-                    state.stored_forget(group);
+                    state.on_forget_synced(group);
                     reclaim = true;
                 }
             }
@@ -423,21 +413,21 @@ impl Writer {
 
     async fn fail(
         self,
-        doing: &str,
+        operation: &str,
         error: &io::Error,
         pending: VecDeque<Request>,
         done: Vec<Done>,
     ) {
-        let failure = self.shared.fail(doing, error);
+        let failure = self.shared.fail(operation, error);
         for done in done {
             done(Err(failure.error()));
         }
         let shared = self.shared.clone();
         self.refuse(pending).await;
-        shared.halt.halt(&failure.why);
+        shared.halt.halt(&failure.reason);
     }
 
-    /// Answers everything that waits, and all that is still queued, with the failure.
+    /// Closes the queue, and fails all pending and queued requests.
     async fn refuse(mut self, pending: VecDeque<Request>) {
         self.queue.close();
         let failure = self.shared.lock().failure.clone();
@@ -452,23 +442,22 @@ impl Writer {
     }
 }
 
-/// Returns the offset and the length of what is to be paved behind a write.
-fn to_pave(offset: u64, len: usize, segment_len: u64) -> Option<(u64, usize)> {
+/// Returns the offset and length of the range to zero-fill after a write.
+fn to_fill(offset: u64, len: usize, segment_len: u64) -> Option<(u64, usize)> {
     let end = offset + len as u64;
-    let stretch = end / PAVED_BYTES;
-    let rest = ((stretch + 1) * PAVED_BYTES)
+    let chunk = end / FILL_CHUNK;
+    let rest = ((chunk + 1) * FILL_CHUNK)
         .min(segment_len)
         .saturating_sub(end);
-    (len <= SMALL_BYTES && stretch > offset / PAVED_BYTES && rest > 0)
-        .then_some((end, rest as usize))
+    (len <= SMALL_WRITE && chunk > offset / FILL_CHUNK && rest > 0).then_some((end, rest as usize))
 }
 
-/// Bytes of frames the first pending request needs at least.
+/// Returns the minimum space that the first pending request needs.
 fn first_len(pending: &VecDeque<Request>) -> usize {
-    pending.front().map_or(0, front_len)
+    pending.front().map_or(0, min_len)
 }
 
-fn front_len(request: &Request) -> usize {
+fn min_len(request: &Request) -> usize {
     match request {
         Request::Append { entries, .. } => entries
             .first()
@@ -484,18 +473,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_follows_a_small_write_in_its_segment_is_paved() {
-        let (border, whole) = (PAVED_BYTES, PAVED_BYTES as usize);
+    fn zero_fill_follows_only_small_writes_and_stays_within_the_segment() {
+        let (border, chunk) = (FILL_CHUNK, FILL_CHUNK as usize);
         assert_eq!(
-            to_pave(border - 512, 512, 4 * border),
-            Some((border, whole))
+            to_fill(border - 512, 512, 4 * border),
+            Some((border, chunk))
         );
         assert_eq!(
-            to_pave(border - 512, 1024, border + 2048),
+            to_fill(border - 512, 1024, border + 2048),
             Some((border + 512, 1536))
         );
-        assert_eq!(to_pave(border - 512, 512, border), None);
-        assert_eq!(to_pave(border, 512, 4 * border), None);
-        assert_eq!(to_pave(border - 512, 2 * SMALL_BYTES, 4 * border), None);
+        assert_eq!(to_fill(border - 512, 512, border), None);
+        assert_eq!(to_fill(border, 512, 4 * border), None);
+        assert_eq!(to_fill(border - 512, 2 * SMALL_WRITE, 4 * border), None);
     }
 }

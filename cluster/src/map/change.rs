@@ -1,5 +1,5 @@
-//! Changes the map, from any node: proposed here when this node leads the root group, else sent to
-//! who does.
+//! Proposes a change of the cluster map to this node's root replica, and waits for its outcome. If another node leads
+//! the root group, the caller forwards the change to it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -9,17 +9,16 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{AuditRecord, MapChange, MapEntry};
 use tokio::sync::oneshot;
 
-use super::machine::Published;
+use super::machine::SharedMap;
 use super::{Map, MapRejection};
 use crate::components::WallClock;
 use crate::group::{Group, Proposed};
 use crate::types::NodeId;
 
-/// What became of a change proposed here.
-pub(crate) enum Changed {
+pub(crate) enum ChangeOutcome {
     Applied(Arc<Map>),
     Rejected(MapRejection),
-    /// Certainly without effect.
+    /// The change certainly had no effect.
     NotLeader {
         leader: Option<NodeId>,
     },
@@ -27,38 +26,41 @@ pub(crate) enum Changed {
 }
 
 pub(crate) struct MapChanger {
-    published: Arc<Published>,
+    published: Arc<SharedMap>,
     /// Set once the root replica has started.
     root: OnceLock<Arc<dyn Group>>,
     wall: Arc<dyn WallClock>,
-    /// This incarnation of this node.
+    /// Identifies this process, so that it recognises its own proposals when they are applied.
     proposer: u64,
-    next: AtomicU64,
+    next_proposal: AtomicU64,
 }
 
 impl MapChanger {
-    pub(crate) fn new(published: Arc<Published>, wall: Arc<dyn WallClock>, proposer: u64) -> Self {
+    pub(crate) fn new(published: Arc<SharedMap>, wall: Arc<dyn WallClock>, proposer: u64) -> Self {
         MapChanger {
             published,
             root: OnceLock::new(),
             wall,
             proposer,
-            next: AtomicU64::new(0),
+            next_proposal: AtomicU64::new(0),
         }
     }
 
     pub(crate) fn set_root(&self, root: Arc<dyn Group>) {
-        // A second root would be a mistake of the caller; the first one stays.
+        // There is only one root replica, so a second call is ignored.
         self.root.set(root).ok();
     }
 
-    /// Proposes at this node's root replica.
-    pub(crate) async fn propose(&self, change: Change, record: Option<AuditRecord>) -> Changed {
+    pub(crate) async fn propose(
+        &self,
+        change: Change,
+        record: Option<AuditRecord>,
+    ) -> ChangeOutcome {
         let Some(root) = self.root.get() else {
-            return Changed::NotLeader { leader: None };
+            return ChangeOutcome::NotLeader { leader: None };
         };
         let term = root.leadership().term;
-        let proposal = self.next.fetch_add(1, Ordering::Relaxed);
+        let proposal = self.next_proposal.fetch_add(1, Ordering::Relaxed);
         let id = (self.proposer, proposal);
         let entry = MapEntry {
             changes: vec![MapChange {
@@ -70,40 +72,40 @@ impl MapChanger {
             }],
         };
         let outcome = self.published.wait(id);
-        let _forget = Forget(&self.published, id);
-        let (reply, replied) = oneshot::channel();
+        let _guard = WaitGuard(&self.published, id);
+        let (reply, response) = oneshot::channel();
         let queued = root.propose(
             term,
             entry.encode_to_vec().into(),
             Box::new(move |proposed| {
-                // A proposer that went away needs no answer.
+                // The proposer may have stopped waiting.
                 reply.send(proposed).ok();
             }),
         );
         if queued.is_err() {
             // The queue is full: nothing was proposed.
-            return Changed::NotLeader { leader: None };
+            return ChangeOutcome::NotLeader { leader: None };
         }
-        match replied.await {
-            // The delivery came first, so the outcome is there.
+        match response.await {
+            // An entry is applied before its commit is reported, so the outcome is ready.
             Ok(Proposed::Committed { .. }) => match outcome.await {
-                Ok(Ok(map)) => Changed::Applied(map),
-                Ok(Err(rejection)) => Changed::Rejected(rejection),
-                Err(_) => Changed::Unknown,
+                Ok(Ok(map)) => ChangeOutcome::Applied(map),
+                Ok(Err(rejection)) => ChangeOutcome::Rejected(rejection),
+                Err(_) => ChangeOutcome::Unknown,
             },
-            Ok(Proposed::NotLeader { leader }) => Changed::NotLeader { leader },
-            // The root group's changes are not refused for want of room; it would be certain all the same.
-            Ok(Proposed::DiskFull) => Changed::NotLeader { leader: None },
-            Ok(Proposed::TooLarge { .. }) => Changed::Rejected(MapRejection::TooLarge),
-            Ok(Proposed::Unknown) | Err(_) => Changed::Unknown,
+            Ok(Proposed::NotLeader { leader }) => ChangeOutcome::NotLeader { leader },
+            // The root group is exempt from the full-disk check. Even so, this would mean that nothing was appended.
+            Ok(Proposed::DiskFull) => ChangeOutcome::NotLeader { leader: None },
+            Ok(Proposed::TooLarge { .. }) => ChangeOutcome::Rejected(MapRejection::TooLarge),
+            Ok(Proposed::Unknown) | Err(_) => ChangeOutcome::Unknown,
         }
     }
 }
 
-/// A proposer that goes away waits no more.
-struct Forget<'a>(&'a Published, (u64, u64));
+/// Unregisters a waiting proposer when it finishes or is cancelled.
+struct WaitGuard<'a>(&'a SharedMap, (u64, u64));
 
-impl Drop for Forget<'_> {
+impl Drop for WaitGuard<'_> {
     fn drop(&mut self) {
         self.0.forget(self.1);
     }

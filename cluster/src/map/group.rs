@@ -1,4 +1,5 @@
-//! Which nodes carry a sale group. Each change names the epoch it was planned on.
+//! The nodes that hold each sale group's replicas. A change names the epoch for which it was planned, and is rejected
+//! if the placement has changed since.
 
 use std::collections::BTreeSet;
 
@@ -19,8 +20,8 @@ impl Map {
         if put.group_id == ROOT_GROUP {
             return Err(MapRejection::BadValue);
         }
-        let known = self.groups.get(&put.group_id);
-        let epoch = known.map_or(0, |placement| placement.epoch);
+        let current = self.groups.get(&put.group_id);
+        let epoch = current.map_or(0, |placement| placement.epoch);
         if put.expected_epoch != epoch {
             return Err(MapRejection::EpochMoved);
         }
@@ -30,8 +31,8 @@ impl Map {
         }
         for node in &distinct {
             let entry = self.nodes.get(node).ok_or(MapRejection::UnknownNode)?;
-            let stays = known.is_some_and(|placement| placement.replicas.contains(node));
-            if entry.state != NodeState::Active && !stays {
+            let has_replica = current.is_some_and(|placement| placement.replicas.contains(node));
+            if entry.state != NodeState::Active && !has_replica {
                 return Err(MapRejection::BadPlacement);
             }
         }

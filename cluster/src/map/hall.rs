@@ -1,4 +1,5 @@
-//! Saved halls. The node that proposes one checks and compresses it; the map enforces versions and quotas.
+//! Saved halls (reusable seating plans). The proposing node validates and compresses a hall; the map enforces versions
+//! and quotas.
 //!
 //! As with uploads, versions of the map share the halls, and the digest uses their checksums.
 
@@ -42,23 +43,23 @@ impl Halls {
     /// Returns the halls of an organiser, or all.
     pub fn of(&self, organiser: Option<&str>) -> impl Iterator<Item = &PutHall> {
         let all = self.0.values().map(|(hall, _)| &**hall);
-        all.filter(move |hall| organiser.is_none_or(|own| own == hall.organiser))
+        all.filter(move |hall| organiser.is_none_or(|name| name == hall.organiser))
     }
 
     pub fn used_bytes(&self, organiser: Option<&str>) -> usize {
         self.of(organiser).map(counted_bytes).sum()
     }
 
-    /// Checks that a hall fits the limits in place of its last version.
+    /// Checks that the limits still hold if `put` replaces the hall's current version.
     pub fn check(&self, put: &PutHall) -> Result<(), MapRejection> {
-        let after = |organiser| -> usize {
+        let usage = |organiser| -> usize {
             let others = self.of(organiser).filter(|hall| hall.id != put.id);
             others.chain([put]).map(counted_bytes).sum()
         };
         if put.id.is_empty() || put.encoded_len() > Self::HALL_BYTES_MAX {
             Err(MapRejection::BadValue)
-        } else if after(Some(put.organiser.as_str())) > Self::ORGANISER_BYTES_MAX
-            || after(None) > Self::CLUSTER_BYTES_MAX
+        } else if usage(Some(put.organiser.as_str())) > Self::ORGANISER_BYTES_MAX
+            || usage(None) > Self::CLUSTER_BYTES_MAX
         {
             Err(MapRejection::HallQuotaExceeded)
         } else {
@@ -67,19 +68,19 @@ impl Halls {
     }
 
     pub(super) fn put(&mut self, put: &PutHall) -> Result<(), MapRejection> {
-        let known = self.get(&put.id);
-        let is_retry = |known: &Arc<PutHall>| {
-            **known
+        let current = self.get(&put.id);
+        let is_retry = |current: &Arc<PutHall>| {
+            **current
                 == PutHall {
-                    saved_at_ms: known.saved_at_ms,
+                    saved_at_ms: current.saved_at_ms,
                     ..put.clone()
                 }
         };
-        if known.is_some_and(is_retry) {
+        if current.is_some_and(is_retry) {
             return Ok(());
         }
-        let (version, organiser) = known.map_or((0, &put.organiser), |known| {
-            (known.version, &known.organiser)
+        let (version, organiser) = current.map_or((0, &put.organiser), |current| {
+            (current.version, &current.organiser)
         });
         if put.version.checked_sub(1) != Some(version) || *organiser != put.organiser {
             return Err(MapRejection::HallChanged);
@@ -104,7 +105,7 @@ impl Halls {
         Arc::make_mut(&mut self.0).insert(put.id.as_str().into(), stored);
     }
 
-    /// Removing a hall twice is no error.
+    /// Removing a hall twice is not an error.
     pub(super) fn remove(&mut self, remove: &RemoveHall) -> Result<(), MapRejection> {
         if self
             .get(&remove.id)
@@ -116,9 +117,9 @@ impl Halls {
         Ok(())
     }
 
-    /// Extends a digest. Without halls, it stays as it is.
-    pub(super) fn digest(&self, rest: u64) -> u64 {
-        self.0.values().fold(rest, |digest, (_, checksum)| {
+    /// Folds the halls' checksums into the digest `seed`.
+    pub(super) fn digest(&self, seed: u64) -> u64 {
+        self.0.values().fold(seed, |digest, (_, checksum)| {
             xxh3_64_with_seed(&checksum.to_le_bytes(), digest)
         })
     }

@@ -1,24 +1,26 @@
-//! Certificates for nodes that are to join, sealed with a secret that only whoever was invited has. Each is taken once.
+//! Single-use invitations for joining nodes. Each holds the node's certificates, encrypted with a secret that only the
+//! invitee knows.
 
 use proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 
-/// Who invites more has forgotten why.
+/// The limit on unused invitations, far above any real need.
 const INVITATIONS_MAX: usize = 100;
-/// Some six files of a few hundred bytes.
-const SEALED_MAX: usize = 64 << 10;
+/// An invitation holds about six files of a few hundred bytes each.
+const ENCRYPTED_BYTES_MAX: usize = 64 << 10;
 const ID_MAX: usize = 64;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invitation {
+    /// The encrypted certificates.
     pub sealed: Vec<u8>,
-    /// Unix milliseconds.
+    /// The expiry in Unix milliseconds.
     pub until_ms: u64,
 }
 
 impl Invitation {
-    pub(super) fn put(&self, id: &str) -> pb::PutInvitation {
+    pub(super) fn to_proto(&self, id: &str) -> pb::PutInvitation {
         pb::PutInvitation {
             id: id.to_owned(),
             sealed: self.sealed.clone().into(),
@@ -29,7 +31,7 @@ impl Invitation {
 }
 
 impl Map {
-    /// Those that have ended by then are forgotten.
+    /// Adds an invitation, and drops those that had expired when it was created.
     pub(super) fn put_invitation(&mut self, put: &pb::PutInvitation) -> Result<(), MapRejection> {
         let pb::PutInvitation {
             id,
@@ -37,12 +39,13 @@ impl Map {
             made_at_ms,
             until_ms,
         } = put;
-        let is_good = (1..=ID_MAX).contains(&id.len()) && (1..=SEALED_MAX).contains(&sealed.len());
-        if !is_good || self.invitations.contains_key(id) {
+        let is_valid =
+            (1..=ID_MAX).contains(&id.len()) && (1..=ENCRYPTED_BYTES_MAX).contains(&sealed.len());
+        if !is_valid || self.invitations.contains_key(id) {
             return Err(MapRejection::BadValue);
         }
         self.invitations
-            .retain(|_, known| known.until_ms > *made_at_ms);
+            .retain(|_, stored| stored.until_ms > *made_at_ms);
         if self.invitations.len() >= INVITATIONS_MAX {
             return Err(MapRejection::TooManyInvitations);
         }
@@ -54,12 +57,12 @@ impl Map {
         Ok(())
     }
 
-    /// Of two who take it at once one is refused.
+    /// Consumes an invitation. Only one of two concurrent attempts succeeds.
     pub(super) fn take_invitation(
         &mut self,
         take: &pb::TakeInvitation,
     ) -> Result<(), MapRejection> {
-        let taken = self.invitations.remove(&take.id);
-        taken.map(|_| ()).ok_or(MapRejection::UnknownInvitation)
+        let removed = self.invitations.remove(&take.id);
+        removed.map(|_| ()).ok_or(MapRejection::UnknownInvitation)
     }
 }

@@ -1,4 +1,4 @@
-//! API keys: a salted hash each, never the secret.
+//! API keys and console users. The map stores only salted hashes, never secrets.
 
 use std::fmt;
 
@@ -13,16 +13,16 @@ pub struct ApiKey {
     pub salt: Vec<u8>,
     /// SHA-256 over salt and secret.
     pub hash: Vec<u8>,
-    /// May call the cluster API.
+    /// Whether the key may call the cluster API.
     pub operator: bool,
-    /// Where it may do more than a partner and less than an operator.
+    /// The role of a key that has more rights than a partner's, but fewer than an operator's.
     pub access: Option<pb::Access>,
 }
 
-/// Of texts that people give keys, in bytes.
+/// The maximum length of each text field, in bytes.
 const TEXT_MAX: usize = 255;
 
-// A hash in a debug log is an invitation.
+// The salt and the hash must not appear in logs.
 impl fmt::Debug for ApiKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ApiKey")
@@ -34,7 +34,7 @@ impl fmt::Debug for ApiKey {
 }
 
 impl ApiKey {
-    /// The change that writes this key.
+    /// Returns the change that stores this key.
     pub fn put(&self) -> pb::PutKey {
         let ApiKey {
             key_id,
@@ -54,7 +54,7 @@ impl ApiKey {
         }
     }
 
-    pub(super) fn read(put: &pb::PutKey) -> Result<Self, MapRejection> {
+    pub(super) fn from_proto(put: &pb::PutKey) -> Result<Self, MapRejection> {
         let pb::PutKey {
             key_id,
             partner_id,
@@ -94,14 +94,14 @@ impl ApiKey {
 
 impl Map {
     pub(super) fn put_key(&mut self, put: &pb::PutKey) -> Result<(), MapRejection> {
-        let key = ApiKey::read(put)?;
-        // An operator's key may belong to nobody, and so may those of other people who work here.
+        let key = ApiKey::from_proto(put)?;
+        // The keys of operators and staff do not need a partner.
         let needs_partner = !((key.operator || key.access.is_some()) && key.partner == 0);
         if needs_partner && !self.partners.contains_key(&key.partner) {
             return Err(MapRejection::UnknownPartner);
         }
         match self.keys.get(&key.key_id) {
-            Some(known) if *known != key => Err(MapRejection::KeyExists),
+            Some(stored) if *stored != key => Err(MapRejection::KeyExists),
             _ => {
                 self.keys.insert(key.key_id.clone(), key);
                 Ok(())
@@ -109,12 +109,12 @@ impl Map {
         }
     }
 
-    /// The comparison makes a password link work once, whichever nodes it is used at.
+    /// Replaces a key only if it is unchanged, so that a password link works once across all nodes.
     pub(super) fn replace_key(&mut self, replace: &pb::ReplaceKey) -> Result<(), MapRejection> {
         let (Some(before), Some(after)) = (&replace.before, &replace.after) else {
             return Err(MapRejection::BadValue);
         };
-        let (before, after) = (ApiKey::read(before)?, ApiKey::read(after)?);
+        let (before, after) = (ApiKey::from_proto(before)?, ApiKey::from_proto(after)?);
         if after.access.is_none() || ![0, before.partner].contains(&after.partner) {
             return Err(MapRejection::BadValue);
         }
@@ -130,10 +130,8 @@ impl Map {
     }
 
     pub(super) fn revoke_key(&mut self, revoke: &pb::RevokeKey) -> Result<(), MapRejection> {
-        match self.keys.remove(&revoke.key_id) {
-            Some(_) => Ok(()),
-            None => Err(MapRejection::UnknownKey),
-        }
+        let removed = self.keys.remove(&revoke.key_id);
+        removed.map(|_| ()).ok_or(MapRejection::UnknownKey)
     }
 }
 

@@ -1,4 +1,4 @@
-//! The map's part in a rotation of the master key. The proposing node does all encryption.
+//! Map changes that rotate the master key. The proposing node does all encryption.
 
 use std::sync::Arc;
 
@@ -13,41 +13,34 @@ impl Map {
         if self.keyring == put.keyring {
             return Ok(());
         }
-        let revision = self.keyring.as_ref().map_or(0, |known| known.revision);
+        let revision = self.keyring.as_ref().map_or(0, |stored| stored.revision);
         if revision.checked_add(1) != Some(keyring.revision) {
             return Err(MapRejection::KeyExists);
         }
         if let Some(key) = &put.shop_key
-            && let Some(known) = self.keys.get_mut(&key.key_id)
+            && let Some(stored) = self.keys.get_mut(&key.key_id)
         {
-            *known = ApiKey::read(key)?;
+            *stored = ApiKey::from_proto(key)?;
         }
         self.keyring = Some(keyring.clone());
         Ok(())
     }
 
-    /// A secret that somebody has changed in the meantime has another salt, and stays as it is.
+    /// Replaces a secret with its re-encrypted form. A secret that has changed since has another salt, and is left
+    /// alone.
     pub(super) fn replace_secret(&mut self, replace: &ReplaceSecret) -> Result<(), MapRejection> {
         if replace.old_salt.is_empty() {
             return Err(MapRejection::BadValue);
         }
         let is_old = |secret: &[u8]| secret.starts_with(&replace.old_salt);
-        let accounts = self
-            .payment_accounts
-            .values_mut()
-            .filter(|it| is_old(&it.encrypted_secrets));
+        let accounts = self.payment_accounts.values_mut();
+        let mail_servers = self.mail_servers.values_mut();
+        let providers = self.identity_providers.values_mut();
         let secrets = accounts
+            .filter(|it| is_old(&it.encrypted_secrets))
             .map(|it| &mut Arc::make_mut(it).encrypted_secrets)
-            .chain(
-                self.mail_servers
-                    .values_mut()
-                    .map(|it| &mut it.encrypted_password),
-            )
-            .chain(
-                self.identity_providers
-                    .values_mut()
-                    .map(|it| &mut it.sealed_secret),
-            );
+            .chain(mail_servers.map(|it| &mut it.encrypted_password))
+            .chain(providers.map(|it| &mut it.sealed_secret));
         for secret in secrets.filter(|secret| is_old(secret)) {
             secret.clone_from(&replace.encrypted);
         }

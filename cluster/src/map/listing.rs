@@ -15,7 +15,7 @@ pub struct Listing(pub Arc<pb::PutListing>);
 impl Eq for Listing {}
 
 impl Map {
-    /// Stores a listing, and makes its time zone the sale's.
+    /// Stores a listing, and copies its time zone to the sale.
     pub(super) fn change_listing(&mut self, put: &pb::PutListing) -> Result<(), MapRejection> {
         if self.log_level() >= level::SCHEDULES
             && !put.zone.is_empty()

@@ -1,5 +1,5 @@
-//! The root group's machine: applies changes to the map, publishes each version, tells local
-//! proposers what became of theirs.
+//! The root group's state machine. It applies changes to the cluster map, publishes each new version, and reports the
+//! outcomes to proposers on this node.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,24 +14,24 @@ use proto::log::v1::MapEntry;
 use proto::log::v1::map_change::Change;
 use tokio::sync::{oneshot, watch};
 
-use super::{Map, MapRejection, Trail};
-use crate::level::{self, Reached};
-use crate::machine::{Committed, Encode, Machine, MachineFault};
+use super::{Map, MapRejection, RootAuditLog};
+use crate::level::{self, SharedLevel};
+use crate::machine::{Committed, Encode, Machine, MachineError};
 use crate::types::Term;
 
-/// What became of a change on this replica.
-pub(crate) type Outcome = Result<Arc<Map>, MapRejection>;
+/// The result of applying a change: the new map, or a rejection.
+pub(crate) type ApplyResult = Result<Arc<Map>, MapRejection>;
 
 /// The published map, shared by the machine and its readers.
-pub(crate) struct Published {
+pub(crate) struct SharedMap {
     map: ArcSwap<Map>,
     previous: Mutex<Option<Previous>>,
-    /// Grows before the map of the same entry is published.
-    trail: Mutex<Trail>,
+    /// Extended before the map of the same entry is published.
+    audit_log: Mutex<RootAuditLog>,
     version: watch::Sender<u64>,
-    level: Reached,
-    /// By (proposer, proposal): proposers of this node that wait.
-    waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<Outcome>>>,
+    level: SharedLevel,
+    /// The proposers on this node that await an outcome, by proposer ID and proposal number.
+    waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>>,
 }
 
 /// The version before the published one, and the changes between the two.
@@ -40,12 +40,12 @@ struct Previous {
     changes: Vec<Change>,
 }
 
-impl Published {
-    pub(crate) fn new(level: Reached) -> Arc<Self> {
-        Arc::new(Published {
+impl SharedMap {
+    pub(crate) fn new(level: SharedLevel) -> Arc<Self> {
+        Arc::new(SharedMap {
             map: ArcSwap::default(),
             previous: Mutex::default(),
-            trail: Mutex::default(),
+            audit_log: Mutex::default(),
             version: watch::Sender::new(0),
             level,
             waiting: Mutex::default(),
@@ -56,22 +56,24 @@ impl Published {
         self.map.load_full()
     }
 
-    pub(crate) fn trail(&self) -> std::sync::MutexGuard<'_, Trail> {
-        self.trail.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn audit_log(&self) -> std::sync::MutexGuard<'_, RootAuditLog> {
+        self.audit_log
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn version(&self) -> watch::Receiver<u64> {
         self.version.subscribe()
     }
 
-    pub(super) fn wait(&self, id: (u64, u64)) -> oneshot::Receiver<Outcome> {
+    pub(super) fn wait(&self, id: (u64, u64)) -> oneshot::Receiver<ApplyResult> {
         let (done, outcome) = oneshot::channel();
-        self.lock().insert(id, done);
+        self.waiting().insert(id, done);
         outcome
     }
 
     pub(super) fn forget(&self, id: (u64, u64)) {
-        self.lock().remove(&id);
+        self.waiting().remove(&id);
     }
 
     /// Returns a copy of the published map. Unless a reader still holds the previous version, that one is brought up to
@@ -95,52 +97,51 @@ impl Published {
 
     /// `changes` lead from the published map to this one. A map from a snapshot has none.
     fn publish(&self, map: Map, changes: Option<Vec<Change>>) -> Arc<Map> {
-        self.level.reach(map.log_level());
+        self.level.raise(map.log_level());
         let map = Arc::new(map);
-        let before = self.map.swap(map.clone());
-        *self.previous() = changes.map(|changes| Previous {
-            map: before,
-            changes,
-        });
+        let old = self.map.swap(map.clone());
+        *self.previous() = changes.map(|changes| Previous { map: old, changes });
         self.version.send_replace(map.version);
         map
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<(u64, u64), oneshot::Sender<Outcome>>> {
+    fn waiting(
+        &self,
+    ) -> std::sync::MutexGuard<'_, BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// Why the root group's replica stops at a change that it could only pass over.
+/// The reason for stopping the replica at a change that this version cannot fully decode.
 const LATER_VERSION: &str = "a later version of onsale wrote it: start that version on this node";
 
 pub(crate) struct RootMachine {
-    published: Arc<Published>,
+    published: Arc<SharedMap>,
 }
 
 impl RootMachine {
-    pub(crate) fn new(published: Arc<Published>) -> Self {
+    pub(crate) fn new(published: Arc<SharedMap>) -> Self {
         RootMachine { published }
     }
 }
 
 #[async_trait]
 impl Machine for RootMachine {
-    async fn deliver(&self, entry: Committed) -> Result<(), MachineFault> {
+    async fn deliver(&self, entry: Committed) -> Result<(), MachineError> {
         let index = entry.index;
-        let unreadable = |why: String| MachineFault::Unreadable { index, why };
+        let unreadable = |reason: String| MachineError::Unreadable { index, why: reason };
         let len = entry.payload.len();
         let changes =
             MapEntry::decode(entry.payload).map_err(|error| unreadable(error.to_string()))?;
-        // What a later version says in fields that are not known here is gone once it is decoded, and
-        // what is left is shorter. A replica that passed it over would hold another map than the others.
+        // Decoding drops fields that only a newer version knows, which makes the message shorter. Ignoring them would
+        // make this replica's map diverge.
         if changes.encoded_len() != len {
             return Err(unreadable(LATER_VERSION.to_owned()));
         }
         for change in &changes.changes {
-            // Nothing of an entry is carried out that this version cannot carry out whole.
+            // Reject an unsupported level before applying any part of the entry.
             if let Some(Change::RaiseLevel(raise)) = &change.change {
-                level::read(Some(raise)).map_err(|later| unreadable(later.to_string()))?;
+                level::read(Some(raise)).map_err(|error| unreadable(error.to_string()))?;
             }
         }
         let mut map = self.published.draft();
@@ -156,14 +157,14 @@ impl Machine for RootMachine {
                 Some(change) => map.apply(change),
                 None => Err(MapRejection::Empty),
             };
-            self.published.trail().apply(change, outcome);
+            self.published.audit_log().apply(change, outcome);
             outcomes.push((id, outcome));
         }
         let map = self.published.publish(map, Some(applied));
-        let mut waiting = self.published.lock();
+        let mut waiting = self.published.waiting();
         for (id, outcome) in outcomes {
             if let Some(proposer) = waiting.remove(&id) {
-                // A proposer that went away needs no answer.
+                // The proposer may have stopped waiting.
                 proposer.send(outcome.map(|()| map.clone())).ok();
             }
         }
@@ -172,42 +173,42 @@ impl Machine for RootMachine {
 
     async fn snapshot(
         &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineFault>>, MachineFault> {
+    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
         let map = self.published.map();
-        let trail = self.published.trail().clone();
-        let encode: Encode = Box::new(move || trail.encode_behind(map.encode()));
+        let audit_log = self.published.audit_log().clone();
+        let encode: Encode = Box::new(move || audit_log.encode_after(map.encode()));
         Ok(Box::pin(std::future::ready(Ok(encode))))
     }
 
-    async fn restore(&self, snapshot: Bytes) -> Result<(), MachineFault> {
-        let trail = Trail::decode(snapshot.clone());
+    async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError> {
+        let audit_log = RootAuditLog::decode(snapshot.clone());
         let map =
-            Map::decode(snapshot).map_err(|error| MachineFault::BadSnapshot(error.to_string()))?;
-        let trail = trail.map_err(|error| MachineFault::BadSnapshot(error.to_string()))?;
-        *self.published.trail() = trail;
+            Map::decode(snapshot).map_err(|error| MachineError::BadSnapshot(error.to_string()))?;
+        let audit_log = audit_log.map_err(|error| MachineError::BadSnapshot(error.to_string()))?;
+        *self.published.audit_log() = audit_log;
         // Dropped channels tell the proposers that the outcome is unknown.
-        self.published.lock().clear();
+        self.published.waiting().clear();
         self.published.publish(map, None);
         Ok(())
     }
 
-    async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault> {
+    async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineError>>, MachineError> {
         let digest = self.published.map().digest();
-        let digest = self.published.trail().digest(digest);
+        let digest = self.published.audit_log().digest(digest);
         Ok(Box::pin(std::future::ready(Ok(digest))))
     }
 
-    async fn inventory(&self, coming: Vec<Bytes>) -> Inventory {
+    async fn inventory(&self, entries: Vec<Bytes>) -> Inventory {
         let mut map = Map::clone(&self.published.map());
-        let entries = coming.into_iter().flat_map(MapEntry::decode);
+        let entries = entries.into_iter().flat_map(MapEntry::decode);
         for change in entries.flat_map(|entry| entry.changes) {
-            // It will be rejected alike when it is delivered.
+            // A change that is rejected here will also be rejected when it is delivered.
             let _outcome = change.change.map(|change| map.apply(&change));
         }
         map.inventory()
     }
 
-    /// The map has no leader's part: who changes it asks the group.
+    /// The map has no leader-only work.
     async fn lead(&self, _term: Option<Term>) {}
 }
 
@@ -246,7 +247,7 @@ mod tests {
 
     #[tokio::test]
     async fn changes_reuse_the_previous_version() {
-        let machine = RootMachine::new(Published::new(Reached::default()));
+        let machine = RootMachine::new(SharedMap::new(SharedLevel::default()));
         let mut expected = Map::default();
         // A clone would lose this capacity.
         let marked = Map {
@@ -262,7 +263,7 @@ mod tests {
 
     #[tokio::test]
     async fn held_and_restored_versions_stay_correct() {
-        let machine = RootMachine::new(Published::new(Reached::default()));
+        let machine = RootMachine::new(SharedMap::new(SharedLevel::default()));
         let mut expected = Map::default();
         add_node(&machine, &mut expected, 1).await;
         let (held, mut earlier) = (machine.published.map(), expected.clone());

@@ -1,4 +1,4 @@
-//! Nodes of the cluster and what they may carry.
+//! The cluster's nodes, with their addresses and states.
 
 use proto::log::v1 as pb;
 
@@ -7,11 +7,11 @@ use crate::types::NodeId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeState {
-    /// Receives the root group's log, carries nothing.
+    /// Receives the root group's log, but holds no sale group.
     Learner,
-    /// May carry replicas and vote.
+    /// May hold replicas and vote.
     Active,
-    /// Gives its replicas away.
+    /// Is moving its replicas to other nodes.
     Draining,
     /// Receives the log of every group and never votes.
     Standby,
@@ -27,7 +27,7 @@ pub struct NodeEntry {
 }
 
 impl NodeEntry {
-    /// The change that writes this entry.
+    /// Returns the change that stores this entry.
     pub fn put(&self) -> pb::PutNode {
         let NodeEntry {
             id,
@@ -50,7 +50,7 @@ impl NodeEntry {
         }
     }
 
-    pub(super) fn read(put: &pb::PutNode) -> Result<Self, MapRejection> {
+    pub(super) fn from_proto(put: &pb::PutNode) -> Result<Self, MapRejection> {
         let pb::PutNode {
             node_id,
             peer_address,
@@ -78,8 +78,8 @@ impl NodeEntry {
 }
 
 impl Map {
-    /// The groups a node carries a replica of.
-    pub fn carries(&self, node: NodeId) -> impl Iterator<Item = u32> + '_ {
+    /// Returns the groups that have a replica on `node`.
+    pub fn groups_on(&self, node: NodeId) -> impl Iterator<Item = u32> + '_ {
         self.groups
             .iter()
             .filter(move |(_, placement)| placement.replicas.contains(&node))
@@ -87,8 +87,8 @@ impl Map {
     }
 
     pub(super) fn put_node(&mut self, put: &pb::PutNode) -> Result<(), MapRejection> {
-        let entry = NodeEntry::read(put)?;
-        let in_use = self.carries(entry.id).next().is_some();
+        let entry = NodeEntry::from_proto(put)?;
+        let in_use = self.groups_on(entry.id).next().is_some();
         if entry.state == NodeState::Learner && in_use {
             return Err(MapRejection::NodeInUse);
         }
@@ -101,11 +101,16 @@ impl Map {
         if !self.nodes.contains_key(&remove.node_id) {
             return Err(MapRejection::UnknownNode);
         }
-        if self.carries(remove.node_id).next().is_some() {
+        if self.groups_on(remove.node_id).next().is_some() {
             return Err(MapRejection::NodeInUse);
         }
         self.nodes.remove(&remove.node_id);
         self.descriptions.remove(&remove.node_id);
         Ok(())
+    }
+
+    #[deprecated = "renamed to `groups_on`"]
+    pub fn carries(&self, node: NodeId) -> impl Iterator<Item = u32> + '_ {
+        self.groups_on(node)
     }
 }

@@ -12,7 +12,7 @@ pub struct Partner {
 }
 
 impl Partner {
-    /// The change that writes this partner.
+    /// Returns the change that stores this partner.
     pub fn put(&self) -> pb::PutPartner {
         let Partner { id, name, channel } = self;
         pb::PutPartner {
@@ -22,7 +22,7 @@ impl Partner {
         }
     }
 
-    pub(super) fn read(put: &pb::PutPartner) -> Result<Self, MapRejection> {
+    pub(super) fn from_proto(put: &pb::PutPartner) -> Result<Self, MapRejection> {
         let pb::PutPartner {
             partner_id,
             name,
@@ -42,7 +42,7 @@ impl Partner {
 
 impl Map {
     pub(super) fn put_partner(&mut self, put: &pb::PutPartner) -> Result<(), MapRejection> {
-        let partner = Partner::read(put)?;
+        let partner = Partner::from_proto(put)?;
         self.partners.insert(partner.id, partner);
         Ok(())
     }

@@ -1,5 +1,5 @@
-//! Keys by which passes of waiting rooms are signed. The two newest are kept: the one before goes on
-//! being good while passes that it signed live.
+//! The keys that sign waiting-room passes. The two newest are retained, so that passes signed with the previous key
+//! stay valid until they expire.
 
 use std::fmt;
 
@@ -7,8 +7,7 @@ use proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 
-/// Older ones are dropped.
-const KEPT: usize = 2;
+const KEYS_MAX: usize = 2;
 
 #[derive(Clone, PartialEq, Eq)]
 pub struct PassKey {
@@ -19,7 +18,7 @@ pub struct PassKey {
     pub made_at_ms: u64,
 }
 
-// A secret does not belong in a log.
+// The secret must not appear in logs.
 impl fmt::Debug for PassKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("PassKey")
@@ -30,7 +29,7 @@ impl fmt::Debug for PassKey {
 }
 
 impl PassKey {
-    /// The change that writes this key.
+    /// Returns the change that stores this key.
     pub fn put(&self) -> pb::PutPassKey {
         let PassKey {
             key_id,
@@ -46,7 +45,7 @@ impl PassKey {
         }
     }
 
-    pub(super) fn read(put: &pb::PutPassKey) -> Result<Self, MapRejection> {
+    pub(super) fn from_proto(put: &pb::PutPassKey) -> Result<Self, MapRejection> {
         let pb::PutPassKey {
             key_id,
             secret,
@@ -68,13 +67,9 @@ impl PassKey {
 
 impl Map {
     pub(super) fn put_pass_key(&mut self, put: &pb::PutPassKey) -> Result<(), MapRejection> {
-        let key = PassKey::read(put)?;
-        match self
-            .pass_keys
-            .iter()
-            .find(|known| known.key_id == key.key_id)
-        {
-            Some(known) if *known == key => return Ok(()),
+        let key = PassKey::from_proto(put)?;
+        match self.pass_keys.iter().find(|it| it.key_id == key.key_id) {
+            Some(stored) if *stored == key => return Ok(()),
             Some(_) => return Err(MapRejection::KeyExists),
             None => {}
         }
@@ -83,7 +78,7 @@ impl Map {
             return Err(MapRejection::BadValue);
         }
         self.pass_keys.push(key);
-        let surplus = self.pass_keys.len().saturating_sub(KEPT);
+        let surplus = self.pass_keys.len().saturating_sub(KEYS_MAX);
         self.pass_keys.drain(..surplus);
         Ok(())
     }

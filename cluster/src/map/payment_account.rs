@@ -19,17 +19,18 @@ impl Map {
             .filter(move |it| it.organiser == organiser)
     }
 
+    /// Creates or updates an account. An empty `kind` deletes it.
     pub(super) fn put_payment_account(
         &mut self,
         put: &PutPaymentAccount,
     ) -> Result<(), MapRejection> {
-        let known = self.payment_accounts.get(&put.name);
+        let stored = self.payment_accounts.get(&put.name);
         // The proposing node may repeat a change whose outcome it does not know.
-        if known.map_or(put.kind.is_empty(), |known| **known == *put) {
+        if stored.map_or(put.kind.is_empty(), |stored| **stored == *put) {
             return Ok(());
         }
-        if put.revision != known.map_or(1, |known| known.revision.saturating_add(1))
-            || known.is_some_and(|known| known.organiser != put.organiser)
+        if put.revision != stored.map_or(1, |stored| stored.revision.saturating_add(1))
+            || stored.is_some_and(|stored| stored.organiser != put.organiser)
         {
             return Err(MapRejection::PaymentAccountChanged);
         }
@@ -47,7 +48,7 @@ impl Map {
         if !put.platform.is_empty() && !self.payment_accounts.contains_key(&put.platform) {
             return Err(MapRejection::PaymentAccountChanged);
         }
-        if known.is_none() && self.payment_accounts_of(&put.organiser).count() >= ACCOUNTS_MAX {
+        if stored.is_none() && self.payment_accounts_of(&put.organiser).count() >= ACCOUNTS_MAX {
             return Err(MapRejection::TooManyPaymentAccounts);
         }
         self.payment_accounts
@@ -83,7 +84,7 @@ impl Map {
         }
     }
 
-    /// Notes that a sale leaves its organiser, whose accounts must still refund what they have taken.
+    /// Records that a sale moves to another organiser. The old accounts must still refund the payments that they took.
     pub(super) fn release_payment_accounts(&mut self, sale_id: u64, organiser: &str) {
         self.payment_bindings.remove(&sale_id);
         for account in self.payment_accounts.values_mut() {

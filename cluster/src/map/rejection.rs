@@ -1,4 +1,4 @@
-//! Why a change of the map is refused: the same on every replica.
+//! The reasons for rejecting a change to the cluster map. Every replica reaches the same result.
 
 use proto::cluster::v1 as pb;
 
@@ -74,73 +74,36 @@ pub enum MapRejection {
     TooManyPaymentAccounts,
 }
 
-impl From<MapRejection> for pb::MapRejection {
-    fn from(rejection: MapRejection) -> Self {
-        match rejection {
-            MapRejection::Empty => pb::MapRejection::Empty,
-            MapRejection::BadValue => pb::MapRejection::BadValue,
-            MapRejection::UnknownNode => pb::MapRejection::UnknownNode,
-            MapRejection::NodeInUse => pb::MapRejection::NodeInUse,
-            MapRejection::UnknownGroup => pb::MapRejection::UnknownGroup,
-            MapRejection::EpochMoved => pb::MapRejection::EpochMoved,
-            MapRejection::BadPlacement => pb::MapRejection::BadPlacement,
-            MapRejection::SaleExists => pb::MapRejection::SaleExists,
-            MapRejection::UnknownSale => pb::MapRejection::UnknownSale,
-            MapRejection::BadSaleState => pb::MapRejection::BadSaleState,
-            MapRejection::UnknownPartner => pb::MapRejection::UnknownPartner,
-            MapRejection::UnknownKey => pb::MapRejection::UnknownKey,
-            MapRejection::KeyExists => pb::MapRejection::KeyExists,
-            MapRejection::TooManyStrays => pb::MapRejection::TooManyStrays,
-            MapRejection::TooManyInvitations => pb::MapRejection::TooManyInvitations,
-            MapRejection::UnknownInvitation => pb::MapRejection::UnknownInvitation,
-            MapRejection::UnknownUpload => pb::MapRejection::UnknownUpload,
-            MapRejection::UploadInUse => pb::MapRejection::UploadInUse,
-            MapRejection::UploadQuotaExceeded => pb::MapRejection::UploadQuotaExceeded,
-            MapRejection::HallChanged => pb::MapRejection::HallChanged,
-            MapRejection::HallQuotaExceeded => pb::MapRejection::HallQuotaExceeded,
-            MapRejection::TillAlreadyOpen => pb::MapRejection::TillAlreadyOpen,
-            MapRejection::TillClosed => pb::MapRejection::TillClosed,
-            MapRejection::TillLimitReached => pb::MapRejection::TillLimitReached,
-            MapRejection::TooLarge => pb::MapRejection::TooLarge,
-            MapRejection::PaymentAccountChanged => pb::MapRejection::PaymentAccountChanged,
-            MapRejection::PaymentPlatformInUse => pb::MapRejection::PaymentPlatformInUse,
-            MapRejection::TooManyPaymentAccounts => pb::MapRejection::TooManyPaymentAccounts,
+/// Converts to and from the protobuf enum, whose variants have the same names.
+macro_rules! convert {
+    ($($variant:ident,)*) => {
+        impl From<MapRejection> for pb::MapRejection {
+            fn from(rejection: MapRejection) -> Self {
+                match rejection {
+                    $(MapRejection::$variant => Self::$variant,)*
+                }
+            }
         }
-    }
+
+        impl From<pb::MapRejection> for MapRejection {
+            fn from(rejection: pb::MapRejection) -> Self {
+                match rejection {
+                    // A newer peer gave a reason that this version does not know.
+                    pb::MapRejection::Unspecified => Self::Empty,
+                    $(pb::MapRejection::$variant => Self::$variant,)*
+                }
+            }
+        }
+    };
 }
 
-impl From<pb::MapRejection> for MapRejection {
-    fn from(rejection: pb::MapRejection) -> Self {
-        match rejection {
-            // A newer peer's reason: known to be a rejection, not which.
-            pb::MapRejection::Unspecified | pb::MapRejection::Empty => MapRejection::Empty,
-            pb::MapRejection::BadValue => MapRejection::BadValue,
-            pb::MapRejection::UnknownNode => MapRejection::UnknownNode,
-            pb::MapRejection::NodeInUse => MapRejection::NodeInUse,
-            pb::MapRejection::UnknownGroup => MapRejection::UnknownGroup,
-            pb::MapRejection::EpochMoved => MapRejection::EpochMoved,
-            pb::MapRejection::BadPlacement => MapRejection::BadPlacement,
-            pb::MapRejection::SaleExists => MapRejection::SaleExists,
-            pb::MapRejection::UnknownSale => MapRejection::UnknownSale,
-            pb::MapRejection::BadSaleState => MapRejection::BadSaleState,
-            pb::MapRejection::UnknownPartner => MapRejection::UnknownPartner,
-            pb::MapRejection::UnknownKey => MapRejection::UnknownKey,
-            pb::MapRejection::KeyExists => MapRejection::KeyExists,
-            pb::MapRejection::TooManyStrays => MapRejection::TooManyStrays,
-            pb::MapRejection::TooManyInvitations => MapRejection::TooManyInvitations,
-            pb::MapRejection::UnknownInvitation => MapRejection::UnknownInvitation,
-            pb::MapRejection::UnknownUpload => MapRejection::UnknownUpload,
-            pb::MapRejection::UploadInUse => MapRejection::UploadInUse,
-            pb::MapRejection::UploadQuotaExceeded => MapRejection::UploadQuotaExceeded,
-            pb::MapRejection::HallChanged => MapRejection::HallChanged,
-            pb::MapRejection::HallQuotaExceeded => MapRejection::HallQuotaExceeded,
-            pb::MapRejection::TillAlreadyOpen => MapRejection::TillAlreadyOpen,
-            pb::MapRejection::TillClosed => MapRejection::TillClosed,
-            pb::MapRejection::TillLimitReached => MapRejection::TillLimitReached,
-            pb::MapRejection::TooLarge => MapRejection::TooLarge,
-            pb::MapRejection::PaymentAccountChanged => MapRejection::PaymentAccountChanged,
-            pb::MapRejection::PaymentPlatformInUse => MapRejection::PaymentPlatformInUse,
-            pb::MapRejection::TooManyPaymentAccounts => MapRejection::TooManyPaymentAccounts,
-        }
-    }
+convert! {
+    Empty, BadValue, TooLarge,
+    UnknownNode, NodeInUse, UnknownGroup, EpochMoved, BadPlacement,
+    SaleExists, UnknownSale, BadSaleState,
+    UnknownPartner, UnknownKey, KeyExists,
+    TooManyInvitations, UnknownInvitation,
+    UnknownUpload, UploadInUse, UploadQuotaExceeded, HallChanged, HallQuotaExceeded,
+    TillAlreadyOpen, TillClosed, TillLimitReached,
+    TooManyStrays, PaymentAccountChanged, PaymentPlatformInUse, TooManyPaymentAccounts,
 }

@@ -1,7 +1,8 @@
-//! Declares what a restore to a point does with each later change to the map: it is kept, or undone and listed.
+//! Decides what a point-in-time restore does with each later change to the map: it is kept, or undone and listed.
 //!
-//! Access, credentials and records of money are kept, because the world outside has not gone back. No pattern here has
-//! `..`, so a new field does not compile until it has a rule. `docs/how-to/restore-point.md` lists the rules.
+//! Access rights, credentials and records of money are kept, because a restore does not rewind the outside world. No
+//! pattern here has `..`, so a new field does not compile until it has a rule. `docs/reference/restores.md` lists the
+//! rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,26 +13,26 @@ use super::{ApiKey, Listing, Map, SaleEntry, SaleState, Uploads};
 use crate::level;
 use crate::types::GroupId;
 
-/// The later changes that a restore has found.
+/// The changes after the restore point, and what the restore did with them.
 #[derive(Debug, Default)]
-pub struct Rewound {
+pub struct RewindReport {
     /// Lines for the operator.
     pub notes: Vec<String>,
-    pub events: BTreeMap<u64, Undone>,
+    pub events: BTreeMap<u64, UndoneChanges>,
 }
 
 /// The later changes that one event loses.
 #[derive(Debug, Default)]
-pub struct Undone {
+pub struct UndoneChanges {
     pub changes: Vec<String>,
     /// One of them may have taken something off sale, so the event must not sell until it has been reviewed.
     pub needs_pause: bool,
 }
 
-impl Undone {
+impl UndoneChanges {
     /// Lists a change that cannot have taken anything off sale.
     pub fn list(&mut self, name: &str, is_changed: bool) {
-        if is_changed && !self.changes.iter().any(|known| known == name) {
+        if is_changed && !self.changes.iter().any(|stored| stored == name) {
             self.changes.push(name.to_owned());
         }
     }
@@ -45,21 +46,21 @@ impl Undone {
 
 impl Map {
     /// Turns the map of a restore point into the restored one. `later` is the backup's last map. The `adopted` events
-    /// come back in these groups with everything that `later` has about them.
+    /// are restored into the given groups with their state from `later`.
     #[doc(hidden)]
-    pub fn rewind(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) -> Rewound {
-        let mut found = Rewound::default();
+    pub fn rewind(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) -> RewindReport {
+        let mut report = RewindReport::default();
         self.adopt(later, adopted);
         if self.log_level() < later.log_level() {
             if self.log_level() < level::SCHEDULES && later.log_level() >= level::OPEN_ENDED_EVENTS
             {
                 self.keep_sales_open_ended();
             }
-            found.kept("log level", [later.raised_to]);
+            report.note_kept("log level", [later.raised_to]);
         }
-        // Whatever is kept or reinstated needs the level that it was written at.
+        // Anything that is kept needs the log level at which it was written.
         self.raised_to = self.raised_to.max(later.raised_to);
-        let has_members = self.log_level() >= level::SCHEDULES;
+        let has_user_roles = self.log_level() >= level::SCHEDULES;
         let Map {
             // Replaced: the restored cluster has new members, and signs passes with a new key.
             nodes: _,
@@ -81,7 +82,7 @@ impl Map {
             uploads,
             version,
             raised_to: _,
-            // Undone, except for what withdrew something.
+            // Undone, except for withdrawals such as a revoked key or an unpublished event.
             sales,
             listings,
             keys,
@@ -94,33 +95,31 @@ impl Map {
             invitations,
         } = self;
 
-        found.keep("partner", partners, &later.partners);
-        found.keep(
+        report.keep("partner", partners, &later.partners);
+        report.keep(
             "mail server of organiser",
             mail_servers,
             &later.mail_servers,
         );
-        found.keep(
+        report.keep(
             "single sign-on of organiser",
             identity_providers,
             &later.identity_providers,
         );
-        found.kept(
+        report.note_kept(
             "unmatched charge",
             changed(&*strays, &later.strays).map(|id| &id.charge),
         );
         strays.clone_from(&later.strays);
         if *keyring != later.keyring {
             keyring.clone_from(&later.keyring);
-            found
-                .notes
-                .push("kept: master key rotations and revoked links".into());
+            let note = "kept: master key rotations and revoked links";
+            report.notes.push(note.into());
         }
         for till in later.tills.iter() {
             if tills.get(&till.id) != Some(till) {
-                found
-                    .notes
-                    .push(format!("kept: till {:?} ({})", till.name, till.id));
+                let note = format!("kept: till {:?} ({})", till.name, till.id);
+                report.notes.push(note);
                 tills.insert(till.clone());
             }
         }
@@ -130,54 +129,54 @@ impl Map {
             Arc::make_mut(account).is_active = false;
         }
         accounts.extend(later.payment_accounts.clone());
-        found.keep("payment account", payment_accounts, &accounts);
+        report.keep("payment account", payment_accounts, &accounts);
         let mut bindings = payment_bindings.clone();
         bindings.retain(|event, _| !later.sales.contains_key(event));
         bindings.extend(later.payment_bindings.clone());
         bindings.retain(|event, _| sales.contains_key(event));
-        found.keep("payment accounts of event", payment_bindings, &bindings);
+        report.keep("payment accounts of event", payment_bindings, &bindings);
         let mut trusted = later.trusts.clone();
         trusted
             .retain(|(event, _), _| sales.contains_key(event) || !later.sales.contains_key(event));
-        found.keep("trusted key of event and partner", trusts, &trusted);
-        found.series(series, later, sales);
+        report.keep("trusted key of event and partner", trusts, &trusted);
+        report.series(series, later, sales);
         *version = later.version.max(*version);
 
         let mut drafts = Vec::new();
         for (event, entry) in sales.iter_mut() {
-            found.sale(entry, later.sales.get(event));
-            if found.listing(*event, listings.get(event), later) {
+            report.sale(entry, later.sales.get(event));
+            if report.listing(*event, listings.get(event), later) {
                 drafts.push(*event);
             }
         }
-        found.keys(keys, later, has_members);
-        found.releases(releases, later);
+        report.keys(keys, later, has_user_roles);
+        report.flags(releases, later);
         let media = listings.values().flat_map(|listing| &listing.0.media);
         let logos = profiles.values().map(|profile| &profile.0.logo_id);
         let used = media.map(|medium| &medium.upload_id).chain(logos);
-        found.uploads(uploads, later, &used.collect());
+        report.uploads(uploads, later, &used.collect());
 
         // The new data directory has never held a copy that has to be scrubbed.
-        stays.values_mut().for_each(|stay| stay.traces.clear());
-        let [then, last] =
+        stays.values_mut().for_each(|it| it.traces.clear());
+        let [old, last] =
             [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
-        for id in changed(then, last) {
+        for id in changed(old, last) {
             let hall = later.halls.get(id).or(halls.get(id));
-            found
+            report
                 .notes
                 .extend(hall.map(|hall| format!("undone: hall {:?} ({id})", hall.name)));
         }
-        found.undone("profile of organiser", changed(&*profiles, &later.profiles));
-        found.undone(
+        report.note_undone("profile of organiser", changed(&*profiles, &later.profiles));
+        report.note_undone(
             "load shedding or circuit breaker",
             changed(&*brakes, &later.brakes),
         );
-        // Each can be used once, and may have been.
+        // An invitation works only once, and may have been used since.
         invitations.clear();
-        found.undone("node invitation", later.invitations.keys());
+        report.note_undone("node invitation", later.invitations.keys());
 
         drafts.into_iter().for_each(|event| self.unpublish(event));
-        found
+        report
     }
 
     /// Makes an event a draft, if the log level has drafts.
@@ -198,12 +197,9 @@ impl Map {
             let Some(entry) = later.sales.get(event) else {
                 continue;
             };
-            let known = self
-                .sales
-                .get(event)
-                .map(|known| (known.group, known.state));
+            let stored = self.sales.get(event).map(|it| (it.group, it.state));
             let mut entry = entry.clone();
-            (entry.group, entry.state) = known.unwrap_or((*group, SaleState::Reserved));
+            (entry.group, entry.state) = stored.unwrap_or((*group, SaleState::Reserved));
             self.sales.insert(*event, entry);
             self.listings
                 .extend(later.listings.get(event).map(|it| (*event, it.clone())));
@@ -212,21 +208,17 @@ impl Map {
     }
 }
 
-impl Rewound {
-    fn kept(&mut self, kind: &str, names: impl IntoIterator<Item: std::fmt::Debug>) {
-        self.notes.extend(
-            names
-                .into_iter()
-                .map(|name| format!("kept: {kind} {name:?}")),
-        );
+impl RewindReport {
+    fn note_kept(&mut self, kind: &str, names: impl IntoIterator<Item: std::fmt::Debug>) {
+        for name in names {
+            self.notes.push(format!("kept: {kind} {name:?}"));
+        }
     }
 
-    fn undone(&mut self, kind: &str, names: impl IntoIterator<Item: std::fmt::Debug>) {
-        self.notes.extend(
-            names
-                .into_iter()
-                .map(|name| format!("undone: {kind} {name:?}")),
-        );
+    fn note_undone(&mut self, kind: &str, names: impl IntoIterator<Item: std::fmt::Debug>) {
+        for name in names {
+            self.notes.push(format!("undone: {kind} {name:?}"));
+        }
     }
 
     fn keep<K, V>(&mut self, kind: &str, table: &mut BTreeMap<K, V>, later: &BTreeMap<K, V>)
@@ -234,7 +226,7 @@ impl Rewound {
         K: Ord + Clone + std::fmt::Debug,
         V: PartialEq + Clone,
     {
-        self.kept(kind, changed(&*table, later));
+        self.note_kept(kind, changed(&*table, later));
         table.clone_from(later);
     }
 
@@ -252,16 +244,13 @@ impl Rewound {
             details,
         } = entry;
         let Some(later) = later else {
-            return self
-                .events
-                .entry(*sale_id)
-                .or_default()
-                .pause("deletion", true);
+            let undone = self.events.entry(*sale_id).or_default();
+            return undone.pause("deletion", true);
         };
         // The former organiser must not regain the buyers and the money.
         if *organiser != later.organiser {
             organiser.clone_from(&later.organiser);
-            self.kept("organiser of event", [*sale_id]);
+            self.note_kept("organiser of event", [*sale_id]);
         }
         let pb::SaleDetails {
             zone,
@@ -297,7 +286,7 @@ impl Rewound {
             return true;
         }
         let empty = pb::PutListing::default();
-        let [then, last] =
+        let [old, last] =
             [listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
         let pb::PutListing {
             sale_id: _,
@@ -307,7 +296,7 @@ impl Rewound {
             texts,
             media,
             is_draft,
-        } = then;
+        } = old;
         let undone = self.events.entry(event).or_default();
         undone.list(
             "listing",
@@ -316,7 +305,7 @@ impl Rewound {
         undone.list("listing", (texts, media) != (&last.texts, &last.media));
         undone.list("publication", *is_draft && !last.is_draft);
         let is_unpublished = !*is_draft && last.is_draft;
-        self.kept("draft status of event", is_unpublished.then_some(event));
+        self.note_kept("draft status of event", is_unpublished.then_some(event));
         is_unpublished
     }
 
@@ -331,22 +320,22 @@ impl Rewound {
         for (event, member) in &later.series {
             if sales.contains_key(event) && !series.contains_key(event) {
                 // The date may have been deleted and created again.
-                series.retain(|_, known| date(known) != date(member));
+                series.retain(|_, stored| date(stored) != date(member));
                 series.insert(*event, member.clone());
-                self.kept("series of event", [event]);
+                self.note_kept("series of event", [event]);
             }
         }
     }
 
     /// Revoked keys stay revoked, and users keep their latest passwords and roles. New keys are undone.
-    fn keys(&mut self, keys: &mut BTreeMap<String, ApiKey>, later: &Map, has_members: bool) {
+    fn keys(&mut self, keys: &mut BTreeMap<String, ApiKey>, later: &Map, has_user_roles: bool) {
         for (id, key) in &later.keys {
             match keys.get_mut(id) {
-                Some(known) if *known == *key => {}
+                Some(stored) if *stored == *key => {}
                 // A user has a password instead of a secret's hash.
-                Some(user) if has_members && key.hash.is_empty() => {
+                Some(user) if has_user_roles && key.hash.is_empty() => {
                     *user = key.clone();
-                    self.kept("password and roles of user", [id]);
+                    self.note_kept("password and roles of user", [id]);
                 }
                 _ => {
                     let staff = if key.operator { "an operator" } else { "staff" };
@@ -364,9 +353,9 @@ impl Rewound {
     }
 
     /// A feature flag that was removed, rolled back or reduced stays so. None is switched on or widened.
-    fn releases(&mut self, releases: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
-        let before = releases.clone();
-        releases.retain(|name, release| {
+    fn flags(&mut self, flags: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
+        let before = flags.clone();
+        flags.retain(|name, flag| {
             let Some(last) = later.releases.get(name) else {
                 return false;
             };
@@ -382,7 +371,7 @@ impl Rewound {
                 value: _,
                 tolerance: _,
                 is_removed: _,
-            } = release;
+            } = flag;
             let has_scope = narrow(channels, &last.channels) && narrow(sale_ids, &last.sale_ids);
             *buckets = if has_scope {
                 last.buckets.min(*buckets)
@@ -396,10 +385,10 @@ impl Rewound {
             true
         });
         for name in changed(&before, &later.releases) {
-            if releases.get(name) == later.releases.get(name) {
-                self.kept("feature flag", [name]);
+            if flags.get(name) == later.releases.get(name) {
+                self.note_kept("feature flag", [name]);
             } else {
-                self.undone("feature flag", [name]);
+                self.note_undone("feature flag", [name]);
             }
         }
     }
@@ -410,9 +399,9 @@ impl Rewound {
         for upload in before.iter().filter(|it| later.upload(&it.id).is_none()) {
             if used.contains(&upload.id) {
                 uploads.insert(upload);
-                self.undone("deletion of upload", [&upload.id]);
+                self.note_undone("deletion of upload", [&upload.id]);
             } else {
-                self.kept("deletion of upload", [&upload.id]);
+                self.note_kept("deletion of upload", [&upload.id]);
             }
         }
     }
@@ -420,16 +409,16 @@ impl Rewound {
 
 /// Returns the keys that were added, changed or removed.
 fn changed<K: Ord, V: PartialEq>(
-    then: impl IntoIterator<Item = (K, V)>,
+    old: impl IntoIterator<Item = (K, V)>,
     later: impl IntoIterator<Item = (K, V)>,
 ) -> std::vec::IntoIter<K> {
-    let (mut then, mut keys) = (BTreeMap::from_iter(then), Vec::new());
+    let (mut old, mut keys) = (BTreeMap::from_iter(old), Vec::new());
     for (key, value) in later {
-        if then.remove(&key) != Some(value) {
+        if old.remove(&key) != Some(value) {
             keys.push(key);
         }
     }
-    keys.extend(then.into_keys());
+    keys.extend(old.into_keys());
     keys.into_iter()
 }
 

@@ -1,5 +1,5 @@
-//! Which sales exist and which group carries each. A sale goes one way: reserved here, opened once
-//! its group has it, closed. Every step may be repeated. What people read of it may change at any time.
+//! The list of sales, and the group that holds each. A sale's state only advances: it is reserved in the map, opened
+//! once its group has created it, and finally closed. Every step is idempotent. Its description may change at any time.
 
 use proto::log::v1 as pb;
 
@@ -27,7 +27,7 @@ pub struct SaleEntry {
 }
 
 impl SaleEntry {
-    /// The change that reserves this sale.
+    /// Returns the change that reserves this sale.
     pub fn reserve(&self) -> pb::ReserveSale {
         let SaleEntry {
             sale_id,
@@ -48,11 +48,11 @@ impl SaleEntry {
             organiser: organiser.clone(),
             starts_at_ms: *starts_at_ms,
             test_mode: *test_mode,
-            details: written(details),
+            details: non_empty(details),
         }
     }
 
-    /// The change that gives this sale the description it has here.
+    /// Returns the change that stores this entry's description.
     pub fn describe(&self) -> pb::DescribeSale {
         pb::DescribeSale {
             sale_id: self.sale_id,
@@ -60,11 +60,11 @@ impl SaleEntry {
             venue: self.venue.clone(),
             organiser: self.organiser.clone(),
             starts_at_ms: self.starts_at_ms,
-            details: written(&self.details),
+            details: non_empty(&self.details),
         }
     }
 
-    pub(super) fn read(reserve: &pb::ReserveSale, state: SaleState) -> Self {
+    pub(super) fn from_proto(reserve: &pb::ReserveSale, state: SaleState) -> Self {
         let pb::ReserveSale {
             sale_id,
             group_id,
@@ -90,12 +90,12 @@ impl SaleEntry {
 }
 
 /// Omits empty details, so that such a sale has the bytes that it had before log level 3.
-fn written(details: &pb::SaleDetails) -> Option<pb::SaleDetails> {
+fn non_empty(details: &pb::SaleDetails) -> Option<pb::SaleDetails> {
     (*details != pb::SaleDetails::default()).then(|| details.clone())
 }
 
 impl SaleState {
-    pub(super) fn write(self) -> pb::SaleState {
+    pub(super) fn to_proto(self) -> pb::SaleState {
         match self {
             SaleState::Reserved => pb::SaleState::Reserved,
             SaleState::Opened => pb::SaleState::Opened,
@@ -103,7 +103,7 @@ impl SaleState {
         }
     }
 
-    pub(super) fn read(state: pb::SaleState) -> Result<Self, MapRejection> {
+    pub(super) fn from_proto(state: pb::SaleState) -> Result<Self, MapRejection> {
         match state {
             pb::SaleState::Reserved => Ok(SaleState::Reserved),
             pb::SaleState::Opened => Ok(SaleState::Opened),
@@ -118,18 +118,14 @@ impl Map {
         if reserve.sale_id == 0 {
             return Err(MapRejection::BadValue);
         }
-        if let Some(known) = self.sales.get(&reserve.sale_id) {
-            let same = known.reserve() == *reserve;
-            return if same {
-                Ok(())
-            } else {
-                Err(MapRejection::SaleExists)
-            };
+        if let Some(stored) = self.sales.get(&reserve.sale_id) {
+            let is_retry = stored.reserve() == *reserve;
+            return is_retry.then_some(()).ok_or(MapRejection::SaleExists);
         }
         if !self.groups.contains_key(&reserve.group_id) {
             return Err(MapRejection::UnknownGroup);
         }
-        let sale = SaleEntry::read(reserve, SaleState::Reserved);
+        let sale = SaleEntry::from_proto(reserve, SaleState::Reserved);
         self.inherit_payment_accounts(sale.sale_id);
         self.sales.insert(sale.sale_id, sale);
         Ok(())
@@ -164,7 +160,7 @@ impl Map {
         Ok(())
     }
 
-    /// Exempts the existing events from the default end that comes with schedules. Nobody could have given them an end.
+    /// Exempts existing events from the default end time that schedules introduce, since they had no way to set one.
     pub(super) fn keep_sales_open_ended(&mut self) {
         for sale in self.sales.values_mut() {
             sale.details.open_ended = sale.state == SaleState::Opened;
@@ -178,9 +174,11 @@ impl Map {
     }
 
     pub(super) fn remove_sale(&mut self, remove: &pb::RemoveSale) -> Result<(), MapRejection> {
-        let stay = self.stay(remove.sale_id).ok_or(MapRejection::UnknownSale)?;
-        // The group that has forgotten the sale may not be the one that has it now.
-        if stay.moves != remove.moves || stay.moving.is_some() {
+        let assignment = self
+            .assignment(remove.sale_id)
+            .ok_or(MapRejection::UnknownSale)?;
+        // If the sale has moved, the group that deleted it may no longer be the one that holds it.
+        if assignment.moves != remove.moves || assignment.moving.is_some() {
             return Err(MapRejection::EpochMoved);
         }
         self.sales.remove(&remove.sale_id);
@@ -194,11 +192,9 @@ impl Map {
     }
 
     pub(super) fn set_sale_state(&mut self, set: &pb::SetSaleState) -> Result<(), MapRejection> {
-        let state = SaleState::read(set.state())?;
-        let sale = self
-            .sales
-            .get_mut(&set.sale_id)
-            .ok_or(MapRejection::UnknownSale)?;
+        let state = SaleState::from_proto(set.state())?;
+        let sale = self.sales.get_mut(&set.sale_id);
+        let sale = sale.ok_or(MapRejection::UnknownSale)?;
         if state < sale.state {
             return Err(MapRejection::BadSaleState);
         }

@@ -1,4 +1,4 @@
-//! Which events are performances of which series.
+//! Records which events are performances of which series.
 //!
 //! A performance is entered here before its event is created. A repeated or concurrent request for the same date
 //! therefore finds it, and finishes that event instead of creating a second one.
@@ -24,20 +24,18 @@ impl Map {
         if put.sale_id == 0 || put.series_id == 0 || is_planned && put.creation_key.len() != 16 {
             return Err(MapRejection::BadValue);
         }
-        let (exists, known) = (
-            self.sales.contains_key(&put.sale_id),
-            self.series_of(put.sale_id),
-        );
+        let exists = self.sales.contains_key(&put.sale_id);
+        let stored = self.series_of(put.sale_id);
         if is_planned {
             let is_taken = self
                 .series_members(put.series_id)
                 .any(|member| member.planned_start_ms == put.planned_start_ms);
-            if exists || known.is_some() || is_taken {
+            if exists || stored.is_some() || is_taken {
                 return Err(MapRejection::SaleExists);
             }
         } else if !exists {
             return Err(MapRejection::UnknownSale);
-        } else if known.is_some_and(|series_id| series_id != put.series_id) {
+        } else if stored.is_some_and(|series_id| series_id != put.series_id) {
             return Err(MapRejection::SaleExists);
         }
         self.series.insert(put.sale_id, put.clone());

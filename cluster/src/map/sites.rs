@@ -1,4 +1,7 @@
-//! Where nodes stand, which of them are absent or stand by, and the switch from one site to another.
+//! Each node's site and zone, absent and standby nodes, and the switch from the active site to a standby site.
+//!
+//! A forced takeover switches sites without the old site's agreement. It *expels* the old nodes' data directories, so
+//! that they can never rejoin with their outdated state.
 
 use std::collections::BTreeSet;
 
@@ -8,40 +11,40 @@ use super::{Map, MapRejection, NodeEntry, NodeState};
 use crate::level::{self, Level};
 use crate::types::{GroupId, NodeId, Term};
 
-/// Bytes of the name of a site or a zone.
+/// The maximum length of a site or zone name, in bytes.
 const NAME_MAX: usize = 63;
-/// Expelled folders that are remembered; the oldest go first.
+/// The number of expelled data directories to remember. The oldest are dropped first.
 const EXPELLED_MAX: usize = 256;
 
-/// What the root group's leader has found out about a node.
+/// A node's location and presence, as recorded by the root group's leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Description {
-    /// As the node is configured; empty: not named.
+    /// The site in the node's configuration, or empty if it has none.
     pub site: String,
     pub zone: String,
-    /// The node was silent for too long, and is planned without until it answers again.
+    /// Whether the node was silent for too long. Placement ignores it until it responds again.
     pub is_absent: bool,
 }
 
-/// A forced takeover.
+/// The data directories that forced takeovers and restores have fenced off.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Seizure {
-    /// The term in which the groups were taken; 0: there was none.
+pub struct Fencing {
+    /// The Raft term of the latest takeover, or 0 if there was none.
     pub term: Term,
     pub expelled: Vec<Expelled>,
 }
 
-/// The folder of a node that a forced takeover left behind.
+/// A data directory that a forced takeover has expelled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Expelled {
     pub node: NodeId,
-    /// 0 where memberships named none: then every folder of the node is meant.
+    /// The incarnation ID. If the memberships had none, it is 0 and matches every directory of the node.
     pub life: u64,
     pub peer_address: String,
 }
 
 impl Description {
-    /// The log level from which on nodes are described and may stand by.
+    /// The first log level that supports node descriptions and standbys.
     pub const LEVEL: Level = level::SITES;
 
     pub fn put(&self, node_id: NodeId) -> pb::DescribeNode {
@@ -55,7 +58,7 @@ impl Description {
 }
 
 impl Expelled {
-    pub(crate) fn put(&self) -> pb::ExpelledFolder {
+    pub(crate) fn to_proto(&self) -> pb::ExpelledFolder {
         pb::ExpelledFolder {
             node_id: self.node,
             life: self.life,
@@ -64,67 +67,67 @@ impl Expelled {
     }
 }
 
-impl Seizure {
-    pub(crate) fn put(&self) -> pb::Seizure {
+impl Fencing {
+    pub(crate) fn to_proto(&self) -> pb::Seizure {
         pb::Seizure {
             term: self.term,
-            expelled: self.expelled.iter().map(Expelled::put).collect(),
+            expelled: self.expelled.iter().map(Expelled::to_proto).collect(),
         }
     }
 
-    pub(crate) fn read(put: &pb::Seizure) -> Seizure {
-        let expelled = put.expelled.iter().map(|folder| Expelled {
-            node: folder.node_id,
-            life: folder.life,
-            peer_address: folder.peer_address.clone(),
+    pub(crate) fn from_proto(put: &pb::Seizure) -> Fencing {
+        let expelled = put.expelled.iter().map(|dir| Expelled {
+            node: dir.node_id,
+            life: dir.life,
+            peer_address: dir.peer_address.clone(),
         });
-        Seizure {
+        Fencing {
             term: put.term,
             expelled: expelled.collect(),
         }
     }
 
-    /// Returns the fence of a restored cluster: this one, and the directories of the cluster that it replaces.
-    pub fn with(&self, predecessors: &[Expelled]) -> Seizure {
-        let mut seizure = self.clone();
-        seizure.merge(&Seizure {
-            // A map keeps a fence only from term 1 on.
+    /// Returns the fencing for a restored cluster, which also expels the nodes of the cluster that it replaces.
+    pub fn with(&self, predecessors: &[Expelled]) -> Fencing {
+        let mut fencing = self.clone();
+        fencing.merge(&Fencing {
+            // The map treats term 0 as no fencing.
             term: 1,
             expelled: predecessors.to_vec(),
         });
-        seizure
+        fencing
     }
 
-    /// Adds what another takeover has expelled.
-    pub(crate) fn merge(&mut self, other: &Seizure) {
+    /// Adds the directories that another takeover has expelled.
+    pub(crate) fn merge(&mut self, other: &Fencing) {
         self.term = self.term.max(other.term);
-        for folder in &other.expelled {
-            if !self.expelled.contains(folder) {
-                self.expelled.push(folder.clone());
+        for dir in &other.expelled {
+            if !self.expelled.contains(dir) {
+                self.expelled.push(dir.clone());
             }
         }
         let surplus = self.expelled.len().saturating_sub(EXPELLED_MAX);
         self.expelled.drain(..surplus);
     }
 
-    pub(crate) fn expels(&self, node: NodeId, life: u64) -> bool {
+    pub(crate) fn expels(&self, node: NodeId, incarnation: u64) -> bool {
         let mut expelled = self.expelled.iter();
-        expelled.any(|folder| folder.node == node && [0, life].contains(&folder.life))
+        expelled.any(|dir| dir.node == node && [0, incarnation].contains(&dir.life))
     }
 
-    /// Returns whether no new folder can take a node's id, because it cannot be told from the expelled one.
-    pub(crate) fn bars(&self, node: NodeId) -> bool {
+    /// Returns whether a node ID can never be reused, because a new directory would look like the expelled one.
+    pub(crate) fn bans_id(&self, node: NodeId) -> bool {
         self.expels(node, 0)
     }
 }
 
 impl Map {
-    /// Returns the site that a node has named; empty if none.
+    /// Returns a node's site, or an empty string if it has none.
     pub fn site(&self, node: NodeId) -> &str {
         self.descriptions.get(&node).map_or("", |node| &node.site)
     }
 
-    /// Returns the zone that a node has named; empty if none.
+    /// Returns a node's zone, or an empty string if it has none.
     pub fn zone(&self, node: NodeId) -> &str {
         self.descriptions.get(&node).map_or("", |node| &node.zone)
     }
@@ -150,13 +153,13 @@ impl Map {
         nodes.filter(|node| self.is_standby(*node))
     }
 
-    /// Returns whether a node counts where a majority of all nodes is needed. Selling must go on without
-    /// standbys and absent nodes.
+    /// Returns whether a node counts towards a majority of all nodes. Standbys and absent nodes do not, because sales
+    /// must continue without them.
     pub fn counts_on(&self, node: NodeId) -> bool {
         self.nodes.contains_key(&node) && !self.is_standby(node) && !self.is_absent(node)
     }
 
-    /// Returns the groups of which a node keeps a copy: those that it carries, or all on a standby.
+    /// Returns the groups that a node replicates: those placed on it, or all groups if it is a standby.
     pub fn holds(&self, node: NodeId) -> impl Iterator<Item = GroupId> + '_ {
         let is_standby = self.is_standby(node);
         let groups = self.groups.iter();
@@ -165,7 +168,7 @@ impl Map {
             .map(|(group, _)| *group)
     }
 
-    /// Checks a node's way into or out of standing by. A standby gets its vote only with its whole site.
+    /// Validates a change into or out of the standby state. A standby becomes a voter only through a site switch.
     pub(super) fn check_standby(
         &self,
         entry: &NodeEntry,
@@ -208,24 +211,24 @@ impl Map {
     }
 
     pub(super) fn switch_site(&mut self, switch: &pb::SwitchSite) -> Result<(), MapRejection> {
-        let chosen: BTreeSet<NodeId> = switch.node_ids.iter().copied().collect();
-        if self.log_level() < Description::LEVEL || chosen.is_empty() {
+        let active: BTreeSet<NodeId> = switch.node_ids.iter().copied().collect();
+        if self.log_level() < Description::LEVEL || active.is_empty() {
             return Err(MapRejection::BadValue);
         }
-        if !chosen.iter().all(|node| self.nodes.contains_key(node)) {
+        if !active.iter().all(|node| self.nodes.contains_key(node)) {
             return Err(MapRejection::UnknownNode);
         }
         let mut next = self.clone();
-        if let Some(seizure) = &switch.seizure {
-            if seizure.term == 0 {
+        if let Some(fencing) = &switch.seizure {
+            if fencing.term == 0 {
                 return Err(MapRejection::BadValue);
             }
-            next.seizure.merge(&Seizure::read(seizure));
-            next.nodes.retain(|node, _| chosen.contains(node));
-            next.descriptions.retain(|node, _| chosen.contains(node));
+            next.seizure.merge(&Fencing::from_proto(fencing));
+            next.nodes.retain(|node, _| active.contains(node));
+            next.descriptions.retain(|node, _| active.contains(node));
         }
         for node in next.nodes.values_mut() {
-            if chosen.contains(&node.id) {
+            if active.contains(&node.id) {
                 node.state = NodeState::Active;
             } else if node.state == NodeState::Active {
                 node.state = NodeState::Standby;
@@ -235,7 +238,7 @@ impl Map {
             next.put_group(put)?;
         }
         let mut replicas = next.groups.values().flat_map(|placed| &placed.replicas);
-        if !replicas.all(|node| chosen.contains(node)) {
+        if !replicas.all(|node| active.contains(node)) {
             return Err(MapRejection::BadPlacement);
         }
         *self = next;

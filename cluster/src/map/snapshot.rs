@@ -1,4 +1,4 @@
-//! The whole map as a message: the root group's snapshot.
+//! Encodes and decodes the whole cluster map for the root group's snapshots.
 
 use bytes::Bytes;
 use prost::Message;
@@ -6,7 +6,7 @@ use proto::log::v1 as pb;
 
 use crate::level;
 
-use super::{ApiKey, Map, NodeEntry, Partner, PassKey, Placement, SaleEntry, SaleState, Seizure};
+use super::{ApiKey, Fencing, Map, NodeEntry, Partner, PassKey, Placement, SaleEntry, SaleState};
 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot read the cluster map's snapshot: {0}")]
@@ -35,7 +35,7 @@ impl Map {
         let Map {
             nodes,
             descriptions,
-            seizure,
+            seizure: fencing,
             groups,
             sales,
             stays,
@@ -66,7 +66,7 @@ impl Map {
             descriptions: (descriptions.iter())
                 .map(|(node, description)| description.put(*node))
                 .collect(),
-            seizure: (seizure.term > 0).then(|| seizure.put()),
+            seizure: (fencing.term > 0).then(|| fencing.to_proto()),
             groups: groups
                 .iter()
                 .map(|(group, placement)| pb::PlacedGroup {
@@ -79,15 +79,15 @@ impl Map {
                 .values()
                 .map(|sale| pb::PlacedSale {
                     sale: Some(sale.reserve()),
-                    state: sale.state.write() as i32,
+                    state: sale.state.to_proto() as i32,
                 })
                 .collect(),
             stays: stays
                 .iter()
-                .map(|(sale_id, stay)| pb::MoveSale {
+                .map(|(sale_id, assignment)| pb::MoveSale {
                     sale_id: *sale_id,
                     expected: None,
-                    next: Some(stay.write()),
+                    next: Some(assignment.to_proto()),
                 })
                 .collect(),
             partners: partners.values().map(Partner::put).collect(),
@@ -100,10 +100,10 @@ impl Map {
             version: *version,
             keyring: keyring.clone(),
             log_level: level::write(*raised_to),
-            strays: strays.iter().map(|(id, stray)| stray.put(id)).collect(),
+            strays: strays.iter().map(|(id, it)| it.put(id)).collect(),
             invitations: invitations
                 .iter()
-                .map(|(id, invitation)| invitation.put(id))
+                .map(|(id, invitation)| invitation.to_proto(id))
                 .collect(),
             series: series.values().cloned().collect(),
             payment_accounts: payment_accounts.values().map(|it| (**it).clone()).collect(),
@@ -134,13 +134,13 @@ impl Map {
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, BadMapSnapshot> {
-        let rejected = |rejection: super::MapRejection| BadMapSnapshot(rejection.to_string());
+        let invalid = |rejection: super::MapRejection| BadMapSnapshot(rejection.to_string());
         let snapshot =
             pb::MapSnapshot::decode(bytes).map_err(|error| BadMapSnapshot(error.to_string()))?;
         let pb::MapSnapshot {
             nodes,
             descriptions,
-            seizure,
+            seizure: fencing,
             groups,
             sales,
             stays,
@@ -167,8 +167,8 @@ impl Map {
             keyring,
         } = snapshot;
         let raised = level::read(log_level.as_ref());
-        let raised_to = match raised.map_err(|later| BadMapSnapshot(later.to_string()))? {
-            // Nobody has raised it, however that was written.
+        let raised_to = match raised.map_err(|error| BadMapSnapshot(error.to_string()))? {
+            // Normalise an explicit first level to "never raised", so that equal maps compare equal.
             level::FIRST => 0,
             raised => raised,
         };
@@ -176,18 +176,18 @@ impl Map {
             keyring,
             version,
             raised_to,
-            seizure: (seizure.filter(|seizure| seizure.term > 0).as_ref())
-                .map(Seizure::read)
+            seizure: (fencing.filter(|fencing| fencing.term > 0).as_ref())
+                .map(Fencing::from_proto)
                 .unwrap_or_default(),
             series: series.into_iter().map(|put| (put.sale_id, put)).collect(),
             ..Map::default()
         };
         for put in &nodes {
-            let node = NodeEntry::read(put).map_err(rejected)?;
+            let node = NodeEntry::from_proto(put).map_err(invalid)?;
             map.nodes.insert(node.id, node);
         }
         for describe in &descriptions {
-            map.describe_node(describe).map_err(rejected)?;
+            map.describe_node(describe).map_err(invalid)?;
         }
         for placed in groups {
             let placement = Placement {
@@ -197,44 +197,45 @@ impl Map {
             map.groups.insert(placed.group_id, placement);
         }
         for placed in &sales {
-            let state = SaleState::read(placed.state()).map_err(rejected)?;
+            let state = SaleState::from_proto(placed.state()).map_err(invalid)?;
             let sale = placed.sale.as_ref();
             let sale =
                 sale.ok_or_else(|| BadMapSnapshot("a state refers to an unknown sale".into()))?;
-            let sale = SaleEntry::read(sale, state);
+            let sale = SaleEntry::from_proto(sale, state);
             map.sales.insert(sale.sale_id, sale);
         }
-        for stay in &stays {
-            map.put_stay(stay).map_err(rejected)?;
+        for change in &stays {
+            map.put_assignment(change).map_err(invalid)?;
         }
         for put in &partners {
-            let partner = Partner::read(put).map_err(rejected)?;
+            let partner = Partner::from_proto(put).map_err(invalid)?;
             map.partners.insert(partner.id, partner);
         }
         for put in &keys {
-            let key = ApiKey::read(put).map_err(rejected)?;
+            let key = ApiKey::from_proto(put).map_err(invalid)?;
             map.keys.insert(key.key_id.clone(), key);
         }
         for put in &pass_keys {
-            map.pass_keys.push(PassKey::read(put).map_err(rejected)?);
+            map.pass_keys
+                .push(PassKey::from_proto(put).map_err(invalid)?);
         }
         for put in &trusts {
-            map.put_trust(put).map_err(rejected)?;
+            map.put_trust(put).map_err(invalid)?;
         }
         for put in &strays {
-            map.put_stray(put).map_err(rejected)?;
+            map.put_unmatched_payment(put).map_err(invalid)?;
         }
         for put in &invitations {
-            map.put_invitation(put).map_err(rejected)?;
+            map.put_invitation(put).map_err(invalid)?;
         }
         for put in &brakes {
-            map.keep_brake(put).map_err(rejected)?;
+            map.insert_override(put).map_err(invalid)?;
         }
         for put in &releases {
-            map.keep_release(put, put.revision).map_err(rejected)?;
+            map.insert_flag(put, put.revision).map_err(invalid)?;
         }
         for put in &listings {
-            map.put_listing(put).map_err(rejected)?;
+            map.put_listing(put).map_err(invalid)?;
         }
         for till in tills {
             map.tills.insert(till);
@@ -252,13 +253,13 @@ impl Map {
             map.payment_bindings.insert(bind.sale_id, bind.names);
         }
         for put in &mail_servers {
-            map.put_mail_server(put).map_err(rejected)?;
+            map.put_mail_server(put).map_err(invalid)?;
         }
         for put in &identity_providers {
-            map.put_identity_provider(put).map_err(rejected)?;
+            map.put_identity_provider(put).map_err(invalid)?;
         }
         for put in &profiles {
-            map.put_profile(put).map_err(rejected)?;
+            map.put_profile(put).map_err(invalid)?;
         }
         Ok(map)
     }

@@ -1,4 +1,4 @@
-//! What each change does to the map, and the bytes of its snapshot.
+//! Tests of changes to the cluster map, and of its snapshot format.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use proto::log::v1 as pb;
 use proto::log::v1::map_change::Change;
 
 use super::*;
-use crate::level::Reached;
+use crate::level::SharedLevel;
 
 fn node(id: NodeId, state: pb::NodeState) -> Change {
     Change::PutNode(pb::PutNode {
@@ -38,6 +38,10 @@ fn reserve(sale_id: u64, group_id: GroupId) -> Change {
         test_mode: false,
         details: None,
     })
+}
+
+fn remove_sale(sale_id: u64) -> Change {
+    Change::RemoveSale(pb::RemoveSale { sale_id, moves: 0 })
 }
 
 fn sale_state(sale_id: u64, state: pb::SaleState) -> Change {
@@ -93,37 +97,32 @@ fn full_map() -> Map {
 
 #[test]
 fn rejected_changes_change_nothing() {
-    use MapRejection as No;
+    use MapRejection::*;
+    let remove_node = |node_id| Change::RemoveNode(pb::RemoveNode { node_id });
     let cases = [
-        (node(0, pb::NodeState::Active), No::BadValue),
-        (node(4, pb::NodeState::Unspecified), No::BadValue),
-        (node(1, pb::NodeState::Learner), No::NodeInUse),
-        (
-            Change::RemoveNode(pb::RemoveNode { node_id: 9 }),
-            No::UnknownNode,
-        ),
-        (
-            Change::RemoveNode(pb::RemoveNode { node_id: 1 }),
-            No::NodeInUse,
-        ),
-        (group(0, &[1], 0), No::BadValue),
-        (group(1, &[1, 2], 0), No::EpochMoved),
-        (group(1, &[], 1), No::BadPlacement),
-        (group(1, &[1, 1], 1), No::BadPlacement),
-        (group(1, &[1, 9], 1), No::UnknownNode),
-        (group(1, &[1, 3], 1), No::BadPlacement),
-        (reserve(0, 1), No::BadValue),
-        (reserve(78, 9), No::UnknownGroup),
-        (reserve(77, 2), No::SaleExists),
-        (sale_state(78, pb::SaleState::Opened), No::UnknownSale),
-        (sale_state(77, pb::SaleState::Reserved), No::BadSaleState),
-        (sale_state(77, pb::SaleState::Unspecified), No::BadValue),
-        (partner(0, 1), No::BadValue),
-        (partner(6, 70_000), No::BadValue),
-        (key("ffff", 9, b"hash"), No::UnknownPartner),
-        (key("0a1b2c3d", 5, b"other"), No::KeyExists),
-        (key("", 5, b"hash"), No::BadValue),
-        (revoke("ffff"), No::UnknownKey),
+        (node(0, pb::NodeState::Active), BadValue),
+        (node(4, pb::NodeState::Unspecified), BadValue),
+        (node(1, pb::NodeState::Learner), NodeInUse),
+        (remove_node(9), UnknownNode),
+        (remove_node(1), NodeInUse),
+        (group(0, &[1], 0), BadValue),
+        (group(1, &[1, 2], 0), EpochMoved),
+        (group(1, &[], 1), BadPlacement),
+        (group(1, &[1, 1], 1), BadPlacement),
+        (group(1, &[1, 9], 1), UnknownNode),
+        (group(1, &[1, 3], 1), BadPlacement),
+        (reserve(0, 1), BadValue),
+        (reserve(78, 9), UnknownGroup),
+        (reserve(77, 2), SaleExists),
+        (sale_state(78, pb::SaleState::Opened), UnknownSale),
+        (sale_state(77, pb::SaleState::Reserved), BadSaleState),
+        (sale_state(77, pb::SaleState::Unspecified), BadValue),
+        (partner(0, 1), BadValue),
+        (partner(6, 70_000), BadValue),
+        (key("ffff", 9, b"hash"), UnknownPartner),
+        (key("0a1b2c3d", 5, b"other"), KeyExists),
+        (key("", 5, b"hash"), BadValue),
+        (revoke("ffff"), UnknownKey),
     ];
     for (change, rejection) in cases {
         let mut map = full_map();
@@ -133,7 +132,7 @@ fn rejected_changes_change_nothing() {
 }
 
 #[test]
-fn a_sale_is_described_anew_and_removed() {
+fn sale_can_be_updated_and_removed() {
     let mut map = full_map();
     let mut sale = map.sales[&77].clone();
     sale.name = "Last Night of the Proms".into();
@@ -154,10 +153,7 @@ fn a_sale_is_described_anew_and_removed() {
     for sale_id in [76, 77] {
         map.apply(&trust(sale_id)).expect("applied");
     }
-    let remove = Change::RemoveSale(pb::RemoveSale {
-        sale_id: 77,
-        moves: 0,
-    });
+    let remove = remove_sale(77);
     assert_eq!(map.apply(&remove), Ok(()));
     assert!(map.sales.is_empty());
     assert!(map.trusts.keys().eq([&(76, 5)]));
@@ -167,7 +163,7 @@ fn a_sale_is_described_anew_and_removed() {
 }
 
 #[test]
-fn a_listing_is_in_the_snapshot_and_ends_with_its_sale() {
+fn listing_survives_a_snapshot_and_is_removed_with_its_sale() {
     let listing = |sale_id| {
         Change::PutListing(pb::PutListing {
             sale_id,
@@ -178,24 +174,14 @@ fn a_listing_is_in_the_snapshot_and_ends_with_its_sale() {
     let mut map = full_map();
     assert_eq!(map.apply(&listing(1)), Err(MapRejection::UnknownSale));
     assert_eq!(map.apply(&listing(77)), Ok(()));
-    assert_eq!(
-        Map::decode(map.encode()).expect("is read").listings[&77]
-            .0
-            .city,
-        "Köln"
-    );
-    assert_eq!(
-        map.apply(&Change::RemoveSale(pb::RemoveSale {
-            sale_id: 77,
-            moves: 0
-        })),
-        Ok(())
-    );
+    let decoded = Map::decode(map.encode()).unwrap();
+    assert_eq!(decoded.listings[&77].0.city, "Köln");
+    assert_eq!(map.apply(&remove_sale(77)), Ok(()));
     assert!(map.listings.is_empty());
 }
 
 #[test]
-fn steps_may_be_repeated() {
+fn changes_are_idempotent() {
     let mut map = full_map();
     for change in [
         reserve(77, 1),
@@ -214,10 +200,9 @@ fn steps_may_be_repeated() {
 }
 
 #[test]
-fn a_draining_node_stays_in_its_groups_and_enters_no_other() {
+fn draining_node_keeps_its_groups_but_gets_no_new_ones() {
     let mut map = full_map();
-    map.apply(&node(2, pb::NodeState::Draining))
-        .expect("drained");
+    map.apply(&node(2, pb::NodeState::Draining)).unwrap();
     assert_eq!(map.apply(&group(1, &[2, 1], 1)), Ok(()));
     assert_eq!(map.groups[&1].epoch, 2);
     assert_eq!(
@@ -227,15 +212,15 @@ fn a_draining_node_stays_in_its_groups_and_enters_no_other() {
 }
 
 #[test]
-fn a_snapshot_is_read_back_whole() {
+fn snapshot_round_trips() {
     let map = full_map();
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
     assert!(Map::decode(vec![0xff; 9].into()).is_err());
 }
 
-/// Replicas compare their maps, and one may have it from a snapshot.
+/// Replicas compare their maps, and one of them may have loaded its map from a snapshot.
 #[test]
-fn the_first_level_is_the_same_written_or_not() {
+fn explicit_first_level_equals_an_omitted_one() {
     let snapshot = pb::MapSnapshot {
         log_level: Some(pb::LogLevel {
             level: crate::level::FIRST,
@@ -247,25 +232,20 @@ fn the_first_level_is_the_same_written_or_not() {
     assert_eq!(map.expect("readable"), Map::default());
 }
 
-/// The bytes of the past are readable for ever: this map as the first version wrote it.
+/// Old snapshots must stay readable. `GOLDEN` is this map as the first version encoded it.
 #[test]
-fn the_snapshot_of_the_first_version_is_readable() {
+fn first_versions_snapshot_is_readable() {
     let map = full_map();
-    let hex: String = map
-        .encode()
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect();
+    let hex = String::from_iter(map.encode().iter().map(|byte| format!("{byte:02x}")));
     assert_eq!(hex, GOLDEN);
-    let past: Vec<u8> = (0..GOLDEN.len() / 2)
+    let golden: Vec<u8> = (0..GOLDEN.len() / 2)
         .map(|at| u8::from_str_radix(&GOLDEN[2 * at..2 * at + 2], 16).expect("hex"))
         .collect();
-    assert_eq!(Map::decode(past.into()).expect("readable"), map);
+    assert_eq!(Map::decode(golden.into()).expect("readable"), map);
 }
 
-/// The two newest stay, in a snapshot too; a key under a known id is another one's or the same.
 #[test]
-fn the_two_newest_pass_keys_are_kept() {
+fn two_newest_pass_keys_are_kept_and_invalid_ones_rejected() {
     let key = |byte: u8, made_at_ms| {
         Change::PutPassKey(pb::PutPassKey {
             key_id: format!("key-{byte}"),
@@ -278,11 +258,7 @@ fn the_two_newest_pass_keys_are_kept() {
     for byte in 1..=3 {
         assert_eq!(map.apply(&key(byte, 10 * u64::from(byte))), Ok(()));
     }
-    let ids: Vec<&str> = map
-        .pass_keys
-        .iter()
-        .map(|key| key.key_id.as_str())
-        .collect();
+    let ids = Vec::from_iter(map.pass_keys.iter().map(|key| key.key_id.as_str()));
     assert_eq!(ids, ["key-2", "key-3"]);
     assert_eq!(map.apply(&key(3, 30)), Ok(()), "repeated");
     assert_eq!(map.apply(&key(3, 31)), Err(MapRejection::KeyExists));
@@ -293,14 +269,13 @@ fn the_two_newest_pass_keys_are_kept() {
         public: vec![1; 32].into(),
         made_at_ms: 99,
     };
-    let refused = map.apply(&Change::PutPassKey(short));
-    assert_eq!(refused, Err(MapRejection::BadValue));
+    let result = map.apply(&Change::PutPassKey(short));
+    assert_eq!(result, Err(MapRejection::BadValue));
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
 }
 
-/// Of a partner that is known, for one event, until it is taken back.
 #[test]
-fn a_partners_key_is_trusted_for_what_was_said_until_it_is_not() {
+fn partner_key_is_trusted_for_one_purpose_until_revoked() {
     let trust_for = |purpose: i32, partner_id, key: &'static [u8]| {
         Change::PutTrust(pb::PutTrust {
             sale_id: 77,
@@ -316,31 +291,33 @@ fn a_partners_key_is_trusted_for_what_was_said_until_it_is_not() {
         purpose,
     });
     let mut map = full_map();
-    let known = *map.partners.keys().next().expect("a partner");
-    assert_eq!(map.apply(&trust(known, &[7; 32])), Ok(()));
-    assert_eq!(map.trusts[&(77, known)], room);
+    let partner = *map.partners.keys().next().expect("a partner");
+    assert_eq!(map.apply(&trust(partner, &[7; 32])), Ok(()));
+    assert_eq!(map.trusts[&(77, partner)], room);
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
-    let other = map.apply(&Change::PutTrust(enqueue.put(77, known)));
+    let other = map.apply(&Change::PutTrust(enqueue.put(77, partner)));
     assert_eq!(other, Ok(()));
-    assert_eq!(map.trusts[&(77, known)], enqueue, "one at a time");
+    assert_eq!(map.trusts[&(77, partner)], enqueue, "one at a time");
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
-    let nothing_known = map.apply(&trust_for(3, known, &[7; 32]));
-    assert_eq!(nothing_known, Err(MapRejection::BadValue));
-    // As it was written before there were two.
-    assert_eq!(map.apply(&trust_for(0, known, &[7; 32])), Ok(()));
-    assert_eq!(map.trusts[&(77, known)], room);
-    let short = map.apply(&trust(known, &[7; 31]));
+    let bad_purpose = map.apply(&trust_for(3, partner, &[7; 32]));
+    assert_eq!(bad_purpose, Err(MapRejection::BadValue));
+    // Older entries have no purpose.
+    assert_eq!(map.apply(&trust_for(0, partner, &[7; 32])), Ok(()));
+    assert_eq!(map.trusts[&(77, partner)], room);
+    let short = map.apply(&trust(partner, &[7; 31]));
     assert_eq!(short, Err(MapRejection::BadValue));
-    let unknown = map.apply(&trust(known + 1, &[7; 32]));
+    let unknown = map.apply(&trust(partner + 1, &[7; 32]));
     assert_eq!(unknown, Err(MapRejection::UnknownPartner));
-    assert_eq!(map.apply(&Change::PutTrust(Trust::end(77, known))), Ok(()));
+    assert_eq!(
+        map.apply(&Change::PutTrust(Trust::end(77, partner))),
+        Ok(())
+    );
     assert!(map.trusts.is_empty());
 }
 
-/// Money for an event that there is not stands in the map until it has gone back.
 #[test]
-fn stray_money_is_listed_until_it_is_refunded() {
-    let stray = |sale_id, charge: &str| pb::PutStray {
+fn unmatched_payment_is_listed_until_it_is_refunded() {
+    let payment = |sale_id, charge: &str| pb::PutStray {
         sale_id,
         order_id: vec![7; 16].into(),
         provider: "sandbox".into(),
@@ -351,27 +328,23 @@ fn stray_money_is_listed_until_it_is_refunded() {
         is_refunded: false,
     };
     let mut map = full_map();
-    let known = *map.sales.keys().next().expect("a sale");
-    let refused = map.apply(&Change::PutStray(stray(known, "ch_1")));
-    assert_eq!(
-        refused,
-        Err(MapRejection::SaleExists),
-        "its sale knows better"
-    );
+    let sale_id = *map.sales.keys().next().expect("a sale");
+    let result = map.apply(&Change::PutStray(payment(sale_id, "ch_1")));
+    assert_eq!(result, Err(MapRejection::SaleExists));
     for _ in 0..2 {
-        assert_eq!(map.apply(&Change::PutStray(stray(404, "ch_1"))), Ok(()));
+        assert_eq!(map.apply(&Change::PutStray(payment(404, "ch_1"))), Ok(()));
     }
-    assert_eq!(map.apply(&Change::PutStray(stray(404, "ch_2"))), Ok(()));
+    assert_eq!(map.apply(&Change::PutStray(payment(404, "ch_2"))), Ok(()));
     assert_eq!(map.strays.len(), 2);
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
     let refunded = pb::PutStray {
         is_refunded: true,
-        ..stray(404, "ch_1")
+        ..payment(404, "ch_1")
     };
     assert_eq!(map.apply(&Change::PutStray(refunded)), Ok(()));
     let left: Vec<&str> = map.strays.keys().map(|id| id.charge.as_str()).collect();
     assert_eq!(left, ["ch_2"]);
-    let nameless = map.apply(&Change::PutStray(stray(404, "")));
+    let nameless = map.apply(&Change::PutStray(payment(404, "")));
     assert_eq!(nameless, Err(MapRejection::BadValue));
 }
 
@@ -382,19 +355,19 @@ const GOLDEN: &str = "\
     6874206f66207468652050726f6d7322054172656e612a0441636d653080a0f1c2b1341002220e0805120857\
     65622073686f7018022a180a08306131623263336410051a0473616c742204686173683009";
 
-/// A replica of the root group that is given one entry.
-async fn deliver(payload: Vec<u8>) -> (Arc<Map>, Result<(), crate::machine::MachineFault>) {
+/// Delivers one entry to a new root state machine.
+async fn deliver(payload: Vec<u8>) -> (Arc<Map>, Result<(), crate::machine::MachineError>) {
     use crate::machine::Machine as _;
-    let published = machine::Published::new(Reached::default());
+    let published = machine::SharedMap::new(SharedLevel::default());
     let machine = machine::RootMachine::new(published.clone());
-    let delivered = machine.deliver(crate::machine::Committed {
+    let result = machine.deliver(crate::machine::Committed {
         group: crate::types::ROOT_GROUP,
         term: 1,
         index: 7,
         payload: payload.into(),
     });
-    let delivered = delivered.await;
-    (published.map(), delivered)
+    let result = result.await;
+    (published.map(), result)
 }
 
 fn entry(change: Option<Change>) -> Vec<u8> {
@@ -409,25 +382,25 @@ fn entry(change: Option<Change>) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn a_change_of_a_later_version_stops_the_replica() {
-    let known = entry(Some(node(1, pb::NodeState::Active)));
-    let (map, delivered) = deliver(known.clone()).await;
-    assert!(delivered.is_ok() && map.nodes.len() == 1);
+async fn change_from_a_newer_version_stops_the_replica() {
+    let valid = entry(Some(node(1, pb::NodeState::Active)));
+    let (map, result) = deliver(valid.clone()).await;
+    assert!(result.is_ok() && map.nodes.len() == 1);
 
-    // The same, saying in a field of the node what this version does not know.
-    let mut said_more = known;
-    said_more.extend_from_slice(&[0xa0, 0x06, 0x01]);
-    // A change of a kind that is not known: its field, 2047, is all that it says.
+    // The same entry, with a field that this version does not know.
+    let mut unknown_field = valid;
+    unknown_field.extend_from_slice(&[0xa0, 0x06, 0x01]);
+    // A change of an unknown kind, with field number 2047.
     let unknown_change: [u8; 5] = [0x0a, 0x03, 0xfa, 0x7f, 0x00];
-    for later in [said_more, unknown_change.to_vec()] {
-        let (map, delivered) = deliver(later).await;
-        let fault = delivered.expect_err("it went on without the change");
-        assert!(fault.to_string().contains("later version"), "{fault}");
-        assert_eq!(*map, Map::default(), "nothing of the entry was carried out");
+    for payload in [unknown_field, unknown_change.to_vec()] {
+        let (map, result) = deliver(payload).await;
+        let error = result.unwrap_err();
+        assert!(error.to_string().contains("later version"), "{error}");
+        assert_eq!(*map, Map::default(), "the entry must not be partly applied");
     }
 
-    let (_, delivered) = deliver(entry(None)).await;
-    assert!(delivered.is_ok(), "an empty change is rejected and no more");
+    let (_, result) = deliver(entry(None)).await;
+    assert!(result.is_ok(), "an empty change is only rejected");
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Cash sessions. Each is a list of steps that only grows, from its opening to its closing. The sales record the money.
+//! Cash sessions of box-office tills. Each is an append-only list of steps, from opening to closing. The takings
+//! themselves are recorded in the sales.
 //!
 //! As with halls, versions of the map share the sessions, and the digest uses their checksums.
 
@@ -60,10 +61,10 @@ impl Tills {
             (&it.call, it.action, it.amount) == (&step.call, step.action, step.amount)
         };
         let till = match (self.get(&change.id), step.action()) {
-            (Some(known), _) if known.organiser != change.organiser => {
+            (Some(stored), _) if stored.organiser != change.organiser => {
                 return Err(MapRejection::BadValue);
             }
-            (Some(known), _) if known.steps.iter().any(is_retry) => return Ok(()),
+            (Some(stored), _) if stored.steps.iter().any(is_retry) => return Ok(()),
             (None, TillAction::Open) => {
                 let open = || {
                     self.open()
@@ -80,16 +81,16 @@ impl Tills {
             (None, _) | (_, TillAction::Open | TillAction::Unspecified) => {
                 return Err(MapRejection::BadValue);
             }
-            (Some(known), _) if Tills::closing(known).is_some() => {
+            (Some(stored), _) if Tills::closing(stored).is_some() => {
                 return Err(MapRejection::TillClosed);
             }
-            (Some(known), action)
-                if action != TillAction::Close && known.steps.len() > STEPS_MAX =>
+            (Some(stored), action)
+                if action != TillAction::Close && stored.steps.len() > STEPS_MAX =>
             {
                 return Err(MapRejection::TillLimitReached);
             }
-            (Some(known), _) => {
-                let mut till = known.clone();
+            (Some(stored), _) => {
+                let mut till = stored.clone();
                 till.steps.push(step.clone());
                 till
             }
@@ -102,10 +103,10 @@ impl Tills {
         Ok(())
     }
 
-    /// Removes the oldest closed sessions beyond a size.
+    /// Removes the oldest closed sessions of an organiser, or of all, until the rest fit in `bytes_max`.
     fn prune(&mut self, organiser: Option<&str>, bytes_max: usize) {
         let is_counted = |till: &Till| {
-            Tills::closing(till).is_some() && organiser.is_none_or(|own| own == till.organiser)
+            Tills::closing(till).is_some() && organiser.is_none_or(|name| name == till.organiser)
         };
         let counted = self.0.values().filter(|stored| is_counted(&stored.till));
         let mut bytes: usize = counted.map(|stored| stored.bytes).sum();
@@ -128,9 +129,9 @@ impl Tills {
         Arc::make_mut(&mut self.0).insert(id, Arc::new(stored));
     }
 
-    /// Extends a digest. Without sessions, it stays as it is.
-    pub(super) fn digest(&self, rest: u64) -> u64 {
-        self.0.values().fold(rest, |digest, stored| {
+    /// Folds the sessions' checksums into the digest `seed`.
+    pub(super) fn digest(&self, seed: u64) -> u64 {
+        self.0.values().fold(seed, |digest, stored| {
             xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest)
         })
     }

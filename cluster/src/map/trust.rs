@@ -1,4 +1,4 @@
-//! Partners' keys that are trusted for an event, and what their tokens are taken for.
+//! The partners' public keys that an event trusts, and the purpose for which it accepts tokens signed with them.
 
 use proto::log::v1 as pb;
 
@@ -14,21 +14,21 @@ pub struct Trust {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TrustPurpose {
-    /// The partner runs a waiting room of its own: its tokens are passes.
+    /// The partner runs its own waiting room, and its tokens are admission passes.
     Room,
-    /// Its tokens let visitors join the waiting room here.
+    /// The partner's tokens let visitors join this cluster's waiting room.
     Enqueue,
 }
 
 impl TrustPurpose {
-    fn write(self) -> pb::TrustPurpose {
+    fn to_proto(self) -> pb::TrustPurpose {
         match self {
             TrustPurpose::Room => pb::TrustPurpose::Room,
             TrustPurpose::Enqueue => pb::TrustPurpose::Enqueue,
         }
     }
 
-    fn read(purpose: i32) -> Result<TrustPurpose, MapRejection> {
+    fn from_proto(purpose: i32) -> Result<TrustPurpose, MapRejection> {
         match pb::TrustPurpose::try_from(purpose) {
             Ok(pb::TrustPurpose::Unspecified | pb::TrustPurpose::Room) => Ok(TrustPurpose::Room),
             Ok(pb::TrustPurpose::Enqueue) => Ok(TrustPurpose::Enqueue),
@@ -44,11 +44,11 @@ impl Trust {
             sale_id,
             partner_id,
             public_key: key.to_vec().into(),
-            purpose: purpose.write() as i32,
+            purpose: purpose.to_proto() as i32,
         }
     }
 
-    /// What ends the trust, whatever it was for.
+    /// Returns the change that revokes a partner's key for an event, whatever its purpose.
     pub fn end(sale_id: u64, partner_id: u32) -> pb::PutTrust {
         pb::PutTrust {
             sale_id,
@@ -59,7 +59,7 @@ impl Trust {
 }
 
 impl Map {
-    /// Trusts a partner's key for an event instead of the one before; an empty key ends that.
+    /// Replaces a partner's trusted key for an event. An empty key revokes it.
     pub(super) fn put_trust(&mut self, put: &pb::PutTrust) -> Result<(), MapRejection> {
         let pb::PutTrust {
             sale_id,
@@ -70,17 +70,14 @@ impl Map {
         if !self.partners.contains_key(partner_id) {
             return Err(MapRejection::UnknownPartner);
         }
-        let at = (*sale_id, *partner_id);
+        let id = (*sale_id, *partner_id);
         if public_key.is_empty() {
-            self.trusts.remove(&at);
+            self.trusts.remove(&id);
             return Ok(());
         }
-        let key = public_key
-            .as_ref()
-            .try_into()
-            .map_err(|_| MapRejection::BadValue)?;
-        let purpose = TrustPurpose::read(*purpose)?;
-        self.trusts.insert(at, Trust { key, purpose });
+        let key = <[u8; 32]>::try_from(&public_key[..]).map_err(|_| MapRejection::BadValue)?;
+        let purpose = TrustPurpose::from_proto(*purpose)?;
+        self.trusts.insert(id, Trust { key, purpose });
         Ok(())
     }
 }

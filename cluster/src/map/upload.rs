@@ -41,21 +41,21 @@ impl Uploads {
         self.0.values().map(|stored| &*stored.upload)
     }
 
-    /// Returns how much of its quota an organiser uses, or the whole cluster.
+    /// Returns the quota used by an organiser, or by the whole cluster for `None`.
     pub fn used_bytes(&self, organiser: Option<&str>) -> usize {
         self.iter()
-            .filter(|upload| organiser.is_none_or(|own| own == upload.organiser))
+            .filter(|upload| organiser.is_none_or(|name| name == upload.organiser))
             .map(counted_bytes)
             .sum()
     }
 
     /// Checks that a new file fits the limits.
     pub fn check(&self, put: &PutUpload) -> Result<(), MapRejection> {
-        let after = |organiser| self.used_bytes(organiser) + counted_bytes(put);
+        let usage = |organiser| self.used_bytes(organiser) + counted_bytes(put);
         if put.id.is_empty() || put.content.len() > Self::FILE_BYTES_MAX {
             Err(MapRejection::BadValue)
-        } else if after(Some(put.organiser.as_str())) > Self::ORGANISER_BYTES_MAX
-            || after(None) > Self::CLUSTER_BYTES_MAX
+        } else if usage(Some(put.organiser.as_str())) > Self::ORGANISER_BYTES_MAX
+            || usage(None) > Self::CLUSTER_BYTES_MAX
         {
             Err(MapRejection::UploadQuotaExceeded)
         } else {
@@ -85,7 +85,7 @@ impl Map {
         self.uploads.0.get(id).map(|stored| &*stored.upload)
     }
 
-    /// An ID names its content, so a repeated upload changes nothing.
+    /// IDs are derived from the content, so a repeated upload changes nothing.
     pub(super) fn put_upload(&mut self, put: &PutUpload) -> Result<(), MapRejection> {
         if self.upload(&put.id).is_none() {
             self.uploads.check(put)?;
@@ -109,9 +109,9 @@ impl Map {
 
     /// Returns the hash that replicas compare. Without uploads, it is the one that earlier releases compute.
     pub(super) fn digest(&self) -> u64 {
-        let rest = self.halls.digest(xxh3_64(&self.encode_without_uploads()));
-        let rest = self.tills.digest(rest);
-        self.uploads.0.values().fold(rest, |digest, stored| {
+        let seed = self.halls.digest(xxh3_64(&self.encode_without_uploads()));
+        let seed = self.tills.digest(seed);
+        self.uploads.0.values().fold(seed, |digest, stored| {
             xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest)
         })
     }
@@ -159,15 +159,15 @@ mod tests {
 
     #[test]
     fn copies_share_the_files_and_the_digest_covers_them() {
-        let [one, other] = [1, 2].map(|byte| {
+        let [map, other] = [1, 2].map(|byte| {
             let mut map = Map::default();
             assert_eq!(map.digest(), xxh3_64(&map.encode()));
             map.apply(&put("x", "a", vec![byte; 100])).unwrap();
             map
         });
-        assert_ne!(one.digest(), other.digest());
-        assert_eq!(Map::decode(one.encode()).unwrap().digest(), one.digest());
-        assert!(Arc::ptr_eq(&one.clone().uploads.0, &one.uploads.0));
+        assert_ne!(map.digest(), other.digest());
+        assert_eq!(Map::decode(map.encode()).unwrap().digest(), map.digest());
+        assert!(Arc::ptr_eq(&map.clone().uploads.0, &map.uploads.0));
     }
 
     #[test]

@@ -1,6 +1,6 @@
-//! One open lane to a peer: frames go out through a bounded queue, one task reads the answers and
-//! hands each to who waits for it. A connection that timed out is closed for good; the lane opens
-//! the next.
+//! One open gRPC stream to a peer, which multiplexes single calls and append streams. Requests go out through a bounded
+//! queue, and one task routes each response to its caller. A timeout closes the connection permanently, and its `Lane`
+//! then opens a new one.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -17,14 +17,14 @@ use super::dialer::{Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::Introduction;
 use crate::types::GroupId;
 
-/// Frames waiting for the socket.
+/// The capacity of the outgoing queue.
 const OUT_FRAMES: usize = 128;
 
-/// Appends of one stream under way. The server's feed is as long, so it never fills.
+/// The maximum number of in-flight appends per stream. The server's queue has the same size, so it never overflows.
 pub(crate) const WINDOW: usize = 32;
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum LaneFailure {
+pub(crate) enum LaneError {
     #[error("peer unreachable: {0}")]
     Unreachable(String),
     #[error("the connection was lost")]
@@ -40,12 +40,12 @@ pub(crate) enum LaneFailure {
 pub(crate) struct Connection {
     out: mpsc::Sender<pb::LaneRequest>,
     waiting: Mutex<Waiting>,
-    /// Request ids and stream epochs, both from one count.
+    /// The counter for request IDs and stream epochs. An epoch identifies one append stream.
     next: AtomicU64,
     closed: AtomicBool,
-    close: Notify,
+    close_requested: Notify,
     ended: Notify,
-    pub(crate) limit: Duration,
+    pub(crate) timeout: Duration,
 }
 
 #[derive(Default)]
@@ -60,33 +60,33 @@ impl Connection {
         dialer: &Dialer,
         introduction: Introduction,
         address: &str,
-        limit: Duration,
-    ) -> Result<Arc<Self>, LaneFailure> {
+        timeout: Duration,
+    ) -> Result<Arc<Self>, LaneError> {
         let channel = dialer
             .connect(address)
             .await
-            .map_err(LaneFailure::Unreachable)?;
+            .map_err(LaneError::Unreachable)?;
         let mut client = PeerServiceClient::with_interceptor(channel, introduction)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
         let (out, frames) = mpsc::channel(OUT_FRAMES);
         let opening = client.lane(ReceiverStream::new(frames));
-        let answers = match tokio::time::timeout(limit, opening).await {
+        let responses = match tokio::time::timeout(timeout, opening).await {
             Ok(Ok(response)) => response.into_inner(),
-            Ok(Err(status)) => return Err(LaneFailure::Unreachable(status.message().into())),
-            Err(_) => return Err(LaneFailure::TimedOut),
+            Ok(Err(status)) => return Err(LaneError::Unreachable(status.message().into())),
+            Err(_) => return Err(LaneError::TimedOut),
         };
         let connection = Arc::new(Connection {
             out,
             waiting: Mutex::new(Waiting::default()),
             next: AtomicU64::new(1),
             closed: AtomicBool::new(false),
-            close: Notify::new(),
+            close_requested: Notify::new(),
             ended: Notify::new(),
-            limit,
+            timeout,
         });
-        // Reads only: nothing here calls into Raft.
-        tokio::spawn(connection.clone().read(answers));
+        // This task does not call into Raft, so it needs no `Scope`.
+        tokio::spawn(connection.clone().read(responses));
         Ok(connection)
     }
 
@@ -101,32 +101,32 @@ impl Connection {
         }
     }
 
-    /// Gives the connection up: everybody who waits on it is told.
+    /// Closes the connection, which fails all pending calls and streams.
     pub(crate) fn close(&self) {
         self.closed.store(true, Ordering::Release);
-        self.close.notify_one();
+        self.close_requested.notify_one();
     }
 
     pub(crate) fn next_id(&self) -> u64 {
         self.next.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// One request with one answer, within the limit.
+    /// Sends one request, and waits for its response until the timeout.
     pub(crate) async fn call(
         &self,
         group: GroupId,
         request: pb::lane_request::Request,
-    ) -> Result<pb::lane_response::Response, LaneFailure> {
+    ) -> Result<pb::lane_response::Response, LaneError> {
         let request_id = self.next_id();
-        let (answer, answered) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         {
             let mut waiting = self.lock();
             if waiting.closed {
-                return Err(LaneFailure::Broken);
+                return Err(LaneError::Broken);
             }
-            waiting.calls.insert(request_id, answer);
+            waiting.calls.insert(request_id, sender);
         }
-        let _forget = ForgetCall(self, request_id);
+        let _guard = CallGuard(self, request_id);
         self.send(pb::LaneRequest {
             group_id: group,
             stream_epoch: 0,
@@ -134,56 +134,56 @@ impl Connection {
             request: Some(request),
         })
         .await?;
-        match tokio::time::timeout(self.limit, answered).await {
-            Ok(Ok(pb::lane_response::Response::Refused(why))) => Err(LaneFailure::Refused(why)),
+        match tokio::time::timeout(self.timeout, receiver).await {
+            Ok(Ok(pb::lane_response::Response::Refused(reason))) => Err(LaneError::Refused(reason)),
             Ok(Ok(response)) => Ok(response),
-            Ok(Err(_)) => Err(LaneFailure::Broken),
+            Ok(Err(_)) => Err(LaneError::Broken),
             Err(_) => {
                 self.close();
-                Err(LaneFailure::TimedOut)
+                Err(LaneError::TimedOut)
             }
         }
     }
 
-    pub(crate) async fn send(&self, frame: pb::LaneRequest) -> Result<(), LaneFailure> {
-        match tokio::time::timeout(self.limit, self.out.send(frame)).await {
+    pub(crate) async fn send(&self, frame: pb::LaneRequest) -> Result<(), LaneError> {
+        match tokio::time::timeout(self.timeout, self.out.send(frame)).await {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(_)) => Err(LaneFailure::Broken),
+            Ok(Err(_)) => Err(LaneError::Broken),
             Err(_) => {
                 self.close();
-                Err(LaneFailure::TimedOut)
+                Err(LaneError::TimedOut)
             }
         }
     }
 
-    /// Answers of one append stream, in sequence. Ends when the connection does.
+    /// Registers an append stream. The receiver yields its responses in order, and ends with the connection.
     pub(crate) fn subscribe(
         self: &Arc<Self>,
         group: GroupId,
-    ) -> Result<(Subscription, mpsc::Receiver<pb::LaneResponse>), LaneFailure> {
+    ) -> Result<(Subscription, mpsc::Receiver<pb::LaneResponse>), LaneError> {
         let epoch = self.next_id();
-        let (answers, answered) = mpsc::channel(WINDOW + 1);
+        let (sender, receiver) = mpsc::channel(WINDOW + 1);
         let mut waiting = self.lock();
         if waiting.closed {
-            return Err(LaneFailure::Broken);
+            return Err(LaneError::Broken);
         }
-        waiting.streams.insert((group, epoch), answers);
+        waiting.streams.insert((group, epoch), sender);
         drop(waiting);
         let subscription = Subscription {
             connection: self.clone(),
             group,
             epoch,
         };
-        Ok((subscription, answered))
+        Ok((subscription, receiver))
     }
 
-    async fn read(self: Arc<Self>, mut answers: Streaming<pb::LaneResponse>) {
+    async fn read(self: Arc<Self>, mut responses: Streaming<pb::LaneResponse>) {
         loop {
             tokio::select! {
                 biased;
-                () = self.close.notified() => break,
-                answer = answers.message() => match answer {
-                    Ok(Some(answer)) => self.deliver(answer),
+                () = self.close_requested.notified() => break,
+                response = responses.message() => match response {
+                    Ok(Some(response)) => self.deliver(response),
                     Ok(None) | Err(_) => break,
                 },
             }
@@ -191,27 +191,27 @@ impl Connection {
         self.closed.store(true, Ordering::Release);
         self.ended.notify_waiters();
         let mut waiting = self.lock();
-        // Dropping the senders tells everybody.
+        // Dropping the senders wakes all waiting callers.
         *waiting = Waiting {
             closed: true,
             ..Waiting::default()
         };
     }
 
-    fn deliver(&self, answer: pb::LaneResponse) {
+    fn deliver(&self, response: pb::LaneResponse) {
         let mut waiting = self.lock();
-        if answer.stream_epoch == 0 {
-            let caller = waiting.calls.remove(&answer.request_id);
-            if let (Some(caller), Some(response)) = (caller, answer.response) {
-                // A caller that went away needs no answer.
+        if response.stream_epoch == 0 {
+            let caller = waiting.calls.remove(&response.request_id);
+            if let (Some(caller), Some(response)) = (caller, response.response) {
+                // The caller may have stopped waiting.
                 caller.send(response).ok();
             }
             return;
         }
-        // An answer to an older epoch finds nobody and is dropped.
-        let key = (answer.group_id, answer.stream_epoch);
+        // Responses for a stream that has ended are dropped.
+        let key = (response.group_id, response.stream_epoch);
         if let Some(stream) = waiting.streams.get(&key)
-            && stream.try_send(answer).is_err()
+            && stream.try_send(response).is_err()
         {
             waiting.streams.remove(&key);
         }
@@ -223,15 +223,16 @@ impl Connection {
     }
 }
 
-struct ForgetCall<'a>(&'a Connection, u64);
+/// Unregisters a call when it finishes or is cancelled.
+struct CallGuard<'a>(&'a Connection, u64);
 
-impl Drop for ForgetCall<'_> {
+impl Drop for CallGuard<'_> {
     fn drop(&mut self) {
         self.0.lock().calls.remove(&self.1);
     }
 }
 
-/// Ends with the stream it stands for.
+/// The registration of an append stream, which is removed on drop.
 pub(crate) struct Subscription {
     pub(crate) connection: Arc<Connection>,
     pub(crate) group: GroupId,

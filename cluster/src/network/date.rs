@@ -1,5 +1,5 @@
-//! The `date` header of answers, from the injected clock: hyper would put the machine's own time
-//! there, and no two runs of a simulation would be alike.
+//! Sets the `date` response header from the injected clock. Hyper would use the system time, which would make
+//! simulations nondeterministic.
 
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -64,14 +64,14 @@ where
                 .map(|date| (second, date));
         }
         Dating {
-            answering: self.inner.call(request),
+            inner: self.inner.call(request),
             date: self.last.as_ref().map(|(_, date)| date.clone()),
         }
     }
 }
 
 pub struct Dating<F> {
-    answering: F,
+    inner: F,
     date: Option<HeaderValue>,
 }
 
@@ -82,41 +82,39 @@ where
     type Output = F::Output;
 
     fn poll(mut self: std::pin::Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
-        let mut answer = ready!(std::pin::Pin::new(&mut self.answering).poll(cx));
-        if let Ok(answer) = &mut answer
+        let mut result = ready!(std::pin::Pin::new(&mut self.inner).poll(cx));
+        if let Ok(response) = &mut result
             && let Some(date) = self.date.take()
         {
-            answer.headers_mut().insert(DATE, date);
+            response.headers_mut().insert(DATE, date);
         }
-        Poll::Ready(answer)
+        Poll::Ready(result)
     }
 }
 
-/// RFC 9110's preferred form; the last second of the year 9999 stands for all later ones.
+/// Formats a time as RFC 9110 prefers, clamped to `MAX_DATE_MS`.
 fn http_date(unix_ms: u64) -> String {
-    let since = Duration::from_millis(unix_ms.min(LAST_MS));
+    let since = Duration::from_millis(unix_ms.min(MAX_DATE_MS));
     httpdate::fmt_http_date(UNIX_EPOCH + since)
 }
 
-/// A year has four digits there.
-const LAST_MS: u64 = 253_402_300_799_999;
+/// The end of the year 9999, because the format has four digits for the year.
+const MAX_DATE_MS: u64 = 253_402_300_799_999;
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_written_as_http_has_them() {
-        assert_eq!(http_date(0), "Thu, 01 Jan 1970 00:00:00 GMT");
-        assert_eq!(http_date(784_111_777_000), "Sun, 06 Nov 1994 08:49:37 GMT");
-        assert_eq!(
-            http_date(1_709_164_800_000),
-            "Thu, 29 Feb 2024 00:00:00 GMT"
-        );
-        assert_eq!(
-            http_date(1_735_689_599_999),
-            "Tue, 31 Dec 2024 23:59:59 GMT"
-        );
-        assert_eq!(http_date(u64::MAX), "Fri, 31 Dec 9999 23:59:59 GMT");
+    fn dates_use_the_http_format() {
+        for (unix_ms, expected) in [
+            (0, "Thu, 01 Jan 1970 00:00:00 GMT"),
+            (784_111_777_000, "Sun, 06 Nov 1994 08:49:37 GMT"),
+            (1_709_164_800_000, "Thu, 29 Feb 2024 00:00:00 GMT"),
+            (1_735_689_599_999, "Tue, 31 Dec 2024 23:59:59 GMT"),
+            (u64::MAX, "Fri, 31 Dec 9999 23:59:59 GMT"),
+        ] {
+            assert_eq!(http_date(unix_ms), expected);
+        }
     }
 }

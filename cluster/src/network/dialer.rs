@@ -11,7 +11,7 @@ use tower::service_fn;
 
 use crate::components::Net;
 
-/// Frames carry up to a batch of entries; the log reader cuts them far below this.
+/// A frame carries at most one batch of entries, which the log reader keeps far below this size.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
 /// A peer's address, shared by everything that dials it, so that a change reaches them all.
@@ -35,44 +35,44 @@ impl Address {
 #[derive(Clone)]
 pub(crate) struct Dialer {
     net: Arc<dyn Net>,
-    /// Of connecting, and of a keepalive ping.
-    limit: Duration,
+    /// The timeout for connecting and for keepalive pings.
+    timeout: Duration,
 }
 
 impl Dialer {
-    pub(crate) fn new(net: Arc<dyn Net>, limit: Duration) -> Self {
-        Dialer { net, limit }
+    pub(crate) fn new(net: Arc<dyn Net>, timeout: Duration) -> Self {
+        Dialer { net, timeout }
     }
 
-    /// One connection, now.
+    /// Connects immediately.
     pub(crate) async fn connect(&self, address: &str) -> Result<Channel, String> {
         let endpoint = self.endpoint();
         let connecting = endpoint.connect_with_connector(self.connector(Address::new(address)));
-        match tokio::time::timeout(self.limit, connecting).await {
+        match tokio::time::timeout(self.timeout, connecting).await {
             Ok(Ok(channel)) => Ok(channel),
             Ok(Err(error)) => Err(describe(&error)),
             Err(_) => Err("the connection timed out".into()),
         }
     }
 
-    /// Returns whether the host answers that nothing listens at this address.
+    /// Returns whether the host refuses connections to this address, which means that nothing listens there.
     pub(crate) async fn is_refused(&self, address: &str) -> bool {
-        let dialled = tokio::time::timeout(self.limit, self.net.dial(address)).await;
-        matches!(dialled, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
+        let result = tokio::time::timeout(self.timeout, self.net.dial(address)).await;
+        matches!(result, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
-    /// A channel that connects when first used and again whenever it must.
+    /// Returns a channel that connects on first use, and reconnects as needed.
     pub(crate) fn lazy(&self, address: Address) -> Channel {
         self.endpoint()
             .connect_with_connector_lazy(self.connector(address))
     }
 
     fn endpoint(&self) -> Endpoint {
-        // The address is the connector's business; this one is only the requests' authority.
+        // The connector chooses the address. This URI only sets the requests' `:authority`.
         Endpoint::from_static("http://peer")
-            .connect_timeout(self.limit)
-            .http2_keep_alive_interval(self.limit)
-            .keep_alive_timeout(self.limit)
+            .connect_timeout(self.timeout)
+            .http2_keep_alive_interval(self.timeout)
+            .keep_alive_timeout(self.timeout)
             .keep_alive_while_idle(true)
             .initial_stream_window_size(4 << 20)
             .initial_connection_window_size(16 << 20)
@@ -97,7 +97,7 @@ impl Dialer {
     }
 }
 
-/// An error with its causes: tonic's own text is only "transport error".
+/// Formats an error with its causes, because tonic's own message is only "transport error".
 pub(crate) fn describe(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();

@@ -1,23 +1,23 @@
-//! The folders that a forced takeover has expelled, as this node knows them. The door refuses their calls. A folder
-//! that finds its own name here does not start.
+//! This node's durable list of the data directories that forced takeovers have expelled. The peer listener rejects
+//! their calls, and a node that finds its own identity in the list refuses to start.
 
 use std::io;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 
-use crate::folder::Name;
-use crate::map::{Expelled, Map, Seizure};
+use crate::data_dir::Identity;
+use crate::map::{Expelled, Fencing, Map};
 use crate::snapshot::SnapshotStore;
 
-/// The whole message of a refusal to an expelled folder.
+/// The exact error message that an expelled node receives.
 pub(crate) const EXPELLED: &str = "EXPELLED: another site has taken over";
 
-/// The file beside the snapshots: the term, then a line for each folder with its name and its address.
+/// The file in the snapshot directory. It has the term, then one line with each directory's identity and address.
 const NOTE: crate::restore::Note = crate::restore::Note::Expelled;
 
 pub(crate) struct Fence {
-    seizure: ArcSwap<Seizure>,
+    fencing: ArcSwap<Fencing>,
     /// Held while the file is written.
     writing: tokio::sync::Mutex<()>,
     store: SnapshotStore,
@@ -27,66 +27,64 @@ impl Fence {
     pub(crate) async fn open(store: &SnapshotStore) -> io::Result<Fence> {
         let note = store.read_note(NOTE).await?;
         let damaged = || {
-            io::Error::new(
-                io::ErrorKind::InvalidData,
-                format!("the file `{}` is damaged", NOTE.name()),
-            )
+            let message = format!("the file `{}` is damaged", NOTE.name());
+            io::Error::new(io::ErrorKind::InvalidData, message)
         };
-        let seizure = parse(&String::from_utf8_lossy(&note)).ok_or_else(damaged)?;
+        let fencing = parse(&String::from_utf8_lossy(&note)).ok_or_else(damaged)?;
         Ok(Fence {
-            seizure: ArcSwap::from_pointee(seizure),
+            fencing: ArcSwap::from_pointee(fencing),
             writing: tokio::sync::Mutex::default(),
             store: store.clone(),
         })
     }
 
-    pub(crate) fn shuts_out(&self, name: Name) -> bool {
-        self.seizure.load().expels(name.node, name.life)
+    pub(crate) fn expels(&self, id: Identity) -> bool {
+        self.fencing.load().expels(id.node, id.incarnation)
     }
 
-    pub(crate) fn seizure(&self) -> Arc<Seizure> {
-        self.seizure.load_full()
+    pub(crate) fn fencing(&self) -> Arc<Fencing> {
+        self.fencing.load_full()
     }
 
-    /// Returns the takeover that has begun on this node and has not reached a map yet.
-    pub(crate) fn unfinished(&self, map: &Map) -> Option<Arc<Seizure>> {
-        Some(self.seizure()).filter(|seizure| seizure.term > map.seizure.term)
+    /// Returns the fencing of a takeover that has started on this node, but is not yet in `map`.
+    pub(crate) fn unfinished(&self, map: &Map) -> Option<Arc<Fencing>> {
+        Some(self.fencing()).filter(|fencing| fencing.term > map.seizure.term)
     }
 
-    /// Shuts more folders out, durably.
-    pub(crate) async fn extend(&self, by: &Seizure) -> io::Result<()> {
+    /// Durably adds more expelled directories.
+    pub(crate) async fn extend(&self, other: &Fencing) -> io::Result<()> {
         let _writing = self.writing.lock().await;
-        let mut seizure = Seizure::clone(&self.seizure());
-        seizure.merge(by);
-        if seizure != *self.seizure() {
-            self.store.write_note(NOTE, print(&seizure)).await?;
-            self.seizure.store(Arc::new(seizure));
+        let mut fencing = Fencing::clone(&self.fencing());
+        fencing.merge(other);
+        if fencing != *self.fencing() {
+            self.store.write_note(NOTE, encode(&fencing)).await?;
+            self.fencing.store(Arc::new(fencing));
         }
         Ok(())
     }
 }
 
-fn print(seizure: &Seizure) -> String {
-    let lines = seizure.expelled.iter().map(|folder| {
-        let (node, life) = (folder.node, folder.life);
-        format!("{} {}\n", Name { node, life }, folder.peer_address)
+fn encode(fencing: &Fencing) -> String {
+    let lines = fencing.expelled.iter().map(|dir| {
+        let (node, incarnation) = (dir.node, dir.life);
+        format!("{} {}\n", Identity { node, incarnation }, dir.peer_address)
     });
-    format!("{}\n{}", seizure.term, lines.collect::<String>())
+    format!("{}\n{}", fencing.term, lines.collect::<String>())
 }
 
-fn parse(text: &str) -> Option<Seizure> {
+fn parse(text: &str) -> Option<Fencing> {
     let mut lines = text.lines();
     let term = lines.next().map_or(Some(0), |line| line.parse().ok())?;
     let expelled = lines.map(|line| {
-        let (name, address) = line.split_once(' ')?;
-        let Name { node, life } = Name::read(name)?;
+        let (id, address) = line.split_once(' ')?;
+        let Identity { node, incarnation } = Identity::parse(id)?;
         Some(Expelled {
             node,
-            life,
+            life: incarnation,
             peer_address: address.into(),
         })
     });
-    Some(Seizure {
+    Some(Fencing {
         term,
         expelled: expelled.collect::<Option<_>>()?,
     })

@@ -1,4 +1,4 @@
-//! The peer listener: who is at the other end of a connection, as tonic tells it with each request.
+//! Lets tonic attach the identity from a connection's client certificate to each request on the peer listener.
 
 use tonic::transport::server::Connected;
 

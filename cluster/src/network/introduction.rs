@@ -1,58 +1,58 @@
-//! What every request between nodes says in its metadata: the peers' secret, who asks, and whom. A
-//! membership names folders, so the one who is asked can tell whether it is meant.
+//! The metadata on every request between nodes: the shared secret, and the identities of the sender and the addressee.
+//! An identity includes the incarnation ID of a data directory, so a wiped node can reject calls for its predecessor.
 
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
 use super::secret::PeerSecret;
-use crate::folder::{Folder, Name};
+use crate::data_dir::{DataDir, Identity};
 
 pub(super) const FROM: &str = "x-onsale-from";
 pub(super) const TO: &str = "x-onsale-to";
-/// Tells processes on copies of one folder apart.
+/// Distinguishes processes that run on copies of one data directory.
 pub(super) const RUN: &str = "x-onsale-run";
 
-/// Begins the message of a refusal by a folder that was not meant.
-pub(crate) const ANOTHER_LIFE: &str = "ANOTHER_LIFE";
+/// The prefix of the error for a request that is addressed to another data directory.
+pub(crate) const WRONG_INCARNATION: &str = "ANOTHER_LIFE";
 
-/// Puts all of it on outgoing requests.
+/// An interceptor that adds this metadata to outgoing requests.
 #[derive(Clone)]
 pub struct Introduction {
     secret: PeerSecret,
     from: MetadataValue<Ascii>,
     run: MetadataValue<Ascii>,
-    /// `None`: whoever is there.
+    /// `None` addresses any node.
     to: Option<MetadataValue<Ascii>>,
 }
 
 impl Introduction {
-    /// An introduction to whoever is there.
-    pub(crate) fn new(secret: PeerSecret, folder: &Folder) -> Self {
+    /// Creates an interceptor without an addressee.
+    pub(crate) fn new(secret: PeerSecret, dir: &DataDir) -> Self {
         Introduction {
             secret,
-            from: in_header(&folder.name.to_string()),
-            run: in_header(&folder.run.to_string()),
+            from: header_value(&dir.id.to_string()),
+            run: header_value(&dir.run_id.to_string()),
             to: None,
         }
     }
 
-    pub(crate) fn to(&self, name: Name) -> Self {
+    pub(crate) fn to(&self, id: Identity) -> Self {
         Introduction {
-            to: Some(in_header(&name.to_string())),
+            to: Some(header_value(&id.to_string())),
             ..self.clone()
         }
     }
 }
 
-fn in_header(name: &str) -> MetadataValue<Ascii> {
-    name.parse().expect("a name is digits and a slash")
+fn header_value(text: &str) -> MetadataValue<Ascii> {
+    text.parse().expect("IDs are printable ASCII")
 }
 
 impl Interceptor for Introduction {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         let metadata = request.metadata_mut();
-        self.secret.show(metadata);
+        self.secret.attach(metadata);
         metadata.insert(FROM, self.from.clone());
         metadata.insert(RUN, self.run.clone());
         if let Some(to) = &self.to {

@@ -1,19 +1,19 @@
-//! One lane to one peer: the open connection, or the next one when it is gone. Attempts that fail
-//! are spaced out; in between callers are refused at once instead of queueing.
+//! A lane is a stream to one peer that reconnects on demand. It backs off after a failed attempt, and callers fail
+//! immediately during the backoff instead of queueing.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::time::Instant;
 
-use super::connection::{Connection, LaneFailure};
+use super::connection::{Connection, LaneError};
 use super::dialer::Address;
 use super::introduction::Introduction;
-use super::peers::Dialing;
+use super::peers::DialContext;
 
 pub(crate) struct Lane {
     address: Address,
     introduction: Introduction,
-    dialing: Arc<Dialing>,
+    dialing: Arc<DialContext>,
     open: Mutex<Option<Arc<Connection>>>,
     /// Held while dialling, so that callers share one attempt.
     attempts: tokio::sync::Mutex<Attempts>,
@@ -26,7 +26,11 @@ struct Attempts {
 }
 
 impl Lane {
-    pub(crate) fn new(address: Address, introduction: Introduction, dialing: Arc<Dialing>) -> Self {
+    pub(crate) fn new(
+        address: Address,
+        introduction: Introduction,
+        dialing: Arc<DialContext>,
+    ) -> Self {
         Lane {
             address,
             introduction,
@@ -36,26 +40,26 @@ impl Lane {
         }
     }
 
-    pub(crate) async fn connection(&self) -> Result<Arc<Connection>, LaneFailure> {
-        if let Some(open) = self.open() {
+    pub(crate) async fn connection(&self) -> Result<Arc<Connection>, LaneError> {
+        if let Some(open) = self.current() {
             return Ok(open);
         }
         let mut attempts = self.attempts.lock().await;
-        if let Some(open) = self.open() {
+        if let Some(open) = self.current() {
             return Ok(open);
         }
         if attempts.not_before.is_some_and(|at| Instant::now() < at) {
-            return Err(LaneFailure::Unreachable("waiting to reconnect".into()));
+            return Err(LaneError::Unreachable("waiting to reconnect".into()));
         }
         let dialing = &self.dialing;
-        let opened = Connection::open(
+        let result = Connection::open(
             &dialing.dialer,
             self.introduction.clone(),
             &self.address.get(),
-            dialing.limit,
+            dialing.timeout,
         )
         .await;
-        match opened {
+        match result {
             Ok(connection) => {
                 *attempts = Attempts::default();
                 *self.slot() = Some(connection.clone());
@@ -69,10 +73,10 @@ impl Lane {
         }
     }
 
-    /// As `connection`, but a failure is told no sooner than the next attempt may be made: for a
-    /// caller that asks again at once. Openraft does, because it waits for its back-off only when
-    /// it makes a request, and a stream that was never opened asks for none.
-    pub(crate) async fn connection_or_delay(&self) -> Result<Arc<Connection>, LaneFailure> {
+    /// Like `connection`, but delays an error until the next attempt is allowed, for callers that retry immediately.
+    /// Openraft does so, because it applies its backoff only when a stream takes a request, which an unopened stream
+    /// never does.
+    pub(crate) async fn connection_or_delay(&self) -> Result<Arc<Connection>, LaneError> {
         let failure = match self.connection().await {
             Ok(open) => return Ok(open),
             Err(failure) => failure,
@@ -84,14 +88,14 @@ impl Lane {
         Err(failure)
     }
 
-    /// Gives up the open connection, if any.
+    /// Closes the current connection, if any.
     pub(crate) fn close(&self) {
         if let Some(open) = self.slot().take() {
             open.close();
         }
     }
 
-    fn open(&self) -> Option<Arc<Connection>> {
+    fn current(&self) -> Option<Arc<Connection>> {
         let mut slot = self.slot();
         if slot.as_ref().is_some_and(|open| open.is_closed()) {
             *slot = None;
@@ -114,21 +118,20 @@ mod tests {
 
     use super::*;
     use crate::components::{Incoming, Io, Net};
-    use crate::folder::{Folder, Name};
+    use crate::data_dir::{DataDir, Identity};
     use crate::network::dialer::Dialer;
     use crate::network::peers::Peers;
     use crate::network::secret::PeerSecret;
 
-    /// A network on which nobody is.
     #[derive(Default)]
-    struct Nobody {
-        dialled: AtomicUsize,
+    struct RefusingNet {
+        dials: AtomicUsize,
     }
 
     #[async_trait]
-    impl Net for Nobody {
+    impl Net for RefusingNet {
         async fn dial(&self, _: &str) -> io::Result<Box<dyn Io>> {
-            self.dialled.fetch_add(1, Ordering::SeqCst);
+            self.dials.fetch_add(1, Ordering::SeqCst);
             Err(io::ErrorKind::ConnectionRefused.into())
         }
 
@@ -138,17 +141,20 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_asks_again_at_once_is_slowed_down() {
-        let net = Arc::new(Nobody::default());
+    async fn immediate_retries_are_delayed_by_the_backoff() {
+        let net = Arc::new(RefusingNet::default());
         let limit = Duration::from_secs(1);
         let dialer = Dialer::new(net.clone(), limit);
-        let folder = Folder {
-            name: Name { node: 1, life: 1 },
-            before_lives: false,
+        let dir = DataDir {
+            id: Identity {
+                node: 1,
+                incarnation: 1,
+            },
+            is_legacy: false,
             starts: 1,
-            run: 1,
+            run_id: 1,
         };
-        let introduction = Introduction::new(PeerSecret::new("secret").unwrap(), &folder);
+        let introduction = Introduction::new(PeerSecret::new("secret").unwrap(), &dir);
         let peers = Peers::new(dialer, introduction.clone(), limit, 1);
         let lane = Lane::new(
             Address::new("nowhere:1"),
@@ -160,6 +166,6 @@ mod tests {
             assert!(lane.connection_or_delay().await.is_err());
         }
         assert!(started.elapsed() > Duration::from_secs(10));
-        assert!(net.dialled.load(Ordering::SeqCst) >= 20);
+        assert!(net.dials.load(Ordering::SeqCst) >= 20);
     }
 }

@@ -1,13 +1,14 @@
-//! Spares followers the messages that no caller waits for. An append costs both sides nearly the same whatever it
+//! Reduces the number of appends sent to followers, because an append costs both sides nearly the same whatever it
 //! carries.
 //!
-//! - A request that only reports a commit waits a moment, and the next entries carry the commit instead.
+//! - A request that only reports a commit waits briefly, so that the next entries can carry the commit instead.
 //! - Entries in quick succession repeat the last commit index, so that the follower applies several at once.
-//! - A follower that the quorum did without gets its entries in larger steps, for as long as that stays so.
+//! - One follower that the quorum does not need becomes the *spare*. It gets one request per interval, called a *step*,
+//!   until the quorum needs it again.
 //!
-//! All apply only under a lasting load: after a script of some hundred calls its writes are on every copy at once.
-//! Requests are only delayed, or dropped in favour of a later one that says more. Answers are untouched, so an entry is
-//! still committed by a majority's disks.
+//! Pacing applies only under sustained load, so the writes of a script with a few hundred calls reach every replica at
+//! once. Requests are only delayed, or superseded by later ones. Responses are untouched, so a commit still needs a
+//! majority's disks.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -18,15 +19,15 @@ use futures::{Stream, StreamExt as _};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Duration, Instant, Sleep, sleep};
 
-use super::last_of;
+use super::last_id;
 use crate::types::{Entry, EntryPayload, LogId};
 use crate::wire::Append;
 
-/// The longest that a prompt follower's commit waits for entries to travel with.
+/// The longest that a commit for a follower other than the spare waits for entries to carry it.
 const COMMIT_WAIT: Duration = Duration::from_millis(8);
 /// How long new entries repeat the commit index that was reported last.
 const COMMIT_REPEAT: Duration = Duration::from_millis(4);
-/// The shortest time between two steps of a spare follower. If another one stalls, a commit waits at most twice that.
+/// The minimum length of a step. If another follower stalls, a commit waits at most twice this long.
 const STEP: Duration = Duration::from_millis(8);
 /// How often a step is extended by `STEP` while the others keep committing.
 const EXTENSIONS_MAX: u32 = 4;
@@ -39,12 +40,12 @@ const STEPS_MAX: u32 = 32;
 /// The work after which a group counts as busy: one for each entry, and one for each `WORK_BYTES` in it.
 const BUSY_WORK: usize = 1024;
 const WORK_BYTES: usize = 256;
-/// The most that one entry counts, so that a seating plan is no load.
+/// The cap on one entry's work, so that a large seating plan alone does not make a group busy.
 const ENTRY_WORK_MAX: usize = 32;
-/// The pause after which work counts from zero again.
+/// The idle time after which the work counter is reset.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The role of the spare follower. A group has one, so the others always make a prompt quorum.
+/// The role of the spare follower. A group has only one, so the others always form a quorum without delay.
 #[derive(Clone)]
 pub(crate) struct Spare {
     role: Arc<Semaphore>,
@@ -52,7 +53,7 @@ pub(crate) struct Spare {
     busy_work: usize,
 }
 
-/// What the requests for all followers have carried. The spare reads none of its own during a step.
+/// The traffic to all followers. The spare relies on it, because it does not poll its own requests during a step.
 #[derive(Default)]
 struct Traffic {
     committed: AtomicU64,
@@ -107,7 +108,7 @@ impl Spare {
 pub(crate) struct Acknowledged(Arc<AtomicU64>);
 
 impl Acknowledged {
-    pub(crate) fn reach(&self, id: Option<LogId>) {
+    pub(crate) fn set(&self, id: Option<LogId>) {
         self.0.store(index(id), Ordering::Relaxed);
     }
 }
@@ -127,7 +128,7 @@ fn work(entry: &Entry) -> usize {
     (1 + payload_bytes(entry) / WORK_BYTES).min(ENTRY_WORK_MAX)
 }
 
-/// The requests for one follower.
+/// Paces the stream of requests for one follower.
 pub(crate) struct Paced<S> {
     requests: futures::stream::Fuse<S>,
     acknowledged: Acknowledged,
@@ -135,12 +136,14 @@ pub(crate) struct Paced<S> {
     role: Option<OwnedSemaphorePermit>,
     steps: u32,
     step: Step,
-    /// The work since the last pause, and the time of the latest entry.
-    streak: (usize, Instant),
+    /// The work since the last pause.
+    work: usize,
+    last_entry_at: Instant,
     /// A request without entries that waits for `timer`.
     commit: Option<Append>,
-    /// The commit index that new entries repeat, and until when.
-    repeated: (Option<LogId>, Instant),
+    /// The commit index that new entries repeat.
+    repeated: Option<LogId>,
+    repeat_until: Instant,
     /// The end of a spare's step, or of a commit's wait.
     timer: Pin<Box<Sleep>>,
 }
@@ -154,36 +157,41 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
             role: None,
             steps: 0,
             step: Step::default(),
-            streak: (0, Instant::now()),
+            work: 0,
+            last_entry_at: Instant::now(),
             commit: None,
-            repeated: (None, Instant::now()),
+            repeated: None,
+            repeat_until: Instant::now(),
             timer: Box::pin(sleep(Duration::ZERO)),
         }
     }
 
     /// Counts a request, and returns whether the group is busy.
-    fn note(&mut self, request: &Append) -> bool {
+    fn record(&mut self, request: &Append) -> bool {
         let (traffic, committed) = (&self.spare.traffic, index(request.leader_commit));
         traffic.committed.fetch_max(committed, Ordering::Relaxed);
         if !request.entries.is_empty() {
             let bytes: usize = request.entries.iter().map(payload_bytes).sum();
             traffic.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
-            let (now, (before, latest)) = (Instant::now(), self.streak);
-            let before = if now - latest > PAUSE { 0 } else { before };
-            let more = request.entries.iter().map(work).sum();
-            self.streak = (before.saturating_add(more), now);
+            let now = Instant::now();
+            if now - self.last_entry_at > PAUSE {
+                self.work = 0;
+            }
+            let added = request.entries.iter().map(work).sum();
+            self.work = self.work.saturating_add(added);
+            self.last_entry_at = now;
         }
-        self.streak.0 >= self.spare.busy_work
+        self.work >= self.spare.busy_work
     }
 
     /// Returns whether entries were committed without this follower, though it is not catching up.
     fn is_overtaken(&self, request: &Append) -> bool {
         let acknowledged = self.acknowledged.0.load(Ordering::Relaxed);
         let committed = index(request.leader_commit);
-        acknowledged > 0 && committed > acknowledged && index(last_of(request)) >= committed
+        acknowledged > 0 && committed > acknowledged && index(last_id(request)) >= committed
     }
 
-    /// Takes or keeps the role of the spare, and begins a step; `false`: the follower stays prompt.
+    /// Tries to take or keep the role of the spare, and begins a step. Returns whether this follower is the spare.
     fn begin_step(&mut self, role: Option<OwnedSemaphorePermit>) -> bool {
         self.steps = if role.is_some() { self.steps + 1 } else { 0 };
         if self.steps < STEPS_MAX {
@@ -198,11 +206,11 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
 
     /// Holds back a newer commit index if the request has uncommitted entries, whose commit will cause another request.
     fn repeat_commit(&mut self, mut request: Append) -> Append {
-        let (now, (repeated, until)) = (self.streak.1, self.repeated);
-        if now < until && last_of(&request) > request.leader_commit {
-            request.leader_commit = repeated;
+        if self.last_entry_at < self.repeat_until && last_id(&request) > request.leader_commit {
+            request.leader_commit = self.repeated;
         } else {
-            self.repeated = (request.leader_commit, now + COMMIT_REPEAT);
+            self.repeated = request.leader_commit;
+            self.repeat_until = self.last_entry_at + COMMIT_REPEAT;
         }
         request
     }
@@ -237,7 +245,7 @@ impl<S: Stream<Item = Append> + Unpin> Stream for Paced<S> {
                 }
             };
             let has_waited = self.commit.take().is_some();
-            if !self.note(&request) {
+            if !self.record(&request) {
                 return Poll::Ready(Some(request));
             }
             let is_spare = self.is_overtaken(&request) && self.begin_step(role);
@@ -264,7 +272,7 @@ mod tests {
         LogId::new(CommittedLeaderId::new(1), index)
     }
 
-    /// Returns a request with the entries behind `prev` up to `last`.
+    /// Returns a request with the entries after `prev`, up to `last`.
     fn request(prev: u64, last: u64, committed: u64) -> Append {
         let entry = |index| Entry {
             log_id: id(index),
@@ -282,39 +290,36 @@ mod tests {
 
     impl Follower {
         /// Returns a follower of a busy group that has acknowledged entry 1.
-        fn of(spare: &Spare) -> Follower {
+        fn new(spare: &Spare) -> Follower {
             let (sender, requests) = mpsc::channel(4);
             let mut paced = Paced::new(requests.into(), spare.clone(), Acknowledged::default());
-            paced.acknowledged.reach(Some(id(1)));
-            paced.streak.0 = BUSY_WORK;
+            paced.acknowledged.set(Some(id(1)));
+            paced.work = BUSY_WORK;
             Follower(sender, paced)
         }
 
         /// Returns how long the request was held back, in virtual time.
         async fn wait(&mut self, request: Append) -> Duration {
-            let (began, last) = (Instant::now(), last_of(&request));
-            self.0.try_send(request).expect("room");
-            assert_eq!(last_of(&self.1.next().await.expect("a request")), last);
-            began.elapsed()
+            let (started, last) = (Instant::now(), last_id(&request));
+            self.0.try_send(request).unwrap();
+            assert_eq!(last_id(&self.1.next().await.expect("a request")), last);
+            started.elapsed()
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_commit_travels_with_the_next_entries_or_alone_soon_after() {
-        let mut follower = Follower::of(&Spare::new(false));
+    async fn commit_is_sent_with_the_next_entries_or_alone_soon_after() {
+        let mut follower = Follower::new(&Spare::new(false));
         assert_eq!(follower.wait(request(1, 1, 1)).await, COMMIT_WAIT);
         assert!(follower.0.try_send(request(1, 1, 1)).is_ok());
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
-        assert!(
-            tokio::time::timeout(PAUSE, follower.1.next())
-                .await
-                .is_err()
-        );
+        let next = tokio::time::timeout(PAUSE, follower.1.next());
+        assert!(next.await.is_err());
     }
 
     #[tokio::test(start_paused = true)]
     async fn uncommitted_entries_repeat_the_commit_index_briefly() {
-        let mut follower = Follower::of(&Spare::new(false));
+        let mut follower = Follower::new(&Spare::new(false));
         for (pause, last, committed, reported) in [
             (Duration::ZERO, 2, 1, 1),
             (Duration::ZERO, 3, 2, 1),
@@ -322,13 +327,9 @@ mod tests {
             (Duration::ZERO, 5, 5, 5),
         ] {
             tokio::time::advance(pause).await;
-            follower.1.acknowledged.reach(Some(id(last - 1)));
-            assert!(
-                follower
-                    .0
-                    .try_send(request(last - 1, last, committed))
-                    .is_ok()
-            );
+            follower.1.acknowledged.set(Some(id(last - 1)));
+            let append = request(last - 1, last, committed);
+            follower.0.try_send(append).unwrap();
             let sent = follower.1.next().await.expect("a request");
             assert_eq!(index(sent.leader_commit), reported);
         }
@@ -338,18 +339,18 @@ mod tests {
     async fn the_last_request_of_a_stream_is_not_lost() {
         let probe = futures::stream::iter([request(1, 1, 1)]);
         let mut paced = Paced::new(probe, Spare::new(false), Acknowledged::default());
-        paced.streak.0 = BUSY_WORK;
+        paced.work = BUSY_WORK;
         assert_eq!(paced.count().await, 1);
     }
 
     #[tokio::test(start_paused = true)]
     async fn one_follower_is_spare_until_the_quorum_needs_it() {
         let spare = Spare::new(false);
-        let (mut first, mut second) = (Follower::of(&spare), Follower::of(&spare));
+        let (mut first, mut second) = (Follower::new(&spare), Follower::new(&spare));
         assert_eq!(first.wait(request(2, 3, 2)).await, Duration::ZERO);
         assert_eq!(second.wait(request(2, 3, 2)).await, Duration::ZERO);
         assert_eq!(second.wait(request(3, 4, 3)).await, Duration::ZERO);
-        first.1.acknowledged.reach(Some(id(3)));
+        first.1.acknowledged.set(Some(id(3)));
         // Entry 3 was committed during the step, which extends it once.
         assert_eq!(first.wait(request(3, 4, 3)).await, 2 * STEP);
         assert_eq!(first.wait(request(4, 5, 3)).await, Duration::ZERO);
@@ -363,7 +364,7 @@ mod tests {
             (9, BACKLOG_BYTES as usize, 1),
         ] {
             let role = Spare::new(false);
-            let (mut spare, mut prompt) = (Follower::of(&role), Follower::of(&role));
+            let (mut spare, mut prompt) = (Follower::new(&role), Follower::new(&role));
             spare.wait(request(2, 3, 2)).await;
             let committing = async {
                 sleep(STEP / 2).await;
@@ -371,7 +372,7 @@ mod tests {
                     let mut request = request(prev, prev + 1, prev);
                     request.entries[0].payload =
                         EntryPayload::Normal(Payload(vec![0; bytes].into()));
-                    prompt.1.acknowledged.reach(Some(id(prev)));
+                    prompt.1.acknowledged.set(Some(id(prev)));
                     assert_eq!(prompt.wait(request).await, Duration::ZERO);
                     sleep(STEP).await;
                 }
@@ -382,8 +383,8 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_spare_gets_another_chance() {
-        let mut follower = Follower::of(&Spare::new(false));
+    async fn spare_role_is_released_after_the_step_limit() {
+        let mut follower = Follower::new(&Spare::new(false));
         let mut waited = Duration::ZERO;
         for prev in 2..u64::from(STEPS_MAX) + 4 {
             waited += follower.wait(request(prev, prev + 1, prev)).await;
@@ -393,31 +394,29 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_follower_that_catches_up_is_not_slowed() {
-        let mut follower = Follower::of(&Spare::new(false));
+        let mut follower = Follower::new(&Spare::new(false));
         for prev in 1..10 {
-            assert_eq!(
-                follower.wait(request(prev, prev + 1, 500)).await,
-                Duration::ZERO
-            );
+            let delay = follower.wait(request(prev, prev + 1, 500)).await;
+            assert_eq!(delay, Duration::ZERO);
         }
     }
 
     #[tokio::test(start_paused = true)]
     async fn nothing_waits_in_a_quiet_group() {
-        let mut follower = Follower::of(&Spare::new(false));
+        let mut follower = Follower::new(&Spare::new(false));
         sleep(2 * PAUSE).await;
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
         assert_eq!(follower.wait(request(2, 2, 2)).await, Duration::ZERO);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_script_of_single_calls_is_no_load_but_full_batches_are() {
+    async fn full_batches_make_a_group_busy_but_single_calls_do_not() {
         for (entries, bytes, wait) in [
             (500, 150, Duration::ZERO),
             (3, 1 << 20, Duration::ZERO),
             (40, 64 << 10, COMMIT_WAIT),
         ] {
-            let mut follower = Follower::of(&Spare::new(false));
+            let mut follower = Follower::new(&Spare::new(false));
             sleep(2 * PAUSE).await;
             for prev in 0..entries {
                 let mut request = request(prev, prev + 1, 1);

@@ -1,5 +1,5 @@
-//! The peers this node talks to: two lanes and one ordinary channel to each folder that a membership
-//! names, made when first asked for.
+//! This node's connections to its peers. Each peer identity gets two lanes for Raft and one channel for ordinary rpcs,
+//! created on first use.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -16,28 +16,28 @@ use tonic::{Code, Response};
 use super::dialer::{Address, Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::Introduction;
 use super::lane::Lane;
-use crate::folder::{Folder, Name};
+use crate::data_dir::{DataDir, Identity};
 use crate::types::NodeId;
 
-/// A channel to a peer's listener that introduces this node with every request.
+/// A channel to a peer that adds this node's identity and the shared secret to every request.
 pub type PeerChannel = InterceptedService<Channel, Introduction>;
 
-/// What a lane needs to open connections.
-pub(crate) struct Dialing {
+/// The settings that all lanes share for opening connections.
+pub(crate) struct DialContext {
     pub(crate) dialer: Dialer,
-    /// To whoever is there.
+    /// The request metadata, without an addressee.
     pub(crate) introduction: Introduction,
-    pub(crate) limit: Duration,
+    pub(crate) timeout: Duration,
     rng: Mutex<StdRng>,
 }
 
-impl Dialing {
-    /// How long to wait after so many failed attempts: 50 ms doubled up to 800 ms, half of it by
-    /// chance so that nodes do not knock in step.
+impl DialContext {
+    /// Returns the delay after `failed` attempts. It doubles from 50 to 800 ms, and half of it is random, so that nodes
+    /// do not retry in lockstep.
     pub(crate) fn backoff(&self, failed: u32) -> Duration {
-        let whole_ms = 50u64 << failed.saturating_sub(1).min(4);
+        let max_ms = 50u64 << failed.saturating_sub(1).min(4);
         let mut rng = self.rng.lock().unwrap_or_else(PoisonError::into_inner);
-        Duration::from_millis(whole_ms / 2 + rng.random_range(0..=whole_ms / 2))
+        Duration::from_millis(max_ms / 2 + rng.random_range(0..=max_ms / 2))
     }
 }
 
@@ -49,13 +49,13 @@ pub(crate) struct PeerLink {
     channel: PeerChannel,
 }
 
-/// Why nobody told who is at an address.
+/// The reason why the `Meet` handshake failed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum NotMet {
+pub(crate) enum MeetError {
     #[error("{0}")]
-    Nobody(String),
+    Unreachable(String),
     #[error("it runs an older version that cannot report its identity")]
-    Older,
+    Unsupported,
 }
 
 impl PeerLink {
@@ -76,8 +76,8 @@ impl PeerLink {
 }
 
 pub(crate) struct Peers {
-    pub(crate) dialing: Arc<Dialing>,
-    links: Mutex<BTreeMap<Name, Arc<PeerLink>>>,
+    pub(crate) dialing: Arc<DialContext>,
+    links: Mutex<BTreeMap<Identity, Arc<PeerLink>>>,
     inbound: Mutex<Vec<Weak<NodeId>>>,
 }
 
@@ -85,14 +85,14 @@ impl Peers {
     pub(crate) fn new(
         dialer: Dialer,
         introduction: Introduction,
-        limit: Duration,
+        timeout: Duration,
         seed: u64,
     ) -> Self {
         Peers {
-            dialing: Arc::new(Dialing {
+            dialing: Arc::new(DialContext {
                 dialer,
                 introduction,
-                limit,
+                timeout,
                 rng: Mutex::new(StdRng::seed_from_u64(seed)),
             }),
             links: Mutex::default(),
@@ -121,19 +121,20 @@ impl Peers {
         self.dialing.backoff(failed)
     }
 
-    /// Returns the link to a folder. `hint` is the address in a membership, which a change of address leaves as it was.
-    pub(crate) fn link(&self, name: Name, hint: &str) -> Arc<PeerLink> {
-        self.link_to(name, hint, false)
+    /// Returns the link to a peer. `hint` is its address in a Raft membership, which may be outdated and is used only
+    /// for a new link.
+    pub(crate) fn link(&self, id: Identity, hint: &str) -> Arc<PeerLink> {
+        self.link_to(id, hint, false)
     }
 
-    /// Returns the link to a folder at the address that the cluster map has. Earlier links to it follow.
-    pub(crate) fn link_at(&self, name: Name, address: &str) -> Arc<PeerLink> {
-        self.link_to(name, address, true)
+    /// Returns the link to a peer at its address in the cluster map, and redirects existing links there.
+    pub(crate) fn link_at(&self, id: Identity, address: &str) -> Arc<PeerLink> {
+        self.link_to(id, address, true)
     }
 
-    fn link_to(&self, name: Name, address: &str, is_current: bool) -> Arc<PeerLink> {
+    fn link_to(&self, id: Identity, address: &str, is_current: bool) -> Arc<PeerLink> {
         let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
-        let address = match links.get(&name) {
+        let address = match links.get(&id) {
             Some(link) if !is_current || *link.address.get() == address => return link.clone(),
             Some(link) => {
                 link.address.set(address);
@@ -142,20 +143,20 @@ impl Peers {
             }
             None => Address::new(address),
         };
-        // A folder that was replaced is called by nobody any more once all groups have followed.
-        links.retain(|known, link| {
-            let stays = known.node != name.node || Arc::strong_count(link) > 1;
-            if !stays {
+        // Drop the links to this node's replaced data directories once no group uses them.
+        links.retain(|other, link| {
+            let is_needed = other.node != id.node || Arc::strong_count(link) > 1;
+            if !is_needed {
                 link.close();
             }
-            stays
+            is_needed
         });
         let dialing = &self.dialing;
         let channel = dialing.dialer.lazy(address.clone());
-        let introduction = match name.life {
-            // A membership from before folders had lives.
+        let introduction = match id.incarnation {
+            // The membership predates incarnation IDs.
             0 => dialing.introduction.clone(),
-            _ => dialing.introduction.to(name),
+            _ => dialing.introduction.to(id),
         };
         let lane = || Lane::new(address.clone(), introduction.clone(), dialing.clone());
         let link = Arc::new(PeerLink {
@@ -165,52 +166,53 @@ impl Peers {
             channel: InterceptedService::new(channel, introduction.clone()),
             introduction,
         });
-        links.insert(name, link.clone());
+        links.insert(id, link.clone());
         link
     }
 
-    /// Asks whoever is at an address who that is.
+    /// Asks the node at `address` for its identity.
     pub(crate) async fn meet(
         &self,
         address: &str,
-        asks: &Folder,
-    ) -> Result<pb::MeetResponse, NotMet> {
-        self.meet_telling(address, asks, None).await
+        own_dir: &DataDir,
+    ) -> Result<pb::MeetResponse, MeetError> {
+        self.meet_and_notify(address, own_dir, None).await
     }
 
-    /// Does the same, and tells whoever is there of a folder that was expelled.
-    pub(crate) async fn meet_telling(
+    /// Like `meet`, but also notifies the node of an expelled data directory.
+    pub(crate) async fn meet_and_notify(
         &self,
         address: &str,
-        asks: &Folder,
+        own_dir: &DataDir,
         expelled: Option<proto::log::v1::ExpelledFolder>,
-    ) -> Result<pb::MeetResponse, NotMet> {
+    ) -> Result<pb::MeetResponse, MeetError> {
         let dialing = &self.dialing;
         let meeting = async {
             let channel = dialing.dialer.connect(address).await;
-            let channel = channel.map_err(NotMet::Nobody)?;
+            let channel = channel.map_err(MeetError::Unreachable)?;
             let introduction = dialing.introduction.clone();
             let mut client = PeerServiceClient::with_interceptor(channel, introduction);
             let request = pb::MeetRequest {
-                node_id: asks.name.node,
-                life: asks.name.life,
-                run: asks.run,
+                node_id: own_dir.id.node,
+                life: own_dir.id.incarnation,
+                run: own_dir.run_id,
                 expelled,
             };
-            let met = client.meet(request).await;
-            met.map(Response::into_inner)
+            let result = client.meet(request).await;
+            result
+                .map(Response::into_inner)
                 .map_err(|status| match status.code() {
-                    Code::Unimplemented => NotMet::Older,
-                    _ => NotMet::Nobody(status.message().into()),
+                    Code::Unimplemented => MeetError::Unsupported,
+                    _ => MeetError::Unreachable(status.message().into()),
                 })
         };
-        match tokio::time::timeout(dialing.limit, meeting).await {
-            Ok(met) => met,
-            Err(_) => Err(NotMet::Nobody("the request timed out".into())),
+        match tokio::time::timeout(dialing.timeout, meeting).await {
+            Ok(result) => result,
+            Err(_) => Err(MeetError::Unreachable("the request timed out".into())),
         }
     }
 
-    /// Closes every lane: the node stops.
+    /// Closes every lane, for shutdown.
     pub(crate) fn close(&self) {
         let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
         for link in links.values() {

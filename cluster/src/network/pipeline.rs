@@ -1,6 +1,5 @@
-//! The client's side of one append stream: requests go out as the replication task makes them, up
-//! to a window, and answers come back in request sequence. No task of its own: whoever polls the
-//! answers drives the requests.
+//! The client side of one pipelined append stream. It sends requests as the replication task produces them, up to a
+//! window, and yields the responses in order. It has no task of its own: polling for responses also sends the requests.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -11,28 +10,28 @@ use proto::cluster::v1 as pb;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, Sleep};
 
-use super::connection::{Connection, LaneFailure, Subscription, WINDOW};
+use super::connection::{Connection, LaneError, Subscription, WINDOW};
 use crate::types::GroupId;
-use crate::wire::{self, Append, Appended};
+use crate::wire::{self, Append, AppendResult};
 
-/// Ends after the first answer that is not an acceptance, as openraft expects.
+/// Returns the responses to `input`. As openraft expects, the stream ends after the first error or refusal.
 pub(crate) fn run<S>(
     connection: Arc<Connection>,
     group: GroupId,
     input: S,
-) -> impl Stream<Item = Result<Appended, LaneFailure>> + Send
+) -> impl Stream<Item = Result<AppendResult, LaneError>> + Send
 where
     S: Stream<Item = Append> + Send + Unpin + 'static,
 {
-    let limit = connection.limit;
+    let timeout = connection.timeout;
     let state = match connection.subscribe(group) {
-        Ok((subscription, answers)) => State::Open(Box::new(Pipeline {
+        Ok((subscription, responses)) => State::Open(Box::new(Pipeline {
             subscription,
-            answers,
+            responses,
             input,
             input_ended: false,
             in_flight: VecDeque::with_capacity(WINDOW),
-            timer: Box::pin(tokio::time::sleep(limit)),
+            timer: Box::pin(tokio::time::sleep(timeout)),
         })),
         Err(failure) => State::Failed(failure),
     };
@@ -42,29 +41,29 @@ where
             State::Failed(failure) => return Some((Err(failure), State::Ended)),
             State::Ended => return None,
         };
-        let answer = pipeline.next().await?;
-        let after = match &answer {
+        let response = pipeline.next().await?;
+        let next_state = match &response {
             Ok(Ok(_)) => State::Open(pipeline),
             _ => State::Ended,
         };
-        Some((answer, after))
+        Some((response, next_state))
     })
 }
 
 enum State<S> {
     Open(Box<Pipeline<S>>),
-    Failed(LaneFailure),
+    Failed(LaneError),
     Ended,
 }
 
 struct Pipeline<S> {
     subscription: Subscription,
-    answers: mpsc::Receiver<pb::LaneResponse>,
+    responses: mpsc::Receiver<pb::LaneResponse>,
     input: S,
     input_ended: bool,
     in_flight: VecDeque<InFlight>,
-    /// Fires now and then to look at the oldest request: set anew only when it fired, so that a
-    /// busy stream touches no timer per request.
+    /// Triggers a check of the oldest request's deadline. It is reset only after it fires, so a busy stream does not
+    /// update a timer for each request.
     timer: Pin<Box<Sleep>>,
 }
 
@@ -74,16 +73,16 @@ struct InFlight {
 }
 
 impl<S: Stream<Item = Append> + Unpin> Pipeline<S> {
-    async fn next(&mut self) -> Option<Result<Appended, LaneFailure>> {
+    async fn next(&mut self) -> Option<Result<AppendResult, LaneError>> {
         loop {
             if self.input_ended && self.in_flight.is_empty() {
                 return None;
             }
-            let room = !self.input_ended && self.in_flight.len() < WINDOW;
+            let can_send = !self.input_ended && self.in_flight.len() < WINDOW;
             tokio::select! {
                 biased;
-                answer = self.answers.recv() => return Some(self.answered(answer)),
-                request = self.input.next(), if room => match request {
+                response = self.responses.recv() => return Some(self.decode(response)),
+                request = self.input.next(), if can_send => match request {
                     Some(request) => {
                         if let Err(failure) = self.send(request).await {
                             return Some(Err(failure));
@@ -91,19 +90,19 @@ impl<S: Stream<Item = Append> + Unpin> Pipeline<S> {
                     }
                     None => self.input_ended = true,
                 },
-                () = &mut self.timer => if let Some(failure) = self.look_at_oldest() {
+                () = &mut self.timer => if let Some(failure) = self.check_deadline() {
                     return Some(Err(failure));
                 },
             }
         }
     }
 
-    async fn send(&mut self, request: Append) -> Result<(), LaneFailure> {
+    async fn send(&mut self, request: Append) -> Result<(), LaneError> {
         let connection = &self.subscription.connection;
         let request_id = connection.next_id();
         self.in_flight.push_back(InFlight {
             request_id,
-            deadline: Instant::now() + connection.limit,
+            deadline: Instant::now() + connection.timeout,
         });
         connection
             .send(pb::LaneRequest {
@@ -115,36 +114,36 @@ impl<S: Stream<Item = Append> + Unpin> Pipeline<S> {
             .await
     }
 
-    fn answered(&mut self, answer: Option<pb::LaneResponse>) -> Result<Appended, LaneFailure> {
-        let answer = answer.ok_or(LaneFailure::Broken)?;
+    fn decode(&mut self, frame: Option<pb::LaneResponse>) -> Result<AppendResult, LaneError> {
+        let frame = frame.ok_or(LaneError::Broken)?;
         let expected = self.in_flight.pop_front().map(|sent| sent.request_id);
-        match answer.response {
-            Some(pb::lane_response::Response::Refused(why)) => Err(LaneFailure::Refused(why)),
+        match frame.response {
+            Some(pb::lane_response::Response::Refused(reason)) => Err(LaneError::Refused(reason)),
             Some(pb::lane_response::Response::Append(response))
-                if expected == Some(answer.request_id) =>
+                if expected == Some(frame.request_id) =>
             {
-                wire::read_appended(response).map_err(LaneFailure::Malformed)
+                wire::read_append_result(response).map_err(LaneError::Malformed)
             }
             _ => {
-                // Out of sequence: nothing more on this connection can be trusted.
+                // After an out-of-order response, nothing on this connection can be trusted.
                 self.subscription.connection.close();
-                Err(LaneFailure::Malformed(wire::Malformed(
+                Err(LaneError::Malformed(wire::Malformed(
                     "a response arrived out of order",
                 )))
             }
         }
     }
 
-    fn look_at_oldest(&mut self) -> Option<LaneFailure> {
+    fn check_deadline(&mut self) -> Option<LaneError> {
         let now = Instant::now();
-        let limit = self.subscription.connection.limit;
+        let timeout = self.subscription.connection.timeout;
         let due = match self.in_flight.front() {
             Some(oldest) if oldest.deadline <= now => {
                 self.subscription.connection.close();
-                return Some(LaneFailure::TimedOut);
+                return Some(LaneError::TimedOut);
             }
             Some(oldest) => oldest.deadline,
-            None => now + limit,
+            None => now + timeout,
         };
         self.timer.as_mut().reset(due);
         None

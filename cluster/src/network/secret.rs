@@ -1,4 +1,4 @@
-//! The secret that peers show each other in every request's metadata.
+//! The shared secret with which peers authenticate every request.
 
 use subtle::ConstantTimeEq;
 use tonic::codegen::http::HeaderMap;
@@ -11,7 +11,7 @@ pub(crate) struct PeerSecret {
     value: MetadataValue<Ascii>,
 }
 
-/// A secret that cannot stand in a header.
+/// The error for a secret that is not a valid header value.
 #[derive(Debug, thiserror::Error)]
 #[error("cluster.secret contains characters that are not allowed in a header: use printable ASCII")]
 pub struct BadSecret;
@@ -23,13 +23,13 @@ impl PeerSecret {
         Ok(PeerSecret { value })
     }
 
-    pub(super) fn show(&self, metadata: &mut MetadataMap) {
+    pub(super) fn attach(&self, metadata: &mut MetadataMap) {
         metadata.insert(HEADER, self.value.clone());
     }
 
-    pub(super) fn is_shown(&self, headers: &HeaderMap) -> bool {
-        let shown = headers.get(HEADER).map(|value| value.as_bytes());
+    pub(super) fn verify(&self, headers: &HeaderMap) -> bool {
+        let actual = headers.get(HEADER).map(|value| value.as_bytes());
         let expected = self.value.as_encoded_bytes();
-        shown.is_some_and(|shown| bool::from(shown.ct_eq(expected)))
+        actual.is_some_and(|actual| bool::from(actual.ct_eq(expected)))
     }
 }

@@ -1,5 +1,4 @@
-//! Sends one snapshot file to a peer, in chunks, over a connection of its own so that it cannot
-//! stand in the way of the log.
+//! Sends a snapshot file to a peer in chunks. It uses its own connection, so that it cannot delay replication.
 
 use std::time::Duration;
 
@@ -16,13 +15,13 @@ use crate::wire;
 const CHUNK_BYTES: usize = 256 << 10;
 const CHUNKS_AHEAD: usize = 4;
 
-/// How long a chunk may take to leave; the whole has no limit of its own, it may be large.
-const CHUNK_LIMIT: Duration = Duration::from_secs(10);
-/// How long the peer may take to make the file durable and hand it to its machine.
-const INSTALL_LIMIT: Duration = Duration::from_secs(120);
+/// The timeout for sending one chunk. The whole transfer has none, because the file may be large.
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long the peer may take to sync the file and restore its state machine.
+const INSTALL_TIMEOUT: Duration = Duration::from_secs(120);
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum SendFailure {
+pub(crate) enum SendError {
     #[error("not connected: {0}")]
     Unreachable(String),
     #[error("the file cannot be read: {0}")]
@@ -42,13 +41,9 @@ pub(crate) async fn send(
     vote: Vote,
     meta: SnapshotMeta,
     file: SnapshotFile,
-) -> Result<Vote, SendFailure> {
-    let dialing = &peers.dialing;
-    let channel = dialing
-        .dialer
-        .connect(&link.address.get())
-        .await
-        .map_err(SendFailure::Unreachable)?;
+) -> Result<Vote, SendError> {
+    let channel = peers.dialing.dialer.connect(&link.address.get()).await;
+    let channel = channel.map_err(SendError::Unreachable)?;
     let mut client = PeerServiceClient::with_interceptor(channel, link.introduction.clone());
     let (chunks, stream) = mpsc::channel(CHUNKS_AHEAD);
     let header = pb::SnapshotHeader {
@@ -65,39 +60,39 @@ pub(crate) async fn send(
         log_level: None,
     };
     let installing = async {
-        let answered = client.install_snapshot(ReceiverStream::new(stream)).await;
-        answered.map_err(|status| SendFailure::Refused(status.message().into()))
+        let result = client.install_snapshot(ReceiverStream::new(stream)).await;
+        result.map_err(|status| SendError::Refused(status.message().into()))
     };
-    let feeding = feed(chunks, header, &file);
+    let sending = send_chunks(chunks, header, &file);
     tokio::pin!(installing);
     let response = tokio::select! {
-        // An answer before the end is a refusal; one after it is awaited below.
+        // A response before the last chunk is a refusal.
         response = &mut installing => response?,
-        fed = feeding => {
-            fed?;
-            match tokio::time::timeout(INSTALL_LIMIT, installing).await {
+        result = sending => {
+            result?;
+            match tokio::time::timeout(INSTALL_TIMEOUT, installing).await {
                 Ok(response) => response?,
-                Err(_) => return Err(SendFailure::Stalled),
+                Err(_) => return Err(SendError::Stalled),
             }
         }
     };
     Ok(wire::read_vote(response.into_inner().vote)?)
 }
 
-async fn feed(
+async fn send_chunks(
     chunks: mpsc::Sender<pb::InstallSnapshotRequest>,
     header: pb::SnapshotHeader,
     file: &SnapshotFile,
-) -> Result<(), SendFailure> {
+) -> Result<(), SendError> {
     let mut header = Some(header);
     let mut offset = 0;
     while offset < file.length() || header.is_some() {
         let chunk = file
             .read(offset, CHUNK_BYTES)
             .await
-            .map_err(SendFailure::Unreadable)?;
+            .map_err(SendError::Unreadable)?;
         if chunk.is_empty() {
-            return Err(SendFailure::Unreadable(
+            return Err(SendError::Unreadable(
                 std::io::ErrorKind::UnexpectedEof.into(),
             ));
         }
@@ -106,11 +101,11 @@ async fn feed(
             header: header.take(),
             chunk: chunk.into(),
         };
-        match tokio::time::timeout(CHUNK_LIMIT, chunks.send(request)).await {
+        match tokio::time::timeout(CHUNK_TIMEOUT, chunks.send(request)).await {
             Ok(Ok(())) => {}
-            // The peer ended the call; its answer says why.
+            // The peer ended the call, and its response has the reason.
             Ok(Err(_)) => return Ok(()),
-            Err(_) => return Err(SendFailure::Stalled),
+            Err(_) => return Err(SendError::Stalled),
         }
     }
     Ok(())

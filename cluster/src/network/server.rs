@@ -1,5 +1,5 @@
-//! What peers reach on the peer listener: lanes into the local replicas, snapshots, clocks, and the
-//! few calls of nodes on each other. Every call into Raft runs in a task of the node's scope.
+//! The gRPC service that peers call: lanes (streams of Raft messages) to the local replicas, snapshot transfer, gossip,
+//! and forwarded administrative requests. Every call into Raft runs in the node's `Scope`.
 
 mod feed;
 mod receive_snapshot;
@@ -16,10 +16,10 @@ use super::fence::Fence;
 use super::introduction::FROM;
 use super::peers::Peers;
 use crate::components::Components;
-use crate::folder::Name;
+use crate::data_dir::Identity;
 use crate::log::Log;
-use crate::map::change::{Changed, MapChanger};
-use crate::node::Inner;
+use crate::map::change::{ChangeOutcome, MapChanger};
+use crate::node::Node;
 use crate::node::cross_check::CrossCheck;
 use crate::replica::registry::Replicas;
 use crate::replica::{HandOverRefused, Replica};
@@ -27,10 +27,9 @@ use crate::snapshot::SnapshotStore;
 use crate::types::GroupId;
 use crate::wire::{self, Malformed};
 
-/// Answers waiting for the socket, of all groups of a lane.
-const ANSWERS: usize = 256;
+/// The capacity of a lane's response queue, which all groups share.
+const RESPONSE_QUEUE_LEN: usize = 256;
 
-/// The service side of a node.
 pub(crate) struct PeerServer {
     pub(crate) replicas: Arc<Replicas>,
     pub(crate) components: Components,
@@ -40,7 +39,7 @@ pub(crate) struct PeerServer {
     pub(crate) check: Arc<CrossCheck>,
     pub(crate) fence: Arc<Fence>,
     pub(crate) peers: Arc<Peers>,
-    pub(crate) node: Weak<Inner>,
+    pub(crate) node: Weak<Node>,
 }
 
 #[tonic::async_trait]
@@ -51,19 +50,19 @@ impl PeerService for PeerServer {
         &self,
         request: Request<Streaming<pb::LaneRequest>>,
     ) -> Result<Response<Self::LaneStream>, Status> {
-        let (answers, answered) = mpsc::channel(ANSWERS);
+        let (responses, receiver) = mpsc::channel(RESPONSE_QUEUE_LEN);
         let from = request.metadata().get(FROM);
-        let serving = LaneServer {
-            from: from.and_then(|from| Name::read(from.to_str().ok()?)),
+        let server = LaneServer {
+            from: from.and_then(|from| Identity::parse(from.to_str().ok()?)),
             fence: self.fence.clone(),
             peers: self.peers.clone(),
             replicas: self.replicas.clone(),
             components: self.components.clone(),
             feeds: feed::Feeds::default(),
-            answers,
+            responses,
         };
-        self.components.spawn(serving.run(request.into_inner()));
-        Ok(Response::new(ReceiverStream::new(answered)))
+        self.components.spawn(server.run(request.into_inner()));
+        Ok(Response::new(ReceiverStream::new(receiver)))
     }
 
     async fn install_snapshot(
@@ -74,12 +73,12 @@ impl PeerService for PeerServer {
         let replicas = self.replicas.clone();
         let snapshots = self.snapshots.clone();
         let stream = request.into_inner();
-        // In a task: a caller that goes away must not drop an installation half-way.
+        // Spawn a task, so that a caller that disconnects cannot cancel an installation halfway.
         self.components.spawn(async move {
             let installed = receive_snapshot::receive(&replicas, &snapshots, stream).await;
             done.send(installed).ok();
         });
-        let vote = outcome.await.map_err(|_| stops())??;
+        let vote = outcome.await.map_err(|_| shutting_down())??;
         Ok(Response::new(pb::InstallSnapshotResponse {
             vote: Some(wire::vote(&vote)),
         }))
@@ -98,8 +97,8 @@ impl PeerService for PeerServer {
         &self,
         request: Request<pb::ListLedGroupsRequest>,
     ) -> Result<Response<pb::ListLedGroupsResponse>, Status> {
-        let asked = request.into_inner().digests;
-        let able = self.replicas.able();
+        let digest_request = request.into_inner().digests;
+        let electable = self.replicas.electable();
         let groups = self.replicas.led().into_iter().map(|led| pb::LedGroup {
             group_id: led.group,
             term: led.term,
@@ -110,19 +109,19 @@ impl PeerService for PeerServer {
         });
         Ok(Response::new(pb::ListLedGroupsResponse {
             groups: groups.collect(),
-            erasures: (self.node.upgrade()).map_or_else(Vec::new, |node| node.erasures.tell()),
+            erasures: (self.node.upgrade()).map_or_else(Vec::new, |node| node.erasures.report()),
             outlook: self.node.upgrade().map(|node| node.outlook()),
             disk_full: self.log.is_full(),
-            catching_up: able.len() < self.replicas.all().len(),
+            catching_up: electable.len() < self.replicas.all().len(),
             highest_log_level: crate::level::HIGHEST,
             able: Some(pb::Able {
-                groups: able.into_iter().collect(),
+                groups: electable.into_iter().collect(),
             }),
             clock: Some(pb::GetClockResponse {
                 wall_ms: self.components.wall.system_ms(),
             }),
-            digests: asked.map(|asked| pb::ListDigestsResponse {
-                groups: self.check.tell(&self.replicas, &asked.known),
+            digests: digest_request.map(|it| pb::ListDigestsResponse {
+                groups: self.check.report(&self.replicas, &it.known),
             }),
         }))
     }
@@ -132,7 +131,7 @@ impl PeerService for PeerServer {
         request: Request<pb::ListDigestsRequest>,
     ) -> Result<Response<pb::ListDigestsResponse>, Status> {
         let known = request.into_inner().known;
-        let groups = self.check.tell(&self.replicas, &known);
+        let groups = self.check.report(&self.replicas, &known);
         Ok(Response::new(pb::ListDigestsResponse { groups }))
     }
 
@@ -141,19 +140,19 @@ impl PeerService for PeerServer {
         request: Request<pb::ChangeMapRequest>,
     ) -> Result<Response<pb::ChangeMapResponse>, Status> {
         use pb::change_map_response::Outcome;
-        let asked = request.into_inner().change.unwrap_or_default();
-        let change = asked
+        let proposal = request.into_inner().change.unwrap_or_default();
+        let change = proposal
             .change
             .ok_or_else(|| Status::invalid_argument("the request contains no change"))?;
-        let outcome = match self.map.propose(change, asked.record).await {
-            Changed::Applied(map) => Outcome::Version(map.version),
-            Changed::Rejected(rejection) => {
+        let outcome = match self.map.propose(change, proposal.record).await {
+            ChangeOutcome::Applied(map) => Outcome::Version(map.version),
+            ChangeOutcome::Rejected(rejection) => {
                 Outcome::Rejection(pb::MapRejection::from(rejection) as i32)
             }
-            Changed::NotLeader { leader } => Outcome::NotLeader(pb::NotLeader {
+            ChangeOutcome::NotLeader { leader } => Outcome::NotLeader(pb::NotLeader {
                 leader: leader.unwrap_or(0),
             }),
-            Changed::Unknown => Outcome::Unknown(pb::MapUnknown {}),
+            ChangeOutcome::Unknown => Outcome::Unknown(pb::MapUnknown {}),
         };
         Ok(Response::new(pb::ChangeMapResponse {
             outcome: Some(outcome),
@@ -164,10 +163,10 @@ impl PeerService for PeerServer {
         &self,
         request: Request<pb::MeetRequest>,
     ) -> Result<Response<pb::MeetResponse>, Status> {
-        let node = self.node.upgrade().ok_or_else(stops)?;
+        let node = self.node.upgrade().ok_or_else(shutting_down)?;
         let request = request.into_inner();
         if let Some(expelled) = &request.expelled {
-            node.hear_of_expulsion(expelled).await;
+            node.on_expulsion(expelled).await;
         }
         Ok(Response::new(node.introduce(&request)))
     }
@@ -176,10 +175,10 @@ impl PeerService for PeerServer {
         &self,
         request: Request<pb::TakeOverRequest>,
     ) -> Result<Response<pb::TakeOverResponse>, Status> {
-        let node = self.node.upgrade().ok_or_else(stops)?;
-        let taking = node.take_step(request.into_inner().step);
-        let taken = self.components.enter(taking).await;
-        taken.map(Response::new).map_err(Status::aborted)
+        let node = self.node.upgrade().ok_or_else(shutting_down)?;
+        let step = node.takeover_step(request.into_inner().step);
+        let result = self.components.enter(step).await;
+        result.map(Response::new).map_err(Status::aborted)
     }
 
     async fn replace_node(
@@ -187,14 +186,14 @@ impl PeerService for PeerServer {
         request: Request<pb::ReplaceNodeRequest>,
     ) -> Result<Response<pb::ReplaceNodeResponse>, Status> {
         use pb::replace_node_response::Outcome;
-        let node = self.node.upgrade().ok_or_else(stops)?;
-        let asked = request.into_inner();
-        let at = Some(asked.peer_address.as_str()).filter(|at| !at.is_empty());
+        let node = self.node.upgrade().ok_or_else(shutting_down)?;
+        let request = request.into_inner();
+        let address = Some(request.peer_address.as_str()).filter(|address| !address.is_empty());
         let outcome = if node.leads_root() {
-            let replacing = node.replace_here(asked.node_id, at);
+            let replacing = node.replace_here(request.node_id, address);
             match self.components.enter(replacing).await {
                 Ok(()) => Outcome::Begun(pb::Begun {}),
-                Err(why) => Outcome::Refused(why),
+                Err(reason) => Outcome::Refused(reason),
             }
         } else {
             Outcome::NotLeader(pb::NotLeader { leader: 0 })
@@ -214,12 +213,12 @@ impl PeerService for PeerServer {
             .replicas
             .get(request.group_id)
             .ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
-        let outcome = match self.components.enter(replica.hand_over(request.to)).await {
+        let outcome = match self.components.enter(replica.transfer_to(request.to)).await {
             Ok(()) => Outcome::Begun(pb::Begun {}),
             Err(HandOverRefused::NotLeader { leader }) => Outcome::NotLeader(pb::NotLeader {
                 leader: leader.unwrap_or(0),
             }),
-            Err(refused) => Outcome::Refused(refused.to_string()),
+            Err(error) => Outcome::Refused(error.to_string()),
         };
         Ok(Response::new(pb::HandOverResponse {
             outcome: Some(outcome),
@@ -227,27 +226,27 @@ impl PeerService for PeerServer {
     }
 }
 
-fn stops() -> Status {
+fn shutting_down() -> Status {
     Status::unavailable("the node is shutting down")
 }
 
-/// One lane of one peer, until its connection ends.
+/// Serves one lane of one peer until its connection ends.
 struct LaneServer {
-    from: Option<Name>,
+    from: Option<Identity>,
     fence: Arc<Fence>,
     peers: Arc<Peers>,
     replicas: Arc<Replicas>,
     components: Components,
     feeds: feed::Feeds,
-    answers: mpsc::Sender<Result<pb::LaneResponse, Status>>,
+    responses: mpsc::Sender<Result<pb::LaneResponse, Status>>,
 }
 
 impl LaneServer {
     async fn run(mut self, mut frames: Streaming<pb::LaneRequest>) {
         let _inbound = self.from.map(|from| self.peers.track_inbound(from.node));
         while let Ok(Some(frame)) = frames.message().await {
-            // The door sees a lane only when it opens.
-            if self.from.is_some_and(|from| self.fence.shuts_out(from)) {
+            // The guard checks a lane only when it opens, and the peer may have been expelled since.
+            if self.from.is_some_and(|from| self.fence.expels(from)) {
                 return;
             }
             let id = FrameId {
@@ -255,61 +254,61 @@ impl LaneServer {
                 epoch: frame.stream_epoch,
                 request: frame.request_id,
             };
-            let taken = match frame.request {
+            let result = match frame.request {
                 Some(pb::lane_request::Request::Append(append)) if id.epoch != 0 => {
                     self.feed(id, append).await
                 }
                 Some(request) => {
-                    self.answer_alone(id, request);
+                    self.spawn_call(id, request);
                     Ok(())
                 }
                 None => Err(Malformed("the frame has no request")),
             };
-            if let Err(malformed) = taken {
+            if let Err(malformed) = result {
                 tracing::warn!(%malformed, "closing a peer's replication stream");
                 return;
             }
         }
     }
 
-    /// An append of a pipelined stream.
+    /// Passes an append to its group's pipelined stream.
     async fn feed(&mut self, id: FrameId, append: pb::AppendRequest) -> Result<(), Malformed> {
         let append = wire::read_append(append)?;
-        if !self.feeds.is_current(id) {
+        if !self.feeds.has_epoch(id) {
             let Some(replica) = self.replicas.get(id.group) else {
-                self.answer(id, refused("this node has no replica of the group"))
+                self.respond(id, refused("this node has no replica of the group"))
                     .await;
                 return Ok(());
             };
-            let answers = self.answers.clone();
-            self.feeds.open(id, replica, &self.components, answers);
+            let responses = self.responses.clone();
+            self.feeds.open(id, replica, &self.components, responses);
         }
         self.feeds.push(id, append)
     }
 
-    /// A request with its own answer: few of them, a task each.
-    fn answer_alone(&self, id: FrameId, request: pb::lane_request::Request) {
+    /// Handles a request that belongs to no stream. These are few, so each gets its own task.
+    fn spawn_call(&self, id: FrameId, request: pb::lane_request::Request) {
         let replica = self.replicas.get(id.group);
-        let answers = self.answers.clone();
+        let responses = self.responses.clone();
         self.components.spawn(async move {
             let response = match replica {
-                Some(replica) => answer(replica.as_ref(), request)
+                Some(replica) => handle(replica.as_ref(), request)
                     .await
                     .unwrap_or_else(refused),
                 None => refused("this node has no replica of the group"),
             };
-            // A lane that closed meanwhile needs no answer.
-            answers.send(Ok(id.response(response))).await.ok();
+            // The lane may have closed in the meantime.
+            responses.send(Ok(id.response(response))).await.ok();
         });
     }
 
-    async fn answer(&self, id: FrameId, response: pb::lane_response::Response) {
-        // The next frame notices a lane that closed.
-        self.answers.send(Ok(id.response(response))).await.ok();
+    async fn respond(&self, id: FrameId, response: pb::lane_response::Response) {
+        // If the lane has closed, reading the next frame fails.
+        self.responses.send(Ok(id.response(response))).await.ok();
     }
 }
 
-/// What an answer repeats of its request.
+/// The fields that a response copies from its request.
 #[derive(Clone, Copy)]
 struct FrameId {
     group: GroupId,
@@ -328,11 +327,11 @@ impl FrameId {
     }
 }
 
-fn refused(why: impl ToString) -> pb::lane_response::Response {
-    pb::lane_response::Response::Refused(why.to_string())
+fn refused(reason: impl ToString) -> pb::lane_response::Response {
+    pb::lane_response::Response::Refused(reason.to_string())
 }
 
-async fn answer(
+async fn handle(
     replica: &dyn Replica,
     request: pb::lane_request::Request,
 ) -> Result<pb::lane_response::Response, String> {
@@ -343,26 +342,26 @@ async fn answer(
         Request::Append(append) => {
             let append = wire::read_append(append).map_err(text)?;
             let appended = replica.append(append).await?;
-            Ok(Response::Append(wire::appended(appended)))
+            Ok(Response::Append(wire::append_result(appended)))
         }
-        Request::Vote(ballot) => {
-            let ballot = wire::read_ballot(ballot).map_err(text)?;
-            let answer = replica.vote(ballot).await?;
-            Ok(Response::Vote(wire::ballot_answer(&answer)))
+        Request::Vote(request) => {
+            let request = wire::read_ballot(request).map_err(text)?;
+            let response = replica.vote(request).await?;
+            Ok(Response::Vote(wire::ballot_result(&response)))
         }
-        Request::PreVote(ballot) => {
-            let ballot = wire::read_ballot(ballot).map_err(text)?;
-            let answer = replica.pre_vote(ballot).await?;
-            Ok(Response::PreVote(wire::ballot_answer(&answer)))
+        Request::PreVote(request) => {
+            let request = wire::read_ballot(request).map_err(text)?;
+            let response = replica.pre_vote(request).await?;
+            Ok(Response::PreVote(wire::ballot_result(&response)))
         }
         Request::TransferLeader(transfer) => {
             let from = wire::read_vote(transfer.from).map_err(text)?;
             let last = transfer.last_log_id.map(wire::read_log_id);
             let accepted = replica.accept_transfer(from, transfer.to, last).await?;
-            let why = accepted.err();
+            let reason = accepted.err();
             Ok(Response::TransferLeader(pb::TransferLeaderResponse {
-                accepted: why.is_none(),
-                why: why.unwrap_or_default(),
+                accepted: reason.is_none(),
+                why: reason.unwrap_or_default(),
             }))
         }
     }

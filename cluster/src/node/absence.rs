@@ -1,5 +1,5 @@
-//! The root leader keeps the nodes' descriptions up to date: the site and zone that each names, and whether it has been
-//! silent for so long that the cluster does without it.
+//! The root leader's task of keeping node descriptions current. It records each node's site and zone, and marks a node
+//! *absent* after a long silence, so that its replicas move to other nodes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,43 +9,45 @@ use proto::log::v1::Byline;
 use proto::log::v1::map_change::Change;
 use tokio::time::Instant;
 
-use super::{Cluster, Inner};
+use super::{Cluster, Node};
 use crate::author::{self, Author};
-use crate::map::{Description, Map, NodeState, trail};
-use crate::placement::{exposed_by, may_give_up};
+use crate::map::{Description, Map, NodeState, audit_log};
+use crate::placement::{check_repair, critical_zones};
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 
-/// Periods of the gossip for which an absent node must answer before it is counted on again.
+/// The number of gossip periods for which an absent node must respond before it counts as present again.
 const RETURN_PERIODS: u32 = 10;
-/// Periods between two looks after which this process has not been watching.
+/// A gap of this many gossip periods between two checks means that this process was paused.
 const GAP_PERIODS: u32 = 10;
 
-/// What one leadership has watched without a break. A new one begins with nothing.
+/// Measures how long nodes have been silent, during one uninterrupted term as leader.
 #[derive(Default)]
-pub(super) struct Vigil {
+pub(super) struct AbsenceTracker {
     term: Term,
-    looked: Option<Instant>,
-    /// Since when each node has been silent to all, or has been answering although it is absent.
+    checked_at: Option<Instant>,
+    /// Since when a present node has been silent to all peers, or an absent node has been responding.
     since: BTreeMap<NodeId, Instant>,
-    /// Why each node was last said to stay.
-    said: BTreeMap<NodeId, String>,
+    /// The last logged reason why each node cannot be marked absent.
+    logged: BTreeMap<NodeId, String>,
 }
 
-impl Vigil {
-    /// Begins a look, and forgets what was seen in another term or before a gap.
-    fn look(&mut self, term: Term, now: Instant, gap_max: Duration) {
-        let is_broken = self.looked.is_none_or(|looked| now - looked > gap_max);
-        if term != self.term || is_broken {
-            *self = Vigil::default();
+impl AbsenceTracker {
+    /// Starts a check, and discards observations from another term or from before a gap.
+    fn start_check(&mut self, term: Term, now: Instant, gap_max: Duration) {
+        let has_gap = self
+            .checked_at
+            .is_none_or(|checked_at| now - checked_at > gap_max);
+        if term != self.term || has_gap {
+            *self = AbsenceTracker::default();
         }
-        (self.term, self.looked) = (term, Some(now));
+        (self.term, self.checked_at) = (term, Some(now));
     }
 
-    /// Returns for how long something has been true of a node at every look; `None` while it is not.
-    fn lasts(&mut self, node: NodeId, is_true: bool, now: Instant) -> Option<Duration> {
+    /// Returns how long a node's condition has been true at every check, or `None` if it is false now.
+    fn duration(&mut self, node: NodeId, is_true: bool, now: Instant) -> Option<Duration> {
         if !is_true {
             self.since.remove(&node);
-            self.said.remove(&node);
+            self.logged.remove(&node);
             return None;
         }
         Some(now - *self.since.entry(node).or_insert(now))
@@ -58,13 +60,10 @@ impl Cluster {
         let map = self.map();
         let root = self.inner.replicas.get(ROOT_GROUP);
         let root = root.map(|root| (ROOT_GROUP, root.status().voters.into_iter().collect()));
-        let placed = map
-            .groups
-            .iter()
-            .map(|(group, placed)| (*group, placed.replicas.clone()));
+        let placed = map.groups.iter().map(|(id, it)| (*id, it.replicas.clone()));
         let mut exposed = BTreeMap::<_, Vec<GroupId>>::new();
         for (group, voters) in root.into_iter().chain(placed) {
-            for node in exposed_by(&map, &voters) {
+            for node in critical_zones(&map, &voters) {
                 let zone = (map.site(node).to_owned(), map.zone(node).to_owned());
                 exposed.entry(zone).or_default().push(group);
             }
@@ -73,8 +72,8 @@ impl Cluster {
     }
 }
 
-impl Inner {
-    /// Returns what this node tells others of its place and its view.
+impl Node {
+    /// Returns the `Outlook` part of this node's gossip: its location, and its view of the cluster.
     pub(crate) fn outlook(&self) -> pb::Outlook {
         pb::Outlook {
             site: self.config.site.clone(),
@@ -86,7 +85,7 @@ impl Inner {
         }
     }
 
-    pub(super) async fn describe_nodes(&self, vigil: &mut Vigil) {
+    pub(super) async fn describe_nodes(&self, tracker: &mut AbsenceTracker) {
         let map = self.published.map();
         let Some(root) = self.replicas.get(ROOT_GROUP) else {
             return;
@@ -95,8 +94,8 @@ impl Inner {
             return;
         }
         let (now, alive) = (Instant::now(), self.alive());
-        vigil.look(root.status().term, now, self.gossip_period() * GAP_PERIODS);
-        vigil.since.retain(|node, _| map.nodes.contains_key(node));
+        tracker.start_check(root.status().term, now, self.gossip_period() * GAP_PERIODS);
+        tracker.since.retain(|node, _| map.nodes.contains_key(node));
         let outlooks = self.gossip.outlooks().into_iter();
         let outlooks: BTreeMap<NodeId, pb::Outlook> = outlooks
             .filter(|(node, _)| alive.contains(node))
@@ -104,52 +103,63 @@ impl Inner {
             .chain([(self.config.node_id, self.outlook())])
             .collect();
         for node in map.nodes.keys().copied() {
-            // The node before this one may have been given up.
+            // Reload the map, because the previous iteration may have marked a node absent.
             let map = self.published.map();
-            let known = map.descriptions.get(&node).cloned().unwrap_or_default();
-            let mut found = known.clone();
+            let current = map.descriptions.get(&node).cloned().unwrap_or_default();
+            let mut next = current.clone();
             if let Some(outlook) = outlooks.get(&node) {
-                (found.site, found.zone) = (outlook.site.clone(), outlook.zone.clone());
+                (next.site, next.zone) = (outlook.site.clone(), outlook.zone.clone());
             }
-            found.is_absent = if known.is_absent {
-                let answers = vigil.lasts(node, alive.contains(&node), now);
-                answers.is_none_or(|answers| answers < self.gossip_period() * RETURN_PERIODS)
+            next.is_absent = if current.is_absent {
+                let uptime = tracker.duration(node, alive.contains(&node), now);
+                uptime.is_none_or(|uptime| uptime < self.gossip_period() * RETURN_PERIODS)
             } else {
-                // A node that anybody hears is cut off, not dead. One with an empty folder answers, too.
+                // A node that any peer can reach is partitioned, not dead. A node with a wiped data directory also
+                // responds.
                 let is_dead = outlooks.values().all(|other| other.silent.contains(&node));
-                let silence = vigil.lasts(node, is_dead && !alive.contains(&node), now);
-                silence.is_some_and(|silence| self.gives_up(&map, node, silence, vigil))
+                let silence = tracker.duration(node, is_dead && !alive.contains(&node), now);
+                silence.is_some_and(|silence| self.may_mark_absent(&map, node, silence, tracker))
             };
-            if found.is_absent != known.is_absent {
-                vigil.since.remove(&node);
-                self.record_absence(node, &found).await;
-            } else if found != known {
-                self.write(Change::DescribeNode(found.put(node))).await;
+            if next.is_absent != current.is_absent {
+                tracker.since.remove(&node);
+                self.record_absence(node, &next).await;
+            } else if next != current {
+                self.write(Change::DescribeNode(next.put(node))).await;
             }
         }
     }
 
-    fn gives_up(&self, map: &Map, node: NodeId, silence: Duration, vigil: &mut Vigil) -> bool {
-        let patience = Duration::from_millis(self.config.repair_after_ms);
+    fn may_mark_absent(
+        &self,
+        map: &Map,
+        node: NodeId,
+        silence: Duration,
+        tracker: &mut AbsenceTracker,
+    ) -> bool {
+        let timeout = Duration::from_millis(self.config.repair_after_ms);
         let is_active =
             (map.nodes.get(&node)).is_some_and(|entry| entry.state == NodeState::Active);
-        if patience.is_zero() || silence < patience || !is_active {
+        if timeout.is_zero() || silence < timeout || !is_active {
             return false;
         }
-        let Err(why) = may_give_up(map, &self.observe(), node) else {
+        let Err(reason) = check_repair(map, &self.observe(), node) else {
             return true;
         };
-        if vigil.said.get(&node) != Some(&why) {
-            tracing::warn!(node, why, "cannot move the replicas of an unreachable node");
-            vigil.said.insert(node, why);
+        if tracker.logged.get(&node) != Some(&reason) {
+            tracing::warn!(
+                node,
+                why = reason,
+                "cannot move the replicas of an unreachable node"
+            );
+            tracker.logged.insert(node, reason);
         }
         false
     }
 
-    /// Proposes the change with a record for the audit trail. Never through another leader: that one has its own
-    /// patience.
-    async fn record_absence(&self, node: NodeId, found: &Description) {
-        if found.is_absent {
+    /// Proposes the change with an audit record. It is never forwarded, because a new leader must time the silence
+    /// itself.
+    async fn record_absence(&self, node: NodeId, next: &Description) {
+        if next.is_absent {
             tracing::warn!(
                 node,
                 "marking an unreachable node absent and moving its replicas and its vote"
@@ -164,8 +174,8 @@ impl Inner {
             object: format!("/v1/nodes/{node}"),
             ..Byline::default()
         });
-        let change = Change::DescribeNode(found.put(node));
-        let drafting = async { trail::draft(&change, Description::LEVEL) };
+        let change = Change::DescribeNode(next.put(node));
+        let drafting = async { audit_log::draft(&change, Description::LEVEL) };
         let record = author::within(Some(author), drafting).await;
         self.changer.propose(change, record).await;
     }
@@ -176,27 +186,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn patience_begins_again_with_an_answer_a_new_term_or_a_gap() {
-        let (mut vigil, begun) = (Vigil::default(), Instant::now());
+    fn silence_is_reset_by_a_response_a_new_term_or_a_gap() {
+        let (mut tracker, start) = (AbsenceTracker::default(), Instant::now());
         let mut silence_s = |term, at_s, is_silent| {
-            let now = begun + Duration::from_secs(at_s);
-            vigil.look(term, now, Duration::from_secs(10));
-            vigil
-                .lasts(3, is_silent, now)
-                .map(|silence| silence.as_secs())
+            let now = start + Duration::from_secs(at_s);
+            tracker.start_check(term, now, Duration::from_secs(10));
+            tracker.duration(3, is_silent, now).map(|it| it.as_secs())
         };
-        assert_eq!(
-            [silence_s(1, 0, true), silence_s(1, 9, true)],
-            [Some(0), Some(9)]
-        );
-        assert_eq!(
-            [silence_s(1, 10, false), silence_s(1, 11, true)],
-            [None, Some(0)]
-        );
-        assert_eq!(
-            [silence_s(2, 12, true), silence_s(2, 20, true)],
-            [Some(0), Some(8)]
-        );
+        assert_eq!(silence_s(1, 0, true), Some(0));
+        assert_eq!(silence_s(1, 9, true), Some(9));
+        assert_eq!(silence_s(1, 10, false), None);
+        assert_eq!(silence_s(1, 11, true), Some(0));
+        assert_eq!(silence_s(2, 12, true), Some(0));
+        assert_eq!(silence_s(2, 20, true), Some(8));
         assert_eq!(silence_s(2, 60, true), Some(0), "this process was stopped");
     }
 }

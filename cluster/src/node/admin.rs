@@ -1,4 +1,4 @@
-//! What operators ask of the cluster, from any node.
+//! Administrative operations on the cluster. Any node accepts them, and forwards them to the right leader.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,13 +8,13 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{AuditRecord, MapChange, PutGroup, PutNode, RemoveNode};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{Cluster, Inner};
-use crate::map::change::Changed;
-use crate::map::{Map, MapRejection, NodeState, trail};
-use crate::replica::registry::Led;
+use super::{Cluster, Node};
+use crate::map::change::ChangeOutcome;
+use crate::map::{Map, MapRejection, NodeState, audit_log};
+use crate::replica::registry::LedGroup;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
-/// A change of the map that did not happen, or not certainly.
+/// The reason why a change to the map failed, or may have failed.
 #[derive(Debug, thiserror::Error)]
 pub enum MapFailure {
     #[error("{0}")]
@@ -25,7 +25,7 @@ pub enum MapFailure {
     Unknown,
 }
 
-/// An operator's wish that was not carried out.
+/// The reason why an administrative operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum AdminFailure {
     #[error("this node has no replica of group {0}")]
@@ -39,7 +39,7 @@ pub enum AdminFailure {
 }
 
 impl Cluster {
-    /// Proposes a change and returns a map in which it is, as this node will see it from now on.
+    /// Proposes a change, waits until this node has applied it, and returns the resulting map.
     pub async fn change_map(&self, change: Change) -> Result<Arc<Map>, MapFailure> {
         let inner = &self.inner;
         inner.components.enter(inner.change_map(change)).await
@@ -56,7 +56,7 @@ impl Cluster {
         let transferring = async {
             let leader = inner.leader(group);
             let leader = leader.ok_or(AdminFailure::NoLeader(group))?;
-            inner.hand_over_at(leader, group, to).await
+            inner.request_transfer(leader, group, to).await
         };
         inner.components.enter(transferring).await
     }
@@ -66,30 +66,29 @@ impl Cluster {
         let inner = &self.inner;
         let replica = inner.replicas.get(group);
         let replica = replica.ok_or(AdminFailure::UnknownGroup(group))?;
-        let begun = inner.components.enter(replica.take_snapshot()).await;
-        begun.map_err(AdminFailure::Refused)
+        let result = inner.components.enter(replica.take_snapshot()).await;
+        result.map_err(AdminFailure::Refused)
     }
 
-    /// Has the stopped replica here begin anew: its group's leader lets it go and brings it in
-    /// again by snapshot. Of the root group a new node takes the place of this one.
+    /// Rebuilds a stopped local replica: the group's leader removes it, and adds it again from a snapshot. The root
+    /// replica cannot be rebuilt; the node must be replaced instead.
     pub async fn rebuild(&self, group: GroupId) -> Result<(), AdminFailure> {
         let inner = &self.inner;
         if group == ROOT_GROUP {
-            let why = "the root group's replica cannot be rebuilt: add a new node, then drain and \
+            let reason = "the root group's replica cannot be rebuilt: add a new node, then drain and \
                  remove this one";
-            return Err(AdminFailure::Refused(why.into()));
+            return Err(AdminFailure::Refused(reason.into()));
         }
         if !inner.check.is_stopped(group) {
-            let why = format!(
+            let reason = format!(
                 "this node's replica of group {group} has not stopped, so it needs no rebuild"
             );
-            return Err(AdminFailure::Refused(why));
+            return Err(AdminFailure::Refused(reason));
         }
         let map = self.map();
         let placement = map.groups.get(&group);
         let placement = placement.ok_or(AdminFailure::UnknownGroup(group))?;
-        // A new epoch: a replica that begins anew under the first one would write the group's
-        // first membership again.
+        // Advance the epoch, because an empty replica in the first epoch would initialise the group again.
         let put = PutGroup {
             group_id: group,
             replicas: placement.replicas.clone(),
@@ -100,18 +99,17 @@ impl Cluster {
         Ok(())
     }
 
-    /// Makes a node known: it receives the root group's log and carries nothing.
+    /// Adds a node as a learner, which receives the root group's log but holds no sale group.
     pub async fn add_node(&self, node: PutNode) -> Result<(), AdminFailure> {
-        let known = self.map().nodes.contains_key(&node.node_id);
-        if known {
+        if self.map().nodes.contains_key(&node.node_id) {
             return Ok(());
         }
-        if self.map().seizure.bars(node.node_id) {
-            let why = format!(
+        if self.map().seizure.bans_id(node.node_id) {
+            let reason = format!(
                 "a takeover has expelled node {}: give the new node another id",
                 node.node_id
             );
-            return Err(AdminFailure::Refused(why));
+            return Err(AdminFailure::Refused(reason));
         }
         let node = PutNode {
             state: proto::log::v1::NodeState::Learner as i32,
@@ -121,34 +119,33 @@ impl Cluster {
         Ok(())
     }
 
-    /// Lets a node carry replicas and vote. It gets neither before it answers and has caught up.
+    /// Allows a node to hold replicas and vote, which it does once it responds and has caught up.
     pub async fn promote(&self, node: NodeId) -> Result<(), AdminFailure> {
         if self.map().is_standby(node) {
-            let why = format!(
+            let reason = format!(
                 "node {node} is a standby. To move sales to its site, run `onsale ctl \
                  standby take-over`. To make only this node a voter, drain it first"
             );
-            return Err(AdminFailure::Refused(why));
+            return Err(AdminFailure::Refused(reason));
         }
         self.set_node_state(node, NodeState::Active).await
     }
 
-    /// Has a node's replicas and leaderships moved to others, one after the other. It keeps each vote without which a
-    /// group would tolerate fewer failures.
+    /// Starts moving a node's replicas and leaderships to other nodes, one at a time. The node keeps any vote without
+    /// which a group would tolerate fewer failures.
     pub async fn drain(&self, node: NodeId) -> Result<(), AdminFailure> {
         self.set_node_state(node, NodeState::Draining).await
     }
 
-    /// Takes a node that carries nothing out of the cluster, once every group does without it: the
-    /// node may be switched off when this has succeeded.
+    /// Removes a drained node once no group depends on it. After this succeeds, the node may be switched off.
     pub async fn remove(&self, node: NodeId) -> Result<(), AdminFailure> {
         let inner = &self.inner;
         if self.map().is_standby(node) {
-            let why = format!("node {node} is a standby: drain it first");
-            return Err(AdminFailure::Refused(why));
+            let reason = format!("node {node} is a standby: drain it first");
+            return Err(AdminFailure::Refused(reason));
         }
-        inner.must_be_spare(&self.map(), node)?;
-        inner.let_go_everywhere(node).await?;
+        inner.check_removable(&self.map(), node)?;
+        inner.wait_until_unused(node).await?;
         let remove = RemoveNode { node_id: node };
         self.change_map(Change::RemoveNode(remove)).await?;
         Ok(())
@@ -169,86 +166,87 @@ impl Cluster {
     }
 }
 
-impl Inner {
-    /// How long an election may take and a bit: so long a leader is looked for.
-    pub(super) fn patience(&self) -> Duration {
+impl Node {
+    /// Returns how long to wait for a leader, which comfortably covers an election.
+    pub(super) fn leader_timeout(&self) -> Duration {
         self.config.election_max() * 4
     }
 
-    /// Waits until the leader of every group has said, since now, that its committed members do not
-    /// count on a node. The map moves a group's replicas at once, the group itself follows step by
-    /// step: a node switched off in between would be missed from a majority.
-    async fn let_go_everywhere(&self, node: NodeId) -> Result<(), AdminFailure> {
-        let begun = Instant::now();
+    /// Waits until every group's leader has freshly reported that its committed membership does not depend on `node`.
+    /// The map changes at once but the groups follow step by step, so switching the node off earlier could cost a
+    /// majority.
+    async fn wait_until_unused(&self, node: NodeId) -> Result<(), AdminFailure> {
+        let started = Instant::now();
         loop {
             let map = self.published.map();
             if !map.nodes.contains_key(&node) {
-                // The map says so.
+                // The map will reject the removal with a clear error.
                 return Ok(());
             }
-            if map.carries(node).next().is_some() {
+            if map.groups_on(node).next().is_some() {
                 return Err(MapFailure::Rejected(MapRejection::NodeInUse).into());
             }
             let groups = map.groups.keys().copied().chain([ROOT_GROUP]);
-            let Some(waits) = groups.into_iter().find(|group| {
-                let led = self.led(*group, begun);
-                !led.is_some_and(|led| led.does_without(node))
+            let Some(pending) = groups.into_iter().find(|group| {
+                let led = self.leader_report(*group, started);
+                !led.is_some_and(|led| led.is_independent_of(node))
             }) else {
                 return Ok(());
             };
-            if begun.elapsed() > self.patience() {
-                let why = format!("group {waits} may still depend on the node: try again later");
-                return Err(AdminFailure::Refused(why));
+            if started.elapsed() > self.leader_timeout() {
+                let reason =
+                    format!("group {pending} may still depend on the node: try again later");
+                return Err(AdminFailure::Refused(reason));
             }
             sleep(self.config.heartbeat()).await;
         }
     }
 
-    /// What a group's leader says of its members: this node now, or another since then.
-    fn led(&self, group: GroupId, since: Instant) -> Option<Led> {
-        let here = self.replicas.led().into_iter();
-        let here = here.filter(|led| led.group == group);
-        let there = self.gossip.led(group, Some(since)).map(|(_, led)| led);
-        here.chain(there).max_by_key(|led| led.term)
+    /// Returns the newest leader's report on a group, from this node or from gossip requested after `since`.
+    fn leader_report(&self, group: GroupId, since: Instant) -> Option<LedGroup> {
+        let local = self.replicas.led().into_iter();
+        let local = local.filter(|led| led.group == group);
+        let remote = self
+            .gossip
+            .leader_report(group, Some(since))
+            .map(|(_, led)| led);
+        local.chain(remote).max_by_key(|led| led.term)
     }
 
     pub(super) async fn change_map(&self, change: Change) -> Result<Arc<Map>, MapFailure> {
-        let deadline = Instant::now() + self.patience();
-        let mut told: Option<NodeId> = None;
-        let record = trail::draft(&change, self.published.map().log_level());
+        let deadline = Instant::now() + self.leader_timeout();
+        let mut leader_hint: Option<NodeId> = None;
+        let record = audit_log::draft(&change, self.published.map().log_level());
         while Instant::now() < deadline {
-            let leader = self.leader(ROOT_GROUP).or(told.take());
-            let changed = match leader {
+            let leader = self.leader(ROOT_GROUP).or(leader_hint.take());
+            let outcome = match leader {
                 Some(leader) if leader == self.config.node_id => {
                     self.changer.propose(change.clone(), record.clone()).await
                 }
-                Some(leader) => {
-                    self.change_at(leader, change.clone(), record.clone())
-                        .await?
-                }
-                None => Changed::NotLeader { leader: None },
+                Some(leader) => self.forward(leader, change.clone(), record.clone()).await?,
+                None => ChangeOutcome::NotLeader { leader: None },
             };
-            match changed {
-                Changed::Applied(map) => return Ok(map),
-                Changed::Rejected(rejection) => return Err(MapFailure::Rejected(rejection)),
-                Changed::Unknown => return Err(MapFailure::Unknown),
-                Changed::NotLeader { leader } => told = leader,
+            match outcome {
+                ChangeOutcome::Applied(map) => return Ok(map),
+                ChangeOutcome::Rejected(rejection) => return Err(MapFailure::Rejected(rejection)),
+                ChangeOutcome::Unknown => return Err(MapFailure::Unknown),
+                ChangeOutcome::NotLeader { leader } => leader_hint = leader,
             }
             sleep(self.config.heartbeat() / 2).await;
         }
         Err(MapFailure::NoLeader)
     }
 
-    /// Has the root leader propose it, then waits until this node's map has it too.
-    async fn change_at(
+    /// Forwards a change to the root leader, then waits until this node has applied it too.
+    async fn forward(
         &self,
         leader: NodeId,
         change: Change,
         record: Option<AuditRecord>,
-    ) -> Result<Changed, MapFailure> {
+    ) -> Result<ChangeOutcome, MapFailure> {
         use pb::change_map_response::Outcome;
         let Some(link) = self.link(leader) else {
-            return Ok(Changed::NotLeader { leader: None });
+            return Ok(ChangeOutcome::NotLeader { leader: None });
         };
         let request = pb::ChangeMapRequest {
             change: Some(MapChange {
@@ -258,31 +256,31 @@ impl Inner {
             }),
         };
         let mut client = link.client();
-        let asking = client.change_map(request);
-        let response = match timeout(self.config.proposal_limit(), asking).await {
+        let call = client.change_map(request);
+        let response = match timeout(self.config.proposal_timeout(), call).await {
             Ok(Ok(response)) => response.into_inner(),
-            // Sent, perhaps: whether it arrived nobody knows.
+            // The request may or may not have arrived.
             Ok(Err(_)) | Err(_) => return Err(MapFailure::Unknown),
         };
         Ok(match response.outcome {
             Some(Outcome::Version(version)) => {
                 let mut versions = self.published.version();
-                let seen = versions.wait_for(|seen| *seen >= version);
-                match timeout(self.patience(), seen).await {
-                    Ok(Ok(_)) => Changed::Applied(self.published.map()),
-                    // Done, but not to be seen here.
-                    Ok(Err(_)) | Err(_) => Changed::Unknown,
+                let applied = versions.wait_for(|current| *current >= version);
+                match timeout(self.leader_timeout(), applied).await {
+                    Ok(Ok(_)) => ChangeOutcome::Applied(self.published.map()),
+                    // The change was committed, but has not reached this node.
+                    Ok(Err(_)) | Err(_) => ChangeOutcome::Unknown,
                 }
             }
             Some(Outcome::Rejection(rejection)) => {
                 let rejection =
                     pb::MapRejection::try_from(rejection).unwrap_or(pb::MapRejection::Unspecified);
-                Changed::Rejected(rejection.into())
+                ChangeOutcome::Rejected(rejection.into())
             }
-            Some(Outcome::NotLeader(to)) => Changed::NotLeader {
+            Some(Outcome::NotLeader(to)) => ChangeOutcome::NotLeader {
                 leader: (to.leader != 0).then_some(to.leader),
             },
-            Some(Outcome::Unknown(_)) | None => Changed::Unknown,
+            Some(Outcome::Unknown(_)) | None => ChangeOutcome::Unknown,
         })
     }
 }

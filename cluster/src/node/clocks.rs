@@ -1,6 +1,7 @@
-//! The node's clock, the note of its last confirmed time, and what the peers' wall clocks show.
+//! The node's clock, the file (a *note*) with its last confirmed time, and estimates of the peers' wall clocks.
 //!
-//! A peer's time is kept with the moment of its answer, not as a distance from this node's wall clock, which may jump.
+//! A peer's time is stored with the instant of its response, not as an offset from this node's wall clock, which may
+//! jump.
 
 use std::io;
 use std::sync::Arc;
@@ -31,8 +32,8 @@ impl Cluster {
     }
 }
 
-/// The peer answered about half a round trip before its answer came.
-pub(super) fn shown_ms(peer_ms: u64, round_trip: Duration) -> u64 {
+/// Estimates a peer's current time. It read its clock about half a round trip ago.
+pub(super) fn estimate_ms(peer_ms: u64, round_trip: Duration) -> u64 {
     let half_ms = u64::try_from(round_trip.as_millis() / 2).unwrap_or(u64::MAX);
     peer_ms.saturating_add(half_ms)
 }
@@ -59,7 +60,7 @@ mod tests {
 
     #[test]
     fn half_of_the_round_trip_is_added_to_the_peers_time() {
-        assert_eq!(shown_ms(1_000, Duration::from_millis(20)), 1_010);
-        assert_eq!(shown_ms(u64::MAX, Duration::from_secs(1)), u64::MAX);
+        assert_eq!(estimate_ms(1_000, Duration::from_millis(20)), 1_010);
+        assert_eq!(estimate_ms(u64::MAX, Duration::from_secs(1)), u64::MAX);
     }
 }

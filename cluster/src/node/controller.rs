@@ -1,5 +1,5 @@
-//! The placement controller: runs on the root group's leader, writes the first map, then takes the
-//! planner's steps. Stateless but for what it watches: a new leader plans on from the same map.
+//! The placement controller, which runs on the root group's leader. It writes the initial map, and then executes the
+//! planner's steps. It persists nothing, so a new leader continues from the map alone.
 
 use std::sync::Arc;
 
@@ -7,79 +7,87 @@ use proto::log::v1::PutGroup;
 use proto::log::v1::map_change::Change;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use super::Inner;
-use super::absence::Vigil;
-use crate::map::change::Changed;
+use super::Node;
+use super::absence::AbsenceTracker;
+use crate::map::change::ChangeOutcome;
 use crate::map::{NodeEntry, NodeState};
 use crate::placement::{Step, plan};
 use crate::types::{GroupId, NodeId};
 
-/// A leadership on its way is waited for so many periods before it is tried again.
+/// The number of gossip periods to wait for a leadership transfer before planning again.
 const MOVE_PERIODS: u32 = 8;
 
-/// So many periods a new cluster waits with its first groups for founders that do not answer.
+/// The number of gossip periods for which a new cluster delays its first groups if a founder does not respond.
 const FOUNDERS_PERIODS: u32 = 40;
 
 #[derive(Default)]
-struct Moving {
-    what: Option<(GroupId, NodeId, Instant)>,
-    beginning: Beginning,
-    vigil: Vigil,
+struct Controller {
+    transfer: Option<Transfer>,
+    setup: Setup,
+    absence: AbsenceTracker,
 }
 
-/// What this leader knows of the cluster's first steps.
+/// A leadership transfer in progress.
+#[derive(Clone, Copy)]
+struct Transfer {
+    group: GroupId,
+    to: NodeId,
+    since: Instant,
+}
+
+/// The progress of the cluster's initial setup, as far as this leader knows.
 #[derive(Clone, Copy, Default)]
-enum Beginning {
+enum Setup {
     #[default]
-    Unseen,
-    /// The cluster had no groups at that moment, and its log level is to rise.
-    Since(Instant),
-    /// The cluster began long ago, or its level is settled.
-    Past,
+    Unknown,
+    /// The cluster had no groups at this time, and its log level has yet to be raised.
+    Pending(Instant),
+    /// The cluster already had groups, or its log level has been raised.
+    Done,
 }
 
-impl Inner {
+impl Node {
     pub(super) async fn controller_loop(self: Arc<Self>) {
         let mut tick = interval(self.gossip_period());
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut moving = Moving::default();
+        let mut state = Controller::default();
         loop {
             tick.tick().await;
-            let is_seized = self.fence.unfinished(&self.published.map()).is_some();
-            if !self.leads_root() || self.is_stopping() || is_seized {
-                moving = Moving::default();
+            let in_takeover = self.fence.unfinished(&self.published.map()).is_some();
+            if !self.leads_root() || self.is_stopping() || in_takeover {
+                state = Controller::default();
                 continue;
             }
-            if self.begin(&mut moving.beginning).await {
-                self.describe_nodes(&mut moving.vigil).await;
-                self.take_steps(&mut moving).await;
+            if self.set_up(&mut state.setup).await {
+                self.describe_nodes(&mut state.absence).await;
+                self.take_steps(&mut state).await;
             }
         }
     }
 
-    /// Writes the founders into the map and raises the log level before there is a group, so that an event
-    /// never meets a cluster that refuses what its nodes know. Returns whether groups may be placed.
-    async fn begin(&self, beginning: &mut Beginning) -> bool {
+    /// Writes the founders into the map and raises the log level before any group exists, so that the first event can
+    /// use every feature that the nodes support. Returns whether groups may be placed.
+    async fn set_up(&self, setup: &mut Setup) -> bool {
         let map = self.published.map();
-        let since = match *beginning {
-            Beginning::Past => return true,
-            Beginning::Unseen if !map.groups.is_empty() => {
-                *beginning = Beginning::Past;
+        let since = match *setup {
+            Setup::Done => return true,
+            Setup::Unknown if !map.groups.is_empty() => {
+                *setup = Setup::Done;
                 return true;
             }
-            Beginning::Unseen => Instant::now(),
-            Beginning::Since(since) => since,
+            Setup::Unknown => Instant::now(),
+            Setup::Pending(since) => since,
         };
-        *beginning = Beginning::Since(since);
+        *setup = Setup::Pending(since);
         let mut founders = self.config.founders.iter();
         let all_written = founders.all(|founder| map.nodes.contains_key(&founder.id));
-        // Without them all the first placement would miss one.
+        // The first placement must see all founders.
         if map.groups.is_empty() && !all_written {
             self.write_founders().await;
             return false;
         }
-        if self.begin_at_highest_level().await {
-            *beginning = Beginning::Past;
+        if self.raise_initial_level().await {
+            *setup = Setup::Done;
             return true;
         }
         since.elapsed() > self.gossip_period() * FOUNDERS_PERIODS
@@ -100,25 +108,18 @@ impl Inner {
         }
     }
 
-    async fn take_steps(&self, moving: &mut Moving) {
+    async fn take_steps(&self, state: &mut Controller) {
         let map = self.published.map();
         let observed = self.observe();
-        if let Some((group, to, since)) = moving.what {
-            let arrived = observed
-                .groups
-                .get(&group)
-                .is_some_and(|seen| seen.leader == to);
-            if !arrived && since.elapsed() < self.gossip_period() * MOVE_PERIODS {
+        if let Some(Transfer { group, to, since }) = state.transfer {
+            let leader = observed.groups.get(&group).map(|it| it.leader);
+            if leader != Some(to) && since.elapsed() < self.gossip_period() * MOVE_PERIODS {
                 return;
             }
-            moving.what = None;
+            state.transfer = None;
         }
-        let steps = plan(
-            &map,
-            &observed,
-            self.config.sale_groups,
-            self.config.replicas,
-        );
+        let config = &self.config;
+        let steps = plan(&map, &observed, config.sale_groups, config.replicas);
         for step in steps {
             tracing::info!(?step, "placement");
             match step {
@@ -137,8 +138,9 @@ impl Inner {
                     }
                 }
                 Step::MoveLeader { group, from, to } => {
-                    moving.what = Some((group, to, Instant::now()));
-                    if let Err(failure) = self.hand_over_at(from, group, to).await {
+                    let since = Instant::now();
+                    state.transfer = Some(Transfer { group, to, since });
+                    if let Err(failure) = self.request_transfer(from, group, to).await {
                         tracing::info!(group, %failure, "leadership transfer failed");
                     }
                 }
@@ -146,15 +148,16 @@ impl Inner {
         }
     }
 
+    /// Proposes a change locally, and returns whether it was applied.
     pub(super) async fn write(&self, change: Change) -> bool {
         match self.changer.propose(change, None).await {
-            Changed::Applied(_) => true,
-            Changed::Rejected(rejection) => {
+            ChangeOutcome::Applied(_) => true,
+            ChangeOutcome::Rejected(rejection) => {
                 tracing::warn!(%rejection, "a planned change was refused");
                 false
             }
-            // Planned again by whoever leads next.
-            Changed::NotLeader { .. } | Changed::Unknown => false,
+            // The next leader will plan it again.
+            ChangeOutcome::NotLeader { .. } | ChangeOutcome::Unknown => false,
         }
     }
 }

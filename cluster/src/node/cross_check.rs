@@ -1,10 +1,9 @@
-//! Replicas of a group compare their digests. Peers tell theirs with the gossip; what differs from a
-//! majority of the voters at the same log index stops, a leader included, and stays stopped over
-//! restarts until an operator has it rebuilt. Where no majority can tell who is right, every
-//! replica concerned says so and goes on.
+//! Detects diverged replicas by comparing state digests, which peers exchange through gossip. A replica that differs
+//! from a majority of voters at the same log index stops, even if it leads, and stays stopped across restarts until an
+//! operator rebuilds it. Without such a majority, the replicas report the dispute and continue.
 //!
-//! A replica is rebuilt through its group's members: the leader lets it go, it forgets its log and
-//! its snapshots, and is brought in again as a learner by snapshot.
+//! To rebuild a replica, the leader removes it from the membership. It then deletes its log and snapshots, and rejoins
+//! as a learner from a snapshot.
 
 mod verdict;
 
@@ -14,30 +13,30 @@ use std::sync::{Mutex, PoisonError};
 use proto::cluster::v1 as pb;
 use tokio::time::{Instant, timeout};
 
-use super::Inner;
+use super::Node;
 use crate::bugs::{Bug, planted};
 use crate::metrics::ClusterMetrics;
 use crate::replica::registry::Replicas;
 use crate::types::{GroupId, NodeId};
 use verdict::{Verdict, verdict};
 
-/// How this node's replica of a group stands among the others.
+/// The result of comparing a local replica's digests with those of its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
-    /// With a majority, last at this log index.
+pub enum DigestStatus {
+    /// The replica last agreed with a majority at this log index.
     Agrees { index: u64 },
-    /// Another replica's digest differs at this log index, and no majority tells who is right.
+    /// Another replica's digest differs at this log index, and neither has a majority.
     Disputed { index: u64 },
-    /// A majority's digest differed: stopped, until it is rebuilt.
+    /// The replica differed from a majority, and is stopped until it is rebuilt.
     Stopped,
-    /// Stopped, and waiting for its group's leader to let it go.
+    /// The replica is stopped, and waits for the leader to remove it from the membership.
     Rebuilding,
 }
 
-impl Standing {
-    /// Whether the replica must not run.
+impl DigestStatus {
+    /// Returns whether the replica must not run.
     pub fn is_stopped(self) -> bool {
-        matches!(self, Standing::Stopped | Standing::Rebuilding)
+        matches!(self, DigestStatus::Stopped | DigestStatus::Rebuilding)
     }
 }
 
@@ -48,13 +47,13 @@ pub(crate) struct CrossCheck {
 
 #[derive(Default)]
 struct State {
-    told: BTreeMap<NodeId, BTreeMap<GroupId, PeerDigests>>,
-    standings: BTreeMap<GroupId, Standing>,
-    /// Since when stopped replicas wait to be let go.
+    peers: BTreeMap<NodeId, BTreeMap<GroupId, PeerDigests>>,
+    statuses: BTreeMap<GroupId, DigestStatus>,
+    /// The time at which each rebuild was requested.
     rebuilding: BTreeMap<GroupId, Instant>,
 }
 
-/// What a peer said of its replica of one group.
+/// A peer's reported digests for one group, by log index.
 #[derive(Default)]
 struct PeerDigests {
     incarnation: u64,
@@ -63,11 +62,13 @@ struct PeerDigests {
 }
 
 impl CrossCheck {
-    /// `stopped`: the replicas that were stopped before this node was started.
+    /// `stopped` lists the replicas that were stopped before this process started.
     pub(crate) fn new(metrics: ClusterMetrics, stopped: Vec<GroupId>) -> Self {
-        let stopped = stopped.into_iter().map(|group| (group, Standing::Stopped));
+        let stopped = stopped
+            .into_iter()
+            .map(|group| (group, DigestStatus::Stopped));
         let state = State {
-            standings: stopped.collect(),
+            statuses: stopped.collect(),
             ..State::default()
         };
         CrossCheck {
@@ -76,18 +77,18 @@ impl CrossCheck {
         }
     }
 
-    pub(crate) fn standings(&self) -> BTreeMap<GroupId, Standing> {
-        self.lock().standings.clone()
+    pub(crate) fn statuses(&self) -> BTreeMap<GroupId, DigestStatus> {
+        self.lock().statuses.clone()
     }
 
-    /// Whether the replica here must not run.
+    /// Returns whether the local replica must not run.
     pub(crate) fn is_stopped(&self, group: GroupId) -> bool {
-        let standing = self.lock().standings.get(&group).copied();
-        standing.is_some_and(Standing::is_stopped)
+        let status = self.lock().statuses.get(&group).copied();
+        status.is_some_and(DigestStatus::is_stopped)
     }
 
-    /// What this node tells a peer that knows its digests up to somewhere.
-    pub(crate) fn tell(
+    /// Returns this node's digests for a peer, omitting those that it already has.
+    pub(crate) fn report(
         &self,
         replicas: &Replicas,
         known: &[pb::KnownDigests],
@@ -98,14 +99,14 @@ impl CrossCheck {
             let known = known
                 .iter()
                 .find(|known| known.group_id == group && known.incarnation == incarnation);
-            let news = match known {
+            let fresh = match known {
                 Some(known) => digests.after(known.index),
                 None => digests.all(),
             };
             pb::GroupDigests {
                 group_id: group,
                 incarnation,
-                digests: news
+                digests: fresh
                     .into_iter()
                     .map(|(index, digest)| pb::Digest { index, digest })
                     .collect(),
@@ -121,66 +122,63 @@ impl CrossCheck {
         running.chain(rebuilding).collect()
     }
 
-    /// What is known of a peer's digests, so that it need not say it again.
-    fn known(&self, node: NodeId) -> Vec<pb::KnownDigests> {
+    /// Returns the latest digests received from a peer, so that it does not have to repeat them.
+    fn latest_from(&self, node: NodeId) -> Vec<pb::KnownDigests> {
         let state = self.lock();
-        let groups = state.told.get(&node).into_iter().flatten();
+        let groups = state.peers.get(&node).into_iter().flatten();
         groups
-            .filter_map(|(group, told)| {
+            .filter_map(|(group, peer)| {
                 Some(pb::KnownDigests {
                     group_id: *group,
-                    incarnation: told.incarnation,
-                    index: *told.digests.last_key_value()?.0,
+                    incarnation: peer.incarnation,
+                    index: *peer.digests.last_key_value()?.0,
                 })
             })
             .collect()
     }
 
-    fn hear(&self, node: NodeId, groups: Vec<pb::GroupDigests>, kept: usize) {
+    fn record(&self, node: NodeId, groups: Vec<pb::GroupDigests>, digests_max: usize) {
         let mut state = self.lock();
-        let told = state.told.entry(node).or_default();
-        // A replica that is not named runs no more: its word no longer counts.
-        told.retain(|group, _| groups.iter().any(|named| named.group_id == *group));
-        for named in groups {
-            let told = told.entry(named.group_id).or_default();
-            if told.incarnation != named.incarnation {
-                *told = PeerDigests {
-                    incarnation: named.incarnation,
+        let by_group = state.peers.entry(node).or_default();
+        // A replica that is missing from the report no longer runs, so its digests no longer count.
+        by_group.retain(|group, _| groups.iter().any(|report| report.group_id == *group));
+        for report in groups {
+            let peer = by_group.entry(report.group_id).or_default();
+            if peer.incarnation != report.incarnation {
+                *peer = PeerDigests {
+                    incarnation: report.incarnation,
                     ..PeerDigests::default()
                 };
             }
-            told.rebuilding = named.rebuilding;
-            let digests = named.digests.into_iter();
-            told.digests
+            peer.rebuilding = report.rebuilding;
+            let digests = report.digests.into_iter();
+            peer.digests
                 .extend(digests.map(|digest| (digest.index, digest.digest)));
-            while told.digests.len() > kept {
-                told.digests.pop_first();
+            while peer.digests.len() > digests_max {
+                peer.digests.pop_first();
             }
         }
     }
 
-    /// A node that left the map is forgotten.
+    /// Forgets the nodes that have left the map.
     pub(super) fn retain(&self, nodes: &[NodeId]) {
-        self.lock().told.retain(|node, _| nodes.contains(node));
+        self.lock().peers.retain(|node, _| nodes.contains(node));
     }
 
-    /// The nodes whose replica of a group waits to be let go.
+    /// Returns the peers whose replica of a group waits to be removed for a rebuild.
     pub(crate) fn rebuilding(&self, group: GroupId) -> BTreeSet<NodeId> {
         let state = self.lock();
-        let nodes = state.told.iter().filter(|(_, groups)| {
-            let told = groups.get(&group);
-            told.is_some_and(|told| told.rebuilding)
+        let nodes = state.peers.iter().filter(|(_, groups)| {
+            let peer = groups.get(&group);
+            peer.is_some_and(|peer| peer.rebuilding)
         });
         nodes.map(|(node, _)| *node).collect()
     }
 
-    /// The replicas stopped here, and since when they wait to be let go to begin anew.
+    /// Returns the stopped local replicas, each with the time at which its rebuild was requested, if it was.
     fn stopped_here(&self) -> Vec<(GroupId, Option<Instant>)> {
         let state = self.lock();
-        let stopped = state
-            .standings
-            .iter()
-            .filter(|(_, standing)| standing.is_stopped());
+        let stopped = state.statuses.iter().filter(|(_, it)| it.is_stopped());
         stopped
             .map(|(group, _)| (*group, state.rebuilding.get(group).copied()))
             .collect()
@@ -189,28 +187,28 @@ impl CrossCheck {
     pub(crate) fn rebuild(&self, group: GroupId) {
         let mut state = self.lock();
         state.rebuilding.entry(group).or_insert_with(Instant::now);
-        state.standings.insert(group, Standing::Rebuilding);
+        state.statuses.insert(group, DigestStatus::Rebuilding);
     }
 
-    /// The replica is gone, with its log and its snapshots: a new one may be started.
-    pub(crate) fn cleared(&self, group: GroupId) {
+    /// Records that a stopped replica's log and snapshots were deleted, so that a new replica may start.
+    pub(crate) fn clear(&self, group: GroupId) {
         let mut state = self.lock();
         state.rebuilding.remove(&group);
-        state.standings.remove(&group);
+        state.statuses.remove(&group);
     }
 
-    /// Takes note of a verdict; answers whether the replica has to stop.
-    fn judge(&self, group: GroupId, verdict: Verdict) -> bool {
+    /// Records a verdict, and returns whether the replica must stop.
+    fn apply_verdict(&self, group: GroupId, verdict: Verdict) -> bool {
         let mut state = self.lock();
-        let before = state.standings.get(&group).copied();
-        let standing = match verdict {
+        let before = state.statuses.get(&group).copied();
+        let status = match verdict {
             Verdict::Unknown => return false,
             Verdict::Agrees { index } => {
                 self.metrics.group(group).set_digest_agreed(index);
-                Standing::Agrees { index }
+                DigestStatus::Agrees { index }
             }
             Verdict::Disputed { index } => {
-                if !matches!(before, Some(Standing::Disputed { .. })) {
+                if !matches!(before, Some(DigestStatus::Disputed { .. })) {
                     tracing::error!(
                         group,
                         index,
@@ -219,7 +217,7 @@ impl CrossCheck {
                     );
                     self.metrics.group(group).count_digest_mismatch();
                 }
-                Standing::Disputed { index }
+                DigestStatus::Disputed { index }
             }
             Verdict::Differs { index } => {
                 tracing::error!(
@@ -232,11 +230,11 @@ impl CrossCheck {
                 if planted(Bug::DifferenceUnheeded) {
                     return false;
                 }
-                Standing::Stopped
+                DigestStatus::Stopped
             }
         };
-        state.standings.insert(group, standing);
-        standing == Standing::Stopped
+        state.statuses.insert(group, status);
+        status == DigestStatus::Stopped
     }
 
     fn verdict(
@@ -247,9 +245,9 @@ impl CrossCheck {
         own: &BTreeMap<u64, u64>,
     ) -> Verdict {
         let state = self.lock();
-        let peers = state.told.iter().filter_map(|(peer, groups)| {
-            let told = groups.get(&group)?;
-            Some((*peer, &told.digests))
+        let peers = state.peers.iter().filter_map(|(peer, groups)| {
+            let reported = groups.get(&group)?;
+            Some((*peer, &reported.digests))
         });
         verdict(node, voters, own, &peers.collect())
     }
@@ -259,16 +257,17 @@ impl CrossCheck {
     }
 }
 
-impl Inner {
-    /// A group at rest is compared too: its replicas all stand at its last entry.
-    pub(super) async fn digest_at_rest(&self, before: &mut BTreeMap<GroupId, u64>) {
+impl Node {
+    /// Takes a digest of each group that has applied nothing since the last round. All its replicas are then at the
+    /// same index, and can be compared.
+    pub(super) async fn digest_idle_groups(&self, before: &mut BTreeMap<GroupId, u64>) {
         let mut now = BTreeMap::new();
         for (group, replica) in self.replicas.all() {
             let applied = replica.status().applied;
             now.insert(group, applied);
-            let rests = before.get(&group) == Some(&applied);
-            if rests && !replica.digests().has(applied) {
-                // A replica whose owners are busy does not rest.
+            let is_idle = before.get(&group) == Some(&applied);
+            if is_idle && !replica.digests().has(applied) {
+                // If the digest times out, the replica's actors are still busy.
                 timeout(self.config.heartbeat(), replica.digest())
                     .await
                     .ok();
@@ -277,29 +276,29 @@ impl Inner {
         *before = now;
     }
 
-    /// Asks a peer for its gossip and its digests: in one call, unless its version is older.
-    pub(super) async fn ask_with_digests(&self, node: NodeId) {
+    /// Polls a peer for its gossip and digests. Older versions need a second call for the digests.
+    pub(super) async fn poll_with_digests(&self, node: NodeId) {
         let request = pb::ListDigestsRequest {
-            known: self.check.known(node),
+            known: self.check.latest_from(node),
         };
-        let answer = match self.ask(node, Some(request.clone())).await {
-            Some(answer) => Some(answer),
-            None => self.ask_digests(node, request).await,
+        let response = match self.poll_peer(node, Some(request.clone())).await {
+            Some(response) => Some(response),
+            None => self.fetch_digests(node, request).await,
         };
-        if let Some(answer) = answer {
+        if let Some(response) = response {
             self.check
-                .hear(node, answer.groups, crate::replica::digests::KEPT);
+                .record(node, response.groups, crate::replica::digests::RETAINED);
         }
     }
 
-    async fn ask_digests(
+    async fn fetch_digests(
         &self,
         node: NodeId,
         request: pb::ListDigestsRequest,
     ) -> Option<pb::ListDigestsResponse> {
         let mut client = self.link(node)?.client();
-        match timeout(self.config.request_limit(), client.list_digests(request)).await {
-            Ok(Ok(answer)) => return Some(answer.into_inner()),
+        match timeout(self.config.request_timeout(), client.list_digests(request)).await {
+            Ok(Ok(response)) => return Some(response.into_inner()),
             Ok(Err(status)) => {
                 tracing::debug!(
                     node,
@@ -312,17 +311,17 @@ impl Inner {
         None
     }
 
-    /// Stops the replicas here that differ from a majority.
-    pub(super) async fn stop_differing(&self) {
+    /// Stops the local replicas that differ from a majority.
+    pub(super) async fn stop_diverged(&self) {
         for (group, replica) in self.replicas.all() {
             let voters = replica.status().voters;
             let own = replica.digests().all();
             let node = self.config.node_id;
             let verdict = self.check.verdict(node, group, &voters, &own);
-            if !self.check.judge(group, verdict) {
+            if !self.check.apply_verdict(group, verdict) {
                 continue;
             }
-            // Before all else: a node that ends now must not take the replica up again.
+            // Persist this first, so that a restart does not resume the replica.
             if !planted(Bug::StopForgotten)
                 && let Err(error) = self.snapshots.mark_stopped(group).await
             {
@@ -333,26 +332,24 @@ impl Inner {
         }
     }
 
-    /// What is left of a stopped replica goes once its group's leader has let it go: because it is
-    /// to be rebuilt, and then it begins anew, or because the map has placed it elsewhere.
+    /// Deletes a stopped replica's data once the leader has removed it from the membership, either for a rebuild or
+    /// because the map has placed it elsewhere.
     pub(super) async fn clear_stopped(&self) {
         let map = self.published.map();
         let node = self.config.node_id;
         for (group, since) in self.check.stopped_here() {
-            let placed_here = map
-                .groups
-                .get(&group)
-                .is_none_or(|placement| placement.replicas.contains(&node));
-            let goes = since.is_some() || !(placed_here || map.is_standby(node));
-            if !goes {
+            let placement = map.groups.get(&group);
+            let placed_here = placement.is_none_or(|it| it.replicas.contains(&node));
+            let should_delete = since.is_some() || !(placed_here || map.is_standby(node));
+            if !should_delete {
                 continue;
             }
-            let Some(by) = self.let_go(group, since) else {
+            let Some(removal) = self.removal(group, since) else {
                 continue;
             };
             tracing::info!(group, "removing a stopped replica");
-            if self.forget(group, by).await {
-                self.check.cleared(group);
+            if self.forget(group, removal).await {
+                self.check.clear(group);
             }
         }
     }

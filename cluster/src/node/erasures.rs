@@ -1,7 +1,8 @@
-//! Tracks erasures: the last one of each group, and up to which one each node has scrubbed its files.
+//! Tracks erasures of personal data: the log index of each group's last one, and the index up to which each node has
+//! *scrubbed* the old copies from its files. `scrub.rs` does the scrubbing.
 //!
-//! Machines report erasures and gossip spreads them, so a node that has given a replica up hears of them too. Only this
-//! node's own progress is kept on disk: everything else is reported again after a restart. `scrub.rs` does the work.
+//! State machines report erasures and gossip spreads them, so they also reach nodes that no longer hold the replica.
+//! Only this node's own progress is persisted, because everything else is reported again after a restart.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -13,7 +14,7 @@ use super::Cluster;
 use crate::snapshot::SnapshotStore;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
-/// A log index for each of some groups.
+/// Log indexes by group.
 pub type Indexes = BTreeMap<GroupId, u64>;
 
 /// The file beside the snapshots. It has a line for each group: its id and the index up to which it is scrubbed.
@@ -27,23 +28,23 @@ pub struct ScrubReport {
 }
 
 pub(crate) struct Erasures {
-    known: Mutex<Known>,
+    state: Mutex<State>,
     /// Held while the file is written.
     writing: tokio::sync::Mutex<()>,
     store: SnapshotStore,
 }
 
 #[derive(Default)]
-struct Known {
+struct State {
     erased: Indexes,
     scrubbed: Indexes,
-    /// The groups that came to this node since the present scrub began.
+    /// The groups that started a new replica on this node during the current scrub.
     arrived: BTreeSet<GroupId>,
     /// The progress that each peer reported last.
     peers: BTreeMap<NodeId, Indexes>,
 }
 
-fn reaches(scrubbed: &Indexes, (group, index): (&GroupId, &u64)) -> bool {
+fn covers(scrubbed: &Indexes, (group, index): (&GroupId, &u64)) -> bool {
     scrubbed.get(group).copied().unwrap_or(0) >= *index
 }
 
@@ -57,80 +58,80 @@ impl Erasures {
         // A file that cannot be read costs one more scrub.
         let lines: Option<Indexes> = String::from_utf8_lossy(&note).lines().map(line).collect();
         let scrubbed = lines.unwrap_or_default();
-        let known = Known {
+        let state = State {
             erased: scrubbed.clone(),
             scrubbed,
-            ..Known::default()
+            ..State::default()
         };
         Ok(Erasures {
-            known: Mutex::new(known),
+            state: Mutex::new(state),
             writing: tokio::sync::Mutex::default(),
             store,
         })
     }
 
-    pub(super) fn note(&self, group: GroupId, index: u64) {
+    pub(super) fn record(&self, group: GroupId, index: u64) {
         if index > 0 {
-            let mut known = self.lock();
-            let erased = known.erased.entry(group).or_default();
+            let mut state = self.lock();
+            let erased = state.erased.entry(group).or_default();
             *erased = index.max(*erased);
         }
     }
 
-    pub(crate) fn tell(&self) -> Vec<pb::Erasure> {
-        let known = self.lock();
-        let erasures = known.erased.iter().map(|(group, index)| pb::Erasure {
+    pub(crate) fn report(&self) -> Vec<pb::Erasure> {
+        let state = self.lock();
+        let erasures = state.erased.iter().map(|(group, index)| pb::Erasure {
             group_id: *group,
             erased_index: *index,
-            scrubbed_index: known.scrubbed.get(group).copied().unwrap_or(0),
+            scrubbed_index: state.scrubbed.get(group).copied().unwrap_or(0),
         });
         erasures.collect()
     }
 
-    pub(super) fn hear(&self, node: NodeId, told: &[pb::Erasure]) {
-        for erasure in told {
-            self.note(erasure.group_id, erasure.erased_index);
+    pub(super) fn record_peer(&self, node: NodeId, report: &[pb::Erasure]) {
+        for erasure in report {
+            self.record(erasure.group_id, erasure.erased_index);
         }
-        let scrubbed = told.iter().map(|one| (one.group_id, one.scrubbed_index));
+        let scrubbed = report.iter().map(|it| (it.group_id, it.scrubbed_index));
         self.lock().peers.insert(node, scrubbed.collect());
     }
 
     /// Forgets the erasures that are not scrubbed here, as a restart does: a forced takeover may have lost their entries.
     /// The replicas report the others again.
-    pub(super) fn forget_hearsay(&self) {
-        let mut known = self.lock();
-        known.erased = known.scrubbed.clone();
+    pub(super) fn forget_unscrubbed(&self) {
+        let mut state = self.lock();
+        state.erased = state.scrubbed.clone();
     }
 
     /// Returns the erasures that this node has not scrubbed, and begins to watch for groups that arrive.
-    pub(super) fn owed(&self) -> Indexes {
-        let mut known = self.lock();
-        known.arrived.clear();
-        let mut owed = known.erased.clone();
-        owed.retain(|group, index| !reaches(&known.scrubbed, (group, index)));
-        owed
+    pub(super) fn pending(&self) -> Indexes {
+        let mut state = self.lock();
+        state.arrived.clear();
+        let mut pending = state.erased.clone();
+        pending.retain(|group, index| !covers(&state.scrubbed, (group, index)));
+        pending
     }
 
-    /// Records a scrub that has ended.
-    pub(super) async fn settle(&self, mut done: Indexes) -> io::Result<()> {
+    /// Records a finished scrub.
+    pub(super) async fn finish_scrub(&self, mut done: Indexes) -> io::Result<()> {
         let _writing = self.writing.lock().await;
         let mut scrubbed = {
-            let known = self.lock();
-            done.retain(|group, _| !known.arrived.contains(group));
-            known.scrubbed.clone()
+            let state = self.lock();
+            done.retain(|group, _| !state.arrived.contains(group));
+            state.scrubbed.clone()
         };
         scrubbed.extend(done);
         self.write(scrubbed).await
     }
 
-    /// Withdraws this node's word about a group before a new replica of it starts: a leader that has not scrubbed yet
-    /// sends it everything again.
-    pub(super) async fn withdraw(&self, group: GroupId) -> io::Result<()> {
+    /// Resets a group's scrub progress before a new replica of it starts here, because a leader that has not scrubbed
+    /// yet may send the erased data again.
+    pub(super) async fn reset(&self, group: GroupId) -> io::Result<()> {
         let _writing = self.writing.lock().await;
         let mut scrubbed = {
-            let mut known = self.lock();
-            known.arrived.insert(group);
-            known.scrubbed.clone()
+            let mut state = self.lock();
+            state.arrived.insert(group);
+            state.scrubbed.clone()
         };
         match scrubbed.remove(&group) {
             Some(_) => self.write(scrubbed).await,
@@ -146,15 +147,15 @@ impl Erasures {
         Ok(())
     }
 
-    fn lock(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Cluster {
-    /// Returns the last erasure of each group that this node has heard of.
+    /// Returns the index of each group's last erasure, as far as this node knows.
     pub fn erasures(&self) -> Indexes {
-        self.inner.note_erasures();
+        self.inner.collect_erasures();
         self.inner.erasures.lock().erased.clone()
     }
 
@@ -165,17 +166,17 @@ impl Cluster {
         erasures.values().any(|index| (1..first).contains(index))
     }
 
-    /// Returns which nodes have scrubbed up to these erasures, by their last words.
+    /// Returns which nodes have scrubbed up to these erasures, according to their latest reports.
     pub fn scrub_report(&self, erasures: &Indexes) -> ScrubReport {
         let (map, none) = (self.map(), Indexes::new());
-        let known = self.inner.erasures.lock();
+        let state = self.inner.erasures.lock();
         let (scrubbed, pending) = map.nodes.keys().partition(|node| {
             let scrubbed = if **node == self.node_id() {
-                &known.scrubbed
+                &state.scrubbed
             } else {
-                known.peers.get(node).unwrap_or(&none)
+                state.peers.get(node).unwrap_or(&none)
             };
-            erasures.iter().all(|erasure| reaches(scrubbed, erasure))
+            erasures.iter().all(|erasure| covers(scrubbed, erasure))
         });
         ScrubReport { scrubbed, pending }
     }

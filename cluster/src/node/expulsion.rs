@@ -1,5 +1,5 @@
-//! Stops the nodes that a forced takeover or a restore left behind. They learn of it at their start, from the refusal of any call
-//! to the new site, and from its root leader, which keeps calling them.
+//! Stops the old nodes that a forced takeover or a restore has expelled. A node learns of its expulsion at startup,
+//! when the new cluster rejects one of its calls, or from the new root leader, which keeps notifying it.
 
 use std::sync::Arc;
 
@@ -7,27 +7,27 @@ use futures::future::join_all;
 use proto::log::v1::ExpelledFolder;
 use tokio::time::sleep;
 
-use super::{Inner, StartFailure};
-use crate::map::{Expelled, Seizure};
+use super::{Node, StartFailure};
+use crate::map::{Expelled, Fencing};
 use crate::restore::UNCHECKED_NOTE;
 
-pub(super) const WHAT_TO_DO: &str = "a forced takeover, a recovery or a restore has replaced this node's cluster, and this data \
+pub(super) const EXPELLED_MESSAGE: &str = "a forced takeover, a recovery or a restore has replaced this node's cluster, and this data \
     directory must never sell again. It may hold orders that the new cluster lacks: keep it. To use the machine, join the \
     cluster with an empty directory";
 
-/// Periods of the gossip between two rounds of calls to the expelled.
+/// The number of gossip periods between notifications to the expelled nodes.
 const CALL_PERIODS: u32 = 4;
 
-impl Inner {
-    /// Refuses the first start of a restored directory while its predecessor runs. The restore may be a mistake, or a test
-    /// beside a cluster that sells, and an expulsion cannot be taken back.
+impl Node {
+    /// Refuses the first start of a restored directory while the original cluster runs. The restore may be a mistake,
+    /// or a test beside a live cluster, and an expulsion is irreversible.
     pub(super) async fn check_predecessors(&self) -> Result<(), StartFailure> {
         let note = self.snapshots.read_note(UNCHECKED_NOTE).await;
         if note.map_err(StartFailure::Snapshots)?.is_empty() {
             return Ok(());
         }
-        let seizure = self.fence.seizure();
-        if let Some(node) = self.probe(&seizure).await.first() {
+        let fencing = self.fence.fencing();
+        if let Some(node) = self.probe(&fencing).await.first() {
             return Err(StartFailure::PredecessorRuns(*node));
         }
         tracing::warn!(
@@ -48,53 +48,46 @@ impl Inner {
                 tracing::warn!(%error, "cannot save the list of expelled data directories");
             }
             if self.leads_root() || self.fence.unfinished(&map).is_some() {
-                let seizure = self.fence.seizure();
-                join_all(
-                    seizure
-                        .expelled
-                        .iter()
-                        .map(|folder| self.tell_expelled(folder)),
-                )
-                .await;
+                let fencing = self.fence.fencing();
+                let expelled = fencing.expelled.iter();
+                join_all(expelled.map(|dir| self.notify_expelled(dir))).await;
             }
         }
     }
 
-    async fn tell_expelled(&self, folder: &Expelled) {
-        let (address, told) = (&folder.peer_address, Some(folder.put()));
-        // The folder that is meant ends its process before it answers.
-        self.peers
-            .meet_telling(address, &self.folder, told)
-            .await
-            .ok();
+    async fn notify_expelled(&self, dir: &Expelled) {
+        let (address, notice) = (&dir.peer_address, Some(dir.to_proto()));
+        let call = self.peers.meet_and_notify(address, &self.dir, notice);
+        // An expelled node halts before it responds.
+        call.await.ok();
     }
 
-    /// Ends the process if its folder is the one that was expelled.
-    pub(crate) async fn hear_of_expulsion(&self, folder: &ExpelledFolder) {
-        if folder.node_id == self.config.node_id && self.folder.is_meant_by(folder.life) {
-            self.leave_as_expelled().await;
+    /// Halts the process if `dir` is its own data directory.
+    pub(crate) async fn on_expulsion(&self, dir: &ExpelledFolder) {
+        if dir.node_id == self.config.node_id && self.dir.matches(dir.life) {
+            self.halt_as_expelled().await;
         }
     }
 
-    pub(super) async fn leave_as_expelled(&self) {
+    pub(super) async fn halt_as_expelled(&self) {
         // A disk that hangs must not keep the node selling.
-        let noting = tokio::time::timeout(self.config.election_min(), self.note_expulsion());
-        noting.await.ok();
-        self.components.halt.halt(WHAT_TO_DO);
+        let saving = tokio::time::timeout(self.config.election_min(), self.save_expulsion());
+        saving.await.ok();
+        self.components.halt.halt(EXPELLED_MESSAGE);
     }
 
-    /// Keeps this folder from starting again, even where it reaches nobody who knows.
-    pub(super) async fn note_expulsion(&self) {
+    /// Records the expulsion on disk, so that this node refuses to start even if it cannot reach the new cluster.
+    pub(super) async fn save_expulsion(&self) {
         let this = Expelled {
             node: self.config.node_id,
-            life: self.folder.name.life,
+            life: self.dir.id.incarnation,
             peer_address: self.config.listen_address.clone(),
         };
-        let seizure = Seizure {
+        let fencing = Fencing {
             term: 0,
             expelled: vec![this],
         };
-        if let Err(error) = self.fence.extend(&seizure).await {
+        if let Err(error) = self.fence.extend(&fencing).await {
             tracing::error!(%error, "cannot record that this data directory was expelled");
         }
     }

@@ -1,4 +1,4 @@
-//! Tells streams whether the local replica that feeds them is up to date.
+//! Reports whether a local replica is up to date, so that streams which it feeds can end when it is not.
 
 use tokio::time::{Duration, Instant, sleep};
 

@@ -1,6 +1,6 @@
-//! Reads a node's committed entries and snapshots for a backup, and holds purges back until it has had time to.
+//! Reads committed entries and snapshots for backups, and delays log purges so that a backup has time to read them.
 //!
-//! The wait is by time alone: no store, however slow, keeps a log from being shortened.
+//! The delay is fixed, so a slow backup store can never keep the log from shrinking.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -9,18 +9,18 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{Cluster, Inner};
+use super::{Cluster, Node};
 use crate::machine::Committed;
 use crate::types::{EntryPayload, GroupId, NodeId, Payload, ROOT_GROUP, Term};
 
-/// What a group's log has from an index on.
+/// The result of reading a group's log from an index.
 #[derive(Debug)]
 pub enum LogPiece {
-    /// Nothing from there on is applied yet.
+    /// The index has not been applied yet.
     Nothing,
-    /// The entry is gone: only a snapshot stands for it.
+    /// The entry was purged, and only a snapshot covers it.
     Purged,
-    /// All entries up to `last_index`, without Raft's own.
+    /// The entries up to `last_index`, except Raft's blank and membership entries.
     Entries {
         entries: Vec<Committed>,
         last_index: u64,
@@ -42,15 +42,15 @@ impl Cluster {
         if applied == 0 || from > applied {
             return Ok(LogPiece::Nothing);
         }
-        let read = inner.log.read(group, from..applied + 1, bytes_max).await?;
-        let (Some(first), Some(last)) = (read.first(), read.last()) else {
+        let entries = inner.log.read(group, from..applied + 1, bytes_max).await?;
+        let (Some(first), Some(last)) = (entries.first(), entries.last()) else {
             return Ok(LogPiece::Purged);
         };
         if first.log_id.index != from {
             return Ok(LogPiece::Purged);
         }
         let (last_index, last_term) = (last.log_id.index, last.log_id.leader_id.term);
-        let entries = read.into_iter().filter_map(|entry| match entry.payload {
+        let entries = entries.into_iter().filter_map(|entry| match entry.payload {
             EntryPayload::Normal(Payload(payload)) => Some(Committed {
                 group,
                 term: entry.log_id.leader_id.term,
@@ -69,8 +69,8 @@ impl Cluster {
     /// Returns the recent digests of the local replica from an index on, by index.
     pub fn digests_from(&self, group: GroupId, index: u64) -> BTreeMap<u64, u64> {
         let replica = self.inner.replicas.get(group);
-        let known = replica.map(|replica| replica.digests().all());
-        known.unwrap_or_default().split_off(&index)
+        let digests = replica.map(|replica| replica.digests().all());
+        digests.unwrap_or_default().split_off(&index)
     }
 
     /// Returns the newest snapshot file of the local replica, checked, with the index of its last entry.
@@ -83,29 +83,42 @@ impl Cluster {
         Ok(meta.last_log_id.map(|last| (last.index, bytes)))
     }
 
-    /// Returns the term of the last forced takeover that has begun, or 0: each begins another history of the logs. A node
-    /// knows it before it leads a group or applies an entry of that history. The map has it once the takeover is finished.
-    pub fn seizure_term(&self) -> Term {
-        self.inner.fence.seizure().term.max(self.map().seizure.term)
+    /// Returns the term of the last forced takeover that has started, or 0. Each takeover forks the logs' history. A
+    /// node knows the term before it leads a group or applies an entry of the new history; the map has it only once the
+    /// takeover has finished.
+    pub fn takeover_term(&self) -> Term {
+        self.inner.fence.fencing().term.max(self.map().seizure.term)
     }
 
-    /// Returns the folders of the cluster's nodes, each as its node and its life. No other cluster has one of them.
-    pub async fn folders(&self) -> BTreeSet<(NodeId, u64)> {
+    /// Returns the node ID and incarnation ID of each member's data directory. No other cluster shares any of them.
+    pub async fn incarnations(&self) -> BTreeSet<(NodeId, u64)> {
         let inner = &self.inner;
-        let mut folders = BTreeSet::from([(inner.folder.name.node, inner.folder.name.life)]);
+        let mut ids = BTreeSet::from([(inner.dir.id.node, inner.dir.id.incarnation)]);
         if let Some(root) = inner.replicas.get(ROOT_GROUP) {
             let status = root.status();
             let members = status.voters.iter().chain(&status.learners);
-            folders.extend(members.filter_map(|node| Some((*node, root.surely_listed(*node)?))));
+            ids.extend(
+                members.filter_map(|node| Some((*node, root.committed_incarnation(*node)?))),
+            );
         }
-        // Memberships of the first release name no lives: those nodes are asked.
-        if folders.iter().any(|(_, life)| *life == 0) {
-            let met = inner.components.enter(inner.meet_members()).await;
-            let ours = met.iter().filter(|met| met.known_life.is_some());
-            folders.extend(ours.map(|met| (met.node_id, met.life)));
+        // Memberships from the first release have no incarnation IDs, so ask those nodes.
+        if ids.iter().any(|(_, incarnation)| *incarnation == 0) {
+            let responses = inner.components.enter(inner.meet_members()).await;
+            let members = responses.iter().filter(|it| it.known_life.is_some());
+            ids.extend(members.map(|it| (it.node_id, it.life)));
         }
-        folders.retain(|(_, life)| *life != 0);
-        folders
+        ids.retain(|(_, incarnation)| *incarnation != 0);
+        ids
+    }
+
+    #[deprecated = "renamed to `takeover_term`"]
+    pub fn seizure_term(&self) -> Term {
+        self.takeover_term()
+    }
+
+    #[deprecated = "renamed to `incarnations`"]
+    pub async fn folders(&self) -> BTreeSet<(NodeId, u64)> {
+        self.incarnations().await
     }
 }
 
@@ -113,40 +126,40 @@ fn no_replica(group: GroupId) -> io::Error {
     io::Error::other(format!("this node has no replica of group {group}"))
 }
 
-/// How far each group's log has waited long enough to be purged.
+/// Tracks, for each group, which entries have waited long enough to be purged.
 #[derive(Default)]
-pub(super) struct Lingering(Mutex<BTreeMap<GroupId, Linger>>);
+pub(super) struct PurgeDelays(Mutex<BTreeMap<GroupId, PurgeDelay>>);
 
 #[derive(Default)]
-struct Linger {
-    ripe: u64,
-    /// An index that was applied at that moment.
+struct PurgeDelay {
+    purgeable: u64,
+    /// An applied index, and the time at which its delay started.
     waiting: Option<(u64, Instant)>,
 }
 
-impl Linger {
+impl PurgeDelay {
     fn allow(&mut self, upto: u64, applied: u64, delay: Duration, now: Instant) -> u64 {
         if let Some((index, _)) = self.waiting.take_if(|(_, since)| now - *since >= delay) {
-            self.ripe = index;
+            self.purgeable = index;
         }
-        if upto > self.ripe {
+        if upto > self.purgeable {
             self.waiting.get_or_insert((applied, now));
         }
-        upto.min(self.ripe)
+        upto.min(self.purgeable)
     }
 }
 
-impl Inner {
-    /// Returns how far a group's log may be purged now, on the way to `upto`.
+impl Node {
+    /// Returns the index, at most `upto`, up to which a group's log may be purged now.
     pub(super) fn purgeable(&self, group: GroupId, upto: u64, applied: u64) -> u64 {
         if self.config.purge_delay_ms == 0 {
             return upto;
         }
         let delay = Duration::from_millis(self.config.purge_delay_ms);
-        let groups = self.lingering.0.lock();
+        let groups = self.purge_delays.0.lock();
         let mut groups = groups.unwrap_or_else(PoisonError::into_inner);
-        let linger = groups.entry(group).or_default();
-        linger.allow(upto, applied, delay, Instant::now())
+        let state = groups.entry(group).or_default();
+        state.allow(upto, applied, delay, Instant::now())
     }
 }
 
@@ -156,10 +169,10 @@ mod tests {
 
     #[test]
     fn entries_are_purged_only_after_they_have_waited() {
-        let (mut linger, start) = (Linger::default(), Instant::now());
+        let (mut state, start) = (PurgeDelay::default(), Instant::now());
         let mut allow = |upto, applied, after_s| {
             let now = start + Duration::from_secs(after_s);
-            linger.allow(upto, applied, Duration::from_secs(60), now)
+            state.allow(upto, applied, Duration::from_secs(60), now)
         };
         assert_eq!(allow(90, 100, 0), 0);
         assert_eq!(allow(90, 150, 59), 0);

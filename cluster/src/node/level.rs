@@ -1,5 +1,5 @@
-//! Raises the cluster's log level, when an operator says so and every node knows it, and keeps versions
-//! off a folder that could not read it any more.
+//! Raises the cluster's log level (see `crate::level`) at an operator's request, once every node supports it. It then
+//! marks the data directory, so that older versions refuse to open it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,26 +8,26 @@ use futures::future::join_all;
 use proto::log::v1::map_change::Change;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use super::{Cluster, Inner, MapFailure};
+use super::{Cluster, MapFailure, Node};
 use crate::level::{self, Level};
 use crate::types::{NodeId, ROOT_GROUP};
 
-/// The cluster's log level beside what the nodes' versions know.
+/// The cluster's log level, and the levels that its nodes support.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Levels {
-    /// What may stand in logs and snapshots now.
+    /// The cluster's current level.
     pub reached: Level,
-    /// The highest level that each node's version knows; `None`: the node does not answer.
+    /// The highest level that each node supports, or `None` if it does not respond.
     pub known: BTreeMap<NodeId, Option<Level>>,
 }
 
-/// Why the log level was not raised.
+/// The reason why the log level was not raised.
 #[derive(Debug, thiserror::Error)]
 pub enum RaiseFailure {
     #[error("{}", missing_text(*.wanted, .missing))]
     Missing {
         wanted: Level,
-        /// The nodes in the way, and the highest level that each knows; `None`: it does not answer.
+        /// The nodes that block the change, each with its highest level, or `None` if it does not respond.
         missing: BTreeMap<NodeId, Option<Level>>,
     },
     #[error(transparent)]
@@ -35,48 +35,44 @@ pub enum RaiseFailure {
 }
 
 impl Levels {
-    /// The highest level that any node knows.
+    /// Returns the highest level that any node supports.
     pub fn highest(&self) -> Level {
-        let known = self.known.values().flatten().copied();
-        known.max().unwrap_or_default().max(self.reached)
+        let supported = self.known.values().flatten().copied();
+        supported.max().unwrap_or_default().max(self.reached)
     }
 
-    /// The nodes that keep the level from rising to the highest.
+    /// Returns the nodes that prevent raising the level to [`Levels::highest`].
     pub fn missing(&self) -> BTreeMap<NodeId, Option<Level>> {
         let highest = self.highest();
-        let known = self.known.iter().map(|(node, known)| (*node, *known));
-        known
-            .filter(|(_, known)| known.is_none_or(|known| known < highest))
-            .collect()
+        let mut missing = self.known.clone();
+        missing.retain(|_, level| level.is_none_or(|level| level < highest));
+        missing
     }
 }
 
 fn missing_text(wanted: Level, missing: &BTreeMap<NodeId, Option<Level>>) -> String {
-    let nodes = missing.iter().map(|(node, known)| match known {
+    let nodes = missing.iter().map(|(node, supported)| match supported {
         None => format!("node {node} does not answer"),
-        Some(known) => format!("node {node} knows log levels up to {known} only"),
+        Some(supported) => format!("node {node} knows log levels up to {supported} only"),
     });
-    let nodes: Vec<String> = nodes.collect();
-    format!(
-        "cannot raise the log level to {wanted}: {}",
-        nodes.join(", ")
-    )
+    let nodes = Vec::from_iter(nodes).join(", ");
+    format!("cannot raise the log level to {wanted}: {nodes}")
 }
 
 impl Cluster {
-    /// What the nodes told of themselves lately.
+    /// Returns the levels according to recent gossip.
     pub fn levels(&self) -> Levels {
-        self.inner.levels_told()
+        self.inner.recent_levels()
     }
 
-    /// Asks every node what it knows, now.
+    /// Polls every node for its supported level now.
     pub async fn ask_levels(&self) -> Levels {
         let inner = &self.inner;
-        inner.components.enter(inner.ask_levels()).await
+        inner.components.enter(inner.poll_levels()).await
     }
 
-    /// Raises the log level to the highest that the nodes know, if all of them know it. No older version
-    /// of onsale can be started on their folders from then on.
+    /// Raises the log level to the highest that any node supports, provided that all do. Older versions can then no
+    /// longer start on these data directories.
     pub async fn raise_level(&self) -> Result<Level, RaiseFailure> {
         let levels = self.ask_levels().await;
         let (wanted, missing) = (levels.highest(), levels.missing());
@@ -93,38 +89,36 @@ impl Cluster {
     }
 }
 
-impl Inner {
+impl Node {
     fn levels(&self, since: Instant) -> Levels {
-        let heard = self.gossip.levels(since);
+        let reported = self.gossip.levels(since);
         let others = self.others().into_iter();
-        let others = others.map(|node| (node, heard.get(&node).copied()));
-        let here = (self.config.node_id, Some(level::HIGHEST));
+        let others = others.map(|node| (node, reported.get(&node).copied()));
+        let local = (self.config.node_id, Some(level::HIGHEST));
         Levels {
             reached: self.published.map().log_level(),
-            known: others.chain([here]).collect(),
+            known: others.chain([local]).collect(),
         }
     }
 
-    /// By their last words, if these are not old.
-    fn levels_told(&self) -> Levels {
+    fn recent_levels(&self) -> Levels {
         let now = Instant::now();
-        // A machine that has just booted has no moment that long ago.
+        // `Instant` cannot go back that far on a machine that has just booted.
         let since = now.checked_sub(self.gossip_period() * 3);
         self.levels(since.unwrap_or(now))
     }
 
-    async fn ask_levels(&self) -> Levels {
-        let begun = Instant::now();
+    async fn poll_levels(&self) -> Levels {
+        let started = Instant::now();
         let others = self.others();
-        join_all(others.iter().map(|node| self.ask(*node, None))).await;
-        self.levels(begun)
+        join_all(others.iter().map(|node| self.poll_peer(*node, None))).await;
+        self.levels(started)
     }
 
-    /// A new cluster has nothing that an older version should go on reading: its level rises as soon as
-    /// all founders know it. Returns whether this is settled; a founder that has not answered yet may
-    /// still be starting.
-    pub(super) async fn begin_at_highest_level(&self) -> bool {
-        let levels = self.levels_told();
+    /// Raises a new cluster to the highest level that all founders support, since it has no older version to roll back
+    /// to. Returns `false` while a founder has not responded, because it may still be starting.
+    pub(super) async fn raise_initial_level(&self) -> bool {
+        let levels = self.recent_levels();
         let mut founders = self.config.founders.iter();
         let all_written = founders.all(|founder| levels.known.contains_key(&founder.id));
         if !all_written || levels.known.values().any(Option::is_none) {
@@ -137,27 +131,27 @@ impl Inner {
         self.write(Change::RaiseLevel(raise)).await
     }
 
-    /// Leaves a snapshot of the root group in each folder that older versions refuse, once the level has
-    /// risen: started by mistake, they say so at once instead of stopping somewhere in the log.
+    /// After the level has risen, writes a root snapshot in the new format. An older version that is started by mistake
+    /// then fails immediately, instead of somewhere in the log.
     pub(super) async fn level_loop(self: Arc<Self>) {
         let mut tick = interval(self.gossip_period());
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut fenced = level::FIRST;
         loop {
             tick.tick().await;
-            let reached = self.published.map().log_level();
-            if fenced >= reached || self.is_stopping() {
+            let current = self.published.map().log_level();
+            if fenced >= current || self.is_stopping() {
                 continue;
             }
             match self.snapshots.level(ROOT_GROUP).await {
-                Ok(written) if written >= Some(reached) => {
+                Ok(written) if written >= Some(current) => {
                     tracing::info!(
-                        level = reached,
+                        level = current,
                         "older versions of onsale can no longer open this data directory"
                     );
-                    fenced = reached;
+                    fenced = current;
                 }
-                Ok(_) => self.write_fence().await,
+                Ok(_) => self.snapshot_root().await,
                 Err(error) => {
                     tracing::warn!(%error, "cannot read the root group's snapshot")
                 }
@@ -165,13 +159,13 @@ impl Inner {
         }
     }
 
-    /// Looked at again with the next tick.
-    async fn write_fence(&self) {
+    /// If this fails, the next tick tries again.
+    async fn snapshot_root(&self) {
         let Some(root) = self.replicas.get(ROOT_GROUP) else {
             return;
         };
-        if let Err(why) = root.take_snapshot().await {
-            tracing::warn!(why, "cannot take a snapshot of the root group");
+        if let Err(reason) = root.take_snapshot().await {
+            tracing::warn!(why = reason, "cannot take a snapshot of the root group");
         }
     }
 }
@@ -180,15 +174,15 @@ impl Inner {
 mod tests {
     use super::*;
 
-    fn levels(reached: Level, known: [Option<Level>; 3]) -> Levels {
+    fn levels(reached: Level, supported: [Option<Level>; 3]) -> Levels {
         Levels {
             reached,
-            known: (1..).zip(known).collect(),
+            known: (1..).zip(supported).collect(),
         }
     }
 
     #[test]
-    fn a_node_that_does_not_know_the_level_or_does_not_answer_is_named() {
+    fn error_names_outdated_and_unreachable_nodes() {
         let levels = levels(1, [Some(2), Some(1), None]);
         assert_eq!(levels.highest(), 2);
         let failure = RaiseFailure::Missing {
@@ -202,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_missing_once_all_know_the_same() {
+    fn no_node_blocks_a_level_that_all_support() {
         assert!(levels(1, [Some(2); 3]).missing().is_empty());
         assert!(levels(2, [Some(2); 3]).missing().is_empty());
     }

@@ -1,94 +1,91 @@
-//! Watches the log: a sync that hangs costs this node its leaderships and then its life; a group
-//! whose log has grown is snapshotted.
+//! The log's watchdog and compaction. If a sync is stuck, the node first transfers its leaderships and then halts. A
+//! group whose log has grown is snapshotted and purged.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tokio::time::{Duration, Instant, MissedTickBehavior, interval};
 
-use super::Inner;
+use super::Node;
 use crate::types::GroupId;
 
-/// How often the logs' sizes are looked at.
-const SIZES_PERIOD: Duration = Duration::from_secs(1);
+const COMPACT_EVERY: Duration = Duration::from_secs(1);
 
-/// How long a sync has hung while this process was there to see it. One that was stopped, or got no
-/// processor, finds its sync as old as its sleep was long, and must not blame the disk for that.
-struct Watch {
-    looked: Instant,
-    hangs: Duration,
-    /// What may pass between two looks and count as watched.
+/// Measures how long a sync has been stuck, counting only the time in which this process was running. A process that
+/// was suspended or starved of CPU must not blame the disk.
+struct Watchdog {
+    checked_at: Instant,
+    stuck_for: Duration,
+    /// The most that the interval between two checks can count.
     gap_max: Duration,
 }
 
-impl Watch {
-    fn begin(now: Instant, gap_max: Duration) -> Watch {
-        Watch {
-            looked: now,
-            hangs: Duration::ZERO,
+impl Watchdog {
+    fn new(now: Instant, gap_max: Duration) -> Watchdog {
+        Watchdog {
+            checked_at: now,
+            stuck_for: Duration::ZERO,
             gap_max,
         }
     }
 
-    /// `writing_for` is how long the present sync has taken, if there is one.
-    fn look(&mut self, now: Instant, writing_for: Option<Duration>) -> Duration {
-        let watched = (now - self.looked).min(self.gap_max);
-        self.looked = now;
-        // A sync younger than what was counted is another one.
-        self.hangs = match writing_for {
-            Some(writing_for) => (self.hangs + watched).min(writing_for),
+    /// Returns how long the sync has been stuck. `writing_for` is the age of the sync in progress, if any.
+    fn check(&mut self, now: Instant, writing_for: Option<Duration>) -> Duration {
+        let observed = (now - self.checked_at).min(self.gap_max);
+        self.checked_at = now;
+        // If the sync is younger than the total so far, it is a new one.
+        self.stuck_for = match writing_for {
+            Some(writing_for) => (self.stuck_for + observed).min(writing_for),
             None => Duration::ZERO,
         };
-        self.hangs
+        self.stuck_for
     }
 }
 
-impl Inner {
+impl Node {
     pub(super) async fn maintenance_loop(self: Arc<Self>) {
         let mut tick = interval(self.config.heartbeat() / 2);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut sized = Instant::now();
-        // How long the sync had hung when leaderships were last handed over for it.
-        let mut retreated: Option<Duration> = None;
-        let mut watch = Watch::begin(Instant::now(), self.config.heartbeat());
+        let mut compacted_at = Instant::now();
+        // How long the sync had been stuck at the last attempt to transfer leaderships.
+        let mut last_try: Option<Duration> = None;
+        let mut watchdog = Watchdog::new(Instant::now(), self.config.heartbeat());
         loop {
             tick.tick().await;
-            let hangs = watch.look(Instant::now(), self.log.writing_for());
-            self.log.metrics().set_under_way(hangs);
-            if hangs > self.config.sync_max() {
-                // A leader with a hung disk must not go on, and a follower is of no use.
-                self.components
-                    .halt
-                    .halt("a log fsync is stuck: check the disk");
-                return;
+            let stuck_for = watchdog.check(Instant::now(), self.log.writing_for());
+            self.log.metrics().set_write_elapsed(stuck_for);
+            if stuck_for > self.config.sync_max() {
+                // With a stuck disk, a leader must not continue, and a follower is useless.
+                let reason = "a log fsync is stuck: check the disk";
+                return self.components.halt.halt(reason);
             }
-            let slow = hangs > self.config.election_min() / 2;
-            // Again when it did not succeed: an heir may have been behind for a moment.
-            let due = retreated.is_none_or(|at| hangs >= at + self.config.election_max());
+            let slow = stuck_for > self.config.election_min() / 2;
+            // Retry a failed transfer, because the successor may have lagged only briefly.
+            let due = last_try.is_none_or(|at| stuck_for >= at + self.config.election_max());
             if slow && due {
-                retreated = Some(hangs);
+                last_try = Some(stuck_for);
                 tracing::warn!(
-                    ?hangs,
+                    hangs = ?stuck_for,
                     "a log fsync is stuck: transferring leadership to other nodes"
                 );
-                // In a task of its own: this loop must go on watching.
+                // Spawn a task, so that this loop keeps watching.
                 let inner = self.clone();
                 self.components
-                    .spawn(async move { inner.hand_all_over().await });
+                    .spawn(async move { inner.transfer_all().await });
             }
             if !slow {
-                retreated = None;
+                last_try = None;
             }
-            if sized.elapsed() >= SIZES_PERIOD {
-                sized = Instant::now();
-                self.shorten_log().await;
+            if compacted_at.elapsed() >= COMPACT_EVERY {
+                compacted_at = Instant::now();
+                self.compact_log().await;
             }
         }
     }
 
-    async fn shorten_log(&self) {
-        // Few old entries of an idle group hold on to a whole segment: when the log has grown
-        // beyond what busy groups need, they let go.
+    async fn compact_log(&self) {
+        // A few old entries of an idle group can pin a whole segment. Compact such groups once the log is larger than
+        // the busy groups need.
         let log_bytes = self.log.segments() as u64 * self.config.log.segment_bytes;
         let needed = 2 * (self.config.snapshot_after_bytes + self.config.log.segment_bytes);
         let pinning: BTreeSet<GroupId> = if log_bytes > needed {
@@ -97,38 +94,37 @@ impl Inner {
         } else {
             BTreeSet::new()
         };
-        let snapshot_after = in_turn(self.config.snapshot_after_bytes, self.config.node_id);
+        let snapshot_after = stagger(self.config.snapshot_after_bytes, self.config.node_id);
         for (group, replica) in self.replicas.all() {
             let status = replica.status();
             let grown = replica.bytes_since_snapshot() >= snapshot_after;
             let pins = pinning.contains(&group);
-            let is_whole = status.snapshot == status.applied;
-            // A group at rest that holds on to a segment lets go of the entries kept for followers a little
-            // behind, too.
-            let kept = if pins && is_whole {
+            let is_covered = status.snapshot == status.applied;
+            // An idle group that pins a segment also purges the entries that are kept for lagging followers.
+            let retained = if pins && is_covered {
                 0
             } else {
                 self.config.keep_entries
             };
-            let spare = status.snapshot.saturating_sub(kept);
-            let spare = self.purgeable(group, spare, status.applied);
-            let mut done = Ok(());
-            if status.purged < spare {
-                done = replica.purge(spare).await;
+            let upto = status.snapshot.saturating_sub(retained);
+            let upto = self.purgeable(group, upto, status.applied);
+            let mut result = Ok(());
+            if status.purged < upto {
+                result = replica.purge(upto).await;
             }
-            if grown || (pins && !is_whole) {
-                done = done.and(replica.take_snapshot().await);
+            if grown || (pins && !is_covered) {
+                result = result.and(replica.take_snapshot().await);
             }
-            if let Err(why) = done {
-                tracing::warn!(group, why, "cannot compact the log");
+            if let Err(reason) = result {
+                tracing::warn!(group, why = reason, "cannot compact the log");
             }
         }
     }
 }
 
-/// Replicas of a group are fed alike: so that not all of them write their snapshots at one time, each
-/// node waits for up to a third less, by its number.
-fn in_turn(bytes: u64, node_id: u64) -> u64 {
+/// Lowers the snapshot threshold by up to a third, depending on the node ID. Replicas receive the same entries, and
+/// would otherwise all write their snapshots at once.
+fn stagger(bytes: u64, node_id: u64) -> u64 {
     bytes - bytes / 9 * (node_id % 4)
 }
 
@@ -137,56 +133,56 @@ mod tests {
     use super::*;
 
     #[test]
-    fn neighbours_take_their_snapshots_one_after_the_other() {
-        let after: Vec<u64> = (1..=4).map(|node| in_turn(900, node)).collect();
+    fn snapshot_thresholds_are_staggered_by_node_id() {
+        let after: Vec<u64> = (1..=4).map(|node| stagger(900, node)).collect();
         assert_eq!(after, [800, 700, 600, 900]);
-        assert_eq!(in_turn(8, 3), 8, "what is small stays");
+        assert_eq!(stagger(8, 3), 8, "a tiny threshold is unchanged");
     }
 
     const TICK_MS: u64 = 20;
 
-    struct Night {
-        watch: Watch,
-        began: Instant,
+    struct Fixture {
+        watchdog: Watchdog,
+        started: Instant,
     }
 
-    impl Night {
-        fn begin() -> Night {
-            let began = Instant::now();
-            let watch = Watch::begin(began, Duration::from_millis(2 * TICK_MS));
-            Night { watch, began }
+    impl Fixture {
+        fn new() -> Fixture {
+            let started = Instant::now();
+            let watchdog = Watchdog::new(started, Duration::from_millis(2 * TICK_MS));
+            Fixture { watchdog, started }
         }
 
-        /// Looks at this millisecond at a sync that began at `since_ms`.
-        fn look(&mut self, at_ms: u64, since_ms: Option<u64>) -> u64 {
+        /// Checks, at `at_ms`, a sync that started at `since_ms`.
+        fn check(&mut self, at_ms: u64, since_ms: Option<u64>) -> u64 {
             let writing_for = since_ms.map(|since_ms| Duration::from_millis(at_ms - since_ms));
-            let now = self.began + Duration::from_millis(at_ms);
-            self.watch.look(now, writing_for).as_millis() as u64
+            let now = self.started + Duration::from_millis(at_ms);
+            self.watchdog.check(now, writing_for).as_millis() as u64
         }
     }
 
     #[test]
-    fn a_sync_that_hangs_is_counted_from_when_it_began() {
-        let mut night = Night::begin();
-        assert_eq!(night.look(TICK_MS, None), 0);
-        assert_eq!(night.look(2 * TICK_MS, Some(25)), 15);
+    fn stuck_sync_is_timed_from_its_start() {
+        let mut fixture = Fixture::new();
+        assert_eq!(fixture.check(TICK_MS, None), 0);
+        assert_eq!(fixture.check(2 * TICK_MS, Some(25)), 15);
         for tick in 3..30 {
-            let hangs = night.look(tick * TICK_MS, Some(25));
-            assert_eq!(hangs, tick * TICK_MS - 25);
+            let stuck_for = fixture.check(tick * TICK_MS, Some(25));
+            assert_eq!(stuck_for, tick * TICK_MS - 25);
         }
-        assert_eq!(night.look(30 * TICK_MS, Some(595)), 5, "the next one");
+        assert_eq!(fixture.check(30 * TICK_MS, Some(595)), 5, "a new sync");
     }
 
     #[test]
-    fn a_process_that_was_stopped_does_not_blame_its_disk() {
-        let mut night = Night::begin();
-        assert_eq!(night.look(TICK_MS, Some(10)), 10);
+    fn time_in_suspension_does_not_count() {
+        let mut fixture = Fixture::new();
+        assert_eq!(fixture.check(TICK_MS, Some(10)), 10);
         let woke_ms = 4_000;
-        assert!(night.look(woke_ms, Some(10)) <= 10 + 2 * TICK_MS);
-        // If the disk hangs all the same, that is seen from now on.
+        assert!(fixture.check(woke_ms, Some(10)) <= 10 + 2 * TICK_MS);
+        // If the disk really is stuck, that is counted from now on.
         for tick in 1..20 {
-            let hangs = night.look(woke_ms + tick * TICK_MS, Some(10));
-            assert!(hangs >= tick * TICK_MS, "{hangs}");
+            let stuck_for = fixture.check(woke_ms + tick * TICK_MS, Some(10));
+            assert!(stuck_for >= tick * TICK_MS, "{stuck_for}");
         }
     }
 }

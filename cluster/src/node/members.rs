@@ -1,4 +1,4 @@
-//! The leader of each group brings its members in line with the map, a step at a time.
+//! Each group's leader changes its Raft membership to match the cluster map, one step at a time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,22 +7,30 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
-use super::Inner;
+use super::Node;
 use crate::map::{Map, NodeState};
-use crate::network::peers::NotMet;
+use crate::network::peers::MeetError;
 use crate::placement::{
     MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members,
 };
 use crate::replica::{GroupStatus, HandOverRefused, Replica, ReplicaState};
 use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP};
 
-impl Inner {
+/// An attempted membership change, for logging.
+#[derive(PartialEq)]
+struct Attempt {
+    step: String,
+    /// Empty if the step succeeded.
+    error: String,
+}
+
+impl Node {
     pub(super) async fn members_loop(self: Arc<Self>) {
         let mut tick = interval(self.gossip_period() / 2);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        // A node may be away for long: the same words are not said again.
-        let mut said = BTreeMap::new();
-        // A group that has lost its majority finishes no step: the others do not wait for it.
+        // A node may be down for a long time, so repeated messages are suppressed.
+        let mut logged = BTreeMap::new();
+        // Steps run concurrently, because a group that has lost its majority never finishes one.
         let (mut busy, mut steps) = (BTreeSet::new(), FuturesUnordered::new());
         loop {
             tokio::select! {
@@ -30,7 +38,7 @@ impl Inner {
                 Some((group, step)) = steps.next() => {
                     busy.remove(&group);
                     if let Some(step) = step {
-                        say(&mut said, group, step);
+                        log_attempt(&mut logged, group, step);
                     }
                 }
                 _ = tick.tick() => {
@@ -39,7 +47,7 @@ impl Inner {
                         if busy.insert(group) {
                             let (node, map) = (&self, map.clone());
                             steps.push(async move {
-                                (group, node.bring_in_line(&map, replica.as_ref()).await)
+                                (group, node.reconcile_members(&map, replica.as_ref()).await)
                             });
                         }
                     }
@@ -48,8 +56,8 @@ impl Inner {
         }
     }
 
-    /// Takes the next step of a group that is led here, if there is one: what it was, and why it failed.
-    async fn bring_in_line(&self, map: &Map, replica: &dyn Replica) -> Option<(String, String)> {
+    /// Takes the next membership step of a group that this node leads, if it needs one.
+    async fn reconcile_members(&self, map: &Map, replica: &dyn Replica) -> Option<Attempt> {
         let status = replica.status();
         if status.state != ReplicaState::Leader || self.is_stopping() {
             return None;
@@ -65,44 +73,47 @@ impl Inner {
             let root = self.replicas.get(ROOT_GROUP)?;
             let new = map
                 .standbys()
-                .filter(|node| replica.listed(*node).is_none());
-            leaving.extend(new.filter(|node| root.surely_listed(*node).is_none()));
+                .filter(|it| replica.member_incarnation(*it).is_none());
+            leaving.extend(new.filter(|node| root.committed_incarnation(*node).is_none()));
         }
         let step = next_step(map, self.config.node_id, status, &leaving, &self.alive())?;
-        // Refused or unfinished: seen and planned again with the next tick.
-        let taken = timeout(self.patience(), self.take(replica, map, &step)).await;
-        let taken = taken.unwrap_or_else(|_| Err("the request timed out".to_owned()));
-        Some((format!("{step:?}"), taken.err().unwrap_or_default()))
+        // A failed or unfinished step is planned again on the next tick.
+        let result = timeout(self.leader_timeout(), self.execute(replica, map, &step)).await;
+        let result = result.unwrap_or_else(|_| Err("the request timed out".to_owned()));
+        Some(Attempt {
+            step: format!("{step:?}"),
+            error: result.err().unwrap_or_default(),
+        })
     }
 
-    /// Members that were listed with a folder that is theirs no more. They leave first, and come in
-    /// again as somebody new: whatever the old folder had promised is gone with it.
+    /// Returns the members that are listed with a data directory which they no longer have. They are removed and then
+    /// added as new members, because the old directory's votes and acknowledgements are lost.
     async fn replaced(&self, replica: &dyn Replica, status: &GroupStatus) -> BTreeSet<NodeId> {
         let members = status.voters.iter().chain(&status.learners).copied();
         if status.group != ROOT_GROUP {
             let Some(root) = self.replicas.get(ROOT_GROUP) else {
                 return BTreeSet::new();
             };
-            let other = |node: &NodeId| {
-                let known = root.surely_listed(*node).unwrap_or(0);
-                known != 0 && replica.listed(*node) != Some(known)
+            let is_replaced = |node: &NodeId| {
+                let current = root.committed_incarnation(*node).unwrap_or(0);
+                current != 0 && replica.member_incarnation(*node) != Some(current)
             };
-            return members.filter(other).collect();
+            return members.filter(is_replaced).collect();
         }
         let mut leaving: BTreeSet<NodeId> = {
             let mut replacing = self.replacing();
             replacing.retain(|node, new| {
-                let listed = replica.surely_listed(*node);
-                listed.is_some_and(|life| life != *new)
+                let listed = replica.committed_incarnation(*node);
+                listed.is_some_and(|incarnation| incarnation != *new)
             });
             replacing.keys().copied().collect()
         };
-        // Taken in by a leader of an older version, which did not ask for its folder: it can hear
-        // nobody, and has promised nothing.
+        // A leader of an older version adds learners without their incarnation ID. Such a learner rejects every call,
+        // and so has promised nothing.
         for node in &status.learners {
-            if replica.surely_listed(*node) == Some(0)
+            if replica.committed_incarnation(*node) == Some(0)
                 && !leaving.contains(node)
-                && self.is_new_and_unheard(*node).await
+                && self.is_unrecognised_learner(*node).await
             {
                 leaving.insert(*node);
             }
@@ -110,59 +121,54 @@ impl Inner {
         leaving
     }
 
-    async fn is_new_and_unheard(&self, node: NodeId) -> bool {
-        if !self.gossip.strangers().contains(&node) {
+    async fn is_unrecognised_learner(&self, node: NodeId) -> bool {
+        if !self.gossip.unrecognised().contains(&node) {
             return false;
         }
         let map = self.published.map();
         let Some(entry) = map.nodes.get(&node) else {
             return false;
         };
-        let met = self.peers.meet(&entry.peer_address, &self.folder);
-        let is_new = met
-            .await
-            .is_ok_and(|met| met.node_id == node && !met.is_member);
+        let response = self.peers.meet(&entry.peer_address, &self.dir).await;
+        let is_new = response.is_ok_and(|peer| peer.node_id == node && !peer.is_member);
         is_new && entry.state == NodeState::Learner
     }
 
-    /// Which folder of a node is to become a member of a group.
-    async fn life_to_add(
+    /// Returns the incarnation ID under which a node should join a group.
+    async fn incarnation_to_add(
         &self,
         group: GroupId,
         node: NodeId,
         address: &str,
     ) -> Result<u64, String> {
         if group != ROOT_GROUP {
-            let root = self
-                .replicas
-                .get(ROOT_GROUP)
-                .ok_or("the node is shutting down")?;
-            let life = root.surely_listed(node);
-            return life.ok_or_else(|| format!("the root group does not list node {node} yet"));
+            let root = self.replicas.get(ROOT_GROUP);
+            let root = root.ok_or("the node is shutting down")?;
+            let incarnation = root.committed_incarnation(node);
+            return incarnation
+                .ok_or_else(|| format!("the root group does not list node {node} yet"));
         }
-        // A node of the cluster that this one was restored from knows this node's number, too.
-        let is_this_folder = |life| self.folder.is_meant_by(life);
-        match self.peers.meet(address, &self.folder).await {
-            Ok(met) if met.node_id != node => Err(format!(
+        // Compare incarnations, because the cluster from which this one was restored also knows this node's ID.
+        let is_own = |incarnation| self.dir.matches(incarnation);
+        match self.peers.meet(address, &self.dir).await {
+            Ok(peer) if peer.node_id != node => Err(format!(
                 "the address {address} belongs to node {}",
-                met.node_id
+                peer.node_id
             )),
-            Ok(met) if met.is_member && !met.known_life.is_some_and(is_this_folder) => {
-                Err(format!(
-                    "node {node} at {address} belongs to another cluster: empty its data \
+            Ok(peer) if peer.is_member && !peer.known_life.is_some_and(is_own) => Err(format!(
+                "node {node} at {address} belongs to another cluster: empty its data \
                      directory first"
-                ))
-            }
-            Ok(met) => Ok(met.life),
-            // Its folder has no life that could be named.
-            Err(NotMet::Older) => Ok(0),
-            Err(NotMet::Nobody(why)) => {
-                Err(format!("node {node} does not answer at {address}: {why}"))
-            }
+            )),
+            Ok(peer) => Ok(peer.life),
+            // That version has no incarnation IDs.
+            Err(MeetError::Unsupported) => Ok(0),
+            Err(MeetError::Unreachable(reason)) => Err(format!(
+                "node {node} does not answer at {address}: {reason}"
+            )),
         }
     }
 
-    async fn take(
+    async fn execute(
         &self,
         replica: &dyn Replica,
         map: &Map,
@@ -170,20 +176,26 @@ impl Inner {
     ) -> Result<(), String> {
         match step.clone() {
             MemberStep::AddLearner(node) => {
-                let entry = map
-                    .nodes
-                    .get(&node)
-                    .ok_or("the node is no longer in the cluster")?;
+                let entry = map.nodes.get(&node);
+                let entry = entry.ok_or("the node is no longer in the cluster")?;
                 let address = entry.peer_address.clone();
                 let group = replica.handle().id();
-                let life = self.life_to_add(group, node, &address).await?;
-                let added = replica.add_learner(node, Peer { address, life }).await;
+                let incarnation = self.incarnation_to_add(group, node, &address).await?;
+                let added = replica
+                    .add_learner(
+                        node,
+                        Peer {
+                            address,
+                            life: incarnation,
+                        },
+                    )
+                    .await;
                 added.map_err(|failure| failure.to_string())
             }
             MemberStep::SetVoters(voters) => {
                 // A newcomer's last known lag says nothing about whether it still runs.
                 for node in voters.difference(&replica.status().voters) {
-                    if !self.answers(*node).await {
+                    if !self.is_reachable(*node).await {
                         return Err(format!(
                             "node {node} does not answer, so it cannot become a voter"
                         ));
@@ -197,31 +209,32 @@ impl Inner {
                 removed.map_err(|failure| failure.to_string())
             }
             MemberStep::HandOver(to) => {
-                let refused = |refused: HandOverRefused| refused.to_string();
+                let describe = |error: HandOverRefused| error.to_string();
                 let group = replica.handle().id();
-                self.check_heir(to, group).await.map_err(refused)?;
-                replica.hand_over(to).await.map_err(refused)
+                self.check_successor(to, group).await.map_err(describe)?;
+                replica.transfer_to(to).await.map_err(describe)
             }
         }
     }
 }
 
-/// Logs a step and why it failed, unless that was said of the group last.
-fn say(said: &mut BTreeMap<GroupId, (String, String)>, group: GroupId, told: (String, String)) {
-    if said.get(&group) == Some(&told) {
+/// Logs an attempt, unless it repeats the group's previous one.
+fn log_attempt(logged: &mut BTreeMap<GroupId, Attempt>, group: GroupId, attempt: Attempt) {
+    if logged.get(&group) == Some(&attempt) {
         return;
     }
-    let (step, why) = &told;
-    match why.is_empty() {
-        true => tracing::info!(group, step, "members"),
-        false => tracing::info!(
+    let Attempt { step, error } = &attempt;
+    if error.is_empty() {
+        tracing::info!(group, step, "members");
+    } else {
+        tracing::info!(
             group,
             step,
-            why,
+            why = error,
             "the membership change is not complete yet"
-        ),
+        );
     }
-    said.insert(group, told);
+    logged.insert(group, attempt);
 }
 
 fn next_step(
@@ -239,7 +252,7 @@ fn next_step(
     } else {
         sale_members(map, status.group)?
     };
-    // A replica that begins anew is let go of first; it comes back as one that is missing.
+    // A replica that is rebuilt or replaced is removed first, and is later added like any missing one.
     wanted.voters.retain(|node| !leaving.contains(node));
     wanted.learners.retain(|node| !leaving.contains(node));
     let is_root = status.group == ROOT_GROUP;
@@ -255,10 +268,9 @@ fn next_step(
     member_step(&members, &wanted).or_else(|| {
         // A draining node may keep its vote, but should not lead. The controller moves the other groups' leaders.
         let has = |node: &NodeId, state| map.nodes.get(node).is_some_and(|it| it.state == state);
-        let mut heirs = members.voters.intersection(alive);
-        let heir =
-            heirs.find(|heir| has(heir, NodeState::Active) && members.has_caught_up(heir))?;
+        let is_ready = |it: &&NodeId| has(it, NodeState::Active) && members.has_caught_up(it);
+        let successor = members.voters.intersection(alive).find(is_ready)?;
         (is_root && members.settled && has(&node, NodeState::Draining))
-            .then_some(MemberStep::HandOver(*heir))
+            .then_some(MemberStep::HandOver(*successor))
     })
 }

@@ -11,19 +11,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::types::{GroupId, NodeId};
 
-/// Consecutive rounds of gossip after which a node retreats, and after which it accepts leadership again. Rounds slow
-/// down with an overloaded or suspended process, which a timer would not.
-const RETREAT_ROUNDS: u32 = 8;
+/// The consecutive gossip rounds after which a node steps down, and after which it accepts leadership again. Unlike a
+/// timer, rounds slow down when the process is overloaded or suspended.
+const YIELD_ROUNDS: u32 = 8;
 const RETURN_ROUNDS: u32 = 10;
 
-/// What one node says of itself.
+/// One node's report of its connectivity.
 pub(super) struct View {
     /// The peers that it cannot reach.
     pub(super) silent: BTreeSet<NodeId>,
     /// Whether placement would leave a leadership there.
     pub(super) is_eligible: bool,
     /// The groups that it would lead now.
-    pub(super) able: BTreeSet<GroupId>,
+    pub(super) electable: BTreeSet<GroupId>,
 }
 
 /// The views of this node and of the peers that answered it.
@@ -56,7 +56,7 @@ impl Reachability {
     /// Returns the better connected voters that reach a majority of working replicas.
     pub(super) fn successors(&self, group: GroupId, voters: &BTreeSet<NodeId>) -> Vec<NodeId> {
         let works = |node: &NodeId| {
-            let is_able = |view: &View| view.able.contains(&group);
+            let is_able = |view: &View| view.electable.contains(&group);
             *node == self.own || self.views.get(node).is_some_and(is_able)
         };
         let working: BTreeSet<NodeId> = voters.iter().copied().filter(works).collect();
@@ -74,20 +74,20 @@ pub(super) fn lacks_majority(silent: &[NodeId], voters: &BTreeSet<NodeId>) -> bo
     missing > 0 && missing * 2 >= voters.len()
 }
 
-/// Whether this node stays away from leadership. It changes only on lasting evidence.
+/// Tracks whether this node yields leadership. The state changes only after consistent evidence.
 #[derive(Default)]
-pub(super) struct Retreat {
+pub(super) struct StepDown {
     is_active: bool,
     contrary_rounds: u32,
 }
 
-impl Retreat {
-    /// Records one round of gossip, and returns whether the node is in retreat.
+impl StepDown {
+    /// Records one round of gossip, and returns whether the node should yield leadership.
     pub(super) fn update(&mut self, has_better_peer: bool) -> bool {
         self.contrary_rounds += 1;
         if has_better_peer == self.is_active {
             self.contrary_rounds = 0;
-        } else if has_better_peer && self.contrary_rounds >= RETREAT_ROUNDS {
+        } else if has_better_peer && self.contrary_rounds >= YIELD_ROUNDS {
             tracing::warn!(
                 "connections between this node and its peers fail: transferring leadership to better connected \
                  nodes. Check the firewall and the peer address"
@@ -95,7 +95,7 @@ impl Retreat {
             (self.is_active, self.contrary_rounds) = (true, 0);
         } else if !has_better_peer && self.contrary_rounds >= RETURN_ROUNDS {
             tracing::info!("this node accepts leadership again");
-            *self = Retreat::default();
+            *self = StepDown::default();
         }
         self.is_active
     }
@@ -110,7 +110,7 @@ mod tests {
         let view = |node: NodeId| View {
             silent: (1..=3).filter(|to| links.contains(&(node, *to))).collect(),
             is_eligible: true,
-            able: [1].into(),
+            electable: [1].into(),
         };
         let answering = (1..=3).filter(|node| !links.contains(&(1, *node)));
         Reachability {
@@ -119,8 +119,8 @@ mod tests {
         }
     }
 
-    fn successors(known: &Reachability) -> Vec<NodeId> {
-        known.successors(1, &[1, 2, 3].into())
+    fn successors(view: &Reachability) -> Vec<NodeId> {
+        view.successors(1, &[1, 2, 3].into())
     }
 
     #[test]
@@ -141,19 +141,17 @@ mod tests {
         ] {
             assert!(successors(&with_broken(&links)).is_empty(), "{case}");
         }
-        let mut known = with_broken(&[(2, 1), (3, 1)]);
-        known.views.get_mut(&3).unwrap().able.clear();
-        assert!(successors(&known).is_empty(), "3 may be unable to vote");
+        let mut view = with_broken(&[(2, 1), (3, 1)]);
+        view.views.get_mut(&3).unwrap().electable.clear();
+        assert!(successors(&view).is_empty(), "3 may be unable to vote");
     }
 
     #[test]
-    fn retreat_ignores_intermittent_evidence() {
-        let mut retreat = Retreat::default();
-        assert!(
-            (1..=5 * RETREAT_ROUNDS).all(|n| !retreat.update(!n.is_multiple_of(RETREAT_ROUNDS)))
-        );
-        assert!((0..RETREAT_ROUNDS).any(|_| retreat.update(true)));
-        assert!((1..=5 * RETURN_ROUNDS).all(|n| retreat.update(n.is_multiple_of(RETURN_ROUNDS))));
-        assert!((0..RETURN_ROUNDS).any(|_| !retreat.update(false)));
+    fn step_down_ignores_intermittent_evidence() {
+        let mut state = StepDown::default();
+        assert!((1..=5 * YIELD_ROUNDS).all(|n| !state.update(!n.is_multiple_of(YIELD_ROUNDS))));
+        assert!((0..YIELD_ROUNDS).any(|_| state.update(true)));
+        assert!((1..=5 * RETURN_ROUNDS).all(|n| state.update(n.is_multiple_of(RETURN_ROUNDS))));
+        assert!((0..RETURN_ROUNDS).any(|_| !state.update(false)));
     }
 }

@@ -1,34 +1,34 @@
-//! Keeps the replicas that run here in line with the map: starts what is placed here, initialises
-//! new groups, stops what was moved away once its group does without it. Only a replica whose log is
-//! here starts before the map is known to be new: an old map places groups where they are no more.
+//! Reconciles the local replicas with the cluster map. It starts the groups placed here, initialises new ones, and
+//! deletes a moved replica once its group has removed it from the membership. Until the map is known to be current,
+//! only replicas with a local log start, because an old map has outdated placements.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use super::Inner;
+use super::Node;
 use crate::bugs::{Bug, planted};
 use crate::map::{Map, Placement};
 use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP, Term, Vote};
 
-/// What a group's leader said when it did without this node.
-pub(super) struct LetGo {
+/// A leader's report that this node is no longer a member of its group.
+pub(super) struct Removal {
     term: Term,
     leader: NodeId,
-    /// The log index of the members it had then.
+    /// The log index of the leader's membership at that time.
     members_index: u64,
 }
 
-impl LetGo {
-    /// Returns whether a replica in this term, whose newest membership is at this index, may have joined the group
-    /// after the leader spoke. Gossip lags, and a replica that the group counts on again must keep its log.
+impl Removal {
+    /// Returns whether a replica with this term and membership index may have rejoined after the report. Gossip lags,
+    /// and a replica that is a member again must keep its log.
     fn is_outdated_for(&self, term: Term, members_index: u64) -> bool {
         self.members_index < members_index && self.term <= term
     }
 }
 
-impl Inner {
+impl Node {
     pub(super) async fn reconcile_loop(self: Arc<Self>) {
         let mut version = self.published.version();
         let mut tick = interval(self.gossip_period());
@@ -40,9 +40,9 @@ impl Inner {
                 changed = version.changed() => if changed.is_err() { return },
                 _ = tick.tick() => {}
             }
-            self.stop_differing().await;
+            self.stop_diverged().await;
             self.start_missing().await;
-            if self.knows_the_map() {
+            if self.has_current_map() {
                 self.clear_stopped().await;
                 self.initialise_new().await;
                 self.stop_moved().await;
@@ -58,18 +58,18 @@ impl Inner {
             tracing::warn!(%error, "cannot list the snapshots");
             BTreeSet::new()
         });
-        groups.retain(|group| !self.log.holds(*group));
+        groups.retain(|group| !self.log.has_entries(*group));
         groups
     }
 
-    /// Removes the snapshots of those that the map places elsewhere. They would keep every scrub from ending.
+    /// Deletes the leftover snapshots of groups that are placed elsewhere. They would keep every scrub from finishing.
     async fn remove_leftovers(&self, leftovers: &mut BTreeSet<GroupId>) {
         for group in std::mem::take(leftovers) {
             let is_elsewhere = (self.published.map().groups.get(&group))
                 .is_some_and(|placement| !placement.replicas.contains(&self.config.node_id))
                 && !self.published.map().is_standby(self.config.node_id);
             let is_in_use = self.replicas.get(group).is_some()
-                || self.log.holds(group)
+                || self.log.has_entries(group)
                 || self.check.is_stopped(group);
             if !is_elsewhere || is_in_use {
                 continue;
@@ -84,37 +84,37 @@ impl Inner {
     pub(super) async fn start_missing(&self) {
         for group in self.own_groups() {
             let runs = self.replicas.get(group).is_some();
-            let may_start = self.log.holds(group) || self.knows_the_map();
+            let may_start = self.log.has_entries(group) || self.has_current_map();
             if runs || !may_start || self.check.is_stopped(group) || self.is_stopping() {
                 continue;
             }
-            if !self.log.holds(group)
-                && let Err(error) = self.prepare_copy(group).await
+            if !self.log.has_entries(group)
+                && let Err(error) = self.prepare_replica(group).await
             {
                 tracing::error!(group, %error, "cannot start a replica");
                 continue;
             }
             match (self.start_sale)(group).await {
                 Ok(replica) => self.replicas.insert(group, replica),
-                // Tried again with the next tick; the node is not ready meanwhile.
+                // The next tick retries. Until then, the node is not ready.
                 Err(failure) => tracing::error!(group, %failure, "cannot start a replica"),
             }
         }
     }
 
-    /// Withdraws what this node has said of an earlier copy of a group, before a new one begins. Writes the last forced
-    /// takeover down too: after a restart the copy may lead while the map is still an older one.
-    async fn prepare_copy(&self, group: GroupId) -> std::io::Result<()> {
+    /// Resets the progress recorded for an earlier replica of a group, before a new one starts. Also persists the last
+    /// forced takeover, because after a restart the replica may lead while the local map is still outdated.
+    async fn prepare_replica(&self, group: GroupId) -> std::io::Result<()> {
         self.fence.extend(&self.published.map().seizure).await?;
-        self.completeness.withdraw(group, &self.snapshots).await?;
-        self.erasures.withdraw(group).await
+        self.completeness.reset(group, &self.snapshots).await?;
+        self.erasures.reset(group).await
     }
 
-    /// What is placed here, and what was and has not been let go: the group may still count on it.
+    /// Returns the groups placed here, and those that still have a local log, since they may still depend on this node.
     fn own_groups(&self) -> BTreeSet<GroupId> {
         let map = self.published.map();
         let mut groups = self.log.groups();
-        groups.retain(|group| map.groups.contains_key(group) && self.log.holds(*group));
+        groups.retain(|group| map.groups.contains_key(group) && self.log.has_entries(*group));
         groups.extend(map.holds(self.config.node_id));
         if self.fence.unfinished(&map).is_some() {
             // Any node of the site must be able to finish the takeover, for which it compares all groups with the map.
@@ -123,8 +123,8 @@ impl Inner {
         groups.into_iter().collect()
     }
 
-    /// A group's first replica writes its first membership. Later epochs never do: whoever carries
-    /// the group then was brought in by its leader.
+    /// Writes the first membership of each new group whose first replica is here. This happens only in epoch 1; all
+    /// later replicas are added by the group's leader.
     async fn initialise_new(&self) {
         let map = self.published.map();
         for (group, placement) in &map.groups {
@@ -147,25 +147,23 @@ impl Inner {
         }
     }
 
-    /// A replica goes when the map has placed the group elsewhere and its leader has let it go.
+    /// Deletes the replicas that the map has placed elsewhere and their leaders have removed.
     async fn stop_moved(&self) {
         let map = self.published.map();
         let node = self.config.node_id;
         let holds_all = map.is_standby(node) || self.fence.unfinished(&map).is_some();
         for (group, replica) in self.replicas.all() {
-            let placed_here = map
-                .groups
-                .get(&group)
-                .is_some_and(|placement| placement.replicas.contains(&node));
+            let placement = map.groups.get(&group);
+            let placed_here = placement.is_some_and(|it| it.replicas.contains(&node));
             if group == ROOT_GROUP || placed_here || holds_all {
                 continue;
             }
-            let Some(by) = self.let_go(group, None) else {
+            let Some(removal) = self.removal(group, None) else {
                 continue;
             };
             let is_outdated = || {
                 let status = replica.status();
-                by.is_outdated_for(status.term, status.members_index)
+                removal.is_outdated_for(status.term, status.members_index)
             };
             if is_outdated() {
                 continue;
@@ -177,51 +175,54 @@ impl Inner {
                 continue;
             }
             tracing::info!(group, "a replica was moved away");
-            self.check.cleared(group);
-            self.forget(group, by).await;
+            self.check.clear(group);
+            self.forget(group, removal).await;
         }
     }
 
-    /// The members with their addresses and folders; `None` while one of them is not known.
+    /// Returns a placement's nodes with their addresses and incarnation IDs, or `None` while any is unknown.
     fn members_of(&self, map: &Map, placement: &Placement) -> Option<BTreeMap<NodeId, Peer>> {
         let root = self.replicas.get(ROOT_GROUP)?;
         let peer = |id: &NodeId| {
             let peer = Peer {
                 address: map.nodes.get(id)?.peer_address.clone(),
-                life: root.surely_listed(*id)?,
+                life: root.committed_incarnation(*id)?,
             };
             Some((*id, peer))
         };
         placement.replicas.iter().map(peer).collect()
     }
 
-    /// By whom this node was let go, when another leads the group without it among the members.
-    pub(super) fn let_go(&self, group: GroupId, since: Option<Instant>) -> Option<LetGo> {
+    /// Returns the report of another node that leads the group without this one as a member.
+    pub(super) fn removal(&self, group: GroupId, since: Option<Instant>) -> Option<Removal> {
         let node = self.config.node_id;
-        let (leader, led) = self.gossip.led(group, since)?;
-        let among = led.voters.contains(&node) || led.learners.contains(&node);
-        // A leader of an older version does not say where its members stand in the log. Without that
-        // the replica could not come back safely, so it stays until another leads.
-        let said = led.settled && led.members_index > 0;
-        (leader != node && !among && said).then_some(LetGo {
+        let (leader, led) = self.gossip.leader_report(group, since)?;
+        let is_member = led.voters.contains(&node) || led.learners.contains(&node);
+        // An older leader does not report its membership's log index. The replica could not safely return without it,
+        // so it stays until another node leads.
+        let is_final = led.settled && led.members_index > 0;
+        (leader != node && !is_member && is_final).then_some(Removal {
             term: led.term,
             leader,
             members_index: led.members_index,
         })
     }
 
-    /// Whether nothing of the group is left on the disks but what the replica must know should the
-    /// group come back: that goes first.
-    pub(super) async fn forget(&self, group: GroupId, by: LetGo) -> bool {
-        let noted = match planted(Bug::LeaveUnnoted) {
-            true => Ok(()),
-            false => self.snapshots.note_let_go(group, by.members_index).await,
+    /// Deletes a group's log and snapshots, and returns whether that succeeded. It first records the removal, which a
+    /// replica needs if the group ever returns.
+    pub(super) async fn forget(&self, group: GroupId, removal: Removal) -> bool {
+        let saved = if planted(Bug::LeaveUnnoted) {
+            Ok(())
+        } else {
+            self.snapshots
+                .save_removal(group, removal.members_index)
+                .await
         };
-        if let Err(error) = noted {
+        if let Err(error) = saved {
             tracing::warn!(group, %error, "keeping a moved group's data: cannot record that it left this node");
             return false;
         }
-        let vote = Vote::new_committed(by.term, by.leader);
+        let vote = Vote::new_committed(removal.term, removal.leader);
         if let Err(error) = self.log.forget(group, Some(vote)).await {
             tracing::warn!(group, %error, "cannot delete the log of a moved group");
             return false;
@@ -236,25 +237,25 @@ impl Inner {
 
 #[cfg(test)]
 mod tests {
-    use super::LetGo;
+    use super::Removal;
 
-    const BY: LetGo = LetGo {
+    const REMOVAL: Removal = Removal {
         term: 3,
         leader: 1,
         members_index: 10,
     };
 
     #[test]
-    fn a_replica_that_joined_after_the_leader_spoke_stays() {
-        assert!(BY.is_outdated_for(3, 11));
-        assert!(BY.is_outdated_for(4, 14), "it has led the group since");
+    fn removal_is_outdated_if_the_replica_rejoined() {
+        assert!(REMOVAL.is_outdated_for(3, 11));
+        assert!(REMOVAL.is_outdated_for(4, 14), "it has led since");
     }
 
     #[test]
-    fn a_replica_that_knows_no_newer_membership_goes() {
-        assert!(!BY.is_outdated_for(3, 10));
-        assert!(!BY.is_outdated_for(3, 9));
-        assert!(!BY.is_outdated_for(7, 9), "it has called elections in vain");
-        assert!(!BY.is_outdated_for(2, 11), "its entry was never committed");
+    fn removal_applies_without_a_newer_membership() {
+        assert!(!REMOVAL.is_outdated_for(3, 10));
+        assert!(!REMOVAL.is_outdated_for(3, 9));
+        assert!(!REMOVAL.is_outdated_for(7, 9), "its elections failed");
+        assert!(!REMOVAL.is_outdated_for(2, 11), "never committed");
     }
 }

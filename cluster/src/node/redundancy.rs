@@ -3,7 +3,7 @@
 use proto::log::v1::PutGroup;
 use proto::log::v1::map_change::Change;
 
-use super::{AdminFailure, Cluster, Inner};
+use super::{AdminFailure, Cluster, Node};
 use crate::map::{Map, NodeState};
 use crate::placement::tolerated;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
@@ -32,12 +32,12 @@ impl Cluster {
             return Ok(());
         }
         let is_alone = |group: &GroupId| map.groups[group].replicas.len() == 1;
-        if let Some(group) = map.carries(node).find(is_alone) {
+        if let Some(group) = map.groups_on(node).find(is_alone) {
             return Err(AdminFailure::Refused(format!(
                 "node {node} has the only replica of group {group}: join and promote another node first"
             )));
         }
-        for group in map.carries(node) {
+        for group in map.groups_on(node) {
             let mut placement = map.groups[&group].clone();
             placement.replicas.retain(|replica| *replica != node);
             let put = PutGroup {
@@ -51,7 +51,7 @@ impl Cluster {
     }
 }
 
-impl Inner {
+impl Node {
     pub(super) fn underreplicated_groups(&self) -> Vec<GroupId> {
         let (map, alive) = (self.published.map(), self.alive());
         if is_single_node(&map) {
@@ -67,13 +67,13 @@ impl Inner {
     }
 
     /// Refuses to remove a drained node that keeps a vote because no other node can take it over.
-    pub(super) fn must_be_spare(&self, map: &Map, node: NodeId) -> Result<(), AdminFailure> {
+    pub(super) fn check_removable(&self, map: &Map, node: NodeId) -> Result<(), AdminFailure> {
         let state = |node: &NodeId| map.nodes.get(node).map(|entry| entry.state);
         if state(&node) != Some(NodeState::Draining) {
             return Ok(());
         }
         let alive = self.alive();
-        let has_heir = |group: &GroupId| {
+        let has_substitute = |group: &GroupId| {
             let is_free = |other: &&NodeId| !map.groups[group].replicas.contains(other);
             let mut free = alive.iter().filter(is_free);
             free.any(|other| state(other) == Some(NodeState::Active))
@@ -83,12 +83,8 @@ impl Inner {
         let voters = root.map(|root| root.status().voters).unwrap_or_default();
         let wanted = crate::placement::spread_root_members(map, &voters, &alive);
         let keeps_vote = wanted.is_some_and(|wanted| wanted.voters.contains(&node));
-        if keeps_vote
-            || map
-                .carries(node)
-                .filter(is_needed)
-                .any(|group| !has_heir(&group))
-        {
+        let mut needed = map.groups_on(node).filter(is_needed);
+        if keeps_vote || needed.any(|group| !has_substitute(&group)) {
             return Err(AdminFailure::Refused(format!(
                 "the cluster would tolerate fewer failures without node {node}. Join and promote another node \
                  first, or pass --accept-reduced-redundancy"
@@ -101,7 +97,7 @@ impl Inner {
 /// Returns whether the cluster is one node by design, and not what a restore or a recovery has left of several.
 fn is_single_node(map: &Map) -> bool {
     let mut expelled = map.seizure.expelled.iter();
-    let first = expelled.next().map(|folder| folder.node);
-    let sellers = map.nodes.len() - map.standbys().count();
-    sellers <= 1 && expelled.all(|folder| Some(folder.node) == first)
+    let first = expelled.next().map(|dir| dir.node);
+    let non_standbys = map.nodes.len() - map.standbys().count();
+    non_standbys <= 1 && expelled.all(|dir| Some(dir.node) == first)
 }

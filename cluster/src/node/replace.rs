@@ -1,7 +1,6 @@
-//! Has a node whose folder was lost taken back with the folder it has now. The root group's leader lets
-//! go of the lost folder first; the members loops of all groups then see that another one is listed, let
-//! go of the old one too, and bring the new one in. Every step may be repeated: typed again after any
-//! crash, the command goes on where it stood.
+//! Readmits a node that has lost its data directory, under its new incarnation ID. The root leader first swaps the
+//! incarnation in the root group. Each sale group's leader then sees the difference, removes the old member and adds
+//! the new one. Every step is idempotent, so repeating the command after a crash resumes it.
 
 use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};
@@ -13,45 +12,45 @@ use proto::log::v1::{PutGroup, PutNode};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::admin::AdminFailure;
-use super::{Cluster, Inner};
+use super::{Cluster, Node};
 use crate::map::{Map, NodeEntry};
-use crate::network::peers::NotMet;
+use crate::network::peers::MeetError;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 impl Cluster {
-    /// Has the cluster count on the folder that a node has now, in place of one that was lost. `at`:
-    /// where it answers its peers, if not where the cluster knows it. Returns when the root group
-    /// counts on it; the sale groups follow by themselves.
+    /// Replaces a node's lost data directory with its current one. `at` is its peer address, if that has changed.
+    /// Returns once the root group lists the new directory; the sale groups follow automatically.
     pub async fn replace(&self, node: NodeId, at: Option<&str>) -> Result<(), AdminFailure> {
         let inner = &self.inner;
         inner.components.enter(inner.replace(node, at)).await
     }
 }
 
-impl Inner {
+impl Node {
     async fn replace(&self, node: NodeId, at: Option<&str>) -> Result<(), AdminFailure> {
-        let deadline = Instant::now() + self.patience();
+        let deadline = Instant::now() + self.leader_timeout();
         loop {
-            let asked = match self.leader(ROOT_GROUP) {
+            let is_done = match self.leader(ROOT_GROUP) {
                 Some(leader) if leader == self.config.node_id => {
                     let replaced = self.replace_here(node, at).await;
                     return replaced.map_err(AdminFailure::Refused);
                 }
-                Some(leader) => self.replace_at(leader, node, at).await?,
+                Some(leader) => self.forward_replace(leader, node, at).await?,
                 None => false,
             };
-            if asked {
+            if is_done {
                 return Ok(());
             }
             if Instant::now() > deadline {
-                return Err(AdminFailure::Refused(self.without_majority().await));
+                return Err(AdminFailure::Refused(self.no_quorum_message().await));
             }
             sleep(self.config.heartbeat()).await;
         }
     }
 
-    /// Whether the root group's leader did it; an error is its refusal.
-    async fn replace_at(
+    /// Forwards the request to the root leader. Returns `false` if it should be retried, and an error if it was
+    /// refused.
+    async fn forward_replace(
         &self,
         leader: NodeId,
         node: NodeId,
@@ -66,34 +65,31 @@ impl Inner {
             peer_address: at.unwrap_or_default().into(),
         };
         let mut client = link.client();
-        // The leader waits for its group, as long as `patience` says, and asks all nodes before.
-        match timeout(self.patience() * 2, client.replace_node(request)).await {
+        // The leader first contacts all nodes, and then waits up to `leader_timeout` for its group.
+        match timeout(self.leader_timeout() * 2, client.replace_node(request)).await {
             Ok(Ok(response)) => match response.into_inner().outcome {
                 Some(Outcome::Begun(_)) => Ok(true),
-                Some(Outcome::Refused(why)) => Err(AdminFailure::Refused(why)),
+                Some(Outcome::Refused(reason)) => Err(AdminFailure::Refused(reason)),
                 Some(Outcome::NotLeader(_)) | None => Ok(false),
             },
             Ok(Err(status)) if status.code() == tonic::Code::Unimplemented => {
-                let why =
+                let reason =
                     format!("the leader, node {leader}, runs an older version: upgrade it first");
-                Err(AdminFailure::Refused(why))
+                Err(AdminFailure::Refused(reason))
             }
             Ok(Err(_)) | Err(_) => Ok(false),
         }
     }
 
-    /// Says who of the root group's voters is missing.
-    async fn without_majority(&self) -> String {
-        let voters = self
-            .replicas
-            .get(ROOT_GROUP)
-            .map(|root| root.status().voters);
-        let voters = voters.unwrap_or_default();
-        let answers = join_all(voters.iter().map(|voter| self.answers(*voter))).await;
+    /// Builds the error message that lists the root group's unreachable voters.
+    async fn no_quorum_message(&self) -> String {
+        let root = self.replicas.get(ROOT_GROUP);
+        let voters = root.map(|root| root.status().voters).unwrap_or_default();
+        let reachable = join_all(voters.iter().map(|voter| self.is_reachable(*voter))).await;
         let missing: Vec<String> = voters
             .iter()
-            .zip(&answers)
-            .filter(|(_, answers)| !**answers)
+            .zip(&reachable)
+            .filter(|(_, reachable)| !**reachable)
             .map(|(voter, _)| voter.to_string())
             .collect();
         format!(
@@ -105,48 +101,46 @@ impl Inner {
         )
     }
 
-    /// The leader's part.
+    /// Performs the replacement on the root leader.
     pub(crate) async fn replace_here(&self, node: NodeId, at: Option<&str>) -> Result<(), String> {
         let map = self.published.map();
         let entry = map.nodes.get(&node);
         let entry = entry.ok_or_else(|| format!("there is no node {node}"))?;
-        let root = self
-            .replicas
-            .get(ROOT_GROUP)
-            .ok_or("the node is shutting down")?;
+        let root = self.replicas.get(ROOT_GROUP);
+        let root = root.ok_or("the node is shutting down")?;
         let address = at.unwrap_or(&entry.peer_address);
-        let met = match self.peers.meet(address, &self.folder).await {
-            Ok(met) => met,
-            Err(NotMet::Nobody(why)) => {
+        let peer = match self.peers.meet(address, &self.dir).await {
+            Ok(peer) => peer,
+            Err(MeetError::Unreachable(reason)) => {
                 return Err(format!(
-                    "no node answers at {address} ({why}). Start node {node} there with an \
+                    "no node answers at {address} ({reason}). Start node {node} there with an \
                      empty data directory, or give its address with --at"
                 ));
             }
-            Err(older) => return Err(format!("node {node}: {older}")),
+            Err(error) => return Err(format!("node {node}: {error}")),
         };
-        if met.node_id != node {
+        if peer.node_id != node {
             return Err(format!(
                 "the address {address} belongs to node {}",
-                met.node_id
+                peer.node_id
             ));
         }
-        if root.surely_listed(node) == Some(met.life) {
+        if root.committed_incarnation(node) == Some(peer.life) {
             return Err(format!(
                 "nothing to replace: node {node} still has the data directory that the \
                  cluster knows. If only its address has changed, use `onsale ctl nodes \
                  set-address`"
             ));
         }
-        if met.is_member {
+        if peer.is_member {
             return Err(format!(
                 "the data directory of node {node} at {address} is not empty. If it is the \
                  original directory, the node rejoins automatically. Otherwise empty it and \
                  restart the node"
             ));
         }
-        self.all_can_replace(&map, node).await?;
-        let lost = only_there(&map, node);
+        self.check_versions(&map, node).await?;
+        let lost = sole_replicas(&map, node);
         if !lost.is_empty() {
             let lost = lost.iter().map(GroupId::to_string).collect::<Vec<_>>();
             return Err(format!(
@@ -154,15 +148,15 @@ impl Inner {
                 lost.join(", ")
             ));
         }
-        self.prepare_map(&map, entry, &met, at.is_some()).await?;
-        self.replacing().insert(node, met.life);
-        let counted_on = async {
-            while root.surely_listed(node) != Some(met.life) {
+        self.prepare_map(&map, entry, &peer, at.is_some()).await?;
+        self.replacing().insert(node, peer.life);
+        let until_listed = async {
+            while root.committed_incarnation(node) != Some(peer.life) {
                 sleep(self.config.heartbeat() / 4).await;
             }
         };
-        let settled = timeout(self.patience(), counted_on).await;
-        settled.map_err(|_| {
+        let result = timeout(self.leader_timeout(), until_listed).await;
+        result.map_err(|_| {
             format!(
                 "the root group has not added node {node} yet: repeat the command to see its \
                  progress"
@@ -170,18 +164,16 @@ impl Inner {
         })
     }
 
-    /// A node of an older version would write memberships without saying which folder they mean.
-    async fn all_can_replace(&self, map: &Map, node: NodeId) -> Result<(), String> {
+    /// Fails if any node runs an older version, which would write memberships without incarnation IDs.
+    async fn check_versions(&self, map: &Map, node: NodeId) -> Result<(), String> {
         let others = map.nodes.values();
         let others = others.filter(|other| other.id != node && other.id != self.config.node_id);
-        let met = join_all(others.map(|other| async {
-            (
-                other.id,
-                self.peers.meet(&other.peer_address, &self.folder).await,
-            )
+        let responses = join_all(others.map(|other| async {
+            let response = self.peers.meet(&other.peer_address, &self.dir).await;
+            (other.id, response)
         }));
-        for (other, met) in met.await {
-            if let Err(NotMet::Older) = met {
+        for (other, response) in responses.await {
+            if let Err(MeetError::Unsupported) = response {
                 return Err(format!(
                     "node {other} runs an older version: upgrade it first"
                 ));
@@ -190,13 +182,13 @@ impl Inner {
         Ok(())
     }
 
-    /// Has the map say where the node is, and takes groups out of their first epoch: in it the first
-    /// replica founds the group, which the new folder must never do.
+    /// Updates the node's addresses, and advances its groups past epoch 1. In that epoch, the first replica initialises
+    /// the group, which the new data directory must never do.
     async fn prepare_map(
         &self,
         map: &Map,
         entry: &NodeEntry,
-        met: &pb::MeetResponse,
+        peer: &pb::MeetResponse,
         moved: bool,
     ) -> Result<(), String> {
         let first = map.groups.iter().filter(|(_, placement)| {
@@ -210,14 +202,17 @@ impl Inner {
             };
             self.write_for_replacement(Change::PutGroup(put)).await?;
         }
-        let or = |said: &String, known: &String| match said.is_empty() {
-            true => known.clone(),
-            false => said.clone(),
+        let or = |reported: &String, current: &String| {
+            if reported.is_empty() {
+                current.clone()
+            } else {
+                reported.clone()
+            }
         };
         let put = PutNode {
-            peer_address: or(&met.peer_address, &entry.peer_address),
-            partner_address: or(&met.partner_address, &entry.partner_address),
-            http_address: or(&met.http_address, &entry.http_address),
+            peer_address: or(&peer.peer_address, &entry.peer_address),
+            partner_address: or(&peer.partner_address, &entry.partner_address),
+            http_address: or(&peer.http_address, &entry.http_address),
             ..entry.put()
         };
         if moved && put != entry.put() {
@@ -227,8 +222,8 @@ impl Inner {
     }
 
     async fn write_for_replacement(&self, change: Change) -> Result<(), String> {
-        let written = self.change_map(change).await;
-        written
+        let result = self.change_map(change).await;
+        result
             .map(drop)
             .map_err(|failure| format!("{failure}. Repeat the command"))
     }
@@ -240,8 +235,8 @@ impl Inner {
     }
 }
 
-/// Sale groups that nobody but a node carries.
-fn only_there(map: &Map, node: NodeId) -> Vec<GroupId> {
+/// Returns the sale groups whose only replica is on `node`.
+fn sole_replicas(map: &Map, node: NodeId) -> Vec<GroupId> {
     let groups = map.groups.iter();
     groups
         .filter(|(_, placement)| placement.replicas == [node])

@@ -1,7 +1,8 @@
-//! Scrubs this node's files after an erasure: the log begins a new segment, every group with entries in the older ones is
-//! snapshotted and purged, and the older segments and snapshots are removed. One scrub serves all erasures before it.
+//! Removes erased personal data from this node's files. The log starts a new segment, every group with entries in older
+//! segments is snapshotted and purged, and the older segments and snapshots are deleted. One such *scrub* covers all
+//! earlier erasures.
 //!
-//! The log mixes all groups, so all take part. The scrub has ended only when the folders themselves show it.
+//! Segments mix all groups, so all take part. A scrub is complete only when the directory listings confirm it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -10,29 +11,30 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use super::Inner;
+use super::Node;
 use super::erasures::Indexes;
 use crate::types::GroupId;
 
-/// A scrub that does not end is logged this often.
+/// The interval between warnings about an unfinished scrub.
 const WARN_EVERY: Duration = Duration::from_secs(120);
-/// After so many attempts a purge asks for more, because openraft forgets one that it put off (see `replica/purges.rs`).
+/// After this many attempts, a purge asks for a higher index, because openraft forgets one that it has postponed (see
+/// `replica/purges.rs`).
 const PURGES_TO_WIDEN: u32 = 20;
 
-impl Inner {
+impl Node {
     pub(super) async fn scrub_loop(self: Arc<Self>) {
         let mut not_before = Instant::now();
         loop {
             sleep(self.gossip_period()).await;
-            self.note_erasures();
-            let mut owed = self.erasures.owed();
-            owed.retain(|group, index| self.is_past(*group, *index));
-            if owed.is_empty() || Instant::now() < not_before {
+            self.collect_erasures();
+            let mut pending = self.erasures.pending();
+            pending.retain(|group, index| self.is_past(*group, *index));
+            if pending.is_empty() || Instant::now() < not_before {
                 continue;
             }
-            let pause = match self.log.turn().await {
+            let pause = match self.log.rotate().await {
                 Ok(segment) => {
-                    self.scrub(segment, &owed).await;
+                    self.scrub(segment, &pending).await;
                     tracing::info!("erased data is scrubbed from this node's files");
                     Duration::from_millis(self.config.scrub_pause_ms)
                 }
@@ -45,59 +47,59 @@ impl Inner {
         }
     }
 
-    pub(super) fn note_erasures(&self) {
+    pub(super) fn collect_erasures(&self) {
         for (group, replica) in self.replicas.all() {
-            self.erasures.note(group, replica.erased());
+            self.erasures.record(group, replica.erased());
         }
     }
 
-    /// Returns whether no entry of a group up to an index will be written here any more.
+    /// Returns whether this node will never again write a group's entries up to `index`.
     fn is_past(&self, group: GroupId, index: u64) -> bool {
         if let Some(replica) = self.replicas.get(group) {
             return replica.status().applied >= index;
         }
         let map = self.published.map();
         let is_placed_here = map.holds(self.config.node_id).any(|own| own == group);
-        self.knows_the_map() && !is_placed_here && !self.log.holds(group)
+        self.has_current_map() && !is_placed_here && !self.log.has_entries(group)
     }
 
-    /// Never gives up: each new beginning would take one more segment while the old ones cannot go.
-    async fn scrub(&self, segment: u64, owed: &Indexes) {
-        let (mut goals, mut warned) = (Indexes::new(), Instant::now());
-        let mut asked = BTreeMap::<GroupId, u32>::new();
+    /// Retries until it succeeds, because starting over would use another segment while the old ones remain.
+    async fn scrub(&self, segment: u64, pending: &Indexes) {
+        let (mut goals, mut warned_at) = (Indexes::new(), Instant::now());
+        let mut attempts = BTreeMap::<GroupId, u32>::new();
         loop {
             let live = self.log.live_below(segment);
             let mut failure = None;
             for (group, replica) in self.replicas.all() {
                 let (status, is_live) = (replica.status(), live.contains_key(&group));
-                let asked = asked.entry(group).or_default();
-                if is_live && *asked >= PURGES_TO_WIDEN {
-                    *asked = 0;
+                let attempts = attempts.entry(group).or_default();
+                if is_live && *attempts >= PURGES_TO_WIDEN {
+                    *attempts = 0;
                     goals.insert(group, status.applied);
                 }
-                let indexes = [&live, owed, &goals].map(|indexes| indexes.get(&group));
-                // The status says 0 where there is no snapshot.
+                let indexes = [&live, pending, &goals].map(|indexes| indexes.get(&group));
+                // The goal is at least 1, because a snapshot index of 0 means that there is no snapshot.
                 let Some(goal) = indexes.into_iter().flatten().max().map(|goal| 1.max(*goal))
                 else {
                     continue;
                 };
                 let has_waited = self.purgeable(group, goal, status.applied) >= goal;
                 if status.snapshot >= goal && is_live && has_waited {
-                    *asked += 1;
+                    *attempts += 1;
                     failure = replica.purge(goal).await.err().or(failure);
                 } else if status.snapshot < goal && status.applied >= goal {
                     failure = replica.take_snapshot().await.err().or(failure);
                 }
             }
             if live.is_empty() {
-                match self.finish(segment, owed).await {
+                match self.try_finish_scrub(segment, pending).await {
                     Ok(true) => return,
                     Ok(false) => {}
                     Err(error) => failure = Some(error.to_string()),
                 }
             }
-            if warned.elapsed() > WARN_EVERY {
-                warned = Instant::now();
+            if warned_at.elapsed() > WARN_EVERY {
+                warned_at = Instant::now();
                 let groups = live.keys();
                 tracing::warn!(
                     ?groups,
@@ -109,16 +111,16 @@ impl Inner {
         }
     }
 
-    /// Records the scrub if the folders show that it is done. Returns whether they do.
-    async fn finish(&self, segment: u64, owed: &Indexes) -> io::Result<bool> {
+    /// Records the scrub and returns `true` if the old files are gone.
+    async fn try_finish_scrub(&self, segment: u64, pending: &Indexes) -> io::Result<bool> {
         let disk = Arc::clone(&self.components.log_disk);
-        // In the snapshots' lane, because a disk's calls block.
+        // Run on the snapshot thread, because disk calls block.
         let is_gone = self
             .snapshots
-            .run(move |_| async move { crate::log::is_gone_below(&*disk, segment).await });
-        let is_clean = is_gone.await? && self.snapshots.has_nothing_before(owed.clone()).await?;
+            .run(move |_| async move { crate::log::is_removed_below(&*disk, segment).await });
+        let is_clean = is_gone.await? && self.snapshots.has_nothing_before(pending.clone()).await?;
         if is_clean {
-            self.erasures.settle(owed.clone()).await?;
+            self.erasures.finish_scrub(pending.clone()).await?;
         }
         Ok(is_clean)
     }

@@ -1,5 +1,5 @@
-//! Standby nodes: making one, and measuring up to which moment its copies are complete. That moment is what a forced
-//! takeover may go back to.
+//! Makes a node a standby, which replicates every group without voting, and tracks the time up to which each of its
+//! replicas is complete. A forced takeover may lose whatever was committed after that time.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,42 +8,42 @@ use std::time::Duration;
 use proto::cluster::v1 as pb;
 use tokio::time::Instant;
 
-use super::{AdminFailure, Cluster, Inner, MapFailure};
+use super::{AdminFailure, Cluster, MapFailure, Node};
 use crate::map::{Description, Map, MapRejection, NodeState};
 use crate::metrics::ClusterMetrics;
 use crate::snapshot::SnapshotStore;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
-/// The file beside the snapshots. It has a line for each group: its id and the moment, Unix milliseconds.
+/// The file in the snapshot directory. Each line has a group's ID and its `until_ms`.
 const NOTE: crate::restore::Note = crate::restore::Note::Complete;
-/// Periods of the gossip between two writes of it.
-const NOTE_PERIODS: u32 = 10;
+/// The number of gossip periods between writes of that file.
+const SAVE_PERIODS: u32 = 10;
 
 pub(super) struct Completeness {
-    known: Mutex<Known>,
+    state: Mutex<State>,
     metrics: ClusterMetrics,
 }
 
 #[derive(Default)]
-struct Known {
+struct State {
     groups: BTreeMap<GroupId, Progress>,
-    noted: Option<Instant>,
-    /// Since when this process is a standby, Unix milliseconds.
+    saved_at: Option<Instant>,
+    /// When this process became a standby, in Unix milliseconds.
     standby_since_ms: Option<u64>,
 }
 
 #[derive(Clone, Copy, Default)]
 struct Progress {
-    /// The copy has all that was committed before this moment, Unix milliseconds; 0: not known.
+    /// The replica has everything that was committed before this Unix time. 0 means unknown.
     until_ms: u64,
-    /// A moment, and the index that was committed then and is not applied here yet.
+    /// A time and the commit index at that time, which this replica has yet to apply.
     goal: Option<(u64, u64)>,
 }
 
 impl Progress {
-    /// Takes note of how far the copy is, and of the leader's latest word: a moment and what was committed then.
+    /// Updates the progress from the applied index and the leader's latest report of a time and its commit index.
     fn advance(&mut self, applied: u64, latest: Option<(u64, u64)>) {
-        // A busy group is always ahead of its latest word, so an earlier one is kept until it is reached.
+        // In a busy group, the latest report is always ahead, so keep an earlier one until it is reached.
         for (at_ms, index) in [self.goal.take(), latest].into_iter().flatten() {
             if applied >= index {
                 self.until_ms = self.until_ms.max(at_ms);
@@ -55,46 +55,35 @@ impl Progress {
 }
 
 impl Completeness {
-    /// Reads what an earlier process knew. A file that cannot be read means that nothing is known.
+    /// Loads the saved progress. An unreadable file counts as empty.
     pub(super) async fn open(store: &SnapshotStore, metrics: ClusterMetrics) -> Completeness {
         let note = store.read_note(NOTE).await.unwrap_or_default();
         let line = |line: &str| {
             let (group, until_ms) = line.split_once(' ')?;
             let until_ms = until_ms.parse().ok()?;
-            Some((
-                group.parse().ok()?,
-                Progress {
-                    until_ms,
-                    goal: None,
-                },
-            ))
+            let goal = None;
+            Some((group.parse().ok()?, Progress { until_ms, goal }))
         };
-        let known = Known {
-            groups: String::from_utf8_lossy(&note)
-                .lines()
-                .filter_map(line)
-                .collect(),
-            ..Known::default()
+        let text = String::from_utf8_lossy(&note);
+        let state = State {
+            groups: text.lines().filter_map(line).collect(),
+            ..State::default()
         };
         Completeness {
-            known: Mutex::new(known),
+            state: Mutex::new(state),
             metrics,
         }
     }
 
-    /// Forgets how far an earlier copy of a group had come, on the disk too.
-    pub(super) async fn withdraw(
-        &self,
-        group: GroupId,
-        store: &SnapshotStore,
-    ) -> std::io::Result<()> {
+    /// Durably resets the progress of a group's earlier replica.
+    pub(super) async fn reset(&self, group: GroupId, store: &SnapshotStore) -> std::io::Result<()> {
         let note = {
-            let mut known = self.lock();
-            let Some(progress) = known.groups.get_mut(&group) else {
+            let mut state = self.lock();
+            let Some(progress) = state.groups.get_mut(&group) else {
                 return Ok(());
             };
             *progress = Progress::default();
-            known.note()
+            state.encode()
         };
         store.write_note(NOTE, note).await
     }
@@ -103,26 +92,26 @@ impl Completeness {
         self.lock().until_ms(group)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Known {
+impl State {
     fn until_ms(&self, group: GroupId) -> u64 {
         self.groups.get(&group).map_or(0, |copy| copy.until_ms)
     }
 
-    /// Returns how old the oldest copy is. One that was never complete counts from the standby's beginning.
+    /// Returns the lag of the slowest replica. One that was never complete counts from when the node became a standby.
     fn lag(&mut self, map: &Map, now_ms: u64) -> Duration {
         let since_ms = *self.standby_since_ms.get_or_insert(now_ms);
         let groups = map.groups.keys().copied().chain([ROOT_GROUP]);
-        let moments = groups.map(|group| self.until_ms(group));
-        let oldest_ms = moments.map(|ms| if ms == 0 { since_ms } else { ms }).min();
+        let times = groups.map(|group| self.until_ms(group));
+        let oldest_ms = times.map(|ms| if ms == 0 { since_ms } else { ms }).min();
         Duration::from_millis(now_ms.saturating_sub(oldest_ms.unwrap_or(now_ms)))
     }
 
-    fn note(&self) -> String {
+    fn encode(&self) -> String {
         let lines = self.groups.iter();
         lines
             .map(|(group, copy)| format!("{group} {}\n", copy.until_ms))
@@ -131,7 +120,7 @@ impl Known {
 }
 
 impl Cluster {
-    /// Has a node that carries nothing receive every group's log without a vote.
+    /// Makes a node without replicas a standby.
     pub async fn stand_by(&self, node: NodeId) -> Result<(), AdminFailure> {
         // Its site may not have reached the map yet, if it has just joined.
         let mut versions = self.map_version();
@@ -140,27 +129,27 @@ impl Cluster {
             entry.is_some_and(|entry| entry.state == NodeState::Learner)
                 && map.site(node).is_empty()
         };
-        let named = versions.wait_for(|_| !is_new(&self.map()));
-        tokio::time::timeout(self.inner.gossip_period() * 3, named)
+        let has_site = versions.wait_for(|_| !is_new(&self.map()));
+        tokio::time::timeout(self.inner.gossip_period() * 3, has_site)
             .await
             .ok();
         let map = self.map();
         if !map.nodes.contains_key(&node) {
             return Err(MapFailure::Rejected(MapRejection::UnknownNode).into());
         }
-        may_stand_by(&map, node).map_err(AdminFailure::Refused)?;
+        check_can_stand_by(&map, node).map_err(AdminFailure::Refused)?;
         self.set_node_state(node, NodeState::Standby).await
     }
 }
 
-fn may_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
+fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
     if map.log_level() < Description::LEVEL {
         return Err(
             "standbys need log level 2: run `onsale ctl upgrade finish` to raise it".into(),
         );
     }
     let is_active = |node: &NodeId| map.nodes[node].state == NodeState::Active;
-    if is_active(&node) || map.carries(node).next().is_some() {
+    if is_active(&node) || map.groups_on(node).next().is_some() {
         return Err(format!("node {node} may hold replicas: drain it first"));
     }
     let site = map.site(node);
@@ -185,8 +174,8 @@ fn may_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
     }
 }
 
-impl Inner {
-    /// Returns how far the groups are committed that this node leads with a quorum, if any standby wants to know.
+impl Node {
+    /// Returns the commit index of each group that this node leads with a quorum. Empty if there are no standbys.
     pub(super) fn committed_here(&self) -> Vec<pb::Acknowledged> {
         if self.published.map().standbys().next().is_none() {
             return Vec::new();
@@ -200,15 +189,15 @@ impl Inner {
         .collect()
     }
 
-    /// Returns the time by which copies are dated, Unix milliseconds. A copy's moment never goes back, so one reading of
-    /// a fast clock would make it pass for complete long after the clock was corrected.
+    /// Returns the Unix time with which progress is dated, capped by the peers' clocks. Progress never decreases, so
+    /// one reading of a fast clock would make a replica look complete long after the clock was corrected.
     pub(super) fn confirmed_now_ms(&self) -> u64 {
         let peers = self.gossip.clocks().into_values();
         let peers = peers.map(|(ms, at)| ms.saturating_add(at.elapsed().as_millis() as u64));
         super::clocks::confirmed_ms(self.components.wall.now_ms(), peers)
     }
 
-    /// Compares the copies here with what their leaders said in the last round of gossip.
+    /// Compares the local replicas with the commit indexes that their leaders reported in the last gossip round.
     pub(super) async fn measure_completeness(&self) {
         let (map, completeness) = (self.published.map(), &self.completeness);
         let is_standby = map.is_standby(self.config.node_id);
@@ -216,39 +205,42 @@ impl Inner {
             completeness.lock().standby_since_ms = None;
             completeness.metrics.set_standby_lag(Duration::ZERO);
         }
-        // Leaders that an unfinished takeover has made know nothing of what the lost site had.
+        // Leaders from an unfinished takeover do not know what the lost site had committed.
         if map.standbys().next().is_none() || self.fence.unfinished(&map).is_some() {
             return;
         }
         let now_ms = self.confirmed_now_ms();
         let mut latest = BTreeMap::new();
         let own = (Instant::now(), self.outlook());
-        for (asked_at, outlook) in self.gossip.outlooks().into_values().chain([own]) {
-            let at_ms = now_ms.saturating_sub(asked_at.elapsed().as_millis() as u64);
+        for (polled_at, outlook) in self.gossip.outlooks().into_values().chain([own]) {
+            let at_ms = now_ms.saturating_sub(polled_at.elapsed().as_millis() as u64);
             for committed in outlook.committed {
-                let word = latest.entry(committed.group_id).or_insert((0, 0));
-                *word = (at_ms, committed.index).max(*word);
+                let newest = latest.entry(committed.group_id).or_insert((0, 0));
+                *newest = (at_ms, committed.index).max(*newest);
             }
         }
         let note = {
-            let mut known = completeness.lock();
+            let mut state = completeness.lock();
             for (group, replica) in self.replicas.all() {
-                let progress = known.groups.entry(group).or_default();
+                let progress = state.groups.entry(group).or_default();
                 progress.advance(replica.status().applied, latest.get(&group).copied());
             }
             if is_standby {
-                completeness
-                    .metrics
-                    .set_standby_lag(known.lag(&map, now_ms));
+                let lag = state.lag(&map, now_ms);
+                completeness.metrics.set_standby_lag(lag);
             }
-            let pause = self.gossip_period() * NOTE_PERIODS;
-            if !is_standby || known.noted.is_some_and(|noted| noted.elapsed() < pause) {
+            let pause = self.gossip_period() * SAVE_PERIODS;
+            if !is_standby
+                || state
+                    .saved_at
+                    .is_some_and(|saved_at| saved_at.elapsed() < pause)
+            {
                 return;
             }
-            known.noted = Some(Instant::now());
-            known.note()
+            state.saved_at = Some(Instant::now());
+            state.encode()
         };
-        // The snapshots' lane may be busy for long, and the gossip must go on.
+        // Spawn the write, so that a busy snapshot thread cannot stall gossip.
         let store = self.snapshots.clone();
         self.components.spawn(async move {
             if let Err(error) = store.write_note(NOTE, note).await {
@@ -263,7 +255,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_is_complete_only_up_to_a_word_that_it_has_reached() {
+    fn progress_advances_only_to_reports_that_were_applied() {
         let mut copy = Progress::default();
         let mut until_ms = |applied, latest| {
             copy.advance(applied, latest);

@@ -1,4 +1,4 @@
-//! Brings the cluster part of a node up, and takes it down in good order.
+//! Starts a node's cluster layer, and shuts it down gracefully.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,24 +14,24 @@ use tonic::service::Routes;
 use tonic::transport::Server;
 
 use super::cross_check::CrossCheck;
-use super::{Cluster, Inner, Machines, gossip};
+use super::{Cluster, Machines, Node, gossip};
 use crate::components::Components;
 use crate::config::Config;
-use crate::folder::{BadFolder, Found};
-use crate::level::Reached;
+use crate::data_dir::{BadFolder, Inspection};
+use crate::level::SharedLevel;
 use crate::log::{Log, LogMetrics};
 use crate::map::change::MapChanger;
-use crate::map::machine::{Published, RootMachine};
+use crate::map::machine::{RootMachine, SharedMap};
 use crate::metrics::ClusterMetrics;
 use crate::network::date::DateLayer;
 use crate::network::dialer::{Dialer, MESSAGE_BYTES_MAX};
-use crate::network::door::DoorLayer;
 use crate::network::fence::Fence;
+use crate::network::guard::GuardLayer;
 use crate::network::introduction::Introduction;
 use crate::network::peers::Peers;
 use crate::network::secret::{BadSecret, PeerSecret};
 use crate::network::server::PeerServer;
-use crate::replica::{self, ReplicaStartFailure, Starting};
+use crate::replica::{self, ReplicaContext, ReplicaStartFailure};
 use crate::runtime::AlignedRuntime;
 use crate::snapshot::SnapshotStore;
 use crate::types::ROOT_GROUP;
@@ -43,7 +43,7 @@ pub enum StartFailure {
     #[error(transparent)]
     Folder(#[from] BadFolder),
     #[error("cannot open the log: {0}")]
-    Log(#[from] crate::log::OpenFault),
+    Log(#[from] crate::log::OpenError),
     #[error("cannot open the snapshots: {0}")]
     Snapshots(io::Error),
     #[error("cannot listen on node.peer_address {address}")]
@@ -59,7 +59,7 @@ pub enum StartFailure {
          node in its place, then drain and remove this one"
     )]
     RootStopped,
-    #[error("{}", super::expulsion::WHAT_TO_DO)]
+    #[error("{}", super::expulsion::EXPELLED_MESSAGE)]
     Expelled,
     #[error(
         "this data directory was restored from a backup, and node {0} of the backed-up cluster still runs. Stop \
@@ -70,7 +70,7 @@ pub enum StartFailure {
     Found(String),
 }
 
-/// A start under way. It is boxed here, or consensus would be compiled anew with whoever awaits it.
+/// The future of a start. It is boxed, or every crate that awaits it would compile all of Raft again.
 pub type ClusterStart<'a> = BoxFuture<'a, Result<Cluster, StartFailure>>;
 
 /// `Cluster::start`, or `Cluster::start_seeded`.
@@ -78,8 +78,7 @@ pub type StartCluster =
     fn(Config, Components, Arc<dyn Machines>, Routes, &Registry) -> ClusterStart<'_>;
 
 impl Cluster {
-    /// Starts on tokio's runtime. `services` share the peer listener and are reached with the
-    /// peers' secret only.
+    /// Starts on tokio's runtime. `services` are served on the peer listener, and require the shared secret.
     pub fn start(
         config: Config,
         components: Components,
@@ -119,7 +118,7 @@ impl Cluster {
         })
     }
 
-    /// Hands every leadership over, then stops. Proposals still waiting are answered as unknown.
+    /// Transfers all leaderships, and then stops. Pending proposals get an unknown outcome.
     pub async fn shutdown(&self) {
         let inner = &self.inner;
         if inner.stop.send_replace(true) {
@@ -135,7 +134,7 @@ async fn start_inner<R: AsyncRuntime>(
     machines: Arc<dyn Machines>,
     services: Routes,
     registry: &Registry,
-) -> Result<Arc<Inner>, StartFailure> {
+) -> Result<Arc<Node>, StartFailure> {
     if config.node_id == 0 {
         return Err(StartFailure::Config("node.id must not be 0"));
     }
@@ -144,7 +143,7 @@ async fn start_inner<R: AsyncRuntime>(
     }
     let secret = PeerSecret::new(&config.secret)?;
     let metrics = ClusterMetrics::new(registry)?;
-    let found = Found::look(&components, config.node_id).await?;
+    let inspection = Inspection::read(&components, config.node_id).await?;
     let log = Log::open(
         components.log_disk.clone(),
         config.log.clone(),
@@ -153,7 +152,7 @@ async fn start_inner<R: AsyncRuntime>(
         LogMetrics::new(registry)?,
     )
     .await?;
-    let level = Reached::default();
+    let level = SharedLevel::default();
     let snapshots = SnapshotStore::open(&components, level.clone()).await;
     let snapshots = snapshots.map_err(StartFailure::Snapshots)?;
     let stopped_replicas = snapshots.stopped().await;
@@ -163,12 +162,14 @@ async fn start_inner<R: AsyncRuntime>(
     }
     let fence = Fence::open(&snapshots).await;
     let fence = fence.map_err(StartFailure::Snapshots)?;
-    let folder = found.take(&components, !log.groups().is_empty()).await?;
-    if fence.shuts_out(folder.name) {
+    let dir = inspection
+        .claim(&components, !log.groups().is_empty())
+        .await?;
+    if fence.expels(dir.id) {
         return Err(StartFailure::Expelled);
     }
     let completeness = super::standby::Completeness::open(&snapshots, metrics.clone()).await;
-    if folder.starts == 1 && !folder.before_lives {
+    if dir.starts == 1 && !dir.is_legacy {
         let node = config.node_id;
         tracing::info!(
             node,
@@ -181,20 +182,20 @@ async fn start_inner<R: AsyncRuntime>(
     let erasures = erasures.map_err(StartFailure::Snapshots)?;
     let gossip = gossip::Gossip::new(metrics.clone());
     let check = Arc::new(CrossCheck::new(metrics.clone(), stopped_replicas));
-    let limit = config.request_limit();
-    let dialer = Dialer::new(components.net.clone(), limit);
-    let introduction = Introduction::new(secret.clone(), &folder);
-    let peers = Arc::new(Peers::new(dialer, introduction, limit, components.seed));
-    let published = Published::new(level);
-    // The seed differs with each incarnation, so a proposal of the last one is not taken for ours.
+    let timeout = config.request_timeout();
+    let dialer = Dialer::new(components.net.clone(), timeout);
+    let introduction = Introduction::new(secret.clone(), &dir);
+    let peers = Arc::new(Peers::new(dialer, introduction, timeout, components.seed));
+    let published = SharedMap::new(level);
+    // The seed differs with each start, so a previous process's proposals are not mistaken for this one's.
     let changer = MapChanger::new(published.clone(), components.wall.clone(), components.seed);
-    // A new folder has promised nothing, and nobody knows it.
-    let settled = Arc::new(AtomicBool::new(!log.holds(ROOT_GROUP)));
-    let starting = Arc::new(Starting {
+    // A new data directory has made no promises and is unknown to the peers, so it needs no verification.
+    let is_verified = Arc::new(AtomicBool::new(!log.has_entries(ROOT_GROUP)));
+    let context = Arc::new(ReplicaContext {
         config: config.clone(),
         components: components.clone(),
-        folder,
-        settled: settled.clone(),
+        dir,
+        is_verified: is_verified.clone(),
         log: log.clone(),
         snapshots: snapshots.clone(),
         peers: peers.clone(),
@@ -202,24 +203,24 @@ async fn start_inner<R: AsyncRuntime>(
         started: AtomicU64::new(0),
     });
     let start_sale: super::StartSale = {
-        let starting = starting.clone();
+        let context = context.clone();
         Box::new(move |group| {
-            let (starting, machines) = (starting.clone(), machines.clone());
+            let (context, machines) = (context.clone(), machines.clone());
             Box::pin(async move {
                 let make = |handle| machines.machine(group, handle);
-                replica::start::<R>(&starting, group, make).await
+                replica::start::<R>(&context, group, make).await
             })
         })
     };
     let (stop, stopped) = watch::channel(false);
-    let inner = Arc::new(Inner {
+    let inner = Arc::new(Node {
         config,
-        folder,
+        dir,
         is_restored,
         components,
         log,
         snapshots,
-        lingering: Default::default(),
+        purge_delays: Default::default(),
         usage: Default::default(),
         problems: Default::default(),
         replicas: Arc::default(),
@@ -229,14 +230,14 @@ async fn start_inner<R: AsyncRuntime>(
         gossip,
         check,
         erasures,
-        miscalled: Arc::default(),
+        misaddressed: Arc::default(),
         callers: Arc::default(),
         fence: Arc::new(fence),
         completeness,
-        seizing: tokio::sync::Mutex::default(),
-        directing: tokio::sync::Mutex::default(),
-        settled,
-        met_as_another: AtomicBool::new(false),
+        takeover_step_lock: tokio::sync::Mutex::default(),
+        coordinator_lock: tokio::sync::Mutex::default(),
+        is_verified,
+        has_lost_dir: AtomicBool::new(false),
         is_removed: AtomicBool::new(false),
         inviter: AtomicU64::new(0),
         replacing: Mutex::default(),
@@ -247,23 +248,23 @@ async fn start_inner<R: AsyncRuntime>(
 
     inner.check_predecessors().await?;
     let root_machine = RootMachine::new(inner.published.clone());
-    let root = replica::start::<R>(&starting, ROOT_GROUP, |_| Arc::new(root_machine)).await?;
+    let root = replica::start::<R>(&context, ROOT_GROUP, |_| Arc::new(root_machine)).await?;
     inner.changer.set_root(root.handle());
     inner.replicas.insert(ROOT_GROUP, root);
-    // What was placed here before the restart comes back before peers may ask for it.
+    // Start the existing replicas before peers can call them.
     inner.start_missing().await;
-    inner.recall().await?;
+    inner.verify_with_peers().await?;
     inner.serve(services, secret, stopped).await?;
     if inner.config.founders.len() == 1 && inner.config.founders[0].id == inner.config.node_id {
-        let alone = BTreeMap::from([(inner.config.node_id, folder.name.life)]);
-        let founded = inner.found(&alone).await;
-        founded.map_err(|failure| StartFailure::Found(failure.to_string()))?;
+        let alone = BTreeMap::from([(inner.config.node_id, dir.id.incarnation)]);
+        let result = inner.bootstrap(&alone).await;
+        result.map_err(|failure| StartFailure::Found(failure.to_string()))?;
     }
     inner.spawn_loops();
     Ok(inner)
 }
 
-impl Inner {
+impl Node {
     async fn serve(
         self: &Arc<Self>,
         services: Routes,
@@ -287,19 +288,19 @@ impl Inner {
         let service = PeerServiceServer::new(server)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        let limit = self.config.request_limit();
+        let timeout = self.config.request_timeout();
         let router = Server::builder()
-            .layer(DoorLayer::new(
+            .layer(GuardLayer::new(
                 secret,
-                self.folder,
-                self.miscalled.clone(),
+                self.dir,
+                self.misaddressed.clone(),
                 self.callers.clone(),
                 self.fence.clone(),
             ))
             .layer(DateLayer::new(self.components.wall.clone()))
-            .http2_keepalive_interval(Some(limit))
-            .http2_keepalive_timeout(Some(limit))
-            // Each frame is a system call of the leader, and an entry has many of the default 16 KiB.
+            .http2_keepalive_interval(Some(timeout))
+            .http2_keepalive_timeout(Some(timeout))
+            // Each frame costs the leader a system call, and an entry spans many frames of the default 16 KiB.
             .max_frame_size(256 << 10)
             .initial_stream_window_size(4 << 20)
             .initial_connection_window_size(16 << 20)
@@ -307,7 +308,7 @@ impl Inner {
             .add_service(service);
         let serving = async move {
             tokio::select! {
-                // At once and not gracefully: lanes never end by themselves.
+                // A graceful shutdown would hang, because lanes never end by themselves.
                 _ = stopped.wait_for(|stopped| *stopped) => {}
                 ended = router.serve_with_incoming(incoming) => {
                     if let Err(error) = ended {
@@ -316,25 +317,25 @@ impl Inner {
                 }
             }
         };
-        self.keep(self.components.spawn(serving));
+        self.track_task(self.components.spawn(serving));
         Ok(())
     }
 
     fn spawn_loops(self: &Arc<Self>) {
-        self.keep(self.components.spawn(self.clone().acquaintance_loop()));
-        self.keep(self.components.spawn(self.clone().address_loop()));
-        self.keep(self.components.spawn(self.clone().reconcile_loop()));
-        self.keep(self.components.spawn(self.clone().members_loop()));
-        self.keep(self.components.spawn(self.clone().controller_loop()));
-        self.keep(self.components.spawn(self.clone().gossip_loop()));
-        self.keep(self.components.spawn(self.clone().expulsion_loop()));
-        self.keep(self.components.spawn(self.clone().level_loop()));
-        self.keep(self.components.spawn(self.clone().maintenance_loop()));
-        self.keep(self.components.spawn(self.clone().scrub_loop()));
+        self.track_task(self.components.spawn(self.clone().handshake_loop()));
+        self.track_task(self.components.spawn(self.clone().address_loop()));
+        self.track_task(self.components.spawn(self.clone().reconcile_loop()));
+        self.track_task(self.components.spawn(self.clone().members_loop()));
+        self.track_task(self.components.spawn(self.clone().controller_loop()));
+        self.track_task(self.components.spawn(self.clone().gossip_loop()));
+        self.track_task(self.components.spawn(self.clone().expulsion_loop()));
+        self.track_task(self.components.spawn(self.clone().level_loop()));
+        self.track_task(self.components.spawn(self.clone().maintenance_loop()));
+        self.track_task(self.components.spawn(self.clone().scrub_loop()));
     }
 
     async fn stop(self: Arc<Self>) {
-        self.hand_all_over().await;
+        self.transfer_all().await;
         let tasks = {
             let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
             std::mem::take(&mut *tasks)

@@ -1,11 +1,12 @@
-//! Makes a site of standbys the one that sells.
+//! Coordinates a takeover, which makes a standby site the active one.
 //!
-//! A planned takeover is one change of the map, and the groups follow by changes of their members. A forced one has
-//! four steps: probe the lost site, fence it off on every node, force each group's members on its best copy, change
-//! the map. It keeps no state but the fence: repeated after any interruption, it takes all steps again in a later term.
+//! A planned takeover is one change to the map, which the groups follow through ordinary membership changes. A forced
+//! takeover has four steps: probe the lost site, fence it off on every node, force a new membership onto each group's
+//! best replica, and change the map. Its only state is the fence, so after an interruption it repeats all steps in a
+//! later term.
 
+mod endangered_sales;
 mod recovery;
-mod stock;
 mod survey;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,124 +18,135 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutGroup, SwitchSite};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{AdminFailure, Cluster, Inner};
-use crate::map::{Map, NodeState, Seizure};
+use super::{AdminFailure, Cluster, Node};
+use crate::map::{Fencing, Map, NodeState};
 use crate::placement::place_on;
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
-pub use stock::endangered;
-use survey::Answers;
+pub use endangered_sales::endangered;
+use survey::Reports;
 pub use survey::{Copy, Survey};
 
-/// How old a standby's copies may be at a planned takeover, in milliseconds.
+/// The maximum lag of a standby in a planned takeover.
 const PLANNED_LAG_MAX_MS: u64 = 10_000;
-/// Terms between those of two forced takeovers: far more than elections take meanwhile.
+/// The gap between the terms of two forced takeovers, which is far more than elections use up in the meantime.
 const TERM_STEP: Term = 1_000;
-/// Multiples of `patience` for which a forced takeover waits for the groups' leaders.
-const LEADERS_PATIENCES: u32 = 8;
+/// How long a forced takeover waits for new leaders, in multiples of `leader_timeout`.
+const LEADER_WAITS: u32 = 8;
 
 /// The loss that an operator accepts in a forced takeover.
 #[derive(Clone, Debug, Default)]
 pub struct Loss {
-    /// Whatever was committed from this moment on, Unix milliseconds.
+    /// Anything committed from this Unix time on may be lost.
     pub since_ms: u64,
-    /// These sales, with what they sold before that moment too.
+    /// These sales may also lose earlier orders.
     pub sales: BTreeSet<u64>,
 }
 
-/// A forced takeover whose groups have leaders again. `Cluster::finish_seizure` ends it.
-pub struct Seized {
-    /// The copies from which the groups go on.
+/// A forced takeover whose groups have leaders again. `Cluster::finish_takeover` completes it.
+pub struct ForcedTakeover {
+    /// The replicas from which the groups continue.
     pub survey: Survey,
-    seizure: Seizure,
+    fencing: Fencing,
 }
 
 impl Cluster {
-    /// Asks the nodes of a site, or else the standbys, how far their copies have come.
+    /// Collects the replication progress of a site's nodes. The default is the standbys' site.
     pub async fn survey(&self, site: Option<&str>) -> Survey {
         let (inner, map) = (&self.inner, self.map());
         let site = site.or_else(|| map.standbys().next().map(|node| map.site(node)));
         let nodes = site.map(|site| nodes_at(&map, site)).unwrap_or_default();
-        let answers = inner
-            .components
-            .enter(inner.ask_all(&nodes, |_| None))
-            .await;
-        let answers = answers
-            .into_iter()
-            .filter_map(|(node, answer)| Some((node, answer.ok()?)));
-        Survey::of(&map, site.unwrap_or_default(), &nodes, &answers.collect())
+        let call = inner.components.enter(inner.try_on_all(&nodes, |_| None));
+        let results = call.await.into_iter();
+        let reports = results.filter_map(|(node, result)| Some((node, result.ok()?)));
+        Survey::new(&map, site.unwrap_or_default(), &nodes, &reports.collect())
     }
 
-    /// Begins a planned takeover, which loses nothing. The nodes that sell now become standbys.
+    /// Starts a planned takeover, which loses nothing. The currently active nodes become standbys.
     pub async fn switch_site(&self, site: &str) -> Result<(), AdminFailure> {
         let map = self.map();
-        let nodes = must_stand_at(&map, site).map_err(AdminFailure::Refused)?;
+        let nodes = require_nodes_at(&map, site).map_err(AdminFailure::Refused)?;
         if self.inner.fence.unfinished(&map).is_some() {
-            let why = "a forced takeover has already started on this node: repeat the command with \
+            let reason = "a forced takeover has already started on this node: repeat the command with \
                  --force";
-            return Err(AdminFailure::Refused(why.into()));
+            return Err(AdminFailure::Refused(reason.into()));
         }
-        if sells_alone(&map, &nodes) {
+        if is_active_set(&map, &nodes) {
             return Ok(());
         }
         if let Some(other) = map.standbys().find(|node| !nodes.contains(node)) {
-            let why = format!("node {other} is a standby outside site {site}: drain it first");
-            return Err(AdminFailure::Refused(why));
+            let reason = format!("node {other} is a standby outside site {site}: drain it first");
+            return Err(AdminFailure::Refused(reason));
         }
         let survey = self.survey(Some(site)).await;
         let since_ms = (self.inner.confirmed_now_ms()).saturating_sub(PLANNED_LAG_MAX_MS);
         survey
-            .must_be_whole(since_ms)
+            .check_caught_up(since_ms)
             .map_err(AdminFailure::Refused)?;
-        self.change_map(self.inner.switch(&map, nodes, None))
+        self.change_map(self.inner.site_change(&map, nodes, None))
             .await?;
         Ok(())
     }
 
-    /// Takes the groups by force, after the other site was lost. Refuses if more may be missing than the `loss`
-    /// that is accepted. `without` names dead nodes of this site. Returns `None` if the site sells already.
+    /// Starts a forced takeover after the other site was lost. Fails if more than the accepted `loss` may be missing.
+    /// `without` lists dead nodes of this site. Returns `None` if the site is already active.
+    pub async fn force_takeover(
+        &self,
+        site: &str,
+        loss: &Loss,
+        without: &BTreeSet<NodeId>,
+    ) -> Result<Option<ForcedTakeover>, AdminFailure> {
+        let inner = &self.inner;
+        let takeover = inner
+            .components
+            .enter(inner.force_takeover(site, loss, without));
+        takeover.await.map_err(AdminFailure::Refused)
+    }
+
+    /// Removes the lost nodes from the map, and places the groups on the surviving ones.
+    pub async fn finish_takeover(&self, takeover: &ForcedTakeover) -> Result<(), AdminFailure> {
+        let nodes = takeover.survey.nodes.clone();
+        let switch = (self.inner).site_change(&self.map(), nodes, Some(&takeover.fencing));
+        self.change_map(switch).await?;
+        Ok(())
+    }
+
+    #[deprecated = "renamed to `force_takeover`"]
     pub async fn seize(
         &self,
         site: &str,
         loss: &Loss,
         without: &BTreeSet<NodeId>,
-    ) -> Result<Option<Seized>, AdminFailure> {
-        let inner = &self.inner;
-        let seized = inner.components.enter(inner.seize(site, loss, without));
-        seized.await.map_err(AdminFailure::Refused)
+    ) -> Result<Option<ForcedTakeover>, AdminFailure> {
+        self.force_takeover(site, loss, without).await
     }
 
-    /// Takes the lost nodes out of the map, and places the groups on the site.
-    pub async fn finish_seizure(&self, seized: &Seized) -> Result<(), AdminFailure> {
-        let nodes = seized.survey.nodes.clone();
-        let switch = (self.inner).switch(&self.map(), nodes, Some(&seized.seizure));
-        self.change_map(switch).await?;
-        Ok(())
+    #[deprecated = "renamed to `finish_takeover`"]
+    pub async fn finish_seizure(&self, takeover: &ForcedTakeover) -> Result<(), AdminFailure> {
+        self.finish_takeover(takeover).await
     }
 }
 
-impl Inner {
-    async fn seize(
+impl Node {
+    async fn force_takeover(
         &self,
         site: &str,
         loss: &Loss,
         without: &BTreeSet<NodeId>,
-    ) -> Result<Option<Seized>, String> {
-        let directing = self.directing.try_lock();
-        let _directing = directing.map_err(|_| "this node is already coordinating a takeover")?;
+    ) -> Result<Option<ForcedTakeover>, String> {
+        let lock = self.coordinator_lock.try_lock();
+        let _guard = lock.map_err(|_| "this node is already coordinating a takeover")?;
         let map = self.published.map();
-        let mut nodes = must_stand_at(&map, site)?;
+        let mut nodes = require_nodes_at(&map, site)?;
         if self.fence.unfinished(&map).is_none() {
-            if sells_alone(&map, &nodes) && self.are_led_by(&map, &nodes) {
+            if is_active_set(&map, &nodes) && self.are_led_by(&map, &nodes) {
                 return Ok(None);
             }
             if map.standbys().next().is_none() {
                 return Err("the cluster has no standbys".into());
             }
         }
-        if let Some(stray) = without.iter().find(|node| !nodes.contains(node)) {
-            return Err(format!(
-                "--without {stray}: that node is not at site {site}"
-            ));
+        if let Some(node) = without.iter().find(|node| !nodes.contains(node)) {
+            return Err(format!("--without {node}: that node is not at site {site}"));
         }
         nodes.retain(|node| !without.contains(node));
         if !nodes.contains(&self.config.node_id) {
@@ -142,89 +154,85 @@ impl Inner {
                 "a forced takeover must run on a node of site {site}: select one with --url"
             ));
         }
-        let answers = self.all_take(&nodes, |_| None).await.map_err(|why| {
-            format!("{why}. If that node is permanently lost, exclude it with --without")
+        let reports = self.run_on_all(&nodes, |_| None).await.map_err(|reason| {
+            format!("{reason}. If that node is permanently lost, exclude it with --without")
         })?;
-        let seized = self.force(&map, site, nodes, answers, loss).await;
-        seized.map(Some)
+        let takeover = self.force(&map, site, nodes, reports, loss).await;
+        takeover.map(Some)
     }
 
-    /// Expels all other nodes, and makes these the members of every group. `answers` are their first reports.
+    /// Expels all other nodes, and makes `nodes` the members of every group. `reports` are their initial states.
     async fn force(
         &self,
         map: &Map,
         site: &str,
         nodes: Vec<NodeId>,
-        answers: Answers,
+        reports: Reports,
         loss: &Loss,
-    ) -> Result<Seized, String> {
-        let place = nodes.partition_point(|node| *node < self.config.node_id);
-        let survey = Survey::of(map, site, &nodes, &answers);
-        survey.must_reach(loss.since_ms)?;
-        let (members, mut seizure) = survey::divide(&answers, &nodes)?;
-        self.must_be_gone(site, &nodes, &seizure, &answers).await?;
-        match survey.must_keep_sales(loss, survey.is_unfinished) {
-            Err(why) if survey.is_unfinished => return Err(interrupted(why)),
-            Err(why) => return Err(format!("{why}. Nothing was changed")),
+    ) -> Result<ForcedTakeover, String> {
+        let rank = nodes.partition_point(|node| *node < self.config.node_id);
+        let survey = Survey::new(map, site, &nodes, &reports);
+        survey.check_complete(loss.since_ms)?;
+        let (members, mut fencing) = survey::partition_members(&reports, &nodes)?;
+        self.check_unreachable(site, &nodes, &fencing, &reports)
+            .await?;
+        match survey.check_sales(loss, survey.is_unfinished) {
+            Err(reason) if survey.is_unfinished => return Err(interrupted(reason)),
+            Err(reason) => return Err(format!("{reason}. Nothing was changed")),
             Ok(()) => {}
         }
 
-        let seen = survey::highest_term(&answers).max(map.seizure.term);
-        seizure.term = next_term(seen, place, nodes.len());
-        let fence = |_| Some(Step::Fence(seizure.put()));
-        let answers = self.all_take(&nodes, fence).await.map_err(interrupted)?;
-        let survey = Survey::of(map, site, &nodes, &answers);
+        let highest = survey::highest_term(&reports).max(map.seizure.term);
+        fencing.term = next_term(highest, rank, nodes.len());
+        let fence = |_| Some(Step::Fence(fencing.to_proto()));
+        let reports = self.run_on_all(&nodes, fence).await.map_err(interrupted)?;
+        let survey = Survey::new(map, site, &nodes, &reports);
         // Entries may have arrived until the fence was up.
-        survey.must_keep_sales(loss, true).map_err(interrupted)?;
+        survey.check_sales(loss, true).map_err(interrupted)?;
         let force = |node| {
             let best = survey.copies.iter().filter(|(_, copy)| copy.node == node);
             Some(Step::Force(pb::ForceMembers {
-                term: seizure.term,
+                term: fencing.term,
                 members: members.clone(),
                 groups: best
-                    .map(|(group, _)| survey::forced(&answers, *group))
+                    .map(|(group, _)| survey::forced(&reports, *group))
                     .collect(),
             }))
         };
-        self.all_take(&nodes, force).await.map_err(interrupted)?;
-        self.await_leaders(seizure.term)
+        self.run_on_all(&nodes, force).await.map_err(interrupted)?;
+        self.await_leaders(fencing.term)
             .await
             .map_err(interrupted)?;
-        Ok(Seized { survey, seizure })
+        Ok(ForcedTakeover { survey, fencing })
     }
 
-    /// Checks that no node of the site reaches one that is to be expelled. Those that an interrupted takeover has
-    /// expelled already are being told to end.
-    async fn must_be_gone(
+    /// Checks that no surviving node can reach a node that is to be expelled. Nodes that an interrupted takeover has
+    /// already expelled are skipped, because they are being notified to halt.
+    async fn check_unreachable(
         &self,
         site: &str,
         nodes: &[NodeId],
-        seizure: &Seizure,
-        before: &Answers,
+        fencing: &Fencing,
+        before: &Reports,
     ) -> Result<(), String> {
-        let mut whom = seizure.clone();
-        for unfinished in before
-            .values()
-            .filter_map(|answer| answer.unfinished.as_ref())
-        {
-            let unfinished = Seizure::read(unfinished);
-            (whom.expelled).retain(|folder| !unfinished.expels(folder.node, folder.life));
+        let mut targets = fencing.clone();
+        for unfinished in before.values().flat_map(|it| &it.unfinished) {
+            let unfinished = Fencing::from_proto(unfinished);
+            (targets.expelled).retain(|dir| !unfinished.expels(dir.node, dir.life));
         }
-        let answers = self
-            .all_take(nodes, |_| Some(Step::Probe(whom.put())))
-            .await?;
+        let probe = |_| Some(Step::Probe(targets.to_proto()));
+        let reports = self.run_on_all(nodes, probe).await?;
         let outlooks = self.gossip.outlooks();
-        let is_near = |node| {
-            outlooks
-                .get(node)
-                .is_some_and(|(_, outlook)| outlook.site == self.config.site)
+        let is_same_site = |node| {
+            let outlook = outlooks.get(node);
+            outlook.is_some_and(|(_, it)| it.site == self.config.site)
         };
-        match answers.values().flat_map(|answer| &answer.answering).min() {
+        match reports.values().flat_map(|report| &report.answering).min() {
             None => Ok(()),
             Some(node) if site.is_empty() => Err(format!(
                 "node {node} still answers, so it is not lost. Leave it out of --lost, or stop it first"
             )),
-            Some(node) if is_near(node) => Err(format!(
+            Some(node) if is_same_site(node) => Err(format!(
                 "node {node} of this site still answers, but this node does not know it as \
                  a standby. Try another standby, whose cluster map may be newer. If node \
                  {node} is not a standby, stop it first"
@@ -238,10 +246,10 @@ impl Inner {
 
     /// Waits until every replica here has applied an entry of a leader that was elected after the takeover's term.
     async fn await_leaders(&self, term: Term) -> Result<(), String> {
-        let deadline = Instant::now() + self.patience() * LEADERS_PATIENCES;
+        let deadline = Instant::now() + self.leader_timeout() * LEADER_WAITS;
         let mut goals = BTreeMap::new();
         loop {
-            let mut goes_on = |group: GroupId| {
+            let mut has_resumed = |group: GroupId| {
                 let committed = self.log.tail(group).0.filter(|id| id.leader_id.term > term);
                 let goal = committed.map(|id| *goals.entry(group).or_insert(id.index));
                 let replica = self.replicas.get(group).zip(goal);
@@ -249,7 +257,7 @@ impl Inner {
             };
             let map = self.published.map();
             let mut groups = [ROOT_GROUP].into_iter().chain(map.groups.keys().copied());
-            let Some(group) = groups.find(|group| !goes_on(*group)) else {
+            let Some(group) = groups.find(|group| !has_resumed(*group)) else {
                 return Ok(());
             };
             if Instant::now() > deadline {
@@ -261,16 +269,13 @@ impl Inner {
 
     fn are_led_by(&self, map: &Map, nodes: &[NodeId]) -> bool {
         let (groups, alive) = (self.observe().groups, self.alive());
-        let leaders = map
-            .groups
-            .keys()
-            .map(|group| groups.get(group).map(|seen| seen.leader));
+        let leaders = map.groups.keys().map(|id| Some(groups.get(id)?.leader));
         let mut leaders = leaders.chain([self.leader(ROOT_GROUP)]);
         leaders
             .all(|leader| leader.is_some_and(|node| nodes.contains(&node) && alive.contains(&node)))
     }
 
-    fn switch(&self, map: &Map, nodes: Vec<NodeId>, seizure: Option<&Seizure>) -> Change {
+    fn site_change(&self, map: &Map, nodes: Vec<NodeId>, fencing: Option<&Fencing>) -> Change {
         let groups = map.groups.iter().map(|(group, placement)| PutGroup {
             group_id: *group,
             replicas: place_on(map, &nodes, *group, self.config.replicas),
@@ -279,55 +284,46 @@ impl Inner {
         Change::SwitchSite(SwitchSite {
             groups: groups.collect(),
             node_ids: nodes,
-            seizure: seizure.map(Seizure::put),
+            seizure: fencing.map(Fencing::to_proto),
         })
     }
 
-    /// Has all nodes take a step. The error names one that has not.
-    async fn all_take(
+    /// Runs a step on all nodes, and fails with the first node that failed.
+    async fn run_on_all(
         &self,
         nodes: &[NodeId],
         step: impl Fn(NodeId) -> Option<Step>,
-    ) -> Result<Answers, String> {
-        let answers = self.ask_all(nodes, step).await.into_iter();
-        let named = answers.map(|(node, answer)| match answer {
-            Ok(answer) => Ok((node, answer)),
-            Err(why) => Err(format!("node {node}: {why}")),
+    ) -> Result<Reports, String> {
+        let reports = self.try_on_all(nodes, step).await.into_iter();
+        let results = reports.map(|(node, result)| match result {
+            Ok(report) => Ok((node, report)),
+            Err(reason) => Err(format!("node {node}: {reason}")),
         });
-        named.collect()
+        results.collect()
     }
 
-    async fn ask_all(
+    async fn try_on_all(
         &self,
         nodes: &[NodeId],
         step: impl Fn(NodeId) -> Option<Step>,
     ) -> BTreeMap<NodeId, Result<pb::TakeOverResponse, String>> {
-        let asked: Vec<_> = nodes
-            .iter()
-            .map(|node| self.ask_to_take(*node, step(*node)))
-            .collect();
-        nodes.iter().copied().zip(join_all(asked).await).collect()
+        let calls = Vec::from_iter(nodes.iter().map(|id| self.run_on(*id, step(*id))));
+        nodes.iter().copied().zip(join_all(calls).await).collect()
     }
 
-    async fn ask_to_take(
+    async fn run_on(
         &self,
         node: NodeId,
         step: Option<Step>,
     ) -> Result<pb::TakeOverResponse, String> {
         if node == self.config.node_id {
-            return self.take_step(step).await;
+            return self.takeover_step(step).await;
         }
-        let mut client = self
-            .link(node)
-            .ok_or("it is no longer in the cluster")?
-            .client();
-        match timeout(
-            self.patience(),
-            client.take_over(pb::TakeOverRequest { step }),
-        )
-        .await
-        {
-            Ok(Ok(answer)) => Ok(answer.into_inner()),
+        let link = self.link(node).ok_or("it is no longer in the cluster")?;
+        let mut client = link.client();
+        let call = client.take_over(pb::TakeOverRequest { step });
+        match timeout(self.leader_timeout(), call).await {
+            Ok(Ok(report)) => Ok(report.into_inner()),
             Ok(Err(status)) if status.code() == tonic::Code::Aborted => {
                 Err(status.message().into())
             }
@@ -336,14 +332,14 @@ impl Inner {
     }
 }
 
-/// Returns the nodes of a site that sell or stand by.
+/// Returns a site's active and standby nodes.
 fn nodes_at(map: &Map, site: &str) -> Vec<NodeId> {
     let nodes = map.nodes.values().filter(|node| map.site(node.id) == site);
     let ready = nodes.filter(|node| matches!(node.state, NodeState::Active | NodeState::Standby));
     ready.map(|node| node.id).collect()
 }
 
-fn must_stand_at(map: &Map, site: &str) -> Result<Vec<NodeId>, String> {
+fn require_nodes_at(map: &Map, site: &str) -> Result<Vec<NodeId>, String> {
     let nodes = nodes_at(map, site);
     if site.is_empty() || nodes.is_empty() {
         return Err(format!(
@@ -353,18 +349,18 @@ fn must_stand_at(map: &Map, site: &str) -> Result<Vec<NodeId>, String> {
     Ok(nodes)
 }
 
-/// Returns whether these nodes are the active ones.
-fn sells_alone(map: &Map, nodes: &[NodeId]) -> bool {
+/// Returns whether `nodes` are exactly the active nodes.
+fn is_active_set(map: &Map, nodes: &[NodeId]) -> bool {
     let mut all = map.nodes.values();
     all.all(|node| (node.state == NodeState::Active) == nodes.contains(&node.id))
 }
 
-/// Returns a term well after all that were seen, which no other node of the site would choose.
-fn next_term(seen: Term, place: usize, nodes: usize) -> Term {
-    let (place, nodes) = (place as Term, nodes as Term);
-    ((seen / TERM_STEP / nodes + 1) * nodes + place + 1) * TERM_STEP
+/// Returns a term well above `highest`. It depends on this node's `rank` in the site, so no other node chooses it.
+fn next_term(highest: Term, rank: usize, nodes: usize) -> Term {
+    let (rank, nodes) = (rank as Term, nodes as Term);
+    ((highest / TERM_STEP / nodes + 1) * nodes + rank + 1) * TERM_STEP
 }
 
-fn interrupted(why: String) -> String {
-    format!("the takeover has started but is not finished ({why}): repeat the command")
+fn interrupted(reason: String) -> String {
+    format!("the takeover has started but is not finished ({reason}): repeat the command")
 }

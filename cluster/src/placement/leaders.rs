@@ -1,5 +1,5 @@
-//! Who leads: leaderships leave nodes that drain or have no room left, and are evened out over the
-//! others.
+//! Plans leadership transfers. Leaders move off nodes that are draining or out of disk space, and are balanced across
+//! the others.
 
 use std::collections::BTreeMap;
 
@@ -7,11 +7,11 @@ use super::{Observed, ObservedGroup, Step, active};
 use crate::map::Map;
 use crate::types::{GroupId, NodeId};
 
-/// One transfer, or none when all is even or not every leader is known: what is in motion is not
-/// pushed.
+/// Returns the next transfer. Returns `None` if the leaders are balanced, or if any is unknown because of an election
+/// or a transfer in progress.
 pub(super) fn move_one(map: &Map, observed: &Observed) -> Option<Step> {
     let all_known = map.groups.keys().all(|id| observed.groups.contains_key(id));
-    // After a takeover each leader hands over by itself, and a second heir would split the vote.
+    // After a takeover, each leader picks its own successor, and a second candidate would split the vote.
     let is_switching = (observed.groups.values()).any(|group| map.is_standby(group.leader));
     if !all_known || is_switching {
         return None;
@@ -25,35 +25,35 @@ pub(super) fn move_one(map: &Map, observed: &Observed) -> Option<Step> {
             *count += 1;
         }
     }
-    leave(observed, &leads).or_else(|| even_out(observed, &leads))
+    evacuate(observed, &leads).or_else(|| rebalance(observed, &leads))
 }
 
-/// A leadership on a node that should have none.
-fn leave(observed: &Observed, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
+/// Moves a leadership off a node that should have none. `leads` counts the leaderships of each eligible node.
+fn evacuate(observed: &Observed, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
     observed.groups.iter().find_map(|(id, group)| {
         if leads.contains_key(&group.leader) {
             return None;
         }
-        let to = least(group, leads)?;
+        let to = least_loaded(group, leads)?;
         Some(step(*id, group, to))
     })
 }
 
-fn even_out(observed: &Observed, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
-    // Any voter with two fewer may take one over; the widest gap goes first.
+fn rebalance(observed: &Observed, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
+    // A voter that leads at least two groups fewer may take one over. The widest gap goes first.
     let gaps = observed.groups.iter().filter_map(|(id, group)| {
-        let has = *leads.get(&group.leader)?;
-        let to = least(group, leads)?;
-        let gap = has.saturating_sub(*leads.get(&to)?);
+        let count = *leads.get(&group.leader)?;
+        let to = least_loaded(group, leads)?;
+        let gap = count.saturating_sub(*leads.get(&to)?);
         (gap >= 2).then_some((gap, *id, group, to))
     });
     let (_, id, group, to) = gaps.max_by_key(|(gap, id, ..)| (*gap, std::cmp::Reverse(*id)))?;
     Some(step(id, group, to))
 }
 
-/// The voter that leads least, of those who can begin at once.
-fn least(group: &ObservedGroup, leads: &BTreeMap<NodeId, usize>) -> Option<NodeId> {
-    let others = group.able.iter().filter(|node| **node != group.leader);
+/// Returns the electable follower that leads the fewest groups.
+fn least_loaded(group: &ObservedGroup, leads: &BTreeMap<NodeId, usize>) -> Option<NodeId> {
+    let others = group.electable.iter().filter(|node| **node != group.leader);
     others
         .filter_map(|node| leads.get(node).map(|count| (*count, *node)))
         .min()

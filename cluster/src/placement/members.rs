@@ -1,5 +1,5 @@
-//! From a group's members to those it should have, one safe step at a time, taken by the group's
-//! own leader: add as learner, wait until caught up, change the voters, let the others go.
+//! Plans the membership changes that a group's leader makes, one safe step at a time: add a learner, wait until it has
+//! caught up, change the voters, and remove the former members.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use super::{ROOT_VOTERS_MAX, active};
 use crate::map::{Map, NodeState};
 use crate::types::{GroupId, NodeId};
 
-/// Entries a learner may be behind when it becomes a voter.
+/// The maximum lag, in entries, at which a learner may become a voter.
 const CAUGHT_UP_LAG_MAX: u64 = 100;
 
 /// The members of a group as its leader sees them.
@@ -16,19 +16,19 @@ pub(crate) struct Members {
     pub(crate) leader: NodeId,
     pub(crate) voters: BTreeSet<NodeId>,
     pub(crate) learners: BTreeSet<NodeId>,
-    /// Entries each other member is behind.
+    /// Each other member's lag in entries.
     pub(crate) lag: BTreeMap<NodeId, u64>,
     /// The newest membership is committed and not joint.
     pub(crate) settled: bool,
-    /// Entries that stand behind the newest membership.
+    /// The number of log entries after the newest membership.
     pub(crate) since_members: u64,
-    /// What a committed joint membership leads to, when its second half is still to come.
+    /// The target voters of a committed joint membership whose second phase is still pending.
     pub(crate) pending_voters: Option<BTreeSet<NodeId>>,
 }
 
 /// The members a group should have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Wanted {
+pub(crate) struct Target {
     pub(crate) voters: BTreeSet<NodeId>,
     pub(crate) learners: BTreeSet<NodeId>,
 }
@@ -38,7 +38,7 @@ pub(crate) enum MemberStep {
     AddLearner(NodeId),
     SetVoters(BTreeSet<NodeId>),
     RemoveLearners(BTreeSet<NodeId>),
-    /// The leader is to go: another voter must carry on.
+    /// Transfers leadership, because the leader is leaving.
     HandOver(NodeId),
 }
 
@@ -68,10 +68,10 @@ pub(crate) fn root_members(
     map: &Map,
     voters: &BTreeSet<NodeId>,
     alive: &BTreeSet<NodeId>,
-) -> Option<Wanted> {
+) -> Option<Target> {
     let active: BTreeSet<NodeId> = active(map).collect();
     if active.is_empty() {
-        // The map is not written yet: the founders' membership stands.
+        // The map is not written yet, so keep the founders' membership.
         return None;
     }
     let mut draining = draining(map, voters);
@@ -95,65 +95,58 @@ pub(crate) fn root_members(
         wanted.extend(silent.into_iter().take(size - wanted.len()));
     }
 
-    // Dead voters only raise the quorum. Draining ones go if the living tolerate more failures without them.
+    // Dead voters only raise the quorum. Drop dead draining ones if the group then tolerates more failures.
     let mut fewer = wanted.clone();
     fewer.retain(|node| alive.contains(node) || !draining.contains(node));
     let margin = |set: &BTreeSet<NodeId>| {
-        set.intersection(alive)
-            .count()
-            .checked_sub(set.len() / 2 + 1)
+        let live = set.intersection(alive).count();
+        live.checked_sub(set.len() / 2 + 1)
     };
     if tolerated(fewer.len()) > 0 && margin(&fewer) > margin(&wanted) {
         wanted = fewer;
     }
     let learners = map.nodes.keys().filter(|node| !wanted.contains(node));
-    Some(Wanted {
+    Some(Target {
         learners: learners.copied().collect(),
         voters: wanted,
     })
 }
 
-pub(crate) fn sale_members(map: &Map, group: GroupId) -> Option<Wanted> {
+pub(crate) fn sale_members(map: &Map, group: GroupId) -> Option<Target> {
     let placement = map.groups.get(&group)?;
-    Some(Wanted {
+    Some(Target {
         voters: placement.replicas.iter().copied().collect(),
         learners: map.standbys().collect(),
     })
 }
 
-pub(crate) fn step(members: &Members, wanted: &Wanted) -> Option<MemberStep> {
+pub(crate) fn step(members: &Members, wanted: &Target) -> Option<MemberStep> {
     if !members.settled {
-        // Leadership may move between the halves of a change: who leads now finishes it.
+        // Leadership may move between the two phases of a change, and the new leader finishes it.
         return members.pending_voters.clone().map(MemberStep::SetVoters);
     }
     let has_vote = |voters: &BTreeSet<NodeId>| voters.contains(&members.leader);
     if !has_vote(&members.voters) && !has_vote(&wanted.voters) {
-        // It finished a change that a leader before it had begun, and lost its own vote by that.
-        let heir = members
-            .voters
-            .iter()
-            .find(|node| members.has_caught_up(node))?;
-        return Some(MemberStep::HandOver(*heir));
+        // The leader finished a change that its predecessor started, and thereby lost its own vote.
+        let successor = members.voters.iter().find(|it| members.has_caught_up(it))?;
+        return Some(MemberStep::HandOver(*successor));
     }
-    let known = |node: &NodeId| members.voters.contains(node) || members.learners.contains(node);
+    let is_member =
+        |node: &NodeId| members.voters.contains(node) || members.learners.contains(node);
     let mut all = wanted.voters.union(&wanted.learners);
-    if let Some(missing) = all.find(|node| !known(node)) {
+    if let Some(missing) = all.find(|node| !is_member(node)) {
         return Some(MemberStep::AddLearner(*missing));
     }
     if members.voters != wanted.voters {
         return voters_step(members, wanted);
     }
-    let gone: BTreeSet<NodeId> = members
-        .learners
-        .difference(&wanted.learners)
-        .copied()
-        .collect();
-    (!gone.is_empty()).then_some(MemberStep::RemoveLearners(gone))
+    let surplus = &members.learners - &wanted.learners;
+    (!surplus.is_empty()).then_some(MemberStep::RemoveLearners(surplus))
 }
 
 impl Members {
-    /// Returns whether a node has what its group's leader has, or nearly. One that came back does not vote before
-    /// it has the membership by which it did: made a voter sooner, it would be missed from a majority.
+    /// Returns whether a node's log is nearly as long as the leader's, and includes the newest membership. A returning
+    /// node does not vote until it has the membership that readmitted it, so promoting it sooner could cost a majority.
     pub(crate) fn has_caught_up(&self, node: &NodeId) -> bool {
         let lag_max = CAUGHT_UP_LAG_MAX.min(self.since_members);
         let lag = self.lag.get(node);
@@ -161,22 +154,21 @@ impl Members {
     }
 }
 
-fn voters_step(members: &Members, wanted: &Wanted) -> Option<MemberStep> {
-    let waits = |node: &NodeId| !members.voters.contains(node) && !members.has_caught_up(node);
-    let mut ready: BTreeSet<NodeId> = wanted.voters.iter().copied().collect();
-    // Newcomers join when they have caught up; nobody leaves before they have.
-    if ready.iter().any(waits) {
+fn voters_step(members: &Members, wanted: &Target) -> Option<MemberStep> {
+    let lags = |node: &NodeId| !members.voters.contains(node) && !members.has_caught_up(node);
+    let mut ready = wanted.voters.clone();
+    // No voter is added or removed until all new voters have caught up.
+    if ready.iter().any(lags) {
         return None;
     }
     if wanted.voters.contains(&members.leader) {
         return Some(MemberStep::SetVoters(ready));
     }
-    // The leader goes last: it brings the others in, then hands over.
+    // A departing leader leaves last: it first promotes the others, and then transfers leadership.
     ready.insert(members.leader);
     if members.voters != ready {
         return Some(MemberStep::SetVoters(ready));
     }
-    let mut heirs = wanted.voters.iter();
-    let heir = heirs.find(|node| members.has_caught_up(node))?;
-    Some(MemberStep::HandOver(*heir))
+    let successor = wanted.voters.iter().find(|it| members.has_caught_up(it))?;
+    Some(MemberStep::HandOver(*successor))
 }

@@ -1,4 +1,4 @@
-//! Whether the cluster may do without a node that has been silent for too long. The ordinary planning then moves its
+//! Decides whether a node that has been silent for too long may be marked absent. The ordinary planner then moves its
 //! replicas and its vote.
 
 use std::collections::BTreeSet;
@@ -7,38 +7,35 @@ use super::{Observed, active};
 use crate::map::Map;
 use crate::types::NodeId;
 
-/// Living nodes that must remain, so that the root group survives one more death.
-const LIVING_MIN: usize = 3;
+/// The number of live nodes that must remain, so that the root group survives another failure.
+const LIVE_MIN: usize = 3;
 
-/// Returns whether a dead node's replicas can all be moved now. The error says what stands in the way.
-pub(crate) fn may_give_up(map: &Map, observed: &Observed, dead: NodeId) -> Result<(), String> {
-    if let Some(other) = map
-        .absent()
-        .find(|node| map.carries(*node).next().is_some())
-    {
+/// Checks that all of a dead node's replicas can be moved now. The error explains the obstacle.
+pub(crate) fn check_repair(map: &Map, observed: &Observed, dead: NodeId) -> Result<(), String> {
+    if let Some(other) = map.absent().find(|it| map.groups_on(*it).next().is_some()) {
         return Err(format!(
             "the replicas of node {other} are still being moved"
         ));
     }
-    let living: BTreeSet<NodeId> = active(map)
+    let live: BTreeSet<NodeId> = active(map)
         .filter(|node| observed.alive.contains(node))
         .collect();
-    if living.len() * 2 <= active(map).count() {
+    if live.len() * 2 <= active(map).count() {
         return Err(
             "at least half of the nodes are unreachable, which suggests a network partition".into(),
         );
     }
-    if living.len() < LIVING_MIN {
-        return Err(format!("only {} nodes would be left", living.len()));
+    if live.len() < LIVE_MIN {
+        return Err(format!("only {} nodes would be left", live.len()));
     }
     for (group, placement) in &map.groups {
-        let Some(seen) = observed.groups.get(group) else {
+        let Some(actual) = observed.groups.get(group) else {
             return Err(format!("group {group} has no leader"));
         };
-        if seen.voters.intersection(&observed.alive).count() * 2 <= seen.voters.len() {
+        if actual.voters.intersection(&observed.alive).count() * 2 <= actual.voters.len() {
             return Err(format!("group {group} has no majority"));
         }
-        let has_room = living
+        let has_room = live
             .iter()
             .any(|node| !placement.replicas.contains(node) && !observed.full.contains(node));
         if placement.replicas.contains(&dead) && !has_room {

@@ -1,10 +1,10 @@
-//! Which nodes carry a group: new groups spread round robin, one replica at a time moved off nodes
-//! that drain or are absent, added where a group has too few, or moved to spread zones and even the load. A move to a node that was
-//! lost on the way is turned back: all others wait for it.
+//! Plans which nodes hold each group's replicas. New groups are spread round robin. After that, one replica at a time
+//! is moved off a draining or absent node, added to a group that has too few, or moved to spread zones and balance the
+//! load. A move whose target fails is redirected, because all other moves wait for it.
 
 use std::collections::BTreeMap;
 
-use super::zones::neighbours;
+use super::zones::zone_count;
 use super::{Observed, Step, active, tolerated};
 use crate::map::{Map, NodeState, Placement};
 use crate::types::{GroupId, NodeId};
@@ -34,64 +34,65 @@ pub(crate) fn place_on(
 ) -> Vec<NodeId> {
     // The first replica leads first: rotating it spreads the leaders too.
     let first = group.saturating_sub(1) as usize;
-    let in_turn = (0..nodes.len()).map(|k| nodes[(first + k) % nodes.len()]);
+    let rotated = (0..nodes.len()).map(|k| nodes[(first + k) % nodes.len()]);
     let mut chosen = Vec::new();
     for _ in 0..replicas.max(1) {
-        let free = in_turn.clone().filter(|node| !chosen.contains(node));
-        let next = free.min_by_key(|node| neighbours(map, *node, &chosen));
+        let free = rotated.clone().filter(|node| !chosen.contains(node));
+        let next = free.min_by_key(|node| zone_count(map, *node, &chosen));
         chosen.extend(next);
     }
     chosen
 }
 
-/// The most urgent change of one group, once every group is as the map says.
+/// Returns the most urgent change. A new move starts only once every group's membership matches the map.
 pub(super) fn move_one(map: &Map, observed: &Observed, replicas: usize) -> Option<Step> {
     let load = load(map);
     if !all_settled(map, observed) {
-        return turn_back(map, observed, &load);
+        return redirect_move(map, observed, &load);
     }
-    leave_draining(map, observed, &load, replicas)
+    evacuate(map, observed, &load, replicas)
         .or_else(|| add_missing(map, observed, &load, replicas))
         .or_else(|| spread(map, observed, &load))
-        .or_else(|| even_out(map, observed, &load))
+        .or_else(|| rebalance(map, observed, &load))
 }
 
 fn all_settled(map: &Map, observed: &Observed) -> bool {
     map.groups.iter().all(|(group, placement)| {
-        observed.groups.get(group).is_some_and(|seen| {
-            seen.learners.iter().all(|node| map.is_standby(*node))
-                && seen.voters.len() == placement.replicas.len()
-                && placement.replicas.iter().all(|id| seen.voters.contains(id))
+        observed.groups.get(group).is_some_and(|actual| {
+            actual.learners.iter().all(|node| map.is_standby(*node))
+                && actual.voters.len() == placement.replicas.len()
+                && placement
+                    .replicas
+                    .iter()
+                    .all(|id| actual.voters.contains(id))
         })
     })
 }
 
-/// Places a group anew that waits for a node which does not come, or is to go before it has come.
-fn turn_back(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
-    let mut waiting = map.groups.iter().filter_map(|(group, placement)| {
+/// Redirects or reverts a move whose target has failed or started draining before it became a voter.
+fn redirect_move(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
+    map.groups.iter().find_map(|(group, placement)| {
         let voters = &observed.groups.get(group)?.voters;
         let newcomers = placement.replicas.iter();
         let mut newcomers = newcomers.filter(|node| !voters.contains(node));
         let lost = newcomers
             .find(|node| drains(map, **node) || !observed.alive.contains(node))
             .copied()?;
-        // Who was to leave for it has everything.
+        // Prefer the replica that the target was to replace, because it already has the data.
         let mut leaving = voters.iter().copied();
         let leaving = leaving.find(|node| !placement.replicas.contains(node));
         let stays = |node: &NodeId| load.contains_key(node) && observed.alive.contains(node);
-        let instead = leaving.filter(stays);
-        let instead = instead.or_else(|| candidate(map, placement, Some(lost), observed, load));
+        let substitute = leaving.filter(stays);
+        let substitute =
+            substitute.or_else(|| candidate(map, placement, Some(lost), observed, load));
         if !drains(map, lost) {
-            return Some(replace(*group, placement, lost, instead?));
+            return Some(replace(*group, placement, lost, substitute?));
         }
-        let mut fewer = placement.replicas.clone();
-        fewer.retain(|node| *node != lost);
-        Some(match instead.or(leaving) {
-            Some(instead) => replace(*group, placement, lost, instead),
-            None => place(*group, placement, fewer),
+        Some(match substitute.or(leaving) {
+            Some(node) => replace(*group, placement, lost, node),
+            None => place(*group, placement, staying(placement, Some(lost))),
         })
-    });
-    waiting.next()
+    })
 }
 
 fn drains(map: &Map, node: NodeId) -> bool {
@@ -99,7 +100,7 @@ fn drains(map: &Map, node: NodeId) -> bool {
     entry.is_none_or(|entry| entry.state == NodeState::Draining) || map.is_absent(node)
 }
 
-/// Replicas on each active node.
+/// Counts the replicas on each active node.
 fn load(map: &Map) -> BTreeMap<NodeId, usize> {
     let mut load: BTreeMap<NodeId, usize> = active(map).map(|node| (node, 0)).collect();
     for node in map.groups.values().flat_map(|placed| &placed.replicas) {
@@ -110,14 +111,14 @@ fn load(map: &Map) -> BTreeMap<NodeId, usize> {
     load
 }
 
-/// Returns the replicas of a group without one that leaves.
+/// Returns a group's replicas except `leaving`.
 fn staying(placement: &Placement, leaving: Option<NodeId>) -> Vec<NodeId> {
     let replicas = placement.replicas.iter().copied();
     replicas.filter(|node| Some(*node) != leaving).collect()
 }
 
-/// Returns a living node that does not carry the group yet: one with room, in a zone with the fewest of its replicas,
-/// the least loaded.
+/// Returns a live node that does not hold the group yet. It prefers free disk space, then the zone with the fewest of
+/// the group's replicas, then the lowest load.
 fn candidate(
     map: &Map,
     placement: &Placement,
@@ -129,17 +130,13 @@ fn candidate(
     load.iter()
         .filter(|(node, _)| observed.alive.contains(node) && !placement.replicas.contains(node))
         .min_by_key(|(node, count)| {
-            (
-                observed.full.contains(node),
-                neighbours(map, **node, &staying),
-                **count,
-                **node,
-            )
+            let same_zone = zone_count(map, **node, &staying);
+            (observed.full.contains(node), same_zone, **count, **node)
         })
         .map(|(node, _)| *node)
 }
 
-fn leave_draining(
+fn evacuate(
     map: &Map,
     observed: &Observed,
     load: &BTreeMap<NodeId, usize>,
@@ -156,9 +153,7 @@ fn leave_draining(
         // No node can take it over, so it goes only if the group tolerates as many failures without it.
         let count = placement.replicas.len();
         if count > replicas || (count > 1 && tolerated(count - 1) == tolerated(count)) {
-            let mut fewer = placement.replicas.clone();
-            fewer.retain(|node| node != leaving);
-            return Some(place(*group, placement, fewer));
+            return Some(place(*group, placement, staying(placement, Some(*leaving))));
         }
     }
     None
@@ -184,7 +179,7 @@ fn add_missing(
 /// Moves a replica to a zone that has at least two fewer of its group.
 fn spread(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
     map.groups.iter().find_map(|(group, placement)| {
-        let crowding = |node: &NodeId| neighbours(map, *node, &placement.replicas);
+        let crowding = |node: &NodeId| zone_count(map, *node, &placement.replicas);
         let replicas = placement.replicas.iter().copied();
         let from = replicas.max_by_key(|node| (crowding(node), load.get(node), *node))?;
         let to = candidate(map, placement, Some(from), observed, load)?;
@@ -193,15 +188,15 @@ fn spread(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Opt
     })
 }
 
-/// Moves a replica from a full to an empty node when that makes them more even and crowds no zone.
-fn even_out(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
+/// Moves a replica to a node that has at least two fewer, unless that worsens the spread over zones.
+fn rebalance(map: &Map, observed: &Observed, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
     let mut by_load: Vec<(usize, NodeId)> =
         load.iter().map(|(node, count)| (*count, *node)).collect();
     by_load.sort_unstable();
     by_load.iter().rev().find_map(|(most, from)| {
         let emptier = by_load.iter().take_while(|(least, _)| least + 2 <= *most);
-        let mut living = emptier.filter(|(_, to)| observed.alive.contains(to));
-        living.find_map(|(_, to)| {
+        let mut live = emptier.filter(|(_, to)| observed.alive.contains(to));
+        live.find_map(|(_, to)| {
             let mut groups = map.groups.iter();
             let (group, placement) =
                 groups.find(|(_, placed)| may_move(map, placed, *from, *to))?;
@@ -214,7 +209,7 @@ fn may_move(map: &Map, placement: &Placement, from: NodeId, to: NodeId) -> bool 
     let staying = staying(placement, Some(from));
     placement.replicas.contains(&from)
         && !placement.replicas.contains(&to)
-        && neighbours(map, to, &staying) <= neighbours(map, from, &staying)
+        && zone_count(map, to, &staying) <= zone_count(map, from, &staying)
 }
 
 fn replace(group: GroupId, placement: &Placement, from: NodeId, to: NodeId) -> Step {

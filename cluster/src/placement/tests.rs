@@ -1,4 +1,4 @@
-//! Plans as tables, and a simulated cluster that follows them until nothing is left to do.
+//! Tests of the planner: fixed cases, and a simulated cluster that follows its plans until they converge.
 
 mod redundancy;
 mod sites;
@@ -33,23 +33,22 @@ fn map(nodes: &[(NodeId, NodeState)], groups: &[(GroupId, &[NodeId])]) -> Map {
     map
 }
 
-/// Everything is as placed, and the given nodes lead.
+/// Returns an observation in which every group matches the map, and has the given leader.
 fn observed(map: &Map, leaders: &[(GroupId, NodeId)]) -> Observed {
+    let groups = leaders.iter().map(|&(group, leader)| {
+        let voters = BTreeSet::from_iter(map.groups[&group].replicas.clone());
+        let state = ObservedGroup {
+            leader,
+            electable: voters.clone(),
+            voters,
+            learners: BTreeSet::new(),
+        };
+        (group, state)
+    });
     Observed {
         alive: map.nodes.keys().copied().collect(),
         full: BTreeSet::new(),
-        groups: leaders
-            .iter()
-            .map(|(group, leader)| {
-                let seen = ObservedGroup {
-                    leader: *leader,
-                    voters: map.groups[group].replicas.iter().copied().collect(),
-                    able: map.groups[group].replicas.iter().copied().collect(),
-                    learners: BTreeSet::new(),
-                };
-                (*group, seen)
-            })
-            .collect(),
+        groups: groups.collect(),
     }
 }
 
@@ -63,6 +62,10 @@ fn placed(group: GroupId, replicas: &[NodeId], expected_epoch: u64) -> Step {
         replicas: replicas.to_vec(),
         expected_epoch,
     }
+}
+
+fn moved(group: GroupId, from: NodeId, to: NodeId) -> Step {
+    Step::MoveLeader { group, from, to }
 }
 
 #[test]
@@ -79,13 +82,13 @@ fn new_groups_are_spread_and_so_are_their_first_leaders() {
 }
 
 #[test]
-fn a_cluster_smaller_than_its_groups_wants_them_all_the_same() {
+fn groups_are_placed_even_with_fewer_nodes_than_replicas() {
     let map = map(&[(7, A)], &[]);
     assert_eq!(plan(&map, &Observed::default(), 1, 3), [placed(1, &[7], 0)]);
 }
 
 #[test]
-fn a_draining_node_gives_its_replicas_to_the_emptiest() {
+fn draining_nodes_replicas_move_to_the_least_loaded_node() {
     let groups: &[(GroupId, &[NodeId])] = &[(1, &[1, 2, 3]), (2, &[2, 3, 1])];
     let map = map(&[(1, D), (2, A), (3, A), (4, A)], groups);
     let observed = observed(&map, &[(1, 1), (2, 2)]);
@@ -93,7 +96,7 @@ fn a_draining_node_gives_its_replicas_to_the_emptiest() {
 }
 
 #[test]
-fn nothing_moves_while_a_group_is_not_as_placed() {
+fn no_replica_moves_while_another_move_is_in_progress() {
     let groups: &[(GroupId, &[NodeId])] = &[(1, &[1, 2, 3]), (2, &[4, 3, 1])];
     let map = map(&[(1, D), (2, A), (3, A), (4, A)], groups);
     let mut observed = observed(&map, &[(1, 2), (2, 3)]);
@@ -104,11 +107,11 @@ fn nothing_moves_while_a_group_is_not_as_placed() {
     assert!(!plan(&map, &observed, 2, 3).iter().any(places));
 }
 
-/// Seed 99 of the simulation: the node to which a replica was on its way lost its disk, could not be removed
-/// because the map placed the replica there, and nothing else moved any more.
+/// Otherwise, a target that lost its disk could not be removed, because the map places a replica on it, and all other
+/// moves would wait forever.
 #[test]
-fn a_move_to_a_node_that_is_lost_is_turned_back() {
-    // Group 1 was to leave node 3 for node 4, which is silent and perhaps drained.
+fn move_to_a_lost_node_is_redirected() {
+    // Group 1 is moving from node 3 to node 4, which is silent and may be draining.
     for (third, fourth, others, expected) in [
         (A, A, &[][..], Some([1, 2, 3])),
         (A, D, &[], Some([1, 2, 3])),
@@ -120,30 +123,30 @@ fn a_move_to_a_node_that_is_lost_is_turned_back() {
         let mut nodes = vec![(1, A), (2, A), (3, third), (4, fourth)];
         nodes.extend(others.iter().map(|id| (*id, A)));
         let map = map(&nodes, &[(1, &[1, 2, 4])]);
-        let mut seen = observed(&map, &[(1, 1)]);
-        seen.alive.remove(&4);
-        let group = seen.groups.get_mut(&1).unwrap();
+        let mut state = observed(&map, &[(1, 1)]);
+        state.alive.remove(&4);
+        let group = state.groups.get_mut(&1).unwrap();
         group.voters = BTreeSet::from([1, 2, 3]);
         group.learners = BTreeSet::from([4]);
         let expected: Vec<_> = expected.iter().map(|to| placed(1, to, 1)).collect();
-        assert_eq!(plan(&map, &seen, 1, 3), expected, "{nodes:?}");
+        assert_eq!(plan(&map, &state, 1, 3), expected, "{nodes:?}");
     }
-    // It was to be a third one: there are two again.
+    // Node 4 was to be an additional replica, so the group returns to two.
     let map = map(&[(1, A), (2, A), (4, D)], &[(1, &[1, 2, 4])]);
-    let mut seen = observed(&map, &[(1, 1)]);
-    seen.groups.get_mut(&1).unwrap().voters.remove(&4);
-    assert_eq!(plan(&map, &seen, 1, 3), [placed(1, &[1, 2], 1)]);
+    let mut state = observed(&map, &[(1, 1)]);
+    state.groups.get_mut(&1).unwrap().voters.remove(&4);
+    assert_eq!(plan(&map, &state, 1, 3), [placed(1, &[1, 2], 1)]);
 }
 
 #[test]
-fn without_anybody_to_take_over_a_draining_node_keeps_its_replicas() {
+fn draining_node_keeps_its_replicas_without_a_substitute() {
     let map = map(&[(1, D), (2, A), (3, A)], &[(1, &[1, 2, 3])]);
     let observed = observed(&map, &[(1, 2)]);
     assert_eq!(plan(&map, &observed, 1, 3), []);
 }
 
 #[test]
-fn a_dead_node_is_given_nothing() {
+fn dead_node_receives_no_replicas() {
     let map = map(&[(1, D), (2, A), (3, A), (4, A)], &[(1, &[1, 2, 3])]);
     let mut observed = observed(&map, &[(1, 2)]);
     observed.alive.remove(&4);
@@ -151,50 +154,30 @@ fn a_dead_node_is_given_nothing() {
 }
 
 #[test]
-fn leaderships_leave_a_node_without_room_for_one_that_has_some() {
+fn leadership_moves_off_a_node_with_a_full_disk() {
     let replicas: &[NodeId] = &[1, 2, 3];
     let map = map(&[(1, A), (2, A), (3, A)], &[(1, replicas), (2, replicas)]);
     let mut observed = observed(&map, &[(1, 1), (2, 2)]);
     observed.full = [1].into();
-    let moved = |to| Step::MoveLeader {
-        group: 1,
-        from: 1,
-        to,
-    };
-    assert_eq!(plan(&map, &observed, 2, 3), [moved(3)]);
+    assert_eq!(plan(&map, &observed, 2, 3), [moved(1, 1, 3)]);
     observed.full = [1, 3].into();
-    assert_eq!(plan(&map, &observed, 2, 3), [moved(2)]);
-    // Nobody has room: it stays where it is.
+    assert_eq!(plan(&map, &observed, 2, 3), [moved(1, 1, 2)]);
+    // If all disks are full, the leader stays.
     observed.full = [1, 2, 3].into();
     assert_eq!(plan(&map, &observed, 2, 3), []);
 }
 
 #[test]
-fn a_node_that_would_not_lead_a_group_at_once_is_not_given_it() {
+fn leadership_moves_only_to_electable_replicas() {
     let replicas: &[NodeId] = &[1, 2, 3];
     let groups = [(1, replicas), (2, replicas), (3, replicas)];
     let map = map(&[(1, A), (2, A), (3, A)], &groups);
     let mut observed = observed(&map, &[(1, 2), (2, 2), (3, 3)]);
-    let moved = |group| Step::MoveLeader {
-        group,
-        from: 2,
-        to: 1,
-    };
-    assert_eq!(plan(&map, &observed, 3, 3), [moved(1)]);
-    // Of one group a replica may have stopped for good: the others are not kept from it.
-    observed
-        .groups
-        .get_mut(&1)
-        .expect("observed")
-        .able
-        .remove(&1);
-    assert_eq!(plan(&map, &observed, 3, 3), [moved(2)]);
-    observed
-        .groups
-        .get_mut(&2)
-        .expect("observed")
-        .able
-        .remove(&1);
+    assert_eq!(plan(&map, &observed, 3, 3), [moved(1, 2, 1)]);
+    // One stopped replica does not keep the node from leading other groups.
+    observed.groups.get_mut(&1).unwrap().electable.remove(&1);
+    assert_eq!(plan(&map, &observed, 3, 3), [moved(2, 2, 1)]);
+    observed.groups.get_mut(&2).unwrap().electable.remove(&1);
     assert_eq!(plan(&map, &observed, 3, 3), []);
 }
 
@@ -205,23 +188,18 @@ fn leaderships_leave_a_draining_node_first() {
         &[(1, &[1, 2, 3]), (2, &[1, 2, 3])],
     );
     let observed = observed(&map, &[(1, 1), (2, 2)]);
-    let expected = Step::MoveLeader {
-        group: 1,
-        from: 1,
-        to: 3,
-    };
-    assert_eq!(plan(&map, &observed, 2, 3), [expected]);
+    assert_eq!(plan(&map, &observed, 2, 3), [moved(1, 1, 3)]);
 }
 
 #[test]
-fn an_even_cluster_is_left_alone() {
+fn balanced_cluster_needs_no_steps() {
     let groups: &[(GroupId, &[NodeId])] = &[(1, &[1, 2, 3]), (2, &[1, 2, 3])];
     let map = map(&[(1, A), (2, A), (3, A)], groups);
     assert_eq!(plan(&map, &observed(&map, &[(1, 1), (2, 3)]), 2, 3), []);
 }
 
 #[test]
-fn members_come_before_others_go_and_the_leader_goes_last() {
+fn new_members_join_before_old_ones_leave_and_the_leader_leaves_last() {
     let mut members = Members {
         leader: 1,
         voters: [1, 2, 3].into(),
@@ -232,64 +210,48 @@ fn members_come_before_others_go_and_the_leader_goes_last() {
         pending_voters: None,
     };
     let wanted = sale_members(&map(&[], &[(1, &[2, 3, 4])]), 1).expect("placed");
-    assert_eq!(
-        member_step(&members, &wanted),
-        Some(MemberStep::AddLearner(4))
-    );
+    let next = |members: &Members| member_step(members, &wanted);
+    assert_eq!(next(&members), Some(MemberStep::AddLearner(4)));
 
     members.learners = [4].into();
     members.lag.insert(4, 5_000);
-    assert_eq!(
-        member_step(&members, &wanted),
-        None,
-        "it has to catch up first"
-    );
+    assert_eq!(next(&members), None, "node 4 must catch up first");
 
     members.lag.insert(4, 3);
     members.since_members = 2;
-    assert_eq!(
-        member_step(&members, &wanted),
-        None,
-        "it has not the membership that brought it in"
-    );
+    assert_eq!(next(&members), None, "node 4 lacks the new membership");
     members.since_members = 3;
     let all = MemberStep::SetVoters([1, 2, 3, 4].into());
-    assert_eq!(member_step(&members, &wanted), Some(all));
+    assert_eq!(next(&members), Some(all));
 
     members.settled = false;
-    assert_eq!(member_step(&members, &wanted), None, "one change at a time");
+    assert_eq!(next(&members), None, "one change at a time");
 
+    // A new leader finishes its predecessor's joint change.
     members.pending_voters = Some([1, 2, 3].into());
-    assert_eq!(
-        member_step(&members, &wanted),
-        Some(MemberStep::SetVoters([1, 2, 3].into())),
-        "a change whose leader went away halfway is finished by the next"
-    );
+    let finish = MemberStep::SetVoters([1, 2, 3].into());
+    assert_eq!(next(&members), Some(finish));
     members.pending_voters = None;
 
     members.settled = true;
     members.voters = [1, 2, 3, 4].into();
     members.learners = [].into();
-    assert_eq!(
-        member_step(&members, &wanted),
-        Some(MemberStep::HandOver(2))
-    );
+    assert_eq!(next(&members), Some(MemberStep::HandOver(2)));
 
     members.leader = 2;
     members.lag = [(1, 0), (3, 0), (4, 0)].into();
     let rest = MemberStep::SetVoters([2, 3, 4].into());
-    assert_eq!(member_step(&members, &wanted), Some(rest));
+    assert_eq!(next(&members), Some(rest));
 
     members.voters = [2, 3, 4].into();
     members.learners = [1].into();
-    let gone = MemberStep::RemoveLearners([1].into());
-    assert_eq!(member_step(&members, &wanted), Some(gone));
+    assert_eq!(next(&members), Some(MemberStep::RemoveLearners([1].into())));
 
     members.learners = [].into();
-    assert_eq!(member_step(&members, &wanted), None);
+    assert_eq!(next(&members), None);
 }
 
-/// A change that takes its leader's vote may be left halfway, and finished by that very node.
+/// A node can be elected halfway through a change that removes its vote, and then finish that change itself.
 #[test]
 fn a_leader_that_lost_its_vote_gets_it_back_or_hands_over() {
     let members = Members {
@@ -312,16 +274,7 @@ fn a_leader_that_lost_its_vote_gets_it_back_or_hands_over() {
 
 #[test]
 fn the_root_group_has_up_to_five_voters_and_keeps_those_it_has() {
-    let nodes = [
-        (1, D),
-        (2, A),
-        (3, A),
-        (4, A),
-        (5, A),
-        (6, A),
-        (7, A),
-        (8, L),
-    ];
+    let nodes: Vec<_> = (1..).zip([D, A, A, A, A, A, A, L]).collect();
     let alive = (1..=8).collect();
     let wanted = root_members(&map(&nodes, &[]), &[1, 5, 6, 7].into(), &alive).expect("a map");
     assert_eq!(wanted.voters, [2, 3, 5, 6, 7].into());
@@ -337,16 +290,13 @@ fn a_founder_that_is_not_in_the_map_yet_has_not_been_removed() {
     assert!(!lacks_founders(&map(&[(1, A)], &[(1, &[1])]), &voters));
 }
 
-/// Follows plans at once, the way the cluster would in time.
-fn settle(map: &mut Map, leaders: &mut BTreeMap<GroupId, NodeId>, groups: u32) -> usize {
-    for taken in 0..500 {
-        let seen: Vec<_> = leaders
-            .iter()
-            .map(|(group, leader)| (*group, *leader))
-            .collect();
-        let steps = plan(map, &observed(map, &seen), groups, 3);
+/// Executes plans instantly until they converge.
+fn settle(map: &mut Map, leaders: &mut BTreeMap<GroupId, NodeId>, groups: u32) {
+    for _ in 0..500 {
+        let state = observed(map, &Vec::from_iter(leaders.clone()));
+        let steps = plan(map, &state, groups, 3);
         if steps.is_empty() {
-            return taken;
+            return;
         }
         for step in steps {
             match step {
@@ -373,12 +323,12 @@ fn settle(map: &mut Map, leaders: &mut BTreeMap<GroupId, NodeId>, groups: u32) -
             }
         }
     }
-    panic!("plans do not come to rest: {map:#?} {leaders:#?}");
+    panic!("the plans do not converge: {map:#?} {leaders:#?}");
 }
 
 proptest! {
     #[test]
-    fn plans_come_to_rest_evenly(
+    fn plans_converge_to_a_balanced_cluster(
         groups in 1u32..12,
         before in 1u64..7,
         joins in 0u64..4,
@@ -389,9 +339,8 @@ proptest! {
         let mut leaders = BTreeMap::new();
         settle(&mut map, &mut leaders, groups);
 
-        for (id, entry) in self::map(&(before + 1..=before + joins).map(|id| (id, A)).collect::<Vec<_>>(), &[]).nodes {
-            map.nodes.insert(id, entry);
-        }
+        let joiners: Vec<_> = (before + 1..=before + joins).map(|id| (id, A)).collect();
+        map.nodes.extend(self::map(&joiners, &[]).nodes);
         for id in &drains {
             if let Some(node) = map.nodes.get_mut(id) {
                 node.state = D;
@@ -400,7 +349,7 @@ proptest! {
         settle(&mut map, &mut leaders, groups);
 
         let active: Vec<_> = super::active(&map).collect();
-        let load = |id: &NodeId| map.carries(*id).count();
+        let load = |id: &NodeId| map.groups_on(*id).count();
         for placement in map.groups.values() {
             let distinct: BTreeSet<_> = placement.replicas.iter().collect();
             prop_assert_eq!(distinct.len(), placement.replicas.len());

@@ -1,6 +1,5 @@
-//! Openraft's state machine: hands committed entries to the [`Machine`] in log sequence and keeps
-//! what Raft itself must know (applied log id, membership, the newest snapshot). It knows nothing
-//! of what the entries mean.
+//! Adapts a [`Machine`] to openraft's state machine trait. It delivers committed entries in log order without
+//! interpreting them, and tracks what Raft needs: the applied log ID, the membership and the newest snapshot.
 
 use std::io;
 use std::sync::Arc;
@@ -18,7 +17,7 @@ use tokio::time::{Duration, Instant};
 use super::digests::Digests;
 use crate::bugs::{Bug, planted};
 use crate::components::WallClock;
-use crate::machine::{Committed, Encode, Machine, MachineFault};
+use crate::machine::{Committed, Encode, Machine, MachineError};
 use crate::metrics::GroupMetrics;
 use crate::snapshot::{SnapshotFile, SnapshotStore};
 use crate::types::{
@@ -31,7 +30,7 @@ const SAVE_RETRY: Duration = Duration::from_secs(1);
 
 type Snapshot = openraft::Snapshot<CommittedLeaderId, NodeId, Peer, SnapshotFile>;
 
-/// What others of the replica see of the adapter.
+/// The adapter's state that the rest of the replica can read.
 pub(crate) struct Progress {
     /// The term of the last applied entry; changes with each new leader's first entry.
     pub(crate) applied_term: watch::Sender<Term>,
@@ -40,9 +39,9 @@ pub(crate) struct Progress {
     /// The newest complete snapshot.
     newest: Mutex<Option<(SnapshotMeta, SnapshotFile)>>,
     metrics: GroupMetrics,
-    /// Only says when a snapshot was taken, to those who look at the metrics.
+    /// Used only for the metric of the last snapshot's time.
     wall: Arc<dyn WallClock>,
-    /// The machine could not go on: it would not after a restart either.
+    /// Whether the state machine returned an error, which a restart would repeat.
     machine_failed: AtomicBool,
 }
 
@@ -52,7 +51,7 @@ impl Progress {
         metrics: GroupMetrics,
         wall: Arc<dyn WallClock>,
     ) -> Arc<Self> {
-        // A file does not say when it was written.
+        // A snapshot file has no timestamp, so use the start time.
         metrics.set_snapshot_time(wall.now_ms());
         Arc::new(Progress {
             applied_term: watch::Sender::new(0),
@@ -64,35 +63,30 @@ impl Progress {
         })
     }
 
-    /// Whether the replica stopped because of what its log or its state says, not of a disk.
+    /// Returns whether the replica stopped because of its state machine, as opposed to a disk error.
     pub(super) fn machine_failed(&self) -> bool {
         self.machine_failed.load(Ordering::Acquire)
     }
 
-    fn fault(&self, fault: MachineFault) -> io::Error {
+    fn fail(&self, error: MachineError) -> io::Error {
         self.machine_failed.store(true, Ordering::Release);
-        io::Error::other(fault)
+        io::Error::other(error)
     }
 
-    /// Nobody watches the replica any more: it has stopped.
-    fn is_over(&self) -> bool {
+    /// Returns whether the replica has stopped, which drops all watchers.
+    fn is_stopped(&self) -> bool {
         self.applied_term.is_closed()
     }
 
     fn newest(&self) -> Option<(SnapshotMeta, SnapshotFile)> {
-        self.newest
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        let newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        newest.clone()
     }
 
     fn set_newest(&self, meta: SnapshotMeta, file: SnapshotFile) {
         let mut newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
-        // A snapshot built while a later one was installed must not come back over it.
-        if newest
-            .as_ref()
-            .is_none_or(|(known, _)| known.last_log_id <= meta.last_log_id)
-        {
+        // A slow build must not replace a newer snapshot that was installed meanwhile.
+        if newest.as_ref().and_then(|(it, _)| it.last_log_id) <= meta.last_log_id {
             *newest = Some((meta, file));
             self.metrics.set_snapshot_time(self.wall.now_ms());
         }
@@ -172,7 +166,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
                         payload,
                     };
                     let delivered = self.machine.deliver(committed).await;
-                    delivered.map_err(|fault| self.progress.fault(fault))?;
+                    delivered.map_err(|error| self.progress.fail(error))?;
                 }
                 EntryPayload::Blank => {}
                 EntryPayload::Membership(membership) => {
@@ -185,7 +179,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
             }
             if self.digests.is_due(log_id.index) {
                 let digested = self.digest().await;
-                digested.map_err(|fault| self.progress.fault(fault))?;
+                digested.map_err(|error| self.progress.fail(error))?;
             }
         }
         Ok(())
@@ -204,23 +198,22 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
         meta: &SnapshotMeta,
         file: SnapshotFile,
     ) -> io::Result<()> {
-        let begun = Instant::now();
+        let started = Instant::now();
         let file = self.store.adopt(self.group, meta, file).await?;
         let state = self.store.load(self.group, &file).await?;
         let restored = self.machine.restore(state).await;
-        restored.map_err(|fault| self.progress.fault(fault))?;
-        self.digests.forget();
+        restored.map_err(|error| self.progress.fail(error))?;
+        self.digests.clear();
         self.membership = meta.last_membership.clone();
         if let Some(last) = meta.last_log_id {
             self.set_applied(last);
         }
-        self.progress
-            .bytes_since_snapshot
-            .store(0, Ordering::Relaxed);
-        self.progress.set_newest(meta.clone(), file);
-        self.progress
+        let progress = &self.progress;
+        progress.bytes_since_snapshot.store(0, Ordering::Relaxed);
+        progress.set_newest(meta.clone(), file);
+        progress
             .metrics
-            .observe_snapshot_installed(begun.elapsed());
+            .observe_snapshot_installed(started.elapsed());
         Ok(())
     }
 
@@ -231,13 +224,10 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
 }
 
 impl Adapter {
-    /// Asks for a digest of the state as it stands now.
-    pub(super) async fn digest(&self) -> Result<(), MachineFault> {
+    /// Requests a digest of the current state.
+    pub(super) async fn digest(&self) -> Result<(), MachineError> {
         match self.applied {
-            Some(applied) => {
-                let machine = self.machine.as_ref();
-                self.digests.ask(machine, applied.index).await
-            }
+            Some(applied) => self.digests.request(&*self.machine, applied.index).await,
             None => Ok(()),
         }
     }
@@ -253,13 +243,13 @@ impl Adapter {
         self.machine.snapshot().await
     }
 
-    /// Queues the machine's barriers now: behind what was delivered, before what will be.
+    /// Queues the snapshot barrier immediately, so that the snapshot matches the entries delivered so far.
     async fn builder(&mut self) -> Builder {
         self.progress
             .bytes_since_snapshot
             .store(0, Ordering::Relaxed);
         Builder {
-            begun: Instant::now(),
+            started: Instant::now(),
             group: self.group,
             meta: self.meta(),
             state: Mutex::new(Some(self.begin_snapshot().await)),
@@ -269,14 +259,14 @@ impl Adapter {
     }
 }
 
-type State = Result<BoxFuture<'static, Result<Encode, MachineFault>>, MachineFault>;
+type State = Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError>;
 
 /// Waits for the machine's barriers and writes the file; entries are applied meanwhile.
 pub(crate) struct Builder {
-    begun: Instant,
+    started: Instant,
     group: GroupId,
     meta: SnapshotMeta,
-    /// Taken once; in a lock only because openraft wants builders to be `Sync`.
+    /// Taken once. The mutex exists only because openraft requires builders to be `Sync`.
     state: Mutex<Option<State>>,
     store: SnapshotStore,
     progress: Arc<Progress>,
@@ -291,14 +281,14 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Builder {
             .unwrap_or_else(PoisonError::into_inner)
             .take()
             .ok_or_else(|| io::Error::other("internal error: a snapshot builder was used twice"))?;
-        let fault = |fault| self.progress.fault(fault);
-        let encode = state.map_err(fault)?.await.map_err(fault)?;
+        let fail = |error| self.progress.fail(error);
+        let encode = state.map_err(fail)?.await.map_err(fail)?;
         let state = self.store.run(|_| async { Ok(encode()) }).await?;
         let file = self.save(state).await?;
         self.progress.set_newest(self.meta.clone(), file.clone());
         self.progress
             .metrics
-            .observe_snapshot_written(self.begun.elapsed());
+            .observe_snapshot_written(self.started.elapsed());
         Ok(Snapshot {
             meta: self.meta.clone(),
             snapshot: file,
@@ -307,14 +297,14 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Builder {
 }
 
 impl Builder {
-    /// Writes the file, and tries again until it is there: openraft takes any error of a builder for
-    /// the end of the replica, and nothing is lost meanwhile, for the log keeps what the snapshot would
-    /// stand for. Each attempt writes another file, so no sync is asked again for the same bytes.
+    /// Writes the file, and retries until that succeeds, because openraft treats a builder's error as fatal. Nothing is
+    /// at risk meanwhile, since the log still has the entries. Each attempt writes a new file, so a failed sync is
+    /// never retried.
     async fn save(&self, state: Bytes) -> io::Result<SnapshotFile> {
         loop {
             let saved = self.store.save(self.group, &self.meta, state.clone());
             match saved.await {
-                Err(error) if !self.progress.is_over() => {
+                Err(error) if !self.progress.is_stopped() => {
                     tracing::warn!(group = self.group, %error, "cannot write a snapshot: retrying");
                     tokio::time::sleep(SAVE_RETRY).await;
                 }

@@ -1,5 +1,5 @@
-//! Read barriers share rounds to a quorum: who arrives while a round runs waits for the next one,
-//! because only a round begun after a read arrived proves anything to it.
+//! Serves read barriers in batches that share one quorum round. A read that arrives during a round waits for the next,
+//! because only a round that starts after the read proves leadership for it.
 
 use std::sync::Arc;
 
@@ -13,26 +13,23 @@ use super::adapter::Adapter;
 use super::handle::Barrier;
 use crate::bugs::{Bug, planted};
 use crate::group::BarrierFailure;
-use crate::network::echoes::Echoes;
+use crate::network::heartbeat_acks::HeartbeatAcks;
 use crate::types::Types;
 
-/// Readers of one round.
-const READERS: usize = 4_096;
+const READERS_PER_ROUND: usize = 4_096;
 
 pub(super) async fn run<R: AsyncRuntime>(
     raft: openraft::Raft<Types<R>, Adapter>,
-    echoes: Arc<Echoes>,
+    acks: Arc<HeartbeatAcks>,
     limit: Duration,
     mut queue: mpsc::Receiver<Barrier>,
 ) {
     let mut readers = Vec::with_capacity(64);
-    while queue.recv_many(&mut readers, READERS).await > 0 {
-        let outcome = match timeout(limit, round(&raft, &echoes, limit)).await {
-            Ok(outcome) => outcome,
-            Err(_) => Err(BarrierFailure::Unproved),
-        };
+    while queue.recv_many(&mut readers, READERS_PER_ROUND).await > 0 {
+        let outcome = timeout(limit, round(&raft, &acks, limit)).await;
+        let outcome = outcome.unwrap_or(Err(BarrierFailure::Unproved));
         for reader in readers.drain(..) {
-            // A reader that went away needs no answer.
+            // The reader may have stopped waiting.
             reader.send(outcome).ok();
         }
     }
@@ -40,13 +37,13 @@ pub(super) async fn run<R: AsyncRuntime>(
 
 async fn round<R: AsyncRuntime>(
     raft: &openraft::Raft<Types<R>, Adapter>,
-    echoes: &Echoes,
+    acks: &HeartbeatAcks,
     limit: Duration,
 ) -> Result<u64, BarrierFailure> {
     if planted(Bug::ReadUnproved) {
         return unproved(raft);
     }
-    let read = echoes.number();
+    let read = acks.next_number();
     let option = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(limit);
     let linearizer = match raft.get_read_linearizer(option).await {
         Ok(linearizer) => linearizer,
@@ -63,15 +60,11 @@ async fn round<R: AsyncRuntime>(
     let metrics = raft.metrics();
     let leader = metrics.borrow_watched().id;
     let voters = || {
-        metrics
-            .borrow_watched()
-            .membership_config
-            .membership()
-            .get_joint_config()
-            .clone()
+        let config = metrics.borrow_watched().membership_config.clone();
+        config.membership().get_joint_config().clone()
     };
     let term = linearizer.read_log_id().committed_leader_id().term;
-    echoes.confirm(leader, term, read, voters).await;
+    acks.confirm(leader, term, read, voters).await;
     if planted(Bug::ReadOvertakes) {
         return unproved(raft);
     }
@@ -81,7 +74,7 @@ async fn round<R: AsyncRuntime>(
     }
 }
 
-/// What the replica believes of itself: the deliberate bugs' answer.
+/// Responds from the replica's local view, without proof. Only the deliberate bugs use this.
 fn unproved<R: AsyncRuntime>(
     raft: &openraft::Raft<Types<R>, Adapter>,
 ) -> Result<u64, BarrierFailure> {

@@ -1,5 +1,5 @@
-//! Proposals become entries: what waits when an entry may start travels together. No linger: while
-//! entries commit, the next one fills by itself.
+//! Merges a group's waiting proposals into log entries. There is no fixed batching delay: the next entry fills up while
+//! earlier ones commit.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,8 +22,8 @@ use crate::metrics::GroupMetrics;
 use crate::responder::Callback;
 use crate::types::{CommittedLeaderId, GroupId, NodeId, Payload, ROOT_GROUP, Term, Types};
 
-/// Proposals taken from the queue at once.
-const TAKEN_AT_ONCE: usize = 1024;
+/// The maximum number of proposals to take from the queue at once.
+const RECV_MAX: usize = 1024;
 
 pub(super) struct Batcher<R: AsyncRuntime> {
     pub(super) group: GroupId,
@@ -34,29 +34,29 @@ pub(super) struct Batcher<R: AsyncRuntime> {
     pub(super) leadership: watch::Receiver<Leadership>,
     pub(super) slots: Slots,
     pub(super) entry_bytes_max: usize,
-    pub(super) proposal_limit: Duration,
+    pub(super) proposal_timeout: Duration,
     pub(super) metrics: GroupMetrics,
 }
 
 impl<R: AsyncRuntime> Batcher<R> {
     pub(super) async fn run(self, mut queue: mpsc::Receiver<Proposal>) {
         let mut waiting: VecDeque<Proposal> = VecDeque::new();
-        let mut taken = Vec::with_capacity(TAKEN_AT_ONCE);
-        while let Some(mut slot) = self.slots.free().await {
+        let mut received = Vec::with_capacity(RECV_MAX);
+        while let Some(mut slot) = self.slots.acquire().await {
             if waiting.is_empty() {
                 let mut stopped = self.leadership.clone();
                 tokio::select! {
                     biased;
-                    () = ended(&mut stopped) => break,
-                    count = queue.recv_many(&mut taken, TAKEN_AT_ONCE) => if count == 0 { break },
+                    () = until_stopped(&mut stopped) => break,
+                    count = queue.recv_many(&mut received, RECV_MAX) => if count == 0 { break },
                 }
-                waiting.extend(taken.drain(..));
+                waiting.extend(received.drain(..));
             }
             let gathering = self.gather(&mut waiting, &mut queue, &mut slot);
             // What was gathered stays in `waiting` when the time is up.
             timeout(SMALL_WAIT, gathering).await.ok();
             self.refuse_stale(&mut waiting);
-            self.refuse_without_room(&mut waiting);
+            self.refuse_if_disk_full(&mut waiting);
             self.refuse_too_large(&mut waiting);
             if !waiting.is_empty() {
                 self.propose(&mut waiting, slot).await;
@@ -71,7 +71,7 @@ impl<R: AsyncRuntime> Batcher<R> {
         }
     }
 
-    /// What comes until the entry may start travels along, up to one entry's worth.
+    /// Collects more proposals until the entry is full, or `slots` lets a small entry start.
     async fn gather(
         &self,
         waiting: &mut VecDeque<Proposal>,
@@ -80,18 +80,18 @@ impl<R: AsyncRuntime> Batcher<R> {
     ) {
         let mut bytes: usize = waiting.iter().map(|proposal| proposal.entry.len()).sum();
         loop {
-            while waiting.len() < TAKEN_AT_ONCE
+            while waiting.len() < RECV_MAX
                 && let Ok(proposal) = queue.try_recv()
             {
                 bytes += proposal.entry.len();
                 waiting.push_back(proposal);
             }
-            if waiting.len() >= TAKEN_AT_ONCE || self.slots.is_full(bytes) {
+            if waiting.len() >= RECV_MAX || self.slots.is_full(bytes) {
                 return;
             }
             tokio::select! {
                 biased;
-                () = self.slots.small(slot) => return,
+                () = self.slots.admit_small(slot) => return,
                 proposal = queue.recv() => match proposal {
                     Some(proposal) => {
                         bytes += proposal.entry.len();
@@ -103,7 +103,7 @@ impl<R: AsyncRuntime> Batcher<R> {
         }
     }
 
-    /// Proposals decided under a leadership that is over: never appended, certainly.
+    /// Refuses the proposals of a term in which this node no longer leads. They are certainly never appended.
     fn refuse_stale(&self, waiting: &mut VecDeque<Proposal>) {
         let led = self.led_term();
         if waiting.iter().all(|proposal| Some(proposal.term) == led) {
@@ -119,10 +119,9 @@ impl<R: AsyncRuntime> Batcher<R> {
         }
     }
 
-    /// A disk without room for the next segment takes no sales any more: what is left of the
-    /// present one is for votes, memberships, and the root group, whose few changes are how an
-    /// operator makes room. Ends by itself when the next segment could be made.
-    fn refuse_without_room(&self, waiting: &mut VecDeque<Proposal>) {
+    /// Refuses sale proposals while the disk has no space for the next segment. The rest of the current segment is
+    /// reserved for votes, memberships and the root group, through which an operator frees space.
+    fn refuse_if_disk_full(&self, waiting: &mut VecDeque<Proposal>) {
         if self.group == ROOT_GROUP || waiting.is_empty() || !self.log.is_full() {
             return;
         }
@@ -133,7 +132,7 @@ impl<R: AsyncRuntime> Batcher<R> {
 
     fn refuse_too_large(&self, waiting: &mut VecDeque<Proposal>) {
         let bytes_max = self.log.entry_bytes_max();
-        for proposal in too_large(waiting, bytes_max) {
+        for proposal in take_oversized(waiting, bytes_max) {
             (proposal.reply)(Proposed::TooLarge { bytes_max });
         }
     }
@@ -142,19 +141,19 @@ impl<R: AsyncRuntime> Batcher<R> {
         let bytes_max = self.entry_bytes_max.min(self.log.entry_bytes_max());
         let (term, entry, replies) = merge(waiting, bytes_max);
         self.metrics.observe_entry(replies.len());
-        let deadline = Instant::now() + self.proposal_limit;
+        let deadline = Instant::now() + self.proposal_timeout;
         let id = self.outstanding.insert(term, deadline, replies, slot);
         let pending = PendingId {
             outstanding: self.outstanding.clone(),
             id,
         };
-        let responder = Callback::new(move |result| pending.settle(outcome::<R>(result)));
+        let responder = Callback::new(move |result| pending.resolve(outcome::<R>(result)));
         let writing = self
             .raft
             .write(Payload(entry))
             .with_leader(CommittedLeaderId::new(term))
             .responder(responder);
-        // A replica that stopped drops the responder, which tells the callers.
+        // A stopped replica drops the responder, which notifies the callers.
         writing.await.ok();
     }
 
@@ -171,13 +170,13 @@ impl<R: AsyncRuntime> Batcher<R> {
     }
 }
 
-/// The leadership watch ends with the replica.
-async fn ended(leadership: &mut watch::Receiver<Leadership>) {
+/// Waits until the replica stops, which closes the leadership channel.
+async fn until_stopped(leadership: &mut watch::Receiver<Leadership>) {
     while leadership.changed().await.is_ok() {}
 }
 
-/// Takes out what no entry can hold.
-fn too_large(waiting: &mut VecDeque<Proposal>, bytes_max: usize) -> VecDeque<Proposal> {
+/// Removes and returns the proposals that exceed `bytes_max`.
+fn take_oversized(waiting: &mut VecDeque<Proposal>, bytes_max: usize) -> VecDeque<Proposal> {
     let fits = |proposal: &Proposal| proposal.entry.len() <= bytes_max;
     if waiting.iter().all(fits) {
         return VecDeque::new();
@@ -187,7 +186,8 @@ fn too_large(waiting: &mut VecDeque<Proposal>, bytes_max: usize) -> VecDeque<Pro
     large
 }
 
-/// Takes proposals from the front up to `bytes_max`; one alone is not copied.
+/// Merges leading proposals of one term into an entry of up to `bytes_max`. Returns the term, the entry and the
+/// callbacks. A single proposal is not copied.
 fn merge(waiting: &mut VecDeque<Proposal>, bytes_max: usize) -> (Term, Bytes, Vec<ProposeReply>) {
     let term = waiting.front().map_or(0, |first| first.term);
     let mut bytes = 0;
@@ -245,17 +245,14 @@ mod tests {
 
     #[test]
     fn proposals_are_merged_up_to_the_size_of_an_entry() {
-        let mut waiting: VecDeque<_> = [&b"aaa"[..], b"bbb", b"ccc"]
-            .into_iter()
-            .map(|bytes| proposal(7, bytes))
-            .collect();
+        let mut waiting = VecDeque::from([b"aaa", b"bbb", b"ccc"].map(|it| proposal(7, it)));
         let (term, entry, replies) = merge(&mut waiting, 6);
         assert_eq!((term, &entry[..], replies.len()), (7, &b"aaabbb"[..], 2));
         assert_eq!(waiting.len(), 1);
     }
 
     #[test]
-    fn one_larger_than_an_entry_travels_alone() {
+    fn large_proposal_gets_its_own_entry() {
         let mut waiting: VecDeque<_> = [proposal(7, b"larger"), proposal(7, b"b")].into();
         let (_, entry, replies) = merge(&mut waiting, 2);
         assert_eq!((&entry[..], replies.len()), (&b"larger"[..], 1));

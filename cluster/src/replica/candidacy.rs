@@ -1,90 +1,87 @@
-//! Whether a replica may vote and stand for election. Openraft begins with elections switched off and
-//! this switches them on; its own rules see numbers of nodes, and a number alone does not say enough
-//! while a replica is sent the group's log from its start: every former membership counts as soon as it
-//! is appended, and one of a time when this node was alone would make it a leader at once.
+//! Decides whether a replica may vote and stand for election. Openraft starts with elections disabled, and this module
+//! enables them. Openraft sees only node IDs, which is not enough while a replica receives the log from its start: each
+//! old membership takes effect when it is appended, and one in which this node was alone would elect it immediately.
 //!
-//! *It stands only as itself*: while the newest membership in its log names this very folder.
-//!
-//! *It does not come back half*: a replica that returns to a folder it once left waits until its log
-//! reaches the membership that let it go, and gives no vote before. That place stands in a file, because
-//! the node may be started again on the way. A folder that was set back to an older copy waits likewise
-//! for what it had acknowledged.
-//!
-//! *It does not stand twice*: while another process may speak in the name of a copy of this folder.
+//! - A replica stands only if the newest membership in its log has this data directory's incarnation ID.
+//! - A replica that returns to a node neither votes nor stands until its log reaches the membership that removed it.
+//!   That index is stored in a file, to survive restarts. An outdated copy of a data directory likewise waits for the
+//!   entries that it had acknowledged.
+//! - A replica does not stand while another process may be running on a copy of this data directory.
 
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::bugs::{Bug, planted};
-use crate::folder::Folder;
+use crate::data_dir::DataDir;
 use crate::snapshot::SnapshotStore;
 use crate::types::GroupId;
 
-/// Shared by the replica, which asks it before each vote, and its watch, which keeps it up to date.
+/// The replica consults this before each vote, and its leadership watcher keeps it up to date.
 pub(super) struct Candidacy {
     group: GroupId,
-    folder: Folder,
+    dir: DataDir,
     snapshots: SnapshotStore,
     /// The log index that a returning replica must reach first; 0 when nothing is missing.
-    missing_to: AtomicU64,
-    settled: Arc<AtomicBool>,
-    /// What openraft was told last.
+    required_index: AtomicU64,
+    /// Set once no other process is found to use this node's identity.
+    is_verified: Arc<AtomicBool>,
+    /// Whether elections are currently enabled in openraft.
     stands: AtomicBool,
 }
 
 impl Candidacy {
-    /// Reads what the last replica of the group on this node left behind.
-    pub(super) async fn read(
+    /// Loads the index that the group's previous replica on this node recorded, if any.
+    pub(super) async fn load(
         group: GroupId,
-        folder: Folder,
+        dir: DataDir,
         snapshots: SnapshotStore,
-        settled: Arc<AtomicBool>,
+        is_verified: Arc<AtomicBool>,
     ) -> io::Result<Self> {
-        let missing_to = snapshots.let_go_at(group).await?.unwrap_or(0);
+        let required_index = snapshots.removal_index(group).await?.unwrap_or(0);
         Ok(Candidacy {
             group,
-            folder,
+            dir,
             snapshots,
-            missing_to: AtomicU64::new(missing_to),
-            settled,
+            required_index: AtomicU64::new(required_index),
+            is_verified,
             stands: AtomicBool::new(false),
         })
     }
 
     pub(super) fn may_vote(&self) -> bool {
-        self.missing_to.load(Ordering::Acquire) == 0
+        self.required_index.load(Ordering::Acquire) == 0
     }
 
     pub(super) fn may_stand(&self) -> bool {
         self.stands.load(Ordering::Acquire)
     }
 
-    pub(super) async fn must_reach(&self, index: u64) {
-        // At once in memory: what cannot be written down holds at least for this process.
-        let known = self.missing_to.fetch_max(index, Ordering::AcqRel);
-        let index = index.max(known);
-        if let Err(error) = self.snapshots.note_let_go(self.group, index).await {
+    pub(super) async fn abstain_until(&self, index: u64) {
+        // Update memory first, so that the limit applies to this process even if the write fails.
+        let previous = self.required_index.fetch_max(index, Ordering::AcqRel);
+        let index = index.max(previous);
+        if let Err(error) = self.snapshots.save_removal(self.group, index).await {
             let group = self.group;
             tracing::warn!(group, %error, "cannot record that this replica lacks acknowledged entries: after a restart it \
                  may vote too early");
         }
     }
 
-    /// Takes note of how far the log reaches and by which life its newest membership lists this node.
-    /// Returns whether the replica may stand for election, when that has changed.
-    pub(super) async fn look(&self, last_log: u64, listed: Option<u64>) -> Option<bool> {
-        if !self.may_vote() && last_log >= self.missing_to.load(Ordering::Acquire) {
-            match self.snapshots.clear_let_go(self.group).await {
-                Ok(()) => self.missing_to.store(0, Ordering::Release),
+    /// Updates the state from the last log index, and from this node's incarnation ID in the newest membership
+    /// (`listed`). Returns whether the replica may stand for election, but only if that has changed.
+    pub(super) async fn update(&self, last_log: u64, listed: Option<u64>) -> Option<bool> {
+        if !self.may_vote() && last_log >= self.required_index.load(Ordering::Acquire) {
+            match self.snapshots.clear_removal(self.group).await {
+                Ok(()) => self.required_index.store(0, Ordering::Release),
                 Err(error) => {
                     let group = self.group;
                     tracing::warn!(group, %error, "cannot record that this replica has caught up, so it does not vote yet");
                 }
             }
         }
-        let is_itself = listed.is_some_and(|life| self.folder.is_meant_by(life));
-        let stands = is_itself && self.may_vote() && self.settled.load(Ordering::Acquire);
+        let is_member = listed.is_some_and(|incarnation| self.dir.matches(incarnation));
+        let stands = is_member && self.may_vote() && self.is_verified.load(Ordering::Acquire);
         let stands = stands || planted(Bug::StandsAsAnother);
         let changed = self.stands.swap(stands, Ordering::AcqRel) != stands;
         changed.then_some(stands)

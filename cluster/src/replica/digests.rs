@@ -1,6 +1,5 @@
-//! The digests of one replica's machine, by the log index they stand at: taken at every n-th entry
-//! while entries are applied and, once a group is at rest, at its last one. Kept for a while, so
-//! that a slower peer can still be compared. It compares nothing: `node::cross_check` does.
+//! Collects a replica's state digests by log index: one at a fixed interval of entries, and one at the last entry when
+//! the group is idle. Recent digests are retained, so that `node::cross_check` can compare them with a lagging peer's.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -8,39 +7,38 @@ use std::sync::{Mutex, PoisonError};
 use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 
-use crate::machine::{Machine, MachineFault};
+use crate::machine::{Machine, MachineError};
 
-/// Digests kept: with 256 entries from one to the next, a replica 65,000 entries behind can still
-/// be compared.
-pub(crate) const KEPT: usize = 256;
-/// Digests under way; one more is left out, the next covers what it would have told.
-const UNDER_WAY: usize = 16;
+/// The number of digests to retain. At an interval of 256 entries, this covers a lag of 65,000 entries.
+pub(crate) const RETAINED: usize = 256;
+/// The limit on pending digests. Further ones are skipped, since the next digest covers their state too.
+const PENDING_MAX: usize = 16;
 
-type Digest = BoxFuture<'static, Result<u64, MachineFault>>;
+type Digest = BoxFuture<'static, Result<u64, MachineError>>;
 
-/// A digest that the machine's owners are asked for.
-pub(crate) struct Asked {
+/// A digest that the state machine is still computing.
+pub(crate) struct PendingDigest {
     index: u64,
     digest: Digest,
 }
 
 pub(crate) struct Digests {
-    /// Of this replica since it was started: what it said in an earlier life is forgotten with it.
+    /// Identifies this run of the replica, so that peers discard the digests of earlier runs.
     incarnation: u64,
-    /// Entries from one digest to the next.
-    every: u64,
-    asked: mpsc::Sender<Asked>,
-    known: Mutex<BTreeMap<u64, u64>>,
+    /// The number of entries between digests.
+    interval: u64,
+    pending: mpsc::Sender<PendingDigest>,
+    by_index: Mutex<BTreeMap<u64, u64>>,
 }
 
 impl Digests {
-    pub(crate) fn new(incarnation: u64, every: u64) -> (Self, mpsc::Receiver<Asked>) {
-        let (asked, queue) = mpsc::channel(UNDER_WAY);
+    pub(crate) fn new(incarnation: u64, interval: u64) -> (Self, mpsc::Receiver<PendingDigest>) {
+        let (pending, queue) = mpsc::channel(PENDING_MAX);
         let digests = Digests {
             incarnation,
-            every: every.max(1),
-            asked,
-            known: Mutex::default(),
+            interval: interval.max(1),
+            pending,
+            by_index: Mutex::default(),
         };
         (digests, queue)
     }
@@ -49,38 +47,42 @@ impl Digests {
         self.incarnation
     }
 
-    /// Whether a digest is due after the entry at `index`: the same on every replica.
+    /// Returns whether a digest is due after the entry at `index`. All replicas choose the same indexes.
     pub(crate) fn is_due(&self, index: u64) -> bool {
-        index.is_multiple_of(self.every)
+        index.is_multiple_of(self.interval)
     }
 
-    /// Queues the machine's barriers, behind what was delivered up to `index`.
-    pub(crate) async fn ask(&self, machine: &dyn Machine, index: u64) -> Result<(), MachineFault> {
-        let Ok(permit) = self.asked.try_reserve() else {
+    /// Queues a digest barrier. `index` is the last entry that was delivered.
+    pub(crate) async fn request(
+        &self,
+        machine: &dyn Machine,
+        index: u64,
+    ) -> Result<(), MachineError> {
+        let Ok(permit) = self.pending.try_reserve() else {
             return Ok(());
         };
         let digest = machine.digest().await?;
-        permit.send(Asked { index, digest });
+        permit.send(PendingDigest { index, digest });
         Ok(())
     }
 
-    /// Waits for the owners' answers, one digest after the other, until the replica is gone.
-    pub(crate) async fn collect(&self, queue: &mut mpsc::Receiver<Asked>) -> Option<()> {
-        let Asked { index, digest } = queue.recv().await?;
-        // An owner that went away meanwhile has nothing to compare; later digests will.
+    /// Waits for the next pending digest and stores it. Returns `None` once the queue is closed.
+    pub(crate) async fn collect(&self, queue: &mut mpsc::Receiver<PendingDigest>) -> Option<()> {
+        let PendingDigest { index, digest } = queue.recv().await?;
+        // An actor may have stopped meanwhile. A later digest makes up for this one.
         let Ok(digest) = digest.await else {
             return Some(());
         };
-        let mut known = self.lock();
-        known.insert(index, digest);
-        while known.len() > KEPT {
-            known.pop_first();
+        let mut by_index = self.lock();
+        by_index.insert(index, digest);
+        while by_index.len() > RETAINED {
+            by_index.pop_first();
         }
         Some(())
     }
 
-    /// After a snapshot was installed: what stood here before is no word on what stands here now.
-    pub(crate) fn forget(&self) {
+    /// Discards all digests, which no longer describe the state after a snapshot is installed.
+    pub(crate) fn clear(&self) {
         self.lock().clear();
     }
 
@@ -89,8 +91,8 @@ impl Digests {
     }
 
     pub(crate) fn after(&self, index: u64) -> BTreeMap<u64, u64> {
-        let known = self.lock();
-        let later = known.range(index.saturating_add(1)..);
+        let by_index = self.lock();
+        let later = by_index.range(index.saturating_add(1)..);
         later.map(|(index, digest)| (*index, *digest)).collect()
     }
 
@@ -99,6 +101,6 @@ impl Digests {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<u64, u64>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.by_index.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -13,7 +13,7 @@ use tokio::time::{Duration, Instant, sleep};
 
 use super::adapter::Adapter;
 use super::candidacy::Candidacy;
-use crate::folder::Name;
+use crate::data_dir::Identity;
 use crate::network::peers::{PeerLink, Peers};
 use crate::types::{GroupId, NodeId, Types};
 
@@ -35,11 +35,11 @@ impl<R: AsyncRuntime> Failover<R> {
     pub(super) async fn run(self) {
         let mut server = self.raft.server_metrics();
         loop {
-            let seen = server.borrow_watched().clone();
+            let view = server.borrow_watched().clone();
             let changed = tokio::select! {
                 biased;
                 changed = server.changed() => changed,
-                _ = self.watch(seen) => server.changed().await,
+                _ = self.watch(view) => server.changed().await,
             };
             if changed.is_err() {
                 return;
@@ -48,30 +48,27 @@ impl<R: AsyncRuntime> Failover<R> {
     }
 
     /// Returns `None` if this replica follows no leader, or has stopped.
-    async fn watch(&self, seen: RaftServerMetrics<Types<R>>) -> Option<()> {
-        let is_follower = seen.state == ServerState::Follower;
-        let leader = seen
+    async fn watch(&self, view: RaftServerMetrics<Types<R>>) -> Option<()> {
+        let is_follower = view.state == ServerState::Follower;
+        let leader = view
             .current_leader
-            .filter(|id| is_follower && *id != seen.id)?;
-        let members = seen.membership_config.membership();
+            .filter(|id| is_follower && *id != view.id)?;
+        let members = view.membership_config.membership();
         let peer = members.get_node(&leader)?;
         let followers: Vec<_> = members.voter_ids().filter(|id| *id != leader).collect();
-        let position = followers.iter().position(|id| *id == seen.id)?;
-        let name = Name {
+        let position = followers.iter().position(|id| *id == view.id)?;
+        let id = Identity {
             node: leader,
-            life: peer.life,
+            incarnation: peer.life,
         };
-        self.until_refused(leader, &self.peers.link(name, &peer.address))
+        self.until_refused(leader, &self.peers.link(id, &peer.address))
             .await;
         tracing::info!(group = self.group, leader, "the leader refuses connections");
 
         // A transfer to any other node ends the lease, during which this replica would neither vote nor stand.
-        let end_lease = TransferLeaderRequest::new(seen.vote, leader, None);
-        self.raft
-            .handle_transfer_leader(end_lease)
-            .await
-            .ok()?
-            .ok()?;
+        let end_lease = TransferLeaderRequest::new(view.vote, leader, None);
+        let result = self.raft.handle_transfer_leader(end_lease).await;
+        result.ok()?.ok()?;
 
         // Followers take turns, so that they do not split the vote. The order varies by group, to spread the leaders.
         let turn = self.heartbeat / 2;

@@ -1,5 +1,5 @@
-//! The handle of a group: queues proposals and barriers, tells who leads. Made before the replica
-//! runs, because the replica's machine is made with it.
+//! Implements `Group` by queueing proposals and read barriers for the replica's tasks. The handle is created before the
+//! replica starts, because the state machine's constructor needs it.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use tokio::sync::{mpsc, oneshot, watch};
 use crate::group::{BarrierFailure, Group, Leadership, ProposeReply};
 use crate::types::{GroupId, NodeId, Term};
 
-/// Proposals waiting for room among the entries in flight.
-const PROPOSALS: usize = 4_096;
-/// Readers waiting for the round after the running one.
-const BARRIERS: usize = 4_096;
+/// The maximum number of proposals that may wait for the batcher.
+const PROPOSALS_MAX: usize = 4_096;
+/// The maximum number of readers that may wait for the next quorum round.
+const BARRIERS_MAX: usize = 4_096;
 
 pub(super) struct Proposal {
     pub(super) term: Term,
@@ -23,7 +23,7 @@ pub(super) struct Proposal {
 
 pub(super) type Barrier = oneshot::Sender<Result<u64, BarrierFailure>>;
 
-/// The far ends of a handle, for the replica's tasks.
+/// The other ends of a handle's channels, for the replica's tasks.
 pub(super) struct Queues {
     pub(super) proposals: mpsc::Receiver<Proposal>,
     pub(super) barriers: mpsc::Receiver<Barrier>,
@@ -40,19 +40,19 @@ pub(crate) struct Handle {
 
 impl Handle {
     pub(super) fn new(id: GroupId, node: NodeId) -> (Arc<Self>, Queues) {
-        let (proposals, proposed) = mpsc::channel(PROPOSALS);
-        let (barriers, asked) = mpsc::channel(BARRIERS);
-        let (leadership, led) = watch::channel(Leadership::default());
+        let (proposals, proposals_rx) = mpsc::channel(PROPOSALS_MAX);
+        let (barriers, barriers_rx) = mpsc::channel(BARRIERS_MAX);
+        let (leadership, leadership_rx) = watch::channel(Leadership::default());
         let handle = Handle {
             id,
             node,
             proposals,
             barriers,
-            leadership: led,
+            leadership: leadership_rx,
         };
         let queues = Queues {
-            proposals: proposed,
-            barriers: asked,
+            proposals: proposals_rx,
+            barriers: barriers_rx,
             leadership,
         };
         (Arc::new(handle), queues)
@@ -74,7 +74,7 @@ impl Group for Handle {
         let proposal = Proposal { term, entry, reply };
         self.proposals
             .try_send(proposal)
-            .map_err(|refused| refused.into_inner().reply)
+            .map_err(|error| error.into_inner().reply)
     }
 
     async fn read_barrier(&self) -> Result<u64, BarrierFailure> {

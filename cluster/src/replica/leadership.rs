@@ -1,6 +1,6 @@
-//! Watches who leads: tells the machine, keeps the handle's knowledge, and resolves proposals of a
-//! lost leadership. An isolated leader is told by nobody, so its last contact with a quorum is
-//! looked at too, with every heartbeat.
+//! Watches a replica's leadership. It notifies the state machine, updates the group's handle, and resolves the
+//! proposals of a lost term. Nothing notifies an isolated leader, so each heartbeat also checks its last contact with a
+//! quorum.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,7 +22,14 @@ use crate::machine::Machine;
 use crate::metrics::GroupMetrics;
 use crate::types::{GroupId, NodeId, Term, Types};
 
-pub(super) struct Watch<R: AsyncRuntime> {
+struct Observation {
+    leader: Option<NodeId>,
+    term: Term,
+    /// Whether this replica leads with a quorum, and has applied all entries of earlier terms.
+    leads: bool,
+}
+
+pub(super) struct Watcher<R: AsyncRuntime> {
     pub(super) group: GroupId,
     pub(super) node: NodeId,
     pub(super) raft: openraft::Raft<Types<R>, Adapter>,
@@ -33,21 +40,21 @@ pub(super) struct Watch<R: AsyncRuntime> {
     pub(super) progress: Arc<Progress>,
     pub(super) halt: Arc<dyn Halt>,
     pub(super) heartbeat: Duration,
-    /// A leader without its quorum for so long has lost it.
-    pub(super) quorum_limit: Duration,
+    /// A leader that has not heard from a quorum for this long no longer counts as leading.
+    pub(super) quorum_timeout: Duration,
     pub(super) candidacy: Arc<Candidacy>,
     pub(super) ready: Arc<AtomicBool>,
     pub(super) freshness: Arc<Freshness>,
     pub(super) metrics: GroupMetrics,
 }
 
-impl<R: AsyncRuntime> Watch<R> {
-    /// Until the replica stops; then it leads no more and nothing waits for it.
+impl<R: AsyncRuntime> Watcher<R> {
+    /// Runs until the replica stops, and then gives up leadership and resolves all pending proposals.
     pub(super) async fn run(mut self) {
         let mut server = self.raft.server_metrics();
         let mut tick = interval(self.heartbeat);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut led: Option<Term> = None;
+        let mut led_term: Option<Term> = None;
         let mut recovery = Recovery::default();
         loop {
             tokio::select! {
@@ -59,24 +66,24 @@ impl<R: AsyncRuntime> Watch<R> {
             if !self.is_running() {
                 break;
             }
-            self.look_at_candidacy().await;
-            self.look(&mut led).await;
+            self.update_candidacy().await;
+            self.update_leadership(&mut led_term).await;
         }
-        // A watch may end before the state behind it is looked at.
+        // The loop also ends when a channel closes, which may happen before it has seen a fatal error.
         if !self.is_running() {
-            self.end();
+            self.handle_stop();
         }
-        // It serves no more until the process starts anew, and must not pass for ready.
+        // The replica serves nothing until the process restarts, so it must not look ready.
         self.ready.store(false, Ordering::Release);
         self.publish(None, 0);
         self.outstanding.abandon(None);
-        self.metrics.end();
-        if led.is_some() {
+        self.metrics.set_stopped();
+        if led_term.is_some() {
             self.machine.lead(None).await;
         }
     }
 
-    async fn look_at_candidacy(&self) {
+    async fn update_candidacy(&self) {
         let (last_log, listed) = {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
@@ -84,28 +91,31 @@ impl<R: AsyncRuntime> Watch<R> {
             let listed = members.get_node(&self.node).map(|peer| peer.life);
             (metrics.last_log_index.unwrap_or(0), listed)
         };
-        if let Some(stands) = self.candidacy.look(last_log, listed).await {
+        if let Some(stands) = self.candidacy.update(last_log, listed).await {
             self.raft.runtime_config().elect(stands);
         }
     }
 
-    async fn look(&mut self, led: &mut Option<Term>) {
-        let (leader, term, leads) = self.observe();
-        let now_led = leads.then_some(term);
-        if *led == now_led {
-            self.publish(leader.filter(|id| leads || *id != self.node), term);
+    async fn update_leadership(&mut self, led_term: &mut Option<Term>) {
+        let Observation {
+            leader,
+            term,
+            leads,
+        } = self.observe();
+        // Update the handle before notifying the machine, so that the machine's first proposals are accepted.
+        self.publish(leader.filter(|id| leads || *id != self.node), term);
+        let new_term = leads.then_some(term);
+        if *led_term == new_term {
             return;
         }
-        // The handle knows before the machine is told: what the machine proposes then is not
-        // refused. What the old leadership proposed is unknown before anybody acts on the new one.
-        self.publish(leader.filter(|id| leads || *id != self.node), term);
-        self.outstanding.abandon(now_led);
-        if led.is_some() && now_led.is_some() {
-            // One leadership of ours followed another: the machine sees both ends.
+        // Resolve the old term's proposals as unknown before anything acts on the new term.
+        self.outstanding.abandon(new_term);
+        if led_term.is_some() && new_term.is_some() {
+            // This node was re-elected. The machine must see the old term end first.
             self.machine.lead(None).await;
         }
-        self.machine.lead(now_led).await;
-        *led = now_led;
+        self.machine.lead(new_term).await;
+        *led_term = new_term;
         tracing::info!(
             group = self.group,
             node = self.node,
@@ -119,60 +129,57 @@ impl<R: AsyncRuntime> Watch<R> {
         }
     }
 
-    /// Leader, term, and whether this replica leads with everything before its term applied.
-    fn observe(&self) -> (Option<NodeId>, Term, bool) {
+    fn observe(&self) -> Observation {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let term = metrics.current_term;
         let applied = *self.applied_term.borrow() == term || planted(Bug::ReadOvertakes);
         let alone = metrics.membership_config.voter_ids().count() == 1;
-        let proved = metrics
+        let has_quorum = metrics
             .last_quorum_acked
-            .is_some_and(|acked| acked.elapsed() <= self.quorum_limit);
-        let proved = proved || planted(Bug::ReadUnproved);
-        let leads = metrics.state == ServerState::Leader && applied && (alone || proved);
-        (metrics.current_leader, term, leads)
+            .is_some_and(|acked| acked.elapsed() <= self.quorum_timeout);
+        let has_quorum = has_quorum || planted(Bug::ReadUnproved);
+        let leads = metrics.state == ServerState::Leader && applied && (alone || has_quorum);
+        Observation {
+            leader: metrics.current_leader,
+            term,
+            leads,
+        }
     }
 
     fn is_running(&self) -> bool {
-        let metrics = self.raft.metrics();
-        let metrics = metrics.borrow_watched();
-        metrics.running_state.is_ok()
+        self.raft.metrics().borrow_watched().running_state.is_ok()
     }
 
-    /// A replica whose storage failed ends the process: it would serve no more before a restart, and
-    /// a restart reads everything back. One whose machine failed would stop at the same entry again,
-    /// so the node goes on with its other groups.
-    fn end(&self) {
+    /// Halts the process after a storage error, because only a restart can recover the replica. After a state machine
+    /// error, a restart would stop at the same entry, so the node continues with its other groups.
+    fn handle_stop(&self) {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let Err(fatal) = &metrics.running_state else {
             return;
         };
         if matches!(fatal, Fatal::Stopped) {
-            // It was told to.
+            // This is a normal shutdown.
             return;
         }
         tracing::error!(group = self.group, %fatal, "a replica has stopped");
         if matches!(fatal, Fatal::StorageError(_)) && !self.progress.machine_failed() {
-            let why = format!("the replica of group {} has stopped: {fatal}", self.group);
-            self.halt.halt(&why);
+            let reason = format!("the replica of group {} has stopped: {fatal}", self.group);
+            self.halt.halt(&reason);
         }
     }
 
     fn publish(&self, leader: Option<NodeId>, term: Term) {
-        let known = Leadership { leader, term };
-        self.leadership.send_if_modified(|leadership| {
-            let moved = *leadership != known;
-            *leadership = known;
-            moved
-        });
+        let new = Leadership { leader, term };
+        self.leadership
+            .send_if_modified(|old| std::mem::replace(old, new) != new);
     }
 
     fn tick(&self, recovery: &mut Recovery) {
         self.outstanding.abandon_overdue(Instant::now());
-        // Openraft calls a leader without its quorum a leader still.
-        let (_, _, leads) = self.observe();
+        // Openraft still reports a leader that has lost its quorum, so its state is not enough.
+        let leads = self.observe().leads;
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let index = |id: &Option<crate::types::LogId>| id.map_or(0, |id| id.index);
@@ -194,8 +201,8 @@ impl<R: AsyncRuntime> Watch<R> {
             self.outstanding.len(),
         );
         self.metrics.set_snapshot(index(&metrics.snapshot));
-        let heard = metrics.current_leader.and(metrics.cluster_committed);
-        if let Some(committed) = heard
+        let leader_commit = metrics.current_leader.and(metrics.cluster_committed);
+        if let Some(committed) = leader_commit
             && recovery.is_over(committed.index, metrics.last_log_index, applied)
         {
             self.ready.store(true, Ordering::Release);
@@ -203,18 +210,18 @@ impl<R: AsyncRuntime> Watch<R> {
     }
 }
 
-/// Tells when a replica has again everything that it may have shown before it was started. Once is
-/// enough: later lag is lag, not recovery.
+/// Detects when a restarted replica has again applied everything that it may have served before. This happens once;
+/// later lag does not count as recovery.
 #[derive(Default)]
 struct Recovery {
-    /// Where the log ended when a leader was first heard of. All of it may have been applied before.
-    /// What is appended later need not be waited for: under load that has no end.
+    /// The last log index when a leader first made contact. All of it may have been applied before the restart. Later
+    /// entries are not awaited, because under load they never stop coming.
     tail: Option<u64>,
 }
 
 impl Recovery {
-    /// `committed` is what the leader called committed. A new leader may know less of it than this
-    /// replica once did, until it has committed an entry of its own.
+    /// `committed` is the leader's commit index. Until a new leader has committed an entry of its own, that may be
+    /// lower than what this replica once applied.
     fn is_over(&mut self, committed: u64, last_log: Option<u64>, applied: u64) -> bool {
         let last_log = last_log.unwrap_or(0);
         let tail = *self.tail.get_or_insert(last_log);
@@ -228,7 +235,7 @@ mod tests {
     use super::Recovery;
 
     #[test]
-    fn a_commit_index_from_before_the_end_of_the_log_is_not_enough() {
+    fn recovery_waits_for_the_whole_initial_log() {
         let mut recovery = Recovery::default();
         assert!(!recovery.is_over(7, Some(10), 7));
         assert!(!recovery.is_over(10, Some(10), 9));
@@ -236,14 +243,14 @@ mod tests {
     }
 
     #[test]
-    fn entries_that_keep_coming_do_not_delay_it() {
+    fn new_entries_do_not_delay_recovery() {
         let mut recovery = Recovery::default();
         assert!(!recovery.is_over(9, Some(10), 9));
         assert!(recovery.is_over(12, Some(15), 12));
     }
 
     #[test]
-    fn a_tail_that_the_leader_cut_is_not_waited_for() {
+    fn recovery_does_not_wait_for_truncated_entries() {
         let mut recovery = Recovery::default();
         assert!(!recovery.is_over(7, Some(10), 7));
         assert!(recovery.is_over(8, Some(8), 8));

@@ -1,5 +1,5 @@
-//! Proposals on their way: each reply fires exactly once, whoever comes first - Raft's responder,
-//! the loss of leadership, the deadline.
+//! Tracks the proposed entries that have no outcome yet. Each callback fires exactly once, on the first of Raft's
+//! response, the loss of leadership and the deadline.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -26,12 +26,12 @@ struct Waiting {
     term: Term,
     deadline: Instant,
     replies: Vec<ProposeReply>,
-    /// One of the group's entries in flight; given back with the outcome.
+    /// The entry's share of the in-flight limit, which is released with the outcome.
     _slot: Slot,
 }
 
 impl Outstanding {
-    /// Notes the callers of one entry; the id settles them.
+    /// Registers the callbacks of one entry, and returns the ID with which to resolve them.
     pub(crate) fn insert(
         &self,
         term: Term,
@@ -52,15 +52,15 @@ impl Outstanding {
         id
     }
 
-    /// Answers the callers of an entry, unless they were answered before.
-    pub(crate) fn settle(&self, id: u64, outcome: Proposed) {
+    /// Reports an entry's outcome to its callers, unless they already have one.
+    pub(crate) fn resolve(&self, id: u64, outcome: Proposed) {
         let waiting = self.lock().by_id.remove(&id);
         if let Some(waiting) = waiting {
-            waiting.answer(outcome);
+            waiting.respond(outcome);
         }
     }
 
-    /// Leadership of all terms but `current` is over: what was proposed may still happen.
+    /// Resolves the entries of all terms except `current` as unknown, since they may still commit.
     pub(crate) fn abandon(&self, current: Option<Term>) {
         self.abandon_if(|waiting| Some(waiting.term) != current);
     }
@@ -73,26 +73,21 @@ impl Outstanding {
         self.lock().by_id.len()
     }
 
-    fn abandon_if(&self, gone: impl Fn(&Waiting) -> bool) {
+    fn abandon_if(&self, matches: impl Fn(&Waiting) -> bool) {
         let abandoned: Vec<Waiting> = {
             let mut entries = self.lock();
-            let ids: Vec<u64> = entries
-                .by_id
-                .iter()
-                .filter(|(_, waiting)| gone(waiting))
-                .map(|(id, _)| *id)
-                .collect();
-            ids.iter()
-                .filter_map(|id| entries.by_id.remove(id))
-                .collect()
+            let matching = entries.by_id.iter().filter(|(_, it)| matches(it));
+            let ids: Vec<u64> = matching.map(|(id, _)| *id).collect();
+            Vec::from_iter(ids.iter().filter_map(|id| entries.by_id.remove(id)))
         };
-        // Replies run outside the lock: they are the callers' code.
-        let outcome = match planted(Bug::DiscardedIsFailed) {
-            true => Proposed::NotLeader { leader: None },
-            false => Proposed::Unknown,
+        // The callbacks are the callers' code, so they run outside the lock.
+        let outcome = if planted(Bug::DiscardedIsFailed) {
+            Proposed::NotLeader { leader: None }
+        } else {
+            Proposed::Unknown
         };
         for waiting in abandoned {
-            waiting.answer(outcome);
+            waiting.respond(outcome);
         }
     }
 
@@ -102,21 +97,21 @@ impl Outstanding {
 }
 
 impl Waiting {
-    fn answer(self, outcome: Proposed) {
+    fn respond(self, outcome: Proposed) {
         for reply in self.replies {
             reply(outcome);
         }
     }
 }
 
-/// What the responder of an entry holds.
+/// The handle with which Raft's responder resolves an entry.
 pub(crate) struct PendingId {
     pub(crate) outstanding: Arc<Outstanding>,
     pub(crate) id: u64,
 }
 
 impl PendingId {
-    pub(crate) fn settle(self, outcome: Proposed) {
-        self.outstanding.settle(self.id, outcome);
+    pub(crate) fn resolve(self, outcome: Proposed) {
+        self.outstanding.resolve(self.id, outcome);
     }
 }

@@ -1,24 +1,24 @@
-//! How far a replica is asked to purge its log, in steps.
+//! Splits a log purge into several requests with increasing indexes.
 //!
-//! Openraft puts a purge off while a leader sends a follower what is to go, and forgets it when the leader steps down.
-//! It takes it up again only when it is asked for more, so the last entries are left for later calls.
+//! Openraft postpones a purge while the leader is sending those entries to a follower, and forgets it if the leader
+//! steps down. It retries only when asked for a higher index, so the last few entries are reserved for later requests.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Entries that the first call leaves.
-const LEFT: u64 = 3;
+/// The number of entries that the first request leaves.
+const RESERVE: u64 = 3;
 
 #[derive(Default)]
 pub(super) struct Purges {
-    asked: AtomicU64,
+    requested: AtomicU64,
 }
 
 impl Purges {
-    /// Returns up to which index to ask now, on the way to `upto`.
+    /// Returns the index to request next, which is at most `upto`.
     pub fn step(&self, upto: u64) -> u64 {
-        let asked = self.asked.load(Ordering::Relaxed);
-        let step = upto.saturating_sub(LEFT).max(asked + 1).min(upto);
-        self.asked.store(step, Ordering::Relaxed);
+        let requested = self.requested.load(Ordering::Relaxed);
+        let step = upto.saturating_sub(RESERVE).max(requested + 1).min(upto);
+        self.requested.store(step, Ordering::Relaxed);
         step
     }
 }
@@ -28,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_call_asks_for_more_until_all_is_asked_for() {
+    fn requests_increase_until_they_reach_the_target() {
         let purges = Purges::default();
         let steps: Vec<u64> = (0..6).map(|_| purges.step(40)).collect();
         assert_eq!(steps, [37, 38, 39, 40, 40, 40]);

@@ -1,4 +1,4 @@
-//! The replicas that run on this node. Read with every frame, changed rarely.
+//! The registry of replicas that run on this node. Every peer message reads it, and it rarely changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,36 +9,36 @@ use arc_swap::ArcSwap;
 use super::{Replica, ReplicaState};
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 
-/// More entries than a replica in step leaves for a moment.
-const BEHIND_ENTRIES_MAX: u64 = 64;
+/// The backlog above which a replica counts as lagging. A healthy one stays below it.
+const BACKLOG_MAX: u64 = 64;
 
 #[derive(Default)]
 pub(crate) struct Replicas {
     by_group: ArcSwap<BTreeMap<GroupId, Arc<dyn Replica>>>,
     declines_leadership: AtomicBool,
-    /// A peer is better connected than this node.
-    in_retreat: AtomicBool,
+    /// Whether this node yields leadership, because a peer is better connected.
+    is_yielding: AtomicBool,
 }
 
-/// A group led by a node, as placement wants to know it.
+/// A leader's report on its group.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Led {
+pub(crate) struct LedGroup {
     pub(crate) group: GroupId,
     pub(crate) term: Term,
     pub(crate) voters: BTreeSet<NodeId>,
     pub(crate) learners: BTreeSet<NodeId>,
-    /// These members are committed and not joint.
+    /// Whether the membership is committed and not joint.
     pub(crate) settled: bool,
-    /// The log index of these members; 0 when a node of an older version leads, which does not say.
+    /// The membership's log index, or 0 from an older version that does not report it.
     pub(crate) members_index: u64,
 }
 
-impl Led {
-    /// Whether the group certainly does not count on a node: it is no voter, of the root group, which
-    /// every node holds, and no member at all of any other.
-    pub(crate) fn does_without(&self, node: NodeId) -> bool {
-        let learns = self.group != ROOT_GROUP && self.learners.contains(&node);
-        self.settled && !self.voters.contains(&node) && !learns
+impl LedGroup {
+    /// Returns whether the group certainly does not depend on `node`, which must not be a member. In the root group,
+    /// which every node holds, it may still be a learner.
+    pub(crate) fn is_independent_of(&self, node: NodeId) -> bool {
+        let is_learner = self.group != ROOT_GROUP && self.learners.contains(&node);
+        self.settled && !self.voters.contains(&node) && !is_learner
     }
 }
 
@@ -49,10 +49,7 @@ impl Replicas {
 
     pub(crate) fn all(&self) -> Vec<(GroupId, Arc<dyn Replica>)> {
         let replicas = self.by_group.load();
-        replicas
-            .iter()
-            .map(|(group, replica)| (*group, replica.clone()))
-            .collect()
+        replicas.iter().map(|(id, it)| (*id, it.clone())).collect()
     }
 
     pub(crate) fn insert(&self, group: GroupId, replica: Arc<dyn Replica>) {
@@ -75,34 +72,34 @@ impl Replicas {
         self.declines_leadership.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn set_in_retreat(&self, in_retreat: bool) {
-        self.in_retreat.store(in_retreat, Ordering::Relaxed);
+    pub(crate) fn set_yielding(&self, is_yielding: bool) {
+        self.is_yielding.store(is_yielding, Ordering::Relaxed);
     }
 
-    /// The groups whose replicas here have applied what they were sent and may lead.
-    pub(crate) fn able(&self) -> BTreeSet<GroupId> {
+    /// Returns the groups whose local replica has caught up and may lead.
+    pub(crate) fn electable(&self) -> BTreeSet<GroupId> {
         if self.declines_leadership.load(Ordering::Relaxed)
-            || self.in_retreat.load(Ordering::Relaxed)
+            || self.is_yielding.load(Ordering::Relaxed)
         {
             return BTreeSet::new();
         }
-        let is_able = |replica: &dyn Replica| {
-            replica.is_ready() && replica.may_lead() && replica.behind() <= BEHIND_ENTRIES_MAX
+        let is_electable = |replica: &dyn Replica| {
+            replica.is_ready() && replica.may_lead() && replica.backlog() <= BACKLOG_MAX
         };
         self.all()
             .into_iter()
-            .filter(|(_, replica)| is_able(replica.as_ref()))
+            .filter(|(_, replica)| is_electable(replica.as_ref()))
             .map(|(group, _)| group)
             .collect()
     }
 
-    /// The groups led here.
-    pub(crate) fn led(&self) -> Vec<Led> {
+    /// Returns the groups that this node leads.
+    pub(crate) fn led(&self) -> Vec<LedGroup> {
         self.all()
             .into_iter()
             .map(|(_, replica)| replica.status())
             .filter(|status| status.state == ReplicaState::Leader)
-            .map(|status| Led {
+            .map(|status| LedGroup {
                 group: status.group,
                 term: status.term,
                 voters: status.voters,

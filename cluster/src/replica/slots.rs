@@ -1,16 +1,15 @@
-//! How many entries of a group are under way at once. Full entries fill the pipeline; small ones
-//! wait for each other, because an entry costs nearly the same whether it carries ten commands or
-//! a thousand, and what waits meanwhile makes the next one fuller. Nothing lingers by the clock: a
-//! lone proposal finds a free slot. The wait is limited, so that distant followers do not cost a call two round trips.
+//! Limits a group's in-flight entries. Full entries may fill the pipeline, but small ones wait for each other: an entry
+//! costs nearly the same for ten commands as for a thousand, and waiting makes the next one fuller. A lone proposal is
+//! never delayed. The wait is capped, so that distant followers do not cost a call two round trips.
 
 use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Duration;
 
-/// Small entries under way at once: one on its way while the next one's disk writes begin.
+/// The limit on small entries in flight: one can replicate while the next is being written.
 const SMALL_AT_ONCE: usize = 2;
-/// An entry of so many bytes is full enough not to wait: some 200 commands.
+/// An entry of this size, about 200 commands, counts as full and does not wait.
 const SMALL_BYTES: usize = 16 << 10;
 /// The longest that a small entry waits for other small ones.
 pub(super) const SMALL_WAIT: Duration = Duration::from_millis(5);
@@ -20,10 +19,10 @@ pub(super) struct Slots {
     small: Arc<Semaphore>,
 }
 
-/// One entry under way; dropped with its outcome.
+/// The permits of one in-flight entry, which are released when it has an outcome.
 pub(super) struct Slot {
-    _of_all: OwnedSemaphorePermit,
-    of_small: Option<OwnedSemaphorePermit>,
+    _permit: OwnedSemaphorePermit,
+    small_permit: Option<OwnedSemaphorePermit>,
 }
 
 impl Slots {
@@ -34,12 +33,12 @@ impl Slots {
         }
     }
 
-    /// Waits until an entry may be started, if it is full; `None` when nothing starts any more.
-    pub async fn free(&self) -> Option<Slot> {
+    /// Waits for a slot, which is enough for a full entry. Returns `None` if the semaphore is closed.
+    pub async fn acquire(&self) -> Option<Slot> {
         let permit = self.all.clone().acquire_owned().await.ok()?;
         Some(Slot {
-            _of_all: permit,
-            of_small: None,
+            _permit: permit,
+            small_permit: None,
         })
     }
 
@@ -48,8 +47,8 @@ impl Slots {
     }
 
     /// Waits until `slot` may be used for a small entry.
-    pub async fn small(&self, slot: &mut Slot) {
-        slot.of_small = self.small.clone().acquire_owned().await.ok();
+    pub async fn admit_small(&self, slot: &mut Slot) {
+        slot.small_permit = self.small.clone().acquire_owned().await.ok();
     }
 }
 
@@ -62,17 +61,17 @@ mod tests {
     #[tokio::test]
     async fn small_entries_wait_for_each_other_and_full_ones_do_not() {
         let slots = Slots::new(4);
-        let mut under_way = Vec::new();
+        let mut in_flight = Vec::new();
         for _ in 0..SMALL_AT_ONCE {
-            let mut slot = slots.free().await.unwrap();
-            slots.small(&mut slot).now_or_never().expect("a free slot");
-            under_way.push(slot);
+            let mut slot = slots.acquire().await.unwrap();
+            slots.admit_small(&mut slot).now_or_never().unwrap();
+            in_flight.push(slot);
         }
-        let mut third = slots.free().now_or_never().flatten().expect("room");
-        assert!(slots.small(&mut third).now_or_never().is_none());
-        let _fourth = slots.free().now_or_never().flatten().expect("room");
-        assert!(slots.free().now_or_never().is_none());
-        under_way.pop();
-        assert!(slots.small(&mut third).now_or_never().is_some());
+        let mut third = slots.acquire().now_or_never().flatten().unwrap();
+        assert!(slots.admit_small(&mut third).now_or_never().is_none());
+        let _fourth = slots.acquire().now_or_never().flatten().unwrap();
+        assert!(slots.acquire().now_or_never().is_none());
+        in_flight.pop();
+        assert!(slots.admit_small(&mut third).now_or_never().is_some());
     }
 }

@@ -1,4 +1,4 @@
-//! What a replica says of itself, for the cluster API and placement.
+//! A replica's status, derived from openraft's metrics, for the cluster API and for placement.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ pub enum ReplicaState {
     Stopped,
 }
 
-/// One local replica. Indexes are log indexes; 0 where there is none.
+/// The status of a local replica. A log index is 0 if there is no such entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupStatus {
     pub group: GroupId,
@@ -29,17 +29,17 @@ pub struct GroupStatus {
     pub purged: u64,
     pub voters: BTreeSet<NodeId>,
     pub learners: BTreeSet<NodeId>,
-    /// Entries each other member is behind; on the leader only.
+    /// Each other member's lag in entries. Only the leader knows it.
     pub lag: BTreeMap<NodeId, u64>,
     /// The newest membership is committed and not joint.
     pub settled: bool,
     /// The log index of the newest membership.
     pub members_index: u64,
-    /// Set while a committed joint membership waits for its second half: the voters it leads to.
+    /// The target voters of a committed joint membership whose second phase is still pending.
     pub pending_voters: Option<BTreeSet<NodeId>>,
 }
 
-pub(super) fn of<R: openraft::AsyncRuntime>(
+pub(super) fn from_metrics<R: openraft::AsyncRuntime>(
     group: GroupId,
     metrics: &RaftMetrics<Types<R>>,
 ) -> GroupStatus {

@@ -1,4 +1,4 @@
-//! The bytes of a snapshot file: a fixed header, what the state belongs to, the state compressed.
+//! The format of a snapshot file: a fixed header, Raft metadata, and the compressed state.
 //!
 //! ```text
 //!  0  8  magic "ONSALESN"
@@ -12,11 +12,11 @@
 //! 46     meta part: onsale.cluster.v1.SnapshotHeader (last log id, membership, log level)
 //!        compressed state (zstd)
 //! ```
-//! All numbers little-endian.
+//! All numbers are little-endian.
 //!
-//! The first release refuses version 2 by its number, so it does not start on what it cannot read. From
-//! version 2 on the meta part names the log level and the release that knows it, and stays where it is in
-//! every later version: whoever finds a file of the future can say what to start instead.
+//! The first release rejects version 2, so it never starts on data that it cannot read. From version 2 on, the metadata
+//! names the log level and the release that supports it. It keeps its position in all later versions, so an old release
+//! can always say which release is needed.
 
 use std::io::Read as _;
 
@@ -33,20 +33,20 @@ const MAGIC: &[u8; 8] = b"ONSALESN";
 const FIRST_VERSION: u16 = 1;
 const VERSION: u16 = 2;
 const HEADER_BYTES: usize = 46;
-/// Fast, and half the size is all that is wanted.
+/// The zstd level. It is fast, and halving the size is enough.
 const COMPRESSION: i32 = 1;
-/// How many times its compressed length a state mostly has at most.
-const EXPANDS: usize = 16;
+/// A compression ratio that states rarely exceed.
+const RATIO_MAX: usize = 16;
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Damage {
+pub(crate) enum DecodeError {
     #[error("the file is truncated")]
     Short,
     #[error("not a snapshot")]
     NotASnapshot,
     #[error("format version {0} is not supported")]
     UnknownVersion(u16),
-    /// Not damaged, but not for this version either.
+    /// The file is intact, but needs a newer version.
     #[error(transparent)]
     Later(#[from] LaterLevel),
     #[error("it belongs to group {0}")]
@@ -92,87 +92,91 @@ pub(crate) fn encode(
     Ok(file)
 }
 
-/// Checks everything and gives back what the state belongs to and the state.
-pub(crate) fn decode(group: GroupId, file: &[u8]) -> Result<(SnapshotMeta, Vec<u8>), Damage> {
-    let Opened {
+/// Verifies a file, and returns its metadata and decompressed state.
+pub(crate) fn decode(group: GroupId, file: &[u8]) -> Result<(SnapshotMeta, Vec<u8>), DecodeError> {
+    let Parsed {
         meta,
         level: _,
         state_len,
         compressed,
-    } = open(group, file)?;
-    // Room as for what is there: both the header's length and the frame's own are only claims.
-    let mut state = Vec::with_capacity(state_len.min(compressed.len().saturating_mul(EXPANDS)));
+    } = parse(group, file)?;
+    // The declared lengths are untrusted, so bound the allocation by the actual input.
+    let mut state = Vec::with_capacity(state_len.min(compressed.len().saturating_mul(RATIO_MAX)));
     zstd::stream::read::Decoder::with_buffer(compressed)
-        .and_then(|unpacked| {
-            let most = (state_len as u64).saturating_add(1);
-            unpacked.take(most).read_to_end(&mut state)
+        .and_then(|decoder| {
+            let limit = (state_len as u64).saturating_add(1);
+            decoder.take(limit).read_to_end(&mut state)
         })
-        .map_err(|_| Damage::State)?;
+        .map_err(|_| DecodeError::State)?;
     if state.len() != state_len {
-        return Err(Damage::State);
+        return Err(DecodeError::State);
     }
     Ok((meta, state))
 }
 
-/// Checks everything but does not decompress.
-pub(crate) fn check(group: GroupId, file: &[u8]) -> Result<SnapshotMeta, Damage> {
-    open(group, file).map(|opened| opened.meta)
+/// Verifies a file without decompressing it.
+pub(crate) fn check(group: GroupId, file: &[u8]) -> Result<SnapshotMeta, DecodeError> {
+    parse(group, file).map(|parsed| parsed.meta)
 }
 
-/// The log level at which a file was written.
-pub(crate) fn level(group: GroupId, file: &[u8]) -> Result<Level, Damage> {
-    open(group, file).map(|opened| opened.level)
+/// Returns the log level at which a file was written.
+pub(crate) fn level(group: GroupId, file: &[u8]) -> Result<Level, DecodeError> {
+    parse(group, file).map(|parsed| parsed.level)
 }
 
-struct Opened<'a> {
+struct Parsed<'a> {
     meta: SnapshotMeta,
     level: Level,
     state_len: usize,
     compressed: &'a [u8],
 }
 
-fn open(group: GroupId, file: &[u8]) -> Result<Opened<'_>, Damage> {
-    let header = file.get(..HEADER_BYTES).ok_or(Damage::Short)?;
+fn parse(group: GroupId, file: &[u8]) -> Result<Parsed<'_>, DecodeError> {
+    let header = file.get(..HEADER_BYTES).ok_or(DecodeError::Short)?;
     if &header[..8] != MAGIC {
-        return Err(Damage::NotASnapshot);
+        return Err(DecodeError::NotASnapshot);
     }
     let version = u16::from_le_bytes(field(header, 8));
     if version < FIRST_VERSION {
-        return Err(Damage::UnknownVersion(version));
+        return Err(DecodeError::UnknownVersion(version));
     }
     let meta_len = u32::from_le_bytes(field(header, 14)) as usize;
     let compressed_len =
-        usize::try_from(u64::from_le_bytes(field(header, 18))).map_err(|_| Damage::Short)?;
+        usize::try_from(u64::from_le_bytes(field(header, 18))).map_err(|_| DecodeError::Short)?;
     let state_len =
-        usize::try_from(u64::from_le_bytes(field(header, 26))).map_err(|_| Damage::Short)?;
-    let meta_end = HEADER_BYTES.checked_add(meta_len).ok_or(Damage::Short)?;
-    let end = meta_end.checked_add(compressed_len).ok_or(Damage::Short)?;
-    let meta = file.get(HEADER_BYTES..meta_end).ok_or(Damage::Short)?;
+        usize::try_from(u64::from_le_bytes(field(header, 26))).map_err(|_| DecodeError::Short)?;
+    let meta_end = HEADER_BYTES
+        .checked_add(meta_len)
+        .ok_or(DecodeError::Short)?;
+    let end = meta_end
+        .checked_add(compressed_len)
+        .ok_or(DecodeError::Short)?;
+    let meta = file.get(HEADER_BYTES..meta_end).ok_or(DecodeError::Short)?;
     if u32::from_le_bytes(field(header, 42)) != header_checksum(&header[..42], meta) {
-        return Err(Damage::Header);
+        return Err(DecodeError::Header);
     }
-    let of = GroupId::from_le_bytes(field(header, 10));
-    if of != group {
-        return Err(Damage::OtherGroup(of));
+    let owner = GroupId::from_le_bytes(field(header, 10));
+    if owner != group {
+        return Err(DecodeError::OtherGroup(owner));
     }
-    let meta = pb::SnapshotHeader::decode(meta).map_err(|_| Damage::Meta)?;
+    let meta = pb::SnapshotHeader::decode(meta).map_err(|_| DecodeError::Meta)?;
     let level = level::read(meta.log_level.as_ref())?;
     if version > VERSION {
-        return Err(Damage::UnknownVersion(version));
+        return Err(DecodeError::UnknownVersion(version));
     }
     if version != version_at(level) {
-        return Err(Damage::Meta);
+        return Err(DecodeError::Meta);
     }
-    let compressed = file.get(meta_end..end).ok_or(Damage::Short)?;
+    let compressed = file.get(meta_end..end).ok_or(DecodeError::Short)?;
     if u64::from_le_bytes(field(header, 34)) != xxh3_64(compressed) {
-        return Err(Damage::State);
+        return Err(DecodeError::State);
     }
-    let membership = meta.membership.ok_or(Damage::Meta)?;
+    let membership = meta.membership.ok_or(DecodeError::Meta)?;
     let meta = SnapshotMeta {
         last_log_id: meta.last_log_id.map(wire::read_log_id),
-        last_membership: wire::read_membership(membership).map_err(|_| Damage::Meta)?,
+        last_membership: wire::read_membership(membership).map_err(|_| DecodeError::Meta)?,
     };
-    Ok(Opened {
+    Ok(Parsed {
         meta,
         level,
         state_len,

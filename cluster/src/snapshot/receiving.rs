@@ -1,41 +1,41 @@
-//! A snapshot on its way in: a temporary file that becomes a snapshot only when complete, checked
-//! and durable. Dropped before that, it is cleared away.
+//! Writes an incoming snapshot to a temporary file, which becomes a snapshot only once it is complete, verified and
+//! durable. If it is dropped before that, the file is deleted.
 
 use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::store::{SnapshotFile, SnapshotStore, TEMPORARY, Unfinished, replace};
+use super::store::{SnapshotFile, SnapshotStore, TEMPORARY, TempFile, recreate};
 use crate::bugs::{Bug, planted};
 use crate::disk::File;
 use crate::types::GroupId;
 
-pub(crate) struct Receiving {
+pub(crate) struct IncomingSnapshot {
     store: SnapshotStore,
     file: Arc<dyn File>,
-    unfinished: Arc<Unfinished>,
+    temp: Arc<TempFile>,
     length: u64,
     hasher: crc32fast::Hasher,
 }
 
-impl Receiving {
+impl IncomingSnapshot {
     pub(super) async fn begin(store: SnapshotStore, group: GroupId) -> io::Result<Self> {
         // Two leaders of different terms may send at once: each gets its own file.
         let count = store.next_count();
         let name = format!("received-{group}-{count}{TEMPORARY}");
-        let named = name.clone();
+        let file_name = name.clone();
         let file = store
-            .run(move |disk| async move { replace(&disk, &named).await })
+            .run(move |disk| async move { recreate(&disk, &file_name).await })
             .await?;
-        let unfinished = Arc::new(Unfinished {
+        let temp = Arc::new(TempFile {
             store: store.clone(),
             name,
         });
-        Ok(Receiving {
+        Ok(IncomingSnapshot {
             store,
             file,
-            unfinished,
+            temp,
             length: 0,
             hasher: crc32fast::Hasher::new(),
         })
@@ -51,8 +51,8 @@ impl Receiving {
     }
 
     pub(crate) async fn finish(self, length: u64, checksum: u32) -> io::Result<SnapshotFile> {
-        let arrived = self.hasher.finalize();
-        if self.length != length || arrived != checksum {
+        let actual = self.hasher.finalize();
+        if self.length != length || actual != checksum {
             let text = "the received snapshot has the wrong length or checksum";
             return Err(io::Error::new(io::ErrorKind::InvalidData, text));
         }
@@ -62,8 +62,8 @@ impl Receiving {
                 .run(move |_| async move { file.sync().await })
                 .await?;
         }
-        let name = self.unfinished.name.clone();
-        let received = Some(self.unfinished);
+        let name = self.temp.name.clone();
+        let received = Some(self.temp);
         Ok(self.store.file(self.file, name, length, checksum, received))
     }
 }

@@ -1,4 +1,5 @@
-//! The folder of snapshots. One lane does all its work, one job after the other.
+//! The snapshot directory, which also holds small marker files and *notes* about this node. One dedicated thread runs
+//! all its disk work as a queue of jobs.
 
 use std::io;
 use std::sync::Arc;
@@ -8,29 +9,28 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use tokio::sync::{mpsc, oneshot};
 
-use super::Receiving;
-use super::format::{self, Damage};
+use super::IncomingSnapshot;
+use super::format::{self, DecodeError};
 use crate::bugs::{Bug, planted};
 use crate::components::{Components, Lanes};
 use crate::disk::{Disk, File};
-use crate::level::{self, Level, Reached};
+use crate::level::{self, Level, SharedLevel};
 use crate::restore::Note;
 use crate::types::{GroupId, SnapshotMeta};
 
 type Job = Box<dyn FnOnce(Arc<dyn Disk>) -> BoxFuture<'static, ()> + Send>;
 
-/// Jobs waiting for the lane.
-const JOBS: usize = 64;
-/// The log waits for snapshots, so they are given a third of the processor beside one who answers.
+const QUEUE_LEN: usize = 64;
+/// Log compaction waits for snapshots, so this still leaves them about a third of a normal thread's CPU share.
 const NICENESS: i32 = 5;
 
-/// A cheap handle to the lane.
+/// A cheaply cloneable handle to the snapshot thread.
 #[derive(Clone)]
 pub(crate) struct SnapshotStore {
     jobs: mpsc::Sender<Job>,
-    /// Names received files.
+    /// A counter that gives received files unique names.
     count: Arc<AtomicU64>,
-    level: Reached,
+    level: SharedLevel,
 }
 
 /// A complete, durable snapshot file.
@@ -41,23 +41,22 @@ pub(crate) struct SnapshotFile {
     name: String,
     length: u64,
     checksum: u32,
-    /// Clears a received file away that nobody adopts.
-    _received: Option<Arc<Unfinished>>,
+    /// Deletes a received file that is never adopted.
+    _received: Option<Arc<TempFile>>,
 }
 
-/// A file under a temporary name: removed when the last who knows of it is gone. Adopted, it has
-/// another name by then.
-pub(super) struct Unfinished {
+/// Deletes a temporary file when dropped. An adopted file has been renamed by then, and is unaffected.
+pub(super) struct TempFile {
     pub(super) store: SnapshotStore,
     pub(super) name: String,
 }
 
-impl Drop for Unfinished {
+impl Drop for TempFile {
     fn drop(&mut self) {
         let name = std::mem::take(&mut self.name);
         let job: Job = Box::new(move |disk| {
             Box::pin(async move {
-                // Adopted, or cleared away at the next start.
+                // If this fails, the file was adopted, or the next start deletes it.
                 disk.remove(&name).await.ok();
             })
         });
@@ -88,8 +87,8 @@ impl SnapshotFile {
 }
 
 impl SnapshotStore {
-    /// Starts the lane and clears away what an earlier incarnation left unfinished.
-    pub(crate) async fn open(components: &Components, level: Reached) -> io::Result<Self> {
+    /// Starts the thread, and deletes the temporary files of earlier processes.
+    pub(crate) async fn open(components: &Components, level: SharedLevel) -> io::Result<Self> {
         let store = Self::start(components.snapshot_disk.clone(), &components.lanes, level);
         store
             .run(|disk| async move {
@@ -104,8 +103,8 @@ impl SnapshotStore {
         Ok(store)
     }
 
-    fn start(disk: Arc<dyn Disk>, lanes: &Arc<dyn Lanes>, level: Reached) -> Self {
-        let (jobs, mut queue) = mpsc::channel::<Job>(JOBS);
+    fn start(disk: Arc<dyn Disk>, lanes: &Arc<dyn Lanes>, level: SharedLevel) -> Self {
+        let (jobs, mut queue) = mpsc::channel::<Job>(QUEUE_LEN);
         let work = async move {
             while let Some(job) = queue.recv().await {
                 job(disk.clone()).await;
@@ -119,33 +118,33 @@ impl SnapshotStore {
         }
     }
 
-    /// Compresses and writes; returns when the file is durable under its name and its elders are
-    /// gone. A state that a received snapshot has overtaken meanwhile gets no name: the log before that one is gone.
+    /// Compresses and writes a snapshot. Returns once it is durable and the group's other snapshots are deleted. If a
+    /// newer snapshot was received meanwhile, this one is discarded instead, because the log between the two is gone.
     pub(crate) async fn save(
         &self,
         group: GroupId,
         meta: &SnapshotMeta,
         state: Bytes,
     ) -> io::Result<SnapshotFile> {
-        // The state was taken before: it holds nothing of a higher level.
+        // The state was captured earlier, so it contains nothing of a higher level.
         let level = self.level.get();
         let name = file_name(group, meta, level);
-        let (of, named) = (meta.clone(), name.clone());
+        let (meta, target) = (meta.clone(), name.clone());
         let (file, length, checksum) = self
             .run(move |disk| async move {
-                let bytes = format::encode(group, &of, &state, level)?;
-                let temporary = format!("{named}{TEMPORARY}");
-                let file = replace(&disk, &temporary).await?;
-                if let Err(error) = written(file.as_ref(), &bytes).await {
-                    // Half a file on a full disk would be in its own way.
+                let bytes = format::encode(group, &meta, &state, level)?;
+                let temporary = format!("{target}{TEMPORARY}");
+                let file = recreate(&disk, &temporary).await?;
+                if let Err(error) = write_synced(file.as_ref(), &bytes).await {
+                    // On a full disk, a partial file would take the space that a retry needs.
                     disk.remove(&temporary).await.ok();
                     return Err(error);
                 }
-                if has_later(&disk, group, &of).await? {
+                if has_newer(&disk, group, &meta).await? {
                     disk.remove(&temporary).await?;
                 } else {
-                    publish(&disk, &temporary, &named).await?;
-                    remove_others(&disk, group, &named).await?;
+                    publish(&disk, &temporary, &target).await?;
+                    remove_others(&disk, group, &target).await?;
                 }
                 Ok((file, bytes.len() as u64, crc32fast::hash(&bytes)))
             })
@@ -153,50 +152,48 @@ impl SnapshotStore {
         Ok(self.file(file, name, length, checksum, None))
     }
 
-    /// The newest snapshot of a group that can be read. Damaged ones are named in the log; when
-    /// there is no other it is an error, for the log before it may be gone.
+    /// Returns a group's newest intact snapshot, and logs damaged ones. If all are damaged, it fails, because the
+    /// entries that they cover may have been purged.
     pub(crate) async fn newest(
         &self,
         group: GroupId,
     ) -> io::Result<Option<(SnapshotMeta, SnapshotFile)>> {
-        let found = self
-            .run(move |disk| async move {
-                let mut names = names_of(&disk, group).await?;
-                let mut damaged = None;
-                while let Some(name) = names.pop() {
-                    let file = disk.open(&name).await?;
-                    let bytes = read_all(file.as_ref()).await?;
-                    match format::check(group, &bytes) {
-                        Ok(meta) => {
-                            let checksum = crc32fast::hash(&bytes);
-                            return Ok(Some((meta, file, name, bytes.len() as u64, checksum)));
-                        }
-                        // An older file would open, but what followed it may be gone.
-                        Err(Damage::Later(later)) => {
-                            let text = format!("snapshot {name}: {later}");
-                            return Err(io::Error::new(io::ErrorKind::Unsupported, text));
-                        }
-                        Err(damage) => {
-                            tracing::error!(file = name, %damage, "a snapshot is damaged");
-                            damaged = Some(format!("snapshot {name} is damaged: {damage}"));
-                        }
+        let store = self.clone();
+        self.run(move |disk| async move {
+            let mut names = list_snapshots(&disk, group).await?;
+            let mut damaged = None;
+            while let Some(name) = names.pop() {
+                let file = disk.open(&name).await?;
+                let bytes = read_all(file.as_ref()).await?;
+                match format::check(group, &bytes) {
+                    Ok(meta) => {
+                        let checksum = crc32fast::hash(&bytes);
+                        let file = store.file(file, name, bytes.len() as u64, checksum, None);
+                        return Ok(Some((meta, file)));
+                    }
+                    // Do not fall back to an older file, because the entries after it may be gone.
+                    Err(DecodeError::Later(error)) => {
+                        let text = format!("snapshot {name}: {error}");
+                        return Err(io::Error::new(io::ErrorKind::Unsupported, text));
+                    }
+                    Err(damage) => {
+                        tracing::error!(file = name, %damage, "a snapshot is damaged");
+                        damaged = Some(format!("snapshot {name} is damaged: {damage}"));
                     }
                 }
-                match damaged {
-                    Some(text) => Err(io::Error::new(io::ErrorKind::InvalidData, text)),
-                    None => Ok(None),
-                }
-            })
-            .await?;
-        Ok(found.map(|(meta, file, name, length, checksum)| {
-            (meta, self.file(file, name, length, checksum, None))
-        }))
+            }
+            match damaged {
+                Some(text) => Err(io::Error::new(io::ErrorKind::InvalidData, text)),
+                None => Ok(None),
+            }
+        })
+        .await
     }
 
-    /// The log level at which the newest file of a group was written; `None` without a file that can be read.
+    /// Returns the log level of a group's newest snapshot, or `None` if that is missing or damaged.
     pub(crate) async fn level(&self, group: GroupId) -> io::Result<Option<Level>> {
         self.run(move |disk| async move {
-            let Some(name) = names_of(&disk, group).await?.pop() else {
+            let Some(name) = list_snapshots(&disk, group).await?.pop() else {
                 return Ok(None);
             };
             let file = disk.open(&name).await?;
@@ -206,7 +203,7 @@ impl SnapshotStore {
         .await
     }
 
-    /// The state in a file, checked whole.
+    /// Verifies a snapshot, and returns its state.
     pub(crate) async fn load(&self, group: GroupId, from: &SnapshotFile) -> io::Result<Bytes> {
         let file = from.file.clone();
         let name = from.name.clone();
@@ -221,7 +218,7 @@ impl SnapshotStore {
         .await
     }
 
-    /// Gives a received file its place. A file that has it already is left as it is.
+    /// Gives a received file its final name, unless it already has it, and deletes the group's other snapshots.
     pub(crate) async fn adopt(
         &self,
         group: GroupId,
@@ -241,50 +238,39 @@ impl SnapshotStore {
         Ok(SnapshotFile { name, ..received })
     }
 
-    /// Begins to take a snapshot from a leader.
-    pub(crate) async fn receive(&self, group: GroupId) -> io::Result<Receiving> {
-        Receiving::begin(self.clone(), group).await
+    /// Starts receiving a snapshot from a leader.
+    pub(crate) async fn receive(&self, group: GroupId) -> io::Result<IncomingSnapshot> {
+        IncomingSnapshot::begin(self.clone(), group).await
     }
 
-    /// All files of a group that is no longer carried here; the mark goes last.
+    /// Deletes the snapshots of a group that has left this node, and then its stop marker.
     pub(crate) async fn remove(&self, group: GroupId) -> io::Result<()> {
         self.run(move |disk| async move {
             remove_others(&disk, group, "").await?;
-            match disk.remove(&mark_name(group)).await {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-                Err(error) => Err(error),
-                Ok(()) => disk.sync_dir().await,
-            }
+            remove_if_exists(&disk, &stop_marker(group)).await
         })
         .await
     }
 
-    /// Leaves a mark that the replica here was stopped because it differed from the others.
+    /// Writes a marker which records that the local replica was stopped because it diverged.
     pub(crate) async fn mark_stopped(&self, group: GroupId) -> io::Result<()> {
         self.run(move |disk| async move {
-            replace(&disk, &mark_name(group)).await?.sync().await?;
+            recreate(&disk, &stop_marker(group)).await?.sync().await?;
             disk.sync_dir().await
         })
         .await
     }
 
-    /// Notes the log index of the membership by which the replica here was let go. Kept when all else
-    /// of the group is removed, until the group has come back and its log reaches that far.
-    pub(crate) async fn note_let_go(&self, group: GroupId, index: u64) -> io::Result<()> {
-        self.run(move |disk| async move {
-            let name = let_go_name(group);
-            let temporary = format!("{name}{TEMPORARY}");
-            let file = replace(&disk, &temporary).await?;
-            file.write_at(0, index.to_string().as_bytes()).await?;
-            file.sync().await?;
-            publish(&disk, &temporary, &name).await
-        })
-        .await
+    /// Records the log index of the membership that removed the local replica. The file outlives the group's other
+    /// data, until the group has returned and its log has reached that index.
+    pub(crate) async fn save_removal(&self, group: GroupId, index: u64) -> io::Result<()> {
+        self.write_file(removal_file(group), index.to_string())
+            .await
     }
 
-    pub(crate) async fn let_go_at(&self, group: GroupId) -> io::Result<Option<u64>> {
+    pub(crate) async fn removal_index(&self, group: GroupId) -> io::Result<Option<u64>> {
         self.run(move |disk| async move {
-            let name = let_go_name(group);
+            let name = removal_file(group);
             let file = match disk.open(&name).await {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
                 opened => opened?,
@@ -301,25 +287,19 @@ impl SnapshotStore {
         .await
     }
 
-    pub(crate) async fn clear_let_go(&self, group: GroupId) -> io::Result<()> {
-        self.run(move |disk| async move {
-            match disk.remove(&let_go_name(group)).await {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-                Err(error) => Err(error),
-                Ok(()) => disk.sync_dir().await,
-            }
-        })
-        .await
+    pub(crate) async fn clear_removal(&self, group: GroupId) -> io::Result<()> {
+        self.run(move |disk| async move { remove_if_exists(&disk, &removal_file(group)).await })
+            .await
     }
 
-    /// Returns whether no file is unfinished, and none has a state of these groups from before their indexes.
+    /// Returns whether no temporary file exists, and none of these groups has a snapshot from before its index.
     pub(crate) async fn has_nothing_before(
         &self,
         indexes: std::collections::BTreeMap<GroupId, u64>,
     ) -> io::Result<bool> {
         self.run(move |disk| async move {
             for (group, index) in indexes {
-                let oldest = names_of(&disk, group).await?.into_iter().next();
+                let oldest = list_snapshots(&disk, group).await?.into_iter().next();
                 if oldest.is_some_and(|name| name < format!("g{group:010}-i{index:020}")) {
                     return Ok(false);
                 }
@@ -330,20 +310,23 @@ impl SnapshotStore {
         .await
     }
 
-    /// Replaces a small file that belongs to no group, durably.
+    /// Replaces a note atomically and durably.
     pub(crate) async fn write_note(&self, note: Note, text: String) -> io::Result<()> {
-        let name = note.name();
+        self.write_file(note.name().into(), text).await
+    }
+
+    async fn write_file(&self, name: String, text: String) -> io::Result<()> {
         self.run(move |disk| async move {
             let temporary = format!("{name}{TEMPORARY}");
-            let file = replace(&disk, &temporary).await?;
+            let file = recreate(&disk, &temporary).await?;
             file.write_at(0, text.as_bytes()).await?;
             file.sync().await?;
-            publish(&disk, &temporary, name).await
+            publish(&disk, &temporary, &name).await
         })
         .await
     }
 
-    /// Reads what `write_note` has written; empty if it never has.
+    /// Reads a note. It is empty if it was never written.
     pub(crate) async fn read_note(&self, note: Note) -> io::Result<Vec<u8>> {
         let name = note.name();
         self.run(move |disk| async move {
@@ -364,11 +347,14 @@ impl SnapshotStore {
         .await
     }
 
-    /// The groups that bear a mark.
+    /// Returns the groups that have a stop marker.
     pub(crate) async fn stopped(&self) -> io::Result<Vec<GroupId>> {
         self.run(|disk| async move {
             let names = disk.list().await?;
-            Ok(names.iter().filter_map(|name| marked(name)).collect())
+            Ok(names
+                .iter()
+                .filter_map(|name| stopped_group(name))
+                .collect())
         })
         .await
     }
@@ -383,7 +369,7 @@ impl SnapshotStore {
         name: String,
         length: u64,
         checksum: u32,
-        received: Option<Arc<Unfinished>>,
+        received: Option<Arc<TempFile>>,
     ) -> SnapshotFile {
         SnapshotFile {
             store: self.clone(),
@@ -395,7 +381,7 @@ impl SnapshotStore {
         }
     }
 
-    /// Does a job in the lane.
+    /// Runs a job on the snapshot thread.
     pub(crate) async fn run<T, F, Fut>(&self, job: F) -> io::Result<T>
     where
         T: Send + 'static,
@@ -405,7 +391,7 @@ impl SnapshotStore {
         let (done, outcome) = oneshot::channel();
         let boxed: Job = Box::new(move |disk| {
             Box::pin(async move {
-                // Nobody may wait any more: the work is done all the same.
+                // The job runs even if its caller has stopped waiting.
                 done.send(job(disk).await).ok();
             })
         });
@@ -415,12 +401,11 @@ impl SnapshotStore {
     }
 }
 
-/// What a file not yet complete ends in.
+/// The suffix of incomplete files.
 pub(super) const TEMPORARY: &str = ".tmp";
 const SUFFIX: &str = ".snap";
 
-/// From log level 2 on the name says who can read the file: the first release names the file when it
-/// refuses it, and knows no more to say.
+/// From log level 2 on, the name includes the required release, because the first release's error shows only the name.
 fn file_name(group: GroupId, meta: &SnapshotMeta, level: Level) -> String {
     let stem = file_stem(group, meta);
     match level {
@@ -429,7 +414,7 @@ fn file_name(group: GroupId, meta: &SnapshotMeta, level: Level) -> String {
     }
 }
 
-/// Sorts by log position within a group: committed indexes never come twice.
+/// The stems of one group sort by log index, which is unique among committed entries.
 fn file_stem(group: GroupId, meta: &SnapshotMeta) -> String {
     let (term, index) = meta
         .last_log_id
@@ -437,15 +422,14 @@ fn file_stem(group: GroupId, meta: &SnapshotMeta) -> String {
     format!("g{group:010}-i{index:020}-t{term:020}")
 }
 
-/// What a file ends in that says of a group that its replica was stopped.
-const MARK: &str = "-stopped";
+/// The suffix of the marker for a stopped replica.
+const STOPPED: &str = "-stopped";
 
-fn mark_name(group: GroupId) -> String {
-    format!("g{group:010}{MARK}")
+fn stop_marker(group: GroupId) -> String {
+    format!("g{group:010}{STOPPED}")
 }
 
-/// Holds the log index at which the group let its replica here go.
-fn let_go_name(group: GroupId) -> String {
+fn removal_file(group: GroupId) -> String {
     format!("g{group:010}-let-go")
 }
 
@@ -454,20 +438,20 @@ fn group_of(name: &str) -> Option<GroupId> {
     stem.split_once('-')?.0.parse().ok()
 }
 
-fn marked(name: &str) -> Option<GroupId> {
-    let group = name.strip_prefix('g')?.strip_suffix(MARK)?;
+fn stopped_group(name: &str) -> Option<GroupId> {
+    let group = name.strip_prefix('g')?.strip_suffix(STOPPED)?;
     group.parse().ok()
 }
 
-async fn names_of(disk: &Arc<dyn Disk>, group: GroupId) -> io::Result<Vec<String>> {
+async fn list_snapshots(disk: &Arc<dyn Disk>, group: GroupId) -> io::Result<Vec<String>> {
     let prefix = format!("g{group:010}-");
     let mut names = disk.list().await?;
     names.retain(|name| name.starts_with(&prefix) && name.ends_with(SUFFIX));
     Ok(names)
 }
 
-/// Creates a temporary file, in the place of one an interrupted attempt left.
-pub(super) async fn replace(disk: &Arc<dyn Disk>, name: &str) -> io::Result<Arc<dyn File>> {
+/// Creates a temporary file, replacing any that an interrupted attempt has left.
+pub(super) async fn recreate(disk: &Arc<dyn Disk>, name: &str) -> io::Result<Arc<dyn File>> {
     match disk.create(name).await {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
             disk.remove(name).await?;
@@ -477,12 +461,20 @@ pub(super) async fn replace(disk: &Arc<dyn Disk>, name: &str) -> io::Result<Arc<
     }
 }
 
-async fn written(file: &dyn File, bytes: &[u8]) -> io::Result<()> {
+async fn write_synced(file: &dyn File, bytes: &[u8]) -> io::Result<()> {
     file.write_at(0, bytes).await?;
     if planted(Bug::SnapshotUnsynced) {
         return Ok(());
     }
     file.sync().await
+}
+
+async fn remove_if_exists(disk: &Arc<dyn Disk>, name: &str) -> io::Result<()> {
+    match disk.remove(name).await {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        Err(error) => Err(error),
+        Ok(()) => disk.sync_dir().await,
+    }
 }
 
 async fn publish(disk: &Arc<dyn Disk>, from: &str, to: &str) -> io::Result<()> {
@@ -491,9 +483,9 @@ async fn publish(disk: &Arc<dyn Disk>, from: &str, to: &str) -> io::Result<()> {
 }
 
 /// Returns whether the group has an undamaged snapshot of a later state.
-async fn has_later(disk: &Arc<dyn Disk>, group: GroupId, meta: &SnapshotMeta) -> io::Result<bool> {
+async fn has_newer(disk: &Arc<dyn Disk>, group: GroupId, meta: &SnapshotMeta) -> io::Result<bool> {
     let stem = file_stem(group, meta);
-    for name in names_of(disk, group).await? {
+    for name in list_snapshots(disk, group).await? {
         if name > stem && !name.starts_with(&stem) {
             let bytes = read_all(disk.open(&name).await?.as_ref()).await?;
             if format::check(group, &bytes).is_ok() {
@@ -505,7 +497,7 @@ async fn has_later(disk: &Arc<dyn Disk>, group: GroupId, meta: &SnapshotMeta) ->
 }
 
 async fn remove_others(disk: &Arc<dyn Disk>, group: GroupId, keep: &str) -> io::Result<()> {
-    for name in names_of(disk, group).await? {
+    for name in list_snapshots(disk, group).await? {
         if name != keep {
             disk.remove(&name).await?;
         }

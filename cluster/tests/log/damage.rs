@@ -1,15 +1,16 @@
-//! A small log cut and flipped at every byte and bit. Only what was never acknowledged may be cut;
-//! anything else is refused, and a log that is refused is left as it was. Of the two files that say
-//! how far it was acknowledged, one may be damaged: a power cut damages the one that is written.
+//! Truncates a small log at every byte, and flips every bit. Recovery may discard only unacknowledged data; otherwise
+//! it must reject the log and leave it untouched. One of the two acknowledgement mark files may be damaged, because a
+//! power failure can damage the one that is being written.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use cluster::disk::memory::MemoryDisk;
 use cluster::log::Log;
 use cluster::types::{GroupId, Vote};
 use openraft::storage::RaftLogStorage;
 
-use crate::log::ground::{
+use crate::log::support::{
     Content, Store, append, begin_append, contents, entries, entry, log_id, open, tiny, unmarked,
 };
 
@@ -19,9 +20,8 @@ const MARKS: [&str; 2] = ["acknowledged.mark", "acknowledged.twin"];
 
 type Contents = BTreeMap<GroupId, Content>;
 
-/// Two groups over three segments, everything acknowledged. `marked` says whether the log had time
-/// to write down that it was.
-async fn acknowledged(marked: bool) -> (MemoryDisk, Contents) {
+/// Writes a fully acknowledged log of two groups in three segments. `marked` says whether the mark covers it.
+async fn write_log(marked: bool) -> (MemoryDisk, Contents) {
     let disk = MemoryDisk::new(1);
     let log = open(disk.attach(), unmarked(SEGMENT)).await.unwrap();
     let mut one: Store = log.group(1);
@@ -33,7 +33,7 @@ async fn acknowledged(marked: bool) -> (MemoryDisk, Contents) {
     }
     one.truncate_after(Some(log_id(1, 3))).await.unwrap();
     one.purge(log_id(1, 1)).await.unwrap();
-    // Zeros, so that a sector is told from one never written by its stamp alone.
+    // The payload is zeros, so only the stamps distinguish its sectors from unwritten ones.
     append(&mut one, vec![entry(3, 4, vec![0; 1300])])
         .await
         .unwrap();
@@ -58,16 +58,17 @@ fn snapshot(disk: &MemoryDisk) -> BTreeMap<String, Vec<u8>> {
     names.map(file).collect()
 }
 
-/// Opens a damaged log: either it is refused and untouched, or it has everything.
-async fn refused_or_whole(disk: &MemoryDisk, whole: &Contents, what: &str) -> bool {
+/// Opens a damaged log, and returns whether it was rejected. A rejected log must be untouched, and an accepted one
+/// complete.
+async fn is_rejected(disk: &MemoryDisk, expected: &Contents, case: &str) -> bool {
     let before = snapshot(disk);
     match open(disk.attach(), tiny(SEGMENT)).await {
         Err(_) => {
-            assert_eq!(snapshot(disk), before, "{what}: refused and changed");
+            assert_eq!(snapshot(disk), before, "{case}: refused and changed");
             true
         }
         Ok(log) => {
-            assert_eq!(&contents(&log).await, whole, "{what}: entries are lost");
+            assert_eq!(&contents(&log).await, expected, "{case}: entries are lost");
             false
         }
     }
@@ -76,19 +77,19 @@ async fn refused_or_whole(disk: &MemoryDisk, whole: &Contents, what: &str) -> bo
 #[tokio::test(start_paused = true)]
 async fn a_flipped_bit_of_an_acknowledged_log_is_refused() {
     for marked in [true, false] {
-        let (disk, whole) = acknowledged(marked).await;
-        assert!(!refused_or_whole(&disk.fork(1), &whole, "sound").await);
+        let (disk, expected) = write_log(marked).await;
+        assert!(!is_rejected(&disk.fork(1), &expected, "intact").await);
         for name in disk.names() {
             let len = disk.bytes(&name).unwrap().len();
             for byte in 0..len {
                 for bit in 0..8 {
-                    let what = format!("marked {marked}, {name}, byte {byte}, bit {bit}");
+                    let case = format!("marked {marked}, {name}, byte {byte}, bit {bit}");
                     disk.flip(&name, byte, bit);
                     let accepted = MARKS.contains(&name.as_str());
-                    // One that opens is written to.
+                    // Opening a log successfully writes to it, so use a copy.
                     let flipped = if accepted { disk.fork(1) } else { disk.clone() };
-                    let refused = refused_or_whole(&flipped, &whole, &what).await;
-                    assert_eq!(refused, !accepted, "{what}");
+                    let rejected = is_rejected(&flipped, &expected, &case).await;
+                    assert_eq!(rejected, !accepted, "{case}");
                     disk.flip(&name, byte, bit);
                 }
             }
@@ -96,53 +97,53 @@ async fn a_flipped_bit_of_an_acknowledged_log_is_refused() {
     }
 }
 
-/// A disk with sectors of 4,096 bytes may leave anything of a file that was being written.
+/// A disk with 4,096-byte sectors may garble the whole file that was being written.
 #[tokio::test(start_paused = true)]
-async fn one_mark_may_be_lost_wholly_and_is_written_anew() {
-    let (disk, whole) = acknowledged(true).await;
+async fn one_destroyed_mark_file_is_tolerated_and_rewritten() {
+    let (disk, expected) = write_log(true).await;
     let garbage = |name: &str| vec![0xa5; disk.bytes(name).unwrap().len()];
     for (at, name) in MARKS.into_iter().enumerate() {
         let fork = disk.fork(1);
         fork.put(name, garbage(name));
-        assert!(!refused_or_whole(&fork, &whole, name).await);
+        assert!(!is_rejected(&fork, &expected, name).await);
         fork.kill();
-        // It is whole again, so the other one may be lost now.
+        // The file was repaired, so now the other one may be lost.
         let other = MARKS[1 - at];
         fork.put(other, garbage(other));
-        assert!(!refused_or_whole(&fork, &whole, other).await);
+        assert!(!is_rejected(&fork, &expected, other).await);
     }
     for name in MARKS {
         disk.put(name, garbage(name));
     }
-    assert!(refused_or_whole(&disk, &whole, "both marks").await);
+    assert!(is_rejected(&disk, &expected, "both marks").await);
 }
 
-/// Data format 1 has the mark in one file, whose two sectors are written in turn.
+/// Data format 1 has one mark file, and alternates between its two sectors.
 #[tokio::test(start_paused = true)]
-async fn a_folder_with_one_mark_opens_with_a_torn_sector_of_it() {
-    let (disk, whole) = acknowledged(true).await;
+async fn single_mark_file_tolerates_one_torn_sector() {
+    let (disk, expected) = write_log(true).await;
     disk.delete(MARKS[1]);
     for sector in [0, SECTOR] {
         let fork = disk.fork(1);
         fork.flip(MARKS[0], sector + 20, 0);
-        assert!(!refused_or_whole(&fork, &whole, "one sector").await);
+        assert!(!is_rejected(&fork, &expected, "one sector").await);
         assert!(fork.bytes(MARKS[1]).is_some(), "the second file is made");
     }
     disk.flip(MARKS[0], 20, 0);
     disk.flip(MARKS[0], SECTOR + 20, 0);
-    assert!(refused_or_whole(&disk, &whole, "both sectors").await);
+    assert!(is_rejected(&disk, &expected, "both sectors").await);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_cut_file_of_an_acknowledged_log_is_refused() {
+async fn truncated_file_is_rejected() {
     for marked in [true, false] {
-        let (disk, whole) = acknowledged(marked).await;
+        let (disk, expected) = write_log(marked).await;
         for name in disk.names() {
             let bytes = disk.bytes(&name).unwrap();
             for len in 0..bytes.len() {
-                let what = format!("marked {marked}, {name} cut to {len}");
+                let case = format!("marked {marked}, {name} cut to {len}");
                 disk.put(&name, bytes[..len].to_vec());
-                assert!(refused_or_whole(&disk, &whole, &what).await, "{what}");
+                assert!(is_rejected(&disk, &expected, &case).await, "{case}");
             }
             disk.put(&name, bytes);
         }
@@ -150,8 +151,8 @@ async fn a_cut_file_of_an_acknowledged_log_is_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_file_that_is_missing_is_noticed() {
-    let (disk, whole) = acknowledged(true).await;
+async fn missing_file_is_detected() {
+    let (disk, expected) = write_log(true).await;
     // A segment that was prepared and never used holds nothing.
     let used = segments(&disk).into_iter().filter(|name| {
         let bytes = disk.bytes(name).unwrap();
@@ -160,18 +161,18 @@ async fn a_file_that_is_missing_is_noticed() {
     for name in used.chain([MARKS[0].to_owned()]) {
         let fork = disk.fork(1);
         fork.delete(&name);
-        assert!(refused_or_whole(&fork, &whole, &name).await, "{name}");
+        assert!(is_rejected(&fork, &expected, &name).await, "{name}");
     }
     let fork = disk.fork(1);
     for name in segments(&disk) {
         fork.delete(&name);
     }
-    assert!(refused_or_whole(&fork, &whole, "all segments").await);
+    assert!(is_rejected(&fork, &expected, "all segments").await);
 }
 
 #[tokio::test(start_paused = true)]
 async fn lost_sectors_of_a_marked_log_are_refused() {
-    let (disk, whole) = acknowledged(true).await;
+    let (disk, expected) = write_log(true).await;
     for name in segments(&disk) {
         let bytes = disk.bytes(&name).unwrap();
         for from in (SECTOR..bytes.len()).step_by(SECTOR) {
@@ -182,47 +183,59 @@ async fn lost_sectors_of_a_marked_log_are_refused() {
                 let mut lost = bytes.clone();
                 lost[from..to].fill(0);
                 disk.put(&name, lost);
-                let what = format!("{name}, lost {from}..{to}");
-                assert!(refused_or_whole(&disk, &whole, &what).await, "{what}");
+                let case = format!("{name}, lost {from}..{to}");
+                assert!(is_rejected(&disk, &expected, &case).await, "{case}");
             }
         }
         disk.put(&name, bytes);
     }
 }
 
-/// A log whose last write, of several sectors, was never acknowledged: the segment with it, and
-/// where it begins and ends.
-async fn unacknowledged() -> (MemoryDisk, Contents, Contents, String, usize, usize) {
-    let (disk, before) = acknowledged(false).await;
+/// A final write that the mark does not cover.
+struct LastWrite {
+    /// The log's contents without and with the write.
+    before: Contents,
+    after: Contents,
+    segment: String,
+    bytes: Range<usize>,
+}
+
+/// Writes a log that ends with an unmarked write of several sectors.
+async fn unacknowledged() -> (MemoryDisk, LastWrite) {
+    let (disk, before) = write_log(false).await;
     let name = |disk: &MemoryDisk| {
         let used = |name: &String| disk.bytes(name).unwrap()[SECTOR..].iter().any(|b| *b != 0);
         segments(disk).into_iter().rfind(used).unwrap()
     };
-    let written = |disk: &MemoryDisk, name: &str| {
+    let used_len = |disk: &MemoryDisk, name: &str| {
         let bytes = disk.bytes(name).unwrap();
-        let sectors = bytes
-            .chunks(SECTOR)
-            .rposition(|s| s.iter().any(|b| *b != 0));
-        (sectors.unwrap() + 1) * SECTOR
+        (bytes.iter().rposition(|byte| *byte != 0).unwrap() / SECTOR + 1) * SECTOR
     };
     let log: Log = open(disk.attach(), unmarked(SEGMENT)).await.unwrap();
-    let (from_name, from) = (name(&disk), written(&disk, &name(&disk)));
+    let (from_name, from) = (name(&disk), used_len(&disk, &name(&disk)));
     let mut two: Store = log.group(2);
     let body = vec![entry(2, 5, vec![0; 900])];
     begin_append(&mut two, body).await.unwrap().await.unwrap();
     let after = contents(&log).await;
     disk.kill();
-    let (to_name, to) = (name(&disk), written(&disk, &name(&disk)));
+    let (to_name, to) = (name(&disk), used_len(&disk, &name(&disk)));
     let from = if from_name == to_name { from } else { SECTOR };
     assert!(to - from >= 2 * SECTOR);
-    (disk, before, after, to_name, from, to)
+    let write = LastWrite {
+        before,
+        after,
+        segment: to_name,
+        bytes: from..to,
+    };
+    (disk, write)
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_torn_write_is_cut_and_nothing_else() {
-    let (disk, before, after, name, from, to) = unacknowledged().await;
+async fn only_the_torn_write_is_discarded() {
+    let (disk, write) = unacknowledged().await;
+    let (name, from) = (write.segment, write.bytes.start);
     let bytes = disk.bytes(&name).unwrap();
-    let sectors = (to - from) / SECTOR;
+    let sectors = write.bytes.len() / SECTOR;
     for arrived in 0..1u32 << sectors {
         let fork = disk.fork(1);
         let mut torn = bytes.clone();
@@ -233,10 +246,10 @@ async fn a_torn_write_is_cut_and_nothing_else() {
         }
         fork.put(&name, torn);
         let log = open(fork.attach(), tiny(SEGMENT)).await.unwrap();
-        let whole = arrived + 1 == 1 << sectors;
-        let expected = if whole { &after } else { &before };
+        let intact = arrived + 1 == 1 << sectors;
+        let expected = if intact { &write.after } else { &write.before };
         assert_eq!(&contents(&log).await, expected, "arrived {arrived:b}");
-        // What was cut is cut for good: another write takes its place.
+        // The torn write is gone for good, and a new write can take its place.
         let mut two: Store = log.group(2);
         let next = expected[&2].last.unwrap().index + 1;
         append(&mut two, entries(7, next, 1)).await.unwrap();
@@ -250,9 +263,10 @@ async fn a_torn_write_is_cut_and_nothing_else() {
 
 #[tokio::test(start_paused = true)]
 async fn a_flipped_bit_in_a_torn_log_never_loses_what_was_acknowledged() {
-    let (disk, before, _, name, from, to) = unacknowledged().await;
+    let (disk, write) = unacknowledged().await;
+    let (name, from, before) = (write.segment, write.bytes.start, write.before);
     let mut torn = disk.bytes(&name).unwrap();
-    torn[to - SECTOR..to].fill(0);
+    torn[write.bytes.end - SECTOR..write.bytes.end].fill(0);
     for byte in 0..torn.len() {
         for bit in 0..8 {
             torn[byte] ^= 1 << bit;

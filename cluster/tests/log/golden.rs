@@ -1,4 +1,4 @@
-//! The bytes of a log, written down: a log of today must be readable for ever.
+//! Golden files for the log's byte format, which must stay readable forever.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +9,12 @@ use futures::FutureExt;
 use openraft::Membership;
 use openraft::storage::RaftLogStorage;
 
-use crate::log::ground::{Store, append, contents, entries, entry, log_id, open, unmarked};
+use crate::log::support::{Store, append, contents, entries, entry, log_id, open, unmarked};
 
 const SEGMENT: u64 = 4096;
 /// A log of data format 1: segments, and the mark in one file.
 const GOLDEN: &str = include_str!("golden.hex");
-/// The marks of the same log as they are written now.
+/// The mark files of the same log in the current format.
 const MARKS: &str = include_str!("marks.hex");
 
 async fn write(disk: &MemoryDisk) {
@@ -43,7 +43,7 @@ async fn write(disk: &MemoryDisk) {
         .unwrap();
     one.save_committed(Some(log_id(3, 1))).await.unwrap();
     append(&mut two, entries(5, 1, 2)).await.unwrap();
-    // Not waited for, so that what follows shares its batch.
+    // Do not await this, so that the next append shares its batch.
     let queued = two.truncate_after(Some(log_id(5, 1))).now_or_never();
     assert!(queued.is_none());
     append(&mut two, entries(6, 2, 1)).await.unwrap();
@@ -59,19 +59,14 @@ async fn write(disk: &MemoryDisk) {
     log.close().await;
 }
 
-/// Files as lines of a name and of their bytes up to the last that is not zero.
+/// Formats each file as a line with its name, its length, and its bytes in hex without trailing zeros.
 fn dump(disk: &MemoryDisk) -> String {
     let mut lines = String::new();
     for name in disk.names() {
         let bytes = disk.bytes(&name).unwrap();
-        let end = bytes
-            .iter()
-            .rposition(|byte| *byte != 0)
-            .map_or(0, |at| at + 1);
-        let hex: String = bytes[..end]
-            .iter()
-            .map(|byte| format!("{byte:02x}"))
-            .collect();
+        let last = bytes.iter().rposition(|byte| *byte != 0);
+        let used = &bytes[..last.map_or(0, |at| at + 1)];
+        let hex: String = used.iter().map(|byte| format!("{byte:02x}")).collect();
         lines += &format!("{name} {} {hex}\n", bytes.len());
     }
     lines
@@ -92,37 +87,34 @@ fn load(dump: &str) -> MemoryDisk {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_bytes_are_those_written_down() {
+async fn written_bytes_match_the_golden_files() {
     let disk = MemoryDisk::new(1);
     write(&disk).await;
     let dump = dump(&disk);
     let segments = GOLDEN.lines().filter(|line| !line.starts_with("ack"));
-    let written = segments.chain(MARKS.lines());
-    assert!(dump.lines().eq(written), "found:\n{dump}");
+    let expected = segments.chain(MARKS.lines());
+    assert!(dump.lines().eq(expected), "found:\n{dump}");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_log_of_old_is_read() {
-    let today = MemoryDisk::new(1);
-    write(&today).await;
-    let today = open(today.attach(), unmarked(SEGMENT)).await.unwrap();
+async fn log_of_data_format_1_is_readable() {
+    let current = MemoryDisk::new(1);
+    write(&current).await;
+    let current = open(current.attach(), unmarked(SEGMENT)).await.unwrap();
     let old = open(load(GOLDEN).attach(), unmarked(SEGMENT))
         .await
         .unwrap();
-    let contents_of_old = contents(&old).await;
-    assert_eq!(contents_of_old, contents(&today).await);
-    assert_eq!(contents_of_old[&1].entries.len(), 3);
+    let old_contents = contents(&old).await;
+    assert_eq!(old_contents, contents(&current).await);
+    assert_eq!(old_contents[&1].entries.len(), 3);
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_metrics_have_their_names() {
+async fn metric_names_are_stable() {
     let registry = prometheus::Registry::new();
     LogMetrics::new(&registry).unwrap();
-    let names: Vec<String> = registry
-        .gather()
-        .iter()
-        .map(|f| f.name().to_owned())
-        .collect();
+    let families = registry.gather();
+    let names: Vec<&str> = families.iter().map(|it| it.name()).collect();
     assert_eq!(
         names,
         [

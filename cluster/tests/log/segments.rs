@@ -1,4 +1,4 @@
-//! Segments: rotation, removal, what keeps them, and a disk without room.
+//! Tests the rotation, pinning and removal of log segments, and a full disk.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use cluster::disk::memory::{Faults, MemoryDisk};
 use cluster::types::Vote;
 use openraft::storage::RaftLogStorage;
 
-use crate::log::ground::{Store, append, content, contents, entries, log_id, open, tiny};
+use crate::log::support::{Store, append, content, contents, entries, log_id, open, tiny};
 
 const TINY: u64 = 4 * 1024;
 
 #[tokio::test(start_paused = true)]
-async fn purged_segments_go_and_the_rest_survives() {
+async fn purged_segments_are_removed_and_the_rest_survive() {
     let disk = MemoryDisk::new(1);
     let log = open(disk.attach(), tiny(TINY)).await.unwrap();
     let mut busy: Store = log.group(1);
@@ -33,15 +33,15 @@ async fn purged_segments_go_and_the_rest_survives() {
     append(&mut busy, entries(1, 202, 1)).await.unwrap();
     let after = log.segments();
     assert!(after < before / 2, "{after} of {before} segments are left");
-    let kept = contents(&log).await;
+    let expected = contents(&log).await;
     log.close().await;
     let files = disk.names().iter().filter(|n| n.ends_with(".wal")).count();
     assert!(files <= after + 1, "{files} files for {after} segments");
 
     disk.crash();
     let log = open(disk.attach(), tiny(TINY)).await.unwrap();
-    assert_eq!(contents(&log).await, kept);
-    assert_eq!(kept[&2].vote, Some(Vote::new(8, 8)));
+    assert_eq!(contents(&log).await, expected);
+    assert_eq!(expected[&2].vote, Some(Vote::new(8, 8)));
     append(&mut log.group(2), entries(8, 3, 1)).await.unwrap();
 }
 
@@ -58,7 +58,7 @@ async fn an_append_larger_than_a_segment_is_spread_over_several() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn truncated_entries_do_not_keep_a_segment() {
+async fn truncated_entries_do_not_pin_a_segment() {
     let disk = MemoryDisk::new(1);
     let log = open(disk.attach(), tiny(TINY)).await.unwrap();
     let mut store: Store = log.group(1);
@@ -69,14 +69,14 @@ async fn truncated_entries_do_not_keep_a_segment() {
     store.purge(log_id(1, 10)).await.unwrap();
     append(&mut store, entries(2, 11, 1)).await.unwrap();
     assert!(log.segments() <= 2);
-    let kept = content(&log, 1).await;
+    let expected = content(&log, 1).await;
     log.close().await;
     let log = open(disk.attach(), tiny(TINY)).await.unwrap();
-    assert_eq!(content(&log, 1).await, kept);
+    assert_eq!(content(&log, 1).await, expected);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_full_disk_is_told_and_writing_goes_on_when_there_is_room() {
+async fn full_disk_is_reported_and_writes_resume_when_space_is_freed() {
     let disk = MemoryDisk::new(1);
     let log = open(disk.attach(), tiny(TINY)).await.unwrap();
     let mut store: Store = log.group(1);
@@ -91,7 +91,7 @@ async fn a_full_disk_is_told_and_writing_goes_on_when_there_is_room() {
         index += 1;
         tokio::task::yield_now().await;
     }
-    // Until the segment in use is full as well.
+    // These appends block once the current segment is full too.
     let more = tokio::spawn(async move {
         for index in index..index + 500 {
             append(&mut store, entries(1, index, 1)).await.unwrap();
@@ -99,7 +99,7 @@ async fn a_full_disk_is_told_and_writing_goes_on_when_there_is_room() {
     });
     tokio::time::sleep(Duration::from_secs(60)).await;
     assert!(!more.is_finished());
-    assert_eq!(log.writing_for(), None, "room is waited for, and no sync");
+    assert_eq!(log.writing_for(), None, "this is not a stuck sync");
     disk.set_faults(Faults::default());
     more.await.unwrap();
     assert!(!log.is_full());

@@ -1,4 +1,4 @@
-//! What a group's log keeps over a restart, and that groups do not disturb each other.
+//! Tests that a group's log survives a restart, and that groups do not affect each other.
 
 use bytes::Bytes;
 use cluster::disk::memory::MemoryDisk;
@@ -6,31 +6,23 @@ use cluster::types::{Entry, EntryPayload, Payload, Peer, Vote};
 use openraft::Membership;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 
-use crate::log::ground::{
+use crate::log::support::{
     Store, append, begin_append, content, entries, entry, log_id, open, tiny,
 };
 
-const ROOMY: u64 = 1 << 20;
+const LARGE: u64 = 1 << 20;
 
 #[tokio::test]
-async fn everything_is_there_after_a_restart() {
+async fn all_state_survives_a_restart() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(ROOMY)).await.unwrap();
+    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
     let mut one: Store = log.group(1);
     let mut two: Store = log.group(2);
     one.save_vote(&Vote::new(4, 7)).await.unwrap();
     append(&mut one, entries(4, 1, 5)).await.unwrap();
     append(&mut two, entries(9, 0, 3)).await.unwrap();
-    let peers = [
-        (
-            1,
-            Peer {
-                address: "here:1".to_owned(),
-                life: 5,
-            },
-        ),
-        (2, Peer::default()),
-    ];
+    let address = "here:1".to_owned();
+    let peers = [(1, Peer { address, life: 5 }), (2, Peer::default())];
     let voters = vec![[1].into(), [1, 2].into()];
     let membership = Membership::new(voters, std::collections::BTreeMap::from(peers)).unwrap();
     let change = Entry {
@@ -54,7 +46,7 @@ async fn everything_is_there_after_a_restart() {
     log.close().await;
     disk.crash();
 
-    let log = open(disk.attach(), tiny(ROOMY)).await.unwrap();
+    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
     assert_eq!(log.groups(), [1, 2]);
     assert_eq!([content(&log, 1).await, content(&log, 2).await], before);
     let mut one: Store = log.group(1);
@@ -64,9 +56,9 @@ async fn everything_is_there_after_a_restart() {
 }
 
 #[tokio::test]
-async fn a_closed_log_answers_with_errors() {
+async fn closed_log_returns_errors() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(ROOMY)).await.unwrap();
+    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     let queued = begin_append(&mut store, entries(1, 1, 3)).await.unwrap();
     log.close().await;
@@ -76,10 +68,9 @@ async fn a_closed_log_answers_with_errors() {
 }
 
 #[tokio::test]
-async fn a_hole_is_refused() {
-    let log = open(MemoryDisk::new(1).attach(), tiny(ROOMY))
-        .await
-        .unwrap();
+async fn non_contiguous_append_is_rejected() {
+    let disk = MemoryDisk::new(1);
+    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     append(&mut store, entries(1, 1, 3)).await.unwrap();
     assert!(append(&mut store, entries(1, 5, 1)).await.is_err());
@@ -88,7 +79,7 @@ async fn a_hole_is_refused() {
 }
 
 #[tokio::test]
-async fn a_message_is_cut_by_bytes_and_reads_from_disk_and_memory_join() {
+async fn reads_are_limited_by_size_and_combine_disk_and_cache() {
     let mut config = tiny(16 << 20);
     config.cache_bytes = 300 << 10;
     let disk = MemoryDisk::new(1);
@@ -106,26 +97,23 @@ async fn a_message_is_cut_by_bytes_and_reads_from_disk_and_memory_join() {
     assert_eq!(joined.len(), 11);
     for (entry, index) in joined.iter().zip(20..) {
         let expected = EntryPayload::Normal(Payload(Bytes::from(body(index))));
-        assert_eq!(
-            (entry.log_id, &entry.payload),
-            (log_id(1, index), &expected)
-        );
+        assert_eq!(entry.log_id, log_id(1, index));
+        assert_eq!(entry.payload, expected);
     }
 }
 
 #[tokio::test]
-async fn what_is_queued_during_a_sync_shares_the_next_one() {
-    let log = open(MemoryDisk::new(1).attach(), tiny(ROOMY))
-        .await
-        .unwrap();
+async fn queued_appends_share_a_sync() {
+    let disk = MemoryDisk::new(1);
+    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
-    let mut answers = Vec::new();
+    let mut acks = Vec::new();
     for index in 1..=100 {
         let queued = begin_append(&mut store, entries(1, index, 1)).await;
-        answers.push(queued.unwrap());
+        acks.push(queued.unwrap());
     }
-    for answer in answers {
-        answer.await.unwrap();
+    for ack in acks {
+        ack.await.unwrap();
     }
     let fsyncs = log.metrics().fsyncs();
     assert!(fsyncs <= 3, "100 appends took {fsyncs} syncs");
@@ -134,16 +122,16 @@ async fn what_is_queued_during_a_sync_shares_the_next_one() {
 #[tokio::test]
 async fn a_forgotten_group_leaves_only_a_vote() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(ROOMY)).await.unwrap();
+    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     store.save_vote(&Vote::new(3, 1)).await.unwrap();
     append(&mut store, entries(1, 1, 3)).await.unwrap();
-    let let_go_by = Vote::new_committed(7, 2);
-    log.forget(1, Some(let_go_by)).await.unwrap();
+    let leader_vote = Vote::new_committed(7, 2);
+    log.forget(1, Some(leader_vote)).await.unwrap();
     log.close().await;
-    let log = open(disk.attach(), tiny(ROOMY)).await.unwrap();
+    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
-    assert_eq!(store.read_vote().await.unwrap(), Some(let_go_by));
+    assert_eq!(store.read_vote().await.unwrap(), Some(leader_vote));
     assert!(log.entries(1).await.unwrap().is_empty());
     append(&mut store, entries(8, 9, 1)).await.unwrap();
 }
@@ -151,10 +139,10 @@ async fn a_forgotten_group_leaves_only_a_vote() {
 #[tokio::test]
 async fn a_forgotten_group_does_not_vote_twice_in_a_term() {
     let disk = MemoryDisk::new(1);
-    let log = open(disk.attach(), tiny(ROOMY)).await.unwrap();
+    let log = open(disk.attach(), tiny(LARGE)).await.unwrap();
     let mut store: Store = log.group(1);
     store.save_vote(&Vote::new(9, 3)).await.unwrap();
-    let let_go_by = Vote::new_committed(7, 2);
-    log.forget(1, Some(let_go_by)).await.unwrap();
+    let leader_vote = Vote::new_committed(7, 2);
+    log.forget(1, Some(leader_vote)).await.unwrap();
     assert_eq!(store.read_vote().await.unwrap(), Some(Vote::new(9, 3)));
 }

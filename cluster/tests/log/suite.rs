@@ -1,4 +1,4 @@
-//! openraft's own suite for log stores. It wants a state machine beside the log: a toy one.
+//! Runs openraft's test suite for log stores, with the minimal state machine that it requires.
 
 use std::io;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, StorageError};
 use tokio::sync::Mutex;
 
-use crate::log::ground::{Store, append, entries, log_id, open, tiny};
+use crate::log::support::{Store, append, entries, log_id, open, tiny};
 
 type Raft = Types<TokioRuntime>;
 
-/// Remembers how far it is and nothing else.
+/// Tracks only Raft's own metadata.
 #[derive(Clone, Default)]
-struct Toy {
+struct State {
     applied: Option<LogId>,
     membership: StoredMembership,
     snapshot: Option<SnapshotOf<Raft, ()>>,
@@ -31,27 +31,27 @@ impl RaftSnapshotBuilder<Raft> for Machine {
     type SnapshotData = ();
 
     async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<Raft, ()>> {
-        let mut toy = self.0.lock().await;
+        let mut state = self.0.lock().await;
         let meta = SnapshotMetaOf::<Raft> {
-            last_log_id: toy.applied,
-            last_membership: toy.membership.clone(),
+            last_log_id: state.applied,
+            last_membership: state.membership.clone(),
         };
         let snapshot = SnapshotOf::<Raft, ()> { meta, snapshot: () };
-        toy.snapshot = Some(snapshot.clone());
+        state.snapshot = Some(snapshot.clone());
         Ok(snapshot)
     }
 }
 
 #[derive(Clone, Default)]
-struct Machine(Arc<Mutex<Toy>>);
+struct Machine(Arc<Mutex<State>>);
 
 impl RaftStateMachine<Raft> for Machine {
     type SnapshotData = ();
     type SnapshotBuilder = Self;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
-        let toy = self.0.lock().await;
-        Ok((toy.applied, toy.membership.clone()))
+        let state = self.0.lock().await;
+        Ok((state.applied, state.membership.clone()))
     }
 
     async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
@@ -60,10 +60,10 @@ impl RaftStateMachine<Raft> for Machine {
     {
         while let Some(entry) = entries.next().await {
             let (entry, responder) = entry?;
-            let mut toy = self.0.lock().await;
-            toy.applied = Some(entry.log_id);
+            let mut state = self.0.lock().await;
+            state.applied = Some(entry.log_id);
             if let EntryPayload::Membership(membership) = entry.payload {
-                toy.membership = StoredMembership::new(Some(entry.log_id), membership);
+                state.membership = StoredMembership::new(Some(entry.log_id), membership);
             }
             if let Some(responder) = responder {
                 responder.send(());
@@ -81,10 +81,10 @@ impl RaftStateMachine<Raft> for Machine {
         meta: &SnapshotMetaOf<Raft>,
         snapshot: (),
     ) -> io::Result<()> {
-        let mut toy = self.0.lock().await;
-        toy.applied = meta.last_log_id;
-        toy.membership = meta.last_membership.clone();
-        toy.snapshot = Some(SnapshotOf::<Raft, ()> {
+        let mut state = self.0.lock().await;
+        state.applied = meta.last_log_id;
+        state.membership = meta.last_membership.clone();
+        state.snapshot = Some(SnapshotOf::<Raft, ()> {
             meta: meta.clone(),
             snapshot,
         });
@@ -96,7 +96,7 @@ impl RaftStateMachine<Raft> for Machine {
     }
 }
 
-/// A log of its own for each test of the suite.
+/// Builds a fresh log for each test of the suite.
 struct Builder {
     cache_bytes: usize,
 }
@@ -117,13 +117,13 @@ async fn openrafts_suite_passes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn openrafts_suite_passes_when_nothing_stays_in_memory() {
+async fn openrafts_suite_passes_without_a_cache() {
     Suite::test_all(Builder { cache_bytes: 0 }).await.unwrap();
 }
 
-/// Openraft cuts a conflicting log and installs the snapshot behind it; the power fails between.
+/// Openraft truncates a conflicting log and installs a snapshot. The power fails before the log's next write.
 #[tokio::test(start_paused = true)]
-async fn a_snapshot_behind_a_truncation_opens_after_a_power_cut() {
+async fn snapshot_after_a_truncation_survives_a_power_cut() {
     for seed in 0..16 {
         let disk = MemoryDisk::new(seed);
         let log = open(disk.attach(), tiny(64 << 10)).await.unwrap();
@@ -135,7 +135,7 @@ async fn a_snapshot_behind_a_truncation_opens_after_a_power_cut() {
             ..Faults::default()
         });
         store.truncate_after(Some(log_id(1, 4))).await.unwrap();
-        // The snapshot is durable by a sync of its own, which may overtake the log's next one.
+        // The snapshot is synced separately, and may become durable before the log's next write.
         let mut machine = Machine::default();
         let meta = SnapshotMetaOf::<Raft> {
             last_log_id: Some(log_id(2, 5)),
@@ -147,8 +147,8 @@ async fn a_snapshot_behind_a_truncation_opens_after_a_power_cut() {
         let log = open(disk.attach(), tiny(64 << 10)).await.unwrap();
         let mut store: Store = log.group(1);
         let mut helper = StorageHelper::new(&mut store, &mut machine).with_id(1);
-        if let Err(why) = helper.get_initial_state().await {
-            panic!("seed {seed}: it does not start: {why}");
+        if let Err(error) = helper.get_initial_state().await {
+            panic!("seed {seed}: it does not start: {error}");
         }
     }
 }

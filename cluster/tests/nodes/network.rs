@@ -1,5 +1,5 @@
-//! Loopback TCP under logical addresses, with links that can be cut: connections across a cut
-//! neither break nor carry a byte, and dialling across it hangs, as in a real partition.
+//! A test network over loopback TCP, with logical addresses and links that can be cut. As in a real partition, a cut
+//! connection stalls instead of breaking, and dialling across a cut hangs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -15,9 +15,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio_stream::wrappers::{TcpListenerStream, WatchStream};
 
-/// The wires between all nodes of a test.
+/// The network that connects all nodes of a test.
 #[derive(Clone)]
-pub struct Wires {
+pub struct Network {
     ports: Arc<Mutex<BTreeMap<String, u16>>>,
     cut: watch::Sender<Cuts>,
 }
@@ -36,18 +36,18 @@ impl Cuts {
     }
 }
 
-impl Wires {
+impl Network {
     pub fn new() -> Self {
-        Wires {
+        Network {
             ports: Arc::default(),
             cut: watch::Sender::new(Cuts::default()),
         }
     }
 
-    /// What the node at `address` dials and listens with.
+    /// Returns the transport for the node at `address`.
     pub fn net(&self, address: &str) -> Arc<dyn Net> {
         Arc::new(Node {
-            wires: self.clone(),
+            net: self.clone(),
             address: address.into(),
         })
     }
@@ -77,7 +77,7 @@ impl Wires {
 }
 
 struct Node {
-    wires: Wires,
+    net: Network,
     address: String,
 }
 
@@ -91,30 +91,27 @@ impl Node {
 impl Net for Node {
     async fn dial(&self, address: &str) -> io::Result<Box<dyn Io>> {
         let ends = self.ends(address);
-        let mut cut = self.wires.cut.subscribe();
+        let mut cut = self.net.cut.subscribe();
         let open = |cut: &Cuts| cut.is_open(&ends);
         cut.wait_for(open).await.map_err(io::Error::other)?;
-        let port = self.wires.ports.lock().unwrap().get(address).copied();
+        let port = self.net.ports.lock().unwrap().get(address).copied();
         let port = port.ok_or(io::ErrorKind::ConnectionRefused)?;
         let stream = TcpStream::connect(("127.0.0.1", port)).await?;
         stream.set_nodelay(true)?;
-        Ok(Box::new(Wire {
+        Ok(Box::new(Connection {
             stream,
             ends,
-            ports: self.wires.ports.clone(),
-            changes: WatchStream::new(self.wires.cut.subscribe()),
-            cut: self.wires.cut.subscribe(),
+            ports: self.net.ports.clone(),
+            changes: WatchStream::new(self.net.cut.subscribe()),
+            cut: self.net.cut.subscribe(),
         }))
     }
 
     async fn listen(&self, address: &str) -> io::Result<Incoming> {
         let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
         let port = listener.local_addr()?.port();
-        self.wires
-            .ports
-            .lock()
-            .unwrap()
-            .insert(address.into(), port);
+        let ports = &self.net.ports;
+        ports.lock().unwrap().insert(address.into(), port);
         let accepted = TcpListenerStream::new(listener).map(|accepted| {
             let stream = accepted?;
             stream.set_nodelay(true)?;
@@ -124,8 +121,8 @@ impl Net for Node {
     }
 }
 
-/// The dialling end of a connection: stops both directions while it is cut.
-struct Wire {
+/// The dialling end of a connection, which stalls both directions while the link is cut.
+struct Connection {
     stream: TcpStream,
     ends: [String; 2],
     ports: Arc<Mutex<BTreeMap<String, u16>>>,
@@ -133,12 +130,12 @@ struct Wire {
     cut: watch::Receiver<Cuts>,
 }
 
-impl Wire {
-    /// Ready when open; else wakes with the next change of the cuts.
+impl Connection {
+    /// Returns `Ready` while the link is open.
     fn poll_open(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
             let is_open = self.cut.borrow().is_open(&self.ends);
-            // Polled even when open, so that the next cut wakes nobody but a heal does.
+            // Poll even while the link is open, so that the next change wakes this task.
             match self.changes.poll_next_unpin(cx) {
                 Poll::Ready(Some(_)) => continue,
                 Poll::Ready(None) | Poll::Pending if is_open => return Poll::Ready(()),
@@ -148,7 +145,7 @@ impl Wire {
     }
 }
 
-impl AsyncRead for Wire {
+impl AsyncRead for Connection {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -162,7 +159,7 @@ impl AsyncRead for Wire {
     }
 }
 
-impl AsyncWrite for Wire {
+impl AsyncWrite for Connection {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,

@@ -1,4 +1,4 @@
-//! The peer listener is for peers.
+//! Tests authentication on the peer listener.
 
 use cluster::components::Net;
 use hyper_util::rt::TokioIo;
@@ -8,24 +8,21 @@ use tonic::transport::Endpoint;
 use tonic::{Code, Request};
 use tower::service_fn;
 
-use crate::nodes::stage::{SECRET, Stage, address};
+use crate::nodes::harness::{Harness, SECRET, address};
 
 #[test]
-fn a_stranger_is_refused_and_a_peer_is_not() {
-    let stage = Stage::new(1, |config| config.replicas = 1);
-    let net = stage.wires.net("stranger");
-    let answers = |secret: &'static str| {
+fn peer_calls_need_the_secret_and_the_right_addressee() {
+    let test = Harness::new(1, |config| config.replicas = 1);
+    let net = test.net.net("stranger");
+    let call = |secret: &'static str| {
         let net = net.clone();
-        stage.on(1, async move {
+        test.on(1, async move {
             let connector = service_fn(move |_| {
                 let net = net.clone();
                 async move { Net::dial(net.as_ref(), &address(1)).await.map(TokioIo::new) }
             });
             let endpoint = Endpoint::from_static("http://peer");
-            let channel = endpoint
-                .connect_with_connector(connector)
-                .await
-                .expect("connected");
+            let channel = endpoint.connect_with_connector(connector).await.unwrap();
             let mut request = Request::new(GetClockRequest {});
             if !secret.is_empty() {
                 let value = secret.parse().expect("a header");
@@ -35,11 +32,11 @@ fn a_stranger_is_refused_and_a_peer_is_not() {
         })
     };
     for wrong in ["", "x", "between peerz"] {
-        let refused = answers(wrong).expect_err("refused");
-        assert_eq!(refused.code(), Code::Unauthenticated);
+        let status = call(wrong).expect_err("refused");
+        assert_eq!(status.code(), Code::Unauthenticated);
     }
-    // A peer, but one that does not say which folder it means.
-    let refused = answers(SECRET).expect_err("refused");
-    assert_eq!(refused.code(), Code::FailedPrecondition);
-    assert!(refused.message().starts_with("ANOTHER_LIFE"), "{refused}");
+    // The secret is right, but the request lacks the addressee's incarnation ID.
+    let status = call(SECRET).expect_err("refused");
+    assert_eq!(status.code(), Code::FailedPrecondition);
+    assert!(status.message().starts_with("ANOTHER_LIFE"), "{status}");
 }

@@ -1,7 +1,6 @@
-//! Takeovers and repair where the network is cut, which real processes on loopback cannot show.
+//! Tests site takeovers and automatic repair during network partitions, which tests with real processes cannot create.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 
 use cluster::Config;
 use cluster::group::Proposed;
@@ -9,122 +8,109 @@ use cluster::node::{Loss, StartFailure};
 use cluster::restore::LoneRoot;
 use prost::Message as _;
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{MapChange, MapEntry, PutNode, ReserveSale, SaleState, SetSaleState};
+use proto::log::v1::{MapChange, MapEntry, ReserveSale, SaleState, SetSaleState};
 
-use crate::nodes::stage::{Stage, address};
+use crate::nodes::harness::{Harness, address};
 
-/// Node 1 sells alone at one site, and the others are at the second.
+/// Puts node 1 at the active site, and all others at the standby site.
 fn two_sites(config: &mut Config) {
     config.site = if config.node_id == 1 { "west" } else { "east" }.into();
 }
 
-fn with_standbys(standbys: &[u64]) -> Stage {
-    let mut stage = Stage::new(1, two_sites);
-    let first = stage.node(1).cluster.clone();
+fn with_standbys(standbys: &[u64]) -> Harness {
+    let mut test = Harness::new(1, two_sites);
+    let first = test.node(1).cluster.clone();
     for id in standbys.iter().copied() {
-        stage.start(id);
-        let node = PutNode {
-            node_id: id,
-            peer_address: address(id),
-            ..PutNode::default()
-        };
-        stage.on(1, first.add_node(node)).expect("is known");
-        stage.until("it has named its site", |_| first.map().site(id) == "east");
-        stage.on(1, first.stand_by(id)).expect("stands by");
+        test.add_node(id, 1);
+        test.until("its site is in the map", |_| first.map().site(id) == "east");
+        test.on(1, first.stand_by(id)).unwrap();
     }
-    stage.until("all know the standbys", |stage| {
-        let mut maps = stage.nodes.values().map(|node| node.cluster.map());
+    test.until("all know the standbys", |test| {
+        let mut maps = test.nodes.values().map(|node| node.cluster.map());
         maps.all(|map| map.standbys().count() == standbys.len())
     });
     for group in [1, 2] {
-        stage.commit(group, 1);
-        stage.until_all_have(group, &[1]);
+        test.commit(group, 1);
+        test.until_all_have(group, &[1]);
     }
-    stage
+    test
 }
 
 #[test]
-fn a_forced_takeover_goes_on_from_the_best_copy_is_repeated_and_stops_a_site_that_was_only_cut_off()
-{
-    let mut stage = with_standbys(&[2, 3, 4]);
-    let (seizing, nobody) = (stage.node(2).cluster.clone(), BTreeSet::new());
-    let refusal = |stage: &Stage, since_ms, without: &BTreeSet<u64>| {
+fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
+    let mut test = with_standbys(&[2, 3, 4]);
+    let (node_2, none) = (test.node(2).cluster.clone(), BTreeSet::new());
+    let refusal = |test: &Harness, since_ms, without: &BTreeSet<u64>| {
         let loss = Loss {
             since_ms,
             ..Loss::default()
         };
-        let refused = stage.on(2, seizing.seize("east", &loss, without));
-        refused.err().expect("is refused").to_string()
+        let result = test.on(2, node_2.force_takeover("east", &loss, without));
+        result.err().unwrap().to_string()
     };
-    stage.until("the first site is seen to answer", |stage| {
-        refusal(stage, 0, &nobody).contains("node 1 still answers")
+    test.until("the first site is seen to answer", |test| {
+        refusal(test, 0, &none).contains("node 1 still answers")
     });
 
-    // Only node 3 gets the second number, and nobody the third.
-    let behind = stage.kill(4);
-    stage.wires.isolate(&address(2));
-    stage.commit(1, 2);
-    stage.until("node 3 has it", |stage| stage.numbers(3, 1) == [1, 2]);
-    let (log, snapshots) = stage.kill(1);
-    stage.wires.heal();
-    stage.wires.isolate(&address(1));
-    stage.start_on(1, log, snapshots);
-    stage.commit(1, 3);
-    assert!(refusal(&stage, 0, &nobody).contains("--without"));
-    stage.until("too much would be lost", |stage| {
-        refusal(stage, u64::MAX, &[4].into()).contains("may lack")
+    // Only node 3 receives the second number, and no standby receives the third.
+    let disks = test.kill(4);
+    test.net.isolate(&address(2));
+    test.commit(1, 2);
+    test.until("node 3 has it", |test| test.numbers(3, 1) == [1, 2]);
+    let (log, snapshots) = test.kill(1);
+    test.net.heal();
+    test.net.isolate(&address(1));
+    test.start_on(1, log, snapshots);
+    test.commit(1, 3);
+    assert!(refusal(&test, 0, &none).contains("--without"));
+    test.until("too much would be lost", |test| {
+        refusal(test, u64::MAX, &[4].into()).contains("may lack")
     });
-    stage.start_on(4, behind.0, behind.1);
+    test.start_on(4, disks.0, disks.1);
 
-    // The node that directs it dies before the last step, and another begins again.
-    stage.until("the groups are taken", |stage| {
-        stage
-            .on(2, seizing.seize("east", &Loss::default(), &nobody))
+    // The coordinator dies before the last step, and another node repeats the takeover.
+    test.until("the groups are taken over", |test| {
+        test.on(2, node_2.force_takeover("east", &Loss::default(), &none))
             .is_ok()
     });
-    let (log, snapshots) = stage.kill(2);
-    stage.start_on(2, log, snapshots);
-    let again = stage.node(4).cluster.clone();
-    assert!(stage.on(4, again.survey(Some("east"))).is_unfinished);
-    stage.until("the takeover is finished", |stage| {
-        match stage.on(4, again.seize("east", &Loss::default(), &nobody)) {
-            Ok(Some(seized)) => stage.on(4, again.finish_seizure(&seized)).is_ok(),
+    test.restart(2);
+    let node_4 = test.node(4).cluster.clone();
+    assert!(test.on(4, node_4.survey(Some("east"))).is_unfinished);
+    test.until("the takeover is finished", |test| {
+        match test.on(4, node_4.force_takeover("east", &Loss::default(), &none)) {
+            Ok(Some(takeover)) => test.on(4, node_4.finish_takeover(&takeover)).is_ok(),
             other => other.is_ok(),
         }
     });
-    assert_eq!(Vec::from_iter(again.map().nodes.keys().copied()), [2, 3, 4]);
+    assert_eq!(
+        Vec::from_iter(node_4.map().nodes.keys().copied()),
+        [2, 3, 4]
+    );
 
-    stage.wires.heal();
-    stage.until("the old site ends", |stage| {
-        stage.node(1).halted.load(Ordering::SeqCst)
-    });
-    let (log, snapshots) = stage.kill(1);
+    test.net.heal();
+    test.until("the old site halts", |test| test.has_halted(1));
+    let (log, snapshots) = test.kill(1);
     // Leaderships may still be moving, and a proposal without an outcome is repeated.
-    stage.until("the new site commits", |stage| {
-        matches!(
-            stage.propose(stage.leader(1), 1, 4),
-            Proposed::Committed { .. }
-        )
+    test.until("the new site commits", |test| {
+        let outcome = test.propose(test.leader(1), 1, 4);
+        matches!(outcome, Proposed::Committed { .. })
     });
-    stage.until("all have what the best copy had", |stage| {
-        stage.nodes.keys().all(|id| {
-            let mut numbers = stage.numbers(*id, 1);
+    test.until("all have what the best copy had", |test| {
+        test.nodes.keys().all(|id| {
+            let mut numbers = test.numbers(*id, 1);
             numbers.dedup();
             numbers == [1, 2, 4]
         })
     });
-    stage.wires.isolate(&address(1));
-    let started = stage.try_start_on(1, log, snapshots);
-    assert!(
-        matches!(started, Err(StartFailure::Expelled)),
-        "it remembers"
-    );
+    test.net.isolate(&address(1));
+    let started = test.try_start_on(1, log, snapshots);
+    assert!(matches!(started, Err(StartFailure::Expelled)));
 }
 
 #[test]
-fn a_sale_that_no_group_has_stops_a_forced_takeover_until_its_loss_is_accepted() {
-    let mut stage = with_standbys(&[2]);
-    let (west, east) = (stage.node(1).cluster.clone(), stage.node(2).cluster.clone());
+fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
+    let mut test = with_standbys(&[2]);
+    let (west, east) = (test.node(1).cluster.clone(), test.node(2).cluster.clone());
     let reserve = |sale_id| {
         Change::ReserveSale(ReserveSale {
             sale_id,
@@ -138,7 +124,7 @@ fn a_sale_that_no_group_has_stops_a_forced_takeover_until_its_loss_is_accepted()
             state: state.into(),
         })
     };
-    // The groups of this stage have no sales. The creation of sale 9 is not finished.
+    // The toy state machines hold no sales. Sale 9 is only reserved, so it does not count.
     for change in [
         reserve(7),
         set(7, SaleState::Opened),
@@ -146,28 +132,28 @@ fn a_sale_that_no_group_has_stops_a_forced_takeover_until_its_loss_is_accepted()
         set(8, SaleState::Closed),
         reserve(9),
     ] {
-        stage.until("the map changes", |stage| {
-            stage.on(1, west.change_map(change.clone())).is_ok()
+        test.until("the map changes", |test| {
+            test.on(1, west.change_map(change.clone())).is_ok()
         });
     }
-    stage.until("the standby has the map", |_| east.map().sales.len() == 3);
-    stage.kill(1);
-    stage.until("the survey names them", |stage| {
-        stage.on(2, east.survey(Some("east"))).endangered_sales(0) == Ok(vec![7, 8])
+    test.until("the standby has the map", |_| east.map().sales.len() == 3);
+    test.kill(1);
+    test.until("the survey names them", |test| {
+        test.on(2, east.survey(Some("east"))).endangered_sales(0) == Ok(vec![7, 8])
     });
-    let seize = |sales: &[u64]| {
+    let force = |sales: &[u64]| {
         let loss = Loss {
             since_ms: 0,
             sales: sales.iter().copied().collect(),
         };
-        stage.on(2, east.seize("east", &loss, &BTreeSet::new()))
+        test.on(2, east.force_takeover("east", &loss, &BTreeSet::new()))
     };
-    for (accepted, named) in [(&[][..], "time: 7, 8."), (&[7, 9], "time: 8.")] {
-        stage.until("it is refused", |_| {
-            let why = seize(accepted).err().expect("is refused").to_string();
-            why.contains(named) && why.ends_with("Nothing was changed")
+    for (accepted, expected) in [(&[][..], "time: 7, 8."), (&[7, 9], "time: 8.")] {
+        test.until("it is refused", |_| {
+            let reason = force(accepted).err().unwrap().to_string();
+            reason.contains(expected) && reason.ends_with("Nothing was changed")
         });
-        assert_eq!(east.seizure_term(), 0);
+        assert_eq!(east.takeover_term(), 0);
     }
 
     // An entry that is only in the log counts too.
@@ -179,68 +165,58 @@ fn a_sale_that_no_group_has_stops_a_forced_takeover_until_its_loss_is_accepted()
             ..MapChange::default()
         }],
     };
-    stage
-        .on(2, root.restore(east.map().encode()))
-        .expect("is read");
-    let foreseen = stage.on(2, root.inventory(vec![entry.encode_to_vec().into()]));
-    assert_eq!(foreseen.listed.len(), 3);
+    test.on(2, root.restore(east.map().encode())).unwrap();
+    let inventory = test.on(2, root.inventory(vec![entry.encode_to_vec().into()]));
+    assert_eq!(inventory.listed.len(), 3);
 
-    stage.until("the groups are taken", |_| seize(&[7, 8]).is_ok());
-    assert!(
-        east.seizure_term() > east.map().seizure.term,
-        "it is known before the map has it"
-    );
+    test.until("the groups are taken over", |_| force(&[7, 8]).is_ok());
+    // The node knows the takeover's term before the map does.
+    assert!(east.takeover_term() > east.map().seizure.term);
 }
 
 #[test]
-fn a_site_whose_nodes_lack_groups_is_taken_by_force() {
-    let mut stage = with_standbys(&[2, 3, 4, 5]);
-    let east = stage.node(2).cluster.clone();
-    stage.until("the site takes over", |stage| {
-        stage.on(2, east.switch_site("east")).is_ok()
+fn forced_takeover_works_if_some_nodes_lack_a_group() {
+    let mut test = with_standbys(&[2, 3, 4, 5]);
+    let east = test.node(2).cluster.clone();
+    test.until("the site takes over", |test| {
+        test.on(2, east.switch_site("east")).is_ok()
     });
-    stage.until("node 2 has dropped a group", |_| east.status().len() == 2);
+    test.until("node 2 has dropped a group", |_| east.status().len() == 2);
     // Two of the first group's three voters die with the other site.
     for id in [1, 3, 4] {
-        stage.kill(id);
+        test.kill(id);
     }
     let without = [3, 4].into();
-    stage.until("the takeover is finished", |stage| {
-        match stage.on(2, east.seize("east", &Loss::default(), &without)) {
-            Ok(Some(seized)) => stage.on(2, east.finish_seizure(&seized)).is_ok(),
+    test.until("the takeover is finished", |test| {
+        match test.on(2, east.force_takeover("east", &Loss::default(), &without)) {
+            Ok(Some(takeover)) => test.on(2, east.finish_takeover(&takeover)).is_ok(),
             _ => !east.map().nodes.contains_key(&1),
         }
     });
     for group in [1, 2] {
-        stage.until_all_have(group, &[1]);
-        stage.leader(group);
+        test.until_all_have(group, &[1]);
+        test.leader(group);
     }
 }
 
 #[test]
-fn a_root_leader_that_is_cut_off_gives_nobody_up_and_is_given_up_itself() {
-    let stage = Stage::new(4, |config| config.repair_after_ms = 2_000);
-    stage.commit(1, 1);
-    let cut = stage.leader(0);
-    let other = stage.node(cut % 4 + 1).cluster.clone();
-    stage.wires.isolate(&address(cut));
-    stage.until("the others do without it", |_| {
+fn isolated_root_leader_is_the_only_node_marked_absent() {
+    let test = Harness::new(4, |config| config.repair_after_ms = 2_000);
+    test.commit(1, 1);
+    let cut = test.leader(0);
+    let other = test.node(cut % 4 + 1).cluster.clone();
+    test.net.isolate(&address(cut));
+    test.until("its replicas and vote have moved", |_| {
         let mut root = other.status().into_iter().take(1);
-        other.map().carries(cut).next().is_none() && root.all(|root| !root.voters.contains(&cut))
+        other.map().groups_on(cut).next().is_none() && root.all(|root| !root.voters.contains(&cut))
     });
     assert_eq!(Vec::from_iter(other.map().absent()), [cut]);
-    assert_eq!(stage.node(cut).cluster.map().absent().count(), 0);
-    stage.wires.heal();
-    stage.until("it carries again", |_| {
-        other.map().carries(cut).next().is_some()
+    assert_eq!(test.node(cut).cluster.map().absent().count(), 0);
+    test.net.heal();
+    test.until("it holds replicas again", |_| {
+        other.map().groups_on(cut).next().is_some()
     });
-    let records: Vec<String> = other
-        .trail()
-        .iter()
-        .map(|record| record.subject.clone())
-        .collect();
-    assert_eq!(
-        records,
-        ["absent", "present"].map(|is| format!("node {cut} is {is}"))
-    );
+    let records = Vec::from_iter(other.audit_log().iter().map(|it| it.subject.clone()));
+    let expected = ["absent", "present"].map(|state| format!("node {cut} is {state}"));
+    assert_eq!(records, expected);
 }

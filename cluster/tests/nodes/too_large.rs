@@ -1,43 +1,39 @@
-//! A proposal that no entry can hold: refused before it is appended, and the node goes on.
+//! Tests that an oversized proposal is refused before it is appended, and that the node keeps running.
 
 use bytes::Bytes;
 use cluster::group::Proposed;
 use cluster::types::NodeId;
 use tokio::sync::oneshot;
 
-use crate::nodes::stage::Stage;
+use crate::nodes::harness::Harness;
 
 const SEGMENT_BYTES: u64 = 64 << 10;
 const ENTRY_BYTES_MAX: usize = SEGMENT_BYTES as usize / 2;
 
-fn propose(stage: &Stage, at: NodeId, bytes: usize) -> Proposed {
-    let handle = stage.node(at).cluster.group(1).expect("a replica");
-    let (told, outcome) = oneshot::channel();
-    let reply = Box::new(move |became| {
-        let _gone = told.send(became);
+fn propose(test: &Harness, at: NodeId, bytes: usize) -> Proposed {
+    let handle = test.node(at).cluster.group(1).expect("a replica");
+    let (done, outcome) = oneshot::channel();
+    let reply = Box::new(move |proposed| {
+        done.send(proposed).ok();
     });
     let term = handle.leadership().term;
     let queued = handle.propose(term, Bytes::from(vec![0; bytes]), reply);
     assert!(queued.is_ok(), "the queue is empty");
-    stage.on(at, outcome).expect("every reply fires")
+    test.on(at, outcome).expect("every reply fires")
 }
 
 #[test]
-fn what_is_longer_than_an_entry_is_refused_and_the_node_goes_on() {
-    let stage = Stage::new(1, |config| {
+fn oversized_proposal_is_refused_and_the_node_continues() {
+    let test = Harness::new(1, |config| {
         config.sale_groups = 1;
         config.log.segment_bytes = SEGMENT_BYTES;
     });
-    stage.leader(1);
+    test.leader(1);
     for bytes in [ENTRY_BYTES_MAX + 8, 2 * ENTRY_BYTES_MAX, 4 << 20] {
-        assert_eq!(
-            propose(&stage, 1, bytes),
-            Proposed::TooLarge {
-                bytes_max: ENTRY_BYTES_MAX
-            }
-        );
+        let bytes_max = ENTRY_BYTES_MAX;
+        assert_eq!(propose(&test, 1, bytes), Proposed::TooLarge { bytes_max });
     }
-    let longest = propose(&stage, 1, ENTRY_BYTES_MAX);
+    let longest = propose(&test, 1, ENTRY_BYTES_MAX);
     assert!(matches!(longest, Proposed::Committed { .. }), "{longest:?}");
-    stage.commit(1, 7);
+    test.commit(1, 7);
 }

@@ -1,4 +1,4 @@
-//! A machine that remembers numbers: what is delivered, in sequence, and who it was told leads.
+//! A toy state machine for tests. It records the numbers in the delivered entries, and every leadership change.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use cluster::group::Group;
-use cluster::machine::{Committed, Encode, Machine, MachineFault};
+use cluster::machine::{Committed, Encode, Machine, MachineError};
 use cluster::node::Machines;
 use cluster::types::{GroupId, Term};
 use futures::future::BoxFuture;
@@ -21,8 +21,8 @@ impl Toys {
         self.toys.lock().unwrap().get(&group).cloned()
     }
 
-    /// Whether the group's replica has let go of it.
-    pub fn has_ended(&self, group: GroupId) -> bool {
+    /// Returns whether the group's replica has dropped its state machine.
+    pub fn is_dropped(&self, group: GroupId) -> bool {
         let toys = self.toys.lock().unwrap();
         toys.get(&group)
             .is_none_or(|toy| Arc::strong_count(toy) == 1)
@@ -47,6 +47,7 @@ pub struct State {
     pub numbers: Vec<u64>,
     pub last_index: u64,
     pub restores: usize,
+    /// The arguments of all calls to `lead`.
     pub led: Vec<Option<Term>>,
 }
 
@@ -55,7 +56,7 @@ impl Toy {
         self.state.lock().unwrap().clone()
     }
 
-    /// A number nobody committed, as a memory that lies would have it.
+    /// Adds a number that was never committed, to simulate memory corruption.
     pub fn corrupt(&self) {
         self.state.lock().unwrap().numbers.push(666);
     }
@@ -67,24 +68,20 @@ impl Toy {
 
 #[async_trait]
 impl Machine for Toy {
-    async fn deliver(&self, entry: Committed) -> Result<(), MachineFault> {
+    async fn deliver(&self, entry: Committed) -> Result<(), MachineError> {
         let mut state = self.state.lock().unwrap();
-        assert!(
-            entry.index > state.last_index,
-            "deliveries come in sequence"
-        );
+        assert!(entry.index > state.last_index, "an entry is out of order");
         state.last_index = entry.index;
         let mut payload = entry.payload;
         while payload.remaining() >= 8 {
-            let number = payload.get_u64();
-            state.numbers.push(number);
+            state.numbers.push(payload.get_u64());
         }
         Ok(())
     }
 
     async fn snapshot(
         &self,
-    ) -> Result<BoxFuture<'static, Result<Encode, MachineFault>>, MachineFault> {
+    ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
         let state = self.state();
         let mut bytes = BytesMut::new();
         bytes.put_u64(state.last_index);
@@ -95,21 +92,20 @@ impl Machine for Toy {
         Ok(Box::pin(std::future::ready(Ok(encode))))
     }
 
-    async fn restore(&self, mut snapshot: Bytes) -> Result<(), MachineFault> {
+    async fn restore(&self, mut snapshot: Bytes) -> Result<(), MachineError> {
         let mut state = self.state.lock().unwrap();
         state.last_index = snapshot.get_u64();
         state.numbers.clear();
         while snapshot.remaining() >= 8 {
-            let number = snapshot.get_u64();
-            state.numbers.push(number);
+            state.numbers.push(snapshot.get_u64());
         }
         state.restores += 1;
         Ok(())
     }
 
-    async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineFault>>, MachineFault> {
+    async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineError>>, MachineError> {
         let numbers = self.state.lock().unwrap().numbers.clone();
-        // Any number that depends on all of them and on their sequence.
+        // Any hash will do that depends on all numbers and on their order.
         let digest = numbers.iter().fold(1u64, |digest, number| {
             (digest ^ number)
                 .wrapping_mul(0x9E37_79B9_7F4A_7C15)

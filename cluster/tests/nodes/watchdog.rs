@@ -1,77 +1,67 @@
-//! A disk whose sync hangs.
-
-use std::sync::atomic::Ordering;
+//! Tests the watchdog for stuck log syncs.
 
 use cluster::disk::memory::Faults;
 
-use crate::nodes::stage::Stage;
+use crate::nodes::harness::Harness;
 
 #[test]
-fn a_leader_whose_sync_hangs_loses_its_leaderships_and_then_its_life() {
-    let mut stage = Stage::new(3, |_| {});
-    stage.commit(1, 1);
-    let sick = stage.leader(1);
-    let hangs = Faults {
+fn leader_with_a_stuck_sync_transfers_leadership_and_then_halts() {
+    let mut test = Harness::new(3, |_| {});
+    test.commit(1, 1);
+    let stuck = test.leader(1);
+    let faults = Faults {
         sync_ms: Some(60_000..60_001),
         ..Faults::default()
     };
-    stage.node(sick).log_disk.set_faults(hangs);
-    // Something to sync: it never commits by this leader's disk, but by the others'.
-    let handle = stage.node(sick).cluster.group(1).expect("a replica");
-    drop(crate::nodes::stage::propose(handle.as_ref(), 2));
-    stage.until("another leads", |stage| {
-        let mut others = (1..=3).filter(|id| *id != sick);
-        others.any(|id| {
-            let other = stage.node(id).cluster.group(1).expect("a replica");
-            other.leadership().leader == Some(id)
-        })
+    test.node(stuck).log_disk.set_faults(faults);
+    // Give it something to sync. The entry can commit only through the followers' disks.
+    let handle = test.node(stuck).cluster.group(1).expect("a replica");
+    drop(crate::nodes::harness::propose(handle.as_ref(), 2));
+    test.until("another leads", |test| {
+        assert!((1..=3).all(|id| id == stuck || test.node(id).cluster.group(1).is_some()));
+        (1..=3).any(|id| id != stuck && test.leads(id, 1))
     });
-    // What hangs is no sync that was done, and is told all the same.
-    let under_way =
-        |stage: &Stage, id| stage.metric(id, "onsale_log_write_under_way_seconds", None);
-    let hangs = under_way(&stage, sick);
-    assert!(hangs > 0.0);
-    stage.until("it ends itself", |stage| {
-        stage.node(sick).halted.load(Ordering::SeqCst)
-    });
-    assert!(under_way(&stage, sick) > hangs);
-    stage.kill(sick);
-    stage.commit(1, 3);
-    stage.until("both others have it", |stage| {
-        stage
-            .nodes
+    // The gauge shows the sync although it has not finished.
+    let write_seconds =
+        |test: &Harness, id| test.metric(id, "onsale_log_write_under_way_seconds", None);
+    let earlier = write_seconds(&test, stuck);
+    assert!(earlier > 0.0);
+    test.until("it halts", |test| test.has_halted(stuck));
+    assert!(write_seconds(&test, stuck) > earlier);
+    test.kill(stuck);
+    test.commit(1, 3);
+    test.until("both others have it", |test| {
+        test.nodes
             .keys()
-            .all(|id| stage.numbers(*id, 1).contains(&3))
+            .all(|id| test.numbers(*id, 1).contains(&3))
     });
 }
 
 #[test]
 fn a_disk_that_all_share_may_pause_for_longer_than_an_election() {
-    let stage = Stage::new(3, |config| config.sync_max_ms = 60_000);
-    stage.commit(1, 1);
+    let test = Harness::new(3, |config| config.sync_max_ms = 60_000);
+    test.commit(1, 1);
     let pauses = Faults {
         sync_ms: Some(2_000..2_001),
         ..Faults::default()
     };
-    for node in stage.nodes.values() {
+    for node in test.nodes.values() {
         node.log_disk.set_faults(pauses.clone());
     }
-    for (id, node) in &stage.nodes {
+    for (id, node) in &test.nodes {
         let handle = node.cluster.group(1).expect("a replica");
-        drop(crate::nodes::stage::propose(handle.as_ref(), 10 + id));
+        drop(crate::nodes::harness::propose(handle.as_ref(), 10 + id));
     }
-    // Nobody has a disk that is better, so handing over helps nobody.
-    stage.until("every disk hangs for longer than an election", |stage| {
-        (1..=3).all(|id| stage.metric(id, "onsale_log_write_under_way_seconds", None) > 0.7)
+    // All disks are equally slow, so a leadership transfer does not help.
+    test.until("every disk hangs for longer than an election", |test| {
+        (1..=3).all(|id| test.metric(id, "onsale_log_write_under_way_seconds", None) > 0.7)
     });
-    for node in stage.nodes.values() {
+    for node in test.nodes.values() {
         node.log_disk.set_faults(Faults::default());
     }
-    stage.commit(1, 2);
-    stage.until("all have it", |stage| {
-        (1..=3).all(|id| stage.numbers(id, 1).contains(&2))
+    test.commit(1, 2);
+    test.until("all have it", |test| {
+        (1..=3).all(|id| test.numbers(id, 1).contains(&2))
     });
-    for node in stage.nodes.values() {
-        assert!(!node.halted.load(Ordering::SeqCst));
-    }
+    assert!((1..=3).all(|id| !test.has_halted(id)));
 }

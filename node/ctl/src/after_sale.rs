@@ -1,4 +1,4 @@
-//! `onsale ctl` for what follows a purchase: policy, returns, gates, post and unusual orders.
+//! The after-sale commands of `onsale ctl`: `policy`, `returns`, `check-ins`, `notifications` and `unusual`.
 
 use std::path::PathBuf;
 
@@ -10,7 +10,7 @@ use crate::client::Client;
 use crate::operations::escape;
 use crate::reports::report;
 use crate::undelivered::{self, Messages};
-use crate::{Shown, tables, unchanged};
+use crate::{Output, tables, unchanged};
 
 #[derive(Subcommand, Debug)]
 pub enum AfterSaleCommand {
@@ -162,7 +162,7 @@ pub enum Post {
     },
 }
 
-pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
     Ok(match noun {
         AfterSaleCommand::Returns(verb) => returns(client, verb)?,
         AfterSaleCommand::Policy(Policy::Set { event, file }) => {
@@ -177,15 +177,19 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
             } else {
                 "policy set"
             };
-            Shown::new(
-                &applied,
-                format!("event {event}: {outcome}. Existing orders keep their purchase terms"),
-            )?
+            let text =
+                format!("event {event}: {outcome}. Existing orders keep their purchase terms");
+            Output::new(&applied, text)?
         }
         AfterSaleCommand::Policy(Policy::Show { event }) => {
-            let told: Value = client.get(&format!("/v1/events/{event}/policy"))?;
-            let source = told["source"].as_str().filter(|source| !source.is_empty());
-            Shown::new(&told, source.unwrap_or("# The event has no policy.").into())?
+            let response: Value = client.get(&format!("/v1/events/{event}/policy"))?;
+            let source = response["source"]
+                .as_str()
+                .filter(|source| !source.is_empty());
+            Output::new(
+                &response,
+                source.unwrap_or("# The event has no policy.").into(),
+            )?
         }
         AfterSaleCommand::Entries { event } => {
             let conflicts = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
@@ -197,10 +201,10 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
         }
         AfterSaleCommand::Post(Post::Show { event }) => undelivered::show(client, event)?,
         AfterSaleCommand::Post(Post::Resend { messages, to }) => {
-            undelivered::resolve(client, ("resend", "queued for delivery"), messages, to)?
+            undelivered::resolve(client, "resend", "queued for delivery", messages, to)?
         }
         AfterSaleCommand::Post(Post::Dismiss(messages)) => {
-            undelivered::resolve(client, ("dismiss", "dismissed"), messages, None)?
+            undelivered::resolve(client, "dismiss", "dismissed", messages, None)?
         }
         AfterSaleCommand::Post(Post::Test { to, destination }) => {
             let body = json!({ "to": to, "destination": destination });
@@ -210,7 +214,7 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
                 "destination {:?} accepted a test message to {to} from node {}",
                 sent.destination, sent.node_id
             );
-            Shown::new(&sent, text)?
+            Output::new(&sent, text)?
         }
         AfterSaleCommand::Post(Post::Rewind {
             event,
@@ -218,18 +222,15 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
             through,
         }) => {
             let path = format!("/v1/events/{event}/post/{}/rewind", escape(&destination));
-            client.order("POST", &path, &json!({ "through": through }))?;
+            client.call("POST", &path, &json!({ "through": through }))?;
             run(client, AfterSaleCommand::Post(Post::Show { event }))?
         }
         AfterSaleCommand::Unusual { event, reviewed } => {
             let path = format!("/v1/events/{event}/unusual");
             let before: Option<Value> = reviewed.and_then(|_| client.get(&path).ok());
             if let Some(through) = reviewed {
-                client.order(
-                    "POST",
-                    &format!("{path}/review"),
-                    &json!({ "through": through }),
-                )?;
+                let body = json!({ "through": through });
+                client.call("POST", &format!("{path}/review"), &body)?;
             }
             let after: Value = client.get(&path)?;
             let is_same = before.as_ref() == Some(&after);
@@ -239,26 +240,25 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
     })
 }
 
-fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
+fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
     let lines = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
          unpaid_resale_profits returned_tickets exchanged resold";
-    let told = match verb {
+    let change_order = |event: u64, order: &str, action: &str, body: Value, outcome: &str| {
+        let path = format!("/v1/events/{event}/orders/{}/{action}", escape(order));
+        let applied: Applied = client.post(&path, &body)?;
+        Output::new(&applied, tables::applied(&applied, outcome))
+    };
+    let response = match verb {
         Returns::Show {
             event,
             order: Some(order),
         } => {
-            let told = client.get(&format!("/v1/events/{event}/orders/{}", escape(&order)))?;
+            let response = client.get(&format!("/v1/events/{event}/orders/{}", escape(&order)))?;
             let lines = "state total resale_premium returned refund_due refunded refund_owed kept refundable \
                  resale_profit is_disputed";
-            let tickets = (
-                "tickets",
-                "number ticket_type place price holder entries is_blocked",
-            );
-            return Ok(report(
-                told,
-                lines,
-                &[tickets, ("receipts", "destination text")],
-            ));
+            let columns = "number ticket_type place price holder entries is_blocked";
+            let lists = [("tickets", columns), ("receipts", "destination text")];
+            return Ok(report(response, lines, &lists));
         }
         Returns::TakeBack {
             event,
@@ -266,10 +266,8 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
             places,
             reason,
         } => {
-            let path = format!("/v1/events/{event}/orders/{}/take-back", escape(&order));
-            let applied: Applied =
-                client.post(&path, &json!({ "places": places, "reason": reason }))?;
-            return Shown::new(&applied, tables::applied(&applied, "refund accepted"));
+            let body = json!({ "places": places, "reason": reason });
+            return change_order(event, &order, "take-back", body, "refund accepted");
         }
         Returns::Goodwill {
             event,
@@ -277,10 +275,8 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
             amount,
             reason,
         } => {
-            let path = format!("/v1/events/{event}/orders/{}/goodwill", escape(&order));
-            let applied: Applied =
-                client.post(&path, &json!({ "amount": amount, "reason": reason }))?;
-            return Shown::new(&applied, tables::applied(&applied, "refund accepted"));
+            let body = json!({ "amount": amount, "reason": reason });
+            return change_order(event, &order, "goodwill", body, "refund accepted");
         }
         Returns::Void {
             event,
@@ -288,13 +284,8 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
             places,
             reason,
         } => {
-            let path = format!("/v1/events/{event}/orders/{}/void", escape(&order));
-            let applied: Applied =
-                client.post(&path, &json!({ "places": places, "reason": reason }))?;
-            return Shown::new(
-                &applied,
-                tables::applied(&applied, "cancelled without a refund"),
-            );
+            let body = json!({ "places": places, "reason": reason });
+            return change_order(event, &order, "void", body, "cancelled without a refund");
         }
         Returns::Show { event, order: None } => {
             client.get(&format!("/v1/events/{event}/returns"))?
@@ -306,13 +297,13 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
         } => {
             let body = json!({ "starts_at": to, "answer_until": answer_until });
             let path = format!("/v1/events/{event}");
-            let (told, is_same) = unchanged::around(client, &path, || {
+            let (response, is_same) = unchanged::around(client, &path, || {
                 client.post::<Value>(&format!("{path}/postpone"), &body)
             })?;
-            let mut shown = report(told, lines, &[]);
-            shown.table += "\nNo order is refunded automatically. Buyers can request a refund until the deadline.";
+            let mut output = report(response, lines, &[]);
+            output.table += "\nNo order is refunded automatically. Buyers can request a refund until the deadline.";
             return Ok(
-                shown.unchanged_if(is_same, "the event was already postponed with these times")
+                output.unchanged_if(is_same, "the event was already postponed with these times")
             );
         }
         Returns::CancelEvent { event, name } => client.post(
@@ -320,5 +311,5 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Shown> {
             &json!({ "name": name }),
         )?,
     };
-    Ok(report(told, lines, &[]))
+    Ok(report(response, lines, &[]))
 }

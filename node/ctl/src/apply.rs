@@ -1,5 +1,5 @@
-//! `onsale ctl events apply`: a whole event from one file. Compares the file with the event of its name and time, says
-//! what it would change, and does that. What is the same already is left alone, so it may be repeated.
+//! `onsale ctl events apply`: creates or updates an event from a file. It finds the event by name and start time, shows
+//! the differences, and applies them. Matching settings are left alone, so the command is safe to repeat.
 
 mod file;
 mod performance;
@@ -17,10 +17,10 @@ use onsale_api::{local_time, timestamp};
 use serde::Serialize;
 use serde_json::json;
 
-use self::file::{EventFile, Wanted};
+use self::file::{Desired, EventFile};
 use self::steps::{Plan, Step};
 use super::args::Apply;
-use super::{Shown, events};
+use super::{Output, events};
 use crate::client::Client;
 use crate::errors;
 
@@ -31,12 +31,12 @@ const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these change
 struct Report {
     event_id: Option<u64>,
     changes: Vec<String>,
-    /// What the file says otherwise and cannot be changed.
+    /// Differences that cannot be applied.
     stays: Vec<String>,
     applied: bool,
 }
 
-pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Output> {
     let Apply { file, yes } = apply;
     if client.has_idempotency_key() {
         bail!(
@@ -45,76 +45,75 @@ pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Shown> {
         );
     }
     let client = &client.waiting_for_leader();
-    let wanted = file::read(&file)?;
-    if !wanted.said.season.is_empty() {
-        return season::run(client, &file, &wanted.said, yes);
+    let desired = file::read(&file)?;
+    if !desired.spec.season.is_empty() {
+        return season::run(client, &file, &desired.spec, yes);
     }
-    apply_one(client, &wanted, yes)
+    apply_one(client, &desired, yes)
 }
 
-fn apply_one(client: &Client, wanted: &Wanted, yes: bool) -> anyhow::Result<Shown> {
-    let name = &wanted.said.name;
-    let (known, others) = find(client, &wanted.said)?;
-    let Plan { steps, mut stays } = match &known {
-        None => steps::all(wanted).map_err(|error| wanted.source.locate(error))?,
-        Some(event) => steps::differences(client, wanted, event)?,
+fn apply_one(client: &Client, desired: &Desired, yes: bool) -> anyhow::Result<Output> {
+    let name = &desired.spec.name;
+    let (current, others) = find(client, &desired.spec)?;
+    let Plan { steps, mut skipped } = match &current {
+        None => steps::plan_creation(desired).map_err(|error| desired.source.locate(error))?,
+        Some(event) => steps::plan_update(client, desired, event)?,
     };
-    if let Some(event) = &known
-        && wanted.said.open
+    if let Some(event) = &current
+        && desired.spec.open
         && ["paused", "closed"].contains(&event.phase.as_str())
     {
         let advice = errors::state_advice(client, event.entry.event_id, &event.phase);
         eprintln!("warning: {name:?} is not on sale, despite `open = true`. {advice}");
     }
     if !others.is_empty() {
-        let what =
-            format!("{others}. To reschedule one of them, replace `another` with `event = ID`");
-        stays.push(what);
+        let advice = "To reschedule one of them, replace `another` with `event = ID`";
+        skipped.push(format!("{others}. {advice}"));
     }
     let mut report = Report {
-        event_id: known.map(|event| event.entry.event_id),
+        event_id: current.map(|event| event.entry.event_id),
         changes: steps.iter().map(Step::to_string).collect(),
-        stays,
+        stays: skipped,
         applied: true,
     };
-    let stays = (report.stays.iter()).map(|what| format!("\n  left unchanged: {what}"));
-    let stays: String = stays.collect();
+    let skipped = (report.stays.iter()).map(|it| format!("\n  left unchanged: {it}"));
+    let skipped: String = skipped.collect();
     if steps.is_empty() {
-        let shown = Shown::new(&report, format!("{name}: nothing to apply{stays}"))?;
-        return Ok(shown.unchanged_if(true, UP_TO_DATE));
+        let output = Output::new(&report, format!("{name}: nothing to apply{skipped}"))?;
+        return Ok(output.unchanged_if(true, UP_TO_DATE));
     }
-    let plan = format!("{name}:\n  {}{stays}", report.changes.join("\n  "));
-    if !yes && !is_wanted(&plan)? {
+    let plan = format!("{name}:\n  {}{skipped}", report.changes.join("\n  "));
+    if !yes && !confirm(&plan)? {
         report.applied = false;
         // On standard error too, for scripts that discard the output.
         eprintln!("warning: the changes to {name:?} were NOT applied");
-        return Ok(Shown::new(&report, plan)?.unchanged_if(true, NOT_CONFIRMED));
+        return Ok(Output::new(&report, plan)?.unchanged_if(true, NOT_CONFIRMED));
     }
     let mut warnings = Vec::new();
     for (at, step) in steps.into_iter().enumerate() {
-        let done = carry_out(client, wanted, report.event_id, step, &mut warnings);
-        let done = done.with_context(|| {
-            let (before, what) = (&report.changes[..at], &report.changes[at]);
+        let result = execute(client, desired, report.event_id, step, &mut warnings);
+        let result = result.with_context(|| {
+            let (before, change) = (&report.changes[..at], &report.changes[at]);
             match report.event_id {
                 Some(event) if at > 0 => {
                     let before = before.join("; ");
                     format!(
                         "event {event} was only partly updated. Completed: {before}. Cannot \
-                         {what}"
+                         {change}"
                     )
                 }
-                _ => format!("cannot {what}"),
+                _ => format!("cannot {change}"),
             }
         });
-        report.event_id = Some(done?);
+        report.event_id = Some(result?);
     }
     crate::terminal::warn(&warnings);
     let event = report.event_id.unwrap_or_default();
-    Shown::new(&report, format!("{plan}\nDone.\nevent {event}"))
+    Output::new(&report, format!("{plan}\nDone.\nevent {event}"))
 }
 
-/// Asks whoever sits at a terminal.
-fn is_wanted(plan: &str) -> anyhow::Result<bool> {
+/// Asks for confirmation. Returns false without a terminal.
+fn confirm(plan: &str) -> anyhow::Result<bool> {
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return Ok(false);
     }
@@ -128,26 +127,26 @@ fn is_wanted(plan: &str) -> anyhow::Result<bool> {
     Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
-/// The event that the file is about, or none and the others of its name: it is to be created. Nobody guesses which of several is meant, or whether
-/// another time is another evening.
-fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSummary>, String)> {
+/// Finds the event that the file describes. If it must be created, returns `None` and a list of other events with that
+/// name. Fails instead of guessing between several matches, or whether a new time means a new performance.
+fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummary>, String)> {
     let get = |event: u64| {
         let event = client.get(&format!("/v1/events/{event}"))?;
         Ok((Some(event), String::new()))
     };
-    if let Some(event) = wanted.event {
+    if let Some(event) = spec.event {
         return get(event);
     }
     let EventList { events } = client.get("/v1/events")?;
-    let is_named = |event: &&EventEntry| event.name.trim() == wanted.name.trim();
+    let is_named = |event: &&EventEntry| event.name.trim() == spec.name.trim();
     let named: Vec<&EventEntry> = events.iter().filter(is_named).collect();
     let at = |text: &Option<String>| timestamp::read(text.as_deref()?);
-    let same = named.iter().filter(|event| {
-        wanted.starts_at.is_none() || at(&event.starts_at) == at(&wanted.starts_at)
-    });
+    let same = named
+        .iter()
+        .filter(|event| spec.starts_at.is_none() || at(&event.starts_at) == at(&spec.starts_at));
     let same: Vec<&EventEntry> = same.copied().collect();
-    let told = |events: &[&EventEntry]| {
-        let told = events.iter().map(|event| match &event.starts_at {
+    let list = |events: &[&EventEntry]| {
+        let items = events.iter().map(|event| match &event.starts_at {
             Some(starts_at) => format!(
                 "event {} at {}",
                 event.event_id,
@@ -155,12 +154,12 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
             ),
             None => format!("event {} without a start time", event.event_id),
         });
-        told.collect::<Vec<_>>().join(", ")
+        items.collect::<Vec<_>>().join(", ")
     };
-    let name = &wanted.name;
+    let name = &spec.name;
     let is_similar = |event: &&EventEntry| {
         units::text::same_in_order(&event.name, name)
-            && (wanted.starts_at.is_none() || at(&event.starts_at) == at(&wanted.starts_at))
+            && (spec.starts_at.is_none() || at(&event.starts_at) == at(&spec.starts_at))
     };
     if same.is_empty()
         && let Some(similar) = events.iter().find(is_similar)
@@ -173,46 +172,47 @@ fn find(client: &Client, wanted: &EventFile) -> anyhow::Result<(Option<EventSumm
     }
     match same[..] {
         [event] => get(event.event_id),
-        [] if named.is_empty() || wanted.another => Ok((None, told(&named))),
+        [] if named.is_empty() || spec.another => Ok((None, list(&named))),
         [] => bail!(
             "{name:?} already exists with another start time: {}. To reschedule it, set \
              `event = ID` in the file. To add a performance, set `another = true`",
-            told(&named)
+            list(&named)
         ),
         _ => bail!(
             "several events are named {name:?}: {}. Choose one with `event = ID` in the \
              file",
-            told(&same)
+            list(&same)
         ),
     }
 }
 
-/// Does one step. Returns the event's number. Setting a file replaces `warnings`, which cover both files.
-fn carry_out(
+/// Executes one step and returns the event's ID. A price list or policy step replaces `warnings`, because the node's
+/// response covers both.
+fn execute(
     client: &Client,
-    wanted: &Wanted,
+    desired: &Desired,
     event: Option<u64>,
     step: Step,
     warnings: &mut Vec<String>,
 ) -> anyhow::Result<u64> {
-    let said = &wanted.said;
+    let spec = &desired.spec;
     let Some(id) = event else {
         let created = events::create(
             client,
-            &events::New {
-                name: &said.name,
-                venue: said.venue.as_deref().unwrap_or_default(),
-                organiser: said.organiser.as_deref().unwrap_or_default(),
-                starts_at: said.starts_at.as_deref(),
+            &events::NewEvent {
+                name: &spec.name,
+                venue: spec.venue.as_deref().unwrap_or_default(),
+                organiser: spec.organiser.as_deref().unwrap_or_default(),
+                starts_at: spec.starts_at.as_deref(),
                 details: Details {
                     sale_opens_at: None,
-                    ..said.details()
+                    ..spec.details()
                 },
-                test_mode: said.test_mode,
-                dedupe: said.dedupe,
-                stage: said.stage.as_deref(),
-                rules: said.rules.over(&Rules::default()),
-                plan: &wanted.plan,
+                test_mode: spec.test_mode,
+                dedupe: spec.dedupe,
+                stage: spec.stage.as_deref(),
+                rules: spec.rules.apply_to(&Rules::default()),
+                plan: &desired.plan,
             },
         )?;
         return Ok(created.entry.event_id);
@@ -220,7 +220,7 @@ fn carry_out(
     let path = format!("/v1/events/{id}");
     match step {
         Step::Create { .. } => {}
-        Step::Describe { change, .. } => {
+        Step::UpdateDetails { change, .. } => {
             crate::terminal::warn(&client.patch::<ChangedEvent>(&path, &change)?.warnings)
         }
         Step::Listing(listing) => {
@@ -247,18 +247,16 @@ fn carry_out(
             client.put::<Applied>(&format!("{path}/note"), &Note { note })?;
         }
         Step::Season(name) => warnings.extend(season::link(client, id, &name)?),
-        Step::Arm(queue) => {
+        Step::EnableQueue(queue) => {
             crate::terminal::warn(queue.warning().as_slice());
             _ = client.post::<serde_json::Value>(&format!("{path}/queue"), &queue)?
         }
-        Step::Move(times) => {
+        Step::MoveQueue(times) => {
             client.put::<serde_json::Value>(&format!("{path}/queue/times"), &times)?;
         }
         Step::HighDemand => {
-            client.put::<Applied>(
-                &format!("{path}/queue/options"),
-                &json!({ "high_demand": true }),
-            )?;
+            let body = json!({ "high_demand": true });
+            client.put::<Applied>(&format!("{path}/queue/options"), &body)?;
         }
         Step::Open => _ = client.post::<Applied>(&format!("{path}/open"), &json!({}))?,
     }

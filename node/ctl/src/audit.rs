@@ -14,7 +14,7 @@ use onsale_audit::line::Line;
 use onsale_audit::search::{Page, Query};
 use serde_json::json;
 
-use super::{Shown, tables};
+use super::{Output, tables};
 use crate::client::Client;
 
 const ATTEMPTS: u32 = 40;
@@ -36,28 +36,25 @@ pub enum Audit {
     },
 }
 
-pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Output> {
     match verb {
         Audit::Search(query) => {
             let query = serde_urlencoded::to_string(query)?;
             let page: Page = client.get(&format!("/v1/audit?{query}"))?;
-            Shown::new(&page, table(&page))
+            Output::new(&page, table(&page))
         }
         Audit::Checkpoint { file } => {
-            let signed = into_new(&file, |out| {
+            let signed = write_new(&file, |out| {
                 let signed: Signed = client.post(CHECKPOINTS_PATH, &json!({}))?;
                 out.write_all(signed.checkpoint.as_bytes())?;
                 Ok(signed)
             })?;
-            let said = format!(
-                "saved the checkpoint to {}; its key is {}",
-                file.display(),
-                signed.key
-            );
-            Shown::new(&signed, said)
+            let (name, key) = (file.display(), &signed.key);
+            let text = format!("saved the checkpoint to {name}; its key is {key}");
+            Output::new(&signed, text)
         }
         Audit::Export { file } => {
-            into_new(&file, |out| {
+            write_new(&file, |out| {
                 let signed = client.post(CHECKPOINTS_PATH, &json!({}))?;
                 export::write(&signed, &|path| page(client, path), out)
             })?;
@@ -65,54 +62,51 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Shown> {
             let name = file.display();
             let verdict =
                 verdict.with_context(|| format!("{name} was written, but failed verification"))?;
-            let said = format!(
+            let text = format!(
                 "exported {} records in {} logs. Verify them with `onsale verify-audit \
                  {name} --checkpoint FILE`",
                 verdict.records, verdict.trails
             );
-            Shown::new(&verdict, said)
+            Output::new(&verdict, text)
         }
     }
 }
 
-/// Gets a page of an export. A long export should not end because one group elects a leader.
+/// Fetches a page of an export, with retries, so that a leader election does not abort a long export.
 fn page(client: &Client, path: &str) -> anyhow::Result<Vec<u8>> {
     for _ in 1..ATTEMPTS {
         match client.get_bytes(path) {
-            Err(error) if error.downcast_ref().is_some_and(Problem::is_passing) => {
+            Err(error) if error.downcast_ref().is_some_and(Problem::is_transient) => {
                 std::thread::sleep(PAUSE);
             }
-            answer => return answer,
+            result => return result,
         }
     }
     client.get_bytes(path)
 }
 
-/// Fills a new file whole or leaves none. An older checkpoint or export is evidence, so it is never replaced.
-fn into_new<T>(
+/// Writes a new file, and removes it on failure. An older checkpoint or export is evidence, so it is never replaced.
+fn write_new<T>(
     file: &Path,
     fill: impl FnOnce(&mut BufWriter<File>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let made = File::create_new(file);
-    let made = made.with_context(|| format!("cannot create {}", file.display()))?;
-    let mut out = BufWriter::new(made);
-    let filled = fill(&mut out).and_then(|filled| {
+    let handle = File::create_new(file);
+    let handle = handle.with_context(|| format!("cannot create {}", file.display()))?;
+    let mut out = BufWriter::new(handle);
+    let result = fill(&mut out).and_then(|value| {
         out.into_inner()?.sync_all()?;
-        Ok(filled)
+        Ok(value)
     });
-    if filled.is_err() {
-        // The first error is the one to report.
-        let _kept = std::fs::remove_file(file);
-    }
-    filled
+    // A failure to remove the file would only hide the original error.
+    result.inspect_err(|_| _ = std::fs::remove_file(file))
 }
 
 fn table(page: &Page) -> String {
-    let mut table = tables::with(&["time", "event", "actor", "action", "object", "outcome"]);
+    let mut table = tables::new_table(&["time", "event", "actor", "action", "object", "outcome"]);
     for line in &page.records {
         let event = line.event_id.map(|id| id.to_string()).unwrap_or_default();
         let cells = [line.at.clone(), event].into_iter().chain(cells(line));
-        // Names come from people, and must not steer the terminal.
+        // Names are user input, and must not inject terminal control sequences.
         table.add_row(cells.map(|cell| cell.replace(units::text::is_unsafe, "\u{fffd}")));
     }
     match &page.next_page {
@@ -124,10 +118,7 @@ fn table(page: &Page) -> String {
 fn cells(line: &Line) -> [String; 4] {
     if let Some(change) = &line.change {
         let method = change.route.split(' ').next().unwrap_or_default();
-        let subject = change
-            .subject
-            .as_ref()
-            .map(|subject| format!(" ({subject})"));
+        let subject = change.subject.as_ref().map(|it| format!(" ({it})"));
         return [
             format!("{} ({})", change.actor, change.role),
             change.command.clone().unwrap_or_default(),
@@ -137,11 +128,11 @@ fn cells(line: &Line) -> [String; 4] {
     }
     let posting = line.money.clone().unwrap_or_default();
     let legs = posting.legs.iter();
-    let legs = legs.map(|leg| {
+    let legs = legs.map(|it| {
         format!(
             "{} {}",
-            leg.account,
-            ledger::shown(leg.amount, &leg.currency)
+            it.account,
+            ledger::format_amount(it.amount, &it.currency)
         )
     });
     [

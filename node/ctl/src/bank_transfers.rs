@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::reports::report;
-use crate::{Shown, files, ledger};
+use crate::{Output, files, ledger};
 
 const FILE_BYTES_MAX: usize = 64 << 20;
 
@@ -54,25 +54,22 @@ pub struct Import {
     date_order: Option<String>,
 }
 
-pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Result<Output> {
     match verb {
         BankTransfers::List { event, search } => {
             let columns = "reference order_id hold_id state amount received deadline";
-            Ok(report(
-                list(client, event, search.as_deref())?,
-                "awaited",
-                &[("transfers", columns)],
-            ))
+            let response = list(client, event, search.as_deref())?;
+            Ok(report(response, "awaited", &[("transfers", columns)]))
         }
-        BankTransfers::Import(asked) => import(client, &asked, as_json),
+        BankTransfers::Import(args) => import(client, &args, as_json),
         BankTransfers::Record {
             event,
             reference,
             amount,
             booked_on,
         } => {
-            let found = list(client, event, Some(&reference))?;
-            let transfer = &found["transfers"][0];
+            let response = list(client, event, Some(&reference))?;
+            let transfer = &response["transfers"][0];
             let text = |field: &str| transfer[field].as_str().unwrap_or_default();
             let is_named = |field| units::text::fold(text(field)) == units::text::fold(&reference);
             if transfer.is_null() || !(is_named("reference") || is_named("order_id")) {
@@ -85,18 +82,12 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             let amount = amount.map(|amount| prices::amount(&amount, &currency));
             let amount = amount
                 .transpose()
-                .map_err(|why| anyhow!("--amount: {why}"))?;
-            let path = format!(
-                "/v1/events/{event}/bank-transfers/{}/receipts",
-                text("order_id")
-            );
-            let recorded =
-                client.post(&path, &json!({ "amount": amount, "booked_on": booked_on }))?;
-            Ok(report(
-                recorded,
-                "reference state amount received refund_due",
-                &[],
-            ))
+                .map_err(|error| anyhow!("--amount: {error}"))?;
+            let order = text("order_id");
+            let path = format!("/v1/events/{event}/bank-transfers/{order}/receipts");
+            let body = json!({ "amount": amount, "booked_on": booked_on });
+            let fields = "reference state amount received refund_due";
+            Ok(report(client.post(&path, &body)?, fields, &[]))
         }
     }
 }
@@ -106,27 +97,25 @@ fn list(client: &Client, event: u64, search: Option<&str>) -> anyhow::Result<Val
     client.get(&format!("/v1/events/{event}/bank-transfers?{query}"))
 }
 
-fn import(client: &Client, asked: &Import, as_json: bool) -> anyhow::Result<Shown> {
-    let file = files::bytes(&asked.file, FILE_BYTES_MAX)?;
-    let query = serde_urlencoded::to_string((
-        ("dry_run", asked.dry_run),
-        ("date_order", &asked.date_order),
-    ))?;
+fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Output> {
+    let file = files::bytes(&args.file, FILE_BYTES_MAX)?;
+    let query =
+        serde_urlencoded::to_string((("dry_run", args.dry_run), ("date_order", &args.date_order)))?;
     let (mut lines, mut unmatched, mut failures) = (Vec::new(), None::<Vec<Value>>, Vec::new());
-    for event in ledger::numbers(client, &asked.events, true)? {
+    for event in ledger::event_ids(client, &args.events, true)? {
         let path = format!("/v1/events/{event}/bank-transfers/statement?{query}");
-        let mut found: Value = match client.waiting_for_leader().post_text(&path, file.clone()) {
-            Ok(found) => found,
-            Err(why) => {
-                failures.push(format!("event {event}: {why:#}"));
+        let mut response: Value = match client.waiting_for_leader().post_text(&path, file.clone()) {
+            Ok(response) => response,
+            Err(error) => {
+                failures.push(format!("event {event}: {error:#}"));
                 continue;
             }
         };
-        let found: Vec<Value> = serde_json::from_value(found["lines"].take())?;
-        let (others, own): (Vec<_>, Vec<_>) = found
+        let results: Vec<Value> = serde_json::from_value(response["lines"].take())?;
+        let (others, matches): (Vec<_>, Vec<_>) = results
             .into_iter()
             .partition(|it| it["order_id"].is_null() && it["outcome"] != "ambiguous");
-        lines.extend(own.into_iter().map(|mut line| {
+        lines.extend(matches.into_iter().map(|mut line| {
             line["event_id"] = event.into();
             line
         }));
@@ -141,40 +130,25 @@ fn import(client: &Client, asked: &Import, as_json: bool) -> anyhow::Result<Show
     }
     let name = |line: &Value| format!("{} {}", line["line"], line["text"]);
     let matched: HashSet<_> = lines.iter().map(name).collect();
-    lines.extend(
-        unmatched
-            .into_iter()
-            .flatten()
-            .filter(|line| !matched.contains(&name(line))),
-    );
+    let unmatched = unmatched.into_iter().flatten();
+    lines.extend(unmatched.filter(|line| !matched.contains(&name(line))));
     lines.sort_by_key(|line| line["line"].as_u64());
     let mut counts = BTreeMap::<_, u32>::new();
     for outcome in lines.iter().filter_map(|line| line["outcome"].as_str()) {
         *counts.entry(outcome).or_default() += 1;
     }
     let columns = "line booked_on amount outcome event_id reference text detail";
-    let shown = report(
-        json!({ "counts": counts, "lines": lines }),
-        "",
-        &[("lines", columns)],
-    );
-    failures.extend(
-        counts
-            .get("unreadable")
-            .map(|count| format!("lines that could not be used: {count}")),
-    );
+    let summary = json!({ "counts": counts, "lines": lines });
+    let output = report(summary, "", &[("lines", columns)]);
+    if let Some(count) = counts.get("unreadable") {
+        failures.push(format!("lines that could not be used: {count}"));
+    }
     if failures.is_empty() {
-        return Ok(shown);
+        return Ok(output);
     }
     if !lines.is_empty() {
-        crate::terminal::print(
-            &if as_json {
-                shown.json.to_string()
-            } else {
-                shown.table
-            },
-            as_json,
-        )?;
+        let json = as_json.then(|| output.json.to_string());
+        crate::terminal::print(&json.unwrap_or(output.table), as_json)?;
     }
     bail!("{}", failures.join("\n"))
 }

@@ -1,4 +1,4 @@
-//! What tables show of an event beyond its entry: the state of its sale, its local start time and its demand.
+//! Fetches the event catalogue, which gives tables each event's sale state, local start time and demand.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ pub struct Catalogue(pub BTreeMap<u64, Listed>);
 pub struct Listed {
     pub event_id: u64,
     pub name: String,
-    /// With the offset of the venue.
+    /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
     pub phase: String,
     /// Orders of the last 24 hours, plus waiting visitors.
@@ -70,12 +70,9 @@ impl Catalogue {
     }
 
     pub fn starts_at(&self, entry: &EventEntry) -> String {
-        let local = self
-            .0
-            .get(&entry.event_id)
-            .and_then(|it| it.starts_at.as_deref());
-        local
-            .and_then(date)
+        let listed = self.0.get(&entry.event_id);
+        listed
+            .and_then(|it| date(it.starts_at.as_deref()?))
             .or_else(|| local_start(entry))
             .unwrap_or_default()
     }
@@ -100,21 +97,14 @@ impl Catalogue {
 
 /// Returns the start in the venue's time, or in UTC from a node of an earlier release.
 pub fn local_start(entry: &EventEntry) -> Option<String> {
-    date(
-        entry
-            .starts_at_local
-            .as_deref()
-            .or(entry.starts_at.as_deref())?,
-    )
+    let local = entry.starts_at_local.as_deref();
+    date(local.or(entry.starts_at.as_deref())?)
 }
 
-/// Sorts events by their start, and those without one last.
+/// Returns the sort key for an event's start. Events without a start come last.
 pub fn start_ms(entry: &EventEntry) -> i64 {
-    entry
-        .starts_at
-        .as_deref()
-        .and_then(timestamp::read)
-        .unwrap_or(i64::MAX)
+    let start = entry.starts_at.as_deref();
+    start.and_then(timestamp::read).unwrap_or(i64::MAX)
 }
 
 /// Turns `2027-06-01T19:30:00+02:00` into `2027-06-01 19:30 +02:00`.

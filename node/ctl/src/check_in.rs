@@ -1,9 +1,10 @@
-//! `onsale gate`: a scanner for a shell or a USB reader, a code a line.
+//! `onsale gate`: a ticket scanner for a terminal or a USB reader, which reads one code per line.
 //!
-//! It asks the cluster while that answers, and otherwise decides by its kit. A second thread uploads what was decided alone
-//! and renews the kit. The gate asks the cluster again only when the cluster knows all that the gate did.
+//! It checks each ticket with the cluster. While the cluster is unreachable, it decides from a downloaded offline
+//! bundle. A second thread uploads the offline scans and refreshes the bundle. The gate goes back online only after all
+//! its offline scans are uploaded.
 
-mod booth;
+mod state;
 
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, Write as _};
@@ -21,15 +22,15 @@ use onsale_auth::trust::Trust;
 use serde_json::{Value, json};
 use tickets::Verdict;
 
-use self::booth::Booth;
+use self::state::State;
 use crate::client::{self, Client};
 use crate::event_names;
 use crate::files;
 
-/// A visitor waits this long for the cluster before the gate decides alone.
-const PATIENCE: Duration = Duration::from_millis(1_500);
-const RETRY_EVERY: Duration = Duration::from_secs(2);
-const RENEW_EVERY: Duration = Duration::from_secs(120);
+/// How long to wait for the cluster before deciding offline.
+const TIMEOUT: Duration = Duration::from_millis(1_500);
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+const RENEW_INTERVAL: Duration = Duration::from_secs(120);
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
@@ -88,19 +89,19 @@ fn input_kinds() -> [PossibleValue; 4] {
 
 /// A longer line is the next ticket's code.
 const DOCUMENT_BYTES_MAX: usize = 24;
-/// Begins a line with a document number. Only a code can be told from one without it.
+/// The prefix of a line with an identity document number. It is optional only when the gate reads ticket codes.
 const DOCUMENT_MARK: char = '+';
 
 struct Gate {
     path: String,
     nodes: Vec<Client>,
-    booth: Mutex<Booth>,
-    /// The time of the last kit. The lock keeps two contacts from running at once.
+    state: Mutex<State>,
+    /// When the bundle was last downloaded. The lock also prevents concurrent syncs.
     renewed: Mutex<Option<Instant>>,
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    args.ask("")?;
+    args.request("")?;
     let ca_cert = client::ca_cert(args.authority.as_deref());
     let trust = Trust {
         authority: ca_cert.as_deref(),
@@ -112,82 +113,72 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         .map(|url| Client::new(url.trim(), &args.key, trust, None));
     let nodes: Vec<Client> = nodes.collect::<Result<_, _>>()?;
     let event = args.event_id(&nodes)?;
-    let usual = || format!("gate-{}-{}", event, crate::operations::escape(&args.name)).into();
+    let default_dir = || format!("gate-{event}-{}", crate::operations::escape(&args.name)).into();
+    let dir = args.folder.clone().unwrap_or_else(default_dir);
     let gate = Arc::new(Gate {
         path: format!("/v1/events/{event}/gate"),
         nodes,
-        booth: Mutex::new(Booth::open(
-            args.folder.clone().unwrap_or_else(usual),
-            event,
-        )?),
+        state: Mutex::new(State::open(dir, event)?),
         renewed: Mutex::default(),
     });
-    match gate.contact() {
+    let is_denied = |problem: &Problem| matches!(problem.status, 401 | 403);
+    match gate.sync() {
         Ok(()) => {}
         // A gate whose key is refused would stay offline for ever.
-        Err(why)
-            if why
-                .downcast_ref::<Problem>()
-                .is_some_and(|problem| matches!(problem.status, 401 | 403)) =>
-        {
-            return Err(why);
+        Err(error) if error.downcast_ref().is_some_and(is_denied) => return Err(error),
+        Err(error) if gate.state().has_bundle() => {
+            eprintln!("offline, using the offline bundle: {error:#}")
         }
-        Err(why) if gate.booth().has_kit() => {
-            eprintln!("offline, using the offline bundle: {why:#}")
-        }
-        Err(why) => {
-            return Err(why).context(
+        Err(error) => {
+            return Err(error).context(
                 "cannot download the offline bundle. A gate must reach the cluster when it first \
              starts",
             );
         }
     }
-    let beside = Arc::clone(&gate);
+    let background = Arc::clone(&gate);
     std::thread::spawn(move || {
         loop {
-            std::thread::sleep(RETRY_EVERY);
-            // The next scan says so if the cluster is away.
-            let _away = beside.contact();
+            std::thread::sleep(RETRY_INTERVAL);
+            // The next scan shows whether the gate is offline.
+            let _ = background.sync();
         }
     });
     // The scan whose visitor was asked for a document.
     let mut waiting: Option<Redeem> = None;
     while let Some(line) = files::line(&mut std::io::stdin().lock())? {
-        for text in line
-            .trim_start_matches('\u{feff}')
-            .split('\r')
-            .map(str::trim)
-            .filter(|text| !text.is_empty())
-        {
-            let ask = match waiting.take().zip(args.document(text)) {
-                Some((ask, number)) => Redeem {
+        let parts = line.trim_start_matches('\u{feff}').split('\r');
+        for text in parts.map(str::trim).filter(|text| !text.is_empty()) {
+            let request = match waiting.take().zip(args.document(text)) {
+                Some((request, number)) => Redeem {
                     document: Some(number.into()),
-                    ..ask
+                    ..request
                 },
-                None => args.ask(text)?,
+                None => args.request(text)?,
             };
-            let (mut verdict, is_offline) = gate.scan(&ask)?;
-            let asks =
+            let (mut verdict, is_offline) = gate.scan(&request)?;
+            let needs_document =
                 [tickets::DOCUMENT_NEEDED, tickets::DOCUMENT_DIFFERS].contains(&&*verdict.reason);
-            if asks && args.by != "code" {
+            if needs_document && args.by != "code" {
                 verdict.advice += &format!(" (type {DOCUMENT_MARK} before the number)");
             }
-            waiting = asks.then_some(ask);
-            writeln!(std::io::stdout(), "{}", args.line(&verdict, is_offline))?;
+            waiting = needs_document.then_some(request);
+            writeln!(std::io::stdout(), "{}", args.format(&verdict, is_offline))?;
         }
     }
-    let is_behind = !gate.booth().unsent().is_empty();
-    if is_behind && gate.contact().is_err() {
+    let is_behind = !gate.state().unsent().is_empty();
+    if is_behind && gate.sync().is_err() {
         eprintln!("some scans have not been uploaded. Start this gate again when it is online");
     }
     Ok(())
 }
 
-/// Returns the refusal of a node that cannot open the ticket's holder. The kit would let any document pass.
-fn refusal_for_key(why: &anyhow::Error) -> Option<Verdict> {
-    let problem = why.downcast_ref::<Problem>()?;
-    let reasons = [Rejection::NoMasterKey, Rejection::OtherMasterKey]
-        .map(|why| Problem::rejected(why).reason);
+/// Refuses entry if the node lacks the master key to decrypt the holder's data. Falling back on the offline bundle
+/// would accept any document.
+fn refusal_for_key(error: &anyhow::Error) -> Option<Verdict> {
+    let problem = error.downcast_ref::<Problem>()?;
+    let reasons =
+        [Rejection::NoMasterKey, Rejection::OtherMasterKey].map(|it| Problem::rejected(it).reason);
     reasons.contains(&problem.reason).then(|| Verdict {
         reason: problem.reason.to_lowercase(),
         advice: "this node cannot check the holder: call the operator".into(),
@@ -208,7 +199,7 @@ impl Args {
         let name = event_names::folded(&self.event);
         let mut failure = anyhow::anyhow!("--url names no node");
         for node in nodes {
-            match event_names::list(&node.within(PATIENCE * 2), &self.event) {
+            match event_names::list(&node.with_timeout(TIMEOUT * 2), &self.event) {
                 Ok(events) => {
                     let id = event_names::find(&events, &self.event)?;
                     saved.insert(name, id);
@@ -231,9 +222,9 @@ impl Args {
         (fits && !number.contains(units::text::is_forbidden)).then_some(number)
     }
 
-    fn ask(&self, text: &str) -> anyhow::Result<Redeem> {
+    fn request(&self, text: &str) -> anyhow::Result<Redeem> {
         let by = |kind: &str| (self.by == kind).then(|| text.to_owned());
-        let ask = Redeem {
+        let request = Redeem {
             gate: self.name.clone(),
             code: by("code"),
             number: by("number"),
@@ -243,10 +234,10 @@ impl Args {
             exit: self.exit,
             scan_id: Some(u64::from_le_bytes(random()?) >> 11),
         };
-        Ok(ask.checked()?)
+        Ok(request.checked()?)
     }
 
-    fn line(&self, verdict: &Verdict, is_offline: bool) -> String {
+    fn format(&self, verdict: &Verdict, is_offline: bool) -> String {
         if self.json {
             let mut json = json!(verdict);
             json["is_offline"] = is_offline.into();
@@ -257,20 +248,12 @@ impl Args {
             (true, true) => ("LEAVE", "\x1b[1;42m"),
             (false, _) => ("STOP ", "\x07\x1b[1;41m"),
         };
-        let Verdict {
-            reason,
-            advice,
-            holder,
-            ticket_type,
-            place,
-            ..
-        } = verdict;
         let parts: [&str; 6] = [
-            reason,
-            advice,
-            holder,
-            ticket_type,
-            place,
+            &verdict.reason,
+            &verdict.advice,
+            &verdict.holder,
+            &verdict.ticket_type,
+            &verdict.place,
             if is_offline { "offline" } else { "" },
         ];
         let parts: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
@@ -284,39 +267,44 @@ impl Args {
 }
 
 impl Gate {
-    fn booth(&self) -> MutexGuard<'_, Booth> {
-        self.booth.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the verdict, and whether the gate made it alone.
-    fn scan(&self, ask: &Redeem) -> anyhow::Result<(Verdict, bool)> {
-        let mut booth = self.booth();
-        if let Some(node) = booth.node {
-            match self.nodes[node]
-                .within(PATIENCE)
-                .post(&format!("{}/redeem", self.path), ask)
-            {
-                Ok(verdict) => return booth.keep(ask, &verdict, false).map(|()| (verdict, false)),
-                Err(why) => match refusal_for_key(&why) {
+    /// Returns the verdict, and whether it was decided offline.
+    fn scan(&self, request: &Redeem) -> anyhow::Result<(Verdict, bool)> {
+        let mut state = self.state();
+        if let Some(node) = state.node {
+            let path = format!("{}/redeem", self.path);
+            match self.nodes[node].with_timeout(TIMEOUT).post(&path, request) {
+                Ok(verdict) => {
+                    return state
+                        .record(request, &verdict, false)
+                        .map(|()| (verdict, false));
+                }
+                Err(error) => match refusal_for_key(&error) {
                     Some(refusal) => return Ok((refusal, false)),
-                    None => eprintln!("offline, using the offline bundle: {why:#}"),
+                    None => eprintln!("offline, using the offline bundle: {error:#}"),
                 },
             }
-            booth.node = None;
+            state.node = None;
         }
-        let verdict = booth.judge(ask)?;
-        booth.keep(ask, &verdict, true).map(|()| (verdict, true))
+        let verdict = state.decide(request)?;
+        state
+            .record(request, &verdict, true)
+            .map(|()| (verdict, true))
     }
 
-    /// Tries the nodes in turn, if the gate is offline or its kit is old.
-    fn contact(&self) -> anyhow::Result<()> {
+    /// Uploads scans and renews the bundle at the first node that responds, if the gate is offline or the bundle is
+    /// old.
+    fn sync(&self) -> anyhow::Result<()> {
         let mut renewed = self.renewed.lock().unwrap_or_else(PoisonError::into_inner);
-        if self.booth().node.is_some() && renewed.is_some_and(|at| at.elapsed() < RENEW_EVERY) {
+        if self.state().node.is_some() && renewed.is_some_and(|at| at.elapsed() < RENEW_INTERVAL) {
             return Ok(());
         }
         let mut outcome = Ok(());
         for node in 0..self.nodes.len() {
-            outcome = self.catch_up(node);
+            outcome = self.sync_with(node);
             if outcome.is_ok() {
                 *renewed = Some(Instant::now());
                 break;
@@ -325,12 +313,12 @@ impl Gate {
         outcome
     }
 
-    fn catch_up(&self, node: usize) -> anyhow::Result<()> {
+    fn sync_with(&self, node: usize) -> anyhow::Result<()> {
         self.upload(node)?;
-        let kit = self.nodes[node].get(&format!("{}/kit", self.path))?;
-        let folder = self.booth().folder.clone();
-        let stored = booth::store(&folder, kit)?;
-        self.booth().take_kit(stored);
+        let bundle = self.nodes[node].get(&format!("{}/kit", self.path))?;
+        let dir = self.state().dir.clone();
+        let stored = state::store(&dir, bundle)?;
+        self.state().set_bundle(stored);
         Ok(())
     }
 
@@ -338,30 +326,28 @@ impl Gate {
     fn upload(&self, node: usize) -> anyhow::Result<()> {
         loop {
             let upload = Upload {
-                scans: self.booth().unsent(),
+                scans: self.state().unsent(),
                 clock_ms: Some(files::now_ms()),
             };
-            let limit = PATIENCE * 2 + Duration::from_millis(10) * upload.scans.len() as u32;
-            let told: Value = self.nodes[node]
-                .within(limit)
+            let limit = TIMEOUT * 2 + Duration::from_millis(10) * upload.scans.len() as u32;
+            let response: Value = self.nodes[node]
+                .with_timeout(limit)
                 .post(&format!("{}/scans", self.path), &upload)?;
-            if told["unknown"] != 0 {
+            if response["unknown"] != 0 {
                 eprintln!(
                     "{} uploaded scans are for tickets that this event does not have",
-                    told["unknown"]
+                    response["unknown"]
                 );
             }
-            if told["conflicts"].get(0).is_some() {
+            if response["conflicts"].get(0).is_some() {
                 let columns = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
-                eprintln!(
-                    "conflicts:\n{}",
-                    crate::reports::report(told, "", &[columns]).table
-                );
+                let table = crate::reports::report(response, "", &[columns]).table;
+                eprintln!("conflicts:\n{table}");
             }
-            let mut booth = self.booth();
-            booth.sent += upload.scans.len();
-            if booth.unsent().is_empty() {
-                if booth.node.replace(node).is_none() {
+            let mut state = self.state();
+            state.sent += upload.scans.len();
+            if state.unsent().is_empty() {
+                if state.node.replace(node).is_none() {
                     eprintln!("online at {}", self.nodes[node].url());
                 }
                 return Ok(());

@@ -1,5 +1,5 @@
-//! One blocking HTTP client. What goes wrong becomes one line: who did not answer, or the problem
-//! as the cluster put it.
+//! A blocking client for a node's HTTP API. Each error becomes one line, which names the unreachable node or quotes the
+//! cluster's error.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -14,20 +14,20 @@ use ureq::{Agent, Body};
 
 use crate::{errors, files};
 
-/// Above the server's own limit, so that its answer is heard.
-const CALL_LIMIT: Duration = Duration::from_secs(40);
-const CONNECT_LIMIT: Duration = Duration::from_secs(3);
-const ELECTION_LIMIT: Duration = Duration::from_secs(15);
-const RETRY_EVERY: Duration = Duration::from_millis(200);
+/// Longer than the server's own timeout, so that its error response can arrive.
+const CALL_TIMEOUT: Duration = Duration::from_secs(40);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(15);
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Clone)]
 pub struct Client {
-    limit: Duration,
+    timeout: Duration,
     agent: Agent,
     url: String,
     key: String,
-    /// A certificate says who calls: a key is not needed.
-    shows_certificate: bool,
+    /// With a client certificate, no API key is needed.
+    has_certificate: bool,
     idempotency_key: Option<String>,
     waits_for_leader: bool,
 }
@@ -40,34 +40,34 @@ impl Client {
         idempotency_key: Option<&str>,
     ) -> anyhow::Result<Client> {
         let url = url.trim_end_matches('/');
-        let is_sealed = url.starts_with("https://");
-        if !is_sealed && !url.starts_with("http://") {
+        let is_https = url.starts_with("https://");
+        if !is_https && !url.starts_with("http://") {
             bail!("--url: {url:?} is not a valid URL, such as https://127.0.0.1:7200");
         }
         if !key.bytes().all(|byte| byte.is_ascii_graphic()) {
             bail!("--key contains invalid characters. Check it for spaces and line breaks");
         }
         let options = outbound::Options {
-            tls: is_sealed.then(|| trust.config()).transpose()?,
-            connect_timeout: Some(CONNECT_LIMIT),
+            tls: is_https.then(|| trust.config()).transpose()?,
+            connect_timeout: Some(CONNECT_TIMEOUT),
             ..Default::default()
         };
         let agent = outbound::agent(outbound::Destination::ClusterApi, options);
         Ok(Client {
-            limit: CALL_LIMIT,
+            timeout: CALL_TIMEOUT,
             agent,
             url: url.to_owned(),
             key: key.to_owned(),
-            shows_certificate: is_sealed && trust.shows.is_some(),
+            has_certificate: is_https && trust.shows.is_some(),
             idempotency_key: idempotency_key.map(str::to_owned),
             waits_for_leader: false,
         })
     }
 
-    /// Returns a client on the same connections whose calls may take so long.
-    pub fn within(&self, limit: Duration) -> Client {
+    /// Returns a client that shares the connections, but has another timeout.
+    pub fn with_timeout(&self, timeout: Duration) -> Client {
         Client {
-            limit,
+            timeout,
             ..self.clone()
         }
     }
@@ -92,14 +92,16 @@ impl Client {
     /// Returns the node's metrics. The key is sent only if the node asks for it.
     pub fn metrics(&self) -> anyhow::Result<String> {
         let request = Request::get(format!("{}/metrics", self.url)).body(())?;
-        let mut response = self.run(request).map_err(|error| self.silence(&error))?;
+        let mut response = self
+            .run(request)
+            .map_err(|error| self.transport_error(&error))?;
         if response.status() == 401 {
             response = self.send("GET", "/metrics", Vec::new())?;
         }
-        Ok(String::from_utf8(self.good(response)?)?)
+        Ok(String::from_utf8(self.read_body(response)?)?)
     }
 
-    fn silence(&self, error: &ureq::Error) -> anyhow::Error {
+    fn transport_error(&self, error: &ureq::Error) -> anyhow::Error {
         let hint = hint(&error.to_string());
         anyhow!("cannot reach {}: {error}{hint}", self.url)
     }
@@ -107,7 +109,7 @@ impl Client {
     fn run(&self, request: Request<impl ureq::AsSendBody>) -> Result<Response<Body>, ureq::Error> {
         let request = self.agent.configure_request(request);
         self.agent
-            .run(request.timeout_global(Some(self.limit)).build())
+            .run(request.timeout_global(Some(self.timeout)).build())
     }
 
     pub fn url(&self) -> &str {
@@ -119,17 +121,17 @@ impl Client {
     }
 
     pub fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
-        self.read(self.send("GET", path, Vec::new())?)
+        self.read_json(self.send("GET", path, Vec::new())?)
     }
 
-    /// `None` where the cluster says no for this reason.
+    /// Like `get`, but returns `None` for an error with this reason code.
     pub fn get_unless<T: DeserializeOwned>(
         &self,
         reason: &str,
         path: &str,
     ) -> anyhow::Result<Option<T>> {
-        match self.read(self.send("GET", path, Vec::new())?) {
-            Ok(read) => Ok(Some(read)),
+        match self.read_json(self.send("GET", path, Vec::new())?) {
+            Ok(value) => Ok(Some(value)),
             Err(error) => match error.downcast_ref::<Problem>() {
                 Some(problem) if problem.reason == reason => Ok(None),
                 _ => Err(error),
@@ -137,9 +139,8 @@ impl Client {
         }
     }
 
-    /// What is to be kept as it comes.
     pub fn get_bytes(&self, path: &str) -> anyhow::Result<Vec<u8>> {
-        self.good(self.send("GET", path, Vec::new())?)
+        self.read_body(self.send("GET", path, Vec::new())?)
     }
 
     pub fn post<T: DeserializeOwned>(
@@ -147,21 +148,21 @@ impl Client {
         path: &str,
         body: &impl Serialize,
     ) -> anyhow::Result<T> {
-        self.read(self.send("POST", path, serde_json::to_vec(body)?)?)
+        self.read_json(self.send("POST", path, serde_json::to_vec(body)?)?)
     }
 
-    /// With a body that is already text.
+    /// Like `post`, with a body that is already encoded.
     pub fn post_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
-        self.read(self.send("POST", path, body)?)
+        self.read_json(self.send("POST", path, body)?)
     }
 
     pub fn put<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> anyhow::Result<T> {
-        self.read(self.send("PUT", path, serde_json::to_vec(body)?)?)
+        self.read_json(self.send("PUT", path, serde_json::to_vec(body)?)?)
     }
 
-    /// With a body that is already text.
+    /// Like `put`, with a body that is already encoded.
     pub fn put_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
-        self.read(self.send("PUT", path, body)?)
+        self.read_json(self.send("PUT", path, body)?)
     }
 
     pub fn patch<T: DeserializeOwned>(
@@ -169,17 +170,17 @@ impl Client {
         path: &str,
         body: &impl Serialize,
     ) -> anyhow::Result<T> {
-        self.read(self.send("PATCH", path, serde_json::to_vec(body)?)?)
+        self.read_json(self.send("PATCH", path, serde_json::to_vec(body)?)?)
     }
 
-    /// A call that answers nothing.
-    pub fn order(&self, method: &str, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
+    /// Sends a request and discards the response body.
+    pub fn call(&self, method: &str, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
         let response = self.send(method, path, serde_json::to_vec(body)?)?;
-        self.good(response).map(|_| ())
+        self.read_body(response).map(|_| ())
     }
 
     fn send(&self, method: &str, path: &str, body: Vec<u8>) -> anyhow::Result<Response<Body>> {
-        let deadline = Instant::now() + ELECTION_LIMIT;
+        let deadline = Instant::now() + ELECTION_TIMEOUT;
         let mut key = self.idempotency_key.clone();
         loop {
             let mut response = self.send_once(method, path, &body, key.as_deref())?;
@@ -193,18 +194,14 @@ impl Client {
             let interrupted = serde_json::from_slice::<Problem>(&text)
                 .ok()
                 .filter(|it| it.is(Reason::NoLeader) || it.is(Reason::UnknownOutcome));
-            key = key.or_else(|| {
-                interrupted
-                    .as_ref()?
-                    .in_the_way
-                    .get("idempotency_key")
-                    .cloned()
-            });
-            // Under another key, a change could be made twice.
+            if let Some(problem) = &interrupted {
+                key = key.or_else(|| problem.in_the_way.get("idempotency_key").cloned());
+            }
+            // Without the original idempotency key, a retry could apply a change twice.
             if interrupted.is_none() || (key.is_none() && method != "GET") {
                 return Ok(response.map(|_| Body::builder().data(text)));
             }
-            std::thread::sleep(RETRY_EVERY);
+            std::thread::sleep(RETRY_INTERVAL);
         }
     }
 
@@ -215,7 +212,7 @@ impl Client {
         body: &[u8],
         idempotency_key: Option<&str>,
     ) -> anyhow::Result<Response<Body>> {
-        if self.key.is_empty() && !self.shows_certificate {
+        if self.key.is_empty() && !self.has_certificate {
             bail!("an API key is required. Pass --key or set ONSALE_KEY");
         }
         let mut request = Request::builder()
@@ -230,22 +227,22 @@ impl Client {
         if let Some(key) = idempotency_key {
             request = request.header("idempotency-key", key);
         }
-        let sent = if body.is_empty() || method == "GET" {
+        let result = if body.is_empty() || method == "GET" {
             self.run(request.body(())?)
         } else {
             self.run(request.body(body)?)
         };
-        sent.map_err(|error| self.silence(&error))
+        result.map_err(|error| self.transport_error(&error))
     }
 
-    fn read<T: DeserializeOwned>(&self, response: Response<Body>) -> anyhow::Result<T> {
-        let text = self.good(response)?;
+    fn read_json<T: DeserializeOwned>(&self, response: Response<Body>) -> anyhow::Result<T> {
+        let text = self.read_body(response)?;
         serde_json::from_slice(&text)
             .map_err(|error| anyhow!("{} returned an unexpected response: {error}", self.url))
     }
 
-    /// The body of a success; a problem as one line.
-    fn good(&self, mut response: Response<Body>) -> anyhow::Result<Vec<u8>> {
+    /// Returns the body of a successful response, and turns any other into an error.
+    fn read_body(&self, mut response: Response<Body>) -> anyhow::Result<Vec<u8>> {
         let status = response.status();
         let text = response
             .body_mut()
@@ -258,43 +255,40 @@ impl Client {
         }
         match serde_json::from_slice::<Problem>(&text) {
             Ok(problem) => Err(errors::for_terminal(problem).into()),
-            Err(_) => bail!(
-                "{} returned status {status}: {}",
-                self.url,
-                String::from_utf8_lossy(&text)
-                    .lines()
-                    .next()
-                    .unwrap_or_default()
-            ),
+            Err(_) => {
+                let text = String::from_utf8_lossy(&text);
+                let line = text.lines().next().unwrap_or_default();
+                bail!("{} returned status {status}: {line}", self.url)
+            }
         }
     }
 }
 
 /// Falls back on the released name of `ONSALE_CA_CERT`: clap reads only one variable for an option.
-pub fn ca_cert(given: Option<&Path>) -> Option<PathBuf> {
+pub fn ca_cert(path: Option<&Path>) -> Option<PathBuf> {
     let released = || std::env::var_os("ONSALE_AUTHORITY").map(PathBuf::from);
-    given.map(Path::to_owned).or_else(released)
+    path.map(Path::to_owned).or_else(released)
 }
 
-/// Names the cause of a failed handshake, and what helps.
+/// Returns the cause and the remedy for a failed connection, if the error is a known one.
 fn hint(error: &str) -> &'static str {
-    let says = |words: &[&str]| words.iter().any(|word| error.contains(word));
-    if says(&["UnknownIssuer", "BadSignature"]) {
+    let mentions = |words: &[&str]| words.iter().any(|word| error.contains(word));
+    if mentions(&["UnknownIssuer", "BadSignature"]) {
         ". Its certificate is signed by an unknown CA. Pass the CA certificate with \
          --ca-cert, such as certs/nodes.pem"
-    } else if says(&["InvalidContentType"]) {
+    } else if mentions(&["InvalidContentType"]) {
         ". The node does not use TLS. Use --url http://…"
-    } else if says(&["invalid HTTP version"]) {
+    } else if mentions(&["invalid HTTP version"]) {
         ". This is not a node's HTTP address, and may be its gRPC address. The default HTTP port is 7200"
-    } else if says(&["CertificateExpired"]) {
+    } else if mentions(&["CertificateExpired"]) {
         ". Your certificate has expired or is not yet valid. Create a new one with `onsale \
          certs caller KEY_ID`"
-    } else if says(&["UnknownCA", "DecryptError"]) {
+    } else if mentions(&["UnknownCA", "DecryptError"]) {
         ". Your certificate belongs to another cluster. Create one for this cluster with \
          `onsale certs caller KEY_ID`"
-    } else if says(&["not valid for name"]) {
+    } else if mentions(&["not valid for name"]) {
         ". Add the name with `onsale certs node ID --host NAME`"
-    } else if says(&["certificate expired"]) {
+    } else if mentions(&["certificate expired"]) {
         ". Renew it with `onsale certs node ID`"
     } else {
         ""
@@ -311,7 +305,7 @@ mod tests {
     fn an_interrupted_change_is_retried_only_under_its_first_key() {
         let no_leader = Problem::new(Reason::NoLeader, "an election is running");
         let json = |problem: &Problem| serde_json::to_string(problem).unwrap();
-        let answers = [
+        let responses = [
             (
                 503,
                 json(&no_leader.clone().with("idempotency_key", "first")),
@@ -323,7 +317,7 @@ mod tests {
         let listener = mocks::listen();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let node = std::thread::spawn(move || {
-            answers.map(|(status, body)| {
+            responses.map(|(status, body)| {
                 let (stream, _) = listener.accept().unwrap();
                 let request = Request::read(&stream).unwrap();
                 respond(&stream, status, body).unwrap();
@@ -335,12 +329,8 @@ mod tests {
             .waiting_for_leader();
         let post = || client.post_text::<u32>("/v1/events", b"end\n".to_vec());
         assert_eq!(post().unwrap(), 7);
-        assert!(
-            post()
-                .unwrap_err()
-                .to_string()
-                .contains("an election is running")
-        );
+        let error = post().unwrap_err().to_string();
+        assert!(error.contains("an election is running"));
         assert_eq!(node.join().unwrap(), [false, true, true, false]);
     }
 }

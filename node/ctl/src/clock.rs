@@ -1,11 +1,11 @@
-//! `onsale ctl clock`.
+//! `onsale ctl clock`: shows each node's time, or confirms a time that a node treats as provisional.
 
 use clap::Subcommand;
 use onsale_api::requests::ConfirmClock;
 use onsale_api::responses::NodeList;
 use serde_json::{Value, json};
 
-use crate::Shown;
+use crate::Output;
 use crate::client::Client;
 use crate::reports::report;
 
@@ -20,7 +20,7 @@ pub enum Clock {
     },
 }
 
-pub fn run(client: &Client, verb: Option<Clock>) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Option<Clock>) -> anyhow::Result<Output> {
     let list: NodeList = client.get("/v1/nodes")?;
     let mut nodes = Vec::new();
     for node in list.nodes {

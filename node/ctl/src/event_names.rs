@@ -15,7 +15,7 @@ use units::text::{Search, same_in_order};
 use crate::catalogue::{local_start, start_ms};
 use crate::client::Client;
 
-/// The events that one error lists.
+/// The maximum number of events that an error message lists.
 const LISTED_MAX: usize = 12;
 
 /// The events on a command line as they were typed, each with its ID once that is known.
@@ -32,7 +32,7 @@ impl EventNames {
             let names = self.clone();
             arg.value_parser(move |text: &str| names.parse(text))
         });
-        command.mut_subcommands(|below| self.accept(below))
+        command.mut_subcommands(|child| self.accept(child))
     }
 
     /// Finds the IDs. Calls the cluster only if there are names.
@@ -58,11 +58,8 @@ impl EventNames {
     }
 
     fn parse(&self, text: &str) -> Result<u64, String> {
-        let given = id(text).map_err(|error| error.to_string())?;
-        Ok(*self
-            .ids()
-            .entry(text.to_owned())
-            .or_insert(given.unwrap_or_default()))
+        let id = id(text).map_err(|error| error.to_string())?.unwrap_or(0);
+        Ok(*self.ids().entry(text.to_owned()).or_insert(id))
     }
 
     fn ids(&self) -> MutexGuard<'_, BTreeMap<String, u64>> {
@@ -102,11 +99,7 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
         return Ok(id);
     }
     let (same, words) = (named(events, text), Search::new(text));
-    let similar = Vec::from_iter(
-        events
-            .iter()
-            .filter(|event| words.matches([event.name.as_str()])),
-    );
+    let similar = Vec::from_iter(events.iter().filter(|it| words.matches([it.name.as_str()])));
     match same.len() {
         1 => Ok(same[0].event_id),
         0 if similar.is_empty() => {
@@ -114,16 +107,16 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
         }
         0 => bail!(
             "no event is named {text:?}. Similar names: {}",
-            listed(similar)
+            describe(similar)
         ),
         count => bail!(
             "{count} events are named {text:?}. Add the date to the name, or use an ID: {}",
-            listed(same)
+            describe(same)
         ),
     }
 }
 
-/// Like `find`, but a name that only the performances of one series share means its original, or else its first.
+/// Like `find`, but if all matches are performances of one series, returns its original event, or else its earliest.
 pub fn find_in_series(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
     let mut same = named(events, text);
     same.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
@@ -159,19 +152,21 @@ fn named<'a>(events: &'a [EventEntry], text: &str) -> Vec<&'a EventEntry> {
         &|event| same_in_order(&event.name, text),
         &has_date,
     ];
-    let mut found = tests
+    let mut matches = tests
         .into_iter()
         .map(|test| Vec::from_iter(events.iter().filter(|event| test(event))));
-    found.find(|found| !found.is_empty()).unwrap_or_default()
+    matches
+        .find(|matches| !matches.is_empty())
+        .unwrap_or_default()
 }
 
-fn listed(mut events: Vec<&EventEntry>) -> String {
+fn describe(mut events: Vec<&EventEntry>) -> String {
     events.sort_by_key(|event| event.starts_at.clone());
-    let shown = events.iter().take(LISTED_MAX).map(|event| {
+    let items = events.iter().take(LISTED_MAX).map(|event| {
         let starts_at = local_start(event).unwrap_or_else(|| "no start time".into());
         format!("{} ({:?}, {starts_at})", event.event_id, event.name)
     });
-    let mut text = shown.collect::<Vec<_>>().join(", ");
+    let mut text = items.collect::<Vec<_>>().join(", ");
     if events.len() > LISTED_MAX {
         text += " and more (see `onsale ctl events list`)";
     }

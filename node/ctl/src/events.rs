@@ -1,4 +1,4 @@
-//! `onsale ctl events …`.
+//! `onsale ctl events`: creates, inspects and changes events, and controls their sales.
 
 use std::path::Path;
 
@@ -16,56 +16,58 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use super::args::{ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
-use super::{Shown, apply, plans, tables};
+use super::{Output, apply, plans, tables};
 use crate::catalogue::Catalogue;
 use crate::client::Client;
 use crate::{errors, problems};
 
-pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Output> {
     match verb {
         Events::List { trouble: true } => {
-            let list = problems::look(client)?;
-            Shown::new(&list, tables::trouble(&list))
+            let list = problems::list(client)?;
+            Output::new(&list, tables::problems(&list))
         }
         Events::List { trouble: false } => {
             let list: EventList = client.get("/v1/events")?;
             let catalogue = Catalogue::read_if(client, !as_json);
-            Shown::new(&list, tables::events(&list, &catalogue))
+            Output::new(&list, tables::events(&list, &catalogue))
         }
-        Events::Create(create) => created(client, create),
+        Events::Create(create) => run_create(client, create),
         Events::Apply(apply) => apply::run(client, apply),
         Events::Show { event } => {
             let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
-            let mut shown = summary.clone();
+            let mut displayed = summary.clone();
             if !as_json && summary.phase == "closed" && is_cancelled(client, event) {
-                shown.phase = "cancelled".into();
+                displayed.phase = "cancelled".into();
             }
-            Shown::new(&summary, tables::event(&shown))
+            Output::new(&summary, tables::event(&displayed))
         }
         Events::Change(change) => crate::performance::change(client, change),
         Events::Listing(edit) => crate::listing::run(client, edit),
         Events::Delete { event } => {
-            client.order("DELETE", &format!("/v1/events/{event}"), &json!({}))?;
-            Ok(Shown::done(&format!("event {event} was deleted")))
+            client.call("DELETE", &format!("/v1/events/{event}"), &json!({}))?;
+            Ok(Output::done(&format!("event {event} was deleted")))
         }
-        Events::Open { event } => command(client, event, "open", "the sale is open"),
-        Events::Pause { event } => command(client, event, "pause", "the sale is paused"),
-        Events::Resume { event } => command(client, event, "resume", "the sale is open again"),
-        Events::Close { event } => command(client, event, "close", "the sale is closed"),
-        Events::Reopen { event } => command(client, event, "reopen", "the test sale was reset"),
+        Events::Open { event } => change_phase(client, event, "open", "the sale is open"),
+        Events::Pause { event } => change_phase(client, event, "pause", "the sale is paused"),
+        Events::Resume { event } => change_phase(client, event, "resume", "the sale is open again"),
+        Events::Close { event } => change_phase(client, event, "close", "the sale is closed"),
+        Events::Reopen { event } => {
+            change_phase(client, event, "reopen", "the test sale was reset")
+        }
         Events::Release { event } => {
-            client.order("POST", &format!("/v1/events/{event}/release"), &json!({}))?;
-            Ok(Shown::done(&format!("event {event} is no longer frozen")))
+            client.call("POST", &format!("/v1/events/{event}/release"), &json!({}))?;
+            Ok(Output::done(&format!("event {event} is no longer frozen")))
         }
         Events::Move { event, to } => {
             let path = format!("/v1/events/{event}/move");
             let moved: Moved = client.post(&path, &MoveEvent { group: to })?;
             let stayed = moved.from_group == moved.to_group;
-            Ok(Shown::new(&moved, moved_text(&moved))?.unchanged_if(stayed, "no move was needed"))
+            Ok(Output::new(&moved, moved_text(&moved))?.unchanged_if(stayed, "no move was needed"))
         }
         Events::Seats { event } => {
             let layout: Layout = client.get(&format!("/v1/events/{event}/layout"))?;
-            Shown::new(&layout, tables::layout(&layout))
+            Output::new(&layout, tables::layout(&layout))
         }
         Events::Block {
             event,
@@ -79,26 +81,26 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown
         } => on_seats(client, event, "unblock", list(seats, purpose)),
         Events::Blocked { event } => {
             let blocked: Blocked = client.get(&format!("/v1/events/{event}/blocked"))?;
-            Shown::new(&blocked, tables::blocked(&blocked))
+            Output::new(&blocked, tables::blocked(&blocked))
         }
         Events::Note { event, note } => {
             let path = format!("/v1/events/{event}/note");
             let applied: Applied = client.put(&path, &Note { note })?;
-            Shown::new(&applied, tables::applied(&applied, "note saved"))
+            Output::new(&applied, tables::applied(&applied, "note saved"))
         }
         Events::Forecast { event } => {
             let forecast: Forecast = client.get(&format!("/v1/events/{event}/forecast"))?;
-            Shown::new(&forecast, tables::forecast(&forecast))
+            Output::new(&forecast, tables::forecast(&forecast))
         }
         Events::Recommendations { event } => {
             let path = format!("/v1/events/{event}/recommendations");
             let list: RecommendationList = client.get(&path)?;
-            Shown::new(&list, tables::recommendations(&list))
+            Output::new(&list, tables::recommendations(&list))
         }
         Events::ProposePrices { event, categories } => {
             let path = format!("/v1/events/{event}/price-proposals");
             let proposal: PriceProposal = client.post(&path, &ProposePrices { categories })?;
-            Shown::new(&proposal, tables::price_proposal(&proposal))
+            Output::new(&proposal, tables::price_proposal(&proposal))
         }
         Events::DecidePrices {
             event,
@@ -112,7 +114,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Shown
             };
             let path = format!("/v1/events/{event}/price-decisions");
             let decision: PriceDecision = client.post(&path, &body)?;
-            Shown::new(&decision, tables::price_decision(&decision))
+            Output::new(&decision, tables::price_decision(&decision))
         }
         Events::Rules(SetRules { event, rules }) => set_rules(client, event, rules),
     }
@@ -140,7 +142,7 @@ fn moved_text(moved: &Moved) -> String {
     }
 }
 
-/// The body as the API reads it; the plan goes in as the text it is.
+/// The request body for creating an event. The plan's JSON is embedded unchanged.
 #[derive(Serialize)]
 struct Body<'a> {
     name: &'a str,
@@ -159,7 +161,7 @@ struct Body<'a> {
 }
 
 /// An event to be created.
-pub(crate) struct New<'a> {
+pub(crate) struct NewEvent<'a> {
     pub name: &'a str,
     pub venue: &'a str,
     pub organiser: &'a str,
@@ -173,7 +175,7 @@ pub(crate) struct New<'a> {
 }
 
 /// Creates an event from a plan's file.
-pub(crate) fn create(client: &Client, new: &New<'_>) -> anyhow::Result<EventSummary> {
+pub(crate) fn create(client: &Client, new: &NewEvent<'_>) -> anyhow::Result<EventSummary> {
     let file = new.plan.display();
     let text = plans::read(new.plan)?;
     let text = plan::encoding::utf8(&text);
@@ -201,7 +203,7 @@ pub(crate) fn create(client: &Client, new: &New<'_>) -> anyhow::Result<EventSumm
 
 /// Points out a cap of 0, which closes a channel although 0 means "no limit" in other rules.
 pub(crate) fn warn_of_closed_channels(rules: &Rules) {
-    for closed in rules.channels.iter().filter(|one| one.cap == Some(0)) {
+    for closed in rules.channels.iter().filter(|it| it.cap == Some(0)) {
         eprintln!(
             "warning: channel {} has a cap of 0, so nobody can buy through it. For no limit, remove the cap",
             closed.channel
@@ -209,67 +211,51 @@ pub(crate) fn warn_of_closed_channels(rules: &Rules) {
     }
 }
 
-fn created(client: &Client, new: Create) -> anyhow::Result<Shown> {
-    let summary = create(
-        client,
-        &New {
-            name: &new.name,
-            venue: &new.venue,
-            organiser: &new.organiser,
-            starts_at: new.starts_at.as_deref(),
-            details: new.details,
-            test_mode: new.test_mode,
-            dedupe: new.dedupe,
-            stage: new.stage.as_deref(),
-            rules: changed(Rules::default(), new.rules),
-            plan: &new.plan,
-        },
-    )?;
-    Shown::new(&summary, tables::event(&summary))
+fn run_create(client: &Client, new: Create) -> anyhow::Result<Output> {
+    let event = NewEvent {
+        name: &new.name,
+        venue: &new.venue,
+        organiser: &new.organiser,
+        starts_at: new.starts_at.as_deref(),
+        details: new.details,
+        test_mode: new.test_mode,
+        dedupe: new.dedupe,
+        stage: new.stage.as_deref(),
+        rules: merge_rules(Rules::default(), new.rules),
+        plan: &new.plan,
+    };
+    let summary = create(client, &event)?;
+    Output::new(&summary, tables::event(&summary))
 }
 
-pub(super) fn changed(rules: Rules, changes: RuleChanges) -> Rules {
-    let RuleChanges {
-        hold_ttl_s,
-        hold_life_max_s,
-        buyer_limit,
-        shared_buyers,
-        hold_seats_max,
-        channels,
-    } = changes;
+pub(super) fn merge_rules(rules: Rules, changes: RuleChanges) -> Rules {
     Rules {
-        hold_ttl_s: hold_ttl_s.unwrap_or(rules.hold_ttl_s),
-        hold_life_max_s: hold_life_max_s.unwrap_or(rules.hold_life_max_s),
-        buyer_limit: buyer_limit.unwrap_or(rules.buyer_limit),
-        hold_seats_max: hold_seats_max.unwrap_or(rules.hold_seats_max),
-        shared_buyers: shared_buyers.unwrap_or(rules.shared_buyers),
-        channels: match channels.is_empty() {
-            true => rules.channels,
-            false => channels
-                .into_iter()
-                .map(|change| changed_channel(&rules.channels, change))
-                .collect(),
+        hold_ttl_s: changes.hold_ttl_s.unwrap_or(rules.hold_ttl_s),
+        hold_life_max_s: changes.hold_life_max_s.unwrap_or(rules.hold_life_max_s),
+        buyer_limit: changes.buyer_limit.unwrap_or(rules.buyer_limit),
+        hold_seats_max: changes.hold_seats_max.unwrap_or(rules.hold_seats_max),
+        shared_buyers: changes.shared_buyers.unwrap_or(rules.shared_buyers),
+        channels: if changes.channels.is_empty() {
+            rules.channels
+        } else {
+            let merge = |change| merge_channel(&rules.channels, change);
+            changes.channels.into_iter().map(merge).collect()
         },
     }
 }
 
-fn changed_channel(known: &[Channel], change: ChannelChange) -> Channel {
-    let ChannelChange {
-        channel,
-        floor,
-        cap,
-        hold_ttl_s,
-    } = change;
-    let before = known.iter().find(|known| known.channel == channel);
+fn merge_channel(existing: &[Channel], change: ChannelChange) -> Channel {
+    let before = existing.iter().find(|it| it.channel == change.channel);
+    let hold_ttl_s = change.hold_ttl_s.or(before.map(|it| it.hold_ttl_s));
     Channel {
-        channel,
-        floor,
-        cap,
-        hold_ttl_s: hold_ttl_s.unwrap_or(before.map_or(0, |known| known.hold_ttl_s)),
+        channel: change.channel,
+        floor: change.floor,
+        cap: change.cap,
+        hold_ttl_s: hold_ttl_s.unwrap_or(0),
     }
 }
 
-/// Asks the sale, or else the catalogue, which lags but which more roles may read.
+/// Asks the sale, and falls back on the catalogue, which lags but is readable by more roles.
 pub(crate) fn is_cancelled(client: &Client, event: u64) -> bool {
     match client.get::<Value>(&format!("/v1/events/{event}/returns")) {
         Ok(returns) => returns["fate"] == "cancelled",
@@ -277,22 +263,22 @@ pub(crate) fn is_cancelled(client: &Client, event: u64) -> bool {
     }
 }
 
-fn command(client: &Client, event: u64, verb: &str, outcome: &str) -> anyhow::Result<Shown> {
+fn change_phase(client: &Client, event: u64, verb: &str, outcome: &str) -> anyhow::Result<Output> {
     let applied: Applied = client
         .post(&format!("/v1/events/{event}/{verb}"), &json!({}))
         .map_err(|error| errors::wrong_state(client, event, verb, error))?;
-    let is_shut = || {
+    let is_off_sale = || {
         let summary = client.get::<EventSummary>(&format!("/v1/events/{event}"));
         summary.is_ok_and(|it| {
             it.revision >= applied.revision && ["announced", "closed"].contains(&it.phase.as_str())
         })
     };
-    if ["open", "resume", "reopen"].contains(&verb) && is_shut() {
+    if ["open", "resume", "reopen"].contains(&verb) && is_off_sale() {
         eprintln!(
             "warning: nothing is sold, because the event is outside its sales window. Change its times with `onsale ctl events change`"
         );
     }
-    Shown::new(&applied, format!("event {event}: {outcome}"))
+    Output::new(&applied, format!("event {event}: {outcome}"))
 }
 
 fn list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
@@ -309,41 +295,36 @@ fn list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
     list
 }
 
-fn on_seats(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Shown> {
+fn on_seats(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Output> {
     let path = format!("/v1/events/{event}/{verb}");
-    let blocked = || {
-        client
-            .get::<Value>(&format!("/v1/events/{event}/blocked"))
-            .ok()
-    };
+    let blocked_path = format!("/v1/events/{event}/blocked");
+    let blocked = || client.get::<Value>(&blocked_path).ok();
     let before = list.purpose.as_ref().and_then(|_| blocked());
     let applied: Applied = client.post(&path, &list)?;
-    let mut shown = Shown::new(&applied, tables::applied(&applied, &format!("{verb}ed")))?;
+    let mut output = Output::new(&applied, tables::applied(&applied, &format!("{verb}ed")))?;
     match (&list.purpose, applied.seats) {
         (Some(purpose), 0) if verb == "unblock" => {
-            shown = shown.unchanged_if(true, &format!("no seat is blocked for {purpose:?}"));
+            output = output.unchanged_if(true, &format!("no seat is blocked for {purpose:?}"));
         }
         (Some(purpose), 0) => {
-            shown.table =
+            output.table =
                 format!("The seats were already blocked. Their reason was changed to {purpose:?}.");
             let is_same = before.is_some() && before == blocked();
-            shown = shown.unchanged_if(
-                is_same,
-                &format!("the seats are already blocked for {purpose:?}"),
-            );
+            let reason = format!("the seats are already blocked for {purpose:?}");
+            output = output.unchanged_if(is_same, &reason);
         }
         _ => {}
     }
-    Ok(shown)
+    Ok(output)
 }
 
-fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Result<Shown> {
+fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Result<Output> {
     if changes == RuleChanges::default() {
         bail!("nothing was changed: specify at least one rule (see --help)");
     }
     let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
-    let rules = changed(summary.rules, changes);
+    let rules = merge_rules(summary.rules, changes);
     let applied: Applied = client.put(&format!("/v1/events/{event}/rules"), &rules)?;
     warn_of_closed_channels(&rules);
-    Shown::new(&applied, tables::applied(&applied, "rules changed"))
+    Output::new(&applied, tables::applied(&applied, "rules changed"))
 }

@@ -1,4 +1,4 @@
-//! `onsale ctl flags`: behaviours for a share of the buyers.
+//! `onsale ctl flags`: manages feature flags, which apply to a percentage of buyers. The API calls them releases.
 
 use clap::{Args, Subcommand};
 use onsale_api::feature_flags::Side;
@@ -7,7 +7,7 @@ use onsale_api::responses::ReleaseList;
 use serde_json::{Value, json};
 
 use crate::client::Client;
-use crate::{Shown, tables};
+use crate::{Output, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Release {
@@ -58,19 +58,19 @@ pub struct Set {
     again: bool,
 }
 
-pub fn run(client: &Client, verb: Release) -> anyhow::Result<Shown> {
-    let asked = match verb {
-        Release::List => return shown(&client.get("/v1/releases")?),
+pub fn run(client: &Client, verb: Release) -> anyhow::Result<Output> {
+    let request = match verb {
+        Release::List => return render(&client.get("/v1/releases")?),
         Release::Set(set) => {
-            // JSON would make it null, which leaves the share as it is.
+            // JSON would encode NaN or infinity as null, which means "unchanged".
             let is_number = set.percent.is_none_or(f64::is_finite);
             anyhow::ensure!(is_number, "--percent must be between 0 and 100");
             SetRelease {
                 name: set.name,
                 percent: set.percent,
                 value: set.value,
-                channels: Some(set.channels).filter(|named| set.all_channels || !named.is_empty()),
-                event_ids: Some(set.events).filter(|named| set.all_events || !named.is_empty()),
+                channels: Some(set.channels).filter(|ids| set.all_channels || !ids.is_empty()),
+                event_ids: Some(set.events).filter(|ids| set.all_events || !ids.is_empty()),
                 tolerance: set.tolerance,
                 again: set.again,
                 remove: false,
@@ -88,9 +88,9 @@ pub fn run(client: &Client, verb: Release) -> anyhow::Result<Shown> {
         },
     };
     let before = client.get::<ReleaseList>("/v1/releases").ok();
-    let after: ReleaseList = client.put("/v1/releases", &asked)?;
+    let after: ReleaseList = client.put("/v1/releases", &request)?;
     let is_same = before.is_some_and(|before| settings(&before) == settings(&after));
-    Ok(shown(&after)?.unchanged_if(is_same, "the flag already has these settings"))
+    Ok(render(&after)?.unchanged_if(is_same, "the flag already has these settings"))
 }
 
 /// Returns what `set` can change, without the counts of calls.
@@ -111,51 +111,42 @@ fn settings(list: &ReleaseList) -> Vec<Value> {
         .collect()
 }
 
-fn shown(list: &ReleaseList) -> anyhow::Result<Shown> {
+fn render(list: &ReleaseList) -> anyhow::Result<Output> {
     if list.releases.is_empty() {
-        return Shown::new(list, "no feature flags".into());
+        return Output::new(list, "no feature flags".into());
     }
     let columns = "name state percent value channels events tolerance with without";
-    let mut table = tables::with(&columns.split(' ').collect::<Vec<_>>());
-    let mut findings = String::new();
+    let mut table = tables::new_table(&columns.split(' ').collect::<Vec<_>>());
+    let mut rollbacks = String::new();
     for release in &list.releases {
         table.add_row([
             release.name.clone(),
             release.state.replace("returned", "rolled back"),
             release.percent.to_string(),
             release.value.to_string(),
-            listed(&release.channels),
-            listed(&release.event_ids),
+            join_or_all(&release.channels),
+            join_or_all(&release.event_ids),
             release.tolerance.to_string(),
-            side(release.on),
-            side(release.off),
+            call_counts(release.on),
+            call_counts(release.off),
         ]);
-        if let Some(why) = &release.returned {
-            findings += &format!("\n{} was rolled back: {why}", release.name);
+        if let Some(reason) = &release.returned {
+            rollbacks += &format!("\n{} was rolled back: {reason}", release.name);
         }
     }
-    Shown::new(list, table.trim_fmt() + &findings)
+    Output::new(list, table.trim_fmt() + &rollbacks)
 }
 
-fn listed<T: ToString>(named: &[T]) -> String {
-    if named.is_empty() {
+fn join_or_all<T: ToString>(ids: &[T]) -> String {
+    if ids.is_empty() {
         return "all".into();
     }
-    named
-        .iter()
-        .map(T::to_string)
-        .collect::<Vec<_>>()
-        .join(", ")
+    Vec::from_iter(ids.iter().map(T::to_string)).join(", ")
 }
 
-fn side(side: Option<Side>) -> String {
-    side.map_or_else(
-        || "not evaluated".into(),
-        |side| {
-            format!(
-                "{} calls, {} failed, {} slow",
-                side.calls, side.failed, side.slow
-            )
-        },
-    )
+fn call_counts(counts: Option<Side>) -> String {
+    match counts {
+        Some(it) => format!("{} calls, {} failed, {} slow", it.calls, it.failed, it.slow),
+        None => "not evaluated".into(),
+    }
 }

@@ -1,5 +1,5 @@
-//! Reads the files that commands name, each up to a limit. Also keeps the files and the clock of a gate or a box office,
-//! which work without a network and may lose power at any moment.
+//! Reads input files with size limits. Also provides locks, atomic writes and the clock for gates and box offices,
+//! which work offline and may lose power at any time.
 
 use std::fs::File;
 use std::io::{self, BufRead, Read as _, Write as _};
@@ -12,7 +12,7 @@ use onsale_api::price_list;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The limit for what the cluster answers, and so for the files in which answers are saved.
+/// The size limit of a response, and therefore of the files in which responses are saved.
 pub const SAVED_BYTES_MAX: usize = 256 << 20;
 
 pub fn now_ms() -> u64 {
@@ -21,15 +21,16 @@ pub fn now_ms() -> u64 {
         .map_or(0, |since| since.as_millis() as u64)
 }
 
-fn beside(file: &Path, ending: &str) -> PathBuf {
+fn with_suffix(file: &Path, suffix: &str) -> PathBuf {
     let mut name = file.as_os_str().to_owned();
-    name.push(ending);
+    name.push(suffix);
     name.into()
 }
 
-/// Keeps other processes from a file until the result is dropped.
+/// Locks a file against other processes until the result is dropped.
 pub fn lock(file: &Path) -> anyhow::Result<File> {
-    let lock = File::create(beside(file, ".lock")).with_context(|| file.display().to_string())?;
+    let lock =
+        File::create(with_suffix(file, ".lock")).with_context(|| file.display().to_string())?;
     lock.try_lock()
         .with_context(|| format!("another onsale process is using {}", file.display()))?;
     Ok(lock)
@@ -42,7 +43,7 @@ pub fn bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
 /// Reads a file in UTF-8 or UTF-16.
 pub fn text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
     plan::encoding::text(&bytes(file, bytes_max)?)
-        .map_err(|why| anyhow!("{}: {why}", file.display()))
+        .map_err(|error| anyhow!("{}: {error}", file.display()))
 }
 
 /// Reads a policy. Only the cluster can check it fully, because it names partners and destinations.
@@ -77,10 +78,10 @@ pub fn line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     Ok((length > 0).then(|| String::from_utf8_lossy(&line).into_owned()))
 }
 
-/// Replaces a file whole and durably. Only its owner may read it.
+/// Replaces a JSON file atomically and durably. Only its owner may read it.
 pub fn write(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
     let write = || {
-        let new = beside(file, ".new");
+        let new = with_suffix(file, ".new");
         let mut out = File::options()
             .write(true)
             .create(true)

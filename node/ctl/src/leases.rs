@@ -1,4 +1,5 @@
-//! `onsale ctl leases …`: a box office without a network. Its lease is one file, which every sale rewrites before it prints.
+//! `onsale ctl leases`: an offline box office. A *lease* is a set of seats that only this box office may sell until a
+//! deadline. It is stored in one file, which every sale rewrites before it prints a ticket.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -9,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::operations::escape;
-use super::{Shown, files};
+use super::{Output, files};
 use crate::client::Client;
 use crate::reports::report;
 
@@ -93,12 +94,12 @@ struct Lease {
     is_closed: bool,
 }
 
-/// A clock that is further behind what the box office has seen is not trusted.
+/// The clock is not trusted if it is further than this behind the latest time seen.
 const CLOCK_SLACK_MS: u64 = 180_000;
 
-pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
     let mut is_repeat = false;
-    let told = match verb {
+    let response = match verb {
         Leases::Take {
             event,
             file,
@@ -127,12 +128,12 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
             let body = json!({ "partner_id": partner, "until": until, "seats": named, "standing": standing });
             let lease: Lease = client.post(&format!("/v1/events/{event}/leases"), &body)?;
             files::write(&file, &lease)?;
-            return Ok(lease.show(lease.left(), "number place price"));
+            return Ok(lease.show(lease.unsold(), "number place price"));
         }
         Leases::Left { file } => {
             let mut lease: Lease = files::read(&file)?;
             lease.seen_ms = lease.seen_ms.max(files::now_ms());
-            return Ok(lease.show(lease.left(), "number place price"));
+            return Ok(lease.show(lease.unsold(), "number place price"));
         }
         Leases::Sell {
             file,
@@ -142,20 +143,16 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
         Leases::Report { file, last } => {
             let _lock = files::lock(&file)?;
             let mut lease: Lease = files::read(&file)?;
-            // Closed first: the report may arrive although its answer does not.
+            // Close the lease first, because the report may be applied even if its response is lost.
             lease.is_closed |= last || files::now_ms() >= lease.until_ms;
             files::write(&file, &lease)?;
-            let path = format!(
-                "/v1/events/{}/leases/{}/report",
-                lease.event_id,
-                escape(&lease.lease_id)
-            );
-            let body = json!({ "sold": lease.sold, "is_last": lease.is_closed });
             let list = format!("/v1/events/{}/leases", lease.event_id);
-            let (told, is_same): (Value, _) =
+            let path = format!("{list}/{}/report", escape(&lease.lease_id));
+            let body = json!({ "sold": lease.sold, "is_last": lease.is_closed });
+            let (response, is_same): (Value, _) =
                 crate::unchanged::around(client, &list, || client.post(&path, &body))?;
             is_repeat = is_same;
-            let row = &told["leases"][0];
+            let row = &response["leases"][0];
             let is_cancelled = row["is_event_cancelled"] == true;
             lease.is_closed |= is_cancelled || row["state"] != "selling";
             files::write(&file, &lease)?;
@@ -164,7 +161,7 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
                     "the event is cancelled, so this lease has ended. Refund the tickets that you sold"
                 );
             }
-            told
+            response
         }
         Leases::List { event } => client.get(&format!("/v1/events/{event}/leases"))?,
         Leases::End {
@@ -176,18 +173,13 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Shown> {
             client.post(&path, &json!({ "accept_unreported": accept_unreported }))?
         }
     };
-    Ok(report(
-        told,
-        "",
-        &[(
-            "leases",
-            "lease_id partner_id state until leased reported_sold unreported lost refund_owed",
-        )],
-    )
-    .unchanged_if(is_repeat, "there are no new sales to report"))
+    let columns =
+        "lease_id partner_id state until leased reported_sold unreported lost refund_owed";
+    let output = report(response, "", &[("leases", columns)]);
+    Ok(output.unchanged_if(is_repeat, "there are no new sales to report"))
 }
 
-fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<Shown> {
+fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<Output> {
     let _lock = files::lock(file)?;
     let mut lease: Lease = files::read(file)?;
     draw.map(std::fs::create_dir_all)
@@ -196,27 +188,24 @@ fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<
     let sold = lease.sell(numbers, files::now_ms());
     files::write(file, &lease)?;
     let sold = sold?;
-    for (folder, place) in sold.iter().filter_map(|place| draw.zip(Some(place))) {
+    for (dir, place) in sold.iter().filter_map(|place| draw.zip(Some(place))) {
         let text = |field| lease.tickets[place - 1][field].as_str().unwrap_or_default();
         let picture = tickets::svg(text("code")).unwrap_or_default();
-        if let Err(why) = std::fs::write(
-            folder.join(format!("{}.svg", escape(text("number")))),
-            picture,
-        ) {
-            eprintln!(
-                "ticket {} was sold, but its QR code could not be saved: {why}",
-                text("number")
-            );
+        let number = text("number");
+        let path = dir.join(format!("{}.svg", escape(number)));
+        if let Err(error) = std::fs::write(path, picture) {
+            eprintln!("ticket {number} was sold, but its QR code could not be saved: {error}");
         }
     }
     Ok(lease.show(sold.into_iter(), "number place price code"))
 }
 
 impl Lease {
-    fn left(&self) -> impl Iterator<Item = usize> {
+    /// Returns the positions, counted from 1, of the tickets that are still on sale.
+    fn unsold(&self) -> impl Iterator<Item = usize> {
         (1..=self.tickets.len()).filter(|place| {
             let end_ms = self.sale_ends_ms.get(place - 1);
-            // The end of the whole lease hides no ticket, so that the unsold ones can still be counted.
+            // Tickets stay listed after the whole lease has ended, so that the unsold ones can still be counted.
             let has_ended =
                 end_ms.is_some_and(|end_ms| *end_ms <= self.seen_ms && *end_ms < self.until_ms);
             !self.sold.contains(place) && !has_ended
@@ -233,31 +222,28 @@ impl Lease {
             self.seen_ms - now_ms <= CLOCK_SLACK_MS,
             "this computer's clock is behind. Correct it before selling"
         );
-        let named = numbers.iter().map(|number| {
+        let requested = numbers.iter().map(|number| {
             let short =
                 tickets::TicketId::read_typed(self.event_id, number).map(tickets::TicketId::short);
             let short = short.with_context(|| format!("ticket {number}"))?;
-            let found = self
-                .left()
+            let position = self
+                .unsold()
                 .find(|place| self.tickets[place - 1]["number"] == short.as_str());
-            found.with_context(|| {
+            position.with_context(|| {
                 format!("ticket {number} is already sold, no longer on sale, or not in this lease")
             })
         });
-        let mut places: BTreeSet<usize> = named.collect::<Result<_, _>>()?;
+        let mut places: BTreeSet<usize> = requested.collect::<Result<_, _>>()?;
         if places.is_empty() {
-            places.insert(
-                self.left()
-                    .next()
-                    .context("all tickets in the lease are sold or no longer on sale")?,
-            );
+            let next = self.unsold().next();
+            places.insert(next.context("all tickets in the lease are sold or no longer on sale")?);
         }
         self.sold.extend(&places);
         Ok(places)
     }
 
-    fn show(&self, places: impl Iterator<Item = usize>, columns: &str) -> Shown {
-        let shown = |place: usize| {
+    fn show(&self, places: impl Iterator<Item = usize>, columns: &str) -> Output {
+        let row = |place: usize| {
             columns
                 .split(' ')
                 .chain(["typed_number"])
@@ -269,8 +255,8 @@ impl Lease {
             "lease_id": self.lease_id,
             "currency": self.currency,
             "tax_is_added": self.tax_is_added,
-            "left": self.left().count(),
-            "tickets": places.map(shown).collect::<Value>(),
+            "left": self.unsold().count(),
+            "tickets": places.map(row).collect::<Value>(),
         });
         report(json, "event left tax_is_added", &[("tickets", columns)])
     }
@@ -292,22 +278,17 @@ mod tests {
     }
 
     #[test]
-    fn a_box_office_sells_each_ticket_once_and_none_after_the_end_whatever_its_clock_is_set_to() {
+    fn tickets_sell_once_and_turning_the_clock_back_does_not_extend_a_lease() {
         let file = json!({
             "event_id": 1, "lease_id": "", "made_at_ms": 1_000_000, "until_ms": 2_000_000, "currency": "EUR",
             "tax_is_added": false, "tickets": [{ "number": "7-1" }, { "number": "7-2" }, { "number": "7-3" }],
         });
         let mut lease: Lease = serde_json::from_value(file).expect("a lease");
         assert!(lease.sell(&[], 500_000).is_err(), "the clock is behind");
-        assert_eq!(
-            lease.sell(&["7-1".into()], 1_500_000).ok(),
-            Some([1].into())
-        );
-        assert!(
-            lease
-                .sell(&["7-2".into(), "7-1".into()], 1_500_000)
-                .is_err()
-        );
+        let sold = lease.sell(&["7-1".into()], 1_500_000);
+        assert_eq!(sold.ok(), Some([1].into()));
+        let repeated = lease.sell(&["7-2".into(), "7-1".into()], 1_500_000);
+        assert!(repeated.is_err());
         assert_eq!(lease.sell(&[], 1_999_999).ok(), Some([2].into()));
         for now_ms in [2_000_000, 1_999_000] {
             assert!(lease.sell(&[], now_ms).is_err());

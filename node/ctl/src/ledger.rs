@@ -1,4 +1,4 @@
-//! `onsale ctl money …`: books, settlement and reconciliation.
+//! `onsale ctl money`: the ledger, settlement and reconciliation.
 
 mod debts;
 mod settlement;
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::reports::report;
-use crate::{Shown, event_names};
+use crate::{Output, event_names};
 
 #[derive(Subcommand, Debug)]
 pub enum Money {
@@ -85,7 +85,7 @@ pub struct Reconcile {
     currency: Option<String>,
 }
 
-pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output> {
     Ok(match verb {
         Money::Balances { event } => report(
             client.get(&path(event, ""))?,
@@ -98,43 +98,40 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Shown>
             for posting in rows(&json["postings"]) {
                 for (at, leg) in rows(&posting["legs"]).enumerate() {
                     let mut row = if at == 0 { posting.clone() } else { json!({}) };
-                    ["account", "currency", "amount"]
-                        .iter()
-                        .for_each(|field| row[field] = leg[field].clone());
+                    for field in ["account", "currency", "amount"] {
+                        row[field] = leg[field].clone();
+                    }
                     legs.push(row);
                 }
             }
             let columns = ("postings", "number at cause order_id account amount");
-            Shown {
+            Output {
                 json,
                 ..report(json!({ "postings": legs }), "", &[columns])
             }
         }
         Money::Settle { events, period } => {
-            settle(client, &numbers(client, &events, false)?, &period)?
+            settle(client, &event_ids(client, &events, false)?, &period)?
         }
         Money::Close { events, until } => {
             let mut closed = Vec::new();
-            for event in numbers(client, &events, false)? {
-                client.order("POST", &path(event, "/close"), &json!({ "until": until }))?;
-                let books: Value = client.get(&path(event, ""))?;
+            for event in event_ids(client, &events, false)? {
+                client.call("POST", &path(event, "/close"), &json!({ "until": until }))?;
+                let ledger: Value = client.get(&path(event, ""))?;
                 closed.push(
-                    json!({ "event_id": event, "closed_until": rows(&books["closed"]).last() }),
+                    json!({ "event_id": event, "closed_until": rows(&ledger["closed"]).last() }),
                 );
             }
-            report(
-                json!({ "events": closed }),
-                "",
-                &[("events", "event_id closed_until")],
-            )
-            .unchanged_if(closed.is_empty(), "there are no events outside test mode")
+            let lists = [("events", "event_id closed_until")];
+            report(json!({ "events": closed }), "", &lists)
+                .unchanged_if(closed.is_empty(), "there are no events outside test mode")
         }
         Money::Book { event, transfer } => {
-            client.order("POST", &path(event, "/transfers"), &transfer)?;
+            client.call("POST", &path(event, "/transfers"), &transfer)?;
             run(client, Money::Balances { event }, as_json)?
         }
         Money::Debts(verb) => debts::run(client, verb)?,
-        Money::Reconcile(ask) => reconcile(client, ask, as_json)?,
+        Money::Reconcile(args) => reconcile(client, args, as_json)?,
     })
 }
 
@@ -146,8 +143,8 @@ fn rows(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-/// Reads `1,Aida` or `all`. Unless `all` is to include events in test mode, it says how many it skips.
-pub(crate) fn numbers(
+/// Resolves `1,Aida` or `all` to event IDs. If `all` skips events in test mode, it prints how many.
+pub(crate) fn event_ids(
     client: &Client,
     events: &str,
     with_test_mode: bool,
@@ -167,76 +164,70 @@ pub(crate) fn numbers(
     }
     let parts = || events.split(',').map(str::trim);
     let has_names = parts().any(|part| part.parse::<u64>().is_err());
-    let known = if has_names {
+    let all = if has_names {
         event_names::list(client, events)?
     } else {
         Vec::new()
     };
     // A name may have a comma in it.
     let whole = event_names::folded(events);
-    if known
-        .iter()
-        .any(|it| event_names::folded(&it.name) == whole)
-    {
-        return Ok(vec![event_names::find(&known, events)?]);
+    if all.iter().any(|it| event_names::folded(&it.name) == whole) {
+        return Ok(vec![event_names::find(&all, events)?]);
     }
-    let ids: anyhow::Result<BTreeSet<u64>> = parts()
-        .map(|part| event_names::find(&known, part))
-        .collect();
+    let ids: anyhow::Result<BTreeSet<u64>> =
+        parts().map(|part| event_names::find(&all, part)).collect();
     ids.map(Vec::from_iter)
 }
 
 /// Adds up the settlements of events by party.
-fn settle(client: &Client, events: &[u64], period: &Period) -> anyhow::Result<Shown> {
+fn settle(client: &Client, events: &[u64], period: &Period) -> anyhow::Result<Output> {
     let query = format!("/settlement?{}", serde_urlencoded::to_string(period)?);
-    let told = events.iter().map(|event| client.get(&path(*event, &query)));
-    let told: Vec<Value> = told.collect::<Result<_, _>>()?;
-    Ok(settlement::combine(
-        &told,
-        &crate::catalogue::Catalogue::read(client),
-    ))
+    let responses = events.iter().map(|event| client.get(&path(*event, &query)));
+    let settlements: Vec<Value> = responses.collect::<Result<_, _>>()?;
+    let catalogue = crate::catalogue::Catalogue::read(client);
+    Ok(settlement::combine(&settlements, &catalogue))
 }
 
 /// Prints each difference as it is found: there may be millions.
-fn reconcile(client: &Client, ask: Reconcile, as_json: bool) -> anyhow::Result<Shown> {
+fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<Output> {
     // A provider's statement has every payment that it took, in test mode too.
-    let events = numbers(client, &ask.events, ask.by.partner_id.is_none())?;
-    let (from_ms, until_ms) = ask.period.bounds()?;
+    let events = event_ids(client, &args.events, args.by.partner_id.is_none())?;
+    let (from_ms, until_ms) = args.period.bounds()?;
     // A provider's statement has the payments of other events too.
-    let is_part = ask.by.partner_id.is_none() && !ask.events.eq_ignore_ascii_case("all");
+    let is_subset = args.by.partner_id.is_none() && !args.events.eq_ignore_ascii_case("all");
     let options = statements::Options {
         from_ms,
         until_ms,
         prefixes: events
             .iter()
-            .filter(|_| is_part)
+            .filter(|_| is_subset)
             .map(|event| format!("{event}-"))
             .collect(),
-        time_zone: ask.time_zone,
-        reference_column: ask.reference_column,
-        date_order: ask.date_order,
-        currency: ask.currency,
+        time_zone: args.time_zone,
+        reference_column: args.reference_column,
+        date_order: args.date_order,
+        currency: args.currency,
         ..statements::Options::default()
     };
-    let query = format!("/movements?{}", serde_urlencoded::to_string(&ask.by)?);
+    let query = format!("/movements?{}", serde_urlencoded::to_string(&args.by)?);
     let lines = events.iter().flat_map(|event| {
         let (lines, failure) = match client.get_bytes(&path(*event, &query)) {
             Ok(lines) => (lines, None),
-            Err(why) => (Vec::new(), Some(Err(io::Error::other(why)))),
+            Err(error) => (Vec::new(), Some(Err(io::Error::other(error)))),
         };
         io::Cursor::new(lines).lines().chain(failure)
     });
     let orders = lines.map(|line| Ok(serde_json::from_str(&line?)?));
-    // A reader that has closed the pipe has seen enough.
+    // Write errors are ignored, because the reader may have closed the pipe on purpose.
     let print = |json: Value, text: String| {
         let line = if as_json { json.to_string() } else { text };
         drop(crate::terminal::print(&line, as_json))
     };
-    let summary = statements::reconcile(&ask.files, orders, &options, |found| {
-        print(json!(found), found.to_string())
+    let summary = statements::reconcile(&args.files, orders, &options, |difference| {
+        print(json!(difference), difference.to_string())
     })?;
     match summary.differences.values().sum::<u64>() {
-        0 => Shown::new(&summary, summary.to_string()),
+        0 => Output::new(&summary, summary.to_string()),
         differences => {
             print(json!(summary), summary.to_string());
             anyhow::bail!("differences between the statements and the ledger: {differences}")

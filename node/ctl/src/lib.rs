@@ -1,5 +1,5 @@
-//! `onsale ctl`: the cluster API from a shell, as tables or as JSON. Knows only the HTTP API; the
-//! things it does without a node are to check seating plans and price lists, and to sell from a lease.
+//! `onsale ctl`: the command-line client for the cluster's HTTP API. It prints tables or JSON. Checking seating plans
+//! and price lists, and selling from a lease, work without a node.
 
 #[macro_use]
 mod terminal;
@@ -66,42 +66,37 @@ use self::client::Client;
 pub use args::Args;
 pub use event_names::EventNames;
 
-/// What a command has to show, in both forms.
-struct Shown {
+/// A command's result, as JSON and as text.
+struct Output {
     json: serde_json::Value,
     table: String,
-    /// Why the command changed nothing, if that is so.
+    /// The reason, if the command changed nothing.
     unchanged: Option<String>,
 }
 
-impl Shown {
-    fn new<T: Serialize>(value: &T, table: String) -> anyhow::Result<Shown> {
-        Ok(Shown {
+impl Output {
+    fn new<T: Serialize>(value: &T, table: String) -> anyhow::Result<Output> {
+        Ok(Output {
             json: serde_json::to_value(value)?,
             table,
             unchanged: None,
         })
     }
 
-    /// A command that has nothing to say but that it worked.
-    fn done(said: &str) -> Shown {
-        Shown {
-            json: serde_json::json!({ "done": said }),
-            table: said.to_owned(),
+    /// Builds a plain acknowledgement.
+    fn done(message: &str) -> Output {
+        Output {
+            json: serde_json::json!({ "done": message }),
+            table: message.to_owned(),
             unchanged: None,
         }
     }
 
     /// Marks a command that succeeded without effect. A bare acknowledgement would contradict that, so it is dropped.
-    fn unchanged_if(mut self, is_unchanged: bool, why: &str) -> Shown {
+    fn unchanged_if(mut self, is_unchanged: bool, reason: &str) -> Output {
         if is_unchanged {
-            self.unchanged = Some(why.to_owned());
-            if self
-                .json
-                .get("done")
-                .or(self.json.get("log_index"))
-                .is_some()
-            {
+            self.unchanged = Some(reason.to_owned());
+            if self.json.get("done").is_some() || self.json.get("log_index").is_some() {
                 self.table.clear();
             }
         }
@@ -132,8 +127,8 @@ impl Args {
 pub fn run(args: Args) -> anyhow::Result<()> {
     let client = args.client()?;
     let Args { json, noun, .. } = args;
-    let already = unchanged::reason(&client, &noun);
-    let shown = match noun {
+    let no_op = unchanged::reason(&client, &noun);
+    let output = match noun {
         args::Noun::Events { verb } => events::run(&client, verb, json)?,
         args::Noun::Series(verb) => series::run(&client, verb, json)?,
         args::Noun::Plan { verb } => plans::run(verb)?,
@@ -158,36 +153,36 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
         args::Noun::Standby(verb) => standby::run(&client, verb)?,
         args::Noun::Upgrade { verb } => upgrade::run(&client, verb)?,
-        args::Noun::Rollout(asked) => rollout::run(&client, asked)?,
+        args::Noun::Rollout(options) => rollout::run(&client, options)?,
         args::Noun::Release(verb) => feature_flags::run(&client, verb)?,
         args::Noun::Clock { verb } => clock::run(&client, verb)?,
-        args::Noun::Shed(asked) => shedding::shed(&client, asked)?,
+        args::Noun::Shed(options) => shedding::shed(&client, options)?,
         args::Noun::Breakers(verb) => shedding::breakers(&client, verb)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,
         args::Noun::Top(top) => match top::run(&client, top, json)? {
-            Some(shown) => shown,
+            Some(output) => output,
             None => return Ok(()),
         },
         args::Noun::Observe { sale } => operations::observe(&client, sale)?,
     };
-    let shown = shown.unchanged_if(already.is_some(), already.unwrap_or_default());
-    print(shown, json)
+    let output = output.unchanged_if(no_op.is_some(), no_op.unwrap_or_default());
+    print(output, json)
 }
 
-fn print(shown: Shown, json: bool) -> anyhow::Result<()> {
-    let notice = shown
+fn print(output: Output, json: bool) -> anyhow::Result<()> {
+    let notice = output
         .unchanged
-        .map(|why| format!("Nothing was changed: {why}."));
+        .map(|reason| format!("Nothing was changed: {reason}."));
     let text = match notice {
         notice if json => {
             if let Some(notice) = notice {
                 eprintln!("{notice}");
             }
-            serde_json::to_string_pretty(&shown.json)?
+            serde_json::to_string_pretty(&output.json)?
         }
-        Some(notice) if shown.table.is_empty() => notice,
-        Some(notice) => format!("{}\n{notice}", shown.table.trim_end()),
-        None => shown.table,
+        Some(notice) if output.table.is_empty() => notice,
+        Some(notice) => format!("{}\n{notice}", output.table.trim_end()),
+        None => output.table,
     };
     terminal::print(&text, json)
 }

@@ -7,71 +7,47 @@ use onsale_api::responses::EventSummary;
 
 use crate::args::EditListing;
 use crate::client::Client;
-use crate::{Shown, uploads};
+use crate::{Output, uploads};
 
-pub fn run(client: &Client, mut edit: EditListing) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, mut edit: EditListing) -> anyhow::Result<Output> {
     let path = format!("/v1/events/{}/listing", edit.event);
-    let known: Listing = client.get(&path)?;
+    let current: Listing = client.get(&path)?;
     for image in &mut edit.image {
         if !image.is_empty() && !image.contains("://") && uploads::upload_id(image).is_err() {
             let event: EventSummary = client.get(&format!("/v1/events/{}", edit.event))?;
             let file = Path::new(image.as_str());
-            let uploaded = uploads::add(
-                client,
-                file,
-                uploads::read(file)?,
-                Some(event.entry.organiser),
-            )?;
-            *image = uploaded.upload_id;
+            let organiser = Some(event.entry.organiser);
+            *image = uploads::add(client, file, uploads::read(file)?, organiser)?.upload_id;
         }
     }
-    let mut listing = edited(known.clone(), edit);
-    if listing != known {
+    let mut listing = apply_edit(current.clone(), edit);
+    if listing != current {
         listing = client.put(&path, &listing)?;
     }
-    let Listing {
-        kind,
-        city,
-        zone: _,
-        texts,
-        media,
-        draft,
-    } = &listing;
+    let (kind, city, draft) = (&listing.kind, &listing.city, listing.draft);
     let mut lines = vec![format!("kind: {kind}\ncity: {city}\ndraft: {draft}")];
-    for (
-        language,
-        Text {
-            title, description, ..
-        },
-    ) in texts
-    {
-        lines.push(format!(
-            "title ({language}): {title}\ndescription ({language}): {description}"
-        ));
+    for (language, text) in &listing.texts {
+        lines.push(format!("title ({language}): {}", text.title));
+        lines.push(format!("description ({language}): {}", text.description));
     }
-    for Medium {
-        url, upload, video, ..
-    } in media
-    {
-        lines.push(format!(
-            "{}: {url}{upload}",
-            if *video { "video" } else { "image" }
-        ));
+    for medium in &listing.media {
+        let kind = if medium.video { "video" } else { "image" };
+        lines.push(format!("{kind}: {}{}", medium.url, medium.upload));
     }
-    Shown::new(&listing, lines.join("\n"))
+    Output::new(&listing, lines.join("\n"))
 }
 
-fn edited(mut listing: Listing, edit: EditListing) -> Listing {
+fn apply_edit(mut listing: Listing, edit: EditListing) -> Listing {
     listing.kind = edit.kind.unwrap_or(listing.kind);
     listing.city = edit.city.unwrap_or(listing.city);
     listing.draft = edit.draft.unwrap_or(listing.draft);
     if edit.title.is_some() || edit.description.is_some() {
         let language = edit.language.trim().to_lowercase().replace('_', "-");
-        let known = listing.texts.remove(&language).unwrap_or_default();
+        let current = listing.texts.remove(&language).unwrap_or_default();
         let text = Text {
-            title: edit.title.unwrap_or(known.title),
-            description: edit.description.unwrap_or(known.description),
-            names: known.names,
+            title: edit.title.unwrap_or(current.title),
+            description: edit.description.unwrap_or(current.description),
+            names: current.names,
         };
         listing
             .texts

@@ -7,7 +7,7 @@ use clap::Subcommand;
 use onsale_api::master_key::{MasterKey, RotateMasterKey};
 use serde_json::json;
 
-use super::Shown;
+use super::Output;
 use crate::client::Client;
 use crate::reports::report;
 
@@ -24,7 +24,7 @@ pub enum Verb {
     RevokeLinks,
 }
 
-pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let (key, advice): (MasterKey, _) = match verb {
         Verb::Show => (client.get(PATH)?, ""),
         Verb::Rotate => (
@@ -42,24 +42,19 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
             "warning: the master key was never rotated. If it has leaked, rotate it and revoke the links again"
         );
     }
-    let mut shown = report(
-        serde_json::to_value(key)?,
-        "key_id retired_key_ids is_finished link_revocations",
-        &[(
-            "nodes",
-            "node_id state new_key_id remaining unread_events file_error",
-        )],
-    );
-    shown.table += advice;
-    Ok(shown)
+    let fields = "key_id retired_key_ids is_finished link_revocations";
+    let columns = "node_id state new_key_id remaining unread_events file_error";
+    let mut output = report(serde_json::to_value(key)?, fields, &[("nodes", columns)]);
+    output.table += advice;
+    Ok(output)
 }
 
 fn rotate(client: &Client) -> anyhow::Result<MasterKey> {
     let mut key: MasterKey = client.get(PATH)?;
     for node in &key.nodes {
-        if let Some(why) = &node.file_error {
+        if let Some(error) = &node.file_error {
             bail!(
-                "node {} cannot read its master key file: {why}",
+                "node {} cannot read its master key file: {error}",
                 node.node_id
             );
         }

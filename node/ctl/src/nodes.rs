@@ -1,39 +1,39 @@
-//! The verbs of `onsale ctl nodes` that change who votes. Each says what the cluster can and cannot do as a result.
+//! The `onsale ctl nodes` commands that change the set of Raft voters. Each explains the consequences for the cluster.
 
 use onsale_api::requests::Recover;
 use onsale_api::responses::{GroupList, NodeList, TakenOver};
 use serde_json::json;
 
 use crate::client::Client;
-use crate::{Shown, standby};
+use crate::{Output, standby};
 
-pub fn promote(client: &Client, node: u64) -> anyhow::Result<Shown> {
+pub fn promote(client: &Client, node: u64) -> anyhow::Result<Output> {
     let list: NodeList = client.get("/v1/nodes")?;
-    client.order("POST", &format!("/v1/nodes/{node}/promote"), &json!({}))?;
+    client.call("POST", &format!("/v1/nodes/{node}/promote"), &json!({}))?;
     let mut nodes = list.nodes.iter();
-    let when = if nodes.any(|it| it.node_id == node && it.silent) {
+    let condition = if nodes.any(|it| it.node_id == node && it.silent) {
         " once it responds and has caught up. It is not responding now"
     } else {
         ""
     };
-    Ok(Shown::done(&format!(
-        "node {node} can host replicas and vote{when}"
+    Ok(Output::done(&format!(
+        "node {node} can host replicas and vote{condition}"
     )))
 }
 
-pub fn drain(client: &Client, node: u64) -> anyhow::Result<Shown> {
+pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
     // Read first, so that an error means that nothing was done.
     let nodes: NodeList = client.get("/v1/nodes")?;
     let groups: GroupList = client.get("/v1/groups")?;
-    client.order("POST", &format!("/v1/nodes/{node}/drain"), &json!({}))?;
+    client.call("POST", &format!("/v1/nodes/{node}/drain"), &json!({}))?;
     let others = nodes.nodes.iter().filter(|it| it.node_id != node);
-    let heirs = others
+    let candidates = others
         .filter(|it| it.state == "active" && !it.silent)
         .count();
     let mut voting = groups.groups.iter().map(|group| &group.voters);
     let is_needed = voting
-        .any(|voters| voters.contains(&node) && voters.len() % 2 == 1 && heirs < voters.len());
-    Ok(Shown::done(&if is_needed {
+        .any(|voters| voters.contains(&node) && voters.len() % 2 == 1 && candidates < voters.len());
+    Ok(Output::done(&if is_needed {
         format!(
             "node {node} is draining. It keeps the votes that the cluster needs until another node can take them \
              (`nodes join`, then `nodes promote`). `nodes promote {node}` ends the drain"
@@ -43,25 +43,25 @@ pub fn drain(client: &Client, node: u64) -> anyhow::Result<Shown> {
     }))
 }
 
-pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> anyhow::Result<Shown> {
+pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> anyhow::Result<Output> {
     let query = if may_reduce_redundancy {
         "?accept_reduced_redundancy=true"
     } else {
         ""
     };
-    client.order("DELETE", &format!("/v1/nodes/{node}{query}"), &json!({}))?;
-    Ok(Shown::done(&format!(
+    client.call("DELETE", &format!("/v1/nodes/{node}{query}"), &json!({}))?;
+    Ok(Output::done(&format!(
         "node {node} was removed from the cluster"
     )))
 }
 
-pub fn recover(client: &Client, asked: &Recover) -> anyhow::Result<Shown> {
-    let taken: TakenOver = client
-        .within(standby::WATCHED)
-        .post("/v1/cluster/recover", asked)?;
-    if taken.forced_from.is_none() {
-        let shown = Shown::new(&taken, String::new())?;
-        return Ok(shown.unchanged_if(true, "those nodes are not members"));
+pub fn recover(client: &Client, request: &Recover) -> anyhow::Result<Output> {
+    let takeover: TakenOver = client
+        .with_timeout(standby::WATCH_TIMEOUT)
+        .post("/v1/cluster/recover", request)?;
+    if takeover.forced_from.is_none() {
+        let output = Output::new(&takeover, String::new())?;
+        return Ok(output.unchanged_if(true, "those nodes are not members"));
     }
     let mut lines = vec![
         "Sales have resumed on the surviving nodes. The last orders before the failure may \
@@ -70,6 +70,6 @@ pub fn recover(client: &Client, asked: &Recover) -> anyhow::Result<Shown> {
         "If the cluster has a backup, set backup.to to an empty location on every node, and \
          keep the old backup.".into(),
     ];
-    lines.extend(standby::affected_events(&taken));
-    Shown::new(&taken, lines.join("\n"))
+    lines.extend(standby::affected_events(&takeover));
+    Output::new(&takeover, lines.join("\n"))
 }

@@ -25,7 +25,7 @@ pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
         let period = periods.entry(order.event_id).or_insert((at, at));
         *period = (period.0.min(at), period.1.max(at));
     }
-    let mut found = BTreeMap::new();
+    let mut by_order = BTreeMap::new();
     for (event, (first, last)) in periods {
         let (from, until) = (timestamp::show(first), timestamp::show(last + 1));
         let query = format!("event={event}&from={from}&until={until}&page_size=1000");
@@ -36,23 +36,20 @@ pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
                 break;
             };
             let rows = report["rows"].as_array().into_iter().flatten();
-            found.extend(rows.map(|row| details(&report["columns"], row)));
+            by_order.extend(rows.map(|row| details(&report["columns"], row)));
             let Some(next) = report["next_page"].as_str() else {
                 break;
             };
             page = format!("&page={next}");
         }
     }
-    found
+    by_order
 }
 
 fn details(columns: &Value, row: &Value) -> (String, Details) {
     let cell = |name: &str| {
-        let at = columns
-            .as_array()
-            .into_iter()
-            .flatten()
-            .position(|it| it["name"] == name);
+        let mut columns = columns.as_array().into_iter().flatten();
+        let at = columns.position(|it| it["name"] == name);
         let text = at.and_then(|at| row[at].as_str()).unwrap_or_default();
         units::text::safe_line(text).into_owned()
     };

@@ -1,14 +1,14 @@
-//! `onsale ctl payments …`: money that came through payment providers and is not at rest.
+//! `onsale ctl payments`: lists and resolves pending payments, pending refunds and unmatched funds.
 
 use anyhow::Context as _;
 use onsale_api::responses;
 use serde_json::json;
 
 use super::args::Payments;
-use super::{Shown, tables};
+use super::{Output, tables};
 use crate::client::Client;
 
-pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Output> {
     match verb {
         Payments::List { event } => {
             let path = match event {
@@ -16,22 +16,20 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
                 None => "/v1/payments".to_owned(),
             };
             let payments: responses::Payments = client.get(&path)?;
-            Shown::new(&payments, tables::payments::payments(&payments))
+            Output::new(&payments, tables::payments::payments(&payments))
         }
         Payments::Show { event, order } => {
             let payment: responses::Payment =
                 client.get(&format!("/v1/events/{event}/payments/{order}"))?;
-            Shown::new(
-                &payment,
-                tables::payments::charges(std::slice::from_ref(&payment)),
-            )
+            let table = tables::payments::charges(std::slice::from_ref(&payment));
+            Output::new(&payment, table)
         }
         Payments::RetryRefund {
             event,
             order: Some(order),
             charge,
             ..
-        } => Shown::new(
+        } => Output::new(
             &retry(client, event, &order, charge.as_deref())?,
             "the provider will be asked for the refund again".into(),
         ),
@@ -49,7 +47,7 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
         } => {
             let path = format!("/v1/events/{event}/payments/{order}");
             let amount = amount
-                .map(|typed| minor_units(&client.get(&path)?, charge.as_deref(), &typed))
+                .map(|text| minor_units(&client.get(&path)?, charge.as_deref(), &text))
                 .transpose()?;
             let body = json!({
                 "charge": charge, "amount": amount, "method": method.to_lowercase(),
@@ -57,7 +55,7 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
             });
             let applied: responses::Applied =
                 client.post(&format!("{path}/record-refund"), &body)?;
-            Shown::new(&applied, "the refund is recorded".into())
+            Output::new(&applied, "the refund is recorded".into())
         }
         Payments::Refund {
             event,
@@ -66,7 +64,7 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Shown> {
         } => {
             let path = format!("/v1/events/{event}/payments/{order}/refund");
             let applied: responses::Applied = client.post(&path, &json!({ "charge": charge }))?;
-            Shown::new(&applied, format!("requested a refund of {charge}"))
+            Output::new(&applied, format!("requested a refund of {charge}"))
         }
     }
 }
@@ -77,25 +75,23 @@ fn retry(
     order: &str,
     charge: Option<&str>,
 ) -> anyhow::Result<responses::Applied> {
-    client.post(
-        &format!("/v1/events/{event}/payments/{order}/retry-refund"),
-        &json!({ "charge": charge }),
-    )
+    let path = format!("/v1/events/{event}/payments/{order}/retry-refund");
+    client.post(&path, &json!({ "charge": charge }))
 }
 
-fn retry_all(client: &Client, event: u64) -> anyhow::Result<Shown> {
+fn retry_all(client: &Client, event: u64) -> anyhow::Result<Output> {
     let list: responses::Payments = client.get(&format!("/v1/events/{event}/payments"))?;
     let mut retried = std::collections::BTreeSet::new();
     for payment in &list.payments {
-        let is_meant = |it: &&responses::Charge| {
+        let needs_retry = |it: &&responses::Charge| {
             !it.stopped_refunds.is_empty() && it.provider != domain::Payment::BANK_TRANSFER
         };
-        for charge in payment.charges.iter().filter(is_meant) {
+        for charge in payment.charges.iter().filter(needs_retry) {
             retry(client, event, &payment.order_id, Some(&charge.charge))?;
             retried.insert(&payment.order_id);
         }
     }
-    Ok(Shown::done(&format!(
+    Ok(Output::done(&format!(
         "orders with a stopped refund: {}; tried again: {}",
         list.stopped,
         retried.len()
@@ -106,14 +102,12 @@ fn retry_all(client: &Client, event: u64) -> anyhow::Result<Shown> {
 fn minor_units(
     payment: &responses::Payment,
     charge: Option<&str>,
-    typed: &str,
+    text: &str,
 ) -> anyhow::Result<i64> {
-    let meant = payment
-        .charges
-        .iter()
-        .find(|it| charge.is_none_or(|name| it.charge == name.trim()));
-    let meant = meant.context("the order has no such charge. See `onsale ctl payments show`")?;
-    let currency = prices::Currency::of(&meant.currency)
+    let mut charges = payment.charges.iter();
+    let charge = charges.find(|it| charge.is_none_or(|name| it.charge == name.trim()));
+    let charge = charge.context("the order has no such charge. See `onsale ctl payments show`")?;
+    let currency = prices::Currency::of(&charge.currency)
         .context("the charge's currency is unknown. Omit --amount")?;
-    prices::amount(typed, &currency).map_err(|why| anyhow::anyhow!("--amount: {why}"))
+    prices::amount(text, &currency).map_err(|error| anyhow::anyhow!("--amount: {error}"))
 }

@@ -1,46 +1,28 @@
 //! `onsale ctl events change`, and how commands show an event's date and place.
 
 use onsale_api::local_time::at_venue;
-use onsale_api::performance::Details;
 use onsale_api::requests::ChangeEvent;
 use onsale_api::responses::{ChangedEvent, EventEntry};
 
 use crate::args::Change;
 use crate::client::Client;
-use crate::{Shown, terminal};
+use crate::{Output, terminal};
 
-pub fn change(client: &Client, change: Change) -> anyhow::Result<Shown> {
-    let Change {
-        event,
-        name,
-        venue,
-        organiser,
-        starts_at,
-        details,
-        refund_until,
-        correction,
-    } = change;
-    let Details {
-        time_zone,
-        address,
-        ends_at,
-        sale_opens_at,
-        sale_closes_at,
-        season,
-    } = details;
+pub fn change(client: &Client, change: Change) -> anyhow::Result<Output> {
+    let (event, details) = (change.event, change.details);
     let body = ChangeEvent {
-        name,
-        venue,
-        organiser,
-        starts_at,
-        time_zone,
-        address,
-        ends_at,
-        sale_opens_at,
-        sale_closes_at,
-        season,
-        refund_until,
-        correction,
+        name: change.name,
+        venue: change.venue,
+        organiser: change.organiser,
+        starts_at: change.starts_at,
+        time_zone: details.time_zone,
+        address: details.address,
+        ends_at: details.ends_at,
+        sale_opens_at: details.sale_opens_at,
+        sale_closes_at: details.sale_closes_at,
+        season: details.season,
+        refund_until: change.refund_until,
+        correction: change.correction,
     };
     let path = format!("/v1/events/{event}");
     // A retry reports the outcome of its first attempt.
@@ -62,11 +44,11 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Shown> {
         ));
     }
     let is_same = before.as_ref() == Some(&changed.entry) && changed.refund_until.is_none();
-    Ok(Shown::new(&changed, lines.join("\n"))?
+    Ok(Output::new(&changed, lines.join("\n"))?
         .unchanged_if(is_same, "the event already has these details"))
 }
 
-/// Returns the details that an event has beside its start and venue.
+/// Returns table rows for an event's details other than its start and venue.
 pub fn rows(entry: &EventEntry) -> impl Iterator<Item = (&'static str, String)> {
     let time = |text: &Option<String>| text.as_deref().map(at_venue);
     let rows = [

@@ -5,10 +5,10 @@ use std::path::Path;
 use anyhow::anyhow;
 
 use super::args::Plan;
-use super::{Shown, files, tables};
+use super::{Output, files, tables};
 use plan::{self, Options, StageChoice};
 
-pub fn run(verb: Plan) -> anyhow::Result<Shown> {
+pub fn run(verb: Plan) -> anyhow::Result<Output> {
     match verb {
         Plan::Check {
             file,
@@ -23,26 +23,24 @@ pub fn run(verb: Plan) -> anyhow::Result<Shown> {
     }
 }
 
-fn convert(file: &Path, dedupe: bool, is_for_pretix: bool) -> anyhow::Result<Shown> {
+fn convert(file: &Path, dedupe: bool, is_for_pretix: bool) -> anyhow::Result<Output> {
     let options = Options {
         dedupe,
         ..Options::default()
     };
-    let read = plan::normalise(&read(file)?, &options)
-        .map_err(|fault| anyhow!("{}: {fault}", file.display()))?;
-    crate::terminal::warn(&read.report.warnings);
+    let parsed = plan::normalise(&read(file)?, &options)
+        .map_err(|error| anyhow!("{}: {error}", file.display()))?;
+    crate::terminal::warn(&parsed.report.warnings);
     let plan = if is_for_pretix {
-        read.plan.for_pretix()
+        parsed.plan.for_pretix()
     } else {
-        read.plan
+        parsed.plan
     };
-    Shown::new(
-        &plan,
-        units::text::safe_json(&serde_json::to_string(&plan)?).to_string(),
-    )
+    let json = serde_json::to_string(&plan)?;
+    Output::new(&plan, units::text::safe_json(&json).to_string())
 }
 
-fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Shown> {
+fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Output> {
     let name = file.display();
     let bytes = read(file)?;
     let options = Options {
@@ -50,13 +48,13 @@ fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Shown
         stage: stage.map(StageChoice::from),
         ..Options::default()
     };
-    let imported = plan::read(&bytes, &options).map_err(|fault| anyhow!("{name}: {fault}"))?;
-    Shown::new(&imported.report, tables::plan(&imported.report))
+    let imported = plan::read(&bytes, &options).map_err(|error| anyhow!("{name}: {error}"))?;
+    Output::new(&imported.report, tables::plan(&imported.report))
 }
 
-/// The file, or that it is longer than a plan may be: no more of it is read. A sketch or seat list comes back drawn.
+/// Reads a plan file up to the size limit. A sketch or a seat list is converted to a JSON plan.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
     let bytes = files::bytes(file, plan::BYTES_MAX)?;
-    plan::drawn(bytes).map_err(|fault| anyhow!("{name}: {fault}"))
+    plan::to_plan_json(bytes).map_err(|error| anyhow!("{name}: {error}"))
 }

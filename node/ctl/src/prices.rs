@@ -1,4 +1,4 @@
-//! `onsale ctl prices …`: what a price list says, and what tickets cost by it.
+//! `onsale ctl prices`: checks, sets and shows price lists, and previews the price of a cart.
 
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -12,15 +12,15 @@ use prices::{BYTES_MAX, PriceList};
 use proto::channel::v1::SeatMap;
 
 use super::args::{Explain, Prices};
-use super::{Shown, plans, tables};
+use super::{Output, plans, tables};
 use crate::client::Client;
 
-pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Output> {
     match verb {
         Prices::Put { event, file } => put(client, event, &file),
         Prices::Earned { event } => {
             let earnings: Earnings = client.get(&format!("/v1/events/{event}/earnings"))?;
-            Shown::new(&earnings, tables::earnings(&earnings))
+            Output::new(&earnings, tables::earnings(&earnings))
         }
         Prices::Show { event, version } => {
             let prices = get_prices(client, event, version)?;
@@ -30,15 +30,15 @@ pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Shown> {
                      current calculation, run `onsale ctl prices set {event} FILE`"
                 );
             }
-            Shown::new(&prices, prices.file.trim_end().to_owned())
+            Output::new(&prices, prices.file.trim_end().to_owned())
         }
         Prices::Check { file, plan } => check(&file, plan.as_deref()),
-        Prices::Explain(explain) => explained(client, explain),
+        Prices::Explain(explain) => preview(client, explain),
     }
 }
 
-/// Sells an event by a list, and says what was made of it.
-fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
+/// Sets an event's price list, and reports the resulting version.
+fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
     read(file)?;
     let path = format!("/v1/events/{event}/prices");
     let before = get_prices(client, event, None).ok().map(|it| it.version);
@@ -51,11 +51,11 @@ fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
         table += &format!("\npriced, but not in the seating plan: {names}");
     }
     let is_same = before == Some(prices.version) && !client.has_idempotency_key();
-    let why = format!(
+    let reason = format!(
         "the event already uses this price list (version {})",
         prices.version
     );
-    Ok(Shown::new(&applied, table)?.unchanged_if(is_same, &why))
+    Ok(Output::new(&applied, table)?.unchanged_if(is_same, &reason))
 }
 
 fn get_prices(
@@ -74,18 +74,18 @@ fn bytes(file: &Path) -> anyhow::Result<Vec<u8>> {
 fn read(file: &Path) -> anyhow::Result<PriceList> {
     let name = file.display();
     let text = crate::files::text(file, BYTES_MAX)?;
-    PriceList::read(&text, timestamp::read).map_err(|faults| {
-        let faults = faults.to_string().replace('\n', "; ");
-        anyhow!("{name} is not a valid price list: {faults}")
+    PriceList::read(&text, timestamp::read).map_err(|errors| {
+        let errors = errors.to_string().replace('\n', "; ");
+        anyhow!("{name} is not a valid price list: {errors}")
     })
 }
 
-fn check(file: &Path, plan: Option<&Path>) -> anyhow::Result<Shown> {
+fn check(file: &Path, plan: Option<&Path>) -> anyhow::Result<Output> {
     let list = read(file)?;
     let map = plan.map(seat_map).transpose()?;
     let report = price_preview::report(list, map.as_ref());
     crate::terminal::warn(&report.warnings);
-    Shown::new(&report, tables::prices(&report))
+    Output::new(&report, tables::prices(&report))
 }
 
 fn seat_map(plan: &Path) -> anyhow::Result<SeatMap> {
@@ -93,66 +93,44 @@ fn seat_map(plan: &Path) -> anyhow::Result<SeatMap> {
         dedupe: true,
         ..Options::default()
     };
-    let read = plan::read(&plans::read(plan)?, &options);
-    let map = read.map_err(|fault| anyhow!("{}: {fault}", plan.display()))?;
+    let parsed = plan::read(&plans::read(plan)?, &options);
+    let map = parsed.map_err(|error| anyhow!("{}: {error}", plan.display()))?;
     Ok(map.seat_map)
 }
 
-fn explained(client: &Client, explain: Explain) -> anyhow::Result<Shown> {
-    let Explain {
-        file,
-        event,
-        tickets,
-        at,
-        starts_at,
-        channel,
-        member,
-        codes,
-        sold,
-        used,
-    } = explain;
-    let list = read(&file)?;
+fn preview(client: &Client, args: Explain) -> anyhow::Result<Output> {
+    let list = read(&args.file)?;
     let question = Question {
-        tickets,
-        at,
-        starts_at,
-        channel,
-        member,
-        codes,
-        sold,
-        used,
+        tickets: args.tickets,
+        at: args.at,
+        starts_at: args.starts_at,
+        channel: args.channel,
+        member: args.member,
+        codes: args.codes,
+        sold: args.sold,
+        used: args.used,
     };
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
-    let quote = match event {
+    let quote = match args.event {
         Some(event) => client.post_text(
             &format!("/v1/events/{event}/prices/explain?{}", query(question)?),
-            bytes(&file)?,
+            bytes(&args.file)?,
         )?,
         None => price_preview::explain(&list, question, now_ms)?,
     };
-    Shown::new(&quote, tables::quote(&quote, &list.currency()))
+    Output::new(&quote, tables::quote(&quote, &list.currency()))
 }
 
 fn query(question: Question) -> anyhow::Result<String> {
-    let Question {
-        tickets,
-        at,
-        starts_at,
-        channel,
-        member,
-        codes,
-        sold,
-        used,
-    } = question;
     let mut pairs = vec![
-        ("at", at),
-        ("starts_at", starts_at),
-        ("channel", channel.map(|channel| channel.to_string())),
-        ("member", member),
-        ("sold", Some(sold.to_string())),
-        ("used", Some(used.to_string())),
+        ("at", question.at),
+        ("starts_at", question.starts_at),
+        ("channel", question.channel.map(|it| it.to_string())),
+        ("member", question.member),
+        ("sold", Some(question.sold.to_string())),
+        ("used", Some(question.used.to_string())),
     ];
-    pairs.extend(tickets.into_iter().map(|ticket| ("ticket", Some(ticket))));
-    pairs.extend(codes.into_iter().map(|code| ("code", Some(code))));
+    pairs.extend(question.tickets.into_iter().map(|it| ("ticket", Some(it))));
+    pairs.extend(question.codes.into_iter().map(|it| ("code", Some(it))));
     Ok(serde_urlencoded::to_string(pairs)?)
 }

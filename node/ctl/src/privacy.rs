@@ -5,7 +5,7 @@ use clap::{ArgGroup, Args, Subcommand};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::Shown;
+use super::Output;
 use super::operations::escape;
 use crate::client::Client;
 use crate::reports::report;
@@ -84,7 +84,7 @@ fn purposes() -> [PossibleValue; 3] {
     ]
 }
 
-pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Output> {
     Ok(match verb {
         Privacy::Show { event } => terms(client.get(&format!("/v1/events/{event}/privacy"))?),
         Privacy::Set {
@@ -106,7 +106,7 @@ pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Shown> {
             let json: Value = client.post("/v1/subjects/erase", &person)?;
             let erasure = report(json["erasure"].clone(), ERASURE, &[]).table;
             let table = format!("erased: {}\n{erasure}", json["erased"]);
-            Shown::new(&json, table)?.unchanged_if(json["erased"] == 0, "no personal data matches")
+            Output::new(&json, table)?.unchanged_if(json["erased"] == 0, "no personal data matches")
         }
         Privacy::Erasure { receipt } => {
             let query = receipt.map(|receipt| format!("?receipt={}", escape(&receipt)));
@@ -116,28 +116,28 @@ pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Shown> {
     })
 }
 
-fn terms(json: Value) -> Shown {
+fn terms(json: Value) -> Output {
     let lines = "real_names counted_from entries erased expired readings";
     report(json, lines, &[("purposes", "purpose keep_days statement")])
 }
 
-fn entries(json: Value) -> Shown {
+fn entries(json: Value) -> Output {
     if let Some(events) = json.get("incomplete_events") {
         eprintln!(
             "warning: other spellings of the name may be missing for the events {events}, which are archived or \
              were not reached in time. Search their orders, or search by email address"
         );
     }
-    let mut shown = json.clone();
-    for entry in shown["entries"].as_array_mut().into_iter().flatten() {
+    let mut flattened = json.clone();
+    for entry in flattened["entries"].as_array_mut().into_iter().flatten() {
         let texts = entry["texts"].as_object().into_iter().flatten();
         let texts =
             texts.map(|(name, text)| format!("{name}: {}", text.as_str().unwrap_or_default()));
         entry["texts"] = texts.collect();
     }
     let columns = "entry partner_id purpose kept_until texts";
-    let table = report(shown, "", &[("entries", columns)]).table;
-    Shown {
+    let table = report(flattened, "", &[("entries", columns)]).table;
+    Output {
         json,
         table,
         unchanged: None,

@@ -1,6 +1,6 @@
-//! `onsale ctl events list --problems`: every event that is open is asked after, and those are shown that
-//! are frozen, have no leader, do not answer, or whose waiting room is shut though visitors wait and
-//! seats are free. What an alarm does not say, because no metric has a label for an event.
+//! `onsale ctl events list --problems`: checks every open event, and lists those that are frozen, leaderless or
+//! unresponsive, or whose waiting room admits nobody although seats are available. Alerts cannot name these events,
+//! because metrics have no event label.
 
 use std::thread;
 
@@ -9,19 +9,19 @@ use serde::Serialize;
 
 use crate::client::Client;
 
-/// Asked at once: a node that is gone makes those wait that it led.
-const ASKED_AT_ONCE: usize = 8;
+/// Events are checked in parallel, because a request for one whose leader is down waits for a timeout.
+const THREADS: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct TroubleList {
-    /// By their ids.
-    pub events: Vec<Troubled>,
-    /// Of all that are open.
+pub struct ProblemList {
+    /// Sorted by ID.
+    pub events: Vec<ProblemEvent>,
+    /// The number of events that were checked.
     pub asked: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Troubled {
+pub struct ProblemEvent {
     pub event_id: u64,
     pub name: String,
     #[serde(skip)]
@@ -30,74 +30,69 @@ pub struct Troubled {
     pub why: Vec<String>,
 }
 
-pub fn look(client: &Client) -> anyhow::Result<TroubleList> {
-    let EventList { events } = client.get("/v1/events")?;
-    let open: Vec<EventEntry> = events
-        .into_iter()
-        .filter(|entry| entry.state == "opened")
-        .collect();
-    let asked = open.len();
-    let part = asked.div_ceil(ASKED_AT_ONCE).max(1);
-    let mut events: Vec<Troubled> = thread::scope(|scope| {
-        let asking: Vec<_> = open
-            .chunks(part)
-            .map(|entries| {
-                let asking = move || entries.iter().filter_map(|of| ask(client, of));
-                scope.spawn(move || asking().collect::<Vec<_>>())
-            })
-            .collect();
-        let found = asking.into_iter().filter_map(|part| part.join().ok());
-        found.flatten().collect()
+pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
+    let EventList { events: mut open } = client.get("/v1/events")?;
+    open.retain(|entry| entry.state == "opened");
+    let check_all =
+        |entries: &[EventEntry]| Vec::from_iter(entries.iter().filter_map(|it| check(client, it)));
+    let chunks = open.chunks(open.len().div_ceil(THREADS).max(1));
+    let mut events: Vec<ProblemEvent> = thread::scope(|scope| {
+        let threads = Vec::from_iter(chunks.map(|chunk| scope.spawn(move || check_all(chunk))));
+        let results = threads.into_iter().filter_map(|it| it.join().ok());
+        results.flatten().collect()
     });
-    events.sort_by_key(|troubled| troubled.event_id);
-    Ok(TroubleList { events, asked })
+    events.sort_by_key(|event| event.event_id);
+    Ok(ProblemList {
+        events,
+        asked: open.len(),
+    })
 }
 
-fn ask(client: &Client, entry: &EventEntry) -> Option<Troubled> {
+fn check(client: &Client, entry: &EventEntry) -> Option<ProblemEvent> {
     let path = format!("/v1/events/{}", entry.event_id);
     let summary = client.get(&path);
     let queue = client.get_unless("NO_ROOM", &format!("{path}/queue"));
-    let why = why(entry, summary, queue);
-    (!why.is_empty()).then(|| Troubled {
+    let problems = diagnose(entry, summary, queue);
+    (!problems.is_empty()).then(|| ProblemEvent {
         event_id: entry.event_id,
         name: entry.name.clone(),
         starts_at: entry.starts_at.clone().unwrap_or_default(),
         leader: entry.leader,
-        why,
+        why: problems,
     })
 }
 
-/// `queue`: `None` of an event without a waiting room.
-pub fn why(
+/// Describes an event's problems. `queue` is `None` if the event has no waiting room.
+pub fn diagnose(
     entry: &EventEntry,
     summary: anyhow::Result<EventSummary>,
     queue: anyhow::Result<Option<Queue>>,
 ) -> Vec<String> {
-    let mut why = Vec::new();
+    let mut problems = Vec::new();
     if entry.leader.is_none() {
-        why.push(format!("group {} has no leader", entry.group));
+        problems.push(format!("group {} has no leader", entry.group));
     }
     let summary = match summary {
         Ok(summary) => summary,
         Err(error) => {
-            why.push(format!("not responding: {error}"));
-            return why;
+            problems.push(format!("not responding: {error}"));
+            return problems;
         }
     };
-    if let Some(frost) = &summary.frozen {
-        why.push(format!("frozen: {frost}"));
-        return why;
+    if let Some(reason) = &summary.frozen {
+        problems.push(format!("frozen: {reason}"));
+        return problems;
     }
     match queue {
-        Ok(Some(queue)) => why.extend(shut(&summary.phase, &queue)),
+        Ok(Some(queue)) => problems.extend(stall_reason(&summary.phase, &queue)),
         Ok(None) => {}
-        Err(error) => why.push(format!("waiting room is not responding: {error}")),
+        Err(error) => problems.push(format!("waiting room is not responding: {error}")),
     }
-    why
+    problems
 }
 
-/// Why nobody comes in who could.
-fn shut(sale_phase: &str, queue: &Queue) -> Option<String> {
+/// Explains why a waiting room admits nobody although visitors are waiting and seats are available.
+fn stall_reason(sale_phase: &str, queue: &Queue) -> Option<String> {
     if queue.waiting == 0 || queue.free == 0 || sale_phase == "closed" {
         return None;
     }

@@ -1,4 +1,4 @@
-//! `onsale ctl profile`: the name, logo, contact and texts that buyers see of an organiser.
+//! `onsale ctl profile`: manages the organiser's name, logo, contact details and texts that buyers see.
 
 use std::path::PathBuf;
 
@@ -11,7 +11,7 @@ use serde_json::Value;
 use tickets::pdf::Logo;
 
 use crate::client::Client;
-use crate::{Shown, tables, uploads};
+use crate::{Output, tables, uploads};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -83,27 +83,20 @@ pub struct Changes {
 
 impl Owner {
     fn path(&self) -> anyhow::Result<String> {
-        let query = OrganiserQuery {
-            organiser: self.organiser.clone(),
-        };
-        Ok(format!(
-            "/v1/profile?{}",
-            serde_urlencoded::to_string(query)?
-        ))
+        let organiser = self.organiser.clone();
+        let query = serde_urlencoded::to_string(OrganiserQuery { organiser })?;
+        Ok(format!("/v1/profile?{query}"))
     }
 
     /// Warns of a profile that no event uses, as happens when `--organiser` is misspelt or forgotten.
     fn warn_if_unused(&self, client: &Client) -> anyhow::Result<()> {
         let session: Value = client.get("/v1/session")?;
-        let own = self
-            .organiser
-            .as_deref()
-            .or(session["organiser"].as_str())
-            .unwrap_or_default();
+        let name = self.organiser.as_deref().or(session["organiser"].as_str());
+        let name = name.unwrap_or_default();
         let events = client.get::<EventList>("/v1/events")?.events;
-        if !events.is_empty() && events.iter().all(|event| event.organiser != own) {
+        if !events.is_empty() && events.iter().all(|event| event.organiser != name) {
             eprintln!(
-                "warning: no event uses this profile yet, because none has the organiser {own:?}. \
+                "warning: no event uses this profile yet, because none has the organiser {name:?}. \
                  Pass --organiser as the events spell it, such as {:?}",
                 events[0].organiser
             );
@@ -112,25 +105,26 @@ impl Owner {
     }
 }
 
-pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
-        Verb::Show(owner) => shown(&client.get(&owner.path()?)?),
+        Verb::Show(owner) => render(&client.get(&owner.path()?)?),
         Verb::Set(changes) => set(client, *changes),
         Verb::Remove(owner) => {
             let (path, empty) = (owner.path()?, Profile::default());
             let was_empty = client.get::<Profile>(&path)? == empty;
-            client.order("PUT", &path, &empty)?;
-            Ok(Shown::done("profile deleted").unchanged_if(was_empty, "there is no profile"))
+            client.call("PUT", &path, &empty)?;
+            Ok(Output::done("profile deleted").unchanged_if(was_empty, "there is no profile"))
         }
     }
 }
 
-fn set(client: &Client, changes: Changes) -> anyhow::Result<Shown> {
+fn set(client: &Client, changes: Changes) -> anyhow::Result<Output> {
     let path = changes.owner.path()?;
     let before: Profile = client.get(&path)?;
     let mut profile = before.clone();
     let language = requests::language("--language", &changes.language)?;
     let text = profile.texts.entry(language).or_default();
+    let read = |file: Option<String>| file.as_deref().map(legal_text).transpose();
     for (field, value) in [
         (&mut profile.name, changes.name),
         (&mut profile.logo_id, changes.no_logo.then(String::new)),
@@ -142,22 +136,9 @@ fn set(client: &Client, changes: Changes) -> anyhow::Result<Shown> {
         (&mut text.message, changes.message),
         (&mut text.footer, changes.footer),
         (&mut profile.color, changes.color),
-        (
-            &mut text.terms,
-            changes.terms.as_deref().map(legal_text).transpose()?,
-        ),
-        (
-            &mut text.privacy,
-            changes.privacy.as_deref().map(legal_text).transpose()?,
-        ),
-        (
-            &mut text.accessibility,
-            changes
-                .accessibility
-                .as_deref()
-                .map(legal_text)
-                .transpose()?,
-        ),
+        (&mut text.terms, read(changes.terms)?),
+        (&mut text.privacy, read(changes.privacy)?),
+        (&mut text.accessibility, read(changes.accessibility)?),
     ] {
         if let Some(value) = value {
             *field = value;
@@ -172,9 +153,9 @@ fn set(client: &Client, changes: Changes) -> anyhow::Result<Shown> {
             uploads::add(client, file, content, changes.owner.organiser.clone())?.upload_id;
     }
     let after: Profile = client.put(&path, &profile)?;
-    // The change has succeeded, whatever becomes of the advice.
+    // The change has succeeded, so a failure of this check is ignored.
     _ = changes.owner.warn_if_unused(client);
-    Ok(shown(&after)?.unchanged_if(before == after, "the profile already has these values"))
+    Ok(render(&after)?.unchanged_if(before == after, "the profile already has these values"))
 }
 
 /// Reads a text file. An empty name clears the text.
@@ -190,11 +171,11 @@ fn legal_text(file: &str) -> anyhow::Result<String> {
         .with_context(unreadable)
 }
 
-fn shown(profile: &Profile) -> anyhow::Result<Shown> {
+fn render(profile: &Profile) -> anyhow::Result<Output> {
     if *profile == Profile::default() {
-        return Shown::new(profile, "no profile".into());
+        return Output::new(profile, "no profile".into());
     }
-    let mut table = tables::with(&["field", "value"]);
+    let mut table = tables::new_table(&["field", "value"]);
     let mut row = |field: &str, value: &str| {
         for (index, line) in value.lines().enumerate() {
             let field = if index == 0 { field } else { "" };
@@ -218,12 +199,10 @@ fn shown(profile: &Profile) -> anyhow::Result<Shown> {
             ("accessibility", &text.accessibility),
         ] {
             if !legal.is_empty() {
-                row(
-                    &format!("{name} ({language})"),
-                    &format!("{} characters", legal.chars().count()),
-                );
+                let length = format!("{} characters", legal.chars().count());
+                row(&format!("{name} ({language})"), &length);
             }
         }
     }
-    Shown::new(profile, table.trim_fmt())
+    Output::new(profile, table.trim_fmt())
 }

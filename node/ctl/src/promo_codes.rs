@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::reports::report;
-use crate::{Shown, files};
+use crate::{Output, files};
 
 #[derive(Subcommand, Debug)]
 pub enum Codes {
@@ -50,62 +50,77 @@ pub enum Codes {
     },
 }
 
-pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
     match verb {
-        Codes::Generate { event, ask } => {
+        Codes::Generate {
+            event,
+            ask: request,
+        } => {
             let added: CodesAdded =
-                client.post(&format!("/v1/events/{event}/codes/generate"), &ask)?;
+                client.post(&format!("/v1/events/{event}/codes/generate"), &request)?;
             if added.uses_per_code.is_none() {
                 eprintln!("{}", limit(&added));
             }
-            Shown::new(&added, added.codes.join("\n"))
+            Output::new(&added, added.codes.join("\n"))
         }
-        Codes::Import { event, file, ask } => import(client, event, &file, &ask),
+        Codes::Import {
+            event,
+            file,
+            ask: request,
+        } => import(client, event, &file, &request),
         Codes::List { event, out: None } => list(client, event),
         Codes::List {
             event,
             out: Some(file),
         } => export(client, event, &file),
-        Codes::Remove { event, ask } => {
-            let done: CodesRemoved =
-                client.post(&format!("/v1/events/{event}/codes/remove"), &ask)?;
-            let mut text = format!("codes removed: {}", done.removed);
-            if !done.unknown.is_empty() {
-                text += &format!("\nnot found: {}", done.unknown.join(", "));
+        Codes::Remove {
+            event,
+            ask: request,
+        } => {
+            let result: CodesRemoved =
+                client.post(&format!("/v1/events/{event}/codes/remove"), &request)?;
+            let mut text = format!("codes removed: {}", result.removed);
+            if !result.unknown.is_empty() {
+                text += &format!("\nnot found: {}", result.unknown.join(", "));
             }
-            Ok(Shown::new(&done, text)?.unchanged_if(done.removed == 0, "there are no such codes"))
+            Ok(Output::new(&result, text)?
+                .unchanged_if(result.removed == 0, "there are no such codes"))
         }
     }
 }
 
-fn import(client: &Client, event: u64, file: &Path, ask: &ImportCodes) -> anyhow::Result<Shown> {
+fn import(
+    client: &Client,
+    event: u64,
+    file: &Path,
+    options: &ImportCodes,
+) -> anyhow::Result<Output> {
     let bytes = files::bytes(file, FILE_BYTES_MAX)?;
-    read_file(&bytes, ask).map_err(|problem| {
-        let why = problem
+    read_file(&bytes, options).map_err(|problem| {
+        let reason = problem
             .detail
             .replace("the option `", "`--")
             .replace("--no_header", "--no-header");
-        anyhow!("{}: {why}", file.display())
+        anyhow!("{}: {reason}", file.display())
     })?;
-    let path = format!(
-        "/v1/events/{event}/codes/import?{}",
-        serde_urlencoded::to_string(ask)?
-    );
-    let done: CodesAdded = client.post_text(&path, bytes)?;
+    let query = serde_urlencoded::to_string(options)?;
+    let path = format!("/v1/events/{event}/codes/import?{query}");
+    let result: CodesAdded = client.post_text(&path, bytes)?;
     let text = format!(
         "{}\n{}: {}\nadded before: {}\nduplicates in the file: {}\n{}",
-        done.notes.join("\n"),
-        if ask.dry_run {
+        result.notes.join("\n"),
+        if options.dry_run {
             "codes to add (dry run)"
         } else {
             "codes added"
         },
-        done.added,
-        done.codes.len() - done.added,
-        done.duplicates,
-        limit(&done)
+        result.added,
+        result.codes.len() - result.added,
+        result.duplicates,
+        limit(&result)
     );
-    Ok(Shown::new(&done, text)?.unchanged_if(done.added == 0, "all these codes were added before"))
+    Ok(Output::new(&result, text)?
+        .unchanged_if(result.added == 0, "all these codes were added before"))
 }
 
 fn limit(added: &CodesAdded) -> String {
@@ -115,7 +130,7 @@ fn limit(added: &CodesAdded) -> String {
     }
 }
 
-fn list(client: &Client, event: u64) -> anyhow::Result<Shown> {
+fn list(client: &Client, event: u64) -> anyhow::Result<Output> {
     let lines = client.get_bytes(&format!("/v1/events/{event}/codes?format=ndjson"))?;
     let codes: Vec<Value> = serde_json::Deserializer::from_slice(&lines)
         .into_iter()
@@ -124,14 +139,9 @@ fn list(client: &Client, event: u64) -> anyhow::Result<Shown> {
     Ok(report(json!({ "codes": codes }), "", &[("codes", columns)]))
 }
 
-fn export(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
-    let (name, format) = (
-        file.display(),
-        file.extension()
-            .unwrap_or_default()
-            .to_string_lossy()
-            .to_lowercase(),
-    );
+fn export(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
+    let (name, extension) = (file.display(), file.extension().unwrap_or_default());
+    let format = extension.to_string_lossy().to_lowercase();
     ensure!(
         ["csv", "xlsx", "ndjson"].contains(&&*format),
         "cannot tell the format of {name}. End its name in .csv, .xlsx or .ndjson"
@@ -145,5 +155,5 @@ fn export(client: &Client, event: u64, file: &Path) -> anyhow::Result<Shown> {
         .open(file);
     out.and_then(|mut out| out.write_all(&bytes))
         .with_context(|| format!("cannot write {name}"))?;
-    Ok(Shown::done(&format!("wrote {name}")))
+    Ok(Output::done(&format!("wrote {name}")))
 }

@@ -1,5 +1,8 @@
-//! `onsale ctl orders reinstate`: brings back what `gap.json` lists, reports what no longer fits, and keeps the seats of
-//! such orders from sale. Lines that a restore wrote come from its recordings; others are entered as purchases.
+//! `onsale ctl orders reinstate`: reapplies orders that were acknowledged after the point to which a backup was
+//! restored.
+//!
+//! The restore lists them in `gap.json`, one *line* each, with *recordings* from which they can be replayed. Lines
+//! without a recording are entered as new purchases. A conflicting order is reported, and its seats are blocked.
 
 mod recorded;
 
@@ -14,10 +17,10 @@ use onsale_api::responses::Reinstated;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Shown, files};
+use super::{Output, files};
 use crate::client::Client;
 
-/// The attempts at one call while a leader changes or a move ends.
+/// The attempts per request, enough to outlast a leader election or the move of an event.
 const ATTEMPTS: u32 = 120;
 
 const NEW_CODES: &str = "its tickets have new codes: send them to the buyer";
@@ -42,8 +45,9 @@ pub struct Args {
 struct Report {
     reinstated: usize,
     already_so: usize,
-    /// Orders that are back, but whose tickets have other codes.
+    /// Reinstated orders whose ticket codes have changed.
     new_codes: Vec<Remark>,
+    /// Lines that conflict with the current state.
     unfit: Vec<Remark>,
     dry_run: bool,
     /// Lines without a recording, which a dry run cannot try.
@@ -58,20 +62,20 @@ struct Remark {
     partner_id: u32,
     channel: u16,
     event_id: u64,
-    /// Of the order, or of a hold that was released.
+    /// The ID of the order, or of a released hold.
     id: String,
-    /// Those of an order that was confirmed, each as SECTION:FIRST-LAST.
+    /// The seats of a confirmed order, each as SECTION:FIRST-LAST.
     seats: Vec<String>,
     why: String,
-    /// The seats that are blocked for it.
+    /// The seats that were blocked for the order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     kept: Vec<String>,
-    /// Its other places, each with the reason.
+    /// The places that could not be blocked, each with the reason.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_kept: Vec<String>,
 }
 
-pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
     anyhow::ensure!(
         !client.has_idempotency_key(),
         "--idempotency-key covers one change, but this command makes several. Omit it: the \
@@ -80,14 +84,10 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
     let gap: Gap = files::read(&args.gap)?;
     let channels = gap.channels.into_iter();
     let mut lines: Vec<Line> = channels.flat_map(|channel| channel.lines).collect();
-    // What frees seats comes first. Orders come in their old sequence, which gives them their old numbers.
+    // Lines that free seats come first. Orders follow in their original order, so that they get the same numbers.
     lines.sort_by_key(|line| {
-        let what = &line.what;
-        (
-            line.event_id,
-            what.told.min(Acknowledged::Confirmed),
-            what.number.unwrap_or(u32::MAX),
-        )
+        let stage = line.what.told.min(Acknowledged::Confirmed);
+        (line.event_id, stage, line.what.number.unwrap_or(u32::MAX))
     });
     let mut report = Report {
         dry_run: args.dry_run,
@@ -100,29 +100,29 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
     if args.dry_run {
         report.untried = std::mem::take(&mut lines).len();
     }
-    for (done, mut line) in lines.into_iter().enumerate() {
+    for (count, mut line) in lines.into_iter().enumerate() {
         if let Some(price) = &mut line.what.price {
             price.may_differ |= args.at_any_price;
         }
         line.what.keep_codes = !args.allow_new_codes;
-        let taken =
-            enter(client, &line).and_then(|outcome| note(client, &line, outcome, &mut report));
-        taken.with_context(|| {
+        let result =
+            enter(client, &line).and_then(|outcome| record(client, &line, outcome, &mut report));
+        result.with_context(|| {
             format!(
-                "stopped after {done} lines, so the seats of the other lines may be on \
+                "stopped after {count} lines, so the seats of the other lines may be on \
                  sale. Run the command again"
             )
         })?;
     }
-    let shown = Shown::new(&report, report.text())?;
+    let output = Output::new(&report, report.text())?;
     if report.unfit.is_empty() {
         let is_unchanged = !args.dry_run && report.reinstated + report.other_changes == 0;
-        return Ok(shown.unchanged_if(is_unchanged, "there is nothing left to reinstate"));
+        return Ok(output.unchanged_if(is_unchanged, "there is nothing left to reinstate"));
     }
     let text = if json {
-        format!("{:#}", shown.json)
+        format!("{:#}", output.json)
     } else {
-        shown.table
+        output.table
     };
     crate::terminal::print(&text, json)?;
     anyhow::ensure!(!args.dry_run, "{} lines would conflict", report.unfit.len());
@@ -137,69 +137,71 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Shown> {
     )
 }
 
-/// What became of a line, or why it does not fit.
+/// The result of reinstating a line, or the reason for its conflict.
 type Outcome = Result<Reinstated, String>;
 
 /// Enters a line as a purchase, a cancellation or a release.
 fn enter(client: &Client, line: &Line) -> anyhow::Result<Outcome> {
     match &line.by_hand {
-        Some(why) => Ok(Err(format!("needs manual action: {why}"))),
+        Some(reason) => Ok(Err(format!("needs manual action: {reason}"))),
         None => post(client, line.event_id, "reinstatements", &line.what),
     }
 }
 
-/// Adds an outcome to the report, and keeps the seats of an order that does not fit.
-fn note(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -> anyhow::Result<()> {
-    let sold = line
-        .what
-        .seats
-        .iter()
-        .filter(|_| line.what.told == Acknowledged::Confirmed);
+/// Adds an outcome to the report, and blocks the seats of a conflicting order.
+fn record(
+    client: &Client,
+    line: &Line,
+    outcome: Outcome,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    let is_confirmed = line.what.told == Acknowledged::Confirmed;
+    let sold = line.what.seats.iter().filter(|_| is_confirmed);
     let last =
         |run: &ReinstatedSeats| (u64::from(run.first) + u64::from(run.count)).saturating_sub(1);
     let seats: Vec<String> = sold
         .map(|run| format!("{}:{}-{}", run.section, run.first, last(run)))
         .collect();
-    let remark = |why: String| Remark {
+    let remark = |reason: String| Remark {
         partner_id: line.what.partner_id,
         channel: line.what.channel,
         event_id: line.event_id,
         id: line.id(),
         seats: seats.clone(),
-        why,
+        why: reason,
         kept: Vec::new(),
         not_kept: Vec::new(),
     };
-    let done = match outcome {
-        Ok(done) => done,
-        Err(why) => {
-            let seats = (!report.dry_run).then(|| keep_seats(client, line));
+    let result = match outcome {
+        Ok(result) => result,
+        Err(reason) => {
+            let seats = (!report.dry_run).then(|| block_seats(client, line));
             let Reinstated { kept, not_kept, .. } = seats.transpose()?.unwrap_or_default();
             report.unfit.push(Remark {
                 kept,
                 not_kept,
-                ..remark(why)
+                ..remark(reason)
             });
             return Ok(());
         }
     };
-    if done.changed {
+    if result.changed {
         report.reinstated += 1;
     } else {
         report.already_so += 1;
     }
-    if done.has_new_codes {
+    if result.has_new_codes {
         report.new_codes.push(remark(NEW_CODES.into()));
     }
     Ok(())
 }
 
-/// Has the seats of a line blocked, if somebody has tickets for them.
-fn keep_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
+/// Blocks the seats of a confirmed order, because its buyer has tickets for them.
+fn block_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
     if line.what.told != Acknowledged::Confirmed {
         return Ok(Reinstated::default());
     }
-    // A fault in what has no bearing on the seats must not leave them on sale.
+    // Omit unrelated fields, so that an error in one of them cannot leave the seats on sale.
     let seats = Reinstate {
         only_keep_seats: true,
         payment_reference: String::new(),
@@ -207,13 +209,13 @@ fn keep_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
         price: None,
         ..line.what.clone()
     };
-    let mut kept: Outcome = post(client, line.event_id, "reinstatements", &seats)?;
+    let mut outcome: Outcome = post(client, line.event_id, "reinstatements", &seats)?;
     // Blocking is refused as a whole when a buyer takes one of the seats at that moment.
-    if kept.as_ref().is_ok_and(|it| !it.not_kept.is_empty()) {
-        kept = post(client, line.event_id, "reinstatements", &seats)?;
+    if outcome.as_ref().is_ok_and(|it| !it.not_kept.is_empty()) {
+        outcome = post(client, line.event_id, "reinstatements", &seats)?;
     }
-    Ok(kept.unwrap_or_else(|why| Reinstated {
-        not_kept: vec![format!("all its places ({why})")],
+    Ok(outcome.unwrap_or_else(|reason| Reinstated {
+        not_kept: vec![format!("all its places ({reason})")],
         ..Reinstated::default()
     }))
 }
@@ -223,31 +225,30 @@ fn post<T: DeserializeOwned>(
     client: &Client,
     event_id: u64,
     route: &str,
-    what: &impl Serialize,
+    body: &impl Serialize,
 ) -> anyhow::Result<Result<T, String>> {
     let path = format!("/v1/events/{event_id}/{route}");
     let mut attempts = 1..ATTEMPTS;
     loop {
-        let error = match client.post(&path, what) {
-            Ok(done) => return Ok(Ok(done)),
+        let error = match client.post(&path, body) {
+            Ok(result) => return Ok(Ok(result)),
             Err(error) => error,
         };
         match error.downcast_ref::<Problem>() {
-            Some(problem) if problem.is_passing() && attempts.next().is_some() => {
+            Some(problem) if problem.is_transient() && attempts.next().is_some() => {
                 std::thread::sleep(Duration::from_millis(500));
             }
-            Some(problem) if is_about_the_line(problem) => return Ok(Err(problem.to_string())),
+            Some(problem) if is_line_error(problem) => return Ok(Err(problem.to_string())),
             _ => return Err(error),
         }
     }
 }
 
 /// Returns whether the next line may succeed where this one was refused.
-fn is_about_the_line(problem: &Problem) -> bool {
+fn is_line_error(problem: &Problem) -> bool {
     use onsale_api::problem::Reason::{Forbidden, SaleFrozen, Unauthenticated};
-    let is_about_the_caller = problem.is(Unauthenticated) || problem.is(Forbidden);
-    problem.is(SaleFrozen)
-        || (problem.status < 500 && !problem.is_passing() && !is_about_the_caller)
+    let is_auth_error = problem.is(Unauthenticated) || problem.is(Forbidden);
+    problem.is(SaleFrozen) || (problem.status < 500 && !problem.is_transient() && !is_auth_error)
 }
 
 impl Report {
@@ -259,7 +260,7 @@ impl Report {
                 event_id,
                 id,
                 seats,
-                why,
+                why: reason,
                 kept,
                 not_kept,
             } = remark;
@@ -274,7 +275,7 @@ impl Report {
                 format!(" [seats {}]", seats.join(" "))
             };
             format!(
-                "partner {partner_id}, channel {channel}, event {event_id}, {id}: {why}{seats}{kept}{not_kept}\n"
+                "partner {partner_id}, channel {channel}, event {event_id}, {id}: {reason}{seats}{kept}{not_kept}\n"
             )
         });
         let mut text: String = remarks.collect();
@@ -294,14 +295,14 @@ impl Report {
                 self.untried
             );
         }
-        let (done, already, unfit) = (self.reinstated, self.already_so, self.unfit.len());
+        let (done, already, conflicts) = (self.reinstated, self.already_so, self.unfit.len());
         if self.dry_run {
             format!(
                 "{text}dry run, nothing was changed: {done} would be reinstated, {already} \
-                 already applied, {unfit} in conflict"
+                 already applied, {conflicts} in conflict"
             )
         } else {
-            format!("{text}{done} reinstated, {already} already applied, {unfit} in conflict")
+            format!("{text}{done} reinstated, {already} already applied, {conflicts} in conflict")
         }
     }
 }

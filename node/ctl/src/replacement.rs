@@ -1,4 +1,4 @@
-//! `onsale ctl nodes replace`: has the cluster take a node back, and shows how each group follows.
+//! `onsale ctl nodes replace`: readmits a node that lost its data, and waits until it votes in each Raft group again.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -6,41 +6,41 @@ use std::time::{Duration, Instant};
 use onsale_api::requests::Replace;
 use onsale_api::responses::{GroupList, GroupView};
 
-use super::Shown;
+use super::Output;
 use crate::client::Client;
 
-const LOOK_AGAIN: Duration = Duration::from_millis(500);
-/// Large sales come as snapshots; after this it goes on without anybody watching.
-const WATCHED: Duration = Duration::from_secs(600);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Snapshots of large sales take time. After this timeout the command exits, but the replacement continues.
+const WATCH_TIMEOUT: Duration = Duration::from_secs(600);
 
-pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result<Shown> {
+pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result<Output> {
     let path = format!("/v1/nodes/{node}/replace");
     let body = Replace { peer_address: at };
-    if let Err(refused) = client.order("POST", &path, &body) {
-        // Typed again while the groups still follow: nothing is left to ask for, but much to see.
-        let under_way = !behind(&client.get("/v1/groups")?, node).is_empty();
-        if !under_way || !refused.to_string().contains("nothing to replace") {
-            return Err(refused);
+    if let Err(error) = client.call("POST", &path, &body) {
+        // If the command is repeated while the node is catching up, only show the progress.
+        let in_progress = !pending_groups(&client.get("/v1/groups")?, node).is_empty();
+        if !in_progress || !error.to_string().contains("nothing to replace") {
+            return Err(error);
         }
     }
     eprintln!(
         "the cluster has accepted the new data directory of node {node}. Waiting for its \
          groups:"
     );
-    let begun = Instant::now();
-    let mut waited: BTreeSet<u32> = BTreeSet::new();
+    let started = Instant::now();
+    let mut pending: BTreeSet<u32> = BTreeSet::new();
     loop {
         let groups: GroupList = client.get("/v1/groups")?;
-        let behind = behind(&groups, node);
-        for group in waited.difference(&behind) {
+        let behind = pending_groups(&groups, node);
+        for group in pending.difference(&behind) {
             eprintln!("  group {group}: node {node} is a voter again");
         }
         if behind.is_empty() {
-            return Ok(Shown::done(&format!(
+            return Ok(Output::done(&format!(
                 "node {node} has rejoined all its groups"
             )));
         }
-        if begun.elapsed() > WATCHED {
+        if started.elapsed() > WATCH_TIMEOUT {
             let behind: Vec<String> = behind.iter().map(u32::to_string).collect();
             anyhow::bail!(
                 "node {node} is still catching up in groups {}. Repeat the command to see \
@@ -48,18 +48,18 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
                 behind.join(", ")
             );
         }
-        waited = behind;
-        std::thread::sleep(LOOK_AGAIN);
+        pending = behind;
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
-/// The groups that the node belongs to and does not vote in yet.
-fn behind(groups: &GroupList, node: u64) -> BTreeSet<u32> {
+/// Returns the groups that the node belongs to but does not vote in yet.
+fn pending_groups(groups: &GroupList, node: u64) -> BTreeSet<u32> {
     let votes = |group: &GroupView| {
         let mut members = group.members.iter();
         members.any(|member| {
-            let counts = ["leader", "follower", "candidate"].contains(&member.state.as_str());
-            member.node_id == node && counts
+            let is_voter = ["leader", "follower", "candidate"].contains(&member.state.as_str());
+            member.node_id == node && is_voter
         })
     };
     let groups = groups.groups.iter();
@@ -97,6 +97,6 @@ mod tests {
             ],
             silent_nodes: Vec::new(),
         };
-        assert_eq!(behind(&groups, 3), [1, 2].into());
+        assert_eq!(pending_groups(&groups, 3), [1, 2].into());
     }
 }

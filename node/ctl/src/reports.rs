@@ -1,9 +1,9 @@
-//! Shows a report of the API as lines and tables, with amounts in major units.
+//! Renders a JSON response as `name: value` lines and tables, with amounts in major units.
 
 use onsale_api::ledger;
 use serde_json::Value;
 
-use crate::Shown;
+use crate::Output;
 
 const AMOUNTS: &[&str] = &[
     "counter_cash",
@@ -38,13 +38,13 @@ const TIMES: &[&str] = &[
     "counted_from",
 ];
 
-/// Shows the fields named in `lines`, and for each of `tables` a list with its columns. Names are separated by blanks.
-pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Shown {
+/// Renders each field in `lines`, then a table for each list and its columns in `tables`. Names are space-separated.
+pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Output {
     let cell = |row: &Value, field: &str| {
         let currency = row["currency"].as_str().or(json["currency"].as_str());
         match (row[field].as_i64(), currency) {
             (Some(amount), Some(currency)) if AMOUNTS.contains(&field) => {
-                ledger::shown(amount, currency)
+                ledger::format_amount(amount, currency)
             }
             _ if TIMES.contains(&field) && row[field].is_string() => {
                 crate::venue_time::show(&plain(&row[field]))
@@ -69,13 +69,14 @@ pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Shown {
             continue;
         };
         let titles: Vec<String> = columns.split_whitespace().map(title).collect();
-        let mut table = crate::tables::with(&titles.iter().map(String::as_str).collect::<Vec<_>>());
+        let mut table =
+            crate::tables::new_table(&titles.iter().map(String::as_str).collect::<Vec<_>>());
         for row in rows {
             table.add_row(columns.split_whitespace().map(|field| cell(row, field)));
         }
         parts.push(table.trim_fmt());
     }
-    Shown {
+    Output {
         table: parts.join("\n"),
         json,
         unchanged: None,

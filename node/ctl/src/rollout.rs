@@ -1,10 +1,10 @@
-//! `onsale ctl rollout`: has the operator's command restart one node after the other, and stops at the first trouble.
+//! `onsale ctl rollout`: restarts one node at a time with the operator's shell command, and stops at the first problem.
 //!
-//! It keeps no state: each node reports its version, so the same command line goes on where another has stopped.
-//! `condition` judges the cluster, and `alarms` asks Prometheus.
+//! It keeps no state. Each node reports its version, so repeating the command resumes an interrupted rollout. `health`
+//! assesses the cluster, and `alerts` queries Prometheus.
 
 mod alerts;
-mod condition;
+mod health;
 
 use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
@@ -13,16 +13,16 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::value_parser;
-use condition::{Condition, Node, Version};
+use health::{Health, Node, Version};
 
-use self::alerts::Alarms;
-use super::Shown;
+use self::alerts::Alerts;
+use super::Output;
 use crate::client::Client;
-use crate::top::poll::Lookout;
+use crate::top::poll::Poller;
 
-const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// Trouble that is over sooner, such as a change of leader, stops nothing.
-const PASSING: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// A problem that ends within this time, such as a leader change, does not stop the rollout.
+const GRACE: Duration = Duration::from_secs(5);
 
 /// Arguments of the command.
 #[derive(clap::Args, Debug)]
@@ -60,66 +60,66 @@ pub struct Rollout {
     interrupt: bool,
 }
 
-struct Course {
-    asked: Rollout,
-    lookout: Lookout,
-    alarms: Option<Alarms>,
-    /// The nodes that are done, as they came back.
+struct Runner {
+    args: Rollout,
+    poller: Poller,
+    alerts: Option<Alerts>,
+    /// The restarted nodes, as they were first seen after their restart.
     done: Vec<Node>,
 }
 
-pub fn run(client: &Client, asked: Rollout) -> anyhow::Result<Shown> {
-    let alarms = asked.prometheus.as_deref();
-    let alarms = alarms.map(|url| Alarms::new(url, &asked.despite));
-    let mut course = Course {
-        alarms: alarms.transpose()?,
-        lookout: Lookout::new(client, Vec::new()),
-        asked,
+pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
+    let alerts = args.prometheus.as_deref();
+    let alerts = alerts.map(|url| Alerts::new(url, &args.despite));
+    let mut runner = Runner {
+        alerts: alerts.transpose()?,
+        poller: Poller::new(client, Vec::new()),
+        args,
         done: Vec::new(),
     };
-    let mut left = course.plan()?;
+    let mut remaining = runner.plan()?;
     let mut restarted = Vec::new();
-    while !left.is_empty() {
-        let node = course.step(&left).map_err(|why| {
-            let (restarted, left) = (listed(&restarted), listed(&left));
-            anyhow!("the rollout has stopped: {why:#}. Nodes done: {restarted}; remaining: {left}")
+    while !remaining.is_empty() {
+        let node = runner.step(&remaining).map_err(|error| {
+            let (restarted, remaining) = (join_ids(&restarted), join_ids(&remaining));
+            anyhow!("the rollout has stopped: {error:#}. Nodes done: {restarted}; remaining: {remaining}")
         })?;
-        left.remove(&node);
+        remaining.remove(&node);
         restarted.push(node);
     }
     if restarted.is_empty() {
         // An earlier rollout may have stopped at its last node.
-        let watched = course.watch();
-        watched.context("no node needs a restart, but the cluster is unhealthy")?;
+        let result = runner.watch();
+        result.context("no node needs a restart, but the cluster is unhealthy")?;
     }
-    let said = format!("nodes restarted: {}", listed(&restarted));
-    let shown = Shown::new(&serde_json::json!({ "restarted": restarted }), said)?;
-    Ok(shown.unchanged_if(restarted.is_empty(), "no node needed a restart"))
+    let text = format!("nodes restarted: {}", join_ids(&restarted));
+    let output = Output::new(&serde_json::json!({ "restarted": restarted }), text)?;
+    Ok(output.unchanged_if(restarted.is_empty(), "no node needed a restart"))
 }
 
-impl Course {
-    fn look(&mut self) -> anyhow::Result<Condition> {
-        let mut condition = Condition::of(&self.lookout.look()?);
-        if let Some(alarms) = &self.alarms {
-            condition.troubles.extend(alarms.firing()?);
+impl Runner {
+    fn poll(&mut self) -> anyhow::Result<Health> {
+        let mut health = Health::from_sample(&self.poller.poll()?);
+        if let Some(alerts) = &self.alerts {
+            health.problems.extend(alerts.firing()?);
         }
-        Ok(condition)
+        Ok(health)
     }
 
     /// Returns the nodes to restart, or why the rollout cannot work.
     fn plan(&mut self) -> anyhow::Result<BTreeSet<u64>> {
-        // A node that answers late once would be restarted although it runs the version already.
-        let until = Instant::now() + PASSING;
-        let mut condition = self.look()?;
-        while condition.nodes.iter().any(|node| node.version.is_none()) && Instant::now() < until {
-            sleep(LOOK_EVERY);
-            condition = self.look()?;
+        // Wait for missing versions. Otherwise one slow response would cause an unnecessary restart.
+        let until = Instant::now() + GRACE;
+        let mut health = self.poll()?;
+        while health.nodes.iter().any(|node| node.version.is_none()) && Instant::now() < until {
+            sleep(POLL_INTERVAL);
+            health = self.poll()?;
         }
-        let Rollout { to, nodes, .. } = &self.asked;
-        if let Some(unknown) = nodes.iter().find(|id| condition.node(**id).is_none()) {
+        let Rollout { to, nodes, .. } = &self.args;
+        if let Some(unknown) = nodes.iter().find(|id| health.node(**id).is_none()) {
             bail!("there is no node {unknown}. List nodes with `onsale ctl nodes list`");
         }
-        let oldest: Version = cluster::level::release(condition.log_level).parse()?;
+        let oldest: Version = cluster::level::release(health.log_level).parse()?;
         ensure!(
             to.as_ref().is_none_or(|to| !to.is_older_than(&oldest)),
             "the upgrade was finished, and versions before {oldest} cannot read the cluster's log"
@@ -127,31 +127,31 @@ impl Course {
         let is_due = |node: &&Node| {
             (nodes.is_empty() || nodes.contains(&node.id)) && (to.is_none() || node.version != *to)
         };
-        let due = condition.nodes.iter().filter(is_due);
+        let due = health.nodes.iter().filter(is_due);
         Ok(due.map(|node| node.id).collect())
     }
 
-    /// Restarts one of the nodes that are left, and returns which.
-    fn step(&mut self, left: &BTreeSet<u64>) -> anyhow::Result<u64> {
-        let interrupt = self.asked.interrupt;
-        let node = self.wait(PASSING, |now| now.next(left, interrupt).cloned())?;
+    /// Restarts one of the remaining nodes, and returns its ID.
+    fn step(&mut self, remaining: &BTreeSet<u64>) -> anyhow::Result<u64> {
+        let interrupt = self.args.interrupt;
+        let node = self.wait(GRACE, |now| now.next(remaining, interrupt).cloned())?;
         eprintln!("node {}: running the command", node.id);
         self.restart(&node)?;
-        let within = Duration::from_secs(self.asked.within_s);
-        let back = self.wait(within, |now| now.successor_of(&node).cloned())?;
-        let version = back.version.as_ref();
+        let timeout = Duration::from_secs(self.args.within_s);
+        let after = self.wait(timeout, |now| now.restarted(&node).cloned())?;
+        let version = after.version.as_ref();
         let version = version.map_or("an unknown version".to_owned(), Version::to_string);
-        if let Some(to) = &self.asked.to {
+        if let Some(to) = &self.args.to {
             ensure!(
-                back.version.as_ref() == Some(to),
+                after.version.as_ref() == Some(to),
                 "node {} restarted with {version} instead of {to}",
                 node.id
             );
         }
-        self.done.push(back);
+        self.done.push(after);
         let done = self.done.clone();
-        self.wait(within, |now| now.stays_well(&done))?;
-        let watch_s = self.asked.watch_s;
+        self.wait(timeout, |now| now.check_stable(&done))?;
+        let watch_s = self.args.watch_s;
         eprintln!(
             "node {}: restarted with {version}; monitoring for {watch_s} s",
             node.id
@@ -161,29 +161,29 @@ impl Course {
     }
 
     fn watch(&mut self) -> anyhow::Result<()> {
-        let until = Instant::now() + Duration::from_secs(self.asked.watch_s);
+        let until = Instant::now() + Duration::from_secs(self.args.watch_s);
         let done = self.done.clone();
         loop {
-            self.wait(PASSING, |now| now.stays_well(&done))?;
+            self.wait(GRACE, |now| now.check_stable(&done))?;
             if Instant::now() >= until {
                 return Ok(());
             }
-            sleep(LOOK_EVERY);
+            sleep(POLL_INTERVAL);
         }
     }
 
-    /// Looks again and again until `find` succeeds. Returns its last complaint when the time is over.
+    /// Polls until `check` succeeds, or returns its last error after the timeout.
     fn wait<T>(
         &mut self,
-        within: Duration,
-        find: impl Fn(&Condition) -> anyhow::Result<T>,
+        timeout: Duration,
+        check: impl Fn(&Health) -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {
-        let until = Instant::now() + within;
+        let until = Instant::now() + timeout;
         loop {
             let is_last = Instant::now() >= until;
-            match self.look().and_then(|now| find(&now)) {
-                Err(_) if !is_last => sleep(LOOK_EVERY),
-                found => return found,
+            match self.poll().and_then(|now| check(&now)) {
+                Err(_) if !is_last => sleep(POLL_INTERVAL),
+                result => return result,
             }
         }
     }
@@ -191,7 +191,7 @@ impl Course {
     fn restart(&self, node: &Node) -> anyhow::Result<()> {
         // The host comes from the cluster, so it is never part of the command's text.
         let status = Command::new("sh")
-            .args(["-c", &self.asked.run])
+            .args(["-c", &self.args.run])
             .env("ROLLOUT_NODE", node.id.to_string())
             .env("ROLLOUT_HOST", &node.host)
             .env_remove("ONSALE_KEY")
@@ -207,7 +207,7 @@ impl Course {
     }
 }
 
-fn listed<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
+fn join_ids<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
     let ids: Vec<String> = ids.into_iter().map(u64::to_string).collect();
     if ids.is_empty() {
         "none".to_owned()

@@ -14,7 +14,7 @@ use serde_json::json;
 
 use crate::catalogue::{Catalogue, date, start_ms};
 use crate::client::Client;
-use crate::{Shown, event_names, files, tables, terminal};
+use crate::{Output, event_names, files, tables, terminal};
 
 #[derive(Subcommand, Debug)]
 pub enum Series {
@@ -62,7 +62,7 @@ pub struct SetSeries {
     only: PerformanceFilter,
 }
 
-pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> {
     let path = |text: &str| {
         let id = event_names::find_in_series(&event_names::list(client, text)?, text)?;
         anyhow::Ok(format!("/v1/events/{id}/series"))
@@ -82,10 +82,8 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Shown> {
             let list = EventList {
                 events: series.events.clone(),
             };
-            Shown::new(
-                &series,
-                tables::events(&list, &Catalogue::read_if(client, !json)),
-            )
+            let catalogue = Catalogue::read_if(client, !json);
+            Output::new(&series, tables::events(&list, &catalogue))
         }
         Series::Create { performance, rule } => {
             let path = path(&performance)?;
@@ -117,13 +115,10 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Shown> {
 }
 
 /// Repeats a request for as long as it makes progress. Fails unless every performance is done in the end.
-fn finish(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow::Result<Shown> {
+fn finish(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow::Result<Output> {
     let left = |result: &SeriesResult| {
-        result
-            .performances
-            .iter()
-            .filter(|row| matches!(row.outcome, Failed | Pending))
-            .count()
+        let outcomes = result.performances.iter().map(|row| &row.outcome);
+        outcomes.filter(|it| matches!(it, Failed | Pending)).count()
     };
     let (mut result, mut left_before) = (send()?, usize::MAX);
     while !result.complete && left(&result) < left_before {
@@ -138,28 +133,24 @@ fn finish(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow
             }
         }
     }
-    let shown = show(&result)?;
+    let output = show(&result)?;
     if !result.complete {
-        crate::print(shown, json)?;
+        crate::print(output, json)?;
         bail!(
             "{} of {} could not be finished. Fix the cause and repeat the command: it skips what is done",
             left(&result),
             tables::counted(result.performances.len(), "performance")
         );
     }
-    let is_changed = result
-        .performances
-        .iter()
-        .any(|row| matches!(row.outcome, Created | Changed));
-    Ok(shown.unchanged_if(
-        !is_changed,
-        "there is nothing left to do for these performances",
-    ))
+    let mut rows = result.performances.iter();
+    let is_changed = rows.any(|row| matches!(row.outcome, Created | Changed));
+    let reason = "there is nothing left to do for these performances";
+    Ok(output.unchanged_if(!is_changed, reason))
 }
 
-fn show(result: &SeriesResult) -> anyhow::Result<Shown> {
+fn show(result: &SeriesResult) -> anyhow::Result<Output> {
     terminal::warn(&result.warnings);
-    let mut table = tables::with(&["event", "starts at", "outcome", "notes"]);
+    let mut table = tables::new_table(&["event", "starts at", "outcome", "notes"]);
     for row in &result.performances {
         table.add_row([
             tables::number(row.event_id),
@@ -170,13 +161,11 @@ fn show(result: &SeriesResult) -> anyhow::Result<Shown> {
                 .map_or_else(|| row.notes.join("; "), |error| error.detail.clone()),
         ]);
     }
-    Shown::new(
-        result,
-        format!("series {}\n{}", result.series_id, table.trim_fmt()),
-    )
+    let text = format!("series {}\n{}", result.series_id, table.trim_fmt());
+    Output::new(result, text)
 }
 
-fn list(client: &Client) -> anyhow::Result<Shown> {
+fn list(client: &Client) -> anyhow::Result<Output> {
     let mut events = client.get::<EventList>("/v1/events")?.events;
     events.sort_by_key(start_ms);
     let mut all = BTreeMap::<u64, Vec<EventEntry>>::new();
@@ -185,7 +174,7 @@ fn list(client: &Client) -> anyhow::Result<Shown> {
             all.entry(series_id).or_default().push(event);
         }
     }
-    let mut table = tables::with(&["series", "name", "performances", "first", "last"]);
+    let mut table = tables::new_table(&["series", "name", "performances", "first", "last"]);
     let mut rows = Vec::new();
     for (series_id, events) in all {
         let [first, last] = [events.first(), events.last()].map(|event| {
@@ -202,5 +191,5 @@ fn list(client: &Client) -> anyhow::Result<Shown> {
         ]);
         rows.push(json!({ "series_id": series_id, "events": events }));
     }
-    Shown::new(&json!({ "series": rows }), table.trim_fmt())
+    Output::new(&json!({ "series": rows }), table.trim_fmt())
 }

@@ -1,4 +1,4 @@
-//! `onsale ctl shed` and `onsale ctl breakers`.
+//! `onsale ctl shed` and `onsale ctl breakers`: manual control of load shedding and circuit breakers.
 
 use clap::{Args, Subcommand};
 use onsale_api::local_time;
@@ -7,7 +7,7 @@ use onsale_api::responses::Shedding;
 use onsale_api::shedding::Class;
 use serde_json::Value;
 
-use crate::Shown;
+use crate::Output;
 use crate::client::Client;
 use crate::reports::report;
 
@@ -43,17 +43,17 @@ pub enum Breakers {
     },
 }
 
-pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<Shown> {
+pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<Output> {
     let shedding: Shedding = if off || class.is_some() {
-        let asked = SetShedding {
+        let request = SetShedding {
             through: class,
             for_s: time,
         };
-        client.put("/v1/shedding", &asked)?
+        client.put("/v1/shedding", &request)?
     } else {
         client.get("/v1/shedding")?
     };
-    let until = shedding.until.as_deref().map(local_time::repeated);
+    let until = shedding.until.as_deref().map(local_time::utc_and_local);
     let text = format!(
         "shed manually, on all nodes: {}{}\nshed automatically, on node {}: {}",
         classes(shedding.by_hand),
@@ -61,10 +61,10 @@ pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<
         shedding.node_id,
         classes(shedding.by_pressure),
     );
-    Shown::new(&shedding, text)
+    Output::new(&shedding, text)
 }
 
-pub fn breakers(client: &Client, verb: Breakers) -> anyhow::Result<Shown> {
+pub fn breakers(client: &Client, verb: Breakers) -> anyhow::Result<Output> {
     let set = |name, open_for_s| client.put("/v1/breakers", &SetBreaker { name, open_for_s });
     let list: Value = match verb {
         Breakers::List => client.get("/v1/breakers")?,
@@ -75,7 +75,7 @@ pub fn breakers(client: &Client, verb: Breakers) -> anyhow::Result<Shown> {
     Ok(report(list, "node_id", &[("breakers", columns)]))
 }
 
-/// Names all classes up to the last one that is shed.
+/// Lists the classes of calls that are shed: all up to and including `last`.
 pub fn classes(last: Option<Class>) -> String {
     let Some(last) = last else {
         return "nothing".into();
@@ -84,7 +84,7 @@ pub fn classes(last: Option<Class>) -> String {
     shed.map(Class::name).collect::<Vec<_>>().join(", ")
 }
 
-/// Reads a time with its unit: a bare number could be meant as any.
+/// Parses a duration. The unit is required, because a bare number would be ambiguous.
 fn seconds(text: &str) -> Result<u32, String> {
     units::duration::seconds(text)
         .and_then(|seconds| seconds.try_into().ok())

@@ -1,4 +1,4 @@
-//! `onsale ctl standby`: a second site, how far it has come, and its takeover.
+//! `onsale ctl standby`: shows the replication progress of a standby site, and fails over to it.
 
 use std::time::{Duration, Instant};
 
@@ -8,12 +8,12 @@ use onsale_api::responses::{GroupList, GroupView, NodeList, Standby, TakenOver};
 use serde_json::json;
 
 use super::operations::escape;
-use super::{Shown, tables};
+use super::{Output, tables};
 use crate::client::Client;
 
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
-/// How long a takeover is watched. It goes on without anybody watching.
-pub const WATCHED: Duration = Duration::from_secs(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// How long the command waits for a takeover. The takeover itself continues afterwards.
+pub const WATCH_TIMEOUT: Duration = Duration::from_secs(300);
 
 #[derive(clap::Subcommand, Debug)]
 pub enum Verb {
@@ -44,19 +44,19 @@ pub enum Verb {
     },
 }
 
-pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::Show => {
             let standby: Standby = client.get("/v1/standby")?;
-            Shown::new(&standby, table(&standby))
+            Output::new(&standby, table(&standby))
         }
         Verb::Add { node } => {
-            client.order("POST", &format!("/v1/nodes/{node}/standby"), &json!({}))?;
-            let said = format!(
+            client.call("POST", &format!("/v1/nodes/{node}/standby"), &json!({}))?;
+            let text = format!(
                 "node {node} is now a standby. Follow its progress with `onsale ctl standby \
                  show`"
             );
-            Ok(Shown::done(&said))
+            Ok(Output::done(&text))
         }
         Verb::TakeOver {
             site,
@@ -72,7 +72,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
                 );
             }
             let since = &standby.complete_until;
-            // An error is told on one line.
+            // The table is printed separately, because an error message is limited to one line.
             eprintln!("{}", table(&standby));
             if standby.endangered_events.is_none() {
                 eprintln!(
@@ -80,14 +80,15 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
                      event would be lost."
                 );
             }
-            let way_out = match standby.unfinished {
-                true => "restore a backup",
-                false => "bring the other site back or restore a backup",
+            let remedy = if standby.unfinished {
+                "restore a backup"
+            } else {
+                "bring the other site back or restore a backup"
             };
             for event in standby.endangered_events.iter().flatten() {
                 eprintln!(
                     "Event {event} may be lost, including its earlier orders, because it \
-                     was being moved, created or deleted. To keep them, {way_out} instead. \
+                     was being moved, created or deleted. To keep them, {remedy} instead. \
                      To accept the loss, add --lose-event {event}"
                 );
             }
@@ -114,85 +115,80 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
     }
 }
 
-fn take_over(client: &Client, asked: &TakeOver) -> anyhow::Result<Shown> {
-    let taken: TakenOver = client
-        .within(WATCHED)
-        .post("/v1/standby/take-over", asked)?;
-    let mut said = Vec::new();
-    if let Some(standby) = &taken.forced_from {
-        said.push(table(standby));
-        said.push(format!(
-            "Sales after {} may be lost.",
-            standby.complete_until
-        ));
+fn take_over(client: &Client, request: &TakeOver) -> anyhow::Result<Output> {
+    let takeover: TakenOver = client
+        .with_timeout(WATCH_TIMEOUT)
+        .post("/v1/standby/take-over", request)?;
+    let mut lines = Vec::new();
+    if let Some(standby) = &takeover.forced_from {
+        lines.push(table(standby));
+        let since = &standby.complete_until;
+        lines.push(format!("Sales after {since} may be lost."));
         let endangered = standby.endangered_events.iter().flatten();
-        for event in endangered.filter(|event| !taken.lost_events.contains(event)) {
-            said.push(format!(
+        for event in endangered.filter(|event| !takeover.lost_events.contains(event)) {
+            lines.push(format!(
                 "Event {event} continues from a replica that may also lack earlier orders."
             ));
         }
-        said.push(
+        lines.push(
             "This site does not write to the lost site's backup. If backup.to points there, set \
              it to an empty location on every node and restart the nodes one at a time."
                 .into(),
         );
     }
-    said.extend(affected_events(&taken));
-    let replicas = watch(client, &asked.site).inspect_err(|_| eprintln!("{}", said.join("\n")))?;
-    said.push(format!(
+    lines.extend(affected_events(&takeover));
+    let replicas =
+        watch(client, &request.site).inspect_err(|_| eprintln!("{}", lines.join("\n")))?;
+    lines.push(format!(
         "Site {} is now active, with {replicas} replicas of each group.",
-        asked.site
+        request.site
     ));
-    Shown::new(&taken, said.join("\n"))
+    Output::new(&takeover, lines.join("\n"))
 }
 
-/// Returns a line for each event that a forced takeover has left to the operator.
-pub fn affected_events(taken: &TakenOver) -> Vec<String> {
-    let mut said = Vec::new();
-    for event in &taken.relisted_events {
-        said.push(format!(
+/// Returns a line for each event that needs the operator's attention after a forced takeover.
+pub fn affected_events(takeover: &TakenOver) -> Vec<String> {
+    let mut lines = Vec::new();
+    for event in &takeover.relisted_events {
+        lines.push(format!(
             "Event {event} has lost its name and organiser. Set them with `onsale ctl \
              events change`."
         ));
     }
-    for event in &taken.lost_events {
-        said.push(format!(
+    for event in &takeover.lost_events {
+        lines.push(format!(
             "Event {event} is not in any group. If it was just created, delete it and \
              create it again. If it was being moved, its orders are only in the old data \
              directories and the backup."
         ));
     }
-    said
+    lines
 }
 
-/// Waits until all groups have followed. Returns how many voters the smallest one has.
+/// Waits until all groups have moved to the site. Returns the smallest number of voters in a group.
 fn watch(client: &Client, site: &str) -> anyhow::Result<usize> {
-    let begun = Instant::now();
+    let started = Instant::now();
     loop {
         let NodeList { mut nodes, .. } = client.get("/v1/nodes")?;
         nodes.retain(|node| node.site == site);
-        let is_there = |id: &u64| nodes.iter().any(|node| node.node_id == *id);
-        let has_followed = |group: &&GroupView| {
+        let is_on_site = |id: &u64| nodes.iter().any(|node| node.node_id == *id);
+        let has_switched = |group: &&GroupView| {
             let mut members = group.members.iter();
-            members.any(|member| member.state == "leader" && is_there(&member.node_id))
-                && group.voters.iter().all(is_there)
+            members.any(|member| member.state == "leader" && is_on_site(&member.node_id))
+                && group.voters.iter().all(is_on_site)
         };
         let GroupList { groups, .. } = client.get("/v1/groups")?;
-        let Some(behind) = groups.iter().find(|group| !has_followed(group)) else {
-            return Ok(groups
-                .iter()
-                .map(|group| group.voters.len())
-                .min()
-                .unwrap_or(0));
+        let Some(behind) = groups.iter().find(|group| !has_switched(group)) else {
+            return Ok(groups.iter().map(|it| it.voters.len()).min().unwrap_or(0));
         };
-        if begun.elapsed() > WATCHED {
+        if started.elapsed() > WATCH_TIMEOUT {
             bail!(
                 "group {} has not switched over yet. Keep both sites running and repeat the \
                  command",
                 behind.group_id
             );
         }
-        std::thread::sleep(LOOK_AGAIN);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -200,7 +196,7 @@ fn table(standby: &Standby) -> String {
     if standby.nodes.is_empty() {
         return "The cluster has no standbys.".into();
     }
-    let mut table = tables::with(&[
+    let mut table = tables::new_table(&[
         "group",
         "best replica on",
         "last entry",
@@ -216,17 +212,16 @@ fn table(standby: &Standby) -> String {
             tables::number(group.age_s),
         ]);
     }
-    tables::numbers(&mut table, &[0, 1, 2, 4]);
-    let mut said = vec![table.to_string()];
-    said.extend(
-        (standby.missing_groups.iter())
-            .map(|group| format!("No node has a replica of group {group}.")),
-    );
-    said.extend(
-        (standby.silent_nodes.iter()).map(|node| format!("Node {node} is not responding.")),
-    );
-    if standby.unfinished {
-        said.push("A forced takeover is incomplete. Repeat the command to finish it.".into());
+    tables::align_right(&mut table, &[0, 1, 2, 4]);
+    let mut lines = vec![table.to_string()];
+    for group in &standby.missing_groups {
+        lines.push(format!("No node has a replica of group {group}."));
     }
-    said.join("\n")
+    for node in &standby.silent_nodes {
+        lines.push(format!("Node {node} is not responding."));
+    }
+    if standby.unfinished {
+        lines.push("A forced takeover is incomplete. Repeat the command to finish it.".into());
+    }
+    lines.join("\n")
 }

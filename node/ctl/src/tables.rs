@@ -1,5 +1,5 @@
-//! The API's answers as tables for a terminal. Plain text, one line a row, no colours and no lines
-//! between: they are piped into `grep`.
+//! Renders API responses as plain-text tables. Each row is one line without colours or borders, so that the output can
+//! be piped into `grep`.
 
 mod forecast;
 mod orders;
@@ -18,13 +18,13 @@ use plan::Report;
 use serde_json::Value;
 
 use crate::catalogue::{Catalogue, local_start, start_ms};
-use crate::problems::{TroubleList, Troubled};
+use crate::problems::ProblemList;
 use crate::venue_time;
 
 pub use forecast::{forecast, price_decision, price_proposal, recommendations};
 pub use orders::{holds, orders};
 pub use prices::{earnings, prices, quote};
-pub use seats::{applied, blocked, layout, which};
+pub use seats::{applied, blocked, layout, seat_list};
 
 /// Returns "1 seat" or "2 seats".
 pub fn counted(count: impl std::fmt::Display, noun: &str) -> String {
@@ -43,13 +43,10 @@ pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
         "group",
         "leader",
     ];
-    headings.extend(
-        list.events
-            .iter()
-            .any(|entry| entry.series_id.is_some())
-            .then_some("series"),
-    );
-    let mut table = with(&headings);
+    if list.events.iter().any(|entry| entry.series_id.is_some()) {
+        headings.push("series");
+    }
+    let mut table = new_table(&headings);
     let mut entries: Vec<&EventEntry> = list.events.iter().collect();
     entries.sort_by_key(|entry| (start_ms(entry), entry.event_id));
     for entry in entries {
@@ -66,55 +63,30 @@ pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
         row.extend(entry.series_id.map(|id| id.to_string()));
         table.add_row(row);
     }
-    numbers(&mut table, &[0, 5, 6]);
+    align_right(&mut table, &[0, 5, 6]);
     table.to_string()
 }
 
-pub fn trouble(list: &TroubleList) -> String {
-    let TroubleList { events, asked } = list;
-    if events.is_empty() {
-        return format!("no problems found in {}", counted(asked, "event"));
+pub fn problems(list: &ProblemList) -> String {
+    if list.events.is_empty() {
+        return format!("no problems found in {}", counted(list.asked, "event"));
     }
-    let mut table = with(&["event", "name", "starts at", "leader", "problem"]);
-    for troubled in events {
-        let Troubled {
-            event_id,
-            name,
-            starts_at,
-            leader,
-            why,
-        } = troubled;
+    let mut table = new_table(&["event", "name", "starts at", "leader", "problem"]);
+    for event in &list.events {
         table.add_row([
-            event_id.to_string(),
-            name.clone(),
-            starts_at.clone(),
-            number(*leader),
-            why.join("; "),
+            event.event_id.to_string(),
+            event.name.clone(),
+            event.starts_at.clone(),
+            number(event.leader),
+            event.why.join("; "),
         ]);
     }
-    numbers(&mut table, &[0, 3]);
+    align_right(&mut table, &[0, 3]);
     table.to_string()
 }
 
 pub fn event(event: &EventSummary) -> String {
-    let mut table = with(&["", ""]);
-    let EventSummary {
-        entry,
-        phase,
-        seats,
-        holds,
-        orders,
-        rules,
-        revision,
-        applied_index,
-        digest,
-        frozen,
-        note,
-        stage,
-        plan_warnings: _,
-        cancelled: _,
-        has_waiting_room: _,
-    } = event;
+    let (entry, seats, rules) = (&event.entry, &event.seats, &event.rules);
     let limit = match rules.buyer_limit {
         0 => "none".to_owned(),
         limit => limit.to_string(),
@@ -126,72 +98,50 @@ pub fn event(event: &EventSummary) -> String {
         ("organiser", entry.organiser.clone()),
         ("starts at", local_start(entry).unwrap_or_default()),
         ("test mode", entry.test_mode.to_string()),
-        ("phase", phase.clone()),
+        ("phase", event.phase.clone()),
         ("seats", seats.total.to_string()),
         ("available", seats.free.to_string()),
         ("held", seats.held.to_string()),
         ("sold", seats.sold.to_string()),
         ("blocked", seats.blocked.to_string()),
-        ("holds", holds.to_string()),
-        ("orders", orders.to_string()),
+        ("holds", event.holds.to_string()),
+        ("orders", event.orders.to_string()),
         ("hold time", format!("{} s", rules.hold_ttl_s)),
         ("limit per buyer", limit),
         ("group", entry.group.to_string()),
         ("leader", number(entry.leader)),
-        ("revision", revision.to_string()),
-        ("applied index", applied_index.to_string()),
-        ("digest", digest.clone()),
+        ("revision", event.revision.to_string()),
+        ("applied index", event.applied_index.to_string()),
+        ("digest", event.digest.clone()),
     ];
     let series = entry.series_id.map(|id| ("series", id.to_string()));
-    // They follow the start.
+    // Insert these rows after "starts at".
     rows.splice(5..5, crate::performance::rows(entry).chain(series));
-    rows.extend(entry.moving.iter().map(|it| {
-        (
-            "move",
-            format!(
-                "from group {} to {}: {}",
-                it.from_group, it.to_group, it.stage
-            ),
-        )
-    }));
-    rows.extend(
-        rules
-            .channels
-            .iter()
-            .map(|quota| ("quota", quota_text(quota))),
-    );
-    if let Some(stage) = stage {
-        rows.push(("focal point", stage.clone()));
+    if let Some(moving) = &entry.moving {
+        let (from, to, stage) = (moving.from_group, moving.to_group, &moving.stage);
+        rows.push(("move", format!("from group {from} to {to}: {stage}")));
     }
-    if let Some(why) = frozen {
-        rows.push(("frozen", why.clone()));
-    }
-    rows.extend(note.lines().map(|line| ("note", line.to_owned())));
-    for (name, value) in rows {
-        table.add_row([name.to_owned(), value]);
-    }
-    table.to_string()
+    rows.extend(rules.channels.iter().map(|it| ("quota", quota_text(it))));
+    rows.extend(event.stage.clone().map(|stage| ("focal point", stage)));
+    rows.extend(event.frozen.clone().map(|reason| ("frozen", reason)));
+    rows.extend(event.note.lines().map(|line| ("note", line.to_owned())));
+    key_values(&rows)
 }
 
 fn quota_text(quota: &Channel) -> String {
-    let Channel {
-        channel,
-        floor,
-        cap,
-        hold_ttl_s,
-    } = quota;
-    let mut text = format!("channel {channel}: {} reserved", counted(floor, "seat"));
-    if let Some(cap) = cap {
+    let reserved = counted(quota.floor, "seat");
+    let mut text = format!("channel {}: {reserved} reserved", quota.channel);
+    if let Some(cap) = quota.cap {
         text += &format!(", {cap} at most");
     }
-    if *hold_ttl_s > 0 {
-        text += &format!(", hold time {hold_ttl_s} s");
+    if quota.hold_ttl_s > 0 {
+        text += &format!(", hold time {} s", quota.hold_ttl_s);
     }
     text
 }
 
 pub fn partners(list: &PartnerList) -> String {
-    let mut table = with(&["partner", "name", "channel"]);
+    let mut table = new_table(&["partner", "name", "channel"]);
     for partner in &list.partners {
         table.add_row([
             partner.partner_id.to_string(),
@@ -199,12 +149,12 @@ pub fn partners(list: &PartnerList) -> String {
             partner.channel.to_string(),
         ]);
     }
-    numbers(&mut table, &[0, 2]);
+    align_right(&mut table, &[0, 2]);
     table.to_string()
 }
 
 pub fn keys(list: &KeyList) -> String {
-    let mut table = with(&[
+    let mut table = new_table(&[
         "key",
         "role",
         "organiser",
@@ -218,8 +168,8 @@ pub fn keys(list: &KeyList) -> String {
         let roles = [std::slice::from_ref(&key.role), key.more_roles.as_slice()]
             .concat()
             .join("+");
-        let of = match (roles.as_str(), key.partner_id) {
-            // From a node that knows no roles.
+        let role = match (roles.as_str(), key.partner_id) {
+            // A node of an earlier release reports no role.
             ("", 0) => "operator".to_owned(),
             ("" | "partner", partner) => format!("partner {partner}"),
             (role, 0) => role.to_owned(),
@@ -235,15 +185,15 @@ pub fn keys(list: &KeyList) -> String {
         } else {
             ""
         };
-        let of_whose = match key.organiser.as_str() {
+        let organiser = match key.organiser.as_str() {
             "" => "all",
             organiser => organiser,
         };
-        let at = |moment: &Option<String>| moment.clone().unwrap_or_default();
+        let at = |time: &Option<String>| time.clone().unwrap_or_default();
         table.add_row([
             key.key_id.clone(),
-            of + scope,
-            of_whose.to_owned(),
+            role + scope,
+            organiser.to_owned(),
             at(&key.from),
             at(&key.until),
             key.holder.clone(),
@@ -269,15 +219,15 @@ pub fn nodes(list: &NodeList) -> String {
     if list.nodes.iter().any(is_placed) {
         header.extend(["site", "zone"]);
     }
-    let mut table = with(&header);
+    let mut table = new_table(&header);
     for node in &list.nodes {
         let row = [
             node.node_id.to_string(),
-            match node.lost_folder {
-                true => format!("{}, new data directory", node.state),
-                false if node.absent => format!("{}, absent", node.state),
-                false if node.silent => format!("{}, unreachable", node.state),
-                false => node.state.clone(),
+            match &node.state {
+                state if node.lost_folder => format!("{state}, new data directory"),
+                state if node.absent => format!("{state}, absent"),
+                state if node.silent => format!("{state}, unreachable"),
+                state => state.clone(),
             },
             node.groups.to_string(),
             node.leads.to_string(),
@@ -285,8 +235,8 @@ pub fn nodes(list: &NodeList) -> String {
             node.partner_address.clone(),
             node.http_address.clone(),
             match node.knows_log_level {
-                Some(knows) if knows > list.log_level => {
-                    format!("{} (supports {knows})", list.log_level)
+                Some(supported) if supported > list.log_level => {
+                    format!("{} (supports {supported})", list.log_level)
                 }
                 Some(_) => list.log_level.to_string(),
                 None => String::new(),
@@ -296,7 +246,7 @@ pub fn nodes(list: &NodeList) -> String {
         ];
         table.add_row(row.into_iter().take(header.len()));
     }
-    numbers(&mut table, &[0, 2, 3]);
+    align_right(&mut table, &[0, 2, 3]);
     table.to_string() + &zones(list) + &redundancy(list)
 }
 
@@ -305,11 +255,7 @@ fn redundancy(list: &NodeList) -> String {
     if list.underreplicated_groups.is_empty() {
         return String::new();
     }
-    let groups: Vec<String> = list
-        .underreplicated_groups
-        .iter()
-        .map(u32::to_string)
-        .collect();
+    let groups = Vec::from_iter(list.underreplicated_groups.iter().map(u32::to_string));
     format!(
         "\nRedundancy is reduced in groups {}. Bring unreachable nodes back, or join and \
          promote others.",
@@ -317,29 +263,29 @@ fn redundancy(list: &NodeList) -> String {
     )
 }
 
-/// Says what the loss of a zone would do, where nodes name any.
+/// Describes the effect of losing a zone, if any active node has one.
 fn zones(list: &NodeList) -> String {
     let active = || list.nodes.iter().filter(|node| node.state == "active");
     if active().all(|node| node.zone.is_empty()) {
         return String::new();
     }
-    let mut said = String::new();
+    let mut text = String::new();
     for FatalZone { site, zone, groups } in &list.fatal_zones {
         let groups: Vec<String> = groups.iter().map(u32::to_string).collect();
         let name = format!("{site}/{zone}");
         let (name, groups) = (name.trim_start_matches('/'), groups.join(", "));
-        said += &format!("\nWithout zone {name} these groups have no majority: {groups}.");
+        text += &format!("\nWithout zone {name} these groups have no majority: {groups}.");
     }
-    if said.is_empty() {
-        said += "\nEvery group keeps a majority if any one zone fails.";
+    if text.is_empty() {
+        text += "\nEvery group keeps a majority if any one zone fails.";
     }
     for node in active().filter(|node| node.zone.is_empty()) {
-        said += &format!(
+        text += &format!(
             "\nNode {} has no zone, so it counts as a zone of its own.",
             node.node_id
         );
     }
-    said
+    text
 }
 
 pub fn upgrade(upgrade: &Upgrade) -> String {
@@ -349,13 +295,13 @@ pub fn upgrade(upgrade: &Upgrade) -> String {
         finished,
         nodes,
     } = upgrade;
-    let mut table = with(&["node", "supported log level", "blocked by"]);
+    let mut table = new_table(&["node", "supported log level", "blocked by"]);
     for node in nodes {
-        let knows = node.knows_log_level.map(|level| level.to_string());
-        let row = [node.node_id.to_string(), knows.unwrap_or_default()];
+        let supported = node.knows_log_level.map(|level| level.to_string());
+        let row = [node.node_id.to_string(), supported.unwrap_or_default()];
         table.add_row(row.iter().chain([&node.missing]).cloned());
     }
-    numbers(&mut table, &[0, 1]);
+    align_right(&mut table, &[0, 1]);
     let is_ready = nodes.iter().all(|node| node.missing.is_empty());
     let next = match (finished, is_ready) {
         (true, _) => "the upgrade is finished".to_owned(),
@@ -372,7 +318,7 @@ pub fn upgrade(upgrade: &Upgrade) -> String {
 }
 
 pub fn groups(list: &GroupList) -> String {
-    let mut table = with(&[
+    let mut table = new_table(&[
         "group",
         "sales",
         "leader",
@@ -394,8 +340,8 @@ pub fn groups(list: &GroupList) -> String {
         ];
         if group.members.is_empty() {
             let replicas: Vec<String> = group.replicas.iter().map(u64::to_string).collect();
-            let nobody = [replicas.join(","), "no response".to_owned()];
-            table.add_row(head.iter().chain(&nobody).cloned());
+            let tail = [replicas.join(","), "no response".to_owned()];
+            table.add_row(head.iter().chain(&tail).cloned());
         }
         for (position, member) in group.members.iter().enumerate() {
             // The group is named on its first line.
@@ -415,7 +361,7 @@ pub fn groups(list: &GroupList) -> String {
             table.add_row(head.chain(tail));
         }
     }
-    numbers(&mut table, &[0, 1, 2, 3, 4, 6, 7, 8, 9]);
+    align_right(&mut table, &[0, 1, 2, 3, 4, 6, 7, 8, 9]);
     let silent: Vec<String> = list.silent_nodes.iter().map(u64::to_string).collect();
     let mut text = table.to_string();
     for group in list.groups.iter().filter(|group| group.members_changing) {
@@ -427,10 +373,10 @@ pub fn groups(list: &GroupList) -> String {
     text
 }
 
-/// Whatever an actor says of itself, one line each.
-pub fn belief(belief: &Value) -> String {
-    let mut table = with(&["", ""]);
-    for (name, value) in belief.as_object().into_iter().flatten() {
+/// Lists the fields of a sale actor's internal state, one per line.
+pub fn sale_state(sale_state: &Value) -> String {
+    let mut table = new_table(&["", ""]);
+    for (name, value) in sale_state.as_object().into_iter().flatten() {
         let text = match value {
             Value::String(text) => text.clone(),
             Value::Null => "-".to_owned(),
@@ -442,7 +388,6 @@ pub fn belief(belief: &Value) -> String {
 }
 
 pub fn plan(report: &Report) -> String {
-    let mut table = with(&["", ""]);
     let rows = [
         ("name", report.name.clone()),
         ("sections", report.sections.to_string()),
@@ -462,10 +407,7 @@ pub fn plan(report: &Report) -> String {
         ),
         ("seats given new IDs", report.renamed_seats.to_string()),
     ];
-    for (name, value) in rows {
-        table.add_row([name.to_owned(), value]);
-    }
-    let mut text = table.to_string();
+    let mut text = key_values(&rows);
     for duplicate in &report.duplicates {
         text.push_str(&format!("\nduplicate: {duplicate}"));
     }
@@ -485,8 +427,7 @@ pub fn plan(report: &Report) -> String {
 }
 
 pub fn queue(queue: &Queue) -> String {
-    let mut table = with(&["", ""]);
-    let ceiling = |ceiling: Option<u32>| ceiling.map_or("none".to_owned(), |most| most.to_string());
+    let ceiling = |ceiling: Option<u32>| ceiling.map_or("none".to_owned(), |max| max.to_string());
     let per_s = |rate: f64| format!("{rate:.1}/s");
     let share = |share: Option<f64>| {
         share.map_or("unknown".to_owned(), |share| {
@@ -540,39 +481,42 @@ pub fn queue(queue: &Queue) -> String {
         ("commitment", queue.commitment.clone()),
         ("high demand", queue.high_demand.to_string()),
     ];
-    rows.extend(
-        queue
-            .message
-            .iter()
-            .map(|(language, text)| ("message", format!("{language}: {text}"))),
-    );
+    for (language, text) in &queue.message {
+        rows.push(("message", format!("{language}: {text}")));
+    }
     let any = |part: Option<String>| part.unwrap_or_else(|| "any".into());
     rows.extend(queue.lanes.iter().map(|lane| {
         let rules = lane.rules;
-        let whose = format!(
+        let text = format!(
             "channel {}, class {}, weight {}: {} waiting",
             any(rules.channel.map(|channel| channel.to_string())),
             any(rules.class.map(|class| class.to_string())),
             rules.weight,
             lane.waiting
         );
-        ("lane", whose)
+        ("lane", text)
     }));
-    for (name, value) in rows {
-        table.add_row([name.to_owned(), value]);
-    }
-    table.to_string()
+    key_values(&rows)
 }
 
 pub fn pass_keys(list: &PassKeyList) -> String {
-    let mut table = with(&["key", "created at", "public key"]);
+    let mut table = new_table(&["key", "created at", "public key"]);
     for key in &list.keys {
         table.add_row([&key.key_id, &key.made_at, &key.public_key]);
     }
     table.to_string()
 }
 
-pub(crate) fn with(header: &[&str]) -> Table {
+fn key_values(rows: &[(&str, String)]) -> String {
+    let mut table = new_table(&["", ""]);
+    for (name, value) in rows {
+        table.add_row([*name, value.as_str()]);
+    }
+    table.to_string()
+}
+
+/// Creates a table. A header of only empty names is omitted.
+pub(crate) fn new_table(header: &[&str]) -> Table {
     let mut table = Table::new();
     table
         .load_style(NOTHING)
@@ -583,7 +527,7 @@ pub(crate) fn with(header: &[&str]) -> Table {
     table
 }
 
-pub(crate) fn numbers(table: &mut Table, columns: &[usize]) {
+pub(crate) fn align_right(table: &mut Table, columns: &[usize]) {
     for column in columns {
         if let Some(column) = table.column_mut(*column) {
             column.set_cell_alignment(CellAlignment::Right);

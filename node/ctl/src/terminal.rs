@@ -20,7 +20,7 @@ pub(crate) fn print(text: &str, is_json: bool) -> anyhow::Result<()> {
     };
     match writeln!(io::stdout(), "{text}") {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        written => Ok(written?),
+        result => Ok(result?),
     }
 }
 

@@ -1,4 +1,4 @@
-//! What a shell sees: arguments read, tables drawn, faults on one line.
+//! Tests argument parsing, table rendering and error messages, without a running node.
 
 use anyhow::anyhow;
 use clap::Parser;
@@ -12,7 +12,7 @@ use super::args::{Args, Events, Noun, Seats};
 use super::operations::escape;
 use super::tables;
 use crate::catalogue::Catalogue;
-use crate::problems::{self, TroubleList, Troubled};
+use crate::problems::{self, ProblemEvent, ProblemList};
 
 #[derive(Parser)]
 struct Ctl {
@@ -20,18 +20,15 @@ struct Ctl {
     args: Args,
 }
 
-fn read(line: &str) -> Result<Args, clap::Error> {
+fn parse(line: &str) -> Result<Args, clap::Error> {
     Ctl::try_parse_from(std::iter::once("ctl").chain(line.split_whitespace())).map(|ctl| ctl.args)
 }
 
 fn entry() -> EventEntry {
     EventEntry {
-        moving: None,
         event_id: 42,
         name: "Aida".into(),
         venue: "Arena".into(),
-        organiser: String::new(),
-        starts_at: None,
         test_mode: true,
         state: "opened".into(),
         group: 3,
@@ -41,8 +38,8 @@ fn entry() -> EventEntry {
 }
 
 #[test]
-fn seats_and_quotas_are_read_from_the_line() {
-    let args = read("events block 42 0:15 2:20-29 Stalls/A/5-8 --json").unwrap();
+fn seats_are_parsed_by_number_and_by_name() {
+    let args = parse("events block 42 0:15 2:20-29 Stalls/A/5-8 --json").unwrap();
     assert!(args.json);
     let Noun::Events {
         verb:
@@ -53,7 +50,7 @@ fn seats_and_quotas_are_read_from_the_line() {
             },
     } = args.noun
     else {
-        panic!("another command");
+        panic!("parsed as the wrong command");
     };
     let span = |section, seat, count| {
         Seats::Numbered(Span {
@@ -63,11 +60,11 @@ fn seats_and_quotas_are_read_from_the_line() {
         })
     };
     let named = Seats::Named("Stalls/A/5-8".into());
-    let asked = vec![span(0, 15, 1), span(2, 20, 10), named];
-    assert_eq!((event, seats), (42, asked));
+    let expected = vec![span(0, 15, 1), span(2, 20, 10), named];
+    assert_eq!((event, seats), (42, expected));
 }
 
-/// What a table of blocked seats leaves out nobody puts back on sale.
+/// A blocked seat that the table omits would never be put back on sale.
 #[test]
 fn all_blocked_seats_are_listed() {
     let place = |row: u32| Place {
@@ -78,7 +75,7 @@ fn all_blocked_seats_are_listed() {
         count: 1,
         name: format!("Stalls/{row}/1"),
     };
-    let kept = Kept {
+    let group = Kept {
         purpose: "camera".into(),
         house_seats: true,
         seats: 200,
@@ -87,7 +84,7 @@ fn all_blocked_seats_are_listed() {
     };
     let blocked = Blocked {
         seats: 200,
-        purposes: vec![kept],
+        purposes: vec![group],
         ..Blocked::default()
     };
     let table = tables::blocked(&blocked);
@@ -95,7 +92,7 @@ fn all_blocked_seats_are_listed() {
 }
 
 #[test]
-fn a_channels_hold_time_stays_unless_it_is_given() {
+fn channel_keeps_its_hold_time_unless_one_is_given() {
     let channel = |channel, floor, cap, hold_ttl_s| Channel {
         channel,
         floor,
@@ -110,12 +107,12 @@ fn a_channels_hold_time_stays_unless_it_is_given() {
         "events rules 42 --channel 2:100:500 --channel 3:5 --channel 4:6:7:8 --channel 5:0::9";
     let Noun::Events {
         verb: Events::Rules(rules),
-    } = read(line).unwrap().noun
+    } = parse(line).unwrap().noun
     else {
-        panic!("another command");
+        panic!("parsed as the wrong command");
     };
     assert_eq!(
-        super::events::changed(before.clone(), rules.rules).channels,
+        super::events::merge_rules(before.clone(), rules.rules).channels,
         vec![
             channel(2, 100, Some(500), 90),
             channel(3, 5, None, 0),
@@ -123,12 +120,12 @@ fn a_channels_hold_time_stays_unless_it_is_given() {
             channel(5, 0, None, 9),
         ]
     );
-    let unchanged = super::events::changed(before.clone(), Default::default());
+    let unchanged = super::events::merge_rules(before.clone(), Default::default());
     assert_eq!(unchanged.channels, before.channels);
 }
 
 #[test]
-fn arguments_that_mean_nothing_are_refused() {
+fn invalid_arguments_are_rejected() {
     for line in [
         "events block 42",
         "events block 42 15",
@@ -149,12 +146,12 @@ fn arguments_that_mean_nothing_are_refused() {
         "events decide-prices 42 x",
         "events decide-prices 42 x --approve --refuse",
     ] {
-        assert!(read(line).is_err(), "{line}");
+        assert!(parse(line).is_err(), "{line}");
     }
 }
 
 #[test]
-fn events_are_a_table() {
+fn events_are_listed_in_a_table() {
     let list = EventList {
         events: vec![entry()],
     };
@@ -244,20 +241,21 @@ fn summary() -> EventSummary {
 }
 
 #[test]
-fn an_event_in_trouble_says_what_it_is() {
-    let sound = || EventSummary {
+fn event_problems_are_diagnosed() {
+    let healthy = || EventSummary {
         frozen: None,
         ..summary()
     };
-    let why = |entry: &EventEntry, summary, queue| problems::why(entry, summary, queue).join("; ");
-    assert_eq!(why(&entry(), Ok(sound()), Ok(None)), "");
-    let frozen = why(&entry(), Ok(summary()), Err(anyhow!("frozen")));
+    let diagnose =
+        |entry: &EventEntry, summary, queue| problems::diagnose(entry, summary, queue).join("; ");
+    assert_eq!(diagnose(&entry(), Ok(healthy()), Ok(None)), "");
+    let frozen = diagnose(&entry(), Ok(summary()), Err(anyhow!("frozen")));
     assert_eq!(frozen, "frozen: command 3 of entry 11");
     let leaderless = EventEntry {
         leader: None,
         ..entry()
     };
-    let silent = why(
+    let silent = diagnose(
         &leaderless,
         Err(anyhow!("no leader")),
         Err(anyhow!("neither")),
@@ -269,44 +267,44 @@ fn an_event_in_trouble_says_what_it_is() {
         outflow_per_s,
         ..queue()
     };
-    let said = |queue| why(&entry(), Ok(sound()), Ok(Some(queue)));
-    assert_eq!(said(room("open", false, 0.5)), "");
-    assert_eq!(said(room("gathering", true, 0.0)), "", "not yet");
+    let check = |queue| diagnose(&entry(), Ok(healthy()), Ok(Some(queue)));
+    assert_eq!(check(room("open", false, 0.5)), "");
+    assert_eq!(check(room("gathering", true, 0.0)), "", "not yet");
     assert_eq!(
-        said(room("awaits_beacon", false, 0.0)),
+        check(room("awaits_beacon", false, 0.0)),
         "waiting room needs its beacon, 9 waiting"
     );
     assert_eq!(
-        said(room("open", true, 0.0)),
+        check(room("open", true, 0.0)),
         "waiting room is paused, 9 waiting"
     );
-    let shut = said(room("open", false, 0.0));
-    assert!(shut.starts_with("no recent admissions: 9 waiting, 2 active"));
+    let stalled = check(room("open", false, 0.0));
+    assert!(stalled.starts_with("no recent admissions: 9 waiting, 2 active"));
     let sold_out = Queue {
         free: 0,
         ..room("open", false, 0.0)
     };
-    assert_eq!(said(sold_out), "");
-    let list = TroubleList {
-        events: vec![Troubled {
+    assert_eq!(check(sold_out), "");
+    let list = ProblemList {
+        events: vec![ProblemEvent {
             event_id: 42,
             name: "Aida".into(),
             starts_at: String::new(),
             leader: None,
-            why: vec![shut],
+            why: vec![stalled],
         }],
         asked: 7,
     };
-    let text = tables::trouble(&list);
+    let text = tables::problems(&list);
     assert!(
         text.contains("42") && text.contains("no recent admissions"),
         "{text}"
     );
-    let none = TroubleList {
+    let none = ProblemList {
         events: Vec::new(),
         asked: 7,
     };
-    assert!(tables::trouble(&none).starts_with("no problems found in 7 events"));
+    assert!(tables::problems(&none).starts_with("no problems found in 7 events"));
 }
 
 #[test]
@@ -328,7 +326,7 @@ fn an_event_is_shown_with_its_counts() {
 }
 
 #[test]
-fn groups_name_each_member_and_who_did_not_answer() {
+fn group_table_lists_members_and_unresponsive_nodes() {
     let member = |node_id, state: &str, lag| MemberView {
         node_id,
         state: state.into(),
@@ -370,7 +368,7 @@ fn groups_name_each_member_and_who_did_not_answer() {
 }
 
 #[test]
-fn what_stands_in_a_url_is_escaped() {
+fn url_components_are_escaped() {
     assert_eq!(
         escape("2026-09-01T19:30+02:00"),
         "2026-09-01T19%3A30%2B02%3A00"
@@ -379,9 +377,9 @@ fn what_stands_in_a_url_is_escaped() {
 }
 
 #[test]
-fn faults_are_one_line() {
+fn errors_are_one_line() {
     let run = |line: &str| {
-        let error = super::run(read(line).unwrap()).unwrap_err();
+        let error = super::run(parse(line).unwrap()).unwrap_err();
         let line = format!("{error:#}");
         assert!(!line.contains('\n'), "{line}");
         line
@@ -393,7 +391,7 @@ fn faults_are_one_line() {
     assert!(run("plan check /nowhere.json").starts_with("cannot read /nowhere.json"));
     let missing = "events create --key x --name n --plan /nowhere.json";
     assert!(run(missing).starts_with("cannot read /nowhere.json"));
-    // Without an end: what is read is bounded.
+    // An endless file is read only up to the size limit.
     for line in [
         "plan check /dev/zero",
         "prices check /dev/zero",
@@ -401,16 +399,16 @@ fn faults_are_one_line() {
         "events apply --key x /dev/zero",
         "events create --key x --name n --plan /dev/zero",
     ] {
-        let said = run(line);
+        let text = run(line);
         assert!(
-            said.starts_with("cannot read /dev/zero: the file is larger than the limit"),
-            "{said}"
+            text.starts_with("cannot read /dev/zero: the file is larger than the limit"),
+            "{text}"
         );
     }
 }
 
 #[test]
-fn an_answer_with_gaps_says_so() {
+fn incomplete_results_are_marked() {
     let table = |page: &OrderPage| tables::orders(page, &Catalogue::default(), &Default::default());
     let mut page = OrderPage::default();
     assert!(!table(&page).contains("incomplete"));
@@ -448,7 +446,7 @@ fn standard_and_released_names_mean_the_same() {
             let words = line
                 .split(' ')
                 .map(|word| word.split('|').nth(side).unwrap_or(word));
-            format!("{:?}", read(&words.collect::<Vec<_>>().join(" ")).unwrap())
+            format!("{:?}", parse(&words.collect::<Vec<_>>().join(" ")).unwrap())
         });
         assert_eq!(standard, released);
     }

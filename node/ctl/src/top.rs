@@ -1,6 +1,6 @@
-//! `onsale ctl top`: a live board of a cluster in the terminal, from its public routes and metrics.
+//! `onsale ctl top`: a live dashboard of a cluster in the terminal, built from its HTTP API and metrics.
 //!
-//! `lookout` asks the nodes, `board` makes figures of two looks, and `text` draws them.
+//! `poll` samples the nodes, `dashboard` computes rates from two samples, and `text` draws the result.
 
 pub(crate) mod dashboard;
 pub(crate) mod poll;
@@ -17,9 +17,9 @@ use crossterm::queue;
 use crossterm::style::Print;
 use crossterm::terminal::{self, Clear, ClearType, DisableLineWrap, EnableLineWrap};
 
-use self::dashboard::Board;
-use self::poll::{EVENTS_MAX, Look, Lookout};
-use super::Shown;
+use self::dashboard::Dashboard;
+use self::poll::{EVENTS_MAX, Poller, Sample};
+use super::Output;
 use super::client::Client;
 
 /// Arguments of the command.
@@ -50,26 +50,26 @@ struct RawMode;
 
 impl Drop for RawMode {
     fn drop(&mut self) {
-        // A terminal that has gone needs no restoring.
+        // This fails if the terminal has been closed, and then there is nothing to restore.
         let _ = terminal::disable_raw_mode();
     }
 }
 
 /// Returns one dashboard to print, or `None` after a live one has ended.
-pub fn run(client: &Client, top: Top, json: bool) -> anyhow::Result<Option<Shown>> {
-    let every = Duration::from_secs(top.every);
-    let mut lookout = Lookout::new(client, top.events);
-    let first = lookout.look_at_sales()?;
+pub fn run(client: &Client, top: Top, json: bool) -> anyhow::Result<Option<Output>> {
+    let interval = Duration::from_secs(top.every);
+    let mut poller = Poller::new(client, top.events);
+    let first = poller.poll_with_catalogue()?;
     if !top.once && !json && std::io::stdout().is_terminal() {
-        return follow(lookout, first, every).map(|()| None);
+        return follow(poller, first, interval).map(|()| None);
     }
-    sleep(every);
-    let board = Board::new(Some(&first), &lookout.look()?);
-    Shown::new(&board, text::draw(&board)).map(Some)
+    sleep(interval);
+    let dashboard = Dashboard::new(Some(&first), &poller.poll()?);
+    Output::new(&dashboard, text::draw(&dashboard)).map(Some)
 }
 
 /// Draws until the user quits. The cluster is polled on another thread, so that a slow node does not delay a key.
-fn follow(lookout: Lookout, first: Look, every: Duration) -> anyhow::Result<()> {
+fn follow(poller: Poller, first: Sample, interval: Duration) -> anyhow::Result<()> {
     let (sender, inputs) = mpsc::channel();
     let (raw_mode, quit) = if std::io::stdin().is_terminal() {
         terminal::enable_raw_mode()?;
@@ -82,7 +82,7 @@ fn follow(lookout: Lookout, first: Look, every: Duration) -> anyhow::Result<()> 
     } else {
         (None, "Ctrl-C")
     };
-    thread::spawn(move || send_frames(lookout, first, every, &sender));
+    thread::spawn(move || send_frames(poller, first, interval, &sender));
     for input in inputs {
         match input {
             Input::Frame(text) => show(&text.replacen('\n', &format!("  ({quit} to quit)\n"), 1))?,
@@ -97,22 +97,23 @@ fn follow(lookout: Lookout, first: Look, every: Duration) -> anyhow::Result<()> 
     Ok(())
 }
 
-/// A cluster that stops responding leaves its last dashboard, marked as stale.
-fn send_frames(mut lookout: Lookout, mut last: Look, every: Duration, to: &Sender<Input>) {
-    let mut drawn = text::draw(&Board::new(None, &last));
+/// Sends a frame per interval. While the cluster does not respond, the last dashboard is repeated and marked stale.
+fn send_frames(mut poller: Poller, mut last: Sample, interval: Duration, sender: &Sender<Input>) {
+    let mut drawn = text::draw(&Dashboard::new(None, &last));
     let (mut frame, mut began) = (drawn.clone(), last.at);
-    while to.send(Input::Frame(frame)).is_ok() {
-        sleep(every.saturating_sub(began.elapsed()));
+    while sender.send(Input::Frame(frame)).is_ok() {
+        sleep(interval.saturating_sub(began.elapsed()));
         began = Instant::now();
-        frame = match lookout.look_at_sales() {
-            Ok(look) => {
-                drawn = text::draw(&Board::new(Some(&last), &look));
-                last = look;
+        frame = match poller.poll_with_catalogue() {
+            Ok(sample) => {
+                drawn = text::draw(&Dashboard::new(Some(&last), &sample));
+                last = sample;
                 drawn.clone()
             }
             Err(error) => {
-                let (age_s, why) = (last.at.elapsed().as_secs(), text::plain(&error.to_string()));
-                format!("STALE ({age_s} s old): {why}\n{drawn}")
+                let (age_s, reason) =
+                    (last.at.elapsed().as_secs(), text::plain(&error.to_string()));
+                format!("STALE ({age_s} s old): {reason}\n{drawn}")
             }
         };
     }

@@ -1,4 +1,4 @@
-//! Detects commands that ask for what is already so, where the API's response does not show that.
+//! Detects commands that would change nothing, in the cases where the API's response does not show that.
 //!
 //! The result only affects the message. The command is sent either way, and a failed read is ignored.
 
@@ -15,9 +15,9 @@ use crate::privacy::Privacy;
 use crate::shedding::Breakers;
 use crate::{events, standby};
 
-const READ_LIMIT: Duration = Duration::from_secs(1);
+const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A path, the fields that the command would give its response, and what to say if it has them already.
+/// An API path, the fields that its response would have after the command, and the message if it has them already.
 type Goal = (String, Value, &'static str);
 
 /// Returns why the command will have no effect. Call it before the command.
@@ -26,18 +26,19 @@ pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
     if client.has_idempotency_key() {
         return None;
     }
-    let client = client.within(READ_LIMIT);
+    let client = client.with_timeout(READ_TIMEOUT);
     if let Noun::Events {
         verb: Events::Rules(set),
     } = noun
         && set.rules != RuleChanges::default()
     {
-        let known: EventSummary = client.get(&format!("/v1/events/{}", set.event)).ok()?;
-        let is_same = events::changed(known.rules.clone(), set.rules.clone()) == known.rules;
+        let current: EventSummary = client.get(&format!("/v1/events/{}", set.event)).ok()?;
+        let is_same =
+            events::merge_rules(current.rules.clone(), set.rules.clone()) == current.rules;
         return is_same.then_some("the event already has these rules");
     }
-    let (path, wanted, why) = event_goal(noun).or_else(|| cluster_goal(noun))?;
-    has(&client.get::<Value>(&path).ok()?, &wanted).then_some(why)
+    let (path, desired, reason) = event_goal(noun).or_else(|| cluster_goal(noun))?;
+    contains(&client.get::<Value>(&path).ok()?, &desired).then_some(reason)
 }
 
 /// Runs a command, and returns whether `path` reads the same before and after it.
@@ -47,11 +48,11 @@ pub fn around<T>(
     command: impl FnOnce() -> anyhow::Result<T>,
 ) -> anyhow::Result<(T, bool)> {
     let read = || {
-        let mut known: Map<String, Value> = client.within(READ_LIMIT).get(path).ok()?;
+        let mut current: Map<String, Value> = client.with_timeout(READ_TIMEOUT).get(path).ok()?;
         // Even a command without effect advances the log.
-        known.remove("applied_index");
-        known.remove("digest");
-        Some(known)
+        current.remove("applied_index");
+        current.remove("digest");
+        Some(current)
     };
     let before = read().filter(|_| !client.has_idempotency_key());
     let result = command()?;
@@ -110,9 +111,9 @@ fn event_goal(noun: &Noun) -> Option<Goal> {
 }
 
 fn cluster_goal(noun: &Noun) -> Option<Goal> {
-    let in_state = |node: u64, state: &str, why: &'static str| {
-        let wanted = json!({ "nodes": [{ "node_id": node, "state": state, "silent": false }] });
-        ("/v1/nodes".to_owned(), wanted, why)
+    let in_state = |node: u64, state: &str, reason: &'static str| {
+        let desired = json!({ "nodes": [{ "node_id": node, "state": state, "silent": false }] });
+        ("/v1/nodes".to_owned(), desired, reason)
     };
     Some(match noun {
         Noun::Nodes { verb } => match verb {
@@ -180,15 +181,15 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
     })
 }
 
-/// Returns whether `known` contains `wanted`, in which null matches anything and "" also matches an absent field.
-fn has(known: &Value, wanted: &Value) -> bool {
-    match (known, wanted) {
+/// Returns whether `current` contains `desired`, in which null matches anything and "" also matches an absent field.
+fn contains(current: &Value, desired: &Value) -> bool {
+    match (current, desired) {
         (_, Value::Null) => true,
         (Value::Null, Value::String(text)) => text.is_empty(),
-        (_, Value::Object(fields)) => fields.iter().all(|(name, it)| has(&known[name], it)),
-        (Value::Array(known), Value::Array(items)) => items
+        (_, Value::Object(fields)) => fields.iter().all(|(name, it)| contains(&current[name], it)),
+        (Value::Array(current), Value::Array(items)) => items
             .iter()
-            .all(|item| known.iter().any(|it| has(it, item))),
-        _ => known == wanted,
+            .all(|item| current.iter().any(|it| contains(it, item))),
+        _ => current == desired,
     }
 }

@@ -1,10 +1,10 @@
-//! `onsale ctl notifications show`, `resend` and `dismiss`.
+//! `onsale ctl notifications show`, `resend` and `dismiss`: lists and resolves messages that were not delivered.
 
 use clap::Args;
 use onsale_api::responses::Applied;
 use serde_json::{Value, json};
 
-use crate::Shown;
+use crate::Output;
 use crate::client::Client;
 use crate::operations::escape;
 use crate::reports::report;
@@ -23,43 +23,31 @@ pub struct Messages {
     all: bool,
 }
 
-pub fn show(client: &Client, event: u64) -> anyhow::Result<Shown> {
+pub fn show(client: &Client, event: u64) -> anyhow::Result<Output> {
     let progress: Value = client.get(&format!("/v1/events/{event}/post"))?;
-    let mut tables = vec![(
-        "destinations",
-        "destination through waiting waiting_since failed last_trouble",
-    )];
+    let columns = "destination through waiting waiting_since failed last_trouble";
+    let mut tables = vec![("destinations", columns)];
     if progress["undelivered"][0].is_object() {
-        tables.push((
-            "undelivered",
-            "destination sequence order_id state attempts next_attempt cause",
-        ));
+        let columns = "destination sequence order_id state attempts next_attempt cause";
+        tables.push(("undelivered", columns));
     }
     Ok(report(progress, "", &tables))
 }
 
-/// Resends or dismisses messages. `verb` ends the route, and `outcome` the confirmation.
+/// Resends or dismisses messages. `verb` is the route's last segment, and `outcome` is printed on success.
 pub fn resolve(
     client: &Client,
-    (verb, outcome): (&str, &str),
+    verb: &str,
+    outcome: &str,
     messages: Messages,
     to: Option<String>,
-) -> anyhow::Result<Shown> {
-    let Messages {
-        event,
-        destination,
-        sequence,
-        all,
-    } = messages;
-    let path = format!(
-        "/v1/events/{event}/notifications/{}/{verb}",
-        escape(&destination)
-    );
-    let applied: Applied = client.post(
-        &path,
-        &json!({ "sequence": sequence, "all": all, "to": to }),
-    )?;
+) -> anyhow::Result<Output> {
+    let (event, sequence) = (messages.event, messages.sequence);
+    let destination = escape(&messages.destination);
+    let path = format!("/v1/events/{event}/notifications/{destination}/{verb}");
+    let body = json!({ "sequence": sequence, "all": messages.all, "to": to });
+    let applied: Applied = client.post(&path, &body)?;
     crate::terminal::warn(&applied.warnings);
     let subject = sequence.map_or("failed messages".into(), |it| format!("message {it}"));
-    Shown::new(&applied, format!("event {event}: {subject} {outcome}"))
+    Output::new(&applied, format!("event {event}: {subject} {outcome}"))
 }

@@ -8,9 +8,9 @@ use serde_json::json;
 
 use crate::args::Upgrade;
 use crate::client::Client;
-use crate::{Shown, tables};
+use crate::{Output, tables};
 
-pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
     let report: UpgradeReport = match verb {
         None => client.get("/v1/upgrade")?,
         Some(Upgrade::Finish { dry_run: false }) => {
@@ -27,25 +27,25 @@ pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Shown> {
             text += " Finishing the upgrade affects no event.";
         }
     }
-    Shown::new(&report, text)
+    Output::new(&report, text)
 }
 
 /// Lists each change once, below the events that it affects. Rare changes come first, so that they are not overlooked.
 fn changes(events: &[AffectedEvent]) -> String {
     let mut by_change: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for event in events {
-        let doubt = if event.examined { "" } else { ", not examined" };
+        let caveat = if event.examined { "" } else { ", not examined" };
         for change in &event.changes {
-            let name = format!("{} (event {}{doubt})", event.name, event.event_id);
+            let name = format!("{} (event {}{caveat})", event.name, event.event_id);
             by_change.entry(&change.description).or_default().push(name);
         }
     }
     let mut changes = Vec::from_iter(&by_change);
     changes.sort_by_key(|&(_, names)| (names.len(), names));
     let mut text = String::new();
-    for alike in changes.chunk_by(|a, b| a.1 == b.1) {
-        text += &format!("\n\n{}:", alike[0].1.join(", "));
-        for (description, _) in alike {
+    for group in changes.chunk_by(|a, b| a.1 == b.1) {
+        text += &format!("\n\n{}:", group[0].1.join(", "));
+        for (description, _) in group {
             text += &format!("\n  - {description}");
         }
     }

@@ -9,7 +9,7 @@ use onsale_api::uploads::{UploadList, UploadQuery, UploadedPicture};
 use tickets::picture::Picture;
 
 use crate::client::Client;
-use crate::{Shown, files, tables};
+use crate::{Output, files, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -50,26 +50,26 @@ pub fn upload_id(text: &str) -> Result<String, &'static str> {
         .ok_or("an upload ID has 32 hexadecimal digits. See `onsale ctl uploads list`")
 }
 
-pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::Add { file, organiser } => {
             let uploaded = add(client, &file, read(&file)?, organiser)?;
-            Shown::new(&uploaded, uploaded.upload_id.clone())
+            Output::new(&uploaded, uploaded.upload_id.clone())
         }
         Verb::List { organiser } => {
             let query = serde_urlencoded::to_string(OrganiserQuery { organiser })?;
             let list: UploadList = client.get(&format!("/v1/uploads?{query}"))?;
-            Shown::new(&list, table(&list))
+            Output::new(&list, table(&list))
         }
         Verb::Download { id, file } => {
             let content = client.get_bytes(&format!("/v1/uploads/{id}"))?;
             std::fs::write(&file, content)
                 .with_context(|| format!("cannot write {}", file.display()))?;
-            Ok(Shown::done(&format!("saved {}", file.display())))
+            Ok(Output::done(&format!("saved {}", file.display())))
         }
         Verb::Remove { id } => {
-            client.order("DELETE", &format!("/v1/uploads/{id}"), &())?;
-            Ok(Shown::done("upload deleted"))
+            client.call("DELETE", &format!("/v1/uploads/{id}"), &())?;
+            Ok(Output::done("upload deleted"))
         }
     }
 }
@@ -87,11 +87,8 @@ pub fn add(
     content: Vec<u8>,
     organiser: Option<String>,
 ) -> anyhow::Result<UploadedPicture> {
-    let name = file
-        .file_name()
-        .unwrap_or_default()
-        .to_string_lossy()
-        .into_owned();
+    let name = file.file_name().unwrap_or_default();
+    let name = name.to_string_lossy().into_owned();
     let query = serde_urlencoded::to_string(UploadQuery { organiser, name })?;
     client.post_text(&format!("/v1/uploads?{query}"), content)
 }
@@ -100,7 +97,7 @@ fn table(list: &UploadList) -> String {
     if list.uploads.is_empty() {
         return "no uploads".into();
     }
-    let mut table = tables::with(&["upload", "organiser", "name", "type", "pixels", "KiB"]);
+    let mut table = tables::new_table(&["upload", "organiser", "name", "type", "pixels", "KiB"]);
     for upload in &list.uploads {
         table.add_row([
             upload.upload_id.clone(),

@@ -9,7 +9,7 @@ use onsale_api::timestamp;
 
 use crate::client::Client;
 
-const READ_LIMIT: Duration = Duration::from_secs(2);
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The event that the command line names. A process runs one command.
 static EVENT: OnceLock<(Client, u64)> = OnceLock::new();
@@ -17,7 +17,7 @@ static EVENT: OnceLock<(Client, u64)> = OnceLock::new();
 static ZONE: OnceLock<String> = OnceLock::new();
 
 pub fn use_event(client: &Client, event: u64) {
-    EVENT.get_or_init(|| (client.within(READ_LIMIT), event));
+    EVENT.get_or_init(|| (client.with_timeout(READ_TIMEOUT), event));
 }
 
 /// Returns a timestamp in the time zone of the event on the command line, if there is one.

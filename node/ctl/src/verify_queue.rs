@@ -1,4 +1,4 @@
-//! `onsale verify-queue`: computes the shuffle of a lobby anew from its published evidence.
+//! `onsale verify-queue`: recomputes a waiting room's shuffle from its published evidence.
 
 use std::path::PathBuf;
 
@@ -66,9 +66,10 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         (None, None) => anyhow::bail!("specify an evidence file or --event"),
     };
     let verdict = Evidence::verify(&bytes, args.signed_by.as_deref())?;
-    let text = match args.json {
-        true => serde_json::to_string_pretty(&verdict)?,
-        false => format!(
+    let text = if args.json {
+        serde_json::to_string_pretty(&verdict)?
+    } else {
+        format!(
             "verified: event {}, {} visitors, {} of them in the lobby, {} admitted in \
              order; {} removed, each with a reason; shuffled {}; signed by key {}",
             verdict.event_id,
@@ -76,12 +77,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             verdict.lobby,
             verdict.released,
             verdict.removed,
-            match verdict.has_beacon {
-                true => "with a public beacon",
-                false => "with the seed only",
+            if verdict.has_beacon {
+                "with a public beacon"
+            } else {
+                "with the seed only"
             },
             verdict.key_id,
-        ),
+        )
     };
     crate::terminal::print(&text, args.json)
 }

@@ -1,4 +1,4 @@
-//! `onsale ctl queue …`.
+//! `onsale ctl queue`: enables, inspects and controls waiting rooms.
 
 use anyhow::{Context as _, bail};
 use onsale_api::requests::{
@@ -9,14 +9,14 @@ use serde_json::json;
 
 use crate::args::{Arm, Ceiling, Queue, SetQueue};
 use crate::client::Client;
-use crate::{Shown, tables};
+use crate::{Output, tables};
 
-pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
     match verb {
-        Queue::Arm(arm) => armed(client, arm),
+        Queue::Arm(arm) => enable(client, arm),
         Queue::Show { event } => {
             let queue = read(client, event)?;
-            Shown::new(&queue, tables::queue(&queue))
+            Output::new(&queue, tables::queue(&queue))
         }
         Queue::Pause { event } => change(client, event, |settings| settings.paused = true),
         Queue::Resume { event } => change(client, event, |settings| settings.paused = false),
@@ -39,22 +39,18 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
             let mut message = read(client, event)?.message;
             message.retain(|_, _| language.is_some());
             message.insert(language.as_deref().unwrap_or("en").to_lowercase(), text);
-            put(
-                client,
-                event,
-                "options",
-                &QueueOptions {
-                    high_demand: None,
-                    message: Some(message),
-                },
-            )
+            let options = QueueOptions {
+                high_demand: None,
+                message: Some(message),
+            };
+            put(client, event, "options", &options)
         }
         Queue::Move {
             event,
             lobby_at,
             opens_at,
         } => {
-            let times = opens(&lobby_at, &opens_at);
+            let times = describe_times(&lobby_at, &opens_at);
             let mut moved = put(client, event, "times", &MoveQueue { lobby_at, opens_at })?;
             moved.table += &times;
             Ok(moved)
@@ -73,13 +69,13 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
                 reason,
             };
             let applied: Applied = client.post(&path, &removal)?;
-            Shown::new(&applied, tables::applied(&applied, "visitor removed"))
+            Output::new(&applied, tables::applied(&applied, "visitor removed"))
         }
         Queue::Evidence { event, file } => {
             let bytes = evidence(client, event)?;
             std::fs::write(&file, &bytes)
                 .with_context(|| format!("cannot write {}", file.display()))?;
-            Ok(Shown::done(&format!(
+            Ok(Output::done(&format!(
                 "wrote {} bytes. Verify them with `onsale verify-queue {}`",
                 bytes.len(),
                 file.display()
@@ -91,7 +87,7 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
             public_key,
             purpose,
         } => {
-            let said = match (&public_key, purpose) {
+            let effect = match (&public_key, purpose) {
                 (Some(_), TrustPurpose::Room) => "its tokens are accepted as passes",
                 (Some(_), TrustPurpose::Enqueue) => "its visitors need one of its tokens to join",
                 (None, _) => "its tokens are no longer accepted",
@@ -101,21 +97,21 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Shown> {
                 public_key,
                 purpose,
             };
-            client.order("PUT", &format!("/v1/events/{event}/queue/trust"), &body)?;
-            Ok(Shown::done(&format!("partner {partner}: {said}")))
+            client.call("PUT", &format!("/v1/events/{event}/queue/trust"), &body)?;
+            Ok(Output::done(&format!("partner {partner}: {effect}")))
         }
         Queue::Keys => {
             let keys: PassKeyList = client.get("/v1/pass-keys")?;
-            Shown::new(&keys, tables::pass_keys(&keys))
+            Output::new(&keys, tables::pass_keys(&keys))
         }
         Queue::RotateKey => {
             let keys: PassKeyList = client.post("/v1/pass-keys", &json!({}))?;
-            Shown::new(&keys, tables::pass_keys(&keys))
+            Output::new(&keys, tables::pass_keys(&keys))
         }
     }
 }
 
-/// The evidence of an event's queue, as it is to be kept.
+/// Downloads the signed evidence of an event's shuffle, byte for byte.
 pub fn evidence(client: &Client, event: u64) -> anyhow::Result<Vec<u8>> {
     client.get_bytes(&format!("/v1/events/{event}/queue/evidence"))
 }
@@ -124,66 +120,48 @@ fn read(client: &Client, event: u64) -> anyhow::Result<responses::Queue> {
     client.get(&format!("/v1/events/{event}/queue"))
 }
 
-fn armed(client: &Client, arm: Arm) -> anyhow::Result<Shown> {
-    let Arm {
-        event,
-        lobby_at,
-        opens_at,
-        beacon,
-        pass_life_s,
-        pass_tickets,
-        per_minute,
-        at_the_desk,
-        hold_ms,
-        lanes,
-        high_demand,
-    } = arm;
-    let times = opens(&lobby_at, &opens_at);
+fn enable(client: &Client, args: Arm) -> anyhow::Result<Output> {
+    let times = describe_times(&args.lobby_at, &args.opens_at);
     let body = ArmQueue {
-        lobby_at,
-        opens_at,
-        beacon,
-        pass_life_s,
-        pass_tickets,
-        per_minute,
-        at_the_desk,
-        hold_ms,
-        lanes,
-        high_demand,
+        lobby_at: args.lobby_at,
+        opens_at: args.opens_at,
+        beacon: args.beacon,
+        pass_life_s: args.pass_life_s,
+        pass_tickets: args.pass_tickets,
+        per_minute: args.per_minute,
+        at_the_desk: args.at_the_desk,
+        hold_ms: args.hold_ms,
+        lanes: args.lanes,
+        high_demand: args.high_demand,
     };
-    let applied: Applied = client.post(&format!("/v1/events/{event}/queue"), &body)?;
+    let applied: Applied = client.post(&format!("/v1/events/{}/queue", args.event), &body)?;
     crate::terminal::warn(&applied.warnings);
-    Shown::new(
-        &applied,
-        tables::applied(&applied, "waiting room enabled") + &times,
-    )
+    let text = tables::applied(&applied, "waiting room enabled") + &times;
+    Output::new(&applied, text)
 }
 
-/// Repeats the times: a time zone forgotten is then seen while it can still be mended.
-fn opens(lobby_at: &str, opens_at: &str) -> String {
-    format!(
-        "\nlobby opens at {}\nsale starts at {}",
-        crate::venue_time::show(lobby_at),
-        crate::venue_time::show(opens_at)
-    )
+/// Echoes the times in the venue's zone, so that a forgotten offset is noticed while it can still be fixed.
+fn describe_times(lobby_at: &str, opens_at: &str) -> String {
+    let [lobby_at, opens_at] = [lobby_at, opens_at].map(crate::venue_time::show);
+    format!("\nlobby opens at {lobby_at}\nsale starts at {opens_at}")
 }
 
-fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Shown> {
+fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
     let SetQueue {
         event,
         per_minute,
-        at_the_desk,
+        at_the_desk: max_active,
         hold_ms,
         weights,
     } = set;
-    if per_minute.is_none() && at_the_desk.is_none() && hold_ms.is_none() && weights.is_empty() {
+    if per_minute.is_none() && max_active.is_none() && hold_ms.is_none() && weights.is_empty() {
         bail!("nothing was changed: specify at least one setting (see --help)");
     }
     change(client, event, |settings| {
         if let Some(Ceiling(ceiling)) = per_minute {
             settings.per_minute = ceiling;
         }
-        if let Some(Ceiling(ceiling)) = at_the_desk {
+        if let Some(Ceiling(ceiling)) = max_active {
             settings.at_the_desk = ceiling;
         }
         settings.hold_ms = hold_ms.unwrap_or(settings.hold_ms);
@@ -195,7 +173,7 @@ fn change(
     client: &Client,
     event: u64,
     change: impl FnOnce(&mut QueueSettings),
-) -> anyhow::Result<Shown> {
+) -> anyhow::Result<Output> {
     let queue = read(client, event)?;
     let mut settings = QueueSettings {
         paused: queue.paused,
@@ -209,28 +187,22 @@ fn change(
     change(&mut settings);
     let applied: Applied = client.put(&format!("/v1/events/{event}/queue"), &settings)?;
     crate::terminal::warn(&applied.warnings);
-    if queue
-        .lanes
-        .iter()
-        .map(|lane| &lane.rules.weight)
-        .eq(&settings.weights)
-    {
+    let weights = queue.lanes.iter().map(|lane| &lane.rules.weight);
+    if weights.eq(&settings.weights) {
         settings.weights.clear();
     }
     let is_same = settings == before && !client.has_idempotency_key();
-    let shown = Shown::new(&applied, tables::applied(&applied, "waiting room updated"))?;
-    Ok(shown.unchanged_if(is_same, "the waiting room is already in this state"))
+    let output = Output::new(&applied, tables::applied(&applied, "waiting room updated"))?;
+    Ok(output.unchanged_if(is_same, "the waiting room is already in this state"))
 }
 
 fn put(
     client: &Client,
     event: u64,
-    what: &str,
+    setting: &str,
     body: &impl serde::Serialize,
-) -> anyhow::Result<Shown> {
-    let applied: Applied = client.put(&format!("/v1/events/{event}/queue/{what}"), body)?;
-    Shown::new(
-        &applied,
-        tables::applied(&applied, &format!("waiting room {what} set")),
-    )
+) -> anyhow::Result<Output> {
+    let applied: Applied = client.put(&format!("/v1/events/{event}/queue/{setting}"), body)?;
+    let outcome = format!("waiting room {setting} set");
+    Output::new(&applied, tables::applied(&applied, &outcome))
 }

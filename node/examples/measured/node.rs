@@ -1,4 +1,4 @@
-//! One real node whose memory is measured, and buyers who sell its events out. The examples `memory` and `finished` use it.
+//! Runs a node and sells out its events, for the examples `memory` and `finished`.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -12,11 +12,10 @@ use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line};
 use tools::local::{Local, Profile, Settings};
 
-/// Buyers under way at once.
-const BUYERS: usize = 512;
-pub const PATIENCE: Duration = Duration::from_secs(120);
+const CONCURRENT_BUYERS: usize = 512;
+pub const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Measures and prints the figures, or is the node: `Local` starts this very program again.
+/// Runs `measure` and prints its result. `Local` starts this same executable with `serve`, which runs a node instead.
 pub fn run(measure: fn() -> anyhow::Result<serde_json::Value>) -> anyhow::Result<ExitCode> {
     if std::env::args().nth(1).as_deref() == Some("serve") {
         return Ok(cli::Cli::run(std::env::args_os()));
@@ -35,29 +34,29 @@ pub fn resident_mb(local: &Local) -> f64 {
     local.usage()[0].resident_bytes as f64 / 1e6
 }
 
-/// Makes every seat an order of its own, which is the most there can be. `key` is a partner's.
+/// Sells each seat as a separate order, which is the worst case for memory. `key` is a partner's API key.
 pub fn sell_out(local: &Local, key: &str, event: u64, seats: u32) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     runtime.block_on(async {
-        let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
+        let clock: Arc<dyn WallClock> = Arc::new(MachineClock);
         let client = Client::session(Arc::new(Tcp), local.partner_addresses(), Bearer::new(key)?);
-        let (mut keys, mut buying) = (Keys::new(event, &wall), FuturesUnordered::new());
+        let (mut keys, mut purchases) = (Keys::new(event, &clock), FuturesUnordered::new());
         for _ in 0..seats {
             keys.tick(tokio::time::Instant::now());
-            buying.push(buy(&client, event, std::array::from_fn(|_| keys.make())));
-            if buying.len() == BUYERS {
-                buying.next().await.transpose()?;
+            purchases.push(buy(&client, event, std::array::from_fn(|_| keys.make())));
+            if purchases.len() == CONCURRENT_BUYERS {
+                purchases.next().await.transpose()?;
             }
         }
-        while buying.next().await.transpose()?.is_some() {}
+        while purchases.next().await.transpose()?.is_some() {}
         Ok(())
     })
 }
 
 async fn buy(client: &Client, event: u64, ids: [[u8; 16]; 5]) -> anyhow::Result<()> {
-    let [hold, buyer, order, first, second] = ids;
+    let [hold, buyer, order, place_key, confirm_key] = ids;
     let (pass, lines, payment) = (String::new(), vec![Line::best(1)], "paid".into());
     let place = Call::PlaceHold {
         pass,
@@ -66,19 +65,15 @@ async fn buy(client: &Client, event: u64, ids: [[u8; 16]; 5]) -> anyhow::Result<
         ttl_s: 0,
         lines,
     };
-    for (key, call) in [
-        (first, place),
-        (
-            second,
-            Call::ConfirmHold {
-                hold,
-                order,
-                payment,
-            },
-        ),
-    ] {
-        if let Answer::Rejected { why, .. } = client.call(event, key, call, PATIENCE).await? {
-            bail!("refused: {why:?}");
+    let confirm = Call::ConfirmHold {
+        hold,
+        order,
+        payment,
+    };
+    for (key, call) in [(place_key, place), (confirm_key, confirm)] {
+        if let Answer::Rejected { why: reason, .. } = client.call(event, key, call, TIMEOUT).await?
+        {
+            bail!("refused: {reason:?}");
         }
     }
     Ok(())

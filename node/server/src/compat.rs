@@ -98,7 +98,7 @@ pub mod http {
     pub mod views {
         pub use onsale_api::listing::{Listing, Medium, Text};
         pub use onsale_api::responses::*;
-        pub use onsale_api::text::{id_text, key_text, moment_text};
+        pub use onsale_api::text::{id_text, key_text, time_text, time_text as moment_text};
     }
 }
 
@@ -122,7 +122,7 @@ pub mod privacy {
     pub use onsale_engine::privacy::*;
 
     pub mod search {
-        pub use onsale_api::privacy::Wanted;
+        pub use onsale_api::privacy::{Criterion, Criterion as Wanted};
         pub use onsale_engine::archive::vault::VaultNote;
         pub use onsale_engine::privacy_search::*;
     }

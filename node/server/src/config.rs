@@ -1,7 +1,6 @@
-//! Everything that can be set for a node, in one TOML file. `config/default.toml` lists every key
-//! with its meaning and equals `Config::default()` (tested). Values only: what is injected is in
-//! `Components`. Which values make sense is said in `check`. Read by `serve` and by whoever starts
-//! local clusters.
+//! A node's configuration file. `config/default.toml` documents every key, and a test keeps it equal to
+//! `Config::default()`. `check` validates the values, and `aliases` maps the keys' current names to the older field
+//! names here. Injected dependencies, such as the clock and the network, are in `Components` instead.
 
 mod aliases;
 pub mod check;
@@ -50,25 +49,25 @@ pub struct Config {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NodeConfig {
-    /// A node that lost its folder keeps it: `onsale ctl nodes replace`.
+    /// A node keeps its ID even if it loses its data directory. See `onsale ctl nodes replace`.
     pub id: u64,
     pub data_dir: PathBuf,
-    /// Runtime threads beside the log's own.
+    /// The number of runtime threads, not counting those of the write-ahead log.
     pub threads: usize,
     /// The scheduling priority of the index and the forecasts.
     pub background_niceness: i32,
-    /// Where peers, partners and operators reach this node, `host:port` each.
+    /// The `host:port` addresses at which peers, partners and operators reach this node.
     pub peer_address: String,
     pub partner_address: String,
     pub http_address: String,
-    /// Where the node stands; empty: not named. Nodes of one site and zone may fail together.
+    /// The node's location, if set. Nodes in the same site and zone are assumed to fail together.
     pub site: String,
     pub zone: String,
-    /// `text` or `json`, to standard error.
+    /// The format of the log on standard error: `text` or `json`.
     pub log_format: String,
-    /// As in tracing's EnvFilter.
+    /// A filter in the syntax of tracing's `EnvFilter`.
     pub log_filter: String,
-    /// Lines that one place of the program may log in a second; 0 is no limit.
+    /// The rate limit for each logging call site. 0 means unlimited.
     pub log_lines_per_s: u32,
 }
 
@@ -95,19 +94,18 @@ impl Default for NodeConfig {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ClusterConfig {
-    /// The nodes a new cluster starts with, this one among them; empty: a cluster of this node
-    /// alone. The node with the lowest id founds it. Not read again once the cluster exists.
+    /// The initial nodes of a new cluster, including this one. Empty means a single-node cluster. The node with the
+    /// lowest ID creates the cluster, and the list is ignored once it exists.
     pub founders: Vec<Founder>,
-    /// Instead: ask this node's HTTP address to be taken into its cluster. `host:port`, or
-    /// `http://host:port`.
+    /// An alternative to `founders`: the HTTP address of a node whose cluster to join, as `host:port` or a URL.
     pub join: String,
-    /// Sale groups of a new cluster.
+    /// The number of Raft groups for sales in a new cluster.
     pub sale_groups: u32,
-    /// Replicas of each group (the nodes there are, when fewer).
+    /// The number of replicas of each group, capped at the number of nodes.
     pub replicas: u32,
-    /// A node that is silent for so many seconds loses its replicas and its vote to others; 0 is never.
+    /// If a node is unreachable for this long, its replicas and its vote move to other nodes. 0 disables this.
     pub repair_after_s: u32,
-    /// Secret all nodes of the cluster share; peers that do not know it are refused.
+    /// A secret that all nodes share. Peers without it are rejected.
     pub secret: String,
 }
 
@@ -151,15 +149,15 @@ pub struct RaftConfig {
     pub heartbeat_ms: u64,
     pub election_min_ms: u64,
     pub election_max_ms: u64,
-    /// Entries a group keeps after a snapshot.
+    /// The number of log entries that a group keeps after a snapshot.
     pub keep_entries: u64,
     /// A group is snapshotted when its log since the last one is longer than this.
     pub snapshot_after_mib: u64,
-    /// Entries a group may have proposed and not yet committed.
+    /// The limit on a group's uncommitted entries.
     pub in_flight_entries: usize,
-    /// Bytes of proposals merged into one entry.
+    /// The size limit for merging proposals into one entry.
     pub entry_bytes_max: usize,
-    /// Replicas compare their state after every so many entries, and when a group is at rest.
+    /// Replicas compare digests of their state at this interval of entries, and whenever a group is idle.
     pub digest_entries: u64,
 }
 
@@ -182,9 +180,9 @@ impl Default for RaftConfig {
 #[serde(deny_unknown_fields, default)]
 pub struct LogConfig {
     pub segment_mib: u64,
-    /// Recent entries kept in memory for followers, all groups together.
+    /// The size of the cache of recent entries for followers, shared by all groups.
     pub cache_mib: u64,
-    /// A sync that takes longer ends the process.
+    /// The process exits if an fsync takes longer than this.
     pub sync_max_ms: u64,
 }
 
@@ -201,20 +199,20 @@ impl Default for LogConfig {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SaleConfig {
-    /// Commands a sale's queue holds; one more is refused as busy.
+    /// The capacity of a sale's command queue. Further commands are rejected as busy.
     pub queue_commands: usize,
-    /// Commands closed into one proposal.
+    /// The most commands in one proposal.
     pub batch_commands: usize,
     pub batch_bytes: usize,
-    /// Proposals of one sale under way.
+    /// The limit on a sale's uncommitted proposals.
     pub in_flight: usize,
-    /// Changes kept for watchers, fewer by small sales; a reader further behind takes a new snapshot.
+    /// The most recent changes to keep for watchers; small sales keep fewer. A watcher that lags more needs a snapshot.
     pub changes_kept: usize,
-    /// A move to another group is undone if its pause takes longer.
+    /// A move to another group is rolled back if it pauses the sale for longer than this.
     pub move_pause_max_ms: u64,
     /// A group keeps its copy of an event that has moved away for this long.
     pub move_keep_s: u32,
-    /// A finished event leaves memory when it has had no command for this long; 0: never.
+    /// A finished event is archived and leaves memory after this long without a command. 0 disables this.
     pub rest_after_s: u32,
 }
 
@@ -236,13 +234,13 @@ impl Default for SaleConfig {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct HttpConfig {
-    /// Secret of the first operator; more are made through the API. Empty: none.
+    /// The first operator's key, or empty for none. Further keys are created through the API.
     pub operator_key: String,
     /// Whether `/metrics` requires a key with `nodes:read`.
     pub metrics_need_key: bool,
     /// The URL at which staff open the console.
     pub public_url: String,
-    /// Largest body (seating plans), MiB.
+    /// The size limit of a request body. Seating plans are the largest.
     pub body_mib: usize,
     pub workers: usize,
 }
@@ -265,7 +263,7 @@ pub struct IndexConfig {
     pub enabled: bool,
     /// Memory sled may use for its cache.
     pub cache_mib: u64,
-    /// Orders and holds indexed per second at most, so that the index never starves the sale.
+    /// The rate limit for indexing orders and holds, so that the index never starves the sale.
     pub rows_per_s_max: u32,
 }
 
@@ -282,12 +280,12 @@ impl Default for IndexConfig {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TlsConfig {
-    /// The node's folder of certificates, as `onsale certs init` makes it; empty: no TLS.
+    /// The node's certificate directory, as created by `onsale certs init`. Empty disables TLS.
     pub folder: PathBuf,
-    /// What partners and people are shown, where a public authority has signed it: the files of certificate and key.
+    /// An optional certificate from a public CA, to present to partners and browsers.
     pub certificate: PathBuf,
     pub key: PathBuf,
-    /// Also take connections without TLS, and call nodes that have none yet: while a cluster changes over.
+    /// Whether to also accept and make plaintext connections, while a cluster migrates to TLS.
     pub plain_too: bool,
 }
 
@@ -300,13 +298,13 @@ impl TlsConfig {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct AccessConfig {
-    /// Who vouches for people who have no key here, by OpenID Connect.
+    /// The OpenID Connect providers that authenticate users who have no API key.
     pub issuers: Vec<IssuerConfig>,
     /// The CAPTCHA services of waiting rooms.
     pub captchas: Vec<CaptchaConfig>,
 }
 
-/// Why a configuration is not taken: the file, the key, the reason, on one line.
+/// An error in a configuration file. It displays as one line with the file, the key and the reason.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     #[error("{}: cannot be read", file.display())]
@@ -314,22 +312,22 @@ pub enum ConfigError {
         file: PathBuf,
         source: std::io::Error,
     },
-    #[error("{}: line {line}: {}{why}", file.display(), before(key))]
+    #[error("{}: line {line}: {}{why}", file.display(), key_prefix(key))]
     Malformed {
         file: PathBuf,
         line: usize,
-        /// Empty before the first one.
+        /// Empty if the error precedes the first key.
         key: String,
         why: String,
     },
     #[error("{}: {fault}", file.display())]
     Invalid {
         file: PathBuf,
-        fault: onsale_api::setting::Fault,
+        fault: onsale_api::setting::SettingError,
     },
 }
 
-fn before(key: &str) -> String {
+fn key_prefix(key: &str) -> String {
     match key {
         "" => String::new(),
         key => format!("{key}: "),
@@ -337,8 +335,7 @@ fn before(key: &str) -> String {
 }
 
 impl Config {
-    /// Reads a file; keys it does not name keep their defaults, unknown keys are refused, values
-    /// out of range too.
+    /// Reads and validates a file. Missing keys get their defaults, and unknown keys are rejected.
     pub fn read(path: &Path) -> Result<Config, ConfigError> {
         let unreadable = |source| ConfigError::Unreadable {
             file: path.into(),
@@ -346,7 +343,7 @@ impl Config {
         };
         let bytes = units::file::read(path, units::file::SETTINGS_BYTES_MAX).map_err(unreadable)?;
         let text = plan::encoding::text(&bytes);
-        let text = text.map_err(|fault| unreadable(std::io::Error::other(fault)))?;
+        let text = text.map_err(|error| unreadable(std::io::Error::other(error)))?;
         let config = Config::parse(&text, path)?;
         config.check().map_err(|fault| ConfigError::Invalid {
             file: path.into(),
@@ -355,49 +352,49 @@ impl Config {
         Ok(config)
     }
 
-    /// The text of the file at `path`, which errors name; nothing is read. Unlike `toml::from_str`, this
-    /// accepts the standard names of keys as well as the released ones.
+    /// Parses a file's text, and uses `path` only for errors. Unlike `toml::from_str`, this accepts both the current
+    /// and the older names of keys.
     pub fn parse(text: &str, path: &Path) -> Result<Config, ConfigError> {
-        let malformed = |at: usize, why: String| {
-            let (line, key) = place(text, at);
+        let malformed = |offset: usize, reason: String| {
+            let (line, key) = locate(text, offset);
             ConfigError::Malformed {
                 file: path.into(),
                 line,
                 key,
-                why,
+                why: reason,
             }
         };
-        let refused = |error: toml::de::Error| {
-            // The parser's message may go over lines; the first says it.
-            let why = aliases::standardise(error.message().lines().next().unwrap_or(""));
-            malformed(error.span().map_or(0, |span| span.start), why)
+        let from_toml = |error: toml::de::Error| {
+            // Only the first line of the parser's message is needed.
+            let reason = aliases::standardise(error.message().lines().next().unwrap_or(""));
+            malformed(error.span().map_or(0, |span| span.start), reason)
         };
-        let mut document = toml::de::DeTable::parse(text).map_err(refused)?;
+        let mut document = toml::de::DeTable::parse(text).map_err(from_toml)?;
         aliases::resolve(document.get_mut())
             .map_err(|conflict| malformed(conflict.span().start, conflict.into_inner()))?;
-        Config::deserialize(toml::Deserializer::from(document)).map_err(refused)
+        Config::deserialize(toml::Deserializer::from(document)).map_err(from_toml)
     }
 }
 
-/// The line a byte is on, and the dotted key that line sets, for a person who looks for it.
-fn place(text: &str, at: usize) -> (usize, String) {
+/// Returns the line number of a byte offset, and the dotted key that is set there.
+fn locate(text: &str, offset: usize) -> (usize, String) {
     let mut table = "";
-    let mut found = (1, String::new());
+    let mut location = (1, String::new());
     let mut start = 0;
     for (number, line) in text.split_inclusive('\n').enumerate() {
         let content = line.split('#').next().unwrap_or("").trim();
         if content.starts_with('[') {
             table = content.trim_matches(['[', ']', ' ']);
-            found = (number + 1, table.to_owned());
+            location = (number + 1, table.to_owned());
         } else if let Some((key, _)) = content.split_once('=') {
             let dot = if table.is_empty() { "" } else { "." };
-            found = (number + 1, format!("{table}{dot}{}", key.trim()));
+            location = (number + 1, format!("{table}{dot}{}", key.trim()));
         }
         start += line.len();
-        if at < start {
-            found.0 = number + 1;
+        if offset < start {
+            location.0 = number + 1;
             break;
         }
     }
-    found
+    location
 }

@@ -1,4 +1,4 @@
-//! A node's first steps: asking a cluster to take it in, and a new cluster's first operator key.
+//! Bootstraps a node: joins an existing cluster, or creates the first operator key of a new one.
 
 use std::time::Duration;
 
@@ -19,10 +19,10 @@ use crate::config::Config;
 
 const LOG_TARGET: &str = "onsale::serve::welcome";
 
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Asks until some node of the cluster has taken this one in. A node that has joined once never asks again, so a
-/// removed one stays out. A refusal that time does not change ends the node.
+/// Sends join requests to `address` until the cluster accepts this node, or rejects it permanently. A node that has
+/// ever joined sends none, so a removed node cannot rejoin.
 pub async fn join(
     config: &Config,
     address: &str,
@@ -36,11 +36,12 @@ pub async fn join(
         partner_address: node.partner_address.clone(),
         http_address: node.http_address.clone(),
     })?;
-    let token = match config.cluster.secret.is_empty() {
-        false => &config.cluster.secret,
-        true => &config.http.operator_key,
+    let token = if config.cluster.secret.is_empty() {
+        &config.http.operator_key
+    } else {
+        &config.cluster.secret
     };
-    let hop = Hop {
+    let request = Hop {
         method: "POST".into(),
         path_and_query: "/v1/nodes".into(),
         headers: vec![
@@ -50,17 +51,17 @@ pub async fn join(
         body: Bytes::from(body),
     };
     while !cluster.has_joined() {
-        match forward.send(address, hop.clone()).await {
+        match forward.send(address, request.clone()).await {
             Err(failure) => {
                 tracing::warn!(target: LOG_TARGET, address, %failure, "cannot reach the cluster to join it; retrying")
             }
-            Ok(mut passed) => {
+            Ok(mut response) => {
                 let mut text = Vec::new();
-                while let Some(part) = passed.body.recv().await {
+                while let Some(part) = response.body.recv().await {
                     text.extend_from_slice(&part);
                 }
                 let problem = serde_json::from_slice::<Problem>(&text).ok();
-                match (passed.status, problem) {
+                match (response.status, problem) {
                     (200..=299, _) => return Ok(()),
                     (_, Some(problem)) if problem.retry == "never" => {
                         bail!("cluster.join: {address} refused this node: {problem}")
@@ -71,12 +72,12 @@ pub async fn join(
                 }
             }
         }
-        sleep(LOOK_AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
     Ok(())
 }
 
-/// Waits until a founder belongs to a cluster. If the others run a restored or recovered one, it joins that.
+/// Waits until this founder belongs to a cluster. If the other founders run a restored or recovered one, it joins that.
 pub async fn found_or_join(
     config: &Config,
     forward: &Forward,
@@ -87,25 +88,25 @@ pub async fn found_or_join(
         if let Some(inviter) = founders.find(|founder| Some(founder.id) == cluster.inviter()) {
             return join(config, &inviter.http_address, forward, cluster).await;
         }
-        sleep(LOOK_AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
     Ok(())
 }
 
-/// Makes the first operator's key of a new cluster and prints it, this once, with a link into the console at `page`. For the
-/// founding node.
-pub async fn first_operator(cluster: &Cluster, admin: &Admin, page: &str) {
-    let made = match random() {
+/// Creates a new cluster's first operator key, and prints it once, with a sign-in link for the console. Only the
+/// founding node calls this.
+pub async fn create_first_key(cluster: &Cluster, admin: &Admin, url: &str) {
+    let new_key = match random() {
         Ok(random) => key::make(random),
         Err(error) => {
             return tracing::error!(target: LOG_TARGET, %error, "cannot generate the first operator key");
         }
     };
     let put = PutKey {
-        key_id: made.key_id.clone(),
+        key_id: new_key.key_id.clone(),
         partner_id: 0,
-        salt: made.salt.into(),
-        hash: made.hash.into(),
+        salt: new_key.salt.into(),
+        hash: new_key.hash.into(),
         operator: true,
         access: None,
     };
@@ -120,11 +121,11 @@ pub async fn first_operator(cluster: &Cluster, admin: &Admin, page: &str) {
         cluster.change_map(Change::PutKey(put.clone())).await?;
         Ok(())
     };
-    if store_if_first(&made.key_id, operators, store).await {
-        let link = admin.offer_link(made.key_id);
-        println!("onsale: operator key (shown once): {}", made.text);
+    if store_if_first(&new_key.key_id, operators, store).await {
+        let link = admin.offer_link(new_key.key_id);
+        println!("onsale: operator key (shown once): {}", new_key.text);
         match link {
-            Ok(secret) => println!("onsale: open {page}/#enter={secret}"),
+            Ok(secret) => println!("onsale: open {url}/#enter={secret}"),
             Err(error) => {
                 tracing::warn!(target: LOG_TARGET, %error, "cannot create a sign-in link for the console")
             }
@@ -132,8 +133,8 @@ pub async fn first_operator(cluster: &Cluster, admin: &Admin, page: &str) {
     }
 }
 
-/// Stores a key unless another operator has one, and returns whether it is stored. `operators` lists the ids of operators'
-/// keys once the node is ready.
+/// Stores a key unless an operator key already exists, and returns whether this key is stored. `operators` returns the
+/// IDs of all operator keys, or `None` while the node is not ready.
 async fn store_if_first<Stored: Future<Output = anyhow::Result<()>>>(
     key_id: &str,
     operators: impl Fn() -> Option<Vec<String>>,
@@ -148,10 +149,10 @@ async fn store_if_first<Stored: Future<Output = anyhow::Result<()>>>(
                     tracing::warn!(target: LOG_TARGET, %error, "cannot store the first operator key yet; retrying")
                 }
             },
-            // An attempt of unknown outcome may have stored it.
+            // An earlier attempt may have succeeded although it returned an error.
             Some(ids) => return ids.iter().any(|id| id == key_id),
         }
-        sleep(LOOK_AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
 }
 
@@ -162,7 +163,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_key_whose_answer_was_lost_is_shown_and_no_second_one_is_made() {
+    async fn first_key_is_stored_once_despite_a_lost_response() {
         let stored = RefCell::new(Vec::new());
         let operators = || Some(stored.borrow().clone());
         let store = || async {

@@ -1,10 +1,10 @@
 //! Wires a node together: configuration, startup and shutdown. It is the only crate that knows all layers.
 //!
 //! ```text
-//! commands ── startup ──┬── services   the part that sells, on injected components; the simulation starts it too
-//!     │                 ├── joining    joins a cluster, or makes the first operator's key
+//! commands ── startup ──┬── services   the selling engine, on injected components; the simulation starts it too
+//!     │                 ├── joining    joins a cluster, or creates the first operator key
 //!     │                 ├── shop       runs the storefront
-//!   config              └── shutdown   signals, and the handover of leadership
+//!   config              └── shutdown   signals, and leadership transfer
 //! ```
 
 pub mod commands;
@@ -19,6 +19,6 @@ mod startup;
 #[doc(hidden)]
 pub use compat::*;
 
-/// Commands come in on one thread, are kept by another and freed by a third.
+/// Suits cross-thread frees: a command is allocated on one thread, stored by a second and freed by a third.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -1,6 +1,5 @@
-//! The part of a node that sells: clock, sales, cluster, gateway and the partners' listener, all on
-//! injected components. The binary puts signals, index and the HTTP API around it; the simulation
-//! runs many of it in one thread.
+//! Starts a node's *engine*: the clock, sale actors, cluster, gateway and partner API, all on injected components.
+//! `startup` adds signal handling, the index and the HTTP API. The simulation runs many engines on one thread.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -35,7 +34,7 @@ use tls::{Listener, Tls};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
-/// The values an engine is started with.
+/// The settings of an [`Engine`].
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     pub cluster: cluster::Config,
@@ -43,38 +42,38 @@ pub struct Settings {
     pub gateway: gateway::Config,
     pub partners: onsale_grpc::Config,
     pub tracing: trace::Settings,
-    /// None but in tests and the simulation: no configuration reaches them.
+    /// Injected faults, for tests and the simulation. The configuration file cannot set them.
     pub faults: Faults,
-    /// `host:port` partners call.
+    /// The `host:port` of the partner API.
     pub partner_address: String,
     pub tls: Option<Arc<Tls>>,
-    /// Who vouches for people.
+    /// The trusted OpenID Connect providers.
     pub issuers: Arc<Issuers>,
     pub master: Arc<onsale_engine::privacy::MasterFile>,
-    /// Where finished sales rest; `None`: they stay in memory.
+    /// The archive for finished sales. Without one, they stay in memory.
     pub shelf: Option<Arc<dyn actors::archive::Archive>>,
 }
 
-/// A running engine. It stops in two steps: `going_down` ends the partners' streams, and
-/// `Cluster::shutdown` the replicas.
+/// A running engine. To stop it, first set `going_down`, and then call `Cluster::shutdown` to stop the replicas.
 pub struct Engine {
     pub sales: Arc<Sales>,
+    /// Routes each event to the node that leads it.
     pub place: Arc<ClusterRouter>,
     pub cluster: Cluster,
     pub gateway: Gateway,
-    /// Moves of sales are looked after for as long as it is kept.
+    /// Drives the moves of sales between groups, until it is dropped.
     pub mover: Arc<Mover>,
     pub door: Authenticator,
     pub tracer: Tracer,
-    /// To be told what becomes of holds.
+    /// The caller must report the outcomes of holds to it.
     pub risk: Arc<dyn RiskScorer>,
-    /// What visitors are told of their wait; somebody has to look whether it was true.
+    /// The wait estimates given to visitors. The caller must run the task that measures their accuracy.
     pub waits: Arc<WaitTimes>,
-    /// Sheds nothing until it is told to.
+    /// Load shedding, which is off until the caller starts it.
     pub shedder: Arc<Shedder>,
-    /// Ends when the partners' listener does.
+    /// The task that serves the partner API.
     pub partners: JoinHandle<Result<(), onsale_grpc::ServeFailure>>,
-    /// True ends the partners' streams.
+    /// Set this to `true` to close the partners' streams.
     pub going_down: watch::Sender<bool>,
     /// Gives the partners' listener a connection from this process, which needs no TLS.
     pub in_process: mpsc::Sender<Accepted>,
@@ -91,7 +90,8 @@ impl Engine {
         Self::start_with(Cluster::start, settings, components, registry, machines).await
     }
 
-    /// Starts the cluster by `start`, with the groups' machines as `machines` makes them.
+    /// Works like [`Engine::start`], but the caller supplies how the cluster starts and how its state machines are
+    /// built.
     pub async fn start_with(
         start: cluster::StartCluster,
         settings: Settings,
@@ -103,16 +103,16 @@ impl Engine {
             cluster: cluster_config,
             sales: sales_config,
             gateway: gateway_config,
-            partners: bounds,
+            partners: grpc,
             tracing,
             faults,
             partner_address,
             tls,
             issuers,
             master,
-            shelf,
+            shelf: archive,
         } = settings;
-        let rest_after = Duration::from_millis(sales_config.rest_after_ms);
+        let archive_after = Duration::from_millis(sales_config.rest_after_ms);
         let clock = Arc::new(NodeClock::new(Arc::clone(&components.wall)));
         let components = &Components {
             wall: Arc::clone(&clock) as _,
@@ -128,103 +128,103 @@ impl Engine {
         .await
         .context("cannot start the sale actors")?;
         sales.work_in(Arc::clone(&components.lanes));
-        if let Some(shelf) = &shelf {
-            sales.rest_on(Arc::clone(shelf));
+        if let Some(archive) = &archive {
+            sales.set_archive(Arc::clone(archive));
         }
-        bounds.providers.open()?;
+        grpc.providers.open()?;
         sales.pay_through(Arc::new(ProviderClient {
-            providers: bounds.providers.clone(),
+            providers: grpc.providers.clone(),
             forward: Forward::new(Arc::clone(&components.net)),
         }));
-        let place = Arc::new(ClusterRouter::new(Arc::clone(&sales)).sealing_with(master));
-        bounds.providers.follow(&place);
+        let router = Arc::new(ClusterRouter::new(Arc::clone(&sales)).sealing_with(master));
+        grpc.providers.follow(&router);
         let node_id = cluster_config.node_id;
         let wall = Arc::clone(&components.wall);
         let tracer = Tracer::new(node_id, wall, components.seed, &tracing, registry)?;
         let waits = Arc::new(WaitTimes::new(registry)?);
-        let reads = onsale_grpc::for_peers(Arc::clone(&place) as _, Arc::clone(&waits));
-        let reads = reads.add_service(MoveServiceServer::new(Steps(Arc::clone(&sales))));
+        let routes = onsale_grpc::for_peers(Arc::clone(&router) as _, Arc::clone(&waits));
+        let routes = routes.add_service(MoveServiceServer::new(Steps(Arc::clone(&sales))));
         let peers = Forwarding::add_to(
-            reads,
-            Forwarding::service(Arc::clone(&place) as _, &gateway_config, tracer.clone()),
+            routes,
+            Forwarding::service(Arc::clone(&router) as _, &gateway_config, tracer.clone()),
         );
         let cluster = start(
             cluster_config,
-            between_nodes(components, tls.as_ref()),
+            peer_components(components, tls.as_ref()),
             machines(Arc::clone(&sales)),
             peers,
             registry,
         )
         .await?;
-        place.set_cluster(cluster.clone());
-        place.set_clock(Arc::clone(&clock));
+        router.set_cluster(cluster.clone());
+        router.set_clock(Arc::clone(&clock));
         clock_sync::start(clock, Arc::downgrade(&sales), cluster.clone(), registry).await?;
         tokio::spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
         onsale_engine::providers::watch::spawn(
-            bounds.providers.clone(),
+            grpc.providers.clone(),
             Arc::downgrade(&sales),
             cluster.clone(),
             registry,
         )?;
-        if shelf.is_some() {
+        if archive.is_some() {
             let sales = Arc::downgrade(&sales);
-            tokio::spawn(onsale_engine::archive::go_rounds(
+            tokio::spawn(onsale_engine::archive::run(
                 sales,
                 cluster.clone(),
-                rest_after,
+                archive_after,
             ));
         }
         let metrics = GatewayMetrics::new(registry)?;
-        let gateway = Gateway::new(gateway_config, Arc::clone(&place) as _, metrics);
+        let gateway = Gateway::new(gateway_config, Arc::clone(&router) as _, metrics);
         let reach = Arc::new(Reach {
             gateway: gateway.clone(),
             cluster: cluster.clone(),
         });
         sales.reach_through(Arc::new(OtherEvents::through(&reach)));
-        let road = Peers {
+        let transport = Peers {
             sales: Arc::clone(&sales),
             cluster: cluster.clone(),
         };
-        let mover = Mover::start(Arc::clone(&sales), Arc::new(road));
-        let door = Authenticator::new(Arc::clone(&place) as _).vouched_by(issuers);
-        let (going_down, goes_down) = watch::channel(false);
+        let mover = Mover::start(Arc::clone(&sales), Arc::new(transport));
+        let authenticator = Authenticator::new(Arc::clone(&router) as _).vouched_by(issuers);
+        let (going_down, shutdown) = watch::channel(false);
         let incoming = components
             .net
             .listen(&partner_address)
             .await
             .with_context(|| format!("cannot listen on node.partner_address {partner_address}"))?;
         let incoming = match &tls {
-            Some(tls) => tls.greet_all(Listener::Partners, incoming),
+            Some(tls) => tls.accept_all(Listener::Partners, incoming),
             None => incoming,
         };
-        let (in_process, mut own) = mpsc::channel(1);
-        let own = stream::poll_fn(move |context| own.poll_recv(context));
-        let incoming = stream::select(incoming, own.map(Ok)).boxed();
+        let (in_process, mut local) = mpsc::channel(1);
+        let local = stream::poll_fn(move |context| local.poll_recv(context));
+        let incoming = stream::select(incoming, local.map(Ok)).boxed();
         let partners = Partners::new(
-            bounds,
-            door.clone(),
-            Arc::clone(&place) as _,
+            grpc,
+            authenticator.clone(),
+            Arc::clone(&router) as _,
             gateway.clone(),
-            Arc::clone(&place) as _,
+            Arc::clone(&router) as _,
             Arc::clone(&components.wall),
-            goes_down,
+            shutdown,
             RpcMetrics::new(registry)?,
             tracer.clone(),
             Arc::clone(&waits),
         );
         Ok(Engine {
             sales,
-            place,
+            place: router,
             cluster,
             gateway,
             mover,
-            door,
+            door: authenticator,
             tracer,
             risk: partners.risk(),
             shedder: partners.shedder(),
             waits,
             partners: tokio::spawn(async move {
-                // The node takes season tickets to other events for as long as it serves partners.
+                // Season tickets can reach other events only while this is alive, so keep it as long as the API runs.
                 let _reach = reach;
                 onsale_grpc::serve(partners, incoming).await
             }),
@@ -234,8 +234,8 @@ impl Engine {
     }
 }
 
-/// What the nodes reach each other by.
-fn between_nodes(components: &Components, tls: Option<&Arc<Tls>>) -> Components {
+/// Returns the components for peer traffic, whose network uses TLS if that is configured.
+fn peer_components(components: &Components, tls: Option<&Arc<Tls>>) -> Components {
     let net = Arc::clone(&components.net);
     Components {
         net: match tls {
@@ -246,7 +246,7 @@ fn between_nodes(components: &Components, tls: Option<&Arc<Tls>>) -> Components 
     }
 }
 
-/// Tells the sales when the cluster's log level rises, for as long as there are any.
+/// Passes the cluster's log level (the version of the replicated log's rules) to the sales, until they are dropped.
 async fn follow_level(sales: Weak<Sales>, cluster: Cluster) {
     let mut versions = cluster.map_version();
     while let Some(sales) = sales.upgrade() {

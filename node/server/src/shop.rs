@@ -1,4 +1,4 @@
-//! Connects the storefront to nodes and gives it a port, inside a node or in a process of its own.
+//! Hosting code for the storefront that `onsale serve` and `onsale shop` share: connections to nodes, and its listener.
 
 pub(crate) mod email_links;
 pub mod embedded;
@@ -39,16 +39,11 @@ pub fn announce(settings: &mut onsale_shop::Config, scheme: &str, address: &str)
     println!("onsale: shop: {}", settings.public_url);
 }
 
-/// Raises the limit of open files, and keeps half of it from visitors, so that they cannot starve a node's log.
+/// Raises the open-file limit, and caps the shop's connections at half of it, so that visitors cannot starve the log.
 pub fn limit_connections(settings: &mut onsale_shop::Config) {
     let maximum = getrlimit(Resource::Nofile).maximum;
-    let _refused = setrlimit(
-        Resource::Nofile,
-        Rlimit {
-            current: maximum,
-            maximum,
-        },
-    );
+    let current = maximum;
+    let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum });
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     settings.connections_max = settings.connections_max.min((files / 2) as usize);
 }

@@ -1,5 +1,5 @@
-//! Leaving in good order: leadership first, so that partners notice nothing; then the calls in
-//! flight; then the log. A second signal ends the process at once.
+//! Signal handling and leadership transfer for a graceful shutdown. A node first transfers leadership, so that partners
+//! see no interruption, then drains the calls in flight, and finally stops the log. A second signal exits at once.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use tokio::time::{sleep, timeout};
 
 const LOG_TARGET: &str = "onsale::serve::departure";
 
-/// Longer than this nobody waits for followers to take over.
-const HAND_OVER_LIMIT: Duration = Duration::from_secs(2);
-/// The time for a leadership transfer to arrive that began before this node declined them.
+/// How long to wait for followers to take over.
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
+/// Allows for a transfer to this node that was already in flight when it began to decline leadership.
 const TRANSFER_GRACE: Duration = Duration::from_millis(200);
-const LOOK_AGAIN: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 pub struct Signals {
     terminate: Signal,
@@ -29,7 +29,7 @@ impl Signals {
         })
     }
 
-    /// The next SIGTERM or SIGINT.
+    /// Waits for the next SIGTERM or SIGINT.
     pub async fn next(&mut self) {
         tokio::select! {
             _ = self.terminate.recv() => {}
@@ -38,29 +38,29 @@ impl Signals {
     }
 }
 
-/// Hands every group this node leads to its most advanced follower that answers, and waits until it
-/// leads none. What cannot be handed over in time is left to an election.
-pub async fn hand_over(cluster: &Cluster) {
+/// Transfers each group that this node leads to its most up-to-date reachable follower, and waits for the transfers to
+/// complete. A group that is not transferred in time elects a new leader instead.
+pub async fn transfer_leadership(cluster: &Cluster) {
     cluster.decline_leadership();
     if cluster.status().iter().any(|group| group.voters.len() > 1) {
         sleep(TRANSFER_GRACE).await;
     }
-    let led: Vec<GroupStatus> = led(cluster);
-    let gone = async {
-        let handed = join_all(led.iter().map(|group| hand_over_one(cluster, group))).await;
-        let taken = led.iter().zip(handed).filter(|(_, taken)| *taken);
-        let taken: Vec<&GroupStatus> = taken.map(|(group, _)| group).collect();
-        while taken.iter().any(|group| leads(cluster, group)) {
-            sleep(LOOK_AGAIN).await;
+    let groups: Vec<GroupStatus> = led_groups(cluster);
+    let transfer = async {
+        let results = join_all(groups.iter().map(|group| transfer_group(cluster, group))).await;
+        let started = groups.iter().zip(results).filter(|(_, started)| *started);
+        let started: Vec<&GroupStatus> = started.map(|(group, _)| group).collect();
+        while started.iter().any(|group| leads(cluster, group)) {
+            sleep(POLL_INTERVAL).await;
         }
     };
-    if timeout(HAND_OVER_LIMIT, gone).await.is_err() {
+    if timeout(TRANSFER_TIMEOUT, transfer).await.is_err() {
         tracing::warn!(target: LOG_TARGET, "timed out before the leadership of all groups was transferred");
     }
 }
 
-/// Whether somebody takes it.
-async fn hand_over_one(cluster: &Cluster, group: &GroupStatus) -> bool {
+/// Returns whether a follower accepted the transfer.
+async fn transfer_group(cluster: &Cluster, group: &GroupStatus) -> bool {
     for to in successors(cluster.node_id(), group) {
         match cluster.transfer_leader(group.group, to).await {
             Ok(()) => return true,
@@ -72,19 +72,19 @@ async fn hand_over_one(cluster: &Cluster, group: &GroupStatus) -> bool {
     false
 }
 
-fn led(cluster: &Cluster) -> Vec<GroupStatus> {
+fn led_groups(cluster: &Cluster) -> Vec<GroupStatus> {
     let mut status = cluster.status();
     status.retain(|group| group.state == ReplicaState::Leader);
     status
 }
 
 fn leads(cluster: &Cluster, group: &GroupStatus) -> bool {
-    led(cluster).iter().any(|led| led.group == group.group)
+    led_groups(cluster).iter().any(|it| it.group == group.group)
 }
 
-/// The other voters, who is least behind first.
-fn successors(this: u64, group: &GroupStatus) -> Vec<u64> {
-    let others = group.voters.iter().copied().filter(|node| *node != this);
+/// Returns the other voters, in order of increasing lag.
+fn successors(own_id: u64, group: &GroupStatus) -> Vec<u64> {
+    let others = group.voters.iter().copied().filter(|node| *node != own_id);
     let mut others: Vec<u64> = others.collect();
     others.sort_by_key(|node| group.lag.get(node).copied().unwrap_or(u64::MAX));
     others

@@ -1,4 +1,5 @@
-//! One node, from its configuration to its last word.
+//! Starts all parts of a node from its configuration, runs them until a signal or a fatal error, and stops them in
+//! order.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,11 +28,11 @@ use onsale_engine::providers::Providers;
 use onsale_engine::shedding::{self, ShedMetrics};
 use onsale_engine::trace::{self, Tracer};
 use onsale_engine::wallets::Wallets;
-use onsale_engine::{forecast, gateway, hold_outcomes};
+use onsale_engine::{feature_flag_watch, forecast, gateway, hold_outcomes};
 use onsale_http::Http;
 use prometheus::Registry;
 use tls::Tls;
-use tls::folder::Place;
+use tls::directory::TlsSettings;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -45,21 +46,21 @@ use crate::shutdown::{self, Signals};
 const LOG_TARGET: &str = "onsale::serve::node";
 
 /// Partners' streams may take this long to end after leadership has moved.
-const DRAIN: Duration = Duration::from_secs(2);
-/// The log and the replicas stop within this, or are left as they are: they survive a crash.
-const STOP_LIMIT: Duration = Duration::from_secs(5);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long to wait for the log and the replicas to stop. Giving up is safe, because they survive a crash.
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What waits for the backup or for a collector of traces has this long, each.
-const FLUSH_LIMIT: Duration = Duration::from_secs(2);
+/// How long to wait for pending backup data at shutdown, and again for pending trace spans.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Time and length of an issuer's list of keys.
-const FETCH_LIMIT: Duration = Duration::from_secs(10);
+/// Limits for downloading an OpenID Connect provider's keys.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 const KEYS_BYTES_MAX: u64 = 1 << 20;
 
-/// Batches of changes that may wait for the index.
+/// The capacity of the index's queue, in batches of changes.
 const FEED_MAX: usize = 4096;
 
-/// Runs until a signal, or until something without which a node is no node has failed.
+/// Runs a node until a signal arrives, the partner API fails, or the cluster refuses to let the node join.
 pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
     let mut signals = Signals::listen().context("cannot listen for signals")?;
     let running = tokio::select! {
@@ -70,23 +71,23 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         cluster,
         http,
         mut partners,
-        mut beginning,
-        going_down,
-        leaving,
+        mut bootstrap,
+        close_streams,
+        stopping,
         tracer,
         shipping,
     } = running;
-    let mut has_begun = false;
+    let mut is_bootstrapped = false;
     let failure = loop {
         tokio::select! {
             () = signals.next() => break None,
-            ended = &mut partners => break Some(match ended {
+            result = &mut partners => break Some(match result {
                 Ok(Err(failure)) => failure.into(),
                 Ok(Ok(())) | Err(_) => anyhow!("the gRPC listener for partners stopped unexpectedly"),
             }),
-            begun = &mut beginning, if !has_begun => match begun {
-                Ok(Err(refused)) => break Some(refused),
-                Ok(Ok(())) | Err(_) => has_begun = true,
+            result = &mut bootstrap, if !is_bootstrapped => match result {
+                Ok(Err(error)) => break Some(error),
+                Ok(Ok(())) | Err(_) => is_bootstrapped = true,
             },
         }
     };
@@ -95,24 +96,24 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         cluster.shutdown().await;
         return Err(failure);
     }
-    let leave = async {
+    let stop = async {
         tracing::info!(target: LOG_TARGET, "shutting down: no longer ready");
-        leaving.send_replace(true);
-        shutdown::hand_over(&cluster).await;
+        stopping.send_replace(true);
+        shutdown::transfer_leadership(&cluster).await;
         tracing::info!(target: LOG_TARGET, "shutting down: leadership transfer ended");
-        going_down.send_replace(true);
+        close_streams.send_replace(true);
         http.stop().await;
-        // What is left of partners' calls after this has had its deadline.
-        let _drained = timeout(DRAIN + Duration::from_secs(1), &mut partners).await;
-        shipping.finish(FLUSH_LIMIT).await;
-        if !tracer.flush(FLUSH_LIMIT).await {
+        // Any partner call that is still running after this has exceeded its deadline.
+        let _drained = timeout(DRAIN_TIMEOUT + Duration::from_secs(1), &mut partners).await;
+        shipping.finish(FLUSH_TIMEOUT).await;
+        if !tracer.flush(FLUSH_TIMEOUT).await {
             tracing::warn!(target: LOG_TARGET, "some spans were not exported because the collector timed out");
         }
-        let _stopped = timeout(STOP_LIMIT, cluster.shutdown()).await;
+        let _stopped = timeout(STOP_TIMEOUT, cluster.shutdown()).await;
         tracing::info!(target: LOG_TARGET, "left");
     };
     tokio::select! {
-        () = leave => Ok(()),
+        () = stop => Ok(()),
         () = signals.next() => std::process::exit(130),
     }
 }
@@ -121,67 +122,60 @@ struct Running {
     cluster: Cluster,
     http: Http,
     partners: JoinHandle<Result<(), onsale_grpc::ServeFailure>>,
-    /// Joining, or making the first operator's key.
-    beginning: JoinHandle<anyhow::Result<()>>,
-    /// True ends the partners' streams.
-    going_down: watch::Sender<bool>,
-    /// True makes the node unready.
-    leaving: watch::Sender<bool>,
+    /// The task that joins a cluster, or creates the first operator key.
+    bootstrap: JoinHandle<anyhow::Result<()>>,
+    /// Set to `true` to close the partners' streams.
+    close_streams: watch::Sender<bool>,
+    /// Set to `true` to make the node report that it is not ready.
+    stopping: watch::Sender<bool>,
     tracer: Tracer,
     shipping: Shipping,
 }
 
 impl Running {
     async fn start(config: Config, logs: Logs) -> anyhow::Result<Running> {
-        let folder = config.node.data_dir.display();
+        let dir = config.node.data_dir.display();
         let components = onsale_backup::open_directory(&config.node.data_dir)
             .await
-            .with_context(|| format!("node.data_dir {folder}"))?;
+            .with_context(|| format!("node.data_dir {dir}"))?;
         let store = Store::configured(&config.backup)?;
         let registry = Registry::new();
-        tokio::spawn(logs.tell_what_was_left_out());
-        let tls = certificates(&config, &components, &registry)?;
+        tokio::spawn(logs.report_dropped_lines());
+        let tls = start_tls(&config, &components, &registry)?;
         let issuers = Issuers::new(&config.access.issuers);
-        issuers.follow(fetch);
+        issuers.follow(fetch_issuer_keys);
         let breakers = Breakers::default();
-        let settings = engine_settings(&config, components.seed, &breakers)?;
+        let mut settings = engine_settings(&config, components.seed, &breakers)?;
+        settings.tls.clone_from(&tls);
+        settings.issuers = issuers;
         let notifier = settings.partners.notifier.clone();
         let providers = settings.partners.providers.clone();
         let Engine {
             sales,
-            place,
+            place: router,
             cluster,
             gateway,
             mover,
-            door,
+            door: authenticator,
             tracer,
             risk,
             waits,
             shedder,
             partners,
-            going_down,
+            going_down: close_streams,
             in_process,
-        } = Engine::start(
-            Settings {
-                tls: tls.clone(),
-                issuers,
-                ..settings
-            },
-            &components,
-            &registry,
-        )
-        .await?;
+        } = Engine::start(settings, &components, &registry).await?;
         let wall = Arc::clone(cluster.clock());
         let components = Components { wall, ..components };
-        export(&config, &tracer)?;
+        export_traces(&config, &tracer)?;
         let shipping = Shipping::start(&config.backup, store, &cluster, &registry)?;
         tokio::spawn(onsale_backup::in_place::promote_returning_nodes(
             cluster.clone(),
             config.node.data_dir.clone(),
         ));
-        let mut courier = Dispatcher::new(&config.post, &place, &breakers)?;
-        courier.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
-        let courier = Arc::new(courier.on_node(&registry, config.node.background_niceness)?);
+        let mut dispatcher = Dispatcher::new(&config.post, &router, &breakers)?;
+        dispatcher.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
+        let dispatcher = Arc::new(dispatcher.on_node(&registry, config.node.background_niceness)?);
         let shedding = shedding::Watch {
             config: config.shedding.clone(),
             shedder: Arc::clone(&shedder),
@@ -192,41 +186,30 @@ impl Running {
             metrics: ShedMetrics::new(&registry)?,
         };
         tokio::spawn(shedding.run());
-        tokio::spawn(
-            onsale_engine::feature_flag_watch::Watch::new(
-                gateway.clone(),
-                cluster.clone(),
-                &registry,
-            )?
-            .run(),
-        );
-        notifier.connect(Arc::clone(&courier) as _);
-        sales.post_through(Arc::clone(&courier) as _);
-        let (leaving, leaves) = watch::channel(false);
-        let feed = feed(&config, &sales, risk)?;
+        let flags = feature_flag_watch::Watch::new(gateway.clone(), cluster.clone(), &registry)?;
+        tokio::spawn(flags.run());
+        notifier.connect(Arc::clone(&dispatcher) as _);
+        sales.post_through(Arc::clone(&dispatcher) as _);
+        let (stopping, is_stopping) = watch::channel(false);
+        let feed = index_feed(&config, &sales, risk)?;
         let index = start_index(&config, &components, &cluster, &sales, feed, &registry)?;
-        let forecasts = forecast(&config, &components, &cluster, &registry)?;
-        observe(
-            &config,
-            &components,
-            monitoring::Source {
-                sales,
-                cluster: cluster.clone(),
-                book: Arc::clone(&forecasts),
-                waits,
-            },
-            &leaves,
-            &registry,
-        )?;
-        let admin = Arc::new(Admin::new(Parts {
-            courier,
+        let forecasts = start_forecasts(&config, &components, &cluster, &registry)?;
+        let source = monitoring::Source {
+            sales,
             cluster: cluster.clone(),
-            place,
+            book: Arc::clone(&forecasts),
+            waits,
+        };
+        start_monitoring(&config, &components, source, &is_stopping, &registry)?;
+        let admin = Arc::new(Admin::new(Parts {
+            courier: dispatcher,
+            cluster: cluster.clone(),
+            place: router,
             gateway,
             mover,
             shedder,
             breakers,
-            door,
+            door: authenticator,
             index,
             forecasts,
             components: components.clone(),
@@ -243,7 +226,7 @@ impl Running {
                 providers,
                 destinations: config.post.destinations.clone(),
             },
-            leaving: leaves,
+            leaving: is_stopping,
             logs,
             tracer: tracer.clone(),
         }));
@@ -252,33 +235,37 @@ impl Running {
         tokio::spawn(Arc::clone(&admin).keep_schedules());
         let http = Http::start(
             onsale_http::Settings {
+                address: config.node.http_address.clone(),
+                workers: config.http.workers,
+                plan_bytes_max: config.http.body_mib << 20,
+                seed: components.seed,
+                tracer: tracer.clone(),
                 tls: tls.clone(),
-                ..http_settings(&config, &components, tracer.clone())
             },
             Arc::clone(&admin),
-            hops(&components, tls.as_ref()),
+            forwarding_net(&components, tls.as_ref()),
             registry.clone(),
         )?;
         admin.watch_problems(problem_settings(&config, &registry)?);
-        say_where(&config);
+        print_addresses(&config);
         let host = embedded::Node {
             admin: Arc::clone(&admin),
             cluster: cluster.clone(),
             in_process,
             tls: tls.clone(),
             registry,
-            leaving: leaving.subscribe(),
+            stopping: stopping.subscribe(),
         };
         embedded::start(&config.shop, host)?;
         warn_without_email(&config.post);
-        let net = hops(&components, tls.as_ref());
+        let net = forwarding_net(&components, tls.as_ref());
         Ok(Running {
-            beginning: tokio::spawn(begin(config, net, cluster.clone(), admin)),
+            bootstrap: tokio::spawn(bootstrap_node(config, net, cluster.clone(), admin)),
             cluster,
             http,
             partners,
-            going_down,
-            leaving,
+            close_streams,
+            stopping,
             tracer,
             shipping,
         })
@@ -294,18 +281,15 @@ fn problem_settings(
     Ok(onsale_admin::problems::Settings {
         registry: registry.clone(),
         has_backup: config.backup.is_on(),
-        recipients: recipients.map_err(|why: String| anyhow!("ONSALE_PROBLEM_EMAILS: {why}"))?,
+        recipients: recipients.map_err(|it: String| anyhow!("ONSALE_PROBLEM_EMAILS: {it}"))?,
         language: variable("ONSALE_PROBLEM_LANGUAGE"),
         file: config.node.data_dir.join("problem-emails"),
     })
 }
 
 fn warn_without_email(config: &post::Config) {
-    if !config
-        .destinations
-        .iter()
-        .any(|one| one.carries == post::Carries::Mail)
-    {
+    let mut destinations = config.destinations.iter();
+    if !destinations.any(|it| it.carries == post::Carries::Mail) {
         tracing::warn!(
             target: LOG_TARGET,
             "no email is being sent unless a mail server is set up under Settings in the console, because \
@@ -314,20 +298,20 @@ fn warn_without_email(config: &post::Config) {
     }
 }
 
-/// The node's certificates, kept fresh; `None` where it goes without.
-fn certificates(
+/// Loads the node's certificates, and reloads them when they change. Returns `None` if TLS is off.
+fn start_tls(
     config: &Config,
     components: &Components,
     registry: &Registry,
 ) -> anyhow::Result<Option<Arc<Tls>>> {
     let TlsConfig {
-        folder,
+        folder: dir,
         certificate,
         key,
         plain_too,
     } = &config.tls;
     if !config.tls.is_on() {
-        if !config.is_all_on_this_machine() {
+        if !config.is_loopback_only() {
             tracing::warn!(
                 target: LOG_TARGET,
                 "TLS is off, so keys and sales cross the network as plain text. Run `onsale \
@@ -336,23 +320,23 @@ fn certificates(
         }
         return Ok(None);
     }
-    let place = Place {
-        folder: folder.clone(),
+    let files = TlsSettings {
+        folder: dir.clone(),
         server: (!certificate.as_os_str().is_empty()).then(|| (certificate.clone(), key.clone())),
         node: config.node.id,
         takes_plain: *plain_too,
     };
-    let tls = Tls::open(place, Arc::clone(&components.wall)).context("tls.directory")?;
+    let tls = Tls::open(files, Arc::clone(&components.wall)).context("tls.directory")?;
     monitoring::Certificates::register(registry, Arc::clone(&tls), Arc::clone(&components.wall))?;
-    tokio::spawn(Arc::clone(&tls).follow(|renewed| match renewed {
+    tokio::spawn(Arc::clone(&tls).follow(|result| match result {
         Ok(()) => tracing::info!(target: LOG_TARGET, "certificates were renewed"),
         Err(fault) => tracing::warn!(target: LOG_TARGET, %fault, "the new certificates cannot be used; keeping the previous ones"),
     }));
     Ok(Some(tls))
 }
 
-/// How the HTTP addresses of other nodes are called.
-fn hops(components: &Components, tls: Option<&Arc<Tls>>) -> Arc<dyn Net> {
+/// Returns the network for HTTP requests to other nodes.
+fn forwarding_net(components: &Components, tls: Option<&Arc<Tls>>) -> Arc<dyn Net> {
     let net = Arc::clone(&components.net);
     match tls {
         Some(tls) => tls.hops(net),
@@ -360,25 +344,22 @@ fn hops(components: &Components, tls: Option<&Arc<Tls>>) -> Arc<dyn Net> {
     }
 }
 
-/// The keys of an issuer; blocks.
-fn fetch(address: &str) -> anyhow::Result<String> {
+/// Downloads an OpenID Connect provider's keys. This blocks.
+fn fetch_issuer_keys(address: &str) -> anyhow::Result<String> {
     let options = outbound::Options {
         tls: Some(Trust::default().config()?),
-        timeout: Some(FETCH_LIMIT),
+        timeout: Some(FETCH_TIMEOUT),
         ..Default::default()
     };
     let agent = outbound::agent(outbound::Destination::IssuerKeys, options);
-    let mut answer = agent.get(address).call()?;
-    Ok(answer
-        .body_mut()
-        .with_config()
-        .limit(KEYS_BYTES_MAX)
-        .read_to_string()?)
+    let mut response = agent.get(address).call()?;
+    let body = response.body_mut().with_config().limit(KEYS_BYTES_MAX);
+    Ok(body.read_to_string()?)
 }
 
-/// Spans go to a collector, where one is named.
+/// Exports spans to the OTLP collector, if one is configured.
 #[cfg(feature = "otlp")]
-fn export(config: &Config, tracer: &Tracer) -> anyhow::Result<()> {
+fn export_traces(config: &Config, tracer: &Tracer) -> anyhow::Result<()> {
     let endpoint = &config.trace.otlp_endpoint;
     if !endpoint.is_empty() {
         let metrics = tracer.metrics().clone();
@@ -388,43 +369,42 @@ fn export(config: &Config, tracer: &Tracer) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Without the feature nothing can be named: the configuration was checked.
+/// Without the feature, `Config::check` has already rejected any collector.
 #[cfg(not(feature = "otlp"))]
-fn export(_: &Config, _: &Tracer) -> anyhow::Result<()> {
+fn export_traces(_: &Config, _: &Tracer) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What is told of the node beside what its parts count.
-fn observe(
+/// Starts the metrics that belong to no single component: those of the process, its health, and the sales that it
+/// leads.
+fn start_monitoring(
     config: &Config,
     components: &Components,
     source: monitoring::Source,
-    leaves: &watch::Receiver<bool>,
+    is_stopping: &watch::Receiver<bool>,
     registry: &Registry,
 ) -> anyhow::Result<()> {
     monitoring::Process::register(registry, components.wall.now_ms())?;
-    let folder = &config.node.data_dir;
+    let dir = &config.node.data_dir;
     let cluster = source.cluster.clone();
-    monitoring::Health::register(registry, cluster, leaves.clone(), folder)?;
+    monitoring::Health::register(registry, cluster, is_stopping.clone(), dir)?;
     let (waits, sales) = (Arc::clone(&source.waits), Arc::clone(&source.sales));
     tokio::spawn(onsale_engine::wait_times::follow(waits, sales));
-    tokio::spawn(monitoring::look(
-        source,
-        monitoring::LedMetrics::new(registry)?,
-    ));
+    let metrics = monitoring::LedMetrics::new(registry)?;
+    tokio::spawn(monitoring::poll(source, metrics));
     Ok(())
 }
 
-/// Outlooks are made on a thread of their own, which has the processor last.
-fn forecast(
+/// Starts computing sales forecasts on a low-priority thread.
+fn start_forecasts(
     config: &Config,
     components: &Components,
     cluster: &Cluster,
     registry: &Registry,
 ) -> anyhow::Result<Arc<forecast::ForecastStore>> {
-    let book = Arc::new(forecast::ForecastStore::default());
-    let working = forecast::work(
-        Arc::clone(&book),
+    let store = Arc::new(forecast::ForecastStore::default());
+    let worker = forecast::work(
+        Arc::clone(&store),
         Box::new(forecast::Smoothing::DEFAULT),
         forecast::Closing {
             cluster: cluster.clone(),
@@ -432,47 +412,44 @@ fn forecast(
         },
         forecast::ForecastMetrics::new(registry)?,
     );
-    let lanes = &components.lanes;
-    lanes.run_behind(
-        "forecast",
-        config.node.background_niceness,
-        Box::pin(working),
-    );
-    Ok(book)
+    let (lanes, niceness) = (&components.lanes, config.node.background_niceness);
+    lanes.run_behind("forecast", niceness, Box::pin(worker));
+    Ok(store)
 }
 
-/// The sales' changes for the index, if there is one; what became of holds is learned on the way.
-fn feed(
+/// Returns the feed of the sales' changes, if the index is enabled. If the risk scorer needs the outcomes of holds, the
+/// feed passes through it first.
+fn index_feed(
     config: &Config,
     sales: &Arc<Sales>,
     risk: Arc<dyn RiskScorer>,
 ) -> anyhow::Result<Option<mpsc::Receiver<FeedItem>>> {
-    let minds_holds = onsale_grpc::Config::from(&config.partner)
+    let scores_holds = onsale_grpc::Config::from(&config.partner)
         .risk
         .minds_holds();
-    if !config.index.enabled && !minds_holds {
+    if !config.index.enabled && !scores_holds {
         return Ok(None);
     }
     let Some(feed) = sales.feed() else {
         bail!("internal error: the change feed already has a reader");
     };
-    if !minds_holds {
+    if !scores_holds {
         return Ok(Some(feed));
     }
-    let (to_index, for_index) = mpsc::channel(FEED_MAX);
-    let to_index = config.index.enabled.then_some(to_index);
+    let (sender, receiver) = mpsc::channel(FEED_MAX);
+    let sender = config.index.enabled.then_some(sender);
     let rush = sales.rush();
     tokio::spawn(hold_outcomes::follow(
         risk,
         feed,
-        to_index,
+        sender,
         sales.missed(),
         move || rush.is_on(),
     ));
-    Ok(config.index.enabled.then_some(for_index))
+    Ok(config.index.enabled.then_some(receiver))
 }
 
-/// On a thread of its own, because it blocks while it writes.
+/// Starts the index on its own thread, because its writes block.
 fn start_index(
     config: &Config,
     components: &Components,
@@ -484,31 +461,28 @@ fn start_index(
     let Some(feed) = feed else {
         return Ok(None);
     };
-    let caught_up = cluster.clone();
+    let cluster = cluster.clone();
     let source = SaleActors {
         sales: Arc::clone(sales),
-        ready: move || caught_up.ready(),
+        ready: move || cluster.ready(),
     };
-    let folder = config.node.data_dir.join("index");
+    let dir = config.node.data_dir.join("index");
+    let (lanes, niceness) = (&components.lanes, config.node.background_niceness);
     let index = Index::start(
         index::Config {
             rows_per_s_max: config.index.rows_per_s_max,
         },
-        Box::new(SledOpener::new(&folder, config.index.cache_mib)),
+        Box::new(SledOpener::new(&dir, config.index.cache_mib)),
         Arc::new(source),
         feed,
         IndexMetrics::new(registry)?,
-        |worker| {
-            components
-                .lanes
-                .run_behind("index", config.node.background_niceness, Box::pin(worker))
-        },
+        |worker| lanes.run_behind("index", niceness, Box::pin(worker)),
     );
     Ok(Some(index))
 }
 
-/// Joining, or the first operator's key.
-async fn begin(
+/// Joins a cluster or, on the node that creates one, generates the first operator key.
+async fn bootstrap_node(
     config: Config,
     net: Arc<dyn Net>,
     cluster: Cluster,
@@ -522,9 +496,9 @@ async fn begin(
         joining::found_or_join(&config, &forward, &cluster).await?;
     }
     let founders = founders(&config);
-    let founds = founders.iter().map(|founder| founder.id).min() == Some(config.node.id);
-    if founds && config.http.operator_key.is_empty() {
-        joining::first_operator(&cluster, &admin, &http_origin(&config)).await;
+    let is_first = founders.iter().map(|founder| founder.id).min() == Some(config.node.id);
+    if is_first && config.http.operator_key.is_empty() {
+        joining::create_first_key(&cluster, &admin, &http_origin(&config)).await;
     }
     Ok(())
 }
@@ -534,7 +508,7 @@ fn http_origin(config: &Config) -> String {
     format!("{scheme}://{}", config.node.http_address)
 }
 
-fn say_where(config: &Config) {
+fn print_addresses(config: &Config) {
     let node = &config.node;
     println!(
         "onsale: node {}: partners (gRPC) {}, operators {}, peers {}, data in {}",
@@ -546,7 +520,7 @@ fn say_where(config: &Config) {
     );
 }
 
-/// Without a list the node founds a cluster of itself, unless it joins one.
+/// Returns the configured founders. A node with none, and with no cluster to join, is its own sole founder.
 fn founders(config: &Config) -> Vec<Founder> {
     if !config.cluster.founders.is_empty() || !config.cluster.join.is_empty() {
         return config.cluster.founders.clone();
@@ -562,17 +536,17 @@ fn founders(config: &Config) -> Vec<Founder> {
 
 fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -> anyhow::Result<Settings> {
     let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
-    let is_shared = is_alone || config.is_on_this_machine();
+    let is_shared = is_alone || config.has_loopback_peers();
     let master = MasterFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
-    let resting = config.node.data_dir.join("resting");
-    let shelf = DirectoryArchive::open(&resting).with_context(|| resting.display().to_string())?;
+    let dir = config.node.data_dir.join("resting");
+    let archive = DirectoryArchive::open(&dir).with_context(|| dir.display().to_string())?;
     Ok(Settings {
-        shelf: (config.sale.rest_after_s > 0).then(|| Arc::new(shelf) as _),
+        shelf: (config.sale.rest_after_s > 0).then(|| Arc::new(archive) as _),
         master: Arc::new(master),
         cluster: cluster_config(config, seed),
         sales: actors_config(config),
         partners: onsale_grpc::Config {
-            drain: DRAIN,
+            drain: DRAIN_TIMEOUT,
             providers: Providers::behind(&config.payment, breakers)
                 .allowing(config.post.inside.clone()),
             captchas: Captchas::open(&config.access.captchas, breakers)?,
@@ -611,7 +585,7 @@ fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
             http_address: config.node.http_address.clone(),
         },
         listen_address: config.node.peer_address.clone(),
-        secret: secret(config, seed),
+        secret: peer_secret(config, seed),
         sale_groups: config.cluster.sale_groups,
         replicas: config.cluster.replicas as usize,
         site: config.node.site.clone(),
@@ -652,28 +626,12 @@ fn actors_config(config: &Config) -> actors::Config {
     }
 }
 
-fn http_settings(
-    config: &Config,
-    components: &Components,
-    tracer: Tracer,
-) -> onsale_http::Settings {
-    onsale_http::Settings {
-        address: config.node.http_address.clone(),
-        workers: config.http.workers,
-        plan_bytes_max: config.http.body_mib << 20,
-        seed: components.seed,
-        tracer,
-        tls: None,
-    }
-}
-
-/// What peers show each other. Without one in the configuration, which is allowed to nodes of one
-/// machine, to a node alone and to those with certificates: the first and the last know each other by a word, a node
-/// alone lets nobody in.
-fn secret(config: &Config, seed: u64) -> String {
+/// Returns the secret with which peers authenticate each other. It may be left out of the configuration in three cases.
+/// Loopback peers and TLS peers then share a fixed word, and a single node uses a random one, which admits nobody.
+fn peer_secret(config: &Config, seed: u64) -> String {
     match config.cluster.secret.as_str() {
-        "" if config.is_on_this_machine() => "on this machine".to_owned(),
-        // Certificates say who is who.
+        "" if config.has_loopback_peers() => "on this machine".to_owned(),
+        // The certificates authenticate the peers.
         "" if config.tls.is_on() => "certified".to_owned(),
         "" => format!("{seed:016x}"),
         secret => secret.to_owned(),
@@ -685,14 +643,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn without_a_secret_nobody_else_is_let_in() {
+    fn default_secret_is_random_unless_peers_are_local() {
         let mut config = Config::default();
-        let on_this_machine = secret(&config, 7);
+        let on_this_machine = peer_secret(&config, 7);
         assert!(!on_this_machine.is_empty());
-        assert_eq!(on_this_machine, secret(&config, 8), "nodes of one machine");
+        assert_eq!(
+            on_this_machine,
+            peer_secret(&config, 8),
+            "nodes of one machine"
+        );
         config.node.peer_address = "10.1.2.3:7300".into();
-        assert_ne!(secret(&config, 7), secret(&config, 8));
+        assert_ne!(peer_secret(&config, 7), peer_secret(&config, 8));
         config.cluster.secret = "given".into();
-        assert_eq!(secret(&config, 7), "given");
+        assert_eq!(peer_secret(&config, 7), "given");
     }
 }

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::admin::ask::until;
-use crate::admin::matrix::house::{House, OURS, moment, now_ms};
+use crate::admin::client::until;
+use crate::admin::matrix::fixture::{OPERA, TestNode, now_ms, rfc3339};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -22,45 +22,38 @@ prices = { Any = 5000 }
 "#;
 
 /// Creates an event and sells two tickets. Returns its ID, its path and the order's path.
-fn sell(house: &House, prices: &str, starts_ms: u64, test_mode: bool) -> (u64, String, String) {
+fn sell(node: &TestNode, prices: &str, starts_ms: u64, test_mode: bool) -> (u64, String, String) {
     let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 600)).unwrap();
     let create = format!(
-        "/v1/events?name=Aida&organiser={OURS}&test_mode={test_mode}&starts_at={}",
-        moment(starts_ms)
+        "/v1/events?name=Aida&organiser={OPERA}&test_mode={test_mode}&starts_at={}",
+        rfc3339(starts_ms)
     );
-    let id = house.done("POST", &create, &plan)["event_id"]
-        .as_u64()
-        .unwrap();
+    let id = node.post(&create, &plan)["event_id"].as_u64().unwrap();
     let path = format!("/v1/events/{id}");
-    house.done("PUT", &format!("{path}/prices"), prices);
-    house.done("POST", &format!("{path}/open"), "");
-    let cart = house.done(
-        "POST",
+    node.put(&format!("{path}/prices"), prices);
+    node.post(&format!("{path}/open"), "");
+    let cart = node.post(
         &format!("{path}/counter/holds"),
         r#"{"lines": [{"quantity": 2}]}"#,
     );
     let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
-    let order = house.done(
-        "POST",
-        &format!("{path}/counter/orders"),
-        &order.to_string(),
-    );
+    let order = node.post(&format!("{path}/counter/orders"), &order.to_string());
     let order = format!("{path}/orders/{}", order["order_id"].as_str().unwrap());
     (id, path, order)
 }
 
 /// Returns some columns of each currency's totals, separated by spaces.
-fn totals(house: &House, path: &str, names: &str) -> Vec<String> {
-    let table = house.done("GET", path, "");
+fn totals(node: &TestNode, path: &str, names: &str) -> Vec<String> {
+    let table = node.get(path);
     let columns = table["columns"].as_array().unwrap();
     let line = |row: &Value| {
-        let at = |name: &str| {
+        let index = |name: &str| {
             columns
                 .iter()
                 .position(|column| column["name"] == name)
                 .expect(name)
         };
-        let cells = names.split(' ').map(|name| row[at(name)].to_string());
+        let cells = names.split(' ').map(|name| row[index(name)].to_string());
         Vec::from_iter(cells).join(" ").replace('"', "")
     };
     table["totals_by_currency"]
@@ -71,21 +64,21 @@ fn totals(house: &House, path: &str, names: &str) -> Vec<String> {
         .collect()
 }
 
-fn report(house: &House, query: &str, names: &str) -> Vec<String> {
-    totals(house, &format!("/v1/reports/accounting?{query}"), names)
+fn report(node: &TestNode, query: &str, names: &str) -> Vec<String> {
+    totals(node, &format!("/v1/reports/accounting?{query}"), names)
 }
 
 #[test]
 fn report_keeps_currencies_and_test_money_apart() {
-    let (house, soon) = (House::start(), now_ms() + 30 * DAY_MS);
-    let (first, path, _) = sell(&house, EUROS, soon, false);
-    sell(&house, EUROS, soon + DAY_MS, false);
-    let (yen, ..) = sell(&house, YEN, soon + 2 * DAY_MS, false);
-    let (test, ..) = sell(&house, EUROS, soon, true);
+    let (node, soon) = (TestNode::start(), now_ms() + 30 * DAY_MS);
+    let (first, path, _) = sell(&node, EUROS, soon, false);
+    sell(&node, EUROS, soon + DAY_MS, false);
+    let (yen, ..) = sell(&node, YEN, soon + 2 * DAY_MS, false);
+    let (test, ..) = sell(&node, EUROS, soon, true);
     for by in ["by=event", "by=day", "by=month"] {
         assert_eq!(
             report(
-                &house,
+                &node,
                 by,
                 "currency tickets gross tax_7_percent tax_10_percent tax_19_percent net fee_income commission discounts"
             ),
@@ -95,7 +88,7 @@ fn report_keeps_currencies_and_test_money_apart() {
             ]
         );
     }
-    let gross = |query: &str| report(&house, query, "gross").join(" ");
+    let gross = |query: &str| report(&node, query, "gross").join(" ");
     assert_eq!(gross("test_mode=true"), "225.90");
     assert_eq!(
         gross(&format!("events={first},{yen},{first}")),
@@ -105,32 +98,32 @@ fn report_keeps_currencies_and_test_money_apart() {
     assert_eq!(
         gross(&format!(
             "basis=performance&from={}",
-            moment(soon + DAY_MS / 2)
+            rfc3339(soon + DAY_MS / 2)
         )),
         "225.90 11000"
     );
-    assert_eq!(gross(&format!("from={}", moment(soon))), "");
+    assert_eq!(gross(&format!("from={}", rfc3339(soon))), "");
     assert_eq!(gross("organiser=Nobody"), "");
 
-    let get = |path: &str| house.ask(house.local.operator_key(), "GET", path, "");
-    for wrong in [
+    let get = |path: &str| node.call("GET", path, "");
+    for query in [
         format!("events={first},{test}").as_str(),
         "events=",
         "from=May",
         "from=2030-01-02&until=2030-01-01",
     ] {
         assert_eq!(
-            get(&format!("/v1/reports/accounting?{wrong}")).status,
+            get(&format!("/v1/reports/accounting?{query}")).status,
             400,
-            "{wrong}"
+            "{query}"
         );
     }
     assert_eq!(
-        totals(&house, "/v1/reports/orders", "discount fees tax"),
+        totals(&node, "/v1/reports/orders", "discount fees tax"),
         ["160.50 35.70 47.70", "0 0 1000"]
     );
     assert_eq!(
-        totals(&house, "/v1/reports/tickets", "discount"),
+        totals(&node, "/v1/reports/tickets", "discount"),
         ["160.50", "0"]
     );
     for file in [
@@ -140,7 +133,7 @@ fn report_keeps_currencies_and_test_money_apart() {
     ] {
         let text = get(&format!("{file}?format=csv")).text();
         assert!(
-            text.contains(&format!("\"Aida\",{}", &moment(soon)[..16])),
+            text.contains(&format!("\"Aida\",{}", &rfc3339(soon)[..16])),
             "{text}"
         );
     }
@@ -148,49 +141,42 @@ fn report_keeps_currencies_and_test_money_apart() {
 
 #[test]
 fn closed_period_survives_a_refund_and_archiving() {
-    let house = House::start_with(|config| config.sale.rest_after_s = 1);
-    let (_, path, order) = sell(&house, EUROS, now_ms() + 30 * DAY_MS, false);
+    let node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    let (_, path, order) = sell(&node, EUROS, now_ms() + 30 * DAY_MS, false);
     let end_ms = now_ms() + 1;
     until("the period is over", || (now_ms() > end_ms).then_some(()));
-    let end = moment(end_ms);
-    house.done(
-        "POST",
+    let end = rfc3339(end_ms);
+    node.post(
         &format!("{path}/books/close"),
         &json!({ "until": end }).to_string(),
     );
-    house.done(
-        "POST",
+    node.post(
         &format!("{order}/take-back"),
         r#"{"places": [1], "reason": "ill"}"#,
     );
-    house.done(
-        "POST",
-        &format!("{order}/refund-paid"),
-        r#"{"amount": "107"}"#,
-    );
+    node.post(&format!("{order}/refund-paid"), r#"{"amount": "107"}"#);
     let check = || {
         let names = "tickets sales refunds tax ticket_income commission discounts";
         assert_eq!(
-            report(&house, &format!("until={end}"), names),
+            report(&node, &format!("until={end}"), names),
             ["2 225.90 0.00 15.90 200.00 0.00 53.50"]
         );
         assert_eq!(
-            report(&house, &format!("from={end}"), names),
+            report(&node, &format!("from={end}"), names),
             ["-1 0.00 -107.00 -7.00 -100.00 0.00 0.00"]
         );
     };
     check();
-    let owed = |query: &str| {
-        house.done("GET", &format!("{path}/reports/settlement?{query}"), "")["rows"][0][5].take()
-    };
+    let owed =
+        |query: &str| node.get(&format!("{path}/reports/settlement?{query}"))["rows"][0][5].take();
     assert_eq!(
         [owed(&format!("until={end}")), owed("")],
         ["200.00", "100.00"]
     );
 
-    house.done("POST", &format!("{path}/close"), "");
+    node.post(&format!("{path}/close"), "");
     let is_archived = || {
-        let metrics = tools::local::api::metrics(&house.local.nodes()[0].http_address).unwrap();
+        let metrics = tools::local::api::metrics(&node.local.nodes()[0].http_address).unwrap();
         metrics.lines().any(|line| line == "onsale_sale_resting 1")
     };
     until(

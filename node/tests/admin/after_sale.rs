@@ -1,4 +1,5 @@
-//! Gates, returns, money and post on three real nodes beside the sandbox's provider, through the commands that people use.
+//! Tests of check-in, refunds, notifications and privacy, and their fixture: three nodes and a sandbox payment
+//! provider.
 
 mod buyers;
 mod contacts;
@@ -8,7 +9,6 @@ mod email_texts;
 mod emails;
 mod gates;
 mod invoices;
-mod letters;
 mod mistakes;
 mod money;
 mod privacy;
@@ -17,6 +17,7 @@ mod reschedule;
 mod sms;
 mod spelling;
 mod wallets;
+mod webhooks;
 
 use std::io::Write as _;
 use std::path::Path;
@@ -30,15 +31,15 @@ use tools::load::{Counter, venue};
 use tools::local::Local;
 use tools::local::provider::{Provider, Running, press};
 
-use crate::admin::ask::until;
+use crate::admin::client::until;
 use crate::support::nodes::new_event;
 use crate::support::partner::rpc;
 use crate::support::program::{ONSALE, as_operator};
 
 const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { Any = 50 }\n";
 
-/// An event that is on sale at partner 1.
-struct Night {
+/// A cluster with one event on sale. `shop` is the gRPC client of partner 1.
+struct TestSale {
     event: u64,
     local: Local,
     provider: Running,
@@ -46,17 +47,14 @@ struct Night {
     runtime: Runtime,
 }
 
-impl Night {
-    fn open(mut base: Config, policy: &str) -> Night {
+impl TestSale {
+    fn open(mut base: Config, policy: &str) -> TestSale {
         let provider = Provider::new().unwrap();
         provider.configure(&mut base);
         let local = crate::support::nodes::start(3, base);
         let provider = provider.start(Path::new(ONSALE), &local, 0.0).unwrap();
-        let (api, runtime, plan) = (
-            local.api(),
-            Runtime::new().unwrap(),
-            venue::plan("Hall", 1, 500),
-        );
+        let (api, runtime) = (local.api(), Runtime::new().unwrap());
+        let plan = venue::plan("Hall", 1, 500);
         let event = new_event("Aida", "Hall", 600, &plan);
         let event = api.open_event(&event).unwrap().event_id;
         let key = api.partner("Shop").unwrap().key;
@@ -69,7 +67,7 @@ impl Night {
         let shop = runtime
             .block_on(async { Counter::new(&local.partner_addresses(), &key, event, 1) })
             .unwrap();
-        Night {
+        TestSale {
             event,
             local,
             provider,
@@ -83,54 +81,57 @@ impl Night {
         self.runtime.block_on(call).unwrap()
     }
 
-    /// Runs the program at a node.
-    fn run(&self, node: usize, words: &str, input: &str) -> Output {
-        let words = words.replace("EVENT", &self.event.to_string());
-        let mut child = as_operator(&self.local, node, &words)
+    /// Runs `onsale` against a node. `EVENT` in `args` stands for the event's ID.
+    fn run(&self, node: usize, args: &str, input: &str) -> Output {
+        let args = args.replace("EVENT", &self.event.to_string());
+        let mut child = as_operator(&self.local, node, &args)
             .current_dir(self.local.folder())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()
             .unwrap();
-        child
-            .stdin
-            .take()
-            .unwrap()
-            .write_all(input.as_bytes())
-            .unwrap();
+        let stdin = child.stdin.as_mut().unwrap();
+        stdin.write_all(input.as_bytes()).unwrap();
         child.wait_with_output().unwrap()
     }
 
-    /// Repeats a command under one key while leadership moves, as its user would.
+    fn fails(&self, node: usize, args: &str) -> bool {
+        !self.run(node, args, "").status.success()
+    }
+
+    /// Posts to one of the event's routes and expects success.
     #[track_caller]
-    fn ctl(&self, words: &str) -> Value {
+    fn post(&self, route: &str, body: Value) -> Value {
+        self.local.api().post(self.event, route, &body).unwrap()
+    }
+
+    /// Runs `onsale ctl`, and retries with the same idempotency key while the leader changes.
+    #[track_caller]
+    fn ctl(&self, args: &str) -> Value {
         let key = uuid::Uuid::from_slice(&self.shop.key()).unwrap();
-        until(words, || {
-            let output = self.run(
-                0,
-                &format!("ctl --json --idempotency-key {key} {words}"),
-                "",
-            );
-            let said = String::from_utf8_lossy(&output.stderr);
-            let passes = [
+        let command = format!("ctl --json --idempotency-key {key} {args}");
+        until(args, || {
+            let output = self.run(0, &command, "");
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            let is_transient = [
                 "No leader at the moment",
                 "Node unreachable",
                 "The node is not ready",
                 "idempotency_key",
             ]
             .iter()
-            .any(|word| said.contains(word));
+            .any(|word| stderr.contains(word));
             assert!(
-                output.status.success() || passes,
-                "{words}: {said}{}",
+                output.status.success() || is_transient,
+                "{args}: {stderr}{}",
                 String::from_utf8_lossy(&output.stdout)
             );
             serde_json::from_slice(&output.stdout).ok()
         })
     }
 
-    /// Buys seats from `first` on through the provider, and returns the order's id.
+    /// Buys `count` seats starting at `first`, pays at the provider, and returns the order's ID.
     fn buy_by_card(&self, first: u32, count: u32) -> bytes::Bytes {
         let hold_id = self.shop.key();
         let seats = (first..first + count)
@@ -180,33 +181,32 @@ impl Night {
         rpc!(self, AfterSale.describe_order, request).unwrap();
     }
 
-    fn kill_leader(&mut self) {
-        let leader = until("somebody leads", || {
+    fn restart_leader(&mut self) {
+        let leader = until("a leader is elected", || {
             self.local.api().event(self.event).ok()?.leader
         });
-        let at = self.local.index_of(leader).unwrap();
-        self.local.kill(at);
-        self.revive(at);
+        let node = self.local.index_of(leader).unwrap();
+        self.local.kill(node);
+        self.restart(node);
     }
 
-    fn revive(&mut self, at: usize) {
-        self.local.restart(at).unwrap();
+    fn restart(&mut self, node: usize) {
+        self.local.restart(node).unwrap();
         self.local
-            .wait_ready(at, std::time::Duration::from_secs(60))
+            .wait_ready(node, std::time::Duration::from_secs(60))
             .unwrap();
     }
 
-    /// Returns the reason of a refusal, or nothing.
-    fn redeem(&self, by: &str, text: &str) -> String {
-        let told: Value = self
-            .local
-            .api()
-            .post(
-                self.event,
-                "gate/redeem",
-                &serde_json::json!({ "gate": "north", by: text }),
-            )
-            .unwrap();
-        told["reason"].as_str().unwrap().to_owned()
+    /// Scans a ticket at the north gate. Returns the reason for refusing entry, or "" if it is admitted.
+    fn redeem(&self, field: &str, text: &str) -> String {
+        let scan = serde_json::json!({ "gate": "north", field: text });
+        let verdict = self.post("gate/redeem", scan);
+        verdict["reason"].as_str().unwrap().to_owned()
     }
+}
+
+/// Reads the messages that a `file:` destination has written so far.
+fn read_messages(directory: &Path) -> impl Iterator<Item = Value> {
+    let files = directory.read_dir().into_iter().flatten().flatten();
+    files.filter_map(|file| serde_json::from_slice(&std::fs::read(file.path()).ok()?).ok())
 }

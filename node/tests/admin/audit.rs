@@ -1,4 +1,4 @@
-//! The audit trails of real nodes: who changed what, who may read it, and what a kept checkpoint proves.
+//! Audit logs: what they record, which roles may read them, and what a saved checkpoint proves.
 
 use std::time::Duration;
 
@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 use tools::local::Local;
 
 use crate::admin::HALL;
-use crate::admin::ask::{Asked, until};
-use crate::admin::matrix::house::{House, OTHERS, OURS, PRICES, best, id, id_text};
+use crate::admin::client::{ApiCall, until};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, PRICES, TestNode, best_hold, id, id_text};
 use crate::support::program::{as_operator, stdout_of};
 
-/// Returns of each record that a search finds, the oldest first, its command or cause.
+/// Returns the command or ledger cause of each record in a page of search results, oldest first.
 fn commands(page: &Value) -> Vec<&str> {
-    let records = page["records"].as_array().expect("is a page").iter().rev();
+    let records = page["records"].as_array().unwrap().iter().rev();
     let names = records.map(|it| {
         it["change"]["command"]
             .as_str()
@@ -22,20 +22,20 @@ fn commands(page: &Value) -> Vec<&str> {
     names.map(Option::unwrap_or_default).collect()
 }
 
-/// Runs the program in the cluster's folder, and returns its output or its error.
-fn onsale(cluster: &Local, node: usize, words: &str) -> Result<String, String> {
-    stdout_of(as_operator(cluster, node, words).current_dir(cluster.folder()))
+/// Runs `onsale` in the cluster's directory, and returns its output or its error.
+fn onsale(cluster: &Local, node: usize, args: &str) -> Result<String, String> {
+    stdout_of(as_operator(cluster, node, args).current_dir(cluster.folder()))
 }
 
-/// Calls a node until it succeeds, under one key.
-fn done(cluster: &Local, node: usize, method: &'static str, path: &str, body: &str) -> Value {
+/// Calls a node, and retries with the same idempotency key until it succeeds.
+fn call(cluster: &Local, node: usize, method: &'static str, path: &str, body: &str) -> Value {
     let key = id_text(&id());
     until(path, || {
-        let asked = Asked::by(cluster, method, path).header("idempotency-key", &key);
-        let answer = asked
+        let request = ApiCall::new(cluster, method, path).header("idempotency-key", &key);
+        let response = request
             .body(body)
             .send_to(&cluster.nodes()[node].http_address);
-        (answer.status < 300).then(|| serde_json::from_slice(&answer.body).unwrap_or_default())
+        (response.status < 300).then(|| serde_json::from_slice(&response.body).unwrap_or_default())
     })
 }
 
@@ -45,163 +45,147 @@ fn three_nodes(replicas: u32) -> Local {
     base.cluster.sale_groups = 2;
     let cluster = crate::support::nodes::start(3, base);
     for node in 0..3 {
-        done(&cluster, node, "POST", "/v1/upgrade/finish", "");
+        call(&cluster, node, "POST", "/v1/upgrade/finish", "");
     }
     cluster
 }
 
-/// Deletes an event. After an unknown outcome it may be gone already.
+/// Deletes an event. Accepts 404, because an earlier attempt may have succeeded without a response.
 fn delete(cluster: &Local, node: usize, path: &str) {
     until("the event is deleted", || {
-        let answer =
-            Asked::by(cluster, "DELETE", path).send_to(&cluster.nodes()[node].http_address);
-        matches!(answer.status, 204 | 404).then_some(())
+        let response =
+            ApiCall::new(cluster, "DELETE", path).send_to(&cluster.nodes()[node].http_address);
+        matches!(response.status, 204 | 404).then_some(())
     });
 }
 
 fn create(cluster: &Local, node: usize) -> (u64, String) {
-    let created = done(
-        cluster,
-        node,
-        "POST",
-        "/v1/events?name=Aida&dedupe=true",
-        HALL,
-    );
-    let event = created["event_id"].as_u64().expect("has an id");
+    let path = "/v1/events?name=Aida&dedupe=true";
+    let created = call(cluster, node, "POST", path, HALL);
+    let event = created["event_id"].as_u64().unwrap();
     (event, format!("/v1/events/{event}"))
 }
 
 #[test]
-fn each_role_reads_the_records_of_what_it_may_read() {
-    let mut house = House::start();
-    let (anna, annas) = house.key(json!({ "role": "organiser", "organiser": OURS }));
-    let [sre, auditor] = ["sre", "auditor"].map(|role| house.key(json!({ "role": role })).1);
-    let (ours, others) = (house.event(OURS), house.event(OTHERS));
+fn roles_see_only_records_of_resources_they_may_read() {
+    let mut node = TestNode::start();
+    let (key_id, own_key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
+    let [sre, auditor] = ["sre", "auditor"].map(|role| node.add_key(json!({ "role": role })).1);
+    let (ours, others) = (node.add_event(OPERA), node.add_event(CIRCUS));
     let path = format!("/v1/events/{ours}");
-    assert_eq!(
-        house
-            .ask(&annas, "PUT", &format!("{path}/prices"), PRICES)
-            .status,
-        200
-    );
-    assert_eq!(
-        house
-            .ask(&annas, "POST", &format!("{path}/resume"), "")
-            .problem(),
-        "PHASE_FORBIDS"
-    );
-    assert_eq!(
-        house
-            .ask(&auditor, "POST", &format!("{path}/close"), "")
-            .problem(),
-        "FORBIDDEN"
-    );
-    house.done("POST", &format!("{path}/open"), "");
-    let order = id_text(&house.order(best(ours, 1)));
-    house.done("POST", &format!("{path}/orders/{order}/cancel"), "");
+    let response = node.call_as(&own_key, "PUT", &format!("{path}/prices"), PRICES);
+    assert_eq!(response.status, 200);
+    let response = node.call_as(&own_key, "POST", &format!("{path}/resume"), "");
+    assert_eq!(response.problem(), "PHASE_FORBIDS");
+    let response = node.call_as(&auditor, "POST", &format!("{path}/close"), "");
+    assert_eq!(response.problem(), "FORBIDDEN");
+    node.post(&format!("{path}/open"), "");
+    let order = id_text(&node.order(best_hold(ours, 1)));
+    node.post(&format!("{path}/orders/{order}/cancel"), "");
 
-    let search = |key: &str, query: &str| house.ask(key, "GET", &format!("/v1/audit?{query}"), "");
-    let by_anna = search(&auditor, &format!("actor={anna}")).json();
-    assert_eq!(commands(&by_anna), ["set_prices", "resume_sale"]);
-    assert_eq!(by_anna["records"][0]["change"]["outcome"], "PHASE_FORBIDS");
-    let priced = &by_anna["records"][1]["change"];
+    let search =
+        |key: &str, query: &str| node.call_as(key, "GET", &format!("/v1/audit?{query}"), "");
+    let by_actor = search(&auditor, &format!("actor={key_id}")).json();
+    assert_eq!(commands(&by_actor), ["set_prices", "resume_sale"]);
+    assert_eq!(by_actor["records"][0]["change"]["outcome"], "PHASE_FORBIDS");
+    let change = &by_actor["records"][1]["change"];
     assert_eq!(
-        (&priced["role"], &priced["object"]),
+        (&change["role"], &change["object"]),
         (&json!("organiser"), &json!(format!("{path}/prices")))
     );
     let hash = ring::digest::digest(&ring::digest::SHA256, PRICES.as_bytes());
-    assert_eq!(priced["body_sha256"], hex::encode(hash.as_ref()));
+    assert_eq!(change["body_sha256"], hex::encode(hash.as_ref()));
     assert_eq!(
         commands(&search(&auditor, "route=/close").json()),
         [""; 0],
-        "refused at the door"
+        "an unauthorised call is not recorded"
     );
 
-    let own = search(&annas, "").json();
-    // She sees her event and the creation of her own key, but not the other two keys.
+    let own = search(&own_key, "").json();
+    // The organiser sees their event and the creation of their own key, but not the other two keys.
     let records = own["records"].as_array().unwrap().iter();
-    let (of_keys, of_event): (Vec<_>, Vec<_>) =
+    let (key_records, event_records): (Vec<_>, Vec<_>) =
         records.partition(|record| record["change"]["command"] == "put_key");
-    assert_eq!(of_keys.len(), 1, "{of_keys:?}");
-    assert!(of_keys[0].to_string().contains(&anna), "{of_keys:?}");
+    assert_eq!(key_records.len(), 1, "{key_records:?}");
+    assert!(
+        key_records[0].to_string().contains(&key_id),
+        "{key_records:?}"
+    );
     let audited = search(&auditor, &format!("event_id={ours}")).json();
-    assert_eq!(json!(of_event), audited["records"]);
-    let (own, of_sre) = (commands(&own), search(&sre, "").json());
-    let of_sre = commands(&of_sre);
+    assert_eq!(json!(event_records), audited["records"]);
+    let (own, sre_view) = (commands(&own), search(&sre, "").json());
+    let sre_view = commands(&sre_view);
     for name in ["reserve_sale", "open_sale"] {
-        assert!(own.contains(&name) && of_sre.contains(&name), "{name}");
+        assert!(own.contains(&name) && sre_view.contains(&name), "{name}");
     }
     for name in ["sale", "return", "cancel_order"] {
         assert!(
-            own.contains(&name) && !of_sre.contains(&name),
+            own.contains(&name) && !sre_view.contains(&name),
             "{name}: {own:?}"
         );
     }
-    assert!(!of_sre.contains(&"put_key"));
+    assert!(!sre_view.contains(&"put_key"));
     assert_eq!(
-        search(&annas, &format!("event_id={others}")).problem(),
+        search(&own_key, &format!("event_id={others}")).problem(),
         "UNKNOWN_EVENT"
     );
-    assert_eq!(search(&annas, "from=yesterday").problem(), "BAD_REQUEST");
+    assert_eq!(search(&own_key, "from=yesterday").problem(), "BAD_REQUEST");
 
-    // A trial's books go when it is begun anew, and the check says so.
-    onsale(&house.local, 0, "ctl audit checkpoint kept").expect("is taken");
-    house.done("POST", &format!("{path}/reopen"), "");
-    onsale(&house.local, 0, "ctl audit export all").expect("is written");
-    let said = onsale(&house.local, 0, "verify-audit all --checkpoint kept").expect("is true");
+    // Reopening an event in test mode discards its ledger, which the verifier reports.
+    onsale(&node.local, 0, "ctl audit checkpoint kept").unwrap();
+    node.post(&format!("{path}/reopen"), "");
+    onsale(&node.local, 0, "ctl audit export all").unwrap();
+    let output = onsale(&node.local, 0, "verify-audit all --checkpoint kept").unwrap();
     assert!(
-        said.contains(&format!("Not checked: \"event/{ours}/trial-0/")),
-        "{said}"
+        output.contains(&format!("Not checked: \"event/{ours}/trial-0/")),
+        "{output}"
     );
 }
 
 #[test]
-fn a_secret_in_a_path_reaches_no_record() {
-    let mut house = House::start();
-    let (key_id, key) = house.key(json!({ "role": "auditor" }));
-    let secret = key.rsplit('_').next().expect("has parts");
-    let event = house.event(OURS);
-    let ask =
-        |method, path: String, body| house.ask(house.local.operator_key(), method, &path, body);
+fn secret_in_a_path_is_not_recorded() {
+    let mut node = TestNode::start();
+    let (key_id, key) = node.add_key(json!({ "role": "auditor" }));
+    let secret = key.rsplit('_').next().unwrap();
+    let event = node.add_event(OPERA);
+    let call = |method, path: String, body| node.call(method, &path, body);
     for text in [&*key, secret] {
         assert_eq!(
-            ask("DELETE", format!("/v1/keys/{text}"), "").problem(),
+            call("DELETE", format!("/v1/keys/{text}"), "").problem(),
             "UNKNOWN_KEY"
         );
-        ask(
+        call(
             "POST",
             format!("/v1/events/{event}/post/{text}/rewind"),
             r#"{"through": 0}"#,
         );
     }
-    house.done("DELETE", &format!("/v1/keys/{key_id}"), "");
-    let all = house.done("GET", "/v1/audit", "").to_string();
-    house.has_no_secret(&all);
+    node.call_ok("DELETE", &format!("/v1/keys/{key_id}"), "");
+    let all = node.get("/v1/audit").to_string();
+    node.assert_no_secret(&all);
     assert!(all.contains(&format!("/v1/keys/{key_id}")), "{all}");
 }
 
 #[test]
-fn an_organiser_finds_nothing_of_a_deleted_event_whose_id_came_again() {
-    let mut house = House::start();
-    let (_, annas) = house.key(json!({ "role": "organiser", "organiser": OURS }));
+fn reused_event_id_does_not_expose_the_deleted_events_records() {
+    let mut node = TestNode::start();
+    let (_, own_key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let key = id_text(&id());
     let create = |organiser: &str| {
         let path = format!("/v1/events?name=Aida&dedupe=true&organiser={organiser}");
-        let asked = Asked::by(&house.local, "POST", &path).header("idempotency-key", &key);
-        let created = asked
+        let request = ApiCall::new(&node.local, "POST", &path).header("idempotency-key", &key);
+        let created = request
             .body(HALL)
-            .send_to(&house.local.nodes()[0].http_address);
-        created.json()["event_id"].as_u64().expect("has an id")
+            .send_to(&node.local.nodes()[0].http_address);
+        created.json()["event_id"].as_u64().unwrap()
     };
-    let event = create(OTHERS);
-    house.done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
-    house.done("DELETE", &format!("/v1/events/{event}"), "");
-    assert_eq!(create(OURS), event);
+    let event = create(CIRCUS);
+    node.put(&format!("/v1/events/{event}/prices"), PRICES);
+    node.call_ok("DELETE", &format!("/v1/events/{event}"), "");
+    assert_eq!(create(OPERA), event);
 
-    let (all, own) = (
-        house.done("GET", "/v1/audit", ""),
-        house.ask(&annas, "GET", "/v1/audit", "").json(),
-    );
+    let all = node.get("/v1/audit");
+    let own = node.call_as(&own_key, "GET", "/v1/audit", "").json();
     let (all, own) = (commands(&all), commands(&own));
     for name in ["set_prices", "delete_sale", "remove_sale"] {
         assert!(
@@ -216,43 +200,32 @@ fn an_organiser_finds_nothing_of_a_deleted_event_whose_id_came_again() {
 }
 
 #[test]
-fn a_call_that_is_passed_on_has_one_record_and_any_node_finds_it() {
+fn forwarded_call_is_recorded_once_and_found_from_any_node() {
     let cluster = three_nodes(1);
     let (event, path) = create(&cluster, 0);
     for node in 0..3 {
-        // Through the gateway, and over a hop.
-        done(
-            &cluster,
-            node,
-            "PUT",
-            &format!("{path}/note"),
-            r#"{"note": "Doors at seven"}"#,
-        );
-        done(
-            &cluster,
-            node,
-            "PUT",
-            "/v1/nodes/2/sampling",
-            r#"{"ratio": 0.0}"#,
-        );
+        let put = |path: &str, body| call(&cluster, node, "PUT", path, body);
+        // The first call goes through the gateway, and the second is forwarded to node 2.
+        put(&format!("{path}/note"), r#"{"note": "Doors at seven"}"#);
+        put("/v1/nodes/2/sampling", r#"{"ratio": 0.0}"#);
     }
     delete(&cluster, 1, &path);
     for node in 0..3 {
-        let search = |query: &str| done(&cluster, node, "GET", &format!("/v1/audit?{query}"), "");
+        let search = |query: &str| call(&cluster, node, "GET", &format!("/v1/audit?{query}"), "");
         assert_eq!(
             commands(&search(&format!("event_id={event}&route=note"))),
             ["set_note"; 3]
         );
-        // Its answer does not wait long for the record.
-        let is_there = || (commands(&search("route=sampling")) == [""; 3]).then_some(());
-        until("each change of a node's sampling has one record", is_there);
+        // The response to a sampling change may be sent before its record is committed.
+        let recorded = || (commands(&search("route=sampling")) == [""; 3]).then_some(());
+        until("each change of a node's sampling has one record", recorded);
         let deletion = search("route=DELETE");
         for step in ["delete_sale", "remove_sale"] {
             assert!(commands(&deletion).contains(&step), "{deletion}");
         }
-        onsale(&cluster, node, &format!("ctl audit export {node}")).expect("is written");
+        onsale(&cluster, node, &format!("ctl audit export {node}")).unwrap();
     }
-    let table = onsale(&cluster, 2, "ctl audit search --route note --page-size 2").expect("finds");
+    let table = onsale(&cluster, 2, "ctl audit search --route note --page-size 2").unwrap();
     assert!(
         table.contains("http.operator_key (operator)") && table.contains("more: --page"),
         "{table}"
@@ -260,61 +233,40 @@ fn a_call_that_is_passed_on_has_one_record_and_any_node_finds_it() {
 }
 
 #[test]
-fn a_kept_checkpoint_holds_through_a_new_leader_and_a_restart_from_snapshots() {
+fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
     let mut cluster = three_nodes(3);
-    let ((event, path), (_, gone)) = (create(&cluster, 0), create(&cluster, 1));
-    done(&cluster, 0, "PUT", &format!("{path}/prices"), PRICES);
+    let ((event, path), (_, deleted)) = (create(&cluster, 0), create(&cluster, 1));
+    call(&cluster, 0, "PUT", &format!("{path}/prices"), PRICES);
     let transfer = r#"{"kind": "organiser_paid", "amount": "12.50", "reference": "r"}"#;
-    done(
-        &cluster,
-        1,
-        "POST",
-        &format!("{path}/books/transfers"),
-        transfer,
-    );
-    done(&cluster, 2, "PUT", &format!("{gone}/prices"), PRICES);
-    let taken = until("a checkpoint", || {
+    let transfers = format!("{path}/books/transfers");
+    call(&cluster, 1, "POST", &transfers, transfer);
+    call(&cluster, 2, "PUT", &format!("{deleted}/prices"), PRICES);
+    let output = until("a checkpoint is saved", || {
         onsale(&cluster, 0, "ctl audit checkpoint kept").ok()
     });
-    let key = taken
-        .split_whitespace()
-        .last()
-        .expect("names the key")
-        .to_owned();
-    let again = onsale(&cluster, 0, "ctl audit checkpoint kept").expect_err("replaces none");
-    assert!(again.contains("cannot create kept"), "{again}");
-    delete(&cluster, 0, &gone);
+    let key = output.split_whitespace().last().unwrap();
+    let error = onsale(&cluster, 0, "ctl audit checkpoint kept").expect_err("the file exists");
+    assert!(error.contains("cannot create kept"), "{error}");
+    delete(&cluster, 0, &deleted);
 
-    let leader = until("somebody leads", || {
-        done(&cluster, 0, "GET", &path, "")["leader"].as_u64()
+    let leader = until("there is a leader", || {
+        call(&cluster, 0, "GET", &path, "")["leader"].as_u64()
     });
-    let leader = cluster.index_of(leader).expect("is a node");
+    let leader = cluster.index_of(leader).unwrap();
     cluster.kill(leader);
-    done(
-        &cluster,
-        (leader + 1) % 3,
-        "POST",
-        &format!("{path}/open"),
-        "",
-    );
-    cluster.restart(leader).expect("starts");
-    cluster
-        .wait_ready(leader, Duration::from_secs(60))
-        .expect("catches up");
+    let survivor = (leader + 1) % 3;
+    call(&cluster, survivor, "POST", &format!("{path}/open"), "");
+    cluster.restart(leader).unwrap();
+    cluster.wait_ready(leader, Duration::from_secs(60)).unwrap();
 
-    for group in cluster.api().groups().expect("are listed") {
+    for group in cluster.api().groups().unwrap() {
+        let path = format!("/v1/groups/{}/snapshot", group.group_id);
         for node in 0..3 {
-            done(
-                &cluster,
-                node,
-                "POST",
-                &format!("/v1/groups/{}/snapshot", group.group_id),
-                "",
-            );
+            call(&cluster, node, "POST", &path, "");
         }
     }
     until("all have a snapshot", || {
-        let groups = done(&cluster, 0, "GET", "/v1/groups", "");
+        let groups = call(&cluster, 0, "GET", "/v1/groups", "");
         let mut members = groups["groups"]
             .as_array()?
             .iter()
@@ -325,46 +277,37 @@ fn a_kept_checkpoint_holds_through_a_new_leader_and_a_restart_from_snapshots() {
             .then_some(())
     });
     (0..3).for_each(|node| cluster.kill(node));
-    (0..3).for_each(|node| cluster.restart(node).expect("starts"));
-    (0..3).for_each(|node| {
-        cluster
-            .wait_ready(node, Duration::from_secs(60))
-            .expect("is ready")
-    });
+    (0..3).for_each(|node| cluster.restart(node).unwrap());
+    (0..3).for_each(|node| cluster.wait_ready(node, Duration::from_secs(60)).unwrap());
 
-    let file =
-        String::from_utf8(cluster.api().audit_export().expect("is exported")).expect("is text");
+    let file = String::from_utf8(cluster.api().audit_export().unwrap()).unwrap();
     let verify = |file: &str| {
-        std::fs::write(cluster.folder().join("all"), file).expect("is written");
-        onsale(
-            &cluster,
-            0,
-            &format!("verify-audit all --checkpoint kept --key {key}"),
-        )
+        std::fs::write(cluster.folder().join("all"), file).unwrap();
+        let args = format!("verify-audit all --checkpoint kept --key {key}");
+        onsale(&cluster, 0, &args)
     };
-    let said = verify(&file).expect("is true");
+    let output = verify(&file).unwrap();
     assert!(
-        said.starts_with("verified: ") && said.contains(" in 4 audit logs"),
-        "{said}"
+        output.starts_with("verified: ") && output.contains(" in 4 audit logs"),
+        "{output}"
     );
     assert_eq!(file.matches(r#""command":"open_sale""#).count(), 1);
-    let fault =
-        verify(&file.replacen(r#""amount":1250"#, r#""amount":1350"#, 1)).expect_err("is forged");
+    let error = verify(&file.replacen(r#""amount":1250"#, r#""amount":1350"#, 1)).unwrap_err();
     assert!(
-        fault.contains(&format!("record 1 of \"event/{event}/money/")),
-        "{fault}"
+        error.contains(&format!("record 1 of \"event/{event}/money/")),
+        "{error}"
     );
 }
 
 #[test]
-fn lines_beyond_the_end_of_the_clusters_trail_are_no_fault_of_any_node() {
+fn reading_past_the_end_of_the_cluster_log_succeeds_on_every_node() {
     let cluster = three_nodes(3);
-    done(&cluster, 0, "POST", "/v1/partners", r#"{"name": "Shop"}"#);
+    call(&cluster, 0, "POST", "/v1/partners", r#"{"name": "Shop"}"#);
     for node in cluster.nodes() {
         let lines = until("the node answers", || {
             let path = "/v1/audit/lines?trail=cluster&group=0&after=0&through=1000000";
-            let answer = Asked::by(&cluster, "GET", path).send_to(&node.http_address);
-            (answer.status == 200).then(|| answer.text())
+            let response = ApiCall::new(&cluster, "GET", path).send_to(&node.http_address);
+            (response.status == 200).then(|| response.text())
         });
         assert!(lines.contains("put_partner"), "{lines}");
     }

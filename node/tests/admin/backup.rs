@@ -1,10 +1,13 @@
-//! Real nodes that are backed up, lost and restored.
+//! Backup and restore tests, and their helpers.
+//!
+//! A restore to an earlier time writes a *gap* file, which lists what was acknowledged after that time. `onsale ctl
+//! orders reinstate` applies it to the restored cluster.
 
 mod bucket;
+mod conflicts;
 mod disaster;
 mod exchanges;
 mod health;
-mod kept;
 mod latest;
 mod majority;
 mod million;
@@ -27,38 +30,48 @@ use tools::load::venue;
 use tools::local::api::{self, NewEvent};
 use tools::local::{Local, metrics};
 
-use crate::admin::ask::{Asked, until};
+use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::new_event;
 use crate::support::program::{ONSALE, as_operator, output_of};
 
-fn backed_up_to(place: &Path) -> Config {
+fn backup_config(target: &Path) -> Config {
     let mut config = Config::default();
     config.cluster.sale_groups = 2;
     config.raft.digest_entries = 4;
     config.log.segment_mib = 4;
-    config.backup.to = place.display().to_string();
+    config.backup.to = target.display().to_string();
     config.backup.every_ms = 200;
     config
 }
 
 /// Runs the program. Returns what it printed, as an error if it failed.
-fn onsale(words: &[&str]) -> Result<String, String> {
-    output_of(Command::new(ONSALE).args(words))
+fn onsale(args: &[&str]) -> Result<String, String> {
+    output_of(Command::new(ONSALE).args(args))
 }
 
-fn ctl(local: &Local, words: &[&str]) -> Result<String, String> {
-    output_of(as_operator(local, 0, "ctl").args(words))
+fn ctl(local: &Local, args: &[&str]) -> Result<String, String> {
+    output_of(as_operator(local, 0, "ctl").args(args))
 }
 
 #[track_caller]
-fn must_say(text: &str, words: &str) {
-    assert!(text.contains(words), "not {words:?}: {text}");
+fn assert_has(text: &str, expected: &str) {
+    assert!(text.contains(expected), "not {expected:?}: {text}");
 }
 
-fn until_logged(local: &Local, node: usize, words: &str) {
-    until(words, || {
+#[track_caller]
+fn assert_ok(result: Result<String, String>, expected: &str) {
+    assert_has(&result.unwrap(), expected);
+}
+
+#[track_caller]
+fn assert_err(result: Result<String, String>, expected: &str) {
+    assert_has(&result.unwrap_err(), expected);
+}
+
+fn until_logged(local: &Local, node: usize, expected: &str) {
+    until(expected, || {
         let log = std::fs::read_to_string(&local.nodes()[node].log).unwrap();
-        log.contains(words).then_some(())
+        log.contains(expected).then_some(())
     });
 }
 
@@ -66,12 +79,12 @@ fn text(path: &Path) -> &str {
     path.to_str().unwrap()
 }
 
-fn show(unix_ms: u64) -> String {
+fn format_time(unix_ms: u64) -> String {
     timestamp::show(unix_ms as i64)
 }
 
-/// Returns a moment that parts what came before from what comes after, although the nodes' clocks differ a little.
-fn moment_between() -> u64 {
+/// Returns a timestamp that separates earlier changes from later ones, even if the nodes' clocks differ slightly.
+fn restore_point() -> u64 {
     std::thread::sleep(Duration::from_millis(500));
     let at_ms = MachineClock.now_ms();
     std::thread::sleep(Duration::from_millis(500));
@@ -79,7 +92,7 @@ fn moment_between() -> u64 {
 }
 
 /// Waits until the backup has everything that was acknowledged so far.
-pub fn until_covered(config: &Config) {
+pub fn until_backed_up(config: &Config) {
     let now_ms = MachineClock.now_ms();
     let store = Store::open(&config.backup).unwrap();
     until("the backup covers the present", || {
@@ -103,7 +116,7 @@ pub fn open_event(local: &Local) -> u64 {
     local.api().open_event(&hall(&plan)).unwrap().event_id
 }
 
-/// Calls a node that runs until it succeeds, under one key.
+/// Calls the first running node, and retries with the same idempotency key until it succeeds.
 #[track_caller]
 fn call(local: &Local, method: &'static str, path: &str, body: Value) -> Value {
     static CALLS: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
@@ -111,38 +124,37 @@ fn call(local: &Local, method: &'static str, path: &str, body: Value) -> Value {
     let key = format!("{:012x}70008{count:09x}{count:06x}", MachineClock.now_ms());
     let node = (0..).find(|node| local.is_running(*node)).unwrap();
     until(path, || {
-        let asked = Asked::by(local, method, path).header("idempotency-key", &key);
-        let asked = asked.body(&body.to_string());
-        let replied = asked.send_to(&local.nodes()[node].http_address);
-        if replied.status >= 300 {
-            println!("{path}: {}", replied.text());
+        let request = ApiCall::new(local, method, path).header("idempotency-key", &key);
+        let request = request.body(&body.to_string());
+        let response = request.send_to(&local.nodes()[node].http_address);
+        if response.status >= 300 {
+            println!("{path}: {}", response.text());
             return None;
         }
-        Some(serde_json::from_slice(&replied.body).unwrap_or_default())
+        Some(serde_json::from_slice(&response.body).unwrap_or_default())
     })
 }
 
-/// Holds one seat at the counter. Returns the hold's id.
+#[track_caller]
+fn get(local: &Local, path: &str) -> Value {
+    call(local, "GET", path, json!({}))
+}
+
+#[track_caller]
+fn post(local: &Local, path: &str, body: Value) -> Value {
+    call(local, "POST", path, body)
+}
+
+/// Holds one seat at the box office. Returns the hold's ID.
 pub fn hold(local: &Local, event: u64, seat: u32) -> Value {
     let cart = json!({ "lines": [{ "seats": [{ "section": 0, "seat": seat }] }] });
-    call(
-        local,
-        "POST",
-        &format!("/v1/events/{event}/counter/holds"),
-        cart,
-    )["hold_id"]
-        .take()
+    post(local, &format!("/v1/events/{event}/counter/holds"), cart)["hold_id"].take()
 }
 
 /// Returns the order with its tickets.
-pub fn confirm(local: &Local, event: u64, hold: Value, mail: &str) -> Value {
-    let order = json!({ "hold_id": hold, "payment_reference": "cash", "mail": mail });
-    call(
-        local,
-        "POST",
-        &format!("/v1/events/{event}/counter/orders"),
-        order,
-    )
+pub fn confirm(local: &Local, event: u64, hold: Value, email: &str) -> Value {
+    let order = json!({ "hold_id": hold, "payment_reference": "cash", "mail": email });
+    post(local, &format!("/v1/events/{event}/counter/orders"), order)
 }
 
 fn sell(local: &Local, event: u64, seat: u32) -> Value {
@@ -154,33 +166,38 @@ fn order_path(event: u64, order: &Value, rest: &str) -> String {
     format!("/v1/events/{event}/orders/{id}/{rest}")
 }
 
+fn tickets(local: &Local, event: u64, order: &Value) -> Value {
+    get(local, &order_path(event, order, "tickets"))["tickets"].take()
+}
+
 fn sold(local: &Local, event: u64) -> u64 {
     local.api().event_proved(event).unwrap().seats.sold
 }
 
-/// The first node of a lost cluster, configured as before but for its folder and the place of its backup.
-struct Heir {
+/// The node onto which a lost cluster is restored. It has node 1's configuration, with a new data directory and backup
+/// target.
+struct SpareNode {
     file: PathBuf,
     config: Config,
 }
 
-impl Heir {
-    fn of(lost: &Local) -> Heir {
+impl SpareNode {
+    fn replacing(lost: &Local) -> SpareNode {
         let mut config = Config::read(&lost.folder().join("node-1.toml")).unwrap();
-        // Beside the old folders, so that it has their master key.
+        // Next to the old data directories, so that it uses the same master key file.
         config.node.data_dir = lost.folder().join("heir");
         config.backup.to = text(&lost.folder().join("heir-backup")).into();
         let file = lost.folder().join("heir.toml");
         std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
-        Heir { file, config }
+        SpareNode { file, config }
     }
 
     fn restore(&self, from: &str, at_ms: Option<u64>) -> Result<String, String> {
-        let (file, folder) = (text(&self.file), text(&self.config.node.data_dir));
-        let mut words = vec!["restore", "--from", from, "--config", file, folder];
-        let at = at_ms.map(show);
-        words.extend(at.iter().flat_map(|at| ["--at", at]));
-        onsale(&words)
+        let (file, dir) = (text(&self.file), text(&self.config.node.data_dir));
+        let mut args = vec!["restore", "--from", from, "--config", file, dir];
+        let at = at_ms.map(format_time);
+        args.extend(at.iter().flat_map(|at| ["--at", at]));
+        onsale(&args)
     }
 
     fn start(&self) -> Local {
@@ -188,12 +205,12 @@ impl Heir {
     }
 
     fn edit_gap(&self, edit: impl FnOnce(&mut Value)) {
-        let mut gap = serde_json::from_slice(&std::fs::read(self.gap()).unwrap()).unwrap();
+        let mut gap = serde_json::from_slice(&std::fs::read(self.gap_file()).unwrap()).unwrap();
         edit(&mut gap);
-        std::fs::write(self.gap(), gap.to_string()).unwrap();
+        std::fs::write(self.gap_file(), gap.to_string()).unwrap();
     }
 
-    fn gap(&self) -> PathBuf {
+    fn gap_file(&self) -> PathBuf {
         self.config.node.data_dir.join("gap.json")
     }
 }

@@ -1,12 +1,13 @@
-//! CAPTCHAs at a waiting room of real nodes. Each partner has a service of its own.
+//! CAPTCHAs in a waiting room, verified by a mock server. Each partner has its own CAPTCHA configuration.
 
-mod stand_in;
+mod mock;
 
 use std::cell::Cell;
 use std::collections::HashMap;
 use std::time::Duration;
 
 use domain::ids::VisitorId;
+use mock::{MockCaptcha, SECRET};
 use onsale::config::Config;
 use onsale_auth::challenge::ProofOfWork;
 use proto::channel::v1 as pb;
@@ -14,18 +15,17 @@ use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::session_result::Result as Outcome;
 use proto::channel::v1::session_service_client::SessionServiceClient;
 use serde_json::json;
-use stand_in::{SECRET, StandIn};
 use tokio::runtime::Runtime;
 use tonic::Request;
 use tonic_types::StatusExt as _;
 use tools::load::venue;
 use tools::local::Local;
-use tools::local::api::moment_in;
+use tools::local::api::time_in;
 
-use crate::admin::ask::until;
+use crate::admin::client::until;
 use crate::support::nodes::new_event;
 
-/// The services of the partners 1 and following, with their further settings. The next partner has none.
+/// The service and extra settings of partners 1 to 8, indexed by the constants below. Partner 9 has no CAPTCHA.
 const SHOPS: [(&str, &str); 8] = [
     ("turnstile", "asks = 'everybody'\naction = 'join'"),
     ("hcaptcha", "asks = 'everybody'"),
@@ -49,14 +49,14 @@ const TURNSTILE: usize = 0;
 const HCAPTCHA: usize = 1;
 const V2: usize = 2;
 const V3: usize = 3;
-const WAITS: usize = 4;
+const WAITS_WHEN_DOWN: usize = 4;
 const MISTYPED: usize = 5;
-const OF_SUSPECTS: usize = 6;
-const OF_ANOTHER_EVENT: usize = 7;
+const SUSPECTS_ONLY: usize = 6;
+const OTHER_EVENT: usize = 7;
 
 struct Room {
     local: Local,
-    _service: StandIn,
+    _service: MockCaptcha,
     event: u64,
     keys: Vec<String>,
     runtime: Runtime,
@@ -68,20 +68,18 @@ type Refusal = (String, HashMap<String, String>);
 
 impl Room {
     fn open() -> Room {
-        let service = StandIn::start();
-        let (address, mut config) = (
-            service.address.clone(),
-            String::from("[partner]\nwelcome_per_device_min = 1\ntimeout_ms = 30000\n"),
-        );
-        for (partner, (service, more)) in (1..).zip(SHOPS) {
+        let service = MockCaptcha::start();
+        let address = service.url.clone();
+        let mut config = "[partner]\nwelcome_per_device_min = 1\ntimeout_ms = 30000\n".to_owned();
+        for (partner, (service, extra)) in (1..).zip(SHOPS) {
             config += &format!(
                 "[[access.captchas]]\nservice = '{service}'\naddress = '{address}/{service}'\nsite_key = 'site'\n\
-                 partners = [{partner}]\nhostnames = ['other.example', 'Shop.example']\n{more}\n"
+                 partners = [{partner}]\nhostnames = ['other.example', 'Shop.example']\n{extra}\n"
             );
-            if !more.contains("timeout_ms") {
+            if !extra.contains("timeout_ms") {
                 config += "timeout_ms = 20000\n";
             }
-            if !more.contains("secret") {
+            if !extra.contains("secret") {
                 config += &format!("secret = '{SECRET}'\n");
             }
         }
@@ -93,7 +91,7 @@ impl Room {
         let plan = venue::plan("Hall", 1, 50);
         let event = new_event("Aida", "Hall", 600, &plan);
         let event = api.create_event(&event).unwrap().event_id;
-        let times = json!({ "lobby_at": moment_in(Duration::ZERO), "opens_at": moment_in(Duration::from_secs(3600)) });
+        let times = json!({ "lobby_at": time_in(Duration::ZERO), "opens_at": time_in(Duration::from_secs(3600)) });
         api.arm_queue(event, &serde_json::from_value(times).unwrap())
             .unwrap();
         let room = Room {
@@ -105,14 +103,14 @@ impl Room {
             visitors: Cell::new(0),
         };
         for node in 0..2 {
-            until("a partner without a service is asked for nothing", || {
+            until("a partner without a CAPTCHA can add a visitor", || {
                 room.join_at(node, SHOPS.len(), &room.visitor("")).ok()
             });
         }
         room
     }
 
-    /// Returns the join of a new visitor.
+    /// Builds the join request of a new visitor.
     fn visitor(&self, token: &str) -> pb::JoinRequest {
         self.visitors.set(self.visitors.get() + 1);
         pb::JoinRequest {
@@ -127,84 +125,88 @@ impl Room {
         format!("http://{}", self.local.nodes()[node].partner_address)
     }
 
-    fn of<T>(&self, shop: usize, message: T) -> Request<T> {
+    fn request<T>(&self, shop: usize, message: T) -> Request<T> {
         let mut request = Request::new(message);
         let bearer = format!("Bearer {}", self.keys[shop]).parse().unwrap();
         request.metadata_mut().insert("authorization", bearer);
         request
     }
 
-    /// Repeats the join while leadership moves, as a shop would.
+    /// Retries the join while the leader changes, as a shop would.
     fn join_at(&self, node: usize, shop: usize, join: &pb::JoinRequest) -> Result<(), Refusal> {
         until("the join is answered", || {
-            let told = self.runtime.block_on(async {
+            let response = self.runtime.block_on(async {
                 let mut client = AdmissionServiceClient::connect(self.address(node))
                     .await
                     .unwrap();
-                client.join(self.of(shop, join.clone())).await
+                client.join(self.request(shop, join.clone())).await
             });
-            let Err(status) = told else {
+            let Err(status) = response else {
                 return Some(Ok(()));
             };
             let info = status.get_details_error_info().unwrap();
-            let passes = ["NO_LEADER", "UNKNOWN_OUTCOME"].contains(&&*info.reason);
-            (!passes).then_some(Err((info.reason, info.metadata)))
+            let is_transient = ["NO_LEADER", "UNKNOWN_OUTCOME"].contains(&&*info.reason);
+            (!is_transient).then_some(Err((info.reason, info.metadata)))
         })
     }
 
-    /// Returns `in`, `work`, the fault of the token, or another reason.
-    fn fate(&self, shop: usize, join: &pb::JoinRequest) -> String {
+    /// Joins and summarises the result: `in` (joined), `work` (proof of work required), `widget` (CAPTCHA required),
+    /// the reason why the token was refused, or the reason of another error.
+    fn outcome(&self, shop: usize, join: &pb::JoinRequest) -> String {
         match self.join_at(0, shop, join) {
             Ok(()) => "in".into(),
             Err((reason, _)) if reason != "CHALLENGE_REQUIRED" => reason,
-            Err((_, asked)) if asked.contains_key("challenge") => "work".into(),
-            Err((_, asked)) => asked.get("refused").cloned().unwrap_or("widget".into()),
+            Err((_, metadata)) if metadata.contains_key("challenge") => "work".into(),
+            Err((_, metadata)) => metadata.get("refused").cloned().unwrap_or("widget".into()),
         }
     }
 }
 
 #[test]
-fn a_waiting_room_asks_each_service_as_it_is_documented() {
+fn waiting_room_verifies_tokens_with_each_service() {
     let room = Room::open();
-    a_token_lets_one_visitor_in(&room);
-    the_answer_is_held_to_the_settings(&room);
-    work_stands_in_while_the_service_is_down(&room);
-    only_suspects_are_asked_by_default(&room);
-    a_session_goes_on_beside_its_checks(&room);
+    token_admits_one_visitor(&room);
+    verification_is_checked_against_the_settings(&room);
+    proof_of_work_replaces_an_unavailable_service(&room);
+    only_suspects_are_challenged_by_default(&room);
+    session_verifies_each_join_separately(&room);
     let log = std::fs::read_to_string(&room.local.nodes()[0].log).unwrap();
     assert!(log.contains("invalid-input-secret") && log.contains("Over free quota"));
     assert!(!log.contains(SECRET) && !log.contains("mistyped"));
 }
 
-fn a_token_lets_one_visitor_in(room: &Room) {
+fn token_admits_one_visitor(room: &Room) {
     for shop in [TURNSTILE, HCAPTCHA, V2, V3] {
-        let (reason, asked) = room.join_at(0, shop, &room.visitor("")).unwrap_err();
+        let (reason, metadata) = room.join_at(0, shop, &room.visitor("")).unwrap_err();
         assert_eq!(
-            (&*reason, &*asked["captcha"], &*asked["site_key"]),
+            (&*reason, &*metadata["captcha"], &*metadata["site_key"]),
             ("CHALLENGE_REQUIRED", SHOPS[shop].0, "site")
         );
-        assert_eq!(asked.contains_key("action"), matches!(shop, TURNSTILE | V3));
+        assert_eq!(
+            metadata.contains_key("action"),
+            matches!(shop, TURNSTILE | V3)
+        );
         let token = format!("good.{shop}");
         let malformed = pb::JoinRequest {
             party_size: 300,
             ..room.visitor(&token)
         };
-        assert_eq!(room.fate(shop, &malformed), "BAD_REQUEST");
+        assert_eq!(room.outcome(shop, &malformed), "BAD_REQUEST");
         let join = room.visitor(&token);
-        assert_eq!(room.fate(shop, &join), "in");
-        assert_eq!(room.fate(shop, &join), "in", "a join may be repeated");
+        assert_eq!(room.outcome(shop, &join), "in");
+        assert_eq!(room.outcome(shop, &join), "in", "a join may be repeated");
         assert_eq!(room.join_at(1, shop, &join).is_ok(), shop == TURNSTILE);
-        assert_eq!(room.fate(shop, &room.visitor(&token)), "spent");
-        assert_eq!(room.fate(shop, &room.visitor("forged")), "invalid");
+        assert_eq!(room.outcome(shop, &room.visitor(&token)), "spent");
+        assert_eq!(room.outcome(shop, &room.visitor("forged")), "invalid");
         assert_eq!(
-            room.fate(shop, &room.visitor(&format!("elsewhere.{shop}"))),
+            room.outcome(shop, &room.visitor(&format!("elsewhere.{shop}"))),
             "hostname"
         );
     }
 }
 
-fn the_answer_is_held_to_the_settings(room: &Room) {
-    for (shop, token, fate) in [
+fn verification_is_checked_against_the_settings(room: &Room) {
+    for (shop, token, outcome) in [
         (TURNSTILE, "other-action.1", "action"),
         (TURNSTILE, "malformed", "invalid"),
         (TURNSTILE, &format!("good.{}", "a".repeat(2048)), "invalid"),
@@ -224,47 +226,46 @@ fn the_answer_is_held_to_the_settings(room: &Room) {
         (V2, "long", "work"),
         (TURNSTILE, "internal", "work"),
         (MISTYPED, "good.mistake", "keys"),
-        (WAITS, "gateway", "BUSY"),
-        (WAITS, "silent", "BUSY"),
-        (OF_ANOTHER_EVENT, "", "in"),
+        (WAITS_WHEN_DOWN, "gateway", "BUSY"),
+        (WAITS_WHEN_DOWN, "silent", "BUSY"),
+        (OTHER_EVENT, "", "in"),
     ] {
-        assert_eq!(room.fate(shop, &room.visitor(token)), fate, "{token:.20}");
+        assert_eq!(
+            room.outcome(shop, &room.visitor(token)),
+            outcome,
+            "{token:.20}"
+        );
     }
 }
 
-fn work_stands_in_while_the_service_is_down(room: &Room) {
+fn proof_of_work_replaces_an_unavailable_service(room: &Room) {
     let mut join = room.visitor("gateway");
-    let (_, asked) = room.join_at(0, HCAPTCHA, &join).unwrap_err();
-    let (visitor, hardness) = (
-        VisitorId(room.visitors.get()),
-        asked["hardness"].parse().unwrap(),
-    );
-    let is_met =
-        |answer: &[u8; 8]| ProofOfWork::zero_bits(&asked["challenge"], visitor, answer) >= hardness;
-    join.proof_of_work = (0_u64..)
-        .map(u64::to_be_bytes)
-        .find(is_met)
-        .unwrap()
-        .to_vec()
-        .into();
-    for (token, fate) in [("", "widget"), ("forged", "invalid"), ("gateway", "in")] {
+    let (_, metadata) = room.join_at(0, HCAPTCHA, &join).unwrap_err();
+    let visitor = VisitorId(room.visitors.get());
+    let hardness = metadata["hardness"].parse().unwrap();
+    let is_solution = |answer: &[u8; 8]| {
+        ProofOfWork::zero_bits(&metadata["challenge"], visitor, answer) >= hardness
+    };
+    let solution = (0_u64..).map(u64::to_be_bytes).find(is_solution).unwrap();
+    join.proof_of_work = solution.to_vec().into();
+    for (token, outcome) in [("", "widget"), ("forged", "invalid"), ("gateway", "in")] {
         join.captcha_token = token.into();
-        assert_eq!(room.fate(HCAPTCHA, &join), fate);
+        assert_eq!(room.outcome(HCAPTCHA, &join), outcome);
     }
 }
 
-fn only_suspects_are_asked_by_default(room: &Room) {
-    let fates = ["", "", "good.suspect"].map(|token| {
+fn only_suspects_are_challenged_by_default(room: &Room) {
+    let outcomes = ["", "", "good.suspect"].map(|token| {
         let join = pb::JoinRequest {
             device_hash: "one phone".into(),
             ..room.visitor(token)
         };
-        room.fate(OF_SUSPECTS, &join)
+        room.outcome(SUSPECTS_ONLY, &join)
     });
-    assert_eq!(fates, ["in", "widget", "in"]);
+    assert_eq!(outcomes, ["in", "widget", "in"]);
 }
 
-fn a_session_goes_on_beside_its_checks(room: &Room) {
+fn session_verifies_each_join_separately(room: &Room) {
     let joins = ["good.session", "", "forged", "gateway"].map(|token| room.visitor(token));
     let calls = (0..).zip(&joins).map(|(call_id, join)| pb::SessionCall {
         call_id,
@@ -274,24 +275,20 @@ fn a_session_goes_on_beside_its_checks(room: &Room) {
         calls: calls.collect(),
         ..Default::default()
     };
-    let (told, places) = room.runtime.block_on(async {
+    let (outcomes, places) = room.runtime.block_on(async {
         let mut client = SessionServiceClient::connect(room.address(0))
             .await
             .unwrap();
-        let answers = client
-            .session(room.of(V3, tokio_stream::once(message)))
+        let responses = client
+            .session(room.request(V3, tokio_stream::once(message)))
             .await;
-        let (mut answers, mut told) = (answers.unwrap().into_inner(), HashMap::new());
-        while let Some(answer) = answers.message().await.unwrap() {
-            told.extend(
-                answer
-                    .results
-                    .into_iter()
-                    .map(|one| (one.call_id, one.result.unwrap())),
-            );
+        let (mut responses, mut outcomes) = (responses.unwrap().into_inner(), HashMap::new());
+        while let Some(response) = responses.message().await.unwrap() {
+            let results = response.results.into_iter();
+            outcomes.extend(results.map(|it| (it.call_id, it.result.unwrap())));
         }
         let visitors = joins.iter().map(|join| join.visitor.clone()).collect();
-        let asked = pb::StatusManyRequest {
+        let request = pb::StatusManyRequest {
             event_id: room.event,
             visitors,
             linearizable: true,
@@ -299,38 +296,31 @@ fn a_session_goes_on_beside_its_checks(room: &Room) {
         let mut client = AdmissionServiceClient::connect(room.address(0))
             .await
             .unwrap();
-        (
-            told,
-            client
-                .status_many(room.of(V3, asked))
-                .await
-                .unwrap()
-                .into_inner()
-                .places,
-        )
+        let statuses = client.status_many(room.request(V3, request)).await.unwrap();
+        (outcomes, statuses.into_inner().places)
     });
-    assert!(matches!(told[&0], Outcome::Done(_)), "{told:?}");
-    let asked = [1, 2, 3].map(|call| match &told[&call] {
-        Outcome::Challenge(asked) => (&*asked.captcha, &*asked.refused, asked.hardness),
+    assert!(matches!(outcomes[&0], Outcome::Done(_)), "{outcomes:?}");
+    let challenges = [1, 2, 3].map(|call| match &outcomes[&call] {
+        Outcome::Challenge(it) => (&*it.captcha, &*it.refused, it.hardness),
         other => panic!("{other:?}"),
     });
     assert_eq!(
-        asked,
+        challenges,
         [
             ("recaptcha-v3", "", 0),
             ("recaptcha-v3", "invalid", 0),
             ("", "", 16)
         ]
     );
-    let are_in = places
+    let in_lobby = places
         .iter()
         .map(|place| place.phase() == pb::VisitorPhase::Lobby);
-    assert_eq!(Vec::from_iter(are_in), [true, false, false, false]);
+    assert_eq!(Vec::from_iter(in_lobby), [true, false, false, false]);
 }
 
 #[test]
-fn a_fault_of_the_settings_names_its_key_and_no_secret() {
-    for (service, more, key) in [
+fn config_error_names_its_key_and_hides_the_secret() {
+    for (service, extra, key) in [
         ("recaptcha-v3", "", "action"),
         ("hcaptcha", "action = 'join'", "action"),
         ("turnstile", "score_min = 0.5", "score_min"),
@@ -347,7 +337,7 @@ fn a_fault_of_the_settings_names_its_key_and_no_secret() {
         ("turnstile", "timeout_ms = 0", "timeout_ms"),
     ] {
         let text = format!(
-            "[[access.captchas]]\nservice = '{service}'\nsite_key = 'site'\nsecret = 'hush'\n{more}"
+            "[[access.captchas]]\nservice = '{service}'\nsite_key = 'site'\nsecret = 'hush'\n{extra}"
         );
         let config: Config = toml::from_str(&text).unwrap();
         assert_eq!(

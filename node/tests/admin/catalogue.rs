@@ -1,23 +1,23 @@
-//! The catalogue for partners and for staff, on one node and where each event is on another.
+//! The event catalogue for partners and staff, including events that another node hosts.
 
 use proto::channel::v1 as pb;
 use serde_json::json;
 
-use crate::admin::ask::{event, get, post, put, until};
-use crate::admin::matrix::house::{House, OURS, POLICY, PRICES, best};
+use crate::admin::client::{create_event, get, post, put, until};
+use crate::admin::matrix::fixture::{OPERA, POLICY, PRICES, TestNode, best_hold};
 
 #[test]
-fn a_partner_finds_what_is_published_hot_or_upcoming() {
-    let mut house = House::start();
-    let shop = format!("Bearer {}", house.key(json!({ "partner_id": 1 })).1);
-    let [quiet, hot, soon, draft] = [(); 4].map(|()| house.event(OURS));
+fn partner_finds_published_hot_and_upcoming_events() {
+    let mut node = TestNode::start();
+    let shop = format!("Bearer {}", node.add_key(json!({ "partner_id": 1 })).1);
+    let [quiet, hot, soon, draft] = [(); 4].map(|()| node.add_event(OPERA));
     let set = |method, event, tail, body: &str| {
-        house.done(method, &format!("/v1/events/{event}{tail}"), body)
+        node.call_ok(method, &format!("/v1/events/{event}{tail}"), body)
     };
     for event in [quiet, hot, draft] {
-        house.put_on_sale(event);
+        node.put_on_sale(event);
     }
-    house.order(best(hot, 1));
+    node.order(best_hold(hot, 1));
     set("PUT", soon, "/policy", POLICY);
     set("PUT", draft, "/listing", r#"{"draft": true}"#);
     set("PATCH", hot, "", r#"{"starts_at": "2099-07-01T17:30:00Z"}"#);
@@ -28,11 +28,8 @@ fn a_partner_finds_what_is_published_hot_or_upcoming() {
         r#"{"kind": "Opera", "zone": "Europe/Berlin", "texts": {"zh": {"title": "阿依达"}}}"#,
     );
 
-    let search = |request: pb::SearchEventsRequest| {
-        let found: pb::SearchEventsResponse = house
-            .rpc(Some(&shop), "search_events", request)
-            .expect("is found");
-        found
+    let search = |request: pb::SearchEventsRequest| -> pb::SearchEventsResponse {
+        node.rpc(Some(&shop), "search_events", request).unwrap()
     };
     let ordered = |order: pb::EventOrder| {
         search(pb::SearchEventsRequest {
@@ -41,41 +38,23 @@ fn a_partner_finds_what_is_published_hot_or_upcoming() {
         })
         .events
     };
-    assert!(
-        ordered(pb::EventOrder::Hot)
-            .iter()
-            .map(|event| event.event_id)
-            .eq([hot, quiet])
-    );
-    let upcoming = ordered(pb::EventOrder::Upcoming);
-    assert!(
-        upcoming
-            .iter()
-            .map(|event| (event.event_id, event.takes_reminders))
-            .eq([(soon, true)])
-    );
+    let popular = ordered(pb::EventOrder::Hot).into_iter();
+    assert!(popular.map(|it| it.event_id).eq([hot, quiet]));
+    let upcoming = ordered(pb::EventOrder::Upcoming).into_iter();
+    let upcoming = upcoming.map(|it| (it.event_id, it.takes_reminders));
+    assert!(upcoming.eq([(soon, true)]));
 
     let found = search(pb::SearchEventsRequest {
         words: "依达".into(),
         ..Default::default()
     })
     .events;
-    let whole: pb::GetEventResponse = house
-        .rpc(
-            Some(&shop),
-            "get_event",
-            pb::GetEventRequest { event_id: hot },
-        )
-        .expect("is there");
-    assert_eq!(found, whole.event.as_slice());
+    let request = pb::GetEventRequest { event_id: hot };
+    let fetched: pb::GetEventResponse = node.rpc(Some(&shop), "get_event", request).unwrap();
+    assert_eq!(found, fetched.event.as_slice());
     assert_eq!(found[0].starts_at_local, "2099-07-01T19:30:00+02:00");
-    assert_eq!(
-        found[0]
-            .prices
-            .as_ref()
-            .map(|prices| (prices.least, prices.most)),
-        Some((2_000, 3_000))
-    );
+    let prices = found[0].prices.as_ref().unwrap();
+    assert_eq!((prices.least, prices.most), (2_000, 3_000));
 
     let first = search(pb::SearchEventsRequest {
         page_size: 2,
@@ -89,30 +68,26 @@ fn a_partner_finds_what_is_published_hot_or_upcoming() {
         (first.total, rest.events.len(), &*rest.next_page_token),
         (3, 1, "")
     );
-    assert_eq!(
-        house.done("GET", "/v1/catalogue", "")["total"],
-        4,
-        "staff see drafts"
-    );
+    assert_eq!(node.get("/v1/catalogue")["total"], 4, "staff see drafts");
 }
 
 #[test]
-fn any_node_finds_and_exports_an_event_of_another_and_says_what_a_list_lacks() {
-    let event = event("Wanderlust");
-    let at = |tail: &str| format!("/v1/events/{event}{tail}");
-    assert_eq!(put(&at("/prices"), PRICES).send(0).status, 200);
-    assert_eq!(post(&at("/open"), "").send(0).status, 200);
-    let mut lacking = 0;
+fn any_node_finds_and_exports_remote_events_and_flags_incomplete_lists() {
+    let event = create_event("Wanderlust");
+    let path = |tail: &str| format!("/v1/events/{event}{tail}");
+    assert_eq!(put(&path("/prices"), PRICES).send(0).status, 200);
+    assert_eq!(post(&path("/open"), "").send(0).status, 200);
+    let mut incomplete = 0;
     for node in 0..3 {
-        let cart = post(&at("/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#)
+        let cart = post(&path("/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#)
             .send(node)
             .json();
         let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" }).to_string();
         assert_eq!(
-            post(&at("/counter/orders"), &order).send(node).json()["number"],
+            post(&path("/counter/orders"), &order).send(node).json()["number"],
             node + 1
         );
-        until("the catalogue has its figures", || {
+        until("the catalogue counts the order", || {
             let found = get("/v1/catalogue?q=wanderlust&currency=eur&price_most=25")
                 .send(node)
                 .json();
@@ -135,7 +110,7 @@ fn any_node_finds_and_exports_an_event_of_another_and_says_what_a_list_lacks() {
 
         let list = get("/v1/reports/orders").send(node).json();
         if !list.to_string().contains("Wanderlust") {
-            lacking += 1;
+            incomplete += 1;
             assert_ne!(list["about"]["events_elsewhere"], 0);
             assert_eq!(
                 get("/v1/reports/orders?format=csv").send(node).problem(),
@@ -143,5 +118,5 @@ fn any_node_finds_and_exports_an_event_of_another_and_says_what_a_list_lacks() {
             );
         }
     }
-    assert_eq!(lacking, 2);
+    assert_eq!(incomplete, 2);
 }

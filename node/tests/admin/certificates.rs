@@ -1,4 +1,4 @@
-//! A node with TLS, as those meet it who bring an invitation, a wrong certificate, or news of a payment.
+//! A node with TLS: invitations for new nodes, invalid client certificates, and payment webhooks.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -7,49 +7,49 @@ use std::sync::Arc;
 use cluster::components::{Net as _, WallClock as _};
 use onsale::config::Config;
 use onsale_engine::providers::ProviderConfig;
-use payments::sandbox::{Ask, PAGE};
+use payments::sandbox::{PAGE, PaymentRequest};
 use payments::signature::standard::Key;
-use tls::making::{Authorities, CALLER_KEY};
+use tls::provision::{Authorities, CALLER_KEY};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tools::load::connect::{MachineClock, Tcp};
 use tools::local::{Local, ports};
 use tools::sandbox;
 
-use crate::admin::ask::until;
+use crate::admin::client::until;
 use crate::admin::start;
 use crate::support::program::{ONSALE, stdout_of};
 
-struct Secured {
+struct TlsNode {
     local: Local,
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
 }
 
-impl Secured {
-    fn start(mut base: Config) -> Secured {
-        let folder = tempfile::tempdir().expect("a folder");
-        base.tls.folder = folder.path().join("certs");
-        let secured = Secured {
+impl TlsNode {
+    fn start(mut base: Config) -> TlsNode {
+        let dir = tempfile::tempdir().unwrap();
+        base.tls.folder = dir.path().join("certs");
+        let node = TlsNode {
             local: start(1, base),
-            folder,
+            dir,
         };
-        secured.operate("upgrade finish");
-        secured
+        node.ctl("upgrade finish");
+        node
     }
 
-    fn path(&self, below: &str) -> PathBuf {
-        self.folder.path().join(below)
+    fn path(&self, name: &str) -> PathBuf {
+        self.dir.path().join(name)
     }
 
     fn url(&self) -> String {
         format!("https://{}", self.local.nodes()[0].http_address)
     }
 
-    /// Runs `onsale` beside the certificates; returns what it printed, or what it complained of.
-    fn run(&self, words: &str) -> Result<String, String> {
+    /// Runs `onsale` in the directory that contains the certificates. Returns its output or its error.
+    fn run(&self, args: &str) -> Result<String, String> {
         let mut command = Command::new(ONSALE);
         command
-            .current_dir(&self.folder)
-            .args(words.split_whitespace())
+            .current_dir(&self.dir)
+            .args(args.split_whitespace())
             .env_remove("ONSALE_KEY");
         command
             .env("ONSALE_URL", self.url())
@@ -57,95 +57,93 @@ impl Secured {
         stdout_of(&mut command)
     }
 
-    fn operate(&self, words: &str) -> String {
-        self.run(&format!("ctl --key {} {words}", self.local.operator_key()))
-            .expect("is done")
+    fn ctl(&self, args: &str) -> String {
+        self.run(&format!("ctl --key {} {args}", self.local.operator_key()))
+            .unwrap()
     }
 
     fn new_key_id(&self) -> String {
-        let key = self.operate("keys add --operator");
-        key.split('_').nth(1).expect("has an id").into()
+        let key = self.ctl("keys add --operator");
+        key.split('_').nth(1).unwrap().into()
     }
 
-    /// Passes on a call for the holder of a key, as the node whose certificates are in `folder`.
-    async fn passed_on_by(&self, folder: &Path, key_id: &str) -> String {
-        let (certificate, key) = (folder.join("peer.pem"), folder.join("peer.key"));
+    /// Forwards a call on behalf of an API key, as the node whose certificates are in `dir`. Returns the start of the
+    /// status line.
+    async fn forward_as(&self, dir: &Path, key_id: &str) -> String {
+        let (certificate, key) = (dir.join("peer.pem"), dir.join("peer.key"));
         let client = tls::Client::new(
             Arc::new(Tcp),
-            &folder.join("nodes.pem"),
+            &dir.join("nodes.pem"),
             Some((&certificate, &key)),
         );
-        let client = client.expect("can be used").for_http_1();
+        let client = client.unwrap().for_http_1();
         let mut stream = client
             .dial(&self.local.nodes()[0].http_address)
             .await
-            .expect("connects");
+            .unwrap();
         let request = format!("GET /v1/keys HTTP/1.1\r\nhost: a\r\nx-onsale-for: {key_id}\r\n\r\n");
-        stream.write_all(request.as_bytes()).await.expect("is sent");
-        stream.flush().await.expect("is sent");
+        stream.write_all(request.as_bytes()).await.unwrap();
+        stream.flush().await.unwrap();
         let mut status = [0; 12];
-        stream.read_exact(&mut status).await.expect("is answered");
+        stream.read_exact(&mut status).await.unwrap();
         String::from_utf8_lossy(&status).into_owned()
     }
 }
 
 #[tokio::test]
-async fn an_invitation_is_taken_once_and_only_members_speak_for_callers() {
-    let node = Secured::start(Config::default());
-    let invited = node.operate("nodes invite 4");
-    let (_, accept) = invited.split_once("onsale ").expect("names the command");
-    node.run(&format!("{accept} fourth")).expect("is taken");
-    let again = node.run(&format!("{accept} fifth")).expect_err("is spent");
-    assert!(again.contains("has already been used"), "{again}");
+async fn invitation_works_once_and_only_members_may_forward_calls() {
+    let node = TlsNode::start(Config::default());
+    let invitation = node.ctl("nodes invite 4");
+    let (_, accept) = invitation.split_once("onsale ").unwrap();
+    node.run(&format!("{accept} fourth")).unwrap();
+    let error = node.run(&format!("{accept} fifth")).unwrap_err();
+    assert!(error.contains("has already been used"), "{error}");
     let key_id = node.new_key_id();
     assert_eq!(
-        node.passed_on_by(&node.path("certs/node-1"), &key_id).await,
+        node.forward_as(&node.path("certs/node-1"), &key_id).await,
         "HTTP/1.1 200"
     );
     assert_eq!(
-        node.passed_on_by(&node.path("fourth"), &key_id).await,
+        node.forward_as(&node.path("fourth"), &key_id).await,
         "HTTP/1.1 401"
     );
 }
 
 #[test]
-fn a_caller_is_told_what_is_wrong_with_a_certificate_and_what_helps() {
-    let node = Secured::start(Config::default());
+fn certificate_errors_state_the_cause_and_the_fix() {
+    let node = TlsNode::start(Config::default());
     let key_id = node.new_key_id();
     let now_s = MachineClock.now_ms() / 1000;
-    let ours = Authorities::read(&node.path("certs")).expect("are there");
-    let others = Authorities::make(&node.path("others"), "local", now_s).expect("are made");
-    let showing = |folder: &str| {
-        node.run(&format!(
-            "ctl --certificate {folder}/key-{key_id} keys list"
-        ))
-    };
-    // The node's alert may be lost to a reset of the connection: asking again shows it.
-    let is_refused = |folder: &str, cause: &str| {
+    let ours = Authorities::read(&node.path("certs")).unwrap();
+    let others = Authorities::make(&node.path("others"), "local", now_s).unwrap();
+    let call_with =
+        |dir: &str| node.run(&format!("ctl --certificate {dir}/key-{key_id} keys list"));
+    // A connection reset may swallow the node's TLS alert, so retry until it arrives.
+    let assert_refused = |dir: &str, cause: &str| {
         until(cause, || {
-            let said = showing(folder).expect_err("is refused");
-            (said.contains(cause) && said.contains("`onsale certs caller KEY_ID`")).then_some(())
+            let error = call_with(dir).unwrap_err();
+            (error.contains(cause) && error.contains("`onsale certs caller KEY_ID`")).then_some(())
         });
     };
-    ours.caller(&key_id, now_s - 800 * 86_400).expect("is made");
-    is_refused("certs", "has expired");
-    let foreign = others.caller(&key_id, now_s).expect("is made");
-    is_refused("others", "another cluster");
-    let own = ours.caller(&key_id, now_s).expect("is made");
-    showing("certs").expect("is let in");
-    std::fs::copy(foreign.join(CALLER_KEY), own.join(CALLER_KEY)).expect("is copied");
-    is_refused("certs", "does not match");
-    let mistrusted = node
+    ours.caller(&key_id, now_s - 800 * 86_400).unwrap();
+    assert_refused("certs", "has expired");
+    let foreign = others.caller(&key_id, now_s).unwrap();
+    assert_refused("others", "another cluster");
+    let own = ours.caller(&key_id, now_s).unwrap();
+    call_with("certs").unwrap();
+    std::fs::copy(foreign.join(CALLER_KEY), own.join(CALLER_KEY)).unwrap();
+    assert_refused("certs", "does not match");
+    let untrusted = node
         .run("ctl --key k --authority others/nodes.pem keys list")
-        .expect_err("is refused");
-    assert!(mistrusted.contains("an unknown CA"), "{mistrusted}");
+        .unwrap_err();
+    assert!(untrusted.contains("an unknown CA"), "{untrusted}");
 }
 
-/// Nodes never ask about an event that does not exist, so only the news can have told them.
+/// Nodes never poll for an event that does not exist, so only the webhook can have reported this payment.
 #[test]
-fn news_of_the_sandbox_arrive_through_tls() {
+fn sandbox_webhook_arrives_over_tls() {
     const SECRET: &str = "a secret of some length";
-    let [port, ..] = ports::free(|_| false).expect("a free port");
+    let [port, ..] = ports::free(|_| false).unwrap();
     let provider = format!("127.0.0.1:{port}");
     let mut base = Config::default();
     base.payment.providers = vec![ProviderConfig {
@@ -155,7 +153,7 @@ fn news_of_the_sandbox_arrive_through_tls() {
         secret: SECRET.into(),
         ..ProviderConfig::default()
     }];
-    let node = Secured::start(base);
+    let node = TlsNode::start(base);
     let args = sandbox::Args {
         listen: provider.clone(),
         secret: SECRET.into(),
@@ -164,8 +162,8 @@ fn news_of_the_sandbox_arrive_through_tls() {
         misbehave: 0.0,
         seed: 1,
     };
-    std::thread::spawn(move || sandbox::run(args).expect("serves"));
-    let ask = Ask {
+    std::thread::spawn(move || sandbox::run(args).unwrap());
+    let request = PaymentRequest {
         payment: payments::PaymentId {
             event: 404,
             order: 7,
@@ -179,7 +177,7 @@ fn news_of_the_sandbox_arrive_through_tls() {
     };
     let page = format!(
         "http://{provider}{PAGE}?{}",
-        ask.to_query(Key::read(SECRET).secret())
+        request.to_query(Key::read(SECRET).secret())
     );
     until("the buyer has paid", || {
         ureq::post(&page).send("do=pay").ok()

@@ -1,54 +1,45 @@
-//! Paired phones, the search by name, undone scans and the people inside.
+//! Check-in: pairing phones as scanners, searching by name, undoing scans, and counting the people inside.
 
 use serde_json::{Value, json};
 
-use crate::admin::ask::{Replied, until};
-use crate::admin::matrix::house::{House, OURS, moment, now_ms};
+use crate::admin::client::{Reply, until};
+use crate::admin::matrix::fixture::{OPERA, TestNode, now_ms, rfc3339};
 
-fn post(house: &House, event: u64, tail: &str, body: Value) -> Value {
-    house.done(
-        "POST",
-        &format!("/v1/events/{event}/{tail}"),
-        &body.to_string(),
-    )
+fn post(node: &TestNode, event: u64, tail: &str, body: Value) -> Value {
+    node.post(&format!("/v1/events/{event}/{tail}"), &body.to_string())
 }
 
-fn sell(house: &House, event: u64, quantity: u32, name: &str) -> Value {
-    let hold = post(
-        house,
-        event,
-        "counter/holds",
-        json!({ "lines": [{ "quantity": quantity }] }),
-    );
+fn sell(node: &TestNode, event: u64, quantity: u32, name: &str) -> Value {
+    let cart = json!({ "lines": [{ "quantity": quantity }] });
+    let hold = post(node, event, "counter/holds", cart);
     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "name": name });
-    post(house, event, "counter/orders", order)
+    post(node, event, "counter/orders", order)
 }
 
-fn pair(house: &House, made: &Value, device: &str) -> Replied {
-    let body = json!({ "code": made["code"], "device": device.repeat(16) });
-    house.ask("none", "POST", "/v1/gate/pair", &body.to_string())
+fn pair(node: &TestNode, pairing: &Value, device: &str) -> Reply {
+    let body = json!({ "code": pairing["code"], "device": device.repeat(16) });
+    node.call_as("none", "POST", "/v1/gate/pair", &body.to_string())
 }
 
 #[test]
 fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
-    let house = House::start();
-    let (event, other) = (house.event(OURS), house.event(OURS));
-    house.put_on_sale(event);
-    house.done(
-        "PUT",
+    let node = TestNode::start();
+    let (event, other) = (node.add_event(OPERA), node.add_event(OPERA));
+    node.put_on_sale(event);
+    node.put(
         &format!("/v1/events/{event}/policy"),
         "entry.doors = 'north'",
     );
-    sell(&house, event, 1, "Ada");
+    sell(&node, event, 1, "Ada");
     let mut request = json!({ "name": "Sam", "events": [event], "doors": ["north"] });
-    let made = house.done("POST", "/v1/gate/pairings", &request.to_string());
-    assert_eq!(made["problem"], "loopback");
-    let device = |key: &Value| house.ask(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
-    assert_eq!(device(&made["code"]).status, 401);
-    let key = pair(&house, &made, "a").json()["key"].clone();
-    assert_eq!(pair(&house, &made, "a").json()["key"], key);
-    assert_eq!(pair(&house, &made, "b").status, 401);
-    assert_eq!(pair(&house, &json!({ "code": key }), "b").status, 401);
+    let pairing = node.post("/v1/gate/pairings", &request.to_string());
+    assert_eq!(pairing["problem"], "loopback");
+    let device = |key: &Value| node.call_as(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
+    assert_eq!(device(&pairing["code"]).status, 401);
+    let key = pair(&node, &pairing, "a").json()["key"].clone();
+    assert_eq!(pair(&node, &pairing, "a").json()["key"], key);
+    assert_eq!(pair(&node, &pairing, "b").status, 401);
+    assert_eq!(pair(&node, &json!({ "code": key }), "b").status, 401);
     assert_eq!(device(&key).json()["events"].as_array().unwrap().len(), 1);
 
     let call = |method, event: u64, tail: &str, body: Value| {
@@ -57,12 +48,8 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
         } else {
             body.to_string()
         };
-        house.ask(
-            key.as_str().unwrap(),
-            method,
-            &format!("/v1/events/{event}/{tail}"),
-            &body,
-        )
+        let path = format!("/v1/events/{event}/{tail}");
+        node.call_as(key.as_str().unwrap(), method, &path, &body)
     };
     let scan = |gate: &str| json!({ "gate": gate, "number": "1-1", "scan_id": 5 });
     let undo = |gate: &str| json!({ "gate": gate, "ticket": "1-1", "scan_id": 5 });
@@ -85,38 +72,35 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
     }
     assert_eq!(call("GET", event, "gate", Value::Null).json()["entered"], 0);
     until("the undo is audited", || {
-        house
-            .done("GET", "/v1/audit", "")
-            .to_string()
-            .contains("gate/undo")
-            .then_some(())
+        let log = node.get("/v1/audit").to_string();
+        log.contains("gate/undo").then_some(())
     });
 
-    let key_id = made["pairing"]["key_id"].as_str().unwrap();
-    house.done("DELETE", &format!("/v1/keys/{key_id}"), "");
+    let key_id = pairing["pairing"]["key_id"].as_str().unwrap();
+    node.call_ok("DELETE", &format!("/v1/keys/{key_id}"), "");
     assert_eq!(
-        (device(&key).status, pair(&house, &made, "a").status),
+        (device(&key).status, pair(&node, &pairing, "a").status),
         (401, 401)
     );
 
-    request["until"] = json!(moment(now_ms() + 3_000));
-    let brief = house.done("POST", "/v1/gate/pairings", &request.to_string());
+    request["until"] = json!(rfc3339(now_ms() + 3_000));
+    let expiring = node.post("/v1/gate/pairings", &request.to_string());
     until("the code expires", || {
-        house.done("GET", "/v1/gate/pairings", "")["pairings"][0]
+        node.get("/v1/gate/pairings")["pairings"][0]
             .is_null()
             .then_some(())
     });
-    assert_eq!(pair(&house, &brief, "a").status, 401);
+    assert_eq!(pair(&node, &expiring, "a").status, 401);
 }
 
 #[test]
 fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
-    let house = House::start();
-    let event = house.event(OURS);
-    house.put_on_sale(event);
-    let test = sell(&house, event, 1, "Tester")["tickets"][0]["typed_number"].clone();
+    let node = TestNode::start();
+    let event = node.add_event(OPERA);
+    node.put_on_sale(event);
+    let test = sell(&node, event, 1, "Tester")["tickets"][0]["typed_number"].clone();
     for step in ["leave-test-mode", "open"] {
-        house.done("POST", &format!("/v1/events/{event}/{step}"), "");
+        node.post(&format!("/v1/events/{event}/{step}"), "");
     }
     for (quantity, name) in [
         (2, "Zoë Müller"),
@@ -124,11 +108,11 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
         (1, "王小明"),
         (1, "Le Van"),
     ] {
-        sell(&house, event, quantity, name);
+        sell(&node, event, quantity, name);
     }
-    let redeem = |by: &str, text: &str, scan_id: u64| {
-        let scan = json!({ "gate": "main", by: text, "scan_id": scan_id });
-        post(&house, event, "gate/redeem", scan)["reason"].clone()
+    let redeem = |field: &str, text: &str, scan_id: u64| {
+        let scan = json!({ "gate": "main", field: text, "scan_id": scan_id });
+        post(&node, event, "gate/redeem", scan)["reason"].clone()
     };
     let test = test.as_str().unwrap();
     assert_eq!(redeem("number", test, 1), "invalid");
@@ -140,10 +124,10 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
         ("-", 0),
         (test, 0),
     ] {
-        let found = post(&house, event, "gate/search", json!({ "q": q }));
+        let found = post(&node, event, "gate/search", json!({ "q": q }));
         assert_eq!(found["tickets"].as_array().unwrap().len(), count, "{q}");
     }
-    let found = post(&house, event, "gate/search", json!({ "q": "le" }));
+    let found = post(&node, event, "gate/search", json!({ "q": "le" }));
     assert_eq!(found["tickets"][0]["buyer"], "Le Van");
     assert_eq!(redeem("name", "Müller", 1), "invalid");
     assert_eq!(redeem("name", "王小明", 1), "ambiguous");
@@ -151,7 +135,7 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     assert_eq!(reasons, ["", "", "", "already_redeemed"]);
 
     let counts = || {
-        let report = house.done("GET", &format!("/v1/events/{event}/gate"), "");
+        let report = node.get(&format!("/v1/events/{event}/gate"));
         json!([
             report["entered"],
             report["inside"],
@@ -159,10 +143,10 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
         ])
     };
     assert_eq!(counts(), json!([2, 2, 2]));
-    post(&house, event, "gate/undo", json!({ "ticket": "1-2" }));
+    post(&node, event, "gate/undo", json!({ "ticket": "1-2" }));
     assert_eq!(counts(), json!([1, 1, 1]));
     assert_eq!(
-        post(&house, event, "gate/check-out", json!({}))["checked_out"],
+        post(&node, event, "gate/check-out", json!({}))["checked_out"],
         1
     );
     assert_eq!(counts(), json!([1, 0, null]));

@@ -1,22 +1,18 @@
-//! The checklist, the shop's preview, and leaving test mode.
+//! The checklist before an event goes on sale, the shop's preview of a draft, and leaving test mode.
 
 use serde_json::{Value, json};
 
-use crate::admin::ask::{Asked, until};
-use crate::admin::matrix::house::{House, OURS, PRICES, ROOM, best, moment, now_ms};
+use crate::admin::client::{ApiCall, until};
+use crate::admin::matrix::fixture::{OPERA, PRICES, ROOM, TestNode, best_hold, now_ms, rfc3339};
 
 #[test]
 fn checklist_says_what_is_missing_and_previews_only_its_own_draft() {
-    let house = House::start();
-    let [event, other] = [OURS; 2].map(|organiser| house.event(organiser));
+    let node = TestNode::start();
+    let [event, other] = [OPERA; 2].map(|organiser| node.add_event(organiser));
     for id in [event, other] {
-        house.done(
-            "PUT",
-            &format!("/v1/events/{id}/listing"),
-            r#"{"draft": true}"#,
-        );
+        node.put(&format!("/v1/events/{id}/listing"), r#"{"draft": true}"#);
     }
-    let read = || house.done("GET", &format!("/v1/events/{event}/checklist"), "");
+    let read = || node.get(&format!("/v1/events/{event}/checklist"));
     let facts = || {
         Value::from_iter(
             [
@@ -32,14 +28,9 @@ fn checklist_says_what_is_missing_and_previews_only_its_own_draft() {
         facts(),
         json!([null, true, ["address", "email", "terms", "privacy"], []])
     );
-    house.done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
-    house.done(
-        "PUT",
-        &format!("/v1/events/{event}/policy"),
-        "notifications = []",
-    );
-    house.done(
-        "PUT",
+    node.put(&format!("/v1/events/{event}/prices"), PRICES);
+    node.put(&format!("/v1/events/{event}/policy"), "notifications = []");
+    node.put(
         "/v1/profile?organiser=Opera",
         r#"{"address": "1 Main St", "texts": {"zh": {"terms": "条款"}}}"#,
     );
@@ -47,7 +38,7 @@ fn checklist_says_what_is_missing_and_previews_only_its_own_draft() {
 
     let open = |url: &str| {
         let (address, path) = url.trim_start_matches("http://").split_once('/').unwrap();
-        Asked::nobody("GET", &format!("/en/{path}")).send_to(address)
+        ApiCall::anonymous("GET", &format!("/en/{path}")).send_to(address)
     };
     let [preview, page] =
         ["preview_url", "shop_url"].map(|name| read()[name].as_str().unwrap().to_owned());
@@ -67,17 +58,17 @@ fn checklist_says_what_is_missing_and_previews_only_its_own_draft() {
 
 #[test]
 fn series_leaves_test_mode_once_and_without_its_test_data() {
-    let house = House::start();
-    let event = house.event(OURS);
+    let node = TestNode::start();
+    let event = node.add_event(OPERA);
     let call = |method, tail: &str, body: &str| {
-        house.done(method, &format!("/v1/events/{event}{tail}"), body)
+        node.call_ok(method, &format!("/v1/events/{event}{tail}"), body)
     };
     call(
         "PATCH",
         "",
-        &json!({ "starts_at": moment(now_ms() + 86_400_000) }).to_string(),
+        &json!({ "starts_at": rfc3339(now_ms() + 86_400_000) }).to_string(),
     );
-    house.put_on_sale(event);
+    node.put_on_sale(event);
     call("POST", "/series", r#"{"every": "day", "count": 2}"#);
     let hold = call("POST", "/counter/holds", r#"{"lines": [{"quantity": 1}]}"#);
     let sold = call(
@@ -87,34 +78,28 @@ fn series_leaves_test_mode_once_and_without_its_test_data() {
     );
     let code = json!({ "code": sold["tickets"][0]["code"] }).to_string();
     assert_eq!(call("POST", "/tickets/check", &code)["is_good"], true);
-    house.hold(best(event, 2));
-    // An export seals the test's ledger.
-    house.local.api().audit_export().unwrap();
+    node.hold(best_hold(event, 2));
+    // An export signs the test-mode ledger, which must still verify after leaving test mode.
+    node.local.api().audit_export().unwrap();
 
-    assert_eq!(
-        call(
-            "PATCH",
-            "/series",
-            r#"{"leave_test_mode": true, "state": "open"}"#
-        )["complete"],
-        true
-    );
+    let go_live = r#"{"leave_test_mode": true, "state": "open"}"#;
+    assert_eq!(call("PATCH", "/series", go_live)["complete"], true);
     let summary = call("GET", "", "");
     assert_eq!([&summary["orders"], &summary["holds"]], [0, 0]);
     assert_eq!(call("GET", "/series", "")["events"][1]["test_mode"], false);
-    house.order(best(event, 1));
+    node.order(best_hold(event, 1));
     assert_eq!(call("POST", "/tickets/check", &code)["is_good"], false);
     assert_eq!(call("POST", "/leave-test-mode", "")["changed"], false);
     assert_eq!(call("GET", "", "")["orders"], 1);
-    let export = house.local.api().audit_export().unwrap();
+    let export = node.local.api().audit_export().unwrap();
     onsale_audit::verify::verify(&export[..], &[], None).unwrap();
 
-    let [used, unused] = [OURS; 2].map(|organiser| house.event(organiser));
-    house.fill_lobby(used, ROOM);
-    house.done("POST", &format!("/v1/events/{unused}/queue"), ROOM);
+    let [used, unused] = [OPERA; 2].map(|organiser| node.add_event(organiser));
+    node.fill_lobby(used, ROOM);
+    node.post(&format!("/v1/events/{unused}/queue"), ROOM);
     for id in [used, unused] {
-        house.done("POST", &format!("/v1/events/{id}/leave-test-mode"), "");
+        node.post(&format!("/v1/events/{id}/leave-test-mode"), "");
     }
-    house.done("GET", &format!("/v1/events/{unused}/queue"), "");
-    house.done("POST", &format!("/v1/events/{used}/queue"), ROOM);
+    node.get(&format!("/v1/events/{unused}/queue"));
+    node.post(&format!("/v1/events/{used}/queue"), ROOM);
 }

@@ -1,8 +1,9 @@
-//! Shedding, breakers and releases on two real nodes: the operator calls the first, and the shop the second.
+//! The fixture for tests of load shedding, circuit breakers and feature flags. It has two nodes: the operator calls the
+//! first, and the shop calls the second.
 
 mod breakers;
 mod clock;
-mod releases;
+mod feature_flags;
 mod shedding;
 
 use std::sync::Arc;
@@ -24,25 +25,25 @@ use tools::load::packed::{Answers, Head, Outcome, Writer};
 use tools::load::session::Stream;
 use tools::load::venue;
 use tools::local::Local;
-use tools::local::api::{NewEvent, moment_in};
+use tools::local::api::{NewEvent, time_in};
 
-use crate::admin::ask::{Asked, until};
-use crate::admin::matrix::house::{best, id};
+use crate::admin::client::{ApiCall, until};
+use crate::admin::matrix::fixture::{best_hold, id};
 use crate::support::nodes::new_event;
 use crate::support::program::{as_operator, stdout_of};
 
 struct Shop {
     local: Local,
-    /// It is on sale, with holds of 600 s.
+    /// An event that is on sale, with a hold TTL of 600 s.
     event: u64,
     key: Bearer,
     channel: Channel,
     runtime: Runtime,
 }
 
-/// The end of a packed call.
+/// The result of a call in a session's packed (binary) encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Ended {
+enum CallResult {
     Done { deadline_ms: u64 },
     Rejected,
     Busy { retry_after_ms: u32 },
@@ -53,10 +54,10 @@ impl Shop {
     fn open(mut base: Config) -> Shop {
         base.cluster.sale_groups = 1;
         base.partner.timeout_ms = 20_000;
-        Shop::at(crate::support::nodes::start(2, base), 1)
+        Shop::connect(crate::support::nodes::start(2, base), 1)
     }
 
-    fn at(local: Local, node: usize) -> Shop {
+    fn connect(local: Local, node: usize) -> Shop {
         let (api, runtime) = (local.api(), Runtime::new().unwrap());
         let event = api.open_event(&hall(&venue::plan("Hall", 1, 5_000)));
         let net: Arc<dyn Net> = Arc::new(Tcp);
@@ -68,25 +69,27 @@ impl Shop {
             runtime,
             local,
         };
-        until("the shop can sell", || shop.hold(&best(shop.event, 1)).ok());
+        until("the shop can sell", || {
+            shop.hold(&best_hold(shop.event, 1)).ok()
+        });
         shop
     }
 
-    /// Makes an event whose lobby is open.
-    fn lobby(&self) -> u64 {
+    /// Creates an event with a waiting room whose lobby is open.
+    fn open_lobby(&self) -> u64 {
         let api = self.local.api();
         let event = api.create_event(&hall(&venue::plan("Hall", 1, 50)));
         let event = event.unwrap().event_id;
         let (lobby_at, opens_at) = (Duration::ZERO, Duration::from_secs(3_600));
-        let times = json!({ "lobby_at": moment_in(lobby_at), "opens_at": moment_in(opens_at) });
-        let armed = api.arm_queue(event, &serde_json::from_value(times).unwrap());
-        armed.map(|()| event).unwrap()
+        let times = json!({ "lobby_at": time_in(lobby_at), "opens_at": time_in(opens_at) });
+        let result = api.arm_queue(event, &serde_json::from_value(times).unwrap());
+        result.map(|()| event).unwrap()
     }
 
-    /// Runs `onsale ctl` at the first node, again while the root group has no leader.
-    fn ctl(&self, words: &str) -> Result<String, String> {
-        until(words, || {
-            match stdout_of(&mut as_operator(&self.local, 0, &format!("ctl {words}"))) {
+    /// Runs `onsale ctl` against the first node, and retries while the root group has no leader.
+    fn ctl(&self, args: &str) -> Result<String, String> {
+        until(args, || {
+            match stdout_of(&mut as_operator(&self.local, 0, &format!("ctl {args}"))) {
                 Err(error) if error.contains("No leader") || error.contains("Unknown outcome") => {
                     None
                 }
@@ -96,50 +99,55 @@ impl Shop {
     }
 
     fn get(&self, node: usize, path: &str) -> Value {
-        let asked = Asked::by(&self.local, "GET", path);
-        asked.send_to(&self.local.nodes()[node].http_address).json()
+        let request = ApiCall::new(&self.local, "GET", path);
+        request
+            .send_to(&self.local.nodes()[node].http_address)
+            .json()
     }
 
-    fn must_show_on_top(&self, words: &str) {
-        let board = || self.ctl("top --every 1").ok();
-        until(words, || board().filter(|board| board.contains(words)));
+    fn assert_top_shows(&self, text: &str) {
+        let screen = || self.ctl("top --every 1").ok();
+        until(text, || screen().filter(|screen| screen.contains(text)));
     }
 
-    fn must_have_audited(&self, words: &str) {
+    fn assert_audited(&self, text: &str) {
         let export = || String::from_utf8(self.local.api().audit_export().ok()?).ok();
-        until(words, || export().filter(|export| export.contains(words)));
+        until(text, || export().filter(|export| export.contains(text)));
     }
 
-    /// Begins an rpc by its name in metrics.
-    fn begin<Q, A>(&self, label: &str, message: Q) -> Result<tonic::Streaming<A>, Status>
+    /// Starts the rpc with this metrics label.
+    fn start_rpc<Q, A>(&self, label: &str, message: Q) -> Result<tonic::Streaming<A>, Status>
     where
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
         let mut methods = proto::ALL_PARTNER_METHODS.into_iter();
         let path = methods.find(|method| method.label == label).unwrap().path;
-        let keyed = InterceptedService::new(self.channel.clone(), self.key.clone());
+        let service = InterceptedService::new(self.channel.clone(), self.key.clone());
         self.runtime.block_on(async {
-            let mut client = tonic::client::Grpc::new(keyed);
+            let mut client = tonic::client::Grpc::new(service);
             client.ready().await.unwrap();
             let (path, codec) = (PathAndQuery::from_static(path), ProstCodec::default());
-            let begun = client.server_streaming(Request::new(message), path, codec);
-            Ok(begun.await?.into_inner())
+            let response = client.server_streaming(Request::new(message), path, codec);
+            Ok(response.await?.into_inner())
         })
     }
 
-    /// Returns an rpc's first answer, and repeats it while leadership moves.
+    /// Returns an rpc's first response. Retries while the leader changes.
     fn call<Q, A>(&self, label: &str, message: &Q) -> Result<A, Status>
     where
         Q: prost::Message + Clone + 'static,
         A: prost::Message + Default + 'static,
     {
         until(label, || {
-            let told = self.begin(label, message.clone());
-            let told = told.and_then(|mut answers| self.runtime.block_on(answers.message()));
-            let passing = [Code::Unavailable, Code::Unknown, Code::DeadlineExceeded];
-            let passes = told.as_ref().is_err_and(|it| passing.contains(&it.code()));
-            (!passes).then(|| told.map(Option::unwrap))
+            let response = self.start_rpc(label, message.clone());
+            let response =
+                response.and_then(|mut responses| self.runtime.block_on(responses.message()));
+            let transient = [Code::Unavailable, Code::Unknown, Code::DeadlineExceeded];
+            let is_transient = response
+                .as_ref()
+                .is_err_and(|it| transient.contains(&it.code()));
+            (!is_transient).then(|| response.map(Option::unwrap))
         })
     }
 
@@ -152,39 +160,42 @@ impl Shop {
         self.runtime.block_on(opening).unwrap()
     }
 
-    /// Sends one message of packed calls, each written for its place and head, and returns how they ended.
+    /// Sends one session message of packed calls and returns their results. `write` encodes each call from its index
+    /// and header.
     fn send(
         &self,
         session: &mut Stream,
         calls: usize,
         write: impl Fn(&mut Writer, usize, Head),
-    ) -> Vec<Ended> {
+    ) -> Vec<CallResult> {
         let mut writer = Writer::default();
-        for at in 0..calls {
+        for index in 0..calls {
             let head = Head {
-                call_id: at as u32,
+                call_id: index as u32,
                 event: self.event,
                 key: packed(&id()),
             };
-            write(&mut writer, at, head);
+            write(&mut writer, index, head);
         }
         self.runtime.block_on(session.send(writer.take())).unwrap();
-        let mut ended = vec![None; calls];
-        while ended.contains(&None) {
-            let answers = self.runtime.block_on(session.answers()).unwrap();
-            for answer in Answers::new(&answers).map(Result::unwrap) {
-                ended[answer.call_id as usize] = Some(match answer.outcome {
-                    Outcome::Done { deadline_ms, .. } => Ended::Done { deadline_ms },
-                    Outcome::Rejected(_) => Ended::Rejected,
+        let mut results = vec![None; calls];
+        while results.contains(&None) {
+            let responses = self.runtime.block_on(session.answers()).unwrap();
+            for response in Answers::new(&responses).map(Result::unwrap) {
+                results[response.call_id as usize] = Some(match response.outcome {
+                    Outcome::Done { deadline_ms, .. } => CallResult::Done { deadline_ms },
+                    Outcome::Rejected(_) => CallResult::Rejected,
                     Outcome::Failed {
                         reason,
                         retry_after_ms,
-                    } if reason == pb::FailureReason::Busy as u16 => Ended::Busy { retry_after_ms },
-                    Outcome::Failed { .. } | Outcome::Unknown => Ended::Undecided,
+                    } if reason == pb::FailureReason::Busy as u16 => {
+                        CallResult::Busy { retry_after_ms }
+                    }
+                    Outcome::Failed { .. } | Outcome::Unknown => CallResult::Undecided,
                 });
             }
         }
-        ended.into_iter().flatten().collect()
+        results.into_iter().flatten().collect()
     }
 }
 
@@ -197,6 +208,6 @@ fn packed(id: &[u8]) -> [u8; 16] {
 }
 
 /// Returns a field of a refusal's metadata.
-fn said(status: &Status, field: &str) -> Option<String> {
+fn metadata(status: &Status, field: &str) -> Option<String> {
     status.get_details_error_info()?.metadata.remove(field)
 }

@@ -1,24 +1,22 @@
-//! Who may issue complimentary tickets and handle reservations, and what a retry does.
+//! Permissions for reservations and complimentary tickets at the box office, and retries of a sale.
 
 use serde_json::{Value, json};
 
-use crate::admin::ask::Asked;
-use crate::admin::matrix::house::{House, OURS, ROOM, id, id_text, moment, now_ms};
+use crate::admin::client::ApiCall;
+use crate::admin::matrix::fixture::{OPERA, ROOM, TestNode, id, id_text, now_ms, rfc3339};
 
 pub fn reservation() -> Value {
-    json!({ "name": "Ada Lovelace", "phone": "020 7946 0000", "until": moment(now_ms() + 86_400_000) })
+    json!({ "name": "Ada Lovelace", "phone": "020 7946 0000", "until": rfc3339(now_ms() + 86_400_000) })
 }
 
 /// Reserves two seats as the operator, and returns the hold's ID.
-pub fn reserve(house: &House, event: u64) -> String {
-    let cart = house.done(
-        "POST",
+pub fn reserve(node: &TestNode, event: u64) -> String {
+    let cart = node.post(
         &format!("/v1/events/{event}/counter/holds"),
         r#"{"lines": [{"quantity": 2}]}"#,
     );
     let hold = cart["hold_id"].as_str().unwrap();
-    house.done(
-        "PUT",
+    node.put(
         &format!("/v1/events/{event}/holds/{hold}/reservation"),
         &reservation().to_string(),
     );
@@ -27,14 +25,20 @@ pub fn reserve(house: &House, event: u64) -> String {
 
 #[test]
 fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets() {
-    let mut house = House::start();
-    let [clerk, agency] = [true, false].map(|all| house.key(json!({ "role": "box-office", "organiser": OURS, "partner_id": 1, "all_orders": all })).1);
-    let event = house.event(OURS);
-    house.put_on_sale(event);
+    let mut node = TestNode::start();
+    let [clerk, agency] = [true, false].map(|all| {
+        node.add_key(
+            json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all }),
+        )
+        .1
+    });
+    let event = node.add_event(OPERA);
+    node.put_on_sale(event);
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
-    let listed =
-        |key: &str| house.ask(key, "GET", &path("/reservations"), "").json()["reservations"].take();
-    let hold = reserve(&house, event);
+    let listed = |key: &str| {
+        node.call_as(key, "GET", &path("/reservations"), "").json()["reservations"].take()
+    };
+    let hold = reserve(&node, event);
     assert_eq!(listed(&agency), json!([]));
     assert_eq!(listed(&clerk)[0]["name"], "Ada Lovelace");
     for (field, bad) in [
@@ -45,13 +49,9 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
     ] {
         let mut body = reservation();
         body[field] = bad.into();
-        let answer = house.ask(
-            &clerk,
-            "PUT",
-            &path(&format!("/holds/{hold}/reservation")),
-            &body.to_string(),
-        );
-        assert_eq!(answer.status, 400, "{bad}");
+        let url = path(&format!("/holds/{hold}/reservation"));
+        let response = node.call_as(&clerk, "PUT", &url, &body.to_string());
+        assert_eq!(response.status, 400, "{bad}");
     }
 
     let total = listed(&clerk)[0]["cart"]["price"]["total"]
@@ -60,39 +60,30 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
     let order = id_text(&id());
     let sell = |key: &str, total: i64, tendered: i64| {
         let body = json!({ "hold_id": hold, "payment_reference": "cash", "name": "Ada", "total": total, "tendered": tendered });
-        Asked::nobody("POST", &path("/counter/orders"))
+        ApiCall::anonymous("POST", &path("/counter/orders"))
             .header("authorization", &format!("Bearer {key}"))
             .header("idempotency-key", &order)
             .body(&body.to_string())
-            .send_to(&house.local.nodes()[0].http_address)
+            .send_to(&node.local.nodes()[0].http_address)
     };
     assert_eq!(sell(&agency, total, total).problem(), "UNKNOWN_HOLD");
-    assert_eq!(
-        [
-            sell(&clerk, total - 1, total).status,
-            sell(&clerk, total, total - 1).status
-        ],
-        [409, 400]
-    );
+    assert_eq!(sell(&clerk, total - 1, total).status, 409);
+    assert_eq!(sell(&clerk, total, total - 1).status, 400);
     for _attempt in 0..2 {
         assert_eq!(sell(&clerk, total, 10_000).json()["number"], 1);
     }
     assert_eq!(listed(&clerk), json!([]));
     assert_eq!(
-        house.done("GET", &path(&format!("/orders/{order}")), "")["partner_id"],
+        node.get(&path(&format!("/orders/{order}")))["partner_id"],
         1
     );
 
-    let queued = house.event(OURS);
-    house.fill_lobby(queued, ROOM);
+    let queued = node.add_event(OPERA);
+    node.fill_lobby(queued, ROOM);
     let hold = |key: &str, complimentary: bool| {
         let body = json!({ "lines": [{ "quantity": 2 }], "complimentary": complimentary });
-        house.ask(
-            key,
-            "POST",
-            &format!("/v1/events/{queued}/counter/holds"),
-            &body.to_string(),
-        )
+        let path = format!("/v1/events/{queued}/counter/holds");
+        node.call_as(key, "POST", &path, &body.to_string())
     };
     assert_eq!(hold(&clerk, false).problem(), "NOT_ON_SALE");
     assert_eq!(

@@ -6,28 +6,27 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::admin::ask::{Asked, until};
-use crate::admin::matrix::house::{House, OTHERS, OURS, id, id_text, moment, now_ms};
+use crate::admin::client::{ApiCall, until};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, id, id_text, now_ms, rfc3339};
 
 const POLICY: &str = "[returns]\nrefund_tiers = [{ before = '1 h', percent = 50 }]\nexchange = { before = '1 h', fee = 2 }";
 
 struct Staff<'a> {
-    house: &'a House,
+    node: &'a TestNode,
     key: String,
 }
 
 impl Staff<'_> {
-    /// Sends a request twice under one key, as if the first answer had been lost.
+    /// Sends a request twice with the same idempotency key, as if the first response had been lost.
     #[track_caller]
     fn post(&self, path: &str, body: Value) -> Value {
         let key = id_text(&id());
         let [first, second] = [(); 2].map(|()| {
-            let asked = Asked::nobody("POST", path)
-                .header("authorization", &format!("Bearer {}", self.key));
-            asked
+            ApiCall::anonymous("POST", path)
+                .header("authorization", &format!("Bearer {}", self.key))
                 .header("idempotency-key", &key)
                 .body(&body.to_string())
-                .send_to(&self.house.local.nodes()[0].http_address)
+                .send_to(&self.node.local.nodes()[0].http_address)
         });
         assert_eq!(
             first.status,
@@ -49,10 +48,8 @@ impl Staff<'_> {
     /// Returns the order's path.
     fn sell(&self, event: u64, quantity: u32) -> String {
         let order = json!({ "hold_id": self.hold(event, quantity)["hold_id"], "payment_reference": "cash", "email": "ada@buyer.example" });
-        order_path(
-            event,
-            &self.post(&format!("/v1/events/{event}/counter/orders"), order),
-        )
+        let order = self.post(&format!("/v1/events/{event}/counter/orders"), order);
+        order_path(event, &order)
     }
 }
 
@@ -63,41 +60,33 @@ fn order_path(event: u64, order: &Value) -> String {
     format!("/v1/events/{event}/orders/{id}")
 }
 
-fn show(house: &House, organiser: &str) -> u64 {
-    let event = house.event(organiser);
-    let starts_at = moment(now_ms() + 30 * 86_400_000);
-    house.done(
+fn open_event(node: &TestNode, organiser: &str) -> u64 {
+    let event = node.add_event(organiser);
+    let starts_at = rfc3339(now_ms() + 30 * 86_400_000);
+    node.call_ok(
         "PATCH",
         &format!("/v1/events/{event}"),
         &json!({ "starts_at": starts_at }).to_string(),
     );
-    house.put_on_sale(event);
-    house.done("PUT", &format!("/v1/events/{event}/policy"), POLICY);
+    node.put_on_sale(event);
+    node.put(&format!("/v1/events/{event}/policy"), POLICY);
     event
 }
 
-fn staff<'a>(house: &'a House, role: &str) -> Staff<'a> {
-    let asked = json!({ "role": role, "organiser": OURS, "partner_id": (role == "box-office").then_some(1) });
-    Staff {
-        house,
-        key: house.done("POST", "/v1/keys", &asked.to_string())["key"]
-            .as_str()
-            .unwrap()
-            .into(),
-    }
+fn staff<'a>(node: &'a TestNode, role: &str) -> Staff<'a> {
+    let request = json!({ "role": role, "organiser": OPERA, "partner_id": (role == "box-office").then_some(1) });
+    let created = node.post("/v1/keys", &request.to_string());
+    let key = created["key"].as_str().unwrap().into();
+    Staff { node, key }
 }
 
 #[test]
 fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
-    let house = House::start();
-    let (event, clerk, manager) = (
-        show(&house, OURS),
-        staff(&house, "box-office"),
-        staff(&house, "organiser"),
-    );
-    let money = |order: &str| {
-        ["returned", "refund_owed"].map(|field| house.done("GET", order, "")[field].clone())
-    };
+    let node = TestNode::start();
+    let event = open_event(&node, OPERA);
+    let [clerk, manager] = ["box-office", "organiser"].map(|role| staff(&node, role));
+    let money =
+        |order: &str| ["returned", "refund_owed"].map(|field| node.get(order)[field].clone());
     let mistake = clerk.sell(event, 2);
     assert_eq!(
         clerk.post(&format!("{mistake}/cancel"), json!({}))["seats"],
@@ -122,16 +111,12 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     manager.post(&route, full("Ada is ill"));
     assert_eq!(money(&order), [4_500, 1_500]);
     let payments = || {
-        let receipt = house.done("GET", &format!("{order}/receipt"), "");
+        let receipt = node.get(&format!("{order}/receipt"));
         let listed = receipt["payments"].as_array().unwrap();
         Vec::from_iter(listed.iter().map(|it| it["amount"].as_i64().unwrap()))
     };
     assert_eq!(payments(), [9_000, -3_000]);
-    house.done(
-        "POST",
-        &format!("{order}/refund-paid"),
-        r#"{"amount": "15.00"}"#,
-    );
+    node.post(&format!("{order}/refund-paid"), r#"{"amount": "15.00"}"#);
     assert_eq!(payments(), [9_000, -3_000, -1_500]);
     manager.post(
         &format!("{order}/take-back"),
@@ -140,36 +125,24 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
 
     let notes = |key: &str| {
         [1_usize, 2]
-            .map(|at| house.ask(key, "GET", &order, "").json()["reversals"][at]["note"].clone())
+            .map(|at| node.call_as(key, "GET", &order, "").json()["reversals"][at]["note"].clone())
     };
     assert_eq!(notes(&clerk.key), ["Ada is ill", "Ada is away"]);
-    let auditor = house.done("POST", "/v1/keys", r#"{"role": "auditor"}"#);
+    let auditor = node.post("/v1/keys", r#"{"role": "auditor"}"#);
     assert_eq!(notes(auditor["key"].as_str().unwrap()), ["***"; 2]);
-    let dump = house.ask(
-        house.local.operator_key(),
-        "POST",
-        &format!("/v1/events/{event}/dump"),
-        "",
-    );
+    let dump = node.call("POST", &format!("/v1/events/{event}/dump"), "");
     assert!(dump.status == 200 && !String::from_utf8_lossy(&dump.body).contains("Ada is"));
-    house.done(
-        "POST",
-        "/v1/subjects/erase",
-        r#"{"mail": "ada@buyer.example"}"#,
-    );
+    node.post("/v1/subjects/erase", r#"{"mail": "ada@buyer.example"}"#);
     assert_eq!(notes(&clerk.key), [""; 2]);
 }
 
 #[test]
 fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
-    let house = House::start();
-    let ([friday, saturday, foreign], clerk) = (
-        [OURS, OURS, OTHERS].map(|it| show(&house, it)),
-        staff(&house, "box-office"),
-    );
+    let node = TestNode::start();
+    let [friday, saturday, foreign] = [OPERA, OPERA, CIRCUS].map(|it| open_event(&node, it));
+    let clerk = staff(&node, "box-office");
     let seats = json!([{ "section": 0, "seat": 0 }]);
-    house.done(
-        "POST",
+    node.post(
         &format!("/v1/events/{friday}/block"),
         &json!({ "seats": seats, "purpose": "Director" }).to_string(),
     );
@@ -179,17 +152,13 @@ fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
         friday,
         &clerk.post(&route, json!({ "places": [1], "seats": seats })),
     );
-    assert_eq!(house.done("GET", &moved, "")["state"], "paid");
+    assert_eq!(node.get(&moved)["state"], "paid");
     assert_eq!(
         clerk.post(&route, json!({ "seats": seats }))["reason"],
         "SEAT_TAKEN"
     );
 
-    house.done(
-        "PUT",
-        &format!("{order}/tickets/2/holder"),
-        r#"{"holder": "Bo"}"#,
-    );
+    node.put(&format!("{order}/tickets/2/holder"), r#"{"holder": "Bo"}"#);
     let hold = clerk.hold(saturday, 1);
     let to = |event: u64, total: i64| json!({ "other_event": { "event_id": event, "hold_id": hold["hold_id"], "total": total }, "method": "cash" });
     assert_eq!(
@@ -207,48 +176,35 @@ fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
         "EXCHANGE_UNEVEN"
     );
     let rebooked = order_path(saturday, &clerk.post(&route, to(saturday, 3_000)));
-    assert_eq!(
-        house.done("GET", &rebooked, "")["tickets"][0]["holder"],
-        "Bo"
-    );
-    assert_eq!(house.done("GET", &order, "")["state"], "cancelled");
+    assert_eq!(node.get(&rebooked)["tickets"][0]["holder"], "Bo");
+    assert_eq!(node.get(&order)["state"], "cancelled");
     for event in [friday, saturday] {
-        assert_eq!(
-            house.done("GET", &format!("/v1/events/{event}"), "")["seats"]["sold"],
-            1
-        );
+        assert_eq!(node.get(&format!("/v1/events/{event}"))["seats"]["sold"], 1);
     }
 }
 
-/// The exchanges that are ready when the node is killed.
+/// The number of exchanges that are started before the node is killed.
 const EXCHANGES: u64 = 16;
 
-fn sold(house: &House, events: [u64; 2]) -> [u64; 2] {
+fn sold(node: &TestNode, events: [u64; 2]) -> [u64; 2] {
     events.map(|event| {
         until("the event has a leader", || {
-            let summary = house.ask(
-                house.local.operator_key(),
-                "GET",
-                &format!("/v1/events/{event}"),
-                "",
-            );
+            let summary = node.call("GET", &format!("/v1/events/{event}"), "");
             summary.json()["seats"]["sold"].as_u64()
         })
     })
 }
 
-fn kill_and_restart(house: &mut House) {
-    house.local.kill(0);
-    house.local.restart(0).unwrap();
-    house.local.wait_ready(0, Duration::from_secs(60)).unwrap();
+fn kill_and_restart(node: &mut TestNode) {
+    node.local.kill(0);
+    node.local.restart(0).unwrap();
+    node.local.wait_ready(0, Duration::from_secs(60)).unwrap();
 }
 
-/// Starts exchanges that overlap, so that each is at another step, and kills the node. Returns the old and new event.
-fn interrupt_exchanges(house: &mut House) -> [u64; 2] {
-    let ([old, new], clerk) = (
-        [OURS; 2].map(|it| show(house, it)),
-        staff(house, "box-office"),
-    );
+/// Starts staggered exchanges, so that each is at a different step, and kills the node. Returns the old and new event.
+fn interrupt_exchanges(node: &mut TestNode) -> [u64; 2] {
+    let [old, new] = [OPERA; 2].map(|it| open_event(node, it));
+    let clerk = staff(node, "box-office");
     let requests = Vec::from_iter((0..EXCHANGES).map(|_| {
         let cart =
             json!({ "event_id": new, "hold_id": clerk.hold(new, 1)["hold_id"], "total": 3_000 });
@@ -258,13 +214,9 @@ fn interrupt_exchanges(house: &mut House) -> [u64; 2] {
         )
     }));
     let started = Instant::now();
-    assert_eq!(
-        house
-            .ask(&clerk.key, "POST", &requests[0].0, &requests[0].1)
-            .status,
-        200
-    );
-    let (pause, address) = (started.elapsed() / 8, &house.local.nodes()[0].http_address);
+    let (path, body) = &requests[0];
+    assert_eq!(node.call_as(&clerk.key, "POST", path, body).status, 200);
+    let (pause, address) = (started.elapsed() / 8, &node.local.nodes()[0].http_address);
     let _unanswered = Vec::from_iter(requests[1..].iter().map(|(path, body)| {
         let (key, length) = (&clerk.key, body.len());
         let head =
@@ -276,33 +228,31 @@ fn interrupt_exchanges(house: &mut House) -> [u64; 2] {
         std::thread::sleep(pause);
         stream
     }));
-    kill_and_restart(house);
+    kill_and_restart(node);
     [old, new]
 }
 
 #[test]
 fn node_finishes_date_exchanges_that_a_crash_interrupted() {
-    let mut house = House::start_with(|config| config.privacy.retention_every_s = 86_400);
-    let tickets = |house: &House, events| sold(house, events).iter().sum::<u64>();
+    let mut node = TestNode::start_with(|config| config.privacy.retention_every_s = 86_400);
+    let tickets = |node: &TestNode, events| sold(node, events).iter().sum::<u64>();
     let interrupted = (0..30).find_map(|_| {
-        let events = interrupt_exchanges(&mut house);
-        assert!(tickets(&house, events) >= EXCHANGES, "a buyer has no seat");
-        (tickets(&house, events) > EXCHANGES).then_some(events)
+        let events = interrupt_exchanges(&mut node);
+        assert!(tickets(&node, events) >= EXCHANGES, "a buyer has no seat");
+        (tickets(&node, events) > EXCHANGES).then_some(events)
     });
     let events = interrupted.expect("no crash left a buyer with both seats");
-    let [_, moved] = sold(&house, events);
+    let [_, moved] = sold(&node, events);
 
-    house
-        .local
+    node.local
         .reconfigure(0, |config| config.privacy.retention_every_s = 1)
         .unwrap();
-    kill_and_restart(&mut house);
-    until("the old tickets are taken back", || {
-        (sold(&house, events) == [EXCHANGES - moved, moved]).then_some(())
+    kill_and_restart(&mut node);
+    until("the old tickets are cancelled", || {
+        (sold(&node, events) == [EXCHANGES - moved, moved]).then_some(())
     });
-    let totals = events.map(|event| {
-        house.done("GET", &format!("/v1/events/{event}/takings"), "")["totals"].take()
-    });
+    let totals =
+        events.map(|event| node.get(&format!("/v1/events/{event}/takings"))["totals"].take());
     let net = |method: &str| -> i64 {
         let rows = totals
             .iter()

@@ -1,39 +1,38 @@
-//! Saved halls, and the house seats of an event.
+//! Saved halls, and house seats: blocked seats that only the venue's box office may sell.
 
 use serde_json::{Value, json};
 
-use crate::admin::matrix::house::{House, OTHERS, OURS, id, id_text};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, id, id_text};
 
-/// Returns a request that replaces this version of a hall without seats.
+/// Returns a request that replaces the given version of a hall with an empty plan.
 pub fn empty(version: u32) -> Value {
-    json!({ "name": "Studio", "organiser": OURS, "version": version, "plan": { "name": "", "categories": [], "zones": [] } })
+    json!({ "name": "Studio", "organiser": OPERA, "version": version, "plan": { "name": "", "categories": [], "zones": [] } })
 }
 
 /// Saves a hall, and returns its ID.
-pub fn save(house: &House) -> String {
+pub fn save(node: &TestNode) -> String {
     let id = id_text(&id());
-    house.done("PUT", &format!("/v1/halls/{id}"), &empty(0).to_string());
+    node.put(&format!("/v1/halls/{id}"), &empty(0).to_string());
     id
 }
 
 #[test]
 fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
-    let mut house = House::start();
-    let [ours, theirs] = [OURS, OTHERS].map(|name| {
-        house
-            .key(json!({ "role": "organiser", "organiser": name }))
+    let mut node = TestNode::start();
+    let [own_key, other_key] = [OPERA, CIRCUS].map(|name| {
+        node.add_key(json!({ "role": "organiser", "organiser": name }))
             .1
     });
-    let ask = |method, path: &str, body: &str| house.ask(&ours, method, path, body);
+    let call = |method, path: &str, body: &str| node.call_as(&own_key, method, path, body);
     let sketch = "[[section]]\nname = 'Arena'\nrows = 100\nseats = 200\nwheelchair = '1/1-4'";
-    let plan = ask("POST", "/v1/plans/convert", sketch).json()["plan"].take();
+    let plan = call("POST", "/v1/plans/convert", sketch).json()["plan"].take();
     let noise = (0..1_u32 << 17).map(|at| format!("{:08x}", at.wrapping_mul(2_654_435_761)));
     let document = json!({ "background": noise.collect::<String>() });
-    let path = format!("/v1/halls/{}", save(&house));
+    let path = format!("/v1/halls/{}", save(&node));
     let body =
         json!({ "name": "Arena", "version": 1, "plan": plan, "document": document }).to_string();
     for _attempt in 0..2 {
-        let saved = ask("PUT", &path, &body).json();
+        let saved = call("PUT", &path, &body).json();
         assert_eq!(
             [&saved["version"], &saved["seats"], &saved["wheelchair"]],
             [2, 20_000, 4],
@@ -41,57 +40,58 @@ fn hall_of_20000_seats_is_saved_reused_and_exported_by_its_organiser() {
         );
     }
     assert_eq!(
-        ask("PUT", &path, &empty(1).to_string()).problem(),
+        call("PUT", &path, &empty(1).to_string()).problem(),
         "HALL_CHANGED"
     );
     assert_eq!(
-        ask("PUT", &path, r#"{"name": "A", "plan": 1}"#).problem(),
+        call("PUT", &path, r#"{"name": "A", "plan": 1}"#).problem(),
         "INVALID_PLAN"
     );
-    assert!(ask("GET", &path, "").json()["document"] == document);
+    assert!(call("GET", &path, "").json()["document"] == document);
     assert_eq!(
-        house.ask(&theirs, "GET", "/v1/halls", "").json()["halls"],
+        node.call_as(&other_key, "GET", "/v1/halls", "").json()["halls"],
         json!([])
     );
     assert_eq!(
-        ask("GET", "/v1/halls", "").json()["halls"][0]["name"],
+        call("GET", "/v1/halls", "").json()["halls"][0]["name"],
         "Arena"
     );
 
-    let export = ask("GET", &format!("{path}/plan?form=pretix"), "").text();
+    let export = call("GET", &format!("{path}/plan?form=pretix"), "").text();
     assert!(!export.contains("aisle_after") && !export.contains("\"stage\""));
-    let event = ask("POST", "/v1/events?name=Gala", &export).json()["event_id"].take();
-    let layout =
-        |of: &str| ask("GET", &format!("{of}/layout?form=positions"), "").json()["sections"].take();
-    let drawn = layout(&path);
-    assert_eq!(ask("DELETE", &path, "").status, 204);
-    assert_eq!(ask("GET", &path, "").problem(), "UNKNOWN_HALL");
-    assert!(drawn.is_array() && layout(&format!("/v1/events/{event}")) == drawn);
+    let event = call("POST", "/v1/events?name=Gala", &export).json()["event_id"].take();
+    let layout = |base: &str| {
+        call("GET", &format!("{base}/layout?form=positions"), "").json()["sections"].take()
+    };
+    let sections = layout(&path);
+    assert_eq!(call("DELETE", &path, "").status, 204);
+    assert_eq!(call("GET", &path, "").problem(), "UNKNOWN_HALL");
+    assert!(sections.is_array() && layout(&format!("/v1/events/{event}")) == sections);
 }
 
 #[test]
 fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
-    let mut house = House::start();
+    let mut node = TestNode::start();
     let [clerk, agency] = [true, false].map(|all| {
-        house
-            .key(json!({ "role": "box-office", "organiser": OURS, "partner_id": 1, "all_orders": all }))
-            .1
+        node.add_key(
+            json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": all }),
+        )
+        .1
     });
-    let event = house.event(OURS);
-    house.put_on_sale(event);
+    let event = node.add_event(OPERA);
+    node.put_on_sale(event);
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
-    house.done("PATCH", &path(""), r#"{"starts_at": "2099-01-01"}"#);
+    node.call_ok("PATCH", &path(""), r#"{"starts_at": "2099-01-01"}"#);
     let seats = json!([{ "section": 0, "seat": 2, "count": 2 }]);
-    house.done(
-        "POST",
+    node.post(
         &path("/block"),
         &json!({ "seats": seats, "purpose": "Press" }).to_string(),
     );
-    let kept = house.done("GET", &path("/blocked"), "")["purposes"].take();
-    assert_eq!(kept[0]["house_seats"], true);
+    let blocks = node.get(&path("/blocked"))["purposes"].take();
+    assert_eq!(blocks[0]["house_seats"], true);
     let hold = |key: &str, house_seats: bool| {
         let body = json!({ "lines": [{ "seats": seats }], "house_seats": house_seats });
-        house.ask(key, "POST", &path("/counter/holds"), &body.to_string())
+        node.call_as(key, "POST", &path("/counter/holds"), &body.to_string())
     };
     assert_eq!(
         [hold(&agency, true).status, hold(&clerk, false).status],
@@ -99,35 +99,19 @@ fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
     );
     let order =
         json!({ "hold_id": hold(&clerk, true).json()["hold_id"], "payment_reference": "cash" });
-    assert_eq!(
-        house
-            .ask(&clerk, "POST", &path("/counter/orders"), &order.to_string())
-            .status,
-        200
-    );
-    assert_eq!(
-        house.done("GET", &path("/blocked"), "")["purposes"],
-        json!([])
-    );
-    assert_eq!(
-        house.done("GET", &path("/blocked"), "")["including_sold"],
-        kept
-    );
+    let sold = node.call_as(&clerk, "POST", &path("/counter/orders"), &order.to_string());
+    assert_eq!(sold.status, 200);
+    assert_eq!(node.get(&path("/blocked"))["purposes"], json!([]));
+    assert_eq!(node.get(&path("/blocked"))["including_sold"], blocks);
 
-    house.done("POST", &path("/series"), r#"{"every": "day", "count": 2}"#);
-    let all = house.done("GET", "/v1/events", "")["events"].take();
+    node.post(&path("/series"), r#"{"every": "day", "count": 2}"#);
+    let all = node.get("/v1/events")["events"].take();
     let copy = all
         .as_array()
         .unwrap()
         .iter()
         .find(|it| it["series_id"] == event && it["event_id"] != event)
         .unwrap();
-    assert_eq!(
-        house.done(
-            "GET",
-            &format!("/v1/events/{}/blocked", copy["event_id"]),
-            ""
-        )["purposes"],
-        kept
-    );
+    let blocked = format!("/v1/events/{}/blocked", copy["event_id"]);
+    assert_eq!(node.get(&blocked)["purposes"], blocks);
 }

@@ -1,38 +1,35 @@
-//! Imports through the HTTP API of real nodes: at the door, in refunds and erasures, and when a node dies.
+//! Imports through the HTTP API: imported tickets at check-in, in refunds and in erasures, and a crash during an
+//! import.
 
 use onsale::config::Config;
 use serde_json::{Value, json};
 use tools::load::venue;
 
-use crate::admin::ask::{Asked, event, post, put, until};
+use crate::admin::client::{ApiCall, create_event, post, put, until};
 
 const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 30 }\n";
 
 #[track_caller]
-fn done(asked: Asked) -> Value {
-    let answer = asked.send(1);
-    assert!(answer.status < 300, "{}", answer.text());
-    answer.json()
+fn send_ok(request: ApiCall) -> Value {
+    let response = request.send(1);
+    assert!(response.status < 300, "{}", response.text());
+    response.json()
 }
 
 #[test]
 fn promo_codes_are_added_all_or_none() {
-    let path = format!("/v1/events/{}", event("Codes"));
+    let path = format!("/v1/events/{}", create_event("Codes"));
     let prices = PRICES.replace("Any", "Front = 30, Middle = 30, Back")
         + "rule = { id = 'vip', kind = 'percent', off = 50, uses_per_code = 1 }";
-    done(put(&format!("{path}/prices"), &prices));
+    send_ok(put(&format!("{path}/prices"), &prices));
     let import = |file: &str| post(&format!("{path}/imports?kind=promo-codes"), file);
-    assert!(
-        import("Code\nAB-12\n1.2E+11\n")
-            .send(0)
-            .text()
-            .contains("row 3")
-    );
+    let error = import("Code\nAB-12\n1.2E+11\n").send(0).text();
+    assert!(error.contains("row 3"));
     for (file, counts) in [
         ("Code\nAB-12\nn/a\n", [1, 0]),
         ("Code\nab12\nCD-34\n", [1, 1]),
     ] {
-        let report = done(import(file));
+        let report = send_ok(import(file));
         assert_eq!([&report["added"], &report["existing"]], counts);
     }
 }
@@ -41,18 +38,14 @@ fn promo_codes_are_added_all_or_none() {
 fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     let local = crate::support::nodes::start(1, Config::default());
     let call = |method, path: &str, body: &str| {
-        let answer = Asked::by(&local, method, path)
+        let response = ApiCall::new(&local, method, path)
             .body(body)
             .send_to(&local.nodes()[0].http_address);
-        assert!(answer.status < 300, "{path}: {}", answer.text());
-        answer.json()
+        assert!(response.status < 300, "{path}: {}", response.text());
+        response.json()
     };
-    let plan = call(
-        "POST",
-        "/v1/plans/seat-list?name=Hall",
-        "Row,Seat,Band\nA,1-9,Any\n",
-    )["plan"]
-        .to_string();
+    let seats = "Row,Seat,Band\nA,1-9,Any\n";
+    let plan = call("POST", "/v1/plans/seat-list?name=Hall", seats)["plan"].to_string();
     let event = call("POST", "/v1/events?name=Migrated", &plan)["event_id"].clone();
     let path = |tail: &str| format!("/v1/events/{event}/{tail}");
     call("PUT", &path("prices"), PRICES);
@@ -65,35 +58,20 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
         let listed = call("GET", &format!("/v1/orders?event={event}"), "");
         listed["orders"][0]["order_id"].as_str().map(str::to_owned)
     });
-    let scan = |by: &str, text: &str| {
-        call(
-            "POST",
-            &path("gate/redeem"),
-            &json!({ "gate": "main", by: text }).to_string(),
-        )["reason"]
-            .clone()
+    let scan = |field: &str, text: &str| {
+        let body = json!({ "gate": "main", field: text }).to_string();
+        call("POST", &path("gate/redeem"), &body)["reason"].take()
     };
 
-    assert_eq!(
-        [
-            scan("code", "OLD-1"),
-            scan("name", "Old-1"),
-            scan("code", "Old-2")
-        ],
-        ["", "already_redeemed", "invalid"]
-    );
-    call(
-        "POST",
-        &path(&format!("orders/{order}/tickets/2/reissue")),
-        "",
-    );
+    assert_eq!(scan("code", "OLD-1"), "");
+    assert_eq!(scan("name", "Old-1"), "already_redeemed");
+    assert_eq!(scan("code", "Old-2"), "invalid");
+    let reissue = path(&format!("orders/{order}/tickets/2/reissue"));
+    call("POST", &reissue, "");
     assert_eq!(scan("number", "77-123"), "revoked");
 
-    call(
-        "POST",
-        "/v1/subjects/erase",
-        r#"{"mail": "ada@example.org"}"#,
-    );
+    let subject = r#"{"mail": "ada@example.org"}"#;
+    call("POST", "/v1/subjects/erase", subject);
     let bundle = call("GET", &path("gate/bundle"), "");
     assert!(!bundle.to_string().contains("Byron"));
     let offline = tickets::Scanner::new(serde_json::from_value(bundle).unwrap()).unwrap();
@@ -104,11 +82,8 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     });
     assert_eq!(reasons, ["", "revoked"]);
 
-    call(
-        "POST",
-        &path(&format!("orders/{order}/refund")),
-        r#"{"reason": "ill"}"#,
-    );
+    let refund = path(&format!("orders/{order}/refund"));
+    call("POST", &refund, r#"{"reason": "ill"}"#);
     assert_eq!(scan("code", "0555"), "canceled");
     assert!(call("GET", &path("debts"), "").to_string().contains(&order));
 }
@@ -120,12 +95,12 @@ fn cluster_ends_the_import_of_a_node_that_died() {
     let mut local = crate::support::nodes::start(3, Config::default());
     let addresses = Vec::from_iter(local.nodes().iter().map(|node| node.http_address.clone()));
     let created =
-        Asked::by(&local, "POST", "/v1/events?name=Gala").bytes(&venue::plan("Hall", 1, 4_000));
+        ApiCall::new(&local, "POST", "/v1/events?name=Gala").bytes(&venue::plan("Hall", 1, 4_000));
     let event = created.send_to(&addresses[0]).json()["event_id"]
         .as_u64()
         .unwrap();
     let leader = local
-        .index_of(until("somebody leads", || {
+        .index_of(until("there is a leader", || {
             local.api().event(event).ok()?.leader
         }))
         .unwrap();
@@ -135,10 +110,10 @@ fn cluster_ends_the_import_of_a_node_that_died() {
         String::from_iter((0..GUESTS).map(|number| format!("Guest{number}\n")))
     );
     let import = |local: &tools::local::Local| {
-        Asked::by(local, "POST", &format!("{path}/imports?kind=guests")).body(&file)
+        ApiCall::new(local, "POST", &format!("{path}/imports?kind=guests")).body(&file)
     };
     let seats = |local: &tools::local::Local| {
-        let summary = Asked::by(local, "GET", &path).send_to(other).json();
+        let summary = ApiCall::new(local, "GET", &path).send_to(other).json();
         summary["seats"]["held"]
             .as_u64()
             .zip(summary["seats"]["sold"].as_u64())
@@ -152,7 +127,7 @@ fn cluster_ends_the_import_of_a_node_that_died() {
         });
         local.kill(leader);
     });
-    // The import cannot end sooner unless it was decided, and `until` allows too little time for this too.
+    // An undecided import is aborted only after this delay, which leaves too little of the timeout of `until`.
     std::thread::sleep(std::time::Duration::from_millis(
         domain::import::ABORT_AFTER_MS,
     ));

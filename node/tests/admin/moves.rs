@@ -1,4 +1,4 @@
-//! An event changes its group on real nodes while buyers buy from it.
+//! Moving an event to another Raft group while it is selling.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,50 +12,51 @@ use tools::load::connect::{Bearer, Tcp};
 use tools::load::{Answer, Call, Client, Line, venue};
 use tools::local::Local;
 
-use crate::admin::ask::{Asked, until};
 use crate::admin::backup::{confirm, hold, open_event};
+use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::{new_event, start};
 use crate::support::partner::{confirm_call, new_keys};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
+#[derive(Clone, Copy)]
 struct Load {
     replicas: u32,
-    /// Of 1,000 seats each.
+    /// Each section has 1,000 seats.
     sections: u32,
     buyers: u64,
-    /// Between two purchases of a buyer, once the event has its first orders.
-    rest: Duration,
-    /// Orders before the first move.
+    /// The delay between a buyer's purchases, once the event has `orders` orders.
+    pause: Duration,
+    /// The number of orders to sell before the first move.
     orders: u64,
 }
 
 /// Groups have one replica each, so that the source, the target and the node that is called differ.
 #[test]
 fn no_call_fails_and_no_order_is_lost_while_an_event_moves() {
-    move_under(Load {
+    move_under_load(Load {
         replicas: 1,
         sections: 20,
         buyers: 4,
-        rest: Duration::from_millis(20),
+        pause: Duration::from_millis(20),
         orders: 50,
     });
 }
 
 #[test]
 #[ignore = "slow: moves a sale of 100,000 orders"]
-fn the_pause_of_a_large_hot_sale() {
-    move_under(Load {
+fn large_event_moves_under_heavy_load() {
+    move_under_load(Load {
         replicas: 3,
         sections: 200,
         buyers: 256,
-        rest: Duration::from_millis(20),
+        pause: Duration::from_millis(20),
         orders: 100_000,
     });
 }
 
 #[test]
-fn an_operators_erasure_waits_until_the_old_copy_of_a_moved_event_is_gone() {
+fn erasure_waits_until_the_old_copy_of_a_moved_event_is_deleted() {
     let mut base = Config::default();
     (base.cluster.sale_groups, base.log.segment_mib) = (2, 4);
     (base.sale.move_keep_s, base.sale.move_pause_max_ms) = (3, 20_000);
@@ -65,33 +66,31 @@ fn an_operators_erasure_waits_until_the_old_copy_of_a_moved_event_is_gone() {
     let group = local.api().event(event).unwrap().group;
     move_to(&local, 0, event, 3 - group);
 
-    let (address, body) = (
-        &local.nodes()[0].http_address,
-        json!({ "mail": mail }).to_string(),
-    );
-    let erased = Asked::by(&local, "POST", "/v1/subjects/erase")
+    let address = &local.nodes()[0].http_address;
+    let body = json!({ "mail": mail }).to_string();
+    let erased = ApiCall::new(&local, "POST", "/v1/subjects/erase")
         .body(&body)
         .send_to(address);
     assert_eq!(erased.status, 200, "{}", erased.text());
     assert_eq!(erased.json()["erased"], 1);
-    let shown = Asked::by(&local, "GET", &format!("/v1/events/{event}"))
+    let summary = ApiCall::new(&local, "GET", &format!("/v1/events/{event}"))
         .send_to(address)
         .json();
     assert!(
-        shown["group"] == 3 - group && shown["moving"].is_null(),
-        "{shown}"
+        summary["group"] == 3 - group && summary["moving"].is_null(),
+        "{summary}"
     );
 }
 
 #[derive(Default)]
-struct Buying {
+struct Progress {
     orders: AtomicU64,
-    /// The longest call since it was last taken, in milliseconds.
+    /// The duration of the longest call since the last reset.
     longest_ms: AtomicU64,
-    is_over: AtomicBool,
+    stop: AtomicBool,
 }
 
-fn move_under(load: Load) {
+fn move_under_load(load: Load) {
     let mut base = Config::default();
     (base.cluster.replicas, base.cluster.sale_groups) = (load.replicas, 3);
     (base.sale.move_keep_s, base.sale.move_pause_max_ms) = (0, 20_000);
@@ -105,91 +104,94 @@ fn move_under(load: Load) {
     for node in local.nodes() {
         until("the node knows the key and the event", || {
             let path = format!("/v1/events/{event}");
-            let partners =
-                Asked::nobody("GET", &path).header("authorization", &format!("Bearer {key}"));
-            let status = |asked: Asked| asked.send_to(&node.http_address).status;
-            ((status(partners), status(Asked::by(&local, "GET", &path))) == (403, 200))
+            let as_partner =
+                ApiCall::anonymous("GET", &path).header("authorization", &format!("Bearer {key}"));
+            let status = |request: ApiCall| request.send_to(&node.http_address).status;
+            ((
+                status(as_partner),
+                status(ApiCall::new(&local, "GET", &path)),
+            ) == (403, 200))
                 .then_some(())
         });
     }
-    let (buying, runtime) = (
-        Arc::new(Buying::default()),
-        tokio::runtime::Runtime::new().unwrap(),
-    );
+    let progress = Arc::new(Progress::default());
+    let runtime = tokio::runtime::Runtime::new().unwrap();
     let (addresses, key) = (local.partner_addresses(), Bearer::new(&key).unwrap());
-    let (first, rest, shared) = (load.orders, load.rest, Arc::clone(&buying));
+    let shared = Arc::clone(&progress);
     let buyers = runtime.spawn(async move {
         let client = Client::session(Arc::new(Tcp), addresses, key);
-        let buyers =
-            (0..load.buyers).map(|buyer| buy(&client, event, buyer, (first, rest), &shared));
+        let buyers = (0..load.buyers).map(|buyer| buy(&client, event, buyer, load, &shared));
         join_all(buyers).await.concat()
     });
     let sell = |more: u64| {
-        let goal = buying.orders.load(Ordering::SeqCst) + more;
-        while buying.orders.load(Ordering::SeqCst) < goal && !buyers.is_finished() {
+        let goal = progress.orders.load(Ordering::SeqCst) + more;
+        while progress.orders.load(Ordering::SeqCst) < goal && !buyers.is_finished() {
             std::thread::sleep(Duration::from_millis(10));
         }
     };
-    sell(first);
+    sell(load.orders);
     for node in 0..3 {
         group = group % 3 + 1;
-        buying.longest_ms.store(0, Ordering::SeqCst);
+        progress.longest_ms.store(0, Ordering::SeqCst);
         let moved = move_to(&local, node, event, group);
         sell(3 * load.buyers);
         println!(
             "{moved}; the longest call took {} ms",
-            buying.longest_ms.load(Ordering::SeqCst)
+            progress.longest_ms.load(Ordering::SeqCst)
         );
         assert_eq!(moved["to_group"], group);
     }
-    buying.is_over.store(true, Ordering::SeqCst);
+    progress.stop.store(true, Ordering::SeqCst);
     let seats = runtime.block_on(buyers).expect("no call has failed");
     assert_eq!(
         seats.iter().collect::<BTreeSet<_>>().len(),
         seats.len(),
         "a seat was sold twice"
     );
-    let shown = api.event_proved(event).unwrap();
-    assert_eq!((shown.group, shown.seats.sold), (group, seats.len() as u64));
-    let again = move_to(&local, 0, event, group);
+    let summary = api.event_proved(event).unwrap();
     assert_eq!(
-        (&again["from_group"], &again["copied_bytes"]),
+        (summary.group, summary.seats.sold),
+        (group, seats.len() as u64)
+    );
+    let repeat = move_to(&local, 0, event, group);
+    assert_eq!(
+        (&repeat["from_group"], &repeat["copied_bytes"]),
         (&json!(group), &json!(0))
     );
     for (group, reason) in [(0, "BAD_REQUEST"), (9, "UNKNOWN_GROUP")] {
-        assert_eq!(ask(&local, 0, event, group).problem(), reason);
+        assert_eq!(request_move(&local, 0, event, group).problem(), reason);
     }
 }
 
-fn ask(local: &Local, node: usize, event: u64, group: u32) -> crate::admin::ask::Replied {
-    let asked = Asked::by(local, "POST", &format!("/v1/events/{event}/move"));
-    let asked = asked.body(&json!({ "group": group }).to_string());
-    asked.send_to(&local.nodes()[node].http_address)
+fn request_move(local: &Local, node: usize, event: u64, group: u32) -> crate::admin::client::Reply {
+    let request = ApiCall::new(local, "POST", &format!("/v1/events/{event}/move"));
+    let request = request.body(&json!({ "group": group }).to_string());
+    request.send_to(&local.nodes()[node].http_address)
 }
 
-/// Asks until the move before has ended.
+/// Moves the event, and retries while the previous move is still finishing.
 fn move_to(local: &Local, node: usize, event: u64, group: u32) -> Value {
     until("the event moves", || {
-        let answer = ask(local, node, event, group);
+        let response = request_move(local, node, event, group);
         assert!(
-            [200, 409, 503, 504].contains(&answer.status),
+            [200, 409, 503, 504].contains(&response.status),
             "{}",
-            answer.text()
+            response.text()
         );
-        (answer.status == 200).then(|| answer.json())
+        (response.status == 200).then(|| response.json())
     })
 }
 
-/// Buys one seat after the other, and returns them.
+/// Buys one seat at a time until it is stopped, and returns the seats.
 async fn buy(
     client: &Client,
     event: u64,
     seed: u64,
-    (first, rest): (u64, Duration),
-    buying: &Buying,
+    load: Load,
+    progress: &Progress,
 ) -> Vec<String> {
     let (mut keys, mut sold, mut last_index) = (new_keys(seed), Vec::new(), 0);
-    while !buying.is_over.load(Ordering::SeqCst) {
+    while !progress.stop.load(Ordering::SeqCst) {
         keys.tick(tokio::time::Instant::now());
         let [hold, buyer, order] = std::array::from_fn(|_| keys.make());
         let (pass, lines, payment) = (String::new(), vec![Line::best(1)], "paid".into());
@@ -202,23 +204,23 @@ async fn buy(
         };
         let mut seat = String::new();
         for call in [place, confirm_call(hold, order, payment)] {
-            let asked = Instant::now();
-            let answer = client.call(event, keys.make(), call, PATIENCE).await;
+            let sent_at = Instant::now();
+            let response = client.call(event, keys.make(), call, TIMEOUT).await;
             let Ok(Answer::Done {
                 log_index, seats, ..
-            }) = answer
+            }) = response
             else {
-                panic!("{answer:?}");
+                panic!("{response:?}");
             };
-            buying
+            progress
                 .longest_ms
-                .fetch_max(asked.elapsed().as_millis() as u64, Ordering::SeqCst);
-            assert!(log_index > last_index, "the log index went back");
+                .fetch_max(sent_at.elapsed().as_millis() as u64, Ordering::SeqCst);
+            assert!(log_index > last_index, "the log index did not increase");
             (last_index, seat) = (log_index, format!("{seats:?}"));
         }
         sold.push(seat);
-        if buying.orders.fetch_add(1, Ordering::SeqCst) >= first {
-            tokio::time::sleep(rest).await;
+        if progress.orders.fetch_add(1, Ordering::SeqCst) >= load.orders {
+            tokio::time::sleep(load.pause).await;
         }
     }
     sold

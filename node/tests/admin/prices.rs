@@ -1,4 +1,4 @@
-//! Price lists put through the API, and what tickets cost by them at the partners' door.
+//! Setting, checking and explaining price lists through the admin API, and the quotes that partners get from them.
 
 use proto::channel::v1::prices_service_client::PricesServiceClient;
 use proto::channel::v1::{QuoteLine, QuoteTicketsRequest, SkipReason, TicketCount};
@@ -6,17 +6,17 @@ use tonic::Request;
 use tonic::transport::Endpoint;
 
 use crate::admin::CLUSTER;
-use crate::admin::ask::{event, get, patch, post, put, until};
+use crate::admin::client::{create_event, get, patch, post, put, until};
 
 const LIST: &str = "zone = \"Europe/Berlin\"\ncurrency = \"EUR\"\ntype = { id = \"adult\" }\n\
                     prices = { Front = 30, Middle = 25, Back = 20 }\n\
                     [[rule]]\nid = \"matinee\"\nkind = \"percent\"\noff = 20\n\
                     slot = { weekdays = [6, 7], from = \"14:00\", until = \"17:00\" }\n";
 
-/// What one ticket of the first category costs, and why it costs no less.
+/// Returns the price of one ticket of the first category, and the reason if a discount was skipped.
 async fn quote(event: u64, key: &str) -> Option<(i64, Option<SkipReason>)> {
     let address = &CLUSTER.partner_addresses()[0];
-    let endpoint = Endpoint::from_shared(format!("http://{address}")).expect("is an address");
+    let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
     let mut prices = PricesServiceClient::new(endpoint.connect_lazy());
     let mut request = Request::new(QuoteTicketsRequest {
         event_id: event,
@@ -30,52 +30,52 @@ async fn quote(event: u64, key: &str) -> Option<(i64, Option<SkipReason>)> {
         }],
         ..Default::default()
     });
-    let bearer = format!("Bearer {key}").parse().expect("is a header");
+    let bearer = format!("Bearer {key}").parse().unwrap();
     request.metadata_mut().insert("authorization", bearer);
     let quoted = prices.quote_tickets(request).await.ok()?.into_inner();
-    let why = quoted.skipped.first().map(|skipped| skipped.reason());
-    Some((quoted.price?.total, why))
+    let reason = quoted.skipped.first().map(|skipped| skipped.reason());
+    Some((quoted.price?.total, reason))
 }
 
-/// Saturday afternoon, by the clocks of Berlin, has a discount; the evening has none.
+/// The discount applies on weekend afternoons in Berlin time, but not in the evening.
 #[test]
-fn an_event_that_is_put_off_is_sold_at_the_prices_of_its_new_time() {
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let key = CLUSTER.api().partner("Matinees").expect("is made").key;
-    let event = event("Matinee");
+fn rescheduled_event_is_priced_by_its_new_time() {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let key = CLUSTER.api().partner("Matinees").unwrap().key;
+    let event = create_event("Matinee");
     let path = format!("/v1/events/{event}");
-    let starts = |node, at: &str| {
+    let set_start = |node, at: &str| {
         let moved = patch(&path, &format!(r#"{{"starts_at": "{at}"}}"#)).send(node);
         assert_eq!(moved.status, 200, "{}", moved.text());
     };
-    let costs = |total, why| {
+    let await_price = |total, reason| {
         until("the price is that of the new time", || {
             let quoted = runtime.block_on(quote(event, &key));
-            (quoted == Some((total, why))).then_some(())
+            (quoted == Some((total, reason))).then_some(())
         });
     };
-    let listed = put(&format!("{path}/prices"), LIST).send(0);
-    assert_eq!(listed.status, 200, "{}", listed.text());
-    costs(3_000, Some(SkipReason::Slot));
-    starts(1, "2092-07-05T12:00:00Z");
-    costs(2_400, None);
-    starts(2, "2092-07-05T15:00:00Z");
-    costs(3_000, Some(SkipReason::Slot));
-    starts(0, "2092-07-06T16:59:00+02:00");
-    costs(2_400, None);
+    let saved = put(&format!("{path}/prices"), LIST).send(0);
+    assert_eq!(saved.status, 200, "{}", saved.text());
+    await_price(3_000, Some(SkipReason::Slot));
+    set_start(1, "2092-07-05T12:00:00Z");
+    await_price(2_400, None);
+    set_start(2, "2092-07-05T15:00:00Z");
+    await_price(3_000, Some(SkipReason::Slot));
+    set_start(0, "2092-07-06T16:59:00+02:00");
+    await_price(2_400, None);
 
-    // Another afternoon is nothing new, and the list stays as it was written.
-    starts(1, "2092-07-12T14:00:00+02:00");
-    let shown = get(&format!("{path}/prices")).send(2).json();
+    // Moving to another weekend afternoon creates no new version, and the source file is unchanged.
+    set_start(1, "2092-07-12T14:00:00+02:00");
+    let stored = get(&format!("{path}/prices")).send(2).json();
     assert_eq!(
-        (&shown["version"], &shown["file"]),
+        (&stored["version"], &stored["file"]),
         (&4.into(), &LIST.into())
     );
 }
 
 #[test]
-fn a_rule_for_a_section_that_is_not_there_is_refused_with_its_place() {
-    let event = event("Sections");
+fn rule_for_an_unknown_section_is_refused_with_line_and_column() {
+    let event = create_event("Sections");
     let list = |section: &str| {
         let list = format!("{LIST}sections = [\"{section}\"]\n");
         put(&format!("/v1/events/{event}/prices"), &list).send(1)
@@ -83,16 +83,16 @@ fn a_rule_for_a_section_that_is_not_there_is_refused_with_its_place() {
     let refused = list("Gallery");
     assert_eq!((refused.status, &*refused.problem()), (400, "BAD_REQUEST"));
     let detail = refused.json()["detail"].to_string();
-    let place = "line 10, column 13: unknown section \\\"Gallery\\\", expected one of: ";
+    let expected = "line 10, column 13: unknown section \\\"Gallery\\\", expected one of: ";
     assert!(
-        detail.contains(place) && detail.contains("Stalls"),
+        detail.contains(expected) && detail.contains("Stalls"),
         "{detail}"
     );
     assert_eq!(list("stalls").status, 200);
 }
 
 #[test]
-fn a_list_is_checked_and_explained_without_being_put() {
+fn price_list_is_checked_and_explained_without_being_saved() {
     assert_eq!(
         post("/v1/prices/check", LIST).send(0).json()["rules"][0],
         "matinee"
@@ -104,13 +104,13 @@ fn a_list_is_checked_and_explained_without_being_put() {
         broken.text()
     );
 
-    let path = format!("/v1/events/{}/prices", event("Tried"));
+    let path = format!("/v1/events/{}/prices", create_event("Tried"));
     for node in 0..3 {
-        let beside = post(&format!("{path}/check"), &LIST.replace("Back", "Roof"))
+        let report = post(&format!("{path}/check"), &LIST.replace("Back", "Roof"))
             .send(node)
             .json();
-        assert_eq!(beside["without_price"][0], "Back", "{beside}");
-        assert_eq!(beside["not_in_plan"][0], "Roof");
+        assert_eq!(report["without_price"][0], "Back", "{report}");
+        assert_eq!(report["not_in_plan"][0], "Roof");
     }
     assert_eq!(get(&path).send(0).problem(), "NO_PRICES");
 
@@ -121,19 +121,19 @@ fn a_list_is_checked_and_explained_without_being_put() {
         explain("ticket=Front").json()["skipped"][0]["rule"],
         "matinee"
     );
-    for wrong in [
+    for invalid in [
         "",
         "tickets=Front",
         "ticket=Roof",
         "ticket=Front::600&ticket=Back::600",
     ] {
-        assert_eq!(explain(wrong).problem(), "BAD_REQUEST", "{wrong}");
+        assert_eq!(explain(invalid).problem(), "BAD_REQUEST", "{invalid}");
     }
 }
 
 #[test]
 fn preview_in_an_event_knows_its_codes_and_budgets() {
-    let event = event("Previewed");
+    let event = create_event("Previewed");
     let path = |tail: &str| format!("/v1/events/{event}/{tail}");
     let list = format!(
         "{LIST}[[rule]]\nid = 'guests'\nkind = 'amount'\noff = 10\nuses_per_code = 1\nbudget = 15"
@@ -156,10 +156,7 @@ fn preview_in_an_event_knows_its_codes_and_budgets() {
         })
     };
     assert_eq!(totals(), [2_000, 2_000]);
-    post(
-        &path("counter/holds"),
-        r#"{"lines": [{"quantity": 1}], "codes": ["GRÜN-1"]}"#,
-    )
-    .send(0);
+    let cart = r#"{"lines": [{"quantity": 1}], "codes": ["GRÜN-1"]}"#;
+    post(&path("counter/holds"), cart).send(0);
     assert_eq!(totals(), [3_000, 3_000]);
 }

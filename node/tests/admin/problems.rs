@@ -1,4 +1,4 @@
-//! The platform's problems on real nodes: who sees them, and who gets the emails.
+//! Operational problems that nodes report, such as a missing backup: which roles see them and get emails about them.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use onsale::config::Config;
 use serde_json::{Value, json};
 use tools::local::Local;
 
-use crate::admin::ask::{Asked, until};
+use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::start;
 
 fn call(local: &Local, method: &'static str, path: &str, body: &Value) -> Value {
@@ -16,11 +16,11 @@ fn call(local: &Local, method: &'static str, path: &str, body: &Value) -> Value 
     } else {
         body.to_string()
     };
-    let answer = Asked::by(local, method, path)
+    let response = ApiCall::new(local, method, path)
         .body(&body)
         .send_to(&local.nodes()[0].http_address);
-    assert!(answer.status < 300, "{path}: {}", answer.text());
-    answer.json()
+    assert!(response.status < 300, "{path}: {}", response.text());
+    response.json()
 }
 
 /// Adds one member who gets the emails, and three who must not.
@@ -32,12 +32,8 @@ fn add_team(local: &Local) {
     ] {
         call(local, "POST", "/v1/keys", &member);
     }
-    call(
-        local,
-        "POST",
-        "/v1/team",
-        &json!({ "email": "invited@example.org", "roles": ["sre"] }),
-    );
+    let invitation = json!({ "email": "invited@example.org", "roles": ["sre"] });
+    call(local, "POST", "/v1/team", &invitation);
 }
 
 #[test]
@@ -60,30 +56,20 @@ fn operators_see_the_problems_of_all_nodes_even_without_a_quorum() {
     assert_eq!(list(&local)["emails"]["state"], "no_recipient");
     add_team(&local);
     assert_eq!(list(&local)["emails"]["state"], "no_server");
-    call(
-        &local,
-        "PUT",
-        "/v1/mail-server?organiser=Opera",
-        &Smtp::start().settings(),
-    );
+    let settings = Smtp::start().settings();
+    call(&local, "PUT", "/v1/mail-server?organiser=Opera", &settings);
     assert_eq!(
         list(&local)["emails"],
         json!({ "state": "on", "recipients": ["ops@example.org"], "error": null })
     );
 
-    let other = call(
-        &local,
-        "POST",
-        "/v1/keys",
-        &json!({ "role": "auditor", "organiser": "Circus" }),
-    );
+    let auditor = json!({ "role": "auditor", "organiser": "Circus" });
+    let other = call(&local, "POST", "/v1/keys", &auditor);
+    let bearer = format!("Bearer {}", other["key"].as_str().unwrap());
     assert_eq!(list(&local)["emails"]["state"], "no_server");
     let as_other = |path: &str| {
-        Asked::nobody("GET", path)
-            .header(
-                "authorization",
-                &format!("Bearer {}", other["key"].as_str().unwrap()),
-            )
+        ApiCall::anonymous("GET", path)
+            .header("authorization", &bearer)
             .send_to(&local.nodes()[0].http_address)
     };
     assert_eq!(as_other("/v1/problems").status, 403);
@@ -91,7 +77,7 @@ fn operators_see_the_problems_of_all_nodes_even_without_a_quorum() {
     assert!(call(&local, "GET", "/v1/attention", &Value::Null)["problems"][0].is_object());
 
     local.kill(1);
-    let problem = until("the node is missed", || find(&local, "node_down"));
+    let problem = until("the node is reported down", || find(&local, "node_down"));
     assert_eq!(problem["subjects"], json!(["2"]));
 }
 
@@ -110,9 +96,6 @@ fn lasting_problem_is_emailed_without_a_quorum() {
         assert!(Instant::now() < deadline, "no email has arrived");
         std::thread::sleep(Duration::from_secs(1));
     }
-    assert!(
-        smtp.received()
-            .iter()
-            .all(|it| it.contains("ops@example.org"))
-    );
+    let emails = smtp.received();
+    assert!(emails.iter().all(|it| it.contains("ops@example.org")));
 }

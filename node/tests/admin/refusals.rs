@@ -1,32 +1,32 @@
-//! Bad input: every wrong body, query, path and key is a problem with a 4xx status and a sentence.
+//! Every invalid body, query, path or key gets a 4xx response whose problem document explains the error.
 
 use tools::local::api::Partner;
 
 use crate::admin::CLUSTER;
-use crate::admin::ask::{Asked, get, post};
+use crate::admin::client::{ApiCall, get, post};
 
 #[test]
-fn without_an_operators_key_nothing_is_answered() {
-    let Partner { key, .. } = CLUSTER.api().partner("Not an operator").expect("is made");
-    let partners = format!("Bearer {key}");
+fn routes_refuse_missing_invalid_and_partner_keys() {
+    let Partner { key, .. } = CLUSTER.api().partner("Not an operator").unwrap();
+    let partner_auth = format!("Bearer {key}");
     for path in ["/v1/events", "/v1/events/1/seats", "/v1/groups", "/v1/keys"] {
-        let none = Asked::nobody("GET", path).send(0);
-        assert_eq!((none.status, &*none.problem()), (401, "UNAUTHENTICATED"));
-        assert_eq!(none.header("www-authenticate"), "Bearer");
+        let reply = ApiCall::anonymous("GET", path).send(0);
+        assert_eq!((reply.status, &*reply.problem()), (401, "UNAUTHENTICATED"));
+        assert_eq!(reply.header("www-authenticate"), "Bearer");
         for (header, status) in [
             ("Bearer wrong", 401),
             ("Bearer ", 401),
             ("Basic YTpi", 401),
-            (&partners, 403),
+            (&partner_auth, 403),
         ] {
-            let asked = Asked::nobody("GET", path).header("authorization", header);
-            assert_eq!(asked.send(0).status, status, "{header}");
+            let request = ApiCall::anonymous("GET", path).header("authorization", header);
+            assert_eq!(request.send(0).status, status, "{header}");
         }
     }
 }
 
 #[test]
-fn bad_bodies_are_refused_by_name() {
+fn errors_for_bad_bodies_name_the_cause() {
     let deep = format!(
         r#"{{"name": "x", "plan": {}1{}}}"#,
         "[".repeat(400),
@@ -156,29 +156,29 @@ fn bad_bodies_are_refused_by_name() {
         ),
     ];
     for (path, body, detail) in cases {
-        let answer = post(path, body).send(0);
-        assert!((400..500).contains(&answer.status), "{path} {body}");
-        answer.problem();
-        let said = answer.json()["detail"].as_str().unwrap().to_owned();
-        assert!(said.contains(detail), "{path} {body}: {said}");
+        let response = post(path, body).send(0);
+        assert!((400..500).contains(&response.status), "{path} {body}");
+        response.problem();
+        let actual = response.json()["detail"].as_str().unwrap().to_owned();
+        assert!(actual.contains(detail), "{path} {body}: {actual}");
     }
 }
 
 #[test]
-fn a_body_beyond_the_limit_is_refused_before_it_is_kept() {
-    // A plan may be larger than other bodies; this cluster takes 2 MiB.
+fn oversized_request_is_refused() {
+    // A plan may be larger than other bodies. This cluster accepts up to 2 MiB.
     let plan = format!(r#"{{"name": "x", "plan": "{}"}}"#, "x".repeat(2 << 20));
-    let answer = post("/v1/events", &plan).send(0);
-    assert_eq!((answer.status, &*answer.problem()), (413, "TOO_LARGE"));
+    let response = post("/v1/events", &plan).send(0);
+    assert_eq!((response.status, &*response.problem()), (413, "TOO_LARGE"));
     let name = format!(r#"{{"name": "{}"}}"#, "x".repeat(1 << 20));
     assert_eq!(post("/v1/partners", &name).send(0).status, 413);
     let seats = r#"{"seats": [{"section": 0, "seat": 0, "count": 4000000000}]}"#;
-    let answer = post("/v1/events/1/block", seats).send(0);
-    assert_eq!(answer.problem(), "TOO_LARGE");
+    let response = post("/v1/events/1/block", seats).send(0);
+    assert_eq!(response.problem(), "TOO_LARGE");
 }
 
 #[test]
-fn bad_paths_queries_and_keys_are_refused_by_name() {
+fn bad_paths_queries_and_keys_are_refused_with_a_reason() {
     let cases = [
         ("/v1/event", 404, "UNKNOWN_PATH"),
         ("/v1/events/7", 404, "UNKNOWN_EVENT"),
@@ -200,14 +200,14 @@ fn bad_paths_queries_and_keys_are_refused_by_name() {
         ("/v1/orders/5", 400, "BAD_REQUEST"),
     ];
     for (path, status, reason) in cases {
-        let answer = get(path).send(0);
-        assert_eq!(answer.status, status, "{path}");
-        assert_eq!(answer.problem(), reason, "{path}");
+        let response = get(path).send(0);
+        assert_eq!(response.status, status, "{path}");
+        assert_eq!(response.problem(), reason, "{path}");
     }
     let wrong_method = get("/v1/events/7/open").send(0);
     assert_eq!(wrong_method.header("allow"), "POST");
     for key in ["5", "6fa459ea-ee8a-4ca4-894e-db77e160355e"] {
-        let asked = post("/v1/events/7/open", "").header("idempotency-key", key);
-        assert_eq!(asked.send(0).problem(), "BAD_REQUEST");
+        let request = post("/v1/events/7/open", "").header("idempotency-key", key);
+        assert_eq!(request.send(0).problem(), "BAD_REQUEST");
     }
 }

@@ -1,4 +1,4 @@
-//! `onsale ctl rollout` on real nodes that sell meanwhile. Its command hands each node to the test, which restarts it.
+//! Rolling restarts and upgrades with `onsale ctl rollout`, while the cluster is selling.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -18,19 +18,21 @@ use crate::support::partner::{hold_call, new_keys};
 use crate::support::program::ONSALE;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-const LIMIT: Duration = Duration::from_secs(60);
-const HAND_OVER: &str =
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// The rollout's restart command. It writes the node's ID to the file `due`, and waits until the test has restarted the
+/// node and deleted the file.
+const RESTART_HOOK: &str =
     "echo $ROLLOUT_NODE >next && mv next due; while [ -e due ]; do sleep 0.1; done";
 
-struct Site {
+struct Deployment {
     local: Local,
-    folder: TempDir,
+    dir: TempDir,
 }
 
-impl Site {
-    /// Starts three nodes from files that the released program reads too.
-    fn start(program: &Path) -> Site {
-        let folder = tempfile::tempdir().unwrap();
+impl Deployment {
+    /// Starts three nodes, with configuration files that older releases can read too.
+    fn start(program: &Path) -> Deployment {
+        let dir = tempfile::tempdir().unwrap();
         let mut taken = Vec::new();
         for _ in 0..3 {
             let free: [u16; 3] = ports::free(|port| taken.contains(&port)).unwrap();
@@ -45,7 +47,7 @@ impl Site {
         };
         let founders = [1, 2, 3].map(|id| format!("[[cluster.founders]]\n{}", node(id)));
         let files = [1, 2, 3].map(|id| {
-            let data = folder.path().join(id.to_string());
+            let data = dir.path().join(id.to_string());
             let text = format!(
                 "[node]\n{}data_dir = {data:?}\n[http]\noperator_key = \"the-operator-key-of-this-test\"\n\
                  [log]\nsync_max_ms = 20000\n[cluster]\nsecret = \"the-cluster-secret-of-this-test\"\n{}",
@@ -55,28 +57,28 @@ impl Site {
             std::fs::write(data.with_extension("toml"), text).unwrap();
             data.with_extension("toml")
         });
-        let installed = folder.path().join("onsale");
+        let installed = dir.path().join("onsale");
         std::os::unix::fs::symlink(program, &installed).unwrap();
         let local = Local::resume(installed, &files).expect("the nodes start");
-        Site { local, folder }
+        Deployment { local, dir }
     }
 
-    /// Runs a rollout that installs the program, or only stops nodes if there is none. Returns what it printed.
-    fn roll(&mut self, program: Option<&Path>, words: &[&str]) -> Result<String, String> {
+    /// Runs a rollout that installs `program`, or only stops nodes if it is `None`. Returns the output or the error.
+    fn roll_out(&mut self, program: Option<&Path>, args: &[&str]) -> Result<String, String> {
         let url = format!("http://{}", self.local.nodes()[0].http_address);
         let mut rollout = Command::new(ONSALE)
             .args(["ctl", "--url", &url, "--key", self.local.operator_key()])
-            .args(["rollout", "--watch-s", "1", "--run", HAND_OVER])
-            .args(words)
-            .current_dir(self.folder.path())
+            .args(["rollout", "--watch-s", "1", "--run", RESTART_HOOK])
+            .args(args)
+            .current_dir(self.dir.path())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()
             .unwrap();
-        let due = self.folder.path().join("due");
+        let due = self.dir.path().join("due");
         while rollout.try_wait().unwrap().is_none() {
             if let Ok(id) = std::fs::read_to_string(&due) {
-                self.swap(id.trim().parse().unwrap(), program);
+                self.reinstall(id.trim().parse().unwrap(), program);
                 std::fs::remove_file(&due).unwrap();
             }
             std::thread::sleep(Duration::from_millis(50));
@@ -90,11 +92,11 @@ impl Site {
         }
     }
 
-    fn swap(&mut self, id: u64, program: Option<&Path>) {
+    fn reinstall(&mut self, id: u64, program: Option<&Path>) {
         let index = self.local.index_of(id).unwrap();
-        self.local.terminate(index, LIMIT).unwrap();
+        self.local.terminate(index, TIMEOUT).unwrap();
         if let Some(program) = program {
-            let installed = self.folder.path().join("onsale");
+            let installed = self.dir.path().join("onsale");
             std::fs::remove_file(&installed).unwrap();
             std::os::unix::fs::symlink(program, installed).unwrap();
             self.local.restart(index).unwrap();
@@ -102,10 +104,10 @@ impl Site {
     }
 }
 
-/// A shop that holds one seat after the other, and repeats a call until it is decided.
+/// A background client that holds one seat at a time, and retries each call until its outcome is known.
 struct Shop {
     event: u64,
-    is_closing: Arc<AtomicBool>,
+    stop: Arc<AtomicBool>,
     held: JoinHandle<u64>,
 }
 
@@ -114,35 +116,31 @@ impl Shop {
         let api = local.api();
         let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
         let plan = venue::plan("Hall", 10, 500);
-        let night = new_event("Night", "Hall", 1800, &plan);
-        let event = api.open_event(&night).unwrap().event_id;
-        let (nodes, is_closing) = (local.partner_addresses(), Arc::new(AtomicBool::new(false)));
-        let closes = Arc::clone(&is_closing);
+        let spec = new_event("Night", "Hall", 1800, &plan);
+        let event = api.open_event(&spec).unwrap().event_id;
+        let (nodes, stop) = (local.partner_addresses(), Arc::new(AtomicBool::new(false)));
+        let stopped = Arc::clone(&stop);
         let selling = async move {
             let net: Arc<dyn Net> = Arc::new(Tcp);
             let (client, mut keys) = (Client::unary(&net, &nodes, key).unwrap(), new_keys(1));
             let mut held = 0;
-            while !closes.load(Ordering::Relaxed) {
+            while !stopped.load(Ordering::Relaxed) {
                 keys.tick(tokio::time::Instant::now());
                 let hold = keys.make();
                 let place = hold_call(hold, 0, vec![Line::best(1)]);
-                let answer = client.call(event, hold, place, LIMIT).await;
-                assert!(matches!(answer, Ok(Answer::Done { .. })), "{answer:?}");
+                let result = client.call(event, hold, place, TIMEOUT).await;
+                assert!(matches!(result, Ok(Answer::Done { .. })), "{result:?}");
                 held += 1;
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
             held
         };
         let held = std::thread::spawn(|| tokio::runtime::Runtime::new().unwrap().block_on(selling));
-        Shop {
-            event,
-            is_closing,
-            held,
-        }
+        Shop { event, stop, held }
     }
 
     fn close(self, local: &Local) {
-        self.is_closing.store(true, Ordering::Relaxed);
+        self.stop.store(true, Ordering::Relaxed);
         let held = self.held.join().expect("no call has failed");
         assert_eq!(
             local.api().event_proved(self.event).unwrap().seats.held,
@@ -154,74 +152,83 @@ impl Shop {
 
 #[test]
 #[ignore = "slow: restarts nodes in several rollouts"]
-fn a_rollout_stops_at_a_node_that_stays_away_and_goes_on_with_it() {
-    let this = Some(Path::new(ONSALE));
-    let mut site = Site::start(Path::new(ONSALE));
-    let shop = Shop::open(&site.local);
+fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
+    let current = Some(Path::new(ONSALE));
+    let mut cluster = Deployment::start(Path::new(ONSALE));
+    let shop = Shop::open(&cluster.local);
     assert_eq!(
-        site.roll(this, &["--to", VERSION]).unwrap().trim(),
+        cluster
+            .roll_out(current, &["--to", VERSION])
+            .unwrap()
+            .trim(),
         "nodes restarted: none\nNothing was changed: no node needed a restart."
     );
-    let refused = site.roll(this, &["--to", "0.1.0"]).unwrap_err();
+    let refused = cluster.roll_out(current, &["--to", "0.1.0"]).unwrap_err();
     assert!(
         refused.contains("cannot read the cluster's log"),
         "{refused}"
     );
 
-    let stopped = site
-        .roll(None, &["--nodes", "3", "--within-s", "2"])
+    let stopped = cluster
+        .roll_out(None, &["--nodes", "3", "--within-s", "2"])
         .unwrap_err();
     assert!(
         stopped.contains("node 3 has not come back. Nodes done: none; remaining: 3"),
         "{stopped}"
     );
-    let refused = site.roll(this, &["--nodes", "2"]).unwrap_err();
+    let refused = cluster.roll_out(current, &["--nodes", "2"]).unwrap_err();
     assert!(refused.contains("node 3 is not responding"), "{refused}");
-    assert!(site.local.is_running(1));
-    let unwell = site
-        .roll(this, &["--nodes", "2", "--to", VERSION])
+    assert!(cluster.local.is_running(1));
+    let unhealthy = cluster
+        .roll_out(current, &["--nodes", "2", "--to", VERSION])
         .unwrap_err();
-    assert!(unwell.contains("the cluster is unhealthy"), "{unwell}");
-
-    let done = site.roll(this, &[]).unwrap();
     assert!(
-        ["nodes restarted: 3,1,2", "nodes restarted: 3,2,1"].contains(&done.trim()),
-        "{done}"
+        unhealthy.contains("the cluster is unhealthy"),
+        "{unhealthy}"
     );
-    let stopped = site.roll(this, &["--to", "99.0.0"]).unwrap_err();
+
+    let output = cluster.roll_out(current, &[]).unwrap();
+    assert!(
+        ["nodes restarted: 3,1,2", "nodes restarted: 3,2,1"].contains(&output.trim()),
+        "{output}"
+    );
+    let stopped = cluster.roll_out(current, &["--to", "99.0.0"]).unwrap_err();
     assert!(
         stopped.contains(&format!("restarted with {VERSION} instead of 99.0.0")),
         "{stopped}"
     );
-    shop.close(&site.local);
+    shop.close(&cluster.local);
 }
 
-fn program_of(release: &str) -> PathBuf {
+fn released_program(release: &str) -> PathBuf {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../chaos-tests/released");
-    let found = Command::new(script)
+    let output = Command::new(script)
         .args(["--if-built", release])
         .output()
         .unwrap();
-    assert!(found.status.success(), "run chaos-tests/released {release}");
-    PathBuf::from(String::from_utf8(found.stdout).unwrap().trim())
+    assert!(
+        output.status.success(),
+        "run chaos-tests/released {release}"
+    );
+    PathBuf::from(String::from_utf8(output.stdout).unwrap().trim())
 }
 
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
-fn a_rollout_upgrades_the_second_release_and_takes_it_back() {
-    let released = program_of("f52b6d6e");
-    let mut site = Site::start(&released);
-    let shop = Shop::open(&site.local);
+fn rollout_upgrades_f52b6d6e_and_rolls_back() {
+    let released = released_program("f52b6d6e");
+    let mut cluster = Deployment::start(&released);
+    let shop = Shop::open(&cluster.local);
     for program in [Path::new(ONSALE), &released, Path::new(ONSALE)] {
-        let done = site.roll(Some(program), &[]).unwrap();
-        assert_eq!(done.split(',').count(), 3, "{done}");
+        let output = cluster.roll_out(Some(program), &[]).unwrap();
+        assert_eq!(output.split(',').count(), 3, "{output}");
     }
-    shop.close(&site.local);
+    shop.close(&cluster.local);
 }
 
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
-fn a_rollout_upgrades_a_released_cluster_and_takes_it_back() {
+fn rollout_upgrades_de4af26_and_rolls_back() {
     upgrade_roll_back_and_finish("de4af26", "0.1.0");
 }
 
@@ -232,28 +239,28 @@ fn rollout_upgrades_d47903f1_and_rolls_back_until_the_upgrade_is_finished() {
 }
 
 fn upgrade_roll_back_and_finish(commit: &str, released_version: &str) {
-    let released = program_of(commit);
-    let mut site = Site::start(&released);
-    let shop = Shop::open(&site.local);
+    let released = released_program(commit);
+    let mut cluster = Deployment::start(&released);
+    let shop = Shop::open(&cluster.local);
     for (program, version) in [
         (Path::new(ONSALE), VERSION),
         (&released, released_version),
         (Path::new(ONSALE), VERSION),
     ] {
-        let done = site.roll(Some(program), &["--to", version]).unwrap();
-        assert_eq!(done.split(',').count(), 3, "{done}");
+        let output = cluster.roll_out(Some(program), &["--to", version]).unwrap();
+        assert_eq!(output.split(',').count(), 3, "{output}");
     }
-    let finish = || site.local.api().finish_upgrade().ok();
-    assert!(crate::admin::ask::until("the upgrade is finished", finish).finished);
-    crate::admin::ask::until("the first node knows the new level", || {
-        let nodes = crate::admin::ask::Asked::by(&site.local, "GET", "/v1/nodes");
-        (nodes.send_to(&site.local.nodes()[0].http_address).json()["log_level"]
+    let finish = || cluster.local.api().finish_upgrade().ok();
+    assert!(crate::admin::client::until("the upgrade is finished", finish).finished);
+    crate::admin::client::until("the first node knows the new level", || {
+        let nodes = crate::admin::client::ApiCall::new(&cluster.local, "GET", "/v1/nodes");
+        (nodes.send_to(&cluster.local.nodes()[0].http_address).json()["log_level"]
             == domain::Feature::HIGHEST_LEVEL)
             .then_some(())
     });
-    let refused = site
-        .roll(Some(&released), &["--to", released_version])
+    let refused = cluster
+        .roll_out(Some(&released), &["--to", released_version])
         .unwrap_err();
     assert!(refused.contains("the upgrade was finished"), "{refused}");
-    shop.close(&site.local);
+    shop.close(&cluster.local);
 }

@@ -5,8 +5,8 @@ use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 use tools::local::Local;
 
-use super::ask::{Asked, until};
-use super::matrix::house::{House, OURS, PRICES};
+use super::client::{ApiCall, until};
+use super::matrix::fixture::{OPERA, PRICES, TestNode};
 use super::{CLUSTER, HALL, start};
 use crate::support::program::{as_operator, stdout_of};
 
@@ -16,10 +16,10 @@ const POLICY: &str = "entry = { from = 2083-03-26T18:30:00Z, until = 2083-03-26T
 
 /// Sends a request to a node until it succeeds. `path` follows `/v1/events`.
 #[track_caller]
-fn done(local: &Local, node: usize, method: &'static str, path: &str, body: &str) -> Value {
+fn call_ok(local: &Local, node: usize, method: &'static str, path: &str, body: &str) -> Value {
     until(path, || {
-        let asked = Asked::by(local, method, &format!("/v1/events{path}")).body(body);
-        let response = asked.send_to(&local.nodes()[node].http_address);
+        let request = ApiCall::new(local, method, &format!("/v1/events{path}")).body(body);
+        let response = request.send_to(&local.nodes()[node].http_address);
         assert!(
             matches!(response.status, ..300 | 404 | 502..),
             "{}",
@@ -29,11 +29,11 @@ fn done(local: &Local, node: usize, method: &'static str, path: &str, body: &str
     })
 }
 
-fn opening_night(local: &Local, name: &str) -> u64 {
+fn first_performance(local: &Local, name: &str) -> u64 {
     let query = format!(
         "?name={name}&dedupe=true&time_zone=Europe/London&starts_at={FIRST}&ends_at=2083-03-26T22:00"
     );
-    let event = done(local, 0, "POST", &query, HALL)["event_id"]
+    let event = call_ok(local, 0, "POST", &query, HALL)["event_id"]
         .as_u64()
         .unwrap();
     for (method, path, body) in [
@@ -47,14 +47,14 @@ fn opening_night(local: &Local, name: &str) -> u64 {
             r#"{"seats": [{"section": 0, "seat": 3, "count": 2}], "purpose": "press"}"#,
         ),
     ] {
-        done(local, 0, method, &format!("/{event}/{path}"), body);
+        call_ok(local, 0, method, &format!("/{event}/{path}"), body);
     }
     event
 }
 
 #[track_caller]
-fn ctl(words: &str) -> String {
-    stdout_of(&mut as_operator(&CLUSTER, 0, &format!("ctl {words}"))).unwrap()
+fn ctl(args: &str) -> String {
+    stdout_of(&mut as_operator(&CLUSTER, 0, &format!("ctl {args}"))).unwrap()
 }
 
 fn count(result: &Value, outcome: &str) -> usize {
@@ -64,15 +64,11 @@ fn count(result: &Value, outcome: &str) -> usize {
 
 #[test]
 fn twelve_performances_are_created_and_changed_together() {
-    let first = opening_night(&CLUSTER, "Cymbeline");
-    let call = |method, path: String, body: &str| done(&CLUSTER, 0, method, &path, body);
+    let first = first_performance(&CLUSTER, "Cymbeline");
+    let call = |method, path: String, body: &str| call_ok(&CLUSTER, 0, method, &path, body);
     let create = "series create Cymbeline --on tue-sat --count 12 --except 2083-04-02";
-    assert_eq!(
-        ctl(&format!("{create} --dry-run"))
-            .matches("pending")
-            .count(),
-        11
-    );
+    let preview = ctl(&format!("{create} --dry-run"));
+    assert_eq!(preview.matches("pending").count(), 11);
     assert_eq!(ctl(create).matches("created").count(), 11);
     let series = until("this node knows the whole series", || {
         Some(call("GET", format!("/{first}/series"), ""))
@@ -100,13 +96,8 @@ fn twelve_performances_are_created_and_changed_together() {
         json!({ "prices": cheaper, "only": { "weekdays": ["tue"], "from": "2083-04-01" } })
             .to_string();
     for outcome in ["changed", "unchanged"] {
-        assert_eq!(
-            count(
-                &call("PATCH", format!("/{first}/series"), &tuesdays),
-                outcome
-            ),
-            2
-        );
+        let result = call("PATCH", format!("/{first}/series"), &tuesdays);
+        assert_eq!(count(&result, outcome), 2);
     }
     assert_eq!(ctl(create).matches("unchanged").count(), 12);
     assert_eq!(read("/prices")["file"], cheaper);
@@ -122,7 +113,7 @@ fn twelve_performances_are_created_and_changed_together() {
         json!({ "state": "closed", "only": { "events": [] } }),
     ] {
         let refused =
-            super::ask::patch(&format!("/v1/events/{first}/series"), &mistake.to_string());
+            super::client::patch(&format!("/v1/events/{first}/series"), &mistake.to_string());
         assert_eq!(refused.send(0).problem(), "BAD_REQUEST");
     }
 
@@ -139,41 +130,36 @@ fn series_is_finished_by_repeating_the_request_after_an_outage() {
     let mut base = Config::default();
     base.cluster.replicas = 1;
     let mut local = start(3, base);
-    let first = opening_night(&local, "Pericles");
-    let leader = done(&local, 0, "GET", &format!("/{first}"), "")["leader"]
+    let first = first_performance(&local, "Pericles");
+    let leader = call_ok(&local, 0, "GET", &format!("/{first}"), "")["leader"]
         .as_u64()
         .unwrap();
-    let here = local.index_of(leader).unwrap();
-    let (away, path) = (if here == 2 { 1 } else { 2 }, format!("/{first}/series"));
+    let up = local.index_of(leader).unwrap();
+    let (down, path) = (if up == 2 { 1 } else { 2 }, format!("/{first}/series"));
     for (method, body) in [
         ("POST", r#"{"every": "day", "count": 5}"#),
         ("PATCH", r#"{"state": "open"}"#),
     ] {
-        local.kill(away);
-        let partial = done(&local, here, method, &path, body);
+        local.kill(down);
+        let partial = call_ok(&local, up, method, &path, body);
         assert!(
             partial["complete"] == false && count(&partial, "failed") > 0,
             "{partial}"
         );
-        local.restart(away).unwrap();
+        local.restart(down).unwrap();
         local
-            .wait_ready(away, std::time::Duration::from_secs(60))
+            .wait_ready(down, std::time::Duration::from_secs(60))
             .unwrap();
         until("the request is complete", || {
-            (done(&local, here, method, &path, body)["complete"] == true).then_some(())
+            (call_ok(&local, up, method, &path, body)["complete"] == true).then_some(())
         });
     }
-    let events = done(&local, here, "GET", "", "")["events"].take();
+    let events = call_ok(&local, up, "GET", "", "")["events"].take();
     assert_eq!(events.as_array().unwrap().len(), 5);
     for event in events.as_array().unwrap() {
         let read = |path: &str| {
-            done(
-                &local,
-                here,
-                "GET",
-                &format!("/{}{path}", event["event_id"]),
-                "",
-            )
+            let path = format!("/{}{path}", event["event_id"]);
+            call_ok(&local, up, "GET", &path, "")
         };
         assert_eq!(read("")["phase"], "open");
         assert_eq!(read("/prices")["version"], 1);
@@ -182,21 +168,17 @@ fn series_is_finished_by_repeating_the_request_after_an_outage() {
 
 #[test]
 fn ticket_number_belongs_to_one_performance() {
-    let mut house = House::start();
-    let (_, key) = house.key(json!({ "partner_id": 1 }));
-    let [tonight, _unrelated] = [OURS; 2].map(|organiser| house.event(organiser));
+    let mut node = TestNode::start();
+    let (_, key) = node.add_key(json!({ "partner_id": 1 }));
+    let [tonight, _unrelated] = [OPERA; 2].map(|organiser| node.add_event(organiser));
     let path = format!("/v1/events/{tonight}");
-    house.done(
+    node.call_ok(
         "PATCH",
         &path,
         &json!({ "starts_at": FIRST, "time_zone": "Asia/Tokyo" }).to_string(),
     );
-    house.done(
-        "POST",
-        &format!("{path}/series"),
-        r#"{"every": "day", "count": 2}"#,
-    );
-    house.done(
+    node.post(&format!("{path}/series"), r#"{"every": "day", "count": 2}"#);
+    node.call_ok(
         "PATCH",
         &format!("{path}/series"),
         &json!({ "prices": PRICES, "state": "open" }).to_string(),
@@ -205,31 +187,25 @@ fn ticket_number_belongs_to_one_performance() {
         series_id: tonight,
         ..Default::default()
     };
-    let found: pb::SearchEventsResponse = house
+    let found: pb::SearchEventsResponse = node
         .rpc(Some(&format!("Bearer {key}")), "search_events", search)
         .unwrap();
-    assert!(
-        found
-            .events
-            .iter()
-            .map(|event| event.series_id)
-            .eq([tonight; 2])
-    );
+    assert!(found.events.iter().map(|it| it.series_id).eq([tonight; 2]));
 
     let [own, other] = [tonight, found.events[1].event_id].map(|event| {
-        house.order(super::matrix::house::best(event, 1));
-        let tickets = house.done("GET", &format!("/v1/reports/tickets?event={event}"), "");
+        node.order(super::matrix::fixture::best_hold(event, 1));
+        let tickets = node.get(&format!("/v1/reports/tickets?event={event}"));
         tickets["rows"][0][0].as_str().unwrap().to_lowercase()
     });
     let redeem = |number: &str| {
         let scan = json!({ "gate": "front", "number": number }).to_string();
-        house.done("POST", &format!("{path}/gate/redeem"), &scan)["reason"].take()
+        node.post(&format!("{path}/gate/redeem"), &scan)["reason"].take()
     };
     assert_eq!(
         [other.as_str(), own.as_str(), "1-1"].map(redeem),
         ["invalid", "", "already_redeemed"]
     );
-    let orders = house.done("GET", &format!("/v1/reports/orders?q={other}"), "")["rows"].take();
+    let orders = node.get(&format!("/v1/reports/orders?q={other}"))["rows"].take();
     assert!(
         orders[0].to_string().contains("2083-03-27T19:30:00+09:00") && orders[1].is_null(),
         "{orders}"

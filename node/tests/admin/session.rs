@@ -1,82 +1,72 @@
-//! A browser's cookie and its live stream, at nodes that did not set the cookie and do not have the event.
+//! The console's session cookie and live stream work on every node, even one that did not issue the cookie or does not
+//! host the event.
 
 use std::io::{BufRead as _, BufReader};
 
 use serde_json::json;
 
 use crate::admin::CLUSTER;
-use crate::admin::ask::{Asked, event, post, until};
+use crate::admin::client::{ApiCall, create_event, post, until};
 
-const OURS: (&str, &str) = ("x-onsale-console", "1");
+/// The header that the console sends as protection against cross-site request forgery.
+const CSRF: (&str, &str) = ("x-onsale-console", "1");
 
-fn sign_in(key: &str) -> Asked {
-    Asked::nobody("POST", "/v1/session").body(&json!({ "key": key }).to_string())
+fn sign_in(key: &str) -> ApiCall {
+    ApiCall::anonymous("POST", "/v1/session").body(&json!({ "key": key }).to_string())
 }
 
-/// Returns a cookie that every node takes.
+/// Signs in, and returns the cookie once every node accepts it.
 fn cookie() -> String {
-    let begun = until("there is a key to sign with", || {
-        Some(
-            sign_in(CLUSTER.operator_key())
-                .header(OURS.0, OURS.1)
-                .send(0),
-        )
-        .filter(|answer| answer.status == 200)
+    let response = until("there is a key to sign with", || {
+        let request = sign_in(CLUSTER.operator_key()).header(CSRF.0, CSRF.1);
+        Some(request.send(0)).filter(|it| it.status == 200)
     });
-    let (cookie, attributes) = begun
-        .header("set-cookie")
-        .split_once(';')
-        .expect("has attributes");
+    let (cookie, attributes) = response.header("set-cookie").split_once(';').unwrap();
     assert!(
         attributes.contains("HttpOnly; SameSite=Strict")
             && !cookie.contains(CLUSTER.operator_key())
     );
     for node in 0..3 {
         until("the node has the signing key", || {
-            (Asked::nobody("GET", "/v1/session")
-                .header("cookie", cookie)
-                .send(node)
-                .status
-                == 200)
-                .then_some(())
+            let request = ApiCall::anonymous("GET", "/v1/session").header("cookie", cookie);
+            (request.send(node).status == 200).then_some(())
         });
     }
     cookie.to_owned()
 }
 
 #[test]
-fn a_cookie_writes_only_beside_the_consoles_header() {
-    let (cookie, event) = (
-        format!("theme=dark; onsale_00000000=another; {}", cookie()),
-        event("Cookies"),
-    );
+fn writes_with_a_cookie_need_the_console_header() {
+    let cookie = format!("theme=dark; onsale_00000000=another; {}", cookie());
+    let event = create_event("Cookies");
     for node in 0..3 {
         let note = || {
-            Asked::nobody("PUT", &format!("/v1/events/{event}/note"))
+            ApiCall::anonymous("PUT", &format!("/v1/events/{event}/note"))
                 .header("cookie", &cookie)
                 .body(r#"{"note": "x"}"#)
         };
         assert_eq!(note().send(node).problem(), "FORBIDDEN");
-        assert_eq!(note().header(OURS.0, OURS.1).send(node).status, 200);
-        let plan =
-            Asked::nobody("GET", &format!("/v1/events/{event}/plan")).header("cookie", &cookie);
-        assert_eq!(plan.send(node).status, 200, "over a hop, too");
+        assert_eq!(note().header(CSRF.0, CSRF.1).send(node).status, 200);
+        let plan = ApiCall::anonymous("GET", &format!("/v1/events/{event}/plan"))
+            .header("cookie", &cookie);
+        assert_eq!(plan.send(node).status, 200, "also when forwarded");
     }
     assert_eq!(
         sign_in(CLUSTER.operator_key()).send(0).problem(),
         "FORBIDDEN"
     );
     assert_eq!(
-        sign_in("wrong").header(OURS.0, OURS.1).send(0).problem(),
+        sign_in("wrong").header(CSRF.0, CSRF.1).send(0).problem(),
         "UNAUTHENTICATED"
     );
-    let forged = Asked::nobody("GET", "/v1/events").header("cookie", &cookie[..cookie.len() - 4]);
+    let forged =
+        ApiCall::anonymous("GET", "/v1/events").header("cookie", &cookie[..cookie.len() - 4]);
     assert_eq!(forged.send(0).problem(), "UNAUTHENTICATED");
 }
 
 #[test]
-fn a_live_stream_resumes_by_revision_or_else_with_a_snapshot() {
-    let (cookie, event) = (cookie(), event("Live"));
+fn live_stream_resumes_from_a_revision_or_sends_a_snapshot() {
+    let (cookie, event) = (cookie(), create_event("Live"));
     let block = |seat| {
         post(
             &format!("/v1/events/{event}/block"),
@@ -88,19 +78,16 @@ fn a_live_stream_resumes_by_revision_or_else_with_a_snapshot() {
     for node in CLUSTER.nodes() {
         // Returns the first message about seats.
         let first = |last_id: Option<&str>| {
-            let mut asked = Asked::nobody(
-                "GET",
-                &format!("/v1/live?topics=seats:{event},queue:{event}"),
-            )
-            .header("cookie", &cookie);
+            let path = format!("/v1/live?topics=seats:{event},queue:{event}");
+            let mut request = ApiCall::anonymous("GET", &path).header("cookie", &cookie);
             if let Some(id) = last_id {
-                asked = asked.header("last-event-id", id);
+                request = request.header("last-event-id", id);
             }
-            let response = asked.begin(&node.http_address);
+            let response = request.stream(&node.http_address);
             assert_eq!(response.headers()["x-accel-buffering"], "no");
             let lines = BufReader::new(response.into_body().into_reader())
                 .lines()
-                .map(|line| line.expect("is text"));
+                .map(|line| line.unwrap());
             let lines = lines.skip_while(|line| line != "event: seats" && line != "event: changes");
             lines.take(3).collect::<Vec<_>>().join("\n")
         };

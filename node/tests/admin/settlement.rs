@@ -2,34 +2,30 @@
 
 use serde_json::{Value, json};
 
-use crate::admin::ask::{Asked, until};
-use crate::admin::matrix::house::{House, OURS, id, id_text};
+use crate::admin::client::{ApiCall, until};
+use crate::admin::matrix::fixture::{OPERA, TestNode, id, id_text};
 
 /// An event with one counter order of 60.00.
 struct Counter {
-    house: House,
+    node: TestNode,
     event: String,
     order: String,
 }
 
 impl Counter {
     fn sell() -> Counter {
-        let house = House::start();
-        let event = house.event(OURS);
-        house.put_on_sale(event);
+        let node = TestNode::start();
+        let event = node.add_event(OPERA);
+        node.put_on_sale(event);
         let mut counter = Counter {
-            house,
+            node,
             event: format!("/v1/events/{event}"),
             order: String::new(),
         };
-        let cart = counter.post(
-            "counter/holds",
-            json!({ "lines": [{ "quantity": 2, "category": 0 }] }),
-        );
-        let sold = counter.post(
-            "counter/orders",
-            json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" }),
-        );
+        let lines = json!({ "lines": [{ "quantity": 2, "category": 0 }] });
+        let cart = counter.post("counter/holds", lines);
+        let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
+        let sold = counter.post("counter/orders", order);
         counter.order = format!("orders/{}", sold["order_id"].as_str().unwrap());
         counter
     }
@@ -39,20 +35,20 @@ impl Counter {
     }
 
     fn get(&self, tail: &str) -> Value {
-        self.house.done("GET", &self.path(tail), "")
+        self.node.get(&self.path(tail))
     }
 
     #[track_caller]
     fn post(&self, tail: &str, body: Value) -> Value {
-        self.house.done("POST", &self.path(tail), &body.to_string())
+        self.node.post(&self.path(tail), &body.to_string())
     }
 
-    /// Sends a request and repeats it under the same key.
+    /// Sends a request twice with the same idempotency key.
     fn post_twice(&self, tail: &str, body: Value) {
-        let (local, key) = (&self.house.local, id_text(&id()));
+        let (local, key) = (&self.node.local, id_text(&id()));
         for _ in 0..2 {
             let request =
-                Asked::by(local, "POST", &self.path(tail)).header("idempotency-key", &key);
+                ApiCall::new(local, "POST", &self.path(tail)).header("idempotency-key", &key);
             let response = request
                 .body(&body.to_string())
                 .send_to(&local.nodes()[0].http_address);
@@ -61,13 +57,10 @@ impl Counter {
     }
 
     #[track_caller]
-    fn refuses(&self, tail: &str, body: Value, why: &str) {
-        let key = self.house.local.operator_key();
-        let text = self
-            .house
-            .ask(key, "POST", &self.path(tail), &body.to_string())
-            .text();
-        assert!(text.contains(why), "{text}");
+    fn assert_error(&self, tail: &str, body: Value, expected: &str) {
+        let reply = self.node.call("POST", &self.path(tail), &body.to_string());
+        let text = reply.text();
+        assert!(text.contains(expected), "{text}");
     }
 }
 
@@ -85,7 +78,7 @@ fn counter_cash_is_handed_in_or_kept() {
         counter.post("ledger/transfers", handed_in.clone());
     }
     handed_in["amount"] = "-21".into();
-    counter.refuses("ledger/transfers", handed_in, "REFERENCE_IN_USE");
+    counter.assert_error("ledger/transfers", handed_in, "REFERENCE_IN_USE");
     assert_eq!(payout(), [6_000, 4_000, 2_000]);
     counter.post(
         "ledger/transfers",
@@ -100,8 +93,8 @@ fn goodwill_keeps_the_tickets_and_is_paid_once() {
     let counter = Counter::sell();
     let goodwill = |amount| json!({ "amount": amount, "reason": "late start" });
     counter.post_twice("ORDER/goodwill", goodwill("12.50"));
-    counter.refuses("ORDER/goodwill", goodwill("47.51"), "only 47.50");
-    counter.refuses("ORDER/goodwill", goodwill("0"), "greater than zero");
+    counter.assert_error("ORDER/goodwill", goodwill("47.51"), "only 47.50");
+    counter.assert_error("ORDER/goodwill", goodwill("0"), "greater than zero");
     counter.post_twice("ORDER/refund-paid", json!({ "amount": "2.50" }));
     let order = counter.get("ORDER");
     assert_eq!(order["state"], "paid");
@@ -111,7 +104,7 @@ fn goodwill_keeps_the_tickets_and_is_paid_once() {
     );
     assert_eq!(counter.get("reports/sales")["totals"][4], "47.50");
     counter.post("ORDER/refund-paid", json!({ "amount": "10" }));
-    counter.refuses("ORDER/refund-paid", json!({ "amount": "10" }), "nothing is");
+    counter.assert_error("ORDER/refund-paid", json!({ "amount": "10" }), "nothing is");
 }
 
 #[test]
@@ -119,11 +112,9 @@ fn order_lists_each_refund_with_its_seat_and_note() {
     let counter = Counter::sell();
     let seat = counter.get("ORDER")["tickets"][1]["place"].clone();
     let put = |note: &str| {
-        let (house, path) = (&counter.house, counter.path("ORDER/reversals/0/note"));
+        let (node, path) = (&counter.node, counter.path("ORDER/reversals/0/note"));
         let body = json!({ "note": note }).to_string();
-        house
-            .ask(house.local.operator_key(), "PUT", &path, &body)
-            .status
+        node.call("PUT", &path, &body).status
     };
     assert_eq!(put("Too early"), 404);
     counter.post("ORDER/refund", json!({ "places": [2], "reason": "ill" }));
@@ -158,13 +149,13 @@ fn cancelled_event_lists_its_debts_until_they_are_paid() {
         counter.get("ledger/settlement")["debts"][1]["amount"],
         2_500
     );
-    let matters = || counter.house.done("GET", "/v1/attention", "")["matters"].to_string();
-    assert!(matters().contains("unpaid_debts"));
+    let alerts = || counter.node.get("/v1/attention")["matters"].to_string();
+    assert!(alerts().contains("unpaid_debts"));
     for debt in owed["debts"].as_array().unwrap() {
         let amount = (debt["amount"].as_i64().unwrap() / 100).to_string();
         let path = format!("debts/{}/paid", debt["debt_id"].as_str().unwrap());
         counter.post_twice(&path, json!({ "kind": debt["kind"], "amount": amount }));
     }
-    assert!(!matters().contains("unpaid_debts"));
+    assert!(!alerts().contains("unpaid_debts"));
     assert_eq!(counter.get("ledger")["balances"], json!([]));
 }

@@ -1,12 +1,12 @@
-//! The probe of the way to a hold, and the shop's health check that reports it.
+//! The `ProbeSales` rpc, which checks that holds can be placed, and the shop's health check that reports its result.
 
 use onsale::config::Config;
 use proto::channel::v1 as pb;
 use tonic_types::StatusExt as _;
 use tools::local::{Local, api};
 
-use crate::admin::ask::{Asked, until};
-use crate::admin::matrix::house::{House, OURS, ROOM, best, id, now_ms};
+use crate::admin::client::{ApiCall, until};
+use crate::admin::matrix::fixture::{OPERA, ROOM, TestNode, best_hold, id, now_ms};
 
 fn start(nodes: usize) -> Local {
     let mut config = Config::default();
@@ -22,29 +22,28 @@ fn until_health(local: &Local, node: usize, status: u16, reason: &str) -> String
             .rsplit_once("onsale: shop: http://")?
             .1
             .split_once('\n')?;
-        let reply = Asked::nobody("GET", "/healthz/sales").send_to(address);
+        let reply = ApiCall::anonymous("GET", "/healthz/sales").send_to(address);
         (reply.status == status && reply.text().starts_with(reason)).then(|| address.to_owned())
     })
 }
 
 #[test]
-fn probe_judges_the_key_but_not_the_offer_and_leaves_no_trace() {
-    let house = House::start();
+fn probe_validates_its_key_ignores_events_and_has_no_effect() {
+    let node = TestNode::start();
     let probe =
-        |idempotency_key| house.as_shop("probe_sales", pb::ProbeSalesRequest { idempotency_key });
+        |idempotency_key| node.shop_send("probe_sales", pb::ProbeSalesRequest { idempotency_key });
     probe(id()).expect("needs no event");
-    let event = house.event(OURS);
-    house.put_on_sale(event);
-    let hold = best(event, 1);
+    let event = node.add_event(OPERA);
+    node.put_on_sale(event);
+    let hold = best_hold(event, 1);
     probe(hold.idempotency_key.clone()).unwrap();
-    house
-        .as_shop("place_hold", hold)
+    node.shop_send("place_hold", hold)
         .expect("the key is unused");
-    house.fill_lobby(house.event(OURS), ROOM);
+    node.fill_lobby(node.add_event(OPERA), ROOM);
     probe(id()).expect("needs no pass");
 
-    let ahead = [&(now_ms() + 120_000).to_be_bytes()[2..], &id()[6..]].concat();
-    let refusal = probe(ahead.into()).unwrap_err();
+    let future_key = [&(now_ms() + 120_000).to_be_bytes()[2..], &id()[6..]].concat();
+    let refusal = probe(future_key.into()).unwrap_err();
     assert_eq!(
         refusal.get_details_error_info().unwrap().reason,
         "KEY_FROM_FUTURE"
@@ -58,7 +57,9 @@ fn shop_reports_a_lost_quorum_and_a_revoked_key() {
     local.kill(1);
     until_health(&local, 0, 503, "no_leader");
     assert_eq!(
-        Asked::nobody("GET", "/healthz").send_to(&address).status,
+        ApiCall::anonymous("GET", "/healthz")
+            .send_to(&address)
+            .status,
         200
     );
     local.restart(1).unwrap();
@@ -66,18 +67,12 @@ fn shop_reports_a_lost_quorum_and_a_revoked_key() {
 
     let http = &local.nodes()[0].http_address;
     until("the key is revoked", || {
-        (Asked::by(&local, "DELETE", "/v1/keys/00060000")
-            .send_to(http)
-            .status
-            < 500)
-            .then_some(())
+        let reply = ApiCall::new(&local, "DELETE", "/v1/keys/00060000").send_to(http);
+        (reply.status < 500).then_some(())
     });
     until_health(&local, 0, 503, "api_key");
-    assert!(
-        api::metrics(http)
-            .unwrap()
-            .contains("onsale_shop_can_sell 0")
-    );
+    let metrics = api::metrics(http).unwrap();
+    assert!(metrics.contains("onsale_shop_can_sell 0"));
 }
 
 #[test]
@@ -97,7 +92,7 @@ fn shop_that_cannot_start_exports_metrics_and_sends_proxies_elsewhere() {
     });
 
     let address = until_health(&local, 0, 503, "cannot_start");
-    let proxied = Asked::nobody("GET", "/en").header("onsale-only-if-selling", "1");
+    let proxied = ApiCall::anonymous("GET", "/en").header("onsale-only-if-selling", "1");
     assert_eq!(proxied.send_to(&address).status, 502);
     let metrics = api::metrics(&local.nodes()[0].http_address).unwrap();
     assert!(metrics.contains(r#"onsale_shop_problem{reason="cannot_start"} 1"#));

@@ -1,4 +1,4 @@
-//! Zones, repair and a second site on real nodes that sell meanwhile, by `onsale ctl`.
+//! Replica repair within a zone, and takeovers by a standby site, while the cluster is selling.
 
 mod shop;
 
@@ -9,38 +9,41 @@ use std::time::{Duration, Instant};
 use onsale::config::Config;
 use tools::local::Local;
 
-use crate::admin::backup::{metric, until_covered};
+use crate::admin::backup::{metric, until_backed_up};
 use crate::support::program::{as_operator, output_of};
 use shop::Shop;
 
-const LIMIT: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 #[track_caller]
-fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !is_so() {
-        assert!(begun.elapsed() < LIMIT, "not reached: {what}");
+fn until(condition: &str, mut is_met: impl FnMut() -> bool) {
+    let started = Instant::now();
+    while !is_met() {
+        assert!(
+            started.elapsed() < TIMEOUT,
+            "timed out waiting until {condition}"
+        );
         std::thread::sleep(Duration::from_millis(200));
     }
 }
 
-/// Returns what the command printed at a node, as an error if it failed.
-fn ctl(local: &Local, index: usize, words: &str) -> Result<String, String> {
-    output_of(&mut as_operator(local, index, &format!("ctl {words}")))
+/// Runs `onsale ctl` against a node. Returns its output, as an error if it failed.
+fn ctl(local: &Local, index: usize, args: &str) -> Result<String, String> {
+    output_of(&mut as_operator(local, index, &format!("ctl {args}")))
 }
 
-/// Repeats a command until it prints some words, whether it fails or not. Returns all that it printed.
+/// Repeats a command until its output contains `expected`, whether or not it fails. Returns the output.
 #[track_caller]
-fn until_says(local: &Local, index: usize, command: &str, words: &str) -> String {
-    let begun = Instant::now();
+fn ctl_until(local: &Local, index: usize, command: &str, expected: &str) -> String {
+    let started = Instant::now();
     loop {
-        let (Ok(said) | Err(said)) = ctl(local, index, command);
-        if said.contains(words) {
-            return said;
+        let (Ok(output) | Err(output)) = ctl(local, index, command);
+        if output.contains(expected) {
+            return output;
         }
         assert!(
-            begun.elapsed() < LIMIT,
-            "`{command}` does not say {words:?}: {said}"
+            started.elapsed() < TIMEOUT,
+            "`{command}` does not say {expected:?}: {output}"
         );
         std::thread::sleep(Duration::from_millis(300));
     }
@@ -55,13 +58,11 @@ fn start(nodes: usize, change: impl FnOnce(&mut Config)) -> Local {
     crate::support::nodes::start(nodes, base)
 }
 
-/// Returns all files under a folder, with their bytes.
-fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+/// Reads all files under a directory.
+fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
-    for path in std::fs::read_dir(folder)
-        .unwrap()
-        .map(|item| item.unwrap().path())
-    {
+    for entry in dir.read_dir().unwrap() {
+        let path = entry.unwrap().path();
         if path.is_dir() {
             found.extend(files(&path));
         } else {
@@ -72,26 +73,18 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 #[test]
-fn a_dead_nodes_replicas_move_within_its_zone_and_it_is_taken_back() {
+fn replicas_of_a_dead_node_move_within_its_zone_and_return() {
     let mut local = start(1, |base| {
         (base.node.zone, base.cluster.repair_after_s) = ("a".into(), 3)
     });
-    until_says(
-        &local,
-        0,
-        "nodes list",
-        "Without zone a these groups have no majority: 0, 1, 2.",
-    );
+    let warning = "Without zone a these groups have no majority: 0, 1, 2.";
+    ctl_until(&local, 0, "nodes list", warning);
     for zone in ["b", "c", "c"] {
         let index = local
             .join_with(|config| config.node.zone = zone.into())
             .unwrap();
-        until_says(
-            &local,
-            0,
-            &format!("nodes promote {}", index + 1),
-            "can host replicas",
-        );
+        let promote = format!("nodes promote {}", index + 1);
+        ctl_until(&local, 0, &promote, "can host replicas");
     }
     let voters = |local: &Local| -> Vec<Vec<u64>> {
         let groups = local.api().groups().unwrap_or_default().into_iter();
@@ -105,17 +98,17 @@ fn a_dead_nodes_replicas_move_within_its_zone_and_it_is_taken_back() {
             })
             .collect()
     };
-    let are_shared = |local: &Local| {
+    let is_balanced = |local: &Local| {
         let voters = voters(local);
         voters.len() == 3
             && [vec![1, 2, 3], vec![1, 2, 4]]
                 .iter()
-                .all(|placed| voters[1..].contains(placed))
+                .all(|placement| voters[1..].contains(placement))
     };
     until("the nodes of zone c share its replicas", || {
-        are_shared(&local)
+        is_balanced(&local)
     });
-    until_says(&local, 0, "nodes list", "Every group keeps a majority");
+    ctl_until(&local, 0, "nodes list", "Every group keeps a majority");
 
     let shop = Shop::open(&local);
     let group = local.api().event(shop.event).unwrap().group as usize;
@@ -127,82 +120,57 @@ fn a_dead_nodes_replicas_move_within_its_zone_and_it_is_taken_back() {
             .unwrap_or(0);
         dead > 0
     });
-    let (before, killed) = (shop.sells_on(), Instant::now());
+    let (before, killed) = (shop.await_orders(), Instant::now());
     local.kill(dead as usize - 1);
-    until("the other node of the zone has all", || {
+    until("the zone's other node hosts every group", || {
         voters(&local) == vec![vec![1, 2, 7 - dead]; 3]
     });
     let (took, pause) = (killed.elapsed(), shop.longest_pause(before));
     println!(
-        "repaired {took:.1?} after kill -9, with a patience of 3 s; longest pause {pause:.0?}"
+        "repaired {took:.1?} after kill -9, with repair_after_s = 3; longest pause {pause:.0?}"
     );
-    until_says(&local, 0, "nodes list", "active, absent");
+    ctl_until(&local, 0, "nodes list", "active, absent");
 
-    let before = shop.sells_on();
+    let before = shop.await_orders();
     local.restart(dead as usize - 1).unwrap();
-    until("the node carries again", || are_shared(&local));
-    println!(
-        "taken back; longest pause {:.0?}",
-        shop.longest_pause(before)
-    );
-    until_says(
-        &local,
-        0,
-        "audit search --json",
-        &format!("node {dead} is absent"),
-    );
-    let (told, sold) = shop.close(&local);
-    assert_eq!(told, sold);
+    until("the node hosts replicas again", || is_balanced(&local));
+    println!("rejoined; longest pause {:.0?}", shop.longest_pause(before));
+    let record = format!("node {dead} is absent");
+    ctl_until(&local, 0, "audit search --json", &record);
+    let (acked, sold) = shop.close(&local);
+    assert_eq!(acked, sold);
 }
 
 #[test]
-fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
-    let (places, mut backed_up) = (tempfile::tempdir().unwrap(), Config::default());
-    let [first_place, second_place] = ["first", "second"].map(|name| places.path().join(name));
+fn planned_takeover_is_followed_by_a_forced_failback() {
+    let (backups, mut backup_config) = (tempfile::tempdir().unwrap(), Config::default());
+    let [old_backup, new_backup] = ["first", "second"].map(|name| backups.path().join(name));
     let mut local = start(3, |base| {
         base.node.site = "west".into();
-        (base.backup.to, base.backup.every_ms) = (first_place.display().to_string(), 500);
-        backed_up = base.clone();
+        (base.backup.to, base.backup.every_ms) = (old_backup.display().to_string(), 500);
+        backup_config = base.clone();
     });
     for _ in 0..3 {
         let index = local
             .join_with(|config| config.node.site = "east".into())
             .unwrap();
-        until_says(
-            &local,
-            0,
-            &format!("standby add {}", index + 1),
-            "is now a standby",
-        );
+        let add = format!("standby add {}", index + 1);
+        ctl_until(&local, 0, &add, "is now a standby");
     }
     let shop = Shop::open(&local);
-    until_says(&local, 0, "nodes promote 4", "is a standby");
-    until_says(
-        &local,
-        3,
-        "standby take-over east --force --lose-since 1970-01-01",
-        "still answers",
-    );
+    ctl_until(&local, 0, "nodes promote 4", "is a standby");
+    let needless = "standby take-over east --force --lose-since 1970-01-01";
+    ctl_until(&local, 3, needless, "still answers");
 
-    let before = shop.sells_on();
-    until_says(
-        &local,
-        0,
-        "standby take-over east",
-        "Site east is now active, with 3 replicas",
-    );
-    println!(
-        "planned takeover: longest pause {:.0?}",
-        shop.longest_pause(before)
-    );
-    until_says(
-        &local,
-        0,
-        "standby take-over east",
-        "Site east is now active",
-    );
-    until_covered(&backed_up);
-    let before = shop.sells_on();
+    let before = shop.await_orders();
+    let planned = "standby take-over east";
+    let active = "Site east is now active, with 3 replicas";
+    ctl_until(&local, 0, planned, active);
+    let pause = shop.longest_pause(before);
+    println!("planned takeover: longest pause {pause:.0?}");
+    ctl_until(&local, 0, planned, "Site east is now active");
+    until_backed_up(&backup_config);
+    let before = shop.await_orders();
     let sold = local.api().event_proved(shop.event).unwrap().seats.sold;
     assert!(sold >= before as u64, "{sold} of {before}");
     until("a standby has these orders", || {
@@ -213,43 +181,35 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
     });
 
     (3..6).for_each(|index| local.kill(index));
-    let shown = ctl(&local, 0, "standby take-over west --force").expect_err("only shows");
-    let since = shown.rsplit("--lose-since ").next().unwrap().trim();
-    assert!(since.starts_with("20"), "{shown}");
-    until_says(
-        &local,
-        0,
-        "standby take-over west --force --lose-since 2999-01-01",
-        "may lack",
-    );
-    assert!(!shown.contains("--lose-event"), "{shown}");
-    let lost_backup = files(&first_place);
+    let preview = ctl(&local, 0, "standby take-over west --force").unwrap_err();
+    let since = preview.rsplit("--lose-since ").next().unwrap().trim();
+    assert!(since.starts_with("20"), "{preview}");
+    let understated = "standby take-over west --force --lose-since 2999-01-01";
+    ctl_until(&local, 0, understated, "may lack");
+    assert!(!preview.contains("--lose-event"), "{preview}");
+    let old_files = files(&old_backup);
     let force = format!("standby take-over west --force --lose-since {since}");
-    println!(
-        "{}",
-        until_says(
-            &local,
-            0,
-            &force,
-            "Site west is now active, with 3 replicas"
-        )
-    );
+    let active = "Site west is now active, with 3 replicas";
+    println!("{}", ctl_until(&local, 0, &force, active));
     let pause = shop.longest_pause(before);
-    until_says(&local, 1, &force, "Site west is now active");
+    ctl_until(&local, 1, &force, "Site west is now active");
 
     (3..6).for_each(|index| local.restart(index).unwrap());
     for index in 3..6 {
-        until("the old node ends", || local.check_alive(index).is_err());
+        until("the old node exits", || local.check_alive(index).is_err());
         let log = std::fs::read_to_string(&local.nodes()[index].log).unwrap();
         assert!(log.contains("must never sell again"), "{log}");
     }
-    shop.sells_on();
-    let (told, kept) = shop.close(&local);
+    shop.await_orders();
+    let (acked, surviving) = shop.close(&local);
     println!(
-        "forced takeover: longest pause {pause:.1?}, {} of {told} orders lost",
-        told.saturating_sub(kept)
+        "forced takeover: longest pause {pause:.1?}, {} of {acked} orders lost",
+        acked.saturating_sub(surviving)
     );
-    assert!((sold..=told).contains(&kept), "{sold} <= {kept} <= {told}");
+    assert!(
+        (sold..=acked).contains(&surviving),
+        "{sold} <= {surviving} <= {acked}"
+    );
 
     until(
         "the new site refuses the old backup, and falls behind",
@@ -261,17 +221,17 @@ fn a_second_site_takes_over_as_planned_and_the_first_takes_back_by_force() {
             })
         },
     );
-    backed_up.backup.to = second_place.display().to_string();
+    backup_config.backup.to = new_backup.display().to_string();
     for index in 0..3 {
         local.kill(index);
         local
-            .reconfigure(index, |config| config.backup = backed_up.backup.clone())
+            .reconfigure(index, |config| config.backup = backup_config.backup.clone())
             .unwrap();
         local.restart(index).unwrap();
     }
-    until_covered(&backed_up);
+    until_backed_up(&backup_config);
     assert!(
-        files(&first_place) == lost_backup,
+        files(&old_backup) == old_files,
         "the old backup has changed"
     );
 }

@@ -1,10 +1,10 @@
-//! The routes for editors of an event's terms: concurrent saves, and examples that real orders bear out.
+//! Editing an event's terms (prices, policy and sales window): concurrent saves, and previews that match real orders.
 
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
-use super::ask::{event, get, patch, put, until};
-use super::matrix::house::{House, OURS, PRICES, best, moment, now_ms};
+use super::client::{create_event, get, patch, put, until};
+use super::matrix::fixture::{OPERA, PRICES, TestNode, best_hold, now_ms, rfc3339};
 
 fn edit(from: &str, to: &str) -> Value {
     json!({ "prices": { "base": PRICES, "text": PRICES.replace(from, to) } })
@@ -12,7 +12,7 @@ fn edit(from: &str, to: &str) -> Value {
 
 #[test]
 fn simultaneous_editors_do_not_overwrite_each_other() {
-    let event = event("Edited");
+    let event = create_event("Edited");
     let path = &format!("/v1/events/{event}/terms");
     assert_eq!(
         put(&path.replace("terms", "prices"), PRICES).send(0).status,
@@ -43,21 +43,15 @@ fn simultaneous_editors_do_not_overwrite_each_other() {
 }
 
 #[test]
-fn sale_opens_on_time_and_refunds_what_the_example_said() {
-    let house = House::start();
-    let event_id = house.event(OURS);
+fn sale_opens_on_time_and_refund_matches_the_preview() {
+    let node = TestNode::start();
+    let event_id = node.add_event(OPERA);
     let call = |method, tail: &str, body: &Value| {
-        house.done(
-            method,
-            &format!("/v1/events/{event_id}{tail}"),
-            &body.to_string(),
-        )
+        let path = format!("/v1/events/{event_id}{tail}");
+        node.call_ok(method, &path, &body.to_string())
     };
-    call(
-        "PATCH",
-        "",
-        &json!({ "starts_at": moment(now_ms() + 10 * 86_400_000) }),
-    );
+    let start = rfc3339(now_ms() + 10 * 86_400_000);
+    call("PATCH", "", &json!({ "starts_at": start }));
     let change = json!({
         "prices": { "base": "", "values": {
             "currency": "EUR",
@@ -69,44 +63,36 @@ fn sale_opens_on_time_and_refunds_what_the_example_said() {
         "policy": { "base": "", "values": {
             "returns": { "refund_tiers": [{ "before": "2 days", "percent": "70", "fee": "1.10" }], "booking_fees_too": true },
         } },
-        "window": { "base": {}, "values": { "sale_opens_at": moment(now_ms() + 2_000) } },
+        "window": { "base": {}, "values": { "sale_opens_at": rfc3339(now_ms() + 2_000) } },
         "example": { "category": "Front", "tickets": ["adult", "adult", "adult"] },
     });
     let example = call("POST", "/terms/preview", &change)["examples"].take();
     call("PATCH", "/terms", &change);
-    let read = |tail: &str| house.done("GET", &format!("/v1/events/{event_id}{tail}"), "");
+    let read = |tail: &str| node.get(&format!("/v1/events/{event_id}{tail}"));
     until("the sale opens", || {
         (read("")["phase"] == "open").then_some(())
     });
-    let order_id = house.order(best(event_id, 3));
+    let order_id = node.order(best_hold(event_id, 3));
     assert_eq!(example["quote"]["total"], read("/earnings")["total"]);
-    let quote: pb::QuoteReturnResponse = house
-        .ask_as_shop(
-            "quote_return",
-            pb::QuoteReturnRequest {
-                event_id,
-                order_id,
-                ..Default::default()
-            },
-        )
-        .unwrap();
+    let request = pb::QuoteReturnRequest {
+        event_id,
+        order_id,
+        ..Default::default()
+    };
+    let quote: pb::QuoteReturnResponse = node.shop_rpc("quote_return", request).unwrap();
     assert_eq!(example["refunds"][0]["amount"], quote.refund);
 }
 
 #[test]
 fn warning_is_given_only_by_the_change_that_causes_it() {
-    let path = format!("/v1/events/{}/terms", event("Warned"));
+    let path = format!("/v1/events/{}/terms", create_event("Warned"));
     let list = format!(
         "{PRICES}rule = {{ id = 'old', kind = 'percent', off = 5, until = 2020-01-01T00:00:00Z }}"
     );
     let taxed = format!("tax = 7\n{list}");
     for (base, text, warnings) in [("", &list, 1), (list.as_str(), &taxed, 0)] {
-        let saved = patch(
-            &path,
-            &json!({ "prices": { "base": base, "text": text } }).to_string(),
-        )
-        .send(0)
-        .json();
+        let body = json!({ "prices": { "base": base, "text": text } });
+        let saved = patch(&path, &body.to_string()).send(0).json();
         assert_eq!(
             saved["warnings"].as_array().map(Vec::len),
             Some(warnings),

@@ -1,27 +1,29 @@
-//! Cash sessions through the HTTP API. Every ticket costs 20.50.
+//! Tills (the box office's cash sessions) through the HTTP API. Every ticket costs 20.50.
 
 use serde_json::{Value, json};
 
-use crate::admin::ask::{Asked, Replied, until};
-use crate::admin::matrix::house::{House, OTHERS, OURS, best, fresh, id, id_text};
+use crate::admin::client::{ApiCall, Reply, until};
+use crate::admin::matrix::fixture::{
+    CIRCUS, OPERA, TestNode, best_hold, id, id_text, unique_number,
+};
 
 const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = '20.50', Middle = '20.50', Back = '20.50' }";
 
 pub fn opening() -> Value {
-    json!({ "name": format!("Window {}", fresh()), "currency": "eur", "float": 10_000, "test_mode": true })
+    json!({ "name": format!("Window {}", unique_number()), "currency": "eur", "float": 10_000, "test_mode": true })
 }
 
 /// Opens a till of partner 1's counter, and returns its ID.
-pub fn open(house: &House) -> String {
+pub fn open(node: &TestNode) -> String {
     let clerk = Staff::new(
-        house,
-        json!({ "role": "box-office", "organiser": OURS, "partner_id": 1 }),
+        node,
+        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1 }),
     );
     text(&clerk.post("/v1/tills", opening())["till_id"])
 }
 
 fn text(value: &Value) -> String {
-    value.as_str().expect("is text").to_owned()
+    value.as_str().unwrap().to_owned()
 }
 
 struct Staff {
@@ -30,42 +32,42 @@ struct Staff {
 }
 
 impl Staff {
-    fn new(house: &House, access: Value) -> Staff {
-        let key = text(&house.done("POST", "/v1/keys", &access.to_string())["key"]);
+    fn new(node: &TestNode, access: Value) -> Staff {
+        let key = text(&node.post("/v1/keys", &access.to_string())["key"]);
         Staff {
-            address: house.local.nodes()[0].http_address.clone(),
+            address: node.local.nodes()[0].http_address.clone(),
             key,
         }
     }
 
-    fn ask(&self, method: &'static str, path: &str, body: &str, call: &[u8]) -> Replied {
-        let asked =
-            Asked::nobody(method, path).header("authorization", &format!("Bearer {}", self.key));
-        asked
-            .header("idempotency-key", &id_text(call))
+    fn send(&self, method: &'static str, path: &str, body: &str, call_id: &[u8]) -> Reply {
+        let request = ApiCall::anonymous(method, path)
+            .header("authorization", &format!("Bearer {}", self.key));
+        request
+            .header("idempotency-key", &id_text(call_id))
             .body(body)
             .send_to(&self.address)
     }
 
     #[track_caller]
-    fn done(&self, method: &'static str, path: &str, body: &str) -> Value {
-        let answer = self.ask(method, path, body, &id());
-        assert!(answer.status < 300, "{path}: {}", answer.text());
-        answer.json()
+    fn call_ok(&self, method: &'static str, path: &str, body: &str) -> Value {
+        let response = self.send(method, path, body, &id());
+        assert!(response.status < 300, "{path}: {}", response.text());
+        response.json()
     }
 
     #[track_caller]
     fn get(&self, path: &str) -> Value {
-        self.done("GET", path, "")
+        self.call_ok("GET", path, "")
     }
 
     #[track_caller]
     fn post(&self, path: &str, body: Value) -> Value {
-        self.done("POST", path, &body.to_string())
+        self.call_ok("POST", path, &body.to_string())
     }
 
     fn refusal(&self, path: &str, body: Value) -> String {
-        self.ask("POST", path, &body.to_string(), &id()).problem()
+        self.send("POST", path, &body.to_string(), &id()).problem()
     }
 
     /// Returns the till's path.
@@ -91,25 +93,20 @@ impl Staff {
 }
 
 /// Invites a team member, and signs them in.
-fn staff(house: &House, role: &str, name: &str) -> Staff {
+fn staff(node: &TestNode, role: &str, name: &str) -> Staff {
     let email = format!("{name}@opera.example");
-    let member = json!({ "email": email, "name": name, "roles": [role], "organiser": OURS, "console_url": "https://opera.example" });
-    let invited = house.ask(
-        house.local.operator_key(),
-        "POST",
-        "/v1/team",
-        &member.to_string(),
-    );
+    let member = json!({ "email": email, "name": name, "roles": [role], "organiser": OPERA, "console_url": "https://opera.example" });
+    let invited = node.call("POST", "/v1/team", &member.to_string());
     Staff {
-        address: house.local.nodes()[0].http_address.clone(),
-        key: super::team::session(&super::team::accept(house, &invited)),
+        address: node.local.nodes()[0].http_address.clone(),
+        key: super::team::session(&super::team::accept(node, &invited)),
     }
 }
 
-fn event(house: &House) -> u64 {
-    let event = house.event(OURS);
-    house.done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
-    house.done("POST", &format!("/v1/events/{event}/open"), "");
+fn open_event(node: &TestNode) -> u64 {
+    let event = node.add_event(OPERA);
+    node.put(&format!("/v1/events/{event}/prices"), PRICES);
+    node.post(&format!("/v1/events/{event}/open"), "");
     event
 }
 
@@ -132,13 +129,10 @@ fn totals(report: &Value) -> Vec<String> {
 
 #[test]
 fn session_counts_the_cash_of_its_clerks_across_events() {
-    let house = House::start();
-    let (ann, bob, manager) = (
-        staff(&house, "box-office", "Ann"),
-        staff(&house, "box-office", "Bob"),
-        staff(&house, "organiser", "Max"),
-    );
-    let (first, second, till) = (event(&house), event(&house), ann.open(opening()));
+    let node = TestNode::start();
+    let [ann, bob] = ["Ann", "Bob"].map(|name| staff(&node, "box-office", name));
+    let manager = staff(&node, "organiser", "Max");
+    let (first, second, till) = (open_event(&node), open_event(&node), ann.open(opening()));
     ann.sell(first, "Cash", "");
     ann.sell(second, "card 4411", "");
     bob.sell(first, "cash", "");
@@ -158,10 +152,10 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
     assert!(totals(&manager.get("/v1/takings?until=2020-01-01")).is_empty());
     let close = format!("{till}/close");
     for access in [
-        json!({ "role": "organiser", "organiser": OTHERS }),
-        json!({ "role": "box-office", "organiser": OURS, "partner_id": 1 }),
+        json!({ "role": "organiser", "organiser": CIRCUS }),
+        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1 }),
     ] {
-        let outsider = Staff::new(&house, access);
+        let outsider = Staff::new(&node, access);
         assert_eq!(outsider.get("/v1/tills")["open"], json!([]));
         assert!(totals(&outsider.get("/v1/takings")).is_empty());
         assert_eq!(
@@ -188,62 +182,49 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
     ann.sell(first, "cash", "");
     assert_eq!(ann.get(&till)["expected"], 9_100);
     let report = ann.get(&real);
-    assert_eq!(
-        [
-            &report["expected"],
-            &report["not_counted"][0]["totals"][0]["taken"]
-        ],
-        [0, 2_050]
-    );
+    assert_eq!(report["expected"], 0);
+    assert_eq!(report["not_counted"][0]["totals"][0]["taken"], 2_050);
 }
 
 #[test]
 fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
-    let house = House::start();
-    let (ann, event) = (staff(&house, "box-office", "Ann"), event(&house));
+    let node = TestNode::start();
+    let (ann, event) = (staff(&node, "box-office", "Ann"), open_event(&node));
     let order = ann.sell(event, "cash", "Ada");
     let till = ann.open(opening());
     ann.sell(event, "card", "Zoë");
-    let of_agency = format!(
+    let agency_payout = format!(
         "/v1/events/{event}/orders/{}/payout",
-        id_text(&house.order(best(event, 1)))
+        id_text(&node.order(best_hold(event, 1)))
     );
-    house.done(
-        "POST",
-        &format!("/v1/events/{event}/cancel"),
-        r#"{"name": "Aida"}"#,
-    );
+    node.post(&format!("/v1/events/{event}/cancel"), r#"{"name": "Aida"}"#);
     until("all orders are refunded", || {
-        (ann.get(&of_agency)["amount"] == 2_050).then_some(())
+        (ann.get(&agency_payout)["amount"] == 2_050).then_some(())
     });
     assert_eq!(ann.get("/v1/refunds-owed")["events"][0]["total"], 4_100);
     let kiosk = Staff::new(
-        &house,
-        json!({ "role": "box-office", "organiser": OURS, "partner_id": 1, "all_orders": false }),
+        &node,
+        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": false }),
     );
     assert_eq!(kiosk.get("/v1/refunds-owed")["events"][0]["total"], 2_050);
 
-    let (payout, cash, call) = (
-        format!("{order}/payout"),
-        json!({ "amount": 2_050, "method": "cash" }),
-        id(),
-    );
-    let pay = || ann.ask("POST", &payout, &cash.to_string(), &call).status;
+    let (payout, call_id) = (format!("{order}/payout"), id());
+    let cash = json!({ "amount": 2_050, "method": "cash" });
+    let pay = || {
+        ann.send("POST", &payout, &cash.to_string(), &call_id)
+            .status
+    };
     assert_eq!(pay(), 200);
     assert_eq!(ann.refusal(&payout, cash.clone()), "AMOUNT_NOT_ALLOWED");
-    ann.post(&of_agency, cash.clone());
+    ann.post(&agency_payout, cash.clone());
     assert_eq!(
         ann.post(&format!("{till}/close"), json!({ "counted": 5_900 }))["difference"],
         0
     );
-    assert_eq!(
-        pay(),
-        200,
-        "a retry after the closing gets its first answer"
-    );
+    assert_eq!(pay(), 200, "a retry succeeds after the till is closed");
 
-    let left = ann.get("/v1/refunds-owed")["events"][0]["refunds"].take();
-    assert_eq!([&left[0]["name"], &left[0]["method"]], ["Zoë", "card"]);
+    let unpaid = ann.get("/v1/refunds-owed")["events"][0]["refunds"].take();
+    assert_eq!([&unpaid[0]["name"], &unpaid[0]["method"]], ["Zoë", "card"]);
     assert_eq!(
         ann.get(&till)["events"][0]["reconciliation"],
         json!({ "these_takings": -2_050, "other_takings": 2_050, "refunds_owed": 2_050, "outside_tills": 0, "ledger": -2_050 })
@@ -252,12 +233,10 @@ fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
 
 #[test]
 fn clerks_cash_is_owed_and_settled_like_the_organisers() {
-    let house = House::start();
-    let (ann, manager, event) = (
-        staff(&house, "box-office", "Ann"),
-        staff(&house, "organiser", "Max"),
-        event(&house),
-    );
+    let node = TestNode::start();
+    let ann = staff(&node, "box-office", "Ann");
+    let manager = staff(&node, "organiser", "Max");
+    let event = open_event(&node);
     let path = |tail: &str| format!("/v1/events/{event}/{tail}");
     ann.sell(event, "cash", "");
     manager.sell(event, "cash", "");
@@ -266,8 +245,8 @@ fn clerks_cash_is_owed_and_settled_like_the_organisers() {
         ["owed", "counter_cash", "net"].map(|field| settlement["payouts"][0][field].clone())
     };
     assert_eq!(payout(), [4_100, 4_100, 0]);
-    let kept = json!({ "kind": "counter_cash_kept", "amount": "41", "reference": "May" });
-    house.done("POST", &path("ledger/transfers"), &kept.to_string());
+    let transfer = json!({ "kind": "counter_cash_kept", "amount": "41", "reference": "May" });
+    node.post(&path("ledger/transfers"), &transfer.to_string());
     assert_eq!(payout(), [0, 0, 0]);
 
     // After a refund, the cancellation is not a void, so no till pays it.
@@ -291,40 +270,36 @@ fn till_spans_nodes_and_can_be_closed_while_one_is_down() {
     }));
     let clerk = &nodes[0];
     let till = clerk.open(opening());
-    let (event, carrier) = until("another node carries an event", || {
-        let created = clerk.done(
-            "POST",
-            "/v1/events?name=Tosca&test_mode=true&dedupe=true",
-            super::HALL,
-        );
+    let (event, host) = until("another node hosts an event", || {
+        let path = "/v1/events?name=Tosca&test_mode=true&dedupe=true";
+        let created = clerk.call_ok("POST", path, super::HALL);
         let event = created["event_id"].as_u64()?;
-        let carrier =
-            local.index_of(clerk.get(&format!("/v1/events/{event}"))["leader"].as_u64()?)?;
-        (carrier != 0).then_some((event, carrier))
+        let host = local.index_of(clerk.get(&format!("/v1/events/{event}"))["leader"].as_u64()?)?;
+        (host != 0).then_some((event, host))
     });
-    clerk.done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
-    clerk.done("POST", &format!("/v1/events/{event}/open"), "");
+    clerk.call_ok("PUT", &format!("/v1/events/{event}/prices"), PRICES);
+    clerk.call_ok("POST", &format!("/v1/events/{event}/open"), "");
     clerk.sell(event, "cash", "");
-    let counts_the_sale = |node: &Staff| {
+    let await_sale = |node: &Staff| {
         until("the report has the sale", || {
-            (node.ask("GET", &till, "", &id()).json()["expected"] == 12_050).then_some(())
+            (node.send("GET", &till, "", &id()).json()["expected"] == 12_050).then_some(())
         });
     };
-    nodes.iter().for_each(counts_the_sale);
+    nodes.iter().for_each(await_sale);
 
-    local.kill(carrier);
+    local.kill(host);
     for path in [&till, "/v1/takings", "/v1/refunds-owed"] {
         assert_eq!(clerk.get(path)["unavailable"][0]["event_id"], event);
     }
-    let (close, call) = (format!("{till}/close"), id());
+    let (close, call_id) = (format!("{till}/close"), id());
     assert_eq!(
         clerk.refusal(&close, json!({ "counted": 12_050 })),
         "CONFLICT"
     );
-    let anyway = json!({ "counted": 12_050, "allow_incomplete": true }).to_string();
+    let forced = json!({ "counted": 12_050, "allow_incomplete": true }).to_string();
     until("the till is closed", || {
-        (clerk.ask("POST", &close, &anyway, &call).status == 200).then_some(())
+        (clerk.send("POST", &close, &forced, &call_id).status == 200).then_some(())
     });
-    local.restart(carrier).unwrap();
-    counts_the_sale(clerk);
+    local.restart(host).unwrap();
+    await_sale(clerk);
 }

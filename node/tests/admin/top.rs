@@ -11,46 +11,46 @@ use onsale::config::Config;
 use serde_json::Value;
 use tools::local::Local;
 
-use crate::admin::ask::{Asked, until};
+use crate::admin::client::{ApiCall, until};
 use crate::admin::{HALL, start};
 use crate::support::program::{ONSALE, as_operator, stdout_of};
 
-fn top(cluster: &Local, words: &[&str]) -> Result<String, String> {
-    stdout_of(as_operator(cluster, 0, "ctl top --every 1").args(words))
+fn top(cluster: &Local, args: &[&str]) -> Result<String, String> {
+    stdout_of(as_operator(cluster, 0, "ctl top --every 1").args(args))
 }
 
 #[test]
-fn the_board_shows_nodes_and_events_and_names_a_node_that_is_gone() {
+fn top_shows_nodes_and_events_and_reports_a_dead_node() {
     let mut cluster = start(3, Config::default());
     let event = until("an event is created", || {
-        let create = Asked::by(&cluster, "POST", "/v1/events?name=Aida&dedupe=true").body(HALL);
+        let create = ApiCall::new(&cluster, "POST", "/v1/events?name=Aida&dedupe=true").body(HALL);
         create.send_to(&cluster.nodes()[0].http_address).json()["event_id"].as_u64()
     });
-    cluster.api().command(event, "open").expect("opens");
-    let board = until("only the backup is missing", || {
-        let board: Value = serde_json::from_str(&top(&cluster, &["--json"]).ok()?).expect("JSON");
-        let lines = board["attention"]
+    cluster.api().command(event, "open").unwrap();
+    let view = until("only the backup is missing", || {
+        let view: Value = serde_json::from_str(&top(&cluster, &["--json"]).ok()?).unwrap();
+        let lines = view["attention"]
             .as_array()?
             .iter()
             .filter_map(|it| it.as_str()?.split('.').next());
-        // The free space is that of the machine which runs the tests.
-        let is_well = lines
+        // Ignore the disk warning, which depends on the machine that runs the tests.
+        let is_healthy = lines
             .filter(|it| *it != "A disk is nearly full")
             .eq(["There is no backup"]);
-        (is_well && board["events"][0]["orders_per_s"] == 0.0).then_some(board)
+        (is_healthy && view["events"][0]["orders_per_s"] == 0.0).then_some(view)
     });
-    assert_eq!(board["events"][0]["phase"], "open", "{board}");
+    assert_eq!(view["events"][0]["phase"], "open", "{view}");
     for node in 0..3 {
-        let free = board["nodes"][node]["disk_free_bytes"].as_f64();
-        assert!(free > Some(0.0), "{board}");
+        let free = view["nodes"][node]["disk_free_bytes"].as_f64();
+        assert!(free > Some(0.0), "{view}");
     }
     until("a mistyped event is refused", || {
-        let refusal = top(&cluster, &["999"]).expect_err("there is none");
+        let refusal = top(&cluster, &["999"]).unwrap_err();
         refusal.contains("there is no event 999").then_some(())
     });
 
     cluster.kill(2);
-    let text = until("the node is missed", || {
+    let text = until("the node is reported down", || {
         let text = top(&cluster, &[]).ok()?;
         text.contains(" ! node 3 is not responding").then_some(text)
     });
@@ -88,19 +88,17 @@ fn q_and_ctrl_c_quit_and_restore_the_terminal() {
         let child = Command::new(ONSALE)
             .args(["ctl", "--url", &url, "--key", cluster.operator_key()])
             .args(["top", "--every", "3600"])
-            .stdin(program.try_clone().expect("is open"))
+            .stdin(program.try_clone().unwrap())
             .stdout(program)
             .spawn()
             .expect("the program starts");
         let mut title = String::new();
-        BufReader::new(&user).read_line(&mut title).expect("draws");
+        BufReader::new(&user).read_line(&mut title).unwrap();
         let during = modes(&user);
-        user.write_all(keys.as_bytes()).expect("is typed");
+        user.write_all(keys.as_bytes()).unwrap();
         let child = RefCell::new(child);
-        let ended = until("it quits", || {
-            child.borrow_mut().try_wait().expect("is a child")
-        });
-        assert_eq!(ended.code(), Some(status));
+        let exit = until("it quits", || child.borrow_mut().try_wait().unwrap());
+        assert_eq!(exit.code(), Some(status));
         assert!(title.contains("q to quit"), "{title}");
         assert_ne!(during, before);
         assert_eq!(modes(&user), before);

@@ -1,20 +1,20 @@
-//! What `upgrade finish` and its preview report, and what happens to running sales.
+//! The report of `upgrade finish` and its dry run, and the effect of finishing an upgrade on running sales.
 
 use std::time::Instant;
 
 use serde_json::{Value, json};
 
-use crate::released::ask::Caller;
-use crate::released::opened::Opened;
-use crate::released::player::{LIMIT, back_off};
+use crate::released::fixture::Fixture;
+use crate::released::http::HttpClient;
+use crate::released::player::{TIMEOUT, back_off};
 use crate::released::release::{DE4AF26, F52B6D6E};
 use crate::support::program::{as_operator, stdout_of};
 
 #[test]
-fn exhibition_is_named_by_any_node_and_keeps_selling() {
-    let mut opened = Opened::start(F52B6D6E, "one-node");
-    let learner = opened.player.local.join_one().unwrap();
-    let ctl = |node, words: &str| ctl(&opened, node, words);
+fn past_dated_exhibition_is_reported_by_any_node_and_keeps_selling() {
+    let mut cluster = Fixture::start(F52B6D6E, "one-node");
+    let learner = cluster.player.local.join_one().unwrap();
+    let ctl = |node, args: &str| ctl(&cluster, node, args);
     for (name, text) in [
         ("event.toml", "name = 'Exhibition'\nplan = 'plan.toml'"),
         (
@@ -23,7 +23,7 @@ fn exhibition_is_named_by_any_node_and_keeps_selling() {
         ),
         ("policy.toml", "entry.sections = 'Floor'"),
     ] {
-        std::fs::write(opened.local().folder().join(name), text).unwrap();
+        std::fs::write(cluster.local().folder().join(name), text).unwrap();
     }
     ctl(0, "events apply event.toml --yes");
     ctl(
@@ -45,13 +45,13 @@ fn exhibition_is_named_by_any_node_and_keeps_selling() {
         .iter()
         .find(|event| event["name"] == "Exhibition")
         .unwrap();
-    for (words, applies) in [
+    for (warning, applies) in [
         ("does not end a day", true),
         ("no entry rule admits", true),
         ("Resale needs", false),
     ] {
         assert_eq!(
-            exhibition.to_string().contains(words),
+            exhibition.to_string().contains(warning),
             applies,
             "{exhibition}"
         );
@@ -59,17 +59,15 @@ fn exhibition_is_named_by_any_node_and_keeps_selling() {
     assert_eq!(ctl(0, "upgrade finish")["events"], preview["events"]);
     assert_eq!(ctl(0, "upgrade finish --dry-run")["events"], Value::Null);
 
-    // A change gives the sale its schedule before it returns.
-    let (caller, key) = (
-        Caller::new(&opened.local().nodes()[0].http_address),
-        opened.local().operator_key(),
-    );
+    // A change applies the event's schedule to the sale before it responds.
+    let caller = HttpClient::new(&cluster.local().nodes()[0].http_address);
+    let key = cluster.local().operator_key();
     let path = format!("/v1/events/{}", exhibition["event_id"]);
     for (change, phase) in [
         (json!({ "address": "1 High Street" }), "open"),
         (json!({ "ends_at": "2020-03-01T18:00:00Z" }), "closed"),
     ] {
-        let changed = caller.ask(key, "PATCH", &path, change.to_string().as_bytes());
+        let changed = caller.call(key, "PATCH", &path, change.to_string().as_bytes());
         assert_eq!(changed.status, 200, "{}", changed.json());
         assert_eq!(caller.read(key, &path)["phase"], phase);
     }
@@ -77,20 +75,20 @@ fn exhibition_is_named_by_any_node_and_keeps_selling() {
 
 #[test]
 fn frozen_sale_is_reported_as_not_examined() {
-    let (opened, started) = (Opened::start(DE4AF26, "one-node-frozen"), Instant::now());
+    let (cluster, started) = (Fixture::start(DE4AF26, "one-node-frozen"), Instant::now());
     loop {
-        let preview = ctl(&opened, 0, "upgrade finish --dry-run");
+        let preview = ctl(&cluster, 0, "upgrade finish --dry-run");
         let events = preview["events"].as_array().unwrap().iter();
         if let [frozen] = Vec::from_iter(events.filter(|event| event["examined"] == false))[..] {
             return assert!(frozen.to_string().contains("BuyersPerPartner"), "{frozen}");
         }
-        assert!(started.elapsed() < LIMIT, "{preview}");
+        assert!(started.elapsed() < TIMEOUT, "{preview}");
         back_off(started);
     }
 }
 
-fn ctl(opened: &Opened, node: usize, words: &str) -> Value {
-    let mut command = as_operator(opened.local(), node, &format!("ctl --json {words}"));
-    let output = stdout_of(command.current_dir(opened.local().folder())).expect(words);
+fn ctl(cluster: &Fixture, node: usize, args: &str) -> Value {
+    let mut command = as_operator(cluster.local(), node, &format!("ctl --json {args}"));
+    let output = stdout_of(command.current_dir(cluster.local().folder())).expect(args);
     serde_json::from_str(&output).unwrap()
 }

@@ -1,66 +1,58 @@
-//! A whole event from one file, and what an organiser does with it afterwards.
+//! `onsale ctl events apply` creates an event from one file, and updates it when the file changes.
 
 use std::path::Path;
 
 use super::node::Node;
 
-/// A folder with the example and the files that it names, and the example's path.
-fn example(folder: &Path) -> String {
+/// Copies the theatre example and the files that it refers to into `dir`. Returns the path of the event file.
+fn copy_example(dir: &Path) -> String {
     let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
     for part in ["events", "plans", "prices"] {
-        std::fs::create_dir(folder.join(part)).expect("is new");
-        let file = format!(
-            "{part}/theatre.{}",
-            if part == "plans" { "json" } else { "toml" }
-        );
-        std::fs::copy(config.join(&file), folder.join(&file)).expect("is there");
+        std::fs::create_dir(dir.join(part)).unwrap();
+        let extension = if part == "plans" { "json" } else { "toml" };
+        let file = format!("{part}/theatre.{extension}");
+        std::fs::copy(config.join(&file), dir.join(&file)).unwrap();
     }
-    let file = folder.join("events/theatre.toml");
-    file.to_str().expect("is text").to_owned()
+    let file = dir.join("events/theatre.toml");
+    file.to_str().unwrap().to_owned()
 }
 
-fn change(file: &str, from: &str, to: &str) {
-    let text = std::fs::read_to_string(file).expect("is there");
+fn edit(file: &str, from: &str, to: &str) {
+    let text = std::fs::read_to_string(file).unwrap();
     assert!(text.contains(from), "{from}");
-    std::fs::write(file, text.replace(from, to)).expect("is written");
+    std::fs::write(file, text.replace(from, to)).unwrap();
 }
 
-/// How many events have the file's name.
-fn evenings(node: &Node) -> usize {
-    let events = node.ctl(&["events", "list"]).expect("are there");
-    let events = events["events"].as_array().expect("a list");
+/// Counts the events that have the example's name.
+fn count_events(node: &Node) -> usize {
+    let events = node.ctl(&["events", "list"]).unwrap();
+    let events = events["events"].as_array().unwrap();
     let named = events.iter().filter(|event| event["name"] == "First night");
     named.count()
 }
 
 #[test]
-fn one_file_makes_an_event_and_changes_it() {
+fn file_creates_and_updates_an_event() {
     let node = Node::start(|_| {});
-    let folder = tempfile::tempdir().expect("a folder");
-    let file = example(folder.path());
+    let dir = tempfile::tempdir().unwrap();
+    let file = copy_example(dir.path());
 
-    let asked = node
-        .ctl(&["events", "apply", &file])
-        .expect("says what it would do");
+    let preview = node.ctl(&["events", "apply", &file]).unwrap();
     assert_eq!(
-        (&asked["applied"], &asked["event_id"]),
+        (&preview["applied"], &preview["event_id"]),
         (&false.into(), &().into())
     );
     let unconfirmed = node.run_ctl(&["events", "apply", &file]);
     assert!(unconfirmed.status.success());
     assert!(String::from_utf8_lossy(&unconfirmed.stderr).contains("NOT applied"));
-    let said = String::from_utf8_lossy(&unconfirmed.stdout);
-    assert!(said.contains("Nothing was changed: repeat the command with --yes"));
-    assert_eq!(evenings(&node), 0);
+    let stdout = String::from_utf8_lossy(&unconfirmed.stdout);
+    assert!(stdout.contains("Nothing was changed: repeat the command with --yes"));
+    assert_eq!(count_events(&node), 0);
     let apply = ["events", "apply", &file, "--yes"];
-    let made = node.ctl(&apply).expect("is made");
-    assert_eq!(
-        made["changes"].as_array().expect("a list").len(),
-        4,
-        "{made}"
-    );
-    let event = made["event_id"].to_string();
-    let again = node.ctl(&apply).expect("is the same");
+    let created = node.ctl(&apply).unwrap();
+    assert_eq!(created["changes"].as_array().unwrap().len(), 4, "{created}");
+    let event = created["event_id"].to_string();
+    let again = node.ctl(&apply).unwrap();
     assert_eq!(again["changes"], serde_json::json!([]), "{again}");
 
     let policy = concat!(
@@ -68,76 +60,64 @@ fn one_file_makes_an_event_and_changes_it() {
         env!("CARGO_MANIFEST_DIR"),
         "/../config/policies/theatre.toml'"
     );
-    change(&file, "# policy = \"../policies/theatre.toml\"", policy);
-    assert_eq!(
-        node.ctl(&apply).expect("is set")["changes"]
-            .as_array()
-            .map(Vec::len),
-        Some(1)
-    );
+    edit(&file, "# policy = \"../policies/theatre.toml\"", policy);
+    let applied = node.ctl(&apply).unwrap();
+    assert_eq!(applied["changes"].as_array().map(Vec::len), Some(1));
 
-    change(&file, "The playhouse", "The new playhouse");
-    change(&file, "T10:00", "T11:00");
-    let prices = folder.path().join("prices/theatre.toml");
-    change(
-        prices.to_str().expect("is text"),
-        "adult = 78",
-        "adult = 80",
-    );
-    let changed = node.ctl(&apply).expect("is changed");
-    assert_eq!(
-        changed["changes"].as_array().expect("a list").len(),
-        3,
-        "{changed}"
-    );
+    edit(&file, "The playhouse", "The new playhouse");
+    edit(&file, "T10:00", "T11:00");
+    let prices = dir.path().join("prices/theatre.toml");
+    edit(prices.to_str().unwrap(), "adult = 78", "adult = 80");
+    let changed = node.ctl(&apply).unwrap();
+    assert_eq!(changed["changes"].as_array().unwrap().len(), 3, "{changed}");
     assert_eq!(changed["event_id"].to_string(), event);
-    let shown = node.ctl(&["events", "show", &event]).expect("is there");
-    assert_eq!(shown["venue"], "The new playhouse", "{shown}");
-    let shown = node.ctl(&["prices", "show", &event]).expect("has prices");
-    assert_eq!(shown["version"], 2, "{shown}");
+    let current = node.ctl(&["events", "show", &event]).unwrap();
+    assert_eq!(current["venue"], "The new playhouse", "{current}");
+    let current = node.ctl(&["prices", "show", &event]).unwrap();
+    assert_eq!(current["version"], 2, "{current}");
 
-    // Rules that the file leaves out stay as somebody else has set them.
+    // Rules that the file omits keep their current values.
     let rules = ["events", "rules", &event, "--buyer-limit", "3"];
-    node.ctl(&rules).expect("are set");
-    change(&file, "buyer_limit = 20\n", "");
-    let same = node.ctl(&apply).expect("is the same");
-    assert_eq!(same["changes"], serde_json::json!([]), "{same}");
+    node.ctl(&rules).unwrap();
+    edit(&file, "buyer_limit = 20\n", "");
+    let no_op = node.ctl(&apply).unwrap();
+    assert_eq!(no_op["changes"], serde_json::json!([]), "{no_op}");
 
-    // A rule has its standard name and its released one.
+    // A rule is accepted under both its standard name and its older, released one.
     let rule = "[rules]\nhold_lifetime_max_s = 5000";
-    change(&file, "[rules]", rule);
-    node.ctl(&apply).expect("is changed");
-    let shown = node.ctl(&["events", "show", &event]).expect("is there");
-    assert_eq!(shown["rules"]["hold_life_max_s"], 5000, "{shown}");
-    change(&file, rule, "[rules]\nhold_life_max_s = 5000");
-    let same = String::from_utf8(node.run_ctl(&apply).stdout).expect("UTF-8");
+    edit(&file, "[rules]", rule);
+    node.ctl(&apply).unwrap();
+    let current = node.ctl(&["events", "show", &event]).unwrap();
+    assert_eq!(current["rules"]["hold_life_max_s"], 5000, "{current}");
+    edit(&file, rule, "[rules]\nhold_life_max_s = 5000");
+    let no_op = String::from_utf8(node.run_ctl(&apply).stdout).unwrap();
     assert!(
-        same.contains("Nothing was changed: the file has no"),
-        "{same}"
+        no_op.contains("Nothing was changed: the file has no"),
+        "{no_op}"
     );
 
-    // Another time may be another evening: nobody guesses.
-    change(&file, "02-01T19:30", "02-02T19:30");
-    let refused = node.ctl(&apply).expect_err("may be another evening");
-    assert!(refused.contains("another = true"), "{refused}");
-    change(&file, "[rules]", "another = true\n[rules]");
+    // A new start could mean a rescheduled event or an additional one, so the file must say which.
+    edit(&file, "02-01T19:30", "02-02T19:30");
+    let error = node.ctl(&apply).unwrap_err();
+    assert!(error.contains("another = true"), "{error}");
+    edit(&file, "[rules]", "another = true\n[rules]");
     for _ in 0..2 {
-        let second = node.ctl(&apply).expect("is another");
+        let second = node.ctl(&apply).unwrap();
         assert_ne!(second["event_id"].to_string(), event, "{second}");
     }
-    assert_eq!(evenings(&node), 2);
+    assert_eq!(count_events(&node), 2);
 
-    // What is wrong with a file is said before anything is made.
-    change(&file, "02-02T19:30", "02-03T19:30");
-    change(prices.to_str().expect("is text"), "adult = 80", "adlt = 80");
-    let refused = node.ctl(&apply).expect_err("has a fault");
-    assert!(refused.contains("adlt"), "{refused}");
-    assert_eq!(evenings(&node), 2);
+    // Errors in a file are reported before anything is created.
+    edit(&file, "02-02T19:30", "02-03T19:30");
+    edit(prices.to_str().unwrap(), "adult = 80", "adlt = 80");
+    let error = node.ctl(&apply).unwrap_err();
+    assert!(error.contains("adlt"), "{error}");
+    assert_eq!(count_events(&node), 2);
 
-    change(&file, "hold_ttl_s = 900", "hold_ttl = 900");
-    let refused = node.ctl(&apply).expect_err("is misspelt");
+    edit(&file, "hold_ttl_s = 900", "hold_ttl = 900");
+    let error = node.ctl(&apply).unwrap_err();
     assert!(
-        refused.contains("hold_ttl_s") && refused.contains("line"),
-        "{refused}"
+        error.contains("hold_ttl_s") && error.contains("line"),
+        "{error}"
     );
 }

@@ -1,6 +1,6 @@
-//! Whatever is wrong with a command line ends as one clear line and a status that is not zero.
+//! The command line's help and errors. Invalid input must produce one clear line and a non-zero exit status.
 
-mod habits;
+mod usability;
 
 use std::process::{Command, Output};
 
@@ -15,31 +15,31 @@ fn onsale(arguments: &[&str]) -> Output {
         .expect("the program starts")
 }
 
-/// The one line it says.
+/// Runs a command that must fail, and returns its one-line error.
 #[track_caller]
-fn refused(arguments: &[&str]) -> String {
+fn error_line(arguments: &[&str]) -> String {
     let output = onsale(arguments);
-    let said = String::from_utf8(output.stderr).expect("UTF-8");
-    assert!(!output.status.success(), "{arguments:?}: {said}");
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(!output.status.success(), "{arguments:?}: {stderr}");
     assert!(output.stdout.is_empty(), "{arguments:?} writes to stdout");
-    let lines: Vec<&str> = said.lines().collect();
-    assert_eq!(lines.len(), 1, "{arguments:?}:\n{said}");
+    let lines: Vec<&str> = stderr.lines().collect();
+    assert_eq!(lines.len(), 1, "{arguments:?}:\n{stderr}");
     let line = lines[0].strip_prefix("onsale: ");
-    line.unwrap_or_else(|| panic!("{arguments:?}: {said}"))
+    line.unwrap_or_else(|| panic!("{arguments:?}: {stderr}"))
         .to_owned()
 }
 
 #[track_caller]
-fn refused_with(arguments: &[&str], words: &[&str]) {
-    let line = refused(arguments);
-    for word in words {
-        assert!(line.contains(word), "{arguments:?}: {line}");
+fn assert_error(arguments: &[&str], expected: &[&str]) {
+    let line = error_line(arguments);
+    for part in expected {
+        assert!(line.contains(part), "{arguments:?}: {line}");
     }
 }
 
 #[test]
 fn bad_flags_end_with_one_clear_line() {
-    for (arguments, words) in [
+    for (arguments, expected) in [
         (&[][..], &["subcommand"][..]),
         (&["sell"], &["sell"]),
         (&["demo", "--sets", "5"], &["--sets"]),
@@ -66,13 +66,13 @@ fn bad_flags_end_with_one_clear_line() {
         (&["ctl", "keys", "add"], &["--partner"]),
         (&["ctl", "nodes", "join", "4"], &["--peer-address"]),
     ] {
-        refused_with(arguments, words);
+        assert_error(arguments, expected);
     }
 }
 
 #[test]
-fn values_out_of_range_are_refused_and_not_bent() {
-    for (arguments, words) in [
+fn out_of_range_values_are_refused_not_clamped() {
+    for (arguments, expected) in [
         (
             &["demo", "--seats", "0"][..],
             &["--seats", "0", "100000"][..],
@@ -99,24 +99,24 @@ fn values_out_of_range_are_refused_and_not_bent() {
             &["1..=1000"],
         ),
     ] {
-        refused_with(arguments, words);
+        assert_error(arguments, expected);
     }
 }
 
 #[test]
 fn bad_files_end_with_one_clear_line() {
-    let folder = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().unwrap();
     let file = |name: &str, text: &str| {
-        let path = folder.path().join(name);
-        std::fs::write(&path, text).expect("is written");
-        path.to_str().expect("UTF-8").to_owned()
+        let path = dir.path().join(name);
+        std::fs::write(&path, text).unwrap();
+        path.to_str().unwrap().to_owned()
     };
     let plan = file("plan.json", "{\"name\": \"Half a plan\",\n\"zones\": [");
     let key = file("key.toml", "[node]\nid = 1\ncolour = \"red\"\n");
     let kind = file("kind.toml", "[node]\nid = \"one\"\n");
     let range = file("range.toml", "[sale]\nqueue_commands = 1\n");
     let text = file("text.toml", "this is\nno TOML\n");
-    for (arguments, words) in [
+    for (arguments, expected) in [
         (
             &["demo", "--plan", "/no/such/plan.json"][..],
             &["/no/such/plan.json"][..],
@@ -156,48 +156,30 @@ fn bad_files_end_with_one_clear_line() {
             &["/no/such/plan.json"],
         ),
     ] {
-        refused_with(arguments, words);
+        assert_error(arguments, expected);
     }
-    let said = refused(&["serve", "--config", "/no/such/node.toml"]);
-    assert_eq!(said.matches("No such file").count(), 1, "{said}");
+    let stderr = error_line(&["serve", "--config", "/no/such/node.toml"]);
+    assert_eq!(stderr.matches("No such file").count(), 1, "{stderr}");
 }
 
 #[test]
 fn rules_that_change_nothing_are_not_sent() {
     let url = ["--url", "http://127.0.0.1:1", "--key", "notaskedfor"];
     let arguments = ["ctl", "events", "rules", "7"];
-    refused_with(&[&arguments[..], &url[..]].concat(), &["--help"]);
+    assert_error(&[&arguments[..], &url[..]].concat(), &["--help"]);
 }
 
 #[test]
-fn a_node_that_does_not_answer_is_one_clear_line() {
-    // Port 1 of loopback: nobody listens there.
-    refused_with(
-        &[
-            "ctl",
-            "--url",
-            "http://127.0.0.1:1",
-            "--key",
-            "notaskedfor",
-            "events",
-            "list",
-        ],
-        &["127.0.0.1:1"],
-    );
-    refused(&[
-        "ctl",
-        "--url",
-        "no address",
-        "--key",
-        "notaskedfor",
-        "events",
-        "list",
-    ]);
-    refused_with(&["ctl", "events", "list"], &["--key"]);
+fn unreachable_node_is_reported_in_one_line() {
+    let list = |url| ["ctl", "--url", url, "--key", "unused", "events", "list"];
+    // Nothing listens on port 1.
+    assert_error(&list("http://127.0.0.1:1"), &["127.0.0.1:1"]);
+    error_line(&list("no address"));
+    assert_error(&["ctl", "events", "list"], &["--key"]);
 }
 
 #[test]
-fn help_and_version_are_no_errors() {
+fn help_and_version_succeed() {
     for arguments in [
         &["--help"][..],
         &["--version"],
@@ -229,14 +211,14 @@ fn bash_completes_commands_and_flags() {
             .expect("bash starts");
         assert_eq!(String::from_utf8_lossy(&output.stdout), offered, "{typed}");
     }
-    refused_with(&["completion", "sh"], &["bash", "fish", "zsh"]);
+    assert_error(&["completion", "sh"], &["bash", "fish", "zsh"]);
 }
 
 #[test]
 fn global_options_have_their_own_heading() {
     let help = onsale(&["ctl", "events", "create", "--help"]).stdout;
-    let help = String::from_utf8(help).expect("UTF-8");
-    let (own, global) = help.split_once("Global options:").expect("has the heading");
+    let help = String::from_utf8(help).unwrap();
+    let (own, global) = help.split_once("Global options:").unwrap();
     assert!(
         own.contains("--plan") && !global.contains("--plan"),
         "{help}"
@@ -255,17 +237,15 @@ fn global_options_have_their_own_heading() {
 
 #[test]
 fn ca_certificate_comes_from_the_option_or_either_variable() {
-    let (new, old) = (
-        ("ONSALE_CA_CERT", "/no/new"),
-        ("ONSALE_AUTHORITY", "/no/old"),
-    );
+    let new = ("ONSALE_CA_CERT", "/no/new");
+    let old = ("ONSALE_AUTHORITY", "/no/old");
     for line in [
         "ctl events list --url https://127.0.0.1:0",
         "gate 7 --name a --url https://127.0.0.1:0",
         "verify-queue --event 7 --url https://127.0.0.1:0",
         "sandbox-pay --secret s --listen 127.0.0.1:0 --webhook-url https://127.0.0.1:0/webhook",
     ] {
-        for (variables, option, read) in [
+        for (variables, option, expected) in [
             (vec![old], None, "/no/old"),
             (vec![old, new], None, "/no/new"),
             (vec![old, new], Some("--ca-cert=/no/option"), "/no/option"),
@@ -277,8 +257,8 @@ fn ca_certificate_comes_from_the_option_or_either_variable() {
                 .envs(variables)
                 .output()
                 .expect("the program starts");
-            let said = String::from_utf8_lossy(&output.stderr);
-            assert!(said.contains(read), "{line}: {said}");
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            assert!(stderr.contains(expected), "{line}: {stderr}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Creating an event, when it is refused, repeated, or broken off on the way.
+//! Event creation that is refused, retried or interrupted.
 
 use std::path::Path;
 
@@ -17,106 +17,106 @@ struct Creation<'a> {
 }
 
 impl Creation<'_> {
-    fn ask(&self, node: &Node) -> Result<Value, String> {
+    fn run(&self, node: &Node) -> Result<Value, String> {
         let key = uuid::Uuid::from_bytes(self.key).to_string();
-        let plan = self.plan.to_str().expect("UTF-8");
-        let words = ["events", "create", "--name", "Aida", "--plan", plan];
-        node.ctl(&[&["--idempotency-key", &key], &words[..], self.rules].concat())
+        let plan = self.plan.to_str().unwrap();
+        let args = ["events", "create", "--name", "Aida", "--plan", plan];
+        node.ctl(&[&["--idempotency-key", &key], &args[..], self.rules].concat())
     }
 }
 
-/// (event id, state) of all events but the node's own.
-fn listed(node: &Node) -> Vec<(u64, String)> {
-    let list = node.ctl(&["events", "list"]).expect("lists");
-    let events = list["events"].as_array().expect("a list").iter();
+/// Returns the ID and state of each event except the fixture's own.
+fn list_events(node: &Node) -> Vec<(u64, String)> {
+    let list = node.ctl(&["events", "list"]).unwrap();
+    let events = list["events"].as_array().unwrap().iter();
     events
         .map(|event| {
-            let state = event["state"].as_str().expect("has one").to_owned();
-            (event["event_id"].as_u64().expect("has one"), state)
+            let state = event["state"].as_str().unwrap().to_owned();
+            (event["event_id"].as_u64().unwrap(), state)
         })
         .filter(|(event, _)| *event != node.event)
         .collect()
 }
 
-fn written(folder: &Path, name: &str, plan: &Plan) -> std::path::PathBuf {
-    let path = folder.join(name);
-    std::fs::write(&path, plan.to_json()).expect("is written");
+fn write_plan(dir: &Path, name: &str, plan: &Plan) -> std::path::PathBuf {
+    let path = dir.join(name);
+    std::fs::write(&path, plan.to_json()).unwrap();
     path
 }
 
 #[test]
-fn a_creation_is_refused_before_it_leaves_anything_and_repeated_only_as_it_was() {
+fn refused_creation_leaves_nothing_and_retries_must_be_identical() {
     let node = Node::start(|_| {});
-    let folder = tempfile::tempdir().expect("a folder");
-    let plan = written(folder.path(), "plan.json", &plan::bowl(500));
+    let dir = tempfile::tempdir().unwrap();
+    let plan = write_plan(dir.path(), "plan.json", &plan::bowl(500));
     let key = id_at(MachineClock.now_ms());
-    let with = |plan, rules| Creation { key, plan, rules };
+    let request = |plan, rules| Creation { key, plan, rules };
 
-    let beyond = with(&plan, &["--channel", "1:4000000"]);
-    let said = beyond.ask(&node).expect_err("is refused");
+    let too_high = request(&plan, &["--channel", "1:4000000"]);
+    let error = too_high.run(&node).unwrap_err();
     assert!(
-        said.contains("floors") && said.contains("4000000"),
-        "{said}"
+        error.contains("floors") && error.contains("4000000"),
+        "{error}"
     );
-    assert_eq!(listed(&node), [], "nothing is left of it");
+    assert_eq!(list_events(&node), [], "nothing is left of it");
 
-    let first = with(&plan, &["--buyer-limit", "4"]);
-    let created = first.ask(&node).expect("is created");
-    let event = created["event_id"].as_u64().expect("has an id");
-    let again = first.ask(&node).expect("the same again");
-    assert_eq!(again["event_id"], event);
+    let first = request(&plan, &["--buyer-limit", "4"]);
+    let created = first.run(&node).unwrap();
+    let event = created["event_id"].as_u64().unwrap();
+    let retry = first.run(&node).unwrap();
+    assert_eq!(retry["event_id"], event);
 
     let mut blocked = plan::bowl(500);
     block_a_seat(&mut blocked);
-    let blocked = written(folder.path(), "blocked.json", &blocked);
+    let blocked = write_plan(dir.path(), "blocked.json", &blocked);
     for other in [
-        with(&blocked, &["--buyer-limit", "4"]),
-        with(&plan, &["--buyer-limit", "5"]),
-        with(&plan, &["--buyer-limit", "4", "--test-mode"]),
+        request(&blocked, &["--buyer-limit", "4"]),
+        request(&plan, &["--buyer-limit", "5"]),
+        request(&plan, &["--buyer-limit", "4", "--test-mode"]),
     ] {
-        let said = other.ask(&node).expect_err("is another event");
-        assert!(said.contains("already used to create an event"), "{said}");
+        let error = other.run(&node).unwrap_err();
+        assert!(error.contains("already used to create an event"), "{error}");
     }
     let id = event.to_string();
-    let shown = node.ctl(&["events", "show", &id]).expect("is there");
-    assert_eq!(shown["seats"]["blocked"], 0);
+    let summary = node.ctl(&["events", "show", &id]).unwrap();
+    assert_eq!(summary["seats"]["blocked"], 0);
 
-    // Rules that were changed since do not make it another event.
+    // A retry still matches after the event's rules have changed.
     node.ctl(&["events", "rules", &id, "--buyer-limit", "9"])
         .expect("the rules are set");
-    let again = first.ask(&node).expect("the same again");
-    assert_eq!(again["rules"]["buyer_limit"], 9);
-    let said = node.ctl(&["events", "rules", &id, "--channel", "1:4000000"]);
-    let said = said.expect_err("is refused");
+    let retry = first.run(&node).unwrap();
+    assert_eq!(retry["rules"]["buyer_limit"], 9);
+    let error = node.ctl(&["events", "rules", &id, "--channel", "1:4000000"]);
+    let error = error.unwrap_err();
     assert!(
-        said.contains("floors") && said.contains("4000000"),
-        "{said}"
+        error.contains("floors") && error.contains("4000000"),
+        "{error}"
     );
 }
 
 #[test]
-fn an_event_whose_creation_broke_off_does_not_go_on_sale() {
+fn partly_created_event_cannot_go_on_sale() {
     let node = Node::start(|_| {});
-    let folder = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().unwrap();
     let mut plan = plan::bowl(500);
     block_a_seat(&mut plan);
-    let plan = written(folder.path(), "plan.json", &plan);
-    // The sale does not take a key of this time, and the blocking of seats has the event's.
+    let plan = write_plan(dir.path(), "plan.json", &plan);
+    // Creation fails halfway: blocking the seats reuses this key, and the sale rejects a key from the future.
     let creation = Creation {
         key: id_at(MachineClock.now_ms() + 3_600_000),
         plan: &plan,
         rules: &[],
     };
-    let said = creation.ask(&node).expect_err("breaks off");
-    assert!(said.to_lowercase().contains("future"), "{said}");
-    let events = listed(&node);
+    let error = creation.run(&node).unwrap_err();
+    assert!(error.to_lowercase().contains("future"), "{error}");
+    let events = list_events(&node);
     let [(event, state)] = &events[..] else {
         panic!("{events:?}");
     };
     assert_eq!(state, "reserved");
     let opened = node.ctl(&["events", "open", &event.to_string()]);
-    let said = opened.expect_err("seats that are off sale may be free");
-    assert!(said.contains("has not been fully created"), "{said}");
+    let error = opened.expect_err("the plan's blocked seats are not blocked yet");
+    assert!(error.contains("has not been fully created"), "{error}");
 }
 
 fn block_a_seat(plan: &mut Plan) {
@@ -126,30 +126,30 @@ fn block_a_seat(plan: &mut Plan) {
     });
     let mut rows = plan.zones.iter_mut().flat_map(|zone| &mut zone.rows);
     let seat = rows.find_map(|row| row.seats.first_mut());
-    seat.expect("there are seats").category = "blocked".into();
+    seat.unwrap().category = "blocked".into();
 }
 
 #[test]
-fn a_plan_longer_than_an_entry_of_the_log_is_refused_and_the_node_goes_on() {
+fn plan_larger_than_a_log_entry_is_refused_without_harm() {
     let node = Node::start(|config| {
         config.log.segment_mib = 1;
         config.raft.entry_bytes_max = 64 << 10;
     });
-    let folder = tempfile::tempdir().expect("a folder");
-    let large = written(folder.path(), "large.json", &plan::bowl(100_000));
-    let small = written(folder.path(), "small.json", &plan::bowl(500));
-    let with = |plan| Creation {
+    let dir = tempfile::tempdir().unwrap();
+    let large = write_plan(dir.path(), "large.json", &plan::bowl(100_000));
+    let small = write_plan(dir.path(), "small.json", &plan::bowl(500));
+    let request = |plan| Creation {
         key: id_at(MachineClock.now_ms()),
         plan,
         rules: &[],
     };
     for _ in 0..2 {
-        let said = with(&large).ask(&node).expect_err("is refused");
+        let error = request(&large).run(&node).unwrap_err();
         assert!(
-            said.contains("exceeds the maximum size of a log entry"),
-            "{said}"
+            error.contains("exceeds the maximum size of a log entry"),
+            "{error}"
         );
     }
-    assert_eq!(listed(&node), [], "nothing is left of it");
-    with(&small).ask(&node).expect("is created");
+    assert_eq!(list_events(&node), [], "nothing is left of it");
+    request(&small).run(&node).unwrap();
 }

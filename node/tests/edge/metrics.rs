@@ -1,5 +1,5 @@
-//! What a node tells Prometheus: well-named and explained. That it is little, whatever the node is asked:
-//! `series`.
+//! A node's Prometheus metrics follow the naming conventions, have help texts and report plausible values. A separate
+//! test checks that the number of series stays bounded under any input.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::TcpStream;
@@ -9,9 +9,9 @@ use tools::local::api;
 
 use super::node::Node;
 
-/// Of one node, labels counted out.
+/// The most time series that one node may export, counting each combination of labels.
 pub const SERIES_MAX: usize = 2_000;
-const LOOK_LIMIT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 const LABELS: [&str; 31] = [
     "ahead", "bound", "by", "cause", "channel", "class", "code", "command", "ending", "entry",
@@ -19,34 +19,31 @@ const LABELS: [&str; 31] = [
     "priority", "reason", "route", "side", "size", "state", "status", "to", "version", "why",
 ];
 
-/// The metrics of a text in Prometheus' format.
-pub struct Told {
+/// A parsed response in the Prometheus text format.
+#[derive(Default)]
+pub struct Scrape {
     kinds: BTreeMap<String, String>,
     helps: BTreeMap<String, String>,
-    /// As they stand there, without values.
+    /// The name and labels of each series, without its value.
     pub series: BTreeSet<String>,
 }
 
-pub fn read(text: &str) -> Told {
-    let mut told = Told {
-        kinds: BTreeMap::new(),
-        helps: BTreeMap::new(),
-        series: BTreeSet::new(),
-    };
+pub fn parse_scrape(text: &str) -> Scrape {
+    let mut scrape = Scrape::default();
     for line in text.lines() {
-        let of = |line: &str| {
+        let split = |line: &str| {
             let (name, rest) = line.split_once(' ').unwrap_or((line, ""));
             (name.to_owned(), rest.to_owned())
         };
         if let Some(help) = line.strip_prefix("# HELP ") {
-            told.helps.extend([of(help)]);
+            scrape.helps.extend([split(help)]);
         } else if let Some(kind) = line.strip_prefix("# TYPE ") {
-            told.kinds.extend([of(kind)]);
+            scrape.kinds.extend([split(kind)]);
         } else if let Some((series, _value)) = line.rsplit_once(' ') {
-            assert!(told.series.insert(series.to_owned()), "twice: {series}");
+            assert!(scrape.series.insert(series.to_owned()), "twice: {series}");
         }
     }
-    told
+    scrape
 }
 
 fn labels(series: &str) -> impl Iterator<Item = &str> {
@@ -55,10 +52,10 @@ fn labels(series: &str) -> impl Iterator<Item = &str> {
     pairs.filter_map(|pair| pair.split_once('=').map(|(label, _)| label))
 }
 
-/// What `promtool check metrics` asks for, and our own habits.
-pub fn lint(told: &Told) {
-    for (name, kind) in &told.kinds {
-        let help = told.helps.get(name).map_or("", String::as_str);
+/// Checks the rules of `promtool check metrics`, and this project's own conventions.
+pub fn lint(scrape: &Scrape) {
+    for (name, kind) in &scrape.kinds {
+        let help = scrape.helps.get(name).map_or("", String::as_str);
         assert!(help.len() > 10, "{name} is not explained: {help:?}");
         assert!(
             name.starts_with("onsale_") || name.starts_with("process_"),
@@ -72,24 +69,24 @@ pub fn lint(told: &Told) {
             "{name}: {kind}"
         );
         for unit in ["_ms", "_us", "_ns", "_minutes", "_kib", "_mib", "_percent"] {
-            assert!(!name.contains(unit), "{name} is in no base unit");
+            assert!(!name.contains(unit), "{name} does not use a base unit");
         }
     }
-    for label in told.series.iter().flat_map(|series| labels(series)) {
+    for label in scrape.series.iter().flat_map(|series| labels(series)) {
         assert!(LABELS.contains(&label), "a new label: {label}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn metrics_are_well_named_and_tell_of_a_sale() {
+async fn metrics_follow_conventions_and_report_a_sale() {
     let node = Node::start(|_| {});
-    let told = read(&api::metrics(&node.http_address()).expect("has metrics"));
-    lint(&told);
-    assert!(told.series.len() <= SERIES_MAX, "{}", told.series.len());
-    // A node looks at its sales every other second.
-    let until = Instant::now() + LOOK_LIMIT;
+    let scrape = parse_scrape(&api::metrics(&node.http_address()).unwrap());
+    lint(&scrape);
+    assert!(scrape.series.len() <= SERIES_MAX, "{}", scrape.series.len());
+    // A node updates its sale metrics every two seconds.
+    let deadline = Instant::now() + TIMEOUT;
     while node.metric("onsale_sale_seats") == 0.0 {
-        assert!(Instant::now() < until, "the event's seats are counted");
+        assert!(Instant::now() < deadline, "the event's seats are counted");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     assert_eq!(node.metric("onsale_sale_oversold_seats"), 0.0);
@@ -99,7 +96,7 @@ async fn metrics_are_well_named_and_tell_of_a_sale() {
     assert!(node.metric("onsale_raft_snapshot_timestamp_seconds") > 1.7e9);
     assert_eq!(node.metric("onsale_build_info"), 1.0);
     assert!(node.metric("onsale_node_cpus") >= 1.0);
-    assert!(told.series.contains(&format!(
+    assert!(scrape.series.contains(&format!(
         "onsale_build_info{{version=\"{}\"}}",
         env!("CARGO_PKG_VERSION")
     )));
@@ -108,17 +105,17 @@ async fn metrics_are_well_named_and_tell_of_a_sale() {
 #[test]
 fn connections_of_operators_are_counted_while_they_are_open() {
     let node = Node::start(|_| {});
-    // That of whoever asks is one of them.
-    let settled = |count: f64| {
-        let until = Instant::now() + LOOK_LIMIT;
+    // The count includes the connection that scrapes the metric.
+    let await_count = |count: f64| {
+        let deadline = Instant::now() + TIMEOUT;
         while node.metric("onsale_http_connections") != count {
-            assert!(Instant::now() < until, "there are {count}");
+            assert!(Instant::now() < deadline, "expected {count} connections");
             std::thread::sleep(Duration::from_millis(20));
         }
     };
-    settled(1.0);
-    let others = [0, 1].map(|_| TcpStream::connect(node.http_address()).expect("connects"));
-    settled(3.0);
+    await_count(1.0);
+    let others = [0, 1].map(|_| TcpStream::connect(node.http_address()).unwrap());
+    await_count(3.0);
     drop(others);
-    settled(1.0);
+    await_count(1.0);
 }

@@ -1,4 +1,4 @@
-//! One node as a process of its own, with an event of seats and standing places on sale.
+//! The fixture: one node process, with an event on sale that has both seats and standing places.
 
 use std::path::PathBuf;
 use std::process::{Command, Output};
@@ -26,14 +26,14 @@ use crate::support::nodes::new_event;
 use crate::support::partner::{hold_call, new_keys};
 use crate::support::program::ONSALE;
 
-/// More than buyers are at any time.
+/// The event's capacity, which exceeds the number of concurrent buyers in any test.
 const PLACES: u32 = 10_000;
 
 pub struct Node {
     pub event: u64,
     /// A section with rows, and its number of seats.
     pub seated: (u16, u32),
-    /// A section where people stand.
+    /// A general admission section.
     pub standing: u16,
     partner_id: u32,
     key: String,
@@ -46,13 +46,13 @@ impl Node {
         configure(&mut base);
         let local = crate::support::nodes::start(1, base);
         let api = local.api();
-        let partner = api.partner("Edge").expect("a partner is made");
+        let partner = api.partner("Edge").unwrap();
         let event = api.open_event(&NewEvent {
             test_mode: true,
             ..new_event("Edge", "Bowl", 1800, &plan::bowl(PLACES).to_json())
         });
         Node {
-            event: event.expect("an event is opened").event_id,
+            event: event.unwrap().event_id,
             seated: (0, 0),
             standing: 0,
             partner_id: partner.partner_id,
@@ -61,16 +61,16 @@ impl Node {
         }
     }
 
-    /// Finds out what the venue has, as a partner does.
-    pub async fn look_round(&mut self) {
+    /// Reads the seat map, and fills in `seated` and `standing`.
+    pub async fn load_sections(&mut self) {
         let request = self.with_key(GetSeatMapRequest {
             event_id: self.event,
             ..Default::default()
         });
         let mut catalogue = CatalogueServiceClient::new(self.channel().await);
-        let answer = catalogue.get_seat_map(request).await.expect("has a map");
-        let map = answer.into_inner().seat_map.expect("is sent");
-        let map = SeatMap::decode(map).expect("decodes");
+        let response = catalogue.get_seat_map(request).await.unwrap();
+        let map = response.into_inner().seat_map.unwrap();
+        let map = SeatMap::decode(map).unwrap();
         for (number, section) in (0..).zip(&map.sections) {
             let seats: usize = section.rows.iter().map(|row| row.seats.len()).sum();
             if section.capacity > 0 {
@@ -87,18 +87,16 @@ impl Node {
 
     pub async fn channel(&self) -> Channel {
         let address = &self.local.nodes()[0].partner_address;
-        connect::connect(&self.net(), address)
-            .await
-            .expect("connects")
+        connect::connect(&self.net(), address).await.unwrap()
     }
 
     pub fn bearer(&self) -> Bearer {
-        Bearer::new(&self.key).expect("a key is text")
+        Bearer::new(&self.key).unwrap()
     }
 
     pub fn with_key<T>(&self, message: T) -> Request<T> {
-        let keyed = self.bearer().call(Request::new(())).expect("takes a key");
-        let (metadata, extensions, ()) = keyed.into_parts();
+        let request = self.bearer().call(Request::new(())).unwrap();
+        let (metadata, extensions, ()) = request.into_parts();
         Request::from_parts(metadata, extensions, message)
     }
 
@@ -106,22 +104,21 @@ impl Node {
         new_keys(seed)
     }
 
-    /// `cap` seats of the event are all that the partner's channel may have.
+    /// Limits the partner's channel to `cap` seats of the event.
     pub fn cap_channel(&self, cap: u32) {
-        let (event, channel) = (
-            self.event.to_string(),
-            format!("{}:0:{cap}", self.partner_id),
-        );
+        let event = self.event.to_string();
+        let channel = format!("{}:0:{cap}", self.partner_id);
         let capped = self.ctl(&["events", "rules", &event, "--channel", &channel]);
         capped.expect("the rules are set");
     }
 
-    /// What `onsale ctl` answers as JSON, or the line it says.
-    pub fn ctl(&self, words: &[&str]) -> Result<Value, String> {
-        let output = self.run_ctl(&[&["--json"], words].concat());
-        match output.status.success() {
-            true => Ok(serde_json::from_slice(&output.stdout).expect("is JSON")),
-            false => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
+    /// Runs `onsale ctl --json`. Returns its parsed output, or its error message.
+    pub fn ctl(&self, args: &[&str]) -> Result<Value, String> {
+        let output = self.run_ctl(&[&["--json"], args].concat());
+        if output.status.success() {
+            Ok(serde_json::from_slice(&output.stdout).unwrap())
+        } else {
+            Err(String::from_utf8_lossy(&output.stderr).into_owned())
         }
     }
 
@@ -129,7 +126,7 @@ impl Node {
         self.local.partner_addresses()
     }
 
-    /// `onsale ctl` as an operator of this node.
+    /// Runs `onsale ctl` as an operator of this node.
     pub fn run_ctl(&self, arguments: &[&str]) -> Output {
         let http = format!("http://{}", self.local.nodes()[0].http_address);
         Command::new(ONSALE)
@@ -139,28 +136,26 @@ impl Node {
             .expect("the program starts")
     }
 
-    /// What the node has logged.
     pub fn log(&self) -> String {
-        std::fs::read_to_string(&self.local.nodes()[0].log).expect("has a log")
+        std::fs::read_to_string(&self.local.nodes()[0].log).unwrap()
     }
 
     /// Starts the payment provider that this node was configured with.
     pub fn start_provider(&self, provider: Provider) -> Running {
         let program = PathBuf::from(ONSALE);
-        provider.start(&program, &self.local, 0.0).expect("starts")
+        provider.start(&program, &self.local, 0.0).unwrap()
     }
 
     pub fn api(&self) -> Api {
         self.local.api()
     }
 
-    /// A hold of the best seat by whom this key belongs to; `id` names the call, the hold and the buyer.
+    /// Holds the best seat with the given API key. `id` serves as the idempotency key, hold ID and buyer.
     pub async fn hold_best(&self, key: &str, id: Id) {
         let call = hold_call(id, 600, vec![Line::best(1)]);
-        let bearer = Bearer::new(key).expect("a key is text");
+        let bearer = Bearer::new(key).unwrap();
         let sales = Sales::new(InterceptedService::new(self.channel().await, bearer));
-        let done = unary::send(sales, self.event, id, &call).await;
-        done.expect("is done");
+        unary::send(sales, self.event, id, &call).await.unwrap();
     }
 
     pub fn http_address(&self) -> String {
@@ -171,20 +166,20 @@ impl Node {
         self.local.usage()[0].resident_bytes
     }
 
-    /// The sum of a metric over its labels.
+    /// Returns the sum of a metric over all its labels.
     pub fn metric(&self, name: &str) -> f64 {
-        let text = api::metrics(&self.local.nodes()[0].http_address).expect("has metrics");
+        let text = api::metrics(&self.local.nodes()[0].http_address).unwrap();
         metrics::sum(&text, name)
     }
 
-    /// Seats free, held, sold.
+    /// Returns the numbers of free, held and sold seats.
     pub fn counts(&self) -> (u64, u64, u64) {
-        let seats = self.local.api().event(self.event).expect("is there").seats;
+        let seats = self.local.api().event(self.event).unwrap().seats;
         (seats.free, seats.held, seats.sold)
     }
 }
 
-/// An id that is no UUIDv7 of this time.
+/// Returns a fixed UUIDv7 with the given timestamp.
 pub fn id_at(unix_ms: u64) -> Id {
     (u128::from(unix_ms) << 80 | 7 << 76 | 2 << 62 | 99).to_be_bytes()
 }

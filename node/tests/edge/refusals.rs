@@ -1,5 +1,5 @@
-//! Every bad input in each form of call, against one node: refused by name, without effect, and
-//! without harm to what comes after it on the same connection.
+//! Invalid gRPC calls, in each form (unary, nested and packed), are refused with a specific reason. They have no
+//! effect, and do not disturb later calls on the same connection.
 
 mod documented;
 
@@ -17,23 +17,24 @@ use tonic_types::StatusExt as _;
 use tools::load::call::{Call, Id, Line};
 use tools::load::connect::MachineClock;
 
-use crate::edge::ask::{Ending, FORMS, Form, Partner, Session};
+use crate::edge::client::{FORMS, Form, Partner, Reply, Session};
 use crate::edge::node::{Node, id_at};
 use crate::support::partner::{confirm_call, hold_call, new_runtime};
 
 const SEED: u64 = 7;
 
-/// One bad call: the reason as a message, and packed where it differs, because what a message is
-/// refused for at the door the sale itself refuses a packed call for.
-struct Bad {
-    what: &'static str,
+/// An invalid hold.
+struct BadHold {
+    name: &'static str,
     lines: Vec<Line>,
+    /// The expected reason for a protobuf message, then for a packed call. They can differ, because a message is
+    /// validated when it arrives, whereas a packed call is rejected later by the sale.
     reasons: [&'static str; 2],
 }
 
-fn bad(what: &'static str, lines: Vec<Line>, reasons: [&'static str; 2]) -> Bad {
-    Bad {
-        what,
+fn bad(name: &'static str, lines: Vec<Line>, reasons: [&'static str; 2]) -> BadHold {
+    BadHold {
+        name,
         lines,
         reasons,
     }
@@ -43,11 +44,11 @@ fn general(section: u16, quantity: u16) -> Vec<Line> {
     vec![Line::General { section, quantity }]
 }
 
-fn bad_holds(node: &Node) -> Vec<Bad> {
+fn bad_holds(node: &Node) -> Vec<BadHold> {
     let (section, seats) = node.seated;
     let standing = node.standing;
     let chosen = |seats: &[(u16, u32)]| vec![Line::Seats(seats.to_vec())];
-    // What is negative to a caller arrives as the largest number.
+    // A caller's -1 arrives as the largest unsigned value.
     let minus_one = u16::MAX;
     vec![
         bad("no lines", vec![], ["BAD_REQUEST", "EMPTY_HOLD"]),
@@ -88,17 +89,17 @@ fn bad_holds(node: &Node) -> Vec<Bad> {
             ["UNKNOWN_SEAT"; 2],
         ),
         bad(
-            "a seat beyond all",
+            "the largest seat number",
             chosen(&[(section, u32::MAX)]),
             ["UNKNOWN_SEAT"; 2],
         ),
         bad(
-            "a seat to stand on",
+            "a seat in a standing section",
             chosen(&[(standing, 0)]),
             ["WRONG_SECTION_KIND"; 2],
         ),
         bad(
-            "places of rows",
+            "standing in a seated section",
             general(section, 1),
             ["WRONG_SECTION_KIND"; 2],
         ),
@@ -120,17 +121,17 @@ fn place(hold: Id, lines: Vec<Line>) -> Call {
 }
 
 #[test]
-fn bad_input_is_refused_by_name_in_every_form() {
+fn bad_input_is_refused_with_its_reason_in_every_form() {
     let mut node = Node::start(|_| {});
     let runtime = new_runtime();
     runtime.block_on(async {
-        node.look_round().await;
+        node.load_sections().await;
         let mut keys = node.keys(SEED);
         let mut partner = Partner::connect(&node).await;
         let before = node.counts();
         for form in FORMS {
-            for Bad {
-                what,
+            for BadHold {
+                name,
                 lines,
                 reasons: [message, packed],
             } in bad_holds(&node)
@@ -141,58 +142,65 @@ fn bad_input_is_refused_by_name_in_every_form() {
                     message
                 };
                 let key = keys.make();
-                let ending = partner.ask(form, node.event, key, &place(key, lines)).await;
-                assert_eq!(ending.reason(), reason, "{what}, {form:?}");
+                let reply = partner
+                    .call(form, node.event, key, &place(key, lines))
+                    .await;
+                assert_eq!(reply.reason(), reason, "{name}, {form:?}");
             }
-            unknown_things(&node, &mut partner, form, &mut || keys.make()).await;
-            bad_keys(&node, &mut partner, form, &mut || keys.make()).await;
+            check_unknown_ids(&node, &mut partner, form, &mut || keys.make()).await;
+            check_bad_keys(&node, &mut partner, form, &mut || keys.make()).await;
             assert_eq!(node.counts(), before, "{form:?}: nothing is held");
         }
     });
 }
 
-async fn unknown_things(
+async fn check_unknown_ids(
     node: &Node,
     partner: &mut Partner,
     form: Form,
     key: &mut impl FnMut() -> Id,
 ) {
-    let nothing = key();
+    let unknown = key();
     let payment = "edge".to_owned();
     for (event, call, reason) in [
-        (1, place(nothing, vec![Line::best(1)]), "UNKNOWN_EVENT"),
-        (0, place(nothing, vec![Line::best(1)]), "UNKNOWN_EVENT"),
+        (1, place(unknown, vec![Line::best(1)]), "UNKNOWN_EVENT"),
+        (0, place(unknown, vec![Line::best(1)]), "UNKNOWN_EVENT"),
         (
             node.event,
-            Call::ReleaseHold { hold: nothing },
+            Call::ReleaseHold { hold: unknown },
             "UNKNOWN_HOLD",
         ),
         (
             node.event,
             Call::ExtendHold {
-                hold: nothing,
+                hold: unknown,
                 ttl_s: 9,
             },
             "UNKNOWN_HOLD",
         ),
         (
             node.event,
-            confirm_call(nothing, nothing, payment),
+            confirm_call(unknown, unknown, payment),
             "UNKNOWN_HOLD",
         ),
         (
             node.event,
-            Call::CancelOrder { order: nothing },
+            Call::CancelOrder { order: unknown },
             "UNKNOWN_ORDER",
         ),
     ] {
-        let ending = partner.ask(form, event, key(), &call).await;
-        assert_eq!(ending.reason(), reason, "{call:?}, {form:?}");
+        let reply = partner.call(form, event, key(), &call).await;
+        assert_eq!(reply.reason(), reason, "{call:?}, {form:?}");
     }
 }
 
-/// Keys that are missing, from another time, or used for something else.
-async fn bad_keys(node: &Node, partner: &mut Partner, form: Form, key: &mut impl FnMut() -> Id) {
+/// Checks idempotency keys that are missing, from the future, or reused.
+async fn check_bad_keys(
+    node: &Node,
+    partner: &mut Partner,
+    form: Form,
+    key: &mut impl FnMut() -> Id,
+) {
     use cluster::components::WallClock as _;
     let now_ms = MachineClock.now_ms();
     let hour_ms = 3_600_000;
@@ -206,28 +214,28 @@ async fn bad_keys(node: &Node, partner: &mut Partner, form: Form, key: &mut impl
         (id_at(now_ms + hour_ms), "KEY_FROM_FUTURE"),
     ] {
         let call = place(key(), vec![Line::best(1)]);
-        let ending = partner.ask(form, node.event, bad, &call).await;
-        assert_eq!(ending.reason(), reason, "{form:?}");
+        let reply = partner.call(form, node.event, bad, &call).await;
+        assert_eq!(reply.reason(), reason, "{form:?}");
     }
-    // The same key and request: the same answer. The same key for another request: refused.
+    // A retry with the same key succeeds again, but a different request with that key is refused.
     let (hold, first) = (key(), key());
     let call = place(hold, vec![Line::best(2)]);
     for _ in 0..2 {
-        let ending = partner.ask(form, node.event, first, &call).await;
-        assert_eq!(ending, Ending::Done, "{form:?}");
+        let reply = partner.call(form, node.event, first, &call).await;
+        assert_eq!(reply, Reply::Done, "{form:?}");
     }
     let other = place(hold, vec![Line::best(3)]);
-    let ending = partner.ask(form, node.event, first, &other).await;
-    assert_eq!(ending.reason(), "KEY_REUSED", "{form:?}");
-    let ending = partner.ask(form, node.event, key(), &other).await;
-    assert_eq!(ending.reason(), "HOLD_ID_IN_USE", "{form:?}");
+    let reply = partner.call(form, node.event, first, &other).await;
+    assert_eq!(reply.reason(), "KEY_REUSED", "{form:?}");
+    let reply = partner.call(form, node.event, key(), &other).await;
+    assert_eq!(reply.reason(), "HOLD_ID_IN_USE", "{form:?}");
     let release = Call::ReleaseHold { hold };
-    let ending = partner.ask(form, node.event, key(), &release).await;
-    assert_eq!(ending, Ending::Done, "{form:?}");
+    let reply = partner.call(form, node.event, key(), &release).await;
+    assert_eq!(reply, Reply::Done, "{form:?}");
 }
 
 #[test]
-fn what_cannot_be_read_ends_its_own_stream_only() {
+fn unreadable_message_ends_only_its_own_stream() {
     let node = Node::start(|config| config.partner.message_kib = 16);
     new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
@@ -236,8 +244,11 @@ fn what_cannot_be_read_ends_its_own_stream_only() {
 
         // Field 2 is bytes in all these messages, and a number here.
         for method in ["SalesService/PlaceHold", "SessionService/Session"] {
-            let status = raw(&node, &channel, method).await;
-            assert_eq!(told(&status), (Code::InvalidArgument, "BAD_REQUEST".into()));
+            let status = send_malformed(&node, &channel, method).await;
+            assert_eq!(
+                decode(&status),
+                (Code::InvalidArgument, "BAD_REQUEST".into())
+            );
         }
 
         let large = Bytes::from(vec![0; 64 << 10]);
@@ -252,50 +263,48 @@ fn what_cannot_be_read_ends_its_own_stream_only() {
             .place_hold(node.with_key(request.clone()))
             .await
             .unwrap_err();
-        assert_eq!(told(&status), (Code::InvalidArgument, "TOO_LARGE".into()));
+        assert_eq!(decode(&status), (Code::InvalidArgument, "TOO_LARGE".into()));
         let nested = SessionCall {
             call_id: 1,
             call: Some(session_call::Call::PlaceHold(request)),
         };
         for (calls, packed) in [(vec![], large), (vec![nested], Bytes::new())] {
-            let mut session = Session::open(&node, channel.clone()).await.expect("opens");
+            let mut session = Session::open(&node, channel.clone()).await.unwrap();
             session.send(calls, packed).await;
             let status = session.end().await;
-            assert_eq!(told(&status), (Code::InvalidArgument, "TOO_LARGE".into()));
+            assert_eq!(decode(&status), (Code::InvalidArgument, "TOO_LARGE".into()));
         }
 
-        // Others on the same connection, open before, go on.
+        // The connection and the session that was already open on it still work.
         for form in FORMS {
             let key = keys.make();
             let call = place(key, vec![Line::best(1)]);
-            let ending = partner.ask(form, node.event, key, &call).await;
-            assert_eq!(ending, Ending::Done, "{form:?}");
+            let reply = partner.call(form, node.event, key, &call).await;
+            assert_eq!(reply, Reply::Done, "{form:?}");
         }
     });
 }
 
-fn told(status: &Status) -> (Code, String) {
+fn decode(status: &Status) -> (Code, String) {
     let info = status.get_details_error_info();
-    (status.code(), info.expect("has a reason").reason)
+    (status.code(), info.unwrap().reason)
 }
 
 /// Sends a message whose second field has the wrong type.
-async fn raw(node: &Node, channel: &Channel, method: &str) -> Status {
+async fn send_malformed(node: &Node, channel: &Channel, method: &str) -> Status {
     #[derive(Clone, PartialEq, prost::Message)]
     struct Wrong {
         #[prost(float, tag = "2")]
         number: f32,
     }
     let mut client = tonic::client::Grpc::new(channel.clone());
-    client.ready().await.expect("connected");
-    let path = format!("/onsale.channel.v1.{method}")
-        .parse()
-        .expect("a path");
+    client.ready().await.unwrap();
+    let path = format!("/onsale.channel.v1.{method}").parse().unwrap();
     let wrong = node.with_key(futures::stream::iter([Wrong { number: 1.0 }]));
     if method.starts_with("Session") {
         let codec = tonic_prost::ProstCodec::<Wrong, SessionResponse>::default();
-        let answers = client.streaming(wrong, path, codec).await.expect("opens");
-        answers.into_inner().message().await.unwrap_err()
+        let responses = client.streaming(wrong, path, codec).await.unwrap();
+        responses.into_inner().message().await.unwrap_err()
     } else {
         let codec = tonic_prost::ProstCodec::<Wrong, PlaceHoldResponse>::default();
         client
@@ -306,7 +315,7 @@ async fn raw(node: &Node, channel: &Channel, method: &str) -> Status {
 }
 
 #[test]
-fn a_deadline_already_past_is_not_tried() {
+fn call_with_an_expired_deadline_is_not_executed() {
     let node = Node::start(|_| {});
     new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
@@ -315,13 +324,13 @@ fn a_deadline_already_past_is_not_tried() {
         let key = keys.make();
         let call = place(key, vec![Line::best(1)]);
         let late = |mut request: Request<PlaceHoldRequest>| {
-            let timeout = "0n".parse().expect("ASCII");
+            let timeout = "0n".parse().unwrap();
             request.metadata_mut().insert("grpc-timeout", timeout);
             request
         };
-        let nested = crate::edge::ask::nested(1, node.event, key, &call).call;
+        let nested = crate::edge::client::nested(1, node.event, key, &call).call;
         let Some(session_call::Call::PlaceHold(message)) = nested else {
-            panic!("a hold");
+            panic!("expected a hold");
         };
         let mut sales = SalesServiceClient::new(partner.channel.clone());
         let request = late(node.with_key(message));
@@ -332,14 +341,14 @@ fn a_deadline_already_past_is_not_tried() {
             "{status:?}"
         );
 
-        // A session whose time is over takes no calls.
+        // A session ends when its deadline expires.
         let outgoing = futures::stream::pending::<SessionRequest>();
         let mut request = node.with_key(outgoing);
-        let timeout = "1m".parse().expect("ASCII");
+        let timeout = "1m".parse().unwrap();
         request.metadata_mut().insert("grpc-timeout", timeout);
         let mut sessions = SessionServiceClient::new(partner.channel.clone());
         let status = match sessions.session(request).await {
-            Ok(answers) => answers.into_inner().message().await.unwrap_err(),
+            Ok(responses) => responses.into_inner().message().await.unwrap_err(),
             Err(status) => status,
         };
         assert!(
@@ -348,14 +357,14 @@ fn a_deadline_already_past_is_not_tried() {
         );
         assert_eq!(node.counts(), before, "nothing is held");
 
-        // With time, the same key is the first attempt.
-        let ending = partner.ask(Form::Packed, node.event, key, &call).await;
-        assert_eq!(ending, Ending::Done);
+        // The expired call did not use up its idempotency key.
+        let reply = partner.call(Form::Packed, node.event, key, &call).await;
+        assert_eq!(reply, Reply::Done);
     });
 }
 
 #[test]
-fn without_a_valid_key_no_service_answers() {
+fn every_service_requires_a_valid_key() {
     let node = Node::start(|_| {});
     new_runtime().block_on(async {
         let channel = node.channel().await;
@@ -369,23 +378,23 @@ fn without_a_valid_key_no_service_answers() {
         ] {
             for (service, status) in all_services(&channel, node.event, key).await {
                 assert_eq!(status.code(), Code::Unauthenticated, "{service}, {key:?}");
-                let info = status.get_details_error_info().expect("has");
+                let info = status.get_details_error_info().unwrap();
                 assert_eq!(info.reason, reason, "{service}, {key:?}");
             }
         }
     });
 }
 
-/// What each service says to this key.
+/// Calls each service with this `authorization` header, and returns the errors.
 async fn all_services(
     channel: &Channel,
     event_id: u64,
     key: Option<&str>,
 ) -> Vec<(&'static str, Status)> {
-    fn with<T>(message: T, key: Option<&str>) -> Request<T> {
+    fn with_key<T>(message: T, key: Option<&str>) -> Request<T> {
         let mut request = Request::new(message);
         if let Some(key) = key {
-            let value = key.parse().expect("ASCII");
+            let value = key.parse().unwrap();
             request.metadata_mut().insert("authorization", value);
         }
         request
@@ -394,45 +403,44 @@ async fn all_services(
     let mut seats = SeatsServiceClient::new(channel.clone());
     let mut sales = SalesServiceClient::new(channel.clone());
     let mut sessions = SessionServiceClient::new(channel.clone());
-    let list = with(ListEventsRequest::default(), key);
-    let event = with(GetEventRequest { event_id }, key);
-    let map = with(
+    let list = with_key(ListEventsRequest::default(), key);
+    let event = with_key(GetEventRequest { event_id }, key);
+    let map = with_key(
         GetSeatMapRequest {
             event_id,
             ..Default::default()
         },
         key,
     );
-    let now = with(
+    let snapshot = with_key(
         GetSeatsRequest {
             event_id,
             ..Default::default()
         },
         key,
     );
-    let watch = with(
+    let watch = with_key(
         WatchSeatsRequest {
             event_id,
             ..Default::default()
         },
         key,
     );
-    let hold = with(
+    let hold = with_key(
         PlaceHoldRequest {
-            pass_token: String::new(),
             event_id,
             ..Default::default()
         },
         key,
     );
-    let order = with(
+    let order = with_key(
         GetOrderRequest {
             event_id,
             ..Default::default()
         },
         key,
     );
-    let session = with(futures::stream::pending(), key);
+    let session = with_key(futures::stream::pending(), key);
     vec![
         (
             "list events",
@@ -443,7 +451,7 @@ async fn all_services(
             "get seat map",
             catalogue.get_seat_map(map).await.unwrap_err(),
         ),
-        ("get seats", seats.get_seats(now).await.unwrap_err()),
+        ("get seats", seats.get_seats(snapshot).await.unwrap_err()),
         ("watch seats", seats.watch_seats(watch).await.unwrap_err()),
         ("place hold", sales.place_hold(hold).await.unwrap_err()),
         ("get order", sales.get_order(order).await.unwrap_err()),
@@ -452,7 +460,7 @@ async fn all_services(
 }
 
 #[test]
-fn a_partner_over_its_quota_is_refused_in_every_form() {
+fn partner_over_its_quota_is_refused_in_every_form() {
     const QUOTA: u16 = 6;
     let node = Node::start(|_| {});
     node.cap_channel(QUOTA.into());
@@ -460,14 +468,16 @@ fn a_partner_over_its_quota_is_refused_in_every_form() {
         let mut keys = node.keys(SEED);
         let mut partner = Partner::connect(&node).await;
         let key = keys.make();
-        let most = place(key, vec![Line::best(QUOTA)]);
-        let ending = partner.ask(Form::Unary, node.event, key, &most).await;
-        assert_eq!(ending, Ending::Done);
+        let full_quota = place(key, vec![Line::best(QUOTA)]);
+        let reply = partner
+            .call(Form::Unary, node.event, key, &full_quota)
+            .await;
+        assert_eq!(reply, Reply::Done);
         for form in FORMS {
             let key = keys.make();
             let more = place(key, vec![Line::best(1)]);
-            let ending = partner.ask(form, node.event, key, &more).await;
-            assert_eq!(ending.reason(), "CHANNEL_QUOTA", "{form:?}");
+            let reply = partner.call(form, node.event, key, &more).await;
+            assert_eq!(reply.reason(), "CHANNEL_QUOTA", "{form:?}");
         }
         let (_, held, _) = node.counts();
         assert_eq!(held, u64::from(QUOTA));
@@ -475,8 +485,7 @@ fn a_partner_over_its_quota_is_refused_in_every_form() {
 }
 
 #[test]
-fn a_partner_over_its_rate_is_told_when_to_come_back_in_every_form() {
-    // One call in the blink of an eye, and a second for the next.
+fn rate_limited_partner_gets_a_retry_delay_in_every_form() {
     let node = Node::start(|config| config.partner.calls_per_s = 1);
     new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
@@ -486,20 +495,20 @@ fn a_partner_over_its_rate_is_told_when_to_come_back_in_every_form() {
             for _ in 0..1000 {
                 let key = keys.make();
                 let call = place(key, vec![Line::best(1)]);
-                match partner.ask(form, node.event, key, &call).await {
-                    Ending::Done => {}
-                    ending => {
-                        refused = Some(ending);
+                match partner.call(form, node.event, key, &call).await {
+                    Reply::Done => {}
+                    reply => {
+                        refused = Some(reply);
                         break;
                     }
                 }
             }
-            let refused = refused.expect("is over its rate");
+            let refused = refused.expect("the rate limit applies");
             assert!(
                 matches!(refused.reason(), "RATE_LIMITED" | "BUSY"),
                 "{refused:?}, {form:?}"
             );
-            let delay = refused.delay().expect("says when");
+            let delay = refused.delay().unwrap();
             assert!(delay <= Duration::from_secs(1), "{delay:?}");
         }
     });

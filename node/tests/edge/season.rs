@@ -18,35 +18,30 @@ use tools::local::provider::{self, Provider};
 use super::node::Node;
 use crate::support::nodes::new_event;
 
-/// Applies the example with one change.
+/// Applies the example file, with the first occurrence of `from` replaced by `to`.
 fn apply(node: &Node, (from, to): (&str, &str)) -> Result<Value, String> {
     let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
-    let text = std::fs::read_to_string(config.join("events/season.toml")).expect("is there");
+    let text = std::fs::read_to_string(config.join("events/season.toml")).unwrap();
     assert!(text.contains(from), "{from}");
     let text = text.replacen(from, to, 1);
     let text = text.replace("\"../", &format!("\"{}/", config.display()));
-    let file = tempfile::NamedTempFile::new().expect("a file");
-    std::fs::write(&file, text).expect("is written");
-    node.ctl(&[
-        "events",
-        "apply",
-        "--yes",
-        file.path().to_str().expect("is text"),
-    ])
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, text).unwrap();
+    node.ctl(&["events", "apply", "--yes", file.path().to_str().unwrap()])
 }
 
 /// Returns the reason of a refusal and the event that it names.
-fn refusal<T: std::fmt::Debug>(answer: Result<T, Status>) -> (String, Option<u64>) {
-    let info = answer.expect_err("is refused").get_details_error_info();
-    let info = info.expect("has a reason");
+fn refusal<T: std::fmt::Debug>(result: Result<T, Status>) -> (String, Option<u64>) {
+    let info = result.unwrap_err().get_details_error_info();
+    let info = info.unwrap();
     let event = info.metadata.get("event_id").and_then(|id| id.parse().ok());
     (info.reason, event)
 }
 
 #[test]
-fn a_file_with_a_fault_makes_no_event_and_a_good_one_may_be_repeated() {
+fn invalid_file_creates_nothing_and_valid_file_can_be_reapplied() {
     let node = Node::start(|_| {});
-    for (change, words) in [
+    for (change, expected) in [
         (("\"Brahms\"", "\"Haydn\""), "twice"),
         (("2083-12-18", "2020-12-18"), "starts_at is in the past"),
         (
@@ -55,24 +50,24 @@ fn a_file_with_a_fault_makes_no_event_and_a_good_one_may_be_repeated() {
         ),
         (("open = true", "event = 7"), "in each [[season]] table"),
     ] {
-        let said = apply(&node, change).expect_err(words);
-        assert!(said.contains(words), "{said}");
+        let error = apply(&node, change).expect_err(expected);
+        assert!(error.contains(expected), "{error}");
     }
-    let listed = node.ctl(&["events", "list"]).expect("lists");
+    let listed = node.ctl(&["events", "list"]).unwrap();
     assert_eq!(listed["events"].as_array().map(Vec::len), Some(1));
 
-    let made = apply(&node, ("", "")).expect("is made");
-    let again = apply(&node, ("buyer_limit = 6", "buyer_limit = 4")).expect("is changed");
-    assert_eq!(made["event_ids"], again["event_ids"]);
+    let created = apply(&node, ("", "")).unwrap();
+    let again = apply(&node, ("buyer_limit = 6", "buyer_limit = 4")).unwrap();
+    assert_eq!(created["event_ids"], again["event_ids"]);
     let changes = &again["events"][3]["changes"];
     assert_eq!(changes.as_array().map(Vec::len), Some(1), "{again}");
 }
 
 #[tokio::test]
-async fn a_partner_holds_buys_reads_and_cancels_a_season_as_one() {
+async fn season_is_held_bought_read_and_cancelled_atomically() {
     let node = Node::start(|_| {});
-    let made = apply(&node, ("", "")).expect("is made");
-    let events: Vec<u64> = serde_json::from_value(made["event_ids"].clone()).expect("numbers");
+    let created = apply(&node, ("", "")).unwrap();
+    let events: Vec<u64> = serde_json::from_value(created["event_ids"].clone()).unwrap();
     let (event_id, others) = (events[0], events[1..].to_vec());
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut sales = SalesServiceClient::with_interceptor(node.channel().await, node.bearer());
@@ -81,12 +76,12 @@ async fn a_partner_holds_buys_reads_and_cancels_a_season_as_one() {
     let counts = || {
         let seats = events
             .iter()
-            .map(|event| node.api().event(*event).expect("is there").seats);
+            .map(|event| node.api().event(*event).unwrap().seats);
         seats
             .map(|seats| (seats.held, seats.sold))
             .collect::<Vec<_>>()
     };
-    let one = |event_id, idempotency_key, seat| pb::PlaceHoldRequest {
+    let seat_hold = |event_id, idempotency_key, seat| pb::PlaceHoldRequest {
         event_id,
         idempotency_key,
         lines: vec![pb::HoldLine {
@@ -98,34 +93,34 @@ async fn a_partner_holds_buys_reads_and_cancels_a_season_as_one() {
         member: "season".into(),
         ..Default::default()
     };
-    let all = |hold, others: &[u64]| pb::HoldSeasonRequest {
+    let across = |hold, others: &[u64]| pb::HoldSeasonRequest {
         hold: Some(hold),
         other_event_ids: others.to_vec(),
     };
-    let named = |reason: &str, event| (reason.to_owned(), Some(event));
+    let in_event = |reason: &str, event| (reason.to_owned(), Some(event));
 
-    // One event has given the seat away: no hold stays, and a retry does not bring them back.
+    // The seat is taken in one event, so no event keeps a hold, and a retry does not recreate the holds.
     let single = sales
-        .place_hold(one(events[2], id(), 0))
+        .place_hold(seat_hold(events[2], id(), 0))
         .await
-        .expect("holds");
-    let taken = all(one(event_id, id(), 0), &others);
+        .unwrap();
+    let taken = across(seat_hold(event_id, id(), 0), &others);
     let refused = refusal(seasons.hold_season(taken.clone()).await);
-    assert_eq!(refused, named("SEAT_TAKEN", events[2]));
+    assert_eq!(refused, in_event("SEAT_TAKEN", events[2]));
     let release = |event_id, idempotency_key, hold_id| pb::ReleaseHoldRequest {
         event_id,
         idempotency_key,
         hold_id,
     };
     let single = release(events[2], id(), single.into_inner().hold_id);
-    sales.release_hold(single).await.expect("releases");
+    sales.release_hold(single).await.unwrap();
     assert!(seasons.hold_season(taken).await.is_err());
-    let dear = pb::PlaceHoldRequest {
+    let capped = pb::PlaceHoldRequest {
         total_max: Some(17_999),
-        ..one(event_id, id(), 1)
+        ..seat_hold(event_id, id(), 1)
     };
     assert_eq!(
-        refusal(seasons.hold_season(all(dear, &others)).await).0,
+        refusal(seasons.hold_season(across(capped, &others)).await).0,
         "PRICE_ABOVE_MAXIMUM"
     );
     for (others, reason) in [
@@ -133,18 +128,18 @@ async fn a_partner_holds_buys_reads_and_cancels_a_season_as_one() {
         (&[event_id], "BAD_REQUEST"),
         (&[5], "UNKNOWN_EVENT"),
     ] {
-        let asked = all(one(event_id, id(), 1), others);
-        assert_eq!(refusal(seasons.hold_season(asked).await).0, reason);
+        let request = across(seat_hold(event_id, id(), 1), others);
+        assert_eq!(refusal(seasons.hold_season(request).await).0, reason);
     }
-    // The node's own event has another plan, with seats in its section 1 too.
-    let mut elsewhere = one(event_id, id(), 0);
+    // The fixture's own event has a different plan, which also has seats in section 1.
+    let mut elsewhere = seat_hold(event_id, id(), 0);
     let seats = vec![pb::SeatRef {
         section: 1,
         seat: 0,
     }];
     elsewhere.lines[0].line = Some(Line::Seats(pb::ChosenSeats { seats }));
-    let refused = refusal(seasons.hold_season(all(elsewhere, &[node.event])).await);
-    assert_eq!(refused, named("SEASON_SEATS_DIFFER", node.event));
+    let refused = refusal(seasons.hold_season(across(elsewhere, &[node.event])).await);
+    assert_eq!(refused, in_event("SEASON_SEATS_DIFFER", node.event));
     assert_eq!(counts(), [(0, 0); 4]);
 
     // One hold is released before the purchase.
@@ -163,47 +158,41 @@ async fn a_partner_holds_buys_reads_and_cancels_a_season_as_one() {
         with_orders: true,
     };
     let (hold_id, order_id) = (id(), id());
-    let asked = all(one(event_id, hold_id.clone(), 0), &others);
-    seasons.hold_season(asked).await.expect("holds");
+    let request = across(seat_hold(event_id, hold_id.clone(), 0), &others);
+    seasons.hold_season(request).await.unwrap();
     let last = release(events[3], id(), hold_id.clone());
-    sales.release_hold(last).await.expect("releases");
+    sales.release_hold(last).await.unwrap();
     for _ in 0..2 {
         let refused = seasons.confirm_season(confirm(order_id.clone(), hold_id.clone()));
-        assert_eq!(refusal(refused.await), named("HOLD_RELEASED", events[3]));
+        assert_eq!(refusal(refused.await), in_event("HOLD_RELEASED", events[3]));
     }
-    let seen = seasons
-        .get_season(get(event_id, order_id))
-        .await
-        .expect("reads");
-    assert_eq!(seen.get_ref().state(), SeasonState::Refused);
+    let response = seasons.get_season(get(event_id, order_id)).await.unwrap();
+    assert_eq!(response.get_ref().state(), SeasonState::Refused);
     assert_eq!(counts(), [(1, 0), (1, 0), (1, 0), (0, 0)]);
-    let rest = pb::ReleaseSeasonRequest {
+    let remaining = pb::ReleaseSeasonRequest {
         event_id,
         idempotency_key: id(),
         hold_id,
         other_event_ids: others.clone(),
     };
-    seasons.release_season(rest).await.expect("releases");
+    seasons.release_season(remaining).await.unwrap();
     assert_eq!(counts(), [(0, 0); 4]);
 
-    // Nothing is in the way: four concerts at 60.00, less a quarter.
+    // A successful purchase: four concerts at 60.00, with a 25% discount.
     let held = seasons
-        .hold_season(all(one(event_id, id(), 0), &others))
+        .hold_season(across(seat_hold(event_id, id(), 0), &others))
         .await;
-    let (held, order_id) = (held.expect("holds").into_inner(), id());
+    let (held, order_id) = (held.unwrap().into_inner(), id());
     assert_eq!((held.total, held.prices.len()), (18_000, 4));
     let bought = confirm(order_id.clone(), held.hold_id);
     let unpaid = pb::ConfirmSeasonRequest {
         payment_reference: String::new(),
         ..bought.clone()
     };
-    let said = seasons
-        .confirm_season(unpaid)
-        .await
-        .expect_err("is refused");
-    assert!(said.message().contains("through a provider"), "{said}");
+    let error = seasons.confirm_season(unpaid).await.unwrap_err();
+    assert!(error.message().contains("through a provider"), "{error}");
     for _ in 0..2 {
-        let bought = seasons.confirm_season(bought.clone()).await.expect("buys");
+        let bought = seasons.confirm_season(bought.clone()).await.unwrap();
         assert_eq!(bought.get_ref().seats, held.seats);
     }
     assert_eq!(counts(), [(0, 1); 4]);
@@ -225,37 +214,37 @@ async fn a_partner_holds_buys_reads_and_cancels_a_season_as_one() {
         (SeasonState::Sold, pb::OrderState::Paid),
         (SeasonState::Cancelled, pb::OrderState::Cancelled),
     ] {
-        let seen = seasons.get_season(get(event_id, order_id.clone())).await;
-        let seen = seen.expect("reads").into_inner();
-        assert_eq!((seen.state(), seen.settled), (season, true));
-        let parts = seen.parts.iter().flat_map(|part| &part.order);
+        let response = seasons.get_season(get(event_id, order_id.clone())).await;
+        let response = response.unwrap().into_inner();
+        assert_eq!((response.state(), response.settled), (season, true));
+        let parts = response.parts.iter().flat_map(|part| &part.order);
         assert_eq!(
             parts.map(|part| part.state()).collect::<Vec<_>>(),
             [order; 4]
         );
-        seasons
-            .cancel_season(cancel.clone())
-            .await
-            .expect("cancels");
+        seasons.cancel_season(cancel.clone()).await.unwrap();
     }
     assert_eq!(counts(), [(0, 0); 4]);
 }
 
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let latest = Instant::now() + Duration::from_secs(60);
-    while !holds().await {
-        assert!(Instant::now() < latest, "never came: {what}");
+async fn until(condition: &str, mut is_met: impl AsyncFnMut() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !is_met().await {
+        assert!(
+            Instant::now() < deadline,
+            "timed out waiting until {condition}"
+        );
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
 
 #[tokio::test]
-async fn one_payment_buys_a_season_and_each_part_goes_back_through_the_provider() {
-    let bank = Provider::new().expect("has a port");
-    let node = Node::start(|config| bank.configure(config));
-    let bank = node.start_provider(bank);
-    let made = apply(&node, ("", "")).expect("is made");
-    let events: Vec<u64> = serde_json::from_value(made["event_ids"].clone()).expect("numbers");
+async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider() {
+    let sandbox = Provider::new().unwrap();
+    let node = Node::start(|config| sandbox.configure(config));
+    let sandbox = node.start_provider(sandbox);
+    let created = apply(&node, ("", "")).unwrap();
+    let events: Vec<u64> = serde_json::from_value(created["event_ids"].clone()).unwrap();
     let (event_id, other_event_ids) = (events[0], events[1..].to_vec());
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut payments = PaymentsServiceClient::with_interceptor(node.channel().await, node.bearer());
@@ -274,7 +263,7 @@ async fn one_payment_buys_a_season_and_each_part_goes_back_through_the_provider(
         }),
         other_event_ids: other_event_ids.clone(),
     };
-    seasons.hold_season(hold).await.expect("holds");
+    seasons.hold_season(hold).await.unwrap();
     let pay = |totals: &[i64]| pb::StartSeasonPaymentRequest {
         payment: Some(pb::StartPaymentRequest {
             event_id,
@@ -289,58 +278,44 @@ async fn one_payment_buys_a_season_and_each_part_goes_back_through_the_provider(
         let refused = seasons.start_season_payment(pay(totals)).await;
         assert_eq!(refusal(refused).0, "BAD_REQUEST");
     }
-    let real = node.api().create_event(&new_event(
-        "No trial",
-        "The playhouse",
-        900,
-        include_bytes!("../../../config/plans/theatre.json"),
-    ));
+    let plan = include_bytes!("../../../config/plans/theatre.json");
+    let real = new_event("Not in test mode", "The playhouse", 900, plan);
+    let real = node.api().create_event(&real);
     let mut mixed = pay(&[6_000; 4]);
-    mixed.other_event_ids[0] = real.expect("is made").event_id;
+    mixed.other_event_ids[0] = real.unwrap().event_id;
     let refused = seasons.start_season_payment(mixed).await;
     assert_eq!(refusal(refused).0, "BAD_REQUEST");
     let cheap = pay(&[6_000, 6_000, 4_500, 6_000]);
     let refused = refusal(seasons.start_season_payment(cheap).await);
     assert_eq!(refused, ("SEASON_PRICE_DIFFERS".into(), Some(events[2])));
 
-    let begun = seasons.start_season_payment(pay(&[6_000; 4])).await;
-    let page = begun
-        .expect("begins")
-        .into_inner()
-        .payment
-        .expect("is told");
-    provider::press(&page.url).expect("pays");
-    let mut stands = async || {
+    let started = seasons.start_season_payment(pay(&[6_000; 4])).await;
+    let page = started.unwrap().into_inner().payment.unwrap();
+    provider::press(&page.url).unwrap();
+    let mut payment = async || {
         let order_id = order_id.clone();
-        let told = payments.get_payment(pb::GetPaymentRequest { event_id, order_id });
-        told.await
-            .expect("reads")
-            .into_inner()
-            .payment
-            .expect("is told")
+        let response = payments.get_payment(pb::GetPaymentRequest { event_id, order_id });
+        response.await.unwrap().into_inner().payment.unwrap()
     };
     until("paid", async || {
-        stands().await.state() == pb::PaymentState::Paid
+        payment().await.state() == pb::PaymentState::Paid
     })
     .await;
     let sold = || -> Vec<u64> {
-        let sold = |event: &u64| node.api().event(*event).expect("is there").seats.sold;
+        let sold = |event: &u64| node.api().event(*event).unwrap().seats.sold;
         events.iter().map(sold).collect()
     };
     assert_eq!(sold(), [1; 4]);
     let again = seasons.start_season_payment(pay(&[6_000; 4])).await;
-    let again = again.expect("is remembered").into_inner().payment;
-    assert_eq!(again, Some(stands().await));
+    let again = again.unwrap().into_inner().payment;
+    assert_eq!(again, Some(payment().await));
 
     let order: String = order_id.iter().map(|byte| format!("{byte:02x}")).collect();
-    let (route, why) = (
-        format!("orders/{order}/take-back"),
-        serde_json::json!({ "reason": "ill" }),
-    );
-    let taken = node.api().post::<Value>(events[2], &route, &why);
-    taken.expect("is taken back");
+    let route = format!("orders/{order}/take-back");
+    let body = serde_json::json!({ "reason": "ill" });
+    node.api().post::<Value>(events[2], &route, &body).unwrap();
     until("one part is refunded", async || {
-        stands().await.refunded == 6_000
+        payment().await.refunded == 6_000
     })
     .await;
     let cancel = pb::CancelSeasonRequest {
@@ -348,12 +323,12 @@ async fn one_payment_buys_a_season_and_each_part_goes_back_through_the_provider(
         idempotency_key: cancel_key,
         order_id: order_id.clone(),
     };
-    seasons.cancel_season(cancel).await.expect("cancels");
+    seasons.cancel_season(cancel).await.unwrap();
     until("all is refunded", async || {
-        stands().await.refunded == 24_000
+        payment().await.refunded == 24_000
     })
     .await;
-    let statement = bank.statement().expect("is read");
+    let statement = sandbox.statement().unwrap();
     let mut amounts: Vec<i64> = statement.iter().map(|row| row.amount).collect();
     amounts.sort_unstable();
     assert_eq!(
@@ -364,11 +339,11 @@ async fn one_payment_buys_a_season_and_each_part_goes_back_through_the_provider(
 
 #[tokio::test]
 async fn no_payment_starts_if_a_later_event_is_cancelled() {
-    let bank = Provider::new().expect("has a port");
-    let node = Node::start(|config| bank.configure(config));
-    let _bank = node.start_provider(bank);
-    let made = apply(&node, ("", "")).expect("is made");
-    let events: Vec<u64> = serde_json::from_value(made["event_ids"].clone()).expect("numbers");
+    let sandbox = Provider::new().unwrap();
+    let node = Node::start(|config| sandbox.configure(config));
+    let _bank = node.start_provider(sandbox);
+    let created = apply(&node, ("", "")).unwrap();
+    let events: Vec<u64> = serde_json::from_value(created["event_ids"].clone()).unwrap();
     let mut seasons = SeasonServiceClient::with_interceptor(node.channel().await, node.bearer());
     let mut keys = node.keys(1);
     let [hold_id, order_id] = [(); 2].map(|()| Bytes::copy_from_slice(&keys.make()));
@@ -385,13 +360,13 @@ async fn no_payment_starts_if_a_later_event_is_cancelled() {
         }),
         other_event_ids: vec![events[1]],
     };
-    seasons.hold_season(hold).await.expect("holds");
+    seasons.hold_season(hold).await.unwrap();
     let later = events[1].to_string();
-    let shown: Value = node.ctl(&["events", "show", &later]).expect("is known");
-    let name = shown["name"].as_str().expect("has a name");
+    let summary: Value = node.ctl(&["events", "show", &later]).unwrap();
+    let name = summary["name"].as_str().unwrap();
     let _: Value = node
         .ctl(&["returns", "cancel-event", &later, "--name", name])
-        .expect("cancels");
+        .unwrap();
     let refused = seasons.start_season_payment(pb::StartSeasonPaymentRequest {
         payment: Some(pb::StartPaymentRequest {
             event_id: events[0],

@@ -1,4 +1,4 @@
-//! Which share of calls is traced, changed while a real node runs, and what its log then says.
+//! Changes the trace sampling rate of a running node, and checks the traces in its log.
 
 use std::time::{Duration, Instant};
 
@@ -7,15 +7,15 @@ use serde_json::Value;
 use super::node::Node;
 
 #[track_caller]
-fn said(node: &Node, arguments: &[&str]) -> String {
+fn ctl(node: &Node, arguments: &[&str]) -> String {
     let output = node.run_ctl(arguments);
-    let failed = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{arguments:?}: {failed}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{arguments:?}: {stderr}");
     String::from_utf8(output.stdout).expect("UTF-8")
 }
 
-/// The lines of traced calls of this name.
-fn traced(node: &Node, name: &str) -> Vec<Value> {
+/// Returns the log lines of the traces with this name.
+fn traces(node: &Node, name: &str) -> Vec<Value> {
     let log = node.log();
     let lines = log
         .lines()
@@ -30,33 +30,33 @@ fn traced(node: &Node, name: &str) -> Vec<Value> {
 fn sampling_is_changed_while_the_node_runs() {
     let node = Node::start(|config| config.node.log_format = "json".into());
     let event = node.event.to_string();
-    assert!(said(&node, &["nodes", "sampling", "1"]).contains("traces 0 %"));
-    said(&node, &["events", "pause", &event]);
-    assert!(said(&node, &["nodes", "sampling", "1", "1"]).contains("traces 100 %"));
-    said(&node, &["events", "resume", &event]);
-    assert!(said(&node, &["nodes", "sampling", "1", "0.0"]).contains("traces 0 %"));
-    said(&node, &["events", "pause", &event]);
+    assert!(ctl(&node, &["nodes", "sampling", "1"]).contains("traces 0 %"));
+    ctl(&node, &["events", "pause", &event]);
+    assert!(ctl(&node, &["nodes", "sampling", "1", "1"]).contains("traces 100 %"));
+    ctl(&node, &["events", "resume", &event]);
+    assert!(ctl(&node, &["nodes", "sampling", "1", "0.0"]).contains("traces 0 %"));
+    ctl(&node, &["events", "pause", &event]);
     let refused = node.run_ctl(&["nodes", "sampling", "1", "7"]);
     assert!(!refused.status.success());
-    let why = String::from_utf8_lossy(&refused.stderr).into_owned();
-    assert!(why.contains("from 0 to 1"), "{why}");
+    let stderr = String::from_utf8_lossy(&refused.stderr).into_owned();
+    assert!(stderr.contains("from 0 to 1"), "{stderr}");
     assert!(!node.run_ctl(&["nodes", "sampling", "9"]).status.success());
 
     let resume = "POST /v1/events/{event_id}/resume";
-    let until = Instant::now() + Duration::from_secs(20);
-    while traced(&node, resume).is_empty() && Instant::now() < until {
+    let deadline = Instant::now() + Duration::from_secs(20);
+    while traces(&node, resume).is_empty() && Instant::now() < deadline {
         std::thread::sleep(Duration::from_millis(20));
     }
-    let lines = traced(&node, resume);
+    let lines = traces(&node, resume);
     assert_eq!(lines.len(), 1, "{}", node.log());
     let fields = &lines[0]["fields"];
-    let stages = fields["stages"].as_str().expect("has stages");
+    let stages = fields["stages"].as_str().unwrap();
     for stage in ["gateway@", "sale@", "collect@", "log@", "decide@", "reply@"] {
         assert!(stages.contains(stage), "{stages}");
     }
-    // The same id stands where the operator's call is logged.
-    let id = fields["trace_id"].as_str().expect("has an id");
+    // The log line of the operator's call has the same trace ID.
+    let id = fields["trace_id"].as_str().unwrap();
     let is_call = |line: &&str| line.contains("operator call") && line.contains(id);
     assert_eq!(node.log().lines().filter(is_call).count(), 1);
-    assert!(traced(&node, "POST /v1/events/{event_id}/pause").is_empty());
+    assert!(traces(&node, "POST /v1/events/{event_id}/pause").is_empty());
 }

@@ -11,8 +11,8 @@ const COLUMNS: usize = 120;
 
 #[test]
 fn cli_reference_is_up_to_date() {
-    let known = page(PAGE);
-    let (introduction, _) = known.split_once(MARKER).expect("has the marker");
+    let current = page(PAGE);
+    let (introduction, _) = current.split_once(MARKER).expect("has the marker");
     let mut text = format!("{introduction}{MARKER}");
     for (path, command) in commands("onsale", &::cli::Cli::command()) {
         text += &section(&path, &command);
@@ -42,11 +42,15 @@ fn every_command_argument_and_value_has_help() {
     assert!(missing.is_empty(), "no help for:\n{}", missing.join("\n"));
 }
 
-/// Lists a command and all below it. They are not built, so a global option is only where it is defined.
+/// Lists a command and its subcommands, recursively. They are not built, so a global option appears only where it is
+/// defined.
 fn commands(path: &str, command: &Command) -> Vec<(String, Command)> {
     let mut all = vec![(path.to_owned(), command.clone())];
-    for below in command.get_subcommands().filter(|it| !it.is_hide_set()) {
-        all.extend(commands(&format!("{path} {}", below.get_name()), below));
+    for subcommand in command.get_subcommands().filter(|it| !it.is_hide_set()) {
+        all.extend(commands(
+            &format!("{path} {}", subcommand.get_name()),
+            subcommand,
+        ));
     }
     all
 }
@@ -57,7 +61,7 @@ fn section(path: &str, command: &Command) -> String {
     let mut text = format!(
         "\n{} {path}\n\n{}\n",
         "#".repeat(depth.max(2)),
-        wrapped(&about)
+        wrap(&about)
     );
     let mut args: Vec<&Arg> = command
         .get_arguments()
@@ -78,10 +82,10 @@ fn section(path: &str, command: &Command) -> String {
     }
     if depth <= 2 && command.has_subcommands() {
         text += "\n| Command | Description |\n|---|---|\n";
-        for below in command.get_subcommands().filter(|it| !it.is_hide_set()) {
-            let name = below.get_name();
+        for subcommand in command.get_subcommands().filter(|it| !it.is_hide_set()) {
+            let name = subcommand.get_name();
             let link = format!("[`{name}`](#{}-{name})", path.replace(' ', "-"));
-            text += &row(&link, &sentence(below.get_about()));
+            text += &row(&link, &sentence(subcommand.get_about()));
         }
     }
     text
@@ -148,7 +152,7 @@ fn row(name: &str, description: &str) -> String {
     format!("| {name} | {description} |\n")
 }
 
-fn wrapped(text: &str) -> String {
+fn wrap(text: &str) -> String {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split(' ') {
         match lines.last_mut() {

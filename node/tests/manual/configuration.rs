@@ -27,7 +27,7 @@ fn settings(defaults: &str) -> String {
     let mut comment = Vec::new();
     for line in defaults.lines() {
         if let Some(text) = line.strip_prefix('#') {
-            comment.extend(text.split_whitespace().map(linked));
+            comment.extend(text.split_whitespace().map(linkify));
             continue;
         }
         let description = std::mem::take(&mut comment).join(" ");
@@ -47,7 +47,7 @@ fn settings(defaults: &str) -> String {
 }
 
 /// Turns the path of a page at the end of a sentence into a link.
-fn linked(word: &str) -> String {
+fn linkify(word: &str) -> String {
     match word
         .strip_prefix("docs/")
         .and_then(|path| path.strip_suffix(".md."))
@@ -91,7 +91,7 @@ type Entries = BTreeSet<(String, String)>;
 
 fn undocumented(text: &str) -> Entries {
     let mut entries = Entries::new();
-    for table in expected(&refusal("'?' = 0")) {
+    for table in expected(&parse_error("'?' = 0")) {
         explore(&format!("{table} = @"), &table, &mut entries);
     }
     entries.retain(|(table, entry)| {
@@ -104,12 +104,12 @@ fn undocumented(text: &str) -> Entries {
     entries
 }
 
-/// Discovers what may stand at the `@` in a document. Given an unknown name, the parser lists the names that it knows.
+/// Discovers what is valid in place of the `@` in a document. Given an unknown name, the parser lists the valid ones.
 fn explore(document: &str, path: &str, entries: &mut Entries) {
     let parent = path.rsplit_once('.').map_or("", |(parent, _)| parent);
     for shape in ["{ @ }", "[{ @ }]"] {
         let table = document.replace('@', shape);
-        let error = refusal(&table.replace('@', "'?' = 0"));
+        let error = parse_error(&table.replace('@', "'?' = 0"));
         if error.contains("unknown field `?`") {
             explore_keys(&table, path, entries);
         } else if error.contains("unknown variant `?`") {
@@ -119,7 +119,7 @@ fn explore(document: &str, path: &str, entries: &mut Entries) {
                 explore(&table.replace('@', &format!("{value} = @")), path, entries);
             }
         } else if error.contains("missing field `kind`") {
-            for kind in expected(&refusal(&table.replace('@', "kind = '?'"))) {
+            for kind in expected(&parse_error(&table.replace('@', "kind = '?'"))) {
                 entries.insert((path.to_owned(), format!("`{kind}`")));
                 explore_keys(
                     &table.replace('@', &format!("kind = '{kind}', @")),
@@ -135,18 +135,19 @@ fn explore(document: &str, path: &str, entries: &mut Entries) {
 }
 
 fn explore_keys(table: &str, path: &str, entries: &mut Entries) {
-    for key in expected(&refusal(&table.replace('@', "'?' = 0"))) {
+    for key in expected(&parse_error(&table.replace('@', "'?' = 0"))) {
         entries.insert((path.to_owned(), format!("\n| `{key}` |")));
         let document = table.replace('@', &format!("{key} = @"));
         explore(&document, &format!("{path}.{key}"), entries);
     }
 }
 
-fn refusal(document: &str) -> String {
+fn parse_error(document: &str) -> String {
     let error = Config::parse(document, Path::new("node.toml")).err();
     error.map(|error| error.to_string()).unwrap_or_default()
 }
 
+/// Returns the names that a parse error lists as valid.
 fn expected(error: &str) -> Vec<String> {
     let (_, names) = error.split_once(", expected ").expect(error);
     names

@@ -1,4 +1,4 @@
-//! Checks the references of the files that organisers write against their parsers.
+//! Checks the reference page of each file format that organisers write against the format's parser.
 //!
 //! An unknown key is put into each table of each example, and the parser's error lists the keys that it accepts there.
 //! Each of those needs a row and an example, so the keys inside a new table are found too.
@@ -46,7 +46,7 @@ fn policy_reference_has_every_key() {
     let names = |names: &str| names.split(',').map(String::from).collect::<Vec<_>>();
     let seated = names("Terrace,Coach 1 (Hamburg – Hannover),Coach 1 (Hannover – Kassel)");
     let standing = names("Weekend,Friday,Saturday,Sunday,Camping,Yearly card,2083-03-02 10:00");
-    let known = prices::policy::Known {
+    let context = prices::policy::PolicyContext {
         currency: prices::Currency::of("EUR"),
         types: names("adult,child,press,crew"),
         rules: names("friends"),
@@ -66,7 +66,7 @@ fn policy_reference_has_every_key() {
         "box-office/offline-box-office",
     ];
     assert_complete(&pages, |text| {
-        let policy = prices::policy::read(text, &known, timestamp::read);
+        let policy = prices::policy::read(text, &context, timestamp::read);
         policy.map(drop).map_err(|errors| errors.to_string())
     });
 }
@@ -74,8 +74,8 @@ fn policy_reference_has_every_key() {
 #[test]
 fn sketch_reference_has_every_key() {
     assert_complete(&["reference/seating-plans"], |text| {
-        let plan =
-            plan::drawn(text.into()).and_then(|json| plan::read(&json, &plan::Options::default()));
+        let plan = plan::to_plan_json(text.into())
+            .and_then(|json| plan::read(&json, &plan::Options::default()));
         plan.map(drop).map_err(|error| error.to_string())
     });
 }

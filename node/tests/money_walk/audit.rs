@@ -1,4 +1,6 @@
-//! Compares the walk's own books with everything that the node and the provider report.
+//! Compares the random walk's own record of payments with everything that the node and the provider report.
+//!
+//! *Kept* money is the part of a cancelled ticket's price that the organiser retained.
 
 use std::collections::BTreeMap;
 
@@ -86,7 +88,7 @@ impl Walk<'_> {
         report["rows"].as_array().unwrap().iter().map(cents).sum()
     }
 
-    /// Returns the valid tickets of each order, and what each buyer has not got back.
+    /// Checks all amounts. Returns the valid tickets of each order, and each buyer's payments net of refunds.
     fn compare(&self) -> Result<(Vec<Vec<u32>>, Vec<i64>)> {
         let ledger = self.await_provider(0);
         let (mut net, mut shown) = (self.paid.clone(), vec![0; self.paid.len()]);
@@ -96,7 +98,7 @@ impl Walk<'_> {
             let (case, price) = (self.site.case(order), self.site.price(order));
             ensure!(
                 case.returned % self.price_step == 0,
-                "{} is off the step: {case:?}",
+                "the refund of {} is not a multiple of the price step: {case:?}",
                 order.route()
             );
             net[order.buyer] -= case.returned;
@@ -113,7 +115,7 @@ impl Walk<'_> {
                 .map(|(place, _)| *place)
                 .collect();
             ensure!(
-                order.places.iter().all(|own| *own == places),
+                order.places.iter().all(|expected| *expected == places),
                 "{} has {places:?}",
                 order.route()
             );
@@ -192,7 +194,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Returns what each buyer has not got back.
+    /// Waits until all amounts agree. Returns each buyer's payments net of refunds.
     pub fn audit(&mut self) -> Vec<i64> {
         let (valid, net) = eventually(|| self.compare());
         for (order, places) in self.orders.iter_mut().zip(valid) {
@@ -244,11 +246,11 @@ impl Walk<'_> {
         assert_eq!(self.audit(), vec![0; self.paid.len()]);
         self.reconcile();
         let fees = self.dispute_fees();
-        let mut left = Balances::from([
+        let mut expected = Balances::from([
             ("provider:sandbox".into(), -fees),
             ("provider_cost".into(), fees),
         ]);
-        left.retain(|_, amount| *amount != 0);
-        assert_eq!(self.ledger(), left);
+        expected.retain(|_, amount| *amount != 0);
+        assert_eq!(self.ledger(), expected);
     }
 }

@@ -1,4 +1,6 @@
-//! The steps that change an order.
+//! The steps of the random walk that change an order: returns, refunds and disputes.
+//!
+//! *Kept* money is the part of a cancelled ticket's price that the organiser retained.
 
 use anyhow::{Result, ensure};
 use proto::channel::v1 as pb;
@@ -66,12 +68,12 @@ pub fn void(walk: &mut Walk<'_>) -> Result<()> {
 
 pub fn goodwill(walk: &mut Walk<'_>) -> Result<()> {
     let (site, (order, _)) = (walk.site, walk.pick_tickets()?);
-    let (most, before) = (site.refundable(&order), site.case(&order).returned);
-    site.goodwill(&order, most + walk.price_step)
-        .expect_err("it is more than is left");
-    ensure!(most > 0, "nothing is left");
-    let amount = walk.random.random_range(1..=most / walk.price_step) * walk.price_step;
-    print!("{amount} of {most}: ");
+    let (max, before) = (site.refundable(&order), site.case(&order).returned);
+    site.goodwill(&order, max + walk.price_step)
+        .expect_err("the amount is too high");
+    ensure!(max > 0, "nothing is left");
+    let amount = walk.random.random_range(1..=max / walk.price_step) * walk.price_step;
+    print!("{amount} of {max}: ");
     site.goodwill(&order, amount).unwrap();
     assert_eq!(site.case(&order).returned, before + amount);
     Ok(())
@@ -96,20 +98,20 @@ fn pick_payment(walk: &mut Walk<'_>) -> Result<(Order, String, i64)> {
     let rows = walk.site.provider.statement().unwrap();
     let recent = walk.orders.iter().rev().take(6).filter_map(|order| {
         let payment = format!("{}-{}", order.event, hex::encode(&order.id));
-        let own = rows.iter().filter(|row| row.payment == payment);
-        let left: i64 = own.map(|row| row.amount).sum();
+        let payment_rows = rows.iter().filter(|row| row.payment == payment);
+        let left: i64 = payment_rows.map(|row| row.amount).sum();
         (left > 0 && !walk.disputed.contains(&payment)).then(|| (order.clone(), payment, left))
     });
     let recent = Vec::from_iter(recent);
     walk.pick(&recent)
 }
 
-/// Audits after a payment was taken back. Of a buyer who has made no exchange, no ticket may be left.
+/// Audits after a payment was reversed. A buyer who has made no exchange must have no valid ticket left.
 fn audit_loss(walk: &mut Walk<'_>, order: &Order) {
     let affected = Vec::from_iter(walk.orders.iter_mut().filter(|it| it.buyer == order.buyer));
-    let is_plain = affected.iter().all(|it| it.id == order.id);
+    let has_no_exchange = affected.iter().all(|it| it.id == order.id);
     for other in affected {
-        other.places = is_plain.then(Vec::new);
+        other.places = has_no_exchange.then(Vec::new);
     }
     walk.audit();
 }
@@ -136,7 +138,7 @@ pub fn outside_refund(walk: &mut Walk<'_>, is_full: bool) -> Result<()> {
     Ok(())
 }
 
-/// Settles a dispute for a fifth of the payment. The tickets end, and the buyer gets the rest.
+/// Settles a dispute for a fifth of the payment. The tickets are cancelled, and the rest is refunded.
 pub fn partial_dispute(walk: &mut Walk<'_>) -> Result<()> {
     let (site, (order, payment, left)) = (walk.site, pick_payment(walk)?);
     let lost = left / 5 / walk.price_step * walk.price_step;
@@ -166,7 +168,7 @@ pub fn dispute(walk: &mut Walk<'_>) -> Result<()> {
     print!("{amount} of {} {outcome}; meanwhile ", order.route());
     site.provider.dispute(&payment, "open").unwrap();
     walk.await_provider(amount);
-    let returned = return_tickets(walk).map_err(|why| why.to_string());
+    let returned = return_tickets(walk).map_err(|error| error.to_string());
     print!("{returned:?}: ");
     site.provider.dispute(&payment, outcome).unwrap();
     walk.await_provider(0);

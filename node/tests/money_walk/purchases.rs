@@ -1,4 +1,4 @@
-//! The steps that make an order.
+//! The steps of the random walk that create an order.
 
 use anyhow::Result;
 use bytes::Bytes;
@@ -111,17 +111,18 @@ impl Walk<'_> {
         started.unwrap().payment.unwrap()
     }
 
-    /// Makes a deal and pays the rest by card. Returns the new order and that payment.
+    /// Applies a deal (a voucher, exchange or resale) and pays the rest by card. Returns the new order's ID and the
+    /// amount paid by card.
     fn deal(&self, event: u64, hold: Bytes, deal: Deal) -> Result<(Bytes, i64)> {
         let request = pb::MakeDealRequest {
             order: Some(self.checkout(event, hold)),
             deal: Some(deal),
             ..Default::default()
         };
-        let made = rpc!(self.site, AfterSale.make_deal, request)?;
-        let pending = made.payment.filter(|_| made.seats.is_empty());
+        let response = rpc!(self.site, AfterSale.make_deal, request)?;
+        let pending = response.payment.filter(|_| response.seats.is_empty());
         Ok((
-            made.order_id,
+            response.order_id,
             pending.map_or(0, |payment| self.site.pay(event, payment)),
         ))
     }
@@ -129,12 +130,13 @@ impl Walk<'_> {
     /// Records an order, for a new buyer unless one is given. Returns the buyer.
     fn record(
         &mut self,
-        (event, id): (u64, Bytes),
+        event: u64,
+        id: Bytes,
         tickets: u32,
         paid: i64,
         buyer: Option<usize>,
     ) -> usize {
-        assert_eq!(paid % self.price_step, 0, "{paid} is off the step");
+        assert_eq!(paid % self.price_step, 0, "{paid} is not rounded");
         let buyer = buyer.unwrap_or_else(|| {
             self.paid.push(0);
             self.paid.len() - 1
@@ -173,11 +175,12 @@ pub fn buy(walk: &mut Walk<'_>) -> Result<()> {
         rpc!(site, Sales.confirm_hold, request).unwrap();
         walk.cash += total;
     }
-    walk.record((event_id, id), party.iter().sum(), total, None);
+    walk.record(event_id, id, party.iter().sum(), total, None);
     Ok(())
 }
 
-/// Pays by bank debit. If it fails, the buyer pays for the same hold by card, and the debit stays over.
+/// Pays by bank debit. If the debit fails, the buyer pays for the same hold by card, and the debit stays in state
+/// `Over`.
 pub fn debit(walk: &mut Walk<'_>, clears: bool) -> Result<()> {
     use pb::PaymentState::{Over, Paid, Processing};
     let (site, event, party) = (walk.site, walk.events[0], walk.pick(&PARTIES)?);
@@ -198,7 +201,7 @@ pub fn debit(walk: &mut Walk<'_>, clears: bool) -> Result<()> {
         site.await_payment(event, &debit.order_id, Over);
     }
     assert_eq!(site.await_payment(event, &id, Paid).amount, total);
-    walk.record((event, id), party.iter().sum(), total, None);
+    walk.record(event, id, party.iter().sum(), total, None);
     Ok(())
 }
 
@@ -207,12 +210,7 @@ pub fn rate_limited_refund(walk: &mut Walk<'_>) -> Result<()> {
     let (site, event) = (walk.site, walk.events[0]);
     let (hold, _) = walk.hold(event, [1, 0, 0]);
     let card = walk.start_payment(event, hold);
-    walk.record(
-        (event, card.order_id.clone()),
-        1,
-        site.pay(event, card),
-        None,
-    );
+    walk.record(event, card.order_id.clone(), 1, site.pay(event, card), None);
     let switches = |method, body| site.provider.call(method, "switches", &body).unwrap();
     switches("PUT", json!({ "rate_limited": 1 }));
     site.goodwill(walk.orders.last().unwrap(), 100).unwrap();
@@ -222,20 +220,17 @@ pub fn rate_limited_refund(walk: &mut Walk<'_>) -> Result<()> {
 }
 
 pub fn with_voucher(walk: &mut Walk<'_>) -> Result<()> {
-    let (event, party, value) = (
-        walk.events[0],
-        walk.pick(&PARTIES)?,
-        walk.pick(&[3_000, 15_000])?,
-    );
+    let (event, party) = (walk.events[0], walk.pick(&PARTIES)?);
+    let value = walk.pick(&[3_000, 15_000])?;
     let code = hex::encode(walk.site.shop.key());
     let reference = format!("gift {}", walk.orders.len());
-    let sold = json!({ "kind": "voucher_sold", "amount": decimal(value), "reference": reference, "code": code });
-    walk.site.post(event, "ledger/transfers", sold).unwrap();
+    let transfer = json!({ "kind": "voucher_sold", "amount": decimal(value), "reference": reference, "code": code });
+    walk.site.post(event, "ledger/transfers", transfer).unwrap();
     walk.vouchers_sold += value;
     let (hold, total) = walk.hold(event, party);
     let (id, by_card) = walk.deal(event, hold, Deal::Voucher(code)).unwrap();
     assert_eq!(by_card, (total - value).max(0));
-    walk.record((event, id), party.iter().sum(), total, None);
+    walk.record(event, id, party.iter().sum(), total, None);
     Ok(())
 }
 
@@ -275,8 +270,8 @@ pub fn season(walk: &mut Walk<'_>) -> Result<()> {
         rpc!(site, Seasons.confirm_season, request).unwrap();
         walk.cash += held.total;
     }
-    let buyer = walk.record((first, id.clone()), party.iter().sum(), held.total, None);
-    walk.record((second, id.clone()), party.iter().sum(), 0, Some(buyer));
+    let buyer = walk.record(first, id.clone(), party.iter().sum(), held.total, None);
+    walk.record(second, id.clone(), party.iter().sum(), 0, Some(buyer));
     walk.seasons.push(id);
     Ok(())
 }
@@ -299,18 +294,15 @@ pub fn exchange(walk: &mut Walk<'_>) -> Result<()> {
     };
     let (id, paid) = walk.deal(old.event, hold, Deal::Exchange(exchange))?;
     walk.remove(&old, &places);
-    walk.record((old.event, id), count, paid, Some(old.buyer));
+    walk.record(old.event, id, count, paid, Some(old.buyer));
     Ok(())
 }
 
 /// Resells a ticket for a price that may be below or above its face value.
 pub fn resale(walk: &mut Walk<'_>) -> Result<()> {
     let (old, places) = walk.pick_tickets()?;
-    let (site, place, price) = (
-        walk.site,
-        places[0],
-        walk.pick(&[1_000, 1_990, 4_735, 9_000])?,
-    );
+    let (site, place) = (walk.site, places[0]);
+    let price = walk.pick(&[1_000, 1_990, 4_735, 9_000])?;
     let offer = pb::OfferTicketRequest {
         event_id: old.event,
         idempotency_key: site.shop.key(),
@@ -333,7 +325,7 @@ pub fn resale(walk: &mut Walk<'_>) -> Result<()> {
         .deal(old.event, Bytes::new(), resale)
         .expect("an offer can be bought");
     walk.remove(&old, &[place]);
-    walk.record((old.event, id), 1, paid, None);
+    walk.record(old.event, id, 1, paid, None);
     assert_eq!(site.price(walk.orders.last().unwrap()).total, paid);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! One node, the sandbox provider, and the calls that the walk makes as a shop and as staff.
+//! The random walk's fixture: one node, the sandbox provider, and the calls that the walk makes as a shop and as staff.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tools::load::{Counter, venue};
 use tools::local::Local;
-use tools::local::api::moment_in;
+use tools::local::api::time_in;
 use tools::local::provider::{Provider, Running, press};
 
 use super::Order;
-use crate::admin::ask::Asked;
+use crate::admin::client::ApiCall;
 use crate::support::partner::rpc;
 use crate::support::program::ONSALE;
 
@@ -31,13 +31,13 @@ pub struct Site {
 /// Repeats a check while refunds and webhooks may be in flight, and then fails with its last error.
 #[track_caller]
 pub fn eventually<T>(mut check: impl FnMut() -> anyhow::Result<T>) -> T {
-    let begun = Instant::now();
+    let start = Instant::now();
     loop {
         match check() {
             Ok(value) => return value,
-            Err(why) => assert!(begun.elapsed() < Duration::from_secs(45), "{why:#}"),
+            Err(error) => assert!(start.elapsed() < Duration::from_secs(45), "{error:#}"),
         }
-        std::thread::sleep(Duration::from_millis(5) + begun.elapsed() / 4);
+        std::thread::sleep(Duration::from_millis(5) + start.elapsed() / 4);
     }
 }
 
@@ -63,20 +63,18 @@ impl Site {
         }
     }
 
-    pub fn open(&self, prices: &str, policy: &str) -> u64 {
+    pub fn open_event(&self, prices: &str, policy: &str) -> u64 {
         let event = json!({
             "name": EVENT_NAME,
-            "starts_at": moment_in(Duration::from_secs(30 * 86_400)),
+            "starts_at": time_in(Duration::from_secs(30 * 86_400)),
             "rules": { "buyer_limit": 0, "hold_seats_max": 20 },
             "plan": serde_json::from_slice::<Value>(&venue::plan("Hall", 2, 600)).unwrap(),
         });
-        let create = Asked::by(&self.local, "POST", "/v1/events").body(&event.to_string());
+        let create = ApiCall::new(&self.local, "POST", "/v1/events").body(&event.to_string());
         let created = create.send_to(&self.local.nodes()[0].http_address);
         assert_eq!(created.status, 201, "{}", created.text());
-        let (event, api) = (
-            created.json()["event_id"].as_u64().unwrap(),
-            self.local.api(),
-        );
+        let event = created.json()["event_id"].as_u64().unwrap();
+        let api = self.local.api();
         api.set_prices(event, prices).unwrap();
         api.set_policy(event, policy).unwrap();
         api.command(event, "open").unwrap();
@@ -119,6 +117,7 @@ impl Site {
         })
     }
 
+    /// Returns an order's after-sale record, which includes the amounts refunded so far.
     pub fn case(&self, order: &Order) -> pb::GetCaseResponse {
         let request = pb::GetCaseRequest {
             event_id: order.event,
@@ -127,19 +126,19 @@ impl Site {
         rpc!(self, AfterSale.get_case, request).unwrap()
     }
 
-    /// Returns the price of an order; nothing if it is cancelled.
+    /// Returns the price of an order, which is zero once it is cancelled.
     pub fn price(&self, order: &Order) -> pb::Price {
         let request = pb::GetOrderRequest {
             event_id: order.event,
             order_id: order.id.clone(),
             name_seats: false,
         };
-        let found = rpc!(self, Sales.get_order, request).unwrap();
-        let is_paid = found.state() == pb::OrderState::Paid;
-        found.price.filter(|_| is_paid).unwrap_or_default()
+        let response = rpc!(self, Sales.get_order, request).unwrap();
+        let is_paid = response.state() == pb::OrderState::Paid;
+        response.price.filter(|_| is_paid).unwrap_or_default()
     }
 
-    /// Returns the place and the number of each valid ticket.
+    /// Returns each valid ticket's position in the order, and its ticket number.
     pub fn tickets(&self, order: &Order) -> Vec<(u32, String)> {
         let request = pb::GetTicketsRequest {
             event_id: order.event,

@@ -1,4 +1,4 @@
-//! Wrong keys, malformed and oversized messages, past deadlines, quantities and duplicates.
+//! Tests how the partner API refuses calls: bad keys, malformed or oversized messages, deadlines and rate limits.
 
 use std::time::Duration;
 
@@ -15,44 +15,42 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 use tonic_types::StatusExt as _;
 
-use super::house::{EVENT, House};
-use super::selling::{best, place};
+use super::fixture::{EVENT, TestNode};
+use super::selling::{best, new_hold};
 use super::session::Session;
 use crate::support::partner::status_reason;
 
+#[track_caller]
+fn assert_status(status: &Status, code: Code, reason: &str) {
+    assert_eq!(status.code(), code, "{status:?}");
+    assert_eq!(status_reason(status), reason, "{status:?}");
+}
+
 #[tokio::test]
-async fn no_key_no_call() {
-    let house = House::open(1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
+async fn call_without_a_valid_key_is_refused() {
+    let node = TestNode::open(1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
     let missing = sales
-        .place_hold(Request::new(place(&house, best(1))))
+        .place_hold(Request::new(new_hold(&node, best(1))))
         .await
         .unwrap_err();
-    assert_eq!(missing.code(), Code::Unauthenticated);
-    assert_eq!(
-        missing.get_details_error_info().expect("has").reason,
-        "API_KEY_MISSING"
-    );
-    let mut wrong = Request::new(place(&house, best(1)));
+    assert_status(&missing, Code::Unauthenticated, "API_KEY_MISSING");
+    let mut wrong = Request::new(new_hold(&node, best(1)));
     let key = "Bearer onsale_01010101_00000000000000000000000000000000";
     wrong
         .metadata_mut()
         .insert("authorization", key.parse().unwrap());
     let wrong = sales.place_hold(wrong).await.unwrap_err();
-    assert_eq!(wrong.code(), Code::Unauthenticated);
-    assert_eq!(
-        wrong.get_details_error_info().expect("has").reason,
-        "API_KEY_INVALID"
-    );
+    assert_status(&wrong, Code::Unauthenticated, "API_KEY_INVALID");
 }
 
 #[tokio::test]
 async fn bad_fields_are_named() {
-    let house = House::open(1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let mut request = place(&house, best(0));
+    let node = TestNode::open(1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let mut request = new_hold(&node, best(0));
     request.hold_id = vec![1; 3].into();
-    let status = sales.place_hold(house.ask(request)).await.unwrap_err();
+    let status = sales.place_hold(node.auth(request)).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument);
     let bad = status.get_details_bad_request().expect("has BadRequest");
     let fields: Vec<_> = bad
@@ -63,17 +61,17 @@ async fn bad_fields_are_named() {
     assert_eq!(fields, ["hold_id", "lines[0].quantity"]);
 }
 
-/// A client accepts some kilobytes of headers, and a thousand visitors may all be wrong alike.
+/// A client accepts only a few kilobytes of headers, and a thousand visitors may all have the same error.
 #[tokio::test]
-async fn of_many_bad_fields_the_first_are_named() {
-    let house = House::open(1, 5).await;
-    let mut admission = AdmissionServiceClient::new(house.channel.clone());
+async fn only_the_first_ten_bad_fields_are_listed() {
+    let node = TestNode::open(1, 5).await;
+    let mut admission = AdmissionServiceClient::new(node.channel.clone());
     let request = JoinManyRequest {
         event_id: EVENT,
         visitors: vec![vec![1; 36].into(); 1_000],
         ..JoinManyRequest::default()
     };
-    let status = admission.join_many(house.ask(request)).await.unwrap_err();
+    let status = admission.join_many(node.auth(request)).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument, "{status:?}");
     assert!(status.message().ends_with("; and 990 more"), "{status:?}");
     let bad = status.get_details_bad_request().expect("has BadRequest");
@@ -81,32 +79,25 @@ async fn of_many_bad_fields_the_first_are_named() {
 }
 
 #[tokio::test]
-async fn unknown_things_and_duplicates_are_refused_by_name() {
-    let house = House::open(1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let mut elsewhere = place(&house, best(1));
-    elsewhere.event_id = 1;
-    let status = sales.place_hold(house.ask(elsewhere)).await.unwrap_err();
-    assert_eq!(status.code(), Code::NotFound);
-    assert_eq!(
-        status.get_details_error_info().expect("has").reason,
-        "UNKNOWN_EVENT"
-    );
+async fn unknown_ids_and_duplicates_are_refused_with_a_reason() {
+    let node = TestNode::open(1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let mut request = new_hold(&node, best(1));
+    request.event_id = 1;
+    let status = sales.place_hold(node.auth(request)).await.unwrap_err();
+    assert_status(&status, Code::NotFound, "UNKNOWN_EVENT");
 
     let seats = |seats: &[(u32, u32)]| {
         let seats = seats
             .iter()
-            .map(|(section, seat)| SeatRef {
-                section: *section,
-                seat: *seat,
-            })
+            .map(|&(section, seat)| SeatRef { section, seat })
             .collect();
         vec![HoldLine {
             line: Some(Line::Seats(ChosenSeats { seats })),
             ..Default::default()
         }]
     };
-    for (chosen, reason) in [
+    for (lines, reason) in [
         (seats(&[(0, 1), (0, 1)]), "DUPLICATE_SEAT"),
         (seats(&[(0, 99)]), "UNKNOWN_SEAT"),
         (seats(&[(7, 0)]), "UNKNOWN_SECTION"),
@@ -114,11 +105,10 @@ async fn unknown_things_and_duplicates_are_refused_by_name() {
         (best(101), "TOO_MANY_SEATS"),
     ] {
         let status = sales
-            .place_hold(house.ask(place(&house, chosen)))
+            .place_hold(node.auth(new_hold(&node, lines)))
             .await
             .unwrap_err();
-        assert_eq!(status.code(), Code::InvalidArgument, "{reason}");
-        assert_eq!(status.get_details_error_info().expect("has").reason, reason);
+        assert_status(&status, Code::InvalidArgument, reason);
     }
 }
 
@@ -128,99 +118,92 @@ async fn an_oversized_message_is_refused() {
         message_bytes_max: 4096,
         ..Config::default()
     };
-    let house = House::open_with(config, actors::Config::default(), 1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let mut request = place(&house, best(1));
+    let node = TestNode::open_with(config, actors::Config::default(), 1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let mut request = new_hold(&node, best(1));
     request.buyer = vec![0; 8192].into();
-    let status = sales.place_hold(house.ask(request)).await.unwrap_err();
-    let told = (status.code(), status_reason(&status));
-    assert_eq!(told, (Code::InvalidArgument, "TOO_LARGE".into()));
-    let info = status.get_details_error_info().expect("has");
+    let status = sales.place_hold(node.auth(request)).await.unwrap_err();
+    assert_status(&status, Code::InvalidArgument, "TOO_LARGE");
+    let info = status.get_details_error_info().unwrap();
     assert_eq!(info.metadata["bytes_max"], "4096");
-    let mut session = Session::open(&house).await;
+    let mut session = Session::open(&node).await;
     session.send(vec![], vec![0; 8192]).await;
-    let ended = session.responses.message().await.unwrap_err();
-    let told = (ended.code(), status_reason(&ended));
-    assert_eq!(told, (Code::InvalidArgument, "TOO_LARGE".into()));
-    // The connection goes on.
+    let status = session.responses.message().await.unwrap_err();
+    assert_status(&status, Code::InvalidArgument, "TOO_LARGE");
+    // The connection is still usable.
     sales
-        .place_hold(house.ask(place(&house, best(1))))
+        .place_hold(node.auth(new_hold(&node, best(1))))
         .await
-        .expect("holds");
+        .unwrap();
 }
 
 #[tokio::test]
 async fn malformed_protobuf_is_refused() {
-    let house = House::open(1, 5).await;
-    let status = call(&house, "SalesService/PlaceHold", |_| ()).await;
-    let told = (status.code(), status_reason(&status));
-    assert_eq!(told, (Code::InvalidArgument, "BAD_REQUEST".into()));
+    let node = TestNode::open(1, 5).await;
+    let status = send_malformed(&node, "SalesService/PlaceHold", |_| ()).await;
+    assert_status(&status, Code::InvalidArgument, "BAD_REQUEST");
     assert!(status.message().contains("decode"), "{status:?}");
-    // It is the partner's fault, and counted as such.
-    let text = house.scrape();
-    let counted = "onsale_rpc_requests_total{code=\"INVALID_ARGUMENT\",method=\"place_hold\"} 1";
-    assert!(text.contains(counted), "{text}");
+    // It is counted as a client error.
+    let text = node.scrape();
+    let sample = "onsale_rpc_requests_total{code=\"INVALID_ARGUMENT\",method=\"place_hold\"} 1";
+    assert!(text.contains(sample), "{text}");
 
-    let mut session = Session::open(&house).await;
-    // No call begins with three bytes.
+    let mut session = Session::open(&node).await;
+    // Three bytes are too few for a packed call.
     session.send(vec![], vec![1, 2, 3]).await;
-    let ended = session.responses.message().await.unwrap_err();
-    let told = (ended.code(), status_reason(&ended));
-    assert_eq!(told, (Code::InvalidArgument, "BAD_REQUEST".into()));
+    let status = session.responses.message().await.unwrap_err();
+    assert_status(&status, Code::InvalidArgument, "BAD_REQUEST");
 }
 
 #[tokio::test]
-async fn what_nobody_offers_is_refused_by_name() {
-    let house = House::open(1, 5).await;
+async fn unknown_method_or_encoding_is_refused_with_a_reason() {
+    let node = TestNode::open(1, 5).await;
     for method in ["SalesService/SellHold", "OddService/PlaceHold"] {
-        let status = call(&house, method, |_| ()).await;
-        let told = (status.code(), status_reason(&status));
-        assert_eq!(told, (Code::Unimplemented, "UNKNOWN_METHOD".into()));
+        let status = send_malformed(&node, method, |_| ()).await;
+        assert_status(&status, Code::Unimplemented, "UNKNOWN_METHOD");
     }
     let gzip = |metadata: &mut MetadataMap| {
         metadata.insert("grpc-encoding", "gzip".parse().expect("ASCII"));
     };
-    let status = call(&house, "SalesService/PlaceHold", gzip).await;
-    let told = (status.code(), status_reason(&status));
-    assert_eq!(told, (Code::Unimplemented, "ENCODING_UNKNOWN".into()));
+    let status = send_malformed(&node, "SalesService/PlaceHold", gzip).await;
+    assert_status(&status, Code::Unimplemented, "ENCODING_UNKNOWN");
     assert!(status.message().contains("gzip"), "{status:?}");
 }
 
 #[tokio::test]
-async fn a_deadline_that_is_none_is_refused_by_name() {
-    let house = House::open(1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let mut request = house.ask(place(&house, best(1)));
+async fn invalid_timeout_header_is_refused() {
+    let node = TestNode::open(1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let mut request = node.auth(new_hold(&node, best(1)));
     let soon = "soon".parse().expect("ASCII");
     request.metadata_mut().insert("grpc-timeout", soon);
     let status = sales.place_hold(request).await.unwrap_err();
-    let told = (status.code(), status_reason(&status));
-    assert_eq!(told, (Code::InvalidArgument, "BAD_REQUEST".into()));
+    assert_status(&status, Code::InvalidArgument, "BAD_REQUEST");
     let bad = status.get_details_bad_request().expect("has BadRequest");
     assert_eq!(bad.field_violations[0].field, "grpc-timeout");
 }
 
-/// What becomes of a call whose message is another's: field 1 is a message here and a number there.
-async fn call(house: &House, method: &str, mark: impl Fn(&mut MetadataMap)) -> Status {
-    let mut client = tonic::client::Grpc::new(house.channel.clone());
-    client.ready().await.expect("connected");
+/// Sends a message of the wrong type: its field 1 is a message, where the server expects a number.
+async fn send_malformed(node: &TestNode, method: &str, edit: impl Fn(&mut MetadataMap)) -> Status {
+    let mut client = tonic::client::Grpc::new(node.channel.clone());
+    client.ready().await.unwrap();
     let codec = tonic_prost::ProstCodec::<ListEventsResponse, PlaceHoldResponse>::default();
     let path = format!("/onsale.channel.v1.{method}");
     let malformed = ListEventsResponse {
         events: vec![Event::default()],
         next_page_token: String::new(),
     };
-    let mut request = house.ask(malformed);
-    mark(request.metadata_mut());
-    let path = path.parse().expect("a path");
+    let mut request = node.auth(malformed);
+    edit(request.metadata_mut());
+    let path = path.parse().unwrap();
     client.unary(request, path, codec).await.unwrap_err()
 }
 
 #[tokio::test]
-async fn a_past_deadline_is_not_tried() {
-    let house = House::open(1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let mut request = house.ask(place(&house, best(1)));
+async fn call_past_its_deadline_is_not_attempted() {
+    let node = TestNode::open(1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let mut request = node.auth(new_hold(&node, best(1)));
     request
         .metadata_mut()
         .insert("grpc-timeout", "0S".parse().unwrap());
@@ -232,132 +215,118 @@ async fn a_past_deadline_is_not_tried() {
 }
 
 #[tokio::test]
-async fn an_outcome_that_does_not_come_is_unknown() {
-    // The node's limit and none of the client's, which would give up first.
+async fn uncommitted_call_times_out_with_unknown_outcome() {
+    // Only the node has a timeout. A client with one would give up first.
     let config = Config {
         timeout: Duration::from_millis(300),
         ..Config::default()
     };
-    let house = House::open_with(config, actors::Config::default(), 1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    house.commit(false);
-    let request = house.ask(place(&house, best(1)));
+    let node = TestNode::open_with(config, actors::Config::default(), 1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    node.set_committing(false);
+    let request = node.auth(new_hold(&node, best(1)));
     let status = sales.place_hold(request).await.unwrap_err();
-    house.commit(true);
-    assert_eq!(status.code(), Code::Unknown, "{status:?}");
-    let details = status.get_error_details();
-    assert_eq!(
-        details.error_info().expect("has").reason,
-        "UNKNOWN_OUTCOME",
-        "{status:?}"
-    );
+    node.set_committing(true);
+    assert_status(&status, Code::Unknown, "UNKNOWN_OUTCOME");
 }
 
 #[tokio::test]
-async fn a_partner_over_its_rate_is_told_when_to_come_back() {
+async fn rate_limited_partner_gets_a_retry_delay() {
     let config = Config {
         calls_per_s: 2,
         ..Config::default()
     };
-    let house = House::open_with(config, actors::Config::default(), 2, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
+    let node = TestNode::open_with(config, actors::Config::default(), 2, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut refused = None;
     for _ in 0..10 {
-        if let Err(status) = sales.place_hold(house.ask(place(&house, best(1)))).await {
+        if let Err(status) = sales.place_hold(node.auth(new_hold(&node, best(1)))).await {
             refused = Some(status);
             break;
         }
     }
-    let status = refused.expect("is over its rate");
+    let status = refused.expect("the rate limit is exceeded");
     assert_eq!(status.code(), Code::ResourceExhausted);
-    let delay = status
-        .get_details_retry_info()
-        .expect("has")
-        .retry_delay
-        .expect("says");
-    assert!(delay <= Duration::from_secs(1));
-    // Others are not in its way.
+    let delay = status.get_details_retry_info().unwrap().retry_delay;
+    assert!(delay.unwrap() <= Duration::from_secs(1));
+    // Other partners are not affected.
     sales
-        .place_hold(house.ask_as(1, place(&house, best(1))))
+        .place_hold(node.auth_as(1, new_hold(&node, best(1))))
         .await
-        .expect("holds");
+        .unwrap();
 }
 
 #[tokio::test]
-async fn health_tells_readiness_and_shutdown() {
-    let house = House::open(1, 5).await;
-    let mut health = HealthClient::new(house.channel.clone());
+async fn health_reports_readiness_and_idle_node_shuts_down() {
+    let node = TestNode::open(1, 5).await;
+    let mut health = HealthClient::new(node.channel.clone());
     let check = HealthCheckRequest {
         service: "onsale.channel.v1.SalesService".into(),
     };
     let mut status = async || loop {
-        // Until it is first told, the service is not known by name.
-        if let Ok(answer) = health.check(check.clone()).await {
-            return answer.into_inner().status();
+        // The health service does not know the name until its status is first set.
+        if let Ok(response) = health.check(check.clone()).await {
+            return response.into_inner().status();
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
     };
     assert_eq!(status().await, ServingStatus::NotServing);
-    house.set_ready();
+    node.set_ready();
     while status().await != ServingStatus::Serving {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    let down = tokio::time::timeout(Duration::from_secs(10), house.go_down());
+    let shutdown = tokio::time::timeout(Duration::from_secs(10), node.shut_down());
     drop(health);
-    down.await
-        .expect("goes down at once when nothing is under way");
+    shutdown.await.expect("an idle node shuts down at once");
 }
 
 #[tokio::test]
-async fn a_sale_that_is_not_open_says_so() {
-    let house = House::open(1, 5).await;
-    house.tell(domain::command::Command::PauseSale).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
+async fn paused_sale_reports_its_phase() {
+    let node = TestNode::open(1, 5).await;
+    node.apply(domain::command::Command::PauseSale).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
     let status = sales
-        .place_hold(house.ask(place(&house, best(1))))
+        .place_hold(node.auth(new_hold(&node, best(1))))
         .await
         .unwrap_err();
     assert_eq!(status.code(), Code::FailedPrecondition);
     let details = status.get_error_details();
-    assert_eq!(
-        details.error_info().expect("has").metadata["phase"],
-        "paused"
-    );
+    assert_eq!(details.error_info().unwrap().metadata["phase"], "paused");
     assert!(details.retry_info().is_some());
-    let gone = sales
-        .get_order(house.ask(GetOrderRequest {
+    let missing = sales
+        .get_order(node.auth(GetOrderRequest {
             event_id: EVENT,
-            order_id: house.key(),
+            order_id: node.key(),
             name_seats: false,
         }))
         .await
         .unwrap_err();
-    assert_eq!(gone.code(), Code::NotFound);
+    assert_eq!(missing.code(), Code::NotFound);
 }
 
-/// Reads have a rate of their own: who asks too often still sells.
+/// Reads have a separate rate limit.
 #[tokio::test]
 async fn a_flood_of_reads_does_not_stop_the_same_partner_from_selling() {
     let config = Config {
         reports_per_s: 1,
         ..Config::default()
     };
-    let house = House::open_with(config, actors::Config::default(), 2, 5).await;
+    let node = TestNode::open_with(config, actors::Config::default(), 2, 5).await;
     let read = || async {
-        let mut seats = SeatsServiceClient::new(house.channel.clone());
+        let mut seats = SeatsServiceClient::new(node.channel.clone());
         let request = GetSeatsRequest {
             event_id: EVENT,
             linearizable: false,
         };
-        seats.get_seats(house.ask(request)).await
+        seats.get_seats(node.auth(request)).await
     };
-    read().await.expect("the first is told");
-    let refused = read().await.expect_err("is over its rate");
+    read().await.unwrap();
+    let refused = read().await.expect_err("the rate limit is exceeded");
     assert_eq!(refused.code(), Code::ResourceExhausted);
     assert!(refused.get_details_retry_info().is_some());
-    let mut sales = SalesServiceClient::new(house.channel.clone());
+    let mut sales = SalesServiceClient::new(node.channel.clone());
     for _ in 0..3 {
-        let held = sales.place_hold(house.ask(place(&house, best(1)))).await;
-        held.expect("sells on");
+        let held = sales.place_hold(node.auth(new_hold(&node, best(1)))).await;
+        held.unwrap();
     }
 }

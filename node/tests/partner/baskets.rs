@@ -1,4 +1,4 @@
-//! A basket that changes, and one that costs nothing.
+//! Tests changing the contents of a hold, and checking out a hold that costs nothing.
 
 use std::sync::Arc;
 
@@ -11,9 +11,9 @@ use proto::channel::v1::seats_service_client::SeatsServiceClient;
 use proto::channel::v1::*;
 use tonic::Code;
 
-use super::house::{EVENT, House};
-use super::prices::priced;
-use super::selling::{best, place};
+use super::fixture::{EVENT, TestNode};
+use super::prices::priced_node;
+use super::selling::{best, new_hold};
 
 fn seats(numbers: &[u32], ticket_type: &str) -> HoldLine {
     let seats = numbers
@@ -31,33 +31,33 @@ fn seats(numbers: &[u32], ticket_type: &str) -> HoldLine {
 
 #[tokio::test]
 async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
-    let house = priced().await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let request = place(&house, vec![seats(&[1, 2, 3], "adult")]);
+    let node = priced_node().await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let request = new_hold(&node, vec![seats(&[1, 2, 3], "adult")]);
     let held = sales
-        .place_hold(house.ask(request))
+        .place_hold(node.auth(request))
         .await
         .unwrap()
         .into_inner();
-    let watch = house.ask(WatchSeatsRequest {
+    let watch = node.auth(WatchSeatsRequest {
         event_id: EVENT,
         from_revision: held.revision,
     });
-    let mut changes = SeatsServiceClient::new(house.channel.clone())
+    let mut changes = SeatsServiceClient::new(node.channel.clone())
         .watch_seats(watch)
         .await
         .unwrap()
         .into_inner();
     let change = |code: &str| ChangeHoldRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
+        idempotency_key: node.key(),
         hold_id: held.hold_id.clone(),
         lines: vec![seats(&[3, 4], "adult"), seats(&[2], "Child")],
         codes: vec![code.into()],
         ..Default::default()
     };
     sales
-        .change_hold(house.ask(change("wrong")))
+        .change_hold(node.auth(change("wrong")))
         .await
         .unwrap_err();
     let without_lines = ChangeHoldRequest {
@@ -66,29 +66,29 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
     };
     assert_eq!(
         sales
-            .change_hold(house.ask(without_lines))
+            .change_hold(node.auth(without_lines))
             .await
             .unwrap_err()
             .code(),
         Code::InvalidArgument
     );
     sales
-        .change_hold(house.ask(change("ｆｒｉｅｎｄｓ")))
+        .change_hold(node.auth(change("ｆｒｉｅｎｄｓ")))
         .await
         .unwrap();
 
-    let seen = changes.message().await.unwrap().unwrap().changes;
-    let seen: Vec<_> = seen
+    let updates = changes.message().await.unwrap().unwrap().changes;
+    let updates: Vec<_> = updates
         .iter()
         .map(|it| (it.first, it.count, it.to()))
         .collect();
-    assert_eq!(seen, [(1, 1, SeatState::Free), (4, 1, SeatState::Held)]);
+    assert_eq!(updates, [(1, 1, SeatState::Free), (4, 1, SeatState::Held)]);
     let read = GetHoldRequest {
         event_id: EVENT,
         hold_id: held.hold_id.clone(),
         name_seats: false,
     };
-    let hold = sales.get_hold(house.ask(read)).await.unwrap().into_inner();
+    let hold = sales.get_hold(node.auth(read)).await.unwrap().into_inner();
     let price = hold.price.unwrap();
     assert_eq!(
         (hold.tickets[0].seat, &*price.tickets[0].ticket_type),
@@ -100,10 +100,10 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
 
 #[tokio::test]
 async fn node_without_a_provider_sells_only_free_tickets() {
-    let house = House::open(2, 50).await;
-    house.raise_level();
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let mut payments = PaymentsServiceClient::new(house.channel.clone());
+    let node = TestNode::open(2, 50).await;
+    node.raise_level();
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let mut payments = PaymentsServiceClient::new(node.channel.clone());
     for (price, expected) in [
         (0, Ok(PaymentState::Paid)),
         (100, Err(Code::InvalidArgument)),
@@ -112,20 +112,20 @@ async fn node_without_a_provider_sells_only_free_tickets() {
             list: List::plain(&[price; 2]),
             source: String::new(),
         };
-        house.tell(Command::SetPrices(Arc::new(list))).await;
+        node.apply(Command::SetPrices(Arc::new(list))).await;
         let hold_id = sales
-            .place_hold(house.ask(place(&house, best(1))))
+            .place_hold(node.auth(new_hold(&node, best(1))))
             .await
             .unwrap()
             .into_inner()
             .hold_id;
         let start = StartPaymentRequest {
             event_id: EVENT,
-            idempotency_key: house.key(),
+            idempotency_key: node.key(),
             hold_id,
             ..Default::default()
         };
-        let started = payments.start_payment(house.ask(start)).await;
+        let started = payments.start_payment(node.auth(start)).await;
         let state = started.map(|it| it.into_inner().payment.unwrap().state());
         assert_eq!(state.map_err(|status| status.code()), expected);
     }

@@ -1,5 +1,5 @@
-//! Any node answers any call: real nodes of one cluster in this process, each with its log on
-//! disk, its peers' and its partners' listener on loopback.
+//! Checks that any node answers any call. A real cluster runs in this process; each node has its log on disk, and
+//! listens for peers and partners on loopback.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -34,39 +34,39 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Streaming};
 
-use super::house::{ToldTraces, venue};
+use super::fixture::{TraceSink, venue};
 use super::selling::best;
 
 pub const EVENT: u64 = 4711;
-const LONG: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 pub struct Node {
     cluster: Cluster,
     pub sales: Arc<Sales>,
     gateway: Gateway,
     pub channel: Channel,
-    pub told: Arc<ToldTraces>,
-    going_down: watch::Sender<bool>,
-    _folder: tempfile::TempDir,
+    pub traces: Arc<TraceSink>,
+    shutdown: watch::Sender<bool>,
+    _dir: tempfile::TempDir,
 }
 
 impl Node {
     async fn start(id: u64, founders: &[Founder], replicas: usize) -> Node {
-        let folder = tempfile::tempdir().expect("a folder");
-        let components = production(folder.path()).expect("components");
+        let dir = tempfile::tempdir().unwrap();
+        let components = production(dir.path()).unwrap();
         let registry = prometheus::Registry::new();
         let clock = Arc::new(DisciplinedClock::new(SystemWall.now_ms()));
         clock.follow(SystemWall.now_ms());
         let sales = Sales::start(
             actors::Config::default(),
             clock,
-            SaleMetrics::new(&registry).expect("registers"),
+            SaleMetrics::new(&registry).unwrap(),
             Faults::default(),
             components.seed,
         )
         .await
-        .expect("starts");
-        let view = Arc::new(ClusterRouter::new(sales.clone()));
+        .unwrap();
+        let router = Arc::new(ClusterRouter::new(sales.clone()));
         let config = Config {
             node_id: id,
             founders: founders.to_vec(),
@@ -77,93 +77,92 @@ impl Node {
             heartbeat_ms: 100,
             ..Config::default()
         };
-        let bounds = gateway::Config::default();
+        let gateway_config = gateway::Config::default();
         let settings = trace::Settings::default();
         let tracer = Tracer::new(id, Arc::new(SystemWall), id, &settings, &registry);
-        let tracer = tracer.expect("registers");
-        let told = Arc::new(ToldTraces::default());
-        tracer.send_to(Arc::clone(&told) as _);
-        let forwarding = Forwarding::service(view.clone(), &bounds, tracer.clone());
-        let waits = Arc::new(WaitTimes::new(&registry).expect("registers"));
-        let reads = onsale_grpc::for_peers(view.clone(), Arc::clone(&waits));
+        let tracer = tracer.unwrap();
+        let traces = Arc::new(TraceSink::default());
+        tracer.send_to(Arc::clone(&traces) as _);
+        let forwarding = Forwarding::service(router.clone(), &gateway_config, tracer.clone());
+        let waits = Arc::new(WaitTimes::new(&registry).unwrap());
+        let reads = onsale_grpc::for_peers(router.clone(), Arc::clone(&waits));
         let services = reads.add_service(forwarding);
         let machines = Arc::new(SaleMachines(sales.clone()));
         let cluster = Cluster::start(config, components, machines, services, &registry)
             .await
-            .expect("starts");
-        view.set_cluster(cluster.clone());
-        let metrics = GatewayMetrics::new(&registry).expect("registers");
-        let gateway = Gateway::new(bounds, view.clone(), metrics);
-        let (going_down, down) = watch::channel(false);
+            .unwrap();
+        router.set_cluster(cluster.clone());
+        let metrics = GatewayMetrics::new(&registry).unwrap();
+        let gateway = Gateway::new(gateway_config, router.clone(), metrics);
+        let (shutdown, shutdown_rx) = watch::channel(false);
         let partners = Partners::new(
             onsale_grpc::Config::default(),
-            Authenticator::new(view.clone()),
-            Arc::clone(&view) as _,
+            Authenticator::new(router.clone()),
+            Arc::clone(&router) as _,
             gateway.clone(),
-            view,
+            router,
             Arc::new(SystemWall),
-            down,
-            RpcMetrics::new(&registry).expect("registers"),
+            shutdown_rx,
+            RpcMetrics::new(&registry).unwrap(),
             tracer,
             waits,
         );
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0")
-            .await
-            .expect("binds");
-        let address = listener.local_addr().expect("has one");
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
         let incoming = TcpListenerStream::new(listener).map(|io| io.map(Accepted::plain));
         tokio::spawn(onsale_grpc::serve(partners, incoming));
-        let channel = Endpoint::from_shared(format!("http://{address}")).expect("an address");
+        let channel = Endpoint::from_shared(format!("http://{address}")).unwrap();
         Node {
             cluster,
             sales,
             gateway,
             channel: channel.connect_lazy(),
-            told,
-            going_down,
-            _folder: folder,
+            traces,
+            shutdown,
+            _dir: dir,
         }
     }
 
-    async fn change(&self, change: Change) {
-        until("the map is changed", async || {
-            self.cluster.change_map(change.clone()).await.ok()
+    async fn change_map(&self, change_map: Change) {
+        wait_for("the map is changed", async || {
+            self.cluster.change_map(change_map.clone()).await.ok()
         })
         .await;
     }
 }
 
-/// Tries until there is something, or panics after a long time.
-async fn until<T>(what: &str, mut ready: impl AsyncFnMut() -> Option<T>) -> T {
-    let tried = async {
+/// Polls until `ready` returns a value. Panics after `TIMEOUT`.
+async fn wait_for<T>(condition: &str, mut ready: impl AsyncFnMut() -> Option<T>) -> T {
+    let poll = async {
         loop {
-            if let Some(ready) = ready().await {
-                return ready;
+            if let Some(value) = ready().await {
+                return value;
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(LONG, tried)
+    tokio::time::timeout(TIMEOUT, poll)
         .await
-        .unwrap_or_else(|_| panic!("in time: {what}"))
+        .unwrap_or_else(|_| panic!("timed out waiting for: {condition}"))
 }
 
-pub struct Town {
+pub struct TestCluster {
     pub nodes: Vec<Node>,
     bearer: String,
     next_key: AtomicU64,
 }
 
-impl Town {
-    /// A cluster with one event open for sale.
-    pub async fn open(nodes: u64, replicas: usize) -> Town {
-        let town = Town::announce(nodes, replicas).await;
+impl TestCluster {
+    /// Starts a cluster with one event that is open for sale.
+    pub async fn open(nodes: u64, replicas: usize) -> TestCluster {
+        let cluster = TestCluster::start(nodes, replicas).await;
         let open = domain::command::Command::OpenSale;
-        super::house::tell(&town.nodes[0].gateway, EVENT, town.key_array(), open).await;
-        town
+        super::fixture::apply(&cluster.nodes[0].gateway, EVENT, cluster.key_array(), open).await;
+        cluster
     }
 
-    async fn announce(nodes: u64, replicas: usize) -> Town {
+    /// Starts a cluster with one event whose sale has not opened yet.
+    async fn start(nodes: u64, replicas: usize) -> TestCluster {
         // Founders must be known before any of them starts.
         let founders: Vec<_> = (1..=nodes)
             .map(|id| {
@@ -179,56 +178,56 @@ impl Town {
         for id in 1..=nodes {
             started.push(Node::start(id, &founders, replicas).await);
         }
-        let made = key::make([7; 36]);
-        let town = Town {
+        let api_key = key::make([7; 36]);
+        let cluster = TestCluster {
             nodes: started,
-            bearer: format!("Bearer {}", made.text),
+            bearer: format!("Bearer {}", api_key.text),
             next_key: AtomicU64::new(1),
         };
-        town.create(made).await;
-        town
+        cluster.create_partner_and_event(api_key).await;
+        cluster
     }
 
-    async fn create(&self, made: key::NewKey) {
+    async fn create_partner_and_event(&self, api_key: key::NewKey) {
         let first = &self.nodes[0];
-        until("nodes are ready", async || {
+        wait_for("nodes are ready", async || {
             self.nodes
                 .iter()
                 .all(|node| node.cluster.ready())
                 .then_some(())
         })
         .await;
-        let group = *first.cluster.map().groups.keys().next().expect("a group");
+        let group = *first.cluster.map().groups.keys().next().unwrap();
         first
-            .change(Change::PutPartner(log::PutPartner {
+            .change_map(Change::PutPartner(log::PutPartner {
                 partner_id: 1,
                 name: "web shop".into(),
                 channel: 1,
             }))
             .await;
         first
-            .change(Change::PutKey(log::PutKey {
-                key_id: made.key_id,
+            .change_map(Change::PutKey(log::PutKey {
+                key_id: api_key.key_id,
                 partner_id: 1,
-                salt: made.salt.into(),
-                hash: made.hash.into(),
+                salt: api_key.salt.into(),
+                hash: api_key.hash.into(),
                 operator: false,
                 access: None,
             }))
             .await;
         first
-            .change(Change::ReserveSale(log::ReserveSale {
+            .change_map(Change::ReserveSale(log::ReserveSale {
                 sale_id: EVENT,
                 group_id: group,
                 name: "Opening night".into(),
                 ..log::ReserveSale::default()
             }))
             .await;
-        until("the sale is created", async || {
+        wait_for("the sale is created", async || {
             let leader = first.cluster.leader(group)?;
             let node = &self.nodes[leader as usize - 1];
             let group = node.cluster.group(group)?;
-            let layout = Bytes::from(zstd::encode_all(&b""[..], 1).expect("compresses"));
+            let layout = Bytes::from(zstd::encode_all(&b""[..], 1).unwrap());
             let venue = venue(20, 5);
             let rules = SaleRules::default();
             let created =
@@ -238,12 +237,12 @@ impl Town {
         })
         .await;
         first
-            .change(Change::SetSaleState(log::SetSaleState {
+            .change_map(Change::SetSaleState(log::SetSaleState {
                 sale_id: EVENT,
                 state: log::SaleState::Opened.into(),
             }))
             .await;
-        until("all nodes know the event", async || {
+        wait_for("all nodes know the event", async || {
             let knows = |node: &Node| {
                 let map = node.cluster.map();
                 map.keys.len() == 1
@@ -257,152 +256,151 @@ impl Town {
         .await;
     }
 
+    /// Returns a new idempotency key, which is a UUIDv7.
     fn key_array(&self) -> [u8; 16] {
         let number = self.next_key.fetch_add(1, Ordering::SeqCst);
         let now_ms = u128::from(SystemWall.now_ms());
         (now_ms << 80 | 7 << 76 | 2 << 62 | u128::from(number)).to_be_bytes()
     }
 
-    pub fn ask<T>(&self, message: T) -> Request<T> {
+    /// Wraps a message in a request with the partner's API key.
+    pub fn auth<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         let bearer = self.bearer.parse().expect("ASCII");
         request.metadata_mut().insert("authorization", bearer);
         request
     }
 
-    pub fn place(&self) -> PlaceHoldRequest {
+    pub fn hold_request(&self) -> PlaceHoldRequest {
         PlaceHoldRequest {
-            pass_token: String::new(),
             event_id: EVENT,
             idempotency_key: Bytes::copy_from_slice(&self.key_array()),
-            hold_id: Bytes::new(),
             buyer: Bytes::from_static(b"buyer"),
-            ttl_s: 0,
             lines: best(1),
             ..Default::default()
         }
     }
 
-    pub async fn go_down(self) {
+    pub async fn shut_down(self) {
         for node in &self.nodes {
-            node.going_down.send_replace(true);
+            node.shutdown.send_replace(true);
         }
-        let down = self.nodes.iter().map(|node| node.cluster.shutdown());
-        futures::future::join_all(down).await;
+        let shutdowns = self.nodes.iter().map(|node| node.cluster.shutdown());
+        futures::future::join_all(shutdowns).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn any_node_sells_and_answers_for_the_one_that_has_the_sale() {
-    let town = Town::open(3, 1).await;
-    let carriers = town
+async fn any_node_forwards_writes_and_reads_to_the_owner() {
+    let cluster = TestCluster::open(3, 1).await;
+    let replicas = cluster
         .nodes
         .iter()
         .filter(|node| node.sales.get(SaleId(EVENT)).is_some());
-    assert_eq!(carriers.count(), 1);
-    let mut held = Vec::new();
-    for node in &town.nodes {
+    assert_eq!(replicas.count(), 1);
+    let mut holds = Vec::new();
+    for node in &cluster.nodes {
         let mut sales = SalesServiceClient::new(node.channel.clone());
         let placed = sales
-            .place_hold(town.ask(town.place()))
+            .place_hold(cluster.auth(cluster.hold_request()))
             .await
-            .expect("holds");
-        held.push(placed.into_inner());
+            .unwrap();
+        holds.push(placed.into_inner());
     }
-    for (node, held) in town.nodes.iter().zip(held.iter().rev()) {
-        let ask = GetHoldRequest {
+    for (node, held) in cluster.nodes.iter().zip(holds.iter().rev()) {
+        let request = GetHoldRequest {
             event_id: EVENT,
             hold_id: held.hold_id.clone(),
             name_seats: false,
         };
         let mut sales = SalesServiceClient::new(node.channel.clone());
-        let seen = sales
-            .get_hold(town.ask(ask))
+        let hold = sales
+            .get_hold(cluster.auth(request))
             .await
-            .expect("is there")
+            .unwrap()
             .into_inner();
-        assert_eq!(seen.seats, held.seats);
+        assert_eq!(hold.seats, held.seats);
 
-        let ask = GetEventRequest { event_id: EVENT };
+        let request = GetEventRequest { event_id: EVENT };
         let mut catalogue = CatalogueServiceClient::new(node.channel.clone());
         let event = catalogue
-            .get_event(town.ask(ask))
+            .get_event(cluster.auth(request))
             .await
-            .expect("is there")
+            .unwrap()
             .into_inner();
-        assert_eq!(event.event.expect("has").seats.expect("has").held, 3);
+        assert_eq!(event.event.unwrap().seats.unwrap().held, 3);
 
         let mut seats = SeatsServiceClient::new(node.channel.clone());
-        let ask = GetSeatsRequest {
+        let request = GetSeatsRequest {
             event_id: EVENT,
             linearizable: true,
         };
         let snapshot = seats
-            .get_seats(town.ask(ask))
+            .get_seats(cluster.auth(request))
             .await
-            .expect("answers")
+            .unwrap()
             .into_inner();
-        let ask = WatchSeatsRequest {
+        let request = WatchSeatsRequest {
             event_id: EVENT,
             from_revision: 0,
         };
         let mut changes = seats
-            .watch_seats(town.ask(ask))
+            .watch_seats(cluster.auth(request))
             .await
-            .expect("watches")
+            .unwrap()
             .into_inner();
-        let mut seen = 0;
+        let mut change_count = 0;
         loop {
-            let next = changes.message().await.expect("well").expect("goes on");
-            seen += next.changes.len();
+            let next = changes.message().await.unwrap().unwrap();
+            change_count += next.changes.len();
             if next.revision >= snapshot.revision {
                 break;
             }
         }
-        assert_eq!(seen, 3);
+        assert_eq!(change_count, 3);
     }
-    town.go_down().await;
+    cluster.shut_down().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn streams_survive_an_election_and_end_on_a_stale_node() {
-    async fn ending<T>(mut stream: Streaming<T>) -> Code {
-        let code = until("the stream ends", async || stream.message().await.err());
+    async fn final_code<T>(mut stream: Streaming<T>) -> Code {
+        let code = wait_for("the stream ends", async || stream.message().await.err());
         code.await.code()
     }
 
-    let town = Town::announce(3, 3).await;
-    let group = town.nodes[0].cluster.map().sales[&EVENT].group;
-    let leader = until("a leader", async || town.nodes[0].cluster.leader(group)).await;
-    let [leader, other, node] = [2, 0, 1].map(|step| &town.nodes[(leader as usize + step) % 3]);
+    let cluster = TestCluster::start(3, 3).await;
+    let group = cluster.nodes[0].cluster.map().sales[&EVENT].group;
+    let leader = wait_for("a leader", async || cluster.nodes[0].cluster.leader(group)).await;
+    let [leader, other, node] = [2, 0, 1].map(|step| &cluster.nodes[(leader as usize + step) % 3]);
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut seats = SeatsServiceClient::new(node.channel.clone());
     let mut room = AdmissionServiceClient::new(node.channel.clone());
-    let open_room = super::room::open_room(SystemWall.now_ms());
-    super::house::tell(&node.gateway, EVENT, town.key_array(), open_room).await;
+    let open_room = super::waiting_room::open_room(SystemWall.now_ms());
+    super::fixture::apply(&node.gateway, EVENT, cluster.key_array(), open_room).await;
     let visitor = Bytes::from_static(&[7; 16]);
     let join = JoinRequest {
         event_id: EVENT,
         visitor: visitor.clone(),
         ..Default::default()
     };
-    room.join(town.ask(join)).await.unwrap();
+    room.join(cluster.auth(join)).await.unwrap();
 
     let orders = |heartbeats| {
-        town.ask(WatchOrdersRequest {
+        cluster.auth(WatchOrdersRequest {
             event_id: EVENT,
             position: String::new(),
             heartbeats,
         })
     };
     let changes = || {
-        town.ask(WatchSeatsRequest {
+        cluster.auth(WatchSeatsRequest {
             event_id: EVENT,
             from_revision: 0,
         })
     };
     let place = || {
-        town.ask(WatchPlaceRequest {
+        cluster.auth(WatchPlaceRequest {
             event_id: EVENT,
             visitor: visitor.clone(),
         })
@@ -412,53 +410,47 @@ async fn streams_survive_an_election_and_end_on_a_stale_node() {
         .await
         .unwrap()
         .into_inner();
-    let mut beating = sales.watch_orders(orders(true)).await.unwrap().into_inner();
-    assert!(beating.message().await.unwrap().unwrap().caught_up);
+    let mut heartbeats = sales.watch_orders(orders(true)).await.unwrap().into_inner();
+    assert!(heartbeats.message().await.unwrap().unwrap().caught_up);
     let seat_stream = seats.watch_seats(changes()).await.unwrap().into_inner();
     let place_stream = room.watch_place(place()).await.unwrap().into_inner();
 
     leader.cluster.shutdown().await;
-    assert!(beating.message().await.unwrap().unwrap().caught_up);
+    assert!(heartbeats.message().await.unwrap().unwrap().caught_up);
 
     other.cluster.shutdown().await;
     let codes = [
-        ending(beating).await,
-        ending(seat_stream).await,
-        ending(place_stream).await,
+        final_code(heartbeats).await,
+        final_code(seat_stream).await,
+        final_code(place_stream).await,
         plain.message().await.expect_err("no heartbeats").code(),
         sales.watch_orders(orders(false)).await.unwrap_err().code(),
         seats.watch_seats(changes()).await.unwrap_err().code(),
         room.watch_place(place()).await.unwrap_err().code(),
     ];
     assert_eq!(codes, [Code::Unavailable; 7]);
-    town.go_down().await;
+    cluster.shut_down().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_of_leaders_fails_no_call() {
-    let town = Town::open(3, 3).await;
-    let group = *town.nodes[0]
-        .cluster
-        .map()
-        .groups
-        .keys()
-        .next()
-        .expect("a group");
+async fn calls_succeed_during_leader_transfers() {
+    let cluster = TestCluster::open(3, 3).await;
+    let group = cluster.nodes[0].cluster.map().sales[&EVENT].group;
     let buy = async |node: &Node| {
         let mut sales = SalesServiceClient::new(node.channel.clone());
         for _ in 0..30 {
             sales
-                .place_hold(town.ask(town.place()))
+                .place_hold(cluster.auth(cluster.hold_request()))
                 .await
-                .expect("holds");
+                .unwrap();
         }
     };
     let transfer = async {
         for _ in 0..2 {
-            // Refused while another change is under way.
-            until("a leader hands over", async || {
-                let leader = town.nodes[0].cluster.leader(group)?;
-                let node = &town.nodes[leader as usize - 1];
+            // A transfer is refused while another change is in progress.
+            wait_for("a leader hands over", async || {
+                let leader = cluster.nodes[0].cluster.leader(group)?;
+                let node = &cluster.nodes[leader as usize - 1];
                 let next = leader % 3 + 1;
                 node.cluster.transfer_leader(group, next).await.ok()
             })
@@ -466,12 +458,12 @@ async fn a_change_of_leaders_fails_no_call() {
         }
     };
     tokio::join!(
-        buy(&town.nodes[0]),
-        buy(&town.nodes[1]),
-        buy(&town.nodes[2]),
+        buy(&cluster.nodes[0]),
+        buy(&cluster.nodes[1]),
+        buy(&cluster.nodes[2]),
         transfer
     );
-    town.go_down().await;
+    cluster.shut_down().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -480,21 +472,21 @@ async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
     use domain::season::StepReply;
     use onsale_engine::season::{OtherEvents, Reach};
 
-    let town = Town::open(2, 1).await;
+    let cluster = TestCluster::open(2, 1).await;
     let (unfinished, deleted) = (EVENT + 1, EVENT + 2);
-    let first = &town.nodes[0];
+    let first = &cluster.nodes[0];
     let reserve = log::ReserveSale {
         sale_id: unfinished,
-        group_id: *first.cluster.map().groups.keys().next().expect("a group"),
+        group_id: *first.cluster.map().groups.keys().next().unwrap(),
         name: "Second night".into(),
         ..log::ReserveSale::default()
     };
-    first.change(Change::ReserveSale(reserve)).await;
+    first.change_map(Change::ReserveSale(reserve)).await;
     let command = domain::command::Service::FinishSeason {
         order: domain::ids::OrderId(1),
         round: 0,
     };
-    for node in &town.nodes {
+    for node in &cluster.nodes {
         let reach = Arc::new(Reach {
             gateway: node.gateway.clone(),
             cluster: node.cluster.clone(),
@@ -504,11 +496,11 @@ async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
             events.ask(SaleId(unfinished), &command).await,
             StepReply::Nothing
         );
-        until("the event is gone", async || {
-            let heard = events.ask(SaleId(deleted), &command).await;
-            (heard == StepReply::Gone).then_some(())
+        wait_for("the event is gone", async || {
+            let reply = events.ask(SaleId(deleted), &command).await;
+            (reply == StepReply::Gone).then_some(())
         })
         .await;
     }
-    town.go_down().await;
+    cluster.shut_down().await;
 }

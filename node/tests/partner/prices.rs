@@ -1,10 +1,10 @@
-//! What partners are told of prices: the list, quotes, and what holds and orders cost.
+//! Tests the prices that partners see: the price list, quotes, and the totals of holds and orders.
 
 use std::sync::Arc;
 
 use domain::PriceList;
 use domain::command::Command;
-use domain::price::{Fee, FeePer, Kind, Limits, List, Rule, Terms, Who};
+use domain::price::{Audience, Fee, FeePer, Kind, Limits, List, Rule, Terms};
 use proto::channel::v1::prices_service_client::PricesServiceClient;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::session_call::Call;
@@ -13,12 +13,12 @@ use proto::channel::v1::*;
 use tonic::Code;
 use tonic_types::StatusExt as _;
 
-use super::house::{EVENT, House};
-use super::selling::{best, place};
+use super::fixture::{EVENT, TestNode};
+use super::selling::{best, new_hold};
 use super::session::Session;
 use crate::support::partner::status_reason;
 
-/// Adults at 60.00, children at 30.00, 2.00 a ticket, 10.00 off for friends.
+/// Adults pay 60.00 and children 30.00, plus a fee of 2.00 per ticket. The promo code FRIENDS takes 10.00 off.
 fn list() -> List {
     let friends = Rule {
         kind: Kind::Amount { off: 1_000 },
@@ -48,32 +48,32 @@ fn list() -> List {
     }];
     list.limits = vec![Limits {
         id: "friends".into(),
-        who: Who {
+        who: Audience {
             codes: vec!["FRIENDS".into()],
-            ..Who::default()
+            ..Audience::default()
         },
         budget: Some(1_500),
         uses: None,
         uses_per_buyer: None,
         reopens: true,
     }];
-    list.terms = Terms::new(1, 0, vec![friends]).expect("is valid");
+    list.terms = Terms::new(1, 0, vec![friends]).unwrap();
     list
 }
 
-pub async fn priced() -> House {
-    with_prices(House::open(2, 50).await).await
+pub async fn priced_node() -> TestNode {
+    with_prices(TestNode::open(2, 50).await).await
 }
 
-pub async fn with_prices(house: House) -> House {
-    house.raise_level();
+pub async fn with_prices(node: TestNode) -> TestNode {
+    node.raise_level();
     let source = String::new();
-    let put = Command::SetPrices(Arc::new(PriceList {
+    let command = Command::SetPrices(Arc::new(PriceList {
         list: list(),
         source,
     }));
-    house.tell(put).await;
-    house
+    node.apply(command).await;
+    node
 }
 
 fn tickets(ticket_type: &str, count: u32) -> TicketCount {
@@ -83,8 +83,9 @@ fn tickets(ticket_type: &str, count: u32) -> TicketCount {
     }
 }
 
-pub fn family(house: &House) -> PlaceHoldRequest {
-    let mut request = place(house, best(3));
+/// Builds a hold for two adults and a child, with the promo code.
+pub fn family(node: &TestNode) -> PlaceHoldRequest {
+    let mut request = new_hold(node, best(3));
     request.lines[0].tickets = vec![tickets("adult", 2), tickets("Child", 1)];
     request.codes = vec!["friends ".into()];
     request
@@ -92,10 +93,10 @@ pub fn family(house: &House) -> PlaceHoldRequest {
 
 #[tokio::test]
 async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
-    let house = priced().await;
-    let mut prices = PricesServiceClient::new(house.channel.clone());
-    let ask = house.ask(GetPriceListRequest { event_id: EVENT });
-    let list = prices.get_price_list(ask).await.expect("has one");
+    let node = priced_node().await;
+    let mut prices = PricesServiceClient::new(node.channel.clone());
+    let request = node.auth(GetPriceListRequest { event_id: EVENT });
+    let list = prices.get_price_list(request).await.unwrap();
     let list = list.into_inner();
     assert_eq!((list.list_version, &*list.currency), (1, "EUR"));
     assert_eq!(list.ticket_types[1].names["de"], "Kind");
@@ -112,105 +113,109 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
         codes: vec!["FRIENDS".into()],
         ..Default::default()
     };
-    let quoted = prices.quote_tickets(house.ask(quote)).await;
-    let quoted = quoted.expect("has a price").into_inner();
-    let shown = quoted.price.expect("is told");
+    let quoted = prices.quote_tickets(node.auth(quote)).await;
+    let quoted = quoted.unwrap().into_inner();
+    let shown = quoted.price.unwrap();
     assert_eq!(shown.total, 2 * 6_000 + 3_000 + 600 - 1_000);
 
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let mut request = family(&house);
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let mut request = family(&node);
     request.total_max = Some(shown.total);
-    let held = sales.place_hold(house.ask(request.clone())).await;
-    let held = held.expect("costs what was shown").into_inner();
-    let told = held.price.expect("is told");
-    assert_eq!((told.total, told.tickets.len()), (shown.total, 3));
-    assert_eq!(told.fees[0].amount, 600);
-    let child = told.tickets.last().expect("three tickets");
+    let held = sales.place_hold(node.auth(request.clone())).await;
+    let held = held.unwrap().into_inner();
+    let price = held.price.unwrap();
+    assert_eq!((price.total, price.tickets.len()), (shown.total, 3));
+    assert_eq!(price.fees[0].amount, 600);
+    let child = price.tickets.last().unwrap();
     assert_eq!((&*child.ticket_type, child.list), ("child", 3_000));
     assert_eq!(child.off[0].name, "friends");
-    // A retry is told the same.
-    let again = sales.place_hold(house.ask(request)).await.expect("again");
-    assert_eq!(again.into_inner().price, Some(told.clone()));
+    // A retry returns the same price.
+    let retry = sales.place_hold(node.auth(request)).await.unwrap();
+    assert_eq!(retry.into_inner().price, Some(price.clone()));
 
-    // What is left of the budget is less than the discount: the next buyer is asked before paying more.
-    let mut next = family(&house);
+    // The remaining budget is less than the discount, so the next hold is refused instead of costing more than was
+    // shown.
+    let mut next = family(&node);
     next.total_max = Some(shown.total);
-    let refused = sales.place_hold(house.ask(next)).await.expect_err("dearer");
+    let refused = sales
+        .place_hold(node.auth(next))
+        .await
+        .expect_err("the price has risen");
     assert_eq!(status_reason(&refused), "PRICE_ABOVE_MAXIMUM");
-    let info = refused.get_details_error_info().expect("says how much");
+    let info = refused.get_details_error_info().unwrap();
     assert_eq!(info.metadata["total"], (shown.total + 1_000).to_string());
 
     let confirm = ConfirmHoldRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
+        idempotency_key: node.key(),
         hold_id: held.hold_id,
         order_id: bytes::Bytes::new(),
-        // As long as those of some providers.
+        // Some providers' references are this long.
         payment_reference: "p".repeat(66),
     };
-    let order = sales.confirm_hold(house.ask(confirm)).await.expect("pays");
-    let ask = house.ask(GetOrderRequest {
+    let order = sales.confirm_hold(node.auth(confirm)).await.unwrap();
+    let request = node.auth(GetOrderRequest {
         event_id: EVENT,
         order_id: order.into_inner().order_id,
         name_seats: false,
     });
-    let order = sales.get_order(ask).await.expect("is there").into_inner();
-    assert_eq!(order.price, Some(told));
+    let order = sales.get_order(request).await.unwrap().into_inner();
+    assert_eq!(order.price, Some(price));
     assert_eq!(order.payment_reference.len(), 66);
 }
 
 #[tokio::test]
-async fn a_session_is_told_what_its_holds_cost() {
-    let house = priced().await;
-    let mut session = Session::open(&house).await;
+async fn session_returns_the_prices_of_holds() {
+    let node = priced_node().await;
+    let mut session = Session::open(&node).await;
     let call = |call_id, request| SessionCall {
         call_id,
         call: Some(Call::PlaceHold(request)),
     };
-    let calls = vec![call(1, family(&house)), call(2, place(&house, best(1)))];
+    let calls = vec![call(1, family(&node)), call(2, new_hold(&node, best(1)))];
     session.send(calls, vec![]).await;
-    let mut told = [None, None];
+    let mut prices = [None, None];
     let (_, results) = session.receive(0, 2).await;
     for SessionResult { call_id, result } in results {
         let Some(Outcome::Done(done)) = result else {
             panic!("{result:?}");
         };
-        told[call_id as usize - 1] = done.price;
+        prices[call_id as usize - 1] = done.price;
     }
-    let price = told[0].as_ref().expect("it said types");
+    let price = prices[0].as_ref().unwrap();
     assert_eq!(price.total, 2 * 6_000 + 3_000 + 600 - 1_000);
     assert_eq!(price.tickets.iter().sum::<i64>(), 14_000);
-    assert_eq!(
-        told[1], None,
-        "calls of the first release are answered as ever"
-    );
+    assert_eq!(prices[1], None, "a call without ticket types gets no price");
 }
 
 #[tokio::test]
-async fn an_event_without_prices_and_a_cluster_in_an_upgrade_say_so() {
-    let house = House::open(2, 50).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let early = sales.place_hold(house.ask(family(&house))).await;
+async fn ticket_types_need_a_finished_upgrade_and_a_price_list() {
+    let node = TestNode::open(2, 50).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let early = sales.place_hold(node.auth(family(&node))).await;
     assert_eq!(
-        status_reason(&early.expect_err("too early")),
+        status_reason(&early.expect_err("the upgrade is unfinished")),
         "UPGRADE_UNFINISHED"
     );
 
-    house.raise_level();
-    let refused = sales.place_hold(house.ask(family(&house))).await;
-    let refused = refused.expect_err("names types");
+    node.raise_level();
+    let refused = sales.place_hold(node.auth(family(&node))).await;
+    let refused = refused.unwrap_err();
     assert_eq!(
         (refused.code(), &*status_reason(&refused)),
         (Code::FailedPrecondition, "NO_PRICES")
     );
-    let mut request = place(&house, best(1));
+    let mut request = new_hold(&node, best(1));
     request.tell_price = true;
-    let held = sales.place_hold(house.ask(request)).await.expect("is free");
+    let held = sales
+        .place_hold(node.auth(request))
+        .await
+        .expect("the seats are available");
     assert_eq!(held.into_inner().price, None);
 
-    let mut uneven = family(&house);
-    uneven.lines[0].tickets.pop();
-    let refused = sales.place_hold(house.ask(uneven)).await;
+    let mut mismatched = family(&node);
+    mismatched.lines[0].tickets.pop();
+    let refused = sales.place_hold(node.auth(mismatched)).await;
     let refused = refused.expect_err("two types for three seats");
     assert!(
         refused.message().contains("lines[0].tickets"),

@@ -1,4 +1,4 @@
-//! Holds and orders as unary calls, and what is on sale.
+//! Tests holds, orders and the catalogue through unary calls.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -9,8 +9,10 @@ use proto::channel::v1::*;
 use tonic::Code;
 use tonic_types::StatusExt as _;
 
-use super::house::{EVENT, House, NOW_MS};
+use super::fixture::{EVENT, NOW_MS, TestNode};
+use crate::support::partner::{error_reason, status_reason};
 
+/// Requests the best available seats.
 pub fn best(quantity: u32) -> Vec<HoldLine> {
     let best = BestAvailable {
         quantity,
@@ -22,13 +24,11 @@ pub fn best(quantity: u32) -> Vec<HoldLine> {
     }]
 }
 
-pub fn place(house: &House, lines: Vec<HoldLine>) -> PlaceHoldRequest {
+pub fn new_hold(node: &TestNode, lines: Vec<HoldLine>) -> PlaceHoldRequest {
     PlaceHoldRequest {
-        pass_token: String::new(),
         event_id: EVENT,
-        idempotency_key: house.key(),
-        hold_id: bytes::Bytes::new(),
-        buyer: bytes::Bytes::from_static(b"buyer 1"),
+        idempotency_key: node.key(),
+        buyer: Bytes::from_static(b"buyer 1"),
         ttl_s: 60,
         lines,
         ..Default::default()
@@ -36,35 +36,35 @@ pub fn place(house: &House, lines: Vec<HoldLine>) -> PlaceHoldRequest {
 }
 
 #[tokio::test]
-async fn a_leader_that_cannot_prove_it_denies_no_order() {
-    let house = House::open(2, 50).await;
-    house.cut_off();
-    let mut sales = SalesServiceClient::new(house.channel.clone());
+async fn partitioned_leader_is_unavailable_instead_of_denying_an_order() {
+    let node = TestNode::open(2, 50).await;
+    node.partition();
+    let mut sales = SalesServiceClient::new(node.channel.clone());
     let order = GetOrderRequest {
         event_id: EVENT,
-        order_id: house.key(),
+        order_id: node.key(),
         name_seats: false,
     };
-    let refused = sales.get_order(house.ask(order)).await.expect_err("no");
+    let refused = sales.get_order(node.auth(order)).await.unwrap_err();
     assert_eq!(refused.code(), Code::Unavailable);
     let hold = GetHoldRequest {
         event_id: EVENT,
-        hold_id: house.key(),
+        hold_id: node.key(),
         name_seats: false,
     };
-    let refused = sales.get_hold(house.ask(hold)).await.expect_err("no");
+    let refused = sales.get_hold(node.auth(hold)).await.unwrap_err();
     assert_eq!(refused.code(), Code::Unavailable);
 }
 
 #[tokio::test]
 async fn a_buyer_takes_a_ticket_out_of_the_basket() {
-    let house = House::open(2, 50).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let held = sales.place_hold(house.ask(place(&house, best(4)))).await;
-    let held = held.expect("holds").into_inner();
-    let one = |section, first| ReleaseSeatsRequest {
+    let node = TestNode::open(2, 50).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let held = sales.place_hold(node.auth(new_hold(&node, best(4)))).await;
+    let held = held.unwrap().into_inner();
+    let seat = |section, first| ReleaseSeatsRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
+        idempotency_key: node.key(),
         hold_id: held.hold_id.clone(),
         seats: vec![SeatRun {
             section,
@@ -73,54 +73,50 @@ async fn a_buyer_takes_a_ticket_out_of_the_basket() {
         }],
     };
     let SeatRun { section, first, .. } = held.seats[0];
-    let early = sales.release_seats(house.ask(one(section, first))).await;
-    let early = early.expect_err("nodes of the old version may be there");
-    let why = early.get_details_error_info().expect("says why").reason;
-    assert_eq!(
-        (early.code(), &*why),
-        (Code::FailedPrecondition, "UPGRADE_UNFINISHED")
-    );
+    let early = sales.release_seats(node.auth(seat(section, first))).await;
+    let early = early.expect_err("older nodes may still be running");
+    assert_eq!(early.code(), Code::FailedPrecondition);
+    assert_eq!(status_reason(&early), "UPGRADE_UNFINISHED");
 
-    house.raise_level();
-    let freed = sales.release_seats(house.ask(one(section, first))).await;
-    let freed = freed.expect("frees").into_inner().seats;
-    assert_eq!(freed, one(section, first).seats);
+    node.raise_level();
+    let freed = sales.release_seats(node.auth(seat(section, first))).await;
+    let freed = freed.unwrap().into_inner().seats;
+    assert_eq!(freed, seat(section, first).seats);
     let hold = GetHoldRequest {
         event_id: EVENT,
         hold_id: held.hold_id.clone(),
         name_seats: false,
     };
-    let left = sales.get_hold(house.ask(hold)).await.expect("is there");
-    let left = left.into_inner();
-    assert_eq!(left.deadline_ms, held.deadline_ms);
-    assert_eq!(left.seats.iter().map(|run| run.count).sum::<u32>(), 3);
-    let gone = sales.release_seats(house.ask(one(section, first))).await;
-    let why = gone.expect_err("is free").get_details_error_info();
-    assert_eq!(why.expect("says why").reason, "SEAT_NOT_HELD");
+    let rest = sales.get_hold(node.auth(hold)).await.unwrap();
+    let rest = rest.into_inner();
+    assert_eq!(rest.deadline_ms, held.deadline_ms);
+    assert_eq!(rest.seats.iter().map(|run| run.count).sum::<u32>(), 3);
+    let repeat = sales.release_seats(node.auth(seat(section, first))).await;
+    assert_eq!(error_reason(repeat), "SEAT_NOT_HELD");
 }
 
 #[tokio::test]
-async fn a_hold_becomes_an_order_and_its_cancelling_frees_the_seats() {
-    let house = House::open(2, 50).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let request = place(&house, best(4));
+async fn hold_becomes_an_order_and_cancelling_it_frees_the_seats() {
+    let node = TestNode::open(2, 50).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let request = new_hold(&node, best(4));
     let held = sales
-        .place_hold(house.ask(request.clone()))
+        .place_hold(node.auth(request.clone()))
         .await
-        .expect("holds")
+        .unwrap()
         .into_inner();
     assert_eq!(held.hold_id, request.idempotency_key);
     assert_eq!(held.deadline_ms, NOW_MS + 60_000);
     assert_eq!(held.seats.iter().map(|run| run.count).sum::<u32>(), 4);
 
     // A retry gets the first answer.
-    let again = sales
-        .place_hold(house.ask(request))
+    let retry = sales
+        .place_hold(node.auth(request))
         .await
-        .expect("again")
+        .unwrap()
         .into_inner();
     assert_eq!(
-        (again.hold_id, again.seats, again.revision),
+        (retry.hold_id, retry.seats, retry.revision),
         (held.hold_id.clone(), held.seats.clone(), held.revision)
     );
 
@@ -129,40 +125,40 @@ async fn a_hold_becomes_an_order_and_its_cancelling_frees_the_seats() {
         hold_id: held.hold_id.clone(),
         name_seats: false,
     };
-    let seen = sales
-        .get_hold(house.ask(hold.clone()))
+    let stored = sales
+        .get_hold(node.auth(hold.clone()))
         .await
-        .expect("is there")
+        .unwrap()
         .into_inner();
     assert_eq!(
-        (seen.deadline_ms, &seen.seats),
+        (stored.deadline_ms, &stored.seats),
         (held.deadline_ms, &held.seats)
     );
-    let foreign = sales.get_hold(house.ask_as(1, hold)).await.unwrap_err();
+    let foreign = sales.get_hold(node.auth_as(1, hold)).await.unwrap_err();
     assert_eq!(foreign.code(), Code::PermissionDenied);
 
     let extended = sales
-        .extend_hold(house.ask(ExtendHoldRequest {
+        .extend_hold(node.auth(ExtendHoldRequest {
             event_id: EVENT,
-            idempotency_key: house.key(),
+            idempotency_key: node.key(),
             hold_id: held.hold_id.clone(),
             ttl_s: 120,
         }))
         .await
-        .expect("extends")
+        .unwrap()
         .into_inner();
     assert_eq!(extended.deadline_ms, NOW_MS + 120_000);
 
     let confirmed = sales
-        .confirm_hold(house.ask(ConfirmHoldRequest {
+        .confirm_hold(node.auth(ConfirmHoldRequest {
             event_id: EVENT,
-            idempotency_key: house.key(),
+            idempotency_key: node.key(),
             hold_id: held.hold_id.clone(),
-            order_id: house.key(),
+            order_id: node.key(),
             payment_reference: "pay-1".into(),
         }))
         .await
-        .expect("confirms")
+        .unwrap()
         .into_inner();
     assert_eq!(confirmed.seats, held.seats);
     let order = GetOrderRequest {
@@ -170,41 +166,41 @@ async fn a_hold_becomes_an_order_and_its_cancelling_frees_the_seats() {
         order_id: confirmed.order_id.clone(),
         name_seats: true,
     };
-    let seen = sales
-        .get_order(house.ask(order.clone()))
+    let stored = sales
+        .get_order(node.auth(order.clone()))
         .await
-        .expect("is there")
+        .unwrap()
         .into_inner();
-    assert_eq!(seen.state(), OrderState::Paid);
-    assert_eq!(seen.payment_reference, "pay-1");
-    let held: u32 = seen.seats.iter().map(|run| run.count).sum();
-    let named: u32 = seen.names.iter().map(|seats| seats.count).sum();
+    assert_eq!(stored.state(), OrderState::Paid);
+    assert_eq!(stored.payment_reference, "pay-1");
+    let held: u32 = stored.seats.iter().map(|run| run.count).sum();
+    let named: u32 = stored.names.iter().map(|seats| seats.count).sum();
     assert_eq!(named, held);
-    assert_eq!(seen.names[0].section, "Section 0");
+    assert_eq!(stored.names[0].section, "Section 0");
 
     sales
-        .cancel_order(house.ask(CancelOrderRequest {
+        .cancel_order(node.auth(CancelOrderRequest {
             event_id: EVENT,
-            idempotency_key: house.key(),
+            idempotency_key: node.key(),
             order_id: confirmed.order_id,
         }))
         .await
-        .expect("cancels");
-    let seen = sales
-        .get_order(house.ask(order))
+        .unwrap();
+    let stored = sales
+        .get_order(node.auth(order))
         .await
-        .expect("is there")
+        .unwrap()
         .into_inner();
-    assert_eq!(seen.state(), OrderState::Cancelled);
-    let event = CatalogueServiceClient::new(house.channel.clone())
-        .get_event(house.ask(GetEventRequest { event_id: EVENT }))
+    assert_eq!(stored.state(), OrderState::Cancelled);
+    let event = CatalogueServiceClient::new(node.channel.clone())
+        .get_event(node.auth(GetEventRequest { event_id: EVENT }))
         .await
-        .expect("is there")
+        .unwrap()
         .into_inner()
         .event
-        .expect("has one");
+        .unwrap();
     assert_eq!(event.phase(), EventPhase::Open);
-    let seats = event.seats.expect("has counts");
+    let seats = event.seats.unwrap();
     assert_eq!(
         (seats.total, seats.free, seats.held, seats.sold),
         (70, 70, 0, 0)
@@ -212,68 +208,66 @@ async fn a_hold_becomes_an_order_and_its_cancelling_frees_the_seats() {
 }
 
 #[tokio::test]
-async fn a_hold_that_has_ended_says_how() {
-    let house = House::open(2, 50).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
+async fn ended_hold_reports_how_it_ended() {
+    let node = TestNode::open(2, 50).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut holds = Vec::new();
     for _ in 0..3 {
-        let placed = sales.place_hold(house.ask(place(&house, best(1)))).await;
-        holds.push(placed.expect("holds").into_inner().hold_id);
+        let placed = sales.place_hold(node.auth(new_hold(&node, best(1)))).await;
+        holds.push(placed.unwrap().into_inner().hold_id);
     }
-    let [released, confirmed, unknown] = [&holds[0], &holds[1], &house.key()].map(Bytes::clone);
+    let [released, confirmed, unknown] = [&holds[0], &holds[1], &node.key()].map(Bytes::clone);
     let release = ReleaseHoldRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
+        idempotency_key: node.key(),
         hold_id: released.clone(),
     };
-    sales.release_hold(house.ask(release)).await.expect("frees");
+    sales.release_hold(node.auth(release)).await.unwrap();
     let confirm = ConfirmHoldRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
+        idempotency_key: node.key(),
         hold_id: confirmed.clone(),
-        order_id: house.key(),
+        order_id: node.key(),
         payment_reference: "pay-1".into(),
     };
     let order = confirm.order_id.clone();
-    let sold = sales.confirm_hold(house.ask(confirm)).await;
-    sold.expect("confirms");
+    let sold = sales.confirm_hold(node.auth(confirm)).await;
+    sold.unwrap();
 
-    let mut told = async |partner: usize, hold_id: Bytes| {
-        let ask = GetHoldRequest {
+    let mut get_error = async |partner: usize, hold_id: Bytes| {
+        let request = GetHoldRequest {
             event_id: EVENT,
             hold_id,
             name_seats: false,
         };
-        let refused = sales.get_hold(house.ask_as(partner, ask)).await;
-        let refused = refused.expect_err("has ended");
-        let info = refused.get_details_error_info().expect("has a reason");
+        let refused = sales.get_hold(node.auth_as(partner, request)).await;
+        let refused = refused.unwrap_err();
+        let info = refused.get_details_error_info().unwrap();
         let order = info.metadata.get("order_id").cloned();
         (refused.code(), info.reason, order)
     };
-    let at = told(0, released).await;
-    assert_eq!(at, (Code::FailedPrecondition, "HOLD_RELEASED".into(), None));
-    let order = uuid::Uuid::from_slice(&order)
-        .expect("16 bytes")
-        .to_string();
-    let (_, reason, became) = told(0, confirmed.clone()).await;
-    assert_eq!((reason, became), ("HOLD_CONFIRMED".into(), Some(order)));
-    let (code, _, became) = told(1, confirmed).await;
-    assert_eq!((code, became), (Code::PermissionDenied, None));
-    let at = told(0, unknown).await;
-    assert_eq!(at, (Code::NotFound, "UNKNOWN_HOLD".into(), None));
+    let error = get_error(0, released).await;
+    assert_eq!(
+        error,
+        (Code::FailedPrecondition, "HOLD_RELEASED".into(), None)
+    );
+    let order = uuid::Uuid::from_slice(&order).unwrap().to_string();
+    let (_, reason, order_id) = get_error(0, confirmed.clone()).await;
+    assert_eq!((reason, order_id), ("HOLD_CONFIRMED".into(), Some(order)));
+    let (code, _, order_id) = get_error(1, confirmed).await;
+    assert_eq!((code, order_id), (Code::PermissionDenied, None));
+    let error = get_error(0, unknown).await;
+    assert_eq!(error, (Code::NotFound, "UNKNOWN_HOLD".into(), None));
 }
 
 #[tokio::test]
-async fn a_rejection_says_what_is_in_the_way() {
-    let house = House::open(1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let request = place(&house, best(10));
-    sales
-        .place_hold(house.ask(request.clone()))
-        .await
-        .expect("holds");
+async fn rejections_include_details() {
+    let node = TestNode::open(1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let request = new_hold(&node, best(10));
+    sales.place_hold(node.auth(request.clone())).await.unwrap();
     let status = sales
-        .place_hold(house.ask(place(&house, best(2))))
+        .place_hold(node.auth(new_hold(&node, best(2))))
         .await
         .unwrap_err();
     let details = status.get_error_details();
@@ -284,44 +278,41 @@ async fn a_rejection_says_what_is_in_the_way() {
 
     let mut other = request.clone();
     other.ttl_s += 1;
-    let status = sales.place_hold(house.ask(other)).await.unwrap_err();
+    let status = sales.place_hold(node.auth(other)).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument);
-    assert_eq!(
-        status.get_details_error_info().expect("has").reason,
-        "KEY_REUSED"
-    );
+    assert_eq!(status_reason(&status), "KEY_REUSED");
 
     let foreign = ReleaseHoldRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
+        idempotency_key: node.key(),
         hold_id: request.idempotency_key,
     };
     let status = sales
-        .release_hold(house.ask_as(1, foreign))
+        .release_hold(node.auth_as(1, foreign))
         .await
         .unwrap_err();
     assert_eq!(status.code(), Code::PermissionDenied);
 }
 
 #[tokio::test]
-async fn the_catalogue_lists_pages_and_knows_what_a_caller_has() {
-    let house = House::open(1, 5).await;
-    let mut catalogue = CatalogueServiceClient::new(house.channel.clone());
+async fn catalogue_supports_pagination_and_etags() {
+    let node = TestNode::open(1, 5).await;
+    let mut catalogue = CatalogueServiceClient::new(node.channel.clone());
     let list = |page_size, page_token: &str| ListEventsRequest {
         page_size,
         page_token: page_token.into(),
     };
     let page = catalogue
-        .list_events(house.ask(list(0, "")))
+        .list_events(node.auth(list(0, "")))
         .await
-        .expect("lists")
+        .unwrap()
         .into_inner();
     assert_eq!(page.events.len(), 1);
     assert_eq!(page.events[0].event_id, EVENT);
     assert_eq!(page.next_page_token, "");
     for (size, token) in [(1001, ""), (1, "not a token")] {
         let status = catalogue
-            .list_events(house.ask(list(size, token)))
+            .list_events(node.auth(list(size, token)))
             .await
             .unwrap_err();
         assert_eq!(status.code(), Code::InvalidArgument);
@@ -332,16 +323,16 @@ async fn the_catalogue_lists_pages_and_knows_what_a_caller_has() {
         ..Default::default()
     };
     let first = catalogue
-        .get_seat_map(house.ask(map(String::new())))
+        .get_seat_map(node.auth(map(String::new())))
         .await
-        .expect("is there")
+        .unwrap()
         .into_inner();
-    let layout = SeatMap::decode(first.seat_map.expect("is sent")).expect("decodes");
+    let layout = SeatMap::decode(first.seat_map.unwrap()).unwrap();
     assert_eq!(layout.name, "The Bowl");
     let second = catalogue
-        .get_seat_map(house.ask(map(first.etag.clone())))
+        .get_seat_map(node.auth(map(first.etag.clone())))
         .await
-        .expect("is there")
+        .unwrap()
         .into_inner();
     assert_eq!((second.etag, second.seat_map), (first.etag.clone(), None));
 
@@ -349,27 +340,23 @@ async fn the_catalogue_lists_pages_and_knows_what_a_caller_has() {
     page.page_bytes = 64 << 10;
     let mut rows = 0;
     loop {
-        let answer = catalogue.get_seat_map(house.ask(page.clone())).await;
-        let answer = answer.expect("is there").into_inner();
-        let part = SeatMap::decode(answer.seat_map.expect("is sent")).expect("decodes");
+        let response = catalogue.get_seat_map(node.auth(page.clone())).await;
+        let response = response.unwrap().into_inner();
+        let part = SeatMap::decode(response.seat_map.unwrap()).unwrap();
         assert_eq!(part.sections.len(), layout.sections.len());
-        rows += part
-            .sections
-            .iter()
-            .map(|section| section.rows.len())
-            .sum::<usize>();
-        if answer.next_page_token.is_empty() {
+        rows += part.sections.iter().map(|it| it.rows.len()).sum::<usize>();
+        if response.next_page_token.is_empty() {
             break;
         }
-        page.page_token = answer.next_page_token;
+        page.page_token = response.next_page_token;
     }
     let first_page = format!("{}.0.0", first.etag);
-    let all = layout.sections.iter().map(|section| section.rows.len());
-    assert_eq!(rows, all.sum::<usize>());
+    let row_counts = layout.sections.iter().map(|section| section.rows.len());
+    assert_eq!(rows, row_counts.sum::<usize>());
     for (page_bytes, page_token) in [(1, ""), (1 << 20, "another layout.0.0"), (0, &*first_page)] {
         let mut wrong = map(String::new());
         (wrong.page_bytes, wrong.page_token) = (page_bytes, page_token.to_owned());
-        let status = catalogue.get_seat_map(house.ask(wrong)).await.unwrap_err();
+        let status = catalogue.get_seat_map(node.auth(wrong)).await.unwrap_err();
         assert_eq!(
             status.code(),
             Code::InvalidArgument,
@@ -379,15 +366,15 @@ async fn the_catalogue_lists_pages_and_knows_what_a_caller_has() {
 }
 
 #[tokio::test]
-async fn a_change_of_leaders_is_waited_for() {
-    let house = House::open(1, 5).await;
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    house.lead(false).await;
-    let call = sales.place_hold(house.ask(place(&house, best(1))));
-    let back = async {
+async fn call_waits_for_a_new_leader() {
+    let node = TestNode::open(1, 5).await;
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    node.set_leader(false).await;
+    let call = sales.place_hold(node.auth(new_hold(&node, best(1))));
+    let election = async {
         tokio::time::sleep(std::time::Duration::from_millis(60)).await;
-        house.lead(true).await;
+        node.set_leader(true).await;
     };
-    let (held, ()) = tokio::join!(call, back);
-    held.expect("holds after the change");
+    let (held, ()) = tokio::join!(call, election);
+    held.unwrap();
 }

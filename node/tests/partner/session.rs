@@ -1,4 +1,6 @@
-//! The session stream: packed and nested calls mixed, floods, malformed calls, revoked keys.
+//! Tests the session stream: floods, malformed calls, deadlines and revoked keys.
+//!
+//! A session carries *nested* calls, which are protobuf messages, and *packed* calls in a compact binary format.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -17,8 +19,8 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Code, Streaming};
 
-use super::house::{EVENT, House};
-use super::selling::{best, place};
+use super::fixture::{EVENT, TestNode};
+use super::selling::{best, new_hold};
 
 /// A partner's end of a session.
 pub struct Session {
@@ -27,30 +29,25 @@ pub struct Session {
 }
 
 impl Session {
-    pub async fn open(house: &House) -> Session {
-        Session::open_as(0, house, house.channel.clone(), None).await
-    }
-
-    /// A stream that its partner gives so much time.
-    async fn open_for(house: &House, timeout: Duration) -> Session {
-        Session::open_as(0, house, house.channel.clone(), Some(timeout)).await
+    pub async fn open(node: &TestNode) -> Session {
+        Session::open_as(0, node, node.channel.clone(), None).await
     }
 
     async fn open_as(
         partner: usize,
-        house: &House,
+        node: &TestNode,
         connection: Channel,
         timeout: Option<Duration>,
     ) -> Session {
         let (requests, outgoing) = mpsc::channel(16);
-        let mut request = house.ask_as(partner, ReceiverStream::new(outgoing));
+        let mut request = node.auth_as(partner, ReceiverStream::new(outgoing));
         if let Some(timeout) = timeout {
             request.set_timeout(timeout);
         }
         let responses = SessionServiceClient::new(connection)
             .session(request)
             .await
-            .expect("opens")
+            .unwrap()
             .into_inner();
         Session {
             requests,
@@ -63,10 +60,10 @@ impl Session {
             calls,
             packed: packed.into(),
         };
-        self.requests.send(request).await.expect("is open");
+        self.requests.send(request).await.unwrap();
     }
 
-    /// Answers to packed and to nested calls, until there are so many of each.
+    /// Waits for exactly `packed` answers to packed calls and `nested` results of nested calls.
     pub async fn receive(
         &mut self,
         packed: usize,
@@ -74,12 +71,7 @@ impl Session {
     ) -> (Vec<(u32, Answer)>, Vec<SessionResult>) {
         let (mut answers, mut results) = (Vec::new(), Vec::new());
         while answers.len() < packed || results.len() < nested {
-            let response = self
-                .responses
-                .message()
-                .await
-                .expect("well")
-                .expect("goes on");
+            let response = self.responses.message().await.unwrap().unwrap();
             answers.extend(decode(&response.packed));
             results.extend(response.results);
         }
@@ -88,18 +80,27 @@ impl Session {
     }
 }
 
-fn call(kind: u8, call_id: u32, key: &[u8], body: &[u8]) -> Vec<u8> {
-    let mut call = Vec::new();
-    call.extend((32 + body.len() as u16).to_le_bytes());
-    call.extend([kind, 0]);
-    call.extend(call_id.to_le_bytes());
-    call.extend(EVENT.to_le_bytes());
-    call.extend(key);
-    call.extend(body);
-    call
+fn is_done(answer: &Answer) -> bool {
+    matches!(answer, Answer::Done { .. })
 }
 
-/// A packed hold of the best seat; its id is its key.
+fn failed_with(answer: &Answer, expected: FailureReason) -> bool {
+    matches!(answer, Answer::Failed { reason, .. } if *reason == expected)
+}
+
+/// Encodes a packed call: a 32-byte header, followed by the body.
+fn pack(kind: u8, call_id: u32, key: &[u8], body: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    bytes.extend((32 + body.len() as u16).to_le_bytes());
+    bytes.extend([kind, 0]);
+    bytes.extend(call_id.to_le_bytes());
+    bytes.extend(EVENT.to_le_bytes());
+    bytes.extend(key);
+    bytes.extend(body);
+    bytes
+}
+
+/// Encodes a packed hold of the best seat. The idempotency key is also the hold's ID.
 pub fn hold_one(call_id: u32, key: &Bytes) -> Vec<u8> {
     let mut body = key.to_vec();
     body.extend([7; 16]);
@@ -108,19 +109,19 @@ pub fn hold_one(call_id: u32, key: &Bytes) -> Vec<u8> {
     body.extend(1_u16.to_le_bytes());
     body.extend(u16::MAX.to_le_bytes());
     body.extend([0, 0]);
-    call(1, call_id, key, &body)
+    pack(1, call_id, key, &body)
 }
 
 fn confirm(call_id: u32, key: &[u8], hold: &[u8]) -> Vec<u8> {
     let body = [hold, key, &[3], b"pay"].concat();
-    call(4, call_id, key, &body)
+    pack(4, call_id, key, &body)
 }
 
 #[tokio::test]
-async fn packed_and_nested_calls_are_mixed_at_will() {
-    let house = House::open(10, 5).await;
-    let mut session = Session::open(&house).await;
-    let keys: Vec<Bytes> = (0..50).map(|_| house.key()).collect();
+async fn packed_and_nested_calls_can_be_mixed() {
+    let node = TestNode::open(10, 5).await;
+    let mut session = Session::open(&node).await;
+    let keys: Vec<Bytes> = (0..50).map(|_| node.key()).collect();
     let packed = (0..)
         .zip(&keys)
         .flat_map(|(id, key)| hold_one(id, key))
@@ -128,11 +129,11 @@ async fn packed_and_nested_calls_are_mixed_at_will() {
     let nested = vec![
         SessionCall {
             call_id: 100,
-            call: Some(Call::PlaceHold(place(&house, best(2)))),
+            call: Some(Call::PlaceHold(new_hold(&node, best(2)))),
         },
         SessionCall {
             call_id: 101,
-            call: Some(Call::PlaceHold(place(&house, best(0)))),
+            call: Some(Call::PlaceHold(new_hold(&node, best(0)))),
         },
         SessionCall {
             call_id: 102,
@@ -149,24 +150,24 @@ async fn packed_and_nested_calls_are_mixed_at_will() {
         assert!(*log_index > 0 && done.deadline_ms > 0);
         let run = done.seats.as_slice()[0];
         assert_eq!(run.count, 1);
-        assert!(seats.insert((run.section, run.first)), "a seat twice");
+        assert!(seats.insert((run.section, run.first)), "seat held twice");
     }
     let results: HashMap<_, _> = results.into_iter().map(|r| (r.call_id, r.result)).collect();
     assert!(matches!(&results[&100], Some(Outcome::Done(done)) if done.seats[0].count == 2));
-    for (call_id, says) in [(101, "lines[0].quantity: must be 1"), (102, "")] {
+    for (call_id, detail) in [(101, "lines[0].quantity: must be 1"), (102, "")] {
         let Some(Outcome::Failed(failed)) = &results[&call_id] else {
             panic!("{results:?}");
         };
         assert_eq!(failed.reason(), FailureReason::BadRequest);
-        assert!(failed.detail.contains(says), "{}", failed.detail);
+        assert!(failed.detail.contains(detail), "{}", failed.detail);
     }
 
-    // Confirmed once, and once more with the same key: the same answer.
-    let confirm_key = house.key();
+    // A repeated confirmation with the same key gets the same answer.
+    let confirm_key = node.key();
     let packed = [
         confirm(1, &confirm_key, &keys[0]),
         confirm(2, &confirm_key, &keys[0]),
-        confirm(3, &house.key(), &house.key()),
+        confirm(3, &node.key(), &node.key()),
     ]
     .concat();
     session.send(vec![], packed).await;
@@ -187,16 +188,16 @@ async fn packed_and_nested_calls_are_mixed_at_will() {
     ));
 }
 
-/// Some libraries send each message as a frame of its own. HTTP/2 counts small ones that nobody has read yet, and
-/// too many end the connection with all its streams.
+/// Some libraries send each message in a separate frame. HTTP/2 counts small unread frames, and too many of them close
+/// the connection with all its streams.
 #[tokio::test]
 async fn small_messages_wait_for_slow_readers() {
     const CALLS: u32 = 12_000;
-    let house = House::open(1, 5).await;
-    let connection = house.connect_slowly().await;
+    let node = TestNode::open(1, 5).await;
+    let connection = node.connect_slowly().await;
     let (mut sessions, mut writers) = (Vec::new(), Vec::new());
     for _ in 0..3 {
-        let session = Session::open_as(0, &house, connection.clone(), None).await;
+        let session = Session::open_as(0, &node, connection.clone(), None).await;
         let requests = session.requests.clone();
         sessions.push(session);
         writers.push(tokio::spawn(async move {
@@ -211,63 +212,52 @@ async fn small_messages_wait_for_slow_readers() {
                     calls: vec![SessionCall { call_id, call }],
                     ..SessionRequest::default()
                 };
-                requests.send(request).await.expect("is open");
+                requests.send(request).await.unwrap();
                 while requests.capacity() < requests.max_capacity() {
                     tokio::task::yield_now().await;
                 }
             }
         }));
     }
-    // Until no more can be written: the readers have not begun.
+    // Let the writers fill all buffers before anything is read.
     tokio::time::sleep(Duration::from_millis(1_500)).await;
     for mut session in sessions {
         let (_, results) = session.receive(0, CALLS as usize).await;
         assert_eq!(results.len(), CALLS as usize);
     }
     for writer in writers {
-        writer.await.expect("wrote all");
+        writer.await.unwrap();
     }
 }
 
 #[tokio::test]
 async fn a_malformed_call_does_not_end_the_stream() {
-    let house = House::open(1, 5).await;
-    let mut session = Session::open(&house).await;
-    let mut lines_cut = hold_one(2, &house.key());
-    lines_cut.truncate(75);
-    lines_cut[0..2].copy_from_slice(&75_u16.to_le_bytes());
-    let operators = call(32, 3, &house.key(), &[]);
+    let node = TestNode::open(1, 5).await;
+    let mut session = Session::open(&node).await;
+    let mut truncated = hold_one(2, &node.key());
+    truncated.truncate(75);
+    truncated[0..2].copy_from_slice(&75_u16.to_le_bytes());
+    let operator_only = pack(32, 3, &node.key(), &[]);
     let packed = [
-        hold_one(1, &house.key()),
-        lines_cut,
-        operators,
-        hold_one(4, &house.key()),
+        hold_one(1, &node.key()),
+        truncated,
+        operator_only,
+        hold_one(4, &node.key()),
         vec![9, 0, 1, 0, 5, 0, 0, 0],
     ]
     .concat();
     session.send(vec![], packed).await;
     let (answers, _) = session.receive(5, 0).await;
     for (call_id, answer) in answers {
-        let is_done = matches!(answer, Answer::Done { .. });
-        let is_bad = matches!(
-            answer,
-            Answer::Failed {
-                reason: FailureReason::BadRequest,
-                ..
-            }
-        );
-        assert_eq!(
-            (is_done, is_bad),
-            if matches!(call_id, 1 | 4) {
-                (true, false)
-            } else {
-                (false, true)
-            }
-        );
+        if matches!(call_id, 1 | 4) {
+            assert!(is_done(&answer), "{call_id}");
+        } else {
+            assert!(failed_with(&answer, FailureReason::BadRequest), "{call_id}");
+        }
     }
-    session.send(vec![], hold_one(6, &house.key())).await;
+    session.send(vec![], hold_one(6, &node.key())).await;
     session.receive(1, 0).await;
-    // What is cut off before its id ends it.
+    // A call that is truncated before its ID does end the stream.
     session.send(vec![], vec![1, 2, 3]).await;
     let status = session.responses.message().await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument);
@@ -279,12 +269,10 @@ async fn a_flood_is_answered_busy_and_nothing_is_lost() {
         session_calls: 64,
         ..Config::default()
     };
-    let house = House::open_with(config, actors::Config::default(), 10, 5).await;
-    let mut session = Session::open(&house).await;
-    house.commit(false);
-    let packed = (0..1000)
-        .flat_map(|id| hold_one(id, &house.key()))
-        .collect();
+    let node = TestNode::open_with(config, actors::Config::default(), 10, 5).await;
+    let mut session = Session::open(&node).await;
+    node.set_committing(false);
+    let packed = (0..1000).flat_map(|id| hold_one(id, &node.key())).collect();
     session.send(vec![], packed).await;
     let (busy, _) = session.receive(1000 - 64, 0).await;
     for (call_id, answer) in busy {
@@ -294,19 +282,16 @@ async fn a_flood_is_answered_busy_and_nothing_is_lost() {
             "{answer:?}"
         );
     }
-    assert_eq!(house.gateway.calls_under_way(), 64);
-    house.commit(true);
+    assert_eq!(node.gateway.calls_under_way(), 64);
+    node.set_committing(true);
     let (done, _) = session.receive(64, 0).await;
-    assert!(
-        done.iter()
-            .all(|(_, answer)| matches!(answer, Answer::Done { .. }))
-    );
-    assert_eq!(house.gateway.calls_under_way(), 0);
+    assert!(done.iter().all(|(_, answer)| is_done(answer)));
+    assert_eq!(node.gateway.calls_under_way(), 0);
 }
 
-/// Two seconds' worth of refusals, by the stream's own bound and by the sale's, beyond what may come at once.
+/// Exceeds the allowed burst by two seconds' worth of refusals, caused by both the stream's limit and the sale's.
 #[tokio::test]
-async fn who_is_refused_is_read_no_faster_than_the_node_refuses() {
+async fn refused_session_is_throttled_to_the_refusal_rate() {
     const PER_S: u32 = 1_000;
     let config = Config {
         session_calls: 50,
@@ -317,34 +302,24 @@ async fn who_is_refused_is_read_no_faster_than_the_node_refuses() {
         queue_commands: 10,
         ..actors::Config::default()
     };
-    let house = House::open_with(config, actors_config, 10, 5).await;
-    let mut session = Session::open(&house).await;
-    let began = tokio::time::Instant::now();
-    let sender = async {
-        for message in 0..30 {
-            let packed = (0..100)
-                .flat_map(|id| hold_one(message * 100 + id, &house.key()))
-                .collect();
-            session.send(vec![], packed).await;
-        }
-    };
-    sender.await;
-    let (answers, _) = session.receive(3_000, 0).await;
-    assert!(answers.iter().all(|(_, answer)| matches!(
-        answer,
-        Answer::Failed {
-            reason: FailureReason::Busy,
-            ..
-        }
-    )));
-    // A second's worth at once, the last message's share after it was told.
-    let least = Duration::from_secs_f64(f64::from(3_000 - PER_S - 100) / f64::from(PER_S));
-    assert!(began.elapsed() >= least, "{:?}", began.elapsed());
+    let node = TestNode::open_with(config, actors_config, 10, 5).await;
+    let mut session = Session::open(&node).await;
+    let start = tokio::time::Instant::now();
+    for message in 0..30 {
+        let packed = (0..100).flat_map(|id| hold_one(message * 100 + id, &node.key()));
+        session.send(vec![], packed.collect()).await;
+    }
+    for (_, answer) in session.receive(3_000, 0).await.0 {
+        assert!(failed_with(&answer, FailureReason::Busy), "{answer:?}");
+    }
+    // The first second's worth is an allowed burst, and the last message's delay comes after its answers.
+    let minimum = Duration::from_secs_f64(f64::from(3_000 - PER_S - 100) / f64::from(PER_S));
+    assert!(start.elapsed() >= minimum, "{:?}", start.elapsed());
 }
 
-/// Half a minute's worth of refusals lies before one partner; the other does not wait for it.
+/// One partner has half a minute of refusals ahead of it. The other partner must not wait for them.
 #[tokio::test]
-async fn who_is_refused_at_length_slows_nobody_else() {
+async fn throttled_session_does_not_slow_other_partners() {
     let config = Config {
         refusals_per_s: 100,
         ..Config::default()
@@ -353,12 +328,12 @@ async fn who_is_refused_at_length_slows_nobody_else() {
         queue_commands: 10,
         ..actors::Config::default()
     };
-    let house = House::open_with(config, actors_config, 10, 5).await;
-    let mut flood = Session::open(&house).await;
+    let node = TestNode::open_with(config, actors_config, 10, 5).await;
+    let mut flood = Session::open(&node).await;
     let requests = flood.requests.clone();
     let messages: Vec<Vec<u8>> = (0..30)
         .map(|message| {
-            let calls = (0..100).flat_map(|id| hold_one(message * 100 + id, &house.key()));
+            let calls = (0..100).flat_map(|id| hold_one(message * 100 + id, &node.key()));
             calls.collect()
         })
         .collect();
@@ -368,7 +343,7 @@ async fn who_is_refused_at_length_slows_nobody_else() {
                 calls: vec![],
                 packed: packed.into(),
             };
-            // It ends with the test.
+            // The stream closes when the test ends.
             if requests.send(request).await.is_err() {
                 return;
             }
@@ -376,116 +351,96 @@ async fn who_is_refused_at_length_slows_nobody_else() {
     });
     let mut refused = 0;
     while refused < 100 {
-        let response = flood.responses.message().await.expect("well");
-        refused += decode(&response.expect("goes on").packed).count();
+        let response = flood.responses.message().await.unwrap();
+        refused += decode(&response.unwrap().packed).count();
     }
-    let mut other = Session::open_as(1, &house, house.connect().await, None).await;
-    // The others' refusals are counted apart, and a call that can be carried out is.
-    let many = (0..11).flat_map(|id| hold_one(id, &house.key())).collect();
+    let mut other = Session::open_as(1, &node, node.connect().await, None).await;
+    // The other partner's refusals are counted separately, and its call that fits in the queue succeeds.
+    let many = (0..11).flat_map(|id| hold_one(id, &node.key())).collect();
     other.send(vec![], many).await;
-    other.send(vec![], hold_one(11, &house.key())).await;
+    other.send(vec![], hold_one(11, &node.key())).await;
     let (answers, _) = tokio::select! {
         biased;
         answers = other.receive(12, 0) => answers,
-        _ = flood.receive(3_000 - refused, 0) => panic!("the other waited for all of it"),
+        _ = flood.receive(3_000 - refused, 0) => panic!("the other partner waited for the flood"),
     };
-    let done = answers
-        .iter()
-        .filter(|(_, answer)| matches!(answer, Answer::Done { .. }));
+    let done = answers.iter().filter(|(_, answer)| is_done(answer));
     let done: Vec<u32> = done.map(|(call_id, _)| *call_id).collect();
     assert_eq!(done, [11], "{answers:?}");
     sending.abort();
 }
 
 #[tokio::test]
-async fn a_full_sale_is_busy() {
+async fn sale_with_a_full_queue_answers_busy() {
     let actors_config = actors::Config {
         queue_commands: 100,
         ..actors::Config::default()
     };
-    let house = House::open_with(Config::default(), actors_config, 10, 5).await;
-    let mut session = Session::open(&house).await;
-    let packed: Vec<u8> = (0..101).flat_map(|id| hold_one(id, &house.key())).collect();
+    let node = TestNode::open_with(Config::default(), actors_config, 10, 5).await;
+    let mut session = Session::open(&node).await;
+    let packed: Vec<u8> = (0..101).flat_map(|id| hold_one(id, &node.key())).collect();
     session.send(vec![], packed).await;
-    let (answers, _) = session.receive(101, 0).await;
-    assert!(answers.iter().all(|(_, answer)| matches!(
-        answer,
-        Answer::Failed {
-            reason: FailureReason::Busy,
-            ..
-        }
-    )));
+    for (_, answer) in session.receive(101, 0).await.0 {
+        assert!(failed_with(&answer, FailureReason::Busy), "{answer:?}");
+    }
 }
 
 #[tokio::test]
 async fn a_revoked_key_ends_its_streams() {
-    let house = House::open(1, 5).await;
-    let mut session = Session::open(&house).await;
-    session.send(vec![], hold_one(1, &house.key())).await;
+    let node = TestNode::open(1, 5).await;
+    let mut session = Session::open(&node).await;
+    session.send(vec![], hold_one(1, &node.key())).await;
     session.receive(1, 0).await;
-    let mut seats = SeatsServiceClient::new(house.channel.clone())
-        .watch_seats(house.ask(WatchSeatsRequest {
+    let mut seats = SeatsServiceClient::new(node.channel.clone())
+        .watch_seats(node.auth(WatchSeatsRequest {
             event_id: EVENT,
             from_revision: 0,
         }))
         .await
-        .expect("watches")
+        .unwrap()
         .into_inner();
-    seats.message().await.expect("well").expect("the hold");
-    house.revoke();
-    // Nothing is sent and nothing changes: they end by themselves.
+    seats.message().await.unwrap().unwrap();
+    node.revoke();
+    // The streams end even though they are idle.
     let status = session.responses.message().await.unwrap_err();
     assert_eq!(status.code(), Code::Unauthenticated);
     let status = seats.message().await.unwrap_err();
     assert_eq!(status.code(), Code::Unauthenticated);
 }
 
-/// Who gave the stream a second is told by then what became of each call, and not when the node would
-/// have given the call up by itself.
+/// The stream's deadline applies to each call, even if the node's own timeout is longer.
 #[tokio::test]
-async fn what_is_outstanding_at_the_deadline_of_the_stream_is_answered_by_then() {
+async fn pending_calls_are_answered_by_the_streams_deadline() {
     let second = Duration::from_secs(1);
-    let house = House::open(2, 5).await;
-    let mut session = Session::open_for(&house, second).await;
-    house.lead(false).await;
+    let node = TestNode::open(2, 5).await;
+    let mut session = Session::open_as(0, &node, node.channel.clone(), Some(second)).await;
+    node.set_leader(false).await;
     let nested = SessionCall {
         call_id: 1,
-        call: Some(Call::PlaceHold(place(&house, best(1)))),
+        call: Some(Call::PlaceHold(new_hold(&node, best(1)))),
     };
-    session.send(vec![nested], hold_one(2, &house.key())).await;
+    session.send(vec![nested], hold_one(2, &node.key())).await;
     let answered = tokio::time::timeout(2 * second, session.receive(1, 1)).await;
-    let (packed, nested) = answered.expect("in time");
+    let (packed, nested) = answered.expect("no timeout");
     let reason = FailureReason::NoLeader;
-    assert!(
-        matches!(packed[0].1, Answer::Failed { reason: told, .. } if told == reason),
-        "{packed:?}"
-    );
+    assert!(failed_with(&packed[0].1, reason), "{packed:?}");
     assert!(
         matches!(&nested[0].result, Some(Outcome::Failed(failed)) if failed.reason() == reason),
         "{nested:?}"
     );
-    let end = session.responses.message().await.expect_err("it is over");
+    let end = session.responses.message().await.unwrap_err();
     assert_eq!(end.code(), Code::DeadlineExceeded);
 }
 
 #[tokio::test]
-async fn a_partner_that_closes_its_side_gets_what_is_outstanding() {
-    let house = House::open(1, 5).await;
-    let mut session = Session::open(&house).await;
-    house.commit(false);
-    session.send(vec![], hold_one(1, &house.key())).await;
-    let Session {
-        requests,
-        responses,
-    } = &mut session;
-    let requests = std::mem::replace(requests, mpsc::channel(1).0);
-    drop(requests);
-    house.commit(true);
-    let response = responses
-        .message()
-        .await
-        .expect("well")
-        .expect("is answered");
+async fn half_closed_session_still_gets_pending_answers() {
+    let node = TestNode::open(1, 5).await;
+    let mut session = Session::open(&node).await;
+    node.set_committing(false);
+    session.send(vec![], hold_one(1, &node.key())).await;
+    drop(session.requests);
+    node.set_committing(true);
+    let response = session.responses.message().await.unwrap().unwrap();
     assert_eq!(decode(&response.packed).count(), 1);
-    assert_eq!(responses.message().await.expect("well"), None);
+    assert_eq!(session.responses.message().await.unwrap(), None);
 }

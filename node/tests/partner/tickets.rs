@@ -1,4 +1,4 @@
-//! Tickets of paid orders: codes, given out anew, and none for anybody else.
+//! Tests the tickets of paid orders: their codes, reissuing, and who may read them.
 
 use bytes::Bytes;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
@@ -7,72 +7,72 @@ use proto::channel::v1::*;
 use tonic::Status;
 use tonic::transport::Channel;
 
-use super::house::{EVENT, House};
-use super::prices::{family, priced};
+use super::fixture::{EVENT, TestNode};
+use super::prices::{family, priced_node};
 use crate::support::partner::error_reason;
 
-async fn pay(house: &House) -> Bytes {
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    let held = sales.place_hold(house.ask(family(house))).await;
+async fn pay(node: &TestNode) -> Bytes {
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let held = sales.place_hold(node.auth(family(node))).await;
     let confirm = ConfirmHoldRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
-        hold_id: held.expect("holds").into_inner().hold_id,
+        idempotency_key: node.key(),
+        hold_id: held.unwrap().into_inner().hold_id,
         order_id: Bytes::new(),
         payment_reference: "paid".into(),
     };
-    let order = sales.confirm_hold(house.ask(confirm)).await;
-    order.expect("pays").into_inner().order_id
+    let order = sales.confirm_hold(node.auth(confirm)).await;
+    order.unwrap().into_inner().order_id
 }
 
 async fn tickets(
-    house: &House,
+    node: &TestNode,
     partner: usize,
     client: &mut TicketsServiceClient<Channel>,
     order_id: &Bytes,
 ) -> Result<Vec<Ticket>, Status> {
-    let ask = GetTicketsRequest {
+    let request = GetTicketsRequest {
         event_id: EVENT,
         order_id: order_id.clone(),
         draw: true,
         places: vec![],
     };
-    let told = client.get_tickets(house.ask_as(partner, ask)).await;
-    told.map(|told| told.into_inner().tickets)
+    let response = client.get_tickets(node.auth_as(partner, request)).await;
+    response.map(|response| response.into_inner().tickets)
 }
 
 #[tokio::test]
 async fn tickets_are_neither_shown_nor_denied_without_proof_of_leadership() {
-    let house = priced().await;
-    let order = pay(&house).await;
-    let mut client = TicketsServiceClient::new(house.channel.clone());
-    tickets(&house, 0, &mut client, &order).await.expect("paid");
-    house.cut_off();
+    let node = priced_node().await;
+    let order = pay(&node).await;
+    let mut client = TicketsServiceClient::new(node.channel.clone());
+    tickets(&node, 0, &mut client, &order).await.unwrap();
+    node.partition();
     // Another leader may have cancelled the first order, and confirmed the second.
-    for order in [order, house.key()] {
+    for order in [order, node.key()] {
         assert_eq!(
-            error_reason(tickets(&house, 0, &mut client, &order).await),
+            error_reason(tickets(&node, 0, &mut client, &order).await),
             "NO_LEADER"
         );
     }
 }
 
 #[tokio::test]
-async fn each_place_of_a_paid_order_has_a_ticket_of_its_own() {
-    let house = priced().await;
-    let order = pay(&house).await;
-    let mut client = TicketsServiceClient::new(house.channel.clone());
-    let first = tickets(&house, 0, &mut client, &order).await.expect("paid");
+async fn paid_order_has_one_reissuable_ticket_per_seat() {
+    let node = priced_node().await;
+    let order = pay(&node).await;
+    let mut client = TicketsServiceClient::new(node.channel.clone());
+    let first = tickets(&node, 0, &mut client, &order).await.unwrap();
     assert_eq!(first.len(), 3);
     assert_eq!(
         (&*first[2].number, &*first[2].ticket_type),
         ("1-3", "child")
     );
-    let seat = first[0].seat.as_ref().expect("has one");
+    let seat = first[0].seat.as_ref().unwrap();
     assert!(!seat.section.is_empty() && !seat.first.is_empty());
     assert!(first[0].drawn.contains("<svg"));
-    // Whoever asks again is told the same: nothing was made for the first.
-    let again = tickets(&house, 0, &mut client, &order).await.expect("paid");
+    // A second read returns the same tickets, because reading creates nothing.
+    let again = tickets(&node, 0, &mut client, &order).await.unwrap();
     assert_eq!(again, first);
 
     let last = GetTicketsRequest {
@@ -81,78 +81,74 @@ async fn each_place_of_a_paid_order_has_a_ticket_of_its_own() {
         draw: false,
         places: vec![3],
     };
-    let last = client.get_tickets(house.ask(last)).await.expect("paid");
+    let last = client.get_tickets(node.auth(last)).await.unwrap();
     assert_eq!(last.into_inner().tickets[0].number, "1-3");
 
     let reissue = ReissueTicketRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
+        idempotency_key: node.key(),
         order_id: order.clone(),
         place: 2,
     };
-    let anew = client.reissue_ticket(house.ask(reissue.clone())).await;
-    anew.expect("is theirs");
-    let repeated = client.reissue_ticket(house.ask(reissue)).await;
-    repeated.expect("is done once");
-    let second = tickets(&house, 0, &mut client, &order).await.expect("paid");
+    let reissued = client.reissue_ticket(node.auth(reissue.clone())).await;
+    reissued.unwrap();
+    let repeated = client.reissue_ticket(node.auth(reissue)).await;
+    repeated.unwrap();
+    let second = tickets(&node, 0, &mut client, &order).await.unwrap();
     let changed: Vec<bool> = (first.iter().zip(&second))
         .map(|(first, second)| first.code != second.code && first.rotating != second.rotating)
         .collect();
     assert_eq!(changed, [false, true, false]);
-    assert!(
-        second[1]
-            .rotating
-            .as_ref()
-            .is_some_and(|code| code.value_pattern.starts_with("1-2-1-"))
-    );
+    let rotating = second[1].rotating.as_ref().unwrap();
+    assert!(rotating.value_pattern.starts_with("1-2-1-"));
 
-    let theirs = tickets(&house, 1, &mut client, &order).await;
-    assert_eq!(error_reason(theirs), "ORDER_OF_ANOTHER_PARTNER");
+    let foreign = tickets(&node, 1, &mut client, &order).await;
+    assert_eq!(error_reason(foreign), "ORDER_OF_ANOTHER_PARTNER");
     let cancel = CancelOrderRequest {
         event_id: EVENT,
-        idempotency_key: house.key(),
+        idempotency_key: node.key(),
         order_id: order.clone(),
     };
-    let mut sales = SalesServiceClient::new(house.channel.clone());
-    sales.cancel_order(house.ask(cancel)).await.expect("theirs");
-    let gone = tickets(&house, 0, &mut client, &order).await;
-    assert_eq!(error_reason(gone), "ORDER_CANCELLED");
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    sales.cancel_order(node.auth(cancel)).await.unwrap();
+    let cancelled = tickets(&node, 0, &mut client, &order).await;
+    assert_eq!(error_reason(cancelled), "ORDER_CANCELLED");
 }
 
-/// However often it is sent, one order comes of it; and what cannot be had holds no seats.
+/// Retries create only one order, and a refused purchase holds no seats.
 #[tokio::test]
-async fn one_call_buys_from_hold_to_ticket() {
-    let house = priced().await;
-    let mut client = TicketsServiceClient::new(house.channel.clone());
+async fn buy_tickets_holds_confirms_and_issues_in_one_call() {
+    let node = priced_node().await;
+    let mut client = TicketsServiceClient::new(node.channel.clone());
     let buy = BuyTicketsRequest {
-        hold: Some(family(&house)),
+        hold: Some(family(&node)),
         payment_reference: "bill 17".into(),
         draw: true,
     };
-    let bought = client.buy_tickets(house.ask(buy.clone())).await;
-    let bought = bought.expect("is bought").into_inner();
+    let bought = client.buy_tickets(node.auth(buy.clone())).await;
+    let bought = bought.unwrap().into_inner();
     assert_eq!(bought.tickets.len(), 3);
     assert!(bought.tickets[0].drawn.contains("<svg"));
     assert!(bought.price.as_ref().is_some_and(|price| price.total > 0));
-    let again = client.buy_tickets(house.ask(buy.clone())).await;
-    assert_eq!(again.expect("is the same").into_inner(), bought);
-    let order = tickets(&house, 0, &mut client, &bought.order_id).await;
-    assert_eq!(order.expect("is theirs"), bought.tickets);
+    let retry = client.buy_tickets(node.auth(buy.clone())).await;
+    assert_eq!(retry.unwrap().into_inner(), bought);
+    let order = tickets(&node, 0, &mut client, &bought.order_id).await;
+    assert_eq!(order.unwrap(), bought.tickets);
 
-    let mut cheap = family(&house);
+    let mut cheap = family(&node);
     cheap.total_max = Some(1);
     let cheap = BuyTicketsRequest {
         hold: Some(cheap),
         ..buy.clone()
     };
-    let refused = client.buy_tickets(house.ask(cheap)).await;
-    let refused = refused.expect_err("costs more");
+    let refused = client.buy_tickets(node.auth(cheap)).await;
+    let refused = refused.unwrap_err();
     assert_eq!(refused.code(), tonic::Code::FailedPrecondition);
     let unpaid = BuyTicketsRequest {
         payment_reference: String::new(),
         ..buy
     };
-    let refused = client.buy_tickets(house.ask(unpaid)).await;
-    let refused = refused.expect_err("has no reference");
+    let refused = client.buy_tickets(node.auth(unpaid)).await;
+    let refused = refused.unwrap_err();
     assert_eq!(refused.code(), tonic::Code::InvalidArgument);
 }

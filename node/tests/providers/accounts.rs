@@ -1,4 +1,4 @@
-//! Organisers' own payment accounts on real nodes.
+//! Tests the payment accounts that organisers configure themselves, on real nodes with mock providers.
 
 mod site;
 
@@ -14,21 +14,22 @@ use serde_json::Value::Null;
 use serde_json::{Value, json};
 
 use self::site::Site;
-use crate::providers::stage::{PATIENCE, Stage, until};
-use crate::providers::twins::{FRONT, State};
+use crate::providers::mock_apis::{PUBLIC_URL, State};
+use crate::providers::test_env::{TIMEOUT, TestEnv, wait_for};
 
 const LOOPBACK: &[&str] = &["127.0.0.1"];
 const PUT: &str = "PUT /v1/payment-accounts/opera";
+const TEST: &str = "POST /v1/payment-accounts/opera/test";
 
-/// Returns the form of an account at a mock that runs as long as this process.
+/// Returns a valid account form for a mock Stripe that runs until this process exits.
 pub fn sample() -> Value {
-    static STRIPE: LazyLock<Stage> = LazyLock::new(|| Stage::new("stripe"));
+    static STRIPE: LazyLock<TestEnv> = LazyLock::new(|| TestEnv::new("stripe"));
     form(&STRIPE)
 }
 
 /// Fills in the form as an organiser would, with the contents of the key files.
-fn form(stage: &Stage) -> Value {
-    let mut account = json!(stage.config.account);
+fn form(env: &TestEnv) -> Value {
+    let mut account = json!(env.config.account);
     let settings = account.as_object_mut().unwrap();
     let kind = settings.remove("kind");
     settings.remove("connect");
@@ -42,20 +43,20 @@ fn form(stage: &Stage) -> Value {
     for value in settings.values_mut() {
         if let Some(file) = value
             .as_str()
-            .filter(|text| Path::new(text).starts_with(stage.folder.path()))
+            .filter(|text| Path::new(text).starts_with(env.dir.path()))
         {
             *value = json!(std::fs::read_to_string(file).unwrap().replace('\n', "\r\n"));
         }
     }
-    json!({ "kind": kind, "public_url": FRONT, "settings": settings })
+    json!({ "kind": kind, "public_url": PUBLIC_URL, "settings": settings })
 }
 
 /// Makes a genuine charge for a payment at an account that Onsale did not send the buyer to.
-fn pay_elsewhere(stage: &Stage, event: u64, payment: &Payment) {
+fn pay_elsewhere(env: &TestEnv, event: u64, payment: &Payment) {
     let order = u128::from_be_bytes(payment.order_id[..].try_into().unwrap());
-    stage.buy(&Terms {
+    env.buy(&Terms {
         id: PaymentId { event, order },
-        ..stage.terms(payment.amount, "CNY")
+        ..env.terms(payment.amount, "CNY")
     });
 }
 
@@ -82,12 +83,12 @@ fn assert_absent(path: &Path, secret: &str) {
 #[test]
 fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
     let (mut site, opera, _) = Site::start(1, LOOPBACK);
-    let stages = ["stripe", "paypal", "alipay", "wechatpay", "unionpay"].map(Stage::new);
-    for stage in &stages {
-        let path = format!("/v1/payment-accounts/{}", stage.config.name);
-        site.done(&opera.key, &format!("POST {path}/test"), form(stage));
-        site.done(&opera.key, &format!("PUT {path}"), form(stage));
-        site.done(
+    let envs = ["stripe", "paypal", "alipay", "wechatpay", "unionpay"].map(TestEnv::new);
+    for env in &envs {
+        let path = format!("/v1/payment-accounts/{}", env.config.name);
+        site.ok(&opera.key, &format!("POST {path}/test"), form(env));
+        site.ok(&opera.key, &format!("PUT {path}"), form(env));
+        site.ok(
             &opera.key,
             &format!("PUT {path}"),
             json!({ "label": "主账户" }),
@@ -95,23 +96,23 @@ fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
     }
     site.local.kill(0);
     site.local.restart(0).unwrap();
-    site.local.wait_ready(0, PATIENCE).unwrap();
-    for stage in &stages {
-        site.buy(opera.event, stage, &stage.config.name);
+    site.local.wait_ready(0, TIMEOUT).unwrap();
+    for env in &envs {
+        site.buy(opera.event, env, &env.config.name);
     }
-    let list = site.done(&opera.key, "GET /v1/payment-accounts", Null);
-    let shown = format!(
+    let list = site.ok(&opera.key, "GET /v1/payment-accounts", Null);
+    let output = format!(
         "{list} {}",
         String::from_utf8(site.local.api().audit_export().unwrap()).unwrap()
     );
-    assert!(shown.contains("主账户") && shown.contains("payment account stripe"));
+    assert!(output.contains("主账户") && output.contains("payment account stripe"));
     site.local.kill(0);
-    let stripe = form(&stages[0]);
+    let stripe = form(&envs[0]);
     for secret in [
         stripe["settings"]["secret_key"].as_str().unwrap(),
         "PRIVATE KEY-----\\r",
     ] {
-        assert!(!shown.contains(secret));
+        assert!(!output.contains(secret));
         assert_absent(site.local.folder(), secret);
     }
 }
@@ -119,27 +120,27 @@ fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
 #[test]
 fn account_serves_only_the_events_of_its_organiser() {
     let (site, opera, club) = Site::start(1, LOOPBACK);
-    let (ours, theirs) = (Stage::new("stripe"), Stage::new("stripe"));
-    site.done(&opera.key, PUT, form(&ours));
+    let (opera_env, club_env) = (TestEnv::new("stripe"), TestEnv::new("stripe"));
+    site.ok(&opera.key, PUT, form(&opera_env));
     assert_eq!(
         [site.offered(opera.event), site.offered(club.event)],
         [json!(["opera"]), json!(["sandbox"])]
     );
-    site.refused(&club.key, PUT, form(&theirs), "already in use");
-    site.refused(
+    site.fails(&club.key, PUT, form(&club_env), "already in use");
+    site.fails(
         &club.key,
         "PUT /v1/payment-accounts/Sandbox",
-        form(&theirs),
+        form(&club_env),
         "already in use",
     );
     assert_eq!(
-        site.done(&club.key, "GET /v1/payment-accounts", Null)["accounts"],
+        site.ok(&club.key, "GET /v1/payment-accounts", Null)["accounts"],
         json!([])
     );
-    site.done(&club.key, "PUT /v1/payment-accounts/club", form(&theirs));
+    site.ok(&club.key, "PUT /v1/payment-accounts/club", form(&club_env));
 
     let bind = format!("PUT /v1/events/{}/payment-accounts", opera.event);
-    site.refused(
+    site.fails(
         &site.operator,
         &bind,
         json!({ "accounts": ["club"] }),
@@ -152,26 +153,30 @@ fn account_serves_only_the_events_of_its_organiser() {
         );
     }
     let payment = site.start_payment(opera.event, "").unwrap();
-    pay_elsewhere(&theirs, opera.event, &payment);
-    site.deliver(&theirs, &["club"]);
+    pay_elsewhere(&club_env, opera.event, &payment);
+    site.deliver(&club_env, &["club"]);
     assert_eq!(site.state(opera.event, &payment), PaymentState::Awaiting);
 
     // The same merchant under a second name does not make a second charge.
-    site.done(&opera.key, "PUT /v1/payment-accounts/again", form(&ours));
-    site.pay(&ours, &payment);
-    site.deliver(&ours, &["again", "opera"]);
-    let usage = site.done(&opera.key, &bind.replace("PUT", "GET"), Null)["usage"].take();
+    site.ok(
+        &opera.key,
+        "PUT /v1/payment-accounts/again",
+        form(&opera_env),
+    );
+    site.pay(&opera_env, &payment);
+    site.deliver(&opera_env, &["again", "opera"]);
+    let usage = site.ok(&opera.key, &bind.replace("PUT", "GET"), Null)["usage"].take();
     assert_eq!(
         usage,
         json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } })
     );
-    site.refused(
+    site.fails(
         &opera.key,
         &bind,
         json!({ "accounts": ["sandbox"] }),
         "event's organiser",
     );
-    site.done(
+    site.ok(
         &site.operator,
         &bind,
         json!({ "accounts": ["Sandbox", "opera", "opera"] }),
@@ -179,35 +184,35 @@ fn account_serves_only_the_events_of_its_organiser() {
     assert_eq!(site.offered(opera.event), json!(["sandbox", "opera"]));
 
     // After a transfer, the former account refunds its own payments and cannot claim new ones.
-    site.done(
+    site.ok(
         &site.operator,
         &format!("PATCH /v1/events/{}", opera.event),
         json!({ "organiser": "Club" }),
     );
     assert_eq!(site.offered(opera.event), json!(["club"]));
     let later = site.start_payment(opera.event, "").unwrap();
-    pay_elsewhere(&ours, opera.event, &later);
-    site.deliver(&ours, &["opera"]);
+    pay_elsewhere(&opera_env, opera.event, &later);
+    site.deliver(&opera_env, &["opera"]);
     assert_eq!(site.state(opera.event, &later), PaymentState::Awaiting);
     site.cancel(opera.event, &payment);
-    until("the former account refunds", || {
-        (ours.server.books().refunds.len() == 1).then_some(())
+    wait_for("the former account refunds", || {
+        (opera_env.server.store().refunds.len() == 1).then_some(())
     });
 }
 
 #[test]
 fn node_without_a_replica_does_not_count_a_merchant_twice() {
     let (site, opera, _) = Site::start(4, LOOPBACK);
-    let stage = Stage::new("stripe");
-    site.done(&opera.key, PUT, form(&stage));
-    site.done(&opera.key, "PUT /v1/payment-accounts/again", form(&stage));
-    let payment = until("the account is offered", || {
+    let env = TestEnv::new("stripe");
+    site.ok(&opera.key, PUT, form(&env));
+    site.ok(&opera.key, "PUT /v1/payment-accounts/again", form(&env));
+    let payment = wait_for("the account is offered", || {
         site.start_payment(opera.event, "opera").ok()
     });
-    site.pay(&stage, &payment);
-    let webhook = stage.news();
+    site.pay(&env, &payment);
+    let webhook = env.webhook();
     for account in ["opera", "again"] {
-        until("the three replicas accept the webhook", || {
+        wait_for("the three replicas accept the webhook", || {
             let nodes = site.local.nodes();
             let replies = nodes.iter().map(|node| {
                 let url = format!("http://{}/payments/{account}/webhook", node.http_address);
@@ -220,7 +225,7 @@ fn node_without_a_replica_does_not_count_a_merchant_twice() {
     }
     let route = format!("GET /v1/events/{}/payment-accounts", opera.event);
     assert_eq!(
-        site.done(&opera.key, &route, Null)["usage"],
+        site.ok(&opera.key, &route, Null)["usage"],
         json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } })
     );
 }
@@ -228,11 +233,11 @@ fn node_without_a_replica_does_not_count_a_merchant_twice() {
 #[test]
 fn removed_account_stays_until_its_refunds_are_done() {
     let (site, opera, _) = Site::start(3, LOOPBACK);
-    let stage = Stage::new("stripe");
-    site.done(&opera.key, PUT, form(&stage));
-    let payment = site.buy(opera.event, &stage, "opera");
+    let env = TestEnv::new("stripe");
+    site.ok(&opera.key, PUT, form(&env));
+    let payment = site.buy(opera.event, &env, "opera");
     let remove = |query: &str| {
-        site.done(
+        site.ok(
             &opera.key,
             &format!("DELETE /v1/payment-accounts/opera{query}"),
             Null,
@@ -245,20 +250,16 @@ fn removed_account_stays_until_its_refunds_are_done() {
     assert!(site.start_payment(opera.event, "opera").is_err());
     assert!(site.start_payment(opera.event, "sandbox").is_err());
 
-    stage.server.books().new_refunds = RefundState::Pending;
+    env.server.store().new_refunds = RefundState::Pending;
     site.cancel(opera.event, &payment);
-    until("the refund begins", || {
-        (stage.server.books().refunds.len() == 1).then_some(())
+    wait_for("the refund begins", || {
+        (env.server.store().refunds.len() == 1).then_some(())
     });
     assert_eq!(remove("?force=true")["is_deleted"], false);
-    {
-        let mut books = stage.server.books();
-        books.refunds[0].state = RefundState::Done;
-        let webhook = stage.server.twin.refund_news(&books, 0);
-        books.news.extend(webhook);
-    }
-    site.deliver(&stage, &["opera"]);
-    until("the account is deleted", || {
+    env.server.store().refunds[0].state = RefundState::Done;
+    env.server.queue_refund_webhook(0);
+    site.deliver(&env, &["opera"]);
+    wait_for("the account is deleted", || {
         (remove("")["is_deleted"] == true).then_some(())
     });
 }
@@ -266,120 +267,97 @@ fn removed_account_stays_until_its_refunds_are_done() {
 #[test]
 fn test_payment_is_opened_and_expired_so_that_stripe_sends_a_webhook() {
     let (site, opera, _) = Site::start(1, LOOPBACK);
-    let stage = Stage::new("stripe");
-    site.done(&opera.key, PUT, form(&stage));
-    site.done(
+    let env = TestEnv::new("stripe");
+    site.ok(&opera.key, PUT, form(&env));
+    site.ok(
         &opera.key,
         "POST /v1/payment-accounts/opera/test?payment_in=usd",
         json!({}),
     );
-    assert_eq!(stage.server.books().trades[0].state, State::Closed);
+    assert_eq!(env.server.store().trades[0].state, State::Closed);
 }
 
 #[test]
 fn stored_account_reads_no_file_and_keeps_to_allowed_addresses() {
     let (site, opera, _) = Site::start(1, &[]);
-    let (stage, other) = (Stage::new("alipay"), Stage::new("alipay"));
-    site.refused(&opera.key, PUT, form(&stage), "not a public address");
-    site.refused(
-        &opera.key,
-        "POST /v1/payment-accounts/opera/test",
-        form(&stage),
-        "not a public address",
-    );
-    let mut named = form(&stage);
-    named["settings"]["api"] = json!(
-        stage
-            .server
-            .books()
-            .api
-            .replace("http://127.0.0.1", "https://localhost")
-    );
-    site.refused(
-        &opera.key,
-        "POST /v1/payment-accounts/opera/test",
-        named,
-        "not a public address",
-    );
-    assert_eq!(stage.server.books().requests, 0);
+    let (env, other) = (TestEnv::new("alipay"), TestEnv::new("alipay"));
+    site.fails(&opera.key, PUT, form(&env), "not a public address");
+    site.fails(&opera.key, TEST, form(&env), "not a public address");
+    let mut named = form(&env);
+    let api = env.server.store().api.clone();
+    named["settings"]["api"] = json!(api.replace("http://127.0.0.1", "https://localhost"));
+    site.fails(&opera.key, TEST, named, "not a public address");
+    assert_eq!(env.server.store().requests, 0);
 
-    let mut chosen = form(&stage);
-    chosen["organiser"] = json!("Opera");
-    site.done(&site.operator, PUT, chosen);
-    let file = json!(stage.config.account)["private_key"].take();
-    site.refused(
+    let mut by_operator = form(&env);
+    by_operator["organiser"] = json!("Opera");
+    site.ok(&site.operator, PUT, by_operator);
+    let file = json!(env.config.account)["private_key"].take();
+    site.fails(
         &site.operator,
         PUT,
         json!({ "settings": { "private_key": file } }),
         "private_key: is not",
     );
-    site.refused(
+    site.fails(
         &site.operator,
         PUT,
         json!({ "settings": { "api": form(&other)["settings"]["api"] } }),
         "private_key: is required",
     );
-    site.refused(&opera.key, PUT, form(&other), "not a public address");
-    site.done(&opera.key, PUT, form(&stage));
-    site.done(
-        &opera.key,
-        "POST /v1/payment-accounts/opera/test",
-        json!({}),
-    );
+    site.fails(&opera.key, PUT, form(&other), "not a public address");
+    site.ok(&opera.key, PUT, form(&env));
+    site.ok(&opera.key, TEST, json!({}));
 }
 
 #[test]
 fn connected_account_pays_the_fee_that_the_operator_sets() {
     let (site, opera, club) = Site::start(1, &[]);
-    let stage = Stage::new("stripe");
-    stage.server.books().connected = "acct_1";
-    let mut platform = form(&stage);
+    let env = TestEnv::new("stripe");
+    env.server.store().connected = "acct_1";
+    let mut platform = form(&env);
     platform["kind"] = json!("stripe_platform");
-    site.done(
+    site.ok(
         &site.operator,
         "PUT /v1/payment-accounts/platform",
         platform,
     );
     let connected = |organiser: &str| {
         let settings = json!({ "platform": "platform", "account_id": "acct_1", "fee_percent": 2.4, "fee_fixed": 30 });
-        json!({ "kind": "stripe_connect", "organiser": organiser, "public_url": FRONT, "settings": settings })
+        json!({ "kind": "stripe_connect", "organiser": organiser, "public_url": PUBLIC_URL, "settings": settings })
     };
-    site.refused(&opera.key, PUT, connected("Opera"), "only an operator");
-    let account = site.done(&site.operator, PUT, connected("Opera"));
+    site.fails(&opera.key, PUT, connected("Opera"), "only an operator");
+    let account = site.ok(&site.operator, PUT, connected("Opera"));
     assert_eq!(
         account["webhook_url"],
-        format!("{FRONT}/payments/platform/webhook")
+        format!("{PUBLIC_URL}/payments/platform/webhook")
     );
-    site.refused(
+    site.fails(
         &opera.key,
         PUT,
         json!({ "settings": { "fee_percent": 0 } }),
         "only an operator",
     );
-    site.refused(
+    site.fails(
         &site.operator,
         "PUT /v1/payment-accounts/club",
         connected("Club"),
         "already connected",
     );
-    site.refused(
+    site.fails(
         &site.operator,
         "DELETE /v1/payment-accounts/platform",
         Null,
         "connected accounts",
     );
-    site.done(
-        &opera.key,
-        "POST /v1/payment-accounts/opera/test",
-        json!({}),
-    );
+    site.ok(&opera.key, TEST, json!({}));
     assert!(site.start_payment(club.event, "platform").is_err());
 
     let payment = site.start_payment(opera.event, "").unwrap();
-    site.pay(&stage, &payment);
-    site.deliver(&stage, &["platform"]);
+    site.pay(&env, &payment);
+    site.deliver(&env, &["platform"]);
     assert_eq!(site.state(opera.event, &payment), PaymentState::Paid);
-    let request = stage.server.books().trades[0].request.clone();
+    let request = env.server.store().trades[0].request.clone();
     assert!(
         request.contains("application_fee_amount%5D=90"),
         "{request}"

@@ -1,4 +1,5 @@
-//! RSA keys and certificates for the twins. They are computed from the largest primes below 2¹⁰²⁴, so they protect nothing.
+//! RSA keys and certificates for the mock providers. They are computed from the largest primes below 2¹⁰²⁴, so they are
+//! not secret.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -7,9 +8,9 @@ use ring::signature::{
 };
 use std::sync::LazyLock;
 
-pub static MERCHANT: LazyLock<Key> = LazyLock::new(|| Key::of(105, 179));
-pub static PROVIDER: LazyLock<Key> = LazyLock::new(|| Key::of(1_397, 3_177));
-pub static AUTHORITY: LazyLock<Key> = LazyLock::new(|| Key::of(5_025, 5_409));
+pub static MERCHANT: LazyLock<Key> = LazyLock::new(|| Key::from_primes(105, 179));
+pub static PROVIDER: LazyLock<Key> = LazyLock::new(|| Key::from_primes(1_397, 3_177));
+pub static CA: LazyLock<Key> = LazyLock::new(|| Key::from_primes(5_025, 5_409));
 
 const E: u64 = 65_537;
 
@@ -18,20 +19,20 @@ pub struct Key {
     pair: RsaKeyPair,
 }
 
-/// Digits of base 256, the lowest first.
-type Number = Vec<u8>;
+/// A big integer, as little-endian bytes.
+type BigInt = Vec<u8>;
 
 impl Key {
-    /// Makes the key of the primes 2¹⁰²⁴ − `a` and 2¹⁰²⁴ − `b`.
-    fn of(a: u16, b: u16) -> Key {
+    /// Builds the key from the primes 2¹⁰²⁴ − `a` and 2¹⁰²⁴ − `b`.
+    fn from_primes(a: u16, b: u16) -> Key {
         let below = |by: u16| [&by.wrapping_neg().to_le_bytes()[..], &[0xff; 126]].concat();
         let (p, q) = (below(a), below(b));
-        // The larger prime is `b - a` more than the smaller, so it is that much modulo it.
+        // The fields of a PKCS #1 private key. The last is the inverse of p modulo q, and p mod q is `b - a`.
         let numbers = [
             vec![0],
-            times(&p, &q),
+            multiply(&p, &q),
             E.to_le_bytes().to_vec(),
-            inverse(E, &times(&below(a + 1), &below(b + 1))),
+            inverse(E, &multiply(&below(a + 1), &below(b + 1))),
             q.clone(),
             p,
             inverse(E, &below(b + 1)),
@@ -39,7 +40,7 @@ impl Key {
             inverse((b - a).into(), &q),
         ];
         let private = der(0x30, &numbers.map(|number| integer(&number)).concat());
-        let pair = RsaKeyPair::from_der(&private).expect("a key");
+        let pair = RsaKeyPair::from_der(&private).unwrap();
         Key { private, pair }
     }
 
@@ -48,37 +49,37 @@ impl Key {
     }
 
     pub fn public_pem(&self) -> String {
-        pem("PUBLIC KEY", &self.info())
+        pem("PUBLIC KEY", &self.public_key_info())
     }
 
-    fn info(&self) -> Vec<u8> {
+    fn public_key_info(&self) -> Vec<u8> {
         der(
             0x30,
-            &[algorithm(1), bits(self.pair.public().as_ref())].concat(),
+            &[algorithm(1), bit_string(self.pair.public().as_ref())].concat(),
         )
     }
 
-    /// Makes a certificate of this key that ends with the year 20`until`.
-    pub fn certificate(&self, holder: &str, until: u8, issuer: &Key) -> String {
+    /// Issues a certificate for this key that expires at the end of the two-digit `year`.
+    pub fn certificate(&self, subject: &str, year: u8, issuer: &Key) -> String {
         let name = |common: &str| {
             let pair = [der(6, &[0x55, 4, 3]), der(0x0c, common.as_bytes())].concat();
             der(0x30, &der(0x31, &der(0x30, &pair)))
         };
-        let life = [
+        let validity = [
             der(0x17, b"200101000000Z"),
-            der(0x17, format!("{until}1231235959Z").as_bytes()),
+            der(0x17, format!("{year}1231235959Z").as_bytes()),
         ];
         let fields = [
             der(0xa0, &integer(&[2])),
             integer(&[1]),
             algorithm(11),
             name("authority"),
-            der(0x30, &life.concat()),
-            name(holder),
-            self.info(),
+            der(0x30, &validity.concat()),
+            name(subject),
+            self.public_key_info(),
         ];
         let signed = der(0x30, &fields.concat());
-        let signature = bits(&STANDARD.decode(issuer.sign(&signed)).unwrap());
+        let signature = bit_string(&STANDARD.decode(issuer.sign(&signed)).unwrap());
         pem(
             "CERTIFICATE",
             &der(0x30, &[signed, algorithm(11), signature].concat()),
@@ -93,7 +94,7 @@ impl Key {
         STANDARD.encode(signature)
     }
 
-    pub fn has_signed(&self, text: &str, signature: &str) -> bool {
+    pub fn verify(&self, text: &str, signature: &str) -> bool {
         let key = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, self.pair.public().as_ref());
         STANDARD
             .decode(signature)
@@ -101,7 +102,7 @@ impl Key {
     }
 }
 
-fn times(a: &[u8], b: &[u8]) -> Number {
+fn multiply(a: &[u8], b: &[u8]) -> BigInt {
     let mut carry = 0;
     let digit = |place: usize| {
         let pairs =
@@ -117,20 +118,20 @@ fn times(a: &[u8], b: &[u8]) -> Number {
 }
 
 /// Returns the quotient and the remainder.
-fn divide(number: &[u8], by: u64) -> (Number, u64) {
+fn divide(number: &[u8], divisor: u64) -> (BigInt, u64) {
     let (mut quotient, mut rest) = (number.to_vec(), 0);
     for digit in quotient.iter_mut().rev() {
         let value = rest << 8 | u64::from(*digit);
-        (*digit, rest) = ((value / by) as u8, value % by);
+        (*digit, rest) = ((value / divisor) as u8, value % divisor);
     }
     (quotient, rest)
 }
 
-/// Returns the inverse of a small number: (k × modulus + 1) / small, for the k that makes it whole.
-fn inverse(small: u64, modulus: &[u8]) -> Number {
+/// Returns the modular inverse of a small number: (k × modulus + 1) / small, for the k that makes it an integer.
+fn inverse(small: u64, modulus: &[u8]) -> BigInt {
     let (_, rest) = divide(modulus, small);
     let k = (1..small).find(|k| (k * rest + 1) % small == 0).unwrap();
-    let mut multiple = times(modulus, &k.to_le_bytes());
+    let mut multiple = multiply(modulus, &k.to_le_bytes());
     for digit in &mut multiple {
         *digit = digit.wrapping_add(1);
         if *digit != 0 {
@@ -162,14 +163,14 @@ fn integer(number: &[u8]) -> Vec<u8> {
     der(2, &bytes)
 }
 
-fn bits(bytes: &[u8]) -> Vec<u8> {
+fn bit_string(bytes: &[u8]) -> Vec<u8> {
     der(3, &[&[0], bytes].concat())
 }
 
-/// Names RSA (1) or RSA with SHA-256 (11).
+/// Encodes the algorithm identifier of RSA (1) or of RSA with SHA-256 (11).
 fn algorithm(number: u8) -> Vec<u8> {
-    let name = [0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 1, number];
-    der(0x30, &[der(6, &name), der(5, &[])].concat())
+    let oid = [0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 1, number];
+    der(0x30, &[der(6, &oid), der(5, &[])].concat())
 }
 
 fn pem(label: &str, der: &[u8]) -> String {

@@ -1,5 +1,5 @@
-//! Stripe's default rate limits for a twin: 25 requests a second for an endpoint and 100 in all, as token buckets that
-//! hold one second. An admitted request takes 150 ms.
+//! Simulates Stripe's default rate limits: 25 requests a second per endpoint and 100 in total, as token buckets with a
+//! burst of one second. An admitted request takes 150 ms.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -20,7 +20,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    pub fn switch_on(&self) {
+    pub fn enable(&self) {
         self.is_on.store(true, Relaxed);
     }
 
@@ -32,7 +32,7 @@ impl Limits {
         if !self.is_on.load(Relaxed) {
             return true;
         }
-        // The twins' IDs differ only in their digits.
+        // The mock's IDs differ only in their digits, so removing those leaves the endpoint.
         let endpoint = request.route().join("/").replace(char::is_numeric, "");
         let is_admitted = self.take(&endpoint, PER_ENDPOINT) && self.take("", TOTAL);
         if is_admitted {
@@ -45,10 +45,10 @@ impl Limits {
 
     fn take(&self, name: &str, rate: f64) -> bool {
         let (mut buckets, now) = (self.buckets.lock().unwrap(), Instant::now());
-        let (tokens, at) = buckets.entry(name.into()).or_insert((rate, now));
-        let filled = rate.min(*tokens + (now - *at).as_secs_f64() * rate);
-        let has_one = filled >= 1.0;
-        (*tokens, *at) = (filled - f64::from(has_one), now);
-        has_one
+        let (tokens, updated) = buckets.entry(name.into()).or_insert((rate, now));
+        let filled = rate.min(*tokens + (now - *updated).as_secs_f64() * rate);
+        let has_token = filled >= 1.0;
+        (*tokens, *updated) = (filled - f64::from(has_token), now);
+        has_token
     }
 }

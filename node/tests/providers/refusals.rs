@@ -1,13 +1,13 @@
-//! How the adapters classify errors, refused payments and payments that are still processing.
+//! Tests how the provider adapters classify errors, refused payments and payments that are still processing.
 
-use payments::account::{AccountConfig, Begun, Failure, Heard};
+use payments::account::{AccountConfig, Failure, NextAction, WebhookEvent};
 use payments::sandbox::RefundState;
 
+use crate::providers::external_refunds::paid_order;
 use crate::providers::keys::PROVIDER;
-use crate::providers::outside::bought;
-use crate::providers::particulars::after_hours;
-use crate::providers::stage::Stage;
-use crate::providers::twins::State;
+use crate::providers::mock_apis::State;
+use crate::providers::quirks::new_client;
+use crate::providers::test_env::TestEnv;
 
 #[test]
 fn refund_errors_are_classified_and_explained() {
@@ -59,28 +59,31 @@ fn refund_errors_are_classified_and_explained() {
         ),
     ];
     for (name, errors) in errors {
-        let (stage, refund) = bought(name);
+        let (env, refund) = paid_order(name);
         for (&(status, code), kind) in errors.iter().zip(kinds) {
-            stage.server.books().refusal = Some((status, code));
-            let why = after_hours(&stage, 0)
-                .refund(&refund)
-                .unwrap_err()
-                .to_string();
-            assert!(why.starts_with(kind) && why.contains(code), "{name}: {why}");
+            env.server.store().refusal = Some((status, code));
+            let error = new_client(&env, 0).refund(&refund).unwrap_err().to_string();
             assert!(
-                status == 200 || why.ends_with("(request ID req_1)"),
-                "{why}"
+                error.starts_with(kind) && error.contains(code),
+                "{name}: {error}"
             );
-            assert!(name != "stripe" || why.contains("it quotes … "), "{why}");
+            assert!(
+                status == 200 || error.ends_with("(request ID req_1)"),
+                "{error}"
+            );
+            assert!(
+                name != "stripe" || error.contains("it quotes … "),
+                "{error}"
+            );
         }
     }
 }
 
 #[test]
 fn failed_stripe_refund_has_its_reason() {
-    let (stage, refund) = bought("stripe");
-    stage.server.books().new_refunds = RefundState::Failed;
-    let charge = after_hours(&stage, 0)
+    let (env, refund) = paid_order("stripe");
+    env.server.store().new_refunds = RefundState::Failed;
+    let charge = new_client(&env, 0)
         .refund(&refund)
         .unwrap()
         .charges
@@ -93,70 +96,70 @@ fn failed_stripe_refund_has_its_reason() {
 
 #[test]
 fn amount_below_stripes_minimum_is_refused_without_a_request() {
-    let stage = Stage::new("stripe");
-    let terms = stage.terms(49, "EUR");
-    assert_eq!(stage.link(&terms), None);
-    let begun = after_hours(&stage, 0).begin(&terms, 0);
-    assert!(matches!(begun, Err(Failure::Refused(why)) if why.contains("0.50 EUR")));
-    assert_eq!(stage.server.books().creations, 0);
-    stage.buy(&stage.terms(50, "EUR"));
+    let env = TestEnv::new("stripe");
+    let terms = env.terms(49, "EUR");
+    assert_eq!(env.link(&terms), None);
+    let result = new_client(&env, 0).begin(&terms, 0);
+    assert!(matches!(result, Err(Failure::Refused(error)) if error.contains("0.50 EUR")));
+    assert_eq!(env.server.store().creations, 0);
+    env.buy(&env.terms(50, "EUR"));
 }
 
 #[test]
 fn refused_paypal_capture_ends_the_payment_or_sends_the_buyer_back() {
-    let stage = Stage::new("paypal");
-    let account = after_hours(&stage, 0);
+    let env = TestEnv::new("paypal");
+    let account = new_client(&env, 0);
     for (issue, goes_back) in [
         ("PAYER_ACTION_REQUIRED", true),
         ("REDIRECT_PAYER_FOR_ALTERNATE_FUNDING", true),
         ("COMPLIANCE_VIOLATION", false),
         ("A_FUTURE_ISSUE", false),
     ] {
-        let terms = stage.terms(5_000, "EUR");
+        let terms = env.terms(5_000, "EUR");
         let page = account.begin(&terms, 0).unwrap();
-        assert!(stage.pay(&page));
-        stage.server.books().refusal = Some((422, issue));
-        let standing = account.ask(&terms).unwrap();
-        assert_eq!(standing.is_open, goes_back, "{issue}");
+        assert!(env.pay(&page));
+        env.server.store().refusal = Some((422, issue));
+        let status = account.ask(&terms).unwrap();
+        assert_eq!(status.is_open, goes_back, "{issue}");
         if goes_back {
             assert_eq!(account.begin(&terms, 0), Ok(page));
-            stage.server.books().refusal = None;
+            env.server.store().refusal = None;
             assert_eq!(account.ask(&terms).unwrap().charges.len(), 1);
         } else {
-            assert!(standing.refusal.unwrap().contains(issue));
+            assert!(status.refusal.unwrap().contains(issue));
         }
         assert_eq!(account.page_to_revisit(terms.id), None);
-        assert_eq!(account.begin(&terms, 0), Ok(Begun::Ended));
+        assert_eq!(account.begin(&terms, 0), Ok(NextAction::Ended));
     }
 }
 
 #[test]
 fn processing_payment_stays_open_until_it_clears_or_fails() {
     for name in ["stripe", "paypal"] {
-        let stage = Stage::new(name);
-        let terms = stage.terms(5_000, "EUR");
-        stage.server.books().quirk = "slow";
-        assert!(stage.pay(&stage.begin(&terms).unwrap()));
-        let (account, days_later) = (after_hours(&stage, 0), after_hours(&stage, 72));
+        let env = TestEnv::new(name);
+        let terms = env.terms(5_000, "EUR");
+        env.server.store().quirk = "slow";
+        assert!(env.pay(&env.begin(&terms).unwrap()));
+        let (account, days_later) = (new_client(&env, 0), new_client(&env, 72));
         assert!(account.ask(&terms).unwrap().is_processing, "{name}");
         assert!(days_later.ask(&terms).unwrap().is_open, "{name}");
-        let webhook = stage.news();
+        let webhook = env.webhook();
         for state in [State::Processing, State::Failed, State::Paid] {
-            stage.server.books().trades[0].state = state;
-            let standing = account.close(&terms).unwrap();
+            env.server.store().trades[0].state = state;
+            let status = account.close(&terms).unwrap();
             assert_eq!(
                 [
-                    standing.is_open,
-                    standing.refusal.is_some(),
-                    !standing.charges.is_empty()
+                    status.is_open,
+                    status.refusal.is_some(),
+                    !status.charges.is_empty()
                 ],
                 [State::Processing, State::Failed, State::Paid].map(|it| it == state),
                 "{name}"
             );
             if name == "stripe" {
-                assert_eq!(days_later.close(&terms).unwrap(), standing);
+                assert_eq!(days_later.close(&terms).unwrap(), status);
             }
-            assert_eq!(account.hear(&webhook), Ok(Heard::Stands(standing)));
+            assert_eq!(account.hear(&webhook), Ok(WebhookEvent::Stands(status)));
         }
     }
 }
@@ -164,26 +167,24 @@ fn processing_payment_stays_open_until_it_clears_or_fails() {
 #[test]
 fn credentials_test_creates_nothing_and_notices_a_wrong_key() {
     for name in ["stripe", "paypal", "alipay", "wechatpay", "unionpay"] {
-        let mut stage = Stage::new(name);
-        assert_eq!(after_hours(&stage, 0).test(), Ok(()), "{name}");
-        assert!(stage.server.books().trades.is_empty());
-        match stage.config.account.as_mut().unwrap() {
+        let mut env = TestEnv::new(name);
+        assert_eq!(new_client(&env, 0).test(), Ok(()), "{name}");
+        assert!(env.server.store().trades.is_empty());
+        match env.config.account.as_mut().unwrap() {
             AccountConfig::Stripe {
                 secret_key: key, ..
             }
             | AccountConfig::Paypal {
                 client_secret: key, ..
             } => key.0.push('x'),
-            _ => std::fs::write(
-                stage.folder.path().join("merchant.pem"),
-                PROVIDER.private_pem(),
-            )
-            .unwrap(),
+            _ => {
+                std::fs::write(env.dir.path().join("merchant.pem"), PROVIDER.private_pem()).unwrap()
+            }
         }
-        let tested = after_hours(&stage, 0).test();
+        let result = new_client(&env, 0).test();
         assert!(
-            matches!(tested, Err(Failure::Blocked(_))),
-            "{name}: {tested:?}"
+            matches!(result, Err(Failure::Blocked(_))),
+            "{name}: {result:?}"
         );
     }
 }

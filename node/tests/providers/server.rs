@@ -1,4 +1,4 @@
-//! An HTTP server on the loopback interface that puts a twin behind faults.
+//! Serves a mock provider's API on loopback, and injects faults and rate limits in front of it.
 
 use std::io;
 use std::net::TcpStream;
@@ -10,23 +10,24 @@ use payments::account::wire::Message;
 use serde_json::Value;
 
 use crate::providers::limits::Limits;
-use crate::providers::twins::{Books, Twin};
+use crate::providers::mock_apis::{MockApi, Store};
 
-/// The header by which a buyer passes the faults.
+/// Marks a request as a buyer's, which exempts it from faults and rate limits.
 pub const BUYER: &str = "x-buyer";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// The request takes effect, and the connection breaks.
     Lost,
-    /// The request takes effect, and no answer comes until the caller gives up.
+    /// The request takes effect, and the server stalls until the caller times out.
     Silent,
-    /// The request takes effect, and the answer is a 502.
+    /// The request takes effect, and the response is a 502.
     BadGateway,
     /// The request is refused with this status and this `Retry-After`.
     Busy(u16, u32),
 }
 
+/// An HTTP response. Tests also build requests with it, by passing status 0 and taking its `message`.
 pub struct Reply {
     pub status: u16,
     pub message: Message,
@@ -34,39 +35,54 @@ pub struct Reply {
 
 #[derive(Clone)]
 pub struct Server {
-    pub twin: Arc<dyn Twin>,
+    pub mock: Arc<dyn MockApi>,
     pub limits: Arc<Limits>,
-    books: Arc<Mutex<Books>>,
+    store: Arc<Mutex<Store>>,
 }
 
 impl Server {
-    /// Starts to serve until the process ends.
-    pub fn start(twin: impl FnOnce(&str) -> Arc<dyn Twin>) -> Server {
+    /// Serves until the process exits. `mock` builds the API, given the server's URL.
+    pub fn start(mock: impl FnOnce(&str) -> Arc<dyn MockApi>) -> Server {
         let listener = mocks::listen();
         let api = format!("http://{}", listener.local_addr().unwrap());
         let server = Server {
-            twin: twin(&api),
+            mock: mock(&api),
             limits: Arc::default(),
-            books: Arc::new(Mutex::new(Books::new(api))),
+            store: Arc::new(Mutex::new(Store::new(api))),
         };
         let serving = server.clone();
         mocks::Server::start(listener, move |stream| serving.serve(stream)).detach();
         server
     }
 
-    pub fn books(&self) -> MutexGuard<'_, Books> {
-        self.books.lock().unwrap()
+    pub fn store(&self) -> MutexGuard<'_, Store> {
+        self.store.lock().unwrap()
+    }
+
+    /// Makes the `nth` request from now fail, counting from 1.
+    pub fn fail_request(&self, nth: usize, fault: Fault) {
+        let mut store = self.store();
+        store.fault = Some((store.requests + nth, fault));
+    }
+
+    pub fn refund_webhook(&self, refund: usize) -> Option<Message> {
+        self.mock.refund_webhook(&self.store(), refund)
+    }
+
+    pub fn queue_refund_webhook(&self, refund: usize) {
+        let webhook = self.refund_webhook(refund);
+        self.store().webhooks.extend(webhook);
     }
 
     fn serve(&self, stream: &TcpStream) -> io::Result<()> {
         let request = Request::read(stream)?;
         let is_allowed = !request.header(BUYER).is_empty() || self.limits.admit(&request);
-        let mut books = self.books();
+        let mut store = self.store();
         let mut fault = None;
         if request.header(BUYER).is_empty() && request.path() != "/news" {
-            books.requests += 1;
-            let number = books.requests;
-            fault = books
+            store.requests += 1;
+            let number = store.requests;
+            fault = store
                 .fault
                 .take_if(|(at, _)| *at == number)
                 .map(|(_, fault)| fault);
@@ -76,10 +92,10 @@ impl Server {
             Some(Fault::Busy(status, pause_s)) => {
                 Reply::text(status, "").header("retry-after", pause_s)
             }
-            _ => self.twin.answer(&mut books, &request),
+            _ => self.mock.respond(&mut store, &request),
         };
-        crate::providers::transcript::record(&books, &request, &reply);
-        drop(books);
+        crate::providers::transcript::record(&store, &request, &reply);
+        drop(store);
         match fault {
             Some(Fault::Lost) => return Ok(()),
             Some(Fault::Silent) => return http::stall(stream),

@@ -1,56 +1,53 @@
-//! The behaviour that every provider must have, the sandbox included.
+//! The conformance suite that every payment provider must pass, including the sandbox. `for_providers!` runs each
+//! public function as a test, with the provider's name.
 
 use payments::PaymentId;
 use payments::account::Terms;
 use payments::account::wire::Message;
 use payments::sandbox::RefundState;
 
+use crate::providers::mock_apis::Tally;
 use crate::providers::server::Fault;
-use crate::providers::stage::{Stage, Told, charge_of, ending, money, until};
-use crate::providers::twins::Tally;
+use crate::providers::test_env::{Record, TestEnv, charge_of, money, refund_result, wait_for};
 
-fn once(charge: i64, refunds: &[i64]) -> Tally {
+fn paid_once(charge: i64, refunds: &[i64]) -> Tally {
     Tally {
-        begun: 1,
+        created: 1,
         charges: vec![charge],
         refunds: refunds.into(),
     }
 }
 
-pub fn a_payment_is_begun_paid_and_refunded(name: &str) {
-    let mut stage = Stage::new(name);
-    let terms = stage.terms(12_850, "CNY");
-    assert_eq!(
-        stage.ask(&terms),
-        Some(vec![]),
-        "the cashier may ask before the buyer comes"
-    );
-    let first = stage.begin(&terms).unwrap();
-    stage.restart(|_| {});
-    let second = stage.begin(&terms).unwrap();
-    assert_eq!(stage.ask(&terms), Some(vec![]));
-    assert!(stage.pay(&first));
-    assert!(!stage.pay(&second), "a second window takes no money");
-    let charge = charge_of(&terms, &stage.ask(&terms).unwrap());
+pub fn payment_is_started_paid_and_refunded(name: &str) {
+    let mut env = TestEnv::new(name);
+    let terms = env.terms(12_850, "CNY");
+    // The payment worker may poll before the buyer opens the page.
+    assert_eq!(env.poll(&terms), Some(vec![]));
+    let first = env.begin(&terms).unwrap();
+    env.restart(|_| {});
+    let second = env.begin(&terms).unwrap();
+    assert_eq!(env.poll(&terms), Some(vec![]));
+    assert!(env.pay(&first));
+    assert!(!env.pay(&second), "a second window takes no money");
+    let charge = charge_of(&terms, &env.poll(&terms).unwrap());
     for (number, amount) in [(0, 850), (0, 850), (1, 12_000), (1, 12_000)] {
-        until("it is refunded", || {
-            stage
-                .refund(&terms, &charge, number, amount)
-                .unwrap()
-                .filter(|is_done| *is_done)
+        wait_for("the refund succeeds", || {
+            let result = env.refund(&terms, &charge, number, amount).unwrap();
+            result.filter(|is_done| *is_done)
         });
     }
     assert_eq!(
-        stage.refund(&terms, &charge, 2, 100),
+        env.refund(&terms, &charge, 2, 100),
         Some(None),
         "a refusal is neither done nor failed"
     );
-    assert_eq!(stage.tally(&terms), once(12_850, &[850, 12_000]));
+    assert_eq!(env.tally(&terms), paid_once(12_850, &[850, 12_000]));
 }
 
-/// Lets the first request of a purchase fail, then the second of the next purchase, and so on until one has no more.
-pub fn a_fault_at_any_request_makes_nothing_twice(name: &str) {
-    let mut stage = Stage::new(name);
+/// Fails the first request of one purchase, the second request of the next, and so on, until every request has failed
+/// once.
+pub fn fault_at_any_request_duplicates_nothing(name: &str) {
+    let mut env = TestEnv::new(name);
     for fault in [
         Fault::Lost,
         Fault::BadGateway,
@@ -59,26 +56,23 @@ pub fn a_fault_at_any_request_makes_nothing_twice(name: &str) {
         Fault::Silent,
     ] {
         if fault == Fault::Silent {
-            stage.restart(|config| config.timeout_ms = Some(100));
+            env.restart(|config| config.timeout_ms = Some(100));
         }
-        for at in 1.. {
-            let terms = stage.terms(5_000, "CNY");
-            let mut books = stage.server.books();
-            books.fault = Some((books.requests + at, fault));
-            drop(books);
-            assert!(stage.pay(&until("it begins", || stage.begin(&terms))));
-            // A part, for the provider itself would refuse to make a whole refund twice.
-            let charge = charge_of(&terms, &until("it answers", || stage.ask(&terms)));
-            assert!(until("the refund ends", || stage
-                .refund(&terms, &charge, 0, 1_000)
-                .flatten()));
+        for nth in 1.. {
+            let terms = env.terms(5_000, "CNY");
+            env.server.fail_request(nth, fault);
+            assert!(env.pay(&wait_for("the payment starts", || env.begin(&terms))));
+            let charge = charge_of(&terms, &wait_for("the poll succeeds", || env.poll(&terms)));
+            // The refund is partial, because the provider itself would refuse to repeat a full one.
+            let refund = || env.refund(&terms, &charge, 0, 1_000).flatten();
+            assert!(wait_for("the refund finishes", refund));
             assert_eq!(
-                stage.tally(&terms),
-                once(5_000, &[1_000]),
-                "{fault:?} at request {at}"
+                env.tally(&terms),
+                paid_once(5_000, &[1_000]),
+                "{fault:?} at request {nth}"
             );
-            if stage.server.books().fault.take().is_some() {
-                assert!(at > 2, "asking and refunding are a request each at least");
+            if env.server.store().fault.take().is_some() {
+                assert!(nth > 2, "polling and refunding each need a request");
                 break;
             }
         }
@@ -86,201 +80,184 @@ pub fn a_fault_at_any_request_makes_nothing_twice(name: &str) {
 }
 
 pub fn closing_ends_an_unpaid_payment_and_finds_a_paid_one(name: &str) {
-    let stage = Stage::new(name);
-    let unseen = stage.terms(5_000, "CNY");
-    assert_eq!(stage.close(&unseen), Some(vec![Told::Closed]));
+    let env = TestEnv::new(name);
+    let unopened = env.terms(5_000, "CNY");
+    assert_eq!(env.close(&unopened), Some(vec![Record::Closed]));
 
-    let left = stage.terms(5_000, "CNY");
-    let page = stage.begin(&left).unwrap();
-    stage.server.books().quirk = "logs in only";
+    let unpaid = env.terms(5_000, "CNY");
+    let page = env.begin(&unpaid).unwrap();
+    env.server.store().quirk = "logs in only";
     if name == "alipay" {
-        stage.pay(&page);
+        env.pay(&page);
     }
-    stage.server.books().quirk = "";
+    env.server.store().quirk = "";
     for _ in 0..2 {
-        assert_eq!(stage.close(&left), Some(vec![Told::Closed]));
+        assert_eq!(env.close(&unpaid), Some(vec![Record::Closed]));
     }
-    stage.pay(&page);
+    env.pay(&page);
     if name == "unionpay" {
-        // Its page cannot be closed, so the money must be reported as late.
-        charge_of(&left, &stage.hear(&left, &stage.news()).unwrap());
+        // UnionPay's page cannot be closed, so the charge must be reported as a late one.
+        charge_of(&unpaid, &env.receive(&unpaid, &env.webhook()).unwrap());
     } else {
-        assert_eq!(stage.close(&left), Some(vec![Told::Closed]));
-        assert_eq!(stage.tally(&left).charges, [0; 0]);
+        assert_eq!(env.close(&unpaid), Some(vec![Record::Closed]));
+        assert_eq!(env.tally(&unpaid).charges, [0; 0]);
     }
 
-    let paid = stage.terms(5_000, "CNY");
-    let charge = stage.buy(&paid);
-    assert_eq!(charge_of(&paid, &stage.close(&paid).unwrap()), charge);
+    let paid = env.terms(5_000, "CNY");
+    let charge = env.buy(&paid);
+    assert_eq!(charge_of(&paid, &env.close(&paid).unwrap()), charge);
 
-    // No answer must never read as "closed without money".
-    let mut books = stage.server.books();
-    books.fault = Some((books.requests + 1, Fault::Busy(503, 0)));
-    drop(books);
-    assert_ne!(stage.close(&paid), Some(vec![Told::Closed]));
+    // An outage must never be mistaken for a payment that was closed unpaid.
+    env.server.fail_request(1, Fault::Busy(503, 0));
+    assert_ne!(env.close(&paid), Some(vec![Record::Closed]));
 }
 
-pub fn news_mean_the_same_twice_and_late(name: &str) {
-    let stage = Stage::new(name);
-    let terms = stage.terms(5_000, "CNY");
-    assert!(stage.pay(&stage.begin(&terms).unwrap()));
-    let news = stage.news();
-    let charge = charge_of(&terms, &stage.hear(&terms, &news).unwrap());
+pub fn repeated_and_late_webhooks_report_the_same_charge(name: &str) {
+    let env = TestEnv::new(name);
+    let terms = env.terms(5_000, "CNY");
+    assert!(env.pay(&env.begin(&terms).unwrap()));
+    let webhook = env.webhook();
+    let charge = charge_of(&terms, &env.receive(&terms, &webhook).unwrap());
     assert_eq!(
-        charge_of(&terms, &stage.hear(&terms, &news).unwrap()),
+        charge_of(&terms, &env.receive(&terms, &webhook).unwrap()),
         charge
     );
     assert_eq!(
-        charge_of(&terms, &stage.ask(&terms).unwrap()),
+        charge_of(&terms, &env.poll(&terms).unwrap()),
         charge,
-        "asking names the charge as news do"
+        "polling and the webhook report the same charge ID"
     );
 
-    assert!(until("the refund ends", || stage
-        .refund(&terms, &charge, 0, 5_000)
-        .unwrap()));
-    let mut late = vec![news];
-    late.append(&mut stage.server.books().news);
-    for news in late {
-        let mut told = stage.hear(&terms, &news).unwrap();
-        told.retain(|told| {
-            *told
-                != Told::Refund {
-                    number: 0,
-                    is_done: true,
-                }
-        });
-        assert_eq!(told, [Told::Charge(charge.clone(), money(&terms))]);
+    env.assert_refunded(&terms, &charge, 0, 5_000);
+    let mut late = vec![webhook];
+    late.append(&mut env.server.store().webhooks);
+    for webhook in late {
+        let mut commands = env.receive(&terms, &webhook).unwrap();
+        let refund = Record::Refund {
+            number: 0,
+            is_done: true,
+        };
+        commands.retain(|it| *it != refund);
+        assert_eq!(commands, [Record::Charge(charge.clone(), money(&terms))]);
     }
-    assert_eq!(stage.tally(&terms), once(5_000, &[5_000]));
+    assert_eq!(env.tally(&terms), paid_once(5_000, &[5_000]));
 }
 
-pub fn forged_news_are_refused(name: &str) {
-    let stage = Stage::new(name);
-    let terms = stage.terms(5_000, "CNY");
-    assert!(stage.pay(&stage.begin(&terms).unwrap()));
-    let news = stage.news();
-    let mut changed = news.clone();
-    *changed
-        .body
-        .iter_mut()
-        .find(|byte| byte.is_ascii_digit())
-        .unwrap() ^= 1;
+pub fn forged_webhooks_are_rejected(name: &str) {
+    let env = TestEnv::new(name);
+    let terms = env.terms(5_000, "CNY");
+    assert!(env.pay(&env.begin(&terms).unwrap()));
+    let webhook = env.webhook();
+    let mut tampered = webhook.clone();
+    let digit = tampered.body.iter_mut().find(|it| it.is_ascii_digit());
+    *digit.unwrap() ^= 1;
     let unsigned = Message {
         headers: Vec::new(),
-        body: String::from_utf8_lossy(&news.body)
+        body: String::from_utf8_lossy(&webhook.body)
             .replace("sign", "note")
             .into(),
     };
     let empty = Message {
         body: Vec::new(),
-        ..news.clone()
+        ..webhook.clone()
     };
-    for forged in [changed, unsigned, empty] {
-        assert_eq!(stage.hear(&terms, &forged), None);
+    for forged in [tampered, unsigned, empty] {
+        assert_eq!(env.receive(&terms, &forged), None);
     }
-    charge_of(&terms, &stage.hear(&terms, &news).unwrap());
+    charge_of(&terms, &env.receive(&terms, &webhook).unwrap());
 
-    let terms = stage.terms(5_000, "CNY");
-    let page = stage.begin(&terms).unwrap();
-    stage.server.books().news.clear();
-    stage.server.books().is_forger = true;
-    assert!(stage.pay(&page));
+    let terms = env.terms(5_000, "CNY");
+    let page = env.begin(&terms).unwrap();
+    env.server.store().webhooks.clear();
+    env.server.store().uses_wrong_key = true;
+    assert!(env.pay(&page));
     assert_eq!(
-        stage.hear(&terms, &stage.news()),
+        env.receive(&terms, &env.webhook()),
         None,
         "signed with another key"
     );
 }
 
-pub fn a_refund_is_pending_and_ends_later(name: &str) {
-    let stage = Stage::new(name);
-    for &state in stage.server.twin.refund_endings() {
-        let (terms, is_done) = (stage.terms(5_000, "CNY"), state == RefundState::Done);
-        let charge = stage.buy(&terms);
-        stage.news();
-        stage.server.books().new_refunds = RefundState::Pending;
-        assert_eq!(stage.refund(&terms, &charge, 0, 2_000), Some(None));
-        let mut books = stage.server.books();
-        books.new_refunds = RefundState::Done;
-        let news = books.refunds.len().checked_sub(1).map(|last| {
-            drop(books);
+pub fn pending_refund_finishes_later(name: &str) {
+    let env = TestEnv::new(name);
+    for &state in env.server.mock.final_refund_states() {
+        let (terms, is_done) = (env.terms(5_000, "CNY"), state == RefundState::Done);
+        let charge = env.buy(&terms);
+        env.webhook();
+        env.server.store().new_refunds = RefundState::Pending;
+        assert_eq!(env.refund(&terms, &charge, 0, 2_000), Some(None));
+        let mut store = env.server.store();
+        store.new_refunds = RefundState::Done;
+        let webhook = store.refunds.len().checked_sub(1).map(|last| {
+            drop(store);
             assert_eq!(
-                stage.refund(&terms, &charge, 0, 2_000),
+                env.refund(&terms, &charge, 0, 2_000),
                 Some(None),
                 "it is still pending"
             );
-            let mut books = stage.server.books();
-            books.refunds[last].state = state;
-            stage.server.twin.refund_news(&books, last)
+            let mut store = env.server.store();
+            store.refunds[last].state = state;
+            env.server.mock.refund_webhook(&store, last)
         });
-        // The sandbox ends it by itself.
-        if let Some(news) = news.unwrap_or_else(|| Some(stage.news())) {
-            let told = stage.hear(&terms, &news).unwrap();
-            assert_eq!(told[0], Told::Charge(charge.clone(), money(&terms)));
-            assert_eq!(ending(&told, 0), Some(is_done));
+        // The sandbox has no refunds in the store. It finishes the refund and sends the webhook by itself.
+        if let Some(webhook) = webhook.unwrap_or_else(|| Some(env.webhook())) {
+            let commands = env.receive(&terms, &webhook).unwrap();
+            assert_eq!(commands[0], Record::Charge(charge.clone(), money(&terms)));
+            assert_eq!(refund_result(&commands, 0), Some(is_done));
         }
-        assert_eq!(stage.refund(&terms, &charge, 0, 2_000), Some(Some(is_done)));
-        assert_eq!(stage.tally(&terms), once(5_000, &[2_000]));
+        assert_eq!(env.refund(&terms, &charge, 0, 2_000), Some(Some(is_done)));
+        assert_eq!(env.tally(&terms), paid_once(5_000, &[2_000]));
         if !is_done {
-            assert!(until("the next attempt ends", || stage
-                .refund(&terms, &charge, 1, 2_000)
-                .unwrap()));
+            env.assert_refunded(&terms, &charge, 1, 2_000);
         }
     }
 }
 
-/// Buys for 150, and makes refunds that the sale has then lost in a restore.
-fn with_lost_refunds(stage: &Stage, amounts: &[i64]) -> (Terms, String) {
-    let terms = stage.terms(15_000, "CNY");
-    let charge = stage.buy(&terms);
+/// Pays 150.00 and makes refunds. The tests then act like a sale that lost those refunds in a restore.
+fn with_lost_refunds(env: &TestEnv, amounts: &[i64]) -> (Terms, String) {
+    let terms = env.terms(15_000, "CNY");
+    let charge = env.buy(&terms);
     for (number, amount) in (0..).zip(amounts) {
-        assert!(until("the refund ends", || stage
-            .refund(&terms, &charge, number, *amount)
-            .unwrap()));
+        env.assert_refunded(&terms, &charge, number, *amount);
     }
     (terms, charge)
 }
 
 pub fn reused_refund_number_counts_only_what_was_paid(name: &str) {
-    let stage = Stage::new(name);
-    let (terms, charge) = with_lost_refunds(&stage, &[5_000]);
-    for (owed, ending) in [(10_000, None), (5_000, Some(true)), (2_000, Some(true))] {
-        assert_eq!(
-            stage.refund(&terms, &charge, 0, owed),
-            Some(ending),
-            "{owed}"
-        );
+    let env = TestEnv::new(name);
+    let (terms, charge) = with_lost_refunds(&env, &[5_000]);
+    for (owed, result) in [(10_000, None), (5_000, Some(true)), (2_000, Some(true))] {
+        assert_eq!(env.refund(&terms, &charge, 0, owed), Some(result), "{owed}");
     }
-    assert_eq!(stage.tally(&terms), once(15_000, &[5_000]));
+    assert_eq!(env.tally(&terms), paid_once(15_000, &[5_000]));
 }
 
 pub fn reused_refund_number_of_a_whole_refund_pays_the_rest_once(name: &str) {
-    let stage = Stage::new(name);
-    let (terms, charge) = with_lost_refunds(&stage, &[5_000, 3_000]);
-    let refund = || stage.refund(&terms, &charge, 0, 15_000).unwrap();
+    let env = TestEnv::new(name);
+    let (terms, charge) = with_lost_refunds(&env, &[5_000, 3_000]);
+    let refund = || env.refund(&terms, &charge, 0, 15_000).unwrap();
     if name == "unionpay" {
-        // It cannot find a refund without its time, and refuses more than is left.
+        // UnionPay cannot find a refund without its timestamp, and refuses to refund more than is left.
         assert_eq!(refund(), None);
         return;
     }
     if name != "sandbox" {
-        stage.server.books().refunds[0].state = RefundState::Pending;
+        env.server.store().refunds[0].state = RefundState::Pending;
         assert_eq!(refund(), None);
-        stage.server.books().refunds[0].state = RefundState::Done;
-        stage.server.books().new_refunds = RefundState::Pending;
+        env.server.store().refunds[0].state = RefundState::Done;
+        env.server.store().new_refunds = RefundState::Pending;
         assert_eq!([refund(), refund()], [None; 2]);
-        stage.server.books().refunds[2].state = RefundState::Failed;
+        env.server.store().refunds[2].state = RefundState::Failed;
         assert_eq!([refund(), refund()], [None; 2]);
-        stage.server.books().refunds[2].state = RefundState::Done;
+        env.server.store().refunds[2].state = RefundState::Done;
     }
     assert_eq!([refund(), refund()], [Some(true); 2]);
-    assert_eq!(stage.tally(&terms), once(15_000, &[5_000, 3_000, 7_000]));
+    assert_eq!(env.tally(&terms), paid_once(15_000, &[5_000, 3_000, 7_000]));
 }
 
-pub fn amounts_and_order_numbers_keep_to_its_limits(name: &str) {
-    let stage = Stage::new(name);
-    // Our minor units, and what the provider counts.
+pub fn amounts_and_order_numbers_respect_the_providers_limits(name: &str) {
+    let env = TestEnv::new(name);
+    // The currency, the amount in Onsale's minor units, and the amount in the provider's units if it is accepted.
     let amounts: &[(&str, i64, Option<i64>)] = match name {
         "sandbox" => &[
             ("ISK", 4_500, Some(450_000)),
@@ -310,44 +287,40 @@ pub fn amounts_and_order_numbers_keep_to_its_limits(name: &str) {
             ("EUR", 1_905, None),
         ],
     };
-    for &(currency, ours, theirs) in amounts {
-        let terms = stage.terms(ours, currency);
+    for &(currency, amount, converted) in amounts {
+        let terms = env.terms(amount, currency);
         assert_eq!(
-            stage.link(&terms).is_some(),
-            theirs.is_some(),
-            "{ours} {currency}"
+            env.link(&terms).is_some(),
+            converted.is_some(),
+            "{amount} {currency}"
         );
-        match theirs {
-            Some(theirs) => {
-                let charge = stage.buy(&terms);
-                assert!(until("the refund ends", || stage
-                    .refund(&terms, &charge, 0, ours)
-                    .unwrap()));
+        match converted {
+            Some(converted) => {
+                let charge = env.buy(&terms);
+                env.assert_refunded(&terms, &charge, 0, amount);
                 assert_eq!(
-                    stage.tally(&terms),
-                    once(theirs, &[theirs]),
-                    "{ours} {currency}"
+                    env.tally(&terms),
+                    paid_once(converted, &[converted]),
+                    "{amount} {currency}"
                 );
             }
             None => assert_eq!(
-                stage.close(&terms),
-                Some(vec![Told::Closed]),
-                "{ours} {currency}"
+                env.close(&terms),
+                Some(vec![Record::Closed]),
+                "{amount} {currency}"
             ),
         }
     }
-    let of_event = |event| Terms {
+    let terms_for = |event| Terms {
         id: PaymentId {
             event,
             order: u128::MAX,
         },
-        ..stage.terms(5_000, "CNY")
+        ..env.terms(5_000, "CNY")
     };
-    let longest = of_event((1 << 53) - 1);
-    let charge = stage.buy(&longest);
-    assert!(until("the refund ends", || stage
-        .refund(&longest, &charge, u16::MAX, 100)
-        .unwrap()));
+    let longest = terms_for((1 << 53) - 1);
+    let charge = env.buy(&longest);
+    env.assert_refunded(&longest, &charge, u16::MAX, 100);
     let has_short_ids = matches!(name, "alipay" | "wechatpay" | "unionpay");
-    assert_eq!(stage.link(&of_event(1 << 53)).is_none(), has_short_ids);
+    assert_eq!(env.link(&terms_for(1 << 53)).is_none(), has_short_ids);
 }

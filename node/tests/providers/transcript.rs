@@ -9,8 +9,8 @@ use payments::account::wire::Message;
 use serde_json::{Value, json};
 
 use crate::providers::keys::{MERCHANT, PROVIDER};
+use crate::providers::mock_apis::Store;
 use crate::providers::server::{Reply, Request, message_of};
-use crate::providers::twins::Books;
 
 static FILE: LazyLock<Option<Mutex<File>>> = LazyLock::new(|| {
     let directory = PathBuf::from(std::env::var_os("ONSALE_PROVIDER_TRANSCRIPT")?);
@@ -24,8 +24,8 @@ static FILE: LazyLock<Option<Mutex<File>>> = LazyLock::new(|| {
 });
 
 /// Appends a request, its response and the latest webhook that waits for delivery.
-pub fn record(books: &Books, request: &Request, reply: &Reply) {
-    let Some(file) = FILE.as_ref().filter(|_| !books.is_forger) else {
+pub fn record(store: &Store, request: &Request, reply: &Reply) {
+    let Some(file) = FILE.as_ref().filter(|_| !store.uses_wrong_key) else {
         return;
     };
     let message = |it: &Message| -> Value {
@@ -37,7 +37,7 @@ pub fn record(books: &Books, request: &Request, reply: &Reply) {
         "request": message(&message_of(request)),
         "status": reply.status,
         "response": message(&reply.message),
-        "webhook": books.news.last().map(message),
+        "webhook": store.webhooks.last().map(message),
     });
     file.lock()
         .unwrap()

@@ -1,27 +1,29 @@
-//! Who comes like a bot is asked for work: by address, by device, and by what became of their holds.
+//! The steps of the waiting-room test that check bot defences. A visitor gets a proof-of-work challenge after too many
+//! joins from one address or device, or after releasing too many holds.
 
 use std::time::{Duration, Instant};
 
 use domain::ids::VisitorId;
 use onsale_auth::challenge::ProofOfWork;
-use proto::channel::v1::session_result::Result as Told;
+use proto::channel::v1::session_result::Result as Outcome;
 use proto::channel::v1::{JoinRequest, SessionCall, SessionRequest, session_call};
 use tonic_types::StatusExt as _;
 use tools::load::call::Id;
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Pass};
 
-use super::session::converse;
-use super::{LIMIT, Partner};
+use super::session::exchange;
+use super::{Partner, TIMEOUT};
+use crate::support::partner::error_reason;
 
-/// Welcome from one address, and one more who meets the challenge.
+/// The number of joins that one address gets without a challenge, plus one visitor who solves it.
 pub const FLOOD: usize = 21;
-/// Holds that may be let go before it counts.
-const LET_GO: u32 = 10;
+/// The number of released holds that triggers a challenge.
+const RELEASES: u32 = 10;
 
-/// Who comes like a bot is asked for work, and is in once it is done.
-pub async fn a_flood_is_challenged(event_id: u64, crowd: &Partner, keys: &mut Keys) {
-    let mut node = crowd.plain[1].clone();
+/// Too many joins from one address trigger a challenge, and solving it lets the visitor join.
+pub async fn check_address_flood(event_id: u64, crowd: &Partner, keys: &mut Keys) {
+    let mut node = crowd.nodes[1].clone();
     let mut join = JoinRequest {
         event_id,
         address_hash: b"one address".to_vec().into(),
@@ -29,29 +31,28 @@ pub async fn a_flood_is_challenged(event_id: u64, crowd: &Partner, keys: &mut Ke
     };
     for _ in 0..FLOOD - 1 {
         join.visitor = keys.make().to_vec().into();
-        // Not faster than people.
+        // Join at a human pace.
         tokio::time::sleep(Duration::from_millis(25)).await;
-        node.join(join.clone()).await.expect("is welcome");
+        node.join(join.clone()).await.unwrap();
     }
     let visitor = keys.make();
     join.visitor = visitor.to_vec().into();
-    let refused = node.join(join.clone()).await.expect_err("too many");
+    let refused = node
+        .join(join.clone())
+        .await
+        .expect_err("the join is challenged");
     let details = refused.get_error_details();
-    let asked = details.error_info().expect("a reason");
-    assert_eq!(asked.reason, "CHALLENGE_REQUIRED");
-    let hardness = asked.metadata["hardness"].parse().expect("a number");
-    let answer = solve(&asked.metadata["challenge"], visitor, hardness);
+    let info = details.error_info().unwrap();
+    assert_eq!(info.reason, "CHALLENGE_REQUIRED");
+    let hardness = info.metadata["hardness"].parse().unwrap();
+    let answer = solve(&info.metadata["challenge"], visitor, hardness);
     join.proof_of_work = answer.to_vec().into();
-    node.join(join).await.expect("the work is done");
+    node.join(join).await.expect("the proof is accepted");
 }
 
-/// Joins with one device in one message of a session; returns how many came in, one of them by
-/// meeting what was asked of it.
-pub async fn a_flood_by_session_is_challenged(
-    event_id: u64,
-    crowd: &Partner,
-    keys: &mut Keys,
-) -> usize {
+/// Sends many joins from one device in a single session message, and solves one challenge. Returns how many visitors
+/// joined.
+pub async fn check_device_flood(event_id: u64, crowd: &Partner, keys: &mut Keys) -> usize {
     let join = |call_id, visitor: &Id, answer: &[u8]| SessionCall {
         call_id,
         call: Some(session_call::Call::Join(JoinRequest {
@@ -63,45 +64,43 @@ pub async fn a_flood_by_session_is_challenged(
         })),
     };
     let flood: Vec<Id> = (0..2 * FLOOD).map(|_| keys.make()).collect();
-    let calls = (0..)
-        .zip(&flood)
-        .map(|(at, visitor)| join(at, visitor, &[]));
+    let calls = (0..).zip(&flood).map(|(i, visitor)| join(i, visitor, &[]));
     let message = SessionRequest {
         calls: calls.collect(),
         ..SessionRequest::default()
     };
-    let (told, _) = converse(crowd, message).await;
-    let came = told.values().filter(|told| matches!(told, Told::Done(_)));
-    let came = came.count();
+    let (results, _) = exchange(crowd, message).await;
+    let joined = results.values().filter(|it| matches!(it, Outcome::Done(_)));
+    let joined = joined.count();
     let last = flood.len() as u32 - 1;
-    let Told::Challenge(asked) = &told[&last] else {
-        panic!("{told:?}");
+    let Outcome::Challenge(puzzle) = &results[&last] else {
+        panic!("{results:?}");
     };
     let visitor = &flood[last as usize];
-    let answer = solve(&asked.challenge, *visitor, asked.hardness);
+    let answer = solve(&puzzle.challenge, *visitor, puzzle.hardness);
     let message = SessionRequest {
         calls: vec![join(1, visitor, &answer)],
         ..SessionRequest::default()
     };
-    let (told, _) = converse(crowd, message).await;
-    assert!(matches!(told[&1], Told::Done(_)), "{told:?}");
-    came + 1
+    let (results, _) = exchange(crowd, message).await;
+    assert!(matches!(results[&1], Outcome::Done(_)), "{results:?}");
+    joined + 1
 }
 
-/// Who takes seats and lets them go again and again is asked for work as a visitor, by every node.
-pub async fn who_lets_holds_go_is_challenged(
+/// Every node challenges a visitor who repeatedly holds and releases seats.
+pub async fn check_hold_churn(
     event_id: u64,
     crowd: &Partner,
     keys: &mut Keys,
     (visitor, pass): &(Id, Pass),
 ) {
-    for _ in 0..LET_GO {
+    for _ in 0..RELEASES {
         let hold = keys.make();
         let held = crowd.hold(event_id, hold, *visitor, &pass.text, 1).await;
         assert_eq!(held, Ok(()));
         let release = Call::ReleaseHold { hold };
-        let released = crowd.client.call(event_id, keys.make(), release, LIMIT);
-        let released = released.await.expect("is answered");
+        let released = crowd.client.call(event_id, keys.make(), release, TIMEOUT);
+        let released = released.await.unwrap();
         assert!(matches!(released, Answer::Done { .. }));
     }
     let join = JoinRequest {
@@ -109,28 +108,24 @@ pub async fn who_lets_holds_go_is_challenged(
         visitor: visitor.to_vec().into(),
         ..JoinRequest::default()
     };
-    let until = Instant::now() + LIMIT;
-    for node in &crowd.plain {
+    let deadline = Instant::now() + TIMEOUT;
+    for node in &crowd.nodes {
         let mut node = node.clone();
-        // What became of holds is learned a moment later.
+        // Nodes learn of the released holds with a short delay.
         while node.join(join.clone()).await.is_ok() {
-            assert!(Instant::now() < until, "nothing is asked for");
+            assert!(Instant::now() < deadline, "the visitor is not challenged");
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
-        let refused = node
-            .join(join.clone())
-            .await
-            .expect_err("work is asked for");
-        let why = refused.get_error_details().error_info().cloned();
-        assert_eq!(why.expect("a reason").reason, "CHALLENGE_REQUIRED");
+        let refused = node.join(join.clone()).await;
+        assert_eq!(error_reason(refused), "CHALLENGE_REQUIRED");
     }
 }
 
-/// The work that a challenge asks for.
+/// Finds a proof of work for a challenge by brute force.
 fn solve(challenge: &str, visitor: Id, hardness: u32) -> [u8; 8] {
     let visitor = VisitorId(u128::from_be_bytes(visitor));
     (0_u64..)
         .map(u64::to_be_bytes)
         .find(|answer| ProofOfWork::zero_bits(challenge, visitor, answer) >= hardness)
-        .expect("there is one")
+        .unwrap()
 }

@@ -1,8 +1,8 @@
-//! Joining, asking and showing passes over the session stream.
+//! The step of the waiting-room test that joins, queries status and presents a pass over a session stream.
 
 use std::collections::BTreeMap;
 
-use proto::channel::v1::session_result::Result as Told;
+use proto::channel::v1::session_result::Result as Outcome;
 use proto::channel::v1::{
     JoinRequest, Place, RejectionReason, SessionCall, SessionRequest, StatusManyRequest,
     VisitorPhase, session_call,
@@ -14,24 +14,24 @@ use tools::load::{Call, Line};
 
 use super::Partner;
 
-/// Who join by session.
-pub const CAME: usize = 2;
+/// The number of visitors who join in this step.
+pub const JOINED: usize = 2;
 
-/// Joining, asking and showing passes over the session stream, as messages and packed.
-pub async fn by_session(event_id: u64, crowd: &Partner, keys: &mut Keys) {
-    let (one, other) = (keys.make(), keys.make());
+/// Uses both forms of call: nested protobuf messages, and the packed binary format.
+pub async fn check_calls(event_id: u64, crowd: &Partner, keys: &mut Keys) {
+    let (single, party) = (keys.make(), keys.make());
     let mut writer = Writer::default();
     let head = |call_id, key| Head {
         call_id,
         event: event_id,
         key,
     };
-    writer.join(head(1, [0; 16]), &one, 0);
+    writer.join(head(1, [0; 16]), &single, 0);
     let key = keys.make();
     let hold = Call::PlaceHold {
         pass: "of.no.key".into(),
         hold: key,
-        buyer: one,
+        buyer: single,
         ttl_s: 0,
         lines: vec![Line::best(1)],
     };
@@ -39,7 +39,7 @@ pub async fn by_session(event_id: u64, crowd: &Partner, keys: &mut Keys) {
     let bytes = |id: &Id| bytes::Bytes::copy_from_slice(id);
     let join = session_call::Call::Join(JoinRequest {
         event_id,
-        visitor: bytes(&other),
+        visitor: bytes(&party),
         party_size: 3,
         ..JoinRequest::default()
     });
@@ -54,7 +54,7 @@ pub async fn by_session(event_id: u64, crowd: &Partner, keys: &mut Keys) {
         call_id,
         call: Some(call),
     };
-    let first = SessionRequest {
+    let message = SessionRequest {
         calls: vec![
             call(3, join),
             call(4, status(vec![bytes(&crowd.ids[0]), bytes(&[9; 16])])),
@@ -62,40 +62,41 @@ pub async fn by_session(event_id: u64, crowd: &Partner, keys: &mut Keys) {
         ],
         packed: writer.take(),
     };
-    let (nested, packed) = converse(crowd, first).await;
+    let (nested, packed) = exchange(crowd, message).await;
     assert!(packed[&1].starts_with("Done"), "{packed:?}");
     let invalid = format!("reason: {}", RejectionReason::PassInvalid as i32);
     assert!(packed[&2].contains(&invalid), "{packed:?}");
-    assert!(matches!(nested[&3], Told::Done(_)), "{nested:?}");
-    let Told::Status(status) = &nested[&4] else {
+    assert!(matches!(nested[&3], Outcome::Done(_)), "{nested:?}");
+    let Outcome::Status(status) = &nested[&4] else {
         panic!("{nested:?}");
     };
     let phases: Vec<VisitorPhase> = status.places.iter().map(Place::phase).collect();
     assert_eq!(phases, [VisitorPhase::Lobby, VisitorPhase::Unknown]);
-    assert!(matches!(nested[&5], Told::Failed(_)), "{nested:?}");
-    let places = crowd.visitors.places(event_id, &[one, other]).await;
-    let parties: Vec<u32> = places.expect("told").iter().map(|p| p.party_size).collect();
+    assert!(matches!(nested[&5], Outcome::Failed(_)), "{nested:?}");
+    let places = crowd.visitors.places(event_id, &[single, party]).await;
+    let parties: Vec<u32> = places.unwrap().iter().map(|p| p.party_size).collect();
     assert_eq!(parties, [1, 3]);
 }
 
-/// The answers to one message of a session, by call.
-pub async fn converse(
+/// Sends one session message. Returns the results of its nested calls and the debug text of its packed calls' results,
+/// by call ID.
+pub async fn exchange(
     crowd: &Partner,
     message: SessionRequest,
-) -> (BTreeMap<u32, Told>, BTreeMap<u32, String>) {
+) -> (BTreeMap<u32, Outcome>, BTreeMap<u32, String>) {
     let (requests, queued) = tokio::sync::mpsc::channel(1);
-    requests.send(message).await.expect("is sent");
+    requests.send(message).await.unwrap();
     let mut session = crowd.session.clone();
     let stream = tokio_stream::wrappers::ReceiverStream::new(queued);
-    let mut answers = session.session(stream).await.expect("opens").into_inner();
+    let mut responses = session.session(stream).await.unwrap().into_inner();
     drop(requests);
     let (mut nested, mut packed) = (BTreeMap::new(), BTreeMap::new());
-    while let Some(response) = answers.message().await.expect("answers") {
+    while let Some(response) = responses.message().await.unwrap() {
         for result in response.results {
-            nested.insert(result.call_id, result.result.expect("says"));
+            nested.insert(result.call_id, result.result.unwrap());
         }
         for answer in Answers::new(&response.packed) {
-            let answer = answer.expect("is sound");
+            let answer = answer.unwrap();
             packed.insert(answer.call_id, format!("{:?}", answer.outcome));
         }
     }

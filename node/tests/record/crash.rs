@@ -7,34 +7,34 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use crate::released::pack;
-use crate::released::player::{LIMIT, Player};
+use crate::released::player::{Player, TIMEOUT};
 use crate::released::step::Step;
 
 const ATTEMPTS: usize = 60;
 /// More than the number of times that a call writes to the log.
 const WRITES_MAX: usize = 4;
 
-/// Kills the node after the call's first write, then its second, and so on, until the steps of `crash_at` get their
-/// answers. Each attempt starts from the same data.
+/// Kills the node after the call's first log write, then after its second, and so on, until the checks in `crash_at`
+/// get their expected responses. Each attempt starts from the same data.
 pub fn interrupt(player: &mut Player, step: &Step) {
     let data = player.local.folder().join("node-1");
-    let saved = tempfile::tempdir().expect("a directory");
+    let saved = tempfile::tempdir().unwrap();
     player.local.kill(0);
     replace(saved.path(), &data);
     for writes in (1..=WRITES_MAX).cycle().take(ATTEMPTS) {
         start(player);
         let mut log = read_log(&data);
         let _unanswered = send(player, step);
-        let (started, mut seen) = (Instant::now(), 0);
-        while seen < writes && started.elapsed() < Duration::from_secs(1) {
+        let (started, mut observed) = (Instant::now(), 0);
+        while observed < writes && started.elapsed() < Duration::from_secs(1) {
             let before = std::mem::replace(&mut log, read_log(&data));
-            seen += usize::from(before != log);
+            observed += usize::from(before != log);
         }
         player.local.kill(0);
         start(player);
         if step.crash_at.iter().all(|check| {
             player
-                .ask(check)
+                .attempt(check)
                 .is_some_and(|answer| player.is_expected(check, &answer))
         }) {
             return;
@@ -47,16 +47,14 @@ pub fn interrupt(player: &mut Player, step: &Step) {
 
 fn start(player: &mut Player) {
     player.local.restart(0).expect("the node starts");
-    player.local.wait_ready(0, LIMIT).expect("gets ready");
+    player.local.wait_ready(0, TIMEOUT).unwrap();
     // New leaders write entries of their own.
     std::thread::sleep(Duration::from_secs(1));
 }
 
 fn send(player: &Player, step: &Step) -> TcpStream {
-    let (address, key) = (
-        &player.local.nodes()[0].http_address,
-        player.local.operator_key(),
-    );
+    let address = &player.local.nodes()[0].http_address;
+    let key = player.local.operator_key();
     let (call, (_, body)) = (player.fill(&step.call), player.body(step));
     let head = format!(
         "{call} HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {key}\r\ncontent-length: {}\r\n\r\n",
@@ -65,7 +63,7 @@ fn send(player: &Player, step: &Step) -> TcpStream {
     let mut stream = TcpStream::connect(address).expect("the node listens");
     stream
         .write_all(&[head.as_bytes(), &body].concat())
-        .expect("is sent");
+        .unwrap();
     stream
 }
 
@@ -77,7 +75,7 @@ fn read_log(data: &Path) -> Vec<Vec<u8>> {
 }
 
 fn replace(directory: &Path, source: &Path) {
-    std::fs::remove_dir_all(directory).expect("can be removed");
+    std::fs::remove_dir_all(directory).unwrap();
     let copied = Command::new("cp")
         .arg("-a")
         .args([source, directory])

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::ask::{Caller, FORM};
-use super::step::Answered;
+use super::http::{FORM, HttpClient};
+use super::step::Outcome;
 
 const REDIRECTS_MAX: usize = 5;
 
@@ -19,41 +19,44 @@ pub struct Browser {
 }
 
 impl Browser {
-    /// Opens a path, or the current one for `.`, and posts `form` if it is an object. The answer has the last `url` and
-    /// its `text`.
-    pub fn open(&mut self, shop: &str, path: &str, form: &Value) -> Answered {
+    /// Opens a path, or the current one for `.`, and posts `form` if it is an object. The result's body has the final
+    /// `url` and the page's `text`.
+    pub fn open(&mut self, shop: &str, path: &str, form: &Value) -> Outcome {
         if path != "." {
             path.clone_into(&mut self.url);
         }
         let mut form = form.as_object().map(|typed| self.fill_in(typed));
-        let (caller, origin) = (Caller::without_redirects(shop), format!("http://{shop}"));
+        let (caller, origin) = (
+            HttpClient::without_redirects(shop),
+            format!("http://{shop}"),
+        );
         for _ in 0..REDIRECTS_MAX {
             let cookies = self.cookies.join("; ");
             let headers = [("content-type", FORM), ("cookie", &cookies)];
             let method = if form.is_some() { "POST" } else { "GET" };
             let body = form.take().unwrap_or_default();
-            let answer = caller.send("", method, &self.url, &headers, body.as_bytes());
-            for cookie in answer.headers.get_all("set-cookie") {
-                self.set_cookie(cookie.to_str().expect("is text"));
+            let response = caller.send("", method, &self.url, &headers, body.as_bytes());
+            for cookie in response.headers.get_all("set-cookie") {
+                self.set_cookie(cookie.to_str().unwrap());
             }
-            if let Some(location) = answer.headers.get("location") {
-                let location = location.to_str().expect("is text");
+            if let Some(location) = response.headers.get("location") {
+                let location = location.to_str().unwrap();
                 self.url = location.trim_start_matches(&origin).to_owned();
                 if self.url.starts_with('/') {
                     continue;
                 }
             }
-            self.page = String::from_utf8_lossy(&answer.body).into();
+            self.page = String::from_utf8_lossy(&response.body).into();
             let body = json!({ "url": self.url, "text": self.page });
-            return Answered::new(answer.status, &answer.kind, body);
+            return Outcome::new(response.status, &response.content_type, body);
         }
         panic!("{path} redirects too often");
     }
 
     fn set_cookie(&mut self, header: &str) {
-        let cookie = header.split(';').next().expect("has a value");
-        let name = cookie.split_inclusive('=').next().expect("has a name");
-        self.cookies.retain(|known| !known.starts_with(name));
+        let cookie = header.split(';').next().unwrap();
+        let name = cookie.split_inclusive('=').next().unwrap();
+        self.cookies.retain(|old| !old.starts_with(name));
         self.cookies.push(cookie.to_owned());
     }
 
@@ -67,6 +70,6 @@ impl Browser {
                 fields.entry(name).or_insert(value.into());
             }
         }
-        serde_urlencoded::to_string(fields).expect("is a form")
+        serde_urlencoded::to_string(fields).unwrap()
     }
 }

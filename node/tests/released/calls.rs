@@ -1,15 +1,16 @@
-//! Replays scripts: HTTP calls, rpcs, command lines and webhooks, each with the shape of the release's answer.
+//! Replays a release's recorded scripts of HTTP calls, rpcs, command lines and webhooks. Each response must fit the
+//! *shape* (fields and types) that the release returned.
 
 use std::path::Path;
 use std::time::Instant;
 
-use super::player::{LIMIT, Player, back_off};
+use super::player::{Player, TIMEOUT, back_off};
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
-use super::step::{Answered, Step};
+use super::step::{Outcome, Step};
 use super::{metrics, shape};
 use crate::support::program::ONSALE;
 
-/// Each broken step waits for `LIMIT`, so the replay stops after a few.
+/// Each broken step waits for `TIMEOUT`, so the replay stops after a few.
 const BROKEN_STEPS_MAX: usize = 3;
 
 #[test]
@@ -31,7 +32,7 @@ fn replay_calls(release: Release) {
     let mut player = Player::start(release, Path::new(ONSALE));
     replay(&mut player, "calls.jsonl");
     let missing = eventually(|| (metrics::missing(release, &player.metrics()), true));
-    release.assert_kept(missing.as_slice());
+    release.assert_compatible(missing.as_slice());
 }
 
 /// Plays a script, and compares the answers with those of the release.
@@ -39,49 +40,46 @@ pub fn replay(player: &mut Player, script: &str) {
     let (release, mut broken) = (player.release, Vec::new());
     for step in release.lines::<Step>(script) {
         broken.extend(eventually(|| {
-            let (Some(today), Some(released)) = (player.play(&step), &step.answer) else {
+            let (Some(current), Some(released)) = (player.play(&step), &step.answer) else {
                 return (Vec::new(), false);
             };
-            // The index or the map of a node may be a moment behind, and a group may be between two leaders.
-            let may_pass = step.only_reads() || released.is_success() && !today.is_success();
-            (differences(&step, released, &today), may_pass)
+            // A node's index or cluster map may lag briefly, and a group may be electing a leader.
+            let may_retry = step.is_read_only() || released.is_success() && !current.is_success();
+            (differences(&step, released, &current), may_retry)
         }));
         if broken.len() >= BROKEN_STEPS_MAX {
-            release.assert_kept(&broken);
+            release.assert_compatible(&broken);
         }
     }
-    release.assert_kept(&broken);
+    release.assert_compatible(&broken);
 }
 
-/// Repeats a check that returns its differences and whether they may pass. Returns those that stay, as one text.
+/// Repeats a check, which returns its differences and whether they may be transient. Returns those that persist, one
+/// per line.
 fn eventually(mut check: impl FnMut() -> (Vec<String>, bool)) -> Option<String> {
     let started = Instant::now();
     loop {
-        let (found, may_pass) = check();
-        if found.is_empty() {
+        let (problems, may_retry) = check();
+        if problems.is_empty() {
             return None;
-        } else if !may_pass || started.elapsed() > LIMIT {
-            return Some(found.join("\n"));
+        } else if !may_retry || started.elapsed() > TIMEOUT {
+            return Some(problems.join("\n"));
         }
         back_off(started);
     }
 }
 
-fn differences(step: &Step, released: &Answered, today: &Answered) -> Vec<String> {
+fn differences(step: &Step, released: &Outcome, current: &Outcome) -> Vec<String> {
     let name = step.name();
-    if (released.status, &released.kind) != (today.status, &today.kind) {
+    if (released.status, &released.kind) != (current.status, &current.kind) {
         let was = format!("{} {}", released.status, released.kind);
         return vec![format!(
-            "{name}: was answered {was}, and now {} {}: {}",
-            today.status, today.kind, today.body
+            "{name}: returned {was}, and now returns {} {}: {}",
+            current.status, current.kind, current.body
         )];
     }
     let mut broken = Vec::new();
-    shape::compare(
-        &released.body,
-        &shape::of(&today.body),
-        &format!("{name}: answer"),
-        &mut broken,
-    );
+    let (actual, path) = (shape::infer(&current.body), format!("{name}: response"));
+    shape::compare(&released.body, &actual, &path, &mut broken);
     broken
 }

@@ -33,7 +33,7 @@ pub struct Argument {
     env: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     delimiter: Option<char>,
-    /// The least and the most values after it; no most means any number.
+    /// The minimum and maximum number of values. A maximum of `None` means unlimited.
     takes: (usize, Option<usize>),
     #[serde(skip_serializing_if = "Vec::is_empty")]
     values: Vec<String>,
@@ -48,23 +48,23 @@ pub struct Argument {
 #[test]
 fn command_lines_of_f52b6d6e_are_accepted() {
     let released = F52B6D6E.lines("commands.jsonl");
-    F52B6D6E.assert_kept(&differences(&released, cli::Cli::command()));
+    F52B6D6E.assert_compatible(&differences(&released, cli::Cli::command()));
 }
 
 #[test]
 fn command_lines_of_d47903f1_are_accepted() {
     let released = D47903F1.lines("commands.jsonl");
-    D47903F1.assert_kept(&differences(&released, cli::Cli::command()));
+    D47903F1.assert_compatible(&differences(&released, cli::Cli::command()));
 }
 
 /// Lists a command and all its subcommands.
 pub fn describe(mut root: Command) -> Vec<Subcommand> {
     root.build();
-    let (mut described, mut left) = (Vec::new(), vec![(Vec::new(), &root, None)]);
-    while let Some((words, command, parent)) = left.pop() {
+    let (mut described, mut stack) = (Vec::new(), vec![(Vec::new(), &root, None)]);
+    while let Some((words, command, parent)) = stack.pop() {
         let is_inherited = |arg: &Arg| {
-            let mut above = parent.into_iter().flat_map(Command::get_arguments);
-            above.any(|other| other.is_global_set() && other.get_id() == arg.get_id())
+            let mut parent_args = parent.into_iter().flat_map(Command::get_arguments);
+            parent_args.any(|other| other.is_global_set() && other.get_id() == arg.get_id())
         };
         let own = command.get_arguments();
         let own = own.filter(|arg| arg.get_id() != "help" && !is_inherited(arg));
@@ -75,14 +75,14 @@ pub fn describe(mut root: Command) -> Vec<Subcommand> {
             arguments: own.map(argument).collect(),
             needs_one_of: needs_one_of.map(Iterator::collect).collect(),
         });
-        for below in command.get_subcommands() {
-            if below.get_name() != "help" {
-                let words = [&words[..], &[below.get_name().to_owned()]].concat();
-                left.push((words, below, Some(command)));
+        for child in command.get_subcommands() {
+            if child.get_name() != "help" {
+                let words = [&words[..], &[child.get_name().to_owned()]].concat();
+                stack.push((words, child, Some(command)));
             }
         }
     }
-    described.sort_by(|one, other| one.words.cmp(&other.words));
+    described.sort_by(|a, b| a.words.cmp(&b.words));
     described
 }
 
@@ -93,7 +93,7 @@ fn name(arg: &Arg) -> String {
     }
 }
 
-fn is_called(arg: &Arg, old: &str) -> bool {
+fn has_name(arg: &Arg, old: &str) -> bool {
     let aliases = arg.get_all_aliases().unwrap_or_default();
     let is_alias = |old| aliases.contains(&old);
     name(arg) == old || old.strip_prefix("--").is_some_and(is_alias)
@@ -101,15 +101,15 @@ fn is_called(arg: &Arg, old: &str) -> bool {
 
 fn argument(arg: &Arg) -> Argument {
     let takes = arg.get_num_args().expect("the command is built");
-    let most = Some(takes.max_values()).filter(|most| *most != usize::MAX);
+    let max = Some(takes.max_values()).filter(|max| *max != usize::MAX);
     let values = arg.get_possible_values();
     Argument {
         name: name(arg),
         short: arg.get_short(),
         env: arg.get_env().map(|name| name.to_string_lossy().into()),
         delimiter: arg.get_value_delimiter(),
-        takes: (takes.min_values(), most),
-        values: values.iter().map(|one| one.get_name().into()).collect(),
+        takes: (takes.min_values(), max),
+        values: values.iter().map(|it| it.get_name().into()).collect(),
         required: arg.is_required_set(),
         repeats: matches!(arg.get_action(), ArgAction::Append | ArgAction::Count),
         global: arg.is_global_set(),
@@ -128,10 +128,10 @@ fn differences(released: &[Subcommand], mut root: Command) -> Vec<String> {
     root.build();
     let mut broken = Vec::new();
     for old in released {
-        let found = (old.words.iter()).try_fold(&root, |above, word| above.find_subcommand(word));
+        let found = (old.words.iter()).try_fold(&root, |parent, word| parent.find_subcommand(word));
         let changes = found.map_or(vec!["is gone".to_owned()], |new| changes(old, new));
-        let at = [&["onsale".to_owned()], &old.words[..]].concat().join(" ");
-        broken.extend(changes.iter().map(|change| format!("{at} {change}")));
+        let path = [&["onsale".to_owned()], &old.words[..]].concat().join(" ");
+        broken.extend(changes.iter().map(|change| format!("{path} {change}")));
     }
     broken
 }
@@ -141,21 +141,21 @@ fn changes(old: &Subcommand, new: &Command) -> Vec<String> {
     if new.is_subcommand_required_set() && !old.needs_subcommand {
         changes.push("now requires a subcommand".to_owned());
     }
-    for was in &old.arguments {
-        let found = new.get_arguments().find(|arg| is_called(arg, &was.name));
-        let lost = found.map_or(vec!["is gone".to_owned()], |arg| losses(was, arg));
-        changes.extend(lost.iter().map(|loss| format!("{} {loss}", was.name)));
+    for old_arg in &old.arguments {
+        let found = new.get_arguments().find(|arg| has_name(arg, &old_arg.name));
+        let lost = found.map_or(vec!["is gone".to_owned()], |arg| losses(old_arg, arg));
+        changes.extend(lost.iter().map(|loss| format!("{} {loss}", old_arg.name)));
     }
     for arg in new.get_arguments().filter(|arg| arg.is_required_set()) {
-        if !(old.arguments.iter()).any(|was| was.required && is_called(arg, &was.name)) {
+        if !(old.arguments.iter()).any(|old_arg| old_arg.required && has_name(arg, &old_arg.name)) {
             changes.push(format!("{} is now required", name(arg)));
         }
     }
     for group in required_groups(new) {
-        let is_member = |name: &String| group.iter().any(|arg| is_called(arg, name));
-        let was_given = (old.needs_one_of.iter()).any(|names| names.iter().all(is_member))
-            || (old.arguments.iter()).any(|was| was.required && is_member(&was.name));
-        if !was_given {
+        let is_member = |name: &String| group.iter().any(|arg| has_name(arg, name));
+        let was_required = (old.needs_one_of.iter()).any(|names| names.iter().all(is_member))
+            || (old.arguments.iter()).any(|old_arg| old_arg.required && is_member(&old_arg.name));
+        if !was_required {
             let names: Vec<String> = group.into_iter().map(name).collect();
             changes.push(format!("now requires one of {}", names.join(", ")));
         }
@@ -163,11 +163,12 @@ fn changes(old: &Subcommand, new: &Command) -> Vec<String> {
     changes
 }
 
+/// Lists the ways in which an argument accepts less than its released version.
 fn losses(old: &Argument, arg: &Arg) -> Vec<String> {
     let new = argument(arg);
     let shorts = arg.get_all_short_aliases().unwrap_or_default();
     let is_short = |short| new.short == Some(short) || shorts.contains(&short);
-    let most = |argument: &Argument| argument.takes.1.unwrap_or(usize::MAX);
+    let max = |argument: &Argument| argument.takes.1.unwrap_or(usize::MAX);
     // clap has one variable for each argument, so the commands read this released one themselves. `edge::cli` tests it.
     let is_env_renamed = old.env.as_deref() == Some("ONSALE_AUTHORITY")
         && new.env.as_deref() == Some("ONSALE_CA_CERT");
@@ -176,7 +177,7 @@ fn losses(old: &Argument, arg: &Arg) -> Vec<String> {
         (old.short.is_none_or(is_short), "has lost its short name"),
         (old.env.is_none() || old.env == new.env || is_env_renamed, "has lost its environment variable"),
         (old.delimiter.is_none() || old.delimiter == new.delimiter, "has lost its delimiter"),
-        (new.takes.0 <= old.takes.0 && most(&new) >= most(old), "takes another number of values"),
+        (new.takes.0 <= old.takes.0 && max(&new) >= max(old), "takes another number of values"),
         (new.values.is_empty() || !old.values.is_empty(), "now accepts only listed values"),
         (new.repeats || !old.repeats, "cannot be repeated"),
         (new.global || !old.global, "is no longer global"),
@@ -185,7 +186,7 @@ fn losses(old: &Argument, arg: &Arg) -> Vec<String> {
     let mut losses: Vec<String> = failed.map(|(_, loss)| loss.to_owned()).collect();
     let accepted = arg.get_possible_values();
     for value in &old.values {
-        if !accepted.is_empty() && !accepted.iter().any(|one| one.matches(value, false)) {
+        if !accepted.is_empty() && !accepted.iter().any(|it| it.matches(value, false)) {
             losses.push(format!("has lost the value {value}"));
         }
     }

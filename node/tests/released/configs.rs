@@ -1,4 +1,5 @@
-//! Configuration files that were released, and one that names every key there was: a node starts with each.
+//! Checks that a node starts with each configuration file that a release shipped, and with one that sets every key of
+//! that release.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -33,46 +34,44 @@ pub fn start_all(release: Release, program: &Path) {
         &["every_key.toml"],
         &["three/1.toml", "three/2.toml", "three/3.toml"],
     ] {
-        let directory = tempfile::tempdir().expect("a directory");
+        let directory = tempfile::tempdir().unwrap();
         let mut ports = Ports::default();
-        let written = files.iter().map(|name| {
+        let paths = files.iter().map(|name| {
             let text = ports.replace(&release.text(&format!("config/{name}")));
             let text = if text.contains("data_dir = ") {
                 text
             } else {
                 format!("{text}\n[node]\ndata_dir = \"data\"\n{}", ports.addresses())
             };
-            let file = Path::new(name).file_name().expect("has a name");
+            let file = Path::new(name).file_name().unwrap();
             let file = directory.path().join(file);
-            std::fs::write(&file, anchored(&text, directory.path())).expect("can be written");
+            std::fs::write(&file, rebase_paths(&text, directory.path())).unwrap();
             file
         });
-        let written: Vec<PathBuf> = written.collect();
-        // Certificates expire, so they are made now, by the command that the files name.
-        if release
-            .text(&format!("config/{}", files[0]))
-            .contains("= \"certs")
-        {
+        let paths: Vec<PathBuf> = paths.collect();
+        // Certificates expire, so they are generated now, with the command that the files mention.
+        let first = release.text(&format!("config/{}", files[0]));
+        if first.contains("= \"certs") {
             let mut init = Command::new(program);
-            let made = init.args(["certs", "init"]).current_dir(&directory);
-            let made = made.output().expect("the program starts");
-            assert!(made.status.success(), "release {release}: {made:?}");
+            init.args(["certs", "init"]).current_dir(&directory);
+            let output = init.output().expect("the program starts");
+            assert!(output.status.success(), "release {release}: {output:?}");
         }
-        if let Err(error) = Local::resume(program.to_owned(), &written) {
-            release.assert_kept(&[format!("no node starts with {files:?}: {error:#}")]);
+        if let Err(error) = Local::resume(program.to_owned(), &paths) {
+            release.assert_compatible(&[format!("no node starts with {files:?}: {error:#}")]);
         }
     }
 }
 
-/// Moves the relative paths of a configuration into a directory.
-fn anchored(text: &str, directory: &Path) -> String {
+/// Makes the relative paths of a configuration absolute, under `directory`.
+fn rebase_paths(text: &str, directory: &Path) -> String {
     ["data", "certs"].iter().fold(text.to_owned(), |text, top| {
-        let inside = format!("= \"{}/{top}", directory.display());
-        text.replace(&format!("= \"{top}"), &inside)
+        let absolute = format!("= \"{}/{top}", directory.display());
+        text.replace(&format!("= \"{top}"), &absolute)
     })
 }
 
-/// A key that is read and forgotten would start a node too.
+/// Starting is not enough, because a node also starts if a key is accepted but ignored.
 #[test]
 fn configuration_keys_keep_their_values() {
     for (release, name) in [
@@ -82,41 +81,43 @@ fn configuration_keys_keep_their_values() {
         (D47903F1, "config/every_key.toml"),
         (D47903F1, "config/every_service.toml"),
     ] {
-        let released: Value = toml::from_str(&release.text(name)).expect("is TOML");
+        let released: Value = toml::from_str(&release.text(name)).unwrap();
         let mut lost = Vec::new();
         match Config::read(&release.path(name)) {
-            Ok(read) => {
-                let today = Value::try_from(read).expect("can be written");
-                compare(&released, &today, "", &mut lost);
+            Ok(config) => {
+                let current = Value::try_from(config).unwrap();
+                compare(&released, &current, "", &mut lost);
             }
             Err(error) => lost.push(error.to_string()),
         }
-        release.assert_kept(&lost);
+        release.assert_compatible(&lost);
     }
 }
 
-fn compare(released: &Value, today: &Value, at: &str, lost: &mut Vec<String>) {
-    match (released, today) {
-        (Value::Table(released), Value::Table(today)) => {
+fn compare(released: &Value, current: &Value, path: &str, lost: &mut Vec<String>) {
+    match (released, current) {
+        (Value::Table(released), Value::Table(current)) => {
             for (key, value) in released {
-                let at = format!("{at}.{key}");
-                match today.get(key) {
-                    Some(today) => compare(value, today, &at, lost),
-                    None => lost.push(format!("the key {} is gone", &at[1..])),
+                let path = format!("{path}.{key}");
+                match current.get(key) {
+                    Some(current) => compare(value, current, &path, lost),
+                    None => lost.push(format!("the key {} is gone", &path[1..])),
                 }
             }
         }
-        (Value::Array(released), Value::Array(today)) if released.len() == today.len() => {
-            for (released, today) in released.iter().zip(today) {
-                compare(released, today, at, lost);
+        (Value::Array(released), Value::Array(current)) if released.len() == current.len() => {
+            for (released, current) in released.iter().zip(current) {
+                compare(released, current, path, lost);
             }
         }
-        (released, today) if released == today => {}
-        (released, today) => lost.push(format!("{} = {released} is read as {today}", &at[1..])),
+        (released, current) if released == current => {}
+        (released, current) => {
+            lost.push(format!("{} = {released} is read as {current}", &path[1..]))
+        }
     }
 }
 
-/// Free ports in place of those that the files name.
+/// Maps the ports in the files to free ones.
 #[derive(Default)]
 struct Ports(BTreeMap<String, u16>);
 
@@ -133,14 +134,14 @@ impl Ports {
         replaced
     }
 
-    /// The same for the same port.
+    /// Returns a free address, which is always the same for a given original port.
     fn address(&mut self, port: &str) -> String {
         let free = || ports::free(|_| false).expect("a port is free")[0];
         let port = self.0.entry(port.to_owned()).or_insert_with(free);
         format!("127.0.0.1:{port}")
     }
 
-    /// Of a file that leaves them out.
+    /// Returns address settings for a file that omits them.
     fn addresses(&mut self) -> String {
         let keys = [("peer", "7300"), ("partner", "7100"), ("http", "7200")];
         keys.map(|(key, port)| format!("{key}_address = \"{}\"\n", self.address(port)))

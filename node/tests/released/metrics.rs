@@ -1,44 +1,40 @@
-//! Names, types and labels of metrics: boards and alarms are written against them.
+//! Compares the names, types and labels of metrics with a release's, because dashboards and alerts depend on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::release::Release;
 
-/// Name to type and labels.
+/// Maps each metric's name to its type and labels.
 type Metrics = BTreeMap<String, (String, BTreeSet<String>)>;
 
-/// A line each in `metrics.txt`: name, type, labels.
-pub fn write(text: &str) -> String {
+/// Converts a scrape to the format of `metrics.txt`: one line per metric, with its name, type and labels.
+pub fn summarise(text: &str) -> String {
     let line = |(name, (kind, labels)): (String, (String, BTreeSet<String>))| {
         let labels: Vec<String> = labels.into_iter().collect();
-        format!(
-            "{}\n",
-            format!("{name} {kind} {}", labels.join(" ")).trim_end()
-        )
+        let line = format!("{name} {kind} {}", labels.join(" "));
+        format!("{}\n", line.trim_end())
     };
-    told(text).into_iter().map(line).collect()
+    parse(text).into_iter().map(line).collect()
 }
 
-/// What was told by the released program and is not today.
+/// Lists the metrics, types and labels that the release exported and this scrape lacks.
 pub fn missing(release: Release, text: &str) -> Vec<String> {
-    let today = told(text);
+    let current = parse(text);
     let released = release.text("metrics.txt");
     let mut missing = Vec::new();
     for line in released.lines() {
         let mut words = line.split(' ');
-        let (name, kind) = (
-            words.next().unwrap_or_default(),
-            words.next().unwrap_or_default(),
-        );
-        match today.get(name) {
+        let name = words.next().unwrap_or_default();
+        let kind = words.next().unwrap_or_default();
+        match current.get(name) {
             None => missing.push(format!("the metric {name} is gone")),
-            Some((now, _)) if now != kind => {
-                missing.push(format!("the metric {name} was a {kind} and is a {now}"))
-            }
+            Some((new_kind, _)) if new_kind != kind => missing.push(format!(
+                "the metric {name} was a {kind} and is a {new_kind}"
+            )),
             Some((_, labels)) => {
-                let gone = words.filter(|label| !labels.contains(*label));
+                let lost = words.filter(|label| !labels.contains(*label));
                 missing.extend(
-                    gone.map(|label| format!("the metric {name} has lost its label {label}")),
+                    lost.map(|label| format!("the metric {name} has lost its label {label}")),
                 );
             }
         }
@@ -46,12 +42,12 @@ pub fn missing(release: Release, text: &str) -> Vec<String> {
     missing
 }
 
-/// Reads the text format of Prometheus.
-fn told(text: &str) -> Metrics {
+/// Parses Prometheus's text format.
+fn parse(text: &str) -> Metrics {
     let mut metrics = Metrics::new();
     for line in text.lines() {
         if let Some(rest) = line.strip_prefix("# TYPE ") {
-            let (name, kind) = rest.split_once(' ').expect("a name and a type");
+            let (name, kind) = rest.split_once(' ').unwrap();
             let fresh = || (kind.to_owned(), BTreeSet::new());
             metrics.entry(name.to_owned()).or_insert_with(fresh);
         } else if let Some((name, labels)) = line.split_once('{').filter(|_| !line.starts_with('#'))
@@ -59,21 +55,17 @@ fn told(text: &str) -> Metrics {
             let base = ["_bucket", "_sum", "_count"]
                 .iter()
                 .find_map(|end| name.strip_suffix(end));
-            let of = base
+            let family = base
                 .filter(|base| metrics.contains_key(*base))
                 .unwrap_or(name);
-            let (_, known) = metrics.get_mut(of).expect("its type stands above");
-            // Values may have commas in them, but no `="`.
+            let (_, label_names) = metrics.get_mut(family).expect("the TYPE line comes first");
+            // A label's value may contain commas, but not `="`.
             let names = labels
                 .split("=\"")
                 .map(|part| part.rsplit([',', '"']).next().unwrap_or(part));
             let count = labels.matches("=\"").count();
-            known.extend(
-                names
-                    .take(count)
-                    .filter(|name| *name != "le")
-                    .map(str::to_owned),
-            );
+            let names = names.take(count).filter(|name| *name != "le");
+            label_names.extend(names.map(str::to_owned));
         }
     }
     metrics

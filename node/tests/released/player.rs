@@ -14,29 +14,29 @@ use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
 use tools::load::{Call, Line};
 use tools::local::Local;
-use tools::local::api::moment_in;
+use tools::local::api::time_in;
 use tools::local::provider::{Running, press};
 
-use super::ask::{Caller, FORM, JSON};
 use super::browser::Browser;
+use super::http::{FORM, HttpClient, JSON};
 use super::pack;
 use super::release::Release;
 use super::rpc::Partner;
 use super::services::Services;
 use super::shop::Shop;
-use super::step::{Answered, Step};
+use super::step::{Outcome, Step};
 use crate::support::nodes::start_program;
 
-/// What happens by itself has happened within this.
-pub const LIMIT: Duration = Duration::from_secs(60);
-/// The `kind` of the answers of command lines and of rpcs, whose status is 0 on success.
+/// How long to wait for background work.
+pub const TIMEOUT: Duration = Duration::from_secs(60);
+/// The `kind` of the outcome of a command line, and of an rpc. Their status is 0 on success.
 const PROCESS: &str = "process";
 const GRPC: &str = "application/grpc";
 
 pub struct Player {
     pub local: Local,
-    /// The values that names in steps stand for.
-    pub known: BTreeMap<String, Value>,
+    /// The values of the `{name}` placeholders in steps.
+    pub vars: BTreeMap<String, Value>,
     pub partner: Partner,
     pub browsers: BTreeMap<String, Browser>,
     pub release: Release,
@@ -51,13 +51,13 @@ pub struct Player {
 }
 
 impl Player {
-    /// Starts a node of its own.
+    /// Starts a new node to play on.
     pub fn start(release: Release, program: &Path) -> Player {
-        let directory = tempfile::tempdir().expect("a directory");
+        let directory = tempfile::tempdir().unwrap();
         let services = Services::start(mocks::listen());
         let mut base = Config::default();
         services.configure(&mut base, &directory.path().join("backup"));
-        // Else the second node could not be drained again.
+        // Otherwise the second node could not be drained.
         base.cluster.replicas = 1;
         base.node.site = "west".into();
         // Other tests leave no idle CPU time for emails.
@@ -78,33 +78,34 @@ impl Player {
     ) -> Player {
         Player {
             local,
-            known: BTreeMap::new(),
+            vars: BTreeMap::new(),
             browsers: BTreeMap::new(),
-            timeout: LIMIT,
+            timeout: TIMEOUT,
             partner: Partner::new(release),
             release,
             program: program.to_owned(),
             services,
             provider: None,
             directory,
-            runtime: tokio::runtime::Runtime::new().expect("a runtime"),
+            runtime: tokio::runtime::Runtime::new().unwrap(),
         }
     }
 
-    /// Returns the answer; an `act` has none.
-    pub fn play(&mut self, step: &Step) -> Option<Answered> {
+    /// Repeats a step until its conditions hold, and saves the variables in its `keep`. Returns `None` for an `act`.
+    pub fn play(&mut self, step: &Step) -> Option<Outcome> {
         if !step.act.is_empty() {
             self.act(&self.fill(&step.act), &step.body);
             return None;
         }
         let (started, mut last) = (Instant::now(), None);
         loop {
-            match self.ask(step) {
+            match self.attempt(step) {
                 Some(answer) if self.is_expected(step, &answer) => {
-                    let kept = step.keep.iter();
-                    let kept =
-                        kept.filter_map(|(name, part)| Some((name.clone(), answer.part(part)?)));
-                    self.known.extend(kept);
+                    for (name, part) in &step.keep {
+                        if let Some(value) = answer.select(part) {
+                            self.vars.insert(name.clone(), value);
+                        }
+                    }
                     return Some(answer);
                 }
                 Some(answer) => last = Some(format!("{} {}", answer.status, answer.body)),
@@ -123,30 +124,30 @@ impl Player {
         }
     }
 
-    pub fn is_expected(&self, step: &Step, answer: &Answered) -> bool {
+    pub fn is_expected(&self, step: &Step, answer: &Outcome) -> bool {
         let has_value = |(part, value): (&String, &Value)| {
-            let found = answer.part(part).unwrap_or_default();
+            let actual = answer.select(part).unwrap_or_default();
             if value.is_null() {
-                !found.is_null()
+                !actual.is_null()
             } else {
-                found == self.fill_value(value)
+                actual == self.fill_value(value)
             }
         };
         let has_text = |text: &String| answer.body.to_string().contains(&self.fill(text));
         step.until.iter().all(has_value) && step.contains.iter().all(has_text)
     }
 
-    /// Returns the metrics of the nodes that run.
+    /// Returns the concatenated metrics of all nodes.
     pub fn metrics(&self) -> String {
         let texts = self.local.nodes().iter().map(|node| {
-            let caller = Caller::new(&node.http_address);
-            String::from_utf8(caller.ask("", "GET", "/metrics", &[]).body).expect("is text")
+            let caller = HttpClient::new(&node.http_address);
+            String::from_utf8(caller.call("", "GET", "/metrics", &[]).body).unwrap()
         });
         texts.collect()
     }
 
-    /// Returns `None` while a webhook has not arrived.
-    pub fn ask(&mut self, step: &Step) -> Option<Answered> {
+    /// Runs a step once. Returns `None` if it waits for a webhook that has not arrived.
+    pub fn attempt(&mut self, step: &Step) -> Option<Outcome> {
         if !step.shop.is_empty() {
             return Some(self.browse(step));
         }
@@ -156,44 +157,44 @@ impl Player {
         if let Some((destination, kind)) = step.webhook.split_once(' ') {
             let webhook = self.services.take_webhook(destination, kind)?;
             let status = if webhook.is_authentic { 200 } else { 401 };
-            Some(Answered::new(
-                status,
-                &webhook.content_type,
-                webhook.payload,
-            ))
+            Some(Outcome::new(status, &webhook.content_type, webhook.payload))
         } else if let Some((method, path)) = step.call.split_once(' ') {
             let (kind, body) = self.body(step);
-            let (caller, path) = (Caller::new(&node.http_address), self.fill(path));
+            let (caller, path) = (HttpClient::new(&node.http_address), self.fill(path));
             let mut headers = vec![("content-type", kind)];
             headers.extend(step.headers.iter().map(|(name, value)| (&**name, &**value)));
             let answer = caller.send(&key(operator), method, &path, &headers, &body);
-            Some(Answered::new(answer.status, &answer.kind, answer.json()))
+            Some(Outcome::new(
+                answer.status,
+                &answer.content_type,
+                answer.json(),
+            ))
         } else if !step.rpc.is_empty() {
             let (key, request) = (key("{partner_key}"), self.fill_value(&step.body));
-            let called = (self.partner).call(&node.partner_address, &key, &step.rpc, &request);
-            Some(match called {
-                Ok(response) => Answered::new(0, GRPC, response),
-                Err(reason) => Answered::new(1, GRPC, json!({ "reason": reason })),
+            let result = (self.partner).call(&node.partner_address, &key, &step.rpc, &request);
+            Some(match result {
+                Ok(response) => Outcome::new(0, GRPC, response),
+                Err(reason) => Outcome::new(1, GRPC, json!({ "reason": reason })),
             })
         } else {
             let (url, key) = (format!("http://{}", node.http_address), key(operator));
             let mut command = Command::new(&self.program);
-            let words = if step.ctl.is_empty() {
+            let args = if step.ctl.is_empty() {
                 command.env("ONSALE_URL", url).env("ONSALE_KEY", key);
                 &step.run
             } else {
                 command.args(["ctl", "--json", "--url", &url, "--key", &key]);
                 &step.ctl
             };
-            command.args(words.split_whitespace().map(|word| self.fill(word)));
+            command.args(args.split_whitespace().map(|word| self.fill(word)));
             let output = command.current_dir(&self.directory).output();
             let output = output.expect("the program starts");
-            let status = output.status.code().expect("was not killed");
+            let status = output.status.code().unwrap();
             if status != 0 {
-                eprintln!("{words}: {}", String::from_utf8_lossy(&output.stderr));
+                eprintln!("{args}: {}", String::from_utf8_lossy(&output.stderr));
             }
             let body = serde_json::from_slice(&output.stdout).unwrap_or_default();
-            Some(Answered::new(status as u16, PROCESS, body))
+            Some(Outcome::new(status as u16, PROCESS, body))
         }
     }
 
@@ -201,20 +202,20 @@ impl Player {
     pub fn body(&self, step: &Step) -> (&'static str, Vec<u8>) {
         if !step.file.is_empty() {
             let content = std::fs::read(self.release.path(&step.file));
-            return ("application/octet-stream", content.expect("is recorded"));
+            return ("application/octet-stream", content.unwrap());
         }
         let (kind, text) = match (self.fill_value(&step.body), self.fill_value(&step.form)) {
             _ if !step.text.is_empty() => ("text/plain", self.fill(&step.text)),
             (Value::Null, Value::Null) => (JSON, String::new()),
-            (Value::Null, form) => (FORM, serde_urlencoded::to_string(form).expect("a form")),
+            (Value::Null, form) => (FORM, serde_urlencoded::to_string(form).unwrap()),
             (Value::String(text), _) => ("text/plain", text),
             (body, _) => (JSON, body.to_string()),
         };
         (kind, text.into_bytes())
     }
 
-    fn browse(&mut self, step: &Step) -> Answered {
-        let config = Config::read(&self.local.folder().join("node-1.toml")).expect("is valid");
+    fn browse(&mut self, step: &Step) -> Outcome {
+        let config = Config::read(&self.local.folder().join("node-1.toml")).unwrap();
         let (path, form) = (self.fill(&step.shop), self.fill_value(&step.form));
         let browser = match &step.by {
             Some(name) => self.browsers.entry(name.clone()).or_default(),
@@ -223,13 +224,14 @@ impl Player {
         browser.open(&config.shop.address, &path, &form)
     }
 
-    /// The text with all names replaced. The events of `de4af26` move from 2030 to the year of later recordings.
+    /// Replaces the `{name}` placeholders. Also moves the events of `de4af26` from 2030 to the year of later
+    /// recordings.
     pub fn fill(&self, text: &str) -> String {
         let text = text.replace("2030-05-01", "2099-05-01");
         let mut filled = String::new();
         let mut rest = text.as_str();
         while let Some((before, name)) = rest.split_once('{') {
-            let (name, after) = name.split_once('}').expect("a name ends");
+            let (name, after) = name.split_once('}').expect("the placeholder is closed");
             filled.push_str(before);
             match self.value(name) {
                 Value::String(text) => filled.push_str(&text),
@@ -265,11 +267,11 @@ impl Player {
 
     fn value(&self, name: &str) -> Value {
         if let Some(seconds) = name.strip_prefix('+') {
-            return moment_in(Duration::from_secs(seconds.parse().expect("seconds"))).into();
+            return time_in(Duration::from_secs(seconds.parse().unwrap())).into();
         }
         match name {
             "plan" => self.release.json("plan.json"),
-            "large_plan" => serde_json::from_slice(&plan::bowl(10_000).to_json()).expect("is JSON"),
+            "large_plan" => serde_json::from_slice(&plan::bowl(10_000).to_json()).unwrap(),
             "plan_file" => json!(self.release.path("plan.json")),
             "logo_file" => json!(self.release.path("logo.png")),
             "evidence_file" => json!("evidence.json"),
@@ -278,22 +280,25 @@ impl Player {
             "mail_server" => Smtp::start().settings(),
             "uuid" => uuid().into(),
             "now_ms" => MachineClock.now_ms().into(),
-            name => self.known.get(name).cloned().unwrap_or_else(|| {
-                panic!("release {}: no earlier answer had {name}", self.release)
-            }),
+            name => {
+                self.vars.get(name).cloned().unwrap_or_else(|| {
+                    panic!("release {}: no earlier step set {name}", self.release)
+                })
+            }
         }
     }
 
-    fn act(&mut self, what: &str, body: &Value) {
-        let event = |id: &str| id.parse().expect("an event's id");
-        match what.split(' ').collect::<Vec<_>>()[..] {
+    /// Performs a step's `act`, which sets up state and has no response to compare.
+    fn act(&mut self, action: &str, body: &Value) {
+        let event = |id: &str| id.parse().unwrap();
+        match action.split(' ').collect::<Vec<_>>()[..] {
             ["buy", id] => self.buy(event(id)),
             ["trickle", id] => self.trickle(event(id)),
-            ["come", id] => self.come(event(id)),
+            ["come", id] => self.add_visitors(event(id)),
             ["join"] => self.join("west"),
             ["join", site] => self.join(site),
             ["examples"] => self.unpack_examples(),
-            ["write", file] => self.write(file, self.fill_value(body).as_str().expect("is text")),
+            ["write", file] => self.write(file, self.fill_value(body).as_str().unwrap()),
             ["provider"] => {
                 let provider = self.services.provider.clone();
                 let running = provider.start(&self.program, &self.local, 0.0);
@@ -302,12 +307,12 @@ impl Player {
             ["pay", page] => press(page).expect("the payment page answers"),
             ["dispute", event, order, state] => {
                 let payment = format!("{event}-{}", order.replace('-', ""));
-                self.provider().dispute(&payment, state).expect("is known");
+                self.provider().dispute(&payment, state).unwrap();
             }
             ["statement", file] => {
-                self.write(file, &self.provider().statement_file().expect("is sent"));
+                self.write(file, &self.provider().statement_file().unwrap());
             }
-            _ => panic!("{what} is not a known act"),
+            _ => panic!("{action} is not a known act"),
         }
     }
 
@@ -316,7 +321,7 @@ impl Player {
     }
 
     fn write(&self, file: &str, text: &str) {
-        std::fs::write(self.directory.path().join(file), text).expect("can be written");
+        std::fs::write(self.directory.path().join(file), text).unwrap();
     }
 
     /// Unpacks the release's example files. Their dates move 60 years ahead, so that they stay in the future.
@@ -324,12 +329,12 @@ impl Player {
         let examples = self.directory.path().join("examples");
         pack::unpack(&self.release.path("examples.tar.zst"), &examples);
         for file in pack::entries(&examples) {
-            if file.extension().is_some_and(|ending| ending == "toml") {
-                let text = std::fs::read_to_string(&file).expect("is text");
+            if file.extension().is_some_and(|it| it == "toml") {
+                let text = std::fs::read_to_string(&file).unwrap();
                 let text = (2027..2030).fold(text, |text, year| {
                     text.replace(&format!("{year}-"), &format!("{}-", year + 60))
                 });
-                std::fs::write(file, text).expect("can be written");
+                std::fs::write(file, text).unwrap();
             }
         }
     }
@@ -344,61 +349,61 @@ impl Player {
             ("partner_address", node.partner_address.as_str().into()),
             ("http_address", Value::from(node.http_address.as_str())),
         ] {
-            self.known.insert(name.to_owned(), value);
+            self.vars.insert(name.to_owned(), value);
         }
     }
 
     fn shop(&self) -> Shop {
-        let key = self.known["partner_key"].as_str().expect("is text");
+        let key = self.vars["partner_key"].as_str().unwrap();
         let _runtime = self.runtime.enter();
         Shop::new(&self.local.partner_addresses(), key)
     }
 
-    /// The same eight buyers at each event; another holds a seat and does not pay yet.
+    /// Sells to the same eight buyers at every event. A ninth keeps one unpaid hold and releases another.
     fn buy(&mut self, event: u64) {
         let mut shop = self.shop();
-        let known = self.runtime.block_on(async {
+        let ids = self.runtime.block_on(async {
             let mut last = None;
             for buyer in 1..=8 {
                 let bought = shop.buy(event, ([buyer; 16], ""), Line::best(1)).await;
-                last = Some(bought.expect("is free"));
+                last = Some(bought.expect("the seats are available"));
             }
-            let bought = last.expect("eight bought");
+            let bought = last.unwrap();
             let holds = shop.hold(event, ([9; 16], ""), Line::best(1)).await;
-            let (hold, _) = holds.expect("is free");
+            let (hold, _) = holds.expect("the seats are available");
             let released = shop.hold(event, ([9; 16], ""), Line::best(1)).await;
-            let (released, _) = released.expect("is free");
+            let (released, _) = released.expect("the seats are available");
             let release = Call::ReleaseHold { hold: released };
-            shop.act(event, release).await.expect("is there");
+            shop.send(event, release).await.unwrap();
             [("order", bought.order), ("hold", hold), ("buyer", [8; 16])]
         });
-        for (name, id) in known {
-            self.known.insert(name.to_owned(), hex(&id).into());
+        for (name, id) in ids {
+            self.vars.insert(name.to_owned(), hex(&id).into());
         }
     }
 
-    /// Others buy at a pace from which something can be foreseen.
+    /// Sells at a steady pace, so that the node can make a forecast.
     fn trickle(&mut self, event: u64) {
         let mut shop = self.shop();
         self.runtime.block_on(async {
             for buyer in 100..124 {
                 let pair = shop.buy(event, ([buyer; 16], ""), Line::best(2)).await;
-                pair.expect("is free");
+                pair.expect("the seats are available");
                 tokio::time::sleep(Duration::from_millis(250)).await;
             }
         });
     }
 
-    fn come(&mut self, event: u64) {
+    fn add_visitors(&mut self, event: u64) {
         let mut shop = self.shop();
-        let visitors: Vec<_> = (0..6).map(|_| (shop.id(), 1)).collect();
+        let visitors: Vec<_> = (0..6).map(|_| (shop.new_id(), 1)).collect();
         let joined = self
             .runtime
             .block_on(shop.visitors.join(event, &visitors, 0));
-        joined.expect("come");
-        self.known
+        joined.unwrap();
+        self.vars
             .insert("visitor".to_owned(), hex(&visitors[0].0).into());
-        self.known
+        self.vars
             .insert("other_visitor".to_owned(), hex(&visitors[1].0).into());
     }
 }

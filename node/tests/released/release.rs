@@ -28,26 +28,26 @@ impl Release {
             std::fs::File::open(self.path(&format!("{name}.zst"))).and_then(zstd::decode_all)
         });
         let bytes = bytes.unwrap_or_else(|error| panic!("cannot read {self}/{name}: {error}"));
-        String::from_utf8(bytes).expect("is text")
+        String::from_utf8(bytes).unwrap()
     }
 
     pub fn json<T: DeserializeOwned>(self, name: &str) -> T {
-        let read = serde_json::from_str(&self.text(name));
-        read.unwrap_or_else(|error| panic!("{self}/{name}: {error}"))
+        let parsed = serde_json::from_str(&self.text(name));
+        parsed.unwrap_or_else(|error| panic!("{self}/{name}: {error}"))
     }
 
     /// Reads a file with one JSON value on each line.
     pub fn lines<T: DeserializeOwned>(self, name: &str) -> Vec<T> {
-        let read = |line| {
+        let parse = |line| {
             serde_json::from_str(line)
                 .unwrap_or_else(|error| panic!("{self}/{name}: {error}: {line}"))
         };
-        self.text(name).lines().map(read).collect()
+        self.text(name).lines().map(parse).collect()
     }
 
-    /// Fails with the list of broken promises, unless it is empty.
+    /// Panics with the list of incompatibilities, unless it is empty.
     #[track_caller]
-    pub fn assert_kept(self, broken: &[String]) {
+    pub fn assert_compatible(self, broken: &[String]) {
         assert!(
             broken.is_empty(),
             "this version is not compatible with release {self}. Add new things beside the old ones.\n{}",

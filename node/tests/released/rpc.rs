@@ -1,4 +1,5 @@
-//! A partner that was built from a release's protocol files. It takes requests and returns responses as JSON.
+//! A gRPC client that encodes messages from a release's protobuf descriptors, like a partner that was built against
+//! that release. It takes requests and returns responses as JSON.
 //!
 //! Bytes are hexadecimal, and enum values are numbers.
 
@@ -82,8 +83,8 @@ impl Partner {
         let file = std::fs::File::open(images.join(format!("{release}.binpb.gz")));
         let mut image = Vec::new();
         let mut unpacked = flate2::read::GzDecoder::new(file.expect("the release has an image"));
-        unpacked.read_to_end(&mut image).expect("is gzip");
-        let files = Image::decode(&image[..]).expect("is an image").files;
+        unpacked.read_to_end(&mut image).unwrap();
+        let files = Image::decode(&image[..]).unwrap().files;
         let mut messages = BTreeMap::new();
         for file in files {
             for message in file.messages {
@@ -100,21 +101,22 @@ impl Partner {
         }
     }
 
-    /// Calls a unary rpc such as `SalesService/GetOrder` until it is decided. The error is the reason of the refusal.
+    /// Calls a unary rpc such as `SalesService/GetOrder`, retrying until it has a definite result. The error is the
+    /// rejection's reason.
     pub fn call(&self, node: &str, key: &str, rpc: &str, request: &Value) -> Result<Value, String> {
         let (_, method) = rpc.split_once('/').expect("SERVICE/METHOD");
         let request = self.encode(&format!(".{PACKAGE}.{method}Request"), request);
         let response = self.runtime.block_on(async {
             let counter = Counter::new(&[node.to_owned()], key, 0, 0)?;
             let call = (format!("/{PACKAGE}.{rpc}"), request);
-            let called = counter.call(call, |node, (path, request)| async move {
+            let response = counter.call(call, |node, (path, request)| async move {
                 let mut client = tonic::client::Grpc::new(node);
                 let ready = client.ready().await;
                 ready.map_err(|error| Status::unavailable(error.to_string()))?;
-                let path = path.try_into().expect("is a path");
+                let path = path.try_into().unwrap();
                 client.unary(tonic::Request::new(request), path, Raw).await
             });
-            called.await
+            response.await
         });
         let response = response.map_err(|error| error.to_string())?;
         Ok(self.decode(&format!(".{PACKAGE}.{method}Response"), &response))
@@ -135,7 +137,7 @@ impl Partner {
                     _ => {
                         let number = value.as_i64().or(value.as_bool().map(i64::from));
                         encode_varint(field.number << 3 | VARINT, &mut out);
-                        encode_varint(number.expect("is an integer") as u64, &mut out);
+                        encode_varint(number.unwrap() as u64, &mut out);
                         continue;
                     }
                 };
@@ -159,7 +161,7 @@ impl Partner {
                 _ => scalar(field, 0),
             };
         }
-        let varint = |bytes: &mut &[u8]| decode_varint(bytes).expect("is a varint");
+        let varint = |bytes: &mut &[u8]| decode_varint(bytes).unwrap();
         while !bytes.is_empty() {
             let tag = varint(&mut bytes);
             let length = match tag & 7 {
@@ -184,8 +186,8 @@ impl Partner {
                 }
             }
             match &mut decoded[&field.name] {
-                Value::Array(all) => all.extend(values),
-                one => *one = values.remove(0),
+                Value::Array(list) => list.extend(values),
+                slot => *slot = values.remove(0),
             }
         }
         decoded
@@ -201,7 +203,7 @@ fn scalar(field: &Field, varint: u64) -> Value {
 }
 
 fn from_hex(text: &str) -> Vec<u8> {
-    let byte = |at| u8::from_str_radix(&text[at..at + 2], 16).expect("is hexadecimal");
+    let byte = |at| u8::from_str_radix(&text[at..at + 2], 16).unwrap();
     (0..text.len()).step_by(2).map(byte).collect()
 }
 

@@ -47,8 +47,8 @@ impl Services {
             if request.method == "GET" {
                 return accounts::answer(&request, stream, STRIPE_KEY);
             }
-            // Locking first keeps the webhooks in order. A node repeats one whose response fails.
-            let mut inbox = shared.lock().expect("is not poisoned");
+            // Locking first keeps the webhooks in order. If the response fails, the node sends the webhook again.
+            let mut inbox = shared.lock().unwrap();
             respond(stream, 200, r#"{"reference":"R-1"}"#)?;
             inbox.push(parse_webhook(&request));
             Ok(())
@@ -77,15 +77,15 @@ impl Services {
             "inside = ['127.0.0.1']\ndestinations = [{}]",
             destinations.join(", ")
         );
-        config.post = toml::from_str(&post).expect("is valid");
+        config.post = toml::from_str(&post).unwrap();
     }
 
     /// Removes and returns the oldest webhook of a type that a destination has received.
     pub fn take_webhook(&self, destination: &str, kind: &str) -> Option<Webhook> {
-        let mut inbox = self.inbox.lock().expect("is not poisoned");
-        let fits = |one: &Webhook| one.destination == destination && one.payload["type"] == kind;
-        let at = inbox.iter().position(fits)?;
-        Some(inbox.remove(at))
+        let mut inbox = self.inbox.lock().unwrap();
+        let is_match = |it: &Webhook| it.destination == destination && it.payload["type"] == kind;
+        let index = inbox.iter().position(is_match)?;
+        Some(inbox.remove(index))
     }
 }
 
@@ -102,7 +102,7 @@ fn parse_webhook(request: &Request) -> Webhook {
         is_authentic: request.method == "POST"
             && payload["id"] == id
             && age_s < TIMESTAMP_TOLERANCE_S
-            && (header("webhook-signature").split(' ')).any(|one| one == signature),
+            && (header("webhook-signature").split(' ')).any(|it| it == signature),
         content_type: header("content-type").to_owned(),
         payload,
     }

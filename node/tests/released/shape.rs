@@ -1,12 +1,12 @@
-//! The shape of an answer: which fields it has and what they are, without what they say. A word that programs look
-//! at keeps its value.
+//! Computes and compares the *shapes* of JSON responses: their fields and types, without their values. The few fields
+//! whose values clients depend on keep them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-/// Fields whose values programs compare, or set and find again.
-const KEPT: [&str; 16] = [
+/// Fields whose values are part of the shape, because clients compare them, or set them and read them back.
+const LITERAL_FIELDS: [&str; 16] = [
     "buyer_limit",
     "channel",
     "cap",
@@ -28,8 +28,9 @@ const KEPT: [&str; 16] = [
 /// The shape that everything fits.
 pub const ANY: &str = "any";
 
-/// `{"field": SHAPE, "sometimes?": SHAPE}`, `[SHAPE]`, or what a scalar may be: `null|string`, `=open`.
-pub fn of(value: &Value) -> Value {
+/// Returns a value's shape: `{"field": SHAPE, "optional?": SHAPE}`, `[SHAPE]`, or a scalar's alternatives, such as
+/// `null|string` or the literal `=open`.
+pub fn infer(value: &Value) -> Value {
     match value {
         Value::Null => json!("null"),
         Value::Bool(_) => json!("bool"),
@@ -37,21 +38,18 @@ pub fn of(value: &Value) -> Value {
         Value::Number(_) => json!("integer"),
         Value::String(_) => json!("string"),
         Value::Array(elements) => {
-            let elements = elements.iter().map(of);
-            json!(
-                elements
-                    .reduce(|one, other| merge(&one, &other))
-                    .into_iter()
-                    .collect::<Vec<_>>()
-            )
+            let merged = elements.iter().map(infer).reduce(|a, b| merge(&a, &b));
+            json!(merged.as_slice())
         }
         Value::Object(fields) => {
             let shapes = fields.iter().map(|(name, value)| {
-                let kept = KEPT.contains(&name.as_str()) && !value.is_object() && !value.is_array();
+                let is_literal = LITERAL_FIELDS.contains(&name.as_str())
+                    && !value.is_object()
+                    && !value.is_array();
                 let shape = match value {
-                    Value::String(word) if kept => json!(format!("={word}")),
-                    value if kept => json!(format!("={value}")),
-                    value => of(value),
+                    Value::String(word) if is_literal => json!(format!("={word}")),
+                    value if is_literal => json!(format!("={value}")),
+                    value => infer(value),
                 };
                 (name.clone(), shape)
             });
@@ -60,52 +58,51 @@ pub fn of(value: &Value) -> Value {
     }
 }
 
-/// What fits both.
-pub fn merge(one: &Value, other: &Value) -> Value {
-    match (one, other) {
-        _ if one == ANY || other == ANY => json!(ANY),
-        (Value::Object(one), Value::Object(other)) => {
-            let (one, other) = (fields(one), fields(other));
-            let names: BTreeSet<&str> = one.keys().chain(other.keys()).copied().collect();
+/// Returns a shape that covers both shapes.
+pub fn merge(a: &Value, b: &Value) -> Value {
+    match (a, b) {
+        _ if a == ANY || b == ANY => json!(ANY),
+        (Value::Object(a), Value::Object(b)) => {
+            let (a, b) = (fields(a), fields(b));
+            let names: BTreeSet<&str> = a.keys().chain(b.keys()).copied().collect();
             let merged = names.into_iter().map(|name| {
-                // An object that is `null` at times is as one that is missing at times.
-                match (one.get(name).copied(), other.get(name).copied()) {
-                    (Some((one, always)), Some((other, too)))
-                        if one.is_string() == other.is_string()
-                            || one != "null" && other != "null" =>
+                // An object that is sometimes `null` is treated as optional.
+                match (a.get(name).copied(), b.get(name).copied()) {
+                    (Some((a, a_required)), Some((b, b_required)))
+                        if a.is_string() == b.is_string() || a != "null" && b != "null" =>
                     {
-                        named(name, always && too, merge(one, other))
+                        entry(name, a_required && b_required, merge(a, b))
                     }
-                    (Some((one, _)), Some((other, _))) => {
-                        let shape = if one.is_string() { other } else { one };
-                        named(name, false, shape.clone())
+                    (Some((a, _)), Some((b, _))) => {
+                        let shape = if a.is_string() { b } else { a };
+                        entry(name, false, shape.clone())
                     }
                     (Some((shape, _)), None) | (None, Some((shape, _))) => {
-                        named(name, false, shape.clone())
+                        entry(name, false, shape.clone())
                     }
-                    (None, None) => unreachable!("it is a name of one of them"),
+                    (None, None) => unreachable!("the name comes from one of the shapes"),
                 }
             });
             Value::Object(merged.collect())
         }
-        (Value::Array(one), Value::Array(other)) => match (&one[..], &other[..]) {
-            ([one], [other]) => json!([merge(one, other)]),
-            (one, other) => json!([one, other].concat()),
+        (Value::Array(a), Value::Array(b)) => match (&a[..], &b[..]) {
+            ([a], [b]) => json!([merge(a, b)]),
+            (a, b) => json!([a, b].concat()),
         },
-        (Value::String(one), Value::String(other)) => {
-            let all: BTreeSet<&str> = one.split('|').chain(other.split('|')).collect();
-            json!(all.into_iter().collect::<Vec<_>>().join("|"))
+        (Value::String(a), Value::String(b)) => {
+            let kinds: BTreeSet<&str> = a.split('|').chain(b.split('|')).collect();
+            json!(kinds.into_iter().collect::<Vec<_>>().join("|"))
         }
         _ => json!(ANY),
     }
 }
 
-fn named(name: &str, always: bool, shape: Value) -> (String, Value) {
-    let mark = if always { "" } else { "?" };
+fn entry(name: &str, required: bool, shape: Value) -> (String, Value) {
+    let mark = if required { "" } else { "?" };
     (format!("{name}{mark}"), shape)
 }
 
-/// Each with whether it is always there.
+/// Maps each field's name to its shape, and to whether it is required.
 fn fields(shapes: &Map<String, Value>) -> BTreeMap<&str, (&Value, bool)> {
     let field = |(name, shape)| match str::strip_suffix(name, "?") {
         Some(name) => (name, (shape, false)),
@@ -118,53 +115,54 @@ fn fields(shapes: &Map<String, Value>) -> BTreeMap<&str, (&Value, bool)> {
         .collect()
 }
 
-/// Notes what a program would miss that was written for `released`. More fields than that are no harm.
-pub fn compare(released: &Value, today: &Value, at: &str, broken: &mut Vec<String>) {
-    match (released, today) {
+/// Lists the changes that would break a client of the `released` shape. Additional fields are allowed.
+pub fn compare(released: &Value, current: &Value, path: &str, broken: &mut Vec<String>) {
+    match (released, current) {
         _ if released == ANY => {}
-        (Value::Object(released), Value::Object(today)) => {
-            let today = fields(today);
-            for (name, (shape, always)) in fields(released) {
-                let at = format!("{at}.{name}");
-                match today.get(name) {
-                    Some((Value::String(null), _)) if !always && null == "null" => {}
-                    Some((today, still)) => {
-                        if always && !still {
-                            broken.push(format!("{at} is missing at times"));
+        (Value::Object(released), Value::Object(current)) => {
+            let current = fields(current);
+            for (name, (shape, required)) in fields(released) {
+                let path = format!("{path}.{name}");
+                match current.get(name) {
+                    Some((Value::String(null), _)) if !required && null == "null" => {}
+                    Some((current, still_required)) => {
+                        if required && !still_required {
+                            broken.push(format!("{path} is sometimes missing"));
                         }
-                        compare(shape, today, &at, broken);
+                        compare(shape, current, &path, broken);
                     }
-                    None if always => broken.push(format!("{at} is gone")),
+                    None if required => broken.push(format!("{path} is gone")),
                     None => {}
                 }
             }
         }
-        (Value::Array(released), Value::Array(today)) => match (&released[..], &today[..]) {
-            ([released], [today]) => compare(released, today, &format!("{at}[]"), broken),
-            ([_], []) => broken.push(format!("{at} is empty")),
+        (Value::Array(released), Value::Array(current)) => match (&released[..], &current[..]) {
+            ([released], [current]) => compare(released, current, &format!("{path}[]"), broken),
+            ([_], []) => broken.push(format!("{path} is empty")),
             _ => {}
         },
-        (Value::String(released), Value::String(today)) => {
-            let known: BTreeSet<&str> = released.split('|').collect();
-            let fits =
-                |kind: &str| known.contains(kind) || kind == "integer" && known.contains("number");
-            if !today.split('|').all(fits) {
-                broken.push(format!("{at} was {released} and is {today}"));
+        (Value::String(released), Value::String(current)) => {
+            let allowed: BTreeSet<&str> = released.split('|').collect();
+            let fits = |kind: &str| {
+                allowed.contains(kind) || kind == "integer" && allowed.contains("number")
+            };
+            if !current.split('|').all(fits) {
+                broken.push(format!("{path} was {released} and is {current}"));
             }
         }
-        (released, today) => broken.push(format!("{at} was {released} and is {today}")),
+        (released, current) => broken.push(format!("{path} was {released} and is {current}")),
     }
 }
 
 #[test]
-fn what_a_program_would_miss_is_named() {
-    let shape = |text| of(&serde_json::from_str(text).expect("is JSON"));
+fn comparison_lists_each_breaking_change() {
+    let shape = |text| infer(&serde_json::from_str(text).unwrap());
     let released = shape(
         r#"{"id": 1, "pace": 0.5, "phase": "open", "rows": [{"a": 1, "b": null}, {"a": 2}]}"#,
     );
-    let broken = |today| {
+    let broken = |current| {
         let mut broken = Vec::new();
-        compare(&released, &shape(today), "answer", &mut broken);
+        compare(&released, &shape(current), "answer", &mut broken);
         broken
     };
     let more = r#"{"id": 2, "pace": 1, "phase": "open", "rows": [{"a": 1, "c": 1}], "new": []}"#;
@@ -175,7 +173,7 @@ fn what_a_program_would_miss_is_named() {
             "answer.id was integer and is string",
             "answer.pace is gone",
             "answer.phase was =open and is =opened",
-            "answer.rows[].a is missing at times",
+            "answer.rows[].a is sometimes missing",
             "answer.rows[].b was null and is string",
         ]
     );

@@ -1,24 +1,25 @@
-//! A line of a script, and its answer.
+//! The format of a release's recorded scripts: one step per JSON line, with the outcome that the release produced.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// One line. `{name}` stands for what an answer before had, `{+60}` for the moment in a minute.
+/// One line of a script. The placeholder `{name}` is a variable that an earlier step saved, and `{+60}` is the time 60
+/// seconds from now.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Step {
-    /// `GET /v1/events`.
+    /// An HTTP call, such as `GET /v1/events`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub call: String,
-    /// `SalesService/GetOrder`.
+    /// An rpc, such as `SalesService/GetOrder`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub rpc: String,
-    /// The words after `onsale ctl --json`.
+    /// The arguments after `onsale ctl --json`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub ctl: String,
-    /// The words after `onsale`. The node's URL and the key are in the environment.
+    /// The arguments after `onsale`. The node's URL and the key are in the environment.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub run: String,
     /// A destination and the type of the webhook that it expects: `orders onsale.order.placed`.
@@ -27,7 +28,7 @@ pub struct Step {
     /// A path that a buyer opens in the shop: see `Browser::open`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub shop: String,
-    /// What others do in between: see `Player::act`.
+    /// A set-up action, such as selling some seats: see `Player::act`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub act: String,
     /// The caller's key. The default is the operator's, and `{partner_key}` for an rpc.
@@ -42,33 +43,33 @@ pub struct Step {
     /// Fields that are sent as a form, in place of `body`.
     #[serde(skip_serializing_if = "Value::is_null")]
     pub form: Value,
-    /// A text that is sent in place of `body`, with its names replaced.
+    /// Text that is sent in place of `body`, with its placeholders replaced.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub text: String,
     /// A file of the release that is sent in place of `body`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub file: String,
-    /// Names for parts of the answer: see `Answered::part`.
+    /// Variables to save, each with a selector into the response: see `Outcome::select`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub keep: BTreeMap<String, String>,
-    /// Asked again until these parts are so; `null` stands for anything.
+    /// The step is repeated until these selectors have these values. `null` matches any value that is present.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub until: BTreeMap<String, Value>,
-    /// Asked again until the answer contains these texts.
+    /// The step is repeated until the response contains these strings.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub contains: Vec<String>,
-    /// The recorder kills the node during this call, at a point after which these steps get their answers.
+    /// The recorder kills the node during this call, at a point after which these steps get their expected responses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub crash_at: Vec<Step>,
     /// Fields of the answer that depend on timing. The recorder leaves them out, at any depth.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub varies: Vec<String>,
-    /// Whether the nodes take snapshots because of it, as after an erasure. The directory without snapshots skips it.
+    /// Whether the step makes the nodes take snapshots, as an erasure does. The recording without snapshots skips it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub causes_snapshots: bool,
     /// The release's answer, with the shape of its body.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub answer: Option<Answered>,
+    pub answer: Option<Outcome>,
 }
 
 impl Step {
@@ -83,18 +84,18 @@ impl Step {
             ("", &self.act),
         ];
         let mut kinds = kinds.into_iter();
-        let (kind, words) = kinds.find(|(_, words)| !words.is_empty()).expect("a step");
+        let (kind, words) = kinds.find(|(_, words)| !words.is_empty()).unwrap();
         format!("{kind}{words}")
     }
 
-    pub fn only_reads(&self) -> bool {
+    pub fn is_read_only(&self) -> bool {
         self.call.starts_with("GET ") || self.ctl.contains(" list") || self.ctl.contains(" show")
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Answered {
+pub struct Outcome {
     /// The HTTP status, or the exit status. A webhook has 200 if its signature is valid, and 401 if not.
     pub status: u16,
     /// The content type.
@@ -102,14 +103,14 @@ pub struct Answered {
     pub body: Value,
 }
 
-impl Answered {
-    pub fn new(status: u16, kind: &str, body: Value) -> Answered {
+impl Outcome {
+    pub fn new(status: u16, kind: &str, body: Value) -> Outcome {
         let kind = kind.to_owned();
-        Answered { status, kind, body }
+        Outcome { status, kind, body }
     }
 
     /// Returns the value at a JSON pointer. `/text /o/` returns the token that follows `/o/` in the value at `/text`.
-    pub fn part(&self, selector: &str) -> Option<Value> {
+    pub fn select(&self, selector: &str) -> Option<Value> {
         let Some((pointer, prefix)) = selector.split_once(' ') else {
             return self.body.pointer(selector).cloned();
         };

@@ -1,4 +1,4 @@
-//! Work that a release left unfinished is completed by this version.
+//! Checks that this version completes work that a release left unfinished, such as pending payments and exchanges.
 //!
 //! No payment waits longer than 45 days, so the release recorded `unfinished.jsonl` with its clock in 2098.
 
@@ -10,7 +10,7 @@ use tempfile::TempDir;
 use tools::load::connect::MachineClock;
 
 use super::calls;
-use super::opened::Opened;
+use super::fixture::Fixture;
 use super::release::{D47903F1, Release};
 use crate::support::program::ONSALE;
 
@@ -24,18 +24,18 @@ pub const TIMED_SCRIPTS: [(&str, u64); 2] = [
 
 #[test]
 fn unfinished_work_of_d47903f1_is_completed_during_an_upgrade() {
-    let mut opened = open(D47903F1, Path::new(ONSALE));
-    calls::replay(&mut opened.player, "outcome.jsonl");
-    opened.assert_postings_unchanged();
+    let mut fixture = open(D47903F1, Path::new(ONSALE));
+    calls::replay(&mut fixture.player, "outcome.jsonl");
+    fixture.assert_postings_unchanged();
 }
 
 #[test]
 fn unfinished_work_of_d47903f1_is_completed_after_an_upgrade() {
-    let mut opened = Opened::start(D47903F1, "unfinished");
-    opened.finish_upgrade();
-    opened.resume_work();
-    calls::replay(&mut opened.player, "outcome.jsonl");
-    opened.assert_postings_unchanged();
+    let mut fixture = Fixture::start(D47903F1, "unfinished");
+    fixture.finish_upgrade();
+    fixture.resume_work();
+    calls::replay(&mut fixture.player, "outcome.jsonl");
+    fixture.assert_postings_unchanged();
 }
 
 #[test]
@@ -43,28 +43,29 @@ fn unfinished_work_of_d47903f1_is_completed_after_an_upgrade() {
 fn sign_in_codes_and_deadlines_of_d47903f1_are_honoured() {
     for (script, delay_s) in TIMED_SCRIPTS {
         let (_directory, program) = with_clock(Path::new(ONSALE), RECORDED_AT_S + delay_s);
-        let mut opened = open(D47903F1, &program);
-        // A single server does not believe a gap of two months by itself.
-        let time = onsale_api::text::moment_text((RECORDED_AT_S + delay_s) * 1000);
-        opened.player.play(&super::step::Step {
+        let mut fixture = open(D47903F1, &program);
+        // A single node accepts a clock jump of two months only when an operator confirms it.
+        let time = onsale_api::text::time_text((RECORDED_AT_S + delay_s) * 1000);
+        fixture.player.play(&super::step::Step {
             call: "POST /v1/nodes/1/clock/confirm".into(),
             body: serde_json::json!({ "time": time }),
             until: [("/state".into(), "confirmed".into())].into(),
             ..Default::default()
         });
-        calls::replay(&mut opened.player, script);
-        opened.assert_postings_unchanged();
+        calls::replay(&mut fixture.player, script);
+        fixture.assert_postings_unchanged();
     }
 }
 
 /// Opens the recording, and lets its background work continue.
-pub fn open(release: Release, program: &Path) -> Opened {
-    let mut opened = Opened::start_program(release, "unfinished", program);
-    opened.resume_work();
-    opened
+pub fn open(release: Release, program: &Path) -> Fixture {
+    let mut fixture = Fixture::start_program(release, "unfinished", program);
+    fixture.resume_work();
+    fixture
 }
 
-/// Returns a script that runs a program with a clock that now shows this Unix time, and the script's directory.
+/// Writes a wrapper script that runs `program` with its clock shifted to the Unix time `now_s`. Returns the script's
+/// directory and path.
 pub fn with_clock(program: &Path, now_s: u64) -> (TempDir, PathBuf) {
     let architecture = std::env::consts::ARCH;
     let library = format!("/usr/lib/{architecture}-linux-gnu/faketime/libfaketimeMT.so.1");
@@ -73,7 +74,7 @@ pub fn with_clock(program: &Path, now_s: u64) -> (TempDir, PathBuf) {
     let script = format!(
         "#!/bin/sh\nLD_PRELOAD={library} FAKETIME=+{ahead_s} FAKETIME_DONT_FAKE_MONOTONIC=1 exec {program:?} \"$@\""
     );
-    let directory = tempfile::tempdir().expect("a directory");
+    let directory = tempfile::tempdir().unwrap();
     // If this process wrote the file, another test's fork could keep it open, and it could not be executed.
     let written = Command::new("sh")
         .args(["-c", r#"echo "$0" >onsale && chmod +x onsale"#, &script])

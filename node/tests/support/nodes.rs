@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use onsale::config::Config;
 use onsale_api::requests::MoveQueue;
-use tools::local::api::{NewEvent, moment_in};
+use tools::local::api::{NewEvent, time_in};
 use tools::local::{Api, Local, Profile, Settings};
 
 use super::program::ONSALE;
@@ -65,7 +65,7 @@ pub fn close_lobby(api: &Api, event: u64) {
         }
         let times = MoveQueue {
             lobby_at: room.lobby_at,
-            opens_at: moment_in(Duration::from_secs(1)),
+            opens_at: time_in(Duration::from_secs(1)),
         };
         // The time may have passed when the request arrives.
         match api.move_queue(event, &times) {

@@ -1,9 +1,8 @@
-//! `onsale bench`: measured load on real nodes.
+//! `onsale bench`: measures the throughput and latency of real nodes.
 //!
-//! The nodes are processes of their own with fsync on; this process is the load. It speaks only
-//! the public gRPC, in a closed loop: a fixed number of calls is outstanding, and the next is made
-//! when one is answered. One operation is a hold and its confirmation, both acknowledged; after a
-//! sell-out it is one refused hold.
+//! The nodes run as separate processes with fsync enabled, and this process generates the load. It uses only the public
+//! gRPC API, in a closed loop: a fixed number of calls is in flight, and each response starts the next call. One
+//! operation is a hold and its confirmation, both acknowledged. After a sell-out, it is one rejected hold.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,7 +12,7 @@ use onsale::config::TlsConfig;
 
 use crate::local::{Local, Profile, Settings};
 
-mod against;
+mod baseline;
 mod gate;
 mod loadgen;
 mod measure;
@@ -29,7 +28,7 @@ mod tally;
 mod unary;
 mod workload;
 
-use against::Earlier;
+use baseline::Baseline;
 use report::Report;
 pub use workload::Workload;
 
@@ -137,7 +136,7 @@ pub struct Args {
     data: Option<PathBuf>,
 }
 
-/// The smallest queue a sale may have.
+/// The smallest allowed capacity of a sale's command queue.
 const QUEUE_COMMANDS_MIN: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -193,53 +192,42 @@ impl Args {
         Ok(settings)
     }
 
-    /// Connections that have at least one call each.
+    /// Returns the number of connections, limited so that each has at least one call in flight.
     fn sessions(&self) -> usize {
         self.sessions.min(self.concurrency()) as usize
     }
 
-    /// The same with so many times the calls.
+    /// Returns the arguments for the second run of `--overload`, which multiplies the concurrency.
     fn overloaded(&self) -> Option<Args> {
-        let times = self.overload?;
+        let factor = self.overload?;
         Some(Args {
-            concurrency: Some(self.concurrency().saturating_mul(times)),
+            concurrency: Some(self.concurrency().saturating_mul(factor)),
             overload: None,
             json: None,
             ..self.clone()
         })
     }
 
-    /// What cannot be measured is said before anything is started.
+    /// Rejects unsupported combinations of arguments before any node is started.
     fn check(&self) -> anyhow::Result<()> {
-        if self.tls
-            && matches!(
-                self.workload,
-                Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop
-            )
-        {
-            bail!(
-                "--tls is not supported by the {} workload",
-                self.workload.name()
-            );
+        let has_own_driver = matches!(
+            self.workload,
+            Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop
+        );
+        let workload = self.workload.name();
+        if self.tls && has_own_driver {
+            bail!("--tls is not supported by the {workload} workload");
         }
-        if self.shed
-            && matches!(
-                self.workload,
-                Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop
-            )
-        {
-            bail!(
-                "--shed is not supported by the {} workload",
-                self.workload.name()
-            );
+        if self.shed && has_own_driver {
+            bail!("--shed is not supported by the {workload} workload");
         }
         if self.cancel_at.is_some() && self.workload != Workload::Page {
             bail!("--cancel-at requires --workload page");
         }
-        let most = self.workload.concurrency_max();
-        if self.concurrency() > most {
+        let max = self.workload.concurrency_max();
+        if self.concurrency() > max {
             bail!(
-                "--concurrency {} is too high: the {} workload has enough seats for {most} \
+                "--concurrency {} is too high: the {} workload has enough seats for {max} \
                  concurrent operations",
                 self.concurrency(),
                 self.workload.name(),
@@ -253,8 +241,8 @@ impl Args {
                 self.concurrency()
             );
         }
-        let is_refused = self.overload.is_some() || self.workload == Workload::Soldout;
-        if self.mode == Mode::UnaryMinimal && (is_refused || per_session > unary::CALLS_MAX) {
+        let has_refusals = self.overload.is_some() || self.workload == Workload::Soldout;
+        if self.mode == Mode::UnaryMinimal && (has_refusals || per_session > unary::CALLS_MAX) {
             bail!(
                 "--mode unary-minimal cannot measure refusals, or more than {} requests in flight \
                  per connection. Use --mode unary.",
@@ -269,7 +257,7 @@ impl Args {
         if let Some(file) = &self.json
             && file.as_os_str() != "-"
         {
-            // An earlier result stays until there is a new one.
+            // Check that the file is writable without truncating an earlier result.
             std::fs::File::options()
                 .create(true)
                 .append(true)
@@ -282,10 +270,10 @@ impl Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     // Read first: --json may name the same file.
-    let earlier = args
+    let baseline = args
         .against
         .as_ref()
-        .map(|file| Earlier::read(file, args.workload.name()))
+        .map(|file| Baseline::read(file, args.workload.name()))
         .transpose()?;
     args.check()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -296,15 +284,15 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => bail!("interrupted"),
-            told = told(&args) => told,
+            output = run_workload(&args) => output,
         }
     })?;
-    if let Some(earlier) = earlier {
-        let (table, compared) = earlier.compare(&json)?;
+    if let Some(baseline) = baseline {
+        let (table, with_ratios) = baseline.compare(&json)?;
         text += &table;
-        json = compared;
+        json = with_ratios;
     }
-    // Where the figures go is where scripts look: people read the standard error.
+    // The text goes to stderr, so that scripts can read the JSON from stdout.
     eprint!("{text}");
     match &args.json {
         Some(file) if file.as_os_str() == "-" => println!("{json}"),
@@ -315,28 +303,28 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The figures, for people and as JSON.
-async fn told(args: &Args) -> anyhow::Result<(String, String)> {
+/// Runs the workload, and returns its report as text and as JSON.
+async fn run_workload(args: &Args) -> anyhow::Result<(String, String)> {
     if args.workload == Workload::Queue {
-        let report = queue::measured(args).await?;
-        return Ok((report.text(), report.json()));
+        let report = queue::run(args).await?;
+        return Ok((report.text(), serde_json::to_string_pretty(&report)?));
     }
     if args.workload == Workload::Page {
-        let report = page::measured(args).await?;
-        return Ok((report.text(), report.json()));
+        let report = page::run(args).await?;
+        return Ok((report.text(), serde_json::to_string_pretty(&report)?));
     }
     if args.workload == Workload::Shop {
-        return shop::measured(args).await;
+        return shop::run(args).await;
     }
     if args.workload == Workload::Gate {
-        let report = gate::measured(args).await?;
-        return Ok((report.text(), report.json()));
+        let report = gate::run(args).await?;
+        return Ok((report.text(), serde_json::to_string_pretty(&report)?));
     }
-    let report = measured(args).await?;
-    Ok((report.text(), report.json()))
+    let report = run_sales_workload(args).await?;
+    Ok((report.text(), serde_json::to_string_pretty(&report)?))
 }
 
-async fn measured(args: &Args) -> anyhow::Result<Report> {
+async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     if args.overload.is_some() {
@@ -348,7 +336,7 @@ async fn measured(args: &Args) -> anyhow::Result<Report> {
     if args.tls {
         settings.base.tls = TlsConfig {
             folder: certificates.path().to_owned(),
-            // What sets the scene calls the cluster API without.
+            // The setup calls the cluster API without TLS.
             plain_too: true,
             ..TlsConfig::default()
         };
@@ -359,23 +347,23 @@ async fn measured(args: &Args) -> anyhow::Result<Report> {
         args.workload.name()
     );
     let local = Local::started(settings).await?;
-    let mut scene = setup::prepare(&local, args).await?;
+    let mut fixture = setup::prepare(&local, args).await?;
     let mut reports = Vec::new();
     for _ in 0..args.repeat {
-        let figures = loadgen::run(&local, args, &scene).await?;
-        let mut report = Report::new(args, figures);
+        let stats = loadgen::run(&local, args, &fixture).await?;
+        let mut report = Report::new(args, stats);
         if let Some(overloaded) = args.overloaded() {
-            scene.offer(&overloaded);
+            fixture.plan_connections(&overloaded);
             let mut probes = shedding::Probes::default();
-            let figures = tokio::select! {
-                figures = loadgen::run(&local, &overloaded, &scene) => figures?,
-                Err(failure) = probes.run(&scene), if args.shed => return Err(failure),
+            let stats = tokio::select! {
+                stats = loadgen::run(&local, &overloaded, &fixture) => stats?,
+                Err(failure) = probes.run(&fixture), if args.shed => return Err(failure),
             };
             if args.shed {
                 eprint!("{}", probes.text());
             }
-            report.compare(Report::new(&overloaded, figures));
-            scene.offer(args);
+            report.set_overload(Report::new(&overloaded, stats));
+            fixture.plan_connections(args);
         }
         reports.push(report);
     }

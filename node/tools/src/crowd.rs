@@ -1,56 +1,52 @@
-//! `onsale simulate-crowd`: which share of an event's tickets touts get under each setting.
+//! `onsale simulate-crowd`: estimates the share of an event's tickets that touts (scalpers) get under each setting.
 //!
-//! One crowd meets a ladder of settings in virtual time. The sale, its waiting room, the pace of admission and the
-//! judging of addresses and devices are the product's own code. People, touts and shops are a model (`people`, `door`).
+//! The same crowd is simulated in virtual time under increasingly strict settings. The sale, the waiting room,
+//! admission and risk scoring are the product's own code. Fans, touts and shops are modelled in `people` and
+//! `screening`.
 
-mod door;
-mod night;
 mod people;
 mod report;
+mod screening;
 mod setting;
+mod simulation;
 
 use std::io::Write as _;
 
-use night::{Tactic, Tally};
 use people::Crowd;
 use setting::Setting;
+use simulation::{Tactic, Tally};
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
     #[command(flatten)]
     crowd: Crowd,
     /// Number of simulation runs for each setting. The report shows their mean.
-    #[arg(long = "runs", alias = "nights", value_name = "RUNS")]
+    #[arg(id = "nights", long = "runs", alias = "nights", value_name = "RUNS")]
     #[arg(default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=100))]
-    nights: u64,
+    runs: u64,
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let Args { crowd, nights } = args;
+    let Args { crowd, runs } = args;
     let mut rows = Vec::new();
-    for setting in setting::ladder() {
+    for setting in setting::all() {
         rows.push(report::Row {
             setting: setting.name,
-            at_once: simulate(&crowd, &setting, Tactic::AtOnce, nights)?,
-            lying_low: simulate(&crowd, &setting, Tactic::LieLow, nights)?,
+            at_once: simulate(&crowd, &setting, Tactic::AtOnce, runs)?,
+            lying_low: simulate(&crowd, &setting, Tactic::LieLow, runs)?,
         });
     }
     match std::io::stdout().write_all(report::write(&crowd, &rows).as_bytes()) {
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        written => Ok(written?),
+        result => Ok(result?),
     }
 }
 
-/// Adds up the nights of one setting. Each night has the same fans under all settings.
-fn simulate(
-    crowd: &Crowd,
-    setting: &Setting,
-    tactic: Tactic,
-    nights: u64,
-) -> anyhow::Result<Tally> {
+/// Sums the results of several runs with one setting. A given run has the same fans under all settings.
+fn simulate(crowd: &Crowd, setting: &Setting, tactic: Tactic, runs: u64) -> anyhow::Result<Tally> {
     let mut tally = Tally::default();
-    for seed in 0..nights {
-        night::run(crowd, setting, tactic, seed, &mut tally)?;
+    for seed in 0..runs {
+        simulation::run(crowd, setting, tactic, seed, &mut tally)?;
     }
     Ok(tally)
 }

@@ -1,5 +1,5 @@
-//! `onsale demo`: three real nodes sell out a venue to a crowd while nodes are killed; then an
-//! audit compares what buyers were told with what each replica holds.
+//! `onsale demo`: three real nodes sell out a venue to simulated buyers while nodes are killed. An audit then compares
+//! the orders that were confirmed to buyers with each replica's state.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -9,35 +9,35 @@ use anyhow::{Context as _, bail};
 
 use crate::local::{Profile, Settings};
 
-/// Also read by the tests with real faults.
+mod after_sale;
+/// The fault-injection tests use this module too.
 pub mod audit;
+mod audit_log;
 mod backup;
 mod buyers;
-mod doors;
-mod evening;
 mod example;
-mod house;
 mod kills;
 mod kinds;
+mod layout;
 pub mod ledger;
 mod money;
 mod observe;
 mod party;
-mod planted;
 mod queue;
 mod report;
+mod scenario;
 mod screen;
 mod season;
+mod statement_faults;
 mod takings;
-mod trails;
 mod watcher;
 
-use evening::{Evening, Kept};
 use example::{Example, Files};
 use kills::Plan;
 use kinds::Kinds;
 use report::Report;
 pub(crate) use report::grouped;
+use scenario::{DemoCluster, Scenario};
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
@@ -94,12 +94,11 @@ pub struct Args {
     backup: Option<PathBuf>,
 }
 
-/// Holds nobody pays for come back after this.
 const HOLD_TTL_S: u32 = 8;
 const NODES: usize = 3;
-const VISITORS_A_PLACE: u64 = 5;
+const VISITORS_PER_SEAT: u64 = 5;
 
-/// A plan that was found good before anything is started.
+/// A seating plan, which is validated before any node is started.
 struct Venue {
     plan: Vec<u8>,
     places: u64,
@@ -112,7 +111,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     if args.example == Some(Example::Season) {
         return season::run(&args);
     }
-    let venue = venue(&args)?;
+    let venue = load_venue(&args)?;
     if let Some(file) = &args.json
         && file.as_os_str() != "-"
     {
@@ -124,36 +123,36 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         .build()
         .context("cannot start a runtime")?;
     runtime.block_on(async {
-        let (report, kept) = tokio::select! {
+        let (report, cluster) = tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => bail!("interrupted"),
-            sold = evening(&args, &venue) => sold?,
+            sold = sell_out(&args, &venue) => sold?,
         };
-        tell(&args, &report)?;
+        print_report(&args, &report)?;
         let backed_up = tokio::select! {
         _ = tokio::signal::ctrl_c() => bail!("interrupted"),
         caught_up = backup::catch_up(&args, "--set hold_ttl=600") => caught_up,
         };
         if args.keep {
-            // Here Ctrl-C is how one goes home.
-            keep(&kept).await?;
+            // From here on, Ctrl-C is the normal way to exit.
+            keep_running(&cluster).await?;
         }
-        match report.broken_claims() {
+        match report.failures() {
             broken if broken.is_empty() => backed_up,
             broken => bail!("{} (seed {})", broken.join("; "), args.seed),
         }
     })
 }
 
-async fn evening(args: &Args, venue: &Venue) -> anyhow::Result<(Report, Kept)> {
+async fn sell_out(args: &Args, venue: &Venue) -> anyhow::Result<(Report, DemoCluster)> {
     let mut settings = Settings::of_this_program(NODES, args.profile)?;
     settings.data.clone_from(&args.data);
     backup::configure(args, &mut settings)?;
-    let evening = Evening::prepare(settings, args, venue).await?;
-    evening.sell(args).await
+    let scenario = Scenario::prepare(settings, args, venue).await?;
+    scenario.sell(args).await
 }
 
-fn tell(args: &Args, report: &Report) -> anyhow::Result<()> {
+fn print_report(args: &Args, report: &Report) -> anyhow::Result<()> {
     eprint!("{}", report.text());
     match &args.json {
         Some(file) if file.as_os_str() == "-" => println!("{}", report.json()),
@@ -165,34 +164,34 @@ fn tell(args: &Args, report: &Report) -> anyhow::Result<()> {
 }
 
 /// Waits for Ctrl-C with the cluster up.
-async fn keep(kept: &Kept) -> anyhow::Result<()> {
+async fn keep_running(cluster: &DemoCluster) -> anyhow::Result<()> {
     eprintln!(
         "\n  The cluster keeps running until you press Ctrl-C. Its data directory is {}",
-        kept.local.folder().display()
+        cluster.local.folder().display()
     );
-    for node in kept.local.nodes() {
+    for node in cluster.local.nodes() {
         eprintln!(
             "    node {}  gRPC {}  HTTP http://{}/",
             node.id, node.partner_address, node.http_address
         );
     }
-    if let Some(observer) = &kept.observer {
+    if let Some(observer) = &cluster.observer {
         eprintln!("    Prometheus http://{}/", observer.address);
     }
-    eprintln!("    operator key {}", kept.local.operator_key());
-    for partner in &kept.partners {
+    eprintln!("    operator key {}", cluster.local.operator_key());
+    for partner in &cluster.partners {
         eprintln!("    API key for {}: {}", partner.name, partner.key);
     }
-    eprintln!("    event {}", kept.event);
+    eprintln!("    event {}", cluster.event);
     tokio::signal::ctrl_c()
         .await
         .context("cannot wait for Ctrl-C")
 }
 
-/// Reads or makes the plan, and says in one line what is wrong with it.
-fn venue(args: &Args) -> anyhow::Result<Venue> {
-    let files = args.example.map(Files::of).transpose()?;
-    let (bytes, of) = match (&args.plan, args.seats) {
+/// Reads or generates the seating plan, and validates it.
+fn load_venue(args: &Args) -> anyhow::Result<Venue> {
+    let files = args.example.map(Files::load).transpose()?;
+    let (bytes, source) = match (&args.plan, args.seats) {
         (Some(file), _) => {
             let bytes = units::file::read(file, plan::BYTES_MAX)
                 .with_context(|| format!("cannot read the plan {}", file.display()))?;
@@ -207,13 +206,13 @@ fn venue(args: &Args) -> anyhow::Result<Venue> {
             None => (plan::BOWL.to_vec(), "of the built-in arena".to_owned()),
         },
     };
-    let unusable = |fault| anyhow::anyhow!("the plan {of} is not valid: {fault}");
-    let bytes = plan::drawn(bytes).map_err(unusable)?;
+    let invalid = |error| anyhow::anyhow!("the plan {source} is not valid: {error}");
+    let bytes = plan::to_plan_json(bytes).map_err(invalid)?;
     let options = plan::Options {
         dedupe: args.dedupe,
         ..plan::Options::default()
     };
-    let imported = plan::read(&bytes, &options).map_err(unusable)?;
+    let imported = plan::read(&bytes, &options).map_err(invalid)?;
     let kinds = files
         .as_ref()
         .map(|files| Kinds::new(files, &imported.seat_map));
@@ -221,7 +220,7 @@ fn venue(args: &Args) -> anyhow::Result<Venue> {
     let uncounted = kinds.as_deref().map(Kinds::uncounted).unwrap_or_default();
     let seats: u64 = (0..)
         .zip(&imported.seat_map.sections)
-        .filter(|(at, _)| !uncounted.contains(at))
+        .filter(|(index, _)| !uncounted.contains(index))
         .map(|(_, section)| {
             let rows: usize = section.rows.iter().map(|row| row.seats.len()).sum();
             rows as u64 + u64::from(section.capacity)
@@ -229,7 +228,7 @@ fn venue(args: &Args) -> anyhow::Result<Venue> {
         .sum();
     let places = seats.saturating_sub(imported.blocked.len() as u64);
     if places == 0 {
-        bail!("the plan {of} has nothing for sale");
+        bail!("the plan {source} has nothing for sale");
     }
     Ok(Venue {
         plan: bytes,
@@ -242,23 +241,19 @@ fn venue(args: &Args) -> anyhow::Result<Venue> {
     })
 }
 
-/// How long the crowd should take; kills need time between them.
-fn pace(args: &Args) -> Duration {
-    const PER_KILL: u32 = 3;
+/// Returns the sale's target duration, which leaves enough time between kills.
+fn target_duration(args: &Args) -> Duration {
+    const SECONDS_PER_KILL: u32 = 3;
     let kills = args.kills.unwrap_or(1);
-    Duration::from_secs(u64::from(args.seconds.max(kills * PER_KILL)))
+    Duration::from_secs(u64::from(args.seconds.max(kills * SECONDS_PER_KILL)))
 }
 
-/// How many come.
 fn visitors(args: &Args, venue: &Venue) -> u64 {
-    args.visitors.unwrap_or(venue.places * VISITORS_A_PLACE)
+    args.visitors.unwrap_or(venue.places * VISITORS_PER_SEAT)
 }
 
 fn kill_plan(args: &Args) -> Plan {
-    match args.kills {
-        None => Plan::LeaderHalfway,
-        Some(kills) => Plan::Random(kills),
-    }
+    args.kills.map_or(Plan::LeaderHalfway, Plan::Random)
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
-//! What tries the product from outside: real nodes on this machine, and load over their public interfaces.
+//! Tools that exercise the product from outside: real nodes on this machine, and load on their public interfaces.
 //!
 //! ```text
 //! demo ─┬─ local   starts nodes as processes, kills and restarts them
 //! bench ┴─ load    buyers and visitors over gRPC
 //! crowd            fans and touts in virtual time, without nodes
-//! replay           a finished on-sale again, from a backup and with other settings
+//! replay           replays a finished on-sale from a backup, optionally with other settings
 //! sandbox          a payment provider
 //! sandbox_captcha  a CAPTCHA service
 //! try_provider     one payment and its refund at a real provider; its statements

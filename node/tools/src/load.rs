@@ -1,5 +1,4 @@
-//! A partner's client, written only against the public gRPC: what the demo, the benchmark and the
-//! tests buy with.
+//! A partner's client for the public gRPC API. The demo, the benchmark and the tests use it to buy tickets.
 //!
 //! It shares no code with the server. [`packed`] encodes and decodes the packed layouts of
 //! `session.proto` a second time on purpose, so that each side checks the other.
@@ -7,10 +6,10 @@
 //! ```text
 //! Buyer ── Seller ─┬─ session::Sessions   many calls on one stream, resent after a reconnect
 //!                  └─ unary::Unary        one gRPC call each
-//! Visitor ─ visitors::Visitors            the waiting room, many visitors a call
+//! Visitor ─ visitors::Visitors            the waiting room, many visitors per call
 //! Buyer ── payments::Payments             on a payment provider's page
 //! bench ─┬─ session::Stream ── packed      no task and no allocation per call
-//!        └─ payment_stream::PaymentStream  payments begun, many in a message
+//!        └─ payment_stream::PaymentStream  starts many payments per message
 //! ```
 
 pub mod call;

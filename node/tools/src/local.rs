@@ -1,6 +1,5 @@
-//! Local clusters of real node processes for the demo, the benchmark and tests: starts them on
-//! loopback with a folder each, watches over them, kills and restarts them. They end with the
-//! process that started them. It decides nothing about what is sold.
+//! Runs a local cluster of real node processes for the demo, the benchmark and tests. Each node listens on loopback,
+//! has its own data directory, and can be killed and restarted. The nodes exit with the process that started them.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -11,7 +10,7 @@ use anyhow::{Context as _, bail};
 
 use cluster::components::{Net, WallClock as _};
 use onsale::config::{Config, Founder, RaftConfig};
-use tls::making::Authorities;
+use tls::provision::Authorities;
 
 use crate::load::connect::{MachineClock, Tcp};
 
@@ -45,22 +44,21 @@ impl Profile {
     }
 }
 
-/// What a local cluster is started with.
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// The executable of `onsale`.
     pub executable: PathBuf,
     pub nodes: usize,
     pub profile: Profile,
-    /// Where the nodes keep their data; a folder that is removed at the end when absent.
+    /// The directory for the nodes' data. By default, a temporary one is used.
     pub data: Option<PathBuf>,
-    /// The base of every node's configuration; identity and addresses are filled in. `tls.folder` is that of the
-    /// authorities: each node gets its own in there.
+    /// The template for every node's configuration, to which IDs and addresses are added. `tls.folder` is the directory
+    /// of the CAs, in which each node gets a subdirectory.
     pub base: Config,
 }
 
 impl Settings {
-    /// This very program.
+    /// Returns settings that run the nodes from the current executable.
     pub fn of_this_program(nodes: usize, profile: Profile) -> anyhow::Result<Settings> {
         let executable =
             std::env::current_exe().context("cannot find the path of the onsale executable")?;
@@ -81,29 +79,30 @@ pub struct Local {
     operator_key: String,
     secret: String,
     base: Config,
-    folder: PathBuf,
-    /// Removes the folder at the end, when nobody named one.
+    dir: PathBuf,
+    /// Deletes a temporary `dir` on drop.
     _temporary: Option<tempfile::TempDir>,
 }
 
-/// The folder of a node's certificates.
+/// Issues a node's certificates, and returns their directory. Creates the CAs if necessary.
 pub fn certificates(base: &Config, node: u64) -> anyhow::Result<PathBuf> {
     let now_s = MachineClock.now_ms() / 1000;
-    let authorities = match base.tls.folder.join(tls::folder::NODES).exists() {
-        true => Authorities::read(&base.tls.folder)?,
-        false => Authorities::make(&base.tls.folder, "local", now_s)?,
+    let authorities = if base.tls.folder.join(tls::directory::NODES).exists() {
+        Authorities::read(&base.tls.folder)?
+    } else {
+        Authorities::make(&base.tls.folder, "local", now_s)?
     };
     Ok(authorities.node(node, &[], now_s)?)
 }
 
-/// One node of it, running or not.
+/// One node of a local cluster, which may be stopped.
 pub struct Node {
     pub id: u64,
     pub peer_address: String,
     pub partner_address: String,
     pub http_address: String,
     config: PathBuf,
-    /// What its process says, from all its starts.
+    /// The log file, which accumulates across restarts.
     pub log: PathBuf,
     process: Option<Process>,
 }
@@ -121,46 +120,45 @@ fn config_text(config: &Config) -> anyhow::Result<String> {
 }
 
 impl Local {
-    /// Starts the nodes and waits, blocking, until each says that it is ready.
+    /// Starts the nodes, and blocks until all are ready.
     pub fn start(settings: Settings) -> anyhow::Result<Local> {
         let mut local = Local::launch(settings)?;
         local.wait_all_ready()?;
         Ok(local)
     }
 
-    /// Starts the nodes and waits until each says that it is ready. To be awaited on a thread that
-    /// lives as long as the cluster.
+    /// The async form of `start`.
     pub async fn started(settings: Settings) -> anyhow::Result<Local> {
         let mut local = Local::launch(settings)?;
-        let until = Instant::now() + READY_WITHIN;
+        let deadline = Instant::now() + READY_WITHIN;
         for index in 0..local.nodes.len() {
             loop {
                 local.check_all_alive()?;
                 let address = local.nodes[index].http_address.clone();
-                if api::off(move || Ok(api::is_ready(&address))).await? {
+                if api::unblock(move || Ok(api::is_ready(&address))).await? {
                     break;
                 }
-                if Instant::now() > until {
+                if Instant::now() > deadline {
                     return Err(local.not_ready(index, READY_WITHIN));
                 }
-                tokio::time::sleep(LOOK_EVERY).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
         Ok(local)
     }
 
     fn launch(settings: Settings) -> anyhow::Result<Local> {
-        let (folder, temporary) = match &settings.data {
-            Some(folder) => {
-                std::fs::create_dir_all(folder)
-                    .with_context(|| format!("cannot create the directory {}", folder.display()))?;
-                if folder.read_dir()?.next().is_some() {
+        let (dir, temporary) = match &settings.data {
+            Some(dir) => {
+                std::fs::create_dir_all(dir)
+                    .with_context(|| format!("cannot create the directory {}", dir.display()))?;
+                if dir.read_dir()?.next().is_some() {
                     bail!(
                         "the directory {} is not empty. Choose a new or empty directory.",
-                        folder.display()
+                        dir.display()
                     );
                 }
-                (folder.canonicalize()?, None)
+                (dir.canonicalize()?, None)
             }
             None => {
                 let temporary = tempfile::Builder::new()
@@ -178,11 +176,11 @@ impl Local {
             operator_key: secret(),
             secret: secret(),
             base,
-            folder,
+            dir,
             _temporary: temporary,
         };
         for id in 1..=settings.nodes as u64 {
-            local.prepare(id)?;
+            local.add_node(id)?;
         }
         let founders: Vec<Founder> = local.nodes.iter().map(Node::founder).collect();
         for index in 0..local.nodes.len() {
@@ -192,11 +190,11 @@ impl Local {
         Ok(local)
     }
 
-    /// Starts nodes that were set up before, each from its own configuration file, and waits until all are
-    /// ready. Folders and files stay where they are when the nodes end.
+    /// Starts existing nodes from their configuration files, and waits until all are ready. Their data is not deleted
+    /// afterwards.
     pub fn resume(executable: PathBuf, files: &[PathBuf]) -> anyhow::Result<Local> {
         let first = files.first().context("no configuration file was given")?;
-        let folder = first
+        let dir = first
             .parent()
             .context("the configuration file has no parent directory")?;
         let base = Config::read(first)?;
@@ -205,7 +203,7 @@ impl Local {
             nodes: Vec::new(),
             operator_key: base.http.operator_key.clone(),
             secret: base.cluster.secret.clone(),
-            folder: folder.to_owned(),
+            dir: dir.to_owned(),
             base,
             _temporary: None,
         };
@@ -221,7 +219,7 @@ impl Local {
                 process: None,
             });
         }
-        // All at once: a node may wait for the others.
+        // Start all nodes before waiting, because each may need the others to become ready.
         for index in 0..local.nodes.len() {
             local.restart(index)?;
         }
@@ -229,19 +227,18 @@ impl Local {
         Ok(local)
     }
 
-    /// Starts one more node that asks to be taken into the cluster; it carries nothing until it is
-    /// promoted. Its index.
+    /// Starts a new node that joins the cluster, and returns its index. It hosts no sales until it is promoted.
     pub fn join_one(&mut self) -> anyhow::Result<usize> {
         self.join_with(|_| {})
     }
 
-    /// Does the same with a configuration of the node's own.
+    /// Like `join_one`, but applies `change` to the new node's configuration.
     pub fn join_with(&mut self, change: impl FnOnce(&mut Config)) -> anyhow::Result<usize> {
-        let through = self.nodes[0].http_address.clone();
+        let seed_address = self.nodes[0].http_address.clone();
         let id = self.nodes.iter().map(|node| node.id).max().unwrap_or(0) + 1;
-        self.prepare(id)?;
+        self.add_node(id)?;
         let index = self.nodes.len() - 1;
-        self.configure(index, &[], through)?;
+        self.configure(index, &[], seed_address)?;
         self.reconfigure(index, change)?;
         self.restart(index)?;
         self.wait_ready(index, READY_WITHIN)?;
@@ -261,17 +258,13 @@ impl Local {
     }
 
     pub fn folder(&self) -> &Path {
-        &self.folder
+        &self.dir
     }
 
-    /// The cluster API of all nodes.
+    /// Returns a client for the nodes' HTTP API.
     pub fn api(&self) -> Api {
-        let addresses = self
-            .nodes
-            .iter()
-            .map(|node| node.http_address.clone())
-            .collect();
-        Api::new(addresses, &self.operator_key)
+        let addresses = self.nodes.iter().map(|node| node.http_address.clone());
+        Api::new(addresses.collect(), &self.operator_key)
     }
 
     pub fn partner_addresses(&self) -> Vec<String> {
@@ -281,27 +274,27 @@ impl Local {
             .collect()
     }
 
-    /// `kill -9`: nothing is flushed, nobody is told.
+    /// Kills a node with SIGKILL, so that it can neither flush nor notify its peers.
     pub fn kill(&mut self, index: usize) {
         if let Some(process) = self.nodes[index].process.take() {
             process.kill();
         }
     }
 
-    /// SIGTERM, then waits until the node has left in good order.
-    pub fn terminate(&mut self, index: usize, within: Duration) -> anyhow::Result<()> {
+    /// Sends SIGTERM, and waits for a clean shutdown.
+    pub fn terminate(&mut self, index: usize, timeout: Duration) -> anyhow::Result<()> {
         let Some(process) = self.nodes[index].process.take() else {
             return Ok(());
         };
         let id = self.nodes[index].id;
-        match process.terminate(within)? {
+        match process.terminate(timeout)? {
             Some(status) if status.success() && !self.has_panicked(index)? => Ok(()),
-            Some(status) => bail!("node {id} exited with {status}{}", self.last_words(index)),
-            None => bail!("node {id} did not stop within {} s", within.as_secs()),
+            Some(status) => bail!("node {id} exited with {status}{}", self.log_tail(index)),
+            None => bail!("node {id} did not stop within {} s", timeout.as_secs()),
         }
     }
 
-    /// Starts the node's process on its folder; it is not yet ready.
+    /// Starts a node's process without waiting for it to become ready.
     pub fn restart(&mut self, index: usize) -> anyhow::Result<()> {
         let node = &mut self.nodes[index];
         let process = Process::start(&self.executable, &node.config, &node.log)
@@ -314,64 +307,64 @@ impl Local {
         self.nodes[index].process.is_some()
     }
 
-    /// An error when the node's process has ended.
+    /// Fails if the node's process has exited.
     pub fn check_alive(&mut self, index: usize) -> anyhow::Result<()> {
         let id = self.nodes[index].id;
         let Some(process) = &mut self.nodes[index].process else {
             bail!("node {id} is not running");
         };
         if let Some(status) = process.ended()? {
-            bail!("node {id} exited with {status}{}", self.last_words(index));
+            bail!("node {id} exited with {status}{}", self.log_tail(index));
         }
         Ok(())
     }
 
-    /// A founder is not ready while another is missing, so the one that ended has the cause.
+    /// A founder cannot become ready while another is down, so the node that exited is the one to report.
     fn check_all_alive(&mut self) -> anyhow::Result<()> {
         (0..self.nodes.len()).try_for_each(|index| self.check_alive(index))
     }
 
     fn wait_all_ready(&mut self) -> anyhow::Result<()> {
         for index in 0..self.nodes.len() {
-            let until = Instant::now() + READY_WITHIN;
+            let deadline = Instant::now() + READY_WITHIN;
             while !self.is_ready(index)? {
                 self.check_all_alive()?;
-                if Instant::now() > until {
+                if Instant::now() > deadline {
                     return Err(self.not_ready(index, READY_WITHIN));
                 }
-                std::thread::sleep(LOOK_EVERY);
+                std::thread::sleep(POLL_INTERVAL);
             }
         }
         Ok(())
     }
 
-    /// Whether the node answers that it is ready. An error when its process has ended.
+    /// Returns whether the node reports that it is ready. Fails if its process has exited.
     pub fn is_ready(&mut self, index: usize) -> anyhow::Result<bool> {
         self.check_alive(index)?;
         Ok(api::is_ready(&self.nodes[index].http_address))
     }
 
-    pub fn wait_ready(&mut self, index: usize, within: Duration) -> anyhow::Result<()> {
-        let until = Instant::now() + within;
+    pub fn wait_ready(&mut self, index: usize, timeout: Duration) -> anyhow::Result<()> {
+        let deadline = Instant::now() + timeout;
         while !self.is_ready(index)? {
-            if Instant::now() > until {
-                return Err(self.not_ready(index, within));
+            if Instant::now() > deadline {
+                return Err(self.not_ready(index, timeout));
             }
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
 
-    fn not_ready(&self, index: usize, within: Duration) -> anyhow::Error {
+    fn not_ready(&self, index: usize, timeout: Duration) -> anyhow::Error {
         anyhow::anyhow!(
             "node {} was not ready within {} s{}",
             self.nodes[index].id,
-            within.as_secs(),
-            self.last_words(index)
+            timeout.as_secs(),
+            self.log_tail(index)
         )
     }
 
-    /// CPU time and memory of each node's process; zero of one that is not running.
+    /// Returns each node's CPU time and memory, which are zero for a stopped node.
     pub fn usage(&self) -> Vec<Usage> {
         self.nodes
             .iter()
@@ -382,26 +375,26 @@ impl Local {
             .collect()
     }
 
-    fn prepare(&mut self, id: u64) -> anyhow::Result<()> {
-        let has = |node: &Node, port: u16| {
-            let tail = format!(":{port}");
+    fn add_node(&mut self, id: u64) -> anyhow::Result<()> {
+        let uses_port = |node: &Node, port: u16| {
+            let suffix = format!(":{port}");
             [
                 &node.peer_address,
                 &node.partner_address,
                 &node.http_address,
             ]
             .iter()
-            .any(|address| address.ends_with(&tail))
+            .any(|address| address.ends_with(&suffix))
         };
-        let is_taken = |port| self.nodes.iter().any(|node| has(node, port));
+        let is_taken = |port| self.nodes.iter().any(|node| uses_port(node, port));
         let [peer, partner, http] = ports::free(is_taken).context("no free port on loopback")?;
         self.nodes.push(Node {
             id,
             peer_address: format!("127.0.0.1:{peer}"),
             partner_address: format!("127.0.0.1:{partner}"),
             http_address: format!("127.0.0.1:{http}"),
-            config: self.folder.join(format!("node-{id}.toml")),
-            log: self.folder.join(format!("node-{id}.log")),
+            config: self.dir.join(format!("node-{id}.toml")),
+            log: self.dir.join(format!("node-{id}.log")),
             process: None,
         });
         Ok(())
@@ -411,10 +404,9 @@ impl Local {
         let node = &self.nodes[index];
         let mut config = self.base.clone();
         config.node.id = node.id;
-        // All nodes share one disk and nobody starts them again: a long pause of it must not end them
-        // all at once.
+        // The nodes share one disk and have no supervisor, so a long disk stall must not make them all exit.
         config.log.sync_max_ms = config.log.sync_max_ms.max(SYNC_MAX_MS);
-        config.node.data_dir = self.folder.join(format!("node-{}", node.id));
+        config.node.data_dir = self.dir.join(format!("node-{}", node.id));
         config.node.peer_address.clone_from(&node.peer_address);
         config
             .node
@@ -433,7 +425,7 @@ impl Local {
             .with_context(|| format!("cannot write {}", node.config.display()))
     }
 
-    /// Changes what a node is configured with from its next start on.
+    /// Changes a node's configuration file. The change takes effect at the next start.
     pub fn reconfigure(
         &self,
         index: usize,
@@ -446,34 +438,34 @@ impl Local {
             .with_context(|| format!("cannot write {}", file.display()))
     }
 
-    /// How partners reach the nodes.
+    /// Returns the network for partner clients, which uses TLS if the nodes do.
     pub fn net(&self) -> anyhow::Result<Arc<dyn Net>> {
         if !self.base.tls.is_on() {
             return Ok(Arc::new(Tcp));
         }
-        let authority = self.base.tls.folder.join(tls::folder::NODES);
-        Ok(Arc::new(tls::Client::new(Arc::new(Tcp), &authority, None)?))
+        let ca_cert = self.base.tls.folder.join(tls::directory::NODES);
+        Ok(Arc::new(tls::Client::new(Arc::new(Tcp), &ca_cert, None)?))
     }
 
-    /// Whether a thread of any of its processes did, which by itself ends none.
+    /// Searches the node's log for a panic, because a panicking thread does not end the process.
     fn has_panicked(&self, index: usize) -> anyhow::Result<bool> {
         let log = std::fs::read_to_string(&self.nodes[index].log)?;
         Ok(log.contains("panicked at"))
     }
 
-    /// The end of a node's log, for a message about why it ended.
-    fn last_words(&self, index: usize) -> String {
+    /// Formats the end of a node's log for an error message.
+    fn log_tail(&self, index: usize) -> String {
         let log = &self.nodes[index].log;
         let Ok(text) = std::fs::read_to_string(log) else {
             return String::new();
         };
-        let lines: Vec<&str> = text.lines().rev().take(LAST_WORDS).collect();
-        let mut words = format!("; last lines of {}:", log.display());
+        let lines: Vec<&str> = text.lines().rev().take(LOG_TAIL_LINES).collect();
+        let mut tail = format!("; last lines of {}:", log.display());
         for line in lines.iter().rev() {
-            words.push_str("\n  ");
-            words.push_str(line);
+            tail.push_str("\n  ");
+            tail.push_str(line);
         }
-        words
+        tail
     }
 }
 
@@ -491,10 +483,10 @@ impl Node {
 impl Drop for Local {
     fn drop(&mut self) {
         for index in 0..self.nodes.len() {
-            // Who fails for its nodes' sake takes their folder along: what they said is told first.
+            // A failing test deletes the nodes' directory, so print their logs first.
             if std::thread::panicking() {
                 let id = self.nodes[index].id;
-                let standing = match &mut self.nodes[index].process {
+                let state = match &mut self.nodes[index].process {
                     None => "is not running".to_owned(),
                     Some(process) => match process.ended() {
                         Ok(None) => "runs".to_owned(),
@@ -502,30 +494,27 @@ impl Drop for Local {
                         Err(error) => error.to_string(),
                     },
                 };
-                eprintln!("node {id} {standing}{}", self.last_words(index));
+                eprintln!("node {id} {state}{}", self.log_tail(index));
             }
-            if let Some(process) = self.nodes[index].process.take() {
-                process.kill();
-            }
+            self.kill(index);
         }
     }
 }
 
 const SYNC_MAX_MS: u64 = 20_000;
-/// Lines of a node's log that tell why it ended.
-const LAST_WORDS: usize = 12;
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const LOG_TAIL_LINES: usize = 12;
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Recovery of a long log may take a while on a busy machine.
 pub const READY_WITHIN: Duration = Duration::from_secs(60);
 
-/// 32 hexadecimal digits nobody can guess.
+/// Returns 32 random hexadecimal digits.
 pub(crate) fn secret() -> String {
     use rand::Rng as _;
     let mut rng: rand::rngs::StdRng = rand::make_rng();
     format!("{:016x}{:016x}", rng.next_u64(), rng.next_u64())
 }
 
-/// CPU time this process has used.
+/// Returns the CPU time that this process has used.
 pub fn own_cpu() -> io::Result<Duration> {
     process::own_cpu()
 }

@@ -1,15 +1,17 @@
-//! `onsale replay`: plays a finished on-sale again from a backup, and tells what other settings would have changed.
+//! `onsale replay`: replays a finished on-sale from a backup, and simulates *scenarios* that show what other settings
+//! would have changed.
 //!
 //! ```text
-//! source ─ witness   reads the backup; a replica compares the digests that the cluster recorded
-//!   └► log ─► real ─► intentions ─► what_if   the real night, what people meant, and other nights
-//!               └────────► tally ◄─────┘      one way to count all of them
+//! source ─ shadow_replica   reads the backup, and verifies the digests that the cluster recorded
+//!   └► log ─► real ─► intentions ─► what_if   the real sale, the buyers' behaviour, and the scenarios
+//!               └────────► tally ◄─────┘      measures the real sale and the scenarios alike
 //!                            └► study ─► sentences, assumptions, table ─► text, page
 //! ```
 //!
 //! It needs no node and writes nothing to the backup. `docs/operator/replay.md` is its manual.
 
 mod assumptions;
+mod formatting;
 mod ids;
 mod intentions;
 mod log;
@@ -17,21 +19,20 @@ mod page;
 mod real;
 mod sentences;
 mod settings;
+mod shadow_replica;
 mod source;
 mod study;
 mod table;
 mod tally;
 mod text;
 mod what_if;
-mod witness;
-mod words;
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 
-use self::settings::{NIGHTS_MAX, Wish};
+use self::settings::{SCENARIOS_MAX, ScenarioSpec};
 use self::study::Study;
 
 #[derive(clap::Args, Debug)]
@@ -47,8 +48,8 @@ pub struct Args {
     #[arg(long, value_name = "ID")]
     event: Option<u64>,
     /// Also simulate the sale with these settings, such as `hold_ttl=600` or `pace=3000,prices=dearer.toml`.
-    #[arg(long = "set", value_name = "KEY=VALUE", num_args = 1..)]
-    wishes: Vec<String>,
+    #[arg(id = "wishes", long = "set", value_name = "KEY=VALUE", num_args = 1..)]
+    scenarios: Vec<String>,
     /// Write the results to this file as JSON. Use `-` for standard output.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
@@ -59,13 +60,13 @@ pub struct Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     ensure!(
-        args.wishes.len() <= NIGHTS_MAX,
-        "--set: at most {NIGHTS_MAX} scenarios can be compared at a time"
+        args.scenarios.len() <= SCENARIOS_MAX,
+        "--set: at most {SCENARIOS_MAX} scenarios can be compared at a time"
     );
-    let wishes = args.wishes.iter().map(|typed| Wish::read(typed));
-    let wishes = wishes.collect::<anyhow::Result<Vec<_>>>()?;
+    let specs = args.scenarios.iter().map(|text| ScenarioSpec::parse(text));
+    let specs = specs.collect::<anyhow::Result<Vec<_>>>()?;
     let source = source::read(&args.from, args.event)?;
-    let study = Study::of(&source, &wishes)?;
+    let study = Study::run(&source, &specs)?;
     let is_piped = |file: &Path| file.as_os_str() == "-";
     let files = [&args.json, &args.html];
     if files.into_iter().flatten().any(|file| is_piped(file)) {
@@ -91,7 +92,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 fn print(text: &str) -> anyhow::Result<()> {
     match std::io::stdout().write_all(text.as_bytes()) {
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        written => Ok(written?),
+        result => Ok(result?),
     }
 }
 

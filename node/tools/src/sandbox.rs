@@ -1,16 +1,16 @@
-//! `onsale sandbox-pay`: a payment provider for trials. It has a page on which buyers pay with no money, tells nodes of it
-//! by signed news, makes refunds, and can be told to do all of that badly. Its books are in memory.
+//! `onsale sandbox-pay`: a mock payment provider. It serves a payment page that needs no real money, sends signed
+//! webhooks to the nodes, makes refunds, and can inject faults into all of these. Its ledger is kept in memory.
 //!
 //! ```text
-//! page ──► books ◄── api     what nodes ask and refund; what a person switches
-//!            └─► news         to the nodes, again and again until one takes them
+//! page ──► ledger ◄── api    status queries and refunds by nodes; fault injection by testers
+//!            └─► webhooks    sent to the nodes, and retried until one accepts them
 //! ```
 
 mod api;
-mod books;
-mod news;
+mod ledger;
 mod page;
 mod switches;
+mod webhooks;
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -21,9 +21,9 @@ use anyhow::{Context as _, bail};
 use payments::sandbox::{PAGE, PAYMENTS, REFUNDS};
 use payments::signature::standard::Key;
 
-use books::Books;
-use news::News;
+use ledger::Ledger;
 pub use switches::Switches;
+use webhooks::Webhooks;
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Clone, Debug)]
@@ -74,37 +74,31 @@ pub struct Args {
     pub seed: u64,
 }
 
-/// What all handlers share.
-pub(crate) struct Desk {
+/// State that all handlers share.
+pub(crate) struct Sandbox {
     secret: String,
     key: Key,
-    books: Mutex<Books>,
-    news: Arc<News>,
+    ledger: Mutex<Ledger>,
+    webhooks: Arc<Webhooks>,
 }
 
-impl Desk {
-    fn books(&self) -> MutexGuard<'_, Books> {
-        self.books.lock().unwrap_or_else(PoisonError::into_inner)
+impl Sandbox {
+    fn ledger(&self) -> MutexGuard<'_, Ledger> {
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let Args {
-        listen,
-        secret,
-        news,
-        authority,
-        misbehave,
-        seed,
-    } = args;
+    let (listen, secret, misbehave, seed) = (args.listen, args.secret, args.misbehave, args.seed);
     if !(0.0..=1.0).contains(&misbehave) {
         bail!("--misbehave must be between 0 and 1, not {misbehave}");
     }
-    // The variable's released name.
-    let authority = authority.or_else(|| std::env::var_os("ONSALE_AUTHORITY").map(PathBuf::from));
-    let targets: Vec<news::Target> = (news.iter())
+    // Fall back to the environment variable's old name.
+    let from_env = || std::env::var_os("ONSALE_AUTHORITY").map(PathBuf::from);
+    let ca_cert = args.authority.or_else(from_env);
+    let targets: Vec<webhooks::Target> = (args.news.iter())
         .map(|url| {
-            news::Target::new(url, authority.as_deref())
+            webhooks::Target::new(url, ca_cert.as_deref())
                 .with_context(|| format!("invalid --webhook-url {url}"))
         })
         .collect::<anyhow::Result<_>>()?;
@@ -116,9 +110,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         let listener = cluster::socket::listen(&listen)
             .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
         let key = Key::read(&secret);
-        let desk = Data::new(Desk {
-            news: News::new(targets, key.secret().to_vec()),
-            books: Mutex::new(Books::new(switches, seed, now_s() * 1_000_000)),
+        let sandbox = Data::new(Sandbox {
+            webhooks: Webhooks::new(targets, key.secret().to_vec()),
+            ledger: Mutex::new(Ledger::new(switches, seed, now_s() * 1_000_000)),
             key,
             secret,
         });
@@ -126,32 +120,21 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             "onsale: sandbox payments on http://{}",
             listener.local_addr()?
         );
-        let shared = Data::clone(&desk);
+        let shared = Data::clone(&sandbox);
         let server = HttpServer::new(move || {
+            let payment = |suffix: &str| format!("{PAYMENTS}/{{payment}}{suffix}");
             App::new()
                 .app_data(Data::clone(&shared))
                 .route(PAGE, get().to(page::show))
                 .route(PAGE, post().to(page::pay))
-                .route(&format!("{PAYMENTS}/{{payment}}"), get().to(api::stands))
-                .route(
-                    &format!("{PAYMENTS}/{{payment}}/close"),
-                    post().to(api::close),
-                )
-                .route(
-                    &format!("{PAYMENTS}/{{payment}}/dispute"),
-                    post().to(api::dispute),
-                )
-                .route(
-                    &format!("{PAYMENTS}/{{payment}}/debit"),
-                    post().to(api::end_debit),
-                )
-                .route(
-                    &format!("{PAYMENTS}/{{payment}}/refund"),
-                    post().to(api::refund_outside),
-                )
+                .route(&payment(""), get().to(api::get_payment))
+                .route(&payment("/close"), post().to(api::close))
+                .route(&payment("/dispute"), post().to(api::dispute))
+                .route(&payment("/debit"), post().to(api::end_debit))
+                .route(&payment("/refund"), post().to(api::refund_outside))
                 .route(REFUNDS, post().to(api::refund))
                 .route("/v1/switches", get().to(api::switches))
-                .route("/v1/switches", put().to(api::switch))
+                .route("/v1/switches", put().to(api::set_switches))
                 .route("/v1/statement", get().to(api::statement))
         });
         server
@@ -164,7 +147,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     })
 }
 
-/// Unix seconds.
+/// Returns the Unix time in seconds.
 fn now_s() -> u64 {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     since.map_or(0, |since| since.as_secs())

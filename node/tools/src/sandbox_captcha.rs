@@ -1,5 +1,5 @@
-//! `onsale sandbox-captcha`: a CAPTCHA service for trials. It answers `siteverify` as Turnstile, hCaptcha and reCAPTCHA
-//! document it. It has no widget: the first word of a token says how the visitor or the service behaves.
+//! `onsale sandbox-captcha`: a mock CAPTCHA service. It implements the `siteverify` APIs of Turnstile, hCaptcha and
+//! reCAPTCHA. It has no widget: the first word of a token selects the behaviour to simulate.
 
 mod spent;
 mod verdict;
@@ -14,9 +14,9 @@ use actix_web::{App, HttpResponse, HttpServer};
 use anyhow::Context as _;
 use onsale_auth::captcha::{Service, TOKEN_BYTES_MAX};
 use spent::Spent;
-use verdict::{Asked, Verdict};
+use verdict::{Verdict, VerifyForm};
 
-/// Longer than a node may be told to wait.
+/// Longer than the longest timeout that a node can be configured with.
 const SILENCE: Duration = Duration::from_secs(31);
 
 /// Arguments of the subcommand.
@@ -65,12 +65,12 @@ pub fn run(Args { listen, site }: Args) -> anyhow::Result<()> {
         App::new()
             .app_data(Data::clone(&site))
             .app_data(Data::clone(&spent))
-            // A form writes a byte as three at most.
+            // Form encoding expands a byte to at most three.
             .app_data(FormConfig::default().limit(4 * TOKEN_BYTES_MAX))
             .route("/{service}", post().to(siteverify))
     });
     actix_web::rt::System::new().block_on(async move {
-        // An idle connection that ends under a check would look like an outage.
+        // Closing an idle connection just as a node reuses it would look like an outage.
         let server = server.keep_alive(KeepAlive::Disabled);
         let server = server.workers(1).shutdown_timeout(1).listen(listener)?;
         Ok(server.run().await?)
@@ -79,16 +79,16 @@ pub fn run(Args { listen, site }: Args) -> anyhow::Result<()> {
 
 async fn siteverify(
     service: Path<Service>,
-    asked: Form<Asked>,
+    form: Form<VerifyForm>,
     site: Data<Site>,
     spent: Data<Mutex<Spent>>,
 ) -> HttpResponse {
     let verdict = {
         let mut spent = spent.lock().unwrap_or_else(PoisonError::into_inner);
-        Verdict::of(*service, &asked, &site, &mut spent)
+        Verdict::decide(*service, &form, &site, &mut spent)
     };
     match verdict {
-        Verdict::Json(status, said) => HttpResponse::build(status).json(said),
+        Verdict::Json(status, body) => HttpResponse::build(status).json(body),
         Verdict::Text(status, text) => HttpResponse::build(status).body(text),
         Verdict::Silence => {
             tokio::time::sleep(SILENCE).await;

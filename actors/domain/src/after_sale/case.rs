@@ -1,4 +1,6 @@
-//! The record of an order to which something happened after its purchase. Most orders have none.
+//! The after-sale record (*case*) of an order: its returns, funds, contact and invoices. Most orders have none.
+//!
+//! A ticket's *place* is its index in the order.
 
 use super::{Gathering, Invoice, Lineage, OrderMoney};
 use crate::ids::OrderId;
@@ -9,32 +11,33 @@ use crate::till::TillEntry;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Case {
-    /// The places of tickets that went back while others stayed, sorted. Those that stay keep their numbers.
+    /// The sorted places of the tickets that were returned in partial returns. The other tickets keep their places.
     pub gone: Vec<u16>,
-    /// The money that pays for the tickets that stay. It goes back to where it came from, the last first.
+    /// The money that pays for the remaining tickets. Refunds go to its sources, starting with the last.
     pub funds: Vec<Fund>,
     /// Orders that this order's payment has paid for through exchanges.
     pub heirs: Vec<OrderId>,
-    /// The sum that went back to the buyer, or is on its way.
+    /// The amount refunded to the buyer, including pending refunds.
     pub returned: i64,
-    /// The profit of resales, which no refund can carry: the operator pays it out.
+    /// The resale profit. It cannot be sent as a refund, so the operator pays it out.
     pub profit: i64,
-    /// The money that the partner has collected and has to pay back, with its times.
+    /// The timestamp and amount of each refund that the partner must pay from money that it collected.
     pub at_partner: Vec<(u64, i64)>,
     /// Inherited in an exchange: see `Sale::chosen_at_ms`.
     pub chosen_at_ms: Option<u64>,
     pub referral: String,
     /// The number of the envelope with the buyer's addresses.
     pub contact: Option<u32>,
-    /// The newest word of each destination about this order, such as a tracking or an invoice number.
+    /// Each destination's latest receipt for this order, such as a tracking or invoice number.
     pub receipts: Vec<(String, String)>,
     pub lease: Option<Lease>,
+    /// The order's state in group buying.
     pub gathering: Option<Box<Gathering>>,
     pub money: Option<Box<OrderMoney>>,
     pub lineage: Option<Box<Lineage>>,
     /// Invoices and credit notes, oldest first.
     pub invoices: Vec<Invoice>,
-    /// The new order of each exchange, after the index of the reversal that took the old tickets back.
+    /// For each exchange, the index of the reversal that returned the old tickets, and the new order.
     pub exchanges: Vec<(u32, OrderId)>,
     /// How often the partner has changed the email address. It outlives an erasure, and an exchange inherits it.
     pub email_changes: u32,
@@ -42,7 +45,7 @@ pub struct Case {
     pub imported: Option<Box<Posted>>,
     /// The payments at a counter, oldest first.
     pub till: Vec<TillEntry>,
-    /// What counters other than its partner's have taken for the order, unless the partner had collected a part itself.
+    /// The amount that other partners' counters collected for the order, unless its own partner had collected a part.
     /// An exchange inherits it.
     pub taken_elsewhere: i64,
     /// The exchanges for tickets of other events.
@@ -57,16 +60,16 @@ pub struct Fund {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// The order's partner has collected it.
+    /// Collected by the order's partner.
     Partner,
-    /// A provider has taken it for this order or for one that was exchanged.
+    /// Collected by a payment provider, for this order or for one that was exchanged.
     Payment {
         order: OrderId,
     },
     Voucher {
         key: u128,
     },
-    /// A provider has taken it for this season ticket, in its first event.
+    /// Collected by a payment provider for this season ticket, in its first event.
     Season {
         order: OrderId,
     },
@@ -80,7 +83,7 @@ pub struct Lease {
     pub stage: LeaseStage,
     /// The places that were reported as sold, sorted.
     pub sold: Vec<u16>,
-    /// The places that were reported as sold after they had been taken back. Their buyers have dead codes.
+    /// The places that were reported as sold after they had been reclaimed. Their buyers have invalid codes.
     pub lost: Vec<u16>,
 }
 
@@ -100,7 +103,7 @@ stored!(Lease: until_ms stage sold lost);
 stored!(LeaseStage: 1 Open, 2 Reported, 3 Forced);
 
 impl Case {
-    /// Returns the money behind the order's price. For a cancelled order it is that of the last tickets, if it is known.
+    /// Returns the order's total funds. For a cancelled order, returns the funds just before cancellation, if recorded.
     pub(crate) fn paid(&self, is_cancelled: bool) -> Option<i64> {
         if is_cancelled {
             return self.money.as_ref()?.last_funds;
@@ -120,7 +123,8 @@ impl Case {
         paid.saturating_sub(self.profit).max(0)
     }
 
-    /// Returns the part of the kept money that pays for a discount that related orders have lost. It counts as sales.
+    /// Returns the retained money that covers a discount for which related orders no longer qualify. It counts as
+    /// sales.
     pub fn withheld(&self) -> i64 {
         let both = self.lineage.as_ref().zip(self.money.as_ref());
         both.map_or(0, |(lineage, money)| {

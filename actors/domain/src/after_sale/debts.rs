@@ -36,7 +36,7 @@ pub struct Debt {
     pub reference: String,
 }
 
-/// What identifies a voucher to staff. Its code is never stored.
+/// Identifies a voucher to staff, since its code is never stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VoucherLabel {
     pub reference: String,

@@ -2,12 +2,12 @@
 
 use crate::ids::OrderId;
 
-/// An order's part in group buying.
+/// An order's state in group buying.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Gathering {
-    /// The order is let go at this time, unless it has joined a group.
+    /// The order is cancelled at this time, unless it has joined a group.
     pub until_ms: u64,
-    /// The name of its group; empty: it has joined none.
+    /// The name of the order's group, or empty if it has not joined one.
     pub group: String,
     pub stage: GroupStage,
 }
@@ -17,7 +17,7 @@ pub enum GroupStage {
     #[default]
     Waiting,
     Complete,
-    /// Its time ran out, and the money went back.
+    /// The deadline passed, and the money was refunded.
     LetGo,
 }
 

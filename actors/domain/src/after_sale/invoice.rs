@@ -21,7 +21,7 @@ pub struct Invoice {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InvoiceKind {
     Invoice,
-    /// What was left of an invoice of log level 2 when its order first changed at level 3. It is not sent again.
+    /// The balance of a level-2 invoice when its order first changed at log level 3. It is not sent again.
     CarriedOver,
     /// A credit note for money that left the order.
     Credit {
@@ -61,10 +61,10 @@ pub enum InvoiceItem {
     Fee {
         index: u16,
     },
-    /// Money that was not refunded when its tickets left.
+    /// Money that was not refunded when its tickets were returned.
     Retained,
     ResalePremium,
-    /// Tickets and fees that went back at log level 2, which kept only their sum.
+    /// Tickets and fees that were refunded at log level 2, which recorded only their sum.
     Unitemised,
     /// The tax of all other lines with the same rate.
     Tax,
@@ -148,11 +148,9 @@ impl InvoiceAmounts {
                     amount: 0,
                     ..*line
                 };
-                let known = sums.entry((line.item, line.rate_ppm)).or_insert(zero);
-                known.quantity = known
-                    .quantity
-                    .wrapping_add(line.quantity.wrapping_mul(sign));
-                known.amount = known.amount.wrapping_add(line.amount.wrapping_mul(sign));
+                let sum = sums.entry((line.item, line.rate_ppm)).or_insert(zero);
+                sum.quantity = sum.quantity.wrapping_add(line.quantity.wrapping_mul(sign));
+                sum.amount = sum.amount.wrapping_add(line.amount.wrapping_mul(sign));
             }
         }
         let lines = sums
@@ -164,13 +162,13 @@ impl InvoiceAmounts {
         }
     }
 
-    pub(crate) fn less(&self, other: &InvoiceAmounts) -> InvoiceAmounts {
+    pub(crate) fn minus(&self, other: &InvoiceAmounts) -> InvoiceAmounts {
         InvoiceAmounts::sum([(1, self), (-1, other)])
     }
 
     /// Adds an item that has no quantity, and its tax.
     pub(crate) fn push(&mut self, item: InvoiceItem, rate_ppm: u32, subtotal: TaxSubtotal) {
-        let amount = self.of_lines(subtotal);
+        let amount = self.line_amount(subtotal);
         for (item, amount) in [(item, amount), (InvoiceItem::Tax, subtotal.tax)] {
             self.lines.push(InvoiceLine {
                 item,
@@ -181,8 +179,8 @@ impl InvoiceAmounts {
         }
     }
 
-    /// Returns the part of a subtotal that its items carry.
-    pub(crate) fn of_lines(&self, TaxSubtotal { gross, tax }: TaxSubtotal) -> i64 {
+    /// Returns the amount that item lines show for a subtotal: net or gross, depending on `is_net`.
+    pub(crate) fn line_amount(&self, TaxSubtotal { gross, tax }: TaxSubtotal) -> i64 {
         if self.is_net {
             gross.wrapping_sub(tax)
         } else {

@@ -1,4 +1,4 @@
-//! What links the orders that exchanges and resales make of one purchase, from log level 3 on.
+//! Links the orders that descend from one purchase through exchanges and resales, from log level 3 on.
 
 use crate::ids::OrderId;
 
@@ -6,14 +6,14 @@ use crate::ids::OrderId;
 pub struct Lineage {
     /// The purchase whose refund terms this order inherits; `None` in that purchase itself.
     pub first: Option<OrderId>,
-    /// By place, sorted: the time that was left before its old slot when a ticket moved to a later one. Tiers that had
-    /// ended stay ended.
+    /// For each ticket that moved to a later time slot: its index in the order, and the time that was left before its
+    /// old slot. Sorted. This prevents a move from reviving expired refund tiers.
     pub notices_ms: Vec<(u16, u64)>,
     /// The later orders that share a discount. Only the first order lists them.
     pub relatives: Vec<OrderId>,
     /// Money kept from refunds, because other orders still have a discount that needed the returned tickets.
     pub withheld: i64,
-    /// The discount that returns have lost and that no refund has covered yet. Only the order that got it has this.
+    /// The discount that returns have forfeited and that has not been withheld yet. Set only on the order that got it.
     pub uncovered: i64,
     /// Money kept in exchanges and resales, such as exchange fees. Cancelling the event refunds it.
     pub retained: i64,

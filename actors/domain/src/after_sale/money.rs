@@ -1,4 +1,4 @@
-//! The money of one order from its first reversal on: what is posted for it, what was kept, and what went back.
+//! Tracks an order's posted, retained and refunded money, starting with its first reversal (such as a return).
 
 use super::Fund;
 use crate::ids::OrderId;
@@ -12,9 +12,9 @@ pub const OCCUPIED: &str = "occupied";
 /// Exists from log level 3 on. Amounts are in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderMoney {
-    /// What is posted for the order's funds.
+    /// The ledger shares that are posted for the order's funds.
     pub posted: Posted,
-    /// The money that was not refunded when its tickets left, such as a cancellation fee.
+    /// The money that was not refunded when its tickets were returned, such as a cancellation fee.
     pub kept: Vec<Fund>,
     pub posted_for_kept: Posted,
     /// How `kept` was divided among tax rates, in millionths, when it last grew.
@@ -28,7 +28,7 @@ pub struct OrderMoney {
     pub unpaid: i64,
     /// The resale profit that was paid out to the buyer.
     pub profit_paid: i64,
-    /// The place and the gross price of each leased ticket that went back as unsold, sorted.
+    /// The index and gross price of each leased ticket that was returned unsold, sorted.
     pub unsold: Vec<(u16, i64)>,
     /// Oldest first.
     pub reversals: Vec<Reversal>,
@@ -38,7 +38,7 @@ pub struct OrderMoney {
     pub first_discount: i64,
 }
 
-/// What the buyer of a resold ticket paid above face value, less what went back of that.
+/// The amount above face value that the buyer of a resold ticket paid, less any refund of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Premium {
     pub seller: OrderId,
@@ -61,7 +61,7 @@ pub struct Reversal {
     pub credit: i64,
     /// The money that a lost dispute took.
     pub disputed: i64,
-    /// What unsold leased tickets took off the partner's first collection. Negative if they are later reported as sold.
+    /// The reduction of the partner's first collection by unsold leased tickets. Negative if later reported as sold.
     pub uncollected: i64,
     /// The seller's profit, if the ticket was resold.
     pub resale_profit: Option<i64>,
@@ -75,10 +75,10 @@ pub struct Reversal {
 pub enum ReversalReason {
     /// The order's partner asked for a return or an exchange.
     Requested,
-    /// Staff, a cancelled event, a failed group or a resale.
+    /// Caused by staff, a cancelled event, a failed group or a resale.
     #[default]
     Imposed,
-    /// Money went back, and the tickets stay valid.
+    /// Money was refunded, and the tickets stay valid.
     Goodwill,
     /// Staff cancelled tickets without a refund.
     Voided,

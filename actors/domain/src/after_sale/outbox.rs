@@ -4,7 +4,7 @@ use super::UndeliveredMessage;
 use crate::features::Feature;
 use crate::ids::OrderId;
 
-/// One thing that happened. The letter about it is written from the state at the time of sending.
+/// A pending or delivered notification. Its message is rendered from the state at the time of sending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutboxEntry {
     pub at_ms: u64,
@@ -17,7 +17,8 @@ pub struct OutboxEntry {
 }
 
 impl OutboxEntry {
-    /// Marks an entry in `delivered` that was made with `Feature::StableMessageIds`. A released struct gains no field.
+    /// The bit of `delivered` that marks entries created with `Feature::StableMessageIds`, because a released struct
+    /// cannot gain a field.
     const STABLE_ID: u8 = 0x80;
 
     #[inline]
@@ -36,7 +37,7 @@ impl OutboxEntry {
         self.delivered & Self::STABLE_ID != 0
     }
 
-    pub(crate) fn unmarked(mut self) -> OutboxEntry {
+    pub(crate) fn without_id_flag(mut self) -> OutboxEntry {
         self.delivered &= !Self::STABLE_ID;
         self
     }
@@ -45,25 +46,25 @@ impl OutboxEntry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OutboxTopic {
     Placed,
-    /// The buyer's addresses are known or have changed. The flags say which are new.
+    /// The buyer's addresses were set or changed. The flags say which are new.
     Addressed {
         paper: bool,
         /// Always false from log level 3 on, which has `Invoiced`.
         invoice: bool,
     },
-    /// A ticket has another code.
+    /// A ticket got a new code.
     Reissued,
     /// Replaces `Reissued` from log level 3 on.
     CodeChanged {
         place: u16,
         cause: CodeChange,
     },
-    /// Tickets went back for this amount, and for a credit towards others.
+    /// Tickets were returned for this refund, and for this credit towards other tickets.
     Returned {
         amount: i64,
         credit: i64,
     },
-    /// A refund or a dispute has moved on at the provider.
+    /// The status of a refund or dispute changed at the provider.
     PaymentChanged,
     EventMoved,
     EventCancelled,
@@ -114,14 +115,15 @@ pub enum OutboxTopic {
     },
 }
 
+/// A destination's progress through the outbox.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Position {
     pub destination: String,
-    /// The number of news that it has been through.
+    /// The number of outbox entries that have been processed.
     pub next: u32,
-    /// The sequence number of the last letter that it was sent. Letters count from 1.
+    /// The sequence number of the last message that was sent, counted from 1.
     pub previous: u32,
-    /// The sequence numbers of messages that it refused before log level 3.
+    /// The sequence numbers of messages that the destination refused before log level 3.
     pub set_aside: Vec<u32>,
     /// The messages up to `next` that are still to be sent, by sequence number.
     pub retrying: Vec<UndeliveredMessage>,
@@ -131,7 +133,7 @@ pub struct Position {
     pub failed_unlisted: u32,
 }
 
-/// The occasion of a message about a bank debit or a bank transfer.
+/// The reason for a message about a bank debit or a bank transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SlowStage {
     Started,
@@ -146,20 +148,20 @@ pub enum SlowStage {
     Cancelled,
 }
 
-/// The reason why a ticket got another code.
+/// The reason why a ticket got a new code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CodeChange {
     /// The old code was lost, or somebody else has seen it.
     Replaced,
     Given,
-    /// The price is that of `Offer`.
+    /// The ticket was offered for resale. See `Offer::price`.
     Offered {
         price: i64,
     },
     Withdrawn,
 }
 
-/// An order that a person should look at.
+/// An order that staff should review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unusual {
     pub order: OrderId,
@@ -174,7 +176,7 @@ pub enum Anomaly {
     SharedAddress { orders: u32 },
 }
 
-// It begins with a timestamp, which is far too small to look like a marker.
+// An entry begins with a timestamp, which is far too small to be mistaken for the marker of added fields.
 stored!(OutboxEntry: at_ms subject what; added 61: delivered);
 stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 CodeChanged { place cause },
     4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
@@ -189,7 +191,7 @@ stored!(Unusual: order at_ms why);
 stored!(Anomaly: 1 PaidSlowly { after_ms }, 2 ManyTries { tries }, 3 SharedAddress { orders });
 
 impl OutboxTopic {
-    /// Returns whether log level 2 may have meant an invoice or a credit note by it.
+    /// Returns whether this topic may have stood for an invoice or a credit note at log level 2.
     #[inline]
     pub(crate) fn is_level_2_invoicing(self) -> bool {
         matches!(

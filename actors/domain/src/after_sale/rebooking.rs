@@ -11,13 +11,13 @@ use crate::vault::Envelope;
 pub struct Rebooking {
     pub old_event: SaleId,
     pub trade_in: TradeIn,
-    /// The buyer, sealed for the new event.
+    /// The buyer's contact details, encrypted for the new event.
     pub contact: Option<Arc<Envelope>>,
-    /// The type and the holder of each old ticket, sealed for the new event.
+    /// The type and the holder of each old ticket. Holders are encrypted for the new event.
     pub holders: Vec<(String, Option<Arc<Envelope>>)>,
 }
 
-/// The old event's half. Amounts are in minor units.
+/// The old event's side of the exchange. Amounts are in minor units.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TradeIn {
     pub order: OrderId,

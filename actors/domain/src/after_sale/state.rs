@@ -6,14 +6,16 @@ use super::ticket_records::TicketRecords;
 use super::{
     AfterSale, AfterSaleHeader, Case, Group, OutboxEntry, TicketRecord, Unusual, VoucherLabel,
 };
+use crate::chunked_vec::ChunkedVec;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::OrderId;
 use crate::ledger::{Ledger, Posting};
 use crate::orders::Forfeit;
-use crate::pieces::Pieces;
 use crate::price::Word;
 use crate::schedule::Timetable;
 
+/// The stored form of `AfterSale`, which documents the fields. Some have older names here: `desk` is the header,
+/// `stubs` are the ticket records, `watched` counts payment tries, and `news` is the outbox.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleState {
     pub desk: AfterSaleHeader,
@@ -28,7 +30,7 @@ pub struct AfterSaleState {
     pub watched: Vec<(u128, u32)>,
     pub unusual: Vec<Unusual>,
     pub news: Vec<OutboxEntry>,
-    /// The till counts these; they are stored here because only returns make them.
+    /// These belong to `Orders`, but are stored here because only returns create them.
     pub forfeits: Vec<Forfeit>,
     pub groups: Vec<(u128, Group)>,
     pub gatherings: Vec<(u64, OrderId)>,
@@ -37,9 +39,10 @@ pub struct AfterSaleState {
 stored!(AfterSaleState: desk providers postings cases stubs vouchers transfers reminders watched unusual news forfeits
     groups gatherings; added 4: voucher_labels);
 
+/// A cheap point-in-time copy, from which the state is exported.
 #[derive(Clone, Debug)]
 pub(crate) struct AfterSaleImage {
-    desk: AfterSaleHeader,
+    header: AfterSaleHeader,
     ledger: Ledger,
     cases: Slab<Case>,
     ticket_records: Slab<TicketRecord>,
@@ -47,26 +50,26 @@ pub(crate) struct AfterSaleImage {
     voucher_labels: Slab<VoucherLabel>,
     transfers: Slab<u128>,
     reminders: Slab<u32>,
-    watched: Slab<u32>,
-    unusual: Pieces<Unusual>,
-    outbox: Pieces<OutboxEntry>,
+    payment_tries: Slab<u32>,
+    unusual: ChunkedVec<Unusual>,
+    outbox: ChunkedVec<OutboxEntry>,
     forfeits: Vec<Forfeit>,
     groups: Slab<Group>,
-    gatherings: Pieces<(u64, OrderId)>,
+    gatherings: ChunkedVec<(u64, OrderId)>,
 }
 
 impl AfterSale {
     pub(crate) fn image(&self, forfeits: Vec<Forfeit>) -> AfterSaleImage {
         AfterSaleImage {
-            desk: self.desk.clone(),
+            header: self.header.clone(),
             ledger: self.ledger.clone(),
             cases: self.cases.slab(),
-            ticket_records: self.ticket_records.known.slab(),
+            ticket_records: self.ticket_records.records.slab(),
             vouchers: self.vouchers.slab(),
             voucher_labels: self.voucher_labels.slab(),
             transfers: self.transfers.slab(),
             reminders: self.reminders.slab(),
-            watched: self.watched.slab(),
+            payment_tries: self.payment_tries.slab(),
             unusual: self.unusual.clone(),
             outbox: self.outbox.clone(),
             forfeits,
@@ -85,7 +88,7 @@ impl AfterSale {
         let newest = state.desk.policies.last();
         AfterSale {
             timetable: newest
-                .map(|(_, policy)| Timetable::of(policy))
+                .map(|(_, policy)| Timetable::new(policy))
                 .unwrap_or_default(),
             unpaid: orders
                 .filter(|order| money(order).is_some_and(|it| it.unpaid > 0))
@@ -98,7 +101,7 @@ impl AfterSale {
                 .map(|(index, entry)| (entry.subject, index))
                 .collect(),
             to_invoice: Default::default(),
-            desk: state.desk,
+            header: state.desk,
             ledger: Ledger::new(state.providers, state.postings),
             cases,
             ticket_records: TicketRecords::new(table(seed, state.stubs)),
@@ -106,28 +109,26 @@ impl AfterSale {
             voucher_labels: table(seed, state.voucher_labels),
             transfers: table(seed, state.transfers),
             reminders: table(seed, state.reminders),
-            watched: table(seed, state.watched),
+            payment_tries: table(seed, state.watched),
             unusual: state.unusual.into_iter().collect(),
             outbox: state.news.into_iter().collect(),
             groups: table(seed, state.groups),
             gatherings: state.gatherings.into_iter().collect(),
-            known_shares: Default::default(),
-            plain: Arc::default(),
+            share_cache: Default::default(),
+            default_policy: Arc::default(),
         }
     }
 }
 
 impl AfterSaleImage {
     pub(crate) fn cases(&self) -> impl Iterator<Item = (OrderId, &Case)> {
-        self.cases
-            .iter()
-            .flatten()
-            .map(|(order, case)| (OrderId(*order), case))
+        let rows = self.cases.iter().flatten();
+        rows.map(|(order, case)| (OrderId(*order), case))
     }
 
     pub(crate) fn state(&self) -> AfterSaleState {
         AfterSaleState {
-            desk: self.desk.clone(),
+            desk: self.header.clone(),
             providers: self.ledger.providers().to_vec(),
             postings: self.ledger.postings().cloned().collect(),
             cases: rows(&self.cases),
@@ -136,7 +137,7 @@ impl AfterSaleImage {
             voucher_labels: rows(&self.voucher_labels),
             transfers: rows(&self.transfers),
             reminders: rows(&self.reminders),
-            watched: rows(&self.watched),
+            watched: rows(&self.payment_tries),
             unusual: self.unusual.iter().copied().collect(),
             news: self.outbox.iter().copied().collect(),
             forfeits: self.forfeits.clone(),
@@ -147,8 +148,8 @@ impl AfterSaleImage {
 }
 
 impl AfterSaleState {
-    /// Checks that no key is there twice, and that lists which are searched are sorted.
-    pub(crate) fn is_sound(&self) -> bool {
+    /// Checks that keys are unique, policies are valid, and lists that are searched are sorted.
+    pub(crate) fn is_valid(&self) -> bool {
         fn are_distinct<V>(rows: &[(u128, V)]) -> bool {
             let mut keys: Vec<u128> = rows.iter().map(|(key, _)| *key).collect();
             keys.sort_unstable();

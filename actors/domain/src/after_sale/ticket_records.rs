@@ -1,4 +1,4 @@
-//! The records of single tickets: holder, medium, offer and scans. Most tickets have none until they enter.
+//! Per-ticket records: holder, wristband or card, resale offer and scans. Most tickets have none until check-in.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ pub struct TicketRecord {
     pub medium: String,
     /// The buyer has given the ticket away, so notices to the buyer leave out its code.
     pub is_given: bool,
-    /// The time at which it last got another code.
+    /// The time at which the ticket last got a new code.
     pub reissued_ms: u64,
     pub offer: Option<Offer>,
     /// Oldest first.
@@ -28,10 +28,10 @@ pub struct TicketRecord {
     pub undone: Vec<(u64, String)>,
 }
 
-/// A ticket that is up for resale. It opens no gate meanwhile.
+/// A resale offer. The ticket cannot be checked in while it is offered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Offer {
-    /// In the terms of the price list: without the tax, where that is added.
+    /// Excludes tax if the price list adds tax on top.
     pub price: i64,
     /// The order that last began to pay for it.
     pub taker: Option<OrderId>,
@@ -40,14 +40,14 @@ pub struct Offer {
 stored!(TicketRecord: holder medium is_given reissued_ms offer scans; added 15: recipient barcode undone);
 stored!(Offer: price taker);
 
-/// The ways to look for tickets beside their numbers.
+/// A key of the secondary index over ticket records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mark {
     /// The number of the envelope with the holder's name.
     Holder(u32),
     Medium(String),
     Offered,
-    /// With a scan that was uploaded.
+    /// The ticket has a scan that was made offline and uploaded.
     Offline,
     Barcode(u64),
     Inside,
@@ -79,10 +79,9 @@ impl TicketRecord {
             .any(|(id, gate)| *id == scan.id && *gate == scan.gate)
     }
 
-    /// Removes the scan with this ID and gate for good.
+    /// Permanently removes the scan with this ID and gate.
     pub fn undo(&mut self, scan: (u64, String)) {
-        self.scans
-            .retain(|known| known.id != scan.0 || known.gate != scan.1);
+        self.scans.retain(|it| it.id != scan.0 || it.gate != scan.1);
         if !self.undone.contains(&scan) {
             self.undone.push(scan);
         }
@@ -104,9 +103,9 @@ impl TicketRecord {
 
 #[derive(Clone, Debug)]
 pub(crate) struct TicketRecords {
-    pub(super) known: IdTable<TicketRecord>,
-    /// Derived from them.
-    marked: BTreeSet<(Mark, TicketNumber)>,
+    pub(super) records: IdTable<TicketRecord>,
+    /// Derived from `records`.
+    index: BTreeSet<(Mark, TicketNumber)>,
 }
 
 fn key(TicketNumber { order, place }: TicketNumber) -> u128 {
@@ -121,42 +120,44 @@ fn number(key: u128) -> TicketNumber {
 }
 
 impl TicketRecords {
-    pub(super) fn new(known: IdTable<TicketRecord>) -> TicketRecords {
-        let marks = known
+    pub(super) fn new(records: IdTable<TicketRecord>) -> TicketRecords {
+        let marks = records
             .entries()
-            .flat_map(|(key, stub)| stub.marks().map(move |mark| (mark, number(key))));
+            .flat_map(|(key, record)| record.marks().map(move |mark| (mark, number(key))));
         TicketRecords {
-            marked: marks.collect(),
-            known,
+            index: marks.collect(),
+            records,
         }
     }
 
     pub(crate) fn get(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
-        self.known.get(key(ticket))
+        self.records.get(key(ticket))
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = (TicketNumber, &TicketRecord)> {
-        self.known.entries().map(|(key, stub)| (number(key), stub))
+        self.records
+            .entries()
+            .map(|(key, record)| (number(key), record))
     }
 
-    /// Returns the tickets with a mark, from a number on.
+    /// Returns the tickets that have `mark`, starting at `from`.
     pub(crate) fn marked(
         &self,
         mark: Mark,
         from: TicketNumber,
     ) -> impl Iterator<Item = TicketNumber> {
         let range = (mark.clone(), from)..=(mark, number(u128::MAX));
-        self.marked.range(range).map(|(_, ticket)| *ticket)
+        self.index.range(range).map(|(_, ticket)| *ticket)
     }
 
-    pub(crate) fn change(&mut self, ticket: TicketNumber, change: impl FnOnce(&mut TicketRecord)) {
-        let marked = &mut self.marked;
-        self.known.change(key(ticket), |stub| {
-            for mark in stub.marks() {
-                marked.remove(&(mark, ticket));
+    pub(crate) fn update(&mut self, ticket: TicketNumber, update: impl FnOnce(&mut TicketRecord)) {
+        let index = &mut self.index;
+        self.records.update(key(ticket), |record| {
+            for mark in record.marks() {
+                index.remove(&(mark, ticket));
             }
-            change(stub);
-            marked.extend(stub.marks().map(|mark| (mark, ticket)));
+            update(record);
+            index.extend(record.marks().map(|mark| (mark, ticket)));
         });
     }
 }

@@ -90,20 +90,20 @@ fn remove(list: &mut Vec<UndeliveredMessage>, sequence: u32) -> bool {
 
 impl Sale {
     pub fn position(&self, destination: &str) -> Option<&Position> {
-        let mut positions = self.desk().positions.iter();
-        positions.find(|known| known.destination == destination)
+        let mut positions = self.after_sale_header().positions.iter();
+        positions.find(|it| it.destination == destination)
     }
 
     /// Returns a destination's failed messages. Those from log level 2 have no cause.
     pub fn failed_messages(&self, position: &Position) -> Vec<UndeliveredMessage> {
         let order = |sequence: u32| {
-            let entry = self.news(sequence.checked_sub(1)?)?;
+            let entry = self.outbox_entry(sequence.checked_sub(1)?)?;
             match entry.what {
                 OutboxTopic::Reminder | OutboxTopic::Posting => None,
                 _ => self.nth_order(entry.subject),
             }
         };
-        let old = position
+        let legacy = position
             .set_aside
             .iter()
             .map(|sequence| UndeliveredMessage {
@@ -112,7 +112,7 @@ impl Sale {
                 attempts: 1,
                 ..UndeliveredMessage::default()
             });
-        old.chain(position.failed.iter().cloned()).collect()
+        legacy.chain(position.failed.iter().cloned()).collect()
     }
 
     /// Returns a message that has failed or is being retried.
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn full_lists_count_what_they_cannot_keep() {
+    fn overflowing_messages_are_counted_as_failed() {
         let mut position = Position::default();
         for sequence in 1..=20_007 {
             position.retry(UndeliveredMessage {

@@ -1,28 +1,24 @@
-//! `AddCodes`: adds promo codes to a rule or ticket type. They count while the price list says that it needs a code.
+//! `AddCodes`: adds promo codes to a rule or ticket type. They apply while the price list requires a code for it.
 
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::price::ID_MAX;
 use crate::promo_codes::{ADDED_MAX, Codes, Target};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn add_codes(&mut self, target: &Target, codes: &Codes) -> Served {
-        let added = &mut self
-            .orders
-            .prices_mut()
-            .ok_or(Rejection::NoPrices)?
-            .codes
-            .added;
+    pub(super) fn add_codes(&mut self, target: &Target, codes: &Codes) -> SeatsResult {
+        let prices = self.orders.prices_mut().ok_or(Rejection::NoPrices)?;
+        let added = &mut prices.codes.added;
         for text in codes.keys().chain(codes.values()).chain([&target.id]) {
             at_most(text.len(), ID_MAX)?;
         }
-        // A known code keeps its spelling, under which its uses are counted.
+        // An existing code keeps its spelling, under which its uses are counted.
         let mut new = codes.clone();
-        if let Some(known) = added.0.get(target) {
-            new.retain(|key, _| !known.contains_key(key));
+        if let Some(existing) = added.0.get(target) {
+            new.retain(|key, _| !existing.contains_key(key));
         }
         at_most(added.count().saturating_add(new.len()), ADDED_MAX)?;
 
@@ -30,6 +26,6 @@ impl Sale {
         if !new.is_empty() {
             Arc::make_mut(added.0.entry(target.clone()).or_default()).extend(new);
         }
-        served()
+        no_seats()
     }
 }

@@ -1,8 +1,8 @@
-//! `AskReminder`: a visitor wants a notice before the sale opens. Asking twice brings one notice.
+//! `AskReminder`: subscribes a visitor to a reminder before the sale opens. Subscribing twice yields one reminder.
 
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::after_sale::ROWS_MAX;
 use crate::features::Feature;
 use crate::ids::PartnerId;
@@ -10,8 +10,8 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
 
-/// The newest envelopes with the same address among which an earlier request is looked for.
-const LOOKED_AT_MAX: usize = 100;
+/// How many of the newest vault entries with the same address are searched for an earlier subscription.
+const SEARCH_MAX: usize = 100;
 /// How long before the lobby or the sale opens a reminder is sent, unless the policy says when.
 const NOTICE_MS: u64 = 15 * 60 * 1000;
 
@@ -31,47 +31,45 @@ impl Sale {
         Some((first_ms.saturating_sub(NOTICE_MS), opens_ms))
     }
 
-    pub(super) fn ask_reminder(&mut self, partner: PartnerId, contact: &Arc<Envelope>) -> Served {
+    pub(super) fn ask_reminder(
+        &mut self,
+        partner: PartnerId,
+        contact: &Arc<Envelope>,
+    ) -> SeatsResult {
         self.vault.check_new(contact)?;
-        if self
-            .reminder_times()
-            .is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms)
-        {
+        let times = self.reminder_times();
+        if times.is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms) {
             return Err(Rejection::NoReminders);
         }
         at_most(self.after_sale.reminders.len(), ROWS_MAX)?;
         let row = match self.earlier_reminder(partner, contact) {
-            Some((_, known)) if known.print == contact.print => return served(),
+            Some((_, existing)) if existing.print == contact.print => return no_seats(),
             Some((row, _)) => row,
             None => self.vault.taken().into(),
         };
 
         self.changing = true;
-        let (origin, replaces) = (
-            Origin::Reminder { row },
-            self.after_sale.reminders.get(row).copied(),
-        );
-        let number = self.keep((partner, false), origin, contact, replaces, Vec::new());
-        self.after_sale
-            .reminders
-            .change(row, |known| *known = number);
-        served()
+        let origin = Origin::Reminder { row };
+        let replaces = self.after_sale.reminders.get(row).copied();
+        let number = self.store_envelope((partner, false), origin, contact, replaces, Vec::new());
+        self.after_sale.reminders.update(row, |it| *it = number);
+        no_seats()
     }
 
-    /// Returns the row of the partner's reminder to the same addresses, and its present envelope.
+    /// Finds the partner's existing reminder for the same addresses, and returns its row and encrypted contact.
     fn earlier_reminder(&self, partner: PartnerId, new: &Envelope) -> Option<(u128, &Envelope)> {
         let addresses = (new.tags.mail, new.tags.phone);
         let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
-        similar.rev().take(LOOKED_AT_MAX).find_map(|number| {
-            let kept = self.vault.get(number)?;
-            let Origin::Reminder { row } = kept.origin else {
+        similar.rev().take(SEARCH_MAX).find_map(|number| {
+            let entry = self.vault.get(number)?;
+            let Origin::Reminder { row } = entry.origin else {
                 return None;
             };
-            let tags = &kept.envelope.tags;
-            (kept.partner == partner
+            let tags = &entry.envelope.tags;
+            (entry.partner == partner
                 && (tags.mail, tags.phone) == addresses
                 && self.after_sale.reminders.get(row) == Some(&number))
-            .then_some((row, &*kept.envelope))
+            .then_some((row, &*entry.envelope))
         })
     }
 }

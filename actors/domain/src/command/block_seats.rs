@@ -1,4 +1,4 @@
-//! `BlockSeats`: free seats are taken off sale. All of them or none.
+//! `BlockSeats`: takes available seats off sale, atomically.
 
 use crate::change::{Change, SeatState};
 use crate::ids::SeatRef;
@@ -15,16 +15,17 @@ impl Sale {
         let found = self.seating.check_free(seats)?;
         self.changing = true;
         let runs = self.seating.block(found, None);
-        self.tell_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
-        Ok(self.done(0, listed(&runs)))
+        self.emit_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
+        Ok(self.done(0, response_runs(&runs)))
     }
 }
 
-/// The seats as an answer lists them, unless they are scattered over more runs than the list of what was
-/// answered has room for. One command record never names so many.
-pub(crate) fn listed(runs: &[SeatRun]) -> SeatRuns {
-    match runs.len() <= usize::from(u16::MAX) {
-        true => SeatRuns::from_slice(runs),
-        false => SeatRuns::default(),
+/// Returns the runs to list in the response, or none if there are more than an idempotency record can store. A single
+/// command record cannot name that many.
+pub(crate) fn response_runs(runs: &[SeatRun]) -> SeatRuns {
+    if runs.len() <= usize::from(u16::MAX) {
+        SeatRuns::from_slice(runs)
+    } else {
+        SeatRuns::default()
     }
 }

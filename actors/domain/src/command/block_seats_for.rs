@@ -1,8 +1,7 @@
-//! `BlockSeatsFor`: seats are taken off sale for a purpose. Those that are blocked already get it too. All of
-//! them or none.
+//! `BlockSeatsFor`: takes seats off sale for a purpose, atomically. Seats that are already blocked get the purpose too.
 
 use crate::change::{Change, SeatState};
-use crate::command::block_seats::listed;
+use crate::command::block_seats::response_runs;
 use crate::ids::SeatRef;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
@@ -18,7 +17,7 @@ impl Sale {
         let found = self.seating.check_unowned(seats)?;
         self.changing = true;
         let runs = self.seating.block(found, Some(purpose));
-        self.tell_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
-        Ok(self.done(0, listed(&runs)))
+        self.emit_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
+        Ok(self.done(0, response_runs(&runs)))
     }
 }

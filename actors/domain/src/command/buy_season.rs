@@ -1,10 +1,11 @@
 //! `BuySeason`: begins the purchase of a season ticket, in its first event. The hold has the same id and the same seats in
 //! every event, and the partner has collected the money.
 //!
-//! Done means that this event's hold is pinned. The purchase is decided later, by `DecideSeason`.
+//! Success means only that this event's hold is pinned, so it can neither expire nor be released. `DecideSeason`
+//! commits or aborts the purchase later.
 
 use super::PaymentReference;
-use super::service::Served;
+use super::service::SeatsResult;
 use crate::change::Change;
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId};
 use crate::sale::Sale;
@@ -15,11 +16,12 @@ impl Sale {
     pub(super) fn buy_season(
         &mut self,
         partner: PartnerId,
-        (hold, order): (HoldId, OrderId),
+        hold: HoldId,
+        order: OrderId,
         events: &[SaleId],
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         let (first, others) = first_and_others(events)?;
         let held = self.check_season_hold(order, hold, partner)?;
 

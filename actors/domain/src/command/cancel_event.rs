@@ -1,22 +1,22 @@
-//! `CancelEvent`: the sale closes and no ticket enters. `SweepOrders` then refunds every order, also those whose open
-//! payment arrives afterwards. There is no way back.
+//! `CancelEvent`: closes the sale and invalidates all tickets, irreversibly. `SweepOrders` then refunds every order,
+//! including those whose pending payment arrives later.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::EventStatus;
 use crate::change::Change;
 use crate::rejection::Phase;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn cancel_event(&mut self, changes: &mut Vec<Change>) -> Served {
+    pub(super) fn cancel_event(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
         self.changing = true;
-        let desk = &mut self.after_sale.desk;
-        if desk.fate != EventStatus::Cancelled {
-            (desk.fate, desk.swept) = (EventStatus::Cancelled, 0);
+        let header = &mut self.after_sale.header;
+        if header.fate != EventStatus::Cancelled {
+            (header.fate, header.swept) = (EventStatus::Cancelled, 0);
         }
         if self.phase != Phase::Closed {
             self.set_phase(Phase::Closed, changes);
         }
-        served()
+        no_seats()
     }
 }

@@ -1,6 +1,6 @@
-//! `CancelOrder`: its seats are free at once and all its money goes back. The order stays, cancelled. In every phase.
+//! `CancelOrder`: releases an order's seats and refunds it in full, in any phase. The order is kept as cancelled.
 //!
-//! It is refused where the event's policy would keep something: `ReturnTickets` is for that.
+//! It is rejected if the event's policy would retain part of the money. `ReturnTickets` handles that case.
 
 use crate::after_sale::ReversalReason;
 use crate::change::{Change, Fact, SeatState};
@@ -19,25 +19,25 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let order = self.orders.check_cancel(id, request.partner)?;
-        let seats = if self.is_served {
-            let mut leaving = self.check_return(id, &[], request.partner, self.now_ms)?;
-            if self.quote_of(&leaving).kept > 0 {
+        let seats = if self.has_after_sale {
+            let mut plan = self.check_return(id, &[], request.partner, self.now_ms)?;
+            if self.quote_of(&plan).kept > 0 {
                 return Err(Rejection::RefundTooSmall {
-                    refund: leaving.refund().unsigned_abs(),
+                    refund: plan.refund().unsigned_abs(),
                 });
             }
             // Staff cancel in the partner's name but without a channel. The partner then still has to pay the buyer.
             if request.channel == ChannelId(0) {
-                leaving = leaving.because(ReversalReason::Imposed);
+                plan = plan.with_reason(ReversalReason::Imposed);
             }
-            self.refund(leaving, changes)
+            self.refund(plan, changes)
         } else {
             self.end_order(id, order, changes)
         };
         Ok(self.done(0, seats))
     }
 
-    /// Frees all seats of an order. Its money is the caller's matter.
+    /// Marks an order as cancelled and releases its seats. The caller handles the refund.
     pub(crate) fn end_order(
         &mut self,
         id: OrderId,
@@ -46,9 +46,9 @@ impl Sale {
     ) -> SeatRuns {
         self.changing = true;
         let sold = self.orders.cancel(order, &self.seating);
-        self.note_change(id);
-        let seats = self.seating.give_back(sold);
-        self.tell_seats(seats.as_slice(), SeatState::Sold, SeatState::Free, changes);
+        self.mark_order_changed(id);
+        let seats = self.seating.release_sold(sold);
+        self.emit_seats(seats.as_slice(), SeatState::Sold, SeatState::Free, changes);
         self.emit(changes, Fact::OrderCancelled { order: id });
         seats
     }

@@ -1,16 +1,17 @@
 //! `CancelSeason`: begins the cancellation of a season ticket, in its first event. It succeeds if every event would carry
 //! out `CancelOrder`.
 //!
-//! Done means that this event's part is pinned. The cancellation is decided later, by `DecideSeason`.
+//! Success means only that this event's part is pinned (locked). `DecideSeason` commits or aborts the cancellation
+//! later.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::ids::{OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::Standing;
 
 impl Sale {
-    pub(super) fn cancel_season(&mut self, partner: PartnerId, order: OrderId) -> Served {
+    pub(super) fn cancel_season(&mut self, partner: PartnerId, order: OrderId) -> SeatsResult {
         let season = self.season_of(order, partner)?;
         match season.standing {
             _ if !season.is_at_rest() => return Err(Rejection::SeasonUnderWay),
@@ -21,6 +22,6 @@ impl Sale {
         let round = season.round.checked_add(1);
         let round = round.ok_or(Rejection::TooMuchToKeep { max: u32::MAX })?;
         self.pin_order(order, season.clone(), round)?;
-        served()
+        no_seats()
     }
 }

@@ -14,8 +14,8 @@ use crate::orders::NewPrice;
 use crate::outcome::Done;
 use crate::price::{Price, PurchaseOptions};
 use crate::rejection::Rejection;
-use crate::sale::{Sale, Way};
-use crate::seating::{Composed, Occasion, Picked, Weight};
+use crate::sale::{Sale, SaleAction};
+use crate::seating::{Composed, Picked, SaleContext, Weight};
 
 /// The new contents of a hold. The lists are those of `PlaceHold`.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -32,13 +32,13 @@ pub struct ChangeHold<'a> {
 
 impl<'a> ChangeHold<'a> {
     /// Returns the change that gives a hold the contents of a request.
-    pub fn to(ask: PlaceHold<'a>, by_post: bool) -> ChangeHold<'a> {
+    pub fn to(cmd: PlaceHold<'a>, by_post: bool) -> ChangeHold<'a> {
         ChangeHold {
-            hold: ask.hold,
-            lines: ask.lines,
-            seats: ask.seats,
-            sections: ask.sections,
-            wishes: ask.wishes,
+            hold: cmd.hold,
+            lines: cmd.lines,
+            seats: cmd.seats,
+            sections: cmd.sections,
+            wishes: cmd.wishes,
             by_post,
         }
     }
@@ -66,52 +66,50 @@ impl Sale {
         change: &ChangeHold<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let old = self
-            .seating
-            .check_hold(change.hold, request.partner)?
-            .hold()
-            .clone();
-        self.orders.check_unawaited(old.id)?;
+        let held = self.seating.check_hold(change.hold, request.partner)?;
+        let old = held.hold().clone();
+        self.orders.check_no_open_payment(old.id)?;
         if change.lines.is_empty() {
             return self.change_delivery(old, change);
         }
-        self.check_on_sale(Way::Purchase, [], self.now_ms)?;
+        self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
         let request = Request {
             channel: old.channel,
             ..request.clone()
         };
         self.replace_contents(&old, changes, |sale, old_price| {
-            let pick = |sale: &mut Sale, ask: &PlaceHold<'_>| {
-                sale.pick_instead(&request, ask, &old, old_price, change.by_post)
+            let pick = |sale: &mut Sale, cmd: &PlaceHold<'_>| {
+                sale.pick_replacement(&request, cmd, &old, old_price, change.by_post)
             };
-            let ask = change.ask(old.buyer);
+            let cmd = change.ask(old.buyer);
             if sale.may_lack_entry(sale.now_ms) {
-                sale.with_open_entry(&ask, sale.now_ms, pick)
+                sale.with_open_entry(&cmd, sale.now_ms, pick)
             } else {
-                pick(sale, &ask)
+                pick(sale, &cmd)
             }
         })
     }
 
-    /// Gives a hold what `pick` finds while its own seats and discounts are available. `pick` gets its old price.
+    /// Temporarily releases a hold's seats and discounts, and replaces them with the result of `pick`, which receives
+    /// the old price.
     pub(super) fn replace_contents(
         &mut self,
         old: &Hold,
         changes: &mut Vec<Change>,
         pick: impl FnOnce(&mut Sale, Option<&Price>) -> Result<(Picked, Option<NewPrice>), Rejection>,
     ) -> Result<Done, Rejection> {
-        // Unlike other commands, this one checks on a changed sale, and a refusal undoes the change.
+        // Unlike other commands, this one mutates the sale before it validates, so a rejection must roll back.
         self.changing = true;
         let owner = self.seating.buyer(old.partner, old.buyer);
-        let lifted = self.seating.lift(old.id)?;
+        let lifted = self.seating.detach(old.id)?;
         let old_price = self
             .orders
             .prices_mut()
-            .and_then(|prices| prices.give_back(old.id, owner));
+            .and_then(|prices| prices.release(old.id, owner));
         let (picked, price) = match pick(self, old_price.as_deref()) {
             Ok(picked) => picked,
             Err(rejection) => {
-                self.seating.put_back(lifted, None);
+                self.seating.reattach(lifted, None);
                 if let Some((prices, price)) = self.orders.prices_mut().zip(old_price) {
                     prices.put_back(old.id, price, owner);
                 }
@@ -119,21 +117,21 @@ impl Sale {
             }
         };
 
-        let seats = self.seating.put_back(lifted, Some(picked));
+        let seats = self.seating.reattach(lifted, Some(picked));
         if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
             self.digest = mix(self.digest, price.total() as u64);
-            prices.keep(price, old.id, owner);
+            prices.reserve(price, old.id, owner);
         }
-        let [had, has] = [&old.seats, &seats].map(|seats| self.seating.weigh(seats).tickets);
-        if has > had {
-            self.spend_pass(old.buyer, old.partner, None, has.abs_diff(had));
+        let [before, after] = [&old.seats, &seats].map(|seats| self.seating.weigh(seats).tickets);
+        if after > before {
+            self.spend_pass(old.buyer, old.partner, None, after.abs_diff(before));
         } else if let Some(room) = &mut self.room {
-            room.give_back(VisitorId(old.buyer.0), old.partner, has.abs_diff(had));
+            room.give_back(VisitorId(old.buyer.0), old.partner, after.abs_diff(before));
         }
         let freed = self.seating.difference(&old.seats, &seats);
         let taken = self.seating.difference(&seats, &old.seats);
-        self.tell_seats(&freed, SeatState::Held, SeatState::Free, changes);
-        self.tell_seats(&taken, SeatState::Free, SeatState::Held, changes);
+        self.emit_seats(&freed, SeatState::Held, SeatState::Free, changes);
+        self.emit_seats(&taken, SeatState::Free, SeatState::Held, changes);
         let changed = Fact::HoldChanged {
             hold: old.id,
             seats: seats.seats(),
@@ -154,11 +152,11 @@ impl Sale {
         Ok(self.done(hold.deadline_ms, hold.seats))
     }
 
-    /// Picks and prices the seats that replace those of `old`, which is lifted.
-    fn pick_instead(
+    /// Picks and prices the seats that replace those of `old`, which are temporarily released.
+    fn pick_replacement(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
+        cmd: &PlaceHold<'_>,
         old: &Hold,
         old_price: Option<&Price>,
         by_post: bool,
@@ -168,54 +166,55 @@ impl Sale {
             heads,
             trip,
             weight,
-        } = self.pick_tickets(ask, old)?;
-        let added = weight
-            .tickets
-            .saturating_sub(self.seating.weigh(&old.seats).tickets);
+        } = self.pick_tickets(cmd, old)?;
+        let old_tickets = self.seating.weigh(&old.seats).tickets;
+        let added = weight.tickets.saturating_sub(old_tickets);
         let check = || -> Result<Option<NewPrice>, Rejection> {
             if added > 0 {
-                self.check_pass(ask, old.partner, added)?;
+                self.check_pass(cmd, old.partner, added)?;
             }
             self.seating
                 .check_limits(old.partner, old.buyer, old.channel, weight)?;
             let price =
-                self.price_instead_of(old_price, request, ask, |_, places| *places = heads, trip)?;
+                self.price_replacing(old_price, request, cmd, |_, places| *places = heads, trip)?;
             let priced = self.orders.prices().zip(price);
             priced
                 .map(|(prices, price)| {
-                    prices.check_delivery(price, old.channel, by_post, ask.wishes)
+                    prices.check_delivery(price, old.channel, by_post, cmd.wishes)
                 })
                 .transpose()
         };
         match check() {
             Ok(price) => Ok((picked, price)),
             Err(rejection) => {
-                self.seating.give_up(picked);
+                self.seating.cancel_pick(picked);
                 Err(rejection)
             }
         }
     }
 
-    fn pick_tickets(&mut self, ask: &PlaceHold<'_>, old: &Hold) -> Result<Composed, Rejection> {
+    fn pick_tickets(&mut self, cmd: &PlaceHold<'_>, old: &Hold) -> Result<Composed, Rejection> {
         let now_ms = self.now_ms;
         if self.seating.has_roles() {
             self.seating
-                .check_composed_terms(ask, old.channel, now_ms)?;
+                .check_composed_terms(cmd, old.channel, now_ms)?;
             let channel = Some(old.channel);
-            return self
-                .seating
-                .compose(ask, &self.closed(ask), Occasion { channel, now_ms });
+            return self.seating.compose(
+                cmd,
+                &self.exclusions(cmd),
+                SaleContext { channel, now_ms },
+            );
         }
-        if ask.wishes.is_some_and(|wishes| wishes.trip.is_some()) {
+        if cmd.wishes.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);
         }
-        let terms = self.seating.check_terms(ask, old.channel, now_ms)?;
-        let picked = self.seating.pick(ask, &self.closed(ask))?;
+        let terms = self.seating.check_terms(cmd, old.channel, now_ms)?;
+        let picked = self.seating.pick(cmd, &self.exclusions(cmd))?;
         Ok(Composed {
-            heads: self.seating.places(ask, &picked),
+            heads: self.seating.places(cmd, &picked),
             picked,
             trip: None,
-            weight: Weight::of(terms.seats),
+            weight: Weight::from_seats(terms.seats),
         })
     }
 }

@@ -1,5 +1,5 @@
-//! `ClosePayment`: a payment provider takes no money for the order any more, and has taken none. If its hold still
-//! lives, it may be paid otherwise.
+//! `ClosePayment`: records that a provider has closed an order's payment without collecting anything. If the hold is
+//! still active, it can be paid in another way.
 
 use crate::change::Change;
 use crate::ids::OrderId;

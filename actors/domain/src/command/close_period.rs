@@ -1,18 +1,18 @@
-//! `ClosePeriod`: a settlement period ends. Postings have log time, so none can ever fall into it again.
+//! `ClosePeriod`: ends a settlement period. Postings carry log time, so no later posting can fall into it.
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 const PERIODS_MAX: usize = 10_000;
 
 impl Sale {
-    /// An end of 0 is now.
-    pub(super) fn close_period(&mut self, until_ms: u64) -> Served {
+    /// An `until_ms` of 0 means now.
+    pub(super) fn close_period(&mut self, until_ms: u64) -> SeatsResult {
         let until_ms = if until_ms == 0 { self.now_ms } else { until_ms };
-        let closed = &self.desk().closed_ms;
+        let closed = &self.after_sale_header().closed_ms;
         if closed.contains(&until_ms) {
-            return served();
+            return no_seats();
         }
         let closed_until_ms = closed.last().copied().unwrap_or(0);
         if !(closed_until_ms..=self.now_ms).contains(&until_ms) {
@@ -21,7 +21,7 @@ impl Sale {
         at_most(closed.len(), PERIODS_MAX)?;
 
         self.changing = true;
-        self.after_sale.desk.closed_ms.push(until_ms);
-        served()
+        self.after_sale.header.closed_ms.push(until_ms);
+        no_seats()
     }
 }

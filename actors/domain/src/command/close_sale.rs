@@ -1,5 +1,4 @@
-//! `CloseSale`: no new holds and no extensions any more. A hold is a promise: it may still be
-//! confirmed until its deadline.
+//! `CloseSale`: stops new holds and extensions. Existing holds can still be confirmed until their deadlines.
 
 use crate::change::Change;
 use crate::outcome::{Done, SeatRuns};

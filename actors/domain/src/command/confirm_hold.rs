@@ -1,5 +1,5 @@
-//! `ConfirmHold`: the hold becomes an order. In every phase: a hold is a promise, also
-//! after the sale was paused or closed. The promise ends when the event is cancelled or entry has ended.
+//! `ConfirmHold`: turns a hold into an order. A hold is honoured even after the sale was paused or closed, unless the
+//! event is cancelled or admission has ended.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
@@ -10,7 +10,7 @@ use crate::outcome::{Done, SeatRuns};
 use crate::payment_reference::PaymentReference;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::seating::Earmark;
+use crate::seating::CheckedHold;
 
 impl Sale {
     pub(crate) fn confirm_hold(
@@ -23,36 +23,37 @@ impl Sale {
     ) -> Result<Done, Rejection> {
         let held = self.seating.check_hold(id, request.partner)?;
         self.check_checkout(held.hold())?;
-        self.orders.check_unawaited(id)?;
+        self.orders.check_no_open_payment(id)?;
         let new = self.orders.check_new(order)?;
         Ok(self.sell(held, (order, new), payment, changes))
     }
 
-    /// Makes an order of a hold.
+    /// Turns a hold into an order, and posts the sale to the ledger.
     #[inline]
     pub(crate) fn sell(
         &mut self,
-        held: Earmark,
+        held: CheckedHold,
         (order, new): (OrderId, NewOrder),
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> Done {
         let (partner, channel) = (held.hold().partner, held.hold().channel);
         let seats = self.place_order(held, (order, new), payment, changes);
-        // A schedule alone gives nothing to post and nobody to notify.
-        if self.is_served
-            && (self.orders.prices().is_some() || self.desk().has_chosen_destinations())
+        // A sale whose only after-sale state is a schedule has nothing to post and nobody to notify.
+        if self.has_after_sale
+            && (self.orders.prices().is_some()
+                || self.after_sale_header().has_chosen_destinations())
         {
             self.post_sale(order, partner, channel);
         }
         self.done(0, seats)
     }
 
-    /// Works like `sell`, but the caller posts its money.
+    /// Works like `sell`, but leaves the ledger posting to the caller.
     #[inline]
     pub(crate) fn place_order(
         &mut self,
-        held: Earmark,
+        held: CheckedHold,
         (order, new): (OrderId, NewOrder),
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
@@ -60,7 +61,7 @@ impl Sale {
         self.changing = true;
         let (sold, hold) = self.seating.sell(held);
         let id = hold.id;
-        let bill = OrderRecord {
+        let record = OrderRecord {
             hold: id,
             partner: hold.partner,
             payment: payment.clone(),
@@ -68,9 +69,9 @@ impl Sale {
             state: OrderState::Paid,
             sold,
         };
-        self.orders.place(new, bill);
+        self.orders.place(new, record);
         let (runs, buyer, partner) = (hold.seats, hold.buyer, hold.partner);
-        self.tell_seats(runs.as_slice(), SeatState::Held, SeatState::Sold, changes);
+        self.emit_seats(runs.as_slice(), SeatState::Held, SeatState::Sold, changes);
         self.emit(
             changes,
             Fact::OrderPlaced {

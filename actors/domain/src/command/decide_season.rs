@@ -1,9 +1,11 @@
-//! `DecideSeason`: the first event decides a round, for good, and settles its own part. Without a refusal, every other event
-//! has promised its part. After a refused purchase or a cancellation, all that is left of a provider's payment goes back at once.
+//! `DecideSeason`: the decision of the two-phase commit that buys or cancels a season ticket across events.
 //!
-//! The first decision in the log counts. A second one, from a leader that was replaced, changes nothing.
+//! The first event is the coordinator. It commits the round if no event has refused, and settles its own part. After an
+//! aborted purchase or a cancellation, the rest of a provider's payment is refunded at once.
+//!
+//! The first decision in the log is final. A second one, from a deposed leader, changes nothing.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
@@ -13,17 +15,17 @@ use crate::season::{PURCHASE, Refusal, Season, Stage, Standing};
 impl Sale {
     pub(super) fn decide_season(
         &mut self,
-        (order, round): (OrderId, u32),
+        order: OrderId,
+        round: u32,
         refusal: Option<Refusal>,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let is_open =
-            |known: &&Season| known.is_first() && known.round == round && known.is_pinned();
+    ) -> SeatsResult {
+        let is_open = |it: &&Season| it.is_first() && it.round == round && it.is_pinned();
         let Some(mut season) = self.season(order).filter(is_open).cloned() else {
-            return served();
+            return no_seats();
         };
         let is_unpaid = round == PURCHASE && self.is_charged_back(order, &season);
-        // The other events then find their shares too small, which is not the cause.
+        // A chargeback makes the other events refuse because their shares are too small. Report the root cause instead.
         let unpaid = is_unpaid.then_some(Refusal {
             event: season.terms.first,
             why: Rejection::OrderDisputed,
@@ -32,7 +34,7 @@ impl Sale {
         let seats = self.settle_part((order, &mut season), refusal.is_none(), changes)?;
 
         if season.standing != Standing::Sold {
-            let amount = season.take_kept();
+            let amount = season.take_shares();
             self.repay_season(order, &season, amount);
         }
         (season.stage, season.refusal) = (Stage::Decided, refusal);

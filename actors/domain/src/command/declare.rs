@@ -14,7 +14,7 @@ macro_rules! commands {
             )?;
         )*
     ) => {
-        /// The kind of a command. Its number stands in the log for ever.
+        /// The kind of a command. Its number is stored in the log, and must never change.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[repr(u8)]
         pub enum CommandKind {
@@ -24,7 +24,7 @@ macro_rules! commands {
         impl CommandKind {
             pub const ALL: &[CommandKind] = &[ $( CommandKind::$kind, )* ];
 
-            /// Returns the kind with this number; `None`: this version does not know it.
+            /// Returns the kind with this number, or `None` if this version does not know it.
             #[inline(always)]
             pub const fn from_number(number: u8) -> Option<CommandKind> {
                 match number {
@@ -33,7 +33,7 @@ macro_rules! commands {
                 }
             }
 
-            /// Returns what the rest of the system has to know about commands of this kind.
+            /// Returns the properties of this kind of command.
             #[inline(always)]
             pub const fn about(self) -> About {
                 match self {
@@ -64,14 +64,14 @@ macro_rules! commands {
                 }
             }
 
-            /// Refuses the command if it would disturb a season ticket.
+            /// Rejects the command if it conflicts with a season ticket.
             pub(crate) fn check_seasons(&self, $sale: &Sale, $partner: PartnerId) -> Result<(), Rejection> {
                 match self {
                     $($( Service::$kind $({ $( $field, )* $($( $added, )+)? })? => $guard, )?)*
                 }
             }
 
-            pub(super) fn apply(&self, $sale: &mut Sale, $request: &Request<'_>, $changes: &mut Vec<Change>) -> Served {
+            pub(super) fn apply(&self, $sale: &mut Sale, $request: &Request<'_>, $changes: &mut Vec<Change>) -> SeatsResult {
                 let $partner = $request.partner;
                 match self {
                     $($( Service::$kind $({ $( $field, )* $($( $added, )+)? })? => $apply, )?)*

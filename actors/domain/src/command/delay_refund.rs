@@ -1,6 +1,7 @@
-//! `DelayRefund`: a provider has refused a refund for now. Staff see the reason, and it is tried for up to a week.
+//! `DelayRefund`: records that a provider has temporarily refused a refund. Staff see the reason, and the refund is
+//! retried for up to a week.
 
-use super::service::Served;
+use super::service::SeatsResult;
 use crate::ids::OrderId;
 use crate::orders::ChargeName;
 use crate::sale::Sale;
@@ -8,9 +9,12 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn delay_refund(
         &mut self,
-        refund: (OrderId, &ChargeName, u16),
-        why: [&String; 2],
-    ) -> Served {
-        self.stop_refund(refund, why, true)
+        order: OrderId,
+        name: &ChargeName,
+        number: u16,
+        reason: &String,
+        request_id: &String,
+    ) -> SeatsResult {
+        self.stop_refund(order, name, number, reason, request_id, true)
     }
 }

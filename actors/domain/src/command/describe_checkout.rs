@@ -3,25 +3,26 @@
 
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Kept, Origin};
+use crate::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, VaultEntry};
 
 impl Sale {
     pub(super) fn describe_checkout(
         &mut self,
         partner: PartnerId,
-        (order, hold): (OrderId, Option<HoldId>),
+        order: OrderId,
+        hold: Option<HoldId>,
         contact: Option<&Arc<Envelope>>,
         holders: &[(u16, Arc<Envelope>)],
         group: u64,
-    ) -> Served {
+    ) -> SeatsResult {
         at_most(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         let contact = contact.map(|contact| (None, contact));
         let named = holders.iter().map(|(place, holder)| (Some(*place), holder));
-        // The contact comes last, so that its confirmation finds the tickets named.
+        // The contact comes last, so that the holders are already set when it triggers the confirmation.
         let people = named.chain(contact);
         self.vault.check_all(people.clone().map(|(_, it)| it))?;
         for (_, holder) in holders {
@@ -29,20 +30,17 @@ impl Sale {
         }
         if let Some(hold) = hold {
             let held = self.seating.check_hold(hold, partner)?;
-            self.orders.check_unawaited(hold)?;
+            self.orders.check_no_open_payment(hold)?;
             let tickets = self.seating.tickets_in(&held.hold().seats);
-            if holders
-                .iter()
-                .any(|(place, _)| u32::from(*place) >= tickets)
-            {
+            if holders.iter().any(|it| u32::from(it.0) >= tickets) {
                 return Err(Rejection::UnknownTicket);
             }
         }
-        let _free = self.orders.check_new(order)?;
+        let _unused_id = self.orders.check_new(order)?;
         self.check_documents(order, hold, holders)?;
 
         self.changing = true;
-        self.take_checkout(order, |_, kept| kept.partner == partner);
+        self.take_checkout(order, |_, entry| entry.partner == partner);
         for (place, envelope) in people {
             let origin = Origin::Checkout {
                 order,
@@ -50,9 +48,9 @@ impl Sale {
                 place,
                 group,
             };
-            self.keep((partner, false), origin, envelope, None, Vec::new());
+            self.store_envelope((partner, false), origin, envelope, None, Vec::new());
         }
-        served()
+        no_seats()
     }
 
     /// Gives a new order the group, the contact and the holders that were stored for it.
@@ -61,15 +59,15 @@ impl Sale {
             // The order stands even if its group has closed. It can still join another.
             let _refusal = self.join_group(partner, order, &name);
         }
-        for kept in self.take_checkout(order, |_, _| true) {
-            let Origin::Checkout { hold, place, .. } = kept.origin else {
+        for entry in self.take_checkout(order, |_, _| true) {
+            let Origin::Checkout { hold, place, .. } = entry.origin else {
                 continue;
             };
-            if hold.is_some() && hold != self.orders.bill(order).map(|bill| bill.hold) {
+            if hold.is_some() && hold != self.orders.get(order).map(|it| it.hold) {
                 continue;
             }
-            // A refusal changes nothing: the order is another partner's, or an exchange has kept the ticket's holder.
-            let (partner, person) = (kept.partner, Some(&kept.envelope));
+            // A rejection is harmless: the order is another partner's, or an exchange has kept the ticket's holder.
+            let (partner, person) = (entry.partner, Some(&entry.envelope));
             let _refusal = match place {
                 Some(place) => self.describe_ticket((partner, false), (order, place), person, None),
                 None => self.describe_order(partner, order, person, &String::new()),
@@ -84,11 +82,11 @@ impl Sale {
         }
         self.vault
             .checkouts(order..=order)
-            .find_map(|(_, _, kept)| match kept.origin {
+            .find_map(|(_, _, entry)| match entry.origin {
                 Origin::Checkout { hold, group, .. }
-                    if group > 0 && hold == self.orders.bill(order).map(|bill| bill.hold) =>
+                    if group > 0 && hold == self.orders.get(order).map(|it| it.hold) =>
                 {
-                    Some((kept.partner, group.to_string()))
+                    Some((entry.partner, group.to_string()))
                 }
                 _ => None,
             })
@@ -98,17 +96,15 @@ impl Sale {
     pub(super) fn take_checkout(
         &mut self,
         order: OrderId,
-        selects: impl Fn(&Sale, &Kept) -> bool,
-    ) -> Vec<Kept> {
+        predicate: impl Fn(&Sale, &VaultEntry) -> bool,
+    ) -> Vec<VaultEntry> {
         if !self.vault.has_checkouts() {
             return Vec::new();
         }
         let entries = self.vault.checkouts(order..=order);
-        let selected = entries.filter(|(_, _, kept)| selects(self, kept));
+        let selected = entries.filter(|(_, _, entry)| predicate(self, entry));
         let numbers: Vec<u32> = selected.map(|(_, number, _)| number).collect();
-        let taken = numbers
-            .into_iter()
-            .filter_map(|number| self.vault.remove(number));
-        taken.collect()
+        let remove = |number| self.vault.remove(number);
+        numbers.into_iter().filter_map(remove).collect()
     }
 }

@@ -1,8 +1,8 @@
-//! `DescribeOrder`: an order gets the buyer's addresses, which start its notices, and the referral code that brought it.
+//! `DescribeOrder`: sets an order's referral code and the buyer's contact details, which triggers its notifications.
 
 use std::sync::Arc;
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::OutboxTopic;
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
@@ -18,22 +18,17 @@ impl Sale {
         order: OrderId,
         contact: Option<&Arc<Envelope>>,
         referral: &String,
-    ) -> Served {
+    ) -> SeatsResult {
         contact.map_or(Ok(()), |contact| self.vault.check_new(contact))?;
-        let number = self.orders.check_paid(order, partner)?.count();
+        let number = self.orders.check_paid(order, partner)?.index();
         contact.map_or(Ok(()), |contact| self.check_invoice_address(order, contact))?;
-        let known = self.case(order).cloned().unwrap_or_default();
-        let is_referred = !referral.is_empty() && !known.referral.eq_ignore_ascii_case(referral);
-        if is_referred && !known.referral.is_empty() {
+        let old_case = self.case(order).cloned().unwrap_or_default();
+        let is_referred = !referral.is_empty() && !old_case.referral.eq_ignore_ascii_case(referral);
+        if is_referred && !old_case.referral.is_empty() {
             return Err(Rejection::AlreadyNamed);
         }
-        if is_referred
-            && self
-                .after_sale
-                .policy_at(number)
-                .referral(referral)
-                .is_none()
-        {
+        let policy = self.after_sale.policy_at(number);
+        if is_referred && policy.referral(referral).is_none() {
             return Err(Rejection::UnknownReferral);
         }
 
@@ -42,14 +37,14 @@ impl Sale {
             let mut money = self.money_of(order);
             self.change_case(order, |case| case.referral.clone_from(referral));
             let before = core::mem::replace(&mut money.posted, self.earned(order));
-            self.draft_debits(&before.less(&money.posted));
+            self.draft_debits(&before.minus(&money.posted));
             self.put_money(order, money);
             self.post(Cause::Referral, order);
         } else if is_referred {
             let (before, currency) = (self.shares_of(order), self.currency());
             self.change_case(order, |case| case.referral.clone_from(referral));
             self.shares_of(order)
-                .less(&before)
+                .minus(&before)
                 .credit(&mut self.after_sale.ledger, currency);
             self.post(Cause::Referral, order);
         }
@@ -62,19 +57,21 @@ impl Sale {
                 .map(|(new, _)| new)
                 .collect();
             let origin = Origin::Order { order };
-            let number = self.keep((partner, false), origin, contact, known.contact, counted);
-            self.address(order, number);
-            if self.has(Feature::EmailChanges) && known.contact.is_some() && new.mail != old.mail {
+            let number =
+                self.store_envelope((partner, false), origin, contact, old_case.contact, counted);
+            self.set_contact(order, number);
+            if self.has(Feature::EmailChanges) && old_case.contact.is_some() && new.mail != old.mail
+            {
                 self.change_case(order, |case| {
                     case.email_changes = case.email_changes.saturating_add(1)
                 });
             }
         }
-        served()
+        no_seats()
     }
 
-    /// Gives an order the addresses in an envelope, and has them written to.
-    pub(super) fn address(&mut self, order: OrderId, envelope: u32) {
+    /// Makes a vault entry the order's contact, and queues a notification to it.
+    pub(super) fn set_contact(&mut self, order: OrderId, envelope: u32) {
         let tags = |sale: &Sale| {
             let contact = sale.contact(order);
             contact.map_or_else(Tags::default, |contact| contact.tags.clone())
@@ -83,10 +80,8 @@ impl Sale {
         let old = tags(self);
         self.change_case(order, |case| case.contact = Some(envelope));
         let new = tags(self);
-        let (paper, invoice) = (
-            old.paper_to != new.paper_to,
-            old.invoice_to != new.invoice_to && !self.has(Feature::StoredInvoices),
-        );
-        self.tell(order, OutboxTopic::Addressed { paper, invoice });
+        let paper = old.paper_to != new.paper_to;
+        let invoice = old.invoice_to != new.invoice_to && !self.has(Feature::StoredInvoices);
+        self.notify(order, OutboxTopic::Addressed { paper, invoice });
     }
 }

@@ -1,11 +1,11 @@
-//! `DescribeTicket`: a ticket gets its holder's name, or a medium by which it enters. `None` leaves one as it is.
+//! `DescribeTicket`: sets a ticket's holder or its medium (a wristband or card). `None` leaves a value unchanged.
 //!
-//! A name is given once; another holder needs `GiveTicket`, also after an erasure. The same holder may add a subject,
-//! and once a document number. An empty medium unbinds the one that was lost.
+//! The name can be set only once. Changing the holder needs `GiveTicket`, even after an erasure. The same holder may
+//! add a data-subject ID, and may add a document number once. An empty medium unbinds a lost one.
 
 use std::sync::Arc;
 
-use super::service::{Served, served, short};
+use super::service::{SeatsResult, check_texts, no_seats};
 use crate::after_sale::{Mark, OutboxTopic};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
@@ -15,27 +15,24 @@ use crate::ticket::TicketNumber;
 use crate::vault::{Envelope, Origin, Tags};
 
 impl Sale {
-    /// Describes a ticket, and sends it again if that gives it a name.
-    pub(super) fn describe_sent_ticket(
+    /// Updates a ticket, and resends it if it had no holder before.
+    pub(super) fn describe_and_resend(
         &mut self,
-        by: (PartnerId, bool),
+        caller: (PartnerId, bool),
         (order, place): (OrderId, u16),
         holder: Option<&Arc<Envelope>>,
         medium: Option<&String>,
-    ) -> Served {
-        let number = self
-            .ticket_of(order, place)
-            .ok()
-            .map(|ticket| ticket.number);
+    ) -> SeatsResult {
+        let number = self.ticket_of(order, place).ok().map(|it| it.number);
         let unnamed = number.filter(|number| self.holder(*number).is_none());
-        let done = self.describe_ticket(by, (order, place), holder, medium)?;
+        let done = self.describe_ticket(caller, (order, place), holder, medium)?;
         if let Some(number) =
             unnamed.filter(|_| self.has(Feature::TicketNotifications) && holder.is_some())
         {
             if self.recipient(number).is_some() {
                 self.send_gift(number);
             } else if self.contact(order).is_some() {
-                self.tell(order, OutboxTopic::HolderNamed { place });
+                self.notify(order, OutboxTopic::HolderNamed { place });
             }
         }
         Ok(done)
@@ -47,19 +44,20 @@ impl Sale {
         (order, place): (OrderId, u16),
         holder: Option<&Arc<Envelope>>,
         medium: Option<&String>,
-    ) -> Served {
-        short(medium)?;
+    ) -> SeatsResult {
+        check_texts(medium)?;
         holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
         self.orders.check_paid(order, partner)?;
         let ticket = self.ticket_of(order, place)?;
         let number = ticket.number;
-        let named = self.stub(number).and_then(|stub| stub.holder);
-        let known = self.holder(number);
-        let is_other = |new: &Arc<Envelope>| known.is_none_or(|old| !adds_to(&new.tags, &old.tags));
-        if named.is_some() && holder.is_some_and(is_other) {
+        let old_id = self.ticket_record(number).and_then(|record| record.holder);
+        let current = self.holder(number);
+        let is_other =
+            |new: &Arc<Envelope>| current.is_none_or(|old| !adds_to(&new.tags, &old.tags));
+        if old_id.is_some() && holder.is_some_and(is_other) {
             return Err(Rejection::AlreadyNamed);
         }
-        let holder = holder.filter(|new| known.is_none_or(|old| old.print != new.print));
+        let holder = holder.filter(|new| current.is_none_or(|old| old.print != new.print));
         holder.map_or(Ok(()), |holder| self.check_document(&ticket, holder))?;
         let bound = medium.and_then(|id| {
             self.marked(Mark::medium(id), TicketNumber::default())
@@ -71,18 +69,20 @@ impl Sale {
 
         self.changing = true;
         let origin = Origin::Ticket { order, place };
-        let holder =
-            holder.map(|holder| self.keep((partner, by_staff), origin, holder, named, Vec::new()));
-        self.after_sale.ticket_records.change(number, |stub| {
-            stub.holder = holder.or(stub.holder);
-            medium.inspect(|medium| stub.medium.clone_from(medium));
+        let holder = holder.map(|holder| {
+            self.store_envelope((partner, by_staff), origin, holder, old_id, Vec::new())
         });
-        self.note_change(order);
-        served()
+        self.after_sale.ticket_records.update(number, |record| {
+            record.holder = holder.or(record.holder);
+            medium.inspect(|medium| record.medium.clone_from(medium));
+        });
+        self.mark_order_changed(order);
+        no_seats()
     }
 }
 
-/// Returns whether the new tags say all that the old ones do. A document is never compared: that would allow guessing.
+/// Returns whether the new tags only add to the old ones. Document numbers are never compared, because that would let a
+/// caller guess them.
 fn adds_to(new: &Tags, old: &Tags) -> bool {
     new.name == old.name && old.document == 0 && [0, new.subject].contains(&old.subject)
 }

@@ -1,8 +1,8 @@
-//! `DescribeVisitor`: a visitor of the waiting room gets a contact, which is notified when the visitor is admitted.
+//! `DescribeVisitor`: stores a waiting-room visitor's contact details, to notify them when they are admitted.
 
 use std::sync::Arc;
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::ids::{PartnerId, VisitorId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -15,7 +15,7 @@ impl Sale {
         partner: PartnerId,
         visitor: VisitorId,
         contact: &Arc<Envelope>,
-    ) -> Served {
+    ) -> SeatsResult {
         self.vault.check_new(contact)?;
         let room = self.room.as_ref().ok_or(Rejection::NoRoom)?;
         let status = room
@@ -27,12 +27,12 @@ impl Sale {
         let is_waitlisted = match status.turn {
             Turn::Lobby | Turn::Admitted { .. } => false,
             Turn::Waiting { .. } => self.tickets_left(self.now_ms).0 < u32::from(status.party),
-            Turn::Served | Turn::Expired | Turn::Left | Turn::Removed { .. } => return served(),
+            Turn::Served | Turn::Expired | Turn::Left | Turn::Removed { .. } => return no_seats(),
         };
         let number = status.number;
-        let known = self.vault.visitor(number);
-        if known.is_some_and(|known| known.envelope.print == contact.print) {
-            return served();
+        let existing = self.vault.visitor(number);
+        if existing.is_some_and(|it| it.envelope.print == contact.print) {
+            return no_seats();
         }
 
         self.changing = true;
@@ -41,10 +41,10 @@ impl Sale {
             number,
             is_waitlisted,
         };
-        self.keep((partner, false), origin, contact, None, Vec::new());
+        self.store_envelope((partner, false), origin, contact, None, Vec::new());
         if let Turn::Admitted { ends_ms, .. } = status.turn {
             self.notify_visitor(number, ends_ms);
         }
-        served()
+        no_seats()
     }
 }

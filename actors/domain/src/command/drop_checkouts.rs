@@ -2,13 +2,13 @@
 //!
 //! Abandoned checkouts are common during a sale, so this starts no scrub of the nodes' files. The next erasure does.
 
-use super::service::{Served, at_most, served};
-use crate::idempotency::REMEMBERED_MS;
+use super::service::{SeatsResult, at_most, no_seats};
+use crate::idempotency::RETENTION_MS;
 use crate::ids::OrderId;
 use crate::orders::{Payment, Stage, Wait};
 use crate::sale::Sale;
 use crate::season::Season;
-use crate::vault::{AT_ONCE_MAX, Kept, Origin};
+use crate::vault::{AT_ONCE_MAX, Origin, VaultEntry};
 
 /// A bank debit can take this long, and still buys the seats of an expired hold.
 const LATE_PAYMENT_MS: u64 = 14 * 86_400_000;
@@ -16,18 +16,18 @@ const LATE_PAYMENT_MS: u64 = 14 * 86_400_000;
 const LAST_MESSAGE_MS: u64 = 3 * 86_400_000;
 
 impl Sale {
-    pub(super) fn drop_checkouts(&mut self, orders: &[OrderId]) -> Served {
+    pub(super) fn drop_checkouts(&mut self, orders: &[OrderId]) -> SeatsResult {
         at_most(orders.len(), AT_ONCE_MAX)?;
 
         self.changing = true;
         for order in orders {
             self.drop_if_abandoned(*order);
         }
-        served()
+        no_seats()
     }
 
     pub(super) fn drop_if_abandoned(&mut self, order: OrderId) {
-        self.take_checkout(order, |sale, kept| sale.is_abandoned(kept, sale.now_ms));
+        self.take_checkout(order, |sale, entry| sale.is_abandoned(entry, sale.now_ms));
     }
 
     /// Examines a bounded number of checkouts from `from` on. Returns the orders for `DropCheckouts`, and where to continue.
@@ -38,7 +38,7 @@ impl Sale {
     ) -> (Vec<OrderId>, Option<OrderId>) {
         let mut entries = self.vault.checkouts(from..=OrderId(u128::MAX));
         let page = entries.by_ref().take(AT_ONCE_MAX);
-        let abandoned = page.filter(|(_, _, kept)| self.is_abandoned(kept, now_ms));
+        let abandoned = page.filter(|(_, _, entry)| self.is_abandoned(entry, now_ms));
         let mut orders: Vec<OrderId> = abandoned.map(|(order, ..)| order).collect();
         orders.dedup();
         (
@@ -47,14 +47,14 @@ impl Sale {
         )
     }
 
-    fn is_abandoned(&self, kept: &Kept, now_ms: u64) -> bool {
-        let Origin::Checkout { order, hold, .. } = kept.origin else {
+    fn is_abandoned(&self, entry: &VaultEntry, now_ms: u64) -> bool {
+        let Origin::Checkout { order, hold, .. } = entry.origin else {
             return false;
         };
         let since_ms = match self.payment(order).map(Payment::wait) {
             Some(Wait::Running { .. }) => return false,
             Some(Wait::Ended { at_ms }) => at_ms,
-            Some(Wait::NotStarted) | None => kept.at_ms,
+            Some(Wait::NotStarted) | None => entry.at_ms,
         };
         let age_ms = now_ms.saturating_sub(since_ms);
         match (self.payment(order), hold) {
@@ -64,7 +64,7 @@ impl Sale {
             (Some(payment), _) => payment.stage != Stage::Awaiting,
             (None, Some(hold)) => self.seating.hold(hold).is_none(),
             // A retry may still start the payment.
-            (None, None) => age_ms >= REMEMBERED_MS,
+            (None, None) => age_ms >= RETENTION_MS,
         }
     }
 }

@@ -1,7 +1,8 @@
-//! `EndLease`: an operator takes back the tickets of a box office that does not report. The lease's time must be over, and
-//! the operator names the risk: the number of tickets that may have been sold and whose codes die.
+//! `EndLease`: reclaims the tickets leased to an offline box office that has not reported its sales. The lease must
+//! have expired. The operator must confirm the number of unreported tickets, which may have been sold and become
+//! invalid.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{Lease, LeaseStage};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
@@ -15,12 +16,12 @@ impl Sale {
         order: OrderId,
         accepted: u32,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         let Lease {
             stage, until_ms, ..
         } = *self.lease(order)?;
         if stage != LeaseStage::Open {
-            return served();
+            return no_seats();
         }
         if self.now_ms < until_ms && !planted(Bug::LeaseEndedEarly) {
             return Err(Rejection::LeaseRunning { until_ms });

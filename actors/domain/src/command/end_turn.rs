@@ -1,7 +1,7 @@
-//! `EndTurn`: a visitor whose pass has ended leaves, so that their next join gives a new place. It does nothing to any
-//! other visitor, so repeating it after that join is harmless.
+//! `EndTurn`: removes a visitor whose pass is used up or expired, so that joining again gives them a new queue
+//! position. It ignores visitors in any other state, so repeating it after that join is harmless.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::command::Request;
 use crate::ids::VisitorId;
 use crate::rejection::Rejection;
@@ -9,12 +9,12 @@ use crate::sale::Sale;
 use crate::waiting_room::Turn;
 
 impl Sale {
-    pub(super) fn end_turn(&mut self, request: &Request<'_>, visitor: VisitorId) -> Served {
+    pub(super) fn end_turn(&mut self, request: &Request<'_>, visitor: VisitorId) -> SeatsResult {
         let room = self.room().ok_or(Rejection::NoRoom)?;
         let status = room.status(visitor, request.partner);
         if status.is_some_and(|status| matches!(status.turn, Turn::Served | Turn::Expired)) {
             self.leave_room(request, visitor)?;
         }
-        served()
+        no_seats()
     }
 }

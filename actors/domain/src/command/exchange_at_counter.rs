@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use super::PaymentReference;
-use super::service::Served;
+use super::service::SeatsResult;
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::outcome::SeatRun;
@@ -24,7 +24,7 @@ pub struct CounterExchange {
     pub takes_house_seats: bool,
     /// A manager waives the policy's deadline and fee.
     pub is_overridden: bool,
-    /// See `CounterQuote::check`.
+    /// The price difference that the clerk expects. See `CounterQuote::check`.
     pub difference: Option<i64>,
     pub payment: PaymentReference,
     pub note: Option<Arc<Envelope>>,
@@ -36,32 +36,28 @@ stored!(CounterExchange: order places new_order seats takes_house_seats is_overr
 impl Sale {
     pub fn quote_counter_exchange(
         &self,
-        ask: &CounterExchange,
+        cmd: &CounterExchange,
         now_ms: u64,
     ) -> Result<CounterQuote, Rejection> {
-        Ok(self.check_counter_move(ask, now_ms.max(self.now_ms))?.1)
+        Ok(self.check_counter_move(cmd, now_ms.max(self.now_ms))?.1)
     }
 
     pub(super) fn exchange_at_counter(
         &mut self,
-        ask: &CounterExchange,
+        cmd: &CounterExchange,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let (agreed, quote, house_seats) = self.check_counter_move(ask, self.now_ms)?;
-        quote.check(ask.difference)?;
-        let new = self.orders.check_new(ask.new_order)?;
+    ) -> SeatsResult {
+        let (deal, quote, house_seats) = self.check_counter_move(cmd, self.now_ms)?;
+        quote.check(cmd.difference)?;
+        let new = self.orders.check_new(cmd.new_order)?;
 
-        self.with_reversal_note(ask.order, ask.note.as_ref(), |sale| {
-            sale.at_till(
-                &ask.tender,
-                Purpose::Exchange,
-                &[ask.new_order, ask.order],
-                |sale| {
-                    sale.with_house_seats(&house_seats, changes, |sale, changes| {
-                        Ok(sale.close_deal(agreed, (ask.new_order, new), &ask.payment, changes))
-                    })
-                },
-            )
+        let orders = [cmd.new_order, cmd.order];
+        self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
+            sale.at_till(&cmd.tender, Purpose::Exchange, &orders, |sale| {
+                sale.with_house_seats(&house_seats, changes, |sale, changes| {
+                    Ok(sale.execute_deal(deal, (cmd.new_order, new), &cmd.payment, changes))
+                })
+            })
         })
     }
 }

@@ -1,7 +1,6 @@
-//! Holds past their deadline: expired before every command, in sequence of (deadline, hold).
+//! Expires overdue holds, ordered by deadline and ID.
 //!
-//! So a hold past its deadline *is* expired, swept or not; the command `ExpireHolds` itself does
-//! nothing but move `now`.
+//! This runs before every command, so no command sees an overdue hold. `ExpireHolds` itself only advances log time.
 
 use crate::bugs::{Bug, planted};
 use crate::change::{Change, Fact, SeatState};
@@ -10,15 +9,16 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn expire_due(&mut self, changes: &mut Vec<Change>) {
-        let now_ms = match planted(Bug::DeadlineOffByOne) {
-            true => self.now_ms.saturating_sub(1),
-            false => self.now_ms,
+        let now_ms = if planted(Bug::DeadlineOffByOne) {
+            self.now_ms.saturating_sub(1)
+        } else {
+            self.now_ms
         };
         for hold in self.seating.expire(now_ms) {
-            self.orders.end_hold(&hold, &self.seating);
+            self.orders.expire_hold(&hold, &self.seating);
             let seats = hold.seats.as_slice();
-            self.tell_seats(seats, SeatState::Held, SeatState::Free, changes);
-            self.give_pass_back(hold.buyer, hold.partner, &hold.seats);
+            self.emit_seats(seats, SeatState::Held, SeatState::Free, changes);
+            self.credit_pass(hold.buyer, hold.partner, &hold.seats);
             let expired = Fact::HoldExpired {
                 hold: hold.id,
                 buyer: hold.buyer,

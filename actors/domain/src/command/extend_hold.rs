@@ -1,6 +1,4 @@
-//! `ExtendHold`: a later deadline, counted from now, up to the longest life of a hold.
-//!
-//! A deadline never moves back: an extension that would end before the present deadline leaves it.
+//! `ExtendHold`: moves a hold's deadline to `ttl_ms` from now, within the maximum lifetime. It never shortens a hold.
 
 use crate::change::{Change, Fact};
 use crate::command::Request;

@@ -1,6 +1,6 @@
-//! `FinishSeason`: the first event notes that all others have carried its decision out. The round is over.
+//! `FinishSeason`: ends a round of a season ticket's two-phase commit, once all events have applied the decision.
 
-use super::service::Served;
+use super::service::SeatsResult;
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::sale::Sale;
@@ -12,8 +12,8 @@ impl Sale {
         order: OrderId,
         round: u32,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let is_decided = |known: &&Season| known.round == round && known.stage == Stage::Decided;
+    ) -> SeatsResult {
+        let is_decided = |it: &&Season| it.round == round && it.stage == Stage::Decided;
         if let Some(mut season) = self.season(order).filter(is_decided).cloned() {
             season.stage = Stage::AtRest;
             self.put_season(order, season);

@@ -1,8 +1,8 @@
-//! `GiveTicket`: the ticket gets another holder and another code. The old code and its medium are dead at once.
+//! `GiveTicket`: transfers a ticket to a new holder with a new code. The old code and wristband stop working at once.
 
 use std::sync::Arc;
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{CodeChange, EventStatus, OutboxTopic};
 use crate::bugs::{Bug, planted};
 use crate::ids::{OrderId, PartnerId};
@@ -18,47 +18,49 @@ impl Sale {
         partner: PartnerId,
         (order, place): (OrderId, u16),
         holder: Option<&Arc<Envelope>>,
-    ) -> Served {
+    ) -> SeatsResult {
         holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
-        let (ticket, _) = self.check_handover(partner, (order, place), TransferPolicy::Gift)?;
+        let (ticket, _) = self.check_transferable(partner, (order, place), TransferPolicy::Gift)?;
 
         self.changing = true;
-        if let Some(contact) = self.stub(ticket.number).and_then(|stub| stub.recipient) {
-            self.tell(order, OutboxTopic::GiftPassedOn { place, contact });
+        if let Some(contact) = self
+            .ticket_record(ticket.number)
+            .and_then(|record| record.recipient)
+        {
+            self.notify(order, OutboxTopic::GiftPassedOn { place, contact });
         }
         let origin = Origin::Ticket { order, place };
-        let holder =
-            holder.map(|holder| self.keep((partner, false), origin, holder, None, Vec::new()));
-        self.after_sale
-            .ticket_records
-            .change(ticket.number, |stub| {
-                (stub.holder, stub.recipient) = (holder, None);
-                (stub.medium, stub.offer, stub.is_given) = (String::new(), None, true);
-            });
+        let holder = holder
+            .map(|holder| self.store_envelope((partner, false), origin, holder, None, Vec::new()));
+        let records = &mut self.after_sale.ticket_records;
+        records.update(ticket.number, |record| {
+            (record.holder, record.recipient) = (holder, None);
+            (record.medium, record.offer, record.is_given) = (String::new(), None, true);
+        });
         if !planted(Bug::OldCodeLives) {
             self.reissue(&ticket, CodeChange::Given);
         }
-        served()
+        no_seats()
     }
 
-    /// Finds a ticket that may change hands in this way. Returns it with the most that its policy allows.
-    pub(super) fn check_handover(
+    /// Checks that a ticket allows the `required` kind of transfer. Returns the ticket and its transfer policy.
+    pub(super) fn check_transferable(
         &self,
         partner: PartnerId,
         (order, place): (OrderId, u16),
-        way: TransferPolicy,
+        required: TransferPolicy,
     ) -> Result<(Ticket, TransferPolicy), Rejection> {
-        let number = self.orders.check_paid(order, partner)?.count();
+        let number = self.orders.check_paid(order, partner)?.index();
         let ticket = self.ticket_of(order, place)?;
         let allowed = self.after_sale.policy_at(number).handover;
-        if allowed < way || way > TransferPolicy::None && self.is_high_demand() {
+        if allowed < required || required > TransferPolicy::None && self.is_high_demand() {
             return Err(Rejection::HandoverForbidden);
         }
-        if self.desk().fate == EventStatus::Cancelled {
+        if self.after_sale_header().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         self.check_unused(order, &[ticket])?;
-        self.check_untaken(ticket.number)?;
+        self.check_no_pending_resale(ticket.number)?;
         self.check_reissue(&ticket)?;
         Ok((ticket, allowed))
     }

@@ -1,9 +1,10 @@
 //! `HoldAtCounter`: staff fill or change a cart. No other channel can take its seats in between.
 //!
-//! Complimentary tickets and carts of only house seats are *exempt*: they wait neither for the sale, a batch nor the
-//! waiting room, and the limits per hold and per buyer do not apply. Other carts are decided like a `PlaceHold`.
+//! Complimentary tickets and carts of only house seats (seats blocked for the venue's own use) are *exempt*: they
+//! ignore the sale's opening, release batches, the waiting room, and the limits per hold and per buyer. Other carts
+//! follow the rules of `PlaceHold`.
 
-use super::service::Served;
+use super::service::SeatsResult;
 use super::{CategoryChoice, HoldLine, PlaceHold, Request};
 use crate::change::Change;
 use crate::hold::Hold;
@@ -12,8 +13,8 @@ use crate::orders::NewPrice;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Price, PurchaseOptions, TICKETS_MAX};
 use crate::rejection::Rejection;
-use crate::sale::{Sale, Way};
-use crate::seating::{Composed, Occasion, Picked, Terms, Weight};
+use crate::sale::{Sale, SaleAction};
+use crate::seating::{Composed, Picked, SaleContext, Terms, Weight};
 
 /// The contents of a cart. `lines` and `seats` are those of `PlaceHold`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,7 +26,7 @@ pub struct CounterCart {
     pub options: PurchaseOptions,
     pub takes_house_seats: bool,
     pub is_complimentary: bool,
-    /// The seller is the venue, which needs no pass while nobody waits.
+    /// The seller is the venue, which needs no waiting-room pass while the queue is empty.
     pub is_in_house: bool,
 }
 
@@ -61,7 +62,7 @@ impl Sale {
         hold: HoldId,
         cart: &CounterCart,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         let old = match cart.replaces.filter(|id| self.seating.hold(*id).is_some()) {
             Some(id) => Some(self.check_cart(id, request.partner)?.hold().clone()),
             None => None,
@@ -70,7 +71,7 @@ impl Sale {
             channel: old.as_ref().map_or(request.channel, |old| old.channel),
             ..request.clone()
         };
-        let ask = PlaceHold {
+        let cmd = PlaceHold {
             hold: old.as_ref().map_or(hold, |old| old.id),
             buyer: BuyerId(0),
             ttl_ms: 0,
@@ -80,7 +81,7 @@ impl Sale {
             token: None,
             wishes: Some(&cart.options),
         };
-        self.seating.check_places(&ask)?;
+        self.seating.check_places(&cmd)?;
         let run = |seat: &SeatRef| SeatRun {
             section: seat.section,
             count: 1,
@@ -88,7 +89,7 @@ impl Sale {
         };
         let mut named = Vec::from_iter(cart.seats.iter().map(run));
         named.sort_unstable_by_key(|run| (run.section, run.first));
-        let lent = if cart.takes_house_seats {
+        let house_seats = if cart.takes_house_seats {
             SeatRuns::from_slice(&named)
         } else {
             SeatRuns::default()
@@ -97,35 +98,32 @@ impl Sale {
             .as_ref()
             .is_some_and(|old| self.is_within_reservation(old, cart, &named));
 
-        self.with_house_seats(&lent, changes, |sale, changes| {
-            let is_all_named = cart
-                .lines
-                .iter()
-                .all(|line| matches!(line, HoldLine::Seats { .. }));
+        self.with_house_seats(&house_seats, changes, |sale, changes| {
+            let is_named = |line: &HoldLine| matches!(line, HoldLine::Seats { .. });
+            let is_all_named = cart.lines.iter().all(is_named);
             let is_exempt = is_reserved
                 || cart.is_complimentary
                 || (is_all_named && sale.seating.without_lent(&named).is_empty());
-            let way = if is_reserved {
-                Way::Checkout
+            let mode = if is_reserved {
+                SaleAction::Checkout
             } else if is_exempt {
-                Way::House
+                SaleAction::House
             } else {
-                Way::Purchase
+                SaleAction::Purchase
             };
-            let pick = |sale: &mut Sale, earlier: Option<&Price>| {
-                sale.with_open_entry_for(way, &ask, sale.now_ms, |sale, ask| {
-                    sale.pick_cart(request, ask, (cart, is_exempt), earlier)
+            let pick = |sale: &mut Sale, old_price: Option<&Price>| {
+                sale.with_open_entry_for(mode, &cmd, sale.now_ms, |sale, cmd| {
+                    sale.pick_cart(request, cmd, cart, is_exempt, old_price)
                 })
             };
             let Some(old) = &old else {
                 let (terms, picked) = pick(sale, None)?;
-                return Ok(sale
-                    .hold_picked(request, &ask, terms, picked, changes)
-                    .seats);
+                let done = sale.hold_picked(request, &cmd, terms, picked, changes);
+                return Ok(done.seats);
             };
-            let done =
-                sale.replace_contents(old, changes, |sale, earlier| Ok(pick(sale, earlier)?.1))?;
-            // Each change starts the hold time again.
+            let done = sale
+                .replace_contents(old, changes, |sale, old_price| Ok(pick(sale, old_price)?.1))?;
+            // Each change restarts the hold's timer.
             if let Ok(held) = sale.seating.check_hold(old.id, old.partner)
                 && let Ok(deadline_ms) = sale.seating.check_extension(&held, 0, sale.now_ms)
                 && !sale.is_reservation(old)
@@ -151,27 +149,25 @@ impl Sale {
             }
         }
         // Seats that were taken as complimentary must not be sold ahead of the public.
-        let was_free = self
-            .price_of_hold(old.id)
-            .is_some_and(|priced| priced.price.total == 0);
+        let priced = self.price_of_hold(old.id);
+        let was_free = priced.is_some_and(|it| it.price.total == 0);
         let held = self.seating.check_hold(old.id, old.partner);
         self.is_reservation(old)
             && !was_free
             && !cart.is_complimentary
-            && held
-                .and_then(|held| self.seating.check_parting(&held, &places))
-                .is_ok()
+            && held.is_ok_and(|held| self.seating.check_partial_release(&held, &places).is_ok())
     }
 
     fn pick_cart(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
-        (cart, is_exempt): (&CounterCart, bool),
-        earlier: Option<&Price>,
+        cmd: &PlaceHold<'_>,
+        cart: &CounterCart,
+        is_exempt: bool,
+        old_price: Option<&Price>,
     ) -> Result<(Terms, (Picked, Option<NewPrice>)), Rejection> {
         let (partner, channel) = (request.partner, request.channel);
-        let terms = match self.seating.check_composed_terms(ask, channel, self.now_ms) {
+        let terms = match self.seating.check_composed_terms(cmd, channel, self.now_ms) {
             Err(Rejection::TooManySeats { asked, .. })
                 if is_exempt && asked as usize <= TICKETS_MAX =>
             {
@@ -182,11 +178,8 @@ impl Sale {
             }
             checked => checked?,
         };
-        if !is_exempt
-            && self
-                .room()
-                .is_some_and(|room| !cart.is_in_house || room.census().waiting > 0)
-        {
+        let room = self.room();
+        if !is_exempt && room.is_some_and(|room| !cart.is_in_house || room.census().waiting > 0) {
             return Err(Rejection::QueueRequired);
         }
         let Composed {
@@ -194,12 +187,12 @@ impl Sale {
             heads,
             trip,
             weight,
-        } = self.pick_places(ask, channel, is_exempt)?;
+        } = self.pick_places(cmd, channel, is_exempt)?;
         let tickets = if is_exempt { 0 } else { weight.tickets };
-        let within =
+        let limits =
             self.seating
-                .check_limits(partner, ask.buyer, channel, Weight { tickets, ..weight });
-        let priced = within.and_then(|()| {
+                .check_limits(partner, cmd.buyer, channel, Weight { tickets, ..weight });
+        let priced = limits.and_then(|()| {
             if cart.is_complimentary {
                 let prices = self.orders.prices();
                 return prices
@@ -207,13 +200,13 @@ impl Sale {
                     .transpose();
             }
             // Complimentary tickets lock no price.
-            let earlier = earlier.filter(|price| price.total > 0);
-            self.price_instead_of(earlier, request, ask, |_, places| *places = heads, trip)
+            let old_price = old_price.filter(|price| price.total > 0);
+            self.price_replacing(old_price, request, cmd, |_, places| *places = heads, trip)
         });
         match priced {
             Ok(price) => Ok((terms, (picked, price))),
             Err(rejection) => {
-                self.seating.give_up(picked);
+                self.seating.cancel_pick(picked);
                 Err(rejection)
             }
         }
@@ -221,32 +214,32 @@ impl Sale {
 
     fn pick_places(
         &mut self,
-        ask: &PlaceHold<'_>,
+        cmd: &PlaceHold<'_>,
         channel: ChannelId,
         is_exempt: bool,
     ) -> Result<Composed, Rejection> {
-        let closed = self.closed(ask);
+        let closed = self.exclusions(cmd);
         if !self.seating.has_roles() {
-            let picked = self.seating.pick(ask, &closed)?;
-            let heads = self.seating.places(ask, &picked);
+            let picked = self.seating.pick(cmd, &closed)?;
+            let heads = self.seating.places(cmd, &picked);
             return Ok(Composed {
-                weight: Weight::of(heads.len() as u32),
+                weight: Weight::from_seats(heads.len() as u32),
                 picked,
                 heads,
                 trip: None,
             });
         }
-        let mut at = Occasion {
+        let mut context = SaleContext {
             channel: (!is_exempt).then_some(channel),
             now_ms: self.now_ms,
         };
         loop {
-            match self.seating.compose(ask, &closed, at) {
-                // The places come out of the next batch.
+            match self.seating.compose(cmd, &closed, context) {
+                // An exempt cart may take places from the next release batch.
                 Err(Rejection::SectionNotOnSale { from_ms, .. })
-                    if is_exempt && from_ms > at.now_ms =>
+                    if is_exempt && from_ms > context.now_ms =>
                 {
-                    at.now_ms = from_ms
+                    context.now_ms = from_ms
                 }
                 composed => return composed,
             }

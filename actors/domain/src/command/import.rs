@@ -5,7 +5,7 @@ mod items;
 use std::sync::Arc;
 
 use super::Request;
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::after_sale::EventStatus;
 use crate::change::Change;
 use crate::ids::SaleId;
@@ -14,8 +14,8 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 const BATCHES_MAX: usize = 20_000;
-/// Buyers' commands get their turn after this many batches.
-const APPLIED_AT_ONCE: usize = 4;
+/// The most batches that one command applies, so that buyers' commands are not delayed.
+const APPLY_MAX: usize = 4;
 const ENDED_MAX: usize = 1_000;
 
 impl Sale {
@@ -25,8 +25,8 @@ impl Sale {
         id: u128,
         step: &Step,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let imports = &self.desk().imports;
+    ) -> SeatsResult {
+        let imports = &self.after_sale_header().imports;
         let current = imports.current.as_ref().filter(|import| import.id == id);
         let decision = current.map_or_else(|| imports.outcome(id), |import| import.is_committed);
         let staged = current.map(|import| import.batches.len());
@@ -46,44 +46,37 @@ impl Sale {
                 self.change_import(|import| import.is_committed = Some(*is_committed));
             }
             (Step::Check, None, Some(_)) => return Err(Rejection::ImportUnderWay),
-            (_, Some(true), _)
-            | (
-                Step::Apply
-                | Step::Decide {
-                    is_committed: false,
-                },
-                _,
-                _,
-            ) => {}
+            (_, Some(true), _) | (Step::Apply, ..) => {}
+            (Step::Decide { is_committed }, ..) if !*is_committed => {}
             _ => return Err(Rejection::ImportAborted),
         }
-        served()
+        no_seats()
     }
 
     pub fn check_no_import(&self) -> Result<(), Rejection> {
-        match self.desk().imports.current {
+        match self.after_sale_header().imports.current {
             Some(_) => Err(Rejection::ImportUnderWay),
             None => Ok(()),
         }
     }
 
-    /// Stages items in this copy of a sale, and returns the index and the reason of each that an import would refuse.
+    /// Dry run: stages items in this copy of a sale, and returns the index and rejection of each item that fails.
     pub fn rehearse_import<'a>(
         mut self,
         items: impl Iterator<Item = &'a Item>,
     ) -> Vec<(usize, Rejection)> {
-        let refused = |(at, item)| Some((at, self.stage_item(item, &mut Vec::new()).err()?));
-        items.enumerate().filter_map(refused).collect()
+        let failure = |(at, item)| Some((at, self.stage_item(item, &mut Vec::new()).err()?));
+        items.enumerate().filter_map(failure).collect()
     }
 
     fn begin_import(&mut self, id: u128, event: SaleId, home: SaleId) -> Result<(), Rejection> {
         self.check_no_import()?;
-        if self.desk().fate == EventStatus::Cancelled {
+        if self.after_sale_header().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
 
         self.changing = true;
-        self.after_sale.desk.imports.current = Some(Import {
+        self.after_sale.header.imports.current = Some(Import {
             id,
             event,
             home,
@@ -97,7 +90,7 @@ impl Sale {
 
     fn change_import(&mut self, change: impl FnOnce(&mut Import)) {
         self.changing = true;
-        if let Some(import) = &mut self.after_sale.desk.imports.current {
+        if let Some(import) = &mut self.after_sale.header.imports.current {
             import.heard_at_ms = self.now_ms;
             change(import);
         }
@@ -105,15 +98,14 @@ impl Sale {
 
     fn stage_batch(&mut self, items: &Arc<Vec<Item>>, changes: &mut Vec<Change>) {
         self.changing = true;
-        let refused = items
+        let failed_at = items
             .iter()
             .position(|item| self.stage_item(item, changes).is_err());
-        self.change_import(|import| match refused {
+        self.change_import(|import| match failed_at {
             None => import.batches.push(Arc::clone(items)),
             Some(at) => {
-                import
-                    .batches
-                    .push(Arc::new(items.iter().take(at).cloned().collect()));
+                let staged = items.iter().take(at).cloned().collect();
+                import.batches.push(Arc::new(staged));
                 import.is_committed = Some(false);
             }
         });
@@ -127,7 +119,7 @@ impl Sale {
     ) {
         let (mut batches, mut event) = (Vec::new(), SaleId(0));
         self.change_import(|import| {
-            let count = import.batches.len().min(APPLIED_AT_ONCE);
+            let count = import.batches.len().min(APPLY_MAX);
             batches.extend(import.batches.drain(..count));
             event = import.event;
         });
@@ -136,7 +128,7 @@ impl Sale {
                 self.undo_item(request, item, changes);
             }
         }
-        let imports = &mut self.after_sale.desk.imports;
+        let imports = &mut self.after_sale.header.imports;
         if let Some(ended) = imports.current.take_if(|import| import.batches.is_empty()) {
             if imports.ended.len() >= ENDED_MAX {
                 imports.ended.remove(0);

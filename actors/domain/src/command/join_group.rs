@@ -1,7 +1,7 @@
-//! `JoinGroup`: a paid order with tickets for groups joins one of its partner's groups, or founds it. The buyer who
-//! completes the group makes the tickets of all good.
+//! `JoinGroup`: adds a paid group-buying order to one of its partner's groups, creating the group if needed. All
+//! members' tickets become valid when the group has enough buyers.
 
-use super::service::{Served, served, short};
+use super::service::{SeatsResult, check_texts, no_seats};
 use crate::after_sale::{Group, GroupStage};
 use crate::check_in::folded;
 use crate::ids::{BuyerId, OrderId, PartnerId};
@@ -14,53 +14,49 @@ impl Sale {
         partner: PartnerId,
         order: OrderId,
         name: &String,
-    ) -> Served {
-        short([name])?;
-        let number = self.orders.check_paid(order, partner)?.count();
-        let own = self.gathering(order).ok_or(Rejection::NotForGroups)?;
+    ) -> SeatsResult {
+        check_texts([name])?;
+        let number = self.orders.check_paid(order, partner)?.index();
+        let state = self.gathering(order).ok_or(Rejection::NotForGroups)?;
         let buyer = |order: &OrderId| self.order(*order).map(|order| order.buyer);
         if folded(name).is_empty() || buyer(&order) == Some(BuyerId(0)) {
             return Err(Rejection::NotForGroups);
         }
-        if folded(&own.group) == folded(name) {
-            return served();
+        if folded(&state.group) == folded(name) {
+            return no_seats();
         }
-        if !own.group.is_empty() {
+        if !state.group.is_empty() {
             return Err(Rejection::InGroupAlready);
         }
         let terms = self.after_sale.policy_at(number).groups.as_ref();
-        let founded = Group {
-            until_ms: own.until_ms,
+        let empty = Group {
+            until_ms: state.until_ms,
             buyers: terms.ok_or(Rejection::NotForGroups)?.buyers,
             ..Group::default()
         };
         let key = group_key(partner, name);
-        let mut group = self.after_sale.groups.get(key).cloned().unwrap_or(founded);
-        if group.stage != GroupStage::Waiting || group.until_ms.min(own.until_ms) <= self.now_ms {
+        let mut group = self.after_sale.groups.get(key).cloned().unwrap_or(empty);
+        if group.stage != GroupStage::Waiting || group.until_ms.min(state.until_ms) <= self.now_ms {
             return Err(Rejection::GroupClosed);
         }
         group.orders.retain(|other| self.is_paid(*other));
-        if group
-            .orders
-            .iter()
-            .any(|other| buyer(other) == buyer(&order))
-        {
+        if group.orders.iter().any(|it| buyer(it) == buyer(&order)) {
             return Err(Rejection::InGroupAlready);
         }
 
         self.changing = true;
         group.orders.push(order);
         self.change_case(order, |case| {
-            (case.gathering.iter_mut()).for_each(|own| own.group.clone_from(name));
+            (case.gathering.iter_mut()).for_each(|it| it.group.clone_from(name));
         });
         if group.orders.len() >= group.buyers.into() {
             group.stage = GroupStage::Complete;
             for member in &group.orders {
-                self.end_gathering(*member, GroupStage::Complete);
-                self.note_change(*member);
+                self.end_group_wait(*member, GroupStage::Complete);
+                self.mark_order_changed(*member);
             }
         }
-        self.after_sale.groups.change(key, |known| *known = group);
-        served()
+        self.after_sale.groups.update(key, |it| *it = group);
+        no_seats()
     }
 }

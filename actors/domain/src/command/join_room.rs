@@ -1,4 +1,4 @@
-//! `JoinRoom`: a visitor gets a place. Who is there already keeps theirs.
+//! `JoinRoom`: adds a visitor to the waiting room. A visitor who has already joined keeps their position.
 
 use crate::command::Request;
 use crate::ids::VisitorId;

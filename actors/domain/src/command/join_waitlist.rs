@@ -1,12 +1,12 @@
-//! `JoinWaitlist`: a person wants one message when tickets are available again. An event with a waiting room uses its
-//! queue instead.
+//! `JoinWaitlist`: subscribes a person to one message when tickets are available again. An event with a waiting room
+//! uses its queue instead.
 //!
 //! `SweepOrders` notifies as many parties as the tickets cover, oldest first, and gives them a head start on the next.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::after_sale::{EventStatus, Mark, ROWS_MAX};
 use crate::command::Request;
 use crate::ids::{ChannelId, PartnerId};
@@ -17,7 +17,7 @@ use crate::vault::{Envelope, Origin};
 const HEAD_START_MS: u64 = 30 * 60 * 1000;
 /// The oldest entries that one round considers.
 const ROUND_MAX: usize = 2_000;
-/// The newest envelopes with the same address among which an earlier entry is looked for.
+/// How many of the newest vault entries with the same address are searched for an earlier subscription.
 const SEARCH_MAX: usize = 100;
 
 impl Sale {
@@ -26,7 +26,7 @@ impl Sale {
         request: &Request<'_>,
         contact: &Arc<Envelope>,
         party: u8,
-    ) -> Served {
+    ) -> SeatsResult {
         self.vault.check_new(contact)?;
         if self.room.is_some() {
             return Err(Rejection::QueueRequired);
@@ -40,27 +40,29 @@ impl Sale {
             channel: request.channel,
             party: party.max(1),
         };
-        let earlier = self.waitlist_entry(request.partner, contact);
-        if earlier.is_none() {
+        let existing = self.waitlist_entry(request.partner, contact);
+        if existing.is_none() {
             at_most(self.vault.waitlist().len(), ROWS_MAX)?;
         }
 
         self.changing = true;
-        match earlier {
+        match existing {
             Some(number) => self.vault.change_waitlisted(number, origin),
-            None => _ = self.keep((request.partner, false), origin, contact, None, Vec::new()),
+            None => {
+                _ = self.store_envelope((request.partner, false), origin, contact, None, Vec::new())
+            }
         }
-        served()
+        no_seats()
     }
 
     fn waitlist_entry(&self, partner: PartnerId, contact: &Envelope) -> Option<u32> {
         let addresses = (contact.tags.mail, contact.tags.phone);
         let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
         similar.rev().take(SEARCH_MAX).find(|number| {
-            self.vault.get(*number).is_some_and(|kept| {
-                matches!(kept.origin, Origin::Waitlist { .. })
-                    && kept.partner == partner
-                    && (kept.envelope.tags.mail, kept.envelope.tags.phone) == addresses
+            self.vault.get(*number).is_some_and(|entry| {
+                matches!(entry.origin, Origin::Waitlist { .. })
+                    && entry.partner == partner
+                    && (entry.envelope.tags.mail, entry.envelope.tags.phone) == addresses
             })
         })
     }
@@ -70,13 +72,14 @@ impl Sale {
     pub(crate) fn has_waitlist(&self) -> bool {
         !self.vault.waitlist().is_empty()
             && self.phase_at(self.now_ms) != Phase::Closed
-            && self.desk().fate != EventStatus::Cancelled
+            && self.after_sale_header().fate != EventStatus::Cancelled
     }
 
-    /// Returns the envelopes of the parties to notify now. A party that is too large is skipped and keeps its position.
+    /// Returns the vault entries of the parties to notify now. A party that is too large is skipped but keeps its
+    /// position.
     pub(crate) fn waitlist_round(&self, now_ms: u64) -> Vec<u32> {
         if !self.has_waitlist()
-            || now_ms < self.desk().waitlist_next_ms
+            || now_ms < self.after_sale_header().waitlist_next_ms
             || self.phase_at(now_ms) != Phase::Open
         {
             return Vec::new();
@@ -85,7 +88,7 @@ impl Sale {
         let (mut round, mut covered) = (Vec::new(), 0_u32);
         for number in self.vault.waitlist().iter().take(ROUND_MAX) {
             let Some(Origin::Waitlist { channel, party }) =
-                self.vault.get(*number).map(|kept| kept.origin)
+                self.vault.get(*number).map(|entry| entry.origin)
             else {
                 continue;
             };
@@ -105,10 +108,10 @@ impl Sale {
     /// Returns the tickets that a channel can sell now, without add-ons.
     fn tickets_for(&self, channel: ChannelId, now_ms: u64) -> u32 {
         let (sections, add_ons) = (self.availability(channel, None, now_ms), self.add_ons());
-        let admitting = sections
+        let admission = sections
             .iter()
-            .filter(|one| add_ons.iter().all(|spot| spot.section != Some(one.section)));
-        let tickets = admitting.map(|one| one.tickets).reduce(u32::saturating_add);
+            .filter(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
+        let tickets = admission.map(|it| it.tickets).reduce(u32::saturating_add);
         tickets
             .unwrap_or(self.free_to_admit())
             .min(self.seating.quota_left(channel))
@@ -129,16 +132,14 @@ impl Sale {
     pub(super) fn notify_waitlist(&mut self) {
         let until_ms = self.now_ms.saturating_add(HEAD_START_MS);
         for number in self.waitlist_round(self.now_ms) {
-            // Without a waiting room no visitor has a number, so the envelope's own serves as one.
-            self.vault.change_waitlisted(
+            // There are no visitor numbers without a waiting room, so the vault entry's number serves as one.
+            let origin = Origin::Visitor {
                 number,
-                Origin::Visitor {
-                    number,
-                    is_waitlisted: true,
-                },
-            );
+                is_waitlisted: true,
+            };
+            self.vault.change_waitlisted(number, origin);
             self.notify_visitor(number, until_ms);
-            self.after_sale.desk.waitlist_next_ms = until_ms;
+            self.after_sale.header.waitlist_next_ms = until_ms;
         }
     }
 }

@@ -1,11 +1,11 @@
-//! `JoinWithNames`: a visitor joins the waiting room with a name and a document for each ticket.
+//! `JoinWithNames`: adds a visitor to the waiting room, with a name and an identity document for each ticket.
 //!
-//! A document is in the queue at most once, across all partners. The names of a place never change, so that a good
-//! place cannot be sold after the draw.
+//! A document is in the queue at most once, across all partners. The names on a queue position never change, so that a
+//! good position cannot be sold after the shuffle.
 
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::command::Request;
 use crate::ids::VisitorId;
 use crate::rejection::Rejection;
@@ -13,7 +13,7 @@ use crate::sale::Sale;
 use crate::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, Tag};
 use crate::waiting_room::Turn;
 
-/// The entry of a document in the waiting room.
+/// An identity document's registration in the waiting room.
 struct Entry {
     envelope: u32,
     visitor: u32,
@@ -24,9 +24,10 @@ impl Sale {
     pub(super) fn join_with_names(
         &mut self,
         request: &Request<'_>,
-        (visitor, class): (VisitorId, u8),
+        visitor: VisitorId,
+        class: u8,
         holders: &[Arc<Envelope>],
-    ) -> Served {
+    ) -> SeatsResult {
         at_most(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         self.vault.check_all(holders.iter())?;
         let room = self.room().ok_or(Rejection::NoRoom)?;
@@ -34,14 +35,13 @@ impl Sale {
             return Err(Rejection::DocumentNeeded);
         }
         let party = holders.len() as u8;
-        let known = room
-            .status(visitor, request.partner)
-            .filter(|known| known.turn != Turn::Left);
-        if known
-            .is_some_and(|known| known.partner != request.partner || !room.is_present(known.number))
-        {
-            // This gives no new place: it is refused, or the visitor has to leave first.
-            return self.join_room(request, visitor, class, party).and(served());
+        let status = room.status(visitor, request.partner);
+        let status = status.filter(|it| it.turn != Turn::Left);
+        if status.is_some_and(|it| it.partner != request.partner || !room.is_present(it.number)) {
+            // This never creates a position: either it is rejected, or the visitor must leave first.
+            return self
+                .join_room(request, visitor, class, party)
+                .and(no_seats());
         }
         let mut outdated = Vec::new();
         for (at, holder) in (0_u16..).zip(holders) {
@@ -50,15 +50,15 @@ impl Sale {
             if earlier.any(|other| other.tags.document == document) {
                 return Err(Rejection::DocumentQueued { at });
             }
-            match (known, self.entry_of_document(document)) {
-                (Some(known), Some(entry))
+            match (status, self.entry_of_document(document)) {
+                (Some(status), Some(entry))
                     if (entry.visitor, entry.name, party)
-                        == (known.number, holder.tags.name, known.party) => {}
+                        == (status.number, holder.tags.name, status.party) => {}
                 (Some(_), _) => return Err(Rejection::NamesDiffer),
                 (None, Some(entry)) if room.is_present(entry.visitor) => {
                     return Err(Rejection::DocumentQueued { at });
                 }
-                (None, _) if self.has_its_ticket(document) => {
+                (None, _) if self.document_has_ticket(document) => {
                     return Err(Rejection::DocumentInUse {
                         place: at.saturating_add(1),
                     });
@@ -66,8 +66,8 @@ impl Sale {
                 (None, entry) => outdated.extend(entry.map(|entry| entry.envelope)),
             }
         }
-        if known.is_some() {
-            return served();
+        if status.is_some() {
+            return no_seats();
         }
         let number = room.census().joined as u32;
         self.join_room(request, visitor, class, party)?;
@@ -76,48 +76,38 @@ impl Sale {
             self.vault.remove(envelope);
         }
         for holder in holders {
-            self.keep(
-                (request.partner, false),
-                Origin::Entrant { number },
-                holder,
-                None,
-                Vec::new(),
-            );
+            let origin = Origin::Entrant { number };
+            self.store_envelope((request.partner, false), origin, holder, None, Vec::new());
         }
-        served()
+        no_seats()
     }
 
     /// Returns whether a checkout would refuse this document. With passes or slots, that depends on what is bought.
-    fn has_its_ticket(&self, document: Tag) -> bool {
+    fn document_has_ticket(&self, document: Tag) -> bool {
         self.is_high_demand()
             && self.vault.terms().real_names
             && !self.seating.has_roles()
-            && self
-                .held_by(document)
-                .any(|number| self.ticket(number).is_ok())
+            && self.held_by(document).any(|it| self.ticket(it).is_ok())
     }
 
     fn entry_of_document(&self, document: Tag) -> Option<Entry> {
         self.vault.tagged(document, 0).find_map(|envelope| {
-            let kept = self.vault.get(envelope)?;
-            let Origin::Entrant { number } = kept.origin else {
+            let entry = self.vault.get(envelope)?;
+            let Origin::Entrant { number } = entry.origin else {
                 return None;
             };
             Some(Entry {
                 envelope,
                 visitor: number,
-                name: kept.envelope.tags.name,
+                name: entry.envelope.tags.name,
             })
         })
     }
 
-    /// Ends the places whose names are about to be erased. Otherwise their documents could enter a second time.
+    /// Removes the visitors whose names are about to be erased. Otherwise their documents could join a second time.
     pub(super) fn withdraw_entrants(&mut self, envelopes: &[u32]) {
-        for kept in envelopes
-            .iter()
-            .filter_map(|number| self.vault.get(*number))
-        {
-            if let (Origin::Entrant { number }, Some(room)) = (kept.origin, &mut self.room) {
+        for entry in envelopes.iter().filter_map(|it| self.vault.get(*it)) {
+            if let (Origin::Entrant { number }, Some(room)) = (entry.origin, &mut self.room) {
                 room.withdraw(number, self.now_ms);
             }
         }

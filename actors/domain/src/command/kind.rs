@@ -1,38 +1,38 @@
-//! The columns of the table of commands: what the rest of the system has to know about a command without looking
-//! into it.
+//! The columns of the command table: properties that the rest of the system needs without decoding a command.
 
 use super::CommandKind;
 
-/// Who may ask for a command.
+/// The kind of caller that may send a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AskedBy {
     Partner,
     Operator,
-    /// The sale's leader, by itself.
+    /// The sale's leader, on its own initiative.
     Leader,
-    /// A payment provider, by whichever node it has told.
+    /// A payment provider, through the node that received its webhook.
     Provider,
 }
 
-/// What a command may do to the seats that others ask for.
+/// A command's effect on seat availability. The leader needs it to reject requests early, without a log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Seats {
-    /// It takes free ones. A retry of it may not be refused before the first attempt is decided.
+    /// Takes available seats. A retry must not be rejected early while the first attempt is undecided.
     Takes,
-    /// It may free some, or put them on sale: a refusal that came after it waits for it.
+    /// May make seats available, so the early rejection of a later request must wait for it.
     Frees,
     Neither,
 }
 
-/// Whether a retry under the same key is answered with what the first attempt was answered.
+/// How a retry with the same idempotency key is handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Retry {
+    /// The stored response of the first attempt is returned.
     Remembered,
-    /// The command says how far it goes, or is done already when it comes twice.
+    /// The command runs again, because it is idempotent by itself.
     Repeated,
 }
 
-/// What a command is counted as at the gateway: a closed set, so that a new command adds no series.
+/// A command's category in the gateway's metrics. The set is fixed, so that a new command adds no time series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Load {
     Hold,
@@ -44,7 +44,7 @@ pub enum Load {
 impl Load {
     pub const ALL: [Load; 4] = [Load::Hold, Load::Checkout, Load::Join, Load::Other];
 
-    /// Returns the value of the metrics' label `command`.
+    /// Returns the value of the `command` metric label.
     pub fn label(self) -> &'static str {
         match self {
             Load::Hold => "hold",
@@ -64,7 +64,7 @@ pub struct About {
     pub seats: Seats,
     pub retry: Retry,
     pub load: Load,
-    /// The log level from which on a group's log may hold it.
+    /// The first log level that allows the command.
     pub level: u32,
 }
 
@@ -80,13 +80,13 @@ impl CommandKind {
         )
     }
 
-    /// Returns whether a sale with a waiting room refuses such a command: it takes seats and shows no pass.
+    /// Returns whether the command takes seats without a pass, in which case a sale with a waiting room rejects it.
     #[inline]
     pub const fn lacks_pass(self) -> bool {
-        let shows_one = matches!(
+        let has_pass = matches!(
             self,
             CommandKind::PlaceHoldWithPass | CommandKind::PlaceHoldWithToken
         );
-        matches!(self.about().seats, Seats::Takes) && !shows_one
+        matches!(self.about().seats, Seats::Takes) && !has_pass
     }
 }

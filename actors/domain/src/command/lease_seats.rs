@@ -1,9 +1,9 @@
-//! `LeaseSeats`: a block of places becomes one order of a point of sale, which sells its tickets without a network.
+//! `LeaseSeats`: assigns a block of places to a box office as one order, so that it can sell the tickets offline.
 //!
-//! The places are sold as far as everybody else knows, so nothing is sold twice, and their codes open gates at once. They cost
-//! the list price of the first ticket type, without fees. `ReportLease` and `EndLease` bring back the rest.
+//! The places count as sold, so nothing is sold twice, and their codes are valid at once. They cost the list price of
+//! the first ticket type, without fees. `ReportLease` and `EndLease` return the unsold ones.
 
-use super::service::{Served, at_most};
+use super::service::{SeatsResult, at_most};
 use super::{PaymentReference, Request};
 use crate::after_sale::{Lease, LeaseStage};
 use crate::change::Change;
@@ -13,7 +13,7 @@ use crate::outcome::SeatRun;
 use crate::policy::SellerKind;
 use crate::price::PurchaseOptions;
 use crate::rejection::Rejection;
-use crate::sale::{Sale, Way};
+use crate::sale::{Sale, SaleAction};
 
 const LEASES_MAX: usize = 10_000;
 
@@ -21,27 +21,24 @@ impl Sale {
     pub(super) fn lease_seats(
         &mut self,
         request: &Request<'_>,
-        (order, seats): (OrderId, &[SeatRun]),
+        order: OrderId,
+        seats: &[SeatRun],
         until_ms: u64,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        self.check_on_sale(Way::Purchase, [], self.now_ms)?;
+    ) -> SeatsResult {
+        self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
         let seller = self.policy().seller(request.partner);
         if seller.is_none_or(|seller| seller.kind != SellerKind::PointOfSale) {
             return Err(Rejection::NoPointOfSale);
         }
-        at_most(self.desk().leases.len(), LEASES_MAX)?;
+        at_most(self.after_sale_header().leases.len(), LEASES_MAX)?;
         let new = self.orders.check_new(order)?;
-        let hold = self.passing_hold(
-            HoldId(order.0),
-            BuyerId(0),
-            request.partner,
-            request.channel,
-        );
+        let id = HoldId(order.0);
+        let hold = self.transient_hold(id, BuyerId(0), request.partner, request.channel);
         if self.seating.hold(hold.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
-        let places = self.check_exactly(&hold, seats)?;
+        let places = self.check_exact_seats(&hold, seats)?;
         self.seating.check_single(&places)?;
         self.check_sellable(&places, &[], request.channel)?;
         let left = self.seating.quota_left(request.channel);
@@ -49,15 +46,12 @@ impl Sale {
             return Err(Rejection::ChannelQuota { left });
         }
         let price = self.list_price(&places, core::iter::repeat(""), None)?;
-        if price
-            .as_ref()
-            .is_some_and(|price| self.is_for_groups(price))
-        {
+        if price.as_ref().is_some_and(|it| self.needs_group(it)) {
             return Err(Rejection::GroupOpen);
         }
-        self.check_places_on_sale(Way::Purchase, &places, price.as_ref())?;
+        self.check_places_on_sale(SaleAction::Purchase, &places, price.as_ref())?;
         self.check_leased_type(request.channel)?;
-        let held = self.hold_exactly(hold, &places, price, changes)?;
+        let held = self.hold_exact_seats(hold, &places, price, changes)?;
 
         let reference = PaymentReference::new(b"lease").unwrap_or_default();
         let sold = self.sell(held, (order, new), &reference, changes);
@@ -69,22 +63,22 @@ impl Sale {
             lost: Vec::new(),
         };
         self.change_case(order, |case| case.lease = Some(lease));
-        self.after_sale.desk.leases.push(order);
+        self.after_sale.header.leases.push(order);
         Ok(sold.seats)
     }
 
-    /// Returns when a box office must stop selling each ticket of a lease: with its slot, its entry or its type's sale
-    /// period, and at `until_ms` at the latest.
+    /// Returns when a box office must stop selling each ticket of a lease. That is the earliest of `until_ms` and the
+    /// ends of the ticket's time slot sale, admission and ticket type sale.
     pub fn sale_ends_ms(&self, order: OrderId, until_ms: u64) -> Vec<u64> {
         let priced = self.listed_price_of_order(order);
-        let of_type = priced.and_then(|priced| Some(priced.by.list.types.first()?.until_ms));
+        let type_end = priced.and_then(|priced| Some(priced.by.list.types.first()?.until_ms));
         let tickets = self.tickets(order).unwrap_or_default();
         let ends = tickets.iter().map(|ticket| {
             let slot = self.after_sale.timetable.slot(ticket.place.section);
             let ends = [
                 slot.map(|slot| slot.sold_until_ms),
                 self.entry_ends_ms(self.bearer(ticket)),
-                of_type.filter(|end_ms| *end_ms > 0),
+                type_end.filter(|end_ms| *end_ms > 0),
             ];
             ends.into_iter()
                 .flatten()
@@ -97,10 +91,7 @@ impl Sale {
     /// An offline box office cannot check memberships or codes, so the type must be open to its whole channel.
     fn check_leased_type(&self, channel: ChannelId) -> Result<(), Rejection> {
         let list = self.price_list().filter(|_| self.has(Feature::LeaseLimits));
-        match list
-            .as_ref()
-            .and_then(|(_, known)| known.list.types.first())
-        {
+        match list.as_ref().and_then(|(_, it)| it.list.types.first()) {
             Some(kind) if !kind.is_on_sale(self.now_ms) => {
                 Err(Rejection::TicketTypeNotOnSale { ticket_type: 0 })
             }

@@ -1,4 +1,4 @@
-//! `LeaveRoom`: a visitor gives the place up.
+//! `LeaveRoom`: removes a visitor from the waiting room at their own request, and deletes their contact details.
 
 use crate::command::Request;
 use crate::features::Feature;
@@ -13,10 +13,10 @@ impl Sale {
         request: &Request<'_>,
         visitor: VisitorId,
     ) -> Result<Done, Rejection> {
-        let may_return = self.has(Feature::RejoiningQueue);
+        let may_rejoin = self.has(Feature::RejoiningQueue);
         let done = self.in_room(|room, now_ms| {
             room.leave(visitor, request.partner, now_ms)?;
-            if may_return {
+            if may_rejoin {
                 room.depart(visitor, request.partner, now_ms);
             }
             Ok(())

@@ -1,7 +1,7 @@
-//! `LeaveTestMode`: the sale becomes real, and keeps only its settings. Test orders, holds, payments, vouchers, visitors
-//! and personal data go in the same step. Tickets get a new secret, so that test codes no longer verify.
+//! `LeaveTestMode`: makes the sale live, keeping only its settings. Test orders, holds, payments, vouchers, visitors
+//! and personal data are deleted in the same step. Tickets get a new secret, so that test codes no longer verify.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use super::{Command, Request};
 use crate::after_sale::EventStatus;
 use crate::change::{Change, Fact};
@@ -14,11 +14,11 @@ impl Sale {
         request: &Request<'_>,
         secret: [u8; 32],
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         if !self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
-        if self.desk().fate == EventStatus::Cancelled {
+        if self.after_sale_header().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         self.check_no_import()?;
@@ -34,7 +34,7 @@ impl Sale {
         }
         if self.has_used_room() {
             self.room = None;
-            self.after_sale.desk.room_options = Default::default();
+            self.after_sale.header.room_options = Default::default();
         }
         self.ticket_codes.secret = Some(secret);
         let mut rules = self.rules().clone();
@@ -42,18 +42,12 @@ impl Sale {
         self.seating.set_rules(&rules);
         self.emit(changes, Fact::RulesSet);
         // A sales window that has begun would open an announced sale at once.
-        let has_begun = self
-            .sale_opens_ms()
-            .is_some_and(|at_ms| at_ms <= self.now_ms);
-        self.set_phase(
-            if has_begun {
-                Phase::Paused
-            } else {
-                Phase::Announced
-            },
-            changes,
-        );
-        served()
+        let phase = match self.sale_opens_ms() {
+            Some(at_ms) if at_ms <= self.now_ms => Phase::Paused,
+            _ => Phase::Announced,
+        };
+        self.set_phase(phase, changes);
+        no_seats()
     }
 
     /// Returns whether the waiting room has had a visitor or reached its opening time.
@@ -63,11 +57,8 @@ impl Sale {
     }
 
     fn release_all_holds(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
-        let holds = Vec::from_iter(
-            self.seating
-                .holds()
-                .map(|hold| (hold.id, hold.partner, hold.channel)),
-        );
+        let holds = self.seating.holds();
+        let holds = Vec::from_iter(holds.map(|hold| (hold.id, hold.partner, hold.channel)));
         for (hold, partner, channel) in holds {
             let release = Request {
                 partner,

@@ -1,8 +1,8 @@
-//! `MakeDeal`: an order that is paid for with more than money: an exchange, a voucher, or a resale.
+//! `MakeDeal`: places an order that involves more than a payment: an exchange, a voucher or a resale.
 //!
-//! If nothing is left to pay, or the partner collects it, the deal is carried out at once. Otherwise it waits with its
-//! payment, and `RecordCharge` checks it again and carries it out; if it no longer holds, the money goes back. Both halves
-//! always happen in one command, so nobody is ever without a seat or has both.
+//! If nothing is left to pay, or the partner collects it, the deal is executed at once. Otherwise it is stored with its
+//! payment, and `RecordCharge` validates it again and executes it, or refunds the money if it has become invalid. Old
+//! tickets are returned and new ones issued in one command, so a buyer never has both or neither.
 
 mod check;
 mod counter;
@@ -10,11 +10,11 @@ mod exchange;
 mod inherit;
 mod quote;
 
-pub(super) use check::Agreed;
-use check::{Given, Taken};
+pub(super) use check::CheckedDeal;
+use check::{Target, Trade};
 pub use quote::{DealQuote, ResaleQuote};
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use super::{PaymentReference, Request};
 use crate::after_sale::{Fund, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
@@ -32,15 +32,15 @@ use crate::sale::Sale;
 pub struct MakeDeal {
     /// The new order.
     pub order: OrderId,
-    /// The hold that becomes it; for a deal without one, an id that no hold has.
+    /// The hold that becomes the order, or an unused ID if the deal has no hold.
     pub hold: HoldId,
-    /// The buyer in a resale. A hold knows its own.
+    /// The buyer in a resale. Other deals take the buyer from their hold or old order.
     pub buyer: BuyerId,
     pub deal: Deal,
     pub payer: Payer,
 }
 
-/// The way in which the rest is paid.
+/// How the remaining amount is paid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payer {
     /// The partner has collected at most this amount.
@@ -66,135 +66,128 @@ impl Sale {
     pub(super) fn make_deal(
         &mut self,
         request: &Request<'_>,
-        ask: &MakeDeal,
+        cmd: &MakeDeal,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let owner = self.passing_hold(ask.hold, ask.buyer, request.partner, request.channel);
-        let agreed = self.check_deal(&ask.deal, ask.order, owner, self.now_ms)?;
-        self.orders.check_unawaited(ask.hold)?;
-        let new = self.orders.check_new(ask.order)?;
-        let provider = match &ask.payer {
-            Payer::Partner { most, .. } | Payer::Quoted { most, .. } if agreed.due > *most => {
+    ) -> SeatsResult {
+        let owner = self.transient_hold(cmd.hold, cmd.buyer, request.partner, request.channel);
+        let checked = self.check_deal(&cmd.deal, cmd.order, owner, self.now_ms)?;
+        self.orders.check_no_open_payment(cmd.hold)?;
+        let new = self.orders.check_new(cmd.order)?;
+        let provider = match &cmd.payer {
+            Payer::Partner { most, .. } | Payer::Quoted { most, .. } if checked.due > *most => {
                 return Err(Rejection::PriceAboveMaximum {
-                    total: agreed.due.unsigned_abs(),
+                    total: checked.due.unsigned_abs(),
                 });
             }
             Payer::Partner { reference, .. } => {
-                return Ok(self.close_deal(agreed, (ask.order, new), reference, changes));
+                return Ok(self.execute_deal(checked, (cmd.order, new), reference, changes));
             }
-            Payer::Quoted { refund_least, .. } if agreed.refund() < *refund_least => {
+            Payer::Quoted { refund_least, .. } if checked.refund() < *refund_least => {
                 return Err(Rejection::RefundTooSmall {
-                    refund: agreed.refund().unsigned_abs(),
+                    refund: checked.refund().unsigned_abs(),
                 });
             }
-            Payer::Provider { .. } | Payer::Quoted { .. } if agreed.due == 0 => {
+            Payer::Provider { .. } | Payer::Quoted { .. } if checked.due == 0 => {
                 let reference = PaymentReference::new(b"credit").unwrap_or_default();
-                return Ok(self.close_deal(agreed, (ask.order, new), &reference, changes));
+                return Ok(self.execute_deal(checked, (cmd.order, new), &reference, changes));
             }
             Payer::Provider { provider } | Payer::Quoted { provider, .. } => *provider,
         };
-        self.orders.check_payments()?;
-        let hold = self.seating.hold(ask.hold).unwrap_or(&agreed.owner);
-        let slow = self.check_slow((ask.order, hold), provider, Some(&ask.deal))?;
+        self.orders.check_payment_capacity()?;
+        let hold = self.seating.hold(cmd.hold).unwrap_or(&checked.owner);
+        let slow = self.check_slow((cmd.order, hold), provider, Some(&cmd.deal))?;
 
         self.changing = true;
         let money = Money {
             currency: self.currency(),
-            amount: agreed.due,
+            amount: checked.due,
         };
-        let asked = (provider, money, Some(Box::new(ask.deal.clone())));
+        let deal = Some(Box::new(cmd.deal.clone()));
         self.orders
-            .await_payment(new, &agreed.owner, asked, (self.now_ms, self.hash_seed));
-        if let Deal::Resale { ticket, .. } = ask.deal {
-            self.after_sale.ticket_records.change(ticket, |stub| {
-                stub.offer
-                    .iter_mut()
-                    .for_each(|offer| offer.taker = Some(ask.order));
+            .await_payment(new, &checked.owner, provider, money, deal, self.now_ms);
+        if let Deal::Resale { ticket, .. } = cmd.deal {
+            self.after_sale.ticket_records.update(ticket, |record| {
+                if let Some(offer) = &mut record.offer {
+                    offer.taker = Some(cmd.order);
+                }
             });
         }
-        self.allow_slow(ask.order, slow, changes);
-        self.watch_try(ask.order, agreed.owner.partner, agreed.owner.buyer);
-        served()
+        self.allow_slow(cmd.order, slow, changes);
+        self.watch_attempt(cmd.order, checked.owner.partner, checked.owner.buyer);
+        no_seats()
     }
 
-    /// Checks a deal again when its money has come, by the deadlines of the time at which it was asked for.
-    pub(super) fn check_paid_deal(&self, payment: &Payment, deal: &Deal) -> Option<Agreed> {
-        let owner = self.passing_hold(
+    /// Validates a deal again when its payment has arrived. Deadlines are evaluated as of the original request.
+    pub(super) fn check_paid_deal(&self, payment: &Payment, deal: &Deal) -> Option<CheckedDeal> {
+        let owner = self.transient_hold(
             payment.hold,
             payment.buyer,
             payment.partner,
             payment.channel,
         );
-        let agreed = self
+        let checked = self
             .check_deal(deal, payment.order, owner, payment.asked_at_ms)
             .ok();
-        agreed.filter(|agreed| agreed.due == payment.money.amount || planted(Bug::StaleDealClosed))
+        checked
+            .filter(|checked| checked.due == payment.money.amount || planted(Bug::StaleDealClosed))
     }
 
-    /// Carries out both halves. The money of a provider is in the draft already.
-    pub(super) fn close_deal(
+    /// Redeems the old tickets or the voucher, and places the new order. A provider's payment must already be in the
+    /// ledger's draft posting.
+    pub(super) fn execute_deal(
         &mut self,
-        agreed: Agreed,
+        checked: CheckedDeal,
         (order, new): (OrderId, NewOrder),
         reference: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         self.changing = true;
-        let Agreed {
+        let CheckedDeal {
             due,
             owner,
-            given,
-            taken,
+            trade,
+            target,
             price,
             mut lineage,
-        } = agreed;
-        if let Given::Tickets { old, .. } | Given::Resold { old, .. } = &given {
+        } = checked;
+        if let Trade::Tickets { old, .. } | Trade::Resold { old, .. } = &trade {
             if let Some(price) = &price {
                 self.share_discounts(old, order, price);
             }
-            self.note_retained(old);
+            self.record_retained(old);
         }
         let partner = owner.partner;
-        let (mut amount, mut heritage, mut holders) = (due, None, Vec::new());
+        let (mut amount, mut inherited, mut holders) = (due, None, Vec::new());
         let (mut chosen_at_ms, mut premium) = (None, None);
         let (mut exchanged, mut moved_premium) = (None, None);
-        let (cause, mut funds) = match given {
-            Given::Voucher { key, credit } => {
+        let (cause, mut funds) = match trade {
+            Trade::Voucher { key, credit } => {
                 self.load_voucher(key, credit.saturating_neg());
-                let source = Source::Voucher { key };
-                (
-                    Cause::Sale,
-                    vec![Fund {
-                        source,
-                        amount: credit,
-                    }],
-                )
+                let (source, amount) = (Source::Voucher { key }, credit);
+                (Cause::Sale, vec![Fund { source, amount }])
             }
-            Given::Tickets {
+            Trade::Tickets {
                 old,
                 credit,
                 goodwill,
             } => {
                 let id = old.order.id;
-                heritage = self
-                    .case(old.order.id)
-                    .map(|case| (case.contact, case.email_changes, case.referral.clone()));
-                chosen_at_ms = Some(self.chosen_at_ms(old.order.id));
+                let case = self.case(id);
+                inherited = case.map(|it| (it.contact, it.email_changes, it.referral.clone()));
+                chosen_at_ms = Some(self.chosen_at_ms(id));
                 holders.extend(old.tickets.iter().map(|ticket| {
-                    (
-                        self.bearer(ticket).kind.to_owned(),
-                        self.stub(ticket.number).cloned(),
-                    )
+                    let kind = self.bearer(ticket).kind.to_owned();
+                    (kind, self.ticket_record(ticket.number).cloned())
                 }));
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.take_back(old, credit, changes);
-                self.note_exchange(id, order);
+                self.record_exchange(id, order);
                 (exchanged, moved_premium) = (Some((id, goodwill)), self.take_premium(id));
-                let tally = &mut self.after_sale.desk.tally;
+                let tally = &mut self.after_sale.header.tally;
                 tally.exchanged = tally.exchanged.saturating_add(tickets);
                 (Cause::Exchange, funds)
             }
-            Given::Resold { old, profit } => {
+            Trade::Resold { old, profit } => {
                 // The inherited price has the time of the first purchase.
                 chosen_at_ms = lineage.is_some().then_some(self.now_ms);
                 premium = Some((old.order.id, profit));
@@ -205,33 +198,33 @@ impl Sale {
                 });
                 let seller = old.order.id;
                 self.take_back(old, 0, changes);
-                self.note_resale(seller, profit);
-                let tally = &mut self.after_sale.desk.tally;
+                self.record_resale(seller, profit);
+                let tally = &mut self.after_sale.header.tally;
                 tally.resold = tally.resold.saturating_add(1);
                 (Cause::Resale, Vec::new())
             }
         };
-        let is_chosen = matches!(taken, Taken::Hold(_));
-        let held = match taken {
-            Taken::Hold(held) => {
+        let has_hold = matches!(target, Target::Hold(_));
+        let held = match target {
+            Target::Hold(held) => {
                 let buyer = self.seating.buyer(partner, owner.buyer);
                 if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
-                    prices.give_back(owner.id, buyer);
-                    prices.keep_plain(price, owner.id, buyer);
+                    prices.release(owner.id, buyer);
+                    prices.reserve_unchecked(price, owner.id, buyer);
                 }
                 Some(held)
             }
-            Taken::Places(places) => self.hold_exactly(owner, &places, price, changes).ok(),
+            Target::Places(places) => self.hold_exact_seats(owner, &places, price, changes).ok(),
         };
         let seats = held.map(|held| self.place_order(held, (order, new), reference, changes));
-        self.hand_down(order, holders);
+        self.inherit_holders(order, holders);
         if let Some(lineage) = &mut lineage {
             self.place_notices(order, lineage);
         }
         let mut sources = funds.clone();
-        let of_premium = moved_premium.map(|premium| premium.fund);
-        sources.extend(of_premium.filter(|it| funds.iter().all(|fund| fund.source != it.source)));
-        for payer in paid_by(&sources) {
+        let extra = moved_premium.map(|premium| premium.fund);
+        sources.extend(extra.filter(|it| funds.iter().all(|fund| fund.source != it.source)));
+        for payer in funding_orders(&sources) {
             self.change_case(payer, |case| case.heirs.push(order));
         }
         let source = self
@@ -244,7 +237,7 @@ impl Sale {
         }
         funds.push(Fund { source, amount });
         funds.retain(|fund| fund.amount > 0);
-        let (contact, email_changes, referral) = heritage.unwrap_or_default();
+        let (contact, email_changes, referral) = inherited.unwrap_or_default();
         let is_imported = exchanged.is_some_and(|(old, _)| self.is_imported(old));
         let taken_elsewhere = exchanged.map_or(0, |(old, _)| self.taken_elsewhere(old));
         self.change_case(order, |case| {
@@ -259,20 +252,20 @@ impl Sale {
             self.draft_earnings(order);
         }
         if let Some((seller, amount)) = premium {
-            self.note_premium(order, seller, amount);
+            self.record_premium(order, seller, amount);
         }
         let group = self.checkout_group(order);
         self.apply_checkout(order);
         let contact = contact.filter(|_| self.contact(order).is_none());
         if let Some(contact) = contact.filter(|number| self.vault.get(*number).is_some()) {
-            self.address(order, contact);
+            self.set_contact(order, contact);
         }
         self.post(cause, order);
         if let Some((old, _)) = exchanged {
             self.inherit_invoice(old, order);
             self.release_withheld(old);
         }
-        if is_chosen {
+        if has_hold {
             self.await_group(order);
             if let Some((partner, name)) = group {
                 let _refusal = self.join_group(partner, order, &name);
@@ -281,35 +274,28 @@ impl Sale {
         seats.unwrap_or_default()
     }
 
-    /// Gives new tickets the holders and media of the old ones, type by type, or an exchange would be a way to hand a ticket on.
-    fn hand_down(&mut self, order: OrderId, old: Vec<(String, Option<TicketRecord>)>) {
-        let (mut new, mut pairs, mut others) = (
-            self.tickets(order).unwrap_or_default(),
-            Vec::new(),
-            Vec::new(),
-        );
-        for (kind, stub) in old {
-            match new
-                .iter()
-                .position(|ticket| self.bearer(ticket).kind == kind)
-            {
-                Some(at) => pairs.push((new.remove(at), stub)),
-                None => others.push(stub),
+    /// Copies holders and wristbands from the old tickets to the new ones, matching by ticket type. Otherwise an
+    /// exchange could be used to transfer a ticket.
+    fn inherit_holders(&mut self, order: OrderId, old: Vec<(String, Option<TicketRecord>)>) {
+        let mut new = self.tickets(order).unwrap_or_default();
+        let (mut pairs, mut others) = (Vec::new(), Vec::new());
+        for (kind, record) in old {
+            match new.iter().position(|it| self.bearer(it).kind == kind) {
+                Some(at) => pairs.push((new.remove(at), record)),
+                None => others.push(record),
             }
         }
         for (ticket, old) in pairs.into_iter().chain(new.into_iter().zip(others)) {
             if let Some(old) = old {
-                self.after_sale
-                    .ticket_records
-                    .change(ticket.number, |stub| {
-                        *stub = TicketRecord {
-                            offer: None,
-                            scans: Vec::new(),
-                            undone: Vec::new(),
-                            barcode: 0,
-                            ..old
-                        }
-                    });
+                let record = TicketRecord {
+                    offer: None,
+                    scans: Vec::new(),
+                    undone: Vec::new(),
+                    barcode: 0,
+                    ..old
+                };
+                let records = &mut self.after_sale.ticket_records;
+                records.update(ticket.number, |it| *it = record);
                 self.send_gift(ticket.number);
             }
         }
@@ -317,7 +303,7 @@ impl Sale {
 }
 
 /// Returns the orders whose payments are among the funds.
-fn paid_by(funds: &[Fund]) -> impl Iterator<Item = OrderId> {
+fn funding_orders(funds: &[Fund]) -> impl Iterator<Item = OrderId> {
     funds.iter().filter_map(|fund| match fund.source {
         Source::Payment { order } => Some(order),
         Source::Partner | Source::Voucher { .. } | Source::Season { .. } => None,

@@ -1,4 +1,4 @@
-//! `MoveRoom`: the lobby and the room open at other times.
+//! `MoveRoom`: reschedules the opening of the waiting room and of its lobby, where visitors gather beforehand.
 
 use crate::outcome::Done;
 use crate::rejection::Rejection;
@@ -11,9 +11,12 @@ impl Sale {
         lobby_at_ms: u64,
         open_at_ms: u64,
     ) -> Result<Done, Rejection> {
-        self.in_room(|room, now_ms| match open_at_ms > now_ms {
-            true => room.move_times(lobby_at_ms, open_at_ms),
-            false => Err(Refusal::PlanInvalid),
+        self.in_room(|room, now_ms| {
+            if open_at_ms > now_ms {
+                room.move_times(lobby_at_ms, open_at_ms)
+            } else {
+                Err(Refusal::PlanInvalid)
+            }
         })
     }
 }

@@ -1,6 +1,7 @@
-//! `NoteDispute`: the first event of a season ticket tells the others of a dispute, and then notes that they know.
+//! `NoteDispute`: spreads a season ticket's dispute status. The first event, which holds the payment, sends this to the
+//! other events, and then applies it to itself to record that they were informed.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::OutboxTopic;
 use crate::features::Feature;
 use crate::ids::{OrderId, SaleId};
@@ -13,21 +14,21 @@ impl Sale {
         order: OrderId,
         first: SaleId,
         status: DisputeStatus,
-    ) -> Served {
-        let is_news = |known: &&Season| {
+    ) -> SeatsResult {
+        let is_newer = |season: &&Season| {
             self.has(Feature::SeasonDisputes)
-                && known.terms.first == first
-                && known.dispute.announced < status
+                && season.terms.first == first
+                && season.dispute.announced < status
         };
-        if let Some(mut season) = self.season(order).filter(is_news).cloned() {
+        if let Some(mut season) = self.season(order).filter(is_newer).cloned() {
             if season.dispute.status < status && season.standing == Standing::Sold {
-                self.note_change(order);
-                self.tell(order, OutboxTopic::PaymentChanged);
+                self.mark_order_changed(order);
+                self.notify(order, OutboxTopic::PaymentChanged);
             }
             season.dispute.status = season.dispute.status.max(status);
             season.dispute.announced = status;
             self.put_season(order, season);
         }
-        served()
+        no_seats()
     }
 }

@@ -1,6 +1,6 @@
-//! `NotePayment`: what has happened to an open payment, short of money. A note that comes too late changes nothing.
+//! `NotePayment`: records a status update for an open payment that involves no money. A late update is ignored.
 
-use super::service::{Served, served, short};
+use super::service::{SeatsResult, check_texts, no_seats};
 use crate::after_sale::TEXT_MAX;
 use crate::change::Change;
 use crate::ids::OrderId;
@@ -35,30 +35,29 @@ impl PaymentNote {
 impl Sale {
     pub(super) fn note_payment(
         &mut self,
-        (order, provider): (OrderId, Word),
+        order: OrderId,
+        provider: Word,
         note: &PaymentNote,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         if let PaymentNote::Refused { reason } = note {
-            short([reason])?;
+            check_texts([reason])?;
         }
-        let is_meant = |it: &&Payment| {
+        let applies = |it: &&Payment| {
             it.is_open
                 && it.provider == provider
                 && it.stage != Stage::Paid
                 && it.transfer().is_none()
         };
-        let Some(payment) = self.payment(order).filter(is_meant).cloned() else {
-            return served();
+        let Some(payment) = self.payment(order).filter(applies).cloned() else {
+            return no_seats();
         };
 
         self.changing = true;
         match note {
             PaymentNote::Refused { reason } => self.change_payment(order, |it| {
-                it.details
-                    .get_or_insert_default()
-                    .refusal
-                    .clone_from(reason);
+                let details = it.details.get_or_insert_default();
+                details.refusal.clone_from(reason);
             }),
             PaymentNote::Pending if !payment.is_pending() => self.note_pending(&payment, changes),
             PaymentNote::Abandoned if payment.stage == Stage::Awaiting && !payment.is_pending() => {
@@ -67,23 +66,23 @@ impl Sale {
             }
             PaymentNote::Pending | PaymentNote::Abandoned => {}
         }
-        served()
+        no_seats()
     }
 
     fn note_pending(&mut self, payment: &Payment, changes: &mut Vec<Change>) {
         // A buyer may finish just as the hold expires.
-        let is_kept = self.now_ms < payment.keep_until_ms()
+        let keeps_seats = self.now_ms < payment.keep_until_ms()
             && match &payment.lapsed {
-                Some(lapsed) => self.hold_again(payment, lapsed, changes).is_some(),
+                Some(lapsed) => self.restore_hold(payment, lapsed, changes).is_some(),
                 None => payment.stage == Stage::Awaiting,
             };
         self.change_payment(payment.order, |it| {
             it.details.get_or_insert_default().is_pending = true;
-            if is_kept {
+            if keeps_seats {
                 (it.stage, it.lapsed) = (Stage::Awaiting, None);
             }
         });
-        if is_kept {
+        if keeps_seats {
             self.start_wait(payment.order, None, changes);
         }
     }

@@ -1,17 +1,17 @@
-//! `NoteReading`: somebody is about to be shown personal data unmasked. A node shows it only after this is in the log.
+//! `NoteReading`: audits an access to unmasked personal data. A node reveals the data only after this is in the log.
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::sale::Sale;
 use crate::vault::AT_ONCE_MAX;
 
 impl Sale {
-    /// `numbers` are the envelopes, where the reading is about particular ones.
-    pub(super) fn note_reading(&mut self, numbers: &[u32]) -> Served {
+    /// `numbers` lists the vault entries, if specific ones are read.
+    pub(super) fn note_reading(&mut self, numbers: &[u32]) -> SeatsResult {
         at_most(numbers.len(), AT_ONCE_MAX)?;
 
         self.changing = true;
-        let ledger = self.vault.header_mut();
-        ledger.readings = ledger.readings.saturating_add(1);
-        served()
+        let header = self.vault.header_mut();
+        header.readings = header.readings.saturating_add(1);
+        no_seats()
     }
 }

@@ -1,25 +1,26 @@
-//! `NoteReversal`: staff record why tickets or money left an order.
+//! `NoteReversal`: attaches a staff note to a reversal, which is a return, refund or cancellation of an order's
+//! tickets.
 //!
 //! A note can name a person, so it is kept in the vault and is erased with any other personal data of its order.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
 
 impl Sale {
-    /// Without an index, it explains the latest reversal, unless that has a note already.
+    /// Without an index, the note goes on the latest reversal, unless that already has one.
     pub(super) fn note_reversal(
         &mut self,
         order: OrderId,
         index: Option<u32>,
         note: Option<&Arc<Envelope>>,
-    ) -> Served {
-        self.orders.bill(order).ok_or(Rejection::UnknownOrder)?;
+    ) -> SeatsResult {
+        self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         let reversals = self.reversals(order);
         let at = index.map_or(reversals.len().saturating_sub(1), |index| index as usize);
         let found = reversals
@@ -29,7 +30,7 @@ impl Sale {
         self.vault.check_all(note.into_iter())?;
 
         self.put_reversal_note(order, at, note);
-        served()
+        no_seats()
     }
 
     /// Runs `work`, and puts a note on the first reversal that it adds to an order.
@@ -37,8 +38,8 @@ impl Sale {
         &mut self,
         order: OrderId,
         note: Option<&Arc<Envelope>>,
-        work: impl FnOnce(&mut Sale) -> Served,
-    ) -> Served {
+        work: impl FnOnce(&mut Sale) -> SeatsResult,
+    ) -> SeatsResult {
         self.vault.check_all(note.into_iter())?;
         let index = self.reversals(order).len();
         let seats = work(self)?;
@@ -47,7 +48,7 @@ impl Sale {
     }
 
     fn put_reversal_note(&mut self, order: OrderId, index: usize, note: Option<&Arc<Envelope>>) {
-        let partner = self.orders.bill(order).map(|bill| bill.partner);
+        let partner = self.orders.get(order).map(|it| it.partner);
         let Some((partner, old)) = partner.zip(self.reversals(order).get(index).map(|it| it.note))
         else {
             return;
@@ -56,27 +57,18 @@ impl Sale {
         if let Some(old) = old {
             self.vault.remove(old);
         }
-        let number = note.map(|note| {
-            self.keep(
-                (partner, true),
-                Origin::Note { order },
-                note,
-                None,
-                Vec::new(),
-            )
-        });
+        let origin = Origin::Note { order };
+        let number =
+            note.map(|note| self.store_envelope((partner, true), origin, note, None, Vec::new()));
         self.change_case(order, |case| {
-            if let Some(reversal) = case
-                .money
-                .as_mut()
-                .and_then(|it| it.reversals.get_mut(index))
-            {
+            let money = case.money.as_mut();
+            if let Some(reversal) = money.and_then(|it| it.reversals.get_mut(index)) {
                 reversal.note = number;
             }
         });
     }
 
-    /// Removes the notes of the orders that these envelopes were given for, and of the orders that they were exchanged for.
+    /// Removes the notes of the orders to which these vault entries belong, and of their successors through exchanges.
     pub(super) fn erase_reversal_notes(&mut self, envelopes: &[u32]) {
         let order_of = |number: &u32| match self.vault.get(*number)?.origin {
             Origin::Order { order }
@@ -85,9 +77,9 @@ impl Sale {
             _ => None,
         };
         let mut orders = Vec::from_iter(envelopes.iter().filter_map(order_of));
-        let (mut seen, mut notes) = (BTreeSet::new(), Vec::new());
+        let (mut visited, mut notes) = (BTreeSet::new(), Vec::new());
         while let Some(order) = orders.pop() {
-            if let Some(case) = self.case(order).filter(|_| seen.insert(order)) {
+            if let Some(case) = self.case(order).filter(|_| visited.insert(order)) {
                 orders.extend(case.exchanges.iter().map(|(_, new)| new).chain(&case.heirs));
                 notes.extend(self.reversals(order).iter().filter_map(|it| it.note));
             }

@@ -1,14 +1,15 @@
-//! `NoteShare`: an event notes that the first one has carried out its `RefundShare`.
+//! `NoteShare`: records that a season ticket's first event, which holds the payment, has executed this event's
+//! `RefundShare`. `left` is the part of this event's share that remains unrefunded.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::ids::OrderId;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn note_share(&mut self, order: OrderId, left: i64) -> Served {
+    pub(super) fn note_share(&mut self, order: OrderId, left: i64) -> SeatsResult {
         self.change_share(order, |share| {
             share.reported = share.reported.min(left).max(share.left);
         });
-        served()
+        no_seats()
     }
 }

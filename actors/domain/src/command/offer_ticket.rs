@@ -1,15 +1,15 @@
-//! `OfferTicket`: a ticket is put up for resale, or withdrawn if there is no price. Either gives it another code, and while
-//! it is on offer no code opens a gate. `MakeDeal` buys it.
+//! `OfferTicket`: offers a ticket for resale, or withdraws the offer if there is no price. Both give the ticket a new
+//! code, and it cannot be checked in while it is offered. `MakeDeal` buys it.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{CodeChange, Fund, Offer};
 use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::policy::TransferPolicy;
 use crate::price::{AMOUNT_MAX, Paid, part_of, sum};
 use crate::rejection::Rejection;
-use crate::sale::{Priced, Rest, Sale, Way};
-use crate::seating::Occasion;
+use crate::sale::{Priced, Repricing, Sale, SaleAction};
+use crate::seating::SaleContext;
 use crate::ticket::{Ticket, TicketNumber};
 
 impl Sale {
@@ -18,17 +18,17 @@ impl Sale {
         partner: PartnerId,
         ticket: (OrderId, u16),
         price: Option<i64>,
-    ) -> Served {
+    ) -> SeatsResult {
         let (ticket, _) = self.check_offer(partner, ticket, price, self.now_ms)?;
 
         self.changing = true;
         let offer = price.map(|price| Offer { price, taker: None });
         self.after_sale
             .ticket_records
-            .change(ticket.number, |stub| stub.offer = offer);
+            .update(ticket.number, |record| record.offer = offer);
         let cause = price.map_or(CodeChange::Withdrawn, |price| CodeChange::Offered { price });
         self.reissue(&ticket, cause);
-        served()
+        no_seats()
     }
 
     /// Checks an offer or its withdrawal. Returns the ticket and its highest asking price.
@@ -40,44 +40,45 @@ impl Sale {
         now_ms: u64,
     ) -> Result<(Ticket, i64), Rejection> {
         // An offer from before high demand was switched on can still be withdrawn.
-        let way = if price.is_none() && self.is_high_demand() {
+        let required = if price.is_none() && self.is_high_demand() {
             TransferPolicy::None
         } else {
             TransferPolicy::FaceValue
         };
-        let (ticket, allowed) = self.check_handover(partner, ticket, way)?;
+        let (ticket, allowed) = self.check_transferable(partner, ticket, required)?;
         let (priced, face) = self.face_value(&ticket)?;
-        let most = if allowed == TransferPolicy::Free {
+        let max = if allowed == TransferPolicy::Free {
             AMOUNT_MAX
         } else {
             self.resale_cap(&ticket).unwrap_or(0).max(face.price)
         };
         match price {
             Some(price)
-                if !(0..=most).contains(&price)
+                if !(0..=max).contains(&price)
                     || price != face.price && priced.by.list.chargeable(price) != price =>
             {
                 return Err(Rejection::AmountNotAllowed {
-                    most: most.unsigned_abs(),
+                    most: max.unsigned_abs(),
                 });
             }
             None if self
-                .stub(ticket.number)
-                .is_none_or(|stub| stub.offer.is_none()) =>
+                .ticket_record(ticket.number)
+                .is_none_or(|it| it.offer.is_none()) =>
             {
                 return Err(Rejection::NotOnOffer);
             }
             _ => {}
         }
         if price.is_some() {
-            self.check_gathered(ticket.order)?;
+            self.check_not_awaiting_group(ticket.order)?;
             self.check_separable(&ticket)?;
             self.check_resellable(&ticket, None, now_ms)?;
         }
-        Ok((ticket, most))
+        Ok((ticket, max))
     }
 
-    /// Checks that a ticket can be resold at a time. Offering, listing and buying all ask this. No channel: any.
+    /// Checks that a ticket can be resold at `now_ms`, in any channel if `channel` is `None`. Offering, listing and
+    /// buying all use this check.
     pub fn check_resellable(
         &self,
         ticket: &Ticket,
@@ -85,7 +86,7 @@ impl Sale {
         now_ms: u64,
     ) -> Result<(), Rejection> {
         let now_ms = now_ms.max(self.now_ms);
-        self.check_on_sale(Way::Resale, [self.bearer(ticket)], now_ms)?;
+        self.check_on_sale(SaleAction::Resale, [self.bearer(ticket)], now_ms)?;
         self.check_unused(ticket.order, &[*ticket])?;
         if !self.has(Feature::ResaleLimits) {
             return Ok(());
@@ -95,12 +96,10 @@ impl Sale {
         }
         self.check_resold_type(ticket, channel)?;
         self.check_separable(ticket)?;
-        let (places, at) = (
-            self.places_of_tickets(&[*ticket]),
-            Occasion { channel, now_ms },
-        );
+        let places = self.places_of_tickets(&[*ticket]);
+        let at = SaleContext { channel, now_ms };
         match self.seating.check_sellable(&places, places.as_slice(), at) {
-            // A resale takes no place from a batch.
+            // The place is already sold, so an exhausted release batch does not matter.
             Err(Rejection::SoldOut { .. }) => Ok(()),
             checked => checked,
         }
@@ -126,14 +125,14 @@ impl Sale {
             .ok_or(Rejection::TicketTypeForOthers { ticket_type })
     }
 
-    /// Checks that a ticket may be an order by itself, and that the others of its order may stay without it.
+    /// Checks that a ticket is valid as an order by itself, and that the rest of its order is valid without it.
     fn check_separable(&self, ticket: &Ticket) -> Result<(), Rejection> {
         if !self.seating.has_roles() {
             return Ok(());
         }
         self.seating
             .check_whole(&self.places_of_tickets(&[*ticket]))?;
-        self.check_leaving(ticket.order, &[ticket.number.place], Rest::AsItIs)
+        self.check_removal(ticket.order, &[ticket.number.place], Repricing::Keep)
             .map(drop)
     }
 
@@ -143,25 +142,18 @@ impl Sale {
             .order(ticket.order)
             .filter(|_| self.has(Feature::ResaleLimits))?;
         let Priced { price, by, .. } = self.listed_price_of_order(order.id)?;
-        let at = self
-            .tickets(order.id)
-            .ok()?
-            .iter()
-            .position(|other| other == ticket)?;
+        let tickets = self.tickets(order.id).ok()?;
+        let index = tickets.iter().position(|other| other == ticket)?;
         let paid = sum([
             Fund::total(&self.funds(order.id)),
             self.goodwill(order.id),
             self.premium_within_price(order.id),
         ]);
-        let face = by
-            .list
-            .reduced_to(&price, paid, order.channel)
-            .tickets
-            .get(at)?
-            .price;
+        let reduced = by.list.reduced_to(&price, paid, order.channel);
+        let face = reduced.tickets.get(index)?.price;
         let markdown = self.lineage(order.id).map_or(0, |lineage| lineage.markdown);
-        let beyond = paid.saturating_sub(price.total).min(markdown).max(0);
-        Some(self.chargeable(order.id, face.saturating_add(beyond)))
+        let excess = paid.saturating_sub(price.total).min(markdown).max(0);
+        Some(self.chargeable(order.id, face.saturating_add(excess)))
     }
 
     /// Returns what was paid for a ticket, without fees.
@@ -169,13 +161,11 @@ impl Sale {
         let priced = self
             .price_of_order(ticket.order)
             .ok_or(Rejection::NoPrices)?;
-        let at = self
-            .tickets(ticket.order)?
-            .iter()
-            .position(|other| other == ticket);
-        let paid = at.and_then(|at| priced.price.tickets.get(at)).copied();
+        let tickets = self.tickets(ticket.order)?;
+        let index = tickets.iter().position(|other| other == ticket);
+        let paid = index.and_then(|it| priced.price.tickets.get(it)).copied();
         let mut paid = paid.ok_or(Rejection::UnknownTicket)?;
-        let funds = sum(self.funds(ticket.order).iter().map(|fund| fund.amount));
+        let funds = Fund::total(&self.funds(ticket.order));
         paid.price = part_of(paid.price, funds, priced.price.total);
         if self.has(Feature::ChargeableAmounts) {
             paid.price = self.chargeable(ticket.order, paid.price);
@@ -186,12 +176,12 @@ impl Sale {
     /// Returns whether a buyer is paying for a ticket on offer.
     pub fn is_taken(&self, ticket: TicketNumber, now_ms: u64) -> bool {
         let taker = self
-            .stub(ticket)
-            .and_then(|stub| self.payment(stub.offer?.taker?));
+            .ticket_record(ticket)
+            .and_then(|record| self.payment(record.offer?.taker?));
         taker.is_some_and(|payment| payment.is_awaited_at(now_ms))
     }
 
-    pub(super) fn check_untaken(&self, ticket: TicketNumber) -> Result<(), Rejection> {
+    pub(super) fn check_no_pending_resale(&self, ticket: TicketNumber) -> Result<(), Rejection> {
         if self.is_taken(ticket, self.now_ms) {
             return Err(Rejection::OfferTaken);
         }

@@ -1,4 +1,4 @@
-//! `OpenRoom`: an announced sale gets a waiting room, which opens the sale when it opens.
+//! `OpenRoom`: adds a waiting room to an announced sale. The sale opens when the room does.
 
 use crate::features::Feature;
 use crate::outcome::{Done, SeatRuns};
@@ -17,7 +17,7 @@ impl Sale {
         if plan.open_at_ms <= self.now_ms {
             return Err(Rejection::RoomPlanInvalid);
         }
-        // Before log level 2 a key was one visitor, whoever sent it, and a room goes on as it began.
+        // Before log level 2, visitor keys were shared by all partners. A room keeps the mode that it was created with.
         let own_keys = self.has(Feature::BuyersPerPartner) && !self.seating.rules().shared_buyers;
         let room = WaitingRoom::new(self.hash_seed, plan.clone())?.with_own_keys(own_keys);
         self.changing = true;

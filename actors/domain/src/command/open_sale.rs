@@ -1,4 +1,4 @@
-//! `OpenSale`: from announced to open.
+//! `OpenSale`: opens an announced sale.
 
 use crate::change::Change;
 use crate::outcome::{Done, SeatRuns};

@@ -1,4 +1,4 @@
-//! `PauseSale`: no new holds for the time being. Holds that exist go on, and may be confirmed.
+//! `PauseSale`: temporarily stops new holds. Existing holds stay, and can be confirmed.
 
 use crate::change::Change;
 use crate::outcome::{Done, SeatRuns};

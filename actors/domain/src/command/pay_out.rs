@@ -1,6 +1,6 @@
 //! `PayOut`: a clerk hands a buyer the whole refund that is owed. A second attempt finds nothing owed, and is rejected.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::Creditor;
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
@@ -8,8 +8,8 @@ use crate::sale::Sale;
 use crate::till::{Purpose, Tender};
 
 impl Sale {
-    pub(super) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> Served {
-        self.orders.bill(order).ok_or(Rejection::UnknownOrder)?;
+    pub(super) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> SeatsResult {
+        self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         self.check_credited(order)?;
         let owed = self.debt(Creditor::Buyer { order });
         if amount != owed || owed == 0 {
@@ -21,6 +21,6 @@ impl Sale {
         self.changing = true;
         self.set_unpaid(order, 0);
         self.add_till_entry(tender, Purpose::Payout, order, amount.saturating_neg());
-        served()
+        no_seats()
     }
 }

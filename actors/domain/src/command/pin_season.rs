@@ -1,7 +1,8 @@
-//! `PinSeason`: the first event asks another to promise its part in a round. Done is that promise, and only `SettleSeason`
-//! ends it. A pin for a round that is over is refused.
+//! `PinSeason`: the prepare step of a season ticket's two-phase commit, which the first event sends to the others.
+//!
+//! Success pins (locks) this event's hold or order until `SettleSeason`. A pin for a finished round is rejected.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
 use crate::ids::{OrderId, SaleId};
 use crate::orders::Money;
@@ -15,11 +16,13 @@ impl Sale {
     /// has taken for its part.
     pub(super) fn pin_season(
         &mut self,
-        (order, round): (OrderId, u32),
+        order: OrderId,
+        round: u32,
         terms: &Terms,
-        (seats, paid): (&[SeatRun], Option<(SaleId, Money)>),
+        seats: &[SeatRun],
+        paid: Option<(SaleId, Money)>,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         match self.season(order) {
             None if round == PURCHASE => {
                 let held = self.check_season_hold(order, terms.hold, terms.partner)?;
@@ -33,22 +36,22 @@ impl Sale {
                     return Err(Rejection::SeasonPriceDiffers);
                 }
                 let season = Season {
-                    share: paid.map(|(event, paid)| Share::whole(event, paid.amount)),
+                    share: paid.map(|(event, paid)| Share::new(event, paid.amount)),
                     ..Season::unsold(terms.clone())
                 };
                 Ok(self.pin_hold(held, order, season, changes))
             }
             None => Err(Rejection::UnknownOrder),
-            Some(known) if known.terms != *terms || known.is_first() => {
+            Some(season) if season.terms != *terms || season.is_first() => {
                 Err(Rejection::OrderIdInUse)
             }
-            Some(known) if known.round == round && known.is_pinned() => served(),
-            Some(known) if known.round >= round => Err(Rejection::SeasonTimedOut),
-            Some(known) if known.is_pinned() => Err(Rejection::SeasonUnderWay),
-            Some(known) if known.standing == Standing::Unsold => Err(Rejection::UnknownOrder),
-            Some(known) => {
-                self.pin_order(order, known.clone(), round)?;
-                served()
+            Some(season) if season.round == round && season.is_pinned() => no_seats(),
+            Some(season) if season.round >= round => Err(Rejection::SeasonTimedOut),
+            Some(season) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
+            Some(season) if season.standing == Standing::Unsold => Err(Rejection::UnknownOrder),
+            Some(season) => {
+                self.pin_order(order, season.clone(), round)?;
+                no_seats()
             }
         }
     }

@@ -1,13 +1,14 @@
-//! `PlaceHold`: seats set aside for a buyer until a deadline. All lines or none.
+//! `PlaceHold`: reserves seats for a buyer until a deadline. Either all lines succeed or none does.
 //!
-//! Checked in this sequence, the first that fails is the answer: the sale is open and entry has not ended;
-//! the hold id is not in use; the lines ask for something and for not too much; the hold time; the seats and
-//! sections exist and are of the right kind; the buyer was let in, if there is a waiting room; the
-//! buyer's limit and the channel's quota; then line by line whether the seats are to be had. Later
-//! lines see the seats of earlier lines as taken. Then, if the sale has a price list, whether the buyer may have such
-//! tickets, and what they cost.
-//! Which seats a line gets is decided on the floor, in `seating/pick.rs`. An event with an inventory takes the way of
-//! `place_composed_hold.rs`.
+//! The first check that fails determines the rejection:
+//! 1. The sale is open, and admission has not ended.
+//! 2. The hold ID is unused, the quantity and TTL are within bounds, and seats and sections exist with the right kind.
+//! 3. The waiting room, if any, has admitted the buyer.
+//! 4. The buyer's limit and the channel's quota allow the tickets.
+//! 5. Each line's seats are available (`seating/pick.rs`). Seats of earlier lines count as taken.
+//! 6. The price list, if any, lets the buyer have these tickets, and prices them.
+//!
+//! Events with inventory rules use `place_composed_hold.rs`.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
@@ -17,12 +18,12 @@ use crate::hold::Hold;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::SeatRef;
 use crate::inventory::Trip;
-use crate::orders::{NewPrice, Wanted};
+use crate::orders::{NewPrice, PriceQuery};
 use crate::outcome::{Done, SeatRuns};
 use crate::price::{PurchaseOptions, Spot, TICKETS_MAX};
 use crate::rejection::Rejection;
-use crate::sale::{Sale, Way};
-use crate::seating::{Closed, Picked, Seating, Terms, Weight};
+use crate::sale::{Sale, SaleAction};
+use crate::seating::{ClosedCategories, Picked, Seating, Terms, Weight};
 use crate::venue::SectionPlan;
 
 impl Sale {
@@ -30,55 +31,55 @@ impl Sale {
     pub(crate) fn place_hold(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
+        cmd: &PlaceHold<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         if self.may_lack_entry(self.now_ms) {
-            return self.with_open_entry(ask, self.now_ms, |sale, ask| {
-                sale.pick_and_hold(request, ask, changes)
+            return self.with_open_entry(cmd, self.now_ms, |sale, cmd| {
+                sale.pick_and_hold(request, cmd, changes)
             });
         }
-        self.pick_and_hold(request, ask, changes)
+        self.pick_and_hold(request, cmd, changes)
     }
 
     #[inline(always)]
     fn pick_and_hold(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
+        cmd: &PlaceHold<'_>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         if self.seating.has_roles() {
-            return self.place_composed_hold(request, ask, changes);
+            return self.place_composed_hold(request, cmd, changes);
         }
-        let terms = self.check_place_hold(request, ask)?;
-        let picked = self.seating.pick(ask, &self.closed(ask))?;
-        let heads = |seating: &Seating, places: &mut Vec<SeatRef>| {
-            seating.push_places(ask, &picked, places)
+        let terms = self.check_place_hold(request, cmd)?;
+        let picked = self.seating.pick(cmd, &self.exclusions(cmd))?;
+        let fill = |seating: &Seating, places: &mut Vec<SeatRef>| {
+            seating.push_places(cmd, &picked, places)
         };
-        let price = match self.price_of(request, ask, heads, None) {
+        let price = match self.price_of(request, cmd, fill, None) {
             Ok(price) => price,
             Err(rejection) => {
-                self.seating.give_up(picked);
+                self.seating.cancel_pick(picked);
                 return Err(rejection);
             }
         };
-        Ok(self.hold_picked(request, ask, terms, (picked, price), changes))
+        Ok(self.hold_picked(request, cmd, terms, (picked, price), changes))
     }
 
-    /// Makes the hold. `Terms::seats` are its tickets.
+    /// Creates the hold. Here `seats` is the number of tickets.
     #[inline(always)]
     pub(super) fn hold_picked(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
+        cmd: &PlaceHold<'_>,
         Terms { seats, ttl_ms }: Terms,
         (picked, price): (Picked, Option<NewPrice>),
         changes: &mut Vec<Change>,
     ) -> Done {
         self.changing = true;
         let deadline_ms = self.now_ms.saturating_add(u64::from(ttl_ms));
-        let (hold, buyer) = (ask.hold, ask.buyer);
+        let (hold, buyer) = (cmd.hold, cmd.buyer);
         let (partner, channel) = (request.partner, request.channel);
         let placed = Hold {
             id: hold,
@@ -93,11 +94,11 @@ impl Sale {
         if let Some(price) = price {
             self.digest = mix(self.digest, price.total() as u64);
             if let Some(prices) = self.orders.prices_mut() {
-                prices.keep(price, hold, self.seating.buyer(partner, buyer));
+                prices.reserve(price, hold, self.seating.buyer(partner, buyer));
             }
         }
-        self.spend_pass(buyer, partner, ask.token, seats);
-        self.tell_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
+        self.spend_pass(buyer, partner, cmd.token, seats);
+        self.emit_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
         self.emit(
             changes,
             Fact::HoldPlaced {
@@ -112,11 +113,11 @@ impl Sale {
         self.done(deadline_ms, runs)
     }
 
-    /// Returns where the tickets that are asked for are not sold.
+    /// Returns the price categories in which the requested ticket types are not sold.
     #[inline]
-    pub(crate) fn closed(&self, ask: &PlaceHold<'_>) -> Closed {
-        let Some(prices) = self.orders.prices().filter(|prices| !prices.sell_all()) else {
-            return Closed::default();
+    pub(crate) fn exclusions(&self, cmd: &PlaceHold<'_>) -> ClosedCategories {
+        let Some(prices) = self.orders.prices().filter(|prices| !prices.sells_all()) else {
+            return ClosedCategories::default();
         };
         let count = |line: &HoldLine| match line {
             HoldLine::Seats { count } => *count,
@@ -124,46 +125,47 @@ impl Sale {
                 *quantity
             }
         };
-        let counts: Vec<u16> = ask.lines.iter().map(count).collect();
-        let plain = PurchaseOptions::default();
-        Closed(prices.closed(ask.wishes.unwrap_or(&plain), &counts))
+        let counts: Vec<u16> = cmd.lines.iter().map(count).collect();
+        let default = PurchaseOptions::default();
+        ClosedCategories(prices.exclusions(cmd.wishes.unwrap_or(&default), &counts))
     }
 
-    /// Works out what tickets cost; `None`: the sale has no price list. `heads` fills an empty list with their
-    /// places, in the sequence of the request.
+    /// Prices the tickets, or returns `None` if the sale has no price list. `fill` appends each ticket's first place to
+    /// an empty list, in request order.
     #[inline]
     pub(super) fn price_of(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
-        heads: impl FnOnce(&Seating, &mut Vec<SeatRef>),
+        cmd: &PlaceHold<'_>,
+        fill: impl FnOnce(&Seating, &mut Vec<SeatRef>),
         trip: Option<Trip>,
     ) -> Result<Option<NewPrice>, Rejection> {
-        self.price_instead_of(None, request, ask, heads, trip)
+        self.price_replacing(None, request, cmd, fill, trip)
     }
 
-    /// Works like `price_of` for a hold that may have an `earlier` price.
+    /// Works like `price_of` for a hold that may already have a price.
     #[inline]
-    pub(super) fn price_instead_of(
+    pub(super) fn price_replacing(
         &mut self,
-        earlier: Option<&crate::price::Price>,
+        old_price: Option<&crate::price::Price>,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
-        heads: impl FnOnce(&Seating, &mut Vec<SeatRef>),
+        cmd: &PlaceHold<'_>,
+        fill: impl FnOnce(&Seating, &mut Vec<SeatRef>),
         trip: Option<Trip>,
     ) -> Result<Option<NewPrice>, Rejection> {
         if self.orders.prices().is_none() {
-            let is_picky = |wishes: &PurchaseOptions| {
-                !wishes.tickets.is_empty() || wishes.codes.iter().any(|code| !code.is_empty())
+            let needs_prices = |options: &PurchaseOptions| {
+                !options.tickets.is_empty() || options.codes.iter().any(|code| !code.is_empty())
             };
-            return match ask.wishes.is_some_and(is_picky) {
-                true => Err(Rejection::NoPrices),
-                false => Ok(None),
+            return if cmd.wishes.is_some_and(needs_prices) {
+                Err(Rejection::NoPrices)
+            } else {
+                Ok(None)
             };
         }
         let (mut places, mut spots) = core::mem::take(&mut self.pricing_buffers);
         places.clear();
-        heads(&self.seating, &mut places);
+        fill(&self.seating, &mut places);
         if places.len() > TICKETS_MAX {
             return Err(Rejection::TooManySeats {
                 asked: places.len() as u32,
@@ -176,13 +178,13 @@ impl Sale {
             section: Some(place.section),
         }));
         let fares = self.fares(&spots, trip);
-        let plain = PurchaseOptions::default();
-        let wishes = ask.wishes.unwrap_or(&plain);
-        let wanted = Wanted {
+        let default = PurchaseOptions::default();
+        let options = cmd.wishes.unwrap_or(&default);
+        let query = PriceQuery {
             now_ms: self.now_ms,
             channel: request.channel,
-            buyer: self.seating.buyer(request.partner, ask.buyer),
-            wishes,
+            buyer: self.seating.buyer(request.partner, cmd.buyer),
+            options,
             spots: &spots,
             fares: &fares,
             add_ons: &self.add_ons(),
@@ -190,17 +192,17 @@ impl Sale {
         let Some(prices) = self.orders.prices_mut() else {
             return Ok(None);
         };
-        let mut price = match earlier {
-            None => prices.check(&wanted)?,
-            Some(earlier) => prices.check_change(&wanted, earlier)?,
+        let mut price = match old_price {
+            None => prices.check(&query)?,
+            Some(old_price) => prices.check_change(&query, old_price)?,
         };
         if !self.has(Feature::PromoCodeUses) {
-            price.forget_codes();
+            price.clear_codes();
         }
         if !places.is_sorted() {
-            let mut sequence: Vec<u16> = (0_u16..).take(places.len()).collect();
-            sequence.sort_by_key(|at| places.get(usize::from(*at)));
-            price.arrange(&sequence);
+            let mut order: Vec<u16> = (0_u16..).take(places.len()).collect();
+            order.sort_by_key(|at| places.get(usize::from(*at)));
+            price.arrange(&order);
         }
         self.pricing_buffers = (places, spots);
         Ok(Some(price))
@@ -214,25 +216,25 @@ impl Sale {
         }
     }
 
-    /// All that does not depend on which seats are free.
+    /// Runs all checks that do not depend on seat availability.
     pub(crate) fn check_place_hold(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
+        cmd: &PlaceHold<'_>,
     ) -> Result<Terms, Rejection> {
-        self.check_on_sale(Way::Purchase, [], self.now_ms)?;
-        if ask.wishes.is_some_and(|wishes| wishes.trip.is_some()) {
+        self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
+        if cmd.wishes.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);
         }
         let terms = self
             .seating
-            .check_terms(ask, request.channel, self.now_ms)?;
-        self.check_pass(ask, request.partner, terms.seats)?;
+            .check_terms(cmd, request.channel, self.now_ms)?;
+        self.check_pass(cmd, request.partner, terms.seats)?;
         self.seating.check_limits(
             request.partner,
-            ask.buyer,
+            cmd.buyer,
             request.channel,
-            Weight::of(terms.seats),
+            Weight::from_seats(terms.seats),
         )?;
         Ok(terms)
     }

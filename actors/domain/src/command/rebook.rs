@@ -1,10 +1,10 @@
 //! `Rebook`: staff exchange tickets for those of another event. No log has both events, so it takes three steps.
 //!
-//! The new tickets are sold first, so the buyer is never without a seat. Each step may be repeated, and the new event's
-//! leader finishes what the clerk's request has left. The credit passes through the counter's account in both ledgers.
+//! The new tickets are sold first, so the buyer is never without a seat. Each step is idempotent, and the new event's
+//! leader completes an interrupted exchange. The credit passes through the counter's account in both ledgers.
 
 use super::PaymentReference;
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::after_sale::{Rebooked, Rebooking, TradeIn};
 use crate::change::Change;
 use crate::ids::{HoldId, OrderId, PartnerId, SeatRef};
@@ -15,7 +15,7 @@ use crate::sale::{CounterQuote, Sale};
 use crate::till::{Method, Purpose, Tender};
 
 /// The most unfinished exchanges into one event.
-const UNDER_WAY_MAX: usize = 100;
+const PENDING_MAX: usize = 100;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RebookStep {
@@ -26,7 +26,7 @@ pub enum RebookStep {
         payment: PaymentReference,
         rebooking: Box<Rebooking>,
     },
-    /// The old event takes its tickets back and answers with their seats, or refuses for good and answers with none.
+    /// The old event takes its tickets back and returns their seats, or refuses permanently and returns no seats.
     Decide { trade_in: Box<TradeIn> },
     /// The new event sends the tickets, or voids the sale.
     Finish { order: OrderId, is_agreed: bool },
@@ -34,7 +34,7 @@ pub enum RebookStep {
 
 stored!(RebookStep: 1 Begin { hold price payment rebooking }, 2 Decide { trade_in }, 3 Finish { order is_agreed });
 
-/// Returns the tender of the credit, which is in no drawer and on no card terminal.
+/// Returns the tender for the credit, which is a book entry and involves neither cash nor a card.
 fn on_account(tender: &Tender) -> Tender {
     Tender {
         method: Method::Other,
@@ -45,7 +45,7 @@ fn on_account(tender: &Tender) -> Tender {
 }
 
 impl Sale {
-    /// Works out an exchange for tickets of another event, which cost `total`.
+    /// Quotes an exchange for tickets of another event, which cost `total`.
     pub fn quote_trade_in(
         &self,
         tickets: (OrderId, &[u16]),
@@ -59,17 +59,14 @@ impl Sale {
 
     /// Returns the decision about exchanging tickets of `order` for `new_order`, once there is one.
     pub fn rebooked(&self, order: OrderId, new_order: OrderId) -> Option<Rebooked> {
-        self.case(order)?
-            .rebooked
-            .iter()
-            .find(|it| it.order == new_order)
-            .copied()
+        let decisions = &self.case(order)?.rebooked;
+        decisions.iter().find(|it| it.order == new_order).copied()
     }
 
     /// Refuses the new order of an unfinished exchange. The old event may still deny the credit that pays for it.
     pub(crate) fn check_credited(&self, order: OrderId) -> Result<(), Rejection> {
-        let under_way = &self.desk().rebookings;
-        if under_way.iter().any(|it| it.trade_in.new_order == order) {
+        let pending = &self.after_sale_header().rebookings;
+        if pending.iter().any(|it| it.trade_in.new_order == order) {
             return Err(Rejection::PaymentOpen);
         }
         Ok(())
@@ -80,14 +77,14 @@ impl Sale {
         partner: PartnerId,
         step: &RebookStep,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         match step {
             RebookStep::Begin {
                 hold,
                 price,
                 payment,
                 rebooking,
-            } => self.begin_rebooking(partner, (*hold, *price, payment), rebooking, changes),
+            } => self.begin_rebooking(partner, *hold, *price, payment, rebooking, changes),
             RebookStep::Decide { trade_in } => self.decide_rebooking(trade_in, changes),
             RebookStep::Finish { order, is_agreed } => {
                 self.finish_rebooking(*order, *is_agreed, changes)
@@ -98,10 +95,12 @@ impl Sale {
     fn begin_rebooking(
         &mut self,
         partner: PartnerId,
-        (hold, price, payment): (HoldId, Money, &PaymentReference),
+        hold: HoldId,
+        price: Money,
+        payment: &PaymentReference,
         rebooking: &Rebooking,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         let TradeIn {
             new_order: order,
             total,
@@ -109,48 +108,33 @@ impl Sale {
             ref tender,
             ..
         } = rebooking.trade_in;
-        let terms = |Rebooking {
-                         old_event,
-                         trade_in: it,
-                         ..
-                     }: &Rebooking| {
-            (
-                *old_event,
-                it.order,
-                it.places.clone(),
-                it.new_order,
-                it.total,
-                it.credit,
-            )
+        let is_same = |other: &Rebooking| {
+            let (a, b) = (&other.trade_in, &rebooking.trade_in);
+            other.old_event == rebooking.old_event
+                && (a.order, &a.places) == (b.order, &b.places)
+                && (a.new_order, a.total, a.credit) == (b.new_order, b.total, b.credit)
         };
-        let under_way = &self.desk().rebookings;
-        if under_way
-            .iter()
-            .any(|known| terms(known) == terms(rebooking))
-        {
-            return served();
+        let pending = &self.after_sale_header().rebookings;
+        if pending.iter().any(is_same) {
+            return no_seats();
         }
-        at_most(under_way.len().saturating_add(1), UNDER_WAY_MAX)?;
+        at_most(pending.len().saturating_add(1), PENDING_MAX)?;
         // Unlike a sale, an exchange cannot take another seller's reservation.
         let _own = self.seating.check_hold(hold, partner)?;
         let held = self.check_cart(hold, partner)?;
         self.check_checkout(held.hold())?;
-        self.orders.check_unawaited(hold)?;
+        self.orders.check_no_open_payment(hold)?;
         self.check_unclaimed(order)?;
         let new = self.orders.check_new(order)?;
-        let (given, taken) = (
-            rebooking.holders.len() as u32,
-            self.seating.tickets_in(&held.hold().seats),
-        );
+        let given = rebooking.holders.len() as u32;
+        let taken = self.seating.tickets_in(&held.hold().seats);
         if given != taken {
             return Err(Rejection::ExchangeUneven { given, taken });
         }
         if price.currency != self.currency() {
             return Err(Rejection::AnotherCurrency);
         }
-        let cost = self
-            .price_of_hold(hold)
-            .map_or(0, |priced| priced.price.total);
+        let cost = self.price_of_hold(hold).map_or(0, |it| it.price.total);
         if [price.amount, total] != [cost; 2] || !(0..=cost).contains(&credit) {
             return Err(Rejection::AmountNotAllowed {
                 most: cost.unsigned_abs(),
@@ -167,66 +151,58 @@ impl Sale {
                 self.add_till_entry(tender, Purpose::Exchange, order, amount);
             }
         }
-        self.after_sale.desk.rebookings.push(rebooking.clone());
+        self.after_sale.header.rebookings.push(rebooking.clone());
         Ok(seats)
     }
 
-    fn decide_rebooking(&mut self, ask: &TradeIn, changes: &mut Vec<Change>) -> Served {
-        if self.orders.bill(ask.order).is_some()
-            && self.rebooked(ask.order, ask.new_order).is_none()
+    fn decide_rebooking(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> SeatsResult {
+        if self.orders.get(cmd.order).is_some() && self.rebooked(cmd.order, cmd.new_order).is_none()
         {
-            let index = self.reversals(ask.order).len() as u32;
-            let taken = self.with_reversal_note(ask.order, ask.note.as_ref(), |sale| {
-                sale.trade_in(ask, changes)
+            let index = self.reversals(cmd.order).len() as u32;
+            let result = self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
+                sale.trade_in(cmd, changes)
             });
             let decision = Rebooked {
-                event: ask.new_event,
-                order: ask.new_order,
-                reversal: taken.is_ok().then_some(index),
+                event: cmd.new_event,
+                order: cmd.new_order,
+                reversal: result.is_ok().then_some(index),
             };
             self.changing = true;
-            self.change_case(ask.order, |case| case.rebooked.push(decision));
+            self.change_case(cmd.order, |case| case.rebooked.push(decision));
         }
         let decision = self
-            .rebooked(ask.order, ask.new_order)
-            .filter(|it| it.event == ask.new_event);
-        let reversal = decision.and_then(|it| self.reversals(ask.order).get(it.reversal? as usize));
+            .rebooked(cmd.order, cmd.new_order)
+            .filter(|it| it.event == cmd.new_event);
+        let reversal = decision.and_then(|it| self.reversals(cmd.order).get(it.reversal? as usize));
         let seats = reversal.into_iter().flat_map(|it| &it.seats);
-        Ok(self
-            .seating
-            .runs_of(seats.map(|&(section, seat)| SeatRef { section, seat })))
+        let seats = seats.map(|&(section, seat)| SeatRef { section, seat });
+        Ok(self.seating.runs_of(seats))
     }
 
-    fn trade_in(&mut self, ask: &TradeIn, changes: &mut Vec<Change>) -> Served {
-        let (order, credit, now_ms) = (ask.order, ask.credit, self.now_ms);
+    fn trade_in(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> SeatsResult {
+        let (order, credit, now_ms) = (cmd.order, cmd.credit, self.now_ms);
         let old =
-            self.check_trade_in((order, &ask.places), ask.total, ask.is_overridden, now_ms)?;
-        let quote = self.counter_quote(&old, ask.total);
-        if (quote.credit, quote.refund) != (credit, ask.refund) {
+            self.check_trade_in((order, &cmd.places), cmd.total, cmd.is_overridden, now_ms)?;
+        let quote = self.counter_quote(&old, cmd.total);
+        if (quote.credit, quote.refund) != (credit, cmd.refund) {
             return Err(Rejection::AmountNotAllowed {
                 most: quote.credit.unsigned_abs(),
             });
         }
 
         let (partner, tickets) = (old.order.partner, old.tickets.len() as u32);
-        let seats = self.at_till(&ask.tender, Purpose::Exchange, &[order], |sale| {
+        let seats = self.at_till(&cmd.tender, Purpose::Exchange, &[order], |sale| {
             let (seats, _) = sale.take_back(old, credit, changes);
             sale.draft(Account::Partner { partner }, credit.saturating_neg());
             sale.post(Cause::Exchange, order);
             Ok(seats)
         })?;
         if credit > 0 {
-            self.change_case(order, |case| {
-                case.at_partner.push((now_ms, credit.saturating_neg()))
-            });
-            self.add_till_entry(
-                &on_account(&ask.tender),
-                Purpose::Exchange,
-                order,
-                credit.saturating_neg(),
-            );
+            let amount = credit.saturating_neg();
+            self.change_case(order, |case| case.at_partner.push((now_ms, amount)));
+            self.add_till_entry(&on_account(&cmd.tender), Purpose::Exchange, order, amount);
         }
-        let tally = &mut self.after_sale.desk.tally;
+        let tally = &mut self.after_sale.header.tally;
         tally.exchanged = tally.exchanged.saturating_add(tickets);
         self.release_withheld(order);
         Ok(seats)
@@ -237,47 +213,38 @@ impl Sale {
         order: OrderId,
         is_agreed: bool,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let Some(at) = self
-            .desk()
-            .rebookings
-            .iter()
-            .position(|it| it.trade_in.new_order == order)
-        else {
-            return served();
+    ) -> SeatsResult {
+        let pending = &self.after_sale_header().rebookings;
+        let Some(at) = pending.iter().position(|it| it.trade_in.new_order == order) else {
+            return no_seats();
         };
         self.changing = true;
-        let rebooking = self.after_sale.desk.rebookings.remove(at);
+        let rebooking = self.after_sale.header.rebookings.remove(at);
         // A test sale may have been reset.
-        let Some(partner) = self.orders.bill(order).map(|bill| bill.partner) else {
-            return served();
+        let Some(partner) = self.orders.get(order).map(|it| it.partner) else {
+            return no_seats();
         };
         if is_agreed {
-            self.pass_people_on(partner, order, rebooking);
-            return served();
+            self.copy_personal_data(partner, order, rebooking);
+            return no_seats();
         }
-        let leaving = self.check_take_back(order, &[]).ok();
-        let seats = leaving.map(|leaving| self.refund(leaving, changes));
+        let plan = self.check_take_back(order, &[]).ok();
+        let seats = plan.map(|plan| self.refund(plan, changes));
         // The buyer has paid nothing, so nothing is owed, even if the event was cancelled in between.
         self.set_unpaid(order, 0);
         for entry in Vec::from_iter(self.till_entries(order).cloned()) {
-            self.add_till_entry(
-                &entry.tender,
-                Purpose::Void,
-                order,
-                entry.amount.saturating_neg(),
-            );
+            let amount = entry.amount.saturating_neg();
+            self.add_till_entry(&entry.tender, Purpose::Void, order, amount);
         }
         Ok(seats.unwrap_or_default())
     }
 
-    /// Names the holders type by type, and then the buyer, who gets the tickets. Staff can add whatever is refused.
-    fn pass_people_on(&mut self, partner: PartnerId, order: OrderId, rebooking: Rebooking) {
+    /// Sets the holders, matching by ticket type, and then the contact, which sends the tickets. Rejections are
+    /// ignored, because staff can add the data later.
+    fn copy_personal_data(&mut self, partner: PartnerId, order: OrderId, rebooking: Rebooking) {
         let mut tickets = self.tickets(order).unwrap_or_default();
         for (kind, holder) in rebooking.holders.iter().take(tickets.len()) {
-            let at = tickets
-                .iter()
-                .position(|ticket| self.bearer(ticket).kind == kind);
+            let at = tickets.iter().position(|it| self.bearer(it).kind == kind);
             let place = tickets.remove(at.unwrap_or(0)).number.place;
             if holder.is_some() {
                 let _refusal =

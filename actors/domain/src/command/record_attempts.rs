@@ -1,13 +1,14 @@
-//! `RecordAttempts`: a leader reports what became of a destination's messages. It replaces `RecordDelivery` from log
-//! level 3 on, and likewise counts only if the destination still stands where the leader began.
+//! `RecordAttempts`: records the results of a leader's delivery attempts to one destination. It replaces
+//! `RecordDelivery` from log level 3 on. Both are ignored unless the destination's outbox position is still `from`.
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::after_sale::{CAUSE_MAX, UndeliveredMessage};
 use crate::sale::Sale;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Attempts {
     pub destination: String,
+    /// How often the sale had been reset in test mode. A report from before a reset is ignored.
     pub trials: u32,
     pub from: u32,
     /// The new values of the destination's `Position`. The messages that it passes are finished unless listed here.
@@ -25,17 +26,17 @@ pub struct Attempts {
 stored!(Attempts: destination trials from next previous finished retrying failed; added 62: delivered channel);
 
 impl Sale {
-    pub(super) fn record_attempts(&mut self, attempts: &Attempts) -> Served {
+    pub(super) fn record_attempts(&mut self, attempts: &Attempts) -> SeatsResult {
         let retrying = attempts.retrying.iter().map(|message| (message, false));
         let messages = retrying.chain(attempts.failed.iter().map(|message| (message, true)));
         for (message, _) in messages.clone() {
             at_most(message.cause.len(), CAUSE_MAX)?;
         }
-        let is_possible = attempts.trials == self.trials()
-            && (attempts.from..=self.news_len()).contains(&attempts.next);
+        let is_valid = attempts.trials == self.reset_count()
+            && (attempts.from..=self.outbox_len()).contains(&attempts.next);
         let position = self.position_mut(&attempts.destination)?;
-        if !is_possible || position.next != attempts.from {
-            return served();
+        if !is_valid || position.next != attempts.from {
+            return no_seats();
         }
 
         (position.next, position.previous) = (attempts.next, attempts.previous);
@@ -59,6 +60,6 @@ impl Sale {
                 entry.delivered |= attempts.channel;
             }
         }
-        served()
+        no_seats()
     }
 }

@@ -38,29 +38,30 @@ impl Sale {
     pub(super) fn record_booking(
         &mut self,
         payment: &Payment,
-        (name, money): (&ChargeName, Money),
+        name: &ChargeName,
+        money: Money,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let order = payment.order;
         let bookings = payment.transfer().map_or(&[][..], |it| &it.bookings);
-        let known = payment.charges.iter().map(|charge| &charge.reference);
-        let known = Vec::from_iter(known.chain(bookings.iter().map(|(known, _)| known)));
-        if known.contains(&&name.reference) {
+        let used = payment.charges.iter().map(|charge| &charge.reference);
+        let used = Vec::from_iter(used.chain(bookings.iter().map(|(used, _)| used)));
+        if used.contains(&&name.reference) {
             return Ok(self.done(0, SeatRuns::default()));
         }
         if money.currency != payment.money.currency || money.amount <= 0 {
-            return self.take_charge(order, (name, money), true, changes);
+            return self.apply_charge(order, name, money, true, changes);
         }
         at_most(bookings.len().max(payment.charges.len()), BOOKINGS_MAX)?;
         let excess_name = PaymentReference::new(&[name.reference.as_bytes(), b"+"].concat());
         let excess_name = ChargeName {
             provider: name.provider,
             reference: excess_name
-                .filter(|it| !known.contains(&it))
+                .filter(|it| !used.contains(&it))
                 .ok_or(Rejection::UnknownPayment)?,
         };
-        let of = |amount| Money { amount, ..money };
-        let (first, before) = payment.instalments().unwrap_or((name.clone(), of(0)));
+        let money_of = |amount| Money { amount, ..money };
+        let (first, before) = payment.instalments().unwrap_or((name.clone(), money_of(0)));
         let total = before.amount.saturating_add(money.amount);
         let excess = total.saturating_sub(payment.money.amount);
 
@@ -68,14 +69,22 @@ impl Sale {
         if !payment.is_processing() {
             self.keep_booking(order, name, (money, ChargeDisposition::Owed));
         } else if excess < 0 {
-            self.keep_booking(order, &first, (of(total), ChargeDisposition::Unmatched));
+            self.keep_booking(
+                order,
+                &first,
+                (money_of(total), ChargeDisposition::Unmatched),
+            );
             self.notify_payer(order, SlowStage::Underpaid);
         } else {
             seats = self
-                .take_charge(order, (&first, payment.money), false, changes)?
+                .apply_charge(order, &first, payment.money, false, changes)?
                 .seats;
             if excess > 0 {
-                self.keep_booking(order, &excess_name, (of(excess), ChargeDisposition::Owed));
+                self.keep_booking(
+                    order,
+                    &excess_name,
+                    (money_of(excess), ChargeDisposition::Owed),
+                );
             }
         }
         self.change_payment(order, |payment| {
@@ -93,11 +102,11 @@ impl Sale {
         &mut self,
         order: OrderId,
         name: &ChargeName,
-        judged: (Money, ChargeDisposition),
+        charge: (Money, ChargeDisposition),
     ) {
         self.changing = true;
-        let now = (self.now_ms, self.hash_seed);
-        let _unplaced = self.with_cash(order, |it| it.record_charge(order, name, judged, now));
+        let now = self.now_ms;
+        let _unplaced = self.with_cash(order, |it| it.record_charge(order, name, charge, now));
         self.post(Cause::Stray, order);
     }
 }

@@ -1,35 +1,37 @@
-//! `RecordDelivery`: a leader has taken a destination through some news. It counts only if the destination still stands where
-//! the leader began, so an old leader's word undoes no rewind.
+//! `RecordDelivery`: advances a destination's position in the outbox, before log level 3. It is ignored unless the
+//! position is still `from`, so a deposed leader's report cannot undo a rewind.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::sale::Sale;
 
-/// The refused letters that are listed. The first ones stay, because a rewind to them brings all the others too.
+/// The most refused messages that are listed. The oldest are kept, because rewinding to them also resends the rest.
 const SET_ASIDE_MAX: usize = 1_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Delivery {
     pub destination: String,
+    /// How often the sale had been reset in test mode. A report from before a reset is ignored.
     pub trials: u32,
     pub from: u32,
     /// The new values of the destination's `Position`.
     pub next: u32,
     pub previous: u32,
+    /// The sequence numbers of the messages that the destination refused.
     pub set_aside: Vec<u32>,
 }
 
 stored!(Delivery: destination trials from next previous set_aside);
 
 impl Sale {
-    pub(super) fn record_delivery(&mut self, delivery: &Delivery) -> Served {
-        let is_possible = delivery.trials == self.trials()
-            && (delivery.from..=self.news_len()).contains(&delivery.next);
+    pub(super) fn record_delivery(&mut self, delivery: &Delivery) -> SeatsResult {
+        let is_valid = delivery.trials == self.reset_count()
+            && (delivery.from..=self.outbox_len()).contains(&delivery.next);
         let position = self.position_mut(&delivery.destination)?;
-        if is_possible && position.next == delivery.from {
+        if is_valid && position.next == delivery.from {
             (position.next, position.previous) = (delivery.next, delivery.previous);
             position.set_aside.extend(&delivery.set_aside);
             position.set_aside.truncate(SET_ASIDE_MAX);
         }
-        served()
+        no_seats()
     }
 }

@@ -1,7 +1,7 @@
 //! `RecordManualRefund`: staff have paid a buyer from other funds, or in the dashboard of a provider that does not report it.
 
 use super::record_outside_refund::ENTRIES_MAX;
-use super::service::{Served, at_most, served, short};
+use super::service::{SeatsResult, at_most, check_texts, no_seats};
 use crate::after_sale::OutboxTopic;
 use crate::change::Change;
 use crate::ids::OrderId;
@@ -11,36 +11,35 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    /// An `amount` of 0 stands for all that is due. Without `force`, other funds only pay what the provider is not asked for.
+    /// An `amount` of 0 means all that is due. Without `force`, other funds cover only unmatched money and stopped
+    /// refunds, because the provider is still being asked for the rest.
     pub(super) fn record_manual_refund(
         &mut self,
         (order, name): (OrderId, &ChargeName),
         (amount, reference): (i64, &String),
         (at_provider, force): (bool, bool),
         changes: &mut Vec<Change>,
-    ) -> Served {
-        short([reference])?;
-        let (place, charge) = self.orders.payments_mut()?.charge(order, name)?;
+    ) -> SeatsResult {
+        check_texts([reference])?;
+        let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         let is_transfer = name.provider.is(Payment::BANK_TRANSFER);
         let (at_provider, force) = (at_provider && !is_transfer, force || is_transfer);
         let outside = charge.outside();
-        let known = if at_provider {
+        let recorded = if at_provider {
             &outside.refunds
         } else {
             &outside.manual
         };
-        if let Some((_, known)) = known
-            .iter()
-            .find(|(_, it)| !reference.is_empty() && it.reference == *reference)
-        {
-            let is_repeat = [0, known.amount].contains(&amount) && !known.has_failed;
+        let same = recorded.iter().find(|(_, it)| it.reference == *reference);
+        if let Some((_, earlier)) = same.filter(|_| !reference.is_empty()) {
+            let is_repeat = [0, earlier.amount].contains(&amount) && !earlier.has_failed;
             return if is_repeat {
-                served()
+                no_seats()
             } else {
                 Err(Rejection::AmountNotAllowed { most: 0 })
             };
         }
-        at_most(known.len().saturating_add(1), ENTRIES_MAX)?;
+        at_most(recorded.len().saturating_add(1), ENTRIES_MAX)?;
         if charge.is_disputed() && !force {
             return Err(Rejection::OrderDisputed);
         }
@@ -54,24 +53,21 @@ impl Sale {
         } else {
             stopped
         });
-        let most = if at_provider {
+        let max = if at_provider {
             let lost = if charge.is_lost() {
                 charge.disputed()
             } else {
                 0
             };
-            charge
-                .money
-                .amount
-                .saturating_sub(sum([charge.refunded(), lost]))
-                .max(0)
+            let repaid = sum([charge.refunded(), lost]);
+            charge.money.amount.saturating_sub(repaid).max(0)
         } else {
             due
         };
         let amount = if amount == 0 { due } else { amount };
-        if !(1..=most).contains(&amount) {
+        if !(1..=max).contains(&amount) {
             return Err(Rejection::AmountNotAllowed {
-                most: most.unsigned_abs(),
+                most: max.unsigned_abs(),
             });
         }
 
@@ -85,9 +81,9 @@ impl Sale {
             return self.record_outside_refund(order, name, &refund, changes);
         }
         let now_ms = self.now_ms;
-        self.change_charge(order, place, |charge| charge.pay_manually(refund, now_ms));
-        self.note_change(order);
-        self.tell(order, OutboxTopic::PaymentChanged);
-        served()
+        self.change_charge(order, index, |charge| charge.pay_manually(refund, now_ms));
+        self.mark_order_changed(order);
+        self.notify(order, OutboxTopic::PaymentChanged);
+        no_seats()
     }
 }

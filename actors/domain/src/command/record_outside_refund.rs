@@ -1,9 +1,10 @@
-//! `RecordOutsideRefund`: a provider reports a refund or a reversal that the sale has not asked for.
+//! `RecordOutsideRefund`: records a refund or reversal that was made at the provider, without a request from the sale.
 //!
-//! The money first replaces refunds that are owed. The rest is goodwill, unless nothing is left of the charge: then the
-//! tickets that it paid for end. News may come twice and in any order.
+//! Until it is assigned, the money is an *advance* on the charge. It first offsets refunds that are owed. The rest
+//! counts as goodwill, unless the charge is now fully refunded, in which case its tickets are cancelled. Webhooks may
+//! arrive twice and in any order.
 
-use super::service::{Served, at_most, served, short};
+use super::service::{SeatsResult, at_most, check_texts, no_seats};
 use crate::after_sale::{OutboxTopic, ReversalReason, Source};
 use crate::change::Change;
 use crate::ids::OrderId;
@@ -11,7 +12,7 @@ use crate::ledger::Cause;
 use crate::orders::{Charge, ChargeDisposition, ChargeName, OutsideKind, OutsideRefund, Payment};
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
-use crate::sale::{Rest, Sale};
+use crate::sale::{Repricing, Sale};
 use crate::season::{DisputeStatus, Season, Standing};
 
 /// The most outside refunds, manual refunds or retries of one charge.
@@ -24,9 +25,9 @@ impl Sale {
         name: &ChargeName,
         refund: &OutsideRefund,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        short([&refund.reference])?;
-        let (place, charge) = self.orders.payments_mut()?.charge(order, name)?;
+    ) -> SeatsResult {
+        check_texts([&refund.reference])?;
+        let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         let others = charge
             .outside()
             .refunds
@@ -39,92 +40,89 @@ impl Sale {
             });
         }
 
-        let (now_ms, mut is_news) = (self.now_ms, false);
-        self.change_charge(order, place, |charge| {
-            is_news = charge.note_outside(refund, now_ms)
+        let (now_ms, mut is_new) = (self.now_ms, false);
+        self.change_charge(order, index, |charge| {
+            is_new = charge.record_outside(refund, now_ms)
         });
-        if !is_news {
-            return served();
+        if !is_new {
+            return no_seats();
         }
-        self.note_change(order);
-        self.tell(order, OutboxTopic::PaymentChanged);
-        self.assign_advance(order, place, changes)
+        self.mark_order_changed(order);
+        self.notify(order, OutboxTopic::PaymentChanged);
+        self.assign_advance(order, index, changes)
     }
 
-    pub(super) fn charge_at(&self, order: OrderId, place: usize) -> Option<&Charge> {
-        self.payment(order)?.charges.get(place)
+    pub(super) fn charge_at(&self, order: OrderId, index: usize) -> Option<&Charge> {
+        self.payment(order)?.charges.get(index)
     }
 
-    /// Changes a charge in a way that concerns no ticket, and posts that.
+    /// Changes a charge without affecting any ticket, and posts the difference to the ledger.
     pub(super) fn change_charge(
         &mut self,
         order: OrderId,
-        place: usize,
+        index: usize,
         change: impl FnOnce(&mut Charge),
     ) {
         self.changing = true;
         self.with_cash(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
-                payments.set_charge(order, place, change);
+                payments.update_charge(order, index, change);
             }
         });
-        if self.charge_at(order, place).is_some_and(Charge::is_lost) {
+        if self.charge_at(order, index).is_some_and(Charge::is_lost) {
             self.after_sale.ledger.draft_loss();
         }
         self.post(Cause::Refund, order);
     }
 
-    /// Returns an order and those that got its money in exchanges.
-    pub(super) fn paid_by(&self, order: OrderId) -> Vec<OrderId> {
+    /// Returns an order and the orders that its payment has funded through exchanges.
+    pub(super) fn orders_funded_by(&self, order: OrderId) -> Vec<OrderId> {
         let heirs = self.case(order).into_iter().flat_map(|case| &case.heirs);
         [&order].into_iter().chain(heirs).copied().collect()
     }
 
-    /// Decides what a charge's advance has refunded.
+    /// Assigns a charge's advance to owed refunds, cancellations or goodwill.
     pub(super) fn assign_advance(
         &mut self,
         order: OrderId,
-        place: usize,
+        index: usize,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let advance = |sale: &Sale| sale.charge_at(order, place).map_or(0, Charge::advance);
+    ) -> SeatsResult {
+        let advance = |sale: &Sale| sale.charge_at(order, index).map_or(0, Charge::advance);
         if advance(self) == 0 {
-            return served();
+            return no_seats();
         }
         let now_ms = self.now_ms;
-        self.change_charge(order, place, |charge| charge.offset_owed(false, now_ms));
-        let pays = self
-            .charge_at(order, place)
-            .is_some_and(|it| it.lot == ChargeDisposition::Pays);
-        let left = self
-            .payment(order)
-            .filter(|_| pays)
-            .map_or(0, Payment::left);
+        self.change_charge(order, index, |charge| charge.offset_owed(false, now_ms));
+        let charge = self.charge_at(order, index);
+        let pays = charge.is_some_and(|it| it.lot == ChargeDisposition::Pays);
+        let payment = self.payment(order).filter(|_| pays);
+        let left = payment.map_or(0, Payment::left);
         let (amount, mut seats) = (advance(self), SeatRuns::default());
         if amount > 0 && left > 0 {
             if let Some(season) = self.season(order).filter(|it| !it.kept.is_empty()).cloned() {
                 if amount < left {
                     self.refund_first_share(order, &season, amount);
-                    return served();
+                    return no_seats();
                 }
                 seats = self.end_refunded_season(order, season, changes)?;
             } else {
-                if amount >= left && !self.is_waived_surcharge(order, place) {
+                if amount >= left && !self.is_waived_surcharge(order, index) {
                     seats = self.end_refunded_orders(order, changes);
                 }
-                for paid in self.paid_by(order) {
-                    self.refund_from(paid, Source::Payment { order }, advance(self));
+                for id in self.orders_funded_by(order) {
+                    self.refund_from(id, Source::Payment { order }, advance(self));
                 }
             }
         }
-        self.change_charge(order, place, |charge| charge.offset_owed(true, now_ms));
+        self.change_charge(order, index, |charge| charge.offset_owed(true, now_ms));
         if pays {
             self.refund_unrecorded(order, advance(self));
         }
         Ok(seats)
     }
 
-    /// Charges the organiser with a refund of money that was kept at log level 2, and that no order has a record of.
+    /// Charges the organiser for refunding money that was retained at log level 2, of which no order has a record.
     fn refund_unrecorded(&mut self, order: OrderId, advance: i64) {
         let payment = self.payment(order).filter(|it| !it.is_for_season());
         let (amount, now_ms) = (advance.min(payment.map_or(0, Payment::left)), self.now_ms);
@@ -140,11 +138,9 @@ impl Sale {
     }
 
     /// Returns whether the merchant has given back only what an exchange cost on top of the old tickets.
-    fn is_waived_surcharge(&self, order: OrderId, place: usize) -> bool {
-        let mut refunds = self
-            .charge_at(order, place)
-            .into_iter()
-            .flat_map(|it| &it.outside().refunds);
+    fn is_waived_surcharge(&self, order: OrderId, index: usize) -> bool {
+        let charge = self.charge_at(order, index);
+        let mut refunds = charge.into_iter().flat_map(|it| &it.outside().refunds);
         let is_credit = |source| {
             source != Source::Payment { order } && !matches!(source, Source::Voucher { .. })
         };
@@ -152,30 +148,30 @@ impl Sale {
             && refunds.all(|(_, it)| it.kind != OutsideKind::Reversal)
     }
 
-    /// Returns the seats of the last order that ends.
+    /// Cancels all orders that a payment has funded, and returns the seats of the last one.
     fn end_refunded_orders(&mut self, payment: OrderId, changes: &mut Vec<Change>) -> SeatRuns {
         let mut seats = SeatRuns::default();
-        for order in self.paid_by(payment) {
-            if let Ok(leaving) = self.check_leaving(order, &[], Rest::AsItIs) {
-                seats = self.refund(self.with_released(self.with_premium(leaving)), changes);
+        for order in self.orders_funded_by(payment) {
+            if let Ok(plan) = self.check_removal(order, &[], Repricing::Keep) {
+                seats = self.refund(self.with_released(self.with_premium(plan)), changes);
             }
         }
         seats
     }
 
-    /// Refunds up to `most` of what one source has paid for an order, as goodwill.
-    fn refund_from(&mut self, order: OrderId, source: Source, most: i64) {
-        if most <= 0 || self.orders.bill(order).is_none() {
+    /// Refunds up to `max` of one source's funds for an order, as goodwill.
+    fn refund_from(&mut self, order: OrderId, source: Source, max: i64) {
+        if max <= 0 || self.orders.get(order).is_none() {
             return;
         }
-        let mut reversing = self.begin_reversal(order, ReversalReason::Goodwill);
-        let left = reversing.repay_kept(most, |it| it == source);
-        let left = reversing.repay_source_as_goodwill(left, source);
+        let mut reversal = self.begin_reversal(order, ReversalReason::Goodwill);
+        let left = reversal.repay_retained(max, |it| it == source);
+        let left = reversal.repay_source_as_goodwill(left, source);
         if matches!(source, Source::Payment { order: payment } if self.has_premium_from(order, payment))
         {
-            reversing.repay_premium(left);
+            reversal.repay_premium(left);
         }
-        self.reverse(reversing);
+        self.reverse(reversal);
         self.post(Cause::Return, order);
     }
 
@@ -185,12 +181,9 @@ impl Sale {
             return;
         };
         // `RefundShare` is about to offset what the share has lost already.
-        let coming = season.clone().lower_kept(share.event, share.left);
-        self.refund_from(
-            order,
-            Source::Season { order },
-            advance.saturating_sub(coming),
-        );
+        let pending = season.clone().lower_share(share.event, share.left);
+        let amount = advance.saturating_sub(pending);
+        self.refund_from(order, Source::Season { order }, amount);
     }
 
     fn end_refunded_season(
@@ -198,8 +191,8 @@ impl Sale {
         order: OrderId,
         mut season: Season,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let amount = season.take_kept();
+    ) -> SeatsResult {
+        let amount = season.take_shares();
         season.dispute.status = DisputeStatus::Refunded;
         self.repay_season(order, &season, amount);
         self.put_season(order, season);

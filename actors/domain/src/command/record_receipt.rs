@@ -1,6 +1,7 @@
-//! `RecordReceipt`: the newest word of a destination about an order: an invoice's number, or where a parcel is.
+//! `RecordReceipt`: stores a notification destination's latest receipt for an order, such as an invoice or tracking
+//! number.
 
-use super::service::{Served, served, short};
+use super::service::{SeatsResult, check_texts, no_seats};
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -11,16 +12,16 @@ impl Sale {
         order: OrderId,
         destination: &str,
         text: &String,
-    ) -> Served {
-        short([text])?;
-        self.orders.bill(order).ok_or(Rejection::UnknownOrder)?;
+    ) -> SeatsResult {
+        check_texts([text])?;
+        self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         self.position_mut(destination)?;
 
         self.changing = true;
         self.change_case(order, |case| {
-            case.receipts.retain(|(known, _)| known != destination);
+            case.receipts.retain(|(name, _)| name != destination);
             case.receipts.push((destination.to_owned(), text.clone()));
         });
-        served()
+        no_seats()
     }
 }

@@ -1,4 +1,4 @@
-//! `RecordRefund`: a payment provider says how a refund went. One that failed is owed again.
+//! `RecordRefund`: records a refund's result as reported by the payment provider. A failed refund is owed again.
 
 use crate::after_sale::OutboxTopic;
 use crate::change::Change;
@@ -19,13 +19,13 @@ impl Sale {
         is_done: bool,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let (place, charge) = self.orders.payments_mut()?.charge(order, name)?;
+        let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         let is_lost = charge.is_lost();
         let is_failure = !is_done && charge.refunds().any(|it| it.number == number);
 
         self.changing = true;
         let now_ms = self.now_ms;
-        let is_news = self.with_cash(order, |orders| {
+        let is_new = self.with_cash(order, |orders| {
             orders
                 .payments_mut()?
                 .record_refund(order, name, number, is_done, now_ms)
@@ -36,15 +36,15 @@ impl Sale {
         self.post(Cause::Refund, order);
         let mut seats = SeatRuns::default();
         if is_lost && !is_done && self.has(Feature::RefundFailures) {
-            self.change_charge(order, place, |charge| charge.forget_part(number));
+            self.change_charge(order, index, |charge| charge.remove_part(number));
         }
-        if is_news? {
+        if is_new? {
             if is_failure && self.has(Feature::RefundFailures) {
-                self.change_charge(order, place, |charge| charge.count_failure(number, now_ms));
+                self.change_charge(order, index, |charge| charge.count_failure(number, now_ms));
             }
-            seats = self.assign_advance(order, place, changes)?;
-            self.note_change(order);
-            self.tell(order, OutboxTopic::PaymentChanged);
+            seats = self.assign_advance(order, index, changes)?;
+            self.mark_order_changed(order);
+            self.notify(order, OutboxTopic::PaymentChanged);
         }
         Ok(self.done(0, seats))
     }

@@ -1,23 +1,22 @@
-//! `RecordScan`: a ticket passes a gate. The node that made the record has checked the code's signature.
+//! `RecordScan`: records a ticket's entry or exit. The node that submitted the command has verified the code's
+//! signature.
 //!
-//! A gate with a network asks, and the log decides between two that ask at once. A gate without one reports what it did: such
-//! a scan is always kept, with its own time, and may show up as a conflict.
+//! An online scan may be refused, and log order decides between concurrent ones. An offline scan has already happened,
+//! so it is always stored, with its own timestamp, and may be reported as a conflict.
 
-use super::service::{Served, at_most, served, short};
+use super::service::{SeatsResult, at_most, check_texts, no_seats};
 use crate::bugs::{Bug, planted};
 use crate::check_in::{Reason, Scan};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::TicketNumber;
 
-/// Enough for a yearly card that goes in and out every day.
+/// Enough for an annual pass that enters and exits every day.
 pub(super) const SCANS_MAX: usize = 1_000;
 
 impl Sale {
     pub(super) fn check_issued(&self, number: TicketNumber) -> Result<(), Rejection> {
-        let issued = self
-            .nth_order(number.order)
-            .map_or(0, |order| self.issued(order));
+        let issued = self.nth_order(number.order).map_or(0, |it| self.issued(it));
         if u32::from(number.place) >= issued {
             return Err(Rejection::UnknownTicket);
         }
@@ -29,22 +28,24 @@ impl Sale {
         number: TicketNumber,
         generation: u16,
         scan: &Scan,
-    ) -> Served {
-        short([&scan.gate])?;
+    ) -> SeatsResult {
+        check_texts([&scan.gate])?;
         self.check_issued(number)?;
         if self
-            .stub(number)
-            .is_some_and(|record| record.has_undone(scan))
+            .ticket_record(number)
+            .is_some_and(|it| it.has_undone(scan))
         {
             return if scan.is_offline {
-                served()
+                no_seats()
             } else {
                 Err(Rejection::EntryRefused)
             };
         }
-        let before = self.stub(number).map_or(&[][..], |stub| &stub.scans);
-        if before.iter().any(|known| known.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
-            return served();
+        let before = self
+            .ticket_record(number)
+            .map_or(&[][..], |record| &record.scans);
+        if before.iter().any(|it| it.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
+            return no_seats();
         }
         at_most(before.len().saturating_add(1), SCANS_MAX)?;
         let ticket = self.good_ticket(number, generation);
@@ -53,40 +54,37 @@ impl Sale {
         } else {
             self.now_ms
         };
-        // The code was good when it was shown: a new one must not make the ticket unused.
-        let was_good = ticket == Err(Reason::Revoked)
+        // A code that was valid when it was scanned counts, or reissuing the ticket would make it unused again.
+        let was_valid = ticket == Err(Reason::Revoked)
             && self
-                .stub(number)
-                .is_some_and(|stub| at_ms < stub.reissued_ms);
+                .ticket_record(number)
+                .is_some_and(|it| at_ms < it.reissued_ms);
         let scan = Scan {
             at_ms,
-            fault: ticket.err().filter(|_| !was_good),
+            fault: ticket.err().filter(|_| !was_valid),
             ..scan.clone()
         };
         let entry = &self.policy().entry;
         let passes =
-            ticket.is_ok_and(|ticket| entry.judge(self.bearer(&ticket), before, &scan).is_ok());
+            ticket.is_ok_and(|ticket| entry.evaluate(self.bearer(&ticket), before, &scan).is_ok());
         if !passes && !scan.is_offline {
             return Err(Rejection::EntryRefused);
         }
         let is_first = scan.is_entry() && !before.iter().any(Scan::is_entry);
 
         self.changing = true;
-        let tally = &mut self.after_sale.desk.tally;
+        let tally = &mut self.after_sale.header.tally;
         tally.entered = tally.entered.saturating_add(is_first.into());
-        self.after_sale.ticket_records.change(number, |stub| {
-            stub.offer.take_if(|_| is_first);
-            stub.scans.reserve_exact(1);
-            stub.scans.push(scan);
-            // Within a millisecond, uploads stand by their ids and the others by the log.
-            stub.scans.sort_by_key(|scan| {
-                (
-                    scan.at_ms,
-                    !scan.is_offline,
-                    scan.is_offline.then_some(scan.id),
-                )
+        self.after_sale.ticket_records.update(number, |record| {
+            record.offer.take_if(|_| is_first);
+            record.scans.reserve_exact(1);
+            record.scans.push(scan);
+            // Within one millisecond, offline scans come first, by ID, and online scans keep their log order.
+            record.scans.sort_by_key(|scan| {
+                let offline_id = scan.is_offline.then_some(scan.id);
+                (scan.at_ms, !scan.is_offline, offline_id)
             });
         });
-        served()
+        no_seats()
     }
 }

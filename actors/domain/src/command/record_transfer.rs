@@ -1,6 +1,7 @@
-//! `RecordTransfer`: money has moved outside any order. Each reference is posted once; a negative amount corrects a mistake.
+//! `RecordTransfer`: posts a movement of money that belongs to no order. Each reference is posted once, and a negative
+//! amount corrects a mistake.
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::after_sale::{EventStatus, ROWS_MAX, TEXT_MAX, key_of};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
@@ -19,7 +20,7 @@ pub enum Transfer {
         provider: Word,
     },
     OrganiserPaid,
-    /// A negative amount: the partner has paid in what it collected.
+    /// A negative amount means that the partner has paid in what it collected.
     PartnerPaid {
         partner: PartnerId,
     },
@@ -30,7 +31,7 @@ pub enum Transfer {
         rate_ppm: u32,
     },
     ResaleProfitPaid,
-    /// Without a provider the money came to the bank.
+    /// Without a provider, the money was paid into the bank account.
     VoucherSold {
         key: u128,
         provider: Option<Word>,
@@ -46,25 +47,25 @@ impl Sale {
         reference: &str,
         transfer: Transfer,
         amount: i64,
-    ) -> Served {
+    ) -> SeatsResult {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
-        let (name, said) = (key_of(reference), key_of((transfer, amount).to_bytes()));
-        match self.after_sale.transfers.get(name) {
-            Some(known) if *known == said => return served(),
+        let (id, hash) = (key_of(reference), key_of((transfer, amount).to_bytes()));
+        match self.after_sale.transfers.get(id) {
+            Some(existing) if *existing == hash => return no_seats(),
             Some(_) => return Err(Rejection::ReferenceInUse),
             None => at_most(self.after_sale.transfers.len(), ROWS_MAX)?,
         }
-        let most = match transfer {
+        let max = match transfer {
             Transfer::VoucherSold { key, .. } if amount < 0 => self.voucher(key).unwrap_or(0),
             _ => AMOUNT_MAX,
         };
         let is_off_step = self.has(Feature::ChargeableAmounts)
             && matches!(transfer, Transfer::VoucherSold { .. })
-            && amount != most.saturating_neg()
+            && amount != max.saturating_neg()
             && !self.is_on_step(None, amount);
-        if amount.saturating_abs() > most || is_off_step {
+        if amount.saturating_abs() > max || is_off_step {
             return Err(Rejection::AmountNotAllowed {
-                most: most.unsigned_abs(),
+                most: max.unsigned_abs(),
             });
         }
         let sold = match transfer {
@@ -75,7 +76,7 @@ impl Sale {
         };
         if sold.is_some() {
             at_most(reference.len(), TEXT_MAX)?;
-            if self.desk().fate == EventStatus::Cancelled {
+            if self.after_sale_header().fate == EventStatus::Cancelled {
                 return Err(Rejection::EventCancelled);
             }
         }
@@ -84,16 +85,16 @@ impl Sale {
         if let Some(key) = sold {
             self.after_sale
                 .voucher_labels
-                .change(key, |label| label.reference = reference.into());
+                .update(key, |label| label.reference = reference.into());
         }
         let after_sale = &mut *self.after_sale;
-        after_sale.transfers.insert(name, said);
-        let mut at = |name| Account::Provider {
+        after_sale.transfers.insert(id, hash);
+        let mut account = |name| Account::Provider {
             provider: after_sale.ledger.provider(name),
         };
         let (debit, credit) = match transfer {
-            Transfer::ProviderFee { provider } => (Account::ProviderCost, at(provider)),
-            Transfer::ProviderPayout { provider } => (Account::Bank, at(provider)),
+            Transfer::ProviderFee { provider } => (Account::ProviderCost, account(provider)),
+            Transfer::ProviderPayout { provider } => (Account::Bank, account(provider)),
             Transfer::OrganiserPaid => (Account::Organiser, Account::Bank),
             Transfer::PartnerPaid { partner } => (Account::Partner { partner }, Account::Bank),
             Transfer::CommissionBack { partner } => {
@@ -104,13 +105,13 @@ impl Sale {
             Transfer::VoucherSold { key, provider } => {
                 after_sale
                     .vouchers
-                    .change(key, |left| *left = left.wrapping_add(amount));
-                (provider.map_or(Account::Bank, at), Account::Vouchers)
+                    .update(key, |left| *left = left.wrapping_add(amount));
+                (provider.map_or(Account::Bank, account), Account::Vouchers)
             }
         };
         self.draft(debit, amount);
         self.draft(credit, amount.saturating_neg());
         self.post(Cause::Transfer, OrderId(0));
-        served()
+        no_seats()
     }
 }

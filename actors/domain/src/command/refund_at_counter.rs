@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::service::Served;
+use super::service::SeatsResult;
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
-use crate::sale::{CounterQuote, Leaving, Sale};
+use crate::sale::{CounterQuote, Removal, Sale};
 use crate::till::{Purpose, Tender};
 use crate::vault::Envelope;
 
@@ -19,7 +19,7 @@ pub struct CounterRefund {
     /// Empty for all tickets.
     pub places: Vec<u16>,
     pub terms: RefundTerms,
-    /// See `CounterQuote::check`.
+    /// The price difference that the clerk expects. See `CounterQuote::check`.
     pub difference: Option<i64>,
     pub note: Option<Arc<Envelope>>,
     pub tender: Tender,
@@ -27,7 +27,7 @@ pub struct CounterRefund {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RefundTerms {
-    /// Undoes the whole of a fresh, unused and unchanged sale at a counter.
+    /// Undoes a whole counter sale that is recent, unused and unchanged.
     Void,
     Policy,
     /// A manager's override, which works like `TakeBack`.
@@ -45,10 +45,10 @@ impl Sale {
         terms: RefundTerms,
         now_ms: u64,
     ) -> Result<CounterQuote, Rejection> {
-        let leaving = self.check_counter_refund(order, places, terms, now_ms.max(self.now_ms))?;
+        let plan = self.check_counter_refund(order, places, terms, now_ms.max(self.now_ms))?;
         Ok(CounterQuote {
-            kept: self.quote_of(&leaving).kept,
-            ..self.counter_quote(&leaving, 0)
+            kept: self.quote_of(&plan).kept,
+            ..self.counter_quote(&plan, 0)
         })
     }
 
@@ -58,61 +58,57 @@ impl Sale {
         places: &[u16],
         terms: RefundTerms,
         now_ms: u64,
-    ) -> Result<Leaving, Rejection> {
+    ) -> Result<Removal, Rejection> {
         match terms {
             RefundTerms::Full => self.check_staff_refund(order, places),
             RefundTerms::Policy => {
-                let partner = self
-                    .orders
-                    .bill(order)
-                    .ok_or(Rejection::UnknownOrder)?
-                    .partner;
-                self.check_returnable_alone(order, partner, now_ms)?;
-                self.check_return(order, places, partner, now_ms)
+                let record = self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
+                self.check_returnable_alone(order, record.partner, now_ms)?;
+                self.check_return(order, places, record.partner, now_ms)
             }
             RefundTerms::Void => {
-                let leaving = self.check_staff_refund(order, places)?;
-                self.check_unused(order, &leaving.tickets)?;
+                let plan = self.check_staff_refund(order, places)?;
+                self.check_unused(order, &plan.tickets)?;
                 // The new order of an exchange has no such entry, or a void would bypass the policy.
                 let sold = self
                     .till_entries(order)
                     .find(|entry| entry.purpose == Purpose::Sale);
                 let until_ms = sold.map_or(0, |entry| entry.at_ms.saturating_add(VOIDABLE_MS));
                 if now_ms >= until_ms
-                    || !leaving.staying.is_empty()
+                    || !plan.remaining.is_empty()
                     || !self.reversals(order).is_empty()
                 {
                     return Err(Rejection::NotReturnable { until_ms });
                 }
-                Ok(leaving)
+                Ok(plan)
             }
         }
     }
 
     pub(super) fn refund_at_counter(
         &mut self,
-        ask: &CounterRefund,
+        cmd: &CounterRefund,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let leaving = self.check_counter_refund(ask.order, &ask.places, ask.terms, self.now_ms)?;
-        let quote = self.counter_quote(&leaving, 0);
-        quote.check(ask.difference)?;
-        let purpose = if ask.terms == RefundTerms::Void {
+    ) -> SeatsResult {
+        let plan = self.check_counter_refund(cmd.order, &cmd.places, cmd.terms, self.now_ms)?;
+        let quote = self.counter_quote(&plan, 0);
+        quote.check(cmd.difference)?;
+        let purpose = if cmd.terms == RefundTerms::Void {
             Purpose::Void
         } else {
             Purpose::Refund
         };
         let is_free_void =
-            purpose == Purpose::Void && (quote.at_counter == 0 || ask.tender.defers_refund);
+            purpose == Purpose::Void && (quote.at_counter == 0 || cmd.tender.defers_refund);
 
-        let seats = self.with_reversal_note(ask.order, ask.note.as_ref(), |sale| {
-            sale.at_till(&ask.tender, purpose, &[ask.order], |sale| {
-                Ok(sale.refund(leaving, changes))
+        let seats = self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
+            sale.at_till(&cmd.tender, purpose, &[cmd.order], |sale| {
+                Ok(sale.refund(plan, changes))
             })
         })?;
         // Every void is on record, even if no money changes hands.
         if is_free_void {
-            self.add_till_entry(&ask.tender, purpose, ask.order, 0);
+            self.add_till_entry(&cmd.tender, purpose, cmd.order, 0);
         }
         Ok(seats)
     }

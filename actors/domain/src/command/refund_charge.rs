@@ -1,4 +1,4 @@
-//! `RefundCharge`: somebody has looked at money that fits no order, and sends it back.
+//! `RefundCharge`: refunds an unmatched charge, one that pays for no order, after staff have reviewed it.
 
 use crate::ids::OrderId;
 use crate::ledger::Cause;

@@ -1,18 +1,18 @@
-//! `RefundShare`: an event tells the first one how much of a season ticket's payment its part is still worth. The first event
-//! sends the rest of that share back through the provider.
+//! `RefundShare`: reports to a season ticket's first event, which holds the payment, how much of another event's share
+//! is `left`. The first event refunds the rest of that share through the provider.
 //!
-//! A share only shrinks, so the command may come twice and in any sequence.
+//! A share only shrinks, so the command may arrive twice and in any order.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::ids::{OrderId, SaleId};
 use crate::sale::Sale;
 use crate::season::Standing;
 
 impl Sale {
-    pub(super) fn refund_share(&mut self, order: OrderId, event: SaleId, left: i64) -> Served {
+    pub(super) fn refund_share(&mut self, order: OrderId, event: SaleId, left: i64) -> SeatsResult {
         let sold = self.season(order);
         if let Some(mut season) = sold.filter(|it| it.standing == Standing::Sold).cloned() {
-            let amount = season.lower_kept(event, left);
+            let amount = season.lower_share(event, left);
             if season.is_disputed() && event != season.terms.first {
                 let on_hold = &mut season.dispute.on_hold_for_others;
                 *on_hold = on_hold.saturating_add(amount);
@@ -20,6 +20,6 @@ impl Sale {
             self.repay_season(order, &season, amount);
             self.put_season(order, season);
         }
-        served()
+        no_seats()
     }
 }

@@ -1,5 +1,5 @@
-//! `ReissueTicket`: the ticket gets another code, and the old one opens no gate any more: it was lost, or somebody has seen
-//! it. Holder and entries stay. In every phase.
+//! `ReissueTicket`: replaces a lost or leaked ticket code, in any phase. The old code stops working, and the ticket
+//! keeps its holder and its scans.
 
 use super::service::at_most;
 use crate::after_sale::{CodeChange, OutboxTopic};
@@ -28,26 +28,24 @@ impl Sale {
         Ok(self.done(0, SeatRuns::default()))
     }
 
-    /// Refuses a ticket that has had its last code: the old one would stay good.
+    /// Rejects a ticket whose generation counter is exhausted, because its old code would stay valid.
     pub(super) fn check_reissue(&self, ticket: &Ticket) -> Result<(), Rejection> {
-        at_most(
-            usize::from(ticket.generation).saturating_add(1),
-            u16::MAX.into(),
-        )
+        let next = usize::from(ticket.generation).saturating_add(1);
+        at_most(next, u16::MAX.into())
     }
 
     pub(super) fn reissue(&mut self, ticket: &Ticket, cause: CodeChange) {
         self.ticket_codes.reissue(ticket.number);
-        self.is_served = true;
+        self.has_after_sale = true;
         self.after_sale
             .ticket_records
-            .change(ticket.number, |stub| stub.reissued_ms = self.now_ms);
-        self.note_change(ticket.order);
+            .update(ticket.number, |record| record.reissued_ms = self.now_ms);
+        self.mark_order_changed(ticket.order);
         if self.has(Feature::TicketNotifications) {
             let place = ticket.number.place;
-            self.tell(ticket.order, OutboxTopic::CodeChanged { place, cause });
+            self.notify(ticket.order, OutboxTopic::CodeChanged { place, cause });
         } else {
-            self.tell(ticket.order, OutboxTopic::Reissued);
+            self.notify(ticket.order, OutboxTopic::Reissued);
         }
         self.send_gift(ticket.number);
     }

@@ -1,4 +1,4 @@
-//! `ReleaseHold`: its seats are free at once. In every phase.
+//! `ReleaseHold`: ends a hold and makes its seats available at once, in any phase.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
@@ -6,7 +6,7 @@ use crate::ids::HoldId;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::seating::Earmark;
+use crate::seating::CheckedHold;
 
 impl Sale {
     pub(crate) fn release_hold(
@@ -20,17 +20,16 @@ impl Sale {
     }
 
     #[inline]
-    pub(crate) fn release_held(&mut self, held: Earmark, changes: &mut Vec<Change>) -> Done {
+    pub(crate) fn release_held(&mut self, held: CheckedHold, changes: &mut Vec<Change>) -> Done {
         let id = held.hold().id;
         self.changing = true;
         let hold = self.seating.release(held);
-        self.orders.let_go(&hold, &self.seating);
+        self.orders.release_hold(&hold, &self.seating);
         let (seats, buyer, partner) = (hold.seats, hold.buyer, hold.partner);
-        self.give_pass_back(buyer, partner, &seats);
-        self.tell_seats(seats.as_slice(), SeatState::Held, SeatState::Free, changes);
-        let hold = id;
+        self.credit_pass(buyer, partner, &seats);
+        self.emit_seats(seats.as_slice(), SeatState::Held, SeatState::Free, changes);
         let released = Fact::HoldReleased {
-            hold,
+            hold: id,
             buyer,
             partner,
         };

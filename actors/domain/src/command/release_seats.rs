@@ -1,6 +1,8 @@
-//! `ReleaseSeats`: some seats of a hold are free at once, the others stay held until the same deadline. In every
-//! phase. Letting the last ones go releases the hold. In a sale with a price list the tickets that stay are priced
-//! anew, and may not cost more together than all did; of standing places the last tickets go.
+//! `ReleaseSeats`: releases some seats of a hold, in any phase. The others keep their deadline, and releasing all of
+//! them ends the hold.
+//!
+//! With a price list, the remaining tickets are repriced, and must not cost more than the whole hold did. In general
+//! admission, the last tickets are the ones released.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
@@ -19,11 +21,11 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let held = self.seating.check_hold(id, request.partner)?;
-        let parted = self.seating.check_parting(&held, seats)?;
-        if parted.is_all() {
+        let split = self.seating.check_partial_release(&held, seats)?;
+        if split.is_all() {
             return self.release_hold(request, id, changes);
         }
-        self.orders.check_unawaited(id)?;
+        self.orders.check_no_open_payment(id)?;
         let Hold {
             buyer,
             partner,
@@ -36,17 +38,19 @@ impl Sale {
         let add_ons = self.add_ons();
         let mut rest = None;
         if let Some(prices) = self.orders.prices_mut() {
-            let stays = self.seating.stay(&held.hold().seats, parted.freed());
-            rest = prices.check_part(id, (channel, owner), &stays, &add_ons)?;
+            let remaining = self
+                .seating
+                .remaining_sections(&held.hold().seats, split.freed());
+            rest = prices.check_shrink_hold(id, channel, owner, &remaining, &add_ons)?;
         }
 
         self.changing = true;
-        let (freed, left) = self.seating.part(held, parted);
+        let (freed, left) = self.seating.release_part(held, split);
         if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
-            prices.part(rest, id, owner);
+            prices.shrink_hold(rest, id, owner);
         }
-        self.give_pass_back(buyer, partner, &freed);
-        self.tell_seats(freed.as_slice(), SeatState::Held, SeatState::Free, changes);
+        self.credit_pass(buyer, partner, &freed);
+        self.emit_seats(freed.as_slice(), SeatState::Held, SeatState::Free, changes);
         let changed = Fact::HoldChanged {
             hold: id,
             seats: left,

@@ -1,21 +1,20 @@
-//! `ReleaseVisitors`: visitors are let in until so many were over all time.
+//! `ReleaseVisitors`: admits visitors from the waiting room until the total number admitted reaches `up_to`.
 
 use crate::outcome::Done;
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
 
 impl Sale {
-    /// Nobody is let in to a sale that does not sell.
     pub(crate) fn release_visitors(&mut self, up_to: u64) -> Result<Done, Rejection> {
         let phase = self.phase_at(self.now_ms);
         if phase != Phase::Open {
             return Err(Rejection::NotOnSale { phase });
         }
-        let (free, _) = self.tickets_left(self.now_ms);
+        let (available, _) = self.tickets_left(self.now_ms);
         let (mut admitted, mut until_ms) = (Vec::new(), 0);
         let done = self.in_room(|room, now_ms| {
             until_ms = now_ms.saturating_add(room.plan().pass_life_ms.into());
-            room.release(up_to, free, now_ms, |number| admitted.push(number));
+            room.release(up_to, available, now_ms, |number| admitted.push(number));
             Ok(())
         })?;
         for number in admitted {

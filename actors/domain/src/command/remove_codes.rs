@@ -2,20 +2,16 @@
 
 use std::sync::Arc;
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::promo_codes::Target;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    /// `keys` are folded codes. `None` removes all codes of the target.
-    pub(super) fn remove_codes(&mut self, target: &Target, keys: Option<&[String]>) -> Served {
-        let added = &mut self
-            .orders
-            .prices_mut()
-            .ok_or(Rejection::NoPrices)?
-            .codes
-            .added;
+    /// `keys` are normalized codes. `None` removes all codes of the target.
+    pub(super) fn remove_codes(&mut self, target: &Target, keys: Option<&[String]>) -> SeatsResult {
+        let prices = self.orders.prices_mut().ok_or(Rejection::NoPrices)?;
+        let added = &mut prices.codes.added;
 
         self.changing = true;
         if let Some((mut codes, keys)) = added.0.remove(target).zip(keys) {
@@ -26,6 +22,6 @@ impl Sale {
                 added.0.insert(target.clone(), codes);
             }
         }
-        served()
+        no_seats()
     }
 }

@@ -1,4 +1,4 @@
-//! `RemoveVisitor`: a visitor loses the place, by a rule whose number they are told.
+//! `RemoveVisitor`: removes a visitor from the waiting room, with a reason code that the visitor is shown.
 
 use crate::ids::{PartnerId, VisitorId};
 use crate::outcome::Done;

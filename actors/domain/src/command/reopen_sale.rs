@@ -1,6 +1,5 @@
-//! `ReopenSale`, for trials: what is sold is free again, orders are forgotten, the sale is open.
-//! Holds stay as they are. The outcome names no seats, because they may be many thousand runs; the
-//! changes do.
+//! `ReopenSale`: resets a sale in test mode. It deletes all orders, makes their seats available and opens the sale.
+//! Holds stay. Only the emitted changes list the seats, because there may be too many runs for the response.
 
 use crate::after_sale::{AfterSale, AfterSaleState};
 use crate::change::{Change, Fact, SeatState};
@@ -24,18 +23,18 @@ impl Sale {
         self.changing = true;
         self.orders.clear(&self.seating, self.now_ms);
         if self.has(Feature::OrderFeed) {
-            self.orders.begin_trial();
+            self.orders.start_feed_epoch();
         }
         self.ticket_codes.clear();
         self.forget_season_orders();
-        if self.is_served {
+        if self.has_after_sale {
             self.reopen_after_sale();
         }
         if self.has(Feature::OccupiedPlaces) {
             self.release_occupied(changes);
         }
-        let runs = self.seating.give_all_back();
-        self.tell_seats(&runs, SeatState::Sold, SeatState::Free, changes);
+        let runs = self.seating.release_all_sold();
+        self.emit_seats(&runs, SeatState::Sold, SeatState::Free, changes);
         if self.phase != Phase::Open {
             self.set_phase(Phase::Open, changes);
         }
@@ -45,27 +44,24 @@ impl Sale {
         Ok(self.done(0, SeatRuns::default()))
     }
 
-    /// Keeps only the policy and the schedule. The new books open with the money that providers still have or owe.
+    /// Resets the after-sale state except for settings and imports. The new ledger opens with the providers' balances.
     fn reopen_after_sale(&mut self) {
-        let policy = self.after_sale.desk.policies.pop();
-        let schedule = self.desk().schedule;
+        let policy = self.after_sale.header.policies.pop();
+        let schedule = self.after_sale_header().schedule;
         // Other events may still ask how an import ended.
-        let imports = self.desk().imports.clone();
-        let default_email = self.desk().default_email.clone();
-        let room_options = self.desk().room_options.clone();
-        // Providers keep their numbers, so the sequence of the payments does not matter.
-        let providers = self.books().providers().to_vec();
-        *self.after_sale = AfterSale::new(
-            self.hash_seed,
-            AfterSaleState {
-                providers,
-                ..AfterSaleState::default()
-            },
-        );
-        self.after_sale.desk.schedule = schedule;
-        self.after_sale.desk.imports = imports;
-        self.after_sale.desk.default_email = default_email;
-        self.after_sale.desk.room_options = room_options;
+        let imports = self.after_sale_header().imports.clone();
+        let default_email = self.after_sale_header().default_email.clone();
+        let room_options = self.after_sale_header().room_options.clone();
+        // Providers keep their numbers, so the order in which payments are visited does not matter.
+        let state = AfterSaleState {
+            providers: self.ledger().providers().to_vec(),
+            ..AfterSaleState::default()
+        };
+        *self.after_sale = AfterSale::new(self.hash_seed, state);
+        self.after_sale.header.schedule = schedule;
+        self.after_sale.header.imports = imports;
+        self.after_sale.header.default_email = default_email;
+        self.after_sale.header.room_options = room_options;
         self.sync_positions();
         if let Some((_, policy)) = policy {
             self.put_policy(policy);

@@ -1,9 +1,10 @@
-//! `ReportLease`: a box office says which tickets it has sold. With its last report the others go back on sale.
+//! `ReportLease`: records which leased tickets an offline box office has sold. After its last report, the others go
+//! back on sale.
 //!
-//! Reports add up, so one may come twice. A ticket that was taken back before it was reported is listed as lost, and
-//! the box office owes its buyer a refund.
+//! Reports are cumulative, so repeating one is harmless. A ticket that was reclaimed before it was reported is listed
+//! as lost, and the box office owes its buyer a refund.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{Lease, LeaseStage, Reversal, ReversalReason, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
@@ -12,7 +13,7 @@ use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::price::{part_of, sum};
 use crate::rejection::Rejection;
-use crate::sale::{Rest, Sale};
+use crate::sale::{Repricing, Sale};
 
 impl Sale {
     pub(super) fn report_lease(
@@ -21,7 +22,7 @@ impl Sale {
         sold: &[u16],
         is_last: bool,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         let is_open = self.lease(order)?.stage == LeaseStage::Open;
         let issued = self.issued(order);
         if sold.iter().any(|place| u32::from(*place) >= issued) {
@@ -36,10 +37,10 @@ impl Sale {
                 lease.sold.clear();
             }
             for place in sold {
-                let is_good = tickets
+                let is_valid = tickets
                     .binary_search_by_key(place, |ticket| ticket.number.place)
                     .is_ok();
-                let is_sold = is_good || lease.sold.binary_search(place).is_ok();
+                let is_sold = is_valid || lease.sold.binary_search(place).is_ok();
                 let list = if is_sold {
                     &mut lease.sold
                 } else {
@@ -55,19 +56,17 @@ impl Sale {
         if is_open && is_last {
             return self.close_lease(order, LeaseStage::Reported, changes);
         }
-        served()
+        no_seats()
     }
 
-    /// Lists a refund for tickets that went back as unsold although buyers had paid for them. The box office has collected
-    /// what it owes, so no account changes.
+    /// Records a refund for tickets that were reclaimed as unsold although buyers had paid for them. The box office
+    /// owes exactly what it collected, so no account changes.
     fn owe_for_lost(&mut self, order: OrderId, places: &[u16]) {
         let unsold = self
             .recorded_money(order)
             .map_or(&[][..], |money| &money.unsold);
         let amount = sum(places.iter().filter_map(|place| {
-            let at = unsold
-                .binary_search_by_key(place, |(place, _)| *place)
-                .ok()?;
+            let at = unsold.binary_search_by_key(place, |it| it.0).ok()?;
             unsold.get(at).map(|(_, price)| *price)
         }));
         if amount == 0 {
@@ -89,7 +88,7 @@ impl Sale {
             }
             case.at_partner.push((at_ms, amount.saturating_neg()));
         });
-        self.note_change(order);
+        self.mark_order_changed(order);
     }
 
     pub fn lease(&self, order: OrderId) -> Result<&Lease, Rejection> {
@@ -100,14 +99,14 @@ impl Sale {
     /// Returns the places of a lease that were neither reported as sold nor seen at a gate.
     pub fn unreported(&self, order: OrderId) -> Vec<u16> {
         let sold = self.lease(order).map_or(&[][..], |lease| &lease.sold);
-        let numbers = self
-            .tickets(order)
-            .into_iter()
-            .flatten()
-            .map(|ticket| ticket.number);
-        let unused =
-            numbers.filter(|number| !self.stub(*number).is_some_and(TicketRecord::has_entered));
-        unused
+        let tickets = self.tickets(order).into_iter().flatten();
+        tickets
+            .map(|ticket| ticket.number)
+            .filter(|number| {
+                !self
+                    .ticket_record(*number)
+                    .is_some_and(TicketRecord::has_entered)
+            })
             .map(|number| number.place)
             .filter(|place| sold.binary_search(place).is_err())
             .collect()
@@ -122,28 +121,27 @@ impl Sale {
         order: OrderId,
         stage: LeaseStage,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         self.changing = true;
         self.change_lease(order, |lease| lease.stage = stage);
         let unsold = self.unreported(order);
-        match self.check_leaving(order, &unsold, Rest::AsItIs) {
-            Ok(leaving) if !unsold.is_empty() => {
+        match self.check_removal(order, &unsold, Repricing::Keep) {
+            Ok(plan) if !unsold.is_empty() => {
                 if self.has(Feature::UnsoldLeaseTickets) {
-                    let (gross, net) = (leaving.refund(), sum(leaving.prices.values().copied()));
+                    let (gross, net) = (plan.refund(), sum(plan.prices.values().copied()));
                     let mut money = self.money_of(order);
-                    for (place, price) in &leaving.prices {
-                        money
-                            .unsold
-                            .push((*place, self.chargeable(order, part_of(*price, gross, net))));
+                    for (place, price) in &plan.prices {
+                        let price = self.chargeable(order, part_of(*price, gross, net));
+                        money.unsold.push((*place, price));
                     }
                     self.put_money(order, money);
                 }
                 let (seats, _) =
-                    self.take_back(leaving.because(ReversalReason::Unsold), 0, changes);
+                    self.take_back(plan.with_reason(ReversalReason::Unsold), 0, changes);
                 self.post(Cause::Return, order);
                 Ok(seats)
             }
-            _ => served(),
+            _ => no_seats(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{RETRYING_MAX, UndeliveredMessage};
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
@@ -22,7 +22,7 @@ pub struct Resolution {
 stored!(Resolution: destination sequence is_dismissal contact);
 
 impl Sale {
-    pub(super) fn resolve_messages(&mut self, resolution: &Resolution) -> Served {
+    pub(super) fn resolve_messages(&mut self, resolution: &Resolution) -> SeatsResult {
         let position = self.position(&resolution.destination);
         let position = position.ok_or(Rejection::UnknownDestination)?;
         let messages = match resolution.sequence {
@@ -36,7 +36,7 @@ impl Sale {
         if let Some(contact) = &resolution.contact {
             let message = resolution.sequence.and(messages.first());
             let message = message.ok_or(Rejection::UnknownOrder)?;
-            match self.news(message.sequence.saturating_sub(1)) {
+            match self.outbox_entry(message.sequence.saturating_sub(1)) {
                 Some(entry) if entry.what.is_for_guest() => self.correct_guest(entry, contact)?,
                 _ => {
                     self.correct_contact(message.order.ok_or(Rejection::UnknownOrder)?, contact)?
@@ -47,7 +47,7 @@ impl Sale {
         let position = self.position_mut(&resolution.destination)?;
         if resolution.is_dismissal && resolution.sequence.is_none() {
             position.forget_failed();
-            return served();
+            return no_seats();
         }
         for message in messages {
             position.forget(message.sequence);
@@ -59,7 +59,7 @@ impl Sale {
                 });
             }
         }
-        served()
+        no_seats()
     }
 
     /// Replaces an order's contact without adding a message. An erased contact is not brought back.
@@ -70,12 +70,12 @@ impl Sale {
     ) -> Result<(), Rejection> {
         self.vault.check_new(contact)?;
         let old = self.case(order).and_then(|case| case.contact);
-        let kept = old.and_then(|number| self.vault.get(number));
-        let kept = kept.ok_or(Rejection::UnknownOrder)?;
-        let owner = (kept.partner, kept.by_staff);
+        let entry = old.and_then(|number| self.vault.get(number));
+        let entry = entry.ok_or(Rejection::UnknownOrder)?;
+        let owner = (entry.partner, entry.by_staff);
 
         self.changing = true;
-        let number = self.keep(owner, Origin::Order { order }, contact, old, Vec::new());
+        let number = self.store_envelope(owner, Origin::Order { order }, contact, old, Vec::new());
         self.change_case(order, |case| case.contact = Some(number));
         Ok(())
     }

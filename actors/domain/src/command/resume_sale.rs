@@ -1,4 +1,4 @@
-//! `ResumeSale`: a paused sale goes on.
+//! `ResumeSale`: opens a paused sale again.
 
 use crate::change::Change;
 use crate::outcome::{Done, SeatRuns};

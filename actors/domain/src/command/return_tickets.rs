@@ -1,38 +1,39 @@
-//! `ReturnTickets`: some tickets of an order, or all if none is named, go back by the ladder that it was bought under.
-//! Their seats are free and their codes dead at once.
+//! `ReturnTickets`: returns the named tickets of an order, or all of them, under the refund tiers that applied at
+//! purchase. Their seats become available and their codes invalid at once.
 
-use super::service::Served;
+use super::service::SeatsResult;
 use crate::after_sale::ReversalReason;
 use crate::change::Change;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::Cause;
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
-use crate::sale::{Leaving, Sale};
+use crate::sale::{Removal, Sale};
 
 impl Sale {
     pub(super) fn return_tickets(
         &mut self,
         partner: PartnerId,
-        (order, places): (OrderId, &[u16]),
-        refund_least: i64,
+        order: OrderId,
+        places: &[u16],
+        refund_min: i64,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let leaving = self.check_return(order, places, partner, self.now_ms)?;
-        if leaving.refund() < refund_least {
+    ) -> SeatsResult {
+        let plan = self.check_return(order, places, partner, self.now_ms)?;
+        if plan.refund() < refund_min {
             return Err(Rejection::RefundTooSmall {
-                refund: leaving.refund().unsigned_abs(),
+                refund: plan.refund().unsigned_abs(),
             });
         }
-        Ok(self.refund(leaving, changes))
+        Ok(self.refund(plan, changes))
     }
 
-    /// Takes tickets back for money, and posts that.
-    pub(crate) fn refund(&mut self, leaving: Leaving, changes: &mut Vec<Change>) -> SeatRuns {
-        let (order, reason) = (leaving.order.id, leaving.reason);
-        let tickets = leaving.tickets.len() as u32;
-        let (seats, _) = self.take_back(leaving, 0, changes);
-        let tally = &mut self.after_sale.desk.tally;
+    /// Executes a validated return, and posts its refund to the ledger.
+    pub(crate) fn refund(&mut self, plan: Removal, changes: &mut Vec<Change>) -> SeatRuns {
+        let (order, reason) = (plan.order.id, plan.reason);
+        let tickets = plan.tickets.len() as u32;
+        let (seats, _) = self.take_back(plan, 0, changes);
+        let tally = &mut self.after_sale.header.tally;
         tally.returned = tally.returned.saturating_add(tickets);
         self.post(Cause::Return, order);
         if matches!(reason, ReversalReason::Requested | ReversalReason::Imposed) {

@@ -1,13 +1,13 @@
-//! `ReviewUnusual`: a person has looked at the unusual orders up to a number, which ends their alarm.
+//! `ReviewUnusual`: marks the first `up_to` orders that were flagged as unusual as reviewed, which clears their alert.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn review_unusual(&mut self, up_to: u32) -> Served {
+    pub(super) fn review_unusual(&mut self, up_to: u32) -> SeatsResult {
         self.changing = true;
         let up_to = up_to.min(self.after_sale.unusual.len() as u32);
-        self.after_sale.desk.reviewed = self.desk().reviewed.max(up_to);
-        served()
+        self.after_sale.header.reviewed = self.after_sale_header().reviewed.max(up_to);
+        no_seats()
     }
 }

@@ -1,13 +1,13 @@
-//! `RewindPost`: a destination gets its letters again from a place on, under the same ids. Its list of refused letters is
-//! emptied, so a place at or beyond its position gives them up.
+//! `RewindPost`: redelivers notifications to a destination from outbox position `next` on, with the same message IDs.
+//! If `next` is not behind the current position, the destination's failed messages are dismissed instead.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::Position;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn rewind_post(&mut self, destination: &str, next: u32) -> Served {
+    pub(super) fn rewind_post(&mut self, destination: &str, next: u32) -> SeatsResult {
         let position = self.position_mut(destination)?;
         if next < position.next {
             (position.next, position.previous) = (next, 0);
@@ -21,12 +21,12 @@ impl Sale {
         } else {
             position.forget_failed();
         }
-        served()
+        no_seats()
     }
 
     pub(super) fn position_mut(&mut self, destination: &str) -> Result<&mut Position, Rejection> {
-        let mut positions = self.after_sale.desk.positions.iter_mut();
-        let found = positions.find(|known| known.destination == destination);
+        let mut positions = self.after_sale.header.positions.iter_mut();
+        let found = positions.find(|it| it.destination == destination);
         found.ok_or(Rejection::UnknownDestination)
     }
 }

@@ -1,17 +1,17 @@
-//! `RewrapEnvelopes`: replaces the wrapped keys of envelopes after a rotation of the master key.
+//! `RewrapEnvelopes`: replaces the wrapped data keys of encrypted personal data after a rotation of the master key.
 //!
 //! It counts as an erasure, so that every node scrubs the old wrapped keys from its files.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::import::Item;
 use crate::sale::Sale;
 use crate::vault::{AT_ONCE_MAX, Envelope};
 
 impl Sale {
-    pub(super) fn rewrap_envelopes(&mut self, keys: &[((u32, u128), Vec<u8>)]) -> Served {
+    pub(super) fn rewrap_envelopes(&mut self, keys: &[((u32, u128), Vec<u8>)]) -> SeatsResult {
         at_most(keys.len(), AT_ONCE_MAX)?;
 
         self.changing = true;
@@ -19,7 +19,7 @@ impl Sale {
             self.vault.rewrap(*number, *fingerprint, key);
         }
         self.vault.erase(&[]);
-        served()
+        no_seats()
     }
 
     /// Counts the envelopes by the master key that opens them. Those of an unfinished exchange or import count too,
@@ -33,19 +33,15 @@ impl Sale {
                 *count = count.saturating_add(1);
             }
         };
-        for rebooking in &self.desk().rebookings {
+        for rebooking in &self.after_sale_header().rebookings {
             count(rebooking.contact.as_ref());
             count(rebooking.trade_in.note.as_ref());
             for (_, holder) in &rebooking.holders {
                 count(holder.as_ref());
             }
         }
-        let batches = self
-            .desk()
-            .imports
-            .current
-            .iter()
-            .flat_map(|import| &import.batches);
+        let import = &self.after_sale_header().imports.current;
+        let batches = import.iter().flat_map(|import| &import.batches);
         for item in batches.flat_map(|batch| batch.iter()) {
             match item {
                 Item::Order { order } => count(order.contact.as_ref()),

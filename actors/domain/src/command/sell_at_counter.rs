@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::service::Served;
+use super::service::SeatsResult;
 use super::{MakeDeal, Payer, PaymentReference, Request};
 use crate::change::Change;
 use crate::ids::{HoldId, OrderId};
@@ -18,8 +18,8 @@ use crate::vault::Envelope;
 impl Sale {
     /// Returns the most that a voucher can pay, or 0 if it is unknown.
     pub fn spendable(&self, voucher: u128) -> i64 {
-        let known = self.voucher(voucher).zip(self.price_list());
-        known.map_or(0, |(left, (_, prices))| prices.list.chargeable(left))
+        let found = self.voucher(voucher).zip(self.price_list());
+        found.map_or(0, |(left, (_, prices))| prices.list.chargeable(left))
     }
 
     pub(super) fn sell_at_counter(
@@ -30,11 +30,11 @@ impl Sale {
         voucher: Option<(u128, i64)>,
         contact: Option<&Arc<Envelope>>,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         self.at_till(tender, Purpose::Sale, &[order], |sale| {
             let held = sale.check_counter_hold(hold, request.partner)?;
             sale.check_checkout(held.hold())?;
-            sale.orders.check_unawaited(hold)?;
+            sale.orders.check_no_open_payment(hold)?;
             let new = sale.orders.check_new(order)?;
             sale.vault.check_all(contact.into_iter())?;
 
@@ -44,33 +44,26 @@ impl Sale {
                     reference: payment.clone(),
                     most,
                 };
-                let ask = MakeDeal {
+                let deal = MakeDeal {
                     order,
                     hold,
                     buyer: held.hold().buyer,
                     deal: Deal::Voucher { key },
                     payer,
                 };
-                sale.make_deal(
-                    &Request {
-                        partner,
-                        ..request.clone()
-                    },
-                    &ask,
-                    changes,
-                )?
+                let request = Request {
+                    partner,
+                    ..request.clone()
+                };
+                sale.make_deal(&request, &deal, changes)?
             } else {
                 sale.sell(held.sold_by(partner), (order, new), payment, changes)
                     .seats
             };
             let reserved = sale.take_reservation_contact(hold);
-            // Only a full vault can refuse a reservation's contact. The order stands without it.
-            let _refusal = sale.describe_order(
-                partner,
-                order,
-                contact.or(reserved.as_ref()),
-                &String::new(),
-            );
+            let contact = contact.or(reserved.as_ref());
+            // Only a full vault can refuse a reservation's contact. The order is valid without it.
+            let _refusal = sale.describe_order(partner, order, contact, &String::new());
             Ok::<_, Rejection>(seats)
         })
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::ids::{OrderId, PartnerId};
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
@@ -14,7 +14,7 @@ impl Sale {
         (order, place): (OrderId, u16),
         holder: Option<&Arc<Envelope>>,
         recipient: &Arc<Envelope>,
-    ) -> Served {
+    ) -> SeatsResult {
         self.vault
             .check_all(holder.into_iter().chain([recipient]))?;
         self.orders.check_paid(order, partner)?;
@@ -22,11 +22,11 @@ impl Sale {
         self.give_ticket(partner, (order, place), holder)?;
 
         let origin = Origin::Recipient { order, place };
-        let recipient = self.keep((partner, false), origin, recipient, None, Vec::new());
+        let recipient = self.store_envelope((partner, false), origin, recipient, None, Vec::new());
         self.after_sale
             .ticket_records
-            .change(number, |stub| stub.recipient = Some(recipient));
+            .update(number, |record| record.recipient = Some(recipient));
         self.send_gift(number);
-        served()
+        no_seats()
     }
 }

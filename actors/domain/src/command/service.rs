@@ -1,4 +1,5 @@
-//! What the commands in `Service` share. All are rare, so they are one boxed variant of `Command`.
+//! Shared helpers for `Service`, the commands outside the purchase path. They are rare, so they form one boxed variant
+//! of `Command`.
 
 mod envelopes;
 
@@ -12,14 +13,14 @@ use crate::sale::Sale;
 
 impl Sale {
     #[cold]
-    pub(super) fn serve(
+    pub(super) fn apply_service(
         &mut self,
         request: &Request<'_>,
         service: &Service,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let seats = service.apply(self, request, changes)?;
-        self.is_served = true;
+        self.has_after_sale = true;
         Ok(self.done(0, seats))
     }
 }
@@ -43,15 +44,15 @@ impl From<Service> for super::Command<'static> {
     }
 }
 
-/// The seats that a service has freed or sold.
-pub(super) type Served = Result<SeatRuns, Rejection>;
+/// The seats that a command has released or sold, or its rejection.
+pub(super) type SeatsResult = Result<SeatRuns, Rejection>;
 
-/// The answer of a service that moves no seats.
-pub(super) fn served() -> Served {
+/// Returns the success of a command that affects no seats.
+pub(super) fn no_seats() -> SeatsResult {
     Ok(SeatRuns::default())
 }
 
-/// Refuses a text or a list that is longer than a sale keeps.
+/// Rejects a length above the limit of what a sale stores.
 pub(super) fn at_most(len: usize, max: usize) -> Result<(), Rejection> {
     if len > max {
         return Err(Rejection::TooMuchToKeep { max: max as u32 });
@@ -59,7 +60,9 @@ pub(super) fn at_most(len: usize, max: usize) -> Result<(), Rejection> {
     Ok(())
 }
 
-pub(super) fn short<'a>(texts: impl IntoIterator<Item = &'a String>) -> Result<(), Rejection> {
+pub(super) fn check_texts<'a>(
+    texts: impl IntoIterator<Item = &'a String>,
+) -> Result<(), Rejection> {
     texts
         .into_iter()
         .try_for_each(|text| at_most(text.len(), TEXT_MAX))

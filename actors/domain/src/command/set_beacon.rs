@@ -1,4 +1,4 @@
-//! `SetBeacon`: the value from outside that the shuffle of the lobby waits for.
+//! `SetBeacon`: supplies the public random value that the waiting room needs to shuffle its lobby.
 
 use crate::change::Change;
 use crate::outcome::{Done, SeatRuns};

@@ -2,22 +2,22 @@
 //!
 //! A new name takes over the position of the old one, so no message is repeated or lost.
 
-use super::service::{Served, served, short};
+use super::service::{SeatsResult, check_texts, no_seats};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn set_default_email(&mut self, destination: &String) -> Served {
-        short([destination])?;
+    pub(super) fn set_default_email(&mut self, destination: &String) -> SeatsResult {
+        check_texts([destination])?;
 
         self.changing = true;
-        let desk = &mut self.after_sale.desk;
-        if desk.uses_default_email()
-            && let Some(position) = desk.positions.first_mut()
+        let header = &mut self.after_sale.header;
+        if header.uses_default_email()
+            && let Some(position) = header.positions.first_mut()
         {
             position.destination.clone_from(destination);
         }
-        desk.default_email.clone_from(destination);
+        header.default_email.clone_from(destination);
         self.sync_positions();
-        served()
+        no_seats()
     }
 }

@@ -1,4 +1,4 @@
-//! `SetNote`: what the box office is to know of the event. Nobody who buys sees it.
+//! `SetNote`: sets the event's note for the box office. Buyers never see it.
 
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;

@@ -1,8 +1,8 @@
-//! `SetPolicy`: the rules from the next order on. A destination that is new begins with the news that follow.
+//! `SetPolicy`: sets the policy for future orders. A new notification destination starts at the end of the outbox.
 
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::after_sale::Position;
 use crate::policy::Policy;
 use crate::rejection::Rejection;
@@ -13,14 +13,14 @@ use crate::schedule::Timetable;
 const VERSIONS_MAX: usize = 256;
 
 impl Sale {
-    pub(super) fn set_policy(&mut self, policy: &Arc<Policy>) -> Served {
+    pub(super) fn set_policy(&mut self, policy: &Arc<Policy>) -> SeatsResult {
         if !policy.is_sound() {
             return Err(Rejection::RulesInvalid);
         }
         if self.policy() == policy {
-            return served();
+            return no_seats();
         }
-        at_most(self.desk().policies.len(), VERSIONS_MAX)?;
+        at_most(self.after_sale_header().policies.len(), VERSIONS_MAX)?;
         let roles = self
             .seating
             .check_inventory(&policy.inventory, &self.venue)?;
@@ -28,30 +28,30 @@ impl Sale {
         self.changing = true;
         self.seating.set_roles(roles);
         self.put_policy(Arc::clone(policy));
-        served()
+        no_seats()
     }
 
     pub(super) fn put_policy(&mut self, policy: Arc<Policy>) {
         let from = self.orders_placed();
-        self.after_sale.timetable = Timetable::of(&policy);
-        let desk = &mut self.after_sale.desk;
-        desk.policies.retain(|(first, _)| *first < from);
-        desk.policies.push((from, policy));
+        self.after_sale.timetable = Timetable::new(&policy);
+        let header = &mut self.after_sale.header;
+        header.policies.retain(|(first, _)| *first < from);
+        header.policies.push((from, policy));
         self.index_entry();
         self.sync_positions();
     }
 
-    /// Gives each of the event's destinations a position, and drops the others.
+    /// Gives each of the event's destinations an outbox position, and drops the positions of removed ones.
     pub(super) fn sync_positions(&mut self) {
-        let (mut names, next) = (self.policy().destinations.clone(), self.news_len());
-        let desk = &mut self.after_sale.desk;
-        if desk.uses_default_email() {
-            names.push(desk.default_email.clone());
+        let (mut names, next) = (self.policy().destinations.clone(), self.outbox_len());
+        let header = &mut self.after_sale.header;
+        if header.uses_default_email() {
+            names.push(header.default_email.clone());
         }
-        let positions = &mut desk.positions;
-        positions.retain(|known| names.contains(&known.destination));
+        let positions = &mut header.positions;
+        positions.retain(|it| names.contains(&it.destination));
         for name in &names {
-            if positions.iter().all(|known| known.destination != *name) {
+            if positions.iter().all(|it| it.destination != *name) {
                 positions.push(Position {
                     destination: name.clone(),
                     next,
@@ -60,8 +60,8 @@ impl Sale {
             }
         }
         // The default was there first, but reports list destinations in the policy's order.
-        if !desk.default_email.is_empty() {
-            positions.sort_by_key(|known| names.iter().position(|name| *name == known.destination));
+        if !header.default_email.is_empty() {
+            positions.sort_by_key(|it| names.iter().position(|name| *name == it.destination));
         }
     }
 }

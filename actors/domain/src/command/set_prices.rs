@@ -1,6 +1,6 @@
-//! `SetPrices`: what tickets cost from now on. Holds and orders that exist keep the price they have.
+//! `SetPrices`: sets the price list for future holds. Existing holds and orders keep their prices.
 //!
-//! The list that is in force already is not put again, so that whoever is not sure may repeat it.
+//! Setting the current list again creates no new version, so the command is safe to repeat.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ impl Sale {
         {
             return Err(Rejection::PricesInvalid);
         }
-        if self.orders.sells_by(list) {
+        if self.orders.is_current_list(list) {
             return Ok(self.done(0, SeatRuns::default()));
         }
         let prices = self.orders.prices().filter(|prices| {
@@ -27,26 +27,24 @@ impl Sale {
                 || self.after_sale.transfers.len() > 0
                 || self.after_sale.vouchers.len() > 0
         });
-        if let Some(present) = prices.and_then(|prices| prices.list(prices.version())) {
+        if let Some(current) = prices.and_then(|prices| prices.list(prices.version())) {
             // Earnings in two currencies cannot be added up.
-            let money = |list: &PriceList| (list.list.currency.clone(), list.list.decimals);
-            if money(present) != money(list) {
+            let currency = |list: &PriceList| (list.list.currency.clone(), list.list.decimals);
+            if currency(current) != currency(list) {
                 return Err(Rejection::AnotherCurrency);
             }
         }
         let abridges = self.has(Feature::AbridgedPriceLists);
+        let prices = self.orders.prices();
         let has_room = self.orders.has_room_for(list)
-            && self
-                .orders
-                .prices()
-                .is_none_or(|prices| !abridges || prices.keeps_whole(list));
+            && prices.is_none_or(|prices| !abridges || prices.fits_unabridged(list));
         if !has_room && !self.orders.can_make_room_for(list, abridges) {
             return Err(Rejection::TooManyPriceLists);
         }
         self.changing = true;
-        self.is_served = true;
+        self.has_after_sale = true;
         if !has_room {
-            self.orders.forget_prices(&self.seating);
+            self.orders.drop_unused_lists(&self.seating);
             if abridges && let Some(prices) = self.orders.prices_mut() {
                 prices.abridge_for(list);
             }

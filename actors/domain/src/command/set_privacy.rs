@@ -1,8 +1,9 @@
-//! `SetPrivacy`: the event's purposes and retention. A new retention also holds for the data that is there already.
+//! `SetPrivacy`: sets the purposes and retention periods of personal data. A new retention also applies to existing
+//! data.
 
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{KEEP_DAYS_MAX, Terms};
@@ -10,13 +11,13 @@ use crate::vault::{KEEP_DAYS_MAX, Terms};
 const VERSIONS_MAX: usize = 1_000;
 
 impl Sale {
-    pub(super) fn set_privacy(&mut self, terms: &Arc<Terms>) -> Served {
+    pub(super) fn set_privacy(&mut self, terms: &Arc<Terms>) -> SeatsResult {
         if !terms.is_sound() {
             let max = KEEP_DAYS_MAX.into();
             return Err(Rejection::TooMuchToKeep { max });
         }
         let from = self.vault.taken();
-        let versions = self.vault.ledger().terms.iter();
+        let versions = self.vault.header().terms.iter();
         let used = versions.filter(|(first, _)| *first < from).count();
         at_most(used.saturating_add(1), VERSIONS_MAX)?;
 
@@ -24,6 +25,6 @@ impl Sale {
         let versions = &mut self.vault.header_mut().terms;
         versions.truncate(used);
         versions.push((from, Arc::clone(terms)));
-        served()
+        no_seats()
     }
 }

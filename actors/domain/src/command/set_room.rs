@@ -1,4 +1,4 @@
-//! `SetRoom`: what an operator sets in a room that is there, all of it at once.
+//! `SetRoom`: changes the settings of an existing waiting room, atomically.
 
 use crate::outcome::Done;
 use crate::rejection::Rejection;
@@ -7,30 +7,24 @@ use crate::waiting_room::pace::Ceilings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SetRoom<'a> {
-    /// While paused nobody is let in.
+    /// Stops admissions.
     pub is_paused: bool,
-    /// While closed nobody new is taken.
+    /// Stops new visitors from joining.
     pub is_closed: bool,
     pub ceilings: Ceilings,
-    /// By lane; none: they stay.
+    /// The weight of each lane, or empty to keep the current weights.
     pub weights: &'a [u16],
 }
 
 impl Sale {
-    pub(crate) fn set_room(&mut self, set: &SetRoom<'_>) -> Result<Done, Rejection> {
-        let SetRoom {
-            is_paused,
-            is_closed,
-            ceilings,
-            weights,
-        } = *set;
+    pub(crate) fn set_room(&mut self, settings: &SetRoom<'_>) -> Result<Done, Rejection> {
         self.in_room(|room, _| {
-            if !weights.is_empty() {
-                room.set_weights(weights)?;
+            if !settings.weights.is_empty() {
+                room.set_weights(settings.weights)?;
             }
-            room.set_paused(is_paused);
-            room.set_closed(is_closed);
-            room.set_ceilings(ceilings);
+            room.set_paused(settings.is_paused);
+            room.set_closed(settings.is_closed);
+            room.set_ceilings(settings.ceilings);
             Ok(())
         })
     }

@@ -1,11 +1,11 @@
-//! `SetRoomOptions`: sets the organiser's message, or switches high demand. `None` leaves one as it is.
+//! `SetRoomOptions`: sets the waiting room's message or its high-demand mode. `None` leaves a value unchanged.
 //!
-//! Switching high demand on also tightens the passes, lanes, buyer limit and privacy terms, and puts aliases into the
-//! evidence. All that stays afterwards.
+//! Enabling high-demand mode also tightens the passes, lanes, buyer limit and privacy terms, and replaces visitor IDs
+//! by aliases in the published queue evidence. Disabling it does not undo these changes.
 
 use std::sync::Arc;
 
-use super::service::{Served, at_most, served, short};
+use super::service::{SeatsResult, at_most, check_texts, no_seats};
 use crate::change::{Change, Fact};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -18,12 +18,12 @@ impl Sale {
         message: Option<&[(String, String)]>,
         alias_secret: [u8; 32],
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         self.room().ok_or(Rejection::NoRoom)?;
         let texts = message.unwrap_or_default();
         at_most(texts.len(), MESSAGE_LANGUAGES_MAX)?;
         for (language, text) in texts {
-            short([language])?;
+            check_texts([language])?;
             at_most(text.len(), MESSAGE_BYTES_MAX)?;
         }
         if high_demand == Some(true) && !self.is_high_demand() {
@@ -31,19 +31,19 @@ impl Sale {
         }
 
         self.changing = true;
-        let options = &mut self.after_sale.desk.room_options;
+        let options = &mut self.after_sale.header.room_options;
         options.is_high_demand = high_demand.unwrap_or(options.is_high_demand);
         if let Some(message) = message {
             options.message = message.to_vec();
         }
-        served()
+        no_seats()
     }
 
     pub fn is_high_demand(&self) -> bool {
-        self.desk().room_options.is_high_demand
+        self.after_sale_header().room_options.is_high_demand
     }
 
-    /// Changes nothing if it refuses.
+    /// Changes nothing if it fails.
     fn tighten_for_high_demand(
         &mut self,
         alias_secret: [u8; 32],
@@ -59,7 +59,7 @@ impl Sale {
         self.set_privacy(&Arc::new(terms))?;
 
         self.room = Some(Box::new(room));
-        self.after_sale.desk.room_options.alias_secret = Some(alias_secret);
+        self.after_sale.header.room_options.alias_secret = Some(alias_secret);
         let mut rules = self.seating.rules().clone();
         let limit = u32::from(HIGH_DEMAND_TICKETS);
         if !(1..=limit).contains(&rules.buyer_limit) {

@@ -1,8 +1,8 @@
-//! `SetRules`: new hold times, limits and quotas from now on. Holds and orders that exist stay, also
-//! where they go beyond the new limits.
+//! `SetRules`: sets new hold times, limits and quotas. Existing holds and orders stay, even if they exceed the new
+//! limits.
 //!
-//! Floors that add up to more than can be sold are refused here. Should blocking make them so
-//! later, the shared rest is zero and the floors are served first come, first served.
+//! It is rejected if the channels' floors (guaranteed minimums) add up to more than can be sold. If blocking seats
+//! causes that later, the shared pool is empty and the floors are first come, first served.
 
 use crate::change::{Change, Fact};
 use crate::features::Feature;
@@ -21,7 +21,7 @@ impl Sale {
         self.changing = true;
         let is_shared = self.seating.rules().shared_buyers;
         let mut rules = rules.clone();
-        // A node that has not heard of `LeaveTestMode` yet must not undo it.
+        // A node that has not seen `LeaveTestMode` yet must not undo it.
         if self.has(Feature::LeavingTestMode) {
             rules.test_mode = self.seating.rules().test_mode;
         }

@@ -1,28 +1,28 @@
-//! `SetSchedule`: brings the event's times from the cluster map into the sale's log, so that decisions can use them.
-//! After a change of date or venue, it also starts the notices and the offer of a refund.
+//! `SetSchedule`: copies the event's times from the cluster map into the sale's log, so that decisions can use them.
+//! After a change of date or venue, it also notifies buyers and offers them a refund.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::EventStatus;
 use crate::change::Change;
 use crate::sale::Sale;
 use crate::schedule::Schedule;
 
 impl Sale {
-    pub(super) fn set_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> Served {
+    pub(super) fn set_schedule(
+        &mut self,
+        schedule: Schedule,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
         self.changing = true;
-        let before = self
-            .after_sale
-            .desk
-            .schedule
-            .replace(schedule)
-            .unwrap_or_default();
+        let stored = &mut self.after_sale.header.schedule;
+        let before = stored.replace(schedule).unwrap_or_default();
         if schedule.moves > before.moves
             && (self.orders_placed() > 0 || self.seating.holds_len() > 0)
-            && self.desk().fate != EventStatus::Cancelled
+            && self.after_sale_header().fate != EventStatus::Cancelled
         {
             self.offer_refunds(schedule.starts_at_ms.unwrap_or(0), schedule.refund_until_ms);
         }
-        self.open_with_window(changes);
-        served()
+        self.open_if_due(changes);
+        no_seats()
     }
 }

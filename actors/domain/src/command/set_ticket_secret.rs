@@ -1,5 +1,5 @@
-//! `SetTicketSecret`: what all codes of the event's tickets are computed from. The first one stays, whoever asks for
-//! tickets at the same time: their codes are printed.
+//! `SetTicketSecret`: sets the secret from which the event's ticket codes are derived. If several nodes race, the first
+//! secret wins, because codes derived from it may already be printed.
 
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::service::{Served, at_most, served};
+use super::service::{SeatsResult, at_most, no_seats};
 use crate::after_sale::{Case, Creditor, DEBTS_MAX, Debt, EventStatus};
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
@@ -18,48 +18,35 @@ impl Sale {
         let refunds = self.after_sale.unpaid.iter().map(|&order| Debt {
             creditor: Creditor::Buyer { order },
             amount: self.debt(Creditor::Buyer { order }),
-            partner: self.orders.bill(order).map(|bill| bill.partner),
+            partner: self.orders.get(order).map(|it| it.partner),
             order: Some(order),
             reference: String::new(),
         });
-        let vouchers = self
-            .owes_vouchers()
-            .then(|| self.after_sale.vouchers.entries());
-        let vouchers = vouchers
-            .into_iter()
-            .flatten()
-            .filter(|(_, left)| **left > 0);
-        let cases = (self.profit_owed() > 0).then(|| self.after_sale.cases.entries());
-        let resellers = cases
-            .into_iter()
-            .flatten()
-            .filter(|(_, case)| case.profit > 0);
-        let profits = resellers
-            .map(|(order, _)| OrderId(order))
-            .map(|order| Debt {
-                creditor: Creditor::Reseller { order },
-                amount: self.debt(Creditor::Reseller { order }),
+        let after_sale = &self.after_sale;
+        let cases = (self.profit_owed() > 0).then(|| after_sale.cases.entries());
+        let resellers = cases.into_iter().flatten().filter(|(_, it)| it.profit > 0);
+        let profits = resellers.map(|(id, _)| OrderId(id)).map(|order| Debt {
+            creditor: Creditor::Reseller { order },
+            amount: self.debt(Creditor::Reseller { order }),
+            partner: None,
+            order: Some(order),
+            reference: String::new(),
+        });
+        let balances = self.owes_vouchers().then(|| after_sale.vouchers.entries());
+        let unspent = balances.into_iter().flatten().filter(|(_, it)| **it > 0);
+        let vouchers = unspent.map(|(key, &amount)| {
+            let label = self.after_sale.voucher_labels.get(key);
+            let label = label.cloned().unwrap_or_default();
+            Debt {
+                creditor: Creditor::Voucher { key },
+                amount,
                 partner: None,
-                order: Some(order),
-                reference: String::new(),
-            });
-        refunds
-            .chain(profits.filter(|debt| debt.amount > 0))
-            .chain(vouchers.map(|(key, &amount)| {
-                let label = self
-                    .after_sale
-                    .voucher_labels
-                    .get(key)
-                    .cloned()
-                    .unwrap_or_default();
-                Debt {
-                    creditor: Creditor::Voucher { key },
-                    amount,
-                    partner: None,
-                    order: label.order,
-                    reference: label.reference,
-                }
-            }))
+                order: label.order,
+                reference: label.reference,
+            }
+        });
+        let profits = profits.filter(|debt| debt.amount > 0);
+        refunds.chain(profits).chain(vouchers)
     }
 
     pub fn debt(&self, creditor: Creditor) -> i64 {
@@ -67,7 +54,7 @@ impl Sale {
             Creditor::Buyer { order } => self.recorded_money(order).map(|money| money.unpaid),
             Creditor::Voucher { key } => self
                 .voucher(key)
-                .filter(|_| self.desk().fate == EventStatus::Cancelled),
+                .filter(|_| self.after_sale_header().fate == EventStatus::Cancelled),
             Creditor::Reseller { order } => self.case(order).map(|case| {
                 // `Transfer::ResaleProfitPaid` pays profits out without naming their orders.
                 case.unmarked_profit().min(self.profit_owed()).max(0)
@@ -80,13 +67,11 @@ impl Sale {
         !self.after_sale.unpaid.is_empty() || self.owes_vouchers()
     }
 
-    /// Returns the price step of an order, or else of the current price list.
+    /// Returns the unit of which amounts must be multiples, from the order's price list or else the current one.
     pub fn price_step(&self, order: Option<OrderId>) -> i64 {
         match order.and_then(|order| self.listed_price_of_order(order)) {
             Some(priced) => priced.by.list.terms.step(),
-            None => self
-                .price_list()
-                .map_or(1, |(_, known)| known.list.terms.step()),
+            None => self.price_list().map_or(1, |(_, it)| it.list.terms.step()),
         }
     }
 
@@ -103,24 +88,21 @@ impl Sale {
 
     /// Returns the resale profit that is left to pay out. What one seller has to pay back does not reduce it.
     pub fn profit_owed(&self) -> i64 {
-        let balance = self
-            .books()
-            .balances()
-            .find(|leg| leg.account == Account::ResaleProfit);
-        self.after_sale
-            .overpaid_profit
-            .saturating_sub(balance.map_or(0, |leg| leg.amount))
+        let mut balances = self.ledger().balances();
+        let balance = balances.find(|leg| leg.account == Account::ResaleProfit);
+        let balance = balance.map_or(0, |leg| leg.amount);
+        self.after_sale.overpaid_profit.saturating_sub(balance)
     }
 
     fn owes_vouchers(&self) -> bool {
-        self.desk().fate == EventStatus::Cancelled
+        self.after_sale_header().fate == EventStatus::Cancelled
             && self
-                .books()
+                .ledger()
                 .balances()
                 .any(|leg| leg.account == Account::Vouchers)
     }
 
-    pub(super) fn settle_debts(&mut self, debts: &[(Creditor, i64)]) -> Served {
+    pub(super) fn settle_debts(&mut self, debts: &[(Creditor, i64)]) -> SeatsResult {
         at_most(debts.len(), DEBTS_MAX)?;
         let mut left = BTreeMap::new();
         for &(creditor, amount) in debts {
@@ -165,6 +147,6 @@ impl Sale {
                 }
             }
         }
-        served()
+        no_seats()
     }
 }

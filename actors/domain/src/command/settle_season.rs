@@ -1,11 +1,11 @@
-//! `SettleSeason`: another event carries out what the first has decided.
+//! `SettleSeason`: the commit or abort step of a season ticket's two-phase commit, in an event other than the first.
 //!
-//! A round that was called off is remembered even where nothing is pinned: its `PinSeason` may still be on its way, and
-//! nobody would come to end that pin.
+//! An aborted round is recorded even if nothing is pinned. Its `PinSeason` may still be in flight, and nothing would
+//! ever release that pin.
 //!
 //! A cancellation needs no pin if the season ticket's payment is gone: see `season::money`.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
@@ -15,30 +15,29 @@ use crate::season::{PURCHASE, Season, Stage, Standing, Terms};
 impl Sale {
     pub(super) fn settle_season(
         &mut self,
-        (order, round): (OrderId, u32),
+        order: OrderId,
+        round: u32,
         terms: &Terms,
         is_agreed: bool,
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let is_meant = |known: &Season| known.terms == *terms && !known.is_first();
+    ) -> SeatsResult {
+        let matches = |old: &Season| old.terms == *terms && !old.is_first();
         let mut season = match self.season(order) {
-            Some(known) if is_meant(known) && known.round == round && known.is_pinned() => {
-                known.clone()
-            }
-            Some(known) if is_meant(known) && known.round >= round => return served(),
-            Some(known) if is_meant(known) && is_agreed && known.is_revocable() => {
-                known.clone().pinned_for(round, self.now_ms)
+            Some(old) if matches(old) && old.round == round && old.is_pinned() => old.clone(),
+            Some(old) if matches(old) && old.round >= round => return no_seats(),
+            Some(old) if matches(old) && is_agreed && old.is_revocable() => {
+                old.clone().pinned_for(round, self.now_ms)
             }
             _ if is_agreed => return Err(Rejection::UnknownOrder),
-            Some(known) if is_meant(known) && known.is_at_rest() => match known.standing {
-                Standing::Unsold => return served(),
-                Standing::Sold | Standing::Cancelled => known.clone(),
+            Some(old) if matches(old) && old.is_at_rest() => match old.standing {
+                Standing::Unsold => return no_seats(),
+                Standing::Sold | Standing::Cancelled => old.clone(),
             },
-            None if round == PURCHASE && self.check_room_for_season().is_ok() => {
+            None if round == PURCHASE && self.check_season_capacity().is_ok() => {
                 Season::unsold(terms.clone())
             }
-            // The id is another season ticket's, or the table is full: the pin will always be refused.
-            _ => return served(),
+            // The ID belongs to another season ticket, or the table is full, so a late pin will always be rejected.
+            _ => return no_seats(),
         };
         let seats = self.settle_part((order, &mut season), is_agreed, changes)?;
 

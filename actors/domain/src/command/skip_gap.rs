@@ -1,9 +1,11 @@
-//! `SkipGap`: moves log time across a gap that has been confirmed. Holds that were placed in provisional time, and the
-//! payments awaited for them, keep the time that they had left. Older holds did wait through the gap.
+//! `SkipGap`: advances log time across a jump of the wall clock, once that jump has been confirmed.
+//!
+//! From `since_ms` until then, the sale ran on provisional time. Holds placed in that period, and their pending
+//! payments, keep the time that they had left. For older holds, the gap counts as elapsed time.
 
 use std::collections::BTreeSet;
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::bounds::TIME_MAX_MS;
 use crate::change::Change;
 use crate::hold::Hold;
@@ -17,10 +19,10 @@ impl Sale {
         since_ms: u64,
         to_ms: u64,
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         let gap_ms = to_ms.min(TIME_MAX_MS).saturating_sub(self.now_ms);
         if gap_ms == 0 {
-            return served();
+            return no_seats();
         }
         // A pinned hold has no deadline.
         let is_recent =
@@ -42,7 +44,7 @@ impl Sale {
 
         self.changing = true;
         self.now_ms = self.now_ms.saturating_add(gap_ms);
-        self.memory.postpone(since_ms, gap_ms);
+        self.idempotency.postpone(since_ms, gap_ms);
         for (id, partner) in holds {
             if let Ok(held) = self.seating.check_hold(id, partner) {
                 let deadline_ms = held.hold().deadline_ms.saturating_add(gap_ms);
@@ -54,13 +56,13 @@ impl Sale {
             self.change_payment(order, |payment| postpone(payment, gap_ms));
         }
         self.expire_due(changes);
-        self.pass_room_time(changes);
-        self.open_with_window(changes);
-        served()
+        self.run_room_timers(changes);
+        self.open_if_due(changes);
+        no_seats()
     }
 }
 
-/// The payment's start stays, because some providers find a payment by it.
+/// Shifts a payment's deadlines. Its start time stays, because some providers look a payment up by it.
 fn postpone(payment: &mut Payment, gap_ms: u64) {
     let Some(details) = payment.details.as_deref_mut() else {
         return;

@@ -1,5 +1,5 @@
-//! `StartPayment`: the hold becomes an order that waits for money from a payment provider. What costs nothing is paid at
-//! once. As long as the provider may take money, the hold cannot be confirmed by a partner's word, nor lose seats.
+//! `StartPayment`: makes a hold await payment through a provider. A free order is placed at once. While the provider
+//! may still collect money, the hold can neither be confirmed by its partner nor lose seats.
 
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
@@ -19,13 +19,14 @@ impl Sale {
     pub(crate) fn start_payment(
         &mut self,
         request: &Request<'_>,
-        (id, order): (HoldId, OrderId),
+        id: HoldId,
+        order: OrderId,
         provider: Word,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let held = self.seating.check_hold(id, request.partner)?;
         self.check_checkout(held.hold())?;
-        self.orders.check_unawaited(id)?;
+        self.orders.check_no_open_payment(id)?;
         let new = self.orders.check_new(order)?;
         let money = self.orders.owed_for(id).ok_or(Rejection::NoPrices)?;
         if money.amount == 0 || planted(Bug::OrderBeforeMoney) {
@@ -39,16 +40,15 @@ impl Sale {
             let total = money.amount.unsigned_abs();
             return Err(Rejection::PriceAboveMaximum { total });
         }
-        self.orders.check_payments()?;
+        self.orders.check_payment_capacity()?;
         let slow = self.check_slow((order, held.hold()), provider, None)?;
 
         self.changing = true;
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());
-        let now = (self.now_ms, self.hash_seed);
         self.orders
-            .await_payment(new, hold, (provider, money, None), now);
-        self.watch_try(order, hold.partner, hold.buyer);
+            .await_payment(new, hold, provider, money, None, self.now_ms);
+        self.watch_attempt(order, hold.partner, hold.buyer);
         self.allow_slow(order, slow, changes);
         Ok(self.done(deadline_ms, seats))
     }

@@ -1,6 +1,6 @@
-//! `StopRefund`: a provider has refused a refund for good. It stays owed and waits for staff.
+//! `StopRefund`: records that a provider has permanently refused a refund. The money stays owed until staff act.
 
-use super::service::{Served, served, short};
+use super::service::{SeatsResult, check_texts, no_seats};
 use crate::ids::OrderId;
 use crate::orders::{ChargeName, RefundStop};
 use crate::sale::Sale;
@@ -8,12 +8,15 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn stop_refund(
         &mut self,
-        (order, name, number): (OrderId, &ChargeName, u16),
-        [reason, request_id]: [&String; 2],
+        order: OrderId,
+        name: &ChargeName,
+        number: u16,
+        reason: &String,
+        request_id: &String,
         is_temporary: bool,
-    ) -> Served {
-        short([reason, request_id])?;
-        let (place, _) = self.orders.payments_mut()?.charge(order, name)?;
+    ) -> SeatsResult {
+        check_texts([reason, request_id])?;
+        let (index, _) = self.orders.payments_mut()?.charge(order, name)?;
 
         let stop = RefundStop {
             number,
@@ -23,7 +26,7 @@ impl Sale {
             is_temporary,
             has_timed_out: false,
         };
-        self.change_charge(order, place, |charge| charge.stop(stop));
-        served()
+        self.change_charge(order, index, |charge| charge.stop(stop));
+        no_seats()
     }
 }

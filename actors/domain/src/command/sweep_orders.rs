@@ -1,7 +1,8 @@
-//! `SweepOrders`: the next piece of work that is too large for one command: refunds of a cancelled event, notices of a
-//! postponed one, reminders, groups that stayed too small. The sale keeps how far it has come, so any leader goes on.
+//! `SweepOrders`: runs the next batch of background work: refunds for a cancelled event, notifications for a postponed
+//! one, reminders, slow payments, the waiting list, and expired buying groups. Progress is stored in the sale, so a new
+//! leader continues it.
 
-use super::service::{Served, served};
+use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{EventStatus, LeaseStage, OutboxTopic, ReversalReason};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
@@ -10,71 +11,72 @@ use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::sale::Sale;
 
-/// The orders and the reminders of one command.
-const PIECE: u32 = 250;
+/// The most items of each kind that one command processes.
+const BATCH_MAX: u32 = 250;
 
 impl Sale {
-    pub(super) fn sweep_orders(&mut self, changes: &mut Vec<Change>) -> Served {
+    pub(super) fn sweep_orders(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
         self.changing = true;
-        let first = self.desk().swept;
-        let end = first.saturating_add(self.unswept().min(PIECE));
+        let first = self.after_sale_header().swept;
+        let end = first.saturating_add(self.unswept().min(BATCH_MAX));
         for number in (first..end).skip(planted(Bug::SweepSkipsOne).into()) {
             match self.nth_order(number) {
                 Some(order) if self.is_paid(order) => self.sweep(order, changes),
                 Some(order) => {
                     self.sweep_premium(order);
-                    if self.desk().fate == EventStatus::Cancelled {
+                    if self.after_sale_header().fate == EventStatus::Cancelled {
                         self.release_withheld(order);
                     }
                 }
                 None => {}
             }
         }
-        self.after_sale.desk.swept = end;
-        for _ in 0..PIECE {
+        self.after_sale.header.swept = end;
+        for _ in 0..BATCH_MAX {
             if self.has_reminders_at(self.now_ms) {
-                let number = self.desk().reminded;
+                let number = self.after_sale_header().reminded;
                 self.after_sale
-                    .tell(self.level, self.now_ms, number, OutboxTopic::Reminder);
-                self.after_sale.desk.reminded = number.saturating_add(1);
+                    .notify(self.level, self.now_ms, number, OutboxTopic::Reminder);
+                self.after_sale.header.reminded = number.saturating_add(1);
             }
         }
-        self.sweep_slow_payments(PIECE, changes);
+        self.sweep_slow_payments(BATCH_MAX, changes);
         self.notify_waitlist();
-        self.let_groups_go(PIECE, changes);
-        served()
+        self.expire_groups(BATCH_MAX, changes);
+        no_seats()
     }
 
-    /// Refunds the premium of a resold ticket that has moved on since, so that a cancellation undoes a whole chain of resales.
+    /// Refunds the resale premium of an order that has already ended, so that cancelling the event undoes a whole chain
+    /// of resales.
     fn sweep_premium(&mut self, order: OrderId) {
         let premium = self.premium(order);
         if self.has(Feature::ResalePremiums)
-            && self.desk().fate == EventStatus::Cancelled
+            && self.after_sale_header().fate == EventStatus::Cancelled
             && premium > 0
         {
-            let mut reversing = self.begin_reversal(order, ReversalReason::Imposed);
-            reversing.repay_premium(premium);
-            self.reverse(reversing);
+            let mut reversal = self.begin_reversal(order, ReversalReason::Imposed);
+            reversal.repay_premium(premium);
+            self.reverse(reversal);
             self.post(Cause::Return, order);
         }
     }
 
     fn sweep(&mut self, order: OrderId, changes: &mut Vec<Change>) {
-        if self.desk().fate != EventStatus::Cancelled {
+        if self.after_sale_header().fate != EventStatus::Cancelled {
             self.notify_recipients(order, |place| OutboxTopic::GiftMoved { place });
-            return self.tell(order, OutboxTopic::EventMoved);
+            return self.notify(order, OutboxTopic::EventMoved);
         }
         self.notify_recipients(order, |place| OutboxTopic::GiftCancelled { place });
-        self.tell(order, OutboxTopic::EventCancelled);
+        self.notify(order, OutboxTopic::EventCancelled);
         if self.check_unleased(order).is_err() {
             self.change_lease(order, |lease| lease.stage = LeaseStage::Forced);
             if self.has(Feature::UnsoldLeaseTickets) {
-                // Unsold tickets leave first, because nobody is owed a refund for them.
+                // Unsold tickets are removed first, because nobody is owed a refund for them.
                 let _freed = self.close_lease(order, LeaseStage::Forced, changes);
             }
         }
-        if let Ok(leaving) = self.check_take_back(order, &[]) {
-            self.refund(leaving, changes);
+        if let Ok(plan) = self.check_take_back(order, &[]) {
+            self.refund(plan, changes);
         }
     }
 }

@@ -5,7 +5,7 @@
 //!
 //! - the fields of its `Service` variant, in their stored order. A place is a ticket's index in its order.
 //! - optionally, fields added after its release, each with a number and a feature: `[1 note: String => ScanNotes]`.
-//! - `seasons`: the check that keeps it away from season tickets; see `season::guard`.
+//! - `seasons`: the check that rejects it if it conflicts with a season ticket; see `season::guard`.
 //! - `apply`: the call that carries it out.
 //!
 //! Released numbers and fields never change. Rows without `=>` are the variants of `Command`, which
@@ -13,7 +13,7 @@
 
 use std::sync::Arc;
 
-use super::service::Served;
+use super::service::SeatsResult;
 use super::{
     About, AskedBy, Attempts, CounterCart, CounterExchange, CounterRefund, Delivery, Load,
     MakeDeal, PaymentNote, PaymentReference, RebookStep, Request, Resolution, Retry, Seats,
@@ -45,9 +45,9 @@ commands! {
     3 ReleaseHold "release_hold" Partner Frees Remembered Other 1;
     4 ConfirmHold "confirm_hold" Partner Neither Remembered Checkout 1;
     5 CancelOrder "cancel_order" Partner Frees Remembered Other 1;
-    // `PlaceHold` of a buyer whose pass was checked by the node that made the record.
+    // `PlaceHold` with a waiting-room pass, which the submitting node has verified.
     6 PlaceHoldWithPass "place_hold" Partner Takes Remembered Hold 1;
-    // `PlaceHold` behind what a token of the partner's own waiting room says.
+    // `PlaceHold` with the claims of a token from the partner's own waiting room.
     7 PlaceHoldWithToken "place_hold" Partner Takes Remembered Hold 1;
     8 ReleaseSeats "release_seats" Partner Frees Remembered Other 2;
     9 ReissueTicket "reissue_ticket" Partner Neither Remembered Other 2;
@@ -55,21 +55,21 @@ commands! {
     11 ReturnTickets "return_tickets" Partner Frees Remembered Other 2 =>
         { order: OrderId, places: Vec<u16>, refund_least: i64 }
         seasons: sale.check_returnable_alone(*order, partner, sale.now_ms),
-        apply: sale.return_tickets(partner, (*order, places), *refund_least, changes);
+        apply: sale.return_tickets(partner, *order, places, *refund_least, changes);
     12 MakeDeal "make_deal" Partner Frees Remembered Other 2 =>
         { ask: MakeDeal }
-        seasons: sale.check_deal_beside_seasons(ask, partner), apply: sale.make_deal(request, ask, changes);
+        seasons: sale.guard_deal(ask, partner), apply: sale.make_deal(request, ask, changes);
     13 GiveTicket "give_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>> }
-        // A transfer would have been a reason to refuse the cancellation that is under way.
+        // A transfer could invalidate a pending season cancellation that this event has already agreed to.
         seasons: sale.check_unpinned_order(*order), apply: sale.give_ticket(partner, (*order, *place), holder.as_ref());
     14 OfferTicket "offer_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, price: Option<i64> }
-        seasons: sale.check_single(*order, partner), apply: sale.offer_ticket(partner, (*order, *place), *price);
+        seasons: sale.check_standalone(*order, partner), apply: sale.offer_ticket(partner, (*order, *place), *price);
     15 DescribeTicket "describe_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>>, medium: Option<String>, by_staff: bool }
         seasons: Ok(()),
-        apply: sale.describe_sent_ticket((partner, *by_staff), (*order, *place), holder.as_ref(), medium.as_ref());
+        apply: sale.describe_and_resend((partner, *by_staff), (*order, *place), holder.as_ref(), medium.as_ref());
     16 DescribeOrder "describe_order" Partner Neither Remembered Other 2 =>
         { order: OrderId, contact: Option<Arc<Envelope>>, referral: String }
         seasons: Ok(()), apply: sale.describe_order(partner, *order, contact.as_ref(), referral);
@@ -96,7 +96,7 @@ commands! {
     45 BlockSeatsFor "block_seats_for" Operator Neither Remembered Other 2;
     46 UnblockPurpose "unblock_purpose" Operator Frees Remembered Other 2;
     47 SetNote "set_note" Operator Neither Remembered Other 2;
-    // `RemoveVisitor` of a partner that is named.
+    // `RemoveVisitor` with an explicit partner.
     48 RemoveVisitorOf "remove_visitor" Operator Neither Remembered Other 2;
     49 SetPrices "set_prices" Operator Frees Remembered Other 2;
     // Sent by the node that issues the event's first ticket.
@@ -106,7 +106,7 @@ commands! {
     61 LeaveRoom "leave_room" Partner Neither Repeated Other 1;
     62 ReleaseVisitors "release_visitors" Leader Neither Repeated Other 1;
     63 ExpireHolds "expire_holds" Leader Frees Repeated Other 1;
-    // Sent by any node when a payment provider tells it something.
+    // Sent by any node that receives an update from a payment provider.
     64 RecordCharge "record_charge" Provider Neither Repeated Checkout 2;
     65 RecordRefund "record_refund" Provider Frees Repeated Other 2;
     66 ClosePayment "close_payment" Provider Neither Repeated Other 2;
@@ -123,7 +123,7 @@ commands! {
         seasons: Ok(()), apply: sale.postpone_event(*starts_at_ms, *answer_until_ms);
     74 LeaseSeats "lease_seats" Operator Neither Remembered Other 2 =>
         { order: OrderId, seats: Vec<SeatRun>, until_ms: u64 }
-        seasons: sale.check_unclaimed(*order), apply: sale.lease_seats(request, (*order, seats), *until_ms, changes);
+        seasons: sale.check_unclaimed(*order), apply: sale.lease_seats(request, *order, seats, *until_ms, changes);
     75 ReportLease "report_lease" Operator Frees Repeated Other 2 =>
         { order: OrderId, sold: Vec<u16>, is_last: bool }
         seasons: Ok(()), apply: sale.report_lease(*order, sold, *is_last, changes);
@@ -158,27 +158,27 @@ commands! {
         seasons: Ok(()), apply: sale.sweep_orders(changes);
     86 BuySeason "buy_season" Partner Neither Remembered Checkout 2 =>
         { hold: HoldId, order: OrderId, events: Vec<SaleId>, payment: PaymentReference }
-        seasons: Ok(()), apply: sale.buy_season(partner, (*hold, *order), events, payment, changes);
+        seasons: Ok(()), apply: sale.buy_season(partner, *hold, *order, events, payment, changes);
     87 CancelSeason "cancel_season" Partner Neither Remembered Other 2 =>
         { order: OrderId }
         seasons: Ok(()), apply: sale.cancel_season(partner, *order);
     // Sent by the leader of a season ticket's first event, to that event and to the others.
     88 PinSeason "pin_season" Leader Neither Repeated Other 2 =>
         { order: OrderId, round: u32, terms: Terms, seats: Vec<SeatRun>, paid: Option<(SaleId, Money)> }
-        seasons: Ok(()), apply: sale.pin_season((*order, *round), terms, (seats, *paid), changes);
+        seasons: Ok(()), apply: sale.pin_season(*order, *round, terms, seats, *paid, changes);
     89 DecideSeason "decide_season" Leader Frees Repeated Other 2 =>
         { order: OrderId, round: u32, refusal: Option<Refusal> }
-        seasons: Ok(()), apply: sale.decide_season((*order, *round), *refusal, changes);
+        seasons: Ok(()), apply: sale.decide_season(*order, *round, *refusal, changes);
     90 SettleSeason "settle_season" Leader Frees Repeated Other 2 =>
         { order: OrderId, round: u32, terms: Terms, is_agreed: bool }
-        seasons: Ok(()), apply: sale.settle_season((*order, *round), terms, *is_agreed, changes);
+        seasons: Ok(()), apply: sale.settle_season(*order, *round, terms, *is_agreed, changes);
     91 FinishSeason "finish_season" Leader Frees Repeated Other 2 =>
         { order: OrderId, round: u32 }
         seasons: Ok(()), apply: sale.finish_season(*order, *round, changes);
     92 PaySeason "pay_season" Partner Neither Remembered Checkout 2 =>
         { hold: HoldId, order: OrderId, parts: Vec<(SaleId, i64)>, provider: Word }
-        seasons: Ok(()), apply: sale.pay_season(partner, (*hold, *order), parts, *provider);
-    // Sent by the leader of an event whose part of a season ticket has gone back, to the first event and to its own.
+        seasons: Ok(()), apply: sale.pay_season(partner, *hold, *order, parts, *provider);
+    // Sent by the leader of an event whose part of a season ticket was returned, to the first event and to its own.
     93 RefundShare "refund_share" Leader Neither Repeated Other 2 =>
         { order: OrderId, event: SaleId, left: i64 }
         seasons: Ok(()), apply: sale.refund_share(*order, *event, *left);
@@ -232,10 +232,10 @@ commands! {
             /// Replaces the secret of the test tickets.
             secret: [u8; 32],
         }
-        seasons: sale.check_seasons_at_rest(), apply: sale.leave_test_mode(request, *secret, changes);
+        seasons: sale.check_seasons_idle(), apply: sale.leave_test_mode(request, *secret, changes);
     108 ReserveHold "reserve_hold" Operator Frees Remembered Other 3 =>
         { hold: HoldId, until_ms: u64, contact: Arc<Envelope> }
-        seasons: Ok(()), apply: sale.reserve_hold(partner, (*hold, *until_ms), contact, changes);
+        seasons: Ok(()), apply: sale.reserve_hold(partner, *hold, *until_ms, contact, changes);
     109 SellAtCounter "sell_at_counter" Operator Neither Remembered Other 3 =>
         {
             hold: HoldId,
@@ -264,7 +264,7 @@ commands! {
         seasons: Ok(()), apply: sale.set_room_options(*high_demand, message.as_deref(), *alias_secret, changes);
     113 JoinWithNames "join_with_names" Partner Neither Repeated Join 3 =>
         { visitor: VisitorId, class: u8, holders: Vec<Arc<Envelope>> }
-        seasons: Ok(()), apply: sale.join_with_names(request, (*visitor, *class), holders);
+        seasons: Ok(()), apply: sale.join_with_names(request, *visitor, *class, holders);
     114 JoinWaitlist "join_waitlist" Partner Neither Repeated Other 3 =>
         { contact: Arc<Envelope>, party: u8 }
         seasons: Ok(()), apply: sale.join_waitlist(request, contact, *party);
@@ -282,7 +282,7 @@ commands! {
             group: u64,
         }
         seasons: sale.check_unclaimed(*order),
-        apply: sale.describe_checkout(partner, (*order, *hold), contact.as_ref(), holders, *group);
+        apply: sale.describe_checkout(partner, *order, *hold, contact.as_ref(), holders, *group);
     // `GiveTicket` with the contact of the recipient.
     118 SendTicket "send_ticket" Partner Neither Remembered Other 3 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>>, recipient: Arc<Envelope> }
@@ -327,27 +327,27 @@ commands! {
         seasons: Ok(()), apply: sale.check_out(tickets);
     160 RefundAtCounter "refund_at_counter" Operator Frees Remembered Other 3 =>
         { ask: Box<CounterRefund> }
-        // Its quote needs the same checks, so it makes them itself.
+        // The command runs the season checks itself, because its quote needs them too.
         seasons: Ok(()), apply: sale.refund_at_counter(ask, changes);
     161 ExchangeAtCounter "exchange_at_counter" Operator Frees Remembered Other 3 =>
         { ask: Box<CounterExchange> }
         seasons: sale.check_unclaimed(ask.new_order), apply: sale.exchange_at_counter(ask, changes);
     162 Rebook "rebook" Operator Frees Repeated Other 3 =>
         { step: Box<RebookStep> }
-        // Its quote needs the same checks, so it makes them itself.
+        // The command runs the season checks itself, because its quote needs them too.
         seasons: Ok(()), apply: sale.rebook(partner, step, changes);
     170 NotePayment "note_payment" Provider Neither Repeated Other 3 =>
         { order: OrderId, provider: Word, note: PaymentNote }
-        seasons: Ok(()), apply: sale.note_payment((*order, *provider), note, changes);
+        seasons: Ok(()), apply: sale.note_payment(*order, *provider, note, changes);
     171 RecordOutsideRefund "record_outside_refund" Provider Frees Repeated Other 3 =>
         { order: OrderId, charge: ChargeName, refund: OutsideRefund }
         seasons: Ok(()), apply: sale.record_outside_refund(*order, charge, refund, changes);
     172 StopRefund "stop_refund" Provider Neither Repeated Other 3 =>
         { order: OrderId, charge: ChargeName, number: u16, reason: String, request_id: String }
-        seasons: Ok(()), apply: sale.stop_refund((*order, charge, *number), [reason, request_id], false);
+        seasons: Ok(()), apply: sale.stop_refund(*order, charge, *number, reason, request_id, false);
     173 DelayRefund "delay_refund" Provider Neither Repeated Other 3 =>
         { order: OrderId, charge: ChargeName, number: u16, reason: String, request_id: String }
-        seasons: Ok(()), apply: sale.delay_refund((*order, charge, *number), [reason, request_id]);
+        seasons: Ok(()), apply: sale.delay_refund(*order, charge, *number, reason, request_id);
     174 RetryRefund "retry_refund" Operator Neither Remembered Other 3 =>
         { order: OrderId, charge: ChargeName }
         seasons: Ok(()), apply: sale.retry_refund(*order, charge);

@@ -1,30 +1,30 @@
-//! `TakeBack`: staff cancel tickets whatever the policy says, used ones too, and refund all that they cost.
+//! `TakeBack`: lets staff cancel tickets with a full refund, regardless of the policy and even if they were used.
 
-use super::service::Served;
+use super::service::SeatsResult;
 use crate::change::Change;
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
-use crate::sale::{Leaving, Rest, ReturnQuote, Sale};
+use crate::sale::{Removal, Repricing, ReturnQuote, Sale};
 
 impl Sale {
-    /// Works out what `TakeBack` would send back. No places: all tickets.
+    /// Returns the amount that `TakeBack` would refund. An empty `places` means all tickets.
     pub fn quote_take_back(&self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
         Ok(self.check_staff_refund(order, places)?.refund())
     }
 
-    /// A refund during a dispute might never be paid. Staff can void the tickets instead.
+    /// Rejects a disputed order, because its refund might never be paid. Staff can void the tickets instead.
     pub(super) fn check_staff_refund(
         &self,
         order: OrderId,
         places: &[u16],
-    ) -> Result<Leaving, Rejection> {
+    ) -> Result<Removal, Rejection> {
         self.check_credited(order)?;
-        let leaving = self.check_take_back(order, places)?;
+        let plan = self.check_take_back(order, places)?;
         if self.has(Feature::DisputeSettlement) && self.is_disputed(order) {
             return Err(Rejection::OrderDisputed);
         }
-        Ok(leaving)
+        Ok(plan)
     }
 
     /// Works like `quote_take_back`, and also returns what other orders of the purchase get back.
@@ -40,10 +40,10 @@ impl Sale {
         &self,
         order: OrderId,
         places: &[u16],
-    ) -> Result<Leaving, Rejection> {
+    ) -> Result<Removal, Rejection> {
         self.check_unleased(order)?;
-        let leaving = self.check_leaving(order, places, Rest::AsItIs)?;
-        Ok(self.with_released(self.with_premium(leaving)))
+        let plan = self.check_removal(order, places, Repricing::Keep)?;
+        Ok(self.with_released(self.with_premium(plan)))
     }
 
     pub(super) fn take_back_tickets(
@@ -51,8 +51,8 @@ impl Sale {
         order: OrderId,
         places: &[u16],
         changes: &mut Vec<Change>,
-    ) -> Served {
-        let leaving = self.check_staff_refund(order, places)?;
-        Ok(self.refund(leaving, changes))
+    ) -> SeatsResult {
+        let plan = self.check_staff_refund(order, places)?;
+        Ok(self.refund(plan, changes))
     }
 }

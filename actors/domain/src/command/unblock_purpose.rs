@@ -1,7 +1,7 @@
-//! `UnblockPurpose`: all seats that are kept for a purpose are on sale again. None any more is done already.
+//! `UnblockPurpose`: puts all seats that are blocked for a purpose back on sale. It succeeds even if there are none.
 
 use crate::change::{Change, SeatState};
-use crate::command::block_seats::listed;
+use crate::command::block_seats::response_runs;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -12,10 +12,10 @@ impl Sale {
         purpose: &str,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let found = self.seating.kept_for(purpose);
+        let found = self.seating.blocked_for(purpose);
         self.changing = true;
         let runs = self.seating.unblock(found);
-        self.tell_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
-        Ok(self.done(0, listed(&runs)))
+        self.emit_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
+        Ok(self.done(0, response_runs(&runs)))
     }
 }

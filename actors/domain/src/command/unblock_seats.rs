@@ -1,7 +1,7 @@
-//! `UnblockSeats`: blocked seats are on sale again. All of them or none.
+//! `UnblockSeats`: puts blocked seats back on sale, atomically.
 
 use crate::change::{Change, SeatState};
-use crate::command::block_seats::listed;
+use crate::command::block_seats::response_runs;
 use crate::ids::SeatRef;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
@@ -16,7 +16,7 @@ impl Sale {
         let found = self.seating.check_blocked(seats)?;
         self.changing = true;
         let runs = self.seating.unblock(found);
-        self.tell_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
-        Ok(self.done(0, listed(&runs)))
+        self.emit_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
+        Ok(self.done(0, response_runs(&runs)))
     }
 }

@@ -3,7 +3,7 @@
 //! The ticket remembers the scan's ID and gate, so an upload that is repeated or arrives later does not bring it back.
 
 use super::record_scan::SCANS_MAX;
-use super::service::{Served, at_most, served, short};
+use super::service::{SeatsResult, at_most, check_texts, no_seats};
 use crate::sale::Sale;
 use crate::ticket::TicketNumber;
 
@@ -12,29 +12,26 @@ impl Sale {
         &mut self,
         number: TicketNumber,
         scan: Option<&(u64, String)>,
-    ) -> Served {
+    ) -> SeatsResult {
         self.check_issued(number)?;
-        let mut record = self.stub(number).cloned().unwrap_or_default();
+        let mut record = self.ticket_record(number).cloned().unwrap_or_default();
         let last = record.last_scan().map(|last| (last.id, last.gate.clone()));
-        let Some(scan) = scan
-            .cloned()
-            .or(last)
-            .filter(|it| !record.undone.contains(it))
-        else {
-            return served();
+        let scan = scan.cloned().or(last);
+        let Some(scan) = scan.filter(|it| !record.undone.contains(it)) else {
+            return no_seats();
         };
-        short([&scan.1])?;
+        check_texts([&scan.1])?;
         at_most(record.undone.len().saturating_add(1), SCANS_MAX)?;
         let had_entered = record.has_entered();
         record.undo(scan);
         let is_unused_again = had_entered && !record.has_entered();
 
         self.changing = true;
-        let tally = &mut self.after_sale.desk.tally;
+        let tally = &mut self.after_sale.header.tally;
         tally.entered = tally.entered.saturating_sub(is_unused_again.into());
         self.after_sale
             .ticket_records
-            .change(number, |stored| *stored = record);
-        served()
+            .update(number, |stored| *stored = record);
+        no_seats()
     }
 }

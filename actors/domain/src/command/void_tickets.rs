@@ -1,6 +1,6 @@
 //! `VoidTickets`: staff cancel tickets without a refund.
 
-use super::service::Served;
+use super::service::SeatsResult;
 use crate::after_sale::ReversalReason;
 use crate::change::Change;
 use crate::ids::OrderId;
@@ -12,11 +12,11 @@ impl Sale {
         order: OrderId,
         places: &[u16],
         changes: &mut Vec<Change>,
-    ) -> Served {
+    ) -> SeatsResult {
         self.check_credited(order)?;
-        let mut leaving = self.check_take_back(order, places)?;
-        (leaving.for_tickets, leaving.for_fees, leaving.premium) = (0, 0, 0);
-        (leaving.released, leaving.of_kept) = (0, 0);
-        Ok(self.refund(leaving.because(ReversalReason::Voided), changes))
+        let mut plan = self.check_take_back(order, places)?;
+        (plan.ticket_refund, plan.fee_refund, plan.premium) = (0, 0, 0);
+        (plan.released, plan.released_refund) = (0, 0);
+        Ok(self.refund(plan.with_reason(ReversalReason::Voided), changes))
     }
 }

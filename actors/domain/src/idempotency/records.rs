@@ -4,7 +4,6 @@ use crate::ids::{IdempotencyKey, PartnerId};
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 
-/// A success the idempotency table remembers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RememberedSuccess {
     pub partner: PartnerId,
@@ -15,7 +14,6 @@ pub struct RememberedSuccess {
     pub done: Done,
 }
 
-/// A rejection the idempotency table remembers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RememberedRejection {
     pub partner: PartnerId,
@@ -24,10 +22,10 @@ pub struct RememberedRejection {
     pub rejection: Rejection,
 }
 
-/// Keys of the partner that are not newer than this may have been forgotten.
+/// The partner's keys with timestamps up to this one may have been evicted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Watermark {
     pub partner: PartnerId,
-    /// Unix milliseconds, as the key claims.
+    /// The timestamp in the key, in Unix milliseconds.
     pub made_at_ms: u64,
 }

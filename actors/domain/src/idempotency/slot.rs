@@ -1,4 +1,4 @@
-//! The slots of the table, packed: 64 bytes a success, 56 a rejection.
+//! The packed entries of the idempotency table: 64 bytes for a success, and 56 for a rejection.
 
 use super::{RememberedRejection, RememberedSuccess};
 use crate::digest::{hash_id, mix};
@@ -6,7 +6,7 @@ use crate::ids::{IdempotencyKey, PartnerId, Revision};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 
-/// Words of 32 bits, so that a key takes 20 bytes and leaves no padding behind it.
+/// A partner's idempotency key. It uses 32-bit words, so that it takes 20 bytes without padding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Key {
     words: [u32; 4],
@@ -41,7 +41,7 @@ impl Key {
 #[derive(Clone, Debug)]
 pub(super) struct SuccessSlot {
     pub(super) key: Key,
-    /// The deadline of the outcome, after `at_ms`; 0 is none.
+    /// The outcome's deadline relative to `at_ms`, or 0 if it has none.
     ttl_ms: u32,
     pub(super) request_hash: u64,
     pub(super) at_ms: u64,

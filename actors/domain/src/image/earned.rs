@@ -13,25 +13,25 @@ use crate::venue::{SectionPlan, Venue};
 pub struct Earned {
     pub category: u16,
     pub channel: ChannelId,
-    /// Place of the type in the list by which the order was priced.
+    /// The index of the ticket type in the order's price list.
     pub kind: u16,
     pub list_version: u32,
     pub tickets: u32,
-    /// After all rules, without fees.
+    /// The amount after discounts and surcharges, without fees.
     pub amount: i64,
 }
 
 /// Amounts in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Earnings {
-    /// Sorted by category, channel, list and type, each once.
+    /// One entry for each category, channel, list version and type, sorted in that order.
     pub earned: Vec<Earned>,
     pub orders: u32,
     /// Orders that were placed before there was a price list.
     pub without_price: u32,
-    /// Sum that buyers paid, with fees and taxes.
+    /// The sum that buyers paid, including fees and taxes.
     pub total: i64,
-    /// Within the total.
+    /// The tax included in `total`.
     pub tax: i64,
 }
 
@@ -44,15 +44,13 @@ impl SaleImage {
         let categories = categories(&self.venue);
         let category = |place: SeatRef| {
             let section = categories.get(usize::from(place.section));
-            let known = section.and_then(|section| section.get(place.seat as usize));
-            known.copied().unwrap_or(0)
+            let found = section.and_then(|section| section.get(place.seat as usize));
+            found.copied().unwrap_or(0)
         };
         let state = prices.state();
         let (lists, prices) = (state.lists, state.of_orders);
-        let after_sale = self
-            .after_sale
-            .iter()
-            .filter(|_| Feature::NetOrderPrices.is_active_at(self.level));
+        let is_net = Feature::NetOrderPrices.is_active_at(self.level);
+        let after_sale = self.after_sale.iter().filter(|_| is_net);
         let cases: BTreeMap<_, _> = after_sale.flat_map(|image| image.cases()).collect();
         for case in cases.values().filter(|case| case.withheld() > 0) {
             earnings.total = earnings.total.saturating_add(case.withheld());
@@ -71,11 +69,11 @@ impl SaleImage {
             let Some((_, price)) = prices.get(at) else {
                 continue;
             };
-            let Some(known) = lists.get((price.version as usize).wrapping_sub(1)) else {
+            let Some(version) = lists.get((price.version as usize).wrapping_sub(1)) else {
                 continue;
             };
             let paid = cases.get(&order.id).and_then(|case| case.paid(false));
-            let price = known.list.net_price(price, paid, order.channel);
+            let price = version.list.net_price(price, paid, order.channel);
             earnings.total = earnings.total.saturating_add(price.total);
             earnings.tax = earnings.tax.saturating_add(price.tax);
             let heads = self.seating.heads(&order.seats);
@@ -100,13 +98,13 @@ impl SaleImage {
                 });
             }
         }
-        let of = |one: &Earned| (one.category, one.channel, one.list_version, one.kind);
-        earned.sort_unstable_by_key(of);
-        for together in earned.chunk_by(|a, b| of(a) == of(b)) {
-            if let Some(first) = together.first() {
-                let amounts = together.iter().map(|one| one.amount);
+        let key = |it: &Earned| (it.category, it.channel, it.list_version, it.kind);
+        earned.sort_unstable_by_key(key);
+        for group in earned.chunk_by(|a, b| key(a) == key(b)) {
+            if let Some(first) = group.first() {
+                let amounts = group.iter().map(|it| it.amount);
                 earnings.earned.push(Earned {
-                    tickets: together.len() as u32,
+                    tickets: group.len() as u32,
                     amount: amounts.fold(0, i64::saturating_add),
                     ..*first
                 });
@@ -116,14 +114,14 @@ impl SaleImage {
     }
 }
 
-/// The categories of all seats by section; of a section without seats its own.
+/// Returns the category of every seat, by section. A general-admission section has a single entry.
 fn categories(venue: &Venue) -> Vec<Vec<u16>> {
-    let of_section = |section: &SectionPlan| match section {
+    let in_section = |section: &SectionPlan| match section {
         SectionPlan::General { category, .. } => vec![*category],
         SectionPlan::Seated { rows, .. } => {
             let seats = rows.iter().flat_map(|row| &row.seats);
             seats.map(|seat| seat.category).collect()
         }
     };
-    venue.sections.iter().map(of_section).collect()
+    venue.sections.iter().map(in_section).collect()
 }

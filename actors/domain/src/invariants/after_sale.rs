@@ -12,71 +12,71 @@ use crate::violation::Claim;
 
 impl Sale {
     pub(crate) fn check_after_sale(&self, claim: &mut Claim<'_>) {
-        let mut refute = |invariant, found: Option<String>| {
-            claim(invariant, found.is_none(), found.unwrap_or_default());
+        let mut check = |invariant, violation: Option<String>| {
+            claim(
+                invariant,
+                violation.is_none(),
+                violation.unwrap_or_default(),
+            );
         };
-        let uneven = self.books().postings().find(|posting| !posting.is_even());
-        refute(
+        let unbalanced = self
+            .ledger()
+            .postings()
+            .find(|posting| !posting.is_balanced());
+        check(
             "each posting sums to zero",
-            uneven.map(|posting| format!("{posting:?}")),
+            unbalanced.map(|posting| format!("{posting:?}")),
         );
-        refute(
+        check(
             "the providers' accounts are what the payments say",
-            self.stray_cash(),
+            self.provider_mismatch(),
         );
-        refute("no more can go back than was taken", self.overdrawn());
-        refute(
+        check("no more can go back than was taken", self.overdrawn());
+        check(
             "the vouchers' account is what is left on them",
-            self.stray_vouchers(),
+            self.voucher_mismatch(),
         );
-        let mut stubs = self.after_sale.ticket_records.all();
-        let ghost = stubs.find(|(number, stub)| {
-            (stub.offer.is_some() || !stub.medium.is_empty()) && self.ticket(*number).is_err()
+        let records = &self.after_sale.ticket_records;
+        let invalid = records.all().find(|(number, record)| {
+            (record.offer.is_some() || !record.medium.is_empty()) && self.ticket(*number).is_err()
         });
-        refute(
+        check(
             "only a good ticket is on offer or has a medium",
-            ghost.map(|ghost| format!("{ghost:?}")),
+            invalid.map(|ticket| format!("{ticket:?}")),
         );
-        let entered = self
-            .after_sale
-            .ticket_records
-            .all()
-            .filter(|(_, stub)| stub.has_entered())
-            .count();
-        let is_miscounted = entered != self.desk().tally.entered as usize;
-        refute(
+        let entered = records.all().filter(|(_, it)| it.has_entered()).count();
+        let is_miscounted = entered != self.after_sale_header().tally.entered as usize;
+        check(
             "tickets that entered are counted",
             is_miscounted.then(|| entered.to_string()),
         );
     }
 
-    /// Takes every payment and transfer out of a copy of the books, and names what is left on the providers' accounts.
-    fn stray_cash(&self) -> Option<String> {
-        let mut ledger = self.books().clone();
+    /// Reverses every payment and transfer in a copy of the ledger, and describes any balance left on a provider's
+    /// account.
+    fn provider_mismatch(&self) -> Option<String> {
+        let mut ledger = self.ledger().clone();
         for payment in self.all_payments() {
             ledger.draft_cash(payment, -1);
         }
-        let transfers = self
-            .books()
-            .postings()
-            .filter(|posting| posting.cause == Cause::Transfer);
+        let postings = self.ledger().postings();
+        let transfers = postings.filter(|posting| posting.cause == Cause::Transfer);
         for leg in transfers.flat_map(|posting| posting.legs.iter()) {
             ledger.draft(leg.account, leg.currency, leg.amount.saturating_neg());
         }
         ledger.post(0, Cause::Transfer, OrderId(0));
-        let stray = ledger
-            .balances()
-            .find(|leg| leg.account.provider().is_some());
-        stray.map(|leg| format!("{leg:?}"))
+        let leftover = ledger.balances().find(|it| it.account.provider().is_some());
+        leftover.map(|leg| format!("{leg:?}"))
     }
 
+    /// Describes an order whose funds exceed its price, or a payment that funds more than it has left.
     fn overdrawn(&self) -> Option<String> {
         let mut claimed: BTreeMap<OrderId, i64> = BTreeMap::new();
-        for (id, bill) in self.orders.bills() {
+        for (id, record) in self.orders.records() {
             let funds = self.funds(id);
             let priced = self
                 .price_of_order(id)
-                .filter(|_| bill.state == OrderState::Paid);
+                .filter(|_| record.state == OrderState::Paid);
             if sum(funds.iter().map(|fund| fund.amount))
                 > priced.map_or(0, |priced| priced.price.total)
             {
@@ -84,13 +84,11 @@ impl Sale {
             }
             let money = self.recorded_money(id).into_iter();
             let others = money.flat_map(|it| {
-                it.kept
-                    .iter()
-                    .copied()
-                    .chain(it.premium.map(|premium| premium.fund))
+                let premium = it.premium.map(|premium| premium.fund);
+                it.kept.iter().copied().chain(premium)
             });
             for fund in others
-                .filter(|fund| !self.is_lost(fund.source))
+                .filter(|it| !self.has_lost_dispute(it.source))
                 .chain(funds)
             {
                 if let Source::Payment { order } = fund.source {
@@ -100,18 +98,16 @@ impl Sale {
             }
         }
         let mut payments = self.all_payments();
-        let short = payments
+        let overdrawn = payments
             .find(|payment| payment.left() < claimed.get(&payment.order).copied().unwrap_or(0));
-        short.map(|payment| format!("{payment:?}"))
+        overdrawn.map(|payment| format!("{payment:?}"))
     }
 
-    fn stray_vouchers(&self) -> Option<String> {
+    fn voucher_mismatch(&self) -> Option<String> {
         let left = || self.after_sale.vouchers.iter().copied();
-        let booked = self
-            .books()
-            .balances()
-            .filter(|leg| leg.account == Account::Vouchers);
-        let stray = sum(left().chain(booked.map(|leg| leg.amount)));
-        (stray != 0 || left().any(|left| left < 0)).then(|| stray.to_string())
+        let balances = self.ledger().balances();
+        let booked = balances.filter(|leg| leg.account == Account::Vouchers);
+        let difference = sum(left().chain(booked.map(|leg| leg.amount)));
+        (difference != 0 || left().any(|left| left < 0)).then(|| difference.to_string())
     }
 }

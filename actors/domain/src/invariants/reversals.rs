@@ -1,4 +1,4 @@
-//! The invariants of reversals, from log level 3 on.
+//! Checks that reversals (returns and refunds) keep orders, invoices and the ledger consistent, from log level 3 on.
 
 use crate::after_sale::{Fund, Invoice};
 use crate::features::Feature;
@@ -13,27 +13,24 @@ impl Sale {
         if !self.has(Feature::Reversals) || self.orders.prices().is_none() {
             return;
         }
-        let orders = || self.orders.bills().map(|(order, _)| order);
+        let orders = || self.orders.records().map(|(order, _)| order);
         for order in orders() {
-            if let Some(invariant) = self.broken_by(order) {
-                claim(
-                    invariant,
-                    false,
-                    format!("{order:?} {:?}", self.case(order)),
-                );
+            if let Some(invariant) = self.violated_invariant(order) {
+                let detail = format!("{order:?} {:?}", self.case(order));
+                claim(invariant, false, detail);
             }
         }
         if !orders().any(|order| self.lost_tickets_at_level_2(order)) {
-            let stray = self.stray_shares();
+            let difference = self.share_mismatch();
             claim(
                 "the ledger has the shares of its orders",
-                stray == Posted::default(),
-                format!("{stray:?}"),
+                difference == Posted::default(),
+                format!("{difference:?}"),
             );
         }
     }
 
-    fn broken_by(&self, order: OrderId) -> Option<&'static str> {
+    fn violated_invariant(&self, order: OrderId) -> Option<&'static str> {
         let funds = Fund::total(&self.case(order)?.funds);
         if self.is_paid(order) && self.price_of_order(order)?.price.total > funds {
             return Some("no price is above what was paid");
@@ -65,26 +62,20 @@ impl Sale {
     }
 
     /// Returns the difference between orders and postings. The organiser is left out, because it also bears lost disputes.
-    fn stray_shares(&self) -> Posted {
-        let postings = self
-            .books()
-            .postings()
-            .filter(|it| it.cause != Cause::Transfer);
+    fn share_mismatch(&self) -> Posted {
+        let postings = self.ledger().postings();
         let mut amounts: Vec<_> = postings
+            .filter(|it| it.cause != Cause::Transfer)
             .flat_map(|it| it.legs.iter())
             .map(|leg| (leg.account, leg.amount))
             .collect();
-        for (order, bill) in self.orders.bills() {
-            let (money, partner) = (self.money_of(order), bill.partner);
+        for (order, record) in self.orders.records() {
+            let (money, partner) = (self.money_of(order), record.partner);
             let collected = sum(self.at_partner(order).into_iter().map(|(_, amount)| amount));
-            amounts.extend(
-                money
-                    .posted
-                    .credits()
-                    .chain(money.posted_for_kept.credits()),
-            );
+            amounts.extend(money.posted.credits());
+            amounts.extend(money.posted_for_kept.credits());
             if let Some(imported) = self.case(order).and_then(|case| case.imported.as_deref()) {
-                amounts.extend(Posted::default().less(imported).credits());
+                amounts.extend(Posted::default().minus(imported).credits());
             }
             amounts.push((Account::Partner { partner }, collected.wrapping_neg()));
         }

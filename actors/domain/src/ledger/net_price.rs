@@ -1,4 +1,4 @@
-//! The price of tickets for which less is paid than the price list asks, after a lost discount or a goodwill refund.
+//! Scales a price down to the money that still pays for it, after a lost discount or a goodwill refund.
 
 use std::sync::Arc;
 
@@ -36,30 +36,26 @@ impl List {
         while low < high {
             let amount = i64::midpoint(low, high);
             let mut tickets = price.tickets.clone();
+            let underpaid = whole.saturating_sub(others);
             for (is_underpaid, amount, whole) in [
                 (false, amount.min(others), others),
-                (
-                    true,
-                    amount.saturating_sub(others).max(0),
-                    whole.saturating_sub(others),
-                ),
+                (true, amount.saturating_sub(others).max(0), underpaid),
             ] {
-                let (mut seen, mut given) = (0_i64, 0);
-                for paid in tickets
-                    .iter_mut()
-                    .filter(|paid| paid.marks.is_underpaid == is_underpaid)
-                {
-                    seen = seen.saturating_add(paid.price);
-                    let due = self.chargeable(part_of(amount, seen, whole));
-                    (paid.price, given) = (due.saturating_sub(given), due);
+                // Rounding the running total keeps rounding errors from adding up.
+                let (mut running, mut assigned) = (0_i64, 0);
+                let group = tickets.iter_mut();
+                for paid in group.filter(|paid| paid.marks.is_underpaid == is_underpaid) {
+                    running = running.saturating_add(paid.price);
+                    let due = self.chargeable(part_of(amount, running, whole));
+                    (paid.price, assigned) = (due.saturating_sub(assigned), due);
                 }
             }
-            let mut tried = self.price_plainly(price.version, price.at_ms, tickets);
+            let mut guess = self.price_plainly(price.version, price.at_ms, tickets);
             if !is_waived {
-                self.add_up(&mut tried, channel);
+                self.add_up(&mut guess, channel);
             }
-            if tried.total >= funds {
-                (best.tickets, best.tax, best.total) = (tried.tickets, tried.tax, tried.total);
+            if guess.total >= funds {
+                (best.tickets, best.tax, best.total) = (guess.tickets, guess.tax, guess.total);
                 high = amount;
             } else {
                 low = amount.saturating_add(1);

@@ -1,4 +1,4 @@
-//! What an order has credited to the accounts that share its price. A reversal debits these amounts.
+//! The amounts that an order has credited to each account that shares its price. A refund debits the same accounts.
 
 use super::Account;
 use crate::price::{part_of, sum};
@@ -35,7 +35,7 @@ impl Posted {
         self.credits().chain(other.credits()).collect()
     }
 
-    pub(crate) fn less(&self, other: &Posted) -> Posted {
+    pub(crate) fn minus(&self, other: &Posted) -> Posted {
         let debits = other
             .credits()
             .map(|(account, amount)| (account, amount.wrapping_neg()));

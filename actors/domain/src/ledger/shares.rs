@@ -1,4 +1,4 @@
-//! The shares of a price: tax office, partners, platform, and the organiser, who takes the odd cent.
+//! Splits a price among tax, partners, the platform and the organiser, who absorbs rounding differences.
 
 use std::sync::Arc;
 
@@ -16,14 +16,14 @@ pub(crate) struct Parties<'a> {
     pub(crate) referral: &'a str,
 }
 
-/// An amount, and the accounts that get something of it beside the one that takes the rest.
+/// An amount and the parts of it that go to specific accounts. The remainder goes to an account that the caller names.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Split {
     pub(crate) whole: i64,
     parts: Vec<(Account, i64)>,
 }
 
-/// Tickets and fees are apart, because a return may give back one and keep the other.
+/// Tickets and fees are split separately, because a return may refund one and retain the other.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Shares {
     pub(crate) tickets: Split,
@@ -32,22 +32,20 @@ pub(crate) struct Shares {
 
 impl Split {
     fn add(&mut self, account: Account, amount: i64) {
-        match self.parts.iter_mut().find(|(known, _)| *known == account) {
-            Some((_, known)) => *known = known.wrapping_add(amount),
+        match self.parts.iter_mut().find(|(it, _)| *it == account) {
+            Some((_, part)) => *part = part.wrapping_add(amount),
             None if amount != 0 => self.parts.push((account, amount)),
             None => {}
         }
     }
 
-    /// Adds the tax of each rate in a list of amounts with their rates, times `sign`.
+    /// Adds the tax on (amount, rate) pairs, grouped by rate and multiplied by `sign`.
     fn add_taxes(&mut self, list: &List, mut taxed: Vec<(i64, u32)>, sign: i64) {
         taxed.sort_unstable_by_key(|(_, rate)| *rate);
-        for alike in taxed.chunk_by(|a, b| a.1 == b.1) {
-            let rate_ppm = alike.first().map_or(0, |(_, rate)| *rate);
-            self.add(
-                Account::Tax { rate_ppm },
-                list.tax(alike).wrapping_mul(sign),
-            );
+        for group in taxed.chunk_by(|a, b| a.1 == b.1) {
+            let rate_ppm = group.first().map_or(0, |(_, rate)| *rate);
+            let tax = list.tax(group).wrapping_mul(sign);
+            self.add(Account::Tax { rate_ppm }, tax);
         }
     }
 
@@ -63,9 +61,8 @@ impl Split {
     }
 
     fn credits(&self, rest: Account) -> impl Iterator<Item = (Account, i64)> {
-        let left = self
-            .whole
-            .wrapping_sub(sum(self.parts.iter().map(|(_, part)| *part)));
+        let assigned = sum(self.parts.iter().map(|(_, part)| *part));
+        let left = self.whole.wrapping_sub(assigned);
         self.parts.iter().copied().chain([(rest, left)])
     }
 
@@ -76,7 +73,7 @@ impl Split {
         }
     }
 
-    /// Drafts `amount` of the whole in proportion: as credits with the sign -1, as debits with 1.
+    /// Drafts `amount`, divided in the same proportions as the whole. A `sign` of -1 credits, and 1 debits.
     fn draft(
         &self,
         ledger: &mut Ledger,
@@ -100,7 +97,12 @@ impl Split {
 
 impl Shares {
     /// Splits a price. `sections` has the section of each ticket.
-    pub(crate) fn of(price: &Price, list: &List, sections: &[u16], parties: Parties<'_>) -> Shares {
+    pub(crate) fn from_price(
+        price: &Price,
+        list: &List,
+        sections: &[u16],
+        parties: Parties<'_>,
+    ) -> Shares {
         let paid = list.taxed(price);
         let mut shares = Shares::default();
         shares.tickets.whole = list.gross(&paid);
@@ -108,8 +110,8 @@ impl Shares {
         let mut full = paid.clone();
         for off in &price.off {
             let rule = list.limits.get(usize::from(off.rule));
-            let is_meant = |id: &String| rule.is_some_and(|rule| rule.id.eq_ignore_ascii_case(id));
-            if parties.policy.platform_pays.iter().any(is_meant)
+            let is_rule = |id: &String| rule.is_some_and(|rule| rule.id.eq_ignore_ascii_case(id));
+            if parties.policy.platform_pays.iter().any(is_rule)
                 && let Some((amount, _)) = full.get_mut(usize::from(off.ticket))
             {
                 *amount = amount.wrapping_add(off.amount);
@@ -137,10 +139,10 @@ impl Shares {
         sections: &[u16],
         parties: Parties<'_>,
     ) {
-        let mut earn = |partner, of: &[(i64, u32)], share_ppm: u32, per_ticket: i64| {
-            let net = list.gross(of).wrapping_sub(list.tax(of));
+        let mut earn = |partner, items: &[(i64, u32)], share_ppm: u32, per_ticket: i64| {
+            let net = list.gross(items).wrapping_sub(list.tax(items));
             let share = part_of(net, share_ppm.into(), WHOLE_PPM.into());
-            let fixed = sum(of.iter().map(|(amount, _)| per_ticket.min(*amount)));
+            let fixed = sum(items.iter().map(|(amount, _)| per_ticket.min(*amount)));
             self.tickets
                 .add(Account::Partner { partner }, share.wrapping_add(fixed));
         };
@@ -153,12 +155,10 @@ impl Shares {
             earn(referral.partner, tickets, referral.share_ppm, 0);
         }
         for supplier in &parties.policy.suppliers {
-            let theirs = tickets
-                .iter()
-                .zip(sections)
-                .filter(|(_, section)| supplier.sections.contains(section));
-            let theirs: Vec<(i64, u32)> = theirs.map(|(ticket, _)| *ticket).collect();
-            earn(supplier.partner, &theirs, supplier.share_ppm, 0);
+            let located = tickets.iter().zip(sections);
+            let supplied = located.filter(|(_, section)| supplier.sections.contains(section));
+            let supplied: Vec<(i64, u32)> = supplied.map(|(ticket, _)| *ticket).collect();
+            earn(supplier.partner, &supplied, supplier.share_ppm, 0);
         }
     }
 
@@ -166,7 +166,7 @@ impl Shares {
         self.tickets.whole.wrapping_add(self.fees.whole)
     }
 
-    /// Returns the shares of so much of the tickets and of the fees.
+    /// Scales the shares to these amounts for tickets and fees.
     pub(crate) fn portion(&self, tickets: i64, fees: i64) -> Shares {
         Shares {
             tickets: self.tickets.portion(tickets),
@@ -182,22 +182,17 @@ impl Shares {
             .collect()
     }
 
-    pub(crate) fn less(mut self, other: &Shares) -> Shares {
+    pub(crate) fn minus(mut self, other: &Shares) -> Shares {
         self.tickets.subtract(&other.tickets);
         self.fees.subtract(&other.fees);
         self
     }
 
-    /// Drafts everybody's share as earned.
+    /// Drafts a credit for each share.
     pub(crate) fn credit(&self, ledger: &mut Ledger, currency: Currency) {
-        self.tickets.draft(
-            ledger,
-            (Account::Organiser, currency),
-            self.tickets.whole,
-            -1,
-        );
-        self.fees
-            .draft(ledger, (Account::FeeIncome, currency), self.fees.whole, -1);
+        let Shares { tickets, fees } = self;
+        tickets.draft(ledger, (Account::Organiser, currency), tickets.whole, -1);
+        fees.draft(ledger, (Account::FeeIncome, currency), fees.whole, -1);
     }
 
     /// Returns the legs of a sale whose money the partner has collected.
@@ -208,7 +203,7 @@ impl Shares {
         ledger.take_draft()
     }
 
-    /// Drafts so much of the tickets and of the fees as given back, by everybody in proportion.
+    /// Drafts a refund of these amounts for tickets and fees, debiting all parties in proportion.
     pub(crate) fn debit(&self, ledger: &mut Ledger, currency: Currency, tickets: i64, fees: i64) {
         self.tickets
             .draft(ledger, (Account::Organiser, currency), tickets, 1);
@@ -217,9 +212,9 @@ impl Shares {
     }
 }
 
-/// The shares of an order without referral and suppliers, with everything that they depend on.
+/// A cache entry: the shares of an order without a referral or suppliers, and all inputs that they depend on.
 #[derive(Clone, Debug)]
-pub(crate) struct KnownShares {
+pub(crate) struct CachedShares {
     pub(crate) price: Arc<Price>,
     pub(crate) policy: Arc<Policy>,
     pub(crate) seller: (PartnerId, ChannelId),
@@ -228,9 +223,9 @@ pub(crate) struct KnownShares {
     pub(crate) collected: Arc<[Leg]>,
 }
 
-impl KnownShares {
+impl CachedShares {
     #[inline]
-    pub(crate) fn are_of(
+    pub(crate) fn matches(
         &self,
         price: &Price,
         policy: &Arc<Policy>,

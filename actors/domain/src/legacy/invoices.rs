@@ -9,7 +9,7 @@ use crate::price::part_of;
 use crate::sale::{IssuedInvoice, Sale, apportion, with_tax};
 
 impl Sale {
-    /// Stores what is left of such an invoice, so that credit notes can refer to it.
+    /// Stores the balance of an order's level-2 invoice, so that credit notes can refer to it.
     pub(crate) fn carry_invoice_over(&mut self, order: OrderId) {
         if self.invoices(order).is_empty()
             && let Some(invoice) = self.level_2_remainder(order)
@@ -36,16 +36,12 @@ impl Sale {
 
     /// Returns an order's first request for an invoice, and the requests and returns after it, with their indexes.
     fn level_2_entries(&self, order: OrderId) -> impl Iterator<Item = (u32, OutboxTopic)> {
-        let number = self
-            .orders
-            .bill(order)
-            .map_or(u32::MAX, |bill| bill.sold.count());
-        let entries = self
-            .after_sale
-            .level_2_invoicing
-            .range((number, 0)..=(number, u32::MAX));
+        let record = self.orders.get(order);
+        let number = record.map_or(u32::MAX, |record| record.sold.index());
+        let entries = &self.after_sale.level_2_invoicing;
         entries
-            .filter_map(move |(_, index)| Some((*index, self.news(*index)?.what)))
+            .range((number, 0)..=(number, u32::MAX))
+            .filter_map(move |(_, index)| Some((*index, self.outbox_entry(*index)?.what)))
             .skip_while(|(_, topic)| !matches!(topic, OutboxTopic::Addressed { .. }))
     }
 
@@ -53,10 +49,8 @@ impl Sale {
         let order = self
             .nth_order(entry.subject)
             .filter(|_| entry.what.is_level_2_invoicing())?;
-        let is_first = self
-            .level_2_entries(order)
-            .position(|(at, _)| at == index)?
-            == 0;
+        let mut entries = self.level_2_entries(order);
+        let is_first = entries.position(|(at, _)| at == index)? == 0;
         let remainder = self.level_2_remainder(order)?;
         let credited = |topic| self.level_2_credit(order, &remainder.amounts, topic);
         let later = self.level_2_entries(order).filter(|(at, _)| *at > index);
@@ -119,11 +113,8 @@ impl Sale {
         let weights = rates.into_iter().map(|(rate_ppm, it)| (rate_ppm, it.gross));
         for (rate_ppm, gross) in apportion(amount.saturating_add(credit), weights) {
             let tax = part_of(gross, rate_ppm.into(), with_tax(rate_ppm));
-            amounts.push(
-                InvoiceItem::Unitemised,
-                rate_ppm,
-                TaxSubtotal { gross, tax },
-            );
+            let subtotal = TaxSubtotal { gross, tax };
+            amounts.push(InvoiceItem::Unitemised, rate_ppm, subtotal);
         }
         amounts
     }

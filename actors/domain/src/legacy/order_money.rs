@@ -7,7 +7,7 @@ use crate::price::sum;
 use crate::sale::Sale;
 
 impl Sale {
-    /// Corrects `money` by what returns at log level 2 posted and kept.
+    /// Adjusts `money` for the amounts that returns at log level 2 posted and retained.
     pub(crate) fn recover_level_2_money(&self, order: OrderId, money: &mut OrderMoney) {
         if self.has_money_history(order)
             && let Some(posted) = self.posted_in_ledger(order)
@@ -19,12 +19,13 @@ impl Sale {
                 && let Some(source) = self.sole_source(order, posted.total())
             {
                 money.kept = vec![Fund { source, amount }];
-                money.posted_for_kept = posted.less(&money.posted);
+                money.posted_for_kept = posted.minus(&money.posted);
             }
         }
     }
 
-    /// Only a payment through a provider names the seller.
+    /// Derives the amount paid above face value in a resale. This needs a provider payment, because only that names the
+    /// seller.
     pub(crate) fn unrecorded_premium(&self, order: OrderId) -> Option<Premium> {
         let payment = self.payment(order)?;
         let Deal::Resale { ticket, .. } = payment.deal.as_deref()? else {
@@ -42,20 +43,16 @@ impl Sale {
     /// Adds up an order's sale, referral and returns. The posting of an exchange or a resale mixes two orders and is
     /// left out, so the caller has to check the total.
     fn posted_in_ledger(&self, order: OrderId) -> Option<Posted> {
-        let (bill, ledger) = (self.orders.bill(order)?, self.books());
+        let (record, ledger) = (self.orders.get(order)?, self.ledger());
         let is_sale = |posting: &&Posting| (posting.order, posting.cause) == (order, Cause::Sale);
         let sale = ledger
-            .postings_at(bill.placed_at_ms)
+            .postings_at(record.placed_at_ms)
             .filter(is_sale)
             .last()?;
-        let later = self
-            .after_sale
-            .level_2_postings
-            .range((order, 0)..=(order, u32::MAX));
+        let index = &self.after_sale.level_2_postings;
+        let later = index.range((order, 0)..=(order, u32::MAX));
         let later = later.filter_map(|(_, number)| ledger.posting(*number));
-        let returns = later
-            .clone()
-            .filter(|posting| posting.cause == Cause::Return);
+        let returns = later.clone().filter(|it| it.cause == Cause::Return);
         let collected = self.at_partner(order).into_iter().map(|(_, amount)| amount);
         if collected.clone().filter(|amount| *amount < 0).count() > returns.count() {
             return None;
@@ -65,12 +62,9 @@ impl Sale {
             .filter(|leg| leg.account.shares_prices())
             .map(|leg| (leg.account, leg.amount.wrapping_neg()));
         // The partner's account also has the money that the partner collected.
-        let partner = bill.partner;
-        Some(
-            credits
-                .chain([(Account::Partner { partner }, sum(collected))])
-                .collect(),
-        )
+        let partner = record.partner;
+        let correction = (Account::Partner { partner }, sum(collected));
+        Some(credits.chain([correction]).collect())
     }
 
     /// Returns the source that holds all of `amount` for this order, if no exchange can have used any of it.
@@ -81,6 +75,7 @@ impl Sale {
             return (is_sole && payment.left() == amount).then_some(Source::Payment { order });
         }
         let collected = sum(case.at_partner.iter().map(|(_, amount)| *amount));
-        (self.desk().tally.exchanged == 0 && collected == amount).then_some(Source::Partner)
+        (self.after_sale_header().tally.exchanged == 0 && collected == amount)
+            .then_some(Source::Partner)
     }
 }

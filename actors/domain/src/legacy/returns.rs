@@ -1,4 +1,4 @@
-//! How tickets left an order before `Feature::Reversals`.
+//! Returns and refunds tickets as releases before `Feature::Reversals` did.
 
 use crate::after_sale::{Fund, OutboxTopic, Source};
 use crate::bugs::{Bug, planted};
@@ -7,22 +7,23 @@ use crate::ids::OrderId;
 use crate::ledger::Shares;
 use crate::outcome::SeatRuns;
 use crate::price::{Price, sum};
-use crate::sale::{Leaving, Sale, draw};
+use crate::sale::{Removal, Sale, draw};
 
 impl Sale {
-    /// Debits the shares of the order's price in proportion to the refund, whatever was posted.
+    /// Debits the shares of the order's price in proportion to the refund, regardless of what was originally posted.
+    /// Returns the released seats, and the funds that make up the `credit` for an exchange.
     pub(crate) fn take_back_at_level_2(
         &mut self,
-        leaving: Leaving,
+        plan: Removal,
         credit: i64,
         changes: &mut Vec<Change>,
     ) -> (SeatRuns, Vec<Fund>) {
-        let (id, partner) = (leaving.order.id, leaving.order.partner);
+        let (id, partner) = (plan.order.id, plan.order.partner);
         let mut funds = self.funds(id);
-        let repaid = draw(&mut funds, leaving.refund().saturating_sub(credit));
+        let repaid = draw(&mut funds, plan.refund().saturating_sub(credit));
         let credited = draw(&mut funds, credit);
         if !planted(Bug::KeptFeeRefundedLater) {
-            draw(&mut funds, leaving.kept());
+            draw(&mut funds, plan.retained());
         }
         let amount = sum(repaid.iter().map(|fund| fund.amount));
         let now_ms = self.now_ms;
@@ -34,17 +35,17 @@ impl Sale {
             case.returned = case.returned.saturating_add(amount);
         });
         let currency = self.currency();
-        leaving.shares.debit(
+        plan.shares.debit(
             &mut self.after_sale.ledger,
             currency,
-            leaving.for_tickets,
-            leaving.for_fees,
+            plan.ticket_refund,
+            plan.fee_refund,
         );
-        let seats = self.vacate(leaving, changes);
+        let seats = self.vacate(plan, changes);
         for fund in repaid {
             self.repay(partner, fund);
         }
-        self.tell(id, OutboxTopic::Returned { amount, credit });
+        self.notify(id, OutboxTopic::Returned { amount, credit });
         (seats, credited)
     }
 
@@ -55,11 +56,11 @@ impl Sale {
         rest: Option<&Price>,
         sections: &[u16],
     ) -> Shares {
-        let of_rest = rest.and_then(|rest| self.shares(order, rest, sections));
-        self.shares_of(order).less(&of_rest.unwrap_or_default())
+        let remaining = rest.and_then(|rest| self.shares(order, rest, sections));
+        self.shares_of(order).minus(&remaining.unwrap_or_default())
     }
 
-    /// Level 2 did not record what a return left on the accounts.
+    /// Returns whether tickets were returned at log level 2, which did not record what that left on the accounts.
     pub(crate) fn lost_tickets_at_level_2(&self, order: OrderId) -> bool {
         self.case(order).is_some_and(|case| {
             let lost = if self.is_paid(order) {

@@ -1,11 +1,11 @@
-//! What a payment buys when it is not a plain purchase, such as an exchange or a resale.
+//! Deals: purchases that involve more than paying for a hold, such as an exchange or a resale.
 
 use crate::ids::{OrderId, SaleId};
 
-/// The other half of a payment that is not a plain purchase. It is carried out in the command that brings the money.
+/// A deal is stored with its payment, and is executed by the command that records the money.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Deal {
-    /// Tickets of another order are given for the hold. No places: all.
+    /// Trades in tickets of another order for the hold. `places` are ticket indexes, and empty means all.
     Exchange {
         old: OrderId,
         places: Vec<u16>,
@@ -13,20 +13,20 @@ pub enum Deal {
     Voucher {
         key: u128,
     },
-    /// Exchanges tickets for as many named places. There is no hold.
+    /// Exchanges tickets for the same number of named seats. There is no hold.
     Move {
         old: OrderId,
         places: Vec<u16>,
         seats: Vec<crate::outcome::SeatRun>,
     },
-    /// A ticket on offer is bought, at the price that the buyer saw. There is no hold.
+    /// Buys a ticket that is offered for resale, at the price that the buyer saw. There is no hold.
     Resale {
         ticket: crate::TicketNumber,
         price: i64,
     },
-    /// The hold is the first part of a season ticket, whose purchase begins with the money. Only `PaySeason` asks for this.
+    /// Pays for a season ticket, of which the hold is the first part. Only `PaySeason` creates this.
     Season {
-        /// Each event with the price of its part, the first one first.
+        /// Each event with the price of its part, starting with this one.
         parts: Vec<(SaleId, i64)>,
     },
 }

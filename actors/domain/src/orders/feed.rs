@@ -1,39 +1,41 @@
-//! What happened to orders, for whoever follows them. A new order needs no line here, its number is its place; what
-//! happens to one later adds its number to a list.
+//! A change feed of orders, which consumers page through with a cursor.
+//!
+//! New orders need no entries, because they are numbered consecutively. Each later change appends the order's number to
+//! a list.
 
+use crate::chunked_vec::ChunkedVec;
 use crate::ids::OrderId;
-use crate::pieces::Pieces;
 
 use super::Orders;
 
-/// A place in the sequence of what happened to orders.
+/// A cursor in the feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OrderMark {
     /// The epoch. It changes when test data is reset, and in a restore.
     pub trials: u32,
-    /// Orders that were placed before.
+    /// The number of new orders that have been read.
     pub placed: u32,
-    /// And what had happened to them later.
+    /// The number of later changes that have been read.
     pub changed: u32,
 }
 
-/// What happened behind a mark.
+/// A page of the feed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderUpdates {
-    /// Each once, to be read as it is now.
+    /// The new or changed orders, without duplicates. The caller reads their current state.
     pub orders: Vec<OrderId>,
-    /// From where to go on.
+    /// The cursor for the next page.
     pub next: OrderMark,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Feed {
-    pub(super) trials: u32,
-    /// Numbers of orders, one for each change.
-    pub(super) later: Pieces<u32>,
+    pub(super) epoch: u32,
+    /// The order number of each change.
+    pub(super) changes: ChunkedVec<u32>,
 }
 
-/// As plain values.
+/// The exported feed: its epoch (`trials`) and the order number of each change (`later`).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FeedState {
     pub trials: u32,
@@ -41,24 +43,24 @@ pub struct FeedState {
 }
 
 impl Feed {
-    pub(crate) fn trials(&self) -> u32 {
-        self.trials
+    pub(crate) fn epoch(&self) -> u32 {
+        self.epoch
     }
 
     pub(crate) fn state(&self) -> FeedState {
         FeedState {
-            trials: self.trials,
-            later: self.later.iter().copied().collect(),
+            trials: self.epoch,
+            later: self.changes.iter().copied().collect(),
         }
     }
 }
 
 impl Orders {
-    /// Notes that something has happened to an order that was placed.
+    /// Records a change to an existing order.
     pub(crate) fn note_change(&mut self, order: OrderId) {
-        if let Some(bill) = self.bill(order) {
-            let number = bill.sold.count();
-            self.feed.later.push(number);
+        if let Some(record) = self.get(order) {
+            let number = record.sold.index();
+            self.feed.changes.push(number);
         }
     }
 
@@ -66,42 +68,46 @@ impl Orders {
         &self.feed
     }
 
-    /// Returns at most `most` updates after a mark. A mark of another epoch, or beyond the end, starts from the beginning.
-    pub(crate) fn orders_after(&self, mark: OrderMark, most: usize) -> OrderUpdates {
-        let trials = self.feed.trials;
-        let is_known = mark.trials == trials
+    /// Returns at most `max` updates after a cursor. A cursor of another epoch, or beyond the end, starts from the
+    /// beginning.
+    pub(crate) fn orders_after(&self, mark: OrderMark, max: usize) -> OrderUpdates {
+        let epoch = self.feed.epoch;
+        let is_valid = mark.trials == epoch
             && mark.placed as usize <= self.len()
-            && mark.changed as usize <= self.feed.later.len();
-        let mark = if is_known { mark } else { OrderMark::default() };
+            && mark.changed as usize <= self.feed.changes.len();
+        let mark = if is_valid { mark } else { OrderMark::default() };
         let (placed, changed) = (mark.placed, mark.changed);
-        let later = (changed as usize..self.feed.later.len()).take(most);
-        let changed = changed.saturating_add(later.len() as u32);
-        let numbers = later.filter_map(|at| self.feed.later.get(at).copied());
-        // Those behind the mark are still to come, as they are now.
+        let changes = (changed as usize..self.feed.changes.len()).take(max);
+        let changed = changed.saturating_add(changes.len() as u32);
+        let numbers = changes.filter_map(|at| self.feed.changes.get(at).copied());
+        // Skip orders that the cursor has not reached. They will be listed as new.
         let mut numbers: Vec<u32> = numbers.filter(|number| *number < placed).collect();
         numbers.sort_unstable();
         numbers.dedup();
-        let left = most.saturating_sub(numbers.len());
+        let left = max.saturating_sub(numbers.len());
         let end = (self.len() as u32).min(placed.saturating_add(left as u32));
         let orders = numbers.into_iter().chain(placed..end);
         OrderUpdates {
             orders: orders.filter_map(|number| self.nth(number)).collect(),
             next: OrderMark {
-                trials,
+                trials: epoch,
                 placed: end,
                 changed,
             },
         }
     }
 
-    /// Adds what happened to orders that are there.
+    /// Restores the feed, after the orders. Returns `false` if it refers to an unknown order.
     pub(crate) fn restore_feed(&mut self, state: FeedState) -> bool {
-        let FeedState { trials, later } = state;
-        let is_sound = later.iter().all(|number| (*number as usize) < self.len());
-        self.feed.trials = trials;
-        later
-            .into_iter()
-            .for_each(|number| self.feed.later.push(number));
-        is_sound
+        let FeedState {
+            trials: epoch,
+            later: changes,
+        } = state;
+        let is_valid = changes.iter().all(|number| (*number as usize) < self.len());
+        self.feed.epoch = epoch;
+        for number in changes {
+            self.feed.changes.push(number);
+        }
+        is_valid
     }
 }

@@ -1,11 +1,11 @@
-//! Money that comes through payment providers: which orders wait for it, what came for each, and what goes back.
+//! Provider payments: the orders that await money, the charges that arrived for each, and their refunds.
 //!
-//! Remembered is how a payment stands, not what was told of it. News that changes nothing is passed over, so it does
-//! not matter how often, how late or in which sequence it comes.
+//! Only a payment's current state is stored, not its webhooks. An update that changes nothing is ignored, so updates
+//! may be duplicated, delayed or reordered.
 
 mod details;
-mod filing;
 mod history;
+mod index_keys;
 
 pub use details::{BankTransfer, PaymentDetails, Wait, mod_97};
 pub use history::{
@@ -24,9 +24,9 @@ use crate::outcome::SeatRuns;
 use crate::payment_reference::PaymentReference;
 use crate::price::{Price, Word};
 use crate::rejection::Rejection;
-use filing::{Filing, replace_key};
+use index_keys::{IndexKeys, replace_key};
 
-/// Whole minor units of a currency, as the price list counts them.
+/// An amount in minor units, with the price list's number of decimals.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Money {
     /// ISO 4217.
@@ -55,50 +55,50 @@ pub enum Stage {
     Paid,
     /// The hold ended unpaid, the provider has closed the payment, or the order was cancelled.
     Over,
-    /// Money came for an order that nobody has placed.
+    /// A charge arrived for an unknown order.
     Unknown,
 }
 
-/// What becomes of money that came.
+/// How a charge is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ChargeDisposition {
     /// It pays for the order.
     Pays = 1,
-    /// It goes back, and the provider has not said yet that it has.
+    /// It must be refunded, and the provider has not confirmed the refund yet.
     Owed,
     Refunded,
-    /// Somebody has to look: another amount or currency than was asked for, or no such order.
+    /// It needs review by staff, because the amount or currency is wrong, or the order is unknown.
     Unmatched,
 }
 
-/// A charge by its names: two providers may call theirs the same.
+/// Identifies a charge. References are unique only within one provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChargeName {
-    /// The provider that has taken the money, as nodes are configured with it.
+    /// The provider's name in the node configuration.
     pub provider: Word,
-    /// The provider's own name for it.
+    /// The provider's ID for the charge.
     pub reference: PaymentReference,
 }
 
 stored!(ChargeName: provider reference);
 stored!(Money: currency amount);
 
-/// Money that a provider has taken.
+/// Money that a provider has collected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Charge {
-    /// The provider that has taken it, if that is not the payment's own.
+    /// The provider that collected it, if that differs from the payment's provider.
     pub elsewhere: Option<Box<Word>>,
-    /// The provider's own name for it.
+    /// The provider's ID for the charge.
     pub reference: PaymentReference,
     pub money: Money,
     pub lot: ChargeDisposition,
-    /// Refunds of it that failed, and those of its parts. The next one has this number.
+    /// The next refund number. Each failed or partial refund uses one up.
     pub failed: u16,
     pub later: Option<Box<ChargeHistory>>,
 }
 
-/// What an order was for whose hold has ended: it may still get the same places, if they are free.
+/// The contents of an expired hold. A late payment still buys these seats if they are available.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lapsed {
     pub seats: SeatRuns,
@@ -113,14 +113,14 @@ pub struct Payment {
     pub buyer: BuyerId,
     pub partner: PartnerId,
     pub channel: ChannelId,
-    /// As nodes are configured with it.
+    /// The provider's name in the node configuration.
     pub provider: Word,
     /// The price.
     pub money: Money,
-    /// Log time, Unix milliseconds.
+    /// The log time at which the payment was started, in Unix milliseconds.
     pub asked_at_ms: u64,
     pub stage: Stage,
-    /// The provider may take money for it.
+    /// Whether the provider may still collect money.
     pub is_open: bool,
     pub lapsed: Option<Box<Lapsed>>,
     pub charges: Vec<Charge>,
@@ -132,12 +132,9 @@ impl Payment {
     /// The built-in sandbox, in which no money moves.
     pub const TEST_PROVIDER: &'static str = "onsale-test";
 
-    /// Returns whether money has to go back.
+    /// Returns whether a refund is due or stopped.
     pub(crate) fn is_owing(&self) -> bool {
-        self.charges
-            .iter()
-            .any(|charge| charge.due().next().is_some())
-            || self.has_stopped_refund()
+        self.charges.iter().any(|it| it.due().next().is_some()) || self.has_stopped_refund()
     }
 
     /// Returns when a deal without a hold has to be paid. Other payments end with their hold.
@@ -155,13 +152,13 @@ impl Payment {
         self.stage == Stage::Awaiting && self.deal_ends_ms().is_none_or(|end_ms| now_ms < end_ms)
     }
 
-    /// Returns whether no provider may take money for it, and all that came has gone back.
+    /// Returns whether the payment is closed, and all its charges have been refunded or lost in disputes.
     pub fn is_at_rest(&self) -> bool {
-        let is_back = |charge: &Charge| {
+        let is_repaid = |charge: &Charge| {
             (charge.lot == ChargeDisposition::Refunded || charge.is_lost()) && charge.owed() == 0
                 || charge.lot == ChargeDisposition::Pays && charge.refunded() >= charge.money.amount
         };
-        !self.is_open && self.charges.iter().all(is_back)
+        !self.is_open && self.charges.iter().all(is_repaid)
     }
 
     pub(crate) fn is_unmatched(&self) -> bool {
@@ -172,106 +169,102 @@ impl Payment {
             .any(|charge| charge.lot == ChargeDisposition::Unmatched && !charge.is_lost())
     }
 
-    /// Returns the provider that has taken a charge.
+    /// Returns the provider that collected a charge.
     pub fn taker(&self, charge: &Charge) -> Word {
-        charge
-            .elsewhere
-            .as_deref()
-            .copied()
-            .unwrap_or(self.provider)
+        *charge.elsewhere.as_deref().unwrap_or(&self.provider)
     }
 
-    /// Bank transfers are forgotten last, because only their reference identifies late money.
-    fn age_key(&self) -> (u64, OrderId) {
+    /// Bank transfers are evicted last, because only their reference identifies late money.
+    fn eviction_key(&self) -> (u64, OrderId) {
         let last = u64::from(self.transfer().is_some()) << 63;
         (self.asked_at_ms | last, self.order)
     }
 
-    fn place(&self, name: &ChargeName) -> Option<usize> {
+    fn index_of(&self, name: &ChargeName) -> Option<usize> {
         (self.charges.iter()).position(|charge| {
             charge.reference == name.reference && self.taker(charge) == name.provider
         })
     }
 
     fn find(&self, name: &ChargeName) -> Option<&Charge> {
-        self.charges.get(self.place(name)?)
+        self.charges.get(self.index_of(name)?)
     }
 }
 
-/// Payments that are over without money are kept up to this number, to say what became of them.
-const OVER_MAX: usize = 65_536;
-/// Payments that are open at providers or wait for a person.
+/// The most payments that are kept after ending unpaid, so that their status can still be reported.
+const ENDED_MAX: usize = 65_536;
+/// The most payments that are open or unmatched.
 const WAITING_MAX: usize = 1 << 20;
-/// Charges of one order.
+/// The most charges of one order.
 const CHARGES_MAX: usize = 64;
 
+/// All payments by order ID. The other fields are indexes derived from `table`.
 #[derive(Clone, Debug)]
 pub(crate) struct Payments {
-    known: IdTable<Payment>,
-    /// What follows is derived from them. Of holds that wait for money:
+    table: IdTable<Payment>,
+    /// The order for which each hold awaits money.
     awaited: BTreeMap<HoldId, OrderId>,
-    /// Open at the provider, the oldest first.
+    /// Payments that are open at the provider, oldest first.
     open: BTreeSet<(u64, OrderId)>,
-    /// Money goes back.
+    /// Payments with a refund that is due or stopped.
     owing: BTreeSet<OrderId>,
     unmatched: BTreeSet<OrderId>,
-    /// Over, closed, and no money ever came: the first may be forgotten.
-    over: BTreeSet<(u64, OrderId)>,
+    /// Payments that closed without any charge, in eviction order.
+    ended: BTreeSet<(u64, OrderId)>,
     /// The slow payments whose wait is running, by the time at which they need `SweepOrders`.
     slow: BTreeSet<(u64, OrderId)>,
 }
 
-/// No provider would confirm the end of a bank transfer.
+/// Closes a bank transfer that is no longer awaited, because there is no provider to report that.
 fn close_ended_transfer(payment: &mut Payment) {
     if payment.stage != Stage::Awaiting && payment.transfer().is_some() {
         (payment.is_open, payment.lapsed) = (false, None);
     }
 }
 
-/// A payment that may be asked for, for the change that follows.
+/// A validated payment that is ready to be stored.
 #[must_use]
 pub(crate) struct NewPayment(Payment);
 
-/// What is to happen with money that came.
+/// The classification of an incoming charge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// It was recorded before.
-    Known,
-    /// The order's hold waits for it.
+    Duplicate,
+    /// The order's hold awaits it.
     Pays,
-    /// The hold is gone: it pays if the same places can be had again.
+    /// The hold has expired. The charge pays for the order if the same places are still available.
     Late(Box<Lapsed>),
-    /// It goes nowhere but back, or has to be looked at.
-    Kept(ChargeDisposition),
+    /// The charge pays for nothing, and is refunded or left for review.
+    Unused(ChargeDisposition),
 }
 
 impl Payments {
     pub(super) fn new(hash_seed: u64) -> Payments {
         Payments {
-            known: IdTable::new(hash_seed),
+            table: IdTable::new(hash_seed),
             awaited: BTreeMap::new(),
             open: BTreeSet::new(),
             owing: BTreeSet::new(),
             unmatched: BTreeSet::new(),
-            over: BTreeSet::new(),
+            ended: BTreeSet::new(),
             slow: BTreeSet::new(),
         }
     }
 
     pub(crate) fn get(&self, order: OrderId) -> Option<&Payment> {
-        self.known.get(order.0)
+        self.table.get(order.0)
     }
 
     pub(super) fn contains(&self, order: OrderId) -> bool {
-        self.known.contains(order.0)
+        self.table.contains(order.0)
     }
 
-    /// The order for whose money a hold waits.
+    /// Returns the order whose payment a hold awaits.
     pub(crate) fn awaited_by(&self, hold: HoldId) -> Option<OrderId> {
         self.awaited.get(&hold).copied()
     }
 
-    /// Open at their provider, the oldest first.
+    /// Returns the payments that are open at their provider, oldest first.
     pub(crate) fn open(&self) -> impl Iterator<Item = &Payment> {
         self.open.iter().filter_map(|(_, order)| self.get(*order))
     }
@@ -280,12 +273,12 @@ impl Payments {
         self.owing.iter().filter_map(|order| self.get(*order))
     }
 
-    /// With money that somebody has to look at.
+    /// Returns the payments with a charge that staff must review.
     pub(crate) fn unmatched(&self) -> impl Iterator<Item = &Payment> {
         self.unmatched.iter().filter_map(|order| self.get(*order))
     }
 
-    /// How many are open, have money that goes back, and money that somebody has to look at.
+    /// Returns the numbers of open, owing and unmatched payments.
     pub(crate) fn counts(&self) -> [usize; 3] {
         [self.open.len(), self.owing.len(), self.unmatched.len()]
     }
@@ -296,19 +289,19 @@ impl Payments {
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = &Payment> {
-        self.known.iter()
+        self.table.iter()
     }
 
     pub(crate) fn table(&self) -> &IdTable<Payment> {
-        &self.known
+        &self.table
     }
 
     pub(super) fn slab(&self) -> Slab<Payment> {
-        self.known.slab()
+        self.table.slab()
     }
 
-    /// Updates the derived sets in which a payment's key has changed.
-    fn refile(&mut self, old: Filing, new: Filing) {
+    /// Updates the indexes in which a payment's key has changed.
+    fn reindex(&mut self, old: IndexKeys, new: IndexKeys) {
         if let Some((hold, _)) = old.awaited {
             self.awaited.remove(&hold);
         }
@@ -316,50 +309,51 @@ impl Payments {
         replace_key(&mut self.open, old.open, new.open);
         replace_key(&mut self.owing, old.owing, new.owing);
         replace_key(&mut self.unmatched, old.unmatched, new.unmatched);
-        replace_key(&mut self.over, old.over, new.over);
+        replace_key(&mut self.ended, old.ended, new.ended);
         replace_key(&mut self.slow, old.slow, new.slow);
     }
 
-    fn file(&mut self, payment: &Payment) {
-        self.refile(Filing::default(), Filing::of(payment));
+    fn add_to_indexes(&mut self, payment: &Payment) {
+        self.reindex(IndexKeys::default(), IndexKeys::new(payment));
     }
 
-    /// Adds one that is not known; `false`: it is.
+    /// Adds a payment. Returns `false` if its order already has one.
     pub(super) fn add(&mut self, mut payment: Payment) -> bool {
         close_ended_transfer(&mut payment);
         if self.contains(payment.order) {
             return false;
         }
-        self.file(&payment);
-        self.known.insert(payment.order.0, payment);
-        self.forget_oldest();
+        self.add_to_indexes(&payment);
+        self.table.insert(payment.order.0, payment);
+        self.evict_oldest();
         true
     }
 
-    /// Changes one that is known. Its order must stay the same.
-    pub(crate) fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Payment)) {
-        if let Some(payment) = self.known.get_mut(order.0) {
-            let old = Filing::of(payment);
-            change(payment);
+    /// Updates a payment, if it exists. Its order ID must stay the same.
+    pub(crate) fn update(&mut self, order: OrderId, update: impl FnOnce(&mut Payment)) {
+        if let Some(payment) = self.table.get_mut(order.0) {
+            let old = IndexKeys::new(payment);
+            update(payment);
             close_ended_transfer(payment);
-            let new = Filing::of(payment);
-            self.refile(old, new);
-            self.forget_oldest();
+            let new = IndexKeys::new(payment);
+            self.reindex(old, new);
+            self.evict_oldest();
         }
     }
 
-    fn forget_oldest(&mut self) {
-        while self.over.len() > OVER_MAX {
-            if let Some((_, oldest)) = self.over.pop_first() {
-                self.known.remove(oldest.0);
+    fn evict_oldest(&mut self) {
+        while self.ended.len() > ENDED_MAX {
+            if let Some((_, oldest)) = self.ended.pop_first() {
+                self.table.remove(oldest.0);
             }
         }
     }
 
-    pub(super) fn check(&self) -> Result<(), Rejection> {
-        match self.open.len().saturating_add(self.unmatched.len()) >= WAITING_MAX {
-            true => Err(Rejection::TooManyPayments),
-            false => Ok(()),
+    pub(super) fn check_capacity(&self) -> Result<(), Rejection> {
+        if self.open.len().saturating_add(self.unmatched.len()) >= WAITING_MAX {
+            Err(Rejection::TooManyPayments)
+        } else {
+            Ok(())
         }
     }
 
@@ -370,32 +364,29 @@ impl Payments {
     /// Returns the payments that outlast test mode, because their money may be real or a season ticket refers to them.
     /// None of them can become an order any more.
     pub(super) fn after_test(&self, hash_seed: u64) -> Payments {
-        let mut kept = Payments::new(hash_seed);
+        let mut remaining = Payments::new(hash_seed);
         let mut all = Vec::from_iter(self.all().cloned());
         all.sort_unstable_by_key(|payment| payment.order);
         for mut payment in all {
             let is_simulated = payment.provider.is(Payment::TEST_PROVIDER)
-                && payment
-                    .charges
-                    .iter()
-                    .all(|charge| charge.elsewhere.is_none());
+                && payment.charges.iter().all(|it| it.elsewhere.is_none());
             if !is_simulated || payment.is_for_season() {
                 payment.lapsed = None;
                 if payment.stage == Stage::Awaiting {
                     payment.stage = Stage::Over;
                 }
-                kept.add(payment);
+                remaining.add(payment);
             }
         }
-        kept
+        remaining
     }
 
-    /// The hold has ended unpaid, or its order is paid by somebody else's word.
+    /// Ends the wait of a hold that ended unpaid. With a `price`, a late payment may still buy its seats.
     pub(super) fn end_hold(&mut self, hold: &Hold, price: Option<Arc<Price>>) {
         let Some(order) = self.awaited_by(hold.id) else {
             return;
         };
-        self.change(order, |payment| {
+        self.update(order, |payment| {
             payment.stage = Stage::Over;
             payment.lapsed = price.filter(|_| payment.deal.is_none()).map(|price| {
                 Box::new(Lapsed {
@@ -406,44 +397,44 @@ impl Payments {
         });
     }
 
-    /// Says what is to happen with money that came for an order.
-    pub(super) fn judge(
+    /// Decides what to do with a charge.
+    pub(super) fn classify(
         &self,
         order: OrderId,
         name: &ChargeName,
         money: Money,
     ) -> Result<Verdict, Rejection> {
         let Some(payment) = self.get(order) else {
-            self.check()?;
-            return Ok(Verdict::Kept(ChargeDisposition::Unmatched));
+            self.check_capacity()?;
+            return Ok(Verdict::Unused(ChargeDisposition::Unmatched));
         };
         match payment.find(name) {
-            // More came under the same name.
-            Some(known)
-                if known.lot == ChargeDisposition::Unmatched
-                    && known.money != money
-                    && known.later.is_none() => {}
+            // An unmatched charge is reported again with a different amount, so it is classified again.
+            Some(existing)
+                if existing.lot == ChargeDisposition::Unmatched
+                    && existing.money != money
+                    && existing.later.is_none() => {}
             Some(_) if planted(Bug::ChargeCountedTwice) => {}
-            Some(_) => return Ok(Verdict::Known),
+            Some(_) => return Ok(Verdict::Duplicate),
             None if payment.charges.len() >= CHARGES_MAX => return Err(Rejection::TooManyPayments),
             None => {}
         }
         let is_right = money == payment.money || planted(Bug::AmountNotCompared);
         Ok(match payment.stage {
-            Stage::Unknown => Verdict::Kept(ChargeDisposition::Unmatched),
-            _ if !is_right => Verdict::Kept(ChargeDisposition::Unmatched),
+            Stage::Unknown => Verdict::Unused(ChargeDisposition::Unmatched),
+            _ if !is_right => Verdict::Unused(ChargeDisposition::Unmatched),
             Stage::Awaiting => Verdict::Pays,
-            Stage::Paid if planted(Bug::SecondPaymentKept) => Verdict::Known,
-            Stage::Paid => Verdict::Kept(ChargeDisposition::Owed),
-            Stage::Over if planted(Bug::LateMoneyForgotten) => Verdict::Known,
+            Stage::Paid if planted(Bug::SecondPaymentKept) => Verdict::Duplicate,
+            Stage::Paid => Verdict::Unused(ChargeDisposition::Owed),
+            Stage::Over if planted(Bug::LateMoneyForgotten) => Verdict::Duplicate,
             Stage::Over => match &payment.lapsed {
                 Some(lapsed) => Verdict::Late(lapsed.clone()),
-                None => Verdict::Kept(ChargeDisposition::Owed),
+                None => Verdict::Unused(ChargeDisposition::Owed),
             },
         })
     }
 
-    /// Keeps money that was judged, and what becomes of it.
+    /// Adds or replaces a classified charge.
     pub(super) fn record(
         &mut self,
         order: OrderId,
@@ -469,13 +460,13 @@ impl Payments {
                 details: None,
             });
         }
-        self.change(order, |payment| {
+        self.update(order, |payment| {
             if lot == ChargeDisposition::Pays {
                 payment.stage = Stage::Paid;
                 payment.lapsed = None;
             }
-            if let Some(place) = payment.place(name) {
-                payment.charges.remove(place);
+            if let Some(index) = payment.index_of(name) {
+                payment.charges.remove(index);
             }
             // Nearly every payment has one charge, and `push` would allocate room for four.
             payment.charges.reserve_exact(1);
@@ -490,14 +481,14 @@ impl Payments {
         });
     }
 
-    /// A provider takes no money for it any more. If it is the one that was asked to, the hold may be paid otherwise.
-    /// Returns whether that changes anything.
+    /// Closes a payment if `provider` is its own, after which the hold can be paid in another way. Returns whether
+    /// anything changed.
     pub(crate) fn close(&mut self, order: OrderId, provider: Word) -> bool {
         let payment = self.get(order);
         if payment.is_none_or(|payment| !payment.is_open || payment.provider != provider) {
             return false;
         }
-        self.change(order, |payment| {
+        self.update(order, |payment| {
             payment.is_open = false;
             if payment.stage == Stage::Awaiting {
                 payment.stage = Stage::Over;
@@ -506,34 +497,31 @@ impl Payments {
         true
     }
 
-    /// Returns the payments that are not as they should be; `pays` says for how much an order stands or a hold waits.
-    pub(super) fn unsound(
+    /// Returns the inconsistent payments. `pays` says whether a payment matches its hold or order.
+    pub(super) fn inconsistent(
         &self,
         pays: impl Fn(&Payment) -> bool,
     ) -> impl Iterator<Item = &Payment> {
         self.all().filter(move |payment| {
-            let mut paying = payment
-                .charges
-                .iter()
-                .filter(|charge| charge.lot == ChargeDisposition::Pays);
+            let charges = payment.charges.iter();
+            let mut paying = charges.filter(|charge| charge.lot == ChargeDisposition::Pays);
             let fits = match (payment.stage, paying.next()) {
                 (Stage::Paid, Some(charge)) => charge.money == payment.money && pays(payment),
                 (Stage::Awaiting, None) => payment.is_open && pays(payment),
                 (Stage::Over | Stage::Unknown, None) => true,
                 _ => false,
             };
-            let is_lapsed = payment.lapsed.is_none() || payment.stage == Stage::Over;
-            !fits || !is_lapsed || paying.next().is_some() || !payment.has_sound_details()
+            let lapse_fits = payment.lapsed.is_none() || payment.stage == Stage::Over;
+            !fits || !lapse_fits || paying.next().is_some() || !payment.has_valid_details()
         })
     }
 
-    /// Returns whether all that is derived follows from the payments.
-    pub(super) fn is_filed(&self) -> bool {
-        let mut anew = Payments::new(0);
-        self.all().for_each(|payment| anew.file(payment));
-        (&anew.awaited, &anew.open, &anew.owing) == (&self.awaited, &self.open, &self.owing)
-            && anew.slow == self.slow
-            && (&anew.unmatched, &anew.over) == (&self.unmatched, &self.over)
+    pub(super) fn indexes_are_valid(&self) -> bool {
+        let mut fresh = Payments::new(0);
+        self.all().for_each(|payment| fresh.add_to_indexes(payment));
+        (&fresh.awaited, &fresh.open, &fresh.owing) == (&self.awaited, &self.open, &self.owing)
+            && fresh.slow == self.slow
+            && (&fresh.unmatched, &fresh.ended) == (&self.unmatched, &self.ended)
     }
 }
 

@@ -1,20 +1,19 @@
-//! What tickets cost in this sale: its price lists, the price that each hold and order keeps, and what rules have given
-//! away so far.
+//! A sale's price lists, the locked price of each hold and order, and the usage of each discount rule.
 //!
-//! A hold reserves what it has of budgets, uses and tiers; they come back when it ends unpaid. A price list never
-//! changes: a new one is the next version, and a rule goes on counting under its id.
+//! A hold reserves its part of a rule's *stock* (budget, uses and tier), and releases it if it ends unpaid. Price lists
+//! are immutable: a change adds a version, and a rule's usage carries over by its ID.
 
-mod again;
 mod cache;
 mod change;
-mod given;
 mod history;
+mod late_payment;
 mod of_orders;
 mod remainder;
+mod usage;
 mod warm;
 
-pub(crate) use given::{Given, Owners};
 pub use remainder::Forfeit;
+pub(crate) use usage::{Owners, RuleUsage};
 
 use std::sync::Arc;
 
@@ -32,13 +31,13 @@ use crate::rejection::Rejection;
 use crate::seating::{Buyer, SoldNumber};
 use of_orders::OrderPrices;
 
-/// One version with the places of its rules in `Prices::given`.
 #[derive(Clone, Debug)]
 struct Version {
-    known: Arc<PriceList>,
-    /// Each type of ticket in each category.
+    stored: Arc<PriceList>,
+    /// Whether every ticket type is sold in every category.
     sells_all: bool,
-    given: Vec<u16>,
+    /// The index in `Prices::usage` of each rule.
+    usage: Vec<u16>,
     scarce: Vec<cache::Scarce>,
     currency: Currency,
 }
@@ -47,27 +46,27 @@ struct Version {
 pub(crate) struct Prices {
     /// Never empty.
     versions: Vec<Version>,
-    given: Vec<Given>,
+    usage: Vec<RuleUsage>,
     pub(crate) codes: CodeBook,
     of_holds: IdTable<Arc<Price>>,
-    /// Those of cancelled orders stay.
+    /// Includes cancelled orders.
     of_orders: OrderPrices,
     forfeits: Vec<Forfeit>,
-    /// Holds of one batch with equal prices share them.
+    /// Lets holds with equal prices share one allocation.
     recent: Recent<Arc<Price>>,
     cache: cache::PriceCache,
     scratch: Scratch,
     stock: Vec<Stock>,
 }
 
-/// Tickets that somebody wants.
+/// A request to price tickets.
 #[derive(Clone, Copy)]
-pub(crate) struct Wanted<'a> {
+pub(crate) struct PriceQuery<'a> {
     pub(crate) now_ms: u64,
     pub(crate) channel: ChannelId,
     pub(crate) buyer: Buyer,
-    pub(crate) wishes: &'a PurchaseOptions,
-    /// In the sequence in which they are asked for.
+    pub(crate) options: &'a PurchaseOptions,
+    /// The location of each ticket, in request order.
     pub(crate) spots: &'a [Spot],
     /// See `Basket::fares`.
     pub(crate) fares: &'a [u16],
@@ -75,7 +74,7 @@ pub(crate) struct Wanted<'a> {
     pub(crate) add_ons: &'a [Spot],
 }
 
-/// A price that was worked out for a hold, for the change that may follow.
+/// A validated price that is not yet attached to its hold.
 #[must_use]
 pub(crate) struct NewPrice(Arc<Price>);
 
@@ -86,11 +85,11 @@ impl NewPrice {
 
     /// See `Price::arrange`.
     pub(crate) fn arrange(&mut self, places: &[u16]) {
-        Arc::make_mut(&mut self.0).arrange(places);
+        Arc::make_mut(&mut self.0).reorder(places);
     }
 
-    /// Drops what log level 2 cannot store.
-    pub(crate) fn forget_codes(&mut self) {
+    /// Drops the promo codes, which log level 2 cannot store.
+    pub(crate) fn clear_codes(&mut self) {
         if !self.0.codes.is_empty() {
             Arc::make_mut(&mut self.0).codes = EnteredCodes::default();
         }
@@ -101,7 +100,7 @@ impl NewPrice {
     }
 }
 
-/// The prices as they are at one moment: see `image`.
+/// A point-in-time copy of `Prices`.
 #[derive(Clone, Debug)]
 pub(crate) struct PricesImage {
     lists: Vec<Arc<PriceList>>,
@@ -125,7 +124,7 @@ impl Prices {
     pub(crate) fn new(first: Arc<PriceList>, hash_seed: u64) -> Prices {
         let mut prices = Prices {
             versions: Vec::new(),
-            given: Vec::new(),
+            usage: Vec::new(),
             codes: CodeBook::default(),
             of_holds: IdTable::new(hash_seed),
             of_orders: OrderPrices::default(),
@@ -135,60 +134,60 @@ impl Prices {
             scratch: Scratch::default(),
             stock: Vec::new(),
         };
-        // Nobody has had anything.
+        // There is no usage to recount yet.
         let _ = prices.put(first);
         prices
     }
 
-    /// Makes a list the one by which is sold from now on. Returns whether it limits what buyers have had uncounted: then
-    /// they have to be counted.
+    /// Makes a list the current version. Returns whether usage must be recounted, because the list adds a per-buyer
+    /// limit to a rule that has been used.
     #[must_use]
     pub(crate) fn put(&mut self, list: Arc<PriceList>) -> bool {
-        let mut places = Vec::with_capacity(list.list.limits.len());
-        let mut is_uncounted = false;
+        let mut indexes = Vec::with_capacity(list.list.limits.len());
+        let mut needs_recount = false;
         for limits in &list.list.limits {
-            let is_same = |given: &Given| given.is_of(&limits.id);
-            let place = self.given.iter().position(is_same).unwrap_or_else(|| {
-                self.given.push(Given::new(limits.id.clone()));
-                self.given.len().saturating_sub(1)
+            let is_same = |usage: &RuleUsage| usage.is_for(&limits.id);
+            let index = self.usage.iter().position(is_same).unwrap_or_else(|| {
+                self.usage.push(RuleUsage::new(limits.id.clone()));
+                self.usage.len().saturating_sub(1)
             });
             if limits.uses_per_buyer.is_some()
-                && let Some(given) = self.given.get_mut(place)
+                && let Some(usage) = self.usage.get_mut(index)
             {
-                is_uncounted |= given.count_buyers();
+                needs_recount |= usage.count_buyers();
             }
-            places.push(u16::try_from(place).unwrap_or(u16::MAX));
+            indexes.push(u16::try_from(index).unwrap_or(u16::MAX));
         }
         let mut prices = list.list.prices.iter().flatten();
         self.versions.push(Version {
             sells_all: prices.all(Option::is_some),
             scarce: cache::Scarce::all_of(&list.list),
             currency: Money::new(&list.list.currency, 0).currency,
-            known: list,
-            given: places,
+            stored: list,
+            usage: indexes,
         });
-        is_uncounted
+        needs_recount
     }
 
-    /// Forgets what the lists said of which no hold and no order has a price. Their numbers stay.
-    pub(crate) fn forget_unused(&mut self, lapsed: &[u32], owners: &Owners<'_>) {
+    /// Replaces unused versions with tombstones, so that version numbers stay the same.
+    pub(crate) fn drop_unused(&mut self, lapsed: &[u32], owners: &Owners<'_>) {
         let used = self.used(lapsed);
-        let forgotten = Arc::new(PriceList::forgotten());
-        self.given.clear();
+        let tombstone = Arc::new(PriceList::tombstone());
+        self.usage.clear();
         let versions = core::mem::take(&mut self.versions);
         for (version, used) in versions.into_iter().zip(used) {
             let list = if used {
-                version.known
+                version.stored
             } else {
-                Arc::clone(&forgotten)
+                Arc::clone(&tombstone)
             };
-            // All is counted below.
+            // Everything is recounted below.
             let _ = self.put(list);
         }
         self.recount(owners);
     }
 
-    /// Returns of each version whether a hold or an order has its price by it, or an order of which money may still come.
+    /// Returns for each version whether a hold, an order or a possible late payment (`lapsed`) uses it.
     fn used(&self, lapsed: &[u32]) -> Vec<bool> {
         let mut used = vec![false; self.versions.len()];
         let of_orders = self.of_orders.iter().map(|(_, price)| price);
@@ -202,12 +201,12 @@ impl Prices {
         used
     }
 
-    /// As `size`, without those that nobody has bought by; at most so many rules.
+    /// Works like `size`, but skips unused versions. The number of rules is an upper bound.
     pub(crate) fn size_of_used(&self, lapsed: &[u32]) -> (usize, usize) {
         let used = self.versions.iter().zip(self.used(lapsed));
         let used = used.filter(|(_, used)| *used);
         used.fold((0, 0), |(rules, bytes), (version, _)| {
-            let PriceList { list, source } = &*version.known;
+            let PriceList { list, source } = &*version.stored;
             (
                 rules.saturating_add(list.limits.len()),
                 bytes.saturating_add(source.len()),
@@ -220,29 +219,25 @@ impl Prices {
         self.of_holds.len() > 0 || !self.of_orders.is_empty()
     }
 
-    /// How many rules all versions have named, and the bytes of their files.
+    /// Returns the number of distinct rules in all versions, and the bytes of their source files.
     pub(crate) fn size(&self) -> (usize, usize) {
-        let sources = self
-            .versions
-            .iter()
-            .map(|version| version.known.source.len());
-        (self.given.len(), sources.fold(0, usize::saturating_add))
+        let sources = self.versions.iter().map(|it| it.stored.source.len());
+        (self.usage.len(), sources.fold(0, usize::saturating_add))
     }
 
-    /// The number of the present version, from 1 on.
+    /// Returns the current version number, counted from 1.
     pub(crate) fn version(&self) -> u32 {
         self.versions.len() as u32
     }
 
-    /// Returns the currency of the present version.
     #[inline]
     pub(crate) fn currency(&self) -> Currency {
-        (self.versions.last()).map_or([0; 3], |present| present.currency)
+        (self.versions.last()).map_or([0; 3], |current| current.currency)
     }
 
     pub(crate) fn list(&self, version: u32) -> Option<&Arc<PriceList>> {
         let at = (version as usize).checked_sub(1)?;
-        self.versions.get(at).map(|version| &version.known)
+        self.versions.get(at).map(|version| &version.stored)
     }
 
     pub(crate) fn of_hold(&self, id: HoldId) -> Option<&Arc<Price>> {
@@ -256,19 +251,19 @@ impl Prices {
     }
 
     /// Returns whether each type of ticket is sold in each category.
-    pub(crate) fn sell_all(&self) -> bool {
-        self.versions.last().is_none_or(|present| present.sells_all)
+    pub(crate) fn sells_all(&self) -> bool {
+        self.versions.last().is_none_or(|current| current.sells_all)
     }
 
     /// Returns for each line of a hold the categories in which its tickets are not sold.
     /// `counts` says how many tickets the lines have.
-    pub(crate) fn closed(&self, wishes: &PurchaseOptions, counts: &[u16]) -> Vec<Vec<u16>> {
-        let Some(present) = self.versions.last() else {
+    pub(crate) fn exclusions(&self, options: &PurchaseOptions, counts: &[u16]) -> Vec<Vec<u16>> {
+        let Some(current) = self.versions.last() else {
             return Vec::new();
         };
-        let list = &present.known.list;
+        let list = &current.stored.list;
         let tickets = counts.iter().map(|count| usize::from(*count));
-        let Ok(kinds) = list.kinds(wishes, tickets.fold(0, usize::saturating_add)) else {
+        let Ok(kinds) = list.kinds(options, tickets.fold(0, usize::saturating_add)) else {
             return Vec::new();
         };
         let mut rest = kinds.as_slice();
@@ -280,40 +275,34 @@ impl Prices {
                 prices.all(|price| price.copied().flatten().is_some())
             };
             let rows = (0_u16..).zip(&list.prices);
-            Some(
-                rows.filter(|(_, row)| !is_sold(row))
-                    .map(|(category, _)| category)
-                    .collect(),
-            )
+            let unsold = rows.filter(|(_, row)| !is_sold(row));
+            Some(unsold.map(|(category, _)| category).collect())
         };
         counts.iter().map_while(of_line).collect()
     }
 
-    /// Works out what tickets would cost now. Promises nothing.
+    /// Computes the current price of tickets, without reserving anything.
     pub(crate) fn quote(
         &self,
-        wanted: &Wanted<'_>,
-        tell: impl FnMut(Step),
+        query: &PriceQuery<'_>,
+        on_step: impl FnMut(Step),
     ) -> Result<Price, Unpriced> {
         let mut stock = Vec::new();
-        self.count_stock(self.version(), Some(wanted.buyer), &[], &mut stock);
-        let basket = wanted.basket(&stock);
-        let Some(present) = self.versions.last() else {
+        self.count_stock(self.version(), Some(query.buyer), &[], &mut stock);
+        let basket = query.basket(&stock);
+        let Some(current) = self.versions.last() else {
             return Ok(Price::default());
         };
-        let price = present.known.list.price_with_codes(
-            &self.codes,
-            &basket,
-            &mut Scratch::default(),
-            tell,
-        )?;
+        let list = &current.stored.list;
+        let price =
+            list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), on_step)?;
         Ok(Price {
             version: self.version(),
             ..price
         })
     }
 
-    /// See `Sale::rule_stock`.
+    /// Returns the stock of each current rule, for a buyer who has not used any.
     pub(crate) fn stock_for_new_buyer(&self) -> Vec<Stock> {
         let mut stock = Vec::new();
         self.count_stock(self.version(), None, &[], &mut stock);
@@ -323,23 +312,23 @@ impl Prices {
         stock
     }
 
-    /// See `Sale::preview`. The basket's stock is that of unused rules.
+    /// Prices a basket with a draft list. The basket has each rule's full stock, from which existing usage is deducted.
     pub(crate) fn preview(
         &self,
         list: &List,
         basket: &Basket<'_>,
-        tell: impl FnMut(Step),
+        on_step: impl FnMut(Step),
     ) -> Result<Price, Unpriced> {
         let mut stock = basket.stock.to_vec();
         for (stock, limits) in stock.iter_mut().zip(&list.limits) {
-            if let Some(given) = self.given.iter().find(|given| given.is_of(&limits.id)) {
-                stock.sold = stock.sold.saturating_add(given.tickets());
-                stock.budget = if limits.uses.is_some_and(|uses| given.orders() >= uses) {
+            if let Some(usage) = self.usage.iter().find(|usage| usage.is_for(&limits.id)) {
+                stock.sold = stock.sold.saturating_add(usage.tickets());
+                stock.budget = if limits.uses.is_some_and(|uses| usage.orders() >= uses) {
                     Some(0)
                 } else {
                     stock
                         .budget
-                        .map(|budget| budget.saturating_sub(given.amount()).max(0))
+                        .map(|budget| budget.saturating_sub(usage.amount()).max(0))
                 };
             }
         }
@@ -347,21 +336,21 @@ impl Prices {
             stock: &stock,
             ..*basket
         };
-        list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), tell)
+        list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), on_step)
     }
 
-    /// Works out what the places of a hold cost, in the sequence in which they were asked for.
-    pub(crate) fn check(&mut self, wanted: &Wanted<'_>) -> Result<NewPrice, Rejection> {
-        let price = self.price(wanted)?;
-        match wanted.wishes.total_max {
-            Some(most) if price.total > most => Err(Rejection::PriceAboveMaximum {
+    /// Prices a hold's tickets in request order, and checks the buyer's maximum.
+    pub(crate) fn check(&mut self, query: &PriceQuery<'_>) -> Result<NewPrice, Rejection> {
+        let price = self.price(query)?;
+        match query.options.total_max {
+            Some(max) if price.total > max => Err(Rejection::PriceAboveMaximum {
                 total: u64::try_from(price.total).unwrap_or(0),
             }),
             _ => Ok(NewPrice(price)),
         }
     }
 
-    /// Prices tickets at 0, without rules or fees. `heads` are in the order of the types in `options`.
+    /// Prices tickets at 0, without rules or fees. `heads` has each ticket's first place, in the order of `options`.
     pub(crate) fn complimentary(
         &self,
         options: &PurchaseOptions,
@@ -378,31 +367,28 @@ impl Prices {
         let mut kinds = Vec::from_iter(heads.iter().zip(list.kinds(options, heads.len())?));
         kinds.sort_by_key(|(head, _)| **head);
         let tickets = kinds.into_iter().map(|(_, kind)| Paid::new(kind, 0));
-        Ok(NewPrice::new(list.price_plainly(
-            self.version(),
-            now_ms,
-            tickets.collect(),
-        )))
+        let price = list.price_plainly(self.version(), now_ms, tickets.collect());
+        Ok(NewPrice::new(price))
     }
 
-    /// Keeps the price with its hold, and reserves what it has of the rules.
-    pub(crate) fn keep(&mut self, NewPrice(mut price): NewPrice, hold: HoldId, buyer: Buyer) {
+    /// Locks a price for a hold, and reserves its discounts.
+    pub(crate) fn reserve(&mut self, NewPrice(mut price): NewPrice, hold: HoldId, buyer: Buyer) {
         if !price.codes.is_empty() {
             self.settle_codes(Arc::make_mut(&mut price), None);
         }
         self.count(&price, Some(buyer), true);
         // A price that has more owners than this hold and the cache is shared already.
         if Arc::strong_count(&price) <= 2 {
-            match self.recent.find(|known| *known == price) {
-                Some(known) => price = Arc::clone(known),
+            match self.recent.find(|stored| *stored == price) {
+                Some(stored) => price = Arc::clone(stored),
                 None => self.recent.add(Arc::clone(&price)),
             }
         }
         self.of_holds.insert(hold.0, price);
     }
 
-    /// The hold ended unpaid. Returns what it cost.
-    pub(crate) fn give_back(&mut self, hold: HoldId, buyer: Buyer) -> Option<Arc<Price>> {
+    /// Removes and returns a hold's price, and releases its discounts.
+    pub(crate) fn release(&mut self, hold: HoldId, buyer: Buyer) -> Option<Arc<Price>> {
         let price = self.of_holds.remove(hold.0)?;
         if !planted(Bug::BudgetLost) {
             self.count(&price, Some(buyer), false);
@@ -410,19 +396,19 @@ impl Prices {
         Some(price)
     }
 
-    /// The hold became an order, which keeps its price.
+    /// Moves a hold's price to its order.
     pub(crate) fn sell(&mut self, hold: HoldId, order: OrderId, sold: SoldNumber) {
         if let Some(price) = self.of_holds.remove(hold.0) {
             self.of_orders.insert(sold, order, price);
         }
     }
 
-    /// Works out what a hold costs that loses places; `stays` is that of `List::price_rest`. It may not cost more than it
-    /// did.
-    pub(crate) fn check_part(
+    /// Reprices a hold that releases some seats, and rejects a higher total. See `List::price_rest` for `stays`.
+    pub(crate) fn check_shrink_hold(
         &mut self,
         hold: HoldId,
-        (channel, buyer): (ChannelId, Buyer),
+        channel: ChannelId,
+        buyer: Buyer,
         stays: &[Option<u16>],
         add_ons: &[Spot],
     ) -> Result<Option<NewPrice>, Rejection> {
@@ -431,12 +417,8 @@ impl Prices {
         };
         let mut stock = core::mem::take(&mut self.stock);
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
-        let known = self.list(price.version);
-        let rest = known.map(|known| {
-            known
-                .list
-                .price_remaining(&price, stays, channel, &stock, add_ons)
-        });
+        let list = self.list(price.version).map(|it| &it.list);
+        let rest = list.map(|list| list.price_remaining(&price, stays, channel, &stock, add_ons));
         self.stock = stock;
         match rest {
             Some(rest) if rest.total > price.total => Err(Rejection::PriceAboveMaximum {
@@ -446,21 +428,20 @@ impl Prices {
         }
     }
 
-    /// Gives the hold the price of what has stayed.
-    pub(crate) fn part(&mut self, rest: NewPrice, hold: HoldId, buyer: Buyer) {
-        self.give_back(hold, buyer);
-        self.keep(rest, hold, buyer);
+    /// Replaces a hold's price with that of its remaining tickets.
+    pub(crate) fn shrink_hold(&mut self, rest: NewPrice, hold: HoldId, buyer: Buyer) {
+        self.release(hold, buyer);
+        self.reserve(rest, hold, buyer);
     }
 
-    /// The order was cancelled: others may have what it had of the rules that say so.
+    /// Releases a cancelled order's discounts, for the rules that reopen.
     pub(crate) fn cancel(&mut self, sold: SoldNumber, buyer: Option<Buyer>) {
         if let Some(price) = self.of_order(sold).cloned() {
-            let returned = self.returned(&price);
-            self.count(&returned, buyer, false);
+            let reopened = self.reopened(&price);
+            self.count(&reopened, buyer, false);
         }
     }
 
-    /// Forgets the prices of all orders.
     pub(crate) fn clear_orders(&mut self, owners: &Owners<'_>) {
         self.of_orders.clear();
         self.forfeits.clear();
@@ -479,7 +460,7 @@ impl Prices {
     pub(crate) fn image(&self) -> PricesImage {
         PricesImage {
             lists: (self.versions.iter())
-                .map(|version| Arc::clone(&version.known))
+                .map(|version| Arc::clone(&version.stored))
                 .collect(),
             of_holds: self.of_holds.slab(),
             of_orders: self.of_orders.clone(),
@@ -487,35 +468,35 @@ impl Prices {
         }
     }
 
-    /// Adds the price of a hold that is there; `false`: it has one.
+    /// Restores a hold's price. Returns `false` if it is invalid or a duplicate.
     pub(super) fn restore_hold(&mut self, id: HoldId, price: Arc<Price>) -> bool {
-        let is_new = !self.of_holds.contains(id.0) && self.is_sound(&price);
+        let is_new = !self.of_holds.contains(id.0) && self.is_valid(&price);
         if is_new {
             self.of_holds.insert(id.0, price);
         }
         is_new
     }
 
-    /// As `restore_hold`, of an order.
+    /// Works like `restore_hold` for an order.
     pub(super) fn restore_order(
         &mut self,
         id: OrderId,
         sold: SoldNumber,
         price: Arc<Price>,
     ) -> bool {
-        let is_new = self.of_order(sold).is_none() && self.is_sound(&price);
+        let is_new = self.of_order(sold).is_none() && self.is_valid(&price);
         if is_new {
             self.of_orders.insert(sold, id, price);
         }
         is_new
     }
 
-    /// Returns whether all that the price names is in its list.
-    fn is_sound(&self, price: &Price) -> bool {
-        let Some(known) = self.list(price.version) else {
+    /// Returns whether a price's indexes are in range and its discounts are sorted.
+    fn is_valid(&self, price: &Price) -> bool {
+        let Some(stored) = self.list(price.version) else {
             return false;
         };
-        let list = &known.list;
+        let list = &stored.list;
         let tickets = price.tickets.len();
         let mut paid = price.tickets.iter();
         let mut off = price.off.iter();
@@ -527,13 +508,13 @@ impl Prices {
     }
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> PriceQuery<'a> {
     fn basket(&self, stock: &'a [Stock]) -> Basket<'a> {
-        let Wanted {
+        let PriceQuery {
             now_ms,
             channel,
             buyer: _,
-            wishes,
+            options,
             spots,
             fares,
             add_ons,
@@ -541,7 +522,7 @@ impl<'a> Wanted<'a> {
         Basket {
             now_ms,
             channel,
-            wishes,
+            wishes: options,
             spots,
             fares,
             add_ons,
@@ -570,8 +551,8 @@ impl PricesImage {
 }
 
 impl From<Unpriced> for Rejection {
-    fn from(why: Unpriced) -> Rejection {
-        match why {
+    fn from(error: Unpriced) -> Rejection {
+        match error {
             Unpriced::Uneven { named, tickets } => Rejection::TicketTypesUneven { named, tickets },
             Unpriced::UnknownType { at } => Rejection::UnknownTicketType { at },
             Unpriced::UnknownCode { at } => Rejection::UnknownCode { at },
@@ -582,9 +563,9 @@ impl From<Unpriced> for Rejection {
             },
             Unpriced::NotNow { kind } => Rejection::TicketTypeNotOnSale { ticket_type: kind },
             Unpriced::ForOthers { kind } => Rejection::TicketTypeForOthers { ticket_type: kind },
-            Unpriced::TooMany { kind, most } => Rejection::TooManyOfTicketType {
+            Unpriced::TooMany { kind, most: limit } => Rejection::TooManyOfTicketType {
                 ticket_type: kind,
-                most,
+                most: limit,
             },
         }
     }

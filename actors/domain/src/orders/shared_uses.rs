@@ -1,8 +1,8 @@
-//! Counts orders with the same `Price::origin` as one use of a rule.
+//! Counts all orders that descend from one purchase (the same `Price::origin`) as a single use of a discount rule.
 
 use std::collections::BTreeMap;
 
-/// The number of prices that have a rule, by origin, and by person and origin.
+/// Reference counts of the prices that use one rule.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct SharedUses {
     by_origin: BTreeMap<u32, u32>,
@@ -10,12 +10,12 @@ pub(super) struct SharedUses {
 }
 
 impl SharedUses {
-    /// Counts a price, or takes it back. Returns whether it was the first or the last of its origin.
-    pub(super) fn count(&mut self, origin: u32, person: Option<u128>, takes: bool) -> bool {
+    /// Adds or removes a price. Returns whether it was the first or the last of its origin.
+    pub(super) fn count(&mut self, origin: u32, person: Option<u128>, is_added: bool) -> bool {
         if let Some(person) = person {
-            count(&mut self.by_person, (person, origin), takes);
+            count(&mut self.by_person, (person, origin), is_added);
         }
-        count(&mut self.by_origin, origin, takes)
+        count(&mut self.by_origin, origin, is_added)
     }
 
     pub(super) fn has(&self, origin: u32) -> bool {
@@ -29,9 +29,9 @@ impl SharedUses {
     }
 }
 
-fn count<K: Ord + Copy>(counts: &mut BTreeMap<K, u32>, key: K, takes: bool) -> bool {
+fn count<K: Ord + Copy>(counts: &mut BTreeMap<K, u32>, key: K, is_added: bool) -> bool {
     let before = counts.remove(&key).unwrap_or(0);
-    let after = before.saturating_add_signed(if takes { 1 } else { -1 });
+    let after = before.saturating_add_signed(if is_added { 1 } else { -1 });
     if after > 0 {
         counts.insert(key, after);
     }

@@ -1,10 +1,10 @@
-//! Carries discounts over to the tickets of an exchange, and takes back those that the tickets no longer earn.
+//! Carries discounts over to the new tickets of an exchange, and reclaims those for which tickets no longer qualify.
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::discount::bit;
-use super::{Given, Kind, List, Off, Paid, Price, PurchaseOptions, Rule, Spot, part_of, sum};
+use super::{Kind, List, Off, Paid, Price, PurchaseOptions, Rule, RuleInputs, Spot, part_of, sum};
 use crate::ids::ChannelId;
 
 /// A price with the section of each ticket.
@@ -15,7 +15,7 @@ pub(crate) struct Located {
 }
 
 impl Located {
-    /// Adds the tickets of a price that has the same origin. Totals are not kept.
+    /// Appends the tickets of a price that descends from the same purchase. Totals are not updated.
     pub(crate) fn join(&mut self, price: &Price, sections: &[u16]) {
         let first = self.price.tickets.len() as u16;
         let shift = |off: &Off| Off {
@@ -33,7 +33,7 @@ fn covers(rule: &Rule, section: u16) -> bool {
     !rule.misses_slot && (rule.sections.is_empty() || rule.sections.binary_search(&section).is_ok())
 }
 
-/// Returns the index of the old ticket that each new one replaces: the same type first, and the dearest first.
+/// Returns the index of the old ticket that each new one replaces, matching by type and then by descending price.
 fn pair(old: &Price, new: &[Paid]) -> Vec<Option<usize>> {
     let listed = old.listed();
     let mut unpaired: BTreeMap<u16, Vec<usize>> = BTreeMap::new();
@@ -63,14 +63,14 @@ impl List {
         let listed = new.tickets.iter().zip(new.listed());
         let listed = Vec::from_iter(listed.map(|(paid, price)| Paid::new(paid.kind, price)));
         for (paid, from) in new.tickets.iter_mut().zip(pair(old, &listed)) {
-            let was = from.and_then(|at| old.tickets.get(at));
-            paid.marks = was.map(|was| was.marks).unwrap_or_default();
+            let source = from.and_then(|at| old.tickets.get(at));
+            paid.marks = source.map(|source| source.marks).unwrap_or_default();
             paid.marks.waives_order_fee = waives_order_fee;
         }
         self.add_up(new, channel);
     }
 
-    /// Applies to list prices the rules that anybody gets in certain sections or time slots, such as weekday prices.
+    /// Applies the unrestricted rules that depend on the section or time slot, such as weekday prices, to list prices.
     pub(crate) fn price_by_place(
         &self,
         mut new: Located,
@@ -89,53 +89,49 @@ impl List {
         self.price_remaining(&new.price, &stays, channel, &[], add_ons)
     }
 
-    /// Gives new tickets the discounts of `old`, a price of this list. They keep the list prices that they have in `new`, a
-    /// price of `newer`. The caller adds the result up. `None`: this list lacks one of their types.
+    /// Applies the discounts of `old`, which this list priced, to the list prices of `new`, which `newer` priced. The
+    /// caller computes the totals. Returns `None` if this list lacks one of the new ticket types.
     pub(crate) fn carry(&self, old: &Located, new: &Located, newer: &List) -> Option<Price> {
-        let Located {
-            price: old,
-            sections: old_sections,
-        } = old;
+        let (old, old_sections) = (&old.price, &old.sections);
         let place_rules = self.place_rules(old, newer, new.price.at_ms);
         let undiscounted = |(paid, price): (&Paid, i64)| {
             let id = &newer.types.get(usize::from(paid.kind))?.id;
-            let kind = self
-                .types
-                .iter()
-                .position(|kind| kind.id.eq_ignore_ascii_case(id))? as u16;
+            let mut types = self.types.iter();
+            let kind = types.position(|kind| kind.id.eq_ignore_ascii_case(id))? as u16;
             Some(Paid::new(kind, price))
         };
-        let tickets = new
-            .price
-            .tickets
-            .iter()
-            .zip(new.price.listed())
-            .map(undiscounted);
-        let mut tickets: Vec<Paid> = tickets.collect::<Option<_>>()?;
-        let (listed, had, mut off) = (old.listed(), old.off_by_ticket(), Vec::new());
+        let tickets = new.price.tickets.iter().zip(new.price.listed());
+        let mut tickets: Vec<Paid> = tickets.map(undiscounted).collect::<Option<_>>()?;
+        let (listed, prior, mut off) = (old.listed(), old.off_by_ticket(), Vec::new());
         let pairs = pair(old, &tickets).into_iter().zip(&new.sections);
         for ((ticket, paid), (from, section)) in (0..=u16::MAX).zip(&mut tickets).zip(pairs) {
             let Some(from) = from else { continue };
-            let mut was = Paid {
+            let mut source = Paid {
                 price: *listed.get(from)?,
                 ..*old.tickets.get(from)?
             };
-            let had = had.get(from)?;
+            let prior = prior.get(from)?;
             let moved = (*old_sections.get(from)?, *section);
-            let gained = self.gained(place_rules, had, paid.kind, moved);
-            let rules = had.iter().fold(gained, |rules, had| rules | bit(had.rule));
+            let gained = self.gained_rules(place_rules, prior, paid.kind, moved);
+            let rules = prior
+                .iter()
+                .fold(gained, |rules, prior| rules | bit(prior.rule));
             for (rule, terms) in self.terms.numbered(rules) {
-                let had = had.iter().find(|had| had.rule == rule);
-                let amount = match (had, &terms.kind) {
-                    (Some(had), _) => self
-                        .carried_amount(*had, was, (*paid, *section), newer)
+                let prior = prior.iter().find(|prior| prior.rule == rule);
+                let amount = match (prior, &terms.kind) {
+                    (Some(prior), _) => self
+                        .carried_amount(*prior, source, *paid, *section, newer)
                         .unwrap_or(0),
-                    (None, Kind::Percent { off_ppm }) => self.terms.part(paid.price, *off_ppm),
+                    (None, Kind::Percent { off_ppm }) => {
+                        self.terms.percent_off(paid.price, *off_ppm)
+                    }
                     (None, Kind::Set { price }) => paid.price.saturating_sub(*price),
                     (None, _) => 0,
                 };
                 let amount = amount.min(paid.price.saturating_sub(self.terms.floor));
-                was.price = was.price.saturating_sub(had.map_or(0, |had| had.amount));
+                source.price = source
+                    .price
+                    .saturating_sub(prior.map_or(0, |prior| prior.amount));
                 if amount > 0 {
                     paid.price = paid.price.saturating_sub(amount);
                     off.push(Off {
@@ -160,85 +156,85 @@ impl List {
     /// Returns the rules for single tickets that were open to a purchase and that `newer` still offers without limits.
     fn place_rules(&self, old: &Price, newer: &List, now_ms: u64) -> u64 {
         let is_open = |number, rule: &Rule, now_ms| {
-            let given = Given {
+            let inputs = RuleInputs {
                 now_ms,
                 open: old.open,
                 stock: &[],
                 are_rest: true,
             };
-            rule.check_open(number, &given).is_ok()
+            rule.check_open(number, &inputs).is_ok()
         };
         let all = (0_u8..).zip(&self.terms.rules).zip(&self.limits);
         all.filter(|((number, rule), limits)| {
-            let mut now = newer.terms.rules.iter().zip(&newer.limits);
+            let mut current = newer.terms.rules.iter().zip(&newer.limits);
             rule.min_count <= 1
                 && rule.min_total == 0
                 && !limits.is_restricted()
                 && is_open(*number, rule, old.at_ms)
                 && is_open(*number, rule, now_ms)
-                && now.any(|now| now == (*rule, *limits))
+                && current.any(|current| current == (*rule, *limits))
         })
         .fold(0, |rules, ((number, _), _)| rules | bit(number))
     }
 
-    /// Returns those of `rules` that a ticket gains by moving between sections, unless it keeps a rival discount.
-    fn gained(&self, rules: u64, had: &[Off], kind: u16, (from, to): (u16, u16)) -> u64 {
-        let had = had.iter().fold(0, |rules, had| rules | bit(had.rule));
+    /// Returns those of `rules` that a ticket gains by moving between sections, unless it keeps a competing discount.
+    fn gained_rules(&self, rules: u64, prior: &[Off], kind: u16, (from, to): (u16, u16)) -> u64 {
+        let prior = prior.iter().fold(0, |rules, prior| rules | bit(prior.rule));
         let applies = |(_, rule): &(u8, &Rule)| covers(rule, to) && rule.is_for_type(kind);
-        let kept = self.terms.numbered(had).filter(applies);
-        let mut taken = BTreeSet::from_iter(kept.filter_map(|(_, rule)| rule.best_of));
+        let retained = self.terms.numbered(prior).filter(applies);
+        let mut groups = BTreeSet::from_iter(retained.filter_map(|(_, rule)| rule.best_of));
         let new = self.terms.numbered(rules).filter(applies);
         new.filter(|(_, rule)| {
-            !covers(rule, from) && rule.best_of.is_none_or(|name| taken.insert(name))
+            !covers(rule, from) && rule.best_of.is_none_or(|name| groups.insert(name))
         })
         .fold(0, |rules, (number, _)| rules | bit(number))
     }
 
-    /// Returns what a rule takes off a new ticket, given what it took off the old one. Both prices are those before the
-    /// rule. Only a percentage that is still offered without a budget grows with a dearer ticket.
+    /// Returns a rule's discount on a new ticket, given its `prior` discount on the `source` ticket. Both prices are
+    /// those before the rule. The discount grows with the price only for a percentage that is still offered without a
+    /// budget.
     fn carried_amount(
         &self,
-        had: Off,
-        was: Paid,
-        (new, section): (Paid, u16),
+        prior: Off,
+        source: Paid,
+        new: Paid,
+        section: u16,
         newer: &List,
     ) -> Option<i64> {
-        let at = usize::from(had.rule);
+        let at = usize::from(prior.rule);
         let (rule, limits) = (self.terms.rules.get(at)?, self.limits.get(at)?);
         // An add-on follows the slots of the other tickets, which `unearned` checks.
-        let follows = rule
-            .add_on_slots
-            .iter()
-            .any(|it| it.untimed.binary_search(&section).is_ok());
+        let slots = rule.add_on_slots.as_ref();
+        let follows = slots.is_some_and(|it| it.untimed.binary_search(&section).is_ok());
         if !(follows || covers(rule, section)) || !rule.is_for_type(new.kind) {
             return None;
         }
         let is_unlimited = || {
-            let mut now = newer.limits.iter().zip(&newer.terms.rules);
+            let mut current = newer.limits.iter().zip(&newer.terms.rules);
             limits.budget.is_none()
-                && now.any(|(now, same)| {
-                    now.id == limits.id && now.budget.is_none() && same.kind == rule.kind
+                && current.any(|(current, terms)| {
+                    current.id == limits.id && current.budget.is_none() && terms.kind == rule.kind
                 })
         };
         let amount = match rule.kind {
-            Kind::Bundle { .. } if new.kind != was.kind => return None,
-            _ if new.price == was.price => had.amount,
+            Kind::Bundle { .. } if new.kind != source.kind => return None,
+            _ if new.price == source.price => prior.amount,
             Kind::Percent { off_ppm } if is_unlimited() => {
-                return Some(self.terms.part(new.price, off_ppm));
+                return Some(self.terms.percent_off(new.price, off_ppm));
             }
             Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => {
-                self.terms.part(new.price, off_ppm)
+                self.terms.percent_off(new.price, off_ppm)
             }
-            Kind::Amount { .. } => had.amount,
+            Kind::Amount { .. } => prior.amount,
             // The price that the rule set does not fall with a cheaper seat.
             Kind::First { .. } | Kind::Bundle { .. } | Kind::Set { .. } => new
                 .price
-                .saturating_sub(was.price.saturating_sub(had.amount)),
+                .saturating_sub(source.price.saturating_sub(prior.amount)),
         };
-        Some(amount.min(had.amount))
+        Some(amount.min(prior.amount))
     }
 
-    /// Returns by rule how much more discount tickets have than they would get as one order.
+    /// Returns how much more discount the tickets have, per rule, than they would get as one order.
     pub(crate) fn unearned(&self, mut all: Located, add_ons: &[Spot]) -> Unearned {
         let mut by_rule: BTreeMap<u8, i64> = BTreeMap::new();
         for off in &all.price.off {
@@ -248,67 +244,59 @@ impl List {
         // A limited rule that the tickets do not have may be used up.
         for (rule, limits) in (0_u8..).zip(&self.limits) {
             if limits.is_restricted() && !by_rule.contains_key(&rule) {
-                all.price.open &= !1_u64.wrapping_shl(rule.into());
+                all.price.open &= !bit(rule);
             }
         }
         let stays: Vec<Option<u16>> = all.sections.into_iter().map(Some).collect();
-        for off in self
-            .price_remaining(&all.price, &stays, ChannelId(0), &[], add_ons)
-            .off
-        {
+        let earned = self.price_remaining(&all.price, &stays, ChannelId(0), &[], add_ons);
+        for off in earned.off {
             let amount = by_rule.entry(off.rule).or_default();
             *amount = amount.saturating_sub(off.amount);
         }
         let net = sum(by_rule.values().copied()).max(0);
         let mut taxed = self.taxed(&all.price);
-        taxed
-            .iter_mut()
-            .zip(all.price.listed())
-            .for_each(|((amount, _), listed)| *amount = listed);
-        let tax_basis = (
-            self.gross(&taxed),
-            sum(taxed.iter().map(|(amount, _)| *amount)),
-        );
+        for ((amount, _), listed) in taxed.iter_mut().zip(all.price.listed()) {
+            *amount = listed;
+        }
         Unearned {
             by_rule,
             net,
-            tax_basis,
+            listed_gross: self.gross(&taxed),
+            listed_net: sum(taxed.iter().map(|(amount, _)| *amount)),
         }
     }
 }
 
-/// Discount that tickets have although too few of them are left.
+/// Discounts for which the remaining tickets no longer qualify.
 #[derive(Default)]
 pub(crate) struct Unearned {
     by_rule: BTreeMap<u8, i64>,
     net: i64,
-    /// The tickets' list prices with and without added tax.
-    tax_basis: (i64, i64),
+    /// The tickets' list prices with and without added tax, whose ratio converts between net and gross.
+    listed_gross: i64,
+    listed_net: i64,
 }
 
 impl Unearned {
     /// Returns the amount with added tax.
     pub(crate) fn gross(&self) -> i64 {
-        part_of(self.net, self.tax_basis.0, self.tax_basis.1)
+        part_of(self.net, self.listed_gross, self.listed_net)
     }
 
-    /// Leaves out a gross amount that is accounted for elsewhere.
-    pub(crate) fn less(mut self, gross: i64) -> Unearned {
-        let net = part_of(gross, self.tax_basis.1, self.tax_basis.0);
+    /// Subtracts a gross amount that is accounted for elsewhere.
+    pub(crate) fn minus(mut self, gross: i64) -> Unearned {
+        let net = part_of(gross, self.listed_net, self.listed_gross);
         self.net = self.net.saturating_sub(net).max(0);
         self
     }
 
-    /// Removes as much of it as possible from the discounts of one price, and adds that price up.
+    /// Reclaims as much as possible from the discounts of one price, and recomputes its totals.
     pub(crate) fn take_from(&mut self, price: &mut Price, list: &List, channel: ChannelId) {
         for off in &mut price.off {
-            let of_rule = self.by_rule.entry(off.rule).or_default();
-            let amount = off
-                .amount
-                .min(*of_rule)
-                .min(list.chargeable(self.net))
-                .max(0);
-            for left in [of_rule, &mut self.net, &mut off.amount] {
+            let excess = self.by_rule.entry(off.rule).or_default();
+            let limit = list.chargeable(self.net).min(*excess);
+            let amount = off.amount.min(limit).max(0);
+            for left in [excess, &mut self.net, &mut off.amount] {
                 *left = left.saturating_sub(amount);
             }
             if let Some(paid) = price.tickets.get_mut(usize::from(off.ticket)) {

@@ -1,12 +1,17 @@
-//! Applies the rules of a corrected list to an order, one after the other. `offer` works out a single rule, and `groups`
-//! decides which tickets get which group offer.
+//! Applies a price list's discount rules to an order, from log level 3 on. `offer` evaluates a single rule, and
+//! `groups` decides which tickets get which *group offer* (a bundle, "three for two", or a minimum count).
+//!
+//! Sets of rules are bit masks. *Rivals* are rules with the same `best_of`, of which only the best applies. A rule and
+//! its rivals form one *stage*.
 
 use std::collections::BTreeMap;
 
 use super::groups::EFFORT_MAX;
-use super::{Given, Kind, List, Off, RULES_MAX, Rule, Scratch, Skip, Spot, Step, Terms, Ticket};
+use super::{
+    Kind, List, Off, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Spot, Step, Terms, Ticket,
+};
 
-/// What the rules need to know about their list and event.
+/// The facts about the list and the event that rules depend on.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Context<'a> {
     /// The rules that have promo codes or limits, as bits.
@@ -16,7 +21,7 @@ pub(super) struct Context<'a> {
     add_on_types: Vec<u16>,
 }
 
-/// A ticket while it is being priced. Sets of rules are bit masks.
+/// A ticket while it is being priced.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Item {
     /// Its index in the order.
@@ -29,14 +34,14 @@ pub(super) struct Item {
     pub price: i64,
     /// The rules whose types and sections include it.
     pub matches: u64,
-    /// The rules for which it is also a member of the group.
+    /// The rules towards whose group size it also counts.
     pub counts: u64,
     /// The rules that it had before other tickets were returned.
-    pub had: u64,
+    pub prior_rules: u64,
     pub is_bundled: bool,
     /// Its price is a share of what several tickets cost together.
     pub is_shared: bool,
-    /// What the current rule would take off; `None` if the rule leaves it out.
+    /// The current rule's discount, or `None` if the rule does not cover the ticket.
     pub offer: Option<i64>,
     /// The winning rule so far and its offer, among rules with one `best_of`.
     pub best: Option<(u8, i64)>,
@@ -45,17 +50,17 @@ pub(super) struct Item {
 /// The calculation of one order.
 pub(super) struct Pricing<'a> {
     pub terms: &'a Terms,
-    pub given: &'a Given<'a>,
+    pub inputs: &'a RuleInputs<'a>,
     pub scratch: &'a mut Scratch,
     /// The rules that are being applied.
     pub active: u64,
-    /// Those that apply to each group separately. The others, such as most promo codes, see the whole order.
+    /// The rules that apply to each group separately. The others, such as most promo codes, see the whole order.
     pub planned: u64,
     /// The planned rules that form groups.
     pub grouping: u64,
-    /// The work left for choosing the groups.
+    /// The remaining work budget for choosing the groups.
     pub effort: usize,
-    /// Why each rule gives nothing, if it does not.
+    /// The reason to report for each rule if it ends up giving no discount.
     skips: [Skip; RULES_MAX],
 }
 
@@ -128,7 +133,7 @@ impl Rule {
 
     fn names_type(&self, kind: u16) -> bool {
         self.types.contains(&kind)
-            || matches!(&self.kind, Kind::Bundle { of, .. } if of.iter().any(|of| of.0 == kind))
+            || matches!(&self.kind, Kind::Bundle { of, .. } if of.iter().any(|it| it.0 == kind))
     }
 }
 
@@ -140,6 +145,7 @@ impl Ticket {
 }
 
 impl Terms {
+    /// Iterates over the rules in a mask, with their numbers.
     pub(super) fn numbered(&self, mut rules: u64) -> impl Iterator<Item = (u8, &Rule)> + Clone {
         core::iter::from_fn(move || {
             let number = rules.trailing_zeros() as u8;
@@ -150,34 +156,31 @@ impl Terms {
 
     /// Returns a rule and its rivals: those with the same `best_of`.
     pub(super) fn stage(&self, number: u8) -> u64 {
-        match self
-            .rules
-            .get(usize::from(number))
-            .and_then(|rule| rule.best_of)
-        {
+        let rule = self.rules.get(usize::from(number));
+        match rule.and_then(|rule| rule.best_of) {
             None => bit(number),
             best_of => self.select(|_, rule| rule.best_of == best_of),
         }
     }
 
-    fn select(&self, mut keeps: impl FnMut(u8, &Rule) -> bool) -> u64 {
+    fn select(&self, mut predicate: impl FnMut(u8, &Rule) -> bool) -> u64 {
         let all = self.numbered(u64::MAX);
-        let kept = all.filter(|(number, rule)| keeps(*number, rule));
-        kept.fold(0, |rules, (number, _)| rules | bit(number))
+        let selected = all.filter(|(number, rule)| predicate(*number, rule));
+        selected.fold(0, |rules, (number, _)| rules | bit(number))
     }
 
     pub(super) fn discount(
         &self,
-        (given, context): (&Given<'_>, &Context<'_>),
+        (inputs, context): (&RuleInputs<'_>, &Context<'_>),
         tickets: &mut [Ticket],
         scratch: &mut Scratch,
-        mut tell: impl FnMut(Step),
+        mut on_step: impl FnMut(Step),
     ) {
         let mut items = core::mem::take(&mut scratch.items);
-        let mut taken = core::mem::take(&mut scratch.taken);
+        let mut discounts = core::mem::take(&mut scratch.discounts);
         let mut pricing = Pricing {
             terms: self,
-            given,
+            inputs,
             scratch,
             active: 0,
             planned: 0,
@@ -185,18 +188,18 @@ impl Terms {
             effort: EFFORT_MAX,
             skips: [Skip::Floor; RULES_MAX],
         };
-        pricing.keep(u64::MAX, |number, rule| rule.check_open(number, given));
-        taken.clear();
+        pricing.activate(u64::MAX, |number, rule| rule.check_open(number, inputs));
+        discounts.clear();
         if pricing.active != 0 {
             pricing.load(context, tickets, &mut items);
-            pricing.apply(&mut items, &mut |off| taken.push(off));
+            pricing.apply(&mut items, &mut |off| discounts.push(off));
         }
-        taken.sort_unstable_by_key(|off| (off.rule, off.ticket));
-        let mut by_rule = taken.chunk_by(|a, b| a.rule == b.rule).peekable();
+        discounts.sort_unstable_by_key(|off| (off.rule, off.ticket));
+        let mut by_rule = discounts.chunk_by(|a, b| a.rule == b.rule).peekable();
         for ((rule, _), why) in self.numbered(u64::MAX).zip(pricing.skips) {
             let is_next = |all: &&[Off]| all.first().is_some_and(|off| off.rule == rule);
             let Some(all) = by_rule.next_if(is_next) else {
-                tell(Step::Skipped { rule, why });
+                on_step(Step::Skipped { rule, why });
                 continue;
             };
             for &Off { ticket, amount, .. } in all {
@@ -204,32 +207,32 @@ impl Terms {
                     ticket.price = ticket.price.saturating_sub(amount);
                     ticket.rules |= bit(rule);
                 }
-                tell(Step::Off {
+                on_step(Step::Off {
                     rule,
                     ticket,
                     amount,
                 });
             }
         }
-        (scratch.items, scratch.taken) = (items, taken);
+        (scratch.items, scratch.discounts) = (items, discounts);
     }
 }
 
 impl Pricing<'_> {
     /// Activates those of `rules` that pass a check, and notes why the others do not.
-    fn keep<T>(&mut self, rules: u64, check: impl Fn(u8, &Rule) -> Result<T, Skip>) {
+    fn activate<T>(&mut self, rules: u64, check: impl Fn(u8, &Rule) -> Result<T, Skip>) {
         self.active = 0;
         for (number, rule) in self.terms.numbered(rules) {
             match check(number, rule) {
                 Ok(_) => self.active |= bit(number),
-                Err(why) => self.note(number, why),
+                Err(reason) => self.note_skip(number, reason),
             }
         }
     }
 
-    fn note(&mut self, rule: u8, why: Skip) {
+    fn note_skip(&mut self, rule: u8, reason: Skip) {
         if let Some(skip) = self.skips.get_mut(usize::from(rule)) {
-            *skip = why;
+            *skip = reason;
         }
     }
 
@@ -254,7 +257,7 @@ impl Pricing<'_> {
                 price: ticket.price,
                 matches,
                 counts,
-                had: ticket.rules,
+                prior_rules: ticket.rules,
                 ..Item::default()
             }
         }));
@@ -265,12 +268,13 @@ impl Pricing<'_> {
             .iter_mut()
             .for_each(|item| item.counts &= item.matches);
         let planned = self.plannable(context);
-        self.keep(self.active, |number, rule| rule.check_size(number, items));
+        self.activate(self.active, |number, rule| rule.check_size(number, items));
         self.planned = planned & self.active;
         self.grouping = self.planned & terms.select(|_, rule| !rule.is_per_ticket());
     }
 
-    /// Gives a rule for certain times to one add-on of each section for every ticket in its time slots.
+    /// Lets add-ons follow time slots: a time-restricted rule covers one add-on of each section per ticket in its
+    /// slots.
     fn follow_slots(&self, context: &Context<'_>, tickets: &[Ticket], items: &mut [Item]) {
         let is_add_on = |ticket: &Ticket| ticket.section.is_some_and(|at| context.is_add_on(at));
         for (number, rule) in self.terms.numbered(self.active) {
@@ -302,7 +306,7 @@ impl Pricing<'_> {
     /// Returns the rules that apply to each group separately. They do not depend on the tickets.
     fn plannable(&self, context: &Context<'_>) -> u64 {
         let terms = self.terms;
-        let unlimited = terms.select(|number, _| self.given.stock_of(number).budget.is_none());
+        let unlimited = terms.select(|number, _| self.inputs.stock_of(number).budget.is_none());
         let automatic = self.active & !context.restricted & unlimited;
         let offers = automatic & terms.select(|_, rule| rule.is_repeatable());
         offers
@@ -319,36 +323,34 @@ impl Pricing<'_> {
     }
 
     /// Applies the active rules. Groups are formed from the prices that the first group offer sees.
-    fn apply(&mut self, items: &mut [Item], take: &mut impl FnMut(Off)) {
+    fn apply(&mut self, items: &mut [Item], emit: &mut impl FnMut(Off)) {
         let mut rules = self.active;
+        let mut planned = self.terms.numbered(self.planned);
         if self.grouping != 0
-            && let Some((first, _)) = self
-                .terms
-                .numbered(self.planned)
-                .find(|(_, rule)| rule.is_repeatable())
+            && let Some((first, _)) = planned.find(|(_, rule)| rule.is_repeatable())
         {
-            self.run(items, rules & self.before(first), take);
-            rules &= !self.before(first);
+            self.run(items, rules & self.rules_before(first), emit);
+            rules &= !self.rules_before(first);
             self.form_groups(items, rules & self.planned);
         }
-        self.run(items, rules, take);
+        self.run(items, rules, emit);
     }
 
-    /// Notes why each rule that forms groups would give nothing, should it get none.
+    /// Records a skip reason for each group-forming rule, in case it gets no group.
     pub(super) fn explain_groups(&mut self, items: &mut [Item]) {
         for (number, rule) in self.terms.numbered(self.grouping) {
             let offered = self.offer(number, rule, items, self.budget(number));
-            self.note(number, offered.err().unwrap_or(Skip::BestOf));
+            self.note_skip(number, offered.err().unwrap_or(Skip::BestOf));
         }
     }
 
     pub(super) fn budget(&self, number: u8) -> i64 {
-        self.given.stock_of(number).budget.unwrap_or(i64::MAX)
+        self.inputs.stock_of(number).budget.unwrap_or(i64::MAX)
     }
 
     /// Applies rules in file order. A repeating amount waits for the last planned rule, which could otherwise cancel the
     /// shares of some tickets.
-    pub(super) fn run(&mut self, items: &mut [Item], mut rules: u64, take: &mut impl FnMut(Off)) {
+    pub(super) fn run(&mut self, items: &mut [Item], mut rules: u64, emit: &mut impl FnMut(Off)) {
         let groups = self.terms.numbered(rules & self.grouping);
         let amounts = groups.filter(|(_, rule)| matches!(rule.kind, Kind::Amount { .. }));
         let amounts = amounts.fold(0, |amounts, (number, _)| amounts | bit(number));
@@ -362,11 +364,11 @@ impl Pricing<'_> {
             }
             for item in items.iter_mut() {
                 item.best.take_if(|(rule, _)| waiting & bit(*rule) != 0);
-                self.accept(item, take);
+                self.accept(item, emit);
             }
             if waiting != 0 && rules & self.planned == 0 {
                 self.offer_by_group(core::mem::take(&mut waiting), items);
-                items.iter_mut().for_each(|item| self.accept(item, take));
+                items.iter_mut().for_each(|item| self.accept(item, emit));
             }
         }
     }
@@ -375,12 +377,12 @@ impl Pricing<'_> {
     fn offer_by_group(&mut self, rules: u64, items: &mut [Item]) {
         items.sort_by_key(|item| item.group);
         for (number, rule) in self.terms.numbered(rules) {
-            let (mut budget, mut why) = (self.budget(number), Skip::Floor);
+            let (mut budget, mut reason) = (self.budget(number), Skip::Floor);
             for group in items.chunk_by_mut(|a, b| a.group == b.group) {
                 if group.iter().all(|item| item.waived & bit(number) != 0) {
-                    why = Skip::BestOf;
+                    reason = Skip::BestOf;
                 } else if let Ok(sum) = self.offer(number, rule, group, budget) {
-                    (budget, why) = (budget.saturating_sub(sum), Skip::BestOf);
+                    (budget, reason) = (budget.saturating_sub(sum), Skip::BestOf);
                     for item in group
                         .iter_mut()
                         .filter(|item| item.offer > item.best.map(|best| best.1))
@@ -390,7 +392,7 @@ impl Pricing<'_> {
                 }
             }
             if self.grouping & bit(number) == 0 {
-                self.note(number, why);
+                self.note_skip(number, reason);
             }
         }
     }
@@ -402,7 +404,7 @@ impl Pricing<'_> {
             let offered = rule
                 .check_size(number, items)
                 .and_then(|_| self.offer(number, rule, items, self.budget(number)));
-            self.note(number, offered.err().unwrap_or(Skip::BestOf));
+            self.note_skip(number, offered.err().unwrap_or(Skip::BestOf));
             let mut leaders = items.iter().filter_map(|item| item.best);
             let best = super::sum(leaders.clone().map(|(_, amount)| amount));
             if offered.is_ok_and(|sum| {
@@ -417,16 +419,12 @@ impl Pricing<'_> {
         has_won
     }
 
-    fn accept(&self, item: &mut Item, take: &mut impl FnMut(Off)) {
+    fn accept(&self, item: &mut Item, emit: &mut impl FnMut(Off)) {
         let Some((rule, amount)) = item.best.take() else {
             return;
         };
-        match self
-            .terms
-            .rules
-            .get(usize::from(rule))
-            .map(|rule| &rule.kind)
-        {
+        let definition = self.terms.rules.get(usize::from(rule));
+        match definition.map(|it| &it.kind) {
             Some(Kind::Bundle { .. }) => (item.is_bundled, item.is_shared) = (true, true),
             Some(Kind::Amount { .. }) => item.is_shared |= self.grouping & bit(rule) != 0,
             _ => {}
@@ -434,7 +432,7 @@ impl Pricing<'_> {
         if amount > 0 {
             item.price = item.price.saturating_sub(amount);
             let ticket = item.at;
-            take(Off {
+            emit(Off {
                 rule,
                 ticket,
                 amount,

@@ -43,7 +43,7 @@ impl Fee {
         self.share_ppm > 0 || !self.types.is_empty() || self.on_free_tickets || self.by_post
     }
 
-    pub(super) fn is_sound(&self, types: usize) -> bool {
+    pub(super) fn is_valid(&self, types: usize) -> bool {
         self.share_ppm <= WHOLE_PPM
             && self.types.is_sorted_by(|a, b| a < b)
             && self.types.iter().all(|kind| usize::from(*kind) < types)
@@ -92,7 +92,7 @@ impl List {
         }
         let rest = self
             .terms
-            .part(base, WHOLE_PPM.saturating_sub(fee.share_ppm));
+            .percent_off(base, WHOLE_PPM.saturating_sub(fee.share_ppm));
         Some(fixed.unwrap_or(0).saturating_add(base.saturating_sub(rest)))
     }
 }

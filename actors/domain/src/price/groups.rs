@@ -23,14 +23,14 @@ pub(super) struct Group {
 /// The tickets that are being divided.
 pub(super) struct Order<'a> {
     pub items: &'a [Item],
-    /// What each costs outside any group.
+    /// The price of each ticket outside any group.
     pub alone: Vec<i64>,
     /// The planned rules that are still to be applied.
     pub rules: u64,
 }
 
-/// What a group would save against its tickets alone, and what its own rule would take off.
-pub(super) struct Trial {
+/// A candidate group's saving over its ungrouped tickets, and the discount from its own rule.
+pub(super) struct Estimate {
     pub saving: i64,
     pub off: i64,
 }
@@ -58,7 +58,7 @@ impl Pricing<'_> {
             alone: Vec::new(),
             rules,
         };
-        let mut alone = self.after(&order, &Vec::from_iter(0..items.len()), !self.grouping);
+        let mut alone = self.items_after(&order, &Vec::from_iter(0..items.len()), !self.grouping);
         alone.sort_unstable_by_key(|item| item.at);
         order.alone = alone.iter().map(|item| item.price).collect();
         let (saving, mut groups) = self.group_greedily(&order);
@@ -81,16 +81,13 @@ impl Pricing<'_> {
     fn offers_compete(&self, rules: u64) -> bool {
         let undercuts_floor = |rule: &Rule| match &rule.kind {
             Kind::Bundle { of, price } => {
-                *price
-                    < self
-                        .terms
-                        .floor
-                        .saturating_mul(sum(of.iter().map(|of| of.1.into())))
+                let tickets = sum(of.iter().map(|(_, count)| i64::from(*count)));
+                *price < self.terms.floor.saturating_mul(tickets)
             }
             _ => false,
         };
         self.terms.numbered(self.grouping).any(|(number, rule)| {
-            rules & !self.before(number) != bit(number) || undercuts_floor(rule)
+            rules & !self.rules_before(number) != bit(number) || undercuts_floor(rule)
         })
     }
 
@@ -102,23 +99,24 @@ impl Pricing<'_> {
             if self.effort == 0 {
                 break;
             }
-            let mut items = self.after(order, &left, self.before(number) & !self.grouping);
+            let mut items =
+                self.items_after(order, &left, self.rules_before(number) & !self.grouping);
             items.sort_unstable_by_key(|item| (item.rank(), item.at));
-            let (waived, mut budget, mut taken) =
+            let (waived, mut budget, mut grouped) =
                 (self.excluded_by(number), self.budget(number), Vec::new());
             for chosen in rule.groups(number, &items) {
                 let members = chosen.iter().filter_map(|at| items.get(*at));
                 let members = Vec::from_iter(members.map(|item| usize::from(item.at)));
-                let trial = self.try_group(order, &members, waived);
-                if trial.saving > 0 && trial.off <= budget {
-                    saving = saving.saturating_add(trial.saving);
-                    budget = budget.saturating_sub(trial.off);
-                    taken.extend_from_slice(&members);
+                let estimate = self.try_group(order, &members, waived);
+                if estimate.saving > 0 && estimate.off <= budget {
+                    saving = saving.saturating_add(estimate.saving);
+                    budget = budget.saturating_sub(estimate.off);
+                    grouped.extend_from_slice(&members);
                     groups.push(Group { members, waived });
                 }
             }
-            taken.sort_unstable();
-            left.retain(|at| taken.binary_search(at).is_err());
+            grouped.sort_unstable();
+            left.retain(|at| grouped.binary_search(at).is_err());
         }
         (saving, groups)
     }
@@ -129,37 +127,47 @@ impl Pricing<'_> {
     }
 
     /// Returns the rules that apply before a rule and its rivals.
-    pub(super) fn before(&self, number: u8) -> u64 {
+    pub(super) fn rules_before(&self, number: u8) -> u64 {
         bit(number).wrapping_sub(1) & !self.terms.stage(number)
     }
 
     /// Returns copies of some tickets with the prices that these rules leave.
-    pub(super) fn after(&mut self, order: &Order<'_>, members: &[usize], rules: u64) -> Vec<Item> {
+    pub(super) fn items_after(
+        &mut self,
+        order: &Order<'_>,
+        members: &[usize],
+        rules: u64,
+    ) -> Vec<Item> {
         self.simulate(order, members, rules).0
     }
 
-    pub(super) fn try_group(&mut self, order: &Order<'_>, members: &[usize], waived: u64) -> Trial {
+    pub(super) fn try_group(
+        &mut self,
+        order: &Order<'_>,
+        members: &[usize],
+        waived: u64,
+    ) -> Estimate {
         let (items, off) = self.simulate(order, members, !waived);
-        let alone = sum(members
-            .iter()
-            .filter_map(|at| order.alone.get(*at).copied()));
+        let alone = members.iter().filter_map(|at| order.alone.get(*at));
+        let alone = sum(alone.copied());
         let saving = alone.saturating_sub(sum(items.iter().map(|item| item.price)));
-        Trial { saving, off }
+        Estimate { saving, off }
     }
 
+    /// Applies rules to copies of some tickets. Returns the copies, and the discount from group-forming rules.
     fn simulate(&mut self, order: &Order<'_>, members: &[usize], rules: u64) -> (Vec<Item>, i64) {
         let (mut items, rules) = (order.copies(members), order.rules & rules);
         let visits = items
             .len()
             .saturating_mul(rules.count_ones().max(1) as usize);
         self.effort = self.effort.saturating_sub(visits.saturating_mul(VISIT));
-        let (grouping, mut taken) = (self.grouping, 0_i64);
+        let (grouping, mut discount) = (self.grouping, 0_i64);
         self.run(&mut items, rules, &mut |off| {
             if grouping & bit(off.rule) != 0 {
-                taken = taken.saturating_add(off.amount);
+                discount = discount.saturating_add(off.amount);
             }
         });
-        (items, taken)
+        (items, discount)
     }
 }
 
@@ -167,12 +175,10 @@ impl Rule {
     /// Forms the rule's groups from tickets in the given order, and returns their indices. All repetitions of an amount
     /// are one group.
     pub(super) fn groups(&self, number: u8, items: &[Item]) -> Vec<Vec<usize>> {
-        let pool = |keeps: &dyn Fn(&Item) -> bool| {
-            let kept = items
-                .iter()
-                .enumerate()
-                .filter(|(_, item)| !item.is_bundled && keeps(item));
-            Vec::from_iter(kept.map(|(at, _)| at))
+        let pool = |predicate: &dyn Fn(&Item) -> bool| {
+            let indexed = items.iter().enumerate();
+            let selected = indexed.filter(|(_, item)| !item.is_bundled && predicate(item));
+            Vec::from_iter(selected.map(|(at, _)| at))
         };
         let chunks = |kind: Option<u16>, size: u16| {
             let pool = pool(&|item| {

@@ -1,4 +1,4 @@
-//! Contents of a price list: what a ticket of each type costs in each category, who may have what, fees, taxes.
+//! A price list: the price of each ticket type in each category, eligibility, discount rules, fees and taxes.
 
 use super::options::{PurchaseOptions, Word};
 use super::{AMOUNT_MAX, Fee, Kind, Per, Price, Round, Taxes, Terms, WHOLE_PPM};
@@ -9,22 +9,22 @@ use crate::promo_codes::{EnteredCodes, TargetKind};
 pub const TYPES_MAX: usize = 100;
 pub const CATEGORIES_MAX: usize = 1_000;
 pub const FEES_MAX: usize = 20;
-/// Longest id of a type or a rule, and longest code, in bytes: as long as a `Word` may be.
+/// The longest type ID, rule ID or promo code, in bytes.
 pub const ID_MAX: usize = Word::LEN_MAX;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct List {
-    /// Of ISO 4217, like `EUR`.
+    /// An ISO 4217 code, such as `EUR`.
     pub currency: String,
-    /// Its decimals: 1234 with 2 of them is 12.34.
+    /// The currency's decimal places. With 2, the amount 1234 means 12.34.
     pub decimals: u8,
     pub taxes: Taxes,
-    /// The first is that of buyers who name none.
+    /// The first type is the default.
     pub types: Vec<TicketType>,
-    /// By category, then by type; `None`: not sold there.
+    /// Indexed by category and then by type. `None` if the type is not sold there.
     pub prices: Vec<Vec<Option<i64>>>,
     pub fees: Vec<Fee>,
-    /// Beside the rules of `terms`, in the same sequence.
+    /// One entry for each rule of `terms`, in the same order.
     pub limits: Vec<Limits>,
     pub terms: Terms,
 }
@@ -32,16 +32,16 @@ pub struct List {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TicketType {
     pub id: String,
-    /// By language; an empty one is for all others.
+    /// Pairs of a language and a display name. An empty language is the fallback.
     pub names: Vec<(String, String)>,
-    /// Its tax in millionths.
+    /// The tax rate in millionths.
     pub tax_ppm: u32,
-    /// Most in one order; 0: no limit.
+    /// The maximum per order, or 0 for no limit.
     pub most: u16,
-    /// When it is sold, log time in Unix milliseconds; 0: always.
+    /// The sales period, in Unix milliseconds of log time. 0 means no bound.
     pub from_ms: u64,
     pub until_ms: u64,
-    pub who: Who,
+    pub who: Audience,
 }
 
 impl TicketType {
@@ -50,38 +50,38 @@ impl TicketType {
     }
 }
 
-/// Who may have a ticket or a discount; an empty list is everybody.
+/// The buyers who are eligible for a ticket type or a discount. An empty list means no restriction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Who {
+pub struct Audience {
     pub channels: Vec<u16>,
-    /// Classes of members.
+    /// Membership classes.
     pub members: Vec<String>,
-    /// One of these has to be given. In capital letters, sorted, each once.
+    /// Promo codes, of which one must be entered. Uppercase, sorted and unique.
     pub codes: Vec<String>,
     /// The number of purchases for which each code is valid. If it is set, a code is needed even if `codes` is empty.
     pub uses_per_code: Option<u32>,
 }
 
-/// What the terms do not know of a rule.
+/// A rule's ID, audience and usage limits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// What it has given away counts under this name, also by later lists.
+    /// Usage is counted under this ID, across versions of the list.
     pub id: String,
-    pub who: Who,
-    /// The most it may give away in all.
+    pub who: Audience,
+    /// The limit on the sum of all its discounts.
     pub budget: Option<i64>,
-    /// The most orders that may have it.
+    /// The most orders that may use it.
     pub uses: Option<u32>,
-    /// The most orders of one buyer that may have it.
+    /// The most orders of one buyer that may use it.
     pub uses_per_buyer: Option<u32>,
-    /// Whether others may have what a cancelled order had of it.
+    /// Whether a cancelled order's usage becomes available again.
     pub reopens: bool,
 }
 
-/// Why tickets have no price. Types are told by their place in the list, what was named by its place in the request.
+/// The reason why tickets cannot be priced. `kind` is an index into the list's types, and `at` one into the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unpriced {
-    /// Types are named for another number of tickets than are asked for.
+    /// The counts of the chosen types do not add up to the number of tickets.
     Uneven {
         named: u32,
         tickets: u32,
@@ -121,46 +121,41 @@ impl Limits {
     }
 }
 
-impl Who {
-    pub fn has(&self, channel: ChannelId, wishes: &PurchaseOptions) -> bool {
-        self.admits(channel, wishes)
-            && (!self.needs_code() || wishes.codes.iter().any(|code| self.knows(code)))
+impl Audience {
+    /// Returns whether a buyer is eligible.
+    pub fn has(&self, channel: ChannelId, options: &PurchaseOptions) -> bool {
+        self.admits(channel, options)
+            && (!self.needs_code() || options.codes.iter().any(|code| self.knows(code)))
     }
 
     /// Checks the conditions other than promo codes.
-    pub(crate) fn admits(&self, channel: ChannelId, wishes: &PurchaseOptions) -> bool {
+    pub(crate) fn admits(&self, channel: ChannelId, options: &PurchaseOptions) -> bool {
         (self.channels.is_empty() || self.channels.contains(&channel.0))
-            && (self.members.is_empty() || {
-                let is_meant = |class: &String| wishes.member.is(class);
-                self.members.iter().any(is_meant)
-            })
+            && (self.members.is_empty() || self.members.iter().any(|it| options.member.is(it)))
     }
 
-    /// Returns whether the code is one of these.
+    /// Returns whether `codes` contains a code, ignoring ASCII case.
     pub fn knows(&self, code: &Word) -> bool {
-        let capital = |letter: &u8| letter.to_ascii_uppercase();
-        let known = |known: &String| {
-            let letters = code.as_str().as_bytes().iter().map(capital);
-            known.bytes().cmp(letters)
-        };
-        self.codes.binary_search_by(known).is_ok()
+        let uppercase = || code.as_str().bytes().map(|it| it.to_ascii_uppercase());
+        let compare = |listed: &String| listed.bytes().cmp(uppercase());
+        self.codes.binary_search_by(compare).is_ok()
     }
 
-    fn is_sound(&self) -> bool {
-        let is_capital = |code: &String| !code.bytes().any(|letter| letter.is_ascii_lowercase());
-        self.codes.iter().all(is_capital)
+    fn is_valid(&self) -> bool {
+        let is_uppercase = |code: &String| !code.bytes().any(|byte| byte.is_ascii_lowercase());
+        self.codes.iter().all(is_uppercase)
             && self.codes.is_sorted_by(|a, b| a < b)
             && self.codes.iter().chain(&self.members).all(|id| is_id(id))
     }
 }
 
-/// Returns whether no two are the same. For short lists.
+/// Returns whether no two items are the same. It takes quadratic time.
 fn are_distinct<'a, T: 'a>(
     mut all: impl Iterator<Item = &'a T> + Clone,
     is_same: impl Fn(&T, &T) -> bool,
 ) -> bool {
-    while let Some(one) = all.next() {
-        if all.clone().any(|other| is_same(one, other)) {
+    while let Some(item) = all.next() {
+        if all.clone().any(|other| is_same(item, other)) {
             return false;
         }
     }
@@ -172,7 +167,7 @@ fn is_id(id: &str) -> bool {
 }
 
 impl List {
-    /// One type of ticket at one price a category, in euros and without fees, taxes and rules.
+    /// Returns a list with one ticket type and one price per category, in euros and without fees, taxes or rules.
     pub fn plain(prices: &[i64]) -> List {
         let adult = TicketType {
             id: "adult".into(),
@@ -181,7 +176,7 @@ impl List {
             most: 0,
             from_ms: 0,
             until_ms: 0,
-            who: Who::default(),
+            who: Audience::default(),
         };
         List {
             currency: "EUR".into(),
@@ -211,14 +206,10 @@ impl List {
     fn has_level_3_keys(&self) -> bool {
         self.fees.iter().any(Fee::has_level_3_keys)
             || self.limits_codes()
-            || self
-                .terms
-                .rules()
-                .iter()
-                .any(|rule| rule.add_on_slots.is_some())
+            || self.terms.rules.iter().any(|it| it.add_on_slots.is_some())
     }
 
-    /// Checks what the parts say of one another: `price` relies on it.
+    /// Checks the bounds and cross-references on which pricing relies.
     pub fn is_sound(&self) -> bool {
         let types = self.types.len();
         let is_amount = |amount: &i64| (0..=AMOUNT_MAX).contains(amount);
@@ -229,7 +220,7 @@ impl List {
         (1..=TYPES_MAX).contains(&types)
             && self.prices.len() <= CATEGORIES_MAX
             && self.fees.len() <= FEES_MAX
-            && self.fees.iter().all(|fee| fee.is_sound(types))
+            && self.fees.iter().all(|fee| fee.is_valid(types))
             && prices.all(|row| row.len() == types && row.iter().flatten().all(is_amount))
             && self.limits.len() == self.terms.rules().len()
             && rules.all(|rule| {
@@ -245,43 +236,43 @@ impl List {
             })
             && are_distinct(self.limits.iter(), |a, b| a.id.eq_ignore_ascii_case(&b.id))
             && (self.types.iter())
-                .all(|kind| is_id(&kind.id) && kind.who.is_sound() && is_tax(kind.tax_ppm))
+                .all(|kind| is_id(&kind.id) && kind.who.is_valid() && is_tax(kind.tax_ppm))
             && (self.fees.iter()).all(|fee| is_amount(&fee.amount) && is_tax(fee.tax_ppm))
-            && (self.limits.iter()).all(|limits| is_id(&limits.id) && limits.who.is_sound())
+            && (self.limits.iter()).all(|limits| is_id(&limits.id) && limits.who.is_valid())
     }
 
-    /// Returns whether a venue with so many sections has all that rules name.
+    /// Returns whether every section that a rule names exists in a venue with this number of sections.
     pub(crate) fn fits_sections(&self, sections: usize) -> bool {
         let mut named = self.terms.rules().iter().flat_map(|rule| &rule.sections);
         named.all(|section| usize::from(*section) < sections)
     }
 
-    /// Returns the types of the tickets, one each, in the sequence in which they are asked for.
+    /// Returns the type index of each ticket, in request order.
     pub(crate) fn kinds(
         &self,
-        wishes: &PurchaseOptions,
+        options: &PurchaseOptions,
         tickets: usize,
     ) -> Result<Vec<u16>, Unpriced> {
-        if wishes.tickets.is_empty() {
+        if options.tickets.is_empty() {
             return Ok(vec![0; tickets]);
         }
         let mut kinds = Vec::with_capacity(tickets);
-        let counts = wishes.tickets.iter().map(|wish| u32::from(wish.count));
+        let counts = options.tickets.iter().map(|choice| u32::from(choice.count));
         let named = counts.fold(0, u32::saturating_add);
         if usize::try_from(named) != Ok(tickets) {
             let tickets = u32::try_from(tickets).unwrap_or(u32::MAX);
             return Err(Unpriced::Uneven { named, tickets });
         }
-        for (at, wish) in (0_u16..).zip(&wishes.tickets) {
+        for (at, choice) in (0_u16..).zip(&options.tickets) {
             let mut types = (0_u16..).zip(&self.types);
-            let found = match wish.kind.as_str() {
+            let found = match choice.kind.as_str() {
                 "" => Some(0),
                 _ => types
-                    .find(|(_, known)| wish.kind.is(&known.id))
+                    .find(|(_, it)| choice.kind.is(&it.id))
                     .map(|(kind, _)| kind),
             };
             let kind = found.ok_or(Unpriced::UnknownType { at })?;
-            kinds.extend(core::iter::repeat_n(kind, wish.count.into()));
+            kinds.extend(core::iter::repeat_n(kind, choice.count.into()));
         }
         Ok(kinds)
     }
@@ -296,26 +287,26 @@ impl List {
     pub(super) fn check_buyer(
         &self,
         kinds: &[u16],
-        wishes: &PurchaseOptions,
+        options: &PurchaseOptions,
         channel: ChannelId,
         now_ms: u64,
         codes: &EnteredCodes,
     ) -> Result<(), Unpriced> {
-        for (kind, known) in (0_u16..).zip(&self.types) {
+        for (kind, ticket_type) in (0_u16..).zip(&self.types) {
             let count = kinds.iter().filter(|other| **other == kind).count();
             if count == 0 {
                 continue;
             }
-            if !known.is_on_sale(now_ms) {
+            if !ticket_type.is_on_sale(now_ms) {
                 return Err(Unpriced::NotNow { kind });
             }
-            if !known.who.admits(channel, wishes) {
+            if !ticket_type.who.admits(channel, options) {
                 return Err(Unpriced::ForOthers { kind });
             }
-            if known.who.needs_code() {
-                codes.check_type(kind, &known.id)?;
+            if ticket_type.who.needs_code() {
+                codes.check_type(kind, &ticket_type.id)?;
             }
-            let most = known.most;
+            let most = ticket_type.most;
             if most > 0 && count > usize::from(most) {
                 return Err(Unpriced::TooMany { kind, most });
             }
@@ -323,18 +314,18 @@ impl List {
         Ok(())
     }
 
-    /// Returns the rules that the buyer may have at all, as bits.
+    /// Returns the bit mask of the rules for which the buyer is eligible.
     pub(super) fn open_to(
         &self,
-        wishes: &PurchaseOptions,
+        options: &PurchaseOptions,
         channel: ChannelId,
         codes: &EnteredCodes,
     ) -> u64 {
         let open = (0_u32..)
             .zip(&self.limits)
-            .filter(|(_, limits)| limits.who.admits(channel, wishes))
+            .filter(|(_, limits)| limits.who.admits(channel, options))
             .filter(|(_, limits)| {
-                !limits.who.needs_code() || codes.unlock(TargetKind::Rule, &limits.id)
+                !limits.who.needs_code() || codes.unlocks(TargetKind::Rule, &limits.id)
             });
         open.fold(0, |open, (rule, _)| open | 1_u64.wrapping_shl(rule))
     }
@@ -354,7 +345,7 @@ impl List {
         fees.filter(move |fee| fee.channels.is_empty() || fee.channels.contains(&channel.0))
     }
 
-    /// Adds up what the tickets of a price come to with fees and taxes.
+    /// Recomputes a price's tax and total from its tickets and fees.
     pub(crate) fn add_up(&self, price: &mut Price, channel: ChannelId) {
         let mut taxed = Vec::with_capacity(price.tickets.len().saturating_mul(2));
         for ticket in &price.tickets {
@@ -366,9 +357,10 @@ impl List {
         let amounts = taxed.iter().map(|(amount, _)| *amount);
         let sum = amounts.fold(0, i64::saturating_add);
         price.tax = self.tax(&taxed);
-        price.total = match self.taxes.included {
-            true => sum,
-            false => sum.saturating_add(price.tax),
+        price.total = if self.taxes.included {
+            sum
+        } else {
+            sum.saturating_add(price.tax)
         };
     }
 }

@@ -1,11 +1,11 @@
-//! What delivery, exchanges, resales and returns note on a ticket's price, from log level 3 on.
+//! Per-ticket pricing flags that delivery, exchanges, resales and returns set, from log level 3 on.
 
 use super::{Paid, Price};
 
 /// These fit into the padding of `Paid`, so they cost a plain order no memory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Marks {
-    /// It pays no booking fees, because it comes from a resale or a lease.
+    /// The ticket has no booking fees, because it comes from a resale or a lease.
     pub(crate) waives_fees: bool,
     /// The order that it was exchanged from has paid the fixed fees per order.
     pub(crate) waives_order_fee: bool,
@@ -59,7 +59,7 @@ impl Price {
         self.tickets.iter().any(|paid| paid.marks.by_post)
     }
 
-    /// Sets the delivery. The caller adds the price up again.
+    /// Sets the delivery method. The caller must recompute the totals.
     pub(crate) fn set_by_post(&mut self, by_post: bool) {
         for paid in &mut self.tickets {
             paid.marks.by_post = by_post;
@@ -67,9 +67,7 @@ impl Price {
     }
 
     pub(crate) fn count_underpaid(&self) -> usize {
-        self.tickets
-            .iter()
-            .filter(|paid| paid.marks.is_underpaid)
-            .count()
+        let tickets = self.tickets.iter();
+        tickets.filter(|paid| paid.marks.is_underpaid).count()
     }
 }

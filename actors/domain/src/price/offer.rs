@@ -1,4 +1,5 @@
-//! What one rule of a corrected list would take off each ticket. Every offer is in whole steps and respects the floor.
+//! Computes a single rule's *offer*: the discount that it would give each ticket. Offers are multiples of the list's
+//! price step, and never take a ticket below the minimum price (the floor).
 
 use core::cmp::Reverse;
 
@@ -55,13 +56,13 @@ impl Rule {
 }
 
 impl Terms {
-    /// Rounds down to whole steps, and up to zero.
+    /// Rounds down to a multiple of the step. A negative amount becomes 0.
     pub(super) fn in_steps(&self, amount: i64) -> i64 {
-        let odd = amount.checked_rem(self.step).unwrap_or(0);
-        amount.saturating_sub(odd).max(0)
+        let remainder = amount.checked_rem(self.step).unwrap_or(0);
+        amount.saturating_sub(remainder).max(0)
     }
 
-    /// Returns as much of a discount as the ticket has room for.
+    /// Caps a discount so that the ticket stays at or above the floor.
     pub(super) fn fit(&self, item: &Item, off: i64) -> i64 {
         self.in_steps(off.min(item.price.saturating_sub(self.floor)))
     }
@@ -76,13 +77,11 @@ impl Pricing<'_> {
         items: &mut [Item],
         budget: i64,
     ) -> Result<i64, Skip> {
-        let count = items
-            .iter()
-            .filter(|item| item.counts & bit(number) != 0)
-            .count();
+        let counted = items.iter().filter(|item| item.counts & bit(number) != 0);
+        let count = counted.count();
         items.sort_unstable_by_key(|item| (item.rank(), item.at));
         items.iter_mut().for_each(|item| item.offer = None);
-        let (terms, stock) = (self.terms, self.given.stock_of(number));
+        let (terms, stock) = (self.terms, self.inputs.stock_of(number));
         let is_matching = |item: &Item| item.matches & bit(number) != 0;
         let matching = items.iter_mut().filter(|item| is_matching(item));
         let down_to = |item: &Item, price: i64| terms.fit(item, item.price.saturating_sub(price));
@@ -92,8 +91,8 @@ impl Pricing<'_> {
                 matching.for_each(|item| item.offer = Some(down_to(item, price)))
             }
             Kind::First { until_sold, price } => {
-                let are_rest = self.given.are_rest;
-                let left = if are_rest {
+                let is_remainder = self.inputs.are_rest;
+                let left = if is_remainder {
                     u32::MAX
                 } else {
                     until_sold.saturating_sub(stock.sold)
@@ -101,7 +100,8 @@ impl Pricing<'_> {
                 if left == 0 {
                     return Err(Skip::Budget);
                 }
-                let entitled = matching.filter(|item| !are_rest || item.had & bit(number) != 0);
+                let entitled =
+                    matching.filter(|item| !is_remainder || item.prior_rules & bit(number) != 0);
                 for item in entitled.take(left as usize) {
                     item.offer = Some(down_to(item, price));
                 }
@@ -112,7 +112,7 @@ impl Pricing<'_> {
                 off_ppm,
             } => {
                 let members = matching.filter(|item| item.counts & bit(number) != 0);
-                cheapest(terms, members.collect(), (group, take, off_ppm), budget)?;
+                cheapest(terms, members.collect(), group, take, off_ppm, budget)?;
             }
             Kind::Amount { off } => {
                 let groups = count.checked_div(rule.min_count.into());
@@ -153,7 +153,7 @@ impl Pricing<'_> {
         items: &mut [Item],
         budget: i64,
     ) -> Result<(), Skip> {
-        let mut why = if groups.is_empty() {
+        let mut skip = if groups.is_empty() {
             Skip::BestOf
         } else {
             Skip::Floor
@@ -165,16 +165,16 @@ impl Pricing<'_> {
             let saving = sum(members().map(|item| item.price)).saturating_sub(price);
             let saving = self.terms.in_steps(saving.min(room));
             if saving > left {
-                why = Skip::Budget;
+                skip = Skip::Budget;
             } else {
                 left = left.saturating_sub(saving);
                 self.spread(saving, &group, items);
             }
         }
-        if left == budget { Err(why) } else { Ok(()) }
+        if left == budget { Err(skip) } else { Ok(()) }
     }
 
-    /// Divides a discount among the chosen tickets by price. What the floor holds back goes to those that have room.
+    /// Divides a discount among the chosen tickets by price. A second pass gives what the floor blocked to the others.
     fn spread(&mut self, mut amount: i64, chosen: &[usize], items: &mut [Item]) {
         let terms = self.terms;
         let Scratch {
@@ -210,11 +210,11 @@ fn percent<'a>(terms: &Terms, items: impl Iterator<Item = &'a mut Item>, off_ppm
     let mut shared = 0_i64;
     for item in items {
         let off = if item.is_shared {
-            let before = terms.part(shared, off_ppm);
+            let before = terms.percent_off(shared, off_ppm);
             shared = shared.saturating_add(item.price);
-            terms.part(shared, off_ppm).saturating_sub(before)
+            terms.percent_off(shared, off_ppm).saturating_sub(before)
         } else {
-            terms.part(item.price, off_ppm)
+            terms.percent_off(item.price, off_ppm)
         };
         item.offer = Some(terms.fit(item, off));
     }
@@ -224,10 +224,12 @@ fn percent<'a>(terms: &Terms, items: impl Iterator<Item = &'a mut Item>, off_ppm
 fn cheapest(
     terms: &Terms,
     mut members: Vec<&mut Item>,
-    (size, take, off_ppm): (u16, u16, u32),
+    size: u16,
+    take: u16,
+    off_ppm: u32,
     budget: i64,
 ) -> Result<(), Skip> {
-    let off = |item: &Item| terms.fit(item, terms.part(item.price, off_ppm));
+    let off = |item: &Item| terms.fit(item, terms.percent_off(item.price, off_ppm));
     let (mut left, mut is_short) = (budget, false);
     for group in members.chunks_exact_mut(size.max(1).into()) {
         group.sort_by_key(|item| item.price);

@@ -2,7 +2,7 @@
 
 use core::fmt;
 
-/// A short text without allocation, compared without regard to the case of its letters.
+/// A short inline string whose comparison ignores ASCII case.
 #[derive(Clone, Copy)]
 pub struct Word {
     len: u8,
@@ -12,7 +12,7 @@ pub struct Word {
 impl Word {
     pub const LEN_MAX: usize = 47;
 
-    /// Takes a text without the blanks around it; `None` when it is too long.
+    /// Trims the text, and returns `None` if it is too long.
     pub fn new(text: &str) -> Option<Word> {
         let text = text.trim().as_bytes();
         let mut bytes = [0; Word::LEN_MAX];
@@ -22,7 +22,7 @@ impl Word {
     }
 
     pub fn as_str(&self) -> &str {
-        // Made of a text, so it is one.
+        // The bytes came from a `str`, so this cannot fail.
         core::str::from_utf8(self.as_bytes()).unwrap_or_default()
     }
 
@@ -41,7 +41,6 @@ impl Word {
 }
 
 impl Default for Word {
-    /// An empty one.
     fn default() -> Word {
         Word {
             len: 0,
@@ -67,13 +66,13 @@ impl fmt::Debug for Word {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PurchaseOptions {
-    /// Types for the places in the sequence in which they are asked for; empty: all of the list's first.
+    /// The ticket types of the requested places, in order. If empty, all get the default type.
     pub tickets: Vec<TicketChoice>,
-    /// Empty ones are none.
+    /// Promo codes. Empty ones are ignored.
     pub codes: Vec<Word>,
-    /// The buyer's class of membership; empty: none.
+    /// The buyer's membership class, or empty.
     pub member: Word,
-    /// The most it may cost in all.
+    /// The highest total that the buyer accepts.
     pub total_max: Option<i64>,
     /// The stops at which the travellers get on and off a line.
     pub trip: Option<(Word, Word)>,
@@ -98,7 +97,7 @@ impl PurchaseOptions {
     }
 }
 
-/// So many tickets of one type; an empty one is the list's first.
+/// A number of tickets of one type. An empty `kind` means the default type.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TicketChoice {
     pub kind: Word,

@@ -1,5 +1,7 @@
-//! Finds the cheapest groups for competing offers, as an integer program over *classes* of interchangeable tickets. Its
-//! size depends on the number of different prices, not on the number of tickets.
+//! Finds the cheapest way to group tickets when several group offers compete, by solving an integer program.
+//!
+//! The program is over *classes* of interchangeable tickets, so its size depends on the number of different prices, not
+//! of tickets. Methods return `None` when the work budget runs out, and the caller then keeps its greedy grouping.
 
 use core::ops::Range;
 use std::collections::BTreeMap;
@@ -11,7 +13,7 @@ use super::{Kind, Rule};
 
 /// The limit on the ways to fill one offer's group.
 const PATTERNS_MAX: usize = 4_096;
-/// The limit on the earlier rules that a group may do without: see `waivers`.
+/// The most earlier rules that a group may waive. See `waivers`.
 const WAIVERS_MAX: usize = 3;
 
 /// A number of tickets from each class. A class is known by the index of its first ticket.
@@ -42,13 +44,13 @@ struct Packing<'a, 'b> {
     classes: BTreeMap<usize, Range<usize>>,
     program: Program,
     offers: Vec<Offer>,
-    /// Numbers of groups, each with what one more group would gain.
+    /// Expressions that count groups, each with the gain of one more group. The solver branches on them first.
     counts: Vec<(i64, Sum)>,
 }
 
 impl Pricing<'_> {
-    /// Returns groups that save more than `known`, if it finds any. The tickets are sorted by rank.
-    pub(super) fn pack(&mut self, order: &Order<'_>, known: i64) -> Option<Vec<Group>> {
+    /// Returns groups that save more than `baseline`, if it finds any. The tickets must be sorted by rank.
+    pub(super) fn pack(&mut self, order: &Order<'_>, baseline: i64) -> Option<Vec<Group>> {
         let (mut classes, mut first) = (BTreeMap::new(), 0_usize);
         for class in order.items.chunk_by(|a, b| a.rank() == b.rank()) {
             let end = first.saturating_add(class.len());
@@ -77,7 +79,7 @@ impl Pricing<'_> {
         packing.limit_tickets();
         let solution = packing
             .program
-            .solve(packing.steps(known), &mut packing.pricing.effort)?;
+            .solve(packing.steps(baseline), &mut packing.pricing.effort)?;
         packing.groups(&solution)
     }
 }
@@ -88,25 +90,21 @@ impl Packing<'_, '_> {
     }
 
     fn spend(&mut self, visits: usize) -> Option<()> {
-        self.pricing.effort = self
-            .pricing
-            .effort
-            .checked_sub(visits.saturating_mul(VISIT))?;
+        let cost = visits.saturating_mul(VISIT);
+        self.pricing.effort = self.pricing.effort.checked_sub(cost)?;
         Some(())
     }
 
-    fn classes_with(&self, keeps: impl Fn(&Item) -> bool) -> Vec<usize> {
-        let is_kept = |class: &usize| {
-            self.order
-                .items
-                .get(*class)
-                .is_some_and(|item| !item.is_bundled && keeps(item))
+    fn classes_with(&self, predicate: impl Fn(&Item) -> bool) -> Vec<usize> {
+        let is_match = |class: &usize| {
+            let item = self.order.items.get(*class);
+            item.is_some_and(|item| !item.is_bundled && predicate(item))
         };
-        self.classes.keys().copied().filter(is_kept).collect()
+        self.classes.keys().copied().filter(is_match).collect()
     }
 
     fn choice(&mut self, tickets: Pattern, waived: u64, saving: i64) -> Choice {
-        let variable = self.program.variable(self.steps(saving));
+        let variable = self.program.add_variable(self.steps(saving));
         Choice {
             variable,
             tickets,
@@ -116,10 +114,9 @@ impl Packing<'_, '_> {
 
     /// Adds a variable for the tickets of a class that join a rule's groups. They lose the discounts of its rivals.
     fn member(&mut self, number: u8, class: usize, waived: u64) -> (Choice, i64) {
-        let saving = self
-            .pricing
-            .try_group(self.order, &[class], waived | bit(number))
-            .saving;
+        let excluded = waived | bit(number);
+        let estimate = self.pricing.try_group(self.order, &[class], excluded);
+        let saving = estimate.saving;
         (self.choice([(class, 1)].into(), waived, saving), saving)
     }
 
@@ -130,12 +127,8 @@ impl Packing<'_, '_> {
         classes: &[usize],
         count: usize,
     ) -> Option<Vec<Pattern>> {
-        let sizes = Vec::from_iter(
-            classes
-                .iter()
-                .filter_map(|class| self.classes.get(class))
-                .map(Range::len),
-        );
+        let ranges = classes.iter().filter_map(|class| self.classes.get(class));
+        let sizes = Vec::from_iter(ranges.map(Range::len));
         let mut later: usize = sizes.iter().sum();
         let mut open = Vec::from_iter(patterns.into_iter().map(|pattern| (pattern, count)));
         let mut full = Vec::new();
@@ -159,22 +152,20 @@ impl Packing<'_, '_> {
         Some(full)
     }
 
-    /// Returns the sets of rules that a rule's group may do without, the usual one first. An earlier group discount
-    /// changes how a group's price is divided, which can cost it more of a later discount than it saves.
+    /// Returns the sets of rules that a rule's group may waive, the usual one first. An earlier group discount changes
+    /// how a group's price is divided, which can cost it more of a later discount than it saves.
     fn waivers(&self, number: u8) -> Vec<u64> {
-        let (terms, before) = (self.pricing.terms, self.pricing.before(number));
+        let (terms, before) = (self.pricing.terms, self.pricing.rules_before(number));
         let mut waivers = vec![self.pricing.excluded_by(number)];
         let others = self.order.rules & !self.pricing.grouping & !terms.stage(number);
-        let is_even = |rule: &Rule| {
+        let is_uniform = |rule: &Rule| {
             matches!(rule.kind, Kind::Percent { .. })
                 && rule.types.is_empty()
                 && rule.sections.is_empty()
                 && terms.floor == 0
         };
-        if !terms
-            .numbered(others & !before)
-            .all(|(_, rule)| is_even(rule))
-        {
+        let mut later = terms.numbered(others & !before);
+        if !later.all(|(_, rule)| is_uniform(rule)) {
             let earlier = terms
                 .numbered(others & before)
                 .filter(|(_, rule)| rule.min_count > 1);
@@ -188,9 +179,9 @@ impl Packing<'_, '_> {
         waivers
     }
 
-    fn add_bundle(&mut self, number: u8, of: &[(u16, u16)]) -> Option<()> {
+    fn add_bundle(&mut self, number: u8, contents: &[(u16, u16)]) -> Option<()> {
         let mut patterns = vec![Pattern::new()];
-        for (kind, count) in of {
+        for (kind, count) in contents {
             let classes =
                 self.classes_with(|item| item.kind == *kind && item.counts & bit(number) != 0);
             patterns = self.extend(patterns, &classes, (*count).into())?;
@@ -202,24 +193,22 @@ impl Packing<'_, '_> {
         };
         for pattern in patterns {
             self.spend(1)?;
-            let tickets = listed(&pattern);
-            let trials = waivers.iter().rev().map(|waived| {
-                (
-                    self.pricing.try_group(self.order, &tickets, *waived),
-                    *waived,
-                )
+            let tickets = expand(&pattern);
+            let estimates = waivers.iter().rev().map(|waived| {
+                let estimate = self.pricing.try_group(self.order, &tickets, *waived);
+                (estimate, *waived)
             });
-            let (trial, waived) = trials.max_by_key(|(trial, _)| trial.saving)?;
-            if trial.saving > 0 {
-                let choice = self.choice(pattern, waived, trial.saving);
-                costs.insert(choice.variable, self.steps(trial.off));
+            let (estimate, waived) = estimates.max_by_key(|(estimate, _)| estimate.saving)?;
+            if estimate.saving > 0 {
+                let choice = self.choice(pattern, waived, estimate.saving);
+                costs.insert(choice.variable, self.steps(estimate.off));
                 offer.cores.push(choice);
             }
         }
-        if let Some(budget) = self.pricing.given.stock_of(number).budget {
+        if let Some(budget) = self.pricing.inputs.stock_of(number).budget {
             self.program.limits.push((costs, self.steps(budget.max(0))));
         }
-        self.count(&offer.cores, 0);
+        self.add_branch(&offer.cores, 0);
         self.offers.push(offer);
         Some(())
     }
@@ -229,15 +218,14 @@ impl Packing<'_, '_> {
         let others = size.saturating_sub(take);
         let mut rankings = Vec::new();
         for waived in self.waivers(number) {
-            let mut items =
-                self.pricing
-                    .after(self.order, &classes, self.pricing.before(number) & !waived);
+            let rules = self.pricing.rules_before(number) & !waived;
+            let mut items = self.pricing.items_after(self.order, &classes, rules);
             items.sort_unstable_by_key(|item| (item.price, item.rank(), item.at));
             let ranking = Vec::from_iter(items.iter().map(|item| usize::from(item.at)));
-            // Doing without more rules helps only if other tickets are then the cheapest.
+            // Waiving more rules helps only if other tickets are then the cheapest.
             if rankings
                 .iter()
-                .any(|(fewer, known)| fewer & !waived == 0 && *known == ranking)
+                .any(|(fewer, other)| fewer & !waived == 0 && *other == ranking)
             {
                 continue;
             }
@@ -253,12 +241,12 @@ impl Packing<'_, '_> {
                 let (member, saving) = self.member(number, *class, waived);
                 shortage.insert(member.variable, -1);
                 offer.members.push(member);
-                let dearer = offer.cores.len();
+                let first_new = offer.cores.len();
                 while let Some(core) = patterns.pop_if(|core| core.contains_key(class)) {
                     self.spend(1)?;
-                    let tickets = [listed(&core), vec![*class; others.into()]].concat();
-                    let trial = self.pricing.try_group(self.order, &tickets, waived);
-                    let saving = trial
+                    let tickets = [expand(&core), vec![*class; others.into()]].concat();
+                    let estimate = self.pricing.try_group(self.order, &tickets, waived);
+                    let saving = estimate
                         .saving
                         .saturating_sub(saving.saturating_mul(others.into()));
                     if saving > 0 {
@@ -268,9 +256,9 @@ impl Packing<'_, '_> {
                     }
                 }
                 self.spend(shortage.len())?;
-                if offer.cores.len() > dearer {
+                if offer.cores.len() > first_new {
                     self.program.limits.push((shortage.clone(), 0));
-                    self.count(&offer.cores, dearer);
+                    self.add_branch(&offer.cores, first_new);
                 }
             }
             self.offers.push(offer);
@@ -281,24 +269,25 @@ impl Packing<'_, '_> {
 
     fn add_amount(&mut self, number: u8, off: i64, size: u16) -> Option<()> {
         let (waived, off) = (self.pricing.excluded_by(number), self.steps(off));
-        let (times, lost) = (self.program.variable(off), self.program.variable(-1));
-        // Each repetition needs its members, and what their prices have no room for is lost.
+        let (times, lost) = (
+            self.program.add_variable(off),
+            self.program.add_variable(-1),
+        );
+        // Each repetition needs `size` members, and any discount beyond what their prices allow is lost.
         let mut shortage = Sum::from([(times, size.into())]);
         let mut excess = Sum::from([(times, off), (lost, -1)]);
         let mut offer = Offer::default();
         for class in self.classes_with(|item| item.matches & bit(number) != 0) {
             self.spend(1)?;
             let (member, _) = self.member(number, class, waived);
+            let rules = !(waived | bit(number));
             let item = self
                 .pricing
-                .after(self.order, &[class], !(waived | bit(number)))
+                .items_after(self.order, &[class], rules)
                 .pop()?;
             shortage.extend((item.counts & bit(number) != 0).then_some((member.variable, -1)));
-            excess.insert(
-                member.variable,
-                self.steps(self.pricing.terms.fit(&item, i64::MAX))
-                    .saturating_neg(),
-            );
+            let room = self.steps(self.pricing.terms.fit(&item, i64::MAX));
+            excess.insert(member.variable, room.saturating_neg());
             offer.members.push(member);
         }
         self.program.limits.extend([(shortage, 0), (excess, 0)]);
@@ -307,8 +296,8 @@ impl Packing<'_, '_> {
         Some(())
     }
 
-    /// Notes the number of these groups as a branch. Those from `first` on decide how much it matters.
-    fn count(&mut self, cores: &[Choice], first: usize) {
+    /// Lets the solver branch on the number of these groups. The best gain from `first` on sets the branch's priority.
+    fn add_branch(&mut self, cores: &[Choice], first: usize) {
         let gains = cores
             .iter()
             .skip(first)
@@ -317,7 +306,7 @@ impl Packing<'_, '_> {
         self.counts.extend(gains.max().map(|gain| (*gain, sum)));
     }
 
-    /// Lets no ticket be used twice. After the number of each offer's groups, the search settles the tickets they use.
+    /// Adds the constraints that no ticket is used twice. The solver branches on group counts first, then on tickets.
     fn limit_tickets(&mut self) {
         self.counts.sort_by_key(|(gain, _)| *gain);
         self.program
@@ -345,11 +334,7 @@ impl Packing<'_, '_> {
     }
 
     fn groups(mut self, solution: &Sum) -> Option<Vec<Group>> {
-        let times = |choice: &Choice| {
-            solution
-                .get(&choice.variable)
-                .map_or(0, |times| *times as usize)
-        };
+        let times = |choice: &Choice| solution.get(&choice.variable).map_or(0, |n| *n as usize);
         let (mut groups, mut amounts) = (Vec::new(), Vec::new());
         let mut draw = |classes: Vec<usize>, waived| {
             let members = classes
@@ -364,14 +349,11 @@ impl Packing<'_, '_> {
             let mut members = offer
                 .members
                 .iter()
-                .flat_map(|member| listed(&member.tickets).repeat(times(member)));
+                .flat_map(|member| expand(&member.tickets).repeat(times(member)));
             if let Some(per_core) = offer.per_core {
-                for core in offer
-                    .cores
-                    .iter()
-                    .flat_map(|core| core::iter::repeat_n(core, times(core)))
-                {
-                    let mut classes = listed(&core.tickets);
+                let cores = offer.cores.iter();
+                for core in cores.flat_map(|core| core::iter::repeat_n(core, times(core))) {
+                    let mut classes = expand(&core.tickets);
                     classes.extend(members.by_ref().take(per_core));
                     groups.push(draw(classes, core.waived)?);
                 }
@@ -383,12 +365,8 @@ impl Packing<'_, '_> {
         for (offer, mut group) in amounts {
             let loses_nothing =
                 |member: &&Choice| self.program.gains.get(member.variable) == Some(&0);
-            for class in offer
-                .members
-                .iter()
-                .filter(loses_nothing)
-                .flat_map(|member| member.tickets.keys())
-            {
+            let members = offer.members.iter().filter(loses_nothing);
+            for class in members.flat_map(|member| member.tickets.keys()) {
                 group.members.extend(self.classes.get_mut(class)?);
             }
             groups.push(group);
@@ -398,7 +376,7 @@ impl Packing<'_, '_> {
 }
 
 /// Returns the class of each ticket in a pattern.
-fn listed(pattern: &Pattern) -> Vec<usize> {
+fn expand(pattern: &Pattern) -> Vec<usize> {
     pattern
         .iter()
         .flat_map(|(class, count)| core::iter::repeat_n(*class, *count))

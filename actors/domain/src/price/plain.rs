@@ -1,9 +1,9 @@
-//! Prices that no rule has a say in: of leased tickets, resold ones, and those that stay beside them.
+//! Pricing without discount rules, for leased and resold tickets and the rest of their orders, and shared arithmetic.
 
 use super::{List, Off, Paid, Price};
 use crate::ids::ChannelId;
 
-/// Returns `amount * part / whole`, rounded half up; 0 of a whole that is nothing.
+/// Returns `amount * part / whole`, rounded half up, or 0 if `whole` is not positive.
 pub(crate) fn part_of(amount: i64, part: i64, whole: i64) -> i64 {
     let exact = i128::from(amount).saturating_mul(part.into());
     let twice = exact.saturating_mul(2).saturating_add(whole.into());
@@ -13,18 +13,13 @@ pub(crate) fn part_of(amount: i64, part: i64, whole: i64) -> i64 {
 }
 
 impl List {
-    /// Returns the price of each ticket with its rate of tax.
+    /// Returns each ticket's price and tax rate.
     pub(crate) fn taxed(&self, price: &Price) -> Vec<(i64, u32)> {
-        let rate = |paid: &Paid| {
-            self.types
-                .get(usize::from(paid.kind))
-                .map_or(0, |kind| kind.tax_ppm)
+        let with_rate = |paid: &Paid| {
+            let kind = self.types.get(usize::from(paid.kind));
+            (paid.price, kind.map_or(0, |kind| kind.tax_ppm))
         };
-        price
-            .tickets
-            .iter()
-            .map(|paid| (paid.price, rate(paid)))
-            .collect()
+        price.tickets.iter().map(with_rate).collect()
     }
 
     /// Returns the sum of amounts with their tax.
@@ -37,7 +32,7 @@ impl List {
         sum(taxed.iter().map(|(amount, _)| *amount)).wrapping_add(added)
     }
 
-    /// Returns whether a price was made without the fees that its channel takes.
+    /// Returns whether a price omits the fees that its channel normally charges.
     pub fn waives_fees(&self, price: &Price, channel: ChannelId) -> bool {
         self.fee_lines(&price.tickets, channel)
             .any(|line| line.amount > 0)
@@ -58,7 +53,7 @@ impl List {
     }
 
     /// Works like `price_rest`, but each ticket that stays keeps its price, and an order without fees gets none.
-    pub(crate) fn price_kept(
+    pub(crate) fn price_subset(
         &self,
         price: &Price,
         stays: &[Option<u16>],
@@ -66,11 +61,11 @@ impl List {
     ) -> Price {
         let all = price.tickets.iter().zip(price.off_by_ticket()).zip(stays);
         let (mut tickets, mut off) = (Vec::new(), Vec::new());
-        for (ticket, ((paid, had), _)) in
+        for (ticket, ((paid, prior), _)) in
             (0..=u16::MAX).zip(all.filter(|(_, stays)| stays.is_some()))
         {
             tickets.push(*paid);
-            off.extend(had.into_iter().map(|off| Off { ticket, ..off }));
+            off.extend(prior.into_iter().map(|off| Off { ticket, ..off }));
         }
         off.sort_by_key(|off| (off.rule, off.ticket));
         let mut rest = Price {
@@ -88,12 +83,7 @@ impl List {
     /// Returns whether a fixed fee, the floor or the amount of a rule is not a multiple of the step.
     #[doc(hidden)]
     pub fn has_off_step_amount(&self) -> bool {
-        use super::Kind::*;
-        let of_rules = self.terms.rules().iter().map(|rule| match &rule.kind {
-            Amount { off } => *off,
-            Set { price } | First { price, .. } | Bundle { price, .. } => *price,
-            Percent { .. } | Cheapest { .. } => 0,
-        });
+        let of_rules = self.terms.rules().iter().map(|rule| rule.kind.amount());
         let fees = self.fees.iter().map(|fee| fee.amount);
         self.terms.step > 1
             && fees
@@ -108,7 +98,7 @@ impl List {
     }
 }
 
-/// Adds amounts. Sums in the books wrap, so that absurd amounts still cancel out.
+/// Adds amounts. Ledger sums wrap, so that even overflowing amounts cancel out.
 pub(crate) fn sum(amounts: impl IntoIterator<Item = i64>) -> i64 {
     amounts.into_iter().fold(0, i64::wrapping_add)
 }

@@ -4,7 +4,7 @@
 use core::cmp::Ordering;
 use std::collections::BTreeMap;
 
-/// A weighted sum of variables, as the weight of each.
+/// A weighted sum of variables, which maps each variable to its weight.
 pub(super) type Sum = BTreeMap<usize, i64>;
 
 /// Maximises the total gain over variables that are non-negative integers.
@@ -45,20 +45,25 @@ struct Column {
 }
 
 impl Program {
-    pub(super) fn variable(&mut self, gain: i64) -> usize {
+    pub(super) fn add_variable(&mut self, gain: i64) -> usize {
         self.gains.push(gain);
         self.gains.len().saturating_sub(1)
     }
 
-    /// Returns the best solution that gains more than `known`. If `effort` runs out or a number overflows, it returns the
-    /// best one found until then.
-    pub(super) fn solve(&self, known: i64, effort: &mut usize) -> Option<Sum> {
+    /// Returns the best solution that gains more than `best_gain`. If `effort` runs out or a number overflows, returns
+    /// the best one found so far.
+    pub(super) fn solve(&self, best_gain: i64, effort: &mut usize) -> Option<Sum> {
         let mut best = None;
-        self.search(known.into(), effort, &mut best);
+        self.search(best_gain.into(), effort, &mut best);
         best
     }
 
-    fn search(&self, mut known: i128, effort: &mut usize, best: &mut Option<Sum>) -> Option<()> {
+    fn search(
+        &self,
+        mut best_gain: i128,
+        effort: &mut usize,
+        best: &mut Option<Sum>,
+    ) -> Option<()> {
         if self.gains.len().saturating_mul(self.limits.len()) > CELLS_MAX {
             return None;
         }
@@ -81,7 +86,7 @@ impl Program {
         // The search follows the better child down, and then resumes at the most promising branch.
         let (mut next, mut waiting) = (Some(root), Vec::new());
         while let Some(mut node) = next.take().or_else(|| waiting.pop()) {
-            let margin = node.margin(known)?;
+            let margin = node.margin(best_gain)?;
             if margin < 0 {
                 continue;
             }
@@ -94,17 +99,18 @@ impl Program {
             let rows = rows.filter(|(variable, _)| **variable < self.gains.len());
             let is_fraction = |value: i128| value.checked_rem(node.denominator) != Some(0);
             let Some((variable, _)) = rows.clone().find(|(_, value)| is_fraction(**value)) else {
-                known = node.bound()?;
-                waiting.retain(|other: &Tableau| other.bound() > Some(known));
-                let whole = |value: &i128| i64::try_from(value.checked_div(node.denominator)?).ok();
+                best_gain = node.bound()?;
+                waiting.retain(|other: &Tableau| other.bound() > Some(best_gain));
+                let to_integer =
+                    |value: &i128| i64::try_from(value.checked_div(node.denominator)?).ok();
                 *best = rows
-                    .map(|(variable, value)| Some((*variable, whole(value)?)))
+                    .map(|(variable, value)| Some((*variable, to_integer(value)?)))
                     .collect();
                 continue;
             };
             let single = Sum::from([(*variable, 1)]);
             let (sum, value) = self.branches.iter().chain([&single]).find_map(|sum| {
-                let value = weigh(&node.weights(sum), &node.values)?;
+                let value = weighted_sum(&node.weights(sum), &node.values)?;
                 is_fraction(value).then_some((sum, value))
             })?;
             let below = value.checked_div(node.denominator)?;
@@ -113,7 +119,7 @@ impl Program {
                 let mut child = node.clone();
                 child.constrain(sum, sign, limit)?;
                 *effort = effort.checked_sub(child.size().div_ceil(COPIES_PER_UPDATE))?;
-                if child.restore(known, effort)? {
+                if child.restore(best_gain, effort)? {
                     children.push(child);
                 }
             }
@@ -143,9 +149,9 @@ impl Tableau {
         cell(&self.values, 0).checked_div(self.denominator)
     }
 
-    /// Returns how far the objective can fall and still beat `known`.
-    fn margin(&self, known: i128) -> Option<i128> {
-        cell(&self.values, 0).checked_sub(known.checked_add(1)?.checked_mul(self.denominator)?)
+    /// Returns how far the objective can fall and still beat `best_gain`.
+    fn margin(&self, best_gain: i128) -> Option<i128> {
+        cell(&self.values, 0).checked_sub(best_gain.checked_add(1)?.checked_mul(self.denominator)?)
     }
 
     /// Returns the rows of a sum's basic variables, with their weights.
@@ -161,17 +167,18 @@ impl Tableau {
         let columns = self.columns.iter_mut();
         let columns = columns.map(|column| {
             (
-                sum.get(&column.variable).map_or(0, |own| i128::from(*own)),
+                sum.get(&column.variable)
+                    .map_or(0, |weight| i128::from(*weight)),
                 column.denominator,
                 &mut column.cells,
             )
         });
-        for (own, denominator, cells) in
+        for (weight, denominator, cells) in
             columns.chain([(limit, self.denominator, &mut self.values)])
         {
-            let new = own
+            let new = weight
                 .checked_mul(denominator)?
-                .checked_sub(weigh(&weights, cells)?)?;
+                .checked_sub(weighted_sum(&weights, cells)?)?;
             cells.push(new.checked_mul(sign)?);
         }
         self.basis.push(self.next_variable);
@@ -205,20 +212,18 @@ impl Tableau {
         Some(())
     }
 
-    /// Runs the dual simplex method after a new constraint. Returns whether a solution can still beat `known`.
-    fn restore(&mut self, known: i128, effort: &mut usize) -> Option<bool> {
+    /// Runs the dual simplex method after a new constraint. Returns whether a solution can still beat `best_gain`.
+    fn restore(&mut self, best_gain: i128, effort: &mut usize) -> Option<bool> {
         let mut pivots = 0_usize;
-        while self.margin(known)? >= 0 {
+        while self.margin(best_gain)? >= 0 {
             let values = self.basis.iter().copied().zip(self.values.iter().copied());
             let Some(row) = most_negative(values, pivots) else {
                 return Some(true);
             };
-            let columns = self.columns.iter();
-            let ratios = columns.map(
-                |Column {
-                     variable, cells, ..
-                 }| (*variable, cell(cells, 0), cell(cells, row).saturating_neg()),
-            );
+            let ratios = self.columns.iter().map(|column| {
+                let divisor = cell(&column.cells, row).saturating_neg();
+                (column.variable, cell(&column.cells, 0), divisor)
+            });
             let Some(column) = lowest_ratio(ratios) else {
                 break;
             };
@@ -245,10 +250,8 @@ impl Tableau {
         });
         let entering: Vec<i128> = entering.collect::<Option<_>>()?;
         *cells.get_mut(row)? = *denominator;
-        let (sign, pivot) = (
-            cell(&entering, row).signum(),
-            cell(&entering, row).checked_abs()?,
-        );
+        let sign = cell(&entering, row).signum();
+        let pivot = cell(&entering, row).checked_abs()?;
         let changing = self
             .columns
             .iter_mut()
@@ -276,7 +279,7 @@ fn cell(cells: &[i128], row: usize) -> i128 {
     cells.get(row).copied().unwrap_or(0)
 }
 
-fn weigh(weights: &[(usize, i64)], cells: &[i128]) -> Option<i128> {
+fn weighted_sum(weights: &[(usize, i64)], cells: &[i128]) -> Option<i128> {
     weights.iter().try_fold(0_i128, |sum, (row, weight)| {
         sum.checked_add(cell(cells, *row).checked_mul((*weight).into())?)
     })

@@ -1,4 +1,4 @@
-//! The tax in an order, or on top of it.
+//! Calculates an order's tax, which is either included in its prices or added to them.
 
 use std::borrow::Cow;
 
@@ -6,17 +6,17 @@ use super::{List, WHOLE_PPM};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Taxes {
-    /// Prices contain them; else they are added.
+    /// Whether prices include tax. Otherwise tax is added to them.
     pub included: bool,
     pub per: Per,
     pub round: Round,
 }
 
-/// Where a tax is rounded.
+/// The level at which tax is rounded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Per {
     Ticket,
-    /// Once for all tickets of one rate, as e-invoices want it.
+    /// Once for all tickets with the same rate, as e-invoices require.
     Rate,
 }
 
@@ -27,22 +27,22 @@ pub enum Round {
 }
 
 impl List {
-    /// Returns the tax of these amounts, each with its rate in millionths. Tax that is added changes hands, so a
-    /// corrected list rounds it to the step.
+    /// Returns the tax on these amounts, each paired with its rate in millionths. Added tax is part of the amount to
+    /// pay, so a list with `is_corrected` rounds it to the list's price step.
     pub fn tax(&self, amounts: &[(i64, u32)]) -> i64 {
-        let is_in_steps = self.terms.is_corrected && !self.taxes.included;
+        let uses_step = self.terms.is_corrected && !self.taxes.included;
         self.taxes
-            .rounded(amounts, if is_in_steps { self.terms.step } else { 1 })
+            .total_tax(amounts, if uses_step { self.terms.step } else { 1 })
     }
 }
 
 impl Taxes {
-    /// Returns the tax of these prices, each with its rate in millionths.
+    /// Returns the tax on these prices, each paired with its rate in millionths.
     pub fn of(&self, prices: &[(i64, u32)]) -> i64 {
-        self.rounded(prices, 1)
+        self.total_tax(prices, 1)
     }
 
-    fn rounded(&self, prices: &[(i64, u32)], step: i64) -> i64 {
+    fn total_tax(&self, prices: &[(i64, u32)], step: i64) -> i64 {
         let add = |sum: i64, tax: i64| sum.saturating_add(tax);
         match self.per {
             Per::Ticket => prices
@@ -55,9 +55,9 @@ impl Taxes {
                     sorted.to_mut().sort_by_key(|(_, rate)| *rate);
                 }
                 let rates = sorted.chunk_by(|a, b| a.1 == b.1);
-                let taxes = rates.map(|of_rate| {
-                    let sum = of_rate.iter().map(|(price, _)| *price).fold(0, add);
-                    let rate = of_rate.first().map_or(0, |(_, rate)| *rate);
+                let taxes = rates.map(|group| {
+                    let sum = group.iter().map(|(price, _)| *price).fold(0, add);
+                    let rate = group.first().map_or(0, |(_, rate)| *rate);
                     self.tax(sum, rate, step)
                 });
                 taxes.fold(0, add)
@@ -67,18 +67,19 @@ impl Taxes {
 
     fn tax(&self, price: i64, rate_ppm: u32, step: i64) -> i64 {
         let rate = i128::from(rate_ppm);
-        let whole = match self.included {
-            true => i128::from(WHOLE_PPM).saturating_add(rate),
-            false => i128::from(WHOLE_PPM),
+        let divisor = if self.included {
+            i128::from(WHOLE_PPM).saturating_add(rate)
+        } else {
+            i128::from(WHOLE_PPM)
         };
-        let whole = whole.saturating_mul(step.into());
-        let exact = i128::from(price).saturating_mul(rate);
+        let divisor = divisor.saturating_mul(step.into());
+        let product = i128::from(price).saturating_mul(rate);
         let rounded = match self.round {
-            Round::Down => exact.checked_div_euclid(whole),
-            Round::HalfUp => exact
+            Round::Down => product.checked_div_euclid(divisor),
+            Round::HalfUp => product
                 .saturating_mul(2)
-                .saturating_add(whole)
-                .checked_div_euclid(whole.saturating_mul(2)),
+                .saturating_add(divisor)
+                .checked_div_euclid(divisor.saturating_mul(2)),
         };
         (rounded.unwrap_or(0) as i64).saturating_mul(step)
     }

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 
 use super::{AddedCodes, CodeState, EnteredCode, EnteredCodes, Target, TargetKind};
-use crate::price::{List, Price, Skip, Unpriced, Who, Word};
+use crate::price::{Audience, List, Price, Skip, Unpriced, Word};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CodeBook {
     pub(crate) added: AddedCodes,
-    /// For each code in use, the number of prices that carry each serial.
+    /// For each code in use, the number of prices that carry each [`EnteredCode::serial`].
     uses: BTreeMap<(Target, String), BTreeMap<u64, u32>>,
 }
 
@@ -30,19 +30,20 @@ impl CodeBook {
         self.serials(target, code).map_or(0, |it| it.len() as u32)
     }
 
-    fn is_used_up(&self, target: &Target, code: &str, who: &Who) -> bool {
-        who.code_limit()
-            .is_some_and(|most| self.uses(target, code) >= most)
+    fn is_used_up(&self, target: &Target, code: &str, audience: &Audience) -> bool {
+        audience
+            .code_limit()
+            .is_some_and(|max| self.uses(target, code) >= max)
     }
 
     /// Returns the stored spelling of a code, if it is one of the target's.
-    fn find(&self, target: &Target, who: &Who, typed: &Word) -> Option<String> {
-        if who.knows(typed) {
+    fn find(&self, target: &Target, audience: &Audience, typed: &Word) -> Option<String> {
+        if audience.knows(typed) {
             return Some(typed.as_str().to_ascii_uppercase());
         }
         let added = self.added.0.get(target)?;
         let key = typed.as_str().to_ascii_lowercase();
-        // A code that the file lists for another target arrives in the file's spelling, not folded.
+        // A code that the price list names for another target arrives in the list's spelling, not normalized.
         added
             .get(&key)
             .or_else(|| added.get(&key.replace(['-', ' ', '_', '.', '/'], "")))
@@ -59,15 +60,15 @@ impl CodeBook {
         let mut entered: Vec<EnteredCode> = Vec::new();
         for (at, typed) in (0_u16..).zip(codes).filter(|(_, code)| !code.is_empty()) {
             let before = entered.len();
-            for (kind, id, who) in list.code_targets() {
+            for (kind, id, audience) in list.code_targets() {
                 let target = Target::new(kind, id);
-                let Some(code) = self.find(&target, who, typed) else {
+                let Some(code) = self.find(&target, audience, typed) else {
                     continue;
                 };
                 let mut chosen = kinds
                     .iter()
                     .filter_map(|at| list.types.get(usize::from(*at)));
-                let state = if self.is_used_up(&target, &code, who) {
+                let state = if self.is_used_up(&target, &code, audience) {
                     CodeState::UsedUp
                 } else if entered
                     .iter()
@@ -75,7 +76,7 @@ impl CodeBook {
                 {
                     CodeState::Redundant
                 } else if kind == TargetKind::TicketType
-                    && !chosen.any(|it| target.is(kind, &it.id))
+                    && !chosen.any(|it| target.matches(kind, &it.id))
                 {
                     CodeState::TypeNotChosen
                 } else {
@@ -96,7 +97,7 @@ impl CodeBook {
         Ok(EnteredCodes::new(entered))
     }
 
-    /// Returns the codes of a hold that has ended as new uses, if each still has one left.
+    /// Turns the codes of an ended hold into new uses. Returns `None` if any of them is used up.
     pub(crate) fn enter_again(&self, list: &List, codes: &EnteredCodes) -> Option<EnteredCodes> {
         let mut codes = codes.clone();
         for entry in codes.all_mut().filter(|it| it.is_counted()) {
@@ -113,12 +114,12 @@ impl CodeBook {
     pub(crate) fn settle(&self, list: &List, price: &mut Price, paid: Option<&Price>) {
         let mut codes = core::mem::take(&mut price.codes);
         for entry in codes.all_mut() {
-            let (shows, target) = (entry.shows_in(price, list), &entry.target);
+            let (has_effect, target) = (entry.has_effect_on(price, list), &entry.target);
             // If the remaining tickets would cost more than was paid, the buyer still has some of the discount.
             let is_spent =
                 paid.is_some_and(|paid| price.total > paid.total || !target.reopens_in(list));
             entry.state = match entry.state {
-                CodeState::Used | CodeState::Skipped { .. } if shows => CodeState::Used,
+                CodeState::Used | CodeState::Skipped { .. } if has_effect => CodeState::Used,
                 CodeState::Used if target.kind == TargetKind::TicketType => {
                     CodeState::TypeNotChosen
                 }
@@ -141,7 +142,7 @@ impl CodeBook {
             }
             // Another buyer may take a limited code now, so its rule must not apply when this price is recalculated.
             if matches!(entry.state, CodeState::Skipped { .. })
-                && target.who_in(list).and_then(Who::code_limit).is_some()
+                && target.who_in(list).and_then(Audience::code_limit).is_some()
                 && let Some(rule) = target.rule_in(list)
             {
                 price.open &= !1_u64.wrapping_shl(rule.into());
@@ -150,13 +151,13 @@ impl CodeBook {
         price.codes = codes;
     }
 
-    /// Counts the uses of a price, or takes them back.
-    pub(crate) fn count(&mut self, codes: &EnteredCodes, takes: bool) {
+    /// Adds a price's code uses to the counts, or removes them.
+    pub(crate) fn count(&mut self, codes: &EnteredCodes, add: bool) {
         for entry in codes.counted() {
             let key = (entry.target.clone(), entry.code.clone());
             let serials = self.uses.entry(key.clone()).or_default();
             let prices = serials.entry(entry.serial).or_default();
-            *prices = prices.saturating_add_signed(if takes { 1 } else { -1 });
+            *prices = prices.saturating_add_signed(if add { 1 } else { -1 });
             if *prices == 0 {
                 serials.remove(&entry.serial);
             }

@@ -1,4 +1,4 @@
-//! The codes that were entered for a price: what each one unlocked, or why it gave nothing.
+//! The promo codes that a buyer entered for a price, with what each one unlocked or why it had no effect.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ impl EnteredCode {
     }
 
     /// Returns whether the price has the discount or the ticket type of this code.
-    pub(super) fn shows_in(&self, price: &Price, list: &List) -> bool {
+    pub(super) fn has_effect_on(&self, price: &Price, list: &List) -> bool {
         if let Some(rule) = self.target.rule_in(list) {
             return price.off.iter().any(|off| off.rule == rule);
         }
@@ -61,7 +61,7 @@ impl EnteredCode {
             .tickets
             .iter()
             .filter_map(|paid| list.types.get(usize::from(paid.kind)));
-        types.any(|it| self.target.is(TargetKind::TicketType, &it.id))
+        types.any(|it| self.target.matches(TargetKind::TicketType, &it.id))
     }
 }
 
@@ -90,28 +90,28 @@ impl EnteredCodes {
         self.all().iter().filter(|it| it.is_counted())
     }
 
-    /// Returns the entries of the codes that gave nothing at all.
+    /// Returns the entries of the codes that had no effect on any target.
     pub fn unused(&self) -> impl Iterator<Item = &EnteredCode> {
         self.all()
             .iter()
             .filter(|it| self.counted().all(|used| used.code != it.code))
     }
 
-    pub(crate) fn unlock(&self, kind: TargetKind, id: &str) -> bool {
-        self.counted().any(|it| it.target.is(kind, id))
+    pub(crate) fn unlocks(&self, kind: TargetKind, id: &str) -> bool {
+        self.counted().any(|it| it.target.matches(kind, id))
     }
 
     /// Checks that a code unlocks the ticket type with this position and ID.
     pub(crate) fn check_type(&self, kind: u16, id: &str) -> Result<(), Unpriced> {
-        if self.unlock(TargetKind::TicketType, id) {
+        if self.unlocks(TargetKind::TicketType, id) {
             return Ok(());
         }
-        let tried = self
+        let entry = self
             .all()
             .iter()
-            .find(|it| it.target.is(TargetKind::TicketType, id));
+            .find(|it| it.target.matches(TargetKind::TicketType, id));
         Err(
-            tried.map_or(Unpriced::ForOthers { kind }, |it| Unpriced::CodeUsedUp {
+            entry.map_or(Unpriced::ForOthers { kind }, |it| Unpriced::CodeUsedUp {
                 at: it.at,
             }),
         )
@@ -119,30 +119,31 @@ impl EnteredCodes {
 
     /// Records why an unlocked rule was skipped. Returns the step as the buyer should see it.
     pub(crate) fn explain(&mut self, mut step: Step, list: &List) -> Step {
-        if let Step::Skipped { rule, why } = &mut step
+        if let Step::Skipped { rule, why: reason } = &mut step
             && !self.is_empty()
             && let Some(rule) = list.limits.get(usize::from(*rule))
         {
-            let is_unlocked = self.unlock(TargetKind::Rule, &rule.id);
+            let is_unlocked = self.unlocks(TargetKind::Rule, &rule.id);
             for entry in self
                 .all_mut()
-                .filter(|it| it.target.is(TargetKind::Rule, &rule.id))
+                .filter(|it| it.target.matches(TargetKind::Rule, &rule.id))
             {
                 if !is_unlocked {
-                    *why = Skip::Budget;
+                    *reason = Skip::Budget;
                 } else if entry.is_counted() {
-                    entry.state = CodeState::Skipped { why: *why };
+                    entry.state = CodeState::Skipped { why: *reason };
                 }
             }
         }
         step
     }
 
-    /// Shares the uses of an order that is exchanged for this one.
+    /// Takes over the code uses of the old order in an exchange.
     pub(crate) fn inherit(&mut self, old: &EnteredCodes) {
         let is_own = |it: &&EnteredCode| {
-            old.counted()
-                .all(|had| had.target != it.target || it.is_counted() && had.code != it.code)
+            old.counted().all(|inherited| {
+                inherited.target != it.target || it.is_counted() && inherited.code != it.code
+            })
         };
         let own = self.all().iter().filter(is_own);
         *self = EnteredCodes::new(old.counted().chain(own).cloned().collect());
@@ -168,7 +169,7 @@ impl EnteredCodes {
     }
 
     /// Returns the uses that end when the order is cancelled.
-    pub(crate) fn reopening(&self, list: &List) -> EnteredCodes {
+    pub(crate) fn released_on_cancel(&self, list: &List) -> EnteredCodes {
         EnteredCodes::new(
             self.counted()
                 .filter(|it| it.target.reopens_in(list))

@@ -1,5 +1,7 @@
-//! A rejection as five numbers: the form it has in snapshots, answers and packed sessions. Each fact of a rejection has
-//! its place among them, named in the table.
+//! Encodes a rejection as five numbers, for snapshots, responses and packed sessions.
+//!
+//! The table in `rejection.rs` assigns each detail of a rejection to a slot. Each module below reads and writes one
+//! slot.
 
 use super::{PassFault, Phase};
 
@@ -9,11 +11,12 @@ pub struct Packed {
     pub reason: u16,
     pub section: u16,
     pub seat: u32,
+    /// `a` and `b` are general-purpose slots, whose meaning depends on `reason`.
     pub a: u64,
     pub b: u64,
 }
 
-/// A fact that fits into one of the two wide numbers.
+/// Converts a detail to and from the 64-bit word in slot `a` or `b`.
 pub trait Word: Sized {
     fn word(self) -> u64;
     fn of(word: u64) -> Option<Self>;
@@ -74,10 +77,8 @@ pub mod seat {
     use crate::ids::SeatRef;
 
     pub fn put(packed: &mut Packed, seat: SeatRef) {
-        SeatRef {
-            section: packed.section,
-            seat: packed.seat,
-        } = seat;
+        packed.section = seat.section;
+        packed.seat = seat.seat;
     }
 
     pub fn get(packed: &Packed) -> Option<SeatRef> {

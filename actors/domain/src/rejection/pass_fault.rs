@@ -1,9 +1,9 @@
-//! The faults for which a pass or a token of a waiting room is refused.
+//! The reasons for which a waiting-room pass or token is rejected.
 
-/// Numbers stand in answers and in partners' programs for ever.
+/// The order of the variants must never change: responses and partners' programs depend on their numbers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PassFault {
-    /// Refused before log level 2, or for something that only a later version knows.
+    /// Unspecified: the rejection predates log level 2, or only a later version knows the reason.
     #[default]
     Unsaid,
     Missing,
@@ -19,7 +19,7 @@ pub enum PassFault {
     NotYet,
     Ended,
     LivesTooLong,
-    /// Seats that come back must find what they were taken on.
+    /// A visitor can use only one pass, so that released seats are credited to the pass that they were held with.
     AnotherPassUsed,
 }
 
@@ -42,7 +42,7 @@ impl PassFault {
         PassFault::AnotherPassUsed,
     ];
 
-    /// The same as in `onsale.channel.v1.PassFault`.
+    /// Returns the variant's number in `onsale.channel.v1.PassFault`.
     pub const fn number(self) -> u64 {
         self as u64
     }
@@ -53,7 +53,7 @@ impl PassFault {
             .unwrap_or_default()
     }
 
-    /// Tells a person what is wrong.
+    /// Returns a human-readable explanation.
     pub const fn sentence(self) -> &'static str {
         match self {
             PassFault::Unsaid => "no reason was given",

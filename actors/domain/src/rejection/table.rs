@@ -1,4 +1,4 @@
-//! The columns of the table of rejections, and the code that the table makes.
+//! The `rejections!` macro, which generates the `Rejection` enum from a table, and the types of the table's columns.
 
 use super::{PassFault, Phase};
 use crate::ids::SeatRef;
@@ -6,25 +6,25 @@ use crate::ids::SeatRef;
 /// The kind of a rejection. gRPC and HTTP have one status for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
-    /// The request cannot be carried out as it stands.
+    /// The request is invalid.
     Unusable,
-    /// It could once: its key is too old.
+    /// The request's idempotency key has expired.
     Outdated,
-    /// There is no such thing.
+    /// The resource was not found.
     Unknown,
-    /// The caller may not do that to it.
+    /// The caller lacks permission.
     Forbidden,
-    /// The caller chose an id that something else has.
+    /// The ID that the caller chose is already in use.
     Taken,
-    /// The world is not so.
+    /// The request conflicts with the current state.
     Conflict,
-    /// There is no more of it for this caller.
+    /// A quota or capacity is exhausted.
     UsedUp,
-    /// A fault of ours.
+    /// An internal error occurred.
     Fault,
 }
 
-/// The step that may help a caller after a rejection.
+/// Whether and how the caller should retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Retry {
     Never,
@@ -38,13 +38,13 @@ pub struct About {
     /// The same as in `onsale.channel.v1.RejectionReason`.
     pub number: u16,
     pub class: Class,
-    /// The usual advice. `Rejection::retry` also looks at the facts.
+    /// The default advice. `Rejection::retry` also considers the rejection's details.
     pub retry: Retry,
-    /// For a person to read.
+    /// The human-readable message.
     pub sentence: &'static str,
 }
 
-/// One thing that is in the way.
+/// The value of one detail of a rejection, such as the seat that is taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fact {
     Number(u64),
@@ -79,7 +79,7 @@ macro_rules! rejections {
         }
 
         impl Rejection {
-            /// The numbers of all rejections, from 1 on without a gap.
+            /// The numbers of all rejections, which are consecutive from 1.
             pub const NUMBERS: &[u16] = &[ $( $number, )* ];
 
             /// Returns the rejection's row of the table.
@@ -95,7 +95,7 @@ macro_rules! rejections {
                 }
             }
 
-            /// Returns what is in the way, by name.
+            /// Returns the rejection's details with their field names.
             pub fn facts(self) -> Vec<(&'static str, Fact)> {
                 match self {
                     $( Rejection::$name $({ $( $fact ),* })? => {
@@ -117,7 +117,7 @@ macro_rules! rejections {
                 packed
             }
 
-            /// Returns `None` for numbers that are no rejection.
+            /// Returns `None` if `packed` is not a valid rejection.
             pub fn unpack(packed: Packed) -> Option<Rejection> {
                 Some(match packed.reason {
                     $( $number => Rejection::$name $({

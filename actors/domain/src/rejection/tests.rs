@@ -1,11 +1,11 @@
-//! Every rejection comes back from its numbers, and its words in digests stay what they were.
+//! Checks that rejections survive packing, and that their encoding in state digests is stable.
 
 use super::*;
 use crate::digest_words::rejection_words;
 
 fn every_rejection() -> impl Iterator<Item = Rejection> {
     Rejection::NUMBERS.iter().filter_map(|reason| {
-        let with = |a| {
+        let unpack = |a| {
             Rejection::unpack(Packed {
                 reason: *reason,
                 section: 7,
@@ -14,13 +14,13 @@ fn every_rejection() -> impl Iterator<Item = Rejection> {
                 b: 3,
             })
         };
-        // A phase is a small number.
-        with(5 << 32 | 2).or_else(|| with(2))
+        // Fall back to a small value for rejections that store a `Phase` in `a`.
+        unpack(5 << 32 | 2).or_else(|| unpack(2))
     })
 }
 
 #[test]
-fn every_rejection_comes_back_as_it_went() {
+fn every_rejection_round_trips() {
     for rejection in every_rejection() {
         assert_eq!(Rejection::unpack(rejection.pack()), Some(rejection));
     }
@@ -35,8 +35,8 @@ fn numbers_have_no_gap() {
 }
 
 #[test]
-fn the_words_in_digests_never_change() {
-    // Those of the first release; what was added since stands behind them.
+fn digest_encoding_is_stable() {
+    // The first release had 49 rejections. Later ones were appended.
     let words = every_rejection().take(49).flat_map(rejection_words);
     let hash = words.fold(0_u64, |hash, word| {
         (hash.rotate_left(7) ^ word).wrapping_mul(0x9E37_79B9_7F4A_7C15)

@@ -1,4 +1,5 @@
-//! Reads the after-sale state: policy, ledger, cases, outbox, and the leader's pending work on them.
+//! Read access to the after-sale state: the policy, the ledger, per-order records, the outbox of notifications, and the
+//! background work that the leader has left to do.
 
 use std::sync::Arc;
 
@@ -11,22 +12,23 @@ use crate::ledger::Ledger;
 use crate::orders::{Payment, Payments};
 use crate::policy::Policy;
 use crate::sale::Sale;
-use crate::vault::Kept;
+use crate::vault::VaultEntry;
 
-/// A cancelled event takes no further orders back while so many wait for their provider.
-const OWING_MAX: u32 = 4_000;
+/// Bulk refunds, such as for a cancelled event, pause while this many refunds are pending at payment providers.
+const PENDING_REFUNDS_MAX: u32 = 4_000;
 
-/// The figures of the office that nodes publish.
+/// The after-sale metrics that nodes publish.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleCounts {
     pub tally: Tally,
     pub imbalance: u64,
-    /// Unusual orders that nobody has looked at.
+    /// Flagged orders that have not been reviewed.
     pub unusual: u32,
-    /// Leases that have ended without their last report.
+    /// Box-office leases that have ended without a final report.
     pub overdue_leases: u32,
+    /// Notifications that failed permanently.
     pub set_aside: u32,
-    /// The age of the oldest news that a destination has not been through.
+    /// The age of the oldest outbox entry that some destination has not processed.
     pub post_behind_ms: u64,
 }
 
@@ -35,14 +37,15 @@ impl Sale {
         self.after_sale.policy()
     }
 
-    pub fn desk(&self) -> &AfterSaleHeader {
-        &self.after_sale.desk
+    pub fn after_sale_header(&self) -> &AfterSaleHeader {
+        &self.after_sale.header
     }
 
-    pub fn books(&self) -> &Ledger {
+    pub fn ledger(&self) -> &Ledger {
         &self.after_sale.ledger
     }
 
+    /// Returns an order's after-sale record, which holds its returns, invoices and contact.
     pub fn case(&self, order: OrderId) -> Option<&Case> {
         self.after_sale.cases.get(order.0)
     }
@@ -62,8 +65,9 @@ impl Sale {
         self.orders.len() as u32
     }
 
-    pub fn trials(&self) -> u32 {
-        self.orders.feed().trials()
+    /// Returns how many times the sale was reset in test mode.
+    pub fn reset_count(&self) -> u32 {
+        self.orders.feed().epoch()
     }
 
     pub fn voucher(&self, key: u128) -> Option<i64> {
@@ -74,12 +78,17 @@ impl Sale {
     pub fn policy_of_order(&self, order: OrderId) -> Option<&Arc<Policy>> {
         Some(
             self.after_sale
-                .policy_at(self.orders.bill(order)?.sold.count()),
+                .policy_at(self.orders.get(order)?.sold.index()),
         )
     }
 
-    pub fn news(&self, number: u32) -> Option<OutboxEntry> {
-        Some(self.after_sale.outbox.get(number as usize)?.unmarked())
+    pub fn outbox_entry(&self, number: u32) -> Option<OutboxEntry> {
+        Some(
+            self.after_sale
+                .outbox
+                .get(number as usize)?
+                .without_id_flag(),
+        )
     }
 
     /// Returns whether an outbox entry was made with `Feature::StableMessageIds`.
@@ -89,12 +98,12 @@ impl Sale {
         entry.is_some_and(OutboxEntry::has_stable_id)
     }
 
-    /// Returns the outbox entries about the order with this number, each after its index. The iterator searches a
-    /// cheap copy of the outbox, so the sale need not wait for it.
+    /// Returns the index and content of each outbox entry about the order with this number. The iterator searches a
+    /// cheap copy of the outbox, so it does not block the sale.
     pub fn outbox_of(&self, order: u32) -> impl Iterator<Item = (u32, OutboxEntry)> + Send + use<> {
         let outbox = self.after_sale.outbox.clone();
-        (0..self.news_len()).filter_map(move |index| {
-            let entry = outbox.get(index as usize)?.unmarked();
+        (0..self.outbox_len()).filter_map(move |index| {
+            let entry = outbox.get(index as usize)?.without_id_flag();
             let is_own = entry.subject == order
                 && !matches!(entry.what, OutboxTopic::Posting | OutboxTopic::Reminder)
                 && !entry.what.is_for_visitor();
@@ -102,12 +111,12 @@ impl Sale {
         })
     }
 
-    pub fn news_len(&self) -> u32 {
+    pub fn outbox_len(&self) -> u32 {
         self.after_sale.outbox.len() as u32
     }
 
     /// Returns `None` if the reminder was erased.
-    pub fn reminder(&self, number: u32) -> Option<&Kept> {
+    pub fn reminder(&self, number: u32) -> Option<&VaultEntry> {
         let (_, envelope) = self.after_sale.reminders.nth(number)?;
         self.vault.get(*envelope)
     }
@@ -120,30 +129,30 @@ impl Sale {
         self.orders.payments().into_iter().flat_map(Payments::all)
     }
 
-    /// Returns the destinations that have news to go through.
-    pub fn post_due(&self) -> impl Iterator<Item = &Position> {
-        self.desk()
+    /// Returns the cursors of the destinations that have unprocessed outbox entries.
+    pub fn pending_destinations(&self) -> impl Iterator<Item = &Position> {
+        self.after_sale_header()
             .positions
             .iter()
-            .filter(|position| position.oldest_waiting() < self.news_len())
+            .filter(|position| position.oldest_waiting() < self.outbox_len())
     }
 
-    /// Returns the number of orders that the event's fate has not reached yet.
+    /// Returns the number of orders that `SweepOrders` has yet to process after a postponement or cancellation.
     pub fn unswept(&self) -> u32 {
-        let concerned = match self.desk().fate {
+        let affected = match self.after_sale_header().fate {
             EventStatus::AsPlanned => 0,
             EventStatus::Postponed { orders, .. } => orders,
             EventStatus::Cancelled => self.orders_placed(),
         };
-        concerned.saturating_sub(self.desk().swept)
+        affected.saturating_sub(self.after_sale_header().swept)
     }
 
     pub(crate) fn has_reminders_at(&self, now_ms: u64) -> bool {
-        (self.desk().reminded as usize) < self.after_sale.reminders.len()
+        (self.after_sale_header().reminded as usize) < self.after_sale.reminders.len()
             && self
                 .reminder_times()
                 .is_some_and(|(at_ms, _)| at_ms <= now_ms)
-            && self.desk().fate != EventStatus::Cancelled
+            && self.after_sale_header().fate != EventStatus::Cancelled
     }
 
     /// Returns whether `SweepOrders` should be proposed now.
@@ -151,47 +160,87 @@ impl Sale {
         self.has_reminders_at(now_ms)
             || self.slow_payment_due(now_ms).is_some()
             || !self.waitlist_round(now_ms).is_empty()
-            || (self.unswept() > 0 || self.gathering_due(now_ms).is_some())
-                && self.refunds_under_way() < OWING_MAX
+            || (self.unswept() > 0 || self.due_group_order(now_ms).is_some())
+                && self.pending_refunds() < PENDING_REFUNDS_MAX
     }
 
-    /// Returns whether there is post to deliver or a sweep to make, now or later.
+    /// Returns whether a notification or a `SweepOrders` is pending, now or later.
     #[inline]
-    pub fn has_errands(&self) -> bool {
-        self.is_served
+    pub fn has_background_work(&self) -> bool {
+        self.has_after_sale
             && (self.unswept() > 0
                 || self.has_reminders_at(u64::MAX)
                 || self.slow_payment_due(u64::MAX).is_some()
                 || self.has_waitlist()
-                || self.gathering_due(u64::MAX).is_some()
-                || self.post_due().next().is_some())
+                || self.due_group_order(u64::MAX).is_some()
+                || self.pending_destinations().next().is_some())
     }
 
-    pub fn office_counts(&self, now_ms: u64) -> AfterSaleCounts {
-        let desk = self.desk();
-        let leases = desk
+    pub fn after_sale_counts(&self, now_ms: u64) -> AfterSaleCounts {
+        let header = self.after_sale_header();
+        let leases = header
             .leases
             .iter()
             .filter_map(|order| self.case(*order)?.lease.as_ref());
         let overdue =
             leases.filter(|lease| lease.stage == LeaseStage::Open && lease.until_ms < now_ms);
         let waiting = self
-            .post_due()
-            .filter_map(|position| self.news(position.oldest_waiting()));
+            .pending_destinations()
+            .filter_map(|position| self.outbox_entry(position.oldest_waiting()));
         AfterSaleCounts {
-            tally: desk.tally,
-            imbalance: self.books().imbalance(),
-            unusual: (self.after_sale.unusual.len() as u32).saturating_sub(desk.reviewed),
+            tally: header.tally,
+            imbalance: self.ledger().imbalance(),
+            unusual: (self.after_sale.unusual.len() as u32).saturating_sub(header.reviewed),
             overdue_leases: overdue.count() as u32,
-            set_aside: desk
+            set_aside: header
                 .positions
                 .iter()
                 .map(Position::failed_count)
                 .fold(0, u32::saturating_add),
             post_behind_ms: waiting
-                .map(|news| now_ms.saturating_sub(news.at_ms))
+                .map(|entry| now_ms.saturating_sub(entry.at_ms))
                 .max()
                 .unwrap_or(0),
         }
+    }
+
+    #[deprecated = "renamed to `after_sale_header`"]
+    pub fn desk(&self) -> &AfterSaleHeader {
+        self.after_sale_header()
+    }
+
+    #[deprecated = "renamed to `ledger`"]
+    pub fn books(&self) -> &Ledger {
+        self.ledger()
+    }
+
+    #[deprecated = "renamed to `reset_count`"]
+    pub fn trials(&self) -> u32 {
+        self.reset_count()
+    }
+
+    #[deprecated = "renamed to `outbox_entry`"]
+    pub fn news(&self, number: u32) -> Option<OutboxEntry> {
+        self.outbox_entry(number)
+    }
+
+    #[deprecated = "renamed to `outbox_len`"]
+    pub fn news_len(&self) -> u32 {
+        self.outbox_len()
+    }
+
+    #[deprecated = "renamed to `pending_destinations`"]
+    pub fn post_due(&self) -> impl Iterator<Item = &Position> {
+        self.pending_destinations()
+    }
+
+    #[deprecated = "renamed to `has_background_work`"]
+    pub fn has_errands(&self) -> bool {
+        self.has_background_work()
+    }
+
+    #[deprecated = "renamed to `after_sale_counts`"]
+    pub fn office_counts(&self, now_ms: u64) -> AfterSaleCounts {
+        self.after_sale_counts(now_ms)
     }
 }

@@ -1,4 +1,5 @@
-//! One command: move `now`, expire what is due, recall the key, decide, remember, digest.
+//! Applies one command: advances log time, expires due holds, looks up the idempotency key, decides the command,
+//! records the outcome and updates the digest.
 
 use crate::bounds::TIME_MAX_MS;
 use crate::bugs::{Bug, planted};
@@ -7,29 +8,30 @@ use crate::command::{Command, Request, Retry, Service};
 use crate::digest::mix;
 use crate::digest_words::rejection_words;
 use crate::features::Feature;
-use crate::idempotency::Recall;
+use crate::idempotency::Lookup;
 use crate::outcome::{Done, Outcome, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    /// Decides one command at the log time `at_ms` and appends what changed to `changes`. Total:
-    /// it answers anything. Log time never goes back: an earlier `at_ms` counts as the latest.
+    /// Decides one command at log time `at_ms` and appends its effects to `changes`. Every input gets an outcome. Log
+    /// time never moves backwards, even if `at_ms` does.
     pub fn apply(
         &mut self,
         at_ms: u64,
         request: &Request<'_>,
         changes: &mut Vec<Change>,
     ) -> Outcome {
-        self.now_ms = match planted(Bug::StampIsTime) {
-            true => at_ms,
-            false => self.now_ms.max(at_ms.min(TIME_MAX_MS)),
+        self.now_ms = if planted(Bug::StampIsTime) {
+            at_ms
+        } else {
+            self.now_ms.max(at_ms.min(TIME_MAX_MS))
         };
         if self.due_ms <= self.now_ms {
-            self.pass_time(request, changes);
+            self.run_timers(request, changes);
         }
         let first = changes.len();
-        let outcome = self.answer(request, changes);
+        let outcome = self.decide_once(request, changes);
         if self.seating.has_lent_seats() {
             self.recall_house_seats(first, changes);
         }
@@ -42,8 +44,8 @@ impl Sale {
         outcome
     }
 
-    /// What log time alone does.
-    fn pass_time(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
+    /// Performs the work that is due by log time, whatever the command is.
+    fn run_timers(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
         self.changing = true;
         let first = changes.len();
         if !planted(Bug::OnlySweepsExpire) || request.command == Command::ExpireHolds {
@@ -52,12 +54,12 @@ impl Sale {
         if self.seating.has_lent_seats() {
             self.recall_house_seats(first, changes);
         }
-        self.pass_room_time(changes);
-        self.open_with_window(changes);
+        self.run_room_timers(changes);
+        self.open_if_due(changes);
         self.changing = false;
     }
 
-    /// The one place that knows what waits for log time.
+    /// Returns the next log time at which `run_timers` has work. Every timer must be included here.
     #[inline]
     pub(crate) fn next_due_ms(&self) -> u64 {
         let hold_ms = self.seating.next_deadline_ms().unwrap_or(u64::MAX);
@@ -68,9 +70,8 @@ impl Sale {
         }
     }
 
-    /// Whether the last command was cut off (by a panic) while it was changing the sale. Then the
-    /// sale must be frozen; else nothing but `now` and what was due has changed, and the command
-    /// may be rejected as `Bug`.
+    /// Returns whether the last command panicked while it was changing the sale. If so, the sale must be frozen.
+    /// Otherwise only time has advanced and timers have run, so the command can be rejected as `Bug`.
     pub fn is_changing(&self) -> bool {
         self.changing || self.seating.is_picking()
     }
@@ -81,31 +82,28 @@ impl Sale {
         self.digest
     }
 
-    fn answer(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) -> Outcome {
+    fn decide_once(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) -> Outcome {
         if request.command.kind().about().retry == Retry::Repeated {
-            let decided = match self.seasons {
-                Some(_) => self.decide_beside_seasons(request, changes),
+            let result = match self.seasons {
+                Some(_) => self.decide_guarded(request, changes),
                 None => self.decide(request, changes),
             };
-            return match decided {
-                Ok(done) => Outcome::Done(done),
-                Err(rejection) => Outcome::Rejected(rejection),
-            };
+            return result.map_or_else(Outcome::Rejected, Outcome::Done);
         }
-        self.memory.forget_old(self.now_ms);
+        self.idempotency.evict_expired(self.now_ms);
         match self
-            .memory
-            .recall(request.partner, request.key, request.hash, self.now_ms)
+            .idempotency
+            .lookup(request.partner, request.key, request.hash, self.now_ms)
         {
-            Recall::Known(outcome) => return outcome,
-            Recall::Refused(Rejection::KeyExpired) if self.is_certainly_unpaid(request) => {}
-            Recall::Refused(rejection) => return Outcome::Rejected(rejection),
-            Recall::Fresh => {}
+            Lookup::Retry(outcome) => return outcome,
+            Lookup::Refused(Rejection::KeyExpired) if self.is_certainly_unpaid(request) => {}
+            Lookup::Refused(rejection) => return Outcome::Rejected(rejection),
+            Lookup::Fresh => {}
         }
-        // The commands of a rush go past `decide`, whose frame has room for all others.
-        let decided = match &request.command {
-            Command::PlaceHold(ask) => self.place_hold(request, ask, changes),
-            _ if self.seasons.is_some() => self.decide_beside_seasons(request, changes),
+        // The hot commands bypass `decide`, whose stack frame is large enough for every other command.
+        let result = match &request.command {
+            Command::PlaceHold(params) => self.place_hold(request, params, changes),
+            _ if self.seasons.is_some() => self.decide_guarded(request, changes),
             Command::ConfirmHold {
                 hold,
                 order,
@@ -113,12 +111,12 @@ impl Sale {
             } => self.confirm_hold(request, *hold, *order, payment, changes),
             _ => self.decide(request, changes),
         };
-        let outcome = match decided {
+        let outcome = match result {
             Ok(done) => Outcome::Done(done),
             Err(rejection) => Outcome::Rejected(rejection),
         };
         self.changing = true;
-        self.memory.remember(
+        self.idempotency.remember(
             request.partner,
             request.key,
             request.hash,
@@ -128,7 +126,8 @@ impl Sale {
         outcome
     }
 
-    /// Returns whether a payment was certainly not taken before, however old its key is: its hold is still there.
+    /// Returns whether the request pays for a hold that still exists. It cannot have succeeded before, however old its
+    /// key is.
     fn is_certainly_unpaid(&self, request: &Request<'_>) -> bool {
         match &request.command {
             Command::ConfirmHold { hold, .. } => {
@@ -141,7 +140,7 @@ impl Sale {
         }
     }
 
-    /// What a command answers that was carried out.
+    /// Builds the outcome of a successful command.
     pub(crate) fn done(&self, deadline_ms: u64, seats: SeatRuns) -> Done {
         Done {
             revision: self.revision,
@@ -152,11 +151,11 @@ impl Sale {
 
     fn update_digest(&mut self, request: &Request<'_>, outcome: &Outcome) {
         let key = request.key.0;
-        let asked = mix(
+        let request_hash = mix(
             request.hash ^ u64::from(request.partner.0),
             key as u64 ^ (key >> 64) as u64,
         );
-        let mut digest = mix(self.digest ^ asked, self.now_ms);
+        let mut digest = mix(self.digest ^ request_hash, self.now_ms);
         match outcome {
             Outcome::Done(Done {
                 revision,

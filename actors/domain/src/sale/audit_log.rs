@@ -1,4 +1,4 @@
-//! Records in the audit log the commands that a person asked for, and reads that log.
+//! Records the commands that staff issue in the audit log, and reads that log.
 
 use std::sync::Arc;
 
@@ -8,13 +8,13 @@ use crate::audit_log::{AuditLog, DELETION, Record};
 use crate::change::Change;
 use crate::command::Request;
 use crate::digest::mix;
-use crate::idempotency::Recall;
+use crate::idempotency::Lookup;
 use crate::outcome::Outcome;
 use crate::sale::Sale;
 
 impl Sale {
-    /// Works like `apply`, and records the command under a byline. A retry that is answered from memory changes nothing
-    /// and gets no second record.
+    /// Works like `apply`, and records the command under `principal`. A retry that is answered from the idempotency
+    /// cache changes nothing and gets no second record.
     #[cold]
     pub fn apply_by(
         &mut self,
@@ -24,9 +24,9 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Outcome {
         let (partner, key, hash) = (request.partner, request.key, request.hash);
-        let before = self.memory.recall(partner, key, hash, self.now_ms);
+        let before = self.idempotency.lookup(partner, key, hash, self.now_ms);
         let outcome = self.apply(at_ms, request, changes);
-        if matches!(before, Recall::Known(known) if known == outcome) {
+        if matches!(before, Lookup::Retry(cached) if cached == outcome) {
             return outcome;
         }
         self.audit_log.push(Record {
@@ -42,25 +42,36 @@ impl Sale {
         outcome
     }
 
-    pub fn trails(&self) -> AuditLog {
+    pub fn audit_log(&self) -> AuditLog {
         AuditLog {
             records: self.audit_log.clone(),
-            trial: self.rules().test_mode.then(|| self.trials()),
-            books: self.books().clone(),
+            trial: self.rules().test_mode.then(|| self.reset_count()),
+            books: self.ledger().clone(),
         }
     }
 
-    /// Returns the trails that the sale leaves behind. They end in the record of its deletion, if a person asked for it.
-    pub fn last_trails(&self, at_ms: u64, principal: Vec<u8>) -> AuditLog {
-        let mut trails = self.trails();
+    /// Returns the audit log of a sale that is being deleted. It ends with a record of the deletion unless `principal`
+    /// is empty.
+    pub fn final_audit_log(&self, at_ms: u64, principal: Vec<u8>) -> AuditLog {
+        let mut log = self.audit_log();
         if !principal.is_empty() {
-            trails.records.push(Record {
+            log.records.push(Record {
                 at_ms: at_ms.max(self.now_ms),
                 kind: DELETION,
                 rejection: 0,
                 byline: Arc::new(principal),
             });
         }
-        trails
+        log
+    }
+
+    #[deprecated = "renamed to `audit_log`"]
+    pub fn trails(&self) -> AuditLog {
+        self.audit_log()
+    }
+
+    #[deprecated = "renamed to `final_audit_log`"]
+    pub fn last_trails(&self, at_ms: u64, principal: Vec<u8>) -> AuditLog {
+        self.final_audit_log(at_ms, principal)
     }
 }

@@ -30,10 +30,8 @@ pub struct HeldTicket {
 
 impl Sale {
     pub fn hold_details(&self, hold: &Hold) -> HoldDetails {
-        let (heads, trip) = (
-            self.seating.heads(&hold.seats),
-            self.seating.trip_of(&hold.seats),
-        );
+        let heads = self.seating.heads(&hold.seats);
+        let trip = self.seating.trip_of(&hold.seats);
         let ticket = |place: SeatRef| HeldTicket {
             place,
             last_section: self.seating.last_section(place.section, trip),

@@ -16,14 +16,14 @@ use crate::vault::{Envelope, Origin, Tag};
 #[derive(Clone, Copy)]
 struct Claim {
     order: OrderId,
-    /// Set until the order is paid, unless it is a deal without a hold.
+    /// Set until the order is paid, except for an exchange or resale without a hold.
     hold: Option<HoldId>,
     place: u16,
     section: Option<u16>,
 }
 
 impl Claim {
-    fn of(ticket: &Ticket) -> Claim {
+    fn from_ticket(ticket: &Ticket) -> Claim {
         Claim {
             order: ticket.order,
             hold: None,
@@ -40,7 +40,7 @@ impl Sale {
         ticket: &Ticket,
         holder: &Envelope,
     ) -> Result<(), Rejection> {
-        self.check_claims(&[(Claim::of(ticket), holder.tags.document)])
+        self.check_claims(&[(Claim::from_ticket(ticket), holder.tags.document)])
     }
 
     /// Checks the documents of an order that is not paid yet.
@@ -67,7 +67,7 @@ impl Sale {
                 .filter(|(_, other)| other == document);
             let paid = self
                 .held_by(*document)
-                .filter_map(|number| Some(Claim::of(&self.ticket(number).ok()?)));
+                .filter_map(|number| Some(Claim::from_ticket(&self.ticket(number).ok()?)));
             let paid = paid.filter(|old| (old.order, old.place) != (new.order, new.place));
             // Another attempt to pay for the same hold replaces the earlier ones.
             let unpaid = self.unpaid_claims(*document).filter(|old| {

@@ -1,23 +1,24 @@
-//! Holds of places that are known already and are sold in the same command: for late money, a deal, or a lease.
+//! Places short-lived holds on exact seats that the same command then sells. Late payments, exchanges, resales and
+//! box-office leases use them.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::hold::Hold;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
-use crate::price::{Paid, Price, TICKETS_MAX, times};
+use crate::price::{Paid, Price, TICKETS_MAX, apply_fare};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::seating::{Closed, Earmark};
+use crate::seating::{CheckedHold, ClosedCategories};
 
-/// Places as the lines of a hold that asks for exactly these.
-pub(crate) struct Exactly {
+/// The lines and seats of a hold request for an exact set of places.
+pub(crate) struct ExactSeats {
     lines: Vec<HoldLine>,
     seats: Vec<SeatRef>,
 }
 
-impl Exactly {
-    pub(crate) fn ask(&self, hold: &Hold) -> PlaceHold<'_> {
+impl ExactSeats {
+    pub(crate) fn to_request(&self, hold: &Hold) -> PlaceHold<'_> {
         PlaceHold {
             hold: hold.id,
             buyer: hold.buyer,
@@ -32,8 +33,8 @@ impl Exactly {
 }
 
 impl Sale {
-    /// Returns a hold without seats that ends as soon as time moves.
-    pub(crate) fn passing_hold(
+    /// Returns an empty hold that expires after one millisecond.
+    pub(crate) fn transient_hold(
         &self,
         id: HoldId,
         buyer: BuyerId,
@@ -51,7 +52,7 @@ impl Sale {
         }
     }
 
-    pub(crate) fn exactly(&self, places: &SeatRuns) -> Exactly {
+    pub(crate) fn exact_seats(&self, places: &SeatRuns) -> ExactSeats {
         let lines = places.as_slice().iter().map(|run| {
             if self.seating.is_seated(run.section) {
                 HoldLine::Seats { count: run.count }
@@ -65,82 +66,81 @@ impl Sale {
         let seats = self
             .places_of(places)
             .filter(|place| self.seating.is_seated(place.section));
-        Exactly {
+        ExactSeats {
             lines: lines.collect(),
             seats: seats.collect(),
         }
     }
 
     /// Sorts places that a caller has named, and checks that they exist.
-    pub(crate) fn check_exactly(
+    pub(crate) fn check_exact_seats(
         &self,
         hold: &Hold,
         seats: &[SeatRun],
     ) -> Result<SeatRuns, Rejection> {
-        let asked = seats
+        let count = seats
             .iter()
             .fold(0_u32, |sum, run| sum.saturating_add(run.count.into()));
-        if asked as usize > TICKETS_MAX {
+        if count as usize > TICKETS_MAX {
             return Err(Rejection::TooManySeats {
-                asked,
+                asked: count,
                 max: TICKETS_MAX as u32,
             });
         }
-        let places = self.seating.each_once(seats)?;
-        let exactly = self.exactly(&places);
-        self.seating.check_known(&exactly.ask(hold))?;
+        let places = self.seating.normalize(seats)?;
+        let exact = self.exact_seats(&places);
+        self.seating.check_exist(&exact.to_request(hold))?;
         Ok(places)
     }
 
-    /// Prices places without any rule, with the fees of a channel or with none. An empty type is the list's first.
+    /// Prices places without discounts, adding the fees of `fee_channel` if it is set. An empty name in `kinds` selects
+    /// the list's first ticket type.
     pub(crate) fn list_price<'a>(
         &self,
         places: &SeatRuns,
         kinds: impl Iterator<Item = &'a str>,
-        fees_of: Option<ChannelId>,
+        fee_channel: Option<ChannelId>,
     ) -> Result<Option<Price>, Rejection> {
-        let Some((version, known)) = self.price_list() else {
+        let Some((version, current)) = self.price_list() else {
             return Ok(None);
         };
         let (heads, trip) = (self.seating.heads(places), self.seating.trip_of(places));
         let tickets = self.places_of(&heads).zip(kinds).map(|(place, name)| {
-            let kind = known
+            let kind = current
                 .list
                 .types
                 .iter()
                 .position(|kind| name.is_empty() || kind.id.eq_ignore_ascii_case(name));
-            let (kind, category) = (
-                kind.ok_or(Rejection::UnknownTicketType { at: 0 })? as u16,
-                self.category(place),
-            );
+            let kind = kind.ok_or(Rejection::UnknownTicketType { at: 0 })? as u16;
+            let category = self.category(place);
             let unsold = Rejection::TicketTypeNotSoldHere {
                 ticket_type: kind,
                 category,
             };
-            let listed = known.list.listed(category, kind).ok_or(unsold)?;
-            Ok(Paid::new(
-                kind,
-                times(listed, self.seating.fare(place.section, trip)),
-            ))
+            let listed = current.list.listed(category, kind).ok_or(unsold)?;
+            let fare = self.seating.fare(place.section, trip);
+            Ok(Paid::new(kind, apply_fare(listed, fare)))
         });
         let tickets = tickets.collect::<Result<_, Rejection>>()?;
-        let mut price = known.list.price_plainly(version, self.now_ms, tickets);
-        if let Some(channel) = fees_of {
-            known.list.add_up(&mut price, channel);
+        let mut price = current.list.price_plainly(version, self.now_ms, tickets);
+        if let Some(channel) = fee_channel {
+            current.list.add_up(&mut price, channel);
         }
         Ok(Some(price))
     }
 
-    /// Holds the places if they are free, or changes nothing. Limits are the caller's to check.
-    pub(crate) fn hold_exactly(
+    /// Holds the places if all are available, and otherwise changes nothing. The caller must check limits.
+    pub(crate) fn hold_exact_seats(
         &mut self,
         hold: Hold,
         places: &SeatRuns,
         price: Option<Price>,
         changes: &mut Vec<Change>,
-    ) -> Result<Earmark, Rejection> {
-        let exactly = self.exactly(places);
-        let picked = self.seating.pick(&exactly.ask(&hold), &Closed::default())?;
+    ) -> Result<CheckedHold, Rejection> {
+        let exact = self.exact_seats(places);
+        let picked = self
+            .seating
+            .pick(&exact.to_request(&hold), &ClosedCategories::default())?;
 
         self.changing = true;
         let Hold {
@@ -154,9 +154,9 @@ impl Sale {
         let runs = self.seating.place(picked, hold);
         self.seating.forget_ending(id);
         if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
-            prices.keep_plain(price, id, self.seating.buyer(partner, buyer));
+            prices.reserve_unchecked(price, id, self.seating.buyer(partner, buyer));
         }
-        self.tell_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
+        self.emit_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
         self.emit(
             changes,
             Fact::HoldPlaced {

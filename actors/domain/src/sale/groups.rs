@@ -1,8 +1,9 @@
-//! Group buying: which orders wait for a group, how a group stands, and letting go of those whose time has run out.
+//! Group buying: tracks orders that need enough other buyers to join them, and refunds groups that miss their deadline.
 //!
-//! Such an order is paid like any other, so its seats are safe. Its tickets open no gate until its group is complete.
+//! Such an order is paid like any other, so its seats are safe. Its tickets are not valid for entry until the group is
+//! complete.
 
-use super::Rest;
+use super::Repricing;
 use crate::after_sale::{Gathering, Group, GroupStage, key_of};
 use crate::change::Change;
 use crate::check_in::folded;
@@ -14,11 +15,11 @@ use crate::sale::Sale;
 /// A group as a partner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupNow {
-    /// A group whose time has run out is let go, though its refunds may still be due.
+    /// `LetGo` (dissolved) as soon as the deadline has passed, even if the refunds have not been made yet.
     pub stage: GroupStage,
     pub until_ms: u64,
     pub buyers_needed: u16,
-    /// While it waits, only those that are still paid.
+    /// While the group is waiting, cancelled orders are omitted.
     pub orders: Vec<OrderId>,
 }
 
@@ -29,16 +30,13 @@ pub(crate) fn group_key(partner: PartnerId, name: &str) -> u128 {
 
 impl Sale {
     pub fn group(&self, partner: PartnerId, name: &str, now_ms: u64) -> Option<GroupNow> {
+        let group = self.after_sale.groups.get(group_key(partner, name))?;
         let Group {
             until_ms,
             buyers,
             mut orders,
             mut stage,
-        } = self
-            .after_sale
-            .groups
-            .get(group_key(partner, name))?
-            .clone();
+        } = group.clone();
         if stage == GroupStage::Waiting && until_ms <= now_ms.max(self.now_ms) {
             stage = GroupStage::LetGo;
         }
@@ -51,12 +49,13 @@ impl Sale {
         })
     }
 
+    /// Returns an order's group-buying state, if it has a group ticket.
     pub fn gathering(&self, order: OrderId) -> Option<&Gathering> {
         self.case(order)?.gathering.as_deref()
     }
 
     /// Refuses an order that waits for its group.
-    pub(crate) fn check_gathered(&self, order: OrderId) -> Result<(), Rejection> {
+    pub(crate) fn check_not_awaiting_group(&self, order: OrderId) -> Result<(), Rejection> {
         match self.gathering(order).map(|gathering| gathering.stage) {
             Some(GroupStage::Waiting) => Err(Rejection::GroupOpen),
             _ => Ok(()),
@@ -64,16 +63,16 @@ impl Sale {
     }
 
     /// Returns whether an order at this price would have to find a group.
-    pub(crate) fn is_for_groups(&self, price: &Price) -> bool {
-        let known = self
+    pub(crate) fn needs_group(&self, price: &Price) -> bool {
+        let price_list = self
             .orders
             .prices()
             .and_then(|prices| prices.list(price.version));
-        let Some((groups, known)) = self.policy().groups.as_ref().zip(known) else {
+        let Some((groups, price_list)) = self.policy().groups.as_ref().zip(price_list) else {
             return false;
         };
-        let mut kinds =
-            (price.tickets.iter()).filter_map(|paid| known.list.types.get(usize::from(paid.kind)));
+        let mut kinds = (price.tickets.iter())
+            .filter_map(|paid| price_list.list.types.get(usize::from(paid.kind)));
         kinds.any(|kind| {
             groups
                 .types
@@ -82,13 +81,13 @@ impl Sale {
         })
     }
 
-    /// Has a new order wait, if it has a ticket for groups.
+    /// Makes a new order wait for a group, if it has a group ticket.
     #[inline]
     pub(crate) fn await_group(&mut self, order: OrderId) {
         let Some(within_ms) = self.policy().groups.as_ref().map(|groups| groups.within_ms) else {
             return;
         };
-        if !(self.price_of_order(order)).is_some_and(|priced| self.is_for_groups(&priced.price)) {
+        if !(self.price_of_order(order)).is_some_and(|priced| self.needs_group(&priced.price)) {
             return;
         }
         let last_ms = self
@@ -106,29 +105,32 @@ impl Sale {
         self.change_case(order, |case| case.gathering = Some(Box::new(gathering)));
     }
 
-    /// Returns the order whose deadline comes next, if that is at or before a time.
-    pub(crate) fn gathering_due(&self, now_ms: u64) -> Option<OrderId> {
+    /// Returns the order with the next group deadline, if that deadline has been reached.
+    pub(crate) fn due_group_order(&self, now_ms: u64) -> Option<OrderId> {
         let (until_ms, order) = self
             .after_sale
             .gatherings
-            .get(self.desk().gathered as usize)?;
+            .get(self.after_sale_header().gathered as usize)?;
         (*until_ms <= now_ms).then_some(*order)
     }
 
-    /// Refunds the orders whose time has run out, with their groups, until about `most` were looked at.
-    pub(crate) fn let_groups_go(&mut self, most: u32, changes: &mut Vec<Change>) {
+    /// Refunds the orders whose deadline has passed, along with their groups. Stops after about `max_orders`.
+    pub(crate) fn expire_groups(&mut self, max_orders: u32, changes: &mut Vec<Change>) {
         let mut work = 0_u32;
-        while let Some(order) = self.gathering_due(self.now_ms).filter(|_| work < most) {
-            self.after_sale.desk.gathered = self.desk().gathered.saturating_add(1);
+        while let Some(order) = self
+            .due_group_order(self.now_ms)
+            .filter(|_| work < max_orders)
+        {
+            self.after_sale.header.gathered = self.after_sale_header().gathered.saturating_add(1);
             let mut orders = vec![order];
-            let waiting = (self.gathering(order)).filter(|one| one.stage == GroupStage::Waiting);
+            let waiting = (self.gathering(order)).filter(|it| it.stage == GroupStage::Waiting);
             let named = waiting
-                .filter(|one| !one.group.is_empty())
-                .zip(self.orders.bill(order));
-            if let Some(key) = named.map(|(one, bill)| group_key(bill.partner, &one.group)) {
-                // An order that is older than its group goes by the founder's deadline.
+                .filter(|it| !it.group.is_empty())
+                .zip(self.orders.get(order));
+            if let Some(key) = named.map(|(it, bill)| group_key(bill.partner, &it.group)) {
+                // An order that is older than its group uses the deadline of the group's creator.
                 let now_ms = self.now_ms;
-                self.after_sale.groups.change(key, |group| {
+                self.after_sale.groups.update(key, |group| {
                     if group.until_ms > now_ms {
                         orders.clear();
                     } else if group.stage == GroupStage::Waiting {
@@ -139,21 +141,21 @@ impl Sale {
             }
             work = work.saturating_add(orders.len().max(1) as u32);
             for order in orders {
-                if self.end_gathering(order, GroupStage::LetGo)
-                    && let Ok(leaving) = self.check_leaving(order, &[], Rest::AsItIs)
+                if self.end_group_wait(order, GroupStage::LetGo)
+                    && let Ok(plan) = self.check_removal(order, &[], Repricing::Keep)
                 {
-                    self.refund(leaving, changes);
+                    self.refund(plan, changes);
                 }
             }
         }
     }
 
     /// Ends an order's wait. Returns whether it was waiting.
-    pub(crate) fn end_gathering(&mut self, order: OrderId, stage: GroupStage) -> bool {
-        let is_waiting = self.check_gathered(order).is_err();
+    pub(crate) fn end_group_wait(&mut self, order: OrderId, stage: GroupStage) -> bool {
+        let is_waiting = self.check_not_awaiting_group(order).is_err();
         if is_waiting {
             self.change_case(order, |case| {
-                case.gathering.iter_mut().for_each(|one| one.stage = stage);
+                case.gathering.iter_mut().for_each(|it| it.stage = stage);
             });
         }
         is_waiting

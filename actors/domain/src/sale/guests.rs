@@ -8,7 +8,7 @@ use crate::ids::OrderId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::{Ticket, TicketNumber};
-use crate::vault::{Envelope, Kept, Origin};
+use crate::vault::{Envelope, Origin, VaultEntry};
 
 impl OutboxTopic {
     /// Returns whether the message goes to `Sale::guest`. Only email and SMS carry these.
@@ -33,7 +33,7 @@ impl OutboxTopic {
 
 impl Sale {
     /// Returns the contact that an entry for a guest goes to, or `None` if it was erased or the message is outdated.
-    pub fn guest(&self, entry: OutboxEntry) -> Option<&Kept> {
+    pub fn guest(&self, entry: OutboxEntry) -> Option<&VaultEntry> {
         let order = entry.subject;
         let ticket = |place| self.ticket(TicketNumber { order, place }).ok();
         let place = match entry.what {
@@ -66,8 +66,8 @@ impl Sale {
             return Err(Rejection::TicketGivenAway);
         }
         self.vault.check_new(contact)?;
-        let known = self.guest(entry).ok_or(Rejection::UnknownOrder)?;
-        let (owner, origin) = ((known.partner, known.by_staff), known.origin);
+        let current = self.guest(entry).ok_or(Rejection::UnknownOrder)?;
+        let (owner, origin) = ((current.partner, current.by_staff), current.origin);
 
         self.changing = true;
         if let Given { place, .. } | GiftMoved { place } | GiftCancelled { place } = entry.what {
@@ -75,36 +75,40 @@ impl Sale {
                 order: entry.subject,
                 place,
             };
-            let old = self.stub(ticket).and_then(|stub| stub.recipient);
-            let new = Some(self.keep(owner, origin, contact, old, Vec::new()));
+            let old = self
+                .ticket_record(ticket)
+                .and_then(|record| record.recipient);
+            let new = Some(self.store_envelope(owner, origin, contact, old, Vec::new()));
             self.after_sale
                 .ticket_records
-                .change(ticket, |stub| stub.recipient = new);
+                .update(ticket, |record| record.recipient = new);
         } else if let Some((old, _)) = self.slow_payer(entry) {
             self.vault.remove(old);
-            self.keep(owner, origin, contact, None, Vec::new());
+            self.store_envelope(owner, origin, contact, None, Vec::new());
         } else {
             self.vault.remove_visitor(entry.subject);
-            self.keep(owner, origin, contact, None, Vec::new());
+            self.store_envelope(owner, origin, contact, None, Vec::new());
         }
         Ok(())
     }
 
     /// Returns the contact of the person to whom a ticket was given.
-    pub fn recipient(&self, ticket: TicketNumber) -> Option<&Kept> {
-        self.vault.get(self.stub(ticket)?.recipient?)
+    pub fn recipient(&self, ticket: TicketNumber) -> Option<&VaultEntry> {
+        self.vault.get(self.ticket_record(ticket)?.recipient?)
     }
 
-    /// Sends a ticket's current code to its recipient, unless the ticket is on offer.
+    /// Sends a ticket's current code to its recipient, unless the ticket is offered for resale.
     pub(crate) fn send_gift(&mut self, number: TicketNumber) {
         if self.recipient(number).is_some()
-            && self.stub(number).is_some_and(|stub| stub.offer.is_none())
+            && self
+                .ticket_record(number)
+                .is_some_and(|record| record.offer.is_none())
             && let Ok(Ticket {
                 order, generation, ..
             }) = self.ticket(number)
         {
             let place = number.place;
-            self.tell(order, OutboxTopic::Given { place, generation });
+            self.notify(order, OutboxTopic::Given { place, generation });
         }
     }
 
@@ -112,14 +116,14 @@ impl Sale {
     pub(crate) fn notify_recipients(&mut self, order: OrderId, topic: fn(u16) -> OutboxTopic) {
         for ticket in self.tickets(order).unwrap_or_default() {
             if self.recipient(ticket.number).is_some() {
-                self.tell(order, topic(ticket.number.place));
+                self.notify(order, topic(ticket.number.place));
             }
         }
     }
 
     /// Notifies an admitted visitor who has a contact. The pass ends at `until_ms`.
     pub(crate) fn notify_visitor(&mut self, number: u32, until_ms: u64) {
-        let topic = match self.vault.visitor(number).map(|kept| kept.origin) {
+        let topic = match self.vault.visitor(number).map(|contact| contact.origin) {
             Some(Origin::Visitor {
                 is_waitlisted: true,
                 ..
@@ -127,6 +131,7 @@ impl Sale {
             Some(_) => OutboxTopic::Admitted { until_ms },
             None => return,
         };
-        self.after_sale.tell(self.level, self.now_ms, number, topic);
+        self.after_sale
+            .notify(self.level, self.now_ms, number, topic);
     }
 }

@@ -1,87 +1,86 @@
-//! Whether a hold would be refused for want of seats, decided without a log entry.
+//! Detects *hopeless* hold requests, which are certain to fail, so that the leader can reject them without a log entry.
 //!
-//! Changes no state: `&mut` is for the caches of best available. It answers only with what `apply`
-//! would answer on the present state for lack of seats or of an open sale; everything else, and
-//! everything in doubt, goes through the log. The caller sees to it that the state is current and
-//! that no command in flight could matter.
+//! The check changes no state; it takes `&mut self` only for the best-available caches. It returns the rejection that
+//! `apply` would return when seats are unavailable or the sale is not open. Every other or uncertain case goes through
+//! the log. The caller must ensure that the state is current and that no command in flight can affect the result.
 
 use crate::bounds::TIME_MAX_MS;
 use crate::command::{Command, Request};
 use crate::hold_request::PlaceHold;
-use crate::idempotency::Recall;
+use crate::idempotency::Lookup;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    /// The rejection of a `PlaceHold` at `now_ms` if that is sure: `SoldOut`, `NoSuchSeats`, `SeatTaken`,
-    /// `SeatBlocked`, `NotEnoughAdjacent`, `EntryEnded`, `NoEntry` or `NotOnSale`. `None` if the hold may succeed, if a
-    /// hold is due, if the key is known or in question, or for any other command.
+    /// Returns the rejection that a `PlaceHold` is certain to get at `now_ms`: `SoldOut`, `NoSuchSeats`, `SeatTaken`,
+    /// `SeatBlocked`, `NotEnoughAdjacent`, `EntryEnded`, `NoEntry` or `NotOnSale`. Returns `None` if the hold may
+    /// succeed, a timer is due, the idempotency key may not be fresh, or the command is of another kind.
     pub fn hopeless(&mut self, request: &Request<'_>, now_ms: u64) -> Option<Rejection> {
-        let Command::PlaceHold(ask) = &request.command else {
+        let Command::PlaceHold(params) = &request.command else {
             return None;
         };
         let now_ms = self.now_ms.max(now_ms.min(TIME_MAX_MS));
         if self.due_ms <= now_ms {
             return None;
         }
-        // What `apply` forgets first may make this key one that nobody knows of any more.
-        if self.memory.has_old(now_ms) {
+        // `apply` would first evict old keys, which could change the result of looking up this one.
+        if self.idempotency.has_expired(now_ms) {
             return None;
         }
         if self
-            .memory
-            .recall(request.partner, request.key, request.hash, now_ms)
-            != Recall::Fresh
+            .idempotency
+            .lookup(request.partner, request.key, request.hash, now_ms)
+            != Lookup::Fresh
         {
             return None;
         }
         if self.may_lack_entry(now_ms) || self.entry_misses_event(now_ms) {
-            let found = self.with_open_entry(ask, now_ms, |sale, ask| {
-                Ok(sale.hopeless_hold(request, ask, now_ms))
+            let result = self.with_open_entry(params, now_ms, |sale, params| {
+                Ok(sale.hopeless_hold(request, params, now_ms))
             });
-            return found.unwrap_or_else(Some);
+            return result.unwrap_or_else(Some);
         }
-        self.hopeless_hold(request, ask, now_ms)
+        self.hopeless_hold(request, params, now_ms)
     }
 
     #[inline]
     fn hopeless_hold(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
+        params: &PlaceHold<'_>,
         now_ms: u64,
     ) -> Option<Rejection> {
         if self.seating.has_roles() {
-            return self.hopeless_composed(request, ask, now_ms);
+            return self.hopeless_composed(request, params, now_ms);
         }
-        match self.check_place_hold(request, ask) {
-            Ok(_) => self.seating.hopeless_line(ask, &self.closed(ask)),
+        match self.check_place_hold(request, params) {
+            Ok(_) => self.seating.hopeless_line(params, &self.exclusions(params)),
             Err(rejection @ Rejection::NotOnSale { .. }) => Some(rejection),
             Err(_) => None,
         }
     }
 
-    /// Picks the places as `apply` would, and puts them back.
+    /// Handles events with passes, trips, tables or add-ons: picks the places as `apply` would, then releases them.
     #[cold]
     fn hopeless_composed(
         &mut self,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
+        params: &PlaceHold<'_>,
         now_ms: u64,
     ) -> Option<Rejection> {
         use Rejection::*;
-        match self.compose(request, ask, now_ms) {
+        match self.compose(request, params, now_ms) {
             Ok((_, composed)) => {
-                self.seating.give_up(composed.picked);
+                self.seating.cancel_pick(composed.picked);
                 None
             }
             Err(
-                why @ (NotOnSale { .. }
+                rejection @ (NotOnSale { .. }
                 | SoldOut { .. }
                 | SeatTaken { .. }
                 | SeatBlocked { .. }
                 | NotEnoughAdjacent { .. }),
-            ) => Some(why),
+            ) => Some(rejection),
             Err(_) => None,
         }
     }

@@ -1,4 +1,5 @@
-//! Lends house seats to staff. One that comes back, from a hold or an order, is blocked again before the next command.
+//! Lets staff sell house seats, which are blocked from public sale. When a hold or order releases such a seat, it is
+//! blocked again before the next command.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::outcome::{SeatRun, SeatRuns};
@@ -6,7 +7,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    /// Makes the house seats among sorted `places` available to `take`. If that refuses, nothing has changed.
+    /// Unblocks the house seats among the sorted `places` and calls `take`. Rolls back if `take` fails.
     pub(crate) fn with_house_seats<T>(
         &mut self,
         places: &SeatRuns,
@@ -16,7 +17,7 @@ impl Sale {
         let (revision, count) = (self.revision, changes.len());
         self.changing = true;
         let lent = self.seating.lend(places.as_slice());
-        self.tell_seats(&lent, SeatState::Blocked, SeatState::Free, changes);
+        self.emit_seats(&lent, SeatState::Blocked, SeatState::Free, changes);
         take(self, changes).inspect_err(|_| {
             self.seating.recall(&lent);
             self.revision = revision;
@@ -41,6 +42,6 @@ impl Sale {
         let freed: Vec<SeatRun> = freed.collect();
         self.changing = true;
         let blocked = self.seating.recall(&freed);
-        self.tell_seats(&blocked, SeatState::Free, SeatState::Blocked, changes);
+        self.emit_seats(&blocked, SeatState::Free, SeatState::Blocked, changes);
     }
 }

@@ -18,14 +18,14 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::Envelope;
 
-/// The most times that the customer of one order's invoice can be corrected.
+/// The maximum number of corrections to the customer on one order's invoice.
 const CORRECTIONS_MAX: usize = 20;
 
-/// A document with its place among those of its order.
+/// An invoice or credit note, with its position among the order's documents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IssuedInvoice {
     pub order: OrderId,
-    /// Counted from 0. `None`: a credit note or a change of address of log level 2.
+    /// Zero-based. `None` for a credit note or address change that was made at log level 2.
     pub number: Option<usize>,
     /// The number of the invoice that it credits or replaces.
     pub refers_to: Option<usize>,
@@ -42,7 +42,7 @@ impl Sale {
 
     /// Returns the document that an entry of the outbox announces, if any.
     pub fn invoice_in_outbox(&self, index: u32) -> Option<IssuedInvoice> {
-        let entry = self.news(index)?;
+        let entry = self.outbox_entry(index)?;
         let OutboxTopic::Invoiced { number } = entry.what else {
             return self.level_2_document(index, entry);
         };
@@ -77,14 +77,14 @@ impl Sale {
     /// A contact without an invoice address leaves the invoice in force.
     fn is_new_customer(&self, order: OrderId, contact: &Envelope) -> bool {
         let customer = |it: &Envelope| (it.tags.name, it.tags.invoice_to);
-        let known = self
+        let previous = self
             .vault
             .envelope(self.invoices(order).last().map(|it| it.customer));
         contact.tags.invoice_to != 0
-            && known.is_none_or(|known| customer(known) != customer(contact))
+            && previous.is_none_or(|previous| customer(previous) != customer(contact))
     }
 
-    /// Has an order's invoice brought up to date when the command ends. Call it before the order changes.
+    /// Marks an order so that its invoice is updated when the command ends. Call this before changing the order.
     pub(crate) fn mark_for_invoicing(&mut self, order: OrderId) {
         if !self.has(Feature::StoredInvoices) || self.after_sale.to_invoice.contains_key(&order) {
             return;
@@ -109,7 +109,7 @@ impl Sale {
                     .contact(order)
                     .is_some_and(|it| self.is_new_customer(order, it))
             {
-                self.follow_invoice(
+                self.issue_credit_note(
                     order,
                     InvoiceKind::Cancellation,
                     Invoice::balance(self.invoices(order)),
@@ -130,7 +130,7 @@ impl Sale {
 
     /// Issues the credit notes that are missing after a backup's orders were merged into this sale.
     pub fn reconcile_invoices(&mut self) {
-        for order in Vec::from_iter(self.orders.bills().map(|(order, _)| order)) {
+        for order in Vec::from_iter(self.orders.records().map(|(order, _)| order)) {
             self.credit_invoice(order, self.reversals(order).len());
         }
     }
@@ -140,27 +140,27 @@ impl Sale {
         if self.invoices(order).is_empty() {
             return;
         }
-        let amounts = Invoice::balance(self.invoices(order)).less(&self.paid_amounts(order));
+        let amounts = Invoice::balance(self.invoices(order)).minus(&self.paid_amounts(order));
         // A return without a refund can still move money between tax rates, such as from a fee to a lost discount.
         if amounts.total() == 0 && amounts.by_rate().values().all(|it| it.tax == 0) {
             return;
         }
         let causes = self.reversals(order).get(first..).unwrap_or_default();
-        let all = |part: fn(&Reversal) -> i64| sum(causes.iter().map(part));
+        let total = |part: fn(&Reversal) -> i64| sum(causes.iter().map(part));
         let reversal = Box::new(Reversal {
             reason: causes.first().map(|it| it.reason).unwrap_or_default(),
-            to_provider: all(|it| it.to_provider),
-            to_voucher: all(|it| it.to_voucher),
-            by_partner: all(|it| it.by_partner),
-            credit: all(|it| it.credit),
-            disputed: all(|it| it.disputed),
+            to_provider: total(|it| it.to_provider),
+            to_voucher: total(|it| it.to_voucher),
+            by_partner: total(|it| it.by_partner),
+            credit: total(|it| it.credit),
+            disputed: total(|it| it.disputed),
             ..Reversal::default()
         });
-        self.follow_invoice(order, InvoiceKind::Credit { reversal }, amounts);
+        self.issue_credit_note(order, InvoiceKind::Credit { reversal }, amounts);
     }
 
     /// Issues a credit note with the customer and the date of service of the order's invoice, if there is one.
-    fn follow_invoice(&mut self, order: OrderId, kind: InvoiceKind, amounts: InvoiceAmounts) {
+    fn issue_credit_note(&mut self, order: OrderId, kind: InvoiceKind, amounts: InvoiceAmounts) {
         if let Some(last) = self.invoices(order).last() {
             let (at_ms, status) = (self.now_ms, self.invoiced_order(order));
             let document = Invoice {
@@ -206,16 +206,16 @@ impl Sale {
 
     pub(crate) fn issue(&mut self, order: OrderId, document: Invoice) {
         if self.has_money_history(order) {
-            // What level 2 retained is inferred from state that other orders can change.
+            // Store the amounts now: money retained at log level 2 is inferred from state that other orders can change.
             self.put_money(order, self.money_of(order));
         }
-        if let Some(bill) = self.orders.bill(order)
+        if let Some(bill) = self.orders.get(order)
             && document.kind != InvoiceKind::CarriedOver
         {
             let number = self.invoices(order).len() as u32;
             let topic = OutboxTopic::Invoiced { number };
-            let entry = OutboxEntry::new(self.level, self.now_ms, bill.sold.count(), topic);
-            // This happens without a destination too, so that one that is added later can be rewound to it.
+            let entry = OutboxEntry::new(self.level, self.now_ms, bill.sold.index(), topic);
+            // Append even without a destination, so that one added later can be rewound to this entry.
             self.after_sale.outbox.push(entry);
         }
         self.change_case(order, |case| {

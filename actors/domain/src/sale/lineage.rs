@@ -1,15 +1,16 @@
-//! Treats the orders that exchanges and resales make of one purchase as that purchase, from log level 3 on.
+//! Tracks an order's *lineage*: the orders that descend from one purchase through exchanges and resales. From log level
+//! 3 on, they keep the purchase's refund terms and share its discounts.
 //!
-//! They keep its refund terms and share its discounts. A return costs the discount that their remaining tickets no longer
-//! earn together. That comes off the returning order's own tickets first. The rest is withheld from its refund, and is
-//! repaid when the other orders' tickets go back too. A discount that tickets kept for another reason, such as a refund
-//! by staff, is never charged.
+//! After a return, the remaining tickets may no longer qualify for a discount, such as a group rate. This *unearned*
+//! discount is first removed from the returning order's remaining tickets. The rest is *withheld* from its refund, and
+//! is repaid when the other orders' tickets are returned too. A discount that tickets kept for another reason, such as
+//! a refund by staff, is never charged.
 
 use crate::after_sale::{EventStatus, Fund, Lineage, ReversalReason};
 use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId};
 use crate::price::{Located, Price, Unearned, sum};
-use crate::sale::{Leaving, Sale};
+use crate::sale::{Removal, Sale};
 use crate::ticket::Ticket;
 
 impl Sale {
@@ -32,9 +33,9 @@ impl Sale {
     pub(crate) fn terms_number(&self, order: OrderId) -> u32 {
         let bill = self
             .orders
-            .bill(self.first_order(order))
-            .or(self.orders.bill(order));
-        bill.map_or(u32::MAX, |bill| bill.sold.count())
+            .get(self.first_order(order))
+            .or(self.orders.get(order));
+        bill.map_or(u32::MAX, |bill| bill.sold.index())
     }
 
     pub(crate) fn is_second_hand(&self, order: OrderId) -> bool {
@@ -54,8 +55,8 @@ impl Sale {
         self.nth_order(self.orders.price_of(order)?.origin.checked_sub(1)?)
     }
 
-    /// Returns the orders that share this one's discounts, itself included; none if it shares nothing.
-    fn sharing(&self, order: OrderId) -> Vec<(OrderId, &Price)> {
+    /// Returns the orders that share this order's discounts, including itself, or nothing if they are not shared.
+    fn related_orders(&self, order: OrderId) -> Vec<(OrderId, &Price)> {
         let price = |order| Some(&**self.orders.price_of(order)?);
         let Some(own) = price(order).filter(|price| price.origin > 0) else {
             return Vec::new();
@@ -66,19 +67,15 @@ impl Sale {
             .into_iter()
             .flat_map(|lineage| &lineage.relatives);
         let all = [first].into_iter().chain(later.copied());
-        all.filter_map(|order| {
-            Some((
-                order,
-                price(order).filter(|price| price.origin == own.origin)?,
-            ))
-        })
-        .collect()
+        all.filter_map(|order| Some((order, price(order)?)))
+            .filter(|(_, price)| price.origin == own.origin)
+            .collect()
     }
 
-    /// Joins the valid tickets of those orders, with or without this one's.
+    /// Collects the valid tickets of the related orders. `with_own` includes those of `order` itself.
     pub(crate) fn shared_tickets(&self, order: OrderId, with_own: bool) -> Located {
         let mut all = Located::default();
-        for (other, price) in self.sharing(order) {
+        for (other, price) in self.related_orders(order) {
             if self.is_paid(other) && (with_own || other != order) {
                 all.join(price, &self.sections_of(other));
                 if let Some((paid, lineage)) = all.price.tickets.last_mut().zip(self.lineage(other))
@@ -90,11 +87,11 @@ impl Sale {
         all
     }
 
-    /// Joins the tickets that remain after some have left.
-    pub(crate) fn remaining_tickets(&self, leaving: &Leaving) -> Located {
-        let mut all = self.shared_tickets(leaving.order.id, false);
-        if let Some(rest) = &leaving.rest {
-            let sections = leaving.staying.iter().map(|ticket| ticket.place.section);
+    /// Collects the purchase's tickets that remain after a return.
+    pub(crate) fn remaining_tickets(&self, removal: &Removal) -> Located {
+        let mut all = self.shared_tickets(removal.order.id, false);
+        if let Some(rest) = &removal.remaining_price {
+            let sections = removal.remaining.iter().map(|ticket| ticket.place.section);
             all.join(rest, &Vec::from_iter(sections));
         }
         all
@@ -113,19 +110,20 @@ impl Sale {
         self.lineage(order).map_or(0, |lineage| lineage.withheld)
     }
 
-    fn all_withheld(&self, order: OrderId) -> i64 {
+    fn total_withheld(&self, order: OrderId) -> i64 {
         sum(self
-            .sharing(order)
+            .related_orders(order)
             .into_iter()
             .map(|(order, _)| self.withheld(order)))
     }
 
+    /// Returns the unearned discount that earlier returns could not withhold.
     pub(crate) fn uncovered(&self, order: OrderId) -> i64 {
         let lineage = self.origin(order).and_then(|origin| self.lineage(origin));
         lineage.map_or(0, |lineage| lineage.uncovered)
     }
 
-    /// Returns the discount that the valid tickets of an order's purchase have without earning it.
+    /// Returns the purchase's current unearned discount.
     pub(crate) fn unearned_now(&self, order: OrderId) -> i64 {
         let mut all = self.shared_tickets(order, true);
         if let Some(own) = self
@@ -137,69 +135,75 @@ impl Sale {
         self.unearned(order, all).gross()
     }
 
-    /// Returns the unearned discount that a return does not cost, because it was paid for or granted.
+    /// Returns the part of the unearned discount that a return is not charged, because it was already paid or waived.
     pub(super) fn covered(&self, order: OrderId) -> i64 {
         let settled = self
             .unearned_now(order)
             .saturating_sub(self.uncovered(order));
-        settled.max(self.all_withheld(order))
+        settled.max(self.total_withheld(order))
     }
 
-    /// Prices what stays of an order that shares its discounts. `stays` is that of `List::price_rest`.
-    pub(super) fn shared_rest(
+    /// Prices the remaining tickets of an order with shared discounts. See `List::price_rest` for `remaining_sections`.
+    pub(super) fn price_shared_remainder(
         &self,
         order: OrderId,
-        stays: &[Option<u16>],
+        remaining_sections: &[Option<u16>],
         channel: ChannelId,
     ) -> Option<Price> {
         let priced = self.listed_price_of_order(order)?;
-        let mut rest = priced.by.list.price_kept(&priced.price, stays, channel);
+        let mut rest = priced
+            .by
+            .list
+            .price_subset(&priced.price, remaining_sections, channel);
         let mut all = self.shared_tickets(order, false);
-        all.join(&rest, &Vec::from_iter(stays.iter().flatten().copied()));
-        let mut unearned = self.unearned(order, all).less(self.covered(order));
+        all.join(
+            &rest,
+            &Vec::from_iter(remaining_sections.iter().flatten().copied()),
+        );
+        let mut unearned = self.unearned(order, all).minus(self.covered(order));
         unearned.take_from(&mut rest, &priced.by.list, channel);
         Some(rest)
     }
 
     /// Withholds from a refund the discount that other orders no longer earn.
-    pub(super) fn withhold_unearned(&self, leaving: &mut Leaving) {
-        let order = leaving.order.id;
+    pub(super) fn withhold_unearned(&self, removal: &mut Removal) {
+        let order = removal.order.id;
         if self.origin(order).is_some() {
-            let unearned = self.unearned(order, self.remaining_tickets(leaving));
-            self.withhold(leaving, unearned.less(self.covered(order)).gross(), 0);
+            let unearned = self.unearned(order, self.remaining_tickets(removal));
+            self.withhold(removal, unearned.minus(self.covered(order)).gross(), 0);
         }
     }
 
     /// Withholds as much of a `lost` discount as possible. The rest and `deferred` are left to later returns.
-    pub(crate) fn withhold(&self, leaving: &mut Leaving, lost: i64, deferred: i64) {
-        let order = leaving.order.id;
+    pub(crate) fn withhold(&self, removal: &mut Removal, lost: i64, deferred: i64) {
+        let order = removal.order.id;
         if !self.is_second_hand(order) {
-            leaving.withheld = self.chargeable(order, lost.min(leaving.for_tickets));
+            removal.withheld = self.chargeable(order, lost.min(removal.ticket_refund));
         }
-        leaving.for_tickets = leaving.for_tickets.saturating_sub(leaving.withheld);
-        leaving.uncovered = Some(
-            lost.saturating_sub(leaving.withheld)
+        removal.ticket_refund = removal.ticket_refund.saturating_sub(removal.withheld);
+        removal.uncovered = Some(
+            lost.saturating_sub(removal.withheld)
                 .saturating_add(deferred),
         );
     }
 
-    /// Records what leaving tickets change in the lineage.
-    pub(super) fn note_withheld(&mut self, leaving: &Leaving) {
-        let order = leaving.order.id;
-        if leaving.withheld > 0 {
+    /// Records the amounts that a return withholds and releases.
+    pub(super) fn record_withheld(&mut self, removal: &Removal) {
+        let order = removal.order.id;
+        if removal.withheld > 0 {
             self.change_lineage(order, |it| {
-                it.withheld = it.withheld.saturating_add(leaving.withheld)
+                it.withheld = it.withheld.saturating_add(removal.withheld)
             });
         }
-        if let Some((origin, uncovered)) = self.origin(order).zip(leaving.uncovered) {
+        if let Some((origin, uncovered)) = self.origin(order).zip(removal.uncovered) {
             self.change_lineage(origin, |it| it.uncovered = uncovered);
         }
-        self.release(order, leaving.released);
+        self.release(order, removal.released);
     }
 
-    /// Records what an exchange or a resale keeps of the old tickets' money.
-    pub(crate) fn note_retained(&mut self, old: &Leaving) {
-        let amount = old.kept().saturating_sub(old.withheld);
+    /// Records the part of the old tickets' price that an exchange or resale retains.
+    pub(crate) fn record_retained(&mut self, old: &Removal) {
+        let amount = old.retained().saturating_sub(old.withheld);
         if self.has(Feature::Reversals) && amount > 0 {
             self.change_lineage(old.order.id, |it| {
                 it.retained = it.retained.saturating_add(amount)
@@ -207,26 +211,27 @@ impl Sale {
         }
     }
 
-    /// Returns by order the kept money that is due back once tickets have left. A cancellation visits every order itself.
-    fn releasable(&self, order: OrderId, leaving: Option<&Leaving>) -> Vec<(OrderId, i64)> {
-        if self.desk().fate == EventStatus::Cancelled {
+    /// Returns, for each order, the retained money that becomes refundable after `removal`. For a cancelled event it
+    /// covers only `order`, because the cancellation visits every order.
+    fn releasable(&self, order: OrderId, removal: Option<&Removal>) -> Vec<(OrderId, i64)> {
+        if self.after_sale_header().fate == EventStatus::Cancelled {
             let all = self
                 .lineage(order)
                 .map(|it| it.withheld.saturating_add(it.retained));
             return Vec::from_iter(all.map(|amount| (order, amount)));
         }
-        let withheld = self.all_withheld(order);
+        let withheld = self.total_withheld(order);
         if withheld == 0 {
             return Vec::new();
         }
-        let needed = match leaving {
-            Some(leaving) => self
-                .unearned(order, self.remaining_tickets(leaving))
+        let needed = match removal {
+            Some(removal) => self
+                .unearned(order, self.remaining_tickets(removal))
                 .gross(),
             None => self.unearned_now(order),
         };
         let mut excess = self.chargeable(order, withheld.saturating_sub(needed).max(0));
-        let mut all = self.sharing(order);
+        let mut all = self.related_orders(order);
         all.sort_by_key(|(other, _)| *other != order);
         Vec::from_iter(all.into_iter().filter_map(|(order, _)| {
             let amount = excess.min(self.withheld(order));
@@ -235,20 +240,20 @@ impl Sale {
         }))
     }
 
-    /// Adds the kept money that a refund releases. Goodwill or a dispute may have taken some of it already.
-    pub(crate) fn with_released(&self, mut leaving: Leaving) -> Leaving {
-        let own = leaving.order.id;
-        for (order, amount) in self.releasable(own, Some(&leaving)) {
-            let mut kept = self.money_of(order).kept;
-            kept.retain(|fund| !self.is_lost(fund.source));
-            let refund = amount.min(Fund::total(&kept));
+    /// Adds the retained money that this refund releases. A goodwill refund or a dispute may have used up some of it.
+    pub(crate) fn with_released(&self, mut removal: Removal) -> Removal {
+        let own = removal.order.id;
+        for (order, amount) in self.releasable(own, Some(&removal)) {
+            let mut retained = self.money_of(order).kept;
+            retained.retain(|fund| !self.has_lost_dispute(fund.source));
+            let refund = amount.min(Fund::total(&retained));
             if order == own {
-                (leaving.released, leaving.of_kept) = (amount, refund);
+                (removal.released, removal.released_refund) = (amount, refund);
             } else if !self.is_second_hand(own) {
-                leaving.related_refund = leaving.related_refund.saturating_add(refund);
+                removal.related_refund = removal.related_refund.saturating_add(refund);
             }
         }
-        leaving
+        removal
     }
 
     fn release(&mut self, order: OrderId, amount: i64) {
@@ -261,11 +266,11 @@ impl Sale {
         }
     }
 
-    /// Repays the kept money of an order's purchase that is due back, and posts that.
+    /// Refunds the purchase's retained money that has become refundable, and posts it to the ledger.
     pub(crate) fn release_withheld(&mut self, order: OrderId) {
         for (order, amount) in self.releasable(order, None) {
             self.release(order, amount);
-            self.refund_kept(order, amount, ReversalReason::Imposed);
+            self.refund_retained(order, amount, ReversalReason::Imposed);
         }
     }
 }

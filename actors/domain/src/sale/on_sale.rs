@@ -1,4 +1,5 @@
-//! The guard that every way to get a ticket passes: the phase and sales window, the cancellation, slots and the end of entry.
+//! The sales guard, which every purchase, checkout, resale and quote must pass. It checks the sale's phase and window,
+//! whether the event is cancelled, time slots, and whether a gate would still admit the tickets.
 //!
 //! Batches, limits and passes depend on counts, so `seating` and `waiting_room` check them.
 //! `docs/reference/sale-conditions.md` has the whole table.
@@ -15,14 +16,14 @@ use crate::price::Price;
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
 
-/// A way to get tickets, as far as the guard distinguishes them.
+/// The kinds of operation that the guard distinguishes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum SaleAction {
     /// Takes available places: a hold, a lease, an exchange for named seats, or a late payment.
     Purchase,
     /// A purchase of complimentary tickets or house seats, which is also possible before the sale opens.
     House,
-    /// Turns a hold into an order. A hold is a promise, so it outlasts a pause and the close.
+    /// Turns a hold into an order. Existing holds are honoured after the sale is paused or closed.
     Checkout,
     /// Offers, lists or buys a ticket that was sold before.
     Resale,
@@ -31,48 +32,55 @@ pub(crate) enum Way {
 }
 
 impl Sale {
-    /// Checks that these tickets can be had in this way at a time. Without tickets, it checks only the sale.
+    /// Checks that `action` is allowed for these tickets at `now_ms`. Without tickets, checks only the sale itself.
     #[inline]
     pub(crate) fn check_on_sale<'a>(
         &self,
-        way: Way,
+        action: SaleAction,
         tickets: impl IntoIterator<Item = Bearer<'a>>,
         now_ms: u64,
     ) -> Result<(), Rejection> {
         let phase = self.phase_until(self.scheduled_close_ms(), now_ms);
         if phase != Phase::Open {
-            self.check_while_not_open(way, phase)?;
+            self.check_while_not_open(action, phase)?;
         }
-        // A checkout goes on, because the date and the rules may be changed one after the other.
-        if way != Way::Checkout && self.entry_misses_event(now_ms) {
+        // Checkouts may continue, because an operator may change the date and the entry rules in separate steps.
+        if action != SaleAction::Checkout && self.entry_misses_event(now_ms) {
             return Err(Rejection::NoEntry);
         }
         tickets
             .into_iter()
-            .try_for_each(|ticket| self.check_in_time(way, ticket, now_ms))
+            .try_for_each(|ticket| self.check_ticket_deadlines(action, ticket, now_ms))
     }
 
-    fn check_while_not_open(&self, way: Way, phase: Phase) -> Result<(), Rejection> {
-        let is_cancelled = self.desk().fate == EventStatus::Cancelled;
-        match way {
-            Way::House if phase == Phase::Announced => Ok(()),
-            Way::Purchase | Way::House => Err(Rejection::NotOnSale { phase }),
+    fn check_while_not_open(&self, action: SaleAction, phase: Phase) -> Result<(), Rejection> {
+        let is_cancelled = self.after_sale_header().fate == EventStatus::Cancelled;
+        match action {
+            SaleAction::House if phase == Phase::Announced => Ok(()),
+            SaleAction::Purchase | SaleAction::House => Err(Rejection::NotOnSale { phase }),
             _ if !self.has(Feature::SalesGuard) => Ok(()),
-            Way::Checkout | Way::Resale if is_cancelled => Err(Rejection::EventCancelled),
-            Way::Checkout => Ok(()),
-            Way::Quote if phase != Phase::Closed => Ok(()),
-            Way::Quote | Way::Resale => Err(Rejection::NotOnSale { phase }),
+            SaleAction::Checkout | SaleAction::Resale if is_cancelled => {
+                Err(Rejection::EventCancelled)
+            }
+            SaleAction::Checkout => Ok(()),
+            SaleAction::Quote if phase != Phase::Closed => Ok(()),
+            SaleAction::Quote | SaleAction::Resale => Err(Rejection::NotOnSale { phase }),
         }
     }
 
-    fn check_in_time(&self, way: Way, ticket: Bearer<'_>, now_ms: u64) -> Result<(), Rejection> {
+    fn check_ticket_deadlines(
+        &self,
+        action: SaleAction,
+        ticket: Bearer<'_>,
+        now_ms: u64,
+    ) -> Result<(), Rejection> {
         if !self.has(Feature::SalesGuard) {
             return Ok(());
         }
         if let Some(section) = ticket.section
             && let Some(slot) = self.after_sale.timetable.slot(section)
             && slot.sold_until_ms <= now_ms
-            && way != Way::Checkout
+            && action != SaleAction::Checkout
         {
             return Err(Rejection::SectionNotOnSale {
                 section,
@@ -80,7 +88,10 @@ impl Sale {
             });
         }
         // The organiser may keep the sales window open past the event's end, but resale ends with the event.
-        let assumed_end = || self.event_ends_ms().filter(|_| way == Way::Resale);
+        let assumed_end = || {
+            self.event_ends_ms()
+                .filter(|_| action == SaleAction::Resale)
+        };
         match self.entry_ends_ms(ticket).or_else(assumed_end) {
             Some(until_ms) if until_ms <= now_ms => Err(Rejection::EntryEnded { until_ms }),
             _ if !self.has_entry(ticket, now_ms) => Err(Rejection::NoEntry),
@@ -99,50 +110,50 @@ impl Sale {
             && self.has(Feature::SalesGuard)
     }
 
-    /// Passes a hold that is about to be paid through the guard.
+    /// Checks that a hold can be paid now.
     #[inline]
     pub(crate) fn check_checkout(&self, hold: &Hold) -> Result<(), Rejection> {
         self.check_checkout_at(hold, self.now_ms)
     }
 
-    /// Checks whether the guard would let a hold be paid at a time.
+    /// Checks that a hold can be paid at `now_ms`.
     #[inline]
     pub fn check_checkout_at(&self, hold: &Hold, now_ms: u64) -> Result<(), Rejection> {
         if !self.may_lack_entry(now_ms) && !self.has_unindexed_tickets(hold) {
-            return self.check_on_sale(Way::Checkout, [], now_ms);
+            return self.check_on_sale(SaleAction::Checkout, [], now_ms);
         }
         let price = self
             .orders
             .prices()
             .and_then(|prices| prices.of_hold(hold.id));
         self.check_places_at(
-            Way::Checkout,
+            SaleAction::Checkout,
             &hold.seats,
             price.map(|price| &**price),
             now_ms,
         )
     }
 
-    /// Passes the tickets of sorted places through the guard. Their price has their types.
+    /// Runs the guard for the tickets on the sorted `places`, taking their types from `price`.
     pub(crate) fn check_places_on_sale(
         &self,
-        way: Way,
+        action: SaleAction,
         places: &SeatRuns,
         price: Option<&Price>,
     ) -> Result<(), Rejection> {
-        self.check_places_at(way, places, price, self.now_ms)
+        self.check_places_at(action, places, price, self.now_ms)
     }
 
     pub(crate) fn check_places_at(
         &self,
-        way: Way,
+        action: SaleAction,
         places: &SeatRuns,
         price: Option<&Price>,
         now_ms: u64,
     ) -> Result<(), Rejection> {
         let heads = self.seating.heads(places);
         let sections = self.places_of(&heads).map(|place| Some(place.section));
-        self.check_on_sale(way, self.bearers(sections, price), now_ms)
+        self.check_on_sale(action, self.bearers(sections, price), now_ms)
     }
 
     /// Pairs the sections of tickets with the types in their price.

@@ -1,4 +1,4 @@
-//! Reads what became of an order: its number, why it ended, and the orders that continue it.
+//! Summarises an order's history: its number, why it ended, and the orders that it was exchanged for.
 
 use crate::after_sale::{EventStatus, GroupStage, ReversalReason};
 use crate::features::Feature;
@@ -38,7 +38,7 @@ impl Sale {
             }
         }
         Some(OrderHistory {
-            number: self.orders.bill(order)?.sold.count().saturating_add(1),
+            number: self.orders.get(order)?.sold.index().saturating_add(1),
             ending: self.order_ending(order),
             successors,
         })
@@ -68,7 +68,7 @@ impl Sale {
             ReversalReason::Dispute => OrderEnding::ChargedBack,
             ReversalReason::Voided | ReversalReason::Unsold => OrderEnding::Voided,
             ReversalReason::Imposed if group == Some(GroupStage::LetGo) => OrderEnding::GroupFailed,
-            ReversalReason::Imposed if self.desk().fate == EventStatus::Cancelled => {
+            ReversalReason::Imposed if self.after_sale_header().fate == EventStatus::Cancelled => {
                 OrderEnding::EventCancelled
             }
             ReversalReason::Imposed | ReversalReason::Requested | ReversalReason::Goodwill => {
@@ -78,7 +78,7 @@ impl Sale {
     }
 
     /// Links an order to the new order of an exchange. Call it just after the old tickets were taken back.
-    pub(crate) fn note_exchange(&mut self, old: OrderId, new: OrderId) {
+    pub(crate) fn record_exchange(&mut self, old: OrderId, new: OrderId) {
         if self.has(Feature::OrderHistory) {
             let reversal = self.reversals(old).len().saturating_sub(1) as u32;
             self.change_case(old, |case| case.exchanges.push((reversal, new)));

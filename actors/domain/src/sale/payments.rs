@@ -1,4 +1,4 @@
-//! Reads payments that came through providers.
+//! Queries for payments made through providers, including the work that the payment worker has to do.
 
 use crate::features::Feature;
 use crate::ids::OrderId;
@@ -7,76 +7,75 @@ use crate::payment_reference::PaymentReference;
 use crate::price::Word;
 use crate::sale::Sale;
 
-/// Names a step to take at a provider. Each may be done twice: its ids are those that a provider knows it by.
+/// A request to make to a payment provider. It is safe to repeat, because the provider deduplicates it by its IDs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Due {
-    /// Ask what became of a payment. One that nobody waits for is to be closed.
+pub enum PaymentTask {
+    /// Polls a payment's status. If `is_over`, the payment is no longer awaited and should be closed.
     Ask {
         order: OrderId,
         provider: Word,
         is_over: bool,
     },
-    /// Send money back.
     Refund {
         order: OrderId,
         provider: Word,
         reference: PaymentReference,
-        /// Counts the refunds of this charge, from 0 on.
+        /// The zero-based index among the charge's refunds.
         number: u16,
         money: Money,
-        /// Otherwise the whole charge goes back, whatever the provider calls its amount.
+        /// Whether the refund is partial. Otherwise the whole charge is refunded, whatever amount the provider has for
+        /// it.
         is_part: bool,
-        /// The partial refunds that the payment has had.
+        /// The number of partial refunds of the payment so far.
         parts: usize,
     },
 }
 
-/// The kinds of steps that may be due for an order.
+/// The kind of a `PaymentTask`. Together with the order, it identifies the task for retries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Step {
+    /// Polls a payment.
     Ask,
-    /// To ask about a payment that nobody waits for is to close it.
+    /// Closes a payment that is no longer awaited.
     Close,
-    /// A further partial refund is a new step, and need not wait for the last to be forgotten.
-    Refund {
-        parts: usize,
-    },
+    /// Each partial refund is a distinct step, so it need not wait for the previous one's retry delay.
+    Refund { parts: usize },
 }
 
-/// How many payments stand how.
+/// The number of payments in each unsettled state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PaymentCounts {
     pub open: u32,
-    /// Orders of which money is owed back.
+    /// Orders with a pending refund.
     pub owing: u32,
-    /// Orders with money that somebody has to look at.
+    /// Orders with unmatched money that staff must review.
     pub unmatched: u32,
 }
 
-impl Due {
+impl PaymentTask {
     pub fn order(&self) -> OrderId {
         match self {
-            Due::Ask { order, .. } | Due::Refund { order, .. } => *order,
+            PaymentTask::Ask { order, .. } | PaymentTask::Refund { order, .. } => *order,
         }
     }
 
     pub fn step(&self) -> Step {
         match self {
-            Due::Ask { is_over: false, .. } => Step::Ask,
-            Due::Ask { is_over: true, .. } => Step::Close,
-            Due::Refund { parts, .. } => Step::Refund { parts: *parts },
+            PaymentTask::Ask { is_over: false, .. } => Step::Ask,
+            PaymentTask::Ask { is_over: true, .. } => Step::Close,
+            PaymentTask::Refund { parts, .. } => Step::Refund { parts: *parts },
         }
     }
 
     pub fn provider(&self) -> &Word {
         match self {
-            Due::Ask { provider, .. } | Due::Refund { provider, .. } => provider,
+            PaymentTask::Ask { provider, .. } | PaymentTask::Refund { provider, .. } => provider,
         }
     }
 }
 
 impl Sale {
-    /// Returns whether anything is open at a provider, or owed back.
+    /// Returns whether any payment is open or any refund is pending.
     #[inline]
     pub fn has_payments_due(&self) -> bool {
         self.orders.payments().is_some_and(Payments::is_busy)
@@ -86,65 +85,61 @@ impl Sale {
         self.orders.payments()?.get(order)
     }
 
-    /// Returns the payment at a place below `payment_places`. A payment keeps its place, but only on this replica.
-    pub fn payment_at(&self, place: u32) -> Option<&Payment> {
-        Some(self.orders.payments()?.table().nth(place)?.1)
+    /// Returns the payment at an index below `payment_places`. Indexes are stable, but differ between replicas.
+    pub fn payment_at(&self, index: u32) -> Option<&Payment> {
+        Some(self.orders.payments()?.table().nth(index)?.1)
     }
 
     pub fn payment_places(&self) -> u32 {
         self.orders
             .payments()
-            .map_or(0, |known| known.table().places())
+            .map_or(0, |it| it.table().slot_count())
     }
 
-    /// Tells whoever follows the orders that something has happened to one.
-    pub(crate) fn note_change(&mut self, order: OrderId) {
-        // Before that no snapshot held it.
+    /// Adds a changed order to the order feed.
+    pub(crate) fn mark_order_changed(&mut self, order: OrderId) {
+        // At earlier log levels, snapshots did not include the feed.
         if self.has(Feature::OrderFeed) {
             self.orders.note_change(order);
         }
     }
 
-    /// Returns new and changed orders behind a mark, at most `most` of them. No mark is ever too old to go on from.
-    pub fn orders_after(&self, mark: OrderMark, most: usize) -> OrderUpdates {
-        self.orders.orders_after(mark, most)
+    /// Returns up to `limit` orders that were placed or changed after the cursor `mark`. Cursors never expire.
+    pub fn orders_after(&self, mark: OrderMark, limit: usize) -> OrderUpdates {
+        self.orders.orders_after(mark, limit)
     }
 
-    /// Returns the steps due at providers: close a payment that nobody waits for, ask about one that was last asked about
-    /// before `before_ms`, send money back. Returns at most `most` questions and `most` refunds, and only steps that `is_free`
-    /// lets through.
+    /// Returns the tasks that are due: closing payments that are no longer awaited, polling those with no activity
+    /// since `before_ms`, and refunds. Returns at most `limit` polls and `limit` refunds, and only those that
+    /// `is_ready` accepts.
     pub fn payments_due(
         &self,
         before_ms: u64,
-        most: usize,
-        is_free: impl Fn(OrderId, Step) -> bool,
-    ) -> Vec<Due> {
+        limit: usize,
+        is_ready: impl Fn(OrderId, Step) -> bool,
+    ) -> Vec<PaymentTask> {
         let Some(payments) = self.orders.payments() else {
             return Vec::new();
         };
-        let old = payments
+        let stale = payments
             .open()
             .filter(|payment| payment.transfer().is_none())
             .filter(|payment| payment.stage != Stage::Awaiting || payment.asked_at_ms < before_ms);
-        let asks = old
-            .map(|payment| Due::Ask {
+        let polls = stale
+            .map(|payment| PaymentTask::Ask {
                 order: payment.order,
                 provider: payment.provider,
                 is_over: !payment.is_awaited_at(before_ms),
             })
-            .filter(|due| is_free(due.order(), due.step()));
+            .filter(|task| is_ready(task.order(), task.step()));
         let owing = payments.owing().filter(|payment| {
-            is_free(
-                payment.order,
-                Step::Refund {
-                    parts: parts(payment),
-                },
-            )
+            let parts = refund_count(payment);
+            is_ready(payment.order, Step::Refund { parts })
         });
         let refunds = owing.flat_map(|payment| {
             let owed = (payment.charges.iter())
                 .flat_map(|charge| charge.due().map(move |refund| (charge, refund)));
-            owed.map(|(charge, refund)| Due::Refund {
+            owed.map(|(charge, refund)| PaymentTask::Refund {
                 order: payment.order,
                 provider: payment.taker(charge),
                 reference: charge.reference.clone(),
@@ -153,44 +148,44 @@ impl Sale {
                     amount: refund.amount,
                     ..charge.money
                 },
-                parts: parts(payment),
+                parts: refund_count(payment),
                 is_part: !charge.parts().is_empty(),
             })
         });
-        refunds.take(most).chain(asks.take(most)).collect()
+        refunds.take(limit).chain(polls.take(limit)).collect()
     }
 
-    /// Returns the payments with a refund that waits for staff, by order.
+    /// Returns the payments with a refund that needs staff attention, sorted by order.
     pub fn stopped_payments(&self) -> impl Iterator<Item = &Payment> {
         let owing = self.orders.payments().into_iter().flat_map(Payments::owing);
         owing.filter(|payment| payment.has_stopped_refund())
     }
 
-    /// Payments with money that fits no order, by order.
+    /// Returns the payments with money that matches no order, sorted by order.
     pub fn unmatched_payments(&self) -> impl Iterator<Item = &Payment> {
         (self.orders.payments().into_iter()).flat_map(Payments::unmatched)
     }
 
-    /// Payments that are not at rest: with money that fits no order, with money that goes back, and those that are open.
+    /// Returns each unsettled payment once: first the unmatched, then those with pending refunds, then the open ones.
     pub fn busy_payments(&self) -> impl Iterator<Item = &Payment> {
         let payments = self.orders.payments().into_iter();
         payments.flat_map(|payments| {
             let unmatched = payments.unmatched();
             let owing = payments.owing().filter(|payment| !payment.is_unmatched());
-            let is_plain = |payment: &&Payment| !payment.is_unmatched() && !payment.is_owing();
+            let is_only_open = |payment: &&Payment| !payment.is_unmatched() && !payment.is_owing();
             unmatched
                 .chain(owing)
-                .chain(payments.open().filter(is_plain))
+                .chain(payments.open().filter(is_only_open))
         })
     }
 
-    /// Returns whether payments and what they are for say the same of one another.
-    pub(crate) fn payments_are_sound(&self) -> bool {
-        self.orders.payments_are_sound()
+    /// Returns whether payments agree with the holds and orders that they refer to.
+    pub(crate) fn payments_are_consistent(&self) -> bool {
+        self.orders.payments_are_valid()
     }
 
-    /// Counts the orders that are owed money and do not wait for staff.
-    pub(crate) fn refunds_under_way(&self) -> u32 {
+    /// Counts the orders with a pending refund that does not need staff attention.
+    pub(crate) fn pending_refunds(&self) -> u32 {
         self.payment_counts()
             .owing
             .saturating_sub(self.stopped_payments().count() as u32)
@@ -207,8 +202,8 @@ impl Sale {
     }
 }
 
-fn parts(payment: &Payment) -> usize {
-    // A transfer often has several charges that go back, and staff should see each at once.
+fn refund_count(payment: &Payment) -> usize {
+    // A bank transfer often has several charges to refund, and staff should see each one immediately.
     if payment.transfer().is_some() {
         return payment.charges.iter().flat_map(|it| it.refunds()).count();
     }

@@ -1,11 +1,14 @@
-//! The money side of commands: where an order's money came from, how it goes back, and what is posted for that.
+//! Tracks how each order was funded, refunds money to its source, and records both in the ledger.
+//!
+//! A command first *drafts* the legs of a ledger entry, and then *posts* them as one balanced entry. *Shares* are the
+//! parts of a price that go to the organiser, the platform, the tax authority and others.
 
 use std::sync::Arc;
 
 use crate::after_sale::{Case, Fund, OutboxTopic, Source};
 use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId, PartnerId};
-use crate::ledger::{Account, Cause, Currency, KnownShares, Leg, Parties, Shares};
+use crate::ledger::{Account, CachedShares, Cause, Currency, Leg, Parties, Shares};
 use crate::order::OrderState;
 use crate::orders::{Orders, Payment, Prices};
 use crate::price::Price;
@@ -16,7 +19,7 @@ impl Sale {
         self.orders.prices().map_or([0; 3], Prices::currency)
     }
 
-    /// Returns the money that pays for the tickets that an order has now.
+    /// Returns the sources and amounts that pay for an order's current tickets.
     pub fn funds(&self, order: OrderId) -> Vec<Fund> {
         if let Some(case) = self.case(order) {
             return case.funds.clone();
@@ -36,12 +39,12 @@ impl Sale {
             .collect()
     }
 
-    /// Returns the money that an order's partner has collected (plus) and has to pay back (minus), with its times.
+    /// Returns the time and amount of each sum that the order's partner collected (positive) or must refund (negative).
     pub fn at_partner(&self, order: OrderId) -> Vec<(u64, i64)> {
         if let Some(case) = self.case(order) {
             return case.at_partner.clone();
         }
-        let at_ms = self.orders.bill(order).map_or(0, |bill| bill.placed_at_ms);
+        let at_ms = self.orders.get(order).map_or(0, |bill| bill.placed_at_ms);
         let collected = self
             .funds(order)
             .into_iter()
@@ -51,25 +54,22 @@ impl Sale {
 
     pub(crate) fn is_paid(&self, order: OrderId) -> bool {
         self.orders
-            .bill(order)
+            .get(order)
             .is_some_and(|bill| bill.state == OrderState::Paid)
     }
 
-    /// Changes an order's case, which it gets if it has none.
+    /// Updates an order's after-sale record, creating it if necessary.
     pub(crate) fn change_case(&mut self, order: OrderId, change: impl FnOnce(&mut Case)) {
         if self.case(order).is_none() {
-            let (funds, at_partner) = (self.funds(order), self.at_partner(order));
-            self.after_sale.cases.insert(
-                order.0,
-                Case {
-                    funds,
-                    at_partner,
-                    ..Case::default()
-                },
-            );
+            let case = Case {
+                funds: self.funds(order),
+                at_partner: self.at_partner(order),
+                ..Case::default()
+            };
+            self.after_sale.cases.insert(order.0, case);
         }
         let overpaid = &mut self.after_sale.overpaid_profit;
-        self.after_sale.cases.change(order.0, |case| {
+        self.after_sale.cases.update(order.0, |case| {
             *overpaid = overpaid.wrapping_sub(case.overpaid_profit());
             change(case);
             *overpaid = overpaid.wrapping_add(case.overpaid_profit());
@@ -78,15 +78,20 @@ impl Sale {
 
     /// Splits a price among the parties to an order.
     pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
-        let bill = self.orders.bill(order)?;
+        let bill = self.orders.get(order)?;
         let parties = Parties {
-            policy: self.after_sale.policy_at(bill.sold.count()),
+            policy: self.after_sale.policy_at(bill.sold.index()),
             partner: bill.partner,
             channel: self.seating.sold(bill.sold)?.channel,
             referral: self.case(order).map_or("", |case| &case.referral),
         };
-        let known = self.orders.prices()?.list(price.version)?;
-        Some(Shares::of(price, &known.list, sections, parties))
+        let price_list = self.orders.prices()?.list(price.version)?;
+        Some(Shares::from_price(
+            price,
+            &price_list.list,
+            sections,
+            parties,
+        ))
     }
 
     /// Splits the price of the tickets that an order has now.
@@ -102,18 +107,18 @@ impl Sale {
     pub(crate) fn sections_of(&self, order: OrderId) -> Vec<u16> {
         let sold = self
             .orders
-            .bill(order)
+            .get(order)
             .and_then(|bill| self.seating.sold(bill.sold));
         let heads = sold.map(|sold| self.seating.heads(&sold.seats));
         let places = heads.iter().flat_map(|heads| self.places_of(heads));
         places.map(|place| place.section).collect()
     }
 
-    /// Drafts everybody's share of a new order, and returns its total.
+    /// Drafts each party's share of a new order, and returns the order's total.
     pub(crate) fn draft_earnings(&mut self, order: OrderId) -> i64 {
-        self.tell(order, OutboxTopic::Placed);
+        self.notify(order, OutboxTopic::Placed);
         let currency = self.currency();
-        self.draft_usual_earnings(order, currency)
+        self.draft_cached_earnings(order, currency)
             .unwrap_or_else(|| {
                 let shares = self.shares_of(order);
                 shares.credit(&mut self.after_sale.ledger, currency);
@@ -121,52 +126,53 @@ impl Sale {
             })
     }
 
-    /// Drafts the shares that an equal order had before; `None`: they depend on this order's seats or case.
-    fn draft_usual_earnings(&mut self, order: OrderId, currency: Currency) -> Option<i64> {
-        let bill = self.orders.bill(order)?;
-        let policy = self.after_sale.policy_at(bill.sold.count());
+    /// Drafts the shares through a cache of recent identical orders. Returns `None` if they cannot be cached because
+    /// they depend on the order's seats or after-sale record.
+    fn draft_cached_earnings(&mut self, order: OrderId, currency: Currency) -> Option<i64> {
+        let bill = self.orders.get(order)?;
+        let policy = self.after_sale.policy_at(bill.sold.index());
         if !policy.suppliers.is_empty() || self.case(order).is_some() {
             return None;
         }
         let price = self.orders.price_of(order)?;
         let seller = (bill.partner, self.seating.sold(bill.sold)?.channel);
-        if let Some(known) = self
+        if let Some(cached) = self
             .after_sale
-            .known_shares
-            .find(|known| known.are_of(price, policy, seller))
+            .share_cache
+            .find(|cached| cached.matches(price, policy, seller))
         {
             // Every test and simulation that sells twice checks the cache.
-            debug_assert_eq!(known.shares, self.shares_of(order));
-            known.shares.credit(&mut self.after_sale.ledger, currency);
-            return Some(known.shares.total());
+            debug_assert_eq!(cached.shares, self.shares_of(order));
+            cached.shares.credit(&mut self.after_sale.ledger, currency);
+            return Some(cached.shares.total());
         }
         let shares = self.shares_of(order);
-        let known = KnownShares {
+        let cached = CachedShares {
             price: Arc::clone(price),
             policy: Arc::clone(policy),
             seller,
             collected: shares.collected_by(bill.partner, currency),
             shares,
         };
-        known.shares.credit(&mut self.after_sale.ledger, currency);
-        let total = known.shares.total();
-        self.after_sale.known_shares.add(known);
+        cached.shares.credit(&mut self.after_sale.ledger, currency);
+        let total = cached.shares.total();
+        self.after_sale.share_cache.add(cached);
         Some(total)
     }
 
-    /// Posts the newest order, a plain purchase. The money of a provider is in the draft already.
+    /// Posts the newest order as a plain purchase. Any provider payment must already be in the draft.
     #[inline(never)]
     pub(crate) fn post_sale(&mut self, order: OrderId, partner: PartnerId, channel: ChannelId) {
-        if let Some(legs) = self.known_legs(order, (partner, channel)) {
+        if let Some(legs) = self.cached_legs(order, (partner, channel)) {
             debug_assert_eq!(
                 legs,
                 self.shares_of(order).collected_by(partner, self.currency())
             );
-            self.tell(order, OutboxTopic::Placed);
+            self.notify(order, OutboxTopic::Placed);
             let ledger = &mut self.after_sale.ledger;
             if let Some(number) = ledger.post_legs(self.now_ms, Cause::Sale, order, legs) {
                 self.after_sale
-                    .tell(self.level, self.now_ms, number, OutboxTopic::Posting);
+                    .notify(self.level, self.now_ms, number, OutboxTopic::Posting);
             }
         } else {
             let total = self.draft_earnings(order);
@@ -178,9 +184,10 @@ impl Sale {
         self.await_group(order);
     }
 
-    /// Returns the whole posting of the newest order, if its partner has the money and an equal order was sold before.
+    /// Returns the cached posting for the newest order, if the partner collected the money and an identical order was
+    /// sold recently.
     #[inline]
-    fn known_legs(&self, order: OrderId, seller: (PartnerId, ChannelId)) -> Option<Arc<[Leg]>> {
+    fn cached_legs(&self, order: OrderId, seller: (PartnerId, ChannelId)) -> Option<Arc<[Leg]>> {
         if self.after_sale.ledger.has_draft()
             || self.payment(order).is_some()
             || self.case(order).is_some()
@@ -188,11 +195,11 @@ impl Sale {
             return None;
         }
         let sold = self.seating.last_sold()?;
-        let policy = self.after_sale.policy_at(sold.count());
+        let policy = self.after_sale.policy_at(sold.index());
         let price = self.orders.prices()?.of_order(sold)?;
-        let known = &self.after_sale.known_shares;
-        let legs = &known
-            .find(|known| known.are_of(price, policy, seller))?
+        let cache = &self.after_sale.share_cache;
+        let legs = &cache
+            .find(|cached| cached.matches(price, policy, seller))?
             .collected;
         (legs.first()?.currency == self.currency()).then(|| Arc::clone(legs))
     }
@@ -202,25 +209,25 @@ impl Sale {
         self.after_sale.ledger.draft(account, currency, amount);
     }
 
-    /// Changes an order's payment, and drafts the difference that this makes.
+    /// Changes an order's payment, and drafts the resulting difference in cash.
     pub(crate) fn with_cash<T>(
         &mut self,
         order: OrderId,
         change: impl FnOnce(&mut Orders) -> T,
     ) -> T {
         self.draft_cash(order, -1);
-        let changed = change(&mut self.orders);
+        let result = change(&mut self.orders);
         self.draft_cash(order, 1);
-        changed
+        result
     }
 
     pub(crate) fn draft_cash(&mut self, order: OrderId, sign: i64) {
-        if let Some(payment) = self.orders.payments().and_then(|known| known.get(order)) {
+        if let Some(payment) = self.orders.payments().and_then(|it| it.get(order)) {
             self.after_sale.ledger.draft_cash(payment, sign);
         }
     }
 
-    /// Sends money back to where it came from.
+    /// Refunds money to its source.
     pub(crate) fn repay(&mut self, partner: PartnerId, Fund { source, amount }: Fund) {
         match source {
             Source::Partner => self.draft(Account::Partner { partner }, amount.wrapping_neg()),
@@ -240,7 +247,7 @@ impl Sale {
     pub(crate) fn load_voucher(&mut self, key: u128, amount: i64) {
         self.after_sale
             .vouchers
-            .change(key, |left| *left = left.wrapping_add(amount));
+            .update(key, |balance| *balance = balance.wrapping_add(amount));
         self.draft(Account::Vouchers, amount.wrapping_neg());
     }
 
@@ -250,24 +257,24 @@ impl Sale {
                 self.after_sale.level_2_postings.insert((order, number));
             }
             self.after_sale
-                .tell(self.level, self.now_ms, number, OutboxTopic::Posting);
+                .notify(self.level, self.now_ms, number, OutboxTopic::Posting);
         }
     }
 
-    /// Adds news about an order.
-    pub(crate) fn tell(&mut self, order: OrderId, what: OutboxTopic) {
+    /// Appends an entry about an order to the outbox.
+    pub(crate) fn notify(&mut self, order: OrderId, topic: OutboxTopic) {
         // Without personal data there is nobody to email.
-        if self.vault.taken() == 0 && !self.desk().has_chosen_destinations() {
+        if self.vault.taken() == 0 && !self.after_sale_header().has_chosen_destinations() {
             return;
         }
-        if let Some(bill) = self.orders.bill(order) {
+        if let Some(bill) = self.orders.get(order) {
             self.after_sale
-                .tell(self.level, self.now_ms, bill.sold.count(), what);
+                .notify(self.level, self.now_ms, bill.sold.index(), topic);
         }
     }
 }
 
-/// Takes up to `amount` out of funds, the last first.
+/// Withdraws up to `amount` from `funds`, starting with the last fund. Returns the parts withdrawn.
 pub(crate) fn draw(funds: &mut Vec<Fund>, mut amount: i64) -> Vec<Fund> {
     let mut drawn = Vec::new();
     for fund in funds.iter_mut().rev() {

@@ -1,64 +1,70 @@
-//! What can be read of prices: the lists, what holds and orders cost, and what tickets would cost now.
+//! Price queries: price lists, the prices of holds and orders, quotes and previews.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::features::Feature;
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use crate::orders::{PriceList, Wanted};
+use crate::orders::{PriceList, PriceQuery};
 use crate::outcome::SeatRuns;
 use crate::price::{Basket, List, Price, PurchaseOptions, Scratch, Spot, Step, Unpriced};
 use crate::rejection::Rejection;
-use crate::sale::{HoldNow, Sale, Way};
+use crate::sale::{HoldNow, Sale, SaleAction};
 use crate::venue::SectionPlan;
 
-/// What tickets cost, and the list that says why.
+/// A price, together with the price list that produced it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Priced {
     pub price: Arc<Price>,
     pub by: Arc<PriceList>,
 }
 
-/// Tickets whose price somebody wants to know.
+/// A request for a quote.
 #[derive(Clone, Copy, Debug)]
 pub struct Enquiry<'a> {
-    /// Unix milliseconds; log time where that is later.
+    /// Unix milliseconds. The log time is used instead if it is later.
     pub now_ms: u64,
     pub partner: PartnerId,
     pub channel: ChannelId,
-    /// Counts for discounts that one buyer may have so many times; 0: nobody in particular.
+    /// Used for discounts with a limit per buyer. 0 means anonymous.
     pub buyer: BuyerId,
+    /// The buyer's choices, such as ticket types and promo codes.
     pub wishes: &'a PurchaseOptions,
-    /// In the sequence in which they are asked for.
+    /// The location of each ticket, in request order.
     pub spots: &'a [Spot],
 }
 
 impl Sale {
-    /// The number of the price list by which is sold, from 1 on, and the list; `None`: the sale has no prices.
+    /// Returns the current price list and its version, which starts at 1, or `None` if the sale has no prices.
     pub fn price_list(&self) -> Option<(u32, Arc<PriceList>)> {
         let version = self.orders.prices()?.version();
         Some((version, self.price_list_of(version)?))
     }
 
-    /// The price list with this number.
+    /// Returns a version of the price list, unless it has been discarded.
     pub fn price_list_of(&self, version: u32) -> Option<Arc<PriceList>> {
         let list = self.orders.prices()?.list(version)?;
-        (!list.is_forgotten()).then(|| Arc::clone(list))
+        (!list.is_tombstone()).then(|| Arc::clone(list))
     }
 
-    /// What a hold costs. It keeps its price as long as it lives, whatever the list says since.
+    /// Returns a hold's price, which is locked against later changes to the list.
     pub fn price_of_hold(&self, id: HoldId) -> Option<Priced> {
         self.priced(self.orders.prices()?.of_hold(id)?)
     }
 
-    /// What a partner is told that a hold of these places costs, also when it has become an order since; `None`: it is
-    /// another hold by now.
-    pub fn price_told(&self, id: HoldId, partner: PartnerId, places: &SeatRuns) -> Option<Priced> {
-        let is_meant = |of: PartnerId, seats: &SeatRuns| of == partner && seats == places;
+    /// Returns the price to report to the partner that placed a hold, even if the hold has since become an order.
+    /// Returns `None` if the ID now refers to a hold with another partner or other places.
+    pub fn reported_price(
+        &self,
+        id: HoldId,
+        partner: PartnerId,
+        places: &SeatRuns,
+    ) -> Option<Priced> {
+        let is_same = |owner: PartnerId, seats: &SeatRuns| owner == partner && seats == places;
         self.orders.prices()?;
         match self.hold_now(id) {
-            HoldNow::Held(hold) if is_meant(hold.partner, &hold.seats) => self.price_of_hold(id),
-            HoldNow::Ordered(order) if is_meant(order.partner, &order.seats) => {
+            HoldNow::Held(hold) if is_same(hold.partner, &hold.seats) => self.price_of_hold(id),
+            HoldNow::Ordered(order) if is_same(order.partner, &order.seats) => {
                 self.price_of_order(order.id)
             }
             _ => None,
@@ -69,17 +75,14 @@ impl Sale {
     pub fn price_of_order(&self, id: OrderId) -> Option<Priced> {
         let mut priced = self.listed_price_of_order(id)?;
         if let Some(case) = self.case(id).filter(|_| self.has(Feature::NetOrderPrices)) {
-            let channel = self.seating.sold(self.orders.bill(id)?.sold)?.channel;
-            priced.price =
-                priced
-                    .by
-                    .list
-                    .net_price(&priced.price, case.paid(!self.is_paid(id)), channel);
+            let channel = self.seating.sold(self.orders.get(id)?.sold)?.channel;
+            let paid = case.paid(!self.is_paid(id));
+            priced.price = priced.by.list.net_price(&priced.price, paid, channel);
         }
         Some(priced)
     }
 
-    /// Returns what the price list and its rules ask for an order's tickets, whatever was paid.
+    /// Returns the price of an order's tickets according to the list and its rules, regardless of what was paid.
     pub(crate) fn listed_price_of_order(&self, id: OrderId) -> Option<Priced> {
         self.priced(self.orders.price_of(id)?)
     }
@@ -100,23 +103,29 @@ impl Sale {
             .collect()
     }
 
-    /// Gives a section to tickets that have none, if a hold would cost the same in all of their category's sections.
-    fn locate(&self, list: &List, spots: &[Spot], add_ons: &[Spot], now_ms: u64) -> Vec<Spot> {
+    /// Assigns a section to each ticket without one, if the price is the same in all sections of its category.
+    fn assign_sections(
+        &self,
+        list: &List,
+        spots: &[Spot],
+        add_ons: &[Spot],
+        now_ms: u64,
+    ) -> Vec<Spot> {
         let unknown = spots.iter().filter(|spot| spot.section.is_none());
         let mut sections: BTreeMap<u16, Vec<u16>> =
             unknown.map(|spot| (spot.category, Vec::new())).collect();
         if sections.is_empty() || !self.has(Feature::QuotesFindSections) {
             return spots.to_vec();
         }
-        for (at, section) in (0..=u16::MAX).zip(&self.venue.sections) {
+        for (index, section) in (0..=u16::MAX).zip(&self.venue.sections) {
             let mut last = None;
             let mut add = |category| {
                 if last.replace(category) != Some(category)
-                    && let Some(known) = sections
+                    && let Some(candidates) = sections
                         .get_mut(&category)
-                        .filter(|known| known.last() != Some(&at))
+                        .filter(|candidates| candidates.last() != Some(&index))
                 {
-                    known.push(at);
+                    candidates.push(index);
                 }
             };
             match section {
@@ -129,15 +138,15 @@ impl Sale {
                     .for_each(|seat| add(seat.category)),
             }
         }
-        let is_on_sale = |at: &u16| {
-            let ticket = self.bearers([Some(*at)].into_iter(), None);
+        let is_on_sale = |index: &u16| {
+            let ticket = self.bearers([Some(*index)].into_iter(), None);
             // The ticket has no type yet, which an entry rule may need.
             matches!(
-                self.check_on_sale(Way::Quote, ticket, now_ms),
+                self.check_on_sale(SaleAction::Quote, ticket, now_ms),
                 Ok(()) | Err(Rejection::NoEntry)
             )
         };
-        let traits = |at: u16| {
+        let price_factors = |index: u16| {
             let lists = list.terms.rules().iter().flat_map(|rule| {
                 let follows = rule
                     .add_on_slots
@@ -145,9 +154,9 @@ impl Sale {
                     .flat_map(|follows| [&follows.untimed, &follows.slots]);
                 follows.chain([&rule.sections])
             });
-            let is_add_on = add_ons.iter().any(|spot| spot.section == Some(at));
+            let is_add_on = add_ons.iter().any(|spot| spot.section == Some(index));
             lists
-                .map(move |sections| sections.binary_search(&at).is_ok())
+                .map(move |sections| sections.binary_search(&index).is_ok())
                 .chain([is_add_on])
         };
         let typical = |all: Vec<u16>| {
@@ -156,7 +165,7 @@ impl Sale {
                 return all.last().copied();
             };
             on_sale
-                .all(|at| traits(at).eq(traits(last)))
+                .all(|index| price_factors(index).eq(price_factors(last)))
                 .then_some(last)
         };
         let typical: BTreeMap<_, _> = sections
@@ -170,23 +179,23 @@ impl Sale {
         spots.iter().map(locate).collect()
     }
 
-    /// Prices a basket as if `list` were in force: with the sale's add-ons, promo codes and what its rules have given away.
+    /// Prices a basket as if `list` were current, using the sale's add-ons, promo codes and discount usage.
     pub fn preview(
         &self,
         list: &List,
         basket: &Basket<'_>,
-        tell: impl FnMut(Step),
+        on_step: impl FnMut(Step),
     ) -> Result<Price, Unpriced> {
         let add_ons = &self.add_ons();
-        let spots = &self.locate(list, basket.spots, add_ons, basket.now_ms);
+        let spots = &self.assign_sections(list, basket.spots, add_ons, basket.now_ms);
         let basket = Basket {
             spots,
             add_ons,
             ..*basket
         };
         match self.orders.prices() {
-            Some(prices) => prices.preview(list, &basket, tell),
-            None => list.price(&basket, &mut Scratch::default(), tell),
+            Some(prices) => prices.preview(list, &basket, on_step),
+            None => list.price(&basket, &mut Scratch::default(), on_step),
         }
     }
 
@@ -197,54 +206,59 @@ impl Sale {
         })
     }
 
-    /// Works out what tickets would cost, and tells every step. Promises nothing: the price is decided with the hold.
+    /// Prices tickets, reporting each pricing step to `on_step`. A quote is not binding: only a hold locks the price.
     pub fn quote(
         &self,
         enquiry: &Enquiry<'_>,
-        tell: impl FnMut(Step),
+        on_step: impl FnMut(Step),
     ) -> Result<Priced, Rejection> {
         let Enquiry {
             now_ms,
             partner,
             channel,
             buyer,
-            wishes,
+            wishes: options,
             spots,
         } = *enquiry;
         let prices = self.orders.prices().ok_or(Rejection::NoPrices)?;
         let (categories, sections) = (self.venue.categories(), self.venue.sections.len());
-        let is_there = |spot: &Spot| {
+        let exists = |spot: &Spot| {
             let section = spot.section.map_or(0, usize::from);
             usize::from(spot.category) < categories && section < sections
         };
-        if !spots.iter().all(is_there) {
+        if !spots.iter().all(exists) {
             return Err(Rejection::NoSuchSeats);
         }
         let add_ons = self.add_ons();
-        let known = prices.list(prices.version()).ok_or(Rejection::NoPrices)?;
-        let asked = spots;
-        let spots = &self.locate(&known.list, spots, &add_ons, self.now_ms.max(now_ms));
-        let fares = self.fares(spots, self.trip(wishes)?);
-        let wanted = Wanted {
+        let current = prices.list(prices.version()).ok_or(Rejection::NoPrices)?;
+        let requested = spots;
+        let spots = &self.assign_sections(&current.list, spots, &add_ons, self.now_ms.max(now_ms));
+        let fares = self.fares(spots, self.trip(options)?);
+        let request = PriceQuery {
             now_ms: self.now_ms.max(now_ms),
             channel,
             buyer: self.seating.buyer(partner, buyer),
-            wishes,
+            options,
             spots,
             fares: &fares,
             add_ons: &add_ons,
         };
-        let price = prices.quote(&wanted, tell)?;
+        let price = prices.quote(&request, on_step)?;
         let check = |spots: &[Spot]| {
             let tickets = self.bearers(spots.iter().map(|spot| spot.section), Some(&price));
-            self.check_on_sale(Way::Quote, tickets, wanted.now_ms)
+            self.check_on_sale(SaleAction::Quote, tickets, request.now_ms)
         };
         match check(spots) {
             // A hold would skip the section that was assumed.
-            Err(Rejection::NoEntry) => check(asked)?,
+            Err(Rejection::NoEntry) => check(requested)?,
             checked => checked?,
         }
         let price = Arc::new(price);
         self.priced(&price).ok_or(Rejection::NoPrices)
+    }
+
+    #[deprecated = "renamed to `reported_price`"]
+    pub fn price_told(&self, id: HoldId, partner: PartnerId, places: &SeatRuns) -> Option<Priced> {
+        self.reported_price(id, partner, places)
     }
 }

@@ -1,4 +1,7 @@
-//! The one way by which tickets leave an order, whether they are returned, exchanged, resold or taken back.
+//! Removes tickets from an order. Returns, exchanges, resales and cancellations all use this code.
+//!
+//! `check_removal` validates the tickets and calculates their value without changing anything. The caller may reduce
+//! the refund according to the policy, and then passes the `Removal` to `take_back`.
 
 mod counter;
 mod occupied;
@@ -27,95 +30,92 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::Ticket;
 
-/// Tickets that a check has found fit to leave their order, and the money for them.
+/// A validated plan to remove tickets from an order, with the amounts to refund and retain.
 #[must_use]
-pub(crate) struct Leaving {
+pub(crate) struct Removal {
     pub(crate) order: Order,
     pub(crate) tickets: Vec<Ticket>,
-    /// Their prices, by place.
+    /// The prices of the removed tickets, by position in the order.
     pub(crate) prices: BTreeMap<u16, i64>,
-    pub(crate) staying: Vec<Ticket>,
-    /// The price of those that stay.
-    pub(crate) rest: Option<Price>,
+    pub(crate) remaining: Vec<Ticket>,
+    pub(crate) remaining_price: Option<Price>,
     pub(crate) shares: Shares,
-    /// The order's funds less the price of what stays.
+    /// The value of the removed tickets: the order's funds minus the price of the remaining ones.
     pub(crate) worth: i64,
-    /// The parts of that which the buyer gets.
-    pub(crate) for_tickets: i64,
-    pub(crate) for_fees: i64,
-    /// The part of a resale's premium that goes back too.
+    /// This and `fee_refund` are the parts of `worth` that the buyer gets back.
+    pub(crate) ticket_refund: i64,
+    pub(crate) fee_refund: i64,
+    /// The part of a resale premium that is also refunded.
     pub(crate) premium: i64,
-    /// The part of what is kept that pays for the discount of other orders: see `lineage`.
+    /// The part of the retained money that pays for related orders' unearned discount. See `lineage`.
     pub(crate) withheld: i64,
     /// The new value of `Lineage::uncovered`.
     pub(super) uncovered: Option<i64>,
-    /// What was withheld or retained earlier and is due back, and the part of that which the order still has.
+    /// Money that was withheld or retained earlier and is now refundable.
     pub(crate) released: i64,
-    pub(crate) of_kept: i64,
+    /// The part of `released` that the order still holds.
+    pub(crate) released_refund: i64,
     pub(super) related_refund: i64,
     pub(crate) reason: ReversalReason,
     /// A manager has waived the terms of the exchange.
     pub(crate) is_overridden: bool,
 }
 
-/// The way in which the tickets that stay are priced.
+/// How the remaining tickets are priced.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Rest {
-    /// Discounts that needed the group are worked out again.
-    Anew,
-    AsItIs,
+pub(crate) enum Repricing {
+    /// Re-evaluates discounts that depended on the removed tickets.
+    Recalculate,
+    Keep,
 }
 
-/// The money of a return, in minor units.
+/// The amounts of a return, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReturnQuote {
     pub refund: i64,
-    /// What was paid for the tickets and does not go back.
+    /// The amount paid for the tickets that is not refunded.
     pub kept: i64,
-    /// What other orders of the same purchase get back in addition.
+    /// The additional refund to other orders of the same purchase.
     pub related_refund: i64,
 }
 
-impl Leaving {
+impl Removal {
     pub(crate) fn refund(&self) -> i64 {
-        sum([self.for_price(), self.premium, self.of_kept])
+        sum([self.price_refund(), self.premium, self.released_refund])
     }
 
-    fn for_price(&self) -> i64 {
-        self.for_tickets.saturating_add(self.for_fees)
+    fn price_refund(&self) -> i64 {
+        self.ticket_refund.saturating_add(self.fee_refund)
     }
 
-    pub(crate) fn kept(&self) -> i64 {
-        self.worth.saturating_sub(self.for_price())
+    pub(crate) fn retained(&self) -> i64 {
+        self.worth.saturating_sub(self.price_refund())
     }
 
-    pub(crate) fn because(self, reason: ReversalReason) -> Leaving {
-        Leaving { reason, ..self }
+    pub(crate) fn with_reason(self, reason: ReversalReason) -> Removal {
+        Removal { reason, ..self }
     }
 
-    fn kept_shares(&self) -> Shares {
-        let kept = self.kept().max(0);
-        let fees = self
-            .shares
-            .fees
-            .whole
-            .saturating_sub(self.for_fees)
-            .clamp(0, kept);
-        self.shares.portion(kept.saturating_sub(fees), fees)
+    fn retained_shares(&self) -> Shares {
+        let retained = self.retained().max(0);
+        let fees = self.shares.fees.whole.saturating_sub(self.fee_refund);
+        let fees = fees.clamp(0, retained);
+        self.shares.portion(retained.saturating_sub(fees), fees)
     }
 }
 
 impl Sale {
-    /// Finds tickets of a paid order, and all that they are worth. No places: all tickets.
-    pub(crate) fn check_leaving(
+    /// Plans the removal, with a full refund, of the tickets at the positions `places` in a paid order. An empty list
+    /// means all tickets.
+    pub(crate) fn check_removal(
         &self,
         id: OrderId,
         places: &[u16],
-        rest: Rest,
-    ) -> Result<Leaving, Rejection> {
+        repricing: Repricing,
+    ) -> Result<Removal, Rejection> {
         let all = self.tickets(id)?;
         let order = self.order(id).ok_or(Rejection::UnknownOrder)?;
-        // Places count in 16 bits.
+        // Positions are 16 bits wide, so a larger order cannot be split.
         if !places.is_empty() && all.len() != self.seating.tickets_in(&order.seats) as usize {
             return Err(Rejection::TooMuchToKeep {
                 max: u16::MAX.into(),
@@ -130,65 +130,72 @@ impl Sale {
         if let Some(place) = places.iter().find(is_missing) {
             self.ticket_of(id, *place)?;
         }
-        let leaves = |ticket: &Ticket| {
+        let is_removed = |ticket: &Ticket| {
             places.is_empty() || places.binary_search(&ticket.number.place).is_ok()
         };
-        let stays: Vec<Option<u16>> = all
+        let remaining_sections: Vec<Option<u16>> = all
             .iter()
-            .map(|ticket| (!leaves(ticket)).then_some(ticket.place.section))
+            .map(|ticket| (!is_removed(ticket)).then_some(ticket.place.section))
             .collect();
         let priced = self.listed_price_of_order(id);
         let paid = priced.iter().flat_map(|priced| &priced.price.tickets);
-        let prices = all.iter().zip(paid).filter(|(ticket, _)| leaves(ticket));
+        let prices = all
+            .iter()
+            .zip(paid)
+            .filter(|(ticket, _)| is_removed(ticket));
         let prices = prices
             .map(|(ticket, paid)| (ticket.number.place, paid.price))
             .collect();
-        let (tickets, staying): (Vec<Ticket>, Vec<Ticket>) = all.into_iter().partition(leaves);
-        if !staying.is_empty() {
-            // The rest would count in its group without a ticket for groups.
-            self.check_gathered(id)?;
+        let (tickets, remaining): (Vec<Ticket>, Vec<Ticket>) =
+            all.into_iter().partition(is_removed);
+        if !remaining.is_empty() {
+            // Otherwise the order could count towards its group without having a group ticket.
+            self.check_not_awaiting_group(id)?;
         }
-        if self.seating.has_roles() && !staying.is_empty() {
+        if self.seating.has_roles() && !remaining.is_empty() {
             self.seating
-                .check_whole(&self.places_of_tickets(&staying))?;
+                .check_whole(&self.places_of_tickets(&remaining))?;
         }
-        let priced = priced.filter(|_| !staying.is_empty());
-        let rest = priced.and_then(|priced| self.remainder(&order, &priced, &stays, rest));
-        let sections: Vec<u16> = stays.into_iter().flatten().collect();
-        let (worth, shares) = self.worth_beyond(id, rest.as_ref(), &sections);
+        let priced = priced.filter(|_| !remaining.is_empty());
+        let rest = priced
+            .and_then(|priced| self.remainder(&order, &priced, &remaining_sections, repricing));
+        let sections: Vec<u16> = remaining_sections.into_iter().flatten().collect();
+        let (worth, shares) = self.removed_value(id, rest.as_ref(), &sections);
         let rest = rest.map(|rest| rest.price);
-        let for_fees = shares.fees.whole.clamp(0, worth);
-        let for_tickets = worth.saturating_sub(for_fees);
-        Ok(Leaving {
+        let fee_refund = shares.fees.whole.clamp(0, worth);
+        let ticket_refund = worth.saturating_sub(fee_refund);
+        Ok(Removal {
             order,
             tickets,
             prices,
-            staying,
-            rest,
+            remaining,
+            remaining_price: rest,
             shares,
             worth,
-            for_tickets,
-            for_fees,
+            ticket_refund,
+            fee_refund,
             premium: 0,
             withheld: 0,
             uncovered: None,
             released: 0,
-            of_kept: 0,
+            released_refund: 0,
             related_refund: 0,
             reason: ReversalReason::Imposed,
             is_overridden: false,
         })
     }
 
-    /// Refuses tickets that are not the buyer's to part with: used, disputed, or at a box office.
+    /// Rejects tickets that the buyer may not give up because they are used, disputed or leased to a box office.
     pub(crate) fn check_unused(&self, order: OrderId, tickets: &[Ticket]) -> Result<(), Rejection> {
         self.check_unleased(order)?;
         self.check_credited(order)?;
         if self.is_disputed(order) {
             return Err(Rejection::OrderDisputed);
         }
-        let mut stubs = tickets.iter().filter_map(|ticket| self.stub(ticket.number));
-        if stubs.any(TicketRecord::has_entered) && !planted(Bug::UsedTicketReturned) {
+        let mut records = tickets
+            .iter()
+            .filter_map(|ticket| self.ticket_record(ticket.number));
+        if records.any(TicketRecord::has_entered) && !planted(Bug::UsedTicketReturned) {
             return Err(Rejection::TicketUsed);
         }
         Ok(())
@@ -203,127 +210,131 @@ impl Sale {
         }
     }
 
-    /// Frees the seats, ends the codes and sends the money back, all but `credit`. Returns the seats and the funds of that
-    /// credit. The caller posts.
+    /// Releases the seats, invalidates the ticket codes and refunds everything except `credit`. Returns the seats and
+    /// the funds that make up the credit. The caller must post the ledger draft.
     pub(crate) fn take_back(
         &mut self,
-        leaving: Leaving,
+        removal: Removal,
         credit: i64,
         changes: &mut Vec<Change>,
     ) -> (SeatRuns, Vec<Fund>) {
         self.changing = true;
-        let (id, partner) = (leaving.order.id, leaving.order.partner);
-        let taken = if self.has(Feature::Reversals) {
-            self.reverse_tickets(leaving, credit, changes)
+        let (id, partner) = (removal.order.id, removal.order.partner);
+        let result = if self.has(Feature::Reversals) {
+            self.reverse_tickets(removal, credit, changes)
         } else {
-            self.take_back_at_level_2(leaving, credit, changes)
+            self.take_back_at_level_2(removal, credit, changes)
         };
         if !self.is_paid(id) {
-            // A charge of which something is kept or credited has to know that it outlives its order.
+            // A refund of 0 marks the order as ended on a charge that is partly retained or credited.
             let source = Source::Payment { order: id };
             self.repay(partner, Fund { source, amount: 0 });
         }
-        taken
+        result
     }
 
     fn reverse_tickets(
         &mut self,
-        leaving: Leaving,
+        removal: Removal,
         credit: i64,
         changes: &mut Vec<Change>,
     ) -> (SeatRuns, Vec<Fund>) {
-        let mut reversing = self.begin_reversal(leaving.order.id, leaving.reason);
-        let funds = Fund::total(&reversing.funds);
-        reversing.repay_funds(leaving.for_price().saturating_sub(credit));
-        reversing.repay_premium(leaving.premium);
-        if leaving.of_kept > 0 {
-            reversing.repay_kept(leaving.of_kept, |source| !self.is_lost(source));
+        let mut reversal = self.begin_reversal(removal.order.id, removal.reason);
+        let funds = Fund::total(&reversal.funds);
+        reversal.repay_funds(removal.price_refund().saturating_sub(credit));
+        reversal.repay_premium(removal.premium);
+        if removal.released_refund > 0 {
+            reversal.repay_retained(removal.released_refund, |source| {
+                !self.has_lost_dispute(source)
+            });
         }
-        let credited = draw(&mut reversing.funds, credit);
-        let (order, kept) = (leaving.order.id, leaving.kept_shares());
-        let before = (kept.total() > 0).then(|| {
+        let credited = draw(&mut reversal.funds, credit);
+        let (order, retained_shares) = (removal.order.id, removal.retained_shares());
+        let before = (retained_shares.total() > 0).then(|| {
             (
                 self.funded_amounts(order),
-                reversing.money.retained_by_rate(),
+                reversal.money.retained_by_rate(),
             )
         });
         if !planted(Bug::KeptFeeRefundedLater) {
-            reversing.keep(&kept);
+            reversal.retain(&retained_shares);
         }
-        reversing.record.tickets = leaving.tickets.len() as u32;
-        let places = leaving.tickets.iter().map(|ticket| ticket.place);
-        reversing.record.seats = places.map(|place| (place.section, place.seat)).collect();
-        reversing.record.credit = credit;
-        let money = &mut reversing.money;
-        money.goodwill = match &leaving.rest {
+        reversal.record.tickets = removal.tickets.len() as u32;
+        let places = removal.tickets.iter().map(|ticket| ticket.place);
+        reversal.record.seats = places.map(|place| (place.section, place.seat)).collect();
+        reversal.record.credit = credit;
+        let money = &mut reversal.money;
+        money.goodwill = match &removal.remaining_price {
             // Everything was refunded as goodwill, so there are no funds to divide it by.
             Some(rest) if funds == 0 => money.goodwill.min(rest.total),
-            _ => part_of(money.goodwill, Fund::total(&reversing.funds), funds),
+            _ => part_of(money.goodwill, Fund::total(&reversal.funds), funds),
         };
-        money.last_funds = leaving.staying.is_empty().then_some(funds);
-        self.note_withheld(&leaving);
-        let occupied = self.occupied_places(&leaving.tickets);
-        let seats = self.vacate(leaving, changes);
+        money.last_funds = removal.remaining.is_empty().then_some(funds);
+        self.record_withheld(&removal);
+        let occupied = self.occupied_places(&removal.tickets);
+        let seats = self.vacate(removal, changes);
         money.occupied.extend(self.occupy(&occupied, changes));
         if let Some((amounts, retained)) = before {
-            let more = self.retained_of(order, (&amounts, Fund::total(&reversing.funds)), &kept);
-            money.kept_by_rate = [retained, more].concat();
+            let added = self.split_retained(
+                order,
+                &amounts,
+                Fund::total(&reversal.funds),
+                &retained_shares,
+            );
+            money.kept_by_rate = [retained, added].concat();
         }
-        self.reverse(reversing);
+        self.reverse(reversal);
         (seats, credited)
     }
 
-    pub(crate) fn vacate(&mut self, leaving: Leaving, changes: &mut Vec<Change>) -> SeatRuns {
-        let Leaving {
+    /// Removes the tickets from the order and releases their seats, without moving money.
+    pub(crate) fn vacate(&mut self, removal: Removal, changes: &mut Vec<Change>) -> SeatRuns {
+        let Removal {
             order,
             tickets,
-            staying,
-            rest,
+            remaining,
+            remaining_price: rest,
             ..
-        } = leaving;
+        } = removal;
         self.change_case(order.id, |case| {
-            if !staying.is_empty() {
+            if !remaining.is_empty() {
                 case.gone
                     .extend(tickets.iter().map(|ticket| ticket.number.place));
                 case.gone.sort_unstable();
             }
         });
         for ticket in &tickets {
-            if self.stub(ticket.number).is_some() {
+            if self.ticket_record(ticket.number).is_some() {
                 self.after_sale
                     .ticket_records
-                    .change(ticket.number, |stub| {
-                        *stub = TicketRecord {
-                            scans: core::mem::take(&mut stub.scans),
-                            undone: core::mem::take(&mut stub.undone),
-                            recipient: stub.recipient,
-                            barcode: stub.barcode,
+                    .update(ticket.number, |record| {
+                        *record = TicketRecord {
+                            scans: core::mem::take(&mut record.scans),
+                            undone: core::mem::take(&mut record.undone),
+                            recipient: record.recipient,
+                            barcode: record.barcode,
                             ..TicketRecord::default()
                         };
                     });
             }
         }
-        let Ok(found) = self.orders.check_cancel(order.id, order.partner) else {
+        let Ok(cancellation) = self.orders.check_cancel(order.id, order.partner) else {
             return SeatRuns::default();
         };
-        if staying.is_empty() {
-            return self.end_order(order.id, found, changes);
+        if remaining.is_empty() {
+            return self.end_order(order.id, cancellation, changes);
         }
-        let (freed, kept) = (
-            self.places_of_tickets(&tickets),
-            self.places_of_tickets(&staying),
-        );
-        let seats = kept.seats();
-        self.seating.give_part_back(found.sold(), &freed, kept);
+        let freed = self.places_of_tickets(&tickets);
+        let remaining_places = self.places_of_tickets(&remaining);
+        let seats = remaining_places.seats();
+        self.seating
+            .release_sold_part(cancellation.sold(), &freed, remaining_places);
         if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
-            prices.shrink(
-                found.sold(),
-                rest,
-                self.seating.buyer(order.partner, order.buyer),
-            );
+            let buyer = self.seating.buyer(order.partner, order.buyer);
+            prices.shrink(cancellation.sold(), rest, buyer);
         }
-        self.note_change(order.id);
-        self.tell_seats(freed.as_slice(), SeatState::Sold, SeatState::Free, changes);
+        self.mark_order_changed(order.id);
+        self.emit_seats(freed.as_slice(), SeatState::Sold, SeatState::Free, changes);
         self.emit(
             changes,
             Fact::OrderShrunk {

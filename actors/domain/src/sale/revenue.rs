@@ -41,22 +41,23 @@ pub struct RevenueLine {
 }
 
 impl Sale {
-    /// Returns the end of the numbers that `revenue_lines` takes.
+    /// Returns the exclusive upper bound of the `numbers` for `revenue_lines`.
     pub fn revenue_len(&self) -> u32 {
-        self.orders_placed().max(self.books().postings_len() as u32)
+        self.orders_placed()
+            .max(self.ledger().postings_len() as u32)
     }
 
     /// Returns a period that contains all lines.
     pub fn revenue_period_ms(&self) -> RangeInclusive<u64> {
-        let posted = self.books().posting(0).map(|posting| posting.at_ms);
-        let placed = self.nth_order(0).and_then(|order| self.orders.bill(order));
+        let posted = self.ledger().posting(0).map(|posting| posting.at_ms);
+        let placed = self.nth_order(0).and_then(|order| self.orders.get(order));
         let first = posted
             .into_iter()
             .chain(placed.map(|bill| bill.placed_at_ms));
         first.min().unwrap_or(u64::MAX)..=self.now_ms
     }
 
-    /// Passes on the lines of the postings and the orders with these numbers. Only the sums over all numbers are meaningful.
+    /// Calls `add` with the lines of the postings and orders in `numbers`. Only totals over all numbers are meaningful.
     pub fn revenue_lines(&self, numbers: Range<u32>, add: &mut dyn FnMut(RevenueLine)) {
         let mut add = |at_ms: u64, currency: Currency, item: RevenueItem, amount: i64| {
             if amount != 0 && currency != [0; 3] {
@@ -70,7 +71,7 @@ impl Sale {
         };
         let currency = self.currency();
         for number in numbers {
-            if let Some(posting) = self.books().posting(number) {
+            if let Some(posting) = self.ledger().posting(number) {
                 read_posting(posting, |currency, item, amount| {
                     add(posting.at_ms, currency, item, amount)
                 });
@@ -87,7 +88,7 @@ impl Sale {
         }
     }
 
-    /// Returns what rules take off the tickets that an order has now.
+    /// Returns the total discount on an order's current tickets.
     pub(crate) fn discount(&self, order: OrderId) -> i64 {
         let price = self.orders.price_of(order);
         price.map_or(0, |price| sum(price.off.iter().map(|off| off.amount)))
@@ -103,41 +104,32 @@ impl Sale {
         };
         for reversal in self.reversals(order) {
             tickets = tickets.saturating_add(reversal.tickets);
-            add(
-                reversal.at_ms,
-                RevenueItem::Tickets,
-                i64::from(reversal.tickets).wrapping_neg(),
-            );
+            let change = i64::from(reversal.tickets).wrapping_neg();
+            add(reversal.at_ms, RevenueItem::Tickets, change);
         }
         let is_purchase = case.is_none_or(|case| case.chosen_at_ms.is_none());
         if is_purchase && self.is_imported(order) {
             return;
         }
-        let at_ms = self.orders.bill(order).map_or(0, |bill| bill.placed_at_ms);
+        let at_ms = self.orders.get(order).map_or(0, |bill| bill.placed_at_ms);
         add(at_ms, RevenueItem::Tickets, tickets.into());
         // An exchanged or resold ticket inherits a discount that is already counted.
         if is_purchase {
             let recorded = self.recorded_money(order).map(|money| money.first_discount);
-            add(
-                at_ms,
-                RevenueItem::Discounts,
-                recorded.unwrap_or_else(|| self.discount(order)),
-            );
+            let discount = recorded.unwrap_or_else(|| self.discount(order));
+            add(at_ms, RevenueItem::Discounts, discount);
         }
     }
 
-    /// Passes on what the order's partner collected and refunded, at the times when it was posted.
+    /// Reports each amount that the order's partner collected or refunded, at the time it was posted.
     fn read_collected(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
         let mut movements = self.at_partner(order);
         // A lease is posted as sold. Its end and late reports then rewrite the first movement.
         if let Some((_, first)) = movements.first_mut() {
             for reversal in self.reversals(order) {
                 *first = first.wrapping_add(reversal.uncollected);
-                add(
-                    reversal.at_ms,
-                    RevenueItem::Sales,
-                    reversal.uncollected.wrapping_neg(),
-                );
+                let change = reversal.uncollected.wrapping_neg();
+                add(reversal.at_ms, RevenueItem::Sales, change);
             }
         }
         for (at_ms, amount) in movements {

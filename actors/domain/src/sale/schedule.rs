@@ -1,4 +1,4 @@
-//! When the event, its sales window, a section and a ticket start and end, in Unix milliseconds.
+//! Computes the start and end times of the event, its sales window, its sections and its tickets, in Unix milliseconds.
 
 use crate::change::Change;
 use crate::check_in::Bearer;
@@ -10,7 +10,7 @@ use crate::ticket::Ticket;
 impl Sale {
     /// Returns `None` for an event without a date. Until the first `SetSchedule`, only a policy knows the start.
     pub fn event_starts_ms(&self) -> Option<u64> {
-        match self.desk().schedule {
+        match self.after_sale_header().schedule {
             Some(schedule) => schedule.starts_at_ms,
             None => Some(self.policy().starts_at_ms).filter(|at_ms| *at_ms > 0),
         }
@@ -21,13 +21,15 @@ impl Sale {
     pub fn event_ends_ms(&self) -> Option<u64> {
         self.after_sale.timetable.event_ends_ms(
             self.event_starts_ms(),
-            self.desk().schedule.and_then(|it| it.ends_at_ms),
+            self.after_sale_header()
+                .schedule
+                .and_then(|it| it.ends_at_ms),
         )
     }
 
     #[inline]
     pub fn sale_opens_ms(&self) -> Option<u64> {
-        self.desk().schedule.as_ref()?.sale_opens_at_ms
+        self.after_sale_header().schedule.as_ref()?.sale_opens_at_ms
     }
 
     /// Returns the time from which nothing is sold. `None`: only `CloseSale` ends the sale.
@@ -40,10 +42,11 @@ impl Sale {
         gates_ms.into_iter().chain(self.scheduled_close_ms()).min()
     }
 
-    /// Returns the close of the sales window, unless the entry rules set it. Those refuse each ticket themselves.
+    /// Returns when the sales window closes. Returns `None` if the entry rules determine that, because they are checked
+    /// per ticket.
     #[inline]
     pub(crate) fn scheduled_close_ms(&self) -> Option<u64> {
-        let schedule = self.desk().schedule.as_ref()?;
+        let schedule = self.after_sale_header().schedule.as_ref()?;
         schedule
             .sale_closes_at_ms
             .or_else(|| match self.after_sale.timetable.gates_close_ms() {
@@ -76,7 +79,7 @@ impl Sale {
             .filter(|at_ms| *at_ms > self.now_ms && self.phase != Phase::Closed)
     }
 
-    pub(crate) fn open_with_window(&mut self, changes: &mut Vec<Change>) {
+    pub(crate) fn open_if_due(&mut self, changes: &mut Vec<Change>) {
         if self.phase == Phase::Announced
             && self
                 .sale_opens_ms()

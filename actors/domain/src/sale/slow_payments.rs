@@ -1,4 +1,5 @@
-//! Keeps seats for bank debits and bank transfers, and notifies the buyer as the wait starts, runs out and ends.
+//! Holds seats during *slow payments* (bank debits and bank transfers), which take days to arrive. Notifies the buyer
+//! when the wait starts, nears its deadline and ends.
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use crate::policy::BankTransferPolicy;
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::vault::{Envelope, Kept, Origin};
+use crate::vault::{Envelope, Origin, VaultEntry};
 
 /// A buyer whose debit has failed has at most this long to pay in another way.
 const RETRY_MS: u64 = 86_400_000;
@@ -39,7 +40,7 @@ impl Sale {
     pub fn payers(&self, order: OrderId) -> impl Iterator<Item = &Arc<Envelope>> {
         let unpaid = self.vault.checkouts(order..=order);
         unpaid
-            .map(|(_, _, kept)| &kept.envelope)
+            .map(|(_, _, record)| &record.envelope)
             .chain(self.contact(order))
     }
 
@@ -51,24 +52,24 @@ impl Sale {
         self.payment(OrderId(u128::from_be_bytes(order)))
     }
 
-    /// Returns the contact for such an entry with its number in the vault, unless the message is no longer true.
-    pub(super) fn slow_payer(&self, entry: OutboxEntry) -> Option<(u32, &Kept)> {
+    /// Returns the vault number and contact for a `SlowPayment` entry, unless the message is outdated.
+    pub(super) fn slow_payer(&self, entry: OutboxEntry) -> Option<(u32, &VaultEntry)> {
         let payment = self.slow_payment_of(entry)?;
         let OutboxTopic::SlowPayment { stage, .. } = entry.what else {
             return None;
         };
-        let is_true = match stage {
+        let is_current = match stage {
             SlowStage::Started | SlowStage::Reminder | SlowStage::Underpaid => {
-                payment.is_processing() && self.desk().fate != EventStatus::Cancelled
+                payment.is_processing() && self.after_sale_header().fate != EventStatus::Cancelled
             }
             SlowStage::Failed | SlowStage::Lapsed | SlowStage::Cancelled => true,
         };
         let mut entries = self.vault.checkouts(payment.order..=payment.order);
-        let (_, number, kept) = entries.find(|(_, _, kept)| {
-            kept.partner == payment.partner
-                && matches!(kept.origin, Origin::Checkout { place: None, .. })
+        let (_, number, record) = entries.find(|(_, _, record)| {
+            record.partner == payment.partner
+                && matches!(record.origin, Origin::Checkout { place: None, .. })
         })?;
-        is_true.then_some((number, kept))
+        is_current.then_some((number, record))
     }
 
     /// Money has to arrive before the start or, for an event that is running, before its end.
@@ -80,23 +81,21 @@ impl Sale {
         }
     }
 
-    /// Returns the end of a wait that starts now, if the hold's tickets are still of use then.
+    /// Returns the end of a wait that starts now, if the hold's tickets would still be usable then.
     fn end_of_wait(&self, hold: &Hold, wait_ms: u64) -> Option<u64> {
         let until_ms = self.now_ms.saturating_add(wait_ms);
         let is_in_time =
             |section| until_ms <= self.latest_wait_ms(self.section_starts_ms(section), self.now_ms);
+        let mut runs = hold.seats.as_slice().iter();
         let can_wait = wait_ms > 0
             && u32::try_from(until_ms.saturating_sub(hold.placed_at_ms)).is_ok()
-            && hold
-                .seats
-                .as_slice()
-                .iter()
-                .all(|run| is_in_time(run.section))
+            && runs.all(|run| is_in_time(run.section))
             && self.check_checkout_at(hold, until_ms).is_ok();
         can_wait.then_some(until_ms)
     }
 
-    /// Decides whether a new payment may be slow. Other deals than vouchers would tie up tickets or events beyond the hold.
+    /// Decides whether a new payment may be slow. Exchanges, resales and season tickets may not, because they would
+    /// lock other tickets or events as well as the hold.
     pub(crate) fn check_slow(
         &self,
         (order, hold): (OrderId, &Hold),
@@ -116,7 +115,7 @@ impl Sale {
             return Ok(None);
         }
         if !provider.is(Payment::BANK_TRANSFER) {
-            // One failed debit after another must not keep the seats for ever.
+            // Repeated failed debits must not hold the seats indefinitely.
             let until_ms = end(self.policy().slow_payment_ms);
             let until_ms = until_ms.filter(|_| !self.seating.is_overlong(hold));
             return Ok(until_ms.map(|until_ms| details(until_ms, None)));
@@ -169,7 +168,7 @@ impl Sale {
         }
     }
 
-    /// Draws the consequences of a provider's report. `was_processing` is the payment's state before that report.
+    /// Updates the wait after a provider reports a payment's status. `was_processing` is the state before the report.
     pub(crate) fn after_report(
         &mut self,
         order: OrderId,
@@ -200,25 +199,26 @@ impl Sale {
             self.move_deadline(held, until_ms, changes);
             self.end_wait(order, Some(SlowStage::Failed));
         } else {
-            // Money came and bought nothing. Providers' reports do not free seats themselves.
+            // Money arrived but did not complete the purchase. A provider's report never releases seats directly, so
+            // let the hold expire.
             self.move_deadline(held, self.now_ms.saturating_add(1), changes);
         }
     }
 
     /// Returns a slow payment that needs `SweepOrders` at this time. All do once the event is cancelled.
     pub(crate) fn slow_payment_due(&self, now_ms: u64) -> Option<&Payment> {
-        let is_cancelled = self.desk().fate == EventStatus::Cancelled;
+        let is_cancelled = self.after_sale_header().fate == EventStatus::Cancelled;
         let now_ms = if is_cancelled { u64::MAX } else { now_ms };
         self.orders.payments()?.slow_due(now_ms)
     }
 
-    pub(crate) fn sweep_slow_payments(&mut self, most: u32, changes: &mut Vec<Change>) {
-        for _ in 0..most {
+    pub(crate) fn sweep_slow_payments(&mut self, max: u32, changes: &mut Vec<Change>) {
+        for _ in 0..max {
             let Some(payment) = self.slow_payment_due(self.now_ms) else {
                 return;
             };
             let (order, is_processing) = (payment.order, payment.is_processing());
-            if self.desk().fate == EventStatus::Cancelled {
+            if self.after_sale_header().fate == EventStatus::Cancelled {
                 if is_processing
                     && let Ok(held) = self.seating.check_hold(payment.hold, payment.partner)
                 {
@@ -255,7 +255,7 @@ impl Sale {
 
     pub(crate) fn change_payment(&mut self, order: OrderId, change: impl FnOnce(&mut Payment)) {
         if let Ok(payments) = self.orders.payments_mut() {
-            payments.change(order, change);
+            payments.update(order, change);
         }
     }
 
@@ -264,7 +264,7 @@ impl Sale {
             let order = order.0.to_be_bytes();
             let topic = OutboxTopic::SlowPayment { order, stage };
             self.after_sale
-                .tell(self.level, self.now_ms, u32::MAX, topic);
+                .notify(self.level, self.now_ms, u32::MAX, topic);
         }
     }
 }

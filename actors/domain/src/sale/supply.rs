@@ -1,4 +1,4 @@
-//! Reads what is left to sell: places, quotas and limited discounts.
+//! Queries for what is left to sell: places, channel quotas and limited discounts.
 
 use crate::ids::ChannelId;
 use crate::price::Stock;

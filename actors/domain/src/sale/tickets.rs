@@ -1,4 +1,7 @@
-//! Reads tickets. There is one for each head among an order's places (`seating/tickets.rs`), and none of an order that is not paid.
+//! Derives tickets from orders, and checks whether they are valid for entry.
+//!
+//! Tickets are not stored. A paid order has one for each of its priced places, called *heads* (see
+//! `seating/tickets.rs`). A ticket's *generation* increases when its code is reissued.
 
 use crate::after_sale::{EventStatus, Mark, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
@@ -11,15 +14,15 @@ use crate::sale::Sale;
 use crate::ticket::{Ticket, TicketNumber};
 
 impl Sale {
-    /// The secret from which codes of tickets are computed; `None`: nobody has asked for one yet.
+    /// Returns the secret from which ticket codes are derived, or `None` if no code has been requested yet.
     pub fn ticket_secret(&self) -> Option<[u8; 32]> {
         self.ticket_codes.secret
     }
 
     /// Returns whether an order's tickets have only rotating codes.
     pub fn is_rotating_only(&self, order: OrderId) -> bool {
-        self.orders.bill(order).is_some_and(|bill| {
-            let policy = self.after_sale.policy_at(bill.sold.count());
+        self.orders.get(order).is_some_and(|bill| {
+            let policy = self.after_sale.policy_at(bill.sold.index());
             policy.is_rotating_only_for(bill.partner)
         })
     }
@@ -46,17 +49,17 @@ impl Sale {
         })
     }
 
-    /// The tickets of an order in the sequence of its places.
+    /// Returns an order's tickets, in the order of its places.
     pub fn tickets(&self, id: OrderId) -> Result<Vec<Ticket>, Rejection> {
-        self.tickets_at(id, |_| true)
+        self.filter_tickets(id, |_| true)
     }
 
-    fn tickets_at(
+    fn filter_tickets(
         &self,
         id: OrderId,
         is_wanted: impl Fn(u16) -> bool,
     ) -> Result<Vec<Ticket>, Rejection> {
-        let bill = self.orders.bill(id).ok_or(Rejection::UnknownOrder)?;
+        let bill = self.orders.get(id).ok_or(Rejection::UnknownOrder)?;
         if bill.state != OrderState::Paid {
             return Err(Rejection::OrderCancelled);
         }
@@ -66,18 +69,16 @@ impl Sale {
             .ok_or(Rejection::UnknownOrder)?;
         let price = self.orders.price_of(id);
         let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
-        let gone = case.map_or(&[][..], |case| &case.gone);
-        let numbers = (0..=u16::MAX).filter(|place| gone.binary_search(place).is_err());
-        let (heads, trip) = (
-            self.seating.heads(&sold.seats),
-            self.seating.trip_of(&sold.seats),
-        );
+        let removed = case.map_or(&[][..], |case| &case.gone);
+        let numbers = (0..=u16::MAX).filter(|place| removed.binary_search(place).is_err());
+        let heads = self.seating.heads(&sold.seats);
+        let trip = self.seating.trip_of(&sold.seats);
         let all = numbers.zip(self.places_of(&heads).enumerate());
         let tickets = all
             .filter(|(number, _)| is_wanted(*number))
             .map(|(number, (at, place))| {
                 let number = TicketNumber {
-                    order: bill.sold.count(),
+                    order: bill.sold.index(),
                     place: number,
                 };
                 Ticket {
@@ -95,14 +96,14 @@ impl Sale {
         Ok(tickets.collect())
     }
 
-    /// The ticket with this number, if its order is paid.
+    /// Returns the ticket with this number, if its order is paid.
     pub fn ticket(&self, number: TicketNumber) -> Result<Ticket, Rejection> {
         let order = self.orders.nth(number.order);
         self.ticket_of(order.ok_or(Rejection::UnknownTicket)?, number.place)
     }
 
     pub(crate) fn ticket_of(&self, order: OrderId, place: u16) -> Result<Ticket, Rejection> {
-        match self.tickets_at(order, |other| other == place)?.pop() {
+        match self.filter_tickets(order, |other| other == place)?.pop() {
             Some(ticket) => Ok(ticket),
             None if u32::from(place) < self.issued(order) => Err(Rejection::TicketReturned),
             None => Err(Rejection::UnknownTicket),
@@ -113,19 +114,19 @@ impl Sale {
     pub fn issued(&self, order: OrderId) -> u32 {
         let sold = self
             .orders
-            .bill(order)
+            .get(order)
             .and_then(|bill| self.seating.sold(bill.sold));
-        let gone = self.case(order).map_or(0, |case| case.gone.len() as u32);
+        let removed = self.case(order).map_or(0, |case| case.gone.len() as u32);
         sold.map_or(0, |sold| {
-            self.seating.tickets_in(&sold.seats).saturating_add(gone)
+            self.seating.tickets_in(&sold.seats).saturating_add(removed)
         })
     }
 
     /// Returns a ticket's type and section. The type of a ticket without a price is empty.
     pub fn bearer(&self, ticket: &Ticket) -> Bearer<'_> {
         let kind = self.orders.prices().and_then(|prices| {
-            let known = prices.list(self.orders.price_of(ticket.order)?.version)?;
-            known.list.types.get(usize::from(ticket.kind?))
+            let price_list = prices.list(self.orders.price_of(ticket.order)?.version)?;
+            price_list.list.types.get(usize::from(ticket.kind?))
         });
         Bearer {
             kind: kind.map_or("", |kind| &kind.id),
@@ -133,11 +134,11 @@ impl Sale {
         }
     }
 
-    pub fn stub(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
+    pub fn ticket_record(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
         self.after_sale.ticket_records.get(ticket)
     }
 
-    /// Returns the tickets with a mark, from a number on.
+    /// Returns the tickets that are indexed under `mark`, starting at `from`.
     pub fn marked(&self, mark: Mark, from: TicketNumber) -> impl Iterator<Item = TicketNumber> {
         self.after_sale.ticket_records.marked(mark, from)
     }
@@ -149,11 +150,11 @@ impl Sale {
             return true;
         }
         self.funds(order).iter().any(|fund| {
-            // A lost dispute cancels a season ticket only when the round under way has ended.
+            // A lost dispute cancels a season ticket only after the current two-phase commit has finished.
             let is_season = matches!(fund.source, Source::Season { .. });
             self.has_open_dispute(fund.source)
                 || is_season
-                    && (self.is_lost(fund.source)
+                    && (self.has_lost_dispute(fund.source)
                         || self.season(order).is_some_and(|it| it.is_refunded()))
         })
     }
@@ -168,22 +169,22 @@ impl Sale {
         }
     }
 
-    /// Returns why a ticket of a paid order opens no gate at present, whatever the entry rules say.
+    /// Returns why a paid ticket is currently refused at every gate, regardless of the entry rules.
     pub fn barred(&self, ticket: &Ticket) -> Option<Reason> {
         let is_offered = self
-            .stub(ticket.number)
-            .is_some_and(|stub| stub.offer.is_some());
+            .ticket_record(ticket.number)
+            .is_some_and(|record| record.offer.is_some());
         let is_disputed = self.is_disputed(ticket.order) && !planted(Bug::DisputedEnters);
-        if self.desk().fate == EventStatus::Cancelled {
+        if self.after_sale_header().fate == EventStatus::Cancelled {
             return Some(Reason::Canceled);
         }
-        let is_waiting = self.check_gathered(ticket.order).is_err();
+        let is_waiting = self.check_not_awaiting_group(ticket.order).is_err();
         (is_offered || is_disputed || is_waiting).then_some(Reason::Blocked)
     }
 
-    /// Returns the ticket if this generation of it is good.
+    /// Returns the ticket if `generation` is current and the ticket is not barred.
     pub fn good_ticket(&self, number: TicketNumber, generation: u16) -> Result<Ticket, Reason> {
-        let ticket = self.ticket(number).map_err(|why| match why {
+        let ticket = self.ticket(number).map_err(|rejection| match rejection {
             Rejection::UnknownTicket => Reason::Invalid,
             _ => Reason::Canceled,
         })?;
@@ -193,9 +194,11 @@ impl Sale {
         self.barred(&ticket).map_or(Ok(ticket), Err)
     }
 
-    /// Returns the passages on a ticket that gates without a network should have refused.
+    /// Returns the scans of a ticket that offline gates accepted but should have refused.
     pub fn conflicts(&self, number: TicketNumber) -> Vec<Conflict> {
-        let scans = self.stub(number).map_or(&[][..], |stub| &stub.scans);
+        let scans = self
+            .ticket_record(number)
+            .map_or(&[][..], |record| &record.scans);
         let ticket = self.ticket(number).ok();
         let unknown = Bearer {
             kind: "",
@@ -203,8 +206,13 @@ impl Sale {
         };
         let bearer = ticket.map_or(unknown, |ticket| self.bearer(&ticket));
         let mut conflicts = self.policy().entry.conflicts(bearer, scans);
-        // A ticket that went back no longer knows its type.
+        // The type of a returned ticket is no longer known, so ignore conflicts about it.
         conflicts.retain(|conflict| ticket.is_some() || conflict.reason != Reason::Product);
         conflicts
+    }
+
+    #[deprecated = "renamed to `ticket_record`"]
+    pub fn stub(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
+        self.ticket_record(ticket)
     }
 }

@@ -1,4 +1,5 @@
-//! Writes and reads till entries. Their amounts are measured, not passed in, so they cannot differ from the ledger.
+//! Writes and reads till entries, which record the money that a box-office clerk takes or pays out. Each amount is
+//! derived from the change to the order rather than passed in, so it cannot differ from the ledger.
 
 use crate::after_sale::{Creditor, Source};
 use crate::ids::OrderId;
@@ -22,7 +23,7 @@ impl Sale {
 
     /// Returns the number on an order's tickets, counted from 1.
     pub fn printed_number(&self, order: OrderId) -> Option<u32> {
-        Some(self.orders.bill(order)?.sold.count().saturating_add(1))
+        Some(self.orders.get(order)?.sold.index().saturating_add(1))
     }
 
     /// Runs `work`, and records what it collects or refunds for `orders` without a provider or a voucher.
@@ -34,14 +35,11 @@ impl Sale {
         work: impl FnOnce(&mut Sale) -> Result<T, Rejection>,
     ) -> Result<T, Rejection> {
         let before = orders.iter().map(|&order| {
-            (
-                order,
-                self.net_collected(order),
-                self.debt(Creditor::Buyer { order }),
-            )
+            let owed = self.debt(Creditor::Buyer { order });
+            (order, self.net_collected(order), owed)
         });
         let before = Vec::from_iter(before);
-        let done = work(self)?;
+        let result = work(self)?;
         for (order, collected, owed) in before {
             let amount = self.net_collected(order).saturating_sub(collected);
             if amount < 0 && tender.defers_refund {
@@ -55,7 +53,7 @@ impl Sale {
                 self.add_till_entry(tender, purpose, order, amount);
             }
         }
-        Ok(done)
+        Ok(result)
     }
 
     fn net_collected(&self, order: OrderId) -> i64 {
@@ -75,7 +73,7 @@ impl Sale {
         order: OrderId,
         amount: i64,
     ) {
-        let Some(partner) = self.orders.bill(order).map(|bill| bill.partner) else {
+        let Some(partner) = self.orders.get(order).map(|bill| bill.partner) else {
             return;
         };
         self.changing = true;
@@ -92,12 +90,8 @@ impl Sale {
         });
         // The ledger has the amount on the account of the order's partner, who never handled it.
         if counter_of(partner) != counter_of(tender.seller) {
-            self.draft(
-                Account::Partner {
-                    partner: tender.seller,
-                },
-                amount,
-            );
+            let seller = tender.seller;
+            self.draft(Account::Partner { partner: seller }, amount);
             self.draft(Account::Partner { partner }, amount.saturating_neg());
             self.post(Cause::Transfer, order);
             self.change_case(order, |case| {
@@ -111,7 +105,7 @@ impl Sale {
         }
     }
 
-    /// Returns `Case::taken_elsewhere`.
+    /// Returns the amount that a counter other than the order's partner collected for it.
     pub fn taken_elsewhere(&self, order: OrderId) -> i64 {
         self.case(order).map_or(0, |case| case.taken_elsewhere)
     }

@@ -1,4 +1,4 @@
-//! Reads the vault, and leads from orders and tickets to their envelopes.
+//! Connects orders and tickets to the *vault*, which stores personal data in encrypted *envelopes*.
 
 use std::sync::Arc;
 
@@ -8,24 +8,24 @@ use crate::ids::{OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::TicketNumber;
-use crate::vault::{Envelope, Kept, Origin, Tag, Vault};
+use crate::vault::{Envelope, Origin, Tag, Vault, VaultEntry};
 
 impl Sale {
     pub fn vault(&self) -> &Vault {
         &self.vault
     }
 
-    /// Returns the buyer's addresses; `None`: there are none, or they were erased.
+    /// Returns the buyer's contact details, unless they are missing or erased.
     pub fn contact(&self, order: OrderId) -> Option<&Arc<Envelope>> {
         self.vault.envelope(self.case(order)?.contact)
     }
 
-    /// Returns the ticket's holder; `None`: there is none, or the holder was erased.
+    /// Returns the details of the ticket's holder, unless they are missing or erased.
     pub fn holder(&self, ticket: TicketNumber) -> Option<&Arc<Envelope>> {
-        self.vault.envelope(self.stub(ticket)?.holder)
+        self.vault.envelope(self.ticket_record(ticket)?.holder)
     }
 
-    /// Returns the tickets whose holders have a tag.
+    /// Returns the tickets whose holder matches `tag`, a keyed hash of a value such as a document number.
     pub fn held_by(&self, tag: Tag) -> impl Iterator<Item = TicketNumber> {
         let envelopes = self.vault.tagged(tag, 0);
         envelopes.flat_map(|number| self.marked(Mark::Holder(number), TicketNumber::default()))
@@ -34,14 +34,19 @@ impl Sale {
     /// Returns the time from which retention counts: the event's start, its end or the end of its entry, whichever is last.
     /// `starts_at_ms` is the start that the cluster map has.
     pub fn ends_ms(&self, starts_at_ms: u64) -> u64 {
-        let postponed_ms = match self.desk().fate {
+        let postponed_ms = match self.after_sale_header().fate {
             EventStatus::Postponed { starts_at_ms, .. } => starts_at_ms,
             EventStatus::AsPlanned | EventStatus::Cancelled => 0,
         };
-        let ways = self.policy().entry.ways.iter();
-        ways.flat_map(|way| [way.from_ms, way.until_ms])
+        let rules = self.policy().entry.ways.iter();
+        rules
+            .flat_map(|rule| [rule.from_ms, rule.until_ms])
             .filter(|at_ms| *at_ms < TIME_MAX_MS)
-            .chain(self.desk().schedule.and_then(|it| it.given_end_ms()))
+            .chain(
+                self.after_sale_header()
+                    .schedule
+                    .and_then(|it| it.explicit_end_ms()),
+            )
             .chain([postponed_ms, self.policy().starts_at_ms])
             .fold(starts_at_ms, u64::max)
     }
@@ -55,9 +60,9 @@ impl Sale {
         Ok(())
     }
 
-    /// Puts an envelope into the vault and returns its number. It is linked to the one that it replaces, unless that
-    /// has another subject.
-    pub(crate) fn keep(
+    /// Stores an envelope in the vault and returns its number. It is linked to the envelope that it replaces, unless
+    /// that one belongs to another person.
+    pub(crate) fn store_envelope(
         &mut self,
         (partner, by_staff): (PartnerId, bool),
         origin: Origin,
@@ -67,7 +72,7 @@ impl Sale {
     ) -> u32 {
         let old = self.vault.envelope(replaces);
         let is_same = old.is_some_and(|old| [0, envelope.tags.subject].contains(&old.tags.subject));
-        self.vault.push(Some(Kept {
+        self.vault.push(Some(VaultEntry {
             envelope: Arc::clone(envelope),
             partner,
             by_staff,

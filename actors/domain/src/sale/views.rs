@@ -1,4 +1,4 @@
-//! What can be read of a sale without changing it.
+//! Basic read-only accessors of a sale: counts, holds, orders and seat maps.
 
 use crate::change::SeatState;
 use crate::hold::Hold;
@@ -12,29 +12,29 @@ use crate::seating::{ENDED_MAX, Purpose, SectionPlanes};
 use crate::venue::Venue;
 use crate::waiting_room::WaitingRoom;
 
-/// How many there are of what.
+/// The numbers of seats, holds and orders in a sale.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Seats by state, general admission included.
+    /// This and the next three fields count seats, including general admission.
     pub free: u32,
     pub held: u32,
     pub sold: u32,
     pub blocked: u32,
     pub holds: usize,
-    /// Cancelled ones included.
+    /// Includes cancelled orders.
     pub orders: usize,
     pub orders_cancelled: usize,
     /// Outcomes in the idempotency table.
     pub remembered: usize,
 }
 
-/// A hold as it is, or what became of it as far as that is remembered: see `ended`.
+/// The status of a hold. Only recently ended holds are remembered: see `seating/ended.rs`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HoldNow {
     Held(Hold),
-    /// It has become this order.
+    /// The hold became this order.
     Ordered(Order),
-    /// Why it is not there.
+    /// The hold has ended or is unknown, as the rejection explains.
     Gone(Rejection),
 }
 
@@ -43,7 +43,7 @@ impl Sale {
         self.revision
     }
 
-    /// Log time of the last command, Unix milliseconds.
+    /// Returns the log time of the last command, in Unix milliseconds.
     pub fn now_ms(&self) -> u64 {
         self.now_ms
     }
@@ -69,29 +69,27 @@ impl Sale {
             holds: self.seating.holds_len(),
             orders: self.orders.len(),
             orders_cancelled: self.orders.cancelled(),
-            remembered: self.memory.len(),
+            remembered: self.idempotency.len(),
         }
     }
 
-    /// Seats held and sold by channel, sorted; a channel once there stays.
+    /// Returns the number of held and sold seats of each channel that has ever had any, sorted by channel.
     pub fn channel_seats(&self) -> &[(ChannelId, u32)] {
         self.seating.channel_seats()
     }
 
-    /// Seats given to buyers beyond those that are taken: what channels have by their usage, which is
-    /// counted by hold, less what the seats' planes say is held and sold; and standing places beyond
-    /// their capacity. Always 0.
+    /// Returns the number of oversold seats, which must always be 0. It adds the seats that holds and orders claim
+    /// beyond those marked as taken in the seat map, and the standing places above capacity.
     pub fn oversold_seats(&self) -> u64 {
         self.seating.oversold_seats()
     }
 
-    /// Free seats with no free seat beside them, where there are seats beside them.
+    /// Counts the available seats that have neighbours, none of which is available.
     pub fn orphan_seats(&self) -> u32 {
         self.seating.orphan_seats()
     }
 
-    /// When log time alone changes something next, Unix milliseconds: a hold expires, the room opens,
-    /// a pass runs out.
+    /// Returns when the next timer is due: a hold or pass expires, or the waiting room opens.
     pub fn next_deadline_ms(&self) -> Option<u64> {
         (self.due_ms < u64::MAX).then_some(self.due_ms)
     }
@@ -107,12 +105,12 @@ impl Sale {
             .collect()
     }
 
-    /// What blocked seats are kept for, sorted by name. A house seat keeps its purpose while it is held or sold.
+    /// Returns the blocked seats grouped by purpose, sorted by name. A house seat keeps its purpose while held or sold.
     pub fn purposes(&self) -> &[Purpose] {
         self.seating.purposes()
     }
 
-    /// What the box office is to know of the event; empty: nothing.
+    /// Returns the note for the box office, which may be empty.
     pub fn note(&self) -> &str {
         &self.note
     }
@@ -125,37 +123,37 @@ impl Sale {
         self.seating.hold(id)
     }
 
-    /// The hold at the sale's time.
+    /// Returns a hold's status at the current log time.
     pub fn hold_now(&self, id: HoldId) -> HoldNow {
         match self.hold(id) {
             Some(hold) if hold.deadline_ms > self.now_ms => return HoldNow::Held(hold.clone()),
             Some(_) => return HoldNow::Gone(Rejection::HoldExpired),
             None => {}
         }
-        match self.seating.why_gone(id) {
+        match self.seating.missing_hold_error(id) {
             Rejection::HoldConfirmed => match self.order_of(id) {
                 Some(order) => HoldNow::Ordered(order),
                 None => HoldNow::Gone(Rejection::HoldConfirmed),
             },
-            why => HoldNow::Gone(why),
+            rejection => HoldNow::Gone(rejection),
         }
     }
 
-    /// The last order that a hold became which is remembered as confirmed: each such hold added one, so
-    /// it is among as many as are remembered.
+    /// Finds the latest order made from a recently confirmed hold. Only `ENDED_MAX` endings are remembered and each
+    /// adds at most one order, so older orders need not be searched.
     fn order_of(&self, hold: HoldId) -> Option<Order> {
         let mut latest = self.orders.latest().take(ENDED_MAX);
-        let (id, bill) = latest.find(|(_, bill)| bill.hold == hold)?;
-        self.whole(id, bill)
+        let (id, record) = latest.find(|(_, record)| record.hold == hold)?;
+        self.build_order(id, record)
     }
 
     pub fn order(&self, id: OrderId) -> Option<Order> {
-        self.whole(id, self.orders.bill(id)?)
+        self.build_order(id, self.orders.get(id)?)
     }
 
-    fn whole(&self, id: OrderId, bill: &OrderRecord) -> Option<Order> {
-        let sold = self.seating.sold(bill.sold)?;
-        Some(Order::of(id, bill, sold))
+    fn build_order(&self, id: OrderId, record: &OrderRecord) -> Option<Order> {
+        let sold = self.seating.sold(record.sold)?;
+        Some(Order::from_parts(id, record, sold))
     }
 
     /// Returns why a new idempotency key would be rejected at `now_ms`.
@@ -166,40 +164,40 @@ impl Sale {
         key: IdempotencyKey,
         now_ms: u64,
     ) -> Option<Rejection> {
-        match self.memory.recall(partner, key, 0, now_ms) {
-            crate::idempotency::Recall::Refused(rejection) => Some(rejection),
+        match self.idempotency.lookup(partner, key, 0, now_ms) {
+            crate::idempotency::Lookup::Refused(rejection) => Some(rejection),
             _ => None,
         }
     }
 
-    /// Whether a request with this key was decided and its outcome is still known.
+    /// Returns whether the outcome of the request with this key is still cached.
     pub fn remembers(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
-        self.memory.is_found(partner, key)
+        self.idempotency.contains(partner, key)
     }
 
-    /// In the sequence in which they expire: by (deadline, id).
+    /// Returns the holds in expiry order: by deadline, then by ID.
     pub fn holds(&self) -> impl Iterator<Item = &Hold> {
         self.seating.holds()
     }
 
-    /// In the sequence in which they were placed.
+    /// Returns the orders, oldest first.
     pub fn orders(&self) -> impl Iterator<Item = Order> {
-        let bills = self.orders.bills();
-        bills.filter_map(|(id, bill)| self.whole(id, bill))
+        let records = self.orders.records();
+        records.filter_map(|(id, record)| self.build_order(id, record))
     }
 
-    /// The planes of a section: one bit a seat in sequence of seats, lowest bit first, a seat in
-    /// none of them is free; or the counts of a general-admission section.
+    /// Returns a section's seat map as one bitmap per state, with one bit per seat, lowest bit first. A seat in no
+    /// bitmap is available. For general admission, returns the counts instead.
     pub fn planes(&self, section: u16) -> Option<SectionPlanes> {
         self.seating.planes(section)
     }
 
-    /// Seats a channel has held and sold.
+    /// Returns the number of seats that a channel has held or sold.
     pub fn channel_used(&self, channel: ChannelId) -> u32 {
         self.seating.channel_used(channel)
     }
 
-    /// Seats a channel's quota still lets it take, whether they are free or not.
+    /// Returns a channel's remaining quota, regardless of whether that many seats are available.
     pub fn channel_left(&self, channel: ChannelId) -> u32 {
         self.seating.quota_left(channel)
     }

@@ -1,5 +1,5 @@
-//! What a waiting room means for its sale: the room opens it, and who holds seats must have been let in. A buyer and
-//! a visitor with one id are one person, as long as both are of one partner.
+//! Connects a sale to its waiting room. The sale opens when the room does, and only admitted visitors may hold seats.
+//! Within one partner, a buyer and a visitor with the same ID are the same person.
 
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
@@ -12,8 +12,8 @@ use crate::sale::Sale;
 use crate::waiting_room::{Refusal, Token, WaitingRoom};
 
 impl Sale {
-    /// What log time alone does in the room. The room opens a sale that is only announced.
-    pub(crate) fn pass_room_time(&mut self, changes: &mut Vec<Change>) {
+    /// Runs the waiting room's due timers, and opens an announced sale if the room has opened.
+    pub(crate) fn run_room_timers(&mut self, changes: &mut Vec<Change>) {
         if let Some(room) = &mut self.room
             && (room.next_event_ms()).is_some_and(|event_ms| event_ms <= self.now_ms)
         {
@@ -28,39 +28,39 @@ impl Sale {
         }
     }
 
-    /// Has the room carry something out, if there is one.
+    /// Runs `action` on the waiting room with the current log time.
     pub(crate) fn in_room(
         &mut self,
-        act: impl FnOnce(&mut WaitingRoom, u64) -> Result<(), Refusal>,
+        action: impl FnOnce(&mut WaitingRoom, u64) -> Result<(), Refusal>,
     ) -> Result<Done, Rejection> {
         let Some(room) = &mut self.room else {
             return Err(Rejection::NoRoom);
         };
         self.changing = true;
-        act(room, self.now_ms)?;
+        action(room, self.now_ms)?;
         Ok(self.done(0, SeatRuns::default()))
     }
 
-    /// Whether a buyer may hold so many seats as far as the room goes.
+    /// Checks that the buyer's pass covers this number of seats, if the sale has a waiting room.
     #[inline]
     pub(crate) fn check_pass(
         &self,
-        ask: &PlaceHold<'_>,
+        params: &PlaceHold<'_>,
         partner: PartnerId,
         seats: u32,
     ) -> Result<(), Rejection> {
         if planted(Bug::PassAtTheEdge) {
             return Ok(());
         }
-        let visitor = VisitorId(ask.buyer.0);
-        let may = match (&self.room, ask.token) {
+        let visitor = VisitorId(params.buyer.0);
+        let result = match (&self.room, params.token) {
             (None, _) => Ok(()),
             (Some(room), None) => room.may_spend(visitor, partner, seats),
             (Some(room), Some(token)) => {
                 room.may_take_outside(visitor, partner, token, seats, self.now_ms)
             }
         };
-        may.map_err(|refusal| match refusal {
+        result.map_err(|refusal| match refusal {
             Refusal::PassInvalid(_) if !self.has(Feature::PassFaults) => Rejection::PassInvalid {
                 fault: PassFault::Unsaid,
             },
@@ -87,15 +87,12 @@ impl Sale {
         }
     }
 
-    /// Seats came back unpaid.
+    /// Credits seats that were released unpaid back to the buyer's pass.
     #[inline]
-    pub(crate) fn give_pass_back(&mut self, buyer: BuyerId, partner: PartnerId, seats: &SeatRuns) {
+    pub(crate) fn credit_pass(&mut self, buyer: BuyerId, partner: PartnerId, seats: &SeatRuns) {
         if let Some(room) = &mut self.room {
-            room.give_back(
-                VisitorId(buyer.0),
-                partner,
-                self.seating.weigh(seats).tickets,
-            );
+            let tickets = self.seating.weigh(seats).tickets;
+            room.give_back(VisitorId(buyer.0), partner, tickets);
         }
     }
 }

@@ -1,14 +1,14 @@
-//! Touches the memory that commands will need, so that cache misses overlap instead of following one another.
-//! Only speed depends on it: nothing here changes the sale.
+//! Prefetches the memory that a batch of commands will need, so that their CPU cache misses overlap. This affects only
+//! speed, and never changes the sale.
 
 use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use crate::sale::Sale;
-use crate::warm::Lines;
+use crate::warm::CacheLines;
 
 /// Shorter batches skip the second pass: they have few cache misses to overlap.
 const SECOND_PASS_MIN: usize = 16;
 
-/// A command that is about to be applied, as far as its first bytes say.
+/// The header of a command that is about to be applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Upcoming {
     pub partner: PartnerId,
@@ -16,7 +16,7 @@ pub struct Upcoming {
     pub touches: Touches,
 }
 
-/// The ids that a command will look up beside its key.
+/// The IDs that a command will look up, besides its idempotency key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Touches {
     Unknown,
@@ -25,23 +25,24 @@ pub enum Touches {
 }
 
 impl Sale {
-    /// Touches what every command needs. Pays once a batch for a sale that sells now and then.
+    /// Prefetches the state that every command needs. Calling it once per batch helps a sale with little traffic.
     pub fn warm(&self) {
-        self.memory.warm();
+        self.idempotency.warm();
         self.seating.warm();
         self.orders.warm();
     }
 
-    /// Touches the places in the sale's tables that these commands will look at. Pays for a large sale, whose tables
-    /// do not fit into the caches.
+    /// Prefetches the table slots that these commands will read. This helps a large sale, whose tables do not fit in
+    /// the CPU caches.
     pub fn warm_for(&self, commands: &[Option<Upcoming>]) {
-        Lines::warm(|lines| self.name_lines(commands, lines));
+        CacheLines::warm(|lines| self.collect_lines(commands, lines));
         if commands.len() >= SECOND_PASS_MIN {
             self.warm_holds(commands);
         }
     }
 
-    /// Touches the holds themselves, which can be found only once their index is at hand.
+    /// Prefetches the holds themselves. This is a second pass, because finding them needs the index slots from the
+    /// first.
     fn warm_holds(&self, commands: &[Option<Upcoming>]) {
         let touches = commands.iter().flatten().map(|command| command.touches);
         let new = touches
@@ -58,14 +59,15 @@ impl Sale {
         }
     }
 
-    /// Touches the rows of up to 32 seats that buyers have chosen. Seats that do not exist are ignored.
+    /// Prefetches the rows of up to 32 chosen seats, ignoring seats that do not exist.
     pub fn warm_seats(&self, seats: &[SeatRef]) {
         self.seating.warm_seats(seats);
     }
 
-    fn name_lines<'a>(&'a self, commands: &[Option<Upcoming>], lines: &mut Lines<'a>) {
+    fn collect_lines<'a>(&'a self, commands: &[Option<Upcoming>], lines: &mut CacheLines<'a>) {
         for command in commands.iter().flatten() {
-            self.memory.warm_key(command.partner, command.key, lines);
+            self.idempotency
+                .warm_key(command.partner, command.key, lines);
             if let Some(prices) = self.orders.prices()
                 && let Touches::NewHold(hold, _) | Touches::NewOrder(hold, _) = command.touches
             {

@@ -1,6 +1,6 @@
-//! Spreads a dispute about a season ticket's payment from its first event to the others, from log level 3 on.
+//! Propagates a dispute over a season ticket's payment from its first event to the others, from log level 3 on.
 //!
-//! A lost dispute stays `Open` here: the cancellation that follows it tells the other events.
+//! A lost dispute stays `Open` here, because the cancellation that follows it informs the other events.
 
 use super::Season;
 use crate::features::Feature;
@@ -9,21 +9,22 @@ use crate::orders::DisputeStage;
 use crate::price::sum;
 use crate::sale::Sale;
 
-/// It only moves forward, so news may come twice and in any sequence.
+/// The status only moves forward, so duplicate and reordered updates are harmless.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DisputeStatus {
     #[default]
     Undisputed,
     Open,
     Won,
-    /// All of the payment went back outside Onsale. The events hear this before the cancellation, which is no chargeback.
+    /// The whole payment was refunded outside Onsale. This reaches the events before the cancellation does, so that
+    /// they do not treat it as a chargeback.
     Refunded,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SeasonDispute {
     pub status: DisputeStatus,
-    /// The status that needs no more sending.
+    /// The latest status that the other events have acknowledged.
     pub announced: DisputeStatus,
     /// In the first event, the refunds that other events asked for while the dispute was open.
     pub on_hold_for_others: i64,
@@ -43,7 +44,7 @@ impl Season {
 }
 
 impl Sale {
-    /// Records in the first event that the others have to hear of a dispute.
+    /// Records a dispute's status in the first event, to be sent to the others.
     pub(crate) fn dispute_season(&mut self, order: OrderId, stage: DisputeStage) {
         let is_paid_here = |season: &&Season| {
             self.has(Feature::SeasonDisputes) && !season.kept.is_empty() && !season.is_refunded()
@@ -65,7 +66,7 @@ impl Sale {
             self.change_case(order, |case| {
                 case.returned = case.returned.saturating_sub(amount)
             });
-            self.note_change(order);
+            self.mark_order_changed(order);
         }
     }
 }

@@ -1,8 +1,9 @@
-//! Keeps other commands off the parts of season tickets. Only a sale that has had such a part comes here.
+//! Rejects commands that would interfere with a season ticket's two-phase commit. The guard runs only in a sale that
+//! has had a part of a season ticket, or has an import in progress.
 //!
-//! A pinned hold stays as it is, and its order's id stays free. A sold part does not go back alone at its partner's wish,
-//! unless its event was postponed or cancelled. The organiser may always take it back. Every command names its check:
-//! here, or in its row of the table of commands.
+//! A *pinned* (prepared) hold must not change, and its order ID must stay unused. A partner cannot return one event's
+//! part on its own, unless that event was postponed or cancelled; the organiser always can. Every command declares its
+//! check, either here or in the table of commands.
 
 use super::{PINNED_MS, Standing};
 use crate::change::Change;
@@ -17,9 +18,9 @@ use crate::sale::Sale;
 use crate::ticket::TicketNumber;
 
 impl Sale {
-    /// Works like `decide`, behind the guard.
+    /// Runs the guard, then `decide`.
     #[inline(never)]
-    pub(crate) fn decide_beside_seasons(
+    pub(crate) fn decide_guarded(
         &mut self,
         request: &Request<'_>,
         changes: &mut Vec<Change>,
@@ -39,7 +40,7 @@ impl Sale {
                 self.check_unpinned_checkout(*hold, *order, partner)
             }
             CancelOrder { order } => self.check_returnable_alone(*order, partner, self.now_ms),
-            ReopenSale => self.check_seasons_at_rest(),
+            ReopenSale => self.check_seasons_idle(),
             Service(service) => service.check_seasons(self, partner),
             OpenSale | PauseSale | ResumeSale | CloseSale | SetRules(_) => Ok(()),
             BlockSeats { .. } | UnblockSeats { .. } | BlockSeatsFor { .. } => Ok(()),
@@ -55,8 +56,8 @@ impl Sale {
     }
 
     /// Refuses while any season ticket is being bought or cancelled.
-    pub(crate) fn check_seasons_at_rest(&self) -> Result<(), Rejection> {
-        if self.seasons.iter().any(|known| !known.is_at_rest()) {
+    pub(crate) fn check_seasons_idle(&self) -> Result<(), Rejection> {
+        if self.seasons.iter().any(|it| !it.is_idle()) {
             return Err(Rejection::SeasonUnderWay);
         }
         Ok(())
@@ -73,14 +74,16 @@ impl Sale {
         self.check_unclaimed(order)
     }
 
-    pub(crate) fn check_deal_beside_seasons(
+    pub(crate) fn guard_deal(
         &self,
-        ask: &MakeDeal,
+        params: &MakeDeal,
         partner: PartnerId,
     ) -> Result<(), Rejection> {
-        self.check_unpinned_checkout(ask.hold, ask.order, partner)?;
-        match &ask.deal {
-            Deal::Exchange { old, .. } | Deal::Move { old, .. } => self.check_single(*old, partner),
+        self.check_unpinned_checkout(params.hold, params.order, partner)?;
+        match &params.deal {
+            Deal::Exchange { old, .. } | Deal::Move { old, .. } => {
+                self.check_standalone(*old, partner)
+            }
             Deal::Voucher { .. } | Deal::Resale { .. } | Deal::Season { .. } => Ok(()),
         }
     }
@@ -97,7 +100,7 @@ impl Sale {
         }
     }
 
-    /// Refuses the partner's own pinned hold. Another partner's is refused as such by the command.
+    /// Rejects the partner's own pinned hold. The command itself rejects another partner's hold.
     pub(super) fn check_unpinned_hold(
         &self,
         id: HoldId,
@@ -118,7 +121,7 @@ impl Sale {
         }
     }
 
-    /// Refuses the id of a purchase under way for any other order.
+    /// Rejects an order ID that a season-ticket purchase in progress has claimed.
     pub(crate) fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
         self.check_unpinned_order(order)
             .map_err(|_| Rejection::OrderIdInUse)
@@ -131,8 +134,8 @@ impl Sale {
         partner: PartnerId,
         now_ms: u64,
     ) -> Result<(), Rejection> {
-        match self.check_single(order, partner) {
-            Err(_) if self.has(Feature::ExcusedReturns) && self.is_excused(order, now_ms) => {
+        match self.check_standalone(order, partner) {
+            Err(_) if self.has(Feature::ExcusedReturns) && self.has_full_refund(order, now_ms) => {
                 self.check_unpinned_order(order)
             }
             checked => checked,
@@ -140,12 +143,16 @@ impl Sale {
     }
 
     /// Refuses the partner's order if it is a part of a season ticket.
-    pub(crate) fn check_single(&self, order: OrderId, partner: PartnerId) -> Result<(), Rejection> {
+    pub(crate) fn check_standalone(
+        &self,
+        order: OrderId,
+        partner: PartnerId,
+    ) -> Result<(), Rejection> {
         match self.season(order) {
             Some(season)
                 if season.standing == Standing::Sold && season.terms.partner == partner =>
             {
-                Err(season.elsewhere())
+                Err(season.redirect_to_first())
             }
             _ => Ok(()),
         }

@@ -1,4 +1,4 @@
-//! The invariants of season tickets within one sale. A restore checks them too.
+//! Checks that a sale's season-ticket records agree with its orders, holds and payments. Restores run these checks too.
 
 use std::collections::BTreeSet;
 
@@ -12,19 +12,19 @@ use crate::violation::Claim;
 impl Sale {
     pub(crate) fn check_seasons(&self, claim: &mut Claim<'_>) {
         let (mut pinned, mut led, mut followed) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
-        for (order, season) in self.seasons.iter().flat_map(|known| known.all()) {
-            if !self.stands_as_its_part(order, season) {
+        for (order, season) in self.seasons.iter().flat_map(|it| it.all()) {
+            if !self.status_matches_order(order, season) {
                 let detail = format!("{order:?} {season:?}");
                 claim("a season ticket stands as its part does", false, detail);
             }
             if season.is_pinned() && season.round == PURCHASE {
                 pinned.push((season.terms.hold, season.terms.partner));
             }
-            if !self.has_its_money(order, season) {
+            if !self.shares_match_payment(order, season) {
                 let detail = format!("{order:?} {season:?}");
                 claim("a season ticket's shares are its payment", false, detail);
             }
-            led.extend(season.has_errand().then_some(order));
+            led.extend(season.has_step().then_some(order));
             followed.extend(season.is_followed().then_some(order));
         }
         for payment in self.all_payments().filter(|it| it.is_for_season()) {
@@ -32,46 +32,45 @@ impl Sale {
                 .season(payment.order)
                 .is_some_and(|it| !it.kept.is_empty());
             if payment.paying().is_some() && !is_shared {
-                claim(
-                    "a season ticket's payment has its shares",
-                    false,
-                    format!("{payment:?}"),
-                );
+                let detail = format!("{payment:?}");
+                claim("a season ticket's payment has its shares", false, detail);
             }
         }
-        pinned.extend(self.desk().imports.pinned_holds());
+        pinned.extend(self.after_sale_header().imports.pinned_holds());
         pinned.sort_unstable();
-        let endless = self.holds().filter(|hold| hold.deadline_ms == PINNED_MS);
-        let endless: Vec<_> = endless.map(|hold| (hold.id, hold.partner)).collect();
+        let without_deadline = self.holds().filter(|hold| hold.deadline_ms == PINNED_MS);
+        let without_deadline: Vec<_> = without_deadline
+            .map(|hold| (hold.id, hold.partner))
+            .collect();
         claim(
             "a hold has no deadline exactly if one purchase has pinned it",
-            endless == pinned,
-            format!("{endless:?} {pinned:?}"),
+            without_deadline == pinned,
+            format!("{without_deadline:?} {pinned:?}"),
         );
         claim(
             "rounds under way are listed",
-            (self.seasons.iter()).all(|known| known.led == led && known.followed == followed),
+            (self.seasons.iter()).all(|it| it.led == led && it.followed == followed),
             format!("{led:?} {followed:?}"),
         );
     }
 
-    fn has_its_money(&self, order: OrderId, season: &Season) -> bool {
+    fn shares_match_payment(&self, order: OrderId, season: &Season) -> bool {
         let Some(share) = season.share else {
             return season.kept.is_empty();
         };
         let funds = || sum(self.funds(order).iter().map(|fund| fund.amount));
-        let kept = sum(season.kept.iter().map(|(_, kept)| *kept));
+        let unrefunded = sum(season.kept.iter().map(|(_, unrefunded)| *unrefunded));
         let is_claimed = season.standing == Standing::Sold || season.is_pinned();
         (0..=share.reported).contains(&share.left)
             && (season.standing != Standing::Sold
                 || share.left == funds().saturating_add(self.kept(order)))
-            && (is_claimed || kept == 0)
-            && (!season.is_first() || self.payment(order).map(Payment::left) == Some(kept))
+            && (is_claimed || unrefunded == 0)
+            && (!season.is_first() || self.payment(order).map(Payment::left) == Some(unrefunded))
     }
 
-    fn stands_as_its_part(&self, order: OrderId, season: &Season) -> bool {
-        let bill = self.orders.bill(order);
-        let is_its_own = bill.is_some_and(|bill| {
+    fn status_matches_order(&self, order: OrderId, season: &Season) -> bool {
+        let bill = self.orders.get(order);
+        let is_same_order = bill.is_some_and(|bill| {
             (bill.hold, bill.partner) == (season.terms.hold, season.terms.partner)
         });
         let fits = match (season.standing, season.stage) {
@@ -80,9 +79,9 @@ impl Sale {
             }
             (Standing::Unsold, _) => season.round == PURCHASE,
             (_, Stage::Pinned { .. }) if season.round == PURCHASE => false,
-            (Standing::Sold, _) => is_its_own,
-            // A trial forgets its orders, and may use their ids again.
-            (Standing::Cancelled, _) => self.trials() > 0 || !self.is_paid(order),
+            (Standing::Sold, _) => is_same_order,
+            // A test-mode reset deletes the orders, so their IDs may be reused.
+            (Standing::Cancelled, _) => self.reset_count() > 0 || !self.is_paid(order),
         };
         fits && (season.is_first() || season.stage != Stage::Decided)
     }

@@ -1,11 +1,11 @@
-//! The money of a season ticket that is paid through a provider.
+//! Accounts for a season ticket that is paid through a provider.
 //!
-//! There is one payment, and the first event has it. That event credits all of it to `Account::Seasons`, and each event
-//! debits its own share there when it sells its part. Tickets that go back lower their event's share; its leader reports
-//! that (`RefundShare`), and the first event makes the refund.
+//! There is a single payment, held by the first event. That event credits all of it to `Account::Seasons`, and each
+//! event debits its own share from that account when it sells its part. Returned tickets lower their event's share. Its
+//! leader reports this with `RefundShare`, and the first event makes the refund.
 //!
-//! If the payment is gone as a whole, by a lost dispute or a trial that begins again, the first event decides a cancellation
-//! without asking the others.
+//! If the whole payment is lost, through a dispute or a test-mode reset, the first event cancels the season ticket
+//! without a vote.
 
 use super::{Season, Stage, Standing, Terms};
 use crate::after_sale::{Fund, Source};
@@ -18,23 +18,23 @@ use crate::payment_reference::PaymentReference;
 use crate::price::sum;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::seating::Earmark;
+use crate::seating::CheckedHold;
 
 /// One event's share of the payment, in minor units.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Share {
-    /// The event itself: a sale does not know its own id.
+    /// This event's ID, stored here because a sale does not otherwise know it.
     pub event: SaleId,
-    /// The money that pays for the tickets that the part still has.
+    /// The amount that pays for the part's remaining tickets.
     pub left: i64,
-    /// The least `left` that the first event is known to have heard of.
+    /// The lowest `left` that the first event has acknowledged.
     pub reported: i64,
 }
 
 stored!(Share: event left reported);
 
 impl Share {
-    pub(crate) fn whole(event: SaleId, amount: i64) -> Share {
+    pub(crate) fn new(event: SaleId, amount: i64) -> Share {
         Share {
             event,
             left: amount,
@@ -44,7 +44,7 @@ impl Share {
 }
 
 impl Season {
-    /// Returns this event's share, if the first event has yet to hear that some of it goes back.
+    /// Returns this event's share if it has a refund that the first event has not acknowledged.
     pub fn unreported(&self) -> Option<Share> {
         self.share.filter(|share| share.left < share.reported)
     }
@@ -54,35 +54,38 @@ impl Season {
         self.share.is_some() && self.standing != Standing::Unsold && self.is_at_rest()
     }
 
-    /// Lowers what is kept for one event to `left`, and returns by how much.
-    pub(crate) fn lower_kept(&mut self, event: SaleId, left: i64) -> i64 {
-        let found = self.kept.iter_mut().find(|(known, _)| *known == event);
-        found.map_or(0, |(_, kept)| {
-            let lower = left.max(0).min(*kept);
-            core::mem::replace(kept, lower).saturating_sub(lower)
+    /// Lowers an event's share to `left`, and returns the reduction.
+    pub(crate) fn lower_share(&mut self, event: SaleId, left: i64) -> i64 {
+        let found = self.kept.iter_mut().find(|(id, _)| *id == event);
+        found.map_or(0, |(_, share)| {
+            let lower = left.max(0).min(*share);
+            core::mem::replace(share, lower).saturating_sub(lower)
         })
     }
 
-    /// Keeps nothing for any event, and returns what was kept.
-    pub(crate) fn take_kept(&mut self) -> i64 {
-        sum(self.kept.iter_mut().map(|(_, kept)| core::mem::take(kept)))
+    /// Sets every event's share to 0, and returns their previous total.
+    pub(crate) fn take_shares(&mut self) -> i64 {
+        sum(self
+            .kept
+            .iter_mut()
+            .map(|(_, share)| core::mem::take(share)))
     }
 }
 
 impl Sale {
-    /// Checks the first event's hold again when the money has come. Returns it with the record of the purchase.
+    /// Rechecks the first event's hold once the payment has arrived. Returns the hold and the new season record.
     pub(crate) fn check_paid_season(
         &self,
         payment: &Payment,
         parts: &[(SaleId, i64)],
         reference: &PaymentReference,
-    ) -> Option<(Earmark, Season)> {
+    ) -> Option<(CheckedHold, Season)> {
         let (&(first, price), others) = parts.split_first()?;
         let (hold, partner) = (payment.hold, payment.partner);
         let held = self.check_pinnable(payment.order, hold, partner).ok()?;
         let season = Season {
             others: others.iter().map(|(event, _)| *event).collect(),
-            share: Some(Share::whole(first, price)),
+            share: Some(Share::new(first, price)),
             kept: parts.to_vec(),
             ..Season::unsold(Terms {
                 first,
@@ -109,7 +112,7 @@ impl Sale {
         self.post(Cause::Sale, order);
     }
 
-    /// Gives money of this event's part back to the first event. The caller posts.
+    /// Returns part of this event's share to the first event. The caller must post the ledger draft.
     pub(crate) fn return_share(&mut self, order: OrderId, amount: i64) {
         self.draft(Account::Seasons, amount.saturating_neg());
         self.change_share(order, |share| {
@@ -126,13 +129,13 @@ impl Sale {
         }
     }
 
-    /// Promises the buyer money that `season` has stopped keeping, in the first event.
+    /// Schedules a refund in the first event. `amount` must already have been deducted from the shares in `season`.
     pub(crate) fn repay_season(&mut self, order: OrderId, season: &Season, amount: i64) {
         if amount == 0 {
             return;
         }
         self.changing = true;
-        let is_over = season.kept.iter().all(|(_, kept)| *kept == 0);
+        let is_over = season.kept.iter().all(|(_, share)| *share == 0);
         let now_ms = self.now_ms;
         self.with_cash(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
@@ -143,24 +146,24 @@ impl Sale {
         self.post(Cause::Return, order);
     }
 
-    /// Notes that a lost dispute has taken all shares, and returns their sum. The caller posts.
+    /// Clears all shares after a lost dispute, and returns their total. The caller must post the ledger draft.
     pub(crate) fn lose_season_money(&mut self, order: OrderId) -> i64 {
         let Some(mut season) = self.season(order).cloned() else {
             return 0;
         };
-        let amount = season.take_kept();
+        let amount = season.take_shares();
         self.draft(Account::Seasons, amount);
         self.put_season(order, season);
         amount
     }
 
-    /// Returns whether a lost dispute or an outside refund has taken the payment of a season ticket that this sale decides.
+    /// Returns whether a season ticket that this sale coordinates lost its payment to a dispute or an external refund.
     pub(crate) fn is_charged_back(&self, order: OrderId, season: &Season) -> bool {
         let paying = self.payment(order).and_then(Payment::paying);
         !season.kept.is_empty() && (season.is_refunded() || paying.is_some_and(Charge::is_lost))
     }
 
-    /// Cancels such a season ticket, once no other round is under way. Returns the seats that are free here.
+    /// Cancels a charged-back season ticket, unless a round is in progress. Returns the seats released in this event.
     pub(crate) fn revoke_if_charged_back(
         &mut self,
         order: OrderId,

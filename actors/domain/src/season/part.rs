@@ -1,26 +1,26 @@
-//! The two halves of a round in one event, the first or another: its part is pinned, and later settled.
+//! One event's side of a season ticket's two-phase commit. Its part of the ticket is first *pinned* (prepared), and
+//! later *settled* (committed or aborted).
 
 use super::{PINNED_MS, PURCHASE, Season, Share, Stage, Standing};
-use crate::after_sale::EventStatus;
-use crate::after_sale::ReversalReason;
+use crate::after_sale::{EventStatus, ReversalReason};
 use crate::change::{Change, Fact};
 use crate::features::Feature;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
-use crate::sale::{Rest, Sale};
-use crate::seating::Earmark;
+use crate::sale::{Repricing, Sale};
+use crate::seating::CheckedHold;
 
 impl Sale {
-    /// Checks all that could keep a hold from becoming this event's part of a new season ticket.
+    /// Checks that a hold can become this event's part of a new season ticket.
     pub(crate) fn check_season_hold(
         &self,
         order: OrderId,
         hold: HoldId,
         partner: PartnerId,
-    ) -> Result<Earmark, Rejection> {
+    ) -> Result<CheckedHold, Rejection> {
         let held = self.check_pinnable(order, hold, partner)?;
-        self.orders.check_unawaited(hold)?;
+        self.orders.check_no_open_payment(hold)?;
         let _free = self.orders.check_new(order)?;
         Ok(held)
     }
@@ -31,29 +31,29 @@ impl Sale {
         order: OrderId,
         hold: HoldId,
         partner: PartnerId,
-    ) -> Result<Earmark, Rejection> {
+    ) -> Result<CheckedHold, Rejection> {
         if self.season(order).is_some() {
             return Err(Rejection::OrderIdInUse);
         }
         let held = self.seating.check_hold(hold, partner)?;
         self.check_unpinned_hold(hold, partner)?;
-        if self.desk().fate == EventStatus::Cancelled {
+        if self.after_sale_header().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         self.check_checkout(held.hold())?;
-        // A group that fails would take this event's part alone.
+        // A failed group purchase would cancel only this event's part.
         let priced = self.price_of_hold(hold);
-        if priced.is_some_and(|priced| self.is_for_groups(&priced.price)) {
+        if priced.is_some_and(|priced| self.needs_group(&priced.price)) {
             return Err(Rejection::GroupOpen);
         }
-        self.check_room_for_season()?;
+        self.check_season_capacity()?;
         Ok(held)
     }
 
-    /// Takes the hold's deadline away and begins the purchase. Returns the hold's seats.
+    /// Removes the hold's deadline and begins the purchase. Returns the hold's seats.
     pub(crate) fn pin_hold(
         &mut self,
-        held: Earmark,
+        held: CheckedHold,
         order: OrderId,
         mut season: Season,
         changes: &mut Vec<Change>,
@@ -66,8 +66,8 @@ impl Sale {
         self.move_deadline(held, PINNED_MS, changes)
     }
 
-    /// Begins a cancellation, if `CancelOrder` would take this event's part back. A part that the organiser has taken back
-    /// already is not in the way.
+    /// Begins a cancellation if `CancelOrder` would accept this event's part, or the organiser has already cancelled
+    /// it.
     pub(crate) fn pin_order(
         &mut self,
         order: OrderId,
@@ -87,24 +87,24 @@ impl Sale {
         season: &Season,
         now_ms: u64,
     ) -> Result<i64, Rejection> {
-        // The first event would refund the whole share, including what staff have kept of it.
+        // The first event would refund the whole share, including the money that staff retained.
         if self.has(Feature::Reversals) && season.share.is_some() && self.kept(order) > 0 {
             let refund = self.quote_take_back(order, &[]).unwrap_or(0).unsigned_abs();
             return Err(Rejection::RefundTooSmall { refund });
         }
         if season.standing == Standing::Sold && self.is_paid(order) {
-            let leaving = self.check_return(order, &[], season.terms.partner, now_ms)?;
-            if leaving.kept() > 0 {
+            let removal = self.check_return(order, &[], season.terms.partner, now_ms)?;
+            if removal.retained() > 0 {
                 return Err(Rejection::RefundTooSmall {
-                    refund: leaving.refund().unsigned_abs(),
+                    refund: removal.refund().unsigned_abs(),
                 });
             }
-            return Ok(leaving.refund());
+            return Ok(removal.refund());
         }
         Ok(0)
     }
 
-    /// Carries the decision out on a pinned part, and notes the result in `season`. Returns the seats sold or freed.
+    /// Commits or aborts a pinned part, and records the result in `season`. Returns the seats sold or released.
     pub(crate) fn settle_part(
         &mut self,
         (order, season): (OrderId, &mut Season),
@@ -120,12 +120,12 @@ impl Sale {
                 return Ok(SeatRuns::default());
             }
             season.standing = Standing::Cancelled;
-            let leaving = self.check_leaving(order, &[], Rest::AsItIs).ok();
-            // Only a payment that is gone cancels a part without a pin.
-            let is_asked = self.season(order).is_some_and(Season::is_pinned);
+            let removal = self.check_removal(order, &[], Repricing::Keep).ok();
+            // A part is cancelled without having been pinned only when the payment was lost.
+            let was_pinned = self.season(order).is_some_and(Season::is_pinned);
             let reason = if season.is_refunded() {
                 ReversalReason::Imposed
-            } else if is_asked && !self.is_charged_back(order, season) {
+            } else if was_pinned && !self.is_charged_back(order, season) {
                 ReversalReason::Requested
             } else {
                 ReversalReason::Dispute
@@ -133,15 +133,15 @@ impl Sale {
             if reason == ReversalReason::Dispute {
                 self.drop_refunds_on_hold(order, season);
             }
-            let freed = leaving.map(|leaving| self.refund(leaving.because(reason), changes));
+            let freed = removal.map(|removal| self.refund(removal.with_reason(reason), changes));
             if self.has(Feature::Reversals) && season.share.is_some() {
-                self.refund_kept(order, i64::MAX, reason);
+                self.refund_retained(order, i64::MAX, reason);
             }
             // The first event refunds all shares together with its decision.
-            season.share = season.share.map(|share| Share::whole(share.event, 0));
+            season.share = season.share.map(|share| Share::new(share.event, 0));
             return Ok(freed.unwrap_or_default());
         }
-        // The pin has kept both the hold and the order's id.
+        // These checks cannot fail, because the pin protected both the hold and the order ID.
         let terms = &season.terms;
         let held = self.seating.check_hold(terms.hold, terms.partner)?;
         if !is_agreed {
@@ -149,7 +149,7 @@ impl Sale {
             self.move_deadline(held, deadline_ms.max(soonest_ms), changes);
             return Ok(SeatRuns::default());
         }
-        let new = self.orders.check_unbilled(order)?;
+        let new = self.orders.check_unplaced(order)?;
         season.standing = Standing::Sold;
         let Some(share) = season.share else {
             let done = self.sell(held, (order, new), &terms.payment, changes);
@@ -164,7 +164,7 @@ impl Sale {
 
     pub(crate) fn move_deadline(
         &mut self,
-        held: Earmark,
+        held: CheckedHold,
         deadline_ms: u64,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {

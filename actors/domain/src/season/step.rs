@@ -1,6 +1,7 @@
-//! The next step that an event's leader takes for a season ticket: what it asks other events, and what it then records.
+//! Computes the next step of a season ticket's two-phase commit: the commands that an event's leader sends to other
+//! events, and the command that records their replies.
 //!
-//! A step follows from the state alone, so a new leader continues where the last one stopped.
+//! A step depends only on replicated state, so a new leader continues where the last one stopped.
 
 use super::{PURCHASE, Refusal, Season, Share, Stage};
 use crate::command::Service;
@@ -9,61 +10,63 @@ use crate::orders::Money;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
-/// A round is called off if an event has not answered so long after its beginning, in milliseconds.
+/// A round is aborted if an event has not replied within this time.
 pub const DECIDE_WITHIN_MS: u64 = 30_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SeasonStep {
     pub order: OrderId,
-    /// The event whose leader runs the errand, and which records its conclusion.
+    /// The event whose leader runs the step, and which records its result.
     pub home: SaleId,
+    /// The command to send to each event.
     pub asks: Vec<(SaleId, Service)>,
-    aim: Aim,
+    goal: Goal,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Aim {
-    /// The events vote on a round. From `due_ms` on silence counts as a refusal.
+enum Goal {
+    /// The events vote on a round. After `due_ms`, a missing reply counts as a refusal.
     Decide { round: u32, due_ms: u64 },
-    /// The events are told something, and this is recorded once all have followed.
+    /// This command is applied once all events have acknowledged.
     Record(Service),
 }
 
-/// An event's answer to an errand.
+/// An event's reply to a step's command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepReply {
     Done,
     Refused(Rejection),
-    /// The event is deleted for certain, so it has nothing pinned.
+    /// The event was definitely deleted, so it has nothing pinned.
     Gone,
-    /// The command may or may not have been carried out.
+    /// No reply arrived, so the command may or may not have been applied.
     Nothing,
 }
 
 impl SeasonStep {
-    /// Returns the command for `home`, from the answers to `asks` in their sequence. `None`: ask again.
-    pub fn conclude(&self, heard: &[StepReply], now_ms: u64) -> Option<Service> {
-        let answers = || {
-            let heard = heard
+    /// Returns the command for `home`, given the replies in the order of `asks`. Returns `None` if the step must be
+    /// retried.
+    pub fn conclude(&self, replies: &[StepReply], now_ms: u64) -> Option<Service> {
+        let by_event = || {
+            let replies = replies
                 .iter()
                 .copied()
                 .chain(core::iter::repeat(StepReply::Nothing));
-            self.asks.iter().map(|(event, _)| *event).zip(heard)
+            self.asks.iter().map(|(event, _)| *event).zip(replies)
         };
-        let (round, due_ms) = match &self.aim {
-            Aim::Decide { round, due_ms } => (*round, *due_ms),
-            Aim::Record(end) => {
-                let have_followed =
-                    answers().all(|(_, it)| matches!(it, StepReply::Done | StepReply::Gone));
-                return have_followed.then(|| end.clone());
+        let (round, due_ms) = match &self.goal {
+            Goal::Decide { round, due_ms } => (*round, *due_ms),
+            Goal::Record(command) => {
+                let all_acknowledged =
+                    by_event().all(|(_, it)| matches!(it, StepReply::Done | StepReply::Gone));
+                return all_acknowledged.then(|| command.clone());
             }
         };
-        let refused = answers().find_map(|(event, heard)| match heard {
-            StepReply::Refused(why) => Some((event, why)),
+        let refused = by_event().find_map(|(event, reply)| match reply {
+            StepReply::Refused(reason) => Some((event, reason)),
             StepReply::Gone => Some((event, Rejection::EventCancelled)),
             StepReply::Done | StepReply::Nothing => None,
         });
-        let silent = answers().find(|(_, heard)| *heard == StepReply::Nothing);
+        let silent = by_event().find(|(_, reply)| *reply == StepReply::Nothing);
         if refused.is_none() && silent.is_some() && now_ms < due_ms {
             return None;
         }
@@ -71,40 +74,40 @@ impl SeasonStep {
         Some(Service::DecideSeason {
             order: self.order,
             round,
-            refusal: refusal.map(|(event, why)| Refusal { event, why }),
+            refusal: refusal.map(|(event, reason)| Refusal { event, why: reason }),
         })
     }
 }
 
 impl Sale {
-    /// Returns whether this sale's leader has an errand to run.
+    /// Returns whether this sale's leader has a step to run.
     #[inline]
     pub fn has_seasons_due(&self) -> bool {
-        self.seasons.iter().any(|known| !known.led.is_empty())
+        self.seasons.iter().any(|it| !it.led.is_empty())
     }
 
-    /// Returns the orders of those errands, from behind `last` on and once round.
+    /// Returns the orders with a step to run, starting after `last` and wrapping around.
     pub fn seasons_due(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        (self.seasons.iter()).flat_map(move |known| known.led_after(last))
+        (self.seasons.iter()).flat_map(move |it| it.led_after(last))
     }
 
-    /// Returns the next step for a season ticket. A refund comes first, for it waits for no other event than the first.
+    /// Returns the next step for a season ticket. Refunds take priority, because they depend only on the first event.
     pub fn season_errand(&self, order: OrderId) -> Option<SeasonStep> {
-        let season = self.season(order).filter(|season| season.has_errand())?;
+        let season = self.season(order).filter(|season| season.has_step())?;
         let (home, round) = (season.terms.first, season.round);
         if let Some(Share { event, left, .. }) = season.unreported() {
             return Some(SeasonStep {
                 order,
                 home: event,
                 asks: vec![(home, Service::RefundShare { order, event, left })],
-                aim: Aim::Record(Service::NoteShare { order, left }),
+                goal: Goal::Record(Service::NoteShare { order, left }),
             });
         }
-        let aim = match season.stage {
+        let goal = match season.stage {
             Stage::Decided
                 if !season.is_refunded() || season.dispute.announced == season.dispute.status =>
             {
-                Aim::Record(Service::FinishSeason { order, round })
+                Goal::Record(Service::FinishSeason { order, round })
             }
             Stage::AtRest | Stage::Decided => {
                 let note = Service::NoteDispute {
@@ -112,32 +115,29 @@ impl Sale {
                     first: home,
                     status: season.dispute.status,
                 };
+                let requests = season.others.iter().map(|event| (*event, note.clone()));
                 return Some(SeasonStep {
                     order,
                     home,
-                    asks: season
-                        .others
-                        .iter()
-                        .map(|event| (*event, note.clone()))
-                        .collect(),
-                    aim: Aim::Record(note),
+                    asks: requests.collect(),
+                    goal: Goal::Record(note),
                 });
             }
             Stage::Pinned { since_ms, .. } => {
                 let due_ms = since_ms.saturating_add(DECIDE_WITHIN_MS);
-                Aim::Decide { round, due_ms }
+                Goal::Decide { round, due_ms }
             }
         };
-        let ask = |event: &SaleId| (*event, self.round_command(order, season, *event));
+        let request = |event: &SaleId| (*event, self.round_command(order, season, *event));
         Some(SeasonStep {
             order,
             home,
-            asks: season.others.iter().map(ask).collect(),
-            aim,
+            asks: season.others.iter().map(request).collect(),
+            goal,
         })
     }
 
-    /// Returns the command that takes another event through the present half of a round.
+    /// Returns the command for another event in the current phase of the round.
     fn round_command(&self, order: OrderId, season: &Season, event: SaleId) -> Service {
         let (terms, round) = (season.terms.clone(), season.round);
         if !season.is_pinned() {
@@ -149,21 +149,16 @@ impl Sale {
             };
         }
         let held = self.hold(terms.hold).filter(|_| round == PURCHASE);
-        let kept = season.kept.iter().find(|(known, _)| *known == event);
-        let paid = kept.zip(self.payment(order)).filter(|_| round == PURCHASE);
+        let share = season.kept.iter().find(|(it, _)| *it == event);
+        let paid = share.zip(self.payment(order)).filter(|_| round == PURCHASE);
         Service::PinSeason {
             order,
             round,
             terms,
             seats: held.map_or_else(Vec::new, |hold| hold.seats.as_slice().to_vec()),
             paid: paid.map(|(&(_, amount), payment)| {
-                (
-                    event,
-                    Money {
-                        amount,
-                        ..payment.money
-                    },
-                )
+                let money = payment.money;
+                (event, Money { amount, ..money })
             }),
         }
     }

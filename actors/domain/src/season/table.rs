@@ -1,7 +1,7 @@
-//! The season tickets that a sale has a part in, by order.
+//! Stores a sale's season-ticket records by order ID, and indexes those with a two-phase commit in progress.
 //!
-//! No record is ever removed: one that failed is what refuses a pin that comes late. So the sequence is the same on every
-//! replica and after a restore.
+//! Records are never removed, because the record of an aborted purchase is needed to reject a late `PinSeason`. Their
+//! order is therefore the same on every replica and after a restore.
 
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Unbounded};
@@ -16,9 +16,9 @@ use crate::sale::Sale;
 #[derive(Clone, Debug)]
 pub(crate) struct Seasons {
     rows: IdTable<Season>,
-    /// Derived: rounds under way that this sale decides, and shares that it has to report.
+    /// Index of the orders for which this sale coordinates a round or must report a refund.
     pub(super) led: BTreeSet<OrderId>,
-    /// Derived: rounds under way that another sale decides.
+    /// Index of the orders in a round that another sale coordinates.
     pub(super) followed: BTreeSet<OrderId>,
 }
 
@@ -35,19 +35,19 @@ impl Seasons {
         self.rows.slab()
     }
 
-    pub(super) fn is_at_rest(&self) -> bool {
+    pub(super) fn is_idle(&self) -> bool {
         self.led.is_empty() && self.followed.is_empty()
     }
 
-    /// Returns the orders that have an errand, from behind `last` on and once round.
+    /// Returns the orders in `led`, starting after `last` and wrapping around.
     pub(super) fn led_after(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        let behind = self.led.range((Excluded(last), Unbounded));
-        behind.chain(self.led.range(..=last)).copied()
+        let later = self.led.range((Excluded(last), Unbounded));
+        later.chain(self.led.range(..=last)).copied()
     }
 
     fn put(&mut self, order: OrderId, season: Season) {
         for (orders, is_listed) in [
-            (&mut self.led, season.has_errand()),
+            (&mut self.led, season.has_step()),
             (&mut self.followed, season.is_followed()),
         ] {
             if is_listed {
@@ -57,7 +57,7 @@ impl Seasons {
             }
         }
         match self.rows.get_mut(order.0) {
-            Some(known) => *known = season,
+            Some(it) => *it = season,
             None => self.rows.insert(order.0, season),
         }
     }
@@ -65,7 +65,7 @@ impl Seasons {
 
 impl Season {
     /// Returns whether this event's leader has something to send.
-    pub(super) fn has_errand(&self) -> bool {
+    pub(super) fn has_step(&self) -> bool {
         self.is_first() && !self.is_at_rest()
             || self.unreported().is_some()
             || self.dispute.announced < self.dispute.status
@@ -77,8 +77,8 @@ impl Season {
 }
 
 impl Sale {
-    pub(crate) fn check_room_for_season(&self) -> Result<(), Rejection> {
-        let rows = self.seasons.as_ref().map_or(0, |known| known.rows.len());
+    pub(crate) fn check_season_capacity(&self) -> Result<(), Rejection> {
+        let rows = self.seasons.as_ref().map_or(0, |it| it.rows.len());
         if rows >= ROWS_MAX {
             return Err(Rejection::TooMuchToKeep {
                 max: ROWS_MAX as u32,
@@ -93,12 +93,12 @@ impl Sale {
         self.seasons_or_new().put(order, season);
     }
 
-    /// Puts the sale behind the guard for as long as an import may have pinned holds.
+    /// Enables the season guard, which also protects an import's pinned holds, while an import is in progress.
     pub(crate) fn guard_import(&mut self) {
-        if self.desk().imports.current.is_some() {
+        if self.after_sale_header().imports.current.is_some() {
             self.seasons_or_new();
         } else {
-            self.seasons.take_if(|known| known.all().next().is_none());
+            self.seasons.take_if(|it| it.all().next().is_none());
         }
     }
 
@@ -112,9 +112,9 @@ impl Sale {
         })
     }
 
-    /// Notes that a trial has forgotten its orders. No round is under way.
+    /// Marks sold season tickets as cancelled after a test-mode reset. No round may be in progress.
     pub(crate) fn forget_season_orders(&mut self) {
-        let all = self.seasons.iter().flat_map(|known| known.all());
+        let all = self.seasons.iter().flat_map(|it| it.all());
         let sold = all.filter(|(_, season)| season.standing == Standing::Sold);
         let sold: Vec<_> = sold.map(|(id, season)| (id, season.clone())).collect();
         for (order, mut season) in sold {
@@ -122,16 +122,16 @@ impl Sale {
             if let Some(share) = &mut season.share {
                 share.left = 0;
             }
-            // The trial has refunded the whole payment, so the other events' parts end too.
+            // The reset refunded the whole payment, so the other events' parts must be cancelled too.
             if !season.kept.is_empty() {
-                season.take_kept();
+                season.take_shares();
                 (season.round, season.stage) = (season.round.saturating_add(1), Stage::Decided);
             }
             self.put_season(order, season);
         }
     }
 
-    /// Adds the records of a snapshot. Returns whether they fit the holds and orders that are there.
+    /// Loads the records from a snapshot. Returns whether they are consistent with the sale's holds and orders.
     pub(crate) fn restore_seasons(&mut self, rows: Vec<(OrderId, Season)>) -> bool {
         for (order, season) in rows {
             if self.season(order).is_some() {
@@ -140,8 +140,8 @@ impl Sale {
             self.seasons_or_new().put(order, season);
         }
         self.guard_import();
-        let mut is_sound = true;
-        self.check_seasons(&mut |_, holds, _| is_sound &= holds);
-        is_sound
+        let mut is_valid = true;
+        self.check_seasons(&mut |_, holds, _| is_valid &= holds);
+        is_valid
     }
 }

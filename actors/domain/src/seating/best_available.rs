@@ -1,39 +1,34 @@
-//! Best available: which `n` seats to offer a party.
+//! Best available: chooses the `n` seats to offer a party.
 //!
-//! **The objective**, one after the other:
-//! 1. all `n` seats adjacent, in one stretch (one row, no aisle, one category, one class) of the
-//!    choice;
-//! 2. the fewest new orphans. An orphan is a run of exactly one free seat between seats that are
-//!    not free (or the stretch's end); it is new if the placement makes it. So an orphan is left
-//!    only if every placement anywhere in the choice leaves one;
-//! 3. the least sum of weights. A seat's weight is its distance to the section's focal point, in
-//!    tenths of the plan's unit, rounded down and cut off at `DISTANCE_MAX`; a restricted view adds
-//!    `RESTRICTED_VIEW_PENALTY`, which outweighs every distance for parties of up to 15;
-//! 4. the least fragmentation: the fewest runs of free seats afterwards;
-//! 5. the lowest (category, section, seat), so that the answer is one.
+//! A *stretch* is a row segment with no aisle, one price category and one class (ordinary or accessible). A *window* is
+//! `n` adjacent available seats in one stretch. Among the stretches that match the request, windows are ranked by:
+//! 1. the fewest new *orphans*, which are single available seats with no available neighbour;
+//! 2. the lowest total weight. A seat's weight is its distance to the section's focal point, in tenths of the plan's
+//!    unit, rounded down and capped at `DISTANCE_MAX`. A restricted view adds `RESTRICTED_VIEW_PENALTY`, which
+//!    outweighs any distance for parties of up to 15;
+//! 3. the fewest runs of available seats left over;
+//! 4. the lowest (category, section, seat), which makes the result unique.
 //!
-//! Parties never sit across a border of category (one price) or of class. Ordinary requests take
-//! ordinary seats only; accessible ones take wheelchair and companion places, and the window holds
-//! at least one wheelchair place. If the party fits nowhere, see `companions`, `split` and `near`.
+//! Ordinary requests get only ordinary seats. Accessible requests get wheelchair and companion places, including at
+//! least one wheelchair place. If no window fits, see `companions`, `split` and `near`.
 //!
-//! **How.** For each party size up to `TREE_SIZE_MAX` that was ever asked for there is a tournament
-//! tree over all stretches; a leaf is the packed score of the stretch's best window, so a choice,
-//! which is a few ranges of stretches, is answered from its nodes. A stretch whose free seats
-//! change is marked; a tree refreshes its marked leaves when it is next asked. Larger parties scan
-//! the stretches whose longest free run suffices, known from a tree of its own.
+//! Each party size up to `TREE_SIZE_MAX` has a tournament tree over all stretches, built on first use. A leaf is the
+//! packed score of its stretch's best window, so a request is a few range-minimum queries. A stretch is marked dirty
+//! when its seats change, and each tree refreshes its dirty leaves before the next query. Larger parties scan the
+//! stretches whose longest available run is long enough, which a further tree tracks.
 //!
-//! The trees are caches: no part of the state, the digest or the export. They decide nothing about
-//! limits and change no seat. Called by `place_hold` and `hopeless`.
+//! The trees are caches, and are not part of the state, digest or snapshot. This module neither checks limits nor
+//! changes seats.
 
-mod choice;
 mod companions;
+mod filter;
 mod long;
 mod near;
 mod split;
 mod tree;
 mod window;
 
-pub(crate) use choice::Choice;
+pub(crate) use filter::SeatFilter;
 pub(crate) use split::SplitPlan;
 
 use crate::outcome::SeatRun;
@@ -52,11 +47,11 @@ const LONGEST: u16 = 0;
 #[derive(Clone, Debug)]
 pub(crate) struct Finder {
     trees: [Option<Box<Tree>>; TREES],
-    /// By stretch: the trees in which it waits to be refreshed, as bits.
-    waits: Vec<u16>,
-    /// By tree: the stretches that wait.
-    waiting: [Vec<u32>; TREES],
-    /// The trees that exist, as bits.
+    /// For each stretch, a bit for each tree in which its leaf is out of date.
+    dirty_bits: Vec<u16>,
+    /// For each tree, the stretches whose leaves are out of date.
+    dirty: [Vec<u32>; TREES],
+    /// A bit for each tree that has been built.
     built: u16,
     ranges: Vec<(u32, u32)>,
 }
@@ -65,8 +60,8 @@ impl Finder {
     pub(crate) fn new(stretches: usize) -> Finder {
         Finder {
             trees: [const { None }; TREES],
-            waits: vec![0; stretches],
-            waiting: [const { Vec::new() }; TREES],
+            dirty_bits: vec![0; stretches],
+            dirty: [const { Vec::new() }; TREES],
             built: 0,
             ranges: Vec::new(),
         }
@@ -75,72 +70,72 @@ impl Finder {
     /// See `Sale::warm`.
     #[inline]
     pub(crate) fn warm(&self) {
-        warm_first(&self.waits);
+        warm_first(&self.dirty_bits);
         warm_first(&self.ranges);
-        for waiting in &self.waiting {
-            warm_first(waiting);
+        for dirty in &self.dirty {
+            warm_first(dirty);
         }
         for tree in self.trees.iter().flatten() {
             tree.warm();
         }
     }
 
-    /// The free seats of the stretch changed.
+    /// Records that the stretch's available seats have changed.
     #[inline]
-    pub(crate) fn mark(&mut self, stretch: u32) {
-        let Some(waits) = self.waits.get_mut(stretch as usize) else {
+    pub(crate) fn mark_dirty(&mut self, stretch: u32) {
+        let Some(dirty_bits) = self.dirty_bits.get_mut(stretch as usize) else {
             return;
         };
-        let mut fresh = self.built & !*waits;
-        *waits |= fresh;
-        while fresh != 0 {
-            if let Some(waiting) = self.waiting.get_mut(fresh.trailing_zeros() as usize) {
-                waiting.push(stretch);
+        let mut newly_dirty = self.built & !*dirty_bits;
+        *dirty_bits |= newly_dirty;
+        while newly_dirty != 0 {
+            if let Some(dirty) = self.dirty.get_mut(newly_dirty.trailing_zeros() as usize) {
+                dirty.push(stretch);
             }
-            fresh &= fresh.wrapping_sub(1);
+            newly_dirty &= newly_dirty.wrapping_sub(1);
         }
     }
 
-    /// Touches what `mark` reads.
+    /// Prefetches what `mark_dirty` reads.
     #[inline]
     pub(crate) fn warm_stretch(&self, stretch: u32) {
-        core::hint::black_box(self.waits.get(stretch as usize).copied());
+        core::hint::black_box(self.dirty_bits.get(stretch as usize).copied());
     }
 
     /// Brings tree `size` up to date.
     fn refresh(&mut self, layout: &Layout, words: &[Word], size: u16) {
         let bit = 1_u16.wrapping_shl(u32::from(size));
-        let Some(place) = self.trees.get_mut(usize::from(size)) else {
+        let Some(slot) = self.trees.get_mut(usize::from(size)) else {
             return;
         };
-        let Some(waiting) = self.waiting.get_mut(usize::from(size)) else {
+        let Some(dirty) = self.dirty.get_mut(usize::from(size)) else {
             return;
         };
-        match place {
+        match slot {
             Some(tree) => {
-                for id in waiting.iter() {
-                    if let Some(waits) = self.waits.get_mut(*id as usize) {
-                        *waits &= !bit;
+                for id in dirty.iter() {
+                    if let Some(dirty_bits) = self.dirty_bits.get_mut(*id as usize) {
+                        *dirty_bits &= !bit;
                     }
                     let (key, start) = leaf(layout, words, *id, size);
                     tree.set(*id, key, start);
                 }
-                waiting.clear();
+                dirty.clear();
             }
             None => {
                 let leaves =
                     (0..layout.stretches.len() as u32).map(|id| leaf(layout, words, id, size));
-                *place = Some(Box::new(Tree::new(leaves)));
+                *slot = Some(Box::new(Tree::new(leaves)));
                 self.built |= bit;
             }
         }
     }
 }
 
-/// What a tree keeps of a stretch.
+/// Computes a stretch's leaf in tree `size`: its key, and the start of its best window.
 fn leaf(layout: &Layout, words: &[Word], id: u32, size: u16) -> (u64, u16) {
     let Some(stretch) = layout.stretches.get(id as usize) else {
-        return (tree::NOTHING, 0);
+        return (tree::NO_FIT, 0);
     };
     match size {
         LONGEST => (long::longest_key(layout, words, id, stretch), 0),
@@ -149,22 +144,18 @@ fn leaf(layout: &Layout, words: &[Word], id: u32, size: u16) -> (u64, u16) {
 }
 
 impl Seats {
-    /// The best place for `size` seats side by side in the choice.
+    /// Returns the best `size` adjacent seats that match `filter`.
     #[inline]
-    pub(crate) fn best(&mut self, choice: &Choice<'_>, size: u16) -> Option<SeatRun> {
+    pub(crate) fn best(&mut self, filter: &SeatFilter<'_>, size: u16) -> Option<SeatRun> {
         if size > TREE_SIZE_MAX {
-            return self.best_long(choice, size);
+            return self.best_long(filter, size);
         }
         self.finder.refresh(&self.layout, &self.words, size);
-        choice.ranges(&self.layout, &mut self.finder.ranges);
+        filter.ranges(&self.layout, &mut self.finder.ranges);
         let tree = self.finder.trees.get(usize::from(size))?.as_ref()?;
-        let key = self
-            .finder
-            .ranges
-            .iter()
-            .map(|range| tree.least(*range))
-            .min()?;
-        if key == tree::NOTHING {
+        let ranges = self.finder.ranges.iter();
+        let key = ranges.map(|range| tree.range_min(*range)).min()?;
+        if key == tree::NO_FIT {
             return None;
         }
         let id = tree::stretch_of(key);
@@ -172,9 +163,9 @@ impl Seats {
         Some(run_at(stretch, tree.start(id), size))
     }
 
-    fn best_long(&mut self, choice: &Choice<'_>, size: u16) -> Option<SeatRun> {
+    fn best_long(&mut self, filter: &SeatFilter<'_>, size: u16) -> Option<SeatRun> {
         self.finder.refresh(&self.layout, &self.words, LONGEST);
-        choice.ranges(&self.layout, &mut self.finder.ranges);
+        filter.ranges(&self.layout, &mut self.finder.ranges);
         let tree = self.finder.trees.get(usize::from(LONGEST))?.as_ref()?;
         let mut best: Option<(long::Score, u32, u16)> = None;
         for (first, end) in &self.finder.ranges {
@@ -196,36 +187,35 @@ impl Seats {
         Some(run_at(self.layout.stretches.get(id as usize)?, start, size))
     }
 
-    /// The longest run of free seats in the choice (for accessible ones: of those with a wheelchair
-    /// place).
-    pub(crate) fn longest(&mut self, choice: &Choice<'_>) -> u16 {
+    /// Returns the length of the longest available run that matches. Accessible runs must include a wheelchair place.
+    pub(crate) fn longest(&mut self, filter: &SeatFilter<'_>) -> u16 {
         self.finder.refresh(&self.layout, &self.words, LONGEST);
-        choice.ranges(&self.layout, &mut self.finder.ranges);
+        filter.ranges(&self.layout, &mut self.finder.ranges);
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST)) else {
             return 0;
         };
-        let key = self
-            .finder
-            .ranges
-            .iter()
-            .map(|range| tree.least(*range))
-            .min();
-        long::longest_of(key.unwrap_or(tree::NOTHING))
+        let ranges = self.finder.ranges.iter();
+        let key = ranges.map(|range| tree.range_min(*range)).min();
+        long::longest_of(key.unwrap_or(tree::NO_FIT))
     }
 
-    /// Compares every leaf that claims to be fresh with a new evaluation: (tree, stretch) of those
-    /// that differ.
+    /// Recomputes every leaf that is not marked dirty, and returns the (tree, stretch) of each mismatch.
     pub(crate) fn stale_leaves(&self) -> Vec<(usize, u32)> {
         let mut stale = Vec::new();
         for (size, tree) in (0_u16..).zip(&self.finder.trees) {
             let Some(tree) = tree else { continue };
             for id in 0..self.layout.stretches.len() as u32 {
-                let waits = self.finder.waits.get(id as usize).copied().unwrap_or(0);
-                if waits.wrapping_shr(u32::from(size)) & 1 != 0 {
+                let dirty_bits = self
+                    .finder
+                    .dirty_bits
+                    .get(id as usize)
+                    .copied()
+                    .unwrap_or(0);
+                if dirty_bits.wrapping_shr(u32::from(size)) & 1 != 0 {
                     continue;
                 }
                 let (key, start) = leaf(&self.layout, &self.words, id, size);
-                if tree.leaf(id) != key || (key != tree::NOTHING && tree.start(id) != start) {
+                if tree.leaf(id) != key || (key != tree::NO_FIT && tree.start(id) != start) {
                     stale.push((usize::from(size), id));
                 }
             }

@@ -1,4 +1,4 @@
-//! Seats that are off sale, and what they are kept for.
+//! Blocks and unblocks seats. A blocked seat is off sale, optionally for a named purpose such as "press".
 
 use crate::change::SeatState;
 use crate::ids::SeatRef;
@@ -8,24 +8,24 @@ use crate::seating::Seating;
 use crate::seating::purposes::Purpose;
 use crate::seating::runs::{check_distinct, push_seats, seats_of};
 
-/// Seats that a check found free or blocked, for the one change that may follow.
+/// Validated seats to pass to `block` or `unblock`.
 #[must_use]
-pub(crate) struct Found {
+pub(crate) struct CheckedSeats {
     seats: Vec<SeatRef>,
-    /// Those whose state changes.
+    /// The seats whose state will change.
     runs: Vec<SeatRun>,
 }
 
 impl Seating {
-    /// Finds seats that are free. All of them or none.
-    pub(crate) fn check_free(&self, seats: &[SeatRef]) -> Result<Found, Rejection> {
+    /// Checks that all the seats are available.
+    pub(crate) fn check_free(&self, seats: &[SeatRef]) -> Result<CheckedSeats, Rejection> {
         self.check_state(seats, SeatState::Free, |seat| Rejection::SeatNotFree {
             seat,
         })
     }
 
-    /// Finds seats that are blocked. All of them or none.
-    pub(crate) fn check_blocked(&self, seats: &[SeatRef]) -> Result<Found, Rejection> {
+    /// Checks that all the seats are blocked.
+    pub(crate) fn check_blocked(&self, seats: &[SeatRef]) -> Result<CheckedSeats, Rejection> {
         self.check_state(seats, SeatState::Blocked, |seat| {
             Rejection::SeatNotBlocked { seat }
         })
@@ -35,26 +35,26 @@ impl Seating {
         &self,
         seats: &[SeatRef],
         state: SeatState,
-        otherwise: impl Fn(SeatRef) -> Rejection,
-    ) -> Result<Found, Rejection> {
-        let sorted = self.check_named(seats)?;
+        reject: impl Fn(SeatRef) -> Rejection,
+    ) -> Result<CheckedSeats, Rejection> {
+        let sorted = self.sort_and_check(seats)?;
         if let Some(other) = seats
             .iter()
             .find(|seat| self.seats.state(**seat) != Some(state))
         {
-            return Err(otherwise(*other));
+            return Err(reject(*other));
         }
         let mut runs = Vec::new();
         push_seats(&sorted, &mut runs);
-        Ok(Found {
+        Ok(CheckedSeats {
             seats: sorted,
             runs,
         })
     }
 
-    /// Finds seats that nobody has: free ones, and those that are blocked already. All of them or none.
-    pub(crate) fn check_unowned(&self, seats: &[SeatRef]) -> Result<Found, Rejection> {
-        let sorted = self.check_named(seats)?;
+    /// Checks that all the seats are available or already blocked.
+    pub(crate) fn check_unowned(&self, seats: &[SeatRef]) -> Result<CheckedSeats, Rejection> {
+        let sorted = self.sort_and_check(seats)?;
         let mut free = Vec::new();
         for seat in &sorted {
             match self.seats.state(*seat) {
@@ -65,14 +65,14 @@ impl Seating {
         }
         let mut runs = Vec::new();
         push_seats(&free, &mut runs);
-        Ok(Found {
+        Ok(CheckedSeats {
             seats: sorted,
             runs,
         })
     }
 
     /// Returns the seats sorted, if they exist and each is named once.
-    fn check_named(&self, seats: &[SeatRef]) -> Result<Vec<SeatRef>, Rejection> {
+    fn sort_and_check(&self, seats: &[SeatRef]) -> Result<Vec<SeatRef>, Rejection> {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
         }
@@ -85,10 +85,10 @@ impl Seating {
         Ok(sorted)
     }
 
-    /// Finds the seats that are kept for a purpose; none are as good as any.
-    pub(crate) fn kept_for(&self, purpose: &str) -> Found {
+    /// Returns the seats that are blocked for a purpose, which may be none.
+    pub(crate) fn blocked_for(&self, purpose: &str) -> CheckedSeats {
         let runs = self.purposes.seats(purpose);
-        Found {
+        CheckedSeats {
             seats: seats_of(runs).collect(),
             runs: self.without_lent(runs),
         }
@@ -100,22 +100,22 @@ impl Seating {
     }
 
     /// Takes seats off sale, for a purpose if there is one. Returns those that were on sale.
-    pub(crate) fn block(&mut self, found: Found, purpose: Option<&str>) -> Vec<SeatRun> {
-        self.shift_all(&found.runs, SeatState::Free, SeatState::Blocked);
+    pub(crate) fn block(&mut self, checked: CheckedSeats, purpose: Option<&str>) -> Vec<SeatRun> {
+        self.shift_all(&checked.runs, SeatState::Free, SeatState::Blocked);
         self.lent
-            .retain(|seat| found.seats.binary_search(seat).is_err());
+            .retain(|seat| checked.seats.binary_search(seat).is_err());
         if let Some(purpose) = purpose {
-            self.purposes.put(purpose, &found.seats);
+            self.purposes.put(purpose, &checked.seats);
         }
-        found.runs
+        checked.runs
     }
 
     /// Puts blocked seats on sale again, and returns them.
-    pub(crate) fn unblock(&mut self, found: Found) -> Vec<SeatRun> {
-        self.shift_all(&found.runs, SeatState::Blocked, SeatState::Free);
+    pub(crate) fn unblock(&mut self, checked: CheckedSeats) -> Vec<SeatRun> {
+        self.shift_all(&checked.runs, SeatState::Blocked, SeatState::Free);
         self.lent
-            .retain(|seat| found.seats.binary_search(seat).is_err());
-        self.purposes.forget(&found.seats);
-        found.runs
+            .retain(|seat| checked.seats.binary_search(seat).is_err());
+        self.purposes.forget(&checked.seats);
+        checked.runs
     }
 }

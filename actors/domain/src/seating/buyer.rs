@@ -1,54 +1,54 @@
-//! Which keys of buyers are one person's: limits and discounts go by persons. Counts nothing itself.
+//! Maps a partner's buyer key to a person, for purchase limits and per-buyer discounts.
 
 use crate::digest::mix;
 use crate::ids::{BuyerId, HoldId, PartnerId};
 use crate::seating::{Seating, SoldNumber};
 
-/// The owner of a buyer's key.
+/// The namespace in which buyer keys identify people.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Whose {
-    /// Before log level 2: everybody's, and no key is a key.
-    First,
-    All,
+pub(super) enum KeyScope {
+    /// Before log level 2: keys are shared between partners, and even the empty key counts as a person.
+    Legacy,
+    Shared,
     Partner {
         seed: u64,
     },
 }
 
-/// A buyer as a partner calls them.
+/// A buyer, identified by a partner's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Buyer {
-    whose: Whose,
+    scope: KeyScope,
     partner: PartnerId,
     key: BuyerId,
 }
 
 impl Buyer {
-    /// The id under which the person is counted; `None`: nobody in particular.
+    /// Returns the ID under which the person is counted, or `None` for an anonymous buyer.
     #[inline]
     pub(crate) fn person(self) -> Option<u128> {
-        self.whose.person(self.partner, self.key)
+        self.scope.person(self.partner, self.key)
     }
 
-    /// The same buyer while partners do not share their buyers' keys.
-    pub(crate) fn of_partner(self) -> Buyer {
+    /// Returns the same buyer as if partners did not share keys.
+    pub(crate) fn partner_scoped(self) -> Buyer {
         Buyer {
-            whose: Whose::Partner { seed: 1 },
+            scope: KeyScope::Partner { seed: 1 },
             ..self
         }
     }
 }
 
-impl Whose {
+impl KeyScope {
     /// See `Buyer::person`.
     #[inline]
     pub(super) fn person(self, partner: PartnerId, buyer: BuyerId) -> Option<u128> {
         match self {
-            Whose::First => Some(buyer.0),
+            KeyScope::Legacy => Some(buyer.0),
             _ if buyer.0 == 0 => None,
-            Whose::All => Some(buyer.0),
-            // Nobody outside knows the seed, so no key can be chosen that meets another partner's.
-            Whose::Partner { seed } => {
+            KeyScope::Shared => Some(buyer.0),
+            // The seed is secret, so a partner cannot choose a key that collides with another partner's.
+            KeyScope::Partner { seed } => {
                 let partner = u64::from(partner.0);
                 let (high, low) = (mix(seed, partner), mix(!seed, partner));
                 Some(buyer.0 ^ (u128::from(high) << 64 | u128::from(low)))
@@ -61,7 +61,7 @@ impl Seating {
     #[inline]
     pub(crate) fn buyer(&self, partner: PartnerId, key: BuyerId) -> Buyer {
         Buyer {
-            whose: self.usage.whose(),
+            scope: self.usage.scope(),
             partner,
             key,
         }

@@ -1,46 +1,46 @@
-//! Takes a hold out of the seating within one command, so that its seats can be picked again.
+//! Temporarily detaches a hold while a command changes it, so that its seats can be picked again.
 
 use super::runs::{push_seats, seats_of};
-use super::{KeptHold, Picked, Seating};
+use super::{HoldEntry, Picked, Seating};
 use crate::change::SeatState;
 use crate::hold::Hold;
 use crate::ids::{HoldId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 
-/// A hold of which only the deadline is left in the seating. The same command has to put it back.
+/// A hold that was removed from everything but the deadline queue. The same command must reattach it.
 #[must_use]
-pub(crate) struct Lifted(KeptHold);
+pub(crate) struct DetachedHold(HoldEntry);
 
 impl Seating {
-    pub(crate) fn lift(&mut self, id: HoldId) -> Result<Lifted, Rejection> {
-        let kept = self.holds.remove(id.0).ok_or(Rejection::UnknownHold)?;
-        let (hold, weight) = (&kept.hold, self.weigh(&kept.hold.seats));
+    pub(crate) fn detach(&mut self, id: HoldId) -> Result<DetachedHold, Rejection> {
+        let entry = self.holds.remove(id.0).ok_or(Rejection::UnknownHold)?;
+        let (hold, weight) = (&entry.hold, self.weigh(&entry.hold.seats));
         self.shift_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
         self.usage
-            .give_back(hold.partner, hold.buyer, hold.channel, weight);
-        Ok(Lifted(kept))
+            .subtract(hold.partner, hold.buyer, hold.channel, weight);
+        Ok(DetachedHold(entry))
     }
 
-    /// Restores the hold with the picked seats, or else with its own. Returns those that it has now.
-    pub(crate) fn put_back(
+    /// Restores the hold with the picked seats, or with its original ones. Returns its seats.
+    pub(crate) fn reattach(
         &mut self,
-        Lifted(mut kept): Lifted,
+        DetachedHold(mut entry): DetachedHold,
         picked: Option<Picked>,
     ) -> SeatRuns {
-        let hold = &mut kept.hold;
+        let hold = &mut entry.hold;
         match picked {
             Some(picked) => hold.seats = self.take_picked(picked),
             None => self.shift_all(hold.seats.as_slice(), SeatState::Free, SeatState::Held),
         }
         let (id, seats, weight) = (hold.id, hold.seats.clone(), self.weigh(&hold.seats));
         self.usage
-            .take(hold.partner, hold.buyer, hold.channel, weight);
-        self.holds.insert(id.0, kept);
+            .add(hold.partner, hold.buyer, hold.channel, weight);
+        self.holds.insert(id.0, entry);
         seats
     }
 
-    /// Returns the places of one hold that another lacks.
+    /// Returns the `places` that are not in `others`.
     pub(crate) fn difference(&self, places: &SeatRuns, others: &SeatRuns) -> Vec<SeatRun> {
         let others: Vec<SeatRef> = seats_of(others.as_slice()).collect();
         let own = seats_of(places.as_slice()).filter(|seat| others.binary_search(seat).is_err());

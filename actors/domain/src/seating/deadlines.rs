@@ -1,33 +1,32 @@
-//! When holds end: the sequence in which they expire.
+//! A priority queue of hold deadlines, ordered by (deadline, hold ID).
 //!
-//! By (deadline, hold), whatever the sequence they were placed in. Most holds live equally long, so
-//! most deadlines come in ascending: those wait in a line, where a hold that ends before its time
-//! leaves a gap. Unusual ones go to a sorted set, because one long hold at the end of the line would
-//! keep the usual ones out of it. Measured: the line saves
-//! some 40 ns of a hold and its confirmation against the set alone. Called by the sale.
+//! Most holds have the same lifetime, so their deadlines arrive in ascending order and go into a FIFO queue. A hold
+//! that ends early leaves a gap there. Other deadlines go into a sorted set, because one late deadline at the back of
+//! the queue would keep all the usual ones out. Compared with the set alone, the queue saves about 40 ns per confirmed
+//! hold.
 
 use core::hint::black_box;
 use std::collections::{BTreeSet, VecDeque};
 
 use crate::ids::HoldId;
-use crate::warm::Lines;
+use crate::warm::CacheLines;
 
-/// Gaps that are tolerated beside as many holds; more are closed.
+/// The queue is compacted when gaps outnumber holds by more than this.
 const GAPS_MIN: usize = 1_024;
 
-/// Where a deadline waits; the sale keeps it beside the hold and gives it back to end it.
+/// The location of a deadline, which is stored with the hold and passed to `remove`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
-    /// Its number in the line.
-    Line(u64),
+pub(crate) enum DeadlineSlot {
+    /// Its sequence number in the queue.
+    Queue(u64),
     Set,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Deadlines {
     /// Ascending by deadline; `None` is a gap. The first is never a gap.
-    line: VecDeque<(u64, Option<HoldId>)>,
-    /// The number of the first in the line.
+    queue: VecDeque<(u64, Option<HoldId>)>,
+    /// The sequence number of the queue's first entry.
     first: u64,
     gaps: usize,
     set: BTreeSet<(u64, HoldId)>,
@@ -37,103 +36,103 @@ impl Deadlines {
     /// See `Sale::warm`.
     #[inline]
     pub(crate) fn warm(&self) {
-        black_box(self.line.front().copied());
-        black_box(self.line.back().copied());
+        black_box(self.queue.front().copied());
+        black_box(self.queue.back().copied());
     }
 
-    /// Touches what `remove` changes.
+    /// Prefetches the entry that `remove` changes.
     #[inline]
-    pub(crate) fn warm_place<'a>(&'a self, place: Place, lines: &mut Lines<'a>) {
-        if let Place::Line(number) = place
-            && let Some((deadline_ms, _)) = self.line.get(number.wrapping_sub(self.first) as usize)
+    pub(crate) fn warm_slot<'a>(&'a self, slot: DeadlineSlot, lines: &mut CacheLines<'a>) {
+        if let DeadlineSlot::Queue(number) = slot
+            && let Some((deadline_ms, _)) = self.queue.get(number.wrapping_sub(self.first) as usize)
         {
             lines.add(deadline_ms);
         }
     }
 
-    /// `is_usual` is a hint: the hold lives as long as most.
+    /// `is_usual` hints that the hold has the default lifetime.
     #[inline]
-    pub(crate) fn insert(&mut self, deadline_ms: u64, hold: HoldId, is_usual: bool) -> Place {
+    pub(crate) fn insert(
+        &mut self,
+        deadline_ms: u64,
+        hold: HoldId,
+        is_usual: bool,
+    ) -> DeadlineSlot {
         if !is_usual
             || self
-                .line
+                .queue
                 .back()
                 .is_some_and(|(last_ms, _)| *last_ms > deadline_ms)
         {
             self.set.insert((deadline_ms, hold));
-            return Place::Set;
+            return DeadlineSlot::Set;
         }
-        let number = self.first.wrapping_add(self.line.len() as u64);
-        self.line.push_back((deadline_ms, Some(hold)));
-        Place::Line(number)
+        let number = self.first.wrapping_add(self.queue.len() as u64);
+        self.queue.push_back((deadline_ms, Some(hold)));
+        DeadlineSlot::Queue(number)
     }
 
     #[inline]
-    pub(crate) fn remove(&mut self, deadline_ms: u64, hold: HoldId, place: Place) {
-        let Place::Line(number) = place else {
+    pub(crate) fn remove(&mut self, deadline_ms: u64, hold: HoldId, slot: DeadlineSlot) {
+        let DeadlineSlot::Queue(number) = slot else {
             self.set.remove(&(deadline_ms, hold));
             return;
         };
         let at = number.wrapping_sub(self.first) as usize;
-        if let Some((_, waiting)) = self.line.get_mut(at)
-            && waiting.take().is_some()
+        if let Some((_, entry)) = self.queue.get_mut(at)
+            && entry.take().is_some()
         {
             self.gaps = self.gaps.saturating_add(1);
         }
-        self.drop_gaps();
+        self.drop_leading_gaps();
     }
 
-    /// The first of the line is a hold again.
-    fn drop_gaps(&mut self) {
-        while let Some((_, None)) = self.line.front() {
-            self.line.pop_front();
+    fn drop_leading_gaps(&mut self) {
+        while let Some((_, None)) = self.queue.front() {
+            self.queue.pop_front();
             self.first = self.first.wrapping_add(1);
             self.gaps = self.gaps.saturating_sub(1);
         }
     }
 
-    /// Whether there are so many gaps that the line should be renumbered.
+    /// Returns whether the queue should be compacted.
     #[inline]
     pub(crate) fn is_sparse(&self) -> bool {
-        self.gaps
-            > self
-                .line
-                .len()
-                .saturating_sub(self.gaps)
-                .saturating_add(GAPS_MIN)
+        let holds = self.queue.len().saturating_sub(self.gaps);
+        self.gaps > holds.saturating_add(GAPS_MIN)
     }
 
-    /// Closes all gaps; tells the new place of every hold in the line.
-    pub(crate) fn close_gaps(&mut self, mut moved: impl FnMut(HoldId, Place)) {
-        self.line.retain(|(_, waiting)| waiting.is_some());
+    /// Removes all gaps, and calls `on_move` with the new slot of each queued hold.
+    pub(crate) fn compact(&mut self, mut on_move: impl FnMut(HoldId, DeadlineSlot)) {
+        self.queue.retain(|(_, entry)| entry.is_some());
         self.gaps = 0;
-        for (number, (_, waiting)) in (self.first..).zip(&self.line) {
-            if let Some(hold) = waiting {
-                moved(*hold, Place::Line(number));
+        for (number, (_, entry)) in (self.first..).zip(&self.queue) {
+            if let Some(hold) = entry {
+                on_move(*hold, DeadlineSlot::Queue(number));
             }
         }
     }
 
     #[inline]
     pub(crate) fn next_ms(&self) -> Option<u64> {
-        let of_line = self.line.front().map(|(deadline_ms, _)| *deadline_ms);
-        let of_set = self.set.first().map(|(deadline_ms, _)| *deadline_ms);
-        match (of_line, of_set) {
-            (Some(line_ms), Some(set_ms)) => Some(line_ms.min(set_ms)),
-            (line_ms, set_ms) => line_ms.or(set_ms),
+        let queue_ms = self.queue.front().map(|(deadline_ms, _)| *deadline_ms);
+        let set_ms = self.set.first().map(|(deadline_ms, _)| *deadline_ms);
+        match (queue_ms, set_ms) {
+            (Some(queue_ms), Some(set_ms)) => Some(queue_ms.min(set_ms)),
+            (queue_ms, set_ms) => queue_ms.or(set_ms),
         }
     }
 
-    /// Takes all holds that are due at `now_ms`, in sequence.
+    /// Removes and returns the holds that are due at `now_ms`, in expiry order.
     pub(crate) fn take_due(&mut self, now_ms: u64) -> Vec<(u64, HoldId)> {
         let mut due = Vec::new();
-        while let Some((deadline_ms, Some(hold))) = self.line.front().copied()
+        while let Some((deadline_ms, Some(hold))) = self.queue.front().copied()
             && deadline_ms <= now_ms
         {
             due.push((deadline_ms, hold));
-            self.line.pop_front();
+            self.queue.pop_front();
             self.first = self.first.wrapping_add(1);
-            self.drop_gaps();
+            self.drop_leading_gaps();
         }
         while let Some((deadline_ms, hold)) = self.set.first().copied()
             && deadline_ms <= now_ms
@@ -145,13 +144,13 @@ impl Deadlines {
         due
     }
 
-    /// In the sequence of expiry.
-    pub(crate) fn sequence(&self) -> Vec<(u64, HoldId)> {
-        let in_line = self
-            .line
+    /// Returns all deadlines in expiry order.
+    pub(crate) fn sorted(&self) -> Vec<(u64, HoldId)> {
+        let queued = self
+            .queue
             .iter()
-            .filter_map(|(deadline_ms, hold)| Some((*deadline_ms, (*hold)?)));
-        let mut all: Vec<(u64, HoldId)> = in_line.chain(self.set.iter().copied()).collect();
+            .filter_map(|&(ms, hold)| Some((ms, hold?)));
+        let mut all: Vec<(u64, HoldId)> = queued.chain(self.set.iter().copied()).collect();
         all.sort_unstable();
         all
     }
@@ -162,17 +161,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn holds_come_out_by_deadline_and_id_whatever_way_they_went_in() {
+    fn holds_expire_by_deadline_then_id() {
         let mut deadlines = Deadlines::default();
         for (deadline_ms, id) in [(5, 9), (5, 3), (8, 1), (2, 7), (8, 0)] {
             deadlines.insert(deadline_ms, HoldId(id), id != 3);
         }
         assert_eq!(deadlines.next_ms(), Some(2));
-        let due: Vec<u128> = deadlines
-            .take_due(8)
-            .iter()
-            .map(|(_, hold)| hold.0)
-            .collect();
+        let due = Vec::from_iter(deadlines.take_due(8).iter().map(|(_, hold)| hold.0));
         assert_eq!(due, [7, 3, 9, 0, 1]);
         assert_eq!(deadlines.next_ms(), None);
     }
@@ -181,25 +176,25 @@ mod tests {
     fn gaps_behind_an_old_hold_are_closed() {
         let mut deadlines = Deadlines::default();
         deadlines.insert(1, HoldId(0), true);
-        let mut last = (HoldId(0), Place::Set);
+        let mut last = (HoldId(0), DeadlineSlot::Set);
         for id in 1..10_000_u128 {
-            let place = deadlines.insert(1, HoldId(id), true);
+            let slot = deadlines.insert(1, HoldId(id), true);
             if id % 2 == 0 {
-                last = (HoldId(id), place);
+                last = (HoldId(id), slot);
                 continue;
             }
-            deadlines.remove(1, HoldId(id), place);
+            deadlines.remove(1, HoldId(id), slot);
             if deadlines.is_sparse() {
-                deadlines.close_gaps(|hold, place| {
+                deadlines.compact(|hold, slot| {
                     if last.0 == hold {
-                        last.1 = place;
+                        last.1 = slot;
                     }
                 });
             }
         }
-        assert!(deadlines.line.len() < 12_000, "{}", deadlines.line.len());
-        assert_eq!(deadlines.sequence().len(), 5_000);
+        assert!(deadlines.queue.len() < 12_000, "{}", deadlines.queue.len());
+        assert_eq!(deadlines.sorted().len(), 5_000);
         deadlines.remove(1, last.0, last.1);
-        assert_eq!(deadlines.sequence().len(), 4_999);
+        assert_eq!(deadlines.sorted().len(), 4_999);
     }
 }

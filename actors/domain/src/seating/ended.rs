@@ -1,10 +1,11 @@
-//! How holds that are gone ended, so that a late caller is told more than "unknown".
+//! Remembers how recent holds ended, so that a late caller gets a more useful rejection than `UnknownHold`.
 //!
-//! Two rings of the last 1,024 each: confirmed holds, and released or expired ones; apart, so that
-//! a rush of purchases does not push out the expired holds that callers ask about. Older ones are
-//! unknown. The rings are read only when a hold is not found, by scanning. A hold id may be used
-//! again once its hold has ended: the idempotency key, not this ring, guards against repetition.
-//! From log level 3 on the latest ending of an id counts; before, any release or expiry hid a confirmation.
+//! One ring buffer has the last 1,024 confirmed holds, and another the released or expired ones. They are separate so
+//! that a burst of purchases does not evict the expired holds that callers ask about. They are scanned only when a hold
+//! is not found.
+//!
+//! A hold ID may be reused after its hold ends; idempotency keys guard against duplicates. From log level 3 on, an ID's
+//! latest ending counts. Before that, any release or expiry hides a confirmation.
 
 use core::hint::black_box;
 use std::collections::VecDeque;
@@ -36,14 +37,14 @@ struct Entry {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Ended {
+pub(crate) struct EndedHolds {
     confirmed: VecDeque<Entry>,
-    given_back: VecDeque<Entry>,
+    unpaid: VecDeque<Entry>,
     serial: u64,
     pub(super) is_ordered: bool,
 }
 
-impl Ended {
+impl EndedHolds {
     /// See `Sale::warm`.
     #[inline]
     pub(crate) fn warm(&self) {
@@ -53,7 +54,7 @@ impl Ended {
     pub(crate) fn record(&mut self, hold: HoldId, ending: Ending) {
         let ring = match ending {
             Ending::Confirmed => &mut self.confirmed,
-            Ending::Released | Ending::Expired => &mut self.given_back,
+            Ending::Released | Ending::Expired => &mut self.unpaid,
         };
         if ring.len() >= ENDED_MAX {
             ring.pop_front();
@@ -66,12 +67,12 @@ impl Ended {
         });
     }
 
-    /// The hold lives again.
+    /// Forgets that a hold was released or expired, because it is active again.
     pub(crate) fn forget(&mut self, hold: HoldId) {
-        self.given_back.retain(|ended| ended.hold != hold);
+        self.unpaid.retain(|ended| ended.hold != hold);
     }
 
-    /// Why this hold is not there.
+    /// Returns the rejection for a hold that no longer exists.
     pub(crate) fn explain(&self, hold: HoldId) -> Rejection {
         let endings = self.entries().filter(|entry| entry.hold == hold);
         match endings
@@ -85,7 +86,7 @@ impl Ended {
         }
     }
 
-    /// Oldest first. Of those that ended before log level 3, the confirmed ones come first.
+    /// Returns the endings, oldest first. Among those from before log level 3, confirmations come first.
     pub(crate) fn iter(&self) -> impl Iterator<Item = EndedHold> {
         let mut entries: Vec<&Entry> = self.entries().collect();
         entries.sort_by_key(|entry| entry.serial);
@@ -95,6 +96,6 @@ impl Ended {
     }
 
     fn entries(&self) -> impl Iterator<Item = &Entry> {
-        self.confirmed.iter().chain(&self.given_back)
+        self.confirmed.iter().chain(&self.unpaid)
     }
 }

@@ -1,4 +1,5 @@
-//! Holds: seats set aside until a deadline, made longer or smaller, and ended.
+//! The life cycle of holds, which reserve seats until a deadline: placing, extending, shrinking, releasing and
+//! expiring.
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
@@ -7,35 +8,34 @@ use crate::ids::{HoldId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 use crate::seating::Seating;
-use crate::seating::deadlines::Place;
+use crate::seating::deadlines::DeadlineSlot;
 use crate::seating::ended::Ending;
 use crate::seating::pick::Picked;
-use crate::warm::Lines;
+use crate::warm::CacheLines;
 
-/// Holds that are looked at before the first of them ends: their reads overlap.
-const AHEAD: usize = 16;
+/// The number of expiring holds to prefetch at once, so that their cache misses overlap.
+const PREFETCH_CHUNK: usize = 16;
 
-/// A hold as the floor keeps it.
 #[derive(Clone, Debug)]
-pub(crate) struct KeptHold {
+pub(crate) struct HoldEntry {
     pub(super) hold: Hold,
-    /// The place of its deadline.
-    pub(super) place: Place,
+    /// The location of the hold's deadline in `Deadlines`.
+    pub(super) slot: DeadlineSlot,
 }
 
-/// A hold that a check has found, for the one change that may follow.
+/// A hold that `check_hold` has validated. The change that follows consumes it.
 #[must_use]
-pub(crate) struct Earmark {
+pub(crate) struct CheckedHold {
     hold: Hold,
 }
 
-impl Earmark {
+impl CheckedHold {
     pub(crate) fn hold(&self) -> &Hold {
         &self.hold
     }
 
     /// Lets another partner sell a hold that has no buyer, and so counts towards nobody's limit.
-    pub(crate) fn sold_by(mut self, partner: PartnerId) -> Earmark {
+    pub(crate) fn sold_by(mut self, partner: PartnerId) -> CheckedHold {
         self.hold.partner = partner;
         self
     }
@@ -43,15 +43,15 @@ impl Earmark {
 
 /// The two parts of a hold that loses some of its seats.
 #[must_use]
-pub(crate) struct Parted {
+pub(crate) struct PartialRelease {
     freed: SeatRuns,
-    kept: SeatRuns,
+    remaining: SeatRuns,
 }
 
-impl Parted {
+impl PartialRelease {
     /// Returns whether nothing of the hold would be left.
     pub(crate) fn is_all(&self) -> bool {
-        self.kept.as_slice().is_empty()
+        self.remaining.as_slice().is_empty()
     }
 
     pub(crate) fn freed(&self) -> &SeatRuns {
@@ -61,28 +61,28 @@ impl Parted {
 
 impl Seating {
     pub(crate) fn hold(&self, id: HoldId) -> Option<&Hold> {
-        self.holds.get(id.0).map(|kept| &kept.hold)
+        self.holds.get(id.0).map(|entry| &entry.hold)
     }
 
     pub(crate) fn holds_len(&self) -> usize {
         self.holds.len()
     }
 
-    /// In the sequence in which they expire: by (deadline, id).
+    /// Returns the holds in expiry order: by deadline, then by ID.
     pub(crate) fn holds(&self) -> impl Iterator<Item = &Hold> {
-        let sequence = self.deadlines.sequence().into_iter();
-        sequence.filter_map(|(_, id)| self.hold(id))
+        let deadlines = self.deadlines.sorted().into_iter();
+        deadlines.filter_map(|(_, id)| self.hold(id))
     }
 
     /// Returns the selected holds, sorted by ID.
-    pub(crate) fn holds_where(&self, selects: impl Fn(&Hold) -> bool) -> Vec<&Hold> {
-        let all = self.holds.iter().map(|kept| &kept.hold);
-        let mut selected = Vec::from_iter(all.filter(|hold| selects(hold)));
+    pub(crate) fn holds_where(&self, filter: impl Fn(&Hold) -> bool) -> Vec<&Hold> {
+        let all = self.holds.iter().map(|entry| &entry.hold);
+        let mut selected = Vec::from_iter(all.filter(|hold| filter(hold)));
         selected.sort_unstable_by_key(|hold| hold.id);
         selected
     }
 
-    /// Returns whether a hold lives longer than its channel can ask for.
+    /// Returns whether a hold's lifetime exceeds the maximum that its channel can request.
     pub(crate) fn is_overlong(&self, hold: &Hold) -> bool {
         let (_, life_max_ms) = self.hold_times(hold.channel);
         // The rules may have been tightened since it was placed.
@@ -90,43 +90,46 @@ impl Seating {
         hold.deadline_ms.saturating_sub(hold.placed_at_ms) > u64::from(life_max_ms)
     }
 
-    /// Returns when the next hold expires, log time in Unix milliseconds.
+    /// Returns the log time at which the next hold expires.
     #[inline]
     pub(crate) fn next_deadline_ms(&self) -> Option<u64> {
         self.deadlines.next_ms()
     }
 
-    /// Returns why a hold that is not there is not.
-    pub(crate) fn why_gone(&self, id: HoldId) -> Rejection {
+    pub(crate) fn missing_hold_error(&self, id: HoldId) -> Rejection {
         self.ended.explain(id)
     }
 
-    /// Forgets how a hold ended whose seats are held again.
+    /// Forgets that a hold ended, because its seats are held again.
     pub(crate) fn forget_ending(&mut self, id: HoldId) {
         self.ended.forget(id);
     }
 
     /// Finds the partner's hold.
-    pub(crate) fn check_hold(&self, id: HoldId, partner: PartnerId) -> Result<Earmark, Rejection> {
+    pub(crate) fn check_hold(
+        &self,
+        id: HoldId,
+        partner: PartnerId,
+    ) -> Result<CheckedHold, Rejection> {
         match self.hold(id) {
-            None => Err(self.why_gone(id)),
+            None => Err(self.missing_hold_error(id)),
             Some(hold) if hold.partner != partner && !planted(Bug::HoldOfAnybody) => {
                 Err(Rejection::HoldOfAnotherPartner)
             }
-            Some(hold) => Ok(Earmark { hold: hold.clone() }),
+            Some(hold) => Ok(CheckedHold { hold: hold.clone() }),
         }
     }
 
-    /// Returns the deadline that a hold would have, if it may live so long. It never moves back.
+    /// Returns a hold's new deadline, if that is within its maximum lifetime. The deadline never moves earlier.
     pub(crate) fn check_extension(
         &self,
-        held: &Earmark,
+        held: &CheckedHold,
         ttl_ms: u32,
         now_ms: u64,
     ) -> Result<u64, Rejection> {
         let hold = &held.hold;
-        let (usual_ms, life_max_ms) = self.hold_times(hold.channel);
-        let ttl_ms = if ttl_ms == 0 { usual_ms } else { ttl_ms };
+        let (default_ms, life_max_ms) = self.hold_times(hold.channel);
+        let ttl_ms = if ttl_ms == 0 { default_ms } else { ttl_ms };
         let deadline_ms = now_ms
             .saturating_add(u64::from(ttl_ms))
             .max(hold.deadline_ms);
@@ -138,148 +141,165 @@ impl Seating {
         Ok(deadline_ms)
     }
 
-    /// Returns how the hold would be parted if these seats went. All of them must be its own, and make whole
-    /// tickets.
-    pub(crate) fn check_parting(
+    /// Checks that `seats` belong to the hold and make up whole tickets, and splits the hold accordingly.
+    pub(crate) fn check_partial_release(
         &self,
-        held: &Earmark,
+        held: &CheckedHold,
         seats: &[SeatRun],
-    ) -> Result<Parted, Rejection> {
-        let freed = self.seats.each_once(seats)?;
-        let kept = self.seats.without(held.hold.seats.as_slice(), &freed)?;
-        let (freed, kept) = (SeatRuns::from_slice(&freed), SeatRuns::from_slice(&kept));
-        if self.has_roles() && !kept.as_slice().is_empty() {
+    ) -> Result<PartialRelease, Rejection> {
+        let freed = self.seats.normalize(seats)?;
+        let remaining = self.seats.subtract(held.hold.seats.as_slice(), &freed)?;
+        let (freed, remaining) = (
+            SeatRuns::from_slice(&freed),
+            SeatRuns::from_slice(&remaining),
+        );
+        if self.has_roles() && !remaining.as_slice().is_empty() {
             self.check_complete(&freed)?;
-            self.check_whole(&kept)?;
-            // A trip that is cut in two makes two whole ones.
+            self.check_whole(&remaining)?;
+            // Both halves of a split trip would pass as whole tickets, so compare the counts too.
             let both = self
                 .tickets_in(&freed)
-                .saturating_add(self.tickets_in(&kept));
+                .saturating_add(self.tickets_in(&remaining));
             if both != self.tickets_in(&held.hold.seats) {
                 let section = freed.as_slice().first().map_or(0, |run| run.section);
                 return Err(Rejection::NotWhole { section });
             }
         }
-        Ok(Parted { freed, kept })
+        Ok(PartialRelease { freed, remaining })
     }
 
-    /// Gives a new hold what was picked for it, and returns those seats.
+    /// Adds a new hold with the picked seats, and returns those seats.
     #[inline]
     pub(crate) fn place(&mut self, picked: Picked, mut hold: Hold) -> SeatRuns {
         let seats = self.take_picked(picked);
         let weight = self.weigh(&seats);
         self.usage
-            .take(hold.partner, hold.buyer, hold.channel, weight);
+            .add(hold.partner, hold.buyer, hold.channel, weight);
         hold.seats = seats.clone();
-        self.keep_hold(hold);
+        self.insert_hold(hold);
         seats
     }
 
     /// Adds a hold and its deadline.
     #[inline]
-    pub(super) fn keep_hold(&mut self, hold: Hold) {
+    pub(super) fn insert_hold(&mut self, hold: Hold) {
         let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
         let is_usual = life_ms == u64::from(self.rules.hold_ttl_ms);
-        let place = self.deadlines.insert(hold.deadline_ms, hold.id, is_usual);
-        self.holds.insert(hold.id.0, KeptHold { hold, place });
+        let slot = self.deadlines.insert(hold.deadline_ms, hold.id, is_usual);
+        self.holds.insert(hold.id.0, HoldEntry { hold, slot });
     }
 
     /// Moves the hold's deadline. Returns its seats.
-    pub(crate) fn extend(&mut self, Earmark { hold }: Earmark, deadline_ms: u64) -> SeatRuns {
-        if let Some(kept) = self.holds.get_mut(hold.id.0) {
-            self.deadlines.remove(hold.deadline_ms, hold.id, kept.place);
-            kept.place = self.deadlines.insert(deadline_ms, hold.id, false);
-            kept.hold.deadline_ms = deadline_ms;
+    pub(crate) fn extend(
+        &mut self,
+        CheckedHold { hold }: CheckedHold,
+        deadline_ms: u64,
+    ) -> SeatRuns {
+        if let Some(entry) = self.holds.get_mut(hold.id.0) {
+            self.deadlines.remove(hold.deadline_ms, hold.id, entry.slot);
+            entry.slot = self.deadlines.insert(deadline_ms, hold.id, false);
+            entry.hold.deadline_ms = deadline_ms;
         }
-        self.close_gaps();
+        self.compact_deadlines();
         hold.seats
     }
 
     /// Moves the time from which a hold's lifetime is counted.
     pub(crate) fn postpone_start(&mut self, id: HoldId, by_ms: u64) {
-        if let Some(kept) = self.holds.get_mut(id.0) {
-            kept.hold.placed_at_ms = kept.hold.placed_at_ms.saturating_add(by_ms);
+        if let Some(entry) = self.holds.get_mut(id.0) {
+            entry.hold.placed_at_ms = entry.hold.placed_at_ms.saturating_add(by_ms);
         }
     }
 
     /// Frees a part of the hold's seats. Returns them, and how many the hold has left.
-    pub(crate) fn part(&mut self, Earmark { hold }: Earmark, parted: Parted) -> (SeatRuns, u32) {
-        let Parted { freed, kept } = parted;
-        let left = kept.seats();
-        if let Some(known) = self.holds.get_mut(hold.id.0) {
-            known.hold.seats = kept;
+    pub(crate) fn release_part(
+        &mut self,
+        CheckedHold { hold }: CheckedHold,
+        release: PartialRelease,
+    ) -> (SeatRuns, u32) {
+        let PartialRelease { freed, remaining } = release;
+        let left = remaining.seats();
+        if let Some(entry) = self.holds.get_mut(hold.id.0) {
+            entry.hold.seats = remaining;
         }
         self.shift_all(freed.as_slice(), SeatState::Held, SeatState::Free);
         let weight = self.weigh(&freed);
         self.usage
-            .give_back(hold.partner, hold.buyer, hold.channel, weight);
+            .subtract(hold.partner, hold.buyer, hold.channel, weight);
         (freed, left)
     }
 
-    /// Returns of each ticket that a hold had, in their sequence, its section if it stayed when some were freed. Standing
-    /// places are all alike: the last ones go.
-    pub(crate) fn stay(&self, before: &SeatRuns, freed: &SeatRuns) -> Vec<Option<u16>> {
+    /// Returns an entry for each ticket that a hold had `before`: its section, or `None` if it was `freed`. Standing
+    /// places are interchangeable, so the last ones count as freed.
+    pub(crate) fn remaining_sections(
+        &self,
+        before: &SeatRuns,
+        freed: &SeatRuns,
+    ) -> Vec<Option<u16>> {
         let (before, freed) = (self.heads(before), self.heads(freed));
-        let mut stays = Vec::new();
+        let mut sections = Vec::new();
         for run in before.as_slice() {
-            let section = |stays: bool| stays.then_some(run.section);
-            let gone = freed
+            let section = |remains: bool| remains.then_some(run.section);
+            let released = freed
                 .as_slice()
                 .iter()
-                .filter(|gone| gone.section == run.section);
+                .filter(|released| released.section == run.section);
             let end = run.first.saturating_add(run.count.into());
             if self.seats.general(run.section).is_some() {
-                let gone = gone.fold(0_u32, |sum, gone| sum.saturating_add(gone.count.into()));
-                let left = end.saturating_sub(gone);
-                stays.extend((run.first..end).map(|place| section(place < left)));
+                let released = released.fold(0_u32, |sum, released| {
+                    sum.saturating_add(released.count.into())
+                });
+                let left = end.saturating_sub(released);
+                sections.extend((run.first..end).map(|place| section(place < left)));
                 continue;
             }
-            let is_gone = |seat: u32| {
-                let mut gone = gone.clone();
-                gone.any(|gone| {
-                    (gone.first..gone.first.saturating_add(gone.count.into())).contains(&seat)
+            let is_released = |seat: u32| {
+                let mut released = released.clone();
+                released.any(|released| {
+                    (released.first..released.first.saturating_add(released.count.into()))
+                        .contains(&seat)
                 })
             };
-            stays.extend((run.first..end).map(|seat| section(!is_gone(seat))));
+            sections.extend((run.first..end).map(|seat| section(!is_released(seat))));
         }
-        stays
+        sections
     }
 
     /// Frees the hold's seats. Returns the hold as it was.
-    pub(crate) fn release(&mut self, held: Earmark) -> Hold {
+    pub(crate) fn release(&mut self, held: CheckedHold) -> Hold {
         let hold = self.end(held, Ending::Released);
         self.shift_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
         if !planted(Bug::ReleaseKeepsLimit) {
             let weight = self.weigh(&hold.seats);
             self.usage
-                .give_back(hold.partner, hold.buyer, hold.channel, weight);
+                .subtract(hold.partner, hold.buyer, hold.channel, weight);
         }
         hold
     }
 
-    /// Ends a hold; its seats are the caller's to shift.
+    /// Removes a hold. The caller must change the state of its seats.
     #[inline]
-    pub(super) fn end(&mut self, Earmark { hold }: Earmark, ending: Ending) -> Hold {
-        if let Some(KeptHold { place, .. }) = self.holds.remove(hold.id.0) {
-            self.deadlines.remove(hold.deadline_ms, hold.id, place);
-            self.close_gaps();
+    pub(super) fn end(&mut self, CheckedHold { hold }: CheckedHold, ending: Ending) -> Hold {
+        if let Some(HoldEntry { slot, .. }) = self.holds.remove(hold.id.0) {
+            self.deadlines.remove(hold.deadline_ms, hold.id, slot);
+            self.compact_deadlines();
         }
         self.ended.record(hold.id, ending);
         hold
     }
 
-    fn close_gaps(&mut self) {
+    fn compact_deadlines(&mut self) {
         if self.deadlines.is_sparse() {
             let holds = &mut self.holds;
-            self.deadlines.close_gaps(|id, place| {
-                if let Some(kept) = holds.get_mut(id.0) {
-                    kept.place = place;
+            self.deadlines.compact(|id, slot| {
+                if let Some(entry) = holds.get_mut(id.0) {
+                    entry.slot = slot;
                 }
             });
         }
     }
 
-    /// Expires all holds that are due at `now_ms`, in sequence of (deadline, hold), and returns them.
+    /// Expires and returns all holds that are due at `now_ms`, ordered by deadline and ID.
     pub(crate) fn expire(&mut self, now_ms: u64) -> Vec<Hold> {
         let mut due = self.deadlines.take_due(now_ms);
         if planted(Bug::TableOrder) {
@@ -287,16 +307,16 @@ impl Seating {
             due.sort_by_key(|(_, id)| place(id.0));
         }
         let mut expired = Vec::with_capacity(due.len());
-        for together in due.chunks(AHEAD) {
-            self.warm_due(together);
-            for (_, id) in together {
-                let Some(KeptHold { hold, .. }) = self.holds.remove(id.0) else {
+        for chunk in due.chunks(PREFETCH_CHUNK) {
+            self.warm_due(chunk);
+            for (_, id) in chunk {
+                let Some(HoldEntry { hold, .. }) = self.holds.remove(id.0) else {
                     continue;
                 };
                 self.shift_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
                 let weight = self.weigh(&hold.seats);
                 self.usage
-                    .give_back(hold.partner, hold.buyer, hold.channel, weight);
+                    .subtract(hold.partner, hold.buyer, hold.channel, weight);
                 self.ended.record(*id, Ending::Expired);
                 expired.push(hold);
             }
@@ -304,26 +324,26 @@ impl Seating {
         expired
     }
 
-    /// Touches holds that are about to be sold, and then their deadlines and seats. See `Sale::warm_for`.
+    /// Prefetches holds that are about to be sold, then their deadlines and seats. See `Sale::warm_for`.
     pub(crate) fn warm_sales(&self, ids: impl Iterator<Item = HoldId>) {
         let mut holds = [None; crate::warm::AHEAD];
-        for (kept, id) in holds.iter_mut().zip(ids) {
-            *kept = self.holds.likely(id.0);
+        for (entry, id) in holds.iter_mut().zip(ids) {
+            *entry = self.holds.likely_slot(id.0);
         }
         let holds = holds.iter().copied().flatten().flatten();
-        for (id, kept) in holds.clone() {
+        for (id, entry) in holds.clone() {
             // A record spans several cache lines.
-            core::hint::black_box((*id, kept.hold.deadline_ms, kept.place));
+            core::hint::black_box((*id, entry.hold.deadline_ms, entry.slot));
         }
         let mut seats = [SeatRef {
             section: 0,
             seat: 0,
         }; crate::warm::AHEAD];
         let mut count = 0_usize;
-        Lines::warm(|lines| {
-            for (seat, (_, kept)) in seats.iter_mut().zip(holds) {
-                self.deadlines.warm_place(kept.place, lines);
-                if let Some(run) = kept.hold.seats.as_slice().first() {
+        CacheLines::warm(|lines| {
+            for (seat, (_, entry)) in seats.iter_mut().zip(holds) {
+                self.deadlines.warm_slot(entry.slot, lines);
+                if let Some(run) = entry.hold.seats.as_slice().first() {
                     (seat.section, seat.seat) = (run.section, run.first);
                 }
                 count = count.wrapping_add(1);
@@ -332,14 +352,14 @@ impl Seating {
         self.warm_seats(seats.get(..count).unwrap_or_default());
     }
 
-    /// See `Sale::warm`: one pass for each read that waits for the one before.
+    /// Prefetches expiring holds, then their buyers. The second pass depends on the reads of the first.
     fn warm_due(&self, due: &[(u64, HoldId)]) {
-        Lines::warm(|lines| {
+        CacheLines::warm(|lines| {
             for (_, id) in due {
                 self.holds.warm_id(id.0, lines);
             }
         });
-        Lines::warm(|lines| {
+        CacheLines::warm(|lines| {
             for hold in due.iter().filter_map(|(_, id)| self.hold(*id)) {
                 self.usage.warm_buyer(hold.partner, hold.buyer, lines);
             }

@@ -7,7 +7,7 @@ use crate::features::Feature;
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::seating::Seating;
-use crate::seating::purposes::{Purpose, runs};
+use crate::seating::purposes::{Purpose, to_runs};
 use crate::seating::runs::seats_of;
 
 impl Seating {
@@ -28,7 +28,7 @@ impl Seating {
     /// Makes the house seats among sorted places available, and returns them.
     pub(crate) fn lend(&mut self, places: &[SeatRun]) -> Vec<SeatRun> {
         let seats = Vec::from_iter(seats_of(places).filter(|seat| self.is_house_seat(*seat)));
-        let lent = runs(&seats);
+        let lent = to_runs(&seats);
         self.shift_all(&lent, SeatState::Blocked, SeatState::Free);
         self.lent.extend(seats);
         lent
@@ -41,14 +41,14 @@ impl Seating {
         };
         let mut seats = Vec::from_iter(seats_of(places).filter(is_back));
         seats.sort_unstable();
-        let recalled = runs(&seats);
+        let recalled = to_runs(&seats);
         self.shift_all(&recalled, SeatState::Free, SeatState::Blocked);
         recalled
     }
 
     /// Returns sorted seats without those that are lent.
     pub(crate) fn without_lent(&self, seats: &[SeatRun]) -> Vec<SeatRun> {
-        runs(&Vec::from_iter(
+        to_runs(&Vec::from_iter(
             seats_of(seats).filter(|seat| !self.lent.contains(seat)),
         ))
     }

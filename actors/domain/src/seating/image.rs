@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use crate::chunked_vec::ChunkedVec;
 use crate::hold::Hold;
 use crate::id_table::Slab;
 use crate::outcome::{SeatRun, SeatRuns};
-use crate::pieces::Pieces;
 use crate::rules::SaleRules;
 use crate::seating::Seating;
 use crate::seating::ended::EndedHold;
-use crate::seating::holds::KeptHold;
+use crate::seating::holds::HoldEntry;
 use crate::seating::purposes::{Purpose, Purposes};
 use crate::seating::roles::Roles;
 use crate::seating::seats::SectionPlanes;
@@ -19,8 +19,8 @@ use crate::seating::sold::{Sold, SoldNumber};
 pub(crate) struct SeatingImage {
     rules: SaleRules,
     planes: Vec<SectionPlanes>,
-    holds: Slab<KeptHold>,
-    sold: Pieces<Sold>,
+    holds: Slab<HoldEntry>,
+    sold: ChunkedVec<Sold>,
     ended: Vec<EndedHold>,
     purposes: Purposes,
     roles: Option<Arc<Roles>>,
@@ -70,15 +70,15 @@ impl SeatingImage {
         (self.roles.as_ref()).map_or_else(|| runs.to_vec(), |roles| roles.heads(runs))
     }
 
-    /// How many records it has.
+    /// Returns the number of active and ended holds.
     pub(crate) fn rows(&self) -> usize {
         self.holds.len().saturating_add(self.ended.len())
     }
 
-    /// In the sequence in which they expire: by (deadline, id).
+    /// Returns the holds in expiry order: by deadline, then by ID.
     pub(crate) fn holds(&self) -> Vec<Hold> {
-        let kept = self.holds.iter().flatten();
-        let mut holds: Vec<&Hold> = kept.map(|(_, kept)| &kept.hold).collect();
+        let entries = self.holds.iter().flatten();
+        let mut holds: Vec<&Hold> = entries.map(|(_, entry)| &entry.hold).collect();
         holds.sort_unstable_by_key(|hold| (hold.deadline_ms, hold.id));
         holds.into_iter().cloned().collect()
     }

@@ -1,6 +1,7 @@
-//! The invariants of the seating. `crate::invariants` calls them.
+//! Checks the seating's invariants by recomputing its counters and indexes from the holds, orders and seat bitmaps
+//! (*planes*). Each `claim` call takes an invariant's name, whether it holds, and details for the failure report.
 
-// Never called while a command is applied; an overflow here is a violation found.
+// This never runs during a command, and an overflow here would itself reveal a violation.
 #![allow(clippy::arithmetic_side_effects)]
 
 use std::collections::BTreeSet;
@@ -25,19 +26,13 @@ impl Seating {
         let oversold = self.oversold_seats();
         claim("nothing is oversold", oversold == 0, format!("{oversold}"));
         let stale = self.seats.stale_leaves();
-        claim(
-            "trees equal recomputation",
-            stale.is_empty(),
-            format!("{stale:?}"),
-        );
-        claim(
-            "nothing stays picked",
-            !self.is_picking(),
-            format!("{:?}", self.scratch),
-        );
+        let detail = format!("{stale:?}");
+        claim("trees equal recomputation", stale.is_empty(), detail);
+        let detail = format!("{:?}", self.scratch);
+        claim("nothing stays picked", !self.is_picking(), detail);
     }
 
-    /// The part of `check` that costs next to nothing.
+    /// Runs the subset of `check` that is very cheap.
     pub(crate) fn check_cheap(&self, now_ms: u64) -> Option<Violation> {
         let sum: u32 = self.seats.totals.iter().sum();
         let due = self
@@ -55,9 +50,9 @@ impl Seating {
         Some(Violation { invariant, detail })
     }
 
-    /// No pass or trip lacks a place, no table is shared, and no addition is alone.
+    /// Checks that passes and trips have all their places, no table is shared, and every add-on has a ticket.
     fn check_tickets(&self, claim: &mut Claim<'_>) {
-        let held = self.holds.iter().map(|kept| &kept.hold.seats);
+        let held = self.holds.iter().map(|entry| &entry.hold.seats);
         let mut all = held.chain(self.sold.iter().map(|sold| &sold.seats));
         let broken = all.find(|places| self.check_whole(places).is_err());
         let detail = format!("{broken:?}");
@@ -66,15 +61,15 @@ impl Seating {
             broken.is_none(),
             detail,
         );
-        let sold = self.sold.iter().filter(|sold| !sold.is_back);
+        let sold = self.sold.iter().filter(|sold| !sold.is_returned);
         let tickets: u32 = sold.map(|sold| self.tickets_in(&sold.seats)).sum();
         let is_counted = !self.has_roles() || tickets == self.tickets_sold();
         claim("sold tickets are counted", is_counted, format!("{tickets}"));
     }
 
-    /// Only blocked or lent seats are kept for something, and each for one thing.
+    /// Checks that a seat has at most one purpose, and only if it is blocked or is a house seat in use.
     fn check_purposes(&self, claim: &mut Claim<'_>) {
-        let mut kept = BTreeSet::new();
+        let mut with_purpose = BTreeSet::new();
         for purpose in self.purposes() {
             for seat in seats_of(&purpose.seats) {
                 let is_off_sale = if self.lent.contains(&seat) {
@@ -84,28 +79,23 @@ impl Seating {
                 };
                 claim(
                     "a seat with a purpose is blocked or lent, and has one",
-                    is_off_sale && kept.insert(seat),
+                    is_off_sale && with_purpose.insert(seat),
                     format!("{seat:?} for {:?}", purpose.name),
                 );
             }
         }
         claim(
             "a lent seat has a purpose",
-            self.lent.is_subset(&kept),
+            self.lent.is_subset(&with_purpose),
             format!("{:?}", self.lent),
         );
     }
 
-    /// Held seats are those of the holds, sold ones those of what was sold, each seat with one owner.
+    /// Checks that each held seat belongs to exactly one hold, and each sold seat to exactly one order.
     fn check_owners(&self, claim: &mut Claim<'_>) {
-        let held: Vec<SeatRun> = self
-            .holds
-            .iter()
-            .map(|kept| &kept.hold)
-            .flat_map(|hold| hold.seats.as_slice())
-            .copied()
-            .collect();
-        let sold = self.sold.iter().filter(|sold| !sold.is_back);
+        let held = self.holds.iter().flat_map(|it| it.hold.seats.as_slice());
+        let held: Vec<SeatRun> = held.copied().collect();
+        let sold = self.sold.iter().filter(|sold| !sold.is_returned);
         let sold: Vec<SeatRun> = sold
             .flat_map(|sold| sold.seats.as_slice())
             .chain(&self.occupied)
@@ -113,11 +103,8 @@ impl Seating {
             .collect();
         for (section, kind) in (0_u16..).zip(&self.seats.layout.sections) {
             let Some(planes) = self.planes(section) else {
-                claim(
-                    "each section has planes",
-                    false,
-                    format!("section {section}"),
-                );
+                let detail = format!("section {section}");
+                claim("each section has planes", false, detail);
                 continue;
             };
             for (runs, state) in [(&held, SeatState::Held), (&sold, SeatState::Sold)] {
@@ -139,13 +126,10 @@ impl Seating {
                             .flat_map(|run| run.first..run.first + u32::from(run.count))
                             .collect();
                         let distinct: BTreeSet<u32> = owned.iter().copied().collect();
-                        let of_plane: BTreeSet<u32> = set_bits(plane).collect();
-                        claim(
-                            "a seat has one owner",
-                            distinct.len() == owned.len(),
-                            detail.clone(),
-                        );
-                        claim("taken seats have owners", distinct == of_plane, detail);
+                        let marked: BTreeSet<u32> = set_bits(plane).collect();
+                        let is_unique = distinct.len() == owned.len();
+                        claim("a seat has one owner", is_unique, detail.clone());
+                        claim("taken seats have owners", distinct == marked, detail);
                     }
                     _ => claim("planes are of the section's kind", false, detail),
                 }
@@ -154,19 +138,12 @@ impl Seating {
     }
 
     fn check_deadlines(&self, now_ms: u64, claim: &mut Claim<'_>) {
-        let mut of_holds: Vec<_> = self
-            .holds
-            .iter()
-            .map(|kept| &kept.hold)
-            .map(|hold| (hold.deadline_ms, hold.id))
-            .collect();
-        of_holds.sort_unstable();
-        let queued = self.deadlines.sequence();
-        claim(
-            "deadlines equal holds",
-            of_holds == queued,
-            format!("{of_holds:?} {queued:?}"),
-        );
+        let holds = || self.holds.iter().map(|entry| &entry.hold);
+        let mut expected = Vec::from_iter(holds().map(|hold| (hold.deadline_ms, hold.id)));
+        expected.sort_unstable();
+        let queued = self.deadlines.sorted();
+        let detail = format!("{expected:?} {queued:?}");
+        claim("deadlines equal holds", expected == queued, detail);
         let next = queued.first().map(|(deadline_ms, _)| *deadline_ms);
         claim(
             "the next deadline is the first",
@@ -174,28 +151,22 @@ impl Seating {
             format!("{next:?}"),
         );
         let none_due = next.is_none_or(|deadline_ms| deadline_ms > now_ms);
-        claim(
-            "nothing due remains",
-            none_due,
-            format!("{next:?} at {now_ms}"),
-        );
-        for hold in self.holds.iter().map(|kept| &kept.hold) {
+        let detail = format!("{next:?} at {now_ms}");
+        claim("nothing due remains", none_due, detail);
+        for hold in holds() {
             let life_ms = hold.deadline_ms - hold.placed_at_ms.min(hold.deadline_ms);
             claim("a hold has a life", life_ms > 0, format!("{:?}", hold.id));
         }
     }
 
     fn check_usage(&self, claim: &mut Claim<'_>) {
-        let (counted, kept) = (self.counted_usage().sorted(), self.usage.sorted());
-        claim(
-            "seats per buyer and channel",
-            counted == kept,
-            format!("{counted:?} {kept:?}"),
-        );
+        let (counted, stored) = (self.counted_usage().sorted(), self.usage.sorted());
+        let detail = format!("{counted:?} {stored:?}");
+        claim("seats per buyer and channel", counted == stored, detail);
     }
 }
 
-/// Each seat is in exactly one plane, padding in none.
+/// Checks that each seat is in exactly one plane, and that padding bits are in none.
 fn check_words(seats: &Seats, claim: &mut Claim<'_>) {
     for (id, stretch) in seats.layout.stretches.iter().enumerate() {
         let len = u32::from(stretch.len);
@@ -206,16 +177,13 @@ fn check_words(seats: &Seats, claim: &mut Claim<'_>) {
                 free.count_ones() + held.count_ones() + sold.count_ones() + blocked.count_ones();
             let all = free | held | sold | blocked;
             let is_partition = all == valid && ones == valid.count_ones();
-            claim(
-                "each seat is in one state",
-                is_partition,
-                format!("stretch {id} from bit {bit}"),
-            );
+            let detail = format!("stretch {id} from bit {bit}");
+            claim("each seat is in one state", is_partition, detail);
         }
     }
 }
 
-/// Counters by pool and in all equal the planes.
+/// Checks that the counters of each pool, each group and the whole venue match the planes.
 fn check_tallies(seats: &Seats, claim: &mut Claim<'_>) {
     let mut totals = [0_u32; 4];
     for (number, (pool, tally)) in seats.layout.pools.iter().zip(&seats.tallies).enumerate() {
@@ -226,68 +194,39 @@ fn check_tallies(seats: &Seats, claim: &mut Claim<'_>) {
             };
             let words = usize::from(stretch.len).div_ceil(64);
             for word in seats.words.iter().skip(stretch.word as usize).take(words) {
-                for (count, plane) in counted.iter_mut().zip(word) {
-                    *count += plane.count_ones();
-                }
+                add_counts(&mut counted, word.map(u64::count_ones));
             }
         }
-        claim(
-            "pool counts equal the planes",
-            counted == *tally,
-            format!("pool {number}: {counted:?} {tally:?}"),
-        );
-        for (total, count) in totals.iter_mut().zip(counted) {
-            *total += count;
-        }
+        let detail = format!("pool {number}: {counted:?} {tally:?}");
+        claim("pool counts equal the planes", counted == *tally, detail);
+        add_counts(&mut totals, counted);
     }
-    for (number, (group, tally)) in seats
-        .layout
-        .groups
-        .iter()
-        .zip(&seats.group_tallies)
-        .enumerate()
-    {
+    let groups = seats.layout.groups.iter().zip(&seats.group_tallies);
+    for (number, (group, tally)) in groups.enumerate() {
         let mut sum = [0_u32; 4];
-        for pool in seats
-            .tallies
-            .iter()
-            .take(group.pools.end as usize)
-            .skip(group.pools.start as usize)
-        {
-            for (total, count) in sum.iter_mut().zip(pool) {
-                *total += count;
-            }
+        let pools = seats.tallies.iter().take(group.pools.end as usize);
+        for pool in pools.skip(group.pools.start as usize) {
+            add_counts(&mut sum, *pool);
         }
-        claim(
-            "group counts are sums of pools",
-            sum == *tally,
-            format!("group {number}: {sum:?} {tally:?}"),
-        );
+        let detail = format!("group {number}: {sum:?} {tally:?}");
+        claim("group counts are sums of pools", sum == *tally, detail);
     }
     for general in &seats.generals {
         let within =
             u64::from(general.held) + u64::from(general.sold) <= u64::from(general.capacity);
-        claim(
-            "general admission within capacity",
-            within,
-            format!("{general:?}"),
-        );
-        for (total, count) in totals
-            .iter_mut()
-            .zip([general.free(), general.held, general.sold, 0])
-        {
-            *total += count;
-        }
+        let detail = format!("{general:?}");
+        claim("general admission within capacity", within, detail);
+        add_counts(&mut totals, [general.free(), general.held, general.sold, 0]);
     }
-    claim(
-        "seats are conserved",
-        totals == seats.totals,
-        format!("{totals:?} {:?}", seats.totals),
-    );
+    let detail = format!("{totals:?} {:?}", seats.totals);
+    claim("seats are conserved", totals == seats.totals, detail);
     let sum = totals.iter().sum::<u32>();
-    claim(
-        "no seat appears or vanishes",
-        sum == seats.layout.seats_total,
-        format!("{sum}"),
-    );
+    let is_equal = sum == seats.layout.seats_total;
+    claim("no seat appears or vanishes", is_equal, format!("{sum}"));
+}
+
+fn add_counts(totals: &mut [u32; 4], counts: [u32; 4]) {
+    for (total, count) in totals.iter_mut().zip(counts) {
+        *total += count;
+    }
 }

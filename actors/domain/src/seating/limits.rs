@@ -1,16 +1,11 @@
-//! Who has how many seats: the limit per buyer and the quotas of channels.
+//! Enforces the ticket limit per buyer and the seat quota per sales channel.
 //!
-//! A quota is a guaranteed floor and a share in the rest. A channel that has `used` seats held and
-//! sold may take `q` more if `used + q` is within its cap, and what goes beyond its floor fits into
-//! the shared rest: all seats that are not blocked, less all floors, less what all channels have
-//! beyond their floors. A channel without rules has floor 0 and no cap.
+//! A channel has a guaranteed minimum (`floor`) and a maximum (`cap`), which default to 0 and unlimited. Seats beyond
+//! its floor come from a shared pool: all unblocked seats, minus all floors, minus what the channels already use beyond
+//! their floors. The buyer limit counts tickets, whereas a quota counts places: see `Weight`.
 //!
-//! The limit counts tickets and a quota counts places: see `Weight`.
-//!
-//! The sums are derived from holds and what is sold and not part of the state. Buyers are counted only
-//! while the rules limit them, because it costs a table access on every hold. From log level 2 on a buyer
-//! is one of a partner's, unless the rules say that all partners share their keys, and whoever has no key
-//! is nobody in particular; before it everybody with one key was one person.
+//! The counts are derived from holds and orders, and are not stored. Buyers are counted only while the rules limit
+//! them, because that costs a table access on every hold. `buyer.rs` defines which keys are the same person.
 
 use crate::bugs::{Bug, planted};
 use crate::features::Feature;
@@ -18,34 +13,34 @@ use crate::id_table::IdTable;
 use crate::ids::{BuyerId, ChannelId, PartnerId};
 use crate::rejection::Rejection;
 use crate::rules::{ChannelRules, SaleRules};
-use crate::seating::buyer::Whose;
-use crate::seating::holds::KeptHold;
+use crate::seating::buyer::KeyScope;
+use crate::seating::holds::HoldEntry;
 use crate::seating::{Seating, Weight};
-use crate::warm::{Lines, warm_first};
+use crate::warm::{CacheLines, warm_first};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Usage {
     counts_buyers: bool,
-    whose: Whose,
-    /// Seats held and sold; buyers with none are not there.
+    scope: KeyScope,
+    /// Held and sold tickets per person. People with none have no entry.
     buyers: IdTable<u32>,
-    /// Seats held and sold, sorted by channel; a channel once there stays.
+    /// Held and sold seats, sorted by channel. Entries are never removed.
     channels: Vec<(ChannelId, u32)>,
 }
 
-/// By buyer and by channel, those with no seats left out.
+/// The non-zero counts per buyer and per channel.
 type SortedUsage = (Vec<(u128, u32)>, Vec<(ChannelId, u32)>);
 
 impl Usage {
     pub(crate) fn new(seed: u64, rules: &SaleRules, level: u32) -> Usage {
         Usage {
             counts_buyers: rules.buyer_limit > 0,
-            whose: if !Feature::BuyersPerPartner.is_active_at(level) {
-                Whose::First
+            scope: if !Feature::BuyersPerPartner.is_active_at(level) {
+                KeyScope::Legacy
             } else if rules.shared_buyers {
-                Whose::All
+                KeyScope::Shared
             } else {
-                Whose::Partner { seed }
+                KeyScope::Partner { seed }
             },
             buyers: IdTable::new(seed),
             channels: Vec::new(),
@@ -61,48 +56,45 @@ impl Usage {
         }
     }
 
-    /// As `warm`, for a buyer who is about to be counted.
+    /// Prefetches the entry of a buyer who is about to be counted.
     #[inline]
     pub(crate) fn warm_buyer<'a>(
         &'a self,
         partner: PartnerId,
         buyer: BuyerId,
-        lines: &mut Lines<'a>,
+        lines: &mut CacheLines<'a>,
     ) {
         if self.counts_buyers
-            && let Some(person) = self.whose.person(partner, buyer)
+            && let Some(person) = self.scope.person(partner, buyer)
         {
             self.buyers.warm_id(person, lines);
         }
     }
 
     #[inline]
-    pub(super) fn whose(&self) -> Whose {
-        self.whose
+    pub(super) fn scope(&self) -> KeyScope {
+        self.scope
     }
 
-    pub(crate) fn of_channels(&self) -> &[(ChannelId, u32)] {
+    pub(crate) fn by_channel(&self) -> &[(ChannelId, u32)] {
         &self.channels
     }
 
-    /// Seats held and sold of all channels.
-    pub(crate) fn of_all(&self) -> u64 {
+    /// Returns the number of held and sold seats across all channels.
+    pub(crate) fn total(&self) -> u64 {
         let seats = self.channels.iter().map(|(_, used)| u64::from(*used));
         seats.fold(0, u64::saturating_add)
     }
 
     #[inline]
-    pub(crate) fn take(
+    pub(crate) fn add(
         &mut self,
         partner: PartnerId,
         buyer: BuyerId,
         channel: ChannelId,
         Weight { tickets, places }: Weight,
     ) {
-        match self
-            .channels
-            .binary_search_by_key(&channel, |(channel, _)| *channel)
-        {
+        match self.channel_index(channel) {
             Ok(at) => {
                 if let Some((_, used)) = self.channels.get_mut(at) {
                     *used = used.saturating_add(places);
@@ -113,26 +105,24 @@ impl Usage {
         if !self.counts_buyers {
             return;
         }
-        let Some(person) = self.whose.person(partner, buyer) else {
+        let Some(person) = self.scope.person(partner, buyer) else {
             return;
         };
         match self.buyers.get_mut(person) {
-            Some(has) => *has = has.saturating_add(tickets),
+            Some(count) => *count = count.saturating_add(tickets),
             None => self.buyers.insert(person, tickets),
         }
     }
 
     #[inline]
-    pub(crate) fn give_back(
+    pub(crate) fn subtract(
         &mut self,
         partner: PartnerId,
         buyer: BuyerId,
         channel: ChannelId,
         Weight { tickets, places }: Weight,
     ) {
-        if let Ok(at) = self
-            .channels
-            .binary_search_by_key(&channel, |(channel, _)| *channel)
+        if let Ok(at) = self.channel_index(channel)
             && let Some((_, used)) = self.channels.get_mut(at)
         {
             *used = used.saturating_sub(places);
@@ -140,66 +130,58 @@ impl Usage {
         if !self.counts_buyers {
             return;
         }
-        let Some(person) = self.whose.person(partner, buyer) else {
+        let Some(person) = self.scope.person(partner, buyer) else {
             return;
         };
-        if let Some(has) = self.buyers.get_mut(person) {
-            *has = has.saturating_sub(tickets);
-            if *has == 0 {
+        if let Some(count) = self.buyers.get_mut(person) {
+            *count = count.saturating_sub(tickets);
+            if *count == 0 {
                 self.buyers.remove(person);
             }
         }
     }
 
     pub(crate) fn of_buyer(&self, partner: PartnerId, buyer: BuyerId) -> u32 {
-        let person = self.whose.person(partner, buyer);
-        let has = person.and_then(|person| self.buyers.get(person));
-        has.copied().unwrap_or(0)
+        let person = self.scope.person(partner, buyer);
+        let count = person.and_then(|person| self.buyers.get(person));
+        count.copied().unwrap_or(0)
+    }
+
+    #[inline]
+    fn channel_index(&self, channel: ChannelId) -> Result<usize, usize> {
+        self.channels.binary_search_by_key(&channel, |(id, _)| *id)
     }
 
     pub(crate) fn of_channel(&self, channel: ChannelId) -> u32 {
-        let at = self
-            .channels
-            .binary_search_by_key(&channel, |(channel, _)| *channel);
-        at.ok()
+        self.channel_index(channel)
+            .ok()
             .and_then(|at| self.channels.get(at))
             .map_or(0, |(_, used)| *used)
     }
 
-    /// Buyers and channels that have seats, sorted.
     pub(crate) fn sorted(&self) -> SortedUsage {
-        let mut buyers: Vec<(u128, u32)> =
-            self.buyers.entries().map(|(id, has)| (id, *has)).collect();
-        buyers.sort_unstable();
-        let channels = self
-            .channels
-            .iter()
-            .copied()
-            .filter(|(_, used)| *used > 0)
+        let mut buyers: Vec<(u128, u32)> = self
+            .buyers
+            .entries()
+            .map(|(id, count)| (id, *count))
             .collect();
-        (buyers, channels)
+        buyers.sort_unstable();
+        let channels = self.channels.iter().filter(|(_, used)| *used > 0);
+        (buyers, channels.copied().collect())
     }
 }
 
 impl Seating {
-    /// Counts anew from holds and what is sold.
+    /// Recomputes the usage from the holds and orders.
     pub(crate) fn counted_usage(&self) -> Usage {
         let mut usage = Usage::new(self.hash_seed, &self.rules, self.level);
-        for KeptHold { hold, .. } in self.holds.iter() {
-            usage.take(
-                hold.partner,
-                hold.buyer,
-                hold.channel,
-                self.weigh(&hold.seats),
-            );
+        for HoldEntry { hold, .. } in self.holds.iter() {
+            let weight = self.weigh(&hold.seats);
+            usage.add(hold.partner, hold.buyer, hold.channel, weight);
         }
-        for sold in self.sold.iter().filter(|sold| !sold.is_back) {
-            usage.take(
-                sold.partner,
-                sold.buyer,
-                sold.channel,
-                self.weigh(&sold.seats),
-            );
+        for sold in self.sold.iter().filter(|sold| !sold.is_returned) {
+            let weight = self.weigh(&sold.seats);
+            usage.add(sold.partner, sold.buyer, sold.channel, weight);
         }
         usage
     }
@@ -208,7 +190,7 @@ impl Seating {
         self.usage = self.counted_usage();
     }
 
-    /// Checks that the buyer and the channel may have this much more.
+    /// Checks that adding these tickets and places keeps the buyer and the channel within their limits.
     #[inline]
     pub(crate) fn check_limits(
         &self,
@@ -228,16 +210,17 @@ impl Seating {
             return Ok(());
         }
         let left = self.quota_left(channel);
-        match places > left {
-            true => Err(Rejection::ChannelQuota { left }),
-            false => Ok(()),
+        if places > left {
+            Err(Rejection::ChannelQuota { left })
+        } else {
+            Ok(())
         }
     }
 
-    /// Seats the channel may still take, whether they are free or not.
+    /// Returns the channel's remaining quota, regardless of whether that many seats are available.
     pub(crate) fn quota_left(&self, channel: ChannelId) -> u32 {
         let [free, held, sold, _] = self.seats.totals;
-        let mut rest = u64::from(free)
+        let mut shared = u64::from(free)
             .saturating_add(u64::from(held))
             .saturating_add(u64::from(sold))
             .saturating_sub(
@@ -245,29 +228,28 @@ impl Seating {
                     .as_ref()
                     .map_or(0, |roles| roles.uncounted.into()),
             );
-        let mut beyond = 0_u64;
+        let mut shared_used = 0_u64;
         for ChannelRules { floor, .. } in &self.rules.channels {
             if !planted(Bug::FloorIgnored) {
-                rest = rest.saturating_sub(u64::from(*floor));
+                shared = shared.saturating_sub(u64::from(*floor));
             }
         }
         for (channel, used) in &self.usage.channels {
-            beyond = beyond.saturating_add(u64::from(
-                used.saturating_sub(self.terms_of(*channel).floor),
+            shared_used = shared_used.saturating_add(u64::from(
+                used.saturating_sub(self.channel_rules(*channel).floor),
             ));
         }
-        let ChannelRules { floor, cap, .. } = self.terms_of(channel);
+        let ChannelRules { floor, cap, .. } = self.channel_rules(channel);
         let used = self.usage.of_channel(channel);
         let within_floor = u64::from(floor.saturating_sub(used));
-        let within_quota = within_floor.saturating_add(rest.saturating_sub(beyond));
+        let within_quota = within_floor.saturating_add(shared.saturating_sub(shared_used));
         let within_cap = cap.saturating_sub(used);
         u32::try_from(within_quota)
             .unwrap_or(u32::MAX)
             .min(within_cap)
     }
 
-    /// The rules of a channel.
-    fn terms_of(&self, channel: ChannelId) -> ChannelRules {
+    fn channel_rules(&self, channel: ChannelId) -> ChannelRules {
         let at = self
             .rules
             .channels
@@ -284,7 +266,7 @@ impl Seating {
             .unwrap_or(unlisted)
     }
 
-    /// Returns how long a hold of the channel lives if the caller asks for nothing else, and how long it may live.
+    /// Returns the default and the maximum lifetime of a hold in this channel.
     pub(super) fn hold_times(&self, channel: ChannelId) -> (u32, u32) {
         let life_max_ms = self.rules.hold_life_max_ms;
         match self.corporate(channel) {
@@ -293,9 +275,8 @@ impl Seating {
         }
     }
 
-    /// How long a hold of the channel lives if the caller asks for nothing else.
     pub(crate) fn default_ttl_ms(&self, channel: ChannelId) -> u32 {
-        match self.terms_of(channel).hold_ttl_ms {
+        match self.channel_rules(channel).hold_ttl_ms {
             0 => self.rules.hold_ttl_ms,
             ttl_ms => ttl_ms,
         }

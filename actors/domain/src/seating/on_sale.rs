@@ -1,6 +1,7 @@
-//! The sections that are on sale to a channel at a time, by slots and batches, and how much of them is left.
+//! Decides which sections are on sale to a channel, and how many tickets each has left.
 //!
-//! Nothing happens when a batch begins or ends: each hold is judged by the log's time.
+//! A section is restricted by its time slot and its *batches*, which release a number of places to some channels for a
+//! period. No timer starts or ends a batch: each request is checked against the log time.
 
 use crate::ids::ChannelId;
 use crate::inventory::Trip;
@@ -9,114 +10,107 @@ use crate::rejection::Rejection;
 use crate::seating::Seating;
 use crate::seating::roles::{Role, Roles};
 
-/// The buyer's side of a hold, as far as slots and batches ask for it.
+/// The channel and time of a request.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Occasion {
+pub(crate) struct SaleContext {
     /// `None` stands for any channel.
     pub(crate) channel: Option<ChannelId>,
     pub(crate) now_ms: u64,
 }
 
-/// The tickets of one section that can be had.
+/// The number of tickets that can be bought in one section.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Availability {
     pub section: u16,
     pub tickets: u32,
-    /// The free places that wait for the next batch.
+    /// The available places that are held back for the next batch.
     pub later: u32,
     pub is_on_sale: bool,
-    /// The beginning of the next batch for this channel, Unix milliseconds; 0: there is none.
+    /// When this channel's next batch starts, or 0 if there is none.
     pub next_batch_ms: u64,
 }
 
-/// The batches as one command finds them.
+/// The remaining stock of every batch, computed for one command.
 pub(super) struct OnSale<'a> {
     roles: &'a Roles,
-    at: Occasion,
+    context: SaleContext,
     /// One for each batch.
-    rests: Vec<Rest>,
+    stocks: Vec<BatchStock>,
     next_deadline_ms: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Rest {
-    /// The places that a batch may still sell; negative beyond its end.
+struct BatchStock {
+    /// The number of places that the batch may still sell. Negative if its limit is exceeded.
     places: i64,
     held: u32,
 }
 
-const ENDLESS: Rest = Rest {
+const UNLIMITED: BatchStock = BatchStock {
     places: i64::MAX >> 1,
     held: 0,
 };
 
 impl OnSale<'_> {
-    /// Returns the rest of a section's best running batch, if it has one, and when its next one begins.
-    fn terms(&self, section: u16) -> (Option<Rest>, u64) {
-        let Occasion { channel, now_ms } = self.at;
-        let cast = self.roles.cast(section);
-        let Some(cast) =
-            cast.filter(|cast| cast.slot.is_none_or(|slot| now_ms < slot.sold_until_ms))
+    /// Returns the largest stock among a section's running batches, and when its next batch starts (0 for never).
+    fn status(&self, section: u16) -> (Option<BatchStock>, u64) {
+        let SaleContext { channel, now_ms } = self.context;
+        let info = self.roles.info(section);
+        let Some(info) =
+            info.filter(|info| info.slot.is_none_or(|slot| now_ms < slot.sold_until_ms))
         else {
             return (None, 0);
         };
-        if cast.batches.is_empty() {
-            return (Some(ENDLESS), 0);
+        if info.batches.is_empty() {
+            return (Some(UNLIMITED), 0);
         }
-        let batches = (cast.batches.iter()).filter_map(|at| {
-            self.roles
-                .inventory
-                .batches
-                .get(*at)
-                .zip(self.rests.get(*at))
-        });
+        let all = &self.roles.inventory.batches;
+        let batches = (info.batches.iter()).filter_map(|at| all.get(*at).zip(self.stocks.get(*at)));
         let batches = batches.filter(|(batch, _)| batch.is_for(channel));
         let running = batches
             .clone()
             .filter(|(batch, _)| batch.is_running(now_ms));
-        let coming = batches.map(|(batch, _)| batch.from_ms);
-        (
-            running.map(|(_, rest)| *rest).max(),
-            coming
-                .filter(|from_ms| *from_ms > now_ms)
-                .min()
-                .unwrap_or(0),
-        )
+        let starts = batches.map(|(batch, _)| batch.from_ms);
+        let next_ms = starts.filter(|from_ms| *from_ms > now_ms).min();
+        (running.map(|(_, stock)| *stock).max(), next_ms.unwrap_or(0))
     }
 
-    /// Returns the sections whose batches a ticket needs: its own, or all its legs. The days of a pass are not among them.
-    fn asked(&self, head: u16, trip: Option<Trip>) -> Vec<u16> {
+    /// Returns the sections whose batches apply to a ticket: its own, or every leg of its trip. A pass's days are
+    /// exempt.
+    fn required_sections(&self, head: u16, trip: Option<Trip>) -> Vec<u16> {
         match self.roles.role(head) {
             Role::Leg { .. } => self.roles.sections_of(head, trip),
             _ => vec![head],
         }
     }
 
-    /// Checks that so many more tickets with their heads in a section are on sale, whether places are free or not.
-    pub(super) fn check(&self, head: u16, trip: Option<Trip>, more: u32) -> Result<(), Rejection> {
-        let check = |section| match self.terms(section) {
-            (Some(rest), _) if rest.places >= more.into() => Ok(()),
-            (Some(Rest { places, held }), 0) => Err(Rejection::SoldOut {
+    /// Checks that the batches allow `count` more tickets in section `head`, regardless of seat availability.
+    pub(super) fn check(&self, head: u16, trip: Option<Trip>, count: u32) -> Result<(), Rejection> {
+        let check = |section| match self.status(section) {
+            (Some(stock), _) if stock.places >= count.into() => Ok(()),
+            (Some(BatchStock { places, held }), 0) => Err(Rejection::SoldOut {
                 free: places.max(0) as u32,
                 held,
                 next_deadline_ms: if held > 0 { self.next_deadline_ms } else { 0 },
             }),
             (_, from_ms) => Err(Rejection::SectionNotOnSale { section, from_ms }),
         };
-        self.asked(head, trip).into_iter().try_for_each(check)
+        self.required_sections(head, trip)
+            .into_iter()
+            .try_for_each(check)
     }
 
-    /// Counts places as taken, or with a `sign` of -1 as given up.
+    /// Deducts places from the batches' stock, or adds them back if `sign` is -1.
     pub(super) fn count(&mut self, runs: &[SeatRun], sign: i64) {
         for run in runs {
             for batch in self
                 .roles
-                .cast(run.section)
+                .info(run.section)
                 .into_iter()
-                .flat_map(|cast| &cast.batches)
+                .flat_map(|info| &info.batches)
             {
-                if let Some(rest) = self.rests.get_mut(*batch) {
-                    rest.places = rest
+                if let Some(stock) = self.stocks.get_mut(*batch) {
+                    stock.places = stock
                         .places
                         .saturating_sub(sign.saturating_mul(run.count.into()));
                 }
@@ -124,7 +118,7 @@ impl OnSale<'_> {
         }
     }
 
-    /// Checks sorted places that are counted already.
+    /// Checks that sorted places, which `count` has already deducted, are within their batches.
     pub(super) fn check_counted(&self, runs: &[SeatRun]) -> Result<(), Rejection> {
         let (mut heads, trip) = (self.roles.heads(runs), self.roles.trip_of(runs));
         heads.dedup_by_key(|head| head.section);
@@ -140,84 +134,89 @@ impl Seating {
         if let Some(general) = self.seats.general(section) {
             return [general.free(), general.held, general.sold];
         }
-        let pools = roles.cast(section).into_iter().flat_map(|cast| &cast.pools);
+        let pools = roles.info(section).into_iter().flat_map(|info| &info.pools);
         let tallies = pools.filter_map(|pool| self.seats.tallies.get(*pool));
-        tallies.fold([0; 3], |[free, held, sold], [more, holds, sales, _]| {
+        tallies.fold([0; 3], |[free, held, sold], [count, holds, sales, _]| {
             [
-                free.saturating_add(*more),
+                free.saturating_add(*count),
                 held.saturating_add(*holds),
                 sold.saturating_add(*sales),
             ]
         })
     }
 
-    pub(super) fn on_sale<'a>(&self, roles: &'a Roles, at: Occasion) -> OnSale<'a> {
-        let rests = roles.inventory.batches.iter().map(|batch| {
-            if batch.up_to == 0 || !batch.is_running(at.now_ms) {
-                return ENDLESS;
+    pub(super) fn on_sale<'a>(&self, roles: &'a Roles, context: SaleContext) -> OnSale<'a> {
+        let stocks = roles.inventory.batches.iter().map(|batch| {
+            if batch.up_to == 0 || !batch.is_running(context.now_ms) {
+                return UNLIMITED;
             }
-            let mut rest = Rest {
+            let mut stock = BatchStock {
                 places: batch.up_to.into(),
                 held: 0,
             };
-            for [_, held, sold] in batch.sections.iter().map(|one| self.tally(roles, *one)) {
-                rest.places = rest.places.saturating_sub(held.saturating_add(sold).into());
-                rest.held = rest.held.saturating_add(held);
+            for [_, held, sold] in batch.sections.iter().map(|it| self.tally(roles, *it)) {
+                stock.places = stock
+                    .places
+                    .saturating_sub(held.saturating_add(sold).into());
+                stock.held = stock.held.saturating_add(held);
             }
-            rest
+            stock
         });
         OnSale {
             roles,
-            at,
-            rests: rests.collect(),
+            context,
+            stocks: stocks.collect(),
             next_deadline_ms: self.next_deadline_ms().unwrap_or(0),
         }
     }
 
-    /// Checks sorted places that a caller has named one by one: they make whole tickets, and these are on sale once the
-    /// places in `instead` are given up.
+    /// Checks that the sorted `places` make up whole tickets, and are on sale once `replaced` has been released.
     pub(crate) fn check_sellable(
         &self,
         places: &SeatRuns,
-        instead: &[SeatRun],
-        at: Occasion,
+        replaced: &[SeatRun],
+        context: SaleContext,
     ) -> Result<(), Rejection> {
         let Some(roles) = &self.roles else {
             return Ok(());
         };
         self.check_whole(places)?;
-        let mut on_sale = self.on_sale(roles, at);
-        on_sale.count(instead, -1);
+        let mut on_sale = self.on_sale(roles, context);
+        on_sale.count(replaced, -1);
         on_sale.count(places.as_slice(), 1);
         on_sale.check_counted(places.as_slice())
     }
 
-    /// Returns what each section has for a buyer. With a trip, only a coach's first leg is there, with the seats that are
-    /// free throughout.
-    pub(crate) fn availability(&self, trip: Option<Trip>, at: Occasion) -> Vec<Availability> {
+    /// Returns each section's availability. With a trip, a coach appears only under its first leg, with the seats that
+    /// are available on every leg.
+    pub(crate) fn availability(
+        &self,
+        trip: Option<Trip>,
+        context: SaleContext,
+    ) -> Vec<Availability> {
         let Some(roles) = &self.roles else {
             return Vec::new();
         };
-        let on_sale = self.on_sale(roles, at);
+        let on_sale = self.on_sale(roles, context);
         let is_head = |section: &u16| match (roles.role(*section), trip) {
             (Role::Leg { leg, .. }, Some(trip)) => *leg == trip.from,
             _ => true,
         };
-        let of_section = |section: u16| {
+        let for_section = |section: u16| {
             let sections = roles.sections_of(section, trip);
             let free: u32 = if sections.len() > 1 && self.is_seated(section) {
                 let plane = self.seats.free_in_all(&sections);
                 plane.iter().map(|word| word.count_ones()).sum()
             } else {
-                let free = sections.iter().map(|one| self.tally(roles, *one));
+                let free = sections.iter().map(|it| self.tally(roles, *it));
                 free.map(|[free, ..]| free).min().unwrap_or(0)
             };
-            let terms = on_sale
-                .asked(section, trip)
+            let status = on_sale
+                .required_sections(section, trip)
                 .into_iter()
-                .map(|one| on_sale.terms(one));
-            let (running, next_batch_ms) = terms.min().unwrap_or_default();
-            let tickets = running.map_or(0, |rest| rest.places.clamp(0, free.into()) as u32);
+                .map(|it| on_sale.status(it));
+            let (running, next_batch_ms) = status.min().unwrap_or_default();
+            let tickets = running.map_or(0, |stock| stock.places.clamp(0, free.into()) as u32);
             Availability {
                 section,
                 tickets,
@@ -231,28 +230,28 @@ impl Seating {
             }
         };
         let sections = 0..self.seats.layout.sections.len() as u16;
-        sections.filter(is_head).map(of_section).collect()
+        sections.filter(is_head).map(for_section).collect()
     }
 
-    /// Returns the most tickets that could be sold now, and in batches to come; to all channels together and without
-    /// additions.
+    /// Returns the maximum number of tickets that can be sold now, and in future batches. Counts all channels, and
+    /// excludes add-ons.
     pub(crate) fn tickets_left(&self, now_ms: u64) -> (u32, u32) {
         let [free, ..] = self.seats.totals;
         let Some(roles) = &self.roles else {
             return (free, 0);
         };
         let channel = None;
-        let all = self.availability(None, Occasion { channel, now_ms });
-        let counted = all.iter().filter(|one| !roles.is_addition(one.section));
-        counted.fold((0_u32, 0_u32), |(now, later), one| {
+        let all = self.availability(None, SaleContext { channel, now_ms });
+        let counted = all.iter().filter(|it| !roles.is_add_on(it.section));
+        counted.fold((0_u32, 0_u32), |(now, later), it| {
             (
-                now.saturating_add(one.tickets),
-                later.saturating_add(one.later),
+                now.saturating_add(it.tickets),
+                later.saturating_add(it.later),
             )
         })
     }
 
-    /// Returns the free places, without those of passes' own sections and of additions.
+    /// Returns the number of available places, excluding the sections of passes and add-ons.
     #[inline]
     pub(crate) fn free_to_admit(&self) -> u32 {
         let [free, ..] = self.seats.totals;

@@ -1,7 +1,6 @@
-//! Which seats each line of a hold gets, or what is in the way.
+//! Picks the seats for each line of a hold request, or explains why it cannot.
 //!
-//! Later lines see the seats of earlier lines as taken: they are reserved until all lines are served. A caller gets
-//! all that was asked for, or nothing is changed.
+//! Each line's seats are reserved while the later lines are picked. Either every line succeeds or nothing changes.
 
 mod composed;
 mod trip;
@@ -16,19 +15,19 @@ use crate::ids::{ChannelId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 use crate::seating::Seating;
-use crate::seating::best_available::{Choice, SplitPlan};
+use crate::seating::best_available::{SeatFilter, SplitPlan};
 use crate::seating::runs::{check_distinct, push_seats};
 use crate::seating::seats::{Seats, Section};
 
-/// Earlier lines' seats are in this state until all lines are served. Not `Held`, so that a rejection counts as
-/// held only what may come back.
+/// The temporary state of earlier lines' seats. It is not `Held`, because `SoldOut` reports held seats as ones that may
+/// become available.
 const RESERVED: SeatState = SeatState::Sold;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Scratch {
-    /// Seats that the lines got so far.
+    /// The seats picked so far.
     picked: Vec<SeatRun>,
-    /// How many of `picked` are reserved in the planes already.
+    /// How many runs of `picked` are already marked as `RESERVED`.
     pub(super) reserved: usize,
     sorted: Vec<SeatRef>,
     sections: Vec<u16>,
@@ -40,60 +39,60 @@ pub(crate) struct Terms {
     pub(crate) ttl_ms: u32,
 }
 
-/// Seats that were picked for a hold, for the change that may follow.
+/// Proof that `Scratch` contains picked seats, which must be either held or released.
 #[must_use]
 pub(crate) struct Picked(());
 
-/// Categories in which tickets are not sold, line by line; nothing where all are sold everywhere.
+/// For each line, the categories in which its ticket types are not sold. Empty if there are no restrictions.
 #[derive(Debug, Default)]
-pub(crate) struct Closed(pub(crate) Vec<Vec<u16>>);
+pub(crate) struct ClosedCategories(pub(crate) Vec<Vec<u16>>);
 
-impl Closed {
+impl ClosedCategories {
     fn of_line(&self, line: usize) -> &[u16] {
         self.0.get(line).map_or(&[], Vec::as_slice)
     }
 }
 
-/// Seats for a party.
+/// The result of a best-available search.
 enum Offer {
     Together(SeatRun),
     Apart(SplitPlan),
 }
 
-/// Chosen seats that cannot be had.
-struct InTheWay {
+/// Requested seats that are unavailable. See `Rejection::SeatTaken` for the fields.
+struct Conflicts {
     first_at: u32,
     seat: SeatRef,
     count: u16,
-    which: u64,
+    mask: u64,
 }
 
-impl InTheWay {
+impl Conflicts {
     fn add(&mut self, at: u32) {
         self.count = self.count.saturating_add(1);
-        let behind = at.saturating_sub(self.first_at);
-        self.which |= 1_u64.checked_shl(behind).unwrap_or(0);
+        let offset = at.saturating_sub(self.first_at);
+        self.mask |= 1_u64.checked_shl(offset).unwrap_or(0);
     }
 }
 
 impl Seating {
-    /// Checks a hold as far as it does not depend on which seats are free.
+    /// Runs the checks on a hold request that do not depend on seat availability.
     #[inline]
     pub(crate) fn check_terms(
         &mut self,
-        ask: &PlaceHold<'_>,
+        params: &PlaceHold<'_>,
         channel: ChannelId,
         now_ms: u64,
     ) -> Result<Terms, Rejection> {
-        if self.holds.contains(ask.hold.0) {
+        if self.holds.contains(params.hold.0) {
             return Err(Rejection::HoldIdInUse);
         }
-        let seats = asked_seats(ask)?;
+        let seats = requested_seats(params)?;
         let max = self.rules.hold_seats_max;
         if seats > max {
             return Err(Rejection::TooManySeats { asked: seats, max });
         }
-        let ttl_ms = match ask.ttl_ms {
+        let ttl_ms = match params.ttl_ms {
             0 => self.default_ttl_ms(channel),
             ttl_ms => ttl_ms,
         };
@@ -102,37 +101,37 @@ impl Seating {
             let latest_deadline_ms = now_ms.saturating_add(life_max_ms);
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
         }
-        self.check_places(ask)?;
+        self.check_places(params)?;
         Ok(Terms { seats, ttl_ms })
     }
 
     /// Checks that the seats and sections exist, are of the right kind and named once.
-    pub(crate) fn check_places(&mut self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
-        for seat in ask.seats {
+    pub(crate) fn check_places(&mut self, params: &PlaceHold<'_>) -> Result<(), Rejection> {
+        for seat in params.seats {
             self.seats.check_seat(*seat)?;
         }
-        if ask.seats.len() > 1 {
+        if params.seats.len() > 1 {
             let sorted = &mut self.scratch.sorted;
             sorted.clear();
-            sorted.extend_from_slice(ask.seats);
+            sorted.extend_from_slice(params.seats);
             sorted.sort_unstable();
             check_distinct(sorted)?;
         }
-        self.check_section_kinds(ask)
+        self.check_section_kinds(params)
     }
 
     /// Works like `check_places` for seats that are known to be distinct.
-    pub(crate) fn check_known(&self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
-        for seat in ask.seats {
+    pub(crate) fn check_exist(&self, params: &PlaceHold<'_>) -> Result<(), Rejection> {
+        for seat in params.seats {
             self.seats.check_seat(*seat)?;
         }
-        self.check_section_kinds(ask)
+        self.check_section_kinds(params)
     }
 
     /// Fails as `pick` would for named places, where no two lines share a seat or a standing area.
-    pub(crate) fn check_available(&self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
-        let mut seats = ask.seats;
-        ask.lines.iter().try_for_each(|line| match line {
+    pub(crate) fn check_available(&self, params: &PlaceHold<'_>) -> Result<(), Rejection> {
+        let mut seats = params.seats;
+        params.lines.iter().try_for_each(|line| match line {
             HoldLine::Seats { count } => {
                 let (chosen, rest) = split_off(seats, *count);
                 seats = rest;
@@ -144,11 +143,11 @@ impl Seating {
     }
 
     #[inline]
-    fn check_section_kinds(&self, ask: &PlaceHold<'_>) -> Result<(), Rejection> {
-        for section in ask.sections {
+    fn check_section_kinds(&self, params: &PlaceHold<'_>) -> Result<(), Rejection> {
+        for section in params.sections {
             check_kind(&self.seats, *section, true)?;
         }
-        for line in ask.lines {
+        for line in params.lines {
             if let HoldLine::General { section, .. } = line {
                 check_kind(&self.seats, *section, false)?;
             }
@@ -160,33 +159,38 @@ impl Seating {
     #[inline]
     pub(crate) fn pick(
         &mut self,
-        ask: &PlaceHold<'_>,
-        closed: &Closed,
+        params: &PlaceHold<'_>,
+        closed: &ClosedCategories,
     ) -> Result<Picked, Rejection> {
-        match self.pick_lines(ask, closed) {
+        match self.pick_lines(params, closed) {
             Ok(()) => Ok(Picked(())),
             Err(rejection) => {
-                self.give_up_picked();
+                self.release_picked();
                 Err(rejection)
             }
         }
     }
 
-    /// Puts back what was picked for a hold that is refused all the same.
-    pub(crate) fn give_up(&mut self, _: Picked) {
-        self.give_up_picked();
+    /// Releases the seats that were picked for a hold that a later check rejected.
+    pub(crate) fn cancel_pick(&mut self, _: Picked) {
+        self.release_picked();
     }
 
-    /// Returns the picked places in the sequence in which they were asked for. Standing places have seat 0.
-    pub(crate) fn places(&self, ask: &PlaceHold<'_>, picked: &Picked) -> Vec<SeatRef> {
+    /// Returns the picked places in request order. Standing places have seat 0.
+    pub(crate) fn places(&self, params: &PlaceHold<'_>, picked: &Picked) -> Vec<SeatRef> {
         let mut places = Vec::new();
-        self.push_places(ask, picked, &mut places);
+        self.push_places(params, picked, &mut places);
         places
     }
 
     /// Appends what `places` returns.
-    pub(crate) fn push_places(&self, ask: &PlaceHold<'_>, _: &Picked, places: &mut Vec<SeatRef>) {
-        let mut chosen = ask.seats.iter().copied();
+    pub(crate) fn push_places(
+        &self,
+        params: &PlaceHold<'_>,
+        _: &Picked,
+        places: &mut Vec<SeatRef>,
+    ) {
+        let mut chosen = params.seats.iter().copied();
         let mut at = places.len();
         for run in &self.scratch.picked {
             let is_general = self.seats.general(run.section).is_some();
@@ -199,10 +203,10 @@ impl Seating {
                 }
             }));
         }
-        for line in ask.lines {
+        for line in params.lines {
             let count = match line {
                 HoldLine::Seats { count } => {
-                    // Picked in the sequence of seats, but asked for in another.
+                    // Picking sorted these seats, so restore the request's order.
                     let of_line = places.iter_mut().skip(at).take(usize::from(*count));
                     of_line
                         .zip(&mut chosen)
@@ -217,14 +221,14 @@ impl Seating {
         }
     }
 
-    /// Returns the price category of a seat; `None` of a standing place, whose section has one.
+    /// Returns a seat's price category, or `None` for a standing place, whose category is its section's.
     pub(crate) fn category(&self, seat: SeatRef) -> Option<u16> {
         let (stretch, _) = self.seats.layout.locate(seat)?;
         let pool = self.seats.layout.pools.get(stretch.pool as usize)?;
         Some(pool.category)
     }
 
-    /// Moves all picked seats to held, and returns them with neighbours joined.
+    /// Marks all picked seats as held, and returns them with adjacent runs merged.
     pub(super) fn take_picked(&mut self, _: Picked) -> SeatRuns {
         let Scratch {
             picked, reserved, ..
@@ -246,20 +250,19 @@ impl Seating {
         SeatRuns::from_slice(picked)
     }
 
-    /// Makes what the lines picked so far unavailable to those that follow.
+    /// Makes the seats picked so far unavailable to later lines.
     fn reserve_picked(&mut self) {
         let Scratch {
             picked, reserved, ..
         } = &mut self.scratch;
-        // Noted before it is done: see `is_picking`.
+        // Update the count first, so that `is_picking` detects a panic in the loop.
         let before = core::mem::replace(reserved, picked.len());
         for run in picked.iter().skip(before) {
             self.seats.shift(*run, SeatState::Free, RESERVED);
         }
     }
 
-    /// Puts everything back as it was before the first line.
-    fn give_up_picked(&mut self) {
+    fn release_picked(&mut self) {
         let Scratch {
             picked, reserved, ..
         } = &mut self.scratch;
@@ -273,13 +276,17 @@ impl Seating {
         picked.clear();
     }
 
-    /// Picks seats for every line; on rejection the caller gives up what was picked.
+    /// Picks seats for every line. On rejection, the caller must call `release_picked`.
     #[inline]
-    fn pick_lines(&mut self, ask: &PlaceHold<'_>, closed: &Closed) -> Result<(), Rejection> {
+    fn pick_lines(
+        &mut self,
+        params: &PlaceHold<'_>,
+        closed: &ClosedCategories,
+    ) -> Result<(), Rejection> {
         self.scratch.picked.clear();
         self.scratch.reserved = 0;
-        let (mut seats, mut sections) = (ask.seats, ask.sections);
-        for (at, line) in ask.lines.iter().enumerate() {
+        let (mut seats, mut sections) = (params.seats, params.sections);
+        for (at, line) in params.lines.iter().enumerate() {
             if at > 0 {
                 self.reserve_picked();
             }
@@ -304,13 +311,13 @@ impl Seating {
                     sections = rest;
                     let mut sections = core::mem::take(&mut self.scratch.sections);
                     set_sections(&mut sections, wanted);
-                    let choice = self.open_choice(Choice {
+                    let filter = self.relax_filter(SeatFilter {
                         accessible: *accessible,
                         category: *category,
                         sections: &sections,
                         closed: closed.of_line(at),
                     });
-                    let result = self.pick_best(&choice, *quantity, *split);
+                    let result = self.pick_best(&filter, *quantity, *split);
                     self.scratch.sections = sections;
                     result?;
                 }
@@ -328,73 +335,75 @@ impl Seating {
         Ok(())
     }
 
-    /// Where the tickets are sold nowhere in the choice, seats are looked for all the same: their price says why.
-    fn open_choice<'a>(&self, choice: Choice<'a>) -> Choice<'a> {
-        match choice.closed.is_empty() || self.seats.has(&choice) {
-            true => choice,
-            false => Choice {
+    /// Ignores the closed categories if they exclude every seat, so that pricing can give a more specific rejection.
+    fn relax_filter<'a>(&self, filter: SeatFilter<'a>) -> SeatFilter<'a> {
+        if filter.closed.is_empty() || self.seats.has_match(&filter) {
+            filter
+        } else {
+            SeatFilter {
                 closed: &[],
-                ..choice
-            },
+                ..filter
+            }
         }
     }
 
     fn pick_best(
         &mut self,
-        choice: &Choice<'_>,
+        filter: &SeatFilter<'_>,
         quantity: u16,
         split: bool,
     ) -> Result<(), Rejection> {
-        match self.offer(choice, quantity, split)? {
+        match self.offer(filter, quantity, split)? {
             Offer::Together(run) => {
                 self.scratch.picked.push(run);
                 Ok(())
             }
-            Offer::Apart(plan) => self.pick_pieces(choice, &plan),
+            Offer::Apart(plan) => self.pick_pieces(filter, &plan),
         }
     }
 
-    /// The best place for the party, or what is in the way.
+    /// Finds the best seats for a party, splitting it if necessary and allowed.
     #[inline]
     fn offer(
         &mut self,
-        choice: &Choice<'_>,
+        filter: &SeatFilter<'_>,
         quantity: u16,
         split: bool,
     ) -> Result<Offer, Rejection> {
-        let mut best = self.seats.best(choice, quantity);
-        if choice.accessible && Feature::CompanionSeats.is_active_at(self.level) {
+        let mut best = self.seats.best(filter, quantity);
+        if filter.accessible && Feature::CompanionSeats.is_active_at(self.level) {
             let is_free = |seat| self.seats.state(seat) == Some(SeatState::Free);
             best = self
                 .seats
-                .best_with_companions(choice, quantity, best, &is_free);
+                .best_with_companions(filter, quantity, best, &is_free);
         }
         if let Some(run) = best {
             return Ok(Offer::Together(run));
         }
-        let (free, held) = self.seats.free_and_held(choice);
+        let (free, held) = self.seats.free_and_held(filter);
         if free < u32::from(quantity) {
-            let is_none = Feature::NoSuchSeats.is_active_at(self.level)
+            let has_no_match = Feature::NoSuchSeats.is_active_at(self.level)
                 && free == 0
                 && held == 0
-                && !self.seats.has(choice);
-            return Err(match is_none {
-                true => Rejection::NoSuchSeats,
-                false => self.sold_out(free, held),
+                && !self.seats.has_match(filter);
+            return Err(if has_no_match {
+                Rejection::NoSuchSeats
+            } else {
+                self.sold_out(free, held)
             });
         }
-        if split && let Some(plan) = self.seats.split(choice, quantity) {
+        if split && let Some(plan) = self.seats.split(filter, quantity) {
             return Ok(Offer::Apart(plan));
         }
         Err(Rejection::NotEnoughAdjacent {
-            longest: self.seats.longest(choice),
+            longest: self.seats.longest(filter),
             free,
         })
     }
 
-    fn pick_pieces(&mut self, choice: &Choice<'_>, plan: &SplitPlan) -> Result<(), Rejection> {
+    fn pick_pieces(&mut self, filter: &SeatFilter<'_>, plan: &SplitPlan) -> Result<(), Rejection> {
         if Feature::NearbySplits.is_active_at(self.level)
-            && let Some(places) = self.seats.near(choice, plan)
+            && let Some(places) = self.seats.seat_nearby(filter, plan)
         {
             self.scratch.picked.extend(places);
             self.reserve_picked();
@@ -403,17 +412,17 @@ impl Seating {
         let section = plan.section.map(|section| [section]);
         let sections = section
             .as_ref()
-            .map_or(choice.sections, |section| section.as_slice());
-        let narrowed = Choice {
+            .map_or(filter.sections, |section| section.as_slice());
+        let narrowed = SeatFilter {
             sections,
-            ..*choice
+            ..*filter
         };
         for size in &plan.sizes {
             let Some(run) = self.seats.best(&narrowed, *size) else {
-                // Cannot be: see the proof in `best_available/split.rs`.
-                let (free, _) = self.seats.free_and_held(choice);
+                // Unreachable: see the proof in `best_available/split.rs`.
+                let (free, _) = self.seats.free_and_held(filter);
                 return Err(Rejection::NotEnoughAdjacent {
-                    longest: self.seats.longest(choice),
+                    longest: self.seats.longest(filter),
                     free,
                 });
             };
@@ -423,10 +432,10 @@ impl Seating {
         Ok(())
     }
 
-    /// Checks that all chosen seats are free; names those that are taken, else those that are blocked.
+    /// Checks that all chosen seats are available. Reports taken seats in preference to blocked ones.
     fn check_chosen(&self, seats: &[SeatRef]) -> Result<(), Rejection> {
-        let mut taken: Option<InTheWay> = None;
-        let mut blocked: Option<InTheWay> = None;
+        let mut taken: Option<Conflicts> = None;
+        let mut blocked: Option<Conflicts> = None;
         for (at, seat) in (0_u32..).zip(seats) {
             let found = match self.seats.state(*seat) {
                 Some(SeatState::Free) => continue,
@@ -434,11 +443,11 @@ impl Seating {
                 Some(SeatState::Held | SeatState::Sold) | None => &mut taken,
             };
             found
-                .get_or_insert(InTheWay {
+                .get_or_insert(Conflicts {
                     first_at: at,
                     seat: *seat,
                     count: 0,
-                    which: 0,
+                    mask: 0,
                 })
                 .add(at);
         }
@@ -446,12 +455,12 @@ impl Seating {
             (Some(taken), _) => Err(Rejection::SeatTaken {
                 seat: taken.seat,
                 count: taken.count,
-                which: taken.which,
+                which: taken.mask,
             }),
             (None, Some(blocked)) => Err(Rejection::SeatBlocked {
                 seat: blocked.seat,
                 count: blocked.count,
-                which: blocked.which,
+                which: blocked.mask,
             }),
             (None, None) => Ok(()),
         }
@@ -461,24 +470,26 @@ impl Seating {
         let Some(general) = self.seats.general(section) else {
             return Err(Rejection::WrongSectionKind { section });
         };
-        let free = match planted(Bug::StandingOversold) {
-            true => general.free().saturating_add(1),
-            false => general.free(),
+        let free = if planted(Bug::StandingOversold) {
+            general.free().saturating_add(1)
+        } else {
+            general.free()
         };
-        match free < u32::from(quantity) {
-            true => Err(self.sold_out(general.free(), general.held)),
-            false => Ok(()),
+        if free < u32::from(quantity) {
+            Err(self.sold_out(general.free(), general.held))
+        } else {
+            Ok(())
         }
     }
 
-    /// The first line that could not be served even if it were alone.
+    /// Returns the rejection of the first line that would fail even on its own.
     pub(crate) fn hopeless_line(
         &mut self,
-        ask: &PlaceHold<'_>,
-        closed: &Closed,
+        params: &PlaceHold<'_>,
+        closed: &ClosedCategories,
     ) -> Option<Rejection> {
-        let (mut seats, mut sections) = (ask.seats, ask.sections);
-        for (at, line) in ask.lines.iter().enumerate() {
+        let (mut seats, mut sections) = (params.seats, params.sections);
+        for (at, line) in params.lines.iter().enumerate() {
             let result = match line {
                 HoldLine::Seats { count } => {
                     let (chosen, rest) = split_off(seats, *count);
@@ -497,13 +508,13 @@ impl Seating {
                     sections = rest;
                     let mut wanted_sections = core::mem::take(&mut self.scratch.sections);
                     set_sections(&mut wanted_sections, wanted);
-                    let choice = self.open_choice(Choice {
+                    let filter = self.relax_filter(SeatFilter {
                         accessible: *accessible,
                         category: *category,
                         sections: &wanted_sections,
                         closed: closed.of_line(at),
                     });
-                    let result = self.offer(&choice, *quantity, *split).map(|_| ());
+                    let result = self.offer(&filter, *quantity, *split).map(|_| ());
                     self.scratch.sections = wanted_sections;
                     result
                 }
@@ -528,7 +539,7 @@ impl Seating {
     }
 }
 
-/// A choice wants its sections ascending and each once.
+/// Copies `wanted` into `sections`, sorted and deduplicated as `SeatFilter` requires.
 fn set_sections(sections: &mut Vec<u16>, wanted: &[u16]) {
     sections.clear();
     sections.extend_from_slice(wanted);
@@ -536,16 +547,16 @@ fn set_sections(sections: &mut Vec<u16>, wanted: &[u16]) {
     sections.dedup();
 }
 
-/// The first `count` of a list, and the rest. The lists were checked to be long enough.
+/// Splits a list after `count` items. `requested_seats` has checked that it is long enough.
 fn split_off<T>(list: &[T], count: u16) -> (&[T], &[T]) {
     list.split_at_checked(usize::from(count))
         .unwrap_or((list, &[]))
 }
 
-/// The seats of all lines; refuses lines that ask for nothing or do not match the lists.
-fn asked_seats(ask: &PlaceHold<'_>) -> Result<u32, Rejection> {
-    let (mut asked, mut chosen, mut sections) = (0_u32, 0_usize, 0_usize);
-    for line in ask.lines {
+/// Counts the seats of all lines. Rejects empty lines, and counts that do not match the seat and section lists.
+fn requested_seats(params: &PlaceHold<'_>) -> Result<u32, Rejection> {
+    let (mut total, mut chosen, mut sections) = (0_u32, 0_usize, 0_usize);
+    for line in params.lines {
         let quantity = match line {
             HoldLine::Seats { count } => {
                 chosen = chosen.saturating_add(usize::from(*count));
@@ -564,11 +575,12 @@ fn asked_seats(ask: &PlaceHold<'_>) -> Result<u32, Rejection> {
         if quantity == 0 {
             return Err(Rejection::EmptyHold);
         }
-        asked = asked.saturating_add(u32::from(quantity));
+        total = total.saturating_add(u32::from(quantity));
     }
-    match asked > 0 && chosen == ask.seats.len() && sections == ask.sections.len() {
-        true => Ok(asked),
-        false => Err(Rejection::EmptyHold),
+    if total > 0 && chosen == params.seats.len() && sections == params.sections.len() {
+        Ok(total)
+    } else {
+        Err(Rejection::EmptyHold)
     }
 }
 

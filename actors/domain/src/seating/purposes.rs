@@ -1,5 +1,5 @@
-//! What blocked seats are kept for: house seats, a camera platform, a sponsor. Only blocked or lent seats have a
-//! purpose, and each has one at most. It knows no command; those that block and unblock seats call it.
+//! Records the purpose for which seats are blocked, such as house seats, a camera platform or a sponsor. A seat has at
+//! most one purpose, and only while it is blocked or is a house seat that staff have held or sold.
 
 use std::sync::Arc;
 
@@ -11,12 +11,12 @@ use crate::seating::runs::{push_seats, seats_of};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Purpose {
     pub name: String,
-    /// Sorted; never none.
+    /// Sorted and never empty.
     pub seats: Vec<SeatRun>,
 }
 
 impl Purpose {
-    /// The start of the name under which seats are kept for an order that a restore has lost.
+    /// The name prefix for seats that are blocked because a restore lost their order.
     pub const LOST_ORDER: &str = "lost order ";
 
     /// Returns whether staff may sell these seats. They may not if the seats are kept for a buyer.
@@ -33,21 +33,21 @@ impl Purpose {
     }
 }
 
-/// Sorted by name. Images share it until it changes.
+/// Sorted by name. Shared with snapshots by copy-on-write.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Purposes(Arc<Vec<Purpose>>);
 
 impl Purposes {
-    /// `None` when names or seats are out of sequence, or a seat has two purposes.
+    /// Returns `None` if names or seats are unsorted, a purpose is empty, or a seat has two purposes.
     pub fn restore(purposes: Vec<Purpose>) -> Option<Purposes> {
         let sorted = purposes.is_sorted_by(|a, b| a.name < b.name);
         let mut seats = Vec::new();
         for purpose in &purposes {
-            let of_this: Vec<SeatRef> = seats_of(&purpose.seats).collect();
-            if of_this.is_empty() || !of_this.is_sorted_by(|a, b| a < b) {
+            let own: Vec<SeatRef> = seats_of(&purpose.seats).collect();
+            if own.is_empty() || !own.is_sorted_by(|a, b| a < b) {
                 return None;
             }
-            seats.extend(of_this);
+            seats.extend(own);
         }
         seats.sort_unstable();
         (sorted && seats.is_sorted_by(|a, b| a < b)).then(|| Purposes(Arc::new(purposes)))
@@ -62,7 +62,7 @@ impl Purposes {
         purpose.map_or(&[], |purpose| &purpose.seats)
     }
 
-    /// Gives sorted seats this purpose, instead of the one that they had.
+    /// Assigns a purpose to sorted seats, replacing their previous one.
     pub fn put(&mut self, name: &str, seats: &[SeatRef]) {
         self.forget(seats);
         let purposes = Arc::make_mut(&mut self.0);
@@ -72,35 +72,35 @@ impl Purposes {
                     let mut all: Vec<SeatRef> = seats_of(&purpose.seats).collect();
                     all.extend_from_slice(seats);
                     all.sort_unstable();
-                    purpose.seats = runs(&all);
+                    purpose.seats = to_runs(&all);
                 }
             }
             Err(at) => purposes.insert(
                 at,
                 Purpose {
                     name: name.to_owned(),
-                    seats: runs(seats),
+                    seats: to_runs(seats),
                 },
             ),
         }
     }
 
-    /// Sorted seats have no purpose any more: they are on sale again.
+    /// Removes the purpose of sorted seats.
     pub fn forget(&mut self, seats: &[SeatRef]) {
         if self.0.is_empty() {
             return;
         }
         let purposes = Arc::make_mut(&mut self.0);
         for purpose in purposes.iter_mut() {
-            let stays = |seat: &SeatRef| seats.binary_search(seat).is_err();
-            let left: Vec<SeatRef> = seats_of(&purpose.seats).filter(stays).collect();
-            purpose.seats = runs(&left);
+            let remains = |seat: &SeatRef| seats.binary_search(seat).is_err();
+            let remaining: Vec<SeatRef> = seats_of(&purpose.seats).filter(remains).collect();
+            purpose.seats = to_runs(&remaining);
         }
         purposes.retain(|purpose| !purpose.seats.is_empty());
     }
 }
 
-pub(super) fn runs(sorted: &[SeatRef]) -> Vec<SeatRun> {
+pub(super) fn to_runs(sorted: &[SeatRef]) -> Vec<SeatRun> {
     let mut runs = Vec::new();
     push_seats(sorted, &mut runs);
     runs

@@ -1,4 +1,5 @@
-//! Restores the seating from plain values and validates all of them. See `state/restore.rs`.
+//! Rebuilds the seating from a snapshot's values. Each method validates its input and reports whether it was
+//! consistent. See `state/restore.rs`.
 
 use crate::bits::{low_bits, set_bits};
 use crate::change::SeatState;
@@ -13,33 +14,34 @@ use crate::seating::seats::{Section, SectionPlanes};
 use crate::seating::sold::{Sold, SoldNumber};
 
 impl Seating {
-    /// Adds a hold, if it may be there at `now_ms` and its seats are its own.
+    /// Adds a hold if its times are valid at `now_ms` and nothing else has claimed its seats.
     pub(crate) fn restore_hold(&mut self, hold: Hold, now_ms: u64) -> bool {
         let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
         let may_be_reservation = Feature::HouseSeats.is_active_at(self.level)
             && hold.buyer.0 == 0
             && hold.deadline_ms <= crate::bounds::TIME_MAX_MS;
-        let is_timely = hold.deadline_ms > now_ms
+        let has_valid_times = hold.deadline_ms > now_ms
             && hold.placed_at_ms <= now_ms
             && (life_ms <= u64::from(u32::MAX)
                 || may_be_reservation
                 || hold.deadline_ms == crate::bounds::PINNED_MS);
-        let fits = is_timely
+        let is_valid = has_valid_times
             && !self.holds.contains(hold.id.0)
             && self.claim(&hold.seats, SeatState::Held);
-        if fits {
-            self.keep_hold(hold);
+        if is_valid {
+            self.insert_hold(hold);
         }
-        fits
+        is_valid
     }
 
-    /// Adds what was sold, if its seats are its own or were given back.
+    /// Adds an order's seats. They must be unclaimed, unless the order has returned them.
     pub(crate) fn restore_sold(&mut self, sold: Sold) -> Option<SoldNumber> {
-        let fits = match sold.is_back {
-            false => self.claim(&sold.seats, SeatState::Sold),
-            true => self.exist(&sold.seats),
+        let is_valid = if sold.is_returned {
+            self.are_valid_runs(&sold.seats)
+        } else {
+            self.claim(&sold.seats, SeatState::Sold)
         };
-        fits.then(|| self.keep_sold(sold))
+        is_valid.then(|| self.push_sold(sold))
     }
 
     pub(crate) fn restore_ended(&mut self, ended: &[EndedHold]) -> bool {
@@ -50,11 +52,11 @@ impl Seating {
             }
             self.ended.record(hold.hold, hold.ending);
         }
-        let in_rings = ended.is_sorted_by_key(|hold| hold.ending != Ending::Confirmed);
-        (in_rings || self.ended.is_ordered) && counts.iter().all(|count| *count <= ENDED_MAX)
+        let is_grouped = ended.is_sorted_by_key(|hold| hold.ending != Ending::Confirmed);
+        (is_grouped || self.ended.is_ordered) && counts.iter().all(|count| *count <= ENDED_MAX)
     }
 
-    /// Only blocked or lent seats are kept for something.
+    /// Sets the purposes, whose seats must be blocked or be house seats in use.
     pub(crate) fn restore_purposes(&mut self, purposes: Vec<Purpose>) -> bool {
         let Some(purposes) = Purposes::restore(purposes) else {
             return false;
@@ -72,15 +74,15 @@ impl Seating {
         true
     }
 
-    /// Checks the shape of the planes and blocks what they say; held and sold seats are claimed by
-    /// their holds and orders later. Fails with the first section that does not fit.
+    /// Checks the size of each section's bitmaps and blocks the seats that they mark. Held and sold seats are claimed
+    /// later by their holds and orders. Fails with the first invalid section.
     pub(crate) fn restore_blocked(&mut self, planes: &[SectionPlanes]) -> Result<(), u16> {
         let sections = self.seats.layout.sections.clone();
         if planes.len() != sections.len() {
             return Err(planes.len().min(sections.len()) as u16);
         }
         for ((section, kind), planes) in (0_u16..).zip(&sections).zip(planes) {
-            let fits = match (kind, planes) {
+            let is_valid = match (kind, planes) {
                 (Section::General { .. }, SectionPlanes::General { capacity, .. }) => self
                     .seats
                     .general(section)
@@ -104,7 +106,7 @@ impl Seating {
                 }
                 _ => false,
             };
-            if !fits {
+            if !is_valid {
                 return Err(section);
             }
             if let SectionPlanes::Seated { blocked, .. } = planes {
@@ -121,9 +123,9 @@ impl Seating {
         Ok(())
     }
 
-    /// Takes the seats if all of them are there and free.
+    /// Moves the seats to the state `to`. Returns whether they all exist and were available.
     fn claim(&mut self, seats: &SeatRuns, to: SeatState) -> bool {
-        if !self.exist(seats) {
+        if !self.are_valid_runs(seats) {
             return false;
         }
         for run in seats.as_slice() {
@@ -142,8 +144,8 @@ impl Seating {
         true
     }
 
-    /// Returns whether there are such seats, and the runs are in sequence.
-    fn exist(&self, seats: &SeatRuns) -> bool {
+    /// Returns whether the runs are non-empty, sorted and within the venue.
+    fn are_valid_runs(&self, seats: &SeatRuns) -> bool {
         let runs = seats.as_slice();
         !runs.is_empty()
             && runs.is_sorted_by_key(|run| (run.section, run.first))

@@ -1,5 +1,6 @@
-//! The part that each section has in the event's inventory, found once when the policy is set. It is derived, and in no
-//! snapshot. An event without an inventory has no roles, and pays one branch for all of this.
+//! Indexes each section's role in the policy's *inventory*: ordinary, multi-day pass, add-on, tables, or one leg of a
+//! coach. The index is built when the policy is set, and is not stored. An event without an inventory has no index, and
+//! pays only one branch for the feature.
 
 use std::sync::Arc;
 
@@ -14,17 +15,16 @@ use crate::venue::{SectionPlan, Venue};
 #[derive(Debug)]
 pub(crate) struct Roles {
     pub(super) inventory: Inventory,
-    sections: Vec<Cast>,
+    sections: Vec<SectionInfo>,
     /// The capacity of the sections that no quota counts.
     pub(super) uncounted: u32,
 }
 
-/// All that the inventory says of one section.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Cast {
+pub(super) struct SectionInfo {
     pub(super) role: Role,
     pub(super) slot: Option<Slot>,
-    /// Places in the inventory's list.
+    /// Indexes into `Inventory::batches`.
     pub(super) batches: Vec<usize>,
     pub(super) pools: Vec<usize>,
 }
@@ -36,10 +36,10 @@ pub(super) enum Role {
     Pass {
         includes: Vec<u16>,
     },
-    Addition {
+    AddOn {
         with: Vec<u16>,
     },
-    /// The tables in the sequence of their seats.
+    /// The tables in seat order.
     Tables(Vec<SeatRun>),
     Leg {
         coach: usize,
@@ -47,7 +47,7 @@ pub(super) enum Role {
     },
 }
 
-/// Roles that a check has found to fit, for the change that may follow.
+/// Validated roles to pass to `set_roles`.
 #[must_use]
 pub(crate) struct NewRoles(Option<Arc<Roles>>);
 
@@ -56,7 +56,7 @@ impl Roles {
     fn new(inventory: &Inventory, venue: &Venue, layout: &Layout) -> Option<Roles> {
         let mut roles = Roles {
             inventory: inventory.clone(),
-            sections: vec![Cast::default(); venue.sections.len()],
+            sections: vec![SectionInfo::default(); venue.sections.len()],
             uncounted: 0,
         };
         let plan = |section: u16| venue.sections.get(usize::from(section));
@@ -66,38 +66,38 @@ impl Roles {
         };
         for pass in &inventory.passes {
             let includes = pass.includes.clone();
-            roles.give(pass.section, Role::Pass { includes })?;
+            roles.assign(pass.section, Role::Pass { includes })?;
             roles.uncounted = roles.uncounted.saturating_add(capacity(pass.section)?);
         }
-        for addition in &inventory.additions {
-            let with = addition.with.clone();
+        for add_on in &inventory.additions {
+            let with = add_on.with.clone();
             with.iter().try_for_each(|with| plan(*with).map(drop))?;
-            roles.give(addition.section, Role::Addition { with })?;
-            roles.uncounted = roles.uncounted.saturating_add(capacity(addition.section)?);
+            roles.assign(add_on.section, Role::AddOn { with })?;
+            roles.uncounted = roles.uncounted.saturating_add(capacity(add_on.section)?);
         }
         for section in &inventory.tables {
-            roles.give(*section, Role::Tables(tables(*section, plan(*section)?)?))?;
+            roles.assign(*section, Role::Tables(tables(*section, plan(*section)?)?))?;
         }
-        roles.give_legs(inventory, layout)?;
+        roles.assign_legs(inventory, layout)?;
         for included in inventory.passes.iter().flat_map(|pass| &pass.includes) {
             capacity(*included).filter(|_| *roles.role(*included) == Role::Plain)?;
         }
         for slot in &inventory.slots {
-            roles.cast_mut(slot.section)?.slot = Some(*slot);
+            roles.info_mut(slot.section)?.slot = Some(*slot);
         }
         for (at, batch) in inventory.batches.iter().enumerate() {
             for section in &batch.sections {
-                roles.cast_mut(*section)?.batches.push(at);
+                roles.info_mut(*section)?.batches.push(at);
             }
         }
         for (at, pool) in layout.pools.iter().enumerate() {
-            roles.cast_mut(pool.section)?.pools.push(at);
+            roles.info_mut(pool.section)?.pools.push(at);
         }
         Some(roles)
     }
 
-    /// A coach has the same seats in every leg, or is standing room in every leg.
-    fn give_legs(&mut self, inventory: &Inventory, layout: &Layout) -> Option<()> {
+    /// Assigns the legs of each coach, which must all have the same number of seats or all be standing room.
+    fn assign_legs(&mut self, inventory: &Inventory, layout: &Layout) -> Option<()> {
         let seats = |section: &u16| match layout.sections.get(usize::from(*section))? {
             Section::Seated { seats, .. } => Some(Some(*seats)),
             Section::General { .. } => Some(None),
@@ -109,27 +109,27 @@ impl Roles {
             for (leg, section) in (0_u16..).zip(sections) {
                 seats(section).filter(|seats| *seats == first)?;
                 seat_legs = seat_legs.saturating_add(first.unwrap_or(0));
-                self.give(*section, Role::Leg { coach, leg })?;
+                self.assign(*section, Role::Leg { coach, leg })?;
             }
         }
         (seat_legs <= SEAT_LEGS_MAX).then_some(())
     }
 
-    fn give(&mut self, section: u16, role: Role) -> Option<()> {
-        let before = core::mem::replace(&mut self.cast_mut(section)?.role, role);
+    fn assign(&mut self, section: u16, role: Role) -> Option<()> {
+        let before = core::mem::replace(&mut self.info_mut(section)?.role, role);
         (before == Role::Plain).then_some(())
     }
 
-    fn cast_mut(&mut self, section: u16) -> Option<&mut Cast> {
+    fn info_mut(&mut self, section: u16) -> Option<&mut SectionInfo> {
         self.sections.get_mut(usize::from(section))
     }
 
-    pub(super) fn cast(&self, section: u16) -> Option<&Cast> {
+    pub(super) fn info(&self, section: u16) -> Option<&SectionInfo> {
         self.sections.get(usize::from(section))
     }
 
     pub(super) fn role(&self, section: u16) -> &Role {
-        self.cast(section).map_or(&Role::Plain, |cast| &cast.role)
+        self.info(section).map_or(&Role::Plain, |info| &info.role)
     }
 
     /// Returns the sections of a coach, leg by leg.
@@ -163,13 +163,13 @@ fn tables(section: u16, plan: &SectionPlan) -> Option<Vec<SeatRun>> {
 }
 
 impl Seating {
-    /// Returns whether the event sells anything but single places that are all on sale to everybody.
+    /// Returns whether the event has an inventory.
     #[inline]
     pub(crate) fn has_roles(&self) -> bool {
         self.roles.is_some()
     }
 
-    /// Checks that an inventory fits the venue, and leaves the tickets that there are as they are.
+    /// Checks that an inventory fits the venue and does not change the meaning of existing tickets.
     pub(crate) fn check_inventory(
         &self,
         inventory: &Inventory,
@@ -181,9 +181,9 @@ impl Seating {
             roles.map(Arc::new).ok_or(Rejection::RulesInvalid)
         });
         let roles = roles.transpose()?;
-        let present = self.roles.as_ref().map_or(&plain, |roles| &roles.inventory);
+        let current = self.roles.as_ref().map_or(&plain, |roles| &roles.inventory);
         let is_used = self.holds_len() > 0 || self.sold_len() > 0;
-        if is_used && !inventory.makes_tickets_as(present) {
+        if is_used && !inventory.has_same_tickets(current) {
             return Err(Rejection::InventoryInUse);
         }
         Ok(NewRoles(roles))
@@ -199,7 +199,7 @@ impl Seating {
             return 0;
         };
         let passes = inventory.passes.iter().map(|pass| pass.section);
-        let sections = passes.chain(inventory.additions.iter().map(|one| one.section));
+        let sections = passes.chain(inventory.additions.iter().map(|it| it.section));
         let generals = sections.filter_map(|section| self.seats.general(section));
         (generals.map(|general| u64::from(general.held.saturating_add(general.sold)))).sum()
     }

@@ -1,29 +1,26 @@
-//! Runs of seats: made of single ones, joined, and taken out of one another.
+//! Builds, merges and subtracts runs of consecutive seats.
 
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
 use crate::seating::seats::{Seats, Section};
 
-/// Names the lowest seat that is there twice.
+/// Rejects the first seat that appears twice.
 pub(super) fn check_distinct(sorted: &[SeatRef]) -> Result<(), Rejection> {
-    let twice = sorted
-        .iter()
-        .zip(sorted.iter().skip(1))
-        .find(|(a, b)| a == b);
-    match twice {
+    let mut pairs = sorted.iter().zip(sorted.iter().skip(1));
+    match pairs.find(|(a, b)| a == b) {
         Some((seat, _)) => Err(Rejection::DuplicateSeat { seat: *seat }),
         None => Ok(()),
     }
 }
 
-/// Appends sorted seats as runs, neighbours by number joined. Runs that were there already are left
-/// alone: those of an earlier line are reserved, and must not grow.
+/// Appends sorted seats as runs. Existing runs are never extended, because those of an earlier request line are already
+/// reserved.
 pub(super) fn push_seats(sorted: &[SeatRef], runs: &mut Vec<SeatRun>) {
     let follows =
         |a: &SeatRef, b: &SeatRef| a.section == b.section && a.seat.checked_add(1) == Some(b.seat);
     for neighbours in sorted.chunk_by(follows) {
-        // A run counts in 16 bits, so a longer one is cut.
+        // A run's count is 16 bits wide, so split longer ones.
         for part in neighbours.chunks(usize::from(u16::MAX)) {
             if let Some(SeatRef { section, seat }) = part.first().copied() {
                 let count = part.len() as u16;
@@ -37,7 +34,7 @@ pub(super) fn push_seats(sorted: &[SeatRef], runs: &mut Vec<SeatRun>) {
     }
 }
 
-/// The seats of runs, in their sequence.
+/// Expands runs into individual seats.
 pub(super) fn seats_of(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> + '_ {
     runs.iter().flat_map(|run| {
         let end = run.first.saturating_add(run.count.into());
@@ -49,15 +46,12 @@ pub(super) fn seats_of(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> + '_ {
 }
 
 impl Seats {
-    /// Returns whether the venue has this seat.
+    /// Checks that the venue has this seat.
     pub(super) fn check_seat(&self, seat: SeatRef) -> Result<(), Rejection> {
-        match self.layout.sections.get(usize::from(seat.section)) {
-            None => Err(Rejection::UnknownSection {
-                section: seat.section,
-            }),
-            Some(Section::General { .. }) => Err(Rejection::WrongSectionKind {
-                section: seat.section,
-            }),
+        let section = seat.section;
+        match self.layout.sections.get(usize::from(section)) {
+            None => Err(Rejection::UnknownSection { section }),
+            Some(Section::General { .. }) => Err(Rejection::WrongSectionKind { section }),
             Some(Section::Seated { seats, .. }) if seat.seat >= *seats => {
                 Err(Rejection::UnknownSeat { seat })
             }
@@ -65,13 +59,13 @@ impl Seats {
         }
     }
 
-    /// Adds `next` to `run` if it goes on where `run` ends.
+    /// Merges `next` into `run` if they are contiguous. Returns whether it did.
     pub(super) fn join(&self, run: &mut SeatRun, next: SeatRun) -> bool {
-        let goes_on = run.section == next.section
+        let is_contiguous = run.section == next.section
             && (self.general(run.section).is_some()
                 || run.first.saturating_add(u32::from(run.count)) == next.first);
         match run.count.checked_add(next.count) {
-            Some(count) if goes_on => {
+            Some(count) if is_contiguous => {
                 run.count = count;
                 true
             }
@@ -80,7 +74,7 @@ impl Seats {
     }
 
     /// Sorts the runs and joins neighbours. Refuses seats that are named twice; places in general admission add up.
-    pub(super) fn each_once(&self, runs: &[SeatRun]) -> Result<Vec<SeatRun>, Rejection> {
+    pub(super) fn normalize(&self, runs: &[SeatRun]) -> Result<Vec<SeatRun>, Rejection> {
         let mut sorted = runs.to_vec();
         sorted.sort_unstable_by_key(|run| (run.section, run.first, run.count));
         let mut joined: Vec<SeatRun> = Vec::with_capacity(sorted.len());
@@ -106,19 +100,20 @@ impl Seats {
             }
             joined.push(run);
         }
-        match joined.is_empty() {
-            true => Err(Rejection::EmptyHold),
-            false => Ok(joined),
+        if joined.is_empty() {
+            Err(Rejection::EmptyHold)
+        } else {
+            Ok(joined)
         }
     }
 
-    /// Returns what is left of `held` without `freed`, both sorted. All that is freed must have been held.
-    pub(super) fn without(
+    /// Subtracts `freed` from `held`, both sorted. Rejects any freed seat that is not held.
+    pub(super) fn subtract(
         &self,
         held: &[SeatRun],
         freed: &[SeatRun],
     ) -> Result<Vec<SeatRun>, Rejection> {
-        let mut kept = Vec::new();
+        let mut remaining = Vec::new();
         let mut freed = freed.iter().copied();
         let mut next = freed.next();
         for run in held {
@@ -130,40 +125,41 @@ impl Seats {
                     Some(before) => u16::try_from(before).unwrap_or(u16::MAX),
                     None => break,
                 };
-                let here = free.count.min(run.count.saturating_sub(before));
-                if here == 0 {
+                let overlap = free.count.min(run.count.saturating_sub(before));
+                if overlap == 0 {
                     break;
                 }
                 if before > 0 {
-                    kept.push(SeatRun {
+                    remaining.push(SeatRun {
                         count: before,
                         ..run
                     });
                 }
-                let past = before.saturating_add(here);
-                run.count = run.count.saturating_sub(past);
+                let consumed = before.saturating_add(overlap);
+                run.count = run.count.saturating_sub(consumed);
                 if !is_general {
-                    run.first = run.first.saturating_add(u32::from(past));
+                    run.first = run.first.saturating_add(u32::from(consumed));
                 }
-                next = match free.count.saturating_sub(here) {
+                next = match free.count.saturating_sub(overlap) {
                     0 => freed.next(),
                     // The rest of it belongs to the next run.
                     count => Some(SeatRun {
                         count,
-                        first: match is_general {
-                            true => 0,
-                            false => free.first.saturating_add(u32::from(here)),
+                        first: if is_general {
+                            0
+                        } else {
+                            free.first.saturating_add(u32::from(overlap))
                         },
                         ..free
                     }),
                 };
             }
             if run.count > 0 {
-                kept.push(run);
+                remaining.push(run);
             }
         }
         match next {
-            None => Ok(kept),
+            None => Ok(remaining),
             Some(SeatRun { section, first, .. }) => Err(Rejection::SeatNotHeld {
                 seat: SeatRef {
                     section,

@@ -1,7 +1,8 @@
-//! The seats of a sale: which are free, held, sold, blocked.
+//! Stores whether each seat is available, held, sold or blocked.
 //!
-//! Four bit planes, interleaved word by word so that one stretch is one cache line, and counters by
-//! pool. It knows no hold, order, buyer or rule. Called by the commands and by best available.
+//! There is one bitmap (*plane*) per state. They are interleaved word by word, so that a row segment (*stretch*)
+//! usually fits in one cache line. Counters are kept per pool and group, which `layout` defines. This module knows
+//! nothing about holds, orders, buyers or rules.
 
 mod layout;
 mod planes;
@@ -15,14 +16,14 @@ use crate::change::SeatState;
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::seating::best_available::Finder;
-use crate::venue::{Venue, VenueFault};
-use crate::warm::{AHEAD, Lines, warm_first};
+use crate::venue::{Venue, VenueError};
+use crate::warm::{AHEAD, CacheLines, warm_first};
 
 /// The planes of up to 64 seats of one stretch, indexed by `SeatState`. A seat's bit is set in
 /// exactly one of them; bits past the stretch's end are set in none, so they are never free.
 pub(crate) type Word = [u64; 4];
 
-/// Seats by state, indexed by `SeatState`.
+/// Seat counts, indexed by `SeatState`.
 pub(crate) type Tally = [u32; 4];
 
 /// Held and sold places of a general-admission section.
@@ -45,20 +46,20 @@ impl General {
 pub(crate) struct Seats {
     pub(crate) layout: Layout,
     pub(crate) words: Vec<Word>,
-    /// By pool.
+    /// The counts of each pool.
     pub(crate) tallies: Vec<Tally>,
-    /// By group: sums over its pools, so that a choice of any section is counted quickly.
+    /// The counts of each group, so that a request for any section need not sum the pools.
     pub(crate) group_tallies: Vec<Tally>,
-    /// By general-admission section, as numbered by the layout.
+    /// Indexed by the `number` of `Section::General`.
     pub(crate) generals: Vec<General>,
-    /// Over all sections, general admission included.
+    /// The counts of the whole venue, including general admission.
     pub(crate) totals: Tally,
     pub(crate) finder: Finder,
 }
 
 impl Seats {
-    /// All seats free.
-    pub(crate) fn new(venue: &Venue) -> Result<Seats, VenueFault> {
+    /// Starts with all seats available.
+    pub(crate) fn new(venue: &Venue) -> Result<Seats, VenueError> {
         let layout = Layout::new(venue)?;
         let mut words = vec![Word::default(); layout.word_count];
         let mut tallies = vec![Tally::default(); layout.pools.len()];
@@ -71,13 +72,8 @@ impl Seats {
             {
                 *word = [low_bits(len.saturating_sub(bit)), 0, 0, 0];
             }
-            add(&mut tallies, stretch.pool as usize, SeatState::Free, len);
-            add(
-                &mut group_tallies,
-                stretch.group as usize,
-                SeatState::Free,
-                len,
-            );
+            add_free(&mut tallies, stretch.pool, len);
+            add_free(&mut group_tallies, stretch.group, len);
         }
         let generals: Vec<General> = layout
             .general_capacities
@@ -111,13 +107,13 @@ impl Seats {
         self.finder.warm();
     }
 
-    /// See `Sale::warm_seats`: one pass for each read that waits for the one before.
+    /// See `Sale::warm_seats`. The second pass depends on the reads of the first.
     pub(crate) fn warm_seats(&self, seats: &[SeatRef]) {
         let mut ids = [None; AHEAD];
         for (id, seat) in ids.iter_mut().zip(seats) {
             *id = self.layout.stretch_of(*seat);
         }
-        Lines::warm(|lines| {
+        CacheLines::warm(|lines| {
             for id in ids.into_iter().flatten() {
                 self.finder.warm_stretch(id);
                 if let Some(stretch) = self.layout.stretches.get(id as usize)
@@ -130,7 +126,7 @@ impl Seats {
         });
     }
 
-    /// The state of a seat; `None` if the venue has no such seat.
+    /// Returns `None` if the venue has no such seat.
     #[inline]
     pub(crate) fn state(&self, seat: SeatRef) -> Option<SeatState> {
         let (stretch, offset) = self.layout.locate(seat)?;
@@ -150,8 +146,7 @@ impl Seats {
         })
     }
 
-    /// Moves every seat of the run from one state to another. The caller has checked that they are
-    /// in the first; for general admission, that as many are.
+    /// Moves a run's seats from one state to another. The caller must have checked that they are all in `from`.
     pub(crate) fn shift(&mut self, run: SeatRun, from: SeatState, to: SeatState) {
         let moved = match self.layout.sections.get(usize::from(run.section)) {
             None => return,
@@ -163,7 +158,7 @@ impl Seats {
             }
             Some(Section::Seated { .. }) => self.shift_seats(run, from, to),
         };
-        count(&mut self.totals, from, to, moved);
+        shift_tally(&mut self.totals, from, to, moved);
     }
 
     fn shift_seats(&mut self, run: SeatRun, from: SeatState, to: SeatState) -> u32 {
@@ -180,16 +175,16 @@ impl Seats {
                 break;
             };
             let offset = seat.saturating_sub(stretch.first_seat);
-            let here = left.min(u32::from(stretch.len).saturating_sub(offset));
-            if here == 0 {
+            let moved = left.min(u32::from(stretch.len).saturating_sub(offset));
+            if moved == 0 {
                 break;
             }
             let mut bit = offset;
-            let end = offset.saturating_add(here);
+            let end = offset.saturating_add(moved);
             while bit < end {
-                let inside = bit & 63;
-                let span = end.saturating_sub(bit).min(64_u32.saturating_sub(inside));
-                let mask = low_bits(span).wrapping_shl(inside);
+                let shift = bit & 63;
+                let span = end.saturating_sub(bit).min(64_u32.saturating_sub(shift));
+                let mask = low_bits(span).wrapping_shl(shift);
                 let at = (stretch.word as usize).wrapping_add((bit >> 6) as usize);
                 if let Some(word) = self.words.get_mut(at) {
                     set_planes(word, mask, from, to);
@@ -197,26 +192,25 @@ impl Seats {
                 bit = bit.saturating_add(span);
             }
             if let Some(tally) = self.tallies.get_mut(stretch.pool as usize) {
-                count(tally, from, to, here);
+                shift_tally(tally, from, to, moved);
             }
             if let Some(tally) = self.group_tallies.get_mut(stretch.group as usize) {
-                count(tally, from, to, here);
+                shift_tally(tally, from, to, moved);
             }
             if from == SeatState::Free || to == SeatState::Free {
-                self.finder.mark(id);
+                self.finder.mark_dirty(id);
             }
-            seat = seat.saturating_add(here);
-            left = left.saturating_sub(here);
+            seat = seat.saturating_add(moved);
+            left = left.saturating_sub(moved);
         }
         u32::from(run.count).saturating_sub(left)
     }
 
-    /// Free seats with no free seat beside them, where there are seats beside them: whoever comes in company
-    /// cannot use them.
+    /// Counts *orphans*: available seats whose neighbours are all taken, so that only a single buyer can use them.
     pub(crate) fn orphans(&self) -> u32 {
         let stretches = self.layout.stretches.iter();
-        let in_company = stretches.filter(|stretch| stretch.len > 1);
-        in_company
+        let multi_seat = stretches.filter(|stretch| stretch.len > 1);
+        multi_seat
             .map(|stretch| self.orphans_of(stretch))
             .fold(0, u32::saturating_add)
     }
@@ -225,20 +219,20 @@ impl Seats {
         let first = stretch.word as usize;
         let words = usize::from(stretch.len).div_ceil(64);
         let words = self.words.get(first..first.saturating_add(words));
-        let mut alone = 0_u32;
+        let mut orphans = 0_u32;
         let mut before = 0;
         let mut words = words.unwrap_or_default().iter().peekable();
         while let Some(word) = words.next() {
             let free = free_plane(word);
             let after = words.peek().map_or(0, |word| free_plane(word));
-            let beside = (free << 1 | before >> 63) | (free >> 1 | after << 63);
-            alone = alone.saturating_add((free & !beside).count_ones());
+            let has_neighbour = (free << 1 | before >> 63) | (free >> 1 | after << 63);
+            orphans = orphans.saturating_add((free & !has_neighbour).count_ones());
             before = free;
         }
-        alone
+        orphans
     }
 
-    /// The general-admission section with this index in the venue.
+    /// Returns a section's counts if it is general admission.
     pub(crate) fn general(&self, section: u16) -> Option<&General> {
         match self.layout.sections.get(usize::from(section))? {
             Section::General { number } => self.generals.get(*number as usize),
@@ -273,7 +267,7 @@ fn set_planes(word: &mut Word, mask: u64, from: SeatState, to: SeatState) {
     }
 }
 
-fn count(tally: &mut Tally, from: SeatState, to: SeatState, moved: u32) {
+fn shift_tally(tally: &mut Tally, from: SeatState, to: SeatState, moved: u32) {
     if let Some(count) = tally.get_mut(from as usize) {
         *count = count.saturating_sub(moved);
     }
@@ -282,11 +276,8 @@ fn count(tally: &mut Tally, from: SeatState, to: SeatState, moved: u32) {
     }
 }
 
-fn add(tallies: &mut [Tally], pool: usize, state: SeatState, more: u32) {
-    if let Some(count) = tallies
-        .get_mut(pool)
-        .and_then(|tally| tally.get_mut(state as usize))
-    {
-        *count = count.saturating_add(more);
+fn add_free(tallies: &mut [Tally], index: u32, count: u32) {
+    if let Some([free, ..]) = tallies.get_mut(index as usize) {
+        *free = free.saturating_add(count);
     }
 }

@@ -1,4 +1,5 @@
-//! Sold seats, each sale of them under the number that its order keeps.
+//! Records the seats of each order, and releases them when the order is returned. An order refers to its record by
+//! `SoldNumber`.
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
@@ -8,7 +9,7 @@ use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 use crate::seating::Seating;
 use crate::seating::ended::Ending;
-use crate::seating::holds::Earmark;
+use crate::seating::holds::CheckedHold;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Sold {
@@ -16,57 +17,59 @@ pub(crate) struct Sold {
     pub(crate) buyer: BuyerId,
     pub(crate) channel: ChannelId,
     pub(crate) seats: SeatRuns,
-    /// They were given back, and may be somebody else's by now.
-    pub(crate) is_back: bool,
+    /// The seats were returned, and may now belong to someone else.
+    pub(crate) is_returned: bool,
 }
 
-/// The number of something sold. Only selling makes one.
+/// The index of a `Sold` record. Only the seating can create one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SoldNumber(pub(in crate::seating) u32);
 
 impl SoldNumber {
-    /// Returns how much was sold before.
-    pub(crate) fn count(self) -> u32 {
+    /// Returns the zero-based index, which is also the order's number.
+    pub(crate) fn index(self) -> u32 {
         self.0
     }
 }
 
 impl Seating {
-    /// Sells what was held. Returns the hold as it was.
+    /// Marks a hold's seats as sold. Returns the new record's number and the ended hold.
     #[inline]
-    pub(crate) fn sell(&mut self, held: Earmark) -> (SoldNumber, Hold) {
+    pub(crate) fn sell(&mut self, held: CheckedHold) -> (SoldNumber, Hold) {
         let hold = self.end(held, Ending::Confirmed);
         self.shift_all(hold.seats.as_slice(), SeatState::Held, SeatState::Sold);
-        let number = self.keep_sold(Sold {
+        let number = self.push_sold(Sold {
             partner: hold.partner,
             buyer: hold.buyer,
             channel: hold.channel,
             seats: hold.seats.clone(),
-            is_back: false,
+            is_returned: false,
         });
         (number, hold)
     }
 
-    pub(super) fn keep_sold(&mut self, sold: Sold) -> SoldNumber {
+    pub(super) fn push_sold(&mut self, sold: Sold) -> SoldNumber {
         let number = SoldNumber(self.sold.len() as u32);
-        if self.has_roles() && !sold.is_back {
-            self.sold_behind = self.sold_behind.saturating_add(self.behind(&sold.seats));
+        if self.has_roles() && !sold.is_returned {
+            self.sold_extra = self
+                .sold_extra
+                .saturating_add(self.count_extra(&sold.seats));
         }
         self.sold.push(sold);
         number
     }
 
-    /// Returns how many places are no heads.
-    fn behind(&self, places: &SeatRuns) -> u32 {
+    /// Counts the places beyond each ticket's first.
+    fn count_extra(&self, places: &SeatRuns) -> u32 {
         places.seats().saturating_sub(self.tickets_in(places))
     }
 
     pub(crate) fn tickets_sold(&self) -> u32 {
         self.seats_in(SeatState::Sold)
-            .saturating_sub(self.sold_behind)
+            .saturating_sub(self.sold_extra)
     }
 
-    /// How much was ever sold, what was given back included.
+    /// Returns the number of records, including returned ones.
     pub(crate) fn sold_len(&self) -> usize {
         self.sold.len()
     }
@@ -80,12 +83,12 @@ impl Seating {
         self.sold.get(number as usize)
     }
 
-    /// Frees what was sold. Returns the seats.
-    pub(crate) fn give_back(&mut self, SoldNumber(number): SoldNumber) -> SeatRuns {
+    /// Releases and returns all seats of an order.
+    pub(crate) fn release_sold(&mut self, SoldNumber(number): SoldNumber) -> SeatRuns {
         let Some(sold) = self.sold.get_mut(number as usize) else {
             return SeatRuns::default();
         };
-        sold.is_back = true;
+        sold.is_returned = true;
         let Sold {
             partner,
             buyer,
@@ -96,25 +99,25 @@ impl Seating {
         if !planted(Bug::CancelForgetsSeats) {
             self.shift_all(seats.as_slice(), SeatState::Sold, SeatState::Free);
         }
-        self.sold_behind = self.sold_behind.saturating_sub(self.behind(&seats));
+        self.sold_extra = self.sold_extra.saturating_sub(self.count_extra(&seats));
         let weight = self.weigh(&seats);
-        self.usage.give_back(partner, buyer, channel, weight);
+        self.usage.subtract(partner, buyer, channel, weight);
         seats
     }
 
-    /// Frees a part of what was sold.
-    pub(crate) fn give_part_back(
+    /// Releases some seats of an order.
+    pub(crate) fn release_sold_part(
         &mut self,
         SoldNumber(number): SoldNumber,
         freed: &SeatRuns,
-        kept: SeatRuns,
+        remaining: SeatRuns,
     ) {
-        self.sold_behind = self.sold_behind.saturating_sub(self.behind(freed));
+        self.sold_extra = self.sold_extra.saturating_sub(self.count_extra(freed));
         let weight = self.weigh(freed);
         if let Some(sold) = self.sold.get_mut(number as usize) {
-            sold.seats = kept;
+            sold.seats = remaining;
             self.usage
-                .give_back(sold.partner, sold.buyer, sold.channel, weight);
+                .subtract(sold.partner, sold.buyer, sold.channel, weight);
             self.shift_all(freed.as_slice(), SeatState::Sold, SeatState::Free);
         }
     }
@@ -125,16 +128,16 @@ impl Seating {
         let is_available = general.is_some_and(|general| general.free() >= run.count.into());
         if is_available {
             self.shift_all(&[run], SeatState::Free, SeatState::Sold);
-            self.sold_behind = self.sold_behind.saturating_add(run.count.into());
+            self.sold_extra = self.sold_extra.saturating_add(run.count.into());
             self.occupied.push(run);
         }
         is_available
     }
 
     /// Sorts and joins runs, and refuses seats that are named twice.
-    pub(crate) fn each_once(&self, runs: &[SeatRun]) -> Result<SeatRuns, Rejection> {
+    pub(crate) fn normalize(&self, runs: &[SeatRun]) -> Result<SeatRuns, Rejection> {
         self.seats
-            .each_once(runs)
+            .normalize(runs)
             .map(|runs| SeatRuns::from_slice(&runs))
     }
 
@@ -145,12 +148,12 @@ impl Seating {
             count: 1,
             first: seat,
         });
-        self.each_once(&single.collect::<Vec<_>>())
+        self.normalize(&single.collect::<Vec<_>>())
             .unwrap_or_default()
     }
 
-    /// Frees all that is sold and forgets whose it was. Returns the seats.
-    pub(crate) fn give_all_back(&mut self) -> Vec<SeatRun> {
+    /// Releases all sold seats and deletes their records. Returns the seats.
+    pub(crate) fn release_all_sold(&mut self) -> Vec<SeatRun> {
         let mut runs = Vec::new();
         for section in 0..self.seats.layout.sections.len() as u16 {
             match self.seats.general(section) {
@@ -165,13 +168,13 @@ impl Seating {
         self.shift_all(&runs, SeatState::Sold, SeatState::Free);
         self.sold.clear();
         self.occupied.clear();
-        self.sold_behind = 0;
+        self.sold_extra = 0;
         self.recount_usage();
         runs
     }
 }
 
-/// A run counts in 16 bits, so a longer one is cut.
+/// Appends `count` seats, split into runs whose counts fit in 16 bits. `first` is `None` for standing places.
 fn push_runs(runs: &mut Vec<SeatRun>, section: u16, first: Option<u32>, count: u32) {
     let mut done = 0_u32;
     while done < count {

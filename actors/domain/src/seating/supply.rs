@@ -1,4 +1,4 @@
-//! What a shop shows before anything is held: the available places by section and category, and a channel's limits.
+//! Reports the available places by section and category, and a channel's limits, for shops to show before a hold.
 
 use crate::ids::ChannelId;
 use crate::seating::Seating;
@@ -46,7 +46,7 @@ impl Seating {
                 category: *category,
                 is_seated: false,
                 is_accessible: false,
-                is_add_on: (self.roles.as_ref()).is_some_and(|roles| roles.is_addition(section)),
+                is_add_on: (self.roles.as_ref()).is_some_and(|roles| roles.is_add_on(section)),
                 available: self.seats.general(section)?.free(),
             }),
         });

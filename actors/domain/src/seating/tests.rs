@@ -1,4 +1,4 @@
-//! Counts of states that no command can bring a sale into.
+//! Tests the orphan and oversold counters by setting seat states directly, including states that no command produces.
 
 use super::*;
 use crate::ids::{BuyerId, PartnerId};
@@ -13,14 +13,14 @@ fn seating(section: SectionPlan) -> Seating {
 }
 
 #[test]
-fn seats_left_alone_are_counted() {
+fn stranded_single_seats_are_counted() {
     let row = |seats: usize| RowPlan {
         seats: vec![SeatPlan::default(); seats],
     };
     let mut seating = seating(SectionPlan::Seated {
         focal_x: 0,
         focal_y: 0,
-        // The first of 130 spans words; a row of one seat is nobody's company.
+        // The first row spans several bitmap words. A row of one seat never counts as an orphan.
         rows: vec![row(130), row(3), row(1)],
     });
     assert_eq!(seating.orphan_seats(), 0);
@@ -33,27 +33,30 @@ fn seats_left_alone_are_counted() {
         seating.seats.shift(run, SeatState::Free, SeatState::Held);
         seating.orphan_seats()
     };
-    assert_eq!(take(1, 1), 1, "the first");
+    assert_eq!(take(1, 1), 1, "the first of the row");
     assert_eq!(take(62, 1), 1);
     assert_eq!(take(64, 1), 2, "the last of a word");
     assert_eq!(take(66, 1), 3, "the second of a word");
     assert_eq!(take(128, 1), 4, "the last of the row");
-    assert_eq!(take(131, 1), 6, "both beside it");
+    assert_eq!(take(131, 1), 6, "both neighbours");
 }
 
 #[test]
-fn seats_given_twice_are_seen() {
+fn oversold_seats_are_counted() {
     let mut seating = seating(SectionPlan::General {
         capacity: 10,
         category: 0,
     });
     assert_eq!(seating.oversold_seats(), 0);
-    seating
-        .usage
-        .take(PartnerId(1), BuyerId(1), ChannelId(1), Weight::of(2));
-    assert_eq!(seating.oversold_seats(), 2, "no seat is held for them");
+    seating.usage.add(
+        PartnerId(1),
+        BuyerId(1),
+        ChannelId(1),
+        Weight::from_seats(2),
+    );
+    assert_eq!(seating.oversold_seats(), 2, "usage without held seats");
     for general in &mut seating.seats.generals {
         general.sold = 13;
     }
-    assert_eq!(seating.oversold_seats(), 5, "three stand where nobody may");
+    assert_eq!(seating.oversold_seats(), 5, "three more above capacity");
 }

@@ -1,8 +1,8 @@
-//! The tickets that the places of one hold or order make.
+//! Groups the places of a hold or order into tickets. A multi-day pass or a trip is one ticket with several places.
 //!
-//! Each ticket has a *head*: the place that it is priced, listed and let in by. That of a pass is its place in the pass's own
-//! section, and that of a trip is its seat in the first leg. All trips of one hold have the same stops. Everywhere else a
-//! place is its own head.
+//! Each ticket has a *head*: the place by which it is priced, listed and admitted. A pass's head is its place in the
+//! pass's own section, and a trip's head is its seat on the first leg. Any other place is its own head. All trips in
+//! one hold have the same stops.
 
 use std::borrow::Cow;
 
@@ -13,19 +13,19 @@ use crate::rejection::Rejection;
 use crate::seating::Seating;
 use crate::seating::roles::{Role, Roles};
 
-/// The two counts of some places.
+/// How much a set of places counts towards limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Weight {
-    /// For buyers' limits and the passes of a waiting room. Additions are none.
+    /// Counts towards buyer limits and waiting-room passes. Excludes add-ons.
     pub(crate) tickets: u32,
-    /// For quotas. A pass has those that it includes, and an addition has none.
+    /// Counts towards channel quotas. A pass counts as the places that it includes, and add-ons are excluded.
     pub(crate) places: u32,
 }
 
 impl Weight {
-    /// Returns the weight of single places.
+    /// Returns the weight of ordinary seats, each of which is one ticket.
     #[inline]
-    pub(crate) fn of(seats: u32) -> Weight {
+    pub(crate) fn from_seats(seats: u32) -> Weight {
         Weight {
             tickets: seats,
             places: seats,
@@ -38,7 +38,7 @@ fn count<'a>(runs: impl Iterator<Item = &'a SeatRun>) -> u32 {
 }
 
 impl Roles {
-    /// Returns the stops between which sorted runs have seats.
+    /// Returns the trip that the sorted runs cover, if any.
     pub(super) fn trip_of(&self, runs: &[SeatRun]) -> Option<Trip> {
         let legs = runs.iter().filter_map(|run| match self.role(run.section) {
             Role::Leg { leg, .. } => Some(*leg),
@@ -65,9 +65,9 @@ impl Roles {
             for section in includes {
                 let mut owed = pass.count;
                 for run in heads.iter_mut().filter(|run| run.section == *section) {
-                    let here = owed.min(run.count);
-                    run.count = run.count.saturating_sub(here);
-                    owed = owed.saturating_sub(here);
+                    let taken = owed.min(run.count);
+                    run.count = run.count.saturating_sub(taken);
+                    owed = owed.saturating_sub(taken);
                 }
             }
         }
@@ -88,7 +88,7 @@ impl Roles {
     }
 
     /// Returns all places of the tickets with these heads, unsorted.
-    pub(super) fn spread(&self, heads: &[SeatRun], trip: Option<Trip>) -> Vec<SeatRun> {
+    pub(super) fn expand(&self, heads: &[SeatRun], trip: Option<Trip>) -> Vec<SeatRun> {
         let of_head = |head: &SeatRun| {
             let head = *head;
             let sections = self.sections_of(head.section, trip).into_iter();
@@ -97,8 +97,8 @@ impl Roles {
         heads.iter().flat_map(of_head).collect()
     }
 
-    pub(super) fn is_addition(&self, section: u16) -> bool {
-        matches!(self.role(section), Role::Addition { .. })
+    pub(super) fn is_add_on(&self, section: u16) -> bool {
+        matches!(self.role(section), Role::AddOn { .. })
     }
 
     #[cold]
@@ -107,16 +107,16 @@ impl Roles {
         let is_counted = |run: &&SeatRun| {
             !matches!(
                 self.role(run.section),
-                Role::Pass { .. } | Role::Addition { .. }
+                Role::Pass { .. } | Role::AddOn { .. }
             )
         };
         Weight {
-            tickets: count(heads.iter().filter(|run| !self.is_addition(run.section))),
+            tickets: count(heads.iter().filter(|run| !self.is_add_on(run.section))),
             places: count(runs.iter().filter(is_counted)),
         }
     }
 
-    /// Checks that tables are whole and that each addition has a ticket beside it.
+    /// Checks that tables are complete and that each add-on has a matching ticket.
     fn check_heads(&self, heads: &[SeatRun]) -> Result<(), Rejection> {
         for run in heads {
             let section = run.section;
@@ -128,12 +128,12 @@ impl Roles {
                         return Err(Rejection::NotWhole { section });
                     }
                 }
-                Role::Addition { with } => {
-                    let carries = |other: &&SeatRun| {
-                        !self.is_addition(other.section)
+                Role::AddOn { with } => {
+                    let qualifies = |other: &&SeatRun| {
+                        !self.is_add_on(other.section)
                             && (with.is_empty() || with.contains(&other.section))
                     };
-                    if u32::from(run.count) > count(heads.iter().filter(carries)) {
+                    if u32::from(run.count) > count(heads.iter().filter(qualifies)) {
                         return Err(Rejection::AdditionAlone { section });
                     }
                 }
@@ -145,7 +145,7 @@ impl Roles {
 }
 
 impl Seating {
-    /// Returns the heads of the tickets that places make, in their sequence.
+    /// Returns the head of each ticket, in seat order.
     #[inline]
     pub(crate) fn heads<'a>(&self, places: &'a SeatRuns) -> Cow<'a, SeatRuns> {
         match &self.roles {
@@ -154,7 +154,7 @@ impl Seating {
         }
     }
 
-    /// Returns how many tickets places make, additions included: each has a price and a code.
+    /// Counts the tickets, including add-ons, which also have a price and a code.
     pub(crate) fn tickets_in(&self, places: &SeatRuns) -> u32 {
         self.heads(places).seats()
     }
@@ -162,7 +162,7 @@ impl Seating {
     #[inline]
     pub(crate) fn weigh(&self, places: &SeatRuns) -> Weight {
         match &self.roles {
-            None => Weight::of(places.seats()),
+            None => Weight::from_seats(places.seats()),
             Some(roles) => roles.weigh(places.as_slice()),
         }
     }
@@ -172,13 +172,13 @@ impl Seating {
         self.roles.as_ref()?.trip_of(places.as_slice())
     }
 
-    /// Returns the trip that a ticket with its head in this section makes: that of its hold if the section is a leg.
+    /// Returns the hold's `trip` if `section` is a leg, and `None` for other tickets such as add-ons.
     pub(crate) fn trip_in(&self, section: u16, trip: Option<Trip>) -> Option<Trip> {
         let roles = self.roles.as_ref()?;
         trip.filter(|_| matches!(roles.role(section), Role::Leg { .. }))
     }
 
-    /// Returns the section in which a ticket with its head in this section ends its trip, or stays.
+    /// Returns the section of the last leg of a ticket's trip, or `section` itself if it has no trip.
     pub(crate) fn last_section(&self, section: u16, trip: Option<Trip>) -> u16 {
         let on_trip = self.roles.as_ref().zip(self.trip_in(section, trip));
         let last = on_trip.and_then(|(roles, trip)| roles.sections_of(section, Some(trip)).pop());
@@ -193,7 +193,7 @@ impl Seating {
     }
 
     /// Returns all places of one ticket, its head first.
-    pub(crate) fn places_behind(&self, head: SeatRef, trip: Option<Trip>) -> Vec<SeatRef> {
+    pub(crate) fn ticket_places(&self, head: SeatRef, trip: Option<Trip>) -> Vec<SeatRef> {
         let Some(roles) = &self.roles else {
             return vec![head];
         };
@@ -203,7 +203,7 @@ impl Seating {
             .collect()
     }
 
-    /// Checks that sorted places may be all that a hold or an order has.
+    /// Checks that the sorted places form a valid hold or order on their own.
     pub(crate) fn check_whole(&self, places: &SeatRuns) -> Result<(), Rejection> {
         let Some(roles) = &self.roles else {
             return Ok(());
@@ -217,26 +217,26 @@ impl Seating {
         let (Some(roles), runs) = (&self.roles, places.as_slice()) else {
             return Ok(());
         };
-        let spread = roles.spread(&roles.heads(runs), roles.trip_of(runs));
-        let spread = self.seats.each_once(&spread)?;
-        let mut all = spread.iter().chain(runs);
-        let odd = all.find(|run| {
+        let expected = roles.expand(&roles.heads(runs), roles.trip_of(runs));
+        let expected = self.seats.normalize(&expected)?;
+        let mut all = expected.iter().chain(runs);
+        let mismatch = all.find(|run| {
             let is_in = |runs: &[SeatRun]| {
                 let at = runs.binary_search_by_key(&(run.section, run.first), |other| {
                     (other.section, other.first)
                 });
                 at.is_ok_and(|at| runs.get(at) == Some(*run))
             };
-            !is_in(&spread) || !is_in(runs)
+            !is_in(&expected) || !is_in(runs)
         });
-        odd.map_or(Ok(()), |run| {
+        mismatch.map_or(Ok(()), |run| {
             Err(Rejection::NotWhole {
                 section: run.section,
             })
         })
     }
 
-    /// Checks that each place is a ticket that may be sold and brought back by itself.
+    /// Checks that each place is a ticket that can be sold and returned on its own.
     pub(crate) fn check_single(&self, places: &SeatRuns) -> Result<(), Rejection> {
         let roles = self.roles.as_ref();
         let mut sections = places.as_slice().iter().map(|run| run.section);

@@ -1,15 +1,15 @@
-//! From a sale to its state.
+//! Exports and hashes a sale's state.
 
 use crate::sale::Sale;
 use crate::state::SaleState;
 
 impl Sale {
-    /// The whole state. Equal sales export equal states, whatever way they came there.
+    /// Returns the complete state. Equal sales export equal states, regardless of their history.
     pub fn export(&self) -> SaleState {
         self.image().state()
     }
 
-    /// A hash over the full state: equal on all replicas at the same index, and after a restore.
+    /// Hashes the complete state. The hash is equal on all replicas at the same log index, and after a restore.
     pub fn full_hash(&self) -> u64 {
         self.export().hash()
     }

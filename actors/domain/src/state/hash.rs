@@ -1,9 +1,9 @@
-//! xxh3 over a state, field by field in a fixed sequence.
+//! Hashes a sale's state with XXH3, field by field in a fixed order.
 //!
-//! Snapshots of the first release carry the hash over the state as it was then, and are checked by it for
-//! ever: `released_hash` never changes. What came later is added by `hash`, where it says something.
+//! Snapshots from the first release are verified with `released_hash`, so it must never change. `hash` extends it with
+//! the fields that were added later, when they are set.
 //!
-//! Every struct is taken apart completely, so that a new field does not compile until it is hashed.
+//! Every struct is destructured exhaustively, so that a new field does not compile until it is hashed.
 
 mod payments;
 mod prices;
@@ -23,7 +23,7 @@ use crate::stored::Stored as _;
 use crate::ticket::{Reissued, TicketCodes, TicketNumber};
 use crate::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
-/// Collects words, because hashing many small pieces one by one is slow.
+/// A hasher that buffers its input, because hashing one word at a time is slow.
 struct Words {
     hasher: Xxh3,
     buffer: Vec<u8>,
@@ -49,34 +49,34 @@ impl Words {
 }
 
 impl SaleState {
-    /// Over all that the sale holds: equal sales have equal hashes.
+    /// Hashes the complete state.
     pub fn hash(&self) -> u64 {
-        let mut released = self.released_hash();
+        let mut base = self.released_hash();
         if !self.trail.is_empty() {
-            released = xxh3_64_with_seed(&self.trail.to_bytes(), released);
+            base = xxh3_64_with_seed(&self.trail.to_bytes(), base);
         }
         if self.ended != self.released_endings() {
             let order: Vec<u8> = self.ended.iter().map(|hold| hold.ending as u8).collect();
-            released = xxh3_64_with_seed(&order, released);
+            base = xxh3_64_with_seed(&order, base);
         }
         let has_prices = !self.prices.lists.is_empty();
         let has_ticket_codes = self.gate != TicketCodes::default();
         let has_payments = !self.payments.is_empty();
         let has_feed = self.feed != FeedState::default();
         let has_seasons = !self.seasons.is_empty();
-        let is_released = self.purposes.is_empty() && self.note.is_empty() && self.office.is_none();
-        let is_released = is_released && self.vault.is_none();
-        if is_released
+        let is_basic = self.purposes.is_empty() && self.note.is_empty() && self.office.is_none();
+        let is_basic = is_basic && self.vault.is_none();
+        if is_basic
             && !has_prices
             && !has_ticket_codes
             && !has_payments
             && !has_feed
             && !has_seasons
         {
-            return released;
+            return base;
         }
         let mut words = Words {
-            hasher: Xxh3::with_seed(released),
+            hasher: Xxh3::with_seed(base),
             buffer: Vec::new(),
         };
         hash_all(
@@ -107,8 +107,8 @@ impl SaleState {
                 words.add(u64::from(*number))
             });
         }
-        if let Some(office) = &self.office {
-            office.put(&mut words.buffer);
+        if let Some(after_sale) = &self.office {
+            after_sale.put(&mut words.buffer);
         }
         if has_seasons {
             self.seasons.put(&mut words.buffer);
@@ -127,7 +127,7 @@ impl SaleState {
         ended
     }
 
-    /// Over what the first release knew of a sale, as it computed it.
+    /// Hashes the fields that the first release had, exactly as that release did.
     pub fn released_hash(&self) -> u64 {
         let SaleState {
             venue,
@@ -137,7 +137,7 @@ impl SaleState {
             now_ms,
             revision,
             digest,
-            // How it will decide, not what it holds.
+            // The level affects future decisions, but is not part of the sale's content.
             level: _,
             planes,
             holds,
@@ -194,7 +194,7 @@ impl SaleState {
     }
 }
 
-/// The length goes first, so that no two states make the same words.
+/// Hashes a list, prefixed with its length so that different states cannot produce the same input.
 fn hash_all<T>(items: &[T], words: &mut Words, hash: impl Fn(&T, &mut Words)) {
     words.add(items.len() as u64);
     for item in items {
@@ -205,11 +205,11 @@ fn hash_all<T>(items: &[T], words: &mut Words, hash: impl Fn(&T, &mut Words)) {
 fn hash_ticket_codes(TicketCodes { secret, reissued }: &TicketCodes, words: &mut Words) {
     let secret = secret.as_ref().map_or(&[][..], |secret| secret);
     hash_all(secret, words, |byte, words| words.add(u64::from(*byte)));
-    hash_all(reissued, words, |known, words| {
+    hash_all(reissued, words, |entry, words| {
         let Reissued {
             ticket: TicketNumber { order, place },
             generation,
-        } = known;
+        } = entry;
         words.add(u64::from(*order) << 32 | u64::from(*place) << 16 | u64::from(*generation));
     });
 }

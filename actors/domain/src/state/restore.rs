@@ -1,6 +1,6 @@
-//! From a state back to a sale: everything is checked, caches and sums are derived again.
+//! Rebuilds a sale from its exported state, including its caches and counters.
 //!
-//! Nonsense is refused, never believed and never a panic.
+//! All input is validated: an inconsistent state returns an error and never panics.
 
 use crate::after_sale::AfterSale;
 use crate::bounds::TIME_MAX_MS;
@@ -11,85 +11,86 @@ use crate::sale::Sale;
 use crate::seating::Sold;
 use crate::state::SaleState;
 use crate::vault::Vault;
-use crate::venue::VenueFault;
+use crate::venue::VenueError;
 use crate::waiting_room::WaitingRoom;
-use crate::waiting_room::state::RoomFault;
+use crate::waiting_room::state::RoomError;
 
-/// Why a state cannot have been a sale's.
+/// The part of a state that failed validation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StateFault {
-    Venue(VenueFault),
+pub enum StateError {
+    Venue(VenueError),
     /// Log time is beyond `TIME_MAX_MS`.
     Time,
-    /// The planes do not fit the venue, overlap, or have bits past the last seat.
+    /// The seat bitmaps do not fit the venue, overlap, or have bits past the last seat.
     Planes {
         section: u16,
     },
-    /// A hold, counted from 0, is out of sequence, due, or has seats that are not its own.
+    /// The hold at this index is out of order, has expired, or claims unavailable seats.
     Hold {
         at: usize,
     },
-    /// An order, counted from 0, is there twice or has seats that are not its own.
+    /// The order at this index is a duplicate, or claims unavailable seats.
     Order {
         at: usize,
     },
     /// Held or sold seats belong to no hold or order.
     OwnerlessSeats,
-    /// Too many ended holds, or in the wrong sequence.
+    /// The list of ended holds is too long or out of order.
     Ended,
-    /// The idempotency table is too long, out of sequence, later than log time, or has a key twice.
+    /// The idempotency table is too long, out of order, ahead of log time, or has a duplicate key.
     Idempotency,
-    Room(RoomFault),
-    /// Seats are kept for a purpose that are not blocked, or for two; or the purposes are out of sequence.
+    Room(RoomError),
+    /// The purposes are unsorted, overlap, or include seats that are not blocked.
     Purposes,
-    /// A price list contradicts itself, or a price names what its list or hold does not have.
+    /// A price list is inconsistent, or a price does not match its list or hold.
     Prices,
-    /// Tickets were given out anew that there are not.
+    /// A reissued ticket does not exist.
     Gate,
-    /// The audit records are out of sequence, or later than log time.
+    /// The audit records are out of order, or ahead of log time.
     Trail,
     Payments,
     Feed,
+    /// The after-sale state is invalid.
     Office,
-    /// A season ticket is there twice, or does not fit its hold or order.
+    /// A season ticket is a duplicate, or does not match its hold or order.
     Seasons,
     Vault,
 }
 
-impl core::fmt::Display for StateFault {
+impl core::fmt::Display for StateError {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {
-            StateFault::Venue(fault) => write!(f, "{fault}"),
-            StateFault::Time => write!(f, "the log time is out of range"),
-            StateFault::Planes { section } => {
+            StateError::Venue(error) => write!(f, "{error}"),
+            StateError::Time => write!(f, "the log time is out of range"),
+            StateError::Planes { section } => {
                 write!(f, "the seat states of section {section} are not valid")
             }
-            StateFault::Hold { at } => write!(f, "hold {at} is not valid"),
-            StateFault::Order { at } => write!(f, "order {at} is not valid"),
-            StateFault::OwnerlessSeats => {
+            StateError::Hold { at } => write!(f, "hold {at} is not valid"),
+            StateError::Order { at } => write!(f, "order {at} is not valid"),
+            StateError::OwnerlessSeats => {
                 write!(f, "some held or sold seats belong to no hold or order")
             }
-            StateFault::Ended => write!(f, "the list of ended holds is not valid"),
-            StateFault::Idempotency => write!(f, "the idempotency table is not valid"),
-            StateFault::Purposes => write!(f, "the purposes of blocked seats are not valid"),
-            StateFault::Trail => write!(f, "the audit records are not valid"),
-            StateFault::Prices => write!(f, "the prices are not valid"),
-            StateFault::Gate => write!(f, "the reissued tickets are not valid"),
-            StateFault::Office => write!(f, "the after-sale records are not valid"),
-            StateFault::Seasons => write!(f, "the season tickets are not valid"),
-            StateFault::Vault => write!(f, "the encrypted personal data is not valid"),
-            StateFault::Feed => write!(f, "the order changes are not valid"),
-            StateFault::Payments => write!(f, "the payments are not valid"),
-            StateFault::Room(fault) => write!(f, "the waiting room is not valid: {fault:?}"),
+            StateError::Ended => write!(f, "the list of ended holds is not valid"),
+            StateError::Idempotency => write!(f, "the idempotency table is not valid"),
+            StateError::Purposes => write!(f, "the purposes of blocked seats are not valid"),
+            StateError::Trail => write!(f, "the audit records are not valid"),
+            StateError::Prices => write!(f, "the prices are not valid"),
+            StateError::Gate => write!(f, "the reissued tickets are not valid"),
+            StateError::Office => write!(f, "the after-sale records are not valid"),
+            StateError::Seasons => write!(f, "the season tickets are not valid"),
+            StateError::Vault => write!(f, "the encrypted personal data is not valid"),
+            StateError::Feed => write!(f, "the order changes are not valid"),
+            StateError::Payments => write!(f, "the payments are not valid"),
+            StateError::Room(error) => write!(f, "the waiting room is not valid: {error:?}"),
         }
     }
 }
 
-impl core::error::Error for StateFault {}
+impl core::error::Error for StateError {}
 
 impl Sale {
-    /// A sale that goes on exactly as the exported one would have.
-    pub fn restore(state: SaleState) -> Result<Sale, StateFault> {
+    /// Returns a sale that behaves exactly as the exported one would have.
+    pub fn restore(state: SaleState) -> Result<Sale, StateError> {
         let SaleState {
             venue,
             rules,
@@ -109,119 +110,116 @@ impl Sale {
             room,
             purposes,
             note,
-            trail,
+            trail: audit_log,
             prices,
-            gate,
+            gate: ticket_codes,
             payments,
             feed,
-            office,
+            office: after_sale,
             seasons,
             vault,
         } = state;
-        let mut sale = Sale::new(&venue, rules, hash_seed).map_err(StateFault::Venue)?;
+        let mut sale = Sale::new(&venue, rules, hash_seed).map_err(StateError::Venue)?;
         sale.phase = phase;
         sale.now_ms = now_ms;
         sale.revision = revision;
         sale.digest = digest;
         sale.raise_level(level);
         if now_ms > TIME_MAX_MS {
-            return Err(StateFault::Time);
+            return Err(StateError::Time);
         }
-        // Which places make a ticket has to be known before anything is counted.
-        if let Some((_, policy)) = office
-            .as_ref()
-            .and_then(|office| office.desk.policies.last())
-        {
+        // The inventory defines which places form a ticket, so it must be set before anything is counted.
+        if let Some((_, policy)) = after_sale.as_ref().and_then(|it| it.desk.policies.last()) {
             let roles = policy
                 .is_sound()
                 .then(|| sale.seating.check_inventory(&policy.inventory, &venue));
             sale.seating
-                .set_roles(roles.and_then(Result::ok).ok_or(StateFault::Office)?);
+                .set_roles(roles.and_then(Result::ok).ok_or(StateError::Office)?);
         }
         let restored = sale.seating.restore_blocked(&planes);
-        restored.map_err(|section| StateFault::Planes { section })?;
+        restored.map_err(|section| StateError::Planes { section })?;
 
-        let in_sequence = holds.is_sorted_by(|a, b| (a.deadline_ms, a.id) < (b.deadline_ms, b.id));
+        let is_sorted = holds.is_sorted_by(|a, b| (a.deadline_ms, a.id) < (b.deadline_ms, b.id));
         for (at, hold) in holds.into_iter().enumerate() {
-            if !in_sequence || !sale.seating.restore_hold(hold, now_ms) {
-                return Err(StateFault::Hold { at });
+            if !is_sorted || !sale.seating.restore_hold(hold, now_ms) {
+                return Err(StateError::Hold { at });
             }
         }
         for (at, order) in orders.into_iter().enumerate() {
-            sale.restore_order(order).ok_or(StateFault::Order { at })?;
+            sale.restore_order(order).ok_or(StateError::Order { at })?;
         }
-        let cases = office.iter().flat_map(|office| &office.cases);
+        let cases = after_sale.iter().flat_map(|it| &it.cases);
         for run in cases.flat_map(|(_, case)| case.occupied()) {
             if !sale.seating.occupy_standing(*run) {
-                return Err(StateFault::Office);
+                return Err(StateError::Office);
             }
         }
         let mut sections = (0..).zip(&planes);
         if !sections.all(|(section, planes)| sale.seating.planes(section).as_ref() == Some(planes))
         {
-            return Err(StateFault::OwnerlessSeats);
+            return Err(StateError::OwnerlessSeats);
         }
         sale.seating.recount_usage();
         if !sale.seating.restore_ended(&ended) {
-            return Err(StateFault::Ended);
+            return Err(StateError::Ended);
         }
         if !planted(Bug::KeysNotInSnapshot)
             && !sale
-                .memory
+                .idempotency
                 .restore(&successes, &rejections, watermarks, now_ms)
         {
-            return Err(StateFault::Idempotency);
+            return Err(StateError::Idempotency);
         }
         if let Some(room) = room {
-            let secret = office
+            let secret = after_sale
                 .as_ref()
-                .and_then(|office| office.desk.room_options.alias_secret);
+                .and_then(|it| it.desk.room_options.alias_secret);
             let room = WaitingRoom::restore_with_aliases(hash_seed, room, secret)
-                .map_err(StateFault::Room)?;
+                .map_err(StateError::Room)?;
             sale.room = Some(Box::new(room));
         }
         if !sale.seating.restore_purposes(purposes) {
-            return Err(StateFault::Purposes);
+            return Err(StateError::Purposes);
         }
         sale.note = note;
-        if !(trail.iter().map(|record| record.at_ms).chain([now_ms])).is_sorted() {
-            return Err(StateFault::Trail);
+        if !(audit_log.iter().map(|record| record.at_ms).chain([now_ms])).is_sorted() {
+            return Err(StateError::Trail);
         }
-        sale.audit_log = trail.into_iter().collect();
+        sale.audit_log = audit_log.into_iter().collect();
         if !(sale.orders).restore_prices(prices, hash_seed, &sale.seating) {
-            return Err(StateFault::Prices);
+            return Err(StateError::Prices);
         }
-        sale.is_served = office.is_some() || sale.orders.prices().is_some();
-        if let Some(office) = office {
-            if !office.is_sound() {
-                return Err(StateFault::Office);
+        sale.has_after_sale = after_sale.is_some() || sale.orders.prices().is_some();
+        if let Some(after_sale) = after_sale {
+            if !after_sale.is_valid() {
+                return Err(StateError::Office);
             }
-            for forfeit in &office.forfeits {
+            for forfeit in &after_sale.forfeits {
                 sale.orders
                     .prices_mut()
-                    .ok_or(StateFault::Office)?
+                    .ok_or(StateError::Office)?
                     .forfeit(forfeit.clone());
             }
-            *sale.after_sale = AfterSale::new(hash_seed, office);
+            *sale.after_sale = AfterSale::new(hash_seed, after_sale);
         }
         let places = |number| sale.orders.nth(number).map(|order| sale.issued(order));
-        if !gate.is_sound(places) {
-            return Err(StateFault::Gate);
+        if !ticket_codes.is_valid(places) {
+            return Err(StateError::Gate);
         }
-        sale.ticket_codes = gate;
+        sale.ticket_codes = ticket_codes;
         if !sale.orders.restore_feed(feed) {
-            return Err(StateFault::Feed);
+            return Err(StateError::Feed);
         }
         if !payments.is_sorted_by(|a, b| a.order < b.order)
             || !sale.orders.restore_payments(payments, hash_seed)
-            || !sale.payments_are_sound()
+            || !sale.payments_are_consistent()
         {
-            return Err(StateFault::Payments);
+            return Err(StateError::Payments);
         }
         if !sale.restore_seasons(seasons) {
-            return Err(StateFault::Seasons);
+            return Err(StateError::Seasons);
         }
-        *sale.vault = Vault::restore(vault.unwrap_or_default()).ok_or(StateFault::Vault)?;
+        *sale.vault = Vault::restore(vault.unwrap_or_default()).ok_or(StateError::Vault)?;
         sale.index_entry();
         sale.due_ms = sale.next_due_ms();
         Ok(sale)
@@ -245,9 +243,9 @@ impl Sale {
             buyer,
             channel,
             seats,
-            is_back: state == OrderState::Cancelled,
+            is_returned: state == OrderState::Cancelled,
         })?;
-        let bill = OrderRecord {
+        let record = OrderRecord {
             hold,
             partner,
             payment,
@@ -255,7 +253,7 @@ impl Sale {
             state,
             sold,
         };
-        self.orders.place(new, bill);
+        self.orders.place(new, record);
         Some(())
     }
 }

@@ -1,4 +1,4 @@
-//! Tests of records that gain fields.
+//! Tests that adding fields to a stored record keeps its released encoding, and that encodings stay canonical.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! The sealed form of what one call said about one person. A node makes it before the command enters the log.
+//! An envelope is one person's details from one request, encrypted, with keyed hashes for searching. A node creates it
+//! before the command enters the log, so the log never contains plain text.
 
 /// A keyed hash of a normalised text; 0 stands for an empty text.
 pub type Tag = u128;
@@ -12,9 +13,9 @@ pub struct Envelope {
     pub master: u64,
     /// The envelope's own random key, wrapped under a master key. The ID of that key follows, unless it is the first.
     pub key: Vec<u8>,
-    /// The texts, encrypted under that key.
+    /// The fields, encrypted under that key.
     pub sealed: Vec<u8>,
-    /// A keyed hash of all texts exactly as they are. Equal prints mean equal contents.
+    /// A keyed hash of the exact contents, for testing equality.
     pub print: Tag,
     pub tags: Tags,
 }
@@ -22,18 +23,19 @@ pub struct Envelope {
 /// The hashes by which an envelope is compared and found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tags {
-    /// The partner together with its number for the person.
+    /// Identifies the person: the partner and its customer ID.
     pub subject: Tag,
     pub name: Tag,
     pub mail: Tag,
-    /// The mail address without its punctuation, by which orders to one address are counted.
+    /// The email address without punctuation, used to count orders per address.
     pub mailbox: Tag,
     pub phone: Tag,
+    /// The postal address for paper tickets.
     pub paper_to: Tag,
     pub invoice_to: Tag,
     pub document: Tag,
-    /// The parts that a search may name: words of the name and the email address, the end of the phone number, and the
-    /// folded whole name.
+    /// Search terms: the words of the name and email address, the end of the phone number, and the *folded* (normalised
+    /// for spelling) full name.
     pub words: Vec<Tag>,
 }
 
@@ -48,10 +50,8 @@ impl Envelope {
     /// Returns the ID of the master key that opens the envelope.
     #[doc(hidden)]
     pub fn key_id(&self) -> u64 {
-        let id = self
-            .key
-            .get(Self::WRAPPED_BYTES..)
-            .and_then(|id| id.try_into().ok());
+        let suffix = self.key.get(Self::WRAPPED_BYTES..);
+        let id = suffix.and_then(|id| id.try_into().ok());
         id.map_or(self.master, u64::from_le_bytes)
     }
 
@@ -61,15 +61,15 @@ impl Envelope {
         crate::after_sale::key_of(&self.sealed)
     }
 
-    pub(crate) fn is_sound(&self) -> bool {
+    pub(crate) fn is_valid(&self) -> bool {
         let lens = [self.key.len(), self.sealed.len()];
         lens.iter().all(|len| (1..=SEALED_BYTES_MAX).contains(len))
             && self.tags.words.len() <= WORDS_MAX
     }
 
-    /// Returns the part that a retry repeats. Only 16 bits of the print are in it, because hashes of requests outlive an
-    /// erasure and must not single out a person.
-    pub(crate) fn as_asked(&self) -> Envelope {
+    /// Returns the part that is identical across retries. It keeps only 16 bits of `print`, because request hashes
+    /// outlive an erasure and must not identify a person.
+    pub(crate) fn for_request_hash(&self) -> Envelope {
         Envelope {
             print: self.print & 0xffff,
             ..Envelope::default()

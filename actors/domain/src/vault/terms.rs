@@ -6,9 +6,9 @@ const DAY_MS: u64 = 86_400_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Purpose {
-    /// Reaching the buyer about an order.
+    /// Contacting the buyer about an order.
     Contact,
-    /// Knowing the holder of a ticket.
+    /// Identifying the holder of a ticket.
     Admission,
     /// Telling a visitor that the sale opens, or that it is their turn.
     Reminder,
@@ -16,7 +16,7 @@ pub enum Purpose {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Terms {
-    /// A holder is named with a document number, and gates ask for it.
+    /// Each holder must give an identity document's number, which gates verify.
     pub real_names: bool,
     pub contact: Term,
     pub admission: Term,
@@ -25,9 +25,9 @@ pub struct Terms {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Term {
-    /// The organiser's words for the purpose; may be empty.
+    /// The organiser's description of the purpose, which may be empty.
     pub statement: String,
-    /// Counted from the event, or from the data's arrival if that is later.
+    /// The retention period, counted from the event or from when the data was stored, whichever is later.
     pub keep_days: u16,
 }
 
@@ -35,11 +35,11 @@ stored!(Terms: real_names contact admission reminder);
 stored!(Term: statement keep_days);
 
 /// The terms of an event that has set none.
-pub(super) static USUAL: Terms = Terms {
+pub(super) static DEFAULT: Terms = Terms {
     real_names: false,
-    contact: Term::of_days(400),
-    admission: Term::of_days(90),
-    reminder: Term::of_days(30),
+    contact: Term::from_days(400),
+    admission: Term::from_days(90),
+    reminder: Term::from_days(30),
 };
 
 impl Purpose {
@@ -56,7 +56,7 @@ impl Purpose {
 
 impl Default for Terms {
     fn default() -> Terms {
-        USUAL.clone()
+        DEFAULT.clone()
     }
 }
 
@@ -78,7 +78,7 @@ impl Terms {
 }
 
 impl Term {
-    const fn of_days(keep_days: u16) -> Term {
+    const fn from_days(keep_days: u16) -> Term {
         Term {
             statement: String::new(),
             keep_days,

@@ -1,20 +1,20 @@
-//! One lane of the room: its visitors by rank (the sequence of coming) and by place (the sequence of
-//! being let in). The two differ for the lobby, once it was shuffled.
+//! One queue of the waiting room. A visitor's *rank* is their arrival order in the lane, and their *place* is their
+//! admission order. The two differ only for the *lobby*: those who joined before the opening and were shuffled.
 //!
-//! Parties are let in whole or not at all: one for which too little is left is passed over. It keeps
-//! its place before all who come behind, and is let in as soon as enough is left for it.
+//! A party is skipped while too few tickets are left for all of it. It stays ahead of everyone who was behind it, and
+//! is admitted as soon as there are enough.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::bugs::{Bug, planted};
 use crate::waiting_room::LaneRules;
-use crate::waiting_room::gone::Gone;
 use crate::waiting_room::members::Members;
 use crate::waiting_room::permutation::Permutation;
+use crate::waiting_room::position_set::PositionSet;
 use crate::waiting_room::shuffle::Seed;
 use crate::waiting_room::visitors::Visitors;
 
-/// Whose turn it is in a lane.
+/// The next visitor to admit from a lane.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Next {
     place: u32,
@@ -34,19 +34,19 @@ pub struct LaneProgress {
 #[derive(Clone, Debug)]
 pub(super) struct Lane {
     weight: i64,
-    /// See `WaitingRoom::next`.
+    /// The lane's balance in the weighted round robin of `WaitingRoom::next`.
     credit: i64,
     /// Visitors' numbers by rank.
     members: Members,
-    /// How many were there when the lobby closed: they have the first ranks, and are shuffled.
+    /// The number of visitors when the lobby closed. Only these ranks are shuffled.
     closed_len: Option<u32>,
     shuffle: Option<Permutation>,
     /// The first place whose turn has not come.
     cursor: u32,
-    /// Places before the cursor that were passed over and wait, by party, each in sequence.
-    passed: BTreeMap<u8, VecDeque<u32>>,
-    /// By place; until the shuffle by rank.
-    gone: Gone,
+    /// The places of skipped visitors who are still waiting, by party size and in ascending order.
+    skipped: BTreeMap<u8, VecDeque<u32>>,
+    /// The visitors who left or were removed while waiting: by rank before the shuffle, and by place after it.
+    dropped: PositionSet,
     waiting: u32,
 }
 
@@ -59,8 +59,8 @@ impl Lane {
             closed_len: None,
             shuffle: None,
             cursor: 0,
-            passed: BTreeMap::new(),
-            gone: Gone::default(),
+            skipped: BTreeMap::new(),
+            dropped: PositionSet::default(),
             waiting: 0,
         }
     }
@@ -103,38 +103,37 @@ impl Lane {
     pub(super) fn pay(&mut self, price: i64) {
         self.credit = self.credit.saturating_sub(price);
         if self.waiting <= 1 {
-            // Who comes to an empty lane finds no debt and no savings.
+            // The lane is about to be empty, so its next visitor starts without debt or savings.
             self.credit = 0;
         }
     }
 
-    /// Adds a visitor behind all who are there.
     pub(super) fn add(&mut self, number: u32) {
         self.members.add(number);
         self.waiting = self.waiting.saturating_add(1);
     }
 
-    /// A visitor who waited does not any more.
+    /// Removes a waiting visitor.
     pub(super) fn drop_out(&mut self, number: u32) {
         let rank = self.members.rank(number);
         let at = self.shuffle.map_or(rank, |shuffle| shuffle.place(rank));
-        self.gone.set(at);
+        self.dropped.insert(at);
         self.waiting = self.waiting.saturating_sub(1);
         if at < self.cursor {
-            self.unpass(at);
+            self.remove_skipped(at);
         }
     }
 
-    fn unpass(&mut self, place: u32) {
-        for places in self.passed.values_mut() {
+    fn remove_skipped(&mut self, place: u32) {
+        for places in self.skipped.values_mut() {
             if let Ok(at) = places.binary_search(&place) {
                 places.remove(at);
             }
         }
-        self.passed.retain(|_, places| !places.is_empty());
+        self.skipped.retain(|_, places| !places.is_empty());
     }
 
-    /// Whoever comes from here on stands behind the lobby.
+    /// Fixes the set of visitors to shuffle. Later ones queue behind them.
     pub(super) fn close_lobby(&mut self) {
         self.closed_len = Some(self.members.len());
     }
@@ -142,42 +141,40 @@ impl Lane {
     pub(super) fn shuffle(&mut self, seed: &Seed, lane: u8) {
         let len = self.lobby_len();
         let permutation = Permutation::new(seed.key(lane, len), len);
-        let mut gone = Gone::default();
-        for rank in self.gone.iter() {
-            gone.set(permutation.place(rank));
+        let mut dropped = PositionSet::default();
+        for rank in self.dropped.iter() {
+            dropped.insert(permutation.place(rank));
         }
-        self.gone = gone;
+        self.dropped = dropped;
         self.shuffle = Some(permutation);
     }
 
-    /// How many of the lobby are in the lane.
     pub(super) fn lobby_len(&self) -> u32 {
         self.closed_len.unwrap_or(self.members.len())
     }
 
-    /// Where a visitor of the lane stands; `None` until the lobby has closed.
+    /// Returns a visitor's place, or `None` before the shuffle.
     pub(super) fn place(&self, number: u32) -> Option<u32> {
         let shuffle = self.shuffle?;
         Some(shuffle.place(self.members.rank(number)))
     }
 
-    /// How many wait before a place.
+    /// Counts the visitors who are waiting ahead of `place`.
     pub(super) fn ahead_of(&self, place: u32) -> u32 {
-        let passed: usize = self
-            .passed
+        let skipped: usize = self
+            .skipped
             .values()
-            .map(|places| places.partition_point(|passed| *passed < place))
+            .map(|places| places.partition_point(|skipped| *skipped < place))
             .sum();
         place
             .saturating_sub(self.cursor)
-            .saturating_sub(self.gone.between(self.cursor, place))
-            .saturating_add(passed as u32)
+            .saturating_sub(self.dropped.count_in(self.cursor, place))
+            .saturating_add(skipped as u32)
     }
 
-    /// How many of this lane are let in until the turn comes, in another lane, of who stands there behind so
-    /// many.
-    pub(super) fn let_in_beside(&self, other: &Lane, ahead: u32) -> u32 {
-        // Turns of a lane are spread evenly: each stands in the middle of its share.
+    /// Estimates how many visitors this lane admits before one in `other` who has `ahead` people in front of them.
+    pub(super) fn admitted_before(&self, other: &Lane, ahead: u32) -> u32 {
+        // Turns are spread evenly, so each falls in the middle of its interval.
         let half_turns = u64::from(ahead).saturating_mul(2).saturating_add(1);
         let turns = half_turns
             .saturating_mul(self.weight.unsigned_abs())
@@ -186,104 +183,102 @@ impl Lane {
         turns.unwrap_or(u32::MAX).min(self.waiting)
     }
 
-    /// While a lane is restored: the next who was let in; `false` if that was not their turn, which
-    /// comes in sequence but for who was passed over.
-    pub(super) fn restore_release(&mut self, number: u32, was_passed: bool) -> bool {
+    /// Replays an admission during a restore. Returns `false` if it is out of order, unless the visitor had been
+    /// skipped.
+    pub(super) fn restore_release(&mut self, number: u32, was_skipped: bool) -> bool {
         match self.place(number) {
             Some(place) if place >= self.cursor => {
                 self.cursor = place.saturating_add(1);
                 true
             }
-            Some(_) => was_passed,
+            Some(_) => was_skipped,
             None => false,
         }
     }
 
-    /// While a lane is restored, behind all who were let in: who was passed over and waits; `false`
-    /// before the lobby is shuffled.
-    pub(super) fn restore_passed(&mut self, number: u32, party: u8) -> bool {
+    /// Restores a skipped visitor who is still waiting. Call this after replaying all admissions. Returns `false` if
+    /// the lobby has not been shuffled.
+    pub(super) fn restore_skipped(&mut self, number: u32, party: u8) -> bool {
         let Some(place) = self.place(number) else {
             return false;
         };
-        let places = self.passed.entry(party).or_default();
+        let places = self.skipped.entry(party).or_default();
         places.push_back(place);
         self.cursor = self.cursor.max(place.saturating_add(1));
         true
     }
 
-    /// While a lane is restored: whether the turn of that visitor is over.
-    pub(super) fn is_over(&self, number: u32) -> bool {
+    /// Returns whether the cursor has moved past this visitor.
+    pub(super) fn is_before_cursor(&self, number: u32) -> bool {
         self.place(number).is_some_and(|place| place < self.cursor)
     }
 
-    /// While a lane is restored: what follows from who is where, when all are there.
+    /// Recomputes the derived state at the end of a restore.
     pub(super) fn recount(&mut self) {
-        for places in self.passed.values_mut() {
+        for places in self.skipped.values_mut() {
             places.make_contiguous().sort_unstable();
         }
         let len = self.members.len();
         self.waiting = self.ahead_of(len);
         if planted(Bug::PlacesRepeated) {
-            let waits = |place| place >= self.cursor && !self.gone.contains(place);
+            let waits = |place| place >= self.cursor && !self.dropped.contains(place);
             let behind = (self.lobby_len()..len).rev().take_while(|at| !waits(*at));
-            self.members.forget_last(behind.count() as u32);
+            self.members.remove_last(behind.count() as u32);
         }
     }
 
-    /// Whether anybody may be let in while so much is left, as far as is known: who has not been looked
-    /// at may want more.
-    pub(super) fn may_let_in(&self, left: u32) -> bool {
-        self.cursor < self.members.len() || self.first_passed(left).is_some()
+    /// Returns whether a visitor might be admitted with `left` tickets. Parties beyond the cursor are assumed to fit.
+    pub(super) fn may_admit(&self, left: u32) -> bool {
+        self.cursor < self.members.len() || self.first_skipped(left).is_some()
     }
 
-    /// The first place that was passed over and for which enough is left now.
-    fn first_passed(&self, left: u32) -> Option<u32> {
+    /// Returns the earliest skipped place whose party fits in `left` tickets.
+    fn first_skipped(&self, left: u32) -> Option<u32> {
         let left = u8::try_from(left).unwrap_or(u8::MAX);
-        let fits = self.passed.range(..=left);
+        let fits = self.skipped.range(..=left);
         fits.filter_map(|(_, places)| places.front()).min().copied()
     }
 
-    /// The first for whose party enough is left. On the way there whoever wants more is passed over, as
-    /// long as `passes` lasts.
-    pub(super) fn turn(
+    /// Finds the first visitor whose party fits in `left` tickets. Each larger party on the way is skipped and uses up
+    /// one of `skips`.
+    pub(super) fn find_next(
         &mut self,
         left: u32,
         visitors: &mut Visitors,
-        passes: &mut u32,
+        skips: &mut u32,
     ) -> Option<Next> {
         let shuffle = self.shuffle?;
-        // Whoever was passed over stands before all whose turn has not come.
-        if let Some(place) = self.first_passed(left) {
+        // Skipped visitors take priority over everyone beyond the cursor.
+        if let Some(place) = self.first_skipped(left) {
             let number = self.members.number(shuffle.rank(place))?;
             return Some(Next { place, number });
         }
         while self.cursor < self.members.len() {
             let place = self.cursor;
-            if !self.gone.contains(place) {
+            if !self.dropped.contains(place) {
                 let number = self.members.number(shuffle.rank(place))?;
                 let party = visitors.get(number)?.party;
                 let fits = u32::from(party) <= left;
                 if fits && !(planted(Bug::PassedOverNeedlessly) && u32::from(party) == left) {
                     return Some(Next { place, number });
                 }
-                *passes = passes.checked_sub(1)?;
+                *skips = skips.checked_sub(1)?;
                 if !planted(Bug::PassedOverUntold) {
-                    visitors.set_passed_with(number, left as u8);
+                    visitors.set_skipped_with(number, left as u8);
                 }
-                self.passed.entry(party).or_default().push_back(place);
+                self.skipped.entry(party).or_default().push_back(place);
             }
             self.cursor = self.cursor.saturating_add(1);
         }
         None
     }
 
-    /// Takes out the visitor whom `turn` told.
+    /// Removes the visitor that `find_next` returned.
     pub(super) fn take(&mut self, next: Next) {
-        let Next { place, number: _ } = next;
-        if place < self.cursor {
-            self.unpass(place);
+        if next.place < self.cursor {
+            self.remove_skipped(next.place);
         } else {
-            self.cursor = place.saturating_add(1);
+            self.cursor = next.place.saturating_add(1);
         }
         self.waiting = self.waiting.saturating_sub(1);
     }

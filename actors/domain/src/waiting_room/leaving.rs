@@ -1,12 +1,13 @@
-//! The ways out of a room: leaving, and removal by an operator. The evidence records both.
+//! Takes visitors out of the waiting room when they leave or an operator removes them. Both are recorded in the
+//! published evidence from which anyone can verify the queue.
 
-use super::visitors::{Meant, Visitor};
+use super::visitors::{KeyMatch, Visitor};
 use super::{Reason, Refusal, Removal, VisitorPhase, WaitingRoom};
 use crate::bugs::{Bug, planted};
 use crate::ids::{PartnerId, VisitorId};
 
 impl WaitingRoom {
-    /// Somebody goes away: nothing is left to do for who was let in already.
+    /// Removes a visitor at their own request. Does nothing if their pass has already ended.
     pub fn leave(
         &mut self,
         visitor: VisitorId,
@@ -15,16 +16,16 @@ impl WaitingRoom {
     ) -> Result<(), Refusal> {
         match self.visitors.find(visitor, partner) {
             None => return Err(Refusal::UnknownVisitor),
-            Some((_, known)) if known.partner != partner => return Err(Refusal::ElsewhereAlready),
+            Some((_, entry)) if entry.partner != partner => return Err(Refusal::ElsewhereAlready),
             Some(_) => {}
         }
-        self.take_away(visitor, partner, Reason::Left, now_ms)
+        self.remove_with_reason(visitor, partner, Reason::Left, now_ms)
     }
 
     /// Records that a visitor whose pass has ended has left, so that they can join again.
     pub(crate) fn depart(&mut self, visitor: VisitorId, partner: PartnerId, at_ms: u64) {
-        if let Some((number, known)) = self.visitors.find(visitor, partner)
-            && matches!(known.phase(), VisitorPhase::Served | VisitorPhase::Expired)
+        if let Some((number, entry)) = self.visitors.find(visitor, partner)
+            && matches!(entry.phase(), VisitorPhase::Served | VisitorPhase::Expired)
             && self.departed.insert(number)
         {
             self.removals.push(Removal {
@@ -43,17 +44,13 @@ impl WaitingRoom {
 
     /// Makes the visitor with this number leave, if they are present.
     pub(crate) fn withdraw(&mut self, number: u32, now_ms: u64) {
-        if let Some(known) = self
-            .visitors
-            .get(number)
-            .copied()
-            .filter(|_| self.is_present(number))
-        {
-            let _never_refused = self.leave(known.id(), known.partner, now_ms);
+        let visitor = self.visitors.get(number).copied();
+        if let Some(entry) = visitor.filter(|_| self.is_present(number)) {
+            let _never_refused = self.leave(entry.id(), entry.partner, now_ms);
         }
     }
 
-    /// Takes somebody out by a rule, with a pass or without. Without a partner it must be clear who is meant.
+    /// Removes a waiting or admitted visitor for breaking a rule. `partner` may be omitted if the key is unambiguous.
     pub fn remove(
         &mut self,
         visitor: VisitorId,
@@ -61,28 +58,28 @@ impl WaitingRoom {
         reason: u32,
         now_ms: u64,
     ) -> Result<(), Refusal> {
-        let partner = match (partner, self.visitors.meant_by(visitor)) {
-            (_, Meant::Nobody) => return Err(Refusal::UnknownVisitor),
-            (None, Meant::Several) => return Err(Refusal::SeveralVisitors),
-            (None, Meant::VisitorOf(partner)) | (Some(partner), _) => partner,
+        let partner = match (partner, self.visitors.match_key(visitor)) {
+            (_, KeyMatch::Missing) => return Err(Refusal::UnknownVisitor),
+            (None, KeyMatch::Ambiguous) => return Err(Refusal::SeveralVisitors),
+            (None, KeyMatch::Unique(partner)) | (Some(partner), _) => partner,
         };
         match self.visitors.find(visitor, partner) {
-            Some((_, known)) if known.partner != partner => Err(Refusal::ElsewhereAlready),
-            _ => self.take_away(visitor, partner, Reason::Rule(reason), now_ms),
+            Some((_, entry)) if entry.partner != partner => Err(Refusal::ElsewhereAlready),
+            _ => self.remove_with_reason(visitor, partner, Reason::Rule(reason), now_ms),
         }
     }
 
-    fn take_away(
+    fn remove_with_reason(
         &mut self,
         visitor: VisitorId,
         partner: PartnerId,
         reason: Reason,
         now_ms: u64,
     ) -> Result<(), Refusal> {
-        let Some((number, known)) = self.visitors.find(visitor, partner) else {
+        let Some((number, entry)) = self.visitors.find(visitor, partner) else {
             return Err(Refusal::UnknownVisitor);
         };
-        let (phase, lane) = (known.phase(), known.lane);
+        let (phase, lane) = (entry.phase(), entry.lane);
         match phase {
             VisitorPhase::Left => return Ok(()),
             VisitorPhase::Removed => return Err(self.removal_of(number)),
@@ -98,7 +95,7 @@ impl WaitingRoom {
                 if spent == 0 {
                     self.census.at_the_desk = self.census.at_the_desk.saturating_sub(1);
                 }
-                self.drop_ended();
+                self.drop_stale_expiries();
             }
         }
         let phase = match reason {

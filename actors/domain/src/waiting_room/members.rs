@@ -1,17 +1,17 @@
-//! The visitors of one lane by rank, which is the sequence of coming to it: a bit for each number of
-//! the room, counted by blocks, instead of a list. Numbers are added in ascending sequence only.
+//! The visitor numbers in one lane, stored as a bitmap with rank and select. A member's *rank* is their arrival order
+//! within the lane. Numbers must be added in ascending order.
 //!
-//! A room of one lane pays an eighth of a byte a visitor for it, one of 64 lanes nine bytes.
+//! Each lane has one bit for every visitor in the room, so even 64 lanes cost only nine bytes per visitor.
 
-/// Words of a block.
+/// The number of words in a block.
 const WORDS: usize = 4;
-/// Numbers of a block.
+/// A block covers `1 << BLOCK_BITS` visitor numbers.
 const BLOCK_BITS: u32 = 8;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Members {
     words: Vec<u64>,
-    /// By block: how many members are before it.
+    /// The number of members before each block.
     before: Vec<u32>,
     len: u32,
 }
@@ -21,7 +21,7 @@ impl Members {
         self.len
     }
 
-    /// Adds a number above all that are there.
+    /// Adds a number that is higher than all existing ones.
     pub(super) fn add(&mut self, number: u32) {
         let blocks = block_of(number).saturating_add(1);
         if blocks > self.before.len() {
@@ -34,7 +34,7 @@ impl Members {
         self.len = self.len.saturating_add(1);
     }
 
-    /// How many members have smaller numbers: of a member the rank.
+    /// Counts the members with a lower number.
     pub(super) fn rank(&self, number: u32) -> u32 {
         let block = block_of(number);
         let Some(before) = self.before.get(block) else {
@@ -42,15 +42,15 @@ impl Members {
         };
         let word = word_of(number);
         let first = block.saturating_mul(WORDS);
-        let whole = self.words.get(first..word).unwrap_or_default();
-        let whole: u32 = whole.iter().map(|word| word.count_ones()).sum();
+        let full_words = self.words.get(first..word).unwrap_or_default();
+        let full_words: u32 = full_words.iter().map(|word| word.count_ones()).sum();
         let bits = self.words.get(word).map_or(0, |word| {
             (word & 1_u64.wrapping_shl(number).wrapping_sub(1)).count_ones()
         });
-        before.saturating_add(whole).saturating_add(bits)
+        before.saturating_add(full_words).saturating_add(bits)
     }
 
-    /// The member of a rank.
+    /// Returns the member with this rank.
     pub(super) fn number(&self, rank: u32) -> Option<u32> {
         if rank >= self.len {
             return None;
@@ -65,15 +65,14 @@ impl Members {
             let ones = word.count_ones();
             if left < ones {
                 let base = (at as u32).wrapping_shl(6);
-                return Some(base.saturating_add(bit_of(*word, left)));
+                return Some(base.saturating_add(nth_set_bit(*word, left)));
             }
             left = left.saturating_sub(ones);
         }
         None
     }
 
-    /// Forgets the last so many.
-    pub(super) fn forget_last(&mut self, count: u32) {
+    pub(super) fn remove_last(&mut self, count: u32) {
         for _ in 0..count.min(self.len) {
             self.len = self.len.saturating_sub(1);
             if let Some(word) = self.words.iter_mut().rev().find(|word| **word != 0) {
@@ -94,29 +93,22 @@ fn word_of(number: u32) -> usize {
     (number >> 6) as usize
 }
 
-/// Where the bit is that has so many set ones below it; there is one.
-fn bit_of(mut word: u64, below: u32) -> u32 {
-    for _ in 0..below {
+/// Returns the position of the `n`th set bit, counting from 0. It must exist.
+fn nth_set_bit(mut word: u64, n: u32) -> u32 {
+    for _ in 0..n {
         word &= word.wrapping_sub(1);
     }
     word.trailing_zeros()
 }
 
 #[cfg(test)]
-// A test may panic, and counts as it likes.
-#[allow(
-    clippy::indexing_slicing,
-    clippy::arithmetic_side_effects,
-    clippy::integer_division,
-    clippy::float_arithmetic,
-    clippy::unwrap_used
-)]
+// Tests may use plain arithmetic.
+#[allow(clippy::arithmetic_side_effects)]
 mod tests {
     use super::*;
 
-    /// Beside a list, with gaps of many lengths.
     #[test]
-    fn ranks_and_numbers_are_those_of_a_list() {
+    fn rank_and_select_match_a_plain_list() {
         let mut members = Members::default();
         let mut list: Vec<u32> = Vec::new();
         let mut number = 3_u32;
@@ -138,16 +130,14 @@ mod tests {
         }
         assert_eq!(members.number(5_000), None);
         assert_eq!(members.rank(u32::MAX), 5_000);
-        members.forget_last(600);
+        members.remove_last(600);
         list.truncate(4_400);
         members.add(number);
         list.push(number);
         assert_eq!(members.len(), 4_401);
         for (rank, number) in (0..).zip(&list) {
-            assert_eq!(
-                (members.rank(*number), members.number(rank)),
-                (rank, Some(*number))
-            );
+            assert_eq!(members.rank(*number), rank);
+            assert_eq!(members.number(rank), Some(*number));
         }
     }
 }

@@ -1,17 +1,16 @@
-//! The list of who was in the lobby, as one hash that everybody can check their own line against.
+//! A Merkle tree over the visitors who joined before the sale opened, so that each can verify being in the shuffle.
 //!
-//! The Merkle tree of RFC 6962 (section 2.1) over SHA-256: leaves and nodes are hashed with prefixes
-//! that differ, so neither passes for the other. It grows with each visitor at the cost of two
-//! hashes on average; kept are the roots of complete subtrees only, some 32 bytes a thousand leaves.
+//! It follows RFC 6962, section 2.1, with SHA-256. Leaves and nodes have different prefixes, so one cannot pass for the
+//! other. Appending takes two hashes on average. Only the roots of complete subtrees are stored, which is about 32
+//! bytes per thousand leaves.
 
 use sha2::{Digest as _, Sha256};
 
 pub type Hash = [u8; 32];
 
-/// Subtrees of `1 << BLOCK_BITS` leaves are kept, so that a proof hashes no more than one of them.
+/// The root of every `1 << BLOCK_BITS` leaves is stored, which bounds the leaves that a proof has to rehash.
 const BLOCK_BITS: u32 = 10;
 
-/// The hash of a leaf's bytes.
 pub fn leaf_hash(leaf: &[u8]) -> Hash {
     Sha256::new()
         .chain_update([0])
@@ -29,11 +28,11 @@ fn node_hash(left: &Hash, right: &Hash) -> Hash {
         .into()
 }
 
-/// A tree that only grows.
+/// An append-only Merkle tree.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tree {
     len: u64,
-    /// The roots of the complete subtrees that make up the list, by their size's bit, lowest first.
+    /// Entry `i` is the root of a complete subtree of `1 << i` leaves, if bit `i` of `len` is set.
     peaks: Vec<Option<Hash>>,
     /// The roots of all complete blocks.
     blocks: Vec<Hash>,
@@ -73,7 +72,7 @@ impl Tree {
         }
     }
 
-    /// The hash over all leaves; of no leaves that of the empty string.
+    /// Returns the root hash. For an empty tree, that is the hash of the empty string.
     pub fn root(&self) -> Hash {
         let mut peaks = self.peaks.iter().flatten();
         let Some(first) = peaks.next() else {
@@ -82,7 +81,7 @@ impl Tree {
         peaks.fold(*first, |right, left| node_hash(left, &right))
     }
 
-    /// The path from a leaf to the root (RFC 6962, 2.1.1); `leaf` tells the hash of any leaf.
+    /// Returns a leaf's inclusion proof (RFC 6962, 2.1.1). `leaf` must return the hash of the leaf at an index.
     pub fn path(&self, index: u64, leaf: impl Fn(u64) -> Hash) -> Option<Vec<Hash>> {
         if index >= self.len {
             return None;
@@ -121,31 +120,30 @@ impl Tree {
     }
 }
 
-/// The largest power of two below `len`, which is at least 2.
+/// Returns the largest power of two below `len`, which must be at least 2.
 fn left_len(len: u64) -> u64 {
     1_u64.wrapping_shl(63_u32.saturating_sub(len.saturating_sub(1).leading_zeros()))
 }
 
-/// Whether the leaf at `index` belongs to the tree of `len` leaves with this root (RFC 9162,
-/// 2.1.3.2).
+/// Verifies an inclusion proof for the leaf at `index` in a tree of `len` leaves (RFC 9162, 2.1.3.2).
 pub fn is_included(leaf: Hash, index: u64, len: u64, path: &[Hash], root: &Hash) -> bool {
     if index >= len {
         return false;
     }
     let (mut at, mut last) = (index, len.saturating_sub(1));
     let mut hash = leaf;
-    for beside in path {
+    for sibling in path {
         if last == 0 {
             return false;
         }
         if at & 1 == 1 || at == last {
-            hash = node_hash(beside, &hash);
+            hash = node_hash(sibling, &hash);
             while at & 1 == 0 && at != 0 {
                 at >>= 1;
                 last >>= 1;
             }
         } else {
-            hash = node_hash(&hash, beside);
+            hash = node_hash(&hash, sibling);
         }
         at >>= 1;
         last >>= 1;
@@ -154,7 +152,7 @@ pub fn is_included(leaf: Hash, index: u64, len: u64, path: &[Hash], root: &Hash)
 }
 
 #[cfg(test)]
-// A test may panic, and counts as it likes.
+// Tests may panic and use plain arithmetic.
 #[allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
@@ -169,32 +167,32 @@ mod tests {
         leaf_hash(&index.to_le_bytes())
     }
 
-    /// RFC 6962's definition, word by word.
-    fn defined(leaves: &[Hash]) -> Hash {
+    /// Implements the definition in RFC 6962 literally.
+    fn rfc_root(leaves: &[Hash]) -> Hash {
         match leaves {
             [] => Sha256::digest([]).into(),
             [only] => *only,
             _ => {
                 let split = leaves.len().next_power_of_two() / 2;
-                node_hash(&defined(&leaves[..split]), &defined(&leaves[split..]))
+                node_hash(&rfc_root(&leaves[..split]), &rfc_root(&leaves[split..]))
             }
         }
     }
 
     #[test]
-    fn the_root_is_the_one_that_the_standard_defines() {
+    fn root_matches_rfc_definition() {
         let mut tree = Tree::default();
         let mut leaves = Vec::new();
         for index in 0..200 {
-            assert_eq!(tree.root(), defined(&leaves), "{index} leaves");
+            assert_eq!(tree.root(), rfc_root(&leaves), "{index} leaves");
             tree.push(leaf(index));
             leaves.push(leaf(index));
         }
     }
 
-    /// The first test vectors that certificate transparency logs are checked with.
+    /// Uses the first Certificate Transparency test vectors.
     #[test]
-    fn known_roots() {
+    fn root_matches_test_vectors() {
         let hex = |hash: Hash| hash.map(|byte| format!("{byte:02x}")).concat();
         let mut tree = Tree::default();
         assert!(hex(tree.root()).starts_with("e3b0c44298fc1c14"));
@@ -205,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn every_leaf_has_a_path_and_no_other_leaf_fits_it() {
+    fn proof_verifies_only_its_own_leaf() {
         for len in [1, 2, 3, 7, 8, 9, 1023, 1024, 1025, 3000] {
             let mut tree = Tree::default();
             (0..len).for_each(|index| tree.push(leaf(index)));

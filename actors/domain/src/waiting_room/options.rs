@@ -1,15 +1,15 @@
-//! What an organiser tells the shops about a waiting room, and the stricter plan for high demand.
+//! The waiting-room options that shops display and enforce, and the stricter settings for high-demand events.
 
 use super::{LaneRules, Plan};
 
-/// The tickets that one person can buy of an event in high demand.
+/// The maximum number of tickets per person for a high-demand event.
 pub const HIGH_DEMAND_TICKETS: u16 = 4;
-/// The class that nodes give to visitors who join like bots.
+/// The class that nodes assign to suspected bots.
 pub const SLOW_CLASS: u8 = 255;
 pub const MESSAGE_BYTES_MAX: usize = 600;
 pub const MESSAGE_LANGUAGES_MAX: usize = 8;
 
-/// An ordinary lane's weight beside the slow lane's 1.
+/// The factor by which ordinary lanes' weights are scaled, relative to the slow lane's weight of 1.
 const ORDINARY_WEIGHT: u16 = 1_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,7 +18,8 @@ pub struct RoomOptions {
     pub is_high_demand: bool,
     /// The organiser's message to visitors, as pairs of language and text.
     pub message: Vec<(String, String)>,
-    /// Salts the aliases in the evidence. It is set with high demand, stays afterwards, and is never revealed.
+    /// Salts the aliases that replace visitor keys in the published evidence. It is set when high demand is enabled,
+    /// and is never cleared or revealed.
     pub alias_secret: Option<[u8; 32]>,
 }
 

@@ -1,67 +1,65 @@
-//! How fast visitors are let in: a control law over what was measured, without a clock of its own.
+//! The feedback controller that decides how fast the waiting room admits visitors.
 //!
-//! The operator sets ceilings; the rest follows from the sale. Three things bound the flow:
+//! Within the operator's ceilings, three things limit the rate:
 //!
-//! 1. **What the sale can serve.** Each look tells how many passes were used since the last one and how
-//!    busy the busiest part of the sale was meanwhile: their quotient is its capacity, known long
-//!    before anything is overloaded. The flow aims at `BUSY_AIM` of it, counted in visitors by the
-//!    share of those who show up.
-//! 2. **What is left.** Tickets that the visitors at the desk are expected to take are promised; no
-//!    more are promised than are free, and a little over, because some find nothing they like. Until
-//!    enough visitors have had their time to choose, each who is within it counts as a buyer: at
-//!    first only bots have bought, and a person who is still choosing looks like one who stays away.
-//! 3. **How it goes.** The flow grows by half a second at most. When holds take longer than they
-//!    may, it falls by a fifth a second until they do not.
+//! 1. **Capacity.** Each sample has the number of passes used and the utilisation of the sale's busiest part. Their
+//!    ratio estimates capacity long before anything is overloaded. The rate targets `BUSY_TARGET` of it, scaled up for
+//!    the visitors who never use their pass.
+//! 2. **Supply.** The tickets that admitted visitors are expected to take may exceed those available only slightly, to
+//!    allow for some finding nothing they like. Until enough visitors have had time to choose, all who are still
+//!    choosing count as buyers. At first only bots have bought, and a person who is choosing looks like a no-show.
+//! 3. **Latency.** The rate grows by at most 50% per second, and falls by 20% per second while holds are too slow.
 //!
-//! While visitors cannot use their passes, the law's time stands still (`Pace::stand_still`).
-//!
-//! Nothing is decided here by a float or by chance. Called by the admission actor of the leader, about
-//! every quarter of a second; after a failover it learns anew, goes on at the rate that the room shows, and
-//! its burst is empty.
+//! The controller uses no clock, floats or randomness. The leader's admission task samples about four times per second,
+//! and stops the controller's time while visitors cannot use their passes (`Pace::stand_still`). After a failover, the
+//! new leader resumes at the room's recent rate without a burst, and relearns its estimates.
 
 mod presence;
 
 use presence::{ONE, Presence};
 
-/// Of all that is counted in thousandths.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::LoadSample as Look;
+
+/// The fixed-point unit. Rates and fractions in this file are in thousandths.
 const WHOLE: u64 = 1000;
 
-/// How busy the sale may be, in thousandths.
-const BUSY_AIM: u64 = 965;
+/// The target utilisation.
+const BUSY_TARGET: u64 = 965;
 
-/// Below this much of use the quotient says little.
-const BUSY_LEAST: u64 = 5;
+/// Below this utilisation, the capacity estimate is too noisy to use.
+const BUSY_MIN: u64 = 5;
 
-/// Visitors a second with which a room begins, in thousandths.
-const RATE_FIRST: u64 = 50_000;
-const RATE_LEAST: u64 = 1_000;
+/// The initial and minimum rates, in thousandths of a visitor per second.
+const RATE_INITIAL: u64 = 50_000;
+const RATE_MIN: u64 = 1_000;
 
-/// The most that the flow grows, and what it falls to when holds are slow; thousandths a second.
+/// The factors per second by which the rate grows, or falls when holds are slow.
 const GROWTH: u64 = 1_500;
 const FALL: u64 = 800;
 
-/// Promised beyond what is free: what the sale serves in so many milliseconds, so that the last seats
-/// do not wait for one visitor after the other; and ten tickets.
+/// Admissions may exceed supply by what the sale serves in this time, plus `OVER_TICKETS`. Otherwise the last seats
+/// would be offered to one visitor at a time.
 const OVER_MS: u64 = 2_000;
 const OVER_TICKETS: u64 = 10;
-/// A fast sale serves its whole crowd in that time, and the quickest would win. So the excess is at most this many
-/// thousandths of the passes used.
+/// Caps that excess, in thousandths of the passes used. A fast sale could otherwise admit everyone within `OVER_MS`,
+/// and the quickest would win.
 const OVER_OF_USES: u64 = 10;
 
-/// A visitor's time to choose: this many thousandths of a pass's life, up to five minutes.
+/// A visitor's expected time to choose seats, in thousandths of the pass's lifetime.
 const CHOOSING_OF_LIFE: u64 = 200;
 const CHOOSING_MAX_MS: u64 = 300_000;
-/// Purchases from which on their mean size is taken for that of the next.
+/// The number of purchases after which their mean size is used as a prediction.
 const USES_TYPICAL: u64 = 5;
 
-/// What an operator allows.
+/// The operator's limits on admission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ceilings {
-    /// Visitors let in a minute.
+    /// The maximum number of admissions per minute.
     pub per_minute: Option<u32>,
-    /// Visitors with a pass that they have not used yet.
+    /// The maximum number of visitors with an unused pass.
     pub at_the_desk: Option<u32>,
-    /// How long a hold may take, 99 of 100.
+    /// The maximum 99th-percentile latency of holds.
     pub hold_ms: u32,
 }
 
@@ -75,38 +73,38 @@ impl Default for Ceilings {
     }
 }
 
-/// What one look at the sale tells. Counts are of all time.
+/// One measurement of the sale. Counters are cumulative.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Look<'a> {
+pub struct LoadSample<'a> {
     pub at_ms: u64,
     pub waiting: u64,
     pub released: u64,
-    /// Have a pass that they have not used.
+    /// The number of visitors with an unused pass.
     pub at_the_desk: u64,
-    /// When those were let in who used their passes since the last look.
+    /// The admission time of each visitor who has used their pass since the last sample.
     pub used: &'a [u64],
-    /// Passes that were used, and tickets that were taken on them.
+    /// The number of passes used, and of tickets taken with them.
     pub uses: u64,
     pub tickets: u64,
-    /// Seats and places that are free.
+    /// The number of available places.
     pub free: u64,
-    /// How much of the time since the last look the busiest part of the sale was busy, in thousandths.
+    /// The utilisation of the sale's busiest part since the last sample, in thousandths.
     pub busy: u64,
-    /// Of holds since the last look; 0 when there was none.
+    /// The latency of holds since the last sample, or 0 if there were none.
     pub hold_p99_ms: u32,
-    /// How long a pass lives, and how many tickets it is good for.
+    /// The lifetime of a pass, and the number of tickets that it covers.
     pub pass_life_ms: u32,
     pub pass_tickets: u16,
-    /// See `WaitingRoom::let_in_lately`.
+    /// The number of visitors who were admitted within the last `choosing_ms`.
     pub let_in_lately: u64,
 }
 
-/// Returns the time for which a visitor with a new pass is waited for.
+/// Returns how long a newly admitted visitor is expected to need to choose seats.
 pub fn choosing_ms(pass_life_ms: u32) -> u64 {
     ratio(pass_life_ms.into(), CHOOSING_OF_LIFE, WHOLE).min(CHOOSING_MAX_MS)
 }
 
-impl Look<'_> {
+impl LoadSample<'_> {
     fn choosing_ms(&self) -> u64 {
         choosing_ms(self.pass_life_ms)
     }
@@ -115,29 +113,26 @@ impl Look<'_> {
 #[derive(Clone, Debug)]
 pub struct Pace {
     ceilings: Ceilings,
-    /// Visitors a second, in thousandths.
     rate: u64,
-    /// Passes used a second at full use, in thousandths; 0 while it is not known.
     capacity: u64,
-    /// Visitors a second, in thousandths: what the last look aimed at.
     aim: u64,
-    /// Of a visitor, in thousandths: what has come together for the next.
+    /// Admissions that have accrued but not been used, in thousandths of a visitor.
     credit: u64,
     presence: Presence,
-    /// (time, released) at the last look.
+    /// The time and `released` count of the last sample.
     last: Option<(u64, u64)>,
-    /// The time of the first look. Nothing is known of the passes given before it.
+    /// The time of the first sample. Earlier passes are not tracked.
     began_ms: u64,
-    /// When this pace first saw a visitor let in.
+    /// When the controller first observed an admission.
     first_release_ms: Option<u64>,
-    has_stood_still: bool,
+    was_paused: bool,
 }
 
 impl Pace {
     pub fn new(ceilings: Ceilings) -> Pace {
         Pace {
             ceilings,
-            rate: RATE_FIRST,
+            rate: RATE_INITIAL,
             capacity: 0,
             aim: 0,
             credit: 0,
@@ -145,12 +140,11 @@ impl Pace {
             last: None,
             began_ms: 0,
             first_release_ms: None,
-            has_stood_still: false,
+            was_paused: false,
         }
     }
 
-    /// Goes on at the rate, in thousandths a second, at which another leader let visitors in; what it
-    /// knew of the sale is learned anew, and nothing is saved up.
+    /// Starts from the previous leader's rate, in thousandths of a visitor per second.
     pub fn resume(mut self, rate: u64) -> Pace {
         self.rate = self.rate.max(rate);
         self
@@ -160,199 +154,204 @@ impl Pace {
         self.ceilings = ceilings;
     }
 
-    /// Visitors a second, in thousandths, as the last look left it.
+    /// Returns the current rate limit, in thousandths of a visitor per second.
     pub fn rate(&self) -> u64 {
         self.rate
     }
 
-    /// Visitors a second, in thousandths, that the last look aimed to let in: the rate, or less where
-    /// fewer wait or what is left is promised to those at the desk. Nothing before the second look.
+    /// Returns the effective rate: `rate`, or less if few visitors or tickets are left. It is 0 until the second
+    /// sample.
     pub fn aim(&self) -> u64 {
         self.aim
     }
 
-    /// What the sale can serve, in passes a second and thousandths; `None` while it is not known.
+    /// Returns the estimated capacity, in thousandths of a pass per second, if there is an estimate yet.
     pub fn capacity(&self) -> Option<u64> {
         (self.capacity > 0).then_some(self.capacity)
     }
 
-    /// Up to which number visitors are to be let in now (see `WaitingRoom::release`).
-    pub fn look(&mut self, look: &Look<'_>) -> u64 {
-        self.presence.allow_for_choosing(look.choosing_ms());
-        self.presence.pass_time(look.at_ms);
-        if self.has_stood_still {
-            self.presence.forget_cut_short(look.pass_life_ms);
+    /// Processes a sample, and returns the cumulative number of visitors to admit: see `WaitingRoom::release`.
+    pub fn sample(&mut self, sample: &LoadSample<'_>) -> u64 {
+        self.presence.set_choosing_time(sample.choosing_ms());
+        self.presence.advance(sample.at_ms);
+        if self.was_paused {
+            self.presence.drop_interrupted(sample.pass_life_ms);
         }
-        look.used
+        sample
+            .used
             .iter()
             .for_each(|released_ms| self.presence.use_pass(*released_ms));
-        let Some((last_ms, released)) = self.last.replace((look.at_ms, look.released)) else {
-            self.began_ms = look.at_ms;
-            return look.released;
+        let Some((last_ms, released)) = self.last.replace((sample.at_ms, sample.released)) else {
+            self.began_ms = sample.at_ms;
+            return sample.released;
         };
         self.presence
-            .release(look.released.saturating_sub(released));
-        if look.released > released {
-            self.first_release_ms.get_or_insert(look.at_ms);
+            .release(sample.released.saturating_sub(released));
+        if sample.released > released {
+            self.first_release_ms.get_or_insert(sample.at_ms);
         }
-        let passed_ms = look.at_ms.saturating_sub(last_ms);
-        if passed_ms == 0 {
-            return look.released;
+        let elapsed_ms = sample.at_ms.saturating_sub(last_ms);
+        if elapsed_ms == 0 {
+            return sample.released;
         }
-        self.measure(look, passed_ms);
-        self.steer(look, passed_ms);
-        let earned = ratio(self.rate, passed_ms, 1000);
-        // What could not be let in at once is not saved up for long.
+        self.measure(sample, elapsed_ms);
+        self.adjust_rate(sample, elapsed_ms);
+        let earned = ratio(self.rate, elapsed_ms, 1000);
+        // Cap the credit at about one second's worth, to limit bursts.
         self.credit = self
             .credit
             .saturating_add(earned)
             .min(self.rate.saturating_add(WHOLE));
-        let most = look.waiting.min(self.room_at_the_desk(look));
-        let most_a_second = ratio(most.saturating_mul(WHOLE), 1000, passed_ms);
-        self.aim = self.rate.min(most_a_second);
-        let may = ratio(self.credit, 1, WHOLE).min(most);
-        self.credit = self.credit.saturating_sub(may.saturating_mul(WHOLE));
-        look.released.saturating_add(may)
+        let limit = sample.waiting.min(self.headroom(sample));
+        let limit_rate = ratio(limit.saturating_mul(WHOLE), 1000, elapsed_ms);
+        self.aim = self.rate.min(limit_rate);
+        let admitted = ratio(self.credit, 1, WHOLE).min(limit);
+        self.credit = self.credit.saturating_sub(admitted.saturating_mul(WHOLE));
+        sample.released.saturating_add(admitted)
     }
 
-    /// Takes the place of `look` while visitors cannot learn of their turn or use their passes. Nobody is to be let in,
-    /// nothing is saved up, the rate stays, and the time counts as nobody's staying away.
-    pub fn stand_still(&mut self, look: &Look<'_>) {
-        let now = (look.at_ms, look.released);
+    /// Processes a sample taken while visitors cannot see their turn or use their passes. No credit accrues, the rate
+    /// stays the same, and the time does not count towards no-shows.
+    pub fn stand_still(&mut self, sample: &LoadSample<'_>) {
+        let now = (sample.at_ms, sample.released);
         if self.last.is_none() {
-            self.began_ms = look.at_ms;
+            self.began_ms = sample.at_ms;
         }
         let (last_ms, released) = self.last.replace(now).unwrap_or(now);
-        // The release of the last look shows only now.
-        if look.released > released {
+        // The admissions decided at the previous sample appear only in this one.
+        if sample.released > released {
             self.presence
-                .release(look.released.saturating_sub(released));
+                .release(sample.released.saturating_sub(released));
             self.first_release_ms.get_or_insert(last_ms);
         }
-        look.used
+        sample
+            .used
             .iter()
             .for_each(|released_ms| self.presence.use_pass(*released_ms));
-        self.presence.skip_time(look.at_ms);
-        self.presence.forget_cut_short(look.pass_life_ms);
-        let halted_ms = look.at_ms.saturating_sub(last_ms);
+        self.presence.skip_time(sample.at_ms);
+        self.presence.drop_interrupted(sample.pass_life_ms);
+        let halted_ms = sample.at_ms.saturating_sub(last_ms);
         self.began_ms = self.began_ms.saturating_add(halted_ms);
         self.first_release_ms = self.first_release_ms.map(|ms| ms.saturating_add(halted_ms));
-        (self.credit, self.aim, self.has_stood_still) = (0, 0, true);
+        (self.credit, self.aim, self.was_paused) = (0, 0, true);
     }
 
-    /// What the sale can serve, from what it served and how busy that kept it.
-    fn measure(&mut self, look: &Look<'_>, passed_ms: u64) {
-        let used = look.used.len() as u64;
-        if look.busy < BUSY_LEAST || used == 0 {
+    /// Updates the capacity estimate from throughput and utilisation.
+    fn measure(&mut self, sample: &LoadSample<'_>, elapsed_ms: u64) {
+        let used = sample.used.len() as u64;
+        if sample.busy < BUSY_MIN || used == 0 {
             return;
         }
-        let rate = ratio(used.saturating_mul(WHOLE), 1000, passed_ms);
-        let capacity = ratio(rate, WHOLE, look.busy);
+        let rate = ratio(used.saturating_mul(WHOLE), 1000, elapsed_ms);
+        let capacity = ratio(rate, WHOLE, sample.busy);
         self.capacity = match self.capacity {
             0 => capacity,
-            known => {
-                // A tenth of what a second tells: looks are noisy.
-                let share = passed_ms.min(1000);
-                let old = known.saturating_mul(10_000_u64.saturating_sub(share));
-                ratio(
-                    old.saturating_add(capacity.saturating_mul(share)),
-                    1,
-                    10_000,
-                )
+            previous => {
+                // Samples are noisy, so use a moving average in which one second has a weight of a tenth.
+                let share = elapsed_ms.min(1000);
+                let old = previous.saturating_mul(10_000_u64.saturating_sub(share));
+                let sum = old.saturating_add(capacity.saturating_mul(share));
+                ratio(sum, 1, 10_000)
             }
         };
     }
 
-    fn steer(&mut self, look: &Look<'_>, passed_ms: u64) {
-        let grown = scaled(self.rate, GROWTH, passed_ms);
-        let fallen = scaled(self.rate, FALL, passed_ms);
+    fn adjust_rate(&mut self, sample: &LoadSample<'_>, elapsed_ms: u64) {
+        let grown = scaled(self.rate, GROWTH, elapsed_ms);
+        let fallen = scaled(self.rate, FALL, elapsed_ms);
         let aim = match self.capacity {
             0 => grown,
-            capacity => ratio(ratio(capacity, BUSY_AIM, WHOLE), ONE, self.shows_up()),
+            capacity => ratio(ratio(capacity, BUSY_TARGET, WHOLE), ONE, self.turnout()),
         };
         let ceiling = self.ceilings.per_minute.map_or(u64::MAX, |per_minute| {
             ratio(u64::from(per_minute), WHOLE, 60)
         });
-        self.rate = match look.hold_p99_ms > self.ceilings.hold_ms {
-            true => fallen,
-            false => grown.min(aim),
+        self.rate = if sample.hold_p99_ms > self.ceilings.hold_ms {
+            fallen
+        } else {
+            grown.min(aim)
         }
-        .max(RATE_LEAST)
+        .max(RATE_MIN)
         .min(ceiling);
     }
 
-    /// How many more may be at the desk.
-    fn room_at_the_desk(&self, look: &Look<'_>) -> u64 {
-        let by_operator = self.ceilings.at_the_desk.map_or(u64::MAX, |most| {
-            u64::from(most).saturating_sub(look.at_the_desk)
+    /// Returns how many more visitors the ticket supply and the operator's ceiling allow.
+    fn headroom(&self, sample: &LoadSample<'_>) -> u64 {
+        let by_operator = self.ceilings.at_the_desk.map_or(u64::MAX, |limit| {
+            u64::from(limit).saturating_sub(sample.at_the_desk)
         });
-        if look.free == 0 {
+        if sample.free == 0 {
             return 0;
         }
-        // Passes that are yet to be used for all that is free to be taken, and visitors for those.
-        let may_promise = look.free.saturating_add(OVER_TICKETS);
-        if !self.presence.has_seen_choosing() {
-            let passes = may_promise.div_ceil(self.tickets_of_chooser(look));
-            return by_operator.min(passes.saturating_sub(self.still_choosing(look)));
+        // Work out how many more purchases would sell out, and how many admissions yield that many.
+        let may_promise = sample.free.saturating_add(OVER_TICKETS);
+        if !self.presence.covers_choosing_time() {
+            let passes = may_promise.div_ceil(self.tickets_per_chooser(sample));
+            return by_operator.min(passes.saturating_sub(self.still_choosing(sample)));
         }
-        let passes = match look.uses {
+        let passes = match sample.uses {
             0 => may_promise,
-            uses => ratio(may_promise, uses, look.tickets.max(1)),
+            uses => ratio(may_promise, uses, sample.tickets.max(1)),
         };
         let over = ratio(self.capacity, OVER_MS, WHOLE.saturating_mul(1000));
-        let over = over.min(ratio(look.uses, OVER_OF_USES, WHOLE));
-        // Nobody comes any more whose pass has ended, which only the desk knows.
-        let expected = self.presence.expected().min(look.at_the_desk);
+        let over = over.min(ratio(sample.uses, OVER_OF_USES, WHOLE));
+        // The estimate does not know about expired passes, so cap it by the actual number of unused ones.
+        let expected = self.presence.expected().min(sample.at_the_desk);
         let more = passes.saturating_add(over).saturating_sub(expected);
-        by_operator.min(ratio(more, ONE, self.shows_up()))
+        by_operator.min(ratio(more, ONE, self.turnout()))
     }
 
-    /// Returns the tickets kept for each visitor who is choosing: a whole pass, until the first have had their time.
-    fn tickets_of_chooser(&self, look: &Look<'_>) -> u64 {
-        let since_ms = look
+    /// Returns the tickets to reserve for each visitor who is choosing: a full pass, until the mean purchase is known.
+    fn tickets_per_chooser(&self, sample: &LoadSample<'_>) -> u64 {
+        let since_ms = sample
             .at_ms
-            .saturating_sub(self.first_release_ms.unwrap_or(look.at_ms));
-        if look.uses >= USES_TYPICAL && since_ms >= look.choosing_ms() {
-            look.tickets.div_ceil(look.uses).max(1)
+            .saturating_sub(self.first_release_ms.unwrap_or(sample.at_ms));
+        if sample.uses >= USES_TYPICAL && since_ms >= sample.choosing_ms() {
+            sample.tickets.div_ceil(sample.uses).max(1)
         } else {
-            look.pass_tickets.max(1).into()
+            sample.pass_tickets.max(1).into()
         }
     }
 
-    /// Returns how many visitors at the desk may still be within their time to choose.
-    fn still_choosing(&self, look: &Look<'_>) -> u64 {
-        if look.at_ms >= self.began_ms.saturating_add(look.choosing_ms()) {
-            self.presence.choosing().min(look.at_the_desk)
-        } else if self.has_stood_still {
-            // The room's own count goes by log time, which has not stood still.
-            look.at_the_desk
+    /// Returns how many visitors with an unused pass may still be choosing.
+    fn still_choosing(&self, sample: &LoadSample<'_>) -> u64 {
+        if sample.at_ms >= self.began_ms.saturating_add(sample.choosing_ms()) {
+            self.presence.choosing().min(sample.at_the_desk)
+        } else if self.was_paused {
+            // `let_in_lately` uses log time, which kept running during the pause.
+            sample.at_the_desk
         } else {
-            look.at_the_desk.min(look.let_in_lately)
+            sample.at_the_desk.min(sample.let_in_lately)
         }
     }
 
-    /// The share of visitors who use their pass, in millionths; all of them until it is known.
-    fn shows_up(&self) -> u64 {
+    /// Returns the share of visitors who use their pass, in millionths. Assumes all of them until there is an estimate.
+    fn turnout(&self) -> u64 {
         self.presence.share().unwrap_or(ONE)
+    }
+
+    #[deprecated = "renamed to `sample`"]
+    pub fn look(&mut self, sample: &LoadSample<'_>) -> u64 {
+        self.sample(sample)
     }
 }
 
-/// `value * over / under`, rounded down.
-fn ratio(value: u64, over: u64, under: u64) -> u64 {
-    let product = u128::from(value).saturating_mul(u128::from(over));
-    let quotient = product.checked_div(u128::from(under)).unwrap_or(0);
+/// Returns `value * numerator / denominator`, rounded down.
+fn ratio(value: u64, numerator: u64, denominator: u64) -> u64 {
+    let product = u128::from(value).saturating_mul(u128::from(numerator));
+    let quotient = product.checked_div(u128::from(denominator)).unwrap_or(0);
     u64::try_from(quotient).unwrap_or(u64::MAX)
 }
 
-/// A value that changes by `factor` thousandths a second, after some milliseconds; straight instead
-/// of bent, which is close enough between two looks.
-fn scaled(value: u64, factor: u64, passed_ms: u64) -> u64 {
-    let passed_ms = passed_ms.min(1000);
+/// Scales `value` by `factor` thousandths per second. Linear interpolation is close enough between two samples.
+fn scaled(value: u64, factor: u64, elapsed_ms: u64) -> u64 {
+    let elapsed_ms = elapsed_ms.min(1000);
     let whole = WHOLE.saturating_mul(1000);
-    let change = factor.abs_diff(WHOLE).saturating_mul(passed_ms);
-    let scale = match factor >= WHOLE {
-        true => whole.saturating_add(change),
-        false => whole.saturating_sub(change),
+    let change = factor.abs_diff(WHOLE).saturating_mul(elapsed_ms);
+    let scale = if factor >= WHOLE {
+        whole.saturating_add(change)
+    } else {
+        whole.saturating_sub(change)
     };
     ratio(value, scale, whole)
 }

@@ -1,12 +1,12 @@
-//! What was given to those who were let in, and what is left of it: tickets are taken on a pass, come
-//! back to it unpaid, and end with its time.
+//! A *pass* lets an admitted visitor hold a limited number of tickets until it expires. This file charges holds to
+//! passes, credits unpaid tickets back, and expires passes.
 
 use crate::ids::{PartnerId, VisitorId};
 use crate::rejection::PassFault;
 use crate::waiting_room::visitors::Visitor;
 use crate::waiting_room::{Refusal, Token, VisitorPhase, WaitingRoom};
 
-/// Over so long a rate is remembered.
+/// The averaging window of `recent_rate`.
 const RECENT_MS: u64 = 30_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,70 +16,74 @@ pub(super) struct Pass {
 }
 
 impl WaitingRoom {
-    /// The first that ends is a pass that is still there.
-    pub(super) fn drop_ended(&mut self) {
-        while let Some((_, number)) = self.ends.front()
+    /// Discards stale entries at the front of the expiry queue, so that it starts with an active pass.
+    pub(super) fn drop_stale_expiries(&mut self) {
+        while let Some((_, number)) = self.expiries.front()
             && !self.passes.contains_key(number)
         {
-            self.ends.pop_front();
+            self.expiries.pop_front();
         }
     }
 
-    /// Visitors a second, in thousandths, who were let in on the average of the last half minute: what a
-    /// new leader may go on with.
+    /// Returns the recent admission rate, in thousandths of a visitor per second, at which a new leader can resume.
     pub fn recent_rate(&self, now_ms: u64) -> u64 {
         let life_ms = u64::from(self.plan.pass_life_ms);
         let since = now_ms.saturating_add(life_ms).saturating_sub(RECENT_MS);
-        // Passes end in the sequence in which they were given, so the first of them is soon found.
-        let before = self.ends.partition_point(|(ends_ms, _)| *ends_ms <= since);
-        let let_in = self.ends.len().saturating_sub(before) as u64;
-        let_in
+        // Passes expire in the order they were issued, so the queue is sorted.
+        let before = self
+            .expiries
+            .partition_point(|(ends_ms, _)| *ends_ms <= since);
+        let admitted = self.expiries.len().saturating_sub(before) as u64;
+        admitted
             .saturating_mul(1_000_000)
             .checked_div(RECENT_MS)
             .unwrap_or(0)
     }
 
-    /// Returns how many visitors were let in so lately that they are within their time to choose.
+    /// Counts the visitors who were admitted so recently that they may still be choosing seats.
     pub fn let_in_lately(&self, now_ms: u64) -> u64 {
         let life_ms = self.plan.pass_life_ms;
         let ends_ms = now_ms.saturating_add(life_ms.into());
         let since = ends_ms.saturating_sub(super::pace::choosing_ms(life_ms));
-        let before = self.ends.partition_point(|(ends_ms, _)| *ends_ms <= since);
-        self.ends.len().saturating_sub(before) as u64
+        let before = self
+            .expiries
+            .partition_point(|(ends_ms, _)| *ends_ms <= since);
+        self.expiries.len().saturating_sub(before) as u64
     }
 
-    /// Whether a visitor's pass is good for so many tickets.
+    /// Checks that a visitor's pass covers this many more tickets.
     pub fn may_spend(
         &self,
         visitor: VisitorId,
         partner: PartnerId,
         tickets: u32,
     ) -> Result<(), Refusal> {
-        let Some((number, known)) = self.visitors.find(visitor, partner) else {
+        let Some((number, entry)) = self.visitors.find(visitor, partner) else {
             return Err(Refusal::NotAdmitted);
         };
-        match known.phase() {
+        match entry.phase() {
             VisitorPhase::Removed => return Err(self.removal_of(number)),
             VisitorPhase::Waiting | VisitorPhase::Left => return Err(Refusal::NotAdmitted),
             VisitorPhase::Admitted | VisitorPhase::Served | VisitorPhase::Expired => {}
         }
-        if known.partner != partner {
+        if entry.partner != partner {
             return Err(Refusal::ElsewhereAlready);
         }
         let Some(pass) = self.passes.get(&number) else {
             return Err(Refusal::PassExpired);
         };
-        if self.outside.has_taken(visitor, partner) {
+        if self.external.has_taken(visitor, partner) {
             return Err(Refusal::PassInvalid(PassFault::AnotherPassUsed));
         }
         let left = self.plan.pass_tickets.saturating_sub(pass.spent);
-        match tickets <= u32::from(left) {
-            true => Ok(()),
-            false => Err(Refusal::PassSpent { left }),
+        if tickets <= u32::from(left) {
+            Ok(())
+        } else {
+            Err(Refusal::PassSpent { left })
         }
     }
 
-    /// The same for a visitor of a partner's own room.
+    /// Works like `may_spend` for a token from a partner's own waiting room.
     pub fn may_take_outside(
         &self,
         visitor: VisitorId,
@@ -88,15 +92,15 @@ impl WaitingRoom {
         tickets: u32,
         now_ms: u64,
     ) -> Result<(), Refusal> {
-        // Seats that come back find what they were taken on.
-        let has_pass = |(number, known): (u32, &Visitor)| {
-            known.partner == partner && self.passes.contains_key(&number)
+        // A visitor cannot use both a pass and a token, or released seats could be credited to the wrong one.
+        let has_pass = |(number, entry): (u32, &Visitor)| {
+            entry.partner == partner && self.passes.contains_key(&number)
         };
         if self.visitors.find(visitor, partner).is_some_and(has_pass) {
             return Err(Refusal::PassInvalid(PassFault::AnotherPassUsed));
         }
-        self.outside
-            .may_take(visitor, partner, token, tickets, now_ms)
+        self.external
+            .check(visitor, partner, token, tickets, now_ms)
     }
 
     pub fn take_outside(
@@ -106,10 +110,10 @@ impl WaitingRoom {
         token: Token,
         tickets: u32,
     ) {
-        self.outside.take(visitor, partner, token, tickets);
+        self.external.take(visitor, partner, token, tickets);
     }
 
-    /// Takes tickets on a visitor's pass; the caller has asked whether it may.
+    /// Charges tickets to a visitor's pass. The caller must have checked `may_spend`.
     pub fn spend(&mut self, visitor: VisitorId, partner: PartnerId, tickets: u32) {
         let tickets = u16::try_from(tickets).unwrap_or(u16::MAX);
         let Some((number, _)) = self.visitors.find(visitor, partner) else {
@@ -124,9 +128,9 @@ impl WaitingRoom {
         pass.spent = pass.spent.saturating_add(tickets);
     }
 
-    /// Tickets taken on the pass came back unpaid: it is good for them again while its time lasts.
+    /// Credits unpaid tickets back to a visitor's token or pass, unless it has expired.
     pub fn give_back(&mut self, visitor: VisitorId, partner: PartnerId, tickets: u32) {
-        if self.outside.give_back(visitor, partner, tickets) {
+        if self.external.credit(visitor, partner, tickets) {
             return;
         }
         let tickets = u16::try_from(tickets).unwrap_or(u16::MAX);

@@ -1,11 +1,10 @@
-//! The shuffle of a lobby: a seeded permutation of `[0, n)` that needs no list, so that a place is
-//! found from a rank, and a rank from a place, at the cost of a few hashes.
+//! Shuffles the waiting room's lobby with a keyed permutation of `[0, n)`. It maps an arrival *rank* to a queue *place*
+//! and back with a few hashes, without storing a list.
 //!
-//! A format-preserving permutation: a Feistel network over the fewest bits that hold `n` numbers,
-//! its halves as equal as can be, ten rounds as in NIST SP 800-38G's FF1, with SipHash-2-4 as round
-//! function; a result outside `[0, n)` is permuted again ("cycle walking": Black and Rogaway,
-//! *Ciphers with Arbitrary Finite Domains*, 2002), fewer than two times on average. Anybody who knows
-//! the seed can compute it; see `Seed::key` for the key.
+//! It is a near-balanced Feistel network over the fewest bits that hold `n` values, with ten rounds as in FF1 (NIST SP
+//! 800-38G) and SipHash-2-4 as the round function. An out-of-range result is permuted again, for fewer than two passes
+//! on average ("cycle walking": Black and Rogaway, *Ciphers with Arbitrary Finite Domains*, 2002). Anyone who knows the
+//! seed can compute it: see `Seed::key`.
 
 use core::hash::Hasher as _;
 
@@ -13,7 +12,7 @@ use siphasher::sip::SipHasher24;
 
 const ROUNDS: u8 = 10;
 
-/// A key of SipHash.
+/// A SipHash key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Key(pub u64, pub u64);
 
@@ -21,13 +20,13 @@ pub struct Key(pub u64, pub u64);
 pub struct Permutation {
     key: Key,
     len: u32,
-    /// Of the low and the high half.
+    /// The widths of the two Feistel halves.
     low_bits: u32,
     high_bits: u32,
 }
 
 impl Permutation {
-    /// Of `[0, len)`.
+    /// Creates a permutation of `[0, len)`.
     pub fn new(key: Key, len: u32) -> Permutation {
         let last = len.saturating_sub(1);
         let bits = 32_u32.saturating_sub(last.leading_zeros()).max(2);
@@ -48,7 +47,7 @@ impl Permutation {
         self.len == 0
     }
 
-    /// Where `rank` stands after the shuffle; numbers outside stay where they are.
+    /// Returns the shuffled place of `rank`. Values outside the range map to themselves.
     pub fn place(&self, rank: u32) -> u32 {
         self.walk(rank, |number| {
             (0..ROUNDS).fold(self.split(number), |halves, round| {
@@ -57,7 +56,7 @@ impl Permutation {
         })
     }
 
-    /// Who stands at `place`: the inverse.
+    /// The inverse of `place`.
     pub fn rank(&self, place: u32) -> u32 {
         self.walk(place, |number| {
             (0..ROUNDS).rev().fold(self.split(number), |halves, round| {
@@ -66,15 +65,14 @@ impl Permutation {
         })
     }
 
-    /// A permutation of more numbers, repeated until it leads back among the `len`: it does, because
-    /// the number it began with is one of them.
-    fn walk(&self, from: u32, permuted: impl Fn(u32) -> (u32, u32)) -> u32 {
+    /// Repeats `permute` until the result is in range. This terminates because the cycle leads back to `from`.
+    fn walk(&self, from: u32, permute: impl Fn(u32) -> (u32, u32)) -> u32 {
         if from >= self.len {
             return from;
         }
         let mut number = from;
         loop {
-            let (low, high) = permuted(number);
+            let (low, high) = permute(number);
             number = low | high.wrapping_shl(self.low_bits);
             if number < self.len {
                 return number;
@@ -89,7 +87,7 @@ impl Permutation {
         )
     }
 
-    /// One half changed by the other: its own inverse.
+    /// XORs one half with a hash of the other. Each round is its own inverse.
     fn round(&self, (low, high): (u32, u32), round: u8) -> (u32, u32) {
         match round & 1 {
             0 => (low ^ self.hash(round, high) & mask(self.low_bits), high),
@@ -113,7 +111,7 @@ fn mask(bits: u32) -> u32 {
 }
 
 #[cfg(test)]
-// A test may panic, and counts as it likes.
+// Tests may panic and use plain arithmetic.
 #[allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
@@ -125,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_a_permutation_of_every_small_size_and_some_large_ones() {
+    fn mapping_is_a_bijection() {
         for len in (0..600).chain([4095, 4096, 4097, 65_537]) {
             let permutation = Permutation::new(Key(1, u64::from(len)), len);
             let mut taken = vec![false; len as usize];
@@ -139,14 +137,14 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_size_is_inverted_too() {
+    fn largest_size_round_trips() {
         let permutation = Permutation::new(Key(3, 4), u32::MAX);
         for rank in (0..u32::MAX).step_by(98_765_432) {
             assert_eq!(permutation.rank(permutation.place(rank)), rank);
         }
     }
 
-    /// Each visitor of 24 has the same chance of each place: chi-squared over 48,000 seeds.
+    /// Runs a chi-squared test on the places of 24 visitors over 48,000 seeds.
     #[test]
     fn every_place_is_equally_likely() {
         const LEN: u32 = 24;
@@ -164,24 +162,17 @@ mod tests {
                 .iter()
                 .map(|count| (f64::from(*count) - expected).powi(2) / expected)
                 .sum();
-            // 23 degrees of freedom: above 55 with a chance of 2 in 10,000 for each of 24 ranks.
+            // With 23 degrees of freedom, each rank exceeds 55 with a probability of 2 in 10,000.
             assert!(chi_squared < 55.0, "rank {rank}: {chi_squared}");
         }
     }
 
-    /// Neighbours in the line do not stay neighbours.
     #[test]
-    fn neighbours_are_parted() {
+    fn neighbours_are_separated() {
         let permutation = Permutation::new(Key(5, 6), 100_000);
-        let beside = (1..100_000)
-            .filter(|rank| {
-                permutation
-                    .place(*rank)
-                    .abs_diff(permutation.place(rank - 1))
-                    == 1
-            })
-            .count();
-        // Two in a hundred thousand by chance, for each of as many pairs.
-        assert!(beside < 12, "{beside} pairs");
+        let gap = |a: u32, b: u32| permutation.place(a).abs_diff(permutation.place(b));
+        let adjacent = (1..100_000_u32).filter(|&n| gap(n, n - 1) == 1).count();
+        // About two pairs are expected to stay adjacent by chance.
+        assert!(adjacent < 12, "{adjacent} pairs");
     }
 }

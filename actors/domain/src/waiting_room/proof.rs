@@ -1,4 +1,5 @@
-//! What anybody can check a waiting room by: its evidence, and a visitor's own line in it.
+//! Produces the evidence from which anyone can verify the waiting room's shuffle, and each visitor's Merkle proof of
+//! having been in it.
 
 use sha2::{Digest as _, Sha256};
 
@@ -9,7 +10,7 @@ use crate::waiting_room::merkle::Hash;
 use crate::waiting_room::shuffle::{self, Evidence};
 
 impl WaitingRoom {
-    /// What anybody needs to compute the sequence anew. The seed only once the lobby has closed.
+    /// Returns the data needed to recompute the queue order. The seed is included only after the shuffle.
     pub fn evidence(&self) -> Evidence {
         Evidence {
             commitment: self.plan.seed.commitment(),
@@ -27,7 +28,7 @@ impl WaitingRoom {
         (self.shuffled_by.map(|_| self.plan.seed), self.beacon)
     }
 
-    /// The path of a visitor's line to the lobby's root; `None` for who came later.
+    /// Returns a visitor's number and Merkle proof, or `None` if they joined after the lobby closed.
     pub fn path(&self, visitor: VisitorId, partner: PartnerId) -> Option<(u32, Vec<Hash>)> {
         let (number, _) = self.visitors.find(visitor, partner)?;
         let leaf = |number: u64| self.leaf(number as u32);
@@ -50,12 +51,8 @@ impl WaitingRoom {
 
     fn leaf(&self, number: u32) -> Hash {
         self.visitors.get(number).map_or([0; 32], |visitor| {
-            shuffle::leaf(
-                number,
-                self.listed_as(number, visitor.id()),
-                visitor.lane,
-                visitor.party,
-            )
+            let id = self.listed_as(number, visitor.id());
+            shuffle::leaf(number, id, visitor.lane, visitor.party)
         })
     }
 }

@@ -1,9 +1,9 @@
-//! How a lobby becomes a sequence, and what proves that nobody chose it.
+//! The commit-and-reveal scheme that makes the waiting room's shuffle verifiable, and its verifier.
 //!
-//! Before the lobby closes the hash of the seed is published; after it the seed, so that nobody
-//! could fit it to who had come, and everybody can compute all places anew. An operator who could
-//! have known the seed is kept from choosing who comes when by a beacon: a value from outside that
-//! nobody knew when the lobby closed.
+//! The *lobby* is everyone who joined before the sale opened. The seed's hash is published before the lobby closes and
+//! the seed afterwards, so the seed cannot be tailored to the visitors and anyone can recompute the order. An operator
+//! who knows the seed could still time arrivals. A *beacon* prevents that: a public random value that nobody knew when
+//! the lobby closed.
 //!
 //! ```text
 //!   commitment = SHA-256("onsale lobby seed" ‖ seed)
@@ -17,14 +17,17 @@ use sha2::{Digest as _, Sha256};
 
 use crate::ids::VisitorId;
 use crate::waiting_room::merkle::{self, Hash};
-use crate::waiting_room::permutation::Key;
+use crate::waiting_room::permutation::{Key, Permutation};
 use crate::waiting_room::{Reason, Removal};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Mismatch as Misfit;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seed(pub Hash);
 
 impl Seed {
-    /// What is published before the lobby closes.
+    /// Returns the hash that is published before the lobby closes.
     pub fn commitment(&self) -> Hash {
         Sha256::new()
             .chain_update(b"onsale lobby seed")
@@ -47,7 +50,7 @@ impl Seed {
         }
     }
 
-    /// The key of a lane's permutation of `len` visitors.
+    /// Derives the key for shuffling a lane of `len` visitors.
     pub fn key(&self, lane: u8, len: u32) -> Key {
         let hash: Hash = Sha256::new()
             .chain_update(b"onsale lobby lane")
@@ -69,8 +72,8 @@ impl Seed {
     }
 }
 
-/// Returns the visitor's key, or with a salt their alias: the first 16 bytes of SHA-256(salt ‖ key). The salt keeps
-/// readers from guessing a customer number, and the hash keeps the seller from giving one line to two visitors.
+/// Returns the visitor's key or, with a salt, their alias: the first 16 bytes of SHA-256(salt ‖ key). The salt stops
+/// readers from guessing a customer number, and the hash stops the seller from assigning one entry to two visitors.
 pub fn listed_as(visitor: VisitorId, salt: Option<Hash>) -> VisitorId {
     let Some(salt) = salt else { return visitor };
     let hash: Hash = Sha256::new()
@@ -83,7 +86,7 @@ pub fn listed_as(visitor: VisitorId, salt: Option<Hash>) -> VisitorId {
     ))
 }
 
-/// A visitor's line in the list of the lobby.
+/// Returns the Merkle leaf hash of a visitor's entry.
 pub fn leaf(number: u32, visitor: VisitorId, lane: u8, party: u8) -> Hash {
     let mut line = [0; 22];
     let (head, rest) = line.split_at_mut(4);
@@ -94,109 +97,110 @@ pub fn leaf(number: u32, visitor: VisitorId, lane: u8, party: u8) -> Hash {
     merkle::leaf_hash(&line)
 }
 
-/// What is published of a room.
+/// The data that is published so that anyone can verify a room.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Evidence {
     pub commitment: Hash,
-    /// Over all who came before the lobby closed.
+    /// The Merkle root of the lobby's visitors.
     pub lobby_root: Hash,
     pub lobby_len: u64,
-    /// Of the lobby, by lane.
+    /// The number of lobby visitors in each lane.
     pub lane_lens: Vec<u32>,
-    /// Once the lobby has closed.
+    /// Revealed after the shuffle.
     pub seed: Option<Seed>,
     pub beacon: Option<Hash>,
-    /// In the sequence in which they happened.
+    /// Oldest first.
     pub removals: Vec<Removal>,
 }
 
-/// One line of the list of all who came, as it is published.
+/// One visitor's entry in the published list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Line {
     pub visitor: VisitorId,
     pub lane: u8,
-    /// As the room tells it.
+    /// The position in the lane that the room claims.
     pub place: u32,
-    /// Tickets wanted together.
+    /// The number of tickets wanted.
     pub party: u8,
-    /// So much was left, too little for the party, when others were let in before it.
+    /// If the party was skipped for being too large, the number of tickets that were left.
     pub passed_with: Option<u8>,
-    /// How many were let in before; `None` for who was not.
+    /// The visitor's zero-based admission number, if they were admitted.
     pub released_as: Option<u64>,
 }
 
-/// What does not fit.
+/// The reason why verification failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Misfit {
+pub enum Mismatch {
     SeedHidden,
-    /// The seed is not the one that was promised.
+    /// The seed does not match the commitment.
     Commitment,
-    /// The list is not the one that was closed.
+    /// The list does not match the Merkle root.
     Root,
     LobbyLen,
     LaneLen {
         lane: u8,
     },
-    /// The visitor stands elsewhere.
+    /// The visitor's position differs from the computed one.
     Place {
         number: u32,
         expected: u32,
     },
-    /// Let in before somebody of the same lane who stood before them and was not taken away.
+    /// The visitor was admitted before someone who was waiting ahead of them in the same lane.
     Overtaken {
         number: u32,
     },
-    /// Passed over although enough was left for their party.
+    /// The visitor was skipped although enough tickets were left.
     PassedOver {
         number: u32,
     },
-    /// Somebody of the list was taken away twice, or never was there.
+    /// A removal is duplicated, or refers to an unknown visitor.
     Removal {
         number: u32,
     },
 }
 
-/// Computes a sequence anew from what was published and compares: lines in the sequence of coming.
-pub fn verify(evidence: &Evidence, lines: &[Line]) -> Result<(), Misfit> {
-    let seed = evidence.seed.ok_or(Misfit::SeedHidden)?;
+/// Recomputes the queue from the evidence and checks it against `lines`, which must be in arrival order.
+pub fn verify(evidence: &Evidence, lines: &[Line]) -> Result<(), Mismatch> {
+    let seed = evidence.seed.ok_or(Mismatch::SeedHidden)?;
     if seed.commitment() != evidence.commitment {
-        return Err(Misfit::Commitment);
+        return Err(Mismatch::Commitment);
     }
     verify_lobby(evidence, lines)?;
-    let lanes = sequences(&seed.mixed_with(evidence.beacon.as_ref()), evidence, lines)?;
-    let gone = verify_removals(evidence, lines)?;
+    let lanes = verify_places(&seed.mixed_with(evidence.beacon.as_ref()), evidence, lines)?;
+    let removed = verify_removals(evidence, lines)?;
     for lane in lanes {
-        verify_releases(&lane, lines, &gone)?;
+        verify_admissions(&lane, lines, &removed)?;
     }
     Ok(())
 }
 
-fn verify_lobby(evidence: &Evidence, lines: &[Line]) -> Result<(), Misfit> {
+fn verify_lobby(evidence: &Evidence, lines: &[Line]) -> Result<(), Mismatch> {
     let mut tree = merkle::Tree::default();
-    let lobby = usize::try_from(evidence.lobby_len).map_err(|_| Misfit::LobbyLen)?;
-    let lobby = lines.get(..lobby).ok_or(Misfit::LobbyLen)?;
+    let lobby = usize::try_from(evidence.lobby_len).map_err(|_| Mismatch::LobbyLen)?;
+    let lobby = lines.get(..lobby).ok_or(Mismatch::LobbyLen)?;
     for (number, line) in (0_u32..).zip(lobby) {
         tree.push(leaf(number, line.visitor, line.lane, line.party));
     }
-    match tree.root() == evidence.lobby_root {
-        true => Ok(()),
-        false => Err(Misfit::Root),
+    if tree.root() == evidence.lobby_root {
+        Ok(())
+    } else {
+        Err(Mismatch::Root)
     }
 }
 
-/// The visitors of each lane by place.
-fn sequences(
+/// Checks every visitor's position, and returns each lane's visitor numbers in queue order.
+fn verify_places(
     shuffled_by: &Seed,
     evidence: &Evidence,
     lines: &[Line],
-) -> Result<Vec<Vec<u32>>, Misfit> {
+) -> Result<Vec<Vec<u32>>, Mismatch> {
     let mut members: Vec<Vec<u32>> = vec![Vec::new(); evidence.lane_lens.len()];
     let mut lobby_lens = vec![0_u32; evidence.lane_lens.len()];
     for (number, line) in (0_u32..).zip(lines) {
         let lane = usize::from(line.lane);
         let (Some(members), Some(lobby_len)) = (members.get_mut(lane), lobby_lens.get_mut(lane))
         else {
-            return Err(Misfit::LaneLen { lane: line.lane });
+            return Err(Mismatch::LaneLen { lane: line.lane });
         };
         members.push(number);
         if u64::from(number) < evidence.lobby_len {
@@ -204,65 +208,63 @@ fn sequences(
         }
     }
     let mut lanes = Vec::with_capacity(members.len());
-    for ((lane, members), (counted, told)) in (0_u8..)
+    for ((lane, members), (counted, claimed)) in (0_u8..)
         .zip(&members)
         .zip(lobby_lens.iter().zip(&evidence.lane_lens))
     {
-        if counted != told {
-            return Err(Misfit::LaneLen { lane });
+        if counted != claimed {
+            return Err(Mismatch::LaneLen { lane });
         }
-        let permutation =
-            crate::waiting_room::permutation::Permutation::new(shuffled_by.key(lane, *told), *told);
-        let mut sequence = vec![u32::MAX; members.len()];
+        let permutation = Permutation::new(shuffled_by.key(lane, *claimed), *claimed);
+        let mut queue = vec![u32::MAX; members.len()];
         for (rank, number) in (0_u32..).zip(members) {
             let expected = permutation.place(rank);
-            let told = lines.get(*number as usize).map(|line| line.place);
-            if told != Some(expected) {
+            let claimed = lines.get(*number as usize).map(|line| line.place);
+            if claimed != Some(expected) {
                 let number = *number;
-                return Err(Misfit::Place { number, expected });
+                return Err(Mismatch::Place { number, expected });
             }
-            if let Some(place) = sequence.get_mut(expected as usize) {
+            if let Some(place) = queue.get_mut(expected as usize) {
                 *place = *number;
             }
         }
-        lanes.push(sequence);
+        lanes.push(queue);
     }
     Ok(lanes)
 }
 
-/// Who was taken away, by number.
-fn verify_removals(evidence: &Evidence, lines: &[Line]) -> Result<Vec<bool>, Misfit> {
-    let mut gone = vec![false; lines.len()];
+/// Returns whether each visitor left or was removed.
+fn verify_removals(evidence: &Evidence, lines: &[Line]) -> Result<Vec<bool>, Mismatch> {
+    let mut removed = vec![false; lines.len()];
     for Removal { number, reason, .. } in &evidence.removals {
-        let known = match reason {
-            Reason::Left | Reason::Rule(_) => gone.get_mut(*number as usize),
+        let entry = match reason {
+            Reason::Left | Reason::Rule(_) => removed.get_mut(*number as usize),
         };
-        match known {
-            Some(gone) if !*gone => *gone = true,
-            _ => return Err(Misfit::Removal { number: *number }),
+        match entry {
+            Some(removed) if !*removed => *removed = true,
+            _ => return Err(Mismatch::Removal { number: *number }),
         }
     }
-    Ok(gone)
+    Ok(removed)
 }
 
-/// Nobody was let in before somebody who stood before them and still waited, but for parties that were
-/// passed over because too little was left for them.
-fn verify_releases(sequence: &[u32], lines: &[Line], gone: &[bool]) -> Result<(), Misfit> {
+/// Checks that a lane was admitted in queue order, apart from parties that were too large for the remaining tickets.
+fn verify_admissions(queue: &[u32], lines: &[Line], removed: &[bool]) -> Result<(), Mismatch> {
     let mut last: Option<u64> = None;
-    let mut waits = false;
-    for number in sequence {
+    let mut has_waiting = false;
+    for number in queue {
         let line = lines.get(*number as usize);
         match line.and_then(|line| Some((line.passed_with?, line.party))) {
             Some((left, party)) if left < party => continue,
-            Some(_) => return Err(Misfit::PassedOver { number: *number }),
+            Some(_) => return Err(Mismatch::PassedOver { number: *number }),
             None => {}
         }
         match line.and_then(|line| line.released_as) {
-            Some(at) if waits || last.is_some_and(|last| last >= at) => {
-                return Err(Misfit::Overtaken { number: *number });
+            Some(at) if has_waiting || last.is_some_and(|last| last >= at) => {
+                return Err(Mismatch::Overtaken { number: *number });
             }
             Some(at) => last = Some(at),
-            None => waits |= !gone.get(*number as usize).copied().unwrap_or(false),
+            None => has_waiting |= !removed.get(*number as usize).copied().unwrap_or(false),
         }
     }
     Ok(())

@@ -1,20 +1,23 @@
-//! A room's whole state as plain values, and back: what snapshots are made of. Lanes, places, the tree
-//! and all counts are derived again, and nonsense is refused.
+//! Exports a waiting room as plain values for snapshots, and restores it. A restore validates its input and rebuilds
+//! the lanes, queue positions, Merkle tree and counters.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::bugs::{Bug, planted};
 use crate::ids::ChannelId;
+pub use crate::waiting_room::external::OutsideState;
+use crate::waiting_room::external::TokenUsage;
 use crate::waiting_room::lane::Lane;
 use crate::waiting_room::merkle::{self, Hash};
-use crate::waiting_room::outside::Outside;
-pub use crate::waiting_room::outside::OutsideState;
 use crate::waiting_room::shuffle;
 use crate::waiting_room::visitors::{Visitor, Visitors};
 pub use crate::waiting_room::visitors::{VisitorList, VisitorState};
 use crate::waiting_room::{
     Arrival, Census, Pass, Plan, Reason, Removal, RoomPhase, VisitorPhase, WaitingRoom, is_valid,
 };
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::RoomError as RoomFault;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoomState {
@@ -25,19 +28,19 @@ pub struct RoomState {
     /// See `WaitingRoom::with_own_keys`.
     pub own_keys: bool,
     pub beacon: Option<Hash>,
-    /// How many of the visitors came before the lobby closed.
+    /// The number of visitors who joined before the lobby closed.
     pub lobby_len: u32,
-    /// In the sequence of coming.
+    /// In arrival order.
     pub visitors: VisitorList,
-    /// By lane: what its turns have earned.
+    /// Each lane's balance in the weighted round robin.
     pub credits: Vec<i64>,
-    /// In the sequence in which they happened.
+    /// Oldest first.
     pub removals: Vec<Removal>,
-    /// Numbers in the sequence of being let in.
+    /// Visitor numbers in order of admission.
     pub released: Vec<u32>,
-    /// By number.
+    /// Sorted by visitor number.
     pub passes: Vec<PassState>,
-    /// By partner and visitor.
+    /// The usage of tokens from partners' own waiting rooms, sorted by partner and visitor.
     pub outside: Vec<OutsideState>,
 }
 
@@ -48,28 +51,28 @@ pub struct PassState {
     pub spent: u16,
 }
 
-/// Why a state cannot have been a room's.
+/// The part of a room's state that failed validation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RoomFault {
+pub enum RoomError {
     Plan,
     /// The lobby is longer than the list, or its length does not fit the phase.
     Lobby,
     Credits,
-    /// A visitor of a lane that does not exist.
+    /// A visitor has an invalid lane or party size.
     Visitor {
         number: u32,
     },
-    /// Let in twice, before the opening, or out of sequence.
+    /// A visitor was admitted twice, before the opening, or out of order.
     Released {
         number: u32,
     },
-    /// A pass of somebody who was not let in, or none of somebody who was.
+    /// The passes do not match the admitted visitors.
     Pass {
         number: u32,
     },
-    /// Somebody took tickets on two tokens at once, or out of sequence.
+    /// The token usage is unsorted or has duplicates.
     Outside,
-    /// Of somebody who is there, or of nobody.
+    /// A removal refers to a visitor who is unknown or still present.
     Removal {
         number: u32,
     },
@@ -98,12 +101,12 @@ impl WaitingRoom {
                     spent: *spent,
                 })
                 .collect(),
-            outside: self.outside.export(),
+            outside: self.external.export(),
         }
     }
 
-    /// A room that goes on exactly as the exported one would have.
-    pub fn restore(hash_seed: u64, state: RoomState) -> Result<WaitingRoom, RoomFault> {
+    /// Returns a room that behaves exactly as the exported one would have.
+    pub fn restore(hash_seed: u64, state: RoomState) -> Result<WaitingRoom, RoomError> {
         WaitingRoom::restore_with_aliases(hash_seed, state, None)
     }
 
@@ -111,7 +114,7 @@ impl WaitingRoom {
         hash_seed: u64,
         state: RoomState,
         alias_secret: Option<Hash>,
-    ) -> Result<WaitingRoom, RoomFault> {
+    ) -> Result<WaitingRoom, RoomError> {
         let RoomState {
             plan,
             phase,
@@ -128,7 +131,7 @@ impl WaitingRoom {
             outside,
         } = state;
         if !is_valid(&plan) {
-            return Err(RoomFault::Plan);
+            return Err(RoomError::Plan);
         }
         let mut room = WaitingRoom {
             lanes: plan.lanes.iter().map(|rules| Lane::new(*rules)).collect(),
@@ -144,15 +147,17 @@ impl WaitingRoom {
             departed: BTreeSet::new(),
             released: Vec::new(),
             passes: BTreeMap::new(),
-            ends: VecDeque::new(),
-            outside: Outside::restore(&outside).ok_or(RoomFault::Outside)?,
+            expiries: VecDeque::new(),
+            external: TokenUsage::restore(&outside).ok_or(RoomError::Outside)?,
             census: Census::default(),
             plan,
         };
         room.visitors.own_keys = own_keys;
-        let gathers = phase == RoomPhase::Gathering;
-        if lobby_len as usize > visitors.len() || gathers && lobby_len as usize != visitors.len() {
-            return Err(RoomFault::Lobby);
+        let is_lobby_open = phase == RoomPhase::Gathering;
+        if lobby_len as usize > visitors.len()
+            || is_lobby_open && lobby_len as usize != visitors.len()
+        {
+            return Err(RoomError::Lobby);
         }
         for (number, visitor) in (0_u32..).zip(visitors.iter()) {
             if number == lobby_len {
@@ -160,18 +165,18 @@ impl WaitingRoom {
             }
             room.restore_visitor(number, &visitor, number < lobby_len)?;
         }
-        if !gathers && lobby_len as usize == visitors.len() {
+        if !is_lobby_open && lobby_len as usize == visitors.len() {
             room.lanes.iter_mut().for_each(Lane::close_lobby);
         }
         room.phase = phase;
         if phase == RoomPhase::Open {
             room.open();
         }
-        room.restore_releases(released, &passes)?;
-        room.restore_passed(&visitors)?;
+        room.restore_admissions(released, &passes)?;
+        room.restore_skipped(&visitors)?;
         room.restore_removals(&visitors)?;
         if credits.len() != room.lanes.len() {
-            return Err(RoomFault::Credits);
+            return Err(RoomError::Credits);
         }
         for (lane, credit) in room.lanes.iter_mut().zip(credits) {
             lane.set_credit(credit);
@@ -183,8 +188,8 @@ impl WaitingRoom {
         &mut self,
         number: u32,
         visitor: &VisitorState,
-        is_of_lobby: bool,
-    ) -> Result<(), RoomFault> {
+        is_in_lobby: bool,
+    ) -> Result<(), RoomError> {
         let VisitorState {
             visitor: id,
             partner,
@@ -195,12 +200,12 @@ impl WaitingRoom {
             passed_with,
         } = *visitor;
         if party == 0 || passed_with >= party {
-            return Err(RoomFault::Visitor { number });
+            return Err(RoomError::Visitor { number });
         }
-        let Some(found) = self.lanes.get_mut(usize::from(lane)) else {
-            return Err(RoomFault::Visitor { number });
+        let Some(queue) = self.lanes.get_mut(usize::from(lane)) else {
+            return Err(RoomError::Visitor { number });
         };
-        found.add(number);
+        queue.add(number);
         let arrival = Arrival {
             visitor: id,
             partner,
@@ -208,12 +213,15 @@ impl WaitingRoom {
             class: 0,
             party,
         };
-        let before = self.visitors.find(id, partner).map(|(before, _)| before);
+        let previous = self
+            .visitors
+            .find(id, partner)
+            .map(|(previous, _)| previous);
         let visitor = Visitor::new(&arrival, lane);
-        self.visitors.push(visitor, joined_s, before);
+        self.visitors.push(visitor, joined_s, previous);
         self.visitors.set_phase(number, phase);
-        self.visitors.set_passed_with(number, passed_with);
-        if is_of_lobby {
+        self.visitors.set_skipped_with(number, passed_with);
+        if is_in_lobby {
             let listed = self.listed_as(number, id);
             self.tree.push(shuffle::leaf(number, listed, lane, party));
         }
@@ -240,46 +248,42 @@ impl WaitingRoom {
         Ok(())
     }
 
-    /// Each lane in the sequence of its places, as far as the list of those let in says.
-    fn restore_releases(
+    /// Replays the admissions in order, and restores the passes that are still active.
+    fn restore_admissions(
         &mut self,
         released: Vec<u32>,
         passes: &[PassState],
-    ) -> Result<(), RoomFault> {
+    ) -> Result<(), RoomError> {
         if !passes.is_sorted_by(|a, b| a.number < b.number) {
             let number = passes.first().map_or(0, |pass| pass.number);
-            return Err(RoomFault::Pass { number });
+            return Err(RoomError::Pass { number });
         }
         for number in &released {
-            let fault = RoomFault::Released { number: *number };
-            let visitor = *self.visitors.get(*number).ok_or(fault)?;
-            let lane = self.lanes.get_mut(usize::from(visitor.lane)).ok_or(fault)?;
+            let error = RoomError::Released { number: *number };
+            let visitor = *self.visitors.get(*number).ok_or(error)?;
+            let lane = self.lanes.get_mut(usize::from(visitor.lane)).ok_or(error)?;
             if self.phase != RoomPhase::Open
                 || visitor.phase() == VisitorPhase::Waiting
-                || !lane.restore_release(*number, visitor.passed_with().is_some())
+                || !lane.restore_release(*number, visitor.skipped_with().is_some())
             {
-                return Err(fault);
+                return Err(error);
             }
             let at = passes.binary_search_by_key(number, |pass| pass.number);
             match at.ok().and_then(|at| passes.get(at)) {
                 Some(pass) if visitor.phase() == VisitorPhase::Admitted => {
                     let PassState { ends_ms, spent, .. } = *pass;
-                    // Given later it ends later.
-                    if self
-                        .ends
-                        .back()
-                        .is_some_and(|(last_ms, _)| *last_ms > ends_ms)
-                    {
-                        return Err(RoomFault::Pass { number: *number });
+                    // Passes must expire in the order they were issued.
+                    if self.expiries.back().is_some_and(|(ms, _)| *ms > ends_ms) {
+                        return Err(RoomError::Pass { number: *number });
                     }
                     self.passes.insert(*number, Pass { ends_ms, spent });
-                    self.ends.push_back((ends_ms, *number));
+                    self.expiries.push_back((ends_ms, *number));
                     if spent == 0 {
                         self.census.at_the_desk = self.census.at_the_desk.saturating_add(1);
                     }
                 }
                 None if visitor.phase() != VisitorPhase::Admitted => {}
-                _ => return Err(RoomFault::Pass { number: *number }),
+                _ => return Err(RoomError::Pass { number: *number }),
             }
         }
         if let Some(pass) = passes
@@ -287,42 +291,42 @@ impl WaitingRoom {
             .find(|pass| !self.passes.contains_key(&pass.number))
         {
             let number = pass.number;
-            return Err(RoomFault::Pass { number });
+            return Err(RoomError::Pass { number });
         }
         self.census.released = released.len() as u64;
         self.released = released;
         Ok(())
     }
 
-    /// Whoever waits and was passed over stands before those whose turn has not come.
-    fn restore_passed(&mut self, visitors: &VisitorList) -> Result<(), RoomFault> {
+    /// Restores the waiting visitors who were skipped because their party was too large.
+    fn restore_skipped(&mut self, visitors: &VisitorList) -> Result<(), RoomError> {
         for (number, visitor) in (0_u32..).zip(visitors.iter()) {
             if visitor.phase != VisitorPhase::Waiting || visitor.passed_with == 0 {
                 continue;
             }
             let lane = self.lanes.get_mut(usize::from(visitor.lane));
-            let is_restored = lane.is_some_and(|lane| lane.restore_passed(number, visitor.party));
+            let is_restored = lane.is_some_and(|lane| lane.restore_skipped(number, visitor.party));
             if !is_restored {
-                return Err(RoomFault::Visitor { number });
+                return Err(RoomError::Visitor { number });
             }
         }
         Ok(())
     }
 
-    /// Whoever is gone without having been let in is skipped.
-    fn restore_removals(&mut self, visitors: &VisitorList) -> Result<(), RoomFault> {
+    /// Validates the removals, and drops visitors from their lanes if they left before being admitted.
+    fn restore_removals(&mut self, visitors: &VisitorList) -> Result<(), RoomError> {
         for removal in &self.removals {
             let number = removal.number;
             let state = self.visitors.get(number).map(Visitor::phase);
-            let is_gone = match state {
+            let has_left = match state {
                 Some(VisitorPhase::Left | VisitorPhase::Removed) => true,
                 Some(VisitorPhase::Served | VisitorPhase::Expired) => {
                     removal.reason == Reason::Left && self.departed.insert(number)
                 }
                 _ => false,
             };
-            if !is_gone {
-                return Err(RoomFault::Removal { number });
+            if !has_left {
+                return Err(RoomError::Removal { number });
             }
         }
         let mut was_released = vec![false; visitors.len()];
@@ -332,14 +336,14 @@ impl WaitingRoom {
             }
         }
         for ((number, visitor), was_released) in (0_u32..).zip(visitors.iter()).zip(was_released) {
-            let known = self.visitors.get(number);
+            let entry = self.visitors.get(number);
             let lane = self.lanes.get_mut(usize::from(visitor.lane));
-            let (Some(known), Some(lane)) = (known, lane) else {
-                return Err(RoomFault::Visitor { number });
+            let (Some(entry), Some(lane)) = (entry, lane) else {
+                return Err(RoomError::Visitor { number });
             };
             match visitor.phase {
-                VisitorPhase::Waiting if known.passed_with().is_some() || !lane.is_over(number) => {
-                }
+                VisitorPhase::Waiting
+                    if entry.skipped_with().is_some() || !lane.is_before_cursor(number) => {}
                 VisitorPhase::Left | VisitorPhase::Removed => {
                     if !was_released {
                         lane.drop_out(number);
@@ -347,7 +351,7 @@ impl WaitingRoom {
                 }
                 VisitorPhase::Admitted | VisitorPhase::Served | VisitorPhase::Expired
                     if was_released => {}
-                _ => return Err(RoomFault::Released { number }),
+                _ => return Err(RoomError::Released { number }),
             }
         }
         for lane in &mut self.lanes {

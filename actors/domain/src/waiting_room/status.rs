@@ -1,45 +1,44 @@
-//! What a visitor is told of their own place.
+//! Reports a visitor's status and position in the waiting room, and builds the published list of all visitors.
 
 use crate::ids::{PartnerId, VisitorId};
 use crate::waiting_room::visitors::Visitor;
 use crate::waiting_room::{Refusal, VisitorPhase, WaitingRoom};
 
-/// Where a visitor stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// In the sequence of coming, all lanes together.
+    /// The arrival number across all lanes.
     pub number: u32,
-    /// Through whom they came.
+    /// The partner through which the visitor joined.
     pub partner: PartnerId,
     pub lane: u8,
     /// The arrival number within the lane.
     pub rank: u32,
-    /// Tickets wanted together.
+    /// The number of tickets wanted.
     pub party: u8,
     pub turn: Turn,
 }
 
+/// A visitor's progress through the waiting room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// Nobody has a place before the lobby is shuffled.
+    /// The lobby has not been shuffled yet, so the visitor has no position.
     Lobby,
     Waiting {
-        /// In the lane, from 0; for good.
+        /// The zero-based position in the lane, which never changes.
         place: u32,
-        /// Who waits in the lane before this place.
+        /// The number of visitors waiting ahead in the same lane.
         ahead: u32,
-        /// Who is to be let in before, over all lanes: as the lanes' weights say, and if nobody else comes.
+        /// The estimated number to be admitted first from all lanes, assuming that nobody else joins.
         before: u32,
-        /// So much was left, too little for the party, when others were let in before it.
+        /// If the party was skipped for being too large, the number of tickets that were left.
         passed_with: Option<u8>,
     },
     Admitted {
         ends_ms: u64,
-        /// Tickets that the pass is still good for.
         tickets_left: u16,
     },
     Served,
-    /// The pass ran out unused.
+    /// The pass expired unused.
     Expired,
     Left,
     Removed {
@@ -48,12 +47,12 @@ pub enum Turn {
 }
 
 impl WaitingRoom {
-    /// Where the visitor stands whom a partner means by a key. Their own partner is in the answer: where partners
-    /// share their keys it may be another.
+    /// Returns the status of the visitor with this key. If partners share keys, the result's `partner` may differ from
+    /// the argument.
     pub fn status(&self, visitor: VisitorId, partner: PartnerId) -> Option<Status> {
-        let (number, known) = self.visitors.find(visitor, partner)?;
-        let turn = match known.phase() {
-            VisitorPhase::Waiting => self.waiting(number, known),
+        let (number, entry) = self.visitors.find(visitor, partner)?;
+        let turn = match entry.phase() {
+            VisitorPhase::Waiting => self.waiting(number, entry),
             VisitorPhase::Admitted => self.admitted(number),
             _ if self.departed.contains(&number) => Turn::Left,
             VisitorPhase::Served => Turn::Served,
@@ -66,41 +65,41 @@ impl WaitingRoom {
         };
         Some(Status {
             number,
-            partner: known.partner,
-            lane: known.lane,
-            rank: self.lanes.get(usize::from(known.lane))?.rank(number),
-            party: known.party,
+            partner: entry.partner,
+            lane: entry.lane,
+            rank: self.lanes.get(usize::from(entry.lane))?.rank(number),
+            party: entry.party,
             turn,
         })
     }
 
-    fn waiting(&self, number: u32, known: &Visitor) -> Turn {
-        let lane = self.lanes.get(usize::from(known.lane));
+    fn waiting(&self, number: u32, entry: &Visitor) -> Turn {
+        let lane = self.lanes.get(usize::from(entry.lane));
         match lane.and_then(|lane| Some((lane, lane.place(number)?))) {
             Some((lane, place)) => {
                 let ahead = lane.ahead_of(place);
                 Turn::Waiting {
                     place,
                     ahead,
-                    before: self.before(known.lane, ahead),
-                    passed_with: known.passed_with(),
+                    before: self.total_ahead(entry.lane, ahead),
+                    passed_with: entry.skipped_with(),
                 }
             }
             None => Turn::Lobby,
         }
     }
 
-    /// How many are let in of all lanes before somebody with so many ahead of them in their own. Lanes where
-    /// somebody waits have turns by their weights, whichever others there are, so each lane counts by itself.
-    fn before(&self, own: u8, ahead: u32) -> u32 {
-        let Some(of) = self.lanes.get(usize::from(own)) else {
+    /// Estimates the admissions from all lanes before a visitor who has `ahead` people in front of them in lane `own`.
+    /// The ratio between two lanes depends only on their weights, so each other lane is counted separately.
+    fn total_ahead(&self, own: u8, ahead: u32) -> u32 {
+        let Some(own_lane) = self.lanes.get(usize::from(own)) else {
             return ahead;
         };
         let others = (0_u8..)
             .zip(&self.lanes)
             .filter(|(number, _)| *number != own);
         others.fold(ahead, |before, (_, lane)| {
-            before.saturating_add(lane.let_in_beside(of, ahead))
+            before.saturating_add(lane.admitted_before(own_lane, ahead))
         })
     }
 
@@ -114,7 +113,7 @@ impl WaitingRoom {
         }
     }
 
-    /// The list of all who came, as it is published once the lobby has closed.
+    /// Returns the list of all visitors that is published after the shuffle.
     pub fn lines(&self) -> Vec<super::shuffle::Line> {
         let mut released_as = vec![None; self.census.joined as usize];
         for (ordinal, number) in (0_u64..).zip(&self.released) {
@@ -132,7 +131,7 @@ impl WaitingRoom {
                     lane: visitor.lane,
                     place: lane.place(number)?,
                     party: visitor.party,
-                    passed_with: visitor.passed_with(),
+                    passed_with: visitor.skipped_with(),
                     released_as,
                 })
             })

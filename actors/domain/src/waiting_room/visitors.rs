@@ -1,5 +1,5 @@
-//! Everybody who came, in the sequence of coming, and an index by id. Chunks instead of one array, so
-//! that growing never takes twice the room; an exported list shares those that do not change after.
+//! Stores all visitors in arrival order, with an index by ID. The list is chunked so that growing it never doubles its
+//! memory, and so that a snapshot can share the chunks that do not change.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use crate::ids::{PartnerId, VisitorId};
 use crate::waiting_room::Arrival;
 use crate::waiting_room::index::Index;
 
-/// Visitors of a chunk.
+/// A chunk holds `1 << CHUNK_BITS` visitors.
 const CHUNK_BITS: u32 = 12;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,15 +21,15 @@ pub enum VisitorPhase {
     Removed,
 }
 
-/// 24 bytes. The number is the place in the list, and who came in which second is told of many at once.
+/// A compact visitor record. Its number is its index in the list, and `VisitorList` stores arrival times separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Visitor {
-    /// A u128 would want more than its share of bytes.
+    /// Not a `u128`, whose alignment would pad the struct.
     id: [u32; 4],
     pub(super) partner: PartnerId,
     pub(super) lane: u8,
     phase: VisitorPhase,
-    /// Tickets wanted together.
+    /// The number of tickets wanted.
     pub(super) party: u8,
     /// See `VisitorState`.
     passed_with: u8,
@@ -58,8 +58,8 @@ impl Visitor {
         self.phase
     }
 
-    /// How much was left when others were let in before them; `None` when nobody was.
-    pub(super) fn passed_with(&self) -> Option<u8> {
+    /// Returns how many tickets were left when the visitor was skipped, or `None` if they never were.
+    pub(super) fn skipped_with(&self) -> Option<u8> {
         (self.passed_with > 0).then_some(self.passed_with)
     }
 }
@@ -68,7 +68,6 @@ fn words_of(VisitorId(id): VisitorId) -> [u32; 4] {
     [id >> 96, id >> 64, id >> 32, id].map(|word| word as u32)
 }
 
-/// The last number that is given.
 const NUMBER_MAX: u32 = u32::MAX - 1;
 
 #[derive(Clone, Debug)]
@@ -77,15 +76,15 @@ pub(super) struct Visitors {
     /// See `WaitingRoom::with_own_keys`.
     pub(super) own_keys: bool,
     list: VisitorList,
-    /// Of an id that came more than once the last time.
+    /// For an ID that joined more than once, this has only the latest number.
     index: Index,
 }
 
-/// Whom a key may mean where no partner is named.
-pub(super) enum Meant {
-    Nobody,
-    VisitorOf(PartnerId),
-    Several,
+/// The result of looking up a key across all partners.
+pub(super) enum KeyMatch {
+    Missing,
+    Unique(PartnerId),
+    Ambiguous,
 }
 
 impl Visitors {
@@ -98,30 +97,30 @@ impl Visitors {
         }
     }
 
-    /// `None` when the room is full, at four thousand million.
+    /// Returns `None` if all visitor numbers are used up.
     pub(super) fn next_number(&self) -> Option<u32> {
         (self.list.len <= NUMBER_MAX).then_some(self.list.len)
     }
 
-    /// Adds a visitor who came so many seconds after the lobby opened; `before`: the number under which
-    /// the same id came the last time.
-    pub(super) fn push(&mut self, visitor: Visitor, joined_s: u32, before: Option<u32>) {
+    /// Adds a visitor who joined `joined_s` seconds after the lobby opened. `previous` is their old number if they
+    /// rejoin.
+    pub(super) fn push(&mut self, visitor: Visitor, joined_s: u32, previous: Option<u32>) {
         let (seed, number) = (self.hash_seed, self.list.len);
         let hash = hash_id(seed, visitor.id().0);
-        match before {
-            Some(before) => self.index.replace(hash, before, number),
+        match previous {
+            Some(previous) => self.index.replace(hash, previous, number),
             None => {
                 let list = &self.list;
                 self.index.insert(hash, number, |number| {
-                    let known = list.get(number);
-                    known.map_or(0, |known| hash_id(seed, known.id().0))
+                    let entry = list.get(number);
+                    entry.map_or(0, |entry| hash_id(seed, entry.id().0))
                 });
             }
         }
         self.list.push(visitor, joined_s);
     }
 
-    /// All of them, as they are now.
+    /// Returns a cheap snapshot of the list.
     pub(super) fn list(&self) -> VisitorList {
         self.list.clone()
     }
@@ -130,37 +129,37 @@ impl Visitors {
         self.list.get(number)
     }
 
-    /// The visitor whom a partner means by an id: another's, where partners share their keys.
+    /// Finds a visitor's number and record. If partners share keys, the visitor may belong to another partner.
     pub(super) fn find(&self, id: VisitorId, partner: PartnerId) -> Option<(u32, &Visitor)> {
         let (words, own_keys) = (words_of(id), self.own_keys);
-        let is_meant =
+        let is_match =
             |visitor: &Visitor| visitor.id == words && (!own_keys || visitor.partner == partner);
         let number = self.index.find(hash_id(self.hash_seed, id.0), |number| {
-            self.get(number).is_some_and(is_meant)
+            self.get(number).is_some_and(is_match)
         })?;
         Some((number, self.get(number)?))
     }
 
-    pub(super) fn meant_by(&self, id: VisitorId) -> Meant {
+    pub(super) fn match_key(&self, id: VisitorId) -> KeyMatch {
         let words = words_of(id);
-        let mut meant = Meant::Nobody;
+        let mut result = KeyMatch::Missing;
         self.index.find(hash_id(self.hash_seed, id.0), |number| {
             if let Some(visitor) = self.get(number).filter(|visitor| visitor.id == words) {
-                meant = match meant {
-                    Meant::Nobody => Meant::VisitorOf(visitor.partner),
-                    _ => Meant::Several,
+                result = match result {
+                    KeyMatch::Missing => KeyMatch::Unique(visitor.partner),
+                    _ => KeyMatch::Ambiguous,
                 };
             }
             false
         });
-        meant
+        result
     }
 
     pub(super) fn set_phase(&mut self, number: u32, phase: VisitorPhase) {
         self.change(number, |visitor| visitor.phase = phase);
     }
 
-    pub(super) fn set_passed_with(&mut self, number: u32, left: u8) {
+    pub(super) fn set_skipped_with(&mut self, number: u32, left: u8) {
         self.change(number, |visitor| visitor.passed_with = left);
     }
 
@@ -179,23 +178,23 @@ fn split(number: u32) -> (usize, usize) {
     ((number >> CHUNK_BITS) as usize, at as usize)
 }
 
-/// Everybody who came, in the sequence of coming. Clones share their chunks until one changes.
+/// All visitors in arrival order. Clones share their chunks by copy-on-write.
 #[derive(Clone, Default)]
 pub struct VisitorList {
     chunks: Vec<Arc<Vec<Visitor>>>,
     len: u32,
-    /// Whenever the second changed.
-    seconds: Arc<Vec<Second>>,
+    /// The arrival times, run-length encoded.
+    seconds: Arc<Vec<ArrivalRun>>,
 }
 
-/// From this number on visitors came so many seconds after the lobby opened.
+/// Visitors from number `first` on joined `joined_s` seconds after the lobby opened.
 #[derive(Clone, Copy, Debug)]
-struct Second {
+struct ArrivalRun {
     first: u32,
     joined_s: u32,
 }
 
-/// A visitor as it is kept for a restart.
+/// A visitor as stored in a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VisitorState {
     pub visitor: VisitorId,
@@ -204,9 +203,9 @@ pub struct VisitorState {
     pub joined_s: u32,
     pub lane: u8,
     pub phase: VisitorPhase,
-    /// Tickets wanted together, at least 1.
+    /// The number of tickets wanted, at least 1.
     pub party: u8,
-    /// How much was left, less than the party, when others were let in before them; 0: nobody was.
+    /// The number of tickets that were left when the party was skipped for being too large, or 0 if it never was.
     pub passed_with: u8,
 }
 
@@ -235,7 +234,7 @@ impl VisitorList {
             })
     }
 
-    /// By number.
+    /// Returns each visitor's `joined_s`, in arrival order.
     fn seconds(&self) -> impl Iterator<Item = u32> {
         let ends = self.seconds.iter().skip(1).map(|next| next.first);
         let runs = self.seconds.iter().zip(ends.chain([self.len]));
@@ -250,13 +249,9 @@ impl VisitorList {
     }
 
     fn push(&mut self, visitor: Visitor, joined_s: u32) {
-        if self
-            .seconds
-            .last()
-            .is_none_or(|last| last.joined_s != joined_s)
-        {
+        if self.seconds.last().is_none_or(|it| it.joined_s != joined_s) {
             let first = self.len;
-            Arc::make_mut(&mut self.seconds).push(Second { first, joined_s });
+            Arc::make_mut(&mut self.seconds).push(ArrivalRun { first, joined_s });
         }
         match self.chunks.last_mut() {
             Some(chunk) if chunk.len() < 1 << CHUNK_BITS => Arc::make_mut(chunk).push(visitor),

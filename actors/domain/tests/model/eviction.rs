@@ -1,24 +1,19 @@
-//! What the idempotency table forgets, and what it says then.
+//! Tests when the idempotency table evicts keys, and how the sale then answers a retry.
+//!
+//! A key contains its creation time. Eviction raises the partner's *watermark*, and an unknown key that is not newer
+//! than the watermark is rejected as expired.
 
 use domain::Sale;
-use domain::command::HoldLine;
 use domain::outcome::Outcome;
 use domain::rejection::{Phase, Rejection};
 use domain::rules::SaleRules;
-use domain::venue::{SectionPlan, Venue};
 
-use crate::model::steps::{Action, Step, key};
+use crate::model::steps::{Action, Step, key, standing_sale};
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
 
 fn sale() -> Sale {
-    let venue = Venue {
-        sections: vec![SectionPlan::General {
-            capacity: 10,
-            category: 0,
-        }],
-    };
-    Sale::new(&venue, SaleRules::default(), 5).unwrap()
+    standing_sale(10, SaleRules::default())
 }
 
 fn step(at_ms: u64, n: u64, action: Action) -> Step {
@@ -58,23 +53,12 @@ fn a_success_is_forgotten_after_24_hours() {
 }
 
 #[test]
-fn a_key_that_is_about_to_be_forgotten_is_not_hopeless() {
+fn request_whose_key_would_expire_is_not_rejected_early() {
     let mut sale = sale();
     let start = 100 * HOUR_MS;
     apply(&mut sale, start, &step(start, 1, Action::Open));
     apply(&mut sale, start, &step(start, 2, Action::Pause));
-    let place = Action::Place {
-        hold: 1,
-        buyer: 1,
-        ttl_ms: 0,
-        lines: vec![HoldLine::General {
-            section: 0,
-            quantity: 1,
-        }],
-        seats: Vec::new(),
-        sections: Vec::new(),
-    };
-    let place = step(start, 3, place);
+    let place = step(start, 3, Action::hold_standing(1, 1, 0, 1));
     let phase = Phase::Paused;
     let late = start + 24 * HOUR_MS;
     assert_eq!(
@@ -89,22 +73,22 @@ fn a_key_that_is_about_to_be_forgotten_is_not_hopeless() {
 }
 
 #[test]
-fn rejections_are_a_ring_of_65536() {
+fn rejections_are_kept_for_65536_entries() {
     let mut sale = sale();
     let mut steps = Vec::new();
-    let mut taken = None;
-    // Up to 64 more are kept, then 64 are forgotten at once.
+    let mut snapshot = None;
+    // The table may exceed its capacity by 64 entries, and then evicts 64 at once.
     for n in 0..65_536 + 65_u64 {
         let step = step(1_000 + n, n + 1, Action::Release { hold: 7 });
         let outcome = apply(&mut sale, 1_000 + n, &step);
         assert_eq!(outcome, Outcome::Rejected(Rejection::UnknownHold));
         steps.push(step);
         if n == 65_000 {
-            taken = Some((sale.image(), sale.export()));
+            snapshot = Some((sale.image(), sale.export()));
         }
     }
-    // What an image shows is not forgotten with what the sale forgets.
-    assert!(taken.is_some_and(|(image, state)| image.state() == state));
+    // Eviction from the sale does not affect an earlier image.
+    assert!(snapshot.is_some_and(|(image, state)| image.state() == state));
     let now = sale.now_ms();
     for (n, step) in steps.iter().enumerate() {
         let expected = if n < 64 {
@@ -124,23 +108,13 @@ fn rejections_are_a_ring_of_65536() {
     assert_eq!(restored.full_hash(), sale.full_hash());
 }
 
-/// Whoever pays does not suffer from what others did between the page and the payment.
+/// A key that was created with the payment page must still work after other buyers' traffic has raised the watermark.
 #[test]
-fn no_payment_is_refused_because_of_what_others_did_meanwhile() {
-    let place = |hold| Action::Place {
-        hold,
-        buyer: 1,
-        ttl_ms: 1_000_000,
-        lines: vec![HoldLine::General {
-            section: 0,
-            quantity: 1,
-        }],
-        seats: Vec::new(),
-        sections: Vec::new(),
-    };
+fn confirmation_survives_evictions_caused_by_other_buyers() {
+    let place = |hold| Action::hold_standing(hold, 1, 1_000_000, 1);
     let confirm = |n, hold, order| step(1_500, n, Action::Confirm { hold, order });
-    // A rush of refusals, and one of holds that come and go.
-    for refused in [true, false] {
+    // Flood the table with rejections, or with holds that are placed and released.
+    for use_rejections in [true, false] {
         for level in [1, 2] {
             let mut sale = sale();
             sale.raise_level(level);
@@ -152,13 +126,15 @@ fn no_payment_is_refused_because_of_what_others_did_meanwhile() {
             let paid = confirm(10, 1, 1);
             assert!(matches!(apply(&mut sale, 1_500, &paid), Outcome::Done(_)));
             for n in 0..65_536 + 200_u64 {
-                let hold = match refused {
-                    true => 7,
-                    false => 100 + u128::from(n / 2),
+                let hold = if use_rejections {
+                    7
+                } else {
+                    100 + u128::from(n / 2)
                 };
-                let action = match refused || n % 2 == 1 {
-                    true => Action::Release { hold },
-                    false => place(hold),
+                let action = if use_rejections || n % 2 == 1 {
+                    Action::Release { hold }
+                } else {
+                    place(hold)
                 };
                 apply(&mut sale, 2_000 + n, &step(2_000 + n, 100 + n, action));
             }
@@ -169,8 +145,8 @@ fn no_payment_is_refused_because_of_what_others_did_meanwhile() {
                 1 => assert_eq!(late, expired),
                 _ => assert!(matches!(late, Outcome::Done(_)), "{late:?}"),
             }
-            // What was paid before and is forgotten is still not denied.
-            if !refused {
+            // The retry of an evicted confirmation reports an expired key. It does not claim that the payment failed.
+            if !use_rejections {
                 assert_eq!(apply(&mut sale, now, &paid), expired);
             }
             assert_eq!(domain::invariants::check(&sale), []);
@@ -268,15 +244,15 @@ fn forgotten_key_from_the_future_expires_no_new_keys() {
 }
 
 #[test]
-fn keys_are_checked_by_name() {
+fn missing_future_and_reused_keys_are_rejected() {
     let mut sale = sale();
     let now = 50 * HOUR_MS;
-    let none = Step {
+    let keyless = Step {
         key: 0,
         ..step(now, 0, Action::Open)
     };
     assert_eq!(
-        apply(&mut sale, now, &none),
+        apply(&mut sale, now, &keyless),
         Outcome::Rejected(Rejection::KeyMissing)
     );
     let ahead = step(now + 5 * 60 * 1000 + 1, 1, Action::Open);

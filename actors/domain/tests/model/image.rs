@@ -1,26 +1,14 @@
-//! An image of a sale that goes on stays what the sale was.
+//! Tests that an image (a copy-on-write snapshot of a sale) is unaffected by later commands.
 
-use domain::command::HoldLine;
 use domain::outcome::Outcome;
 use domain::rules::SaleRules;
-use domain::venue::{SectionPlan, Venue};
 use domain::{Sale, invariants};
 
-use crate::model::steps::{Action, Step, key};
+use crate::model::steps::{Action, Step, key, standing_sale};
 
-/// More than a few of the pieces that an image shares with its sale.
+/// Enough holds to fill several of the chunks that an image shares with its sale.
 const HOLDS: u32 = 6_000;
 const START_MS: u64 = 1_000_000;
-
-fn sale() -> Sale {
-    let venue = Venue {
-        sections: vec![SectionPlan::General {
-            capacity: 2 * HOLDS,
-            category: 0,
-        }],
-    };
-    Sale::new(&venue, SaleRules::default(), 5).unwrap()
-}
 
 fn apply(sale: &mut Sale, at_ms: u64, n: u64, action: Action) {
     let step = Step {
@@ -35,26 +23,16 @@ fn apply(sale: &mut Sale, at_ms: u64, n: u64, action: Action) {
 }
 
 fn place(sale: &mut Sale, at_ms: u64, hold: u128, ttl_ms: u32) {
-    let place = Action::Place {
-        hold,
-        buyer: hold,
-        ttl_ms,
-        lines: vec![HoldLine::General {
-            section: 0,
-            quantity: 1,
-        }],
-        seats: Vec::new(),
-        sections: Vec::new(),
-    };
+    let place = Action::hold_standing(hold, hold, ttl_ms, 1);
     apply(sale, at_ms, hold as u64, place);
 }
 
 #[test]
-fn it_stays_whatever_is_placed_confirmed_extended_cancelled_and_expired_after() {
-    let mut sale = sale();
+fn image_is_unchanged_by_later_commands() {
+    let mut sale = standing_sale(2 * HOLDS, SaleRules::default());
     apply(&mut sale, START_MS, 1 << 40, Action::Open);
     for hold in 1..=HOLDS {
-        // One in three ends soon.
+        // Every third hold expires early.
         let ttl_ms = if hold % 3 == 0 { 60_000 } else { 600_000 };
         place(&mut sale, START_MS, hold.into(), ttl_ms);
     }

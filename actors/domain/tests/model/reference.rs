@@ -1,7 +1,6 @@
-//! A naive sale: vectors and sorted maps, every sum counted anew, nothing cached.
+//! A naive reference model of a sale. It uses plain vectors and maps, recomputes every total, and caches nothing.
 //!
-//! It shares the words (commands, rejections, runs) with the domain and no behaviour. Its idempotency table has no
-//! rings; `eviction` tests those.
+//! It shares types with the domain, but no logic. Its idempotency table has no size limit, which `eviction` tests.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +11,11 @@ use domain::rejection::{Phase, Rejection};
 use domain::rules::{ChannelRules, SaleRules};
 use domain::venue::Venue;
 
-use crate::model::seating::{self, Section, State, Wish};
+use crate::model::seating::{self, Filter, Section, State, Stock};
 use crate::model::steps::{Action, Step};
 
 #[derive(Clone, Debug)]
-pub struct Held {
+pub struct Hold {
     pub id: u128,
     buyer: u128,
     partner: u32,
@@ -27,7 +26,7 @@ pub struct Held {
 }
 
 #[derive(Clone, Debug)]
-pub struct Ordered {
+pub struct Order {
     pub id: u128,
     buyer: u128,
     partner: u32,
@@ -36,7 +35,8 @@ pub struct Ordered {
     pub paid: bool,
 }
 
-type Remembered = BTreeMap<(u32, u128), (u64, u64, Outcome)>;
+/// Maps a partner and an idempotency key to the request's hash, the time it was applied, and its outcome.
+type Outcomes = BTreeMap<(u32, u128), (u64, u64, Outcome)>;
 
 pub struct Reference {
     pub sections: Vec<Section>,
@@ -44,14 +44,16 @@ pub struct Reference {
     phase: Phase,
     pub now_ms: u64,
     pub revision: u64,
-    pub holds: Vec<Held>,
-    pub orders: Vec<Ordered>,
+    pub holds: Vec<Hold>,
+    pub orders: Vec<Order>,
+    /// The ID of each hold that has ended, with the rejection that a later command for it gets.
     ended: Vec<(u128, Rejection)>,
-    remembered: Remembered,
+    outcomes: Outcomes,
+    /// The creation time of each partner's newest evicted key.
     watermarks: BTreeMap<u32, u64>,
 }
 
-fn size(runs: &[SeatRun]) -> u32 {
+fn seat_count(runs: &[SeatRun]) -> u32 {
     runs.iter().map(|run| u32::from(run.count)).sum()
 }
 
@@ -66,7 +68,7 @@ impl Reference {
             holds: Vec::new(),
             orders: Vec::new(),
             ended: Vec::new(),
-            remembered: BTreeMap::new(),
+            outcomes: BTreeMap::new(),
             watermarks: BTreeMap::new(),
         }
     }
@@ -90,47 +92,45 @@ impl Reference {
         if step.key == 0 {
             return Outcome::Rejected(Rejection::KeyMissing);
         }
-        self.forget_old();
-        if let Some((hash, _, outcome)) = self.remembered.get(&(step.partner, step.key)) {
-            return match *hash == step.hash {
-                true => outcome.clone(),
-                false => Outcome::Rejected(Rejection::KeyReused),
+        self.evict_old_keys();
+        if let Some((hash, _, outcome)) = self.outcomes.get(&(step.partner, step.key)) {
+            return if *hash == step.hash {
+                outcome.clone()
+            } else {
+                Outcome::Rejected(Rejection::KeyReused)
             };
         }
-        let made_at_ms = (step.key >> 80) as u64;
-        if made_at_ms > self.now_ms + 300_000 {
+        let created_at_ms = (step.key >> 80) as u64;
+        if created_at_ms > self.now_ms + 300_000 {
             return Outcome::Rejected(Rejection::KeyFromFuture);
         }
         if self
             .watermarks
             .get(&step.partner)
-            .is_some_and(|watermark| made_at_ms <= *watermark)
+            .is_some_and(|watermark| created_at_ms <= *watermark)
         {
             return Outcome::Rejected(Rejection::KeyExpired);
         }
-        let outcome = match self.decide(step) {
-            Ok(outcome) => outcome,
-            Err(rejection) => Outcome::Rejected(rejection),
-        };
-        self.remembered.insert(
+        let outcome = self.decide(step).unwrap_or_else(Outcome::Rejected);
+        self.outcomes.insert(
             (step.partner, step.key),
             (step.hash, self.now_ms, outcome.clone()),
         );
         outcome
     }
 
-    fn forget_old(&mut self) {
+    fn evict_old_keys(&mut self) {
         let now_ms = self.now_ms;
         let is_old = |at_ms: u64, outcome: &Outcome| {
             matches!(outcome, Outcome::Done(_)) && at_ms + 86_400_000 <= now_ms
         };
-        for ((partner, key), (_, at_ms, outcome)) in &self.remembered {
+        for ((partner, key), (_, at_ms, outcome)) in &self.outcomes {
             if is_old(*at_ms, outcome) {
                 let mark = self.watermarks.entry(*partner).or_default();
                 *mark = (*mark).max((key >> 80) as u64);
             }
         }
-        self.remembered
+        self.outcomes
             .retain(|_, (_, at_ms, outcome)| !is_old(*at_ms, outcome));
     }
 
@@ -145,10 +145,10 @@ impl Reference {
 
     fn decide(&mut self, step: &Step) -> Result<Outcome, Rejection> {
         match &step.action {
-            Action::Open => self.phase_to(&[Phase::Announced], Phase::Open),
-            Action::Pause => self.phase_to(&[Phase::Open], Phase::Paused),
-            Action::Resume => self.phase_to(&[Phase::Paused], Phase::Open),
-            Action::Close => self.phase_to(
+            Action::Open => self.set_phase(&[Phase::Announced], Phase::Open),
+            Action::Pause => self.set_phase(&[Phase::Open], Phase::Paused),
+            Action::Resume => self.set_phase(&[Phase::Paused], Phase::Open),
+            Action::Close => self.set_phase(
                 &[Phase::Announced, Phase::Open, Phase::Paused],
                 Phase::Closed,
             ),
@@ -178,7 +178,7 @@ impl Reference {
                 if self.orders.iter().any(|other| other.id == *order) {
                     return Err(Rejection::OrderIdInUse);
                 }
-                let Held {
+                let Hold {
                     id,
                     buyer,
                     partner,
@@ -190,7 +190,7 @@ impl Reference {
                 self.ended.push((id, Rejection::HoldConfirmed));
                 self.revision += runs.len() as u64 + 1;
                 let outcome = self.done(0, &runs);
-                self.orders.push(Ordered {
+                self.orders.push(Order {
                     id: *order,
                     buyer,
                     partner,
@@ -222,7 +222,7 @@ impl Reference {
         }
     }
 
-    fn phase_to(&mut self, from: &[Phase], to: Phase) -> Result<Outcome, Rejection> {
+    fn set_phase(&mut self, from: &[Phase], to: Phase) -> Result<Outcome, Rejection> {
         if !from.contains(&self.phase) {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
@@ -246,11 +246,11 @@ impl Reference {
                     *sold = 0;
                 }
                 Section::Seats(seats) => {
-                    let mut before = false;
+                    let mut previous_sold = false;
                     for seat in seats {
                         let sold = seat.state == State::Sold;
-                        self.revision += u64::from(sold && !before);
-                        before = sold;
+                        self.revision += u64::from(sold && !previous_sold);
+                        previous_sold = sold;
                         if sold {
                             seat.state = State::Free;
                         }
@@ -313,7 +313,8 @@ impl Reference {
         }
     }
 
-    fn seats_once(&self, seats: &[SeatRef]) -> Result<Vec<SeatRef>, Rejection> {
+    /// Checks that the seats exist and are distinct, and returns them sorted.
+    fn check_seats(&self, seats: &[SeatRef]) -> Result<Vec<SeatRef>, Rejection> {
         for seat in seats {
             self.seat(seat)?;
         }
@@ -329,7 +330,7 @@ impl Reference {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
         }
-        let sorted = self.seats_once(seats)?;
+        let sorted = self.check_seats(seats)?;
         for seat in seats {
             if self.seat(seat)? != from {
                 return Err(match from {
@@ -338,14 +339,14 @@ impl Reference {
                 });
             }
         }
-        let runs = self.joined(&sorted, &BTreeMap::new());
+        let runs = self.to_runs(&sorted, &BTreeMap::new());
         self.set(&runs, from, to);
         self.revision += runs.len() as u64;
         Ok(self.done(0, &runs))
     }
 
-    /// Sorted seats and general-admission counts as runs.
-    fn joined(&self, sorted: &[SeatRef], general: &BTreeMap<u16, u16>) -> Vec<SeatRun> {
+    /// Converts sorted seats, and general-admission counts by section, to runs.
+    fn to_runs(&self, sorted: &[SeatRef], general: &BTreeMap<u16, u16>) -> Vec<SeatRun> {
         let mut runs: Vec<SeatRun> = general
             .iter()
             .map(|(section, count)| SeatRun {
@@ -355,10 +356,10 @@ impl Reference {
             })
             .collect();
         for seat in sorted {
-            let joins = runs.iter_mut().find(|run| {
+            let preceding = runs.iter_mut().find(|run| {
                 run.section == seat.section && run.first + u32::from(run.count) == seat.seat
             });
-            match joins {
+            match preceding {
                 Some(run) => run.count += 1,
                 None => runs.push(SeatRun {
                     section: seat.section,
@@ -393,19 +394,20 @@ impl Reference {
 
     fn find_hold(&self, step: &Step, id: u128) -> Result<usize, Rejection> {
         let Some(at) = self.holds.iter().position(|hold| hold.id == id) else {
-            // Released and expired holds are told before confirmed ones.
+            // If an ID was reused, a release or expiry takes precedence over a confirmation.
             let latest = |confirmed: bool| {
-                self.ended.iter().rev().find(|(ended, why)| {
-                    *ended == id && (*why == Rejection::HoldConfirmed) == confirmed
+                self.ended.iter().rev().find(|(ended, reason)| {
+                    *ended == id && (*reason == Rejection::HoldConfirmed) == confirmed
                 })
             };
             return Err(latest(false)
                 .or(latest(true))
-                .map_or(Rejection::UnknownHold, |(_, why)| *why));
+                .map_or(Rejection::UnknownHold, |(_, reason)| *reason));
         };
-        match self.holds[at].partner == step.partner {
-            true => Ok(at),
-            false => Err(Rejection::HoldOfAnotherPartner),
+        if self.holds[at].partner == step.partner {
+            Ok(at)
+        } else {
+            Err(Rejection::HoldOfAnotherPartner)
         }
     }
 
@@ -424,9 +426,9 @@ impl Reference {
         listed.copied().unwrap_or(unlisted)
     }
 
-    fn ttl_ms(&self, channel: u16, asked_ms: u32) -> u64 {
-        let of_channel = self.channel(channel).hold_ttl_ms;
-        u64::from(match (asked_ms, of_channel) {
+    fn ttl_ms(&self, channel: u16, requested_ms: u32) -> u64 {
+        let channel_ms = self.channel(channel).hold_ttl_ms;
+        u64::from(match (requested_ms, channel_ms) {
             (0, 0) => self.rules.hold_ttl_ms,
             (0, ttl_ms) => ttl_ms,
             (ttl_ms, _) => ttl_ms,
@@ -438,53 +440,55 @@ impl Reference {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
         let at = self.find_hold(step, id)?;
-        let wanted = self.now_ms + self.ttl_ms(self.holds[at].channel, ttl_ms);
+        let deadline_ms = self.now_ms + self.ttl_ms(self.holds[at].channel, ttl_ms);
         let latest_deadline_ms =
             self.holds[at].placed_at_ms + u64::from(self.rules.hold_life_max_ms);
-        if wanted > self.holds[at].deadline_ms {
-            if wanted > latest_deadline_ms {
+        if deadline_ms > self.holds[at].deadline_ms {
+            if deadline_ms > latest_deadline_ms {
                 return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
             }
-            self.holds[at].deadline_ms = wanted;
+            self.holds[at].deadline_ms = deadline_ms;
         }
         self.revision += 1;
-        let Held {
+        let Hold {
             deadline_ms, runs, ..
         } = self.holds[at].clone();
         Ok(self.done(deadline_ms, &runs))
     }
 
-    fn used(&self) -> Vec<(u128, u16, u32)> {
+    /// Returns the buyer, channel and seat count of each hold and paid order.
+    fn usage(&self) -> Vec<(u128, u16, u32)> {
         let held = self
             .holds
             .iter()
-            .map(|hold| (hold.buyer, hold.channel, size(&hold.runs)));
+            .map(|hold| (hold.buyer, hold.channel, seat_count(&hold.runs)));
         let paid = self.orders.iter().filter(|order| order.paid);
-        held.chain(paid.map(|order| (order.buyer, order.channel, size(&order.runs))))
+        held.chain(paid.map(|order| (order.buyer, order.channel, seat_count(&order.runs))))
             .collect()
     }
 
-    fn check_limits(&self, buyer: u128, channel: u16, asked: u32) -> Result<(), Rejection> {
-        let used = self.used();
-        let already: u32 = used
+    fn check_limits(&self, buyer: u128, channel: u16, requested: u32) -> Result<(), Rejection> {
+        let usage = self.usage();
+        let already: u32 = usage
             .iter()
             .filter(|(other, ..)| *other == buyer)
             .map(|(.., n)| n)
             .sum();
         let limit = self.rules.buyer_limit;
-        if limit > 0 && already + asked > limit {
+        if limit > 0 && already + requested > limit {
             return Err(Rejection::LimitPerBuyer { limit, already });
         }
         if self.rules.channels.is_empty() {
             return Ok(());
         }
-        let of = |channel: u16| -> i64 {
-            used.iter()
+        let used_by = |channel: u16| -> i64 {
+            usage
+                .iter()
                 .filter(|(_, other, _)| *other == channel)
                 .map(|(.., n)| i64::from(*n))
                 .sum()
         };
-        let mut channels: Vec<u16> = used.iter().map(|(_, channel, _)| *channel).collect();
+        let mut channels: Vec<u16> = usage.iter().map(|(_, channel, _)| *channel).collect();
         channels.sort();
         channels.dedup();
         let sellable: i64 = self
@@ -504,31 +508,32 @@ impl Reference {
             .iter()
             .map(|rules| i64::from(rules.floor))
             .sum();
-        let beyond: i64 = channels
+        // Each channel is guaranteed its floor. Seats above the floors come from a shared pool.
+        let pool_used: i64 = channels
             .iter()
-            .map(|channel| (of(*channel) - i64::from(self.channel(*channel).floor)).max(0))
+            .map(|channel| (used_by(*channel) - i64::from(self.channel(*channel).floor)).max(0))
             .sum();
-        let rest = ((sellable - floors).max(0) - beyond).max(0);
+        let pool_left = ((sellable - floors).max(0) - pool_used).max(0);
         let rules = self.channel(channel);
-        // By trying one seat more after the other.
+        // Find the remaining quota by adding one seat at a time.
         let mut left = 0_u32;
         while left < 100_000 {
-            let with = of(channel) + i64::from(left) + 1;
-            let more_beyond = (with - i64::from(rules.floor)).max(0)
-                - (of(channel) - i64::from(rules.floor)).max(0);
-            if with > i64::from(rules.cap) || more_beyond > rest {
+            let total = used_by(channel) + i64::from(left) + 1;
+            let from_pool = (total - i64::from(rules.floor)).max(0)
+                - (used_by(channel) - i64::from(rules.floor)).max(0);
+            if total > i64::from(rules.cap) || from_pool > pool_left {
                 break;
             }
             left += 1;
         }
-        if asked > left {
+        if requested > left {
             Err(Rejection::ChannelQuota { left })
         } else {
             Ok(())
         }
     }
 
-    #[allow(clippy::too_many_arguments)] // the line of a hold as it stands: a struct would copy it
+    #[allow(clippy::too_many_arguments)] // A struct would duplicate `Action::Place`.
     fn place(
         &mut self,
         step: &Step,
@@ -545,7 +550,7 @@ impl Reference {
         if self.holds.iter().any(|hold| hold.id == id) {
             return Err(Rejection::HoldIdInUse);
         }
-        let (mut asked, mut chosen, mut named, mut empty) = (0_u32, 0_usize, 0_usize, false);
+        let (mut requested, mut chosen, mut listed, mut empty) = (0_u32, 0_usize, 0_usize, false);
         for line in lines {
             let n = match line {
                 HoldLine::Seats { count } => {
@@ -557,20 +562,20 @@ impl Reference {
                     section_count,
                     ..
                 } => {
-                    named += usize::from(*section_count);
+                    listed += usize::from(*section_count);
                     *quantity
                 }
                 HoldLine::General { quantity, .. } => *quantity,
             };
             empty |= n == 0;
-            asked += u32::from(n);
+            requested += u32::from(n);
         }
-        if empty || asked == 0 || chosen != seats.len() || named != sections.len() {
+        if empty || requested == 0 || chosen != seats.len() || listed != sections.len() {
             return Err(Rejection::EmptyHold);
         }
-        if asked > self.rules.hold_seats_max {
+        if requested > self.rules.hold_seats_max {
             return Err(Rejection::TooManySeats {
-                asked,
+                asked: requested,
                 max: self.rules.hold_seats_max,
             });
         }
@@ -579,8 +584,9 @@ impl Reference {
             let latest_deadline_ms = self.now_ms + u64::from(self.rules.hold_life_max_ms);
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
         }
-        self.seats_once(seats)?;
-        let kind = |section: u16, seated: bool| match self.sections.get(usize::from(section)) {
+        self.check_seats(seats)?;
+        let check_kind = |section: u16, seated: bool| match self.sections.get(usize::from(section))
+        {
             None => Err(Rejection::UnknownSection { section }),
             Some(found) if matches!(found, Section::Seats(_)) != seated => {
                 Err(Rejection::WrongSectionKind { section })
@@ -588,25 +594,25 @@ impl Reference {
             Some(_) => Ok(()),
         };
         for section in sections {
-            kind(*section, true)?;
+            check_kind(*section, true)?;
         }
         for line in lines {
             if let HoldLine::General { section, .. } = line {
-                kind(*section, false)?;
+                check_kind(*section, false)?;
             }
         }
-        self.check_limits(buyer, step.channel, asked)?;
+        self.check_limits(buyer, step.channel, requested)?;
         let before = self.sections.clone();
-        let picked = self.pick(lines, seats, sections);
+        let result = self.pick(lines, seats, sections);
         self.sections = before;
-        let (mut got, general) = picked?;
-        got.sort();
-        let runs = self.joined(&got, &general);
+        let (mut picked, general) = result?;
+        picked.sort();
+        let runs = self.to_runs(&picked, &general);
         self.set(&runs, State::Free, State::Held);
         self.revision += runs.len() as u64 + 1;
         let deadline_ms = self.now_ms + ttl_ms;
         let outcome = self.done(deadline_ms, &runs);
-        self.holds.push(Held {
+        self.holds.push(Hold {
             id,
             buyer,
             partner: step.partner,
@@ -628,25 +634,25 @@ impl Reference {
         if held > 0 { next } else { 0 }
     }
 
-    /// Marks what it picks as sold, so that later lines do not see it; the caller restores.
+    /// Picks seats for each line, and marks them as sold so that later lines skip them. The caller must undo the marks.
     fn pick(
         &mut self,
         lines: &[HoldLine],
         seats: &[SeatRef],
         sections: &[u16],
     ) -> Result<(Vec<SeatRef>, BTreeMap<u16, u16>), Rejection> {
-        let (mut got, mut general) = (Vec::new(), BTreeMap::new());
+        let (mut picked, mut general) = (Vec::new(), BTreeMap::new());
         let (mut seats, mut sections) = (seats.iter(), sections.iter());
         for line in lines {
             match line {
                 HoldLine::Seats { count } => {
                     let chosen: Vec<SeatRef> =
                         seats.by_ref().take(usize::from(*count)).copied().collect();
-                    let in_state = |wanted: &[State]| -> Vec<SeatRef> {
+                    let in_state = |states: &[State]| -> Vec<SeatRef> {
                         chosen
                             .iter()
                             .copied()
-                            .filter(|seat| wanted.contains(&self.seat(seat).unwrap()))
+                            .filter(|seat| states.contains(&self.seat(seat).unwrap()))
                             .collect()
                     };
                     let taken = in_state(&[State::Held, State::Sold]);
@@ -654,7 +660,7 @@ impl Reference {
                         return Err(Rejection::SeatTaken {
                             seat: *seat,
                             count: taken.len() as u16,
-                            which: which(&chosen, &taken),
+                            which: seat_mask(&chosen, &taken),
                         });
                     }
                     let blocked = in_state(&[State::Blocked]);
@@ -662,11 +668,16 @@ impl Reference {
                         return Err(Rejection::SeatBlocked {
                             seat: *seat,
                             count: blocked.len() as u16,
-                            which: which(&chosen, &blocked),
+                            which: seat_mask(&chosen, &blocked),
                         });
                     }
                     for seat in &chosen {
-                        self.sell(usize::from(seat.section), seat.seat as usize, 1, &mut got);
+                        self.sell(
+                            usize::from(seat.section),
+                            seat.seat as usize,
+                            1,
+                            &mut picked,
+                        );
                     }
                 }
                 HoldLine::General { section, quantity } => {
@@ -697,30 +708,30 @@ impl Reference {
                     accessible,
                     split,
                 } => {
-                    let wanted: Vec<u16> = sections
+                    let only_in: Vec<u16> = sections
                         .by_ref()
                         .take(usize::from(*section_count))
                         .copied()
                         .collect();
-                    let wish = Wish {
+                    let filter = Filter {
                         accessible: *accessible,
                         category: *category,
-                        sections: &wanted,
+                        sections: &only_in,
                     };
-                    self.pick_best(usize::from(*quantity), &wish, *split, &mut got)?;
+                    self.pick_best(usize::from(*quantity), &filter, *split, &mut picked)?;
                 }
             }
         }
-        Ok((got, general))
+        Ok((picked, general))
     }
 
-    fn sell(&mut self, section: usize, first: usize, n: usize, got: &mut Vec<SeatRef>) {
+    fn sell(&mut self, section: usize, first: usize, n: usize, picked: &mut Vec<SeatRef>) {
         let Section::Seats(seats) = &mut self.sections[section] else {
             unreachable!()
         };
         for (at, seat) in seats.iter_mut().enumerate().skip(first).take(n) {
             seat.state = State::Sold;
-            got.push(SeatRef {
+            picked.push(SeatRef {
                 section: section as u16,
                 seat: at as u32,
             });
@@ -730,15 +741,15 @@ impl Reference {
     fn pick_best(
         &mut self,
         n: usize,
-        wish: &Wish<'_>,
+        filter: &Filter<'_>,
         split: bool,
-        got: &mut Vec<SeatRef>,
+        picked: &mut Vec<SeatRef>,
     ) -> Result<(), Rejection> {
-        if let Some((section, first)) = seating::best(&self.sections, wish, n) {
-            self.sell(section, first, n, got);
+        if let Some((section, first)) = seating::best(&self.sections, filter, n) {
+            self.sell(section, first, n, picked);
             return Ok(());
         }
-        let (free, held, runs) = seating::stock(&self.sections, wish);
+        let Stock { free, held, runs } = seating::stock(&self.sections, filter);
         if (free as usize) < n {
             return Err(Rejection::SoldOut {
                 free,
@@ -756,14 +767,14 @@ impl Reference {
             return Err(Rejection::NotEnoughAdjacent { longest, free });
         };
         let only = section.map(|section| vec![section as u16]);
-        let narrowed = Wish {
-            sections: only.as_deref().unwrap_or(wish.sections),
-            ..*wish
+        let narrowed = Filter {
+            sections: only.as_deref().unwrap_or(filter.sections),
+            ..*filter
         };
         for size in sizes {
             let (section, first) =
                 seating::best(&self.sections, &narrowed, size).expect("a piece fits");
-            self.sell(section, first, size, got);
+            self.sell(section, first, size, picked);
         }
         Ok(())
     }
@@ -779,10 +790,10 @@ impl Reference {
     }
 }
 
-/// The bits of those seats among the chosen ones, from the first of them on.
-fn which(chosen: &[SeatRef], those: &[SeatRef]) -> u64 {
-    let from_first = chosen.iter().skip_while(|seat| !those.contains(seat));
+/// Returns a bitmask of the `chosen` seats that are in `subset`. Bit 0 is the first such seat.
+fn seat_mask(chosen: &[SeatRef], subset: &[SeatRef]) -> u64 {
+    let from_first = chosen.iter().skip_while(|seat| !subset.contains(seat));
     let bits = from_first.take(64).enumerate();
-    bits.filter(|(_, seat)| those.contains(seat))
+    bits.filter(|(_, seat)| subset.contains(seat))
         .fold(0, |bits, (at, _)| bits | 1 << at)
 }

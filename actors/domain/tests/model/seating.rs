@@ -1,4 +1,4 @@
-//! Best available by trying everything: plain vectors, no shared code.
+//! A brute-force model of best-available seating, which shares no logic with the domain.
 
 use std::collections::BTreeSet;
 
@@ -19,8 +19,9 @@ pub struct Seat {
     pub category: u16,
     pub wheelchair: bool,
     pub accessible_class: bool,
+    /// The distance from the focal point, plus a penalty for a restricted view.
     pub weight: i128,
-    /// Adjacent to the next seat.
+    /// Whether the next seat is adjacent, and of the same category and class.
     pub joined: bool,
 }
 
@@ -46,18 +47,9 @@ pub fn sections(venue: &Venue) -> Vec<Section> {
             for row in rows {
                 let first = seats.len();
                 for plan in &row.seats {
-                    let (dx, dy) = (
-                        i128::from(plan.x) - i128::from(*focal_x),
-                        i128::from(plan.y) - i128::from(*focal_y),
-                    );
-                    let square = dx * dx + dy * dy;
-                    let mut root = (square as f64).sqrt() as i128;
-                    while root * root > square {
-                        root -= 1;
-                    }
-                    while (root + 1) * (root + 1) <= square {
-                        root += 1;
-                    }
+                    let dx = i128::from(plan.x) - i128::from(*focal_x);
+                    let dy = i128::from(plan.y) - i128::from(*focal_y);
+                    let distance = (dx * dx + dy * dy).isqrt();
                     let restricted = plan.attributes.contains(Attributes::RESTRICTED_VIEW);
                     let wheelchair = plan.attributes.contains(Attributes::ACCESSIBLE);
                     seats.push(Seat {
@@ -66,7 +58,7 @@ pub fn sections(venue: &Venue) -> Vec<Section> {
                         wheelchair,
                         accessible_class: wheelchair
                             || plan.attributes.contains(Attributes::COMPANION),
-                        weight: root.min((1 << 22) - 1) + if restricted { 1 << 26 } else { 0 },
+                        weight: distance.min((1 << 22) - 1) + if restricted { 1 << 26 } else { 0 },
                         joined: !plan.aisle_after,
                     });
                 }
@@ -84,18 +76,18 @@ pub fn sections(venue: &Venue) -> Vec<Section> {
     venue.sections.iter().map(section).collect()
 }
 
-pub struct Wish<'a> {
+pub struct Filter<'a> {
     pub accessible: bool,
     pub category: CategoryChoice,
     pub sections: &'a [u16],
 }
 
-impl Wish<'_> {
-    fn wants_section(&self, section: usize) -> bool {
+impl Filter<'_> {
+    fn allows_section(&self, section: usize) -> bool {
         self.sections.is_empty() || self.sections.contains(&(section as u16))
     }
 
-    fn wants(&self, seat: &Seat) -> bool {
+    fn allows(&self, seat: &Seat) -> bool {
         seat.accessible_class == self.accessible
             && match self.category {
                 CategoryChoice::Any => true,
@@ -110,7 +102,7 @@ fn adjacent(seats: &[Seat], first: usize, n: usize) -> bool {
     seats[first..first + n - 1].iter().all(|seat| seat.joined)
 }
 
-/// The maximal runs of adjacent free seats.
+/// Returns the start and length of each maximal run of adjacent available seats.
 pub fn free_runs(seats: &[Seat]) -> Vec<(usize, usize)> {
     let mut runs: Vec<(usize, usize)> = Vec::new();
     for at in 0..seats.len() {
@@ -125,6 +117,7 @@ pub fn free_runs(seats: &[Seat]) -> Vec<(usize, usize)> {
     runs
 }
 
+/// Returns the available seats that have no available neighbour.
 fn orphans(seats: &[Seat]) -> BTreeSet<usize> {
     free_runs(seats)
         .into_iter()
@@ -133,7 +126,7 @@ fn orphans(seats: &[Seat]) -> BTreeSet<usize> {
         .collect()
 }
 
-/// (orphans, weight, runs left, category, section, seat) of the best window, the lowest wins.
+/// Ranks a window of seats by new orphans, weight, added runs, category, section and first seat. The lowest wins.
 pub type Score = (usize, i128, i64, u16, usize, usize);
 
 pub fn score(seats: &[Seat], section: usize, first: usize, n: usize) -> Score {
@@ -147,22 +140,23 @@ pub fn score(seats: &[Seat], section: usize, first: usize, n: usize) -> Score {
     (new, weight, runs, seats[first].category, section, first)
 }
 
-pub fn best(sections: &[Section], wish: &Wish<'_>, n: usize) -> Option<(usize, usize)> {
+/// Returns the section and first seat of the best `n` adjacent seats.
+pub fn best(sections: &[Section], filter: &Filter<'_>, n: usize) -> Option<(usize, usize)> {
     let mut best: Option<Score> = None;
     for (number, section) in sections.iter().enumerate() {
         let Section::Seats(seats) = section else {
             continue;
         };
-        if !wish.wants_section(number) || n == 0 {
+        if !filter.allows_section(number) || n == 0 {
             continue;
         }
         for first in 0..(seats.len() + 1).saturating_sub(n) {
             let window = &seats[first..first + n];
             let fits = window
                 .iter()
-                .all(|seat| seat.state == State::Free && wish.wants(seat))
+                .all(|seat| seat.state == State::Free && filter.allows(seat))
                 && adjacent(seats, first, n)
-                && (!wish.accessible || window.iter().any(|seat| seat.wheelchair));
+                && (!filter.accessible || window.iter().any(|seat| seat.wheelchair));
             if !fits {
                 continue;
             }
@@ -175,37 +169,46 @@ pub fn best(sections: &[Section], wish: &Wish<'_>, n: usize) -> Option<(usize, u
     best.map(|(.., section, first)| (section, first))
 }
 
-/// Free, held, and the runs (section, length) a party may use.
-pub fn stock(sections: &[Section], wish: &Wish<'_>) -> (u32, u32, Vec<(usize, usize)>) {
+/// The seats that match a filter.
+pub struct Stock {
+    pub free: u32,
+    pub held: u32,
+    /// The section and length of each available run.
+    pub runs: Vec<(usize, usize)>,
+}
+
+pub fn stock(sections: &[Section], filter: &Filter<'_>) -> Stock {
     let (mut free, mut held, mut runs) = (0, 0, Vec::new());
     for (number, section) in sections.iter().enumerate() {
         let Section::Seats(seats) = section else {
             continue;
         };
-        if !wish.wants_section(number) {
+        if !filter.allows_section(number) {
             continue;
         }
-        for seat in seats.iter().filter(|seat| wish.wants(seat)) {
+        for seat in seats.iter().filter(|seat| filter.allows(seat)) {
             free += u32::from(seat.state == State::Free);
             held += u32::from(seat.state == State::Held);
         }
         for (first, n) in free_runs(seats) {
             let run = &seats[first..first + n];
-            if wish.wants(&run[0]) && (!wish.accessible || run.iter().any(|seat| seat.wheelchair)) {
+            if filter.allows(&run[0])
+                && (!filter.accessible || run.iter().any(|seat| seat.wheelchair))
+            {
                 runs.push((number, n));
             }
         }
     }
-    (free, held, runs)
+    Stock { free, held, runs }
 }
 
-/// All ways to write `n` as a sum, each in descending sequence.
-fn partitions(n: usize, most: usize) -> Vec<Vec<usize>> {
+/// Returns every way to write `n` as a sum of descending terms of at most `max`.
+fn partitions(n: usize, max: usize) -> Vec<Vec<usize>> {
     if n == 0 {
         return vec![Vec::new()];
     }
     let mut all = Vec::new();
-    for first in (1..=n.min(most)).rev() {
+    for first in (1..=n.min(max)).rev() {
         for mut rest in partitions(n - first, first) {
             rest.insert(0, first);
             all.push(rest);
@@ -214,10 +217,12 @@ fn partitions(n: usize, most: usize) -> Vec<Vec<usize>> {
     all
 }
 
-/// (pieces, over several sections, sizes from the smallest on and negated, section).
+/// Ranks a split by its number of pieces, whether it spans sections, its negated sizes from the smallest up, and its
+/// section. The lowest wins.
 type SplitScore = (usize, bool, Vec<i64>, Option<usize>);
 
-/// The pieces of a party: (section or any, sizes descending), by trying all partitions.
+/// Finds the best way to split a party of `n` over `runs` by trying all partitions. Returns the section, if one can
+/// take the whole party, and the sizes of the pieces in descending order.
 pub fn split(runs: &[(usize, usize)], n: usize) -> Option<(Option<usize>, Vec<usize>)> {
     let fits = |sizes: &[usize], section: Option<usize>| {
         let mut lengths: Vec<usize> = runs

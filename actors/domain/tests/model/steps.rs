@@ -1,4 +1,4 @@
-//! Owned requests, so that a step can be kept, repeated and given to several sales.
+//! Requests that own their data, so that a test can store them, retry them and apply them to several sales.
 
 use domain::Sale;
 use domain::change::Change;
@@ -7,6 +7,7 @@ use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId
 use domain::invariants;
 use domain::outcome::Outcome;
 use domain::rules::SaleRules;
+use domain::venue::{SectionPlan, Venue};
 
 #[derive(Clone, Debug)]
 pub enum Action {
@@ -65,6 +66,21 @@ impl Step {
 }
 
 impl Action {
+    /// Holds `quantity` places in a `standing_sale`.
+    pub fn hold_standing(hold: u128, buyer: u128, ttl_ms: u32, quantity: u16) -> Action {
+        Action::Place {
+            hold,
+            buyer,
+            ttl_ms,
+            lines: vec![HoldLine::General {
+                section: 0,
+                quantity,
+            }],
+            seats: Vec::new(),
+            sections: Vec::new(),
+        }
+    }
+
     fn command(&self) -> Command<'_> {
         match self {
             Action::Open => Command::OpenSale,
@@ -112,6 +128,15 @@ impl Action {
     }
 }
 
+/// Returns a sale with one general-admission section.
+pub fn standing_sale(capacity: u32, rules: SaleRules) -> Sale {
+    let sections = vec![SectionPlan::General {
+        capacity,
+        category: 0,
+    }];
+    Sale::new(&Venue { sections }, rules, 5).unwrap()
+}
+
 pub fn best_line(
     n: u16,
     category: CategoryChoice,
@@ -132,57 +157,53 @@ pub fn key(at_ms: u64, n: u64) -> u128 {
     u128::from(at_ms) << 80 | u128::from(n)
 }
 
-/// A sale and somebody who asks it with a fresh key each time.
-pub struct Asker {
+/// Applies actions to a sale, each with a new idempotency key.
+pub struct Client {
     pub sale: Sale,
     pub changes: Vec<Change>,
-    asked: u64,
+    calls: u64,
 }
 
-impl Asker {
-    pub fn new(sale: Sale) -> Asker {
-        Asker {
+impl Client {
+    pub fn new(sale: Sale) -> Client {
+        Client {
             sale,
             changes: Vec::new(),
-            asked: 0,
+            calls: 0,
         }
     }
 
-    pub fn ask(&mut self, at_ms: u64, action: Action) -> Outcome {
-        self.asked += 1;
+    pub fn apply(&mut self, at_ms: u64, action: Action) -> Outcome {
+        self.calls += 1;
         let step = Step {
             partner: 1,
             channel: 1,
-            key: key(at_ms, self.asked),
-            hash: self.asked,
+            key: key(at_ms, self.calls),
+            hash: self.calls,
             action,
         };
         self.sale.apply(at_ms, &step.request(), &mut self.changes)
     }
 
     pub fn open(&mut self) {
-        self.ask(1_000, Action::Open);
+        self.apply(1_000, Action::Open);
     }
 
     pub fn block(&mut self, seats: &[SeatRef]) {
-        let outcome = self.ask(1_000, Action::Block(seats.to_vec()));
+        let outcome = self.apply(1_000, Action::Block(seats.to_vec()));
         assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     }
 
     pub fn place(&mut self, lines: &[HoldLine], seats: &[SeatRef], sections: &[u16]) -> Outcome {
-        let hold = u128::from(self.asked) + 1;
-        let (lines, seats, sections) = (lines.to_vec(), seats.to_vec(), sections.to_vec());
-        self.ask(
-            1_000,
-            Action::Place {
-                hold,
-                buyer: 1,
-                ttl_ms: 0,
-                lines,
-                seats,
-                sections,
-            },
-        )
+        let place = Action::Place {
+            hold: u128::from(self.calls) + 1,
+            buyer: 1,
+            ttl_ms: 0,
+            lines: lines.to_vec(),
+            seats: seats.to_vec(),
+            sections: sections.to_vec(),
+        };
+        self.apply(1_000, place)
     }
 
     pub fn held_seats(&self) -> Vec<SeatRef> {

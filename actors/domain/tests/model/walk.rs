@@ -1,5 +1,5 @@
-//! A random walk through a sale, step by step beside the reference, with a second replica that is
-//! exported and restored on the way.
+//! Applies random commands to a sale and to the reference model, and compares them after every step. A second replica,
+//! which is occasionally exported and restored, must agree too.
 
 use domain::Sale;
 use domain::SectionPlanes;
@@ -11,110 +11,104 @@ use domain::outcome::Outcome;
 use domain::venue::{SectionPlan, Venue};
 use proptest::prelude::*;
 
-use crate::model::draw::{self, Draw};
+use crate::model::random::{self, Rng};
 use crate::model::reference::Reference;
 use crate::model::seating::{Section, State};
 use crate::model::steps::{Action, Step, best_line, key};
 
-fn seat_ref(draw: &mut Draw, venue: &Venue) -> SeatRef {
-    let section = section_of(draw, venue, true);
+fn seat_ref(rng: &mut Rng, venue: &Venue) -> SeatRef {
+    let section = pick_section(rng, venue, true);
     let seats = match venue.sections.get(usize::from(section)) {
         Some(SectionPlan::Seated { rows, .. }) => rows.iter().map(|row| row.seats.len()).sum(),
         _ => 3,
     };
-    let beyond = u64::from(draw.one_in(40));
-    let section = if draw.one_in(60) {
-        section + 9
-    } else {
-        section
-    };
+    let overshoot = u64::from(rng.one_in(40));
+    let section = if rng.one_in(60) { section + 9 } else { section };
     SeatRef {
         section,
-        seat: draw.below(seats as u64 + beyond) as u32,
+        seat: rng.below(seats as u64 + overshoot) as u32,
     }
 }
 
-fn seat_refs(draw: &mut Draw, venue: &Venue, most: u64) -> Vec<SeatRef> {
-    let first = seat_ref(draw, venue);
-    let neighbours = draw.one_in(2);
-    (0..draw.below(most + 1) as u32)
-        .map(|at| match neighbours {
-            true => SeatRef {
-                seat: first.seat + at,
-                ..first
-            },
-            false => seat_ref(draw, venue),
+fn seat_refs(rng: &mut Rng, venue: &Venue, max: u64) -> Vec<SeatRef> {
+    let first = seat_ref(rng, venue);
+    let neighbours = rng.one_in(2);
+    (0..rng.below(max + 1) as u32)
+        .map(|at| {
+            if neighbours {
+                SeatRef {
+                    seat: first.seat + at,
+                    ..first
+                }
+            } else {
+                seat_ref(rng, venue)
+            }
         })
         .collect()
 }
 
-/// A section of the wanted kind, mostly.
-fn section_of(draw: &mut Draw, venue: &Venue, seated: bool) -> u16 {
-    let all = 0..venue.sections.len() as u16 + u16::from(draw.one_in(60));
-    let is_wanted = |section: &u16| match venue.sections.get(usize::from(*section)) {
+/// Picks a section, which usually exists and is of the requested kind.
+fn pick_section(rng: &mut Rng, venue: &Venue, seated: bool) -> u16 {
+    let all = 0..venue.sections.len() as u16 + u16::from(rng.one_in(60));
+    let has_kind = |section: &u16| match venue.sections.get(usize::from(*section)) {
         Some(plan) => matches!(plan, SectionPlan::Seated { .. }) == seated,
         None => true,
     };
-    let wanted: Vec<u16> = all.clone().filter(is_wanted).collect();
-    let from = if wanted.is_empty() || draw.one_in(30) {
+    let matching: Vec<u16> = all.clone().filter(has_kind).collect();
+    let candidates = if matching.is_empty() || rng.one_in(30) {
         all.collect()
     } else {
-        wanted
+        matching
     };
-    from[draw.below(from.len() as u64) as usize]
+    candidates[rng.below(candidates.len() as u64) as usize]
 }
 
-fn place(draw: &mut Draw, venue: &Venue, hold: u128) -> Action {
+fn place(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
     let (mut lines, mut seats, mut sections) = (Vec::new(), Vec::new(), Vec::new());
-    let lines_max = if draw.one_in(3) { 3 } else { 1 };
-    for _ in 0..1 + draw.below(lines_max) {
-        match draw.below(8) {
+    let lines_max = if rng.one_in(3) { 3 } else { 1 };
+    for _ in 0..1 + rng.below(lines_max) {
+        match rng.below(8) {
             0 | 1 => {
-                let chosen = seat_refs(draw, venue, 5);
+                let chosen = seat_refs(rng, venue, 5);
                 lines.push(HoldLine::Seats {
                     count: chosen.len() as u16,
                 });
                 seats.extend(chosen);
             }
             2 => lines.push(HoldLine::General {
-                section: section_of(draw, venue, false),
-                quantity: (1 + draw.below(6)) as u16,
+                section: pick_section(rng, venue, false),
+                quantity: (1 + rng.below(6)) as u16,
             }),
             _ => {
-                let category = match draw.below(4) {
-                    0 => CategoryChoice::Exactly(draw.below(3) as u16),
-                    1 => CategoryChoice::AtMost(draw.below(3) as u16),
+                let category = match rng.below(4) {
+                    0 => CategoryChoice::Exactly(rng.below(3) as u16),
+                    1 => CategoryChoice::AtMost(rng.below(3) as u16),
                     _ => CategoryChoice::Any,
                 };
-                let wanted = if draw.one_in(3) { 1 + draw.below(2) } else { 0 };
-                sections.extend((0..wanted).map(|_| section_of(draw, venue, true)));
-                let n = if draw.one_in(12) {
-                    draw.below(20)
+                let listed = if rng.one_in(3) { 1 + rng.below(2) } else { 0 };
+                sections.extend((0..listed).map(|_| pick_section(rng, venue, true)));
+                let n = if rng.one_in(12) {
+                    rng.below(20)
                 } else {
-                    1 + draw.below(8)
+                    1 + rng.below(8)
                 };
-                let accessible = draw.one_in(5);
-                let split = draw.one_in(2);
-                lines.push(best_line(
-                    n as u16,
-                    category,
-                    wanted as usize,
-                    accessible,
-                    split,
-                ));
+                let accessible = rng.one_in(5);
+                let split = rng.one_in(2);
+                let line = best_line(n as u16, category, listed as usize, accessible, split);
+                lines.push(line);
             }
         }
     }
-    if draw.one_in(30) {
+    if rng.one_in(30) {
         seats.pop();
     }
-    let ttl_ms = match draw.below(6) {
-        0 => 1 + draw.below(3_000) as u32,
+    let ttl_ms = match rng.below(6) {
+        0 => 1 + rng.below(3_000) as u32,
         _ => 0,
     };
     Action::Place {
         hold,
-        buyer: u128::from(draw.below(8)),
+        buyer: u128::from(rng.below(8)),
         ttl_ms,
         lines,
         seats,
@@ -122,68 +116,56 @@ fn place(draw: &mut Draw, venue: &Venue, hold: u128) -> Action {
     }
 }
 
-/// Mostly what exists, sometimes what does not.
-fn action(draw: &mut Draw, venue: &Venue, reference: &Reference, number: u64) -> Action {
+/// Returns a random action. The hold or order that it refers to usually exists.
+fn action(rng: &mut Rng, venue: &Venue, reference: &Reference, number: u64) -> Action {
     let (holds, orders) = (&reference.holds, &reference.orders);
-    let mut hold = 1 + u128::from(draw.below(number + 1));
-    if !holds.is_empty() && !draw.one_in(4) {
-        hold = holds[draw.below(holds.len() as u64) as usize].id;
+    let mut hold = 1 + u128::from(rng.below(number + 1));
+    if !holds.is_empty() && !rng.one_in(4) {
+        hold = holds[rng.below(holds.len() as u64) as usize].id;
     }
-    let mut order = 1 + u128::from(draw.below(number + 1));
-    if !orders.is_empty() && !draw.one_in(4) {
-        order = orders[draw.below(orders.len() as u64) as usize].id;
+    let mut order = 1 + u128::from(rng.below(number + 1));
+    if !orders.is_empty() && !rng.one_in(4) {
+        order = orders[rng.below(orders.len() as u64) as usize].id;
     }
-    let fresh = if draw.one_in(15) {
+    let fresh = if rng.one_in(15) {
         order
     } else {
         1_000 + u128::from(number)
     };
-    let placed = if draw.one_in(15) {
+    let new_hold = if rng.one_in(15) {
         hold
     } else {
         1 + u128::from(number)
     };
-    match draw.below(100) {
-        0..55 => place(draw, venue, placed),
+    match rng.below(100) {
+        0..55 => place(rng, venue, new_hold),
         55..70 => Action::Confirm { hold, order: fresh },
         70..76 => Action::Release { hold },
         76..80 => Action::Extend {
             hold,
-            ttl_ms: draw.below(4_000) as u32,
+            ttl_ms: rng.below(4_000) as u32,
         },
         80..87 => Action::Cancel { order },
-        87..89 => Action::Block(seat_refs(draw, venue, 4)),
-        89..91 => Action::Unblock(seat_refs(draw, venue, 2)),
-        91 if draw.one_in(3) => Action::Pause,
+        87..89 => Action::Block(seat_refs(rng, venue, 4)),
+        89..91 => Action::Unblock(seat_refs(rng, venue, 2)),
+        91 if rng.one_in(3) => Action::Pause,
         91..94 => Action::Resume,
-        94 => {
-            if draw.one_in(10) {
-                Action::Close
-            } else {
-                Action::Open
-            }
-        }
+        94 if rng.one_in(10) => Action::Close,
+        94 => Action::Open,
         95 => Action::Reopen,
-        96 => Action::SetRules(draw::rules(draw, venue)),
+        96 => Action::SetRules(random::rules(rng, venue)),
         _ => Action::Expire,
     }
 }
 
-fn agree(sale: &Sale, reference: &Reference, context: &str) {
+fn assert_same_state(sale: &Sale, reference: &Reference, context: &str) {
     assert_eq!(sale.revision().0, reference.revision, "{context}");
     assert_eq!(sale.now_ms(), reference.now_ms, "{context}");
     let holds: Vec<_> = sale.holds().map(|hold| hold.id).collect();
     assert_eq!(holds, reference.hold_ids(), "{context}");
     let orders: Vec<_> = sale.orders().map(|order| order.id.0).collect();
-    assert_eq!(
-        orders,
-        reference
-            .orders
-            .iter()
-            .map(|order| order.id)
-            .collect::<Vec<_>>(),
-        "{context}"
-    );
+    let expected: Vec<_> = reference.orders.iter().map(|order| order.id).collect();
+    assert_eq!(orders, expected, "{context}");
     for (number, section) in (0..).zip(&reference.sections) {
         match (section, sale.planes(number).unwrap()) {
             (
@@ -194,16 +176,12 @@ fn agree(sale: &Sale, reference: &Reference, context: &str) {
                 },
                 planes,
             ) => {
-                let (capacity, held, sold) = (*capacity, *held, *sold);
-                assert_eq!(
-                    planes,
-                    SectionPlanes::General {
-                        capacity,
-                        held,
-                        sold
-                    },
-                    "{context}"
-                );
+                let expected = SectionPlanes::General {
+                    capacity: *capacity,
+                    held: *held,
+                    sold: *sold,
+                };
+                assert_eq!(planes, expected, "{context}");
             }
             (
                 Section::Seats(seats),
@@ -235,7 +213,8 @@ fn agree(sale: &Sale, reference: &Reference, context: &str) {
     }
 }
 
-fn follow(revision: u64, changes: &[Change], context: &str) {
+/// Checks that the changes are numbered consecutively after `revision`, and that none is a no-op.
+fn check_changes(revision: u64, changes: &[Change], context: &str) {
     let revisions: Vec<u64> = changes.iter().map(|change| change.revision.0).collect();
     let expected: Vec<u64> = (revision + 1..=revision + changes.len() as u64).collect();
     assert_eq!(revisions, expected, "{context}");
@@ -247,46 +226,47 @@ fn follow(revision: u64, changes: &[Change], context: &str) {
 }
 
 fn walk(seed: u64, steps: usize) {
-    let mut draw = Draw(seed);
-    let venue = draw::venue(&mut draw);
-    let mut rules = draw::rules(&mut draw, &venue);
-    if draw.one_in(2) {
+    let mut rng = Rng(seed);
+    let venue = random::venue(&mut rng);
+    let mut rules = random::rules(&mut rng, &venue);
+    if rng.one_in(2) {
         rules.channels.clear();
     }
     let mut sale = Sale::new(&venue, rules.clone(), seed).unwrap();
     let mut replica = sale.clone();
     let mut reference = Reference::new(&venue, rules);
     let mut past: Vec<Step> = Vec::new();
-    let mut taken = None;
+    let mut snapshot = None;
     let mut at_ms = 1_000_000_u64;
     for number in 0..steps as u64 {
-        at_ms = match draw.below(60) {
+        at_ms = match rng.below(60) {
             0 => at_ms + 3_000,
             1 => at_ms - at_ms.min(5_000),
-            2 if draw.one_in(8) => at_ms + 30 * 60 * 60 * 1000,
-            _ => at_ms + draw.below(60),
+            2 if rng.one_in(8) => at_ms + 30 * 60 * 60 * 1000,
+            _ => at_ms + rng.below(60),
         };
         let mut step = Step {
-            partner: 1 + u32::from(draw.one_in(4)),
-            channel: draw.below(4) as u16,
+            partner: 1 + u32::from(rng.one_in(4)),
+            channel: rng.below(4) as u16,
             key: key(at_ms, number + 1),
-            hash: draw.next(),
+            hash: rng.next(),
             action: if number == 0 {
                 Action::Open
             } else {
-                action(&mut draw, &venue, &reference, number)
+                action(&mut rng, &venue, &reference, number)
             },
         };
-        match draw.below(25) {
-            0 if !past.is_empty() => step = past[draw.below(past.len() as u64) as usize].clone(),
-            1 if !past.is_empty() => step.key = past[draw.below(past.len() as u64) as usize].key,
-            2 if draw.one_in(10) => step.key = 0,
-            3 if draw.one_in(10) => step.key = key(at_ms + 400_000, number + 1),
+        match rng.below(25) {
+            0 if !past.is_empty() => step = past[rng.below(past.len() as u64) as usize].clone(),
+            1 if !past.is_empty() => step.key = past[rng.below(past.len() as u64) as usize].key,
+            2 if rng.one_in(10) => step.key = 0,
+            3 if rng.one_in(10) => step.key = key(at_ms + 400_000, number + 1),
             _ => {}
         }
         let context = format!("seed {seed}, step {number} {step:?}");
         let mut changes = Vec::new();
         let before = sale.revision().0;
+        // `hopeless` predicts a rejection. It must be right, and must not change the sale.
         let hopeless = sale.clone().hopeless(&step.request(), at_ms);
         let digest_before = sale.digest();
         assert_eq!(sale.hopeless(&step.request(), at_ms), hopeless, "{context}");
@@ -295,7 +275,7 @@ fn walk(seed: u64, steps: usize) {
         let expected = reference.apply(at_ms, &step);
         assert_eq!(outcome, expected, "{context}");
         if let Some(rejection) = hopeless {
-            // With several lines a later one may be the reason that is named.
+            // With several lines, the prediction may blame a different line.
             let one_line = matches!(&step.action, Action::Place { lines, .. } if lines.len() == 1);
             assert!(matches!(outcome, Outcome::Rejected(_)), "{context}");
             assert!(
@@ -304,18 +284,18 @@ fn walk(seed: u64, steps: usize) {
             );
         }
         assert!(!sale.is_changing());
-        follow(before, &changes, &context);
-        agree(&sale, &reference, &context);
+        check_changes(before, &changes, &context);
+        assert_same_state(&sale, &reference, &context);
         assert_eq!(invariants::check(&sale), [], "{context}");
 
-        if draw.one_in(20)
-            && let Some((image, state)) = taken.replace((sale.image(), sale.export()))
+        if rng.one_in(20)
+            && let Some((image, state)) = snapshot.replace((sale.image(), sale.export()))
         {
             assert!(image.state() == state, "an image changed: {context}");
         }
-        if draw.one_in(12) {
+        if rng.one_in(12) {
             replica = Sale::restore(replica.export())
-                .unwrap_or_else(|fault| panic!("{fault:?} {context}"));
+                .unwrap_or_else(|error| panic!("{error:?} {context}"));
         }
         let mut replica_changes = Vec::new();
         assert_eq!(
@@ -335,7 +315,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 1_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_sale_does_what_the_reference_does(seed in any::<u64>(), steps in 1..220_usize) {
+    fn sale_matches_the_reference_model(seed in any::<u64>(), steps in 1..220_usize) {
         walk(seed, steps);
     }
 }

@@ -1,4 +1,4 @@
-//! Changing a hold, delivery by post, reused hold IDs, and one ticket for each document.
+//! Tests changes to a hold, postage, reused hold IDs, and the limit of one ticket per identity document.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use domain::sale::HoldNow;
 use domain::vault::{Envelope, Terms};
 
 use crate::policy::contacts::email;
-use crate::policy::shop::{DAY_MS, Dice, NEWEST, PARTNER, PRICES, Shop, charge};
-use crate::policy::vault::sealed;
+use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, Rng, Shop, charge};
+use crate::policy::vault::envelope;
 
 const LIST: &str = r#"currency = "EUR"
 type = { id = "adult" }
@@ -37,18 +37,21 @@ fn change(hold: HoldId, lines: &[HoldLine]) -> ChangeHold<'_> {
     }
 }
 
+fn standing(section: u16, quantity: u16) -> HoldLine {
+    HoldLine::General { section, quantity }
+}
+
 fn total(shop: &Shop, hold: HoldId) -> i64 {
     shop.sale.price_of_hold(hold).unwrap().price.total
 }
 
 fn start_payment(shop: &mut Shop, hold: HoldId) -> OrderId {
     let (order, provider) = (OrderId(hold.0), charge().provider);
-    shop.ask(Command::StartPayment {
+    shop.run(Command::StartPayment {
         hold,
         order,
         provider,
-    })
-    .unwrap();
+    });
     order
 }
 
@@ -58,34 +61,35 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
         "",
         "pass = { section = 'A', includes = ['B'] }\naddition = { section = 'C' }",
     ] {
-        let (mut shop, mut dice, mut accepted) = (Shop::at_level(NEWEST, LIST, policy), Dice(1), 0);
-        shop.ask(Command::SetRules(Box::new(SaleRules {
+        let (mut shop, mut rng, mut accepted) = (Shop::at_level(NEWEST, LIST, policy), Rng(1), 0);
+        shop.run(Command::SetRules(Box::new(SaleRules {
             buyer_limit: 8,
             ..shop.sale.rules().clone()
-        })))
-        .unwrap();
+        })));
         let holds = [shop.hold(0, 3, "HALF"), shop.hold(1, 1, "")];
         for _ in 0..200 {
-            let hold = holds[dice.below(2)];
+            let hold = holds[rng.below(2)];
             let lines = [(); 2].map(|()| HoldLine::General {
-                section: dice.below(3) as u16,
-                quantity: 1 + dice.below(3) as u16,
+                section: rng.below(3) as u16,
+                quantity: 1 + rng.below(3) as u16,
             });
-            let codes = Vec::from_iter(Word::new(["", "HALF", "HALF", "WRONG"][dice.below(4)]));
-            let wishes = PurchaseOptions {
+            let codes = Vec::from_iter(Word::new(["", "HALF", "HALF", "WRONG"][rng.below(4)]));
+            let options = PurchaseOptions {
                 codes,
                 ..PurchaseOptions::default()
             };
             let change = ChangeHold {
-                wishes: Some(&wishes),
+                wishes: Some(&options),
                 ..change(hold, &lines)
             };
-            let (before, mut anew) = (shop.clone(), shop.clone());
-            anew.ask(Command::ReleaseHold { hold }).unwrap();
-            let is_possible = anew.ask(Command::PlaceHold(change.ask(BuyerId(1)))).is_ok();
+            let (before, mut model) = (shop.clone(), shop.clone());
+            model.run(Command::ReleaseHold { hold });
+            let is_possible = model
+                .apply(Command::PlaceHold(change.ask(BuyerId(1))))
+                .is_ok();
 
-            assert_eq!(shop.ask(Command::ChangeHold(change)).is_ok(), is_possible);
-            let expected = if is_possible { anew } else { before };
+            assert_eq!(shop.apply(Command::ChangeHold(change)).is_ok(), is_possible);
+            let expected = if is_possible { model } else { before };
             assert_eq!(shop.sale.hold(hold), expected.sale.hold(hold));
             assert_eq!(
                 shop.sale.price_of_hold(hold),
@@ -104,11 +108,7 @@ fn changed_hold_keeps_its_prices_unless_they_have_fallen() {
         format!("currency = 'EUR'\nprices = {{ A = {price}, B = 1, C = 1 }}\n{rest}")
     };
     let resize = |shop: &mut Shop, hold, quantity| {
-        let lines = [HoldLine::General {
-            section: 0,
-            quantity,
-        }];
-        shop.ask(Command::ChangeHold(change(hold, &lines)))
+        shop.apply(Command::ChangeHold(change(hold, &[standing(0, quantity)])))
             .map(|()| total(shop, hold))
     };
     let early = format!(
@@ -120,16 +120,12 @@ fn changed_hold_keeps_its_prices_unless_they_have_fallen() {
     assert_eq!(resize(&mut shop, hold, 3), Ok(27_000));
     for (price, expected) in [(200, 18_000), (50, 10_000)] {
         let other = Shop::at_level(NEWEST, &list(price, &early), "");
-        shop.ask(Command::SetPrices(other.sale.price_list().unwrap().1))
-            .unwrap();
+        shop.run(Command::SetPrices(other.sale.price_list().unwrap().1));
         assert_eq!(resize(&mut shop, hold, 2), Ok(expected));
     }
 
-    let mut shop = Shop::at_level(
-        NEWEST,
-        &list(100, &format!("type = {{ id = 'adult', until = {end} }}")),
-        "",
-    );
+    let prices = list(100, &format!("type = {{ id = 'adult', until = {end} }}"));
+    let mut shop = Shop::at_level(NEWEST, &prices, "");
     let hold = shop.hold(0, 3, "");
     shop.now_ms += 2_000;
     assert_eq!(resize(&mut shop, hold, 2), Ok(20_000));
@@ -143,23 +139,15 @@ fn changed_hold_keeps_its_prices_unless_they_have_fallen() {
 fn payment_joins_the_group_of_its_checkout_unless_that_is_closed() {
     let mut shop = Shop::new("groups = { types = 'adult', buyers = 2, within = '48 h' }");
     let orders = [1, 2, 3].map(|buyer| {
-        let (hold, lines) = (
-            HoldId(buyer),
-            [HoldLine::General {
-                section: 0,
-                quantity: 1,
-            }],
-        );
-        shop.ask(Command::PlaceHold(change(hold, &lines).ask(BuyerId(buyer))))
-            .unwrap();
-        shop.serve(Service::DescribeCheckout {
+        let (hold, lines) = (HoldId(buyer), [standing(0, 1)]);
+        shop.run(Command::PlaceHold(change(hold, &lines).ask(BuyerId(buyer))));
+        shop.run(Service::DescribeCheckout {
             order: OrderId(hold.0),
             hold: Some(hold),
             contact: Some(email("ada")),
             holders: Vec::new(),
             group: 77,
-        })
-        .unwrap();
+        });
         let order = start_payment(&mut shop, hold);
         shop.pay(order)
     });
@@ -172,7 +160,7 @@ fn payment_joins_the_group_of_its_checkout_unless_that_is_closed() {
 }
 
 #[test]
-fn postage_is_charged_only_for_paper_and_stays_when_tickets_go() {
+fn postage_applies_only_to_paper_and_is_refunded_with_the_last_ticket() {
     let mut shop = Shop::at_level(NEWEST, LIST, "");
     let hold = shop.hold(0, 4, "");
     assert_eq!(total(&shop, hold), 36_000);
@@ -183,34 +171,26 @@ fn postage_is_charged_only_for_paper_and_stays_when_tickets_go() {
         })
     };
     for (by_post, expected) in [(true, 36_400), (false, 36_000), (true, 36_400)] {
-        shop.ask(delivery(by_post)).unwrap();
+        shop.run(delivery(by_post));
         assert_eq!(total(&shop, hold), expected);
-        assert_eq!(
-            shop.sale
-                .hold_details(shop.sale.hold(hold).unwrap())
-                .postage,
-            400
-        );
+        let held = shop.sale.hold(hold).unwrap();
+        assert_eq!(shop.sale.hold_details(held).postage, 400);
     }
     let seats = SeatRuns::One(SeatRun {
         section: 0,
         first: 0,
         count: 2,
     });
-    shop.ask(Command::ReleaseSeats { hold, seats }).unwrap();
+    shop.run(Command::ReleaseSeats { hold, seats });
     assert_eq!(total(&shop, hold), 20_400);
 
     let order = start_payment(&mut shop, hold);
-    assert_eq!(
-        shop.sale
-            .hold_details(shop.sale.hold(hold).unwrap())
-            .awaited,
-        Some(order)
-    );
-    assert_eq!(shop.ask(delivery(false)), Err(Rejection::PaymentOpen));
+    let held = shop.sale.hold(hold).unwrap();
+    assert_eq!(shop.sale.hold_details(held).awaited, Some(order));
+    assert_eq!(shop.apply(delivery(false)), Err(Rejection::PaymentOpen));
     shop.pay(order);
     assert_eq!(
-        [0, 1].map(|place| shop.give_back(order, &[place])),
+        [0, 1].map(|place| shop.refund(order, &[place])),
         [Ok(10_000), Ok(10_400)]
     );
 }
@@ -220,30 +200,23 @@ fn reused_hold_id_reports_its_latest_ending_from_level_3() {
     for level in [2, 3] {
         let mut shop = Shop::at_level(level, PRICES, "");
         let hold = shop.hold(0, 1, "");
-        let again = change(
-            hold,
-            &[HoldLine::General {
-                section: 0,
-                quantity: 1,
-            }],
-        )
-        .ask(BuyerId(1));
-        shop.ask(Command::ReleaseHold { hold }).unwrap();
-        shop.ask(Command::PlaceHold(again)).unwrap();
+        let lines = [standing(0, 1)];
+        let place = change(hold, &lines).ask(BuyerId(1));
+        shop.run(Command::ReleaseHold { hold });
+        shop.run(Command::PlaceHold(place));
         let payment = PaymentReference::new(b"cash").unwrap();
-        shop.ask(Command::ConfirmHold {
+        shop.run(Command::ConfirmHold {
             hold,
             order: OrderId(1),
             payment,
-        })
-        .unwrap();
+        });
         assert_eq!(
             matches!(shop.sale.hold_now(hold), HoldNow::Ordered(_)),
             shop.sale.has(Feature::LatestHoldEnding)
         );
 
-        shop.ask(Command::PlaceHold(again)).unwrap();
-        shop.ask(Command::ReleaseHold { hold }).unwrap();
+        shop.run(Command::PlaceHold(place));
+        shop.run(Command::ReleaseHold { hold });
         assert_eq!(
             shop.sale.hold_now(hold),
             HoldNow::Gone(Rejection::HoldReleased)
@@ -252,20 +225,15 @@ fn reused_hold_id_reports_its_latest_ending_from_level_3() {
 }
 
 fn person(document: &str) -> Arc<Envelope> {
-    sealed(document, |tags, tag| (tags.name, tags.document) = (1, tag))
+    envelope(document, |tags, tag| (tags.name, tags.document) = (1, tag))
 }
 
 fn with_high_demand(policy: &str) -> Shop {
     let mut shop = with_real_names(NEWEST, policy);
-    // The switch itself needs a waiting room, which these tests would only have to pass.
+    // Set the flag directly, because its command requires a waiting room, which is irrelevant here.
     let mut state = shop.sale.export();
-    state
-        .office
-        .as_mut()
-        .unwrap()
-        .desk
-        .room_options
-        .is_high_demand = true;
+    let after_sale = state.office.as_mut().unwrap();
+    after_sale.desk.room_options.is_high_demand = true;
     shop.sale = domain::Sale::restore(state).unwrap();
     shop
 }
@@ -276,13 +244,13 @@ fn with_real_names(level: u32, policy: &str) -> Shop {
         real_names: true,
         ..Terms::default()
     });
-    shop.serve(Service::SetPrivacy { terms }).unwrap();
+    shop.run(Service::SetPrivacy { terms });
     shop
 }
 
 fn name_holders(shop: &mut Shop, hold: HoldId, documents: &[&str]) -> Result<(), Rejection> {
     let holders = (0..).zip(documents.iter().copied().map(person)).collect();
-    shop.serve(Service::DescribeCheckout {
+    shop.apply(Service::DescribeCheckout {
         order: OrderId(hold.0),
         hold: Some(hold),
         contact: None,
@@ -311,22 +279,19 @@ fn document_has_one_ticket_until_that_is_returned_or_left_unpaid() {
         by_staff: false,
         holder: Some(person("X1")),
     };
-    assert_eq!(shop.serve(name()), in_use(2));
-    shop.give_back(order, &[0]).unwrap();
+    assert_eq!(shop.apply(name()), in_use(2));
+    shop.refund(order, &[0]).unwrap();
     name_holders(&mut shop, second, &["X1"]).unwrap();
     shop.now_ms += DAY_MS;
-    shop.serve(name()).unwrap();
+    shop.run(name());
 }
 
 #[test]
 fn document_limit_spares_add_ons_and_events_without_high_demand() {
     let mut shop = with_high_demand("addition = { section = 'C' }");
     let hold = shop.hold(0, 1, "");
-    let lines = [0, 2].map(|section| HoldLine::General {
-        section,
-        quantity: 1,
-    });
-    shop.ask(Command::ChangeHold(change(hold, &lines))).unwrap();
+    let lines = [standing(0, 1), standing(2, 1)];
+    shop.run(Command::ChangeHold(change(hold, &lines)));
     name_holders(&mut shop, hold, &["X1", "X1"]).unwrap();
 
     for level in [2, 3] {
@@ -340,7 +305,7 @@ fn document_limit_spares_add_ons_and_events_without_high_demand() {
             by_staff: false,
         };
         assert_eq!(
-            [0, 1].map(|place| shop.serve(name(place)).is_ok()),
+            [0, 1].map(|place| shop.apply(name(place)).is_ok()),
             [true, true]
         );
     }

@@ -1,4 +1,4 @@
-//! Contacts of unpaid orders, of the recipients of gifts and of visitors.
+//! Tests the contact details stored for unpaid orders, gift recipients and waiting-room visitors.
 
 use std::sync::Arc;
 
@@ -14,13 +14,13 @@ use domain::waiting_room::{LaneRules, Plan};
 use domain::{Sale, TicketNumber};
 
 use crate::policy::shop::{DAY_MS, NEWEST, START_MS, Shop, charge};
-use crate::policy::vault::{named, sealed};
+use crate::policy::vault::{envelope, named};
 
 const POLICY: &str = "post = 'mail'\nhandover = 'free'\nreturns = { exchange = { before = 0 } }";
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
 
 pub fn email(address: &str) -> Arc<Envelope> {
-    sealed(address, |tags, tag| tags.mail = tag)
+    envelope(address, |tags, tag| tags.mail = tag)
 }
 
 fn describe(hold: HoldId, name: &str, place: u16) -> Service {
@@ -36,42 +36,41 @@ fn describe(hold: HoldId, name: &str, place: u16) -> Service {
 /// Starts Ada's payment for one ticket. The order has the ID of its hold.
 fn check_out(shop: &mut Shop) -> OrderId {
     let hold = shop.hold(0, 1, "");
-    shop.serve(describe(hold, "Ada", 0)).unwrap();
+    shop.run(describe(hold, "Ada", 0));
     let (order, provider) = (OrderId(hold.0), charge().provider);
-    shop.ask(Command::StartPayment {
+    shop.run(Command::StartPayment {
         hold,
         order,
         provider,
-    })
-    .unwrap();
+    });
     order
 }
 
-/// Lets time pass, drops abandoned checkouts, and returns the number of entries that are left.
+/// Advances time, drops abandoned checkouts, and returns the number of entries left in the vault of personal data.
 fn entries_after(shop: &mut Shop, days: u64) -> u32 {
     shop.now_ms += days * DAY_MS;
-    shop.ask(Command::ExpireHolds).unwrap();
+    shop.run(Command::ExpireHolds);
     let (orders, _) = shop.sale.abandoned_checkouts(OrderId(0), shop.now_ms);
-    shop.serve(Service::DropCheckouts { orders }).unwrap();
+    shop.run(Service::DropCheckouts { orders });
     shop.sale.vault().held()
 }
 
 fn confirmations(sale: &Sale) -> usize {
-    let entries = (0..).map_while(|number| sale.news(number));
+    let entries = (0..).map_while(|number| sale.outbox_entry(number));
     entries
         .filter(|entry| matches!(entry.what, OutboxTopic::Addressed { .. }))
         .count()
 }
 
-/// Returns the messages to guests that would be sent now.
-pub fn to_guests(sale: &Sale) -> Vec<(OutboxTopic, Arc<Envelope>)> {
-    let entries = (0..).map_while(|number| sale.news(number));
+/// Returns the messages that would now be sent to guests: people without an order, such as gift recipients.
+pub fn guest_messages(sale: &Sale) -> Vec<(OutboxTopic, Arc<Envelope>)> {
+    let entries = (0..).map_while(|number| sale.outbox_entry(number));
     entries
         .filter_map(|entry| Some((entry.what, Arc::clone(&sale.guest(entry)?.envelope))))
         .collect()
 }
 
-fn assert_is_adas(sale: &Sale, order: OrderId) {
+fn assert_owned_by_ada(sale: &Sale, order: OrderId) {
     assert_eq!(sale.contact(order), Some(&email("Ada")));
     assert_eq!(sale.holder(FIRST), Some(&named("Ada")));
     assert_eq!((confirmations(sale), sale.vault().held()), (1, 2));
@@ -89,7 +88,7 @@ fn payment_applies_contact_and_holders_once_even_if_it_is_late() {
         shop.pay(order);
         shop.pay(order);
         entries_after(&mut shop, 20);
-        assert_is_adas(&shop.sale, order);
+        assert_owned_by_ada(&shop.sale, order);
     }
 }
 
@@ -98,38 +97,36 @@ fn free_order_gets_its_contact_at_once() {
     let prices = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 0, B = 1, C = 1 }";
     let mut shop = Shop::at_level(NEWEST, prices, POLICY);
     let order = check_out(&mut shop);
-    assert_is_adas(&shop.sale, order);
+    assert_owned_by_ada(&shop.sale, order);
 }
 
 #[test]
 fn unpaid_checkouts_are_dropped_without_a_scrub() {
     let mut shop = Shop::new(POLICY);
     let (order, provider) = (check_out(&mut shop), charge().provider);
-    shop.ask(Command::ReleaseHold {
+    shop.run(Command::ReleaseHold {
         hold: HoldId(order.0),
-    })
-    .unwrap();
-    shop.ask(Command::ClosePayment { order, provider }).unwrap();
+    });
+    shop.run(Command::ClosePayment { order, provider });
     assert_eq!(shop.sale.vault().held(), 0);
 
     check_out(&mut shop);
     let never_started = shop.hold(0, 1, "");
-    shop.serve(describe(never_started, "Bob", 0)).unwrap();
+    shop.run(describe(never_started, "Bob", 0));
     assert_eq!(
         [0, 1, 13].map(|days| entries_after(&mut shop, days)),
         [4, 2, 0]
     );
-    assert_eq!(shop.sale.vault().ledger().erasures, 0);
+    assert_eq!(shop.sale.vault().header().erasures, 0);
 }
 
 #[test]
 fn erased_checkout_stays_erased_after_payment() {
     let mut shop = Shop::new(POLICY);
     let order = check_out(&mut shop);
-    shop.serve(Service::EraseEnvelopes {
+    shop.run(Service::EraseEnvelopes {
         numbers: vec![0, 1],
-    })
-    .unwrap();
+    });
     shop.pay(order);
     assert_eq!((shop.sale.tickets_sold(), shop.sale.vault().held()), (1, 0));
 }
@@ -139,16 +136,16 @@ fn wrong_holders_are_refused_before_payment() {
     let mut shop = Shop::new(POLICY);
     let hold = shop.hold(0, 1, "");
     assert_eq!(
-        shop.serve(describe(hold, "Ada", 1)),
+        shop.apply(describe(hold, "Ada", 1)),
         Err(Rejection::UnknownTicket)
     );
     let terms = Arc::new(Terms {
         real_names: true,
         ..Terms::default()
     });
-    shop.serve(Service::SetPrivacy { terms }).unwrap();
+    shop.run(Service::SetPrivacy { terms });
     assert_eq!(
-        shop.serve(describe(hold, "Ada", 0)),
+        shop.apply(describe(hold, "Ada", 0)),
         Err(Rejection::DocumentNeeded)
     );
     assert_eq!(shop.sale.vault().held(), 0);
@@ -160,7 +157,7 @@ fn exchange_takes_a_new_contact_but_no_new_holder() {
     let old = check_out(&mut shop);
     shop.pay(old);
     let hold = shop.hold(1, 1, "");
-    shop.serve(describe(hold, "Bob", 0)).unwrap();
+    shop.run(describe(hold, "Bob", 0));
     let (order, provider) = (OrderId(hold.0), charge().provider);
     let deal = Deal::Exchange {
         old,
@@ -173,7 +170,7 @@ fn exchange_takes_a_new_contact_but_no_new_holder() {
         deal,
         payer: Payer::Provider { provider },
     };
-    shop.serve(Service::MakeDeal { ask }).unwrap();
+    shop.run(Service::MakeDeal { ask });
     shop.pay(order);
     assert_eq!(shop.sale.contact(order), Some(&email("Bob")));
     assert_eq!(
@@ -187,24 +184,23 @@ fn exchange_takes_a_new_contact_but_no_new_holder() {
 fn ticket_is_sent_again_once_when_it_gets_a_name() {
     let mut shop = Shop::new(POLICY);
     let (order, place) = (shop.buy(1, ""), 0);
-    shop.serve(Service::DescribeOrder {
+    shop.run(Service::DescribeOrder {
         order,
         contact: Some(email("Ada")),
         referral: String::new(),
-    })
-    .unwrap();
-    let before = shop.sale.news_len();
+    });
+    let before = shop.sale.outbox_len();
     for _ in 0..2 {
-        shop.serve(Service::DescribeTicket {
+        shop.run(Service::DescribeTicket {
             order,
             place,
             holder: Some(named("Bob")),
             medium: None,
             by_staff: false,
-        })
-        .unwrap();
+        });
     }
-    let topics = (before..shop.sale.news_len()).map(|number| shop.sale.news(number).unwrap().what);
+    let topics =
+        (before..shop.sale.outbox_len()).map(|number| shop.sale.outbox_entry(number).unwrap().what);
     assert_eq!(Vec::from_iter(topics), [OutboxTopic::HolderNamed { place }]);
 }
 
@@ -213,41 +209,39 @@ fn latest_recipient_gets_each_code_and_each_change_of_the_event() {
     let mut shop = Shop::new(POLICY);
     let (order, place) = (shop.buy(2, ""), 1);
     for name in ["Bob", "Eve"] {
-        shop.serve(Service::SendTicket {
+        shop.run(Service::SendTicket {
             order,
             place,
             holder: None,
             recipient: email(name),
-        })
-        .unwrap();
+        });
     }
-    let given = |generation| (OutboxTopic::Given { place, generation }, email("Eve"));
+    let gift = |generation| (OutboxTopic::Given { place, generation }, email("Eve"));
     let passed_on = || {
         (
             OutboxTopic::GiftPassedOn { place, contact: 0 },
             email("Bob"),
         )
     };
-    assert_eq!(to_guests(&shop.sale), [passed_on(), given(2)]);
-    shop.ask(Command::ReissueTicket { order, place }).unwrap();
-    shop.serve(Service::PostponeEvent {
+    assert_eq!(guest_messages(&shop.sale), [passed_on(), gift(2)]);
+    shop.run(Command::ReissueTicket { order, place });
+    shop.run(Service::PostponeEvent {
         starts_at_ms: START_MS + DAY_MS,
         answer_until_ms: START_MS,
-    })
-    .unwrap();
-    shop.serve(Service::SweepOrders).unwrap();
+    });
+    shop.run(Service::SweepOrders);
     assert_eq!(
-        to_guests(&shop.sale),
+        guest_messages(&shop.sale),
         [
             passed_on(),
-            given(3),
+            gift(3),
             (OutboxTopic::GiftMoved { place }, email("Eve"))
         ]
     );
-    shop.serve(Service::CancelEvent).unwrap();
-    shop.serve(Service::SweepOrders).unwrap();
+    shop.run(Service::CancelEvent);
+    shop.run(Service::SweepOrders);
     assert_eq!(
-        to_guests(&shop.sale),
+        guest_messages(&shop.sale),
         [
             passed_on(),
             (OutboxTopic::GiftCancelled { place }, email("Eve"))
@@ -281,27 +275,24 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
             weight: 1,
         }],
     };
-    shop.ask(Command::SetPrices(
+    shop.run(Command::SetPrices(
         Shop::new("").sale.price_list().unwrap().1,
-    ))
-    .unwrap();
-    shop.ask(Command::OpenRoom(Box::new(plan))).unwrap();
+    ));
+    shop.run(Command::OpenRoom(Box::new(plan)));
     shop.now_ms += 1;
     let until_ms = shop.now_ms + 60_000;
     let join = |shop: &mut Shop, id, name| {
         let visitor = VisitorId(id);
-        shop.ask(Command::JoinRoom {
+        shop.run(Command::JoinRoom {
             visitor,
             class: 0,
             party: 3,
-        })
-        .unwrap();
-        shop.serve(Service::DescribeVisitor {
+        });
+        shop.run(Service::DescribeVisitor {
             visitor,
             contact: email(name),
-        })
-        .unwrap();
-        shop.ask(Command::ReleaseVisitors { up_to: 9 }).unwrap();
+        });
+        shop.run(Command::ReleaseVisitors { up_to: 9 });
     };
 
     join(&mut shop, 1, "Ada");
@@ -310,20 +301,19 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
     for (id, name) in [(2, "Eve"), (3, "Bbo"), (3, "Bob")] {
         join(&mut shop, id, name);
     }
-    shop.ask(Command::LeaveRoom {
+    shop.run(Command::LeaveRoom {
         visitor: VisitorId(2),
-    })
-    .unwrap();
+    });
     let mut expected = vec![(OutboxTopic::Admitted { until_ms }, email("Ada"))];
     assert_eq!(
-        (&to_guests(&shop.sale), shop.sale.vault().held()),
+        (&guest_messages(&shop.sale), shop.sale.vault().held()),
         (&expected, 2)
     );
 
-    shop.ask(Command::ReleaseHold { hold }).unwrap();
-    shop.ask(Command::ReleaseVisitors { up_to: 9 }).unwrap();
+    shop.run(Command::ReleaseHold { hold });
+    shop.run(Command::ReleaseVisitors { up_to: 9 });
     expected.push((OutboxTopic::AvailableAgain { until_ms }, email("Bob")));
-    assert_eq!(to_guests(&shop.sale), expected);
+    assert_eq!(guest_messages(&shop.sale), expected);
     entries_after(&mut shop, 1);
-    assert_eq!(to_guests(&shop.sale), []);
+    assert_eq!(guest_messages(&shop.sale), []);
 }

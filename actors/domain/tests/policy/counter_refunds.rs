@@ -1,4 +1,6 @@
-//! Voids, refunds and exchanges at a counter. The sections cost 100.00, 200.00 and 40.00, plus a fee of 3.00 a ticket.
+//! Tests voids, refunds and exchanges at the box-office counter.
+//!
+//! The sections cost 100.00, 200.00 and 40.00, plus a fee of 3.00 per ticket.
 
 use std::sync::Arc;
 
@@ -16,17 +18,14 @@ use domain::vault::Envelope;
 use crate::policy::shop::{NEWEST, PARTNER, Shop, charge};
 
 const PRICES: &str = "currency = 'EUR'\ntype.id = 'adult'\nprices = { A = 100, B = 200, C = 40 }\nfee = { name = 'Booking', amount = 3, per = 'ticket' }";
-const HALF: &str = "returns.refund_tiers = [{ before = '1 h', percent = 50 }]\n";
+const HALF_REFUND: &str = "returns.refund_tiers = [{ before = '1 h', percent = 50 }]\n";
 
 fn open() -> Shop {
-    Shop::at_level(
-        NEWEST,
-        PRICES,
-        &format!("{HALF}returns.exchange = {{ before = '1 h', fee = 2 }}"),
-    )
+    let policy = format!("{HALF_REFUND}returns.exchange = {{ before = '1 h', fee = 2 }}");
+    Shop::at_level(NEWEST, PRICES, &policy)
 }
 
-fn sealed() -> Option<Arc<Envelope>> {
+fn envelope() -> Option<Arc<Envelope>> {
     Some(Arc::new(Envelope {
         master: 1,
         key: vec![2],
@@ -37,37 +36,32 @@ fn sealed() -> Option<Arc<Envelope>> {
 }
 
 fn cart(shop: &mut Shop, section: u16, quantity: u16, is_complimentary: bool) -> HoldId {
-    let (hold, lines) = (
-        HoldId(shop.fresh()),
-        vec![HoldLine::General { section, quantity }],
-    );
+    let hold = HoldId(shop.next_id());
+    let lines = vec![HoldLine::General { section, quantity }];
     let cart = Box::new(CounterCart {
         lines,
         is_complimentary,
         ..CounterCart::default()
     });
-    shop.serve(Service::HoldAtCounter { hold, cart }).unwrap();
+    shop.run(Service::HoldAtCounter { hold, cart });
     hold
 }
 
 fn sell(shop: &mut Shop, quantity: u16, is_complimentary: bool) -> OrderId {
-    let (hold, order) = (
-        cart(shop, 0, quantity, is_complimentary),
-        OrderId(shop.fresh()),
-    );
+    let hold = cart(shop, 0, quantity, is_complimentary);
+    let order = OrderId(shop.next_id());
     let tender = Tender {
         seller: PARTNER,
         ..Tender::default()
     };
-    shop.serve(Service::SellAtCounter {
+    shop.run(Service::SellAtCounter {
         voucher: None,
         hold,
         order,
         payment: charge().reference,
-        contact: sealed(),
+        contact: envelope(),
         tender,
-    })
-    .unwrap();
+    });
     order
 }
 
@@ -91,10 +85,10 @@ fn refund(
         places: places.to_vec(),
         terms,
         difference: Some(-amount),
-        note: sealed(),
+        note: envelope(),
         tender: Tender::default(),
     };
-    shop.serve(Service::RefundAtCounter { ask: Box::new(ask) })
+    shop.apply(Service::RefundAtCounter { ask: Box::new(ask) })
 }
 
 fn exchange(
@@ -104,7 +98,7 @@ fn exchange(
     is_overridden: bool,
     difference: i64,
 ) -> Result<OrderId, Rejection> {
-    let new_order = OrderId(shop.fresh());
+    let new_order = OrderId(shop.next_id());
     let ask = CounterExchange {
         order,
         places: vec![0],
@@ -118,23 +112,24 @@ fn exchange(
         is_overridden,
         difference: Some(difference),
         payment: charge().reference,
-        note: sealed(),
+        note: envelope(),
         tender: Tender::default(),
     };
-    shop.serve(Service::ExchangeAtCounter { ask: Box::new(ask) })
+    shop.apply(Service::ExchangeAtCounter { ask: Box::new(ask) })
         .map(|()| new_order)
 }
 
-fn twice(shop: &mut Shop, step: RebookStep) {
+/// Applies a step twice, because the coordinator may retry it.
+fn apply_twice(shop: &mut Shop, step: RebookStep) {
     for step in [step.clone(), step] {
-        shop.serve(Service::Rebook {
+        shop.run(Service::Rebook {
             step: Box::new(step),
-        })
-        .unwrap();
+        });
     }
 }
 
-fn begin(old: &Shop, order: OrderId, new: &mut Shop, (section, total): (u16, i64)) -> TradeIn {
+/// Starts exchanging the first ticket of `order` for a ticket that costs `total` in the event `new`.
+fn begin(old: &Shop, order: OrderId, new: &mut Shop, section: u16, total: i64) -> TradeIn {
     let hold = cart(new, section, 1, false);
     let quote = old
         .sale
@@ -144,7 +139,7 @@ fn begin(old: &Shop, order: OrderId, new: &mut Shop, (section, total): (u16, i64
         order,
         places: vec![0],
         new_event: SaleId(2),
-        new_order: OrderId(new.fresh()),
+        new_order: OrderId(new.next_id()),
         total,
         credit: quote.credit,
         refund: quote.refund,
@@ -152,14 +147,14 @@ fn begin(old: &Shop, order: OrderId, new: &mut Shop, (section, total): (u16, i64
         note: None,
         tender: Tender::default(),
     };
-    let holders = vec![("adult".into(), sealed())];
+    let holders = vec![("adult".into(), envelope())];
     let rebooking = Box::new(Rebooking {
         old_event: SaleId(1),
         trade_in: trade_in.clone(),
-        contact: sealed(),
+        contact: envelope(),
         holders,
     });
-    twice(
+    apply_twice(
         new,
         RebookStep::Begin {
             hold,
@@ -171,8 +166,9 @@ fn begin(old: &Shop, order: OrderId, new: &mut Shop, (section, total): (u16, i64
     trade_in
 }
 
+/// Completes an exchange between events, and returns whether the old event agreed to it.
 fn finish(old: &mut Shop, new: &mut Shop, trade_in: &TradeIn) -> bool {
-    twice(
+    apply_twice(
         old,
         RebookStep::Decide {
             trade_in: Box::new(trade_in.clone()),
@@ -184,14 +180,14 @@ fn finish(old: &mut Shop, new: &mut Shop, trade_in: &TradeIn) -> bool {
         .unwrap()
         .reversal
         .is_some();
-    twice(
+    apply_twice(
         new,
         RebookStep::Finish {
             order: trade_in.new_order,
             is_agreed,
         },
     );
-    assert!(new.sale.desk().rebookings.is_empty());
+    assert!(new.sale.after_sale_header().rebookings.is_empty());
     is_agreed
 }
 
@@ -199,10 +195,8 @@ fn finish(old: &mut Shop, new: &mut Shop, trade_in: &TradeIn) -> bool {
 fn void_undoes_only_a_whole_fresh_counter_sale() {
     let mut shop = open();
     let [fresh, stale, exchanged] = [2, 1, 1].map(|count| sell(&mut shop, count, false));
-    let (online, successor) = (
-        shop.buy(1, ""),
-        exchange(&mut shop, exchanged, 0, false, 200).unwrap(),
-    );
+    let online = shop.buy(1, "");
+    let successor = exchange(&mut shop, exchanged, 0, false, 200).unwrap();
     let is_refused = |shop: &mut Shop, order| {
         matches!(
             refund(shop, order, &[0], RefundTerms::Void, 10_300),
@@ -221,7 +215,7 @@ fn void_undoes_only_a_whole_fresh_counter_sale() {
 }
 
 #[test]
-fn refund_pays_the_quoted_amount_the_way_it_came() {
+fn refund_pays_the_quoted_amount_by_the_original_method() {
     let mut shop = open();
     let (cash, online) = (sell(&mut shop, 3, false), shop.buy(3, ""));
     for (order, at_counter) in [(cash, 5_000), (online, 0)] {
@@ -259,7 +253,7 @@ fn exchange_follows_the_policy_unless_it_is_overridden() {
         exchange(&mut shop, order, section, is_overridden, difference).unwrap();
         assert_eq!(takings(&shop, Method::Cash), 20_600 + difference);
     }
-    let mut shop = Shop::at_level(NEWEST, PRICES, HALF);
+    let mut shop = Shop::at_level(NEWEST, PRICES, HALF_REFUND);
     let order = shop.buy(1, "");
     assert_eq!(
         exchange(&mut shop, order, 1, false, 10_000),
@@ -286,7 +280,7 @@ fn erasing_a_buyer_erases_the_notes_of_all_their_orders() {
     for order in [successor, other] {
         refund(&mut shop, order, &[], RefundTerms::Full, 10_300).unwrap();
     }
-    let noted = |shop: &Shop| {
+    let has_notes = |shop: &Shop| {
         [order, successor, other].map(|it| {
             shop.sale
                 .vault()
@@ -294,18 +288,17 @@ fn erasing_a_buyer_erases_the_notes_of_all_their_orders() {
                 .is_some()
         })
     };
-    assert_eq!(noted(&shop), [true; 3]);
-    shop.serve(Service::EraseEnvelopes { numbers: vec![0] })
-        .unwrap();
-    assert_eq!(noted(&shop), [false, false, true]);
+    assert_eq!(has_notes(&shop), [true; 3]);
+    shop.run(Service::EraseEnvelopes { numbers: vec![0] });
+    assert_eq!(has_notes(&shop), [false, false, true]);
 }
 
 #[test]
 fn online_order_moves_to_another_date_for_the_difference() {
-    for (wanted, cash, refunded) in [((1, 20_300), 10_200, 0), ((2, 4_300), 0, 2_900)] {
+    for (section, total, cash, refunded) in [(1, 20_300, 10_200, 0), (2, 4_300, 0, 2_900)] {
         let (mut old, mut new) = (open(), open());
         let order = old.buy(2, "");
-        let trade_in = begin(&old, order, &mut new, wanted);
+        let trade_in = begin(&old, order, &mut new, section, total);
         assert!(new.sale.contact(trade_in.new_order).is_none());
         assert!(finish(&mut old, &mut new, &trade_in));
         let both = |method| takings(&old, method) + takings(&new, method);
@@ -325,8 +318,8 @@ fn online_order_moves_to_another_date_for_the_difference() {
 fn second_exchange_of_the_same_ticket_is_undone() {
     let (mut old, mut new, mut third) = (open(), open(), open());
     let order = sell(&mut old, 1, false);
-    third.fresh();
-    let [won, lost] = [&mut new, &mut third].map(|new| begin(&old, order, new, (1, 20_300)));
+    third.next_id();
+    let [won, lost] = [&mut new, &mut third].map(|new| begin(&old, order, new, 1, 20_300));
     assert!(finish(&mut old, &mut new, &won));
     assert!(!finish(&mut old, &mut third, &lost));
     assert!(third.sale.tickets(lost.new_order).is_err());
@@ -334,20 +327,16 @@ fn second_exchange_of_the_same_ticket_is_undone() {
         [Method::Cash, Method::Other].map(|method| takings(&third, method)),
         [0, 0]
     );
-    assert_eq!(
-        third.sale.debt(Creditor::Buyer {
-            order: lost.new_order
-        }),
-        0
-    );
-    assert!(third.sale.books().balances().all(|leg| leg.amount == 0));
+    let order = lost.new_order;
+    assert_eq!(third.sale.debt(Creditor::Buyer { order }), 0);
+    assert!(third.sale.ledger().balances().all(|leg| leg.amount == 0));
 }
 
 #[test]
 fn new_order_pays_nothing_out_until_the_old_event_has_agreed() {
     let (mut old, mut new) = (open(), open());
     let order = sell(&mut old, 1, false);
-    let trade_in = begin(&old, order, &mut new, (0, 10_300));
+    let trade_in = begin(&old, order, &mut new, 0, 10_300);
     let order = trade_in.new_order;
     let refusals = [
         refund(&mut new, order, &[], RefundTerms::Policy, 5_000).err(),
@@ -370,7 +359,7 @@ fn counter_owes_the_cash_of_a_twice_exchanged_online_order() {
     let online = shop.buy(1, "");
     let first = exchange(&mut shop, online, 1, true, 10_000).unwrap();
     let second = exchange(&mut shop, first, 1, true, 0).unwrap();
-    shop.give_back(second, &[]).unwrap();
+    shop.refund(second, &[]).unwrap();
     let cash = shop.sale.debt(Creditor::Buyer { order: second });
     assert_eq!((cash, shop.owed(online)), (10_000, 10_300));
 }

@@ -1,4 +1,4 @@
-//! The default email destination, and the lists of undelivered messages.
+//! Tests the default email destination, and the lists of undelivered messages.
 
 use domain::after_sale::{Position, UndeliveredMessage};
 use domain::command::Service::*;
@@ -6,40 +6,37 @@ use domain::command::{Attempts, Command, Resolution};
 use domain::ids::OrderId;
 
 use crate::policy::shop::{NEWEST, Shop};
-use crate::policy::vault::sealed;
+use crate::policy::vault::envelope;
 
 fn set_default(shop: &mut Shop, name: &str) {
-    shop.serve(SetDefaultEmail {
+    shop.run(SetDefaultEmail {
         destination: name.into(),
-    })
-    .unwrap();
+    });
 }
 
 fn buy_with_address(shop: &mut Shop) -> OrderId {
-    let (order, contact) = (
-        shop.buy(1, ""),
-        Some(sealed("old", |tags, tag| tags.mail = tag)),
-    );
-    shop.serve(DescribeOrder {
+    let order = shop.buy(1, "");
+    let contact = Some(envelope("old", |tags, tag| tags.mail = tag));
+    shop.run(DescribeOrder {
         order,
         contact,
         referral: String::new(),
-    })
-    .unwrap();
+    });
     order
 }
 
-fn names(shop: &Shop) -> Vec<&str> {
+fn destinations(shop: &Shop) -> Vec<&str> {
     shop.sale
-        .desk()
+        .after_sale_header()
         .positions
         .iter()
         .map(|it| &*it.destination)
         .collect()
 }
 
+/// Returns the delivery progress of the first destination.
 fn position(shop: &Shop) -> &Position {
-    &shop.sale.desk().positions[0]
+    &shop.sale.after_sale_header().positions[0]
 }
 
 /// Returns a sale whose first message has failed, and whose second is being retried.
@@ -61,10 +58,9 @@ fn with_undelivered() -> (Shop, Attempts) {
         failed,
         ..Attempts::default()
     };
-    shop.serve(RecordAttempts {
+    shop.run(RecordAttempts {
         attempts: attempts.clone(),
-    })
-    .unwrap();
+    });
     (shop, attempts)
 }
 
@@ -82,22 +78,22 @@ fn an_event_from_before_the_upgrade_emails_nobody() {
     shop.sale.raise_level(NEWEST);
     shop.set_policy("transfer = 'gift'");
     buy_with_address(&mut shop);
-    assert_eq!((names(&shop).len(), shop.sale.news_len()), (0, 0));
+    assert_eq!((destinations(&shop).len(), shop.sale.outbox_len()), (0, 0));
 }
 
 #[test]
 fn the_default_applies_while_the_policy_has_no_list() {
     let mut shop = Shop::new("");
     set_default(&mut shop, "relay");
-    for (policy, wanted) in [
+    for (policy, expected) in [
         ("notifications = []", &[][..]),
         ("notifications = ['mail']", &["mail"]),
         ("transfer = 'gift'", &["relay"]),
     ] {
         shop.set_policy(policy);
-        assert_eq!(names(&shop), wanted);
-        shop.ask(Command::ReopenSale).unwrap();
-        assert_eq!(names(&shop), wanted);
+        assert_eq!(destinations(&shop), expected);
+        shop.run(Command::ReopenSale);
+        assert_eq!(destinations(&shop), expected);
     }
 }
 
@@ -107,7 +103,7 @@ fn an_order_without_an_address_adds_nothing_to_the_default_outbox() {
     set_default(&mut shop, "mail");
     buy_with_address(&mut shop);
     shop.buy(1, "");
-    assert_eq!(shop.sale.news_len(), 1);
+    assert_eq!(shop.sale.outbox_len(), 1);
 }
 
 #[test]
@@ -120,18 +116,18 @@ fn undelivered_messages_survive_a_new_default_and_a_policy_that_names_it() {
         (&position(&shop).retrying, &position(&shop).failed),
         (&attempts.retrying, &attempts.failed)
     );
-    assert_eq!(shop.sale.post_due().count(), 1);
+    assert_eq!(shop.sale.pending_destinations().count(), 1);
 }
 
 #[test]
 fn a_correction_queues_the_same_message_and_no_other() {
     let (mut shop, attempts) = with_undelivered();
-    let contact = Some(sealed("new", |tags, tag| tags.mail = tag));
+    let contact = Some(envelope("new", |tags, tag| tags.mail = tag));
     let resolution = Resolution {
         contact: contact.clone(),
         ..select(1)
     };
-    shop.serve(ResolveMessages { resolution }).unwrap();
+    shop.run(ResolveMessages { resolution });
     assert_eq!(
         shop.sale.contact(attempts.failed[0].order.unwrap()),
         contact.as_ref()
@@ -140,7 +136,7 @@ fn a_correction_queues_the_same_message_and_no_other() {
         (
             position(&shop).oldest_waiting(),
             position(&shop).failed_count(),
-            shop.sale.news_len()
+            shop.sale.outbox_len()
         ),
         (0, 0, 2)
     );
@@ -159,15 +155,14 @@ fn a_late_record_undoes_neither_a_dismissal_nor_a_redelivery() {
         is_dismissal: true,
         ..select(2)
     };
-    shop.serve(ResolveMessages { resolution }).unwrap();
-    shop.serve(late.clone()).unwrap();
-    assert_eq!(shop.sale.post_due().count(), 0);
-    shop.serve(RewindPost {
+    shop.run(ResolveMessages { resolution });
+    shop.run(late.clone());
+    assert_eq!(shop.sale.pending_destinations().count(), 0);
+    shop.run(RewindPost {
         destination: "mail".into(),
         next: 0,
-    })
-    .unwrap();
-    shop.serve(late).unwrap();
+    });
+    shop.run(late);
     assert_eq!(
         (position(&shop).next, position(&shop).failed_count()),
         (0, 0)
@@ -180,7 +175,7 @@ fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
     set_default(&mut shop, "mail");
     let order = buy_with_address(&mut shop);
     buy_with_address(&mut shop);
-    shop.serve(ResendOrder { order }).unwrap();
+    shop.run(ResendOrder { order });
     let attempts = Attempts {
         destination: "mail".into(),
         next: 3,
@@ -188,7 +183,7 @@ fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
         channel: 1,
         ..Attempts::default()
     };
-    shop.serve(RecordAttempts { attempts }).unwrap();
+    shop.run(RecordAttempts { attempts });
     let entries = shop
         .sale
         .outbox_of(0)
@@ -196,6 +191,6 @@ fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
     assert_eq!(Vec::from_iter(entries), [(0, 0), (2, 1)]);
     assert!((0..3).all(|index| shop.sale.has_stable_message_id(index)));
 
-    shop.ask(Command::CancelOrder { order }).unwrap();
-    assert!(shop.serve(ResendOrder { order }).is_err());
+    shop.run(Command::CancelOrder { order });
+    assert!(shop.apply(ResendOrder { order }).is_err());
 }

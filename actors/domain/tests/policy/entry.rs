@@ -1,11 +1,11 @@
-//! Entry rules, and scans that are uploaded later.
+//! Tests entry rules, and scans that offline devices upload later.
 
 use domain::TicketNumber;
 use domain::check_in::{Bearer, Obstacle, Scan};
 use domain::command::Service;
 use serde_json::Value;
 
-use crate::policy::shop::{DAY_MS, START_MS, Shop, moment, read};
+use crate::policy::shop::{DAY_MS, START_MS, Shop, parse_policy, parse_time};
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -19,12 +19,13 @@ fn scan(gate: &str, at_ms: u64) -> Scan {
     }
 }
 
-fn judge(ways: &str, kind: &str, scans: &[Scan]) -> Result<(), Obstacle> {
-    let entry = read(&format!("time_zone = \"Europe/Berlin\"\nentry = {ways}"))
+/// Returns whether `rules` admit the last scan of a ticket of type `kind`, given its earlier scans.
+fn check(rules: &str, kind: &str, scans: &[Scan]) -> Result<(), Obstacle> {
+    let entry = parse_policy(&format!("time_zone = \"Europe/Berlin\"\nentry = {rules}"))
         .unwrap()
         .entry;
     let (last, before) = scans.split_last().unwrap();
-    entry.judge(
+    entry.evaluate(
         Bearer {
             kind,
             section: Some(0),
@@ -34,19 +35,19 @@ fn judge(ways: &str, kind: &str, scans: &[Scan]) -> Result<(), Obstacle> {
     )
 }
 
-/// Each rule of the file, which is pretix's JSON logic, is written here as a policy says it.
+/// The file gives each rule in pretix's JSON logic. This test restates it as a policy.
 #[test]
 #[ignore = "external-data: needs ../shared/data/tickets"]
-fn the_twelve_situations_of_pretix_rules() {
+fn entry_rules_match_the_pretix_cases() {
     let file = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../../../shared/data/tickets/checkin_rules.json"
     );
-    let text = std::fs::read_to_string(file).expect("the rules and their cases");
+    let text = std::fs::read_to_string(file).unwrap();
     let cases = serde_json::from_str::<Value>(&text).unwrap()["cases"].take();
     assert_eq!(cases.as_array().unwrap().len(), 12);
     for case in cases.as_array().unwrap() {
-        let ways = match case["name"].as_str().unwrap().split(':').next().unwrap() {
+        let rules = match case["name"].as_str().unwrap().split(':').next().unwrap() {
             "once" => "{ times = 1 }",
             "once a day" => "{ times_a_day = 1 }",
             "window" => "{ from = 2026-09-04T16:00:00Z, until = 2026-09-04T22:30:00Z }",
@@ -55,10 +56,8 @@ fn the_twelve_situations_of_pretix_rules() {
                 r#"[{ types = [1, 9], weekdays = "Fri", times = "any" }, { types = [2, 9], weekdays = "saturday", times = "any" }]"#
             }
         };
-        let (vars, now_ms) = (
-            &case["vars"],
-            moment(case["now"].as_str().unwrap()).unwrap() as u64,
-        );
+        let vars = &case["vars"];
+        let now_ms = parse_time(case["now"].as_str().unwrap()).unwrap() as u64;
         let ago_ms = vars["minutes_since_last_entry"]
             .as_u64()
             .map_or(DAY_MS, |minutes| minutes * 60_000);
@@ -66,7 +65,7 @@ fn the_twelve_situations_of_pretix_rules() {
             vec![scan("a", now_ms - ago_ms); vars["entries_number"].as_u64().unwrap_or(0) as usize];
         scans.push(scan("a", now_ms));
         assert_eq!(
-            judge(ways, &vars["product"].to_string(), &scans).is_ok(),
+            check(rules, &vars["product"].to_string(), &scans).is_ok(),
             case["enters"],
             "{}",
             case["name"]
@@ -75,64 +74,68 @@ fn the_twelve_situations_of_pretix_rules() {
 }
 
 #[test]
-fn a_refusal_names_the_nearest_way_in() {
-    let ways = r#"[{ types = "press" }, { types = "adult", doors = "north" }, { types = "adult", from = 2026-09-04T19:00:00Z }]"#;
-    assert_eq!(judge(ways, "adult", &[scan("North-2", START_MS)]), Ok(()));
+fn refusal_reports_the_closest_matching_rule() {
+    let rules = r#"[{ types = "press" }, { types = "adult", doors = "north" }, { types = "adult", from = 2026-09-04T19:00:00Z }]"#;
+    assert_eq!(check(rules, "adult", &[scan("North-2", START_MS)]), Ok(()));
     assert_eq!(
-        judge(ways, "adult", &[scan("northwest", START_MS)]),
+        check(rules, "adult", &[scan("northwest", START_MS)]),
         Err(Obstacle::Door { way: 1 })
     );
     assert_eq!(
-        judge(ways, "adult", &[scan("north", 1), scan("south", START_MS)]),
+        check(rules, "adult", &[scan("north", 1), scan("south", START_MS)]),
         Err(Obstacle::Used)
     );
     assert_eq!(
-        judge(ways, "child", &[scan("north", START_MS)]),
+        check(rules, "child", &[scan("north", START_MS)]),
         Err(Obstacle::NoWay)
     );
     assert_eq!(
-        judge("{ sections = \"B\" }", "adult", &[scan("a", 1)]),
+        check("{ sections = \"B\" }", "adult", &[scan("a", 1)]),
         Err(Obstacle::NoWay)
     );
 }
 
 #[test]
-fn in_and_out_needs_the_exit_and_may_be_limited() {
-    let walk = |gates: &str| {
+fn reentry_needs_an_exit_scan_and_can_be_limited() {
+    let check_path = |gates: &str| {
         let scans: Vec<Scan> = gates
             .split(' ')
             .zip(1..)
             .map(|(gate, at_ms)| scan(gate, at_ms))
             .collect();
-        judge("{ in_and_out = true, times = 2 }", "", &scans)
+        check("{ in_and_out = true, times = 2 }", "", &scans)
     };
     assert_eq!(
-        [walk("in in"), walk("in out in"), walk("in out in out in")],
+        [
+            check_path("in in"),
+            check_path("in out in"),
+            check_path("in out in out in")
+        ],
         [Err(Obstacle::Inside), Ok(()), Err(Obstacle::Used)]
     );
 }
 
 #[test]
-fn a_festivals_day_ends_in_the_morning_also_after_summer_time() {
-    let ways = "{ times_a_day = 1 }\nday_begins_at_hour = 6";
+fn festival_day_ends_at_its_local_hour_across_a_clock_change() {
+    let rules = "{ times_a_day = 1 }\nday_begins_at_hour = 6";
     for six in ["2026-10-24T06:00:00+02:00", "2026-10-25T06:00:00+01:00"] {
-        let six_ms = moment(six).unwrap() as u64;
-        let again = |at_ms| {
-            judge(
-                ways,
+        let six_ms = parse_time(six).unwrap() as u64;
+        let reenter = |at_ms| {
+            check(
+                rules,
                 "",
                 &[scan("a", six_ms - 10 * HOUR_MS), scan("a", at_ms)],
             )
         };
         assert_eq!(
-            [again(six_ms - 1), again(six_ms)],
+            [reenter(six_ms - 1), reenter(six_ms)],
             [Err(Obstacle::UsedToday), Ok(())]
         );
     }
 }
 
 #[test]
-fn uploads_give_the_same_conflicts_twice_and_in_any_sequence() {
+fn conflicts_are_independent_of_upload_order_and_repeats() {
     let ticket = TicketNumber::default();
     for sequence in [[0, 1, 2, 3], [3, 2, 1, 0], [2, 0, 3, 1], [1, 3, 0, 2]] {
         let mut shop = Shop::new("entry.in_and_out = true");
@@ -145,18 +148,17 @@ fn uploads_give_the_same_conflicts_twice_and_in_any_sequence() {
                     shop.now_ms - HOUR_MS + at as u64,
                 )
             };
-            shop.serve(Service::RecordScan {
+            shop.run(Service::RecordScan {
                 ticket,
                 generation: 0,
                 scan,
-            })
-            .unwrap();
+            });
         }
         let gates: Vec<_> = shop
             .sale
             .conflicts(ticket)
             .into_iter()
-            .map(|one| [one.earlier.unwrap().gate, one.scan.gate])
+            .map(|it| [it.earlier.unwrap().gate, it.scan.gate])
             .collect();
         assert_eq!(gates, [["east", "south"]]);
     }
@@ -169,7 +171,7 @@ fn record(shop: &mut Shop, id: u64, is_offline: bool) -> bool {
         ..scan("north", shop.now_ms)
     };
     let ticket = TicketNumber::default();
-    shop.serve(Service::RecordScan {
+    shop.apply(Service::RecordScan {
         ticket,
         generation: 0,
         scan,
@@ -183,15 +185,15 @@ fn undone_scan_stays_undone_whenever_it_is_uploaded() {
     shop.buy(1, "");
     assert!(record(&mut shop, 1, false));
     for scan in [None, Some((2, "north".to_owned()))] {
-        shop.serve(Service::UndoScan { ticket, scan }).unwrap();
+        shop.run(Service::UndoScan { ticket, scan });
     }
     assert!(record(&mut shop, 1, true) && record(&mut shop, 2, true));
     assert!(!record(&mut shop, 1, false));
-    assert_eq!(shop.sale.desk().tally.entered, 0);
+    assert_eq!(shop.sale.after_sale_header().tally.entered, 0);
 
     assert!(record(&mut shop, 3, false));
     let scan = Some((1, "north".to_owned()));
-    shop.serve(Service::UndoScan { ticket, scan }).unwrap();
+    shop.run(Service::UndoScan { ticket, scan });
     assert!(
         !record(&mut shop, 4, false),
         "a repeated undo leaves the new scan"
@@ -205,8 +207,8 @@ fn check_out_is_one_exit_and_gives_no_further_entry() {
         shop.buy(1, "");
         assert!(record(&mut shop, 1, false));
         let tickets = vec![ticket, ticket, TicketNumber { order: 9, place: 0 }];
-        shop.serve(Service::CheckOut { tickets }).unwrap();
-        assert_eq!(shop.sale.stub(ticket).unwrap().scans.len(), 2);
+        shop.run(Service::CheckOut { tickets });
+        assert_eq!(shop.sale.ticket_record(ticket).unwrap().scans.len(), 2);
         assert_eq!(record(&mut shop, 2, false), enters_again);
     }
 }

@@ -1,4 +1,7 @@
-//! Exchanges and resales keep a purchase's discounts and refund terms, and multiply neither.
+//! Tests that exchanges and resales preserve a purchase's discounts and refund terms, and never duplicate them.
+//!
+//! A `Deal` creates a new order from existing tickets. A `place` is the index of a ticket within its order. Some tests
+//! also run at log level 2, whose older results must stay the same for replay.
 
 mod money;
 mod quotes;
@@ -15,13 +18,13 @@ use domain::ledger::Account;
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
 
-use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, START_MS, Shop, charge, read};
+use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, START_MS, Shop, charge, parse_policy};
 
-const HALF: &str = "kind = 'percent', off = 50, codes = 'X'";
-const FOUR: &str = "kind = 'bundle', of = { adult = 4 }, price = 320";
+const HALF_OFF: &str = "kind = 'percent', off = 50, codes = 'X'";
+const BUNDLE: &str = "kind = 'bundle', of = { adult = 4 }, price = 320";
 const EXCHANGE: &str = "transfer = 'free'\nreturns.exchange.before = 0\n";
 
-/// Opens a sale with one rule, whose sections cost 100.00, 200.00 and 40.00.
+/// Opens a sale with one discount rule. Its sections cost 100.00, 200.00 and 40.00.
 fn open(level: u32, rule: &str, policy: &str) -> Shop {
     let prices = format!(
         "currency = 'EUR'\nstep = '0.05'\ntype.id = 'adult'\nprices = {{ A = 100, B = 200, C = 40 }}\nrule = {{ id = 'coupon', {rule} }}"
@@ -29,24 +32,25 @@ fn open(level: u32, rule: &str, policy: &str) -> Shop {
     Shop::at_level(level, &prices, policy)
 }
 
-/// Returns all that buyers have paid and not got back.
+/// Returns the total that buyers have paid, net of refunds.
 fn spent(shop: &Shop) -> i64 {
-    let is_buyers = |account| {
+    let is_payment = |account| {
         matches!(
             account,
             Account::Provider { .. } | Account::Partner { .. } | Account::RefundsDue { .. }
         )
     };
     shop.sale
-        .books()
+        .ledger()
         .balances()
-        .filter(|leg| is_buyers(leg.account))
+        .filter(|leg| is_payment(leg.account))
         .map(|leg| leg.amount)
         .sum()
 }
 
-fn close(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderId, Rejection> {
-    let order = OrderId(shop.fresh());
+/// Makes a deal for which the partner collects the payment.
+fn make_deal(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderId, Rejection> {
+    let order = OrderId(shop.next_id());
     let payer = Payer::Partner {
         reference: charge().reference,
         most: i64::MAX,
@@ -58,38 +62,28 @@ fn close(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderId, R
         deal,
         payer,
     };
-    shop.serve(Service::MakeDeal { ask }).map(|()| order)
+    shop.apply(Service::MakeDeal { ask }).map(|()| order)
 }
 
+/// Exchanges a ticket by naming the new seat.
 fn by_seats(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<OrderId, Rejection> {
     let seats = vec![SeatRun {
         section,
         count: 1,
         first: 0,
     }];
-    close(
-        shop,
-        Deal::Move {
-            old,
-            places: vec![place],
-            seats,
-        },
-        None,
-    )
+    let places = vec![place];
+    make_deal(shop, Deal::Move { old, places, seats }, None)
 }
 
+/// Exchanges a ticket by holding the new seat first.
 fn by_hold(shop: &mut Shop, old: OrderId, place: u16, section: u16) -> Result<OrderId, Rejection> {
     let hold = shop.hold(section, 1, "");
-    close(
-        shop,
-        Deal::Exchange {
-            old,
-            places: vec![place],
-        },
-        Some(hold),
-    )
+    let places = vec![place];
+    make_deal(shop, Deal::Exchange { old, places }, Some(hold))
 }
 
+/// Returns a ticket's price, rounded down to the price list's step.
 fn face_value(shop: &Shop, order: OrderId, place: u16) -> i64 {
     let tickets = shop.sale.tickets(order).unwrap();
     let at = tickets
@@ -99,6 +93,7 @@ fn face_value(shop: &Shop, order: OrderId, place: u16) -> i64 {
     shop.sale.price_of_order(order).unwrap().price.tickets[at].price / 5 * 5
 }
 
+/// Resells a ticket to its own buyer at face value.
 fn by_resale(
     shop: &mut Shop,
     order: OrderId,
@@ -110,29 +105,24 @@ fn by_resale(
         ..shop.sale.tickets(order)?[0].number
     };
     let price = face_value(shop, order, place);
-    shop.serve(Service::OfferTicket {
+    shop.apply(Service::OfferTicket {
         order,
         place,
         price: Some(price),
     })?;
-    close(shop, Deal::Resale { ticket, price }, None)
+    make_deal(shop, Deal::Resale { ticket, price }, None)
 }
 
-/// Resells a ticket to somebody else, who pays by card.
-fn to_stranger(shop: &mut Shop, order: OrderId, place: u16, price: i64) -> OrderId {
-    let mut numbers = shop
-        .sale
-        .tickets(order)
-        .unwrap()
-        .into_iter()
-        .map(|it| it.number);
+/// Resells a ticket to another buyer, who pays by card.
+fn resell(shop: &mut Shop, order: OrderId, place: u16, price: i64) -> OrderId {
+    let tickets = shop.sale.tickets(order).unwrap();
+    let mut numbers = tickets.into_iter().map(|it| it.number);
     let ticket = numbers.find(|it| it.place == place).unwrap();
-    shop.serve(Service::OfferTicket {
+    shop.run(Service::OfferTicket {
         order,
         place,
         price: Some(price),
-    })
-    .unwrap();
+    });
     let new = shop.deal(Deal::Resale { ticket, price }, 0).unwrap();
     if price > 0 { shop.pay(new) } else { new }
 }
@@ -145,22 +135,21 @@ fn cost<T>(shop: &mut Shop, step: impl FnOnce(&mut Shop) -> Result<T, Rejection>
 }
 
 fn cancel_event(shop: &mut Shop) {
-    shop.serve(Service::CancelEvent).unwrap();
-    shop.serve(Service::SweepOrders).unwrap();
+    shop.run(Service::CancelEvent);
+    shop.run(Service::SweepOrders);
 }
 
-/// Limits the first rules to these sections, as weekday prices do with time slots.
+/// Restricts the nth rule to the nth list of sections, as weekday prices do with time slots.
 fn limit_rules(shop: &mut Shop, sections: &[&[u16]]) {
     let mut list = shop.sale.price_list().unwrap().1.list.clone();
     list.terms = list
         .terms
         .for_event(|at, _| (sections.get(at).map_or(vec![], |it| it.to_vec()), false));
     let source = "by section".into();
-    shop.ask(Command::SetPrices(Arc::new(domain::PriceList {
+    shop.run(Command::SetPrices(Arc::new(domain::PriceList {
         list,
         source,
-    })))
-    .unwrap();
+    })));
 }
 
 fn price_with_code(shop: &Shop) -> i64 {
@@ -172,14 +161,14 @@ fn price_with_code(shop: &Shop) -> i64 {
 #[test]
 fn an_equal_seat_costs_nothing_more() {
     for (rule, tickets, code, at_level_2) in [
-        (&*format!("{HALF}, uses = 1"), 1, "X", 5_000),
+        (&*format!("{HALF_OFF}, uses = 1"), 1, "X", 5_000),
         (
-            &format!("{HALF}, budget = 100, reopens = false"),
+            &format!("{HALF_OFF}, budget = 100, reopens = false"),
             2,
             "X",
             5_000,
         ),
-        (FOUR, 4, "", 8_000),
+        (BUNDLE, 4, "", 8_000),
         ("kind = 'percent', off = 10, min_count = 5", 5, "", 5_000),
         (
             "kind = 'percent', off = 20, until = 2026-07-20T00:00:00Z",
@@ -189,7 +178,7 @@ fn an_equal_seat_costs_nothing_more() {
         ),
     ] {
         for exchange in [by_seats, by_hold] {
-            let more = [3, 2].map(|level| {
+            let extra = [3, 2].map(|level| {
                 let mut shop = open(level, rule, "");
                 let (old, before) = (shop.buy(tickets, code), spent(&shop));
                 shop.now_ms += 30 * DAY_MS;
@@ -197,16 +186,16 @@ fn an_equal_seat_costs_nothing_more() {
                 exchange(&mut shop, new, 0, 0).unwrap();
                 spent(&shop) - before
             });
-            assert_eq!(more, [0, at_level_2], "{rule}");
+            assert_eq!(extra, [0, at_level_2], "{rule}");
         }
     }
 }
 
 #[test]
-fn a_discount_follows_its_rule_to_other_prices() {
-    for (rule, dearer, cheaper) in [
-        (HALF, 10_000, 2_000),
-        (&format!("{HALF}, budget = 50"), 15_000, 2_000),
+fn discount_is_recomputed_for_the_new_seat() {
+    for (rule, upgrade, downgrade) in [
+        (HALF_OFF, 10_000, 2_000),
+        (&format!("{HALF_OFF}, budget = 50"), 15_000, 2_000),
         ("kind = 'amount', off = 30, codes = 'X'", 17_000, 1_000),
         ("kind = 'set', price = 30, codes = 'X'", 13_000, 3_000),
     ] {
@@ -216,7 +205,7 @@ fn a_discount_follows_its_rule_to_other_prices() {
             by_seats(&mut shop, old, 0, section).unwrap();
             spent(&shop)
         });
-        assert_eq!(totals, [dearer, cheaper], "{rule}");
+        assert_eq!(totals, [upgrade, downgrade], "{rule}");
     }
 }
 
@@ -225,17 +214,14 @@ fn split_orders_are_one_use_until_the_last_ticket_is_returned() {
     for limit in ["uses", "uses_per_buyer", "uses_per_code"] {
         for split in [by_seats, by_hold, by_resale] {
             for (uses, next) in [(1, 10_000), (2, 5_000)] {
-                let mut shop = open(
-                    NEWEST,
-                    &format!("{HALF}, {limit} = {uses}"),
-                    "transfer = 'free'",
-                );
+                let rule = format!("{HALF_OFF}, {limit} = {uses}");
+                let mut shop = open(NEWEST, &rule, "transfer = 'free'");
                 let old = shop.buy(2, "X");
                 let new = split(&mut shop, old, 0, 0).unwrap();
                 assert_eq!(price_with_code(&shop), next, "{limit}");
-                shop.give_back(old, &[]).unwrap();
+                shop.refund(old, &[]).unwrap();
                 assert_eq!(price_with_code(&shop), next, "{limit}");
-                shop.give_back(new, &[]).unwrap();
+                shop.refund(new, &[]).unwrap();
                 assert_eq!(price_with_code(&shop), 5_000, "{limit}");
             }
         }
@@ -248,17 +234,17 @@ fn the_last_ticket_of_a_split_bundle_costs_its_list_price() {
         (3, &[by_seats, by_hold, by_resale][..], 10_000),
         (2, &[by_resale], 8_000),
     ] {
-        for (split, keeps) in splits.iter().flat_map(|split| [(split, 0), (split, 3)]) {
-            let mut shop = open(level, FOUR, "transfer = 'free'");
+        for (split, last_index) in splits.iter().flat_map(|split| [(split, 0), (split, 3)]) {
+            let mut shop = open(level, BUNDLE, "transfer = 'free'");
             let old = shop.buy(4, "");
             let mut orders = vec![old];
             orders.extend((0..3).map(|place| split(&mut shop, old, place, 0).unwrap()));
-            let kept = orders.remove(keeps);
+            let last_order = orders.remove(last_index);
             for order in orders {
-                shop.give_back(order, &[]).unwrap();
+                shop.refund(order, &[]).unwrap();
             }
             assert_eq!(spent(&shop), last);
-            shop.give_back(kept, &[]).unwrap();
+            shop.refund(last_order, &[]).unwrap();
             assert_eq!(spent(&shop), 0);
         }
     }
@@ -274,11 +260,8 @@ fn a_cheaper_ticket_refunds_the_difference_by_the_tiers() {
     ] {
         for exchange in [by_seats, by_hold] {
             let refunds = [3, 2].map(|level| {
-                let mut shop = open(
-                    level,
-                    HALF,
-                    &format!("{EXCHANGE}returns.refund_tiers = {{ {tier} }}"),
-                );
+                let policy = format!("{EXCHANGE}returns.refund_tiers = {{ {tier} }}");
+                let mut shop = open(level, HALF_OFF, &policy);
                 let old = shop.buy(1, "");
                 exchange(&mut shop, old, 0, 2).unwrap();
                 shop.owed(old)
@@ -305,19 +288,16 @@ fn an_exchange_refunds_fees_only_if_a_return_would() {
 #[test]
 fn a_newer_policy_does_not_apply_after_exchanges_or_resales() {
     for renew in [by_seats, by_hold, by_resale] {
-        let kept = [3, 2].map(|level| {
-            let mut shop = open(
-                level,
-                HALF,
-                &format!("{EXCHANGE}returns.refund_tiers = {{ before = 0, percent = 30 }}"),
-            );
+        let net = [3, 2].map(|level| {
+            let policy = format!("{EXCHANGE}returns.refund_tiers = {{ before = 0, percent = 30 }}");
+            let mut shop = open(level, HALF_OFF, &policy);
             let old = shop.buy(1, "");
             shop.set_policy("transfer = 'free'");
             let new = (0..2).fold(old, |order, _| renew(&mut shop, order, 0, 0).unwrap());
-            shop.give_back(new, &[]).unwrap();
+            shop.refund(new, &[]).unwrap();
             spent(&shop)
         });
-        assert_eq!(kept, [7_000, 0]);
+        assert_eq!(net, [7_000, 0]);
     }
 }
 
@@ -325,34 +305,30 @@ fn a_newer_policy_does_not_apply_after_exchanges_or_resales() {
 fn a_later_slot_does_not_reopen_a_tier() {
     let tiers =
         "returns.refund_tiers = [{ before = '7 days' }, { before = '2 days', percent = 50 }]";
-    let mut policy = read(&format!("{EXCHANGE}{tiers}")).unwrap();
+    let mut policy = parse_policy(&format!("{EXCHANGE}{tiers}")).unwrap();
     let starts_ms = START_MS + 30 * DAY_MS;
     policy.inventory.slots.push(Slot {
         section: 1,
         starts_ms,
         sold_until_ms: starts_ms,
     });
-    for (days_left, kept) in [(8, Some(0)), (7, Some(10_000)), (1, None)] {
-        let mut shop = open(NEWEST, HALF, "");
-        shop.serve(Service::SetPolicy {
+    for (days_left, net) in [(8, Some(0)), (7, Some(10_000)), (1, None)] {
+        let mut shop = open(NEWEST, HALF_OFF, "");
+        shop.run(Service::SetPolicy {
             policy: Arc::new(policy.clone()),
-        })
-        .unwrap();
+        });
         let old = shop.buy(1, "");
         shop.now_ms = START_MS - days_left * DAY_MS;
         let new = (0..2).fold(old, |order, _| by_seats(&mut shop, order, 0, 1).unwrap());
         shop.now_ms = START_MS + DAY_MS;
-        assert_eq!(shop.give_back(new, &[]).ok().map(|_| spent(&shop)), kept);
+        assert_eq!(shop.refund(new, &[]).ok().map(|_| spent(&shop)), net);
     }
 }
 
 #[test]
 fn an_exchange_into_a_section_whose_entry_has_ended_is_refused() {
-    let mut shop = open(
-        NEWEST,
-        HALF,
-        "entry = [{ sections = 'A' }, { sections = 'B', until = 2026-09-04T19:00:00Z }]",
-    );
+    let policy = "entry = [{ sections = 'A' }, { sections = 'B', until = 2026-09-04T19:00:00Z }]";
+    let mut shop = open(NEWEST, HALF_OFF, policy);
     let (old, until_ms) = (shop.buy(1, ""), START_MS + 3_600_000);
     shop.now_ms = until_ms;
     assert_eq!(

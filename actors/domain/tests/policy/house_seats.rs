@@ -1,4 +1,4 @@
-//! House seats are sold by staff, and are never available to anybody else.
+//! Tests house seats: seats that are blocked for a purpose, and that only staff can sell.
 
 use domain::after_sale::OCCUPIED;
 use domain::command::{Command, Service};
@@ -8,84 +8,76 @@ use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 
 use crate::policy::counter;
-use crate::policy::house::{House, Want};
+use crate::policy::test_event::{BasketItem, TestEvent};
 
 fn seat(seat: u32) -> SeatRef {
     SeatRef { section: 0, seat }
 }
 
 /// Returns a row of six, of which the first two are kept for the director.
-fn theatre() -> House {
+fn theatre() -> TestEvent {
     let sketch = "[[section]]\nname = 'Day'\nrows = 1\nseats = 6";
     let rules = SaleRules {
         test_mode: true,
         ..SaleRules::default()
     };
-    let mut house = House::new("festival", sketch, "", rules, "2083-03-01T00:00Z").open();
+    let mut event = TestEvent::new("festival", sketch, "", rules, "2083-03-01T00:00Z").open();
     let (purpose, seats) = ("Director", &[seat(0), seat(1)]);
-    house
-        .ask(Command::BlockSeatsFor { purpose, seats })
-        .unwrap();
-    house
+    event.run(Command::BlockSeatsFor { purpose, seats });
+    event
 }
 
-fn hold(house: &mut House, tickets: &[(u32, &str)]) -> Result<HoldId, Rejection> {
+fn hold(event: &mut TestEvent, tickets: &[(u32, &str)]) -> Result<HoldId, Rejection> {
     let mut cart = counter::cart(tickets.iter().map(|(seat, _)| *seat));
     let kinds = tickets.iter().map(|(_, kind)| Word::new(kind).unwrap());
     cart.options.tickets = kinds.map(|kind| TicketChoice { kind, count: 1 }).collect();
-    counter::hold(house, cart)
+    counter::hold(event, cart)
 }
 
 #[test]
 fn house_seat_is_blocked_again_however_it_comes_back() {
-    for way in ["release", "expiry", "void", "refund", "reset"] {
-        let mut house = theatre();
-        let kept = house.sale.blocked_by_purpose();
-        let hold = hold(&mut house, &[(2, "youth"), (1, "adult")]).unwrap();
-        assert_eq!(house.sale.blocked_by_purpose()[0].seats[0].count, 1);
-        match way {
-            "release" => drop(house.ask(Command::ReleaseHold { hold }).unwrap()),
-            "expiry" => house.now_ms += 3_600_000,
+    for ending in ["release", "expiry", "void", "refund", "reset"] {
+        let mut event = theatre();
+        let before = event.sale.blocked_by_purpose();
+        let hold = hold(&mut event, &[(2, "youth"), (1, "adult")]).unwrap();
+        assert_eq!(event.sale.blocked_by_purpose()[0].seats[0].count, 1);
+        match ending {
+            "release" => event.run(Command::ReleaseHold { hold }),
+            "expiry" => event.now_ms += 3_600_000,
             _ => {
-                let order = house.confirm(hold).unwrap();
-                assert_eq!(house.total(order), 13_400);
-                let back = match way {
-                    "void" => Service::VoidTickets {
-                        order,
-                        places: vec![0, 1],
-                    }
-                    .into(),
-                    "refund" => Service::TakeBack {
-                        order,
-                        places: vec![0, 1],
-                    }
-                    .into(),
-                    _ => Command::ReopenSale,
-                };
-                house.ask(back).unwrap();
+                let order = event.confirm(hold).unwrap();
+                assert_eq!(event.total(order), 13_400);
+                let places = vec![0, 1];
+                match ending {
+                    "void" => event.run(Service::VoidTickets { order, places }),
+                    "refund" => event.run(Service::TakeBack { order, places }),
+                    _ => event.run(Command::ReopenSale),
+                }
             }
         }
-        assert!(house.hold(&[Want::Seats(0, 1..2)]).is_err(), "{way}");
-        assert!(house.hold(&[Want::Seats(0, 2..3)]).is_ok(), "{way}");
-        assert_eq!(house.sale.blocked_by_purpose(), kept, "{way}");
+        assert!(
+            event.hold(&[BasketItem::Seats(0, 1..2)]).is_err(),
+            "{ending}"
+        );
+        assert!(
+            event.hold(&[BasketItem::Seats(0, 2..3)]).is_ok(),
+            "{ending}"
+        );
+        assert_eq!(event.sale.blocked_by_purpose(), before, "{ending}");
     }
 }
 
 #[test]
 fn refused_hold_leaves_house_seats_blocked() {
-    let mut house = theatre();
-    house
-        .ask(Command::BlockSeats { seats: &[seat(3)] })
-        .unwrap();
+    let mut event = theatre();
+    event.run(Command::BlockSeats { seats: &[seat(3)] });
     for (purpose, number) in [(OCCUPIED, 4), ("lost order 7", 5)] {
-        house
-            .ask(Command::BlockSeatsFor {
-                purpose,
-                seats: &[seat(number)],
-            })
-            .unwrap();
+        event.run(Command::BlockSeatsFor {
+            purpose,
+            seats: &[seat(number)],
+        });
     }
-    let before = house.sale.export();
+    let before = event.sale.export();
     for other in [
         (0, "adult"),
         (2, "unknown"),
@@ -95,10 +87,10 @@ fn refused_hold_leaves_house_seats_blocked() {
         (6, "adult"),
     ] {
         assert!(
-            hold(&mut house, &[(0, "adult"), other]).is_err(),
+            hold(&mut event, &[(0, "adult"), other]).is_err(),
             "{other:?}"
         );
-        let after = house.sale.export();
+        let after = event.sale.export();
         assert_eq!(
             (after.revision, &after.planes, &after.purposes),
             (before.revision, &before.planes, &before.purposes)
@@ -107,16 +99,16 @@ fn refused_hold_leaves_house_seats_blocked() {
 }
 
 #[test]
-fn releasing_a_purpose_covers_its_held_seats_without_taking_them() {
-    let mut house = theatre();
-    let hold = hold(&mut house, &[(0, "adult")]).unwrap();
-    let released = house.ask(Command::UnblockPurpose {
+fn held_house_seat_of_an_unblocked_purpose_becomes_public_on_release() {
+    let mut event = theatre();
+    let hold = hold(&mut event, &[(0, "adult")]).unwrap();
+    let released = event.apply(Command::UnblockPurpose {
         purpose: "Director",
     });
     assert_eq!(
-        (released.unwrap().seats(), house.sale.counts().held),
+        (released.unwrap().seats(), event.sale.counts().held),
         (1, 1)
     );
-    house.ask(Command::ReleaseHold { hold }).unwrap();
-    assert_eq!(house.sale.counts().free, 6);
+    event.run(Command::ReleaseHold { hold });
+    assert_eq!(event.sale.counts().free, 6);
 }

@@ -1,4 +1,5 @@
-//! Best fit against first fit over a month of trains, both sold by the real sale to the same travellers.
+//! Compares best-fit with first-fit seat assignment over a month of trains. Both use a real sale and the same
+//! travellers. A *leg* is the part of the line between two consecutive stops.
 //!
 //! `cargo test --workspace policy::month -- --nocapture` prints the comparison.
 
@@ -7,7 +8,7 @@ use domain::rules::SaleRules;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
-use crate::policy::house::{House, Want};
+use crate::policy::test_event::{BasketItem, TestEvent};
 
 const STOPS: [&str; 16] = [
     "A", "B", "C", "D", "E", "F", "G", "H", "I", "J", "K", "L", "M", "N", "O", "P",
@@ -17,52 +18,53 @@ const SEATS: usize = 120;
 
 #[derive(Clone, Copy)]
 enum Call {
-    Books {
+    Book {
         from: usize,
         to: usize,
     },
-    /// The nth call's traveller stays at home.
-    Cancels(usize),
+    /// Cancels the booking of the call with this index.
+    Cancel(usize),
 }
 
 #[derive(Clone, Copy, Default)]
-struct Figures {
+struct Stats {
     unsold: u32,
     /// Travellers who were refused though every leg had room.
-    broken: u32,
+    fragmented: u32,
 }
 
-/// Draws single travellers until they fill every leg. After each leg one in `mean` gets off, and one in ten cancels.
+/// Generates bookings for single travellers until demand equals capacity. One in `mean` gets off after each leg, and
+/// one in ten cancels.
 fn calls(legs: usize, mean: u32, seed: u64) -> Vec<Call> {
     let (mut rng, mut calls) = (StdRng::seed_from_u64(seed), Vec::new());
-    let (mut asked, mut booked) = (0, Vec::new());
-    while asked < SEATS * legs {
+    let (mut demand, mut booked) = (0, Vec::new());
+    while demand < SEATS * legs {
         if !booked.is_empty() && rng.random_ratio(1, 11) {
             let (call, length) = booked.swap_remove(rng.random_range(0..booked.len()));
-            calls.push(Call::Cancels(call));
-            asked -= length;
+            calls.push(Call::Cancel(call));
+            demand -= length;
             continue;
         }
         let length = 1 + (0..).take_while(|_| !rng.random_ratio(1, mean)).count();
-        // Trips are cut at the line's ends, so that all legs are equally wanted.
+        // Clip trips at the ends of the line, so that every leg has the same demand.
         let end = rng.random_range(1..legs + length);
         let (from, to) = (end.saturating_sub(length), end.min(legs));
         booked.push((calls.len(), to - from));
-        calls.push(Call::Books { from, to });
-        asked += to - from;
+        calls.push(Call::Book { from, to });
+        demand += to - from;
     }
     calls
 }
 
-fn sell(mut house: House, calls: &[Call], is_best_fit: bool) -> Figures {
-    // The test's own picture of the train: the taken legs of each seat, as bits.
-    let (mut taken, mut sold, mut broken) = ([0_u32; SEATS], vec![None; calls.len()], 0);
+fn sell(mut event: TestEvent, calls: &[Call], is_best_fit: bool) -> Stats {
+    // `taken` is an independent model of the train: a bitmask of the sold legs of each seat.
+    let (mut taken, mut sold, mut fragmented) = ([0_u32; SEATS], vec![None; calls.len()], 0);
     for (at, call) in calls.iter().enumerate() {
         let (from, to) = match *call {
-            Call::Books { from, to } => (from, to),
-            Call::Cancels(call) => {
+            Call::Book { from, to } => (from, to),
+            Call::Cancel(call) => {
                 if let Some((order, seat, legs)) = sold[call] {
-                    house.give_back(order, &[]).unwrap();
+                    event.refund(order, &[]).unwrap();
                     taken[seat as usize] ^= legs;
                 }
                 continue;
@@ -70,28 +72,25 @@ fn sell(mut house: House, calls: &[Call], is_best_fit: bool) -> Figures {
         };
         let legs: u32 = (1 << to) - (1 << from);
         let first = (0_u32..).zip(taken).find(|(_, taken)| taken & legs == 0);
-        let want = match first.filter(|_| !is_best_fit) {
-            Some((seat, _)) => Want::Seats(0, seat..seat + 1),
-            None => Want::Best(1, Vec::new()),
+        let item = match first.filter(|_| !is_best_fit) {
+            Some((seat, _)) => BasketItem::Seats(0, seat..seat + 1),
+            None => BasketItem::Best(1, Vec::new()),
         };
-        house.trip = Some((STOPS[from], STOPS[to]));
-        let bought = house.buy(&[want]);
-        assert_eq!(
-            bought.is_ok(),
-            first.is_some(),
-            "nobody is refused while a seat is free throughout"
-        );
-        broken += u32::from(matches!(bought, Err(Rejection::NoSeatThroughout { .. })));
-        if let Ok(order) = bought {
-            let seat = house.sale.order(order).unwrap().seats.as_slice()[0].first;
+        event.trip = Some((STOPS[from], STOPS[to]));
+        let result = event.buy(&[item]);
+        // A traveller is refused only if no seat is available for the whole trip.
+        assert_eq!(result.is_ok(), first.is_some());
+        fragmented += u32::from(matches!(result, Err(Rejection::NoSeatThroughout { .. })));
+        if let Ok(order) = result {
+            let seat = event.sale.order(order).unwrap().seats.as_slice()[0].first;
             assert_eq!(taken[seat as usize] & legs, 0);
             taken[seat as usize] |= legs;
             sold[at] = Some((order, seat, legs));
         }
     }
-    Figures {
-        unsold: house.sale.counts().free,
-        broken,
+    Stats {
+        unsold: event.sale.counts().free,
+        fragmented,
     }
 }
 
@@ -104,19 +103,20 @@ fn best_fit_leaves_fewer_places_unsold_than_first_fit() {
             SEATS / 4
         );
         let (policy, now) = (format!("[line]\n{stops}"), "2083-03-01T00:00Z");
-        let mut empty = House::new("railway", &sketch, &policy, SaleRules::default(), now).open();
+        let mut empty =
+            TestEvent::new("railway", &sketch, &policy, SaleRules::default(), now).open();
         empty.is_checked = false;
         let [first, best] = [false, true].map(|is_best_fit| {
             let days = (0..DAYS).map(|day| sell(empty.clone(), &calls(legs, mean, day), is_best_fit));
-            let month = days.fold(Figures::default(), |sum, day| Figures {
+            let month = days.fold(Stats::default(), |sum, day| Stats {
                 unsold: sum.unsold + day.unsold,
-                broken: sum.broken + day.broken,
+                fragmented: sum.fragmented + day.fragmented,
             });
-            let (Figures { unsold, broken }, all) = (month, DAYS as usize * SEATS * legs);
+            let (Stats { unsold, fragmented }, all) = (month, DAYS as usize * SEATS * legs);
             let rule = if is_best_fit { "best" } else { "first" };
-            println!("{legs} legs, {rule} fit: {unsold} of {all} seat-legs unsold, {broken} refused for broken seats");
+            println!("{legs} legs, {rule} fit: {unsold} of {all} seat-legs unsold, {fragmented} refused due to fragmentation");
             month
         });
-        assert!(best.unsold < first.unsold && best.broken < first.broken);
+        assert!(best.unsold < first.unsold && best.fragmented < first.fragmented);
     }
 }

@@ -1,4 +1,6 @@
-//! Every way to get a ticket, in every situation that may stop it.
+//! Tries every operation that leads to a ticket in every situation that may forbid it.
+//!
+//! The expected outcomes are written as strings, with one `letter` for each of the `OPERATIONS`.
 
 use std::sync::Arc;
 
@@ -14,15 +16,15 @@ use domain::sale::Enquiry;
 use domain::waiting_room::{LaneRules, Plan, shuffle::Seed};
 use domain::{Dispute, DisputeStage, Sale, TicketNumber};
 
-use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, Shop, charge, read};
+use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, Shop, charge, parse_policy};
 
 const POLICY: &str = "transfer = 'free'\nsellers = { partner = 1, kind = 'point of sale' }\n";
 const OFFERED: TicketNumber = TicketNumber { order: 0, place: 0 };
 const NEW: OrderId = OrderId(900);
 const BUYER: BuyerId = BuyerId(1);
 
-/// The columns of the tables, in their groups.
-const WAYS: [&[&str]; 4] = [
+/// The columns of the tables. The groups take seats, complete a hold, resell a ticket, and quote a price.
+const OPERATIONS: [&[&str]; 4] = [
     &["hold", "lease", "move"],
     &[
         "confirm",
@@ -36,55 +38,54 @@ const WAYS: [&[&str]; 4] = [
     &["quote"],
 ];
 
-/// A sale with an order of which one ticket is on offer, a hold and a voucher.
+/// A sale in a named situation. It has a hold, a voucher, and an order with one ticket offered for resale.
 #[derive(Clone)]
-struct Scene {
+struct Case {
     shop: Shop,
     old: OrderId,
     hold: HoldId,
 }
 
-impl Scene {
-    fn new(level: u32, situation: &str) -> Scene {
+impl Case {
+    fn new(level: u32, situation: &str) -> Case {
         let mut shop = Shop::at_level(level, PRICES, POLICY);
         let (order, hold) = (shop.buy(2, ""), shop.hold(0, 1, ""));
-        shop.serve(Service::OfferTicket {
+        shop.run(Service::OfferTicket {
             order,
             place: 0,
             price: Some(100),
-        })
-        .unwrap();
+        });
         let transfer = Transfer::VoucherSold {
             key: 7,
             provider: None,
         };
-        shop.serve(Service::RecordTransfer {
+        shop.run(Service::RecordTransfer {
             reference: "gift".into(),
             transfer,
             amount: 500,
-        })
-        .unwrap();
-        let mut scene = Scene {
+        });
+        let mut case = Case {
             shop,
             old: order,
             hold,
         };
         if situation == "waiting room" {
-            // Only an announced sale gets a room, which opens it a moment later.
-            let mut state = scene.shop.sale.export();
+            // A waiting room can be added only to an announced sale. It then opens the sale 1 ms later.
+            let mut state = case.shop.sale.export();
             state.phase = Phase::Announced;
-            scene.shop.sale = Sale::restore(state).unwrap();
+            case.shop.sale = Sale::restore(state).unwrap();
         }
-        scene.shop.ask(scene.cause(situation)).unwrap();
-        scene.shop.now_ms += 1;
-        scene.shop.ask(Command::ExpireHolds).unwrap();
-        scene
+        case.shop.run(case.command_for(situation));
+        case.shop.now_ms += 1;
+        case.shop.run(Command::ExpireHolds);
+        case
     }
 
-    fn cause(&self, situation: &str) -> Command<'static> {
+    /// Returns the command that creates a situation.
+    fn command_for(&self, situation: &str) -> Command<'static> {
         let now_ms = self.shop.now_ms;
-        let with = |more: &str| read(&format!("{POLICY}{more}")).unwrap();
-        let mut policy = with("");
+        let policy_with = |extra: &str| parse_policy(&format!("{POLICY}{extra}")).unwrap();
+        let mut policy = policy_with("");
         match situation {
             "open" => {}
             "paused" => return Command::PauseSale,
@@ -96,17 +97,19 @@ impl Scene {
                 sold_until_ms: now_ms,
             }),
             "batch to come" => {
-                policy = with("batch = { sections = 'A', from = 2026-09-01T00:00:00Z }")
+                policy = policy_with("batch = { sections = 'A', from = 2026-09-01T00:00:00Z }")
             }
             "entry ended" | "others ended" => {
-                policy = with("entry = [{ types = 'child' }, { sections = 'A', types = 'adult' }]");
+                policy = policy_with(
+                    "entry = [{ types = 'child' }, { sections = 'A', types = 'adult' }]",
+                );
                 policy.entry.ways[usize::from(situation == "entry ended")].until_ms = now_ms;
             }
-            "other type" => policy = with("entry.types = 'child'"),
-            "other section" => policy = with("entry.sections = 'B'"),
+            "other type" => policy = policy_with("entry.types = 'child'"),
+            "other section" => policy = policy_with("entry.sections = 'B'"),
             // It is Monday, and the rule ends on Friday.
             "weekday passed" => {
-                policy = with("entry.types = 'adult'");
+                policy = policy_with("entry.types = 'adult'");
                 (policy.entry.ways[0].weekdays, policy.entry.ways[0].until_ms) =
                     (1 << 6, now_ms + 4 * DAY_MS);
             }
@@ -164,7 +167,15 @@ impl Scene {
         .into()
     }
 
-    fn attempt(mut self, way: &str) -> Result<(), Rejection> {
+    /// Attempts each operation on its own copy of the sale, and returns the letters of the outcomes.
+    fn outcomes(&self) -> String {
+        let attempt = |name: &&str| letter(self.clone().attempt(name));
+        OPERATIONS
+            .map(|group| String::from_iter(group.iter().map(attempt)))
+            .join(" ")
+    }
+
+    fn attempt(mut self, name: &str) -> Result<(), Rejection> {
         let (old, hold, order, places) = (self.old, self.hold, NEW, vec![1]);
         let (provider, payment) = (charge().provider, charge().reference);
         let seats = vec![SeatRun {
@@ -185,7 +196,7 @@ impl Scene {
             }
         };
         let (sale, now_ms, channel) = (&self.shop.sale, self.shop.now_ms, ChannelId(1));
-        let service = match way {
+        let service = match name {
             "hold" => return self.place_hold(),
             "lease" => Service::LeaseSeats {
                 order,
@@ -194,14 +205,14 @@ impl Scene {
             },
             "move" => deal(Deal::Move { old, places, seats }),
             "confirm" => {
-                return self.shop.ask(Command::ConfirmHold {
+                return self.shop.apply(Command::ConfirmHold {
                     hold,
                     order,
                     payment,
                 });
             }
             "pay" => {
-                return self.shop.ask(Command::StartPayment {
+                return self.shop.apply(Command::StartPayment {
                     hold,
                     order,
                     provider,
@@ -232,35 +243,31 @@ impl Scene {
                 price: 100,
             }),
             "quote" => {
-                let (wishes, spots) = (
-                    &PurchaseOptions::default(),
-                    &[Spot {
-                        category: 0,
-                        section: Some(0),
-                    }],
-                );
                 let enquiry = Enquiry {
                     now_ms,
                     partner: PARTNER,
                     channel,
                     buyer: BUYER,
-                    wishes,
-                    spots,
+                    wishes: &PurchaseOptions::default(),
+                    spots: &[Spot {
+                        category: 0,
+                        section: Some(0),
+                    }],
                 };
                 return sale.quote(&enquiry, drop).map(drop);
             }
-            _ => unreachable!("{way}"),
+            _ => unreachable!("{name}"),
         };
-        self.shop.serve(service)
+        self.shop.apply(service)
     }
 
-    /// Also checks that the leader's early refusal agrees with the log.
+    /// Places a hold, and checks that `hopeless` predicts exactly the rejections N, E and G.
     fn place_hold(&mut self) -> Result<(), Rejection> {
         let lines = &[HoldLine::General {
             section: 0,
             quantity: 1,
         }];
-        let ask = PlaceHold {
+        let place = PlaceHold {
             hold: HoldId(900),
             buyer: BUYER,
             ttl_ms: 0,
@@ -276,15 +283,15 @@ impl Scene {
             channel: ChannelId(1),
             key,
             hash: 0,
-            command: Command::PlaceHold(ask),
+            command: Command::PlaceHold(place),
         };
         let early = self.shop.sale.hopeless(&request, self.shop.now_ms);
-        let decided = self.shop.ask(request.command);
+        let outcome = self.shop.apply(request.command);
         assert_eq!(
             early,
-            decided.err().filter(|_| "NEG".contains(letter(decided)))
+            outcome.err().filter(|_| "NEG".contains(letter(outcome)))
         );
-        decided
+        outcome
     }
 }
 
@@ -305,7 +312,7 @@ fn letter(outcome: Result<(), Rejection>) -> char {
 }
 
 #[test]
-fn every_way_passes_the_same_guards() {
+fn every_operation_passes_the_same_guards() {
     #[rustfmt::skip]
     let table = [
         //                 level 3              level 2
@@ -326,37 +333,31 @@ fn every_way_passes_the_same_guards() {
         ("waiting room",  ["Q.. ...... ... .", "Q.. ...... ... ."]),
     ];
     for (situation, expected) in table {
-        let found = [3, 2].map(|level| {
-            let scene = Scene::new(level, situation);
-            let attempt = |way: &&str| letter(scene.clone().attempt(way));
-            WAYS.map(|ways| String::from_iter(ways.iter().map(attempt)))
-                .join(" ")
-        });
-        assert_eq!(found, expected, "{situation}");
+        let actual = [3, 2].map(|level| Case::new(level, situation).outcomes());
+        assert_eq!(actual, expected, "{situation}");
     }
 }
 
 #[test]
 fn an_offer_can_be_withdrawn_after_the_close() {
-    let Scene { mut shop, old, .. } = Scene::new(NEWEST, "closed");
-    shop.serve(Service::OfferTicket {
+    let Case { mut shop, old, .. } = Case::new(NEWEST, "closed");
+    shop.run(Service::OfferTicket {
         order: old,
         place: 0,
         price: None,
-    })
-    .unwrap();
+    });
 }
 
 #[test]
 fn money_that_arrives_after_entry_has_ended_is_refunded() {
     for (level, refund) in [(3, 11_000), (2, 0)] {
         for delay_ms in [0, DAY_MS] {
-            let mut scene = Scene::new(level, "open");
-            let order = scene.shop.begin(1, "");
-            scene.shop.ask(scene.cause("entry ended")).unwrap();
-            scene.shop.now_ms += delay_ms;
-            scene.shop.pay(order);
-            assert_eq!(scene.shop.owed(order), refund);
+            let mut case = Case::new(level, "open");
+            let order = case.shop.check_out(1, "");
+            case.shop.run(case.command_for("entry ended"));
+            case.shop.now_ms += delay_ms;
+            case.shop.pay(order);
+            assert_eq!(case.shop.owed(order), refund);
         }
     }
 }
@@ -365,38 +366,35 @@ fn money_that_arrives_after_entry_has_ended_is_refunded() {
 fn a_season_part_is_returned_alone_only_after_a_postponement() {
     let refused = Err(Rejection::PartOfSeason { first_event_id: 1 });
     for (level, postponed) in [(3, Ok(11_000)), (2, refused)] {
-        let Scene { mut shop, hold, .. } = Scene::new(level, "open");
+        let Case { mut shop, hold, .. } = Case::new(level, "open");
         let (order, round, events) = (NEW, 0, vec![SaleId(1), SaleId(2)]);
-        shop.serve(Service::BuySeason {
+        shop.run(Service::BuySeason {
             hold,
             order,
             events,
             payment: charge().reference,
-        })
-        .unwrap();
-        shop.serve(Service::DecideSeason {
+        });
+        shop.run(Service::DecideSeason {
             order,
             round,
             refusal: None,
-        })
-        .unwrap();
-        shop.serve(Service::FinishSeason { order, round }).unwrap();
+        });
+        shop.run(Service::FinishSeason { order, round });
         let refund = |shop: &Shop| {
             let quote = shop.sale.quote_return(order, &[], PARTNER, shop.now_ms);
-            assert_eq!(shop.clone().give_back(order, &[]).err(), quote.err());
+            assert_eq!(shop.clone().refund(order, &[]).err(), quote.err());
             assert_eq!(
-                shop.clone().ask(Command::CancelOrder { order }).err(),
+                shop.clone().apply(Command::CancelOrder { order }).err(),
                 quote.err()
             );
             quote.map(|quote| quote.refund)
         };
         assert_eq!(refund(&shop), refused);
         let answer_until_ms = shop.now_ms + DAY_MS;
-        shop.serve(Service::PostponeEvent {
+        shop.run(Service::PostponeEvent {
             starts_at_ms: answer_until_ms + 90 * DAY_MS,
             answer_until_ms,
-        })
-        .unwrap();
+        });
         assert_eq!(refund(&shop), postponed);
         shop.now_ms = answer_until_ms;
         assert_eq!(refund(&shop), refused);
@@ -405,40 +403,34 @@ fn a_season_part_is_returned_alone_only_after_a_postponement() {
 
 #[test]
 fn a_change_of_prices_cannot_bypass_the_entry_rules() {
-    let mut scene = Scene::new(NEWEST, "other type");
+    let mut case = Case::new(NEWEST, "other type");
     assert_eq!(
-        scene.shop.sale.tickets_without_entry(),
+        case.shop.sale.tickets_without_entry(),
         [("adult".to_owned(), vec![0, 1, 2])]
     );
     for (kind, outcome) in [("child", Ok(())), ("student", Err(Rejection::NoEntry))] {
-        let (_, known) = scene.shop.sale.price_list().unwrap();
-        let mut list = known.list.clone();
+        let (_, current) = case.shop.sale.price_list().unwrap();
+        let mut list = current.list.clone();
         list.types[0].id = kind.into();
         let command = Command::SetPrices(Arc::new(domain::PriceList {
             list,
             source: String::new(),
         }));
-        scene.shop.ask(command).unwrap();
-        assert_eq!(scene.clone().attempt("hold"), outcome);
-        // The earlier hold is for an adult, whom the list no longer has.
-        assert_eq!(scene.clone().attempt("confirm"), Err(Rejection::NoEntry));
+        case.shop.run(command);
+        assert_eq!(case.clone().attempt("hold"), outcome);
+        // The earlier hold is for an adult ticket, a type that the list no longer has.
+        assert_eq!(case.clone().attempt("confirm"), Err(Rejection::NoEntry));
     }
 }
 
 #[test]
-fn every_way_respects_the_sales_window() {
+fn every_operation_respects_the_sales_window() {
     for (situation, expected) in [
         ("before window", "NNN ...... NNN ."),
         ("after window", "NNN ...... NNN N"),
     ] {
-        let scene = Scene::new(NEWEST, situation);
-        let attempt = |way: &&str| letter(scene.clone().attempt(way));
-        assert_eq!(
-            WAYS.map(|ways| String::from_iter(ways.iter().map(attempt)))
-                .join(" "),
-            expected,
-            "{situation}"
-        );
+        let actual = Case::new(NEWEST, situation).outcomes();
+        assert_eq!(actual, expected, "{situation}");
     }
 }
 
@@ -476,18 +468,18 @@ fn nothing_is_sold_if_all_entry_rules_miss_the_event() {
             "...",
         ),
     ] {
-        let mut scene = Scene::new(NEWEST, "open");
-        let starts_at_ms = scene.shop.sale.event_starts_ms();
+        let mut case = Case::new(NEWEST, "open");
+        let starts_at_ms = case.shop.sale.event_starts_ms();
         let schedule = domain::schedule::Schedule {
             starts_at_ms,
             ends_at_ms: starts_at_ms.map(|at_ms| at_ms + DAY_MS / 12),
             ..Default::default()
         };
-        scene.shop.serve(Service::SetSchedule { schedule }).unwrap();
-        scene.shop.set_policy(&format!(
+        case.shop.run(Service::SetSchedule { schedule });
+        case.shop.set_policy(&format!(
             "{POLICY}time_zone = 'Europe/Berlin'\nentry = [{rules}]"
         ));
-        let found = ["hold", "lease", "confirm"].map(|way| letter(scene.clone().attempt(way)));
-        assert_eq!(String::from_iter(found), expected, "{rules}");
+        let actual = ["hold", "lease", "confirm"].map(|name| letter(case.clone().attempt(name)));
+        assert_eq!(String::from_iter(actual), expected, "{rules}");
     }
 }

@@ -1,4 +1,6 @@
-//! Prices in a running sale: fees in returns and in the ledger, add-ons, and the upgrade to log level 3.
+//! Tests prices in a running sale: fees in returns and in the ledger, add-ons, and the upgrade to log level 3.
+//!
+//! A price list's `step` is its rounding increment. An amount that is not a multiple of it is *off the step*.
 
 use std::sync::Arc;
 
@@ -10,42 +12,42 @@ use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::sale::Enquiry;
 
-use crate::policy::house::{House, at};
-use crate::policy::shop::{NEWEST, PARTNER, Shop, moment};
+use crate::policy::shop::{NEWEST, PARTNER, Shop, parse_time};
+use crate::policy::test_event::{TestEvent, at};
 
-const HEAD: &str = "currency = 'EUR'\ntype = [{ id = 'adult' }, { id = 'car' }]
+const BASE: &str = "currency = 'EUR'\ntype = [{ id = 'adult' }, { id = 'car' }]
 prices = { A = { adult = 100 }, B = { adult = 50 }, C = 10 }\n";
 
 #[test]
 fn percentage_fees_are_posted_and_returned_with_their_tickets() {
     let fees = "step = 0.05\ntax = { rate = 8.1, included = false }
 fee = [{ name = 'a', amount = '5%' }, { name = 'b', amount = '1%', per = 'order' }]";
-    let mut shop = Shop::at_level(NEWEST, &format!("{HEAD}{fees}"), "");
+    let mut shop = Shop::at_level(NEWEST, &format!("{BASE}{fees}"), "");
     let order = shop.buy(3, "");
     // The tax on 318.00 is 25.758, on 212.00 it is 17.172, and on 106.00 it is 8.586.
-    shop.has_posted("Provider 34375, Organiser -30000, FeeIncome -1800, Tax -2575");
-    let refunds = [0, 1, 2].map(|place| shop.give_back(order, &[place]).unwrap());
+    shop.assert_posted("Provider 34375, Organiser -30000, FeeIncome -1800, Tax -2575");
+    let refunds = [0, 1, 2].map(|place| shop.refund(order, &[place]).unwrap());
     assert_eq!(refunds, [11_460, 11_455, 11_460]);
 }
 
 #[test]
 fn orders_keep_their_arithmetic_across_the_upgrade() {
     let source = format!(
-        "{HEAD}rule = {{ id = 'pair', kind = 'bundle', of = {{ adult = 2 }}, price = 150 }}"
+        "{BASE}rule = {{ id = 'pair', kind = 'bundle', of = {{ adult = 2 }}, price = 150 }}"
     );
     let mut shop = Shop::at_level(2, &source, "");
     let before = shop.buy(5, "");
     shop.sale.raise_level(NEWEST);
     let between = shop.buy(5, "");
-    let list = prices::PriceList::read(&source, moment).unwrap().list;
+    let list = prices::PriceList::read(&source, parse_time).unwrap().list;
     let set = Command::SetPrices(Arc::new(domain::PriceList { list, source }));
     assert_eq!(set.level(), 3);
-    shop.ask(set).unwrap();
+    shop.run(set);
     let orders = [before, between, shop.buy(5, "")];
     let totals = orders.map(|order| shop.sale.price_of_order(order).unwrap().price.total);
     assert_eq!(totals, [45_000, 45_000, 40_000]);
     assert_eq!(
-        orders.map(|order| shop.give_back(order, &[4])),
+        orders.map(|order| shop.refund(order, &[4])),
         [Ok(10_000); 3]
     );
 }
@@ -84,7 +86,7 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
             [21_000, 21_000],
         ),
     ] {
-        let prices = format!("{HEAD}rule = {{ id = 'group', {rule} }}");
+        let prices = format!("{BASE}rule = {{ id = 'group', {rule} }}");
         let tickets = ["adult", add_on].map(|kind| TicketChoice {
             kind: Word::new(kind).unwrap(),
             count: 2,
@@ -122,30 +124,22 @@ const EXHIBITION: prices::Event<'_> = prices::Event {
     starts_at_ms: Some(3_571_207_200_000),
 };
 
-/// Sells the exhibition with a rule for half price under these conditions.
-fn exhibition(conditions: &str) -> (House, prices::PriceList) {
+/// Opens the exhibition's sale, with a half-price rule that has these conditions.
+fn exhibition(conditions: &str) -> (TestEvent, prices::PriceList) {
     let plan = "name = 'M'\n[[section]]\nname = 'Entry'\nplaces = 9\ndays = [2083-03-02, 2083-03-06]\ntimes = ['10:00']
 [[section]]\nname = 'Card'\nplaces = 9\n[[section]]\nname = 'Audio'\nplaces = 9";
     let policy = "time_zone = 'UTC'\nslots.lasts = '1 h'\naddition.section = 'Audio'";
-    let mut house = House::new(
-        "museum",
-        plan,
-        policy,
-        SaleRules::default(),
-        "2083-02-01T10:00Z",
-    )
-    .open();
+    let now = "2083-02-01T10:00Z";
+    let mut event = TestEvent::new("museum", plan, policy, SaleRules::default(), now).open();
     let source = format!("currency = 'EUR'\nzone = 'UTC'\ntype.id = 'adult'\nprices = {{ Entry = 20, Card = 100, Audio = 4 }}
 rule = {{ id = 'half', kind = 'percent', off = 50, {conditions} }}");
-    let written = prices::PriceList::read(&source, moment).unwrap();
-    let list = written.for_event(&EXHIBITION).0;
-    house
-        .ask(Command::SetPrices(Arc::new(domain::PriceList {
-            list,
-            source,
-        })))
-        .unwrap();
-    (house, written)
+    let parsed = prices::PriceList::read(&source, parse_time).unwrap();
+    let list = parsed.for_event(&EXHIBITION).0;
+    event.run(Command::SetPrices(Arc::new(domain::PriceList {
+        list,
+        source,
+    })));
+    (event, parsed)
 }
 
 #[test]
@@ -178,27 +172,27 @@ fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
         ),
         ("min_count = 2", &[TUESDAY, "Audio"], 2_400),
     ] {
-        let (mut house, list) = exhibition(conditions);
-        let asked = |name: &&'static str| prices::Asked {
+        let (mut event, list) = exhibition(conditions);
+        let ticket = |name: &&'static str| prices::TicketRequest {
             category: name.split(' ').next().unwrap(),
             kind: None,
             section: Some(name),
         };
-        let ask = prices::Ask {
-            tickets: sections.iter().map(asked).collect(),
-            ..prices::Ask::default()
+        let request = prices::QuoteRequest {
+            tickets: sections.iter().map(ticket).collect(),
+            ..prices::QuoteRequest::default()
         };
         let preview = list
-            .preview(&ask, Some(&EXHIBITION))
+            .preview(&request, Some(&EXHIBITION))
             .unwrap()
-            .quote(Some(&house.sale))
+            .quote(Some(&event.sale))
             .unwrap();
         let lines = sections
             .chunk_by(|a, b| a == b)
-            .map(|same| house.standing(same[0], same.len() as u16));
+            .map(|same| event.standing(same[0], same.len() as u16));
         let lines = Vec::from_iter(lines);
-        let order = house.buy(&lines).unwrap();
-        let paid = house.sale.price_of_order(order).unwrap().price.total;
+        let order = event.buy(&lines).unwrap();
+        let paid = event.sale.price_of_order(order).unwrap().price.total;
         assert_eq!(
             [preview.total, paid],
             [total; 2],
@@ -209,7 +203,7 @@ fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
 
 #[test]
 fn quote_without_a_section_uses_the_slots_on_sale() {
-    let (house, _) = exhibition("slot.weekdays = 6");
+    let (event, _) = exhibition("slot.weekdays = 6");
     let quote = |now| {
         let enquiry = Enquiry {
             now_ms: at(now),
@@ -222,7 +216,7 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
                 section: None,
             }],
         };
-        house
+        event
             .sale
             .quote(&enquiry, |_| {})
             .map(|priced| priced.price.total)
@@ -242,11 +236,8 @@ fn equal_baskets_of_one_batch_use_up_their_discounts() {
         ("kind = 'percent', off = 20, uses = 4", 16_000),
         ("kind = 'percent', off = 20, budget = 160", 16_000),
     ] {
-        let mut shop = Shop::at_level(
-            NEWEST,
-            &format!("{HEAD}rule = {{ id = 'early', {rule} }}"),
-            "",
-        );
+        let prices = format!("{BASE}rule = {{ id = 'early', {rule} }}");
+        let mut shop = Shop::at_level(NEWEST, &prices, "");
         let totals = [(); 6].map(|()| {
             let order = shop.buy(2, "");
             shop.sale.price_of_order(order).unwrap().price.total
@@ -261,7 +252,7 @@ fn equal_baskets_of_one_batch_use_up_their_discounts() {
 
 #[test]
 fn fee_off_the_step_is_returned_with_its_ticket() {
-    let prices = format!("{HEAD}step = 1\nfee = {{ name = 'a', amount = 1.50 }}");
+    let prices = format!("{BASE}step = 1\nfee = {{ name = 'a', amount = 1.50 }}");
     let keeps_fees = "returns.refund_tiers = { before = 0 }";
     for (level, policy, expected) in [
         (3, "", [10_200, 10_100]),
@@ -270,9 +261,9 @@ fn fee_off_the_step_is_returned_with_its_ticket() {
     ] {
         let mut shop = Shop::at_level(level, &prices, policy);
         let order = shop.buy(2, "");
-        shop.has_posted("Provider 20300, Organiser -20000, FeeIncome -300");
+        shop.assert_posted("Provider 20300, Organiser -20000, FeeIncome -300");
         assert_eq!(
-            [0, 1].map(|place| shop.give_back(order, &[place]).unwrap()),
+            [0, 1].map(|place| shop.refund(order, &[place]).unwrap()),
             expected
         );
     }
@@ -290,9 +281,9 @@ returns = { refund_tiers = { before = 0, fee = 1 }, booking_fees_too = true, exc
             9_750,
         ),
     ] {
-        let mut shop = Shop::at_level(NEWEST, &format!("{HEAD}step = 1\n{terms}"), policy);
+        let mut shop = Shop::at_level(NEWEST, &format!("{BASE}step = 1\n{terms}"), policy);
         let [returned, old] = [(); 2].map(|()| shop.buy(1, ""));
-        assert_eq!(shop.give_back(returned, &[0]), Ok(paid - 100), "{terms}");
+        assert_eq!(shop.refund(returned, &[0]), Ok(paid - 100), "{terms}");
 
         let resale = shop
             .sale

@@ -1,4 +1,4 @@
-//! How promo codes are counted, and how many versions a large price list can have.
+//! Tests how uses of promo codes are counted, and how many versions a large price list can have.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use domain::promo_codes::{CodeState, Target, TargetKind};
 use domain::rejection::Rejection;
 use domain::{Feature, PriceList, TicketNumber};
 
-use super::shop::{DAY_MS, NEWEST, PRICES, Shop, moment};
+use super::shop::{DAY_MS, NEWEST, PRICES, Shop, parse_time};
 
 const LIST: &str = r#"currency = "EUR"
 type = [{ id = "adult" }, { id = "guest", codes = "G", uses_per_code = 1 }]
@@ -35,16 +35,16 @@ fn uses(shop: &Shop, rule: &str, code: &str) -> u32 {
         .code_uses(&Target::new(TargetKind::Rule, rule), code)
 }
 
-fn set(shop: &mut Shop, text: &str, source: String) -> Result<(), Rejection> {
-    let mut list = prices::PriceList::read(text, moment).unwrap().list;
+fn set_prices(shop: &mut Shop, text: &str, source: String) -> Result<(), Rejection> {
+    let mut list = prices::PriceList::read(text, parse_time).unwrap().list;
     list.terms
         .set_corrected(shop.sale.has(Feature::CorrectedPrices));
-    shop.ask(Command::SetPrices(Arc::new(PriceList { list, source })))
+    shop.apply(Command::SetPrices(Arc::new(PriceList { list, source })))
 }
 
 /// Holds one ticket. Returns its price in euros, and why codes had no effect.
 fn hold(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeState>), Rejection> {
-    let wishes = PurchaseOptions {
+    let options = PurchaseOptions {
         tickets: vec![TicketChoice {
             kind: Word::new(kind).unwrap(),
             count: 1,
@@ -52,8 +52,8 @@ fn hold(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeState>
         codes: codes.split(' ').filter_map(Word::new).collect(),
         ..PurchaseOptions::default()
     };
-    let hold = HoldId(shop.fresh());
-    shop.ask(Command::PlaceHold(PlaceHold {
+    let hold = HoldId(shop.next_id());
+    shop.apply(Command::PlaceHold(PlaceHold {
         hold,
         buyer: BuyerId(hold.0),
         ttl_ms: 0,
@@ -64,7 +64,7 @@ fn hold(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeState>
         seats: &[],
         sections: &[],
         token: None,
-        wishes: Some(&wishes),
+        wishes: Some(&options),
     }))?;
     let price = shop.sale.price_of_hold(hold).unwrap().price;
     Ok((
@@ -87,7 +87,7 @@ fn hold_reserves_its_code_until_it_ends() {
     let first = shop.hold(0, 1, "a");
     assert_eq!(hold(shop, "", "A"), Ok((100, vec![CodeState::UsedUp])));
     assert_eq!(hold(shop, "", "A B"), Ok((50, vec![CodeState::UsedUp])));
-    shop.ask(Command::ReleaseHold { hold: first }).unwrap();
+    shop.run(Command::ReleaseHold { hold: first });
     assert_eq!(hold(shop, "", "A A"), Ok((50, vec![])));
     shop.now_ms += DAY_MS;
     assert_eq!(hold(shop, "", "A B"), Ok((50, vec![CodeState::Redundant])));
@@ -111,34 +111,29 @@ fn ticket_type_needs_a_code_with_a_use_left() {
 #[test]
 fn code_without_effect_is_not_used() {
     let shop = &mut shop();
-    assert_eq!(
-        hold(shop, "", "T"),
-        Ok((
-            100,
-            vec![CodeState::Skipped {
-                why: Skip::MinCount
-            }]
-        ))
-    );
+    let skipped = CodeState::Skipped {
+        why: Skip::MinCount,
+    };
+    assert_eq!(hold(shop, "", "T"), Ok((100, vec![skipped])));
     let (hold, seats) = (shop.hold(0, 3, "T"), SeatRuns::from_slice(&[one_place(0)]));
-    assert!(shop.ask(Command::ReleaseSeats { hold, seats }).is_err());
+    assert!(shop.apply(Command::ReleaseSeats { hold, seats }).is_err());
     assert_eq!(uses(shop, "trio", "T"), 1);
 
     // The group discount wins, and a return must not fall back on a code that another buyer has taken since.
     let group = shop.buy(5, "A");
     assert_eq!(uses(shop, "half", "A"), 0);
     shop.buy(1, "A");
-    shop.give_back(group, &[0]).unwrap();
+    shop.refund(group, &[0]).unwrap();
     assert_eq!(uses(shop, "half", "A"), 1);
 }
 
 #[test]
 fn only_the_last_return_releases_a_code() {
-    for (rule, code, at_the_end) in [("half", "A", 0), ("trio", "T", 0), ("final", "F", 1)] {
+    for (rule, code, final_uses) in [("half", "A", 0), ("trio", "T", 0), ("final", "F", 1)] {
         let shop = &mut shop();
         let order = shop.buy(3, code);
-        for (place, expected) in [(0, 1), (1, 1), (2, at_the_end)] {
-            shop.give_back(order, &[place]).unwrap();
+        for (place, expected) in [(0, 1), (1, 1), (2, final_uses)] {
+            shop.refund(order, &[place]).unwrap();
             assert_eq!(uses(shop, rule, code), expected, "{rule} {place}");
         }
     }
@@ -146,7 +141,7 @@ fn only_the_last_return_releases_a_code() {
 
 #[test]
 fn exchanged_tickets_share_one_use() {
-    for (rule, code, at_the_end) in [("half", "A", 0), ("final", "F", 1)] {
+    for (rule, code, final_uses) in [("half", "A", 0), ("final", "F", 1)] {
         let shop = &mut shop();
         let old = shop.buy(3, code);
         let by_seat = Deal::Move {
@@ -164,9 +159,9 @@ fn exchanged_tickets_share_one_use() {
             shop.deal(by_hold, 2).unwrap(),
         ] {
             assert_eq!(uses(shop, rule, code), 1);
-            shop.give_back(order, &[]).unwrap();
+            shop.refund(order, &[]).unwrap();
         }
-        assert_eq!(uses(shop, rule, code), at_the_end);
+        assert_eq!(uses(shop, rule, code), final_uses);
     }
 }
 
@@ -174,12 +169,11 @@ fn exchanged_tickets_share_one_use() {
 fn resale_keeps_the_code_used() {
     let shop = &mut shop();
     let (order, price) = (shop.buy(1, "A"), 5_000);
-    shop.serve(Service::OfferTicket {
+    shop.run(Service::OfferTicket {
         order,
         place: 0,
         price: Some(price),
-    })
-    .unwrap();
+    });
     let ticket = TicketNumber { order: 0, place: 0 };
     let resold = shop.deal(Deal::Resale { ticket, price }, 0).unwrap();
     shop.pay(resold);
@@ -190,7 +184,7 @@ fn resale_keeps_the_code_used() {
 #[test]
 fn late_payment_needs_its_code_to_be_available() {
     let shop = &mut shop();
-    let late = [shop.begin(1, "A"), shop.begin(1, "B")];
+    let late = [shop.check_out(1, "A"), shop.check_out(1, "B")];
     shop.now_ms += DAY_MS;
     shop.buy(1, "A");
     for (order, code) in late.into_iter().zip(["A", "B"]) {
@@ -208,14 +202,13 @@ fn added_codes_and_their_uses_outlive_versions_and_removal() {
         target: target.clone(),
         codes: [("w1".into(), "W-1".into())].into(),
     };
-    shop.serve(add.clone()).unwrap();
-    set(shop, &LIST.replace("A = 100", "A = 200"), String::new()).unwrap();
+    shop.run(add.clone());
+    set_prices(shop, &LIST.replace("A = 100", "A = 200"), String::new()).unwrap();
     assert_eq!(hold(shop, "", "w1"), Ok((160, vec![])));
-    shop.serve(Service::RemoveCodes { target, keys: None })
-        .unwrap();
+    shop.run(Service::RemoveCodes { target, keys: None });
     assert_eq!(hold(shop, "", "w1"), Err(Rejection::UnknownCode { at: 0 }));
-    set(shop, LIST, String::new()).unwrap();
-    shop.serve(add).unwrap();
+    set_prices(shop, LIST, String::new()).unwrap();
+    shop.run(add);
     assert_eq!(hold(shop, "", "w1"), Ok((100, vec![CodeState::UsedUp])));
 }
 
@@ -228,30 +221,21 @@ fn large_list_can_change_any_number_of_times_from_level_3() {
         if change == 2 {
             assert_eq!(uses(shop, "coupon", "TEN"), 0);
             assert_eq!(
-                set(shop, PRICES, source.clone()),
+                set_prices(shop, PRICES, source.clone()),
                 Err(Rejection::TooManyPriceLists)
             );
             shop.sale.raise_level(NEWEST);
         }
-        set(shop, PRICES, source).unwrap();
+        set_prices(shop, PRICES, source).unwrap();
         orders.push(shop.buy(2, "TEN"));
     }
     assert_eq!(uses(shop, "coupon", "TEN"), 10);
-    assert!(
-        shop.sale
-            .price_of_order(orders[0])
-            .unwrap()
-            .by
-            .is_abridged()
-    );
+    let oldest = shop.sale.price_of_order(orders[0]).unwrap();
+    assert!(oldest.by.is_abridged());
     let refunds: Vec<_> = orders
         .iter()
-        .map(|order| shop.give_back(*order, &[0]).unwrap())
+        .map(|order| shop.refund(*order, &[0]).unwrap())
         .collect();
-    assert!(
-        refunds
-            .iter()
-            .all(|refund| *refund > 0 && *refund == refunds[11]),
-        "{refunds:?}"
-    );
+    assert!(refunds[11] > 0);
+    assert_eq!(refunds, [refunds[11]; 12]);
 }

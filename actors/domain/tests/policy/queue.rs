@@ -1,4 +1,5 @@
-//! Joining again, high demand and the waiting list.
+//! Tests rejoining a waiting room, the waiting list, and high-demand mode, in which visitors queue with the names and
+//! identity documents of their party.
 
 use std::sync::Arc;
 
@@ -12,9 +13,9 @@ use domain::waiting_room::shuffle::{self, Seed};
 use domain::waiting_room::{LaneRules, Plan, Status, Turn, merkle};
 use domain::{Feature, Sale};
 
-use crate::policy::contacts::{email, to_guests};
+use crate::policy::contacts::{email, guest_messages};
 use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, Shop};
-use crate::policy::vault::{named, sealed};
+use crate::policy::vault::{envelope, named};
 
 const ADA: VisitorId = VisitorId(1);
 
@@ -32,7 +33,7 @@ fn announced(level: u32) -> Shop {
     shop.sale.raise_level(level);
     if shop.sale.has(Feature::CorrectedPrices) {
         shop.set_policy("post = 'mail'\nhandover = 'free'");
-        shop.ask(Command::SetPrices(prices)).unwrap();
+        shop.run(Command::SetPrices(prices));
     }
     shop
 }
@@ -53,7 +54,7 @@ fn with_lobby(level: u32) -> Shop {
             weight: 1,
         }],
     };
-    shop.ask(Command::OpenRoom(Box::new(plan))).unwrap();
+    shop.run(Command::OpenRoom(Box::new(plan)));
     shop
 }
 
@@ -63,11 +64,11 @@ fn status(shop: &Shop) -> Status {
 
 fn admit(shop: &mut Shop) {
     shop.now_ms += 1;
-    shop.ask(Command::ReleaseVisitors { up_to: 9 }).unwrap();
+    shop.run(Command::ReleaseVisitors { up_to: 9 });
 }
 
-fn switch(shop: &mut Shop, is_on: bool) -> Result<(), Rejection> {
-    shop.serve(Service::SetRoomOptions {
+fn set_high_demand(shop: &mut Shop, is_on: bool) -> Result<(), Rejection> {
+    shop.apply(Service::SetRoomOptions {
         high_demand: Some(is_on),
         message: None,
         alias_secret: [2; 32],
@@ -76,11 +77,11 @@ fn switch(shop: &mut Shop, is_on: bool) -> Result<(), Rejection> {
 
 fn join(shop: &mut Shop, visitor: u128, names: &[&str]) -> Result<(), Rejection> {
     let holders = names.iter().map(|name| {
-        sealed(name, |tags, tag| {
+        envelope(name, |tags, tag| {
             (tags.name, tags.document) = (tag, tag ^ 1)
         })
     });
-    shop.serve(Service::JoinWithNames {
+    shop.apply(Service::JoinWithNames {
         visitor: VisitorId(visitor),
         class: 0,
         holders: holders.collect(),
@@ -88,7 +89,7 @@ fn join(shop: &mut Shop, visitor: u128, names: &[&str]) -> Result<(), Rejection>
 }
 
 #[test]
-fn missed_turn_joins_again_after_leaving_from_level_3() {
+fn expired_visitor_can_leave_and_rejoin_from_level_3() {
     for (level, number) in [(2, 0), (3, 1)] {
         let mut shop = with_lobby(level);
         let join = Command::JoinRoom {
@@ -96,15 +97,15 @@ fn missed_turn_joins_again_after_leaving_from_level_3() {
             class: 0,
             party: 1,
         };
-        shop.ask(join.clone()).unwrap();
+        shop.run(join.clone());
         admit(&mut shop);
         shop.now_ms += 60_000;
-        shop.ask(join.clone()).unwrap();
+        shop.run(join.clone());
         assert_eq!(status(&shop).turn, Turn::Expired, "a retry has no effect");
 
         for command in [Command::LeaveRoom { visitor: ADA }, join] {
-            shop.ask(command.clone()).unwrap();
-            shop.ask(command).unwrap();
+            shop.run(command.clone());
+            shop.run(command);
         }
         admit(&mut shop);
         let (status, room) = (status(&shop), shop.sale.room().unwrap());
@@ -123,12 +124,12 @@ fn repeated_rejoin_takes_one_new_place() {
     let shop = &mut with_lobby(NEWEST);
     for number in 0..2 {
         for _ in 0..3 {
-            shop.serve(Service::EndTurn { visitor: ADA }).unwrap();
+            shop.run(Service::EndTurn { visitor: ADA });
             join(shop, 1, &["Ada"]).unwrap();
             assert_eq!(status(shop).number, number);
         }
         admit(shop);
-        shop.serve(Service::EndTurn { visitor: ADA }).unwrap();
+        shop.run(Service::EndTurn { visitor: ADA });
         assert!(matches!(status(shop).turn, Turn::Admitted { .. }));
         shop.now_ms += 60_000;
     }
@@ -137,9 +138,9 @@ fn repeated_rejoin_takes_one_new_place() {
 #[test]
 fn evidence_of_high_demand_lists_aliases_that_each_visitor_can_check() {
     let shop = &mut with_lobby(NEWEST);
-    switch(shop, true).unwrap();
+    set_high_demand(shop, true).unwrap();
     join(shop, 1, &["Ada"]).unwrap();
-    switch(shop, false).unwrap();
+    set_high_demand(shop, false).unwrap();
     join(shop, 2, &["Bob"]).unwrap();
     admit(shop);
     join(shop, 3, &["Eve"]).unwrap();
@@ -159,9 +160,9 @@ fn evidence_of_high_demand_lists_aliases_that_each_visitor_can_check() {
 }
 
 #[test]
-fn high_demand_tightens_the_event_before_anybody_joins() {
+fn high_demand_tightens_the_rules_and_needs_an_empty_room() {
     let mut shop = with_lobby(NEWEST);
-    switch(&mut shop, true).unwrap();
+    set_high_demand(&mut shop, true).unwrap();
     let plan = shop.sale.room().unwrap().plan();
     let lanes: Vec<_> = plan
         .lanes
@@ -173,20 +174,19 @@ fn high_demand_tightens_the_event_before_anybody_joins() {
     assert!(shop.sale.vault().terms().real_names);
 
     join(&mut shop, 1, &["Ada"]).unwrap();
-    switch(&mut shop, true).unwrap();
+    set_high_demand(&mut shop, true).unwrap();
     admit(&mut shop);
     let order = shop.buy(1, "");
-    let holder = Some(sealed("Bob", |tags, tag| {
+    let holder = Some(envelope("Bob", |tags, tag| {
         (tags.name, tags.document) = (tag, tag ^ 1)
     }));
-    shop.serve(Service::DescribeTicket {
+    shop.run(Service::DescribeTicket {
         order,
         place: 0,
         holder,
         medium: None,
         by_staff: false,
-    })
-    .unwrap();
+    });
     assert_eq!(
         join(&mut shop, 2, &["Bob"]),
         Err(Rejection::DocumentInUse { place: 1 })
@@ -196,20 +196,23 @@ fn high_demand_tightens_the_event_before_anybody_joins() {
         place: 0,
         holder: None,
     };
-    assert_eq!(shop.serve(gift), Err(Rejection::HandoverForbidden));
-    switch(&mut shop, false).unwrap();
-    assert_eq!(switch(&mut shop, true), Err(Rejection::VisitorsJoined));
+    assert_eq!(shop.apply(gift), Err(Rejection::HandoverForbidden));
+    set_high_demand(&mut shop, false).unwrap();
+    assert_eq!(
+        set_high_demand(&mut shop, true),
+        Err(Rejection::VisitorsJoined)
+    );
 }
 
 #[test]
-fn document_enters_once_and_names_of_a_place_never_change() {
+fn document_queues_once_and_a_party_cannot_change_its_names() {
     let shop = &mut with_lobby(NEWEST);
-    let nameless = Service::JoinWithNames {
+    let no_document = Service::JoinWithNames {
         visitor: ADA,
         class: 0,
         holders: vec![named("Ada")],
     };
-    assert_eq!(shop.serve(nameless), Err(Rejection::DocumentNeeded));
+    assert_eq!(shop.apply(no_document), Err(Rejection::DocumentNeeded));
     join(shop, 1, &["Ada", "Bob"]).unwrap();
     join(shop, 1, &["Bob", "Ada"]).unwrap();
     for names in [&["Ada"][..], &["Ada", "Eve"], &["Ada", "Bob", "Eve"]] {
@@ -223,8 +226,7 @@ fn document_enters_once_and_names_of_a_place_never_change() {
     }
     assert_eq!((status(shop).party, shop.sale.vault().held()), (2, 2));
 
-    shop.serve(Service::EraseEnvelopes { numbers: vec![0] })
-        .unwrap();
+    shop.run(Service::EraseEnvelopes { numbers: vec![0] });
     assert_eq!(status(shop).turn, Turn::Left);
     join(shop, 2, &["Ada", "Bob"]).unwrap();
     assert_eq!(
@@ -233,11 +235,12 @@ fn document_enters_once_and_names_of_a_place_never_change() {
     );
 }
 
-fn notified(shop: &mut Shop) -> Vec<Arc<Envelope>> {
-    assert!(shop.sale.has_errands() && shop.sale.is_sweep_due(shop.now_ms));
-    shop.serve(Service::SweepOrders).unwrap();
+/// Runs the periodic sweep, and returns the recipients of the pending messages.
+fn notify(shop: &mut Shop) -> Vec<Arc<Envelope>> {
+    assert!(shop.sale.has_background_work() && shop.sale.is_sweep_due(shop.now_ms));
+    shop.run(Service::SweepOrders);
     assert!(!shop.sale.is_sweep_due(shop.now_ms));
-    to_guests(&shop.sale)
+    guest_messages(&shop.sale)
         .into_iter()
         .map(|(_, contact)| contact)
         .collect()
@@ -246,21 +249,20 @@ fn notified(shop: &mut Shop) -> Vec<Arc<Envelope>> {
 #[test]
 fn waiting_list_notifies_the_oldest_parties_that_fit_once() {
     let mut shop = announced(NEWEST);
-    shop.ask(Command::OpenSale).unwrap();
+    shop.run(Command::OpenSale);
     let [hold, ..] = [0, 1, 2].map(|section| shop.hold(section, 2, ""));
     for (name, party) in [("Ada", 3), ("Bob", 1), ("Eve", 1), ("Bob", 2)] {
-        shop.serve(Service::JoinWaitlist {
+        shop.run(Service::JoinWaitlist {
             contact: email(name),
             party,
-        })
-        .unwrap();
+        });
     }
     assert!(!shop.sale.is_sweep_due(shop.now_ms));
 
-    shop.ask(Command::ReleaseHold { hold }).unwrap();
-    assert_eq!(notified(&mut shop), [email("Bob")]);
+    shop.run(Command::ReleaseHold { hold });
+    assert_eq!(notify(&mut shop), [email("Bob")]);
     shop.now_ms += DAY_MS;
-    shop.ask(Command::ExpireHolds).unwrap();
-    assert_eq!(notified(&mut shop), [email("Ada"), email("Eve")]);
+    shop.run(Command::ExpireHolds);
+    assert_eq!(notify(&mut shop), [email("Ada"), email("Eve")]);
     assert!(shop.sale.vault().waitlist().is_empty());
 }

@@ -1,4 +1,5 @@
-//! The way back: ladder, parts of orders, handing on, the event's fate, leases and unusual orders.
+//! Tests what happens to tickets after the sale: returns, transfers, postponement and cancellation, leases to offline
+//! box offices, and the flagging of unusual orders.
 
 use domain::TicketNumber;
 use domain::after_sale::{Anomaly, Deal, OutboxTopic};
@@ -8,54 +9,47 @@ use domain::outcome::SeatRun;
 use domain::rejection::Rejection::*;
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop, charge};
-use crate::policy::vault::{named, sealed};
+use crate::policy::vault::{envelope, named};
 
-const LADDER: &str = r#"returns.ladder = [{ before = "48h", percent = 50, fee = "1,50 €" }, { before = "30 Days" }]"#;
+const TIERS: &str = r#"returns.ladder = [{ before = "48h", percent = 50, fee = "1,50 €" }, { before = "30 Days" }]"#;
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
 
 #[test]
-fn an_order_comes_back_by_the_ladder_that_it_was_bought_under() {
-    let mut shop = Shop::new(LADDER);
+fn order_is_refunded_by_the_tiers_in_force_at_purchase() {
+    let mut shop = Shop::new(TIERS);
     let order = shop.buy(3, "");
     shop.set_policy("returns = { never = \"adult\", ladder = { before = 0 } }");
     let later = shop.buy(1, "");
+    assert_eq!(shop.refund(later, &[]), Err(NotReturnable { until_ms: 0 }));
     assert_eq!(
-        shop.give_back(later, &[]),
-        Err(NotReturnable { until_ms: 0 })
-    );
-    assert_eq!(
-        shop.ask(Command::CancelOrder { order }),
+        shop.apply(Command::CancelOrder { order }),
         Err(RefundTooSmall { refund: 32_100 })
     );
     shop.now_ms = START_MS - 30 * DAY_MS - 1;
-    assert_eq!(shop.give_back(order, &[1]), Ok(10_700));
-    assert_eq!(shop.give_back(order, &[0, 1]), Err(TicketReturned));
-    assert_eq!(shop.give_back(order, &[3]), Err(UnknownTicket));
+    assert_eq!(shop.refund(order, &[1]), Ok(10_700));
+    assert_eq!(shop.refund(order, &[0, 1]), Err(TicketReturned));
+    assert_eq!(shop.refund(order, &[3]), Err(UnknownTicket));
     shop.now_ms += 1;
-    assert_eq!(shop.give_back(order, &[2]), Ok(5_350 - 150));
+    assert_eq!(shop.refund(order, &[2]), Ok(5_350 - 150));
     shop.now_ms = START_MS - 2 * DAY_MS;
-    assert_eq!(
-        shop.give_back(order, &[0]),
-        Err(NotReturnable {
-            until_ms: shop.now_ms
-        })
-    );
-    shop.ask(Command::ReopenSale).unwrap();
-    assert_eq!(shop.owed(order), 33_000, "a trial keeps nothing");
+    let until_ms = shop.now_ms;
+    assert_eq!(shop.refund(order, &[0]), Err(NotReturnable { until_ms }));
+    shop.run(Command::ReopenSale);
+    assert_eq!(shop.owed(order), 33_000, "a reset refunds everything");
 }
 
 #[test]
-fn those_who_stay_lose_the_groups_discount_and_nobody_else_gets_it() {
+fn partial_return_forfeits_a_bundle_without_freeing_its_use() {
     let mut shop = Shop::new("");
     let order = shop.buy(4, "");
-    assert_eq!(shop.give_back(order, &[3]), Ok(41_200 - 33_000));
+    assert_eq!(shop.refund(order, &[3]), Ok(41_200 - 33_000));
     let next = shop.buy(4, "");
     assert_eq!(shop.sale.payment(next).unwrap().money.amount, 44_000);
 }
 
 #[test]
-fn a_ticket_changes_hands_as_far_as_the_policy_allows() {
-    for (policy, gift, dearer) in [
+fn transfers_follow_the_policy() {
+    for (policy, gift, markup) in [
         ("none", Err(HandoverForbidden), Err(HandoverForbidden)),
         ("gift", Ok(()), Err(HandoverForbidden)),
         ("Face_Value", Ok(()), Err(AmountNotAllowed { most: 10_700 })),
@@ -64,7 +58,7 @@ fn a_ticket_changes_hands_as_far_as_the_policy_allows() {
         let mut shop = Shop::new(&format!("handover = {policy:?}"));
         let order = shop.buy(2, "");
         assert_eq!(
-            shop.serve(Service::GiveTicket {
+            shop.apply(Service::GiveTicket {
                 order,
                 place: 0,
                 holder: None
@@ -73,42 +67,40 @@ fn a_ticket_changes_hands_as_far_as_the_policy_allows() {
         );
         assert_eq!(shop.sale.good_ticket(FIRST, 0).is_ok(), gift.is_err());
         assert_eq!(
-            shop.serve(Service::OfferTicket {
+            shop.apply(Service::OfferTicket {
                 order,
                 place: 1,
                 price: Some(10_701)
             }),
-            dearer
+            markup
         );
     }
 }
 
 #[test]
-fn a_gift_does_not_go_back_with_the_rest_of_its_order() {
+fn gift_is_not_returned_with_the_rest_of_its_order() {
     let mut shop = Shop::new("handover = \"free\"");
     let order = shop.buy(2, "");
-    shop.serve(Service::GiveTicket {
+    shop.run(Service::GiveTicket {
         order,
         place: 0,
         holder: Some(named("Friend")),
-    })
-    .unwrap();
-    assert_eq!(shop.give_back(order, &[]), Err(TicketGivenAway));
-    assert_eq!(shop.give_back(order, &[1]), Ok(11_000));
-    // The shop names the ticket when its new holder asks.
-    assert_eq!(shop.give_back(order, &[0]), Ok(11_000));
+    });
+    assert_eq!(shop.refund(order, &[]), Err(TicketGivenAway));
+    assert_eq!(shop.refund(order, &[1]), Ok(11_000));
+    // The partner can still return that ticket explicitly, at its new holder's request.
+    assert_eq!(shop.refund(order, &[0]), Ok(11_000));
 }
 
 #[test]
-fn a_seller_is_paid_when_the_ticket_is_sold_and_a_second_buyers_money_goes_back() {
+fn resale_pays_the_seller_and_refunds_a_second_buyer() {
     let mut shop = Shop::new("handover = \"free\"");
     let order = shop.buy(2, "");
-    shop.serve(Service::OfferTicket {
+    shop.run(Service::OfferTicket {
         order,
         place: 0,
         price: Some(15_000),
-    })
-    .unwrap();
+    });
     let deal = Deal::Resale {
         ticket: FIRST,
         price: 15_000,
@@ -121,7 +113,7 @@ fn a_seller_is_paid_when_the_ticket_is_sold_and_a_second_buyers_money_goes_back(
     shop.now_ms += Deal::PAYING_MS;
     let quick = shop.deal(deal, 0).unwrap();
     shop.pay(quick);
-    shop.has_posted("Provider 15000, RefundsDue -10700, ResaleProfit -4300");
+    shop.assert_posted("Provider 15000, RefundsDue -10700, ResaleProfit -4300");
     shop.pay(slow);
     assert_eq!(
         (shop.owed(order), shop.owed(slow), shop.sale.counts().sold),
@@ -130,7 +122,7 @@ fn a_seller_is_paid_when_the_ticket_is_sold_and_a_second_buyers_money_goes_back(
 }
 
 #[test]
-fn an_exchange_keeps_the_holder_and_passes_no_limit() {
+fn exchange_keeps_the_holder_and_cannot_bypass_the_buyer_limit() {
     let mut shop = Shop::new("handover = \"none\"");
     let old = shop.buy(1, "");
     let name = |order, holder: &str| Service::DescribeTicket {
@@ -140,13 +132,12 @@ fn an_exchange_keeps_the_holder_and_passes_no_limit() {
         medium: None,
         by_staff: false,
     };
-    shop.serve(name(old, "Buyer")).unwrap();
-    shop.ask(Command::SetRules(Box::new(domain::rules::SaleRules {
+    shop.run(name(old, "Buyer"));
+    shop.run(Command::SetRules(Box::new(domain::rules::SaleRules {
         buyer_limit: 1,
         ..shop.sale.rules().clone()
-    })))
-    .unwrap();
-    let to = |count| Deal::Move {
+    })));
+    let move_to = |count| Deal::Move {
         old,
         places: vec![],
         seats: vec![SeatRun {
@@ -156,53 +147,52 @@ fn an_exchange_keeps_the_holder_and_passes_no_limit() {
         }],
     };
     assert_eq!(
-        shop.deal(to(2), 0),
+        shop.deal(move_to(2), 0),
         Err(ExchangeUneven { given: 1, taken: 2 })
     );
-    let new = shop.deal(to(1), 0).unwrap();
-    assert_eq!(shop.serve(name(new, "Stranger")), Err(AlreadyNamed));
+    let new = shop.deal(move_to(1), 0).unwrap();
+    assert_eq!(shop.apply(name(new, "Stranger")), Err(AlreadyNamed));
 }
 
 #[test]
-fn a_postponed_event_asks_first() {
+fn postponement_offers_earlier_buyers_a_refund_until_the_deadline() {
     let mut shop = Shop::new("post = \"mail\"\nreturns = {}");
     let order = shop.buy(2, "");
     let answer_until_ms = shop.now_ms + DAY_MS;
-    shop.serve(Service::PostponeEvent {
+    shop.run(Service::PostponeEvent {
         starts_at_ms: START_MS + DAY_MS,
         answer_until_ms,
-    })
-    .unwrap();
-    let knowing = shop.buy(1, "");
-    shop.serve(Service::SweepOrders).unwrap();
-    let moved = (0..)
-        .map_while(|at| shop.sale.news(at))
-        .filter(|news| news.what == OutboxTopic::EventMoved);
-    assert_eq!((moved.count(), shop.owed(order)), (1, 0));
-    assert_eq!(shop.give_back(order, &[0]), Ok(11_000));
-    assert!(shop.give_back(knowing, &[]).is_err());
+    });
+    let later = shop.buy(1, "");
+    shop.run(Service::SweepOrders);
+    let notices = (0..)
+        .map_while(|at| shop.sale.outbox_entry(at))
+        .filter(|entry| entry.what == OutboxTopic::EventMoved);
+    assert_eq!((notices.count(), shop.owed(order)), (1, 0));
+    assert_eq!(shop.refund(order, &[0]), Ok(11_000));
+    assert!(shop.refund(later, &[]).is_err());
     shop.now_ms = answer_until_ms;
-    assert!(shop.give_back(order, &[1]).is_err());
+    assert!(shop.refund(order, &[1]).is_err());
 }
 
 #[test]
-fn a_cancelled_event_is_refunded_in_pieces_also_to_who_pays_afterwards() {
+fn cancellation_refunds_in_batches_including_late_payments() {
     let mut shop = Shop::new("returns = {}");
     let mut orders: Vec<OrderId> = (0..260).map(|_| shop.buy(1, "")).collect();
-    let late = shop.begin(1, "");
-    shop.serve(Service::CancelEvent).unwrap();
+    let late = shop.check_out(1, "");
+    shop.run(Service::CancelEvent);
     for left in [10, 0] {
-        shop.serve(Service::SweepOrders).unwrap();
+        shop.run(Service::SweepOrders);
         assert_eq!(shop.sale.unswept(), left);
     }
     orders.push(shop.pay(late));
-    assert!(shop.sale.has_errands());
-    shop.serve(Service::SweepOrders).unwrap();
+    assert!(shop.sale.has_background_work());
+    shop.run(Service::SweepOrders);
     assert!(orders.iter().all(|order| shop.owed(*order) == 11_000));
 }
 
 #[test]
-fn leased_seats_come_back_only_with_a_report_or_at_a_named_risk() {
+fn lease_ends_only_with_a_report_or_an_accepted_risk() {
     let mut shop = Shop::new("sellers = { partner = 1, kind = \"reseller\" }");
     let (order, until_ms) = (OrderId(99), shop.now_ms + DAY_MS);
     let lease = Service::LeaseSeats {
@@ -214,38 +204,36 @@ fn leased_seats_come_back_only_with_a_report_or_at_a_named_risk() {
         }],
         until_ms,
     };
-    assert_eq!(shop.serve(lease.clone()), Err(NoPointOfSale));
+    assert_eq!(shop.apply(lease.clone()), Err(NoPointOfSale));
     shop.set_policy("sellers = { partner = 1, kind = \"point of sale\" }");
-    shop.serve(lease).unwrap();
-    shop.serve(Service::ReportLease {
+    shop.run(lease);
+    shop.run(Service::ReportLease {
         order,
         sold: vec![0],
         is_last: false,
-    })
-    .unwrap();
+    });
     let end = |unreported| Service::EndLease { order, unreported };
-    assert_eq!(shop.serve(end(4)), Err(LeaseRunning { until_ms }));
+    assert_eq!(shop.apply(end(4)), Err(LeaseRunning { until_ms }));
     shop.now_ms += 30 * DAY_MS;
     assert_eq!(
-        shop.ask(Command::CancelOrder { order }),
+        shop.apply(Command::CancelOrder { order }),
         Err(LeaseRunning { until_ms })
     );
-    assert_eq!(shop.serve(end(0)), Err(RiskNotAccepted { unreported: 4 }));
+    assert_eq!(shop.apply(end(0)), Err(RiskNotAccepted { unreported: 4 }));
     assert_eq!(
         (
             shop.sale.counts().sold,
-            shop.sale.office_counts(shop.now_ms).overdue_leases
+            shop.sale.after_sale_counts(shop.now_ms).overdue_leases
         ),
         (5, 1)
     );
-    shop.serve(end(4)).unwrap();
-    shop.has_posted("Partner -42800, Organiser 40000, Tax 2800");
-    shop.serve(Service::ReportLease {
+    shop.run(end(4));
+    shop.assert_posted("Partner -42800, Organiser 40000, Tax 2800");
+    shop.run(Service::ReportLease {
         order,
         sold: vec![0, 1],
         is_last: true,
-    })
-    .unwrap();
+    });
     assert_eq!(
         (
             shop.sale.counts().sold,
@@ -261,154 +249,134 @@ fn unusual_orders_are_listed_with_their_reason() {
         "unusual = { paying_longer_than = \"5 min\", unfinished_payments = 2, orders_per_address = 1 }",
     );
     for address in ["Main Street 1", "MAIN STREET, 1"] {
-        let (order, contact) = (
-            shop.buy(1, ""),
-            Some(sealed(address, |tags, tag| tags.paper_to = tag)),
-        );
-        shop.serve(Service::DescribeOrder {
+        let order = shop.buy(1, "");
+        let contact = Some(envelope(address, |tags, tag| tags.paper_to = tag));
+        shop.run(Service::DescribeOrder {
             order,
             contact,
             referral: String::new(),
-        })
-        .unwrap();
+        });
     }
-    let [.., last] = [(); 3].map(|()| shop.begin(1, ""));
+    let [.., last] = [(); 3].map(|()| shop.check_out(1, ""));
     shop.now_ms += 300_001;
     shop.pay(last);
-    let listed: Vec<Anomaly> = (0..)
+    let anomalies: Vec<Anomaly> = (0..)
         .map_while(|at| Some(shop.sale.unusual(at)?.why))
         .collect();
     assert_eq!(
-        listed,
+        anomalies,
         [
             Anomaly::SharedAddress { orders: 2 },
             Anomaly::ManyTries { tries: 3 },
             Anomaly::PaidSlowly { after_ms: 300_001 }
         ]
     );
-    shop.serve(Service::ReviewUnusual { up_to: 2 }).unwrap();
-    assert_eq!(shop.sale.office_counts(0).unusual, 1);
+    shop.run(Service::ReviewUnusual { up_to: 2 });
+    assert_eq!(shop.sale.after_sale_counts(0).unusual, 1);
 }
 
 #[test]
-fn a_lost_dispute_over_a_part_leaves_the_rest_to_the_buyer() {
+fn lost_partial_dispute_refunds_only_the_remainder() {
     for is_returned_first in [false, true] {
         let mut shop = Shop::new("");
         let order = shop.buy(1, "");
         if is_returned_first {
-            shop.give_back(order, &[]).unwrap();
+            shop.refund(order, &[]).unwrap();
         }
         let dispute = domain::Dispute {
             stage: domain::DisputeStage::Lost,
             amount: 3_000,
             fee: 0,
         };
-        shop.serve(Service::RecordDispute {
+        shop.run(Service::RecordDispute {
             order,
             charge: *charge(),
             dispute,
-        })
-        .unwrap();
+        });
         assert_eq!(shop.owed(order), 8_000);
     }
 }
 
 #[test]
-fn a_new_code_does_not_make_a_ticket_unused() {
+fn reissuing_a_scanned_ticket_keeps_it_used() {
     for (scanned_after_ms, is_used) in [(0, true), (2, false)] {
         let mut shop = Shop::new("");
         let (order, at_ms) = (shop.buy(1, ""), shop.now_ms + scanned_after_ms);
         shop.now_ms += 1;
-        shop.ask(Command::ReissueTicket { order, place: 0 })
-            .unwrap();
+        shop.run(Command::ReissueTicket { order, place: 0 });
         shop.now_ms += DAY_MS;
         let scan = domain::check_in::Scan {
             at_ms,
             is_offline: true,
             ..Default::default()
         };
-        shop.serve(Service::RecordScan {
+        shop.run(Service::RecordScan {
             ticket: FIRST,
             generation: 0,
             scan,
-        })
-        .unwrap();
-        assert_eq!(shop.give_back(order, &[]) == Err(TicketUsed), is_used);
+        });
+        assert_eq!(shop.refund(order, &[]) == Err(TicketUsed), is_used);
     }
 }
 
 #[test]
-fn stray_money_does_not_stand_in_for_what_a_partner_collected() {
+fn unmatched_payment_does_not_fund_a_partners_refund() {
     let (mut shop, order) = (Shop::new(""), OrderId(99));
     let hold = shop.hold(0, 1, "");
-    shop.ask(Command::ConfirmHold {
+    shop.run(Command::ConfirmHold {
         hold,
         order,
         payment: charge().reference,
-    })
-    .unwrap();
-    shop.ask(Command::RecordCharge {
+    });
+    shop.run(Command::RecordCharge {
         order,
         charge: charge(),
         money: domain::Money::new("EUR", 1),
         is_open: false,
-    })
-    .unwrap();
-    shop.give_back(order, &[]).unwrap();
-    shop.has_posted("Partner -11000, Organiser 10000, Tax 748, FeeIncome 252");
+    });
+    shop.refund(order, &[]).unwrap();
+    shop.assert_posted("Partner -11000, Organiser 10000, Tax 748, FeeIncome 252");
 }
 
 #[test]
 fn after_a_lost_discount_a_ticket_is_worth_its_share_of_what_was_paid() {
     let mut shop = Shop::new("handover = \"face value\"");
     let order = shop.buy(3, "TRIO");
-    assert_eq!(
-        shop.give_back(order, &[2]),
-        Ok(0),
-        "two cost 220.00, and 110.00 was paid"
-    );
+    // The two remaining tickets would cost 220.00, and only 110.00 was paid.
+    assert_eq!(shop.refund(order, &[2]), Ok(0));
     let offer = |price| Service::OfferTicket {
         order,
         place: 0,
         price: Some(price),
     };
     assert_eq!(
-        shop.serve(offer(10_700)),
+        shop.apply(offer(10_700)),
         Err(AmountNotAllowed { most: 5_200 })
     );
-    shop.serve(offer(5_200)).unwrap();
-    let bought = shop
-        .deal(
-            Deal::Resale {
-                ticket: FIRST,
-                price: 5_200,
-            },
-            0,
-        )
-        .unwrap();
+    shop.run(offer(5_200));
+    let (ticket, price) = (FIRST, 5_200);
+    let bought = shop.deal(Deal::Resale { ticket, price }, 0).unwrap();
     shop.pay(bought);
     assert_eq!(shop.owed(order), 5_200);
 }
 
 #[test]
-fn an_exchange_seats_each_holder_as_asked_and_keeps_the_right_of_a_postponement() {
+fn exchange_seats_holders_in_order_and_keeps_the_postponement_refund() {
     let mut shop = Shop::new("returns.exchange.before = 0");
-    let old = shop.begin(2, "");
+    let old = shop.check_out(2, "");
     shop.now_ms += 1;
-    shop.serve(Service::PostponeEvent {
+    shop.run(Service::PostponeEvent {
         starts_at_ms: START_MS,
         answer_until_ms: START_MS,
-    })
-    .unwrap();
+    });
     shop.pay(old);
-    shop.serve(Service::DescribeTicket {
+    shop.run(Service::DescribeTicket {
         order: old,
         place: 0,
         holder: Some(named("First")),
         medium: None,
         by_staff: false,
-    })
-    .unwrap();
+    });
     let seats = [2, 1]
         .map(|section| SeatRun {
             section,
@@ -416,38 +384,22 @@ fn an_exchange_seats_each_holder_as_asked_and_keeps_the_right_of_a_postponement(
             first: 0,
         })
         .into();
-    let new = shop
-        .deal(
-            Deal::Move {
-                old,
-                places: vec![0, 1],
-                seats,
-            },
-            0,
-        )
-        .unwrap();
-    let named = shop
-        .sale
-        .tickets(new)
-        .unwrap()
-        .into_iter()
-        .find(|ticket| shop.sale.stub(ticket.number).is_some());
-    assert_eq!(named.unwrap().place.section, 2);
-    shop.give_back(new, &[]).unwrap();
+    let places = vec![0, 1];
+    let new = shop.deal(Deal::Move { old, places, seats }, 0).unwrap();
+    let mut tickets = shop.sale.tickets(new).unwrap().into_iter();
+    let with_holder = tickets.find(|ticket| shop.sale.ticket_record(ticket.number).is_some());
+    assert_eq!(with_holder.unwrap().place.section, 2);
+    shop.refund(new, &[]).unwrap();
     assert_eq!(shop.owed(old), 22_000);
 }
 
 #[test]
-fn a_second_refund_does_not_wait_for_the_rest_after_the_first() {
+fn second_refund_is_not_delayed_by_the_backoff_of_the_first() {
     let mut shop = Shop::new("");
     let order = shop.buy(3, "");
-    shop.give_back(order, &[0]).unwrap();
-    let resting = shop.sale.payments_due(0, 9, |_, _| true)[0].step();
-    shop.give_back(order, &[1]).unwrap();
-    assert_eq!(
-        shop.sale
-            .payments_due(0, 9, |_, step| step != resting)
-            .len(),
-        2
-    );
+    shop.refund(order, &[0]).unwrap();
+    let delayed = shop.sale.payments_due(0, 9, |_, _| true)[0].step();
+    shop.refund(order, &[1]).unwrap();
+    let due = shop.sale.payments_due(0, 9, |_, step| step != delayed);
+    assert_eq!(due.len(), 2);
 }

@@ -1,4 +1,8 @@
-//! Reversals, goodwill and debts. A ticket costs 107.00 plus a fee of 3.00; three cost 110.00 in all with the code `TRIO`.
+//! Tests reversals (refunds, voids and lost disputes), and the debts that they create.
+//!
+//! *Goodwill* is a refund that leaves the tickets valid. A ticket costs 107.00 plus a fee of 3.00, and three cost
+//! 110.00 in total with the code `TRIO`. Some tests also run at log level 2, whose older results must stay the same for
+//! replay.
 
 mod debts;
 mod invoices;
@@ -15,10 +19,11 @@ use domain::outcome::SeatRun;
 use domain::rejection::Rejection::{self, *};
 use domain::{Dispute, DisputeStage, TicketNumber};
 
-use crate::policy::house::{House, Want, at};
 use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, START_MS, Shop, charge};
+use crate::policy::test_event::{BasketItem, TestEvent, at};
 
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
+/// A policy under which the platform, a seller, a referrer and a supplier all have a share in a sale.
 const PARTIES: &str = r#"platform_pays = "coupon"
 transfer = "free"
 sellers = { partner = 1, percent = 7, kind = "point of sale" }
@@ -28,16 +33,13 @@ suppliers = { partner = 2, sections = "A", percent = 33 }
 const TIERS: &str =
     "returns = { refund_tiers = { before = 0, percent = 80 }, exchange = { before = 0 } }";
 
-/// Returns the balances of all accounts that do not just hold money.
+/// Returns the nonzero balances of all accounts except those of providers, the bank and vouchers.
 fn shares(shop: &Shop) -> Vec<(Account, i64)> {
     let holds_money = |account: Account| {
         account.provider().is_some() || [Account::Bank, Account::Vouchers].contains(&account)
     };
-    let legs = shop
-        .sale
-        .books()
-        .balances()
-        .filter(|leg| !holds_money(leg.account));
+    let balances = shop.sale.ledger().balances();
+    let legs = balances.filter(|leg| !holds_money(leg.account));
     legs.map(|leg| (leg.account, leg.amount)).collect()
 }
 
@@ -50,25 +52,22 @@ fn returned(shop: &Shop, order: OrderId) -> i64 {
 }
 
 fn buy_in_cash(shop: &mut Shop, quantity: u16, code: &str) -> OrderId {
-    let (hold, order) = (shop.hold(0, quantity, code), OrderId(shop.fresh()));
-    shop.ask(Command::ConfirmHold {
+    let (hold, order) = (shop.hold(0, quantity, code), OrderId(shop.next_id()));
+    shop.run(Command::ConfirmHold {
         hold,
         order,
         payment: charge().reference,
-    })
-    .unwrap();
+    });
     order
 }
 
 fn sell_voucher(shop: &mut Shop, key: u128, amount: i64) -> Result<(), Rejection> {
-    let (reference, transfer) = (
-        format!("gift {key}"),
-        Transfer::VoucherSold {
-            key,
-            provider: None,
-        },
-    );
-    shop.serve(Service::RecordTransfer {
+    let reference = format!("gift {key}");
+    let transfer = Transfer::VoucherSold {
+        key,
+        provider: None,
+    };
+    shop.apply(Service::RecordTransfer {
         reference,
         transfer,
         amount,
@@ -77,7 +76,7 @@ fn sell_voucher(shop: &mut Shop, key: u128, amount: i64) -> Result<(), Rejection
 
 fn resell(shop: &mut Shop, order: OrderId, price: i64) -> Result<OrderId, Rejection> {
     let ticket = shop.sale.tickets(order)?[0].number;
-    shop.serve(Service::OfferTicket {
+    shop.apply(Service::OfferTicket {
         order,
         place: ticket.place,
         price: Some(price),
@@ -94,7 +93,7 @@ fn pay_if_due(shop: &mut Shop, order: OrderId) -> OrderId {
 }
 
 fn refer(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
-    shop.serve(Service::DescribeOrder {
+    shop.apply(Service::DescribeOrder {
         order,
         contact: None,
         referral: "air".into(),
@@ -102,35 +101,38 @@ fn refer(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
 }
 
 fn goodwill(shop: &mut Shop, order: OrderId, amount: i64) -> Result<(), Rejection> {
-    shop.serve(Service::RefundAmount { order, amount })
+    shop.apply(Service::RefundAmount { order, amount })
 }
 
 fn lose_dispute(shop: &mut Shop, order: OrderId, amount: i64) {
+    record_dispute(shop, order, DisputeStage::Lost, amount);
+}
+
+fn record_dispute(shop: &mut Shop, order: OrderId, stage: DisputeStage, amount: i64) {
     let dispute = Dispute {
-        stage: DisputeStage::Lost,
+        stage,
         amount,
         fee: 0,
     };
-    shop.serve(Service::RecordDispute {
+    shop.run(Service::RecordDispute {
         order,
         charge: *charge(),
         dispute,
-    })
-    .unwrap();
+    });
 }
 
 fn cancel_event(shop: &mut Shop) {
-    shop.serve(Service::CancelEvent).unwrap();
-    shop.serve(Service::SweepOrders).unwrap();
+    shop.run(Service::CancelEvent);
+    shop.run(Service::SweepOrders);
 }
 
 #[test]
-fn a_lost_discount_leaves_nothing_after_a_full_refund() {
+fn full_refund_after_a_lost_discount_clears_all_shares() {
     for (returned_at, cancelled_at, price) in [(2, 2, 22_000), (2, 3, 11_000), (3, 3, 11_000)] {
         for buy in [Shop::buy, buy_in_cash] {
             let mut shop = Shop::at_level(returned_at, PRICES, PARTIES);
             let order = buy(&mut shop, 3, "TRIO");
-            assert_eq!(shop.give_back(order, &[2]), Ok(0));
+            assert_eq!(shop.refund(order, &[2]), Ok(0));
             refer(&mut shop, order).unwrap();
             shop.sale.raise_level(cancelled_at);
             assert_eq!(
@@ -152,12 +154,11 @@ fn a_postponement_refunds_what_the_ticket_cost() {
     for (level, refund) in [(2, 8_200), (3, 10_300)] {
         let mut shop = Shop::at_level(level, PRICES, TIERS);
         let order = shop.buy(4, "");
-        shop.serve(Service::PostponeEvent {
+        shop.run(Service::PostponeEvent {
             starts_at_ms: START_MS + DAY_MS,
             answer_until_ms: START_MS,
-        })
-        .unwrap();
-        assert_eq!(shop.give_back(order, &[0]), Ok(refund));
+        });
+        assert_eq!(shop.refund(order, &[0]), Ok(refund));
     }
 }
 
@@ -173,20 +174,20 @@ fn goodwill_keeps_the_tickets_and_is_not_refunded_twice() {
     }
     goodwill(&mut shop, order, 2_000).unwrap();
     assert_eq!((shop.owed(order), total(&shop, order)), (2_000, 20_000));
-    assert_eq!(shop.give_back(order, &[1]), Ok(10_000));
+    assert_eq!(shop.refund(order, &[1]), Ok(10_000));
     goodwill(&mut shop, order, 10_000).unwrap();
     assert!(shop.sale.good_ticket(FIRST, 0).is_ok());
     assert_eq!(shares(&shop), []);
-    assert_eq!(shop.give_back(order, &[]), Ok(0));
+    assert_eq!(shop.refund(order, &[]), Ok(0));
 }
 
 #[test]
-fn a_kept_fee_can_be_refunded_later() {
+fn retained_fee_can_be_refunded_later() {
     for level in [2, 3] {
         for buy in [Shop::buy, buy_in_cash] {
             let mut shop = Shop::at_level(level, PRICES, &format!("{PARTIES}{TIERS}"));
             let order = buy(&mut shop, 1, "TEN");
-            shop.give_back(order, &[]).unwrap();
+            shop.refund(order, &[]).unwrap();
             shop.sale.raise_level(NEWEST);
             assert_eq!(shop.sale.refundable(order), Ok(2_226));
             goodwill(&mut shop, order, 1_001).unwrap();
@@ -200,12 +201,11 @@ fn a_kept_fee_can_be_refunded_later() {
 fn voided_tickets_bring_no_refund_and_cost_the_platform_nothing() {
     let mut shop = Shop::new("platform_pays = \"coupon\"");
     let order = shop.buy(1, "TEN");
-    shop.serve(Service::VoidTickets {
+    shop.run(Service::VoidTickets {
         order,
         places: vec![],
-    })
-    .unwrap();
-    shop.has_posted("Organiser 1000, Tax 70, PromotionCost -1070");
+    });
+    shop.assert_posted("Organiser 1000, Tax 70, PromotionCost -1070");
     assert_eq!(
         (
             shop.owed(order),
@@ -222,7 +222,7 @@ fn refunds_are_multiples_of_the_step() {
     let order = shop.buy(3, "");
     assert!(goodwill(&mut shop, order, 120).is_err());
     goodwill(&mut shop, order, 100).unwrap();
-    let refunds = [0, 1, 2].map(|place| shop.give_back(order, &[place]).unwrap());
+    let refunds = [0, 1, 2].map(|place| shop.refund(order, &[place]).unwrap());
     assert_eq!(
         (refunds.map(|refund| refund % 50), shop.owed(order)),
         ([0; 3], 33_000)
@@ -241,25 +241,23 @@ fn an_occupied_place_is_not_sold_again() {
                 is_exit: id == 2,
                 ..Scan::default()
             };
-            shop.serve(Service::RecordScan {
+            shop.run(Service::RecordScan {
                 ticket: FIRST,
                 generation: 0,
                 scan,
-            })
-            .unwrap();
+            });
         }
         let mut disputed = shop.clone();
         lose_dispute(&mut disputed, order, 22_000);
-        shop.serve(Service::TakeBack {
+        shop.run(Service::TakeBack {
             order,
             places: vec![],
-        })
-        .unwrap();
+        });
         assert_eq!(
             (shop.sale.counts().sold, disputed.sale.counts().sold),
             (sold, sold)
         );
-        shop.ask(Command::ReopenSale).unwrap();
+        shop.run(Command::ReopenSale);
         assert_eq!(shop.sale.counts().sold, 0);
     }
 }
@@ -271,7 +269,7 @@ fn disputed_money_does_not_count_as_refunded() {
             let mut shop = Shop::at_level(level, PRICES, PARTIES);
             let order = shop.buy(2, "");
             for place in 0..returns {
-                shop.give_back(order, &[place]).unwrap();
+                shop.refund(order, &[place]).unwrap();
             }
             lose_dispute(&mut shop, order, disputed);
             assert_eq!((returned(&shop, order), shares(&shop)), (refunded, vec![]));
@@ -317,18 +315,16 @@ fn unsold_leased_tickets_are_not_refunded() {
                 count: 10,
                 first: 0,
             }];
-            shop.serve(Service::LeaseSeats {
+            shop.run(Service::LeaseSeats {
                 order,
                 seats,
                 until_ms: START_MS,
-            })
-            .unwrap();
-            shop.serve(Service::ReportLease {
+            });
+            shop.run(Service::ReportLease {
                 order,
                 sold: vec![0, 1, 2],
                 is_last,
-            })
-            .unwrap();
+            });
             cancel_event(&mut shop);
             assert_eq!(
                 (returned(&shop, order), shares(&shop)),
@@ -345,17 +341,17 @@ fn cash_and_vouchers_are_owed_until_they_are_settled() {
     sell_voucher(&mut shop, 8, 500).unwrap();
     let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
     let order = buy_in_cash(&mut shop, 2, "");
-    shop.give_back(order, &[0]).unwrap();
-    assert!(!shop.sale.has_debts(), "the shop asked for this refund");
+    shop.refund(order, &[0]).unwrap();
+    assert!(!shop.sale.has_debts(), "the partner made this refund");
     cancel_event(&mut shop);
     assert_eq!(sell_voucher(&mut shop, 9, 1), Err(EventCancelled));
     assert_eq!(shop.sale.reversals(by_voucher)[0].to_voucher, 11_000);
-    let listed = shop
+    let rows = shop
         .sale
         .debts()
         .map(|it| (it.amount, it.partner, it.order, it.reference));
     assert_eq!(
-        Vec::from_iter(listed),
+        Vec::from_iter(rows),
         [
             (11_000, Some(PARTNER), Some(order), String::new()),
             (15_000, None, Some(by_voucher), "gift 7".into()),
@@ -364,7 +360,7 @@ fn cash_and_vouchers_are_owed_until_they_are_settled() {
     );
     let debts = vec![(Creditor::Buyer { order }, 6_000); 2];
     assert_eq!(
-        shop.serve(Service::SettleDebts { debts }),
+        shop.apply(Service::SettleDebts { debts }),
         Err(AmountNotAllowed { most: 5_000 })
     );
     let debts = shop
@@ -372,9 +368,9 @@ fn cash_and_vouchers_are_owed_until_they_are_settled() {
         .debts()
         .map(|it| (it.creditor, it.amount))
         .collect();
-    shop.serve(Service::SettleDebts { debts }).unwrap();
+    shop.run(Service::SettleDebts { debts });
     assert_eq!(
-        (shop.sale.has_debts(), shop.sale.books().balances().count()),
+        (shop.sale.has_debts(), shop.sale.ledger().balances().count()),
         (false, 0)
     );
 }
@@ -385,9 +381,9 @@ fn tickets_are_not_refundable_after_the_event() {
         let mut shop = Shop::at_level(level, PRICES, "");
         let order = shop.buy(2, "");
         shop.now_ms = START_MS + 30 * DAY_MS;
-        assert_eq!(shop.give_back(order, &[0]).is_ok(), is_refunded);
+        assert_eq!(shop.refund(order, &[0]).is_ok(), is_refunded);
         assert_eq!(
-            shop.ask(Command::CancelOrder { order }).is_ok(),
+            shop.apply(Command::CancelOrder { order }).is_ok(),
             is_refunded
         );
     }
@@ -395,55 +391,44 @@ fn tickets_are_not_refundable_after_the_event() {
 
 #[test]
 fn each_ticket_has_the_refund_tier_of_its_slot() {
-    let mut house = House::example("museum", Default::default(), "2083-02-01T10:00Z").open();
+    let mut event = TestEvent::example("museum", Default::default(), "2083-02-01T10:00Z").open();
     let policy = "time_zone = 'UTC'\nslots.lasts = '30 min'\n\
         returns.refund_tiers = [{ before = '3 h' }, { before = '1 h', percent = 50 }]";
-    house.set_policy(policy).unwrap();
-    let slots = [11, 13, 15].map(|hour| house.standing(&format!("Entry 2083-03-02 {hour}:00"), 1));
-    let order = house.buy(&slots).unwrap();
-    house.now_ms = at("2083-03-02T10:30Z");
+    event.set_policy(policy).unwrap();
+    let slots = [11, 13, 15].map(|hour| event.standing(&format!("Entry 2083-03-02 {hour}:00"), 1));
+    let order = event.buy(&slots).unwrap();
+    event.now_ms = at("2083-03-02T10:30Z");
     assert_eq!(
-        house.give_back(order, &[]),
+        event.refund(order, &[]),
         Err(NotReturnable {
             until_ms: at("2083-03-02T10:00Z")
         })
     );
-    assert_eq!(house.give_back(order, &[1, 2]), Ok(800 + 1_600));
+    assert_eq!(event.refund(order, &[1, 2]), Ok(800 + 1_600));
 }
 
 #[test]
 fn an_occupied_seat_is_blocked() {
     let sketch = include_str!("../../../../config/plans/theatre.json");
-    let mut house = House::new(
-        "theatre",
-        sketch,
-        "",
-        Default::default(),
-        "2083-02-01T10:00Z",
-    )
-    .open();
-    let order = house.buy(&[Want::Seats(0, 0..2)]).unwrap();
-    assert!(house.enters(order, 0, "door", "2083-02-01T11:00Z"));
-    house
-        .ask(
-            Service::VoidTickets {
-                order,
-                places: vec![],
-            }
-            .into(),
-        )
-        .unwrap();
-    assert!(house.buy(&[Want::Seats(0, 0..1)]).is_err());
-    house.buy(&[Want::Seats(0, 1..2)]).unwrap();
+    let now = "2083-02-01T10:00Z";
+    let mut event = TestEvent::new("theatre", sketch, "", Default::default(), now).open();
+    let order = event.buy(&[BasketItem::Seats(0, 0..2)]).unwrap();
+    assert!(event.enters(order, 0, "door", "2083-02-01T11:00Z"));
+    event.run(Service::VoidTickets {
+        order,
+        places: vec![],
+    });
+    assert!(event.buy(&[BasketItem::Seats(0, 0..1)]).is_err());
+    event.buy(&[BasketItem::Seats(0, 1..2)]).unwrap();
 }
 
 #[test]
 fn a_cancellation_by_staff_is_owed_by_the_partner() {
-    let mut house = House::example("museum", Default::default(), "2083-02-01T10:00Z").open();
-    let order = house.buy(&[house.standing("Yearly card", 1)]).unwrap();
-    house.channel = 0;
-    house.ask(Command::CancelOrder { order }).unwrap();
-    assert_eq!(house.sale.debt(Creditor::Buyer { order }), 7_500);
+    let mut event = TestEvent::example("museum", Default::default(), "2083-02-01T10:00Z").open();
+    let order = event.buy(&[event.standing("Yearly card", 1)]).unwrap();
+    event.channel = 0;
+    event.run(Command::CancelOrder { order });
+    assert_eq!(event.sale.debt(Creditor::Buyer { order }), 7_500);
 }
 
 #[test]
@@ -452,10 +437,9 @@ fn a_reversed_profit_does_not_hide_another_sellers_profit() {
     let sellers = [(); 2].map(|()| shop.buy(1, ""));
     let [buyer, _] = sellers.map(|order| resell(&mut shop, order, 20_000).unwrap());
     let [paid, waiting] = sellers.map(|order| Creditor::Reseller { order });
-    shop.serve(Service::SettleDebts {
+    shop.run(Service::SettleDebts {
         debts: vec![(paid, 9_300)],
-    })
-    .unwrap();
+    });
     lose_dispute(&mut shop, buyer, 20_000);
     assert_eq!((shop.sale.debt(paid), shop.sale.debt(waiting)), (0, 9_300));
 }
@@ -465,7 +449,7 @@ fn a_discount_that_is_lost_after_an_exchange_counts_as_sales() {
     let mut shop = Shop::new("");
     let (old, places) = (shop.buy(4, ""), vec![0]);
     let new = shop.deal(Deal::Exchange { old, places }, 0).unwrap();
-    shop.give_back(new, &[]).unwrap();
+    shop.refund(new, &[]).unwrap();
     let earned = shop.sale.image().earnings().total;
     assert_eq!((shop.owed(old), earned), (8_200, 33_000));
 }

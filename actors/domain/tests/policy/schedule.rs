@@ -1,4 +1,4 @@
-//! When an event ends, and which of its sections are still sold.
+//! Tests when an event and its sale end, which sections are still sold, and what rescheduling does.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ use domain::rules::SaleRules;
 use domain::schedule::Schedule;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
-use crate::policy::house::House;
-use crate::policy::shop::{DAY_MS, NEWEST, START_MS, Shop, moment, read};
+use crate::policy::shop::{DAY_MS, NEWEST, START_MS, Shop, parse_policy, parse_time};
+use crate::policy::test_event::TestEvent;
 
 /// Gives section 0, 1 and so on an entry rule that ends at these times.
 fn end_entry(shop: &mut Shop, ends_ms: &[u64]) {
@@ -25,10 +25,9 @@ fn end_entry(shop: &mut Shop, ends_ms: &[u64]) {
     };
     let mut policy = Policy::default();
     policy.entry.ways = (0..).zip(ends_ms).map(rule).collect();
-    shop.serve(Service::SetPolicy {
+    shop.run(Service::SetPolicy {
         policy: Arc::new(policy),
-    })
-    .unwrap();
+    });
 }
 
 #[test]
@@ -44,15 +43,14 @@ fn an_event_ends_with_its_last_entry_rule_or_a_day_after_its_start() {
         (start, &[late, soon, 0], Some(late)),
     ] {
         let mut shop = Shop::new("");
-        shop.serve(Service::SetSchedule {
+        shop.run(Service::SetSchedule {
             schedule: Schedule {
                 starts_at_ms,
                 ..Schedule::default()
             },
-        })
-        .unwrap();
+        });
         end_entry(&mut shop, rules);
-        shop.ask(Command::ReopenSale).unwrap();
+        shop.run(Command::ReopenSale);
         assert_eq!(shop.sale.event_ends_ms(), end, "{starts_at_ms:?} {rules:?}");
     }
 }
@@ -62,18 +60,16 @@ fn best_available_skips_sections_whose_entry_has_ended() {
     let rows = vec![RowPlan {
         seats: vec![SeatPlan::default(); 4],
     }];
-    let sections = vec![
-        SectionPlan::Seated {
-            focal_x: 0,
-            focal_y: 0,
-            rows
-        };
-        2
-    ];
+    let section = SectionPlan::Seated {
+        focal_x: 0,
+        focal_y: 0,
+        rows,
+    };
+    let sections = vec![section; 2];
     let mut shop = Shop::new("");
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
     shop.sale.raise_level(NEWEST);
-    shop.ask(Command::OpenSale).unwrap();
+    shop.run(Command::OpenSale);
     let until_ms = START_MS + DAY_MS;
     end_entry(&mut shop, &[START_MS, until_ms]);
     let lines = &[HoldLine::BestAvailable {
@@ -83,10 +79,10 @@ fn best_available_skips_sections_whose_entry_has_ended() {
         accessible: false,
         split: false,
     }];
-    let found = [START_MS - 1, START_MS, until_ms].map(|now_ms| {
+    let actual = [START_MS - 1, START_MS, until_ms].map(|now_ms| {
         let (mut shop, hold) = (shop.clone(), HoldId(1));
         shop.now_ms = now_ms;
-        let ask = PlaceHold {
+        let place = PlaceHold {
             hold,
             buyer: BuyerId(1),
             ttl_ms: 0,
@@ -96,21 +92,22 @@ fn best_available_skips_sections_whose_entry_has_ended() {
             token: None,
             wishes: None,
         };
-        shop.ask(Command::PlaceHold(ask))?;
+        shop.apply(Command::PlaceHold(place))?;
         Ok(shop.sale.hold(hold).unwrap().seats.as_slice()[0].section)
     });
-    assert_eq!(found, [Ok(0), Ok(1), Err(EntryEnded { until_ms })]);
+    assert_eq!(actual, [Ok(0), Ok(1), Err(EntryEnded { until_ms })]);
 }
 
 #[test]
 fn a_festival_stops_selling_friday_on_saturday() {
-    let mut house = House::example("festival", SaleRules::default(), "2083-07-10T10:00:00Z").open();
-    assert_eq!(house.left("Friday"), 0);
+    let mut event =
+        TestEvent::example("festival", SaleRules::default(), "2083-07-10T10:00:00Z").open();
+    assert_eq!(event.left("Friday"), 0);
     assert!(matches!(
-        house.buy(&[house.standing("Friday", 1)]),
+        event.buy(&[event.standing("Friday", 1)]),
         Err(EntryEnded { .. })
     ));
-    house.buy(&[house.standing("Weekend", 1)]).unwrap();
+    event.buy(&[event.standing("Weekend", 1)]).unwrap();
 }
 
 #[test]
@@ -134,7 +131,7 @@ fn sale_closes_with_the_event_unless_the_organiser_sets_a_time() {
             sale_closes_at_ms,
             ..Schedule::default()
         };
-        shop.serve(Service::SetSchedule { schedule }).unwrap();
+        shop.run(Service::SetSchedule { schedule });
         end_entry(&mut shop, rule.as_slice());
         assert_eq!(shop.sale.sale_closes_ms(), closes, "{schedule:?}");
         if let Some(at_ms) = closes {
@@ -144,12 +141,12 @@ fn sale_closes_with_the_event_unless_the_organiser_sets_a_time() {
             );
             shop.now_ms = at_ms;
         }
-        shop.ask(Command::CloseSale).unwrap();
+        shop.run(Command::CloseSale);
     }
 }
 
 #[test]
-fn each_move_notifies_once_and_offers_a_refund() {
+fn each_reschedule_notifies_once_and_offers_a_refund() {
     let mut shop = Shop::new("returns.never = 'adult'");
     let order = shop.buy(1, "");
     for (moves, notices) in [(0, 0), (1, 1), (1, 0), (2, 1)] {
@@ -158,10 +155,10 @@ fn each_move_notifies_once_and_offers_a_refund() {
             refund_until_ms: START_MS,
             ..Schedule::default()
         };
-        shop.serve(Service::SetSchedule { schedule }).unwrap();
+        shop.run(Service::SetSchedule { schedule });
         assert_eq!(shop.sale.unswept(), notices);
-        assert_eq!(shop.clone().give_back(order, &[0]).is_ok(), moves > 0);
-        shop.serve(Service::SweepOrders).unwrap();
+        assert_eq!(shop.clone().refund(order, &[0]).is_ok(), moves > 0);
+        shop.run(Service::SweepOrders);
     }
 }
 
@@ -186,14 +183,14 @@ fn entry_rules_move_unless_they_already_suit_the_new_date() {
         (&fridays, &fridays, 1),
     ] {
         let moved = prices::policy::reschedule(
-            &read(old).unwrap(),
+            &parse_policy(old).unwrap(),
             START_MS + 10 * DAY_MS,
-            moment,
+            parse_time,
             shifted,
         );
         assert_eq!(
             (&moved.source, &moved.entry),
-            (new, &read(new).unwrap().entry)
+            (new, &parse_policy(new).unwrap().entry)
         );
         assert_eq!(prices::policy::missed_rules(&moved, 0), missed, "{old}");
     }

@@ -1,4 +1,6 @@
-//! A sale of three standing areas, and a partner that sells them. Every command is followed by a check of all invariants.
+//! A fixture with a sale of three standing sections, and a partner that sells them.
+//!
+//! After each command, it checks all invariants and restores the sale from its exported state, as after a crash.
 
 use std::sync::Arc;
 
@@ -13,7 +15,7 @@ use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
 use domain::{ChargeName, Feature, Sale, invariants};
-use prices::policy::Known;
+use prices::policy::PolicyContext;
 
 /// The log level of a new cluster.
 pub const NEWEST: u32 = Feature::HIGHEST_LEVEL;
@@ -34,13 +36,14 @@ rule = [
 ]
 "#;
 
-pub fn read(policy: &str) -> Result<domain::policy::Policy, prices::Faults> {
-    prices::policy::read(policy, &known(), moment)
+pub fn parse_policy(policy: &str) -> Result<domain::policy::Policy, prices::ParseErrors> {
+    prices::policy::read(policy, &context(), parse_time)
 }
 
-pub fn known() -> Known {
+/// Returns the facts about the event that a policy may refer to.
+pub fn context() -> PolicyContext {
     let names = |names: &str| names.split(',').map(String::from).collect();
-    Known {
+    PolicyContext {
         currency: prices::Currency::of("EUR"),
         types: names("adult,child,press,1,2,9"),
         rules: names("coupon,friends"),
@@ -52,7 +55,7 @@ pub fn known() -> Known {
     }
 }
 
-pub fn moment(text: &str) -> Option<i64> {
+pub fn parse_time(text: &str) -> Option<i64> {
     text.parse::<jiff::Timestamp>()
         .ok()
         .map(|at| at.as_millisecond())
@@ -65,9 +68,9 @@ pub fn charge() -> Box<ChargeName> {
     })
 }
 
-pub struct Dice(pub u64);
+pub struct Rng(pub u64);
 
-impl Dice {
+impl Rng {
     pub fn below(&mut self, bound: usize) -> usize {
         self.0 = self
             .0
@@ -81,11 +84,11 @@ impl Dice {
 pub struct Shop {
     pub sale: Sale,
     pub now_ms: u64,
-    asked: u64,
+    last_id: u64,
 }
 
 impl Shop {
-    /// Opens 60 days before the event.
+    /// Opens a sale 60 days before its event.
     pub fn new(policy: &str) -> Shop {
         Shop::at_level(NEWEST, PRICES, policy)
     }
@@ -106,65 +109,62 @@ impl Shop {
         let mut shop = Shop {
             sale,
             now_ms: START_MS - 60 * DAY_MS,
-            asked: 0,
+            last_id: 0,
         };
-        let mut read = prices::PriceList::read(prices, moment).unwrap();
-        read.allow_corrected(shop.sale.has(Feature::CorrectedPrices));
-        shop.ask(Command::SetPrices(Arc::new(domain::PriceList {
-            list: read.list,
+        let mut parsed = prices::PriceList::read(prices, parse_time).unwrap();
+        parsed.allow_corrected(shop.sale.has(Feature::CorrectedPrices));
+        shop.run(Command::SetPrices(Arc::new(domain::PriceList {
+            list: parsed.list,
             source: String::new(),
-        })))
-        .unwrap();
-        shop.ask(Command::OpenSale).unwrap();
+        })));
+        shop.run(Command::OpenSale);
         shop.set_policy(policy);
         shop
     }
 
     pub fn set_policy(&mut self, policy: &str) {
-        self.serve(Service::SetPolicy {
-            policy: Arc::new(read(policy).unwrap()),
-        })
-        .unwrap();
+        self.run(Service::SetPolicy {
+            policy: Arc::new(parse_policy(policy).unwrap()),
+        });
     }
 
-    pub fn fresh(&mut self) -> u128 {
-        self.asked += 1;
-        self.asked.into()
+    pub fn next_id(&mut self) -> u128 {
+        self.last_id += 1;
+        self.last_id.into()
     }
 
-    /// The sale is restored from its state after each command, as if its leader had been killed.
-    pub fn ask(&mut self, command: Command<'_>) -> Result<(), Rejection> {
-        let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.fresh());
+    pub fn apply<'a>(&mut self, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
+        let key = IdempotencyKey(u128::from(self.now_ms) << 80 | 7 << 76 | self.next_id());
         let request = Request {
             partner: PARTNER,
             channel: ChannelId(1),
             key,
             hash: 0,
-            command,
+            command: command.into(),
         };
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         assert_eq!(invariants::check(&self.sale), []);
         self.sale = Sale::restore(self.sale.export()).unwrap();
         match outcome {
             Outcome::Done(_) => Ok(()),
-            Outcome::Rejected(why) => Err(why),
+            Outcome::Rejected(reason) => Err(reason),
         }
     }
 
-    pub fn serve(&mut self, service: Service) -> Result<(), Rejection> {
-        self.ask(service.into())
+    /// Applies a command that must succeed.
+    #[track_caller]
+    pub fn run<'a>(&mut self, command: impl Into<Command<'a>>) {
+        self.apply(command).unwrap();
     }
 
     pub fn hold(&mut self, section: u16, quantity: u16, code: &str) -> HoldId {
-        let (hold, wishes) = (
-            HoldId(self.fresh()),
-            PurchaseOptions {
-                codes: vec![Word::new(code).unwrap()],
-                ..PurchaseOptions::default()
-            },
-        );
+        let hold = HoldId(self.next_id());
+        let options = PurchaseOptions {
+            codes: vec![Word::new(code).unwrap()],
+            ..PurchaseOptions::default()
+        };
         let lines = &[HoldLine::General { section, quantity }];
-        let ask = PlaceHold {
+        let place = PlaceHold {
             hold,
             buyer: BuyerId(1),
             ttl_ms: 0,
@@ -172,38 +172,37 @@ impl Shop {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: Some(&wishes),
+            wishes: Some(&options),
         };
-        self.ask(Command::PlaceHold(ask)).unwrap();
+        self.run(Command::PlaceHold(place));
         hold
     }
 
-    pub fn begin(&mut self, quantity: u16, code: &str) -> OrderId {
-        let (hold, order) = (self.hold(0, quantity, code), OrderId(self.fresh()));
-        self.ask(Command::StartPayment {
+    /// Holds tickets in the first section, and starts a card payment for them.
+    pub fn check_out(&mut self, quantity: u16, code: &str) -> OrderId {
+        let (hold, order) = (self.hold(0, quantity, code), OrderId(self.next_id()));
+        self.run(Command::StartPayment {
             hold,
             order,
             provider: charge().provider,
-        })
-        .unwrap();
+        });
         order
     }
 
     pub fn pay(&mut self, order: OrderId) -> OrderId {
         let money = self.sale.payment(order).unwrap().money;
-        self.ask(Command::RecordCharge {
+        self.run(Command::RecordCharge {
             order,
             charge: charge(),
             money,
             is_open: false,
-        })
-        .unwrap();
+        });
         order
     }
 
-    /// Buys tickets of 107.00 by card.
+    /// Buys tickets in the first section by card.
     pub fn buy(&mut self, quantity: u16, code: &str) -> OrderId {
-        let order = self.begin(quantity, code);
+        let order = self.check_out(quantity, code);
         self.pay(order)
     }
 
@@ -212,15 +211,13 @@ impl Shop {
         let hold = if deal.has_hold() {
             self.hold(section, 1, "")
         } else {
-            HoldId(self.fresh())
+            HoldId(self.next_id())
         };
-        let (order, payer) = (
-            OrderId(self.fresh()),
-            Payer::Provider {
-                provider: charge().provider,
-            },
-        );
-        self.serve(Service::MakeDeal {
+        let order = OrderId(self.next_id());
+        let payer = Payer::Provider {
+            provider: charge().provider,
+        };
+        self.apply(Service::MakeDeal {
             ask: MakeDeal {
                 order,
                 hold,
@@ -232,10 +229,10 @@ impl Shop {
         .map(|()| order)
     }
 
-    /// Returns tickets, and answers with the refund.
-    pub fn give_back(&mut self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
+    /// Returns the tickets at `places` (all, if empty) under the policy. The result is the amount refunded.
+    pub fn refund(&mut self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
         let before = self.owed(order);
-        self.serve(Service::ReturnTickets {
+        self.apply(Service::ReturnTickets {
             order,
             places: places.to_vec(),
             refund_least: 0,
@@ -243,6 +240,7 @@ impl Shop {
         Ok(self.owed(order) - before)
     }
 
+    /// Returns the amount that is still to be refunded to an order's card.
     pub fn owed(&self, order: OrderId) -> i64 {
         self.sale
             .payment(order)

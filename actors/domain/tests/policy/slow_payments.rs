@@ -1,4 +1,4 @@
-//! Bank debits, bank transfers, and payments that end while their hold lives on.
+//! Tests payments that take days (bank debits and transfers), and payments that end before their hold does.
 
 use domain::after_sale::SlowStage::{self, *};
 use domain::after_sale::{Deal, OutboxTopic};
@@ -8,8 +8,8 @@ use domain::price::Word;
 use domain::rejection::Rejection;
 use domain::{Charge, ChargeName, Money, Payment, PaymentNote};
 
-use crate::policy::contacts::{email, to_guests};
-use crate::policy::shop::{DAY_MS, Dice, PRICES, START_MS, Shop, charge, read};
+use crate::policy::contacts::{email, guest_messages};
+use crate::policy::shop::{DAY_MS, PRICES, Rng, START_MS, Shop, charge, parse_policy};
 
 const POLICY: &str = "post = 'mail'
 slow_payments = { keep_seats = '10 days' }
@@ -28,15 +28,15 @@ fn word(text: &str) -> Word {
 }
 
 fn start(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderId, Rejection> {
-    let (order, provider) = (OrderId(shop.fresh()), word(provider));
-    shop.serve(Service::DescribeCheckout {
+    let (order, provider) = (OrderId(shop.next_id()), word(provider));
+    shop.apply(Service::DescribeCheckout {
         order,
         hold: Some(hold),
         contact: Some(email("Ada")),
         holders: Vec::new(),
         group: 0,
     })?;
-    shop.ask(Command::StartPayment {
+    shop.apply(Command::StartPayment {
         hold,
         order,
         provider,
@@ -58,47 +58,46 @@ fn payment(shop: &Shop, order: OrderId) -> &Payment {
 
 fn note(shop: &mut Shop, order: OrderId, note: PaymentNote) {
     let provider = charge().provider;
-    shop.serve(Service::NotePayment {
+    shop.run(Service::NotePayment {
         order,
         provider,
         note,
-    })
-    .unwrap();
+    });
 }
 
 fn close(shop: &mut Shop, order: OrderId) {
     let provider = charge().provider;
-    shop.ask(Command::ClosePayment { order, provider }).unwrap();
+    shop.run(Command::ClosePayment { order, provider });
 }
 
-fn book(shop: &mut Shop, order: OrderId, line: &str, money: Money) {
+/// Records an incoming transfer from a line of a bank statement.
+fn receive(shop: &mut Shop, order: OrderId, line: &str, money: Money) {
     let reference = PaymentReference::new(line.as_bytes()).unwrap();
     let charge = Box::new(ChargeName {
         provider: word(TRANSFER),
         reference,
     });
-    shop.ask(Command::RecordCharge {
+    shop.run(Command::RecordCharge {
         order,
         charge,
         money,
         is_open: false,
-    })
-    .unwrap();
+    });
 }
 
 fn euros(amount: i64) -> Money {
     Money::new("EUR", amount)
 }
 
-/// Lets time pass, and does what the leader does.
-fn pass(shop: &mut Shop, days: u64) {
+/// Advances time, and runs the leader's periodic tasks.
+fn advance(shop: &mut Shop, days: u64) {
     shop.now_ms += days * DAY_MS;
-    shop.ask(Command::ExpireHolds).unwrap();
+    shop.run(Command::ExpireHolds);
     let (orders, _) = shop.sale.abandoned_checkouts(OrderId(0), shop.now_ms);
-    shop.serve(Service::DropCheckouts { orders }).unwrap();
+    shop.run(Service::DropCheckouts { orders });
     if shop.sale.is_sweep_due(shop.now_ms) {
-        assert!(shop.sale.has_errands());
-        shop.serve(Service::SweepOrders).unwrap();
+        assert!(shop.sale.has_background_work());
+        shop.run(Service::SweepOrders);
     }
     assert!(!shop.sale.is_sweep_due(shop.now_ms));
 }
@@ -109,7 +108,7 @@ fn messages(shop: &Shop) -> Vec<SlowStage> {
         OutboxTopic::SlowPayment { stage, .. } => Some(stage),
         _ => None,
     };
-    to_guests(&shop.sale)
+    guest_messages(&shop.sale)
         .into_iter()
         .filter_map(stage)
         .collect()
@@ -130,15 +129,15 @@ fn transfer_from_provisional_time_keeps_its_days_across_the_gap() {
     let order = start(&mut shop, hold, TRANSFER).unwrap();
     let to_ms = shop.now_ms + 9 * DAY_MS;
     for _ in 0..2 {
-        shop.serve(Service::SkipGap { since_ms, to_ms }).unwrap();
+        shop.run(Service::SkipGap { since_ms, to_ms });
         shop.now_ms = to_ms;
     }
     assert!(shop.sale.hold(old_hold).is_none());
     let left_ms = payment(&shop, order).slow_deadline_ms() - to_ms;
     assert_eq!(left_ms.div_ceil(DAY_MS), 7);
-    pass(&mut shop, 6);
+    advance(&mut shop, 6);
     assert!(shop.sale.hold(hold).is_some());
-    book(&mut shop, order, "line 1", euros(PRICE));
+    receive(&mut shop, order, "line 1", euros(PRICE));
     assert_eq!(outcome(&shop, order), (true, 0));
 }
 
@@ -146,20 +145,20 @@ fn transfer_from_provisional_time_keeps_its_days_across_the_gap() {
 fn pending_debit_keeps_its_seats_even_if_the_report_follows_the_expiry() {
     for delay in [0, 1] {
         let (mut shop, hold, order) = checkout(POLICY, CARD);
-        // The terms of the checkout hold.
+        // The terms at checkout still apply after the policy changes.
         shop.set_policy("post = 'mail'");
-        pass(&mut shop, delay);
-        for what in [
+        advance(&mut shop, delay);
+        for report in [
             PaymentNote::Pending,
             PaymentNote::Pending,
             PaymentNote::Abandoned,
         ] {
-            note(&mut shop, order, what);
+            note(&mut shop, order, report);
         }
-        pass(&mut shop, 8);
+        advance(&mut shop, 8);
         assert!(shop.sale.hold(hold).is_some() && payment(&shop, order).is_processing());
         assert_eq!(messages(&shop), [Started]);
-        shop.ask(Command::CloseSale).unwrap();
+        shop.run(Command::CloseSale);
         shop.pay(order);
         assert_eq!(outcome(&shop, order), (true, 0));
         assert_eq!(shop.sale.contact(order), Some(&email("Ada")));
@@ -172,7 +171,7 @@ fn debit_keeps_seats_no_longer_than_the_organiser_allows() {
         let (mut shop, hold, order) = checkout(policy, CARD);
         assert_eq!(payment(&shop, order).allows_slow(), days > 1);
         note(&mut shop, order, PaymentNote::Pending);
-        pass(&mut shop, days);
+        advance(&mut shop, days);
         assert!(shop.sale.hold(hold).is_none() && payment(&shop, order).is_pending());
         shop.pay(order);
         assert_eq!(outcome(&shop, order), (true, 0));
@@ -183,12 +182,9 @@ fn debit_keeps_seats_no_longer_than_the_organiser_allows() {
 fn failed_debit_leaves_a_day_for_another_method() {
     let (mut shop, hold, order) = checkout(POLICY, CARD);
     note(&mut shop, order, PaymentNote::Pending);
-    pass(&mut shop, 3);
-    note(
-        &mut shop,
-        order,
-        PaymentNote::refused("no funds ada@example.org (req_1)"),
-    );
+    advance(&mut shop, 3);
+    let refusal = PaymentNote::refused("no funds ada@example.org (req_1)");
+    note(&mut shop, order, refusal);
     close(&mut shop, order);
     note(&mut shop, order, PaymentNote::Pending);
     assert_eq!(payment(&shop, order).refusal(), "no funds (req_1)");
@@ -210,8 +206,8 @@ fn abandoned_payment_cannot_take_the_hold_from_the_next() {
     let second = start(&mut shop, hold, TRANSFER).unwrap();
     note(&mut shop, first, PaymentNote::Pending);
     shop.pay(first);
-    pass(&mut shop, 3);
-    book(&mut shop, second, "a", euros(PRICE));
+    advance(&mut shop, 3);
+    receive(&mut shop, second, "a", euros(PRICE));
     assert_eq!(
         [first, second].map(|it| outcome(&shop, it)),
         [(false, PRICE), (true, 0)]
@@ -222,7 +218,7 @@ fn abandoned_payment_cannot_take_the_hold_from_the_next() {
 fn closed_payment_is_final_from_level_3() {
     for (level, expected) in [(2, (true, 0)), (3, (false, PRICE))] {
         let mut shop = Shop::at_level(2, PRICES, "");
-        let order = shop.begin(1, "");
+        let order = shop.check_out(1, "");
         shop.now_ms += DAY_MS;
         close(&mut shop, order);
         shop.sale.raise_level(level);
@@ -239,22 +235,22 @@ fn unpaid_transfer_is_reminded_once_and_lapses_after_the_grace() {
         shop.now_ms + 7 * DAY_MS
     );
     assert_eq!(shop.sale.payments_due(u64::MAX, 9, |_, _| true), []);
-    pass(&mut shop, 4);
-    book(&mut shop, order, "part", euros(1_000));
+    advance(&mut shop, 4);
+    receive(&mut shop, order, "part", euros(1_000));
     assert_eq!(messages(&shop), [Started, Underpaid]);
     assert_eq!(shop.sale.payment_counts().unmatched, 0);
     for _ in 5..=7 {
-        pass(&mut shop, 1);
+        advance(&mut shop, 1);
         assert_eq!(messages(&shop), [Started, Underpaid, Reminder]);
     }
-    pass(&mut shop, 1);
+    advance(&mut shop, 1);
     assert!(shop.sale.hold(hold).is_none() && !payment(&shop, order).is_open);
     assert_eq!(
         (messages(&shop), outcome(&shop, order)),
         (vec![Lapsed], (false, 1_000))
     );
-    book(&mut shop, order, "late", euros(PRICE));
-    pass(&mut shop, 3);
+    receive(&mut shop, order, "late", euros(PRICE));
+    advance(&mut shop, 3);
     assert_eq!(
         (outcome(&shop, order), shop.sale.vault().held()),
         ((false, PRICE + 1_000), 0)
@@ -262,17 +258,17 @@ fn unpaid_transfer_is_reminded_once_and_lapses_after_the_grace() {
 }
 
 #[test]
-fn bookings_add_up_once_and_the_excess_is_owed_back() {
-    let mut dice = Dice(1);
+fn transfers_count_once_and_the_excess_is_owed_back() {
+    let mut rng = Rng(1);
     for _ in 0..40 {
         let (mut shop, _, order) = checkout(POLICY, TRANSFER);
-        book(&mut shop, order, "francs", Money::new("CHF", PRICE));
+        receive(&mut shop, order, "francs", Money::new("CHF", PRICE));
         let mut amounts = Vec::new();
         for _ in 0..4 {
-            amounts.push([1, PRICE / 2, PRICE - 1, PRICE, PRICE + 1][dice.below(5)]);
+            amounts.push([1, PRICE / 2, PRICE - 1, PRICE, PRICE + 1][rng.below(5)]);
             // Each statement repeats the earlier lines.
             for (line, amount) in amounts.iter().enumerate() {
-                book(&mut shop, order, &line.to_string(), euros(*amount));
+                receive(&mut shop, order, &line.to_string(), euros(*amount));
             }
             let total: i64 = amounts.iter().sum();
             assert_eq!(
@@ -288,39 +284,35 @@ fn bookings_add_up_once_and_the_excess_is_owed_back() {
 #[test]
 fn refund_of_the_price_does_not_wait_behind_that_of_the_excess() {
     let (mut shop, _, order) = checkout(POLICY, TRANSFER);
-    book(&mut shop, order, "a", euros(PRICE + 1));
-    let resting = shop.sale.payments_due(0, 9, |_, _| true)[0].step();
-    shop.ask(Command::CancelOrder { order }).unwrap();
-    assert_eq!(
-        shop.sale
-            .payments_due(0, 9, |_, step| step != resting)
-            .len(),
-        2
-    );
+    receive(&mut shop, order, "a", euros(PRICE + 1));
+    let delayed = shop.sale.payments_due(0, 9, |_, _| true)[0].step();
+    shop.run(Command::CancelOrder { order });
+    let due = shop.sale.payments_due(0, 9, |_, step| step != delayed);
+    assert_eq!(due.len(), 2);
 }
 
 #[test]
-fn cancelled_event_ends_every_wait() {
+fn cancelling_the_event_ends_pending_payments() {
     for provider in [CARD, TRANSFER] {
         let (mut shop, hold, order) = checkout(POLICY, provider);
         note(&mut shop, order, PaymentNote::Pending);
-        shop.serve(Service::CancelEvent).unwrap();
-        pass(&mut shop, 0);
+        shop.run(Service::CancelEvent);
+        advance(&mut shop, 0);
         assert_eq!(
             (messages(&shop), shop.sale.hold(hold)),
             (vec![Cancelled], None)
         );
-        book(&mut shop, order, "a", euros(PRICE));
+        receive(&mut shop, order, "a", euros(PRICE));
         assert_eq!(outcome(&shop, order), (false, PRICE));
     }
 }
 
 #[test]
-fn nothing_slow_is_offered_for_deals_or_shortly_before_the_event() {
+fn slow_methods_are_not_offered_for_deals_or_shortly_before_the_event() {
     let refused = Some(Rejection::BankTransferNotOffered);
     let mut shop = Shop::new(POLICY);
     let (old, hold) = (shop.buy(1, ""), shop.hold(1, 1, ""));
-    let (order, provider) = (OrderId(shop.fresh()), word(TRANSFER));
+    let (order, provider) = (OrderId(shop.next_id()), word(TRANSFER));
     let deal = Deal::Exchange {
         old,
         places: Vec::new(),
@@ -332,21 +324,14 @@ fn nothing_slow_is_offered_for_deals_or_shortly_before_the_event() {
         deal,
         payer: Payer::Provider { provider },
     };
-    assert_eq!(shop.serve(Service::MakeDeal { ask }).err(), refused);
-    let (hold, parts) = (
-        shop.hold(0, 1, ""),
-        vec![(SaleId(1), PRICE), (SaleId(2), 1)],
-    );
-    assert_eq!(
-        shop.serve(Service::PaySeason {
-            hold,
-            order,
-            parts,
-            provider
-        })
-        .err(),
-        refused
-    );
+    assert_eq!(shop.apply(Service::MakeDeal { ask }).err(), refused);
+    let season = Service::PaySeason {
+        hold: shop.hold(0, 1, ""),
+        order,
+        parts: vec![(SaleId(1), PRICE), (SaleId(2), 1)],
+        provider,
+    };
+    assert_eq!(shop.apply(season).err(), refused);
 
     shop.now_ms = START_MS - 8 * DAY_MS + 1;
     let offered = [1, 0].map(|ago| shop.sale.bank_transfer_offer(shop.now_ms - ago).is_some());
@@ -360,7 +345,12 @@ fn nothing_slow_is_offered_for_deals_or_shortly_before_the_event() {
 #[test]
 fn mistakes_in_the_settings_are_explained() {
     assert_eq!(
-        read(POLICY).unwrap().bank_transfer.unwrap().account.iban,
+        parse_policy(POLICY)
+            .unwrap()
+            .bank_transfer
+            .unwrap()
+            .account
+            .iban,
         "DE89370400440532013000"
     );
     for (right, wrong, advice) in [
@@ -371,7 +361,9 @@ fn mistakes_in_the_settings_are_explained() {
         ("grace = '1 day'", "bic = 'X'", "8 or 11"),
         ("post = 'mail'", "statement_descriptor = 'A*B'", "22 ASCII"),
     ] {
-        let faults = read(&POLICY.replace(right, wrong)).unwrap_err().to_string();
-        assert!(faults.contains(advice), "{faults}");
+        let errors = parse_policy(&POLICY.replace(right, wrong))
+            .unwrap_err()
+            .to_string();
+        assert!(errors.contains(advice), "{errors}");
     }
 }

@@ -1,4 +1,4 @@
-//! Nothing that was bought in test mode becomes real.
+//! Tests that nothing bought in test mode becomes a real ticket.
 
 use domain::command::{Command, Service};
 use domain::price::Word;
@@ -14,20 +14,19 @@ const LEAVE: Service = Service::LeaveTestMode { secret: [2; 32] };
 #[test]
 fn test_orders_end_and_their_late_payments_are_refunded() {
     let mut shop = Shop::new(POLICY);
-    shop.ask(Command::SetTicketSecret { secret: [1; 32] })
-        .unwrap();
-    let (paid, expired) = (shop.buy(1, ""), shop.begin(1, ""));
+    shop.run(Command::SetTicketSecret { secret: [1; 32] });
+    let (paid, expired) = (shop.buy(1, ""), shop.check_out(1, ""));
     shop.now_ms += 3_600_000;
-    let awaited = shop.begin(1, "");
+    let pending = shop.check_out(1, "");
     let test_rules = shop.sale.rules().clone();
 
-    shop.serve(LEAVE).unwrap();
+    shop.run(LEAVE);
     assert_eq!(
         (shop.sale.phase(), shop.sale.ticket_secret()),
         (Phase::Announced, Some([2; 32]))
     );
-    shop.ask(Command::OpenSale).unwrap();
-    for order in [paid, expired, awaited] {
+    shop.run(Command::OpenSale);
+    for order in [paid, expired, pending] {
         shop.pay(order);
         assert!(shop.sale.order(order).is_none());
         assert_eq!(shop.owed(order), 11_000);
@@ -35,10 +34,10 @@ fn test_orders_end_and_their_late_payments_are_refunded() {
     assert_eq!(shop.sale.counts().free, 1_200);
 
     let real = shop.buy(1, "");
-    shop.ask(Command::SetRules(Box::new(test_rules))).unwrap();
-    assert_eq!(shop.serve(LEAVE), Err(Rejection::OnlyInTestMode));
+    shop.run(Command::SetRules(Box::new(test_rules)));
+    assert_eq!(shop.apply(LEAVE), Err(Rejection::OnlyInTestMode));
     assert_eq!(
-        shop.ask(Command::ReopenSale),
+        shop.apply(Command::ReopenSale),
         Err(Rejection::OnlyInTestMode)
     );
     assert!(shop.sale.order(real).is_some());
@@ -48,20 +47,18 @@ fn test_orders_end_and_their_late_payments_are_refunded() {
 fn sandbox_money_leaves_no_trace_and_buys_no_real_ticket() {
     let pay = |shop: &mut Shop| {
         let provider = Word::new(Payment::TEST_PROVIDER).unwrap();
-        let (hold, order) = (shop.hold(0, 1, ""), domain::ids::OrderId(shop.fresh()));
-        shop.ask(Command::StartPayment {
+        let (hold, order) = (shop.hold(0, 1, ""), domain::ids::OrderId(shop.next_id()));
+        shop.apply(Command::StartPayment {
             hold,
             order,
             provider,
         })?;
-        let (money, charge) = (
-            shop.sale.payment(order).unwrap().money,
-            Box::new(ChargeName {
-                provider,
-                ..*charge()
-            }),
-        );
-        shop.ask(Command::RecordCharge {
+        let money = shop.sale.payment(order).unwrap().money;
+        let charge = Box::new(ChargeName {
+            provider,
+            ..*charge()
+        });
+        shop.apply(Command::RecordCharge {
             order,
             charge,
             money,
@@ -71,10 +68,10 @@ fn sandbox_money_leaves_no_trace_and_buys_no_real_ticket() {
     };
     let mut shop = Shop::new(POLICY);
     let order = pay(&mut shop).unwrap();
-    shop.serve(LEAVE).unwrap();
+    shop.run(LEAVE);
     assert!(shop.sale.payment(order).is_none());
-    assert_eq!(shop.sale.books().postings_len(), 0);
-    shop.ask(Command::OpenSale).unwrap();
+    assert_eq!(shop.sale.ledger().postings_len(), 0);
+    shop.run(Command::OpenSale);
     assert_eq!(pay(&mut shop), Err(Rejection::OnlyInTestMode));
 }
 
@@ -86,10 +83,10 @@ fn sales_window_opens_the_real_sale_only_if_it_is_still_ahead() {
             sale_opens_at_ms: Some(shop.now_ms + opens_in_ms),
             ..Schedule::default()
         };
-        shop.serve(Service::SetSchedule { schedule }).unwrap();
-        shop.serve(LEAVE).unwrap();
+        shop.run(Service::SetSchedule { schedule });
+        shop.run(LEAVE);
         shop.now_ms += 2_000;
-        shop.serve(Service::SetSchedule { schedule }).unwrap();
+        shop.run(Service::SetSchedule { schedule });
         assert_eq!(shop.sale.phase(), phase);
     }
 }

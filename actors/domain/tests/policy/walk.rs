@@ -1,4 +1,5 @@
-//! Random commands on a small festival and a small train. `House` checks every invariant after each, and restores the sale.
+//! Applies random commands to a small festival and a small train, where one ticket covers several places. `TestEvent`
+//! checks every invariant after each command.
 
 use std::collections::BTreeMap;
 
@@ -16,9 +17,9 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 
-use crate::policy::house::{House, Want, file};
 use crate::policy::railway::{STOPS, train};
 use crate::policy::shop::charge;
+use crate::policy::test_event::{BasketItem, TestEvent, file};
 
 /// Returns a waiting room that opens in a second.
 pub fn room(now_ms: u64, pass_tickets: u16) -> Plan {
@@ -38,20 +39,20 @@ pub fn room(now_ms: u64, pass_tickets: u16) -> Plan {
     }
 }
 
-fn want(house: &mut House, rng: &mut StdRng) -> Vec<Want> {
+fn random_items(event: &mut TestEvent, rng: &mut StdRng) -> Vec<BasketItem> {
     let count = rng.random_range(1..=2);
-    if house.sale.inventory().line.is_some() {
+    if event.sale.inventory().line.is_some() {
         let from = rng.random_range(0..6);
-        house.trip = Some((STOPS[from], STOPS[rng.random_range(from + 1..7)]));
+        event.trip = Some((STOPS[from], STOPS[rng.random_range(from + 1..7)]));
         let seat = rng.random_range(0..8);
         let all = [
-            Want::Best(count, Vec::new()),
-            Want::Split(3),
-            Want::Seats(rng.random_range(0..12), seat..seat + 1),
+            BasketItem::Best(count, Vec::new()),
+            BasketItem::Split(3),
+            BasketItem::Seats(rng.random_range(0..12), seat..seat + 1),
         ];
         return all.sample(rng, count.into()).cloned().collect();
     }
-    house.kind = if rng.random_ratio(1, 6) { "crew" } else { "" };
+    event.kind = if rng.random_ratio(1, 6) { "crew" } else { "" };
     let standing = [
         "Weekend",
         "Weekend",
@@ -61,13 +62,13 @@ fn want(house: &mut House, rng: &mut StdRng) -> Vec<Want> {
         "Camping",
     ];
     let mut all = standing
-        .map(|name| house.standing(name, rng.random_range(1..=2)))
+        .map(|name| event.standing(name, rng.random_range(1..=2)))
         .to_vec();
-    all.push(Want::Best(2, Vec::new()));
+    all.push(BasketItem::Best(2, Vec::new()));
     all.sample(rng, count.into()).cloned().collect()
 }
 
-/// Returns the places of a ticket that somebody has, or a random part of them.
+/// Returns one place from each of `runs`, or from a random subset of them.
 fn some_places(runs: &SeatRuns, rng: &mut StdRng) -> Vec<SeatRun> {
     let (shift, is_whole) = (rng.random_range(0..2), rng.random_ratio(2, 3));
     let runs = runs.as_slice().iter().filter(|_| is_whole || rng.random());
@@ -79,124 +80,92 @@ fn some_places(runs: &SeatRuns, rng: &mut StdRng) -> Vec<SeatRun> {
     .collect()
 }
 
-fn step(house: &mut House, rng: &mut StdRng) -> Option<(&'static str, Result<(), Rejection>)> {
-    house.now_ms += rng.random_range(0..400_000);
-    house.buyer = rng.random_range(1..12);
-    let holds: Vec<HoldId> = house.sale.holds().map(|hold| hold.id).collect();
-    let orders: Vec<OrderId> = house
+/// Applies a random operation, and returns its name and result. Returns `None` if it lacks a suitable hold or order.
+fn step(event: &mut TestEvent, rng: &mut StdRng) -> Option<(&'static str, Result<(), Rejection>)> {
+    event.now_ms += rng.random_range(0..400_000);
+    event.buyer = rng.random_range(1..12);
+    let holds: Vec<HoldId> = event.sale.holds().map(|hold| hold.id).collect();
+    let orders: Vec<OrderId> = event
         .sale
         .orders()
         .map(|order| order.id)
-        .filter(|id| house.sale.tickets(*id).is_ok())
+        .filter(|id| event.sale.tickets(*id).is_ok())
         .collect();
     let (hold, order) = (holds.choose(rng).copied(), orders.choose(rng).copied());
-    let ticket = order.and_then(|order| house.sale.tickets(order).ok()?.choose(rng).copied());
+    let ticket = order.and_then(|order| event.sale.tickets(order).ok()?.choose(rng).copied());
     let place = ticket.map(|ticket| ticket.number.place);
     Some(match rng.random_range(0..15) {
         0..4 => {
-            let wants = want(house, rng);
-            ("hold", house.hold(&wants).map(drop))
+            let items = random_items(event, rng);
+            ("hold", event.hold(&items).map(drop))
         }
-        4..6 => ("confirm", house.confirm(hold?).map(drop)),
+        4..6 => ("confirm", event.confirm(hold?).map(drop)),
         6 => {
-            let seats = SeatRuns::from_slice(&some_places(&house.sale.hold(hold?)?.seats, rng));
-            (
-                "release",
-                house
-                    .ask(Command::ReleaseSeats { hold: hold?, seats })
-                    .map(drop),
-            )
+            let seats = SeatRuns::from_slice(&some_places(&event.sale.hold(hold?)?.seats, rng));
+            let command = Command::ReleaseSeats { hold: hold?, seats };
+            ("release", event.apply(command).map(drop))
         }
-        7 => ("return", house.give_back(order?, &[place?]).map(drop)),
+        7 => ("return", event.refund(order?, &[place?]).map(drop)),
         8 => {
-            let seats = some_places(&house.sale.order(*orders.choose(rng)?)?.seats, rng);
-            (
-                "move",
-                house
-                    .deal(
-                        Deal::Move {
-                            old: order?,
-                            places: vec![place?],
-                            seats,
-                        },
-                        None,
-                    )
-                    .map(drop),
-            )
+            let seats = some_places(&event.sale.order(*orders.choose(rng)?)?.seats, rng);
+            let (old, places) = (order?, vec![place?]);
+            let deal = Deal::Move { old, places, seats };
+            ("move", event.deal(deal, None).map(drop))
         }
-        9 => (
-            "exchange",
-            house
-                .deal(
-                    Deal::Exchange {
-                        old: order?,
-                        places: vec![place?],
-                    },
-                    Some(hold?),
-                )
-                .map(drop),
-        ),
+        9 => {
+            let (old, places) = (order?, vec![place?]);
+            let deal = Deal::Exchange { old, places };
+            ("exchange", event.deal(deal, Some(hold?)).map(drop))
+        }
         10 => {
-            let offered = house.ask(
-                Service::OfferTicket {
-                    order: order?,
-                    place: place?,
-                    price: Some(100),
-                }
-                .into(),
-            );
+            let offered = event.apply(Service::OfferTicket {
+                order: order?,
+                place: place?,
+                price: Some(100),
+            });
             let deal = Deal::Resale {
                 ticket: ticket?.number,
                 price: 100,
             };
-            (
-                "resale",
-                offered.and_then(|_| house.deal(deal, None)).map(drop),
-            )
+            let result = offered.and_then(|_| event.deal(deal, None));
+            ("resale", result.map(drop))
         }
         11 => {
-            let (order, provider) = (OrderId(house.fresh()), charge().provider);
-            house
-                .ask(Command::StartPayment {
+            let (order, provider) = (OrderId(event.next_id()), charge().provider);
+            event
+                .apply(Command::StartPayment {
                     hold: hold?,
                     order,
                     provider,
                 })
                 .ok()?;
-            house.now_ms += 2_000_000;
-            let money = house.sale.payment(order)?.money;
-            house
-                .ask(Command::RecordCharge {
+            event.now_ms += 2_000_000;
+            let money = event.sale.payment(order)?.money;
+            event
+                .apply(Command::RecordCharge {
                     order,
                     charge: charge(),
                     money,
                     is_open: false,
                 })
                 .ok()?;
-            ("late money", house.sale.tickets(order).map(drop))
+            ("late payment", event.sale.tickets(order).map(drop))
         }
-        12 => (
-            "join",
-            house
-                .ask(
-                    Service::JoinGroup {
-                        order: order?,
-                        name: "g".into(),
-                    }
-                    .into(),
-                )
-                .map(drop),
-        ),
-        _ => ("sweep", house.ask(Service::SweepOrders.into()).map(drop)),
+        12 => {
+            let (order, name) = (order?, "g".into());
+            let command = Service::JoinGroup { order, name };
+            ("join", event.apply(command).map(drop))
+        }
+        _ => ("sweep", event.apply(Service::SweepOrders).map(drop)),
     })
 }
 
 /// Checks that the tickets of all orders have exactly the places that are sold.
-fn check_tickets(house: &House) {
+fn check_tickets(event: &TestEvent) {
     let tickets =
-        (house.sale.orders()).flat_map(|order| house.sale.tickets(order.id).unwrap_or_default());
-    let places = tickets.map(|ticket| house.sale.places_of_ticket(&ticket).len() as u32);
-    assert_eq!(places.sum::<u32>(), house.sale.counts().sold);
+        (event.sale.orders()).flat_map(|order| event.sale.tickets(order.id).unwrap_or_default());
+    let places = tickets.map(|ticket| event.sale.places_of_ticket(&ticket).len() as u32);
+    assert_eq!(places.sum::<u32>(), event.sale.counts().sold);
 }
 
 #[test]
@@ -215,41 +184,32 @@ fn no_sequence_of_commands_breaks_a_ticket_apart() {
         buyer_limit: 6,
         ..SaleRules::default()
     };
-    let festival = House::new(
-        "festival",
-        &sketch,
-        &resale("festival"),
-        rules,
-        "2083-03-02T00:00Z",
-    )
-    .open();
+    let (policy, now) = (resale("festival"), "2083-03-02T00:00Z");
+    let festival = TestEvent::new("festival", &sketch, &policy, rules, now).open();
     let mut railway = train(2, 2, 4);
     railway.set_policy(&resale("railway")).unwrap();
     for (name, empty) in [("festival", festival), ("railway", railway)] {
-        let mut done: BTreeMap<&str, u32> = BTreeMap::new();
+        let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
         for seed in 0..12 {
             println!("{name}, seed {seed}");
-            let (mut house, mut rng) = (empty.clone(), StdRng::seed_from_u64(seed));
+            let (mut event, mut rng) = (empty.clone(), StdRng::seed_from_u64(seed));
             for _ in 0..120 {
-                if let Some((what, Ok(()))) = step(&mut house, &mut rng) {
-                    *done.entry(what).or_default() += 1;
+                if let Some((kind, Ok(()))) = step(&mut event, &mut rng) {
+                    *counts.entry(kind).or_default() += 1;
                 }
-                check_tickets(&house);
+                check_tickets(&event);
             }
         }
-        for what in [
+        for kind in [
             "confirm",
             "release",
             "return",
             "move",
             "exchange",
             "resale",
-            "late money",
+            "late payment",
         ] {
-            assert!(
-                done.contains_key(what),
-                "{name} never came to {what}: {done:?}"
-            );
+            assert!(counts.contains_key(kind), "{name}: no {kind} in {counts:?}");
         }
     }
 }

@@ -1,5 +1,5 @@
-//! What a room means for its sale: it opens it, nobody holds seats who was not let in, and a pass is
-//! spent and comes back with the seats.
+//! Tests a sale with a waiting room. The room opens the sale, and only admitted visitors may hold seats. Holds count
+//! against the visitor's *pass*, which is credited again when they end unpaid.
 
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, SetRoom};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
@@ -17,45 +17,45 @@ const LOBBY_MS: u64 = 1_000_000;
 const OPEN_MS: u64 = 1_600_000;
 const MINUTE_MS: u64 = 60_000;
 
-struct Evening {
+struct TestEvent {
     sale: Sale,
     now_ms: u64,
-    asked: u64,
+    calls: u64,
 }
 
-impl Evening {
-    fn new() -> Evening {
+impl TestEvent {
+    fn new() -> TestEvent {
         let venue = Venue {
             sections: vec![SectionPlan::General {
                 capacity: 100,
                 category: 0,
             }],
         };
-        Evening {
+        TestEvent {
             sale: Sale::new(&venue, SaleRules::default(), 7).unwrap(),
             now_ms: 1,
-            asked: 0,
+            calls: 0,
         }
     }
 
-    fn with_room() -> Evening {
-        let mut evening = Evening::new();
-        evening.ask(1, Command::OpenRoom(Box::new(plan()))).unwrap();
-        evening
+    fn with_room() -> TestEvent {
+        let mut event = TestEvent::new();
+        event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
+        event
     }
 
-    fn ask(&mut self, partner: u32, command: Command<'_>) -> Result<(), Rejection> {
-        self.asked += 1;
+    fn apply(&mut self, partner: u32, command: Command<'_>) -> Result<(), Rejection> {
+        self.calls += 1;
         let request = Request {
             partner: PartnerId(partner),
             channel: ChannelId(1),
-            key: IdempotencyKey(u128::from(self.now_ms) << 80 | u128::from(self.asked)),
-            hash: self.asked,
+            key: IdempotencyKey(u128::from(self.now_ms) << 80 | u128::from(self.calls)),
+            hash: self.calls,
             command,
         };
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         assert_eq!(invariants::check(&self.sale), []);
-        let restored = Sale::restore(self.sale.export()).expect("its own state");
+        let restored = Sale::restore(self.sale.export()).unwrap();
         assert_eq!(restored.full_hash(), self.sale.full_hash());
         self.sale = restored;
         match outcome {
@@ -76,11 +76,12 @@ impl Evening {
             class,
             party,
         };
-        self.ask(1, join)
+        self.apply(1, join)
     }
 
-    fn let_in(&mut self, up_to: u64) {
-        self.ask(0, Command::ReleaseVisitors { up_to }).unwrap();
+    /// Admits visitors until `up_to` have been admitted in total.
+    fn admit(&mut self, up_to: u64) {
+        self.apply(0, Command::ReleaseVisitors { up_to }).unwrap();
     }
 
     fn hold(&mut self, hold: u128, buyer: u128, quantity: u16) -> Result<(), Rejection> {
@@ -106,14 +107,12 @@ impl Evening {
             seats: &[],
             sections: &[],
         };
-        self.ask(partner, Command::PlaceHold(place))
+        self.apply(partner, Command::PlaceHold(place))
     }
 
-    fn turn(&self, visitor: u128) -> Turn {
-        let room = self.sale.room().expect("a room");
-        room.status(VisitorId(visitor), PartnerId(1))
-            .expect("has come")
-            .turn
+    fn status(&self, visitor: u128) -> Turn {
+        let room = self.sale.room().unwrap();
+        room.status(VisitorId(visitor), PartnerId(1)).unwrap().turn
     }
 }
 
@@ -135,55 +134,46 @@ fn plan() -> Plan {
 }
 
 #[test]
-fn the_room_opens_the_sale_and_lets_in_who_may_hold() {
-    let mut evening = Evening::with_room();
-    assert_eq!(evening.sale.next_deadline_ms(), Some(OPEN_MS));
+fn room_opens_the_sale_and_only_admitted_visitors_may_hold() {
+    let mut event = TestEvent::with_room();
+    assert_eq!(event.sale.next_deadline_ms(), Some(OPEN_MS));
     let lobby_at_ms = LOBBY_MS;
-    assert_eq!(
-        evening.join(1),
-        Err(Rejection::LobbyNotOpen { lobby_at_ms })
-    );
-    evening.now_ms = LOBBY_MS;
-    (1..=5).for_each(|visitor| evening.join(visitor).unwrap());
-    evening.join(3).unwrap();
+    assert_eq!(event.join(1), Err(Rejection::LobbyNotOpen { lobby_at_ms }));
+    event.now_ms = LOBBY_MS;
+    (1..=5).for_each(|visitor| event.join(visitor).unwrap());
+    event.join(3).unwrap();
     let phase = Phase::Announced;
-    assert_eq!(evening.hold(1, 1, 1), Err(Rejection::NotOnSale { phase }));
-    let nobody = evening.ask(0, Command::ReleaseVisitors { up_to: 5 });
-    assert_eq!(nobody, Err(Rejection::NotOnSale { phase }));
-    evening.now_ms = OPEN_MS;
-    evening.ask(0, Command::ExpireHolds).unwrap();
-    assert_eq!(evening.sale.phase(), Phase::Open);
-    assert_eq!(evening.hold(1, 1, 1), Err(Rejection::QueueRequired));
-    assert_eq!(evening.hold(1, 99, 1), Err(Rejection::QueueRequired));
+    assert_eq!(event.hold(1, 1, 1), Err(Rejection::NotOnSale { phase }));
+    let result = event.apply(0, Command::ReleaseVisitors { up_to: 5 });
+    assert_eq!(result, Err(Rejection::NotOnSale { phase }));
+    event.now_ms = OPEN_MS;
+    event.apply(0, Command::ExpireHolds).unwrap();
+    assert_eq!(event.sale.phase(), Phase::Open);
+    assert_eq!(event.hold(1, 1, 1), Err(Rejection::QueueRequired));
+    assert_eq!(event.hold(1, 99, 1), Err(Rejection::QueueRequired));
     for _ in 0..2 {
-        evening
-            .ask(0, Command::ReleaseVisitors { up_to: 2 })
-            .unwrap();
+        event.admit(2);
     }
-    assert_eq!(evening.sale.room().unwrap().census().released, 2);
-    evening
-        .ask(0, Command::ReleaseVisitors { up_to: 9 })
-        .unwrap();
-    evening.hold(1, 1, 1).unwrap();
+    assert_eq!(event.sale.room().unwrap().census().released, 2);
+    event.admit(9);
+    event.hold(1, 1, 1).unwrap();
 }
 
 #[test]
-fn a_pass_is_spent_once_and_comes_back_with_the_seats() {
-    let mut evening = Evening::with_room();
-    evening.now_ms = LOBBY_MS;
-    evening.join(1).unwrap();
-    evening.now_ms = OPEN_MS;
-    evening.ask(0, Command::ExpireHolds).unwrap();
-    evening
-        .ask(0, Command::ReleaseVisitors { up_to: 1 })
+fn pass_is_spent_by_holds_and_credited_on_release() {
+    let mut event = TestEvent::with_room();
+    event.now_ms = LOBBY_MS;
+    event.join(1).unwrap();
+    event.now_ms = OPEN_MS;
+    event.apply(0, Command::ExpireHolds).unwrap();
+    event.admit(1);
+    event.hold(1, 1, 3).unwrap();
+    assert_eq!(event.hold(2, 1, 2), Err(Rejection::PassSpent { left: 1 }));
+    event
+        .apply(1, Command::ReleaseHold { hold: HoldId(1) })
         .unwrap();
-    evening.hold(1, 1, 3).unwrap();
-    assert_eq!(evening.hold(2, 1, 2), Err(Rejection::PassSpent { left: 1 }));
-    evening
-        .ask(1, Command::ReleaseHold { hold: HoldId(1) })
-        .unwrap();
-    evening.hold(3, 1, 4).unwrap();
-    assert_eq!(evening.hold(4, 1, 1), Err(Rejection::PassSpent { left: 0 }));
+    event.hold(3, 1, 4).unwrap();
+    assert_eq!(event.hold(4, 1, 1), Err(Rejection::PassSpent { left: 0 }));
     let (hold, order) = (HoldId(3), OrderId(1));
     let payment = PaymentReference::new(b"paid").unwrap();
     let confirm = Command::ConfirmHold {
@@ -191,86 +181,72 @@ fn a_pass_is_spent_once_and_comes_back_with_the_seats() {
         order,
         payment,
     };
-    evening.ask(1, confirm).unwrap();
-    assert_eq!(evening.hold(4, 1, 1), Err(Rejection::PassSpent { left: 0 }));
-    evening.now_ms += 10 * MINUTE_MS;
-    assert_eq!(evening.hold(5, 1, 1), Err(Rejection::PassExpired));
-    assert_eq!(evening.turn(1), Turn::Served);
+    event.apply(1, confirm).unwrap();
+    assert_eq!(event.hold(4, 1, 1), Err(Rejection::PassSpent { left: 0 }));
+    event.now_ms += 10 * MINUTE_MS;
+    assert_eq!(event.hold(5, 1, 1), Err(Rejection::PassExpired));
+    assert_eq!(event.status(1), Turn::Served);
 }
 
 #[test]
-fn seats_that_expire_come_back_to_a_pass_that_still_lasts() {
-    let mut evening = Evening::new();
+fn expired_hold_is_credited_to_a_valid_pass() {
+    let mut event = TestEvent::new();
     let pass_life_ms = 60 * 60_000;
     let plan = Plan {
         pass_life_ms,
         ..plan()
     };
-    evening.ask(1, Command::OpenRoom(Box::new(plan))).unwrap();
-    evening.now_ms = LOBBY_MS;
-    evening.join(1).unwrap();
-    evening.now_ms = OPEN_MS;
-    evening.ask(0, Command::ExpireHolds).unwrap();
-    evening
-        .ask(0, Command::ReleaseVisitors { up_to: 1 })
-        .unwrap();
-    evening.hold(1, 1, 4).unwrap();
-    evening.now_ms += 30 * MINUTE_MS;
-    evening.hold(2, 1, 4).unwrap();
+    event.apply(1, Command::OpenRoom(Box::new(plan))).unwrap();
+    event.now_ms = LOBBY_MS;
+    event.join(1).unwrap();
+    event.now_ms = OPEN_MS;
+    event.apply(0, Command::ExpireHolds).unwrap();
+    event.admit(1);
+    event.hold(1, 1, 4).unwrap();
+    event.now_ms += 30 * MINUTE_MS;
+    event.hold(2, 1, 4).unwrap();
 }
 
 #[test]
-fn a_visitor_is_their_partners_and_a_removed_one_holds_nothing() {
-    let mut evening = Evening::with_room();
-    evening.now_ms = LOBBY_MS;
-    (1..=3).for_each(|visitor| evening.join(visitor).unwrap());
+fn visitor_belongs_to_one_partner_and_cannot_hold_after_removal() {
+    let mut event = TestEvent::with_room();
+    event.now_ms = LOBBY_MS;
+    (1..=3).for_each(|visitor| event.join(visitor).unwrap());
     let visitor = VisitorId(1);
-    let elsewhere = evening.ask(
-        2,
-        Command::JoinRoom {
-            visitor,
-            class: 0,
-            party: 1,
-        },
-    );
-    assert_eq!(elsewhere, Err(Rejection::VisitorOfAnotherPartner));
-    let elsewhere = evening.ask(2, Command::LeaveRoom { visitor });
-    assert_eq!(elsewhere, Err(Rejection::VisitorOfAnotherPartner));
-    evening.now_ms = OPEN_MS;
-    evening.ask(0, Command::ExpireHolds).unwrap();
-    evening
-        .ask(0, Command::ReleaseVisitors { up_to: 3 })
-        .unwrap();
+    let join = Command::JoinRoom {
+        visitor,
+        class: 0,
+        party: 1,
+    };
+    let result = event.apply(2, join);
+    assert_eq!(result, Err(Rejection::VisitorOfAnotherPartner));
+    let result = event.apply(2, Command::LeaveRoom { visitor });
+    assert_eq!(result, Err(Rejection::VisitorOfAnotherPartner));
+    event.now_ms = OPEN_MS;
+    event.apply(0, Command::ExpireHolds).unwrap();
+    event.admit(3);
     let reason = 12;
-    evening
-        .ask(
-            0,
-            Command::RemoveVisitor {
-                visitor,
-                partner: None,
-                reason,
-            },
-        )
-        .unwrap();
+    let remove = Command::RemoveVisitor {
+        visitor,
+        partner: None,
+        reason,
+    };
+    event.apply(0, remove).unwrap();
     let removed = Rejection::VisitorRemoved { reason };
-    assert_eq!(evening.hold(1, 1, 1), Err(removed));
-    assert_eq!(evening.join(1), Err(removed));
-    let unknown = evening.ask(
-        1,
-        Command::LeaveRoom {
-            visitor: VisitorId(9),
-        },
-    );
+    assert_eq!(event.hold(1, 1, 1), Err(removed));
+    assert_eq!(event.join(1), Err(removed));
+    let visitor = VisitorId(9);
+    let unknown = event.apply(1, Command::LeaveRoom { visitor });
     assert_eq!(unknown, Err(Rejection::UnknownVisitor));
 }
 
-/// Customer 1 of one shop and customer 1 of another stand in one room, buy, leave and are removed each for themselves.
+/// Visitors with the same ID at different partners join, buy, leave and are removed independently.
 #[test]
-fn two_partners_visitors_with_one_key_are_two() {
-    let mut evening = Evening::new();
-    evening.sale.raise_level(2);
-    evening.ask(1, Command::OpenRoom(Box::new(plan()))).unwrap();
-    evening.now_ms = LOBBY_MS;
+fn visitor_ids_are_scoped_to_their_partner() {
+    let mut event = TestEvent::new();
+    event.sale.raise_level(2);
+    event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
+    event.now_ms = LOBBY_MS;
     let visitor = VisitorId(1);
     let join = Command::JoinRoom {
         visitor,
@@ -278,87 +254,87 @@ fn two_partners_visitors_with_one_key_are_two() {
         party: 1,
     };
     for partner in [1, 2, 3, 2] {
-        evening.ask(partner, join.clone()).unwrap();
+        event.apply(partner, join.clone()).unwrap();
     }
-    let number = |evening: &Evening, partner| {
-        let room = evening.sale.room().expect("a room");
+    let number = |event: &TestEvent, partner| {
+        let room = event.sale.room().unwrap();
         let status = room.status(visitor, PartnerId(partner));
         status.map(|status| (status.number, status.partner.0))
     };
-    assert_eq!(number(&evening, 2), Some((1, 2)));
-    assert_eq!(number(&evening, 4), None);
-    evening.ask(3, Command::LeaveRoom { visitor }).unwrap();
-    evening.now_ms = OPEN_MS;
-    evening.ask(0, Command::ExpireHolds).unwrap();
-    evening.let_in(2);
-    evening.hold(1, 1, 4).unwrap();
-    assert_eq!(evening.hold(2, 1, 1), Err(Rejection::PassSpent { left: 0 }));
-    evening.hold_by(2, 3, 1, 4).unwrap();
+    assert_eq!(number(&event, 2), Some((1, 2)));
+    assert_eq!(number(&event, 4), None);
+    event.apply(3, Command::LeaveRoom { visitor }).unwrap();
+    event.now_ms = OPEN_MS;
+    event.apply(0, Command::ExpireHolds).unwrap();
+    event.admit(2);
+    event.hold(1, 1, 4).unwrap();
+    assert_eq!(event.hold(2, 1, 1), Err(Rejection::PassSpent { left: 0 }));
+    event.hold_by(2, 3, 1, 4).unwrap();
     let remove = |partner: Option<u32>| Command::RemoveVisitor {
         visitor,
         partner: partner.map(PartnerId),
         reason: 5,
     };
     assert_eq!(
-        evening.ask(0, remove(None)),
+        event.apply(0, remove(None)),
         Err(Rejection::SeveralVisitors)
     );
-    let nobody = evening.ask(0, remove(Some(4)));
-    assert_eq!(nobody, Err(Rejection::UnknownVisitor));
-    evening.ask(0, remove(Some(2))).unwrap();
+    let result = event.apply(0, remove(Some(4)));
+    assert_eq!(result, Err(Rejection::UnknownVisitor));
+    event.apply(0, remove(Some(2))).unwrap();
     let removed = Rejection::VisitorRemoved { reason: 5 };
-    assert_eq!(evening.ask(2, join.clone()), Err(removed));
-    evening.ask(1, join).unwrap();
-    assert_eq!(number(&evening, 1), Some((0, 1)));
+    assert_eq!(event.apply(2, join.clone()), Err(removed));
+    event.apply(1, join).unwrap();
+    assert_eq!(number(&event, 1), Some((0, 1)));
 }
 
-/// Where an organiser has it so, one key is one person and one place, whoever sends it.
+/// With `shared_buyers`, an ID has one position in the queue across all partners.
 #[test]
-fn a_shared_key_is_one_visitor() {
-    let mut evening = Evening::new();
-    evening.sale.raise_level(2);
+fn shared_buyer_id_is_one_visitor() {
+    let mut event = TestEvent::new();
+    event.sale.raise_level(2);
     let rules = SaleRules {
         shared_buyers: true,
         ..SaleRules::default()
     };
-    evening.ask(1, Command::SetRules(Box::new(rules))).unwrap();
-    evening.ask(1, Command::OpenRoom(Box::new(plan()))).unwrap();
-    evening.now_ms = LOBBY_MS;
-    evening.join(1).unwrap();
+    event.apply(1, Command::SetRules(Box::new(rules))).unwrap();
+    event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
+    event.now_ms = LOBBY_MS;
+    event.join(1).unwrap();
     let join = Command::JoinRoom {
         visitor: VisitorId(1),
         class: 0,
         party: 1,
     };
-    let elsewhere = evening.ask(2, join);
-    assert_eq!(elsewhere, Err(Rejection::VisitorOfAnotherPartner));
+    let result = event.apply(2, join);
+    assert_eq!(result, Err(Rejection::VisitorOfAnotherPartner));
 }
 
 #[test]
-fn a_room_is_armed_moved_paused_and_closed_with_its_sale() {
-    let mut evening = Evening::new();
-    assert_eq!(evening.join(1), Err(Rejection::NoRoom));
+fn room_is_created_rescheduled_paused_and_closed_with_its_sale() {
+    let mut event = TestEvent::new();
+    assert_eq!(event.join(1), Err(Rejection::NoRoom));
     let past = Plan {
         lobby_at_ms: 0,
         open_at_ms: 1,
         ..plan()
     };
-    let past = evening.ask(1, Command::OpenRoom(Box::new(past)));
+    let past = event.apply(1, Command::OpenRoom(Box::new(past)));
     assert_eq!(past, Err(Rejection::RoomPlanInvalid));
-    evening.ask(1, Command::OpenRoom(Box::new(plan()))).unwrap();
-    let again = evening.ask(1, Command::OpenRoom(Box::new(plan())));
+    event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
+    let again = event.apply(1, Command::OpenRoom(Box::new(plan())));
     assert_eq!(again, Err(Rejection::RoomExists));
     let later = OPEN_MS + MINUTE_MS;
     let (lobby_at_ms, open_at_ms) = (LOBBY_MS, later);
-    let moved = Command::MoveRoom {
+    let reschedule = Command::MoveRoom {
         lobby_at_ms,
         open_at_ms,
     };
-    evening.ask(1, moved).unwrap();
-    evening.now_ms = LOBBY_MS;
-    (1..=3).for_each(|visitor| evening.join(visitor).unwrap());
-    evening.now_ms = later;
-    evening.ask(0, Command::ExpireHolds).unwrap();
+    event.apply(1, reschedule).unwrap();
+    event.now_ms = LOBBY_MS;
+    (1..=3).for_each(|visitor| event.join(visitor).unwrap());
+    event.now_ms = later;
+    event.apply(0, Command::ExpireHolds).unwrap();
     let set = |is_paused, is_closed| {
         Command::SetRoom(SetRoom {
             is_paused,
@@ -370,106 +346,98 @@ fn a_room_is_armed_moved_paused_and_closed_with_its_sale() {
             weights: &[5],
         })
     };
-    evening.ask(1, set(true, true)).unwrap();
-    assert_eq!(evening.join(8), Err(Rejection::RoomClosed));
-    assert_eq!(evening.join(1), Ok(()), "keeps the place");
-    evening
-        .ask(0, Command::ReleaseVisitors { up_to: 1 })
-        .unwrap();
-    assert_eq!(evening.sale.room().unwrap().census().released, 0);
-    evening.ask(1, set(false, false)).unwrap();
-    let ceilings = evening.sale.room().unwrap().plan().ceilings;
+    event.apply(1, set(true, true)).unwrap();
+    assert_eq!(event.join(8), Err(Rejection::RoomClosed));
+    assert_eq!(event.join(1), Ok(()), "the visitor has joined already");
+    event.admit(1);
+    assert_eq!(event.sale.room().unwrap().census().released, 0);
+    event.apply(1, set(false, false)).unwrap();
+    let ceilings = event.sale.room().unwrap().plan().ceilings;
     assert_eq!(ceilings.per_minute, Some(60));
-    evening
-        .ask(0, Command::ReleaseVisitors { up_to: 1 })
-        .unwrap();
-    assert_eq!(evening.sale.room().unwrap().census().released, 1);
-    evening.ask(1, Command::CloseSale).unwrap();
+    event.admit(1);
+    assert_eq!(event.sale.room().unwrap().census().released, 1);
+    event.apply(1, Command::CloseSale).unwrap();
     let phase = Phase::Closed;
-    assert_eq!(evening.join(9), Err(Rejection::NotOnSale { phase }));
-    let nobody = evening.ask(0, Command::ReleaseVisitors { up_to: 3 });
-    assert_eq!(nobody, Err(Rejection::NotOnSale { phase }));
-    assert!(matches!(evening.sale.room().unwrap().census().waiting, 2));
+    assert_eq!(event.join(9), Err(Rejection::NotOnSale { phase }));
+    let result = event.apply(0, Command::ReleaseVisitors { up_to: 3 });
+    assert_eq!(result, Err(Rejection::NotOnSale { phase }));
+    assert!(matches!(event.sale.room().unwrap().census().waiting, 2));
 }
 
 #[test]
 fn a_beacon_opens_the_sale() {
-    let mut evening = Evening::new();
+    let mut event = TestEvent::new();
     let waits_for_beacon = true;
     let plan = Plan {
         waits_for_beacon,
         ..plan()
     };
-    evening.ask(1, Command::OpenRoom(Box::new(plan))).unwrap();
-    evening.now_ms = LOBBY_MS;
-    (1..=3).for_each(|visitor| evening.join(visitor).unwrap());
+    event.apply(1, Command::OpenRoom(Box::new(plan))).unwrap();
+    event.now_ms = LOBBY_MS;
+    (1..=3).for_each(|visitor| event.join(visitor).unwrap());
     let beacon = Command::SetBeacon { beacon: [4; 32] };
-    let early = evening.ask(1, beacon.clone());
+    let early = event.apply(1, beacon.clone());
     assert_eq!(early, Err(Rejection::NoBeaconAwaited));
-    evening.now_ms = OPEN_MS;
-    evening.ask(0, Command::ExpireHolds).unwrap();
-    assert_eq!(evening.sale.phase(), Phase::Announced);
-    assert_eq!(evening.turn(1), Turn::Lobby);
-    evening.ask(1, beacon).unwrap();
-    assert_eq!(evening.sale.phase(), Phase::Open);
-    assert!(matches!(evening.turn(1), Turn::Waiting { .. }));
+    event.now_ms = OPEN_MS;
+    event.apply(0, Command::ExpireHolds).unwrap();
+    assert_eq!(event.sale.phase(), Phase::Announced);
+    assert_eq!(event.status(1), Turn::Lobby);
+    event.apply(1, beacon).unwrap();
+    assert_eq!(event.sale.phase(), Phase::Open);
+    assert!(matches!(event.status(1), Turn::Waiting { .. }));
 }
 
 #[test]
-fn after_the_sell_out_seats_that_come_back_go_to_the_first_party_they_are_enough_for() {
-    let mut evening = Evening::with_room();
-    evening.now_ms = LOBBY_MS;
-    (1..=26).for_each(|visitor| evening.join(visitor).unwrap());
+fn seats_released_after_a_sell_out_go_to_the_first_party_that_fits() {
+    let mut event = TestEvent::with_room();
+    event.now_ms = LOBBY_MS;
+    (1..=26).for_each(|visitor| event.join(visitor).unwrap());
     let left = 4;
-    assert_eq!(
-        evening.join_with(27, 5),
-        Err(Rejection::PassSpent { left }),
-        "more than a pass is good for"
-    );
-    evening.now_ms = OPEN_MS;
-    evening.ask(0, Command::ExpireHolds).unwrap();
-    evening.let_in(26);
+    assert_eq!(event.join_with(27, 5), Err(Rejection::PassSpent { left }));
+    event.now_ms = OPEN_MS;
+    event.apply(0, Command::ExpireHolds).unwrap();
+    event.admit(26);
     for visitor in 1..=26 {
         let quantity = if visitor <= 24 { 4 } else { 2 };
-        evening.hold(visitor, visitor, quantity).unwrap();
+        event.hold(visitor, visitor, quantity).unwrap();
     }
     for (visitor, party) in [(30, 4), (31, 2), (32, 1)] {
-        evening.join_with(visitor, party).unwrap();
+        event.join_with(visitor, party).unwrap();
     }
-    evening.let_in(29);
-    assert_eq!(evening.sale.room().unwrap().census().released, 26);
+    event.admit(29);
+    assert_eq!(event.sale.room().unwrap().census().released, 26);
     let hold = HoldId(26);
-    evening.ask(1, Command::ReleaseHold { hold }).unwrap();
-    evening.let_in(27);
-    let place = match evening.turn(30) {
+    event.apply(1, Command::ReleaseHold { hold }).unwrap();
+    event.admit(27);
+    let place = match event.status(30) {
         Turn::Waiting {
             ahead, passed_with, ..
         } => Some((ahead, passed_with)),
         _ => None,
     };
-    assert_eq!(place, Some((0, Some(2))), "passed over with 2 left");
-    evening.hold(31, 31, 2).unwrap();
-    // Nothing is left: nobody is let in, and nobody is passed over.
-    evening.let_in(28);
+    assert_eq!(place, Some((0, Some(2))), "skipped with 2 left");
+    event.hold(31, 31, 2).unwrap();
+    // With no tickets left, no party is admitted or marked as skipped.
+    event.admit(28);
     let passed_with = None;
     assert!(
-        matches!(evening.turn(32), Turn::Waiting { passed_with: found, .. } if found == passed_with)
+        matches!(event.status(32), Turn::Waiting { passed_with: found, .. } if found == passed_with)
     );
     let hold = HoldId(1);
-    evening.ask(1, Command::ReleaseHold { hold }).unwrap();
-    evening.let_in(28);
-    assert!(matches!(evening.turn(30), Turn::Admitted { .. }));
-    evening.hold(30, 30, 4).unwrap();
+    event.apply(1, Command::ReleaseHold { hold }).unwrap();
+    event.admit(28);
+    assert!(matches!(event.status(30), Turn::Admitted { .. }));
+    event.hold(30, 30, 4).unwrap();
 }
 
 #[test]
 fn changed_hold_needs_the_pass_only_for_additional_tickets() {
-    let mut evening = Evening::with_room();
-    evening.sale.raise_level(Feature::HIGHEST_LEVEL);
-    evening.now_ms = OPEN_MS;
-    evening.join(1).unwrap();
-    evening.let_in(1);
-    evening.hold(1, 1, 2).unwrap();
+    let mut event = TestEvent::with_room();
+    event.sale.raise_level(Feature::HIGHEST_LEVEL);
+    event.now_ms = OPEN_MS;
+    event.join(1).unwrap();
+    event.admit(1);
+    event.hold(1, 1, 2).unwrap();
     for (minutes, quantity, expected) in [
         (0, 4, Ok(())),
         (0, 3, Ok(())),
@@ -477,7 +445,7 @@ fn changed_hold_needs_the_pass_only_for_additional_tickets() {
         (11, 3, Ok(())),
         (11, 4, Err(Rejection::PassExpired)),
     ] {
-        evening.now_ms = OPEN_MS + minutes * MINUTE_MS;
+        event.now_ms = OPEN_MS + minutes * MINUTE_MS;
         let change = domain::command::ChangeHold {
             hold: HoldId(1),
             lines: &[HoldLine::General {
@@ -489,6 +457,6 @@ fn changed_hold_needs_the_pass_only_for_additional_tickets() {
             wishes: None,
             by_post: false,
         };
-        assert_eq!(evening.ask(1, Command::ChangeHold(change)), expected);
+        assert_eq!(event.apply(1, Command::ChangeHold(change)), expected);
     }
 }

@@ -1,4 +1,4 @@
-//! Bodies of the commands about payments through providers.
+//! Encodes and decodes the bodies of the commands for provider payments.
 
 use domain::command::{Command, CommandKind, PaymentReference};
 use domain::ids::{HoldId, OrderId};
@@ -48,7 +48,7 @@ pub(super) fn encode(command: &Command<'_>, out: &mut Vec<u8>) {
             out.extend_from_slice(&order.0.to_be_bytes());
             put_reference(reference, out);
         }
-        // Has a layout of its own.
+        // The parent module encodes all other commands.
         _ => {}
     }
 }

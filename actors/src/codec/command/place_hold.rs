@@ -1,4 +1,4 @@
-//! The body of a hold: who wants it, for how long, and its lines.
+//! Encodes and decodes the body of `PlaceHold`: the IDs, the TTL, the requested lines and any purchase options.
 
 use std::ops::RangeInclusive;
 
@@ -6,17 +6,17 @@ use domain::command::{CategoryChoice, HoldLine, PlaceHold};
 use domain::ids::{BuyerId, HoldId, SeatRef};
 use domain::waiting_room::Token;
 
-use super::{Malformed, SAYS_MORE, Scratch, decode_seat, decode_ttl, options, put_seat};
+use super::{Malformed, OPTIONS_LEVEL, Scratch, decode_seat, decode_ttl, options, put_seat};
 use crate::codec::Fields;
 
-/// Bounds of one request; what a sale allows in one hold is mostly less (`hold_seats_max`).
+/// Limits per request. A sale's own limit (`hold_seats_max`) is usually lower.
 pub const LINES_MAX: usize = 100;
 pub const SEATS_MAX: usize = 1000;
 pub const SECTIONS_MAX: usize = 100;
 
 /// Bytes before the lines.
 const FIXED_LEN: usize = 37;
-/// What a hold's body may be long that keeps to the bounds: a line has at most 7 bytes and its sections.
+/// The possible lengths of a body within the limits. A line takes at most 7 bytes, plus its sections or seats.
 pub const BODY_LENS: RangeInclusive<usize> =
     FIXED_LEN..=FIXED_LEN + LINES_MAX * (7 + 2 * SECTIONS_MAX) + SEATS_MAX * 6 + options::LEN_MAX;
 
@@ -30,7 +30,7 @@ const BEST_OR_CHEAPER: u8 = 4;
 
 const CATEGORY_ANY: u16 = u16::MAX;
 
-/// Appends the body of a hold, behind what its token says.
+/// Appends the body of a hold, preceded by its admission token if it has one.
 pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<(), Malformed> {
     let PlaceHold {
         hold,
@@ -40,7 +40,7 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
         mut seats,
         mut sections,
         token,
-        wishes,
+        wishes: options,
     } = *place_hold;
     if let Some(Token { ends_ms, tickets }) = token {
         out.extend_from_slice(&ends_ms.to_le_bytes());
@@ -55,10 +55,10 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
             HoldLine::Seats { count } => {
                 out.push(LINE_SEATS);
                 out.extend_from_slice(&count.to_le_bytes());
-                let (these, rest) = seats
+                let (line_seats, rest) = seats
                     .split_at_checked(usize::from(count))
                     .ok_or(Malformed)?;
-                these.iter().for_each(|seat| put_seat(*seat, out));
+                line_seats.iter().for_each(|seat| put_seat(*seat, out));
                 seats = rest;
             }
             HoldLine::BestAvailable {
@@ -81,10 +81,10 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
                 out.extend_from_slice(&category.to_le_bytes());
                 out.push(flags);
                 out.push(u8::try_from(section_count).map_err(|_| Malformed)?);
-                let (these, rest) = sections
+                let (line_sections, rest) = sections
                     .split_at_checked(usize::from(section_count))
                     .ok_or(Malformed)?;
-                these
+                line_sections
                     .iter()
                     .for_each(|section| out.extend_from_slice(&section.to_le_bytes()));
                 sections = rest;
@@ -96,7 +96,7 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
             }
         }
     }
-    wishes.map_or(Ok(()), |wishes| options::encode(wishes, out))
+    options.map_or(Ok(()), |options| options::encode(options, out))
 }
 
 /// Returns the first seat of a hold whose first line names seats.
@@ -109,7 +109,7 @@ pub(crate) fn first_seat(body: &[u8]) -> Option<SeatRef> {
     decode_seat(&mut fields)
 }
 
-/// Reads the body of a hold; what a token says stands before it.
+/// Decodes the body of a hold. The caller has already consumed any admission token.
 #[inline(always)]
 pub(super) fn decode<'a>(
     level: u8,
@@ -121,7 +121,7 @@ pub(super) fn decode<'a>(
         seats,
         sections,
         text: _,
-        wishes: wanted,
+        options: buffer,
     } = scratch;
     lines.clear();
     seats.clear();
@@ -169,12 +169,11 @@ pub(super) fn decode<'a>(
             _ => return None,
         });
     }
-    let wishes = match fields.is_empty() || level < SAYS_MORE {
-        true => None,
-        false => {
-            options::decode(fields, wanted)?;
-            Some(&*wanted)
-        }
+    let options = if fields.is_empty() || level < OPTIONS_LEVEL {
+        None
+    } else {
+        options::decode(fields, buffer)?;
+        Some(&*buffer)
     };
     Some(PlaceHold {
         hold,
@@ -184,6 +183,6 @@ pub(super) fn decode<'a>(
         seats,
         sections,
         token: None,
-        wishes,
+        wishes: options,
     })
 }

@@ -20,9 +20,9 @@ impl<'a> Spelling<'a> {
     /// Returns the trailer of a whole record, if it has one.
     #[cold]
     pub fn of(record: &'a [u8]) -> Option<Spelling<'a>> {
-        let marks = record.get(3).filter(|marks| *marks & HAS_SPELLING != 0)?;
+        let flags = record.get(3).filter(|flags| *flags & HAS_SPELLING != 0)?;
         let mut rest = record.get(HEADER_LEN..)?;
-        if marks & HAS_PRINCIPAL != 0 {
+        if flags & HAS_PRINCIPAL != 0 {
             rest = split_principal(rest)?.0;
         }
         Some(Spelling::split(rest)?.1)
@@ -49,17 +49,17 @@ impl<'a> Spelling<'a> {
 
 /// Returns a record with the command and hash of `request`, or `None` if it would be too long.
 pub fn respelled(record: &[u8], request: &Request<'_>, voucher_keys: &[u128]) -> Option<Vec<u8>> {
-    let mut whole = record.get(..HEADER_LEN)?.to_vec();
-    encode_body(&request.command, &mut whole).ok()?;
-    whole.extend(voucher_keys.iter().flat_map(|key| key.to_le_bytes()));
-    whole.extend(request.hash.to_le_bytes());
-    whole.push(voucher_keys.len().try_into().ok()?);
-    let len = u16::try_from(whole.len()).ok()?;
-    whole[..2].copy_from_slice(&len.to_le_bytes());
-    whole[3] = (whole[3] & !HAS_PRINCIPAL) | HAS_SPELLING;
+    let mut out = record.get(..HEADER_LEN)?.to_vec();
+    encode_body(&request.command, &mut out).ok()?;
+    out.extend(voucher_keys.iter().flat_map(|key| key.to_le_bytes()));
+    out.extend(request.hash.to_le_bytes());
+    out.push(voucher_keys.len().try_into().ok()?);
+    let len = u16::try_from(out.len()).ok()?;
+    out[..2].copy_from_slice(&len.to_le_bytes());
+    out[3] = (out[3] & !HAS_PRINCIPAL) | HAS_SPELLING;
     match principal(record) {
-        [] => Some(whole),
-        principal => with_principal(&whole, principal),
+        [] => Some(out),
+        principal => with_principal(&out, principal),
     }
 }
 
@@ -89,14 +89,14 @@ mod tests {
         let (mut typed, mut scratch) = (Vec::new(), Scratch::default());
         encode(&request("cafe", 0), &mut typed).unwrap();
         let typed = with_principal(&typed, b"clerk").unwrap();
-        let meant = request("café", decode(&typed, &mut scratch).unwrap().hash);
+        let resolved = request("café", decode(&typed, &mut scratch).unwrap().hash);
 
-        let record = respelled(&typed, &meant, &[5, 6]).unwrap();
-        assert_eq!(decode(&record, &mut scratch).unwrap(), meant);
+        let record = respelled(&typed, &resolved, &[5, 6]).unwrap();
+        assert_eq!(decode(&record, &mut scratch).unwrap(), resolved);
         assert_eq!(principal(&record), b"clerk");
         assert!(Spelling::of(&record).unwrap().voucher_keys().eq([5, 6]));
         assert_eq!(
-            [&typed, &record].map(|one| split(one).unwrap().0.level()),
+            [&typed, &record].map(|it| split(it).unwrap().0.level()),
             [2, 3]
         );
     }

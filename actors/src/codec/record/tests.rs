@@ -1,9 +1,11 @@
+//! Round-trip and golden tests of command records.
+
 use std::sync::Arc;
 
 use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, SetRoom};
 use domain::ids::{BuyerId, HoldId, OrderId, SeatRef, VisitorId};
 use domain::price::{
-    Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, Terms, TicketChoice, Who, Word,
+    Audience, Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, Terms, TicketChoice, Word,
 };
 use domain::rules::SaleRules;
 use domain::waiting_room::pace::Ceilings;
@@ -14,22 +16,31 @@ use proptest::prelude::*;
 
 use super::*;
 
-fn round_trip(command: Command<'_>) {
-    let request = Request {
+fn request(command: Command<'_>) -> Request<'_> {
+    Request {
         partner: PartnerId(7),
         channel: ChannelId(3),
         key: IdempotencyKey(0x0192_0000_0000_7000_8000_0000_0000_0001),
         hash: 0,
         command,
-    };
+    }
+}
+
+fn encoded(request: &Request<'_>) -> Vec<u8> {
     let mut bytes = Vec::new();
-    encode(&request, &mut bytes).expect("encodes");
+    encode(request, &mut bytes).expect("encodes");
+    bytes
+}
+
+fn round_trip(command: Command<'_>) {
+    let request = request(command);
+    let mut bytes = encoded(&request);
     encode(&request, &mut bytes).expect("encodes");
     let mut records = Records::new(&bytes);
     for record in records.by_ref() {
         let mut scratch = Scratch::default();
-        let back = decode(record, &mut scratch).expect("decodes");
-        assert_eq!(Request { hash: 0, ..back }, request);
+        let decoded = decode(record, &mut scratch).expect("decodes");
+        assert_eq!(Request { hash: 0, ..decoded }, request);
         if let Command::PlaceHold(hold) = &request.command
             && let [HoldLine::Seats { count: 1.. }, ..] = hold.lines
         {
@@ -40,92 +51,63 @@ fn round_trip(command: Command<'_>) {
 }
 
 #[test]
-fn a_given_time_changes_the_hold_but_not_what_a_retry_is_known_by() {
+fn default_ttl_changes_the_hold_but_not_its_hash() {
     let token = Token {
         ends_ms: 9,
         tickets: 2,
     };
-    for (token, named_ms) in [(None, 0), (Some(token), 0), (None, 60_000)] {
+    for (token, requested_ms) in [(None, 0), (Some(token), 0), (None, 60_000)] {
         let hold = PlaceHold {
             hold: HoldId(1),
             buyer: BuyerId(2),
-            ttl_ms: named_ms,
+            ttl_ms: requested_ms,
             lines: &[],
             seats: &[],
             sections: &[],
             token,
             wishes: None,
         };
-        let request = Request {
-            partner: PartnerId(7),
-            channel: ChannelId(3),
-            key: IdempotencyKey(1),
-            hash: 0,
-            command: Command::PlaceHold(hold),
-        };
-        let mut plain = Vec::new();
-        encode(&request, &mut plain).expect("encodes");
-        let (header, body) = split(&plain).expect("is whole");
+        let plain = encoded(&request(Command::PlaceHold(hold)));
+        let (header, body) = split(&plain).unwrap();
         let terms = hold_terms(header.kind, body);
-        assert_eq!(terms, Some((BuyerId(2), named_ms / 1_000)));
-        let mut given = plain.clone();
-        give_ttl(&mut given, 120);
-        let (ttl_ms, level) = if named_ms == 0 {
+        assert_eq!(terms, Some((BuyerId(2), requested_ms / 1_000)));
+        let mut defaulted = plain.clone();
+        give_ttl(&mut defaulted, 120);
+        let (ttl_ms, level) = if requested_ms == 0 {
             (120_000, 2)
         } else {
-            (named_ms, 1)
+            (requested_ms, 1)
         };
-        let (mut one, mut other) = (Scratch::default(), Scratch::default());
+        let (mut left, mut right) = (Scratch::default(), Scratch::default());
         let expected = Request {
             command: Command::PlaceHold(PlaceHold { ttl_ms, ..hold }),
-            ..decode(&plain, &mut one).expect("decodes")
+            ..decode(&plain, &mut left).expect("decodes")
         };
-        assert_eq!(decode(&given, &mut other), Ok(expected));
-        assert_eq!(split(&given).expect("is whole").0.level(), level);
+        assert_eq!(decode(&defaulted, &mut right), Ok(expected));
+        assert_eq!(split(&defaulted).unwrap().0.level(), level);
     }
 }
 
 #[test]
-fn a_byline_changes_nothing_of_the_request_and_a_wrong_length_is_malformed() {
-    let request = Request {
-        partner: PartnerId(0),
-        channel: ChannelId(0),
-        key: IdempotencyKey(1),
-        hash: 0,
-        command: Command::CancelOrder { order: OrderId(2) },
-    };
-    let mut plain = Vec::new();
-    encode(&request, &mut plain).expect("encodes");
-    let mut whole = with_principal(&plain, b"anna").expect("has room");
-    assert_eq!(
-        (&whole[..4], &whole[42..]),
-        (&[48, 0, 5, 128][..], &b"anna\x04\0"[..])
-    );
-    assert_eq!(
-        (principal(&plain), principal(&whole)),
-        (&b""[..], &b"anna"[..])
-    );
-    assert_eq!(split(&whole).expect("is whole").0.level(), 2);
-    let (mut one, mut other) = (Scratch::default(), Scratch::default());
-    assert_eq!(decode(&whole, &mut one), decode(&plain, &mut other));
-    assert_eq!(with_principal(&whole, b"bo"), None);
+fn principal_leaves_the_request_unchanged_and_needs_a_valid_length() {
+    let plain = encoded(&request(Command::CancelOrder { order: OrderId(2) }));
+    let mut record = with_principal(&plain, b"anna").expect("has room");
+    assert_eq!(record[..4], [48, 0, 5, 128]);
+    assert_eq!(&record[42..], b"anna\x04\0");
+    assert_eq!(principal(&plain), b"");
+    assert_eq!(principal(&record), b"anna");
+    assert_eq!(split(&record).unwrap().0.level(), 2);
+    let (mut left, mut right) = (Scratch::default(), Scratch::default());
+    assert_eq!(decode(&record, &mut left), decode(&plain, &mut right));
+    assert_eq!(with_principal(&record, b"bo"), None);
     assert_eq!(with_principal(&plain, &vec![0; 65_500]), None);
-    whole[46] = 21;
-    assert_eq!(decode(&whole, &mut one), Err(Malformed));
+    record[46] = 21;
+    assert_eq!(decode(&record, &mut left), Err(Malformed));
 }
 
 #[test]
-fn every_command_comes_back_as_it_went() {
-    let seats = [
-        SeatRef {
-            section: 1,
-            seat: 2,
-        },
-        SeatRef {
-            section: 3,
-            seat: 4,
-        },
-    ];
+fn every_command_round_trips() {
+    let seats = [(1, 2), (3, 4)].map(|(section, seat)| SeatRef { section, seat });
     let lines = [
         HoldLine::Seats { count: 2 },
         HoldLine::BestAvailable {
@@ -159,20 +141,20 @@ fn every_command_comes_back_as_it_went() {
     };
     round_trip(Command::PlaceHold(place_hold));
     let word = |text| Word::new(text).expect("short");
-    let wish = |kind, count| TicketChoice {
+    let choice = |kind, count| TicketChoice {
         kind: word(kind),
         count,
     };
-    let picky = PurchaseOptions {
+    let all_options = PurchaseOptions {
         trip: Word::new("Kiel").zip(Word::new("Basel")),
-        tickets: vec![wish("Kind unter 14", 2), wish("", 1_000)],
+        tickets: vec![choice("Kind unter 14", 2), choice("", 1_000)],
         codes: vec![word("FRIENDS")],
         member: word("gold"),
         total_max: Some(-1),
     };
-    for wishes in [PurchaseOptions::default(), picky] {
+    for options in [PurchaseOptions::default(), all_options] {
         round_trip(Command::PlaceHold(PlaceHold {
-            wishes: Some(&wishes),
+            wishes: Some(&options),
             ..place_hold
         }));
     }
@@ -185,19 +167,12 @@ fn every_command_comes_back_as_it_went() {
         ..place_hold
     });
     round_trip(with_token.clone());
-    // As the edge makes it of a hold and what it was shown.
-    let request = |command| Request {
-        partner: PartnerId(7),
-        channel: ChannelId(3),
-        key: IdempotencyKey(1),
-        hash: 0,
-        command,
-    };
-    let (mut made, mut expected) = (vec![9], vec![9]);
-    encode(&request(Command::PlaceHold(place_hold)), &mut made).expect("encodes");
-    put_token(&mut made, 1, token);
+    // The gateway inserts the token into a hold that is already encoded.
+    let (mut actual, mut expected) = (vec![9], vec![9]);
+    encode(&request(Command::PlaceHold(place_hold)), &mut actual).expect("encodes");
+    put_token(&mut actual, 1, token);
     encode(&request(with_token), &mut expected).expect("encodes");
-    assert_eq!(made, expected);
+    assert_eq!(actual, expected);
     round_trip(Command::ExtendHold {
         hold: HoldId(1),
         ttl_ms: 5000,
@@ -351,7 +326,7 @@ fn every_kind_of_rule() -> List {
         },
         Kind::Set { price: 0 },
     ];
-    let who = Who {
+    let buyers = Audience {
         uses_per_code: Some(2),
         channels: vec![7],
         members: vec!["gold".into()],
@@ -359,7 +334,7 @@ fn every_kind_of_rule() -> List {
     };
     let limits = |at: usize| Limits {
         id: format!("rule {at}"),
-        who: who.clone(),
+        who: buyers.clone(),
         budget: (at == 1).then_some(100_000),
         uses: (at == 2).then_some(5),
         uses_per_buyer: (at == 4).then_some(2),
@@ -397,16 +372,16 @@ fn every_kind_of_rule() -> List {
     list
 }
 
-/// What came later is no part of what the first release reads: its replicas would decide otherwise.
+/// Replicas of the first release cannot read the newer fields, so accepting them at level 1 would cause divergence.
 #[test]
-fn a_record_of_the_first_level_says_no_more_than_it_could() {
+fn level_1_record_cannot_carry_newer_fields() {
     let long = Command::ConfirmHold {
         hold: HoldId(1),
         order: OrderId(2),
         payment: PaymentReference::new(&[b'p'; 41]).expect("short"),
     };
-    let wishes = PurchaseOptions::default();
-    let picky = Command::PlaceHold(PlaceHold {
+    let options = PurchaseOptions::default();
+    let with_options = Command::PlaceHold(PlaceHold {
         hold: HoldId(1),
         buyer: BuyerId(2),
         ttl_ms: 0,
@@ -417,26 +392,18 @@ fn a_record_of_the_first_level_says_no_more_than_it_could() {
         seats: &[],
         sections: &[],
         token: None,
-        wishes: Some(&wishes),
+        wishes: Some(&options),
     });
-    for command in [long, picky] {
-        let request = Request {
-            partner: PartnerId(7),
-            channel: ChannelId(3),
-            key: IdempotencyKey(1),
-            hash: 0,
-            command,
-        };
-        let mut bytes = Vec::new();
-        encode(&request, &mut bytes).expect("encodes");
-        let (header, _) = split(&bytes).expect("is whole");
+    for command in [long, with_options] {
+        let mut bytes = encoded(&request(command));
+        let (header, _) = split(&bytes).unwrap();
         assert_eq!(header.level(), 2);
         bytes[3] = 0;
         assert!(decode(&bytes, &mut Scratch::default()).is_err());
     }
 }
 
-/// The log is readable for ever: these bytes may never change their meaning.
+/// Old logs must stay readable, so the meaning of these bytes must never change.
 #[test]
 fn golden_confirm_hold() {
     let payment = PaymentReference::new(b"p").expect("short");
@@ -451,8 +418,7 @@ fn golden_confirm_hold() {
             payment,
         },
     };
-    let mut bytes = Vec::new();
-    encode(&request, &mut bytes).expect("encodes");
+    let bytes = encoded(&request);
     let golden = "3c000400040302010605\
                   00112233445566778899aabbccddeeff\
                   00000000000000000000000000000001\

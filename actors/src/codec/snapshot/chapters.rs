@@ -1,8 +1,8 @@
-//! A sale's state in chapters (`onsale.log.v1.Chapter`), each with a version and a hash of its own over its
-//! bytes as they were written: so a state that has gained a field still opens what was written before.
+//! The current snapshot format. A sale's state is split into *chapters* (`onsale.log.v1.Chapter`), each with its own
+//! version and a hash of its stored bytes, so that old snapshots still verify after the state gains a field.
 //!
-//! To change a chapter, write it under its next version and go on reading the one before. New state gets
-//! a chapter of its own, which is left out while it is empty.
+//! To change a chapter, write it under a new version and keep reading the old one. New state gets its own chapter,
+//! which is omitted while it is empty.
 
 use std::sync::Arc;
 
@@ -25,25 +25,25 @@ use super::{
 use crate::codec::prices::put_price;
 use crate::codec::{Fields, prices, rules, venue, waiting_room};
 
-/// The kinds of chapters. Durable numbers.
+/// Chapter kinds. These numbers are stored and must not change.
 const SALE: u32 = 1;
 const SEATS: u32 = 2;
 const KEYS: u32 = 3;
 const ROOM: u32 = 4;
 const PURPOSES: u32 = 5;
 const PRICES: u32 = 6;
-const GATE: u32 = 7;
+const TICKET_CODES: u32 = 7;
 const PAYMENTS: u32 = 8;
 const FEED: u32 = 9;
-const OFFICE: u32 = 10;
+const AFTER_SALE: u32 = 10;
 const SEASONS: u32 = 11;
 const VAULT: u32 = 12;
-const TRAIL: u32 = 13;
+const AUDIT_LOG: u32 = 13;
 
-/// All are in their first version.
+/// Every chapter is still at its first version.
 const VERSION: u32 = 1;
 
-/// Returns whether a sale has any part of a season ticket, without reading it.
+/// Returns whether a sale holds part of any season ticket, without decoding the snapshot.
 pub fn has_seasons(chapters: &[log::Chapter]) -> bool {
     chapters.iter().any(|chapter| chapter.kind == SEASONS)
 }
@@ -68,12 +68,12 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         room,
         purposes,
         note,
-        trail,
+        trail: audit_log,
         prices,
-        gate,
+        gate: ticket_codes,
         payments,
         feed,
-        office,
+        office: after_sale,
         seasons,
         vault,
     } = state;
@@ -111,20 +111,20 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         let purposes = purposes.iter().map(purpose_to_proto).collect();
         chapters.push(chapter(PURPOSES, &log::PurposesChapter { purposes }));
     }
-    if !trail.is_empty() {
-        let records = trail.to_bytes().into();
-        chapters.push(chapter(TRAIL, &log::TrailChapter { records }));
+    if !audit_log.is_empty() {
+        let records = audit_log.to_bytes().into();
+        chapters.push(chapter(AUDIT_LOG, &log::TrailChapter { records }));
     }
     if !prices.lists.is_empty() {
         chapters.push(chapter(PRICES, &prices_to_proto(prices)));
     }
-    if *gate != TicketCodes::default() {
-        let TicketCodes { secret, reissued } = gate;
-        let gate = log::GateChapter {
+    if *ticket_codes != TicketCodes::default() {
+        let TicketCodes { secret, reissued } = ticket_codes;
+        let body = log::GateChapter {
             secret: secret.map_or_else(Default::default, |secret| secret.to_vec().into()),
             reissued: pack(reissued, put_reissued),
         };
-        chapters.push(chapter(GATE, &gate));
+        chapters.push(chapter(TICKET_CODES, &body));
     }
     if !payments.is_empty() {
         let payments = pack(payments, put_payment);
@@ -138,9 +138,9 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         };
         chapters.push(chapter(FEED, &feed));
     }
-    if let Some(office) = office {
-        let office = office.to_bytes().into();
-        chapters.push(chapter(OFFICE, &log::OfficeChapter { office }));
+    if let Some(after_sale) = after_sale {
+        let office = after_sale.to_bytes().into();
+        chapters.push(chapter(AFTER_SALE, &log::OfficeChapter { office }));
     }
     if !seasons.is_empty() {
         let seasons = seasons.to_bytes().into();
@@ -158,50 +158,31 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
     let mut seats = None;
     let mut keys = None;
     let mut stored_room = None;
-    let mut kept = None;
-    let mut trail = None;
+    let mut purposes = None;
+    let mut audit_log = None;
     let mut stored_prices = None;
-    let mut stored_gate = None;
+    let mut ticket_codes = None;
     let mut stored_payments = None;
     let mut stored_feed = None;
-    let mut office = None;
+    let mut after_sale = None;
     let mut seasons = None;
     let mut vault = None;
     for chapter in chapters {
-        let is_first = match (chapter.kind, chapter.version) {
-            (SALE, VERSION) => sale.replace(open::<log::SaleChapter>(chapter)?).is_none(),
-            (SEATS, VERSION) => seats.replace(open::<log::SeatsChapter>(chapter)?).is_none(),
-            (KEYS, VERSION) => keys.replace(open::<log::KeysChapter>(chapter)?).is_none(),
-            (ROOM, VERSION) => stored_room
-                .replace(open::<log::RoomContents>(chapter)?)
-                .is_none(),
-            (PURPOSES, VERSION) => kept
-                .replace(open::<log::PurposesChapter>(chapter)?)
-                .is_none(),
-            (TRAIL, VERSION) => trail.replace(open::<log::TrailChapter>(chapter)?).is_none(),
-            (PRICES, VERSION) => stored_prices
-                .replace(open::<log::PricesChapter>(chapter)?)
-                .is_none(),
-            (GATE, VERSION) => stored_gate
-                .replace(open::<log::GateChapter>(chapter)?)
-                .is_none(),
-            (PAYMENTS, VERSION) => stored_payments
-                .replace(open::<log::PaymentsChapter>(chapter)?)
-                .is_none(),
-            (FEED, VERSION) => stored_feed
-                .replace(open::<log::FeedChapter>(chapter)?)
-                .is_none(),
-            (OFFICE, VERSION) => office
-                .replace(open::<log::OfficeChapter>(chapter)?)
-                .is_none(),
-            (SEASONS, VERSION) => seasons
-                .replace(open::<log::SeasonsChapter>(chapter)?)
-                .is_none(),
-            (VAULT, VERSION) => vault.replace(open::<log::VaultChapter>(chapter)?).is_none(),
+        match (chapter.kind, chapter.version) {
+            (SALE, VERSION) => fill::<log::SaleChapter>(&mut sale, chapter)?,
+            (SEATS, VERSION) => fill::<log::SeatsChapter>(&mut seats, chapter)?,
+            (KEYS, VERSION) => fill::<log::KeysChapter>(&mut keys, chapter)?,
+            (ROOM, VERSION) => fill::<log::RoomContents>(&mut stored_room, chapter)?,
+            (PURPOSES, VERSION) => fill::<log::PurposesChapter>(&mut purposes, chapter)?,
+            (AUDIT_LOG, VERSION) => fill::<log::TrailChapter>(&mut audit_log, chapter)?,
+            (PRICES, VERSION) => fill::<log::PricesChapter>(&mut stored_prices, chapter)?,
+            (TICKET_CODES, VERSION) => fill::<log::GateChapter>(&mut ticket_codes, chapter)?,
+            (PAYMENTS, VERSION) => fill::<log::PaymentsChapter>(&mut stored_payments, chapter)?,
+            (FEED, VERSION) => fill::<log::FeedChapter>(&mut stored_feed, chapter)?,
+            (AFTER_SALE, VERSION) => fill::<log::OfficeChapter>(&mut after_sale, chapter)?,
+            (SEASONS, VERSION) => fill::<log::SeasonsChapter>(&mut seasons, chapter)?,
+            (VAULT, VERSION) => fill::<log::VaultChapter>(&mut vault, chapter)?,
             (kind, version) => return Err(Unreadable::Later { kind, version }),
-        };
-        if !is_first {
-            return Err(Unreadable::Chapters(chapter.kind));
         }
     }
     let log::SaleChapter {
@@ -234,7 +215,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
     let room = stored_room.map(|stored| waiting_room::from_proto(&stored).ok_or(field("room")));
     let log::FeedChapter { trials, later } = stored_feed.unwrap_or_default();
     let log::PaymentsChapter { payments } = stored_payments.unwrap_or_default();
-    let log::PurposesChapter { purposes } = kept.unwrap_or_default();
+    let log::PurposesChapter { purposes } = purposes.unwrap_or_default();
     let purposes = purposes
         .iter()
         .map(purpose_from_proto)
@@ -258,15 +239,15 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
         room: room.transpose()?,
         purposes: purposes.ok_or(field("purposes"))?,
         note,
-        trail: match trail {
+        trail: match audit_log {
             Some(stored) => Stored::from_bytes(&stored.records).ok_or(field("trail"))?,
             None => Vec::new(),
         },
         prices: prices_from_proto(&stored_prices.unwrap_or_default()).ok_or(field("prices"))?,
-        gate: gate_from_proto(&stored_gate.unwrap_or_default()).ok_or(field("gate"))?,
+        gate: codes_from_proto(&ticket_codes.unwrap_or_default()).ok_or(field("gate"))?,
         payments: unpack(&payments, payment).ok_or(field("payments"))?,
         feed: FeedState { trials, later },
-        office: office
+        office: after_sale
             .map(|stored| Stored::from_bytes(&stored.office).ok_or(field("office")))
             .transpose()?,
         vault: vault
@@ -279,7 +260,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, Unreadable> {
     })
 }
 
-/// The chapter of prices by itself, as an audit reads it beside the first release's contents.
+/// Encodes only the prices chapter. Audits read it alongside a dump in the legacy format, which has no prices.
 pub fn of_prices(state: &SaleState) -> Option<log::Chapter> {
     let prices = &state.prices;
     (!prices.lists.is_empty()).then(|| chapter(PRICES, &prices_to_proto(prices)))
@@ -334,22 +315,23 @@ fn prices_from_proto(chapter: &log::PricesChapter) -> Option<PricesState> {
     })
 }
 
-fn gate_from_proto(chapter: &log::GateChapter) -> Option<TicketCodes> {
+fn codes_from_proto(chapter: &log::GateChapter) -> Option<TicketCodes> {
     let log::GateChapter { secret, reissued } = chapter;
     Some(TicketCodes {
-        secret: match secret.is_empty() {
-            true => None,
-            false => Some(secret.as_ref().try_into().ok()?),
+        secret: if secret.is_empty() {
+            None
+        } else {
+            Some(secret.as_ref().try_into().ok()?)
         },
         reissued: Arc::new(unpack(reissued, read_reissued)?),
     })
 }
 
-fn put_reissued(known: &Reissued, out: &mut Vec<u8>) {
+fn put_reissued(reissued: &Reissued, out: &mut Vec<u8>) {
     let Reissued {
         ticket: TicketNumber { order, place },
         generation,
-    } = known;
+    } = reissued;
     out.extend_from_slice(&order.to_le_bytes());
     out.extend_from_slice(&place.to_le_bytes());
     out.extend_from_slice(&generation.to_le_bytes());
@@ -395,24 +377,26 @@ fn hash(kind: u32, version: u32, body: &[u8]) -> u64 {
     xxh3_64_with_seed(body, u64::from(kind) << 16 | u64::from(version))
 }
 
-/// Proves that the bytes are those that were written, and that nothing in them is passed over.
-fn open<M: Message + Default>(chapter: &log::Chapter) -> Result<M, Unreadable> {
+/// Decodes a chapter into `slot`. Fails if its hash is wrong, it has unknown fields, or it is a duplicate.
+fn fill<M: Message + Default>(
+    slot: &mut Option<M>,
+    chapter: &log::Chapter,
+) -> Result<(), Unreadable> {
     let log::Chapter {
         kind,
         version,
-        body,
+        ref body,
         hash: stored,
-    } = chapter;
-    if hash(*kind, *version, body) != *stored {
-        return Err(Unreadable::Damaged(*kind));
+    } = *chapter;
+    if hash(kind, version, body) != stored {
+        return Err(Unreadable::Damaged(kind));
     }
-    let read = M::decode(body.clone()).map_err(|_| Unreadable::Damaged(*kind))?;
-    match read.encoded_len() == body.len() {
-        true => Ok(read),
-        // It has fields that this version does not know.
-        false => Err(Unreadable::Later {
-            kind: *kind,
-            version: *version,
-        }),
+    let message = M::decode(body.clone()).map_err(|_| Unreadable::Damaged(kind))?;
+    if message.encoded_len() != body.len() {
+        return Err(Unreadable::Later { kind, version });
+    }
+    match slot.replace(message) {
+        Some(_) => Err(Unreadable::Chapters(kind)),
+        None => Ok(()),
     }
 }

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::codec::{rules, venue, waiting_room};
 
-/// The message of the first release, with the hash over all that it holds.
+/// Encodes a sale in the first release's format, with a hash of all the state that this format holds.
 pub fn to_proto(state: &SaleState) -> log::SaleContents {
     let SaleState {
         venue,
@@ -33,7 +33,7 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
         rejections,
         watermarks,
         room,
-        // Not at log level 1.
+        // These fields do not exist at log level 1.
         purposes: _,
         note: _,
         trail: _,
@@ -65,7 +65,7 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
     }
 }
 
-/// Restores a sale and proves by its hash that nothing was lost on the way.
+/// Restores a sale and verifies its hash.
 pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
     let log::SaleContents {
         venue: stored_venue,

@@ -1,4 +1,4 @@
-//! Payments as a snapshot holds them (`onsale.log.v1.PaymentsChapter`).
+//! Encodes and decodes the payments in a snapshot (`onsale.log.v1.PaymentsChapter`).
 
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use domain::price::Word;
@@ -20,7 +20,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
         channel,
         provider,
         money,
-        asked_at_ms,
+        asked_at_ms: started_at_ms,
         stage,
         is_open,
         lapsed,
@@ -35,9 +35,9 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
     out.extend_from_slice(&channel.0.to_le_bytes());
     put_word(provider, out);
     put_money(money, out);
-    out.extend_from_slice(&asked_at_ms.to_le_bytes());
-    put_marked(*stage as u8, deal.as_deref(), out);
-    put_marked(u8::from(*is_open), details.as_deref(), out);
+    out.extend_from_slice(&started_at_ms.to_le_bytes());
+    put_tag(*stage as u8, deal.as_deref(), out);
+    put_tag(u8::from(*is_open), details.as_deref(), out);
     out.push(u8::from(lapsed.is_some()));
     if let Some(lapsed) = lapsed {
         let Lapsed { seats, price } = lapsed.as_ref();
@@ -47,18 +47,18 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
     out.push(charges.len() as u8);
     for charge in charges {
         let Charge {
-            elsewhere,
+            elsewhere: other_provider,
             reference,
             money,
-            lot,
-            failed,
-            later,
+            lot: disposition,
+            failed: failed_refunds,
+            later: extension,
         } = charge;
-        put_word(elsewhere.as_deref().unwrap_or(&Word::default()), out);
+        put_word(other_provider.as_deref().unwrap_or(&Word::default()), out);
         put_reference(reference, out);
         put_money(money, out);
-        put_marked(*lot as u8, later.as_deref(), out);
-        out.extend_from_slice(&failed.to_le_bytes());
+        put_tag(*disposition as u8, extension.as_deref(), out);
+        out.extend_from_slice(&failed_refunds.to_le_bytes());
     }
 }
 
@@ -74,7 +74,7 @@ pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
         provider: word(fields)?,
         money: money(fields)?,
         asked_at_ms: fields.u64()?,
-        stage: match marked(fields, &mut deal)? {
+        stage: match read_tag(fields, &mut deal)? {
             1 => Stage::Awaiting,
             2 => Stage::Paid,
             3 => Stage::Over,
@@ -82,16 +82,15 @@ pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
             _ => return None,
         },
         deal,
-        is_open: marked(fields, &mut details).filter(|byte| *byte < 2)? == 1,
+        is_open: read_tag(fields, &mut details).filter(|byte| *byte < 2)? == 1,
         details,
-        lapsed: match flag(fields)? {
-            false => None,
-            true => {
-                let seats = runs(fields)?;
-                let (id, price) = price(fields)?;
-                (id == order.0).then_some(())?;
-                Some(Box::new(Lapsed { seats, price }))
-            }
+        lapsed: if flag(fields)? {
+            let seats = runs(fields)?;
+            let (id, price) = price(fields)?;
+            (id == order.0).then_some(())?;
+            Some(Box::new(Lapsed { seats, price }))
+        } else {
+            None
         },
         charges: {
             let count = fields.u8()?;
@@ -101,37 +100,37 @@ pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
 }
 
 fn charge(fields: &mut Fields<'_>) -> Option<Charge> {
-    let mut later = None;
+    let mut extension = None;
     Some(Charge {
         elsewhere: Some(word(fields)?)
             .filter(|provider| !provider.is_empty())
             .map(Box::new),
         reference: reference(fields)?,
         money: money(fields)?,
-        lot: match marked(fields, &mut later)? {
+        lot: match read_tag(fields, &mut extension)? {
             1 => ChargeDisposition::Pays,
             2 => ChargeDisposition::Owed,
             3 => ChargeDisposition::Refunded,
             4 => ChargeDisposition::Unmatched,
             _ => return None,
         },
-        later,
+        later: extension,
         failed: fields.u16()?,
     })
 }
 
-/// Set in a byte if a rare value follows it.
-const MORE: u8 = 0x80;
+/// Set in a tag byte if an optional, rarely present value follows it.
+const HAS_EXTENSION: u8 = 0x80;
 
-fn put_marked(byte: u8, more: Option<&impl Stored>, out: &mut Vec<u8>) {
-    out.push(more.map_or(byte, |_| byte | MORE));
-    more.inspect(|more| more.put(out));
+fn put_tag(byte: u8, extension: Option<&impl Stored>, out: &mut Vec<u8>) {
+    out.push(extension.map_or(byte, |_| byte | HAS_EXTENSION));
+    extension.inspect(|extension| extension.put(out));
 }
 
-fn marked<T: Stored>(fields: &mut Fields<'_>, more: &mut Option<Box<T>>) -> Option<u8> {
+fn read_tag<T: Stored>(fields: &mut Fields<'_>, extension: &mut Option<Box<T>>) -> Option<u8> {
     let byte = fields.u8()?;
-    if byte & MORE != 0 {
-        *more = Some(Box::new(T::take(&mut fields.0)?));
+    if byte & HAS_EXTENSION != 0 {
+        *extension = Some(Box::new(T::take(&mut fields.0)?));
     }
-    Some(byte & !MORE)
+    Some(byte & !HAS_EXTENSION)
 }

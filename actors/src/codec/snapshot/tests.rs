@@ -1,5 +1,4 @@
-//! Snapshots of sales in both formats: what is written is read back to the same bytes, and the bytes of
-//! the past stay readable.
+//! Tests that snapshots round-trip in both formats, and that those of earlier releases stay readable.
 
 use std::sync::Arc;
 
@@ -20,7 +19,7 @@ use super::*;
 
 const START_MS: u64 = 1_795_000_000_000;
 
-/// Two rows of six seats, and room to stand.
+/// Two rows of six seats, and a standing area.
 fn venue() -> Venue {
     let seat = |x, y| SeatPlan {
         x,
@@ -47,34 +46,34 @@ fn venue() -> Venue {
     }
 }
 
-struct Clerk {
+struct Fixture {
     sale: Sale,
-    asked: u64,
+    calls: u64,
 }
 
-impl Clerk {
-    fn new() -> Clerk {
+impl Fixture {
+    fn new() -> Fixture {
         let rules = SaleRules {
             test_mode: true,
             ..SaleRules::default()
         };
-        Clerk {
+        Fixture {
             sale: Sale::new(&venue(), rules, 5).expect("a venue"),
-            asked: 0,
+            calls: 0,
         }
     }
 
-    /// Rejections are remembered too.
-    fn ask(&mut self, command: Command<'_>) {
-        self.asked += 1;
+    /// Ignores the outcome: rejections are part of the snapshot too.
+    fn apply(&mut self, command: Command<'_>) {
+        self.calls += 1;
         let request = Request {
-            partner: PartnerId(1 + self.asked as u32 % 2),
+            partner: PartnerId(1 + self.calls as u32 % 2),
             channel: ChannelId(1),
-            key: IdempotencyKey(u128::from(START_MS) << 80 | 7 << 76 | u128::from(self.asked)),
-            hash: self.asked,
+            key: IdempotencyKey(u128::from(START_MS) << 80 | 7 << 76 | u128::from(self.calls)),
+            hash: self.calls,
             command,
         };
-        let at_ms = START_MS + self.asked * 1_000;
+        let at_ms = START_MS + self.calls * 1_000;
         self.sale.apply(at_ms, &request, &mut Vec::new());
     }
 
@@ -89,7 +88,7 @@ impl Clerk {
             },
             section => HoldLine::General { section, quantity },
         }];
-        self.ask(Command::PlaceHold(PlaceHold {
+        self.apply(Command::PlaceHold(PlaceHold {
             hold: HoldId(hold),
             buyer: BuyerId(hold % 3),
             ttl_ms: 0,
@@ -101,57 +100,57 @@ impl Clerk {
         }));
     }
 
-    /// One of all that a sale can be asked, chosen by two numbers.
-    fn step(&mut self, what: u8, number: u8) {
+    /// Applies an arbitrary command. `kind` selects the command, and `number` its arguments.
+    fn step(&mut self, kind: u8, number: u8) {
         let id = u128::from(number % 12);
         let seats = [SeatRef {
             section: 0,
             seat: u32::from(number % 12),
         }];
         let purpose = ["camera", "house seats"][usize::from(number % 2)];
-        match what % 15 {
+        match kind % 15 {
             0..=2 => self.hold(id, u16::from(number / 128), 1 + u16::from(number % 3)),
-            3 => self.ask(Command::ReleaseHold { hold: HoldId(id) }),
-            4 | 5 => self.ask(Command::ConfirmHold {
+            3 => self.apply(Command::ReleaseHold { hold: HoldId(id) }),
+            4 | 5 => self.apply(Command::ConfirmHold {
                 hold: HoldId(id),
                 order: OrderId(id + 100),
                 payment: PaymentReference::new(&[number; 3]).expect("short"),
             }),
-            6 => self.ask(Command::CancelOrder {
+            6 => self.apply(Command::CancelOrder {
                 order: OrderId(id + 100),
             }),
-            7 => self.ask(Command::BlockSeats { seats: &seats }),
-            8 => self.ask(Command::UnblockSeats { seats: &seats }),
-            9 => self.ask(Command::BlockSeatsFor {
+            7 => self.apply(Command::BlockSeats { seats: &seats }),
+            8 => self.apply(Command::UnblockSeats { seats: &seats }),
+            9 => self.apply(Command::BlockSeatsFor {
                 purpose,
                 seats: &seats,
             }),
-            10 => self.ask(Command::UnblockPurpose { purpose }),
-            13 => self.ask(Command::ReissueTicket {
+            10 => self.apply(Command::UnblockPurpose { purpose }),
+            13 => self.apply(Command::ReissueTicket {
                 order: OrderId(id + 100),
                 place: 0,
             }),
-            14 => self.ask(Command::SetTicketSecret {
+            14 => self.apply(Command::SetTicketSecret {
                 secret: [number; 32],
             }),
             12 => {
                 let list = List::plain(&[i64::from(number); 8]);
                 let source = purpose.to_owned();
-                self.ask(Command::SetPrices(Arc::new(PriceList { list, source })));
+                self.apply(Command::SetPrices(Arc::new(PriceList { list, source })));
             }
-            _ => self.ask(Command::SetNote {
+            _ => self.apply(Command::SetNote {
                 note: &"Doors at 18:30. ".repeat(usize::from(number % 3)),
             }),
         }
     }
 
-    fn room(&mut self) {
+    fn open_room(&mut self) {
         let lane = LaneRules {
             channel: None,
             class: None,
             weight: 1,
         };
-        self.ask(Command::OpenRoom(Box::new(Plan {
+        self.apply(Command::OpenRoom(Box::new(Plan {
             lobby_at_ms: START_MS,
             open_at_ms: START_MS + 6_000,
             seed: Seed([7; 32]),
@@ -162,13 +161,13 @@ impl Clerk {
             lanes: vec![lane],
         })));
         for visitor in 1..=4 {
-            self.ask(Command::JoinRoom {
+            self.apply(Command::JoinRoom {
                 visitor: VisitorId(visitor),
                 class: 0,
                 party: 1,
             });
         }
-        self.ask(Command::ReleaseVisitors { up_to: 2 });
+        self.apply(Command::ReleaseVisitors { up_to: 2 });
     }
 }
 
@@ -176,7 +175,7 @@ fn bytes(sale: &Sale, level: Level) -> Vec<u8> {
     write(&sale.export(), level).encode_to_vec()
 }
 
-fn again(bytes: &[u8]) -> Sale {
+fn restored(bytes: &[u8]) -> Sale {
     let snapshot = log::SaleSnapshot::decode(bytes).expect("a snapshot");
     read(snapshot.contents.as_ref(), &snapshot.chapters).expect("its own snapshot")
 }
@@ -185,45 +184,46 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn what_is_written_is_read_back_to_the_same_bytes(
+    fn snapshots_round_trip(
         steps in proptest::collection::vec((any::<u8>(), any::<u8>()), 0..60),
         has_room in any::<bool>(),
     ) {
-        let mut clerk = Clerk::new();
-        match has_room {
-            true => clerk.room(),
-            false => clerk.ask(Command::OpenSale),
+        let mut fixture = Fixture::new();
+        if has_room {
+            fixture.open_room()
+        } else {
+            fixture.apply(Command::OpenSale)
         }
-        for (what, number) in steps {
-            clerk.step(what, number);
+        for (kind, number) in steps {
+            fixture.step(kind, number);
         }
-        // The first release knows neither notes nor purposes, and nothing gives a sale any at level 1.
-        let first = write(&clerk.sale.export(), level::FIRST);
+        // The legacy format drops notes and purposes, which a real sale cannot have at level 1.
+        let first = write(&fixture.sale.export(), level::FIRST);
         let sale = restore(first.contents.as_ref().expect("contents")).expect("reads");
         prop_assert_eq!(&bytes(&sale, level::FIRST), &first.encode_to_vec());
-        prop_assert_eq!(sale.export().released_hash(), clerk.sale.export().released_hash());
+        prop_assert_eq!(sale.export().released_hash(), fixture.sale.export().released_hash());
 
-        clerk.sale.raise_level(level::HIGHEST);
-        let written = bytes(&clerk.sale, level::HIGHEST);
-        let sale = again(&written);
+        fixture.sale.raise_level(level::HIGHEST);
+        let written = bytes(&fixture.sale, level::HIGHEST);
+        let sale = restored(&written);
         prop_assert_eq!(&bytes(&sale, level::HIGHEST), &written);
-        prop_assert!(sale.export() == clerk.sale.export());
+        prop_assert!(sale.export() == fixture.sale.export());
     }
 }
 
-/// A sale in which each field has something to say.
-fn eventful() -> Clerk {
-    let mut clerk = Clerk::new();
-    clerk.ask(Command::OpenSale);
-    (1..=4).for_each(|hold| clerk.hold(hold, 0, 1));
-    clerk.hold(5, 1, 2);
-    clerk.hold(6, 0, 200);
-    clerk.step(4, 2);
-    clerk.step(4, 3);
-    clerk.step(6, 3);
-    clerk.step(3, 1);
-    clerk.step(7, 11);
-    clerk
+/// Returns a sale that populates every field of the snapshot.
+fn populated() -> Fixture {
+    let mut fixture = Fixture::new();
+    fixture.apply(Command::OpenSale);
+    (1..=4).for_each(|hold| fixture.hold(hold, 0, 1));
+    fixture.hold(5, 1, 2);
+    fixture.hold(6, 0, 200);
+    fixture.step(4, 2);
+    fixture.step(4, 3);
+    fixture.step(6, 3);
+    fixture.step(3, 1);
+    fixture.step(7, 11);
+    fixture
 }
 
 fn hex(bytes: &[u8]) -> String {
@@ -232,27 +232,31 @@ fn hex(bytes: &[u8]) -> String {
 
 fn check_golden(sale: &Sale, level: Level, golden: &str) {
     let written = hex(&bytes(sale, level));
-    assert_eq!(written, golden.trim(), "level {level} is written otherwise");
-    let past: Vec<u8> = (0..written.len() / 2)
+    assert_eq!(
+        written,
+        golden.trim(),
+        "the format of level {level} changed"
+    );
+    let stored: Vec<u8> = (0..written.len() / 2)
         .map(|at| u8::from_str_radix(&written[2 * at..2 * at + 2], 16).expect("hex"))
         .collect();
-    assert!(again(&past).export() == sale.export());
+    assert!(restored(&stored).export() == sale.export());
 }
 
-/// Snapshots are readable for ever: these bytes are as the first release writes them.
+/// Old snapshots must stay readable. These are the bytes that the first release writes.
 #[test]
 fn golden_contents_of_the_first_release() {
     let golden = include_str!("golden/level_1.hex");
-    check_golden(&eventful().sale, level::FIRST, golden);
+    check_golden(&populated().sale, level::FIRST, golden);
 }
 
 #[test]
 fn golden_chapters_of_level_2() {
-    let mut clerk = eventful();
-    clerk.sale.raise_level(2);
-    clerk.step(9, 10);
-    clerk.step(11, 1);
-    check_golden(&clerk.sale, 2, include_str!("golden/level_2.hex"));
+    let mut fixture = populated();
+    fixture.sale.raise_level(2);
+    fixture.step(9, 10);
+    fixture.step(11, 1);
+    check_golden(&fixture.sale, 2, include_str!("golden/level_2.hex"));
 }
 
 #[test]
@@ -260,24 +264,24 @@ fn promo_codes_and_their_uses_are_restored() {
     use domain::price::{PurchaseOptions, Word};
     use domain::promo_codes::{Target, TargetKind};
 
-    let (mut clerk, mut list) = (Clerk::new(), List::plain(&[10, 10]));
+    let (mut fixture, mut list) = (Fixture::new(), List::plain(&[10, 10]));
     list.types[0].who.uses_per_code = Some(1);
-    clerk.sale.raise_level(3);
-    clerk.ask(Command::SetPrices(Arc::new(PriceList {
+    fixture.sale.raise_level(3);
+    fixture.apply(Command::SetPrices(Arc::new(PriceList {
         list,
         source: String::new(),
     })));
     let target = || Target::new(TargetKind::TicketType, "adult");
     let codes = [("a1".into(), "A-1".into())].into();
-    clerk.ask(
+    fixture.apply(
         domain::command::Service::AddCodes {
             target: target(),
             codes,
         }
         .into(),
     );
-    clerk.ask(Command::OpenSale);
-    clerk.ask(Command::PlaceHold(PlaceHold {
+    fixture.apply(Command::OpenSale);
+    fixture.apply(Command::PlaceHold(PlaceHold {
         hold: HoldId(1),
         buyer: BuyerId(1),
         ttl_ms: 0,
@@ -293,24 +297,24 @@ fn promo_codes_and_their_uses_are_restored() {
             ..PurchaseOptions::default()
         }),
     }));
-    let sale = again(&bytes(&clerk.sale, 3));
-    assert!(sale.export() == clerk.sale.export());
+    let sale = restored(&bytes(&fixture.sale, 3));
+    assert!(sale.export() == fixture.sale.export());
     assert_eq!(sale.code_uses(&target(), "A-1"), 1);
 }
 
 /// Dumps keep the first release's format at every level.
 #[test]
 fn dump_is_readable_when_a_confirmation_follows_a_release() {
-    let mut clerk = Clerk::new();
-    clerk.sale.raise_level(3);
-    clerk.ask(Command::OpenSale);
-    // The clerk alternates between two partners, and each can end only its own hold.
+    let mut fixture = Fixture::new();
+    fixture.sale.raise_level(3);
+    fixture.apply(Command::OpenSale);
+    // The fixture alternates between two partners, and each can end only its own hold.
     for (step, hold) in [(0, 1), (0, 2), (3, 1), (4, 2)] {
-        clerk.step(step, hold);
+        fixture.step(step, hold);
     }
-    let state = clerk.sale.export();
+    let state = fixture.sale.export();
     assert_ne!(state.ended, state.released_endings());
     let dumped = restore(&to_proto(&state)).expect("reads");
     assert_eq!(dumped.export().released_hash(), state.released_hash());
-    assert!(again(&bytes(&clerk.sale, 3)).export() == state);
+    assert!(restored(&bytes(&fixture.sale, 3)).export() == state);
 }

@@ -1,10 +1,14 @@
-//! The steps of moves in a group's log: what the group has of a sale that comes or goes. `moves` decides which step is due.
+//! Applies the steps of moves between groups, and tracks this group's copies of incoming and outgoing sales. `moves`
+//! chooses the steps.
+//!
+//! A sale's moves are numbered from 1. `came_by` is the move that brought the sale here, and `fenced_by` is the move
+//! that has stopped its writes in order to take it away.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
 use cluster::group::Proposed;
-use cluster::machine::{Machine as _, MachineFault};
+use cluster::machine::{Machine as _, MachineError};
 use cluster::map::sale_index;
 use domain::Feature;
 use domain::ids::SaleId;
@@ -18,50 +22,50 @@ use crate::sale::{Origin, SaleHandle, SpawnArgs};
 use crate::sales::arrival::{Arrival, read_head};
 use crate::sales::{Sales, propose};
 
-/// What a group has of a sale. The numbers are those of moves.
+/// The state of a group's copy of a sale. Each `u32` is a move number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Copy {
+pub(crate) enum CopyState {
     None,
-    Deciding {
+    Active {
         came_by: u32,
     },
     Fenced {
         came_by: u32,
-        by: u32,
+        number: u32,
     },
-    /// Pieces that do not make the sale.
+    /// The copy is incomplete or could not be rebuilt.
     Arriving(u32),
-    /// All that the sale was at its fence.
+    /// The copy is complete, but not yet active.
     Arrived(u32),
 }
 
-/// What moves have left in a group. Empty in one that has seen none.
+/// The state of all moves in a group. It is empty if the group has never had one.
 #[derive(Default)]
 pub(super) struct Copies {
-    moved: BTreeMap<SaleId, Moved>,
+    moved: BTreeMap<SaleId, MoveState>,
     pub arrivals: BTreeMap<SaleId, Arrival>,
 }
 
-/// Numbers of moves; 0 is none.
+/// A move number of 0 means none.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Moved {
+pub(super) struct MoveState {
     pub came_by: u32,
     pub fenced_by: u32,
     /// The time of the fence; 0 after a snapshot, which does not keep it.
     pub fenced_at_ms: u64,
 }
 
-impl Moved {
-    fn unfenced(came_by: u32) -> Moved {
-        Moved {
+impl MoveState {
+    fn unfenced(came_by: u32) -> MoveState {
+        MoveState {
             came_by,
-            ..Moved::default()
+            ..MoveState::default()
         }
     }
 }
 
 impl Copies {
-    pub fn of(&self, sale: SaleId) -> Moved {
+    pub fn get(&self, sale: SaleId) -> MoveState {
         self.moved.get(&sale).copied().unwrap_or_default()
     }
 
@@ -73,20 +77,20 @@ impl Copies {
         self.moved.is_empty() && self.arrivals.is_empty()
     }
 
-    pub fn set(&mut self, sale: SaleId, moved: Moved) {
-        if moved == Moved::default() {
+    pub fn set(&mut self, sale: SaleId, moved: MoveState) {
+        if moved == MoveState::default() {
             self.moved.remove(&sale);
         } else {
             self.moved.insert(sale, moved);
         }
     }
 
-    /// Returns `None` while there are none, so that the group's digest is that of the first release.
+    /// Returns `None` while empty, so that the group's digest matches that of the first release.
     pub fn digest(&self) -> Option<u64> {
         let moved = self.moved.iter();
         let moved = moved.map(|(id, it)| [id.0, it.came_by.into(), it.fenced_by.into()]);
         let arrivals = self.arrivals.iter();
-        let arrivals = arrivals.map(|(id, it)| [id.0, it.digest, it.is_whole.into()]);
+        let arrivals = arrivals.map(|(id, it)| [id.0, it.digest, it.is_complete.into()]);
         (!self.is_empty()).then(|| {
             let mut hasher = Xxh3::new();
             for word in moved.chain(arrivals).flatten() {
@@ -117,7 +121,7 @@ impl Copies {
     ) -> Copies {
         let mut copies = Copies::default();
         for it in moved {
-            let moved = Moved {
+            let moved = MoveState {
                 came_by: it.came_by,
                 fenced_by: it.fenced_by,
                 fenced_at_ms: 0,
@@ -136,7 +140,7 @@ impl Copies {
 }
 
 impl GroupSales {
-    /// Applies a step on every replica alike.
+    /// Applies a step deterministically. A step that does not match the copy's state has no effect.
     pub(super) async fn apply_step(
         &self,
         registry: &mut Registry,
@@ -144,17 +148,14 @@ impl GroupSales {
         at_ms: u64,
         id: SaleId,
         log::MoveStep { number, step }: log::MoveStep,
-    ) -> Result<(), MachineFault> {
-        let unreadable = |why: String| MachineFault::Unreadable { index, why };
-        let (handle, moved) = (registry.sales.get(&id).cloned(), registry.copies.of(id));
+    ) -> Result<(), MachineError> {
+        let unreadable = |why: String| MachineError::Unreadable { index, why };
+        let (handle, moved) = (registry.sales.get(&id).cloned(), registry.copies.get(id));
         let arrivals = &mut registry.copies.arrivals;
         let arrival = arrivals.get_mut(&id).filter(|it| it.number == number);
         self.has_moves.store(true, Ordering::Release);
-        match (
-            step.ok_or_else(|| unreadable(LATER_VERSION.into()))?,
-            handle,
-            arrival,
-        ) {
+        let step = step.ok_or_else(|| unreadable(LATER_VERSION.into()))?;
+        match (step, handle, arrival) {
             _ if number == 0 => {}
             (Step::Piece(piece), None, Some(arrival)) => arrival.add(piece, at_ms),
             (Step::Piece(piece), None, None) if piece.offset == 0 => {
@@ -164,38 +165,38 @@ impl GroupSales {
                     arrival.add(piece, at_ms);
                 }
             }
-            (Step::Open(_), None, Some(arrival)) if arrival.is_whole => {
+            (Step::Open(_), None, Some(arrival)) if arrival.is_complete => {
                 self.open(registry, index, id).await?;
             }
             (Step::Discard(_), None, Some(arrival)) => {
                 if arrival.has_vault {
-                    self.erased.store(index, Ordering::Release);
+                    self.erased_index.store(index, Ordering::Release);
                 }
                 arrivals.remove(&id);
             }
             (Step::Fence(log::FenceSale { came_by }), Some(handle), _)
                 if moved.fenced_by == 0 && moved.came_by == came_by =>
             {
-                let fenced = Moved {
+                let fenced = MoveState {
                     came_by,
                     fenced_by: number,
                     fenced_at_ms: at_ms,
                 };
                 registry.copies.set(id, fenced);
-                self.show(registry, &handle).await?;
+                self.publish_fence(registry, &handle).await?;
             }
             (Step::Lift(_), Some(handle), _) if moved.fenced_by == number => {
-                registry.copies.set(id, Moved::unfenced(moved.came_by));
-                self.show(registry, &handle).await?;
+                registry.copies.set(id, MoveState::unfenced(moved.came_by));
+                self.publish_fence(registry, &handle).await?;
             }
             (Step::Discard(_), Some(handle), _) if moved.fenced_by == number => {
-                let part = handle.barrier().await.map_err(|_| MachineFault::Stopped)?;
-                let part = part.await.map_err(|_| MachineFault::Stopped)?;
-                // A frozen sale's last good state says nothing of what its journal has.
+                let part = handle.barrier().await.map_err(|_| MachineError::Stopped)?;
+                let part = part.await.map_err(|_| MachineError::Stopped)?;
+                // A frozen sale's journal may hold personal data that its checkpoint does not show.
                 if part.body.has_vault() || part.body.is_frozen() {
-                    self.erased.store(index, Ordering::Release);
+                    self.erased_index.store(index, Ordering::Release);
                 }
-                self.forget(registry, id);
+                self.remove(registry, id);
             }
             _ => {}
         }
@@ -207,44 +208,44 @@ impl GroupSales {
         registry: &mut Registry,
         index: u64,
         id: SaleId,
-    ) -> Result<(), MachineFault> {
+    ) -> Result<(), MachineError> {
         let Some(arrival) = registry.copies.arrivals.remove(&id) else {
             return Ok(());
         };
         let came_by = arrival.number;
-        // The leader has built it from the same pieces before the move was committed.
-        let built = arrival.finish().await;
-        let built = built.map_err(|why| MachineFault::Unreadable { index, why })?;
-        if built.has_erased() {
-            self.erased.store(index, Ordering::Release);
+        // This should succeed, because the leader rebuilt the sale from the same pieces before the move was committed.
+        let rebuilt = arrival.finish().await;
+        let rebuilt = rebuilt.map_err(|why| MachineError::Unreadable { index, why })?;
+        if rebuilt.has_erased() {
+            self.erased_index.store(index, Ordering::Release);
         }
-        registry.copies.set(id, Moved::unfenced(came_by));
-        let birth = SpawnArgs {
+        registry.copies.set(id, MoveState::unfenced(came_by));
+        let args = SpawnArgs {
             id,
-            creation: built.creation,
+            creation: rebuilt.creation,
             applied_index: sale_index(came_by, index),
             level: self.level.clone(),
-            origin: Origin::Moved(built.sale, built.recent.into()),
+            origin: Origin::Moved(rebuilt.sale, rebuilt.recent.into()),
         };
-        self.settle(registry, birth).await
+        self.spawn_sale(registry, args).await
     }
 
-    /// Tells a sale and the node whether the sale is fenced. The node finds only those that are not.
-    pub(super) async fn show(
+    /// Passes the fence state to the sale's actor, and lists the sale in the node's registry only if it is not fenced.
+    pub(super) async fn publish_fence(
         &self,
         registry: &Registry,
         handle: &SaleHandle,
-    ) -> Result<(), MachineFault> {
-        let Moved {
+    ) -> Result<(), MachineError> {
+        let MoveState {
             came_by, fenced_by, ..
-        } = registry.copies.of(handle.id());
+        } = registry.copies.get(handle.id());
         if fenced_by > 0 {
-            self.sales.hide(handle);
+            self.sales.unregister(handle);
         }
-        let told = handle.fence(fenced_by > 0).await;
-        told.map_err(|_| MachineFault::Stopped)?;
+        let result = handle.fence(fenced_by > 0).await;
+        result.map_err(|_| MachineError::Stopped)?;
         if fenced_by == 0 {
-            self.sales.arrive(handle.clone(), came_by);
+            self.sales.register(handle.clone(), came_by);
         }
         Ok(())
     }
@@ -253,20 +254,20 @@ impl GroupSales {
         self.leads.load(Ordering::Acquire)
     }
 
-    /// Returns whether this node leads, and has been handed all that was committed before the call.
+    /// Confirms that this node leads and has delivered everything committed before the call.
     pub(crate) async fn prove(&self) -> bool {
         self.handle.read_barrier().await.is_ok()
     }
 
-    /// Returns the sales that are in a move, and if asked also those that have come by one.
-    pub(crate) async fn moved_sales(&self, with_settled: bool) -> Vec<SaleId> {
+    /// Returns the sales that are being moved, and optionally those that have moved here earlier.
+    pub(crate) async fn moved_sales(&self, include_finished: bool) -> Vec<SaleId> {
         if !self.has_moves.load(Ordering::Acquire) {
             return Vec::new();
         }
         let Copies { moved, arrivals } = &self.registry.lock().await.copies;
         let moved = moved
             .iter()
-            .filter(|(_, it)| with_settled || it.fenced_by > 0);
+            .filter(|(_, it)| include_finished || it.fenced_by > 0);
         moved
             .map(|(id, _)| id)
             .chain(arrivals.keys())
@@ -278,41 +279,38 @@ impl GroupSales {
         self.registry.lock().await.sales.get(&id).cloned()
     }
 
-    /// Returns whether a sale is in test mode: also a frozen or fenced one, or one that is not opened yet.
+    /// Returns whether a sale is in test mode, even if it is frozen, fenced or not yet active.
     pub(crate) async fn is_in_test_mode(&self, id: SaleId) -> Option<bool> {
         if let Some(handle) = self.sale(id).await {
             return Some(handle.summary().await.ok()?.rules.test_mode);
         }
-        let pieces = self
-            .registry
-            .lock()
-            .await
-            .copies
-            .arrivals
-            .get(&id)?
-            .pieces();
+        let pieces = {
+            let registry = self.registry.lock().await;
+            registry.copies.arrivals.get(&id)?.pieces()
+        };
         let read = move || Some(read_head(&pieces)?.rules().test_mode);
         self.sales.background().work("arrival", read).await?
     }
 
-    pub(crate) async fn copy(&self, id: SaleId) -> Copy {
+    pub(crate) async fn copy(&self, id: SaleId) -> CopyState {
         let registry = self.registry.lock().await;
         if let Some(arrival) = registry.copies.arrivals.get(&id) {
-            let (number, is_whole, applied) = (arrival.number, arrival.is_whole, arrival.applied());
+            let (number, is_complete, applied) =
+                (arrival.number, arrival.is_complete, arrival.applied());
             drop(registry);
-            return if is_whole && applied.await.is_ok() {
-                Copy::Arrived(number)
+            return if is_complete && applied.await.is_ok() {
+                CopyState::Arrived(number)
             } else {
-                Copy::Arriving(number)
+                CopyState::Arriving(number)
             };
         }
-        let Moved {
+        let MoveState {
             came_by, fenced_by, ..
-        } = registry.copies.of(id);
+        } = registry.copies.get(id);
         match fenced_by {
-            _ if !registry.sales.contains_key(&id) => Copy::None,
-            0 => Copy::Deciding { came_by },
-            by => Copy::Fenced { came_by, by },
+            _ if !registry.sales.contains_key(&id) => CopyState::None,
+            0 => CopyState::Active { came_by },
+            number => CopyState::Fenced { came_by, number },
         }
     }
 
@@ -331,20 +329,20 @@ impl GroupSales {
             return None;
         };
         let registry = self.registry.lock().await;
-        let mut told = TakeStepResponse {
+        let mut response = TakeStepResponse {
             is_whole: registry.sales.contains_key(&id),
             erased_index: self.erased(),
             ..TakeStepResponse::default()
         };
         if let Some(arrival) = registry.copies.arrivals.get(&id) {
-            let (is_whole, applied) = (arrival.is_whole, arrival.applied());
+            let (is_complete, applied) = (arrival.is_complete, arrival.applied());
             if arrival.number == number {
-                told.received = arrival.received;
+                response.received = arrival.received;
             }
             drop(registry);
-            told.fault = applied.await.err().unwrap_or_default();
-            told.is_whole = is_whole && told.fault.is_empty();
+            response.fault = applied.await.err().unwrap_or_default();
+            response.is_whole = is_complete && response.fault.is_empty();
         }
-        Some(told)
+        Some(response)
     }
 }

@@ -1,4 +1,4 @@
-//! A forced takeover cuts each log at another moment, and may do so in the middle of a move.
+//! Tests a forced takeover during a move. A takeover may truncate each group's log at a different time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,24 +10,24 @@ use cluster::node::endangered;
 use domain::command::Command;
 use domain::rules::SaleRules;
 
+use super::harness::{LogLengths, MoveFixture, POISON, SALE};
 use super::is_last_piece;
-use super::stage::{Cut, PILL, SALE, Stage};
 use crate::solo::NOW_MS;
 
-/// Moves the sale, and has it sell in its new group. Returns where the logs stood before the old copy was discarded.
-async fn move_to(stage: &Arc<Stage>, group: u32) -> Cut {
-    let [mover, _] = stage.movers();
+/// Moves the sale and places a hold in its new group. Returns the log lengths before the old copy was discarded.
+async fn move_to(fixture: &Arc<MoveFixture>, group: u32) -> LogLengths {
+    let [mover, _] = fixture.movers();
     mover.move_sale(SALE, group).await.expect("moves");
-    let opened = stage.cut();
-    assert!(stage.buy().await);
-    stage.settled().await;
+    let opened = fixture.log_lengths();
+    assert!(fixture.buy().await);
+    fixture.settled().await;
     opened
 }
 
-async fn is_endangered(stage: &Stage, since_ms: u64) -> bool {
-    let map = stage.map().inventory();
-    let first = stage.groups[0].machine.inventory(Vec::new()).await;
-    let second = stage.groups[1].machine.inventory(Vec::new()).await;
+async fn is_endangered(fixture: &MoveFixture, since_ms: u64) -> bool {
+    let map = fixture.map().inventory();
+    let first = fixture.groups[0].machine.inventory(Vec::new()).await;
+    let second = fixture.groups[1].machine.inventory(Vec::new()).await;
     let inventories = BTreeMap::from([(0, &map), (1, &first), (2, &second)]);
     endangered(&inventories, since_ms) == [SALE.0]
 }
@@ -39,106 +39,106 @@ fn test_mode() -> SaleRules {
     }
 }
 
-fn forget_the_sale(stage: &Stage) {
-    let mut map = Map::clone(&stage.map());
+fn forget_the_sale(fixture: &MoveFixture) {
+    let mut map = Map::clone(&fixture.map());
     map.sales.clear();
     map.stays.clear();
-    *stage.maps.lock().unwrap() = vec![Arc::new(map)];
+    *fixture.maps.lock().unwrap() = vec![Arc::new(map)];
 }
 
 #[tokio::test(start_paused = true)]
-async fn entries_that_are_not_applied_yet_are_foreseen() {
-    let stage = Stage::selling(true).await;
-    // The first move is undone behind its fence, which is lifted.
-    *stage.hook.lock().unwrap() = Box::new(|step| step.number > 1 || !is_last_piece(step));
-    let [mover, _] = stage.movers();
+async fn inventory_predicts_the_effect_of_unapplied_entries() {
+    let fixture = MoveFixture::selling(true).await;
+    // The first move is rolled back after it has fenced the sale.
+    *fixture.hook.lock().unwrap() = Box::new(|step| step.number > 1 || !is_last_piece(step));
+    let [mover, _] = fixture.movers();
     mover.move_sale(SALE, 2).await.expect_err("is undone");
-    stage.settled().await;
+    fixture.settled().await;
     drop(mover);
-    move_to(&stage, 2).await;
-    move_to(&stage, 1).await;
+    move_to(&fixture, 2).await;
+    move_to(&fixture, 1).await;
 
-    let again = stage.restarted(true, [0, 0, 1]).await;
-    for (old, new) in stage.groups.iter().zip(&again.groups) {
+    let restarted = fixture.restarted(true, [0, 0, 1]).await;
+    for (old, new) in fixture.groups.iter().zip(&restarted.groups) {
         let log = old.group.log().clone();
-        let (mut foreseen, machine) = (Vec::new(), &new.machine);
+        let (mut forecasts, machine) = (Vec::new(), &new.machine);
         for applied in 0..=log.len() {
             // A replica's machine may have applied more entries than the replica reports.
             for (from, end) in
                 (applied..=log.len()).flat_map(|end| [(applied, end), (applied / 2, end)])
             {
-                let coming = log[from..end].iter().map(|entry| entry.payload.clone());
-                foreseen.push((
-                    from,
-                    applied,
-                    end,
-                    machine.inventory(coming.collect()).await,
-                ));
+                let unapplied = log[from..end].iter().map(|entry| entry.payload.clone());
+                let inventory = machine.inventory(unapplied.collect()).await;
+                forecasts.push((from, applied, end, inventory));
             }
-            let found = machine.inventory(Vec::new()).await;
-            for (from, then, _, inventory) in
-                foreseen.iter().filter(|(_, _, end, _)| *end == applied)
+            let actual = machine.inventory(Vec::new()).await;
+            for (from, forecast_at, _, inventory) in
+                forecasts.iter().filter(|(_, _, end, _)| *end == applied)
             {
                 assert_eq!(
-                    *inventory, found,
-                    "entries {from} to {applied} after {then}"
+                    *inventory, actual,
+                    "entries {from} to {applied} after {forecast_at}"
                 );
             }
             if let Some(entry) = log.get(applied) {
-                machine.deliver(entry.clone()).await.expect("is applied");
+                machine.deliver(entry.clone()).await.unwrap();
             }
         }
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sale_that_is_not_named_keeps_all_that_it_sold_before_the_shortest_log_ends() {
-    let stage = Stage::selling(true).await;
-    let first = stage.cut();
-    move_to(&stage, 2).await;
-    move_to(&stage, 1).await;
-    let (last, moments) = (stage.cut(), stage.moments.lock().unwrap().clone());
-    for (cut, _) in moments.iter().filter(|(cut, _)| cut[0] >= first[0]) {
-        let again = stage.restarted(true, *cut).await;
+async fn sale_not_reported_as_endangered_keeps_all_holds_up_to_the_shortest_log() {
+    let fixture = MoveFixture::selling(true).await;
+    let first = fixture.log_lengths();
+    move_to(&fixture, 2).await;
+    move_to(&fixture, 1).await;
+    let (last, crash_points) = (
+        fixture.log_lengths(),
+        fixture.crash_points.lock().unwrap().clone(),
+    );
+    for (cut, _) in crash_points.iter().filter(|(cut, _)| cut[0] >= first[0]) {
+        let restarted = fixture.restarted(true, *cut).await;
         assert!(
-            !is_endangered(&again, u64::MAX).await,
+            !is_endangered(&restarted, u64::MAX).await,
             "logs that end together: {cut:?}"
         );
     }
     let range = |log: usize| first[log]..=last[log];
-    let cuts = range(0)
-        .flat_map(|one| range(1).flat_map(move |two| range(2).map(move |maps| [one, two, maps])));
-    let (mut kept, mut named) = (0, 0);
+    let cuts = range(0).flat_map(|source| {
+        range(1).flat_map(move |target| range(2).map(move |maps| [source, target, maps]))
+    });
+    let (mut safe, mut at_risk) = (0, 0);
     for cut in cuts.step_by(23) {
-        let again = stage.restarted(true, cut).await;
-        if is_endangered(&again, u64::MAX).await {
-            named += 1;
+        let restarted = fixture.restarted(true, cut).await;
+        if is_endangered(&restarted, u64::MAX).await {
+            at_risk += 1;
             continue;
         }
-        kept += 1;
-        let before = moments
+        safe += 1;
+        let before = crash_points
             .iter()
             .filter(|(at, _)| (0..3).all(|log| at[log] <= cut[log]));
-        let told = before.map(|(_, told)| *told).max().expect("has the first");
-        let _movers = again.movers();
-        let counts = again.settled().await.summary().await.unwrap().counts;
+        let acknowledged = before.map(|(_, acknowledged)| *acknowledged).max().unwrap();
+        let _movers = restarted.movers();
+        let counts = restarted.settled().await.summary().await.unwrap().counts;
         assert!(
-            counts.held as usize >= told,
-            "{cut:?}: {} of {told}",
+            counts.held as usize >= acknowledged,
+            "{cut:?}: {} of {acknowledged}",
             counts.held
         );
     }
-    println!("{kept} cuts keep the sale, {named} name it");
-    assert!(kept > 10 && named > 10, "{kept} {named}");
+    println!("the sale is safe in {safe} cases and endangered in {at_risk}");
+    assert!(safe > 10 && at_risk > 10, "{safe} {at_risk}");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_fenced_copy_keeps_a_sale_whose_target_lacks_it_until_it_is_discarded() {
-    let stage = Stage::selling(true).await;
-    let first = stage.cut();
-    let opened = move_to(&stage, 2).await;
+async fn sale_is_lost_only_if_neither_group_has_a_complete_copy() {
+    let fixture = MoveFixture::selling(true).await;
+    let first = fixture.log_lengths();
+    let opened = move_to(&fixture, 2).await;
 
-    let fenced = stage
+    let fenced = fixture
         .restarted(true, [opened[0], first[1], opened[2]])
         .await;
     assert!(!is_endangered(&fenced, NOW_MS).await);
@@ -148,15 +148,15 @@ async fn a_fenced_copy_keeps_a_sale_whose_target_lacks_it_until_it_is_discarded(
     );
     assert_eq!(fenced.movers()[0].lost().await, []);
 
-    let arrived = stage
-        .restarted(true, [stage.cut()[0], opened[1] - 1, first[2]])
+    let arrived = fixture
+        .restarted(true, [fixture.log_lengths()[0], opened[1] - 1, first[2]])
         .await;
     assert!(arrived.groups[1].sales.get(SALE).is_none());
     assert_eq!(arrived.movers()[0].lost().await, []);
 
     for target in [first[1], first[1] + 1] {
-        let discarded = stage
-            .restarted(true, [stage.cut()[0], target, first[2]])
+        let discarded = fixture
+            .restarted(true, [fixture.log_lengths()[0], target, first[2]])
             .await;
         assert!(is_endangered(&discarded, 0).await);
         assert_eq!(discarded.movers()[0].lost().await, [SALE]);
@@ -164,12 +164,12 @@ async fn a_fenced_copy_keeps_a_sale_whose_target_lacks_it_until_it_is_discarded(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sale_that_the_map_lacks_is_listed_again_wherever_its_move_stands() {
-    let stage = Stage::selling_by(true, &test_mode()).await;
-    let first = stage.cut();
-    stage.is_buying.store(false, Ordering::SeqCst);
-    let opened = move_to(&stage, 2).await;
-    let (fenced, discarded, arrived) = (opened[0], stage.cut()[0], opened[1] - 1);
+async fn sale_missing_from_the_map_is_relisted_at_any_stage_of_a_move() {
+    let fixture = MoveFixture::selling_with(true, &test_mode()).await;
+    let first = fixture.log_lengths();
+    fixture.is_buying.store(false, Ordering::SeqCst);
+    let opened = move_to(&fixture, 2).await;
+    let (fenced, discarded, arrived) = (opened[0], fixture.log_lengths()[0], opened[1] - 1);
     for (source, target, group) in [
         (fenced, first[1], 1),
         (fenced, arrived, 1),
@@ -177,33 +177,38 @@ async fn a_sale_that_the_map_lacks_is_listed_again_wherever_its_move_stands() {
         (discarded, arrived, 2),
         (discarded, opened[1], 2),
     ] {
-        let again = stage.restarted(true, [source, target, 1]).await;
-        forget_the_sale(&again);
-        let [mover, _] = again.movers();
-        assert_eq!(mover.relist().await.expect("lists"), [SALE]);
-        assert_eq!(mover.relist().await.expect("is repeated"), []);
-        let summary = again.settled().await.summary().await.unwrap();
-        let entry = again.map().sales[&SALE.0].clone();
+        let restarted = fixture.restarted(true, [source, target, 1]).await;
+        forget_the_sale(&restarted);
+        let [mover, _] = restarted.movers();
+        assert_eq!(mover.relist().await.unwrap(), [SALE]);
+        assert_eq!(mover.relist().await.unwrap(), []);
+        let summary = restarted.settled().await.summary().await.unwrap();
+        let entry = restarted.map().sales[&SALE.0].clone();
         assert_eq!(
             (entry.group, entry.test_mode, entry.state),
             (group, true, SaleState::Opened)
         );
         assert_eq!(summary.counts.held, 1);
-        assert!(again.stay().group_index(summary.applied_index).is_some());
-        assert!(again.buy().await);
+        assert!(
+            restarted
+                .assignment()
+                .group_index(summary.applied_index)
+                .is_some()
+        );
+        assert!(restarted.buy().await);
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_frozen_sale_is_listed_again_in_its_mode() {
-    let stage = Stage::selling_by(true, &test_mode()).await;
-    let sale = stage.placed().unwrap();
-    stage.groups[0]
-        .ask_with_key(&sale, PILL, Command::PauseSale)
+async fn frozen_sale_is_relisted_with_its_test_mode() {
+    let fixture = MoveFixture::selling_with(true, &test_mode()).await;
+    let sale = fixture.routed_sale().unwrap();
+    fixture.groups[0]
+        .ask_with_key(&sale, POISON, Command::PauseSale)
         .await;
     assert!(sale.summary().await.unwrap().frozen.is_some());
-    forget_the_sale(&stage);
-    assert_eq!(stage.movers()[0].relist().await.expect("lists"), [SALE]);
-    let entry = stage.map().sales[&SALE.0].clone();
+    forget_the_sale(&fixture);
+    assert_eq!(fixture.movers()[0].relist().await.unwrap(), [SALE]);
+    let entry = fixture.map().sales[&SALE.0].clone();
     assert_eq!((entry.test_mode, entry.state), (true, SaleState::Opened));
 }

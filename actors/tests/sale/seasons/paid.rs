@@ -1,4 +1,5 @@
-//! A season ticket that is paid through a provider: the buyer ends with every part or with its money, and never with both.
+//! Tests season tickets that are paid through a provider. The buyer ends up with either every event's part or a refund,
+//! never both.
 
 use std::collections::BTreeMap;
 
@@ -8,18 +9,20 @@ use domain::ledger::Account;
 use domain::order::OrderState::{Cancelled, Paid};
 use domain::price::Word;
 use domain::rejection::Rejection;
-use domain::sale::Due;
+use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale};
 use proto::channel::v1::PaymentState;
 
-use super::league::{Crash, EVENTS, HOLD, League, Meddle, ORDER, PARTNER, TTL_MS, buy, payment};
+use super::simulation::{
+    Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, Simulation, TTL_MS, buy, payment,
+};
 use super::{CANCEL, COMMANDS, begin, confirm, crashes_at, refusal};
 
 /// The price of each event's two places. The last event has no price list.
 const PRICES: [i64; EVENTS] = [2_000, 2_000, 0];
 const TOTAL: i64 = 4_000;
 
-fn name() -> ChargeName {
+fn charge_name() -> ChargeName {
     ChargeName {
         provider: Word::new("sandbox").expect("is short"),
         reference: payment(),
@@ -31,7 +34,7 @@ fn pay(prices: [i64; EVENTS]) -> Service {
         hold: HOLD,
         order: ORDER,
         parts: (0..).map(SaleId).zip(prices).collect(),
-        provider: name().provider,
+        provider: charge_name().provider,
     }
 }
 
@@ -45,7 +48,7 @@ fn take_back(places: &[u16]) -> Service {
 fn dispute(stage: DisputeStage) -> Service {
     Service::RecordDispute {
         order: ORDER,
-        charge: name(),
+        charge: charge_name(),
         dispute: Dispute {
             stage,
             amount: TOTAL,
@@ -54,97 +57,91 @@ fn dispute(stage: DisputeStage) -> Service {
     }
 }
 
-fn awaiting() -> League {
-    let mut league = League::with_holds();
-    league.must(0, pay(PRICES));
-    league
+fn awaiting() -> Simulation {
+    let mut sim = Simulation::with_holds();
+    sim.apply_ok(0, pay(PRICES));
+    sim
 }
 
-fn paid() -> League {
-    let mut league = awaiting();
-    league.charge(TOTAL, &[]);
-    league.finish();
-    league
+fn paid() -> Simulation {
+    let mut sim = awaiting();
+    sim.charge(TOTAL, &[]);
+    sim.finish();
+    sim
 }
 
-fn balance(sale: &Sale, is_meant: fn(Account) -> bool) -> i64 {
-    let legs = sale.books().balances().filter(|leg| is_meant(leg.account));
+fn balance(sale: &Sale, filter: fn(Account) -> bool) -> i64 {
+    let legs = sale.ledger().balances().filter(|leg| filter(leg.account));
     legs.map(|leg| leg.amount).sum()
 }
 
-impl League {
-    /// Plans crashes, counted from the next command of a broker.
-    fn plan(&mut self, crashes: &[(usize, Crash)]) {
-        let sent = self.sent.len();
-        self.crashes = (crashes.iter().map(|(at, crash)| (sent + at, *crash))).collect();
-    }
-
-    /// Reports the buyer's money twice, with a new leader each time.
+impl Simulation {
+    /// Records the buyer's charge twice, with a new leader each time.
     fn charge(&mut self, amount: i64, crashes: &[(usize, Crash)]) {
         self.plan(crashes);
         for _ in 0..2 {
-            self.replace(0);
+            self.fail_over(0);
             let command = Command::RecordCharge {
                 order: ORDER,
-                charge: Box::new(name()),
+                charge: Box::new(charge_name()),
                 money: Money::new("EUR", amount),
                 is_open: false,
             };
-            self.must(0, command);
+            self.apply_ok(0, command);
         }
     }
 
-    fn told(&self) -> PaymentState {
-        let told = actors::codec::payment::told(&self.sales[0], ORDER, PARTNER);
-        told.expect("is known").state()
+    fn payment_state(&self) -> PaymentState {
+        let status = actors::codec::payment::status(&self.sales[0], ORDER, PARTNER);
+        status.unwrap().state()
     }
 
-    /// Lets everything come to rest, makes the refunds that are due, and returns them. Checks that the provider then has
-    /// what the remaining tickets cost, and that the events owe one another nothing.
+    /// Finishes all rounds, makes the refunds that are due, and returns their amounts. Checks that the provider's
+    /// balance equals the value of the remaining tickets, and that the events owe one another nothing.
     fn refunds(&mut self) -> Vec<i64> {
         self.finish();
-        self.echo();
-        let mut made = BTreeMap::new();
+        self.assert_replay_is_harmless();
+        let mut refunds = BTreeMap::new();
         for due in self.sales[0].payments_due(0, usize::MAX, |_, _| true) {
-            if let Due::Refund { number, money, .. } = due {
-                assert_eq!(made.insert(number, money.amount), None);
+            if let PaymentTask::Refund { number, money, .. } = due {
+                assert_eq!(refunds.insert(number, money.amount), None);
                 let done = Command::RecordRefund {
                     order: ORDER,
-                    charge: Box::new(name()),
+                    charge: Box::new(charge_name()),
                     number,
                     is_done: true,
                 };
-                self.must(0, done);
+                self.apply_ok(0, done);
             }
         }
-        self.echo();
+        self.assert_replay_is_harmless();
         assert!(!self.sales.iter().any(Sale::has_payments_due));
-        let all = |is_meant| -> i64 { self.sales.iter().map(|sale| balance(sale, is_meant)).sum() };
+        let total = |filter| -> i64 { self.sales.iter().map(|sale| balance(sale, filter)).sum() };
         let worth = |sale: &Sale| sale.quote_take_back(ORDER, &[]).unwrap_or(0);
-        assert_eq!(all(|it| it == Account::Seasons), 0);
+        assert_eq!(total(|it| it == Account::Seasons), 0);
         assert_eq!(
-            all(|it| matches!(it, Account::Provider { .. })),
+            total(|it| matches!(it, Account::Provider { .. })),
             self.sales.iter().map(worth).sum::<i64>()
         );
-        made.into_values().collect()
+        refunds.into_values().collect()
     }
 }
 
 #[test]
-fn money_buys_every_part_despite_any_crash() {
+fn payment_buys_every_part_despite_any_crash() {
     let awaiting = awaiting();
-    assert_eq!(awaiting.told(), PaymentState::Awaiting);
+    assert_eq!(awaiting.payment_state(), PaymentState::Awaiting);
     for crashes in (0..COMMANDS).flat_map(crashes_at) {
-        let mut league = awaiting.clone();
-        league.charge(TOTAL, &crashes);
-        while league.sales[0].has_seasons_due() {
-            assert_eq!(league.told(), PaymentState::Closing);
-            league.step();
+        let mut sim = awaiting.clone();
+        sim.charge(TOTAL, &crashes);
+        while sim.sales[0].has_seasons_due() {
+            assert_eq!(sim.payment_state(), PaymentState::Closing);
+            sim.step();
         }
-        assert_eq!(league.refunds(), [0; 0], "{crashes:?}");
-        assert_eq!(league.orders(), [Some(Paid); EVENTS], "{crashes:?}");
-        assert_eq!(league.told(), PaymentState::Paid);
-        for sale in &league.sales {
+        assert_eq!(sim.refunds(), [0; 0], "{crashes:?}");
+        assert_eq!(sim.orders(), [Some(Paid); EVENTS], "{crashes:?}");
+        assert_eq!(sim.payment_state(), PaymentState::Paid);
+        for sale in &sim.sales {
             assert_eq!(sale.at_partner(ORDER), []);
         }
     }
@@ -153,86 +150,86 @@ fn money_buys_every_part_despite_any_crash() {
 #[test]
 fn a_refusal_and_a_cancellation_refund_everything_once_despite_any_crash() {
     let (mut refusing, paid) = (awaiting(), paid());
-    refusing.must(1, Command::ReleaseHold { hold: HOLD });
+    refusing.apply_ok(1, Command::ReleaseHold { hold: HOLD });
     for crashes in (0..COMMANDS).flat_map(crashes_at) {
         let (mut refused, mut cancelled) = (refusing.clone(), paid.clone());
         refused.charge(TOTAL, &crashes);
         begin(&mut cancelled, CANCEL, &crashes);
-        for (mut league, orders) in [(refused, None), (cancelled, Some(Cancelled))] {
-            assert_eq!(league.refunds(), [TOTAL], "{crashes:?}");
-            assert_eq!(league.orders(), [orders; EVENTS], "{crashes:?}");
-            assert_eq!(league.told(), PaymentState::Over);
+        for (mut sim, orders) in [(refused, None), (cancelled, Some(Cancelled))] {
+            assert_eq!(sim.refunds(), [TOTAL], "{crashes:?}");
+            assert_eq!(sim.orders(), [orders; EVENTS], "{crashes:?}");
+            assert_eq!(sim.payment_state(), PaymentState::Over);
         }
     }
 }
 
 #[test]
-fn money_that_cannot_buy_the_season_goes_back() {
-    let obstacles: [Meddle; 4] = [
-        |league, _| league.pass(TTL_MS),
-        |league, event| league.must(event, Command::ReleaseHold { hold: HOLD }),
-        |league, event| league.must(event, Service::CancelEvent),
-        |league, event| {
-            league.must(event, Command::ReleaseHold { hold: HOLD });
-            league.hold(event, HoldId(99));
-            league.must(event, confirm(HoldId(99), OrderId(99)));
+fn payment_for_an_unavailable_season_is_refunded() {
+    let obstacles: [Interference; 4] = [
+        |sim, _| sim.advance(TTL_MS),
+        |sim, event| sim.apply_ok(event, Command::ReleaseHold { hold: HOLD }),
+        |sim, event| sim.apply_ok(event, Service::CancelEvent),
+        |sim, event| {
+            sim.apply_ok(event, Command::ReleaseHold { hold: HOLD });
+            sim.hold(event, HoldId(99));
+            sim.apply_ok(event, confirm(HoldId(99), OrderId(99)));
         },
     ];
     for obstacle in obstacles {
         for event in 0..EVENTS {
-            let mut league = awaiting();
-            obstacle(&mut league, event);
-            league.charge(TOTAL, &[]);
-            assert_eq!(league.refunds(), [TOTAL]);
-            assert_eq!(league.orders(), [None; EVENTS]);
-            assert_eq!(league.told(), PaymentState::Over);
+            let mut sim = awaiting();
+            obstacle(&mut sim, event);
+            sim.charge(TOTAL, &[]);
+            assert_eq!(sim.refunds(), [TOTAL]);
+            assert_eq!(sim.orders(), [None; EVENTS]);
+            assert_eq!(sim.payment_state(), PaymentState::Over);
         }
     }
 }
 
 #[test]
-fn no_part_is_sold_for_another_price_than_its_hold_has() {
-    let mut league = League::with_holds();
+fn each_part_must_match_the_price_of_its_hold() {
+    let mut sim = Simulation::with_holds();
     for prices in [[1_999, 2_001, 0], [2_000, 2_001, -1], [2_000, i64::MAX, 0]] {
-        let refused = league.ask(0, pay(prices));
+        let refused = sim.apply(0, pay(prices));
         assert_eq!(refused, Err(Rejection::SeasonPriceDiffers));
     }
     for (prices, event) in [([2_000, 1_999, 0], 1), ([2_000, 2_000, 1], 2)] {
-        let (mut league, total) = (league.clone(), prices.iter().sum());
-        league.must(0, pay(prices));
-        assert_eq!(league.ask(0, buy()), Err(Rejection::PaymentOpen));
-        league.charge(total, &[]);
-        assert_eq!(league.refunds(), [total]);
+        let (mut sim, total) = (sim.clone(), prices.iter().sum());
+        sim.apply_ok(0, pay(prices));
+        assert_eq!(sim.apply(0, buy()), Err(Rejection::PaymentOpen));
+        sim.charge(total, &[]);
+        assert_eq!(sim.refunds(), [total]);
         let expected = refusal(event, Rejection::SeasonPriceDiffers);
-        assert_eq!(league.season().refusal, expected);
+        assert_eq!(sim.season().refusal, expected);
     }
 }
 
 #[test]
-fn a_part_that_goes_back_alone_is_refunded_once_despite_any_crash() {
-    let ways: [(Meddle, i64); 3] = [
-        (|league, event| league.must(event, take_back(&[1])), 1_000),
-        (|league, event| league.must(event, take_back(&[])), 2_000),
+fn single_returned_part_is_refunded_once_despite_any_crash() {
+    let cases: [(Interference, i64); 3] = [
+        (|sim, event| sim.apply_ok(event, take_back(&[1])), 1_000),
+        (|sim, event| sim.apply_ok(event, take_back(&[])), 2_000),
         (
-            |league, event| {
-                league.must(event, Service::CancelEvent);
-                league.must(event, Service::SweepOrders);
+            |sim, event| {
+                sim.apply_ok(event, Service::CancelEvent);
+                sim.apply_ok(event, Service::SweepOrders);
             },
             2_000,
         ),
     ];
     let paid = paid();
-    for (way, amount) in ways {
+    for (return_part, amount) in cases {
         for event in 0..2 {
             for crashes in (0..2).flat_map(crashes_at) {
-                let mut league = paid.clone();
-                league.plan(&crashes);
-                way(&mut league, event);
-                league.replace(event);
-                assert_eq!(league.refunds(), [amount], "{crashes:?}");
-                assert_eq!(league.told(), PaymentState::Paid);
-                league.must(0, CANCEL);
-                assert_eq!(league.refunds(), [TOTAL - amount], "{crashes:?}");
+                let mut sim = paid.clone();
+                sim.plan(&crashes);
+                return_part(&mut sim, event);
+                sim.fail_over(event);
+                assert_eq!(sim.refunds(), [amount], "{crashes:?}");
+                assert_eq!(sim.payment_state(), PaymentState::Paid);
+                sim.apply_ok(0, CANCEL);
+                assert_eq!(sim.refunds(), [TOTAL - amount], "{crashes:?}");
             }
         }
     }
@@ -243,17 +240,17 @@ fn a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice() {
     let paid = paid();
     for (at, event) in (0..COMMANDS).flat_map(|at| [(at, 0), (at, 1)]) {
         for crashes in crashes_at(at) {
-            let mut league = paid.clone();
-            let meddle: Meddle = |league, event| _ = league.ask(event, take_back(&[0]));
-            league.meddling = Some((COMMANDS + at, event, meddle));
-            begin(&mut league, CANCEL, &crashes);
-            assert_eq!(league.refunds().iter().sum::<i64>(), TOTAL, "{crashes:?}");
-            assert_eq!(league.orders(), [Some(Cancelled); EVENTS]);
+            let mut sim = paid.clone();
+            let interfere: Interference = |sim, event| _ = sim.apply(event, take_back(&[0]));
+            sim.interference = Some((COMMANDS + at, event, interfere));
+            begin(&mut sim, CANCEL, &crashes);
+            assert_eq!(sim.refunds().iter().sum::<i64>(), TOTAL, "{crashes:?}");
+            assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
         }
     }
 }
 
-fn outside(amount: i64) -> Service {
+fn outside_refund(amount: i64) -> Service {
     let refund = domain::OutsideRefund {
         reference: amount.to_string(),
         amount,
@@ -262,7 +259,7 @@ fn outside(amount: i64) -> Service {
     };
     Service::RecordOutsideRefund {
         order: ORDER,
-        charge: name(),
+        charge: charge_name(),
         refund,
     }
 }
@@ -270,25 +267,25 @@ fn outside(amount: i64) -> Service {
 #[test]
 fn full_outside_refund_ends_every_part_as_a_refund() {
     for crashes in (0..COMMANDS).flat_map(crashes_at) {
-        let mut league = paid_at_newest_level();
-        league.plan(&crashes);
-        league.must(0, outside(TOTAL));
-        assert_eq!(league.refunds(), [0; 0]);
-        assert_eq!(league.orders(), [Some(Cancelled); EVENTS]);
-        assert_eq!(league.sales[1].reversals(ORDER)[0].to_provider, PRICES[1]);
+        let mut sim = paid_at_newest_level();
+        sim.plan(&crashes);
+        sim.apply_ok(0, outside_refund(TOTAL));
+        assert_eq!(sim.refunds(), [0; 0]);
+        assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
+        assert_eq!(sim.sales[1].reversals(ORDER)[0].to_provider, PRICES[1]);
     }
 }
 
 #[test]
 fn partial_outside_refunds_come_off_a_later_cancellation() {
     for amount in [500, 2_500] {
-        let mut league = paid_at_newest_level();
-        league.must(0, outside(100));
-        league.must(0, outside(amount));
-        league.finish();
-        assert_eq!(league.orders(), [Some(Paid); EVENTS]);
-        league.must(0, CANCEL);
-        assert_eq!(league.refunds(), [TOTAL - 100 - amount]);
+        let mut sim = paid_at_newest_level();
+        sim.apply_ok(0, outside_refund(100));
+        sim.apply_ok(0, outside_refund(amount));
+        sim.finish();
+        assert_eq!(sim.orders(), [Some(Paid); EVENTS]);
+        sim.apply_ok(0, CANCEL);
+        assert_eq!(sim.refunds(), [TOTAL - 100 - amount]);
     }
 }
 
@@ -296,103 +293,86 @@ fn partial_outside_refunds_come_off_a_later_cancellation() {
 fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund() {
     for at in 0..COMMANDS {
         // The cancellation follows the purchase, with one command for each event.
-        let moments = [at].into_iter().chain(COMMANDS..COMMANDS + EVENTS);
-        for crashes in moments.flat_map(crashes_at) {
-            let mut league = awaiting();
-            let lose: Meddle = |league, first| {
-                league.must(first, dispute(DisputeStage::Lost));
-                let is_sold = league.orders()[first] == Some(Paid);
-                assert!(!is_sold || league.sales[first].is_disputed(ORDER));
+        let positions = [at].into_iter().chain(COMMANDS..COMMANDS + EVENTS);
+        for crashes in positions.flat_map(crashes_at) {
+            let mut sim = awaiting();
+            let lose: Interference = |sim, first| {
+                sim.apply_ok(first, dispute(DisputeStage::Lost));
+                let is_sold = sim.orders()[first] == Some(Paid);
+                assert!(!is_sold || sim.sales[first].is_disputed(ORDER));
             };
-            league.meddling = Some((at, 0, lose));
-            league.charge(TOTAL, &crashes);
-            assert_eq!(league.refunds(), [0; 0], "{at} {crashes:?}");
-            assert!(!league.orders().contains(&Some(Paid)), "{at} {crashes:?}");
+            sim.interference = Some((at, 0, lose));
+            sim.charge(TOTAL, &crashes);
+            assert_eq!(sim.refunds(), [0; 0], "{at} {crashes:?}");
+            assert!(!sim.orders().contains(&Some(Paid)), "{at} {crashes:?}");
         }
     }
-    let mut league = paid();
-    league.must(0, dispute(DisputeStage::Open));
-    assert_eq!(league.ask(0, CANCEL), Err(Rejection::OrderDisputed));
-    league.must(0, dispute(DisputeStage::Lost));
-    assert_eq!(league.refunds(), [0; 0]);
-    assert_eq!(league.orders(), [Some(Cancelled); EVENTS]);
+    let mut sim = paid();
+    sim.apply_ok(0, dispute(DisputeStage::Open));
+    assert_eq!(sim.apply(0, CANCEL), Err(Rejection::OrderDisputed));
+    sim.apply_ok(0, dispute(DisputeStage::Lost));
+    assert_eq!(sim.refunds(), [0; 0]);
+    assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
 }
 
 #[test]
 fn a_purchase_names_a_lost_dispute_as_its_refusal() {
-    let mut league = awaiting();
-    league.charge(TOTAL, &[]);
-    league.must(0, dispute(DisputeStage::Lost));
-    league.finish();
+    let mut sim = awaiting();
+    sim.charge(TOTAL, &[]);
+    sim.apply_ok(0, dispute(DisputeStage::Lost));
+    sim.finish();
     let disputed = refusal(0, Rejection::OrderDisputed);
-    assert_eq!(league.season().refusal, disputed);
+    assert_eq!(sim.season().refusal, disputed);
 }
 
 #[test]
-fn a_trial_that_begins_again_refunds_its_part_and_in_the_first_event_all() {
-    let mut league = paid();
-    league.must(1, Command::ReopenSale);
-    league.replace(1);
-    league.finish();
-    assert_eq!(league.orders(), [Some(Paid), None, Some(Paid)]);
-    let left = |league: &League| league.sales[0].payment(ORDER).map(domain::Payment::left);
-    assert_eq!(left(&league), Some(2_000));
+fn resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates() {
+    let mut sim = paid();
+    sim.apply_ok(1, Command::ReopenSale);
+    sim.fail_over(1);
+    sim.finish();
+    assert_eq!(sim.orders(), [Some(Paid), None, Some(Paid)]);
+    let left = |sim: &Simulation| sim.sales[0].payment(ORDER).map(domain::Payment::left);
+    assert_eq!(left(&sim), Some(2_000));
 
-    let mut league = paid();
-    league.must(0, Command::ReopenSale);
-    league.replace(0);
-    assert_eq!(league.refunds(), [TOTAL]);
-    assert_eq!(league.orders(), [None, Some(Cancelled), Some(Cancelled)]);
+    let mut sim = paid();
+    sim.apply_ok(0, Command::ReopenSale);
+    sim.fail_over(0);
+    assert_eq!(sim.refunds(), [TOTAL]);
+    assert_eq!(sim.orders(), [None, Some(Cancelled), Some(Cancelled)]);
 }
 
-fn paid_at_newest_level() -> League {
-    let mut league = paid();
-    league
-        .sales
-        .iter_mut()
-        .for_each(|sale| sale.raise_level(Feature::HIGHEST_LEVEL));
-    league
+fn paid_at_newest_level() -> Simulation {
+    let mut sim = paid();
+    for sale in &mut sim.sales {
+        sale.raise_level(Feature::HIGHEST_LEVEL);
+    }
+    sim
 }
 
 #[test]
 fn goodwill_for_a_part_is_refunded_by_the_first_event() {
     for event in 0..2 {
-        let (mut league, order) = (paid_at_newest_level(), ORDER);
-        league.must(
-            event,
-            Service::VoidTickets {
-                order,
-                places: vec![0],
-            },
-        );
-        league.must(
-            event,
-            Service::RefundAmount {
-                order,
-                amount: 1_300,
-            },
-        );
-        assert_eq!(league.refunds(), [1_300]);
-        league.must(0, CANCEL);
-        assert_eq!(league.refunds(), [TOTAL - 1_300]);
+        let (mut sim, order) = (paid_at_newest_level(), ORDER);
+        let (places, amount) = (vec![0], 1_300);
+        sim.apply_ok(event, Service::VoidTickets { order, places });
+        sim.apply_ok(event, Service::RefundAmount { order, amount });
+        assert_eq!(sim.refunds(), [1_300]);
+        sim.apply_ok(0, CANCEL);
+        assert_eq!(sim.refunds(), [TOTAL - 1_300]);
     }
 }
 
 #[test]
-fn a_lost_dispute_reverses_voided_parts_and_is_no_refund() {
+fn lost_dispute_reverses_voided_parts_without_a_refund() {
     for event in 0..2 {
-        let (mut league, order) = (paid_at_newest_level(), ORDER);
-        league.must(
-            event,
-            Service::VoidTickets {
-                order,
-                places: vec![],
-            },
-        );
-        league.must(0, dispute(DisputeStage::Lost));
-        assert_eq!(league.refunds(), [0; 0]);
-        for sale in &league.sales {
-            assert_eq!(sale.books().balances().count(), 0);
+        let (mut sim, order) = (paid_at_newest_level(), ORDER);
+        let places = Vec::new();
+        sim.apply_ok(event, Service::VoidTickets { order, places });
+        sim.apply_ok(0, dispute(DisputeStage::Lost));
+        assert_eq!(sim.refunds(), [0; 0]);
+        for sale in &sim.sales {
+            assert_eq!(sale.ledger().balances().count(), 0);
             assert_eq!(sale.case(order).map(|case| case.returned), Some(0));
         }
     }
@@ -406,27 +386,26 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash() {
     };
     for (end, refunded) in [(DisputeStage::Won, 2_000), (DisputeStage::Lost, 0)] {
         for crashes in (0..EVENTS).flat_map(crashes_at) {
-            let mut league = paid_at_newest_level();
-            league.must(0, goodwill(100));
-            assert_eq!(league.refunds(), [100]);
-            league.plan(&crashes);
-            let mut news = [DisputeStage::Open, end].map(dispute);
-            for news in &mut news {
-                if let Service::RecordDispute { dispute, .. } = news {
+            let mut sim = paid_at_newest_level();
+            sim.apply_ok(0, goodwill(100));
+            assert_eq!(sim.refunds(), [100]);
+            sim.plan(&crashes);
+            let mut updates = [DisputeStage::Open, end].map(dispute);
+            for update in &mut updates {
+                if let Service::RecordDispute { dispute, .. } = update {
                     dispute.amount -= 100;
                 }
             }
-            let [opened, ended] = news;
-            league.must(0, opened);
-            league.finish();
-            assert_eq!(league.ask(1, goodwill(100)), Err(Rejection::OrderDisputed));
-            league.must(1, Service::CancelEvent);
-            league.must(1, Service::SweepOrders);
-            league.finish();
-            league.must(0, ended);
-            assert_eq!(league.refunds().iter().sum::<i64>(), refunded);
-            let returned =
-                [0, 1].map(|event| league.sales[event].case(ORDER).map(|it| it.returned));
+            let [opened, ended] = updates;
+            sim.apply_ok(0, opened);
+            sim.finish();
+            assert_eq!(sim.apply(1, goodwill(100)), Err(Rejection::OrderDisputed));
+            sim.apply_ok(1, Service::CancelEvent);
+            sim.apply_ok(1, Service::SweepOrders);
+            sim.finish();
+            sim.apply_ok(0, ended);
+            assert_eq!(sim.refunds().iter().sum::<i64>(), refunded);
+            let returned = [0, 1].map(|event| sim.sales[event].case(ORDER).map(|it| it.returned));
             assert_eq!(returned, [Some(100), Some(refunded)], "{crashes:?}");
         }
     }

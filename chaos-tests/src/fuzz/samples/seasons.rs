@@ -1,4 +1,4 @@
-//! A sample of each command of season tickets.
+//! A sample of each season-ticket command.
 
 use domain::Money;
 use domain::command::{PaymentReference, Service};

@@ -1,4 +1,4 @@
-//! A sample of each command that follows a purchase, in a sequence in which a sale carries them out.
+//! A sample of each after-sale command, in an order in which a sale accepts them.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use domain::price::Word;
 use domain::promo_codes::{Target, TargetKind};
 use domain::vault::{Envelope, Reading, Tags, Terms};
 use domain::{ChargeName, Dispute, DisputeStage, TicketNumber};
-use prices::policy::Known;
+use prices::policy::PolicyContext;
 
 use super::START_MS;
 
@@ -28,14 +28,14 @@ reminder = { at = "2026-01-01T00:00Z", sale_opens = "2036-01-01T00:00Z" }
 unusual = { paying_longer_than = "1 h", unfinished_payments = 3, orders_per_address = 1 }
 "#;
 
-pub const KINDS: &str = r#"groups = { types = "adult", buyers = 2, within = "1 h" }
+pub const INVENTORY_POLICY: &str = r#"groups = { types = "adult", buyers = 2, within = "1 h" }
 batch = { sections = "Floor", channels = 1, from = "2026-01-01T00:00Z", until = "2036-01-01T00:00Z", up_to = 9 }
 corporate = { channel = 2, hold = "3 days", tickets = 50 }
 "#;
 
 /// Reads a policy for the sample sale, which starts a day after its first command.
-pub fn policy(text: &str) -> Result<Policy, prices::Faults> {
-    let known = Known {
+pub fn policy(text: &str) -> Result<Policy, prices::ParseErrors> {
+    let context = PolicyContext {
         currency: prices::Currency::of("EUR"),
         types: vec!["adult".into()],
         rules: Vec::new(),
@@ -45,7 +45,7 @@ pub fn policy(text: &str) -> Result<Policy, prices::Faults> {
         destinations: vec!["shop".into()],
         starts_at_ms: START_MS + 86_400_000,
     };
-    prices::policy::read(text, &known, onsale_api::timestamp::read)
+    prices::policy::read(text, &context, onsale_api::timestamp::read)
 }
 
 pub(super) fn charge() -> ChargeName {
@@ -59,8 +59,8 @@ pub(super) fn charge() -> ChargeName {
 pub(super) fn all() -> Vec<Service> {
     use Service::*;
     let (order, lease, text) = (OrderId(31), OrderId(32), String::from);
-    let kinds = Policy { source: text("#"), ..policy(KINDS).expect("is sound") };
-    let policy = Policy { source: text("#"), ..policy(POLICY).expect("is sound") };
+    let inventory = Policy { source: text("#"), ..policy(INVENTORY_POLICY).expect("a valid policy") };
+    let policy = Policy { source: text("#"), ..policy(POLICY).expect("a valid policy") };
     let tags = Tags { subject: 5, name: 6, mail: 7, mailbox: 8, phone: 9, paper_to: 10, invoice_to: 11, document: 12, words: vec![13] };
     let contact = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags });
     let ticket = |place| TicketNumber { order: 0, place };
@@ -90,7 +90,7 @@ pub(super) fn all() -> Vec<Service> {
         RewindPost { destination: text("shop"), next: 2 },
         RecordReceipt { order, destination: text("shop"), text: text("T") },
         RecordDispute { order, charge: charge(), dispute: Dispute { stage: DisputeStage::Open, amount: 11, fee: 12 } },
-        SetPolicy { policy: Arc::new(kinds) },
+        SetPolicy { policy: Arc::new(inventory) },
         JoinGroup { order: OrderId(36), name: text("G") },
         PostponeEvent { starts_at_ms: 14, answer_until_ms: 13 },
         SweepOrders,

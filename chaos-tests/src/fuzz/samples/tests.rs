@@ -1,6 +1,5 @@
-//! Records stand in logs for ever: each kind of command is written as it always was.
+//! Golden tests: logs and snapshots are kept indefinitely, so their encodings must never change.
 
-use std::fmt::Write as _;
 use std::sync::Arc;
 
 use actors::codec::command::encode_body;
@@ -13,30 +12,27 @@ use domain::price::List;
 use super::services::{all, charge};
 use super::*;
 
-/// A new command adds its lines; those that are there never change.
-const WRITTEN: &str = include_str!("records.txt");
+/// A new command adds lines to this file. Existing lines never change.
+const GOLDEN: &str = include_str!("records.txt");
 
 #[test]
-fn every_kind_of_command_is_written_as_ever() {
-    let mut written = String::new();
+fn command_encodings_are_unchanged() {
+    let mut actual = String::new();
     commands(&mut |request| {
         let kind = request.command.kind();
         let mut body = Vec::new();
         encode_body(&request.command, &mut body).expect("a short command");
-        let _ = write!(written, "{} {} ", kind as u8, kind.about().name);
-        for byte in body {
-            let _ = write!(written, "{byte:02x}");
-        }
-        written.push('\n');
+        let (name, body) = (kind.about().name, hex::encode(body));
+        actual += &format!("{} {name} {body}\n", kind as u8);
     });
-    let mut written: Vec<&str> = written.lines().map(str::trim_end).collect();
-    written.sort_unstable();
-    let known: Vec<&str> = WRITTEN.lines().collect();
-    assert_eq!(written, known, "{}", written.join("\n"));
+    let mut actual: Vec<&str> = actual.lines().map(str::trim_end).collect();
+    actual.sort_unstable();
+    let expected: Vec<&str> = GOLDEN.lines().collect();
+    assert_eq!(actual, expected, "{}", actual.join("\n"));
 }
 
-/// Returns a sale that has carried out each service.
-fn served() -> Sale {
+/// Returns a sale that has applied every after-sale sample of the log level that introduced prices.
+fn sale_after_services() -> Sale {
     let (hold, order, list) = (HoldId(2), OrderId(31), List::plain(&[1_000, 500]));
     let purchase = [
         Command::SetPrices(Arc::new(PriceList {
@@ -61,14 +57,14 @@ fn served() -> Sale {
     let level = domain::Feature::Prices.level();
     commands.retain(|command| command.level() <= level);
     commands.splice(1..1, purchase);
-    let joins = (commands.iter()).position(|command| command.kind() == CommandKind::JoinGroup);
-    let joins = joins.expect("has a sample");
+    let join_at = (commands.iter()).position(|command| command.kind() == CommandKind::JoinGroup);
+    let join_at = join_at.expect("has a sample");
     let confirm = Command::ConfirmHold {
         hold: HoldId(37),
         order: OrderId(36),
         payment: charge().reference,
     };
-    commands.splice(joins..joins, [place(37, None), confirm]);
+    commands.splice(join_at..join_at, [place(37, None), confirm]);
     let mut sale = sale();
     sale.raise_level(level);
     for (hash, command) in (1..).zip(commands) {
@@ -88,8 +84,8 @@ fn served() -> Sale {
     sale
 }
 
-/// The hash covers the bytes of the office and the vault as snapshots hold them.
+/// The hash covers the after-sale state and the vault of personal data, as they are encoded in snapshots.
 #[test]
-fn the_office_is_stored_as_ever() {
-    assert_eq!(served().full_hash(), 3_940_259_227_064_581_792);
+fn after_sale_encoding_is_unchanged() {
+    assert_eq!(sale_after_services().full_hash(), 3_940_259_227_064_581_792);
 }

@@ -1,77 +1,77 @@
-//! From attempts to what happened: retries under one key are one call.
+//! Merges the attempts that share an idempotency key into one logical call, and sorts the calls by revision.
 
 use std::collections::HashMap;
 
-use crate::history::record::{Call, Done, Final, Id, Op, Outcome, Rejected, Run, Seen};
+use crate::history::record::{Call, Done, Final, Id, Op, Outcome, Rejected, Run, SeatView};
 
-/// Something that has a place in the order.
+/// A completed call or a replica's final state, at a known revision.
 #[derive(Clone, Debug)]
 pub(super) struct Item<'a> {
     pub revision: u64,
-    /// None if attempts under one key may name a later entry than the one that counted.
+    /// The log index. `None` after retries, which may report a later entry than the one that took effect.
     pub index: Option<u64>,
     /// When its first attempt was made.
     pub invoke: u64,
     /// When it was first answered.
     pub returned: u64,
-    pub what: What<'a>,
+    pub kind: ItemKind<'a>,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum What<'a> {
+pub(super) enum ItemKind<'a> {
     Done { call: Call, done: &'a Done },
     Rejected { call: Call, rejected: &'a Rejected },
-    Read { seen: &'a Seen, stale: bool },
+    Read { view: &'a SeatView, stale: bool },
     Final(&'a Final),
 }
 
-/// A call that may have happened at any time after it was made, or not at all.
+/// A call with an unknown outcome. It may have taken effect at any time after it was invoked, or not at all.
 #[derive(Clone, Debug)]
 pub(super) struct Pending<'a> {
     pub invoke: u64,
     pub call: Call,
-    /// The seats, if the caller chose them or a later answer tells them.
+    /// The seats, if the caller chose them or a later response reveals them.
     pub runs: Option<&'a [Run]>,
-    /// The deadline, if a later answer tells it; else it may be any.
+    /// The deadline, if a later response reveals it.
     pub deadline_ms: Option<u64>,
     pub ttl_ms: u64,
 }
 
 impl Item<'_> {
     pub fn name(&self) -> String {
-        let what = match &self.what {
-            What::Done { call, .. } => format!("{call:?}"),
-            What::Rejected { call, rejected } => format!("{call:?} {:?}", rejected.reason),
-            What::Read { .. } => "read".to_owned(),
-            What::Final(end) => format!("end of replica {}", end.replica),
+        let kind = match &self.kind {
+            ItemKind::Done { call, .. } => format!("{call:?}"),
+            ItemKind::Rejected { call, rejected } => format!("{call:?} {:?}", rejected.reason),
+            ItemKind::Read { .. } => "read".to_owned(),
+            ItemKind::Final(state) => format!("end of replica {}", state.replica),
         };
         format!(
-            "revision {} ({what}, invoked {})",
+            "revision {} ({kind}, invoked {})",
             self.revision, self.invoke
         )
     }
 
-    /// How many revisions it took for itself.
+    /// Returns the number of revisions that the item consumed.
     pub fn width(&self) -> u64 {
-        match &self.what {
-            What::Done { call, done } => width(*call, done.runs.len()),
+        match &self.kind {
+            ItemKind::Done { call, done } => width(*call, done.runs.len()),
             _ => 0,
         }
     }
 
     /// Log time, if it is known.
     pub fn at_ms(&self) -> Option<u64> {
-        match &self.what {
-            // A retry may be answered at another time than the attempt that counted.
-            What::Done { done, .. } => self.index.and(done.at_ms),
-            What::Rejected { rejected, .. } => rejected.at_ms,
-            What::Read { .. } => None,
-            What::Final(end) => Some(end.now_ms),
+        match &self.kind {
+            // A retry may report a later time than the attempt that took effect.
+            ItemKind::Done { done, .. } => self.index.and(done.at_ms),
+            ItemKind::Rejected { rejected, .. } => rejected.at_ms,
+            ItemKind::Read { .. } => None,
+            ItemKind::Final(state) => Some(state.now_ms),
         }
     }
 }
 
-/// Revisions that a call takes that is done on so many runs of seats.
+/// Returns the number of revisions that a successful call consumes if it affects `runs` runs of adjacent seats.
 pub(super) fn width(call: Call, runs: usize) -> u64 {
     let runs = runs as u64;
     match call {
@@ -84,84 +84,71 @@ pub(super) fn width(call: Call, runs: usize) -> u64 {
     }
 }
 
-/// All that is known of one key.
-#[derive(Default)]
-struct Attempts<'a> {
-    all: Vec<&'a Op>,
-}
-
-/// Sorted by revision, what changes the sale before what only looks at it; and what is unknown.
-pub(super) fn grouped<'a>(
+/// Returns the completed calls and those with an unknown outcome. Completed calls are sorted by revision, with each
+/// write before the reads of its revision.
+pub(super) fn group<'a>(
     ops: &[&'a Op],
     finals: &[&'a Final],
 ) -> Result<(Vec<Item<'a>>, Vec<Pending<'a>>), String> {
-    let mut by_key: HashMap<Id, Attempts<'a>> = HashMap::new();
+    let mut by_key: HashMap<Id, Vec<&'a Op>> = HashMap::new();
     let mut items = Vec::with_capacity(ops.len());
     for op in ops {
         match (&op.call, &op.outcome, op.returned) {
-            (Call::Read { stale }, Outcome::Seen(seen), Some(returned)) => items.push(Item {
-                revision: seen.revision,
-                index: Some(seen.index),
+            (Call::Read { stale }, Outcome::Seen(view), Some(returned)) => items.push(Item {
+                revision: view.revision,
+                index: Some(view.index),
                 invoke: op.invoke,
                 returned,
-                what: What::Read {
-                    seen,
+                kind: ItemKind::Read {
+                    view,
                     stale: *stale,
                 },
             }),
             (Call::Read { .. }, Outcome::Failed | Outcome::Unknown, _) => {}
             (Call::Read { .. }, ..) | (_, Outcome::Seen(_), _) => {
-                return Err(format!("{op:?} is no read and no answer to one"));
+                return Err(format!("{op:?} has the wrong kind of outcome"));
             }
             (_, Outcome::Done(_) | Outcome::Rejected(_), None) => {
                 return Err(format!("{op:?} was answered but did not return"));
             }
-            _ => by_key.entry(op.key).or_default().all.push(op),
+            _ => by_key.entry(op.key).or_default().push(op),
         }
     }
     let mut unknown = Vec::new();
     for attempts in by_key.values() {
-        match settle(&attempts.all)? {
-            Settled::Item(item) => items.push(item),
-            Settled::Pending(pending) => unknown.push(pending),
-            Settled::Nothing => {}
+        match merge(attempts)? {
+            Merged::Item(item) => items.push(item),
+            Merged::Pending(pending) => unknown.push(pending),
+            Merged::Nothing => {}
         }
     }
-    let last = ops
-        .iter()
-        .map(|op| op.returned.unwrap_or(op.invoke))
-        .max()
-        .unwrap_or(0);
-    items.extend(finals.iter().map(|end| Item {
-        revision: end.seen.revision,
-        index: Some(end.seen.index),
+    let times = ops.iter().map(|op| op.returned.unwrap_or(op.invoke));
+    let last = times.max().unwrap_or(0);
+    items.extend(finals.iter().map(|state| Item {
+        revision: state.seen.revision,
+        index: Some(state.seen.index),
         invoke: last + 1,
         returned: last + 2,
-        what: What::Final(end),
+        kind: ItemKind::Final(state),
     }));
     items.sort_by_key(|item| {
-        let last = matches!(item.what, What::Final(_));
-        (
-            item.revision,
-            item.width() == 0,
-            last,
-            item.index,
-            item.invoke,
-        )
+        let is_final = matches!(item.kind, ItemKind::Final(_));
+        let is_read = item.width() == 0;
+        (item.revision, is_read, is_final, item.index, item.invoke)
     });
-    tell_seats(&items, finals, &mut unknown);
+    infer_seats(&items, finals, &mut unknown);
     unknown.sort_by_key(|pending| pending.invoke);
     Ok((items, unknown))
 }
 
-enum Settled<'a> {
+enum Merged<'a> {
     Item(Item<'a>),
     Pending(Pending<'a>),
     Nothing,
 }
 
-/// The attempts under one key must agree.
-fn settle<'a>(attempts: &[&'a Op]) -> Result<Settled<'a>, String> {
+/// Merges the attempts of one idempotency key. Fails if their requests or responses differ.
+fn merge<'a>(attempts: &[&'a Op]) -> Result<Merged<'a>, String> {
     let first = attempts[0];
     if let Some(other) = attempts.iter().find(|op| op.call != first.call) {
         return Err(format!(
@@ -172,24 +159,24 @@ fn settle<'a>(attempts: &[&'a Op]) -> Result<Settled<'a>, String> {
     let invoke = attempts.iter().map(|op| op.invoke).min().unwrap_or(0);
     let (mut done, mut rejected, mut returned) = (None, None, u64::MAX);
     for op in attempts {
-        let answered = match &op.outcome {
-            Outcome::Done(this) => {
+        let is_consistent = match &op.outcome {
+            Outcome::Done(response) => {
                 let same = done.is_none_or(|other: &Done| {
-                    other.revision == this.revision
-                        && other.runs == this.runs
-                        && other.deadline_ms == this.deadline_ms
+                    other.revision == response.revision
+                        && other.runs == response.runs
+                        && other.deadline_ms == response.deadline_ms
                 });
-                done = Some(this);
+                done = Some(response);
                 same && rejected.is_none()
             }
-            Outcome::Rejected(this) => {
-                let same = rejected.is_none_or(|other: &Rejected| other.reason == this.reason);
-                rejected = Some(this);
+            Outcome::Rejected(response) => {
+                let same = rejected.is_none_or(|other: &Rejected| other.reason == response.reason);
+                rejected = Some(response);
                 same && done.is_none()
             }
             _ => continue,
         };
-        if !answered {
+        if !is_consistent {
             return Err(format!("key {}: two answers, {attempts:?}", op.key));
         }
         returned = returned.min(op.returned.unwrap_or(u64::MAX));
@@ -197,30 +184,30 @@ fn settle<'a>(attempts: &[&'a Op]) -> Result<Settled<'a>, String> {
     let single = attempts.len() == 1;
     let call = first.call;
     if let Some(done) = done {
-        let asked = first.asked.as_ref();
-        if asked.is_some_and(|asked| *asked != done.runs) {
-            return Err(format!("{call:?} got {:?}, not {asked:?}", done.runs));
+        let chosen = first.asked.as_ref();
+        if chosen.is_some_and(|chosen| *chosen != done.runs) {
+            return Err(format!("{call:?} got {:?}, not {chosen:?}", done.runs));
         }
-        return Ok(Settled::Item(Item {
+        return Ok(Merged::Item(Item {
             revision: done.revision,
             index: (single && done.index > 0).then_some(done.index),
             invoke,
             returned,
-            what: What::Done { call, done },
+            kind: ItemKind::Done { call, done },
         }));
     }
     match rejected {
-        Some(rejected) if single && rejected.index > 0 => Ok(Settled::Item(Item {
+        Some(rejected) if single && rejected.index > 0 => Ok(Merged::Item(Item {
             revision: rejected.revision,
             index: Some(rejected.index),
             invoke,
             returned,
-            what: What::Rejected { call, rejected },
+            kind: ItemKind::Rejected { call, rejected },
         })),
-        // A remembered rejection names the state it was repeated in, not the one it was true in.
-        Some(_) => Ok(Settled::Nothing),
-        None if attempts.iter().all(|op| op.outcome == Outcome::Failed) => Ok(Settled::Nothing),
-        None => Ok(Settled::Pending(Pending {
+        // A replayed rejection reports the revision of the retry, at which it may no longer be true.
+        Some(_) => Ok(Merged::Nothing),
+        None if attempts.iter().all(|op| op.outcome == Outcome::Failed) => Ok(Merged::Nothing),
+        None => Ok(Merged::Pending(Pending {
             invoke,
             call,
             runs: first.asked.as_deref(),
@@ -230,35 +217,35 @@ fn settle<'a>(attempts: &[&'a Op]) -> Result<Settled<'a>, String> {
     }
 }
 
-/// What later answers tell of holds and orders whose placing is unknown.
-fn tell_seats<'a>(items: &[Item<'a>], finals: &[&'a Final], unknown: &mut [Pending<'a>]) {
+/// Fills in the seats and deadlines of unanswered holds from later responses and final states.
+fn infer_seats<'a>(items: &[Item<'a>], finals: &[&'a Final], unknown: &mut [Pending<'a>]) {
     if unknown.is_empty() {
         return;
     }
-    let mut of_holds: HashMap<Id, (&'a [Run], Option<u64>)> = HashMap::new();
+    let mut by_hold: HashMap<Id, (&'a [Run], Option<u64>)> = HashMap::new();
     for item in items {
-        if let What::Done { call, done } = &item.what
+        if let ItemKind::Done { call, done } = &item.kind
             && let Call::Extend { hold } | Call::Release { hold } | Call::Confirm { hold, .. } =
                 call
         {
-            of_holds.insert(*hold, (&done.runs, None));
+            by_hold.insert(*hold, (&done.runs, None));
         }
     }
-    for end in finals {
-        for hold in &end.holds {
-            of_holds.insert(hold.hold, (&hold.runs, Some(hold.deadline_ms)));
+    for state in finals {
+        for hold in &state.holds {
+            by_hold.insert(hold.hold, (&hold.runs, Some(hold.deadline_ms)));
         }
         for pending in unknown.iter() {
             if let Call::Confirm { hold, order } = pending.call
-                && let Some(found) = end.orders.iter().find(|found| found.order == order)
+                && let Some(it) = state.orders.iter().find(|it| it.order == order)
             {
-                of_holds.insert(hold, (&found.runs, None));
+                by_hold.insert(hold, (&it.runs, None));
             }
         }
     }
     for pending in unknown {
         if let Call::Place { hold } = pending.call
-            && let Some((runs, deadline_ms)) = of_holds.get(&hold)
+            && let Some((runs, deadline_ms)) = by_hold.get(&hold)
         {
             (pending.runs, pending.deadline_ms) = (Some(*runs), *deadline_ms);
         }

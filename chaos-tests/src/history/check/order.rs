@@ -1,28 +1,21 @@
-//! Real time and the order of revisions do not contradict each other.
+//! Checks that the order of revisions agrees with real time and with the log indexes.
 
-use crate::history::check::attempts::{Item, What};
+use crate::history::check::attempts::{Item, ItemKind};
 
-/// One sweep in the order of revisions. The items are sorted.
+/// `items` must be sorted by revision.
 pub(super) fn check(items: &[Item<'_>]) -> Result<(), String> {
-    // The latest invocation, and the highest log index, of what has a lower revision.
+    // The latest invocation time and the highest log index among the items of lower revisions.
     let (mut invoked, mut index) = (0, 0);
-    let mut from = 0;
-    while from < items.len() {
-        let revision = items[from].revision;
-        let len = items[from..]
-            .iter()
-            .take_while(|item| item.revision == revision)
-            .count();
-        let here = &items[from..from + len];
-        let changes = here.iter().filter(|item| item.width() > 0).count();
+    for group in items.chunk_by(|a, b| a.revision == b.revision) {
+        let changes = group.iter().filter(|item| item.width() > 0).count();
         if changes > 1 {
             return Err(format!(
                 "{} and {} have the same revision",
-                here[0].name(),
-                here[1].name()
+                group[0].name(),
+                group[1].name()
             ));
         }
-        for item in here {
+        for item in group {
             if item.returned < invoked {
                 return Err(format!(
                     "{} returned at {}, before something of a lower revision was invoked at {invoked}",
@@ -37,20 +30,20 @@ pub(super) fn check(items: &[Item<'_>]) -> Result<(), String> {
                 ));
             }
         }
-        // What looked at this revision did so after it came about.
-        let change = &here[0];
+        // No read of this revision may precede the write that created it.
+        let change = &group[0];
         if change.width() > 0 {
             let too_early = |item: &&Item<'_>| {
                 let before = |(at, changed): (u64, u64)| at < changed;
                 item.returned < change.invoke || item.index.zip(change.index).is_some_and(before)
             };
-            if let Some(item) = here[1..].iter().find(too_early) {
+            if let Some(item) = group[1..].iter().find(too_early) {
                 return Err(format!("{} is before {}", item.name(), change.name()));
             }
         }
-        for item in here {
+        for item in group {
             // A read that may be stale proves nothing about the time it was made.
-            let is_stale = matches!(item.what, What::Read { stale: true, .. });
+            let is_stale = matches!(item.kind, ItemKind::Read { stale: true, .. });
             if !is_stale {
                 invoked = invoked.max(item.invoke);
             }
@@ -58,7 +51,6 @@ pub(super) fn check(items: &[Item<'_>]) -> Result<(), String> {
                 index = index.max(item.index.unwrap_or(0));
             }
         }
-        from += len;
     }
     Ok(())
 }

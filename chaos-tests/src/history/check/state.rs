@@ -1,9 +1,13 @@
-//! The sale as far as the history tells: seats, holds, orders, and a lower bound of log time.
+//! The checker's model of a sale: its seats, holds and orders as far as the history reveals them, and a lower bound on
+//! log time.
+//!
+//! The *width* of a change is the number of revisions that it consumes. A *phantom* is a hold whose response was lost
+//! and whose seats no later call reveals.
 
 use std::collections::{BTreeSet, HashMap};
 
-use crate::history::check::attempts::{Item, Pending, What};
-use crate::history::record::{Call, Done, Final, House, Id, Reason, Run, SectionSize, Seen};
+use crate::history::check::attempts::{Item, ItemKind, Pending};
+use crate::history::record::{Call, Done, Final, Id, Reason, Run, SeatView, SectionSize, Setup};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Seat {
@@ -22,13 +26,13 @@ enum Section {
 #[derive(Clone, Debug)]
 struct Hold {
     deadline_ms: u64,
-    /// It cannot run out before, if nobody was told its deadline.
+    /// The earliest possible expiry, if the deadline is unknown.
     not_before_ms: u64,
     runs: Vec<Run>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fate {
+enum HoldEnd {
     Confirmed,
     Released,
     Expired,
@@ -40,22 +44,23 @@ pub(super) struct State {
     now_ms: u64,
     sections: Vec<Section>,
     holds: HashMap<Id, Hold>,
-    /// By (deadline, hold): the sequence of expiry.
+    /// The deadline and ID of each hold, in order of expiry.
     deadlines: BTreeSet<(u64, Id)>,
+    /// Each order's seats, and `false` once it has been cancelled.
     orders: HashMap<Id, (Vec<Run>, bool)>,
-    fates: HashMap<Id, Fate>,
-    /// Calls of unknown outcome that may still happen, by number.
+    hold_ends: HashMap<Id, HoldEnd>,
+    /// The indexes of the calls with an unknown outcome that may still take effect.
     pub open: Vec<usize>,
-    /// Runs of each hold that nobody names: their seats are not known.
+    /// The number of seat runs in each active phantom.
     phantoms: Vec<u64>,
-    phantoms_ever: usize,
+    phantoms_placed: usize,
 }
 
 impl State {
-    /// The deadline of a hold that nobody was told.
+    /// Stands for a deadline that no response has revealed.
     pub const DEADLINE_UNKNOWN: u64 = u64::MAX;
 
-    pub fn new(house: &House, pending: usize) -> State {
+    pub fn new(setup: &Setup, pending: usize) -> State {
         let section = |size: &SectionSize| match size {
             SectionSize::Seats(seats) => Section::Seats(vec![Seat::Free; *seats as usize]),
             SectionSize::Capacity(capacity) => Section::General {
@@ -67,18 +72,18 @@ impl State {
         State {
             revision: 0,
             now_ms: 0,
-            sections: house.sections.iter().map(section).collect(),
+            sections: setup.sections.iter().map(section).collect(),
             holds: HashMap::new(),
             deadlines: BTreeSet::new(),
             orders: HashMap::new(),
-            fates: HashMap::new(),
+            hold_ends: HashMap::new(),
             open: (0..pending).collect(),
             phantoms: Vec::new(),
-            phantoms_ever: 0,
+            phantoms_placed: 0,
         }
     }
 
-    /// The hold that must run out next, its deadline, and the revisions that takes.
+    /// Returns the earliest known deadline, and the width of that hold's expiry.
     pub fn next_expiry(&self) -> Option<(u64, u64)> {
         let (deadline_ms, id) = self.deadlines.first()?;
         let hold = self.holds.get(id)?;
@@ -86,77 +91,73 @@ impl State {
             .then_some((*deadline_ms, hold.runs.len() as u64 + 1))
     }
 
-    /// The revisions that each hold takes that runs out, in their sequence.
+    /// Returns the width of the expiry of each hold with a known deadline, in order of expiry.
     pub fn expiry_widths(&self) -> impl Iterator<Item = u64> {
-        let told = self
-            .deadlines
-            .iter()
-            .take_while(|(deadline_ms, _)| *deadline_ms < State::DEADLINE_UNKNOWN);
-        told.filter_map(|(_, id)| Some(self.holds.get(id)?.runs.len() as u64 + 1))
+        let holds = self.deadlines.range(..(State::DEADLINE_UNKNOWN, Id(0)));
+        holds.filter_map(|(_, id)| Some(self.holds.get(id)?.runs.len() as u64 + 1))
     }
 
-    /// Holds whose deadline nobody was told, and the revisions that each takes that runs out.
-    pub fn untold(&self) -> impl Iterator<Item = (Id, u64)> {
-        let from = (State::DEADLINE_UNKNOWN, Id(0));
-        let untold = self.deadlines.range(from..);
-        untold.filter_map(|(_, id)| Some((*id, self.holds.get(id)?.runs.len() as u64 + 1)))
+    /// Returns the holds with an unknown deadline, each with the width of its expiry.
+    pub fn unknown_expiries(&self) -> impl Iterator<Item = (Id, u64)> {
+        let holds = self.deadlines.range((State::DEADLINE_UNKNOWN, Id(0))..);
+        holds.filter_map(|(_, id)| Some((*id, self.holds.get(id)?.runs.len() as u64 + 1)))
     }
 
-    pub fn has_untold(&self) -> bool {
-        self.untold().next().is_some() || !self.phantoms.is_empty()
+    pub fn has_unknown_expiries(&self) -> bool {
+        self.unknown_expiries().next().is_some() || !self.phantoms.is_empty()
     }
 
     pub fn phantoms(&self) -> &[u64] {
         &self.phantoms
     }
 
-    pub fn phantoms_ever(&self) -> usize {
-        self.phantoms_ever
+    pub fn phantoms_placed(&self) -> usize {
+        self.phantoms_placed
     }
 
     pub fn place_phantom(&mut self, runs: u64) {
         self.phantoms.push(runs);
-        self.phantoms_ever += 1;
+        self.phantoms_placed += 1;
         self.revision += runs + 1;
     }
 
     pub fn expire_phantom(&mut self, runs: u64) {
-        if let Some(at) = self.phantoms.iter().position(|found| *found == runs) {
+        if let Some(at) = self.phantoms.iter().position(|it| *it == runs) {
             self.phantoms.swap_remove(at);
             self.revision += runs + 1;
         }
     }
 
-    pub fn run_out(&mut self, hold: Id) -> Result<(), String> {
+    pub fn expire_unknown(&mut self, hold: Id) -> Result<(), String> {
         let not_before_ms = self.holds.get(&hold).map_or(0, |hold| hold.not_before_ms);
         self.now_ms = self.now_ms.max(not_before_ms);
-        self.end(hold, Fate::Expired, Seat::Free).map(|_| ())
+        self.end(hold, HoldEnd::Expired, Seat::Free).map(|_| ())
     }
 
-    /// The hold was placed now or later, for so long.
-    pub fn lasts(&mut self, hold: Id, ttl_ms: u64) {
+    /// Records that a hold, which was placed now or later, cannot expire within `ttl_ms`.
+    pub fn set_min_ttl(&mut self, hold: Id, ttl_ms: u64) {
         if let Some(hold) = self.holds.get_mut(&hold) {
             hold.not_before_ms = self.now_ms.saturating_add(ttl_ms);
         }
     }
 
-    /// The hold lasts longer, nobody knows for how long.
+    /// Extends a hold to an unknown deadline.
     pub fn extend_unknown(&mut self, hold: Id) -> Result<(), String> {
         let done = Done {
             deadline_ms: State::DEADLINE_UNKNOWN,
             runs: self.runs_of(hold).unwrap_or_default().to_vec(),
             ..Done::default()
         };
-        self.carry_out(Call::Extend { hold }, &done)
+        self.apply(Call::Extend { hold }, &done)
     }
 
-    /// Strikes off calls that can no longer happen, because what they name has ended.
-    pub fn close_impossible(&mut self, pending: &[Pending<'_>]) {
-        let (fates, orders) = (&self.fates, &self.orders);
+    /// Drops the pending calls that can no longer take effect, because their hold or order has ended.
+    pub fn prune_pending(&mut self, pending: &[Pending<'_>]) {
+        let (hold_ends, orders) = (&self.hold_ends, &self.orders);
         self.open.retain(|at| match pending[*at].call {
-            Call::Place { hold } => pending[*at].runs.is_some() && !fates.contains_key(&hold),
+            Call::Place { hold } => pending[*at].runs.is_some() && !hold_ends.contains_key(&hold),
             Call::Extend { hold } | Call::Release { hold } | Call::Confirm { hold, .. } => {
-                !fates.contains_key(&hold)
+                !hold_ends.contains_key(&hold)
             }
             Call::Cancel { order } => !matches!(orders.get(&order), Some((_, false))),
             Call::Block | Call::Unblock | Call::Read { .. } => false,
@@ -164,7 +165,7 @@ impl State {
         });
     }
 
-    /// The seats of a hold that is there.
+    /// Returns the seats of an active hold.
     pub fn runs_of(&self, hold: Id) -> Option<&[Run]> {
         self.holds.get(&hold).map(|hold| hold.runs.as_slice())
     }
@@ -176,40 +177,40 @@ impl State {
 
     pub fn expire_next(&mut self) -> Result<(), String> {
         let Some((deadline_ms, id)) = self.deadlines.first().copied() else {
-            return Err("no hold is left to run out".to_owned());
+            return Err("no hold is left to expire".to_owned());
         };
         self.now_ms = self.now_ms.max(deadline_ms);
-        self.end(id, Fate::Expired, Seat::Free)?;
+        self.end(id, HoldEnd::Expired, Seat::Free)?;
         Ok(())
     }
 
-    fn end(&mut self, id: Id, fate: Fate, to: Seat) -> Result<Hold, String> {
+    fn end(&mut self, id: Id, cause: HoldEnd, to: Seat) -> Result<Hold, String> {
         let Some(hold) = self.holds.remove(&id) else {
-            let fate = self.fates.get(&id);
-            return Err(format!("hold {id} is not there ({fate:?})"));
+            let cause = self.hold_ends.get(&id);
+            return Err(format!("hold {id} is not active ({cause:?})"));
         };
         self.deadlines.remove(&(hold.deadline_ms, id));
-        self.shift(&hold.runs, Seat::Held, to)?;
-        self.fates.insert(id, fate);
+        self.move_seats(&hold.runs, Seat::Held, to)?;
+        self.hold_ends.insert(id, cause);
         self.revision += hold.runs.len() as u64 + 1;
         Ok(hold)
     }
 
-    fn shift(&mut self, runs: &[Run], from: Seat, to: Seat) -> Result<(), String> {
+    fn move_seats(&mut self, runs: &[Run], from: Seat, to: Seat) -> Result<(), String> {
         for Run(section, first, count) in runs {
-            let wrong = |why: &str| {
+            let fail = |reason: &str| {
                 Err(format!(
-                    "{count} seats of section {section} from {first} on {why}"
+                    "{count} seats of section {section} from {first} on {reason}"
                 ))
             };
             match self.sections.get_mut(usize::from(*section)) {
                 Some(Section::Seats(seats)) => {
                     let (first, count) = (*first as usize, usize::from(*count));
                     let Some(moved) = seats.get_mut(first..first + count) else {
-                        return wrong("do not exist");
+                        return fail("do not exist");
                     };
                     if moved.is_empty() || moved.iter().any(|seat| *seat != from) {
-                        return wrong(&format!("are not all {from:?}"));
+                        return fail(&format!("are not all {from:?}"));
                     }
                     moved.fill(to);
                 }
@@ -221,37 +222,37 @@ impl State {
                     let count = u32::from(*count);
                     for (state, places) in [(Seat::Held, &mut *held), (Seat::Sold, &mut *sold)] {
                         if from == state {
-                            *places = match places.checked_sub(count) {
-                                Some(left) => left,
-                                None => return wrong("are more than there are"),
+                            let Some(remaining) = places.checked_sub(count) else {
+                                return fail("are more than there are");
                             };
+                            *places = remaining;
                         }
                         if to == state {
                             *places += count;
                         }
                     }
                     if *held + *sold > *capacity {
-                        return wrong("are more than the capacity");
+                        return fail("are more than the capacity");
                     }
                 }
-                None => return wrong("are in no section"),
+                None => return fail("are in no section"),
             }
         }
         Ok(())
     }
 
-    /// Carries out a call that was done. Its revisions are counted.
-    pub fn carry_out(&mut self, call: Call, done: &Done) -> Result<(), String> {
+    /// Applies a successful call, and advances the revision by its width.
+    pub fn apply(&mut self, call: Call, done: &Done) -> Result<(), String> {
         match call {
             Call::Place { hold } => {
                 if self.holds.contains_key(&hold) {
-                    return Err(format!("hold {hold} is there already"));
+                    return Err(format!("hold {hold} already exists"));
                 }
                 if done.runs.is_empty() {
-                    return Err("a hold of nothing".to_owned());
+                    return Err("the hold is empty".to_owned());
                 }
-                self.shift(&done.runs, Seat::Free, Seat::Held)?;
-                self.fates.remove(&hold);
+                self.move_seats(&done.runs, Seat::Free, Seat::Held)?;
+                self.hold_ends.remove(&hold);
                 self.deadlines.insert((done.deadline_ms, hold));
                 self.holds.insert(
                     hold,
@@ -264,52 +265,52 @@ impl State {
                 self.revision += done.runs.len() as u64 + 1;
             }
             Call::Extend { hold } => {
-                let Some(found) = self.holds.get_mut(&hold) else {
-                    return Err(format!("hold {hold} is not there"));
+                let Some(current) = self.holds.get_mut(&hold) else {
+                    return Err(format!("hold {hold} is not active"));
                 };
-                let before_ms = found.deadline_ms;
-                if found.runs != done.runs {
-                    return Err(format!("the seats of hold {hold} are others"));
+                let before_ms = current.deadline_ms;
+                if current.runs != done.runs {
+                    return Err(format!("the seats of hold {hold} differ"));
                 }
                 if done.deadline_ms < before_ms && before_ms < State::DEADLINE_UNKNOWN {
-                    return Err(format!("hold {hold} is made shorter"));
+                    return Err(format!("hold {hold} was shortened"));
                 }
-                found.deadline_ms = done.deadline_ms;
+                current.deadline_ms = done.deadline_ms;
                 if before_ms < State::DEADLINE_UNKNOWN {
-                    found.not_before_ms = before_ms;
+                    current.not_before_ms = before_ms;
                 }
                 self.deadlines.remove(&(before_ms, hold));
                 self.deadlines.insert((done.deadline_ms, hold));
                 self.revision += 1;
             }
             Call::Release { hold } => {
-                let ended = self.end(hold, Fate::Released, Seat::Free)?;
-                same_seats(&ended.runs, &done.runs)?;
+                let ended = self.end(hold, HoldEnd::Released, Seat::Free)?;
+                check_seats(&ended.runs, &done.runs)?;
             }
             Call::Confirm { hold, order } => {
                 if self.orders.contains_key(&order) {
-                    return Err(format!("order {order} is there already"));
+                    return Err(format!("order {order} already exists"));
                 }
-                let ended = self.end(hold, Fate::Confirmed, Seat::Sold)?;
-                same_seats(&ended.runs, &done.runs)?;
+                let ended = self.end(hold, HoldEnd::Confirmed, Seat::Sold)?;
+                check_seats(&ended.runs, &done.runs)?;
                 self.orders.insert(order, (ended.runs, true));
             }
             Call::Cancel { order } => {
                 let Some((runs, paid @ true)) = self.orders.get_mut(&order) else {
-                    return Err(format!("order {order} is not there, or cancelled"));
+                    return Err(format!("order {order} is unknown or cancelled"));
                 };
                 *paid = false;
                 let runs = runs.clone();
-                same_seats(&runs, &done.runs)?;
-                self.shift(&runs, Seat::Sold, Seat::Free)?;
+                check_seats(&runs, &done.runs)?;
+                self.move_seats(&runs, Seat::Sold, Seat::Free)?;
                 self.revision += runs.len() as u64 + 1;
             }
             Call::Block => {
-                self.shift(&done.runs, Seat::Free, Seat::Blocked)?;
+                self.move_seats(&done.runs, Seat::Free, Seat::Blocked)?;
                 self.revision += done.runs.len() as u64;
             }
             Call::Unblock => {
-                self.shift(&done.runs, Seat::Blocked, Seat::Free)?;
+                self.move_seats(&done.runs, Seat::Blocked, Seat::Free)?;
                 self.revision += done.runs.len() as u64;
             }
             Call::Govern => self.revision += 1,
@@ -318,12 +319,12 @@ impl State {
         Ok(())
     }
 
-    /// Whether the item is true now, and what it changes. All revisions before it are accounted for.
-    pub fn follow(&mut self, item: &Item<'_>) -> Result<(), String> {
+    /// Checks that `item` is legal in the current state, and applies it. All earlier revisions must have been applied.
+    pub fn replay(&mut self, item: &Item<'_>) -> Result<(), String> {
         if self.revision + item.width() != item.revision {
             let before = item.revision - item.width().min(item.revision);
             return Err(format!(
-                "nothing that is known leads from revision {} to {before}",
+                "no known call leads from revision {} to {before}",
                 self.revision
             ));
         }
@@ -344,49 +345,52 @@ impl State {
                 self.now_ms
             ));
         }
-        match &item.what {
-            What::Done { call, done } => self.carry_out(*call, done),
-            What::Rejected { call, rejected } => self.refuses(*call, &rejected.reason),
-            What::Read { seen, .. } => self.shows(seen),
-            What::Final(end) => self.ends(end),
+        match &item.kind {
+            ItemKind::Done { call, done } => self.apply(*call, done),
+            ItemKind::Rejected { call, rejected } => self.check_rejection(*call, &rejected.reason),
+            ItemKind::Read { view, .. } => self.check_read(view),
+            ItemKind::Final(state) => self.check_final(state),
         }
     }
 
-    fn refuses(&self, call: Call, reason: &Reason) -> Result<(), String> {
+    fn check_rejection(&self, call: Call, reason: &Reason) -> Result<(), String> {
         let (hold, order) = match call {
             Call::Place { hold } | Call::Extend { hold } | Call::Release { hold } => (hold, Id(0)),
             Call::Confirm { hold, order } => (hold, order),
             Call::Cancel { order } => (Id(0), order),
             _ => (Id(0), Id(0)),
         };
-        let gone = !self.holds.contains_key(&hold);
-        let fate = self.fates.get(&hold).copied();
+        let is_absent = !self.holds.contains_key(&hold);
+        let cause = self.hold_ends.get(&hold).copied();
         let is_true = match reason {
             Reason::SeatTaken { section, seat } => match self.sections.get(usize::from(*section)) {
                 Some(Section::Seats(seats)) => {
-                    let found = seats.get(*seat as usize);
-                    matches!(found, Some(Seat::Held | Seat::Sold))
-                        || (found == Some(&Seat::Free) && !self.phantoms.is_empty())
+                    let current = seats.get(*seat as usize);
+                    matches!(current, Some(Seat::Held | Seat::Sold))
+                        || (current == Some(&Seat::Free) && !self.phantoms.is_empty())
                 }
                 _ => false,
             },
-            Reason::HoldInUse => !gone,
-            Reason::HoldReleased => gone && fate == Some(Fate::Released),
-            Reason::HoldExpired => gone && fate == Some(Fate::Expired),
-            Reason::HoldConfirmed => gone && fate == Some(Fate::Confirmed),
-            Reason::UnknownHold => gone,
+            Reason::HoldInUse => !is_absent,
+            Reason::HoldReleased => is_absent && cause == Some(HoldEnd::Released),
+            Reason::HoldExpired => is_absent && cause == Some(HoldEnd::Expired),
+            Reason::HoldConfirmed => is_absent && cause == Some(HoldEnd::Confirmed),
+            Reason::UnknownHold => is_absent,
             Reason::OrderInUse => self.orders.contains_key(&order),
             Reason::UnknownOrder => !self.orders.contains_key(&order),
             Reason::OrderCancelled => matches!(self.orders.get(&order), Some((_, false))),
             Reason::Other { .. } => true,
         };
-        match is_true {
-            true => Ok(()),
-            false => Err(format!("that is not so: {reason:?}, hold ended: {fate:?}")),
+        if is_true {
+            Ok(())
+        } else {
+            Err(format!(
+                "wrongly rejected: {reason:?}, hold ended: {cause:?}"
+            ))
         }
     }
 
-    fn shows(&self, seen: &Seen) -> Result<(), String> {
+    fn check_read(&self, view: &SeatView) -> Result<(), String> {
         let mut expected = [0_u64; 3];
         for section in &self.sections {
             match section {
@@ -407,17 +411,17 @@ impl State {
             }
         }
         let kinds = [
-            (Seat::Held, &seen.held),
-            (Seat::Sold, &seen.sold),
-            (Seat::Blocked, &seen.blocked),
+            (Seat::Held, &view.held),
+            (Seat::Sold, &view.sold),
+            (Seat::Blocked, &view.blocked),
         ];
         for ((state, runs), expected) in kinds.into_iter().zip(expected) {
             let mut shown = 0;
-            // Seats that nobody named may be held beside those that are known.
+            // Phantoms may hold seats in addition to the known ones.
             let may_be_more = state == Seat::Held && !self.phantoms.is_empty();
             for run in runs {
                 shown += u64::from(run.2);
-                if !may_be_more && !self.is_in(*run, state) {
+                if !may_be_more && !self.has_state(*run, state) {
                     return Err(format!("{run:?} is not {state:?}"));
                 }
             }
@@ -428,7 +432,7 @@ impl State {
         Ok(())
     }
 
-    fn is_in(&self, Run(section, first, count): Run, state: Seat) -> bool {
+    fn has_state(&self, Run(section, first, count): Run, state: Seat) -> bool {
         match self.sections.get(usize::from(section)) {
             Some(Section::Seats(seats)) => {
                 let (first, count) = (first as usize, usize::from(count));
@@ -445,41 +449,42 @@ impl State {
         }
     }
 
-    /// A replica at the end: its seats, every hold, every order.
-    fn ends(&self, end: &Final) -> Result<(), String> {
-        self.shows(&end.seen)?;
-        if end.holds.len() != self.holds.len() || end.orders.len() != self.orders.len() {
+    /// Checks a replica's final seats, holds and orders against the model.
+    fn check_final(&self, state: &Final) -> Result<(), String> {
+        self.check_read(&state.seen)?;
+        if state.holds.len() != self.holds.len() || state.orders.len() != self.orders.len() {
             return Err(format!(
                 "{} holds and {} orders, must be {} and {}",
-                end.holds.len(),
-                end.orders.len(),
+                state.holds.len(),
+                state.orders.len(),
                 self.holds.len(),
                 self.orders.len()
             ));
         }
-        for hold in &end.holds {
-            let same = self.holds.get(&hold.hold).is_some_and(|known| {
-                known.runs == hold.runs
-                    && (known.deadline_ms == hold.deadline_ms
-                        || known.deadline_ms == State::DEADLINE_UNKNOWN)
+        for hold in &state.holds {
+            let same = self.holds.get(&hold.hold).is_some_and(|model| {
+                model.runs == hold.runs
+                    && (model.deadline_ms == hold.deadline_ms
+                        || model.deadline_ms == State::DEADLINE_UNKNOWN)
             });
-            if !same || hold.deadline_ms <= end.now_ms {
-                return Err(format!("hold {} is another, or due", hold.hold));
+            if !same || hold.deadline_ms <= state.now_ms {
+                return Err(format!("hold {} differs or is overdue", hold.hold));
             }
         }
-        for order in &end.orders {
-            let known = self.orders.get(&order.order);
-            if known != Some(&(order.runs.clone(), order.paid)) {
-                return Err(format!("order {} is another: {known:?}", order.order));
+        for order in &state.orders {
+            let model = self.orders.get(&order.order);
+            if model != Some(&(order.runs.clone(), order.paid)) {
+                return Err(format!("order {} differs: {model:?}", order.order));
             }
         }
         Ok(())
     }
 }
 
-fn same_seats(has: &[Run], told: &[Run]) -> Result<(), String> {
-    match has == told {
-        true => Ok(()),
-        false => Err(format!("the seats are {has:?}, not {told:?}")),
+fn check_seats(expected: &[Run], actual: &[Run]) -> Result<(), String> {
+    if expected == actual {
+        Ok(())
+    } else {
+        Err(format!("the seats are {expected:?}, not {actual:?}"))
     }
 }

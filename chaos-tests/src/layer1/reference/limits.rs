@@ -1,29 +1,28 @@
-//! Limits per buyer and quotas per channel, tried one seat after the other.
+//! The reference model of buyer limits, channel quotas and rule validation. It checks a quota one seat at a time.
 
 use std::collections::{BTreeMap, HashMap};
 
 use domain::ids::ChannelId;
+use domain::outcome::{Outcome, SeatRuns};
 use domain::rejection::Rejection;
 use domain::rules::{ChannelRules, SaleRules};
 
-use domain::outcome::{Outcome, SeatRuns};
-
 use crate::layer1::reference::{Reference, State};
 
-/// Seats held and bought.
+/// The number of seats that each buyer and channel holds or has bought.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Used {
+pub(super) struct Usage {
     buyers: HashMap<u128, u32>,
     channels: BTreeMap<u16, u32>,
 }
 
-impl Used {
-    pub fn take(&mut self, buyer: u128, channel: u16, seats: u32) {
+impl Usage {
+    pub fn add(&mut self, buyer: u128, channel: u16, seats: u32) {
         *self.buyers.entry(buyer).or_default() += seats;
         *self.channels.entry(channel).or_default() += seats;
     }
 
-    pub fn give_back(&mut self, buyer: u128, channel: u16, seats: u32) {
+    pub fn remove(&mut self, buyer: u128, channel: u16, seats: u32) {
         *self.buyers.entry(buyer).or_default() -= seats;
         *self.channels.entry(channel).or_default() -= seats;
     }
@@ -31,11 +30,8 @@ impl Used {
 
 impl Reference {
     fn channel(&self, channel: u16) -> ChannelRules {
-        let listed = self
-            .rules
-            .channels
-            .iter()
-            .find(|rules| rules.channel.0 == channel);
+        let mut channels = self.rules.channels.iter();
+        let listed = channels.find(|rules| rules.channel.0 == channel);
         listed.copied().unwrap_or(ChannelRules {
             channel: ChannelId(channel),
             floor: 0,
@@ -44,9 +40,9 @@ impl Reference {
         })
     }
 
-    pub(super) fn ttl_ms(&self, channel: u16, asked_ms: u32) -> u64 {
-        let of_channel_ms = self.channel(channel).hold_ttl_ms;
-        u64::from(match (asked_ms, of_channel_ms) {
+    pub(super) fn ttl_ms(&self, channel: u16, requested_ms: u32) -> u64 {
+        let channel_ms = self.channel(channel).hold_ttl_ms;
+        u64::from(match (requested_ms, channel_ms) {
             (0, 0) => self.rules.hold_ttl_ms,
             (0, ttl_ms) => ttl_ms,
             (ttl_ms, _) => ttl_ms,
@@ -57,62 +53,60 @@ impl Reference {
         &self,
         buyer: u128,
         channel: u16,
-        asked: u32,
+        quantity: u32,
     ) -> Result<(), Rejection> {
-        let already = self.used.buyers.get(&buyer).copied().unwrap_or(0);
+        let already = self.usage.buyers.get(&buyer).copied().unwrap_or(0);
         let limit = self.rules.buyer_limit;
-        if limit > 0 && already + asked > limit {
+        if limit > 0 && already + quantity > limit {
             return Err(Rejection::LimitPerBuyer { limit, already });
         }
         if self.rules.channels.is_empty() {
             return Ok(());
         }
         let rules = self.channel(channel);
-        let used = i64::from(self.used.channels.get(&channel).copied().unwrap_or(0));
+        let used = i64::from(self.usage.channels.get(&channel).copied().unwrap_or(0));
         let beyond_floor = |used: i64, floor: u32| (used - i64::from(floor)).max(0);
         let [free, held, sold, _] = self.totals.map(i64::from);
-        let floors: i64 = self
-            .rules
-            .channels
-            .iter()
-            .map(|rules| i64::from(rules.floor))
-            .sum();
+        let channels = self.rules.channels.iter();
+        let floors: i64 = channels.map(|rules| i64::from(rules.floor)).sum();
         let beyond: i64 = self
-            .used
+            .usage
             .channels
             .iter()
             .map(|(channel, used)| beyond_floor(i64::from(*used), self.channel(*channel).floor))
             .sum();
-        let rest = ((free + held + sold - floors).max(0) - beyond).max(0);
+        // A channel's floor is reserved for it. Seats beyond the floor come from a pool that all channels share.
+        let pool = ((free + held + sold - floors).max(0) - beyond).max(0);
         let fits = |more: u32| {
-            let with = used + i64::from(more);
-            let more_beyond = beyond_floor(with, rules.floor) - beyond_floor(used, rules.floor);
-            with <= i64::from(rules.cap) && more_beyond <= rest
+            let total = used + i64::from(more);
+            let more_beyond = beyond_floor(total, rules.floor) - beyond_floor(used, rules.floor);
+            total <= i64::from(rules.cap) && more_beyond <= pool
         };
-        // Beyond what was asked it does not matter how many more there would be.
-        let left = (1..=asked).take_while(|more| fits(*more)).count() as u32;
-        match left == asked {
-            true => Ok(()),
-            false => Err(Rejection::ChannelQuota { left }),
+        // There is no need to count beyond the requested number.
+        let left = (1..=quantity).take_while(|more| fits(*more)).count() as u32;
+        if left == quantity {
+            Ok(())
+        } else {
+            Err(Rejection::ChannelQuota { left })
         }
     }
 
-    /// Seats held and bought, counted anew: what the kept sums must be.
-    pub fn recounted(&self) -> bool {
-        let mut counted = Used::default();
+    /// Recounts all seats, and returns whether the running totals are correct.
+    pub fn totals_are_correct(&self) -> bool {
+        let mut counted = Usage::default();
         for hold in self.holds.values() {
-            counted.take(hold.buyer, hold.channel, hold.runs.seats());
+            counted.add(hold.buyer, hold.channel, hold.runs.seats());
         }
         for order in self.orders.values().filter(|order| order.paid) {
-            counted.take(order.buyer, order.channel, order.runs.seats());
+            counted.add(order.buyer, order.channel, order.runs.seats());
         }
-        let mut used = self.used.clone();
+        let mut used = self.usage.clone();
         used.buyers.retain(|_, seats| *seats > 0);
         used.channels.retain(|_, seats| *seats > 0);
         let mut totals = [0; 4];
         for section in &self.sections {
             for state in [State::Free, State::Held, State::Sold, State::Blocked] {
-                totals[state as usize] += section.in_state(state);
+                totals[state as usize] += section.count(state);
             }
         }
         counted == used && totals == self.totals
@@ -120,23 +114,16 @@ impl Reference {
 
     pub(super) fn set_rules(&mut self, rules: &SaleRules) -> Result<Outcome, Rejection> {
         let seats: u64 = self.totals.iter().map(|seats| u64::from(*seats)).sum();
-        let floors: u64 = rules
-            .channels
-            .iter()
-            .map(|channel| u64::from(channel.floor))
-            .sum();
-        let is_bad = |channel: &ChannelRules| {
+        let floors: u64 = rules.channels.iter().map(|it| u64::from(it.floor)).sum();
+        let is_invalid = |channel: &ChannelRules| {
             channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_life_max_ms
         };
-        let in_sequence = rules
-            .channels
-            .windows(2)
-            .all(|pair| pair[0].channel < pair[1].channel);
+        let is_sorted = rules.channels.is_sorted_by(|a, b| a.channel < b.channel);
         if rules.hold_ttl_ms == 0
             || rules.hold_ttl_ms > rules.hold_life_max_ms
             || rules.hold_seats_max == 0
-            || !in_sequence
-            || rules.channels.iter().any(is_bad)
+            || !is_sorted
+            || rules.channels.iter().any(is_invalid)
             || floors > seats
         {
             return Err(Rejection::RulesInvalid);

@@ -1,4 +1,4 @@
-//! What blocked seats are kept for, seat by seat, and the note that the box office reads.
+//! The reference model of the purposes for which seats are blocked, and of the note for the box office.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use domain::ids::SeatRef;
 use domain::outcome::{Outcome, SeatRuns};
 use domain::rejection::Rejection;
 
-use super::{Reference, State, joined};
+use super::{Reference, State, merge_runs};
 
 #[derive(Default)]
 pub(super) struct Notes {
@@ -25,7 +25,7 @@ impl Reference {
             return Err(Rejection::EmptyHold);
         }
         let mut free = Vec::new();
-        let sorted = self.seats_once(seats)?;
+        let sorted = self.sorted_seats(seats)?;
         for seat in &sorted {
             match self.state(*seat)? {
                 State::Free => free.push(*seat),
@@ -33,27 +33,24 @@ impl Reference {
                 _ => return Err(Rejection::SeatNotFree { seat: *seat }),
             }
         }
-        let kept = sorted.into_iter().map(|seat| (seat, purpose.to_owned()));
-        self.notes.purposes.extend(kept);
-        let runs = joined(&free, Vec::new());
-        self.shift(&runs, State::Free, State::Blocked);
+        let blocked = sorted.into_iter().map(|seat| (seat, purpose.to_owned()));
+        self.notes.purposes.extend(blocked);
+        let runs = merge_runs(&free, Vec::new());
+        self.move_seats(&runs, State::Free, State::Blocked);
         Ok(self.done(0, runs))
     }
 
     pub(super) fn unblock_purpose(&mut self, purpose: &str) -> Outcome {
-        let kept = self
-            .notes
-            .purposes
-            .iter()
-            .filter(|(_, name)| *name == purpose);
-        let seats: Vec<_> = kept.map(|(seat, _)| *seat).collect();
-        self.on_sale_again(&seats);
-        let runs = joined(&seats, Vec::new());
-        self.shift(&runs, State::Blocked, State::Free);
+        let purposes = self.notes.purposes.iter();
+        let blocked = purposes.filter(|(_, name)| *name == purpose);
+        let seats: Vec<_> = blocked.map(|(seat, _)| *seat).collect();
+        self.clear_purposes(&seats);
+        let runs = merge_runs(&seats, Vec::new());
+        self.move_seats(&runs, State::Blocked, State::Free);
         self.done(0, runs)
     }
 
-    pub(super) fn on_sale_again(&mut self, seats: &[SeatRef]) {
+    pub(super) fn clear_purposes(&mut self, seats: &[SeatRef]) {
         for seat in seats {
             self.notes.purposes.remove(seat);
         }
@@ -64,9 +61,9 @@ impl Reference {
         self.done(0, SeatRuns::default())
     }
 
-    /// Whether a sale has the same note and purposes.
+    /// Returns whether the real sale's note and purposes match the model.
     pub fn has_notes(&self, note: &str, purposes: &[Purpose]) -> bool {
-        let kept = purposes.iter().flat_map(|purpose| {
+        let blocked = purposes.iter().flat_map(|purpose| {
             let seats = purpose.seats.iter().flat_map(|run| {
                 (run.first..run.first + u32::from(run.count)).map(|seat| SeatRef {
                     section: run.section,
@@ -75,7 +72,7 @@ impl Reference {
             });
             seats.map(|seat| (seat, purpose.name.clone()))
         });
-        let kept: BTreeMap<_, _> = kept.collect();
-        (kept, note) == (self.notes.purposes.clone(), self.notes.note.as_str())
+        let blocked: BTreeMap<_, _> = blocked.collect();
+        (blocked, note) == (self.notes.purposes.clone(), self.notes.note.as_str())
     }
 }

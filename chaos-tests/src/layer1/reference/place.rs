@@ -1,15 +1,16 @@
-//! Placing a hold: the checks in their sequence, then line by line.
+//! The reference model of `PlaceHold`. It validates the request in the same order as the domain, and then picks seats
+//! line by line.
 
 use domain::command::HoldLine;
 use domain::ids::SeatRef;
 use domain::outcome::{Outcome, SeatRun};
 use domain::rejection::{Phase, Rejection};
 
-use crate::layer1::asked::{Call, Place};
-use crate::layer1::reference::seating::{self, Wish};
-use crate::layer1::reference::{Held, Reference, Section, State, joined};
+use crate::layer1::entry::{Call, HoldRequest};
+use crate::layer1::reference::seating::{self, Filter};
+use crate::layer1::reference::{Hold, Reference, Section, State, merge_runs};
 
-/// What the lines got so far.
+/// The seats that have been picked for the lines so far.
 #[derive(Default)]
 struct Picked {
     seats: Vec<SeatRef>,
@@ -17,17 +18,17 @@ struct Picked {
 }
 
 impl Reference {
-    pub(super) fn place(&mut self, call: &Call, place: &Place) -> Result<Outcome, Rejection> {
+    pub(super) fn place(&mut self, call: &Call, place: &HoldRequest) -> Result<Outcome, Rejection> {
         if self.phase != Phase::Open {
             return Err(Rejection::NotOnSale { phase: self.phase });
         }
         if self.holds.contains_key(&place.hold) {
             return Err(Rejection::HoldIdInUse);
         }
-        let asked = asked(place).ok_or(Rejection::EmptyHold)?;
+        let total = total_quantity(place).ok_or(Rejection::EmptyHold)?;
         let max = self.rules.hold_seats_max;
-        if asked > max {
-            return Err(Rejection::TooManySeats { asked, max });
+        if total > max {
+            return Err(Rejection::TooManySeats { asked: total, max });
         }
         let ttl_ms = self.ttl_ms(call.channel, place.ttl_ms);
         let life_max_ms = u64::from(self.rules.hold_life_max_ms);
@@ -36,7 +37,7 @@ impl Reference {
                 latest_deadline_ms: self.now_ms + life_max_ms,
             });
         }
-        self.seats_once(&place.seats)?;
+        self.sorted_seats(&place.seats)?;
         for section in &place.sections {
             self.check_kind(*section, true)?;
         }
@@ -45,19 +46,19 @@ impl Reference {
                 self.check_kind(*section, false)?;
             }
         }
-        self.check_limits(place.buyer, call.channel, asked)?;
+        self.check_limits(place.buyer, call.channel, total)?;
         let mut picked = Picked::default();
         let result = self.pick(place, &mut picked);
         self.put_back(&picked);
         result?;
         picked.seats.sort();
-        let runs = joined(&picked.seats, summed(&picked.general));
-        self.shift(&runs, State::Free, State::Held);
+        let runs = merge_runs(&picked.seats, sum_by_section(&picked.general));
+        self.move_seats(&runs, State::Free, State::Held);
         self.revision += 1;
         let deadline_ms = self.now_ms + ttl_ms;
-        self.used.take(place.buyer, call.channel, asked);
+        self.usage.add(place.buyer, call.channel, total);
         self.deadlines.insert((deadline_ms, place.hold));
-        let hold = Held {
+        let hold = Hold {
             buyer: place.buyer,
             partner: call.partner,
             channel: call.channel,
@@ -72,15 +73,15 @@ impl Reference {
     fn check_kind(&self, section: u16, seated: bool) -> Result<(), Rejection> {
         match self.sections.get(usize::from(section)) {
             None => Err(Rejection::UnknownSection { section }),
-            Some(found) if matches!(found, Section::Seats(_)) != seated => {
+            Some(it) if matches!(it, Section::Seats(_)) != seated => {
                 Err(Rejection::WrongSectionKind { section })
             }
             Some(_) => Ok(()),
         }
     }
 
-    /// Marks what it picks as sold, so that later lines do not see it.
-    fn pick(&mut self, place: &Place, picked: &mut Picked) -> Result<(), Rejection> {
+    /// Temporarily marks the picked seats as sold, so that later lines skip them. `put_back` undoes this.
+    fn pick(&mut self, place: &HoldRequest, picked: &mut Picked) -> Result<(), Rejection> {
         let (mut seats, mut sections) = (place.seats.as_slice(), place.sections.as_slice());
         for line in &place.lines {
             match line {
@@ -89,11 +90,11 @@ impl Reference {
                     seats = rest;
                     self.check_chosen(chosen)?;
                     for seat in chosen {
-                        self.sell(usize::from(seat.section), seat.seat as usize, 1, picked);
+                        self.take(usize::from(seat.section), seat.seat as usize, 1, picked);
                     }
                 }
                 HoldLine::General { section, quantity } => {
-                    self.stand(*section, *quantity, picked)?;
+                    self.pick_general(*section, *quantity, picked)?;
                 }
                 HoldLine::BestAvailable {
                     quantity,
@@ -102,14 +103,14 @@ impl Reference {
                     accessible,
                     split,
                 } => {
-                    let (wanted, rest) = sections.split_at(usize::from(*section_count));
+                    let (allowed, rest) = sections.split_at(usize::from(*section_count));
                     sections = rest;
-                    let wish = Wish {
+                    let filter = Filter {
                         accessible: *accessible,
                         category: *category,
-                        sections: wanted,
+                        sections: allowed,
                     };
-                    self.pick_best(usize::from(*quantity), &wish, *split, picked)?;
+                    self.pick_best(usize::from(*quantity), &filter, *split, picked)?;
                 }
             }
         }
@@ -130,17 +131,18 @@ impl Reference {
     }
 
     fn check_chosen(&self, chosen: &[SeatRef]) -> Result<(), Rejection> {
-        let first_in = |wanted: &[State]| {
-            let found = |seat: &SeatRef| {
+        // Returns the first seat in one of the states, the number of such seats, and a bitmask of their offsets.
+        let first_in = |states: &[State]| {
+            let is_match = |seat: &SeatRef| {
                 let state = self.state(*seat);
-                state.is_ok_and(|state| wanted.contains(&state))
+                state.is_ok_and(|state| states.contains(&state))
             };
-            let first = chosen.iter().position(found)?;
+            let first = chosen.iter().position(is_match)?;
             let (mut count, mut which) = (0, 0);
-            for (behind, seat) in chosen[first..].iter().enumerate() {
-                if found(seat) {
+            for (offset, seat) in chosen[first..].iter().enumerate() {
+                if is_match(seat) {
                     count += 1;
-                    which |= if behind < 64 { 1 << behind } else { 0 };
+                    which |= if offset < 64 { 1 << offset } else { 0 };
                 }
             }
             Some((chosen[first], count, which))
@@ -154,7 +156,12 @@ impl Reference {
         }
     }
 
-    fn stand(&mut self, section: u16, quantity: u16, picked: &mut Picked) -> Result<(), Rejection> {
+    fn pick_general(
+        &mut self,
+        section: u16,
+        quantity: u16,
+        picked: &mut Picked,
+    ) -> Result<(), Rejection> {
         let Section::General {
             capacity,
             held,
@@ -179,10 +186,7 @@ impl Reference {
     fn sold_out(&self, free: u32, held: u32) -> Rejection {
         let next_deadline_ms = match held {
             0 => 0,
-            _ => self
-                .deadlines
-                .first()
-                .map_or(0, |(deadline_ms, _)| *deadline_ms),
+            _ => self.deadlines.first().map_or(0, |(at_ms, _)| *at_ms),
         };
         Rejection::SoldOut {
             free,
@@ -191,7 +195,7 @@ impl Reference {
         }
     }
 
-    fn sell(&mut self, section: usize, first: usize, count: usize, picked: &mut Picked) {
+    fn take(&mut self, section: usize, first: usize, count: usize, picked: &mut Picked) {
         let Section::Seats(seats) = &mut self.sections[section] else {
             return;
         };
@@ -207,43 +211,42 @@ impl Reference {
     fn pick_best(
         &mut self,
         quantity: usize,
-        wish: &Wish<'_>,
+        filter: &Filter<'_>,
         split: bool,
         picked: &mut Picked,
     ) -> Result<(), Rejection> {
-        if let Some((section, first)) = seating::best(&self.sections, wish, quantity) {
-            self.sell(section, first, quantity, picked);
+        if let Some((section, first)) = seating::best(&self.sections, filter, quantity) {
+            self.take(section, first, quantity, picked);
             return Ok(());
         }
-        let (free, held, runs) = seating::stock(&self.sections, wish);
+        let seating::Stock { free, held, runs } = seating::stock(&self.sections, filter);
         if (free as usize) < quantity {
             return Err(self.sold_out(free, held));
         }
-        let pieces = match split {
-            true => seating::split(&runs, quantity),
-            false => None,
-        };
+        let pieces = split.then(|| seating::split(&runs, quantity)).flatten();
         let Some((section, sizes)) = pieces else {
             let longest = runs.iter().map(|(_, len)| *len).max().unwrap_or(0) as u16;
             return Err(Rejection::NotEnoughAdjacent { longest, free });
         };
         let only = section.map(|section| [section as u16]);
-        let narrowed = Wish {
-            sections: only.as_ref().map_or(wish.sections, |only| only.as_slice()),
-            ..*wish
+        let narrowed = Filter {
+            sections: only
+                .as_ref()
+                .map_or(filter.sections, |only| only.as_slice()),
+            ..*filter
         };
         for size in sizes {
             if let Some((section, first)) = seating::best(&self.sections, &narrowed, size) {
-                self.sell(section, first, size, picked);
+                self.take(section, first, size, picked);
             }
         }
         Ok(())
     }
 }
 
-/// Seats of all lines; none if a line asks for nothing or does not match the lists.
-fn asked(place: &Place) -> Option<u32> {
-    let (mut asked, mut chosen, mut named) = (0, 0, 0);
+/// Returns the total quantity, or `None` if a line is empty or the lines do not match the seat and section lists.
+fn total_quantity(place: &HoldRequest) -> Option<u32> {
+    let (mut total, mut chosen, mut sections) = (0, 0, 0);
     for line in &place.lines {
         let quantity = match line {
             HoldLine::Seats { count } => {
@@ -255,7 +258,7 @@ fn asked(place: &Place) -> Option<u32> {
                 section_count,
                 ..
             } => {
-                named += usize::from(*section_count);
+                sections += usize::from(*section_count);
                 *quantity
             }
             HoldLine::General { quantity, .. } => *quantity,
@@ -263,17 +266,17 @@ fn asked(place: &Place) -> Option<u32> {
         if quantity == 0 {
             return None;
         }
-        asked += u32::from(quantity);
+        total += u32::from(quantity);
     }
-    (asked > 0 && chosen == place.seats.len() && named == place.sections.len()).then_some(asked)
+    (total > 0 && chosen == place.seats.len() && sections == place.sections.len()).then_some(total)
 }
 
-/// One run for each general-admission section.
-fn summed(general: &[SeatRun]) -> Vec<SeatRun> {
+/// Merges general-admission runs into one per section.
+fn sum_by_section(general: &[SeatRun]) -> Vec<SeatRun> {
     let mut runs: Vec<SeatRun> = Vec::new();
     for run in general {
-        match runs.iter_mut().find(|known| known.section == run.section) {
-            Some(known) => known.count += run.count,
+        match runs.iter_mut().find(|sum| sum.section == run.section) {
+            Some(sum) => sum.count += run.count,
             None => runs.push(*run),
         }
     }

@@ -1,7 +1,7 @@
-//! Which seats are best, by looking at every window of every run of free seats.
+//! The reference model of best-available seating. It scores every window in every run of free seats.
 //!
-//! A window is better that leaves fewer single seats, then is closer to the focal point, then leaves
-//! fewer runs; then by category, section and seat.
+//! The best window leaves the fewest isolated seats. Ties are broken by distance from the focal point, then by the
+//! number of runs left, and then by category, section and seat number.
 
 use domain::command::CategoryChoice;
 use domain::outcome::SeatRun;
@@ -20,11 +20,11 @@ pub struct Seat {
     pub state: State,
     pub category: u16,
     wheelchair: bool,
-    /// A wheelchair place or beside one: not for others.
+    /// Whether this is a wheelchair space or a companion seat, which only accessible requests get.
     accessible: bool,
     weight: u64,
-    /// Adjacent to the next seat.
-    joined: bool,
+    /// Whether the next seat is adjacent, and has the same category and accessibility.
+    joins_next: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -41,19 +41,12 @@ impl Section {
         }
     }
 
-    pub(super) fn in_state(&self, state: State) -> u32 {
+    pub(super) fn count(&self, state: State) -> u32 {
         match (self, state) {
             (Section::Seats(seats), _) => {
                 seats.iter().filter(|seat| seat.state == state).count() as u32
             }
-            (
-                Section::General {
-                    capacity,
-                    held,
-                    sold,
-                },
-                State::Free,
-            ) => capacity - held - sold,
+            (Section::General { held, sold, .. }, State::Free) => self.seats() - held - sold,
             (Section::General { held, .. }, State::Held) => *held,
             (Section::General { sold, .. }, State::Sold) => *sold,
             (Section::General { .. }, State::Blocked) => 0,
@@ -63,7 +56,7 @@ impl Section {
     /// # Panics
     ///
     /// When a seat is not in the state that it is moved from.
-    pub(super) fn shift(&mut self, run: SeatRun, from: State, to: State) {
+    pub(super) fn move_seats(&mut self, run: SeatRun, from: State, to: State) {
         match self {
             Section::Seats(seats) => {
                 for seat in &mut seats[run.first as usize..][..usize::from(run.count)] {
@@ -72,31 +65,28 @@ impl Section {
                 }
             }
             Section::General { held, sold, .. } => {
+                let moved = u32::from(run.count);
                 for (state, count) in [(State::Held, held), (State::Sold, sold)] {
-                    *count -= if from == state {
-                        u32::from(run.count)
-                    } else {
-                        0
-                    };
-                    *count += if to == state { u32::from(run.count) } else { 0 };
+                    *count -= if from == state { moved } else { 0 };
+                    *count += if to == state { moved } else { 0 };
                 }
             }
         }
     }
 
-    /// Frees what is sold: how many runs, how many seats.
-    pub(super) fn free_the_sold(&mut self) -> (u64, u32) {
+    /// Frees all sold seats, and returns the number of runs and the number of seats.
+    pub(super) fn free_sold(&mut self) -> (u64, u32) {
         match self {
             Section::General { sold, .. } => {
                 let seats = std::mem::take(sold);
                 (u64::from(seats > 0), seats)
             }
             Section::Seats(seats) => {
-                let (mut runs, mut freed, mut before) = (0, 0, false);
+                let (mut runs, mut freed, mut was_sold) = (0, 0, false);
                 for seat in seats {
                     let is_sold = seat.state == State::Sold;
-                    runs += u64::from(is_sold && !before);
-                    before = is_sold;
+                    runs += u64::from(is_sold && !was_sold);
+                    was_sold = is_sold;
                     if is_sold {
                         seat.state = State::Free;
                         freed += 1;
@@ -126,7 +116,7 @@ pub(super) fn sections(venue: &Venue) -> Vec<Section> {
                     .map(|plan| seat(plan, (*focal_x, *focal_y)))
                     .collect();
                 for at in 0..seats.len() {
-                    seats[at].joined &= seats.get(at + 1).is_some_and(|next| {
+                    seats[at].joins_next &= seats.get(at + 1).is_some_and(|next| {
                         next.category == seats[at].category
                             && next.accessible == seats[at].accessible
                     });
@@ -140,10 +130,8 @@ pub(super) fn sections(venue: &Venue) -> Vec<Section> {
 }
 
 fn seat(plan: &SeatPlan, (focal_x, focal_y): (i32, i32)) -> Seat {
-    let (dx, dy) = (
-        u64::from(plan.x.abs_diff(focal_x)),
-        u64::from(plan.y.abs_diff(focal_y)),
-    );
+    let dx = u64::from(plan.x.abs_diff(focal_x));
+    let dy = u64::from(plan.y.abs_diff(focal_y));
     let distance = (dx * dx + dy * dy).isqrt();
     let restricted = plan.attributes.contains(Attributes::RESTRICTED_VIEW);
     let wheelchair = plan.attributes.contains(Attributes::ACCESSIBLE);
@@ -154,18 +142,19 @@ fn seat(plan: &SeatPlan, (focal_x, focal_y): (i32, i32)) -> Seat {
         accessible: wheelchair || plan.attributes.contains(Attributes::COMPANION),
         // A restricted view is worse than any distance.
         weight: distance + if restricted { 1 << 26 } else { 0 },
-        joined: !plan.aisle_after,
+        joins_next: !plan.aisle_after,
     }
 }
 
-pub(super) struct Wish<'a> {
+/// The constraints of a best-available request.
+pub(super) struct Filter<'a> {
     pub accessible: bool,
     pub category: CategoryChoice,
     pub sections: &'a [u16],
 }
 
-impl Wish<'_> {
-    fn wants(&self, seat: &Seat) -> bool {
+impl Filter<'_> {
+    fn matches(&self, seat: &Seat) -> bool {
         seat.accessible == self.accessible
             && match self.category {
                 CategoryChoice::Any => true,
@@ -174,20 +163,19 @@ impl Wish<'_> {
             }
     }
 
-    /// The seats of every section that is wanted.
+    /// Returns the index and seats of each allowed section.
     fn seats<'s>(&self, sections: &'s [Section]) -> impl Iterator<Item = (usize, &'s [Seat])> {
-        let wanted = |at: usize| self.sections.is_empty() || self.sections.contains(&(at as u16));
+        let allowed = |at: usize| self.sections.is_empty() || self.sections.contains(&(at as u16));
         let seats = move |(at, section): (usize, &'s Section)| match section {
-            Section::Seats(seats) if wanted(at) => Some((at, seats.as_slice())),
+            Section::Seats(seats) if allowed(at) => Some((at, seats.as_slice())),
             _ => None,
         };
         sections.iter().enumerate().filter_map(seats)
     }
 }
 
-/// Calls back for each run of adjacent free seats that is as long as it can be. Adjacent seats are of
-/// one category and of one kind.
-fn each_free_run<'s>(seats: &'s [Seat], mut found: impl FnMut(usize, &'s [Seat])) {
+/// Calls `visit` with the start and seats of each maximal run of adjacent free seats.
+fn each_free_run<'s>(seats: &'s [Seat], mut visit: impl FnMut(usize, &'s [Seat])) {
     let mut first = 0;
     while first < seats.len() {
         if seats[first].state != State::Free {
@@ -195,38 +183,36 @@ fn each_free_run<'s>(seats: &'s [Seat], mut found: impl FnMut(usize, &'s [Seat])
             continue;
         }
         let mut end = first + 1;
-        while end < seats.len() && seats[end].state == State::Free && seats[end - 1].joined {
+        while end < seats.len() && seats[end].state == State::Free && seats[end - 1].joins_next {
             end += 1;
         }
-        found(first, &seats[first..end]);
+        visit(first, &seats[first..end]);
         first = end;
     }
 }
 
-/// The best window for so many: its section and first seat.
-pub(super) fn best(sections: &[Section], wish: &Wish<'_>, count: usize) -> Option<(usize, usize)> {
+/// Returns the section and first seat of the best window of `count` seats.
+pub(super) fn best(
+    sections: &[Section],
+    filter: &Filter<'_>,
+    count: usize,
+) -> Option<(usize, usize)> {
     let mut best: Option<(u32, u64, u32, u16, usize, usize)> = None;
-    for (section, seats) in wish.seats(sections) {
+    for (section, seats) in filter.seats(sections) {
         each_free_run(seats, |run_first, run| {
-            if run.len() < count || !wish.wants(&run[0]) {
+            if run.len() < count || !filter.matches(&run[0]) {
                 return;
             }
             for (at, window) in run.windows(count).enumerate() {
-                if wish.accessible && !window.iter().any(|seat| seat.wheelchair) {
+                if filter.accessible && !window.iter().any(|seat| seat.wheelchair) {
                     continue;
                 }
                 let (left, right) = (at, run.len() - count - at);
                 let singles = u32::from(left == 1) + u32::from(right == 1);
                 let runs_left = u32::from(left > 0) + u32::from(right > 0);
                 let weight = window.iter().map(|seat| seat.weight).sum();
-                let score = (
-                    singles,
-                    weight,
-                    runs_left,
-                    run[0].category,
-                    section,
-                    run_first + at,
-                );
+                let first = run_first + at;
+                let score = (singles, weight, runs_left, run[0].category, section, first);
                 if best.is_none_or(|least| score < least) {
                     best = Some(score);
                 }
@@ -236,31 +222,38 @@ pub(super) fn best(sections: &[Section], wish: &Wish<'_>, count: usize) -> Optio
     best.map(|(.., section, first)| (section, first))
 }
 
-/// Free and held seats that are wanted, and the runs (section, length) that a party may use.
-pub(super) fn stock(sections: &[Section], wish: &Wish<'_>) -> (u32, u32, Vec<(usize, usize)>) {
+/// The seats that match a filter.
+pub(super) struct Stock {
+    pub free: u32,
+    pub held: u32,
+    /// The section and length of each free run that the party could use.
+    pub runs: Vec<(usize, usize)>,
+}
+
+pub(super) fn stock(sections: &[Section], filter: &Filter<'_>) -> Stock {
     let (mut free, mut held, mut runs) = (0, 0, Vec::new());
-    for (section, seats) in wish.seats(sections) {
-        for seat in seats.iter().filter(|seat| wish.wants(seat)) {
+    for (section, seats) in filter.seats(sections) {
+        for seat in seats.iter().filter(|seat| filter.matches(seat)) {
             free += u32::from(seat.state == State::Free);
             held += u32::from(seat.state == State::Held);
         }
         each_free_run(seats, |_, run| {
-            let usable = !wish.accessible || run.iter().any(|seat| seat.wheelchair);
-            if usable && wish.wants(&run[0]) {
+            let usable = !filter.accessible || run.iter().any(|seat| seat.wheelchair);
+            if usable && filter.matches(&run[0]) {
                 runs.push((section, run.len()));
             }
         });
     }
-    (free, held, runs)
+    Stock { free, held, runs }
 }
 
-/// All ways to write `n` as a sum, each in descending sequence.
-fn partitions(n: usize, most: usize) -> Vec<Vec<usize>> {
+/// Returns all ways to write `n` as a sum of terms up to `max`, each in descending order.
+fn partitions(n: usize, max: usize) -> Vec<Vec<usize>> {
     if n == 0 {
         return vec![Vec::new()];
     }
     let mut all = Vec::new();
-    for first in (1..=n.min(most)).rev() {
+    for first in (1..=n.min(max)).rev() {
         for mut rest in partitions(n - first, first) {
             rest.insert(0, first);
             all.push(rest);
@@ -269,38 +262,38 @@ fn partitions(n: usize, most: usize) -> Vec<Vec<usize>> {
     all
 }
 
-/// The pieces of a party: in which section if in one, and the sizes descending. The fewest pieces
-/// win, then one section, then the most even sizes, then the first section.
+/// Splits a party over several runs. Returns the section, if all groups fit into one, and the group sizes in descending
+/// order. Prefers the fewest groups, then a single section, then the most even sizes, then the first section.
 pub(super) fn split(runs: &[(usize, usize)], count: usize) -> Option<(Option<usize>, Vec<usize>)> {
-    let mut of_all: Vec<usize> = runs.iter().map(|(_, len)| *len).collect();
-    of_all.sort_by(|a, b| b.cmp(a));
-    let mut halls: Vec<(Option<usize>, Vec<usize>)> = Vec::new();
+    let mut all_lens: Vec<usize> = runs.iter().map(|(_, len)| *len).collect();
+    all_lens.sort_by(|a, b| b.cmp(a));
+    let mut scopes: Vec<(Option<usize>, Vec<usize>)> = Vec::new();
     for (section, _) in runs {
-        if halls.iter().all(|(hall, _)| *hall != Some(*section)) {
+        if scopes.iter().all(|(scope, _)| *scope != Some(*section)) {
             let mut lens: Vec<usize> = runs
                 .iter()
                 .filter(|(other, _)| other == section)
                 .map(|(_, len)| *len)
                 .collect();
             lens.sort_by(|a, b| b.cmp(a));
-            halls.push((Some(*section), lens));
+            scopes.push((Some(*section), lens));
         }
     }
-    halls.push((None, of_all));
+    scopes.push((None, all_lens));
     let fits = |sizes: &[usize], lens: &[usize]| {
         sizes.len() <= lens.len() && sizes.iter().zip(lens).all(|(size, len)| size <= len)
     };
     let mut best = None;
     for sizes in partitions(count, count) {
-        for (hall, lens) in &halls {
+        for (scope, lens) in &scopes {
             if fits(&sizes, lens) {
                 let evenness: Vec<i64> = sizes.iter().rev().map(|size| -(*size as i64)).collect();
-                let key = (sizes.len(), hall.is_none(), evenness, *hall);
+                let key = (sizes.len(), scope.is_none(), evenness, *scope);
                 if best.as_ref().is_none_or(|(least, _)| key < *least) {
                     best = Some((key, sizes.clone()));
                 }
             }
         }
     }
-    best.map(|((_, _, _, hall), sizes)| (hall, sizes))
+    best.map(|((_, _, _, scope), sizes)| (scope, sizes))
 }

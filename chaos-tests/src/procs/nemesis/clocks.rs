@@ -1,64 +1,63 @@
-//! Wall clocks that are wrong, on one node at a time.
+//! Injects wall clock faults into one node at a time.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use super::{Active, Stage};
-use crate::procs::Trouble;
+use super::{ActiveFault, Harness};
+use crate::procs::BoxError;
 use crate::procs::fault::Kind;
 
 const TWO_HOURS_S: i64 = 7_200;
 const FLIPS: u32 = 10;
-const LIMIT: Duration = Duration::from_secs(2);
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
 
-impl Stage {
-    pub(super) fn turn_clock(&mut self, active: &Active) -> Result<(), Trouble> {
-        let at = active.nodes[0];
+impl Harness {
+    pub(super) fn skew_clock(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
+        let index = active.nodes[0];
         match active.kind {
-            Kind::ClockForward => self.cluster.set_wrong(at, &format!("+{TWO_HOURS_S}")),
-            Kind::ClockBackward => self.cluster.set_wrong(at, &format!("-{TWO_HOURS_S}")),
+            Kind::ClockForward => self.cluster.shift_clock(index, &format!("+{TWO_HOURS_S}")),
+            Kind::ClockBackward => self.cluster.shift_clock(index, &format!("-{TWO_HOURS_S}")),
             _ => {
                 for flip in 0..FLIPS {
                     let sign = if flip % 2 == 0 { '+' } else { '-' };
-                    self.cluster.set_wrong(at, &format!("{sign}600"))?;
-                    self.pass(Duration::from_millis(100))?;
+                    self.cluster.shift_clock(index, &format!("{sign}600"))?;
+                    self.run_for(Duration::from_millis(100))?;
                 }
                 Ok(())
             }
         }
     }
 
-    /// It happened if the node itself tells another time than this process has.
-    pub(super) fn right_clock(&mut self, active: &Active) -> Result<u64, Trouble> {
-        let at = active.nodes[0];
-        let told = date_of(&self.cluster.nodes[at].http_address);
-        let here = httpdate_now();
-        self.cluster.set_wrong(at, "+0")?;
-        // Hours and minutes differ if the clock is minutes wrong.
-        let is_wrong = told.is_ok_and(|told| minutes(&told).abs_diff(minutes(&here)) > 3);
+    /// Corrects the clock. Returns 1 if the node really reported a wrong time, otherwise 0.
+    pub(super) fn reset_clock(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let index = active.nodes[0];
+        let date = fetch_date(&self.cluster.nodes[index].http_address);
+        let now = httpdate_now();
+        self.cluster.shift_clock(index, "+0")?;
+        let is_wrong = date.is_ok_and(|date| minutes(&date).abs_diff(minutes(&now)) > 3);
         Ok(is_wrong.into())
     }
 }
 
-/// The `date` a node puts on its answers.
-fn date_of(address: &str) -> std::io::Result<String> {
+/// Returns the `Date` header of a node's response.
+fn fetch_date(address: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect(address)?;
-    stream.set_read_timeout(Some(LIMIT))?;
+    stream.set_read_timeout(Some(READ_TIMEOUT))?;
     write!(
         stream,
         "GET /healthz HTTP/1.1\r\nhost: node\r\nconnection: close\r\n\r\n"
     )?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer)?;
-    let date = answer.lines().find_map(|line| {
+    let mut response = String::new();
+    stream.read_to_string(&mut response)?;
+    let date = response.lines().find_map(|line| {
         let (name, value) = line.split_once(": ")?;
         name.eq_ignore_ascii_case("date").then(|| value.to_owned())
     });
     date.ok_or_else(|| std::io::ErrorKind::InvalidData.into())
 }
 
-/// `… HH:MM:SS GMT` of now.
+/// Formats the current time like the end of an HTTP date: `… HH:MM:SS GMT`.
 fn httpdate_now() -> String {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     let seconds = now.map_or(0, |now| now.as_secs()) % 86_400;
@@ -66,7 +65,7 @@ fn httpdate_now() -> String {
     format!("now {hours:02}:{minutes:02}:{:02} GMT", seconds % 60)
 }
 
-/// Minutes of the day.
+/// Returns the minutes since midnight in an HTTP date.
 fn minutes(date: &str) -> u32 {
     let clock = date.split(' ').find(|word| word.contains(':'));
     let mut parts = clock

@@ -1,110 +1,110 @@
-//! Disks that lose their power, are full, are slow, or hang.
+//! Injects disk faults: power cuts, and full, slow or hung disks.
 
 use std::time::Duration;
 
 use tools::local::{api, metrics};
 
-use super::{Active, FAULT_MAX, Stage};
-use crate::procs::cluster::READY_WITHIN;
+use super::{ActiveFault, FAULT_MAX, Harness};
+use crate::procs::cluster::READY_TIMEOUT;
 use crate::procs::limits::Controller;
-use crate::procs::{Trouble, trouble};
+use crate::procs::{BoxError, box_error};
 
-/// Writes a second that a slow disk carries out.
+/// The write rate of a throttled disk.
 const WRITES_PER_S: u32 = 25;
-const LOOK_AGAIN: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 const WRITE_IOPS: &str = "blkio.throttle.write_iops_device";
 const SERVICED: &str = "blkio.throttle.io_serviced";
 
-impl Stage {
-    /// The power of all of them is gone at once, and comes back; the nodes stay down.
+impl Harness {
+    /// Cuts the power of all affected nodes at once, then restores it. The nodes stay down.
     ///
-    /// The processes are killed first: a process that lives on when its file system is shut down may
-    /// be told that a sync went well whose data is lost (ext4 answers so when it fails to mark
-    /// preallocated extents as written), and would acknowledge what no real disk had acknowledged.
-    pub(super) fn cut_power(&mut self, active: &Active) -> Result<(), Trouble> {
-        self.cluster.kill_at_once(&active.nodes);
-        for at in &active.nodes {
-            self.cluster.disk(*at)?.cut_power()?;
+    /// The processes are killed first. A process that outlives its file system may see a sync succeed although the data
+    /// is lost (ext4 does this when it fails to mark preallocated extents as written), and would then acknowledge a
+    /// write that no real disk would have acknowledged.
+    pub(super) fn cut_power(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
+        self.cluster.send_kill(&active.nodes);
+        for index in &active.nodes {
+            self.cluster.disk(*index)?.cut_power()?;
         }
-        self.cluster.all_gone(&active.nodes)?;
-        for at in &active.nodes {
-            self.cluster.disk(*at)?.restore_power()?;
-        }
-        Ok(())
-    }
-
-    /// Takes all room, and waits until the log wants another segment and finds none.
-    pub(super) fn fill_disk(&mut self, active: &Active) -> Result<(), Trouble> {
-        let at = active.nodes[0];
-        if self.cluster.disk(at)?.fill()? == 0 {
-            return Err(trouble("the disk had no room before"));
-        }
-        while !self.is_full(at) && active.began.elapsed() < FAULT_MAX {
-            self.pass(LOOK_AGAIN)?;
+        self.cluster.reap_all(&active.nodes)?;
+        for index in &active.nodes {
+            self.cluster.disk(*index)?.restore_power()?;
         }
         Ok(())
     }
 
-    /// It happened if the node says that it has no room.
-    pub(super) fn empty_disk(&mut self, active: &Active) -> Result<u64, Trouble> {
-        let at = active.nodes[0];
-        let full = self.is_full(at);
-        self.cluster.disk(at)?.empty()?;
+    /// Fills the disk, and waits until the log fails to allocate a segment.
+    pub(super) fn fill_disk(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
+        let index = active.nodes[0];
+        if self.cluster.disk(index)?.fill()? == 0 {
+            return Err(box_error("the disk was already full"));
+        }
+        while !self.is_full(index) && active.started.elapsed() < FAULT_MAX {
+            self.run_for(POLL_INTERVAL)?;
+        }
+        Ok(())
+    }
+
+    /// Frees the space. Returns 1 if the node reported a full disk, otherwise 0.
+    pub(super) fn empty_disk(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let index = active.nodes[0];
+        let full = self.is_full(index);
+        self.cluster.disk(index)?.remove_ballast()?;
         Ok(full.into())
     }
 
-    fn is_full(&self, at: usize) -> bool {
-        let text = api::metrics(&self.cluster.nodes[at].http_address).unwrap_or_default();
+    fn is_full(&self, index: usize) -> bool {
+        let text = api::metrics(&self.cluster.nodes[index].http_address).unwrap_or_default();
         metrics::sum(&text, "onsale_log_disk_full") > 0.0
     }
 
-    /// How many writes there were before.
-    pub(super) fn slow_disk(&mut self, active: &Active) -> Result<u64, Trouble> {
-        let at = active.nodes[0];
-        let device = self.cluster.disk(at)?.device()?;
-        let limits = &self.cluster.nodes[at].limits;
+    /// Throttles the disk, and returns its write count so far.
+    pub(super) fn throttle_disk(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let index = active.nodes[0];
+        let device = self.cluster.disk(index)?.device()?;
+        let limits = &self.cluster.nodes[index].limits;
         limits.set(
             Controller::Blkio,
             WRITE_IOPS,
             &format!("{device} {WRITES_PER_S}"),
         )?;
-        self.writes(at)
+        self.write_count(index)
     }
 
-    /// It happened if there were writes to be slowed.
-    pub(super) fn unslow_disk(&mut self, active: &Active) -> Result<u64, Trouble> {
-        let at = active.nodes[0];
-        let writes = self.writes(at)?;
-        let device = self.cluster.disk(at)?.device()?;
-        let limits = &self.cluster.nodes[at].limits;
+    /// Lifts the throttle. Returns 1 if it affected any write, otherwise 0.
+    pub(super) fn unthrottle_disk(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let index = active.nodes[0];
+        let writes = self.write_count(index)?;
+        let device = self.cluster.disk(index)?.device()?;
+        let limits = &self.cluster.nodes[index].limits;
         limits.set(Controller::Blkio, WRITE_IOPS, &format!("{device} 0"))?;
-        // The node may have held itself for dead.
-        self.revive(at)?;
-        self.cluster.wait_one_ready(at, READY_WITHIN)?;
-        Ok((writes > active.before).into())
+        // The node may have exited because its syncs took too long.
+        self.ensure_running(index)?;
+        self.cluster.wait_one_ready(index, READY_TIMEOUT)?;
+        Ok((writes > active.baseline).into())
     }
 
-    fn writes(&mut self, at: usize) -> Result<u64, Trouble> {
-        let device = self.cluster.disk(at)?.device()?;
-        let limits = &self.cluster.nodes[at].limits;
+    fn write_count(&mut self, index: usize) -> Result<u64, BoxError> {
+        let device = self.cluster.disk(index)?.device()?;
+        let limits = &self.cluster.nodes[index].limits;
         let text = limits.get(Controller::Blkio, SERVICED)?;
         let mut lines = text.lines();
         let line = lines.find_map(|line| line.strip_prefix(&format!("{device} Write ")));
         Ok(line.and_then(|count| count.parse().ok()).unwrap_or(0))
     }
 
-    pub(super) fn hang_disk(&mut self, active: &Active) -> Result<(), Trouble> {
+    pub(super) fn hang_disk(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
         self.cluster.disk(active.nodes[0])?.freeze(FAULT_MAX)
     }
 
-    /// The node may have ended itself, or be about to: a leader with a hung disk must not go on.
-    pub(super) fn thaw_disk(&mut self, active: &Active) -> Result<u64, Trouble> {
-        let at = active.nodes[0];
-        self.cluster.disk(at)?.thaw()?;
-        // What was to end when the disk hung ends now.
-        std::thread::sleep(LOOK_AGAIN);
-        self.revive(at)?;
-        self.cluster.wait_one_ready(at, READY_WITHIN)?;
+    /// Unfreezes the disk, and restarts the node if necessary: a leader with a hung disk must exit.
+    pub(super) fn thaw_disk(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let index = active.nodes[0];
+        self.cluster.disk(index)?.thaw()?;
+        // A process that began to exit while the disk hung can only finish now.
+        std::thread::sleep(POLL_INTERVAL);
+        self.ensure_running(index)?;
+        self.cluster.wait_one_ready(index, READY_TIMEOUT)?;
         Ok(1)
     }
 }

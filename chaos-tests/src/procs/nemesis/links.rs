@@ -1,20 +1,22 @@
-//! Packets that do not arrive, or arrive late, twice, slowly or out of sequence.
+//! Injects network faults: partitions, resets, and lost, delayed, duplicated, reordered or throttled packets.
+//!
+//! The functions that end a fault return 1 if it affected any packet, otherwise 0.
 
 use std::time::Duration;
 
 use rand::RngExt as _;
 use rand::seq::SliceRandom as _;
 
-use super::{Active, Stage};
-use crate::procs::Trouble;
+use super::{ActiveFault, Harness};
+use crate::procs::BoxError;
 use crate::procs::fault::Kind;
-use crate::procs::relay::Twist;
+use crate::procs::relay::Impairment;
 
-const KBIT: u32 = 400;
-const QUEUE: Duration = Duration::from_millis(400);
+const KBIT_PER_S: u32 = 400;
+const QUEUE_LATENCY: Duration = Duration::from_millis(400);
 
-impl Stage {
-    pub(super) fn filter(&mut self, active: &Active) -> Result<(), Trouble> {
+impl Harness {
+    pub(super) fn add_filters(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
         let nodes = &active.nodes;
         if active.kind == Kind::ClientsCutOff {
             return self.cut_clients(nodes[0]);
@@ -25,7 +27,9 @@ impl Stage {
         match active.kind {
             Kind::ConnectionsReset => return network.reset(nodes[0]),
             Kind::PacketLoss => {
-                return nodes.iter().try_for_each(|at| network.lose(*at, percent));
+                return nodes
+                    .iter()
+                    .try_for_each(|index| network.drop_packets(*index, percent));
             }
             _ => {}
         }
@@ -33,23 +37,23 @@ impl Stage {
             .try_for_each(|(from, to)| network.cut(from, to))
     }
 
-    /// The directions in which nothing passes.
-    fn cuts(&mut self, active: &Active) -> Result<Vec<(usize, usize)>, Trouble> {
+    /// Returns the `(from, to)` pairs of nodes whose packets the fault drops.
+    fn cuts(&mut self, active: &ActiveFault) -> Result<Vec<(usize, usize)>, BoxError> {
         let mut nodes = active.nodes.clone();
         nodes.shuffle(&mut self.rng);
         let count = nodes.len();
         let reaches: Box<dyn Fn(usize, usize) -> bool> = match active.kind {
-            // The leader is with the few as often as with the many.
+            // The nodes are shuffled, so the leader may be on either side.
             Kind::PartitionHalves => Box::new(move |a, b| (a < count / 2) == (b < count / 2)),
             Kind::PartitionRing => {
                 Box::new(move |a, b| (a + 1) % count == b || (b + 1) % count == a)
             }
-            // One node reaches all, and is the only way from one side to the other.
+            // One node reaches all others, and is the only link between the two sides.
             Kind::PartitionBridge => {
                 Box::new(move |a, b| a == 0 || b == 0 || (a <= count / 2) == (b <= count / 2))
             }
             Kind::LeaderIsolated | Kind::PartitionOneWay => {
-                return Ok(self.cuts_of_one(active));
+                return Ok(self.single_node_cuts(active));
             }
             _ => return Ok(Vec::new()),
         };
@@ -64,86 +68,89 @@ impl Stage {
         Ok(cuts)
     }
 
-    fn cuts_of_one(&mut self, active: &Active) -> Vec<(usize, usize)> {
-        let one = active.nodes[0];
+    fn single_node_cuts(&mut self, active: &ActiveFault) -> Vec<(usize, usize)> {
+        let target = active.nodes[0];
         let others: Vec<usize> = self.cluster.running();
-        let others = others.into_iter().filter(|at| *at != one);
-        let (mute, deaf) = match active.kind {
+        let others = others.into_iter().filter(|index| *index != target);
+        let (cut_outgoing, cut_incoming) = match active.kind {
             Kind::LeaderIsolated => (true, true),
             _ if self.rng.random_bool(0.5) => (true, false),
             _ => (false, true),
         };
         let mut cuts = Vec::new();
         for other in others {
-            if mute {
-                cuts.push((one, other));
+            if cut_outgoing {
+                cuts.push((target, other));
             }
-            if deaf {
-                cuts.push((other, one));
+            if cut_incoming {
+                cuts.push((other, target));
             }
         }
         cuts
     }
 
-    fn cut_clients(&mut self, at: usize) -> Result<(), Trouble> {
-        match (&mut self.cluster.network, &self.cluster.nodes[at].proxy) {
-            (Some(network), _) => network.cut_clients(at),
+    fn cut_clients(&mut self, index: usize) -> Result<(), BoxError> {
+        match (&mut self.cluster.network, &self.cluster.nodes[index].proxy) {
+            (Some(network), _) => network.cut_clients(index),
             (None, Some(proxy)) => {
-                proxy.shut();
+                proxy.block();
                 Ok(())
             }
             (None, None) => Ok(()),
         }
     }
 
-    /// It happened if packets met a rule.
-    pub(super) fn unfilter(&mut self, active: &Active) -> Result<u64, Trouble> {
+    pub(super) fn remove_filters(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
         if let Some(proxy) = &self.cluster.nodes[active.nodes[0]].proxy {
-            return Ok(proxy.open().min(1));
+            return Ok(proxy.unblock().min(1));
         }
         let all: Vec<usize> = (0..self.cluster.nodes.len()).collect();
-        let met = self.cluster.network()?.open(&all)?;
-        Ok(met.min(1))
+        let packets = self.cluster.network()?.clear_rules(&all)?;
+        Ok(packets.min(1))
     }
 
-    pub(super) fn twist(&mut self, active: &Active) -> Result<(), Trouble> {
+    pub(super) fn impair_link(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
         let seed = self.rng.random();
-        let late = Duration::from_millis(self.rng.random_range(5..=20));
-        let twist = match active.kind {
-            Kind::Delay => Twist {
-                delay: late,
-                jitter: late / 2,
-                ..Twist::default()
+        let delay = Duration::from_millis(self.rng.random_range(5..=20));
+        let impairment = match active.kind {
+            Kind::Delay => Impairment {
+                delay,
+                jitter: delay / 2,
+                ..Impairment::default()
             },
-            Kind::Duplicate => Twist {
-                duplicated: 30,
-                ..Twist::default()
+            Kind::Duplicate => Impairment {
+                duplicate_percent: 30,
+                ..Impairment::default()
             },
-            _ => Twist {
-                delay: late / 4,
-                overtaking: 20,
-                ..Twist::default()
+            _ => Impairment {
+                delay: delay / 4,
+                reorder_percent: 20,
+                ..Impairment::default()
             },
         };
-        self.cluster.network()?.twist(active.nodes[0], twist, seed)
+        self.cluster
+            .network()?
+            .start_relay(active.nodes[0], impairment, seed)
     }
 
-    pub(super) fn untwist(&mut self, active: &Active) -> Result<u64, Trouble> {
-        let tally = self.cluster.network()?.untwist(active.nodes[0])?;
+    pub(super) fn restore_link(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let stats = self.cluster.network()?.stop_relay(active.nodes[0])?;
         let frames = match active.kind {
-            Kind::Delay => tally.delayed,
-            Kind::Duplicate => tally.duplicated,
-            _ => tally.overtook,
+            Kind::Delay => stats.delayed,
+            Kind::Duplicate => stats.duplicated,
+            _ => stats.reordered,
         };
         Ok(frames.min(1))
     }
 
-    pub(super) fn shape(&mut self, active: &Active) -> Result<(), Trouble> {
-        self.cluster.network()?.shape(active.nodes[0], KBIT, QUEUE)
+    pub(super) fn shape(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
+        self.cluster
+            .network()?
+            .shape(active.nodes[0], KBIT_PER_S, QUEUE_LATENCY)
     }
 
-    pub(super) fn unshape(&mut self, active: &Active) -> Result<u64, Trouble> {
-        let met = self.cluster.network()?.unshape(active.nodes[0])?;
-        Ok(met.min(1))
+    pub(super) fn unshape(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let packets = self.cluster.network()?.unshape(active.nodes[0])?;
+        Ok(packets.min(1))
     }
 }

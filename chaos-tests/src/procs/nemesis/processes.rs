@@ -1,34 +1,34 @@
-//! Processes that are killed, and processes that are stopped for a while.
+//! Kills, restarts, suspends and resumes node processes. Ending such a fault returns 1, as it always takes effect.
 
-use super::{Active, Stage};
-use crate::procs::Trouble;
-use crate::procs::cluster::READY_WITHIN;
+use super::{ActiveFault, Harness};
+use crate::procs::BoxError;
+use crate::procs::cluster::READY_TIMEOUT;
 
-impl Stage {
-    pub(super) fn kill(&mut self, active: &Active) -> Result<(), Trouble> {
+impl Harness {
+    pub(super) fn kill(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
         self.cluster.kill_all_of(&active.nodes)
     }
 
-    /// Starts the nodes again that a fault took down, and waits until they are ready.
-    pub(super) fn raise(&mut self, active: &Active) -> Result<u64, Trouble> {
-        for at in &active.nodes {
-            self.revive(*at)?;
+    /// Restarts the nodes that a fault took down, and waits until they are ready.
+    pub(super) fn restart_nodes(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        for index in &active.nodes {
+            self.ensure_running(*index)?;
         }
-        for at in &active.nodes {
-            self.cluster.wait_one_ready(*at, READY_WITHIN)?;
+        for index in &active.nodes {
+            self.cluster.wait_one_ready(*index, READY_TIMEOUT)?;
         }
         Ok(1)
     }
 
-    pub(super) fn pause(&mut self, active: &Active) {
-        for at in &active.nodes {
-            self.cluster.signal(*at, libc::SIGSTOP);
+    pub(super) fn pause(&mut self, active: &ActiveFault) {
+        for index in &active.nodes {
+            self.cluster.signal(*index, libc::SIGSTOP);
         }
     }
 
-    pub(super) fn resume(&mut self, active: &Active) -> u64 {
-        for at in &active.nodes {
-            self.cluster.signal(*at, libc::SIGCONT);
+    pub(super) fn resume(&mut self, active: &ActiveFault) -> u64 {
+        for index in &active.nodes {
+            self.cluster.signal(*index, libc::SIGCONT);
         }
         1
     }

@@ -1,5 +1,7 @@
-//! Two versions of the node in one cluster, and the upgrade from the second binary to this version. What came with
-//! this version waits until the upgrade is finished, and from then on the second binary has to refuse the folders.
+//! Runs this version and an older one, the *second binary*, in one cluster, and tests the upgrade between them.
+//!
+//! New features must be refused until the upgrade is finished. After that, the older version must refuse the data
+//! directories.
 
 use std::path::{Path, PathBuf};
 
@@ -7,156 +9,155 @@ use domain::Feature;
 use onsale_api::requests::Span;
 use serde_json::{Value, json};
 
-use super::operations::{LEAVES_WITHIN, UPGRADE_ATTEMPTS_MAX};
-use super::{Active, Stage};
+use super::operations::{EXIT_TIMEOUT, UPGRADE_ATTEMPTS_MAX};
+use super::{ActiveFault, Harness};
 use crate::history::record::{Call, Done, Id, Op, Outcome, Run};
-use crate::procs::cluster::{Founded, READY_WITHIN};
+use crate::procs::cluster::{Bootstrap, READY_TIMEOUT};
 use crate::procs::shop::buyer::SEATED;
-use crate::procs::{Trouble, trouble};
+use crate::procs::{BoxError, box_error};
 
-/// The command that a refusal names when something waits for the end of the upgrade.
-const WAY_OUT: &str = "onsale ctl upgrade finish";
-/// In the name of the file that the second binary stumbles over, and so in its last words: the release to start.
-const NEEDS: &str = "needs-onsale-";
-/// Blocked for this; the second binary knows no purposes.
+/// The command that the refusal of a new feature must suggest.
+const FINISH_COMMAND: &str = "onsale ctl upgrade finish";
+/// The prefix of the marker file that stops the older version. Its last log line thus names the required release.
+const MARKER_PREFIX: &str = "needs-onsale-";
+/// The purpose of blocked seats. Purposes serve as a feature that the older version lacks.
 const PURPOSE: &str = "camera platform";
-/// The last seats of the house: buyers who take the best there are never come to them.
+/// The start of the venue's last seats, which best-available holds never reach.
 const BACK_ROW: u32 = 9_950;
 
-impl Stage {
-    /// Half of the nodes run the second binary, the others this version.
-    pub(super) fn mix_versions(&mut self, active: &Active) -> Result<(), Trouble> {
-        let (this, second) = self.versions()?;
+impl Harness {
+    /// Runs the older version on half of the nodes, and this version on the rest.
+    pub(super) fn mix_versions(&mut self, active: &ActiveFault) -> Result<(), BoxError> {
+        let (current, old) = self.binaries()?;
         let (older, newer) = active.nodes.split_at(active.nodes.len().div_ceil(2));
-        for at in older {
-            self.change_version(*at, &second)?;
+        for index in older {
+            self.change_version(*index, &old)?;
         }
-        for at in newer {
-            self.change_version(*at, &this)?;
+        for index in newer {
+            self.change_version(*index, &current)?;
         }
-        for at in newer {
+        for index in newer {
             // A release with this version's log level can read everything, so there is nothing to refuse.
-            if !self.cluster.api_of(&[*at]).upgrade()?.finished {
-                self.refuses_what_is_new(*at)?;
+            if !self.cluster.api_of(&[*index]).upgrade()?.finished {
+                self.check_new_features_refused(*index)?;
             }
         }
-        self.digests_agree()
+        self.wait_digests_agree()
     }
 
-    /// All nodes come back to this version, with what the other has written.
-    pub(super) fn unmix_versions(&mut self, active: &Active) -> Result<u64, Trouble> {
-        let (this, _) = self.versions()?;
-        for at in &active.nodes {
-            self.change_version(*at, &this)?;
+    /// Returns all nodes to this version, which must read the data that the older one wrote.
+    pub(super) fn unmix_versions(&mut self, active: &ActiveFault) -> Result<u64, BoxError> {
+        let (current, _) = self.binaries()?;
+        for index in &active.nodes {
+            self.change_version(*index, &current)?;
         }
-        self.digests_agree()?;
+        self.wait_digests_agree()?;
         Ok(1)
     }
 
-    /// Has a cluster that the second binary founded run this version. Its upgrade stays unfinished.
-    pub fn run_one_version(&mut self) -> Result<(), Trouble> {
-        if self.cluster.plan.founded != Founded::BySecondBinary {
+    /// Moves a cluster that the older version founded to this version, without finishing the upgrade.
+    pub fn run_current_version(&mut self) -> Result<(), BoxError> {
+        if self.cluster.plan.bootstrap != Bootstrap::BySecondBinary {
             return Ok(());
         }
-        let (this, _) = self.versions()?;
-        for at in self.cluster.running() {
-            self.change_version(at, &this)?;
+        let (current, _) = self.binaries()?;
+        for index in self.cluster.running() {
+            self.change_version(index, &current)?;
         }
         Ok(())
     }
 
-    /// Upgrades one node after the other while they sell, finishes the upgrade, uses what came with it, and starts
-    /// the second binary once more, by mistake.
-    pub(super) fn upgrade(&mut self) -> Result<(), Trouble> {
-        let (this, second) = self.versions()?;
+    /// Upgrades the nodes in turn during the sale, finishes the upgrade, uses the new features, and tries a downgrade.
+    pub(super) fn upgrade(&mut self) -> Result<(), BoxError> {
+        let (current, old) = self.binaries()?;
         let nodes = self.cluster.running();
-        self.count_attempts()?;
-        for (number, at) in nodes.iter().enumerate() {
-            self.change_version(*at, &this)?;
-            self.refuses_what_is_new(*at)?;
+        self.reset_attempts()?;
+        for (number, index) in nodes.iter().enumerate() {
+            self.change_version(*index, &current)?;
+            self.check_new_features_refused(*index)?;
             if number + 1 < nodes.len() {
-                self.refuses_to_finish(*at)?;
+                self.check_finish_refused(*index)?;
             }
             if number == 0 {
-                self.digests_agree()?;
+                self.wait_digests_agree()?;
             }
         }
-        self.judge_attempts("while nodes were upgraded", UPGRADE_ATTEMPTS_MAX);
+        self.check_attempts("while nodes were upgraded", UPGRADE_ATTEMPTS_MAX);
         let upgrade = self.cluster.api_of(&nodes).finish_upgrade()?;
         if !upgrade.finished {
-            self.found.push(format!("not finished: {upgrade:?}"));
+            self.violations.push(format!("not finished: {upgrade:?}"));
         }
-        self.knows_what_is_new(&nodes)?;
-        self.digests_agree()?;
-        self.turns_away(nodes[0], &second, &this)
+        self.check_new_features_work(&nodes)?;
+        self.wait_digests_agree()?;
+        self.check_downgrade_refused(nodes[0], &old, &current)
     }
 
-    /// This version's program, and the second.
-    fn versions(&self) -> Result<(PathBuf, PathBuf), Trouble> {
+    /// Returns the paths of the current and the older binary.
+    fn binaries(&self) -> Result<(PathBuf, PathBuf), BoxError> {
         let plan = &self.cluster.plan;
-        let second = plan.second_binary.clone();
-        let second = second.ok_or_else(|| trouble("there is no second binary"))?;
-        Ok((plan.binary.clone(), second))
+        let old = plan.second_binary.clone();
+        let old = old.ok_or_else(|| box_error("there is no second binary"))?;
+        Ok((plan.binary.clone(), old))
     }
 
-    fn change_version(&mut self, at: usize, binary: &Path) -> Result<(), Trouble> {
-        if self.cluster.nodes[at].binary == binary {
+    fn change_version(&mut self, index: usize, binary: &Path) -> Result<(), BoxError> {
+        if self.cluster.nodes[index].binary == binary {
             return Ok(());
         }
-        self.cluster.terminate(at, LEAVES_WITHIN)?;
-        self.cluster.install(at, binary);
-        self.cluster.launch(at)?;
-        self.cluster.wait_one_ready(at, READY_WITHIN)?;
-        self.rest()
+        self.cluster.terminate(index, EXIT_TIMEOUT)?;
+        self.cluster.install(index, binary);
+        self.cluster.launch(index)?;
+        self.cluster.wait_one_ready(index, READY_TIMEOUT)?;
+        self.pause_after_restart()
     }
 
-    /// Checks that nothing is written that the second binary cannot read while a node may still go back to it.
-    fn refuses_what_is_new(&mut self, at: usize) -> Result<(), Trouble> {
-        let api = self.cluster.api_of(&[at]);
+    /// Checks that nothing is written that the older version cannot read, while a node may still be downgraded.
+    fn check_new_features_refused(&mut self, index: usize) -> Result<(), BoxError> {
+        let api = self.cluster.api_of(&[index]);
         let event = self.events[0];
         let upgrade = api.upgrade()?;
         if upgrade.finished {
-            return Err(trouble(
+            return Err(box_error(
                 "the second binary knows all that this version writes: there is nothing to upgrade",
             ));
         }
-        let mut answers = Vec::new();
+        let mut refusals = Vec::new();
         if !Feature::Reversals.is_active_at(upgrade.log_level) {
             let route = "orders/00000000-0000-7000-8000-000000000001/void";
             let voided = api.post::<Value>(event, route, &json!({ "reason": "too early" }));
-            answers.push(("a cancellation without a refund", voided.err()));
+            refusals.push(("a cancellation without a refund", voided.err()));
         }
         if !Feature::BlockPurposes.is_active_at(upgrade.log_level) {
-            answers.push(("a note", api.set_note(event, "too early").err()));
+            refusals.push(("a note", api.set_note(event, "too early").err()));
             let blocked = api.block_for(event, PURPOSE, vec![last_seat(0)]);
-            answers.push(("a purpose", blocked.err()));
+            refusals.push(("a purpose", blocked.err()));
         }
-        for (what, refusal) in answers {
-            let words = refusal.map(|error| error.to_string());
-            let words = words.unwrap_or_else(|| "it was accepted".to_owned());
-            if !words.starts_with("UPGRADE_UNFINISHED") || !words.contains(WAY_OUT) {
-                let node = at + 1;
-                self.found.push(format!(
-                    "{what} through node {node} before the upgrade was finished: {words}"
+        for (feature, refusal) in refusals {
+            let message = refusal.map(|error| error.to_string());
+            let message = message.unwrap_or_else(|| "it was accepted".to_owned());
+            if !message.starts_with("UPGRADE_UNFINISHED") || !message.contains(FINISH_COMMAND) {
+                let node = index + 1;
+                self.violations.push(format!(
+                    "{feature} through node {node} before the upgrade was finished: {message}"
                 ));
             }
         }
         Ok(())
     }
 
-    /// The refusal names the nodes that still run the second binary.
-    fn refuses_to_finish(&mut self, at: usize) -> Result<(), Trouble> {
-        let (_, second) = self.versions()?;
-        let words = match self.cluster.api_of(&[at]).finish_upgrade() {
+    /// Checks that finishing the upgrade is refused, with an error that names exactly the nodes of the older version.
+    fn check_finish_refused(&mut self, index: usize) -> Result<(), BoxError> {
+        let (_, old) = self.binaries()?;
+        let message = match self.cluster.api_of(&[index]).finish_upgrade() {
             Ok(upgrade) => format!("{upgrade:?}"),
             Err(refusal) => refusal.to_string(),
         };
         for node in &self.cluster.nodes {
-            let is_named = words.contains(&format!("node {} knows log levels up to", node.id));
-            if is_named != (node.binary == second) {
-                self.found.push(format!(
-                    "node {} runs {}, and the upgrade was finished too early, or for the wrong reason refused: \
-                     {words}",
+            let is_named = message.contains(&format!("node {} knows log levels up to", node.id));
+            if is_named != (node.binary == old) {
+                self.violations.push(format!(
+                    "node {} runs {}, and the upgrade was finished too early, or refused for the wrong reason: \
+                     {message}",
                     node.id,
                     node.binary.display()
                 ));
@@ -165,18 +166,18 @@ impl Stage {
         Ok(())
     }
 
-    /// Through each node a note is left and a seat is blocked for a purpose, and every replica has them.
-    fn knows_what_is_new(&mut self, nodes: &[usize]) -> Result<(), Trouble> {
+    /// Sets a note and blocks a seat for a purpose through each node, and checks that both reach every replica.
+    fn check_new_features_work(&mut self, nodes: &[usize]) -> Result<(), BoxError> {
         let event = self.events[0];
-        for at in nodes {
-            let note = format!("through node {}", at + 1);
-            let api = self.cluster.api_of(&[*at]);
+        for index in nodes {
+            let note = format!("through node {}", index + 1);
+            let api = self.cluster.api_of(&[*index]);
             api.set_note(event, &note)?;
-            let seat = last_seat(*at as u32);
-            let invoke = self.shop.chronicle().now_ns();
+            let seat = last_seat(*index as u32);
+            let invoke = self.shop.recorder().now_ns();
             let applied = api.block_for(event, PURPOSE, vec![seat])?;
-            // Each seat that changes its state is a revision, for which the judge wants a reason.
-            self.shop.chronicle().write(Op {
+            // Blocking a seat creates a revision, and the history checker needs a call to explain each one.
+            self.shop.recorder().record(Op {
                 sale: event,
                 client: u32::MAX,
                 key: Id(u128::from(applied.log_index)),
@@ -184,81 +185,87 @@ impl Stage {
                 asked: None,
                 ttl_ms: None,
                 invoke,
-                returned: Some(self.shop.chronicle().now_ns()),
+                returned: Some(self.shop.recorder().now_ns()),
                 outcome: Outcome::Done(Done {
                     revision: applied.revision,
                     runs: vec![Run(seat.section, seat.seat, 1)],
                     ..Done::default()
                 }),
             });
-            let blocked = *at as u64 + 1;
+            let blocked = *index as u64 + 1;
             for replica in nodes {
                 let api = self.cluster.api_of(&[*replica]);
-                let what = format!("node {} has the note and the purpose", replica + 1);
-                self.wait(&what, |_| {
-                    let kept = api.blocked(event)?.purposes;
-                    let kept = kept.iter().find(|kept| kept.purpose == PURPOSE);
-                    let is_kept = kept.is_some_and(|kept| kept.seats == blocked);
-                    Ok(is_kept && api.event(event)?.note == note)
+                let description = format!("node {} has the note and the purpose", replica + 1);
+                self.wait(&description, |_| {
+                    let purposes = api.blocked(event)?.purposes;
+                    let entry = purposes.iter().find(|it| it.purpose == PURPOSE);
+                    let has_seats = entry.is_some_and(|it| it.seats == blocked);
+                    Ok(has_seats && api.event(event)?.note == note)
                 })?;
             }
         }
         Ok(())
     }
 
-    /// Started on a folder that it cannot read any more, the second binary says so and ends. The node then comes back
-    /// with this version.
-    fn turns_away(&mut self, at: usize, second: &Path, this: &Path) -> Result<(), Trouble> {
-        self.cluster.terminate(at, LEAVES_WITHIN)?;
-        self.cluster.install(at, second);
-        self.cluster.launch(at)?;
-        let status = self.cluster.wait_end(at, LEAVES_WITHIN)?;
-        let log = self.cluster.log_of_binary(at);
+    /// Checks that the older version exits with an explanation on an upgraded directory, then restores this version.
+    fn check_downgrade_refused(
+        &mut self,
+        index: usize,
+        old: &Path,
+        current: &Path,
+    ) -> Result<(), BoxError> {
+        self.cluster.terminate(index, EXIT_TIMEOUT)?;
+        self.cluster.install(index, old);
+        self.cluster.launch(index)?;
+        let status = self.cluster.wait_exit(index, EXIT_TIMEOUT)?;
+        let log = self.cluster.log_of_binary(index);
         let last = log.lines().last().unwrap_or("nothing").to_owned();
-        println!("      the second binary on a finished folder: {last}");
+        println!("      the second binary on an upgraded directory: {last}");
         match status {
             Some(status)
-                if status.code().is_some_and(|code| code != 0) && last.contains(NEEDS) => {}
-            Some(status) => self.found.push(format!(
-                "the second binary ended with {status} on a folder that it cannot read, and said: {last}"
+                if status.code().is_some_and(|code| code != 0) && last.contains(MARKER_PREFIX) => {}
+            Some(status) => self.violations.push(format!(
+                "the second binary exited with {status} on a directory that it cannot read: {last}"
             )),
             None => {
-                self.found.push(format!(
-                    "the second binary goes on with a folder that it cannot read: {last}"
+                self.violations.push(format!(
+                    "the second binary keeps running on a directory that it cannot read: {last}"
                 ));
-                self.cluster.kill(at)?;
+                self.cluster.kill(index)?;
             }
         }
-        self.cluster.install(at, this);
-        self.cluster.launch(at)?;
-        self.cluster.wait_one_ready(at, READY_WITHIN)
+        self.cluster.install(index, current);
+        self.cluster.launch(index)?;
+        self.cluster.wait_one_ready(index, READY_TIMEOUT)
     }
 
-    /// Waits until every replica's digest was compared at an entry that is yet to come, and agreed. A busy group takes
-    /// one at every 256th entry, so this is most of the time that a scenario of two versions takes.
-    fn digests_agree(&mut self) -> Result<(), Trouble> {
+    /// Waits until all replicas' digests agree at the current log index or later. A busy group computes a digest only
+    /// at every 256th entry, so this takes most of the time of a mixed-version scenario.
+    fn wait_digests_agree(&mut self) -> Result<(), BoxError> {
         let api = self.cluster.api();
-        let from = api.groups()?;
+        let initial = api.groups()?;
         self.wait("the digests of all replicas agree", |_| {
-            let now = api.groups()?;
-            for group in &now {
-                let known = from.iter().find(|known| known.group_id == group.group_id);
-                let applied = known
+            let groups = api.groups()?;
+            for group in &groups {
+                let before = initial
+                    .iter()
+                    .find(|before| before.group_id == group.group_id);
+                let applied = before
                     .into_iter()
-                    .flat_map(|known| known.members.iter().map(|member| member.applied));
-                let from = applied.max().unwrap_or(0);
+                    .flat_map(|before| before.members.iter().map(|member| member.applied));
+                let min_index = applied.max().unwrap_or(0);
                 for voter in &group.voters {
                     let member = group.members.iter().find(|member| member.node_id == *voter);
                     let Some(member) = member else {
                         return Ok(false);
                     };
                     if !matches!(member.digest.as_str(), "" | "agrees") {
-                        return Err(trouble(format!(
+                        return Err(box_error(format!(
                             "the digest of group {} on node {voter} {}",
                             group.group_id, member.digest
                         )));
                     }
-                    if member.digest_index.is_none_or(|index| index < from) {
+                    if member.digest_index.is_none_or(|index| index < min_index) {
                         return Ok(false);
                     }
                 }

@@ -1,5 +1,5 @@
-//! A buyer: holds, thinks, pays or leaves, sometimes changes his mind, and looks. He asks again, with
-//! the same key, until he is told.
+//! A simulated buyer that places holds, confirms or abandons them, cancels orders and reads the seat map. It retries
+//! each request with the same idempotency key until it gets a response.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,138 +12,139 @@ use tokio::time::sleep;
 use tools::load::connect::MachineClock;
 use tools::load::keys::Keys;
 
-use super::Street;
-use super::call::{Manner, Told, Wish};
+use super::ShopContext;
+use super::call::{FinalOutcome, RetryPolicy, WriteRequest};
 use crate::history::record::{Call, Id, Run};
 
-/// The sections of the house: rows, and a floor to stand on.
+/// The venue's two sections: rows of seats, and general admission.
 pub const SEATED: u16 = 0;
 pub const STANDING: u16 = 1;
-/// Seats that everybody wants.
-const FRONT: u32 = 40;
-const LOOK_LIMIT: Duration = Duration::from_secs(1);
+/// Buyers choose specific seats only among the first few, so that they compete for them.
+const CONTESTED_SEATS: u32 = 40;
+const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 struct Buyer<'a> {
-    street: &'a Street,
+    context: &'a ShopContext,
     rng: StdRng,
     keys: Keys,
     number: u32,
-    /// Orders that are paid, by sale.
-    bought: Vec<(u64, Id)>,
+    /// The sale and ID of each paid order.
+    orders: Vec<(u64, Id)>,
 }
 
 /// Buys until the shop closes.
-pub async fn buy(street: &Street, number: u32, seed: u64) {
+pub async fn buy(context: &ShopContext, number: u32, seed: u64) {
     let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
     let seed = seed << 8 ^ u64::from(number);
     let mut buyer = Buyer {
-        street,
+        context,
         rng: StdRng::seed_from_u64(seed),
-        // Ids of one run differ from those of another that has the same seed.
+        // IDs must differ between runs that have the same seed.
         keys: Keys::new(rand::make_rng::<StdRng>().random(), &wall),
         number,
-        bought: Vec::new(),
+        orders: Vec::new(),
     };
-    while !street.is_closing() {
-        let rest = Duration::from_millis(buyer.rng.random_range(0..12));
-        sleep(rest).await;
-        let sale = street.sales[buyer.rng.random_range(0..street.sales.len())];
+    while !context.is_closing() {
+        let pause = Duration::from_millis(buyer.rng.random_range(0..12));
+        sleep(pause).await;
+        let sale = context.sales[buyer.rng.random_range(0..context.sales.len())];
         match buyer.rng.random_range(0..20) {
             0 => {
-                let at = buyer.rng.random_range(0..street.wires.count());
+                let index = buyer.rng.random_range(0..context.connections.count());
                 let stale = buyer.rng.random_bool(0.3);
-                street.look(at, sale, number, stale, LOOK_LIMIT).await;
+                context
+                    .read_seats(index, sale, number, stale, READ_TIMEOUT)
+                    .await;
             }
-            1..=3 if buyer.bought.len() > 2 => buyer.cancel().await,
+            1..=3 if buyer.orders.len() > 2 => buyer.cancel().await,
             _ => buyer.purchase(sale).await,
         }
     }
 }
 
 impl Buyer<'_> {
-    fn id(&mut self) -> u128 {
+    fn next_id(&mut self) -> u128 {
         self.keys.tick(tokio::time::Instant::now());
         u128::from_be_bytes(self.keys.make())
     }
 
     async fn purchase(&mut self, sale: u64) {
-        let hold = Id(self.id());
-        let (lines, chosen) = self.choose();
+        let hold = Id(self.next_id());
+        let (lines, chosen) = self.random_lines();
         let ttl_s = self.rng.random_range(3..30);
-        let place = Wish {
+        let place = WriteRequest {
             key: hold.0,
             lines,
             seats: chosen,
             ttl_s,
-            ..self.wish(sale, Call::Place { hold })
+            ..self.request(sale, Call::Place { hold })
         };
-        let seats = match self.ask(&place).await {
-            Told::Done(done) => done.runs,
-            // Nobody should keep seats that he does not know of.
-            Told::Unknown => {
-                let release = self.wish(sale, Call::Release { hold });
-                self.ask(&release).await;
+        let seats = match self.send(&place).await {
+            FinalOutcome::Done(done) => done.runs,
+            // The hold may exist, so release it.
+            FinalOutcome::Unknown => {
+                let release = self.request(sale, Call::Release { hold });
+                self.send(&release).await;
                 return;
             }
-            Told::Rejected(_) | Told::Failed => return,
+            FinalOutcome::Rejected(_) | FinalOutcome::Failed => return,
         };
         self.think(ttl_s).await;
         match self.rng.random_range(0..12) {
             0..=1 => {
-                let release = self.wish(sale, Call::Release { hold });
-                self.ask(&release).await;
+                let release = self.request(sale, Call::Release { hold });
+                self.send(&release).await;
                 return;
             }
             2 => return,
             3 => {
-                let extend = Wish {
+                let extend = WriteRequest {
                     seats: Some(seats.clone()),
                     ttl_s,
-                    ..self.wish(sale, Call::Extend { hold })
+                    ..self.request(sale, Call::Extend { hold })
                 };
-                self.ask(&extend).await;
+                self.send(&extend).await;
             }
             _ => {}
         }
-        let order = Id(self.id());
-        let confirm = self.wish(sale, Call::Confirm { hold, order });
-        if matches!(self.ask(&confirm).await, Told::Done(_)) {
-            self.bought.push((sale, order));
+        let order = Id(self.next_id());
+        let confirm = self.request(sale, Call::Confirm { hold, order });
+        if matches!(self.send(&confirm).await, FinalOutcome::Done(_)) {
+            self.orders.push((sale, order));
         }
     }
 
-    /// Most decide at once; some so late that the hold may end under their hands, unless the shop
-    /// closes.
+    /// Waits before the next step, unless the shop closes. A few buyers wait so long that their hold may expire.
     async fn think(&mut self, ttl_s: u32) {
-        let thought = Duration::from_millis(match self.rng.random_range(0..200) {
+        let delay = Duration::from_millis(match self.rng.random_range(0..200) {
             0 => u64::from(ttl_s) * self.rng.random_range(800..1_100),
             _ => self.rng.random_range(0..15),
         });
-        let until = tokio::time::Instant::now() + thought;
-        while tokio::time::Instant::now() < until && !self.street.is_closing() {
-            let left = until - tokio::time::Instant::now();
+        let deadline = tokio::time::Instant::now() + delay;
+        while tokio::time::Instant::now() < deadline && !self.context.is_closing() {
+            let left = deadline - tokio::time::Instant::now();
             sleep(left.min(Duration::from_millis(100))).await;
         }
     }
 
     async fn cancel(&mut self) {
-        let which = self.rng.random_range(0..self.bought.len());
-        let (sale, order) = self.bought.swap_remove(which);
-        let cancel = self.wish(sale, Call::Cancel { order });
-        self.ask(&cancel).await;
+        let index = self.rng.random_range(0..self.orders.len());
+        let (sale, order) = self.orders.swap_remove(index);
+        let cancel = self.request(sale, Call::Cancel { order });
+        self.send(&cancel).await;
     }
 
-    async fn ask(&mut self, wish: &Wish) -> Told {
-        self.street
-            .wish(&mut self.rng, wish, Manner::OF_A_BUYER)
+    async fn send(&mut self, request: &WriteRequest) -> FinalOutcome {
+        self.context
+            .execute(&mut self.rng, request, RetryPolicy::BUYER)
             .await
     }
 
-    fn wish(&mut self, sale: u64, call: Call) -> Wish {
-        Wish {
+    fn request(&mut self, sale: u64, call: Call) -> WriteRequest {
+        WriteRequest {
             sale,
             client: self.number,
-            key: self.id(),
+            key: self.next_id(),
             call,
             lines: Vec::new(),
             seats: None,
@@ -151,7 +152,8 @@ impl Buyer<'_> {
         }
     }
 
-    fn choose(&mut self) -> (Vec<pb::HoldLine>, Option<Vec<Run>>) {
+    /// Returns random hold lines, and their seats if those are known in advance.
+    fn random_lines(&mut self) -> (Vec<pb::HoldLine>, Option<Vec<Run>>) {
         use pb::hold_line::Line;
         let line = |line| {
             vec![pb::HoldLine {
@@ -160,7 +162,7 @@ impl Buyer<'_> {
             }]
         };
         match self.rng.random_range(0..10) {
-            0..=5 => (best(self.rng.random_range(1..=4)), None),
+            0..=5 => (best_available(self.rng.random_range(1..=4)), None),
             6..=7 => {
                 let quantity = self.rng.random_range(1..=3);
                 let general = Line::GeneralAdmission(pb::GeneralAdmission {
@@ -170,7 +172,7 @@ impl Buyer<'_> {
                 (line(general), Some(vec![Run(STANDING, 0, quantity as u16)]))
             }
             _ => {
-                let seat = self.rng.random_range(0..FRONT);
+                let seat = self.rng.random_range(0..CONTESTED_SEATS);
                 let seats = Line::Seats(pb::ChosenSeats {
                     seats: vec![pb::SeatRef {
                         section: SEATED.into(),
@@ -183,8 +185,8 @@ impl Buyer<'_> {
     }
 }
 
-/// Any seats of the seated section, the best there are.
-pub fn best(quantity: u32) -> Vec<pb::HoldLine> {
+/// Returns the lines of a best-available hold in the seated section.
+pub fn best_available(quantity: u32) -> Vec<pb::HoldLine> {
     let best = pb::BestAvailable {
         quantity,
         allow_split: true,

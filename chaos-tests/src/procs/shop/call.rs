@@ -1,5 +1,4 @@
-//! One attempt of a call, and one wish over as many attempts as it takes. Each attempt is written down
-//! with what it came to.
+//! Sends a buyer's request, retries it as necessary, and records each attempt with its outcome.
 
 use std::time::{Duration, Instant};
 
@@ -12,54 +11,52 @@ use rand::rngs::StdRng;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
-use super::Street;
-use crate::history::record::{Call, Done, Id, Op, Outcome, Reason, Rejected, Run, Seen};
+use super::ShopContext;
+use crate::history::record::{Call, Done, Id, Op, Outcome, Reason, Rejected, Run, SeatView};
 
-/// What a buyer asks of a sale.
+/// A write to a sale. All its attempts use the same idempotency key.
 #[derive(Clone, Debug)]
-pub struct Wish {
+pub struct WriteRequest {
     pub sale: u64,
     pub client: u32,
     pub key: u128,
     pub call: Call,
-    /// Of a hold that is placed.
+    /// The lines of a new hold. Empty for other calls.
     pub lines: Vec<pb::HoldLine>,
-    /// The seats, where the caller knows them: those it chose, or those of the hold it speaks of.
+    /// The seats, if the caller knows them: either its own choice, or those of the existing hold.
     pub seats: Option<Vec<Run>>,
     pub ttl_s: u32,
 }
 
-/// The last word on a wish.
+/// The outcome of a request after all its attempts.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Told {
+pub enum FinalOutcome {
     Done(Done),
     Rejected(Reason),
-    /// Certainly without effect.
+    /// The request certainly had no effect.
     Failed,
-    /// It may have happened, may still happen.
+    /// The request may have taken effect, or may still do so.
     Unknown,
 }
 
-/// How patiently a wish is pursued.
 #[derive(Clone, Copy, Debug)]
-pub struct Manner {
-    /// One attempt may take this long.
-    pub limit: Duration,
+pub struct RetryPolicy {
+    /// The timeout of one attempt.
+    pub timeout: Duration,
     pub pause_max: Duration,
 }
 
-impl Manner {
-    /// As buyers do.
-    pub const OF_A_BUYER: Manner = Manner {
-        limit: Duration::from_millis(1_000),
+impl RetryPolicy {
+    pub const BUYER: RetryPolicy = RetryPolicy {
+        timeout: Duration::from_millis(1_000),
         pause_max: Duration::from_millis(60),
     };
 }
 
-/// What an answer may take beyond the call's deadline: the server counts from when it got the call.
-const ON_ITS_WAY: Duration = Duration::from_millis(200);
-/// Refusals that the sale may give without remembering them.
-const LEAVE_NO_RECORD: [&str; 6] = [
+/// Extra time for a response after the call's deadline, which the server counts from when it receives the call.
+const GRACE: Duration = Duration::from_millis(200);
+/// Rejections that the sale may return without storing them under the idempotency key.
+const UNRECORDED_REJECTIONS: [&str; 6] = [
     "SOLD_OUT",
     "SEAT_TAKEN",
     "SEAT_BLOCKED",
@@ -67,194 +64,226 @@ const LEAVE_NO_RECORD: [&str; 6] = [
     "NOT_ON_SALE",
     "KEY_EXPIRED",
 ];
-/// The gateway waits at least as long before it sends a call again by itself.
-const SENT_ONCE: Duration = Duration::from_millis(20);
+/// The minimum time before a gateway resends a call by itself.
+const RESEND_DELAY: Duration = Duration::from_millis(20);
 
-impl Street {
-    /// Tries until there is an answer that is certain, at one node after the other.
-    pub async fn wish(&self, rng: &mut StdRng, wish: &Wish, manner: Manner) -> Told {
-        let first = rng.random_range(0..self.wires.count());
+impl ShopContext {
+    /// Tries the nodes in turn until the outcome is certain, or further retries are useless or too late.
+    pub async fn execute(
+        &self,
+        rng: &mut StdRng,
+        write: &WriteRequest,
+        policy: RetryPolicy,
+    ) -> FinalOutcome {
+        let first = rng.random_range(0..self.connections.count());
         let mut uncertain = false;
-        let mut told = Told::Failed;
+        let mut result = FinalOutcome::Failed;
         for attempt in 1_u32.. {
             if attempt > 1 {
-                let pause_ms = rng.random_range(5..=manner.pause_max.as_millis() as u64);
+                let pause_ms = rng.random_range(5..=policy.pause_max.as_millis() as u64);
                 tokio::time::sleep(Duration::from_millis(pause_ms)).await;
             }
-            let again = uncertain || attempt > 1;
-            let at = first + attempt as usize - 1;
-            let (outcome, is_over) = self.attempt(at, wish, manner.limit, again, uncertain).await;
-            self.took(attempt);
+            let is_retry = uncertain || attempt > 1;
+            let index = first + attempt as usize - 1;
+            let (outcome, is_final) = self
+                .attempt(index, write, policy.timeout, is_retry, uncertain)
+                .await;
+            self.record_attempts(attempt);
             match outcome {
-                Outcome::Unknown if is_over => return Told::Unknown,
-                Outcome::Done(done) => return Told::Done(done),
-                Outcome::Rejected(rejected) => return Told::Rejected(rejected.reason),
+                Outcome::Unknown if is_final => return FinalOutcome::Unknown,
+                Outcome::Done(done) => return FinalOutcome::Done(done),
+                Outcome::Rejected(rejected) => return FinalOutcome::Rejected(rejected.reason),
                 Outcome::Unknown => {
                     uncertain = true;
-                    told = Told::Unknown;
+                    result = FinalOutcome::Unknown;
                 }
-                Outcome::Failed | Outcome::Seen(_) if uncertain => told = Told::Unknown,
-                Outcome::Failed | Outcome::Seen(_) => told = Told::Failed,
+                Outcome::Failed | Outcome::Seen(_) if uncertain => result = FinalOutcome::Unknown,
+                Outcome::Failed | Outcome::Seen(_) => result = FinalOutcome::Failed,
             }
-            if !self.is_patient() {
+            if !self.may_retry() {
                 break;
             }
         }
-        told
+        result
     }
 
-    /// One attempt, written down, and whether asking again is of no use although it is not certain.
-    /// `uncertain` if an earlier attempt may still happen.
+    /// Makes and records one attempt. Returns its outcome, and whether to stop retrying although that is unknown.
+    /// `uncertain` means that an earlier attempt may still take effect.
     async fn attempt(
         &self,
-        at: usize,
-        wish: &Wish,
-        limit: Duration,
-        again: bool,
+        index: usize,
+        write: &WriteRequest,
+        timeout: Duration,
+        is_retry: bool,
         uncertain: bool,
     ) -> (Outcome, bool) {
-        let was_stormy = self.is_stormy();
-        let invoke = self.chronicle.now_ns();
-        let began = Instant::now();
-        let sent = tokio::time::timeout(limit + ON_ITS_WAY, self.send(at, wish, limit));
-        let answer = sent.await;
-        let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer")));
-        // The index is only that of the entry which did it if nobody can have sent the call twice.
-        let once = !again && !was_stormy && !self.is_stormy() && began.elapsed() < SENT_ONCE;
-        let mut is_over = false;
-        let mut outcome = match answer {
+        let had_faults = self.has_faults();
+        let invoke = self.recorder.now_ns();
+        let started = Instant::now();
+        let call = tokio::time::timeout(timeout + GRACE, self.send(index, write, timeout));
+        let result = call.await;
+        let result = result.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer")));
+        // The log index identifies the entry that executed the call only if the call cannot have been sent twice.
+        let sent_once =
+            !is_retry && !had_faults && !self.has_faults() && started.elapsed() < RESEND_DELAY;
+        let mut is_final = false;
+        let mut outcome = match result {
             Ok(done) => Outcome::Done(done),
             Err(status) => {
-                let node = at % self.wires.count() + 1;
-                self.chronicle.complain(format!("node {node}: {status}"));
+                let node = index % self.connections.count() + 1;
+                self.recorder
+                    .set_last_error(format!("node {node}: {status}"));
                 let name = reason(&status).unwrap_or_default();
-                // An earlier attempt may still come to something else.
-                is_over = uncertain && LEAVE_NO_RECORD.contains(&name.as_str());
-                match is_over {
-                    true => Outcome::Unknown,
-                    false => judge(&status),
+                // This rejection is not stored, so an earlier attempt may still have a different outcome.
+                is_final = uncertain && UNRECORDED_REJECTIONS.contains(&name.as_str());
+                if is_final {
+                    Outcome::Unknown
+                } else {
+                    classify(&status)
                 }
             }
         };
-        if !once {
+        if !sent_once {
             match &mut outcome {
                 Outcome::Done(done) => (done.index, done.at_ms) = (0, None),
                 Outcome::Rejected(rejected) => rejected.index = 0,
                 _ => {}
             }
         }
-        let is_answer = !matches!(outcome, Outcome::Unknown);
-        self.chronicle.write(Op {
-            sale: wish.sale,
-            client: wish.client,
-            key: Id(wish.key),
-            call: wish.call,
-            asked: match wish.call {
-                Call::Place { .. } => wish.seats.clone(),
+        let is_answered = !matches!(outcome, Outcome::Unknown);
+        self.recorder.record(Op {
+            sale: write.sale,
+            client: write.client,
+            key: Id(write.key),
+            call: write.call,
+            asked: match write.call {
+                Call::Place { .. } => write.seats.clone(),
                 _ => None,
             },
-            ttl_ms: match wish.call {
-                Call::Place { .. } => Some(u64::from(wish.ttl_s) * 1000),
+            ttl_ms: match write.call {
+                Call::Place { .. } => Some(u64::from(write.ttl_s) * 1000),
                 _ => None,
             },
             invoke,
-            returned: is_answer.then(|| self.chronicle.now_ns()),
+            returned: is_answered.then(|| self.recorder.now_ns()),
             outcome: outcome.clone(),
         });
-        (outcome, is_over)
+        (outcome, is_final)
     }
 
-    async fn send(&self, at: usize, wish: &Wish, limit: Duration) -> Result<Done, Status> {
-        let mut sales = SalesServiceClient::new(self.wires.to(at));
-        let event_id = wish.sale;
-        let idempotency_key = id(wish.key);
-        let known = || wish.seats.clone().unwrap_or_default();
-        Ok(match wish.call {
+    async fn send(
+        &self,
+        index: usize,
+        write: &WriteRequest,
+        timeout: Duration,
+    ) -> Result<Done, Status> {
+        let mut sales = SalesServiceClient::new(self.connections.get(index));
+        let event_id = write.sale;
+        let idempotency_key = id(write.key);
+        let known_seats = || write.seats.clone().unwrap_or_default();
+        Ok(match write.call {
             Call::Place { hold } => {
-                let asked = pb::PlaceHoldRequest {
+                let body = pb::PlaceHoldRequest {
                     pass_token: String::new(),
                     event_id,
                     idempotency_key,
                     hold_id: id(hold.0),
-                    buyer: id(wish.key),
-                    ttl_s: wish.ttl_s,
-                    lines: wish.lines.clone(),
+                    buyer: id(write.key),
+                    ttl_s: write.ttl_s,
+                    lines: write.lines.clone(),
                     ..Default::default()
                 };
-                let told = sales.place_hold(self.wires.request(asked, limit)).await?;
-                let told = told.into_inner();
+                let reply = sales
+                    .place_hold(self.connections.request(body, timeout))
+                    .await?;
+                let reply = reply.into_inner();
                 Done {
-                    at_ms: told.deadline_ms.checked_sub(u64::from(wish.ttl_s) * 1000),
-                    deadline_ms: told.deadline_ms,
-                    ..done(told.log_index, told.revision, runs(&told.seats))
+                    at_ms: reply.deadline_ms.checked_sub(u64::from(write.ttl_s) * 1000),
+                    deadline_ms: reply.deadline_ms,
+                    ..done(reply.log_index, reply.revision, runs(&reply.seats))
                 }
             }
             Call::Extend { hold } => {
-                let asked = pb::ExtendHoldRequest {
+                let body = pb::ExtendHoldRequest {
                     event_id,
                     idempotency_key,
                     hold_id: id(hold.0),
-                    ttl_s: wish.ttl_s,
+                    ttl_s: write.ttl_s,
                 };
-                let told = sales.extend_hold(self.wires.request(asked, limit)).await?;
-                let told = told.into_inner();
+                let reply = sales
+                    .extend_hold(self.connections.request(body, timeout))
+                    .await?;
+                let reply = reply.into_inner();
                 Done {
-                    deadline_ms: told.deadline_ms,
-                    ..done(told.log_index, told.revision, known())
+                    deadline_ms: reply.deadline_ms,
+                    ..done(reply.log_index, reply.revision, known_seats())
                 }
             }
             Call::Release { hold } => {
-                let asked = pb::ReleaseHoldRequest {
+                let body = pb::ReleaseHoldRequest {
                     event_id,
                     idempotency_key,
                     hold_id: id(hold.0),
                 };
-                let told = sales.release_hold(self.wires.request(asked, limit)).await?;
-                let told = told.into_inner();
-                done(told.log_index, told.revision, runs(&told.seats))
+                let reply = sales
+                    .release_hold(self.connections.request(body, timeout))
+                    .await?;
+                let reply = reply.into_inner();
+                done(reply.log_index, reply.revision, runs(&reply.seats))
             }
             Call::Confirm { hold, order } => {
-                let asked = pb::ConfirmHoldRequest {
+                let body = pb::ConfirmHoldRequest {
                     event_id,
                     idempotency_key,
                     hold_id: id(hold.0),
                     order_id: id(order.0),
                     payment_reference: "paid".into(),
                 };
-                let told = sales.confirm_hold(self.wires.request(asked, limit)).await?;
-                let told = told.into_inner();
-                done(told.log_index, told.revision, runs(&told.seats))
+                let reply = sales
+                    .confirm_hold(self.connections.request(body, timeout))
+                    .await?;
+                let reply = reply.into_inner();
+                done(reply.log_index, reply.revision, runs(&reply.seats))
             }
             Call::Cancel { order } => {
-                let asked = pb::CancelOrderRequest {
+                let body = pb::CancelOrderRequest {
                     event_id,
                     idempotency_key,
                     order_id: id(order.0),
                 };
-                let told = sales.cancel_order(self.wires.request(asked, limit)).await?;
-                let told = told.into_inner();
-                done(told.log_index, told.revision, runs(&told.seats))
+                let reply = sales
+                    .cancel_order(self.connections.request(body, timeout))
+                    .await?;
+                let reply = reply.into_inner();
+                done(reply.log_index, reply.revision, runs(&reply.seats))
             }
             Call::Block | Call::Unblock | Call::Govern | Call::Read { .. } => {
-                return Err(Status::internal("no call of a buyer"));
+                return Err(Status::internal("buyers do not make this call"));
             }
         })
     }
 
-    /// Looks at all seats of a sale, and writes down what was seen.
-    pub async fn look(&self, at: usize, sale: u64, client: u32, stale: bool, limit: Duration) {
-        let asked = pb::GetSeatsRequest {
+    /// Reads the state of all seats of a sale, and records the result.
+    pub async fn read_seats(
+        &self,
+        index: usize,
+        sale: u64,
+        client: u32,
+        stale: bool,
+        timeout: Duration,
+    ) {
+        let body = pb::GetSeatsRequest {
             event_id: sale,
             linearizable: !stale,
         };
-        let invoke = self.chronicle.now_ns();
-        let mut seats = SeatsServiceClient::new(self.wires.to(at));
-        let told = seats.get_seats(self.wires.request(asked, limit));
-        let told = tokio::time::timeout(limit + ON_ITS_WAY, told).await;
-        let Ok(Ok(told)) = told else {
+        let invoke = self.recorder.now_ns();
+        let mut seats = SeatsServiceClient::new(self.connections.get(index));
+        let reply = seats.get_seats(self.connections.request(body, timeout));
+        let reply = tokio::time::timeout(timeout + GRACE, reply).await;
+        let Ok(Ok(reply)) = reply else {
             return;
         };
-        self.chronicle.write(Op {
+        self.recorder.record(Op {
             sale,
             client,
             key: Id(0),
@@ -262,32 +291,32 @@ impl Street {
             asked: None,
             ttl_ms: None,
             invoke,
-            returned: Some(self.chronicle.now_ns()),
-            outcome: Outcome::Seen(seen(&told.into_inner())),
+            returned: Some(self.recorder.now_ns()),
+            outcome: Outcome::Seen(parse_seats(&reply.into_inner())),
         });
     }
 
-    /// An order as it is read at a node: whether it is paid, and its seats. `None` if there is none.
+    /// Reads an order from a node. Returns whether it is paid and its seats, or `None` if it does not exist.
     pub async fn read_order(
         &self,
-        at: usize,
+        index: usize,
         sale: u64,
         order: Id,
-        limit: Duration,
+        timeout: Duration,
     ) -> Result<Option<(bool, Vec<Run>)>, Status> {
-        let asked = pb::GetOrderRequest {
+        let body = pb::GetOrderRequest {
             event_id: sale,
             order_id: id(order.0),
             name_seats: false,
         };
-        let mut sales = SalesServiceClient::new(self.wires.to(at));
-        let read = sales.get_order(self.wires.request(asked, limit));
-        let read = tokio::time::timeout(limit + ON_ITS_WAY, read).await;
+        let mut sales = SalesServiceClient::new(self.connections.get(index));
+        let read = sales.get_order(self.connections.request(body, timeout));
+        let read = tokio::time::timeout(timeout + GRACE, read).await;
         match read.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer"))) {
-            Ok(told) => {
-                let told = told.into_inner();
-                let is_paid = told.state == i32::from(pb::OrderState::Paid);
-                Ok(Some((is_paid, runs(&told.seats))))
+            Ok(reply) => {
+                let reply = reply.into_inner();
+                let is_paid = reply.state == i32::from(pb::OrderState::Paid);
+                Ok(Some((is_paid, runs(&reply.seats))))
             }
             Err(status) if reason(&status).as_deref() == Some("UNKNOWN_ORDER") => Ok(None),
             Err(status) => Err(status),
@@ -304,8 +333,8 @@ fn done(index: u64, revision: u64, runs: Vec<Run>) -> Done {
     }
 }
 
-/// What a status says about the effect of the call. One without details comes from the way there.
-fn judge(status: &Status) -> Outcome {
+/// Derives a call's outcome from its error. A status without details comes from the transport, and proves nothing.
+fn classify(status: &Status) -> Outcome {
     let Some(name) = reason(status) else {
         return Outcome::Unknown;
     };
@@ -315,11 +344,11 @@ fn judge(status: &Status) -> Outcome {
         | "SALE_FROZEN" | "FORBIDDEN" | "DISK_FULL" | "SHUTTING_DOWN" | "RATE_LIMITED"
         | "API_KEY_MISSING" | "API_KEY_INVALID" => Outcome::Failed,
         _ if status.code() == Code::Unknown => Outcome::Unknown,
-        _ => rejected(status, name),
+        _ => parse_rejection(status, name),
     }
 }
 
-fn rejected(status: &Status, name: String) -> Outcome {
+fn parse_rejection(status: &Status, name: String) -> Outcome {
     let details = status.get_details_error_info();
     let number = |field: &str| -> u64 {
         let metadata = details.as_ref().map(|info| &info.metadata);
@@ -353,34 +382,34 @@ fn reason(status: &Status) -> Option<String> {
     status.get_details_error_info().map(|info| info.reason)
 }
 
-fn seen(told: &pb::GetSeatsResponse) -> Seen {
-    let mut seen = Seen {
-        index: told.applied_index,
-        revision: told.revision,
-        ..Seen::default()
+fn parse_seats(reply: &pb::GetSeatsResponse) -> SeatView {
+    let mut view = SeatView {
+        index: reply.applied_index,
+        revision: reply.revision,
+        ..SeatView::default()
     };
-    for section in &told.sections {
+    for section in &reply.sections {
         let number = section.section as u16;
         let places = [
-            (&section.held, section.held_count, &mut seen.held),
-            (&section.sold, section.sold_count, &mut seen.sold),
-            (&section.blocked, section.blocked_count, &mut seen.blocked),
+            (&section.held, section.held_count, &mut view.held),
+            (&section.sold, section.sold_count, &mut view.sold),
+            (&section.blocked, section.blocked_count, &mut view.blocked),
         ];
-        for (plane, count, to) in places {
-            to.extend(runs_of_plane(number, section.seat_count, plane));
+        for (bitmap, count, to) in places {
+            to.extend(runs_of_bitmap(number, section.seat_count, bitmap));
             if count > 0 {
                 to.push(Run(number, 0, count as u16));
             }
         }
     }
-    seen
+    view
 }
 
-/// The seats whose bit is set, neighbours joined.
-pub fn runs_of_plane(section: u16, seats: u32, plane: &[u8]) -> Vec<Run> {
+/// Returns the runs of consecutive seats whose bits are set.
+pub fn runs_of_bitmap(section: u16, seats: u32, bitmap: &[u8]) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     for seat in 0..seats {
-        let byte = plane.get(seat as usize / 8).copied().unwrap_or(0);
+        let byte = bitmap.get(seat as usize / 8).copied().unwrap_or(0);
         if byte >> (seat % 8) & 1 == 0 {
             continue;
         }

@@ -1,11 +1,14 @@
-//! Faults of the sales' own logic. A pill is a command on which it panics: its sale is frozen on every
-//! replica alike, other sales go on, and somebody releases it. An odd command is one that a single node
-//! passes over, as if its memory had lied: that node's replica differs, is found out by its digests, stops,
-//! and somebody has it rebuilt. Both are given by the nemesis itself, under keys that every node is started
-//! with (`Plan::settings`), and ask for nothing that a buyer could see.
+//! Injects two faults into the sales' own logic.
+//!
+//! - A *poison pill* is a command that panics. Its sale must freeze identically on every replica until an operator
+//!   releases it, while other sales continue.
+//! - A *divergence* occurs when one node skips a command, as if its RAM were faulty. Digest comparison must detect and
+//!   stop that replica, and an operator then rebuilds it.
+//!
+//! Both are triggered by special idempotency keys (see `Plan::settings`) on a command that buyers cannot observe.
 
-mod odd;
-mod pill;
+mod divergence;
+mod poison_pill;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,136 +20,138 @@ use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 
 use super::Nemesis;
 use crate::sim::fault::Kind;
-use crate::sim::setup::{Decided, decide};
-use crate::sim::world::World;
-use odd::Odd;
-use pill::Pill;
+use crate::sim::setup::{Decision, submit};
+use crate::sim::simulator::Simulator;
+use divergence::Divergence;
+use poison_pill::Pill;
 
-/// Of commands that only show whether a sale answers.
-const PROBES: u64 = 1 << 44;
-/// A call may take so long before it is made again: longer than nodes try one.
-const PATIENCE: Duration = Duration::from_secs(7);
-const AGAIN: Duration = Duration::from_millis(200);
-/// Nobody has this hold: whoever is to release it is told so, and nothing has changed.
-const NOTHING: Command<'static> = Command::ReleaseHold { hold: HoldId(1) };
+/// The first key number for commands that only test whether a sale responds.
+const PROBE_KEYS: u64 = 1 << 44;
+/// How long to wait before repeating a call. It is longer than the nodes' own retries.
+const CALL_TIMEOUT: Duration = Duration::from_secs(7);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
+/// This hold does not exist, so the command is rejected and changes nothing.
+const NO_OP: Command<'static> = Command::ReleaseHold { hold: HoldId(1) };
 
-/// What the nemesis knows of these faults.
 #[derive(Default)]
-pub(super) struct Logic {
-    /// By the sale that was given one.
+pub(super) struct LogicFaults {
+    /// The active poison pills, by sale.
     pills: BTreeMap<u64, Pill>,
-    odd: Option<Odd>,
-    /// Sales that ever were given a pill: one given long ago may still be swallowed.
-    given: BTreeSet<u64>,
-    /// Nodes that passed a command over: they do so once.
-    passed_over: BTreeSet<NodeId>,
-    /// What was asked for a release may still come of it, at any time.
+    divergence: Option<Divergence>,
+    /// Every sale that was ever sent a pill. A delayed copy may still be applied much later.
+    poisoned: BTreeSet<u64>,
+    /// Nodes that have skipped a command. Each does so only once.
+    diverged: BTreeSet<NodeId>,
+    /// Whether a release had an unknown outcome, and so may still take effect at any time.
     is_uncertain: bool,
-    /// By sale, the log index of the last freezing whose release was asked for. A replica that lags may still show it.
+    /// By sale, the log index of the last freeze whose release was requested. A lagging replica may still show it.
     released: BTreeMap<u64, u64>,
     probes: u64,
     is_healing: bool,
 }
 
-impl Logic {
-    /// Nothing else may strike: what is waited for is promised where nothing else does.
-    pub fn wants_quiet(&self) -> bool {
-        let hidden = self.odd.as_ref().is_some_and(Odd::is_hidden);
-        hidden || self.pills.values().any(|pill| pill.is_alone)
+impl LogicFaults {
+    /// Returns whether other faults must wait, because a pending check holds only in an otherwise healthy cluster.
+    pub fn excludes_other_faults(&self) -> bool {
+        let is_undetected = self
+            .divergence
+            .as_ref()
+            .is_some_and(Divergence::is_undetected);
+        is_undetected || self.pills.values().any(|pill| pill.is_only_fault)
     }
 
-    /// A replica does not vote: its group can spare no other computer.
+    /// Returns whether a divergent replica is out of action, so that its group cannot lose another node.
     pub fn lacks_a_voter(&self) -> bool {
-        self.odd.is_some()
+        self.divergence.is_some()
     }
 
     pub fn is_over(&self) -> bool {
-        self.pills.is_empty() && self.odd.is_none()
+        self.pills.is_empty() && self.divergence.is_none()
     }
 
-    /// Where it stands that takes so long.
+    /// Describes a fault that is still in progress.
     pub fn unfinished(&self) -> Option<String> {
         let pill = self.pills.iter().next();
         let pill = pill.map(|(sale, pill)| format!("the frozen sale {sale}: {pill}"));
-        pill.or_else(|| Some(self.odd.as_ref()?.to_string()))
+        pill.or_else(|| Some(self.divergence.as_ref()?.to_string()))
     }
 }
 
 impl Nemesis {
-    pub(super) fn harm_logic(&mut self, world: &World, kind: Kind) -> Option<String> {
+    pub(super) fn inject_logic_fault(&mut self, sim: &Simulator, kind: Kind) -> Option<String> {
         match kind {
-            Kind::PoisonPill => self.give_pill(world),
-            Kind::ReplicaDiffers => self.give_odd(world),
+            Kind::PoisonPill => self.inject_pill(sim),
+            Kind::ReplicaDiffers => self.inject_divergence(sim),
             _ => None,
         }
     }
 
-    pub(super) fn tend_logic(&mut self, world: &mut World) {
-        self.tend_pills(world);
-        self.tend_odd(world);
+    pub(super) fn advance_logic(&mut self, sim: &mut Simulator) {
+        self.advance_pills(sim);
+        self.advance_divergence(sim);
     }
 
-    pub(super) fn heal_logic(&mut self, world: &World) {
+    pub(super) fn heal_logic(&mut self, sim: &Simulator) {
         self.logic.is_healing = true;
-        self.look_for_late_pills(world);
+        self.watch_for_late_pills(sim);
     }
 
-    /// Everybody is there, and nothing takes its course.
-    fn is_quiet(&self, world: &World) -> bool {
+    /// Returns whether all nodes are ready and no fault is in progress.
+    fn is_quiet(&self, sim: &Simulator) -> bool {
         self.active.is_empty()
-            && self.cuts.is_empty()
+            && self.power_cuts.is_empty()
             && self.transfers.is_empty()
             && self.deposed.is_none()
-            && !self.interrupts
+            && !self.kill_on_snapshot
             && self.is_done()
-            && self.are_all_well(world)
+            && self.are_all_ready(sim)
     }
 
-    fn are_all_well(&self, world: &World) -> bool {
-        let mut nodes = world.computers.keys();
+    fn are_all_ready(&self, sim: &Simulator) -> bool {
+        let mut nodes = sim.computers.keys();
         nodes.all(|id| {
-            let hands = world.hands(*id);
-            self.gone.contains(id)
-                || world.is_up(*id) && hands.is_some_and(|hands| hands.cluster.ready())
+            let handle = sim.handle(*id);
+            self.removed.contains(id)
+                || sim.is_up(*id) && handle.is_some_and(|handle| handle.cluster.ready())
         })
     }
 
-    /// Has the command that asks for nothing decided, at any node; `None`: no node is up.
-    fn ask_for_nothing(
+    /// Submits `NO_OP` through a random node. Returns `None` if no node is up.
+    fn send_no_op(
         &mut self,
-        world: &World,
+        sim: &Simulator,
         sale: u64,
         key: IdempotencyKey,
-    ) -> Option<Asked<Option<Decided>>> {
-        let node = self.any_up(world)?;
+    ) -> Option<Pending<Option<Decision>>> {
+        let node = self.random_node(sim)?;
         let IdempotencyKey(key) = key;
-        let asked = world.ask(node, move |hands| async move {
-            decide(&hands, sale, key, NOTHING).await
+        let call = sim.spawn_on(node, move |handle| async move {
+            submit(&handle, sale, key, NO_OP).await
         });
-        Some(Asked::new(asked, world))
+        Some(Pending::new(call, sim))
     }
 }
 
-/// Something that was asked of a node.
-struct Asked<T> {
-    answer: Receiver<T>,
-    patience: Duration,
+/// A call to a node that awaits its reply.
+struct Pending<T> {
+    reply: Receiver<T>,
+    deadline: Duration,
 }
 
-impl<T> Asked<T> {
-    fn new(answer: Receiver<T>, world: &World) -> Asked<T> {
-        Asked {
-            answer,
-            patience: world.elapsed() + PATIENCE,
+impl<T> Pending<T> {
+    fn new(reply: Receiver<T>, sim: &Simulator) -> Pending<T> {
+        Pending {
+            reply,
+            deadline: sim.elapsed() + CALL_TIMEOUT,
         }
     }
 
-    /// `None`: not yet. An inner `None`: there will be no answer.
-    fn told(&mut self, world: &World) -> Option<Option<T>> {
-        match self.answer.try_recv() {
-            Ok(answer) => Some(Some(answer)),
+    /// Returns `None` while the call is pending, and `Some(None)` if it was dropped or timed out.
+    fn poll(&mut self, sim: &Simulator) -> Option<Option<T>> {
+        match self.reply.try_recv() {
+            Ok(reply) => Some(Some(reply)),
             Err(TryRecvError::Closed) => Some(None),
-            Err(TryRecvError::Empty) => (self.patience <= world.elapsed()).then_some(None),
+            Err(TryRecvError::Empty) => (self.deadline <= sim.elapsed()).then_some(None),
         }
     }
 }

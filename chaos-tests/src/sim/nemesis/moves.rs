@@ -1,5 +1,5 @@
-//! An operator who moves sales between groups, at a pace of their own and through whichever node says that it leads.
-//! Nobody asks twice: a move that breaks off has to end by itself.
+//! Moves sales between groups at random times, through the presumed leader. A request is never repeated, so an
+//! interrupted move must finish or abort by itself.
 
 use std::time::Duration;
 
@@ -10,70 +10,75 @@ use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 
 use super::Nemesis;
 use crate::sim::fault::Kind;
-use crate::sim::world::World;
+use crate::sim::simulator::Simulator;
 
 #[derive(Default)]
 pub(super) struct Moves {
-    next: Duration,
-    /// Whether each was committed.
-    asked: Vec<Receiver<bool>>,
-    /// A move that has not ended in some node's map.
-    open: Option<String>,
+    next_at: Duration,
+    /// The pending requests. Each reports whether its move was committed.
+    calls: Vec<Receiver<bool>>,
+    /// Describes a move that is still in progress in the newest cluster map.
+    in_progress: Option<String>,
 }
 
 impl Moves {
     pub fn unfinished(&self) -> Option<String> {
-        let asked = (!self.asked.is_empty()).then(|| "a move has no answer".to_owned());
-        self.open.clone().or(asked)
+        let pending = (!self.calls.is_empty()).then(|| "a move has no answer".to_owned());
+        self.in_progress.clone().or(pending)
     }
 }
 
 impl Nemesis {
-    pub(super) fn begin_move(&mut self, world: &World) {
-        // A replica that is made to differ is followed in its group.
+    pub(super) fn begin_move(&mut self, sim: &Simulator) {
+        // The divergence fault tracks its replica by group, so sales must not move meanwhile.
         if !self.plan.faults.contains(&Kind::MoveSale)
-            || world.elapsed() < self.moves.next
+            || sim.elapsed() < self.moves.next_at
             || self.logic.lacks_a_voter()
         {
             return;
         }
-        self.moves.next = world.elapsed() + Duration::from_millis(self.rng.random_range(50..800));
+        self.moves.next_at = sim.elapsed() + Duration::from_millis(self.rng.random_range(50..800));
         let sales: Vec<u64> = self.plan.all_ids().collect();
         let to: GroupId = self.rng.random_range(1..=self.plan.sale_groups);
-        let (Some(sale), Some(node)) = (self.any(&sales), self.any_up(world)) else {
+        let (Some(sale), Some(node)) = (self.choose(&sales), self.random_node(sim)) else {
             return;
         };
-        let leader = world.hands(node).and_then(|hands| {
-            let group = hands.cluster.map().stay(sale)?.group;
-            hands.cluster.leader(group).filter(|_| group != to)
+        let leader = sim.handle(node).and_then(|handle| {
+            let group = handle.cluster.map().assignment(sale)?.group;
+            handle.cluster.leader(group).filter(|_| group != to)
         });
-        if let Some(leader) = leader.filter(|leader| world.is_up(*leader)) {
+        if let Some(leader) = leader.filter(|leader| sim.is_up(*leader)) {
             let event = format_args!("sale {sale} to g{to} at n{leader}");
-            world.trace.event("fault", Kind::MoveSale.name(), event);
+            sim.trace.event("fault", Kind::MoveSale.name(), event);
             self.moves
-                .asked
-                .push(world.ask(leader, move |hands| async move {
-                    hands.mover.move_sale(SaleId(sale), to).await.is_ok()
+                .calls
+                .push(sim.spawn_on(leader, move |handle| async move {
+                    handle.mover.move_sale(SaleId(sale), to).await.is_ok()
                 }));
         }
     }
 
-    pub(super) fn see_moves(&mut self, world: &World) {
+    pub(super) fn poll_moves(&mut self, sim: &Simulator) {
         if !self.plan.faults.contains(&Kind::MoveSale) {
             return;
         }
-        self.moves.asked.retain_mut(|asked| {
-            let answer = asked.try_recv();
+        self.moves.calls.retain_mut(|call| {
+            let answer = call.try_recv();
             self.counts.add(Kind::MoveSale, (answer == Ok(true)).into());
             answer == Err(TryRecvError::Empty)
         });
-        let maps = world.up().into_iter().filter_map(|id| world.hands(id));
-        let newest = maps
-            .map(|hands| hands.cluster.map())
+        let handles = sim.up().into_iter().filter_map(|id| sim.handle(id));
+        let newest = handles
+            .map(|handle| handle.cluster.map())
             .max_by_key(|map| map.version);
-        self.moves.open = newest.and_then(|map| {
-            let (sale, stay) = map.stays.iter().find(|(_, stay)| stay.moving.is_some())?;
-            Some(format!("the move of sale {sale} does not end: {stay:?}"))
+        self.moves.in_progress = newest.and_then(|map| {
+            let (sale, assignment) = map
+                .stays
+                .iter()
+                .find(|(_, assignment)| assignment.moving.is_some())?;
+            Some(format!(
+                "the move of sale {sale} does not end: {assignment:?}"
+            ))
         });
     }
 }

@@ -1,116 +1,122 @@
-//! Faults of links: partitions of several shapes, links that hold everything, loss and delay.
+//! Injects network faults: partitions of several shapes, stalled links, message loss and delay.
 
 use std::time::Duration;
 
 use rand::RngExt as _;
 
-use super::{Active, Nemesis, Undo};
-use crate::sim::computer::name;
+use super::{ActiveFault, Nemesis, Undo};
+use crate::sim::computer::host_name;
 use crate::sim::fault::Kind;
-use crate::sim::links::Damage;
-use crate::sim::world::{SHOP, World};
+use crate::sim::links::LinkFault;
+use crate::sim::simulator::{SHOP, Simulator};
 
 type Pairs = Vec<(String, String)>;
 
 impl Nemesis {
-    pub(super) fn harm_network(&mut self, world: &mut World, kind: Kind) -> Option<String> {
-        let mut nodes: Vec<String> = world.computers.keys().map(|id| name(*id)).collect();
+    pub(super) fn inject_network_fault(
+        &mut self,
+        sim: &mut Simulator,
+        kind: Kind,
+    ) -> Option<String> {
+        let mut nodes: Vec<String> = sim.computers.keys().map(|id| host_name(*id)).collect();
         self.shuffle(&mut nodes);
-        let damage = match kind {
+        let fault = match kind {
             Kind::PartitionHalves => {
-                let first = self.rng.random_range(1..nodes.len());
-                let (one, other) = nodes.split_at(first);
-                Damage::Cut(between(one, other))
+                let count = self.rng.random_range(1..nodes.len());
+                let (left, right) = nodes.split_at(count);
+                LinkFault::Cut(between(left, right))
             }
             Kind::PartitionRing => {
-                // Each sees its two neighbours; with three there is no ring, so a line.
+                // Each node reaches only its two neighbours. Three would be fully connected, so they form a line.
                 let count = nodes.len();
                 let mut cut = Vec::new();
                 for a in 0..count {
                     for b in a + 1..count {
-                        let apart = (b - a).min(count - (b - a));
-                        if apart > 1 || (count == 3 && (a, b) == (0, 2)) {
-                            cut.extend(both(&nodes[a], &nodes[b]));
+                        let distance = (b - a).min(count - (b - a));
+                        if distance > 1 || (count == 3 && (a, b) == (0, 2)) {
+                            cut.extend(both_ways(&nodes[a], &nodes[b]));
                         }
                     }
                 }
-                Damage::Cut(cut)
+                LinkFault::Cut(cut)
             }
             Kind::PartitionBridge => {
                 let (bridge, rest) = nodes.split_first()?;
-                let (one, other) = rest.split_at(rest.len() / 2);
-                if bridge.is_empty() || one.is_empty() {
+                let (left, right) = rest.split_at(rest.len() / 2);
+                if bridge.is_empty() || left.is_empty() {
                     return None;
                 }
-                Damage::Cut(between(one, other))
+                LinkFault::Cut(between(left, right))
             }
             Kind::PartitionOneWay => {
-                let (deaf, others) = nodes.split_first()?;
-                let to = others.iter().map(|other| (other.clone(), deaf.clone()));
-                let from = others.iter().map(|other| (deaf.clone(), other.clone()));
+                let (target, others) = nodes.split_first()?;
+                let to = others.iter().map(|other| (other.clone(), target.clone()));
+                let from = others.iter().map(|other| (target.clone(), other.clone()));
                 if self.rng.random_bool(0.5) {
-                    Damage::Cut(to.collect())
+                    LinkFault::Cut(to.collect())
                 } else {
-                    Damage::Cut(from.collect())
+                    LinkFault::Cut(from.collect())
                 }
             }
             Kind::LeaderInMinority => {
-                let leader = name(self.any_leader(world)?);
+                let leader = host_name(self.random_leader(sim)?);
                 nodes.retain(|node| *node != leader);
-                // Partners still reach it.
-                Damage::Cut(between(&[leader], &nodes))
+                // Partners can still reach the leader.
+                LinkFault::Cut(between(&[leader], &nodes))
             }
             Kind::ClientsCutOff => {
-                let first = self.rng.random_range(1..=nodes.len());
-                Damage::Cut(between(&[SHOP.to_owned()], &nodes[..first]))
+                let count = self.rng.random_range(1..=nodes.len());
+                LinkFault::Cut(between(&[SHOP.to_owned()], &nodes[..count]))
             }
             Kind::LinksHeld => {
                 let (held, others) = nodes.split_first()?;
                 let mut pairs = between(std::slice::from_ref(held), others);
-                pairs.extend(both(held, SHOP));
-                Damage::Hold(pairs)
+                pairs.extend(both_ways(held, SHOP));
+                LinkFault::Hold(pairs)
             }
-            Kind::SwizzleClog => return self.swizzle(world, &nodes),
+            Kind::SwizzleClog => return self.swizzle(sim, &nodes),
             Kind::MessageLoss => {
                 let rate = self.rng.random_range(0.0005..0.01);
-                world.sim.set_fail_rate(rate);
-                self.for_a_while(world, Undo::Loss, 500..6_000);
+                sim.turmoil.set_fail_rate(rate);
+                self.schedule_undo(sim, Undo::Loss, 500..6_000);
                 return Some(format!("{rate:.4} of messages"));
             }
             Kind::Delay => {
-                let times = world.plan().times;
-                let most_ms = self.rng.random_range(30..=times.election_max);
-                let most = Duration::from_millis(most_ms);
-                world.sim.set_max_message_latency(most);
-                self.for_a_while(world, Undo::Delay, 500..6_000);
-                return Some(format!("up to {most_ms} ms"));
+                let times = sim.plan().timers;
+                let max_ms = self.rng.random_range(30..=times.election_max);
+                let max = Duration::from_millis(max_ms);
+                sim.turmoil.set_max_message_latency(max);
+                self.schedule_undo(sim, Undo::Delay, 500..6_000);
+                return Some(format!("up to {max_ms} ms"));
             }
             _ => return None,
         };
-        let what = format!("{damage:?}");
-        let fault = world.damage(damage);
-        self.for_a_while(world, Undo::Links(fault), 300..8_000);
-        Some(what)
+        let detail = format!("{fault:?}");
+        let id = sim.break_links(fault);
+        self.schedule_undo(sim, Undo::Links(id), 300..8_000);
+        Some(detail)
     }
 
-    /// Links stop one after the other and come back in another sequence.
-    fn swizzle(&mut self, world: &mut World, nodes: &[String]) -> Option<String> {
+    /// Stalls all links between one node and its peers, and releases them in random order.
+    fn swizzle(&mut self, sim: &mut Simulator, nodes: &[String]) -> Option<String> {
         let (clogged, others) = nodes.split_first()?;
         for other in others {
-            let fault = world.damage(Damage::Hold(both(clogged, other)));
-            let ends = world.elapsed() + Duration::from_millis(self.rng.random_range(300..6_000));
-            let undo = Undo::Links(fault);
-            self.active.push(Active { ends, undo });
+            let id = sim.break_links(LinkFault::Hold(both_ways(clogged, other)));
+            let ends_at = sim.elapsed() + Duration::from_millis(self.rng.random_range(300..6_000));
+            let undo = Undo::Links(id);
+            self.active.push(ActiveFault { ends_at, undo });
         }
         Some(clogged.clone())
     }
 }
 
-fn both(a: &str, b: &str) -> Pairs {
+fn both_ways(a: &str, b: &str) -> Pairs {
     vec![(a.into(), b.into()), (b.into(), a.into())]
 }
 
-pub(super) fn between(some: &[String], others: &[String]) -> Pairs {
-    let pairs = some.iter().flat_map(|a| others.iter().map(move |b| (a, b)));
-    pairs.flat_map(|(a, b)| both(a, b)).collect()
+pub(super) fn between(hosts: &[String], others: &[String]) -> Pairs {
+    let pairs = hosts
+        .iter()
+        .flat_map(|a| others.iter().map(move |b| (a, b)));
+    pairs.flat_map(|(a, b)| both_ways(a, b)).collect()
 }

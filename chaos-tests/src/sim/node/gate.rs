@@ -1,5 +1,5 @@
-//! A node's door for the theatre's gates and its organiser. It proposes the commands that the HTTP API would, without
-//! judging them first, so the log decides every race.
+//! A node's test endpoint for ticket scans and organiser commands on the `THEATRE` event. It proposes the same commands
+//! as the HTTP API, but without checking them first, so that the log decides every race.
 
 use bytes::Bytes;
 use cluster::types::NodeId;
@@ -12,62 +12,61 @@ use hyper::Request;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::sim::components::Links;
-use crate::sim::computer::{Hands, name};
+use crate::sim::components::SimNet;
+use crate::sim::computer::{NodeHandle, host_name};
 use crate::sim::http;
 use crate::sim::plan::THEATRE;
-use crate::sim::setup::{Decided, decide};
+use crate::sim::setup::{Decision, submit};
 
 const PORT: u16 = 7402;
-/// A scan is known by its id.
+/// Scans are deduplicated by their ID, so they need no idempotency key.
 const NO_KEY: u128 = 0;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub enum Ask {
-    /// Answered with the order's number, if it is paid on this node's replica.
+pub enum GateCall {
+    /// Returns the order's number, if it is paid on this node's replica.
     Find { order: u128 },
-    /// Answered with whether the scan was kept.
+    /// Returns whether the scan was recorded.
     Scan {
         order: u32,
         place: u16,
         id: u64,
         offline_at_ms: Option<u64>,
     },
-    /// Answered with `true`.
+    /// Cancels the event, and returns `true`.
     Cancel { key: u128 },
-    /// Answered with whether the amount was refunded.
+    /// Returns whether the amount was refunded.
     Goodwill { key: u128, order: u128, cents: i64 },
 }
 
 pub fn address(id: NodeId) -> String {
-    format!("{}:{PORT}", name(id))
+    format!("{}:{PORT}", host_name(id))
 }
 
-/// Answers for as long as the process runs.
-pub async fn listen(links: Links, hands: Hands) {
-    let here = address(hands.cluster.node_id());
-    let take = move |request: Request<Bytes>| {
-        let hands = hands.clone();
+pub async fn listen(net: SimNet, handle: NodeHandle) {
+    let local = address(handle.cluster.node_id());
+    let handler = move |request: Request<Bytes>| {
+        let handle = handle.clone();
         async move {
-            match answer(&hands, request.body()).await {
+            match execute(&handle, request.body()).await {
                 Some(answer) => (200, answer.to_string().into_bytes()),
                 None => (503, Vec::new()),
             }
         }
     };
-    // Without it gates turn to other nodes.
-    let _ = http::serve(&links, &here, take).await;
+    // If the listener fails, gates use other nodes.
+    let _ = http::serve(&net, &local, handler).await;
 }
 
-async fn answer(hands: &Hands, body: &[u8]) -> Option<Value> {
+async fn execute(handle: &NodeHandle, body: &[u8]) -> Option<Value> {
     let (key, service) = match serde_json::from_slice(body).ok()? {
-        Ask::Find { order } => {
+        GateCall::Find { order } => {
             let number =
                 move |sale: &Sale| Some(sale.tickets(OrderId(order)).ok()?.first()?.number.order);
-            let replica = hands.sales.get(SaleId(THEATRE))?;
+            let replica = handle.sales.get(SaleId(THEATRE))?;
             return replica.read(number).await.ok()?.map(Value::from);
         }
-        Ask::Scan {
+        GateCall::Scan {
             order,
             place,
             id,
@@ -88,13 +87,13 @@ async fn answer(hands: &Hands, body: &[u8]) -> Option<Value> {
             };
             (NO_KEY, record)
         }
-        Ask::Cancel { key } => (key, Service::CancelEvent),
-        Ask::Goodwill { .. }
-            if !Feature::GoodwillRefunds.is_active_at(hands.cluster.map().log_level()) =>
+        GateCall::Cancel { key } => (key, Service::CancelEvent),
+        GateCall::Goodwill { .. }
+            if !Feature::GoodwillRefunds.is_active_at(handle.cluster.map().log_level()) =>
         {
             return None;
         }
-        Ask::Goodwill { key, order, cents } => (
+        GateCall::Goodwill { key, order, cents } => (
             key,
             Service::RefundAmount {
                 order: OrderId(order),
@@ -102,11 +101,11 @@ async fn answer(hands: &Hands, body: &[u8]) -> Option<Value> {
             },
         ),
     };
-    match decide(hands, THEATRE, key, service.into()).await? {
-        Decided::Done { .. } => Some(json!(true)),
-        Decided::Rejected(
+    match submit(handle, THEATRE, key, service.into()).await? {
+        Decision::Done { .. } => Some(json!(true)),
+        Decision::Rejected(
             Rejection::EntryRefused | Rejection::UnknownTicket | Rejection::AmountNotAllowed { .. },
         ) => Some(json!(false)),
-        Decided::Rejected(_) => None,
+        Decision::Rejected(_) => None,
     }
 }

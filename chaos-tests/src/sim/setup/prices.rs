@@ -1,5 +1,5 @@
-//! What tickets cost where buyers pay at a provider: two types, a coupon with a budget, and a rule for a few orders. Both are
-//! small, so that they are used up and come back within a run.
+//! Builds the price list of a sale with payments: two ticket types, a coupon with a budget, and a discount for a
+//! limited number of orders. Both limits are low, so that they are reached and freed again within a run.
 
 use std::sync::Arc;
 
@@ -14,22 +14,23 @@ pub const ADULT: &str = "adult";
 pub const CHILD: &str = "child";
 /// Takes 10 euros off an order, as long as its budget lasts.
 pub const COUPON: &str = "FRIENDS";
-/// Takes a tenth off, for so many orders.
+/// Takes 10% off a limited number of orders.
 pub const LUCKY: &str = "LUCKY";
 
-/// In cents.
+/// The coupon's value in cents.
 pub const COUPON_OFF: i64 = 1_000;
 const SEED: u64 = 0x7072_6963_6573_0000;
 
 pub fn list(plan: &Plan, sale: u64) -> Result<Arc<PriceList>, String> {
     if sale == THEATRE {
-        return read(tickets::PRICES.to_owned());
+        return parse(tickets::PRICES.to_owned());
     }
     let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ sale);
-    // What is left over is too little for anybody.
-    let budget = match plan.is_rush {
-        true => 2_005,
-        false => 10 * rng.random_range(3..=12) + 5,
+    // The last 5 euros of the budget are too little for any order.
+    let budget = if plan.is_rush {
+        2_005
+    } else {
+        10 * rng.random_range(3..=12) + 5
     };
     let uses = rng.random_range(3..=10);
     let source = format!(
@@ -59,11 +60,11 @@ codes = ["{LUCKY}"]
 uses = {uses}
 "#
     );
-    read(source)
+    parse(source)
 }
 
-fn read(source: String) -> Result<Arc<PriceList>, String> {
-    let written = prices::PriceList::read(&source, |_| None);
-    let list = written.map_err(|faults| faults.to_string())?.list;
+fn parse(source: String) -> Result<Arc<PriceList>, String> {
+    let parsed = prices::PriceList::read(&source, |_| None);
+    let list = parsed.map_err(|errors| errors.to_string())?.list;
     Ok(Arc::new(PriceList { list, source }))
 }

@@ -1,4 +1,4 @@
-//! Waiting rooms as an operator arms them, and the key that signs passes, all drawn from the seed.
+//! Derives the waiting rooms' settings and signing keys from the seed, and enables the rooms.
 
 use std::sync::Arc;
 
@@ -14,13 +14,13 @@ use proto::log::v1::map_change::Change;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
-use super::{FIRST, STEP_LIMIT, is_done, repeat};
-use crate::sim::computer::BEGIN_MS;
+use super::{FIRST_NODE, STEP_TIMEOUT, retry, submit_opening};
+use crate::sim::computer::START_MS;
 use crate::sim::plan::Plan;
 use crate::sim::shop::admission::PARTY_MAX;
-use crate::sim::world::World;
+use crate::sim::simulator::Simulator;
 
-/// Where there is a lane of those who come like bots, it is the first.
+/// The lane for suspected bots is the first one, if the room has it.
 pub const SLOW_LANE: u8 = 0;
 /// The partner that sells, and its channel.
 pub const SHOP: u16 = 1;
@@ -28,23 +28,23 @@ pub const SHOP: u16 = 1;
 pub const CLUB: u16 = 2;
 const SEED: u64 = 0x726f_6f6d_7300_0001;
 
-/// The class of those who come like bots.
+/// The priority class of suspected bots.
 pub const SLOW_CLASS: u8 = 255;
 
-/// A key of its own for each seed.
+/// Returns the map change that installs the first key for signing passes.
 pub fn pass_key(seed: u64, now_ms: u64) -> Change {
     let mut rng = StdRng::seed_from_u64(seed ^ SEED);
-    put(PassKey::new(rng.random(), BEGIN_MS + now_ms))
+    install_key(PassKey::new(rng.random(), START_MS + now_ms))
 }
 
-/// The key that comes after it.
+/// Returns the key that a rotation installs.
 pub fn second_pass_key(seed: u64, made_at_ms: u64) -> PassKey {
     let mut rng = StdRng::seed_from_u64(seed ^ SEED ^ 1);
-    PassKey::new(rng.random(), BEGIN_MS + made_at_ms)
+    PassKey::new(rng.random(), START_MS + made_at_ms)
 }
 
-/// The change that makes a key known.
-pub fn put(key: PassKey) -> Change {
+/// Returns the map change that installs a key.
+pub fn install_key(key: PassKey) -> Change {
     let PassKey {
         key_id,
         secret,
@@ -60,12 +60,12 @@ pub fn put(key: PassKey) -> Change {
     Change::PutPassKey(key.put())
 }
 
-/// Keys with which partners sign what is taken at a sale.
+/// The keys with which partners sign their own tokens for a sale.
 #[derive(Clone, Default)]
 pub struct PartnerKeys {
-    /// The shop runs a room of its own besides: its tokens are passes.
+    /// Set if the shop runs its own waiting room, whose tokens count as passes.
     pub own_room: Option<PassKey>,
-    /// The club's visitors join with tokens only.
+    /// Set if the club's visitors need a token to join.
     pub enqueue: Option<PassKey>,
 }
 
@@ -75,19 +75,19 @@ impl PartnerKeys {
             return PartnerKeys::default();
         }
         let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ sale << 16);
-        let mut key = || PassKey::new(rng.random(), BEGIN_MS);
+        let mut key = || PassKey::new(rng.random(), START_MS);
         let keys = [key(), key()];
         let [own_room, enqueue] = keys.map(|key| (rng.random_bool(0.5), key));
         PartnerKeys {
-            // Who hoards comes with its tokens.
-            own_room: (own_room.0 || plan.is_wary()).then_some(own_room.1),
+            // The hoarding bot needs these tokens to place holds.
+            own_room: (own_room.0 || plan.detects_bots()).then_some(own_room.1),
             enqueue: enqueue.0.then_some(enqueue.1),
         }
     }
 }
 
-/// What of it an operator trusts.
-pub fn trusts(plan: &Plan, sale: u64) -> impl Iterator<Item = Change> {
+/// Returns the map changes that make a sale trust its partners' keys.
+pub fn trust_changes(plan: &Plan, sale: u64) -> impl Iterator<Item = Change> {
     let PartnerKeys { own_room, enqueue } = PartnerKeys::draw(plan, sale);
     let trusts = [
         (own_room, SHOP, log::TrustPurpose::Room),
@@ -105,28 +105,28 @@ pub fn trusts(plan: &Plan, sale: u64) -> impl Iterator<Item = Change> {
         })
 }
 
-/// Visitors may come at once or soon, and are let in while faults strike.
-pub fn arm(world: &mut World, plan: &Arc<Plan>, sale: u64) -> Result<(), String> {
+/// Enables a sale's waiting room. Its lobby opens within two seconds, and admission starts during the fault phase.
+pub fn enable(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), String> {
     let mut room = draw(plan, sale);
-    let now_ms = BEGIN_MS + world.now.ms();
+    let now_ms = START_MS + sim.now.ms();
     room.lobby_at_ms += now_ms;
     room.open_at_ms += now_ms;
-    repeat(world, "the room is armed", |world| {
+    retry(sim, "the room is armed", |sim| {
         let room = room.clone();
-        world.answer(FIRST, STEP_LIMIT, move |hands| async move {
-            is_done(&hands, sale, Command::OpenRoom(Box::new(room))).await
+        sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
+            submit_opening(&handle, sale, Command::OpenRoom(Box::new(room))).await
         })
     })
 }
 
-/// The room of a sale; its times count from when it is armed.
+/// Draws a room's settings. Its times are relative to when it is enabled.
 pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
     let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ sale << 8);
     let lobby_at_ms = rng.random_range(0..2_000);
-    let gathers_ms = rng.random_range(2_000..=plan.safety.as_millis() as u64 / 2);
+    let lobby_ms = rng.random_range(2_000..=plan.fault_phase.as_millis() as u64 / 2);
     let mut room = RoomPlan {
         lobby_at_ms,
-        open_at_ms: lobby_at_ms + gathers_ms,
+        open_at_ms: lobby_at_ms + lobby_ms,
         seed: Seed(rng.random()),
         waits_for_beacon: false,
         pass_life_ms: rng.random_range(2_000..=15_000),
@@ -134,9 +134,9 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
         ceilings: ceilings(&mut rng),
         lanes: lanes(&mut rng),
     };
-    // Somebody has to make it known.
+    // Only an operator can publish the beacon.
     room.waits_for_beacon = plan.operators && rng.random_bool(0.4);
-    if plan.is_wary() {
+    if plan.detects_bots() {
         let slow = LaneRules {
             channel: None,
             class: Some(SLOW_CLASS),
@@ -155,7 +155,7 @@ fn ceilings(rng: &mut StdRng) -> Ceilings {
     }
 }
 
-/// One for all, one for the club before it, or one for members.
+/// Returns a general lane, sometimes preceded by one for the club or for members.
 fn lanes(rng: &mut StdRng) -> Vec<LaneRules> {
     let lane = |channel, class, weight| LaneRules {
         channel,

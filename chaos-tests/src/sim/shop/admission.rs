@@ -1,4 +1,4 @@
-//! Calls of waiting rooms, and at once whether an answer contradicts what was told before.
+//! Makes the waiting-room calls that join, leave and claim a pass, and checks each response against earlier ones.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -13,266 +13,265 @@ use tonic::Status;
 use tonic::transport::Channel;
 
 use super::Shop;
-use super::call::{Attempt, Way, judge, reason};
-use super::ledger::{Admitted, Line, Wish};
+use super::call::{Attempt, Transport, classify, reason};
+use super::connections::Partner;
+use super::history::{Admitted, Intent, Line};
 use super::request::{Request, id};
-use super::wires::Partner;
-use crate::sim::deed::Deed;
+use crate::sim::coverage::Activity;
 use crate::sim::setup::room::second_pass_key;
-use crate::sim::world::SHOP;
+use crate::sim::simulator::SHOP;
 
 /// The class of members, who may have a lane of their own.
 const MEMBERS: u32 = 1;
 
-/// What became of a visitor who was to come or go.
+/// The outcome of an attempt to join or leave a waiting room.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Word {
+pub(super) enum QueueOutcome {
     Done,
     Rejected(String),
     Failed,
     Unknown,
 }
 
-impl Word {
-    pub(super) fn of(status: &Status) -> Word {
-        match judge(status) {
-            Attempt::Rejected(reason) => Word::Rejected(reason),
-            Attempt::Failed(_) => Word::Failed,
-            Attempt::Unknown | Attempt::Done(_) => Word::Unknown,
+impl QueueOutcome {
+    pub(super) fn from_status(status: &Status) -> QueueOutcome {
+        match classify(status) {
+            Attempt::Rejected(reason) => QueueOutcome::Rejected(reason),
+            Attempt::Failed(_) => QueueOutcome::Failed,
+            Attempt::Unknown | Attempt::Done(_) => QueueOutcome::Unknown,
         }
     }
 }
 
-/// The largest party that comes.
 pub const PARTY_MAX: u16 = 3;
 
 impl Shop {
     pub(super) fn admission(&self, node: NodeId) -> AdmissionServiceClient<Channel> {
-        AdmissionServiceClient::new(self.inner.wires.to(node))
+        AdmissionServiceClient::new(self.inner.connections.get(node))
     }
 
-    pub(super) fn asks<T>(&self, by: Partner, message: T) -> tonic::Request<T> {
-        let limit = self.inner.plan.call_timeout;
-        self.inner.wires.request_of(by, message, limit)
+    pub(super) fn request_as<T>(&self, partner: Partner, message: T) -> tonic::Request<T> {
+        let timeout = self.inner.plan.call_timeout;
+        self.inner.connections.request_as(partner, message, timeout)
     }
 
     pub(super) async fn join(
         &self,
         rng: &mut StdRng,
-        by: Partner,
+        partner: Partner,
         event_id: u64,
         visitor: u128,
-    ) -> Word {
-        let asked = pb::JoinRequest {
+    ) -> QueueOutcome {
+        let message = pb::JoinRequest {
             event_id,
             visitor: id(visitor),
             priority_class: class_of(visitor),
             party_size: party_of(visitor),
-            enqueue_token: self.enqueue_token(by, event_id, visitor),
+            enqueue_token: self.enqueue_token(partner, event_id, visitor),
             ..pb::JoinRequest::default()
         };
-        self.join_as(rng, by, visitor, asked).await
+        self.send_join(rng, partner, visitor, message).await
     }
 
-    /// The same by a message that may be another than the visitor's.
-    pub(super) async fn join_as(
+    /// Like `join`, but sends the given message, which may be deliberately invalid.
+    pub(super) async fn send_join(
         &self,
         rng: &mut StdRng,
-        by: Partner,
+        partner: Partner,
         visitor: u128,
-        asked: pb::JoinRequest,
-    ) -> Word {
-        let node = self.any_node(rng);
-        let event_id = asked.event_id;
-        let known = self.known(event_id);
-        // Who only brings visitors has no session open.
-        let in_session =
-            self.inner.plan.operators && by == Partner::Shop && self.any_way(rng) == Way::Session;
-        let came = async {
-            match in_session {
-                true => self
-                    .ask_in_session(node, Call::Join(asked))
+        message: pb::JoinRequest,
+    ) -> QueueOutcome {
+        let node = self.random_node(rng);
+        let event_id = message.event_id;
+        let revision = self.known_revision(event_id);
+        // The club only brings visitors, and does not use sessions.
+        let in_session = self.inner.plan.operators
+            && partner == Partner::Shop
+            && self.random_transport(rng) == Transport::Session;
+        let call = async {
+            if in_session {
+                self.call_in_session(node, Call::Join(message))
                     .await
-                    .map(|_| ()),
-                false => {
-                    let mut admission = self.admission(node);
-                    let call = admission.join(self.asks(by, asked));
-                    call.await.map(|_| ())
-                }
+                    .map(|_| ())
+            } else {
+                let mut admission = self.admission(node);
+                let call = admission.join(self.request_as(partner, message));
+                call.await.map(|_| ())
             }
         };
-        let word = match self.bounded("join", node, came).await {
-            Ok(()) => Word::Done,
+        let outcome = match self.timed("join", node, call).await {
+            Ok(()) => QueueOutcome::Done,
             Err(status) => {
-                self.check_refusal(node, event_id, known, &status);
-                Word::of(&status)
+                self.check_refusal(node, event_id, revision, &status);
+                QueueOutcome::from_status(&status)
             }
         };
-        self.hear(node, event_id, "join", visitor, &word);
-        word
+        self.record_outcome(node, event_id, "join", visitor, &outcome);
+        outcome
     }
 
-    /// All at once; who comes in is told one by one. They are of one class, their first one's.
+    /// Joins several visitors in one call, and returns an outcome for each. All get the first one's priority class.
     pub(super) async fn join_many(
         &self,
         rng: &mut StdRng,
-        by: Partner,
+        partner: Partner,
         event_id: u64,
         visitors: &[u128],
-    ) -> Vec<Word> {
-        let node = self.any_node(rng);
-        let asked = pb::JoinManyRequest {
+    ) -> Vec<QueueOutcome> {
+        let node = self.random_node(rng);
+        let message = pb::JoinManyRequest {
             event_id,
             visitors: visitors.iter().copied().map(id).collect(),
             priority_class: visitors.first().map_or(0, |first| class_of(*first)),
             party_sizes: visitors.iter().copied().map(party_of).collect(),
-            enqueue_tokens: self.enqueue_tokens(by, event_id, visitors),
+            enqueue_tokens: self.enqueue_tokens(partner, event_id, visitors),
         };
         let mut admission = self.admission(node);
-        let call = admission.join_many(self.asks(by, asked));
-        let words = match self.bounded("join_many", node, call).await {
-            Ok(told) => {
-                let mut words = vec![Word::Done; visitors.len()];
-                for refused in told.into_inner().refused {
-                    words[refused.at as usize] = match refused.reason.as_str() {
-                        "UNKNOWN_OUTCOME" => Word::Unknown,
-                        _ if refused.again => Word::Failed,
-                        _ => Word::Rejected(refused.reason),
+        let call = admission.join_many(self.request_as(partner, message));
+        let outcomes = match self.timed("join_many", node, call).await {
+            Ok(reply) => {
+                let mut outcomes = vec![QueueOutcome::Done; visitors.len()];
+                for refused in reply.into_inner().refused {
+                    outcomes[refused.at as usize] = match refused.reason.as_str() {
+                        "UNKNOWN_OUTCOME" => QueueOutcome::Unknown,
+                        _ if refused.again => QueueOutcome::Failed,
+                        _ => QueueOutcome::Rejected(refused.reason),
                     };
                 }
-                words
+                outcomes
             }
-            Err(status) => vec![Word::of(&status); visitors.len()],
+            Err(status) => vec![QueueOutcome::from_status(&status); visitors.len()],
         };
-        for (visitor, word) in visitors.iter().zip(&words) {
-            self.hear(node, event_id, "join_many", *visitor, word);
+        for (visitor, outcome) in visitors.iter().zip(&outcomes) {
+            self.record_outcome(node, event_id, "join_many", *visitor, outcome);
         }
-        words
+        outcomes
     }
 
     pub(super) async fn leave(
         &self,
         rng: &mut StdRng,
-        by: Partner,
+        partner: Partner,
         event_id: u64,
         visitor: u128,
-    ) -> Word {
-        let node = self.any_node(rng);
-        let asked = pb::LeaveRequest {
+    ) -> QueueOutcome {
+        let node = self.random_node(rng);
+        let message = pb::LeaveRequest {
             event_id,
             visitor: id(visitor),
         };
-        let known = self.known(event_id);
-        self.ledger().guests.leaves(event_id, visitor);
+        let revision = self.known_revision(event_id);
+        self.history().queue.note_leaving(event_id, visitor);
         let mut admission = self.admission(node);
-        let call = admission.leave(self.asks(by, asked));
-        let word = match self.bounded("leave", node, call).await {
-            Ok(_) => Word::Done,
+        let call = admission.leave(self.request_as(partner, message));
+        let outcome = match self.timed("leave", node, call).await {
+            Ok(_) => QueueOutcome::Done,
             Err(status) => {
-                self.check_refusal(node, event_id, known, &status);
-                Word::of(&status)
+                self.check_refusal(node, event_id, revision, &status);
+                QueueOutcome::from_status(&status)
             }
         };
-        self.hear(node, event_id, "leave", visitor, &word);
-        word
+        self.record_outcome(node, event_id, "leave", visitor, &outcome);
+        outcome
     }
 
-    /// The pass of who was let in; whoever asks for it again gets the same.
+    /// Claims an admitted visitor's pass, and checks that repeated claims return the same one.
     pub(super) async fn claim(
         &self,
         rng: &mut StdRng,
-        by: Partner,
+        partner: Partner,
         event_id: u64,
         visitor: u128,
         number: u32,
     ) -> Option<Admitted> {
-        let node = self.any_node(rng);
-        let asked = pb::ClaimRequest {
+        let node = self.random_node(rng);
+        let message = pb::ClaimRequest {
             event_id,
             visitor: id(visitor),
         };
         let mut admission = self.admission(node);
-        let call = admission.claim(self.asks(by, asked));
-        let pass = match self.bounded("claim", node, call).await {
-            Ok(told) => told.into_inner().pass_token,
+        let call = admission.claim(self.request_as(partner, message));
+        let pass = match self.timed("claim", node, call).await {
+            Ok(reply) => reply.into_inner().pass_token,
             Err(status) => {
-                let why = reason(&status).unwrap_or_default();
-                let what = format_args!("n{node} claim {event_id} {visitor:x} {why}");
-                self.inner.trace.event(SHOP, "answer", what);
-                // Nobody claims who was not told so; a copy that is behind must not deny it.
-                let may_be_away = self.may_be_away(event_id, visitor);
-                if why == "QUEUE_REQUIRED" && !may_be_away {
+                let code = reason(&status).unwrap_or_default();
+                let label = format_args!("n{node} claim {event_id} {visitor:x} {code}");
+                self.inner.trace.event(SHOP, "answer", label);
+                // The admission was already reported, so even a lagging replica must not deny it.
+                let may_be_gone = self.may_be_gone(event_id, visitor);
+                if code == "QUEUE_REQUIRED" && !may_be_gone {
                     self.violation(format!(
-                        "sale {event_id}: n{node} denies that visitor {visitor:x} was let in, who was told so"
+                        "sale {event_id}: n{node} denies that visitor {visitor:x} was admitted, as reported earlier"
                     ));
                 }
                 return None;
             }
         };
-        let may_be_away = self.may_be_away(event_id, visitor);
-        let is_second = self.is_of_second_key(&pass);
-        let mut ledger = self.ledger();
+        let may_be_gone = self.may_be_gone(event_id, visitor);
+        let is_second = self.uses_second_key(&pass);
+        let mut history = self.history();
         if is_second {
-            ledger.deeds.add(Deed::SecondKey, 1);
+            history.coverage.add(Activity::SecondKey, 1);
         }
-        let passes = &mut ledger.guests.passes;
+        let passes = &mut history.queue.passes;
         let first = passes
             .entry((event_id, number))
             .or_insert_with(|| pass.clone());
-        // Another key may have signed it, but nothing else may be said.
+        // The signing key may differ after a rotation, but the claims must not.
         let is_same =
             *first == pass || self.inner.plan.rotates_key() && claims_of(first) == claims_of(&pass);
-        if !is_same && !may_be_away {
-            let found = format!("sale {event_id}: visitor {visitor:x} has two passes");
-            ledger.violations.push(found);
+        if !is_same && !may_be_gone {
+            let violation = format!("sale {event_id}: visitor {visitor:x} has two passes");
+            history.violations.push(violation);
         }
-        drop(ledger);
+        drop(history);
         Some(Admitted { visitor, pass })
     }
 
-    /// A hold for a buyer whom this pass does not let in, or without any: whoever answers refuses.
-    pub(super) async fn intrude(
+    /// Checks that a hold is refused if its pass is empty or belongs to someone else.
+    pub(super) async fn try_invalid_hold(
         &self,
         rng: &mut StdRng,
-        by: Partner,
+        partner: Partner,
         event_id: u64,
         visitor: u128,
         pass: String,
     ) {
-        let node = self.any_node(rng);
-        // Who shows nothing may as well be told that nothing is left.
-        let expected: &[&str] = match pass.is_empty() {
-            true => &["QUEUE_REQUIRED", "NOT_ON_SALE", "SOLD_OUT"],
-            false => &["PASS_INVALID"],
+        let node = self.random_node(rng);
+        // Without a pass, the sale may also answer that it has nothing to sell.
+        let expected: &[&str] = if pass.is_empty() {
+            &["QUEUE_REQUIRED", "NOT_ON_SALE", "SOLD_OUT"]
+        } else {
+            &["PASS_INVALID"]
         };
         let ttl_s = self.inner.plan.hold_ttl_s;
-        let wish = Wish::Place {
+        let intent = Intent::Place {
             lines: vec![Line::Best(1)],
             ttl_s,
-            guest: Some(Admitted { visitor, pass }),
+            admitted: Some(Admitted { visitor, pass }),
             basket: None,
         };
         let key = self.key();
-        let Request::Place(asked) = Request::of(event_id, key, key, &wish, ttl_s) else {
+        let Request::Place(message) = Request::new(event_id, key, key, &intent, ttl_s) else {
             return;
         };
-        let mut sales = SalesServiceClient::new(self.inner.wires.to(node));
-        let call = sales.place_hold(self.asks(by, asked));
-        let found = match self.bounded("intrude", node, call).await {
-            Ok(told) => format!("{:?}", told.into_inner()),
-            Err(status) => match judge(&status) {
+        let mut sales = SalesServiceClient::new(self.inner.connections.get(node));
+        let call = sales.place_hold(self.request_as(partner, message));
+        let actual = match self.timed("intrude", node, call).await {
+            Ok(reply) => format!("{:?}", reply.into_inner()),
+            Err(status) => match classify(&status) {
                 Attempt::Rejected(reason) if !expected.contains(&reason.as_str()) => reason,
                 _ => return,
             },
         };
         self.violation(format!(
-            "sale {event_id}: n{node} was asked for a hold by somebody who was not let in, \
-             expected {expected:?}, and said {found}"
+            "sale {event_id}: n{node} received a hold without a valid pass, \
+             expected {expected:?}, but returned {actual}"
         ));
     }
 
-    /// Whether the key that came second signed a pass.
-    pub(super) fn is_of_second_key(&self, pass: &str) -> bool {
+    /// Returns whether a pass was signed with the rotated key.
+    pub(super) fn uses_second_key(&self, pass: &str) -> bool {
         let plan = &self.inner.plan;
         plan.rotates_key() && {
             let header = pass.split('.').next().unwrap_or_default();
@@ -282,59 +281,66 @@ impl Shop {
         }
     }
 
-    pub(super) fn may_be_away(&self, sale: u64, visitor: u128) -> bool {
-        let ledger = self.ledger();
-        let guest = ledger.guests.guests.get(&(sale, visitor));
-        guest.is_some_and(|guest| guest.may_be_away())
+    pub(super) fn may_be_gone(&self, sale: u64, visitor: u128) -> bool {
+        let history = self.history();
+        let record = history.queue.visitors.get(&(sale, visitor));
+        record.is_some_and(|record| record.may_be_gone())
     }
 
-    pub fn violation(&self, found: String) {
-        self.ledger().violations.push(found);
+    pub fn violation(&self, violation: String) {
+        self.history().violations.push(violation);
     }
 
-    /// Writes a word on coming or going into the trace, and into the book who is in.
-    pub(super) fn hear(&self, node: NodeId, sale: u64, what: &str, visitor: u128, word: &Word) {
+    /// Traces the outcome of joining or leaving, and records a successful join.
+    pub(super) fn record_outcome(
+        &self,
+        node: NodeId,
+        sale: u64,
+        label: &str,
+        visitor: u128,
+        outcome: &QueueOutcome,
+    ) {
         self.inner.trace.event(
             SHOP,
-            what,
-            format_args!("n{node} {sale} {visitor:x} {word:?}"),
+            label,
+            format_args!("n{node} {sale} {visitor:x} {outcome:?}"),
         );
-        if *word == Word::Done && what != "leave" {
+        if *outcome == QueueOutcome::Done && label != "leave" {
             let now_ms = self.now_ms();
-            self.ledger().guests.came(sale, visitor, now_ms);
+            self.history().queue.record_join(sale, visitor, now_ms);
         }
     }
 
-    fn known(&self, sale: u64) -> u64 {
-        self.ledger().revisions.get(&sale).copied().unwrap_or(0)
+    fn known_revision(&self, sale: u64) -> u64 {
+        self.history().revisions.get(&sale).copied().unwrap_or(0)
     }
 
-    /// Somebody else's pass of this sale, if any was handed out.
+    /// Returns a random pass of another visitor to this sale, if any was issued.
     pub(super) fn pass_of_another(
         &self,
         rng: &mut StdRng,
         sale: u64,
         number: u32,
     ) -> Option<String> {
-        let ledger = self.ledger();
-        let passes = ledger.guests.passes.range((sale, 0)..=(sale, u32::MAX));
+        let history = self.history();
+        let passes = history.queue.passes.range((sale, 0)..=(sale, u32::MAX));
         let others: Vec<&String> = passes
-            .filter(|((_, of), _)| *of != number)
+            .filter(|((_, owner), _)| *owner != number)
             .map(|(_, pass)| pass)
             .collect();
         match others.len() {
             0 => None,
-            some => Some(others[rng.random_range(0..some)].clone()),
+            count => Some(others[rng.random_range(0..count)].clone()),
         }
     }
 }
 
-/// What a pass says, without the signature.
+/// Returns a pass's payload, without its header and signature.
 fn claims_of(pass: &str) -> Option<&str> {
     pass.split('.').nth(1)
 }
 
-/// How many tickets a visitor wants together.
+/// Returns the size of a visitor's party.
 pub fn party_of(visitor: u128) -> u32 {
     match visitor / 4 % 4 {
         2 => 2,
@@ -343,7 +349,7 @@ pub fn party_of(visitor: u128) -> u32 {
     }
 }
 
-/// Every fourth is a member.
+/// Returns a visitor's priority class. One in four is a member.
 pub(super) fn class_of(visitor: u128) -> u32 {
     match visitor % 4 {
         0 => MEMBERS,

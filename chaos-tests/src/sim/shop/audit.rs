@@ -1,4 +1,4 @@
-//! The last look: every order that may exist is asked for, and all seats, from node after node.
+//! Reads every order that may exist, and all seat maps, at the end of a run. The reads rotate through the nodes.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,39 +7,39 @@ use tokio::time::sleep;
 use tonic::Status;
 
 use super::Shop;
-use super::ledger::{OrderSeen, Wish};
-use crate::sim::world::SHOP;
+use super::history::{Intent, OrderView};
+use crate::sim::simulator::SHOP;
 
 const ATTEMPTS: usize = 40;
 const PAUSE: Duration = Duration::from_millis(250);
 
 impl Shop {
-    /// Reads everything into the ledger. An error says what could not be read.
+    /// Stores the final orders and seats in the history. Fails if any cannot be read.
     pub async fn audit(&self) -> Result<(), String> {
         let orders: BTreeSet<(u64, u128)> = {
-            let ledger = self.ledger();
-            let acts = ledger.acts.iter();
-            let confirmed = acts.filter_map(|act| match act.wish {
-                Wish::Confirm { order } => Some((act.sale, order)),
+            let history = self.history();
+            let records = history.records.iter();
+            let confirmed = records.filter_map(|call| match call.intent {
+                Intent::Confirm { order } => Some((call.sale, order)),
                 _ => None,
             });
-            confirmed.chain(ledger.payments.keys().copied()).collect()
+            confirmed.chain(history.payments.keys().copied()).collect()
         };
         for (number, (sale, order)) in orders.into_iter().enumerate() {
-            let seen = self.find_order(number, sale, order).await?;
-            self.ledger().orders.insert((sale, order), seen);
+            let view = self.find_order(number, sale, order).await?;
+            self.history().orders.insert((sale, order), view);
         }
         for sale in self.inner.plan.shop_ids() {
             let mut read = Err(Status::unavailable("not tried"));
             for attempt in 0..ATTEMPTS {
-                read = self.read_seats(self.turn(attempt), sale).await;
+                read = self.read_seats(self.nth_node(attempt), sale).await;
                 if read.is_ok() {
                     break;
                 }
                 sleep(PAUSE).await;
             }
-            let seen = read.map_err(|status| format!("seats of sale {sale}: {status}"))?;
-            self.ledger().seats.insert(sale, seen);
+            let view = read.map_err(|status| format!("seats of sale {sale}: {status}"))?;
+            self.history().seats.insert(sale, view);
         }
         Ok(())
     }
@@ -49,23 +49,23 @@ impl Shop {
         number: usize,
         sale: u64,
         order: u128,
-    ) -> Result<Option<OrderSeen>, String> {
-        let mut last = String::new();
+    ) -> Result<Option<OrderView>, String> {
+        let mut last_error = String::new();
         for attempt in 0..ATTEMPTS {
-            let node = self.turn(number + attempt);
+            let node = self.nth_node(number + attempt);
             match self.read_order(node, sale, order).await {
-                Ok(seen) => return Ok(seen),
-                Err(status) => last = format!("n{node}: {status}"),
+                Ok(view) => return Ok(view),
+                Err(status) => last_error = format!("n{node}: {status}"),
             }
             self.inner
                 .trace
-                .event(SHOP, "audit", format_args!("{order:x} {last}"));
+                .event(SHOP, "audit", format_args!("{order:x} {last_error}"));
             sleep(PAUSE).await;
         }
-        Err(format!("order {order:x} of sale {sale}: {last}"))
+        Err(format!("order {order:x} of sale {sale}: {last_error}"))
     }
 
-    fn turn(&self, number: usize) -> cluster::types::NodeId {
+    fn nth_node(&self, number: usize) -> cluster::types::NodeId {
         let nodes = self.nodes();
         nodes[number % nodes.len()]
     }

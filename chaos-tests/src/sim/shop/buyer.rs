@@ -1,4 +1,4 @@
-//! A buyer: holds, thinks, pays or leaves, sometimes changes his mind, and looks things up.
+//! A simulated buyer that places holds, confirms or abandons them, cancels orders, and checks reads for staleness.
 
 use std::time::Duration;
 
@@ -7,14 +7,13 @@ use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
 
 use super::Shop;
-use super::ledger::{Line, Told, Wish};
+use super::history::{Intent, Line, Outcome};
 use crate::sim::inventory;
 
-/// How often a look at an order is repeated that no node could answer.
-const LOOKS_AGAIN: usize = 12;
+const READ_RETRIES: usize = 12;
 
-/// An order that was told to be paid and that nobody has tried to cancel.
-struct Bought {
+/// An acknowledged order that the buyer has not tried to cancel.
+struct PaidOrder {
     sale: u64,
     order: u128,
     /// When its confirmation was first sent.
@@ -22,132 +21,132 @@ struct Bought {
 }
 
 /// Buys until the shop closes.
-pub async fn buy(shop: &Shop, number: u64) {
+pub async fn run(shop: &Shop, number: u64) {
     let plan = shop.inner.plan.clone();
     let mut rng = StdRng::seed_from_u64(plan.seed ^ (number + 1) << 32);
     let sales: Vec<u64> = plan.shop_ids().collect();
-    let mut bought: Vec<Bought> = Vec::new();
+    let mut orders: Vec<PaidOrder> = Vec::new();
     while !shop.is_closing() {
-        sleep(Duration::from_millis(rng.random_range(0..=plan.rest_ms))).await;
+        sleep(Duration::from_millis(rng.random_range(0..=plan.pause_ms))).await;
         let sale = sales[rng.random_range(0..sales.len())];
         match rng.random_range(0..10) {
-            0 => look_at_seats(shop, &mut rng, sale).await,
-            1 => look_at_order(shop, &mut rng, &bought).await,
-            2 if bought.len() > 2 => cancel(shop, &mut rng, &mut bought).await,
-            _ => bought.extend(purchase(shop, &mut rng, sale).await),
+            0 => check_seats(shop, &mut rng, sale).await,
+            1 => check_order(shop, &mut rng, &orders).await,
+            2 if orders.len() > 2 => cancel(shop, &mut rng, &mut orders).await,
+            _ => orders.extend(purchase(shop, &mut rng, sale).await),
         }
     }
 }
 
-async fn purchase(shop: &Shop, rng: &mut StdRng, sale: u64) -> Option<Bought> {
+async fn purchase(shop: &Shop, rng: &mut StdRng, sale: u64) -> Option<PaidOrder> {
     let plan = shop.inner.plan.clone();
     let lines = match rng.random_range(0..10) {
-        _ if sale == inventory::SALE => vec![inventory::draw(rng)],
+        _ if sale == inventory::SALE => vec![inventory::random_line(rng)],
         0..=5 => vec![Line::Best(rng.random_range(1..=4))],
         6..=7 => vec![Line::Standing(rng.random_range(1..=3))],
         8 => vec![Line::Seat(rng.random_range(0..plan.rows as u32 * 10))],
         _ => vec![Line::Best(1), Line::Standing(1)],
     };
     let hold = shop.key();
-    let place = Wish::Place {
+    let place = Intent::Place {
         lines,
         ttl_s: plan.hold_ttl_s,
-        guest: None,
+        admitted: None,
         basket: None,
     };
-    let placed = shop.wish(rng, sale, hold, place).await;
-    if !matches!(placed, Told::Done(_) | Told::Unknown) {
+    let placed = shop.send(rng, sale, hold, place).await;
+    if !matches!(placed, Outcome::Done(_) | Outcome::Unknown) {
         return None;
     }
-    // Some decide at once, some take so long that the hold ends under their hands.
-    let thinks_ms = match rng.random_range(0..8) {
+    // Some buyers wait so long that their hold may expire.
+    let delay_ms = match rng.random_range(0..8) {
         0 => u64::from(plan.hold_ttl_s) * rng.random_range(800..1_200),
         _ => rng.random_range(0..300),
     };
-    sleep(Duration::from_millis(thinks_ms)).await;
+    sleep(Duration::from_millis(delay_ms)).await;
     match rng.random_range(0..10) {
         0 => {
-            shop.wish(rng, sale, hold, Wish::Release).await;
+            shop.send(rng, sale, hold, Intent::Release).await;
             return None;
         }
         1 => return None,
         2 => {
-            shop.wish(rng, sale, hold, Wish::Extend).await;
+            shop.send(rng, sale, hold, Intent::Extend).await;
         }
         _ => {}
     }
     let (order, sent_ms) = (shop.key(), shop.now_ms());
-    let confirmed = shop.wish(rng, sale, hold, Wish::Confirm { order }).await;
-    if !matches!(confirmed, Told::Done(_)) {
+    let confirmed = shop.send(rng, sale, hold, Intent::Confirm { order }).await;
+    if !matches!(confirmed, Outcome::Done(_)) {
         return None;
     }
-    let bought = Bought {
+    let paid = PaidOrder {
         sale,
         order,
         sent_ms,
     };
     if rng.random_bool(0.3) {
-        look_at_order(shop, rng, std::slice::from_ref(&bought)).await;
+        check_order(shop, rng, std::slice::from_ref(&paid)).await;
     }
-    Some(bought)
+    Some(paid)
 }
 
-async fn cancel(shop: &Shop, rng: &mut StdRng, bought: &mut Vec<Bought>) {
-    let Bought { sale, order, .. } = bought.swap_remove(rng.random_range(0..bought.len()));
-    let cancel = Wish::Cancel { order };
-    shop.wish(rng, sale, order, cancel).await;
+async fn cancel(shop: &Shop, rng: &mut StdRng, orders: &mut Vec<PaidOrder>) {
+    let PaidOrder { sale, order, .. } = orders.swap_remove(rng.random_range(0..orders.len()));
+    let cancel = Intent::Cancel { order };
+    shop.send(rng, sale, order, cancel).await;
 }
 
-/// What was acknowledged can be read from any node, from then on.
-async fn look_at_order(shop: &Shop, rng: &mut StdRng, bought: &[Bought]) {
-    if bought.is_empty() {
+/// Checks that a random node returns an acknowledged order as paid.
+async fn check_order(shop: &Shop, rng: &mut StdRng, orders: &[PaidOrder]) {
+    if orders.is_empty() {
         return;
     }
-    let Bought {
+    let PaidOrder {
         sale,
         order,
         sent_ms,
-    } = bought[rng.random_range(0..bought.len())];
-    let asked_ms = shop.now_ms();
-    let mut node = shop.any_node(rng);
+    } = orders[rng.random_range(0..orders.len())];
+    let read_ms = shop.now_ms();
+    let mut node = shop.random_node(rng);
     let mut read = shop.read_order(node, sale, order).await;
-    // Who looks again and again through a change of leaders is who meets a new one first.
-    for _ in 0..LOOKS_AGAIN {
+    // Rapid retries during a failover reach the new leader as early as possible.
+    for _ in 0..READ_RETRIES {
         if read.is_ok() || shop.is_closing() {
             break;
         }
         sleep(Duration::from_millis(rng.random_range(5..60))).await;
-        node = shop.any_node(rng);
+        node = shop.random_node(rng);
         read = shop.read_order(node, sale, order).await;
     }
-    let found = match read {
-        Ok(Some(seen)) if seen.is_paid => return,
-        Ok(Some(_)) => "cancelled, which nobody asked for",
+    let state = match read {
+        Ok(Some(view)) if view.is_paid => return,
+        Ok(Some(_)) => "cancelled without a request",
         // The verdict knows whether the forced takeover was allowed to lose it.
-        Ok(None) if shop.ledger().site_lost_ms >= Some(sent_ms) => return,
+        Ok(None) if shop.history().site_lost_ms >= Some(sent_ms) => return,
         Ok(None) => "unknown",
         Err(_) => return,
     };
-    let found = format!(
-        "sale {sale}: n{node} was asked at {asked_ms} ms for order {order:x}, which was told to \
-         be paid before, and says that it is {found}"
+    let violation = format!(
+        "sale {sale}: n{node} was asked at {read_ms} ms for order {order:x}, which was confirmed to \
+         be paid before, and says that it is {state}"
     );
-    shop.ledger().violations.push(found);
+    shop.history().violations.push(violation);
 }
 
-/// A proved read is no older than what anybody was told before it began.
-pub(super) async fn look_at_seats(shop: &Shop, rng: &mut StdRng, sale: u64) {
-    let known = shop.ledger().revisions.get(&sale).copied().unwrap_or(0);
-    let node = shop.any_node(rng);
-    let Ok(seen) = shop.read_seats(node, sale).await else {
+/// Checks that a linearizable read is at least as new as every response received before it started.
+pub(super) async fn check_seats(shop: &Shop, rng: &mut StdRng, sale: u64) {
+    let min_revision = shop.history().revisions.get(&sale).copied().unwrap_or(0);
+    let node = shop.random_node(rng);
+    let Ok(view) = shop.read_seats(node, sale).await else {
         return;
     };
-    let mut ledger = shop.ledger();
-    if seen.revision < known {
-        let revision = seen.revision;
-        ledger.violations.push(format!(
-            "sale {sale}: n{node} read revision {revision} as current, {known} was told before"
+    let mut history = shop.history();
+    if view.revision < min_revision {
+        let revision = view.revision;
+        history.violations.push(format!(
+            "sale {sale}: n{node} read revision {revision} as current, {min_revision} was reported earlier"
         ));
     }
-    ledger.see_revision(sale, seen.revision);
+    history.record_revision(sale, view.revision);
 }

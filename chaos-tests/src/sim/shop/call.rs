@@ -1,4 +1,4 @@
-//! One call, and one wish over as many calls as it takes.
+//! Sends a buyer's writes with retries, classifies their outcomes, and records them in the history.
 
 use std::time::Duration;
 
@@ -10,248 +10,265 @@ use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
 use super::Shop;
-use super::ledger::{Act, Granted, Told, Wish};
+use super::history::{CallRecord, Intent, Outcome, Receipt};
 use super::request::Request;
-use crate::sim::world::SHOP;
+use crate::sim::simulator::SHOP;
 
-/// What an answer may take beyond the call's deadline: the server counts from when it got the call.
-const ON_ITS_WAY: Duration = Duration::from_millis(500);
+/// Extra time for a response after the call's deadline, which the server counts from when it receives the call.
+const GRACE: Duration = Duration::from_millis(500);
 const ATTEMPTS_MAX: usize = 6;
 
-/// How a call gets to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Way {
+pub(super) enum Transport {
     Unary,
     Session,
 }
 
-impl Way {
+impl Transport {
     fn name(self) -> &'static str {
         match self {
-            Way::Unary => "alone",
-            Way::Session => "in a session",
+            Transport::Unary => "alone",
+            Transport::Session => "in a session",
         }
     }
 }
 
-/// What one attempt came to.
+/// The outcome of one attempt.
 pub(super) enum Attempt {
-    Done(Granted),
+    Done(Receipt),
     Rejected(String),
     Failed(String),
     Unknown,
 }
 
 impl Shop {
-    /// Tries until there is an answer or patience is over, and writes it down.
-    pub async fn wish(&self, rng: &mut StdRng, sale: u64, hold: u128, wish: Wish) -> Told {
-        self.wish_at(rng, None, sale, hold, wish).await
+    /// Retries a write until it has a definite outcome or runs out of attempts, and records the result.
+    pub async fn send(&self, rng: &mut StdRng, sale: u64, hold: u128, intent: Intent) -> Outcome {
+        self.send_to(rng, None, sale, hold, intent).await
     }
 
-    /// As `wish`, through one node only.
-    pub async fn wish_at(
+    /// Like `send`, but sends every attempt to the node `only`, if that is set.
+    pub async fn send_to(
         &self,
         rng: &mut StdRng,
         only: Option<NodeId>,
         sale: u64,
         hold: u128,
-        wish: Wish,
-    ) -> Told {
-        let key = match wish {
-            Wish::Place { .. } => hold,
+        intent: Intent,
+    ) -> Outcome {
+        let key = match intent {
+            Intent::Place { .. } => hold,
             _ => self.key(),
         };
-        let asked_ms = self.now_ms();
-        // Some take the first word for the last.
-        let attempts = match rng.random_bool(0.4) {
-            true => 1,
-            false => rng.random_range(2..=ATTEMPTS_MAX),
+        let sent_ms = self.now_ms();
+        // Some buyers never retry.
+        let attempts = if rng.random_bool(0.4) {
+            1
+        } else {
+            rng.random_range(2..=ATTEMPTS_MAX)
         };
         let mut uncertain = false;
-        let mut told = Told::Failed("not tried".into());
+        let mut outcome = Outcome::Failed("not tried".into());
         for attempt in 0..attempts {
             if attempt > 0 {
                 sleep(Duration::from_millis(rng.random_range(20..400))).await;
             }
-            let node = match only {
-                Some(node) => node,
-                None => self.any_node(rng),
-            };
-            let way = self.any_way(rng);
-            match self.attempt(way, node, sale, key, hold, &wish).await {
-                Attempt::Done(granted) => {
-                    told = Told::Done(granted);
+            let node = only.unwrap_or_else(|| self.random_node(rng));
+            let transport = self.random_transport(rng);
+            match self
+                .attempt(transport, node, sale, key, hold, &intent)
+                .await
+            {
+                Attempt::Done(receipt) => {
+                    outcome = Outcome::Done(receipt);
                     break;
                 }
-                // These leave no record, so an earlier attempt may still come to something else.
+                // These rejections are not stored under the key, so an earlier attempt may still succeed.
                 Attempt::Rejected(reason) if uncertain && leaves_no_record(&reason) => {
-                    told = Told::Unknown;
+                    outcome = Outcome::Unknown;
                 }
                 Attempt::Rejected(reason) => {
-                    told = Told::Rejected(reason);
+                    outcome = Outcome::Rejected(reason);
                     break;
                 }
-                Attempt::Failed(_) if uncertain => told = Told::Unknown,
-                Attempt::Failed(reason) => told = Told::Failed(reason),
+                Attempt::Failed(_) if uncertain => outcome = Outcome::Unknown,
+                Attempt::Failed(reason) => outcome = Outcome::Failed(reason),
                 Attempt::Unknown => {
                     uncertain = true;
-                    told = Told::Unknown;
+                    outcome = Outcome::Unknown;
                 }
             }
         }
-        let act = Act {
+        let call = CallRecord {
             sale,
             key,
             hold,
-            wish,
-            asked_ms,
-            told_ms: self.now_ms(),
-            told: told.clone(),
+            intent,
+            sent_ms,
+            done_ms: self.now_ms(),
+            outcome: outcome.clone(),
         };
         self.inner.trace.event(
             SHOP,
-            act.wish.name(),
-            format_args!("{sale} {hold:x} {told:?}"),
+            call.intent.name(),
+            format_args!("{sale} {hold:x} {outcome:?}"),
         );
-        if let Told::Done(granted) = &told {
-            self.ledger().see_revision(sale, granted.revision);
-            let again = if self.inner.duplicates { 0.3 } else { 0.02 };
-            if rng.random_bool(again) {
-                self.repeat(rng, &act, granted).await;
+        if let Outcome::Done(receipt) = &outcome {
+            self.history().record_revision(sale, receipt.revision);
+            let probability = if self.inner.duplicates { 0.3 } else { 0.02 };
+            if rng.random_bool(probability) {
+                self.repeat(rng, &call, receipt).await;
             }
         }
-        self.ledger().acts.push(act);
-        told
+        self.history().records.push(call);
+        outcome
     }
 
-    /// The same call again must get the same answer.
-    async fn repeat(&self, rng: &mut StdRng, act: &Act, granted: &Granted) {
+    /// Repeats an acknowledged call, and checks that it gets the same response.
+    async fn repeat(&self, rng: &mut StdRng, call: &CallRecord, receipt: &Receipt) {
         let after_ms = self.inner.plan.repeats_after_ms;
         if after_ms > 0 {
             sleep(Duration::from_millis(rng.random_range(0..after_ms))).await;
         }
-        let node = self.any_node(rng);
-        let way = self.any_way(rng);
-        let attempt = self.attempt(way, node, act.sale, act.key, act.hold, &act.wish);
-        let found = match attempt.await {
-            // The index is that of the entry which brought this answer, so it may be a later one.
-            Attempt::Done(again) if again.same_as(granted) => None,
-            Attempt::Done(again) => Some(format!("{again:?}")),
+        let node = self.random_node(rng);
+        let transport = self.random_transport(rng);
+        let attempt = self.attempt(
+            transport,
+            node,
+            call.sale,
+            call.key,
+            call.hold,
+            &call.intent,
+        );
+        let mismatch = match attempt.await {
+            // The log index may differ, because it belongs to the entry that produced this response.
+            Attempt::Done(second) if second.same_as(receipt) => None,
+            Attempt::Done(second) => Some(format!("{second:?}")),
             Attempt::Rejected(reason) => Some(reason),
             Attempt::Failed(_) | Attempt::Unknown => None,
         };
-        let mut ledger = self.ledger();
-        ledger.duplicates += 1;
-        if let Some(found) = found {
-            let Act { sale, key, .. } = act;
-            let name = act.wish.name();
-            ledger.violations.push(format!(
-                "sale {sale}: {name} {key:x} was answered {granted:?} and, repeated, {found}"
+        let mut history = self.history();
+        history.duplicates += 1;
+        if let Some(mismatch) = mismatch {
+            let CallRecord { sale, key, .. } = call;
+            let name = call.intent.name();
+            history.violations.push(format!(
+                "sale {sale}: {name} {key:x} was answered {receipt:?} and, repeated, {mismatch}"
             ));
         }
     }
 
-    pub fn any_node(&self, rng: &mut StdRng) -> NodeId {
+    pub fn random_node(&self, rng: &mut StdRng) -> NodeId {
         let nodes = self.nodes();
         nodes[rng.random_range(0..nodes.len())]
     }
 
-    pub(super) fn any_way(&self, rng: &mut StdRng) -> Way {
-        match rng.random_range(0..100) < self.inner.plan.sessions_percent {
-            true => Way::Session,
-            false => Way::Unary,
+    pub(super) fn random_transport(&self, rng: &mut StdRng) -> Transport {
+        if rng.random_range(0..100) < self.inner.plan.sessions_percent {
+            Transport::Session
+        } else {
+            Transport::Unary
         }
     }
 
     async fn attempt(
         &self,
-        way: Way,
+        transport: Transport,
         node: NodeId,
         sale: u64,
         key: u128,
         hold: u128,
-        wish: &Wish,
+        intent: &Intent,
     ) -> Attempt {
-        let asked_ms = self.now_ms();
-        let known = self.ledger().revisions.get(&sale).copied().unwrap_or(0);
-        let call = Request::of(sale, key, hold, wish, self.inner.plan.hold_ttl_s);
-        let sent = async {
-            match way {
-                Way::Unary => self.send_alone(node, call).await,
-                Way::Session => self.send_in_session(node, call).await,
+        let sent_ms = self.now_ms();
+        let min_revision = self.history().revisions.get(&sale).copied().unwrap_or(0);
+        let call = Request::new(sale, key, hold, intent, self.inner.plan.hold_ttl_s);
+        let response = async {
+            match transport {
+                Transport::Unary => self.send_unary(node, call).await,
+                Transport::Session => self.send_in_session(node, call).await,
             }
         };
-        let what = format!("{} {}", wish.name(), way.name());
-        let attempt = match self.bounded(&what, node, sent).await {
-            Ok(granted) => Attempt::Done(granted),
+        let label = format!("{} {}", intent.name(), transport.name());
+        let attempt = match self.timed(&label, node, response).await {
+            Ok(receipt) => Attempt::Done(receipt),
             Err(status) => {
-                self.check_refusal(node, sale, known, &status);
-                judge(&status)
+                self.check_refusal(node, sale, min_revision, &status);
+                classify(&status)
             }
         };
         if let Attempt::Rejected(reason) | Attempt::Failed(reason) = &attempt {
-            let took = self.now_ms() - asked_ms;
+            let elapsed_ms = self.now_ms() - sent_ms;
             self.inner.trace.event(
                 SHOP,
                 "answer",
-                format_args!("n{node} {} {key:x} {reason} after {took} ms", wish.name()),
+                format_args!(
+                    "n{node} {} {key:x} {reason} after {elapsed_ms} ms",
+                    intent.name()
+                ),
             );
         }
         attempt
     }
 
-    /// The shop's key is never taken away. Who refuses tells the revision it decided on: never one before what
-    /// anybody was told of when the call was made. Only that a sale wants a pass is told without a proof, because
-    /// it never changes, and that a pass is none, which the sale is not asked.
-    pub(super) fn check_refusal(&self, node: NodeId, sale: u64, known: u64, status: &Status) {
+    /// Checks that a refusal is not stale: its revision must be at least `min_revision`, the highest one reported
+    /// before the call. `QUEUE_REQUIRED` is exempt because it never changes, and `PASS_INVALID` because the sale is not
+    /// consulted. `API_KEY_INVALID` is always wrong, since the shop's key is never revoked.
+    pub(super) fn check_refusal(
+        &self,
+        node: NodeId,
+        sale: u64,
+        min_revision: u64,
+        status: &Status,
+    ) {
         let info = status.get_details_error_info();
         let revision = info.and_then(|info| info.metadata.get("revision")?.parse::<u64>().ok());
-        let why = reason(status).unwrap_or_default();
-        if why == "API_KEY_INVALID" {
-            let what = format!("sale {sale}: n{node} says that the shop's key is not valid");
-            self.ledger().violations.push(what);
+        let code = reason(status).unwrap_or_default();
+        if code == "API_KEY_INVALID" {
+            let violation = format!("sale {sale}: n{node} says that the shop's key is not valid");
+            self.history().violations.push(violation);
         }
         if let Some(revision) = revision
-            && revision < known
-            && !matches!(why.as_str(), "QUEUE_REQUIRED" | "PASS_INVALID")
+            && revision < min_revision
+            && !matches!(code.as_str(), "QUEUE_REQUIRED" | "PASS_INVALID")
         {
-            self.ledger().violations.push(format!(
-                "sale {sale}: n{node} refused a call ({why}) on revision {revision}, {known} was told before"
+            self.history().violations.push(format!(
+                "sale {sale}: n{node} refused a call ({code}) on revision {revision}, {min_revision} was reported earlier"
             ));
         }
     }
 
-    /// Counts the call, ends it when the caller's patience does, and gives a silent connection up.
-    /// Faults may keep an answer away; a cluster without faults answers in time. `what` names the call
-    /// and the way it takes.
-    pub async fn bounded<T>(
+    /// Counts a call, applies the client's timeout, and drops the connection after a transport error. A timeout is a
+    /// violation once the cluster has healed. `label` names the call in that report.
+    pub async fn timed<T>(
         &self,
-        what: &str,
+        label: &str,
         node: NodeId,
         call: impl Future<Output = Result<T, Status>>,
     ) -> Result<T, Status> {
-        self.ledger().calls += 1;
+        self.history().calls += 1;
         let limit = self.inner.plan.call_timeout;
-        let is_calm = self.is_calm();
-        let site_lost_ms = self.ledger().site_lost_ms;
-        let ended = timeout(limit + ON_ITS_WAY, call).await;
-        if self.ledger().site_lost_ms != site_lost_ms {
+        let is_healed = self.is_healed();
+        let site_lost_ms = self.history().site_lost_ms;
+        let result = timeout(limit + GRACE, call).await;
+        if self.history().site_lost_ms != site_lost_ms {
             // The answer could be from either site's history.
             return Err(Status::cancelled("the shop has changed sites"));
         }
-        let ended = ended.unwrap_or_else(|_| {
-            if is_calm {
-                let found = format!("{what} at n{node} has no answer {limit:?} after it was made");
-                self.ledger().violations.push(found);
+        let result = result.unwrap_or_else(|_| {
+            if is_healed {
+                let violation =
+                    format!("{label} at n{node} has no answer {limit:?} after it was made");
+                self.history().violations.push(violation);
             }
             Err(Status::deadline_exceeded("no answer"))
         });
-        if let Err(status) = &ended
+        if let Err(status) = &result
             && status.get_details_error_info().is_none()
         {
-            self.inner.wires.give_up(node);
+            self.inner.connections.disconnect(node);
         }
-        ended
+        result
     }
 }
 
@@ -266,8 +283,8 @@ pub(super) fn reason(status: &Status) -> Option<String> {
     status.get_details_error_info().map(|info| info.reason)
 }
 
-/// What a status says about the effect of the call. One without details comes from the way there.
-pub(super) fn judge(status: &Status) -> Attempt {
+/// Derives a call's outcome from its error. A status without details comes from the transport, and proves nothing.
+pub(super) fn classify(status: &Status) -> Attempt {
     let Some(reason) = reason(status) else {
         return Attempt::Unknown;
     };

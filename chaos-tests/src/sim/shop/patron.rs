@@ -1,5 +1,5 @@
-//! The theatre's patrons pay at the provider, and then show, return and exchange their tickets. Its organiser may cancel the
-//! event. They write the answers into the ticket book, which `verdict::tickets` judges.
+//! The after-sale workload. Patrons of the `THEATRE` event pay at the provider, and then scan, return and exchange
+//! their tickets. The organiser may cancel the event. `verdict::tickets` checks the recorded responses.
 
 mod calls;
 
@@ -13,62 +13,68 @@ use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
 
 use super::Shop;
-use super::payer::bring_money;
-use crate::sim::computer::BEGIN_MS;
-use crate::sim::node::gate::Ask;
+use super::payer::pay_on_page;
+use crate::sim::computer::START_MS;
+use crate::sim::node::gate::GateCall;
 
 const SEED: u64 = 0x7061_7472_6f6e_0000;
 const PATRONS: usize = 3;
-/// The number of times that a patron looks for an order after paying.
-const LOOKS: usize = 10;
+/// How often a patron polls for an order after paying.
+const POLLS: usize = 10;
 
 struct Patron<'a> {
     shop: &'a Shop,
     rng: StdRng,
     /// Chooses the node of the next call.
-    turn: usize,
+    node_cursor: usize,
 }
 
 /// Runs until the shop closes or the event is cancelled.
-pub async fn attend(shop: &Shop) {
+pub async fn run(shop: &Shop) {
     let rng = StdRng::seed_from_u64(shop.inner.plan.seed ^ SEED);
-    let mut organiser = Patron { shop, rng, turn: 0 };
-    let patrons = join_all((0..PATRONS).map(|_| organiser.companion().come()));
+    let mut organiser = Patron {
+        shop,
+        rng,
+        node_cursor: 0,
+    };
+    let patrons = join_all((0..PATRONS).map(|_| organiser.fork().run_visits()));
     join(patrons, organiser.cancel()).await;
 }
 
 impl<'a> Patron<'a> {
     /// Returns a second caller, whose next call goes to another node.
-    fn companion(&mut self) -> Patron<'a> {
-        self.turn += 1;
+    fn fork(&mut self) -> Patron<'a> {
+        self.node_cursor += 1;
         Patron {
             shop: self.shop,
             rng: StdRng::seed_from_u64(self.rng.random()),
-            turn: self.turn - 1,
+            node_cursor: self.node_cursor - 1,
         }
     }
 
-    async fn come(mut self) {
+    async fn run_visits(mut self) {
         while !self.shop.is_closing() && !self.is_cancelled() {
             self.visit().await;
-            self.rest(1_000).await;
+            self.pause(1_000).await;
         }
     }
 
-    /// Cancels the event late in the time of faults, if the plan says so.
+    /// Cancels the event late in the fault phase, if the plan says so.
     async fn cancel(mut self) {
         let shop = self.shop;
         let plan = &shop.inner.plan;
         if !plan.cancels_theatre {
             return;
         }
-        let faults = plan.safety * self.rng.random_range(60..95) / 100;
-        sleep(plan.alone.unwrap_or_default() + faults).await;
-        let is_cancelled = self.insist(|| Ask::Cancel { key: shop.key() }).await;
-        shop.ledger().tickets.is_cancelled = is_cancelled;
+        let delay = plan.fault_phase * self.rng.random_range(60..95) / 100;
+        sleep(plan.solo_time.unwrap_or_default() + delay).await;
+        let is_cancelled = self
+            .retry_gate(|| GateCall::Cancel { key: shop.key() })
+            .await;
+        shop.history().tickets.is_cancelled = is_cancelled;
     }
 
-    /// Buys four tickets, each for another fate. Returns `None` if the visit ends early.
+    /// Buys four tickets, and tests a different case with each. Returns `None` if the visit ends early.
     async fn visit(&mut self) -> Option<()> {
         let hold = self.hold(2, 2).await?;
         let order = self.shop.key();
@@ -79,30 +85,30 @@ impl<'a> Patron<'a> {
             place,
         });
         for ticket in tickets {
-            self.shop.ledger().tickets.of(ticket);
+            self.shop.history().tickets.entry(ticket);
         }
         tickets.shuffle(&mut self.rng);
         let [copied, returned, raced, exchanged] = tickets;
 
-        join(self.companion().show(copied), self.show(copied)).await;
-        self.give_back(order, returned).await;
-        self.rest(500).await;
-        join(self.companion().show(raced), self.give_back(order, raced)).await;
+        join(self.fork().scan(copied), self.scan(copied)).await;
+        self.try_return(order, returned).await;
+        self.pause(500).await;
+        join(self.fork().scan(raced), self.try_return(order, raced)).await;
         let offline = [copied, returned, raced][self.rng.random_range(0..3)];
         self.upload(offline).await;
         let new = self.exchange(order, exchanged).await?;
-        join(self.companion().show(exchanged), self.show(new)).await;
+        join(self.fork().scan(exchanged), self.scan(new)).await;
         Some(())
     }
 
     /// Pays on the provider's page, if there is one. Returns the order's number once a node has it.
     async fn pay(&mut self, order: u128, url: Option<String>) -> Option<u32> {
         if let Some(url) = url {
-            bring_money(self.shop.provider()?, &mut self.rng, &url).await;
+            pay_on_page(self.shop.provider()?, &mut self.rng, &url).await;
         }
-        for _ in 0..LOOKS {
-            self.rest(800).await;
-            let number = self.ask(Ask::Find { order }).await;
+        for _ in 0..POLLS {
+            self.pause(800).await;
+            let number = self.call_gate(GateCall::Find { order }).await;
             if number.is_some() || self.shop.is_closing() {
                 return number;
             }
@@ -110,33 +116,33 @@ impl<'a> Patron<'a> {
         None
     }
 
-    async fn show(&mut self, ticket: TicketNumber) {
+    async fn scan(&mut self, ticket: TicketNumber) {
         let (id, was_cancelled) = (self.rng.random(), self.is_cancelled());
-        let passes = self.insist(|| scan(ticket, id, None)).await;
-        self.shop.ledger().tickets.note_scan(ticket, id, passes);
+        let passes = self.retry_gate(|| scan_call(ticket, id, None)).await;
+        self.shop.history().tickets.note_scan(ticket, id, passes);
         if passes && was_cancelled {
             self.shop
                 .violation(format!("{ticket:?} enters a cancelled event"));
         }
     }
 
-    /// Reports an entry at a gate without a network, through two nodes at once.
+    /// Uploads an offline scan through two nodes at once.
     async fn upload(&mut self, ticket: TicketNumber) {
         let id = self.rng.random();
-        let at_ms = BEGIN_MS + self.shop.now_ms() - self.rng.random_range(0..2_000);
-        let ask = || scan(ticket, id, Some(at_ms));
-        if join(self.companion().insist(ask), self.insist(ask)).await == (true, true) {
-            self.shop.ledger().tickets.of(ticket).uploaded.push(id);
+        let at_ms = START_MS + self.shop.now_ms() - self.rng.random_range(0..2_000);
+        let call = || scan_call(ticket, id, Some(at_ms));
+        if join(self.fork().retry_gate(call), self.retry_gate(call)).await == (true, true) {
+            self.shop.history().tickets.entry(ticket).uploaded.push(id);
         } else {
             self.shop
                 .violation(format!("an offline scan of {ticket:?} is refused"));
         }
     }
 
-    async fn give_back(&mut self, order: u128, ticket: TicketNumber) {
-        self.shop.ledger().tickets.of(ticket).may_be_gone = true;
+    async fn try_return(&mut self, order: u128, ticket: TicketNumber) {
+        self.shop.history().tickets.entry(ticket).may_be_gone = true;
         let is_returned = self.return_ticket(order, ticket.place).await;
-        self.shop.ledger().tickets.of(ticket).is_returned = is_returned;
+        self.shop.history().tickets.entry(ticket).is_returned = is_returned;
     }
 
     /// Exchanges a ticket for one that costs less, the same or more. Returns the new one.
@@ -144,39 +150,39 @@ impl<'a> Patron<'a> {
         let adults = self.rng.random_range(0..=1);
         let hold = self.hold(adults, 1 - adults).await?;
         let new = self.shop.key();
-        self.shop.ledger().tickets.of(ticket).may_be_gone = true;
-        let deal = self.make_deal((old, ticket.place), hold, new).await?;
-        self.shop.ledger().tickets.of(ticket).is_exchanged = !deal.seats.is_empty();
+        self.shop.history().tickets.entry(ticket).may_be_gone = true;
+        let deal = self.make_deal(old, ticket.place, hold, new).await?;
+        self.shop.history().tickets.entry(ticket).is_exchanged = !deal.seats.is_empty();
         let url = deal.payment.map(|payment| payment.url);
         let order = self.pay(new, url.filter(|url| !url.is_empty())).await?;
-        self.shop.ledger().tickets.of(ticket).is_exchanged = true;
+        self.shop.history().tickets.entry(ticket).is_exchanged = true;
         let ticket = TicketNumber { order, place: 0 };
-        self.complain(new, ticket).await;
+        self.refund_goodwill(new, ticket).await;
         Some(ticket)
     }
 
     /// Has staff refund an amount as goodwill, through two nodes at once under one key.
-    async fn complain(&mut self, order: u128, ticket: TicketNumber) {
+    async fn refund_goodwill(&mut self, order: u128, ticket: TicketNumber) {
         let (key, cents) = (self.shop.key(), self.rng.random_range(1..=3_000));
-        let ask = Ask::Goodwill { key, order, cents };
-        let answers = join(self.companion().ask(ask), self.ask(ask)).await;
+        let call = GateCall::Goodwill { key, order, cents };
+        let answers = join(self.fork().call_gate(call), self.call_gate(call)).await;
         if matches!(answers, (Some(true), _) | (_, Some(true))) {
-            self.shop.ledger().tickets.of(ticket).goodwill_cents = Some(cents);
+            self.shop.history().tickets.entry(ticket).goodwill_cents = Some(cents);
         }
     }
 
     fn is_cancelled(&self) -> bool {
-        self.shop.ledger().tickets.is_cancelled
+        self.shop.history().tickets.is_cancelled
     }
 
-    async fn rest(&mut self, ms_max: u64) {
+    async fn pause(&mut self, ms_max: u64) {
         sleep(Duration::from_millis(self.rng.random_range(20..ms_max))).await;
     }
 }
 
-fn scan(ticket: TicketNumber, id: u64, offline_at_ms: Option<u64>) -> Ask {
+fn scan_call(ticket: TicketNumber, id: u64, offline_at_ms: Option<u64>) -> GateCall {
     let TicketNumber { order, place } = ticket;
-    Ask::Scan {
+    GateCall::Scan {
         order,
         place,
         id,

@@ -1,5 +1,5 @@
-//! A buyer who minds the price: holds with types and a code, pays on a provider's page in time, late, twice or never, and
-//! looks whether the order is there.
+//! A simulated buyer in a sale with prices. It holds tickets with a promo code, pays on the provider's page on time,
+//! late, twice or never, and polls the payment.
 
 mod calls;
 
@@ -11,20 +11,20 @@ use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
 
 use super::Shop;
-use super::ledger::{Basket, Line, Told, Wish};
-use crate::sim::provider::{Page, Provider};
+use super::history::{Basket, Intent, Line, Outcome};
+use crate::sim::provider::{PayResult, Provider};
 use crate::sim::setup::prices::{COUPON, LUCKY};
 
 const SEED: u64 = 0x7061_7965_7200_0000;
-/// How often somebody looks whether the order is paid.
-const LOOKS: usize = 30;
-/// Orders that one buyer keeps.
-const KEPT_MAX: usize = 2;
-/// How often a page is opened that nobody serves.
+/// How often a buyer polls a payment.
+const POLLS: usize = 30;
+/// The number of orders that a buyer keeps without cancelling one.
+const ORDERS_MAX: usize = 2;
+/// How often a buyer tries the payment page during an outage.
 const TRIES: usize = 6;
 
 /// Buys until the shop closes.
-pub async fn pay(shop: &Shop, number: u64) {
+pub async fn run(shop: &Shop, number: u64) {
     let Some(provider) = shop.provider() else {
         return;
     };
@@ -33,40 +33,41 @@ pub async fn pay(shop: &Shop, number: u64) {
     let sales: Vec<u64> = plan.priced_ids().collect();
     let mut paid: Vec<(u64, u128)> = Vec::new();
     while !shop.is_closing() {
-        sleep(Duration::from_millis(rng.random_range(0..=plan.rest_ms))).await;
+        sleep(Duration::from_millis(rng.random_range(0..=plan.pause_ms))).await;
         let sale = sales[rng.random_range(0..sales.len())];
         let Some(order) = purchase(shop, provider, &mut rng, sale).await else {
             continue;
         };
-        if is_paid(shop, &mut rng, sale, order).await {
+        if await_payment(shop, &mut rng, sale, order).await {
             paid.push((sale, order));
             if rng.random_bool(0.3) {
                 shop.note_cancel(sale, order);
-                provider.take_back(payments::PaymentId { event: sale, order });
+                provider.refund_or_dispute(payments::PaymentId { event: sale, order });
             }
         }
-        // So that something is left for others, and money goes back.
-        if paid.len() > KEPT_MAX {
+        // Cancelling frees seats for others, and exercises refunds.
+        if paid.len() > ORDERS_MAX {
             let (sale, order) = paid.swap_remove(rng.random_range(0..paid.len()));
             shop.note_cancel(sale, order);
-            shop.wish(&mut rng, sale, order, Wish::Cancel { order })
+            shop.send(&mut rng, sale, order, Intent::Cancel { order })
                 .await;
         }
     }
 }
 
-/// Holds, and brings money. Returns an order that may come of it.
+/// Places a hold and pays for it. Returns the ID of the order that may result.
 async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64) -> Option<u128> {
     let ttl_s = shop.inner.plan.hold_ttl_s;
     let (adults, children) = (rng.random_range(1..=2), rng.random_range(0..=2));
-    let line = match rng.random_bool(0.6) {
-        true => Line::Best(adults + children),
-        false => Line::Standing(adults + children),
+    let line = if rng.random_bool(0.6) {
+        Line::Best(adults + children)
+    } else {
+        Line::Standing(adults + children)
     };
-    let place = Wish::Place {
+    let place = Intent::Place {
         lines: vec![line],
         ttl_s,
-        guest: None,
+        admitted: None,
         basket: Some(Basket {
             adults,
             children,
@@ -74,59 +75,59 @@ async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64)
         }),
     };
     let hold = shop.key();
-    let Told::Done(held) = shop.wish(rng, sale, hold, place).await else {
+    let Outcome::Done(held) = shop.send(rng, sale, hold, place).await else {
         return None;
     };
     sleep(Duration::from_millis(rng.random_range(0..300))).await;
     if rng.random_range(0..10) == 0 {
-        shop.wish(rng, sale, hold, Wish::Extend).await;
+        shop.send(rng, sale, hold, Intent::Extend).await;
     }
     let order = shop.key();
     let payment = shop.start_payment(rng, sale, hold, order).await?;
     if let Some(total) = held.total.filter(|total| *total != payment.amount) {
         let amount = payment.amount;
         shop.violation(format!(
-            "sale {sale}: order {order:x} costs {amount}, and its hold was told to cost {total}"
+            "sale {sale}: order {order:x} costs {amount}, but its hold was quoted at {total}"
         ));
     }
-    let thinks_ms = match rng.random_range(0..10) {
-        // Has changed his mind, and pays all the same: the page is still open.
+    let delay_ms = match rng.random_range(0..10) {
+        // The buyer releases the hold, but still pays on the open page.
         0 => {
-            shop.wish(rng, sale, hold, Wish::Release).await;
+            shop.send(rng, sale, hold, Intent::Release).await;
             0..100
         }
         1 => return None,
-        // The partner says that it has the money, while the provider may take it.
+        // The partner confirms the hold itself, while the provider may also charge for it.
         2 => {
             let order = shop.key();
-            shop.wish(rng, sale, hold, Wish::Confirm { order }).await;
+            shop.send(rng, sale, hold, Intent::Confirm { order }).await;
             0..100
         }
         3 => 500..u64::from(ttl_s) * 1_000,
         _ => 0..500,
     };
-    sleep(Duration::from_millis(rng.random_range(thinks_ms))).await;
-    let again = rng.random_range(0..10) == 0;
-    for _ in 0..=usize::from(again) {
-        bring_money(provider, rng, &payment.url).await;
+    sleep(Duration::from_millis(rng.random_range(delay_ms))).await;
+    let pays_twice = rng.random_range(0..10) == 0;
+    for _ in 0..=usize::from(pays_twice) {
+        pay_on_page(provider, rng, &payment.url).await;
     }
     Some(order)
 }
 
-pub(super) async fn bring_money(provider: &Provider, rng: &mut StdRng, url: &str) {
+pub(super) async fn pay_on_page(provider: &Provider, rng: &mut StdRng, url: &str) {
     for _ in 0..TRIES {
-        if provider.pay(url) != Page::Down {
+        if provider.pay(url) != PayResult::Down {
             return;
         }
         sleep(Duration::from_millis(rng.random_range(300..1_500))).await;
     }
 }
 
-/// Looks until the order is paid, or will not be.
-async fn is_paid(shop: &Shop, rng: &mut StdRng, sale: u64, order: u128) -> bool {
-    for _ in 0..LOOKS {
+/// Polls the payment, and returns whether it was paid.
+async fn await_payment(shop: &Shop, rng: &mut StdRng, sale: u64, order: u128) -> bool {
+    for _ in 0..POLLS {
         sleep(Duration::from_millis(rng.random_range(100..700))).await;
-        let node = shop.any_node(rng);
+        let node = shop.random_node(rng);
         match shop.read_payment(node, sale, order).await {
             Ok(PaymentState::Paid) => return true,
             Ok(PaymentState::Over) => return false,

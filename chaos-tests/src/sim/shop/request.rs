@@ -1,9 +1,9 @@
-//! A wish as the message that asks for it, whichever way it travels.
+//! Converts a buyer's `Intent` into the protobuf request for a unary call or a session.
 
 use bytes::Bytes;
 use proto::channel::v1 as pb;
 
-use super::ledger::{Basket, Line, SEATED, STANDING, Wish};
+use super::history::{Basket, Intent, Line, SEATED, STANDING};
 use crate::sim::inventory::STOPS;
 use crate::sim::setup::prices::{ADULT, CHILD};
 
@@ -16,31 +16,34 @@ pub(super) enum Request {
 }
 
 impl Request {
-    pub(super) fn of(event_id: u64, key: u128, hold: u128, wish: &Wish, ttl_s: u32) -> Request {
+    pub(super) fn new(
+        event_id: u64,
+        key: u128,
+        hold: u128,
+        intent: &Intent,
+        ttl_s: u32,
+    ) -> Request {
         let idempotency_key = id(key);
         let hold_id = id(hold);
-        match wish {
-            Wish::Place {
+        match intent {
+            Intent::Place {
                 lines,
                 ttl_s,
-                guest,
+                admitted,
                 basket,
             } => Request::Place(pb::PlaceHoldRequest {
-                pass_token: guest
+                pass_token: admitted
                     .as_ref()
-                    .map_or_else(String::new, |guest| guest.pass.clone()),
+                    .map_or_else(String::new, |admitted| admitted.pass.clone()),
                 event_id,
                 idempotency_key,
                 hold_id,
-                buyer: match guest {
-                    Some(guest) => id(guest.visitor),
+                buyer: match admitted {
+                    Some(admitted) => id(admitted.visitor),
                     None => Bytes::from_static(b"buyer"),
                 },
                 ttl_s: *ttl_s,
-                lines: lines
-                    .iter()
-                    .map(|wanted| line(wanted, basket.as_ref()))
-                    .collect(),
+                lines: lines.iter().map(|it| line(it, basket.as_ref())).collect(),
                 codes: basket
                     .and_then(|basket| basket.code)
                     .map(str::to_owned)
@@ -49,25 +52,25 @@ impl Request {
                 trip: lines.iter().find_map(trip),
                 ..Default::default()
             }),
-            Wish::Extend => Request::Extend(pb::ExtendHoldRequest {
+            Intent::Extend => Request::Extend(pb::ExtendHoldRequest {
                 event_id,
                 idempotency_key,
                 hold_id,
                 ttl_s,
             }),
-            Wish::Release => Request::Release(pb::ReleaseHoldRequest {
+            Intent::Release => Request::Release(pb::ReleaseHoldRequest {
                 event_id,
                 idempotency_key,
                 hold_id,
             }),
-            Wish::Confirm { order } => Request::Confirm(pb::ConfirmHoldRequest {
+            Intent::Confirm { order } => Request::Confirm(pb::ConfirmHoldRequest {
                 event_id,
                 idempotency_key,
                 hold_id,
                 order_id: id(*order),
                 payment_reference: "paid".into(),
             }),
-            Wish::Cancel { order } => Request::Cancel(pb::CancelOrderRequest {
+            Intent::Cancel { order } => Request::Cancel(pb::CancelOrderRequest {
                 event_id,
                 idempotency_key,
                 order_id: id(*order),
@@ -92,7 +95,7 @@ fn trip(line: &Line) -> Option<pb::Trip> {
 
 pub(super) fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
     use pb::hold_line::Line as To;
-    let to = match line {
+    let kind = match line {
         Line::Best(quantity) | Line::Trip { quantity, .. } => {
             To::BestAvailable(pb::BestAvailable {
                 quantity: *quantity,
@@ -118,15 +121,15 @@ pub(super) fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
     };
     let tickets = basket.map_or_else(Vec::new, |basket| {
         let kinds = [(ADULT, basket.adults), (CHILD, basket.children)];
-        let wanted = kinds.into_iter().filter(|(_, count)| *count > 0);
-        let wanted = wanted.map(|(kind, count)| pb::TicketCount {
+        let counts = kinds.into_iter().filter(|(_, count)| *count > 0);
+        let counts = counts.map(|(kind, count)| pb::TicketCount {
             ticket_type: kind.to_owned(),
             count,
         });
-        wanted.collect()
+        counts.collect()
     });
     pb::HoldLine {
-        line: Some(to),
+        line: Some(kind),
         tickets,
     }
 }

@@ -1,5 +1,5 @@
-//! What partners sign themselves: tokens to join, and of the shop's own room, for the sales where an
-//! operator trusts their keys. A token may say all that a pass says.
+//! Signs the partners' own tokens for sales that trust their keys: enqueue tokens, which allow a visitor to join, and
+//! passes from the shop's own waiting room. Both have the same claims as an ordinary pass.
 
 use domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
 use onsale_auth::pass::{Claims, PassKey, sign};
@@ -7,69 +7,71 @@ use proto::channel::v1 as pb;
 use rand::rngs::StdRng;
 
 use super::Shop;
-use super::admission::Word;
+use super::admission::QueueOutcome;
+use super::connections::Partner;
 use super::request::id;
-use super::wires::Partner;
-use crate::sim::computer::BEGIN_MS;
+use crate::sim::computer::START_MS;
 use crate::sim::setup::room::{CLUB, PartnerKeys, SHOP};
 
-/// Longer than any clock of a run is wrong: whether it has ended is asked of nodes' wall clocks.
-const JOINS_FOR_MS: u64 = 24 * 3_600_000;
+/// Nodes check expiry by their wall clocks, so this must exceed any simulated clock error.
+const ENQUEUE_TTL_MS: u64 = 24 * 3_600_000;
 
 impl Shop {
-    /// Whether visitors of this partner need a token to join.
-    pub(super) fn asks_for_tokens(&self, by: Partner, sale: u64) -> bool {
-        self.enqueue_key(by, sale).is_some()
+    /// Returns whether this partner's visitors need a token to join.
+    pub(super) fn needs_token(&self, partner: Partner, sale: u64) -> bool {
+        self.enqueue_key(partner, sale).is_some()
     }
 
-    /// Empty where none is asked for.
-    pub(super) fn enqueue_token(&self, by: Partner, sale: u64, visitor: u128) -> String {
-        let key = self.enqueue_key(by, sale);
-        let ends_ms = self.now_ms() + JOINS_FOR_MS;
+    /// Returns an empty string if no token is required.
+    pub(super) fn enqueue_token(&self, partner: Partner, sale: u64, visitor: u128) -> String {
+        let key = self.enqueue_key(partner, sale);
+        let ends_ms = self.now_ms() + ENQUEUE_TTL_MS;
         key.map_or_else(String::new, |key| {
             self.token(key, CLUB, sale, visitor, 1, ends_ms)
         })
     }
 
-    /// Of each in their sequence, or none at all.
-    pub(super) fn enqueue_tokens(&self, by: Partner, sale: u64, visitors: &[u128]) -> Vec<String> {
-        match self.asks_for_tokens(by, sale) {
-            true => {
-                let visitors = visitors.iter();
-                let token = |visitor: &u128| self.enqueue_token(by, sale, *visitor);
-                visitors.map(token).collect()
-            }
-            false => Vec::new(),
+    /// Returns a token for each visitor in order, or none if tokens are not required.
+    pub(super) fn enqueue_tokens(
+        &self,
+        partner: Partner,
+        sale: u64,
+        visitors: &[u128],
+    ) -> Vec<String> {
+        if !self.needs_token(partner, sale) {
+            return Vec::new();
         }
+        let token = |visitor: &u128| self.enqueue_token(partner, sale, *visitor);
+        visitors.iter().map(token).collect()
     }
 
-    /// Nobody comes in where tokens are asked for, without one or with another's.
+    /// Checks that a join is refused if its required token is missing or belongs to another visitor.
     pub(super) async fn join_without_token(
         &self,
         rng: &mut StdRng,
-        by: Partner,
+        partner: Partner,
         event_id: u64,
         visitor: u128,
     ) {
-        let others = self.enqueue_token(by, event_id, visitor ^ 1 << 64);
-        for enqueue_token in [String::new(), others] {
-            let asked = pb::JoinRequest {
+        let foreign = self.enqueue_token(partner, event_id, visitor ^ 1 << 64);
+        for enqueue_token in [String::new(), foreign] {
+            let body = pb::JoinRequest {
                 event_id,
                 visitor: id(visitor),
                 enqueue_token,
                 ..pb::JoinRequest::default()
             };
-            match self.join_as(rng, by, visitor, asked).await {
-                Word::Rejected(reason) if reason == "PASS_INVALID" => {}
-                Word::Failed | Word::Unknown => {}
-                word => self.violation(format!(
-                    "sale {event_id}: visitor {visitor:x} joins without a token and is told {word:?}"
+            match self.send_join(rng, partner, visitor, body).await {
+                QueueOutcome::Rejected(reason) if reason == "PASS_INVALID" => {}
+                QueueOutcome::Failed | QueueOutcome::Unknown => {}
+                outcome => self.violation(format!(
+                    "sale {event_id}: visitor {visitor:x} joins without a token and gets {outcome:?}"
                 )),
             }
         }
     }
 
-    /// Of the shop's own room, good for so many tickets; `None` where it runs none.
+    /// Signs a pass from the shop's own waiting room. Returns `None` if the shop has no room for this sale.
     pub(super) fn own_token(
         &self,
         sale: u64,
@@ -81,18 +83,18 @@ impl Shop {
         Some(self.token(key, SHOP, sale, visitor, tickets, ends_ms))
     }
 
-    /// Before it is shown for the first time.
+    /// Records a token's ticket allowance. Call it before the token's first use.
     pub(super) fn note_token(&self, sale: u64, visitor: u128, tickets: u32) {
-        let tokens = &mut self.ledger().guests.tokens;
+        let tokens = &mut self.history().queue.tokens;
         tokens.insert((sale, visitor), tickets);
     }
 
-    fn enqueue_key(&self, by: Partner, sale: u64) -> Option<PassKey> {
+    fn enqueue_key(&self, partner: Partner, sale: u64) -> Option<PassKey> {
         let keys = PartnerKeys::draw(&self.inner.plan, sale);
-        keys.enqueue.filter(|_| by == Partner::Club)
+        keys.enqueue.filter(|_| partner == Partner::Club)
     }
 
-    /// `ends_ms` is simulated.
+    /// Signs a token that expires `ends_ms` after the start of the run.
     fn token(
         &self,
         key: PassKey,
@@ -102,7 +104,7 @@ impl Shop {
         tickets: u16,
         ends_ms: u64,
     ) -> String {
-        let now_ms = BEGIN_MS + self.now_ms();
+        let now_ms = START_MS + self.now_ms();
         let claims = Claims {
             event: SaleId(sale),
             visitor: VisitorId(visitor),
@@ -110,7 +112,7 @@ impl Shop {
             channel: ChannelId(partner),
             tickets,
             from_ms: now_ms,
-            ends_ms: BEGIN_MS + ends_ms,
+            ends_ms: START_MS + ends_ms,
             number: 0,
         };
         sign(&[key], &claims, now_ms).unwrap_or_default()

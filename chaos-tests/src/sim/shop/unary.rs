@@ -1,4 +1,4 @@
-//! Calls and reads one by one: an RPC each.
+//! Sends writes and reads as unary RPCs.
 
 use cluster::types::NodeId;
 use proto::channel::v1 as pb;
@@ -8,90 +8,75 @@ use tonic::Status;
 
 use super::Shop;
 use super::call::reason;
-use super::ledger::{Granted, OrderSeen, Run, SeatsSeen};
+use super::connections::Partner;
+use super::history::{OrderView, Receipt, Run, SeatsView};
 use super::request::{Request, id};
 
 impl Shop {
-    pub(super) async fn send_alone(&self, node: NodeId, call: Request) -> Result<Granted, Status> {
-        let wires = &self.inner.wires;
-        let mut sales = SalesServiceClient::new(wires.to(node));
-        let limit = self.inner.plan.call_timeout;
+    pub(super) async fn send_unary(&self, node: NodeId, call: Request) -> Result<Receipt, Status> {
+        let connections = &self.inner.connections;
+        let mut sales = SalesServiceClient::new(connections.get(node));
+        let timeout = self.inner.plan.call_timeout;
         Ok(match call {
-            Request::Place(asked) => {
-                let told = sales
-                    .place_hold(wires.request(asked, limit))
-                    .await?
-                    .into_inner();
-                Granted {
-                    seats: runs(&told.seats),
-                    deadline_ms: told.deadline_ms,
-                    revision: told.revision,
-                    log_index: told.log_index,
-                    total: told.price.map(|price| price.total),
+            Request::Place(body) => {
+                let call = sales.place_hold(connections.request(body, timeout));
+                let reply = call.await?.into_inner();
+                Receipt {
+                    seats: runs(&reply.seats),
+                    deadline_ms: reply.deadline_ms,
+                    revision: reply.revision,
+                    log_index: reply.log_index,
+                    total: reply.price.map(|price| price.total),
                 }
             }
-            Request::Extend(asked) => {
-                let told = sales
-                    .extend_hold(wires.request(asked, limit))
-                    .await?
-                    .into_inner();
-                Granted {
-                    deadline_ms: told.deadline_ms,
-                    revision: told.revision,
-                    log_index: told.log_index,
-                    ..Granted::default()
+            Request::Extend(body) => {
+                let call = sales.extend_hold(connections.request(body, timeout));
+                let reply = call.await?.into_inner();
+                Receipt {
+                    deadline_ms: reply.deadline_ms,
+                    revision: reply.revision,
+                    log_index: reply.log_index,
+                    ..Receipt::default()
                 }
             }
-            Request::Release(asked) => {
-                let told = sales
-                    .release_hold(wires.request(asked, limit))
-                    .await?
-                    .into_inner();
-                granted(&told.seats, told.revision, told.log_index)
+            Request::Release(body) => {
+                let call = sales.release_hold(connections.request(body, timeout));
+                let reply = call.await?.into_inner();
+                receipt(&reply.seats, reply.revision, reply.log_index)
             }
-            Request::Confirm(asked) => {
-                let told = sales
-                    .confirm_hold(wires.request(asked, limit))
-                    .await?
-                    .into_inner();
-                granted(&told.seats, told.revision, told.log_index)
+            Request::Confirm(body) => {
+                let call = sales.confirm_hold(connections.request(body, timeout));
+                let reply = call.await?.into_inner();
+                receipt(&reply.seats, reply.revision, reply.log_index)
             }
-            Request::Cancel(asked) => {
-                let told = sales
-                    .cancel_order(wires.request(asked, limit))
-                    .await?
-                    .into_inner();
-                granted(&told.seats, told.revision, told.log_index)
+            Request::Cancel(body) => {
+                let call = sales.cancel_order(connections.request(body, timeout));
+                let reply = call.await?.into_inner();
+                receipt(&reply.seats, reply.revision, reply.log_index)
             }
         })
     }
 
-    /// Reads an order; an inner `None` is the answer that there is none.
+    /// Reads an order. Returns `Ok(None)` if the node answers that it does not exist.
     pub async fn read_order(
         &self,
         node: NodeId,
         event_id: u64,
         order: u128,
-    ) -> Result<Option<OrderSeen>, Status> {
-        let asked = pb::GetOrderRequest {
+    ) -> Result<Option<OrderView>, Status> {
+        let body = pb::GetOrderRequest {
             event_id,
             order_id: id(order),
             name_seats: false,
         };
-        let mut sales = SalesServiceClient::new(self.inner.wires.to(node));
-        let request = self
-            .inner
-            .wires
-            .request(asked, self.inner.plan.call_timeout);
-        match self
-            .bounded("get_order", node, sales.get_order(request))
-            .await
-        {
-            Ok(seen) => {
-                let seen = seen.into_inner();
-                Ok(Some(OrderSeen {
-                    is_paid: seen.state == i32::from(pb::OrderState::Paid),
-                    seats: runs(&seen.seats),
+        let mut sales = SalesServiceClient::new(self.inner.connections.get(node));
+        let call = sales.get_order(self.request_as(Partner::Shop, body));
+        match self.timed("get_order", node, call).await {
+            Ok(view) => {
+                let view = view.into_inner();
+                Ok(Some(OrderView {
+                    is_paid: view.state == i32::from(pb::OrderState::Paid),
+                    seats: runs(&view.seats),
                 }))
             }
             Err(status) if reason(&status).as_deref() == Some("UNKNOWN_ORDER") => Ok(None),
@@ -99,44 +84,38 @@ impl Shop {
         }
     }
 
-    /// Reads all seats, proved current.
-    pub async fn read_seats(&self, node: NodeId, event_id: u64) -> Result<SeatsSeen, Status> {
-        let asked = pb::GetSeatsRequest {
+    /// Makes a linearizable read of all seats.
+    pub async fn read_seats(&self, node: NodeId, event_id: u64) -> Result<SeatsView, Status> {
+        let body = pb::GetSeatsRequest {
             event_id,
             linearizable: true,
         };
-        let mut seats = SeatsServiceClient::new(self.inner.wires.to(node));
-        let request = self
-            .inner
-            .wires
-            .request(asked, self.inner.plan.call_timeout);
-        let told = self
-            .bounded("get_seats", node, seats.get_seats(request))
-            .await?;
-        let told = told.into_inner();
-        let mut seen = SeatsSeen {
-            revision: told.revision,
-            ..SeatsSeen::default()
+        let mut seats = SeatsServiceClient::new(self.inner.connections.get(node));
+        let call = seats.get_seats(self.request_as(Partner::Shop, body));
+        let reply = self.timed("get_seats", node, call).await?.into_inner();
+        let mut view = SeatsView {
+            revision: reply.revision,
+            ..SeatsView::default()
         };
-        for section in &told.sections {
-            let ones = |plane: &[u8]| plane.iter().map(|byte| byte.count_ones()).sum::<u32>();
-            seen.held += ones(&section.held) + section.held_count;
-            let bit = |seat: &u32| section.sold[*seat as usize / 8] >> (seat % 8) & 1 == 1;
+        for section in &reply.sections {
+            let ones = |bitmap: &[u8]| bitmap.iter().map(|byte| byte.count_ones()).sum::<u32>();
+            view.held += ones(&section.held) + section.held_count;
+            let is_sold = |seat: &u32| section.sold[*seat as usize / 8] >> (seat % 8) & 1 == 1;
             if section.capacity > 0 {
-                seen.sold_standing
+                view.sold_standing
                     .insert(section.section, section.sold_count);
             } else {
-                let sold = (0..section.sold.len() as u32 * 8).filter(bit);
-                seen.sold_seats
+                let sold = (0..section.sold.len() as u32 * 8).filter(is_sold);
+                view.sold_seats
                     .extend(sold.map(|seat| (section.section, seat)));
             }
         }
-        Ok(seen)
+        Ok(view)
     }
 }
 
-fn granted(seats: &[pb::SeatRun], revision: u64, log_index: u64) -> Granted {
-    Granted {
+fn receipt(seats: &[pb::SeatRun], revision: u64, log_index: u64) -> Receipt {
+    Receipt {
         seats: runs(seats),
         deadline_ms: 0,
         revision,

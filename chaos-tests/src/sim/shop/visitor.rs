@@ -1,5 +1,5 @@
-//! A visitor of a waiting room: comes with company, waits, is let in and buys, or loses patience; and
-//! on the way tries what is not theirs.
+//! A simulated waiting-room visitor who joins with a group, waits, and then buys or gives up. The visitor also tries to
+//! buy without a pass, or with someone else's.
 
 use std::time::Duration;
 
@@ -9,135 +9,145 @@ use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
 
 use super::Shop;
-use super::admission::Word;
-use super::ledger::{Admitted, Line, Told, Wish};
-use super::wires::Partner;
+use super::admission::QueueOutcome;
+use super::connections::Partner;
+use super::history::{Admitted, Intent, Line, Outcome};
 use crate::sim::setup::shares_keys;
 
-/// Visitors draw apart from buyers and watchers.
+/// Gives visitors their own random stream.
 const VISITORS_SEED: u64 = 0x7669_7369_746f_7200;
-/// How often somebody asks again who was not told that they are in, or who was let in and has no pass.
+/// How often a visitor tries to join, or to claim a pass.
 const ATTEMPTS_MAX: usize = 12;
-/// Who come together at most.
-const COMPANY_MAX: usize = 8;
+/// The maximum number of visitors who join in one call.
+const GROUP_MAX: usize = 8;
 
-/// One whom a worker plays.
 struct Visitor {
     sale: u64,
     id: u128,
-    home: Partner,
+    partner: Partner,
 }
 
-/// Comes to one room after the other until the shop closes, each time as somebody new.
-pub async fn visit(shop: &Shop, number: u64) {
+/// Visits random rooms until the shop closes, each time as a new visitor.
+pub async fn run(shop: &Shop, number: u64) {
     let plan = shop.inner.plan.clone();
     let mut rng = StdRng::seed_from_u64(plan.seed ^ VISITORS_SEED ^ (number + 1) << 32);
     let sales: Vec<u64> = plan.room_ids().collect();
     while !shop.is_closing() {
-        sleep(Duration::from_millis(rng.random_range(0..=plan.rest_ms))).await;
+        sleep(Duration::from_millis(rng.random_range(0..=plan.pause_ms))).await;
         let sale = sales[rng.random_range(0..sales.len())];
-        let home = match rng.random_bool(0.2) {
-            true => Partner::Club,
-            false => Partner::Shop,
+        let partner = if rng.random_bool(0.2) {
+            Partner::Club
+        } else {
+            Partner::Shop
         };
-        let Some(visitor) = come(shop, &mut rng, sale, home).await else {
+        let Some(visitor) = join(shop, &mut rng, sale, partner).await else {
             continue;
         };
-        let Some(place) = wait(shop, &mut rng, &visitor).await else {
+        let Some(place) = await_admission(shop, &mut rng, &visitor).await else {
             continue;
         };
-        enter(shop, &mut rng, &visitor, &place).await;
+        claim_and_buy(shop, &mut rng, &visitor, &place).await;
     }
 }
 
-/// One of those who came together; the others only stand there.
-async fn come(shop: &Shop, rng: &mut StdRng, sale: u64, home: Partner) -> Option<Visitor> {
-    let company: Vec<u128> = match rng.random_bool(0.5) {
-        true => vec![shop.key()],
-        false => (0..rng.random_range(1..=COMPANY_MAX))
+/// Joins a group of visitors, and returns one that got in. The others just stay in the queue.
+async fn join(shop: &Shop, rng: &mut StdRng, sale: u64, partner: Partner) -> Option<Visitor> {
+    let group: Vec<u128> = if rng.random_bool(0.5) {
+        vec![shop.key()]
+    } else {
+        (0..rng.random_range(1..=GROUP_MAX))
             .map(|_| shop.key())
-            .collect(),
+            .collect()
     };
-    for visitor in &company {
-        shop.ledger().guests.expect(sale, *visitor, home);
+    for visitor in &group {
+        shop.history().queue.register(sale, *visitor, partner);
     }
-    if shop.asks_for_tokens(home, sale) && rng.random_bool(0.2) {
-        shop.join_without_token(rng, home, sale, company[0]).await;
+    if shop.needs_token(partner, sale) && rng.random_bool(0.2) {
+        shop.join_without_token(rng, partner, sale, group[0]).await;
     }
-    let is_alone = company.len() == 1 && rng.random_bool(0.7);
-    let mut missing = company.clone();
+    let is_alone = group.len() == 1 && rng.random_bool(0.7);
+    let mut missing = group.clone();
     for _ in 0..ATTEMPTS_MAX {
-        let asked_ms = shop.now_ms();
-        let words = match is_alone {
-            true => vec![shop.join(rng, home, sale, company[0]).await],
-            false => shop.join_many(rng, home, sale, &missing).await,
+        let sent_ms = shop.now_ms();
+        let outcomes = if is_alone {
+            vec![shop.join(rng, partner, sale, group[0]).await]
+        } else {
+            shop.join_many(rng, partner, sale, &missing).await
         };
-        for (visitor, word) in missing.iter().zip(&words) {
-            if *word == Word::Rejected("ROOM_CLOSED".into())
-                && shop.ledger().guests.may_be_closed(sale, asked_ms)
+        for (visitor, outcome) in missing.iter().zip(&outcomes) {
+            if *outcome == QueueOutcome::Rejected("ROOM_CLOSED".into())
+                && shop.history().queue.may_be_closed(sale, sent_ms)
             {
                 continue;
             }
-            refuse_only(shop, sale, *visitor, word, &["LOBBY_NOT_OPEN"]);
+            check_rejection(shop, sale, *visitor, outcome, &["LOBBY_NOT_OPEN"]);
         }
-        let mut words = words.into_iter();
-        missing.retain(|_| words.next() != Some(Word::Done));
+        let mut outcomes = outcomes.into_iter();
+        missing.retain(|_| outcomes.next() != Some(QueueOutcome::Done));
         if missing.is_empty() || shop.is_closing() {
             break;
         }
         sleep(Duration::from_millis(rng.random_range(50..600))).await;
     }
-    let mut present = company.into_iter();
+    let mut present = group.into_iter();
     let id = present.find(|visitor| !missing.contains(visitor))?;
-    let visitor = Visitor { sale, id, home };
-    come_again(shop, rng, &visitor).await;
+    let visitor = Visitor { sale, id, partner };
+    maybe_rejoin(shop, rng, &visitor).await;
     Some(visitor)
 }
 
-/// Some say so twice, some through another partner, some leave, and of these some come back.
-async fn come_again(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) {
-    let Visitor { sale, id, home } = *visitor;
+/// Sometimes repeats the join, tries it through the other partner, or leaves and perhaps rejoins.
+async fn maybe_rejoin(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) {
+    let Visitor { sale, id, partner } = *visitor;
     match rng.random_range(0..10) {
         0 | 1 => {
-            let word = shop.join(rng, home, sale, id).await;
-            refuse_only(shop, sale, id, &word, &[]);
+            let outcome = shop.join(rng, partner, sale, id).await;
+            check_rejection(shop, sale, id, &outcome, &[]);
         }
         2 if shares_keys(sale) => {
-            let other = match home {
+            let other = match partner {
                 Partner::Shop => Partner::Club,
                 Partner::Club => Partner::Shop,
             };
-            let word = shop.join(rng, other, sale, id).await;
-            refuse_only(shop, sale, id, &word, &["VISITOR_OF_ANOTHER_PARTNER"]);
-            if word == Word::Done {
+            let outcome = shop.join(rng, other, sale, id).await;
+            check_rejection(shop, sale, id, &outcome, &["VISITOR_OF_ANOTHER_PARTNER"]);
+            if outcome == QueueOutcome::Done {
                 shop.violation(format!(
                     "sale {sale}: visitor {id:x} came through two partners"
                 ));
             }
-            let place = shop.place(rng, other, sale, id).await;
+            let place = shop.status(rng, other, sale, id).await;
             if let Some(place) = place.filter(|place| place.phase() != VisitorPhase::Unknown) {
                 shop.violation(format!(
-                    "sale {sale}: another partner was told of visitor {id:x}: {place:?}"
+                    "sale {sale}: another partner can see visitor {id:x}: {place:?}"
                 ));
             }
         }
         3 => {
             sleep(Duration::from_millis(rng.random_range(0..1_000))).await;
-            shop.leave(rng, home, sale, id).await;
+            shop.leave(rng, partner, sale, id).await;
             if rng.random_bool(0.6) {
                 sleep(Duration::from_millis(rng.random_range(0..1_000))).await;
-                shop.join(rng, home, sale, id).await;
+                shop.join(rng, partner, sale, id).await;
             }
         }
         _ => {}
     }
 }
 
-/// Whoever refuses a visitor says one of these.
-fn refuse_only(shop: &Shop, sale: u64, visitor: u128, word: &Word, expected: &[&str]) {
-    let Word::Rejected(reason) = word else { return };
+/// Checks that a rejected join has one of the `expected` reasons, or follows the visitor's removal.
+fn check_rejection(
+    shop: &Shop,
+    sale: u64,
+    visitor: u128,
+    outcome: &QueueOutcome,
+    expected: &[&str],
+) {
+    let QueueOutcome::Rejected(reason) = outcome else {
+        return;
+    };
     let is_removed = || {
-        shop.ledger().guests.guests[&(sale, visitor)]
+        shop.history().queue.visitors[&(sale, visitor)]
             .removal
             .is_some()
     };
@@ -152,15 +162,16 @@ fn refuse_only(shop: &Shop, sale: u64, visitor: u128, word: &Word, expected: &[&
     }
 }
 
-/// Until they are let in; `None`: they have no patience any more, or it is all over.
-async fn wait(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) -> Option<Place> {
-    let Visitor { sale, id, home } = *visitor;
-    let patient_until_ms = shop.now_ms() + rng.random_range(3_000..40_000);
-    while !shop.is_closing() && shop.now_ms() < patient_until_ms {
+/// Polls until the visitor is admitted. Returns `None` if they give up, or can no longer be admitted.
+async fn await_admission(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) -> Option<Place> {
+    let Visitor { sale, id, partner } = *visitor;
+    let deadline_ms = shop.now_ms() + rng.random_range(3_000..40_000);
+    while !shop.is_closing() && shop.now_ms() < deadline_ms {
         sleep(Duration::from_millis(rng.random_range(50..500))).await;
-        let place = match shop.inner.plan.operators {
-            true => look(shop, rng, visitor).await,
-            false => shop.place(rng, home, sale, id).await,
+        let place = if shop.inner.plan.operators {
+            query_position(shop, rng, visitor).await
+        } else {
+            shop.status(rng, partner, sale, id).await
         };
         let Some(place) = place else {
             continue;
@@ -175,118 +186,126 @@ async fn wait(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) -> Option<Place>
             _ => {}
         }
         match rng.random_range(0..40) {
-            0 => shop.intrude(rng, home, sale, id, String::new()).await,
-            1 => intrude_with_another(shop, rng, visitor, place.number).await,
+            0 => {
+                shop.try_invalid_hold(rng, partner, sale, id, String::new())
+                    .await
+            }
+            1 => try_foreign_pass(shop, rng, visitor, place.number).await,
             _ => {}
         }
     }
     None
 }
 
-/// Asks where they stand, one way or another.
-async fn look(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) -> Option<Place> {
-    let Visitor { sale, id, home } = *visitor;
+/// Queries the visitor's position through a randomly chosen RPC.
+async fn query_position(shop: &Shop, rng: &mut StdRng, visitor: &Visitor) -> Option<Place> {
+    let Visitor { sale, id, partner } = *visitor;
     match rng.random_range(0..8) {
-        0 => shop.places(rng, home, sale, id, false).await,
-        1 | 2 => shop.places(rng, home, sale, id, true).await,
-        3 => shop.watch_place(rng, home, sale, id).await,
+        0 => shop.status_many(rng, partner, sale, id, false).await,
+        1 | 2 => shop.status_many(rng, partner, sale, id, true).await,
+        3 => shop.watch_place(rng, partner, sale, id).await,
         4 => {
-            shop.proof(rng, home, sale, id).await;
+            shop.check_proof(rng, partner, sale, id).await;
             None
         }
-        _ => shop.place(rng, home, sale, id).await,
+        _ => shop.status(rng, partner, sale, id).await,
     }
 }
 
-async fn intrude_with_another(shop: &Shop, rng: &mut StdRng, visitor: &Visitor, number: u32) {
-    let Visitor { sale, id, home } = *visitor;
+async fn try_foreign_pass(shop: &Shop, rng: &mut StdRng, visitor: &Visitor, number: u32) {
+    let Visitor { sale, id, partner } = *visitor;
     if let Some(pass) = shop.pass_of_another(rng, sale, number) {
-        shop.intrude(rng, home, sale, id, pass).await;
+        shop.try_invalid_hold(rng, partner, sale, id, pass).await;
     }
 }
 
-/// Who was let in takes the pass and buys with it, unless they do not show up.
-async fn enter(shop: &Shop, rng: &mut StdRng, visitor: &Visitor, place: &Place) {
-    let Visitor { sale, id, home } = *visitor;
+/// Claims an admitted visitor's pass and buys with it. Some visitors never show up.
+async fn claim_and_buy(shop: &Shop, rng: &mut StdRng, visitor: &Visitor, place: &Place) {
+    let Visitor { sale, id, partner } = *visitor;
     if rng.random_bool(0.15) {
         return;
     }
-    let mut guest = None;
+    let mut admitted = None;
     for _ in 0..ATTEMPTS_MAX {
-        guest = shop.claim(rng, home, sale, id, place.number).await;
-        if guest.is_some() || shop.is_closing() {
+        admitted = shop.claim(rng, partner, sale, id, place.number).await;
+        if admitted.is_some() || shop.is_closing() {
             break;
         }
         sleep(Duration::from_millis(rng.random_range(50..400))).await;
     }
-    let Some(guest) = guest else { return };
+    let Some(admitted) = admitted else { return };
     match rng.random_range(0..8) {
-        0 => shop.intrude(rng, home, sale, id, String::new()).await,
-        1 => intrude_with_another(shop, rng, visitor, place.number).await,
-        2 if home == Partner::Shop => {
-            let pass = guest.pass.clone();
-            shop.intrude(rng, Partner::Club, sale, id, pass).await;
+        0 => {
+            shop.try_invalid_hold(rng, partner, sale, id, String::new())
+                .await
+        }
+        1 => try_foreign_pass(shop, rng, visitor, place.number).await,
+        2 if partner == Partner::Shop => {
+            let pass = admitted.pass.clone();
+            shop.try_invalid_hold(rng, Partner::Club, sale, id, pass)
+                .await;
         }
         3 => {
-            shop.claim(rng, home, sale, id, place.number).await;
+            shop.claim(rng, partner, sale, id, place.number).await;
         }
         _ => {}
     }
     // The club only brings visitors.
-    if home == Partner::Club {
+    if partner == Partner::Club {
         return;
     }
     for _ in 0..rng.random_range(1..=4) {
-        buy(shop, rng, sale, &guest).await;
+        buy(shop, rng, sale, &admitted).await;
     }
 }
 
-/// Holds with the pass, and pays, gives back or forgets.
-pub(super) async fn buy(shop: &Shop, rng: &mut StdRng, sale: u64, guest: &Admitted) {
-    let lines = match rng.random_bool(0.6) {
-        true => vec![Line::Best(rng.random_range(1..=3))],
-        false => vec![Line::Standing(rng.random_range(1..=3))],
+/// Places a hold with the pass, and then confirms, releases or abandons it.
+pub(super) async fn buy(shop: &Shop, rng: &mut StdRng, sale: u64, admitted: &Admitted) {
+    let lines = if rng.random_bool(0.6) {
+        vec![Line::Best(rng.random_range(1..=3))]
+    } else {
+        vec![Line::Standing(rng.random_range(1..=3))]
     };
     let hold = shop.key();
-    let place = Wish::Place {
+    let place = Intent::Place {
         lines,
         ttl_s: shop.inner.plan.hold_ttl_s,
-        guest: Some(guest.clone()),
+        admitted: Some(admitted.clone()),
         basket: None,
     };
-    match shop.wish(rng, sale, hold, place).await {
-        Told::Done(_) | Told::Unknown => {}
-        Told::Rejected(reason) => return denied(shop, sale, guest, &reason),
-        Told::Failed(_) => return,
+    match shop.send(rng, sale, hold, place).await {
+        Outcome::Done(_) | Outcome::Unknown => {}
+        Outcome::Rejected(reason) => return check_hold_rejection(shop, sale, admitted, &reason),
+        Outcome::Failed(_) => return,
     }
     sleep(Duration::from_millis(rng.random_range(0..300))).await;
     match rng.random_range(0..6) {
         0 => {
-            shop.wish(rng, sale, hold, Wish::Release).await;
+            shop.send(rng, sale, hold, Intent::Release).await;
         }
         1 => {}
         _ => {
             let order = shop.key();
-            let confirm = Wish::Confirm { order };
-            let told = shop.wish(rng, sale, hold, confirm).await;
-            // So that there is something left for those who come later.
-            if matches!(told, Told::Done(_)) && rng.random_bool(0.4) {
-                shop.wish(rng, sale, order, Wish::Cancel { order }).await;
+            let confirm = Intent::Confirm { order };
+            let outcome = shop.send(rng, sale, hold, confirm).await;
+            // Free some seats for later visitors.
+            if matches!(outcome, Outcome::Done(_)) && rng.random_bool(0.4) {
+                shop.send(rng, sale, order, Intent::Cancel { order }).await;
             }
         }
     }
 }
 
-/// Who was let in and has not left is not sent back to the queue.
-fn denied(shop: &Shop, sale: u64, guest: &Admitted, reason: &str) {
-    let may_be_away = shop.may_be_away(sale, guest.visitor);
-    // A node that is cut off, or one that was told the wrong time, is ahead of others with a new key.
-    let may_be_unknown = !shop.is_calm() && shop.is_of_second_key(&guest.pass);
+/// Checks that an admitted visitor who has not left is not sent back to the queue.
+fn check_hold_rejection(shop: &Shop, sale: u64, admitted: &Admitted, reason: &str) {
+    let may_be_gone = shop.may_be_gone(sale, admitted.visitor);
+    // During partitions or clock faults, one node may sign with the new key before others accept it.
+    let may_be_unknown = !shop.is_healed() && shop.uses_second_key(&admitted.pass);
     if reason == "PASS_INVALID" && may_be_unknown {
         return;
     }
-    if matches!(reason, "QUEUE_REQUIRED" | "PASS_INVALID") && !may_be_away {
-        let visitor = guest.visitor;
+    if matches!(reason, "QUEUE_REQUIRED" | "PASS_INVALID") && !may_be_gone {
+        let visitor = admitted.visitor;
         shop.violation(format!(
             "sale {sale}: visitor {visitor:x} was let in and is refused: {reason}"
         ));

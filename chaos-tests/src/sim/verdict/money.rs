@@ -1,5 +1,5 @@
-//! The provider's books against what each replica holds: all money that was taken pays for an order, went back once, or is
-//! listed for somebody to look at; no order is paid without money; and no discount gave away more than it may.
+//! Compares the provider's ledger with each replica. Every charge must pay for an order, be refunded once, or be listed
+//! as unmatched. No order may be paid without a charge, and no discount may exceed its limits.
 
 use std::collections::BTreeMap;
 
@@ -8,113 +8,115 @@ use domain::ledger::{Account, Leg};
 use domain::order::{Order, OrderState};
 use domain::price::Limits;
 use domain::{Charge, ChargeDisposition, Money, Payment, Sale};
-use payments::sandbox::{Charge as Taken, Refund, RefundState};
+use payments::sandbox::{Charge as ProviderCharge, Refund, RefundState};
 
 use super::Replica;
 use crate::sim::plan::{Plan, THEATRE};
-use crate::sim::provider::books::{Books, is_taken_back};
+use crate::sim::provider::ledger::{ProviderLedger, is_reversed_outside};
 use crate::sim::setup::prices::COUPON_OFF;
-use crate::sim::shop::ledger::Ledger;
+use crate::sim::shop::history::History;
 
-/// The reference with which the partner says that it has the money itself.
-pub const OWN_WORD: &str = "paid";
+/// The payment reference of orders for which the partner took the money itself.
+pub const PARTNER_REFERENCE: &str = "paid";
 const CURRENCY: &str = "EUR";
 
-/// What a replica says of money.
+/// One replica's payments, paid orders and balances.
 #[derive(Clone, Debug)]
-pub struct MoneySeen {
+pub struct MoneyView {
     payments: Vec<Payment>,
-    orders: Vec<OrderSeen>,
-    /// By rule.
-    given: BTreeMap<String, Given>,
+    orders: Vec<PaidOrder>,
+    /// Keyed by the ID of the discount rule.
+    discounts: BTreeMap<String, DiscountUsage>,
     balances: Vec<Leg>,
-    /// Something is open at the provider, owed back, or not swept yet.
+    /// Whether a payment is open, a refund is owed, or a cancelled event still has orders to refund.
     pub is_due: bool,
 }
 
 #[derive(Clone, Debug)]
-struct OrderSeen {
+struct PaidOrder {
     id: OrderId,
     total: i64,
     reference: String,
 }
 
-/// What a rule has taken off the orders that are paid.
+/// The total discount that one rule has given on paid orders.
 #[derive(Clone, Debug)]
-pub struct Given {
+pub struct DiscountUsage {
     amount: i64,
     pub orders: u32,
     limits: Limits,
 }
 
-impl Given {
-    fn is_too_much(&self) -> bool {
+impl DiscountUsage {
+    fn exceeds_limit(&self) -> bool {
         let Limits { budget, uses, .. } = &self.limits;
-        budget.is_some_and(|most| self.amount > most) || uses.is_some_and(|most| self.orders > most)
+        budget.is_some_and(|max| self.amount > max) || uses.is_some_and(|max| self.orders > max)
     }
 
     /// Returns whether nothing is left for another order.
     pub fn is_used_up(&self) -> bool {
         let Limits { budget, uses, .. } = &self.limits;
-        budget.is_some_and(|most| self.amount + COUPON_OFF > most)
-            || uses.is_some_and(|most| self.orders >= most)
+        budget.is_some_and(|max| self.amount + COUPON_OFF > max)
+            || uses.is_some_and(|max| self.orders >= max)
     }
 }
 
-/// Adds up what each rule took off the paid orders, one price after the other.
-pub fn given(sale: &Sale) -> BTreeMap<String, Given> {
-    let mut given: BTreeMap<String, Given> = BTreeMap::new();
+/// Recomputes each rule's total discount from the prices of the paid orders.
+pub fn discount_usage(sale: &Sale) -> BTreeMap<String, DiscountUsage> {
+    let mut discounts: BTreeMap<String, DiscountUsage> = BTreeMap::new();
     for order in sale.orders().filter(is_paid) {
         let Some(priced) = sale.price_of_order(order.id) else {
             continue;
         };
-        for of_rule in priced.price.off.chunk_by(|a, b| a.rule == b.rule) {
-            let limits = &priced.by.list.limits[usize::from(of_rule[0].rule)];
-            let sum = given.entry(limits.id.clone()).or_insert_with(|| Given {
-                amount: 0,
-                orders: 0,
-                limits: limits.clone(),
-            });
-            sum.amount += of_rule.iter().map(|off| off.amount).sum::<i64>();
+        for entries in priced.price.off.chunk_by(|a, b| a.rule == b.rule) {
+            let limits = &priced.by.list.limits[usize::from(entries[0].rule)];
+            let sum = discounts
+                .entry(limits.id.clone())
+                .or_insert_with(|| DiscountUsage {
+                    amount: 0,
+                    orders: 0,
+                    limits: limits.clone(),
+                });
+            sum.amount += entries.iter().map(|off| off.amount).sum::<i64>();
             sum.orders += 1;
         }
     }
-    given
+    discounts
 }
 
 fn is_paid(order: &Order) -> bool {
     order.state == OrderState::Paid
 }
 
-impl MoneySeen {
-    /// `None` of a sale without prices.
-    pub fn of(sale: &Sale, payments: Vec<Payment>) -> Option<MoneySeen> {
+impl MoneyView {
+    /// Returns `None` if the sale has no prices.
+    pub fn new(sale: &Sale, payments: Vec<Payment>) -> Option<MoneyView> {
         sale.price_list()?;
-        let orders = sale.orders().filter(is_paid).map(|order| OrderSeen {
+        let orders = sale.orders().filter(is_paid).map(|order| PaidOrder {
             id: order.id,
             total: (sale.price_of_order(order.id)).map_or(0, |priced| priced.price.total),
             reference: text(order.payment.as_bytes()),
         });
-        Some(MoneySeen {
+        Some(MoneyView {
             orders: orders.collect(),
-            given: given(sale),
-            balances: sale.books().balances().collect(),
+            discounts: discount_usage(sale),
+            balances: sale.ledger().balances().collect(),
             is_due: sale.has_payments_due() || sale.unswept() > 0,
             payments,
         })
     }
 
-    fn order(&self, id: OrderId) -> Option<&OrderSeen> {
+    fn order(&self, id: OrderId) -> Option<&PaidOrder> {
         self.orders.iter().find(|order| order.id == id)
     }
 
-    /// Compares the provider's account in the sale's books with the provider's own, in each currency.
-    fn reconcile(&self, sale: u64, books: &Books) -> Vec<String> {
-        let mut found = Vec::new();
+    /// Compares the provider's account in the sale's ledger with the provider's own ledger, in each currency.
+    fn reconcile(&self, sale: u64, ledger: &ProviderLedger) -> Vec<String> {
+        let mut errors = Vec::new();
         let mut excess: BTreeMap<String, i64> = BTreeMap::new();
-        let accounts = books.accounts().filter(|(id, _)| id.event == sale);
-        for taken in accounts.flat_map(|(_, account)| &account.charges) {
-            *excess.entry(taken.currency.clone()).or_default() += taken.left();
+        let accounts = ledger.accounts().filter(|(id, _)| id.event == sale);
+        for actual in accounts.flat_map(|(_, account)| &account.charges) {
+            *excess.entry(actual.currency.clone()).or_default() += actual.left();
         }
         for leg in &self.balances {
             let (currency, amount) = (leg.currency, leg.amount);
@@ -122,110 +124,110 @@ impl MoneySeen {
             match leg.account {
                 Account::Provider { .. } => *excess.entry(currency).or_default() -= amount,
                 Account::RefundsDue { .. } | Account::Disputed { .. } => {
-                    found.push(format!("money is still in flight: {leg:?}"))
+                    errors.push(format!("money is still in flight: {leg:?}"))
                 }
                 _ => {}
             }
         }
         if excess.values().any(|amount| *amount != 0) {
-            found.push(format!(
-                "the provider has {excess:?} more than the books say"
+            errors.push(format!(
+                "the provider has {excess:?} more than the sale's ledger"
             ));
         }
-        found
+        errors
     }
 
-    /// Says what is wrong of a sale's money.
-    fn compare(&self, sale: u64, books: &Books) -> Vec<String> {
-        let mut found = self.reconcile(sale, books);
+    /// Returns the discrepancies between this replica and the provider.
+    fn compare(&self, sale: u64, ledger: &ProviderLedger) -> Vec<String> {
+        let mut errors = self.reconcile(sale, ledger);
         if sale == THEATRE {
-            // Its charges go back in parts and pay for several orders: `tickets` checks what is kept of them.
-            return found;
+            // Its charges are refunded in parts and pay for several orders, so `tickets` checks the remainder.
+            return errors;
         }
-        let mut known: BTreeMap<(u128, String), &Charge> = BTreeMap::new();
+        let mut recorded: BTreeMap<(u128, String), &Charge> = BTreeMap::new();
         for payment in &self.payments {
             let charges = payment.charges.iter();
-            let named = charges
+            let keyed = charges
                 .map(|charge| ((payment.order.0, text(charge.reference.as_bytes())), charge));
-            known.extend(named);
+            recorded.extend(keyed);
         }
-        for (id, account) in books.accounts().filter(|(id, _)| id.event == sale) {
-            for taken in &account.charges {
-                let charge = known.remove(&(id.order, taken.id.clone()));
+        for (id, account) in ledger.accounts().filter(|(id, _)| id.event == sale) {
+            for actual in &account.charges {
+                let charge = recorded.remove(&(id.order, actual.id.clone()));
                 let order = self.order(OrderId(id.order));
-                if let Some(wrong) = wrong_charge(taken, charge, order) {
-                    found.push(format!("{taken:?} for order {:x}: {wrong}", id.order));
+                if let Some(error) = charge_error(actual, charge, order) {
+                    errors.push(format!("{actual:?} for order {:x}: {error}", id.order));
                 }
             }
         }
-        let unfounded = known.into_iter();
-        found.extend(unfounded.map(|((order, name), charge)| {
-            format!("order {order:x} has {name}, which nobody has taken: {charge:?}")
+        let phantom = recorded.into_iter();
+        errors.extend(phantom.map(|((order, name), charge)| {
+            format!("order {order:x} has {name}, which the provider never charged: {charge:?}")
         }));
-        for OrderSeen {
+        for PaidOrder {
             id,
             total,
             reference,
         } in &self.orders
         {
-            let mut accounts = books.accounts();
+            let mut accounts = ledger.accounts();
             let has_paid = accounts.any(|(paid, account)| {
-                paid.order == id.0 && account.charges.iter().any(|taken| taken.id == *reference)
+                paid.order == id.0 && account.charges.iter().any(|actual| actual.id == *reference)
             });
-            if *total > 0 && reference != OWN_WORD && !has_paid {
+            if *total > 0 && reference != PARTNER_REFERENCE && !has_paid {
                 let order = id.0;
-                found.push(format!(
-                    "order {order:x} of {total} stands as paid by {reference:?}, and nobody has paid"
+                errors.push(format!(
+                    "order {order:x} of {total} is paid by {reference:?}, but there is no such charge"
                 ));
             }
         }
-        let too_much = self.given.iter().filter(|(_, given)| given.is_too_much());
-        found.extend(too_much.map(|(rule, given)| format!("{rule} gave too much: {given:?}")));
-        found
+        let exceeded = self.discounts.iter().filter(|(_, it)| it.exceeds_limit());
+        errors.extend(exceeded.map(|(rule, it)| format!("{rule} gave too much: {it:?}")));
+        errors
     }
 }
 
-/// Where money has to be, by what the provider has done with it.
-fn wrong_charge(
-    taken: &Taken,
+/// Checks the sale's record of a charge against the provider's.
+fn charge_error(
+    actual: &ProviderCharge,
     charge: Option<&Charge>,
-    order: Option<&OrderSeen>,
+    order: Option<&PaidOrder>,
 ) -> Option<&'static str> {
     let Some(charge) = charge else {
-        return Some("nobody has heard of it");
+        return Some("the sale has no record of it");
     };
     let money = (charge.money.amount, charge.money.currency());
-    if money != (taken.amount, taken.currency.as_str()) {
-        return Some("it was taken for another amount");
+    if money != (actual.amount, actual.currency.as_str()) {
+        return Some("the sale recorded another amount");
     }
-    if is_taken_back(taken) {
+    if is_reversed_outside(actual) {
         let pays = charge.lot == ChargeDisposition::Pays && order.is_some();
         let is_kept = pays || charge.unmatched() > 0;
         let is_right = if is_kept {
-            taken.left() > 0 && taken.dispute.is_none()
+            actual.left() > 0 && actual.dispute.is_none()
         } else {
-            taken.left() == 0
+            actual.left() == 0
         };
-        return (!is_right).then_some("what is left of it does not fit its order");
+        return (!is_right).then_some("its remainder does not match its order");
     }
-    let has_gone_back = |refund: &Refund| refund.state != RefundState::Failed;
-    let back = taken.refunds.iter().filter(|refund| has_gone_back(refund));
-    match (charge.lot, back.count()) {
+    let is_effective = |refund: &Refund| refund.state != RefundState::Failed;
+    let refunds = actual.refunds.iter().filter(|refund| is_effective(refund));
+    match (charge.lot, refunds.count()) {
         (ChargeDisposition::Refunded, 1) | (ChargeDisposition::Unmatched, 0) => None,
         (ChargeDisposition::Pays, 0) => match order {
             None => Some("it pays for an order that is not there"),
-            Some(order) if order.reference != taken.id => Some("the order is paid otherwise"),
+            Some(order) if order.reference != actual.id => Some("the order is paid otherwise"),
             Some(order) if (order.total, CURRENCY) != money => {
                 Some("the order costs another amount")
             }
             Some(_) => None,
         },
-        (ChargeDisposition::Owed, _) => Some("it never went back"),
-        (ChargeDisposition::Refunded, 0) => Some("it is said to have gone back, and has not"),
+        (ChargeDisposition::Owed, _) => Some("it was never refunded"),
+        (ChargeDisposition::Refunded, 0) => Some("its recorded refund was never made"),
         (
             ChargeDisposition::Refunded | ChargeDisposition::Unmatched | ChargeDisposition::Pays,
             _,
-        ) => Some("it went back"),
+        ) => Some("it was refunded too often"),
     }
 }
 
@@ -233,41 +235,49 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-/// Everything about money, once it is at rest.
-pub fn judge(plan: &Plan, replicas: &[Replica], books: &Books, ledger: &Ledger) -> Vec<String> {
-    let mut found = books.wrong.clone();
+/// Runs all payment checks. Call it after payments have settled.
+pub fn check(
+    plan: &Plan,
+    replicas: &[Replica],
+    ledger: &ProviderLedger,
+    history: &History,
+) -> Vec<String> {
+    let mut errors = ledger.violations.clone();
     for replica in replicas {
         let Replica {
             node, sale, money, ..
         } = replica;
-        let wrong = money.iter().flat_map(|money| money.compare(*sale, books));
-        found.extend(wrong.map(|wrong| format!("sale {sale} on n{node}: {wrong}")));
+        let mismatches = money.iter().flat_map(|money| money.compare(*sale, ledger));
+        errors.extend(mismatches.map(|error| format!("sale {sale} on n{node}: {error}")));
         if let (true, Some(money)) = (plan.is_rush, money)
-            && !money.given.values().any(Given::is_used_up)
+            && !money.discounts.values().any(DiscountUsage::is_used_up)
         {
-            let given = &money.given;
-            found.push(format!(
-                "sale {sale} on n{node}: all wanted the coupon, and some of it is left: {given:?}"
+            let discounts = &money.discounts;
+            errors.push(format!(
+                "sale {sale} on n{node}: all wanted the coupon, and some of it is left: {discounts:?}"
             ));
         }
     }
-    for ((sale, order), begun) in &ledger.payments {
-        let seen = ledger.orders.get(&(*sale, *order)).and_then(Option::as_ref);
-        let is_paid = seen.is_some_and(|seen| seen.is_paid);
-        if begun.is_over && is_paid {
-            found.push(format!(
+    for ((sale, order), payment) in &history.payments {
+        let view = history
+            .orders
+            .get(&(*sale, *order))
+            .and_then(Option::as_ref);
+        let is_paid = view.is_some_and(|view| view.is_paid);
+        if payment.is_over && is_paid {
+            errors.push(format!(
                 "sale {sale}: order {order:x} was reported as over, and is paid"
             ));
         }
-        if begun.is_paid && !begun.may_be_cancelled && !is_paid {
-            found.push(format!(
-                "sale {sale}: order {order:x} was told to be paid, and is {seen:?}"
+        if payment.is_paid && !payment.may_be_cancelled && !is_paid {
+            errors.push(format!(
+                "sale {sale}: order {order:x} was reported as paid, but is {view:?}"
             ));
         }
     }
     if plan.is_rush {
-        let idle = (1..=plan.nodes).filter(|node| !ledger.coupons.contains_key(node));
-        found.extend(idle.map(|node| format!("n{node} has sold nobody the coupon")));
+        let idle = (1..=plan.nodes).filter(|node| !history.coupons.contains_key(node));
+        errors.extend(idle.map(|node| format!("n{node} made no sale with the coupon")));
     }
-    found
+    errors
 }

@@ -1,5 +1,5 @@
-//! What buyers were told of holds before waiting rooms: none without a pass, and never more tickets held
-//! and sold at once than the buyer's passes were good for.
+//! Checks the acknowledged holds in sales with a waiting room. Each needs a pass, and a buyer's held and sold tickets
+//! must never exceed the allowance of their passes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,102 +8,117 @@ use domain::waiting_room::VisitorPhase;
 
 use super::Replica;
 use crate::sim::plan::Plan;
-use crate::sim::shop::ledger::{Act, Ledger, Told, Wish};
+use crate::sim::shop::history::{CallRecord, History, Intent, Outcome};
 
-/// Tickets that were set aside from one revision on, and until when.
-struct Held {
+/// The range of revisions in which a hold counts against a pass.
+struct HoldSpan {
     from: u64,
-    /// The revision that gave them back; paid ones never come back to a pass.
+    /// The revision that released the hold. Paid tickets count forever.
     until: u64,
     tickets: u32,
 }
 
-pub fn check(plan: &Plan, replicas: &[Replica], ledger: &Ledger, found: &mut Vec<String>) {
+pub fn check(plan: &Plan, replicas: &[Replica], history: &History, errors: &mut Vec<String>) {
     let rooms: BTreeSet<u64> = plan.room_ids().collect();
-    let mut guests: BTreeMap<(u64, u128), Vec<Held>> = BTreeMap::new();
-    let ends = ends(ledger);
-    for act in ledger.acts.iter().filter(|act| rooms.contains(&act.sale)) {
-        let (Wish::Place { guest, .. }, Told::Done(receipt)) = (&act.wish, &act.told) else {
+    let mut spans: BTreeMap<(u64, u128), Vec<HoldSpan>> = BTreeMap::new();
+    let end_revisions = end_revisions(history);
+    for call in history
+        .records
+        .iter()
+        .filter(|call| rooms.contains(&call.sale))
+    {
+        let (Intent::Place { admitted, .. }, Outcome::Done(receipt)) =
+            (&call.intent, &call.outcome)
+        else {
             continue;
         };
-        let Act { sale, hold, .. } = act;
-        let Some(guest) = guest else {
-            found.push(format!(
+        let CallRecord { sale, hold, .. } = call;
+        let Some(admitted) = admitted else {
+            errors.push(format!(
                 "sale {sale}: hold {hold:x} was placed without a pass"
             ));
             continue;
         };
-        let book = ledger.guests.guests.get(&(*sale, guest.visitor));
-        if let Some(removed_ms) = book.and_then(|book| book.removed_ms)
-            && act.asked_ms > removed_ms
-            && is_removed(replicas, *sale, VisitorId(guest.visitor))
+        let record = history.queue.visitors.get(&(*sale, admitted.visitor));
+        if let Some(removed_ms) = record.and_then(|record| record.removed_ms)
+            && call.sent_ms > removed_ms
+            && is_removed(replicas, *sale, VisitorId(admitted.visitor))
         {
-            let visitor = guest.visitor;
-            found.push(format!(
+            let visitor = admitted.visitor;
+            errors.push(format!(
                 "sale {sale}: visitor {visitor:x} was removed at {removed_ms} ms and placed hold {hold:x} after it"
             ));
         }
-        let held = Held {
+        let span = HoldSpan {
             from: receipt.revision,
-            // What ran out did so at a revision that nobody was told.
-            until: ends
+            // The revision at which a hold expired is unknown, so assume the earliest.
+            until: end_revisions
                 .get(&(*sale, *hold))
                 .copied()
                 .unwrap_or(receipt.revision),
             tickets: receipt.seats.iter().map(|run| run.count).sum(),
         };
-        let guest = guests.entry((*sale, guest.visitor)).or_default();
-        guest.push(held);
+        spans
+            .entry((*sale, admitted.visitor))
+            .or_default()
+            .push(span);
     }
-    for ((sale, visitor), holds) in guests {
-        let most = most_at_once(&holds);
-        let token = ledger.guests.tokens.get(&(sale, visitor)).copied();
-        let passes = good_for(replicas, sale, VisitorId(visitor));
-        let good_for = passes + token.unwrap_or(0);
-        if most > good_for {
-            found.push(format!(
-                "sale {sale}: visitor {visitor:x} had {most} tickets at once on passes good for {good_for}"
+    for ((sale, visitor), holds) in spans {
+        let peak = peak_tickets(&holds);
+        let token = history.queue.tokens.get(&(sale, visitor)).copied();
+        let passes = allowance(replicas, sale, VisitorId(visitor));
+        let allowance = passes + token.unwrap_or(0);
+        if peak > allowance {
+            errors.push(format!(
+                "sale {sale}: visitor {visitor:x} had {peak} tickets at once on passes good for {allowance}"
             ));
         }
     }
 }
 
-/// The revision at which each hold was given back, or never for one that was paid.
-fn ends(ledger: &Ledger) -> BTreeMap<(u64, u128), u64> {
-    let acts = ledger.acts.iter();
-    let ends = acts.filter_map(|act| match (&act.wish, &act.told) {
-        (Wish::Confirm { .. }, Told::Done(_)) => Some(((act.sale, act.hold), u64::MAX)),
-        (Wish::Release, Told::Done(receipt)) => Some(((act.sale, act.hold), receipt.revision)),
+/// Returns the revision at which each hold was released, or `u64::MAX` if it was confirmed.
+fn end_revisions(history: &History) -> BTreeMap<(u64, u128), u64> {
+    let calls = history.records.iter();
+    let end_revisions = calls.filter_map(|call| match (&call.intent, &call.outcome) {
+        (Intent::Confirm { .. }, Outcome::Done(_)) => Some(((call.sale, call.hold), u64::MAX)),
+        (Intent::Release, Outcome::Done(receipt)) => {
+            Some(((call.sale, call.hold), receipt.revision))
+        }
         _ => None,
     });
-    ends.collect()
+    end_revisions.collect()
 }
 
-fn most_at_once(holds: &[Held]) -> u32 {
-    let at = |revision: u64| -> u32 {
-        let there =
-            |held: &&Held| held.from == revision || (held.from < revision && revision < held.until);
-        let there = holds.iter().filter(there);
-        there.map(|held| held.tickets).sum()
+fn peak_tickets(holds: &[HoldSpan]) -> u32 {
+    let tickets_at = |revision: u64| -> u32 {
+        let is_active = |span: &&HoldSpan| {
+            span.from == revision || (span.from < revision && revision < span.until)
+        };
+        let active = holds.iter().filter(is_active);
+        active.map(|span| span.tickets).sum()
     };
-    holds.iter().map(|held| at(held.from)).max().unwrap_or(0)
+    holds
+        .iter()
+        .map(|span| tickets_at(span.from))
+        .max()
+        .unwrap_or(0)
 }
 
-/// Whether the last word on a visitor is that a rule took them out.
+/// Returns whether a visitor's latest queue entry was removed by an operator.
 fn is_removed(replicas: &[Replica], sale: u64, visitor: VisitorId) -> bool {
-    let mut seen = replicas.iter().filter(|replica| replica.sale == sale);
-    let room = seen.find_map(|replica| replica.room.as_ref());
-    let known = room.and_then(|room| room.visitors.iter().rfind(|known| known.visitor == visitor));
-    known.is_some_and(|known| known.phase == VisitorPhase::Removed)
+    let mut copies = replicas.iter().filter(|replica| replica.sale == sale);
+    let room = copies.find_map(|replica| replica.room.as_ref());
+    let entry = room.and_then(|room| room.visitors.iter().rfind(|entry| entry.visitor == visitor));
+    entry.is_some_and(|entry| entry.phase == VisitorPhase::Removed)
 }
 
-/// Of all the passes that were given to a visitor.
-fn good_for(replicas: &[Replica], sale: u64, visitor: VisitorId) -> u32 {
-    let mut seen = replicas.iter().filter(|replica| replica.sale == sale);
-    let Some(room) = seen.find_map(|replica| replica.room.as_ref()) else {
+/// Returns the total number of tickets that a visitor's passes allow.
+fn allowance(replicas: &[Replica], sale: u64, visitor: VisitorId) -> u32 {
+    let mut copies = replicas.iter().filter(|replica| replica.sale == sale);
+    let Some(room) = copies.find_map(|replica| replica.room.as_ref()) else {
         return 0;
     };
-    room.good_for(visitor)
+    room.allowance(visitor)
 }
 
 #[cfg(test)]
@@ -111,17 +126,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_given_back_is_not_counted_twice() {
-        let held = |from, until, tickets| Held {
+    fn released_tickets_are_not_counted_twice() {
+        let span = |from, until, tickets| HoldSpan {
             from,
             until,
             tickets,
         };
-        let paid = held(1, u64::MAX, 2);
-        let given_back = held(3, 5, 2);
-        assert_eq!(most_at_once(&[]), 0);
-        assert_eq!(most_at_once(&[paid, given_back, held(5, 5, 1)]), 4);
-        assert_eq!(most_at_once(&[held(1, 5, 2), held(4, 4, 1)]), 3);
-        assert_eq!(most_at_once(&[held(1, 1, 2), held(4, 4, 1)]), 2);
+        let paid = span(1, u64::MAX, 2);
+        let released = span(3, 5, 2);
+        assert_eq!(peak_tickets(&[]), 0);
+        assert_eq!(peak_tickets(&[paid, released, span(5, 5, 1)]), 4);
+        assert_eq!(peak_tickets(&[span(1, 5, 2), span(4, 4, 1)]), 3);
+        assert_eq!(peak_tickets(&[span(1, 1, 2), span(4, 4, 1)]), 2);
     }
 }

@@ -1,6 +1,5 @@
-//! What must be true of waiting rooms in the end: who was told to be in is there, once, where they
-//! were told; who was let in still is; no pass was good for more than it said; and anybody can compute
-//! the sequence anew.
+//! Checks the final state of waiting rooms. Each acknowledged visitor is present once, at the reported position.
+//! Admissions are never undone, no pass exceeds its allowance, and the evidence reproduces the queue order.
 
 use std::collections::BTreeMap;
 
@@ -15,44 +14,44 @@ use super::Replica;
 use crate::sim::setup::CLUB;
 use crate::sim::setup::room::{SLOW_CLASS, SLOW_LANE};
 use crate::sim::shop::admission::party_of;
-use crate::sim::shop::guests::{Guest, GuestBook, LineTold};
-use crate::sim::shop::wires::Partner;
+use crate::sim::shop::connections::Partner;
+use crate::sim::shop::queue_history::{QueueHistory, ReportedEntry, VisitorRecord};
 
-/// A waiting room as one replica has it.
+/// One replica's waiting room.
 #[derive(Clone, Debug)]
-pub struct RoomSeen {
+pub struct RoomView {
     pub is_open: bool,
     pub census: Census,
-    /// Seats and places that are free.
+    /// The number of available places.
     pub free: u32,
     pub pass_tickets: u16,
-    /// Where those stand who came like bots, if they have a lane.
+    /// The lane for suspected bots, if there is one.
     pub slow_lane: Option<u8>,
-    /// Whether anybody waits for whom that is enough.
-    pub finds_enough: bool,
+    /// Whether enough places are available for some waiting party.
+    pub can_admit: bool,
     pub evidence: Evidence,
-    /// By number; nobody before the lobby was shuffled.
+    /// The queue entries by number. Empty until the lobby is shuffled.
     pub lines: Vec<Line>,
-    /// By number.
+    /// Indexed by queue number.
     pub visitors: Vec<VisitorState>,
     /// Tickets that were ever paid for, by buyer.
     pub bought: BTreeMap<u128, u32>,
 }
 
-impl RoomSeen {
-    pub fn of(sale: &Sale, orders: &[Order]) -> Option<RoomSeen> {
+impl RoomView {
+    pub fn new(sale: &Sale, orders: &[Order]) -> Option<RoomView> {
         let room = sale.room()?;
         let mut bought = BTreeMap::new();
         for order in orders {
             *bought.entry(order.buyer.0).or_default() += order.seats.seats();
         }
-        Some(RoomSeen {
+        Some(RoomView {
             is_open: room.is_open(),
             census: room.census(),
             free: sale.counts().free,
             pass_tickets: room.plan().pass_tickets,
             slow_lane: slow_lane(room.plan()),
-            finds_enough: room.may_let_in(sale.counts().free),
+            can_admit: room.may_let_in(sale.counts().free),
             evidence: room.evidence(),
             lines: room.lines(),
             visitors: room.export().visitors.iter().collect(),
@@ -60,45 +59,45 @@ impl RoomSeen {
         })
     }
 
-    /// Tickets that all the passes which were given to a visitor were good for.
-    pub fn good_for(&self, visitor: VisitorId) -> u32 {
+    /// Returns the total number of tickets that a visitor's passes allow.
+    pub fn allowance(&self, visitor: VisitorId) -> u32 {
         let lines = self.lines.iter();
         let passes = lines.filter(|line| line.visitor == visitor && line.released_as.is_some());
         passes.count() as u32 * u32::from(self.pass_tickets)
     }
 
-    /// Nobody waits for whom there is enough left.
+    /// Returns whether no waiting party can be admitted.
     pub fn is_drained(&self) -> bool {
-        self.census.waiting == 0 || !self.finds_enough
+        self.census.waiting == 0 || !self.can_admit
     }
 }
 
-pub fn check(replicas: &[Replica], guests: &GuestBook, found: &mut Vec<String>) {
-    let mut first: BTreeMap<u64, &Replica> = BTreeMap::new();
+pub fn check(replicas: &[Replica], queue: &QueueHistory, violations: &mut Vec<String>) {
+    let mut firsts: BTreeMap<u64, &Replica> = BTreeMap::new();
     for replica in replicas {
         let Some(room) = &replica.room else { continue };
-        let mut wrong = wrong_room(replica.sale, room, guests);
-        let known = first.entry(replica.sale).or_insert(replica);
-        let known_room = known.room.as_ref();
-        let is_same = known_room
-            .is_some_and(|known| (&known.evidence, &known.lines) == (&room.evidence, &room.lines));
+        let mut errors = check_room(replica.sale, room, queue);
+        let first = firsts.entry(replica.sale).or_insert(replica);
+        let first_room = first.room.as_ref();
+        let is_same = first_room
+            .is_some_and(|first| (&first.evidence, &first.lines) == (&room.evidence, &room.lines));
         if !is_same {
-            wrong.push(format!("its evidence is not that of n{}", known.node));
+            errors.push(format!("its evidence is not that of n{}", first.node));
         }
         let Replica { node, sale, .. } = replica;
-        let told = wrong.into_iter();
-        found.extend(told.map(|wrong| format!("room of sale {sale} on n{node}: {wrong}")));
+        let errors = errors.into_iter();
+        violations.extend(errors.map(|error| format!("room of sale {sale} on n{node}: {error}")));
     }
 }
 
-fn wrong_room(sale: u64, room: &RoomSeen, guests: &GuestBook) -> Vec<String> {
-    let mut wrong = Vec::new();
+fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
+    let mut errors = Vec::new();
     if !room.is_open {
-        wrong.push("it never opened".into());
-        return wrong;
+        errors.push("it never opened".into());
+        return errors;
     }
-    if let Err(misfit) = shuffle::verify(&room.evidence, &room.lines) {
-        wrong.push(format!("its evidence is not true: {misfit:?}"));
+    if let Err(error) = shuffle::verify(&room.evidence, &room.lines) {
+        errors.push(format!("its evidence is invalid: {error:?}"));
     }
     let mut numbers: BTreeMap<VisitorId, Vec<usize>> = BTreeMap::new();
     for (number, line) in room.lines.iter().enumerate() {
@@ -107,55 +106,57 @@ fn wrong_room(sale: u64, room: &RoomSeen, guests: &GuestBook) -> Vec<String> {
     let mut is_gone = vec![false; room.lines.len()];
     for removal in &room.evidence.removals {
         let line = room.lines.get(removal.number as usize);
-        let guest = line.and_then(|line| guests.guests.get(&(sale, line.visitor.0)));
-        let is_asked = guest.is_some_and(|guest| match removal.reason {
-            Reason::Left => guest.has_left,
-            Reason::Rule(rule) => guest.removal == Some(rule),
+        let record = line.and_then(|line| queue.visitors.get(&(sale, line.visitor.0)));
+        let was_requested = record.is_some_and(|record| match removal.reason {
+            Reason::Left => record.has_left,
+            Reason::Rule(rule) => record.removal == Some(rule),
         });
-        if !is_asked {
-            wrong.push(format!("{removal:?} of {guest:?}, which nobody asked for"));
+        if !was_requested {
+            errors.push(format!("{removal:?} of {record:?} was never requested"));
         }
         if let Some(is_gone) = is_gone.get_mut(removal.number as usize) {
             *is_gone = true;
         }
     }
     for (visitor, numbers) in &numbers {
-        let there = numbers.iter().filter(|number| !is_gone[**number]).count();
-        if there > 1 {
-            wrong.push(format!("visitor {:x} is there as {numbers:?}", visitor.0));
+        let count = numbers.iter().filter(|number| !is_gone[**number]).count();
+        if count > 1 {
+            errors.push(format!("visitor {:x} is there as {numbers:?}", visitor.0));
         }
     }
-    for ((_, visitor), guest) in guests.guests.range((sale, 0)..=(sale, u128::MAX)) {
-        let there = numbers.get(&VisitorId(*visitor));
-        let there = there.map_or(&[][..], Vec::as_slice);
-        if let Some(why) = wrong_guest(room, guest, there) {
-            wrong.push(format!("visitor {visitor:x} {why}: {guest:?}, {there:?}"));
-        }
-    }
-    for ((_, number), told) in guests.lines.range((sale, 0)..=(sale, u32::MAX)) {
-        let line = room.lines.get(*number as usize);
-        if let Some(why) = wrong_line(told, line) {
-            wrong.push(format!("number {number} {why}: {told:?}, {line:?}"));
-        }
-    }
-    let is_slow = |line: &&Line| room.slow_lane == Some(line.lane);
-    let is_suspect = |line: &&Line| guests.suspects.contains(&(sale, line.visitor.0));
-    let slow = room.lines.iter().filter(is_slow);
-    wrong.extend(
-        slow.filter(|line| !is_suspect(line))
-            .map(|line| format!("{line:?} waits among the slow, and came like anybody")),
-    );
-    wrong.extend(wrong_notice(&room.evidence, sale, guests));
-    for (buyer, bought) in &room.bought {
-        let token = guests.tokens.get(&(sale, *buyer)).copied();
-        let good_for = room.good_for(VisitorId(*buyer)) + token.unwrap_or(0);
-        if *bought > good_for {
-            wrong.push(format!(
-                "buyer {buyer:x} has paid for {bought} tickets on passes good for {good_for}"
+    for ((_, visitor), record) in queue.visitors.range((sale, 0)..=(sale, u128::MAX)) {
+        let entries = numbers.get(&VisitorId(*visitor));
+        let entries = entries.map_or(&[][..], Vec::as_slice);
+        if let Some(reason) = visitor_error(room, record, entries) {
+            errors.push(format!(
+                "visitor {visitor:x} {reason}: {record:?}, {entries:?}"
             ));
         }
     }
-    wrong
+    for ((_, number), reported) in queue.entries.range((sale, 0)..=(sale, u32::MAX)) {
+        let line = room.lines.get(*number as usize);
+        if let Some(reason) = entry_error(reported, line) {
+            errors.push(format!("number {number} {reason}: {reported:?}, {line:?}"));
+        }
+    }
+    let is_slow = |line: &&Line| room.slow_lane == Some(line.lane);
+    let is_suspect = |line: &&Line| queue.suspects.contains(&(sale, line.visitor.0));
+    let slow = room.lines.iter().filter(is_slow);
+    errors.extend(
+        slow.filter(|line| !is_suspect(line))
+            .map(|line| format!("{line:?} is in the slow lane without being suspect")),
+    );
+    errors.extend(publication_error(&room.evidence, sale, queue));
+    for (buyer, bought) in &room.bought {
+        let token = queue.tokens.get(&(sale, *buyer)).copied();
+        let allowance = room.allowance(VisitorId(*buyer)) + token.unwrap_or(0);
+        if *bought > allowance {
+            errors.push(format!(
+                "buyer {buyer:x} has paid for {bought} tickets on passes good for {allowance}"
+            ));
+        }
+    }
+    errors
 }
 
 fn slow_lane(plan: &domain::waiting_room::Plan) -> Option<u8> {
@@ -163,85 +164,92 @@ fn slow_lane(plan: &domain::waiting_room::Plan) -> Option<u8> {
     (first.class == Some(SLOW_CLASS)).then_some(SLOW_LANE)
 }
 
-fn wrong_guest(room: &RoomSeen, guest: &Guest, there: &[usize]) -> Option<&'static str> {
-    let Guest {
+fn visitor_error(
+    room: &RoomView,
+    record: &VisitorRecord,
+    entries: &[usize],
+) -> Option<&'static str> {
+    let VisitorRecord {
         partner,
-        is_in,
+        has_joined,
         has_left,
-        number: _,
         removal,
         removed_ms,
-        told: _,
-    } = *guest;
-    if is_in && there.is_empty() {
-        return Some("was told to be in and is not");
+        ..
+    } = *record;
+    if has_joined && entries.is_empty() {
+        return Some("is missing after an acknowledged join");
     }
-    let home = match partner {
+    let expected = match partner {
         Partner::Shop => PartnerId(1),
         Partner::Club => PartnerId(CLUB.into()),
     };
-    if there.iter().any(|at| room.visitors[*at].partner != home) {
+    if entries
+        .iter()
+        .any(|it| room.visitors[*it].partner != expected)
+    {
         return Some("came through another partner");
     }
     if has_left {
         return None;
     }
-    let phase = |at: &usize| room.visitors[*at].phase;
-    let is_here = |at| matches!(phase(at), VisitorPhase::Waiting | VisitorPhase::Admitted);
-    if removed_ms.is_some() && there.iter().any(is_here) {
-        return Some("was told to be removed and is not");
+    let phase = |it: &usize| room.visitors[*it].phase;
+    let is_present = |it| matches!(phase(it), VisitorPhase::Waiting | VisitorPhase::Admitted);
+    if removed_ms.is_some() && entries.iter().any(is_present) {
+        return Some("is present after an acknowledged removal");
     }
-    if there.len() > 1 {
-        return Some("stands there more than once");
+    if entries.len() > 1 {
+        return Some("has more than one queue entry");
     }
-    let is_away = |at: &usize| match phase(at) {
+    let is_gone = |it: &usize| match phase(it) {
         VisitorPhase::Left => true,
         VisitorPhase::Removed => removal.is_none(),
         _ => false,
     };
-    there
+    entries
         .iter()
-        .any(is_away)
-        .then_some("is away, which nobody asked for")
+        .any(is_gone)
+        .then_some("is gone without a request")
 }
 
-/// What was published with proofs, and the beacon that was made known, are in the evidence.
-fn wrong_notice(evidence: &Evidence, sale: u64, guests: &GuestBook) -> Option<String> {
-    let beacon = guests.beacons.get(&sale);
+/// Checks that the evidence contains the acknowledged beacon, and the values that were published with proofs.
+fn publication_error(evidence: &Evidence, sale: u64, queue: &QueueHistory) -> Option<String> {
+    let beacon = queue.beacons.get(&sale);
     if beacon.is_some() && beacon != evidence.beacon.as_ref() {
         return Some(format!("the beacon {beacon:?} is not in {evidence:?}"));
     }
-    let notice = guests.notices.get(&sale)?;
+    let publication = queue.publications.get(&sale)?;
     let seed = evidence.seed.map(|seed| seed.0);
-    let lobby = notice.closed.as_ref().is_none_or(|told| {
-        told.root[..] == evidence.lobby_root[..]
-            && told.len == evidence.lobby_len
-            && seed.is_some_and(|seed| told.seed[..] == seed[..])
-            && told.beacon[..] == evidence.beacon.as_ref().map_or(&[][..], |hash| &hash[..])[..]
+    let lobby_matches = publication.closed.as_ref().is_none_or(|reported| {
+        reported.root[..] == evidence.lobby_root[..]
+            && reported.len == evidence.lobby_len
+            && seed.is_some_and(|seed| reported.seed[..] == seed[..])
+            && reported.beacon[..] == evidence.beacon.as_ref().map_or(&[][..], |hash| &hash[..])[..]
     });
-    let is_same = lobby && notice.commitment[..] == evidence.commitment[..];
-    (!is_same).then(|| format!("was published as {notice:?}, and its evidence is {evidence:?}"))
+    let is_same = lobby_matches && publication.commitment[..] == evidence.commitment[..];
+    (!is_same)
+        .then(|| format!("was published as {publication:?}, and its evidence is {evidence:?}"))
 }
 
-fn wrong_line(told: &LineTold, line: Option<&Line>) -> Option<&'static str> {
-    let LineTold {
+fn entry_error(reported: &ReportedEntry, line: Option<&Line>) -> Option<&'static str> {
+    let ReportedEntry {
         visitor,
         lane,
         place,
         pass_ends_ms,
-    } = told;
+    } = reported;
     let Some(line) = line else {
-        return Some("was told and is not there");
+        return Some("was reported but does not exist");
     };
     if (line.visitor.0, u32::from(line.lane)) != (*visitor, *lane) {
-        return Some("is somebody else, or elsewhere");
+        return Some("has another visitor or lane");
     }
     if u32::from(line.party) != party_of(*visitor) {
-        return Some("is another party");
+        return Some("has another party size");
     }
     if place.is_some_and(|place| place != line.place) {
-        return Some("was told another place");
+        return Some("was reported at another position");
     }
-    let was_let_in = line.released_as.is_some();
-    (pass_ends_ms.is_some() && !was_let_in).then_some("was let in and is not any more")
+    let was_admitted = line.released_as.is_some();
+    (pass_ends_ms.is_some() && !was_admitted).then_some("has lost its admission")
 }

@@ -1,6 +1,7 @@
-//! Compares what gates and ticket holders were told with one replica of the theatre. `procs` judges by it too.
+//! Compares the responses to scans, returns and exchanges with one replica's final state. Both the simulation's
+//! `THEATRE` event and `procs` use these checks.
 //!
-//! The theatre has no policy: a ticket enters once, and comes back for its whole price until it has entered.
+//! The event has no policy, so a ticket enters once, and can be returned for its full price until then.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,9 +9,9 @@ use domain::after_sale::{EventStatus, ReversalReason};
 use domain::ledger::Account;
 use domain::{Money, Sale, TicketNumber};
 
-use crate::sim::deed::{Counts, Deed};
+use crate::sim::coverage::{Activity, Counts};
 
-/// The theatre's price list. It has no fees or discounts, so the takings follow from the good tickets.
+/// The event's price list. It has no fees or discounts, so the revenue follows from the valid tickets.
 pub const PRICES: &str = r#"
 currency = "EUR"
 tax = 7
@@ -24,20 +25,20 @@ Any = { adult = 60, child = 30 }
 /// The same prices in cents, by ticket type.
 pub const CENTS: [i64; 2] = [6_000, 3_000];
 
-/// The answers about all tickets whose purchase was acknowledged.
+/// The responses about all tickets whose purchase was acknowledged.
 #[derive(Debug, Default)]
-pub struct TicketBook {
-    tickets: BTreeMap<TicketNumber, Told>,
+pub struct TicketHistory {
+    tickets: BTreeMap<TicketNumber, TicketRecord>,
     pub is_cancelled: bool,
 }
 
-/// The answers about one ticket. Scans go by their ids, and each is repeated until it is answered.
+/// The responses about one ticket. Scans are listed by ID, and each is retried until it is answered.
 #[derive(Debug, Default)]
-pub struct Told {
+pub struct TicketRecord {
     pub admitted: Vec<u64>,
     pub refused: Vec<u64>,
     pub uploaded: Vec<u64>,
-    /// A return or an exchange was asked for.
+    /// Whether a return or an exchange was attempted.
     pub may_be_gone: bool,
     pub is_returned: bool,
     pub is_exchanged: bool,
@@ -45,110 +46,115 @@ pub struct Told {
     pub goodwill_cents: Option<i64>,
 }
 
-/// The tickets and takings of one replica.
+/// The tickets and revenue of one replica.
 #[derive(Clone, Debug, Default)]
-pub struct TicketsSeen {
-    pub good: BTreeSet<TicketNumber>,
+pub struct TicketsView {
+    pub valid: BTreeSet<TicketNumber>,
     pub scan_ids: BTreeMap<TicketNumber, Vec<u64>>,
-    /// Tickets with several entries and no conflict.
-    pub unnoticed: BTreeSet<TicketNumber>,
+    /// Tickets that entered more than once without being listed as a conflict.
+    pub missed_conflicts: BTreeSet<TicketNumber>,
     pub is_cancelled: bool,
     pub imbalance: u64,
     /// The goodwill refunds, by order number.
     pub goodwill_cents: BTreeMap<u32, i64>,
-    /// The price of the good tickets, less their goodwill refunds.
+    /// The price of the valid tickets, less their goodwill refunds.
     pub worth_cents: i64,
     /// The money at providers and partners, less what is listed as unmatched.
-    pub taken_cents: i64,
+    pub revenue_cents: i64,
 }
 
-impl TicketBook {
-    /// Returns a ticket's page, and notes the ticket as bought.
-    pub fn of(&mut self, ticket: TicketNumber) -> &mut Told {
+impl TicketHistory {
+    /// Returns a ticket's record, and registers the ticket as bought.
+    pub fn entry(&mut self, ticket: TicketNumber) -> &mut TicketRecord {
         self.tickets.entry(ticket).or_default()
     }
 
     pub fn note_scan(&mut self, ticket: TicketNumber, id: u64, passes: bool) {
         if passes {
-            self.of(ticket).admitted.push(id);
+            self.entry(ticket).admitted.push(id);
         } else {
-            self.of(ticket).refused.push(id);
+            self.entry(ticket).refused.push(id);
         }
     }
 
-    /// Returns all that is wrong on a replica at rest.
-    pub fn judge(&self, seen: &TicketsSeen) -> Vec<String> {
-        let wrong = self.tickets.iter().filter_map(|(ticket, told)| {
-            let wrong = told.wrong(*ticket, seen)?;
-            Some(format!("{ticket:?} {wrong}: {told:?}"))
+    /// Returns the violations on a replica that has converged.
+    pub fn check(&self, view: &TicketsView) -> Vec<String> {
+        let errors = self.tickets.iter().filter_map(|(ticket, record)| {
+            let error = record.check(*ticket, view)?;
+            Some(format!("{ticket:?} {error}: {record:?}"))
         });
-        let mut found: Vec<String> = wrong.collect();
-        if seen.is_cancelled != self.is_cancelled {
-            let (is, told) = (seen.is_cancelled, self.is_cancelled);
-            found.push(format!(
-                "the event is cancelled: {is}; the organiser was told: {told}"
+        let mut errors: Vec<String> = errors.collect();
+        if view.is_cancelled != self.is_cancelled {
+            let (actual, expected) = (view.is_cancelled, self.is_cancelled);
+            errors.push(format!(
+                "the event is cancelled: {actual}; acknowledged: {expected}"
             ));
         }
-        if seen.is_cancelled && !seen.good.is_empty() {
-            found.push(format!("the sweep has left {:?}", seen.good));
+        if view.is_cancelled && !view.valid.is_empty() {
+            errors.push(format!("the sweep has left {:?}", view.valid));
         }
-        if seen.imbalance != 0 {
-            found.push(format!("the books are uneven by {}", seen.imbalance));
+        if view.imbalance != 0 {
+            errors.push(format!("the ledger is unbalanced by {}", view.imbalance));
         }
-        let (taken, worth) = (seen.taken_cents, seen.worth_cents);
-        if taken != worth {
-            found.push(format!("{taken} cents are kept for tickets worth {worth}"));
+        let (revenue, worth) = (view.revenue_cents, view.worth_cents);
+        if revenue != worth {
+            errors.push(format!(
+                "{revenue} cents are kept for tickets worth {worth}"
+            ));
         }
-        found
+        errors
     }
 
-    pub fn deeds(&self) -> Counts {
-        let mut deeds = Counts::default();
-        for told in self.tickets.values() {
-            let has_entered = !told.admitted.is_empty();
-            deeds.add(Deed::Enter, has_entered.into());
-            deeds.add(
-                Deed::TurnAway,
-                (has_entered && !told.refused.is_empty()).into(),
+    pub fn coverage(&self) -> Counts {
+        let mut coverage = Counts::default();
+        for record in self.tickets.values() {
+            let has_entered = !record.admitted.is_empty();
+            coverage.add(Activity::Enter, has_entered.into());
+            coverage.add(
+                Activity::RefuseEntry,
+                (has_entered && !record.refused.is_empty()).into(),
             );
-            deeds.add(Deed::Upload, told.uploaded.len() as u64);
-            deeds.add(Deed::Return, told.is_returned.into());
-            deeds.add(Deed::Exchange, told.is_exchanged.into());
-            deeds.add(Deed::Sweep, (self.is_cancelled && !told.may_be_gone).into());
+            coverage.add(Activity::Upload, record.uploaded.len() as u64);
+            coverage.add(Activity::Return, record.is_returned.into());
+            coverage.add(Activity::Exchange, record.is_exchanged.into());
+            coverage.add(
+                Activity::Sweep,
+                (self.is_cancelled && !record.may_be_gone).into(),
+            );
         }
-        deeds
+        coverage
     }
 }
 
-impl Told {
-    fn wrong(&self, ticket: TicketNumber, seen: &TicketsSeen) -> Option<&'static str> {
-        let scans = seen.scan_ids.get(&ticket).map_or(&[][..], Vec::as_slice);
-        let kept = |id: &u64| scans.iter().filter(|kept| *kept == id).count();
+impl TicketRecord {
+    fn check(&self, ticket: TicketNumber, view: &TicketsView) -> Option<&'static str> {
+        let scans = view.scan_ids.get(&ticket).map_or(&[][..], Vec::as_slice);
+        let count = |id: &u64| scans.iter().filter(|it| *it == id).count();
         let mut acknowledged = self.admitted.iter().chain(&self.uploaded);
         let has_entered = !self.admitted.is_empty();
-        let is_good = seen.good.contains(&ticket);
+        let is_valid = view.valid.contains(&ticket);
         let is_gone = self.is_returned || self.is_exchanged;
-        let must_stay = !seen.is_cancelled && (has_entered || !self.may_be_gone);
+        let must_stay = !view.is_cancelled && (has_entered || !self.may_be_gone);
         if self.admitted.len() > 1 {
             Some("was let in twice")
         } else if has_entered && is_gone {
-            Some("was let in and taken back")
-        } else if acknowledged.any(|id| kept(id) != 1) {
+            Some("entered and was also returned or exchanged")
+        } else if acknowledged.any(|id| count(id) != 1) {
             Some("has an acknowledged scan that is not kept exactly once")
-        } else if self.refused.iter().any(|id| kept(id) > 0) {
+        } else if self.refused.iter().any(|id| count(id) > 0) {
             Some("was used up by a scan that was refused")
         } else if self
             .goodwill_cents
-            .is_some_and(|cents| seen.goodwill_cents.get(&ticket.order) != Some(&cents))
+            .is_some_and(|cents| view.goodwill_cents.get(&ticket.order) != Some(&cents))
         {
             Some("has an acknowledged goodwill refund that was not made exactly once")
-        } else if is_gone && is_good {
-            Some("was taken back and is still good")
-        } else if must_stay && !is_good {
+        } else if is_gone && is_valid {
+            Some("is valid after a return or exchange")
+        } else if must_stay && !is_valid {
             Some("is lost")
-        } else if is_good && !has_entered && !self.refused.is_empty() {
-            Some("is good and was refused at every gate")
-        } else if seen.unnoticed.contains(&ticket) {
+        } else if is_valid && !has_entered && !self.refused.is_empty() {
+            Some("is valid but was refused at every gate")
+        } else if view.missed_conflicts.contains(&ticket) {
             Some("has entered twice without a conflict")
         } else {
             None
@@ -156,9 +162,9 @@ impl Told {
     }
 }
 
-impl TicketsSeen {
-    pub fn of(sale: &Sale) -> TicketsSeen {
-        let taken = sale.books().balances().filter(|leg| {
+impl TicketsView {
+    pub fn new(sale: &Sale) -> TicketsView {
+        let revenue = sale.ledger().balances().filter(|leg| {
             let (currency, amount) = (leg.currency, leg.amount);
             let is_cash = matches!(
                 leg.account,
@@ -166,11 +172,11 @@ impl TicketsSeen {
             );
             is_cash && Money { currency, amount }.currency() == "EUR"
         });
-        let mut seen = TicketsSeen {
-            is_cancelled: sale.desk().fate == EventStatus::Cancelled,
-            imbalance: sale.books().imbalance(),
-            taken_cents: taken.map(|leg| leg.amount).sum(),
-            ..TicketsSeen::default()
+        let mut view = TicketsView {
+            is_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
+            imbalance: sale.ledger().imbalance(),
+            revenue_cents: revenue.map(|leg| leg.amount).sum(),
+            ..TicketsView::default()
         };
         for order in 0..sale.orders_placed() {
             let issued = sale.nth_order(order).map_or(0, |id| sale.issued(id));
@@ -179,26 +185,28 @@ impl TicketsSeen {
                 .into_iter()
                 .flat_map(|id| sale.reversals(id));
             for refund in reversals.filter(|it| it.reason == ReversalReason::Goodwill) {
-                *seen.goodwill_cents.entry(order).or_default() += refund.amount();
+                *view.goodwill_cents.entry(order).or_default() += refund.amount();
                 if sale.ticket(TicketNumber { order, place: 0 }).is_ok() {
-                    seen.worth_cents -= refund.amount();
+                    view.worth_cents -= refund.amount();
                 }
             }
             for place in 0..issued as u16 {
                 let number = TicketNumber { order, place };
                 if let Ok(ticket) = sale.ticket(number) {
-                    seen.good.insert(number);
-                    seen.worth_cents += ticket.kind.map_or(0, |kind| CENTS[usize::from(kind)]);
+                    view.valid.insert(number);
+                    view.worth_cents += ticket.kind.map_or(0, |kind| CENTS[usize::from(kind)]);
                 }
-                let scans = sale.stub(number).map_or(&[][..], |stub| &stub.scans);
+                let scans = sale
+                    .ticket_record(number)
+                    .map_or(&[][..], |stub| &stub.scans);
                 let ids = scans.iter().map(|scan| scan.id);
-                seen.scan_ids.insert(number, ids.collect());
+                view.scan_ids.insert(number, ids.collect());
                 let entries = scans.iter().filter(|scan| scan.is_entry()).count();
                 if entries > 1 && sale.conflicts(number).is_empty() {
-                    seen.unnoticed.insert(number);
+                    view.missed_conflicts.insert(number);
                 }
             }
         }
-        seen
+        view
     }
 }

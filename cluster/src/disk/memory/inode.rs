@@ -1,5 +1,4 @@
-//! The bytes of one file in memory: what a running host sees, what is on the medium, and which
-//! sectors differ.
+//! One file of the in-memory disk: its cached contents, its durable contents, and the sectors in which they differ.
 
 use std::collections::BTreeSet;
 
@@ -8,9 +7,9 @@ use rand::rngs::StdRng;
 
 pub const SECTOR: usize = 512;
 
-/// What a power cut did to the sectors that were not synced.
-pub struct Cut {
-    pub arrived: usize,
+/// The numbers of unsynced sectors that did and did not survive a power failure.
+pub struct CrashOutcome {
+    pub survived: usize,
     pub lost: usize,
 }
 
@@ -76,61 +75,53 @@ impl Inode {
         self.durable[byte] ^= 1 << bit;
     }
 
-    pub fn misdirect(&mut self, meant: usize, found: usize, sectors: usize) {
+    pub fn misdirect(&mut self, intended: usize, actual: usize, sectors: usize) {
         let bytes = |at: usize| at * SECTOR..(at + sectors) * SECTOR;
         for copy in [&mut self.cached, &mut self.durable] {
-            let written = copy[bytes(meant)].to_vec();
-            copy[bytes(meant)].fill(0);
-            copy[bytes(found)].copy_from_slice(&written);
+            let written = copy[bytes(intended)].to_vec();
+            copy[bytes(intended)].fill(0);
+            copy[bytes(actual)].copy_from_slice(&written);
         }
     }
 
     pub fn make_durable(&mut self) {
         self.durable.resize(self.cached.len(), 0);
         for sector in std::mem::take(&mut self.dirty) {
-            self.arrive(sector);
+            self.persist(sector);
         }
     }
 
-    /// After a failed sync: the pages count as clean, the host goes on to read them, and no later
-    /// sync writes them.
+    /// Models a failed sync: the pages are marked clean and stay readable, but no later sync writes them.
     pub fn drop_dirty(&mut self) {
         self.dirty.clear();
     }
 
-    /// A power cut: a length that was not synced is kept or lost; of the sectors that were not synced none,
-    /// all, the first ones or any subset arrived.
-    pub fn power_cut(&mut self, rng: &mut StdRng) -> Cut {
+    /// Models a power failure. An unsynced length change may or may not survive. Of the unsynced sectors, either none,
+    /// all, a prefix or a random subset survive.
+    pub fn power_cut(&mut self, rng: &mut StdRng) -> CrashOutcome {
         if rng.random_bool(0.5) {
             self.durable.resize(self.cached.len(), 0);
         }
         let dirty: Vec<usize> = std::mem::take(&mut self.dirty).into_iter().collect();
         let unsynced = dirty.len();
-        let arrived: Vec<usize> = match rng.random_range(0..4) {
+        let survived: Vec<usize> = match rng.random_range(0..4) {
             0 => Vec::new(),
             1 => dirty,
-            2 => {
-                let first = rng.random_range(0..=dirty.len());
-                dirty[..first].to_vec()
-            }
-            _ => {
-                let mut any = dirty;
-                any.retain(|_| rng.random_bool(0.5));
-                any
-            }
+            2 => dirty[..rng.random_range(0..=unsynced)].to_vec(),
+            _ => dirty.into_iter().filter(|_| rng.random_bool(0.5)).collect(),
         };
-        let cut = Cut {
-            arrived: arrived.len(),
-            lost: unsynced - arrived.len(),
+        let outcome = CrashOutcome {
+            survived: survived.len(),
+            lost: unsynced - survived.len(),
         };
-        for sector in arrived {
-            self.arrive(sector);
+        for sector in survived {
+            self.persist(sector);
         }
         self.cached = self.durable.clone();
-        cut
+        outcome
     }
 
-    fn arrive(&mut self, sector: usize) {
+    fn persist(&mut self, sector: usize) {
         let from = sector * SECTOR;
         let to = (from + SECTOR).min(self.cached.len());
         if from >= to {

@@ -1,6 +1,6 @@
-//! The pipelined append streams of one lane: each group's newest epoch feeds one
-//! `Raft::stream_append`. A frame of an older epoch is dropped; a stream that ended (a conflict)
-//! drops what follows until its client begins a new epoch.
+//! The server side of a lane's pipelined append streams. The client numbers each stream with an *epoch*, and each
+//! group's newest epoch feeds one `Raft::stream_append`. Frames of older epochs are dropped, as are frames after a
+//! conflict has ended the stream, until the client starts a new epoch.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,7 +15,7 @@ use super::{FrameId, refused};
 use crate::bugs::{Bug, planted};
 use crate::components::Components;
 use crate::network::connection::WINDOW;
-use crate::network::last_of;
+use crate::network::last_id;
 use crate::replica::Replica;
 use crate::types::GroupId;
 use crate::wire::{self, Append, Malformed};
@@ -31,8 +31,8 @@ struct Feed {
 }
 
 impl Feeds {
-    /// Whether the frame needs no new stream: it belongs to the open one or to an older.
-    pub(super) fn is_current(&self, id: FrameId) -> bool {
+    /// Returns whether the frame belongs to the open stream or an older one, and so needs no new stream.
+    pub(super) fn has_epoch(&self, id: FrameId) -> bool {
         self.open
             .get(&id.group)
             .is_some_and(|feed| feed.epoch >= id.epoch)
@@ -43,16 +43,16 @@ impl Feeds {
         id: FrameId,
         replica: Arc<dyn Replica>,
         components: &Components,
-        answers: mpsc::Sender<Result<pb::LaneResponse, Status>>,
+        responses: mpsc::Sender<Result<pb::LaneResponse, Status>>,
     ) {
-        // The client keeps at most a window of requests under way: this never fills.
-        let (requests, requested) = mpsc::channel(WINDOW + 1);
+        // The client has at most `WINDOW` requests in flight, so this queue never fills.
+        let (requests, receiver) = mpsc::channel(WINDOW + 1);
         let feed = Feed {
             epoch: id.epoch,
             requests,
         };
         self.open.insert(id.group, feed);
-        components.spawn(pump(id, replica, requested, answers));
+        components.spawn(pump(id, replica, receiver, responses));
     }
 
     pub(super) fn push(&mut self, id: FrameId, append: Append) -> Result<(), Malformed> {
@@ -74,23 +74,22 @@ impl Feeds {
 async fn pump(
     id: FrameId,
     replica: Arc<dyn Replica>,
-    requested: mpsc::Receiver<(u64, Append)>,
-    answers: mpsc::Sender<Result<pb::LaneResponse, Status>>,
+    receiver: mpsc::Receiver<(u64, Append)>,
+    responses: mpsc::Sender<Result<pb::LaneResponse, Status>>,
 ) {
-    // Raft answers in request sequence, so the ids wait in that sequence beside it.
+    // Raft responds in request order, so a queue matches the responses to their request IDs.
     let ids = Arc::new(Mutex::new(VecDeque::with_capacity(WINDOW)));
-    let noted = ids.clone();
-    let early = answers.clone();
-    let input = ReceiverStream::new(requested).map(move |(request, append)| {
+    let input_ids = ids.clone();
+    let early_acks = responses.clone();
+    let input = ReceiverStream::new(receiver).map(move |(request, append)| {
         if planted(Bug::AckBeforeQuorum) {
-            let accepted = wire::appended(Ok(last_of(&append)));
+            let accepted = wire::append_result(Ok(last_id(&append)));
             let accepted = pb::lane_response::Response::Append(accepted);
-            // A lane that is full has no room for a lie.
-            early
-                .try_send(Ok(FrameId { request, ..id }.response(accepted)))
-                .ok();
+            let frame = FrameId { request, ..id }.response(accepted);
+            // If the lane is full, the false acknowledgement is dropped.
+            early_acks.try_send(Ok(frame)).ok();
         }
-        let mut ids = noted.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ids = input_ids.lock().unwrap_or_else(PoisonError::into_inner);
         ids.push_back(request);
         append
     });
@@ -102,11 +101,11 @@ async fn pump(
         };
         let response = match outcome {
             Ok(_) if planted(Bug::AckBeforeQuorum) => continue,
-            Ok(appended) => pb::lane_response::Response::Append(wire::appended(appended)),
+            Ok(appended) => pb::lane_response::Response::Append(wire::append_result(appended)),
             Err(stopped) => refused(stopped),
         };
         let frame = FrameId { request, ..id }.response(response);
-        if answers.send(Ok(frame)).await.is_err() {
+        if responses.send(Ok(frame)).await.is_err() {
             return;
         }
     }

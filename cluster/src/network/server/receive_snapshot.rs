@@ -1,5 +1,5 @@
-//! Takes a snapshot from a leader: to a temporary file, checked against what the leader announced,
-//! then to the replica, which makes it its own.
+//! Receives a snapshot from a leader into a temporary file, verifies its length and checksum, and has the replica
+//! install it.
 
 use proto::cluster::v1 as pb;
 use tonic::{Status, Streaming};
@@ -34,17 +34,20 @@ pub(super) async fn receive(
     let replica = replicas
         .get(header.group_id)
         .ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
-    let disk = |error: std::io::Error| Status::internal(error.to_string());
+    let disk_error = |error: std::io::Error| Status::internal(error.to_string());
 
-    let mut receiving = snapshots.receive(header.group_id).await.map_err(disk)?;
-    receiving.write(request.chunk).await.map_err(disk)?;
+    let mut writer = snapshots
+        .receive(header.group_id)
+        .await
+        .map_err(disk_error)?;
+    writer.write(request.chunk).await.map_err(disk_error)?;
     while let Some(request) = stream.message().await? {
-        receiving.write(request.chunk).await.map_err(disk)?;
+        writer.write(request.chunk).await.map_err(disk_error)?;
     }
-    let file = receiving
+    let file = writer
         .finish(header.length, header.checksum)
         .await
-        .map_err(disk)?;
+        .map_err(disk_error)?;
     replica
         .install(vote, meta, file)
         .await

@@ -3,33 +3,34 @@
 
 use std::collections::BTreeSet;
 
-use super::{Loss, Seized};
+use super::{ForcedTakeover, Loss};
 use crate::map::{Description, Map};
-use crate::node::{AdminFailure, Cluster, Inner};
+use crate::node::{AdminFailure, Cluster, Node};
 use crate::types::{NodeId, ROOT_GROUP};
 
 impl Cluster {
-    /// Makes the nodes that are not `lost` the members of every group. Whatever only lost nodes had is gone.
-    /// `Cluster::finish_seizure` ends the recovery. Returns `None` if the cluster runs without those nodes already.
+    /// Makes the nodes that are not `lost` the members of every group, losing any entries that only lost nodes had.
+    /// `Cluster::finish_takeover` completes the recovery. Returns `None` if the cluster already runs without those
+    /// nodes.
     pub async fn recover(
         &self,
         lost: &BTreeSet<NodeId>,
         loss: &Loss,
-    ) -> Result<Option<Seized>, AdminFailure> {
+    ) -> Result<Option<ForcedTakeover>, AdminFailure> {
         let inner = &self.inner;
         let recovered = inner.components.enter(inner.recover(lost, loss));
         recovered.await.map_err(AdminFailure::Refused)
     }
 }
 
-impl Inner {
+impl Node {
     async fn recover(
         &self,
         lost: &BTreeSet<NodeId>,
         loss: &Loss,
-    ) -> Result<Option<Seized>, String> {
-        let directing = self.directing.try_lock();
-        let _directing = directing.map_err(|_| "this node is already coordinating a recovery")?;
+    ) -> Result<Option<ForcedTakeover>, String> {
+        let lock = self.coordinator_lock.try_lock();
+        let _guard = lock.map_err(|_| "this node is already coordinating a recovery")?;
         let map = self.published.map();
         if lost.contains(&self.config.node_id) || !map.nodes.contains_key(&self.config.node_id) {
             return Err("this node is not a survivor with data. Name one with --url".into());
@@ -43,36 +44,32 @@ impl Inner {
             return Err(format!("there is no node {node}"));
         }
         if !is_unfinished && self.keeps_majorities(&map, lost) {
-            let why = "every group keeps a majority without those nodes. Use `nodes replace` or \
+            let reason = "every group keeps a majority without those nodes. Use `nodes replace` or \
                        `nodes remove`, which lose nothing";
-            return Err(why.into());
+            return Err(reason.into());
         }
         if map.log_level() < Description::LEVEL {
             return Err("a recovery needs log level 2, which this cluster has not reached. Restore a backup".into());
         }
         let nodes = map.nodes.keys().copied();
         let nodes: Vec<NodeId> = nodes.filter(|node| !lost.contains(node)).collect();
-        let answers = self.all_take(&nodes, |_| None).await;
-        let answers =
-            answers.map_err(|why| format!("{why}. Start that node, or add it to --lost"))?;
-        self.force(&map, "", nodes, answers, loss).await.map(Some)
+        let reports = self.run_on_all(&nodes, |_| None).await;
+        let reports =
+            reports.map_err(|reason| format!("{reason}. Start that node, or add it to --lost"))?;
+        self.force(&map, "", nodes, reports, loss).await.map(Some)
     }
 
     fn keeps_majorities(&self, map: &Map, lost: &BTreeSet<NodeId>) -> bool {
-        let keeps = |voters: &BTreeSet<NodeId>| voters.difference(lost).count() * 2 > voters.len();
-        let is_led = |group| {
-            self.leader(group)
-                .is_some_and(|leader| !lost.contains(&leader))
-        };
-        let placed = map
-            .groups
-            .values()
-            .map(|it| it.replicas.iter().copied().collect());
+        let has_majority =
+            |voters: &BTreeSet<NodeId>| voters.difference(lost).count() * 2 > voters.len();
+        let is_led = |group| self.leader(group).is_some_and(|it| !lost.contains(&it));
+        let placements = map.groups.values();
+        let placed = placements.map(|it| it.replicas.iter().copied().collect());
         let replicas = self.replicas.all().into_iter();
         let mut voters = placed.chain(replicas.map(|(_, replica)| replica.status().voters));
-        // A change of members that is half done may need the lost nodes although its voters do not show it.
+        // An unfinished membership change may need the lost nodes, although its voters do not show that.
         let root = self.replicas.get(ROOT_GROUP);
         let is_stuck = root.is_some_and(|root| !root.status().settled) && !is_led(ROOT_GROUP);
-        !is_stuck && voters.all(|voters| keeps(&voters))
+        !is_stuck && voters.all(|voters| has_majority(&voters))
     }
 }

@@ -1,16 +1,17 @@
-//! What follows from the answers of a site's nodes: the best copy of each group, and who is left behind. Pure.
+//! Evaluates the reports of a site's nodes for a takeover: which copy of each group is best, how much may be lost, and
+//! which nodes must be expelled. This module does no I/O.
 
 use std::collections::BTreeMap;
 
 use proto::cluster::v1 as pb;
 
 use super::{Loss, endangered};
-use crate::map::{Expelled, Map, Seizure};
+use crate::map::{Expelled, Fencing, Map};
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 
-pub(super) type Answers = BTreeMap<NodeId, pb::TakeOverResponse>;
+pub(super) type Reports = BTreeMap<NodeId, pb::TakeOverResponse>;
 
-/// How far a site has come.
+/// The replication progress of a site.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Survey {
     pub site: String,
@@ -23,7 +24,7 @@ pub struct Survey {
     pub missing: Vec<GroupId>,
     /// Whether a forced takeover has begun and is not finished.
     pub is_unfinished: bool,
-    /// Of each node that answered: the group that is complete for the shortest time, and until when.
+    /// Each responding node's slowest group, as the time up to which it is complete and its ID.
     oldest: BTreeMap<NodeId, (u64, GroupId)>,
 }
 
@@ -32,38 +33,34 @@ pub struct Survey {
 pub struct Copy {
     pub node: NodeId,
     pub last_index: u64,
-    /// It has all that was committed before this moment, Unix milliseconds; 0: not known.
+    /// The copy has everything that was committed before this Unix time. 0 means unknown.
     pub complete_until_ms: u64,
     inventory: Option<pb::Inventory>,
 }
 
 impl Survey {
-    pub(super) fn of(map: &Map, site: &str, nodes: &[NodeId], answers: &Answers) -> Survey {
+    pub(super) fn new(map: &Map, site: &str, nodes: &[NodeId], reports: &Reports) -> Survey {
         let mut survey = Survey {
             site: site.into(),
             nodes: nodes.to_vec(),
             silent: (nodes.iter().copied())
-                .filter(|node| !answers.contains_key(node))
+                .filter(|node| !reports.contains_key(node))
                 .collect(),
-            is_unfinished: answers.values().any(|answer| answer.unfinished.is_some()),
+            is_unfinished: reports.values().any(|report| report.unfinished.is_some()),
             ..Survey::default()
         };
         let mut groups = BTreeMap::<GroupId, Vec<_>>::new();
         if !nodes.is_empty() {
-            groups.extend(
-                map.groups
-                    .keys()
-                    .chain([&ROOT_GROUP])
-                    .map(|group| (*group, Vec::new())),
-            );
+            let ids = map.groups.keys().chain([&ROOT_GROUP]);
+            groups.extend(ids.map(|group| (*group, Vec::new())));
         }
-        for (node, answer) in answers {
-            for copy in &answer.copies {
+        for (node, report) in reports {
+            for copy in &report.copies {
                 groups.entry(copy.group_id).or_default().push((*node, copy));
             }
         }
         for (group, copies) in groups {
-            for node in answers.keys() {
+            for node in reports.keys() {
                 let own = copies.iter().find(|(holder, _)| holder == node);
                 let until = (own.map_or(0, |(_, copy)| copy.complete_until_ms), group);
                 let oldest = survey.oldest.entry(*node).or_insert(until);
@@ -77,8 +74,8 @@ impl Survey {
         survey
     }
 
-    /// Returns the sales that the best copies lack, or may have without all that was sold before a moment. The error is a
-    /// group whose best copy cannot tell yet.
+    /// Returns the sales that the best copies lack, or that may be missing orders from before `since_ms`. The error is
+    /// a group whose best copy cannot list its sales yet.
     pub fn endangered_sales(&self, since_ms: u64) -> Result<Vec<u64>, GroupId> {
         let mut inventories = BTreeMap::new();
         for (group, copy) in &self.copies {
@@ -87,8 +84,9 @@ impl Survey {
         Ok(endangered(&inventories, since_ms))
     }
 
-    /// Checks that no sale is endangered but those whose loss is accepted. A site that is fenced off cannot come back.
-    pub(super) fn must_keep_sales(&self, loss: &Loss, is_fenced: bool) -> Result<(), String> {
+    /// Checks that the operator has accepted the loss of every endangered sale. Once fenced, the old site cannot
+    /// return.
+    pub(super) fn check_sales(&self, loss: &Loss, is_fenced: bool) -> Result<(), String> {
         let mut sales = self.endangered_sales(loss.since_ms).map_err(|group| {
             format!(
                 "the best copy of group {group} is still applying its log and cannot list its \
@@ -100,31 +98,28 @@ impl Survey {
             return Ok(());
         }
         let ids: Vec<String> = sales.iter().map(u64::to_string).collect();
-        let way_out = match is_fenced {
-            true => "restore a backup",
-            false => "bring the other site back or restore a backup",
+        let remedy = if is_fenced {
+            "restore a backup"
+        } else {
+            "bring the other site back or restore a backup"
         };
         Err(format!(
             "these events may be lost, including orders from before the --lose-since time: \
              {}. They were being moved, created or deleted, and no remaining group is known \
-             to have a complete copy. To keep their orders, {way_out} instead. To accept \
+             to have a complete copy. To keep their orders, {remedy} instead. To accept \
              the loss, add --lose-event for each",
             ids.join(", ")
         ))
     }
 
-    /// Checks that every node answers and has all that was committed before a moment.
-    pub(super) fn must_be_whole(&self, since_ms: u64) -> Result<(), String> {
+    /// Checks that every node responds, and has everything that was committed before `since_ms`.
+    pub(super) fn check_caught_up(&self, since_ms: u64) -> Result<(), String> {
         if let Some(node) = self.silent.first() {
             return Err(format!(
                 "node {node} does not answer: start it, or drain it"
             ));
         }
-        match self
-            .oldest
-            .iter()
-            .find(|(_, (until_ms, _))| *until_ms < since_ms)
-        {
+        match self.oldest.iter().find(|(_, (ms, _))| *ms < since_ms) {
             None => Ok(()),
             Some((node, (_, group))) => Err(format!(
                 "node {node} has not caught up with group {group}, or cannot reach its \
@@ -134,18 +129,15 @@ impl Survey {
         }
     }
 
-    /// Checks that the best copies have all that was committed before a moment.
-    pub(super) fn must_reach(&self, since_ms: u64) -> Result<(), String> {
+    /// Checks that the best copies have everything that was committed before `since_ms`.
+    pub(super) fn check_complete(&self, since_ms: u64) -> Result<(), String> {
         if let Some(group) = self.missing.first() {
             return Err(format!(
                 "none of the remaining nodes has a copy of group {group}: restore a backup"
             ));
         }
-        match self
-            .copies
-            .iter()
-            .find(|(_, copy)| copy.complete_until_ms < since_ms)
-        {
+        let mut copies = self.copies.iter();
+        match copies.find(|(_, copy)| copy.complete_until_ms < since_ms) {
             None => Ok(()),
             Some((group, _)) => Err(format!(
                 "group {group} may lack orders from before the --lose-since time. Nothing \
@@ -160,82 +152,69 @@ impl Survey {
 fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<Copy> {
     let committed = copies.iter().filter_map(|(_, copy)| copy.committed);
     let committed = committed.max_by_key(|id| id.index);
-    let whole = copies.iter().filter(|(_, copy)| {
+    let consistent = copies.iter().filter(|(_, copy)| {
         committed.is_none_or(|id| {
             let mut ends = copy.term_ends.iter();
             ends.find(|end| end.index >= id.index)
                 .is_some_and(|end| end.term == id.term)
         })
     });
-    let ends = whole.filter_map(|(node, copy)| Some((*node, copy.term_ends.last()?, copy)));
-    // Logs that end alike are equal, so any of their inventories will do.
+    let ends = consistent.filter_map(|(node, copy)| Some((*node, copy.term_ends.last()?, copy)));
+    // Logs with the same last entry are equal, so any of their inventories will do.
     let (node, last, copy) =
         ends.max_by_key(|(_, last, copy)| (last.term, last.index, copy.inventory.is_some()))?;
     Some(Copy {
         node,
         last_index: last.index,
         inventory: copy.inventory.clone(),
-        // What is complete on any copy was committed, so the best one has it too.
-        complete_until_ms: copies
-            .iter()
-            .map(|(_, copy)| copy.complete_until_ms)
-            .max()?,
+        // Completeness covers only committed entries, all of which the best copy has.
+        complete_until_ms: copies.iter().map(|(_, it)| it.complete_until_ms).max()?,
     })
 }
 
 /// Divides the root group's members, as any node knows them, into the site's nodes and those to be expelled.
-pub(super) fn divide(
-    answers: &Answers,
+pub(super) fn partition_members(
+    reports: &Reports,
     nodes: &[NodeId],
-) -> Result<(Vec<pb::Member>, Seizure), String> {
-    let (mut voters, mut seizure) = (Vec::new(), Seizure::default());
-    for (node, answer) in answers {
-        let this = answer.members.iter().find(|member| member.node_id == *node);
-        voters.push(
-            this.ok_or_else(|| {
-                format!("node {node} is not a member yet: exclude it with --without")
-            })?
-            .clone(),
-        );
-        let others = answer
-            .members
-            .iter()
-            .filter(|member| !nodes.contains(&member.node_id));
+) -> Result<(Vec<pb::Member>, Fencing), String> {
+    let (mut voters, mut fencing) = (Vec::new(), Fencing::default());
+    for (node, report) in reports {
+        let members = &report.members;
+        let Some(this) = members.iter().find(|it| it.node_id == *node) else {
+            return Err(format!(
+                "node {node} is not a member yet: exclude it with --without"
+            ));
+        };
+        voters.push(this.clone());
+        let others = members.iter().filter(|it| !nodes.contains(&it.node_id));
         let expelled = others.map(|member| Expelled {
             node: member.node_id,
             life: member.life,
             peer_address: member.peer_address.clone(),
         });
-        seizure.merge(&Seizure {
+        fencing.merge(&Fencing {
             term: 0,
             expelled: expelled.collect(),
         });
-        seizure.merge(
-            &answer
-                .unfinished
-                .as_ref()
-                .map(Seizure::read)
-                .unwrap_or_default(),
-        );
+        if let Some(unfinished) = &report.unfinished {
+            fencing.merge(&Fencing::from_proto(unfinished));
+        }
     }
-    match voters
-        .iter()
-        .find(|voter| seizure.expels(voter.node_id, voter.life))
-    {
+    match voters.iter().find(|it| fencing.expels(it.node_id, it.life)) {
         Some(voter) => Err(format!(
             "an earlier attempt has expelled node {}: stop it, and exclude it with \
              --without",
             voter.node_id
         )),
-        None => Ok((voters, seizure)),
+        None => Ok((voters, fencing)),
     }
 }
 
-/// Returns a group with the nodes as its voters that have a copy: one without could not vote.
-pub(super) fn forced(answers: &Answers, group_id: GroupId) -> pb::ForcedGroup {
+/// Returns a group's forced membership. Only nodes with a copy become voters, because the others could not vote.
+pub(super) fn forced(reports: &Reports, group_id: GroupId) -> pb::ForcedGroup {
     let has_copy =
-        |answer: &pb::TakeOverResponse| answer.copies.iter().any(|copy| copy.group_id == group_id);
-    let holders = answers.iter().filter(|(_, answer)| has_copy(answer));
+        |report: &pb::TakeOverResponse| report.copies.iter().any(|copy| copy.group_id == group_id);
+    let holders = reports.iter().filter(|(_, report)| has_copy(report));
     pb::ForcedGroup {
         group_id,
         voters: holders.map(|(node, _)| *node).collect(),
@@ -243,14 +222,10 @@ pub(super) fn forced(answers: &Answers, group_id: GroupId) -> pb::ForcedGroup {
 }
 
 /// Returns the highest term that any replica or any fence has.
-pub(super) fn highest_term(answers: &Answers) -> Term {
-    let copies = answers.values().flat_map(|answer| &answer.copies);
-    let fences = answers
-        .values()
-        .filter_map(|answer| answer.unfinished.as_ref());
-    let terms = copies
-        .map(|copy| copy.term)
-        .chain(fences.map(|fence| fence.term));
+pub(super) fn highest_term(reports: &Reports) -> Term {
+    let copies = reports.values().flat_map(|report| &report.copies);
+    let fences = reports.values().flat_map(|it| &it.unfinished);
+    let terms = copies.map(|it| it.term).chain(fences.map(|it| it.term));
     terms.max().unwrap_or(0)
 }
 
@@ -258,7 +233,7 @@ pub(super) fn highest_term(answers: &Answers) -> Term {
 mod tests {
     use super::*;
 
-    /// Returns a copy from the term and index of its committed entry and of its terms' ends.
+    /// Builds a copy from the `(term, index)` of its committed entry and of each term's last entry.
     fn copy(committed: (u64, u64), ends: &[(u64, u64)]) -> pb::GroupCopy {
         let id = |(term, index): (u64, u64)| pb::LogId { term, index };
         pb::GroupCopy {

@@ -1,14 +1,11 @@
-//! No plan lowers the number of failures that a group tolerates.
+//! Tests that no plan lowers the number of failures that a group tolerates.
 
 use super::*;
 
 /// Returns the root group's next voters. Nodes are numbered from 1.
 fn next_voters(states: &[NodeState], voters: &[NodeId], silent: &[NodeId]) -> Vec<NodeId> {
     let nodes: Vec<_> = (1..).zip(states.iter().copied()).collect();
-    let alive = nodes
-        .iter()
-        .map(|(id, _)| *id)
-        .filter(|id| !silent.contains(id));
+    let alive = (1..=states.len() as NodeId).filter(|id| !silent.contains(id));
     let voters = voters.iter().copied().collect();
     let wanted = spread_root_members(&map(&nodes, &[]), &voters, &alive.collect());
     wanted.unwrap().voters.into_iter().collect()
@@ -26,7 +23,7 @@ fn draining_voter_stays_while_it_adds_a_tolerated_failure() {
 }
 
 #[test]
-fn draining_voter_goes_when_nothing_is_lost() {
+fn draining_voter_is_removed_if_fault_tolerance_stays_the_same() {
     assert_eq!(next_voters(&[A, D], &[1, 2], &[]), [1]);
     assert_eq!(next_voters(&[A, A, A, D], &[1, 2, 3, 4], &[]), [1, 2, 3]);
     assert_eq!(next_voters(&[A, A, D, A], &[1, 2, 3], &[]), [1, 2, 4]);

@@ -1,4 +1,4 @@
-//! Zones, absent nodes and standbys in plans.
+//! Tests how the planner handles zones, absent nodes and standbys.
 
 use super::*;
 use crate::map::Description;
@@ -6,8 +6,8 @@ use crate::map::Description;
 /// Returns a map at log level 2 with an active node in each of these zones.
 fn zoned(zones: &[u8]) -> Map {
     let mut map = map(&[], &[]);
-    let raise = crate::level::write(Description::LEVEL).expect("is above the first");
-    map.apply(&Change::RaiseLevel(raise)).expect("is known");
+    let raise = crate::level::write(Description::LEVEL).unwrap();
+    map.apply(&Change::RaiseLevel(raise)).unwrap();
     zones.iter().for_each(|zone| join(&mut map, *zone));
     map
 }
@@ -37,13 +37,13 @@ proptest! {
         for placed in map.groups.values() {
             let used: BTreeSet<&str> = placed.replicas.iter().map(|node| map.zone(*node)).collect();
             prop_assert_eq!(used.len(), distinct(&zones).min(3));
-            prop_assert_eq!(exposed_by(&map, &placed.replicas).is_empty(), distinct(&zones) >= 3);
+            prop_assert_eq!(critical_zones(&map, &placed.replicas).is_empty(), distinct(&zones) >= 3);
         }
-        prop_assert_eq!(Map::decode(map.encode()).expect("is read"), map);
+        prop_assert_eq!(Map::decode(map.encode()).unwrap(), map);
     }
 
     #[test]
-    fn the_roots_voters_survive_the_loss_of_a_zone_and_come_to_rest(
+    fn root_voters_survive_the_loss_of_a_zone_and_are_stable(
         zones in proptest::collection::vec(0u8..5, 1..10),
         mut voters in proptest::collection::btree_set(1u64..10, 1..6),
     ) {
@@ -52,7 +52,7 @@ proptest! {
         voters.retain(|node| map.nodes.contains_key(node));
         let spread = |voters| spread_root_members(&map, &voters, &alive).expect("a map").voters;
         let wanted = spread(voters);
-        prop_assert_eq!(exposed_by(&map, &Vec::from_iter(wanted.clone())).is_empty(), distinct(&zones) >= 3);
+        prop_assert_eq!(critical_zones(&map, &Vec::from_iter(wanted.clone())).is_empty(), distinct(&zones) >= 3);
         prop_assert_eq!(&spread(wanted.clone()), &wanted);
     }
 
@@ -72,43 +72,36 @@ proptest! {
 }
 
 #[test]
-fn a_vote_goes_to_no_silent_node_for_the_sake_of_zones() {
+fn silent_node_gets_no_vote_even_to_spread_zones() {
     let (map, voters) = (zoned(&[1, 1, 2, 3]), BTreeSet::from([1, 2, 3]));
-    let spread = |alive| {
-        spread_root_members(&map, &voters, &alive)
-            .expect("a map")
-            .voters
-    };
+    let spread = |alive| spread_root_members(&map, &voters, &alive).unwrap().voters;
     assert_eq!(spread([1, 2, 3].into()), voters);
     assert_eq!(spread([1, 2, 3, 4].into()), [1, 3, 4].into());
 }
 
 #[test]
-fn a_dead_node_is_given_up_only_where_that_is_safe_and_of_use() {
+fn dead_node_is_repaired_only_if_that_is_safe_and_useful() {
     let verdict = |nodes: usize, dead: &[NodeId], change: fn(&mut Map, &mut Observed)| {
         let mut map = zoned(&vec![0; nodes]);
-        map.groups = super::map(
-            &[],
-            &[(1, &[1, 2, 3]), (2, &[3, 2, nodes.min(5) as NodeId])],
-        )
-        .groups;
+        let last = nodes.min(5) as NodeId;
+        map.groups = super::map(&[], &[(1, &[1, 2, 3]), (2, &[3, 2, last])]).groups;
         let mut observed = observed(&map, &[(1, 2), (2, 2)]);
         observed.alive.retain(|node| !dead.contains(node));
         change(&mut map, &mut observed);
-        may_give_up(&map, &observed, 1).err().unwrap_or_default()
+        check_repair(&map, &observed, 1).err().unwrap_or_default()
     };
     assert_eq!(verdict(4, &[1], |_, _| {}), "");
     assert_eq!(verdict(5, &[1, 5], |_, _| {}), "");
-    for (found, why) in [
+    for (error, expected) in [
         (verdict(3, &[1], |_, _| {}), "only 2 nodes"),
         (verdict(6, &[1, 5, 6], |_, _| {}), "partition"),
         (verdict(5, &[1, 3], |_, _| {}), "group 1 has no majority"),
         (
-            verdict(4, &[1], |_, seen| drop(seen.groups.remove(&2))),
+            verdict(4, &[1], |_, it| drop(it.groups.remove(&2))),
             "group 2 has no leader",
         ),
         (
-            verdict(4, &[1], |_, seen| seen.full = [4].into()),
+            verdict(4, &[1], |_, it| it.full = [4].into()),
             "no other node",
         ),
         (
@@ -118,7 +111,10 @@ fn a_dead_node_is_given_up_only_where_that_is_safe_and_of_use() {
             "node 5 are still",
         ),
     ] {
-        assert!(found.contains(why), "{found:?} does not say {why:?}");
+        assert!(
+            error.contains(expected),
+            "{error:?} does not say {expected:?}"
+        );
     }
 }
 
@@ -126,15 +122,15 @@ fn a_dead_node_is_given_up_only_where_that_is_safe_and_of_use() {
 fn an_absent_nodes_replicas_stay_in_its_zone_and_come_back() {
     let (mut map, mut leaders) = (zoned(&[1, 2, 3, 3, 1]), BTreeMap::new());
     settle(&mut map, &mut leaders, 6);
-    for (is_absent, carried) in [(true, [0, 6]), (false, [3, 3])] {
+    for (is_absent, counts) in [(true, [0, 6]), (false, [3, 3])] {
         map.descriptions.entry(3).or_default().is_absent = is_absent;
         settle(&mut map, &mut leaders, 6);
-        assert_eq!([3, 4].map(|node| map.carries(node).count()), carried);
+        assert_eq!([3, 4].map(|node| map.groups_on(node).count()), counts);
     }
 }
 
 #[test]
-fn a_standby_learns_every_group_and_holds_up_no_move() {
+fn standby_is_a_learner_of_every_group_and_blocks_no_move() {
     let map = map(
         &[(1, D), (2, A), (3, A), (4, A), (5, NodeState::Standby)],
         &[(1, &[1, 2, 3])],
@@ -146,23 +142,18 @@ fn a_standby_learns_every_group_and_holds_up_no_move() {
 }
 
 #[test]
-fn a_leader_that_has_become_a_standby_chooses_its_heir_alone() {
+fn planner_does_not_move_a_leader_that_became_a_standby() {
     let map = map(
         &[(1, NodeState::Standby), (4, A), (5, A), (6, A)],
         &[(1, &[4, 5, 6])],
     );
     let mut observed = observed(&map, &[(1, 1)]);
-    observed
-        .groups
-        .get_mut(&1)
-        .expect("observed")
-        .voters
-        .insert(1);
+    observed.groups.get_mut(&1).unwrap().voters.insert(1);
     assert_eq!(plan(&map, &observed, 1, 3), []);
 }
 
 #[test]
-fn the_root_group_does_not_shrink_to_the_one_node_that_is_heard() {
+fn root_group_does_not_shrink_to_the_only_reachable_node() {
     let wanted = spread_root_members(&zoned(&[1, 2, 3]), &[9].into(), &[1, 9].into());
     assert_eq!(wanted.expect("a map").voters, [1, 2, 3].into());
 }

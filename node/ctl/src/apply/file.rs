@@ -1,4 +1,4 @@
-//! The file of `events apply`, and the files that it names: read as a whole, and checked before anything is done.
+//! Reads and validates the event file of `events apply` and the files that it refers to, before anything is changed.
 
 use std::path::{Path, PathBuf};
 
@@ -17,15 +17,15 @@ use crate::{files, plans};
 
 const BYTES_MAX: usize = 1 << 20;
 
-/// An event as its organiser writes it. What is left out stays as it is, or has its default.
+/// The content of an event file. An omitted setting keeps its current value, or its default for a new event.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EventFile {
-    /// Finds the event again, with the time at which it starts.
+    /// Identifies the event, together with `starts_at`.
     pub name: String,
-    /// Finds it by its number instead.
+    /// Identifies the event by ID instead.
     pub event: Option<u64>,
-    /// Beside others of its name.
+    /// Allows creating the event although others have the same name.
     #[serde(default)]
     pub another: bool,
     pub venue: Option<String>,
@@ -39,12 +39,12 @@ pub struct EventFile {
     pub listing: Option<Listing>,
     #[serde(default)]
     pub test_mode: bool,
-    /// Files are named from where this one is.
+    /// Like all paths here, it is relative to the event file.
     pub plan: PathBuf,
-    /// Gives new ids to seats that share one.
+    /// Assigns new IDs to seats with duplicate IDs.
     #[serde(default)]
     pub dedupe: bool,
-    /// What best seats are close to, if it is not the plan's stage.
+    /// The focal point for best-available seats. Defaults to the plan's stage.
     pub stage: Option<String>,
     pub prices: Option<PathBuf>,
     pub policy: Option<PathBuf>,
@@ -54,7 +54,7 @@ pub struct EventFile {
     pub queue: Option<ArmQueue>,
     #[serde(default)]
     pub open: bool,
-    /// Makes several events of the file.
+    /// The events of a season, which share the other settings.
     #[serde(default)]
     pub season: Vec<super::season::Fixture>,
     /// The name in a season file, which all its events share.
@@ -91,7 +91,7 @@ impl EventFile {
             );
         }
         self.time_zone = Some(zone.name().to_owned());
-        let own = [
+        let times = [
             &mut self.starts_at,
             &mut self.ends_at,
             &mut self.sale_opens_at,
@@ -101,7 +101,7 @@ impl EventFile {
             .queue
             .iter_mut()
             .flat_map(|queue| [&mut queue.lobby_at, &mut queue.opens_at]);
-        for text in own.into_iter().flatten().chain(queue) {
+        for text in times.into_iter().flatten().chain(queue) {
             if let Some(at_ms) = zone.read(text) {
                 *text = zone.local(at_ms).to_string();
             }
@@ -110,7 +110,7 @@ impl EventFile {
     }
 }
 
-/// The rules that the file names.
+/// The rules that the file overrides.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SomeRules {
@@ -124,38 +124,31 @@ pub struct SomeRules {
 }
 
 impl SomeRules {
-    pub fn over(&self, known: &Rules) -> Rules {
-        let SomeRules {
-            hold_ttl_s,
-            hold_life_max_s,
-            buyer_limit,
-            hold_seats_max,
-            shared_buyers,
-            channels,
-        } = self.clone();
+    pub fn apply_to(&self, current: &Rules) -> Rules {
+        let (new, old) = (self.clone(), current.clone());
         let mut rules = Rules {
-            hold_ttl_s: hold_ttl_s.unwrap_or(known.hold_ttl_s),
-            hold_life_max_s: hold_life_max_s.unwrap_or(known.hold_life_max_s),
-            buyer_limit: buyer_limit.unwrap_or(known.buyer_limit),
-            hold_seats_max: hold_seats_max.unwrap_or(known.hold_seats_max),
-            shared_buyers: shared_buyers.unwrap_or(known.shared_buyers),
-            channels: channels.unwrap_or_else(|| known.channels.clone()),
+            hold_ttl_s: new.hold_ttl_s.unwrap_or(old.hold_ttl_s),
+            hold_life_max_s: new.hold_life_max_s.unwrap_or(old.hold_life_max_s),
+            buyer_limit: new.buyer_limit.unwrap_or(old.buyer_limit),
+            hold_seats_max: new.hold_seats_max.unwrap_or(old.hold_seats_max),
+            shared_buyers: new.shared_buyers.unwrap_or(old.shared_buyers),
+            channels: new.channels.unwrap_or(old.channels),
         };
         rules.channels.sort_by_key(|channel| channel.channel);
         rules
     }
 }
 
-/// The file with what the files that it names say.
-pub struct Wanted {
+/// The desired state of an event: its file, and the content of the files that it refers to.
+pub struct Desired {
     pub source: Source,
-    pub said: EventFile,
+    pub spec: EventFile,
     pub plan: PathBuf,
-    /// Seats and standing places of the plan.
+    /// The number of seats and standing places in the plan.
     pub places: u32,
     pub map: SeatMap,
     pub prices: Option<Prices>,
-    /// Its text. Only the cluster can check it, because it names partners and destinations.
+    /// The policy's text. Only the cluster can check it, because it refers to partners and destinations.
     pub policy: Option<String>,
 }
 
@@ -164,124 +157,109 @@ pub struct Prices {
     pub list: PriceList,
 }
 
-pub fn read(file: &Path) -> anyhow::Result<Wanted> {
-    read_as(file, |_| {})
+pub fn read(file: &Path) -> anyhow::Result<Desired> {
+    read_with(file, |_| {})
 }
 
-/// Reads the file as if it said what `change` makes of it.
-pub fn read_as(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<Wanted> {
-    let text = quoted(&files::text(file, BYTES_MAX)?);
-    let mut said: EventFile = {
-        if text.trim().is_empty() {
-            bail!(
-                "{} is empty: an event file needs at least `name` and `plan`",
-                file.display()
-            );
-        }
-        toml::from_str(&text).map_err(|error| {
-            anyhow!(
-                "{}: {}",
-                file.display(),
-                plan::encoding::toml_error(&text, &error)
-            )
-        })?
-    };
-    change(&mut said);
+/// Reads the file, and lets `change` edit the parsed settings before they are validated.
+pub fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<Desired> {
+    let text = quote_datetimes(&files::text(file, BYTES_MAX)?);
+    let name = file.display();
+    if text.trim().is_empty() {
+        bail!("{name} is empty: an event file needs at least `name` and `plan`");
+    }
+    let mut spec: EventFile = toml::from_str(&text)
+        .map_err(|error| anyhow!("{name}: {}", plan::encoding::toml_error(&text, &error)))?;
+    change(&mut spec);
     let source = Source {
         path: file.into(),
         text,
     };
-    said.localise()
-        .and_then(|()| check(&said))
+    spec.localise()
+        .and_then(|()| check(&spec))
         .map_err(|error| source.locate(error))?;
-    let folder = file.parent().unwrap_or(Path::new("."));
-    let plan = folder.join(&said.plan);
+    let dir = file.parent().unwrap_or(Path::new("."));
+    let plan = dir.join(&spec.plan);
     let options = plan::Options {
-        dedupe: said.dedupe,
-        stage: said.stage.as_deref().map(plan::StageChoice::from),
+        dedupe: spec.dedupe,
+        stage: spec.stage.as_deref().map(plan::StageChoice::from),
         ..plan::Options::default()
     };
-    let read = plan::read(&plans::read(&plan)?, &options);
-    let read = read.map_err(|fault| anyhow!("{}: {fault}", plan.display()))?;
-    let policy = said
+    let parsed = plan::read(&plans::read(&plan)?, &options);
+    let parsed = parsed.map_err(|error| anyhow!("{}: {error}", plan.display()))?;
+    let policy = spec
         .policy
         .as_ref()
-        .map(|file| files::policy(&folder.join(file)));
-    let prices = said.prices.as_ref();
-    let prices = prices.map(|prices| read_prices(&folder.join(prices), &read.seat_map));
-    let places = read.report.seats + read.report.standing;
-    let channels = said.rules.over(&Rules::default()).channels;
-    let floors: u64 = channels
-        .iter()
-        .map(|channel| u64::from(channel.floor))
-        .sum();
+        .map(|file| files::policy(&dir.join(file)));
+    let prices = spec.prices.as_ref();
+    let prices = prices.map(|prices| read_prices(&dir.join(prices), &parsed.seat_map));
+    let places = parsed.report.seats + parsed.report.standing;
+    let channels = spec.rules.apply_to(&Rules::default()).channels;
+    let floors: u64 = channels.iter().map(|it| u64::from(it.floor)).sum();
     if floors > places.into() {
-        bail!(
-            "{}: the channel floors add up to {floors} places, but {} has only {places}",
-            file.display(),
-            plan.display()
-        );
+        let plan = plan.display();
+        bail!("{name}: the channel floors add up to {floors} places, but {plan} has only {places}");
     }
-    Ok(Wanted {
+    Ok(Desired {
         source,
         places,
-        map: read.seat_map,
+        map: parsed.seat_map,
         prices: prices.transpose()?,
         policy: policy.transpose()?,
         plan,
-        said,
+        spec,
     })
 }
 
-/// Finds what contradicts itself, or is no time.
-fn check(said: &EventFile) -> anyhow::Result<()> {
-    let starts_at = said.starts_at.as_deref();
+/// Rejects contradictory settings and invalid timestamps.
+fn check(spec: &EventFile) -> anyhow::Result<()> {
+    let starts_at = spec.starts_at.as_deref();
     let starts_at = starts_at
-        .map(|text| moment("starts_at", text))
+        .map(|text| parse_time("starts_at", text))
         .transpose()?;
     for (key, path) in [
-        ("plan", Some(&said.plan)),
-        ("prices", said.prices.as_ref()),
-        ("policy", said.policy.as_ref()),
+        ("plan", Some(&spec.plan)),
+        ("prices", spec.prices.as_ref()),
+        ("policy", spec.policy.as_ref()),
     ] {
         if path.is_some_and(|path| path.as_os_str().is_empty()) {
             bail!("`{key}` is empty: it must be the path of a file");
         }
     }
     for (key, time) in [
-        ("ends_at", &said.ends_at),
-        ("sale_opens_at", &said.sale_opens_at),
-        ("sale_closes_at", &said.sale_closes_at),
+        ("ends_at", &spec.ends_at),
+        ("sale_opens_at", &spec.sale_opens_at),
+        ("sale_closes_at", &spec.sale_closes_at),
     ] {
         if let Some(time) = time.as_ref().filter(|time| !time.is_empty()) {
-            moment(key, time)?;
+            parse_time(key, time)?;
         }
     }
     if starts_at.is_some() {
-        said.details().create(said.starts_at.as_deref())?;
+        spec.details().create(spec.starts_at.as_deref())?;
     }
-    if let Some(listing) = &said.listing {
+    if let Some(listing) = &spec.listing {
         requests::listing(0, listing.clone())
             .map_err(|problem| anyhow!("listing: {}", problem.detail))?;
     }
-    if said.another && said.starts_at.is_none() {
+    if spec.another && spec.starts_at.is_none() {
         bail!("`another` requires `starts_at`, which distinguishes the performances");
     }
-    if said.queue.is_some() && said.open {
+    if spec.queue.is_some() && spec.open {
         bail!(
             "`open` cannot be combined with a waiting room, which opens the sale itself. Remove \
              `open`"
         );
     }
-    if let Some(note) = said.note.clone() {
+    if let Some(note) = spec.note.clone() {
         Note { note }.into_text()?;
     }
-    if let Some(queue) = &said.queue {
-        if let Some(fault) = queue.clone().into_domain()?.fault() {
-            bail!(fault);
+    if let Some(queue) = &spec.queue {
+        if let Some(error) = queue.clone().into_domain()?.fault() {
+            bail!(error);
         }
-        moment("lobby_at", &queue.lobby_at)?;
-        let opens_at = moment("opens_at", &queue.opens_at)?;
+        parse_time("lobby_at", &queue.lobby_at)?;
+        let opens_at = parse_time("opens_at", &queue.opens_at)?;
         if starts_at.is_some_and(|starts_at| opens_at > starts_at) {
             bail!("opens_at is after starts_at: the sale must open before the event starts");
         }
@@ -289,14 +267,14 @@ fn check(said: &EventFile) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Without its offset nobody could tell by whose clock a moment was meant.
-fn moment(field: &str, text: &str) -> anyhow::Result<i64> {
+/// Parses a timestamp. It must have a UTC offset, because its time zone would otherwise be ambiguous.
+fn parse_time(field: &str, text: &str) -> anyhow::Result<i64> {
     let time = text
         .split_once(['T', 't', ' '])
         .map_or("", |(_, time)| time);
     let has_offset = time.contains(['Z', 'z', '+', '-']);
-    let moment = timestamp::read(text).filter(|_| has_offset);
-    moment.with_context(|| {
+    let at_ms = timestamp::read(text).filter(|_| has_offset);
+    at_ms.with_context(|| {
         format!(
             "{field}: {text:?} is not a valid timestamp with an offset, such as \
              2027-02-01T19:30:00+01:00. Set `time_zone` to omit offsets"
@@ -307,7 +285,7 @@ fn moment(field: &str, text: &str) -> anyhow::Result<i64> {
 fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
     let text = files::text(file, prices::BYTES_MAX)?;
     let list = price_list::read(&text).and_then(|list| {
-        // When it starts is nothing that could be wrong.
+        // The start time does not affect validation, so any value will do.
         price_list::for_event(&list, map, 0)?;
         Ok(list)
     });
@@ -315,17 +293,17 @@ fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
     Ok(Prices { text, list })
 }
 
-/// Puts quotes around moments, which TOML has without them. Every fault stays in its line.
-fn quoted(text: &str) -> String {
+/// Turns TOML's bare date-times into strings. Line numbers are preserved for error messages.
+fn quote_datetimes(text: &str) -> String {
     let Ok(table) = DeTable::parse(text) else {
         return text.to_owned();
     };
-    let mut moments = Vec::new();
+    let mut ranges = Vec::new();
     let mut tables = vec![table.get_ref()];
     while let Some(table) = tables.pop() {
         for (_, value) in table {
             match value.get_ref() {
-                DeValue::Datetime(_) => moments.push(value.span()),
+                DeValue::Datetime(_) => ranges.push(value.span()),
                 DeValue::Table(inner) => tables.push(inner),
                 DeValue::Array(list) => {
                     tables.extend(list.iter().filter_map(|item| item.get_ref().as_table()))
@@ -334,9 +312,9 @@ fn quoted(text: &str) -> String {
             }
         }
     }
-    moments.sort_by_key(|at| at.start);
+    ranges.sort_by_key(|at| at.start);
     let (mut quoted, mut copied) = (String::new(), 0);
-    for at in moments {
+    for at in ranges {
         quoted.extend([&text[copied..at.start], "\"", &text[at.clone()], "\""]);
         copied = at.end;
     }

@@ -13,57 +13,53 @@ use prices::policy::suits_start;
 use super::file::EventFile;
 use crate::client::Client;
 
-fn at(text: &Option<String>) -> Option<i64> {
+fn unix_ms(text: &Option<String>) -> Option<i64> {
     timestamp::read(text.as_deref()?)
 }
 
-pub fn is_moved(wanted: &EventFile, known: &EventEntry) -> bool {
-    wanted.starts_at.is_some() && at(&wanted.starts_at) != at(&known.starts_at)
+pub fn is_moved(spec: &EventFile, current: &EventEntry) -> bool {
+    spec.starts_at.is_some() && unix_ms(&spec.starts_at) != unix_ms(&current.starts_at)
 }
 
-pub fn difference(wanted: &EventFile, known: &EventEntry) -> ChangeEvent {
-    let text = |wanted: &Option<String>, known: &str| wanted.clone().filter(|to| to != known);
-    let is_moved = is_moved(wanted, known);
-    // The node would move a time that is left out, but the file's must hold.
-    let time = |wanted: &Option<String>, known: &Option<String>| {
-        wanted
-            .clone()
-            .filter(|_| is_moved || at(wanted) != at(known))
+pub fn difference(spec: &EventFile, current: &EventEntry) -> ChangeEvent {
+    let text = |new: &Option<String>, old: &str| new.clone().filter(|to| to != old);
+    let is_moved = is_moved(spec, current);
+    // When the start moves, the node shifts any time that the request omits, so send the file's times explicitly.
+    let time = |new: &Option<String>, old: &Option<String>| {
+        new.clone()
+            .filter(|_| is_moved || unix_ms(new) != unix_ms(old))
     };
     // Earlier versions did not keep the offset of the start.
-    let lacks_offset = known.time_zone.as_deref() == Some("UTC")
-        && wanted
+    let lacks_offset = current.time_zone.as_deref() == Some("UTC")
+        && spec
             .starts_at
             .as_deref()
             .and_then(Zone::of_timestamp)
             .is_some_and(|zone| zone.name() != "UTC");
-    let venue = text(&wanted.venue, &known.venue);
+    let venue = text(&spec.venue, &current.venue);
     // The node removes the address if a new venue comes without one.
-    let kept_address = known.address.as_deref().filter(|_| venue.is_none());
+    let kept_address = current.address.as_deref().filter(|_| venue.is_none());
     ChangeEvent {
-        name: (wanted.name.trim() != known.name.trim()).then(|| wanted.name.clone()),
+        name: (spec.name.trim() != current.name.trim()).then(|| spec.name.clone()),
         venue,
-        organiser: text(&wanted.organiser, &known.organiser),
-        starts_at: wanted
-            .starts_at
-            .clone()
-            .filter(|_| is_moved || lacks_offset),
+        organiser: text(&spec.organiser, &current.organiser),
+        starts_at: spec.starts_at.clone().filter(|_| is_moved || lacks_offset),
         time_zone: text(
-            &wanted.time_zone,
-            known.time_zone.as_deref().unwrap_or_default(),
+            &spec.time_zone,
+            current.time_zone.as_deref().unwrap_or_default(),
         ),
         address: text(
-            &wanted.address.as_deref().map(one_line),
+            &spec.address.as_deref().map(one_line),
             kept_address.unwrap_or_default(),
         ),
-        ends_at: time(&wanted.ends_at, &known.ends_at),
-        sale_opens_at: time(&wanted.sale_opens_at, &known.sale_opens_at),
-        sale_closes_at: time(&wanted.sale_closes_at, &known.sale_closes_at),
+        ends_at: time(&spec.ends_at, &current.ends_at),
+        sale_opens_at: time(&spec.sale_opens_at, &current.sale_opens_at),
+        sale_closes_at: time(&spec.sale_closes_at, &current.sale_closes_at),
         ..ChangeEvent::default()
     }
 }
 
-pub fn in_words(change: &ChangeEvent) -> String {
+pub fn describe(change: &ChangeEvent) -> String {
     let fields = [
         ("name:", &change.name),
         ("venue:", &change.venue),
@@ -75,27 +71,27 @@ pub fn in_words(change: &ChangeEvent) -> String {
         ("sale opens at", &change.sale_opens_at),
         ("sale closes at", &change.sale_closes_at),
     ];
-    let given = fields.into_iter().filter_map(|(name, value)| {
+    let parts = fields.into_iter().filter_map(|(name, value)| {
         Some(match value.as_deref()? {
             "" => format!("{name} (removed)"),
             time if name.ends_with(" at") => format!("{name} {}", at_venue(time)),
             text => format!("{name} {text}"),
         })
     });
-    Vec::from_iter(given).join(", ")
+    Vec::from_iter(parts).join(", ")
 }
 
-/// Refuses to move an event whose policy file would put the entry times of the old date back.
+/// Refuses to reschedule an event if its policy file still has the entry times of the old date.
 pub fn check_entry(
     policy: &str,
     is_unchanged: bool,
-    wanted: &EventFile,
-    known: &EventEntry,
+    spec: &EventFile,
+    current: &EventEntry,
 ) -> anyhow::Result<()> {
     let suits = |start: &Option<String>| {
-        at(start).is_some_and(|at_ms| suits_start(policy, timestamp::read, at_ms))
+        unix_ms(start).is_some_and(|at_ms| suits_start(policy, timestamp::read, at_ms))
     };
-    if !suits(&wanted.starts_at) && (is_unchanged || suits(&known.starts_at)) {
+    if !suits(&spec.starts_at) && (is_unchanged || suits(&current.starts_at)) {
         bail!(
             "starts_at has changed, but the entry rules in the policy file are still those of the old date. Update \
              their `from` and `until`, and apply the file again"
@@ -105,16 +101,16 @@ pub fn check_entry(
 }
 
 /// Returns the file's listing if the event has a different one.
-pub fn other_listing(
+pub fn changed_listing(
     client: &Client,
-    wanted: &EventFile,
+    spec: &EventFile,
     event: u64,
 ) -> anyhow::Result<Option<Listing>> {
-    let Some(listing) = &wanted.listing else {
+    let Some(listing) = &spec.listing else {
         return Ok(None);
     };
-    let mut known: Listing = client.get(&format!("/v1/events/{event}/listing"))?;
-    known.zone.clear();
-    let differs = requests::listing(event, known)? != requests::listing(event, listing.clone())?;
+    let mut current: Listing = client.get(&format!("/v1/events/{event}/listing"))?;
+    current.zone.clear();
+    let differs = requests::listing(event, current)? != requests::listing(event, listing.clone())?;
     Ok(differs.then(|| listing.clone()))
 }

@@ -1,4 +1,4 @@
-//! What differs between an event and its file: steps that can be done, and notes of what stays as it is.
+//! Compares an event with its event file, and plans the steps of `events apply`.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -12,11 +12,11 @@ use onsale_api::{local_time, price_list, timestamp};
 use prices::PriceList;
 use proto::channel::v1::SeatMap;
 
-use super::file::{Prices, Wanted};
+use super::file::{Desired, Prices};
 use super::performance;
 use crate::client::Client;
 
-/// One thing that differs.
+/// One change to make.
 #[derive(Debug)]
 pub enum Step {
     Create {
@@ -24,7 +24,7 @@ pub enum Step {
         starts_at: Option<String>,
         test_mode: bool,
     },
-    Describe {
+    UpdateDetails {
         change: Box<ChangeEvent>,
         has_buyers: bool,
     },
@@ -37,14 +37,14 @@ pub enum Step {
     },
     Prices {
         text: String,
-        /// Amounts that change, in words.
+        /// Descriptions of the changes.
         changes: Vec<String>,
     },
     Policy(String),
     Note(String),
     Season(String),
-    Arm(ArmQueue),
-    Move(MoveQueue),
+    EnableQueue(ArmQueue),
+    MoveQueue(MoveQueue),
     HighDemand,
     Open,
 }
@@ -52,8 +52,8 @@ pub enum Step {
 #[derive(Debug, Default)]
 pub struct Plan {
     pub steps: Vec<Step>,
-    /// What the file says and cannot be had any more.
-    pub stays: Vec<String>,
+    /// Descriptions of differences that cannot be applied.
+    pub skipped: Vec<String>,
 }
 
 impl fmt::Display for Step {
@@ -64,18 +64,15 @@ impl fmt::Display for Step {
                 starts_at,
                 test_mode,
             } => {
-                write!(
-                    f,
-                    "create the event with {}",
-                    crate::tables::counted(places, "place")
-                )?;
+                let places = crate::tables::counted(places, "place");
+                write!(f, "create the event with {places}")?;
                 if let Some(starts_at) = starts_at {
                     write!(f, ", starting at {}", local_time::at_venue(starts_at))?;
                 }
                 f.write_str(if *test_mode { ", in test mode" } else { "" })
             }
-            Step::Describe { change, has_buyers } => {
-                write!(f, "update the details: {}", performance::in_words(change))?;
+            Step::UpdateDetails { change, has_buyers } => {
+                write!(f, "update the details: {}", performance::describe(change))?;
                 if *has_buyers
                     && (change.starts_at.is_some()
                         || change.venue.is_some()
@@ -89,14 +86,14 @@ impl fmt::Display for Step {
             }
             Step::Listing(_) => write!(f, "set the listing"),
             Step::OpenAt(time) => write!(f, "open the sale at {}", local_time::at_venue(time)),
-            Step::Rules { from, to } => write!(f, "set rules: {}", differing(from, to)),
+            Step::Rules { from, to } => write!(f, "set rules: {}", rule_changes(from, to)),
             Step::Prices { changes, .. } if changes.is_empty() => {
                 write!(f, "set the price list")
             }
             Step::Prices { changes, .. } => {
-                let told: Vec<&str> = changes.iter().take(TOLD_MAX).map(String::as_str).collect();
-                write!(f, "update the price list: {}", told.join(", "))?;
-                match changes.len().saturating_sub(TOLD_MAX) {
+                let listed = &changes[..changes.len().min(LISTED_MAX)];
+                write!(f, "update the price list: {}", listed.join(", "))?;
+                match changes.len().saturating_sub(LISTED_MAX) {
                     0 => Ok(()),
                     more => write!(f, " and {more} more"),
                 }
@@ -104,7 +101,7 @@ impl fmt::Display for Step {
             Step::Policy(_) => write!(f, "set the policy for new orders"),
             Step::Note(note) if note.is_empty() => write!(f, "remove the box office note"),
             Step::Note(_) => write!(f, "set the box office note"),
-            Step::Arm(queue) => {
+            Step::EnableQueue(queue) => {
                 let (lobby, opens) = (&queue.lobby_at, &queue.opens_at);
                 let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
                 write!(f, "open a waiting room at {lobby}, and the sale at {opens}")?;
@@ -114,7 +111,7 @@ impl fmt::Display for Step {
                     ""
                 })
             }
-            Step::Move(times) => {
+            Step::MoveQueue(times) => {
                 let (lobby, opens) = (&times.lobby_at, &times.opens_at);
                 let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
                 write!(
@@ -129,108 +126,109 @@ impl fmt::Display for Step {
     }
 }
 
-/// Changed prices that are told one by one.
-const TOLD_MAX: usize = 12;
+/// The maximum number of price changes that are listed individually.
+const LISTED_MAX: usize = 12;
 
-/// The rules that are not the same, as the file calls them.
-fn differing(from: &Rules, to: &Rules) -> String {
+/// Describes the rules that differ, under their names in the event file.
+fn rule_changes(from: &Rules, to: &Rules) -> String {
     let fields = |rules: &Rules| serde_json::to_value(rules).unwrap_or_default();
     let (from, to) = (fields(from), fields(to));
     let to = to.as_object().into_iter().flatten();
-    let other = to.filter(|(name, value)| from.get(name) != Some(value));
-    let said = other.map(|(name, value)| match from.get(name) {
-        Some(known) => format!("{name} from {known} to {value}"),
+    let changed = to.filter(|(name, value)| from.get(name) != Some(value));
+    let changes = changed.map(|(name, value)| match from.get(name) {
+        Some(current) => format!("{name} from {current} to {value}"),
         None => format!("{name} {value}"),
     });
-    let said = said.collect::<Vec<_>>().join(", ");
-    said.replace("hold_life_max_s", "hold_lifetime_max_s")
+    let changes = changes.collect::<Vec<_>>().join(", ");
+    changes.replace("hold_life_max_s", "hold_lifetime_max_s")
 }
 
-/// Everything that the file says, of an event that is not there yet.
-pub fn all(wanted: &Wanted) -> anyhow::Result<Plan> {
-    let Wanted { said, prices, .. } = wanted;
-    let rules = said.rules.over(&Rules::default());
-    rules.into_domain(said.test_mode)?;
-    if let Some(starts_at) = &said.starts_at
-        && !is_to_come(starts_at)?
+/// Plans the creation of a new event.
+pub fn plan_creation(desired: &Desired) -> anyhow::Result<Plan> {
+    let Desired { spec, prices, .. } = desired;
+    let rules = spec.rules.apply_to(&Rules::default());
+    rules.into_domain(spec.test_mode)?;
+    if let Some(starts_at) = &spec.starts_at
+        && !is_future(starts_at)?
     {
         bail!("starts_at is in the past: {starts_at}");
     }
     let mut steps = vec![Step::Create {
-        places: wanted.places,
-        starts_at: said.starts_at.clone(),
-        test_mode: said.test_mode,
+        places: desired.places,
+        starts_at: spec.starts_at.clone(),
+        test_mode: spec.test_mode,
     }];
     steps.extend(prices.as_ref().map(|prices| Step::Prices {
         text: prices.text.clone(),
         changes: Vec::new(),
     }));
-    steps.extend(wanted.policy.clone().map(Step::Policy));
-    steps.extend(said.listing.clone().map(Step::Listing));
-    steps.extend(said.note.clone().map(Step::Note));
-    steps.extend(said.season_name.clone().map(Step::Season));
-    steps.extend(said.queue.as_ref().map(armed).transpose()?);
-    let opens_at = said.sale_opens_at.clone().filter(|time| !time.is_empty());
-    steps.extend(
-        opens_at
-            .map(Step::OpenAt)
-            .or(said.open.then_some(Step::Open)),
-    );
-    let stays = Vec::new();
-    Ok(Plan { steps, stays })
+    steps.extend(desired.policy.clone().map(Step::Policy));
+    steps.extend(spec.listing.clone().map(Step::Listing));
+    steps.extend(spec.note.clone().map(Step::Note));
+    steps.extend(spec.season_name.clone().map(Step::Season));
+    steps.extend(spec.queue.as_ref().map(enable_queue).transpose()?);
+    let opens_at = spec.sale_opens_at.clone().filter(|time| !time.is_empty());
+    let open_now = spec.open.then_some(Step::Open);
+    steps.extend(opens_at.map(Step::OpenAt).or(open_now));
+    let skipped = Vec::new();
+    Ok(Plan { steps, skipped })
 }
 
-fn is_to_come(moment: &str) -> anyhow::Result<bool> {
+fn is_future(time: &str) -> anyhow::Result<bool> {
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
-    Ok(timestamp::read(moment).is_some_and(|at| at > now_ms))
+    Ok(timestamp::read(time).is_some_and(|at| at > now_ms))
 }
 
-/// A waiting room takes visitors before its sale opens, so that must be to come.
-fn armed(queue: &ArmQueue) -> anyhow::Result<Step> {
-    match is_to_come(&queue.opens_at)? {
-        true => Ok(Step::Arm(queue.clone())),
-        false => bail!("opens_at is in the past: {}", queue.opens_at),
+/// A waiting room collects visitors before its sale opens, so the opening must be in the future.
+fn enable_queue(queue: &ArmQueue) -> anyhow::Result<Step> {
+    if !is_future(&queue.opens_at)? {
+        bail!("opens_at is in the past: {}", queue.opens_at);
     }
+    Ok(Step::EnableQueue(queue.clone()))
 }
 
-/// What differs from an event that is there.
-pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> anyhow::Result<Plan> {
-    let Wanted { said, .. } = wanted;
+/// Plans the update of an existing event.
+pub fn plan_update(
+    client: &Client,
+    desired: &Desired,
+    event: &EventSummary,
+) -> anyhow::Result<Plan> {
+    let Desired { spec, .. } = desired;
     let id = event.entry.event_id;
-    if u64::from(wanted.places) != event.seats.total {
+    if u64::from(desired.places) != event.seats.total {
         bail!(
             "event {id} has {} places, but {} has {}. An event's seating plan cannot be \
              changed. To create a new event, use another name or start time",
             event.seats.total,
-            wanted.plan.display(),
-            wanted.places
+            desired.plan.display(),
+            desired.places
         );
     }
     let mut plan = Plan::default();
-    if said.test_mode != event.entry.test_mode {
-        let is = if event.entry.test_mode { "on" } else { "off" };
-        let what =
-            format!("test mode is {is}, and a file can set it only when an event is created");
-        plan.stays.push(what);
+    if spec.test_mode != event.entry.test_mode {
+        let mode = if event.entry.test_mode { "on" } else { "off" };
+        let note =
+            format!("test mode is {mode}, and a file can set it only when an event is created");
+        plan.skipped.push(note);
     }
     let layout: responses::Layout = client.get(&format!("/v1/events/{id}/layout"))?;
-    if !is_same_plan(&wanted.map, &layout) {
-        let what = "the seating plan, whose categories, sections, rows or seat numbers differ from the \
+    if !is_same_plan(&desired.map, &layout) {
+        let note = "the seating plan, whose categories, sections, rows or seat numbers differ from the \
              file";
-        plan.stays.push(what.to_owned());
+        plan.skipped.push(note.to_owned());
     }
     let steps = &mut plan.steps;
-    let mut change = Box::new(performance::difference(said, &event.entry));
+    let mut change = Box::new(performance::difference(spec, &event.entry));
     let opens_at = change.sale_opens_at.take_if(|time| {
-        event.phase == "announced" && !time.is_empty() && matches!(is_to_come(time), Ok(false))
+        event.phase == "announced" && !time.is_empty() && matches!(is_future(time), Ok(false))
     });
     let has_buyers = event.orders > 0;
     steps.extend(
-        (*change != ChangeEvent::default()).then_some(Step::Describe { change, has_buyers }),
+        (*change != ChangeEvent::default()).then_some(Step::UpdateDetails { change, has_buyers }),
     );
-    let mut to = said.rules.over(&event.rules);
+    let mut to = spec.rules.apply_to(&event.rules);
     let limit = u32::from(domain::waiting_room::options::HIGH_DEMAND_TICKETS);
-    if said.queue.as_ref().is_some_and(|queue| queue.high_demand)
+    if spec.queue.as_ref().is_some_and(|queue| queue.high_demand)
         && !(1..=limit).contains(&to.buyer_limit)
     {
         to.buyer_limit = limit;
@@ -239,62 +237,61 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     from.channels.sort_by_key(|channel| channel.channel);
     if to != from {
         to.clone()
-            .into_domain(said.test_mode)
-            .map_err(|problem| wanted.source.locate(problem))?;
+            .into_domain(spec.test_mode)
+            .map_err(|problem| desired.source.locate(problem))?;
         steps.push(Step::Rules { from, to });
     }
-    if let Some(prices) = &wanted.prices {
+    if let Some(prices) = &desired.prices {
         let path = format!("/v1/events/{id}/prices");
-        let known: Option<responses::Prices> = client.get_unless("NO_PRICES", &path)?;
-        steps.extend(other_prices(prices, known.as_ref()));
+        let current: Option<responses::Prices> = client.get_unless("NO_PRICES", &path)?;
+        steps.extend(price_step(prices, current.as_ref()));
     }
-    if let Some(text) = &wanted.policy {
-        let known: serde_json::Value = client.get(&format!("/v1/events/{id}/policy"))?;
-        let (is_same, is_moved) = (
-            known["source"] == **text,
-            performance::is_moved(said, &event.entry),
-        );
+    if let Some(text) = &desired.policy {
+        let current: serde_json::Value = client.get(&format!("/v1/events/{id}/policy"))?;
+        let is_same = current["source"] == **text;
+        let is_moved = performance::is_moved(spec, &event.entry);
         let policy = Step::Policy(text.clone());
         if is_moved {
-            performance::check_entry(text, is_same, said, &event.entry)
-                .map_err(|error| wanted.source.locate(error))?;
+            performance::check_entry(text, is_same, spec, &event.entry)
+                .map_err(|error| desired.source.locate(error))?;
         }
-        // A move shifts the stored entry times, but the file's must hold.
+        // Rescheduling shifts the stored entry times, so set the policy again to restore those in the file.
         steps.extend((is_moved || !is_same).then_some(policy));
     }
-    steps.extend(performance::other_listing(client, said, id)?.map(Step::Listing));
-    let note = said.note.clone().filter(|note| *note != event.note);
+    steps.extend(performance::changed_listing(client, spec, id)?.map(Step::Listing));
+    let note = spec.note.clone().filter(|note| *note != event.note);
     steps.extend(note.map(Step::Note));
-    if said.season_name != event.entry.season {
-        steps.extend(said.season_name.clone().map(Step::Season));
+    if spec.season_name != event.entry.season {
+        steps.extend(spec.season_name.clone().map(Step::Season));
     }
-    if let Some(queue) = &said.queue {
+    if let Some(queue) = &spec.queue {
         let path = format!("/v1/events/{id}/queue");
-        let known: Option<Queue> = client.get_unless("NO_ROOM", &path)?;
-        match known {
-            Some(known) => {
-                steps.extend(other_times(queue, &known).map(Step::Move));
-                steps.extend((queue.high_demand && !known.high_demand).then_some(Step::HighDemand));
-                plan.stays.extend(other_limits(queue, &known));
+        let current: Option<Queue> = client.get_unless("NO_ROOM", &path)?;
+        match current {
+            Some(current) => {
+                steps.extend(changed_times(queue, &current).map(Step::MoveQueue));
+                steps.extend(
+                    (queue.high_demand && !current.high_demand).then_some(Step::HighDemand),
+                );
+                plan.skipped.extend(queue_mismatches(queue, &current));
             }
             None if event.phase == "announced" => {
-                steps.push(armed(queue).map_err(|error| wanted.source.locate(error))?)
+                steps.push(enable_queue(queue).map_err(|error| desired.source.locate(error))?)
             }
             None => {
-                let what = format!(
-                    "the sale is already {}, so a waiting room cannot be added",
-                    event.phase
-                );
-                plan.stays.push(what);
+                let phase = &event.phase;
+                let note =
+                    format!("the sale is already {phase}, so a waiting room cannot be added");
+                plan.skipped.push(note);
             }
         }
     }
     plan.steps.extend(opens_at.map(Step::OpenAt));
-    let window = said
+    let window = spec
         .sale_opens_at
         .as_ref()
         .or(event.entry.sale_opens_at.as_ref());
-    if said.open && event.phase == "announced" && window.is_none_or(String::is_empty) {
+    if spec.open && event.phase == "announced" && window.is_none_or(String::is_empty) {
         plan.steps.push(Step::Open);
     }
     Ok(plan)
@@ -305,45 +302,43 @@ fn is_same_plan(map: &SeatMap, layout: &responses::Layout) -> bool {
     let mut sections = map.sections.iter().zip(&layout.sections);
     categories.eq(layout.categories.iter().map(|category| &category.name))
         && map.sections.len() == layout.sections.len()
-        && sections.all(|(section, known)| {
-            let mut rows = section.rows.iter().zip(&known.rows);
-            section.name == known.name
-                && section.rows.len() == known.rows.len()
-                && rows.all(|(row, known)| {
+        && sections.all(|(section, old)| {
+            let mut rows = section.rows.iter().zip(&old.rows);
+            section.name == old.name
+                && section.rows.len() == old.rows.len()
+                && rows.all(|(row, old)| {
                     let seats = row.seats.iter().map(|seat| (&seat.number, seat.category));
-                    let known_seats = known.seats.iter().map(|seat| (&seat.number, seat.category));
-                    row.label == known.label && seats.eq(known_seats)
+                    let old_seats = old.seats.iter().map(|seat| (&seat.number, seat.category));
+                    row.label == old.label && seats.eq(old_seats)
                 })
         })
 }
 
-fn other_prices(wanted: &Prices, known: Option<&responses::Prices>) -> Option<Step> {
-    let text = wanted.text.clone();
-    let Some(known) = known else {
+fn price_step(desired: &Prices, current: Option<&responses::Prices>) -> Option<Step> {
+    let text = desired.text.clone();
+    let Some(current) = current else {
         let changes = Vec::new();
         return Some(Step::Prices { text, changes });
     };
-    if known.outdated && known.file == text {
+    if current.outdated && current.file == text {
         let changes = vec!["fees and discounts switch to the current calculation".to_owned()];
         return Some(Step::Prices { text, changes });
     }
-    let known = match known.file == text {
-        true => return None,
-        false => price_list::read_stored(&known.file).ok(),
-    };
-    let changes = known.map_or(Vec::new(), |known| {
-        let mut changes = changes(&known, &wanted.list);
-        changes.extend(other_parts(&known, &wanted.list));
+    if current.file == text {
+        return None;
+    }
+    let current = price_list::read_stored(&current.file).ok();
+    let changes = current.map_or(Vec::new(), |current| {
+        let mut changes = price_changes(&current, &desired.list);
+        changes.extend(other_changes(&current, &desired.list));
         changes
     });
     Some(Step::Prices { text, changes })
 }
 
-/// What is not the same beside amounts.
-fn other_parts(
-    PriceList { list: from, .. }: &PriceList,
-    PriceList { list: to, .. }: &PriceList,
-) -> Vec<String> {
+/// Describes the changes to a price list other than its amounts.
+fn other_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
+    let (from, to) = (&from.list, &to.list);
     let parts = [
         (from.currency == to.currency, "currency changed"),
         (
@@ -356,28 +351,32 @@ fn other_parts(
             "rules changed",
         ),
     ];
-    let other = parts.into_iter().filter(|(is_same, _)| !is_same);
-    other.map(|(_, what)| what.to_owned()).collect()
+    let changed = parts.into_iter().filter(|(is_same, _)| !is_same);
+    changed.map(|(_, note)| note.to_owned()).collect()
 }
 
-/// What costs something else, in words.
-fn changes(from: &PriceList, to: &PriceList) -> Vec<String> {
+/// Describes each price that changes.
+fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     let price = |list: &PriceList, category: Option<usize>, kind: &str| {
         let category = category?;
         let mut types = list.list.types.iter();
-        let kind = types.position(|known| known.id.eq_ignore_ascii_case(kind))?;
+        let kind = types.position(|it| it.id.eq_ignore_ascii_case(kind))?;
         let price = list.list.prices.get(category)?.get(kind).copied().flatten();
         price.map(|price| list.currency().show(price))
     };
     let mut changes = Vec::new();
-    let all = |list: &PriceList| {
+    let names = |list: &PriceList| {
         let types = list.list.types.iter().map(|kind| kind.id.to_lowercase());
         (list.categories.clone(), types.collect::<Vec<_>>())
     };
     let [before, after] = [from, to].map(|list| units::text::Names::new(&list.categories));
-    let ((mut categories, mut types), (others, other_types)) = (all(to), all(from));
-    categories.extend(others.into_iter().filter(|name| after.find(name).is_none()));
-    types.extend(other_types);
+    let ((mut categories, mut types), (old_categories, old_types)) = (names(to), names(from));
+    categories.extend(
+        old_categories
+            .into_iter()
+            .filter(|name| after.find(name).is_none()),
+    );
+    types.extend(old_types);
     let mut seen = HashSet::new();
     types.retain(|kind| seen.insert(kind.clone()));
     for category in &categories {
@@ -393,38 +392,38 @@ fn changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     changes
 }
 
-/// Says which limits of the waiting room are not those of the file.
-fn other_limits(wanted: &ArmQueue, known: &Queue) -> Vec<String> {
-    let lanes: Vec<_> = known.lanes.iter().map(|lane| lane.rules).collect();
-    let paces = wanted.per_minute == known.per_minute
-        && wanted.at_the_desk == known.at_the_desk_max
-        && wanted.hold_ms == known.hold_ms;
-    let passes = (wanted.pass_life_s, wanted.beacon) == (known.pass_life_s, known.beacon)
+/// Describes the waiting room's settings that differ from the file, but that this command does not change.
+fn queue_mismatches(desired: &ArmQueue, current: &Queue) -> Vec<String> {
+    let lanes: Vec<_> = current.lanes.iter().map(|lane| lane.rules).collect();
+    let same_limits = desired.per_minute == current.per_minute
+        && desired.at_the_desk == current.at_the_desk_max
+        && desired.hold_ms == current.hold_ms;
+    let same_passes = (desired.pass_life_s, desired.beacon) == (current.pass_life_s, current.beacon)
         // High demand changes these two.
-        && (known.high_demand
-            || wanted.pass_tickets == known.pass_tickets && (wanted.lanes.is_empty() || wanted.lanes == lanes));
-    let told = [
+        && (current.high_demand
+            || desired.pass_tickets == current.pass_tickets && (desired.lanes.is_empty() || desired.lanes == lanes));
+    let checks = [
         (
-            wanted.high_demand || !known.high_demand,
+            desired.high_demand || !current.high_demand,
             "high demand is on. Switch it off with `onsale ctl queue high-demand --off`",
         ),
         (
-            paces,
+            same_limits,
             "the waiting room's admission limits. Change them with `onsale ctl queue set`",
         ),
         (
-            passes,
+            same_passes,
             "the waiting room's passes, lanes and beacon, which can only be set when it is \
              enabled",
         ),
     ];
-    let told = told.into_iter().filter(|(is_same, _)| !is_same);
-    told.map(|(_, what)| what.to_owned()).collect()
+    let checks = checks.into_iter().filter(|(is_same, _)| !is_same);
+    checks.map(|(_, note)| note.to_owned()).collect()
 }
 
-fn other_times(wanted: &ArmQueue, known: &Queue) -> Option<MoveQueue> {
-    let (lobby_at, opens_at) = (wanted.lobby_at.clone(), wanted.opens_at.clone());
+fn changed_times(desired: &ArmQueue, current: &Queue) -> Option<MoveQueue> {
+    let (lobby_at, opens_at) = (desired.lobby_at.clone(), desired.opens_at.clone());
     let same = |a: &str, b: &str| timestamp::read(a) == timestamp::read(b);
-    let is_same = same(&lobby_at, &known.lobby_at) && same(&opens_at, &known.opens_at);
+    let is_same = same(&lobby_at, &current.lobby_at) && same(&opens_at, &current.opens_at);
     (!is_same).then_some(MoveQueue { lobby_at, opens_at })
 }

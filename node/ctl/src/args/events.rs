@@ -287,23 +287,23 @@ pub struct ChannelChange {
     pub hold_ttl_s: Option<u32>,
 }
 
-/// Seats as people say which: by name, or by number.
+/// A selection of seats, by name or by number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Seats {
     Named(String),
     Numbered(Span),
 }
 
-/// `Stalls/A/5`, `2:15` or `2:15-29`.
+/// Parses `Stalls/A/5`, `2:15` or `2:15-29`.
 fn seats(text: &str) -> Result<Seats, String> {
     match (Span::read(text), text.contains('/')) {
         (Ok(span), _) => Ok(Seats::Numbered(span)),
         (Err(_), true) => Ok(Seats::Named(text.into())),
-        (Err(why), false) => Err(why),
+        (Err(error), false) => Err(error),
     }
 }
 
-/// A number, or the word that tables show for 0.
+/// Parses a number, or `none`, which tables show for 0.
 fn limit(text: &str) -> Result<u32, String> {
     match text.trim() {
         none if none.eq_ignore_ascii_case("none") => Ok(0),
@@ -313,40 +313,40 @@ fn limit(text: &str) -> Result<u32, String> {
     }
 }
 
-/// `stalls:6500:4000:12000:500`.
+/// Parses `stalls:6500:4000:12000:500`.
 fn priced(text: &str) -> Result<PricedCategory, String> {
-    let wrong = || format!("{text:?} is not NAME:PRICE:FLOOR:CAP:STEP");
+    let invalid = || format!("{text:?} is not NAME:PRICE:FLOOR:CAP:STEP");
     let mut parts = text.rsplitn(5, ':');
     let mut amount = || parts.next().and_then(|part| part.parse().ok());
     let (step, cap, floor, price) = (amount(), amount(), amount(), amount());
     let name = parts.next().filter(|name| !name.is_empty());
     Ok(PricedCategory {
-        name: name.ok_or_else(wrong)?.to_owned(),
-        price: price.ok_or_else(wrong)?,
-        floor: floor.ok_or_else(wrong)?,
-        cap: cap.ok_or_else(wrong)?,
-        step: step.ok_or_else(wrong)?,
+        name: name.ok_or_else(invalid)?.to_owned(),
+        price: price.ok_or_else(invalid)?,
+        floor: floor.ok_or_else(invalid)?,
+        cap: cap.ok_or_else(invalid)?,
+        step: step.ok_or_else(invalid)?,
     })
 }
 
-/// `2:100`, `2:100:500`, `2:100:500:60` or `2:100::60`.
+/// Parses `2:100`, `2:100:500`, `2:100:500:60` or `2:100::60`.
 fn channel(text: &str) -> Result<ChannelChange, String> {
-    let wrong = || format!("{text:?} is not CHANNEL:FLOOR[:CAP[:TTL_S]]");
+    let invalid = || format!("{text:?} is not CHANNEL:FLOOR[:CAP[:TTL_S]]");
     let mut parts = text.split(':');
     let channel = parts.next().and_then(|part| part.parse().ok());
     let floor = parts.next().and_then(|part| part.parse().ok());
     let (cap, ttl_s) = (parts.next(), parts.next());
-    let number = |part: &str| part.parse::<u32>().map_err(|_| wrong());
+    let number = |part: &str| part.parse::<u32>().map_err(|_| invalid());
     let cap = match cap {
         Some("") if ttl_s.is_some() => None,
         cap => cap.map(number).transpose()?,
     };
     if parts.next().is_some() {
-        return Err(wrong());
+        return Err(invalid());
     }
     Ok(ChannelChange {
-        channel: channel.ok_or_else(wrong)?,
-        floor: floor.ok_or_else(wrong)?,
+        channel: channel.ok_or_else(invalid)?,
+        floor: floor.ok_or_else(invalid)?,
         cap,
         hold_ttl_s: ttl_s.map(number).transpose()?,
     })

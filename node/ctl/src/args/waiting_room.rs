@@ -185,21 +185,16 @@ fn ceiling(text: &str) -> Result<Ceiling, String> {
 }
 
 fn lane(text: &str) -> Result<QueueLane, String> {
-    let wrong = || format!("{text:?} is not CHANNEL:CLASS:WEIGHT, such as *:1:3");
+    let invalid = || format!("{text:?} is not CHANNEL:CLASS:WEIGHT, such as *:1:3");
     let parts: Vec<&str> = text.split(':').collect();
     let [channel, class, weight] = parts.as_slice() else {
-        return Err(wrong());
+        return Err(invalid());
     };
-    let any = |part: &str| part == "*";
+    let channel = (*channel != "*").then(|| channel.parse());
+    let class = (*class != "*").then(|| class.parse());
     Ok(QueueLane {
-        channel: match any(channel) {
-            true => None,
-            false => Some(channel.parse().map_err(|_| wrong())?),
-        },
-        class: match any(class) {
-            true => None,
-            false => Some(class.parse().map_err(|_| wrong())?),
-        },
-        weight: weight.parse().map_err(|_| wrong())?,
+        channel: channel.transpose().map_err(|_| invalid())?,
+        class: class.transpose().map_err(|_| invalid())?,
+        weight: weight.parse().map_err(|_| invalid())?,
     })
 }

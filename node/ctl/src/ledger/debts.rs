@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use clap::Subcommand;
-use onsale_api::ledger::{DebtKind, shown};
+use onsale_api::ledger::{DebtKind, format_amount};
 use onsale_api::requests::{self, DebtQuery};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
@@ -12,7 +12,7 @@ use super::rows;
 use crate::client::Client;
 use crate::operations::escape;
 use crate::reports::report;
-use crate::{Shown, tables};
+use crate::{Output, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Debts {
@@ -47,7 +47,7 @@ pub enum Debts {
     },
 }
 
-pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
     match verb {
         Debts::Owed { event, id, partner } => {
             // A voucher's code is hashed here, so that it appears in no URL.
@@ -66,7 +66,7 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Shown> {
                 eprintln!(
                     "{} of the resale profits was already paid with `money record`, which names no seller. \
                      Mark those sellers as paid before you pay any others",
-                    shown(amount, owed["currency"].as_str().unwrap_or_default())
+                    format_amount(amount, owed["currency"].as_str().unwrap_or_default())
                 );
             }
             let columns = ("debts", "kind debt_id amount partner_id reference order_id");
@@ -79,7 +79,7 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Shown> {
             amount,
         } => {
             let applied = mark_paid(client, event, kind, &id, &amount)?;
-            Shown::new(&applied, tables::applied(&applied, "marked as paid"))
+            Output::new(&applied, tables::applied(&applied, "marked as paid"))
         }
         Debts::MarkRefundsPaid { event, partner } => {
             anyhow::ensure!(
@@ -87,12 +87,8 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Shown> {
                 "this command sends one request per refund, and is safe to repeat. Omit --idempotency-key"
             );
             let owed = list(client, event, None, Some(partner))?;
-            let money = |amount: &Value| {
-                shown(
-                    amount.as_i64().unwrap_or(0),
-                    owed["currency"].as_str().unwrap_or_default(),
-                )
-            };
+            let currency = owed["currency"].as_str().unwrap_or_default();
+            let money = |amount: &Value| format_amount(amount.as_i64().unwrap_or(0), currency);
             for debt in rows(&owed["debts"]) {
                 let id = debt["debt_id"].as_str().unwrap_or_default();
                 mark_paid(client, event, DebtKind::Refund, id, &money(&debt["amount"]))
@@ -100,12 +96,9 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Shown> {
                         format!("stopped at order {id}. Repeat the command to continue")
                     })?;
             }
-            let text = format!(
-                "refunds marked as paid: {} ({})",
-                owed["count"],
-                money(&owed["total"])
-            );
-            Ok(Shown::new(&owed, text)?
+            let total = money(&owed["total"]);
+            let text = format!("refunds marked as paid: {} ({total})", owed["count"]);
+            Ok(Output::new(&owed, text)?
                 .unchanged_if(owed["count"] == 0, "the partner owes no refunds"))
         }
     }

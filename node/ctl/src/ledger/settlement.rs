@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::rows;
-use crate::Shown;
+use crate::Output;
 use crate::catalogue::Catalogue;
 use crate::reports::report;
 
 const SUMS: &str = "before sold returned transferred owed";
 
-pub fn combine(events: &[Value], catalogue: &Catalogue) -> Shown {
+pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
     let total = |list, keys, sums| add_up(events, list, keys, sums);
     let accounts = total("accounts", "currency account name", SUMS);
     let json = json!({
@@ -63,7 +63,7 @@ pub fn combine(events: &[Value], catalogue: &Catalogue) -> Shown {
             table += &format!("\n\n{heading}\n{}", part.table);
         }
     }
-    Shown {
+    Output {
         json,
         table,
         unchanged: None,
@@ -80,8 +80,10 @@ fn add_up(events: &[Value], list: &str, keys: &str, sums: &str) -> Vec<Value> {
         for row in rows(&event[if is_missing { "parties" } else { list }]) {
             let values = keys.split(' ').map(|key| match (key, row[key].as_str()) {
                 ("organiser", _) => organiser.to_owned(),
-                ("account", Some(own @ ("organiser" | "partner:0"))) if !organiser.is_empty() => {
-                    format!("{own}:{organiser}")
+                ("account", Some(account @ ("organiser" | "partner:0")))
+                    if !organiser.is_empty() =>
+                {
+                    format!("{account}:{organiser}")
                 }
                 (_, value) => value.unwrap_or_default().to_owned(),
             });
@@ -109,11 +111,8 @@ mod tests {
                 |account, owed| json!({ "account": account, "currency": "EUR", "owed": owed });
             json!({ "organiser": organiser, "parties": [row("partner:0", -cash), row("tax:7", 1)] })
         };
-        let all = combine(
-            &[event("Opera", 10), event("Zoo", 20), event("Opera", 40)],
-            &Catalogue::default(),
-        )
-        .json;
+        let events = [event("Opera", 10), event("Zoo", 20), event("Opera", 40)];
+        let all = combine(&events, &Catalogue::default()).json;
         let owed: Value = rows(&all["parties"])
             .map(|row| json!([row["account"], row["owed"]]))
             .collect();

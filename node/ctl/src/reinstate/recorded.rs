@@ -1,4 +1,4 @@
-//! Reapplies the recordings of `gap.json`, event by event.
+//! Replays the recordings of lost changes in a restore's `gap.json`, event by event.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,14 +7,14 @@ use onsale_api::requests::Reapply;
 use onsale_api::responses::{Reapplied, Reinstated};
 use onsale_api::text::id_text;
 
-use super::{Args, NEW_CODES, Remark, Report, note, post};
+use super::{Args, NEW_CODES, Remark, Report, post, record};
 use crate::client::Client;
 
-/// The IDs that stay as they are in all events, each with the event that is the cause and its reason. A season ticket,
-/// which has one ID in all its events, and an exchange between events must come back in all or in none.
+/// The order IDs to skip in all events, each with the conflicting event and the reason. A season ticket, which has the
+/// same ID in all its events, and an exchange between events must be reinstated in all of them or in none.
 type Omitted = BTreeMap<String, (u64, String)>;
 
-/// Returns the lines that have no recording.
+/// Replays the recordings, and returns the lines that have none.
 pub fn reapply(
     client: &Client,
     recordings: &[Recorded],
@@ -38,34 +38,27 @@ pub fn reapply(
         deleted.extend(&recorded.ids - &lines.iter().map(Line::id).collect());
     }
     let send = |recorded: &Recorded, omitted: &Omitted, dry_run: bool| {
-        let elsewhere = omitted
-            .iter()
-            .filter(|(_, (event, _))| *event != recorded.event_id);
-        let ask = Reapply {
+        let elsewhere = omitted.iter().filter(|(_, it)| it.0 != recorded.event_id);
+        let skip = elsewhere.map(|(id, _)| id).chain(&deleted);
+        let request = Reapply {
             recording: recorded.recording.clone(),
-            skip: elsewhere
-                .map(|(id, _)| id)
-                .chain(&deleted)
-                .cloned()
-                .collect(),
+            skip: skip.cloned().collect(),
             allow_new_codes: args.allow_new_codes,
             dry_run,
         };
-        let answer = post(client, recorded.event_id, "reapply", &ask)?;
-        anyhow::Ok(answer.unwrap_or_else(|why| refused(recorded, &why)))
+        let response = post(client, recorded.event_id, "reapply", &request)?;
+        anyhow::Ok(response.unwrap_or_else(|reason| refused(recorded, &reason)))
     };
 
+    // Skipping an order can cause further conflicts, so repeat the dry runs until no new one appears.
     let mut omitted = Omitted::new();
     let mut is_settled = recordings.len() < 2;
     while !is_settled {
         let before = omitted.len();
         for recorded in recordings {
-            for (id, why) in send(recorded, &omitted, true)?
-                .unfit
-                .into_iter()
-                .filter(|(id, _)| *id != id_text(0))
-            {
-                omitted.entry(id).or_insert((recorded.event_id, why));
+            let conflicts = send(recorded, &omitted, true)?.unfit.into_iter();
+            for (id, reason) in conflicts.filter(|(id, _)| *id != id_text(0)) {
+                omitted.entry(id).or_insert((recorded.event_id, reason));
             }
         }
         is_settled = omitted.len() == before;
@@ -77,9 +70,9 @@ pub fn reapply(
             .any(|it| it.event_id == event_id && it.ids.contains(id))
     };
     for (event_id, (recorded, lines)) in events {
-        let mut done = send(recorded, &omitted, args.dry_run)?;
+        let mut result = send(recorded, &omitted, args.dry_run)?;
         // The new order of an exchange is reported with its own line.
-        done.unfit.retain(|id, _| {
+        result.unfit.retain(|id, _| {
             recorded.ids.contains(id)
                 || !omitted.contains_key(id)
                 || !recordings.iter().any(|it| it.ids.contains(id))
@@ -87,56 +80,53 @@ pub fn reapply(
         let listed: BTreeSet<String> = lines.iter().map(Line::id).collect();
         for line in lines {
             let id = line.id();
-            let outcome = if let Some(why) = done.unfit.get(&id) {
-                Err(why.clone())
-            } else if let Some((other, why)) = omitted.get(&id).filter(|it| it.0 != event_id) {
+            let outcome = if let Some(reason) = result.unfit.get(&id) {
+                Err(reason.clone())
+            } else if let Some((other, reason)) = omitted.get(&id).filter(|it| it.0 != event_id) {
                 Err(if has_line(*other, &id) {
                     format!("it is a season ticket that has a conflict in event {other}")
                 } else {
-                    format!("in event {other}, {why}")
+                    format!("in event {other}, {reason}")
                 })
             } else if deleted.contains(&id) {
                 Err("it is a season ticket whose line in another event was deleted".into())
             } else {
                 Ok(Reinstated {
-                    changed: done.changed.contains(&id),
-                    has_new_codes: done.new_codes.contains(&id),
+                    changed: result.changed.contains(&id),
+                    has_new_codes: result.new_codes.contains(&id),
                     ..Reinstated::default()
                 })
             };
-            note(client, &line, outcome, report)?;
+            record(client, &line, outcome, report)?;
         }
-        report.other_changes += done.changed.difference(&recorded.ids).count();
-        report.repeat_erasures |= done.repeat_erasures;
-        let unlisted = |(id, why): (String, String)| {
+        report.other_changes += result.changed.difference(&recorded.ids).count();
+        report.repeat_erasures |= result.repeat_erasures;
+        let unlisted = |(id, reason): (String, String)| {
             (!listed.contains(&id)).then(|| Remark {
                 event_id,
                 id,
-                why,
+                why: reason,
                 ..Remark::default()
             })
         };
         report
             .unfit
-            .extend(done.unfit.into_iter().filter_map(unlisted));
-        let new_codes = done
+            .extend(result.unfit.into_iter().filter_map(unlisted));
+        let new_codes = result
             .new_codes
             .into_iter()
-            .map(|id| (id, NEW_CODES.to_owned()));
+            .map(|id| (id, NEW_CODES.into()));
         report.new_codes.extend(new_codes.filter_map(unlisted));
     }
     Ok(others)
 }
 
 /// Returns the result for an event that has refused its recording as a whole.
-fn refused(recorded: &Recorded, why: &str) -> Reapplied {
-    let ids = recorded
-        .ids
-        .iter()
-        .cloned()
-        .chain(recorded.ids.is_empty().then(|| id_text(0)));
+fn refused(recorded: &Recorded, reason: &str) -> Reapplied {
+    let placeholder = recorded.ids.is_empty().then(|| id_text(0));
+    let ids = recorded.ids.iter().cloned().chain(placeholder);
     Reapplied {
-        unfit: ids.map(|id| (id, why.to_owned())).collect(),
+        unfit: ids.map(|id| (id, reason.to_owned())).collect(),
         ..Reapplied::default()
     }
 }

@@ -1,4 +1,4 @@
-//! Asks a Prometheus which of Onsale's alarms fire.
+//! Queries Prometheus for Onsale's firing alerts.
 
 use std::time::Duration;
 
@@ -7,20 +7,20 @@ use onsale_auth::trust::Trust;
 use serde::Deserialize;
 use ureq::Agent;
 
-/// Groups of rules in `grafana/alerts` begin with this.
-const OURS: &str = "onsale-";
-/// This alarm always fires, to show that alarms get through.
+/// The prefix of the rule groups in `grafana/alerts`.
+const GROUP_PREFIX: &str = "onsale-";
+/// This alert always fires, to prove that alerting works.
 const WATCHDOG: &str = "Watchdog";
-const CALL_LIMIT: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
-pub struct Alarms {
+pub struct Alerts {
     agent: Agent,
     url: String,
-    despite: Vec<String>,
+    ignored: Vec<String>,
 }
 
 #[derive(Deserialize)]
-struct Answer {
+struct Response {
     data: Groups,
 }
 
@@ -41,8 +41,8 @@ struct Rule {
     state: String,
 }
 
-impl Alarms {
-    pub fn new(url: &str, despite: &[String]) -> anyhow::Result<Alarms> {
+impl Alerts {
+    pub fn new(url: &str, ignored: &[String]) -> anyhow::Result<Alerts> {
         let tls = match url.split_once("://") {
             Some(("https", _)) => Some(Trust::default().config()?),
             Some(("http", _)) => None,
@@ -50,26 +50,26 @@ impl Alarms {
         };
         let options = outbound::Options {
             tls,
-            timeout: Some(CALL_LIMIT),
+            timeout: Some(TIMEOUT),
             ..Default::default()
         };
-        Ok(Alarms {
+        Ok(Alerts {
             agent: outbound::agent(outbound::Destination::Prometheus, options),
             url: format!("{}/api/v1/rules?type=alert", url.trim_end_matches('/')),
-            despite: despite.iter().map(|name| name.trim().to_owned()).collect(),
+            ignored: ignored.iter().map(|name| name.trim().to_owned()).collect(),
         })
     }
 
-    /// Returns a sentence for each alarm that fires and is not excused.
+    /// Returns a message for each firing alert that is not ignored.
     pub fn firing(&self) -> anyhow::Result<Vec<String>> {
-        let answer = self.agent.get(&self.url).call();
-        let answer = answer.and_then(|mut answer| answer.body_mut().read_json());
-        self.judge(answer.context("cannot read alerts from Prometheus")?)
+        let response = self.agent.get(&self.url).call();
+        let response = response.and_then(|mut response| response.body_mut().read_json());
+        self.evaluate(response.context("cannot read alerts from Prometheus")?)
     }
 
-    fn judge(&self, answer: Answer) -> anyhow::Result<Vec<String>> {
-        let groups = answer.data.groups.into_iter();
-        let ours = groups.filter(|group| group.name.starts_with(OURS));
+    fn evaluate(&self, response: Response) -> anyhow::Result<Vec<String>> {
+        let groups = response.data.groups.into_iter();
+        let ours = groups.filter(|group| group.name.starts_with(GROUP_PREFIX));
         let rules: Vec<Rule> = ours.flat_map(|group| group.rules).collect();
         ensure!(
             !rules.is_empty(),
@@ -77,15 +77,15 @@ impl Alarms {
              grafana/alerts"
         );
         let is_named = |rule: &Rule, name: &str| rule.name.eq_ignore_ascii_case(name);
-        for name in &self.despite {
+        for name in &self.ignored {
             ensure!(
                 rules.iter().any(|rule| is_named(rule, name)),
                 "--ignore-alert: there is no alert {name:?}"
             );
         }
         let stops = |rule: &&Rule| {
-            let is_excused = self.despite.iter().any(|name| is_named(rule, name));
-            rule.state == "firing" && rule.name != WATCHDOG && !is_excused
+            let is_ignored = self.ignored.iter().any(|name| is_named(rule, name));
+            rule.state == "firing" && rule.name != WATCHDOG && !is_ignored
         };
         let firing = rules.iter().filter(stops);
         Ok(firing
@@ -100,35 +100,27 @@ mod tests {
 
     use super::*;
 
-    fn judged(group: &str, despite: &[&str]) -> Result<Vec<String>, String> {
+    fn firing(group: &str, ignored: &[&str]) -> Result<Vec<String>, String> {
         let rule = |name, state| json!({ "name": name, "state": state });
         let groups = json!([
             { "name": "printers", "rules": [rule("PaperOut", "firing")] },
             { "name": group, "rules": [rule("Watchdog", "firing")] },
             { "name": group, "rules": [rule("NodeDown", "pending"), rule("IndexLag", "firing")] },
         ]);
-        let answer = serde_json::from_value(json!({ "data": { "groups": groups } })).unwrap();
-        let despite: Vec<String> = despite.iter().map(|name| (*name).to_owned()).collect();
-        let alarms = Alarms::new("http://127.0.0.1:9090", &despite).unwrap();
-        alarms.judge(answer).map_err(|why| why.to_string())
+        let response = serde_json::from_value(json!({ "data": { "groups": groups } })).unwrap();
+        let ignored: Vec<String> = ignored.iter().map(|name| (*name).to_owned()).collect();
+        let alerts = Alerts::new("http://127.0.0.1:9090", &ignored).unwrap();
+        alerts.evaluate(response).map_err(|error| error.to_string())
     }
 
     #[test]
-    fn only_our_own_firing_alarms_stop_a_rollout() {
-        assert_eq!(
-            judged("onsale-nodes", &[]).unwrap(),
-            ["the alert IndexLag is firing"]
-        );
-        assert_eq!(judged("onsale-nodes", &["indexlag"]), Ok(Vec::new()));
-        assert!(
-            judged("onsale-nodes", &["IndexLack"])
-                .unwrap_err()
-                .contains("no alert")
-        );
-        assert!(
-            judged("other", &[])
-                .unwrap_err()
-                .contains("none of Onsale's")
-        );
+    fn only_onsale_alerts_that_fire_stop_a_rollout() {
+        let messages = firing("onsale-nodes", &[]).unwrap();
+        assert_eq!(messages, ["the alert IndexLag is firing"]);
+        assert_eq!(firing("onsale-nodes", &["indexlag"]), Ok(Vec::new()));
+        let error = firing("onsale-nodes", &["IndexLack"]).unwrap_err();
+        assert!(error.contains("no alert"));
+        let error = firing("other", &[]).unwrap_err();
+        assert!(error.contains("none of Onsale's"));
     }
 }

@@ -1,63 +1,46 @@
-//! Forecasts, price proposals and recommendations.
+//! Renders forecasts, price proposals and recommendations as tables.
 
-use onsale_api::responses::{
-    Band, Forecast, PriceDecision, PriceProposal, PriceSuggestion, RecommendationList, Recommended,
-};
+use onsale_api::responses::{Band, Forecast, PriceDecision, PriceProposal, RecommendationList};
 
-use super::{numbers, with};
+use super::{align_right, new_table};
 
 pub fn forecast(forecast: &Forecast) -> String {
-    let Forecast {
-        event_id,
-        size,
-        phase,
-        seats,
-        sold,
-        held,
-        model,
-        note,
-        sell_out_in_s,
-        sold_in_1m,
-        sold_in_10m,
-        closes_in_s,
-        sold_by_close,
-    } = forecast;
-    let mut table = with(&["", "", "low", "high"]);
+    let mut table = new_table(&["", "", "low", "high"]);
     let mut row = |name: &str, value: String, low: String, high: String| {
         table.add_row([name.to_owned(), value, low, high]);
     };
     let none = String::new;
-    row("event", event_id.to_string(), none(), none());
-    row("size", size.clone(), none(), none());
-    row("phase", phase.clone(), none(), none());
-    row("places", seats.to_string(), none(), none());
-    row("sold", sold.to_string(), none(), none());
-    row("held", held.to_string(), none(), none());
-    let model = model.as_deref().unwrap_or("none");
+    row("event", forecast.event_id.to_string(), none(), none());
+    row("size", forecast.size.clone(), none(), none());
+    row("phase", forecast.phase.clone(), none(), none());
+    row("places", forecast.seats.to_string(), none(), none());
+    row("sold", forecast.sold.to_string(), none(), none());
+    row("held", forecast.held.to_string(), none(), none());
+    let (model, note) = (forecast.model.as_deref().unwrap_or("none"), &forecast.note);
     row("model", format!("{model}, {note}"), none(), none());
-    if let Some(Band { low, likely, high }) = sell_out_in_s {
+    if let Some(Band { low, likely, high }) = &forecast.sell_out_in_s {
         let [low, likely, high] = [low, likely, high].map(|seconds| duration(*seconds));
         row("sold out in", likely, low, high);
     }
-    let closes = match closes_in_s {
-        Some(seconds) => duration(Some(*seconds)),
+    let closes = match forecast.closes_in_s {
+        Some(seconds) => duration(Some(seconds)),
         None => "unknown".into(),
     };
     for (name, band) in [
-        ("sold in 1 minute", sold_in_1m),
-        ("sold in 10 minutes", sold_in_10m),
-        ("sold by close", sold_by_close),
+        ("sold in 1 minute", &forecast.sold_in_1m),
+        ("sold in 10 minutes", &forecast.sold_in_10m),
+        ("sold by close", &forecast.sold_by_close),
     ] {
         if let Some(Band { low, likely, high }) = band {
             row(name, likely.to_string(), low.to_string(), high.to_string());
         }
     }
     row("closes in", closes, none(), none());
-    numbers(&mut table, &[2, 3]);
+    align_right(&mut table, &[2, 3]);
     table.to_string()
 }
 
-/// `1d 2h`, `3min 20s`; the two largest units.
+/// Formats a duration in its two largest units, such as `1d 2h` or `3min 20s`.
 fn duration(seconds: Option<u64>) -> String {
     let Some(seconds) = seconds else {
         return "not foreseeable".into();
@@ -72,26 +55,17 @@ fn duration(seconds: Option<u64>) -> String {
 }
 
 pub fn recommendations(list: &RecommendationList) -> String {
-    let mut table = with(&["event", "name", "similarity", "starts at"]);
-    for Recommended {
-        event_id,
-        name,
-        starts_at,
-        likeness,
-    } in &list.recommendations
-    {
-        let starts_at = starts_at
-            .as_deref()
-            .and_then(crate::catalogue::date)
-            .unwrap_or_default();
+    let mut table = new_table(&["event", "name", "similarity", "starts at"]);
+    for event in &list.recommendations {
+        let starts_at = event.starts_at.as_deref().and_then(crate::catalogue::date);
         table.add_row([
-            event_id.to_string(),
-            name.clone(),
-            format!("{likeness:.2}"),
-            starts_at,
+            event.event_id.to_string(),
+            event.name.clone(),
+            format!("{:.2}", event.likeness),
+            starts_at.unwrap_or_default(),
         ]);
     }
-    numbers(&mut table, &[0, 2]);
+    align_right(&mut table, &[0, 2]);
     let mut text = format!(
         "{table}\nfrom {}, {} s ago",
         super::counted(list.orders, "order"),
@@ -107,33 +81,22 @@ pub fn recommendations(list: &RecommendationList) -> String {
 }
 
 pub fn price_proposal(proposal: &PriceProposal) -> String {
-    let PriceProposal {
-        event_id,
-        proposal_id,
-        why,
-        categories,
-    } = proposal;
-    let Some(proposal_id) = proposal_id else {
-        return format!("no proposal: {why}");
+    let (event_id, reason) = (proposal.event_id, &proposal.why);
+    let Some(proposal_id) = &proposal.proposal_id else {
+        return format!("no proposal: {reason}");
     };
-    let mut table = with(&["category", "price", "proposed", "break-even"]);
-    for PriceSuggestion {
-        name,
-        price,
-        proposed,
-        break_even,
-    } in categories
-    {
+    let mut table = new_table(&["category", "price", "proposed", "break-even"]);
+    for category in &proposal.categories {
         table.add_row([
-            name.clone(),
-            price.to_string(),
-            proposed.to_string(),
-            format!("{:.1} % of sales", 100.0 * break_even),
+            category.name.clone(),
+            category.price.to_string(),
+            category.proposed.to_string(),
+            format!("{:.1} % of sales", 100.0 * category.break_even),
         ]);
     }
-    numbers(&mut table, &[1, 2, 3]);
+    align_right(&mut table, &[1, 2, 3]);
     format!(
-        "{table}\nreason: {why}\nto approve: onsale ctl events decide-prices {event_id} \
+        "{table}\nreason: {reason}\nto approve: onsale ctl events decide-prices {event_id} \
          {proposal_id} --approve"
     )
 }
@@ -146,8 +109,8 @@ pub fn price_decision(decision: &PriceDecision) -> String {
         by,
         note,
     } = decision;
-    let word = if *approved { "approved" } else { "rejected" };
-    format!("{proposal_id} was {word} by {by}: {note}")
+    let outcome = if *approved { "approved" } else { "rejected" };
+    format!("{proposal_id} was {outcome} by {by}: {note}")
 }
 
 #[cfg(test)]

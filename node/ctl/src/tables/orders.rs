@@ -1,10 +1,10 @@
-//! Orders and holds.
+//! Renders pages of orders and holds as tables.
 
 use std::collections::BTreeMap;
 
 use onsale_api::responses::{HoldPage, OrderPage};
 
-use super::{numbers, paged, with};
+use super::{align_right, new_table, paged};
 use crate::catalogue::Catalogue;
 use crate::order_details::Details;
 
@@ -13,7 +13,7 @@ pub fn orders(
     catalogue: &Catalogue,
     details: &BTreeMap<String, Details>,
 ) -> String {
-    let mut table = with(&[
+    let mut table = new_table(&[
         "order",
         "event",
         "partner",
@@ -40,17 +40,13 @@ pub fn orders(
             catalogue.title(row.event_id),
         ]);
     }
-    numbers(&mut table, &[1, 2, 5, 7]);
-    paged(
-        table,
-        page.next_page.as_deref(),
-        page.events_missing,
-        page.events_elsewhere,
-    )
+    align_right(&mut table, &[1, 2, 5, 7]);
+    let next = page.next_page.as_deref();
+    paged(table, next, page.events_missing, page.events_elsewhere)
 }
 
 pub fn holds(page: &HoldPage, catalogue: &Catalogue) -> String {
-    let mut table = with(&[
+    let mut table = new_table(&[
         "hold",
         "event",
         "partner",
@@ -74,13 +70,9 @@ pub fn holds(page: &HoldPage, catalogue: &Catalogue) -> String {
             catalogue.title(row.event_id),
         ]);
     }
-    numbers(&mut table, &[1, 2, 5]);
-    paged(
-        table,
-        page.next_page.as_deref(),
-        page.events_missing,
-        page.events_elsewhere,
-    )
+    align_right(&mut table, &[1, 2, 5]);
+    let next = page.next_page.as_deref();
+    paged(table, next, page.events_missing, page.events_elsewhere)
 }
 
 /// A sale at the counter has no buyer, which the API reports as the nil UUID.

@@ -1,10 +1,9 @@
-//! Payments that are not at rest.
+//! Renders pending payments, pending refunds and unmatched funds as tables.
 
-use comfy_table::CellAlignment;
-use onsale_api::ledger::shown;
+use onsale_api::ledger::format_amount;
 use onsale_api::responses::{Charge, Payment, Payments};
 
-use super::with;
+use super::{align_right, new_table};
 
 pub fn payments(list: &Payments) -> String {
     let Payments {
@@ -38,7 +37,7 @@ pub fn payments(list: &Payments) -> String {
 
 pub fn charges(payments: &[Payment]) -> String {
     let mut notes = String::new();
-    let mut table = with(&[
+    let mut table = new_table(&[
         "event",
         "order",
         "state",
@@ -60,11 +59,11 @@ pub fn charges(payments: &[Payment]) -> String {
             refusal,
             charges,
         } = payment;
-        let row = |amount: i64, currency: &str, charge: &str, is: &str| {
+        let row = |amount: i64, currency: &str, charge: &str, status: &str| {
             let event = event_id.map_or(String::new(), |event_id| event_id.to_string());
             let amount = amount.to_string();
             [
-                &event, order_id, state, provider, &amount, currency, charge, is,
+                &event, order_id, state, provider, &amount, currency, charge, status,
             ]
             .map(str::to_owned)
         };
@@ -76,20 +75,16 @@ pub fn charges(payments: &[Payment]) -> String {
         }
         for it in charges {
             table.add_row(row(it.amount, &it.currency, &it.charge, &it.state));
-            notes.extend(
-                refunds(it)
-                    .iter()
-                    .map(|note| format!("\n{order_id}: {note}")),
-            );
+            for note in refunds(it) {
+                notes += &format!("\n{order_id}: {note}");
+            }
         }
     }
-    if let Some(column) = table.column_mut(4) {
-        column.set_cell_alignment(CellAlignment::Right);
-    }
+    align_right(&mut table, &[4]);
     format!("{table}{notes}")
 }
 
-/// Describes the refunds that did not take the usual way.
+/// Describes the refunds that have stopped, are delayed, or were made outside Onsale.
 fn refunds(charge: &Charge) -> Vec<String> {
     let mut notes = Vec::new();
     for (state, refunds) in [
@@ -97,11 +92,8 @@ fn refunds(charge: &Charge) -> Vec<String> {
         ("is delayed", &charge.delayed_refunds),
     ] {
         for it in refunds {
-            let mut note = format!(
-                "a refund of {} {state}: {}",
-                shown(it.amount, &charge.currency),
-                it.reason
-            );
+            let amount = format_amount(it.amount, &charge.currency);
+            let mut note = format!("a refund of {amount} {state}: {}", it.reason);
             if !it.request_id.is_empty() {
                 note += &format!(" (request ID {})", it.request_id);
             }
@@ -110,11 +102,11 @@ fn refunds(charge: &Charge) -> Vec<String> {
     }
     for it in &charge.other_refunds {
         let state = if it.has_failed { "failed" } else { "was made" };
-        let how = format!("{} {}", it.method, it.reference);
+        let method = format!("{} {}", it.method, it.reference);
         notes.push(format!(
             "a refund of {} {state} outside Onsale ({})",
-            shown(it.amount, &charge.currency),
-            how.trim_end()
+            format_amount(it.amount, &charge.currency),
+            method.trim_end()
         ));
     }
     notes

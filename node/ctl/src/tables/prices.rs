@@ -1,13 +1,13 @@
-//! Price lists and quotes.
+//! Renders price lists, revenue and quotes as tables.
 
 use comfy_table::CellAlignment;
 use onsale_api::price_preview::Report;
 use onsale_api::responses::Earnings;
 use prices::{Currency, Quote};
 
-use super::with;
+use super::{align_right, new_table};
 
-/// Categories against types.
+/// Renders a price list, with a row for each category and a column for each ticket type.
 pub fn prices(report: &Report) -> String {
     let Report {
         currency,
@@ -25,7 +25,7 @@ pub fn prices(report: &Report) -> String {
     } = report;
     let mut head = vec![currency.as_str()];
     head.extend(types.iter().map(String::as_str));
-    let mut table = with(&head);
+    let mut table = new_table(&head);
     for (name, prices) in categories {
         let prices = prices
             .iter()
@@ -35,11 +35,11 @@ pub fn prices(report: &Report) -> String {
     for column in table.column_iter_mut().skip(1) {
         column.set_cell_alignment(CellAlignment::Right);
     }
-    let listed = |what: &str, names: &[String], descriptions: &[String]| {
+    let listed = |label: &str, names: &[String], descriptions: &[String]| {
         if names.is_empty() {
-            return format!("no {what}");
+            return format!("no {label}");
         }
-        let mut text = format!("{what}: {}", names.join(", "));
+        let mut text = format!("{label}: {}", names.join(", "));
         for (name, description) in names.iter().zip(descriptions) {
             text += &format!("\n  {name}: {description}");
         }
@@ -51,12 +51,12 @@ pub fn prices(report: &Report) -> String {
     let taxes: Vec<String> = taxes.map(|(kind, tax)| format!("{kind} {tax} %")).collect();
     let taxes = taxes.join(", ");
     let mut text = format!("{table}\ntax: {taxes}\n{fees}\n{rules}");
-    for (names, what) in [
+    for (names, label) in [
         (without_price, "in the seating plan, but not priced"),
         (not_in_plan, "priced, but not in the seating plan"),
     ] {
         if !names.is_empty() {
-            text += &format!("\n{what}: {}", names.join(", "));
+            text += &format!("\n{label}: {}", names.join(", "));
         }
     }
     for unknown in unknown_sections {
@@ -65,7 +65,7 @@ pub fn prices(report: &Report) -> String {
     text
 }
 
-/// What was earned where, and in all.
+/// Renders revenue by category, ticket type and channel, followed by the totals.
 pub fn earnings(earnings: &Earnings) -> String {
     let money = |amount: i64| {
         let currency = Currency {
@@ -75,7 +75,7 @@ pub fn earnings(earnings: &Earnings) -> String {
         };
         currency.show(amount)
     };
-    let mut table = with(&["category", "type", "channel", "tickets", &earnings.currency]);
+    let mut table = new_table(&["category", "type", "channel", "tickets", &earnings.currency]);
     for row in &earnings.earned {
         table.add_row([
             row.category.clone(),
@@ -85,11 +85,9 @@ pub fn earnings(earnings: &Earnings) -> String {
             money(row.amount),
         ]);
     }
-    for column in table.column_iter_mut().skip(2) {
-        column.set_cell_alignment(CellAlignment::Right);
-    }
+    align_right(&mut table, &[2, 3, 4]);
     let tickets: i64 = earnings.earned.iter().map(|row| row.amount).sum();
-    let beside = earnings.total - tickets;
+    let extras = earnings.total - tickets;
     let mut text = format!(
         "{table}\n{} priced orders paid {} {}: tickets {}, fees and added tax {}; total tax \
          {}",
@@ -97,26 +95,26 @@ pub fn earnings(earnings: &Earnings) -> String {
         money(earnings.total),
         earnings.currency,
         money(tickets),
-        money(beside),
+        money(extras),
         money(earnings.tax),
     );
     if earnings.orders_without_price > 0 {
-        let many = earnings.orders_without_price;
-        text += &format!("\n{many} orders were placed before there was a price list");
+        let count = earnings.orders_without_price;
+        text += &format!("\n{count} orders were placed before there was a price list");
     }
     text
 }
 
-/// What each ticket costs, and what changed it.
+/// Renders the price of each ticket, with its discounts and fees.
 pub fn quote(quote: &Quote, currency: &Currency) -> String {
-    let mut table = with(&["", &quote.currency]);
-    let mut row = |what: String, amount: i64| {
-        table.add_row([what, currency.show(amount)]);
+    let mut table = new_table(&["", &quote.currency]);
+    let mut row = |label: String, amount: i64| {
+        table.add_row([label, currency.show(amount)]);
     };
     for ticket in &quote.tickets {
         row(format!("{}, {}", ticket.category, ticket.kind), ticket.list);
-        for (rule, off) in &ticket.off {
-            row(format!("  {rule}"), -off);
+        for (rule, discount) in &ticket.off {
+            row(format!("  {rule}"), -discount);
         }
         for (fee, amount) in &ticket.fees {
             row(format!("  {fee}"), *amount);
@@ -127,9 +125,7 @@ pub fn quote(quote: &Quote, currency: &Currency) -> String {
     }
     row("total".into(), quote.total);
     row("of which tax".into(), quote.tax);
-    if let Some(column) = table.column_mut(1) {
-        column.set_cell_alignment(CellAlignment::Right);
-    }
+    align_right(&mut table, &[1]);
     let mut text = table.to_string();
     for skipped in &quote.skipped {
         text += &format!("\n{}: {}", skipped.rule, skipped.why);

@@ -1,18 +1,13 @@
-//! Seats in tables: what a command did to them, which are blocked, and how a plan names and numbers them.
+//! Renders the seats that a command affected, an event's blocked seats, and the rows of a seating plan.
 
 use onsale_api::requests::Span;
 use onsale_api::responses::{Applied, Blocked, Layout, Place, Seat};
 
-use super::{counted, numbers, with};
+use super::{align_right, counted, new_table};
 
 pub fn applied(applied: &Applied, outcome: &str) -> String {
-    let Applied {
-        event_id,
-        seats,
-        places,
-        ..
-    } = applied;
-    let seats = match (seats, names(places)) {
+    let event_id = applied.event_id;
+    let seats = match (applied.seats, names(&applied.places)) {
         (0, _) => String::new(),
         (seats, names) if names.is_empty() => format!(", {}", counted(seats, "seat")),
         (seats, names) => format!(", {}: {names}", counted(seats, "seat")),
@@ -21,53 +16,49 @@ pub fn applied(applied: &Applied, outcome: &str) -> String {
 }
 
 pub fn blocked(blocked: &Blocked) -> String {
-    let mut table = with(&["reason", "count", "seats"]);
-    for kept in &blocked.purposes {
-        // A node of an older version tells numbers only.
-        let which = match kept.places.is_empty() {
-            true => kept
-                .spans
-                .iter()
-                .map(span_text)
-                .collect::<Vec<_>>()
-                .join(", "),
-            false => all(&kept.places).join(", "),
+    let mut table = new_table(&["reason", "count", "seats"]);
+    for group in &blocked.purposes {
+        // A node of an earlier release reports only seat numbers.
+        let seats = if group.places.is_empty() {
+            Vec::from_iter(group.spans.iter().map(span_text)).join(", ")
+        } else {
+            all_names(&group.places).join(", ")
         };
-        table.add_row([kept.purpose.clone(), kept.seats.to_string(), which]);
+        table.add_row([group.purpose.clone(), group.seats.to_string(), seats]);
     }
     if blocked.without_purpose > 0 {
         table.add_row([String::new(), blocked.without_purpose.to_string()]);
     }
-    numbers(&mut table, &[1]);
+    align_right(&mut table, &[1]);
     format!("{table}\n{} blocked.", counted(blocked.seats, "seat"))
 }
 
-/// Names that a line has room for.
+/// The maximum number of seat names on one line.
 const NAMES_MAX: usize = 12;
 
 fn names(places: &[Place]) -> String {
-    let names = all(places);
+    let names = all_names(places);
     match names.get(..NAMES_MAX) {
         Some(first) if names.len() > NAMES_MAX => first.join(", ") + " and more",
         _ => names.join(", "),
     }
 }
 
-fn all(places: &[Place]) -> Vec<&str> {
+fn all_names(places: &[Place]) -> Vec<&str> {
     places.iter().map(|place| &*place.name).collect()
 }
 
 /// Names the seats of an order or a hold.
-pub fn which(places: &[Place]) -> String {
+pub fn seat_list(places: &[Place]) -> String {
     match places {
         [] => String::new(),
         places => format!("\nseats: {}", names(places)),
     }
 }
 
-/// The rows of a plan, as `onsale ctl events block` takes them.
+/// Lists the rows of a plan, with the names and numbers that `onsale ctl events block` accepts.
 pub fn layout(layout: &Layout) -> String {
-    let mut table = with(&["row", "seats", "first", "last", "numbers"]);
+    let mut table = new_table(&["row", "seats", "first", "last", "numbers"]);
     for (number, section) in layout.sections.iter().enumerate() {
         let mut first = 0;
         for row in &section.rows {
@@ -95,18 +86,14 @@ pub fn layout(layout: &Layout) -> String {
             ]);
         }
     }
-    numbers(&mut table, &[1]);
+    align_right(&mut table, &[1]);
     table.to_string()
 }
 
-/// As `onsale ctl events unblock` takes it.
+/// Formats a range of seats in the syntax of `onsale ctl events unblock`.
 fn span_text(span: &Span) -> String {
-    let Span {
-        section,
-        seat,
-        count,
-    } = span;
-    match count {
+    let Span { section, seat, .. } = span;
+    match span.count {
         1 => format!("{section}:{seat}"),
         count => format!("{section}:{seat}-{}", seat + count - 1),
     }

@@ -1,10 +1,11 @@
-//! The figures of one board, and what needs attention. A figure that is not known is `None`, never zero.
+//! Computes the dashboard of `onsale ctl top`: metrics for each node and event, and the problems that need attention.
+//! An unknown value is `None`, never zero.
 
 use onsale_api::responses::{GroupList, NodeView, SeatCounts};
 use onsale_api::shedding::Class;
 use serde::{Serialize, Serializer};
 
-use super::poll::{Event, Look};
+use super::poll::{Event, Sample};
 use super::scrape::{Interval, Scrape};
 use crate::shedding::classes;
 
@@ -14,7 +15,7 @@ const ANSWERED: &str = "onsale_gateway_answered_calls_total";
 const BACKUP_LAG_S_MAX: f64 = 20.0;
 
 /// Metrics of a node that should be zero, and what it means when they are not.
-const FAULTS: [(&str, &str); 5] = [
+const PROBLEM_METRICS: [(&str, &str); 5] = [
     (
         "onsale_cluster_underreplicated_groups",
         "has groups with reduced redundancy",
@@ -26,7 +27,7 @@ const FAULTS: [(&str, &str); 5] = [
 ];
 
 #[derive(Serialize)]
-pub struct Board {
+pub struct Dashboard {
     pub url: String,
     pub attention: Vec<String>,
     pub nodes: Vec<NodeRow>,
@@ -40,7 +41,7 @@ pub struct NodeRow {
     pub node_id: u64,
     pub state: String,
     pub leads: u32,
-    /// Entries by which its slowest replica is behind.
+    /// The number of log entries by which the node's slowest replica lags.
     pub lag: Option<u64>,
     pub calls_per_s: Option<f64>,
     pub rejected_per_s: Option<f64>,
@@ -49,7 +50,7 @@ pub struct NodeRow {
     pub answer_p99_s: Option<f64>,
     #[serde(serialize_with = "bound")]
     pub sync_p99_s: Option<f64>,
-    /// Processors that it kept busy.
+    /// CPU usage, in cores.
     pub cpus: Option<f64>,
     pub resident_bytes: Option<f64>,
     pub disk_free_bytes: Option<f64>,
@@ -70,29 +71,36 @@ pub struct EventRow {
     pub waiting: Option<u64>,
 }
 
-/// Writes the last bucket's bound as Prometheus does: JSON would make it `null`, as if nothing had been observed.
-fn bound<S: Serializer>(seconds: &Option<f64>, to: S) -> Result<S::Ok, S::Error> {
+/// Writes an infinite bucket bound as `+Inf`, like Prometheus. JSON would make it `null`, which means "no data".
+fn bound<S: Serializer>(seconds: &Option<f64>, serializer: S) -> Result<S::Ok, S::Error> {
     if seconds.is_some_and(f64::is_infinite) {
-        to.serialize_str("+Inf")
+        serializer.serialize_str("+Inf")
     } else {
-        seconds.serialize(to)
+        seconds.serialize(serializer)
     }
 }
 
-impl Board {
-    /// Rates are of the time since `before`.
-    pub fn new(before: Option<&Look>, now: &Look) -> Board {
+impl Dashboard {
+    /// Builds a dashboard. Rates cover the time since `before`.
+    pub fn new(before: Option<&Sample>, now: &Sample) -> Dashboard {
         let nodes = now.nodes.nodes.iter();
-        let mut attention = cluster_faults(now);
-        attention.extend(controls(now));
+        let mut attention = cluster_problems(now);
+        attention.extend(active_controls(now));
         attention.extend(backup_lag(now));
         attention.extend(platform_problems(now));
-        for Event { entry, trouble, .. } in &now.events {
+        for Event {
+            entry, problems, ..
+        } in &now.events
+        {
             let id = entry.event_id;
-            attention.extend(trouble.iter().map(|why| format!("event {id}: {why}")));
+            attention.extend(
+                problems
+                    .iter()
+                    .map(|problem| format!("event {id}: {problem}")),
+            );
         }
         let events = now.events.iter();
-        Board {
+        Dashboard {
             url: now.url.clone(),
             attention,
             nodes: nodes.map(|node| node_row(node, before, now)).collect(),
@@ -102,11 +110,11 @@ impl Board {
     }
 }
 
-fn scrape(look: &Look, node: u64) -> Option<&Scrape> {
-    look.metrics.get(&node)?.as_ref().ok()
+fn scrape(sample: &Sample, node: u64) -> Option<&Scrape> {
+    sample.metrics.get(&node)?.as_ref().ok()
 }
 
-fn node_row(node: &NodeView, before: Option<&Look>, now: &Look) -> NodeRow {
+fn node_row(node: &NodeView, before: Option<&Sample>, now: &Sample) -> NodeRow {
     let node_id = node.node_id;
     let latest = scrape(now, node_id);
     let interval = before.and_then(|before| Interval::new(scrape(before, node_id)?, latest?));
@@ -124,15 +132,15 @@ fn node_row(node: &NodeView, before: Option<&Look>, now: &Look) -> NodeRow {
         calls_per_s: per_s(ANSWERED, ""),
         rejected_per_s: per_s(ANSWERED, "outcome=\"rejected\""),
         undecided_per_s: per_s(ANSWERED, "outcome=\"undecided\""),
-        answer_p99_s: (interval.as_ref()).and_then(|of| of.p99("onsale_gateway_answer_seconds")),
-        sync_p99_s: (interval.as_ref()).and_then(|of| of.p99("onsale_log_fsync_seconds")),
+        answer_p99_s: (interval.as_ref()).and_then(|it| it.p99("onsale_gateway_answer_seconds")),
+        sync_p99_s: (interval.as_ref()).and_then(|it| it.p99("onsale_log_fsync_seconds")),
         cpus: has_cpu.and(per_s("process_cpu_seconds_total", "")),
         resident_bytes: latest.and_then(|latest| latest.sum("process_resident_memory_bytes")),
         disk_free_bytes: latest.and_then(|latest| latest.sum("onsale_node_disk_free_bytes")),
     }
 }
 
-fn event_row(event: &Event, before: Option<&Look>) -> EventRow {
+fn event_row(event: &Event, before: Option<&Sample>) -> EventRow {
     let event_id = event.entry.event_id;
     let orders_per_s = || {
         let mut earlier = before?.events.iter();
@@ -153,103 +161,110 @@ fn event_row(event: &Event, before: Option<&Look>) -> EventRow {
     }
 }
 
-/// Names what is wrong with nodes and groups.
-pub fn cluster_faults(look: &Look) -> Vec<String> {
-    let nodes = look.nodes.nodes.iter();
-    let of_nodes = nodes.flat_map(|node| faults(node, look));
-    of_nodes.chain(group_faults(&look.groups)).collect()
+/// Lists the problems of nodes and Raft groups.
+pub fn cluster_problems(sample: &Sample) -> Vec<String> {
+    let nodes = sample.nodes.nodes.iter();
+    let by_node = nodes.flat_map(|node| node_problems(node, sample));
+    by_node.chain(group_problems(&sample.groups)).collect()
 }
 
-/// Names the console's problems, except those that this module finds itself, also on nodes of older versions.
-fn platform_problems(look: &Look) -> impl Iterator<Item = String> {
-    look.problems
+/// Lists the problems that the cluster reports, except the kinds that this module detects itself, even on old nodes.
+fn platform_problems(sample: &Sample) -> impl Iterator<Item = String> {
+    sample
+        .problems
         .iter()
         .filter(|it| !["disk_full", "node_down", "backup_behind"].contains(&it.kind.as_str()))
         .map(|it| format!("{}. {} {}", it.title, it.cause, it.remedy))
 }
 
 /// Reports the largest lag that any node measures. It does not stop a rollout.
-fn backup_lag(look: &Look) -> Option<String> {
-    let scrapes = look.metrics.values().flatten();
+fn backup_lag(sample: &Sample) -> Option<String> {
+    let scrapes = sample.metrics.values().flatten();
     let lag_s = scrapes
         .filter_map(|it| it.sum("onsale_backup_lag_seconds"))
         .fold(0.0, f64::max);
     (lag_s > BACKUP_LAG_S_MAX).then(|| format!("the backup is {lag_s:.0} s behind"))
 }
 
-/// Names what is shed, open or returned. None of it stops a rollout, which may be the remedy.
-fn controls(look: &Look) -> Vec<String> {
-    let (mut found, mut by_hand, mut returned) = (Vec::new(), 0, 0);
-    for id in look.metrics.keys() {
-        let Some(scrape) = scrape(look, *id) else {
+/// Lists load shedding, open circuit breakers and rolled-back feature flags. None of them stops a rollout, which may be
+/// the remedy.
+fn active_controls(sample: &Sample) -> Vec<String> {
+    let (mut messages, mut manual, mut rolled_back) = (Vec::new(), 0, 0);
+    for id in sample.metrics.keys() {
+        let Some(scrape) = scrape(sample, *id) else {
             continue;
         };
         let count = |name, label| scrape.sum_with(name, label) as u32;
-        by_hand = by_hand.max(count("onsale_shed_classes", "hand"));
-        returned = returned.max(count("onsale_releases", "returned"));
+        manual = manual.max(count("onsale_shed_classes", "hand"));
+        rolled_back = rolled_back.max(count("onsale_releases", "returned"));
         if let last @ Some(_) = Class::at(count("onsale_shed_classes", "pressure")) {
-            found.push(format!(
+            messages.push(format!(
                 "node {id} is shedding load automatically: {}",
                 classes(last)
             ));
         }
         if count("onsale_breakers_open", "") > 0 {
-            found.push(format!(
+            messages.push(format!(
                 "node {id} has an open circuit breaker: see `onsale ctl breakers list`"
             ));
         }
     }
-    if let last @ Some(_) = Class::at(by_hand) {
-        found.push(format!(
+    if let last @ Some(_) = Class::at(manual) {
+        messages.push(format!(
             "shedding load manually: {}; see `onsale ctl shed`",
             classes(last)
         ));
     }
-    if returned > 0 {
-        found.push("a feature flag was rolled back: see `onsale ctl flags list`".into());
+    if rolled_back > 0 {
+        messages.push("a feature flag was rolled back: see `onsale ctl flags list`".into());
     }
-    found
+    messages
 }
 
-fn faults(node: &NodeView, look: &Look) -> Vec<String> {
+fn node_problems(node: &NodeView, sample: &Sample) -> Vec<String> {
     let id = node.node_id;
-    let mut found = Vec::new();
-    let is_silent = look.groups.silent_nodes.contains(&id);
+    let mut messages = Vec::new();
+    let is_silent = sample.groups.silent_nodes.contains(&id);
     if node.lost_folder {
-        found.push(
+        messages.push(
             "runs without its original data directory, which is lost or not mounted".to_owned(),
         );
     } else if is_silent {
-        found.push("is not responding".to_owned());
+        messages.push("is not responding".to_owned());
     }
-    match look.metrics.get(&id) {
+    match sample.metrics.get(&id) {
         Some(Ok(scrape)) => {
             if scrape.sum("onsale_node_ready") == Some(0.0) {
-                found.push("is not ready".to_owned());
+                messages.push("is not ready".to_owned());
             }
             let is_set = |name: &str| scrape.sum(name).is_some_and(|sum| sum != 0.0);
-            let faults = FAULTS.iter().filter(|(name, _)| is_set(name));
-            found.extend(faults.map(|(_, words)| (*words).to_owned()));
-            // Every node misses one that is gone: saying so would bury the cause.
-            if look.groups.silent_nodes.is_empty() {
-                found.extend(connection_fault(scrape, look.metrics.values().flatten()));
+            let problems = PROBLEM_METRICS.iter().filter(|(name, _)| is_set(name));
+            messages.extend(problems.map(|(_, text)| (*text).to_owned()));
+            // If a node is down, every other node reports a silent peer, which would bury the cause.
+            if sample.groups.silent_nodes.is_empty() {
+                messages.extend(connection_problem(
+                    scrape,
+                    sample.metrics.values().flatten(),
+                ));
             }
         }
-        Some(Err(error)) if !is_silent => found.push(format!("returns no metrics: {error}")),
+        Some(Err(error)) if !is_silent => messages.push(format!("returns no metrics: {error}")),
         _ => {}
     }
-    let said = found.iter().map(|fault| format!("node {id} {fault}"));
-    said.collect()
+    let lines = messages
+        .iter()
+        .map(|problem| format!("node {id} {problem}"));
+    lines.collect()
 }
 
 /// Describes a node's failing connections, unless another node has more. Both ends report each failure.
-fn connection_fault<'a>(
+fn connection_problem<'a>(
     node: &Scrape,
     mut all: impl Iterator<Item = &'a Scrape>,
 ) -> Option<String> {
-    let count = |of: &Scrape, name: &str| of.sum(name).unwrap_or(0.0) as u64;
-    let inbound = |of: &Scrape| count(of, "onsale_cluster_unreachable_from_peers");
-    let total = |of: &Scrape| inbound(of) + count(of, "onsale_cluster_silent_peers");
+    let count = |it: &Scrape, name: &str| it.sum(name).unwrap_or(0.0) as u64;
+    let inbound = |it: &Scrape| count(it, "onsale_cluster_unreachable_from_peers");
+    let total = |it: &Scrape| inbound(it) + count(it, "onsale_cluster_silent_peers");
     if total(node) == 0 || all.any(|other| total(other) > total(node)) {
         return None;
     }
@@ -261,29 +276,29 @@ fn connection_fault<'a>(
     })
 }
 
-fn group_faults(list: &GroupList) -> Vec<String> {
+fn group_problems(list: &GroupList) -> Vec<String> {
     let leaderless = list.groups.iter().filter(|group| group.leader.is_none());
     let leaderless: Vec<String> = leaderless.map(|group| group.group_id.to_string()).collect();
-    let mut found = Vec::new();
+    let mut messages = Vec::new();
     if !leaderless.is_empty() {
-        found.push(format!(
-            "groups without a leader: {}",
-            leaderless.join(", ")
-        ));
+        let groups = leaderless.join(", ");
+        messages.push(format!("groups without a leader: {groups}"));
     }
     for group in &list.groups {
         for member in &group.members {
-            let fault = match (member.digest.as_str(), member.state.as_str()) {
+            let problem = match (member.digest.as_str(), member.state.as_str()) {
                 ("differs", _) => "differs from the others",
                 ("disputed", _) => "is disputed",
                 (_, "stopped") => "has stopped",
                 _ => continue,
             };
             let (group, node) = (group.group_id, member.node_id);
-            found.push(format!("group {group}: the replica on node {node} {fault}"));
+            messages.push(format!(
+                "group {group}: the replica on node {node} {problem}"
+            ));
         }
     }
-    found
+    messages
 }
 
 #[cfg(test)]
@@ -296,26 +311,26 @@ mod tests {
 
     #[test]
     fn failing_connections_are_blamed_on_their_common_end() {
-        let faults = |nodes: [(u32, u32); 3]| {
-            let all = nodes.map(|(silent, from)| Scrape::read(&format!(
+        let problems = |nodes: [(u32, u32); 3]| {
+            let all = nodes.map(|(silent, from)| Scrape::parse(&format!(
                 "onsale_cluster_silent_peers {silent}\nonsale_cluster_unreachable_from_peers {from}\n"
             )));
             all.each_ref()
-                .map(|node| connection_fault(node, all.iter()).unwrap_or_default())
+                .map(|node| connection_problem(node, all.iter()).unwrap_or_default())
         };
         let blocked = "cannot be reached by 2 of its peers: check its firewall and peer address";
-        assert_eq!(faults([(1, 0), (1, 0), (0, 2)]), ["", "", blocked]);
+        assert_eq!(problems([(1, 0), (1, 0), (0, 2)]), ["", "", blocked]);
         for others in [(0, 1), (1, 0)] {
             assert_eq!(
-                faults([others, others, (2, 0)]),
+                problems([others, others, (2, 0)]),
                 ["", "", "cannot reach a peer"]
             );
         }
-        assert_eq!(faults([(0, 0); 3]), [""; 3]);
+        assert_eq!(problems([(0, 0); 3]), [""; 3]);
     }
 
     #[test]
-    fn faults_of_nodes_and_groups_are_named() {
+    fn node_and_group_problems_are_listed() {
         let node = |node_id| NodeView {
             node_id,
             peer_address: String::new(),
@@ -344,7 +359,7 @@ mod tests {
         let metrics = "onsale_node_ready 0\nonsale_sale_frozen 0\nonsale_log_disk_full 1\nonsale_cluster_silent_peers 1\n\
                        onsale_backup_lag_seconds 30.2\n";
         let refused = || Err(anyhow::anyhow!("refused"));
-        let look = Look {
+        let sample = Sample {
             at: Instant::now(),
             url: String::new(),
             nodes: NodeList {
@@ -358,7 +373,7 @@ mod tests {
                 silent_nodes: vec![2],
             },
             metrics: [
-                (1, Ok(Scrape::read(metrics))),
+                (1, Ok(Scrape::parse(metrics))),
                 (2, refused()),
                 (3, refused()),
             ]
@@ -376,8 +391,8 @@ mod tests {
             "group 4: the replica on node 1 differs from the others",
             "the backup is 30 s behind",
         ];
-        let board = Board::new(None, &look);
-        assert_eq!(board.attention, expected);
-        assert_eq!(board.nodes[1].state, "silent");
+        let dashboard = Dashboard::new(None, &sample);
+        assert_eq!(dashboard.attention, expected);
+        assert_eq!(dashboard.nodes[1].state, "silent");
     }
 }

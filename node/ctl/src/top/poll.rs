@@ -1,4 +1,4 @@
-//! Asks a cluster for all that one board shows.
+//! Polls a cluster for the state and metrics that `onsale ctl top` and `onsale ctl rollout` need.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -15,16 +15,16 @@ use crate::catalogue::{Catalogue, start_ms};
 use crate::client::Client;
 use crate::problems;
 
-/// Each event costs the cluster two calls a look.
+/// Each event costs two requests per poll.
 pub const EVENTS_MAX: usize = 12;
-/// Longer than a node waits for its peers, so that it can name the silent ones.
-const CALL_LIMIT: Duration = Duration::from_secs(5);
-const METRICS_LIMIT: Duration = Duration::from_secs(2);
-/// Reading the catalogue touches every sale, so it is not done for each look.
-const CATALOGUE_EVERY: Duration = Duration::from_secs(15);
+/// Longer than a node waits for its peers, so that it has time to report the unresponsive ones.
+const CALL_TIMEOUT: Duration = Duration::from_secs(5);
+const METRICS_TIMEOUT: Duration = Duration::from_secs(2);
+/// Reading the catalogue touches every sale, so it is not done on every poll.
+const CATALOGUE_TTL: Duration = Duration::from_secs(15);
 
-/// A cluster at one moment.
-pub struct Look {
+/// The state of a cluster at one point in time.
+pub struct Sample {
     pub at: Instant,
     /// The node that answered.
     pub url: String,
@@ -44,65 +44,65 @@ pub struct Event {
     pub at: Instant,
     pub summary: Option<EventSummary>,
     pub queue: Option<Queue>,
-    pub trouble: Vec<String>,
+    pub problems: Vec<String>,
 }
 
-pub struct Lookout {
+pub struct Poller {
     client: Client,
-    /// The nodes that may be asked when this one does not answer.
-    spares: Vec<String>,
-    named: Vec<u64>,
+    /// The addresses to try if the current node does not respond.
+    fallbacks: Vec<String>,
+    /// The events given on the command line.
+    selected: Vec<u64>,
     catalogue: Catalogue,
     catalogue_at: Option<Instant>,
 }
 
-impl Lookout {
-    pub fn new(client: &Client, named: Vec<u64>) -> Lookout {
-        Lookout {
-            client: client.within(CALL_LIMIT),
-            spares: Vec::new(),
-            named,
+impl Poller {
+    pub fn new(client: &Client, selected: Vec<u64>) -> Poller {
+        Poller {
+            client: client.with_timeout(CALL_TIMEOUT),
+            fallbacks: Vec::new(),
+            selected,
             catalogue: Catalogue::default(),
             catalogue_at: None,
         }
     }
 
-    /// Looks with a recent catalogue, by which the events are chosen.
-    pub fn look_at_sales(&mut self) -> anyhow::Result<Look> {
-        if self
-            .catalogue_at
-            .is_none_or(|at| at.elapsed() > CATALOGUE_EVERY)
-        {
+    /// Like `poll`, but first refreshes a stale catalogue, which determines the busiest events.
+    pub fn poll_with_catalogue(&mut self) -> anyhow::Result<Sample> {
+        let age = self.catalogue_at.map(|at| at.elapsed());
+        if age.is_none_or(|age| age > CATALOGUE_TTL) {
             let catalogue = Catalogue::read(&self.client);
             self.catalogue.0.extend(catalogue.0);
             self.catalogue_at = Some(Instant::now());
         }
-        self.look()
+        self.poll()
     }
 
-    pub fn look(&mut self) -> anyhow::Result<Look> {
+    pub fn poll(&mut self) -> anyhow::Result<Sample> {
         let at = Instant::now();
         let nodes = self.nodes()?;
         let (client, catalogue) = (&self.client, &self.catalogue);
-        let (entries, other_events) = choose(client.get("/v1/events")?, &self.named, catalogue)?;
+        let (entries, other_events) = choose(client.get("/v1/events")?, &self.selected, catalogue)?;
         let (groups, metrics, events) = thread::scope(|scope| {
             let metrics = nodes.nodes.iter().map(|node| {
-                let there = client.at(&node.http_address).within(METRICS_LIMIT);
-                let scrape = move || there.metrics().map(|text| Scrape::read(&text));
+                let remote = client.at(&node.http_address).with_timeout(METRICS_TIMEOUT);
+                let scrape = move || remote.metrics().map(|text| Scrape::parse(&text));
                 (node.node_id, scope.spawn(scrape))
             });
             let metrics: Vec<_> = metrics.collect();
             let events = entries.into_iter();
-            let events = events.map(|entry| scope.spawn(move || ask(client, entry, catalogue)));
+            let events =
+                events.map(|entry| scope.spawn(move || fetch_event(client, entry, catalogue)));
             let events: Vec<_> = events.collect();
             let groups = client.get("/v1/groups");
-            let metrics = metrics.into_iter().map(|(id, task)| (id, joined(task)));
-            let events = events.into_iter().map(joined);
+            let metrics = metrics.into_iter().map(|(id, task)| (id, join(task)));
+            let events = events.into_iter().map(join);
             (groups, metrics.collect(), events.collect())
         });
         // Versions before 0.4 lack this route.
         let listed: Option<PlatformProblems> = client.get_unless("UNKNOWN_PATH", "/v1/problems")?;
-        Ok(Look {
+        Ok(Sample {
             at,
             url: client.url().to_owned(),
             nodes,
@@ -114,71 +114,66 @@ impl Lookout {
         })
     }
 
-    /// Lists the nodes, and turns to another if the one that was asked is gone.
+    /// Lists the nodes, and switches to another one if the current node is unreachable.
     fn nodes(&mut self) -> anyhow::Result<NodeList> {
         let nodes: NodeList = match self.client.get("/v1/nodes") {
             Ok(nodes) => nodes,
-            Err(refusal) if refusal.is::<Problem>() => return Err(refusal),
-            Err(silence) => {
-                let mut spares = self.spares.iter().map(|address| self.client.at(address));
-                let found = spares.find_map(|spare| Some((spare.get("/v1/nodes").ok()?, spare)));
-                let (nodes, spare) = found.ok_or(silence)?;
-                self.client = spare;
+            Err(error) if error.is::<Problem>() => return Err(error),
+            Err(error) => {
+                let mut fallbacks = self.fallbacks.iter().map(|address| self.client.at(address));
+                let reachable =
+                    fallbacks.find_map(|client| Some((client.get("/v1/nodes").ok()?, client)));
+                let (nodes, client) = reachable.ok_or(error)?;
+                self.client = client;
                 nodes
             }
         };
         let addresses = nodes.nodes.iter().map(|node| node.http_address.clone());
-        self.spares = spares(self.client.url(), addresses.collect());
+        self.fallbacks = fallbacks(self.client.url(), addresses.collect());
         Ok(nodes)
     }
 }
 
-/// Returns the other nodes' addresses, or none behind a tunnel or proxy: the key must not go round that.
-fn spares(url: &str, addresses: Vec<String>) -> Vec<String> {
-    let asked = url.split_once("://").map_or(url, |(_, address)| address);
-    let (own, others): (Vec<_>, _) = addresses.into_iter().partition(|known| known == asked);
+/// Returns the other nodes' addresses, or none if `url` is a tunnel or proxy, which the API key must not bypass.
+fn fallbacks(url: &str, addresses: Vec<String>) -> Vec<String> {
+    let current = url.split_once("://").map_or(url, |(_, address)| address);
+    let (own, others): (Vec<_>, _) = addresses.into_iter().partition(|it| it == current);
     if own.is_empty() { Vec::new() } else { others }
 }
 
 /// Returns the events to show, and the number of others that are not closed.
 fn choose(
     list: EventList,
-    named: &[u64],
+    selected: &[u64],
     catalogue: &Catalogue,
 ) -> anyhow::Result<(Vec<EventEntry>, usize)> {
     let is_listed = |id: &&u64| list.events.iter().any(|entry| entry.event_id == **id);
-    if let Some(id) = named.iter().find(|id| !is_listed(id)) {
+    if let Some(id) = selected.iter().find(|id| !is_listed(id)) {
         bail!("there is no event {id}. List events with `onsale ctl events list`");
     }
     let is_open = |entry: &EventEntry| entry.state == "opened";
     let open = list.events.iter().filter(|entry| is_open(entry)).count();
-    let mut shown = list.events;
-    shown.retain(|entry| named.contains(&entry.event_id) || named.is_empty() && is_open(entry));
-    shown.sort_by_key(|entry| {
+    let mut events = list.events;
+    events.retain(|entry| {
+        selected.contains(&entry.event_id) || selected.is_empty() && is_open(entry)
+    });
+    events.sort_by_key(|entry| {
         let stage = match catalogue.phase(entry.event_id) {
             "closed" | "cancelled" => 2,
             "announced" => 1,
             _ => 0,
         };
-        let demand = catalogue
-            .0
-            .get(&entry.event_id)
-            .map_or(0, |it| it.popularity);
+        let id = entry.event_id;
+        let demand = Reverse(catalogue.0.get(&id).map_or(0, |it| it.popularity));
         // An announced event has demand once its lobby fills.
-        (
-            stage == 2,
-            Reverse(demand),
-            stage,
-            start_ms(entry),
-            Reverse(entry.event_id),
-        )
+        (stage == 2, demand, stage, start_ms(entry), Reverse(id))
     });
-    shown.truncate(EVENTS_MAX);
-    let others = open - shown.iter().filter(|entry| is_open(entry)).count();
-    Ok((shown, others))
+    events.truncate(EVENTS_MAX);
+    let others = open - events.iter().filter(|entry| is_open(entry)).count();
+    Ok((events, others))
 }
 
-fn ask(client: &Client, entry: EventEntry, catalogue: &Catalogue) -> Event {
+fn fetch_event(client: &Client, entry: EventEntry, catalogue: &Catalogue) -> Event {
     let path = format!("/v1/events/{}", entry.event_id);
     let summary = client.get::<EventSummary>(&path);
     let at = Instant::now();
@@ -192,12 +187,12 @@ fn ask(client: &Client, entry: EventEntry, catalogue: &Catalogue) -> Event {
         is_cancelled: catalogue.phase(entry.event_id) == "cancelled",
         summary: summary.as_ref().ok().cloned(),
         queue: queue.as_ref().ok().cloned().flatten(),
-        trouble: problems::why(&entry, summary, queue),
+        problems: problems::diagnose(&entry, summary, queue),
         entry,
     }
 }
 
-fn joined<T>(task: thread::ScopedJoinHandle<'_, T>) -> T {
+fn join<T>(task: thread::ScopedJoinHandle<'_, T>) -> T {
     task.join()
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
@@ -208,25 +203,17 @@ mod tests {
     use crate::catalogue::Listed;
 
     #[test]
-    fn the_key_does_not_go_round_a_tunnel() {
+    fn fallback_does_not_bypass_a_tunnel() {
         let addresses = || vec!["one:7200".to_owned(), "two:7200".to_owned()];
-        assert_eq!(spares("https://one:7200", addresses()), ["two:7200"]);
-        assert!(spares("http://localhost:7200", addresses()).is_empty());
+        assert_eq!(fallbacks("https://one:7200", addresses()), ["two:7200"]);
+        assert!(fallbacks("http://localhost:7200", addresses()).is_empty());
     }
 
     #[test]
     fn the_busiest_events_are_shown_unless_others_are_named() {
         let entry = |event_id| EventEntry {
-            moving: None,
             event_id,
-            name: String::new(),
-            venue: String::new(),
-            organiser: String::new(),
-            starts_at: None,
-            test_mode: false,
             state: if event_id == 20 { "closed" } else { "opened" }.into(),
-            group: 1,
-            leader: None,
             ..EventEntry::default()
         };
         let sales = [
@@ -244,10 +231,10 @@ mod tests {
             (id, listed)
         });
         let catalogue = Catalogue(sales.into());
-        let chosen = |named: &[u64]| {
+        let chosen = |selected: &[u64]| {
             let events = (1..=20).map(entry).collect();
-            let (shown, others) = choose(EventList { events }, named, &catalogue).ok()?;
-            Some((shown.iter().map(|entry| entry.event_id).collect(), others))
+            let (entries, others) = choose(EventList { events }, selected, &catalogue).ok()?;
+            Some((entries.iter().map(|entry| entry.event_id).collect(), others))
         };
         let busiest: Vec<u64> = [2, 1].into_iter().chain((8..=17).rev()).collect();
         assert_eq!(chosen(&[]), Some((busiest, 7)));

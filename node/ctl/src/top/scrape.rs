@@ -1,4 +1,4 @@
-//! Reads a node's metrics in Prometheus's text format, and what they counted between two readings.
+//! Parses a node's metrics in Prometheus's text format, and computes rates and percentiles between two scrapes.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -6,20 +6,20 @@ use std::time::Instant;
 /// The metrics of one node at one moment.
 pub struct Scrape {
     pub at: Instant,
-    /// Labels as they were written, and value, by the metric's name.
+    /// The unparsed labels and the value of each series, by metric name.
     samples: BTreeMap<String, Vec<(String, f64)>>,
 }
 
 impl Scrape {
-    pub fn read(text: &str) -> Scrape {
+    pub fn parse(text: &str) -> Scrape {
         let mut samples: BTreeMap<String, Vec<_>> = BTreeMap::new();
         for line in text.lines().filter(|line| !line.starts_with('#')) {
             if let Some((series, value)) = line.rsplit_once(' ')
                 && let Ok(value) = value.parse()
             {
                 let (name, labels) = series.split_once('{').unwrap_or((series, ""));
-                let of_name = samples.entry(name.to_owned()).or_default();
-                of_name.push((labels.to_owned(), value));
+                let entries = samples.entry(name.to_owned()).or_default();
+                entries.push((labels.to_owned(), value));
             }
         }
         let at = Instant::now();
@@ -28,18 +28,15 @@ impl Scrape {
 
     /// Sums a metric's series; `None` if the node has no such metric.
     pub fn sum(&self, name: &str) -> Option<f64> {
-        let has_it = self.samples.contains_key(name);
-        has_it.then(|| self.sum_with(name, ""))
+        let exists = self.samples.contains_key(name);
+        exists.then(|| self.sum_with(name, ""))
     }
 
     /// Returns a label's value in the metric's first series.
     pub fn label(&self, name: &str, label: &str) -> Option<&str> {
         let (labels, _) = self.series(name).next()?;
-        labels
-            .split_once(&format!("{label}=\""))?
-            .1
-            .split('"')
-            .next()
+        let (_, rest) = labels.split_once(&format!("{label}=\""))?;
+        rest.split('"').next()
     }
 
     /// Sums the series whose labels contain `label`.
@@ -64,24 +61,24 @@ impl Scrape {
     }
 }
 
-/// Two readings of one process.
+/// Two scrapes of the same process.
 pub struct Interval<'a> {
     before: &'a Scrape,
     after: &'a Scrape,
 }
 
 impl<'a> Interval<'a> {
-    /// Returns `None` if the node was started in between: its counters began at zero again.
+    /// Returns `None` if the node restarted in between, which resets its counters.
     pub fn new(before: &'a Scrape, after: &'a Scrape) -> Option<Interval<'a>> {
         let started = |scrape: &Scrape| scrape.sum("process_start_time_seconds");
         let is_one_process = started(before) == started(after) && before.at < after.at;
         is_one_process.then_some(Interval { before, after })
     }
 
-    /// Returns how fast the series with this label grew.
+    /// Returns the rate of increase of the series with this label.
     pub fn per_s(&self, counter: &str, label: &str) -> f64 {
-        let grown = self.after.sum_with(counter, label) - self.before.sum_with(counter, label);
-        grown.max(0.0) / (self.after.at - self.before.at).as_secs_f64()
+        let increase = self.after.sum_with(counter, label) - self.before.sum_with(counter, label);
+        increase.max(0.0) / (self.after.at - self.before.at).as_secs_f64()
     }
 
     /// Returns the bound of the bucket with the 99th percentile; `None` if nothing was observed.
@@ -89,12 +86,12 @@ impl<'a> Interval<'a> {
         let before = self.before.buckets(histogram);
         let before = before.map(|(bound, count)| (bound, -count));
         // Positive floats are ordered as their bits are.
-        let mut grown: BTreeMap<u64, f64> = BTreeMap::new();
+        let mut increase: BTreeMap<u64, f64> = BTreeMap::new();
         for (bound, count) in self.after.buckets(histogram).chain(before) {
-            *grown.entry(bound.to_bits()).or_default() += count;
+            *increase.entry(bound.to_bits()).or_default() += count;
         }
-        let all = *grown.values().next_back().filter(|all| **all > 0.0)?;
-        let bucket = grown.iter().find(|(_, count)| **count >= 0.99 * all);
+        let all = *increase.values().next_back().filter(|all| **all > 0.0)?;
+        let bucket = increase.iter().find(|(_, count)| **count >= 0.99 * all);
         bucket.map(|(bound, _)| f64::from_bits(*bound))
     }
 }
@@ -108,7 +105,7 @@ mod tests {
     use super::*;
 
     fn two_seconds_apart(before: &str, after: &str) -> (Scrape, Scrape) {
-        let (before, mut after) = (Scrape::read(before), Scrape::read(after));
+        let (before, mut after) = (Scrape::parse(before), Scrape::parse(after));
         after.at = before.at + Duration::from_secs(2);
         (before, after)
     }
@@ -134,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_percentile_is_of_the_interval_alone_and_over_all_labels() {
+    fn percentile_covers_only_the_interval_and_all_labels() {
         let options = HistogramOpts::new("took", "Seconds.").buckets(vec![0.005, 0.1, 2.0, 10.0]);
         let took = HistogramVec::new(options, &["rule"]).expect("is valid");
         let registry = Registry::new();

@@ -1,51 +1,48 @@
-//! Draws a board as plain text: what needs attention, then nodes, then events.
+//! Draws the dashboard as plain text: first problems, then nodes, then events.
 
 use std::time::UNIX_EPOCH;
 
 use onsale_api::responses::SeatCounts;
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 
-use super::dashboard::{Board, EventRow, NodeRow};
-use crate::tables::{number, numbers, with};
+use super::dashboard::{Dashboard, EventRow, NodeRow};
+use crate::tables::{align_right, new_table, number};
 
 const BAR_CELLS: u64 = 12;
 const NAME_CHARACTERS: usize = 24;
 const MESSAGE_CHARACTERS: usize = 76;
 
-pub fn draw(board: &Board) -> String {
+pub fn draw(dashboard: &Dashboard) -> String {
     let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-    let mut text = format!(
-        " {} at {}\n\n",
-        plain(&board.url),
-        moment_text(now_s * 1000)
-    );
-    if board.attention.is_empty() {
+    let time = time_text(now_s * 1000);
+    let mut text = format!(" {} at {time}\n\n", plain(&dashboard.url));
+    if dashboard.attention.is_empty() {
         text += " Nothing needs attention.\n";
     }
-    for line in &board.attention {
-        text += &format!(" ! {}\n", folded(&plain(line)));
+    for line in &dashboard.attention {
+        text += &format!(" ! {}\n", wrap(&plain(line)));
     }
-    text += &format!("\n{}\n\n", nodes(&board.nodes));
-    if board.events.is_empty() {
+    text += &format!("\n{}\n\n", nodes(&dashboard.nodes));
+    if dashboard.events.is_empty() {
         text += " No events.";
     } else {
-        text += &events(&board.events);
+        text += &events(&dashboard.events);
     }
-    if board.other_events > 0 {
-        let others = board.other_events;
+    if dashboard.other_events > 0 {
+        let others = dashboard.other_events;
         text +=
             &format!("\n {others} more not checked. Choose events with `onsale ctl top EVENT…`");
     }
     text
 }
 
-/// Replaces control characters: an event's name must not steer the terminal.
+/// Replaces control characters, so that an event's name cannot inject terminal escape sequences.
 pub fn plain(text: &str) -> String {
     units::text::safe_line(text).into_owned()
 }
 
-/// Breaks a long message between words: the screen cuts what is wider than it.
-fn folded(message: &str) -> String {
+/// Wraps a long message between words, because the screen truncates wide lines.
+fn wrap(message: &str) -> String {
     let (mut text, mut column) = (String::new(), 0);
     for word in message.split_inclusive(' ') {
         let characters = word.chars().count();
@@ -60,7 +57,7 @@ fn folded(message: &str) -> String {
 }
 
 fn nodes(rows: &[NodeRow]) -> String {
-    let mut table = with(&[
+    let mut table = new_table(&[
         "node",
         "state",
         "leads",
@@ -80,22 +77,22 @@ fn nodes(rows: &[NodeRow]) -> String {
             row.state.replace("silent", "unreachable"),
             row.leads.to_string(),
             number(row.lag),
-            figure(row.calls_per_s, rate),
-            figure(row.rejected_per_s, rate),
-            figure(row.undecided_per_s, rate),
-            figure(row.answer_p99_s, bound_ms),
-            figure(row.sync_p99_s, bound_ms),
-            figure(row.cpus, |cpus| format!("{:.0}%", cpus * 100.0)),
-            figure(row.resident_bytes, size),
-            figure(row.disk_free_bytes, size),
+            cell(row.calls_per_s, rate),
+            cell(row.rejected_per_s, rate),
+            cell(row.undecided_per_s, rate),
+            cell(row.answer_p99_s, bound_ms),
+            cell(row.sync_p99_s, bound_ms),
+            cell(row.cpus, |cpus| format!("{:.0}%", cpus * 100.0)),
+            cell(row.resident_bytes, size),
+            cell(row.disk_free_bytes, size),
         ]);
     }
-    numbers(&mut table, &[0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
+    align_right(&mut table, &[0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
     table.trim_fmt()
 }
 
 fn events(rows: &[EventRow]) -> String {
-    let mut table = with(&[
+    let mut table = new_table(&[
         "event",
         "name",
         "starts at",
@@ -121,11 +118,11 @@ fn events(rows: &[EventRow]) -> String {
             number(row.seats.map(|seats| seats.sold)),
             number(row.seats.map(|seats| seats.held)),
             number(row.seats.map(|seats| seats.free)),
-            figure(row.orders_per_s, rate),
+            cell(row.orders_per_s, rate),
             number(row.waiting),
         ]);
     }
-    numbers(&mut table, &[0, 5, 6, 7, 8, 9]);
+    align_right(&mut table, &[0, 5, 6, 7, 8, 9]);
     table.trim_fmt()
 }
 
@@ -140,7 +137,7 @@ fn bar(seats: SeatCounts) -> String {
     "#".repeat(sold) + &"+".repeat(taken - sold) + &".".repeat(free)
 }
 
-fn figure(value: Option<f64>, show: fn(f64) -> String) -> String {
+fn cell(value: Option<f64>, show: fn(f64) -> String) -> String {
     value.map_or_else(|| "-".to_owned(), show)
 }
 
@@ -170,9 +167,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_cannot_steer_the_terminal() {
+    fn name_cannot_inject_escape_sequences() {
         let name = "Aïda\x1b[2J\u{9b}H\r\n";
-        let text = draw(&Board {
+        let text = draw(&Dashboard {
             url: String::new(),
             attention: vec![name.into()],
             nodes: Vec::new(),
@@ -193,8 +190,8 @@ mod tests {
     }
 
     #[test]
-    fn a_long_message_is_folded_between_words() {
-        let text = folded(&"seven77 ".repeat(20));
+    fn long_message_wraps_between_words() {
+        let text = wrap(&"seven77 ".repeat(20));
         let words = text.lines().map(|line| line.split_whitespace().count());
         assert_eq!(words.collect::<Vec<_>>(), [9, 9, 2]);
     }

@@ -1,10 +1,10 @@
-//! Tells how parties of 1 to 8 sit that ask for the best seats of a hall that is half sold.
+//! Measures how well best-available allocation keeps parties of 1 to 8 together in a hall that is half sold.
 //!
 //! `cargo run --release -p plan --example half_sold -- PLAN.json [PICTURE.svg]`
 //!
-//! Half of the house chose its seats on the plan, here and there. Then parties ask for best seats until nine tenths
-//! are taken. Parted is a party of which somebody sits more than a row away from the others. Distances are in seat
-//! widths of the hall; an orphan is a free seat without a free neighbour in its row.
+//! Each run first sells half of the seats to parties that pick them at random. Further parties then ask for the best
+//! available seats until 90% are sold. A party is split if a member sits more than a row away from the others.
+//! Distances are in seat widths. An orphan is an available seat with no available neighbour in its row.
 
 #![allow(
     clippy::disallowed_macros,
@@ -23,14 +23,15 @@ use domain::rules::SaleRules;
 use domain::venue::Venue;
 use plan::Options;
 
-const HOUSES: u64 = 10;
+const RUNS: u64 = 10;
 const NOW_MS: u64 = 1_000;
 /// A table has no more seats than this, and is not as flat as a row.
 const TABLE_SEATS_MAX: usize = 12;
 
-struct Draw(u64);
+/// A SplitMix64 random number generator.
+struct Rng(u64);
 
-impl Draw {
+impl Rng {
     fn below(&mut self, end: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mut z = self.0;
@@ -39,8 +40,8 @@ impl Draw {
         (z ^ (z >> 31)) % end
     }
 
-    /// Mostly two, many fours.
-    fn party(&mut self) -> u16 {
+    /// Returns a realistic party size. Two is the most common, followed by four.
+    fn party_size(&mut self) -> u16 {
         match self.below(100) {
             0..12 => 1,
             12..55 => 2,
@@ -54,174 +55,166 @@ impl Draw {
     }
 }
 
-/// A seat as it is drawn.
 #[derive(Clone, Copy)]
-struct Place {
+struct Seat {
     x: f64,
     y: f64,
     /// The number of its table, if it has one.
     table: Option<usize>,
 }
 
-impl Place {
-    fn from(self, other: Place) -> f64 {
+impl Seat {
+    fn distance(self, other: Seat) -> f64 {
         (self.x - other.x).hypot(self.y - other.y)
     }
 }
 
 struct Hall {
-    /// Seats of each section.
-    places: Vec<Vec<Place>>,
+    /// The seats of each section.
+    sections: Vec<Vec<Seat>>,
     /// The usual distance between neighbours.
     pitch: f64,
 }
 
 impl Hall {
     fn new(map: &proto::channel::v1::SeatMap) -> Hall {
-        let (mut places, mut steps) = (Vec::new(), Vec::new());
+        let (mut sections, mut gaps) = (Vec::new(), Vec::new());
         for section in &map.sections {
             let mut seats = Vec::new();
             for (number, row) in section.rows.iter().enumerate() {
-                let at = |seat: &proto::channel::v1::Seat| (seat.x, seat.y);
-                let points: Vec<(f64, f64)> = row.seats.iter().map(at).collect();
-                let spread = |of: fn(&(f64, f64)) -> f64| {
-                    let of = points.iter().map(of);
-                    of.clone().fold(f64::MIN, f64::max) - of.fold(f64::MAX, f64::min)
+                let position = |seat: &proto::channel::v1::Seat| (seat.x, seat.y);
+                let points: Vec<(f64, f64)> = row.seats.iter().map(position).collect();
+                let spread = |axis: fn(&(f64, f64)) -> f64| {
+                    let values = points.iter().map(axis);
+                    values.clone().fold(f64::MIN, f64::max) - values.fold(f64::MAX, f64::min)
                 };
-                let (wide, high) = (spread(|point| point.0), spread(|point| point.1));
+                let (width, height) = (spread(|point| point.0), spread(|point| point.1));
                 let is_table =
-                    points.len() <= TABLE_SEATS_MAX && wide.min(high) * 3.0 > wide.max(high);
+                    points.len() <= TABLE_SEATS_MAX && width.min(height) * 3.0 > width.max(height);
                 let table = is_table.then_some(number);
-                let row: Vec<Place> = points
+                let row: Vec<Seat> = points
                     .iter()
-                    .map(|(x, y)| Place {
+                    .map(|(x, y)| Seat {
                         x: *x,
                         y: *y,
                         table,
                     })
                     .collect();
-                let nearest = |place: &Place| {
-                    let others = row.iter().map(|other| place.from(*other));
-                    others.filter(|far| *far > 0.0).fold(f64::MAX, f64::min)
+                let nearest = |seat: &Seat| {
+                    let others = row.iter().map(|other| seat.distance(*other));
+                    others.filter(|gap| *gap > 0.0).fold(f64::MAX, f64::min)
                 };
-                steps.extend(row.iter().map(nearest).filter(|far| *far < f64::MAX));
+                gaps.extend(row.iter().map(nearest).filter(|gap| *gap < f64::MAX));
                 seats.extend(row);
             }
-            places.push(seats);
+            sections.push(seats);
         }
-        steps.sort_by(f64::total_cmp);
-        let pitch = steps.get(steps.len() / 2).copied().unwrap_or(1.0);
-        Hall { places, pitch }
+        gaps.sort_by(f64::total_cmp);
+        let pitch = gaps.get(gaps.len() / 2).copied().unwrap_or(1.0);
+        Hall { sections, pitch }
     }
 
-    fn party(&self, runs: &[SeatRun]) -> Vec<Place> {
-        let mut party = Vec::new();
-        for run in runs {
-            let section = &self.places[usize::from(run.section)];
-            party.extend(
-                section
-                    .iter()
-                    .skip(run.first as usize)
-                    .take(run.count.into()),
-            );
-        }
-        party
+    fn seats(&self, runs: &[SeatRun]) -> Vec<Seat> {
+        let seats = runs.iter().flat_map(|run| {
+            let section = self.sections[usize::from(run.section)].iter();
+            section.skip(run.first as usize).take(run.count.into())
+        });
+        seats.copied().collect()
     }
 
-    /// Joins who is nearest until all are one group; the longest step, in seat widths. 0: nobody is parted.
-    fn apart(&self, party: &[Place]) -> f64 {
+    /// Returns the longest edge of a party's minimum spanning tree, in seat widths, or 0 if the party sits together.
+    fn widest_gap(&self, party: &[Seat]) -> f64 {
         let (mut group, mut rest) = (party[..1].to_vec(), party[1..].to_vec());
         let mut longest = 0.0_f64;
         while !rest.is_empty() {
-            let step = |place: &Place| {
+            let step = |seat: &Seat| {
                 let steps = group.iter().map(|other| {
-                    let is_table = place.table.is_some() && place.table == other.table;
-                    let far = place.from(*other) / self.pitch;
-                    if is_table || far < 1.9 { 0.0 } else { far }
+                    let same_table = seat.table.is_some() && seat.table == other.table;
+                    let gap = seat.distance(*other) / self.pitch;
+                    if same_table || gap < 1.9 { 0.0 } else { gap }
                 });
                 steps.fold(f64::MAX, f64::min)
             };
             let steps = rest.iter().map(step).enumerate();
-            let least = steps.min_by(|(_, a), (_, b)| a.total_cmp(b));
-            let (at, far) = least.expect("somebody is left");
-            longest = longest.max(far);
+            let nearest = steps.min_by(|(_, a), (_, b)| a.total_cmp(b));
+            let (at, gap) = nearest.expect("`rest` is not empty");
+            longest = longest.max(gap);
             group.push(rest.swap_remove(at));
         }
         longest
     }
 }
 
-struct Clerk {
+struct Client {
     sale: Sale,
-    asked: u128,
+    requests: u128,
 }
 
-impl Clerk {
-    fn ask(&mut self, command: Command<'_>) -> Outcome {
-        self.asked += 1;
+impl Client {
+    fn apply(&mut self, command: Command<'_>) -> Outcome {
+        self.requests += 1;
         let request = Request {
             partner: PartnerId(1),
             channel: ChannelId(1),
-            key: IdempotencyKey(u128::from(NOW_MS) << 80 | self.asked),
-            hash: self.asked as u64,
+            key: IdempotencyKey(u128::from(NOW_MS) << 80 | self.requests),
+            hash: self.requests as u64,
             command,
         };
         self.sale.apply(NOW_MS, &request, &mut Vec::new())
     }
 
     fn hold(&mut self, line: HoldLine, seats: &[SeatRef]) -> Option<Vec<SeatRun>> {
-        let place = PlaceHold {
+        let hold = PlaceHold {
             token: None,
             wishes: None,
-            hold: HoldId(self.asked + 1),
+            hold: HoldId(self.requests + 1),
             buyer: BuyerId(1),
             ttl_ms: 0,
             lines: &[line],
             seats,
             sections: &[],
         };
-        match self.ask(Command::PlaceHold(place)) {
+        match self.apply(Command::PlaceHold(hold)) {
             Outcome::Done(done) => Some(done.seats.as_slice().to_vec()),
             Outcome::Rejected(_) => None,
         }
     }
 }
 
-/// One evening.
-struct House {
-    /// Parties that chose on the plan.
+struct RunResult {
+    /// Parties that picked their own seats.
     chosen: Vec<Vec<SeatRun>>,
     /// Parties that asked for best seats.
     parties: Vec<Vec<SeatRun>>,
     orphans: u32,
-    spent_ns: u128,
+    elapsed_ns: u128,
 }
 
-fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<House, String> {
+fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<RunResult, String> {
     let mut sale =
-        Sale::new(venue, SaleRules::default(), seed).map_err(|fault| format!("{fault:?}"))?;
+        Sale::new(venue, SaleRules::default(), seed).map_err(|error| format!("{error:?}"))?;
     sale.raise_level(u32::MAX);
-    let mut clerk = Clerk { sale, asked: 0 };
-    clerk.ask(Command::OpenSale);
-    let mut draw = Draw(seed);
-    let total: usize = hall.places.iter().map(Vec::len).sum();
+    let mut client = Client { sale, requests: 0 };
+    client.apply(Command::OpenSale);
+    let mut rng = Rng(seed);
+    let total: usize = hall.sections.iter().map(Vec::len).sum();
     let (mut taken, mut chosen) = (0, Vec::new());
     while taken * 2 < total {
-        let size = draw.party();
-        let section = draw.below(hall.places.len() as u64) as u16;
-        let seats = hall.places[usize::from(section)].len() as u64;
-        let first = draw.below(seats.max(1)) as u32;
+        let size = rng.party_size();
+        let section = rng.below(hall.sections.len() as u64) as u16;
+        let seats = hall.sections[usize::from(section)].len() as u64;
+        let first = rng.below(seats.max(1)) as u32;
         let wanted: Vec<SeatRef> = (first..first + u32::from(size))
             .map(|seat| SeatRef { section, seat })
             .collect();
-        if let Some(party) = clerk.hold(HoldLine::Seats { count: size }, &wanted) {
+        if let Some(party) = client.hold(HoldLine::Seats { count: size }, &wanted) {
             taken += usize::from(size);
             chosen.push(party);
         }
     }
-    let (mut parties, mut went_away, mut spent_ns) = (Vec::new(), 0, 0);
-    while taken * 10 < total * 9 && went_away < 20 {
-        let size = draw.party();
+    let (mut parties, mut rejected, mut elapsed_ns) = (Vec::new(), 0, 0);
+    while taken * 10 < total * 9 && rejected < 20 {
+        let size = rng.party_size();
         let best = HoldLine::BestAvailable {
             quantity: size,
             category: CategoryChoice::Any,
@@ -229,22 +222,22 @@ fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<House, String> {
             accessible: false,
             split: true,
         };
-        let begun = Instant::now();
-        let party = clerk.hold(best, &[]);
-        spent_ns += begun.elapsed().as_nanos();
+        let start = Instant::now();
+        let party = client.hold(best, &[]);
+        elapsed_ns += start.elapsed().as_nanos();
         match party {
             Some(party) => {
                 taken += usize::from(size);
                 parties.push(party);
             }
-            None => went_away += 1,
+            None => rejected += 1,
         }
     }
-    Ok(House {
+    Ok(RunResult {
         chosen,
         parties,
-        orphans: clerk.sale.orphan_seats(),
-        spent_ns,
+        orphans: client.sale.orphan_seats(),
+        elapsed_ns,
     })
 }
 
@@ -257,76 +250,79 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     let imported = plan::read(&std::fs::read(&file)?, &options)?;
     let hall = Hall::new(&imported.seat_map);
-    let houses = (1..=HOUSES).map(|seed| sell(&imported.venue, &hall, seed));
-    let houses = houses.collect::<Result<Vec<House>, String>>()?;
+    let runs = (1..=RUNS).map(|seed| sell(&imported.venue, &hall, seed));
+    let runs = runs.collect::<Result<Vec<RunResult>, String>>()?;
 
-    let parties = houses.iter().flat_map(|house| &house.parties);
-    let apart = parties.clone().map(|party| hall.apart(&hall.party(party)));
-    let parted: Vec<f64> = apart.filter(|far| *far > 0.0).collect();
+    let parties = runs.iter().flat_map(|run| &run.parties);
+    let gaps = parties
+        .clone()
+        .map(|party| hall.widest_gap(&hall.seats(party)));
+    let split: Vec<f64> = gaps.filter(|gap| *gap > 0.0).collect();
     let parties = parties.count();
-    let mean = parted.iter().sum::<f64>() / (parted.len().max(1) as f64);
-    let orphans: u32 = houses.iter().map(|house| house.orphans).sum();
-    let spent_ns: u128 = houses.iter().map(|house| house.spent_ns).sum();
+    let mean = split.iter().sum::<f64>() / (split.len().max(1) as f64);
+    let orphans: u32 = runs.iter().map(|run| run.orphans).sum();
+    let elapsed_ns: u128 = runs.iter().map(|run| run.elapsed_ns).sum();
     println!(
-        "{file}: {} seats, {HOUSES} evenings: of {parties} parties {} parted, by {:.1} seat widths in the mean and \
+        "{file}: {} seats, {RUNS} evenings: of {parties} parties {} parted, by {:.1} seat widths in the mean and \
          {:.1} at most; {orphans} orphans; {} ns a party",
         imported.report.seats,
-        parted.len(),
+        split.len(),
         mean.abs(),
-        parted.iter().copied().fold(0.0, f64::max),
-        spent_ns / parties.max(1) as u128,
+        split.iter().copied().fold(0.0, f64::max),
+        elapsed_ns / parties.max(1) as u128,
     );
     if let Some(picture) = arguments.next() {
-        std::fs::write(picture, drawn(&hall, &houses[0]))?;
+        std::fs::write(picture, render_svg(&hall, &runs[0]))?;
     }
     Ok(())
 }
 
-/// Grey for who chose, a colour for each party that asked, and a line through those who are parted.
-fn drawn(hall: &Hall, house: &House) -> String {
-    let all = || hall.places.iter().flatten();
+/// Draws self-picked seats in grey, each best-available party in its own colour, and a line through each split party.
+fn render_svg(hall: &Hall, run: &RunResult) -> String {
+    let all = || hall.sections.iter().flatten();
     let (left, top) = (all().map(|p| p.x), all().map(|p| p.y));
     let (left, top) = (left.fold(f64::MAX, f64::min), top.fold(f64::MAX, f64::min));
-    let (right, low) = (all().map(|p| p.x), all().map(|p| p.y));
-    let (right, low) = (right.fold(f64::MIN, f64::max), low.fold(f64::MIN, f64::max));
+    let (right, bottom) = (all().map(|p| p.x), all().map(|p| p.y));
+    let (right, bottom) = (
+        right.fold(f64::MIN, f64::max),
+        bottom.fold(f64::MIN, f64::max),
+    );
     let (pitch, radius) = (hall.pitch, hall.pitch * 0.4);
     let mut svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"{} {} {} {}\" fill=\"none\" stroke-width=\"{}\">\n",
         left - pitch,
         top - pitch,
         right - left + 2.0 * pitch,
-        low - top + 2.0 * pitch,
+        bottom - top + 2.0 * pitch,
         pitch * 0.1,
     );
     // Writing to a string does not fail.
-    for place in all() {
+    for seat in all() {
         let _ = writeln!(
             svg,
             "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" stroke=\"#bbb\"/>",
-            place.x, place.y
+            seat.x, seat.y
         );
     }
-    for place in house.chosen.iter().flat_map(|party| hall.party(party)) {
+    for seat in run.chosen.iter().flat_map(|party| hall.seats(party)) {
         let _ = writeln!(
             svg,
             "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" fill=\"#ccc\"/>",
-            place.x, place.y
+            seat.x, seat.y
         );
     }
-    for (number, party) in house.parties.iter().enumerate() {
+    for (number, party) in run.parties.iter().enumerate() {
         let colour = format!("hsl({} 60% {}%)", number * 137 % 360, 35 + number % 3 * 12);
-        let places = hall.party(party);
-        for place in &places {
+        let seats = hall.seats(party);
+        for seat in &seats {
             let _ = writeln!(
                 svg,
                 "<circle cx=\"{}\" cy=\"{}\" r=\"{radius}\" fill=\"{colour}\"/>",
-                place.x, place.y
+                seat.x, seat.y
             );
         }
-        if hall.apart(&places) > 0.0 {
-            let points = places
-                .iter()
-                .map(|place| format!("{},{}", place.x, place.y));
+        if hall.widest_gap(&seats) > 0.0 {
+            let points = seats.iter().map(|seat| format!("{},{}", seat.x, seat.y));
             let points: Vec<String> = points.collect();
             let _ = writeln!(
                 svg,

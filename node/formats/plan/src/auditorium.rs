@@ -9,7 +9,7 @@ pub const SEAT_PITCH: f64 = 6.0;
 pub const ROW_PITCH: f64 = 9.0;
 pub const AISLE: f64 = 9.0;
 pub const MARGIN: f64 = 20.0;
-pub const STANDING: Size = Size {
+pub const STANDING_SIZE: Size = Size {
     width: 110.0,
     height: 30.0,
 };
@@ -32,11 +32,12 @@ const SIDES: [&str; 3] = [
 
 /// Moves the zones without changing their order, which numbers the sections, and adds the stage.
 pub fn arrange(plan: &mut Plan, stage: &str) {
-    let (mut lines, mut known) = (Vec::new(), HashMap::new());
+    // A line is a group of sections that sit side by side.
+    let (mut lines, mut line_by_name) = (Vec::new(), HashMap::new());
     for (index, zone) in plan.zones.iter().enumerate() {
         let mut words = units::text::words(&zone.name);
         let side = take_word(&mut words, SIDES).unwrap_or(1);
-        let line = *known.entry(words.concat()).or_insert(lines.len());
+        let line = *line_by_name.entry(words.concat()).or_insert(lines.len());
         if line == lines.len() {
             lines.push((take_word(&mut words, TIERS), Vec::new()));
         }
@@ -83,10 +84,10 @@ pub fn add_stage(plan: &mut Plan, label: &str) {
     };
     plan.zones.push(Zone {
         name: label.into(),
-        position: Point {
-            x: (low.x + high.x - size.width) / 2.0,
-            y: low.y - GAP - STAGE_DEPTH,
-        },
+        position: Point::new(
+            (low.x + high.x - size.width) / 2.0,
+            low.y - GAP - STAGE_DEPTH,
+        ),
         areas: vec![Area {
             stage: true,
             ..rectangle(size, label.into())
@@ -94,11 +95,7 @@ pub fn add_stage(plan: &mut Plan, label: &str) {
         ..Zone::default()
     });
     let (low, high) = bounds(&plan.zones);
-    let shift = Point {
-        x: MARGIN,
-        y: MARGIN,
-    }
-    .minus(low);
+    let shift = Point::new(MARGIN, MARGIN).minus(low);
     for zone in &mut plan.zones {
         zone.position = zone.position.plus(shift);
     }
@@ -120,32 +117,18 @@ fn bounds(zones: &[Zone]) -> (Point, Point) {
             .chain(zone.areas.iter().flat_map(Area::outline))
             .map(|point| zone.position.plus(point))
     });
-    let corners = points
-        .map(|point| (point, point))
-        .reduce(|(low, high), (Point { x, y }, _)| {
-            (
-                Point {
-                    x: low.x.min(x),
-                    y: low.y.min(y),
-                },
-                Point {
-                    x: high.x.max(x),
-                    y: high.y.max(y),
-                },
-            )
-        });
-    corners.unwrap_or_default()
+    Point::bounds(points).unwrap_or_default()
 }
 
 pub fn standing_area(name: &str, places: u32, category: &str) -> Area {
-    rectangle(STANDING, convention::standing_text(name, places, category))
+    rectangle(
+        STANDING_SIZE,
+        convention::standing_text(name, places, category),
+    )
 }
 
 fn rectangle(rectangle: Size, text: String) -> Area {
-    let position = Point {
-        x: rectangle.width / 2.0,
-        y: rectangle.height / 2.0,
-    };
+    let position = Point::new(rectangle.width / 2.0, rectangle.height / 2.0);
     Area {
         shape: Shape::Rectangle { rectangle },
         text: Some(Text {

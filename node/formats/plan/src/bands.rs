@@ -12,20 +12,23 @@ const COLOURS: [&str; 6] = [
 #[derive(Default)]
 pub struct Bands {
     pub declared: Vec<Category>,
-    known: HashMap<String, Arc<str>>,
+    by_lowercase: HashMap<String, Arc<str>>,
 }
 
 impl Bands {
-    /// Declares a category, unless it is there in any case, and returns its name.
+    /// Declares a category, unless one has the same name apart from letter case. Returns the name as first declared.
     pub fn declare(&mut self, name: &str) -> Arc<str> {
-        let known = self.known.entry(name.to_lowercase()).or_insert_with(|| {
-            let color = COLOURS[self.declared.len() % COLOURS.len()].into();
-            self.declared.push(Category {
-                name: name.to_owned(),
-                color,
+        let existing = self
+            .by_lowercase
+            .entry(name.to_lowercase())
+            .or_insert_with(|| {
+                let color = COLOURS[self.declared.len() % COLOURS.len()].into();
+                self.declared.push(Category {
+                    name: name.to_owned(),
+                    color,
+                });
+                name.into()
             });
-            name.into()
-        });
-        Arc::clone(known)
+        Arc::clone(existing)
     }
 }

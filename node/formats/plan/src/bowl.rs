@@ -1,10 +1,9 @@
-//! A believable stadium for any number of places: an oval bowl of curved blocks around a pitch, up
-//! to three tiers (the top one a balcony), stairs between blocks and inside long rows, rows of
-//! different lengths, wheelchair places with companions, pillars, a standing terrace behind one
-//! goal. No randomness: the same number is always the same stadium.
+//! Generates a realistic stadium of any capacity: an oval bowl of curved blocks around a pitch. It has up to three
+//! tiers, stairs between blocks and within long rows, wheelchair and companion seats, pillars, and a standing terrace
+//! behind one goal. The same capacity always produces the same stadium.
 //!
-//! A place is a seat or a place on the terrace; `seats` counts both. From 1,000 places on, about a
-//! twelfth of them stand (5,000 at most). One unit is a decimetre.
+//! The capacity includes standing places. From 1,000 places up, about a twelfth are standing, and at most 5,000.
+//! Lengths are in decimetres.
 
 mod block;
 mod oval;
@@ -23,7 +22,7 @@ use block::{Block, RowSeats, SEAT_PITCH};
 use oval::Oval;
 use tiers::{Tier, tiers};
 
-/// Most places the generator is meant for.
+/// The largest capacity that the generator supports.
 pub const BOWL_SEATS_MAX: u32 = 100_000;
 
 const CATEGORIES: [(&str, &str); 6] = [
@@ -37,34 +36,30 @@ const CATEGORIES: [(&str, &str); 6] = [
 /// Free space around the outermost row.
 const MARGIN: f64 = 60.0;
 
-/// The stadium with `seats` places.
+/// Returns a stadium with `seats` places, including standing places.
 ///
 /// # Panics
 ///
-/// When `seats` is 0 or more than `BOWL_SEATS_MAX`: whoever asks a person for a number checks it.
+/// Panics if `seats` is 0 or above `BOWL_SEATS_MAX`. The caller must validate user input.
 pub fn bowl(seats: u32) -> Plan {
     assert!(
         (1..=BOWL_SEATS_MAX).contains(&seats),
         "a bowl of {seats} seats"
     );
-    let standing = standing(seats);
+    let standing = standing_places(seats);
     let seated = seats - standing;
     let scale = (f64::from(seats) / 20_000.0).sqrt().clamp(0.12, 1.0);
     let oval = Oval::scaled(scale);
     let mut blocks = Vec::new();
     let mut rows = 0;
-    while total(&blocks) < seated {
+    while seat_count(&blocks) < seated {
         rows += 1;
         blocks = lay_out(&oval, &tiers(rows), standing > 0);
     }
-    cut(&mut blocks, seated);
+    trim(&mut blocks, seated);
 
-    let reach = tiers(rows).iter().map(Tier::depth_end).fold(0.0, f64::max) + MARGIN;
-    let centre = Point {
-        x: oval.a + reach,
-        y: oval.b + reach,
-    }
-    .ceil();
+    let depth = tiers(rows).iter().map(Tier::depth_end).fold(0.0, f64::max) + MARGIN;
+    let centre = Point::new(oval.a + depth, oval.b + depth).ceil();
     let mut zones = vec![pitch(scale, centre)];
     if standing > 0 {
         zones.push(terrace(&oval, &tiers(rows)[0], centre, standing));
@@ -86,33 +81,33 @@ pub fn bowl(seats: u32) -> Plan {
     }
 }
 
-fn standing(seats: u32) -> u32 {
+fn standing_places(seats: u32) -> u32 {
     match seats {
         ..1_000 => 0,
         seats => (seats / 12 / 50 * 50).min(5_000),
     }
 }
 
-fn total(blocks: &[Block]) -> u32 {
+fn seat_count(blocks: &[Block]) -> u32 {
     blocks.iter().map(Block::seats).sum()
 }
 
-fn lay_out(oval: &Oval, tiers: &[Tier], terrace: bool) -> Vec<Block> {
+fn lay_out(oval: &Oval, tiers: &[Tier], has_terrace: bool) -> Vec<Block> {
     let mut blocks = Vec::new();
     for tier in tiers {
-        for (number, part) in oval.parts().into_iter().enumerate() {
-            if !(terrace && tier.level == 0 && part.terrace) {
-                blocks.push(Block::new(tier, number, part));
+        for (number, sector) in oval.sectors().into_iter().enumerate() {
+            if !(has_terrace && tier.level == 0 && sector.terrace) {
+                blocks.push(Block::new(tier, number, sector));
             }
         }
     }
     blocks
 }
 
-/// Takes whole rows away from outside, at the ends first, then single seats, one from each block in
-/// turn, until `seated` are left: no row is left with a stray seat or two.
-fn cut(blocks: &mut [Block], seated: u32) {
-    let mut surplus = total(blocks).saturating_sub(seated);
+/// Removes seats until `seated` remain. It removes whole outer rows, starting behind the goals, and then one seat from
+/// each block in turn, so that no row is left with just a seat or two.
+fn trim(blocks: &mut [Block], seated: u32) {
+    let mut surplus = seat_count(blocks).saturating_sub(seated);
     while surplus > 0 {
         let outermost = blocks
             .iter()
@@ -122,7 +117,7 @@ fn cut(blocks: &mut [Block], seated: u32) {
             .iter_mut()
             .filter(|block| block.last_row_depth() == Some(outermost))
             .collect();
-        ring.sort_by(|a, b| b.off_middle().total_cmp(&a.off_middle()));
+        ring.sort_by(|a, b| b.off_centre().total_cmp(&a.off_centre()));
         let before = surplus;
         for block in &mut ring {
             let row = block.last_row_seats();
@@ -145,10 +140,7 @@ fn pitch(scale: f64, centre: Point) -> Zone {
         width: (1050.0 * scale).round(),
         height: (680.0 * scale).round(),
     };
-    let half = Point {
-        x: size.width / 2.0,
-        y: size.height / 2.0,
-    };
+    let half = Point::new(size.width / 2.0, size.height / 2.0);
     let grass = Area {
         shape: Shape::Rectangle { rectangle: size },
         color: Some("#5f9f57".into()),
@@ -161,7 +153,7 @@ fn pitch(scale: f64, centre: Point) -> Zone {
         }),
         ..Area::default()
     };
-    let spot = Area {
+    let centre_circle = Area {
         shape: Shape::Circle {
             circle: Circle {
                 radius: (91.5 * scale).round(),
@@ -173,29 +165,30 @@ fn pitch(scale: f64, centre: Point) -> Zone {
     };
     Zone {
         name: "Pitch".into(),
-        areas: vec![grass, spot],
+        areas: vec![grass, centre_circle],
         ..Zone::default()
     }
 }
 
-/// The standing terrace: the middle blocks behind the west goal, from the first row to the last.
+/// Builds the standing terrace, which replaces the middle blocks of `tier` behind the west goal.
 fn terrace(oval: &Oval, tier: &Tier, centre: Point, capacity: u32) -> Zone {
-    let parts: Vec<_> = oval
-        .parts()
+    let sectors: Vec<_> = oval
+        .sectors()
         .into_iter()
-        .filter(|part| part.terrace)
+        .filter(|sector| sector.terrace)
         .collect();
     let mut outer = Vec::new();
     let mut points = Vec::new();
-    for part in &parts {
+    for sector in &sectors {
         for step in 0..=4 {
-            let angle = part.from + (part.to - part.from) * f64::from(step) / 4.0;
+            let angle = sector.from + (sector.to - sector.from) * f64::from(step) / 4.0;
             points.push(
-                part.at(tier.depth - SEAT_PITCH, angle)
+                sector
+                    .at(tier.depth - SEAT_PITCH, angle)
                     .plus(centre)
                     .tenths(),
             );
-            outer.push(part.at(tier.depth_end(), angle).plus(centre).tenths());
+            outer.push(sector.at(tier.depth_end(), angle).plus(centre).tenths());
         }
     }
     points.extend(outer.into_iter().rev());
@@ -219,7 +212,7 @@ fn terrace(oval: &Oval, tier: &Tier, centre: Point, capacity: u32) -> Zone {
     }
 }
 
-/// The prices from dearest to cheapest, then the names with attributes that seats use.
+/// Returns the price categories, most expensive first, followed by the variants with attributes that seats use.
 fn categories(zones: &[Zone]) -> Vec<Category> {
     let seats = zones
         .iter()
@@ -231,8 +224,8 @@ fn categories(zones: &[Zone]) -> Vec<Category> {
         color: color.into(),
     });
     let with_attributes = used.into_iter().filter_map(|name| {
-        let base = convention::category_name(name).base;
-        let (_, color) = CATEGORIES.iter().find(|(known, _)| *known == base)?;
+        let base = convention::parse_category(name).base;
+        let (_, color) = CATEGORIES.iter().find(|(other, _)| *other == base)?;
         (base != name).then(|| Category {
             name: name.into(),
             color: (*color).into(),
@@ -259,23 +252,20 @@ impl Block {
     }
 
     fn row(&self, index: usize, row: &RowSeats, centre: Point) -> Row {
-        let at: Vec<Point> = self
+        let points: Vec<Point> = self
             .positions(row)
             .map(|p| p.plus(centre).tenths())
             .collect();
-        let first = at.first().copied().unwrap_or_default();
+        let first = points.first().copied().unwrap_or_default();
         let number = index + 1;
-        let seats = at.iter().enumerate().map(|(seat, at)| {
+        let seats = points.iter().enumerate().map(|(seat, point)| {
             let attributes = self.attributes(index, row, seat);
             Seat {
                 seat_guid: format!("{}-{number}-{}", self.name, seat + 1),
                 seat_number: (seat + 1).to_string(),
-                position: at.minus(first).tenths(),
+                position: point.minus(first).tenths(),
                 category: self.category_name(attributes),
-                uuid: None,
-                radius: None,
-                start_direction: None,
-                aisle_after: None,
+                ..Seat::default()
             }
         });
         Row {
@@ -288,7 +278,7 @@ impl Block {
 
     fn category_name(&self, attributes: Attributes) -> Arc<str> {
         let (base, _) = CATEGORIES[self.category];
-        convention::category_with(base, attributes).into()
+        convention::format_category(base, attributes).into()
     }
 }
 

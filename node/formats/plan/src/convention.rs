@@ -1,9 +1,9 @@
-//! What our plans say in texts the format allows: attributes in category names, standing areas in the
-//! texts of areas. The words are documented at the top of `lib.rs`.
+//! Naming conventions for features that the plan format lacks. A category's name carries seat attributes, as in `Stalls
+//! [wheelchair]`, and an area's text declares standing places. `lib.rs` documents the keywords.
 
 use domain::venue::Attributes;
 
-/// What the name of a category means.
+/// A parsed category name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CategoryName<'a> {
     /// The price category.
@@ -16,7 +16,7 @@ const WHEELCHAIR: &str = "wheelchair";
 const COMPANION: &str = "companion";
 const RESTRICTED_VIEW: &str = "restricted view";
 const BLOCKED: &str = "blocked";
-/// Categories that are no price but say that the seat is not for sale.
+/// Category names that mark a seat as not for sale.
 const NOT_FOR_SALE: [&str; 2] = [BLOCKED, "not available"];
 
 pub(super) const WHEELCHAIR_ADVICE: &str =
@@ -30,8 +30,8 @@ pub(super) fn mentions_wheelchair(text: &str) -> bool {
     text == "ada" || WORDS.split(' ').any(|word| text.contains(word))
 }
 
-/// A bracket that says anything else is part of the name.
-pub(super) fn category_name(name: &str) -> CategoryName<'_> {
+/// Parses the trailing brackets of a name. If they contain an unknown word, they remain part of the name.
+pub(super) fn parse_category(name: &str) -> CategoryName<'_> {
     let plain = CategoryName {
         base: name,
         attributes: Attributes::default(),
@@ -39,7 +39,7 @@ pub(super) fn category_name(name: &str) -> CategoryName<'_> {
             .iter()
             .any(|word| name.eq_ignore_ascii_case(word)),
     };
-    let Some((base, words)) = last_bracket(name) else {
+    let Some((base, words)) = split_brackets(name) else {
         return plain;
     };
     let mut bits = 0;
@@ -60,8 +60,8 @@ pub(super) fn category_name(name: &str) -> CategoryName<'_> {
     }
 }
 
-/// The inverse of `category_name`, for seats that are for sale.
-pub(super) fn category_with(base: &str, attributes: Attributes) -> String {
+/// The inverse of `parse_category`, for seats that are for sale.
+pub(super) fn format_category(base: &str, attributes: Attributes) -> String {
     Marks::new(attributes, false).append_to(base)
 }
 
@@ -81,12 +81,12 @@ impl Marks {
 
     /// Adds these marks to those that a category's name has.
     pub fn apply(self, category: &str) -> String {
-        let name = category_name(category);
-        let own = Marks::new(name.attributes, name.blocked);
-        if own | self == own {
+        let name = parse_category(category);
+        let existing = Marks::new(name.attributes, name.blocked);
+        if existing | self == existing {
             category.to_owned()
         } else {
-            (own | self).append_to(name.base)
+            (existing | self).append_to(name.base)
         }
     }
 
@@ -117,19 +117,19 @@ impl std::ops::BitOr for Marks {
     }
 }
 
-/// What the text of a standing area says.
+/// The parsed text of a standing area: `NAME [standing CAPACITY: CATEGORY]`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Standing<'a> {
     pub name: &'a str,
-    /// `None` when it is no number.
+    /// `None` if the capacity is not a number.
     pub capacity: Option<u32>,
     pub category: Option<&'a str>,
 }
 
-/// `None` when the text is of no standing area.
-pub(super) fn standing(text: &str) -> Option<Standing<'_>> {
+/// Returns `None` if the text does not declare a standing area.
+pub(super) fn parse_standing(text: &str) -> Option<Standing<'_>> {
     let inside = text.strip_suffix(']')?;
-    // The category's own name may have brackets in it, so the opening one is found by its word.
+    // The category's name may contain brackets too, so search for the keyword.
     let (name, rest) = match inside.rsplit_once(" [standing ") {
         Some(parts) => parts,
         None => ("", inside.strip_prefix("[standing ")?),
@@ -149,15 +149,11 @@ pub(super) fn standing_text(name: &str, capacity: u32, category: &str) -> String
     format!("{name} [standing {capacity}: {category}]")
 }
 
-/// `name [words]` parted; a bracket right at the start leaves an empty name.
-fn last_bracket(text: &str) -> Option<(&str, &str)> {
+/// Splits `name [words]` into its two parts. The name may be empty.
+fn split_brackets(text: &str) -> Option<(&str, &str)> {
     let inside = text.strip_suffix(']')?;
-    let open = match inside.rfind(" [") {
-        Some(at) => at,
-        None if inside.starts_with('[') => return Some(("", &inside[1..])),
-        None => return None,
-    };
-    Some((&text[..open], &inside[open + 2..]))
+    let parts = inside.rsplit_once(" [");
+    parts.or_else(|| Some(("", inside.strip_prefix('[')?)))
 }
 
 #[cfg(test)]
@@ -166,33 +162,36 @@ mod tests {
 
     #[test]
     fn brackets_at_the_end_of_a_category_are_attributes() {
-        let both = category_name("Category I [wheelchair, blocked]");
+        let both = parse_category("Category I [wheelchair, blocked]");
         assert_eq!(both.base, "Category I");
         assert_eq!(both.attributes, Attributes::ACCESSIBLE);
         assert!(both.blocked);
-        assert_eq!(category_name("Block [north]").base, "Block [north]");
-        assert!(category_name("NOT AVAILABLE").blocked);
+        assert_eq!(parse_category("Block [north]").base, "Block [north]");
+        assert!(parse_category("NOT AVAILABLE").blocked);
     }
 
     #[test]
-    fn a_category_name_comes_back_from_its_parts() {
+    fn category_name_round_trips() {
         for bits in 0..8 {
-            let name = category_with("A b", Attributes(bits));
-            let read = category_name(&name);
-            assert_eq!((read.base, read.attributes.0), ("A b", bits), "{name}");
+            let name = format_category("A b", Attributes(bits));
+            let parsed = parse_category(&name);
+            assert_eq!((parsed.base, parsed.attributes.0), ("A b", bits), "{name}");
         }
     }
 
     #[test]
-    fn the_text_of_a_standing_area_says_its_capacity() {
+    fn standing_area_text_is_parsed() {
         let text = standing_text("North [low]", 1650, "Category: V [x]");
-        let read = standing(&text).expect("written by us");
-        assert_eq!(read.name, "North [low]");
-        assert_eq!(read.capacity, Some(1650));
-        assert_eq!(read.category, Some("Category: V [x]"));
-        assert_eq!(standing("North"), None);
-        assert_eq!(standing("[standing 9]").map(|s| s.capacity), Some(Some(9)));
-        let no_number = standing("N [standing room]").expect("a standing area all the same");
+        let parsed = parse_standing(&text).unwrap();
+        assert_eq!(parsed.name, "North [low]");
+        assert_eq!(parsed.capacity, Some(1650));
+        assert_eq!(parsed.category, Some("Category: V [x]"));
+        assert_eq!(parse_standing("North"), None);
+        assert_eq!(
+            parse_standing("[standing 9]").map(|s| s.capacity),
+            Some(Some(9))
+        );
+        let no_number = parse_standing("N [standing room]").unwrap();
         assert_eq!(no_number.capacity, None);
     }
 }

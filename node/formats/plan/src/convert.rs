@@ -1,5 +1,5 @@
-//! A read plan into the venue of a sale and the layout for partners. All checks that need more than
-//! one field happen here; whatever is found, nothing leaves half.
+//! Converts a parsed plan into a sale's venue and the seat map for partners. All checks that involve more than one
+//! field happen here. Any error fails the whole conversion.
 
 mod categories;
 mod section;
@@ -8,49 +8,46 @@ mod shapes;
 use domain::venue::Venue;
 use proto::channel::v1::SeatMap;
 
-use super::fault::PlanFault;
+use super::error::PlanError;
 use super::model::{Plan, Point};
 use super::report::{Report, Warnings};
 use super::{Imported, Options, identity, stage};
 use categories::Categories;
-use section::Sections;
+use section::SectionBuilder;
 
-/// Places in rows and standing areas together: what a sale can hold.
+/// The capacity limit of a sale, counting both seats and standing places.
 const PLACES_MAX: u32 = 10_000_000;
 
 pub(super) fn convert(
     plan: &Plan,
     mut warnings: Warnings,
     options: &Options,
-) -> Result<Imported, PlanFault> {
+) -> Result<Imported, PlanError> {
     let stage = stage::find(plan, options.stage.as_ref())?;
-    let focal = Point {
-        x: stage.x,
-        y: stage.y,
-    };
+    let focal = Point::new(stage.x, stage.y);
     let mut report = Report {
         name: plan.name.clone(),
         stage,
         ..Report::default()
     };
-    let categories = Categories::of(plan, &mut warnings)?;
-    let ids = identity::identify(plan, options.dedupe, &mut report)?;
-    let mut sections = Sections {
+    let categories = Categories::from_plan(plan, &mut warnings)?;
+    let ids = identity::assign_ids(plan, options.dedupe, &mut report)?;
+    let mut sections = SectionBuilder {
         options,
         focal,
         categories: &categories,
         ids: ids.into_iter(),
         report: &mut report,
         warnings: &mut warnings,
-        made: Vec::new(),
+        built: Vec::new(),
         blocked: Vec::new(),
     };
     for (index, zone) in plan.zones.iter().enumerate() {
-        sections.take(index, zone)?;
+        sections.add_zone(index, zone)?;
     }
-    let Sections { made, blocked, .. } = sections;
+    let SectionBuilder { built, blocked, .. } = sections;
     if report.seats == 0 && report.standing == 0 {
-        return Err(PlanFault::Empty);
+        return Err(PlanError::Empty);
     }
     let places = report.seats.saturating_add(report.standing);
     if places > PLACES_MAX {
@@ -61,23 +58,20 @@ pub(super) fn convert(
             ),
         ));
     }
-    report.sections = made.len() as u32;
-    report.categories = categories.layout.len() as u32;
+    report.sections = built.len() as u32;
+    report.categories = categories.list.len() as u32;
     report.blocked = blocked.len() as u32;
     let (stage, shapes) = shapes::shapes(plan, &report.stage, &mut warnings);
-    report.warnings = warnings.listed();
+    report.warnings = warnings.messages();
     report.warnings_left_out = warnings.left_out;
-    let (sections, plans) = made.into_iter().unzip();
-    let size = Point {
-        x: plan.size.width,
-        y: plan.size.height,
-    };
+    let (sections, plans) = built.into_iter().unzip();
+    let size = Point::new(plan.size.width, plan.size.height);
     let size = size.rounded();
     Ok(Imported {
         venue: Venue { sections: plans },
         seat_map: SeatMap {
             name: plan.name.clone(),
-            categories: categories.layout,
+            categories: categories.list,
             sections,
             width: size.x,
             height: size.y,
@@ -89,10 +83,10 @@ pub(super) fn convert(
     })
 }
 
-fn invalid(place: impl Into<String>, what: impl Into<String>) -> PlanFault {
-    PlanFault::Invalid {
-        place: place.into(),
-        what: what.into(),
+fn invalid(path: impl Into<String>, reason: impl Into<String>) -> PlanError {
+    PlanError::Invalid {
+        place: path.into(),
+        what: reason.into(),
     }
 }
 

@@ -1,14 +1,14 @@
-//! How editors, spreadsheets and shells save a text: UTF-8 with or without a mark, or UTF-16.
+//! Decodes text as editors, spreadsheets and shells save it: UTF-8 or UTF-16, with or without a byte order mark (BOM).
 
 use std::borrow::Cow;
 
-/// Returns the text as UTF-8 without a mark. What is neither is left as it is, for the reader to refuse.
+/// Returns the text as UTF-8 without a BOM. Other encodings pass through unchanged, for the parser to reject.
 pub fn utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
     match bytes {
         [0xEF, 0xBB, 0xBF, text @ ..] => Cow::Borrowed(text),
         [0xFF, 0xFE, text @ ..] => utf16(text, u16::from_le_bytes),
         [0xFE, 0xFF, text @ ..] => utf16(text, u16::from_be_bytes),
-        // Without a mark: JSON begins with ASCII.
+        // JSON starts with an ASCII character, so a zero byte reveals UTF-16 without a BOM.
         [first, 0, ..] if *first != 0 => utf16(bytes, u16::from_le_bytes),
         [0, first, ..] if *first != 0 => utf16(bytes, u16::from_be_bytes),
         _ => Cow::Borrowed(bytes),
@@ -35,7 +35,7 @@ pub fn text(bytes: &[u8]) -> Result<String, String> {
     })
 }
 
-/// Recognises, by their first bytes, the formats that people bring in place of a text file.
+/// Recognises, by their magic bytes, the formats that users commonly supply instead of a text file.
 pub(crate) fn binary_format(bytes: &[u8]) -> Option<&'static str> {
     let formats: [(&[u8], &str); 9] = [
         (
@@ -71,7 +71,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Cow<'_, [u8]> {
     let (pairs, _odd) = bytes.as_chunks::<2>();
     let units = pairs.iter().map(|pair| unit(*pair));
     let text: String = char::decode_utf16(units)
-        .map(|read| read.unwrap_or(char::REPLACEMENT_CHARACTER))
+        .map(|result| result.unwrap_or(char::REPLACEMENT_CHARACTER))
         .collect();
     Cow::Owned(text.into_bytes())
 }
@@ -81,7 +81,7 @@ mod tests {
     use super::utf8;
 
     #[test]
-    fn a_text_is_the_same_however_it_was_saved() {
+    fn all_encodings_decode_to_the_same_text() {
         let text = "{\"name\": \"Große Bühne 🎭\"}";
         let units = || text.encode_utf16();
         let little: Vec<u8> = units().flat_map(u16::to_le_bytes).collect();

@@ -1,5 +1,5 @@
-//! A layout back into a plan that reads back as the same layout. A seat's id becomes its `seat_guid`; positions are
-//! absolute. Only a row whose positions would mislead a reader gets `aisle_after`.
+//! Converts a seat map back into a plan that imports as the same seat map. A seat's ID becomes its `seat_guid`, and
+//! positions are absolute. A row gets explicit `aisle_after` fields only if its aisles or order cannot be inferred.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
         .stage
         .iter()
         .chain(&seat_map.shapes)
-        .map(drawn)
+        .map(shape_area)
         .collect();
     let drawing = (!areas.is_empty()).then(|| Zone {
         name: "Drawing".into(),
@@ -43,7 +43,7 @@ pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
 struct Names<'s> {
     prices: &'s [v1::Category],
     declared: Vec<Category>,
-    known: BTreeMap<(u32, u8), Arc<str>>,
+    cache: BTreeMap<(u32, u8), Arc<str>>,
 }
 
 impl<'s> Names<'s> {
@@ -58,18 +58,18 @@ impl<'s> Names<'s> {
         Names {
             prices,
             declared: prices.iter().map(declare).collect(),
-            known: prices.iter().enumerate().map(name).collect(),
+            cache: prices.iter().enumerate().map(name).collect(),
         }
     }
 
-    fn of(&mut self, category: u32, attributes: Attributes) -> Arc<str> {
-        if let Some(name) = self.known.get(&(category, attributes.0)) {
+    fn get(&mut self, category: u32, attributes: Attributes) -> Arc<str> {
+        if let Some(name) = self.cache.get(&(category, attributes.0)) {
             return name.clone();
         }
-        // A category the layout does not have is left to the reader to refuse.
+        // An out-of-range category is not declared. The importer has to deal with it.
         let price = self.prices.get(category as usize);
         let base = price.map_or("", |price| price.name.as_str());
-        let name = convention::category_with(base, attributes);
+        let name = convention::format_category(base, attributes);
         if let Some(price) = price {
             self.declared.push(Category {
                 name: name.clone(),
@@ -77,7 +77,7 @@ impl<'s> Names<'s> {
             });
         }
         let name: Arc<str> = name.into();
-        self.known.insert((category, attributes.0), name.clone());
+        self.cache.insert((category, attributes.0), name.clone());
         name
     }
 }
@@ -97,14 +97,15 @@ fn zone(section: &v1::Section, names: &mut Names<'_>) -> Zone {
     Zone {
         name: name.clone(),
         rows: rows.iter().map(|r| row(r, pitch, names)).collect(),
-        areas: match rows.is_empty() {
-            true => vec![standing(
+        areas: if rows.is_empty() {
+            vec![standing_area(
                 name,
                 *capacity,
-                &names.of(*category, Attributes(0)),
+                &names.get(*category, Attributes(0)),
                 outline,
-            )],
-            false => Vec::new(),
+            )]
+        } else {
+            Vec::new()
         },
         ..Zone::default()
     }
@@ -112,9 +113,9 @@ fn zone(section: &v1::Section, names: &mut Names<'_>) -> Zone {
 
 fn row(row: &v1::Row, pitch: Option<f64>, names: &mut Names<'_>) -> Row {
     let is_explicit = !follows_from_positions(row, pitch);
-    let seats = row.seats.iter().map(|read| Seat {
-        aisle_after: is_explicit.then_some(read.aisle_after),
-        ..seat(read, names)
+    let seats = row.seats.iter().map(|source| Seat {
+        aisle_after: is_explicit.then_some(source.aisle_after),
+        ..seat(source, names)
     });
     Row {
         row_number: row.label.clone(),
@@ -126,14 +127,11 @@ fn row(row: &v1::Row, pitch: Option<f64>, names: &mut Names<'_>) -> Row {
 fn points(row: &v1::Row) -> Vec<Point> {
     row.seats
         .iter()
-        .map(|seat| Point {
-            x: seat.x,
-            y: seat.y,
-        })
+        .map(|seat| Point::new(seat.x, seat.y))
         .collect()
 }
 
-/// Returns whether a reader would infer the row's order and aisles.
+/// Returns whether the importer would infer the row's order and aisles correctly.
 fn follows_from_positions(row: &v1::Row, pitch: Option<f64>) -> bool {
     let points = points(row);
     // A damaged layout may have positions that would overflow the sums.
@@ -141,10 +139,10 @@ fn follows_from_positions(row: &v1::Row, pitch: Option<f64>) -> bool {
         return false;
     }
     let spacings = adjacency::spacings(&points);
-    let (order, aisles) = match adjacency::around(&points) {
+    let (order, aisles) = match adjacency::table_order(&points) {
         Some(ring) => (ring, vec![false; spacings.len()]),
         None => (
-            adjacency::sequence(&points),
+            adjacency::row_order(&points),
             adjacency::aisles(&spacings, pitch),
         ),
     };
@@ -170,29 +168,24 @@ fn seat(seat: &v1::Seat, names: &mut Names<'_>) -> Seat {
     Seat {
         seat_guid: seat.guid.clone(),
         seat_number: seat.number.clone(),
-        position: Point {
-            x: seat.x,
-            y: seat.y,
-        },
-        category: names.of(seat.category, attributes(seat)),
+        position: Point::new(seat.x, seat.y),
+        category: names.get(seat.category, attributes(seat)),
         ..Seat::default()
     }
 }
 
-fn standing(name: &str, capacity: u32, category: &str, outline: &[f64]) -> Area {
+fn standing_area(name: &str, capacity: u32, category: &str, outline: &[f64]) -> Area {
     let points: Vec<Point> = outline
         .chunks_exact(2)
-        .map(|pair| Point {
-            x: pair[0],
-            y: pair[1],
-        })
+        .map(|pair| Point::new(pair[0], pair[1]))
         .collect();
     Area {
-        shape: match points.is_empty() {
-            true => Shape::Text,
-            false => Shape::Polygon {
+        shape: if points.is_empty() {
+            Shape::Text
+        } else {
+            Shape::Polygon {
                 polygon: Polygon { points },
-            },
+            }
         },
         text: Some(Text {
             text: convention::standing_text(name, capacity, category),
@@ -202,11 +195,8 @@ fn standing(name: &str, capacity: u32, category: &str, outline: &[f64]) -> Area 
     }
 }
 
-fn drawn(shape: &v1::Shape) -> Area {
-    let point = |x: f32, y: f32| Point {
-        x: x.into(),
-        y: y.into(),
-    };
+fn shape_area(shape: &v1::Shape) -> Area {
+    let point = |x: f32, y: f32| Point::new(x.into(), y.into());
     let corners = shape.outline.chunks_exact(2);
     let points: Vec<Point> = corners.map(|pair| point(pair[0], pair[1])).collect();
     let mut text = Text {

@@ -1,24 +1,24 @@
-//! One id per seat. Names every id that stands on several seats; gives made ids when asked to.
+//! Gives each seat a unique ID. Duplicate IDs are reported, and are replaced with generated ones on request.
 
 use std::collections::HashMap;
 
-use super::fault::PlanFault;
+use super::error::PlanError;
 use super::model::{Plan, Point, Row, Seat, Zone};
 use super::report::{Duplicate, LISTED_MAX, Renamed, Report};
 
-/// The ids of all seats in the file's sequence; what was found goes into the report.
-pub(super) fn identify(
+/// Returns the IDs of all seats in file order, and records duplicates and renamed seats in the report.
+pub(super) fn assign_ids(
     plan: &Plan,
     dedupe: bool,
     report: &mut Report,
-) -> Result<Vec<String>, PlanFault> {
+) -> Result<Vec<String>, PlanError> {
     let guids = count(seats(plan).map(|seat| seat.seat.seat_guid.as_str()));
     let uuids = count(seats(plan).filter_map(|seat| seat.seat.uuid.as_deref()));
     // One seat's uuid may be another's guid.
-    let names = count(seats(plan).map(|seat| seat.name()));
-    let duplicates = Duplicates::find(plan, &guids, &uuids, &names);
+    let preferred = count(seats(plan).map(|seat| seat.preferred_id()));
+    let duplicates = Duplicates::find(plan, &guids, &uuids, &preferred);
     if duplicates.ids > 0 && !dedupe {
-        return Err(PlanFault::Duplicates {
+        return Err(PlanError::Duplicates {
             ids: duplicates.ids,
             seats: duplicates.seats,
             sample: duplicates.sample,
@@ -28,30 +28,30 @@ pub(super) fn identify(
     report.duplicate_seats = duplicates.seats;
     report.duplicates = duplicates.sample;
 
-    let alone = |ids: &Counts<'_>, id: &str| ids.get(id) == Some(&1);
-    let own: Vec<Option<&str>> = seats(plan)
+    let is_unique = |ids: &Counts<'_>, id: &str| ids.get(id) == Some(&1);
+    let candidates: Vec<Option<&str>> = seats(plan)
         .map(|seat| {
             let uuid = seat.seat.uuid.as_deref();
-            let uuid = uuid.filter(|id| alone(&uuids, id));
+            let uuid = uuid.filter(|id| is_unique(&uuids, id));
             let guid = Some(seat.seat.seat_guid.as_str());
-            uuid.or_else(|| guid.filter(|id| alone(&guids, id)))
+            uuid.or_else(|| guid.filter(|id| is_unique(&guids, id)))
         })
         .collect();
-    let taken = count(own.iter().flatten().copied());
-    let mut made: HashMap<String, u32> = HashMap::new();
-    let mut ids = Vec::with_capacity(own.len());
-    for (seat, own) in seats(plan).zip(&own) {
-        let id = match own.filter(|id| alone(&taken, id)) {
+    let taken = count(candidates.iter().flatten().copied());
+    let mut generated: HashMap<String, u32> = HashMap::new();
+    let mut ids = Vec::with_capacity(candidates.len());
+    for (seat, candidate) in seats(plan).zip(&candidates) {
+        let id = match candidate.filter(|id| is_unique(&taken, id)) {
             Some(id) => id.to_owned(),
-            None => make(&seat, &taken, &mut made),
+            None => generate_id(&seat, &taken, &mut generated),
         };
         let guid = &seat.seat.seat_guid;
-        // Being known by its uuid is the rule, and only worth telling when the guid is not usable.
-        if id != *guid && !alone(&guids, guid) {
+        // A seat normally goes by its uuid, so report a rename only if its guid was a duplicate.
+        if id != *guid && !is_unique(&guids, guid) {
             report.renamed_seats += 1;
             if report.renamed.len() < LISTED_MAX {
                 report.renamed.push(Renamed {
-                    place: seat.place(),
+                    place: seat.path(),
                     from: guid.clone(),
                     to: id.clone(),
                 });
@@ -62,21 +62,21 @@ pub(super) fn identify(
     Ok(ids)
 }
 
-/// A seat with what is around it.
-struct Placed<'p> {
+/// A seat together with its zone and row, each with its index in the file.
+struct SeatEntry<'p> {
     zone: (usize, &'p Zone),
     row: (usize, &'p Row),
     index: usize,
     seat: &'p Seat,
 }
 
-impl<'p> Placed<'p> {
-    fn place(&self) -> String {
-        seat_place(self.zone.0, self.row.0, self.index)
+impl<'p> SeatEntry<'p> {
+    fn path(&self) -> String {
+        seat_path(self.zone.0, self.row.0, self.index)
     }
 
-    /// What the seat is known by when nothing is shared.
-    fn name(&self) -> &'p str {
+    /// Returns the ID that the seat gets if there are no duplicates.
+    fn preferred_id(&self) -> &'p str {
         let guid = self.seat.seat_guid.as_str();
         self.seat.uuid.as_deref().unwrap_or(guid)
     }
@@ -87,25 +87,25 @@ impl<'p> Placed<'p> {
     }
 }
 
-pub(super) fn seat_place(zone: usize, row: usize, seat: usize) -> String {
+pub(super) fn seat_path(zone: usize, row: usize, seat: usize) -> String {
     format!("zones[{zone}].rows[{row}].seats[{seat}]")
 }
 
-fn seats(plan: &Plan) -> impl Iterator<Item = Placed<'_>> {
+fn seats(plan: &Plan) -> impl Iterator<Item = SeatEntry<'_>> {
     plan.zones.iter().enumerate().flat_map(|zone| {
         zone.1.rows.iter().enumerate().flat_map(move |row| {
-            let placed = move |(index, seat)| Placed {
+            let entry = move |(index, seat)| SeatEntry {
                 zone,
                 row,
                 index,
                 seat,
             };
-            row.1.seats.iter().enumerate().map(placed)
+            row.1.seats.iter().enumerate().map(entry)
         })
     })
 }
 
-/// On how many seats an id stands.
+/// The number of seats that have each ID.
 type Counts<'p> = HashMap<&'p str, u32>;
 
 fn count<'p>(ids: impl Iterator<Item = &'p str>) -> Counts<'p> {
@@ -124,71 +124,79 @@ struct Duplicates {
 }
 
 impl Duplicates {
-    fn find(plan: &Plan, guids: &Counts<'_>, uuids: &Counts<'_>, names: &Counts<'_>) -> Duplicates {
-        let several = |ids: &Counts<'_>| ids.values().filter(|count| **count > 1).count();
-        // A name that is shared and is neither a shared guid nor a shared uuid is both.
+    fn find(
+        plan: &Plan,
+        guids: &Counts<'_>,
+        uuids: &Counts<'_>,
+        preferred: &Counts<'_>,
+    ) -> Duplicates {
+        let repeated = |ids: &Counts<'_>| ids.values().filter(|count| **count > 1).count();
+        // If an ID repeats neither among guids nor among uuids, one seat's uuid is another's guid.
         let crossed = |(name, count): &(&&str, &u32)| {
-            let known = |ids: &Counts<'_>| ids.get(**name).is_some_and(|count| *count > 1);
-            **count > 1 && !known(guids) && !known(uuids)
+            let repeats = |ids: &Counts<'_>| ids.get(**name).is_some_and(|count| *count > 1);
+            **count > 1 && !repeats(guids) && !repeats(uuids)
         };
-        let crossed = names.iter().filter(crossed).count();
-        let mut found = Duplicates {
-            ids: (several(guids) + several(uuids) + crossed) as u32,
+        let crossed = preferred.iter().filter(crossed).count();
+        let mut duplicates = Duplicates {
+            ids: (repeated(guids) + repeated(uuids) + crossed) as u32,
             ..Duplicates::default()
         };
-        if found.ids == 0 {
-            return found;
+        if duplicates.ids == 0 {
+            return duplicates;
         }
-        // In the file's sequence, so that the same file is always explained in the same words.
-        let mut listed: HashMap<(&str, &str), usize> = HashMap::new();
+        // Iterate in file order, so that the same file always gives the same message.
+        let mut sample_index: HashMap<(&str, &str), usize> = HashMap::new();
         for seat in seats(plan) {
             let guid = ("seat_guid", Some(seat.seat.seat_guid.as_str()), guids);
             let uuid = ("uuid", seat.seat.uuid.as_deref(), uuids);
-            let name = ("uuid and seat_guid", Some(seat.name()), names);
-            let mut shares = false;
-            for (field, id, counts) in [guid, uuid, name] {
+            let either = ("uuid and seat_guid", Some(seat.preferred_id()), preferred);
+            let mut is_duplicate = false;
+            for (field, id, counts) in [guid, uuid, either] {
                 let Some(id) = id else { continue };
                 let count = counts.get(id).copied().unwrap_or_default();
-                if count < 2 || shares && field == name.0 {
+                if count < 2 || is_duplicate && field == either.0 {
                     continue;
                 }
-                shares = true;
-                if let Some(at) = listed.get(&(field, id)) {
-                    let places = &mut found.sample[*at].places;
+                is_duplicate = true;
+                if let Some(at) = sample_index.get(&(field, id)) {
+                    let places = &mut duplicates.sample[*at].places;
                     if places.len() < 2 {
-                        places.push(seat.place());
+                        places.push(seat.path());
                     }
-                } else if found.sample.len() < LISTED_MAX {
-                    listed.insert((field, id), found.sample.len());
-                    found.sample.push(Duplicate {
+                } else if duplicates.sample.len() < LISTED_MAX {
+                    sample_index.insert((field, id), duplicates.sample.len());
+                    duplicates.sample.push(Duplicate {
                         field,
                         id: id.to_owned(),
                         seats: count,
-                        places: vec![seat.place()],
+                        places: vec![seat.path()],
                     });
                 }
             }
-            found.seats += u32::from(shares);
+            duplicates.seats += u32::from(is_duplicate);
         }
-        found
+        duplicates
     }
 }
 
-/// An id from where the seat is and what it is called; only seats that agree in all of that are
-/// told apart by their sequence in the file.
-fn make(seat: &Placed<'_>, taken: &Counts<'_>, made: &mut HashMap<String, u32>) -> String {
+/// Derives an ID from the seat's position and labels. File order only distinguishes seats for which all of those match.
+fn generate_id(
+    seat: &SeatEntry<'_>,
+    taken: &Counts<'_>,
+    generated: &mut HashMap<String, u32>,
+) -> String {
     let Point { x, y } = seat.position();
     let guid = &seat.seat.seat_guid;
-    let around = format!(
+    let key = format!(
         "{}\n{}\n{}\n{}\n{guid}\n{x}\n{y}",
         seat.zone.1.name,
         seat.zone.1.zone_id.as_deref().unwrap_or_default(),
         seat.row.1.row_number,
         seat.seat.seat_number,
     );
-    let hash = xxhash_rust::xxh3::xxh3_64(around.as_bytes());
+    let hash = xxhash_rust::xxh3::xxh3_64(key.as_bytes());
     let base = format!("{guid}~{hash:016x}");
-    let nth = made.entry(base.clone()).or_default();
+    let nth = generated.entry(base.clone()).or_default();
     loop {
         *nth += 1;
         let id = match *nth {

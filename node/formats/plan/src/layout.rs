@@ -1,4 +1,4 @@
-//! The layout as it is stored with the sale and sent to partners: zstd over protobuf.
+//! Encodes a seat map as a *layout*: zstd-compressed protobuf, which is stored with the sale and sent to partners.
 
 use std::io::Read as _;
 
@@ -6,10 +6,10 @@ use bytes::Bytes;
 use prost::Message as _;
 use proto::channel::v1::SeatMap;
 
-/// Most bytes a stored layout may unpack to: 200,000 seats are a tenth of it.
+/// The size limit of a decompressed layout. 200,000 seats need a tenth of it.
 const UNPACKED_MAX: u64 = 128 << 20;
 
-/// Why stored bytes are no layout.
+/// An error from decoding a stored layout.
 #[derive(Debug, thiserror::Error)]
 pub enum LayoutFault {
     #[error("cannot decompress the layout")]
@@ -20,7 +20,7 @@ pub enum LayoutFault {
     Decode(#[source] prost::DecodeError),
 }
 
-/// The etag (of the unpacked bytes, so that it does not depend on the packer) and the packed layout.
+/// Returns the ETag and the compressed layout. The ETag hashes the uncompressed bytes, so it does not depend on zstd.
 pub fn layout_bytes(seat_map: &SeatMap) -> Result<(String, Bytes), std::io::Error> {
     let plain = seat_map.encode_to_vec();
     Ok((etag(&plain), pack(&plain)?))
@@ -31,11 +31,11 @@ pub fn pack(plain: &[u8]) -> Result<Bytes, std::io::Error> {
     zstd::bulk::compress(plain, zstd::DEFAULT_COMPRESSION_LEVEL).map(Bytes::from)
 }
 
-/// The layout's protobuf bytes.
+/// Decompresses a layout to its protobuf bytes.
 pub fn unpack(packed: &[u8]) -> Result<Bytes, LayoutFault> {
     let mut plain = Vec::new();
     zstd::stream::read::Decoder::with_buffer(packed)
-        .and_then(|unpacked| unpacked.take(UNPACKED_MAX + 1).read_to_end(&mut plain))
+        .and_then(|decoder| decoder.take(UNPACKED_MAX + 1).read_to_end(&mut plain))
         .map_err(LayoutFault::Unpack)?;
     if plain.len() as u64 > UNPACKED_MAX {
         return Err(LayoutFault::TooLong);
@@ -43,7 +43,7 @@ pub fn unpack(packed: &[u8]) -> Result<Bytes, LayoutFault> {
     Ok(plain.into())
 }
 
-/// The etag and the layout again.
+/// Decodes a compressed layout, and returns its ETag and seat map.
 pub fn layout_from_bytes(packed: &[u8]) -> Result<(String, SeatMap), LayoutFault> {
     let plain = unpack(packed)?;
     let seat_map = SeatMap::decode(&plain[..]).map_err(LayoutFault::Decode)?;

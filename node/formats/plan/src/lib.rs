@@ -1,30 +1,27 @@
-//! Seating plans: the JSON format of seats.pretix.eu, read, checked, written, generated.
+//! Reads, validates, writes and generates seating plans in the JSON format of seats.pretix.eu.
 //!
-//! It turns a plan into what a sale is made of (`domain::venue::Venue`) and what partners draw
-//! (`SeatMap`), or says where in the file the fault is; nothing is ever half imported. It reads no
-//! files and knows no event: the HTTP API, `onsale ctl` and the demo call it with bytes.
+//! An import produces a sale's inventory (`domain::venue::Venue`) and the `SeatMap` that partners draw, or fails as a
+//! whole with the location of the error. The crate does no I/O and knows nothing about events: callers pass it bytes.
 //!
-//! **Plans without extensions work as they are.** A zone with its rows is one section, however far
-//! apart its rows stand; two rows of the same label are two rows. The categories' sequence is from
-//! dearest to cheapest. What the format has no words for is said in texts it allows:
+//! **Plans without extensions work unchanged.** A zone's rows form one section, however far apart they are. Rows with
+//! the same label stay separate. Categories are listed from most to least expensive. Naming conventions express the
+//! features that the format lacks:
 //!
-//! - *Attributes* are a bracket at the end of a category's name: `Category I [wheelchair]`,
-//!   `[companion]`, `[restricted view]`, `[blocked]`, several with commas. The price category is the
-//!   name without it. A category called `blocked` or `not available` blocks its seats.
-//! - *A standing area* is an area (of any shape) whose text ends in a bracket:
-//!   `Standing West [standing 1650: Category V]`; without a category it has the cheapest. It becomes
-//!   a section of its own, after its zone's seats.
-//! - *The stage*, which best seats are close to, is what the caller names, else the centre of the area
-//!   whose text (or whose zone's name) most clearly is a stage, a pitch or a screen, in some twenty
-//!   languages; failing that the middle of the plan. The report says which.
+//! - *Attributes* go in brackets after a category's name, separated by commas: `Category I [wheelchair]`,
+//!   `[companion]`, `[restricted view]` or `[blocked]`. The rest of the name is the price category. A category called
+//!   `blocked` or `not available` blocks its seats.
+//! - A *standing area* is an area of any shape with a text like `Standing West [standing 1650: Category V]`. The
+//!   category defaults to the cheapest. The area becomes a separate section, after its zone's seats.
+//! - The *stage* is the point that the best seats are closest to. Unless the caller sets it, it is the centre of the
+//!   area whose text or zone name best matches a word for stage, pitch or screen in about twenty languages. The
+//!   fallback is the middle of the plan. The report states which was used.
 //!
-//! Two fields extend the format where a guess would be wrong: a seat's `aisle_after` and an area's `stage`.
-//! `Plan::for_pretix` removes them. `drawn` makes plans from sketches and seat lists.
+//! Two fields extend the format for cases where inference would be wrong: a seat's `aisle_after` and an area's `stage`.
+//! `Plan::for_pretix` removes them. `to_plan_json` converts sketches and seat lists to plans.
 //!
-//! **Identity.** A seat's id is its `uuid`, else its `seat_guid`. Duplicates of either are named and
-//! refused, also when the uuids would tell the seats apart, because guids are what people and other
-//! systems look seats up by. With `dedupe` a seat is known by the first of its `uuid` and `seat_guid`
-//! that is its alone, or by a made id that depends on the seat's place, not on the file's sequence.
+//! **A seat's ID** is its `uuid`, or else its `seat_guid`. Duplicates of either are rejected, even if the uuids are
+//! unique, because people and other systems look seats up by guid. With `dedupe`, a seat uses the first of the two that
+//! is unique, or else an ID that is derived from its position and labels instead of from file order.
 
 mod adjacency;
 mod auditorium;
@@ -33,8 +30,8 @@ mod bowl;
 mod convention;
 mod convert;
 pub mod encoding;
+mod error;
 mod export;
-mod fault;
 mod identity;
 mod layout;
 mod model;
@@ -54,16 +51,19 @@ use domain::venue::Venue;
 use proto::channel::v1::SeatMap;
 
 pub use bowl::{BOWL_SEATS_MAX, bowl};
-pub use fault::PlanFault;
+pub use error::PlanError;
 pub use layout::{LayoutFault, layout_bytes, layout_from_bytes, pack, unpack};
 pub use model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Zone};
 pub use normalise::{Normalised, normalise};
 pub use report::{Duplicate, Renamed, Report};
-pub use sketch::{drawn, non_empty};
+pub use sketch::{non_empty, to_plan_json};
 pub use stage::{Stage, StageChoice};
 pub use theatre::theatre;
 
-/// Longest file that is read.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{PlanError as PlanFault, to_plan_json as drawn};
+
+/// The size limit of a plan file.
 pub const BYTES_MAX: usize = 64 << 20;
 
 /// A stadium of 20,000 places; equals `bowl(20_000)`.
@@ -72,16 +72,16 @@ pub const BOWL: &[u8] = include_bytes!("../assets/plans/bowl.json");
 /// A theatre of some 600 seats; equals `theatre()`.
 pub const THEATRE: &[u8] = include_bytes!("../assets/plans/theatre.json");
 
-/// How a plan is taken in.
+/// Options for importing a plan.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Make ids for seats that share theirs, instead of refusing the plan.
+    /// Whether to replace duplicate seat IDs instead of rejecting the plan.
     pub dedupe: bool,
-    /// The place that best seats are close to, in every section not named below.
+    /// The focal point, which the best seats are closest to.
     pub stage: Option<StageChoice>,
-    /// The same by section name.
+    /// Focal points that override `stage`, by section name.
     pub section_focals: BTreeMap<String, Point>,
-    /// Most seats (rows, too) a plan may have; reading stops at one more.
+    /// The limit on the number of seats, and on the number of rows. Parsing stops as soon as it is exceeded.
     pub seats_max: u32,
 }
 
@@ -96,23 +96,23 @@ impl Default for Options {
     }
 }
 
-/// A plan that was taken in whole.
+/// The result of a successful import.
 #[derive(Clone, Debug)]
 pub struct Imported {
     pub venue: Venue,
     pub seat_map: SeatMap,
-    /// Seats the plan says are not for sale: to be blocked before the sale opens.
+    /// Seats that the plan marks as not for sale. The caller must block them before the sale opens.
     pub blocked: Vec<SeatRef>,
     pub report: Report,
 }
 
-/// Reads a plan.
-pub fn read(bytes: &[u8], options: &Options) -> Result<Imported, PlanFault> {
+/// Imports a plan from JSON.
+pub fn read(bytes: &[u8], options: &Options) -> Result<Imported, PlanError> {
     let (plan, warnings) = parse::parse(bytes, options.seats_max)?;
     convert::convert(&plan, warnings, options)
 }
 
-/// The plan that reads back as this layout.
+/// Returns the JSON of a plan that imports as this seat map.
 pub fn write(seat_map: &SeatMap) -> Vec<u8> {
     export::export(seat_map).to_json()
 }

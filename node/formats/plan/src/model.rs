@@ -1,4 +1,4 @@
-//! A plan in the file's own terms, and its JSON text. Checks nothing; `parse` reads it.
+//! The data model of a plan file, and its serialisation to JSON. Reading and validation are in `parse`.
 
 mod area;
 
@@ -33,27 +33,32 @@ pub struct Point {
 }
 
 impl Point {
+    pub(crate) const fn new(x: f64, y: f64) -> Point {
+        Point { x, y }
+    }
+
+    /// Returns the top left and bottom right corners of the bounding box, or `None` if there are no points.
+    pub(crate) fn bounds(points: impl IntoIterator<Item = Point>) -> Option<(Point, Point)> {
+        let mut points = points.into_iter();
+        let first = points.next()?;
+        Some(points.fold((first, first), |(min, max), Point { x, y }| {
+            let min = Point::new(min.x.min(x), min.y.min(y));
+            (min, Point::new(max.x.max(x), max.y.max(y)))
+        }))
+    }
+
     pub fn plus(self, other: Point) -> Point {
-        Point {
-            x: self.x + other.x,
-            y: self.y + other.y,
-        }
+        Point::new(self.x + other.x, self.y + other.y)
     }
 
     pub fn minus(self, other: Point) -> Point {
-        Point {
-            x: self.x - other.x,
-            y: self.y - other.y,
-        }
+        Point::new(self.x - other.x, self.y - other.y)
     }
 
-    /// To thousandths of the unit, so that sums of positions have no noise in them.
+    /// Rounds to thousandths, which removes floating-point noise from sums of positions.
     pub fn rounded(self) -> Point {
         let round = |value: f64| (value * 1000.0).round() / 1000.0 + 0.0;
-        Point {
-            x: round(self.x),
-            y: round(self.y),
-        }
+        Point::new(round(self.x), round(self.y))
     }
 }
 
@@ -97,7 +102,7 @@ pub struct Seat {
     pub radius: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_direction: Option<String>,
-    /// If any seat of a row has this, the row is taken as listed, and has no other aisles.
+    /// If any seat of a row sets this, the row keeps its listed order and no aisles are inferred.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub aisle_after: Option<bool>,
 }
@@ -106,7 +111,7 @@ fn shared_text<S: Serializer>(text: &Arc<str>, serializer: S) -> Result<S::Ok, S
     serializer.serialize_str(text)
 }
 
-/// Something drawn: a stage, a wall, a label, a standing area.
+/// A drawn element, such as a stage, a wall, a label or a standing area.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Area {
     #[serde(flatten)]
@@ -172,13 +177,10 @@ pub struct Text {
 }
 
 impl Plan {
-    /// The file, on one line per zone's worth of text: compact.
+    /// Serialises the plan as compact JSON with a trailing newline.
     pub fn to_json(&self) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        // Writing plain structs of strings and finite numbers into memory has no way to fail.
-        if serde_json::to_writer(&mut bytes, self).is_err() {
-            bytes.clear();
-        }
+        // Serialising plain structs into memory cannot fail.
+        let mut bytes = serde_json::to_vec(self).unwrap_or_default();
         bytes.push(b'\n');
         bytes
     }

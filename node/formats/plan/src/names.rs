@@ -1,13 +1,17 @@
-//! Seats by the names that the plan prints: `Stalls/A/5-8` is what a person reads, types and is told, wherever
-//! programs count section and seat from 0. Case, spaces, line breaks, accents and width make no difference.
+//! Converts between the seat names that people use, such as `Stalls/A/5-8`, and zero-based section and seat indices.
+//! Matching ignores case, whitespace, accents and character width.
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
 use std::fmt;
+use std::ops::Range;
 
 use proto::channel::v1::{Row, Seat, SeatMap, Section};
 
-/// Seats of one section as programs count them.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{resolve as numbered, seat_names as named};
+
+/// Consecutive seats of one section, identified by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Numbered {
     pub section: u16,
@@ -15,7 +19,7 @@ pub struct Numbered {
     pub count: u32,
 }
 
-/// Seats side by side in one row, or standing places, which have neither row nor number.
+/// Adjacent seats of one row, identified by their printed labels. Standing places have no row or number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Named<'m> {
     pub section: &'m str,
@@ -25,18 +29,20 @@ pub struct Named<'m> {
     pub count: u32,
 }
 
-/// Why a name does not say which seats are meant.
+/// The reason why a seat name cannot be resolved.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NameFault {
     #[error("{name:?}: the plan has no such {what}; it has {there_are}")]
     Unknown {
         name: String,
         what: &'static str,
+        /// The names that do exist, formatted as a list.
         there_are: String,
     },
     #[error("{name:?} occurs more than once in the plan: identify it by number, as SECTION:SEAT")]
     Ambiguous { name: String },
-    /// Odd numbers to the left and even ones to the right: few who say 9-10 mean the whole middle of the row.
+    /// The numbering changes direction within the range. With odd numbers on the left and even ones on the right,
+    /// `9-10` would span the whole middle of the row, which is rarely intended.
     #[error(
         "{name:?} spans {count} seats, because the row is not numbered in order: list the \
          seats one by one, or use {instead}"
@@ -49,13 +55,21 @@ pub enum NameFault {
 }
 
 /// Converts a name to the form in which it is compared.
-type Form = fn(&str) -> String;
+type Normaliser = fn(&str) -> String;
 
-/// Names that are given as a help, at most.
-const TOLD_MAX: usize = 10;
+/// Seats that match a name.
+#[derive(Clone, Copy)]
+struct Match {
+    seats: Numbered,
+    /// Whether the name is a range within which the numbering changes direction.
+    reverses: bool,
+}
 
-/// Returns the names of these seats, a row at a time, and where its numbers rise and fall each part for itself.
-pub fn named(map: &SeatMap, seats: Numbered) -> Vec<Named<'_>> {
+/// The maximum number of existing names that an error suggests.
+const SUGGESTIONS_MAX: usize = 10;
+
+/// Returns the names of the seats. A new name starts with each row, and wherever the numbering changes direction.
+pub fn seat_names(map: &SeatMap, seats: Numbered) -> Vec<Named<'_>> {
     let Some(section) = map.sections.get(usize::from(seats.section)) else {
         return Vec::new();
     };
@@ -69,15 +83,15 @@ pub fn named(map: &SeatMap, seats: Numbered) -> Vec<Named<'_>> {
         }];
     }
     let end = seats.first.saturating_add(seats.count);
-    let rows = rows(section).filter_map(|(before, row)| {
-        let from = seats.first.max(before) - before;
+    let rows = rows(section).filter_map(|(offset, row)| {
+        let from = seats.first.max(offset) - offset;
         let to = end
-            .min(before + row.seats.len() as u32)
-            .checked_sub(before)?;
+            .min(offset + row.seats.len() as u32)
+            .checked_sub(offset)?;
         Some((row, row.seats.get(from as usize..to as usize)?))
     });
     let parts =
-        rows.flat_map(|(row, asked)| one_way(asked).into_iter().map(move |part| (row, part)));
+        rows.flat_map(|(row, run)| monotonic_runs(run).into_iter().map(move |part| (row, part)));
     // Seats 1, 2 and 4 must not read as 1-4 if the row has a seat 3.
     let parts = parts.flat_map(|(row, part)| {
         let is_complete = numbered_between(row, part).len() <= part.len();
@@ -120,98 +134,95 @@ fn numbered_between(row: &Row, part: &[Seat]) -> Vec<u32> {
         .collect()
 }
 
-/// Returns the seats that a range from [`numbered`] includes by number but not by position: 3 for `1-4` in the row
-/// `3 1 2 4`.
+/// Returns the seats that a range from [`resolve`] includes by number but not by position: 3 for `1-4` in the row `3 1
+/// 2 4`.
 pub fn rest_of_range(map: &SeatMap, seats: Numbered) -> Vec<u32> {
     let span = seats.first..seats.first.saturating_add(seats.count);
     let section = map.sections.get(usize::from(seats.section));
-    let found = section
+    let indices = section
         .into_iter()
         .flat_map(rows)
-        .find_map(|(before, row)| {
-            let from = span.start.checked_sub(before)? as usize;
+        .find_map(|(offset, row)| {
+            let from = span.start.checked_sub(offset)? as usize;
             let part = row.seats.get(from..from + span.len())?;
-            Some(
-                numbered_between(row, part)
-                    .into_iter()
-                    .map(move |at| before + at),
-            )
+            let between = numbered_between(row, part).into_iter();
+            Some(between.map(move |at| offset + at))
         });
-    found
-        .into_iter()
-        .flatten()
-        .filter(|seat| !span.contains(seat))
-        .collect()
+    let indices = indices.into_iter().flatten();
+    indices.filter(|seat| !span.contains(seat)).collect()
 }
 
-/// Parts of a row in which numbers only rise or only fall.
-fn one_way(seats: &[Seat]) -> Vec<&[Seat]> {
+/// Splits seats into runs whose numbers only rise or only fall.
+fn monotonic_runs(seats: &[Seat]) -> Vec<&[Seat]> {
     let number = |at: usize| number_of(seats.get(at)?);
-    let (mut parts, mut first, mut way) = (Vec::new(), 0, Ordering::Equal);
+    let (mut parts, mut first, mut direction) = (Vec::new(), 0, Ordering::Equal);
     for at in 1..seats.len() {
         let next = match (number(at - 1), number(at)) {
-            (Some(before), Some(this)) => this.cmp(&before),
+            (Some(previous), Some(current)) => current.cmp(&previous),
             _ => Ordering::Equal,
         };
-        if next != Ordering::Equal && way != Ordering::Equal && next != way {
+        if next != Ordering::Equal && direction != Ordering::Equal && next != direction {
             parts.push(&seats[first..at]);
             first = at;
-            way = Ordering::Equal;
+            direction = Ordering::Equal;
         } else if next != Ordering::Equal {
-            way = next;
+            direction = next;
         }
     }
     parts.push(&seats[first..]);
     parts
 }
 
-/// Finds the seats that `SECTION/ROW`, `SECTION/ROW/SEAT` or `SECTION/ROW/FIRST-LAST` names. A plan of one section
-/// may go without it.
-pub fn numbered(map: &SeatMap, name: &str) -> Result<Numbered, NameFault> {
-    let asked = plain(name);
-    match find_in_any_form(map, &asked)[..] {
-        [(seats, true)] => Err(turns(map, name, seats)),
-        [(seats, false)] => Ok(seats),
-        [] => Err(unknown(map, name, &asked)),
+/// Resolves `SECTION/ROW`, `SECTION/ROW/SEAT` or `SECTION/ROW/FIRST-LAST`. The section is optional if the plan has only
+/// one.
+pub fn resolve(map: &SeatMap, name: &str) -> Result<Numbered, NameFault> {
+    let query = fold(name);
+    match find_closest(map, &query)[..] {
+        [only] if only.reverses => Err(reversal_error(map, name, only.seats)),
+        [only] => Ok(only.seats),
+        [] => Err(unknown_error(map, name, &query)),
         _ => Err(NameFault::Ambiguous { name: name.into() }),
     }
 }
 
-/// Returns all seats that a name may mean: a search need not choose among them.
+/// Returns every match of a name. This is for searches, where ambiguity is not an error.
 pub fn all_numbered(map: &SeatMap, name: &str) -> Vec<Numbered> {
-    let found = find_in_any_form(map, &plain(name)).into_iter();
-    found.map(|(seats, _)| seats).collect()
+    let matches = find_closest(map, &fold(name)).into_iter();
+    matches.map(|it| it.seats).collect()
 }
 
 /// Returns the matches of the closest spelling that has any.
-fn find_in_any_form(map: &SeatMap, asked: &str) -> Vec<(Numbered, bool)> {
+fn find_closest(map: &SeatMap, query: &str) -> Vec<Match> {
     let only_section =
-        (map.sections.len() == 1).then(|| format!("{}/{asked}", map.sections[0].name));
-    let respelled = std::iter::once_with(|| respelled(map, asked));
-    let names = [Some(asked.to_owned()), only_section]
+        (map.sections.len() == 1).then(|| format!("{}/{query}", map.sections[0].name));
+    let respelled = std::iter::once_with(|| respell_section(map, query));
+    let names = [Some(query.to_owned()), only_section]
         .into_iter()
         .chain(respelled)
         .flatten();
-    let forms: [Form; 2] = [plain, |name| plain(&units::text::simplify(name))];
+    let normalisers: [Normaliser; 2] = [fold, |name| fold(&units::text::simplify(name))];
     names
         .flat_map(|name| {
-            forms
+            normalisers
                 .into_iter()
-                .map(move |form| find(map, &form(&name), form))
+                .map(move |normalise| find(map, &normalise(&name), normalise))
         })
-        .find(|found| !found.is_empty())
+        .find(|matches| !matches.is_empty())
         .unwrap_or_default()
 }
 
-/// Gives a name the plan's spelling of its section.
-fn respelled(map: &SeatMap, asked: &str) -> Option<String> {
-    let (typed, rest) = asked.split_once(['/', '／'])?;
+/// Replaces the section in `query` with the plan's spelling of it.
+fn respell_section(map: &SeatMap, query: &str) -> Option<String> {
+    let (typed, rest) = query.split_once(['/', '／'])?;
     let at = units::text::find(map.sections.iter().map(|section| &section.name), typed)?;
     Some(format!("{}/{rest}", map.sections[at].name))
 }
 
-fn turns(map: &SeatMap, name: &str, seats: Numbered) -> NameFault {
-    let parts: Vec<String> = named(map, seats).iter().map(Named::to_string).collect();
+fn reversal_error(map: &SeatMap, name: &str, seats: Numbered) -> NameFault {
+    let parts: Vec<String> = seat_names(map, seats)
+        .iter()
+        .map(Named::to_string)
+        .collect();
     NameFault::Turns {
         name: name.into(),
         count: seats.count,
@@ -219,126 +230,126 @@ fn turns(map: &SeatMap, name: &str, seats: Numbered) -> NameFault {
     }
 }
 
-/// All seats of this name, and whether it is two numbers between which the numbering turns. A name may have a slash of
-/// its own, so it is compared from the front.
-fn find(map: &SeatMap, asked: &str, form: Form) -> Vec<(Numbered, bool)> {
-    let mut found = Vec::new();
+/// Returns all matches of `query`. Labels may contain slashes, so it matches prefixes instead of splitting.
+fn find(map: &SeatMap, query: &str, normalise: Normaliser) -> Vec<Match> {
+    let mut matches = Vec::new();
     for (number, section) in (0..).zip(&map.sections) {
-        let Some(rest) = behind(asked, &form(&section.name)) else {
+        let Some(rest) = strip_segment(query, &normalise(&section.name)) else {
             continue;
         };
-        for (before, row) in rows(section) {
-            let label = form(&row.label);
-            let places = match (label == rest, behind(rest, &label)) {
-                (true, _) => vec![(0, row.seats.len(), false)],
-                (false, Some(seats)) => seats_of(row, seats, form),
-                (false, None) => Vec::new(),
+        for (offset, row) in rows(section) {
+            let label = normalise(&row.label);
+            let ranges: Vec<Range<usize>> = if label == rest {
+                std::iter::once(0..row.seats.len()).collect()
+            } else if let Some(seats) = strip_segment(rest, &label) {
+                find_in_row(row, seats, normalise)
+            } else {
+                continue;
             };
-            found.extend(places.into_iter().map(|(first, count, turns)| {
-                let seats = Numbered {
+            matches.extend(ranges.into_iter().map(|range| Match {
+                seats: Numbered {
                     section: number,
-                    first: before + first as u32,
-                    count: count as u32,
-                };
-                (seats, turns)
+                    first: offset + range.start as u32,
+                    count: range.len() as u32,
+                },
+                reverses: label != rest && monotonic_runs(&row.seats[range]).len() > 1,
             }));
         }
     }
-    found
+    matches
 }
 
-/// The places in a row that one number stands for, or two with a dash between; and whether the numbers between these
-/// turn.
-fn seats_of(row: &Row, asked: &str, form: Form) -> Vec<(usize, usize, bool)> {
+/// Returns the index ranges in a row that match a seat number, or two numbers joined by a dash.
+fn find_in_row(row: &Row, query: &str, normalise: Normaliser) -> Vec<Range<usize>> {
     let mut positions: HashMap<String, Vec<usize>> = HashMap::new();
     for (at, seat) in row.seats.iter().enumerate() {
-        positions.entry(form(&seat.number)).or_default().push(at);
+        positions
+            .entry(normalise(&seat.number))
+            .or_default()
+            .push(at);
     }
     let longest = positions.keys().map(String::len).max().unwrap_or(0);
-    if asked.len() > 2 * longest + " – ".len() {
+    if query.len() > 2 * longest + " – ".len() {
         return Vec::new();
     }
-    let with = |number: &str| positions.get(number.trim()).cloned().unwrap_or_default();
-    let single = with(asked);
+    let lookup = |number: &str| positions.get(number.trim()).cloned().unwrap_or_default();
+    let single = lookup(query);
     if !single.is_empty() {
-        return single.into_iter().map(|at| (at, 1, false)).collect();
+        return single.into_iter().map(|at| at..at + 1).collect();
     }
-    let mut found = Vec::new();
-    for (dash, sign) in asked.match_indices(['-', '–']) {
-        let (first, last) = (&asked[..dash], &asked[dash + sign.len()..]);
+    let mut matches = Vec::new();
+    for (dash, sign) in query.match_indices(['-', '–']) {
+        let (first, last) = (&query[..dash], &query[dash + sign.len()..]);
         // Two matches of each end show that a range is ambiguous; all pairs would take quadratic time.
-        for from in with(first).into_iter().take(2) {
+        for from in lookup(first).into_iter().take(2) {
             // A row may be numbered from either side.
-            found.extend(with(last).into_iter().take(2).map(|to| {
-                let (first, count) = (from.min(to), from.abs_diff(to) + 1);
-                let turns = one_way(&row.seats[first..first + count]).len() > 1;
-                (first, count, turns)
-            }));
+            let ends = lookup(last).into_iter().take(2);
+            matches.extend(ends.map(|to| from.min(to)..from.max(to) + 1));
         }
     }
-    found
+    matches
 }
 
-/// The rows of a section, each with how many seats are before it.
+/// Returns the rows of a section, each with the index of its first seat.
 fn rows(section: &Section) -> impl Iterator<Item = (u32, &Row)> {
-    section.rows.iter().scan(0, |before, row| {
-        let first = *before;
-        *before += row.seats.len() as u32;
+    section.rows.iter().scan(0, |offset, row| {
+        let first = *offset;
+        *offset += row.seats.len() as u32;
         Some((first, row))
     })
 }
 
 /// Returns what follows a name and a slash.
-fn behind<'a>(asked: &'a str, name: &str) -> Option<&'a str> {
-    let rest = asked.strip_prefix(name)?;
+fn strip_segment<'a>(query: &'a str, name: &str) -> Option<&'a str> {
+    let rest = query.strip_prefix(name)?;
     rest.trim_start().strip_prefix('/').map(str::trim_start)
 }
 
-/// A name without what people do not see: case, spaces beside one another, line breaks.
-fn plain(name: &str) -> String {
+/// Lowercases a name and collapses its whitespace.
+fn fold(name: &str) -> String {
     let words: Vec<&str> = name.split_whitespace().collect();
     words.join(" ").to_lowercase()
 }
 
-fn unknown(map: &SeatMap, name: &str, asked: &str) -> NameFault {
+fn unknown_error(map: &SeatMap, name: &str, query: &str) -> NameFault {
     let mut sections = map.sections.iter();
     let section = sections.find_map(|section| {
-        let name = plain(&section.name);
+        let name = fold(&section.name);
         Some((
             section,
-            behind(asked, &name).or((asked == name).then_some(""))?,
+            strip_segment(query, &name).or((query == name).then_some(""))?,
         ))
     });
-    let (what, names): (_, Vec<&str>) = match section {
+    let (kind, names): (_, Vec<&str>) = match section {
         None => (
             "section",
             map.sections.iter().map(|section| &*section.name).collect(),
         ),
         Some((section, rest)) => {
             let mut rows = section.rows.iter();
-            match rows.find(|row| behind(rest, &plain(&row.label)).is_some()) {
+            match rows.find(|row| strip_segment(rest, &fold(&row.label)).is_some()) {
                 None => ("row", section.rows.iter().map(|row| &*row.label).collect()),
                 Some(row) => ("seat", row.seats.iter().map(|seat| &*seat.number).collect()),
             }
         }
     };
-    let more = names.len().saturating_sub(TOLD_MAX);
-    let mut there_are = names[..names.len().min(TOLD_MAX)].join(", ");
+    let more = names.len().saturating_sub(SUGGESTIONS_MAX);
+    let mut suggestions = names[..names.len().min(SUGGESTIONS_MAX)].join(", ");
     if more > 0 {
-        there_are += &format!(" and {more} more");
+        suggestions += &format!(" and {more} more");
     }
     if names.is_empty() {
-        there_are = "standing places only, which have no names".into();
+        suggestions = "standing places only, which have no names".into();
     }
     NameFault::Unknown {
         name: name.into(),
-        what,
-        there_are,
+        what: kind,
+        there_are: suggestions,
     }
 }
 
 impl fmt::Display for Named<'_> {
-    /// Writes what `numbered` reads.
+    /// Writes the syntax that `resolve` parses.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Named {
             section,
@@ -395,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn seats_are_found_by_what_is_printed_on_them() {
+    fn printed_names_resolve_to_seats() {
         let map = hall();
         for (name, section, first, count) in [
             ("Stalls/A/2", 0, 1, 1),
@@ -412,7 +423,7 @@ mod tests {
                 first,
                 count,
             };
-            assert_eq!(numbered(&map, name), Ok(seats), "{name}");
+            assert_eq!(resolve(&map, name), Ok(seats), "{name}");
         }
     }
 
@@ -425,39 +436,33 @@ mod tests {
             ("links, Bühne/ä/1", 1),
             ("Ｂｏｘ／／１", 0),
         ] {
-            assert_eq!(numbered(&map, name).unwrap().first, first, "{name}");
+            assert_eq!(resolve(&map, name).unwrap().first, first, "{name}");
         }
-        assert_eq!(numbered(&hall(), "Stalls/Ｂ/５").unwrap().first, 4);
+        assert_eq!(resolve(&hall(), "Stalls/Ｂ/５").unwrap().first, 4);
     }
 
     /// Half of a theatre's rows are numbered from the middle.
     #[test]
-    fn two_seats_with_others_between_them_are_not_all_of_these() {
-        let map = SeatMap {
-            sections: vec![section(
-                "Stalls",
-                vec![row("A", &["5", "3", "1", "2", "4", "6"])],
-            )],
-            ..SeatMap::default()
-        };
-        let count = |name| numbered(&map, name).map(|seats| seats.count);
+    fn range_whose_numbering_reverses_is_rejected() {
+        let mut map = hall();
+        map.sections.truncate(1);
+        map.sections[0].rows = vec![row("A", &["5", "3", "1", "2", "4", "6"])];
+        let count = |name| resolve(&map, name).map(|seats| seats.count);
         assert_eq!(count("Stalls/A/1-5"), Ok(3));
         assert_eq!(count("Stalls/A/1-6"), Ok(4));
         assert_eq!(count("Stalls/A"), Ok(6));
-        let said = numbered(&map, "Stalls/A/3-4")
-            .expect_err("which ones")
-            .to_string();
-        assert!(said.contains("spans 4 seats"), "{said}");
+        let error = resolve(&map, "Stalls/A/3-4").unwrap_err().to_string();
+        assert!(error.contains("spans 4 seats"), "{error}");
         assert!(
-            said.ends_with("use Stalls/A/3-1 and Stalls/A/2-4"),
-            "{said}"
+            error.ends_with("use Stalls/A/3-1 and Stalls/A/2-4"),
+            "{error}"
         );
         let all = Numbered {
             section: 0,
             first: 0,
             count: 6,
         };
-        let names: Vec<String> = named(&map, all).iter().map(Named::to_string).collect();
+        let names: Vec<String> = seat_names(&map, all).iter().map(Named::to_string).collect();
         assert_eq!(names, ["Stalls/A/5-1", "Stalls/A/2-6"]);
     }
 
@@ -465,31 +470,27 @@ mod tests {
     fn range_from_odd_to_even_includes_both_sides() {
         let mut map = hall();
         map.sections[0].rows[1] = row("B", &["5", "3", "1", "2", "4", "6"]);
-        let seats = |name| numbered(&map, name).unwrap();
+        let seats = |name| resolve(&map, name).unwrap();
         assert_eq!(rest_of_range(&map, seats("Stalls/B/1-4")), [4]);
         for name in ["Stalls/B/1-5", "Stalls/B/1-2", "Stalls/B", "Stalls/A/1-2"] {
             assert!(rest_of_range(&map, seats(name)).is_empty(), "{name}");
         }
-        let names = named(&map, seats("Stalls/B/1-4"));
-        assert!(
-            names
-                .iter()
-                .map(Named::to_string)
-                .eq(["Stalls/B/1", "Stalls/B/2-4"])
-        );
+        let names = seat_names(&map, seats("Stalls/B/1-4"));
+        let names: Vec<String> = names.iter().map(Named::to_string).collect();
+        assert_eq!(names, ["Stalls/B/1", "Stalls/B/2-4"]);
     }
 
     #[test]
-    fn a_plan_of_one_section_needs_no_name_for_it() {
+    fn section_is_optional_if_there_is_only_one() {
         let mut map = hall();
         map.sections.truncate(1);
-        let seats = numbered(&map, "B/7").map(|seats| seats.first);
+        let seats = resolve(&map, "B/7").map(|seats| seats.first);
         assert_eq!(seats, Ok(3));
-        assert_eq!(seats, numbered(&map, "Stalls/B/7").map(|seats| seats.first));
+        assert_eq!(seats, resolve(&map, "Stalls/B/7").map(|seats| seats.first));
     }
 
     #[test]
-    fn a_name_that_is_none_is_answered_with_those_there_are() {
+    fn error_for_unknown_name_lists_existing_names() {
         let map = hall();
         for (name, words) in [
             ("Stall/A/1", &["section", "Stalls", "Standing"][..]),
@@ -500,31 +501,28 @@ mod tests {
             ("Standing", &["standing places"]),
             ("Box//2", &["more than once", "SECTION:SEAT"]),
         ] {
-            let said = numbered(&map, name).expect_err(name).to_string();
+            let error = resolve(&map, name).expect_err(name).to_string();
             for word in words {
-                assert!(said.contains(word), "{name}: {said}");
+                assert!(error.contains(word), "{name}: {error}");
             }
         }
     }
 
     #[test]
-    fn what_is_told_is_read_again() {
+    fn names_round_trip() {
         let map = hall();
         let all = Numbered {
             section: 0,
             first: 1,
             count: 5,
         };
-        let names: Vec<String> = named(&map, all).iter().map(Named::to_string).collect();
+        let names: Vec<String> = seat_names(&map, all).iter().map(Named::to_string).collect();
         assert_eq!(names, ["Stalls/A/2-3", "Stalls/B/7-3"]);
-        let back: u32 = names
-            .iter()
-            .map(|name| numbered(&map, name).expect("is read").count)
-            .sum();
-        assert_eq!(back, 5);
-        let standing = named(&map, Numbered { section: 3, ..all });
+        let counts = names.iter().map(|name| resolve(&map, name).unwrap().count);
+        assert_eq!(counts.sum::<u32>(), 5);
+        let standing = seat_names(&map, Numbered { section: 3, ..all });
         assert_eq!(standing[0].to_string(), "Standing: 5 standing");
-        assert!(named(&map, Numbered { section: 9, ..all }).is_empty());
-        assert!(named(&map, Numbered { first: 90, ..all }).is_empty());
+        assert!(seat_names(&map, Numbered { section: 9, ..all }).is_empty());
+        assert!(seat_names(&map, Numbered { first: 90, ..all }).is_empty());
     }
 }

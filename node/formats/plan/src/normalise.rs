@@ -1,4 +1,4 @@
-//! Writes into a plan all that reading it infers, so that an editor has nothing to guess.
+//! Makes everything that an import infers explicit in the plan, so that an editor does not have to guess.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -8,7 +8,7 @@ use proto::channel::v1::SeatMap;
 use crate::convention::{self, Marks};
 use crate::model::{Category, Plan, Point, Seat};
 use crate::report::Report;
-use crate::{Imported, Options, PlanFault, adjacency, convert, export, identity, parse, stage};
+use crate::{Imported, Options, PlanError, adjacency, convert, export, identity, parse, stage};
 
 /// A plan whose seats are in order and have unique IDs, and whose aisles, stage and categories are explicit.
 #[derive(Debug, Default)]
@@ -19,7 +19,7 @@ pub struct Normalised {
 }
 
 /// Reads a plan like `read`, but also accepts one that has no places yet.
-pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanFault> {
+pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanError> {
     let (mut plan, warnings) = parse::parse(bytes, options.seats_max)?;
     let Imported {
         seat_map,
@@ -27,7 +27,7 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanFaul
         report,
         ..
     } = match convert::convert(&plan, warnings, options) {
-        Err(PlanFault::Empty) => {
+        Err(PlanError::Empty) => {
             return Ok(Normalised {
                 plan,
                 ..Normalised::default()
@@ -35,7 +35,7 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanFaul
         }
         other => other?,
     };
-    let mut ids = identity::identify(&plan, true, &mut Report::default())?.into_iter();
+    let mut ids = identity::assign_ids(&plan, true, &mut Report::default())?.into_iter();
     let blocked: BTreeSet<SeatRef> = blocked.into_iter().collect();
     let band = |index: u32| &seat_map.categories[index as usize];
     let mut marked = BTreeMap::new();
@@ -45,37 +45,40 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanFaul
         if !zone.rows.is_empty()
             && let Some((section, resolved)) = sections.next()
         {
-            let mut place = SeatRef { section, seat: 0 };
+            let mut seat_ref = SeatRef { section, seat: 0 };
             for (row, resolved) in zone.rows.iter_mut().zip(&resolved.rows) {
-                let mut listed: HashMap<String, Seat> = row
+                let mut by_id: HashMap<String, Seat> = row
                     .seats
                     .drain(..)
                     .zip(&mut ids)
                     .map(|(seat, id)| (id, seat))
                     .collect();
-                for read in &resolved.seats {
-                    let mut seat = listed.remove(&read.guid).unwrap_or_default();
+                for mapped in &resolved.seats {
+                    let mut seat = by_id.remove(&mapped.guid).unwrap_or_default();
                     if report.duplicate_ids > 0 {
-                        (seat.seat_guid, seat.uuid) = (read.guid.clone(), None);
+                        (seat.seat_guid, seat.uuid) = (mapped.guid.clone(), None);
                     }
-                    let marks = Marks::new(export::attributes(read), blocked.contains(&place));
-                    seat.category = marks.apply(&band(read.category).name).into();
-                    if *seat.category != band(read.category).name {
-                        marked.insert(seat.category.clone(), read.category);
+                    let marks = Marks::new(export::attributes(mapped), blocked.contains(&seat_ref));
+                    seat.category = marks.apply(&band(mapped.category).name).into();
+                    if *seat.category != band(mapped.category).name {
+                        marked.insert(seat.category.clone(), mapped.category);
                     }
-                    seat.aisle_after = Some(read.aisle_after && !listed.is_empty());
+                    seat.aisle_after = Some(mapped.aisle_after && !by_id.is_empty());
                     row.seats.push(seat);
-                    place.seat += 1;
+                    seat_ref.seat += 1;
                 }
             }
         }
         let texts = zone.areas.iter_mut().filter_map(|area| area.text.as_mut());
-        for (text, (_, read)) in texts
-            .filter(|text| convention::standing(&text.text).is_some())
+        for (text, (_, mapped)) in texts
+            .filter(|text| convention::parse_standing(&text.text).is_some())
             .zip(&mut sections)
         {
-            text.text =
-                convention::standing_text(&read.name, read.capacity, &band(read.category).name);
+            text.text = convention::standing_text(
+                &mapped.name,
+                mapped.capacity,
+                &band(mapped.category).name,
+            );
         }
     }
     let plain = seat_map
@@ -97,21 +100,14 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanFaul
     })
 }
 
-fn mark_stage(plan: &mut Plan, found: &stage::Stage) {
-    let centre = Point {
-        x: found.x,
-        y: found.y,
-    };
+fn mark_stage(plan: &mut Plan, stage: &stage::Stage) {
+    let centre = Point::new(stage.x, stage.y);
     let index = stage::areas(plan).position(|(zone, area)| {
-        let labels = [stage::text_of(area), &zone.name].map(|label| Some(stage::short(label)));
-        stage::centre_of(zone, area) == centre && labels.contains(&found.label)
+        let labels = [stage::text_of(area), &zone.name].map(|label| Some(stage::shorten(label)));
+        stage::centre_of(zone, area) == centre && labels.contains(&stage.label)
     });
-    for (at, area) in plan
-        .zones
-        .iter_mut()
-        .flat_map(|zone| &mut zone.areas)
-        .enumerate()
-    {
+    let areas = plan.zones.iter_mut().flat_map(|zone| &mut zone.areas);
+    for (at, area) in areas.enumerate() {
         area.stage = index == Some(at);
     }
 }
@@ -119,13 +115,10 @@ fn mark_stage(plan: &mut Plan, found: &stage::Stage) {
 impl Plan {
     /// Removes the fields that pretix does not accept, and makes the size whole numbers.
     pub fn for_pretix(mut self) -> Plan {
-        let spacings = self
-            .zones
-            .iter()
-            .flat_map(|zone| &zone.rows)
-            .flat_map(|row| {
-                adjacency::spacings(&Vec::from_iter(row.seats.iter().map(|seat| seat.position)))
-            });
+        let rows = self.zones.iter().flat_map(|zone| &zone.rows);
+        let spacings = rows.flat_map(|row| {
+            adjacency::spacings(&Vec::from_iter(row.seats.iter().map(|seat| seat.position)))
+        });
         // With pretix's default radius of 10, closer seats would overlap.
         let radius = adjacency::pitch(spacings)
             .filter(|pitch| *pitch < 20.0)
@@ -158,22 +151,16 @@ mod tests {
             ..Options::default()
         };
         for json in [untidy.to_json(), bowl(2_000).to_json()] {
-            let (first, plan) = (
-                read(&json, &dedupe).unwrap(),
-                normalise(&json, &dedupe).unwrap().plan,
-            );
-            assert_eq!(
-                stage::areas(&plan).filter(|(_, area)| area.stage).count(),
-                1
-            );
+            let first = read(&json, &dedupe).unwrap();
+            let plan = normalise(&json, &dedupe).unwrap().plan;
+            let stages = stage::areas(&plan).filter(|(_, area)| area.stage).count();
+            assert_eq!(stages, 1);
             for json in [plan.to_json(), plan.for_pretix().to_json()] {
-                let again = read(&json, &Options::default()).unwrap();
-                assert_eq!(
-                    (&again.venue, &again.blocked),
-                    (&first.venue, &first.blocked)
-                );
-                assert_eq!(again.seat_map.sections, first.seat_map.sections);
-                assert!(again.report.warnings.is_empty());
+                let second = read(&json, &Options::default()).unwrap();
+                assert_eq!(second.venue, first.venue);
+                assert_eq!(second.blocked, first.blocked);
+                assert_eq!(second.seat_map.sections, first.seat_map.sections);
+                assert!(second.report.warnings.is_empty());
             }
         }
     }
@@ -189,10 +176,8 @@ mod tests {
         let map = read(&plan.to_json(), &Options::default()).unwrap().seat_map;
         let seats = &map.sections[0].rows[0].seats;
         assert!((0..seats.len() - 1).all(|at| seats[at].aisle_after == (at == 1)));
-        assert_eq!(
-            (&seats[3].number, &*map.stage.as_ref().unwrap().label),
-            (&listed, "Altar")
-        );
+        assert_eq!(seats[3].number, listed);
+        assert_eq!(map.stage.as_ref().unwrap().label, "Altar");
         let copy = read(&write(&map), &Options::default()).unwrap().seat_map;
         assert_eq!(copy.sections, map.sections);
     }

@@ -1,46 +1,45 @@
-//! JSON text to `Plan`, in one pass with bounded memory. Every fault carries its place in the file;
-//! what the format does not know is skipped and warned about. Called by `plan::read` alone; what
-//! the fields mean together is for `convert`.
+//! Parses JSON into a `Plan` in one pass, with bounded memory. Every error has its location in the file, and unknown
+//! fields are skipped with a warning. Checks that involve several fields are in `convert`.
 
+mod context;
 mod envelope;
 mod fields;
 mod object;
-mod place;
 
 use super::encoding;
-use super::fault::PlanFault;
+use super::error::PlanError;
 use super::model::{Plan, Size};
 use super::report::Warnings;
+use context::Context;
 use object::ObjectSeed;
 pub(super) use object::TEXT_CHARS_MAX;
-use place::Place;
 use serde::de::DeserializeSeed as _;
 
-/// Longest explanation of what is wrong: it may quote the file.
-const WHAT_CHARS_MAX: usize = 200;
+/// Error messages are truncated to this length, because they may quote the file.
+const MESSAGE_CHARS_MAX: usize = 200;
 
-pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), PlanFault> {
+pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), PlanError> {
     if bytes.len() > super::BYTES_MAX {
-        return Err(PlanFault::TooLong {
+        return Err(PlanError::TooLong {
             bytes: bytes.len(),
             max: super::BYTES_MAX,
         });
     }
     check_format(bytes)?;
     let bytes = &*encoding::utf8(bytes);
-    let fault = match read(bytes, seats_max) {
-        Err(fault @ PlanFault::Malformed { .. }) => fault,
-        read => return read,
+    let error = match parse_json(bytes, seats_max) {
+        Err(error @ PlanError::Malformed { .. }) => error,
+        result => return result,
     };
-    if let Some(plan) = envelope::open(bytes)? {
-        let read = read(plan.text.as_bytes(), seats_max);
-        return read.map_err(|fault| plan.in_file(fault));
+    if let Some(plan) = envelope::extract(bytes)? {
+        let result = parse_json(plan.text.as_bytes(), seats_max);
+        return result.map_err(|error| plan.relocate(error));
     }
-    Err(explained(fault, bytes))
+    Err(with_likely_cause(error, bytes))
 }
 
 /// Refuses a spreadsheet, an image or the like, and says which formats are accepted.
-pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanFault> {
+pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanError> {
     let head = encoding::utf8(&bytes[..bytes.len().min(4_096)]);
     let head = String::from_utf8_lossy(&head);
     let head = head.trim_start();
@@ -55,7 +54,7 @@ pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanFault> {
     };
     match encoding::binary_format(bytes).or(text_format) {
         None => Ok(()),
-        Some(format) => Err(PlanFault::Invalid {
+        Some(format) => Err(PlanError::Invalid {
             place: "plan".into(),
             what: format!(
                 "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor, or is \
@@ -66,34 +65,34 @@ pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanFault> {
     }
 }
 
-/// A fault with its cause, where somebody took another file for a plan or saved one in another encoding.
-fn explained(mut fault: PlanFault, bytes: &[u8]) -> PlanFault {
+/// Replaces the parser's message if the file is empty, is markup, or has an unsupported encoding.
+fn with_likely_cause(mut error: PlanError, bytes: &[u8]) -> PlanError {
     let cause = match bytes.trim_ascii() {
         [] => units::message!("import.empty"),
         [b'<', ..] => "the file is HTML, SVG or XML, but a seating plan must be JSON",
         _ if std::str::from_utf8(bytes).is_err() => {
             "the text is neither UTF-8 nor UTF-16: save it as UTF-8"
         }
-        _ => return fault,
+        _ => return error,
     };
-    if let PlanFault::Malformed { what, .. } = &mut fault {
+    if let PlanError::Malformed { what, .. } = &mut error {
         *what = cause.into();
     }
-    fault
+    error
 }
 
-fn read(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), PlanFault> {
-    let place = Place::new(seats_max);
-    // It refuses nesting deeper than 128, also in what is skipped, and numbers beyond f64.
+fn parse_json(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), PlanError> {
+    let cx = Context::new(seats_max);
+    // serde_json rejects numbers beyond `f64`, and nesting deeper than 128 levels, even in skipped values.
     let mut json = serde_json::Deserializer::from_slice(bytes);
-    let mut plan = ObjectSeed::<Plan>::new(&place)
+    let mut plan = ObjectSeed::<Plan>::new(&cx)
         .deserialize(&mut json)
         .and_then(|plan| json.end().map(|()| plan))
-        .map_err(|error| explain(error, &place))?;
+        .map_err(|error| to_plan_error(error, &cx))?;
     if plan.size == Size::default() {
         plan.size = extent(&plan);
     }
-    Ok((plan, place.into_warnings()))
+    Ok((plan, cx.into_warnings()))
 }
 
 /// Returns a size that covers all seats and areas, for a plan that states none.
@@ -115,23 +114,23 @@ fn extent(plan: &Plan) -> Size {
     size
 }
 
-fn explain(error: serde_json::Error, place: &Place) -> PlanFault {
-    if let Some(fault) = place.take_fault() {
-        return fault;
+fn to_plan_error(error: serde_json::Error, cx: &Context) -> PlanError {
+    if let Some(exceeded) = cx.take_error() {
+        return exceeded;
     }
     let (line, column) = (error.line(), error.column());
     let text = error.to_string();
-    let mut what = match text.strip_suffix(&format!(" at line {line} column {column}")) {
-        Some(what) => what.to_owned(),
+    let mut message = match text.strip_suffix(&format!(" at line {line} column {column}")) {
+        Some(message) => message.to_owned(),
         None => text,
     };
-    if let Some((end, _)) = what.char_indices().nth(WHAT_CHARS_MAX) {
-        what.truncate(end);
-        what.push('…');
+    if let Some((end, _)) = message.char_indices().nth(MESSAGE_CHARS_MAX) {
+        message.truncate(end);
+        message.push('…');
     }
-    PlanFault::Malformed {
-        place: place.text(),
-        what,
+    PlanError::Malformed {
+        place: cx.path(),
+        what: message,
         line,
         column,
     }

@@ -1,4 +1,4 @@
-//! What an import found, for a person to read. Lists are bounded and say how much they leave out.
+//! The summary of an import, for people to read. Its lists are truncated, and come with counts.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,10 +7,9 @@ use serde::Serialize;
 
 use super::stage::Stage;
 
-/// Most seats listed by their ids: all that a person would ever repair by hand, and no flood from a
-/// broken file of a million.
+/// The most seats that a list names. Nobody would fix more by hand, and a badly broken file must not flood the output.
 pub(super) const LISTED_MAX: usize = 1_000;
-/// Most warnings in words.
+/// Further warnings are only counted.
 const WARNINGS_MAX: usize = 20;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -22,25 +21,25 @@ pub struct Report {
     pub seats: u32,
     /// Places in standing areas.
     pub standing: u32,
-    /// The place that best seats are close to.
+    /// The point that the best seats are closest to.
     pub stage: Stage,
     pub categories: u32,
-    /// Gaps inside rows that part neighbours.
+    /// Gaps within rows that separate neighbouring seats.
     pub aisles: u32,
-    /// Rows whose seats were not listed in the sequence they stand in.
+    /// Rows that were reordered, because their seats were not listed in physical order.
     pub rows_put_in_sequence: u32,
     pub accessible: u32,
     pub companion: u32,
     pub restricted_view: u32,
     pub blocked: u32,
-    /// Ids on more than one seat, and the seats they stand on (only with `dedupe`, else a fault).
+    /// IDs that more than one seat has. Without `dedupe`, these fail the import instead.
     pub duplicate_ids: u32,
     pub duplicate_seats: u32,
     pub duplicates: Vec<Duplicate>,
-    /// Seats that are known by another id than their `seat_guid`, because it was not theirs alone.
+    /// Seats whose ID differs from their `seat_guid`, because that was not unique.
     pub renamed_seats: u32,
     pub renamed: Vec<Renamed>,
-    /// What was odd and is not in the way.
+    /// Problems that did not prevent the import.
     pub warnings: Vec<String>,
     pub warnings_left_out: u32,
 }
@@ -51,7 +50,7 @@ pub struct Duplicate {
     pub field: &'static str,
     pub id: String,
     pub seats: u32,
-    /// Of the first two seats that have it.
+    /// The JSON paths of the first two seats with this ID.
     pub places: Vec<String>,
 }
 
@@ -59,12 +58,9 @@ impl fmt::Display for Duplicate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (field, id) = (self.field, &self.id);
         let (seats, places) = (self.seats, self.places.join(", "));
-        write!(f, "{field} {id:?} on {seats} seats ({places}")?;
-        f.write_str(if self.seats as usize > self.places.len() {
-            ", …)"
-        } else {
-            ")"
-        })
+        let is_partial = seats as usize > self.places.len();
+        let more = if is_partial { ", …" } else { "" };
+        write!(f, "{field} {id:?} on {seats} seats ({places}{more})")
     }
 }
 
@@ -75,7 +71,7 @@ pub struct Renamed {
     pub to: String,
 }
 
-/// What a warning is about, the most important first.
+/// The subject of a warning, in descending order of importance.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Topic {
     Wheelchair(String),
@@ -87,7 +83,7 @@ pub(super) enum Topic {
     Field(String),
 }
 
-/// The warnings of an import: one for each topic, with a count. The least important make room for others.
+/// The warnings of an import, as one message and a count for each topic. When full, it drops the least important.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Warnings {
     topics: BTreeMap<Topic, (String, u32)>,
@@ -95,7 +91,7 @@ pub(super) struct Warnings {
 }
 
 impl Warnings {
-    /// Counts a warning. Only the first of a topic is put into words.
+    /// Counts a warning. Only the first one of each topic is formatted.
     pub fn add(&mut self, topic: Topic, warning: impl FnOnce() -> String) {
         self.topics.entry(topic).or_insert_with(|| (warning(), 0)).1 += 1;
         if self.topics.len() > WARNINGS_MAX
@@ -105,7 +101,7 @@ impl Warnings {
         }
     }
 
-    pub fn listed(&self) -> Vec<String> {
+    pub fn messages(&self) -> Vec<String> {
         let lines = self.topics.values().map(|(first, count)| match count {
             1 => first.clone(),
             _ => format!("{first} ({count} times in the plan)"),

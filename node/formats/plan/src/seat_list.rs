@@ -7,11 +7,11 @@ use std::collections::HashMap;
 
 use units::message;
 
-use self::cells::{Fault, ID, SEAT, X};
+use self::cells::{CellError, ID, SEAT, X};
 use crate::auditorium::standing_area;
 use crate::bands::Bands;
 use crate::model::{Plan, Row, Seat, Zone};
-use crate::{Options, PlanFault, normalise};
+use crate::{Options, PlanError, normalise};
 
 /// The key of each column, and other headings that mean it.
 #[rustfmt::skip] // A table.
@@ -29,7 +29,7 @@ pub const COLUMNS: [(&str, &[&str]); 10] = [
 ];
 
 const SECTIONS_MAX: usize = 5_000;
-/// The errors that one message names.
+/// The most errors that one message lists.
 const ERRORS_SHOWN: usize = 10;
 
 /// A row of the spreadsheet, with its cells in the order of `COLUMNS`.
@@ -49,17 +49,17 @@ pub struct LineError {
 
 /// Returns the normalised plan, or an error for each line that has one.
 pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
-    let error = |line, (column, message): Fault| LineError {
+    let error = |line, (column, message): CellError| LineError {
         line,
         column: COLUMNS[column].0,
         message,
     };
-    let of_all = |message: String| vec![error(0, (SEAT, message))];
-    let (mut list, mut errors, options) = (List::default(), Vec::new(), Options::default());
+    let list_error = |message: String| vec![error(0, (SEAT, message))];
+    let (mut list, mut errors, options) = (Builder::default(), Vec::new(), Options::default());
     for line in lines {
-        errors.extend(list.add(line).err().map(|fault| error(line.number, fault)));
-        if list.listed > options.seats_max as usize || list.zones.len() > SECTIONS_MAX {
-            return Err(of_all(message!(
+        errors.extend(list.add(line).err().map(|it| error(line.number, it)));
+        if list.seat_count > options.seats_max as usize || list.zones.len() > SECTIONS_MAX {
+            return Err(list_error(message!(
                 "plan.limit",
                 SECTIONS_MAX,
                 options.seats_max
@@ -69,13 +69,14 @@ pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
     if !errors.is_empty() {
         return Err(errors);
     }
-    if list.listed == list.rows.len()
+    // If every row has a single seat, the seat column may hold the rows' lengths instead.
+    if list.seat_count == list.rows.len()
         && let Some(ranges) = cells::counts_as_ranges(lines)
     {
         return draw(name, &ranges);
     }
     if list.zones.is_empty() {
-        return Err(of_all(message!("plan.empty").into()));
+        return Err(list_error(message!("plan.empty").into()));
     }
     let mut plan = Plan {
         name: format!("{name:.100}"),
@@ -86,15 +87,14 @@ pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
     if list.has_positions == Some(true) {
         positions::scale(&mut plan);
     } else {
-        positions::invent(&mut plan);
+        positions::generate(&mut plan);
     }
-    let read = normalise(&plan.to_json(), &options);
-    read.map(|read| read.plan)
-        .map_err(|fault| of_all(fault.to_string()))
+    let normalised = normalise(&plan.to_json(), &options);
+    Ok(normalised.map_err(|it| list_error(it.to_string()))?.plan)
 }
 
 /// Reads a file by its headings. Returns `None` if it is not a seat list.
-pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanFault>> {
+pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
     let table = sheets::Table::read(file, &COLUMNS, &sheets::Options::default()).ok()?;
     if !table.has("seat") && !table.has("places") {
         return None;
@@ -125,33 +125,33 @@ pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanFault>> {
     let rest =
         (errors.len() > ERRORS_SHOWN).then(|| format!("and {} more", errors.len() - ERRORS_SHOWN));
     let what = Vec::from_iter(shown.chain(rest)).join("; ");
-    Some(Err(PlanFault::Invalid {
+    Some(Err(PlanError::Invalid {
         place: "seat list".into(),
         what,
     }))
 }
 
-/// The lines so far. Names are looked up in lower case.
+/// Builds zones from the lines of a seat list. Names in the maps are lowercase.
 #[derive(Default)]
-struct List {
+struct Builder {
     zones: Vec<Zone>,
     bands: Bands,
     sections: HashMap<String, usize>,
     rows: HashMap<(usize, String), usize>,
-    /// The line that lists each seat, and each ID.
+    /// The line number of each seat, by section index, row index and seat number.
     seats: HashMap<(usize, usize, String), u32>,
+    /// The line number of each seat ID.
     ids: HashMap<String, u32>,
     /// Includes the seats of lines with errors.
-    listed: usize,
+    seat_count: usize,
     has_positions: Option<bool>,
-    /// A blank section or row repeats the one above, as under a merged cell.
-    above: (String, String),
+    previous: cells::Previous,
 }
 
-impl List {
-    fn add(&mut self, line: &Line) -> Result<(), Fault> {
-        let entry = cells::read(line, &mut self.above)?;
-        self.listed += entry.seats.len();
+impl Builder {
+    fn add(&mut self, line: &Line) -> Result<(), CellError> {
+        let entry = cells::read(line, &mut self.previous)?;
+        self.seat_count += entry.seats.len();
         let section = *self
             .sections
             .entry(entry.section.to_lowercase())
@@ -189,10 +189,8 @@ impl List {
             });
         }
         for number in entry.seats {
-            if let Some(other) = self
-                .seats
-                .insert((section, row, number.to_lowercase()), line.number)
-            {
+            let key = (section, row, number.to_lowercase());
+            if let Some(other) = self.seats.insert(key, line.number) {
                 return Err((SEAT, message!("plan.twice", number, other)));
             }
             let id = if entry.id.is_empty() {

@@ -1,6 +1,6 @@
-//! Plans that nobody draws: a few lines of TOML that list sections. See `docs/reference/seating-plans.md`.
+//! Generates a plan from a *sketch*: a short TOML file that lists sections. See `docs/reference/seating-plans.md`.
 //!
-//! It makes an ordinary plan of them, and gives legs and time slots the names by which a policy finds them.
+//! A section is repeated for each leg of a journey or for each time slot, under the names that a policy looks for.
 
 mod rows;
 
@@ -8,15 +8,15 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
 use self::rows::{Band, List, Numbering};
-use super::auditorium::{self, AISLE, MARGIN, ROW_PITCH, SEAT_PITCH, STANDING};
+use super::auditorium::{self, AISLE, MARGIN, ROW_PITCH, SEAT_PITCH, STANDING_SIZE};
 use super::bands::Bands;
 use super::model::{Plan, Point, Size, Zone};
 use super::parse::{TEXT_CHARS_MAX, check_format};
-use super::{Options, PlanFault, encoding, seat_list};
+use super::{Options, PlanError, encoding, seat_list};
 
 const BYTES_MAX: usize = 2 << 20;
 const SECTIONS_MAX: usize = 5_000;
-/// Sections side by side, where no stops or times say how many.
+/// The number of sections side by side, unless the stops or times determine it.
 const COLUMNS: usize = 4;
 
 #[derive(Deserialize)]
@@ -26,7 +26,7 @@ struct Sketch {
     name: String,
     #[serde(default)]
     stops: Vec<String>,
-    /// Its label, or whether there is one.
+    /// The stage's label, or a boolean that says whether to draw a stage.
     stage: Option<toml::Value>,
     section: Vec<Section>,
 }
@@ -63,7 +63,7 @@ struct Section {
     times: Vec<toml::Value>,
 }
 
-/// Deserialises a list that would mean something else entirely if it were empty.
+/// Deserialises a list and rejects an empty one, for keys where that would have a surprising meaning.
 pub fn non_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     deserializer: D,
 ) -> Result<Vec<T>, D::Error> {
@@ -76,18 +76,18 @@ pub fn non_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(list)
 }
 
-/// Returns the JSON of the plan for a sketch or a seat list. Any other file that may be a plan is returned as it is.
-pub fn drawn(file: Vec<u8>) -> Result<Vec<u8>, PlanFault> {
+/// Converts a sketch or a seat list to a plan's JSON. A file that may already be a plan is returned unchanged.
+pub fn to_plan_json(file: Vec<u8>) -> Result<Vec<u8>, PlanError> {
     let text = encoding::utf8(&file);
     if !is_sketch(&text) {
         return match check_format(&file) {
             Ok(()) => Ok(file),
-            Err(fault) => Ok(seat_list::read(&file).unwrap_or(Err(fault))?.to_json()),
+            Err(error) => Ok(seat_list::read(&file).unwrap_or(Err(error))?.to_json()),
         };
     }
     let plan = draw(&text, Options::default().seats_max);
     plan.map(|plan| plan.to_json())
-        .map_err(|what| PlanFault::Invalid {
+        .map_err(|what| PlanError::Invalid {
             place: "sketch".into(),
             what,
         })
@@ -104,7 +104,6 @@ fn leg_name(coach: &str, from: &str, to: &str) -> String {
     format!("{coach} ({from} – {to})")
 }
 
-/// Returns the plan, or what is wrong with the file.
 fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
     if text.len() > BYTES_MAX {
         return Err("a sketch can be at most 2 MiB".into());
@@ -120,33 +119,33 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
         name: sketch.name.clone(),
         ..Plan::default()
     };
-    let (mut at, mut seats) = (Point::default(), 0_u64);
-    let (mut in_line, mut bands) = (0, Bands::default());
+    let (mut cursor, mut seats) = (Point::default(), 0_u64);
+    let (mut column, mut bands) = (0, Bands::default());
     for (number, section) in (1..).zip(&sketch.section) {
-        let said = |what: &str| format!("section {number} ({:?}): {what}", section.name);
-        section.check_lists().map_err(|what| said(&what))?;
-        let size = section.size().map_err(said)?;
-        let (names, columns) = section.names(&sketch.stops).map_err(|what| said(&what))?;
-        let of_one = u64::from(section.rows.unwrap_or(0)) * u64::from(section.seats.unwrap_or(0));
-        seats += of_one * names.len() as u64;
+        let error = |reason: &str| format!("section {number} ({:?}): {reason}", section.name);
+        section.check_lists().map_err(|reason| error(&reason))?;
+        let size = section.size().map_err(error)?;
+        let (names, columns) = section
+            .names(&sketch.stops)
+            .map_err(|reason| error(&reason))?;
+        let seats_each =
+            u64::from(section.rows.unwrap_or(0)) * u64::from(section.seats.unwrap_or(0));
+        seats += seats_each * names.len() as u64;
         if plan.zones.len() + names.len() > SECTIONS_MAX || seats > seats_max.into() {
-            let most =
+            let limit =
                 format!("a sketch can have at most {SECTIONS_MAX} sections and {seats_max} seats");
-            return Err(said(&most));
+            return Err(error(&limit));
         }
         let category = section.category.as_ref().unwrap_or(&section.name);
         if category.trim().is_empty() {
-            return Err(said("needs a name or a category"));
+            return Err(error("needs a name or a category"));
         }
-        let begins_a_line = names.len() > 1;
+        let is_repeated = names.len() > 1;
         for (copy, name) in names.into_iter().enumerate() {
-            if in_line >= columns || begins_a_line && copy == 0 && in_line > 0 {
-                (at.x, at.y, in_line) = (0.0, plan.size.height, 0);
+            if column >= columns || is_repeated && copy == 0 && column > 0 {
+                (cursor.x, cursor.y, column) = (0.0, plan.size.height, 0);
             }
-            let corner = at.plus(Point {
-                x: MARGIN,
-                y: MARGIN,
-            });
+            let corner = cursor.plus(Point::new(MARGIN, MARGIN));
             let rows = section.draw_rows(plan.zones.len(), category, &mut bands);
             let standing = section
                 .places
@@ -154,21 +153,17 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
             plan.zones.push(Zone {
                 name,
                 position: corner,
-                rows: rows.map_err(|what| said(&what))?,
+                rows: rows.map_err(|reason| error(&reason))?,
                 areas: standing.into_iter().collect(),
                 ..Zone::default()
             });
-            (at.x, in_line) = (corner.x + size.width, in_line + 1);
-            plan.size.width = plan.size.width.max(at.x + MARGIN);
+            (cursor.x, column) = (corner.x + size.width, column + 1);
+            plan.size.width = plan.size.width.max(cursor.x + MARGIN);
             plan.size.height = plan.size.height.max(corner.y + size.height);
         }
     }
     plan.size.height += MARGIN;
-    let mut names: Vec<String> = plan
-        .zones
-        .iter()
-        .map(|zone| zone.name.to_lowercase())
-        .collect();
+    let mut names = Vec::from_iter(plan.zones.iter().map(|zone| zone.name.to_lowercase()));
     names.sort_unstable();
     if let Some(pair) = names.windows(2).find(|pair| pair[0] == pair[1]) {
         return Err(format!("two sections are called {:?}", pair[0]));
@@ -183,11 +178,7 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
 impl Sketch {
     /// Returns the stage's label. By default, trains, time slots and mostly standing venues have no stage.
     fn stage(&self) -> Result<Option<&str>, &'static str> {
-        let seated = self
-            .section
-            .iter()
-            .filter(|section| section.rows.is_some())
-            .count();
+        let seated = self.section.iter().filter(|it| it.rows.is_some()).count();
         let is_repeated =
             !self.stops.is_empty() || self.section.iter().any(|section| !section.days.is_empty());
         match &self.stage {
@@ -206,18 +197,11 @@ impl Sketch {
             ));
         }
         let names = self.section.iter().flat_map(|section| {
-            section
-                .bands
-                .iter()
-                .map(|band| &band.category)
-                .chain(&section.category)
-                .chain([&section.name])
+            let bands = section.bands.iter().map(|band| &band.category);
+            bands.chain(&section.category).chain([&section.name])
         });
-        match names
-            .chain(&self.stops)
-            .chain([&self.name])
-            .find(|name| name.chars().count() > TEXT_CHARS_MAX)
-        {
+        let mut names = names.chain(&self.stops).chain([&self.name]);
+        match names.find(|name| name.chars().count() > TEXT_CHARS_MAX) {
             Some(name) => Err(format!(
                 "the name {:?} is longer than {TEXT_CHARS_MAX} characters",
                 format!("{name:.40}…")
@@ -229,20 +213,15 @@ impl Sketch {
 
 impl Section {
     fn size(&self) -> Result<Size, &'static str> {
+        let is_outside = |&last: &u16| last == 0 || Some(last) >= self.seats;
         match (self.places, self.rows, self.seats) {
-            (Some(1..), None, None) if self.aisle_after.len() <= 1 => Ok(STANDING),
+            (Some(1..), None, None) if self.aisle_after.len() <= 1 => Ok(STANDING_SIZE),
             // Release 0.2 took one number, and ignored it if it was outside the row.
-            (_, _, seats)
-                if self.aisle_after.len() > 1
-                    && self
-                        .aisle_after
-                        .iter()
-                        .any(|&last| last == 0 || Some(last) >= seats) =>
-            {
+            _ if self.aisle_after.len() > 1 && self.aisle_after.iter().any(is_outside) => {
                 Err("`aisle_after` must be at least 1 and less than `seats`")
             }
             (None, Some(rows @ 1..), Some(seats @ 1..)) => Ok(Size {
-                width: self.x(seats).max(STANDING.width),
+                width: self.x(seats).max(STANDING_SIZE.width),
                 height: (f64::from(rows) + 1.0) * ROW_PITCH,
             }),
             _ => Err("needs either `places`, or `rows` and `seats`, each at least 1"),
@@ -254,7 +233,7 @@ impl Section {
         f64::from(seat) * SEAT_PITCH + aisles as f64 * AISLE
     }
 
-    /// Returns a name for each leg or slot, and how many sections stand side by side.
+    /// Returns a name for each leg or slot, and the number of sections to draw side by side.
     fn names(&self, stops: &[String]) -> Result<(Vec<String>, usize), String> {
         let name = self.name.trim();
         if self.days.is_empty() != self.times.is_empty() {
@@ -286,11 +265,11 @@ impl Section {
     }
 }
 
-/// Returns the numbers of a date or a time, with or without quotes.
+/// Returns the text of a date or time, quoted or not, and its numeric components.
 fn numbers(value: &toml::Value, separators: &[char]) -> (String, Vec<u32>) {
     let text = match value {
         toml::Value::String(text) => text.trim().to_owned(),
-        toml::Value::Datetime(moment) => moment.to_string(),
+        toml::Value::Datetime(datetime) => datetime.to_string(),
         other => other.to_string(),
     };
     let numbers = text.split(separators).map(|part| part.parse().ok());

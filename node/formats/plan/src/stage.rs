@@ -1,36 +1,37 @@
-//! The stage, or whatever else the audience looks at. Best seats are close to it, so an import says what was taken for
-//! it, and people can choose.
+//! Finds the stage, pitch or screen in a plan. The best seats are those closest to it, so the import reports which one
+//! it detected, and the user can override that.
 
 use std::fmt;
 
 use serde::Serialize;
 
-use super::fault::PlanFault;
+use super::convention;
+use super::error::PlanError;
 use super::model::{Area, Plan, Point, Zone};
-use super::{convention, model};
 
-/// What somebody says the audience looks at.
+/// The user's choice of stage.
 #[derive(Clone, Debug, PartialEq)]
 pub enum StageChoice {
     /// A point, in the plan's unit.
     At(Point),
-    /// What an area or a zone of the plan is called.
+    /// The text of an area, or the name of a zone.
     Called(String),
 }
 
-/// The place that best seats are close to.
+/// The point that the best seats are closest to.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Stage {
-    /// What the plan calls it. Without one it is a point that was chosen, or the middle of the plan.
+    /// The stage's name in the plan. `None` for explicit coordinates, and for the fallback to the middle of the plan.
     pub label: Option<String>,
+    /// Whether the user chose it.
     pub is_chosen: bool,
     /// In the plan's unit.
     pub x: f64,
     pub y: f64,
 }
 
-/// Words for it, in small letters; both with and without the marks on letters. A word that means something else in
-/// another language's halls stays out: `oder` is a stage in Slovenian and "or" in German, and a `Ring` is a tier there.
+/// Lowercase words for a stage, with and without accents. Words that mean something else in another language are
+/// omitted: `oder` is a stage in Slovenian but "or" in German, and a German `Ring` is a tier.
 const WORDS: &[&str] = &[
     // English
     "stage",
@@ -99,10 +100,10 @@ const WORDS: &[&str] = &[
     "무대",
     "スクリーン",
 ];
-/// Ends of longer words that mean a stage, as in `Hauptbühne`.
-const ENDS: &[&str] = &["bühne", "buhne", "buehne", "stage", "ステージ", "舞台"];
-/// Longer words that end alike, and are where nobody looks.
-const BEHIND: &[&str] = &[
+/// Suffixes of compound words that mean a stage, such as `Hauptbühne`.
+const SUFFIXES: &[&str] = &["bühne", "buhne", "buehne", "stage", "ステージ", "舞台"];
+/// Words with such a suffix that do not mean the stage.
+const BACKSTAGE: &[&str] = &[
     "backstage",
     "offstage",
     "hinterbühne",
@@ -112,23 +113,19 @@ const BEHIND: &[&str] = &[
     "seitenbuhne",
     "seitenbuehne",
 ];
-/// Most labels that a refusal lists.
-const TOLD_MAX: usize = 10;
+/// The maximum number of labels that an error suggests.
+const SUGGESTIONS_MAX: usize = 10;
 const LABEL_CHARS_MAX: usize = 100;
 
 impl From<&str> for StageChoice {
-    /// `120,30` and `120.5; 30` are points; whatever else is a name.
+    /// Parses `120,30` and `120.5; 30` as points, and anything else as a name.
     fn from(text: &str) -> Self {
-        let parts: Vec<String> = match text.contains(';') {
-            true => text.split(';').map(|part| part.replace(',', ".")).collect(),
-            false => text.split(',').map(str::to_owned).collect(),
+        let parts: Vec<String> = if text.contains(';') {
+            text.split(';').map(|part| part.replace(',', ".")).collect()
+        } else {
+            text.split(',').map(str::to_owned).collect()
         };
-        let number = |part: &String| {
-            part.trim()
-                .parse()
-                .ok()
-                .filter(|number: &f64| number.is_finite())
-        };
+        let number = |part: &String| part.trim().parse::<f64>().ok().filter(|it| it.is_finite());
         match parts.as_slice() {
             [x, y] => match (number(x), number(y)) {
                 (Some(x), Some(y)) => StageChoice::At(Point { x, y }),
@@ -154,8 +151,8 @@ impl fmt::Display for Stage {
     }
 }
 
-/// What was chosen, or what is called like a stage, or the middle of the plan.
-pub(super) fn find(plan: &Plan, choice: Option<&StageChoice>) -> Result<Stage, PlanFault> {
+/// Returns the user's choice if there is one, and otherwise detects the stage.
+pub(super) fn find(plan: &Plan, choice: Option<&StageChoice>) -> Result<Stage, PlanError> {
     match choice {
         Some(StageChoice::At(point)) => Ok(Stage {
             label: None,
@@ -163,22 +160,22 @@ pub(super) fn find(plan: &Plan, choice: Option<&StageChoice>) -> Result<Stage, P
             x: point.x,
             y: point.y,
         }),
-        Some(StageChoice::Called(name)) if !name.trim().is_empty() => called(plan, name),
-        _ => Ok(known(plan)),
+        Some(StageChoice::Called(name)) if !name.trim().is_empty() => find_by_name(plan, name),
+        _ => Ok(detect(plan)),
     }
 }
 
-fn called(plan: &Plan, name: &str) -> Result<Stage, PlanFault> {
-    let wanted = plain(name);
+fn find_by_name(plan: &Plan, name: &str) -> Result<Stage, PlanError> {
+    let wanted = fold(name);
     let stage = |label: &str, point: Point| Stage {
         is_chosen: true,
-        ..named(label, point)
+        ..stage_at(label, point)
     };
     let mut areas = areas(plan);
-    if let Some((zone, area)) = areas.find(|(_, area)| plain(text_of(area)) == wanted) {
+    if let Some((zone, area)) = areas.find(|(_, area)| fold(text_of(area)) == wanted) {
         return Ok(stage(text_of(area), centre_of(zone, area)));
     }
-    let zone = plan.zones.iter().find(|zone| plain(&zone.name) == wanted);
+    let zone = plan.zones.iter().find(|zone| fold(&zone.name) == wanted);
     if let Some((zone, middle)) = zone.and_then(|zone| Some((zone, middle_of(zone)?))) {
         return Ok(stage(&zone.name, middle));
     }
@@ -186,12 +183,16 @@ fn called(plan: &Plan, name: &str) -> Result<Stage, PlanFault> {
         .map(|(_, area)| text_of(area))
         .chain(plan.zones.iter().map(|zone| zone.name.as_str()))
         .filter(|label| !label.trim().is_empty())
-        .map(|label| format!("{:?}", short(label)))
+        .map(|label| format!("{:?}", shorten(label)))
         .collect();
     labels.dedup();
-    let more = if labels.len() > TOLD_MAX { ", …" } else { "" };
-    labels.truncate(TOLD_MAX);
-    Err(PlanFault::Invalid {
+    let more = if labels.len() > SUGGESTIONS_MAX {
+        ", …"
+    } else {
+        ""
+    };
+    labels.truncate(SUGGESTIONS_MAX);
+    Err(PlanError::Invalid {
         place: "stage".into(),
         what: format!(
             "nothing in the plan is called {name:?}; it has {}{more}",
@@ -202,30 +203,31 @@ fn called(plan: &Plan, name: &str) -> Result<Stage, PlanFault> {
 
 /// Returns the stage that a seat map shows, or `None` if its position is only assumed.
 ///
-/// The copy of an event gives the focal point as coordinates, rounded to tenths, however the original found it.
-pub(super) fn shown(plan: &Plan, found: &Stage) -> Option<Stage> {
-    if found.label.is_some() || !found.is_chosen {
-        return found.label.is_some().then(|| found.clone());
+/// A copied event passes its focal point as coordinates rounded to tenths, so this looks for a stage at that point.
+pub(super) fn visible(plan: &Plan, focus: &Stage) -> Option<Stage> {
+    if focus.label.is_some() || !focus.is_chosen {
+        return focus.label.is_some().then(|| focus.clone());
     }
-    let is_there = |stage: &Stage| (stage.x - found.x).hypot(stage.y - found.y) < 0.15;
-    let drawn = known(plan);
-    if is_there(&drawn) {
-        return drawn.label.is_some().then_some(drawn);
+    let is_at_focus = |stage: &Stage| (stage.x - focus.x).hypot(stage.y - focus.y) < 0.15;
+    let detected = detect(plan);
+    if is_at_focus(&detected) {
+        return detected.label.is_some().then_some(detected);
     }
     let labelled = areas(plan)
         .map(|(zone, area)| (text_of(area), centre_of(zone, area)))
-        .filter(|(text, _)| !text.trim().is_empty() && convention::standing(text).is_none())
-        .map(|(text, centre)| named(text, centre))
-        .find(is_there);
+        .filter(|(text, _)| !text.trim().is_empty() && convention::parse_standing(text).is_none())
+        .map(|(text, centre)| stage_at(text, centre))
+        .find(is_at_focus);
     labelled
-        .or(drawn.label.is_some().then_some(drawn))
-        .or_else(|| Some(found.clone()))
+        .or(detected.label.is_some().then_some(detected))
+        .or_else(|| Some(focus.clone()))
 }
 
-/// The area that is marked as the stage, or else is most clearly called a stage; of several the first.
-fn known(plan: &Plan) -> Stage {
-    let seen = areas(plan).filter(|(_, area)| convention::standing(text_of(area)).is_none());
-    let ranked = seen.filter_map(|(zone, area)| {
+/// Returns the area that is marked as the stage, or else the first whose label ranks best, or else the plan's middle.
+fn detect(plan: &Plan) -> Stage {
+    let candidates =
+        areas(plan).filter(|(_, area)| convention::parse_standing(text_of(area)).is_none());
+    let ranked = candidates.filter_map(|(zone, area)| {
         let text = rank(text_of(area)).map(|rank| (rank * 2, text_of(area)));
         let zone_name = rank(&zone.name).map(|rank| (rank * 2 + 1, zone.name.as_str()));
         let (rank, label) = text
@@ -240,7 +242,7 @@ fn known(plan: &Plan) -> Stage {
         Some(((!area.stage, rank), label, centre_of(zone, area)))
     });
     match ranked.min_by_key(|(rank, ..)| *rank) {
-        Some((_, label, point)) => named(label, point),
+        Some((_, label, point)) => stage_at(label, point),
         None => Stage {
             label: None,
             is_chosen: false,
@@ -250,51 +252,48 @@ fn known(plan: &Plan) -> Stage {
     }
 }
 
-/// How clearly a text names what people look at: 0 says nothing else, 2 is a part of a longer word.
+/// Ranks how clearly a text names a stage: 0 for just a stage word, 1 for one among other words, and 2 for a suffix.
 fn rank(text: &str) -> Option<u8> {
-    let text = plain(text);
+    let text = fold(text);
     let words: Vec<&str> = text.split(' ').collect();
-    // S T A G E
+    // Join letter-spaced text such as "S T A G E".
     let spaced = words.len() > 1 && words.iter().all(|word| word.chars().count() == 1);
-    let words = match spaced {
-        true => vec![words.concat()],
-        false => words.into_iter().map(str::to_owned).collect(),
+    let words = if spaced {
+        vec![words.concat()]
+    } else {
+        words.into_iter().map(str::to_owned).collect()
     };
-    let is_known = |word: &String| WORDS.contains(&word.as_str());
-    let ends_alike = |word: &String| {
-        ENDS.iter().any(|end| word.ends_with(end)) && !BEHIND.contains(&word.as_str())
+    let is_stage_word = |word: &String| WORDS.contains(&word.as_str());
+    let has_suffix = |word: &String| {
+        SUFFIXES.iter().any(|end| word.ends_with(end)) && !BACKSTAGE.contains(&word.as_str())
     };
     match words.as_slice() {
-        [word] if is_known(word) => Some(0),
-        words if words.iter().any(is_known) => Some(1),
-        words if words.iter().any(ends_alike) => Some(2),
+        [word] if is_stage_word(word) => Some(0),
+        words if words.iter().any(is_stage_word) => Some(1),
+        words if words.iter().any(has_suffix) => Some(2),
         _ => None,
     }
 }
 
-/// In small letters, words parted by one space. Marks that stand beside their letter go: some programs save `ü` as two.
-fn plain(text: &str) -> String {
-    let is_mark = |c: &char| ('\u{300}'..='\u{36f}').contains(c);
-    let text: String = text
-        .to_lowercase()
-        .chars()
-        .filter(|c| !is_mark(c))
-        .collect();
+/// Returns the lowercase words, separated by single spaces. Drops combining marks, because some programs decompose `ü`.
+fn fold(text: &str) -> String {
+    let is_mark = |c: char| ('\u{300}'..='\u{36f}').contains(&c);
+    let text = text.to_lowercase().replace(is_mark, "");
     let words = text.split(|c: char| !c.is_alphanumeric());
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
     words.join(" ")
 }
 
-fn named(label: &str, point: Point) -> Stage {
+fn stage_at(label: &str, point: Point) -> Stage {
     Stage {
-        label: Some(short(label)),
+        label: Some(shorten(label)),
         is_chosen: false,
         x: point.x,
         y: point.y,
     }
 }
 
-pub(super) fn short(label: &str) -> String {
+pub(super) fn shorten(label: &str) -> String {
     let words: Vec<&str> = label.split_whitespace().collect();
     words.join(" ").chars().take(LABEL_CHARS_MAX).collect()
 }
@@ -312,40 +311,15 @@ pub(super) fn centre_of(zone: &Zone, area: &Area) -> Point {
     zone.position.plus(area.centre())
 }
 
-/// The middle of what is drawn in a zone, or else of its seats.
+/// Returns the middle of a zone's areas, or of its seats if it has no areas.
 fn middle_of(zone: &Zone) -> Option<Point> {
-    let drawn: Vec<Point> = zone
-        .areas
-        .iter()
-        .map(|area| centre_of(zone, area))
-        .collect();
-    let of_row = |row: &model::Row| {
-        let at = zone.position.plus(row.position);
-        let seats = row.seats.iter();
-        seats.map(|seat| at.plus(seat.position)).collect::<Vec<_>>()
-    };
-    let points = match drawn.is_empty() {
-        true => zone.rows.iter().flat_map(of_row).collect(),
-        false => drawn,
-    };
-    let first = *points.first()?;
-    let (low, high) = points.iter().fold((first, first), |(low, high), at| {
-        let low = Point {
-            x: low.x.min(at.x),
-            y: low.y.min(at.y),
-        };
-        (
-            low,
-            Point {
-                x: high.x.max(at.x),
-                y: high.y.max(at.y),
-            },
-        )
+    let areas = zone.areas.iter().map(|area| centre_of(zone, area));
+    let seats = zone.rows.iter().flat_map(|row| {
+        let origin = zone.position.plus(row.position);
+        row.seats.iter().map(move |seat| origin.plus(seat.position))
     });
-    Some(Point {
-        x: (low.x + high.x) / 2.0,
-        y: (low.y + high.y) / 2.0,
-    })
+    let (low, high) = Point::bounds(areas).or_else(|| Point::bounds(seats))?;
+    Some(Point::new((low.x + high.x) / 2.0, (low.y + high.y) / 2.0))
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! A small theatre: curved stalls before a stage with a stair in the middle, odd numbers on one
-//! side and even ones on the other, two boxes and a balcony. One unit is a decimetre.
+//! Generates a small sample theatre with curved stalls, two boxes and a balcony. A central stair separates the odd seat
+//! numbers from the even ones. Lengths are in decimetres.
 
 use std::f64::consts::PI;
 use std::sync::Arc;
@@ -57,7 +57,7 @@ fn categories() -> Vec<Category> {
         (3, Attributes::RESTRICTED_VIEW),
     ];
     let declare = |price: usize, attributes| Category {
-        name: convention::category_with(PRICES[price].0, attributes),
+        name: convention::format_category(PRICES[price].0, attributes),
         color: PRICES[price].1.into(),
     };
     let plain = (0..PRICES.len()).map(|price| declare(price, Attributes::default()));
@@ -100,23 +100,21 @@ fn zone(name: &str, id: &str, rows: Vec<Row>) -> Zone {
     }
 }
 
-/// `half` seats on either side of the stair: ... 5 3 1 | 2 4 6 ...
+/// Builds a row with `half` seats on either side of the stair, numbered `… 5 3 1 | 2 4 6 …`.
 fn row(zone: &str, index: usize, radius: f64, half: u32, price: usize) -> Row {
     let label = char::from(b'A' + index as u8);
     let radius = radius + index as f64 * ROW_PITCH;
     let mut seats = Vec::new();
     for n in 0..2 * half {
-        let (number, side) = match n < half {
-            true => (2 * (half - n) - 1, -1.0),
-            false => (2 * (n - half + 1), 1.0),
+        let (number, side) = if n < half {
+            (2 * (half - n) - 1, -1.0)
+        } else {
+            (2 * (n - half + 1), 1.0)
         };
         let from_stair = f64::from((number - 1) / 2);
-        let along = side * (STAIR / 2.0 + SEAT_PITCH / 2.0 + from_stair * SEAT_PITCH);
-        let angle = PI / 2.0 - along / radius;
-        let arm = Point {
-            x: radius * angle.cos(),
-            y: radius * angle.sin(),
-        };
+        let offset = side * (STAIR / 2.0 + SEAT_PITCH / 2.0 + from_stair * SEAT_PITCH);
+        let angle = PI / 2.0 - offset / radius;
+        let arm = Point::new(radius * angle.cos(), radius * angle.sin());
         let from_end = n.min(2 * half - 1 - n);
         let attributes = match (zone, index, from_end) {
             ("S", 13, 0) => Attributes::ACCESSIBLE,
@@ -124,8 +122,8 @@ fn row(zone: &str, index: usize, radius: f64, half: u32, price: usize) -> Row {
             ("B", 0 | 1, 0) => Attributes::RESTRICTED_VIEW,
             _ => Attributes::default(),
         };
-        let place = format!("{zone}-{label}-{number}");
-        seats.push(seat(place, number, CENTRE.plus(arm), price, attributes));
+        let guid = format!("{zone}-{label}-{number}");
+        seats.push(seat(guid, number, CENTRE.plus(arm), price, attributes));
     }
     Row {
         row_number: label.into(),
@@ -134,15 +132,15 @@ fn row(zone: &str, index: usize, radius: f64, half: u32, price: usize) -> Row {
     }
 }
 
-/// Three rows of two chairs, one box above the other.
+/// Builds the boxes of one side, as three rows of two chairs.
 fn boxes(zone: &str, x: f64) -> Vec<Row> {
     let chair = |row: u32, number: u32| {
-        let at = Point {
-            x: x + f64::from(number - 1) * 6.0,
-            y: 90.0 + f64::from(row) * 14.0,
-        };
-        let place = format!("{zone}-{row}-{number}");
-        seat(place, number, at, 2, Attributes::default())
+        let at = Point::new(
+            x + f64::from(number - 1) * 6.0,
+            90.0 + f64::from(row) * 14.0,
+        );
+        let guid = format!("{zone}-{row}-{number}");
+        seat(guid, number, at, 2, Attributes::default())
     };
     let row = |row: u32| Row {
         row_number: row.to_string(),
@@ -153,19 +151,13 @@ fn boxes(zone: &str, x: f64) -> Vec<Row> {
 }
 
 fn seat(guid: String, number: u32, at: Point, price: usize, attributes: Attributes) -> Seat {
-    let category: Arc<str> = convention::category_with(PRICES[price].0, attributes).into();
+    let category: Arc<str> = convention::format_category(PRICES[price].0, attributes).into();
     let round = |value: f64| (value * 10.0).round() / 10.0;
     Seat {
         seat_guid: guid,
         seat_number: number.to_string(),
-        position: Point {
-            x: round(at.x),
-            y: round(at.y),
-        },
+        position: Point::new(round(at.x), round(at.y)),
         category,
-        uuid: None,
-        radius: None,
-        start_direction: None,
-        aisle_after: None,
+        ..Seat::default()
     }
 }

@@ -1,5 +1,4 @@
-//! Reads amounts and percentages as people write them. The unit must fit the field, and the number must have only one
-//! reading.
+//! Parses amounts and percentages in local formats. It rejects a unit that does not match, and any ambiguous number.
 
 mod released;
 
@@ -16,7 +15,7 @@ const AMBIGUOUS: &str = "could mean thousands or decimals: write it without a th
 
 /// Returns `65`, `65,50 €`, `EUR 1.234,50` or `Fr. 12.–` in minor units.
 pub fn amount(text: &str, currency: &Currency) -> Result<i64, String> {
-    minor_units(&normalised(text), currency).map_err(|why| message!("terms.value", text, why))
+    minor_units(&normalised(text), currency).map_err(|reason| message!("terms.value", text, reason))
 }
 
 /// Works like [`amount`], but also reads `-5`, `€ −5` and the accountant's `(5)` as negative.
@@ -40,7 +39,7 @@ pub fn percent(text: &str) -> Result<u32, String> {
     let plain = normalised(text);
     let number = plain.trim_matches(['%', ' ']).replace(',', ".");
     let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
-    let why =
+    let reason =
         if number.contains(|c: char| !c.is_ascii_digit() && !SEPARATORS.contains(&c) && c != '-') {
             "is not a percentage: write a number from 0 to 100, with no unit other than %"
         } else if fraction.len() > PERCENT_DECIMALS as usize {
@@ -53,20 +52,21 @@ pub fn percent(text: &str) -> Result<u32, String> {
                 _ => "is not a percentage from 0 to 100",
             }
         };
-    Err(format!("{text:?} {why}"))
+    Err(format!("{text:?} {reason}"))
 }
 
-/// Reads an amount of a stored price list, which keeps the meaning that it had when it was set.
+/// Parses an amount in a stored price list. It falls back to the older, lenient rules, so that the list keeps its
+/// meaning.
 pub fn stored_amount(text: &str, currency: &Currency) -> Result<i64, String> {
     let released =
         || released::scaled(text, currency.exponent).filter(|amount| *amount <= AMOUNT_MAX);
-    amount(text, currency).or_else(|why| released().ok_or(why))
+    amount(text, currency).or_else(|reason| released().ok_or(reason))
 }
 
 /// Reads a percentage of a stored price list.
 pub fn stored_percent(text: &str) -> Result<u32, String> {
     let released = || u32::try_from(released::scaled(text, PERCENT_DECIMALS)?).ok();
-    percent(text).or_else(|why| released().filter(|share| *share <= WHOLE_PPM).ok_or(why))
+    percent(text).or_else(|reason| released().filter(|share| *share <= WHOLE_PPM).ok_or(reason))
 }
 
 /// Replaces full-width characters, other scripts' digits and typographic punctuation with their plain forms.
@@ -158,11 +158,8 @@ fn split<'a>(
     let Some(at) = number.rfind(SEPARATORS) else {
         return Ok((number, ""));
     };
-    let (whole, mark, fraction) = (
-        &number[..at],
-        char::from(number.as_bytes()[at]),
-        &number[at + 1..],
-    );
+    let (whole, fraction) = (&number[..at], &number[at + 1..]);
+    let mark = char::from(number.as_bytes()[at]);
     let may_be_decimal = matches!(mark, '.' | ',') && !whole.contains(mark) && is_whole(whole);
     match (is_whole(number), may_be_decimal && decimals > 0) {
         (true, false) => Ok((number, "")),
@@ -190,10 +187,10 @@ fn is_whole(number: &str) -> bool {
     let [first @ 1..=3, middle @ .., 3] = &lengths[..] else {
         return false;
     };
-    let is_by = |size: usize| *first <= size && middle.iter().all(|length| *length == size);
+    let has_groups_of = |size: usize| *first <= size && middle.iter().all(|length| *length == size);
     number.chars().all(|c| c.is_ascii_digit() || c == separator)
         && !number.starts_with('0')
-        && (is_by(3) || separator == ',' && is_by(2))
+        && (has_groups_of(3) || separator == ',' && has_groups_of(2))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Other prices in a list that somebody has written: only the amounts change, and all else stays as it stands there.
+//! Changes prices in the TOML source of a price list, preserving its comments and formatting.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -8,31 +8,31 @@ use toml::de::{DeTable, DeValue};
 use super::fields::Value;
 use super::{PriceList, amount};
 
-/// A category whose price is to change, in minor units.
+/// A price change for one category, in minor units.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change<'a> {
     pub category: &'a str,
-    /// What a ticket of the list's first type costs there now, and what it is to cost.
+    /// The expected current price of the list's first ticket type.
     pub from: i64,
     pub to: i64,
 }
 
-/// Why a list cannot be changed so.
+/// The reason why a change cannot be applied.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct Unchanged(pub String);
+pub struct ChangeError(pub String);
 
 impl PriceList {
-    /// Writes the prices of categories anew into the text that this list was read from. Other types of tickets cost more
-    /// or less by the same share, in whole steps.
-    pub fn change(&self, text: &str, changes: &[Change<'_>]) -> Result<String, Unchanged> {
-        let table = DeTable::parse(text).map_err(|fault| Unchanged(fault.to_string()))?;
+    /// Applies price changes to `text`, which must be this list's source. The prices of other ticket types change in
+    /// proportion, rounded to the currency's step.
+    pub fn change(&self, text: &str, changes: &[Change<'_>]) -> Result<String, ChangeError> {
+        let table = DeTable::parse(text).map_err(|error| ChangeError(error.to_string()))?;
         let is_prices = |name: &str| name.eq_ignore_ascii_case("prices");
         let mut fields = table.get_ref().iter();
         let prices = fields.find(|(key, _)| is_prices(key.get_ref()));
         let prices = prices.and_then(|(_, prices)| prices.get_ref().as_table());
         let prices =
-            prices.ok_or_else(|| Unchanged("the price list has no [prices] table".into()))?;
+            prices.ok_or_else(|| ChangeError("the price list has no [prices] table".into()))?;
         let rows = prices
             .iter()
             .map(|(name, row)| (name.get_ref().trim(), row));
@@ -41,45 +41,46 @@ impl PriceList {
         let mut edits: Vec<(Range<usize>, String)> = Vec::new();
         for change in changes {
             let Change { category, from, to } = *change;
-            let at = categories.find(category).map(|at| at as u16);
-            let listed = at.and_then(|at| self.list.listed(at, 0));
+            let index = categories.find(category).map(|index| index as u16);
+            let listed = index.and_then(|index| self.list.listed(index, 0));
             let currency = self.currency();
             match listed {
-                Some(now) if now == to => continue,
-                Some(now) if now == from => {}
-                Some(now) => {
-                    let now = currency.show(now);
-                    return Err(Unchanged(format!(
-                        "the price of {category} has changed: it now costs {now}"
+                Some(price) if price == to => continue,
+                Some(price) if price == from => {}
+                Some(price) => {
+                    let price = currency.show(price);
+                    return Err(ChangeError(format!(
+                        "the price of {category} has changed: it now costs {price}"
                     )));
                 }
                 None => {
-                    return Err(Unchanged(format!(
+                    return Err(ChangeError(format!(
                         "{category} has no price in the price list"
                     )));
                 }
             }
-            let row = at.and_then(|at| rows.get(self.categories[usize::from(at)].as_str()));
+            let row =
+                index.and_then(|index| rows.get(self.categories[usize::from(index)].as_str()));
             let Some(row) = row else { continue };
             for value in amounts(row) {
-                let Some(known) = scalar(value) else { continue };
-                let known = amount::stored_amount(&known, &currency).map_err(Unchanged)?;
-                let moved = moved(known, from, to, currency.step);
-                edits.push((value.span(), format!("\"{}\"", currency.show(moved))));
+                let Some(old) = scalar(value) else { continue };
+                let old = amount::stored_amount(&old, &currency).map_err(ChangeError)?;
+                let new = rescale(old, from, to, currency.step);
+                edits.push((value.span(), format!("\"{}\"", currency.show(new))));
             }
         }
-        edits.sort_by_key(|(at, _)| at.start);
-        edits.dedup_by_key(|(at, _)| at.start);
-        let (mut changed, mut copied) = (String::new(), 0);
-        for (at, amount) in edits {
-            changed.extend([&text[copied..at.start], &amount]);
-            copied = at.end;
+        edits.sort_by_key(|(span, _)| span.start);
+        edits.dedup_by_key(|(span, _)| span.start);
+        let (mut output, mut copied) = (String::new(), 0);
+        for (span, amount) in edits {
+            output.extend([&text[copied..span.start], &amount]);
+            copied = span.end;
         }
-        Ok(changed + &text[copied..])
+        Ok(output + &text[copied..])
     }
 }
 
-/// The amounts of a category: one for all types, or one each.
+/// Returns a category's amounts: either one for all ticket types, or one for each.
 fn amounts<'a, 'i>(row: &'a Value<'i>) -> Vec<&'a Value<'i>> {
     match row.get_ref() {
         DeValue::Table(types) => types.iter().map(|(_, value)| value).collect(),
@@ -96,8 +97,8 @@ fn scalar(value: &Value<'_>) -> Option<String> {
     }
 }
 
-/// An amount that changes as another does, rounded to a step, halves up.
-fn moved(amount: i64, from: i64, to: i64, step: i64) -> i64 {
+/// Multiplies `amount` by `to / from`, and rounds half up to a multiple of `step`.
+fn rescale(amount: i64, from: i64, to: i64, step: i64) -> i64 {
     if amount == from || from <= 0 {
         return if amount == from { to } else { amount };
     }

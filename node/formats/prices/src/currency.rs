@@ -1,19 +1,19 @@
-//! Currencies by their codes, and amounts in them as text.
+//! Looks up currencies by code, and formats amounts.
 
 use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Currency {
-    /// Of ISO 4217.
+    /// The ISO 4217 code.
     pub code: String,
-    /// Its decimals there. A provider may count otherwise.
+    /// The number of decimals in ISO 4217. A payment provider may use a different number.
     pub exponent: u32,
     /// The smallest amount that can be charged, in minor units.
     pub step: i64,
 }
 
 impl Currency {
-    /// Finds a currency by its code, in any case.
+    /// Finds a currency by its code, ignoring case.
     pub fn of(code: &str) -> Option<Currency> {
         let code = code.trim().to_ascii_uppercase();
         let exponent = units::currency::exponent(&code)?;

@@ -4,13 +4,13 @@ use std::ops::Range;
 
 use toml::de::{DeTable, DeValue};
 
-use crate::Moment;
+use crate::TimeParser;
 
 /// The keys that take a timestamp, in the tables of either kind of file.
 const KEYS: [&str; 4] = ["from", "until", "at", "sale_opens"];
 
-/// Replaces each timestamp by what `shifted` writes for it. Mistakes are left in place, for the file's reader to report.
-pub fn shift(source: &str, moment: Moment, shifted: impl Fn(i64) -> String) -> String {
+/// Replaces each timestamp with the result of `shifted`. Invalid input is left in place, for the parser to report.
+pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> String) -> String {
     let mut text = source.to_owned();
     let Ok(file) = DeTable::parse(source) else {
         return text;
@@ -21,11 +21,11 @@ pub fn shift(source: &str, moment: Moment, shifted: impl Fn(i64) -> String) -> S
     }
     spans.sort_by_key(|span| span.start);
     for span in spans.into_iter().rev() {
-        let written = source[span.clone()].trim_matches(['"', '\'']).trim();
-        let has_offset = written
+        let literal = source[span.clone()].trim_matches(['"', '\'']).trim();
+        let has_offset = literal
             .get("2026-06-01".len()..)
             .is_some_and(|time| time.contains(['Z', 'z', '+', '-']));
-        if let Some(at_ms) = moment(written).filter(|_| has_offset) {
+        if let Some(at_ms) = parse_time(literal).filter(|_| has_offset) {
             text.replace_range(span, &shifted(at_ms));
         }
     }
@@ -37,10 +37,7 @@ fn find(value: &DeValue<'_>, spans: &mut Vec<Range<usize>>) {
         DeValue::Array(rows) => rows.iter().for_each(|row| find(row.get_ref(), spans)),
         DeValue::Table(table) => {
             for (key, value) in table {
-                if KEYS
-                    .iter()
-                    .any(|known| known.eq_ignore_ascii_case(key.get_ref()))
-                {
+                if KEYS.iter().any(|it| it.eq_ignore_ascii_case(key.get_ref())) {
                     spans.push(value.span());
                 }
             }
@@ -55,8 +52,8 @@ mod tests {
     fn only_timestamps_change() {
         let file = "# 2030-01-01T10:00:00Z\nreminder = { at = @, Sale_Opens = @ }\n[[rule]]\nuntil = @ # é\nfrom = @\n\
             name = '2030-01-01T10:00:00Z'\nslot = { from = '14:00' }\n[[batch]]\nfrom = 2030-01-01T10:00:00";
-        for written in ["2030-01-01T10:00:00+01:00", "'2030-01-01 10:00Z'"] {
-            let shifted = super::shift(&file.replace('@', written), |_| Some(1), |_| "@".into());
+        for literal in ["2030-01-01T10:00:00+01:00", "'2030-01-01 10:00Z'"] {
+            let shifted = super::shift(&file.replace('@', literal), |_| Some(1), |_| "@".into());
             assert_eq!(shifted, file);
         }
     }

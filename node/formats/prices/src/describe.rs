@@ -1,4 +1,4 @@
-//! Describes fees and rules as they were understood, so that an organiser can compare them with what was meant.
+//! Describes parsed fees and rules in English, so that an organiser can check that they mean what was intended.
 
 use domain::price::{Fee, FeePer, Kind, Limits, Rule};
 use jiff::Timestamp;
@@ -15,29 +15,26 @@ pub fn show_percent(ppm: u32) -> String {
 impl PriceList {
     /// Returns one line for each fee.
     pub fn describe_fees(&self) -> Vec<String> {
-        self.list
-            .fees
-            .iter()
-            .map(|fee| self.describe_fee(fee))
-            .collect()
+        let fees = self.list.fees.iter();
+        fees.map(|fee| self.describe_fee(fee)).collect()
     }
 
     /// Returns one line for each rule. Promo codes are counted, not shown.
     pub fn describe_rules(&self) -> Vec<String> {
         let rules = self.list.terms.rules().iter().zip(&self.list.limits);
         let describe = |((rule, limits), slot): ((&Rule, &Limits), &Option<Slot>)| {
-            let rivals = rules.clone().filter(|(other, named)| {
-                rule.best_of.is_some() && other.best_of == rule.best_of && named.id != limits.id
+            let alternatives = rules.clone().filter(|(other, its_limits)| {
+                rule.best_of.is_some()
+                    && other.best_of == rule.best_of
+                    && its_limits.id != limits.id
             });
             let mut parts = vec![Some(self.effect(rule, limits))];
             parts.push(slot.map(|slot| format!("for start times on {slot}")));
             parts.extend(self.conditions(rule));
             parts.extend(self.restrictions(rule, limits));
-            parts.push(listed(
-                "not combined with",
-                rivals.map(|(_, named)| &named.id),
-            ));
-            joined(parts)
+            let ids = alternatives.map(|(_, limits)| &limits.id);
+            parts.push(labelled_list("not combined with", ids));
+            join_clauses(parts)
         };
         rules.clone().zip(&self.slots).map(describe).collect()
     }
@@ -61,11 +58,11 @@ impl PriceList {
         } else {
             "not"
         };
-        joined([
+        join_clauses([
             Some(format!("{amount} per {unit}")),
             (fee.tax_ppm > 0).then(|| format!("{tax} {}% tax", show_percent(fee.tax_ppm))),
             self.types(&fee.types),
-            listed("in channels", &fee.channels),
+            labelled_list("in channels", &fee.channels),
             fee.by_post.then(|| "only for delivery by post".to_owned()),
             Some(format!("{also} on {free}")),
         ])
@@ -75,11 +72,8 @@ impl PriceList {
         match &rule.kind {
             Kind::Percent { off_ppm } => format!("{}% off each ticket", show_percent(*off_ppm)),
             Kind::Amount { off } if rule.is_repeatable() && !limits.is_restricted() => {
-                format!(
-                    "{} off for every {} tickets",
-                    self.money(*off),
-                    rule.min_count
-                )
+                let (off, count) = (self.money(*off), rule.min_count);
+                format!("{off} off for every {count} tickets")
             }
             Kind::Amount { off } => format!("{} off, once per order", self.money(*off)),
             Kind::Cheapest {
@@ -87,23 +81,19 @@ impl PriceList {
                 take,
                 off_ppm,
             } => {
-                format!(
-                    "{}% off the cheapest {take} of every {group} tickets",
-                    show_percent(*off_ppm)
-                )
+                let off = show_percent(*off_ppm);
+                format!("{off}% off the cheapest {take} of every {group} tickets")
             }
             Kind::First { until_sold, price } => {
-                format!(
-                    "{} each for the first {until_sold} tickets",
-                    self.money(*price)
-                )
+                let price = self.money(*price);
+                format!("{price} each for the first {until_sold} tickets")
             }
             Kind::Bundle { of, price } => {
-                let of: Vec<_> = of
+                let parts: Vec<_> = of
                     .iter()
                     .map(|(kind, count)| format!("{count} {}", self.type_id(*kind)))
                     .collect();
-                format!("{} for every {}", self.money(*price), of.join(" + "))
+                format!("{} for every {}", self.money(*price), parts.join(" + "))
             }
             Kind::Set { price } => format!("lowers each ticket to {}", self.money(*price)),
         }
@@ -121,7 +111,7 @@ impl PriceList {
         let floor = self.list.terms.floor();
         vec![
             self.types(&rule.types),
-            listed("in sections", sections.map(|section| &section.name)),
+            labelled_list("in sections", sections.map(|section| &section.name)),
             (rule.min_count > 1).then(|| format!("from {} tickets", rule.min_count)),
             (rule.min_total > 0).then(|| format!("from a total of {}", self.money(rule.min_total))),
             time("from", rule.from_ms),
@@ -131,22 +121,24 @@ impl PriceList {
     }
 
     fn restrictions(&self, rule: &Rule, limits: &Limits) -> Vec<Option<String>> {
-        let who = &limits.who;
-        let codes = match who.codes.len() {
-            0 if who.needs_code() => "needs a generated or imported promo code".to_owned(),
+        let audience = &limits.who;
+        let codes = match audience.codes.len() {
+            0 if audience.needs_code() => "needs a generated or imported promo code".to_owned(),
             0 => "no promo code needed".to_owned(),
             1 => "needs its promo code".to_owned(),
             count => format!("needs one of {count} promo codes"),
         };
-        let uses =
-            |count: u32, of: &str| format!("{count} use{} {of}", if count == 1 { "" } else { "s" });
+        let uses = |count: u32, scope: &str| {
+            format!("{count} use{} {scope}", if count == 1 { "" } else { "s" })
+        };
         vec![
-            listed("in channels", &who.channels),
-            listed("for members of", &who.members),
+            labelled_list("in channels", &audience.channels),
+            labelled_list("for members of", &audience.members),
             Some(codes),
             limits.uses.map(|count| uses(count, "in total")),
             limits.uses_per_buyer.map(|count| uses(count, "per buyer")),
-            who.uses_per_code
+            audience
+                .uses_per_code
                 .filter(|count| *count < u32::MAX)
                 .map(|count| uses(count, "per code")),
             limits.budget.map(|budget| match budget {
@@ -161,7 +153,7 @@ impl PriceList {
     }
 
     fn types(&self, types: &[u16]) -> Option<String> {
-        listed("only for", types.iter().map(|kind| self.type_id(*kind)))
+        labelled_list("only for", types.iter().map(|kind| self.type_id(*kind)))
     }
 
     fn type_id(&self, kind: u16) -> &str {
@@ -173,11 +165,11 @@ impl PriceList {
     }
 }
 
-fn listed(label: &str, values: impl IntoIterator<Item = impl ToString>) -> Option<String> {
+fn labelled_list(label: &str, values: impl IntoIterator<Item = impl ToString>) -> Option<String> {
     let values: Vec<_> = values.into_iter().map(|value| value.to_string()).collect();
     (!values.is_empty()).then(|| format!("{label} {}", values.join(", ")))
 }
 
-fn joined(parts: impl IntoIterator<Item = Option<String>>) -> String {
+fn join_clauses(parts: impl IntoIterator<Item = Option<String>>) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }

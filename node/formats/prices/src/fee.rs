@@ -4,28 +4,24 @@ use domain::price::{Fee, FeePer};
 
 use super::fields::{Reader, Value};
 use super::read::one_of;
-use super::rule::{self, Known};
+use super::rule::{self, Scope};
 
 pub fn read(
     value: &Value<'_>,
-    known: &Known<'_>,
+    scope: &Scope<'_>,
     tax_ppm: u32,
     reader: &mut Reader<'_>,
 ) -> Option<Fee> {
     let mut fields = reader.table(value)?;
     let name = fields
-        .need("name", reader)
+        .require("name", reader)
         .and_then(|name| reader.text(name));
-    let (amount, share_ppm) = match fields.need("amount", reader) {
+    let (amount, share_ppm) = match fields.require("amount", reader) {
         Some(value) if is_percentage(value, reader) => (None, reader.percent(value)),
         Some(value) => {
-            let amount = reader.amount(value, known.currency);
-            reader.check_step(
-                value,
-                amount.unwrap_or(0),
-                known.currency,
-                "The fee is charged as it is written",
-            );
+            let amount = reader.amount(value, scope.currency);
+            let note = "The fee is charged as it is written";
+            reader.check_step(value, amount.unwrap_or(0), scope.currency, note);
             (amount, None)
         }
         None => (None, None),
@@ -41,7 +37,7 @@ pub fn read(
             .and_then(|tax| reader.percent(tax))
             .unwrap_or(tax_ppm),
         channels: rule::channels(fields.get("channels"), reader),
-        types: rule::types(fields.get("types"), known, reader),
+        types: rule::types(fields.get("types"), scope, reader),
         on_free_tickets: false,
         by_post: fields
             .get("by_post")
@@ -51,12 +47,12 @@ pub fn read(
     if let Some(value) = fields.get("on_free_tickets") {
         fee.on_free_tickets = reader.flag(value).unwrap_or(false);
         if fee.on_free_tickets && share_ppm.is_some() {
-            let what =
+            let message =
                 "a percentage of a free ticket is zero: use a fixed amount, or remove this key";
-            reader.fault(value.span(), what);
+            reader.error(value.span(), message);
         }
     }
-    fields.end(reader);
+    fields.finish(reader);
     Some(fee)
 }
 

@@ -1,4 +1,5 @@
-//! Values of a TOML file at their places. What is missing, unknown or of another kind is noted, and reading goes on.
+//! Reads typed values from a parsed TOML file. A missing, unknown or invalid value is recorded as an error with its
+//! position, and reading continues, so that the user gets all errors at once.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -9,41 +10,43 @@ use toml::de::{DeTable, DeValue};
 use units::message;
 
 use super::amount::{amount, percent, stored_amount, stored_percent};
-use super::{Currency, Fault, Moment};
+use super::{Currency, Diagnostic, TimeParser};
 
-/// Letters beyond A to Z in lower case: a sale tells only those from A to Z without regard to their case.
+/// Lowercases the non-ASCII letters. A sale ignores only ASCII case when it compares IDs, so the rest is folded here.
 pub fn lower(text: &str) -> String {
     let mut lower = String::with_capacity(text.len());
     for letter in text.chars() {
-        match letter.is_ascii() {
-            true => lower.push(letter),
-            false => lower.extend(letter.to_lowercase()),
+        if letter.is_ascii() {
+            lower.push(letter)
+        } else {
+            lower.extend(letter.to_lowercase())
         }
     }
     lower
 }
 
-/// Errors after this many are shortened, so that a file full of them takes little memory.
-const LONG_FAULTS_MAX: usize = 1_000;
+/// Errors beyond this count are shortened, so that a file full of errors takes little memory.
+const LONG_ERRORS_MAX: usize = 1_000;
 const WARNINGS_MAX: usize = 20;
 
 pub type Value<'i> = Spanned<DeValue<'i>>;
 
 pub struct Reader<'t> {
     text: &'t str,
-    moment: Moment,
-    faults: Vec<(usize, String)>,
+    parse_time: TimeParser,
+    /// Messages with their byte offsets.
+    errors: Vec<(usize, String)>,
     warnings: Vec<(usize, String)>,
     is_stored: bool,
     is_strict: bool,
 }
 
 impl<'t> Reader<'t> {
-    pub fn new(text: &'t str, moment: Moment) -> Reader<'t> {
+    pub fn new(text: &'t str, parse_time: TimeParser) -> Reader<'t> {
         Reader {
             text,
-            moment,
-            faults: Vec::new(),
+            parse_time,
+            errors: Vec::new(),
             warnings: Vec::new(),
             is_stored: false,
             is_strict: false,
@@ -51,18 +54,18 @@ impl<'t> Reader<'t> {
     }
 
     /// Returns a reader for which warnings are errors. It is for forms, where a person can correct them at once.
-    pub fn strict(text: &'t str, moment: Moment) -> Reader<'t> {
+    pub fn strict(text: &'t str, parse_time: TimeParser) -> Reader<'t> {
         Reader {
             is_strict: true,
-            ..Reader::new(text, moment)
+            ..Reader::new(text, parse_time)
         }
     }
 
     /// Returns a reader for a source that a sale already has, and that an earlier release may have accepted.
-    pub fn stored(text: &'t str, moment: Moment) -> Reader<'t> {
+    pub fn stored(text: &'t str, parse_time: TimeParser) -> Reader<'t> {
         Reader {
             is_stored: true,
-            ..Reader::new(text, moment)
+            ..Reader::new(text, parse_time)
         }
     }
 
@@ -70,12 +73,12 @@ impl<'t> Reader<'t> {
         self.is_stored
     }
 
-    /// Notes a likely mistake. A release accepted it, so it must not stop a script that uploads the file.
-    pub fn warn(&mut self, at: Range<usize>, what: impl Into<String>) {
+    /// Records a likely mistake. An earlier release accepted it, so it must not break a script that uploads the file.
+    pub fn warn(&mut self, span: Range<usize>, message: impl Into<String>) {
         if self.is_strict {
-            self.fault(at, what);
+            self.error(span, message);
         } else if self.warnings.len() < WARNINGS_MAX {
-            self.warnings.push((at.start, what.into()));
+            self.warnings.push((span.start, message.into()));
         }
     }
 
@@ -83,168 +86,158 @@ impl<'t> Reader<'t> {
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings = self.warnings.clone();
         warnings.sort();
-        let placed = self.places(warnings).into_iter();
-        placed
-            .map(|(line, _, what)| format!("line {line}: {what}"))
-            .collect()
+        let located = self.locate(warnings).into_iter();
+        let lines = located.map(|it| format!("line {}: {}", it.line, it.what));
+        lines.collect()
     }
 
-    /// Notes that an amount is not a multiple of the step, with the result of that. Returns whether it is one.
+    /// Returns whether an amount is a multiple of the currency's step. If not, it warns and states the `effect`.
     pub fn check_step(
         &mut self,
         value: &Value<'_>,
         amount: i64,
         currency: &Currency,
-        result: &str,
+        effect: &str,
     ) -> bool {
-        let Some(why) = currency.off_step(amount) else {
+        let Some(mut reason) = currency.off_step(amount) else {
             return true;
         };
-        self.warn(
-            value.span(),
-            if self.is_strict {
-                why
-            } else {
-                format!("{why}. {result}")
-            },
-        );
+        if !self.is_strict {
+            reason = format!("{reason}. {effect}");
+        }
+        self.warn(value.span(), reason);
         false
     }
 
-    pub fn fault(&mut self, at: Range<usize>, what: impl Into<String>) {
-        let mut what = what.into();
-        if self.faults.len() >= LONG_FAULTS_MAX && what.len() > 100 {
-            what = format!("{what:.80}…");
+    pub fn error(&mut self, span: Range<usize>, message: impl Into<String>) {
+        let mut message = message.into();
+        if self.errors.len() >= LONG_ERRORS_MAX && message.len() > 100 {
+            message = format!("{message:.80}…");
         }
-        self.faults.push((at.start, what));
+        self.errors.push((span.start, message));
     }
 
-    pub fn fault_count(&self) -> usize {
-        self.faults.len()
+    pub fn error_count(&self) -> usize {
+        self.errors.len()
     }
 
-    /// Adds advice to the latest fault, if there are more than `before`.
+    /// Appends advice to the latest error, if any was recorded since `error_count` returned `before`.
     pub fn advise(&mut self, before: usize, advice: &str) {
-        if let Some((_, what)) = self.faults[before..].last_mut() {
-            *what = format!("{what}. {advice}");
+        if let Some((_, message)) = self.errors[before..].last_mut() {
+            *message = format!("{message}. {advice}");
         }
     }
 
-    /// All faults in the sequence of the file.
-    pub fn faults(mut self) -> Vec<Fault> {
-        let mut faults = std::mem::take(&mut self.faults);
-        faults.sort();
-        faults.dedup();
-        let placed = self.places(faults).into_iter();
-        let placed = placed.map(|(line, column, what)| Fault { line, column, what });
-        placed.collect()
+    /// Returns all errors in file order.
+    pub fn into_errors(mut self) -> Vec<Diagnostic> {
+        let mut errors = std::mem::take(&mut self.errors);
+        errors.sort();
+        errors.dedup();
+        self.locate(errors)
     }
 
-    /// Finds line and column of texts that stand at these bytes, in the sequence of the file: it is gone through once,
-    /// however many there are.
-    pub fn places(&self, texts: Vec<(usize, String)>) -> Vec<(usize, usize, String)> {
-        let (mut known, mut line, mut column) = (0, 1, 1);
-        let place = |(at, what): (usize, String)| {
-            let between = self.text.get(known..at).unwrap_or_default();
-            known = at;
+    /// Converts byte offsets, which must be sorted, to lines and columns in a single pass over the file.
+    pub fn locate(&self, texts: Vec<(usize, String)>) -> Vec<Diagnostic> {
+        let (mut previous, mut line, mut column) = (0, 1, 1);
+        let locate = |(offset, what): (usize, String)| {
+            let between = self.text.get(previous..offset).unwrap_or_default();
+            previous = offset;
             line += between.matches('\n').count();
             column = match between.rsplit_once('\n') {
                 Some((_, rest)) => rest.chars().count() + 1,
                 None => column + between.chars().count(),
             };
-            (line, column, what)
+            Diagnostic { line, column, what }
         };
-        texts.into_iter().map(place).collect()
+        texts.into_iter().map(locate).collect()
     }
 
-    /// A value that may be written as a text or a number.
+    /// Returns a string, number or timestamp as text.
     fn scalar(&mut self, value: &Value<'_>) -> Option<String> {
         match value.get_ref() {
             DeValue::String(text) => Some(text.to_string()),
             DeValue::Integer(number) if number.radix() == 10 => Some(number.as_str().to_owned()),
             DeValue::Float(number) => Some(number.as_str().to_owned()),
-            DeValue::Datetime(moment) => Some(moment.to_string()),
+            DeValue::Datetime(datetime) => Some(datetime.to_string()),
             other => {
-                let what = format!("expected a string or a number, found {}", other.type_str());
-                self.fault(value.span(), what);
+                let message = format!("expected a string or a number, found {}", other.type_str());
+                self.error(value.span(), message);
                 None
             }
         }
     }
 
-    fn taken<T>(&mut self, value: &Value<'_>, read: Result<T, String>) -> Option<T> {
-        read.map_err(|why| self.fault(value.span(), why)).ok()
+    /// Records the error, if any, at the position of `value`.
+    fn check<T>(&mut self, value: &Value<'_>, result: Result<T, String>) -> Option<T> {
+        result
+            .map_err(|reason| self.error(value.span(), reason))
+            .ok()
     }
 
-    /// Refuses a character that would make a name read as another.
-    fn check_name(&mut self, at: Range<usize>, name: &str) {
+    /// Rejects characters that could disguise one name as another.
+    fn check_name(&mut self, span: Range<usize>, name: &str) {
         if name.contains(|letter: char| units::text::is_forbidden(letter) && !letter.is_control())
             && !self.is_stored
         {
-            self.fault(
-                at,
-                format!("{name:?} contains a right-to-left override: remove it"),
-            );
+            let message = format!("{name:?} contains a right-to-left override: remove it");
+            self.error(span, message);
         }
     }
 
-    /// A text that is not empty.
+    /// Reads a non-empty, single-line string.
     pub fn text(&mut self, value: &Value<'_>) -> Option<String> {
         let text = self.scalar(value)?.trim().to_owned();
         self.check_name(value.span(), &text);
-        let read = match text.is_empty() || text.chars().any(char::is_control) {
-            true => Err("must be a non-empty string on one line".to_owned()),
-            false => Ok(text),
+        let result = if text.is_empty() || text.chars().any(char::is_control) {
+            Err("must be a non-empty string on one line".to_owned())
+        } else {
+            Ok(text)
         };
-        self.taken(value, read)
+        self.check(value, result)
     }
 
     pub fn amount(&mut self, value: &Value<'_>, currency: &Currency) -> Option<i64> {
         let text = self.scalar(value)?;
-        let read = if self.is_stored {
+        let parse = if self.is_stored {
             stored_amount
         } else {
             amount
         };
-        self.taken(value, read(&text, currency))
+        self.check(value, parse(&text, currency))
     }
 
     pub fn percent(&mut self, value: &Value<'_>) -> Option<u32> {
         let text = self.scalar(value)?;
-        let read = if self.is_stored {
+        let parse = if self.is_stored {
             stored_percent
         } else {
             percent
         };
-        self.taken(value, read(&text))
+        self.check(value, parse(&text))
     }
 
     pub fn count(&mut self, value: &Value<'_>, allowed: Range<u32>) -> Option<u32> {
         let text = self.scalar(value)?;
-        let count = text
-            .trim()
-            .parse()
-            .ok()
-            .filter(|count| allowed.contains(count));
-        let (least, most) = (allowed.start, allowed.end - 1);
-        let wrong = || message!("terms.count", text, least, most);
-        self.taken(value, count.ok_or_else(wrong))
+        let count = text.trim().parse().ok().filter(|it| allowed.contains(it));
+        let (min, max) = (allowed.start, allowed.end - 1);
+        let error = || message!("terms.count", text, min, max);
+        self.check(value, count.ok_or_else(error))
     }
 
     pub fn flag(&mut self, value: &Value<'_>) -> Option<bool> {
-        let read = value.get_ref().as_bool();
-        self.taken(value, read.ok_or_else(|| "must be true or false".into()))
+        let result = value.get_ref().as_bool();
+        self.check(value, result.ok_or_else(|| "must be true or false".into()))
     }
 
-    /// A moment with its offset: by whose clock it was meant nobody could tell otherwise.
-    pub fn moment(&mut self, value: &Value<'_>) -> Option<u64> {
+    /// Reads a timestamp as Unix milliseconds. It needs a UTC offset, because a local time would be ambiguous.
+    pub fn timestamp(&mut self, value: &Value<'_>) -> Option<u64> {
         let text = self.scalar(value)?;
         let time = text
             .split_once(['T', 't', ' '])
             .map_or("", |(_, time)| time);
         let has_offset = time.contains(['Z', 'z', '+', '-']);
-        let moment = (self.moment)(&text).and_then(|ms| u64::try_from(ms).ok());
-        let read = match moment {
+        let parsed = (self.parse_time)(&text).and_then(|ms| u64::try_from(ms).ok());
+        let result = match parsed {
             Some(ms) if has_offset => Ok(ms),
             Some(_) => Err(format!(
                 "{text:?} needs a UTC offset, like 2026-06-01T00:00:00+02:00"
@@ -253,21 +246,19 @@ impl<'t> Reader<'t> {
                 "{text:?} is not a valid timestamp: write it like 2026-06-01T00:00:00+02:00"
             )),
         };
-        self.taken(value, read)
+        self.check(value, result)
     }
 
     /// Reads `from` and `until`, each 0 if it is missing, and warns of a period that can never apply.
     pub fn period(&mut self, fields: &mut Fields<'_, '_>) -> (u64, u64) {
         let [from, until] = ["from", "until"].map(|key| fields.get(key));
-        let from_ms = from.and_then(|value| self.moment(value)).unwrap_or(0);
-        let until_ms = until.and_then(|value| self.moment(value));
+        let from_ms = from.and_then(|value| self.timestamp(value)).unwrap_or(0);
+        let until_ms = until.and_then(|value| self.timestamp(value));
         if let Some((value, until_ms)) = until.zip(until_ms)
             && until_ms <= from_ms
         {
-            self.warn(
-                value.span(),
-                "`until` must be after `from`, or the period never applies",
-            );
+            let message = "`until` must be after `from`, or the period never applies";
+            self.warn(value.span(), message);
         }
         (from_ms, until_ms.unwrap_or(0))
     }
@@ -293,7 +284,7 @@ impl<'t> Reader<'t> {
         values
     }
 
-    /// The values of a list; one alone is a list of one.
+    /// Returns the elements of an array. Any other value counts as an array of one.
     pub fn list<'a, 'i>(&mut self, value: &'a Value<'i>) -> Vec<&'a Value<'i>> {
         match value.get_ref() {
             DeValue::Array(values) => values.iter().collect(),
@@ -301,14 +292,15 @@ impl<'t> Reader<'t> {
         }
     }
 
-    /// A text that calls and codes are compared with.
+    /// Reads an identifier or code, of at most `ID_MAX` bytes.
     pub fn id(&mut self, value: &Value<'_>) -> Option<String> {
         let text = self.text(value)?;
-        let read = match text.len() > ID_MAX {
-            true => Err(message!("terms.long", text, ID_MAX)),
-            false => Ok(text),
+        let result = if text.len() > ID_MAX {
+            Err(message!("terms.long", text, ID_MAX))
+        } else {
+            Ok(text)
         };
-        self.taken(value, read)
+        self.check(value, result)
     }
 
     pub fn ids(&mut self, value: &Value<'_>) -> Vec<String> {
@@ -319,71 +311,71 @@ impl<'t> Reader<'t> {
         ids.map(|id| lower(&id)).collect()
     }
 
-    /// Reads an ID that no set of known names can verify, so a separator in it would go unnoticed.
+    /// Reads a free-form ID. It warns of separators, because nothing else would detect several IDs in one string.
     pub fn single_id(&mut self, value: &Value<'_>, advice: &str) -> Option<String> {
         let text = value.get_ref().as_str().unwrap_or_default();
         if text.contains([',', ';', '|', '，', '；', '、', '،']) {
-            let what = format!("this looks like several entries in one string: {advice}");
-            self.warn(value.span(), what);
+            let message = format!("this looks like several entries in one string: {advice}");
+            self.warn(value.span(), message);
         }
         self.id(value)
     }
 
     pub fn table<'a, 'i>(&mut self, value: &'a Value<'i>) -> Option<Fields<'a, 'i>> {
         let table = value.get_ref().as_table();
-        let wrong = || "must be a table".to_owned();
-        let table = self.taken(value, table.ok_or_else(wrong))?;
+        let error = || "must be a table".to_owned();
+        let table = self.check(value, table.ok_or_else(error))?;
         Some(Fields {
             table,
-            at: value.span(),
-            known: Vec::new(),
-            released: Vec::new(),
+            span: value.span(),
+            requested: Vec::new(),
+            aliases: Vec::new(),
         })
     }
 }
 
-/// A table of which each key is asked for by name.
+/// A TOML table that tracks which keys were requested, so that `finish` can report the others as unknown.
 pub struct Fields<'a, 'i> {
     table: &'a DeTable<'i>,
-    at: Range<usize>,
-    known: Vec<&'static str>,
+    span: Range<usize>,
+    requested: Vec<&'static str>,
     /// Earlier names of keys. They are accepted, but errors do not suggest them.
-    released: Vec<&'static str>,
+    aliases: Vec<&'static str>,
 }
 
 impl<'a, 'i> Fields<'a, 'i> {
-    pub fn of(table: &'a Spanned<DeTable<'i>>) -> Fields<'a, 'i> {
+    pub fn root(table: &'a Spanned<DeTable<'i>>) -> Fields<'a, 'i> {
         Fields {
             table: table.get_ref(),
-            at: 0..0,
-            known: Vec::new(),
-            released: Vec::new(),
+            span: 0..0,
+            requested: Vec::new(),
+            aliases: Vec::new(),
         }
     }
 
-    pub fn at(&self) -> Range<usize> {
-        self.at.clone()
+    pub fn span(&self) -> Range<usize> {
+        self.span.clone()
     }
 
     pub fn get(&mut self, name: &'static str) -> Option<&'a Value<'i>> {
-        if !self.known.contains(&name) {
-            self.known.push(name);
+        if !self.requested.contains(&name) {
+            self.requested.push(name);
         }
         self.find(name)
     }
 
     /// Returns a key's value under its name or the name that it was released with. Giving both is an error.
-    pub fn renamed(
+    pub fn get_aliased(
         &mut self,
         name: &'static str,
         released: &'static str,
         reader: &mut Reader<'_>,
     ) -> Option<&'a Value<'i>> {
-        self.released.push(released);
+        self.aliases.push(released);
         let (new, old) = (self.get(name), self.find(released));
         if let (Some(_), Some(old)) = (new, old) {
-            let what = format!("`{released}` is an older name for `{name}`: keep only `{name}`");
-            reader.fault(old.span(), what);
+            let message = format!("`{released}` is an older name for `{name}`: keep only `{name}`");
+            reader.error(old.span(), message);
         }
         new.or(old)
     }
@@ -394,36 +386,38 @@ impl<'a, 'i> Fields<'a, 'i> {
         found.map(|(_, value)| value)
     }
 
-    pub fn need(&mut self, name: &'static str, reader: &mut Reader<'_>) -> Option<&'a Value<'i>> {
+    pub fn require(
+        &mut self,
+        name: &'static str,
+        reader: &mut Reader<'_>,
+    ) -> Option<&'a Value<'i>> {
         let found = self.get(name);
         if found.is_none() {
-            reader.fault(self.at(), format!("{name} is missing"));
+            reader.error(self.span(), format!("{name} is missing"));
         }
         found
     }
 
-    /// Keys and values in the sequence of the file.
-    pub fn all(&self) -> Vec<(&'a str, Range<usize>, &'a Value<'i>)> {
+    /// Returns each key, its span and its value, in file order.
+    pub fn entries(&self) -> Vec<(&'a str, Range<usize>, &'a Value<'i>)> {
         let fields = self.table.iter();
         let fields = fields.map(|(key, value)| (key.get_ref().as_ref(), key.span(), value));
         let mut fields: Vec<_> = fields.collect();
-        fields.sort_by_key(|(_, at, _)| at.start);
+        fields.sort_by_key(|(_, span, _)| span.start);
         fields
     }
 
-    /// Notes the keys that nobody asked for, and those that differ only in case.
-    pub fn end(self, reader: &mut Reader<'_>) {
-        let mut seen = BTreeSet::new();
-        for (key, at, _) in self.all() {
+    /// Reports unknown keys, and keys that differ only in case.
+    pub fn finish(self, reader: &mut Reader<'_>) {
+        let mut keys = BTreeSet::new();
+        for (key, span, _) in self.entries() {
             let is_known = |known: &&str| key.eq_ignore_ascii_case(known);
-            if !self.known.iter().chain(&self.released).any(is_known) {
-                let known = self.known.join(", ");
-                reader.fault(at, message!("terms.key", key, known));
-            } else if !seen.insert(key.to_ascii_lowercase()) {
-                reader.warn(
-                    at,
-                    format!("the key {key:?} appears twice: keys are case-insensitive"),
-                );
+            if !self.requested.iter().chain(&self.aliases).any(is_known) {
+                let expected = self.requested.join(", ");
+                reader.error(span, message!("terms.key", key, expected));
+            } else if !keys.insert(key.to_ascii_lowercase()) {
+                let message = format!("the key {key:?} appears twice: keys are case-insensitive");
+                reader.warn(span, message);
             }
         }
     }

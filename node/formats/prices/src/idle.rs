@@ -1,18 +1,18 @@
 //! Warns of rules that are valid but will hardly ever apply. They are not errors: the list may serve other events too,
 //! fares can multiply its prices, and a budget may have been lowered on purpose.
 
-use domain::price::{Kind, Limits, List, Rule, Who};
+use domain::price::{Audience, Kind, Limits, List, Rule};
 use units::message;
 
 use super::list::{Event, PriceList};
 use super::slot::start_of_section;
 
 impl PriceList {
-    /// Returns a warning for each such rule, after those about the file. Without an event, only the file is checked.
-    /// No warning quotes a code.
+    /// Returns the file's own warnings, followed by one for each rule that will hardly ever apply. Checks that depend
+    /// on the event are skipped without one. Warnings never quote a promo code.
     pub fn idle_rules(&self, event: Option<&Event<'_>>) -> Vec<String> {
-        let fitted = event.map(|event| self.for_event(event).0);
-        let list = fitted.as_ref().unwrap_or(&self.list);
+        let resolved = event.map(|event| self.for_event(event).0);
+        let list = resolved.as_ref().unwrap_or(&self.list);
         let mut warnings = self.warnings.clone();
         for (rule, limits) in list.terms.rules().iter().zip(&list.limits) {
             let causes = [
@@ -20,34 +20,29 @@ impl PriceList {
                 no_discount(list, rule, limits),
             ];
             let id = &limits.id;
-            warnings.extend(
-                causes
-                    .iter()
-                    .flatten()
-                    .map(|why| message!("terms.idle", id, why)),
-            );
+            for reason in causes.iter().flatten() {
+                warnings.push(message!("terms.idle", id, reason));
+            }
         }
         let types = list.types.iter().map(|kind| (&kind.id, &kind.who));
         let all = types.chain(list.limits.iter().map(|limits| (&limits.id, &limits.who)));
-        warnings.extend(all.filter(|(_, who)| has_joined_codes(who)).map(|(id, _)| {
+        warnings.extend(all.filter(|(_, audience)| has_joined_codes(audience)).map(|(id, _)| {
             format!("{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]")
         }));
         warnings
     }
 }
 
-fn has_joined_codes(who: &Who) -> bool {
-    matches!(&who.codes[..], [code] if code.contains(char::is_whitespace))
+fn has_joined_codes(audience: &Audience) -> bool {
+    matches!(&audience.codes[..], [code] if code.contains(char::is_whitespace))
 }
 
+/// Returns the reason, if nothing in the event starts within the rule's `slot`.
 fn missed_slot(rule: &Rule, event: &Event<'_>) -> Option<&'static str> {
+    let mut sections = event.sections.iter();
     if !rule.misses_slot || rule.add_on_slots.is_some() {
         None
-    } else if event
-        .sections
-        .iter()
-        .any(|name| start_of_section(name).is_some())
-    {
+    } else if sections.any(|name| start_of_section(name).is_some()) {
         Some("none of its time slots starts in the days and hours of `slot`")
     } else {
         event
@@ -56,6 +51,7 @@ fn missed_slot(rule: &Rule, event: &Event<'_>) -> Option<&'static str> {
     }
 }
 
+/// Returns the reason, if the rule cannot lower any list price.
 fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str> {
     let prices = |kind: u16| {
         list.prices
@@ -72,23 +68,23 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
     if above_floor.clone().next().is_none() {
         return Some("all its tickets are free or cost no more than `floor`");
     }
-    // The smallest discount that it can give on list prices.
-    let least = |off: &dyn Fn(i64) -> i64| {
-        let offs = above_floor
+    // Returns the smallest non-zero discount on any list price.
+    let smallest = |off: &dyn Fn(i64) -> i64| {
+        let discounts = above_floor
             .clone()
             .map(|price| off(price).min(price - floor));
-        offs.filter(|off| *off > 0).min()
+        discounts.filter(|off| *off > 0).min()
     };
-    let least = match &rule.kind {
+    let smallest = match &rule.kind {
         Kind::Amount { off: 0 }
         | Kind::Percent { off_ppm: 0 }
         | Kind::Cheapest { off_ppm: 0, .. } => return Some(message!("terms.idle.zero")),
-        Kind::Amount { off } => least(&|_| *off),
-        Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => least(&|price| {
+        Kind::Amount { off } => smallest(&|_| *off),
+        Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => smallest(&|price| {
             ((i128::from(price) * i128::from(*off_ppm) / 1_000_000) as i64 - list.terms.step())
                 .max(1)
         }),
-        Kind::Set { price } | Kind::First { price, .. } => least(&|listed| listed - price),
+        Kind::Set { price } | Kind::First { price, .. } => smallest(&|listed| listed - price),
         Kind::Bundle { of, price } => {
             let (mut lowest, mut highest) = (0_i64, 0_i64);
             for (kind, count) in of {
@@ -101,12 +97,12 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
             (highest > *price).then_some(if floor == 0 { lowest - price } else { 1 })
         }
     };
-    let Some(least) = least else {
+    let Some(smallest) = smallest else {
         return Some(message!("terms.idle.price"));
     };
     // A budget of zero is the way to pause a rule.
     let is_short = limits
         .budget
-        .is_some_and(|budget| (1..least).contains(&budget));
+        .is_some_and(|budget| (1..smallest).contains(&budget));
     (is_short && !rule.gives_rest).then_some("its `budget` is less than a single discount")
 }

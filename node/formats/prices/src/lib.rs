@@ -1,8 +1,8 @@
-//! Price lists as organisers write them, in TOML: read as a whole, each fault with its line and column, and explained
-//! ticket by ticket. The arithmetic is that of `domain::price`. Reads no files and knows no event.
+//! Parses price lists and event policies from TOML, and explains a quote ticket by ticket. All errors in a file are
+//! reported together, with line and column. The crate does no I/O, and the price calculation is in `domain::price`.
 //!
-//! **Amounts are written as people do**: `65`, `"65.00"`, `"65,00 €"`, `"1.234,50"`. What could be read in two ways is
-//! refused. They are whole minor units from then on, never floating point.
+//! Amounts may use local formats: `65`, `"65.00"`, `"65,00 €"` or `"1.234,50"`. Ambiguous ones are rejected. After
+//! parsing, amounts are integers in minor units, never floating point.
 
 mod amount;
 mod change;
@@ -24,44 +24,52 @@ mod section;
 mod slot;
 
 pub use amount::{amount, percent, signed_amount};
-pub use change::{Change, Unchanged};
+pub use change::{Change, ChangeError};
 pub use currency::Currency;
 pub use describe::show_percent;
 pub use fields::lower;
 pub use list::{Event, PriceList, Unmatched};
-pub use quote::{Ask, Asked, NoPrice, Preview, Quote, Quoted, Skipped, said};
+pub use quote::{
+    NoPrice, Preview, Quote, QuoteRequest, Quoted, Skipped, TicketRequest, skip_message,
+};
 pub use redact::{is_redacted, redact};
 pub use section::Section;
 
-/// Longest file that is read.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    ChangeError as Unchanged, Diagnostic as Fault, ParseErrors as Faults, QuoteRequest as Ask,
+    TicketRequest as Asked, TimeParser as Moment, skip_message as said,
+};
+
+/// The size limit of a price list.
 pub const BYTES_MAX: usize = 1 << 20;
 
-/// Reads a moment as Unix milliseconds; `None` if it is none.
-pub type Moment = fn(&str) -> Option<i64>;
+/// Parses a timestamp as Unix milliseconds, or returns `None` if it is invalid.
+pub type TimeParser = fn(&str) -> Option<i64>;
 
-/// One thing that is wrong in a file, both counted from 1.
+/// A message (`what`) about a position in a file. Lines and columns start at 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fault {
+pub struct Diagnostic {
     pub line: usize,
     pub column: usize,
     pub what: String,
 }
 
-/// All that is wrong in a file, from its beginning to its end.
+/// All errors in a file, in file order.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", told(.0))]
-pub struct Faults(pub Vec<Fault>);
+#[error("{}", format_errors(.0))]
+pub struct ParseErrors(pub Vec<Diagnostic>);
 
-/// Most faults that a person is told at once.
-const TOLD_MAX: usize = 50;
+/// The most errors that are displayed at once.
+const SHOWN_MAX: usize = 50;
 
-fn told(faults: &[Fault]) -> String {
-    let lines = faults.iter().take(TOLD_MAX).map(|fault| {
-        let Fault { line, column, what } = fault;
+fn format_errors(errors: &[Diagnostic]) -> String {
+    let lines = errors.iter().take(SHOWN_MAX).map(|error| {
+        let Diagnostic { line, column, what } = error;
         format!("line {line}, column {column}: {what}")
     });
     let mut lines: Vec<String> = lines.collect();
-    match faults.len().saturating_sub(TOLD_MAX) {
+    match errors.len().saturating_sub(SHOWN_MAX) {
         0 => {}
         more => lines.push(format!("and {more} more")),
     }
@@ -69,19 +77,19 @@ fn told(faults: &[Fault]) -> String {
 }
 
 impl PriceList {
-    /// Reads a price list, or tells all that is wrong with it.
-    pub fn read(text: &str, moment: Moment) -> Result<PriceList, Faults> {
-        read::read(text, fields::Reader::new(text, moment))
+    /// Parses a price list, or returns all of its errors.
+    pub fn read(text: &str, parse_time: TimeParser) -> Result<PriceList, ParseErrors> {
+        read::read(text, fields::Reader::new(text, parse_time))
     }
 
     /// Works like `read`, but also refuses likely mistakes. It is for forms.
     #[doc(hidden)]
-    pub fn read_strictly(text: &str, moment: Moment) -> Result<PriceList, Faults> {
-        read::read(text, fields::Reader::strict(text, moment))
+    pub fn read_strictly(text: &str, parse_time: TimeParser) -> Result<PriceList, ParseErrors> {
+        read::read(text, fields::Reader::strict(text, parse_time))
     }
 
-    /// Reads the source of a list that a sale already has. What an earlier release accepted keeps its meaning.
-    pub fn read_stored(text: &str, moment: Moment) -> Result<PriceList, Faults> {
-        read::read(text, fields::Reader::stored(text, moment))
+    /// Parses a list that a sale has stored. Input that an earlier release accepted keeps its meaning.
+    pub fn read_stored(text: &str, parse_time: TimeParser) -> Result<PriceList, ParseErrors> {
+        read::read(text, fields::Reader::stored(text, parse_time))
     }
 }

@@ -7,14 +7,14 @@ use toml::de::DeTable;
 use units::message;
 use units::text::keys;
 
-use crate::Moment;
+use crate::TimeParser;
 use crate::fields::{Fields, Reader, Value};
 
 const WARNINGS_MAX: usize = 20;
-/// Doors may close shortly before the start, but not this long.
+/// Entry may close shortly before the event starts, but a day before is probably a mistake.
 const DAY_MS: u64 = 86_400_000;
 
-/// The present, and the start and end of the event if it has them.
+/// The current time, and the event's start and end if they are set.
 #[derive(Clone, Copy, Debug)]
 pub struct Times {
     pub now_ms: u64,
@@ -22,15 +22,15 @@ pub struct Times {
     pub ends_ms: Option<u64>,
 }
 
-/// Returns the first warnings about a file, each with its line. None quotes a code.
-pub fn warnings(source: &str, times: Times, moment: Moment) -> Vec<String> {
+/// Returns the first warnings about a file, each with its line. Warnings never quote a promo code.
+pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<String> {
     let source = source.trim_start_matches('\u{feff}');
     let Ok(table) = DeTable::parse(source) else {
         return Vec::new();
     };
-    let (mut file, mut reader) = (Fields::of(&table), Reader::stored(source, moment));
+    let (mut file, mut reader) = (Fields::root(&table), Reader::stored(source, parse_time));
     let (mut codes, mut labels) = (BTreeSet::new(), Vec::new());
-    for (table, what, from, until) in [
+    for (table, noun, from, until) in [
         ("type", "ticket type", "from", "until"),
         ("rule", "rule", "from", "until"),
         ("fee", "fee", "from", "until"),
@@ -38,36 +38,29 @@ pub fn warnings(source: &str, times: Times, moment: Moment) -> Vec<String> {
         ("batch", "batch", "from", "until"),
         ("reminder", "reminder", "sale_opens", "sale_opens"),
     ] {
-        for row in file
-            .get(table)
-            .map(|rows| reader.list(rows))
-            .unwrap_or_default()
-        {
+        let rows = file.get(table).map(|rows| reader.list(rows));
+        for row in rows.unwrap_or_default() {
             let Some(mut row) = reader.table(row) else {
                 continue;
             };
             if let Some(value) = row.get(from)
-                && let Some((from_ms, ends_ms)) = reader.moment(value).zip(times.ends_ms)
+                && let Some((from_ms, ends_ms)) = reader.timestamp(value).zip(times.ends_ms)
                 && from_ms >= ends_ms
             {
-                reader.fault(value.span(), format!("the {what}'s `{from}` is after the end of the event. Check the date, or set a later `entry.until` in the policy"));
+                reader.error(value.span(), format!("the {noun}'s `{from}` is after the end of the event. Check the date, or set a later `entry.until` in the policy"));
             }
             if let Some(value) = row.get(until)
-                && let Some(until_ms) = reader.moment(value)
+                && let Some(until_ms) = reader.timestamp(value)
             {
                 if until_ms <= times.now_ms {
-                    reader.fault(
-                        value.span(),
-                        match table {
-                            "rule" => message!("terms.passed.rule").to_owned(),
-                            "type" => message!("terms.passed.type").to_owned(),
-                            _ => {
-                                format!("`{until}` has passed, so the {what} can no longer be used")
-                            }
-                        },
-                    );
+                    let message = match table {
+                        "rule" => message!("terms.passed.rule").to_owned(),
+                        "type" => message!("terms.passed.type").to_owned(),
+                        _ => format!("`{until}` has passed, so the {noun} can no longer be used"),
+                    };
+                    reader.error(value.span(), message);
                 } else if table == "entry" && Some(until_ms + DAY_MS) < times.starts_ms {
-                    reader.fault(value.span(), "the entry rule ends more than a day before the event starts. Check the date");
+                    reader.error(value.span(), "the entry rule ends more than a day before the event starts. Check the date");
                 }
             }
             let listed = row.get("codes").map(|codes| reader.list(codes));
@@ -75,14 +68,15 @@ pub fn warnings(source: &str, times: Times, moment: Moment) -> Vec<String> {
             labels.extend(["id", "name"].into_iter().filter_map(|key| row.get(key)));
         }
     }
+    // Orders and reports show IDs and names, so one that matches a promo code gives the code away.
     for label in labels {
         if spellings(label).iter().any(|key| codes.contains(key)) {
-            reader.fault(label.span(), message!("terms.secret"));
+            reader.error(label.span(), message!("terms.secret"));
         }
     }
-    let found = reader.faults().into_iter().take(WARNINGS_MAX);
-    found
-        .map(|found| format!("line {}: {}", found.line, found.what))
+    let warnings = reader.into_errors().into_iter().take(WARNINGS_MAX);
+    warnings
+        .map(|it| format!("line {}: {}", it.line, it.what))
         .collect()
 }
 

@@ -1,4 +1,4 @@
-//! A price list with the names that its file has for categories, beside what a sale knows of it.
+//! A parsed price list, which refers to categories and sections by name, and its resolution against an event's plan.
 
 use domain::price::{AddOnSlots, List};
 use jiff::civil::DateTime;
@@ -7,40 +7,40 @@ use units::text::{self, Names};
 use super::slot::{Slot, Zone, start_of_section, stem_of_section};
 use super::{Currency, Section};
 
-/// Most sections that a person is told at once.
-const TOLD_MAX: usize = 20;
+/// The most sections that an error lists.
+const SHOWN_MAX: usize = 20;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PriceList {
-    /// Its categories and sections are counted as they stand in the file, and the event starts at no known time.
+    /// The unresolved list. Its indices refer to `categories` and `sections` below, and it has no event start time.
     pub list: List,
     pub categories: Vec<String>,
-    /// All that rules name.
+    /// Every section that a rule names.
     pub sections: Vec<Section>,
     pub(super) zone: Option<Zone>,
-    /// Of each rule.
+    /// For each rule, the weekdays and hours in which a performance must start.
     pub(super) slots: Vec<Option<Slot>>,
     /// Likely mistakes in the file, each with its line.
     pub(super) warnings: Vec<String>,
 }
 
-/// What a price list has to know of the event that it is for.
+/// The properties of an event that are needed to resolve a price list.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Event<'a> {
-    /// Names in the sequence of the plan.
+    /// The category names, in the plan's order.
     pub categories: &'a [&'a str],
     pub sections: &'a [&'a str],
-    /// Unix milliseconds; `None`: not known.
+    /// The start in Unix milliseconds, if it is set.
     pub starts_at_ms: Option<i64>,
 }
 
-/// What of a plan and of a price list does not meet.
+/// The names that appear in only one of a plan and a price list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Unmatched {
-    /// In the plan, but without a price.
+    /// Categories of the plan that have no price.
     pub without_price: Vec<String>,
     pub not_in_plan: Vec<String>,
-    /// Rules are for them, and the plan has none of these names.
+    /// Sections that rules name, but that the plan does not have.
     pub sections: Vec<Section>,
 }
 
@@ -65,35 +65,33 @@ impl PriceList {
         u16::try_from(text::find(&self.categories, name)?).ok()
     }
 
-    /// Makes of the list what a sale of the event keeps: prices in the sequence of its categories, rules for its sections,
-    /// and of each slot which tickets start in it. Categories that have no price are not sold.
+    /// Resolves the list into the form that the event's sale stores. Prices follow the plan's category order, rules use
+    /// the plan's section indices, and each rule's `slot` is evaluated. Categories without a price are not sold.
     pub fn for_event(&self, event: &Event<'_>) -> (List, Unmatched) {
         let mut unmatched = Unmatched::default();
         let mut list = self.list.clone();
-        let none = || vec![None; self.list.types.len()];
+        let unpriced = || vec![None; self.list.types.len()];
         let (priced, in_plan) = (Names::new(&self.categories), Names::new(event.categories));
         let mut is_used = vec![false; self.categories.len()];
         let prices = event.categories.iter().enumerate().map(|(category, name)| {
             // A row that is meant for one category does not price another with a similar name.
-            let is_meant = |row: &usize| in_plan.all(&self.categories[*row]).contains(&category);
-            let row = priced.find(name).filter(is_meant).and_then(|row| {
+            let matches_back =
+                |row: &usize| in_plan.all(&self.categories[*row]).contains(&category);
+            let row = priced.find(name).filter(matches_back).and_then(|row| {
                 is_used[row] = true;
                 self.list.prices.get(row).cloned()
             });
             row.unwrap_or_else(|| {
                 unmatched.without_price.push((*name).to_owned());
-                none()
+                unpriced()
             })
         });
         list.prices = prices.collect();
-        let alone = self
-            .categories
-            .iter()
-            .zip(is_used)
-            .filter(|(_, is_used)| !is_used);
-        unmatched.not_in_plan = alone.map(|(name, _)| name.clone()).collect();
+        let usage = self.categories.iter().zip(is_used);
+        let unused = usage.filter(|(_, is_used)| !is_used);
+        unmatched.not_in_plan = unused.map(|(name, _)| name.clone()).collect();
 
-        // Several sections may have one name: all of them are meant.
+        // A name selects every section that has it, with or without a time slot.
         let in_plan = if self.sections.is_empty() {
             &[]
         } else {
@@ -102,66 +100,81 @@ impl PriceList {
         let stems = in_plan
             .iter()
             .map(|name| stem_of_section(name).unwrap_or(name));
-        let (known, stems) = (Names::new(in_plan), Names::new(stems));
-        let places = self.sections.iter().map(|section| {
-            let meant = [known.all(&section.name), stems.all(&section.name)].concat();
-            if meant.is_empty() {
+        let (names, stems) = (Names::new(in_plan), Names::new(stems));
+        let indices = self.sections.iter().map(|section| {
+            let matches = [names.all(&section.name), stems.all(&section.name)].concat();
+            if matches.is_empty() {
                 unmatched.sections.push(section.clone());
             }
-            meant.iter().map(|at| *at as u16).collect()
+            matches.iter().map(|at| *at as u16).collect()
         });
-        let places: Vec<Vec<u16>> = places.collect();
+        let indices: Vec<Vec<u16>> = indices.collect();
         let has_slots = self.list.terms.is_corrected() && self.slots.iter().any(Option::is_some);
         let timed = if has_slots { event.sections } else { &[] };
         let starts: Vec<_> = timed.iter().map(|name| start_of_section(name)).collect();
-        let rules = self
-            .list
-            .terms
-            .rules()
-            .iter()
-            .enumerate()
-            .map(|(at, rule)| {
-                let named = rule.sections.iter();
-                let places = named.filter_map(|section| places.get(usize::from(*section)));
-                let mut sections: Vec<u16> = places.flatten().copied().collect();
-                sections.sort_unstable();
-                sections.dedup();
-                // A rule whose sections are all unknown is not for everywhere.
-                if sections.is_empty() && !rule.sections.is_empty() {
-                    sections.push(u16::MAX);
-                }
-                let Some(slot) = self.slots.get(at).copied().flatten() else {
-                    return ((sections, false), None);
-                };
-                let start = event.starts_at_ms.zip(self.zone.as_ref());
-                let has_event =
-                    start.is_some_and(|(starts_at_ms, zone)| slot.has(starts_at_ms, zone));
-                if starts.iter().all(Option::is_none) {
-                    return ((sections, !has_event), None);
-                }
-                among_time_slots(slot, sections, &starts, has_event)
-            });
-        let (rules, add_ons): (Vec<_>, Vec<_>) = rules.unzip();
+        let rules = self.list.terms.rules().iter().enumerate();
+        let rules = rules.map(|(at, rule)| {
+            let named = rule.sections.iter();
+            let indices = named.filter_map(|section| indices.get(usize::from(*section)));
+            let mut sections: Vec<u16> = indices.flatten().copied().collect();
+            sections.sort_unstable();
+            sections.dedup();
+            // An empty list would mean all sections, so use an index that matches none.
+            if sections.is_empty() && !rule.sections.is_empty() {
+                sections.push(u16::MAX);
+            }
+            let Some(slot) = self.slots.get(at).copied().flatten() else {
+                return Coverage::new(sections, false, None);
+            };
+            let start = event.starts_at_ms.zip(self.zone.as_ref());
+            let event_matches =
+                start.is_some_and(|(starts_at_ms, zone)| slot.contains(starts_at_ms, zone));
+            if starts.iter().all(Option::is_none) {
+                return Coverage::new(sections, !event_matches, None);
+            }
+            timed_coverage(slot, sections, &starts, event_matches)
+        });
+        let rules: Vec<Coverage> = rules.collect();
         list.terms = list
             .terms
-            .for_event(|at, _| rules[at].clone())
-            .with_add_on_slots(add_ons);
+            .for_event(|at, _| (rules[at].sections.clone(), rules[at].misses_slot));
+        let add_ons: Vec<_> = rules.into_iter().map(|rule| rule.add_ons).collect();
+        list.terms = list.terms.with_add_on_slots(add_ons);
         (list, unmatched)
     }
 }
 
-/// Returns a rule's `sections`, `misses_slot` and `add_on_slots` in a plan that has time slots. There, the event's start
-/// says nothing about a visit, so it counts only for sections that the rule names.
-fn among_time_slots(
+/// The fields of a `Rule` that depend on the event.
+struct Coverage {
+    sections: Vec<u16>,
+    misses_slot: bool,
+    add_ons: Option<AddOnSlots>,
+}
+
+impl Coverage {
+    fn new(sections: Vec<u16>, misses_slot: bool, add_ons: Option<AddOnSlots>) -> Coverage {
+        Coverage {
+            sections,
+            misses_slot,
+            add_ons,
+        }
+    }
+}
+
+/// Resolves a rule for a plan whose sections have their own start times. There, the event's start says nothing about
+/// the time of a visit, so it counts only for untimed sections that the rule names.
+fn timed_coverage(
     slot: Slot,
     named: Vec<u16>,
     starts: &[Option<DateTime>],
-    has_event: bool,
-) -> ((Vec<u16>, bool), Option<AddOnSlots>) {
+    event_matches: bool,
+) -> Coverage {
     let (mut covered, mut untimed, mut slots) = (Vec::new(), Vec::new(), Vec::new());
     for (section, start) in (0..=u16::MAX).zip(starts) {
         let is_named = named.binary_search(&section).is_ok();
-        let is_in_time = start.map_or(is_named && has_event, |start| slot.has_local(start));
+        let is_in_time = start.map_or(is_named && event_matches, |start| {
+            slot.contains_local(start)
+        });
         slots.extend((is_in_time && start.is_some()).then_some(section));
         if is_named || named.is_empty() {
             covered.extend(is_in_time.then_some(section));
@@ -171,31 +184,36 @@ fn among_time_slots(
     let is_unused = slots.is_empty() && covered.is_empty();
     let add_ons = (!untimed.is_empty() && !is_unused).then_some(AddOnSlots { untimed, slots });
     match covered.len() {
-        0 => ((named, true), add_ons),
-        count if count == starts.len() => ((named, false), add_ons),
-        _ => ((covered, false), add_ons),
+        0 => Coverage::new(named, true, add_ons),
+        count if count == starts.len() => Coverage::new(named, false, add_ons),
+        _ => Coverage::new(covered, false, add_ons),
     }
 }
 
 impl Unmatched {
-    /// Says where rules name sections that the event does not have, and which it has; empty: nowhere.
-    pub fn told_sections(&self, event: &Event<'_>) -> Vec<String> {
-        let mut known = event.sections.to_vec();
-        known.sort_unstable();
-        known.dedup();
-        let more = known.len().saturating_sub(TOLD_MAX);
-        known.truncate(TOLD_MAX);
-        let mut known = known.join(", ");
+    /// Returns an error message for each unknown section, which also lists the event's sections.
+    pub fn section_errors(&self, event: &Event<'_>) -> Vec<String> {
+        let mut names = event.sections.to_vec();
+        names.sort_unstable();
+        names.dedup();
+        let more = names.len().saturating_sub(SHOWN_MAX);
+        names.truncate(SHOWN_MAX);
+        let mut names = names.join(", ");
         if more > 0 {
-            known += &format!(" and {more} more");
+            names += &format!(" and {more} more");
         }
-        let sections = self.sections.iter().take(TOLD_MAX);
-        let told = sections.map(|Section { name, line, column }| {
+        let sections = self.sections.iter().take(SHOWN_MAX);
+        let errors = sections.map(|Section { name, line, column }| {
             format!(
                 "line {line}, column {column}: unknown section {name:?}, expected one of: \
-                 {known}"
+                 {names}"
             )
         });
-        told.collect()
+        errors.collect()
+    }
+
+    #[deprecated = "renamed to `section_errors`"]
+    pub fn told_sections(&self, event: &Event<'_>) -> Vec<String> {
+        self.section_errors(event)
     }
 }

@@ -1,5 +1,5 @@
-//! Reads an event's policy as organisers write it: `docs/reference/event-policy.md`.
-//! Amounts, moments and faults are those of price lists.
+//! Parses an event's policy: its rules for entry, refunds, transfers, commission and notifications. See
+//! `docs/reference/event-policy.md`. Amounts, timestamps and errors work as in price lists.
 
 mod entry;
 mod inventory;
@@ -16,97 +16,95 @@ use toml::de::DeTable;
 use self::names::Names;
 pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
 use crate::fields::{Fields, Reader, Value};
-use crate::{Currency, Faults, Moment};
+use crate::{Currency, ParseErrors, TimeParser};
 
-/// The longest policy. A sale keeps each version under which it has sold.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::PolicyContext as Known;
+
+/// The size limit of a policy. It is small because a sale stores every version under which it sold tickets.
 pub const BYTES_MAX: usize = 128 << 10;
 
-/// The names that a policy may use: those of its event and its cluster.
+/// The facts about the event and the cluster that a policy is validated against.
 #[derive(Clone, Debug, Default)]
-pub struct Known {
-    /// `None`: the event has no price list.
+pub struct PolicyContext {
+    /// `None` if the event has no price list.
     pub currency: Option<Currency>,
     pub types: Vec<String>,
     pub rules: Vec<String>,
     pub sections: Vec<String>,
-    /// The seats of each section; `None`: it has standing places.
+    /// The number of seats in each section, or `None` for a standing section.
     pub seats: Vec<Option<u32>>,
     pub partners: Vec<(PartnerId, String)>,
     pub destinations: Vec<String>,
-    /// 0: not set.
+    /// 0 if the start time is not set.
     pub starts_at_ms: u64,
 }
 
-struct Reading<'t> {
+struct Parser<'t> {
     reader: Reader<'t>,
-    known: &'t Known,
+    cx: &'t PolicyContext,
     sections: Names<'t>,
-    /// The ID and then the name of each partner.
+    /// Two entries for each partner: its ID, then its name.
     partners: units::text::Names,
 }
 
-/// Reads a policy, or reports all that is wrong with it.
-pub fn read(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults> {
-    read_with_warnings(text, known, moment).map(|(policy, _)| policy)
+/// Parses a policy, or returns all of its errors.
+pub fn read(text: &str, cx: &PolicyContext, parse_time: TimeParser) -> Result<Policy, ParseErrors> {
+    read_with_warnings(text, cx, parse_time).map(|(policy, _)| policy)
 }
 
 /// Works like `read`, and also returns the likely mistakes, each with its line.
 #[doc(hidden)]
 pub fn read_with_warnings(
     text: &str,
-    known: &Known,
-    moment: Moment,
-) -> Result<(Policy, Vec<String>), Faults> {
-    read_with(text, known, |text| Reader::new(text, moment))
+    cx: &PolicyContext,
+    parse_time: TimeParser,
+) -> Result<(Policy, Vec<String>), ParseErrors> {
+    read_with(text, cx, |text| Reader::new(text, parse_time))
 }
 
 /// Works like `read`, but also refuses likely mistakes. It is for forms.
 #[doc(hidden)]
-pub fn read_strictly(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults> {
-    read_with(text, known, |text| Reader::strict(text, moment)).map(|(policy, _)| policy)
+pub fn read_strictly(
+    text: &str,
+    cx: &PolicyContext,
+    parse_time: TimeParser,
+) -> Result<Policy, ParseErrors> {
+    read_with(text, cx, |text| Reader::strict(text, parse_time)).map(|(policy, _)| policy)
 }
 
 fn read_with<'t>(
     text: &'t str,
-    known: &'t Known,
+    cx: &'t PolicyContext,
     reader: impl FnOnce(&'t str) -> Reader<'t>,
-) -> Result<(Policy, Vec<String>), Faults> {
+) -> Result<(Policy, Vec<String>), ParseErrors> {
     let text = text.trim_start_matches('\u{feff}');
-    let mut reading = Reading {
+    let partners = cx.partners.iter();
+    let partners = partners.flat_map(|(id, name)| [id.0.to_string(), name.clone()]);
+    let mut parser = Parser {
         reader: reader(text),
-        known,
-        sections: Names::new(&known.sections),
-        partners: units::text::Names::new(
-            known
-                .partners
-                .iter()
-                .flat_map(|(id, name)| [id.0.to_string(), name.clone()]),
-        ),
+        cx,
+        sections: Names::new(&cx.sections),
+        partners: units::text::Names::new(partners),
     };
     let mut policy = Policy::default();
     match (text.len() <= BYTES_MAX).then(|| DeTable::parse(text)) {
-        None => reading
-            .reader
-            .fault(0..0, "a policy can be at most 128 KiB"),
-        Some(Err(error)) => reading
-            .reader
-            .fault(error.span().unwrap_or_default(), error.message()),
+        None => parser.error(0..0, "a policy can be at most 128 KiB"),
+        Some(Err(error)) => parser.error(error.span().unwrap_or_default(), error.message()),
         Some(Ok(table)) => {
             if table.get_ref().is_empty() {
-                reading.reader.warn(
-                    0..0,
-                    "the policy is empty, so the event has only the default rules",
-                );
+                let message = "the policy is empty, so the event has only the default rules";
+                parser.reader.warn(0..0, message);
             }
-            policy = reading.policy(text, Fields::of(&table));
+            policy = parser.policy(text, Fields::root(&table));
         }
     }
-    let warnings = reading.reader.warnings();
-    let faults = reading.reader.faults();
-    if faults.is_empty() {
+    let warnings = parser.reader.warnings();
+    let errors = parser.reader.into_errors();
+    if errors.is_empty() {
         Ok((policy, warnings))
     } else {
-        Err(Faults(faults))
+        Err(ParseErrors(errors))
     }
 }
 
@@ -114,53 +112,59 @@ fn read_with<'t>(
 pub fn warning(text: &str) -> Option<&'static str> {
     let table = DeTable::parse(text).ok()?;
     let mut reader = Reader::new(text, |_| None);
-    let returns = *reader.list(Fields::of(&table).get("returns")?).first()?;
+    let returns = *reader.list(Fields::root(&table).get("returns")?).first()?;
     let mut fields = reader.table(returns)?;
-    let tiers = fields.renamed("refund_tiers", "ladder", &mut reader);
+    let tiers = fields.get_aliased("refund_tiers", "ladder", &mut reader);
     let has_tiers = tiers.is_some_and(|tiers| !reader.list(tiers).is_empty());
     (!has_tiers && !money::keeps_default_terms(&mut fields)).then_some(
         "[returns] lists no refund tiers, so no ticket can be returned. Add `refund_tiers` to allow returns",
     )
 }
 
-impl Reading<'_> {
+impl Parser<'_> {
+    fn error(&mut self, span: std::ops::Range<usize>, message: impl Into<String>) {
+        self.reader.error(span, message);
+    }
+
     fn policy(&mut self, source: &str, mut fields: Fields<'_, '_>) -> Policy {
-        let ways = [
+        let transfer_modes = [
             ("none", TransferPolicy::None),
             ("gift", TransferPolicy::Gift),
             ("face value", TransferPolicy::FaceValue),
             ("free", TransferPolicy::Free),
         ];
         let reminder = self.rows(fields.get("reminder"), 1, |this, fields| {
-            let mut moment = |name| {
+            let mut timestamp = |name| {
                 fields
-                    .need(name, &mut this.reader)
-                    .and_then(|value| this.reader.moment(value))
+                    .require(name, &mut this.reader)
+                    .and_then(|value| this.reader.timestamp(value))
             };
-            let (at_ms, opens_ms) = moment("at").zip(moment("sale_opens"))?;
+            let (at_ms, opens_ms) = timestamp("at").zip(timestamp("sale_opens"))?;
             if at_ms >= opens_ms {
-                this.reader
-                    .fault(fields.at(), "the reminder must come before the sale opens");
+                this.error(
+                    fields.span(),
+                    "the reminder must come before the sale opens",
+                );
             }
             Some((at_ms, opens_ms))
         });
         let (remind_at_ms, opens_at_ms) = reminder.first().copied().unwrap_or_default();
         let mut entry = self.entry(&mut fields);
-        let transfer = fields.renamed("transfer", "handover", &mut self.reader);
-        let destinations = fields.renamed("notifications", "post", &mut self.reader);
+        let transfer = fields.get_aliased("transfer", "handover", &mut self.reader);
+        let destinations = fields.get_aliased("notifications", "post", &mut self.reader);
         let names = self.destinations(destinations);
         let policy = Policy {
             source: source.to_owned(),
-            starts_at_ms: self.known.starts_at_ms,
+            starts_at_ms: self.cx.starts_at_ms,
             inventory: self.inventory(&mut fields, &mut entry),
             groups: self.rows(fields.get("groups"), 1, Self::groups).pop(),
             entry,
             returns: self.rows(fields.get("returns"), 1, Self::returns).pop(),
-            handover: self.choice(transfer, &ways).unwrap_or_default(),
+            handover: self.choice(transfer, &transfer_modes).unwrap_or_default(),
             sellers: self.rows(fields.get("sellers"), PARTNERS_MAX, Self::seller),
             referrals: self.rows(fields.get("referrals"), PARTNERS_MAX, Self::referral),
             suppliers: self.rows(fields.get("suppliers"), ROWS_MAX, Self::supplier),
-            platform_pays: self.names(fields.get("platform_pays"), &self.known.rules),
+            platform_pays: self.names(fields.get("platform_pays"), &self.cx.rules),
             is_silent: destinations.is_some() && names.is_empty(),
             is_rotating_only: self.flag(fields.get("rotating_code_only")),
             destinations: names,
@@ -180,53 +184,47 @@ impl Reading<'_> {
                 .unwrap_or_default(),
         };
         self.check_sale_starts(&mut fields, &policy);
-        let sellers = policy
-            .sellers
-            .iter()
-            .map(|seller| format!("the seller {}", seller.partner.0));
-        let codes = policy
-            .referrals
-            .iter()
-            .map(|one| format!("the referral code {}", one.code.to_uppercase()));
-        let mut named = std::collections::BTreeSet::new();
-        for twice in sellers
-            .chain(codes)
-            .filter(|name| !named.insert(name.clone()))
-        {
-            self.reader.fault(0..0, format!("{twice} is listed twice"));
+        let (sellers, referrals) = (policy.sellers.iter(), policy.referrals.iter());
+        let sellers = sellers.map(|it| format!("the seller {}", it.partner.0));
+        let codes = referrals.map(|it| format!("the referral code {}", it.code.to_uppercase()));
+        let mut unique = std::collections::BTreeSet::new();
+        for name in sellers.chain(codes) {
+            if !unique.insert(name.clone()) {
+                self.error(0..0, format!("{name} is listed twice"));
+            }
         }
-        fields.end(&mut self.reader);
+        fields.finish(&mut self.reader);
         policy
     }
 
+    /// Reads the thresholds above which orders are flagged as unusual.
     fn watch(&mut self, fields: &mut Fields<'_, '_>) -> Option<Watch> {
         Some(Watch {
-            paying_max_ms: self.span(fields.get("paying_longer_than")),
+            paying_max_ms: self.duration(fields.get("paying_longer_than")),
             tries_max: self.count(fields.get("unfinished_payments")),
             per_address_max: self.count(fields.get("orders_per_address")),
         })
     }
 
-    /// Reads a table, or a list of at most so many.
+    /// Reads a single table, or an array of at most `max` tables, by calling `row` on each.
     fn rows<T>(
         &mut self,
         value: Option<&Value<'_>>,
-        most: usize,
+        max: usize,
         row: fn(&mut Self, &mut Fields<'_, '_>) -> Option<T>,
     ) -> Vec<T> {
         let values = self.list(value);
-        if let Some(value) = value.filter(|_| most == 1 && values.is_empty()) {
+        if let Some(value) = value.filter(|_| max == 1 && values.is_empty()) {
             self.reader
                 .warn(value.span(), "must be a table, not an empty list");
         }
-        if let Some(extra) = values.get(most) {
-            self.reader
-                .fault(extra.span(), units::message!("terms.many", most));
+        if let Some(extra) = values.get(max) {
+            self.error(extra.span(), units::message!("terms.many", max));
         }
-        let rows = values.into_iter().take(most).filter_map(|value| {
+        let rows = values.into_iter().take(max).filter_map(|value| {
             let mut fields = self.reader.table(value)?;
             let row = row(self, &mut fields);
-            fields.end(&mut self.reader);
+            fields.finish(&mut self.reader);
             row
         });
         rows.collect()
@@ -238,39 +236,39 @@ impl Reading<'_> {
             .unwrap_or_default()
     }
 
-    /// Checks a list that narrows a rule, and would widen it to every `what` if it were empty.
+    /// Warns if a list that restricts a rule is empty, because it then allows every `noun`.
     fn filter<'a, 'i>(
         &mut self,
         value: Option<&'a Value<'i>>,
-        what: &str,
+        noun: &str,
     ) -> Option<&'a Value<'i>> {
         self.reader
-            .non_empty(value?, &format!("to allow every {what}"));
+            .non_empty(value?, &format!("to allow every {noun}"));
         value
     }
 
-    /// Finds one of a few keywords.
-    fn choice<T: Copy>(&mut self, value: Option<&Value<'_>>, among: &[(&str, T)]) -> Option<T> {
-        let words: Vec<&str> = among.iter().map(|(word, _)| *word).collect();
+    /// Reads one of a fixed set of keywords.
+    fn choice<T: Copy>(&mut self, value: Option<&Value<'_>>, allowed: &[(&str, T)]) -> Option<T> {
+        let words: Vec<&str> = allowed.iter().map(|(word, _)| *word).collect();
         let at = Names::new(&words).find(value?, &mut self.reader)?;
-        Some(among[usize::from(at)].1)
+        Some(allowed[usize::from(at)].1)
     }
 
-    /// Returns the numbers of the sections that a list names.
-    fn places(&mut self, value: Option<&Value<'_>>) -> Vec<u16> {
+    /// Returns the indices of the sections that a list names.
+    fn section_indices(&mut self, value: Option<&Value<'_>>) -> Vec<u16> {
         self.sections.find_all(value, &mut self.reader)
     }
 
-    fn names(&mut self, value: Option<&Value<'_>>, among: &[String]) -> Vec<String> {
-        let places = Names::new(among)
+    fn names(&mut self, value: Option<&Value<'_>>, allowed: &[String]) -> Vec<String> {
+        let indices = Names::new(allowed)
             .find_all(value, &mut self.reader)
             .into_iter();
-        places.map(|at| among[usize::from(at)].clone()).collect()
+        indices.map(|at| allowed[usize::from(at)].clone()).collect()
     }
 
     fn destinations(&mut self, value: Option<&Value<'_>>) -> Vec<String> {
-        let before = self.reader.fault_count();
-        let names = self.names(value, &self.known.destinations);
+        let before = self.reader.error_count();
+        let names = self.names(value, &self.cx.destinations);
         self.reader.advise(before,
             "To add a destination, put it in `notifications.destinations` in every node's configuration, and \
              restart the nodes");
@@ -290,14 +288,14 @@ impl Reading<'_> {
     }
 
     /// Reads `30 days`, `48h` or `10 min` as milliseconds.
-    fn span(&mut self, value: Option<&Value<'_>>) -> u64 {
+    fn duration(&mut self, value: Option<&Value<'_>>) -> u64 {
         let Some((value, text)) = value.and_then(|value| Some((value, self.reader.text(value)?)))
         else {
             return 0;
         };
-        let span_ms = units::duration::seconds(&text).map(|seconds| seconds * 1_000);
-        if span_ms.is_none() {
-            self.reader.fault(
+        let duration_ms = units::duration::seconds(&text).map(|seconds| seconds * 1_000);
+        if duration_ms.is_none() {
+            self.error(
                 value.span(),
                 format!(
                     "{text:?} is not a valid duration: write it like \"30 days\", \"48 h\" or \
@@ -305,6 +303,6 @@ impl Reading<'_> {
                 ),
             );
         }
-        span_ms.unwrap_or(0)
+        duration_ms.unwrap_or(0)
     }
 }

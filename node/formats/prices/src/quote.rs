@@ -1,4 +1,4 @@
-//! What tickets of a list cost together, and why.
+//! Prices a hypothetical order, and explains each discount, each fee and each rule that did not apply.
 
 use std::borrow::Cow;
 
@@ -15,31 +15,31 @@ use units::text::{Names, fold};
 
 use super::fields::lower;
 use super::list::{Event, PriceList};
-use super::rule::unknown;
+use super::rule::unknown_type;
 
-/// Tickets, and who asks for them.
+/// The tickets to price, and the circumstances of the purchase.
 #[derive(Clone, Debug, Default)]
-pub struct Ask<'a> {
-    pub tickets: Vec<Asked<'a>>,
+pub struct QuoteRequest<'a> {
+    pub tickets: Vec<TicketRequest<'a>>,
     pub now_ms: u64,
-    /// When the event starts, Unix milliseconds; `None`: not known.
+    /// The event's start in Unix milliseconds, if it is set.
     pub starts_at_ms: Option<i64>,
     pub channel: Option<u16>,
     pub member: Option<&'a str>,
     pub codes: Vec<String>,
-    /// Tickets of each tier that were sold before.
+    /// The number of tickets to assume were already sold under each rule.
     pub sold: u32,
-    /// Orders of this buyer that have had each of the rules.
+    /// The number of times to assume that this buyer has already used each rule.
     pub used: u32,
 }
 
-/// One ticket that somebody asks for.
+/// One ticket of a [`QuoteRequest`].
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Asked<'a> {
+pub struct TicketRequest<'a> {
     pub category: &'a str,
-    /// `None`: the list's first type.
+    /// The ticket type. Defaults to the list's first type.
     pub kind: Option<&'a str>,
-    /// Section of the hall; `None`: any that no rule names.
+    /// The section. `None` stands for one that no rule names.
     pub section: Option<&'a str>,
 }
 
@@ -76,7 +76,7 @@ pub struct Skipped {
     pub why: Cow<'static, str>,
 }
 
-/// Why tickets have no price.
+/// The reason why an order cannot be priced.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct NoPrice(pub String);
@@ -85,7 +85,7 @@ pub struct NoPrice(pub String);
 pub struct Preview {
     list: List,
     categories: Vec<String>,
-    wishes: PurchaseOptions,
+    options: PurchaseOptions,
     spots: Vec<Spot>,
     stock: Vec<Stock>,
     channel: ChannelId,
@@ -97,38 +97,42 @@ pub struct Preview {
 
 impl PriceList {
     /// Prices an order by the file alone.
-    pub fn quote(&self, ask: &Ask<'_>) -> Result<Quote, NoPrice> {
-        self.preview(ask, None)?.quote(None)
+    pub fn quote(&self, request: &QuoteRequest<'_>) -> Result<Quote, NoPrice> {
+        self.preview(request, None)?.quote(None)
     }
 
     /// Resolves an order's names against an event, or against the file alone.
-    pub fn preview(&self, ask: &Ask<'_>, event: Option<&Event<'_>>) -> Result<Preview, NoPrice> {
-        if !(1..=TICKETS_MAX).contains(&ask.tickets.len()) {
+    pub fn preview(
+        &self,
+        request: &QuoteRequest<'_>,
+        event: Option<&Event<'_>>,
+    ) -> Result<Preview, NoPrice> {
+        if !(1..=TICKETS_MAX).contains(&request.tickets.len()) {
             return Err(NoPrice(format!(
                 "an order must have 1 to {TICKETS_MAX} tickets"
             )));
         }
-        let wishes = wishes(ask, &self.list)?;
+        let options = purchase_options(request, &self.list)?;
         let in_plan = event.map(|event| Names::new(event.sections));
-        let own = Event {
+        let from_file = Event {
             categories: &Vec::from_iter(self.categories.iter().map(String::as_str)),
-            sections: &self.sections_of(ask),
+            sections: &self.sections_of(request),
             starts_at_ms: None,
         };
-        let mut event = *event.unwrap_or(&own);
-        event.starts_at_ms = ask.starts_at_ms.or(event.starts_at_ms);
+        let mut event = *event.unwrap_or(&from_file);
+        event.starts_at_ms = request.starts_at_ms.or(event.starts_at_ms);
         let categories = Names::new(event.categories);
-        let spot = |(at, asked): (usize, &Asked<'_>)| {
-            let category = categories.find(asked.category).ok_or_else(|| {
-                let (name, known) = (asked.category, event.categories.join(", "));
+        let spot = |(at, ticket): (usize, &TicketRequest<'_>)| {
+            let category = categories.find(ticket.category).ok_or_else(|| {
+                let (name, expected) = (ticket.category, event.categories.join(", "));
                 NoPrice(format!(
-                    "unknown category {name:?}, expected one of: {known}"
+                    "unknown category {name:?}, expected one of: {expected}"
                 ))
             })?;
-            let section = match (&in_plan, asked.section) {
+            let section = match (&in_plan, ticket.section) {
                 (None, _) => Some(at),
                 (Some(_), None) => None,
-                (Some(known), Some(name)) => Some(*known.all(name).first().ok_or_else(|| {
+                (Some(plan), Some(name)) => Some(*plan.all(name).first().ok_or_else(|| {
                     NoPrice(format!("the event's seating plan has no section {name:?}"))
                 })?),
             };
@@ -138,47 +142,37 @@ impl PriceList {
             })
         };
         let stock = self.list.limits.iter().map(|limits| Stock {
-            sold: ask.sold,
+            sold: request.sold,
             budget: limits.budget,
-            is_had: limits.uses_per_buyer.is_some_and(|most| ask.used >= most),
+            is_had: limits.uses_per_buyer.is_some_and(|max| request.used >= max),
         });
+        let spots = request.tickets.iter().enumerate().map(spot);
+        let kinds = request.tickets.iter().map(|it| it.kind.unwrap_or_default());
         Ok(Preview {
             list: self.for_event(&event).0,
-            categories: event
-                .categories
-                .iter()
-                .map(|name| (*name).to_owned())
-                .collect(),
-            wishes,
-            spots: ask
-                .tickets
-                .iter()
-                .enumerate()
-                .map(spot)
-                .collect::<Result<_, _>>()?,
+            categories: event.categories.iter().map(|it| (*it).to_owned()).collect(),
+            options,
+            spots: spots.collect::<Result<_, _>>()?,
             stock: stock.collect(),
-            channel: ChannelId(ask.channel.unwrap_or(0)),
-            now_ms: ask.now_ms,
-            codes: ask.codes.clone(),
-            kinds: ask
-                .tickets
-                .iter()
-                .map(|asked| asked.kind.unwrap_or_default().to_owned())
-                .collect(),
+            channel: ChannelId(request.channel.unwrap_or(0)),
+            now_ms: request.now_ms,
+            codes: request.codes.clone(),
+            kinds: kinds.map(str::to_owned).collect(),
         })
     }
 
     /// Returns each ticket's section, spelled as the rules have it. A preview has no plan, so these stand in for one.
-    fn sections_of<'a>(&'a self, ask: &Ask<'a>) -> Vec<&'a str> {
-        let named = self.sections.iter().map(|known| known.name.as_str());
-        let names = Names::new(named.clone());
-        let asked = ask
+    fn sections_of<'a>(&'a self, request: &QuoteRequest<'a>) -> Vec<&'a str> {
+        let in_rules = self.sections.iter().map(|it| it.name.as_str());
+        let names = Names::new(in_rules.clone());
+        let requested = request
             .tickets
             .iter()
-            .map(|asked| asked.section.unwrap_or_default());
-        let asked = asked.map(|name| names.find(name).map_or(name, |at| &self.sections[at].name));
+            .map(|requested| requested.section.unwrap_or_default());
+        let requested =
+            requested.map(|name| names.find(name).map_or(name, |at| &self.sections[at].name));
         // With the rules' own sections present, none of them is mistaken for a similar one.
-        asked.chain(named).take(u16::MAX.into()).collect()
+        requested.chain(in_rules).take(u16::MAX.into()).collect()
     }
 }
 
@@ -194,26 +188,26 @@ impl Preview {
         let basket = Basket {
             now_ms: self.now_ms,
             channel,
-            wishes: &self.wishes,
+            wishes: &self.options,
             spots: &self.spots,
             fares: &[],
             add_ons: &[],
             stock: &self.stock,
         };
         let mut skipped = Vec::new();
-        let tell = |step| {
-            if let Step::Skipped { rule, why } = step {
+        let on_step = |step| {
+            if let Step::Skipped { rule, why: reason } = step {
                 skipped.push(Skipped {
                     rule: rule_id(list, rule),
-                    why: said(why).into(),
+                    why: skip_message(reason).into(),
                 });
             }
         };
         let price = match sale {
-            Some(sale) => sale.preview(list, &basket, tell),
-            None => list.price(&basket, &mut Scratch::default(), tell),
+            Some(sale) => sale.preview(list, &basket, on_step),
+            None => list.price(&basket, &mut Scratch::default(), on_step),
         };
-        let price = price.map_err(|why| self.words(why))?;
+        let price = price.map_err(|reason| self.describe(reason))?;
         let tickets = price.tickets.iter().zip(&self.spots);
         let tickets = tickets.zip(price.listed().into_iter().zip(price.off_by_ticket()));
         let tickets = tickets.map(|((paid, spot), (listed, off))| Quoted {
@@ -243,27 +237,23 @@ impl Preview {
         Ok((quote, price, list))
     }
 
-    /// Says why tickets have no price, with the names that were asked for.
-    fn words(&self, why: Unpriced) -> NoPrice {
+    /// Describes an error, quoting names as the caller typed them.
+    fn describe(&self, reason: Unpriced) -> NoPrice {
         let id = |kind: u16| &self.list.types[usize::from(kind)].id;
-        NoPrice(match why {
-            Unpriced::UnknownType { at } => unknown(&self.kinds[usize::from(at)], &self.list.types),
-            Unpriced::UnknownCode { at } => {
-                message!("terms.code", self.codes[usize::from(at)])
+        NoPrice(match reason {
+            Unpriced::UnknownType { at } => {
+                unknown_type(&self.kinds[usize::from(at)], &self.list.types)
             }
-            Unpriced::CodeUsedUp { at } => {
-                message!("terms.used", self.codes[usize::from(at)])
-            }
+            Unpriced::UnknownCode { at } => message!("terms.code", self.codes[usize::from(at)]),
+            Unpriced::CodeUsedUp { at } => message!("terms.used", self.codes[usize::from(at)]),
             Unpriced::NotSoldHere { category, kind } => {
                 let category = &self.categories[usize::from(category)];
                 message!("terms.band", id(kind), category)
             }
             Unpriced::NotNow { kind } => message!("terms.time", id(kind)),
-            Unpriced::ForOthers { kind } => {
-                message!("terms.others", id(kind))
-            }
+            Unpriced::ForOthers { kind } => message!("terms.others", id(kind)),
             Unpriced::TooMany { kind, most } => message!("terms.most", most, id(kind)),
-            // Each ticket is asked for with its type.
+            // A preview cannot cause this, because it gives every ticket a type.
             Unpriced::Uneven { named, tickets } => {
                 format!("{named} ticket types were given for {tickets} tickets")
             }
@@ -272,35 +262,39 @@ impl Preview {
 }
 
 /// Returns the options, with names and codes in the list's spelling.
-fn wishes(ask: &Ask<'_>, list: &List) -> Result<PurchaseOptions, NoPrice> {
-    let of_types = list.types.iter().map(|kind| &kind.who);
-    let audiences = of_types.chain(list.limits.iter().map(|limits| &limits.who));
+fn purchase_options(request: &QuoteRequest<'_>, list: &List) -> Result<PurchaseOptions, NoPrice> {
+    let type_audiences = list.types.iter().map(|kind| &kind.who);
+    let audiences = type_audiences.chain(list.limits.iter().map(|limits| &limits.who));
     let types = Vec::from_iter(list.types.iter().map(|kind| &kind.id));
-    let members = Vec::from_iter(audiences.clone().flat_map(|who| &who.members));
+    let members = Vec::from_iter(audiences.clone().flat_map(|it| &it.members));
     let codes = Vec::from_iter(
         audiences
-            .filter(|_| !ask.codes.is_empty())
-            .flat_map(|who| &who.codes),
+            .filter(|_| !request.codes.is_empty())
+            .flat_map(|it| &it.codes),
     );
     let (types, members) = ((Names::new(&types), types), (Names::new(&members), members));
     let codes = (Names::of_codes(&codes), codes);
-    let word = |text: &str, (index, known): &(Names, Vec<&String>)| {
-        let text = index.find(text).map_or(text, |at| known[at].as_str());
-        let long = || {
+    let word = |text: &str, (index, spellings): &(Names, Vec<&String>)| {
+        let text = index.find(text).map_or(text, |at| spellings[at].as_str());
+        let too_long = || {
             NoPrice(format!(
                 "{text:?} is too long for a ticket type, member class or promo code"
             ))
         };
-        Word::new(&lower(text)).ok_or_else(long)
+        Word::new(&lower(text)).ok_or_else(too_long)
     };
-    let ticket = |asked: &Asked<'_>| {
-        let kind = word(asked.kind.unwrap_or_default(), &types)?;
+    let choice = |ticket: &TicketRequest<'_>| {
+        let kind = word(ticket.kind.unwrap_or_default(), &types)?;
         Ok(TicketChoice { kind, count: 1 })
     };
     Ok(PurchaseOptions {
         trip: None,
-        tickets: ask.tickets.iter().map(ticket).collect::<Result<_, _>>()?,
-        codes: ask
+        tickets: request
+            .tickets
+            .iter()
+            .map(choice)
+            .collect::<Result<_, _>>()?,
+        codes: request
             .codes
             .iter()
             .map(|code| match fold(code) {
@@ -311,7 +305,7 @@ fn wishes(ask: &Ask<'_>, list: &List) -> Result<PurchaseOptions, NoPrice> {
                 _ => word(code, &codes),
             })
             .collect::<Result<_, _>>()?,
-        member: word(ask.member.unwrap_or_default(), &members)?,
+        member: word(request.member.unwrap_or_default(), &members)?,
         total_max: None,
     })
 }
@@ -320,9 +314,9 @@ fn rule_id(list: &List, rule: u8) -> String {
     list.limits[usize::from(rule)].id.clone()
 }
 
-/// Says for a person why a rule did not apply.
-pub fn said(why: Skip) -> &'static str {
-    match why {
+/// Returns the message that explains why a rule did not apply.
+pub fn skip_message(reason: Skip) -> &'static str {
+    match reason {
         Skip::NotOpen => message!("terms.skip.open"),
         Skip::Time => message!("terms.skip.time"),
         Skip::Slot => message!("terms.skip.slot"),

@@ -2,24 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use domain::price::{Kind, Rule, TICKETS_MAX, TicketType, Who};
+use domain::price::{Audience, Kind, Rule, TICKETS_MAX, TicketType};
 
 /// Returns why a rule can never apply, and what to change.
-pub fn contradiction(rule: &Rule, who: &Who, types: &[TicketType]) -> Option<String> {
-    let channels: BTreeSet<_> = who.channels.iter().copied().collect();
-    let members: BTreeSet<_> = who
-        .members
-        .iter()
-        .map(|class| class.to_ascii_lowercase())
-        .collect();
+pub fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> Option<String> {
+    let channels: BTreeSet<_> = audience.channels.iter().copied().collect();
+    let members = BTreeSet::from_iter(audience.members.iter().map(|it| it.to_ascii_lowercase()));
     let is_before = |until_ms: u64, from_ms: u64| (1..=from_ms).contains(&until_ms);
     let obstacle = |kind: &TicketType| {
-        let classes = kind
-            .who
-            .members
-            .iter()
-            .map(|class| class.to_ascii_lowercase());
-        let keys =
+        let classes = kind.who.members.iter().map(|it| it.to_ascii_lowercase());
+        let detail =
             if is_before(rule.until_ms, kind.from_ms) || is_before(kind.until_ms, rule.from_ms) {
                 "during its period. Change `from` or `until`"
             } else if excludes(&channels, kind.who.channels.iter().copied()) {
@@ -29,11 +21,11 @@ pub fn contradiction(rule: &Rule, who: &Who, types: &[TicketType]) -> Option<Str
             } else {
                 return None;
             };
-        Some(format!("{:?} tickets are not sold {keys}", kind.id))
+        Some(format!("{:?} tickets are not sold {detail}", kind.id))
     };
-    let most = |kind: &TicketType| match kind.most {
+    let limit = |kind: &TicketType| match kind.most {
         0 => TICKETS_MAX,
-        most => most.into(),
+        max => max.into(),
     };
     let mut needed = usize::from(rule.min_count);
     match &rule.kind {
@@ -42,17 +34,17 @@ pub fn contradiction(rule: &Rule, who: &Who, types: &[TicketType]) -> Option<Str
             needed = needed.max(of.iter().map(|(_, count)| usize::from(*count)).sum());
             for (at, count) in of {
                 let kind = types.get(usize::from(*at))?;
-                let (id, most) = (&kind.id, most(kind));
+                let (id, max) = (&kind.id, limit(kind));
                 if !rule.is_for_type(*at) {
                     return Some(format!(
                         "`of` needs {id:?} tickets, which `types` leaves out. Remove `types`"
                     ));
-                } else if usize::from(*count) > most {
+                } else if usize::from(*count) > max {
                     return Some(format!(
-                        "`of` needs {count} {id:?} tickets, but an order can have only {most}. Raise the type's `most`"
+                        "`of` needs {count} {id:?} tickets, but an order can have only {max}. Raise the type's `most`"
                     ));
-                } else if let Some(why) = obstacle(kind) {
-                    return Some(why);
+                } else if let Some(reason) = obstacle(kind) {
+                    return Some(reason);
                 }
             }
         }
@@ -63,7 +55,7 @@ pub fn contradiction(rule: &Rule, who: &Who, types: &[TicketType]) -> Option<Str
         .filter(|(at, _)| rule.is_for_type(*at))
         .map(|(_, kind)| kind);
     let sold = matching.clone().filter(|kind| obstacle(kind).is_none());
-    match sold.map(most).sum::<usize>().min(TICKETS_MAX) {
+    match sold.map(limit).sum::<usize>().min(TICKETS_MAX) {
         0 => matching.find_map(obstacle),
         room if room < needed => Some(format!(
             "it needs {needed} tickets, but an order can have only {room} of its types. Ask for fewer, or raise the types' `most`"
@@ -73,6 +65,6 @@ pub fn contradiction(rule: &Rule, who: &Who, types: &[TicketType]) -> Option<Str
 }
 
 /// Returns whether two conditions have nothing in common. An empty one allows everything.
-fn excludes<T: Ord>(one: &BTreeSet<T>, mut other: impl ExactSizeIterator<Item = T>) -> bool {
-    !one.is_empty() && other.len() > 0 && !other.any(|value| one.contains(&value))
+fn excludes<T: Ord>(set: &BTreeSet<T>, mut other: impl ExactSizeIterator<Item = T>) -> bool {
+    !set.is_empty() && other.len() > 0 && !other.any(|value| set.contains(&value))
 }

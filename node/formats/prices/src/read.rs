@@ -1,4 +1,5 @@
-//! A file as a price list: each part in its own sequence, and what does not fit together.
+//! Parses the top level of a price list: its currency, taxes, ticket types and prices. Also checks that the parts
+//! agree.
 
 use std::collections::BTreeSet;
 
@@ -12,18 +13,18 @@ use units::text::Names;
 
 use super::fields::{Fields, Reader, Value, lower};
 use super::list::PriceList;
-use super::rule::{self, Known};
+use super::rule::{self, Scope};
 use super::section::Sections;
 use super::slot::Zone;
-use super::{BYTES_MAX, Currency, Fault, Faults, fee};
+use super::{BYTES_MAX, Currency, Diagnostic, ParseErrors, fee};
 
-pub fn read(text: &str, mut reader: Reader<'_>) -> Result<PriceList, Faults> {
+pub fn read(text: &str, mut reader: Reader<'_>) -> Result<PriceList, ParseErrors> {
     if text.len() > BYTES_MAX {
-        let what = format!("a price list can be at most {BYTES_MAX} bytes");
-        return Err(Faults(vec![Fault {
+        let message = format!("a price list can be at most {BYTES_MAX} bytes");
+        return Err(ParseErrors(vec![Diagnostic {
             line: 1,
             column: 1,
-            what,
+            what: message,
         }]));
     }
     let (table, errors) = DeTable::parse_recoverable(text);
@@ -35,31 +36,31 @@ pub fn read(text: &str, mut reader: Reader<'_>) -> Result<PriceList, Faults> {
             }
             _ => "",
         };
-        let what = format!("{}{hint}", error.message());
-        reader.fault(error.span().unwrap_or(0..0), what);
+        let message = format!("{}{hint}", error.message());
+        reader.error(error.span().unwrap_or(0..0), message);
     }
     if !errors.is_empty() {
-        return Err(Faults(reader.faults()));
+        return Err(ParseErrors(reader.into_errors()));
     }
-    let list = whole(Fields::of(&table), &mut reader);
-    let faults = reader.faults();
+    let list = price_list(Fields::root(&table), &mut reader);
+    let errors = reader.into_errors();
     match list {
-        Some(list) if faults.is_empty() => Ok(list),
-        _ => Err(Faults(faults)),
+        Some(list) if errors.is_empty() => Ok(list),
+        _ => Err(ParseErrors(errors)),
     }
 }
 
-/// `None` only where something was noted.
-fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceList> {
+/// Returns `None` only after recording an error.
+fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceList> {
     let currency = currency(&mut fields, reader);
     let (taxes, tax_ppm) = taxes(fields.get("tax"), reader);
     let types = ticket_types(&mut fields, tax_ppm, reader);
     let floor = fields.get("floor");
-    let prices = fields.need("prices", reader);
-    let fees = many(fields.get("fee"), FEES_MAX, reader);
+    let prices = fields.require("prices", reader);
+    let fees = tables(fields.get("fee"), FEES_MAX, reader);
     let zone = fields.get("zone");
-    let values = many(fields.get("rule"), RULES_MAX, reader);
-    let mut known = Known {
+    let values = tables(fields.get("rule"), RULES_MAX, reader);
+    let mut scope = Scope {
         currency: &currency,
         types: &types,
         type_names: Names::new(types.iter().map(|kind| &kind.id)),
@@ -69,48 +70,52 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
         is_in_steps: true.into(),
     };
     let floor = floor
-        .and_then(|floor| known.discount_amount(floor, reader))
+        .and_then(|floor| scope.discount_amount(floor, reader))
         .unwrap_or(0);
-    let (categories, prices) = categories(prices, &known, reader);
+    let (categories, prices) = categories(prices, &scope, reader);
     let fees = fees.into_iter();
     let fees = fees
-        .filter_map(|value| fee::read(value, &known, tax_ppm, reader))
+        .filter_map(|value| fee::read(value, &scope, tax_ppm, reader))
         .collect();
     let zone = zone.and_then(|value| {
         let zone = Zone::read(&reader.text(value)?);
-        zone.map_err(|why| reader.fault(value.span(), why)).ok()
+        zone.map_err(|reason| reader.error(value.span(), reason))
+            .ok()
     });
     let (mut limits, mut rules, mut slots) = (Vec::new(), Vec::new(), Vec::new());
-    let mut places = Vec::new();
+    let mut spans = Vec::new();
     for value in values {
-        if let Some(read) = rule::read(value, &mut known, reader) {
-            let id = &read.limits.id;
+        if let Some(parsed) = rule::read(value, &mut scope, reader) {
+            let id = &parsed.limits.id;
             let is_same = |other: &Limits| other.id.eq_ignore_ascii_case(id);
             if !id.is_empty() && limits.iter().any(is_same) {
-                reader.fault(value.span(), message!("terms.rule", id));
+                reader.error(value.span(), message!("terms.rule", id));
             }
-            limits.push(read.limits);
-            rules.push(read.rule);
-            slots.push(read.slot);
-            places.push(value.span());
+            limits.push(parsed.limits);
+            rules.push(parsed.rule);
+            slots.push(parsed.slot);
+            spans.push(value.span());
         }
     }
-    let sections = known.sections.all(reader);
-    fields.end(reader);
+    let sections = scope.sections.finish(reader);
+    fields.finish(reader);
     let terms = Terms::new(currency.step, floor, rules);
-    let terms = terms.map_err(|fault| match fault {
-        price::Fault::BestOfApart { rule } => {
-            let at = places.get(rule).cloned().unwrap_or(0..0);
-            reader.fault(at, "rules with the same best_of must be next to each other");
+    let terms = terms.map_err(|error| match error {
+        price::TermsError::BestOfApart { rule } => {
+            let span = spans.get(rule).cloned().unwrap_or(0..0);
+            reader.error(
+                span,
+                "rules with the same best_of must be next to each other",
+            );
         }
-        // Both were looked at where they stand.
-        price::Fault::TooManyRules | price::Fault::Amount => reader.fault(
+        // Both have already been reported at their position in the file.
+        price::TermsError::TooManyRules | price::TermsError::Amount => reader.error(
             0..0,
             "there are too many rules, or an amount is out of range",
         ),
     });
     let mut terms = terms.ok()?;
-    terms.set_corrected(known.is_in_steps.get());
+    terms.set_corrected(scope.is_in_steps.get());
     let list = List {
         currency: currency.code,
         decimals: currency.exponent as u8,
@@ -131,14 +136,14 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
     })
 }
 
-/// Reading goes on in euros where the currency is none, so that the rest is looked at too.
+/// Falls back to euros if the currency is invalid, so that the rest of the file is still checked.
 fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
-    let value = fields.need("currency", reader);
+    let value = fields.require("currency", reader);
     let found = value.and_then(|value| {
         let code = reader.text(value)?;
         let found = Currency::of(&code);
         if found.is_none() {
-            reader.fault(
+            reader.error(
                 value.span(),
                 format!("{code:?} is not a valid currency: use an ISO 4217 code like EUR"),
             );
@@ -153,14 +158,14 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
     if let Some(value) = fields.get("step") {
         let step = reader.amount(value, &currency).unwrap_or(1);
         if step == 0 {
-            reader.fault(value.span(), message!("money.positive"));
+            reader.error(value.span(), message!("money.positive"));
         }
         currency.step = step.max(1);
     }
     currency
 }
 
-/// `tax = 19`, or a table that also says whether prices contain it.
+/// Reads `tax = 19`, or a table with further settings. Returns the settings, and the default rate in millionths.
 fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
     let mut taxes = Taxes {
         included: true,
@@ -177,7 +182,7 @@ fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
         return (taxes, 0);
     };
     let rate = fields
-        .need("rate", reader)
+        .require("rate", reader)
         .and_then(|rate| reader.percent(rate));
     if let Some(included) = fields.get("included") {
         taxes.included = reader.flag(included).unwrap_or(true);
@@ -186,7 +191,7 @@ fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
     taxes.per = one_of(fields.get("per"), per, reader).unwrap_or(taxes.per);
     let round = [("half_up", Round::HalfUp), ("down", Round::Down)];
     taxes.round = one_of(fields.get("round"), round, reader).unwrap_or(taxes.round);
-    fields.end(reader);
+    fields.finish(reader);
     (taxes, rate.unwrap_or(0))
 }
 
@@ -197,24 +202,23 @@ pub fn one_of<T: Copy, const N: usize>(
 ) -> Option<T> {
     let value = value?;
     let word = reader.text(value)?;
-    let mut known = words.iter();
-    let found = known.find(|(known, _)| known.eq_ignore_ascii_case(&word));
+    let found = words.iter().find(|(it, _)| it.eq_ignore_ascii_case(&word));
     if found.is_none() {
-        let known = words.map(|(known, _)| known).join(" or ");
-        reader.fault(value.span(), format!("expected {known}, found {word:?}"));
+        let allowed = words.map(|(it, _)| it).join(" or ");
+        reader.error(value.span(), format!("expected {allowed}, found {word:?}"));
     }
-    found.map(|(_, meant)| *meant)
+    found.map(|(_, choice)| *choice)
 }
 
-/// The tables of an array of tables.
-fn many<'a, 'i>(
+/// Returns the elements of an array of tables, and reports an error if there are more than `max`.
+fn tables<'a, 'i>(
     value: Option<&'a Value<'i>>,
     max: usize,
     reader: &mut Reader<'_>,
 ) -> Vec<&'a Value<'i>> {
     let values = value.map_or(Vec::new(), |value| reader.list(value));
     if let Some(first) = values.get(max) {
-        reader.fault(first.span(), message!("terms.many", max));
+        reader.error(first.span(), message!("terms.many", max));
     }
     values.into_iter().take(max).collect()
 }
@@ -224,47 +228,48 @@ fn ticket_types(
     tax_ppm: u32,
     reader: &mut Reader<'_>,
 ) -> Vec<TicketType> {
-    let value = fields.need("type", reader);
-    let values = many(value, TYPES_MAX, reader);
+    let value = fields.require("type", reader);
+    let values = tables(value, TYPES_MAX, reader);
     if let (Some(value), []) = (value, &values[..]) {
-        reader.fault(value.span(), "a price list needs at least one ticket type");
+        reader.error(value.span(), "a price list needs at least one ticket type");
     }
     let mut types: Vec<TicketType> = Vec::new();
     for value in values {
         let Some(mut fields) = reader.table(value) else {
             continue;
         };
-        let id = fields.need("id", reader).and_then(|id| reader.id(id));
+        let id = fields.require("id", reader).and_then(|id| reader.id(id));
         let id = id.unwrap_or_default();
-        // Calls name it in any case.
-        let id = match lower(&id) == id {
-            true => id,
-            false => lower(&id).to_ascii_lowercase(),
+        // Callers may send the ID in any case, but a sale folds only ASCII letters.
+        let id = if lower(&id) == id {
+            id
+        } else {
+            lower(&id).to_ascii_lowercase()
         };
-        if rule::position(&id, &types).is_some() {
-            reader.fault(value.span(), format!("duplicate ticket type ID {id:?}"));
+        if rule::type_index(&id, &types).is_some() {
+            reader.error(value.span(), format!("duplicate ticket type ID {id:?}"));
         }
         let tax = fields.get("tax").and_then(|tax| reader.percent(tax));
-        let most = fields
+        let max = fields
             .get("most")
-            .and_then(|most| reader.count(most, 1..1_001));
+            .and_then(|max| reader.count(max, 1..1_001));
         let names = names(fields.get("name"), &id, reader);
         let (from_ms, until_ms) = reader.period(&mut fields);
         types.push(TicketType {
             names,
             id,
             tax_ppm: tax.unwrap_or(tax_ppm),
-            most: most.unwrap_or(0) as u16,
+            most: max.unwrap_or(0) as u16,
             from_ms,
             until_ms,
-            who: rule::who(&mut fields, reader),
+            who: rule::audience(&mut fields, reader),
         });
-        fields.end(reader);
+        fields.finish(reader);
     }
     types
 }
 
-/// One name, or one for each language.
+/// Reads a ticket type's name, or its translations, as `(language, name)` pairs.
 fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(String, String)> {
     let Some(value) = value else {
         return vec![(String::new(), id.to_owned())];
@@ -275,12 +280,10 @@ fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(S
     }
     let names = reader
         .table(value)
-        .map_or(Vec::new(), |fields| fields.all());
+        .map_or(Vec::new(), |fields| fields.entries());
     if names.is_empty() {
-        reader.warn(
-            value.span(),
-            "the table is empty: add a name like { en = \"Adult\" }, or remove the key",
-        );
+        let message = "the table is empty: add a name like { en = \"Adult\" }, or remove the key";
+        reader.warn(value.span(), message);
     }
     let names = names.into_iter();
     names
@@ -288,56 +291,55 @@ fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(S
         .collect()
 }
 
+/// Reads `[prices]`. Returns the category names, and the prices by category and ticket type.
 fn categories(
     prices: Option<&Value<'_>>,
-    known: &Known<'_>,
+    scope: &Scope<'_>,
     reader: &mut Reader<'_>,
 ) -> (Vec<String>, Vec<Vec<Option<i64>>>) {
     let Some(prices) = prices.and_then(|prices| reader.table(prices)) else {
         return (Vec::new(), Vec::new());
     };
-    let all = prices.all();
-    if all.len() > CATEGORIES_MAX || all.is_empty() {
-        let what = format!("[prices] must have 1 to {CATEGORIES_MAX} categories");
-        reader.fault(prices.at(), what);
+    let entries = prices.entries();
+    if entries.len() > CATEGORIES_MAX || entries.is_empty() {
+        let message = format!("[prices] must have 1 to {CATEGORIES_MAX} categories");
+        reader.error(prices.span(), message);
     }
     let (mut categories, mut prices): (Vec<String>, _) = (Vec::new(), Vec::new());
-    let mut seen = BTreeSet::new();
-    for (name, at, value) in all.into_iter().take(CATEGORIES_MAX) {
-        if !seen.insert(name.trim().to_lowercase()) {
-            reader.fault(at, format!("{name:?} is listed twice"));
+    let mut unique = BTreeSet::new();
+    for (name, span, value) in entries.into_iter().take(CATEGORIES_MAX) {
+        if !unique.insert(name.trim().to_lowercase()) {
+            reader.error(span, format!("{name:?} is listed twice"));
         }
         categories.push(name.trim().to_owned());
-        prices.push(by_type(value, known, reader));
+        prices.push(by_type(value, scope, reader));
     }
     (categories, prices)
 }
 
-/// A price for each type, or one for all.
-fn by_type(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec<Option<i64>> {
-    let Known {
-        types, currency, ..
-    } = known;
+/// Reads a category's prices: either a table by ticket type, or one amount for all types.
+fn by_type(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec<Option<i64>> {
+    let (types, currency) = (scope.types, scope.currency);
     if !value.get_ref().is_table() {
         let price = price_in_steps(value, currency, reader);
         return vec![price; types.len()];
     }
     let mut prices = vec![None; types.len()];
-    let of = reader
+    let entries = reader
         .table(value)
-        .map_or(Vec::new(), |fields| fields.all());
-    for (id, at, value) in of {
-        let place = known
+        .map_or(Vec::new(), |fields| fields.entries());
+    for (id, span, value) in entries {
+        let price = scope
             .find_type(id)
             .and_then(|at| prices.get_mut(usize::from(at)));
-        match place {
-            Some(place) => {
-                if place.is_some() {
-                    reader.warn(at, format!("{id:?} is listed twice"));
+        match price {
+            Some(price) => {
+                if price.is_some() {
+                    reader.warn(span, format!("{id:?} is listed twice"));
                 }
-                *place = price_in_steps(value, currency, reader);
+                *price = price_in_steps(value, currency, reader);
             }
-            None => reader.fault(at, rule::unknown(id, types)),
+            None => reader.error(span, rule::unknown_type(id, types)),
         }
     }
     prices
@@ -345,8 +347,8 @@ fn by_type(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec
 
 fn price_in_steps(value: &Value<'_>, currency: &Currency, reader: &mut Reader<'_>) -> Option<i64> {
     let price = reader.amount(value, currency)?;
-    if let Some(why) = currency.off_step(price).filter(|_| !reader.is_stored()) {
-        reader.fault(value.span(), why);
+    if let Some(reason) = currency.off_step(price).filter(|_| !reader.is_stored()) {
+        reader.error(value.span(), reason);
     }
     Some(price)
 }

@@ -1,4 +1,4 @@
-//! Copies of price lists and policies for readers who may not know their promo and referral codes.
+//! Redacts price lists and policies for users whose role must not see promo and referral codes.
 
 use toml::{Table, Value};
 
@@ -42,7 +42,7 @@ fn hide(table: &mut Table, name: &str) -> bool {
     // Rules are often named after their code.
     let hides_id = found && name.eq_ignore_ascii_case("rule");
     for (key, value) in table.iter_mut() {
-        // So are groups, whose other rules may have no code.
+        // A `best_of` group may be named after a code too, even in a rule that has none.
         let is_group = key.eq_ignore_ascii_case("best_of");
         if is_code(key) || is_group || hides_id && key.eq_ignore_ascii_case("id") {
             *value = HIDDEN.into();

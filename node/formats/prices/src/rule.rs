@@ -1,10 +1,10 @@
-//! The rules of a price list: six kinds, with conditions that all of them may have. What depends on the event, its
-//! sections and when it starts, is decided in `list`.
+//! Parses the discount rules of a price list. There are six kinds, which share one set of conditions. Conditions that
+//! depend on the event's sections or start time are resolved later, in `list`.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use domain::price::{Kind, Limits, Rule, TicketType, WHOLE_PPM, Who};
+use domain::price::{Audience, Kind, Limits, Rule, TicketType, WHOLE_PPM};
 use units::text::Names;
 
 use super::fields::{Fields, Reader, Value, lower};
@@ -14,28 +14,28 @@ use super::{Currency, reach};
 
 const COUNT_MAX: u32 = 1_000;
 
-/// What rules refer to.
-pub struct Known<'a> {
+/// The parts of a price list that rules and fees refer to.
+pub struct Scope<'a> {
     pub currency: &'a Currency,
     pub types: &'a [TicketType],
     pub type_names: Names,
-    /// Names of which one rule may win.
+    /// The names of the `best_of` groups so far. Within a group, only the best rule applies.
     pub best_of: Vec<String>,
     pub sections: Sections,
-    /// The list says by whose clocks slots are meant.
+    /// Whether the list has a time zone, which slots require.
     pub has_zone: bool,
     /// Whether the floor and the amounts of all rules so far are multiples of the step.
     pub is_in_steps: Cell<bool>,
 }
 
-impl Known<'_> {
-    /// Reads the floor or an amount of a rule. The corrected calculation discounts in whole steps, so only that of 0.2
-    /// gives any other amount as it is written.
+impl Scope<'_> {
+    /// Reads the price floor or a rule's amount. The corrected calculation discounts in whole steps, so any other
+    /// amount switches the list to the calculation of release 0.2, which applies it exactly.
     pub fn discount_amount(&self, value: &Value<'_>, reader: &mut Reader<'_>) -> Option<i64> {
         let amount = reader.amount(value, self.currency)?;
-        let result = "The whole list therefore calculates as onsale 0.2 did: for example, a bundle applies once in \
+        let effect = "The whole list therefore calculates as onsale 0.2 did: for example, a bundle applies once in \
                       an order, and free tickets pay fees. To avoid this, round the amount or lower `step`";
-        if !reader.check_step(value, amount, self.currency, result) {
+        if !reader.check_step(value, amount, self.currency, effect) {
             self.is_in_steps.set(false);
         }
         Some(amount)
@@ -43,40 +43,44 @@ impl Known<'_> {
 
     /// Finds the ticket type that a name refers to, in any spelling.
     pub fn find_type(&self, id: &str) -> Option<u16> {
-        position(id, self.types).or_else(|| u16::try_from(self.type_names.find(id)?).ok())
+        type_index(id, self.types).or_else(|| u16::try_from(self.type_names.find(id)?).ok())
     }
 }
 
-/// A rule as it stands in the file.
-pub struct Read {
+/// A rule that is not yet resolved against an event.
+pub struct ParsedRule {
     pub limits: Limits,
-    /// Its sections are places in `Known::sections`.
+    /// Its sections are indices into `Scope::sections`.
     pub rule: Rule,
     pub slot: Option<Slot>,
 }
 
-pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -> Option<Read> {
+pub fn read(
+    value: &Value<'_>,
+    scope: &mut Scope<'_>,
+    reader: &mut Reader<'_>,
+) -> Option<ParsedRule> {
     let mut fields = reader.table(value)?;
-    let faults = reader.fault_count();
-    let id = fields.need("id", reader).and_then(|id| reader.id(id));
-    let kind = kind(&mut fields, known, reader);
+    let errors = reader.error_count();
+    let id = fields.require("id", reader).and_then(|id| reader.id(id));
+    let kind = kind(&mut fields, scope, reader);
     let slot = fields.get("slot");
     if let Some(slot) = slot
-        && !known.has_zone
+        && !scope.has_zone
     {
-        let what = "a slot needs a time zone: add a line like zone = \"Europe/Berlin\" at the top of \
+        let message = "a slot needs a time zone: add a line like zone = \"Europe/Berlin\" at the top of \
              the file";
-        reader.fault(slot.span(), what);
+        reader.error(slot.span(), message);
     }
     let slot = slot.and_then(|slot| Slot::read(slot, reader));
     let sections = fields.get("sections");
-    let types = types(fields.get("types"), known, reader);
+    let types = types(fields.get("types"), scope, reader);
     let (from_ms, until_ms) = reader.period(&mut fields);
     let rule = Rule {
         kind: kind.unwrap_or(Kind::Percent { off_ppm: 0 }),
         types,
-        sections: sections.map_or(Vec::new(), |names| known.sections.read(names, reader)),
-        // Of an event that starts at no known time.
+        sections: sections.map_or(Vec::new(), |names| scope.sections.read(names, reader)),
+        // No slot matches until the event's start time is known.
         misses_slot: slot.is_some(),
         add_on_slots: None,
         from_ms,
@@ -85,15 +89,15 @@ pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -
         min_total: {
             let total = fields.get("min_total");
             total
-                .and_then(|total| reader.amount(total, known.currency))
+                .and_then(|total| reader.amount(total, scope.currency))
                 .unwrap_or(0)
         },
         best_of: fields.get("best_of").and_then(|name| {
             let name = reader.text(name)?;
-            let at = known.best_of.iter().position(|known| *known == name);
+            let at = scope.best_of.iter().position(|it| *it == name);
             let at = at.unwrap_or_else(|| {
-                known.best_of.push(name);
-                known.best_of.len() - 1
+                scope.best_of.push(name);
+                scope.best_of.len() - 1
             });
             u8::try_from(at).ok()
         }),
@@ -108,53 +112,51 @@ pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -
     let reopens = fields.get("reopens");
     let limits = Limits {
         id: id.unwrap_or_default(),
-        who: who(&mut fields, reader),
-        budget: budget.and_then(|budget| reader.amount(budget, known.currency)),
+        who: audience(&mut fields, reader),
+        budget: budget.and_then(|budget| reader.amount(budget, scope.currency)),
         uses: uses.and_then(|uses| reader.count(uses, 1..10_000_001)),
         uses_per_buyer: uses_per_buyer.and_then(|uses| reader.count(uses, 1..10_000_001)),
         reopens: reopens.and_then(|flag| reader.flag(flag)).unwrap_or(true),
     };
     // After an error, the rule holds placeholders that could contradict each other.
-    if reader.fault_count() == faults {
-        if let Some(why) = reach::contradiction(&rule, &limits.who, known.types) {
-            reader.warn(
-                value.span(),
-                format!("the rule {:?} can never apply: {why}", limits.id),
-            );
+    if reader.error_count() == errors {
+        if let Some(reason) = reach::contradiction(&rule, &limits.who, scope.types) {
+            let message = format!("the rule {:?} can never apply: {reason}", limits.id);
+            reader.warn(value.span(), message);
         }
         if matches!(rule.kind, Kind::Cheapest { group, take, .. } if take > group) {
-            let what = "`take` is the number of discounted tickets in a group, so it cannot exceed `group`";
-            reader.warn(fields.get("take").unwrap_or(value).span(), what);
+            let message = "`take` is the number of discounted tickets in a group, so it cannot exceed `group`";
+            reader.warn(fields.get("take").unwrap_or(value).span(), message);
         }
         if rule.gives_rest && !matches!(rule.kind, Kind::Amount { .. }) {
-            let what = "`give_rest` works only with kind = \"amount\": remove it";
-            reader.warn(fields.get("give_rest").unwrap_or(value).span(), what);
+            let message = "`give_rest` works only with kind = \"amount\": remove it";
+            reader.warn(fields.get("give_rest").unwrap_or(value).span(), message);
         }
     }
-    fields.end(reader);
-    Some(Read { limits, rule, slot })
+    fields.finish(reader);
+    Some(ParsedRule { limits, rule, slot })
 }
 
-fn kind(fields: &mut Fields<'_, '_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Option<Kind> {
-    let value = fields.need("kind", reader)?;
+fn kind(fields: &mut Fields<'_, '_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Option<Kind> {
+    let value = fields.require("kind", reader)?;
     let name = reader.text(value)?.to_ascii_lowercase();
     let money = |value: Option<&Value<'_>>, reader: &mut Reader<'_>| {
         value
-            .and_then(|value| known.discount_amount(value, reader))
+            .and_then(|value| scope.discount_amount(value, reader))
             .unwrap_or(0)
     };
     Some(match name.as_str() {
         "percent" => Kind::Percent {
             off_ppm: fields
-                .need("off", reader)
+                .require("off", reader)
                 .and_then(|off| reader.percent(off))
                 .unwrap_or(0),
         },
         "amount" => Kind::Amount {
-            off: money(fields.need("off", reader), reader),
+            off: money(fields.require("off", reader), reader),
         },
         "cheapest" => Kind::Cheapest {
-            group: count(fields.need("group", reader), reader),
+            group: count(fields.require("group", reader), reader),
             take: match fields.get("take") {
                 None => 1,
                 take => count(take, reader),
@@ -166,55 +168,53 @@ fn kind(fields: &mut Fields<'_, '_>, known: &Known<'_>, reader: &mut Reader<'_>)
         },
         "first" => Kind::First {
             until_sold: {
-                let until = fields.need("until_sold", reader);
+                let until = fields.require("until_sold", reader);
                 until
                     .and_then(|until| reader.count(until, 1..10_000_001))
                     .unwrap_or(0)
             },
-            price: money(fields.need("price", reader), reader),
+            price: money(fields.require("price", reader), reader),
         },
         "bundle" => Kind::Bundle {
             of: fields
-                .need("of", reader)
-                .map_or(Vec::new(), |of| bundle(of, known, reader)),
-            price: money(fields.need("price", reader), reader),
+                .require("of", reader)
+                .map_or(Vec::new(), |value| bundle(value, scope, reader)),
+            price: money(fields.require("price", reader), reader),
         },
         "set" => Kind::Set {
-            price: money(fields.need("price", reader), reader),
+            price: money(fields.require("price", reader), reader),
         },
         _ => {
-            let what = format!(
+            let message = format!(
                 "unknown rule kind {name:?}, expected one of: percent, amount, cheapest, \
                  first, bundle, set"
             );
-            reader.fault(value.span(), what);
+            reader.error(value.span(), message);
             return None;
         }
     })
 }
 
-/// `{ adult = 2, child = 2 }`.
-fn bundle(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec<(u16, u16)> {
+/// Reads `{ adult = 2, child = 2 }` as pairs of type index and count.
+fn bundle(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec<(u16, u16)> {
     let Some(table) = reader.table(value) else {
         return Vec::new();
     };
-    let mut of = Vec::new();
-    for (id, at, tickets) in table.all() {
-        match known.find_type(id) {
-            Some(number) if of.iter().any(|(known, _)| *known == number) => {
-                reader.fault(at, format!("{id:?} is listed twice"));
+    let mut parts = Vec::new();
+    for (id, span, tickets) in table.entries() {
+        match scope.find_type(id) {
+            Some(number) if parts.iter().any(|(it, _)| *it == number) => {
+                reader.error(span, format!("{id:?} is listed twice"));
             }
-            Some(number) => of.push((number, count(Some(tickets), reader))),
-            None => reader.fault(at, unknown(id, known.types)),
+            Some(number) => parts.push((number, count(Some(tickets), reader))),
+            None => reader.error(span, unknown_type(id, scope.types)),
         }
     }
-    if of.is_empty() {
-        reader.fault(
-            value.span(),
-            "must name ticket types, like { adult = 2, child = 2 }",
-        );
+    if parts.is_empty() {
+        let message = "must name ticket types, like { adult = 2, child = 2 }";
+        reader.error(value.span(), message);
     }
-    of
+    parts
 }
 
 fn count(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> u16 {
@@ -223,43 +223,41 @@ fn count(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> u16 {
 }
 
 /// Reads the ticket types of a rule or fee, sorted.
-pub fn types(value: Option<&Value<'_>>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec<u16> {
+pub fn types(value: Option<&Value<'_>>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec<u16> {
     let ids = value.map_or(Vec::new(), |value| {
         reader.non_empty(value, "to include every ticket type")
     });
     let types = ids
         .into_iter()
-        .filter_map(|id| ticket_type(id, known, reader));
+        .filter_map(|id| ticket_type(id, scope, reader));
     types.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
-fn ticket_type(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Option<u16> {
+fn ticket_type(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Option<u16> {
     let id = reader.text(value)?;
-    let found = known.find_type(&id);
+    let found = scope.find_type(&id);
     if found.is_none() {
-        reader.fault(value.span(), unknown(&id, known.types));
+        reader.error(value.span(), unknown_type(&id, scope.types));
     }
     found
 }
 
-pub fn position(id: &str, types: &[TicketType]) -> Option<u16> {
+pub fn type_index(id: &str, types: &[TicketType]) -> Option<u16> {
     let id = lower(id.trim());
     let at = types
         .iter()
-        .position(|known| known.id.eq_ignore_ascii_case(&id))?;
+        .position(|it| it.id.eq_ignore_ascii_case(&id))?;
     u16::try_from(at).ok()
 }
 
-pub fn unknown(id: &str, types: &[TicketType]) -> String {
-    let known: Vec<&str> = types.iter().map(|known| known.id.as_str()).collect();
-    format!(
-        "unknown ticket type {id:?}, expected one of: {}",
-        known.join(", ")
-    )
+pub fn unknown_type(id: &str, types: &[TicketType]) -> String {
+    let expected = Vec::from_iter(types.iter().map(|it| it.id.as_str())).join(", ");
+    format!("unknown ticket type {id:?}, expected one of: {expected}")
 }
 
-pub fn who(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Who {
-    Who {
+/// Reads the channels, member classes and promo codes to which a rule or ticket type is restricted.
+pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audience {
+    Audience {
         uses_per_code: fields
             .get("uses_per_code")
             .and_then(|uses| match uses.get_ref().as_str() {
@@ -298,9 +296,9 @@ pub fn channels(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> Vec<u16> 
         })
         .into_iter();
     let channels = values.filter_map(|value| reader.count(value, 0..65_536));
-    let mut seen = BTreeSet::new();
+    let mut unique = BTreeSet::new();
     channels
         .map(|channel| channel as u16)
-        .filter(|channel| seen.insert(*channel))
+        .filter(|channel| unique.insert(*channel))
         .collect()
 }

@@ -1,10 +1,10 @@
-//! Sections of the hall as rules name them. Which there are only the event knows.
+//! Collects the section names that a price list's rules use. They can only be validated later, against an event.
 
 use std::collections::BTreeMap;
 
 use super::fields::{Reader, Value};
 
-/// A section that a rule names, and where it does so first.
+/// A section name, and the position of its first use in the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Section {
     pub name: String,
@@ -15,37 +15,35 @@ pub struct Section {
 /// The sections that the rules have named so far.
 #[derive(Default)]
 pub struct Sections {
-    /// In any case.
-    known: BTreeMap<String, u16>,
-    /// With their places in the file.
-    named: Vec<(usize, String)>,
+    /// Indices into `names`, by lowercase name.
+    indices: BTreeMap<String, u16>,
+    /// Each name with its byte offset in the file.
+    names: Vec<(usize, String)>,
 }
 
 impl Sections {
-    /// Reads `["Stalls", "Balcony"]` as places in the list of all that are named, sorted.
+    /// Reads a list such as `["Stalls", "Balcony"]`, registers new names, and returns the sorted indices.
     pub fn read(&mut self, value: &Value<'_>, reader: &mut Reader<'_>) -> Vec<u16> {
         let names = reader.list(value);
         if names.is_empty() {
-            reader.fault(value.span(), "must name sections of the seating plan");
+            reader.error(value.span(), "must name sections of the seating plan");
         }
         let mut sections = Vec::new();
         for value in names {
             let Some(name) = reader.text(value) else {
                 continue;
             };
-            let next = u16::try_from(self.named.len());
-            let section = match (self.known.get(&name.to_lowercase()), next) {
-                (Some(known), _) => *known,
+            let next = u16::try_from(self.names.len());
+            let section = match (self.indices.get(&name.to_lowercase()), next) {
+                (Some(index), _) => *index,
                 (None, Ok(next)) => {
-                    self.known.insert(name.to_lowercase(), next);
-                    self.named.push((value.span().start, name));
+                    self.indices.insert(name.to_lowercase(), next);
+                    self.names.push((value.span().start, name));
                     next
                 }
                 (None, Err(_)) => {
-                    reader.fault(
-                        value.span(),
-                        "the rules name more sections than a seating plan can have",
-                    );
+                    let message = "the rules name more sections than a seating plan can have";
+                    reader.error(value.span(), message);
                     continue;
                 }
             };
@@ -56,10 +54,13 @@ impl Sections {
         sections
     }
 
-    /// Returns all that are named, by their places in the rules.
-    pub fn all(self, reader: &Reader<'_>) -> Vec<Section> {
-        let named = reader.places(self.named).into_iter();
-        let named = named.map(|(line, column, name)| Section { name, line, column });
-        named.collect()
+    /// Returns all sections in index order.
+    pub fn finish(self, reader: &Reader<'_>) -> Vec<Section> {
+        let sections = reader.locate(self.names).into_iter().map(|it| Section {
+            name: it.what,
+            line: it.line,
+            column: it.column,
+        });
+        sections.collect()
     }
 }

@@ -1,5 +1,5 @@
-//! Days and hours at which an event starts, by the clocks of its own place. A sale knows no time zones: it is told of each
-//! rule whether the event starts in its slot.
+//! A *slot* restricts a price rule to events that start on certain weekdays and at certain local times, such as
+//! matinees. A sale has no time zones, so slots are evaluated here, and the sale stores only the result for each rule.
 
 use std::fmt;
 
@@ -9,60 +9,56 @@ use jiff::tz::{Offset, TimeZone, TimeZoneDatabase};
 
 use super::fields::{Reader, Value};
 
-const DAY_MIN: u16 = 24 * 60;
+const DAY_MINUTES: u16 = 24 * 60;
 const START_LEN: usize = "2027-03-02 10:00".len();
 const EVERY_DAY: u8 = 0b111_1111;
 
-/// The zone by whose clocks slots are meant.
+/// The time zone in which slots are evaluated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Zone(TimeZone);
 
-/// A slot that ends before it begins goes on into the next day.
+/// A weekly time window. If its end is earlier than its start, it continues into the next day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
-    /// On which it begins: a bit each, Monday's the lowest.
+    /// A bit for each day on which the window starts. Monday is the lowest.
     weekdays: u8,
-    /// Minutes of the day; the last one is out.
+    /// Minutes since midnight. The end is exclusive.
     from_min: u16,
     until_min: u16,
 }
 
 impl Zone {
-    /// Reads `Europe/Berlin` or `+02:00`. The zones are those that were built in, so that nodes do not differ.
+    /// Parses `Europe/Berlin` or `+02:00`. It uses the bundled time zone database, so that all nodes agree.
     pub fn read(text: &str) -> Result<Zone, String> {
         let zone = match offset(text) {
             Some(offset) => Some(TimeZone::fixed(offset)),
             None => TimeZoneDatabase::bundled().get(text).ok(),
         };
-        let wrong =
+        let error =
             || format!("{text:?} is not a valid time zone: write it like Europe/Berlin or +02:00");
-        zone.map(Zone).ok_or_else(wrong)
+        zone.map(Zone).ok_or_else(error)
     }
 
-    /// The weekday, from 0 for Monday on, and the minute of the day.
+    /// Returns the local weekday (0 is Monday) and minute of the day.
     fn local(&self, unix_ms: i64) -> Option<(u8, u16)> {
-        let local = self
-            .0
-            .to_datetime(Timestamp::from_millisecond(unix_ms).ok()?);
-        Some(in_week(local))
+        let timestamp = Timestamp::from_millisecond(unix_ms).ok()?;
+        Some(weekday_and_minute(self.0.to_datetime(timestamp)))
     }
 }
 
-fn in_week(local: DateTime) -> (u8, u16) {
+fn weekday_and_minute(local: DateTime) -> (u8, u16) {
     let weekday = local.weekday().to_monday_zero_offset();
-    (
-        weekday as u8,
-        local.hour() as u16 * 60 + local.minute() as u16,
-    )
+    let minute = local.hour() as u16 * 60 + local.minute() as u16;
+    (weekday as u8, minute)
 }
 
-/// Returns the local start time with which the name of a time slot's section ends.
+/// Parses the local start time at the end of a timed section's name, such as `Tour 2027-03-02 10:00`.
 pub fn start_of_section(name: &str) -> Option<DateTime> {
     let start = name.get(name.len().saturating_sub(START_LEN)..)?;
     DateTime::strptime("%Y-%m-%d %H:%M", start).ok()
 }
 
-/// Returns the name that a time slot shares with the other slots of its section in a sketch.
+/// Returns a timed section's name without its start time.
 pub fn stem_of_section(name: &str) -> Option<&str> {
     start_of_section(name)?;
     Some(name.get(..name.len().saturating_sub(START_LEN))?.trim_end())
@@ -81,7 +77,7 @@ impl fmt::Display for Slot {
     }
 }
 
-/// `+02:00`, `-0330` or `+02`.
+/// Parses a UTC offset such as `+02:00`, `-0330` or `+02`.
 fn offset(text: &str) -> Option<Offset> {
     let (sign, rest) = match text.split_at_checked(1)? {
         ("+", rest) => (1, rest),
@@ -94,17 +90,17 @@ fn offset(text: &str) -> Option<Offset> {
         4 => digits.split_at_checked(2)?,
         _ => return None,
     };
-    let (hours, minutes) = (number(hours, 24)?, number(minutes, 60)?);
+    let (hours, minutes) = (two_digits(hours, 24)?, two_digits(minutes, 60)?);
     Offset::from_seconds(sign * i32::from(hours * 60 + minutes) * 60).ok()
 }
 
-fn number(digits: &str, end: u16) -> Option<u16> {
+fn two_digits(digits: &str, end: u16) -> Option<u16> {
     let are_digits = digits.len() == 2 && digits.bytes().all(|byte| byte.is_ascii_digit());
     let number = digits.parse().ok().filter(|_| are_digits);
     number.filter(|number| *number < end)
 }
 
-/// `14:00` or `9:30`, also as TOML writes times of the day, `14:00:00`; at most `24:00`.
+/// Parses `14:00`, `9:30` or TOML's `14:00:00`. The maximum is `24:00`.
 fn minute_of_day(text: &str) -> Option<u16> {
     let text = match text.strip_suffix(":00") {
         Some(short) if short.contains(':') => short,
@@ -113,53 +109,49 @@ fn minute_of_day(text: &str) -> Option<u16> {
     let (hours, minutes) = text
         .split_once(':')
         .filter(|(hours, _)| !hours.is_empty())?;
-    let minute = number(&format!("{hours:0>2}"), 25)? * 60 + number(minutes, 60)?;
-    (minute <= DAY_MIN).then_some(minute)
+    let minute = two_digits(&format!("{hours:0>2}"), 25)? * 60 + two_digits(minutes, 60)?;
+    (minute <= DAY_MINUTES).then_some(minute)
 }
 
 impl Slot {
-    /// Reads `{ weekdays = [6, 7], from = "14:00", until = "17:00" }`. What is missing is every day, or all of the day.
+    /// Reads `{ weekdays = [6, 7], from = "14:00", until = "17:00" }`. The defaults are every day, and the whole day.
     pub fn read(value: &Value<'_>, reader: &mut Reader<'_>) -> Option<Slot> {
         let mut fields = reader.table(value)?;
         let mut weekdays = EVERY_DAY;
         if let Some(value) = fields.get("weekdays") {
             let days = reader.list(value);
             if days.is_empty() {
-                reader.fault(
-                    value.span(),
-                    "must list at least one day: 1 is Monday, 7 is Sunday",
-                );
+                let message = "must list at least one day: 1 is Monday, 7 is Sunday";
+                reader.error(value.span(), message);
             }
             let days = days.into_iter().filter_map(|day| reader.count(day, 1..8));
             weekdays = days.fold(0, |days, day| days | 1 << (day - 1));
         }
-        let mut time = |name, otherwise| {
+        let mut time = |name, fallback| {
             let Some(value) = fields.get(name) else {
-                return otherwise;
+                return fallback;
             };
             let text = reader.text(value).unwrap_or_default();
             minute_of_day(&text).unwrap_or_else(|| {
                 if !text.is_empty() {
-                    reader.fault(
+                    reader.error(
                         value.span(),
                         format!("{text:?} is not a valid time of day: write it like 14:00"),
                     );
                 }
-                otherwise
+                fallback
             })
         };
-        let (from_min, until_min) = (time("from", 0), time("until", DAY_MIN));
+        let (from_min, until_min) = (time("from", 0), time("until", DAY_MINUTES));
         if from_min == until_min {
-            reader.fault(value.span(), "`from` and `until` must differ");
-        } else if (from_min, until_min) == (DAY_MIN, 0) {
+            reader.error(value.span(), "`from` and `until` must differ");
+        } else if (from_min, until_min) == (DAY_MINUTES, 0) {
             reader.warn(value.span(), "a slot from 24:00 until 00:00 never applies");
-        } else if fields.all().is_empty() {
-            reader.warn(
-                value.span(),
-                "the slot is empty: add `weekdays`, `from` or `until`, or remove the key",
-            );
+        } else if fields.entries().is_empty() {
+            let message = "the slot is empty: add `weekdays`, `from` or `until`, or remove the key";
+            reader.warn(value.span(), message);
         }
-        fields.end(reader);
+        fields.finish(reader);
         Some(Slot {
             weekdays,
             from_min,
@@ -167,22 +159,21 @@ impl Slot {
         })
     }
 
-    /// Returns whether something that starts at this moment starts in the slot.
-    pub fn has(&self, unix_ms: i64, zone: &Zone) -> bool {
+    pub fn contains(&self, unix_ms: i64, zone: &Zone) -> bool {
         zone.local(unix_ms).is_some_and(|local| self.covers(local))
     }
 
-    /// Works like `has` for a time on the venue's clock.
-    pub fn has_local(&self, local: DateTime) -> bool {
-        self.covers(in_week(local))
+    pub fn contains_local(&self, local: DateTime) -> bool {
+        self.covers(weekday_and_minute(local))
     }
 
     fn covers(&self, (weekday, minute): (u8, u16)) -> bool {
         let begins = |weekday: u8| self.weekdays >> (weekday % 7) & 1 == 1;
-        let (has_begun, is_on) = (minute >= self.from_min, minute < self.until_min);
-        match self.from_min < self.until_min {
-            true => begins(weekday) && has_begun && is_on,
-            false => begins(weekday) && has_begun || begins(weekday + 6) && is_on,
+        let (after_start, before_end) = (minute >= self.from_min, minute < self.until_min);
+        if self.from_min < self.until_min {
+            begins(weekday) && after_start && before_end
+        } else {
+            begins(weekday) && after_start || begins(weekday + 6) && before_end
         }
     }
 }
@@ -193,7 +184,7 @@ mod tests {
 
     #[test]
     fn zones_and_times_are_read_as_people_write_them() {
-        for (text, at) in [
+        for (text, expected) in [
             ("Europe/Berlin", (3, 13 * 60)),
             ("europe/berlin", (3, 13 * 60)),
             ("+02:00", (3, 14 * 60)),
@@ -201,9 +192,9 @@ mod tests {
             ("+13", (4, 60)),
             ("UTC", (3, 12 * 60)),
         ] {
-            let zone = Zone::read(text).unwrap_or_else(|why| panic!("{why}"));
+            let zone = Zone::read(text).unwrap();
             // Thursday, the first of January 2026, at noon.
-            assert_eq!(zone.local(1_767_268_800_000), Some(at), "{text}");
+            assert_eq!(zone.local(1_767_268_800_000), Some(expected), "{text}");
         }
         for text in [
             "",
@@ -225,16 +216,16 @@ mod tests {
     }
 
     #[test]
-    fn a_slot_over_midnight_is_that_of_the_day_it_begins_on() {
+    fn overnight_slot_belongs_to_its_first_day() {
         let friday_night = Slot {
             weekdays: 1 << 4,
             from_min: 22 * 60,
             until_min: 2 * 60,
         };
-        let utc = Zone::read("UTC").expect("is one");
+        let utc = Zone::read("UTC").unwrap();
         // Friday, the second of January 2026.
         let friday = 1_767_312_000_000;
-        let starts = |hours: i64| friday_night.has(friday + hours * 3_600_000, &utc);
+        let starts = |hours: i64| friday_night.contains(friday + hours * 3_600_000, &utc);
         assert_eq!(
             [1, 21, 22, 25, 26, 46].map(starts),
             [false, false, true, true, false, false]

@@ -1,6 +1,7 @@
-//! Fees, discounts and rounding. Totals come in pairs: under a list of log level 2, and under a corrected one.
+//! Tests fees, discounts and rounding. Totals come in pairs: with the calculation of release 0.2, and with the
+//! corrected one.
 
-use prices::{Ask, Asked, PriceList};
+use prices::{PriceList, QuoteRequest, TicketRequest};
 
 const HEAD: &str = r#"currency = "EUR"
 type = [{ id = "adult" }, { id = "child" }, { id = "baby", most = 2, channels = 0, until = 2027-01-01T00:00:00Z }]
@@ -8,12 +9,12 @@ prices = { A = { adult = 100, child = 50, baby = 0 }, B = { adult = 60, child = 
 "#;
 const FAMILY: &str = "kind = 'bundle', of = { adult = 2, child = 2 }, price = 150";
 
-fn moment(text: &str) -> Option<i64> {
+fn parse_time(text: &str) -> Option<i64> {
     Some(text.parse::<jiff::Timestamp>().ok()?.as_millisecond())
 }
 
-fn read(more: &str) -> Result<PriceList, prices::Faults> {
-    PriceList::read(&format!("{HEAD}{more}"), moment)
+fn read(more: &str) -> Result<PriceList, prices::ParseErrors> {
+    PriceList::read(&format!("{HEAD}{more}"), parse_time)
 }
 
 pub fn rules(rules: &[impl std::fmt::Display]) -> String {
@@ -26,21 +27,21 @@ pub fn rules(rules: &[impl std::fmt::Display]) -> String {
 
 /// Prices a basket such as `2 A adult, 1 B child SECTION`.
 fn totals(more: &str, basket: &str) -> [i64; 2] {
-    let mut ask = Ask::default();
+    let mut request = QuoteRequest::default();
     for line in basket.split(", ") {
         let mut words = line.splitn(4, ' ');
         let count = words.next().unwrap().parse().unwrap();
-        let asked = Asked {
+        let ticket = TicketRequest {
             category: words.next().unwrap(),
             kind: words.next(),
             section: words.next(),
         };
-        ask.tickets.extend(std::iter::repeat_n(asked, count));
+        request.tickets.extend(std::iter::repeat_n(ticket, count));
     }
     [false, true].map(|is_corrected| {
         let mut list = read(more).unwrap();
         list.allow_corrected(is_corrected);
-        list.quote(&ask).unwrap().total
+        list.quote(&request).unwrap().total
     })
 }
 
@@ -49,10 +50,8 @@ fn free_tickets_and_orders_pay_no_fees() {
     let fees = "fee = [{ name = 'a', amount = 2 }, { name = 'b', amount = 3, per = 'order' }]\n";
     assert_eq!(totals(fees, "2 A baby"), [700, 0]);
     assert_eq!(totals(fees, "1 A, 1 A baby"), [10_700, 10_500]);
-    assert_eq!(
-        totals(&(rules(&["kind = 'percent', off = 100"]) + fees), "20 A"),
-        [4_300, 0]
-    );
+    let all_free = rules(&["kind = 'percent', off = 100"]) + fees;
+    assert_eq!(totals(&all_free, "20 A"), [4_300, 0]);
 }
 
 #[test]
@@ -79,14 +78,10 @@ fn new_kinds_of_fee_are_charged_and_need_level_3() {
 
 #[test]
 fn added_tax_and_percentage_fees_are_rounded_to_the_step() {
-    assert_eq!(
-        totals("step = 0.05\ntax = { rate = 7.7, included = false }", "1 C"),
-        [727, 725]
-    );
-    assert_eq!(
-        totals("step = 0.05\nfee = { name = 'a', amount = '5%' }", "1 C")[1],
-        710
-    );
+    let tax = "step = 0.05\ntax = { rate = 7.7, included = false }";
+    assert_eq!(totals(tax, "1 C"), [727, 725]);
+    let fee = "step = 0.05\nfee = { name = 'a', amount = '5%' }";
+    assert_eq!(totals(fee, "1 C")[1], 710);
 }
 
 #[test]
@@ -120,26 +115,19 @@ fn offers_repeat_as_far_as_tickets_and_budget_go() {
         ),
         ("kind = 'amount', off = 20", "11 A", [108_000, 108_000]),
     ] {
-        assert_eq!(
-            totals(&rules(&[rule]), basket),
-            expected,
-            "{rule}: {basket}"
-        );
+        let list = rules(&[rule]);
+        assert_eq!(totals(&list, basket), expected, "{rule}: {basket}");
     }
 }
 
 #[test]
-fn floor_costs_no_discount_that_has_room_elsewhere() {
+fn discount_blocked_by_the_floor_moves_to_other_tickets() {
     let total = |list: &[&str]| totals(&(rules(list) + "floor = 50"), "1 A, 1 A child");
     assert_eq!(total(&["kind = 'amount', off = 30"]), [13_000, 12_000]);
-    assert_eq!(
-        total(&["kind = 'bundle', of = { adult = 1, child = 1 }, price = 120"]),
-        [13_000, 12_000]
-    );
-    assert_eq!(
-        total(&["kind = 'set', price = 0, budget = 50"]),
-        [15_000, 10_000]
-    );
+    let bundle = "kind = 'bundle', of = { adult = 1, child = 1 }, price = 120";
+    assert_eq!(total(&[bundle]), [13_000, 12_000]);
+    let free = "kind = 'set', price = 0, budget = 50";
+    assert_eq!(total(&[free]), [15_000, 10_000]);
     let rivals = [
         "kind = 'set', price = 0, types = 'child', best_of = 'x'",
         "kind = 'percent', off = 10, best_of = 'x'",
@@ -148,7 +136,7 @@ fn floor_costs_no_discount_that_has_room_elsewhere() {
 }
 
 #[test]
-fn tier_goes_to_the_ticket_that_costs_most_by_then() {
+fn early_price_goes_to_the_most_expensive_ticket_after_earlier_rules() {
     let list = rules(&[
         "kind = 'set', price = 40, types = 'adult'",
         "kind = 'first', until_sold = 1, price = 30",
@@ -159,14 +147,10 @@ fn tier_goes_to_the_ticket_that_costs_most_by_then() {
 #[test]
 fn ticket_is_in_one_bundle_and_the_best_mix_wins() {
     let pair = "kind = 'bundle', of = { adult = 2 }, price = 95";
-    assert_eq!(
-        totals(&rules(&[FAMILY, pair]), "2 B, 2 B child"),
-        [14_500, 15_000]
-    );
-    assert_eq!(
-        totals(&rules(&[pair, FAMILY]), "400 B, 200 B child")[1],
-        100 * 24_500
-    );
+    let list = rules(&[FAMILY, pair]);
+    assert_eq!(totals(&list, "2 B, 2 B child"), [14_500, 15_000]);
+    let list = rules(&[pair, FAMILY]);
+    assert_eq!(totals(&list, "400 B, 200 B child")[1], 100 * 24_500);
 }
 
 #[test]
@@ -192,10 +176,8 @@ fn rival_of_a_bundle_applies_to_the_other_tickets() {
         &*family,
         "kind = 'percent', off = 15, min_count = 10, best_of = 'x'",
     ]);
-    assert_eq!(
-        totals(&list, "30 A, 20 A child, 38 B, 10 B child, 2 A baby")[1],
-        15 * 15_000 + 38 * 5_100
-    );
+    let basket = "30 A, 20 A child, 38 B, 10 B child, 2 A baby";
+    assert_eq!(totals(&list, basket)[1], 15 * 15_000 + 38 * 5_100);
 }
 
 #[test]
@@ -213,20 +195,12 @@ fn ticket_is_in_one_group_and_an_amount_keeps_its_value() {
 #[test]
 fn largest_order_under_the_most_offers_gets_a_discount() {
     let offer = |at| {
-        format!(
-            "kind = 'bundle', of = {{ adult = {}, child = {} }}, price = {}",
-            at % 8 + 1,
-            at / 8 + 1,
-            50 + 3 * at
-        )
+        let (adults, children, price) = (at % 8 + 1, at / 8 + 1, 50 + 3 * at);
+        format!("kind = 'bundle', of = {{ adult = {adults}, child = {children} }}, price = {price}")
     };
     let list = rules(&Vec::from_iter((0..64).map(offer)));
-    assert!(
-        totals(
-            &list,
-            "200 A, 200 A child, 200 B, 200 B child, 100 C, 100 C child"
-        )[1] <= 2_135_000
-    );
+    let basket = "200 A, 200 A child, 200 B, 200 B child, 100 C, 100 C child";
+    assert!(totals(&list, basket)[1] <= 2_135_000);
 }
 
 #[test]
@@ -279,7 +253,7 @@ fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
             "empty",
         ),
     ] {
-        let error = PriceList::read_strictly(&format!("{HEAD}{text}"), moment)
+        let error = PriceList::read_strictly(&format!("{HEAD}{text}"), parse_time)
             .expect_err(&text)
             .to_string();
         assert!(
@@ -295,7 +269,7 @@ fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
     }
     let fee = "fee = { name = 'a', amount = '150%' }";
     assert!(read(fee).unwrap_err().to_string().contains("percentage"));
-    PriceList::read_stored(&format!("{HEAD}{fee}"), moment).unwrap();
+    PriceList::read_stored(&format!("{HEAD}{fee}"), parse_time).unwrap();
 }
 
 #[test]
@@ -314,7 +288,7 @@ fn amounts_off_the_step_apply_as_written() {
 }
 
 #[test]
-fn descriptions_say_what_was_understood() {
+fn fees_and_rules_are_described() {
     let text = rules(&[
         FAMILY,
         "kind = 'amount', off = 5, codes = ['A', 'B'], budget = 0",
@@ -338,7 +312,7 @@ fn rules_that_give_no_discount_get_a_warning() {
     let event = prices::Event {
         categories: &["A", "B", "C"],
         sections: &["Card", "Entry 2027-03-02 10:00"],
-        starts_at_ms: moment("2027-03-01T10:00:00Z"),
+        starts_at_ms: parse_time("2027-03-01T10:00:00Z"),
     };
     for (rule, idle, useful, cause) in [
         ("kind = 'amount', off = 10, budget =", "5", "10", "`budget`"),

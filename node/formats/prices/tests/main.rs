@@ -1,4 +1,4 @@
-//! Price lists as organisers write them.
+//! Integration tests for parsing price lists and pricing orders.
 //!
 //! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
 

@@ -1,4 +1,5 @@
-//! Seeded properties of bundle and group rules: a free ticket never raises the total, and neither does buying together.
+//! Property tests of bundle and group rules: adding a free ticket never raises the total, and neither does merging two
+//! orders. A list with both properties is called *fair* here.
 
 use domain::ids::ChannelId;
 use domain::price::{Basket, List, PurchaseOptions, Scratch, Spot, TicketChoice, Word};
@@ -93,28 +94,28 @@ fn check(size: usize, floors: &[u32], draw_rules: impl Fn(&mut StdRng) -> Vec<St
         }
         text += "free = 0";
         let list = PriceList::read(&text, |_| None).unwrap().list;
-        let [one, other] = [(); 2].map(|()| {
+        let [left, right] = [(); 2].map(|()| {
             let tickets = 0..rng.random_range(1..=size);
             tickets
                 .map(|_| (rng.random_range(0..=FREE), pick(rng, &TYPES)))
                 .collect::<Vec<_>>()
         });
-        // The best groups of a large order, against those that it has without a few tickets.
-        let both = [&one[..], &other].concat();
+        // Also compare a large order with the same order after splitting off a few tickets.
+        let both = [&left[..], &right].concat();
         let (few, most) = both.split_at(rng.random_range(1..both.len().min(7)));
         let free = [(FREE, "adult"), (FREE, "child"), (0, "baby")];
         let pairs = free.chunks(1).map(|free| (&both[..], free));
-        for (one, other) in pairs.chain([(&one[..], &other[..]), (most, few)]) {
-            let apart = total(&list, one) + total(&list, other);
-            let together = total(&list, &[one, other].concat());
+        for (left, right) in pairs.chain([(&left[..], &right[..]), (most, few)]) {
+            let apart = total(&list, left) + total(&list, right);
+            let together = total(&list, &[left, right].concat());
             assert!(
                 together <= apart + list.terms.step(),
-                "seed {seed}: {one:?} and {other:?} cost {together} together and {apart} apart\n{text}"
+                "seed {seed}: {left:?} and {right:?} cost {together} together and {apart} apart\n{text}"
             );
         }
         assert_eq!(
             total(&list, &both),
-            total(&list, &[other, one].concat()),
+            total(&list, &[right, left].concat()),
             "seed {seed}"
         );
     }
@@ -125,16 +126,14 @@ fn one_rule_is_fair_to_orders_of_any_size() {
     check(100, &[0, 10], |rng| vec![group_rule(rng)]);
 }
 
-/// Draws up to four group offers and perhaps a discount for everyone. Some or all of them may be rivals.
+/// Generates up to four group offers, and sometimes a general discount. Some of them may share a `best_of` group.
 fn mix(rng: &mut StdRng) -> Vec<String> {
     let mut rules: Vec<_> = (0..rng.random_range(1..5))
         .map(|_| group_rule(rng))
         .collect();
     if rng.random_bool(0.4) {
-        rules.insert(
-            rng.random_range(0..=rules.len()),
-            "kind = 'percent', off = 15".into(),
-        );
+        let at = rng.random_range(0..=rules.len());
+        rules.insert(at, "kind = 'percent', off = 15".into());
     }
     let (from, until) = (pick(rng, &[0, 0, 1, 2]), rng.random_range(0..7));
     for rule in rules.iter_mut().take(until).skip(from) {

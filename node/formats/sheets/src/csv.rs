@@ -17,7 +17,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
     }
     let text = text.replace("\r\n", "\n").replace('\r', "\n") + "\n";
     let (delimiter, mut rest) = match text.as_bytes() {
-        // Excel takes the delimiter from such a first line.
+        // Excel's convention: a first line such as `sep=;` sets the delimiter.
         [b's', b'e', b'p', b'=', delimiter, rest @ ..] => (*delimiter, rest),
         all => (delimiter(&text), all),
     };
@@ -75,21 +75,15 @@ fn delimiter(text: &str) -> u8 {
         };
         text.lines().take(100).filter(has_it).count()
     };
-    b"|,;\t"
-        .iter()
-        .copied()
-        .max_by_key(lines_with)
-        .unwrap_or(b',')
+    let best = b"|,;\t".iter().copied().max_by_key(lines_with);
+    best.unwrap_or(b',')
 }
 
 /// Guesses the encoding from the first bytes. A byte order mark overrides the guess.
 pub fn encoding(head: &[u8]) -> &'static Encoding {
     let zeros = |first| {
-        head.iter()
-            .skip(first)
-            .step_by(2)
-            .filter(|byte| **byte == 0)
-            .count()
+        let every_other = head.iter().skip(first).step_by(2);
+        every_other.filter(|byte| **byte == 0).count()
     };
     if zeros(0).abs_diff(zeros(1)) > head.len() / 16 {
         return if zeros(1) > zeros(0) {
@@ -98,21 +92,15 @@ pub fn encoding(head: &[u8]) -> &'static Encoding {
             UTF_16BE
         };
     }
-    let valid: usize = head
-        .utf8_chunks()
-        .map(|chunk| chunk.valid().chars().filter(|c| !c.is_ascii()).count())
-        .sum();
-    let invalid = head
-        .utf8_chunks()
-        .filter(|chunk| !chunk.invalid().is_empty())
-        .count();
+    let (mut valid, mut invalid) = (0, 0);
+    for chunk in head.utf8_chunks() {
+        valid += chunk.valid().chars().filter(|c| !c.is_ascii()).count();
+        invalid += usize::from(!chunk.invalid().is_empty());
+    }
     // One damaged byte must not change how the rest of a file is read.
     if valid >= 4 * invalid {
         UTF_8
-    } else if head
-        .windows(4)
-        .any(|run| run.iter().all(|byte| !byte.is_ascii()))
-    {
+    } else if head.windows(4).any(|run| !run.iter().any(u8::is_ascii)) {
         // Western text has no four accented letters in a row.
         GB18030
     } else {

@@ -1,4 +1,5 @@
-//! The dates of workbooks, which are numbers of days with a format.
+//! Converts XLSX dates to text. A workbook stores a date as a number of days, and only the cell's format marks it as
+//! one.
 
 use jiff::SignedDuration;
 use jiff::civil::date;
@@ -27,10 +28,8 @@ pub fn from_serial(days: &str, counts_from_1904: bool) -> Option<String> {
 
 /// Works like [`from_serial`], but rounds to a multiple of `step_s` seconds.
 pub fn rounded(days: &str, counts_from_1904: bool, step_s: i64) -> Option<String> {
-    let days = days
-        .parse::<f64>()
-        .ok()
-        .filter(|days| (0.0..DAYS_MAX).contains(days))?;
+    let days = days.parse::<f64>().ok();
+    let days = days.filter(|days| (0.0..DAYS_MAX).contains(days))?;
     let epoch = if counts_from_1904 {
         date(1904, 1, 1)
     } else {

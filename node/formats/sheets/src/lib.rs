@@ -87,6 +87,6 @@ fn too_large(limit: &str) -> io::Error {
     io::Error::other(units::message!("import.large", limit))
 }
 
-fn unsupported(what: &str) -> io::Error {
-    io::Error::other(units::message!("import.format", what))
+fn unsupported(format: &str) -> io::Error {
+    io::Error::other(units::message!("import.format", format))
 }

@@ -39,8 +39,10 @@ pub struct Table {
     columns: Columns,
     /// The cells of each row of data.
     data: Vec<Range<usize>>,
-    /// The number of fields in the header of a CSV file, and in a typical row.
-    widths: (u32, u32),
+    /// The number of fields in the header of a CSV file.
+    header_width: u32,
+    /// The median number of fields in its rows.
+    typical_width: u32,
 }
 
 #[derive(Clone, Copy)]
@@ -51,41 +53,30 @@ pub struct Row<'a> {
 }
 
 type Columns = BTreeMap<&'static str, u32>;
-/// Each field with its folded headings, the best first.
+/// Each field with its folded headings: the aliases in order of preference, then the field's own name.
 type Headings = Vec<(&'static str, Vec<String>)>;
 
 impl Table {
-    /// Reads a file. Each field comes with the headings, besides its name, that mean it.
+    /// Reads a file. `fields` has each field's name, and the other headings that are accepted for it.
     pub fn read(
         file: &[u8],
         fields: &[(&'static str, &[&str])],
         options: &Options,
     ) -> io::Result<Table> {
-        let headings: Headings = fields
-            .iter()
-            .map(|(field, others)| {
-                (
-                    *field,
-                    others
-                        .iter()
-                        .chain([field])
-                        .map(|heading| fold(heading))
-                        .collect(),
-                )
-            })
-            .collect();
+        let mut headings = Headings::new();
+        for (field, aliases) in fields {
+            let names = aliases.iter().chain([field]);
+            headings.push((*field, names.map(|name| fold(name)).collect()));
+        }
         let sheets = crate::read(file)?;
         let sheet_names: Vec<String> = sheets.iter().map(|sheet| sheet.name.clone()).collect();
-        let is_meant = |sheet: &Sheet| {
-            options
-                .sheet
-                .as_ref()
-                .is_none_or(|name| name.to_lowercase() == sheet.name.to_lowercase())
+        let is_selected = |sheet: &Sheet| {
+            let name = options.sheet.as_ref();
+            name.is_none_or(|name| name.to_lowercase() == sheet.name.to_lowercase())
         };
-        let sheet = sheets
-            .into_iter()
-            .filter(is_meant)
-            .min_by_key(|sheet| Reverse(map(header(sheet, &headings), &headings).len()));
+        let sheet = sheets.into_iter().filter(is_selected).min_by_key(|sheet| {
+            Reverse(match_columns(find_header(sheet, &headings), &headings).len())
+        });
         let sheet = sheet.ok_or_else(|| {
             io::Error::other(if sheet_names.is_empty() {
                 message!("import.empty")
@@ -97,13 +88,13 @@ impl Table {
             Some(number) => rows(&sheet)
                 .find(|row| row[0].row == number)
                 .unwrap_or_default(),
-            None => header(&sheet, &headings),
+            None => find_header(&sheet, &headings),
         };
         let header_row = options
             .header_row
             .or(header.first().map(|cell| cell.row))
             .unwrap_or(0);
-        let mut columns = map(header, &headings);
+        let mut columns = match_columns(header, &headings);
         columns.retain(|_, column| !options.columns.values().any(|chosen| *chosen == *column));
         columns.extend(
             fields
@@ -111,12 +102,9 @@ impl Table {
                 .filter_map(|(field, _)| Some((*field, *options.columns.get(*field)?))),
         );
         columns.retain(|_, column| *column > 0);
-        let (data, skipped) = split(&sheet, header_row, header);
-        let typical = median(data.iter().map(|cells| sheet.cells[cells.start].row_width));
-        let widths = (
-            header.first().map_or(typical, |cell| cell.row_width),
-            typical,
-        );
+        let (data, skipped) = split_rows(&sheet, header_row, header);
+        let typical_width = median(data.iter().map(|cells| sheet.cells[cells.start].row_width));
+        let header_width = header.first().map_or(typical_width, |cell| cell.row_width);
         Ok(Table {
             sheet_names,
             sheet,
@@ -124,7 +112,8 @@ impl Table {
             skipped,
             columns,
             data,
-            widths,
+            header_width,
+            typical_width,
         })
     }
 
@@ -139,19 +128,12 @@ impl Table {
     /// Returns the heading of each column that is in use, by its number. A heading may be empty.
     pub fn headings(&self) -> BTreeMap<u32, &str> {
         let mut headings = BTreeMap::new();
-        for cell in self
-            .sheet
-            .cells
-            .iter()
-            .filter(|cell| cell.row >= self.header_row && cell.column as usize <= COLUMNS_MAX)
-        {
-            headings
-                .entry(cell.column)
-                .or_insert(if cell.row == self.header_row {
-                    &*cell.text
-                } else {
-                    ""
-                });
+        for cell in &self.sheet.cells {
+            if cell.row >= self.header_row && cell.column as usize <= COLUMNS_MAX {
+                let is_heading = cell.row == self.header_row;
+                let text = if is_heading { &*cell.text } else { "" };
+                headings.entry(cell.column).or_insert(text);
+            }
         }
         headings
     }
@@ -178,34 +160,28 @@ impl<'a> Row<'a> {
     pub fn text(&self, field: &str) -> &'a str {
         let text = self.cell(field).map_or("", |cell| &*cell.text);
         // Exports protect text from spreadsheets as `="007"` or `'007`.
-        let formula = text
-            .strip_prefix("=\"")
-            .and_then(|rest| rest.strip_suffix('"'));
-        formula
-            .or(text
-                .strip_prefix('\'')
-                .filter(|rest| !rest.starts_with(char::is_alphabetic)))
-            .unwrap_or(text)
+        let formula = text.strip_prefix("=\"").and_then(|it| it.strip_suffix('"'));
+        let quoted = text.strip_prefix('\'');
+        let quoted = quoted.filter(|rest| !rest.starts_with(char::is_alphabetic));
+        formula.or(quoted).unwrap_or(text)
     }
 
-    /// Returns why the row's fields cannot be trusted, if they cannot.
+    /// Returns an error message if the row has too many fields, an unexpected date, or a formula without a result.
     pub fn fault(&self) -> Option<String> {
         self.fault_with_dates(&[])
     }
 
     /// Works like `fault` for a table in which these fields are dates or times.
     pub fn fault_with_dates(&self, dates: &[&str]) -> Option<String> {
-        let ((header, typical), last) = (self.table.widths, self.cells.last()?);
+        let (header, typical) = (self.table.header_width, self.table.typical_width);
+        let last = self.cells.last()?;
         if header > 0 && (last.column > header || last.row_width > header.max(typical)) {
             return Some(message!("import.wide").into());
         }
         let mut inexact = self.cells.iter().filter(|cell| !cell.is_exact);
         inexact.find_map(|cell| {
-            let (field, _) = self
-                .table
-                .columns
-                .iter()
-                .find(|(_, column)| **column == cell.column)?;
+            let mut columns = self.table.columns.iter();
+            let (field, _) = columns.find(|(_, column)| **column == cell.column)?;
             let text = &cell.text;
             if cell.is_date && !dates.contains(field) {
                 Some(message!("import.became_date", text))
@@ -225,46 +201,38 @@ fn rows(sheet: &Sheet) -> impl DoubleEndedIterator<Item = &[Cell]> {
 fn median<T: Ord + Copy + Default>(values: impl Iterator<Item = T>) -> T {
     let mut values = Vec::from_iter(values);
     values.sort_unstable();
-    values
-        .get(values.len().saturating_sub(1) / 2)
-        .copied()
-        .unwrap_or_default()
+    let middle = values.len().saturating_sub(1) / 2;
+    values.get(middle).copied().unwrap_or_default()
 }
 
 /// Returns the columns that a row would give to the fields if it were the header.
-fn map(row: &[Cell], headings: &Headings) -> Columns {
+fn match_columns(row: &[Cell], headings: &Headings) -> Columns {
     let short = row
         .iter()
         .take(COLUMNS_MAX)
         .filter(|cell| cell.text.len() <= HEADING_BYTES_MAX);
     // A unit may follow in brackets, and `#` beside a word stands for "number".
     let mut cells = Vec::from_iter(short.map(|cell| {
-        let text = fold(cell.text.split(['(', '[', '（']).next().unwrap_or_default());
-        (
-            if text == "#" {
-                text
-            } else {
-                text.replace('#', "number")
-            },
-            cell.column,
-        )
+        let mut text = fold(cell.text.split(['(', '[', '（']).next().unwrap_or_default());
+        if text != "#" {
+            text = text.replace('#', "number");
+        }
+        (text, cell.column)
     }));
-    let found = headings.iter().filter_map(|(field, known)| {
-        // The field's own name, which is last, beats the others.
-        let at = known
-            .last()
-            .into_iter()
-            .chain(known)
-            .find_map(|known| cells.iter().position(|(text, _)| text == known))?;
+    let found = headings.iter().filter_map(|(field, names)| {
+        // The field's own name, which is last, takes precedence over its aliases.
+        let mut names = names.last().into_iter().chain(names);
+        let at = names.find_map(|name| cells.iter().position(|(text, _)| text == name))?;
         Some((*field, cells.remove(at).1))
     });
     found.collect()
 }
 
-/// Returns the header's cells, or none.
-fn header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
+/// Returns the row near the top that matches the most headings, or else the first full row if it has only words. The
+/// result is empty if there is no header.
+fn find_header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
     let top = Vec::from_iter(rows(sheet).take(HEADER_ROWS_MAX));
-    let scores = Vec::from_iter(top.iter().map(|row| map(row, headings).len()));
+    let scores = Vec::from_iter(top.iter().map(|row| match_columns(row, headings).len()));
     let widest = top.iter().map(|row| row.len()).max().unwrap_or(0);
     let typical = median(rows(sheet).rev().take(1_000).map(<[Cell]>::len));
     let first_full = top
@@ -299,7 +267,7 @@ fn header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
 }
 
 /// Returns the cells of each row of data, and the numbers of the other rows besides the header.
-fn split(sheet: &Sheet, header_row: u32, header: &[Cell]) -> (Vec<Range<usize>>, Vec<u32>) {
+fn split_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> (Vec<Range<usize>>, Vec<u32>) {
     // A footer such as "Printed on 3 May" stands alone, below a blank row.
     let is_remark = |row: &[Cell]| matches!(row, [only] if only.text.contains(' ') && only.text.contains(|it: char| it.is_numeric() || it == ':'));
     let all = Vec::from_iter(rows(sheet));

@@ -1,4 +1,4 @@
-//! Reads the values of a workbook's cells as a stream, and counts every byte that it unpacks.
+//! Streams the cell values out of an XLSX workbook. It limits the unpacked size, to guard against ZIP bombs.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Cursor, Read as _};
@@ -88,10 +88,8 @@ impl Workbook<'_> {
                 && matches!(attribute(tag, "state").as_str(), "" | "visible")
             {
                 let path = paths.remove(&attribute(tag, "id"));
-                sheets.push((
-                    attribute(tag, "name"),
-                    path.ok_or_else(|| damaged("a sheet is missing"))?,
-                ));
+                let path = path.ok_or_else(|| damaged("a sheet is missing"))?;
+                sheets.push((attribute(tag, "name"), path));
             }
             if sheets.len() > SHEETS_MAX {
                 return Err(too_large(&format!("{SHEETS_MAX} sheets")));
@@ -135,12 +133,10 @@ impl Workbook<'_> {
                     }
                 }
                 ("cellXfs", tag) => is_cell_style = matches!(tag, Tag::Open(_)),
-                ("xf", Tag::Open(tag)) if is_cell_style => styles.push(
-                    formats
-                        .get(&attribute(tag, "numFmtId"))
-                        .copied()
-                        .unwrap_or(Format::Other),
-                ),
+                ("xf", Tag::Open(tag)) if is_cell_style => {
+                    let format = formats.get(&attribute(tag, "numFmtId"));
+                    styles.push(format.copied().unwrap_or(Format::Other));
+                }
                 _ => {}
             }
             check_cell_count(styles.len())
@@ -148,6 +144,8 @@ impl Workbook<'_> {
         Ok(styles)
     }
 
+    /// Reads a sheet. Each `<c>` is a cell, whose `t` is its type: `s` for a shared string, `str` or `inlineStr` for
+    /// other text, `n` or nothing for a number, `d` for a date, and `e` for an error.
     fn cells(
         &mut self,
         path: &str,
@@ -161,19 +159,15 @@ impl Workbook<'_> {
         self.walk(path, |name, tag| {
             match (name, tag) {
                 ("row", Tag::Open(tag)) => {
-                    (row, column) = (
-                        attribute(tag, "r").parse().unwrap_or(row.saturating_add(1)),
-                        0,
-                    );
+                    row = attribute(tag, "r").parse().unwrap_or(row.saturating_add(1));
+                    column = 0;
                 }
                 ("c", Tag::Open(tag)) => {
-                    let place = attribute(tag, "r");
-                    column = column_number(place.trim_end_matches(char::is_numeric))
+                    let address = attribute(tag, "r");
+                    column = column_number(address.trim_end_matches(char::is_numeric))
                         .unwrap_or(column + 1);
-                    (kind, style) = (
-                        attribute(tag, "t"),
-                        attribute(tag, "s").parse().unwrap_or(0),
-                    );
+                    kind = attribute(tag, "t");
+                    style = attribute(tag, "s").parse().unwrap_or(0);
                 }
                 ("v" | "t", Tag::Close(text)) => value.push_str(text),
                 ("f", Tag::Close(text)) => formula = Some(format!("={text:.40}")),

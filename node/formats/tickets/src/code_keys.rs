@@ -1,4 +1,4 @@
-//! The keys by which codes are read. They cannot make a static code, so scanners may have them.
+//! The keys that verify an event's ticket codes. They cannot create a static code, so they may be given to scanners.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -6,7 +6,7 @@ use ed25519_dalek::VerifyingKey;
 
 use crate::kit::Kit;
 use crate::rotating::{self, Rotating};
-use crate::{Fault, Said, signed};
+use crate::{CodeError, VerifiedCode, signed};
 
 #[derive(Clone)]
 pub struct CodeKeys {
@@ -16,16 +16,16 @@ pub struct CodeKeys {
 }
 
 impl CodeKeys {
-    pub(crate) fn of_kit(kit: &Kit) -> Option<CodeKeys> {
+    pub(crate) fn from_bundle(bundle: &Kit) -> Option<CodeKeys> {
         let key = |text: &str| STANDARD.decode(text).ok()?.try_into().ok();
         Some(CodeKeys {
-            event_id: kit.event_id,
-            public: VerifyingKey::from_bytes(&key(&kit.public_key)?).ok()?,
-            rotating: key(&kit.rotating_key)?,
+            event_id: bundle.event_id,
+            public: VerifyingKey::from_bytes(&key(&bundle.public_key)?).ok()?,
+            rotating: key(&bundle.rotating_key)?,
         })
     }
 
-    /// Returns a kit that has only the keys.
+    /// Returns an offline bundle that contains only the keys.
     pub fn kit(&self) -> Kit {
         Kit {
             event_id: self.event_id,
@@ -35,23 +35,23 @@ impl CodeKeys {
         }
     }
 
-    /// Reads either code, as it was shown at this time by a clock that may be `slack_s` off.
-    pub fn read(&self, code: &str, now_ms: u64, slack_s: u64) -> Result<Said, Fault> {
+    /// Verifies a static or rotating code at `now_ms`, allowing for a clock error of `slack_s`.
+    pub fn read(&self, code: &str, now_ms: u64, slack_s: u64) -> Result<VerifiedCode, CodeError> {
         let code = code.trim();
-        if let Some((ticket, shown)) = rotating::parts(code) {
-            Rotating::new(ticket, self.rotating).is_shown(shown, now_ms, slack_s)?;
-            return Ok(Said {
+        if let Some((ticket, otp)) = rotating::parse(code) {
+            Rotating::new(ticket, self.rotating).verify(otp, now_ms, slack_s)?;
+            return Ok(VerifiedCode {
                 ticket,
                 kind: 0,
                 is_rotating: true,
             });
         }
-        let payload = signed::read_by(code, &[self.public])?;
+        let payload = signed::verify(code, &[self.public])?;
         if payload.subevent != self.event_id as i64 {
-            return Err(Fault::AnotherEvent);
+            return Err(CodeError::AnotherEvent);
         }
-        Ok(Said {
-            ticket: payload.seed.parse().map_err(|()| Fault::Unreadable)?,
+        Ok(VerifiedCode {
+            ticket: payload.seed.parse().map_err(|()| CodeError::Unreadable)?,
             kind: u16::try_from(payload.item.saturating_sub(1)).unwrap_or(0),
             is_rotating: false,
         })

@@ -1,4 +1,4 @@
-//! A code as a picture.
+//! Renders ticket codes as QR codes, in SVG and PNG.
 
 use std::io::Write as _;
 use std::sync::{Mutex, PoisonError};
@@ -9,7 +9,7 @@ use qrcode::canvas::{Canvas, MaskPattern};
 use qrcode::render::svg;
 use qrcode::{Color, EcLevel, QrCode, bits, ec};
 
-/// Least width and height in pixels.
+/// The minimum width and height of an SVG, in pixels.
 const SIZE: u32 = 240;
 
 /// The light margin that scanners need around a QR code, in modules.
@@ -18,11 +18,11 @@ pub(crate) const QUIET_ZONE: usize = 4;
 /// The first bytes of every PNG file.
 pub(crate) const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
 
-/// Draws a code as a QR code in SVG; `None`: it is too long for one.
+/// Draws a code as a QR code in SVG. Returns `None` if it is too long for one.
 pub fn svg(code: &str) -> Option<String> {
-    let drawn = QrCode::with_error_correction_level(code, EcLevel::M).ok()?;
-    let mut picture = drawn.render::<svg::Color<'_>>();
-    Some(picture.min_dimensions(SIZE, SIZE).build())
+    let qr = QrCode::with_error_correction_level(code, EcLevel::M).ok()?;
+    let mut renderer = qr.render::<svg::Color<'_>>();
+    Some(renderer.min_dimensions(SIZE, SIZE).build())
 }
 
 /// Draws a code as a QR code in PNG, with eight pixels to a module. Returns `None` if it is too long for one.
@@ -86,8 +86,8 @@ pub(crate) fn zlib(bytes: &[u8]) -> Vec<u8> {
     // An encoder allocates 300 kB. These are shared, because each email is rendered on a new thread.
     static IDLE: Mutex<Vec<ZlibEncoder<Vec<u8>>>> = Mutex::new(Vec::new());
     let lock = || IDLE.lock().unwrap_or_else(PoisonError::into_inner);
-    let used = lock().pop();
-    let mut encoder = used.unwrap_or_else(|| ZlibEncoder::new(Vec::new(), Compression::fast()));
+    let pooled = lock().pop();
+    let mut encoder = pooled.unwrap_or_else(|| ZlibEncoder::new(Vec::new(), Compression::fast()));
     let compressed = encoder
         .write_all(bytes)
         .and_then(|()| encoder.reset(Vec::new()));

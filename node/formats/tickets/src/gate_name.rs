@@ -1,25 +1,26 @@
-//! Spells the name of a gate as the entry rules spell its door.
+//! Normalises the gate name that a scanner sends, so that it matches a door in the event's entry rules. A gate belongs
+//! to a door if its name starts with the door's.
 
 use domain::check_in::{CheckInPolicy, Scan};
 use units::text::{self, Names};
 
-/// Returns the gate name under which a scan is judged and recorded: `North 1` at the door `north` is `north-1`.
+/// Returns the gate name under which a scan is checked and recorded: `North 1` at the door `north` is `north-1`.
 ///
 /// A repeat of one of the ticket's `earlier` scans keeps that scan's name, so that it counts once.
 pub fn gate_name(policy: &CheckInPolicy, earlier: &[Scan], scan: &Scan) -> String {
-    let name = at_door(policy, &scan.gate).unwrap_or_else(|| scan.gate.clone());
-    let is_repeated = |known: &&Scan| {
-        known.id == scan.id && (known.gate == name || text::same(&known.gate, &scan.gate))
+    let name = respell(policy, &scan.gate).unwrap_or_else(|| scan.gate.clone());
+    let is_repeated = |other: &&Scan| {
+        other.id == scan.id && (other.gate == name || text::same(&other.gate, &scan.gate))
     };
     earlier
         .iter()
         .find(is_repeated)
-        .map(|known| known.gate.clone())
+        .map(|other| other.gate.clone())
         .unwrap_or(name)
 }
 
-/// Returns `None` if the gate belongs to a door as typed, or to none in any spelling.
-fn at_door(policy: &CheckInPolicy, gate: &str) -> Option<String> {
+/// Returns `None` if the name already matches a door, or matches none in any spelling.
+fn respell(policy: &CheckInPolicy, gate: &str) -> Option<String> {
     let rules = || policy.ways.iter().filter(|rule| !rule.doors.is_empty());
     if rules().next().is_none() || rules().any(|rule| rule.is_at_gate(gate)) {
         return None;
@@ -67,7 +68,7 @@ mod tests {
             gate: gate.into(),
             ..Scan::default()
         };
-        for (typed, meant) in [
+        for (typed, expected) in [
             ("North 1", "north-1"),
             ("ＮＯＲＴＨ２", "north-2"),
             ("North-Left", "North-Left"),
@@ -77,7 +78,7 @@ mod tests {
             ("Tor 12", "Tor 12"),
             ("Northern", "Northern"),
         ] {
-            assert_eq!(gate_name(&policy, &[], &scan(typed)), meant);
+            assert_eq!(gate_name(&policy, &[], &scan(typed)), expected);
             assert_eq!(gate_name(&policy, &[scan(typed)], &scan(typed)), typed);
         }
     }

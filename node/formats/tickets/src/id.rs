@@ -1,39 +1,40 @@
-//! A ticket's id as text: `1042-3`, and behind it what makes its codes their own.
+//! The ticket ID that codes contain, and its text form `ORDER-TICKET-GENERATION-FINGERPRINT`.
 
 use std::fmt;
 use std::str::FromStr;
 
 use domain::{Ticket, TicketNumber};
 
-/// One generation of a ticket: `1042-3-0-9f3a21` is the third ticket of the 1,042nd order, as it was first given out.
+/// Identifies one issue of a ticket: `1042-3-0-9f3a21` is the third ticket of order 1042, as first issued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TicketId {
     pub number: TicketNumber,
+    /// Increases when the ticket is reissued, which invalidates its earlier codes.
     pub generation: u16,
-    /// The end of the order's id: after a trial is begun anew, another order has the number.
+    /// A fingerprint of the order: the low bits of its ID. Order numbers are reused after a test sale is reset.
     pub print: u32,
 }
 
-/// Bits of an order's id in a ticket's.
-const PRINT: u128 = 0xff_ffff;
+const FINGERPRINT_MASK: u128 = 0xff_ffff;
 
 impl From<&Ticket> for TicketId {
     fn from(ticket: &Ticket) -> TicketId {
         TicketId {
             number: ticket.number,
             generation: ticket.generation,
-            print: TicketId::print_of(ticket.order),
+            print: TicketId::fingerprint(ticket.order),
         }
     }
 }
 
 impl TicketId {
-    pub(crate) fn print_of(order: domain::ids::OrderId) -> u32 {
-        (order.0 & PRINT) as u32
+    pub(crate) fn fingerprint(order: domain::ids::OrderId) -> u32 {
+        (order.0 & FINGERPRINT_MASK) as u32
     }
 
+    /// Returns whether the fingerprint matches this order.
     pub fn is_of(&self, order: domain::ids::OrderId) -> bool {
-        u128::from(self.print) == order.0 & PRINT
+        u128::from(self.print) == order.0 & FINGERPRINT_MASK
     }
 
     /// Reads a number as people type it: `1042-3`, `1042/3`, `1042 3`.
@@ -43,13 +44,11 @@ impl TicketId {
             .filter(|part| !part.is_empty());
         let order = parts.next()?.parse::<u32>().ok()?.checked_sub(1)?;
         let place = parts.next()?.parse::<u16>().ok()?.checked_sub(1)?;
-        parts
-            .next()
-            .is_none()
-            .then_some(TicketNumber { order, place })
+        let number = TicketNumber { order, place };
+        parts.next().is_none().then_some(number)
     }
 
-    /// Returns the number within its event, counted from 1. People are shown [`TicketId::typed`].
+    /// Formats a ticket's number within its event, counting from 1. Users see [`TicketId::typed`] instead.
     pub fn short(number: TicketNumber) -> String {
         let TicketNumber { order, place } = number;
         format!("{}-{}", u64::from(order) + 1, u32::from(place) + 1)
@@ -66,9 +65,9 @@ impl fmt::Display for TicketId {
 impl FromStr for TicketId {
     type Err = ();
 
-    /// Reads what `Display` writes, and nothing else.
+    /// Accepts only the exact form that `Display` writes.
     fn from_str(text: &str) -> Result<TicketId, ()> {
-        let read = || {
+        let parse = || {
             let mut parts = text.split('-');
             let order = parts.next()?.parse::<u32>().ok()?.checked_sub(1)?;
             let place = parts.next()?.parse::<u16>().ok()?.checked_sub(1)?;
@@ -78,7 +77,7 @@ impl FromStr for TicketId {
                 print: u32::from_str_radix(parts.next()?, 16).ok()?,
             })
         };
-        let id: Option<TicketId> = read();
+        let id: Option<TicketId> = parse();
         id.filter(|id| id.to_string() == text).ok_or(())
     }
 }

@@ -1,4 +1,6 @@
-//! A scanner's kit: all that a gate needs without a network. `docs/reference/ticket-codes.md` defines its JSON.
+//! The *offline bundle* (`Kit` in the API): the keys, entry rules and tickets that a scanner needs without a network.
+//! `docs/reference/ticket-codes.md` defines its JSON. In the API's names, a `Way` is an entry rule, and a `Passage` is
+//! one scan at a gate.
 
 use domain::entry;
 use schemars::JsonSchema;
@@ -89,9 +91,12 @@ struct WayFields {
 }
 
 impl Listed {
-    /// Lists a ticket as its sale knows it. The names of its place and its holder are the caller's to add.
+    /// Builds the entry for a ticket. The caller fills in `place` and `holder`.
     pub fn of(sale: &domain::Sale, ticket: &domain::Ticket) -> Listed {
-        let stub = sale.stub(ticket.number).cloned().unwrap_or_default();
+        let stub = sale
+            .ticket_record(ticket.number)
+            .cloned()
+            .unwrap_or_default();
         let counted = stub.scans.iter().filter(|scan| scan.counts());
         Listed {
             id: crate::TicketId::from(ticket).to_string(),

@@ -1,6 +1,8 @@
-//! Codes of tickets: static ones, which scanners of today read, and rotating ones for phones. Both are computed from an
-//! event's secret when somebody asks, and stored nowhere. The event's sale knows whether a ticket is good; without a
-//! network a `Scanner` decides by a kit. `wallet` puts the codes into passes for phones, and `pdf` on paper.
+//! Creates and verifies ticket codes: static signed codes, which existing scanners can read, and rotating codes for
+//! phones. Both are derived on demand from the event's secret, and are never stored.
+//!
+//! The event's sale decides whether a ticket is admitted. Without a network, a `Scanner` decides from an offline bundle
+//! (`kit`). `wallet` puts codes into Apple and Google passes, and `pdf` into printable tickets.
 
 mod code_keys;
 mod draw;
@@ -34,28 +36,31 @@ use sha2::Sha256;
 use rotating::Rotating;
 use units::message;
 
-/// What the codes of an event's tickets are computed from.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{CodeError as Fault, VerifiedCode as Said};
+
+/// The secret from which all of an event's ticket codes are derived.
 #[derive(Clone)]
 pub struct EventKey {
     event_id: u64,
     secret: [u8; 32],
-    /// Deriving it takes as long as a signature.
+    /// Cached, because deriving it takes as long as a signature.
     signing: OnceLock<Box<SigningKey>>,
 }
 
-/// What a code says. It is good as long as the ticket's generation is.
+/// The content of a verified code. It is valid only while it has the ticket's current generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Said {
+pub struct VerifiedCode {
     pub ticket: TicketId,
-    /// Its type, counted from 0. A rotating code names none, and has 0.
+    /// The index of the ticket type. Always 0 for a rotating code, which does not contain it.
     pub kind: u16,
-    /// Changes by the quarter of a minute, so that a picture of it is soon of no use.
+    /// Whether it is a rotating code, which changes every 15 seconds so that screenshots expire.
     pub is_rotating: bool,
 }
 
-/// Why a code is none of the event's.
+/// The reason why a code is not valid for an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
+pub enum CodeError {
     #[error("{}", message!("gate.unknown"))]
     Unreadable,
     #[error("{}", message!("gate.forged"))]
@@ -93,7 +98,7 @@ impl EventKey {
         signed::scanner_key(&self.signing_key().verifying_key().to_bytes())
     }
 
-    /// Returns the static code of a ticket, whose type is counted from 0.
+    /// Returns a ticket's static code. `kind` is the index of its ticket type.
     pub fn code(&self, ticket: TicketId, kind: u16) -> String {
         let payload = signed::Payload {
             seed: ticket.to_string(),
@@ -109,8 +114,8 @@ impl EventKey {
         Rotating::new(ticket, derive(self.secret, "rotating"))
     }
 
-    /// Reads either code, as it was shown at this time.
-    pub fn read(&self, code: &str, now_ms: u64) -> Result<Said, Fault> {
+    /// Verifies a static or rotating code at `now_ms`.
+    pub fn read(&self, code: &str, now_ms: u64) -> Result<VerifiedCode, CodeError> {
         self.code_keys().read(code, now_ms, 0)
     }
 
@@ -123,9 +128,9 @@ impl EventKey {
     }
 }
 
-/// Returns a secret for one purpose, which tells nothing of the others.
+/// Derives a key for one purpose. It reveals nothing about the keys for other purposes.
 fn derive(secret: [u8; 32], purpose: &str) -> [u8; 32] {
-    // A key that fills the block is the same key.
+    // HMAC pads its key with zeros to the block size anyway, and a full block allows the infallible constructor.
     let mut block = [0; 64];
     block[..32].copy_from_slice(&secret);
     let mut mac = Hmac::<Sha256>::new(&block.into());

@@ -1,14 +1,14 @@
 //! The ticket number that people read and type: `1042-3-KQFMB`.
 //!
-//! Its check letters depend on the event and the number, so another night's number and a typing error are both refused.
-//! The last three also depend on the order's ID, because numbers start again after a test.
-//! They need no secret and prove nothing. Tickets are printed with them, so the calculation must never change.
+//! Its check letters depend on the event and the number, which catches both typos and numbers from another event. The
+//! last three also depend on the order's ID, because numbers are reused after a test sale is reset. The letters involve
+//! no secret, so they prove nothing. They are printed on tickets, so the calculation must never change.
 
 use domain::ids::OrderId;
 use domain::{Sale, TicketNumber};
 use sha2::{Digest as _, Sha256};
 
-use crate::{Fault, TicketId};
+use crate::{CodeError, TicketId};
 
 /// Without vowels, the letters spell no words and look like neither 0 nor 1.
 const ALPHABET: &[u8; 20] = b"BCDFGHJKLMNPQRSTVWXZ";
@@ -20,21 +20,21 @@ const TYPED_BYTES_MAX: usize = 200;
 impl TicketId {
     /// Returns the number to show to a person. It is valid for this event and order only.
     pub fn typed(event_id: u64, number: TicketNumber, order: OrderId) -> String {
-        let letters = check_letters(event_id, number, TicketId::print_of(order));
+        let letters = check_letters(event_id, number, TicketId::fingerprint(order));
         format!("{}-{letters}", TicketId::short(number))
     }
 
     /// Reads a number in any letter case and width. Older tickets and programs give it without check letters.
     ///
     /// This checks only the first two letters. Before admitting the ticket, call [`TicketId::is_typed_as`].
-    pub fn read_typed(event_id: u64, text: &str) -> Result<TicketNumber, Fault> {
-        let (number, letters) = split(text).ok_or(Fault::NoNumber)?;
+    pub fn read_typed(event_id: u64, text: &str) -> Result<TicketNumber, CodeError> {
+        let (number, letters) = split(text).ok_or(CodeError::NoNumber)?;
         if letters.is_empty()
             || letters.starts_with(&check_letters(event_id, number, 0)[..EVENT_LETTERS])
         {
             Ok(number)
         } else {
-            Err(Fault::WrongNumber)
+            Err(CodeError::WrongNumber)
         }
     }
 
@@ -54,11 +54,11 @@ impl TicketId {
                 .then_some(id.number);
         }
         let (number, _) = split(text)?;
-        let print = TicketId::print_of(sale.nth_order(number.order)?);
+        let fingerprint = TicketId::fingerprint(sale.nth_order(number.order)?);
         let id = TicketId {
             number,
             generation: 0,
-            print,
+            print: fingerprint,
         };
         id.is_typed_as(event_id, text).then_some(number)
     }
@@ -78,16 +78,19 @@ fn split(text: &str) -> Option<(TicketNumber, String)> {
         .then_some((number, letters))
 }
 
-fn check_letters(event_id: u64, number: TicketNumber, print: u32) -> String {
+fn check_letters(event_id: u64, number: TicketNumber, fingerprint: u32) -> String {
     let text = format!("{event_id}:{}", TicketId::short(number));
-    let of_order = Sha256::digest(format!("{text}:{print:06x}"));
-    let of_event = Sha256::digest(text);
-    let bytes = of_event.iter().take(EVENT_LETTERS).chain(of_order.iter());
+    let order_hash = Sha256::digest(format!("{text}:{fingerprint:06x}"));
+    let event_hash = Sha256::digest(text);
+    let bytes = event_hash
+        .iter()
+        .take(EVENT_LETTERS)
+        .chain(order_hash.iter());
     let letter = |byte: &u8| char::from(ALPHABET[usize::from(*byte) % ALPHABET.len()]);
     bytes.take(LETTERS).map(letter).collect()
 }
 
-/// Replaces what word processors and East Asian keyboards produce.
+/// Maps typographic dashes and full-width characters to ASCII.
 fn ascii(letter: char) -> char {
     match letter {
         '\u{2010}'..='\u{2015}' | '\u{2212}' => '-',
@@ -108,10 +111,8 @@ mod tests {
 
     #[test]
     fn number_is_read_as_people_type_it() {
-        assert_eq!(
-            TicketId::typed(7, NUMBER, OrderId(0x9f_3a21)),
-            "1042-3-ZLRDD"
-        );
+        let typed = TicketId::typed(7, NUMBER, OrderId(0x9f_3a21));
+        assert_eq!(typed, "1042-3-ZLRDD");
         for text in [
             "1042-3-ZLRDD",
             " #1042 3 zlrdd\n",
@@ -122,11 +123,8 @@ mod tests {
             assert_eq!(TicketId::read_typed(7, text), Ok(NUMBER), "{text}");
         }
         for text in ["", "ZLRDD", "1042-ZLRDD", "1042-3-B", "1042-3-4", "0-1"] {
-            assert_eq!(
-                TicketId::read_typed(7, text),
-                Err(Fault::NoNumber),
-                "{text}"
-            );
+            let result = TicketId::read_typed(7, text);
+            assert_eq!(result, Err(CodeError::NoNumber), "{text}");
         }
     }
 
@@ -138,9 +136,7 @@ mod tests {
         for event_id in 8..400 {
             assert!(!id.is_typed_as(event_id, "1042-3-ZLRDD"));
         }
-        assert_eq!(
-            TicketId::read_typed(7, "1024-3-ZLRDD"),
-            Err(Fault::WrongNumber)
-        );
+        let mistyped = TicketId::read_typed(7, "1024-3-ZLRDD");
+        assert_eq!(mistyped, Err(CodeError::WrongNumber));
     }
 }

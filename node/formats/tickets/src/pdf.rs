@@ -46,7 +46,7 @@ pub struct Ticket {
     pub details: Vec<(String, String)>,
     /// The content of the QR code.
     pub code: String,
-    /// What staff type when the code does not scan.
+    /// The ticket number, which staff type if the code does not scan.
     pub number: String,
     /// A note in the top right corner, such as "Ticket 1 of 2".
     pub caption: String,
@@ -81,7 +81,7 @@ impl Printer {
     pub fn print(&self, document: &Document<'_>) -> Vec<u8> {
         let logo = document.logo.and_then(|file| self.logo(file));
         write(document, &self.fonts, logo.as_deref())
-            // A font with a damaged glyph must not cost the buyer the ticket.
+            // If a font is damaged, fall back to Helvetica so that the buyer still gets a ticket.
             .or_else(|_| write(document, &Fonts::default(), logo.as_deref()))
             .expect("only embedding a font can fail")
     }
@@ -89,7 +89,7 @@ impl Printer {
     fn logo(&self, file: &[u8]) -> Option<Arc<Logo>> {
         // Decoding under the lock keeps at most one full-size picture in memory.
         let mut logos = self.logos.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, logo)) = logos.iter().find(|(known, _)| known.as_slice() == file) {
+        if let Some((_, logo)) = logos.iter().find(|(key, _)| key.as_slice() == file) {
             return Some(Arc::clone(logo));
         }
         let logo = Arc::new(Logo::decode(file).ok()?);
@@ -110,8 +110,8 @@ fn write(
     let mut pages = Vec::new();
     for ticket in &document.tickets {
         let (id, content) = (next.bump(), next.bump());
-        let drawn = page::draw(document, ticket, logo, &mut glyphs);
-        pdf.stream(content, &zlib(&drawn))
+        let stream = page::draw(document, ticket, logo, &mut glyphs);
+        pdf.stream(content, &zlib(&stream))
             .filter(Filter::FlateDecode);
         pdf.page(id)
             .parent(tree)

@@ -1,29 +1,29 @@
-//! Rotating codes by the rules of rotating barcodes in wallets: the ticket, a one-time password of its own (RFC 6238 with
-//! SHA-1, as wallets want it), and the second at which it is shown.
+//! Rotating ticket codes, compatible with the rotating barcodes of wallet apps. A code is `TICKET.PASSWORD.TIME`: the
+//! ticket's ID, a one-time password (RFC 6238, with SHA-1 as wallets require), and the Unix time at which it is shown.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
 
-use super::{Fault, TicketId};
+use super::{CodeError, TicketId};
 
-/// A password lives so long.
+/// The lifetime of a password.
 pub const PERIOD_S: u64 = 15;
 pub const DIGITS: u32 = 8;
-/// Codes that were shown longer ago are refused, and those of phones whose clock is so far ahead.
+/// A code's timestamp may be this far in the past, or in the future if the phone's clock is fast.
 const AGE_MAX_S: u64 = 60;
 
-/// What a phone needs to show the code by itself.
+/// The data with which a phone generates a ticket's codes offline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rotating {
-    /// What is in the code, with wallets' names for what changes.
+    /// The code's template, with the wallet's placeholders for the password and the time.
     pub pattern: String,
     pub key: [u8; 20],
 }
 
 impl Rotating {
-    pub(super) fn new(ticket: TicketId, of_event: [u8; 32]) -> Rotating {
+    pub(super) fn new(ticket: TicketId, event_key: [u8; 32]) -> Rotating {
         let mut key = [0; 20];
-        key.copy_from_slice(&crate::derive(of_event, &ticket.to_string())[..20]);
+        key.copy_from_slice(&crate::derive(event_key, &ticket.to_string())[..20]);
         Rotating {
             pattern: format!("{ticket}.{{totp_value_0}}.{{totp_timestamp_seconds}}"),
             key,
@@ -36,18 +36,19 @@ impl Rotating {
         fill(&self.pattern, &value, unix_s)
     }
 
-    pub(super) fn is_shown(
+    pub(super) fn verify(
         &self,
         (value, unix_s): (&str, u64),
         now_ms: u64,
         slack_s: u64,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodeError> {
         if password(&self.key, unix_s / PERIOD_S, DIGITS) != value {
-            return Err(Fault::Forged);
+            return Err(CodeError::Forged);
         }
-        match unix_s.abs_diff(now_ms / 1_000) <= AGE_MAX_S + slack_s {
-            true => Ok(()),
-            false => Err(Fault::Stale),
+        if unix_s.abs_diff(now_ms / 1_000) <= AGE_MAX_S + slack_s {
+            Ok(())
+        } else {
+            Err(CodeError::Stale)
         }
     }
 }
@@ -59,10 +60,10 @@ pub fn fill(pattern: &str, value: &str, unix_s: u64) -> String {
         .replace("{totp_timestamp_seconds}", &unix_s.to_string())
 }
 
-/// The password of RFC 4226 for a counter; with the time's count of periods that of RFC 6238.
+/// Computes an HOTP (RFC 4226). With the number of elapsed periods as the counter, it is a TOTP (RFC 6238).
 pub fn password(key: &[u8], counter: u64, digits: u32) -> String {
     let Ok(mut mac) = Hmac::<Sha1>::new_from_slice(key) else {
-        return String::new(); // cannot be: keys may have any length
+        return String::new(); // Unreachable: HMAC accepts keys of any length.
     };
     mac.update(&counter.to_be_bytes());
     let hash = mac.finalize().into_bytes();
@@ -72,8 +73,8 @@ pub fn password(key: &[u8], counter: u64, digits: u32) -> String {
     format!("{value:0width$}", width = digits as usize)
 }
 
-/// A code in its parts: the ticket, the password, and when it was shown.
-pub(super) fn parts(code: &str) -> Option<(TicketId, (&str, u64))> {
+/// Splits a code into the ticket's ID, and the password with its Unix time.
+pub(super) fn parse(code: &str) -> Option<(TicketId, (&str, u64))> {
     let mut parts = code.split('.');
     let ticket = parts.next()?.parse().ok()?;
     let (value, unix_s) = (parts.next()?, parts.next()?.parse().ok()?);

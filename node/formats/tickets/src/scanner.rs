@@ -1,4 +1,5 @@
-//! A scanner without a network: it decides by a kit and by what it has seen itself. It reads no clock and no file.
+//! Checks tickets offline, using an event's offline bundle (`Kit`) and the scans that this device has recorded since.
+//! The caller supplies the time and does all I/O.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -9,9 +10,9 @@ use units::text::{encodings, person};
 
 use crate::kit::{Kit, Listed, Passage, Passed};
 use crate::verdict::NAMESAKES_MAX;
-use crate::{Claim, CodeKeys, DocumentFault, Fault, TicketId, Verdict};
+use crate::{Claim, CodeError, CodeKeys, DocumentFault, TicketId, Verdict};
 
-/// Without a network, a scanner's clock may be this far off before it takes rotating codes for old.
+/// The extra clock error that is tolerated for rotating codes, because an offline device cannot synchronise its clock.
 const CLOCK_SLACK_S: u64 = 120;
 
 pub struct Scanner {
@@ -22,49 +23,55 @@ pub struct Scanner {
     types: Vec<String>,
     orders: u32,
     tickets: HashMap<TicketNumber, Listed>,
-    marked: BTreeMap<Mark, Vec<TicketNumber>>,
+    index: BTreeMap<SearchKey, Vec<TicketNumber>>,
+    /// Tickets that were imported from another system, by the hash of their original barcode.
     imported: HashMap<u64, TicketId>,
 }
 
-/// A folded text by which tickets are found.
+/// A normalised text by which tickets are looked up.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Mark {
+enum SearchKey {
     Holder(String),
     /// A key that all spellings of the holder's name share.
     Similar(String),
+    /// The ID of a wristband or card.
     Medium(String),
 }
 
 impl Scanner {
-    /// Returns `None` if a key or a ticket's id is unreadable.
-    pub fn new(kit: Kit) -> Option<Scanner> {
+    /// Returns `None` if a key or a ticket ID in the bundle is malformed.
+    pub fn new(bundle: Kit) -> Option<Scanner> {
         let mut scanner = Scanner {
-            keys: CodeKeys::of_kit(&kit)?,
+            keys: CodeKeys::from_bundle(&bundle)?,
             entry: CheckInPolicy {
-                ways: kit.ways.into_iter().map(|way| way.0).collect(),
-                offsets: kit.offsets,
+                ways: bundle.ways.into_iter().map(|rule| rule.0).collect(),
+                offsets: bundle.offsets,
             },
-            is_cancelled: kit.is_cancelled,
-            real_names: kit.real_names,
-            types: kit.types,
-            orders: kit.orders,
-            tickets: HashMap::with_capacity(kit.tickets.len()),
-            marked: BTreeMap::new(),
+            is_cancelled: bundle.is_cancelled,
+            real_names: bundle.real_names,
+            types: bundle.types,
+            orders: bundle.orders,
+            tickets: HashMap::with_capacity(bundle.tickets.len()),
+            index: BTreeMap::new(),
             imported: HashMap::new(),
         };
-        for listed in kit.tickets {
-            let id: TicketId = listed.id.parse().ok()?;
+        for ticket in bundle.tickets {
+            let id: TicketId = ticket.id.parse().ok()?;
             let number = id.number;
-            if let Ok(key) = u64::from_str_radix(&listed.barcode, 16) {
+            if let Ok(key) = u64::from_str_radix(&ticket.barcode, 16) {
                 scanner.imported.insert(key, id);
             }
-            let holder = (!listed.holder.is_empty()).then(|| Mark::Holder(folded(&listed.holder)));
-            let medium = (!listed.medium.is_empty()).then(|| Mark::Medium(folded(&listed.medium)));
-            let similar = person::keys(&listed.holder).into_iter().map(Mark::Similar);
-            for mark in similar.chain(holder).chain(medium) {
-                scanner.marked.entry(mark).or_default().push(number);
+            let holder =
+                (!ticket.holder.is_empty()).then(|| SearchKey::Holder(folded(&ticket.holder)));
+            let medium =
+                (!ticket.medium.is_empty()).then(|| SearchKey::Medium(folded(&ticket.medium)));
+            let similar = person::keys(&ticket.holder)
+                .into_iter()
+                .map(SearchKey::Similar);
+            for key in similar.chain(holder).chain(medium) {
+                scanner.index.entry(key).or_default().push(number);
             }
-            scanner.tickets.insert(number, listed);
+            scanner.tickets.insert(number, ticket);
         }
         Some(scanner)
     }
@@ -73,92 +80,94 @@ impl Scanner {
         self.keys.event_id
     }
 
-    pub fn read(&self, code: &str, now_ms: u64) -> Result<Claim, Fault> {
-        let own = self.keys.read(code, now_ms, CLOCK_SLACK_S).map(Claim::Code);
-        own.or_else(|fault| {
-            self.imported
-                .get(&barcode_key(code))
-                .copied()
-                .map(Claim::imported)
-                .ok_or(fault)
+    /// Verifies a code, or looks it up among the imported barcodes.
+    pub fn read(&self, code: &str, now_ms: u64) -> Result<Claim, CodeError> {
+        let claim = self.keys.read(code, now_ms, CLOCK_SLACK_S).map(Claim::Code);
+        claim.or_else(|error| {
+            let id = self.imported.get(&barcode_key(code));
+            id.copied().map(Claim::imported).ok_or(error)
         })
     }
 
-    /// Judges a passage. The caller stores one that passes, and then calls `note`.
-    pub fn judge(&self, claim: &Claim, passage: &Passage) -> Verdict {
+    /// Decides whether a scan is admitted. If it is, the caller persists the scan and then calls `note`.
+    pub fn judge(&self, claim: &Claim, scan: &Passage) -> Verdict {
         if self.is_cancelled {
             return Verdict::event_cancelled();
         }
-        let (found, was_issued): (Vec<Listed>, bool) = match claim {
-            Claim::Code(said) => {
-                let mut listed = self.proven(said.ticket);
-                if let Some(listed) = listed.as_mut().filter(|listed| listed.section.is_none()) {
-                    listed.kind = self
-                        .types
-                        .get(usize::from(said.kind))
-                        .cloned()
-                        .unwrap_or_default();
+        let (matches, was_issued): (Vec<Listed>, bool) = match claim {
+            Claim::Code(code) => {
+                let mut ticket = self.ticket_for(code.ticket);
+                if let Some(ticket) = ticket.as_mut().filter(|ticket| ticket.section.is_none()) {
+                    // The ticket was sold after the bundle was made, so take its type from the code.
+                    let kind = self.types.get(usize::from(code.kind));
+                    ticket.kind = kind.cloned().unwrap_or_default();
                 }
-                (listed.into_iter().collect(), true)
+                (ticket.into_iter().collect(), true)
             }
             Claim::Number(number) => (
                 self.tickets.get(number).cloned().into_iter().collect(),
                 number.order < self.orders,
             ),
-            Claim::Medium(id) => (self.spelled(Mark::Medium, id).unwrap_or_default(), false),
+            Claim::Medium(id) => (
+                self.find_exact(SearchKey::Medium, id).unwrap_or_default(),
+                false,
+            ),
             Claim::Name(name) => {
-                let exact = self.spelled(Mark::Holder, name);
-                (exact.unwrap_or_else(|| self.similar(name)), false)
+                let exact = self.find_exact(SearchKey::Holder, name);
+                (exact.unwrap_or_else(|| self.find_similar(name)), false)
             }
         };
-        let verdict = Verdict::of(claim, &found, was_issued, &self.entry, passage);
-        if !self.real_names || !verdict.passes || passage.exit {
+        let verdict = Verdict::decide(claim, &matches, was_issued, &self.entry, scan);
+        if !self.real_names || !verdict.passes || scan.exit {
             return verdict;
         }
         if verdict.holder.is_empty() {
-            return verdict.but(DocumentFault::Unknown);
+            return verdict.refuse_document(DocumentFault::Unknown);
         }
-        // A hash in the kit would let its owner try all numbers.
+        // The bundle has no document numbers, not even hashed, because they could be brute-forced.
         Verdict {
             advice: "compare the name with the attendee's ID document".into(),
             ..verdict
         }
     }
 
-    /// Returns the tickets that have a text in this spelling, if there are any.
-    fn spelled(&self, mark: fn(String) -> Mark, text: &str) -> Option<Vec<Listed>> {
-        let mut marks = encodings(text).into_iter().map(|text| mark(folded(&text)));
-        let numbers = marks.find_map(|mark| self.marked.get(&mark))?;
+    /// Returns the tickets with exactly this holder or medium, if there are any.
+    fn find_exact(&self, to_key: fn(String) -> SearchKey, text: &str) -> Option<Vec<Listed>> {
+        let mut keys = encodings(text)
+            .into_iter()
+            .map(|text| to_key(folded(&text)));
+        let numbers = keys.find_map(|key| self.index.get(&key))?;
         let tickets = numbers.iter().filter_map(|number| self.tickets.get(number));
         Some(tickets.take(NAMESAKES_MAX).cloned().collect())
     }
 
-    /// Returns the tickets whose holders have a name in any spelling.
-    fn similar(&self, name: &str) -> Vec<Listed> {
-        let marks = person::keys(name).into_iter().map(Mark::Similar);
-        let numbers: BTreeSet<_> = marks
-            .filter_map(|mark| self.marked.get(&mark))
+    /// Returns the tickets whose holder's name matches in any spelling.
+    fn find_similar(&self, name: &str) -> Vec<Listed> {
+        let keys = person::keys(name).into_iter().map(SearchKey::Similar);
+        let numbers: BTreeSet<_> = keys
+            .filter_map(|key| self.index.get(&key))
             .flatten()
             .collect();
         let tickets = numbers
             .into_iter()
             .filter_map(|number| self.tickets.get(number));
-        let tickets = tickets.filter(|listed| person::same(name, &listed.holder));
+        let tickets = tickets.filter(|ticket| person::same(name, &ticket.holder));
         tickets.take(NAMESAKES_MAX).cloned().collect()
     }
 
-    /// Returns the ticket as a genuine code proves it to be: it may have been sold or reissued since the kit was made.
-    fn proven(&self, id: TicketId) -> Option<Listed> {
+    /// Returns the ticket for a verified code. The code may prove that it was sold or reissued after the bundle was
+    /// made.
+    fn ticket_for(&self, id: TicketId) -> Option<Listed> {
         let Some(listed) = self.tickets.get(&id.number) else {
             return (id.number.order >= self.orders).then(|| Listed {
                 id: id.to_string(),
                 ..Listed::default()
             });
         };
-        let known: TicketId = listed.id.parse().ok()?;
+        let bundled: TicketId = listed.id.parse().ok()?;
         let newest = TicketId {
-            generation: known.generation.max(id.generation),
-            ..known
+            generation: bundled.generation.max(id.generation),
+            ..bundled
         };
         Some(Listed {
             id: newest.to_string(),
@@ -166,12 +175,12 @@ impl Scanner {
         })
     }
 
-    /// Remembers a passage. One that the kit has already counts once.
+    /// Records an admitted scan. One that is already in the bundle counts only once.
     pub fn note(&mut self, Passed { ticket, passage }: &Passed) {
         let Ok(id) = ticket.parse::<TicketId>() else {
             return;
         };
-        if let Some(mut listed) = self.proven(id).filter(|listed| listed.id == *ticket) {
+        if let Some(mut listed) = self.ticket_for(id).filter(|listed| listed.id == *ticket) {
             let earlier: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();
             let passage = Passage {
                 gate: crate::gate_name(&self.entry, &earlier, &Scan::from(passage)),
@@ -179,9 +188,9 @@ impl Scanner {
             };
             listed
                 .scans
-                .retain(|known| (known.scan_id, &known.gate) != (passage.scan_id, &passage.gate));
+                .retain(|it| (it.scan_id, &it.gate) != (passage.scan_id, &passage.gate));
             listed.scans.push(passage);
-            listed.scans.sort_by_key(|known| known.at_ms);
+            listed.scans.sort_by_key(|it| it.at_ms);
             self.tickets.insert(id.number, listed);
         }
     }

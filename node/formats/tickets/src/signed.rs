@@ -1,20 +1,21 @@
-//! Static codes in the format `pretix_sig1`, which scanners in the field read: base64 of a version, two lengths, a
-//! protobuf message and its Ed25519 signature, turned back to front.
+//! Static ticket codes in the `pretix_sig1` format, which existing scanners support. A code is the reversed base64 of a
+//! version byte, two lengths, a protobuf payload and its Ed25519 signature.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use prost::Message;
 
-use super::Fault;
+use super::CodeError;
 
 const VERSION: u8 = 1;
 /// Scanners misread longer payloads.
 const PAYLOAD_MAX: usize = 255;
-/// Longer codes are not looked at.
+/// Longer input is rejected without being decoded.
 const CODE_MAX: usize = 1_024;
 
-/// What a code says. Times are Unix seconds; 0: none.
+/// The signed content, with pretix's field names: `seed` is the ticket's ID, `item` its type, and `subevent` the
+/// event's ID. Times are Unix seconds, or 0 if they are not set.
 #[derive(Clone, PartialEq, Message)]
 pub struct Payload {
     #[prost(string, tag = "1")]
@@ -45,28 +46,32 @@ pub fn write(payload: &Payload, key: &SigningKey) -> String {
 }
 
 /// Reads a code that one of these keys has signed.
-pub fn read(code: &str, keys: &[[u8; 32]]) -> Result<Payload, Fault> {
+pub fn read(code: &str, keys: &[[u8; 32]]) -> Result<Payload, CodeError> {
     let keys = keys
         .iter()
         .filter_map(|key| VerifyingKey::from_bytes(key).ok());
-    read_by(code, &keys.collect::<Vec<_>>())
+    verify(code, &keys.collect::<Vec<_>>())
 }
 
-pub(super) fn read_by(code: &str, keys: &[VerifyingKey]) -> Result<Payload, Fault> {
+pub(super) fn verify(code: &str, keys: &[VerifyingKey]) -> Result<Payload, CodeError> {
     if code.len() > CODE_MAX {
-        return Err(Fault::Unreadable);
+        return Err(CodeError::Unreadable);
     }
-    let turned: String = code.chars().rev().collect();
-    let bytes = STANDARD.decode(turned).map_err(|_| Fault::Unreadable)?;
-    let (payload, signature) = parts(&bytes).ok_or(Fault::Unreadable)?;
-    let signature = Signature::from_slice(signature).map_err(|_| Fault::Unreadable)?;
+    let reversed: String = code.chars().rev().collect();
+    let bytes = STANDARD
+        .decode(reversed)
+        .map_err(|_| CodeError::Unreadable)?;
+    let (payload, signature) = parts(&bytes).ok_or(CodeError::Unreadable)?;
+    let signature = Signature::from_slice(signature).map_err(|_| CodeError::Unreadable)?;
     let has_signed = |key: &VerifyingKey| key.verify_strict(payload, &signature).is_ok();
-    match keys.iter().any(has_signed) {
-        true => Payload::decode(payload).map_err(|_| Fault::Unreadable),
-        false => Err(Fault::Forged),
+    if keys.iter().any(has_signed) {
+        Payload::decode(payload).map_err(|_| CodeError::Unreadable)
+    } else {
+        Err(CodeError::Forged)
     }
 }
 
+/// Returns the payload and the signature.
 fn parts(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (head, rest) = bytes.split_first_chunk::<5>()?;
     let [VERSION, a, b, c, d] = *head else {
@@ -76,7 +81,7 @@ fn parts(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     (signature.len() == usize::from(u16::from_be_bytes([c, d]))).then_some((payload, signature))
 }
 
-/// What stands before an Ed25519 key in a certificate's form (RFC 8410).
+/// The DER prefix of an Ed25519 `SubjectPublicKeyInfo` (RFC 8410).
 const KEY_HEADER: [u8; 12] = [
     0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00,
 ];

@@ -1,4 +1,5 @@
-//! The decision at a gate, in words for the person who works there. Nodes and scanners without a network both make it here.
+//! Decides whether a scanned ticket is admitted, and explains a refusal to the gate staff. Nodes and offline scanners
+//! share this code.
 //!
 //! The door page repeats it in `node/interfaces/http/console/door/judge.js`, and a browser test compares the two.
 
@@ -8,9 +9,9 @@ use serde::{Deserialize, Serialize};
 use units::message;
 
 use crate::kit::{Listed, Passage};
-use crate::{Fault, TicketId};
+use crate::{CodeError, TicketId};
 
-/// The tickets that an ambiguous name is answered with.
+/// The most tickets that are listed when several holders have the same name.
 pub const NAMESAKES_MAX: usize = 10;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -41,20 +42,22 @@ pub enum DocumentFault {
     Locked { wait_s: u64 },
 }
 
-/// The thing by which a visitor is known at a gate.
+/// How a visitor identifies their ticket at a gate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Claim {
     /// A code whose signature was checked.
-    Code(crate::Said),
+    Code(crate::VerifiedCode),
     Number(domain::TicketNumber),
+    /// The ID of a wristband or card.
     Medium(String),
     Name(String),
 }
 
 impl Claim {
-    /// Returns what another system's barcode proves: as much as the ticket's first code, of either kind.
+    /// Returns the claim for an imported barcode. It counts as the ticket's first code, even where static codes are
+    /// refused.
     pub fn imported(ticket: TicketId) -> Claim {
-        Claim::Code(crate::Said {
+        Claim::Code(crate::VerifiedCode {
             ticket: TicketId {
                 generation: 0,
                 ..ticket
@@ -87,9 +90,9 @@ impl Verdict {
         Verdict::refusal(Reason::Canceled, message!("sale.cancelled"))
     }
 
-    /// Turns a verdict into a refusal for a document, and keeps what it says of the ticket.
-    pub fn but(self, fault: DocumentFault) -> Verdict {
-        let (reason, advice) = match fault {
+    /// Turns a verdict into a refusal because of the ID document, and keeps the ticket's details.
+    pub fn refuse_document(self, error: DocumentFault) -> Verdict {
+        let (reason, advice) = match error {
             DocumentFault::Needed => (DOCUMENT_NEEDED, message!("gate.document").into()),
             DocumentFault::Unknown => ("document_unknown", message!("gate.document.none").into()),
             DocumentFault::Differs => (DOCUMENT_DIFFERS, message!("gate.document.differs").into()),
@@ -105,17 +108,17 @@ impl Verdict {
         }
     }
 
-    /// Judges a passage. `found` has the good tickets that the claim names; `was_issued` says whether a ticket with its number
-    /// may have gone back.
-    pub fn of(
+    /// Decides on a scan. `matches` has the valid tickets that the claim identifies. If there are none, `was_issued`
+    /// distinguishes a returned ticket from one that never existed.
+    pub fn decide(
         claim: &Claim,
-        found: &[Listed],
+        matches: &[Listed],
         was_issued: bool,
-        entry: &CheckInPolicy,
+        policy: &CheckInPolicy,
         passage: &Passage,
     ) -> Verdict {
-        let listed = match (found, claim) {
-            ([listed], _) => listed,
+        let ticket = match (matches, claim) {
+            ([ticket], _) => ticket,
             ([], Claim::Medium(_)) => {
                 return Verdict::refusal(Reason::MediumInvalid, message!("gate.medium"));
             }
@@ -126,89 +129,109 @@ impl Verdict {
             (several, _) => {
                 let ids = several
                     .iter()
-                    .filter_map(|listed| listed.id.parse::<TicketId>().ok());
+                    .filter_map(|it| it.id.parse::<TicketId>().ok());
                 let numbers: Vec<String> = ids.map(|id| TicketId::short(id.number)).collect();
-                return Verdict::refusal(
-                    Reason::Ambiguous,
-                    message!("gate.several", numbers.join(", ")),
-                );
+                let advice = message!("gate.several", numbers.join(", "));
+                return Verdict::refusal(Reason::Ambiguous, advice);
             }
         };
         Verdict {
-            ticket: listed.id.clone(),
-            ticket_type: listed.kind.clone(),
-            place: listed.place.clone(),
-            holder: listed.holder.clone(),
-            ..judge(claim, listed, entry, passage)
+            ticket: ticket.id.clone(),
+            ticket_type: ticket.kind.clone(),
+            place: ticket.place.clone(),
+            holder: ticket.holder.clone(),
+            ..check_ticket(claim, ticket, policy, passage)
         }
     }
-}
 
-impl From<Fault> for Verdict {
-    fn from(fault: Fault) -> Verdict {
-        Verdict::refusal(Reason::Invalid, fault.to_string())
+    #[deprecated = "renamed to `refuse_document`"]
+    pub fn but(self, error: DocumentFault) -> Verdict {
+        self.refuse_document(error)
+    }
+
+    #[deprecated = "renamed to `decide`"]
+    pub fn of(
+        claim: &Claim,
+        matches: &[Listed],
+        was_issued: bool,
+        policy: &CheckInPolicy,
+        passage: &Passage,
+    ) -> Verdict {
+        Self::decide(claim, matches, was_issued, policy, passage)
     }
 }
 
-fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passage) -> Verdict {
-    if let (Claim::Code(said), Ok(known)) = (claim, listed.id.parse::<TicketId>()) {
-        if said.ticket.print != known.print {
+impl From<CodeError> for Verdict {
+    fn from(error: CodeError) -> Verdict {
+        Verdict::refusal(Reason::Invalid, error.to_string())
+    }
+}
+
+fn check_ticket(
+    claim: &Claim,
+    ticket: &Listed,
+    policy: &CheckInPolicy,
+    passage: &Passage,
+) -> Verdict {
+    if let (Claim::Code(code), Ok(current)) = (claim, ticket.id.parse::<TicketId>()) {
+        if code.ticket.print != current.print {
             return Verdict::refusal(Reason::Invalid, message!("gate.reset"));
         }
-        if said.ticket.generation != known.generation {
+        if code.ticket.generation != current.generation {
             return Verdict::refusal(Reason::Revoked, message!("gate.reissued"));
         }
-        if listed.is_rotating_only && !said.is_rotating {
+        if ticket.is_rotating_only && !code.is_rotating {
             return Verdict::refusal(Reason::Invalid, message!("gate.rotating"));
         }
     }
     let mut scan = Scan::from(passage);
-    let before: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();
-    scan.gate = crate::gate_name(entry, &before, &scan);
+    let history: Vec<Scan> = ticket.scans.iter().map(Scan::from).collect();
+    scan.gate = crate::gate_name(policy, &history, &scan);
     let passes = Verdict {
         passes: true,
         ..Verdict::default()
     };
-    if before.iter().any(|known| known.is_same(&scan)) {
+    // A retry of an admitted scan gets the same answer.
+    if history.iter().any(|it| it.is_same(&scan)) {
         return passes;
     }
-    if listed.is_blocked {
+    if ticket.is_blocked {
         return Verdict::refusal(Reason::Blocked, message!("gate.blocked"));
     }
     let bearer = Bearer {
-        kind: &listed.kind,
-        section: listed.section,
+        kind: &ticket.kind,
+        section: ticket.section,
     };
-    match entry.judge(bearer, &before, &scan) {
+    match policy.evaluate(bearer, &history, &scan) {
         Ok(()) => passes,
         Err(obstacle) => Verdict::refusal(
             obstacle.reason(),
-            advice(obstacle, entry, &before, scan.at_ms),
+            advice(obstacle, policy, &history, scan.at_ms),
         ),
     }
 }
 
 fn any_of(choices: &[impl ToString]) -> String {
     let choices = choices.iter().map(ToString::to_string);
-    let joined = choices.reduce(|one, other| message!("gate.or", one, other));
+    let joined = choices.reduce(|list, next| message!("gate.or", list, next));
     joined.unwrap_or_default()
 }
 
-fn advice(obstacle: Obstacle, entry: &CheckInPolicy, before: &[Scan], now_ms: u64) -> String {
-    let span = |other_ms: u64| match other_ms.abs_diff(now_ms).div_ceil(1_000) {
+fn advice(obstacle: Obstacle, policy: &CheckInPolicy, history: &[Scan], now_ms: u64) -> String {
+    let duration = |other_ms: u64| match other_ms.abs_diff(now_ms).div_ceil(1_000) {
         seconds @ ..120 => message!("duration.seconds", seconds),
         seconds @ ..7_200 => message!("duration.minutes", seconds / 60),
         seconds @ ..172_800 => message!("duration.hours", seconds / 3_600),
         seconds => message!("duration.days", seconds / 86_400),
     };
-    let last = before.iter().rfind(|scan| scan.is_entry());
+    let last = history.iter().rfind(|scan| scan.is_entry());
     let entered = last.map_or_else(String::new, |last| {
-        message!("gate.entered", last.gate, span(last.at_ms))
+        message!("gate.entered", last.gate, duration(last.at_ms))
     });
     match obstacle {
-        Obstacle::Door { way } => message!("gate.door", any_of(&entry.ways[way].doors)),
-        Obstacle::Pause { until_ms } => message!("gate.pause", entered, span(until_ms)),
-        Obstacle::Early { from_ms } => message!("gate.early", span(from_ms)),
+        Obstacle::Door { way: rule } => message!("gate.door", any_of(&policy.ways[rule].doors)),
+        Obstacle::Pause { until_ms } => message!("gate.pause", entered, duration(until_ms)),
+        Obstacle::Early { from_ms } => message!("gate.early", duration(from_ms)),
         Obstacle::Inside => message!("gate.inside", entered),
         Obstacle::UsedToday => message!("gate.today", entered),
         Obstacle::Weekday { weekdays } => {
@@ -228,7 +251,7 @@ fn advice(obstacle: Obstacle, entry: &CheckInPolicy, before: &[Scan], now_ms: u6
             message!("gate.days", any_of(&days))
         }
         Obstacle::Used => entered,
-        Obstacle::Late { until_ms } => message!("gate.late", span(until_ms)),
+        Obstacle::Late { until_ms } => message!("gate.late", duration(until_ms)),
         Obstacle::NoWay => message!("gate.way").into(),
     }
 }

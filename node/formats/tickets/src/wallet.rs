@@ -1,5 +1,5 @@
-//! Tickets as passes for the wallets of phones. This file has what both wallets show; `google` and
-//! `apple` have their formats. Nothing here reads a file or calls a service.
+//! Builds Apple Wallet and Google Wallet passes. This file has the content that both show, and `apple` and `google`
+//! have their formats. Nothing here does I/O.
 
 pub mod apple;
 pub mod cms;
@@ -8,7 +8,10 @@ mod icon;
 
 use std::fmt;
 
-/// The contents of one ticket's pass. An empty text is left out.
+use ring::rand::SystemRandom;
+use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
+
+/// The information on the face of a ticket's pass. Empty fields are omitted.
 #[derive(Clone, Default)]
 pub struct Face {
     pub event_id: u64,
@@ -42,13 +45,14 @@ pub struct Seat {
 }
 
 impl Face {
-    /// Returns a name that changes with the ticket's codes, so that a wallet never mistakes a new ticket for a dead one.
+    /// Returns a serial number that changes on reissue, so that a wallet never confuses a new ticket with a revoked
+    /// one.
     fn serial(&self) -> String {
         let id = self.rotating_pattern.split('.').next().unwrap_or_default();
         format!("{}-{id}", self.event_id)
     }
 
-    /// Returns the name that stands above the pass. Both wallets need one.
+    /// Returns the name at the top of the pass, which both wallets require.
     fn issuer(&self) -> &str {
         let mut names = [&self.organiser, &self.venue].into_iter();
         names.find(|name| !name.is_empty()).unwrap_or(&self.event)
@@ -65,7 +69,7 @@ impl Face {
         }
     }
 
-    /// Returns all places, one a line.
+    /// Returns all seats, one per line.
     fn places(&self) -> String {
         Vec::from_iter(self.seats.iter().map(Seat::to_string)).join("\n")
     }
@@ -78,8 +82,14 @@ impl fmt::Display for Seat {
     }
 }
 
+fn rsa_sign(key: &RsaKeyPair, message: &[u8]) -> Option<Vec<u8>> {
+    let (rng, mut signature) = (SystemRandom::new(), vec![0; key.public().modulus_len()]);
+    let result = key.sign(&RSA_PKCS1_SHA256, &rng, message, &mut signature);
+    result.is_ok().then_some(signature)
+}
+
 /// Makes a JSON object of those fields whose text is not empty.
-fn filled<const N: usize>(
+fn json_object<const N: usize>(
     fields: [(&str, &str); N],
     value: impl Fn(&str) -> serde_json::Value,
 ) -> serde_json::Value {
@@ -127,24 +137,16 @@ mod tests {
             google.object["seatInfo"],
             json!({ "section": { "defaultValue": { "language": "en", "value": "Floor" } } })
         );
-        assert_eq!(
-            apple["semantics"]["seats"],
-            json!([{ "seatSection": "Floor" }])
-        );
-        assert_eq!(
-            apple["eventTicket"]["primaryFields"][0]["value"],
-            "Aida \"<b>\""
-        );
+        let seats = &apple["semantics"]["seats"];
+        assert_eq!(*seats, json!([{ "seatSection": "Floor" }]));
+        let title = &apple["eventTicket"]["primaryFields"][0];
+        assert_eq!(title["value"], "Aida \"<b>\"");
 
         let (google, apple) = passes(&face(&[["Friday", "A", "1"], ["Saturday", "", ""]]));
-        assert_eq!(
-            google.object["textModulesData"][0]["body"],
-            "Friday / A / 1\nSaturday"
-        );
-        assert_eq!(
-            apple["eventTicket"]["secondaryFields"][0]["value"],
-            "Friday / A / 1, Saturday"
-        );
+        let module = &google.object["textModulesData"][0];
+        assert_eq!(module["body"], "Friday / A / 1\nSaturday");
+        let field = &apple["eventTicket"]["secondaryFields"][0];
+        assert_eq!(field["value"], "Friday / A / 1, Saturday");
         assert_eq!(apple["semantics"]["seats"].as_array().unwrap().len(), 2);
     }
 
@@ -159,19 +161,17 @@ mod tests {
                 ends_at: Some(end.into()),
                 ..face(&[])
             });
-            let shown = "Main Street 1, Berlin";
-            assert_eq!(
-                google.class["venue"]["address"]["defaultValue"]["value"],
-                shown
-            );
-            assert_eq!(apple["eventTicket"]["backFields"][1]["value"], shown);
+            let expected = "Main Street 1, Berlin";
+            let venue = &google.class["venue"];
+            assert_eq!(venue["address"]["defaultValue"]["value"], expected);
+            assert_eq!(apple["eventTicket"]["backFields"][1]["value"], expected);
             assert_eq!(google.class["dateTime"]["end"], end);
             assert_eq!(apple["semantics"]["eventEndDate"], end);
         }
     }
 
     #[test]
-    fn a_new_code_is_a_new_pass_and_a_new_date_a_new_class() {
+    fn reissue_changes_the_pass_id_and_new_date_changes_the_class_id() {
         let mut face = face(&[]);
         let (google, apple) = passes(&face);
         assert_eq!(google.object["id"], "33.7-1-2-0-9f3a21");
@@ -179,10 +179,8 @@ mod tests {
         assert_eq!(google.object["classId"], google.class["id"]);
         face.rotating_pattern = face.rotating_pattern.replace("-0-", "-1-");
         let (reissued, _) = passes(&face);
-        assert_eq!(
-            (&reissued.object["id"], &reissued.class),
-            (&json!("33.7-1-2-1-9f3a21"), &google.class)
-        );
+        assert_eq!(reissued.object["id"], "33.7-1-2-1-9f3a21");
+        assert_eq!(reissued.class, google.class);
         face.starts_at = Some("2099-07-01T19:30:00+02:00".into());
         assert_ne!(passes(&face).0.class["id"], google.class["id"]);
     }

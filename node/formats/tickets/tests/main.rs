@@ -1,4 +1,4 @@
-//! Ticket codes and the scanner.
+//! Integration tests for ticket codes, PDF tickets and the offline scanner.
 //!
 //! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
 

@@ -1,4 +1,4 @@
-//! PDF tickets, PNG codes and the check of pictures. Poppler and ZBar read the results back.
+//! Tests PDF tickets, PNG codes and picture validation. Poppler and ZBar read the output back.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -48,7 +48,7 @@ fn document(logo: Option<&[u8]>) -> Document<'_> {
     }
 }
 
-/// Pipes a file through a program, which must find nothing to complain about.
+/// Pipes a file through a program, and asserts that it succeeds without writing to stderr.
 fn pipe(command: &str, input: &[u8]) -> Vec<u8> {
     let (program, arguments) = command.split_once(' ').unwrap();
     let mut child = Command::new(program)
@@ -69,11 +69,9 @@ fn pipe(command: &str, input: &[u8]) -> Vec<u8> {
 }
 
 fn scan(png: &[u8]) -> String {
-    let found = pipe(
-        "zbarimg --quiet --raw --nodbus -Sdisable -Sqrcode.enable png:-",
-        png,
-    );
-    String::from_utf8(found).unwrap().trim().to_owned()
+    let command = "zbarimg --quiet --raw --nodbus -Sdisable -Sqrcode.enable png:-";
+    let stdout = String::from_utf8(pipe(command, png)).unwrap();
+    stdout.trim().to_owned()
 }
 
 /// Checks the code and the end of each page, and returns the text.
@@ -99,10 +97,8 @@ fn pdf_has_chinese_names_as_text_and_codes_that_scan() {
     assert!(printer.can_print("门票 🎭") && !printer.can_print("تذكرة"));
     let pdf = printer.print(&document(None));
     let text = read_back(&pdf);
-    assert!(
-        text.contains("李雷") && text.contains("Zoë Dvořák"),
-        "{text}"
-    );
+    assert!(text.contains("李雷"), "{text}");
+    assert!(text.contains("Zoë Dvořák"), "{text}");
     assert!(pdf.len() < 60_000, "{} bytes", pdf.len());
 }
 
@@ -117,26 +113,22 @@ fn pdf_works_without_fonts() {
 #[ignore = "external-tools: needs Poppler and fonts-wqy-microhei"]
 fn configured_font_comes_before_those_of_the_system() {
     let fonts = Fonts::load(&["/usr/share/fonts/truetype/wqy/wqy-microhei.ttc".into()]).unwrap();
-    let listed = pipe("pdffonts -", &Printer::new(fonts).print(&document(None)));
-    let listed = String::from_utf8(listed).unwrap();
-    assert!(
-        listed.contains("+WenQuanYi") && !listed.contains("Bold"),
-        "{listed}"
-    );
+    let stdout = pipe("pdffonts -", &Printer::new(fonts).print(&document(None)));
+    let stdout = String::from_utf8(stdout).unwrap();
+    assert!(stdout.contains("+WenQuanYi"), "{stdout}");
+    assert!(!stdout.contains("Bold"), "{stdout}");
 }
 
 #[test]
 #[ignore = "external-tools: needs Poppler and ZBar"]
 fn logo_of_each_format_is_printed() {
-    // A code as the logo lets the scanner judge the picture.
+    // The logo is a QR code, so scanning it shows that it was printed correctly.
     let (printer, png) = (Printer::default(), tickets::png("logo").unwrap());
     let corner = |logo: &[u8], format: &str| {
         let mut document = document(Some(logo));
         document.tickets.truncate(1);
-        pipe(
-            &format!("pdftoppm {format} -r 288 -x 176 -y 176 -W 200 -H 200 -"),
-            &printer.print(&document),
-        )
+        let command = format!("pdftoppm {format} -r 288 -x 176 -y 176 -W 200 -H 200 -");
+        pipe(&command, &printer.print(&document))
     };
     for format in [
         "-png",
@@ -145,11 +137,8 @@ fn logo_of_each_format_is_printed() {
         "-jpeg -gray",
         "-jpeg -jpegopt progressive=y",
     ] {
-        assert_eq!(
-            scan(&corner(&corner(&png, format), "-png")),
-            "logo",
-            "{format}"
-        );
+        let logo = corner(&png, format);
+        assert_eq!(scan(&corner(&logo, "-png")), "logo", "{format}");
     }
 }
 
@@ -163,12 +152,8 @@ fn png_codes_scan() {
 
 #[test]
 fn missing_fonts_are_reported() {
-    assert!(
-        Fonts::default()
-            .warning()
-            .unwrap()
-            .contains("notifications.fonts")
-    );
+    let warning = Fonts::default().warning().unwrap();
+    assert!(warning.contains("notifications.fonts"));
     let printer = Printer::default();
     assert!(printer.can_print("Größe:\n5 €") && !printer.can_print("李雷"));
     for (path, cause) in [
@@ -202,28 +187,20 @@ fn damaged_logo_is_left_out() {
 fn pictures_are_identified_by_content_and_bounded() {
     let mut png = tickets::png("logo").unwrap();
     let picture = Picture::identify(&png).unwrap();
-    assert_eq!(
-        (picture.media_type, picture.width, picture.height),
-        ("image/png", 232, 232)
-    );
+    assert_eq!(picture.media_type, "image/png");
+    assert_eq!((picture.width, picture.height), (232, 232));
     for length in 0..png.len() {
         assert!(Picture::identify(&png[..length]).is_err(), "{length}");
     }
     let svg = tickets::svg("logo").unwrap();
-    assert_eq!(
-        Picture::identify(svg.as_bytes()),
-        Err(PictureError::UnsupportedType)
-    );
+    let error = Picture::identify(svg.as_bytes()).unwrap_err();
+    assert_eq!(error, PictureError::UnsupportedType);
     png[16..20].copy_from_slice(&5000_u32.to_be_bytes());
-    assert_eq!(
-        Logo::decode(&png).err(),
-        Some(PictureError::TooManyPixels(4096))
-    );
+    let error = Logo::decode(&png).err();
+    assert_eq!(error, Some(PictureError::TooManyPixels(4096)));
     png[16..20].copy_from_slice(&9000_u32.to_be_bytes());
-    assert_eq!(
-        Picture::identify(&png),
-        Err(PictureError::TooManyPixels(8192))
-    );
+    let error = Picture::identify(&png).unwrap_err();
+    assert_eq!(error, PictureError::TooManyPixels(8192));
     png.resize(300_000, 0);
     assert_eq!(Logo::decode(&png).err(), Some(PictureError::LogoTooLarge));
 }

@@ -1,4 +1,4 @@
-//! A gate without a network.
+//! Tests the offline scanner. Ticket IDs are written as `ORDER-TICKET-GENERATION`.
 
 use tickets::kit::{Kit, Listed, Passage, Passed};
 use tickets::{Claim, EventKey, Scanner, TicketId};
@@ -13,13 +13,13 @@ fn id(text: &str) -> TicketId {
     format!("{text}-00abcd").parse().unwrap()
 }
 
-/// Its kit covers two orders. The second has gone back, and of the first the second ticket was reissued.
+/// Returns a scanner whose bundle covers two orders. Ticket 1-2 was reissued, 1-4 is blocked, and order 2 was returned.
 fn scanner() -> Scanner {
     scanner_for(false)
 }
 
 fn scanner_for(real_names: bool) -> Scanner {
-    let listed = |text, holder: &str, medium: &str| Listed {
+    let ticket = |text, holder: &str, medium: &str| Listed {
         id: id(text).to_string(),
         section: Some(0),
         holder: holder.into(),
@@ -28,26 +28,26 @@ fn scanner_for(real_names: bool) -> Scanner {
     };
     let blocked = Listed {
         is_blocked: true,
-        ..listed("1-4-0", "Twin", "")
+        ..ticket("1-4-0", "Twin", "")
     };
     let tickets = vec![
-        listed("1-1-0", "Zoë Čech", ""),
-        listed("1-2-1", "", "04:A2:1F"),
-        listed("1-3-0", "Twin", ""),
+        ticket("1-1-0", "Zoë Čech", ""),
+        ticket("1-2-1", "", "04:A2:1F"),
+        ticket("1-3-0", "Twin", ""),
         blocked,
     ];
-    let kit = serde_json::to_vec(&Kit {
+    let json = serde_json::to_vec(&Kit {
         orders: 2,
         real_names,
         tickets,
         ..key().code_keys().kit()
     })
     .unwrap();
-    Scanner::new(serde_json::from_slice(&kit).unwrap()).unwrap()
+    Scanner::new(serde_json::from_slice(&json).unwrap()).unwrap()
 }
 
-/// Returns the reason of a refusal, or nothing.
-fn pass(scanner: &mut Scanner, claim: &Claim, at_ms: u64) -> String {
+/// Scans a ticket. Returns the reason for a refusal, or an empty string if the ticket is admitted.
+fn scan(scanner: &mut Scanner, claim: &Claim, at_ms: u64) -> String {
     let passage = Passage {
         scan_id: at_ms,
         at_ms,
@@ -65,9 +65,9 @@ fn pass(scanner: &mut Scanner, claim: &Claim, at_ms: u64) -> String {
 }
 
 #[test]
-fn an_hour_after_its_kit_a_gate_serves_old_and_new_tickets() {
+fn scanner_handles_tickets_issued_before_and_after_its_bundle() {
     let mut scanner = scanner();
-    let shown = [
+    let cases = [
         ("1-1-0", ""),
         ("1-1-0", "already_redeemed"),
         ("1-1-1", "already_redeemed"),
@@ -79,26 +79,23 @@ fn an_hour_after_its_kit_a_gate_serves_old_and_new_tickets() {
         ("3-1-0", ""),
         ("3-1-0", "already_redeemed"),
     ];
-    for (at_ms, (ticket, reason)) in (NOW_MS + 3_600_000..).zip(shown) {
+    for (at_ms, (ticket, reason)) in (NOW_MS + 3_600_000..).zip(cases) {
         let claim = scanner.read(&key().code(id(ticket), 0), at_ms).unwrap();
-        assert_eq!(pass(&mut scanner, &claim, at_ms), reason, "{ticket}");
+        assert_eq!(scan(&mut scanner, &claim, at_ms), reason, "{ticket}");
     }
-    assert!(
-        scanner
-            .read(&EventKey::new(7, [4; 32]).code(id("3-2-0"), 0), NOW_MS)
-            .is_err()
-    );
+    let forged = EventKey::new(7, [4; 32]).code(id("3-2-0"), 0);
+    assert!(scanner.read(&forged, NOW_MS).is_err());
 }
 
 #[test]
-fn a_clock_may_be_two_minutes_off_and_an_old_photograph_is_of_no_use() {
+fn rotating_code_tolerates_clock_skew_but_still_expires() {
     let code = key().rotating(id("1-1-0")).at(NOW_MS / 1_000);
-    let read = [-120_000, 134_000, 181_000].map(|off_ms| {
+    let is_valid = [-120_000, 134_000, 181_000].map(|skew_ms| {
         scanner()
-            .read(&code, NOW_MS.saturating_add_signed(off_ms))
+            .read(&code, NOW_MS.saturating_add_signed(skew_ms))
             .is_ok()
     });
-    assert_eq!(read, [true, true, false]);
+    assert_eq!(is_valid, [true, true, false]);
 }
 
 #[test]
@@ -116,22 +113,20 @@ fn names_media_and_numbers_are_found_as_people_type_them() {
         (number("3 - 1"), "invalid"),
     ];
     for (at_ms, (claim, reason)) in (NOW_MS..).zip(claims) {
-        assert_eq!(pass(&mut scanner, &claim, at_ms), reason, "{claim:?}");
+        assert_eq!(scan(&mut scanner, &claim, at_ms), reason, "{claim:?}");
     }
 }
 
 #[test]
-fn without_a_network_a_real_name_is_compared_by_eye_and_a_nameless_ticket_stays_out() {
+fn real_name_event_asks_for_an_id_check_and_refuses_nameless_tickets() {
     let scanner = scanner_for(true);
-    let judge = |place| {
+    let check = |place| {
         let claim = Claim::Number(domain::TicketNumber { order: 0, place });
         scanner.judge(&claim, &Passage::default())
     };
-    assert!(judge(0).passes && judge(0).advice.contains("document"));
-    assert_eq!(
-        (judge(1).passes, &*judge(1).reason),
-        (false, "document_unknown")
-    );
+    assert!(check(0).passes && check(0).advice.contains("document"));
+    assert!(!check(1).passes);
+    assert_eq!(check(1).reason, "document_unknown");
 }
 
 #[test]
@@ -154,7 +149,7 @@ fn rotating_only_ticket_refuses_its_static_code() {
     ]
     .map(|code| {
         let claim = scanner.read(&code, NOW_MS).unwrap();
-        pass(&mut scanner, &claim, NOW_MS)
+        scan(&mut scanner, &claim, NOW_MS)
     });
     assert_eq!(reasons, ["invalid", ""]);
 }

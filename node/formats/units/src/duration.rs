@@ -9,7 +9,7 @@ pub fn seconds(text: &str) -> Option<u64> {
     let count: u32 = digits.parse().ok()?;
     let unit = text[digits.len()..].trim();
     let unit_s = match unit.to_lowercase().as_str() {
-        // It often means months.
+        // A capital M often means months, so it is ambiguous.
         _ if unit == "M" => return None,
         "" if count == 0 => 0,
         "s" | "sec" | "second" | "seconds" => 1,

@@ -1,4 +1,4 @@
-//! Validates email addresses, both when they are given and when a message is sent.
+//! Validates email addresses. The same rules apply on input and when a message is sent.
 
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -10,25 +10,23 @@ const LOCAL_BYTES_MAX: usize = 64;
 ///
 /// The local part keeps its letters, so one outside ASCII needs a server with SMTPUTF8. Quoted local parts and IP
 /// addresses are refused, because in a form they are typing errors. The reason never repeats the address.
-pub fn to_ascii(typed: &str) -> Result<String, &'static str> {
+pub fn to_ascii(input: &str) -> Result<String, &'static str> {
     const TOO_LONG: &str = "it is too long: the limits are 64 bytes before the @ and 254 in all";
-    if typed.len() > 4 * BYTES_MAX {
+    if input.len() > 4 * BYTES_MAX {
         return Err(TOO_LONG);
     }
     // This also reads the wide forms that Chinese and Japanese keyboards type.
-    let typed: String = typed.trim().nfkc().collect();
-    let (local, domain) = typed.split_once('@').ok_or("it has no @")?;
+    let input: String = input.trim().nfkc().collect();
+    let (local, domain) = input.split_once('@').ok_or("it has no @")?;
     if domain.contains('@') {
         return Err("it has more than one @");
     }
-    if typed.contains(char::is_whitespace) {
+    if input.contains(char::is_whitespace) {
         return Err("it contains a space");
     }
     let is_allowed = |c: char| c.is_alphanumeric() || "!#$%&'*+-/=?^_`{|}~".contains(c);
-    if !local
-        .split('.')
-        .all(|atom| !atom.is_empty() && atom.chars().all(is_allowed))
-    {
+    let is_atom = |atom: &str| !atom.is_empty() && atom.chars().all(is_allowed);
+    if !local.split('.').all(is_atom) {
         return Err(
             "the part before the @ is empty, or has a misplaced dot or a forbidden character",
         );
@@ -41,8 +39,8 @@ pub fn to_ascii(typed: &str) -> Result<String, &'static str> {
     Ok(address)
 }
 
-fn ascii_domain(typed: &str) -> Option<String> {
-    let domain = idna::domain_to_ascii(typed).ok()?;
+fn ascii_domain(input: &str) -> Option<String> {
+    let domain = idna::domain_to_ascii(input).ok()?;
     let is_label = |label: &str| {
         (1..=63).contains(&label.len())
             && label.trim_matches('-') == label
@@ -61,7 +59,7 @@ mod tests {
 
     #[test]
     fn valid_addresses_get_an_ascii_domain() {
-        for (typed, sent) in [
+        for (input, expected) in [
             (
                 " Ada.O'Neil+opera@Example.ORG ",
                 "Ada.O'Neil+opera@example.org",
@@ -72,7 +70,7 @@ mod tests {
             ("zoe\u{308}@163.com", "zoë@163.com"),
             ("onsale@localhost", "onsale@localhost"),
         ] {
-            assert_eq!(to_ascii(typed).as_deref(), Ok(sent));
+            assert_eq!(to_ascii(input).as_deref(), Ok(expected));
         }
     }
 
@@ -82,8 +80,8 @@ mod tests {
         let typos = "|ada|ada@|@example.org|ada@example,org|ada @example.org|ada@@example.org|ada@gmail|ada.@example.org|\
             ada@example..org|ada@example.org.|ada@-example.org|ada@127.0.0.1|<ada@example.org>|bob,ada@example.org|\
             ada@example.org\r\nDATA";
-        for typed in typos.split('|').chain([long.as_str()]) {
-            assert!(to_ascii(typed).is_err(), "{typed}");
+        for input in typos.split('|').chain([long.as_str()]) {
+            assert!(to_ascii(input).is_err(), "{input}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Reads a file that a person names, up to a limit, so that a wrong path cannot exhaust the memory.
+//! Reads user-specified files with a size limit, so that a wrong path cannot exhaust memory.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -21,7 +21,7 @@ pub fn read_from(source: impl Read, bytes_max: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let mut source = source.take(bytes_max as u64);
     source.read_to_end(&mut bytes)?;
-    // The extra byte is read apart, as it could double the buffer.
+    // Probe for an extra byte separately, because appending it could double the buffer.
     source.set_limit(1);
     if io::copy(&mut source, &mut io::sink())? > 0 {
         return Err(too_large(bytes_max));
@@ -46,9 +46,9 @@ fn too_large(bytes_max: usize) -> io::Error {
         10.. => format!("{} KiB", bytes_max >> 10),
         _ => format!("{bytes_max} bytes"),
     };
-    let why =
+    let message =
         format!("the file is larger than the limit of {limit}. Check that it is the right file");
-    io::Error::new(io::ErrorKind::FileTooLarge, why)
+    io::Error::new(io::ErrorKind::FileTooLarge, message)
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! Units, text and files that several crates must read in the same way.
+//! Parsers and helpers that several crates must agree on: currencies, durations, contact details, files and text
+//! matching.
 
 pub mod currency;
 pub mod duration;

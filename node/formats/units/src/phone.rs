@@ -1,4 +1,4 @@
-//! Reads phone numbers, both when they are given and when an SMS is sent.
+//! Parses phone numbers. The same rules apply on input and when an SMS is sent.
 
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -16,16 +16,16 @@ pub enum Number {
 /// Returns the digits of a number, or the reason why it is invalid. The reason never repeats the number.
 ///
 /// Only digits pass, because SMS services read a comma as a second recipient and a prefix as another channel.
-pub fn read(typed: &str) -> Result<Number, &'static str> {
-    if typed.len() > BYTES_MAX {
+pub fn read(input: &str) -> Result<Number, &'static str> {
+    if input.len() > BYTES_MAX {
         return Err("it is too long");
     }
-    let mut typed: String = typed.trim().nfkc().collect();
+    let mut input: String = input.trim().nfkc().collect();
     // "+49 (0)170" shows the zero that only callers within the country dial.
-    if !typed.starts_with("(0)") {
-        typed = typed.replacen("(0)", "", 1);
+    if !input.starts_with("(0)") {
+        input = input.replacen("(0)", "", 1);
     }
-    let bare = typed.replace(|c: char| c.is_whitespace() || "-‐–./()".contains(c), "");
+    let bare = input.replace(|c: char| c.is_whitespace() || "-‐–./()".contains(c), "");
     let international = bare.strip_prefix('+').or(bare.strip_prefix("00"));
     let digits = international.unwrap_or(&bare).to_owned();
     if !digits.bytes().all(|byte| byte.is_ascii_digit()) {

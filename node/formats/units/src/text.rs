@@ -1,7 +1,7 @@
 //! Compares names and codes as people type them, and makes text safe to display.
 //!
-//! This module reads Unicode tables, so apply never calls it. Hashes of [`fold`] and of the keys in [`person`] are
-//! stored: changing their results needs a migration.
+//! The results depend on Unicode tables, which may differ between builds, so the deterministic `Sale::apply` must never
+//! call this module. Hashes of [`fold`] and of the keys in [`person`] are stored, so changing them needs a migration.
 
 mod display;
 mod names;
@@ -53,16 +53,16 @@ impl Search {
             return true;
         }
         // Spaces stay, so that a word is not found across two others.
-        let mut known: Vec<String> = texts.into_iter().flat_map(variants).collect();
-        for text in &mut known {
+        let mut haystacks: Vec<String> = texts.into_iter().flat_map(variants).collect();
+        for text in &mut haystacks {
             text.retain(|letter| letter.is_whitespace() || !is_separator(letter));
         }
-        let occurs = |key: &String| known.iter().any(|text| text.contains(key));
+        let occurs = |key: &String| haystacks.iter().any(|text| text.contains(key));
         self.0.iter().all(|keys| keys.iter().any(occurs))
     }
 }
 
-/// Returns a text as typed, followed by other encodings of the same visible text. They find hashes of unfolded text.
+/// Returns a text, followed by its other Unicode normal forms. They are needed to look up hashes of unfolded text.
 pub fn encodings(text: &str) -> Vec<String> {
     let visible = || text.chars().filter_map(plain_punctuation);
     let mut all = vec![text.to_owned()];

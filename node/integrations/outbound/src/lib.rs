@@ -52,7 +52,7 @@ pub fn agent(destination: Destination, options: Options) -> Agent {
 
 fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Agent {
     #[rustfmt::skip]
-    let (proxy, redirects, guard, status_is_error, names_onsale) = match destination {
+    let (proxy, redirects, guard, status_is_error, sets_user_agent) = match destination {
         //                                   proxy  redirects  addresses    4xx and 5xx  Onsale's
         //                                                     limited by   are errors   User-Agent
         Destination::Notification(guard) => (None,  0,         Some(guard), false,       true),
@@ -75,9 +75,9 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         .timeout_global(options.timeout)
         .timeout_connect(options.connect_timeout);
     if let Some(proxy) = proxy {
-        config = config.middleware(name_in_errors(proxy));
+        config = config.middleware(add_proxy_to_errors(proxy));
     }
-    if names_onsale {
+    if sets_user_agent {
         config = config.user_agent(concat!("onsale/", env!("CARGO_PKG_VERSION")));
     }
     if let Some(count) = options.idle_connections {
@@ -92,7 +92,7 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
 }
 
 /// Adds the proxy, without its credentials, to the errors of calls through it. They would otherwise blame the server.
-fn name_in_errors(proxy: Proxy) -> impl Middleware {
+fn add_proxy_to_errors(proxy: Proxy) -> impl Middleware {
     move |request: Request<SendBody<'_>>, next: MiddlewareNext<'_>| {
         let is_direct = proxy.is_no_proxy(request.uri());
         next.handle(request).map_err(|error| {
@@ -100,11 +100,11 @@ fn name_in_errors(proxy: Proxy) -> impl Middleware {
                 return error;
             }
             let (error, host, port) = (error.into_io(), proxy.host(), proxy.port());
-            let why = format!(
+            let message = format!(
                 "{error}, through the proxy {host}:{port}. Check ALL_PROXY, HTTPS_PROXY and HTTP_PROXY, in upper \
                  and lower case, or add the host to NO_PROXY"
             );
-            ureq::Error::Io(std::io::Error::new(error.kind(), why))
+            ureq::Error::Io(std::io::Error::new(error.kind(), message))
         })
     }
 }

@@ -64,9 +64,9 @@ fn destinations_follow_their_rules() {
 }
 
 #[derive(Debug)]
-struct Only(Uri);
+struct FixedResolver(Uri);
 
-impl Resolver for Only {
+impl Resolver for FixedResolver {
     fn resolve(
         &self,
         _: &Uri,
@@ -79,7 +79,7 @@ impl Resolver for Only {
 
 #[test]
 fn notifications_connect_only_to_the_guards_addresses() {
-    let guard = Only(mock("allowed").parse().unwrap());
+    let guard = FixedResolver(mock("allowed").parse().unwrap());
     let agent = build(Notification(Box::new(guard)), Options::default(), None);
     assert!(text(&agent, &mock("other")).starts_with("allowed"));
 }

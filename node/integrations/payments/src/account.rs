@@ -1,12 +1,15 @@
-//! A merchant's account at a real provider, behind one trait. Nothing is kept between calls that matters: each step can be
-//! repeated by any node, because the provider finds the payment again from its [`Terms`] alone.
+//! The interface to a merchant's account at a payment provider, and helpers that its implementations share.
 //!
-//! Amounts on this side of the trait are minor units of ISO 4217. Calls block; the node runs them on threads of their own.
+//! No essential state is kept between calls. Any node can repeat any step, because a payment can be found at the
+//! provider from its [`Terms`] alone. Amounts are in ISO 4217 minor units. Calls block, so the node runs them on
+//! dedicated threads.
+//!
+//! An *outside refund* is one that Onsale did not make, for example a refund from the provider's dashboard.
 
 mod alipay;
+mod cache;
 mod compat;
 mod config;
-mod known;
 mod paypal;
 mod purchase;
 mod rows;
@@ -22,27 +25,30 @@ pub use purchase::Purchase;
 pub use stripe::{Connect, connected_account};
 
 use crate::PaymentId;
-use crate::sandbox::{Charge, OutsideRefund, Refund, RefundState, Standing};
-use crate::signature::Fault;
+use crate::sandbox::{Charge, OutsideRefund, PaymentStatus, Refund, RefundState};
+use crate::signature::VerifyError;
 use wire::Message;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{NextAction as Begun, RefundRequest as Refunding, WebhookEvent as Heard};
 
 /// An order number that is never used, for testing credentials.
 const NO_ORDER: &str = "OnsaleCredentialsTest";
 
 /// Implement [`Account::begin_for`] or [`Account::begin`]. With neither, every payment is refused.
 pub trait Account: Send + Sync {
-    /// Returns where the buyer pays. Calling it again never makes a second payment.
-    fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure> {
+    /// Starts a payment and returns where the buyer pays. Calling it again never creates a second payment.
+    fn begin(&self, terms: &Terms, until_s: u64) -> Result<NextAction, Failure> {
         self.begin_for(terms, until_s, &Purchase::default())
     }
 
-    /// Like [`Account::begin`], and tells the provider what is bought. The default leaves that out.
+    /// Like [`Account::begin`], but also describes the purchase to the provider. The default omits the description.
     fn begin_for(
         &self,
         terms: &Terms,
         until_s: u64,
         _purchase: &Purchase,
-    ) -> Result<Begun, Failure> {
+    ) -> Result<NextAction, Failure> {
         compat::begin_once(self, terms, until_s)
     }
 
@@ -53,32 +59,32 @@ pub trait Account: Send + Sync {
         ))
     }
 
-    /// Returns how a payment stands that is still wanted, and captures money that the buyer has only approved.
-    fn ask(&self, terms: &Terms) -> Result<Standing, Failure>;
+    /// Polls the status of a payment that an order is waiting for, and captures it if the buyer has approved it.
+    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure>;
 
-    /// Returns the page at which the provider wants the buyer again, if the last [`Account::ask`] of this node named one.
+    /// Returns the provider's page to which the buyer must return, if this node's last [`Account::ask`] found one.
     fn page_to_revisit(&self, _payment: PaymentId) -> Option<String> {
         None
     }
 
-    /// Ends a payment that nobody waits for, and returns what was paid before that. One that is processing stays open.
-    fn close(&self, terms: &Terms) -> Result<Standing, Failure>;
+    /// Closes an abandoned payment and returns any charges made before that. A processing payment stays open.
+    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure>;
 
-    /// Makes a refund unless the provider has it already, and returns how it stands, with the amount that was paid.
+    /// Creates a refund unless it already exists, and returns its status and the refunded amount.
     /// If outside refunds have left too little for it, the result may list those instead.
-    fn refund(&self, refund: &Refunding) -> Result<Standing, Failure>;
+    fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure>;
 
-    /// Checks that a callback is the provider's and returns what it means.
-    fn hear(&self, news: &Message) -> Result<Heard, Failure>;
+    /// Verifies a webhook's signature and interprets its content.
+    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure>;
 
-    /// Returns the status and the text after which the provider stops repeating a callback.
+    /// Returns the HTTP status and body that acknowledge a webhook, so that the provider stops retrying it.
     fn receipt(&self) -> (u16, &'static str);
 
     /// Fetches the statement of a day, in a format that reconciliation reads.
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure>;
 }
 
-/// The facts of a payment that never change.
+/// The immutable details of a payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Terms {
     pub id: PaymentId,
@@ -88,22 +94,22 @@ pub struct Terms {
     pub started_s: u64,
 }
 
-/// A refund to make. The same charge and number are the same refund.
+/// A request for a refund, identified by its charge and number.
 #[derive(Clone, Debug)]
-pub struct Refunding {
-    /// The payment, with the amount that the charge took.
+pub struct RefundRequest {
+    /// The payment, with the amount that was actually charged.
     pub terms: Terms,
     /// The provider's id of the charge.
     pub charge: String,
     pub number: u16,
     pub amount: i64,
-    /// For a part of the charge, the Unix second at which it got its number. Every attempt has the same.
+    /// For a partial refund, when its number was assigned, in Unix seconds. It is the same for every attempt.
     pub numbered_s: u64,
 }
 
-/// The way on which a buyer reaches the provider.
+/// The action that the buyer must take to pay.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Begun {
+pub enum NextAction {
     /// The browser goes to this address.
     Address(String),
     /// The browser posts these fields to this address.
@@ -114,20 +120,21 @@ pub enum Begun {
     Ended,
 }
 
-/// The meaning of a genuine callback.
+/// The content of a verified webhook.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Heard {
-    Stands(Standing),
-    /// The buyer has agreed, and [`Account::ask`] takes the money if the order still wants it.
+pub enum WebhookEvent {
+    /// The current status of a payment.
+    Stands(PaymentStatus),
+    /// The buyer has approved the payment. [`Account::ask`] captures it if the order is still waiting.
     Approved(PaymentId),
-    /// It concerns other business of the same account.
+    /// The webhook is irrelevant, for example because it concerns another shop on the same account.
     Nothing,
 }
 
-/// Why a call failed. The texts have the provider's code, message and request ID, and no credentials.
+/// The error of a call. Messages include the provider's code, message and request ID, but no credentials.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
-    /// The request may have had its effect.
+    /// The request may have taken effect.
     #[error("no usable response: {0}")]
     Unknown(String),
     /// The provider will never accept this request.
@@ -143,14 +150,14 @@ pub enum Failure {
     #[error("the payment must be finished on the device on which it began")]
     BegunElsewhere,
     #[error("{0}")]
-    Signature(#[from] Fault),
+    Signature(#[from] VerifyError),
 }
 
 impl Failure {
-    /// Marks the failure of a lookup, which does not show that the thing looked for was never made.
-    fn undecided(self) -> Failure {
+    /// Turns a refusal into an unknown outcome. A refused lookup does not prove that the object does not exist.
+    fn inconclusive(self) -> Failure {
         match self {
-            Failure::Refused(why) => Failure::Unknown(why),
+            Failure::Refused(reason) => Failure::Unknown(reason),
             other => other,
         }
     }
@@ -165,12 +172,12 @@ impl Terms {
     }
 }
 
-impl Refunding {
-    fn is_part(&self) -> bool {
+impl RefundRequest {
+    fn is_partial(&self) -> bool {
         self.amount != self.terms.amount
     }
 
-    /// Returns whether outside refunds are the reason why too little is left of a charge for this refund.
+    /// Returns whether this refund exceeds the charge's remaining amount only because of outside refunds.
     fn is_displaced(&self, charge: &Charge) -> bool {
         let without = Charge {
             outside: Vec::new(),
@@ -179,21 +186,25 @@ impl Refunding {
         charge.left() < self.amount && self.amount <= without.left()
     }
 
-    /// Reports a refund that the provider may have had before. After a restore, that can be one of another amount.
-    fn found(&self, state: RefundState, paid: Result<i64, Failure>) -> Result<Standing, Failure> {
+    /// Builds the status of a refund that may have existed already. After a restore, its amount can differ from ours.
+    fn existing_status(
+        &self,
+        state: RefundState,
+        refunded: Result<i64, Failure>,
+    ) -> Result<PaymentStatus, Failure> {
         let amount = if state == RefundState::Done {
-            paid?
+            refunded?
         } else {
             self.amount
         };
-        Ok(Refunding {
+        Ok(RefundRequest {
             amount,
             ..self.clone()
         }
-        .stands(state))
+        .status(state))
     }
 
-    fn stands(&self, state: RefundState) -> Standing {
+    fn status(&self, state: RefundState) -> PaymentStatus {
         let mut charge = charge(&self.charge, self.terms.amount, &self.terms.currency);
         charge.refunds.push(Refund {
             number: self.number,
@@ -213,7 +224,7 @@ fn charge(id: &str, amount: i64, currency: &str) -> Charge {
     }
 }
 
-fn outside(id: &str, state: RefundState, amount: i64) -> OutsideRefund {
+fn outside_refund(id: &str, state: RefundState, amount: i64) -> OutsideRefund {
     OutsideRefund {
         id: id.to_owned(),
         state,
@@ -223,38 +234,38 @@ fn outside(id: &str, state: RefundState, amount: i64) -> OutsideRefund {
     }
 }
 
-fn paid(id: PaymentId, charges: Vec<Charge>) -> Standing {
-    Standing {
+fn paid(id: PaymentId, charges: Vec<Charge>) -> PaymentStatus {
+    PaymentStatus {
         payment: id.to_string(),
         charges,
-        ..Standing::default()
+        ..PaymentStatus::default()
     }
 }
 
-fn processing(id: PaymentId) -> Standing {
-    Standing {
+fn processing(id: PaymentId) -> PaymentStatus {
+    PaymentStatus {
         is_processing: true,
         ..unpaid(id, true)
     }
 }
 
-fn refused(id: PaymentId, why: String) -> Standing {
-    Standing {
-        refusal: Some(why),
+fn refused(id: PaymentId, reason: String) -> PaymentStatus {
+    PaymentStatus {
+        refusal: Some(reason),
         ..unpaid(id, false)
     }
 }
 
-/// Reports a payment whose page takes no more money.
-fn closed(standing: Standing) -> Standing {
-    Standing {
-        is_open: standing.is_processing,
-        ..standing
+/// Marks a payment as closed, unless it is still processing.
+fn closed(status: PaymentStatus) -> PaymentStatus {
+    PaymentStatus {
+        is_open: status.is_processing,
+        ..status
     }
 }
 
-fn unpaid(id: PaymentId, is_open: bool) -> Standing {
-    Standing {
+fn unpaid(id: PaymentId, is_open: bool) -> PaymentStatus {
+    PaymentStatus {
         is_open,
         ..paid(id, Vec::new())
     }

@@ -1,5 +1,5 @@
-//! The sealed part of the addresses at which a node sends a buyer on to a provider, and takes the buyer back. It holds all
-//! that the provider is told, so beginning a payment needs no call and any node can serve the address.
+//! The signed token in the URLs through which a node redirects a buyer to a provider and back. It contains everything
+//! that is sent to the provider, so starting a payment needs no API call, and any node can serve the URL.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -10,19 +10,19 @@ use subtle::ConstantTimeEq as _;
 use crate::PaymentId;
 use crate::account::{Purchase, Terms};
 
-/// Alipay and UnionPay take return addresses of 256 characters at most, so the seal is half of an HMAC.
-const SEAL_BYTES: usize = 16;
+/// Alipay and UnionPay limit return URLs to 256 characters, so the HMAC is truncated to half its length.
+const TAG_BYTES: usize = 16;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
     pub terms: Terms,
-    /// The page takes no money from then on; Unix seconds.
+    /// When the payment page expires, in Unix seconds.
     pub until_s: u64,
-    /// The shop's page to which the buyer goes afterwards; empty: none.
+    /// The shop's URL to which the buyer returns afterwards, or empty.
     pub back: String,
-    /// A code to scan that the provider has already given; empty: none yet.
+    /// The content of a QR code that the provider has already issued, or empty.
     pub code: String,
-    /// It is encrypted, because it has the buyer's email address and proxies log addresses.
+    /// Encrypted in the token, because it contains the buyer's email address and proxies log URLs.
     pub purchase: Purchase,
 }
 
@@ -38,7 +38,7 @@ impl Link {
         }
     }
 
-    /// Returns the link as one segment of a path.
+    /// Encodes and signs the link as one URL path segment.
     pub fn seal(&self, secret: &[u8]) -> String {
         let Terms {
             id,
@@ -59,19 +59,19 @@ impl Link {
             bytes.push(b'\n');
             bytes.extend(purchase);
         }
-        let seal = seal_of(&bytes, secret);
-        bytes.extend_from_slice(&seal.as_ref()[..SEAL_BYTES]);
+        let tag = mac(&bytes, secret);
+        bytes.extend_from_slice(&tag.as_ref()[..TAG_BYTES]);
         URL_SAFE_NO_PAD.encode(bytes)
     }
 
-    /// Reads a link; `None`: it was changed, or sealed with another secret.
+    /// Verifies and decodes a link. Returns `None` if it was altered or signed with another secret.
     pub fn open(text: &str, secret: &[u8]) -> Option<Link> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
-        let (said, seal) = bytes.split_last_chunk::<SEAL_BYTES>()?;
-        if !bool::from(seal_of(said, secret).as_ref()[..SEAL_BYTES].ct_eq(seal)) {
+        let (payload, tag) = bytes.split_last_chunk::<TAG_BYTES>()?;
+        if !bool::from(mac(payload, secret).as_ref()[..TAG_BYTES].ct_eq(tag)) {
             return None;
         }
-        let (event, rest) = said.split_first_chunk()?;
+        let (event, rest) = payload.split_first_chunk()?;
         let (order, rest) = rest.split_first_chunk()?;
         let (amount, rest) = rest.split_first_chunk()?;
         let (started_s, rest) = rest.split_first_chunk()?;
@@ -99,7 +99,7 @@ impl Link {
     }
 }
 
-/// The nonce follows from the content, so that a link is the same when it is asked for again.
+/// The nonce is derived from the content, so that a retry produces the same link.
 fn encrypt(purchase: &Purchase, link: &[u8], secret: &[u8]) -> Option<Vec<u8>> {
     let purchase = Purchase {
         phone: None,
@@ -109,14 +109,11 @@ fn encrypt(purchase: &Purchase, link: &[u8], secret: &[u8]) -> Option<Vec<u8>> {
         return None;
     }
     let mut text = serde_json::to_vec(&purchase).ok()?;
-    let tag = seal_of(&[&b"nonce"[..], link, &text].concat(), secret);
+    let tag = mac(&[&b"nonce"[..], link, &text].concat(), secret);
     let nonce = *tag.as_ref().first_chunk()?;
-    (cipher(secret)?.seal_in_place_append_tag(
-        Nonce::assume_unique_for_key(nonce),
-        Aad::empty(),
-        &mut text,
-    ))
-    .ok()?;
+    let unique = Nonce::assume_unique_for_key(nonce);
+    let result = cipher(secret)?.seal_in_place_append_tag(unique, Aad::empty(), &mut text);
+    result.ok()?;
     Some([&nonce[..], &text].concat())
 }
 
@@ -128,10 +125,10 @@ fn decrypt(encrypted: &[u8], secret: &[u8]) -> Option<Purchase> {
 }
 
 fn cipher(secret: &[u8]) -> Option<LessSafeKey> {
-    let key = UnboundKey::new(&CHACHA20_POLY1305, seal_of(b"purchase", secret).as_ref());
+    let key = UnboundKey::new(&CHACHA20_POLY1305, mac(b"purchase", secret).as_ref());
     key.ok().map(LessSafeKey::new)
 }
 
-fn seal_of(bytes: &[u8], secret: &[u8]) -> hmac::Tag {
+fn mac(bytes: &[u8], secret: &[u8]) -> hmac::Tag {
     hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), bytes)
 }

@@ -1,37 +1,42 @@
-//! The provider that comes with Onsale, for trials and tests. A payment page is a signed link, so a payment begins without
-//! a call; news of it say how the whole payment stands, so it does not matter which of them arrive.
+//! The protocol of Onsale's built-in test provider. Real providers report payments with the same status types.
+//!
+//! A payment page is a signed link, so a payment starts without an API call. Every webhook carries the payment's
+//! complete status, so it does not matter which of them arrive.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{LinkError as AskFault, PaymentRequest as Ask, PaymentStatus as Standing};
+
 /// The path of the payment page.
 pub const PAGE: &str = "/pay";
-/// The path below which a payment is asked for, and closed: `…/{payment}` and `…/{payment}/close`.
+/// The path for querying and closing payments: `…/{payment}` and `…/{payment}/close`.
 pub const PAYMENTS: &str = "/v1/payments";
 /// The path to which refunds are posted.
 pub const REFUNDS: &str = "/v1/refunds";
 
-/// What a payment page is to take.
+/// The parameters of a payment page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Ask {
+pub struct PaymentRequest {
     pub payment: String,
-    /// In minor units, as the provider counts them.
+    /// In the provider's minor units.
     pub amount: i64,
     pub currency: String,
-    /// No money is taken from then on; Unix seconds.
+    /// When the page expires, in Unix seconds.
     pub until_s: u64,
-    /// Where the buyer goes afterwards; empty: nowhere.
+    /// The URL to which the buyer returns afterwards, or empty.
     #[serde(default)]
     pub back: String,
-    /// What the shop has passed on, as `name=value&…`.
+    /// Options passed through from the shop, as `name=value&…`.
     #[serde(default)]
     pub options: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AskFault {
+pub enum LinkError {
     #[error("the link was modified or signed with a different secret")]
     Signature,
     #[error("the link has no valid payment details")]
@@ -40,8 +45,8 @@ pub enum AskFault {
 
 const SIGNATURE: &str = "&signature=";
 
-impl Ask {
-    /// Returns what stands behind the `?` of the payment page's address.
+impl PaymentRequest {
+    /// Returns the signed query string of the payment page's URL.
     pub fn to_query(&self, secret: &[u8]) -> String {
         let mut query = serde_urlencoded::to_string(self).unwrap_or_default();
         let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), query.as_bytes());
@@ -50,21 +55,21 @@ impl Ask {
         query
     }
 
-    pub fn from_query(query: &str, secret: &[u8]) -> Result<Ask, AskFault> {
-        let (said, signature) = query.rsplit_once(SIGNATURE).ok_or(AskFault::Signature)?;
+    pub fn from_query(query: &str, secret: &[u8]) -> Result<PaymentRequest, LinkError> {
+        let (payload, signature) = query.rsplit_once(SIGNATURE).ok_or(LinkError::Signature)?;
         let signature = URL_SAFE_NO_PAD.decode(signature);
-        let signature = signature.map_err(|_| AskFault::Signature)?;
+        let signature = signature.map_err(|_| LinkError::Signature)?;
         let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
-        hmac::verify(&key, said.as_bytes(), &signature).map_err(|_| AskFault::Signature)?;
-        serde_urlencoded::from_str(said).map_err(|_| AskFault::Unreadable)
+        hmac::verify(&key, payload.as_bytes(), &signature).map_err(|_| LinkError::Signature)?;
+        serde_urlencoded::from_str(payload).map_err(|_| LinkError::Unreadable)
     }
 }
 
-/// How a payment stands: the answer to each question, and the body of all news.
+/// The status of a payment. It is the body of every API response and every webhook.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Standing {
+pub struct PaymentStatus {
     pub payment: String,
-    /// Its page may still take money.
+    /// Whether the buyer can still pay.
     pub is_open: bool,
     pub charges: Vec<Charge>,
     /// The buyer has paid by a method that the provider has yet to confirm. Such a payment is open, and cannot be closed.
@@ -75,7 +80,7 @@ pub struct Standing {
     pub refusal: Option<String>,
 }
 
-/// Money that was taken.
+/// A captured payment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Charge {
     pub id: String,
@@ -84,7 +89,7 @@ pub struct Charge {
     pub refunds: Vec<Refund>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dispute: Option<Dispute>,
-    /// A message may list only some of them.
+    /// Refunds that Onsale did not make. The list may be incomplete.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outside: Vec<OutsideRefund>,
     /// The provider's reason for the latest failed refund in `refunds`.
@@ -92,15 +97,15 @@ pub struct Charge {
     pub refund_failure: Option<String>,
 }
 
-/// Money that went back without a request from Onsale: a refund in the provider's dashboard, or a reversal.
+/// A refund that Onsale did not request: one made in the provider's dashboard, or a reversal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutsideRefund {
-    /// The provider's ID. The same ID is the same refund.
+    /// The provider's unique ID of the refund.
     pub id: String,
     pub state: RefundState,
     pub amount: i64,
-    /// The provider may report this money as a lost dispute too. Of that dispute and the sum of such refunds, only the
-    /// greater has moved.
+    /// Whether the provider may also report this money as a lost dispute. Only the greater of that dispute and the sum
+    /// of such refunds was actually paid out.
     #[serde(default)]
     pub overlaps_dispute: bool,
     /// The provider took the money itself. Unlike a refund, it comes back if the dispute is won.
@@ -108,7 +113,7 @@ pub struct OutsideRefund {
     pub is_reversal: bool,
 }
 
-/// The buyer's bank has taken money back.
+/// A chargeback by the buyer's bank.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Dispute {
     pub state: DisputeState,
@@ -126,7 +131,7 @@ pub enum DisputeState {
 }
 
 impl Charge {
-    /// Returns the part that has not gone back and is not on its way.
+    /// Returns the remaining amount after refunds and disputes, including pending ones.
     pub fn left(&self) -> i64 {
         let refunds = self
             .refunds
@@ -150,7 +155,7 @@ impl Charge {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refund {
-    /// Counted by who asked for it: the same number is the same refund.
+    /// Assigned by the caller. A request with the same number refers to the same refund.
     pub number: u16,
     pub state: RefundState,
     /// 0 if the provider does not report it.
@@ -163,17 +168,17 @@ pub struct Refund {
 pub enum RefundState {
     Pending,
     Done,
-    /// Also long after it was done.
+    /// A refund can fail long after it was reported as done.
     Failed,
 }
 
-/// Asks for a charge to be sent back.
+/// A request to refund a charge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AskRefund {
     pub payment: String,
     pub charge: String,
     pub number: u16,
-    /// `None`: the whole charge.
+    /// `None` refunds the whole charge.
     #[serde(default)]
     pub amount: Option<i64>,
 }
@@ -183,8 +188,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_says_what_was_signed_or_nothing() {
-        let ask = Ask {
+    fn link_round_trips_and_rejects_tampering() {
+        let request = PaymentRequest {
             payment: "7-0199".into(),
             amount: 12_050,
             currency: "EUR".into(),
@@ -192,11 +197,14 @@ mod tests {
             back: "https://shop.example/thanks?a=b&c=ü".into(),
             options: "method=ideal&bank=x+%26+y".into(),
         };
-        let query = ask.to_query(b"secret");
-        assert_eq!(Ask::from_query(&query, b"secret"), Ok(ask));
+        let query = request.to_query(b"secret");
+        assert_eq!(PaymentRequest::from_query(&query, b"secret"), Ok(request));
         let cheaper = query.replace("12050", "1");
         for (query, secret) in [(&cheaper, &b"secret"[..]), (&query, b"another")] {
-            assert_eq!(Ask::from_query(query, secret), Err(AskFault::Signature));
+            assert_eq!(
+                PaymentRequest::from_query(query, secret),
+                Err(LinkError::Signature)
+            );
         }
     }
 }

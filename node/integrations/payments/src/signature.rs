@@ -1,5 +1,5 @@
-//! Whether a message is from the provider it names: the published schemes, each over the body as it came, byte for byte.
-//! A message that is older than five minutes, or from the future, was sent again by somebody else.
+//! Verifies providers' signatures by their published schemes, always over the exact bytes received. A message whose
+//! timestamp is more than five minutes from our clock is treated as a replay.
 
 pub mod adyen;
 pub mod alipay;
@@ -19,8 +19,11 @@ use subtle::ConstantTimeEq as _;
 
 pub use signer::Signer;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::VerifyError as Fault;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
+pub enum VerifyError {
     #[error("the signature is missing or cannot be read")]
     Unreadable,
     #[error("the signature does not match")]
@@ -31,14 +34,14 @@ pub enum Fault {
     Key,
 }
 
-/// Seconds that a message may be old, or its sender's clock be wrong.
+/// The tolerance for a message's age and its sender's clock skew.
 pub const AGE_MAX_S: u64 = 300;
 
-fn check_age(at: &str, now_s: u64) -> Result<(), Fault> {
-    let at_s: u64 = at.parse().map_err(|_| Fault::Unreadable)?;
+fn check_age(at: &str, now_s: u64) -> Result<(), VerifyError> {
+    let at_s: u64 = at.parse().map_err(|_| VerifyError::Unreadable)?;
     match at_s.abs_diff(now_s) {
         0..=AGE_MAX_S => Ok(()),
-        by_s => Err(Fault::Untimely { by_s }),
+        by_s => Err(VerifyError::Untimely { by_s }),
     }
 }
 
@@ -48,7 +51,7 @@ fn mac(key: &[u8], parts: &[&[u8]]) -> hmac::Tag {
     context.sign()
 }
 
-fn is_same(a: &[u8], b: &[u8]) -> bool {
+fn ct_eq(a: &[u8], b: &[u8]) -> bool {
     a.ct_eq(b).into()
 }
 
@@ -57,14 +60,15 @@ pub(crate) fn is_rsa_key(pem: &str) -> bool {
     der::rsa_key(pem).is_some()
 }
 
-pub(crate) fn base64(text: &str) -> Result<Vec<u8>, Fault> {
-    STANDARD.decode(text).map_err(|_| Fault::Unreadable)
+pub(crate) fn base64(text: &str) -> Result<Vec<u8>, VerifyError> {
+    STANDARD.decode(text).map_err(|_| VerifyError::Unreadable)
 }
 
-/// Checks a base64 signature by RSA with SHA-256; `pem` is a public key or a certificate.
-pub(crate) fn check_rsa(pem: &str, signed: &[u8], signature: &str) -> Result<(), Fault> {
-    let key = der::rsa_key(pem).ok_or(Fault::Key)?;
+/// Verifies a base64-encoded RSA-SHA256 signature. `pem` is a public key or a certificate.
+pub(crate) fn check_rsa(pem: &str, signed: &[u8], signature: &str) -> Result<(), VerifyError> {
+    let key = der::rsa_key(pem).ok_or(VerifyError::Key)?;
     let signature = base64(signature)?;
     let key = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key);
-    key.verify(signed, &signature).map_err(|_| Fault::Wrong)
+    key.verify(signed, &signature)
+        .map_err(|_| VerifyError::Wrong)
 }

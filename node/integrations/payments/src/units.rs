@@ -1,29 +1,27 @@
-//! Providers that count a currency otherwise than ISO 4217 does: some give the Icelandic króna two decimals, some the
-//! Cape Verdean escudo none.
+//! Converts amounts for providers whose minor units differ from ISO 4217. For example, some give the Icelandic króna
+//! two decimals, or the Cape Verdean escudo none.
 
 use std::collections::BTreeMap;
 
-/// By currency, how many decimals more a provider has than ISO 4217; fewer are below 0.
+/// For each currency, the provider's number of decimals minus that of ISO 4217.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Units(pub BTreeMap<String, i8>);
 
 impl Units {
-    fn more(&self, currency: &str) -> i8 {
-        let known = self
-            .0
-            .iter()
-            .find(|(name, _)| name.eq_ignore_ascii_case(currency));
-        known.map_or(0, |(_, more)| *more)
+    fn extra_decimals(&self, currency: &str) -> i8 {
+        let mut entries = self.0.iter();
+        let entry = entries.find(|(name, _)| name.eq_ignore_ascii_case(currency));
+        entry.map_or(0, |(_, decimals)| *decimals)
     }
 
-    /// Returns an amount as the provider counts it; `None`: it cannot be charged there.
+    /// Converts an amount to the provider's units. Returns `None` if they cannot represent it.
     pub fn to_provider(&self, currency: &str, amount: i64) -> Option<i64> {
-        scale(amount, self.more(currency))
+        scale(amount, self.extra_decimals(currency))
     }
 
-    /// Returns an amount that the provider names as we count it; `None`: it is no whole number of ours.
+    /// Converts a provider's amount to ISO 4217 minor units. Returns `None` if they cannot represent it.
     pub fn from_provider(&self, currency: &str, amount: i64) -> Option<i64> {
-        scale(amount, self.more(currency).checked_neg()?)
+        scale(amount, self.extra_decimals(currency).checked_neg()?)
     }
 }
 
@@ -40,9 +38,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_amount_is_the_same_money_on_both_sides() {
+    fn amounts_convert_exactly_or_not_at_all() {
         let units = Units([("ISK".to_owned(), 2), ("CVE".to_owned(), -2)].into());
-        for (currency, ours, theirs) in [
+        for (currency, iso, expected) in [
             ("EUR", 1_999, Some(1_999)),
             ("KWD", 1_250, Some(1_250)),
             ("ISK", 4_500, Some(450_000)),
@@ -50,13 +48,10 @@ mod tests {
             ("CVE", 150_000, Some(1_500)),
             ("CVE", 150_050, None),
         ] {
-            assert_eq!(
-                units.to_provider(currency, ours),
-                theirs,
-                "{currency} {ours}"
-            );
-            if let Some(theirs) = theirs {
-                assert_eq!(units.from_provider(currency, theirs), Some(ours));
+            let converted = units.to_provider(currency, iso);
+            assert_eq!(converted, expected, "{currency} {iso}");
+            if let Some(expected) = expected {
+                assert_eq!(units.from_provider(currency, expected), Some(iso));
             }
         }
         assert_eq!(units.from_provider("ISK", 450_050), None);

@@ -1,90 +1,91 @@
-//! Signatures of payment providers against published examples, and others made by the published rules.
+//! Tests signature verification against providers' published examples, and vectors built from their specifications.
 
 use std::path::Path;
 
 use payments::signature::standard::{self, Key};
-use payments::signature::{Fault, adyen, alipay, paypal, stripe, wechatpay};
+use payments::signature::{VerifyError, adyen, alipay, paypal, stripe, wechatpay};
 use serde_json::Value;
 
 fn text<'a>(vector: &'a Value, path: &str) -> &'a str {
     vector.pointer(path).and_then(Value::as_str).unwrap_or("")
 }
 
-/// As if the message had just come.
-fn checked(vector: &Value) -> Result<(), Fault> {
-    let of = |path| text(vector, path);
-    let body = of("/body").as_bytes();
-    match of("/scheme") {
+/// Verifies a vector with the clock set to its timestamp.
+fn verify(vector: &Value) -> Result<(), VerifyError> {
+    let field = |path| text(vector, path);
+    let body = field("/body").as_bytes();
+    match field("/scheme") {
         "standard_webhooks" => {
-            let key = Key::read(match of("/secret") {
-                "" => of("/public_key"),
+            let key = Key::read(match field("/secret") {
+                "" => field("/public_key"),
                 secret => secret,
             });
             let headers = standard::Headers {
-                id: of("/headers/webhook-id"),
-                timestamp: of("/headers/webhook-timestamp"),
-                signature: of("/headers/webhook-signature"),
+                id: field("/headers/webhook-id"),
+                timestamp: field("/headers/webhook-timestamp"),
+                signature: field("/headers/webhook-signature"),
             };
             let now_s = headers.timestamp.parse().expect("a time");
             standard::check(&key, headers, body, now_s)
         }
         "stripe" => {
-            let header = of("/headers/stripe-signature");
+            let header = field("/headers/stripe-signature");
             let at = header.split(',').find_map(|pair| pair.strip_prefix("t="));
             let now_s = at.and_then(|at| at.parse().ok()).unwrap_or(0);
-            stripe::check(of("/secret"), header, body, now_s)
+            stripe::check(field("/secret"), header, body, now_s)
         }
         "adyen_item" => {
             let item = adyen::Item {
-                psp_reference: of("/item/pspReference"),
-                original_reference: of("/item/originalReference"),
-                merchant_account: of("/item/merchantAccountCode"),
-                merchant_reference: of("/item/merchantReference"),
+                psp_reference: field("/item/pspReference"),
+                original_reference: field("/item/originalReference"),
+                merchant_account: field("/item/merchantAccountCode"),
+                merchant_reference: field("/item/merchantReference"),
                 amount: vector["item"]["amount"]["value"]
                     .as_i64()
                     .expect("an amount"),
-                currency: of("/item/amount/currency"),
-                event_code: of("/item/eventCode"),
-                success: of("/item/success"),
+                currency: field("/item/amount/currency"),
+                event_code: field("/item/eventCode"),
+                success: field("/item/success"),
             };
-            adyen::check_item(of("/key_hex"), &item, of("/signature"))
+            adyen::check_item(field("/key_hex"), &item, field("/signature"))
         }
-        "adyen_body" => adyen::check_body(of("/key_hex"), body, of("/signature")),
+        "adyen_body" => adyen::check_body(field("/key_hex"), body, field("/signature")),
         "wechatpay_v3" => {
             let headers = wechatpay::Headers {
-                timestamp: of("/headers/Wechatpay-Timestamp"),
-                nonce: of("/headers/Wechatpay-Nonce"),
-                signature: of("/headers/Wechatpay-Signature"),
+                timestamp: field("/headers/Wechatpay-Timestamp"),
+                nonce: field("/headers/Wechatpay-Nonce"),
+                signature: field("/headers/Wechatpay-Signature"),
             };
             let now_s = headers.timestamp.parse().expect("a time");
-            // Its seal has a key of half the length that real ones have.
-            wechatpay::check(of("/certificate"), headers, body, now_s)
+            // The example's encryption key is half the real length, so only its signature is checked.
+            wechatpay::check(field("/certificate"), headers, body, now_s)
         }
         "wechatpay_v3_resource" => {
             let sealed = wechatpay::Sealed {
-                nonce: of("/nonce"),
-                associated_data: of("/associated_data"),
-                ciphertext: of("/ciphertext"),
+                nonce: field("/nonce"),
+                associated_data: field("/associated_data"),
+                ciphertext: field("/ciphertext"),
             };
-            let opened = wechatpay::open(of("/api_v3_key"), sealed)?;
-            match opened == of("/plaintext").as_bytes() {
-                true => Ok(()),
-                false => Err(Fault::Wrong),
+            let opened = wechatpay::open(field("/api_v3_key"), sealed)?;
+            if opened == field("/plaintext").as_bytes() {
+                Ok(())
+            } else {
+                Err(VerifyError::Wrong)
             }
         }
         "paypal" => {
             let headers = paypal::Headers {
-                id: of("/headers/paypal-transmission-id"),
-                time: of("/headers/paypal-transmission-time"),
-                signature: of("/headers/paypal-transmission-sig"),
+                id: field("/headers/paypal-transmission-id"),
+                time: field("/headers/paypal-transmission-time"),
+                signature: field("/headers/paypal-transmission-sig"),
             };
-            paypal::check(of("/public_key"), headers, of("/webhook_id"), body)
+            paypal::check(field("/public_key"), headers, field("/webhook_id"), body)
         }
         "alipay_rsa2" => {
             let form = vector["form"].as_object().expect("a form").iter();
             let form =
                 form.map(|(name, value)| (name.clone(), value.as_str().unwrap_or("").into()));
-            alipay::check(of("/public_key"), &form.collect::<Vec<_>>())
+            alipay::check(field("/public_key"), &form.collect::<Vec<_>>())
         }
         other => panic!("the scheme {other} is not known"),
     }
@@ -92,24 +93,24 @@ fn checked(vector: &Value) -> Result<(), Fault> {
 
 #[test]
 #[ignore = "external-data: needs ../shared/data/payments"]
-fn published_signatures_are_told_from_wrong_ones() {
+fn only_valid_published_signatures_verify() {
     let shared = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../../shared/data/payments");
     let vectors = std::fs::read(shared.join("vectors.json")).expect("the published vectors");
     let vectors: Value = serde_json::from_slice(&vectors).expect("JSON");
     let vectors = vectors["vectors"].as_array().expect("a list");
-    let mut tried = 0;
+    let mut count = 0;
     for vector in vectors {
         if let Some(is_valid) = vector["valid"].as_bool() {
-            let found = checked(vector);
-            assert_eq!(found.is_ok(), is_valid, "{}: {found:?}", vector["id"]);
-            tried += 1;
+            let result = verify(vector);
+            assert_eq!(result.is_ok(), is_valid, "{}: {result:?}", vector["id"]);
+            count += 1;
         }
     }
-    assert!(tried >= 20, "only {tried} vectors");
+    assert!(count >= 20, "only {count} vectors");
 }
 
 #[test]
-fn a_message_that_is_sent_again_later_is_not_taken() {
+fn late_replay_is_rejected() {
     let signature = standard::sign(b"secret", "msg_1", "1000", b"{}");
     let headers = standard::Headers {
         id: "msg_1",
@@ -119,5 +120,5 @@ fn a_message_that_is_sent_again_later_is_not_taken() {
     let at = |now_s| standard::check(&Key::Secret(b"secret".to_vec()), headers, b"{}", now_s);
     assert_eq!(at(1_300), Ok(()));
     assert_eq!(at(700), Ok(()));
-    assert_eq!(at(1_301), Err(Fault::Untimely { by_s: 301 }));
+    assert_eq!(at(1_301), Err(VerifyError::Untimely { by_s: 301 }));
 }

@@ -1,4 +1,4 @@
-//! The `[post]` table of a node's configuration, and the adapters that it describes.
+//! The `[notifications]` table of a node's configuration, and the adapters that it describes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::folder::Folder;
-use crate::guard::Inside;
+use crate::directory::Directory;
+use crate::guard::Allowlist;
 use crate::route::Route;
 use crate::sms::{Occasion, Sms, SmsService, Template};
 use crate::smtp::{OAuthConfig, Smtp};
@@ -19,7 +19,7 @@ use crate::{Adapter, text};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// Hosts, addresses or CIDR ranges inside the network that may be called.
+    /// Private hosts, addresses or CIDR ranges that may be called.
     pub inside: Vec<String>,
     /// A directory of language files, such as `de.toml`, for emails and SMS.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -39,36 +39,33 @@ impl Config {
         self.routes().map(drop)
     }
 
-    /// Checks the settings, reads authorities and creates folders. It connects to nothing.
+    /// Checks the settings, reads CA certificates and creates directories. It opens no connection.
     pub fn open(&self) -> Result<Vec<Destination>, String> {
-        let mut opened = Vec::new();
+        let mut destinations = Vec::new();
         for (config, route) in self.destinations.iter().zip(self.routes()?) {
-            let adapter = config.open(route).map_err(|cause| config.fault(&cause))?;
-            opened.push((config.clone(), adapter));
+            let adapter = config.open(route).map_err(|cause| config.error(&cause))?;
+            destinations.push((config.clone(), adapter));
         }
-        Ok(opened)
+        Ok(destinations)
     }
 
     fn routes(&self) -> Result<Vec<Route>, String> {
-        let inside = Inside::read(&self.inside)
+        let allowlist = Allowlist::parse(&self.inside)
             .map_err(|cause| format!("notifications.allow_private: {cause}"))?;
         let mut names = BTreeSet::new();
         let mut routes = Vec::new();
         for config in &self.destinations {
             if !names.insert(&config.name) {
-                return Err(config.fault("name: is used twice"));
+                return Err(config.error("name: is used twice"));
             }
-            routes.push(
-                config
-                    .route(&inside)
-                    .map_err(|cause| config.fault(&cause))?,
-            );
+            let route = config.route(&allowlist);
+            routes.push(route.map_err(|cause| config.error(&cause))?);
         }
         Ok(routes)
     }
 }
 
-/// The kind of letters that a destination gets.
+/// The kind of notifications that a destination receives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Carries {
@@ -81,16 +78,16 @@ pub enum Carries {
     Accounting,
 }
 
-/// One receiver of letters. An empty text means that the key is not set.
+/// One receiver of notifications. An empty string means that the key is not set.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct DestinationConfig {
     /// A unique name: 1 to 24 of `a-z 0-9 - _`.
     pub name: String,
     pub carries: Carries,
-    /// The address: `https://`, `http://`, `smtps://`, `smtp://` or `file:FOLDER`.
+    /// The URL: `https://`, `http://`, `smtps://`, `smtp://` or `file:DIRECTORY`.
     pub to: String,
-    /// The SMS service whose form of request `to` takes. Without one it gets a webhook.
+    /// The SMS service whose API is at `to`. Without one, an HTTP URL receives webhooks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service: Option<SmsService>,
     /// The signing secret of a webhook, or the password at a mail server or an SMS service.
@@ -100,26 +97,26 @@ pub struct DestinationConfig {
     /// Logs in to an SMTP server with XOAUTH2 instead of a password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oauth: Option<OAuthConfig>,
-    /// The sender of mails: `address` or `Name <address>`. For an SMS service, its name for the sender.
+    /// The email sender, as `address` or `Name <address>`, or the sender ID at an SMS service.
     pub from: String,
     /// The calling code, such as `49`, of phone numbers that are written without one.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub country: String,
-    /// The approved texts at an SMS service that takes no free text.
+    /// The approved templates at an SMS service that does not accept free text.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub templates: BTreeMap<Occasion, Template>,
-    /// A PEM file with the authorities to trust instead of this machine's.
+    /// A PEM file with CA certificates to trust instead of the system's.
     pub authority: String,
     /// Limits the destination to this partner's orders.
     pub partner: String,
     /// Limits the destination to this organiser's events.
     pub organiser: String,
-    /// The most letters per second.
+    /// The maximum number of messages per second.
     pub per_s: u32,
     /// The number of messages that a node sends at once. The method of the same name supplies the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connections: Option<usize>,
-    /// The time for one whole attempt over the network. SMTP has it once to connect and once to send.
+    /// The timeout of one delivery attempt. For SMTP, it applies separately to connecting and to sending.
     pub timeout_ms: u64,
 }
 
@@ -135,7 +132,7 @@ impl DestinationConfig {
         }
     }
 
-    fn route(&self, inside: &Inside) -> Result<Route, String> {
+    fn route(&self, allowlist: &Allowlist) -> Result<Route, String> {
         if !text::is_name(&self.name, 24) {
             return Err("name: must be 1 to 24 characters from a-z, 0-9, - and _".into());
         }
@@ -148,7 +145,7 @@ impl DestinationConfig {
         if !(1..=600_000).contains(&self.timeout_ms) {
             return Err("timeout_ms: must be 1 to 600000".into());
         }
-        Route::read(self, inside)
+        Route::parse(self, allowlist)
     }
 
     fn open(&self, route: Route) -> Result<Arc<dyn Adapter>, String> {
@@ -156,11 +153,11 @@ impl DestinationConfig {
             Route::Webhook(uri, guard) => Arc::new(Webhook::open(self, uri, guard)?),
             Route::Sms(service, uri, guard) => Arc::new(Sms::open(self, service, uri, guard)?),
             Route::Smtp(server) => Arc::new(Smtp::open(self, *server)?),
-            Route::Folder(path) => Arc::new(Folder::open(path, self.carries)?),
+            Route::Directory(path) => Arc::new(Directory::open(path, self.carries)?),
         })
     }
 
-    fn fault(&self, key_and_cause: &str) -> String {
+    fn error(&self, key_and_cause: &str) -> String {
         format!(
             "notifications.destinations[{:?}].{key_and_cause}",
             self.name

@@ -1,4 +1,5 @@
-//! Resolves a destination's host and judges the addresses. Adapters connect only to the result.
+//! Guards against server-side request forgery (SSRF). It resolves a destination's host and drops private addresses that
+//! the operator has not allowed. Adapters connect only to the remaining ones.
 
 mod range;
 
@@ -9,33 +10,33 @@ use std::time::{Duration, Instant};
 
 use rustls::pki_types::{DnsName, ServerName};
 
-use range::{Range, is_inside};
+use range::{Range, is_private};
 
-/// The life of a look-up. The HTTP client asks for every letter, even on an open connection.
-const LOOK_UP_LIFE: Duration = Duration::from_secs(10);
+/// How long a DNS result is cached. The HTTP client resolves for every request, even on an open connection.
+const DNS_TTL: Duration = Duration::from_secs(10);
 
-/// The parts of the network that the operator has named.
+/// The private hosts and address ranges that the operator allows.
 #[derive(Clone, Debug, Default)]
-pub struct Inside {
+pub struct Allowlist {
     hosts: Vec<String>,
     ranges: Vec<Range>,
 }
 
-impl Inside {
-    pub fn read(entries: &[String]) -> Result<Self, String> {
-        let mut inside = Self::default();
+impl Allowlist {
+    pub fn parse(entries: &[String]) -> Result<Self, String> {
+        let mut allowlist = Self::default();
         for entry in entries {
-            if let Some(range) = Range::read(entry) {
-                inside.ranges.push(range);
+            if let Some(range) = Range::parse(entry) {
+                allowlist.ranges.push(range);
             } else if DnsName::try_from(entry.as_str()).is_ok() {
-                inside.hosts.push(entry.clone());
+                allowlist.hosts.push(entry.clone());
             } else {
                 return Err(format!(
                     "{entry:?} is not a host, an address or a CIDR range"
                 ));
             }
         }
-        Ok(inside)
+        Ok(allowlist)
     }
 
     fn covers(&self, address: IpAddr) -> bool {
@@ -48,20 +49,20 @@ impl Inside {
 pub struct Guard {
     pub host: ServerName<'static>,
     port: u16,
-    inside: Inside,
-    last: Mutex<Option<(Instant, Vec<SocketAddr>)>>,
+    allowlist: Allowlist,
+    cache: Mutex<Option<(Instant, Vec<SocketAddr>)>>,
 }
 
 impl Guard {
-    /// Judges a literal address at once. A name is judged whenever it is resolved.
-    pub fn new(host: &str, port: u16, inside: &Inside) -> Result<Self, String> {
+    /// Checks an IP address immediately. A host name is checked whenever it is resolved.
+    pub fn new(host: &str, port: u16, allowlist: &Allowlist) -> Result<Self, String> {
         let name = ServerName::try_from(host.to_owned())
             .map_err(|_| units::message!("smtp.host", host))?;
         let guard = Self {
             host: name,
             port,
-            inside: inside.clone(),
-            last: Mutex::default(),
+            allowlist: allowlist.clone(),
+            cache: Mutex::default(),
         };
         match host.parse() {
             Ok(address) if !guard.allows(address) => Err(guard.refusal()),
@@ -69,16 +70,12 @@ impl Guard {
         }
     }
 
-    /// Checks whether the operator has named the host as it is written.
-    pub fn is_named(&self) -> bool {
+    /// Returns whether the host itself is on the allowlist, without resolving it.
+    pub fn is_allowlisted(&self) -> bool {
         let host = self.host.to_str();
         match host.parse() {
-            Ok(address) => self.inside.covers(address),
-            Err(_) => self
-                .inside
-                .hosts
-                .iter()
-                .any(|named| named.eq_ignore_ascii_case(&host)),
+            Ok(address) => self.allowlist.covers(address),
+            Err(_) => (self.allowlist.hosts.iter()).any(|it| it.eq_ignore_ascii_case(&host)),
         }
     }
 
@@ -87,9 +84,9 @@ impl Guard {
         if let ServerName::IpAddress(address) = self.host {
             return Ok(vec![SocketAddr::new(address.into(), self.port)]);
         }
-        let last = || self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((at, addresses)) = &*last()
-            && at.elapsed() < LOOK_UP_LIFE
+        let cache = || self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((at, addresses)) = &*cache()
+            && at.elapsed() < DNS_TTL
         {
             return Ok(addresses.clone());
         }
@@ -101,22 +98,22 @@ impl Guard {
         if allowed.is_empty() {
             return Err(io::Error::other(self.refusal()));
         }
-        *last() = Some((Instant::now(), allowed.clone()));
+        *cache() = Some((Instant::now(), allowed.clone()));
         Ok(allowed)
     }
 
-    /// Asks the system's resolver on another thread, because it takes no deadline.
+    /// Runs the system resolver on another thread, because it has no timeout.
     fn look_up(&self, timeout: Duration) -> io::Result<impl Iterator<Item = SocketAddr>> {
-        let wanted = (self.host.to_str().into_owned(), self.port);
+        let target = (self.host.to_str().into_owned(), self.port);
         let (sender, receiver) = mpsc::channel();
-        std::thread::Builder::new().spawn(move || sender.send(wanted.to_socket_addrs()))?;
+        std::thread::Builder::new().spawn(move || sender.send(target.to_socket_addrs()))?;
         receiver
             .recv_timeout(timeout)
             .map_err(|_| io::Error::other("the DNS lookup timed out"))?
     }
 
     fn allows(&self, address: IpAddr) -> bool {
-        !is_inside(address) || self.inside.covers(address) || self.is_named()
+        !is_private(address) || self.allowlist.covers(address) || self.is_allowlisted()
     }
 
     fn refusal(&self) -> String {

@@ -1,4 +1,4 @@
-//! HTTP clients for other URLs that users enter, under the same rules as a webhook's.
+//! HTTP clients for user-supplied URLs, with the same protection against request forgery (SSRF) as webhooks.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -8,7 +8,7 @@ use ureq::http::Uri;
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::NextTimeout;
 
-use crate::guard::{Guard, Inside};
+use crate::guard::{Allowlist, Guard};
 use crate::{DestinationConfig, http};
 
 /// Returns a client that connects only to the URL's host, which must be public or listed in `allow_private`.
@@ -27,7 +27,7 @@ pub fn guarded_agent(
 /// The resolver of a client that calls several hosts, each of which must be public or listed in `allow_private`.
 #[derive(Debug)]
 pub struct AddressGuard {
-    inside: Inside,
+    allowlist: Allowlist,
     /// The last origin and its guard, which caches the lookup.
     last: Mutex<Option<(String, Arc<Guard>)>>,
 }
@@ -35,7 +35,7 @@ pub struct AddressGuard {
 impl AddressGuard {
     pub fn new(allow_private: &[String]) -> Result<AddressGuard, String> {
         Ok(AddressGuard {
-            inside: Inside::read(allow_private)?,
+            allowlist: Allowlist::parse(allow_private)?,
             last: Mutex::default(),
         })
     }
@@ -50,8 +50,8 @@ impl AddressGuard {
         let is_https = url.scheme_str() == Some("https");
         let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
         let port = url.port_u16().unwrap_or(if is_https { 443 } else { 80 });
-        let guard = Guard::new(host, port, &self.inside)?;
-        if !is_https && !guard.is_named() {
+        let guard = Guard::new(host, port, &self.allowlist)?;
+        if !is_https && !guard.is_allowlisted() {
             return Err("the URL must begin with https://".into());
         }
         Ok(guard)
@@ -69,7 +69,7 @@ impl Resolver for AddressGuard {
         let origin = format!("{}://{authority}", url.scheme_str().unwrap_or_default());
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let guard = match &*last {
-            Some((known, guard)) if *known == origin => Arc::clone(guard),
+            Some((cached, guard)) if *cached == origin => Arc::clone(guard),
             _ => Arc::new(self.guard(&origin).map_err(std::io::Error::other)?),
         };
         *last = Some((origin, Arc::clone(&guard)));

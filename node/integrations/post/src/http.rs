@@ -1,4 +1,4 @@
-//! The HTTP client of webhooks and SMS services. It connects only to what the guard allows.
+//! The HTTP client for webhooks and SMS services. It connects only to addresses that the SSRF guard allows.
 
 use std::io::{self, Read};
 use std::time::Duration;
@@ -14,17 +14,17 @@ use ureq::{Agent, Body};
 use crate::guard::Guard;
 use crate::{DestinationConfig, Undelivered, trust};
 
-const ANSWER_BYTES_MAX: u64 = 64 * 1024;
-const PAUSE_S_MAX: u64 = 3600;
+const RESPONSE_BYTES_MAX: u64 = 64 * 1024;
+const RETRY_AFTER_S_MAX: u64 = 3600;
 
 pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> {
-    let roots: Vec<_> = trust::authorities(&config.authority)?
+    let roots: Vec<_> = trust::ca_certs(&config.authority)?
         .iter()
         .map(|root| Certificate::from_der(root).to_owned())
         .collect();
     let tls = TlsConfig::builder()
         .provider(TlsProvider::Rustls)
-        .unversioned_rustls_crypto_provider(trust::cryptography())
+        .unversioned_rustls_crypto_provider(trust::crypto_provider())
         .root_certs(RootCerts::new_with_certs(&roots))
         .build();
     let options = outbound::Options {
@@ -52,59 +52,59 @@ impl Resolver for Guard {
     }
 }
 
-/// A receiver's answer, with at most 64 KiB of its body.
-pub struct Answer {
+/// An HTTP response, with at most 64 KiB of its body.
+pub struct Reply {
     pub status: StatusCode,
     pub body: Vec<u8>,
-    /// An error if the body broke off.
+    /// An error if the body could not be read completely.
     pub read: io::Result<usize>,
-    pause: Option<Duration>,
+    retry_after: Option<Duration>,
 }
 
-impl From<Response<Body>> for Answer {
+impl From<Response<Body>> for Reply {
     fn from(response: Response<Body>) -> Self {
         let (head, body) = response.into_parts();
         let mut bytes = Vec::new();
         let read = body
             .into_reader()
-            .take(ANSWER_BYTES_MAX)
+            .take(RESPONSE_BYTES_MAX)
             .read_to_end(&mut bytes);
         let after = head.headers.get("retry-after");
         Self {
             status: head.status,
             body: bytes,
             read,
-            pause: after.and_then(|value| pause(value.to_str().ok()?)),
+            retry_after: after.and_then(|value| parse_retry_after(value.to_str().ok()?)),
         }
     }
 }
 
-impl Answer {
-    /// Checks whether the status concerns this letter alone, so that other letters can go on.
-    pub fn blames_the_letter(&self) -> bool {
-        let concerns_all_letters = matches!(
+impl Reply {
+    /// Returns whether the status is an error in this message alone, so that others can still be sent.
+    pub fn is_message_error(&self) -> bool {
+        let affects_all = matches!(
             self.status.as_u16(),
             401..=405 | 407 | 408 | 410 | 421 | 425 | 429
         );
-        self.status.is_client_error() && !concerns_all_letters
+        self.status.is_client_error() && !affects_all
     }
 
-    pub fn failure(&self, is_final: bool, why: String) -> Undelivered {
+    pub fn failure(&self, is_final: bool, reason: String) -> Undelivered {
         if is_final {
-            return Undelivered::Refused(why);
+            return Undelivered::Refused(reason);
         }
         Undelivered::Later {
-            why,
-            after: self.pause,
+            why: reason,
+            after: self.retry_after,
         }
     }
 }
 
 /// Reads `Retry-After`, which holds seconds or a date.
-fn pause(value: &str) -> Option<Duration> {
-    let pause_s = value.parse().ok().or_else(|| {
+fn parse_retry_after(value: &str) -> Option<Duration> {
+    let seconds = value.parse().ok().or_else(|| {
         let until = DateTimeParser::new().parse_timestamp(value).ok()?;
         u64::try_from(until.as_second() - Timestamp::now().as_second()).ok()
     })?;
-    Some(Duration::from_secs(pause_s.min(PAUSE_S_MAX)))
+    Some(Duration::from_secs(seconds.min(RETRY_AFTER_S_MAX)))
 }

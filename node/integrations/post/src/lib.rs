@@ -1,23 +1,23 @@
-//! Delivers one letter to the outside, blocking. The caller keeps positions, paces and retries.
+//! Delivers single notifications with blocking calls. The caller tracks progress, limits the rate and retries.
 //!
 //! ```text
 //! Config::open ─► Adapter ─┬─ webhook   envelope, http, guard, trust
 //!                          ├─ sms       notice, http, guard, trust
 //!                          ├─ smtp      notice, guard, trust
-//!                          └─ folder    envelope
+//!                          └─ directory envelope
 //! ```
 
 #![forbid(unsafe_code)]
 
 mod config;
+mod directory;
 mod envelope;
-mod folder;
 mod guard;
 mod guarded;
 mod http;
-mod letter;
 mod mail_server;
 mod notice;
+mod notification;
 mod route;
 mod sms;
 mod smtp;
@@ -27,11 +27,14 @@ mod webhook;
 
 pub use config::{Carries, Config, Destination, DestinationConfig};
 pub use guarded::{AddressGuard, guarded_agent};
-pub use letter::{Adapter, Letter, Receipt, Undelivered};
 pub use mail_server::MailServer;
 pub use notice::{
     About, Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
     Languages, Notice, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
 };
+pub use notification::{Adapter, Notification, Receipt, Undelivered};
 pub use sms::{Occasion, SmsService, Template, Variable};
 pub use smtp::{OAuthConfig, Security};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Notification as Letter;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::guard::{Guard, Inside};
+use crate::guard::{Allowlist, Guard};
 use crate::smtp::{Mailbox, Security, Server, Smtp};
 use crate::{Carries, Destination, DestinationConfig};
 
@@ -19,14 +19,14 @@ pub struct MailServer<'a> {
 }
 
 impl MailServer<'_> {
-    /// Checks the settings, and connects to nothing. An error begins with the field.
+    /// Checks the settings without connecting. An error message starts with the name of the field.
     pub fn open(&self, name: &str, allow_private: &[String]) -> Result<Destination, String> {
-        let guard = Guard::new(self.host, self.port, &Inside::read(allow_private)?)
-            .map_err(|why| format!("host: {why}"))?;
-        if self.security == Security::Plain && !guard.is_named() {
+        let guard = Guard::new(self.host, self.port, &Allowlist::parse(allow_private)?)
+            .map_err(|reason| format!("host: {reason}"))?;
+        if self.security == Security::Plain && !guard.is_allowlisted() {
             return Err(units::message!("smtp.plain").into());
         }
-        let from = Mailbox::read(self.sender)
+        let from = Mailbox::parse(self.sender)
             .filter(|from| !from.needs_utf8())
             .ok_or(units::message!("smtp.sender"))?;
         let config = DestinationConfig {

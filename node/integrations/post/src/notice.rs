@@ -15,7 +15,7 @@ pub use languages::{Language, Languages};
 /// A message to a buyer. Amounts and times are already formatted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
-    /// A mail address or a phone number.
+    /// An email address or a phone number.
     pub to: String,
     pub name: String,
     /// A language tag, such as `zh-CN`. A language without a file gets English.
@@ -26,7 +26,7 @@ pub struct Notice {
     pub details: Details,
 }
 
-/// The occasion of a notice.
+/// The subject of a notice, with the values that its text needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum About {
     Order {
@@ -42,13 +42,13 @@ pub enum About {
     Refund {
         amount: String,
     },
-    /// The notice offers a refund until `answer_until`, unless that is empty.
+    /// The event has a new date or venue. The notice offers a refund until `answer_until`, unless that is empty.
     Moved {
         to: String,
         answer_until: String,
     },
     Cancelled,
-    /// Money or tickets went back. Unlike `Refund`, it says where the money is.
+    /// Money or tickets were returned. Unlike `Refund`, it says how the money reaches the buyer.
     Reversal {
         /// The sum of `refunds`.
         amount: String,
@@ -69,6 +69,7 @@ pub enum About {
         ticket: String,
         price: String,
     },
+    /// The visitor was admitted from the waiting room.
     YourTurn {
         until: String,
     },
@@ -98,7 +99,7 @@ pub enum About {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IssueReason {
-    /// The ticket got its holder's name.
+    /// The ticket was personalised with its holder's name.
     Named,
     Season,
     Exchange,
@@ -110,7 +111,7 @@ pub enum IssueReason {
     Gift,
 }
 
-/// What has changed about an event that was moved.
+/// The change to a rescheduled event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum EventChange {
     #[default]
@@ -118,7 +119,7 @@ pub enum EventChange {
     Venue,
     DateAndVenue,
     DateRemoved,
-    /// The event has got its first date, or another refund deadline.
+    /// The event was given its first date, or a different refund deadline.
     Other,
 }
 
@@ -137,7 +138,7 @@ pub enum RefundMethod {
     VoucherPayout,
 }
 
-/// What a refund or a cancellation means for the buyer's tickets.
+/// The effect of a refund or a cancellation on the buyer's tickets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TicketOutcome {
     Returned,
@@ -169,7 +170,7 @@ pub struct NoticeTicket {
 }
 
 impl NoticeTicket {
-    /// The most tickets in the body of an email that has a PDF. Email programs cut off long messages.
+    /// The maximum number of tickets in the body of an email that has a PDF. Email programs truncate long messages.
     pub const SHOWN_MAX: usize = 20;
 }
 
@@ -210,7 +211,7 @@ pub struct Organiser {
     pub website: String,
     /// The picture, with its width and height in pixels.
     pub logo: Option<(Attachment, u32, u32)>,
-    /// The organiser's own words, above the tickets.
+    /// The organiser's custom text, shown above the tickets.
     pub message: String,
     pub footer: String,
 }

@@ -1,75 +1,75 @@
-//! Reads a destination's `to` and checks the keys that depend on it. Errors begin with the key.
+//! Parses a destination's `to` URL and validates the settings that depend on it. Errors start with the setting's key.
 
 use std::path::PathBuf;
 
 use payments::signature::standard::Key;
 use ureq::http::Uri;
 
-use crate::guard::{Guard, Inside};
+use crate::guard::{Allowlist, Guard};
 use crate::sms::{self, SmsService};
 use crate::smtp::{Mailbox, Security, Server};
 use crate::{Carries, DestinationConfig};
 
-const FORMS: &str =
+const INVALID_URL: &str =
     "to: must be a URL that begins with https://, http://, smtps://, smtp:// or file:";
 
-/// The checked way to a destination.
+/// The validated transport and address of a destination.
 pub enum Route {
     Webhook(Uri, Guard),
     Sms(SmsService, Uri, Guard),
     Smtp(Box<Server>),
-    Folder(PathBuf),
+    Directory(PathBuf),
 }
 
 impl Route {
-    pub fn read(config: &DestinationConfig, inside: &Inside) -> Result<Route, String> {
+    pub fn parse(config: &DestinationConfig, allowlist: &Allowlist) -> Result<Route, String> {
         sms::check(config)?;
         if config.oauth.is_some() && !config.to.starts_with("smtp") {
             return Err("oauth: applies only to an SMTP server".into());
         }
         if let Some(path) = config.to.strip_prefix("file:") {
-            return folder(config, path);
+            return directory(config, path);
         }
-        let uri: Uri = config.to.parse().map_err(|_| FORMS)?;
+        let uri: Uri = config.to.parse().map_err(|_| INVALID_URL)?;
         match uri.scheme_str() {
-            Some("https") => webhook(config, guard(&uri, 443, inside)?, uri),
-            Some("http") => webhook(config, guard(&uri, 80, inside)?, uri),
-            Some("smtps") => smtp(config, guard(&uri, 465, inside)?, &uri, inside),
-            Some("smtp") => smtp(config, guard(&uri, 587, inside)?, &uri, inside),
-            _ => Err(FORMS.into()),
+            Some("https") => webhook(config, guard(&uri, 443, allowlist)?, uri),
+            Some("http") => webhook(config, guard(&uri, 80, allowlist)?, uri),
+            Some("smtps") => smtp(config, guard(&uri, 465, allowlist)?, &uri, allowlist),
+            Some("smtp") => smtp(config, guard(&uri, 587, allowlist)?, &uri, allowlist),
+            _ => Err(INVALID_URL.into()),
         }
     }
 }
 
-fn guard(uri: &Uri, usual_port: u16, inside: &Inside) -> Result<Guard, String> {
-    let authority = uri.authority().ok_or(FORMS)?;
+fn guard(uri: &Uri, default_port: u16, allowlist: &Allowlist) -> Result<Guard, String> {
+    let authority = uri.authority().ok_or(INVALID_URL)?;
     if authority.as_str().contains('@') {
         return Err("to: must not contain a username or password".into());
     }
     let port = match authority.port_u16() {
-        None if authority.as_str() == authority.host() => usual_port,
+        None if authority.as_str() == authority.host() => default_port,
         None | Some(0) => return Err("to: the port must be 1 to 65535".into()),
         Some(port) => port,
     };
     let host = authority.host().trim_matches(['[', ']']);
-    Guard::new(host, port, inside).map_err(|cause| format!("to: {cause}"))
+    Guard::new(host, port, allowlist).map_err(|cause| format!("to: {cause}"))
 }
 
 fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, String> {
     if uri.scheme_str() == Some("http") {
-        if !guard.is_named() {
+        if !guard.is_allowlisted() {
             return Err(
                 "to: http:// requires a host listed in notifications.allow_private. List it, or \
                  use https://"
                     .into(),
             );
         }
-        unused("http://", &[("ca_cert", &config.authority)])?;
+        require_unset("http://", &[("ca_cert", &config.authority)])?;
     }
     if let Some(service) = config.service {
         return Ok(Route::Sms(service, uri, guard));
     }
-    unused(
+    require_unset(
         "a webhook",
         &[("user", &config.user), ("from", &config.from)],
     )?;
@@ -87,7 +87,7 @@ fn smtp(
     config: &DestinationConfig,
     guard: Guard,
     uri: &Uri,
-    inside: &Inside,
+    allowlist: &Allowlist,
 ) -> Result<Route, String> {
     if config.carries != Carries::Mail {
         return Err("carries: must be \"email\" for an SMTP server".into());
@@ -98,24 +98,24 @@ fn smtp(
     let mut token_guard = None;
     if let Some(oauth) = &config.oauth {
         oauth.check()?;
-        unused("OAuth", &[("secret", &config.secret)])?;
+        require_unset("OAuth", &[("secret", &config.secret)])?;
         if config.user.is_empty() {
             return Err(
                 "user: must be the address of the mailbox that OAuth gives access to".into(),
             );
         }
         if !oauth.token_url.is_empty() {
-            token_guard = Some(token_endpoint(&oauth.token_url, inside)?);
+            token_guard = Some(token_endpoint(&oauth.token_url, allowlist)?);
         }
     } else if config.user.is_empty() != config.secret.is_empty() {
         return Err("user: must be set together with secret or oauth".into());
     }
-    let from = Mailbox::read(&config.from)
+    let from = Mailbox::parse(&config.from)
         .filter(|from| !from.needs_utf8())
         .ok_or("from: must be `address` or `Name <address>`, with only ASCII before the @")?;
     let security = if uri.scheme_str() == Some("smtps") {
         Security::Tls
-    } else if guard.is_named() && config.authority.is_empty() {
+    } else if guard.is_allowlisted() && config.authority.is_empty() {
         Security::Plain
     } else {
         Security::StartTls
@@ -128,29 +128,29 @@ fn smtp(
     })))
 }
 
-fn token_endpoint(url: &str, inside: &Inside) -> Result<Guard, String> {
-    const FORM: &str = "oauth.token_url: must begin with https://, or with http:// for a host listed in \
+fn token_endpoint(url: &str, allowlist: &Allowlist) -> Result<Guard, String> {
+    const INVALID: &str = "oauth.token_url: must begin with https://, or with http:// for a host listed in \
          notifications.allow_private";
-    let uri: Uri = url.parse().map_err(|_| FORM)?;
-    let (usual_port, is_encrypted) = match uri.scheme_str() {
+    let uri: Uri = url.parse().map_err(|_| INVALID)?;
+    let (default_port, is_encrypted) = match uri.scheme_str() {
         Some("https") => (443, true),
         Some("http") => (80, false),
-        _ => return Err(FORM.into()),
+        _ => return Err(INVALID.into()),
     };
-    let guard = guard(&uri, usual_port, inside)
-        .map_err(|why| why.replacen("to:", "oauth.token_url:", 1))?;
-    if is_encrypted || guard.is_named() {
+    let guard = guard(&uri, default_port, allowlist)
+        .map_err(|reason| reason.replacen("to:", "oauth.token_url:", 1))?;
+    if is_encrypted || guard.is_allowlisted() {
         Ok(guard)
     } else {
-        Err(FORM.into())
+        Err(INVALID.into())
     }
 }
 
-fn folder(config: &DestinationConfig, path: &str) -> Result<Route, String> {
+fn directory(config: &DestinationConfig, path: &str) -> Result<Route, String> {
     if path.is_empty() {
         return Err("to: file: must be followed by a directory".into());
     }
-    unused(
+    require_unset(
         "a directory",
         &[
             ("secret", &config.secret),
@@ -159,10 +159,10 @@ fn folder(config: &DestinationConfig, path: &str) -> Result<Route, String> {
             ("ca_cert", &config.authority),
         ],
     )?;
-    Ok(Route::Folder(path.into()))
+    Ok(Route::Directory(path.into()))
 }
 
-fn unused(route: &str, keys: &[(&str, &str)]) -> Result<(), String> {
+fn require_unset(route: &str, keys: &[(&str, &str)]) -> Result<(), String> {
     match keys.iter().find(|(_, value)| !value.is_empty()) {
         Some((key, _)) => Err(format!("{key}: has no effect for {route}")),
         None => Ok(()),
@@ -174,14 +174,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mail_server_outside_needs_starttls() {
+    fn public_mail_server_needs_starttls() {
         let config = DestinationConfig {
             carries: Carries::Mail,
             to: "smtp://mail.example".into(),
             from: "a@shop.example".into(),
             ..Default::default()
         };
-        let route = Route::read(&config, &Inside::default());
+        let route = Route::parse(&config, &Allowlist::default());
         assert!(matches!(route, Ok(Route::Smtp(server)) if server.security == Security::StartTls));
     }
 }

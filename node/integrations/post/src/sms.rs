@@ -1,5 +1,5 @@
-//! Delivers a notice through the API of an SMS service. Each service has a file that writes its
-//! request and judges its answer; this one checks the settings and makes the call.
+//! Delivers a message through the API of an SMS service. Each service has a module that builds its request and
+//! interprets its response. This module checks the settings and makes the call.
 
 mod aliyun;
 mod phone;
@@ -14,8 +14,10 @@ use ureq::Agent;
 use ureq::http::Uri;
 
 use crate::guard::Guard;
-use crate::http::{self, Answer};
-use crate::{Adapter, Carries, DestinationConfig, Letter, Notice, Receipt, Undelivered, text};
+use crate::http::{self, Reply};
+use crate::{
+    Adapter, Carries, DestinationConfig, Notice, Notification, Receipt, Undelivered, text,
+};
 
 pub use aliyun::{Occasion, Template, Variable};
 
@@ -35,7 +37,7 @@ pub struct Sms {
     agent: Agent,
 }
 
-/// One notice on its way to one phone.
+/// One SMS to one phone number.
 struct Message<'a> {
     id: &'a str,
     /// The digits of the international number, without `+`.
@@ -43,9 +45,9 @@ struct Message<'a> {
     notice: &'a Notice,
 }
 
-/// A POST in a service's form.
+/// A POST request in a service's format.
 struct Call {
-    address: String,
+    url: String,
     headers: Vec<(&'static str, String)>,
     body: String,
 }
@@ -102,14 +104,14 @@ impl Sms {
 }
 
 impl Adapter for Sms {
-    fn deliver(&self, letter: &Letter) -> Result<Receipt, Undelivered> {
-        let notice = letter.notice.as_ref();
+    fn deliver(&self, notification: &Notification) -> Result<Receipt, Undelivered> {
+        let notice = notification.notice.as_ref();
         let notice = notice.ok_or_else(|| {
             Undelivered::refused("the notification has no text to send as an SMS")
         })?;
         let number = phone::international(&notice.to, &self.config.country);
         let message = Message {
-            id: &letter.id,
+            id: &notification.id,
             number: number.map_err(Undelivered::refused)?,
             notice,
         };
@@ -121,16 +123,16 @@ impl Adapter for Sms {
                 None => return Ok(Receipt::default()),
             },
         };
-        let mut request = self.agent.post(&call.address);
+        let mut request = self.agent.post(&call.url);
         for (name, value) in call.headers {
             request = request.header(name, value);
         }
-        let answer = Answer::from(request.send(&call.body).map_err(Undelivered::later)?);
-        let said = serde_json::from_slice(&answer.body).unwrap_or_default();
+        let reply = Reply::from(request.send(&call.body).map_err(Undelivered::later)?);
+        let body = serde_json::from_slice(&reply.body).unwrap_or_default();
         match self.service {
-            SmsService::Twilio => twilio::judge(&answer, &said),
-            SmsService::Vonage => vonage::judge(&answer, &said),
-            SmsService::Aliyun => aliyun::judge(&answer, &said),
+            SmsService::Twilio => twilio::interpret(&reply, &body),
+            SmsService::Vonage => vonage::interpret(&reply, &body),
+            SmsService::Aliyun => aliyun::interpret(&reply, &body),
         }
     }
 }
@@ -140,7 +142,7 @@ impl Call {
     fn form(config: &DestinationConfig, fields: &[(&str, &str)]) -> Call {
         let login = STANDARD.encode(format!("{}:{}", config.user, config.secret));
         Call {
-            address: config.to.clone(),
+            url: config.to.clone(),
             headers: vec![
                 ("authorization", format!("Basic {login}")),
                 ("content-type", "application/x-www-form-urlencoded".into()),
@@ -177,12 +179,12 @@ fn receipt(id: &Value) -> Receipt {
     }
 }
 
-/// Names a failure by status and code. The service's sentence may quote the buyer's number.
-fn failure(answer: &Answer, code: Option<&str>, is_final: bool) -> Undelivered {
-    let status = answer.status.as_u16();
-    let why = match code {
+/// Describes a failure by status and code only, because the service's message may quote the buyer's number.
+fn failure(reply: &Reply, code: Option<&str>, is_final: bool) -> Undelivered {
+    let status = reply.status.as_u16();
+    let reason = match code {
         Some(code) => text::excerpt(&format!("HTTP {status}, code {code}")),
         None => format!("HTTP {status} without an error code"),
     };
-    answer.failure(is_final, why)
+    reply.failure(is_final, reason)
 }

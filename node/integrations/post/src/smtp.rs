@@ -9,7 +9,7 @@ mod reply;
 use std::time::{Duration, Instant};
 
 use crate::guard::Guard;
-use crate::{Adapter, DestinationConfig, Letter, Receipt, Undelivered};
+use crate::{Adapter, DestinationConfig, Notification, Receipt, Undelivered};
 pub use connection::Security;
 use connection::{Connection, Connector};
 pub use message::Mailbox;
@@ -48,12 +48,12 @@ impl Smtp {
 }
 
 impl Adapter for Smtp {
-    fn deliver(&self, letter: &Letter) -> Result<Receipt, Undelivered> {
-        let (to, content) = message::compose(&self.from, letter)?;
-        let connected_by = Instant::now() + self.timeout;
+    fn deliver(&self, notification: &Notification) -> Result<Receipt, Undelivered> {
+        let (to, content) = message::compose(&self.from, notification)?;
+        let deadline = Instant::now() + self.timeout;
         loop {
-            let connect = || self.connector.connect(connected_by);
-            let (slot, mut connection) = self.pool.take(connected_by, connect)?;
+            let connect = || self.connector.connect(deadline);
+            let (slot, mut connection) = self.pool.take(deadline, connect)?;
             if to.needs_utf8() && !connection.supports_utf8() {
                 slot.keep(connection);
                 return Err(Undelivered::refused(
@@ -61,19 +61,19 @@ impl Adapter for Smtp {
                 ));
             }
             // The transfer has its own time limit, because one that is cut short may arrive twice.
-            let sent = connection.send(&self.from, &to, &content, Instant::now() + self.timeout);
+            let result = connection.send(&self.from, &to, &content, Instant::now() + self.timeout);
             let accepted = connection.accepted;
-            if sent.is_ok() && accepted < MESSAGES_MAX {
+            if result.is_ok() && accepted < MESSAGES_MAX {
                 slot.keep(connection);
             } else {
                 connection.close();
             }
-            let Err(failure) = sent else {
+            let Err(failure) = result else {
                 return Ok(Receipt::default());
             };
             // The server may have closed a used connection, or want a new login. Nothing has been sent yet.
             let is_stale = accepted > 0 && failure.step == Step::Sender;
-            if !is_stale || Instant::now() >= connected_by {
+            if !is_stale || Instant::now() >= deadline {
                 return Err(failure.into());
             }
         }

@@ -1,4 +1,4 @@
-//! Makes foreign text safe for headers, logs and file names.
+//! Makes untrusted text safe for headers, logs and file names.
 
 use ring::digest::{SHA256, digest};
 
@@ -20,9 +20,8 @@ pub fn is_name(text: &str, length_max: usize) -> bool {
             .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
 }
 
-/// Returns a plain id unchanged, and `+` with a hash for any other.
-///
-/// Capitals are not plain, because some file systems ignore case.
+/// Returns an ID unchanged if it is safe as a file name, and otherwise `+` followed by its hash. Capital letters are
+/// not safe, because some file systems ignore case.
 pub fn token(id: &str) -> String {
     if id.len() <= 200 && id.split('.').all(|part| is_name(part, 200)) {
         return id.to_owned();

@@ -1,4 +1,4 @@
-//! Delivers a letter as a signed HTTP request and judges the answer.
+//! Delivers a notification as a signed HTTP request and interprets the response.
 
 use jiff::Timestamp;
 use payments::signature::standard::{Key, sign};
@@ -7,8 +7,10 @@ use ureq::Agent;
 use ureq::http::Uri;
 
 use crate::guard::Guard;
-use crate::http::{self, Answer};
-use crate::{Adapter, Carries, DestinationConfig, Letter, Receipt, Undelivered, envelope, text};
+use crate::http::{self, Reply};
+use crate::{
+    Adapter, Carries, DestinationConfig, Notification, Receipt, Undelivered, envelope, text,
+};
 
 const REFERENCE_BYTES_MAX: usize = 128;
 
@@ -31,52 +33,47 @@ impl Webhook {
 }
 
 impl Adapter for Webhook {
-    fn deliver(&self, letter: &Letter) -> Result<Receipt, Undelivered> {
-        if !letter.id.bytes().all(|byte| byte.is_ascii_graphic()) {
+    fn deliver(&self, notification: &Notification) -> Result<Receipt, Undelivered> {
+        if !notification.id.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err(Undelivered::refused(
                 "the notification's ID is not visible ASCII",
             ));
         }
-        let body = envelope::encode(letter, self.carries)?;
+        let body = envelope::encode(notification, self.carries)?;
         let now_s = Timestamp::now().as_second().to_string();
-        let signature = sign(self.key.secret(), &letter.id, &now_s, &body);
+        let signature = sign(self.key.secret(), &notification.id, &now_s, &body);
+        let content_type = "application/cloudevents+json; charset=utf-8";
         let request = self
             .agent
             .post(&self.uri)
-            .header(
-                "content-type",
-                "application/cloudevents+json; charset=utf-8",
-            )
-            .header("webhook-id", &letter.id)
+            .header("content-type", content_type)
+            .header("webhook-id", &notification.id)
             .header("webhook-timestamp", now_s)
             .header("webhook-signature", signature);
-        judge(request.send(&body).map_err(Undelivered::later)?.into())
+        interpret(request.send(&body).map_err(Undelivered::later)?.into())
     }
 }
 
-fn judge(answer: Answer) -> Result<Receipt, Undelivered> {
-    if answer.status.is_success() {
-        // The lost part may have held a reference, which the next attempt fetches.
-        answer.read.map_err(Undelivered::later)?;
+fn interpret(reply: Reply) -> Result<Receipt, Undelivered> {
+    if reply.status.is_success() {
+        // A truncated body may have lost the reference, so retry to get it.
+        reply.read.map_err(Undelivered::later)?;
         return Ok(Receipt {
-            reference: reference(&answer.body).unwrap_or_default(),
+            reference: reference(&reply.body).unwrap_or_default(),
         });
     }
-    let why = text::excerpt(&format!(
-        "HTTP {} {}",
-        answer.status.as_u16(),
-        String::from_utf8_lossy(&answer.body)
-    ));
-    let failure = answer.failure(answer.blames_the_letter(), why);
+    let body = String::from_utf8_lossy(&reply.body);
+    let reason = text::excerpt(&format!("HTTP {} {body}", reply.status.as_u16()));
+    let failure = reply.failure(reply.is_message_error(), reason);
     // The receiver has locked the record that this message is about.
-    if answer.status == 423 {
+    if reply.status == 423 {
         return Err(failure.into_deferred());
     }
     Err(failure)
 }
 
 fn reference(body: &[u8]) -> Option<String> {
-    let answer: Value = serde_json::from_slice(body).ok()?;
-    let reference = answer["reference"].as_str()?;
+    let reply: Value = serde_json::from_slice(body).ok()?;
+    let reference = reply["reference"].as_str()?;
     (reference.len() <= REFERENCE_BYTES_MAX).then(|| text::line(reference))
 }

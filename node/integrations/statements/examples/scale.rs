@@ -13,33 +13,27 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .nth(1)
         .map_or(Ok(100_000), |text| text.parse())?;
     let by_id = std::env::args().any(|word| word == "--by-id");
-    let folder = tempfile::tempdir()?;
-    let [statement, orders] =
-        ["statement.csv", "orders.ndjson"].map(|name| folder.path().join(name));
-    let (mut theirs, mut ours) = (
-        BufWriter::new(File::create(&statement)?),
-        BufWriter::new(File::create(&orders)?),
-    );
-    writeln!(theirs, "time,kind,payment,id,amount,currency,fee")?;
+    let dir = tempfile::tempdir()?;
+    let [statement, orders] = ["statement.csv", "orders.ndjson"].map(|name| dir.path().join(name));
+    let mut csv = BufWriter::new(File::create(&statement)?);
+    let mut ndjson = BufWriter::new(File::create(&orders)?);
+    writeln!(csv, "time,kind,payment,id,amount,currency,fee")?;
     for number in 0..count {
-        writeln!(
-            ours,
-            "{}",
-            serde_json::to_string(&order(count - 1 - number))?
-        )?;
+        let json = serde_json::to_string(&order(count - 1 - number))?;
+        writeln!(ndjson, "{json}")?;
         let order = order(number);
         let reference = if by_id { "" } else { &order.reference };
         for (movement, kind) in order.movements.iter().zip(["charge", "refund"]) {
             let amount = movement.amount + i64::from(number % 1000 == 999);
             writeln!(
-                theirs,
+                csv,
                 "{},{kind},{reference},{},{amount},EUR,30",
                 movement.at_ms, movement.theirs
             )?;
         }
     }
-    theirs.flush()?;
-    ours.flush()?;
+    csv.flush()?;
+    ndjson.flush()?;
 
     let (start, cpu_before_s) = (Instant::now(), cpu_s());
     let orders = BufReader::new(File::open(orders)?)

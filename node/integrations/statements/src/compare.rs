@@ -1,25 +1,28 @@
-//! Compares one order with its rows and its tickets. It does no I/O and keeps no state.
+//! Compares one order with its statement rows and its tickets. It does no I/O and keeps no state.
+//!
+//! A *movement* is a charge, refund or dispute in our records, and a *row* is one in the provider's statement.
 
-use crate::coverage::{Coverage, Place};
+use crate::coverage::{Coverage, Scope};
 use crate::join::Entry;
 use crate::time::DAY_MS;
 use crate::{DifferenceKind, Kind, Movement, Order, Row, money};
 
-pub type Fault = (DifferenceKind, String);
+/// The kind of a difference and its description.
+pub type Finding = (DifferenceKind, String);
 
 pub enum Verdict<'a> {
-    /// A row agrees with our books.
+    /// A row agrees with our records.
     Matched,
     /// A row disagrees with its movement.
-    Differs(&'a Entry, Fault),
+    Differs(&'a Entry, Finding),
     /// A row has no movement.
-    Extra(&'a Entry, Fault),
+    Extra(&'a Entry, Finding),
     /// A finished movement has no row.
-    Absent(&'a Movement, Place),
+    Absent(&'a Movement, Scope),
     /// An unfinished movement has no row.
     Awaited,
     /// The money and the tickets disagree.
-    Tickets(Fault),
+    Tickets(Finding),
 }
 
 pub fn compare<'a>(
@@ -39,55 +42,52 @@ pub fn compare<'a>(
             verdicts.push(Verdict::Matched);
         }
     }
-    let mut open: Vec<_> = order
+    let mut unmatched: Vec<_> = order
         .movements
         .iter()
         .filter(|movement| movement.kind != Kind::Refund || movement.amount != 0)
-        .map(|movement| (movement, coverage.place(movement.at_ms)))
+        .map(|movement| (movement, coverage.scope(movement.at_ms)))
         .collect();
     // A dispute that is settled in part takes the whole claim and gives some back. We record only the result.
-    let is_of_dispute =
-        |entry: &&Entry| entry.row.is(Kind::Dispute) || entry.row.is(Kind::DisputeWon);
+    let is_dispute = |entry: &&Entry| entry.row.is(Kind::Dispute) || entry.row.is(Kind::DisputeWon);
     let net: i128 = rows
         .iter()
         .copied()
-        .filter(is_of_dispute)
+        .filter(is_dispute)
         .map(|entry| i128::from(entry.row.amount))
         .sum();
     if rows.iter().any(|entry| entry.row.is(Kind::DisputeWon))
-        && let Some(at) = open
+        && let Some(at) = unmatched
             .iter()
             .position(|(ours, _)| ours.kind == Kind::Dispute && i128::from(ours.amount) == net)
     {
-        open.remove(at);
+        unmatched.remove(at);
         verdicts.extend(
-            rows.extract_if(.., |entry| is_of_dispute(entry))
+            rows.extract_if(.., |entry| is_dispute(entry))
                 .map(|_| Verdict::Matched),
         );
     }
-    // Movements that must be in the statements choose first.
-    open.sort_by_key(|(movement, place)| (*place != Place::Covered, !movement.is_done));
+    // Match the movements that must appear in the statements first.
+    unmatched.sort_by_key(|(movement, scope)| (*scope != Scope::Covered, !movement.is_done));
     for by in [By::IdAndAmount, By::Id, By::Amount, By::Outflow, By::Kind] {
-        open.retain(|&(movement, place)| {
-            let Some(entry) = take(&mut rows, |row| by.fits(movement, place, row)) else {
+        unmatched.retain(|&(movement, scope)| {
+            let Some(entry) = take(&mut rows, |row| by.matches(movement, scope, row)) else {
                 return true;
             };
-            verdicts.push(
-                disagreement(movement, &entry.row)
-                    .map_or(Verdict::Matched, |fault| Verdict::Differs(entry, fault)),
-            );
+            let finding = disagreement(movement, &entry.row);
+            verdicts.push(finding.map_or(Verdict::Matched, |it| Verdict::Differs(entry, it)));
             false
         });
     }
-    for (movement, place) in open {
+    for (movement, scope) in unmatched {
         let has_failed = |row: &Row| {
             movement.kind == Kind::Refund
                 && -row.amount == movement.amount
-                && (place == Place::Covered || row.theirs == movement.theirs)
+                && (scope == Scope::Covered || row.theirs == movement.theirs)
         };
         if !movement.is_done {
             verdicts.push(Verdict::Awaited);
-        } else if broken > 0 && place != Place::Outside {
+        } else if broken > 0 && scope != Scope::Outside {
             // The broken row has been reported, and it explains the gap.
             broken -= 1;
         } else if let Some(failure) = take(&mut failures, has_failed) {
@@ -97,20 +97,16 @@ pub fn compare<'a>(
             );
             verdicts.push(Verdict::Differs(failure, (DifferenceKind::State, detail)));
         } else {
-            verdicts.push(Verdict::Absent(movement, place));
+            verdicts.push(Verdict::Absent(movement, scope));
         }
     }
     verdicts.extend(failures.iter().map(|_| Verdict::Matched));
-    verdicts.extend(
-        rows.into_iter()
-            .map(|entry| Verdict::Extra(entry, extra(order, &entry.row))),
-    );
-    let has_fault = verdicts.iter().any(|verdict| {
-        matches!(
-            verdict,
-            Verdict::Extra(..) | Verdict::Absent(_, Place::Covered)
-        )
-    });
+    for entry in rows {
+        verdicts.push(Verdict::Extra(entry, explain_extra(order, &entry.row)));
+    }
+    let has_gap = verdicts
+        .iter()
+        .any(|it| matches!(it, Verdict::Extra(..) | Verdict::Absent(_, Scope::Covered)));
     let is_due = order.movements.is_empty()
         || !entries.is_empty()
         || order
@@ -118,14 +114,14 @@ pub fn compare<'a>(
             .iter()
             .any(|movement| coverage.period.contains(&movement.at_ms));
     // Our balance says nothing about the tickets while one side lacks a movement.
-    if is_due && !has_fault {
-        verdicts.extend(tickets(order).map(Verdict::Tickets));
+    if is_due && !has_gap {
+        verdicts.extend(check_tickets(order).map(Verdict::Tickets));
     }
     verdicts
 }
 
-fn take<'a>(entries: &mut Vec<&'a Entry>, fits: impl Fn(&Row) -> bool) -> Option<&'a Entry> {
-    let index = entries.iter().position(|entry| fits(&entry.row))?;
+fn take<'a>(entries: &mut Vec<&'a Entry>, matches: impl Fn(&Row) -> bool) -> Option<&'a Entry> {
+    let index = entries.iter().position(|entry| matches(&entry.row))?;
     Some(entries.remove(index))
 }
 
@@ -150,10 +146,10 @@ enum By {
 }
 
 impl By {
-    fn fits(self, movement: &Movement, place: Place, row: &Row) -> bool {
+    fn matches(self, movement: &Movement, scope: Scope, row: &Row) -> bool {
         let same_id = !movement.theirs.is_empty() && movement.theirs == row.theirs;
         let same_amount = movement.amount == row.amount;
-        let is_near = place == Place::Covered || movement.at_ms.abs_diff(row.at_ms) <= DAY_MS;
+        let is_near = scope == Scope::Covered || movement.at_ms.abs_diff(row.at_ms) <= DAY_MS;
         (row.is(movement.kind) || matches!(self, Self::Outflow))
             && match self {
                 Self::IdAndAmount => same_id && same_amount,
@@ -170,96 +166,67 @@ impl By {
 }
 
 /// Returns the first disagreement only, because a wrong currency or amount also changes the fee.
-fn disagreement(ours: &Movement, row: &Row) -> Option<Fault> {
-    let both = || {
-        format!(
-            "the provider has a {}, and we have {}",
-            row.describe(),
-            money::show(ours.amount, &ours.currency)
-        )
+fn disagreement(ours: &Movement, row: &Row) -> Option<Finding> {
+    let detail = || {
+        let (row, amount) = (row.describe(), money::show(ours.amount, &ours.currency));
+        format!("the provider has a {row}, and we have {amount}")
     };
     if ours.currency != row.currency {
-        return Some((DifferenceKind::Currency, both()));
+        return Some((DifferenceKind::Currency, detail()));
     }
     if ours.amount != row.amount {
-        return Some((DifferenceKind::Amount, both()));
+        return Some((DifferenceKind::Amount, detail()));
     }
     // A statement is never updated, so a pending row says nothing about the outcome.
     if !ours.is_done && !row.is_pending {
-        return Some((
-            DifferenceKind::State,
-            format!(
-                "the {} is complete at the provider, but not in our records",
-                row.describe()
-            ),
-        ));
+        let row = row.describe();
+        let detail = format!("the {row} is complete at the provider, but not in our records");
+        return Some((DifferenceKind::State, detail));
     }
     // A fee with fractions of a minor unit may be rounded either way.
     let expected = ours
         .fee
         .filter(|_| row.is(ours.kind))
         .filter(|fee| fee.saturating_mul(1000).abs_diff(row.fee_milli) >= 1000)?;
-    let [taken, expected] =
+    let [charged, expected] =
         [money::round(row.fee_milli.into()), expected].map(|fee| money::show(fee, &row.currency));
-    Some((
-        DifferenceKind::Fee,
-        format!("the provider charged {taken}, and we expected {expected}"),
-    ))
+    let detail = format!("the provider charged {charged}, and we expected {expected}");
+    Some((DifferenceKind::Fee, detail))
 }
 
-fn extra(order: &Order, row: &Row) -> Fault {
+fn explain_extra(order: &Order, row: &Row) -> Finding {
     let is_second = order
         .movements
         .iter()
         .any(|ours| row.is(ours.kind) && ours.amount == row.amount);
+    use DifferenceKind::{AtProviderOnly, PaymentWithoutTicket, Twice};
     let (kind, remark) = if is_second {
-        (
-            DifferenceKind::Twice,
-            "in addition to the one in our ledger",
-        )
+        (Twice, "in addition to the one in our ledger")
     } else if row.is(Kind::Charge) && order.tickets == 0 {
-        (
-            DifferenceKind::PaymentWithoutTicket,
-            "for an order without tickets",
-        )
+        (PaymentWithoutTicket, "for an order without tickets")
     } else {
-        (
-            DifferenceKind::AtProviderOnly,
-            "that is not recorded for the order",
-        )
+        (AtProviderOnly, "that is not recorded for the order")
     };
-    (
-        kind,
-        format!("the provider has a {} {remark}", row.describe()),
-    )
+    let detail = format!("the provider has a {} {remark}", row.describe());
+    (kind, detail)
 }
 
-fn tickets(order: &Order) -> Option<Fault> {
-    let kept = order
+fn check_tickets(order: &Order) -> Option<Finding> {
+    let balance = order
         .movements
         .iter()
         .filter(|movement| movement.is_done || movement.kind != Kind::Charge)
         .fold(0_i64, |sum, movement| sum.saturating_add(movement.amount));
-    if order.tickets > 0 && order.is_paid && kept <= 0 {
-        return Some((
-            DifferenceKind::TicketWithoutPayment,
-            format!(
-                "no payment remains for the order (valid tickets: {})",
-                order.tickets
-            ),
-        ));
+    if order.tickets > 0 && order.is_paid && balance <= 0 {
+        let count = order.tickets;
+        let detail = format!("no payment remains for the order (valid tickets: {count})");
+        return Some((DifferenceKind::TicketWithoutPayment, detail));
     }
     // The remainder after a refund is a fee that the seller keeps on purpose.
-    let is_settled = !order.is_paid
-        && order
-            .movements
-            .iter()
-            .any(|movement| movement.kind == Kind::Refund);
-    (order.tickets == 0 && kept > 0 && !is_settled).then(|| {
-        let kept = money::show(kept, &order.movements[0].currency);
-        (
-            DifferenceKind::PaymentWithoutTicket,
-            format!("we keep {kept} for an order without valid tickets"),
-        )
+    let is_settled = !order.is_paid && order.movements.iter().any(|it| it.kind == Kind::Refund);
+    (order.tickets == 0 && balance > 0 && !is_settled).then(|| {
+        let balance = money::show(balance, &order.movements[0].currency);
+        let detail = format!("we keep {balance} for an order without valid tickets");
+        (DifferenceKind::PaymentWithoutTicket, detail)
     })
 }

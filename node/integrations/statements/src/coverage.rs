@@ -1,4 +1,4 @@
-//! Decides whether the statements should contain a movement, given its time.
+//! Tracks the periods that the statements cover, to decide whether they should contain a given transaction.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -9,13 +9,13 @@ use crate::{Options, Row};
 /// The periods and the days seen while reading.
 #[derive(Default)]
 pub struct Days {
-    spans: BTreeSet<(u64, u64)>,
+    periods: BTreeSet<(u64, u64)>,
     offset_s: i32,
 }
 
 impl Days {
     pub fn add_period(&mut self, from_ms: u64, until_ms: u64) {
-        self.spans.insert((from_ms, until_ms));
+        self.periods.insert((from_ms, until_ms));
     }
 
     /// Adds the row's day, unless its file states a period.
@@ -29,20 +29,20 @@ impl Days {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.spans.is_empty()
+        self.periods.is_empty()
     }
 }
 
 pub struct Coverage {
-    /// Sorted spans that do not touch.
-    spans: Vec<Range<u64>>,
+    /// The covered periods, sorted and merged.
+    periods: Vec<Range<u64>>,
     pub period: Range<u64>,
     pub offset_s: i32,
     grace_ms: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Place {
+pub enum Scope {
     Covered,
     /// A day within the period that no statement covers, counted from 1970.
     MissingDay(u64),
@@ -51,34 +51,28 @@ pub enum Place {
 
 impl Coverage {
     pub fn new(days: Days, options: &Options) -> Self {
-        let mut spans = Vec::<Range<u64>>::new();
-        for (from_ms, until_ms) in days.spans {
-            match spans.last_mut() {
+        let mut periods = Vec::<Range<u64>>::new();
+        for (from_ms, until_ms) in days.periods {
+            match periods.last_mut() {
                 Some(last) if from_ms <= last.end => last.end = last.end.max(until_ms),
-                _ => spans.push(from_ms..until_ms),
+                _ => periods.push(from_ms..until_ms),
             }
         }
-        // Statements without any row leave the period open. Otherwise they would agree with all books.
-        let from_ms = options
-            .from_ms
-            .or(spans.first().map(|span| span.start))
-            .unwrap_or(0);
-        let until_ms = options
-            .until_ms
-            .or(spans.last().map(|span| span.end))
-            .unwrap_or(u64::MAX);
+        // Without any rows, the period is unbounded. Otherwise empty statements would agree with any ledger.
+        let from_ms = options.from_ms.or(periods.first().map(|it| it.start));
+        let until_ms = options.until_ms.or(periods.last().map(|it| it.end));
         Self {
-            spans,
-            period: from_ms..until_ms,
+            periods,
+            period: from_ms.unwrap_or(0)..until_ms.unwrap_or(u64::MAX),
             offset_s: days.offset_s,
             grace_ms: options.grace_ms,
         }
     }
 
-    /// Places a movement. One close to midnight is covered only if the neighbouring day is too.
-    pub fn place(&self, at_ms: u64) -> Place {
+    /// Classifies a transaction's time. A time close to midnight is covered only if the neighbouring day is too.
+    pub fn scope(&self, at_ms: u64) -> Scope {
         if !self.period.contains(&at_ms) {
-            return Place::Outside;
+            return Scope::Outside;
         }
         let times = [
             at_ms,
@@ -86,18 +80,18 @@ impl Coverage {
             at_ms.saturating_sub(self.grace_ms),
         ];
         match times.into_iter().find(|at_ms| !self.covers(*at_ms)) {
-            None => Place::Covered,
+            None => Scope::Covered,
             Some(at_ms) if self.period.contains(&at_ms) => {
-                Place::MissingDay(time::day(at_ms, self.offset_s))
+                Scope::MissingDay(time::day(at_ms, self.offset_s))
             }
-            Some(_) => Place::Outside,
+            Some(_) => Scope::Outside,
         }
     }
 
     fn covers(&self, at_ms: u64) -> bool {
-        let index = self.spans.partition_point(|span| span.end <= at_ms);
-        self.spans
+        let index = self.periods.partition_point(|it| it.end <= at_ms);
+        self.periods
             .get(index)
-            .is_some_and(|span| span.contains(&at_ms))
+            .is_some_and(|it| it.contains(&at_ms))
     }
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-/// One fault in the statements or in our books.
+/// One discrepancy in the statements or in our records.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Difference {
     pub kind: DifferenceKind,
@@ -22,7 +22,7 @@ pub struct Difference {
     pub action: &'static str,
 }
 
-/// The kinds of fault. docs/finance/accounting.md defines each.
+/// The kinds of discrepancy. docs/finance/accounting.md defines each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DifferenceKind {
@@ -54,10 +54,10 @@ impl Difference {
         }
     }
 
-    pub(crate) fn about(self, reference: &str, theirs: &str) -> Self {
+    pub(crate) fn about(self, reference: &str, provider_id: &str) -> Self {
         Self {
             reference: reference.into(),
-            theirs: theirs.into(),
+            theirs: provider_id.into(),
             ..self
         }
     }
@@ -70,19 +70,16 @@ impl Difference {
         }
     }
 
-    /// Returns the reference, the id and the place, as far as they are known.
+    /// Lists the reference, the provider's ID and the file position, where they are known.
     pub(crate) fn subject(&self) -> String {
         let mut words: Vec<_> = [&self.reference, &self.theirs]
             .into_iter()
             .filter(|name| !name.is_empty())
             .map(|name| name.escape_debug().to_string())
             .collect();
-        words.extend(
-            self.file
-                .as_ref()
-                .zip(self.line)
-                .map(|(file, line)| format!("{file}:{line}")),
-        );
+        if let (Some(file), Some(line)) = (&self.file, self.line) {
+            words.push(format!("{file}:{line}"));
+        }
         words.join(", ")
     }
 }

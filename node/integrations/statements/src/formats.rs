@@ -23,7 +23,7 @@ trait Format {
     fn columns(&self) -> &'static [&'static str];
 
     /// Reads a title or a total. Returns false for any other record.
-    fn frame(&mut self, _: Cells<'_>, _: &mut Context<'_>) -> Result<bool, String> {
+    fn read_metadata(&mut self, _: Cells<'_>, _: &mut Context<'_>) -> Result<bool, String> {
         Ok(false)
     }
 
@@ -53,14 +53,10 @@ pub struct Context<'a> {
 
 /// Reads a table whose header is within `start`. Returns false if no header is known.
 pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
-    let Some(Layout {
-        mut format,
-        delimiter,
-        header,
-    }) = detect(start)?
-    else {
+    let Some(layout) = detect(start)? else {
         return Ok(false);
     };
+    let (mut format, delimiter, header) = (layout.format, layout.delimiter, layout.header);
     context.date_order = context.options.date_order.or_else(|| {
         let mut splitter = Splitter::new(delimiter);
         let rows = start
@@ -68,7 +64,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
             .filter_map(|line| splitter.split(line));
         let cells = rows.flat_map(|row| row.into_iter().enumerate());
         let dates = cells.filter(|(index, _)| format.may_hold_date(*index));
-        DateOrder::of(&Vec::from_iter(dates.map(|(_, cell)| cell)))
+        DateOrder::infer(&Vec::from_iter(dates.map(|(_, cell)| cell)))
     });
     let mut table = Table::new(text, delimiter, header.len());
     let mut is_below_header = false;
@@ -79,13 +75,12 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
                 header: &header,
                 values: &values,
             };
-            if header
-                .iter()
-                .enumerate()
-                .all(|(index, name)| column(cells.at(index)) == *name)
-            {
+            let mut names = header.iter().enumerate();
+            if names.all(|(index, name)| column(cells.at(index)) == *name) {
                 is_below_header = true;
-            } else if !values.iter().all(String::is_empty) && !format.frame(cells, context)? {
+            } else if !values.iter().all(String::is_empty)
+                && !format.read_metadata(cells, context)?
+            {
                 match cells
                     .check_width()
                     .and_then(|()| format.row(cells, context))
@@ -108,9 +103,9 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     Ok(true)
 }
 
-/// Returns our reference as the books have it. Alipay, WeChat Pay and UnionPay know it in a shorter form.
-fn reference(theirs: String) -> String {
-    payments::PaymentId::from_short(&theirs).map_or(theirs, |id| id.to_string())
+/// Expands the short payment ID that Alipay, WeChat Pay and UnionPay use. Any other text is returned unchanged.
+fn reference(text: String) -> String {
+    payments::PaymentId::from_short(&text).map_or(text, |id| id.to_string())
 }
 
 struct Layout {
@@ -120,7 +115,7 @@ struct Layout {
 }
 
 fn detect(start: &str) -> io::Result<Option<Layout>> {
-    let mut nearly = None;
+    let mut near_miss = None;
     for delimiter in *b",;\t|" {
         let mut splitter = Splitter::new(delimiter);
         for line in start.split(['\r', '\n']).take(200) {
@@ -131,7 +126,7 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
                 .map(|name| column(name))
                 .collect();
             while header.pop_if(|name| name.is_empty()).is_some() {}
-            let count = |name: &str| header.iter().filter(|known| *known == name).count();
+            let count = |name: &str| header.iter().filter(|it| *it == name).count();
             let formats: [Box<dyn Format>; 5] = [
                 Box::new(sandbox::Sandbox),
                 Box::new(stripe::Stripe::new(&header)),
@@ -155,12 +150,12 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
                     }));
                 }
                 if missing.len() * 3 <= columns.len() {
-                    nearly.get_or_insert(missing.join(", "));
+                    near_miss.get_or_insert(missing.join(", "));
                 }
             }
         }
     }
-    nearly.map_or(Ok(None), |missing| {
+    near_miss.map_or(Ok(None), |missing| {
         Err(io::Error::other(format!(
             "the header must have each of these columns once: {missing}"
         )))
@@ -185,6 +180,7 @@ impl<'a> Context<'a> {
         }
     }
 
+    /// Parses a time into Unix milliseconds and a UTC offset in seconds.
     fn time(&self, text: &str) -> Result<(u64, i32), String> {
         self.time_in(text, &self.zone)
     }

@@ -1,7 +1,7 @@
-//! Brings each order together with its rows, by a hash join on disk. It judges nothing.
+//! Joins each order with its statement rows, using a partitioned hash join on disk.
 //!
-//! Most rows carry our reference and meet their order in the same partition. The others are strays. A stray asks the
-//! partitions of its other names for an owner, and follows the best answer.
+//! Most rows carry our reference, and so fall into the same partition as their order. For any other row (an orphan),
+//! each name in it, such as a provider's ID, is looked up in that name's partition. The best-ranked hit wins.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -25,7 +25,7 @@ pub struct Entry {
 pub enum Joined {
     Order(Order, Vec<Entry>),
     /// A row that belongs to no order.
-    Alone(Entry),
+    Unmatched(Entry),
     /// A row that an earlier file has too.
     Repeated,
 }
@@ -37,23 +37,23 @@ pub struct Join {
     names: Spill<(String, String)>,
     /// Rows with the reference of their order.
     owned: Spill<(String, Entry)>,
-    strays: Spill<Entry>,
-    /// A name, the stray's partition, its index there, and the rank of the name.
-    questions: Spill<(String, usize, usize, usize)>,
-    /// The stray's index, the rank of the name, and the reference of the order.
-    answers: Spill<(usize, usize, String)>,
+    orphans: Spill<Entry>,
+    /// A name, the orphan's partition, its index there, and the rank of the name.
+    lookups: Spill<(String, usize, usize, usize)>,
+    /// The orphan's index, the rank of the name, and the reference of the order.
+    hits: Spill<(usize, usize, String)>,
 }
 
 impl Join {
-    pub fn new(folder: &Path) -> io::Result<Self> {
+    pub fn new(dir: &Path) -> io::Result<Self> {
         Ok(Self {
-            orders: Spill::new(folder)?,
-            rows: Spill::new(folder)?,
-            names: Spill::new(folder)?,
-            owned: Spill::new(folder)?,
-            strays: Spill::new(folder)?,
-            questions: Spill::new(folder)?,
-            answers: Spill::new(folder)?,
+            orders: Spill::new(dir)?,
+            rows: Spill::new(dir)?,
+            names: Spill::new(dir)?,
+            owned: Spill::new(dir)?,
+            orphans: Spill::new(dir)?,
+            lookups: Spill::new(dir)?,
+            hits: Spill::new(dir)?,
         })
     }
 
@@ -80,9 +80,9 @@ impl Join {
 
     /// Passes each order and each row to `emit` exactly once.
     pub fn run(mut self, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
-        (0..PARTS).try_for_each(|part| self.place_by_reference(part, emit))?;
-        (0..PARTS).try_for_each(|part| self.answer(part))?;
-        (0..PARTS).try_for_each(|part| self.place_strays(part, emit))?;
+        (0..PARTS).try_for_each(|part| self.assign_by_reference(part, emit))?;
+        (0..PARTS).try_for_each(|part| self.resolve_lookups(part))?;
+        (0..PARTS).try_for_each(|part| self.assign_orphans(part, emit))?;
         (0..PARTS).try_for_each(|part| self.gather(part, emit))
     }
 
@@ -93,53 +93,53 @@ impl Join {
         Ok(names.into_iter().collect())
     }
 
-    fn place_by_reference(&mut self, part: usize, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
+    fn assign_by_reference(&mut self, part: usize, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
         let (owners, mut entries) = (self.owners(part)?, self.rows.load(part)?);
         // The finished copy of a refund wins over the pending one.
         entries.sort_by_key(|entry| entry.row.is_pending);
-        let mut strays = 0;
+        let mut orphans = 0;
         for (is_repeated, entry) in repeats(&entries).into_iter().zip(entries) {
             if is_repeated {
                 emit(Joined::Repeated);
             } else if !entry.is_broken && matches!(entry.row.kind, RowKind::Payout | RowKind::Other)
             {
-                emit(Joined::Alone(entry));
+                emit(Joined::Unmatched(entry));
             } else if let Some(owner) = owners.get(&entry.row.reference) {
                 self.owned.push(part_of(owner), &(owner.clone(), entry))?;
             } else {
                 for (rank, name) in entry.row.names().enumerate() {
-                    self.questions
-                        .push(part_of(name), &(name.into(), part, strays, rank))?;
+                    self.lookups
+                        .push(part_of(name), &(name.into(), part, orphans, rank))?;
                 }
-                self.strays.push(part, &entry)?;
-                strays += 1;
+                self.orphans.push(part, &entry)?;
+                orphans += 1;
             }
         }
         Ok(())
     }
 
-    fn answer(&mut self, part: usize) -> io::Result<()> {
-        if self.questions.is_empty(part) {
+    fn resolve_lookups(&mut self, part: usize) -> io::Result<()> {
+        if self.lookups.is_empty(part) {
             return Ok(());
         }
         let owners = self.owners(part)?;
-        // Questions are streamed because one word can occur in every row.
-        self.questions
+        // Lookups are streamed, because one word can occur in every row.
+        self.lookups
             .each(part, |(name, home, index, rank)| match owners.get(&name) {
-                Some(owner) => self.answers.push(home, &(index, rank, owner.clone())),
+                Some(owner) => self.hits.push(home, &(index, rank, owner.clone())),
                 None => Ok(()),
             })
     }
 
-    fn place_strays(&mut self, part: usize, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
-        let mut answers = self.answers.load(part)?;
-        answers.sort();
-        answers.dedup_by_key(|(index, ..)| *index);
-        let mut answers = answers.into_iter().peekable();
-        for (index, entry) in self.strays.load(part)?.into_iter().enumerate() {
-            match answers.next_if(|answer| answer.0 == index) {
+    fn assign_orphans(&mut self, part: usize, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
+        let mut hits = self.hits.load(part)?;
+        hits.sort();
+        hits.dedup_by_key(|(index, ..)| *index);
+        let mut hits = hits.into_iter().peekable();
+        for (index, entry) in self.orphans.load(part)?.into_iter().enumerate() {
+            match hits.next_if(|hit| hit.0 == index) {
                 Some((.., owner)) => self.owned.push(part_of(&owner), &(owner, entry))?,
-                None => emit(Joined::Alone(entry)),
+                None => emit(Joined::Unmatched(entry)),
             }
         }
         Ok(())
@@ -148,8 +148,8 @@ impl Join {
     fn gather(&mut self, part: usize, emit: &mut dyn FnMut(Joined)) -> io::Result<()> {
         let mut orders = BTreeMap::<String, Order>::new();
         for order in self.orders.load(part)? {
-            if let Some(known) = orders.get_mut(&order.reference) {
-                known.merge(order);
+            if let Some(existing) = orders.get_mut(&order.reference) {
+                existing.merge(order);
             } else {
                 orders.insert(order.reference.clone(), order);
             }
@@ -159,10 +159,8 @@ impl Join {
             rows.entry(owner).or_default().push(entry);
         }
         for (reference, order) in orders {
-            emit(Joined::Order(
-                order,
-                rows.remove(&reference).unwrap_or_default(),
-            ));
+            let entries = rows.remove(&reference).unwrap_or_default();
+            emit(Joined::Order(order, entries));
         }
         Ok(())
     }
@@ -170,29 +168,24 @@ impl Join {
 
 /// Marks the overlap between files. A row counts as often as it occurs in the one file that has it most often.
 fn repeats(entries: &[Entry]) -> Vec<bool> {
-    let mut seen = HashMap::with_capacity(entries.len());
-    let marks = entries.iter().map(
-        |Entry {
-             file,
-             is_broken,
-             row,
-         }| {
-            let key = (
-                row.kind,
-                &row.reference,
-                &row.refund,
-                &row.theirs,
-                row.at_ms / 1000,
-                row.amount,
-                &row.currency,
-            );
-            let (last_file, in_file, kept) = seen.entry(key).or_insert((*file, 0, 0));
-            *in_file = if last_file == file { *in_file + 1 } else { 1 };
-            *last_file = *file;
-            let is_repeated = *in_file <= *kept;
-            *kept += usize::from(!is_repeated);
-            is_repeated && !is_broken
-        },
-    );
+    let mut counts = HashMap::with_capacity(entries.len());
+    let marks = entries.iter().map(|entry| {
+        let Entry { file, row, .. } = entry;
+        let key = (
+            row.kind,
+            &row.reference,
+            &row.refund,
+            &row.theirs,
+            row.at_ms / 1000,
+            row.amount,
+            &row.currency,
+        );
+        let (last_file, in_file, counted) = counts.entry(key).or_insert((*file, 0, 0));
+        *in_file = if last_file == file { *in_file + 1 } else { 1 };
+        *last_file = *file;
+        let is_repeated = *in_file <= *counted;
+        *counted += usize::from(!is_repeated);
+        is_repeated && !entry.is_broken
+    });
     marks.collect()
 }

@@ -24,10 +24,8 @@ pub(crate) enum Unit<'a> {
 impl Unit<'_> {
     pub(crate) fn parse(self, text: &str) -> Result<i64, String> {
         let Unit::Major(currency, decimals) = self else {
-            if text
-                .rsplit_once(['.', ','])
-                .is_some_and(|(_, group)| group.len() != 3)
-            {
+            let last_group = text.rsplit_once(['.', ',']);
+            if last_group.is_some_and(|(_, group)| group.len() != 3) {
                 return Err(format!(
                     "{text:?} must be a whole number of minor units, such as 5000 for 50.00"
                 ));
@@ -51,7 +49,7 @@ impl Unit<'_> {
 
 /// Returns a number times ten to the power of `decimals`. The result can be multiplied by 1,000 without overflow.
 pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
-    let wrong = || format!("{text:?} is not a number with at most {decimals} decimals");
+    let invalid = || format!("{text:?} is not a number with at most {decimals} decimals");
     let negative = text
         .strip_prefix(['-', '−'])
         .or_else(|| text.strip_suffix(['-', '−']))
@@ -81,12 +79,12 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
         || part.len() > decimals
         || groups.clone().skip(1).any(|group| group.len() != 3)
     {
-        return Err(wrong());
+        return Err(invalid());
     }
     let zeros = std::iter::repeat_n('0', decimals - part.len());
     let mut value = 0;
     for digit in groups.flat_map(str::chars).chain(part.chars()).chain(zeros) {
-        value = value * 10 + i64::from(digit.to_digit(10).ok_or_else(wrong)?);
+        value = value * 10 + i64::from(digit.to_digit(10).ok_or_else(invalid)?);
         if value > 1_000_000_000_000_000 {
             return Err(format!("{text:?} is too large"));
         }
@@ -94,7 +92,7 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
     Ok(sign * value)
 }
 
-/// Returns whether a number starts with more digits than stand before a thousands separator.
+/// Returns whether a number starts with more than three digits, so that no thousands separator can follow.
 fn is_long(number: &str) -> bool {
     number.bytes().take_while(u8::is_ascii_digit).count() > 3
 }
@@ -115,11 +113,8 @@ pub fn number(value: i128, decimals: usize) -> String {
     }
     let unit = 10_i128.pow(decimals as u32);
     let sign = if value < 0 { "-" } else { "" };
-    format!(
-        "{sign}{}.{:0decimals$}",
-        value.abs() / unit,
-        value.abs() % unit
-    )
+    let (whole, fraction) = (value.abs() / unit, value.abs() % unit);
+    format!("{sign}{whole}.{fraction:0decimals$}")
 }
 
 #[cfg(test)]
@@ -136,12 +131,8 @@ mod tests {
             assert!(euros.parse(text).is_err(), "{text}");
         }
         assert_eq!(Unit::Minor.parse("5000"), Ok(5_000));
-        assert!(
-            Unit::Minor
-                .parse("50.00")
-                .unwrap_err()
-                .contains("minor units")
-        );
+        let error = Unit::Minor.parse("50.00").unwrap_err();
+        assert!(error.contains("minor units"));
     }
 
     #[test]

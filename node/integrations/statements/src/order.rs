@@ -1,4 +1,4 @@
-//! Our side of a reconciliation, as the caller supplies it.
+//! Our side of a reconciliation: orders and their transactions (movements), as the caller supplies them.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,14 +9,14 @@ pub struct Order {
     pub reference: String,
     /// The number of valid tickets that this money pays for.
     pub tickets: u32,
-    /// True if, by our books, the money still pays for tickets that cost something.
+    /// Whether our records say that this payment still covers tickets with a price.
     pub is_paid: bool,
     /// All movements except refunds that failed. A refund of zero needs no row in a statement: it says that the
     /// tickets were cancelled and the money was kept on purpose.
     pub movements: Vec<Movement>,
 }
 
-/// Money that moved, or is due to move, by our books.
+/// A completed or pending transaction in our records.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Movement {
     pub kind: Kind,

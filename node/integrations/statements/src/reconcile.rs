@@ -29,9 +29,9 @@ pub struct Options {
     pub reference_column: Option<String>,
     /// The order of dates such as 01/09/2026. The default is the only order that fits the start of the file.
     pub date_order: Option<crate::DateOrder>,
-    /// The currency of a bank's table that names none.
+    /// The currency of a bank export that does not state one.
     pub currency: Option<String>,
-    /// The folder for temporary files. The default is the system's.
+    /// The directory for temporary files. The default is the system's.
     pub temp_dir: Option<PathBuf>,
 }
 
@@ -74,14 +74,12 @@ pub fn reconcile(
     options: &Options,
     mut report: impl FnMut(Difference),
 ) -> Result<Summary, Error> {
-    if options
-        .until_ms
-        .is_some_and(|until_ms| until_ms <= options.from_ms.unwrap_or(0))
-    {
+    let from_ms = options.from_ms.unwrap_or(0);
+    if options.until_ms.is_some_and(|until_ms| until_ms <= from_ms) {
         return Err(Error::Options("the period must end after it begins".into()));
     }
-    let folder = options.temp_dir.clone().unwrap_or_else(std::env::temp_dir);
-    let mut join = Join::new(&folder).map_err(Error::Temporary)?;
+    let dir = options.temp_dir.clone().unwrap_or_else(std::env::temp_dir);
+    let mut join = Join::new(&dir).map_err(Error::Temporary)?;
     let mut tally = Tally::new(files, options, &mut report);
     for order in orders {
         let mut order = order.map_err(Error::Orders)?;
@@ -121,13 +119,13 @@ fn read_all(
         crate::read(path, options, |item| match item {
             Item::Row(mut row) => {
                 if row.is_bank()
-                    && let Some(reference) = Text::of(&row).references().next()
+                    && let Some(reference) = Text::from_row(&row).references().next()
                 {
                     row.hints = format!("{} {}", row.reference, row.hints);
                     row.reference = reference.into();
                 }
                 tally.summary.rows += 1;
-                tally.debits.note(&row);
+                tally.debits.record_failure(&row);
                 let days = if row.is_bank() {
                     &mut bank_days
                 } else {
@@ -138,13 +136,11 @@ fn read_all(
             }
             Item::Broken { line, cause, text } => {
                 tally.report(Difference::new(DifferenceKind::BrokenRow, cause).at(path, line));
-                add(
-                    Row {
-                        hints: text,
-                        ..Row::default()
-                    },
-                    true,
-                );
+                let row = Row {
+                    hints: text,
+                    ..Row::default()
+                };
+                add(row, true);
             }
             Item::WrongTotal { line, cause } => {
                 // One lost row spoils several totals.
@@ -160,12 +156,8 @@ fn read_all(
         written.map_err(Error::Temporary)?;
     }
     // A bank statement does not stand in for the provider's statement of that day.
-    Ok(Coverage::new(
-        if provider_days.is_empty() {
-            bank_days
-        } else {
-            provider_days
-        },
-        options,
-    ))
+    if provider_days.is_empty() {
+        return Ok(Coverage::new(bank_days, options));
+    }
+    Ok(Coverage::new(provider_days, options))
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Kind, money, time};
 
-/// One finding of [`crate::read`].
+/// One item that [`crate::read`] emits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Item {
     Row(Row),
@@ -26,7 +26,7 @@ pub enum Item {
     },
 }
 
-/// One movement of money in a statement.
+/// One transaction in a statement.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Row {
     /// The line in the file, counted from 1.
@@ -61,14 +61,14 @@ pub enum RowKind {
     /// A negative amount reverses a debit that failed.
     Charge,
     Refund,
-    /// The money of a refund came back.
+    /// A refund failed, and its amount was credited back.
     RefundFailed,
     Dispute,
     DisputeWon,
     Payout,
     /// A booking on a bank account.
     Bank,
-    /// A booking that the bank took back.
+    /// A booking that the bank reversed.
     Returned,
     /// A movement that belongs to no order, such as a reserve or a monthly fee.
     #[default]
@@ -100,7 +100,7 @@ impl Row {
         self.kind == RowKind::RefundFailed || (self.kind == RowKind::Returned && self.amount > 0)
     }
 
-    /// Returns the names that may lead to the order, the best first.
+    /// Returns the references, IDs and words that may identify the order, the most reliable first.
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         let words = self
             .hints

@@ -1,4 +1,4 @@
-//! Unpacks and decodes a file, and passes the text to the reader of its format. File names decide nothing.
+//! Unpacks and decodes a file, and passes the text to the reader for its format, which is detected from the content.
 
 use std::collections::HashSet;
 use std::fs::File;
@@ -61,13 +61,13 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<()> {
         return read_workbook(&units::file::read_from(file, sheets::BYTES_MAX)?, context);
     }
     let mut statements = Vec::new();
-    let mut of_unionpay = Vec::new();
+    let mut unionpay_files = Vec::new();
     let mut are_xml = true;
     for index in 0..archive.len() {
         let member = archive.by_index(index)?;
         let (name, ..) = encoding(member.name_raw()).decode(member.name_raw());
         if name.contains("INN") && name.contains("ZM_") && !name.contains("__MACOSX") {
-            of_unionpay.push(index);
+            unionpay_files.push(index);
         }
         // Alipay's summary (汇总) repeats the totals of the details.
         if member.is_file()
@@ -80,8 +80,8 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<()> {
         }
     }
     // UnionPay packs summaries and lists of corrections beside its transactions.
-    if !of_unionpay.is_empty() {
-        statements = of_unionpay;
+    if !unionpay_files.is_empty() {
+        statements = unionpay_files;
     }
     match statements[..] {
         [index] => decode(&mut archive.by_index(index)?, context),
@@ -138,12 +138,8 @@ fn decode_new_rows(
         }
         (context.emit)(item);
     };
-    let mut member = Context::new(
-        context.zone.clone(),
-        context.options,
-        context.bytes_left,
-        &mut emit,
-    );
+    let zone = context.zone.clone();
+    let mut member = Context::new(zone, context.options, context.bytes_left, &mut emit);
     decode(bytes, &mut member)?;
     context.bytes_left = member.bytes_left;
     drop(member);

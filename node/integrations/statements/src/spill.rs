@@ -31,9 +31,9 @@ struct Part {
 }
 
 impl<T: Serialize + DeserializeOwned> Spill<T> {
-    pub fn new(folder: &Path) -> io::Result<Self> {
+    pub fn new(dir: &Path) -> io::Result<Self> {
         Ok(Self {
-            file: tempfile::tempfile_in(folder)?,
+            file: tempfile::tempfile_in(dir)?,
             parts: vec![Part::default(); PARTS],
             record: Vec::new(),
             kind: PhantomData,

@@ -37,12 +37,8 @@ pub struct Summary {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some((from_ms, until_ms)) = self.period_ms {
-            writeln!(
-                f,
-                "period: {} to {}",
-                time::show(from_ms),
-                time::show(until_ms)
-            )?;
+            let [from, until] = [from_ms, until_ms].map(time::show);
+            writeln!(f, "period: {from} to {until}")?;
         }
         writeln!(
             f,

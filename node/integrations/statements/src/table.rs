@@ -1,4 +1,4 @@
-//! Cuts text into records and finds cells by the name of their column. It knows no provider.
+//! Splits delimited text into records, and finds cells by column name.
 
 use std::collections::VecDeque;
 use std::io::{self, BufRead};
@@ -48,21 +48,18 @@ impl<'a> Table<'a> {
         } else if let Some(cells) = self.splitter.split(&text) {
             Ok(cells)
         } else {
-            self.continued(text.clone())?
+            self.join_quoted_lines(text.clone())?
                 .ok_or_else(|| "a quote is not closed".into())
         };
         Ok(Some(Record { line, text, cells }))
     }
 
     /// Joins the following lines to an open quote, unless one of them is a whole row itself.
-    fn continued(&mut self, mut text: String) -> io::Result<Option<Vec<String>>> {
+    fn join_quoted_lines(&mut self, mut text: String) -> io::Result<Option<Vec<String>>> {
         self.look_ahead(CELL_LINES_MAX)?;
         for (index, next) in self.ahead.iter().enumerate() {
-            if self
-                .splitter
-                .split(next)
-                .is_some_and(|cells| cells.len() >= self.width)
-            {
+            let cells = self.splitter.split(next);
+            if cells.is_some_and(|cells| cells.len() >= self.width) {
                 break;
             }
             text.extend(["\n", next]);
@@ -121,9 +118,9 @@ impl Splitter {
         if text.is_empty() {
             return Some(Vec::new());
         }
-        // WeChat Pay quotes nothing, so a quote in a name of goods is an ordinary letter.
+        // WeChat Pay does not quote cells, so a quote in a product name is an ordinary character.
         if text.starts_with('`') && !text.contains(&format!("{delimiter}\"`")) {
-            return Some(at_backticks(text.split(delimiter)));
+            return Some(backtick_values(text.split(delimiter)));
         }
         self.parser.reset();
         let input = [text.as_bytes(), b"\n"].concat();
@@ -134,16 +131,12 @@ impl Splitter {
             else {
                 return None;
             };
-            cells.push(
-                std::str::from_utf8(&cell[..written])
-                    .ok()?
-                    .trim()
-                    .to_owned(),
-            );
+            let value = std::str::from_utf8(&cell[..written]).ok()?;
+            cells.push(value.trim().to_owned());
             rest = &rest[read..];
             if record_end {
                 if cells[0].starts_with('`') {
-                    cells = at_backticks(cells.iter().map(String::as_str));
+                    cells = backtick_values(cells.iter().map(String::as_str));
                 }
                 return Some(cells);
             }
@@ -152,7 +145,7 @@ impl Splitter {
 }
 
 /// Returns WeChat Pay's values. A piece without a backtick continues the value before it.
-fn at_backticks<'a>(pieces: impl Iterator<Item = &'a str>) -> Vec<String> {
+fn backtick_values<'a>(pieces: impl Iterator<Item = &'a str>) -> Vec<String> {
     let mut cells = Vec::<String>::new();
     for piece in pieces.map(str::trim).filter(|piece| !piece.is_empty()) {
         if let Some(value) = piece.strip_prefix('`') {
@@ -194,7 +187,7 @@ impl<'a> Cells<'a> {
     pub fn get(self, names: &str) -> &'a str {
         let index = names
             .split('|')
-            .find_map(|name| self.header.iter().position(|known| known == name));
+            .find_map(|name| self.header.iter().position(|it| it == name));
         index.map_or("", |index| self.at(index))
     }
 
@@ -229,7 +222,7 @@ impl<'a> Cells<'a> {
     }
 
     /// Returns an identifier that the row can do without, or an empty text if a spreadsheet has rounded it.
-    pub fn spare_id(self, names: &str) -> Result<String, String> {
+    pub fn optional_id(self, names: &str) -> Result<String, String> {
         if is_rounded(self.get(names)) {
             Ok(String::new())
         } else {

@@ -44,14 +44,11 @@ impl std::str::FromStr for DateOrder {
 }
 
 impl DateOrder {
-    /// Returns the order that some of the cells need, unless others need the opposite.
-    pub(crate) fn of(cells: &[String]) -> Option<Self> {
+    /// Infers the order from dates that are valid in only one order. Returns `None` if there are none, or they
+    /// conflict.
+    pub(crate) fn infer(cells: &[String]) -> Option<Self> {
         let fits = |cell: &str, order| parse(cell, &TimeZone::UTC, Some(order)).is_ok();
-        let needs = |one, other| {
-            cells
-                .iter()
-                .any(|cell| fits(cell, one) && !fits(cell, other))
-        };
+        let needs = |order, other| cells.iter().any(|it| fits(it, order) && !fits(it, other));
         match (
             needs(Self::DayFirst, Self::MonthFirst),
             needs(Self::MonthFirst, Self::DayFirst),
@@ -65,46 +62,44 @@ impl DateOrder {
 
 /// Returns Unix milliseconds and the offset in seconds. `zone` applies if the text has no offset.
 pub fn parse(text: &str, zone: &TimeZone, order: Option<DateOrder>) -> Result<(u64, i32), String> {
-    if let Some(time) = moment(text, zone).or_else(|| counted(text, zone)) {
+    if let Some(time) = parse_iso(text, zone).or_else(|| parse_numeric(text, zone)) {
         return Ok(time);
     }
-    let [one, other] = [DateOrder::DayFirst, DateOrder::MonthFirst]
-        .map(|tried| moment(&standard(text, order.unwrap_or(tried))?, zone));
-    if one.zip(other).is_some_and(|(one, other)| one != other) {
+    let [dmy, mdy] = [DateOrder::DayFirst, DateOrder::MonthFirst]
+        .map(|guess| parse_iso(&to_iso(text, order.unwrap_or(guess))?, zone));
+    if dmy.zip(mdy).is_some_and(|(dmy, mdy)| dmy != mdy) {
         return Err(format!(
             "{text:?} is ambiguous: set the date order to day-first or month-first, or write the year first"
         ));
     }
-    one.or(other)
+    dmy.or(mdy)
         .ok_or_else(|| format!("{text:?} is not a time like 2026-09-01 18:00:05"))
 }
 
 /// Reads a spreadsheet's number of days, Unix seconds or Unix milliseconds.
-fn counted(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
+fn parse_numeric(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
     let text = text.replace(',', ".");
     match text.parse::<f64>().ok()? as u64 {
-        36_526..73_051 => moment(&sheets::from_serial_rounded(&text, false, 1)?, zone),
+        36_526..73_051 => parse_iso(&sheets::from_serial_rounded(&text, false, 1)?, zone),
         at_s @ 1_000_000_000..4_000_000_000 => Some((at_s * 1000, 0)),
         at_ms @ 1_000_000_000_000..4_000_000_000_000 => Some((at_ms, 0)),
         _ => None,
     }
 }
 
-fn moment(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
+fn parse_iso(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
     let pieces = Pieces::parse(text).ok()?;
     let local = pieces.date().to_datetime(pieces.time().unwrap_or_default());
     let zone = pieces
         .to_numeric_offset()
         .map_or_else(|| zone.clone(), TimeZone::fixed);
     let at = zone.to_timestamp(local).ok()?;
-    Some((
-        at.as_millisecond().try_into().ok()?,
-        zone.to_offset(at).seconds(),
-    ))
+    let at_ms = at.as_millisecond().try_into().ok()?;
+    Some((at_ms, zone.to_offset(at).seconds()))
 }
 
 /// Rewrites `2026/9/1 8:00 +0200`, `2026年09月01日`, `1.9.26` and `Sep 1, 2026 8:00 PM` in the form of ISO 8601.
-fn standard(text: &str, order: DateOrder) -> Option<String> {
+fn to_iso(text: &str, order: DateOrder) -> Option<String> {
     let text = units::text::simplify(text);
     let (date, hour, rest) = match text.split_once(':') {
         Some((before, rest)) => {
@@ -118,21 +113,23 @@ fn standard(text: &str, order: DateOrder) -> Option<String> {
     else {
         return None;
     };
-    let named = |part: &str| {
+    let month_index = |part: &str| {
         MONTHS
             .iter()
             .position(|name| part.len() >= 3 && name.starts_with(part))
     };
-    let (year, month, day) = if named(first).is_some() {
+    let (year, month, day) = if month_index(first).is_some() {
         (third, first, second)
     } else if first.len() == 4 {
         (first, second, third)
-    } else if named(second).is_some() || date.contains('.') || order == DateOrder::DayFirst {
+    } else if month_index(second).is_some() || date.contains('.') || order == DateOrder::DayFirst {
         (third, second, first)
     } else {
         (third, first, second)
     };
-    let month = named(month).map(|index| index + 1).or(month.parse().ok())?;
+    let month = month_index(month)
+        .map(|index| index + 1)
+        .or(month.parse().ok())?;
     let century = if year.len() == 2 { "20" } else { "" };
     let hour = match (rest.contains("am"), rest.contains("pm")) {
         (false, false) => hour,

@@ -1,7 +1,8 @@
 //! Decides which lines of a bank statement pay for which orders. It records nothing.
 //!
-//! A booking is named by its day, its amount and its rank among equal bookings of the order. Banks' own IDs and texts
-//! differ between formats, but this name does not, so repeated and overlapping statements count once.
+//! A booking (one credit to the account) is named by its day, its amount and its rank among the order's equal bookings.
+//! Banks' own IDs and texts differ between formats, but this name does not, so repeated and overlapping statements
+//! count once.
 
 pub(crate) mod references;
 
@@ -16,7 +17,7 @@ use crate::{Item, Options, Row, RowKind, source, time};
 const LINES_MAX: usize = 50_000;
 /// Staff may see money before the day on which the bank books it.
 const BOOKING_DELAY: jiff::SignedDuration = jiff::SignedDuration::from_hours(3 * 24);
-const BY_HAND: &str = "manual/";
+const MANUAL_PREFIX: &str = "manual/";
 
 /// An order whose buyer was asked to transfer money.
 #[derive(Clone, Debug)]
@@ -42,10 +43,11 @@ pub struct Finding {
 pub enum Verdict {
     /// The money is to be recorded under this name.
     New(String),
+    /// The booking is already recorded.
     Known,
     /// Staff have recorded this amount for it.
     RecordedByHand(i64),
-    /// Money went back, as a reversal or a refund.
+    /// The money was reversed or refunded.
     Returned,
     /// A person must confirm the order.
     Similar,
@@ -57,7 +59,7 @@ pub enum Verdict {
 
 /// Names a booking that staff record. Equal arguments mean the same booking.
 pub fn manual_name(day: Date, id: &str) -> String {
-    format!("{BY_HAND}{day}/{id}")
+    format!("{MANUAL_PREFIX}{day}/{id}")
 }
 
 /// Returns the day in a booking's name.
@@ -68,12 +70,8 @@ fn day_of_name(name: &str) -> Option<Date> {
 /// Returns noon in UTC of the day in a booking's name.
 pub fn booked_at_ms(name: &str) -> Option<u64> {
     let noon = day_of_name(name)?.at(12, 0, 0, 0);
-    jiff::tz::Offset::UTC
-        .to_timestamp(noon)
-        .ok()?
-        .as_millisecond()
-        .try_into()
-        .ok()
+    let timestamp = jiff::tz::Offset::UTC.to_timestamp(noon).ok()?;
+    timestamp.as_millisecond().try_into().ok()
 }
 
 /// Returns the day on which the bank booked a row.
@@ -82,7 +80,7 @@ pub fn day_of(row: &Row) -> Date {
     jiff::civil::date(1970, 1, 1).saturating_add(jiff::SignedDuration::from_hours(days as i64 * 24))
 }
 
-/// Judges the incoming and returned money of a statement, from the oldest booking on.
+/// Matches a statement's incoming and returned transfers with orders, oldest first.
 pub fn match_statement(
     file: &[u8],
     options: &Options,
@@ -91,41 +89,36 @@ pub fn match_statement(
     let mut findings = read(file, options)?;
     findings.sort_by_key(|it| (day_of(&it.row), it.row.amount < 0));
     let index = Index::new(expected.iter().map(|it| it.reference.as_str()));
-    let mut findings = Vec::from_iter(
-        findings
-            .into_iter()
-            .flat_map(|it| assign(it, &index, expected)),
-    );
+    let assign = |finding| assign(finding, &index, expected);
+    let mut findings: Vec<_> = findings.into_iter().flat_map(assign).collect();
     let mut by_order = HashMap::<_, Vec<_>>::new();
     for finding in &mut findings {
         if let Some(order) = finding.order {
             by_order.entry(order).or_default().push(finding);
         }
     }
-    for (order, mut own) in by_order {
-        name_bookings(&mut own, &expected[order]);
-        find_manual_bookings(&mut own, &expected[order]);
-        drop_returned_bookings(&mut own);
+    for (order, mut group) in by_order {
+        name_bookings(&mut group, &expected[order]);
+        find_manual_bookings(&mut group, &expected[order]);
+        drop_returned_bookings(&mut group);
     }
     Ok(findings)
 }
 
 fn read(file: &[u8], options: &Options) -> io::Result<Vec<Finding>> {
-    let (mut findings, mut is_of_bank) = (Vec::new(), true);
+    let (mut findings, mut is_from_bank) = (Vec::new(), true);
     source::read_upload(file, options, |item| {
         let unreadable = |line, cause: String, hints| {
-            (
-                Row {
-                    line,
-                    hints,
-                    ..Row::default()
-                },
-                Verdict::Unreadable(format!("{cause:.300}")),
-            )
+            let row = Row {
+                line,
+                hints,
+                ..Row::default()
+            };
+            (row, Verdict::Unreadable(format!("{cause:.300}")))
         };
         let (mut row, verdict) = match item {
             Item::Row(row) if row.amount != 0 || row.kind != RowKind::Bank => {
-                is_of_bank &= row.is_bank();
+                is_from_bank &= row.is_bank();
                 (row, Verdict::NoMatch)
             }
             Item::Broken { line, cause, text } => unreadable(line, cause, text),
@@ -141,7 +134,7 @@ fn read(file: &[u8], options: &Options) -> io::Result<Vec<Finding>> {
             });
         }
     })?;
-    if !is_of_bank {
+    if !is_from_bank {
         return Err(io::Error::other(
             "it is from a payment provider. Use the statement of the bank account",
         ));
@@ -154,12 +147,12 @@ fn read(file: &[u8], options: &Options) -> io::Result<Vec<Finding>> {
     Ok(findings)
 }
 
-/// Finds the orders of a line. Money that is certainly theirs becomes `New`, still without a name.
+/// Finds the orders that a line pays for. A certain match becomes `New`; `name_bookings` names it later.
 fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Finding> {
     if finding.verdict != Verdict::NoMatch {
         return vec![finding];
     }
-    let (row, text) = (&finding.row, Text::of(&finding.row));
+    let (row, text) = (&finding.row, Text::from_row(&finding.row));
     let (exact, similar) = index.find(&text);
     let quoted = || exact.iter().map(|at| &expected[*at]);
     let share = |order, amount, verdict| Finding {
@@ -176,7 +169,7 @@ fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Fin
     let quotes_others = !similar.is_empty()
         || text
             .references()
-            .any(|found| quoted().all(|it| it.reference != found));
+            .any(|other| quoted().all(|it| it.reference != other));
     let certain = || {
         if row.kind == RowKind::Returned || row.amount < 0 {
             Verdict::Returned
@@ -190,11 +183,8 @@ fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Fin
         ([], &[order]) if row.kind == RowKind::Bank => whole(Some(order), Verdict::Similar),
         ([_, ..], _) if is_sum && !quotes_others => {
             let shares = exact.iter().map(|at| {
-                share(
-                    Some(*at),
-                    expected[*at].amount * row.amount.signum(),
-                    certain(),
-                )
+                let amount = expected[*at].amount * row.amount.signum();
+                share(Some(*at), amount, certain())
             });
             shares.collect()
         }
@@ -223,7 +213,7 @@ fn name_bookings(findings: &mut [&mut Finding], order: &Expected) {
         let rank = ranks.entry(stem.clone()).or_default();
         *rank += 1;
         let name = format!("{stem}/{rank}");
-        let is_known = order.bookings.iter().any(|(known, _)| *known == name);
+        let is_known = order.bookings.iter().any(|(it, _)| *it == name);
         finding.verdict = if is_known {
             Verdict::Known
         } else {
@@ -237,7 +227,7 @@ fn find_manual_bookings(findings: &mut [&mut Finding], order: &Expected) {
     let manual = order
         .bookings
         .iter()
-        .filter(|(name, _)| name.starts_with(BY_HAND));
+        .filter(|(name, _)| name.starts_with(MANUAL_PREFIX));
     let mut manual =
         Vec::from_iter(manual.map(|(name, amount)| (day_of_name(name), *amount, *amount)));
     for needs_same_amount in [true, false] {
@@ -247,14 +237,14 @@ fn find_manual_bookings(findings: &mut [&mut Finding], order: &Expected) {
         {
             let row = &finding.row;
             let earliest = day_of(row).saturating_sub(BOOKING_DELAY);
-            let found = manual.iter_mut().find(|(day, _, left)| {
+            let booking = manual.iter_mut().find(|(day, _, left)| {
                 if needs_same_amount {
                     *left == row.amount && (!order.is_awaited || *day >= Some(earliest))
                 } else {
                     *left > 0 && !order.is_awaited
                 }
             });
-            if let Some((_, amount, left)) = found {
+            if let Some((_, amount, left)) = booking {
                 *left -= row.amount;
                 finding.verdict = Verdict::RecordedByHand(*amount);
             }

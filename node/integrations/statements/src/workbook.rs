@@ -9,14 +9,9 @@ const TEXT_BYTES_MAX: usize = 64 << 20;
 const ROWS_MAX: u32 = 1 << 20;
 
 pub fn to_csv(sheet: &Sheet) -> io::Result<String> {
-    let width = sheet
-        .cells
-        .iter()
-        .map(|cell| cell.column)
-        .max()
-        .unwrap_or(0);
+    let width = sheet.cells.iter().map(|it| it.column).max().unwrap_or(0);
     let (mut text, mut line) = (String::new(), 1);
-    for row in sheet.cells.chunk_by(|one, next| one.row == next.row) {
+    for row in sheet.cells.chunk_by(|cell, next| cell.row == next.row) {
         let mut column = 1;
         for cell in row {
             if text.len() > TEXT_BYTES_MAX || cell.row > ROWS_MAX {

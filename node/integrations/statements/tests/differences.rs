@@ -1,4 +1,4 @@
-//! Plants faults in sandbox statements and checks that each gives one difference of the right kind.
+//! Plants discrepancies in sandbox statements, and checks that each yields one difference of the right kind.
 
 use statements::DifferenceKind::*;
 use statements::{Difference, DifferenceKind, Kind, Movement, Options, Order, Summary, reconcile};
@@ -51,39 +51,32 @@ fn refund(name: &str, amount: i64) -> String {
     format!("2026-09-01T13:00:00Z,{kind},{name},ch_{name}/1,{amount},EUR,0\n")
 }
 
-fn run(files: &[String], orders: &[Order], options: &Options) -> (Vec<Difference>, Summary) {
-    let folder = tempfile::tempdir().unwrap();
-    let paths: Vec<_> = (0..files.len())
-        .map(|index| folder.path().join(format!("{index}.csv")))
-        .collect();
-    for (path, rows) in paths.iter().zip(files) {
-        std::fs::write(
-            path,
-            format!("time,kind,payment,id,amount,currency,fee\n{rows}"),
-        )
-        .unwrap();
-    }
-    let mut found = Vec::new();
-    let summary = reconcile(
-        &paths,
-        orders.iter().cloned().map(Ok),
-        options,
-        |difference| found.push(difference),
-    )
-    .unwrap();
-    found.sort_by_key(|difference| difference.reference.clone());
-    (found, summary)
+fn run(files: &[String], orders: &[Order]) -> (Vec<Difference>, Summary) {
+    run_with(files, orders, &Options::default())
 }
 
-fn named(found: &[Difference]) -> Vec<(&str, DifferenceKind)> {
-    found
-        .iter()
-        .map(|one| (one.reference.as_str(), one.kind))
-        .collect()
+fn run_with(files: &[String], orders: &[Order], options: &Options) -> (Vec<Difference>, Summary) {
+    let dir = tempfile::tempdir().unwrap();
+    let paths: Vec<_> = (0..files.len())
+        .map(|index| dir.path().join(format!("{index}.csv")))
+        .collect();
+    for (path, rows) in paths.iter().zip(files) {
+        let csv = format!("time,kind,payment,id,amount,currency,fee\n{rows}");
+        std::fs::write(path, csv).unwrap();
+    }
+    let mut diffs = Vec::new();
+    let orders = orders.iter().cloned().map(Ok);
+    let summary = reconcile(&paths, orders, options, |it| diffs.push(it)).unwrap();
+    diffs.sort_by_key(|difference| difference.reference.clone());
+    (diffs, summary)
+}
+
+fn kinds(diffs: &[Difference]) -> Vec<(&str, DifferenceKind)> {
+    diffs.iter().map(|it| (&*it.reference, it.kind)).collect()
 }
 
 #[test]
-fn ten_planted_faults_are_named_among_many_sound_payments() {
+fn ten_discrepancies_are_found_among_many_correct_payments() {
     let mut rows = [
         charge("a", NOON),
         charge("c", NOON).replace("5000,EUR,30", "4000,EUR,25"),
@@ -107,14 +100,14 @@ fn ten_planted_faults_are_named_among_many_sound_payments() {
             ..order("i", NOON)
         },
     ]);
-    // These are enough to reach the temporary files.
+    // Add enough rows to spill to the temporary files.
     for number in 0..30_000 {
         rows += &charge(&format!("n{number}"), NOON);
         orders.push(order(&format!("n{number}"), NOON));
     }
-    let (found, summary) = run(&[rows], &orders, &Options::default());
+    let (diffs, summary) = run(&[rows], &orders);
     assert_eq!(
-        named(&found),
+        kinds(&diffs),
         [
             ("", BrokenRow),
             ("a", AtProviderOnly),
@@ -128,13 +121,10 @@ fn ten_planted_faults_are_named_among_many_sound_payments() {
             ("i", PaymentWithoutTicket)
         ]
     );
-    assert!(
-        found[0]
-            .to_string()
-            .contains("0.csv:13): column amount: \"5ooo\"")
-    );
-    assert_eq!(found[1].proposal.as_deref(), Some("b, ch_b"));
-    assert_eq!(found[7].theirs, "ch_again");
+    let message = diffs[0].to_string();
+    assert!(message.contains("0.csv:13): column amount: \"5ooo\""));
+    assert_eq!(diffs[1].proposal.as_deref(), Some("b, ch_b"));
+    assert_eq!(diffs[7].theirs, "ch_again");
     assert_eq!((summary.rows, summary.matched), (30_011, 30_005));
     assert_eq!(
         serde_json::to_value(&summary).unwrap()["differences"]["with_us_only"],
@@ -143,19 +133,16 @@ fn ten_planted_faults_are_named_among_many_sound_payments() {
 }
 
 #[test]
-fn overlap_counts_once_and_a_copy_within_a_file_is_twice() {
+fn overlap_counts_once_but_duplicate_within_a_file_is_reported() {
     let both = charge("a", NOON) + &charge("b", NOON).repeat(2);
-    let (found, summary) = run(
-        &[charge("b", NOON), both.clone(), both],
-        &[order("a", NOON), order("b", NOON)],
-        &Options::default(),
-    );
-    assert_eq!(named(&found), [("b", Twice)]);
+    let files = [charge("b", NOON), both.clone(), both];
+    let (diffs, summary) = run(&files, &[order("a", NOON), order("b", NOON)]);
+    assert_eq!(kinds(&diffs), [("b", Twice)]);
     assert_eq!((summary.repeated, summary.fees["EUR"]), (4, 90));
 }
 
 #[test]
-fn a_missing_day_is_one_difference_and_the_edges_are_none() {
+fn missing_day_is_reported_once_and_period_edges_are_ignored() {
     let late = NOON + DAY / 2 - 60_000;
     let orders = [
         order("before", NOON - DAY),
@@ -167,43 +154,35 @@ fn a_missing_day_is_one_difference_and_the_edges_are_none() {
         order("last", late + 2 * DAY),
     ];
     let files = [charge("a", NOON), charge("d", NOON + 2 * DAY)];
-    let (found, summary) = run(&files, &orders, &Options::default());
-    assert_eq!(
-        (named(&found), summary.outside),
-        (vec![("", DayMissing)], 2)
-    );
-    assert!(found[0].detail.contains("2026-09-02 (our transactions: 3"));
-    let (found, _) = run(
-        &files,
-        &orders,
-        &Options {
-            from_ms: Some(0),
-            ..Options::default()
-        },
-    );
-    assert_eq!(named(&found), [("", DayMissing); 2]);
+    let (diffs, summary) = run(&files, &orders);
+    assert_eq!(kinds(&diffs), [("", DayMissing)]);
+    assert_eq!(summary.outside, 2);
+    assert!(diffs[0].detail.contains("2026-09-02 (our transactions: 3"));
+    let options = Options {
+        from_ms: Some(0),
+        ..Options::default()
+    };
+    let (diffs, _) = run_with(&files, &orders, &options);
+    assert_eq!(kinds(&diffs), [("", DayMissing); 2]);
 }
 
 #[test]
 fn an_empty_statement_does_not_agree_with_paid_orders() {
-    let (found, _) = run(&[String::new()], &[order("a", NOON)], &Options::default());
-    assert_eq!(named(&found), [("", DayMissing)]);
+    let (diffs, _) = run(&[String::new()], &[order("a", NOON)]);
+    assert_eq!(kinds(&diffs), [("", DayMissing)]);
 }
 
 #[test]
-fn a_failed_refund_cancels_out_unless_we_think_it_done() {
+fn failed_refund_cancels_out_unless_recorded_as_done() {
     let rows =
         ["a", "b", "c"].map(|name| charge(name, NOON) + &refund(name, -100) + &refund(name, 100));
-    let (found, summary) = run(
-        &rows,
-        &[
-            order("a", NOON),
-            refunded("b", -100, true),
-            refunded("c", -100, false),
-        ],
-        &Options::default(),
-    );
-    assert_eq!((named(&found), summary.awaited), (vec![("b", State)], 1));
+    let orders = [
+        order("a", NOON),
+        refunded("b", -100, true),
+        refunded("c", -100, false),
+    ];
+    let (diffs, summary) = run(&rows, &orders);
+    assert_eq!((kinds(&diffs), summary.awaited), (vec![("b", State)], 1));
 }
 
 #[test]
@@ -214,15 +193,12 @@ fn ids_find_orders_and_prefixes_skip_other_events() {
         charge("x2", NOON),
         charge("y1", NOON),
     ];
-    let (found, summary) = run(
-        &rows,
-        &[refunded("x1", -100, true)],
-        &Options {
-            prefixes: vec!["x".into()],
-            ..Options::default()
-        },
-    );
-    assert_eq!(named(&found), [("x2", AtProviderOnly)]);
+    let options = Options {
+        prefixes: vec!["x".into()],
+        ..Options::default()
+    };
+    let (diffs, summary) = run_with(&rows, &[refunded("x1", -100, true)], &options);
+    assert_eq!(kinds(&diffs), [("x2", AtProviderOnly)]);
     assert_eq!(
         (summary.matched, summary.skipped, summary.fees["EUR"]),
         (2, 1, 60)
@@ -235,16 +211,12 @@ fn one_payment_must_cover_all_orders_that_name_it() {
         charge("a", NOON).replace("5000,EUR,30", "10000,EUR,60"),
         charge("b", NOON),
     ];
-    let (found, _) = run(
-        &rows,
-        &["a", "a", "b", "b"].map(|name| order(name, NOON)),
-        &Options::default(),
-    );
-    assert_eq!(named(&found), [("b", Amount)]);
+    let (diffs, _) = run(&rows, &["a", "a", "b", "b"].map(|name| order(name, NOON)));
+    assert_eq!(kinds(&diffs), [("b", Amount)]);
 }
 
 #[test]
-fn a_broken_row_costs_only_itself() {
+fn broken_row_does_not_affect_other_rows() {
     let long = "x".repeat(100_000);
     for (old, new, cause) in [
         ("5000", "\"5000", "quote"),
@@ -255,18 +227,14 @@ fn a_broken_row_costs_only_itself() {
         ("EUR", &long, "64 KiB"),
     ] {
         let rows = charge("a", NOON).replace(old, new) + &charge("b", NOON);
-        let (found, summary) = run(
-            &[rows],
-            &[order("a", NOON), order("b", NOON)],
-            &Options::default(),
-        );
-        assert_eq!((named(&found), summary.matched), (vec![("", BrokenRow)], 1));
-        assert!(found[0].detail.contains(cause), "{}", found[0]);
+        let (diffs, summary) = run(&[rows], &[order("a", NOON), order("b", NOON)]);
+        assert_eq!((kinds(&diffs), summary.matched), (vec![("", BrokenRow)], 1));
+        assert!(diffs[0].detail.contains(cause), "{}", diffs[0]);
     }
 }
 
 #[test]
-fn debit_without_money_is_no_difference_unless_we_counted_it() {
+fn unpaid_debit_is_reported_only_if_recorded_as_paid() {
     let failed = |name| {
         charge(name, NOON + DAY)
             .replace("charge", "charge_failed")
@@ -283,42 +251,34 @@ fn debit_without_money_is_no_difference_unless_we_counted_it() {
         charge("pending", NOON).replace("charge", "charge_pending"),
         failed("bounced") + &failed("counted") + &failed("earlier"),
     ];
-    let (found, _) = run(
-        &rows,
-        &[awaited, order("counted", NOON)],
-        &Options::default(),
-    );
-    assert_eq!(named(&found), [("counted", AtProviderOnly)]);
-    assert!(found[0].detail.contains("failed debit"));
+    let (diffs, _) = run(&rows, &[awaited, order("counted", NOON)]);
+    assert_eq!(kinds(&diffs), [("counted", AtProviderOnly)]);
+    assert!(diffs[0].detail.contains("failed debit"));
 }
 
 #[test]
 fn pending_row_agrees_with_a_movement_that_finished_later() {
     let rows = [charge("a", NOON).replace("charge", "charge_pending")];
-    let (found, summary) = run(&rows, &[order("a", NOON)], &Options::default());
-    assert_eq!((found, summary.matched), (vec![], 1));
+    let (diffs, summary) = run(&rows, &[order("a", NOON)]);
+    assert_eq!((diffs, summary.matched), (vec![], 1));
 }
 
 #[test]
 fn reversal_may_be_listed_as_a_dispute() {
     let rows = [charge("a", NOON) + &refund("a", -100).replace("refund", "dispute")];
-    let (found, summary) = run(&rows, &[refunded("a", -100, true)], &Options::default());
-    assert_eq!((found, summary.matched), (vec![], 2));
+    let (diffs, summary) = run(&rows, &[refunded("a", -100, true)]);
+    assert_eq!((diffs, summary.matched), (vec![], 2));
 }
 
 #[test]
-fn dispute_that_is_settled_in_part_agrees_by_its_result() {
+fn partly_settled_dispute_matches_by_its_net_amount() {
     let mut ours = refunded("a", -1000, true);
     ours.movements[1].kind = Kind::Dispute;
-    for (back, is_right) in [(4000, true), (3000, false)] {
+    for (recovered, is_right) in [(4000, true), (3000, false)] {
         let rows = charge("a", NOON)
             + &refund("a", -5000).replace("refund", "dispute")
-            + &refund("a", back).replace("refund_failed", "dispute_won");
-        assert_eq!(
-            run(&[rows], std::slice::from_ref(&ours), &Options::default())
-                .0
-                .is_empty(),
-            is_right
-        );
+            + &refund("a", recovered).replace("refund_failed", "dispute_won");
+        let (diffs, _) = run(&[rows], std::slice::from_ref(&ours));
+        assert_eq!(diffs.is_empty(), is_right);
     }
 }

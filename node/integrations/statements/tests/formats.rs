@@ -1,4 +1,4 @@
-//! Reads statements as providers write them, as people save them again, and damaged.
+//! Tests the readers with providers' original files, with copies re-saved by other programs, and with damaged files.
 
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
@@ -25,28 +25,25 @@ fn text(path: &Path) -> String {
     }
     let mut archive = zip::ZipArchive::new(std::fs::File::open(path).unwrap()).unwrap();
     let mut bytes = Vec::new();
-    archive
-        .by_index(0)
-        .unwrap()
-        .read_to_end(&mut bytes)
-        .unwrap();
+    let mut member = archive.by_index(0).unwrap();
+    member.read_to_end(&mut bytes).unwrap();
     GBK.decode(&bytes).0.replace('\r', "")
 }
 
-/// Returns the rows without their line numbers, and the faults.
+/// Returns the rows without their line numbers, and the errors.
 fn read(bytes: impl AsRef<[u8]>) -> Result<(Vec<Row>, Vec<Item>), Error> {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     file.write_all(bytes.as_ref()).unwrap();
-    let (mut rows, mut faults) = (Vec::new(), Vec::new());
+    let (mut rows, mut errors) = (Vec::new(), Vec::new());
     statements::read(file.path(), &Options::default(), |item| match item {
         Item::Row(row) => rows.push(Row { line: 0, ..row }),
         Item::Period { .. } => {}
-        fault => faults.push(fault),
+        error => errors.push(error),
     })?;
-    Ok((rows, faults))
+    Ok((rows, errors))
 }
 
-fn check_saved_again(text: &str) {
+fn assert_survives_resaving(text: &str) {
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     gzip.write_all(text.as_bytes()).unwrap();
     let legacy = if text.contains('单') {
@@ -79,61 +76,57 @@ fn check_saved_again(text: &str) {
 
 #[test]
 fn the_samples_give_the_expected_rows_in_every_form() {
-    let folder = samples();
-    let expected: Value = serde_json::from_str(&text(&folder.join("rows.json"))).unwrap();
+    let dir = samples();
+    let expected: Value = serde_json::from_str(&text(&dir.join("rows.json"))).unwrap();
     for (name, file) in SAMPLES {
-        let (rows, faults) = read(std::fs::read(folder.join(file)).unwrap()).unwrap();
+        let (rows, errors) = read(std::fs::read(dir.join(file)).unwrap()).unwrap();
         let expected = expected[name].as_array().unwrap();
-        assert_eq!((rows.len(), faults), (expected.len(), vec![]), "{name}");
+        assert_eq!((rows.len(), errors), (expected.len(), vec![]), "{name}");
         for (row, expected) in rows.iter().zip(expected) {
-            let of = |key: &str| expected[key].as_str().unwrap();
-            let scaled = |key, by: f64| (of(key).parse::<f64>().unwrap() * by).round() as i64;
+            let field = |key: &str| expected[key].as_str().unwrap();
+            let scaled = |key, by: f64| (field(key).parse::<f64>().unwrap() * by).round() as i64;
             assert_eq!(
                 json!([row.kind, row.theirs, row.currency]),
-                json!([of("kind"), of("theirs"), of("currency")])
+                json!([field("kind"), field("theirs"), field("currency")])
             );
             assert_eq!(
                 (row.amount, row.fee_milli),
                 (scaled("gross", 1e2), scaled("fee", -1e5))
             );
-            assert!(
-                jiff::Timestamp::from_millisecond(row.at_ms as i64)
-                    .unwrap()
-                    .to_string()
-                    .starts_with(of("when"))
-            );
-            match of("ours") {
+            let time = jiff::Timestamp::from_millisecond(row.at_ms as i64).unwrap();
+            assert!(time.to_string().starts_with(field("when")));
+            match field("ours") {
                 "NOTPROVIDED" => assert_eq!(row.reference, ""),
                 ours if !row.refund.is_empty() => assert_eq!(row.refund, ours),
                 ours if row.reference.is_empty() => assert_eq!(row.hints.trim(), ours),
                 ours => assert_eq!(row.reference, ours),
             }
         }
-        check_saved_again(&text(&folder.join(file)));
+        assert_survives_resaving(&text(&dir.join(file)));
     }
 }
 
 #[test]
-fn damage_to_a_sample_is_one_fault() {
-    let folder = samples();
+fn damaged_sample_yields_one_error() {
+    let dir = samples();
     for ((name, file), amount) in SAMPLES[1..].iter().zip(["256.00", "99.90", "133", "95.83"]) {
-        let text = text(&folder.join(file));
-        let (all, faults) = read(text.replace(amount, "7")).unwrap();
+        let text = text(&dir.join(file));
+        let (all, errors) = read(text.replace(amount, "7")).unwrap();
         assert!(
-            matches!(faults[..], [Item::WrongTotal { .. }]),
-            "{name}: {faults:?}"
+            matches!(errors[..], [Item::WrongTotal { .. }]),
+            "{name}: {errors:?}"
         );
-        let (rest, faults) = read(text.replace(amount, "x")).unwrap();
+        let (rest, errors) = read(text.replace(amount, "x")).unwrap();
         let expected = text.lines().position(|line| line.contains(amount)).unwrap() as u64 + 1;
         assert!(
-            matches!(faults[..], [Item::Broken { line, .. }] if line == expected),
-            "{name}: {faults:?}"
+            matches!(errors[..], [Item::Broken { line, .. }] if line == expected),
+            "{name}: {errors:?}"
         );
         assert_eq!(rest.len(), all.len() - 1);
         for length in (0..text.len()).step_by(7) {
-            if let Ok((rows, faults)) = read(&text.as_bytes()[..length]) {
+            if let Ok((rows, errors)) = read(&text.as_bytes()[..length]) {
                 assert!(
-                    rows.len() == all.len() || !faults.is_empty(),
+                    rows.len() == all.len() || !errors.is_empty(),
                     "{name} cut at {length}"
                 );
             }
@@ -143,16 +136,16 @@ fn damage_to_a_sample_is_one_fault() {
 
 #[test]
 fn a_wechat_bill_survives_a_spreadsheet_that_quotes_every_cell() {
-    let folder = samples();
-    let text = text(&folder.join("wechatpay_trade.csv"));
+    let dir = samples();
+    let text = text(&dir.join("wechatpay_trade.csv"));
     let quoted = text.replace(',', "\",\"").replace('\n', "\"\n\"");
     assert_eq!(read(format!("\"{quoted}\"")).unwrap(), read(text).unwrap());
 }
 
 #[test]
 fn fees_and_payouts_of_the_samples_add_up() {
-    let folder = samples();
-    let files = SAMPLES.map(|(_, file)| folder.join(file));
+    let dir = samples();
+    let files = SAMPLES.map(|(_, file)| dir.join(file));
     let summary =
         statements::reconcile(&files, std::iter::empty(), &Options::default(), drop).unwrap();
     assert_eq!(
@@ -165,12 +158,12 @@ fn fees_and_payouts_of_the_samples_add_up() {
 #[test]
 fn titles_accents_and_cells_of_two_lines_are_read() {
     let text = "September\ntime,kind,payment,id,amount,currency,fee,note\n2026/9/1 8:00,charge,Zoë,ch_1,500,jpy,,\"one\ntwo\"\n";
-    let (rows, faults) = read(text).unwrap();
+    let (rows, errors) = read(text).unwrap();
     assert_eq!(
-        (rows[0].reference.as_str(), rows[0].amount, faults),
+        (rows[0].reference.as_str(), rows[0].amount, errors),
         ("Zoë", 500, vec![])
     );
-    check_saved_again(text);
+    assert_survives_resaving(text);
 }
 
 #[test]
@@ -183,88 +176,54 @@ fn a_transfer_in_version_02_is_found_by_its_text() {
     let order = r#"{"reference": "ORDER77", "tickets": 1, "is_paid": true, "movements": [{"kind": "charge", "theirs": "",
         "amount": 1250, "currency": "CHF", "at_ms": 1788264000000, "is_done": true}]}"#;
     let orders = std::iter::once(Ok(serde_json::from_str(order).unwrap()));
-    let summary = statements::reconcile(
-        &[file.path().into()],
-        orders,
-        &Options::default(),
-        |found| panic!("{found}"),
-    );
+    let files = [file.path().to_owned()];
+    let summary = statements::reconcile(&files, orders, &Options::default(), |it| panic!("{it}"));
     assert_eq!(summary.unwrap().matched, 1);
 }
 
 #[test]
 fn unionpay_has_fixed_widths_no_year_and_short_references() {
-    let line = |sent: &str,
-                amount: &str,
-                id: &str,
-                order: &str,
-                fee: &str,
-                kind: &str,
-                of: &str| {
-        let gap = |width| " ".repeat(width);
+    let line = |[sent, amount, id, order, fee, kind, original]: [&str; 7]| {
+        let gap = "";
         format!(
-            "S22{}{sent}{}{amount:0>12}{}{id}{}{order:<32}{}{fee:<13}{}{kind}{}{of:<21} 售票处\r\n",
-            gap(32),
-            gap(21),
-            gap(9),
-            gap(4),
-            gap(22),
-            gap(36),
-            gap(54)
+            "S22{gap:32}{sent}{gap:21}{amount:0>12}{gap:9}{id}{gap:4}{order:<32}{gap:22}{fee:<13}{gap:36}{kind}\
+             {gap:54}{original:<21} 售票处\r\n"
         )
     };
     let payment = payments::PaymentId {
         event: 1 << 52,
         order: 7,
     };
-    let (short, bought, back) = (
-        payment.short().unwrap(),
-        "762512312359580000001",
-        "762601021000000000002",
-    );
+    let short = payment.short().unwrap();
+    let (charge, charge_fee) = ("762512312359580000001", "D000000000077");
+    let (refund, refund_fee) = ("762601021000000000002", "C000000000017");
     let text = [
-        line(
-            "0101000003",
-            "12800",
-            bought,
-            &short,
-            "D000000000077",
-            "01",
-            "",
-        ),
-        line(
-            "0102100000",
-            "2800",
-            back,
-            "R1",
-            "C000000000017",
-            "04",
-            bought,
-        ),
-        line("0102100000", "28.00", back, "R2", "", "04", bought),
+        line(["0101000003", "12800", charge, &short, charge_fee, "01", ""]),
+        line(["0102100000", "2800", refund, "R1", refund_fee, "04", charge]),
+        line(["0102100000", "28.00", refund, "R2", "", "04", charge]),
         "S22 cut off\r\n".into(),
     ]
     .concat();
     for bytes in [text.as_bytes(), &GBK.encode(&text).0] {
-        let (rows, faults) = read(bytes).unwrap();
-        let found: Vec<_> = rows
+        let (rows, errors) = read(bytes).unwrap();
+        let values: Vec<_> = rows
             .iter()
             .map(|row| (row.at_ms, row.amount, row.fee_milli, &*row.hints))
             .collect();
         assert_eq!(
-            found,
+            values,
             [
                 (1_767_196_803_000, 12_800, 77_000, ""),
-                (1_767_319_200_000, -2_800, -17_000, bought)
+                (1_767_319_200_000, -2_800, -17_000, charge)
             ]
         );
         assert_eq!(rows[0].reference, payment.to_string());
         assert!(
             matches!(
-                faults[..],
+                errors[..],
                 [Item::Broken { line: 3, .. }, Item::Broken { line: 4, .. }]
             ),
-            "{faults:?}"
+            "{errors:?}"
         );
     }
 }
@@ -295,9 +254,9 @@ fn paypal_report_has_hundredths_of_yen_and_older_headers() {
         .fold(text.replace("EUR", "JPY"), |text, it| {
             text.replace(it, &format!("{it}00"))
         });
-    let (rows, faults) = read(yen).unwrap();
+    let (rows, errors) = read(yen).unwrap();
     assert_eq!(
-        (rows[0].amount, rows[0].fee_milli, rows[1].amount, faults),
+        (rows[0].amount, rows[0].fee_milli, rows[1].amount, errors),
         (100, 284_000, -133, vec![])
     );
 }

@@ -9,8 +9,8 @@ const B: &str = "RF10KMNPRTUVWXY3";
 const OTHER_EVENT: &str = "RF35YXW9V7U6T4R3";
 const FIRST: &str = "2026-09-04/5000EUR/1";
 
-/// Both orders cost 50.00. The first has these bookings.
-fn judge(file: &str, bookings: &[(&str, i64)]) -> Vec<(Option<usize>, Verdict)> {
+/// Matches a file against two orders of 50.00 each. The first already has `bookings`.
+fn verdicts(file: &str, bookings: &[(&str, i64)]) -> Vec<(Option<usize>, Verdict)> {
     let expected = [(A, bookings), (B, &[][..])].map(|(reference, bookings)| Expected {
         reference: reference.into(),
         amount: 5000,
@@ -22,8 +22,11 @@ fn judge(file: &str, bookings: &[(&str, i64)]) -> Vec<(Option<usize>, Verdict)> 
         currency: Some("EUR".into()),
         ..Options::default()
     };
-    let found = match_statement(file.as_bytes(), &options, &expected).unwrap();
-    found.into_iter().map(|it| (it.order, it.verdict)).collect()
+    let findings = match_statement(file.as_bytes(), &options, &expected).unwrap();
+    findings
+        .into_iter()
+        .map(|it| (it.order, it.verdict))
+        .collect()
 }
 
 fn csv(amount: &str, text: &str) -> String {
@@ -42,12 +45,19 @@ fn mangled_reference_pays_and_a_typing_error_is_only_suggested() {
         "３４６７９ACDEFHJ",
         "\"34679A\nCDEFHJ\"",
     ] {
-        assert_eq!(judge(&csv("50", text), &[]), [new(0, FIRST)], "{text}");
+        assert_eq!(verdicts(&csv("50", text), &[]), [new(0, FIRST)], "{text}");
     }
     for text in ["34679ACDEFH", "34679CADEFHJ", "34879ACDEFHJ"] {
-        assert_eq!(judge(&csv("50", text), &[]), [(Some(0), Similar)], "{text}");
+        assert_eq!(
+            verdicts(&csv("50", text), &[]),
+            [(Some(0), Similar)],
+            "{text}"
+        );
     }
-    assert_eq!(judge(&csv("50", "Invoice 34679"), &[]), [(None, NoMatch)]);
+    assert_eq!(
+        verdicts(&csv("50", "Invoice 34679"), &[]),
+        [(None, NoMatch)]
+    );
 }
 
 #[test]
@@ -60,14 +70,18 @@ fn only_booked_credits_count_in_every_layout() {
         "Date,Description,Paid out,Paid in\n4 Sep 2026,@,,50.00\n4 Sep 2026,x,50.00,\nTotal,,50,50",
         "交易日期,收入金额,支出金额,附言\n2026年9月4日,50,0,@",
     ] {
-        assert_eq!(judge(&file.replace('@', A), &[]), [new(0, FIRST)], "{file}");
+        assert_eq!(
+            verdicts(&file.replace('@', A), &[]),
+            [new(0, FIRST)],
+            "{file}"
+        );
     }
 }
 
 #[test]
 fn overlapping_statement_adds_only_the_second_payment() {
     assert_eq!(
-        judge(&csv("50", A).repeat(2), &[(FIRST, 5000)]),
+        verdicts(&csv("50", A).repeat(2), &[(FIRST, 5000)]),
         [(Some(0), Known), new(0, "2026-09-04/5000EUR/2")]
     );
 }
@@ -76,17 +90,17 @@ fn overlapping_statement_adds_only_the_second_payment() {
 fn money_recorded_by_hand_does_not_count_again() {
     for amount in ["50", "48"] {
         assert_eq!(
-            judge(&csv(amount, A), &[("manual/2026-09-01/rest", 5000)]),
+            verdicts(&csv(amount, A), &[("manual/2026-09-01/rest", 5000)]),
             [(Some(0), RecordedByHand(5000))]
         );
     }
     let half = csv("25", A);
     assert_eq!(
-        judge(&half, &[("manual/2026-09-01/1", 2500)]),
+        verdicts(&half, &[("manual/2026-09-01/1", 2500)]),
         [(Some(0), RecordedByHand(2500))]
     );
     assert_eq!(
-        judge(&half, &[("manual/2026-08-31/1", 2500)]),
+        verdicts(&half, &[("manual/2026-08-31/1", 2500)]),
         [new(0, "2026-09-04/2500EUR/1")]
     );
 }
@@ -94,19 +108,19 @@ fn money_recorded_by_hand_does_not_count_again() {
 #[test]
 fn transfer_for_several_orders_is_divided_only_if_it_adds_up() {
     assert_eq!(
-        judge(&csv("100", &[A, B].concat()), &[]),
+        verdicts(&csv("100", &[A, B].concat()), &[]),
         [new(0, FIRST), new(1, FIRST)]
     );
     for (amount, other) in [("90", B), ("50", OTHER_EVENT), ("100", OTHER_EVENT)] {
         assert_eq!(
-            judge(&csv(amount, &[A, other].concat()), &[]),
+            verdicts(&csv(amount, &[A, other].concat()), &[]),
             [(None, Ambiguous)]
         );
     }
 }
 
 #[test]
-fn batch_pays_each_order_except_one_whose_money_went_back() {
+fn batch_pays_each_order_except_a_reversed_one() {
     let part = |text: &str| {
         format!(
             "<TxDtls><Amt Ccy='EUR'>50</Amt><RmtInf><Ustrd>{}</Ustrd><Ustrd>{}</Ustrd></RmtInf></TxDtls>",
@@ -131,7 +145,7 @@ fn batch_pays_each_order_except_one_whose_money_went_back() {
         ),
     );
     assert_eq!(
-        judge(&file, &[]),
+        verdicts(&file, &[]),
         [(Some(1), Returned), new(0, FIRST), (Some(1), Returned)]
     );
 }
@@ -139,9 +153,9 @@ fn batch_pays_each_order_except_one_whose_money_went_back() {
 #[test]
 fn debit_that_quotes_the_reference_cancels_its_credit() {
     let file = csv("50", A) + &csv("-50", &format!("RETURN {A}"));
-    assert_eq!(judge(&file, &[]), vec![(Some(0), Returned); 2]);
+    assert_eq!(verdicts(&file, &[]), vec![(Some(0), Returned); 2]);
     assert_eq!(
-        judge(&file, &[(FIRST, 5000)]),
+        verdicts(&file, &[(FIRST, 5000)]),
         [(Some(0), Known), (Some(0), Returned)]
     );
 }

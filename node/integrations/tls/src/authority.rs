@@ -1,5 +1,5 @@
-//! Makes certificates: an authority signs those of nodes, another those of whoever calls them, so that no caller's
-//! certificate is ever a node's.
+//! Creates certificate authorities (CAs) and issues certificates. Nodes and API callers have separate CAs, so that a
+//! caller's certificate can never pass as a node's.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -14,33 +14,36 @@ use rustls::pki_types::pem::PemObject as _;
 
 use crate::names::{Name, Owner, PEER};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::IssueError as NotMade;
+
 const DAY_S: u64 = 86_400;
-/// Clocks of machines that have just been set up differ.
-const EARLIER_S: u64 = 3_600;
+/// Certificates are backdated, because the clocks of newly installed machines may be wrong.
+const BACKDATE_S: u64 = 3_600;
 const AUTHORITY_DAYS: u64 = 3_650;
-/// What browsers take at most, less a month.
+/// The lifetime of a certificate: a month less than the maximum that browsers accept.
 pub const DAYS: u64 = 365;
 
-/// A certificate and its key, as text of two files.
+/// A certificate and its private key, both in PEM.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Pair {
     pub certificate: String,
     pub key: String,
 }
 
-/// Whose certificate it is to be.
+/// The subject of a new certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject {
-    /// What a node shows other nodes.
+    /// A node, as it authenticates to other nodes.
     Node(u64),
-    /// What a node shows everybody else, who look for one of these hosts.
+    /// A node's server, which clients reach under one of these host names or addresses.
     Hosts(Vec<String>),
     /// The holder of an API key.
     Key(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotMade {
+pub enum IssueError {
     #[error("{0:?} is not a valid host name or cluster name")]
     Name(String),
     #[error(
@@ -52,13 +55,13 @@ pub enum NotMade {
     Other(String),
 }
 
-impl From<rcgen::Error> for NotMade {
+impl From<rcgen::Error> for IssueError {
     fn from(error: rcgen::Error) -> Self {
-        NotMade::Other(error.to_string())
+        IssueError::Other(error.to_string())
     }
 }
 
-/// Whose certificates an authority signs.
+/// The kind of certificates that a CA signs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signs {
     Nodes,
@@ -74,22 +77,22 @@ impl Signs {
     }
 }
 
-/// Who signs: what is needed to make more certificates.
+/// A CA with its signing key.
 pub struct Authority {
     cluster: String,
     issuer: Issuer<'static, KeyPair>,
 }
 
 impl Authority {
-    /// A new one for a cluster of this name, with what is to be kept of it.
-    pub fn make(signs: Signs, cluster: &str, now_s: u64) -> Result<(Authority, Pair), NotMade> {
-        let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
-        if cluster.is_empty() || !cluster.chars().all(is_plain) {
-            return Err(NotMade::Name(cluster.to_owned()));
+    /// Creates a CA for a cluster. It also returns the certificate and key, which the caller must store.
+    pub fn make(signs: Signs, cluster: &str, now_s: u64) -> Result<(Authority, Pair), IssueError> {
+        let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
+        if cluster.is_empty() || !cluster.chars().all(is_allowed) {
+            return Err(IssueError::Name(cluster.to_owned()));
         }
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = authority_params(signs, cluster)?;
-        (params.not_before, params.not_after) = life(now_s, AUTHORITY_DAYS);
+        (params.not_before, params.not_after) = validity(now_s, AUTHORITY_DAYS);
         let pair = Pair {
             certificate: params.self_signed(&key)?.pem(),
             key: key.serialize_pem(),
@@ -101,15 +104,15 @@ impl Authority {
         Ok((authority, pair))
     }
 
-    /// One that was made before.
-    pub fn read(pair: &Pair) -> Result<Authority, NotMade> {
+    /// Loads a CA that [`Authority::make`] created.
+    pub fn read(pair: &Pair) -> Result<Authority, IssueError> {
         let certificate = CertificateDer::from_pem_slice(pair.certificate.as_bytes());
-        let certificate = certificate.map_err(|error| NotMade::Other(error.to_string()))?;
-        let Name { cluster, owner } = Name::of(&certificate).ok_or(NotMade::Foreign)?;
+        let certificate = certificate.map_err(|error| IssueError::Other(error.to_string()))?;
+        let Name { cluster, owner } = Name::of(&certificate).ok_or(IssueError::Foreign)?;
         let signs = match owner {
             Owner::Nodes => Signs::Nodes,
             Owner::Callers => Signs::Callers,
-            Owner::Node(_) | Owner::Key(_) => return Err(NotMade::Foreign),
+            Owner::Node(_) | Owner::Key(_) => return Err(IssueError::Foreign),
         };
         let key = KeyPair::from_pem(&pair.key)?;
         Ok(Authority {
@@ -118,7 +121,7 @@ impl Authority {
         })
     }
 
-    pub fn issue(&self, subject: &Subject, now_s: u64, days: u64) -> Result<Pair, NotMade> {
+    pub fn issue(&self, subject: &Subject, now_s: u64, days: u64) -> Result<Pair, IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::default();
         let name = |owner| Name {
@@ -128,7 +131,7 @@ impl Authority {
         let (names, usages) = match subject {
             Subject::Node(id) => (
                 vec![dns(PEER)?, uri(&name(Owner::Node(*id)))?],
-                // A node calls and is called with the same one.
+                // A node uses the same certificate as a client and as a server.
                 vec![
                     ExtendedKeyUsagePurpose::ServerAuth,
                     ExtendedKeyUsagePurpose::ClientAuth,
@@ -156,7 +159,7 @@ impl Authority {
             Subject::Hosts(hosts) => hosts.first().cloned().unwrap_or_default(),
             Subject::Key(id) => format!("{} key {id}", self.cluster),
         });
-        (params.not_before, params.not_after) = life(now_s, days);
+        (params.not_before, params.not_after) = validity(now_s, days);
         let certificate = params.signed_by(&key, &self.issuer)?;
         Ok(Pair {
             certificate: certificate.pem(),
@@ -165,8 +168,8 @@ impl Authority {
     }
 }
 
-/// What is the same each time, so that a certificate that is signed later names the same issuer.
-fn authority_params(signs: Signs, cluster: &str) -> Result<CertificateParams, NotMade> {
+/// Returns a CA's parameters. They are deterministic, so that certificates issued later name the same issuer.
+fn authority_params(signs: Signs, cluster: &str) -> Result<CertificateParams, IssueError> {
     let mut params = CertificateParams::default();
     let name = Name {
         cluster: cluster.to_owned(),
@@ -188,23 +191,21 @@ fn common_name(name: String) -> DistinguishedName {
     names
 }
 
-fn life(now_s: u64, days: u64) -> (time::OffsetDateTime, time::OffsetDateTime) {
+fn validity(now_s: u64, days: u64) -> (time::OffsetDateTime, time::OffsetDateTime) {
     let at = |seconds| date_time_ymd(1970, 1, 1) + Duration::from_secs(seconds);
-    (
-        at(now_s.saturating_sub(EARLIER_S)),
-        at(now_s + days * DAY_S),
-    )
+    let start = at(now_s.saturating_sub(BACKDATE_S));
+    (start, at(now_s + days * DAY_S))
 }
 
-fn dns(host: &str) -> Result<SanType, NotMade> {
+fn dns(host: &str) -> Result<SanType, IssueError> {
     let is_host = !host.is_empty() && !host.contains([' ', '/', ':', '@']);
     let name = Ia5String::try_from(host).ok().filter(|_| is_host);
     name.map(SanType::DnsName)
-        .ok_or_else(|| NotMade::Name(host.to_owned()))
+        .ok_or_else(|| IssueError::Name(host.to_owned()))
 }
 
-fn uri(name: &Name) -> Result<SanType, NotMade> {
+fn uri(name: &Name) -> Result<SanType, IssueError> {
     let uri = name.uri();
     let name = Ia5String::try_from(uri.as_str());
-    name.map(SanType::URI).map_err(|_| NotMade::Name(uri))
+    name.map(SanType::URI).map_err(|_| IssueError::Name(uri))
 }

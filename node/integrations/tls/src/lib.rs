@@ -1,20 +1,22 @@
-//! TLS of a node. Certificates say who somebody is by a URI ([`names`]) and never where: nodes move. They are made by
-//! [`authority`] and put where they belong by [`making`], read from a folder by [`folder`], and renewed there while the node runs ([`Tls`]). Connections between
-//! nodes need one on both ends; partners and people may show one instead of a key.
+//! TLS for a node. Nodes use mutual TLS with each other. Partners and operators may present a certificate instead of an
+//! API key. Certificates identify their owner by a URI ([`Name`]) instead of an address, because nodes move.
+//!
+//! [`authority`] issues certificates, [`provision`] writes them to disk, [`directory`] loads them, and [`Tls`] reloads
+//! them while the node runs.
 
 pub mod authority;
-pub mod folder;
-mod greeting;
-pub mod making;
+pub mod directory;
+mod errors;
+mod handshake;
 mod names;
 mod net;
-mod trouble;
+pub mod provision;
 mod verifier;
 
-pub use greeting::Listener;
+pub use errors::explain;
+pub use handshake::Listener;
 pub use names::{Name, Owner};
 pub use net::{Client, is_pair};
-pub use trouble::explain;
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,138 +27,142 @@ use arc_swap::ArcSwap;
 use cluster::components::{Incoming, Net, WallClock};
 use rustls::crypto::CryptoProvider;
 
-use self::folder::{Certificates, Fault, Files, Life, Place};
-use self::net::{Sealed, Way};
+use self::directory::{Certificates, Expiry, Files, LoadError, TlsSettings};
+use self::net::{Target, TlsNet};
 
-/// What all of TLS is computed with.
-#[allow(deprecated)] // for want of key exchange that withstands quantum computers, which only the C library has
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{directory as folder, provision as making};
+
+/// Returns the crypto provider for all TLS connections.
+#[allow(deprecated)] // ring lacks post-quantum key exchange, but the alternative is a C library.
 pub fn cryptography() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// How often the files are looked at. Not by notices of the file system: those miss links that are swapped.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// The files are polled, because file system notifications miss swapped symlinks.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The certificates of a running node, the newest that can be used.
+/// The latest valid certificates of a running node.
 pub struct Tls {
-    place: Place,
-    wall: Arc<dyn WallClock>,
+    settings: TlsSettings,
+    clock: Arc<dyn WallClock>,
     current: ArcSwap<Certificates>,
-    looked: Mutex<Looked>,
+    loaded: Mutex<Loaded>,
     refused: AtomicU64,
 }
 
-/// What the last look at the files found.
-struct Looked {
+/// The files in use, and the error of the last reload if it failed.
+struct Loaded {
     files: Files,
-    fault: Option<Fault>,
+    error: Option<LoadError>,
 }
 
 impl fmt::Debug for Tls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Tls")
-            .field("place", &self.place)
+            .field("place", &self.settings)
             .finish_non_exhaustive()
     }
 }
 
 impl Tls {
-    /// Reads the node's certificates; what cannot be used is told at once.
-    pub fn open(place: Place, wall: Arc<dyn WallClock>) -> Result<Arc<Tls>, Fault> {
-        let files = Files::read(&place)?;
-        let certificates = files.certificates(&place, wall.now_ms() / 1000)?;
+    /// Loads and validates the node's certificates.
+    pub fn open(settings: TlsSettings, clock: Arc<dyn WallClock>) -> Result<Arc<Tls>, LoadError> {
+        let files = Files::read(&settings)?;
+        let certificates = files.certificates(&settings, clock.now_ms() / 1000)?;
         Ok(Arc::new(Tls {
-            place,
-            wall,
+            settings,
+            clock,
             current: ArcSwap::from_pointee(certificates),
-            looked: Mutex::new(Looked { files, fault: None }),
+            loaded: Mutex::new(Loaded { files, error: None }),
             refused: AtomicU64::new(0),
         }))
     }
 
-    /// Takes over files that have changed. Those that cannot be used leave the old certificates as they are.
-    pub fn look(&self) -> Result<bool, Fault> {
-        let mut looked = self.looked.lock().unwrap_or_else(PoisonError::into_inner);
-        let renewed = Files::read(&self.place).and_then(|files| {
-            if files == looked.files {
+    /// Reloads the files and returns whether they changed. After an error, the previous certificates stay in use.
+    pub fn reload(&self) -> Result<bool, LoadError> {
+        let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        let result = Files::read(&self.settings).and_then(|files| {
+            if files == loaded.files {
                 return Ok(None);
             }
-            let certificates = files.certificates(&self.place, self.wall.now_ms() / 1000)?;
+            let certificates = files.certificates(&self.settings, self.clock.now_ms() / 1000)?;
             Ok(Some((files, certificates)))
         });
-        match renewed {
-            Ok(None) => {
-                looked.fault = None;
-                Ok(false)
-            }
-            Ok(Some((files, certificates))) => {
-                self.current.store(Arc::new(certificates));
-                *looked = Looked { files, fault: None };
-                Ok(true)
-            }
-            Err(fault) => {
-                looked.fault = Some(fault.clone());
-                Err(fault)
-            }
-        }
+        loaded.error = result.as_ref().err().cloned();
+        let Some((files, certificates)) = result? else {
+            return Ok(false);
+        };
+        self.current.store(Arc::new(certificates));
+        loaded.files = files;
+        Ok(true)
     }
 
-    /// Looks at the files for as long as the node runs, and calls `told` with each change of what they are.
-    pub async fn follow(self: Arc<Self>, told: impl Fn(Result<(), &Fault>)) {
-        let mut last: Option<Fault> = None;
+    /// Reloads the files periodically. Calls `on_change` for new certificates, a new error, or recovery from one.
+    pub async fn follow(self: Arc<Self>, on_change: impl Fn(Result<(), &LoadError>)) {
+        let mut last: Option<LoadError> = None;
         loop {
-            tokio::time::sleep(LOOK_EVERY).await;
-            match self.look() {
-                Ok(true) => told(Ok(())),
-                Ok(false) if last.is_some() => told(Ok(())),
-                Ok(false) => {}
-                Err(fault) if last.as_ref() == Some(&fault) => continue,
-                Err(fault) => {
-                    told(Err(&fault));
-                    last = Some(fault);
-                    continue;
-                }
+            tokio::time::sleep(RELOAD_INTERVAL).await;
+            let result = self.reload();
+            match &result {
+                Ok(is_new) if *is_new || last.is_some() => on_change(Ok(())),
+                Err(error) if last.as_ref() != Some(error) => on_change(Err(error)),
+                _ => {}
             }
-            last = None;
+            last = result.err();
         }
     }
 
-    /// Until when each certificate is good.
-    pub fn lives(&self) -> Vec<Life> {
-        self.current.load().lives.clone()
+    pub fn expiries(&self) -> Vec<Expiry> {
+        self.current.load().expiries.clone()
     }
 
-    /// Why the files that are there now are not used.
-    pub fn fault(&self) -> Option<Fault> {
-        let looked = self.looked.lock().unwrap_or_else(PoisonError::into_inner);
-        looked.fault.clone()
+    /// Returns the error of the last reload, if it failed.
+    pub fn fault(&self) -> Option<LoadError> {
+        let loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        loaded.error.clone()
     }
 
-    /// Connections that were refused since the start.
+    /// Returns the number of connections refused since startup.
     pub fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }
 
-    /// The network between nodes: both ends show whose they are.
+    /// Wraps the network between nodes in mutual TLS.
     pub fn between_nodes(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
-        Arc::new(Sealed {
+        Arc::new(TlsNet {
             net,
             tls: Arc::clone(self),
-            way: Way::Peers,
+            target: Target::Peers,
         })
     }
 
-    /// How this node calls the HTTP address of another.
+    /// Wraps a network in TLS for forwarding HTTP requests to other nodes.
     pub fn hops(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
-        Arc::new(Sealed {
+        Arc::new(TlsNet {
             net,
             tls: Arc::clone(self),
-            way: Way::Hops,
+            target: Target::Http,
         })
     }
 
-    /// Connections as they come out of their greeting, those that fail it as errors.
+    /// Performs the handshake on each incoming connection. A failed handshake yields an error item.
+    pub fn accept_all(self: &Arc<Self>, listener: Listener, incoming: Incoming) -> Incoming {
+        handshake::accept_all(Arc::clone(self), listener, incoming)
+    }
+
+    #[deprecated = "renamed to `reload`"]
+    pub fn look(&self) -> Result<bool, LoadError> {
+        self.reload()
+    }
+
+    #[deprecated = "renamed to `expiries`"]
+    pub fn lives(&self) -> Vec<Expiry> {
+        self.expiries()
+    }
+
+    #[deprecated = "renamed to `accept_all`"]
     pub fn greet_all(self: &Arc<Self>, listener: Listener, incoming: Incoming) -> Incoming {
-        greeting::greet_all(Arc::clone(self), listener, incoming)
+        self.accept_all(listener, incoming)
     }
 }

@@ -1,31 +1,31 @@
-//! Whom a certificate names: a node, an authority, or the holder of an API key. It stands in a URI, because hosts and
-//! addresses of nodes change.
+//! The identity in a certificate: a node, a CA, or the holder of an API key. It is encoded as a URI, because the host
+//! names and addresses of nodes change.
 
 use cluster::components::Certified;
 use rustls::pki_types::CertificateDer;
 use webpki::EndEntityCert;
 
-/// The one DNS name of all nodes: TLS wants a name to look for.
+/// The DNS name that all nodes share, because TLS needs a server name to verify.
 pub const PEER: &str = "peer.onsale";
 
 const SCHEME: &str = "onsale://";
 
-/// What stands in the URI of a certificate.
+/// The parsed URI of a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name {
-    /// As `onsale certs init` was told; two clusters of one name still trust each other's authority only.
+    /// The name given to `onsale certs init`. Trust depends only on the CA, even if two clusters share a name.
     pub cluster: String,
     pub owner: Owner,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Owner {
-    /// Signs the certificates of nodes.
+    /// The CA for nodes.
     Nodes,
-    /// Signs those of whoever calls them.
+    /// The CA for API callers.
     Callers,
     Node(u64),
-    /// The id of an API key: what its holder may do stands with the key, and ends with it.
+    /// The ID of an API key. The certificate has that key's permissions, and stops working when the key does.
     Key(String),
 }
 
@@ -40,13 +40,13 @@ impl Name {
         }
     }
 
-    /// The name in a certificate; `None` where another program has made it.
+    /// Extracts the name from a certificate. Returns `None` if it has no Onsale URI.
     pub fn of(certificate: &CertificateDer<'_>) -> Option<Name> {
         let certificate = EndEntityCert::try_from(certificate).ok()?;
-        certificate.valid_uri_names().find_map(Name::read)
+        certificate.valid_uri_names().find_map(Name::parse)
     }
 
-    fn read(uri: &str) -> Option<Name> {
+    fn parse(uri: &str) -> Option<Name> {
         let (cluster, owner) = uri.strip_prefix(SCHEME)?.split_once('/')?;
         let owner = match owner.split_once('/') {
             None if owner == "nodes" => Owner::Nodes,
@@ -62,8 +62,8 @@ impl Name {
     }
 }
 
-/// Who a verified certificate says is at the other end.
-pub fn certified(certificate: &CertificateDer<'_>) -> Certified {
+/// Returns the identity that a verified certificate proves.
+pub fn identity(certificate: &CertificateDer<'_>) -> Certified {
     match Name::of(certificate).map(|name| name.owner) {
         Some(Owner::Node(id)) => Certified::Node(id),
         Some(Owner::Key(id)) => Certified::Key(id.into()),
@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_read_as_it_was_written() {
+    fn name_round_trips_through_its_uri() {
         for owner in [
             Owner::Nodes,
             Owner::Callers,
@@ -87,14 +87,14 @@ mod tests {
                 cluster: "east".into(),
                 owner,
             };
-            assert_eq!(Name::read(&name.uri()), Some(name));
+            assert_eq!(Name::parse(&name.uri()), Some(name));
         }
         for other in [
             "https://east/node/3",
             "onsale://east",
             "onsale://east/node/x",
         ] {
-            assert_eq!(Name::read(other), None, "{other}");
+            assert_eq!(Name::parse(other), None, "{other}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Calling through TLS: a node calls other nodes, a tool calls a node as any partner would.
+//! TLS wrappers for [`Net`]: one for connections between nodes, and one for tools that call a node as a client.
 
 use std::io;
 use std::path::Path;
@@ -12,41 +12,39 @@ use rustls::sign::CertifiedKey;
 use rustls::{ClientConfig, RootCertStore};
 use tokio_rustls::TlsConnector;
 
-use crate::greeting::Listener;
+use crate::errors::explain;
+use crate::handshake::Listener;
 use crate::names::PEER;
-use crate::trouble::explain;
-use crate::{Tls, cryptography, greeting};
+use crate::{Tls, cryptography};
 
-/// To which address of another node.
+/// The listener of another node to connect to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum Target {
     Peers,
-    Hops,
+    Http,
 }
 
-/// A network between nodes with TLS around it.
-pub(crate) struct Sealed {
+/// A network between nodes, wrapped in TLS.
+pub(crate) struct TlsNet {
     pub(crate) net: Arc<dyn Net>,
     pub(crate) tls: Arc<Tls>,
-    pub(crate) way: Way,
+    pub(crate) target: Target,
 }
 
 #[async_trait]
-impl Net for Sealed {
+impl Net for TlsNet {
     async fn dial(&self, address: &str) -> io::Result<Box<dyn Io>> {
         let certificates = self.tls.current.load_full();
-        let config = match self.way {
-            Way::Peers => &certificates.to_peers,
-            Way::Hops => &certificates.hops,
+        let config = match self.target {
+            Target::Peers => &certificates.to_peers,
+            Target::Http => &certificates.forwarding,
         };
         let io = self.net.dial(address).await?;
         let name = ServerName::try_from(PEER).map_err(io::Error::other)?;
-        match TlsConnector::from(Arc::clone(config))
-            .connect(name, io)
-            .await
-        {
+        let connector = TlsConnector::from(Arc::clone(config));
+        match connector.connect(name, io).await {
             Ok(stream) => Ok(Box::new(stream)),
-            Err(error) if self.tls.place.takes_plain && speaks_plain(&error) => {
+            Err(error) if self.tls.settings.takes_plain && is_plaintext_peer(&error) => {
                 self.net.dial(address).await
             }
             Err(error) => Err(io::Error::new(error.kind(), explain(&error))),
@@ -55,16 +53,12 @@ impl Net for Sealed {
 
     async fn listen(&self, address: &str) -> io::Result<Incoming> {
         let incoming = self.net.listen(address).await?;
-        Ok(greeting::greet_all(
-            Arc::clone(&self.tls),
-            Listener::Peers,
-            incoming,
-        ))
+        Ok(self.tls.accept_all(Listener::Peers, incoming))
     }
 }
 
-/// A node that has no certificates yet hangs up, or answers in its own language.
-fn speaks_plain(error: &io::Error) -> bool {
+/// Returns whether an error suggests a peer without TLS, which closes the connection or replies in plaintext.
+fn is_plaintext_peer(error: &io::Error) -> bool {
     use io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
     let inner = error.get_ref().and_then(|inner| inner.downcast_ref());
     matches!(inner, Some(rustls::Error::InvalidMessage(_)))
@@ -80,22 +74,22 @@ pub fn is_pair(certificate: &[u8], key: &[u8]) -> bool {
     CertifiedKey::from_der(vec![certificate], key, &cryptography()).is_ok()
 }
 
-/// Calls partners' addresses of nodes, as the programs of partners do.
+/// A TLS client for a node's partner API.
 pub struct Client {
     net: Arc<dyn Net>,
     config: Arc<ClientConfig>,
 }
 
 impl Client {
-    /// `trusts`: who signs the certificates of the nodes; `shows`: certificate and key, for callers without a key.
+    /// `ca_cert` verifies the nodes. `identity` is a client certificate and its key, used instead of an API key.
     pub fn new(
         net: Arc<dyn Net>,
-        trusts: &Path,
-        shows: Option<(&Path, &Path)>,
+        ca_cert: &Path,
+        identity: Option<(&Path, &Path)>,
     ) -> io::Result<Client> {
         let mut roots = RootCertStore::empty();
         let read = |path: &Path| units::file::read(path, units::file::SETTINGS_BYTES_MAX);
-        for certificate in CertificateDer::pem_slice_iter(&read(trusts)?) {
+        for certificate in CertificateDer::pem_slice_iter(&read(ca_cert)?) {
             roots
                 .add(certificate.map_err(io::Error::other)?)
                 .map_err(io::Error::other)?;
@@ -104,7 +98,7 @@ impl Client {
             .with_safe_default_protocol_versions()
             .map_err(io::Error::other)?
             .with_root_certificates(roots);
-        let mut config = match shows {
+        let mut config = match identity {
             None => config.with_no_client_auth(),
             Some((certificate, key)) => {
                 let chain = CertificateDer::pem_slice_iter(&read(certificate)?)
@@ -123,7 +117,7 @@ impl Client {
         })
     }
 
-    /// Calls the nodes' HTTP addresses instead.
+    /// Negotiates HTTP/1.1, for calling a node's HTTP API instead.
     pub fn for_http_1(mut self) -> Client {
         Arc::make_mut(&mut self.config).alpn_protocols = vec![b"http/1.1".to_vec()];
         self

@@ -1,5 +1,5 @@
-//! Checks the certificates of those who call partners' and operators' addresses: nodes by the authority of nodes,
-//! everybody else by that of callers. Whoever shows none may still show a key.
+//! Verifies client certificates on the partner and HTTP listeners: a node's against the nodes' CA, and any other
+//! against the callers' CA. A certificate is optional, because a client may use an API key instead.
 
 use std::sync::Arc;
 
@@ -11,21 +11,21 @@ use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, 
 use crate::names::{Name, Owner};
 
 #[derive(Debug)]
-pub struct ByOwner {
+pub struct ClientVerifier {
     nodes: Arc<dyn ClientCertVerifier>,
     callers: Option<Arc<dyn ClientCertVerifier>>,
-    /// By these browsers know that none of their certificates is wanted.
+    /// The names of the accepted CAs. They keep browsers from offering the user's unrelated certificates.
     hints: Vec<DistinguishedName>,
 }
 
-impl ByOwner {
+impl ClientVerifier {
     pub fn new(
         nodes: Arc<dyn ClientCertVerifier>,
         callers: Option<Arc<dyn ClientCertVerifier>>,
-    ) -> ByOwner {
+    ) -> ClientVerifier {
         let all = std::iter::once(&nodes).chain(&callers);
         let hints = all.flat_map(|verifier| verifier.root_hint_subjects().to_vec());
-        ByOwner {
+        ClientVerifier {
             hints: hints.collect(),
             nodes,
             callers,
@@ -33,7 +33,7 @@ impl ByOwner {
     }
 }
 
-impl ClientCertVerifier for ByOwner {
+impl ClientCertVerifier for ClientVerifier {
     fn client_auth_mandatory(&self) -> bool {
         false
     }

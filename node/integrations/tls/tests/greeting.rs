@@ -1,4 +1,4 @@
-//! Connections over loopback with every certificate that somebody may bring.
+//! Tests TLS connections over loopback with valid, foreign, expired and missing certificates.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,8 +9,8 @@ use cluster::components::{Accepted, Certified, Incoming, Io, Net, WallClock};
 use cluster::production::{SystemWall, Tcp};
 use futures::StreamExt as _;
 use tls::authority::{Authority, Pair, Subject};
-use tls::folder::{self, Place};
-use tls::making::{Authorities, CALLER_CERTIFICATE, CALLER_KEY};
+use tls::directory::{self, TlsSettings};
+use tls::provision::{Authorities, CALLER_CERTIFICATE, CALLER_KEY};
 use tls::{Client, Listener, Tls};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
@@ -20,61 +20,54 @@ fn now_s() -> u64 {
     SystemWall.now_ms() / 1000
 }
 
-fn place(folder: &Path, node: u64) -> Place {
-    Place {
-        folder: folder.to_owned(),
+fn settings(dir: &Path, node: u64) -> TlsSettings {
+    TlsSettings {
+        folder: dir.to_owned(),
         server: None,
         node,
         takes_plain: false,
     }
 }
 
-/// The certificates of a cluster of three, gone at the end.
-struct House {
-    folder: tempfile::TempDir,
+/// The certificates of a three-node cluster, in a temporary directory.
+struct Certs {
+    dir: tempfile::TempDir,
     authorities: Authorities,
 }
 
-impl House {
-    fn new(cluster: &str) -> House {
-        let folder = tempfile::tempdir().unwrap();
-        let authorities = Authorities::make(folder.path(), cluster, now_s()).unwrap();
+impl Certs {
+    fn new(cluster: &str) -> Certs {
+        let dir = tempfile::tempdir().unwrap();
+        let authorities = Authorities::make(dir.path(), cluster, now_s()).unwrap();
         for node in 1..=3 {
             authorities.node(node, &[], now_s()).unwrap();
         }
-        House {
-            folder,
-            authorities,
-        }
+        Certs { dir, authorities }
     }
 
-    fn of(&self, node: u64) -> PathBuf {
-        self.folder.path().join(format!("node-{node}"))
+    fn path(&self, node: u64) -> PathBuf {
+        self.dir.path().join(format!("node-{node}"))
     }
 
     fn open(&self, node: u64) -> Arc<Tls> {
-        Tls::open(place(&self.of(node), node), Arc::new(SystemWall)).unwrap()
+        Tls::open(settings(&self.path(node), node), Arc::new(SystemWall)).unwrap()
     }
 
-    /// Node 1's certificate replaced by one that the authority signs for any subject and time.
-    fn forge(&self, subject: &Subject, from_s: u64) {
-        let read = |name| std::fs::read_to_string(self.folder.path().join(name)).unwrap();
+    /// Replaces node 1's certificate with one for the given subject and start time.
+    fn reissue(&self, subject: &Subject, from_s: u64) {
+        let read = |name| std::fs::read_to_string(self.dir.path().join(name)).unwrap();
         let authority = Authority::read(&Pair {
             certificate: read("nodes.pem"),
             key: read("nodes.key"),
         });
         let pair = authority.unwrap().issue(subject, from_s, 365).unwrap();
-        put(&self.of(1), &pair);
+        directory::write(&self.path(1).join("peer.key"), &pair.key).unwrap();
+        directory::write(&self.path(1).join("peer.pem"), &pair.certificate).unwrap();
     }
 }
 
-fn put(folder: &Path, pair: &Pair) {
-    folder::write(&folder.join("peer.key"), &pair.key).unwrap();
-    folder::write(&folder.join("peer.pem"), &pair.certificate).unwrap();
-}
-
 async fn listen(net: &dyn Net) -> (String, Incoming) {
-    // Taken and given back: nobody else asks for it in between.
+    // Find a free port. Another process is unlikely to take it before we bind it again.
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = free.local_addr().unwrap().to_string();
     drop(free);
@@ -82,99 +75,94 @@ async fn listen(net: &dyn Net) -> (String, Incoming) {
     (address, incoming)
 }
 
-/// A word there and back: in TLS 1.3 the end that dials is told of a refusal only when it reads.
-async fn meet(
+/// Echoes a message, and returns the client's and the server's result. A TLS 1.3 client sees a refusal only on read.
+async fn ping(
     dialing: impl Future<Output = io::Result<Box<dyn Io>>>,
     incoming: &mut Incoming,
 ) -> (io::Result<()>, io::Result<Certified>) {
-    let calls = async {
+    let client = async {
         let mut io = dialing.await?;
         io.write_all(b"ping").await?;
-        let mut answer = [0; 4];
-        io.read_exact(&mut answer).await.map(|_| ())
+        let mut echo = [0; 4];
+        io.read_exact(&mut echo).await.map(|_| ())
     };
-    let answers = async {
+    let server = async {
         let mut accepted: Accepted = incoming.next().await.unwrap()?;
-        let mut asked = [0; 4];
-        accepted.read_exact(&mut asked).await?;
-        accepted.write_all(&asked).await?;
+        let mut request = [0; 4];
+        accepted.read_exact(&mut request).await?;
+        accepted.write_all(&request).await?;
         accepted.flush().await?;
         Ok(accepted.certified)
     };
-    tokio::join!(calls, answers)
+    tokio::join!(client, server)
 }
 
 #[tokio::test]
-async fn nodes_know_each_other_by_their_certificates() {
-    let house = House::new("east");
-    let (one, two) = (house.open(1), house.open(2));
+async fn nodes_identify_each_other_by_certificate() {
+    let certs = Certs::new("east");
+    let (one, two) = (certs.open(1), certs.open(2));
     let peers = two.between_nodes(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
     let net = one.between_nodes(Arc::new(Tcp));
-    let (called, known) = meet(net.dial(&address), &mut incoming).await;
-    called.unwrap();
-    assert_eq!(known.unwrap(), Certified::Node(1));
+    let (client, server) = ping(net.dial(&address), &mut incoming).await;
+    client.unwrap();
+    assert_eq!(server.unwrap(), Certified::Node(1));
 }
 
-/// What both ends are told when node 1 calls node 2 after `spoil`.
-async fn refused(spoil: impl FnOnce(&House)) -> String {
-    let house = House::new("east");
-    let one = house.open(1);
-    spoil(&house);
-    let two = house.open(2);
+#[track_caller]
+fn assert_contains(message: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(message.contains(part), "{message:?} lacks {part:?}");
+    }
+}
+
+#[tokio::test]
+async fn node_of_another_cluster_is_refused_with_the_cause() {
+    let (certs, other) = (Certs::new("east"), Certs::new("east"));
+    let one = certs.open(1);
+    // The foreign CA is copied too, so the node's own check passes.
+    for file in ["nodes.pem", "peer.key", "peer.pem"] {
+        std::fs::copy(other.path(1).join(file), certs.path(1).join(file)).unwrap();
+    }
+    let two = certs.open(2);
     let peers = two.between_nodes(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
-    // What is refused at a start may have been good when it began.
-    let _looked = one.look();
+    one.reload().unwrap();
     let net = one.between_nodes(Arc::new(Tcp));
-    let (called, known) = meet(net.dial(&address), &mut incoming).await;
-    assert!(called.is_err(), "was let in");
+    let (client, server) = ping(net.dial(&address), &mut incoming).await;
+    assert!(client.is_err());
     assert_eq!(two.refused(), 1);
-    tls::explain(&known.expect_err("was let in"))
+    let reason = tls::explain(&server.unwrap_err());
+    let cause = "a CA that the other end does not trust";
+    assert_contains(&reason, &[cause, "`onsale certs node`"]);
 }
 
 #[tokio::test]
-async fn certificates_that_are_not_a_nodes_are_refused_with_the_cause() {
-    let folder = |house: &House| house.of(1);
-    let from_elsewhere = refused(|house| {
-        let other = House::new("east");
-        // With the other authority beside it the node itself finds nothing wrong.
-        for file in ["nodes.pem", "peer.key", "peer.pem"] {
-            std::fs::copy(other.of(1).join(file), folder(house).join(file)).unwrap();
-        }
-    });
-    let why = from_elsewhere.await;
-    assert!(
-        why.contains("a CA that the other end does not trust")
-            && why.contains("`onsale certs node`"),
-        "{why}"
-    );
-}
-
-#[tokio::test]
-async fn a_callers_certificate_does_not_open_the_address_for_nodes() {
-    let house = House::new("east");
-    let peers = house.open(2).between_nodes(Arc::new(Tcp));
+async fn peer_listener_refuses_caller_certificate() {
+    let certs = Certs::new("east");
+    let peers = certs.open(2).between_nodes(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
-    let authorities = Authorities::read(house.of(1).parent().unwrap()).unwrap();
-    let shown = authorities.caller("00ab12cd", now_s()).unwrap();
-    let (certificate, key) = (shown.join(CALLER_CERTIFICATE), shown.join(CALLER_KEY));
-    let trusts = house.of(1).join("nodes.pem");
-    let caller = Client::new(Arc::new(To(address)), &trusts, Some((&certificate, &key))).unwrap();
-    let (called, known) = meet(caller.dial("peer.onsale:1"), &mut incoming).await;
-    assert!(called.is_err(), "was let in");
-    let why = tls::explain(&known.expect_err("was let in"));
-    assert!(
-        why.contains("not a node certificate") && why.contains("`onsale certs node`"),
-        "{why}"
-    );
+    let authorities = Authorities::read(certs.path(1).parent().unwrap()).unwrap();
+    let dir = authorities.caller("00ab12cd", now_s()).unwrap();
+    let (certificate, key) = (dir.join(CALLER_CERTIFICATE), dir.join(CALLER_KEY));
+    let ca_cert = certs.path(1).join("nodes.pem");
+    let caller = Client::new(
+        Arc::new(Pinned(address)),
+        &ca_cert,
+        Some((&certificate, &key)),
+    )
+    .unwrap();
+    let (client, server) = ping(caller.dial("peer.onsale:1"), &mut incoming).await;
+    assert!(client.is_err());
+    let reason = tls::explain(&server.unwrap_err());
+    assert_contains(&reason, &["not a node certificate", "`onsale certs node`"]);
 }
 
-/// Reaches one address, whichever name is called.
-struct To(String);
+/// A network that always dials one address, whatever name is requested.
+struct Pinned(String);
 
 #[async_trait::async_trait]
-impl Net for To {
+impl Net for Pinned {
     async fn dial(&self, _: &str) -> std::io::Result<Box<dyn Io>> {
         Tcp.dial(&self.0).await
     }
@@ -185,136 +173,119 @@ impl Net for To {
 }
 
 #[test]
-fn a_node_says_itself_what_is_wrong_with_its_certificate() {
-    let spoilt = |subject: Subject, from_s: u64| {
-        let house = House::new("east");
-        house.forge(&subject, from_s);
-        let opened = Tls::open(place(&house.of(1), 1), Arc::new(SystemWall));
-        opened.expect_err("cannot be used").to_string()
+fn node_reports_problems_with_its_own_certificate() {
+    let certs = Certs::new("east");
+    let assert_fails = |parts: &[&str]| {
+        let result = Tls::open(settings(&certs.path(1), 1), Arc::new(SystemWall));
+        assert_contains(&result.unwrap_err().to_string(), parts);
     };
-    let of = Subject::Node;
-    let says = |said: String, words: &[&str]| {
-        for word in words {
-            assert!(said.contains(word), "{said}, without {word}");
-        }
-    };
-    says(
-        spoilt(of(1), now_s() - 2 * YEAR_S),
-        &["peer.pem", "expired on 20", "`onsale certs node 1`"],
-    );
-    says(
-        spoilt(of(1), now_s() + YEAR_S),
-        &["is not valid until 20", "clock"],
-    );
-    says(
-        spoilt(of(2), now_s()),
-        &["belongs to node 2, but this is node 1"],
-    );
-    says(
-        spoilt(Subject::Hosts(vec!["a.example".into()]), now_s()),
-        &["does not contain a node ID"],
-    );
+    certs.reissue(&Subject::Node(1), now_s() - 2 * YEAR_S);
+    assert_fails(&["peer.pem", "expired on 20", "`onsale certs node 1`"]);
+    certs.reissue(&Subject::Node(1), now_s() + YEAR_S);
+    assert_fails(&["is not valid until 20", "clock"]);
+    certs.reissue(&Subject::Node(2), now_s());
+    assert_fails(&["belongs to node 2, but this is node 1"]);
+    certs.reissue(&Subject::Hosts(vec!["a.example".into()]), now_s());
+    assert_fails(&["does not contain a node ID"]);
 
-    let house = House::new("east");
-    let other = House::new("west");
-    std::fs::copy(other.of(1).join("peer.pem"), house.of(1).join("peer.pem")).unwrap();
-    let half = Tls::open(place(&house.of(1), 1), Arc::new(SystemWall));
-    says(
-        half.unwrap_err().to_string(),
-        &["does not match its private key", "`onsale certs node`"],
-    );
-    std::fs::copy(other.of(1).join("peer.key"), house.of(1).join("peer.key")).unwrap();
-    let foreign = Tls::open(place(&house.of(1), 1), Arc::new(SystemWall));
-    says(foreign.unwrap_err().to_string(), &["another cluster"]);
-    std::fs::remove_file(house.of(1).join("peer.pem")).unwrap();
-    let gone = Tls::open(place(&house.of(1), 1), Arc::new(SystemWall));
-    says(
-        gone.unwrap_err().to_string(),
-        &["is missing", "`onsale certs init`"],
-    );
+    let other = Certs::new("west");
+    std::fs::copy(
+        other.path(1).join("peer.pem"),
+        certs.path(1).join("peer.pem"),
+    )
+    .unwrap();
+    assert_fails(&["does not match its private key", "`onsale certs node`"]);
+    std::fs::copy(
+        other.path(1).join("peer.key"),
+        certs.path(1).join("peer.key"),
+    )
+    .unwrap();
+    assert_fails(&["another cluster"]);
+    std::fs::remove_file(certs.path(1).join("peer.pem")).unwrap();
+    assert_fails(&["is missing", "`onsale certs init`"]);
 }
 
 #[tokio::test]
-async fn a_renewed_certificate_is_taken_over_and_a_half_replaced_one_is_not() {
-    let house = House::new("east");
-    let one = house.open(1);
-    assert!(!one.look().unwrap(), "nothing has changed");
-    let before = one.lives();
-    house.authorities.node(1, &[], now_s() + 1000).unwrap();
-    assert!(one.look().unwrap(), "there are new ones");
-    assert!(one.lives()[0].ends_s > before[0].ends_s);
+async fn reload_accepts_renewed_pair_and_rejects_mismatched_pair() {
+    let certs = Certs::new("east");
+    let one = certs.open(1);
+    assert!(!one.reload().unwrap(), "nothing has changed");
+    let before = one.expiries();
+    certs.authorities.node(1, &[], now_s() + 1000).unwrap();
+    assert!(one.reload().unwrap(), "the certificates were renewed");
+    assert!(one.expiries()[0].ends_s > before[0].ends_s);
 
-    std::fs::copy(house.of(2).join("peer.key"), house.of(1).join("peer.key")).unwrap();
-    one.look().expect_err("they do not belong together");
-    assert!(
-        one.fault()
-            .unwrap()
-            .why
-            .contains("does not match its private key")
-    );
-    let peers = house.open(2).between_nodes(Arc::new(Tcp));
+    std::fs::copy(
+        certs.path(2).join("peer.key"),
+        certs.path(1).join("peer.key"),
+    )
+    .unwrap();
+    one.reload().expect_err("the key belongs to another node");
+    let error = one.fault().unwrap();
+    assert!(error.why.contains("does not match its private key"));
+    let peers = certs.open(2).between_nodes(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
     let net = one.between_nodes(Arc::new(Tcp));
-    let (called, _) = meet(net.dial(&address), &mut incoming).await;
-    called.expect("the old ones are good still");
+    let (client, _) = ping(net.dial(&address), &mut incoming).await;
+    client.expect("the previous certificates stay in use");
 }
 
 #[tokio::test]
-async fn partners_may_show_a_key_or_a_certificate_that_stands_for_one() {
-    let house = House::new("east");
-    let two = house.open(2);
+async fn partners_connect_with_or_without_a_certificate() {
+    let certs = Certs::new("east");
+    let two = certs.open(2);
     let (address, incoming) = listen(&Tcp).await;
-    let mut incoming = two.greet_all(Listener::Partners, incoming);
-    let authority = house.folder.path().join("nodes.pem");
-    let anybody = Client::new(Arc::new(Tcp), &authority, None).unwrap();
-    let (called, known) = meet(anybody.dial(&address), &mut incoming).await;
-    called.unwrap();
-    assert_eq!(known.unwrap(), Certified::Nobody);
+    let mut incoming = two.accept_all(Listener::Partners, incoming);
+    let ca_cert = certs.dir.path().join("nodes.pem");
+    let anonymous = Client::new(Arc::new(Tcp), &ca_cert, None).unwrap();
+    let (client, server) = ping(anonymous.dial(&address), &mut incoming).await;
+    client.unwrap();
+    assert_eq!(server.unwrap(), Certified::Nobody);
 
-    let shown = house.authorities.caller("00ab12cd", now_s()).unwrap();
-    let (certificate, key) = (shown.join(CALLER_CERTIFICATE), shown.join(CALLER_KEY));
-    let partner = Client::new(Arc::new(Tcp), &authority, Some((&certificate, &key))).unwrap();
-    let (called, known) = meet(partner.dial(&address), &mut incoming).await;
-    called.unwrap();
-    assert_eq!(known.unwrap(), Certified::Key("00ab12cd".into()));
+    let dir = certs.authorities.caller("00ab12cd", now_s()).unwrap();
+    let (certificate, key) = (dir.join(CALLER_CERTIFICATE), dir.join(CALLER_KEY));
+    let partner = Client::new(Arc::new(Tcp), &ca_cert, Some((&certificate, &key))).unwrap();
+    let (client, server) = ping(partner.dial(&address), &mut incoming).await;
+    client.unwrap();
+    assert_eq!(server.unwrap(), Certified::Key("00ab12cd".into()));
 
-    // The authority of callers makes no nodes, whatever it signs.
+    // A certificate from the callers' CA never authenticates a node.
     let peers = two.between_nodes(Arc::new(Tcp));
     let (address, mut incoming) = listen(peers.as_ref()).await;
-    let (called, known) = meet(partner.dial(&address), &mut incoming).await;
-    assert!(called.is_err() && known.is_err());
+    let (client, server) = ping(partner.dial(&address), &mut incoming).await;
+    assert!(client.is_err() && server.is_err());
 }
 
 #[tokio::test]
-async fn who_speaks_without_tls_is_let_in_only_while_the_cluster_changes() {
-    let house = House::new("east");
-    let (one, two) = (house.open(1), house.open(2));
+async fn plaintext_is_accepted_only_during_migration() {
+    let certs = Certs::new("east");
+    let (one, two) = (certs.open(1), certs.open(2));
     let (address, incoming) = listen(&Tcp).await;
-    let mut incoming = two.greet_all(Listener::Http, incoming);
+    let mut incoming = two.accept_all(Listener::Http, incoming);
     let mut plain = Tcp.dial(&address).await.unwrap();
     plain.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
-    let (mut said, greeted) = (String::new(), incoming.next());
-    let (read, greeted) = tokio::join!(plain.read_to_string(&mut said), greeted);
+    let (mut response, result) = (String::new(), incoming.next());
+    let (read, result) = tokio::join!(plain.read_to_string(&mut response), result);
     read.unwrap();
-    assert!(said.contains("use https://"), "{said}");
-    assert!(greeted.unwrap().is_err());
+    assert!(response.contains("use https://"), "{response}");
+    assert!(result.unwrap().is_err());
 
-    let changing = Place {
+    let migrating = TlsSettings {
         takes_plain: true,
-        ..place(&house.of(3), 3)
+        ..settings(&certs.path(3), 3)
     };
-    let three = Tls::open(changing, Arc::new(SystemWall)).unwrap();
+    let three = Tls::open(migrating, Arc::new(SystemWall)).unwrap();
     let (address, incoming) = listen(&Tcp).await;
-    let mut incoming = three.greet_all(Listener::Peers, incoming);
-    let (called, known) = meet(Tcp.dial(&address), &mut incoming).await;
-    called.unwrap();
-    assert_eq!(known.unwrap(), Certified::Nobody);
+    let mut incoming = three.accept_all(Listener::Peers, incoming);
+    let (client, server) = ping(Tcp.dial(&address), &mut incoming).await;
+    client.unwrap();
+    assert_eq!(server.unwrap(), Certified::Nobody);
     let net = one.between_nodes(Arc::new(Tcp));
-    let (called, known) = meet(net.dial(&address), &mut incoming).await;
-    called.unwrap();
-    assert_eq!(known.unwrap(), Certified::Node(1));
+    let (client, server) = ping(net.dial(&address), &mut incoming).await;
+    client.unwrap();
+    assert_eq!(server.unwrap(), Certified::Node(1));
 
-    // It reaches a node that knows nothing of TLS, and hangs up at what is not its own language.
+    // A node without TLS closes the connection at the handshake, and the caller retries in plaintext.
     let (address, mut old) = listen(&Tcp).await;
     let net = three.between_nodes(Arc::new(Tcp));
     let dialing = tokio::spawn(async move { net.dial(&address).await.map(|_| ()) });
@@ -324,15 +295,13 @@ async fn who_speaks_without_tls_is_let_in_only_while_the_cluster_changes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_says_nothing_is_let_go_and_holds_nobody_up() {
-    let house = House::new("east");
-    let two = house.open(2);
-    let (silent, here) = tokio::io::duplex(64);
-    let greeting = two.greet(Listener::Partners, Accepted::plain(here));
-    let greeted = tokio::time::timeout(Duration::from_secs(6), greeting).await;
-    assert_eq!(
-        greeted.expect("ends").err().unwrap().kind(),
-        io::ErrorKind::TimedOut
-    );
+async fn silent_client_times_out() {
+    let certs = Certs::new("east");
+    let two = certs.open(2);
+    let (silent, server) = tokio::io::duplex(64);
+    let handshake = two.accept(Listener::Partners, Accepted::plain(server));
+    let result = tokio::time::timeout(Duration::from_secs(6), handshake).await;
+    let error = result.expect("the handshake ends").err().unwrap();
+    assert_eq!(error.kind(), io::ErrorKind::TimedOut);
     drop(silent);
 }

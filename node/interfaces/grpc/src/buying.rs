@@ -1,8 +1,8 @@
-//! `BuyTickets`: a hold, its order and the tickets in one call, each step under a key made of the caller's. So whoever
-//! sends it again goes on where the first call ended.
+//! `BuyTickets`: places a hold, confirms it and fetches the tickets in one call.
+//!
+//! Each step derives its idempotency key from the caller's, so a retry resumes where the first call stopped.
 
 use bytes::Bytes;
-use onsale_engine::input::Violations;
 use proto::channel::v1::sales_service_server::SalesService as _;
 use proto::channel::v1::{
     BuyTicketsRequest, BuyTicketsResponse, ConfirmHoldRequest, GetTicketsRequest,
@@ -12,11 +12,11 @@ use sha2::{Digest as _, Sha256};
 use tonic::{Request, Response, Status};
 use tonic_types::StatusExt as _;
 
-use crate::output::DRAWN_MAX;
+use crate::output::RENDER_MAX;
 use crate::sales::Sales;
 use crate::status;
 
-/// What of a purchase comes behind its hold.
+/// A step that follows the hold.
 #[derive(Clone, Copy)]
 enum Step {
     Confirm = 1,
@@ -24,26 +24,26 @@ enum Step {
 }
 
 impl Step {
-    /// A UUIDv7 of the same moment.
-    fn key(self, of: &[u8]) -> Bytes {
+    /// Derives the step's idempotency key, a UUIDv7 with the same timestamp as `base`.
+    fn key(self, base: &[u8]) -> Bytes {
         let digest = Sha256::new()
-            .chain_update(of)
+            .chain_update(base)
             .chain_update([self as u8])
             .finalize();
         let mut key = [0; 16];
         key.copy_from_slice(&digest[..16]);
-        key[..6].copy_from_slice(&of[..6]);
+        key[..6].copy_from_slice(&base[..6]);
         key[6] = 0x70 | key[6] & 0x0f;
         key[8] = 0x80 | key[8] & 0x3f;
         Bytes::copy_from_slice(&key)
     }
 }
 
-/// Buys, and has `tickets` say what was bought.
+/// Makes the purchase, and then calls `get_tickets` for the new order.
 pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
     sales: &Sales,
     request: Request<BuyTicketsRequest>,
-    tickets: impl FnOnce(Request<GetTicketsRequest>) -> T,
+    get_tickets: impl FnOnce(Request<GetTicketsRequest>) -> T,
 ) -> Result<Response<BuyTicketsResponse>, Status> {
     let (metadata, extensions, message) = request.into_parts();
     let BuyTicketsRequest {
@@ -51,65 +51,58 @@ pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
         payment_reference,
         draw,
     } = message;
-    let mut hold = hold.ok_or_else(|| missing("hold"))?;
+    let mut hold = hold.ok_or_else(|| status::bad_field("hold", "is missing"))?;
     if payment_reference.is_empty() {
-        return Err(missing("payment_reference"));
+        return Err(status::bad_field("payment_reference", "is missing"));
     }
     hold.tell_price = true;
     let (event_id, key) = (hold.event_id, hold.idempotency_key.clone());
-    let ask = Request::from_parts(metadata.clone(), extensions.clone(), hold);
-    // Refuses a key that is none.
-    let held = sales.place_hold(ask).await?.into_inner();
+    let hold = Request::from_parts(metadata.clone(), extensions.clone(), hold);
+    // This also validates the key, which `Step::key` relies on.
+    let hold = sales.place_hold(hold).await?.into_inner();
 
     let confirm = ConfirmHoldRequest {
         event_id,
         idempotency_key: Step::Confirm.key(&key),
-        hold_id: held.hold_id.clone(),
+        hold_id: hold.hold_id.clone(),
         order_id: key.clone(),
         payment_reference,
     };
-    let ask = Request::from_parts(metadata.clone(), extensions.clone(), confirm);
-    if let Err(refused) = sales.confirm_hold(ask).await {
-        if is_decided(&refused) {
+    let confirm = Request::from_parts(metadata.clone(), extensions.clone(), confirm);
+    if let Err(error) = sales.confirm_hold(confirm).await {
+        if is_final(&error) {
             let release = ReleaseHoldRequest {
                 event_id,
                 idempotency_key: Step::Release.key(&key),
-                hold_id: held.hold_id,
+                hold_id: hold.hold_id,
             };
-            // Else the hold ends by itself.
-            let ask = Request::from_parts(metadata, extensions, release);
-            let _released = sales.release_hold(ask).await;
+            let release = Request::from_parts(metadata, extensions, release);
+            // If the release fails, the hold expires.
+            let _ = sales.release_hold(release).await;
         }
-        return Err(refused);
+        return Err(error);
     }
 
-    let places: u32 = held.seats.iter().map(|run| run.count).sum();
+    let places: u32 = hold.seats.iter().map(|run| run.count).sum();
     let order = GetTicketsRequest {
         event_id,
         order_id: key.clone(),
-        draw: draw && places as usize <= DRAWN_MAX,
+        draw: draw && places as usize <= RENDER_MAX,
         places: Vec::new(),
     };
-    let tickets = tickets(Request::from_parts(metadata, extensions, order)).await;
+    let tickets = get_tickets(Request::from_parts(metadata, extensions, order)).await;
     Ok(Response::new(BuyTicketsResponse {
         order_id: key,
-        seats: held.seats,
-        price: held.price,
-        // They are bought all the same.
+        seats: hold.seats,
+        price: hold.price,
+        // The purchase stands even if the tickets could not be read.
         tickets: tickets.unwrap_or_default(),
     }))
 }
 
-/// Returns whether it was the request that was refused, and sending it again would change nothing.
-fn is_decided(refused: &Status) -> bool {
-    let info = refused.get_details_error_info();
+/// Returns whether the request itself was rejected, so that a retry would change nothing.
+fn is_final(error: &Status) -> bool {
+    let info = error.get_details_error_info();
     info.is_some_and(|info| info.metadata.contains_key("retry"))
-        || refused.code() == tonic::Code::InvalidArgument
-}
-
-fn missing(field: &str) -> Status {
-    let mut violations = Violations::default();
-    violations.add(field, "is missing");
-    let violations = violations.none(()).err();
-    status::bad_request(violations.unwrap_or_default())
+        || error.code() == tonic::Code::InvalidArgument
 }

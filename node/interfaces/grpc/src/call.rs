@@ -1,4 +1,4 @@
-//! A partner's call, in whose name further requests are made.
+//! Keeps the metadata and the authenticated caller of a request, so that further requests can be made on its behalf.
 
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request};
@@ -9,7 +9,7 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    pub fn of<T>(request: &Request<T>) -> Call {
+    pub fn new<T>(request: &Request<T>) -> Call {
         Call {
             metadata: request.metadata().clone(),
             extensions: request.extensions().clone(),

@@ -1,12 +1,12 @@
-//! `CatalogueService`: what is on sale, and what the venue looks like.
+//! `CatalogueService`: events, their offers and their seat maps.
 
 use std::sync::Arc;
 
 use domain::ids::SaleId;
 use onsale_engine::archive::ArchiveNote;
-use onsale_engine::catalogue::{self, Fault, Viewer};
+use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::routing::EventEntry;
-use onsale_engine::routing::peer::{Reader, passed_on};
+use onsale_engine::routing::peer::{Reader, peer_request};
 use onsale_engine::summary::SaleSummary;
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::catalogue_service_server::CatalogueService;
@@ -17,32 +17,31 @@ use proto::channel::v1::{
     SearchEventsRequest, SearchEventsResponse,
 };
 use tonic::{Request, Response, Status};
-use tonic_types::FieldViolation;
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::reads::{self, Consistency, Location};
 use crate::seat_map_page::{self, Start};
 use crate::seat_maps::SeatMaps;
-use crate::{Entrance, Lane, status};
+use crate::{Lane, Port, status};
 
 const PAGE_DEFAULT: usize = 100;
 const PAGE_MAX: usize = 1000;
-/// Least bytes of a page of a layout.
+/// The smallest page of a seat map that a caller may request.
 const PAGE_BYTES_MIN: u32 = 64 << 10;
-/// Largest layout, uncompressed: some ten million seats are refused at import.
+/// The largest uncompressed seat map. Plans of about ten million seats are refused when they are imported.
 const LAYOUT_BYTES_MAX: usize = 1 << 30;
 
 #[derive(Clone)]
 pub struct Catalogue {
-    entrance: Entrance,
+    port: Port,
     seat_maps: Arc<SeatMaps>,
     events: Arc<catalogue::Catalogue>,
 }
 
 impl Catalogue {
-    pub(crate) fn new(entrance: Entrance) -> Catalogue {
+    pub(crate) fn new(port: Port) -> Catalogue {
         Catalogue {
-            entrance,
+            port,
             seat_maps: Arc::default(),
             events: Arc::default(),
         }
@@ -55,14 +54,14 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<GetFlagsRequest>,
     ) -> Result<Response<GetFlagsResponse>, Status> {
-        crate::feature_flags::get(&self.entrance, &request).map(Response::new)
+        crate::feature_flags::get(&self.port, &request).map(Response::new)
     }
 
     async fn get_offer(
         &self,
         request: Request<GetOfferRequest>,
     ) -> Result<Response<GetOfferResponse>, Status> {
-        crate::offer::get(&self.entrance, &self.seat_maps, request)
+        crate::offer::get(&self.port, &self.seat_maps, request)
             .await
             .map(Response::new)
     }
@@ -71,21 +70,21 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<GetProfileRequest>,
     ) -> Result<Response<GetProfileResponse>, Status> {
-        crate::profile::get(&self.entrance, &request).map(Response::new)
+        crate::profile::get(&self.port, &request).map(Response::new)
     }
 
     async fn get_upload(
         &self,
         request: Request<GetUploadRequest>,
     ) -> Result<Response<GetUploadResponse>, Status> {
-        crate::profile::upload(&self.entrance, &request).map(Response::new)
+        crate::profile::upload(&self.port, &request).map(Response::new)
     }
 
     async fn list_events(
         &self,
         request: Request<ListEventsRequest>,
     ) -> Result<Response<ListEventsResponse>, Status> {
-        let (reader, _) = reads::read(&self.entrance, Lane::Reporting, &request)?;
+        let (reader, _) = reads::admit(&self.port, Lane::Reporting, &request)?;
         let ListEventsRequest {
             page_size,
             page_token,
@@ -109,15 +108,15 @@ impl CatalogueService for Catalogue {
                 0
             }),
         };
-        violations.none(()).map_err(status::bad_request)?;
-        // One more than asked tells whether there is a next page.
+        violations.finish(()).map_err(status::bad_request)?;
+        // One extra entry shows whether there is a next page.
         let (mut entries, mut after) = (Vec::new(), SaleId(after));
         while entries.len() <= page_size {
-            let found = self.entrance.router().events_after(after, page_size + 1);
-            let Some(last) = found.last() else { break };
+            let events = self.port.router().events_after(after, page_size + 1);
+            let Some(last) = events.last() else { break };
             after = last.sale;
             entries.extend(
-                found
+                events
                     .into_iter()
                     .filter(|event| reader.bound.knows(&event.organiser)),
             );
@@ -138,13 +137,13 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<SearchEventsRequest>,
     ) -> Result<Response<SearchEventsResponse>, Status> {
-        let (reader, _) = reads::read(&self.entrance, Lane::Reporting, &request)?;
+        let (reader, _) = reads::admit(&self.port, Lane::Reporting, &request)?;
         let viewer = Viewer {
             partner: Some(reader),
-            now_ms: match &self.entrance {
-                Entrance::Partners(partners) => partners.wall.confirmed_ms(),
+            now_ms: match &self.port {
+                Port::Partners(partners) => partners.clock.confirmed_ms(),
                 // Searches are never forwarded.
-                Entrance::Peers(_) => 0,
+                Port::Peers(_) => 0,
             },
         };
         let by_id = !request.get_ref().event_ids.is_empty();
@@ -155,46 +154,43 @@ impl CatalogueService for Catalogue {
                     .as_ref()
                     .is_none_or(|listing| by_id || !listing.is_draft)
         };
-        let router = self.entrance.router().as_ref();
-        let found = self
+        let router = self.port.router().as_ref();
+        let result = self
             .events
             .search(router, request.get_ref(), viewer, is_shown)
             .await;
-        let refused =
-            |Fault(field, why)| status::bad_request(vec![FieldViolation::new(field, why)]);
-        found.map(Response::new).map_err(refused)
+        let to_status = |InvalidField(field, reason)| status::bad_field(field, reason);
+        result.map(Response::new).map_err(to_status)
     }
 
     async fn get_event(
         &self,
         request: Request<GetEventRequest>,
     ) -> Result<Response<GetEventResponse>, Status> {
-        let (reader, until) = reads::read(&self.entrance, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.entrance, reader, sale, Consistency::Any, until).await? {
-                Location::Here(replica) => replica,
-                Location::There(channel) => {
-                    let request = passed_on(message, reader, Some(until));
+            match reads::find(&self.port, reader, sale, Consistency::Any, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, Some(deadline));
                     let mut client = CatalogueServiceClient::new(channel);
-                    return reads::told_in_time(until, client.get_event(request)).await;
+                    return reads::await_peer(deadline, client.get_event(request)).await;
                 }
             };
         let channel = (reader != Reader::staff()).then_some(reader.channel);
         let read = replica.read_or_note(
             move |sale, now_ms| {
-                (
-                    SaleSummary::for_channel(sale, channel, now_ms),
-                    sale.rules().test_mode,
-                )
+                let summary = SaleSummary::for_channel(sale, channel, now_ms);
+                (summary, sale.rules().test_mode)
             },
-            |noted: &ArchiveNote| Some((noted.figures.clone(), noted.test_mode)),
+            |note: &ArchiveNote| Some((note.figures.clone(), note.test_mode)),
         );
-        let (figures, test_mode) = reads::in_time(until, read).await?;
-        let event = match self.entrance.router().event(sale) {
-            Some(entry) => catalogue::whole(entry, Some(figures)),
-            None => figures.add_to(Event {
+        let (summary, test_mode) = reads::await_local(deadline, read).await?;
+        let event = match self.port.router().event(sale) {
+            Some(entry) => catalogue::full_event(entry, Some(summary)),
+            None => summary.add_to(Event {
                 event_id: sale.0,
                 test_mode,
                 ..Event::default()
@@ -207,60 +203,62 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<GetSeatMapRequest>,
     ) -> Result<Response<GetSeatMapResponse>, Status> {
-        let (reader, until) = reads::read(&self.entrance, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.entrance, reader, sale, Consistency::Any, until).await? {
-                Location::Here(replica) => replica,
-                Location::There(channel) => {
-                    let request = passed_on(message, reader, Some(until));
+            match reads::find(&self.port, reader, sale, Consistency::Any, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, Some(deadline));
                     let mut client = CatalogueServiceClient::new(channel)
                         .max_decoding_message_size(LAYOUT_BYTES_MAX);
-                    return reads::told_in_time(until, client.get_seat_map(request)).await;
+                    return reads::await_peer(deadline, client.get_seat_map(request)).await;
                 }
             };
-        let layout = reads::in_time(until, replica.layout()).await?;
-        let print = xxh3_128(&layout);
-        let etag = format!("{print:032x}");
+        let layout = reads::await_local(deadline, replica.layout()).await?;
+        let hash = xxh3_128(&layout);
+        let etag = format!("{hash:032x}");
         let start = page_start(&message, &etag)?;
-        let mut answer = GetSeatMapResponse {
+        let mut response = GetSeatMapResponse {
             etag,
             ..GetSeatMapResponse::default()
         };
-        if message.if_none_match == answer.etag && message.page_token.is_empty() {
-            return Ok(Response::new(answer));
+        if message.if_none_match == response.etag && message.page_token.is_empty() {
+            return Ok(Response::new(response));
         }
-        let unreadable =
-            |fault| status::internal(&format!("cannot read the event's seat map: {fault}"));
-        let unpacked = self.seat_maps.unpacked(print, &layout);
-        let unpacked = unpacked.map_err(|fault| unreadable(fault.to_string()))?;
+        let read_error =
+            |error| status::internal(&format!("cannot read the event's seat map: {error}"));
+        let unpacked = self.seat_maps.unpacked(hash, &layout);
+        let unpacked = unpacked.map_err(|error| read_error(error.to_string()))?;
         if message.page_bytes == 0 {
-            answer.seat_map = Some(unpacked);
-            return Ok(Response::new(answer));
+            response.seat_map = Some(unpacked);
+            return Ok(Response::new(response));
         }
         let page = seat_map_page::page(&unpacked, start, message.page_bytes as usize);
-        let (page, next) = page.ok_or_else(|| unreadable("it is not a valid seat map".into()))?;
-        answer.seat_map = Some(page);
+        let (page, next) = page.ok_or_else(|| read_error("it is not a valid seat map".into()))?;
+        response.seat_map = Some(page);
         if let Some(Start { section, row }) = next {
-            answer.next_page_token = format!("{}.{section}.{row}", answer.etag);
+            response.next_page_token = format!("{}.{section}.{row}", response.etag);
         }
-        Ok(Response::new(answer))
+        Ok(Response::new(response))
     }
 }
 
-/// Where the page begins that is asked for. A token names its layout, so that no two are mixed.
+/// Returns the start of the requested page. A token contains the ETag, so pages of two seat maps are never mixed.
 fn page_start(message: &GetSeatMapRequest, etag: &str) -> Result<Start, Status> {
     let mut violations = onsale_engine::input::Violations::default();
     if (1..PAGE_BYTES_MIN).contains(&message.page_bytes) {
-        let what = format!("must be 0, or at least {PAGE_BYTES_MIN}");
-        violations.add("page_bytes", what);
+        let reason = format!("must be 0, or at least {PAGE_BYTES_MIN}");
+        violations.add("page_bytes", reason);
     }
     let mut parts = message.page_token.split('.');
-    let of_this = parts.next() == Some(etag);
+    let etag_matches = parts.next() == Some(etag);
     let mut number = || parts.next()?.parse().ok();
     let start = match (number(), number()) {
-        (Some(section), Some(row)) if of_this && message.page_bytes > 0 => Start { section, row },
+        (Some(section), Some(row)) if etag_matches && message.page_bytes > 0 => {
+            Start { section, row }
+        }
         _ => {
             if !message.page_token.is_empty() {
                 violations.add(
@@ -271,5 +269,5 @@ fn page_start(message: &GetSeatMapRequest, etag: &str) -> Result<Start, Status> 
             Start::default()
         }
     };
-    violations.none(start).map_err(status::bad_request)
+    violations.finish(start).map_err(status::bad_request)
 }

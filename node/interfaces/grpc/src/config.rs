@@ -14,34 +14,33 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct PartnerConfig {
-    /// Largest message of a partner.
+    /// The maximum size of a request message.
     pub message_kib: usize,
-    /// Calls outstanding on one session stream.
+    /// The maximum number of outstanding calls on one session stream.
     pub session_calls: usize,
-    /// Deadline of a call that brings none, milliseconds.
+    /// The timeout of a call that does not set a shorter one.
     pub timeout_ms: u64,
-    /// A call that takes longer is logged, milliseconds; 0 is never.
+    /// Calls that take longer are logged. 0 disables the log.
     pub slow_call_ms: u64,
-    /// Calls one partner may make per second on this node; 0 is no limit.
+    /// The calls per second that one partner may make on this node. For all rate limits, 0 means unlimited.
     pub calls_per_s: u32,
-    /// Reads of events, seats and places that one partner may make per second; 0 is no limit.
+    /// The reads of events, seats and queue positions that one partner may make per second.
     pub reports_per_s: u32,
-    /// Calls of one partner's sessions that this node refuses per second; it reads no faster than that from
-    /// who is refused more; 0 is no limit.
+    /// The refused session calls per partner and second above which the node reads that partner's sessions more slowly.
     pub refusals_per_s: u32,
-    /// Single joins to waiting rooms on this node, by visitor and by the address hash that partners
-    /// tell, a minute; by event and all, a second; 0 is no limit.
+    /// Limits on single waiting-room joins on this node: per minute for a visitor and for an address hash (which the
+    /// partner supplies), and per second for an event and in total.
     pub joins_per_visitor_min: u32,
     pub joins_per_address_min: u32,
     pub joins_per_event_s: u32,
     pub joins_per_s: u32,
-    /// Joins from one address, and with one device, in a minute beyond which a challenge is asked for,
-    /// and beyond how many times of that a visitor is put into class 255; 0 is never.
+    /// The joins per minute from one address, or one device, above which visitors get a challenge. 0 disables this.
     pub welcome_per_address_min: u32,
     pub welcome_per_device_min: u32,
+    /// Above this multiple of either threshold, a visitor is put in priority class 255. 0 disables this.
     pub slow_beyond: u32,
-    /// A challenge is asked from buyers who let at least so many holds go, by expiry or release, when
-    /// those were more than so many of a hundred; 0 is never.
+    /// A buyer gets a challenge once this many of their holds have expired or been released, if those also exceed the
+    /// following percentage. 0 disables this.
     pub holds_abandoned_least: u32,
     pub holds_abandoned_per_100: u32,
 }
@@ -69,51 +68,43 @@ impl Default for PartnerConfig {
     }
 }
 
-/// Bounds of the partners' services.
+/// The limits and integrations of the partner services. [`PartnerConfig`] describes the fields that come from it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Config {
     pub message_bytes_max: usize,
-    /// Calls outstanding on one session stream.
     pub session_calls: usize,
-    /// How long a call is tried whose caller does not say.
     pub timeout: Duration,
-    /// A call that takes longer is logged; zero is never.
     pub slow_call: Duration,
-    /// Calls one partner may make per second on this node; 0 is no limit.
     pub calls_per_s: u32,
-    /// Reads of events, seats and places that one partner may make per second; 0 is no limit.
     pub reports_per_s: u32,
-    /// Calls of one partner's sessions that are refused per second before it is read more slowly; 0 is no
-    /// limit.
     pub refusals_per_s: u32,
-    /// How often anybody may come to a waiting room.
     pub joins: JoinLimits,
-    /// When a join is asked for a challenge.
+    /// The thresholds above which a joining visitor gets a challenge.
     pub risk: RiskLimits,
-    /// How long a call that finds no room should wait, milliseconds.
+    /// The retry delay that is returned with BUSY.
     pub busy_retry_ms: u32,
-    /// Streams one connection may have open.
+    /// The maximum number of concurrent streams on one connection.
     pub streams_max: u32,
-    /// How long streams may take to end when the node goes down.
+    /// How long streams may take to finish during shutdown.
     pub drain: Duration,
-    /// Where buyers can pay.
+    /// The payment providers.
     pub providers: Providers,
     /// The services that replace proof of work at waiting rooms.
     pub captchas: Captchas,
-    /// The operator's accounts for passes in wallets.
+    /// The operator's Apple Wallet and Google Wallet accounts.
     pub wallets: Arc<Wallets>,
     pub notifier: Notifier,
 }
 
 impl Default for Config {
     fn default() -> Self {
-        Config::from(&crate::PartnerConfig::default())
+        Config::from(&PartnerConfig::default())
     }
 }
 
-impl From<&crate::PartnerConfig> for Config {
-    fn from(config: &crate::PartnerConfig) -> Config {
-        let crate::PartnerConfig {
+impl From<&PartnerConfig> for Config {
+    fn from(config: &PartnerConfig) -> Config {
+        let PartnerConfig {
             message_kib,
             session_calls,
             timeout_ms,

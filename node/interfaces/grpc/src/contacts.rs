@@ -1,4 +1,4 @@
-//! Seals the contacts that come with a payment, a gift or a place in the waiting room, and makes their commands.
+//! Encrypts the contact details that come with a payment, a gift or a waiting-room join, and builds their commands.
 
 use domain::command::{CommandKind, Service};
 use domain::ids::OrderId;
@@ -9,13 +9,13 @@ use tonic::{Request, Status};
 use crate::call::Call;
 use crate::privacy::seal_person;
 use crate::sales::Sales;
-use crate::{Entrance, status};
+use crate::{Port, status};
 
 const LEVEL: u32 = CommandKind::DescribeCheckout.about().level;
 
 /// Stores the people that a payment names, if any. The payment starts afterwards, so it never exists without them.
-pub(crate) async fn before_payment(
-    entrance: &Entrance,
+pub(crate) async fn store_for_payment(
+    port: &Port,
     request: &Request<impl ToRecord>,
     prefix: &str,
     payment: &pb::StartPaymentRequest,
@@ -30,31 +30,24 @@ pub(crate) async fn before_payment(
         return Ok(());
     };
     checkout.group = payment.group_number;
+    let call = Call::new(request);
     // Boxed, so that calls without a contact do not carry this future.
-    Box::pin(store(
-        entrance,
-        &Call::of(request),
-        payment.event_id,
-        &checkout,
-    ))
-    .await
+    Box::pin(store(port, &call, payment.event_id, &checkout)).await
 }
 
 pub(crate) async fn store(
-    entrance: &Entrance,
+    port: &Port,
     call: &Call,
     event_id: u64,
     checkout: &Checkout,
 ) -> Result<(), Status> {
     let (mut contact, mut holders) = (None, Vec::new());
     if let Some(person) = &checkout.contact {
-        contact = Some(seal_person(entrance, call, event_id, person, LEVEL).await?);
+        contact = Some(seal_person(port, call, event_id, person, LEVEL).await?);
     }
     for (place, person) in &checkout.holders {
-        holders.push((
-            *place,
-            seal_person(entrance, call, event_id, person, LEVEL).await?,
-        ));
+        let envelope = seal_person(port, call, event_id, person, LEVEL).await?;
+        holders.push((*place, envelope));
     }
     let request = call.with(Prepared {
         event_id,
@@ -67,34 +60,32 @@ pub(crate) async fn store(
             group: checkout.group,
         },
     });
-    Sales::new(entrance.clone()).decide_for(request).await?;
+    Sales::new(port.clone()).execute(request).await?;
     Ok(())
 }
 
 /// Gives a ticket to a recipient, and returns the log index.
 pub(crate) async fn send_ticket(
-    entrance: &Entrance,
+    port: &Port,
     request: &Request<pb::GiveTicketRequest>,
     recipient: &pb::Contact,
 ) -> Result<u64, Status> {
-    let (asked, mut check) = (request.get_ref(), Violations::default());
-    let order = OrderId(check.uuid("order_id", &asked.order_id));
-    let place = check.place("place", asked.place);
-    let people = (
-        asked.person(&mut check),
-        check.reachable("recipient", recipient),
-    );
-    let (holder, recipient) = check.none(people).map_err(status::bad_request)?;
+    let (message, mut check) = (request.get_ref(), Violations::default());
+    let order = OrderId(check.uuid("order_id", &message.order_id));
+    let place = check.place("place", message.place);
+    let holder = message.person(&mut check);
+    let recipient = check.reachable("recipient", recipient);
+    check.finish(()).map_err(status::bad_request)?;
 
-    let (call, event_id) = (Call::of(request), asked.event_id);
-    let recipient = seal_person(entrance, &call, event_id, &recipient, LEVEL).await?;
+    let (call, event_id) = (Call::new(request), message.event_id);
+    let recipient = seal_person(port, &call, event_id, &recipient, LEVEL).await?;
     let holder = match &holder {
-        Some(person) => Some(seal_person(entrance, &call, event_id, person, LEVEL).await?),
+        Some(person) => Some(seal_person(port, &call, event_id, person, LEVEL).await?),
         None => None,
     };
     let request = call.with(Prepared {
         event_id,
-        key: Some(asked.idempotency_key.to_vec()),
+        key: Some(message.idempotency_key.to_vec()),
         service: Service::SendTicket {
             order,
             place,
@@ -102,28 +93,24 @@ pub(crate) async fn send_ticket(
             recipient,
         },
     });
-    Ok(Sales::new(entrance.clone())
-        .decide_for(request)
-        .await?
-        .log_index)
+    let result = Sales::new(port.clone()).execute(request).await?;
+    Ok(result.log_index)
 }
 
-/// Returns the command that follows a join with a contact.
-pub(crate) async fn of_visitor(
-    entrance: &Entrance,
+/// Returns the command that stores a joining visitor's contact, if the request has one.
+pub(crate) async fn visitor_command(
+    port: &Port,
     request: &Request<pb::JoinRequest>,
 ) -> Result<Option<Prepared>, Status> {
-    let (asked, mut check) = (request.get_ref(), Violations::default());
-    let Some(contact) = &asked.contact else {
+    let (message, mut check) = (request.get_ref(), Violations::default());
+    let Some(contact) = &message.contact else {
         return Ok(None);
     };
-    let read = (
-        check.visitor("visitor", &asked.visitor),
-        check.reachable("contact", contact),
-    );
-    let (visitor, person) = check.none(read).map_err(status::bad_request)?;
-    let (call, event_id) = (Call::of(request), asked.event_id);
-    let contact = Box::pin(seal_person(entrance, &call, event_id, &person, LEVEL)).await?;
+    let visitor = check.visitor("visitor", &message.visitor);
+    let person = check.reachable("contact", contact);
+    check.finish(()).map_err(status::bad_request)?;
+    let (call, event_id) = (Call::new(request), message.event_id);
+    let contact = Box::pin(seal_person(port, &call, event_id, &person, LEVEL)).await?;
     Ok(Some(Prepared {
         event_id,
         key: None,

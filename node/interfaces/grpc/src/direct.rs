@@ -1,6 +1,6 @@
 //! Serves a unary call without tonic's streaming codec, when its message arrives whole in one frame.
 //!
-//! Every other request goes to tonic with the frames that were read, so tonic still words each refusal.
+//! Every other request goes to tonic with the frames that were read, so tonic still produces the errors.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -79,7 +79,7 @@ fn prefix(length: usize) -> [u8; PREFIX_BYTES] {
     [0, a, b, c, d]
 }
 
-/// Encodes what a service has returned.
+/// Encodes a service's result as an HTTP response.
 pub fn respond<M: Message>(result: Result<tonic::Response<M>, Status>) -> Response<Body> {
     let (metadata, message, _) = match result {
         Ok(response) => response.into_parts(),
@@ -97,7 +97,7 @@ pub fn respond<M: Message>(result: Result<tonic::Response<M>, Status>) -> Respon
     response
 }
 
-/// The body of a successful call, by what it sends next.
+/// The body of a successful call. The variant names the next frame.
 enum Reply {
     Message(Bytes),
     Trailers,
@@ -167,8 +167,8 @@ mod tests {
             ("too long", &[&[0, 0, 0, 0, 3, 8, 128, 1]]),
         ];
         for (case, frames) in cases {
-            let passed = read::<u32, _>(request(frames), 2).await.expect_err(case);
-            let body = passed.into_body().collect().await.unwrap();
+            let fallback = read::<u32, _>(request(frames), 2).await.expect_err(case);
+            let body = fallback.into_body().collect().await.unwrap();
             assert_eq!(body.to_bytes(), frames.concat(), "{case}");
         }
     }

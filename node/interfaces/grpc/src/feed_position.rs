@@ -5,7 +5,6 @@ use cluster::Cluster;
 use cluster::types::Term;
 use domain::ids::{OrderId, SaleId};
 use domain::{OrderMark, Sale};
-use onsale_engine::input::Violations;
 use tonic::Status;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -21,9 +20,9 @@ pub struct Position {
 }
 
 impl Position {
-    pub fn read(event: SaleId, text: &str, cluster: Option<&Cluster>) -> Result<Position, Status> {
+    pub fn parse(event: SaleId, text: &str, cluster: Option<&Cluster>) -> Result<Position, Status> {
         let mut position = Position {
-            takeover: cluster.map_or(0, Cluster::seizure_term),
+            takeover: cluster.map_or(0, Cluster::takeover_term),
             ..Position::default()
         };
         if text.is_empty() {
@@ -35,7 +34,7 @@ impl Position {
             .collect();
         let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
         match numbers[..] {
-            [of, trials, placed, changed] if of == event.0 => {
+            [event_id, trials, placed, changed] if event_id == event.0 => {
                 position.mark = OrderMark {
                     trials: narrow(trials),
                     placed: narrow(placed),
@@ -46,20 +45,15 @@ impl Position {
                     .and_then(|(_, hash)| hash.parse().ok());
                 Ok(position)
             }
-            _ => {
-                let mut violations = Violations::default();
-                violations.add(
-                    "position",
-                    "must be empty, or a position from an earlier message for this event",
-                );
-                let violations = violations.none(()).err().unwrap_or_default();
-                Err(status::bad_request(violations))
-            }
+            _ => Err(status::bad_field(
+                "position",
+                "must be empty, or a position from an earlier message for this event",
+            )),
         }
     }
 
     /// Release 0.3 ignores the last part, because it is not a number.
-    pub fn show(self, SaleId(event): SaleId) -> String {
+    pub fn encode(self, SaleId(event): SaleId) -> String {
         let OrderMark {
             trials,
             placed,
@@ -80,25 +74,20 @@ impl Position {
     }
 
     /// Returns the next orders and the position after them. An unknown position starts from the first order.
-    pub fn advance(self, sale: &Sale, limit: usize) -> (Vec<OrderId>, Position) {
+    pub fn advance(mut self, sale: &Sale, limit: usize) -> (Vec<OrderId>, Position) {
         let from = if self.is_known_to(sale) {
             self.mark
         } else {
             OrderMark::default()
         };
         let updates = sale.orders_after(from, limit);
-        let (mark, history) = (updates.next, Some(self.hash_before(updates.next, sale)));
-        (
-            updates.orders,
-            Position {
-                mark,
-                history,
-                ..self
-            },
-        )
+        self.history = Some(self.hash_before(updates.next, sale));
+        self.mark = updates.next;
+        (updates.orders, self)
     }
 
-    /// The last order also reveals a rewind that no command made, such as a return to a disk snapshot.
+    /// Hashes the takeover term and the last order before `mark`. The order reveals a rewind that happened outside
+    /// Onsale, such as a return to a disk snapshot.
     fn hash_before(self, mark: OrderMark, sale: &Sale) -> u32 {
         let last = mark.placed.checked_sub(1).and_then(|it| sale.nth_order(it));
         xxh3_64_with_seed(&last.map_or(0, |id| id.0).to_le_bytes(), self.takeover) as u32
@@ -139,10 +128,13 @@ mod tests {
             }),
             state: OrderState::Cancelled,
         }));
-        let mut position = Position::read(SaleId(7), text, None).unwrap();
+        let mut position = Position::parse(SaleId(7), text, None).unwrap();
         position.takeover = takeover;
         let (orders, next) = position.advance(&Sale::restore(state).unwrap(), 9);
-        (orders.iter().map(|id| id.0).collect(), next.show(SaleId(7)))
+        (
+            orders.iter().map(|id| id.0).collect(),
+            next.encode(SaleId(7)),
+        )
     }
 
     #[test]

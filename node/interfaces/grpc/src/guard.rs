@@ -1,5 +1,7 @@
-//! Checks who calls an rpc against its policy, before a byte of the message is read: a caller without a key can
-//! make the node neither wait nor buffer, and a call that is shed costs no more. Services find the [`Caller`] among the request's extensions.
+//! A layer that authenticates each call and checks the rpc's policy before any of the message is read.
+//!
+//! An unauthenticated or shed call therefore cannot make the node wait or buffer. Services find the [`Caller`] in the
+//! request's extensions.
 
 use std::future::{Ready, ready};
 use std::sync::Arc;
@@ -18,24 +20,24 @@ use crate::policy::{Policy, Scope};
 use crate::status;
 
 /// Identifies a caller by key or token, or else by the certificate of the connection.
-pub fn identify<B>(door: &Authenticator, request: &http::Request<B>) -> Result<Caller, Refused> {
-    let shown = request.headers().get(http::header::AUTHORIZATION);
-    match (shown, request.extensions().get()) {
-        (None, Some(Certified::Key(key_id))) => door.certified_partner(key_id),
-        _ => door.partner(shown.and_then(|value| value.to_str().ok())),
+pub fn identify<B>(auth: &Authenticator, request: &http::Request<B>) -> Result<Caller, Refused> {
+    let header = request.headers().get(http::header::AUTHORIZATION);
+    match (header, request.extensions().get()) {
+        (None, Some(Certified::Key(key_id))) => auth.certified_partner(key_id),
+        _ => auth.partner(header.and_then(|value| value.to_str().ok())),
     }
 }
 
 fn admit<B>(
     guard: &Guard,
-    last: &mut Option<Verified>,
+    last_verified: &mut Option<Verified>,
     request: &http::Request<B>,
     policy: Policy,
 ) -> Result<Caller, Status> {
-    let Guard { door, shedder } = guard;
+    let Guard { auth, shedder } = guard;
     let caller = match request.headers().get(http::header::AUTHORIZATION) {
-        Some(shown) => door.repeat_partner(shown.as_bytes(), last),
-        None => identify(door, request),
+        Some(header) => auth.repeat_partner(header.as_bytes(), last_verified),
+        None => identify(auth, request),
     };
     let caller = caller.map_err(status::unauthenticated)?;
     if !caller.role.may(policy.right) {
@@ -56,7 +58,7 @@ fn admit<B>(
 
 #[derive(Clone)]
 pub struct Guard {
-    pub door: Authenticator,
+    pub auth: Authenticator,
     pub shedder: Arc<Shedder>,
 }
 
@@ -67,7 +69,7 @@ impl<S> Layer<S> for Guard {
         Guarded {
             inner,
             guard: self.clone(),
-            last: None,
+            last_verified: None,
         }
     }
 }
@@ -76,8 +78,8 @@ impl<S> Layer<S> for Guard {
 pub struct Guarded<S> {
     inner: S,
     guard: Guard,
-    /// Each connection has its own clone of the service.
-    last: Option<Verified>,
+    /// Caches the last verified credential per connection, since each connection has its own clone of the service.
+    last_verified: Option<Verified>,
 }
 
 impl<S, Q, B> Service<http::Request<Q>> for Guarded<S>
@@ -95,9 +97,9 @@ where
 
     fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
         if let Some(policy) = Method::of(request.uri().path()).policy() {
-            match admit(&self.guard, &mut self.last, &request, policy) {
+            match admit(&self.guard, &mut self.last_verified, &request, policy) {
                 Ok(caller) => request.extensions_mut().insert(caller),
-                Err(refused) => return Either::Right(ready(Ok(refused.into_http()))),
+                Err(error) => return Either::Right(ready(Ok(error.into_http()))),
             };
         }
         Either::Left(self.inner.call(request))

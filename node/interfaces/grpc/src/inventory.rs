@@ -1,4 +1,4 @@
-//! Answers `GetInventory` and `GetGroup` from a sale, and names the trips of tickets.
+//! Answers `GetInventory` and `GetGroup` from a sale, and converts tickets' trips and entry periods to messages.
 
 use domain::after_sale::GroupStage;
 use domain::ids::{ChannelId, PartnerId, SaleId};
@@ -7,58 +7,59 @@ use domain::price::PurchaseOptions;
 use domain::rejection::Rejection;
 use domain::{Availability, Sale};
 use onsale_engine::input::{Violations, read_trip};
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::peer_request;
 use proto::channel::v1 as pb;
 use proto::channel::v1::SectionKind;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
 use tonic::{Request, Response, Status};
 
 use crate::reads::{self, Consistency, Location};
-use crate::{Entrance, Lane, output, status};
+use crate::{Lane, Port, output, status};
 
 pub(crate) async fn get(
-    entrance: &Entrance,
+    port: &Port,
     request: Request<pb::GetInventoryRequest>,
 ) -> Result<Response<pb::GetInventoryResponse>, Status> {
-    let (reader, until) = reads::read(entrance, Lane::Selling, &request)?;
+    let (reader, deadline) = reads::admit(port, Lane::Selling, &request)?;
     let message = request.into_inner();
     let mut check = Violations::default();
-    let wishes = PurchaseOptions {
+    let options = PurchaseOptions {
         trip: read_trip(message.trip.as_ref(), &mut check),
         ..PurchaseOptions::default()
     };
-    check.none(()).map_err(status::bad_request)?;
+    check.finish(()).map_err(status::bad_request)?;
     let sale = SaleId(message.event_id);
-    let replica = match reads::find(entrance, reader, sale, Consistency::Any, until).await? {
-        Location::Here(replica) => replica,
-        Location::There(channel) => {
-            let request = passed_on(message, reader, Some(until));
+    let replica = match reads::find(port, reader, sale, Consistency::Any, deadline).await? {
+        Location::Local(replica) => replica,
+        Location::Remote(channel) => {
+            let request = peer_request(message, reader, Some(deadline));
             let mut client = SeatsServiceClient::new(channel);
-            return reads::told_in_time(until, client.get_inventory(request)).await;
+            return reads::await_peer(deadline, client.get_inventory(request)).await;
         }
     };
-    let read = replica.read_with_options(wishes, move |sale, now_ms, wishes| {
-        offers(sale, reader.channel, &wishes, now_ms)
+    let read = replica.read_with_options(options, move |sale, now_ms, options| {
+        offers(sale, reader.channel, &options, now_ms)
     });
-    let told = reads::in_time(until, read).await?;
-    told.map(Response::new)
-        .map_err(|why| status::rejected(why, 0))
+    let result = reads::await_local(deadline, read).await?;
+    result
+        .map(Response::new)
+        .map_err(|reason| status::rejected(reason, 0))
 }
 
 fn offers(
     sale: &Sale,
     channel: ChannelId,
-    wishes: &PurchaseOptions,
+    options: &PurchaseOptions,
     now_ms: u64,
 ) -> Result<pb::GetInventoryResponse, Rejection> {
-    let (inventory, trip) = (sale.inventory(), sale.trip(wishes)?);
+    let (inventory, trip) = (sale.inventory(), sale.trip(options)?);
     let line = inventory.line.as_ref();
-    let offer = |one: Availability| pb::SectionOffer {
-        section: one.section.into(),
+    let offer = |stock: Availability| pb::SectionOffer {
+        section: stock.section.into(),
         kind: SectionKind::Single.into(),
-        tickets: one.tickets,
-        is_on_sale: one.is_on_sale,
-        next_batch_ms: one.next_batch_ms,
+        tickets: stock.tickets,
+        is_on_sale: stock.is_on_sale,
+        next_batch_ms: stock.next_batch_ms,
         ..Default::default()
     };
     let available = sale.availability(channel, trip, now_ms);
@@ -89,22 +90,22 @@ fn offers(
     })
 }
 
-/// Adds what the inventory says of sections, which are sorted.
+/// Adds each section's kind, related sections and time slot. `offers` must be sorted by section.
 fn describe(inventory: &Inventory, offers: &mut [pb::SectionOffer]) {
     let find = |offers: &[pb::SectionOffer], section: u16| {
         (offers.binary_search_by_key(&section.into(), |offer| offer.section)).ok()
     };
     let passes =
-        (inventory.passes.iter()).map(|one| (one.section, SectionKind::Pass, &one.includes[..]));
+        (inventory.passes.iter()).map(|it| (it.section, SectionKind::Pass, &it.includes[..]));
     let additions =
-        (inventory.additions.iter()).map(|one| (one.section, SectionKind::Addition, &one.with[..]));
-    let tables = (inventory.tables.iter()).map(|one| (*one, SectionKind::Tables, &[][..]));
+        (inventory.additions.iter()).map(|it| (it.section, SectionKind::Addition, &it.with[..]));
+    let tables = (inventory.tables.iter()).map(|it| (*it, SectionKind::Tables, &[][..]));
     let legs = inventory.line.iter().flat_map(|line| line.coaches.concat());
-    let legs = legs.map(|one| (one, SectionKind::Leg, &[][..]));
+    let legs = legs.map(|it| (it, SectionKind::Leg, &[][..]));
     for (section, kind, related) in passes.chain(additions).chain(tables).chain(legs) {
         if let Some(at) = find(offers, section) {
             offers[at].kind = kind.into();
-            offers[at].related = related.iter().map(|one| u32::from(*one)).collect();
+            offers[at].related = related.iter().map(|it| u32::from(*it)).collect();
         }
     }
     for slot in &inventory.slots {
@@ -116,13 +117,13 @@ fn describe(inventory: &Inventory, offers: &mut [pb::SectionOffer]) {
 
 pub(crate) fn group(
     sale: &Sale,
-    asked: pb::GetGroupRequest,
+    message: pb::GetGroupRequest,
     partner: PartnerId,
     now_ms: u64,
 ) -> Result<pb::GetGroupResponse, Status> {
     let mut check = Violations::default();
-    let name = check.line("group", &asked.group);
-    check.none(()).map_err(status::bad_request)?;
+    let name = check.line("group", &message.group);
+    check.finish(()).map_err(status::bad_request)?;
     let name = actors::spelling::group_name(sale, partner, &name).unwrap_or(name);
     let group = sale.group(partner, &name, now_ms);
     let group = group.ok_or_else(|| status::rejected(Rejection::UnknownGroup, now_ms))?;
@@ -143,43 +144,30 @@ pub(crate) fn group(
     })
 }
 
+/// Returns the period in which some entry rule admits the ticket, or `None` for an add-on without time limits.
 pub(crate) fn entry_period(
     sale: &Sale,
     section: u16,
     ticket_type: &str,
-) -> Option<proto::channel::v1::EntryPeriod> {
+) -> Option<pb::EntryPeriod> {
     let rules = sale.policy().entry.ways.iter().filter(|rule| {
+        let is_type = |name: &String| name.eq_ignore_ascii_case(ticket_type);
         (rule.sections.is_empty() || rule.sections.contains(&section))
-            && (rule.types.is_empty()
-                || rule
-                    .types
-                    .iter()
-                    .any(|it| it.eq_ignore_ascii_case(ticket_type)))
+            && (rule.types.is_empty() || rule.types.iter().any(is_type))
     });
     let from_ms = rules.clone().map(|rule| rule.from_ms).min().unwrap_or(0);
     let ends = rules.map(|rule| rule.until_ms);
     let until_ms = ends.max_by_key(|at_ms| (*at_ms == 0, *at_ms)).unwrap_or(0);
-    let is_add_on = sale
-        .inventory()
-        .additions
-        .iter()
-        .any(|it| it.section == section);
-    (from_ms > 0 || until_ms > 0 || !is_add_on)
-        .then_some(proto::channel::v1::EntryPeriod { from_ms, until_ms })
+    let add_ons = &sale.inventory().additions;
+    let is_add_on = add_ons.iter().any(|it| it.section == section);
+    (from_ms > 0 || until_ms > 0 || !is_add_on).then_some(pb::EntryPeriod { from_ms, until_ms })
 }
 
-/// Returns a trip by the names of its stops.
+/// Converts a trip's stop indexes to names.
 pub(crate) fn trip_message(sale: &Sale, Trip { from, to }: Trip) -> Option<pb::Trip> {
-    let stop = |at: u16| {
-        sale.inventory()
-            .line
-            .as_ref()?
-            .stops
-            .get(usize::from(at))
-            .cloned()
-    };
+    let stops = &sale.inventory().line.as_ref()?.stops;
     Some(pb::Trip {
-        from_stop: stop(from)?,
-        to_stop: stop(to)?,
+        from_stop: stops.get(usize::from(from))?.clone(),
+        to_stop: stops.get(usize::from(to))?.clone(),
     })
 }

@@ -10,7 +10,7 @@ mod config;
 mod contacts;
 mod deadline;
 mod direct;
-mod ending;
+mod error_details;
 mod feature_flags;
 mod feed_position;
 mod guard;
@@ -31,7 +31,6 @@ mod privacy;
 mod probe;
 mod profile;
 mod reads;
-mod reasons;
 mod sales;
 mod season;
 mod seat_map_page;
@@ -44,6 +43,7 @@ mod sign_in;
 mod slow_calls;
 mod staleness;
 pub mod status;
+mod stream_end;
 mod tickets;
 mod unary;
 mod vault;
@@ -68,8 +68,7 @@ use proto::channel::v1::FailureReason;
 use tokio::sync::watch;
 use tonic::{Request, Status};
 
-/// Partners' bytes on their way to command records, without a node behind them: for whoever feeds
-/// them anything.
+/// The conversion of partners' bytes into command records, exposed so that it can be fuzzed without a node.
 pub mod records {
     pub use crate::session::split::{CutOff, ForSale, Splitter, count};
     pub use onsale_auth::pass::NoPassKeys;
@@ -80,16 +79,19 @@ pub use self::config::{Config, PartnerConfig};
 pub use self::metrics::RpcMetrics;
 pub use self::server::{ServeFailure, for_peers, serve};
 
-/// What all services of the partner listener share. Cheap to clone.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Port as Entrance;
+
+/// The state that all services on the partner port share. Cheap to clone.
 #[derive(Clone)]
 pub struct Partners {
     config: Arc<Config>,
-    door: Authenticator,
-    limit: Arc<RateLimit<PartnerId>>,
-    reports: Arc<RateLimit<PartnerId>>,
-    probes: Arc<RateLimit<PartnerId>>,
-    /// How fast calls in sessions are refused.
-    refusals: Arc<RateLimit<PartnerId>>,
+    auth: Authenticator,
+    call_limit: Arc<RateLimit<PartnerId>>,
+    report_limit: Arc<RateLimit<PartnerId>>,
+    probe_limit: Arc<RateLimit<PartnerId>>,
+    /// Limits the rate at which session calls are refused.
+    refusal_limit: Arc<RateLimit<PartnerId>>,
     joins: Arc<Joins>,
     shedder: Arc<Shedder>,
     pass_keys: Arc<dyn PassKeys>,
@@ -97,51 +99,51 @@ pub struct Partners {
     challenge: Arc<dyn Challenge>,
     gateway: Gateway,
     router: Arc<dyn Router>,
-    wall: Arc<dyn WallClock>,
-    going_down: watch::Receiver<bool>,
+    clock: Arc<dyn WallClock>,
+    shutdown: watch::Receiver<bool>,
     metrics: Arc<RpcMetrics>,
     tracer: Tracer,
     waits: Arc<WaitTimes>,
 }
 
 impl Partners {
-    /// `going_down` turns true when the node shuts down: streams then end, new calls are refused.
-    #[allow(clippy::too_many_arguments)] // one each of what a node has
+    /// When `shutdown` becomes true, streams end and new calls are refused.
+    #[allow(clippy::too_many_arguments)] // Each is a separate component of the node.
     pub fn new(
         config: Config,
-        door: Authenticator,
+        auth: Authenticator,
         pass_keys: Arc<dyn PassKeys>,
         gateway: Gateway,
         router: Arc<dyn Router>,
         wall: Arc<dyn WallClock>,
-        going_down: watch::Receiver<bool>,
+        shutdown: watch::Receiver<bool>,
         metrics: RpcMetrics,
         tracer: Tracer,
         waits: Arc<WaitTimes>,
     ) -> Partners {
         Partners {
-            limit: Arc::new(RateLimit::per_second(config.calls_per_s)),
-            reports: Arc::new(RateLimit::per_second(config.reports_per_s)),
-            refusals: Arc::new(RateLimit::per_second(config.refusals_per_s)),
-            probes: Arc::new(RateLimit::per_second(probe::CALLS_PER_S)),
+            call_limit: Arc::new(RateLimit::per_second(config.calls_per_s)),
+            report_limit: Arc::new(RateLimit::per_second(config.reports_per_s)),
+            refusal_limit: Arc::new(RateLimit::per_second(config.refusals_per_s)),
+            probe_limit: Arc::new(RateLimit::per_second(probe::CALLS_PER_S)),
             joins: Arc::new(Joins::new(config.joins)),
             shedder: Arc::new(Shedder::new(gateway.clone())),
             risk: Arc::new(Rules::new(config.risk)),
             challenge: Arc::new(ProofOfWork),
             pass_keys,
             config: Arc::new(config),
-            door,
+            auth,
             gateway: gateway.entered_by(Entry::Unary),
             router,
-            wall,
-            going_down,
+            clock: wall,
+            shutdown,
             metrics: Arc::new(metrics),
             tracer,
             waits,
         }
     }
 
-    /// Who judges those that join, to be told what became of holds.
+    /// Returns the risk scorer for waiting-room joins, so that the outcomes of holds can be reported to it.
     pub fn risk(&self) -> Arc<dyn RiskScorer> {
         Arc::clone(&self.risk)
     }
@@ -150,85 +152,98 @@ impl Partners {
         Arc::clone(&self.shedder)
     }
 
-    /// Returns the partner that the guard has let in.
+    /// Returns the caller that the guard has authenticated.
     fn caller<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
         let caller = request.extensions().get().cloned();
         caller.ok_or_else(|| status::internal("internal error: the request was not authenticated"))
     }
 
-    /// The partner that calls, if it may call once more at this moment.
-    fn admitted<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
+    /// Counts the call against the partner's rate limit, and returns the caller.
+    fn admit<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
         let caller = self.caller(request)?;
-        self.limit
+        self.call_limit
             .check(caller.partner, 1)
             .map_err(status::over_limit)?;
         Ok(caller)
     }
 
-    /// Refuses an event of another organiser, to who sells for one, as one that there is not.
-    fn must_know(&self, caller: &Caller, sale: SaleId) -> Result<(), Status> {
+    /// Reports another organiser's event as unknown if the caller is restricted to one organiser.
+    fn check_visible(&self, caller: &Caller, sale: SaleId) -> Result<(), Status> {
         let bound = caller.bound();
-        let knows = || {
+        let is_visible = || {
             self.router
                 .event(sale)
                 .is_some_and(|event| bound.knows(&event.organiser))
         };
-        match bound == Bound::default() || knows() {
-            true => Ok(()),
-            false => Err(status::failed(FailureReason::UnknownEvent, 0)),
+        if bound == Bound::default() || is_visible() {
+            Ok(())
+        } else {
+            Err(status::failed(FailureReason::UnknownEvent, 0))
         }
     }
 
-    /// The same for a call that only reports: it has a rate of its own, and goes first when the node
-    /// is crowded, so that selling goes on.
-    fn admitted_to_report<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
+    /// Like `admit`, for a reporting call. These have their own rate limit, and are refused first when the node is
+    /// overloaded, so that selling continues.
+    fn admit_report<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
         let caller = self.caller(request)?;
-        self.reports
+        self.report_limit
             .check(caller.partner, 1)
             .map_err(status::over_limit)?;
-        match self.gateway.is_crowded() {
-            true => Err(status::failed(
+        if self.gateway.is_crowded() {
+            Err(status::failed(
                 FailureReason::Busy,
                 self.config.busy_retry_ms,
-            )),
-            false => Ok(caller),
+            ))
+        } else {
+            Ok(caller)
         }
     }
 }
 
-/// The span of a call, where it is traced.
-fn traced<T>(request: &Request<T>) -> Option<Arc<CallSpan>> {
+/// Returns the call's span, if it is traced.
+fn call_span<T>(request: &Request<T>) -> Option<Arc<CallSpan>> {
     request.extensions().get().cloned()
 }
 
-/// What a call is for.
+/// The purpose of a call, which selects its rate limit and its priority under load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lane {
     Selling,
     Reporting,
 }
 
-/// Where a service is mounted.
+/// The port on which a service is mounted.
 #[derive(Clone)]
-pub enum Entrance {
-    /// The partner listener: keys are checked, reads may be passed on to another node.
+pub enum Port {
+    /// The partner port. API keys are checked, and reads may be forwarded to another node.
     Partners(Partners),
-    /// The peer listener: the peer has checked the key and names the partner. Reads are answered
-    /// here or not at all, so that they cannot travel in circles.
+    /// The peer port. The forwarding node has checked the key and names the partner. Reads are never forwarded again,
+    /// so they cannot loop.
     Peers(Arc<dyn Router>),
 }
 
-impl Entrance {
+impl Port {
+    /// Returns the partner port's state, or fails on the peer port.
+    fn partners(&self) -> Result<&Partners, Status> {
+        match self {
+            Port::Partners(partners) => Ok(partners),
+            Port::Peers(_) => Err(Status::unimplemented(
+                "this method is not available on the peer port",
+            )),
+        }
+    }
+
+    /// Admits a read, and returns the partner for which it is made.
     fn reader<T>(&self, lane: Lane, request: &Request<T>) -> Result<Reader, Status> {
         match self {
-            Entrance::Partners(partners) => {
+            Port::Partners(partners) => {
                 let caller = match lane {
-                    Lane::Selling => partners.admitted(request)?,
-                    Lane::Reporting => partners.admitted_to_report(request)?,
+                    Lane::Selling => partners.admit(request)?,
+                    Lane::Reporting => partners.admit_report(request)?,
                 };
                 Ok(Reader::of(&caller))
             }
-            Entrance::Peers(_) => request
+            Port::Peers(_) => request
                 .metadata()
                 .get(READER)
                 .and_then(|value| value.to_str().ok()?.split_once('/'))
@@ -245,15 +260,15 @@ impl Entrance {
 
     fn router(&self) -> &Arc<dyn Router> {
         match self {
-            Entrance::Partners(partners) => &partners.router,
-            Entrance::Peers(router) => router,
+            Port::Partners(partners) => &partners.router,
+            Port::Peers(router) => router,
         }
     }
 
     fn timeout(&self) -> Duration {
         match self {
-            Entrance::Partners(partners) => partners.config.timeout,
-            Entrance::Peers(_) => Duration::from_secs(5),
+            Port::Partners(partners) => partners.config.timeout,
+            Port::Peers(_) => Duration::from_secs(5),
         }
     }
 }

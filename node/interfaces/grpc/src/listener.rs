@@ -31,15 +31,15 @@ use crate::{Partners, deadline};
 
 const LOG_TARGET: &str = "onsale::grpc::listener";
 
-/// Small frames that wait to be read cost their connection up to twenty times their bytes, and half its window ends
-/// it: ten sessions may wait at once.
+/// Small unread frames are charged to their connection at up to twenty times their size, and it is closed when they
+/// reach half its window. These sizes allow ten stalled sessions at once.
 const STREAM_WINDOW: u32 = 256 << 10;
 const CONNECTION_WINDOW: u32 = 32 << 20;
-const KEEPALIVE_EVERY: Duration = Duration::from_secs(20);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Serves each connection with a clone of `service`, which must always be ready. Takes no more when the node goes down,
-/// and returns when all have ended.
+/// Serves each connection with a clone of `service`, which must always be ready. Stops accepting at shutdown, and
+/// returns when all connections have ended.
 pub async fn serve<S>(
     partners: &Partners,
     service: S,
@@ -52,7 +52,7 @@ pub async fn serve<S>(
     S::Future: Send,
 {
     let closing = watch::Sender::new(());
-    let mut incoming = Box::pin(incoming.take_until(down(partners)));
+    let mut incoming = Box::pin(incoming.take_until(shutdown(partners)));
     while let Some(accepted) = incoming.next().await {
         let Ok(io) = accepted.inspect_err(
             |error| tracing::debug!(target: LOG_TARGET, %error, "cannot accept a partner's connection"),
@@ -67,23 +67,24 @@ pub async fn serve<S>(
             if matches!(certified, Certified::Key(_)) {
                 request.extensions_mut().insert(certified.clone());
             }
-            let limit = deadline::of_headers(request.headers());
-            within(limit, service.borrow_mut().call(request))
+            let limit = deadline::header_timeout(request.headers());
+            with_timeout(limit, service.borrow_mut().call(request))
         });
         let io = TokioIo::new(Connection::open(io, &partners.metrics));
-        let http = protocol(partners, executor.clone());
-        let (connection, mut closes) = (http.serve_connection(io, calls), closing.subscribe());
+        let http = http2_builder(partners, executor.clone());
+        let (connection, mut close_signal) =
+            (http.serve_connection(io, calls), closing.subscribe());
         tokio::spawn(executor.run(async move {
             let mut connection = pin!(connection);
-            let ended = tokio::select! {
+            let result = tokio::select! {
                 biased;
-                _ = closes.changed() => {
+                _ = close_signal.changed() => {
                     connection.as_mut().graceful_shutdown();
                     connection.await
                 }
-                ended = &mut connection => ended,
+                result = &mut connection => result,
             };
-            if let Err(error) = ended {
+            if let Err(error) = result {
                 tracing::debug!(target: LOG_TARGET, %error, "a partner's connection failed");
             }
         }));
@@ -93,7 +94,7 @@ pub async fn serve<S>(
     closing.closed().await;
 }
 
-fn protocol(partners: &Partners, executor: Executor) -> http2::Builder<Executor> {
+fn http2_builder(partners: &Partners, executor: Executor) -> http2::Builder<Executor> {
     let mut http = http2::Builder::new(executor);
     http.timer(TokioTimer::new())
         .initial_stream_window_size(STREAM_WINDOW)
@@ -101,55 +102,55 @@ fn protocol(partners: &Partners, executor: Executor) -> http2::Builder<Executor>
         .max_concurrent_streams(partners.config.streams_max)
         // Late frames of refused calls count as such errors, and a connection lasts for weeks.
         .max_local_error_reset_streams(None)
-        .keep_alive_interval(KEEPALIVE_EVERY)
+        .keep_alive_interval(KEEPALIVE_INTERVAL)
         .keep_alive_timeout(KEEPALIVE_TIMEOUT);
     http
 }
 
-/// Resolves when the node goes down, or its owner is gone.
-pub async fn down(partners: &Partners) {
-    let _ = partners.going_down.clone().wait_for(|down| *down).await;
+/// Resolves when the node shuts down or the signal's sender is dropped.
+pub async fn shutdown(partners: &Partners) {
+    let _ = partners.shutdown.clone().wait_for(|down| *down).await;
 }
 
-/// Ends a call at its caller's own limit. Services answer sooner, unless the message never comes.
-fn within<F>(limit: Option<Duration>, answering: F) -> impl Future<Output = F::Output>
+/// Ends a call at the caller's timeout. Services respond sooner, unless the request message never arrives.
+fn with_timeout<F>(limit: Option<Duration>, call: F) -> impl Future<Output = F::Output>
 where
     F: Future<Output = Result<Response<Body>, Infallible>>,
 {
     let Some(limit) = limit else {
-        return Either::Left(answering);
+        return Either::Left(call);
     };
     let expired = |_| Ok(Status::cancelled("Timeout expired").into_http());
     Either::Right(
-        Box::pin(tokio::time::timeout(limit, answering))
-            .map(move |timed| timed.unwrap_or_else(expired)),
+        Box::pin(tokio::time::timeout(limit, call))
+            .map(move |result| result.unwrap_or_else(expired)),
     )
 }
 
-/// The length of HTTP/2's preface, and the time in which it must come: a silent connection would stay for ever.
+/// The length of the HTTP/2 preface. It must arrive within the timeout, or a silent connection would stay open forever.
 const PREFACE_BYTES: usize = 24;
-const PREFACE_LIMIT: Duration = Duration::from_secs(10);
+const PREFACE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A connection that has not said yet that it speaks HTTP/2.
-struct Begins {
+/// The progress of a connection that has not yet sent the whole preface.
+struct PendingPreface {
     bytes: usize,
-    until: Pin<Box<Sleep>>,
+    deadline: Pin<Box<Sleep>>,
 }
 
 /// A connection from the injected listener, counted while it is open.
 struct Connection {
     io: Accepted,
-    begins: Option<Begins>,
+    preface: Option<PendingPreface>,
     metrics: Arc<RpcMetrics>,
 }
 
 impl Connection {
     fn open(io: Accepted, metrics: &Arc<RpcMetrics>) -> Connection {
         metrics.observe_connect();
-        let until = Box::pin(tokio::time::sleep(PREFACE_LIMIT));
+        let deadline = Box::pin(tokio::time::sleep(PREFACE_TIMEOUT));
         Connection {
             io,
-            begins: Some(Begins { bytes: 0, until }),
+            preface: Some(PendingPreface { bytes: 0, deadline }),
             metrics: Arc::clone(metrics),
         }
     }
@@ -169,11 +170,11 @@ impl AsyncRead for Connection {
     ) -> Poll<std::io::Result<()>> {
         let before = buf.filled().len();
         let read = Pin::new(&mut self.io).poll_read(cx, buf);
-        if let Some(begins) = &mut self.begins {
-            begins.bytes += buf.filled().len() - before;
-            if begins.bytes >= PREFACE_BYTES {
-                self.begins = None;
-            } else if begins.until.as_mut().poll(cx).is_ready() {
+        if let Some(preface) = &mut self.preface {
+            preface.bytes += buf.filled().len() - before;
+            if preface.bytes >= PREFACE_BYTES {
+                self.preface = None;
+            } else if preface.deadline.as_mut().poll(cx).is_ready() {
                 return Poll::Ready(Err(std::io::ErrorKind::TimedOut.into()));
             }
         }

@@ -1,5 +1,4 @@
-//! Counts calls where they come in and streams where they end; begins and ends the spans of those that
-//! are traced.
+//! A layer that records metrics for calls and streams, logs slow calls, and starts and ends tracing spans.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -18,30 +17,30 @@ use crate::slow_calls::SlowCalls;
 
 static TRACE_PARENT: http::HeaderName = http::HeaderName::from_static(TRACE_HEADER);
 
-/// Something under way; counted when it is dropped.
-pub struct Counted {
+/// A guard for a call or stream in progress. Its status code is counted when it is dropped.
+pub struct CallMeter {
     metrics: Arc<RpcMetrics>,
     method: Method,
     code: Option<Code>,
 }
 
-impl Counted {
-    /// Until it is told otherwise, whoever goes away has cancelled.
-    pub fn begin(metrics: &Arc<RpcMetrics>, method: Method) -> Counted {
+impl CallMeter {
+    /// The call counts as cancelled unless `set_code` is called.
+    pub fn begin(metrics: &Arc<RpcMetrics>, method: Method) -> CallMeter {
         metrics.observe_begin(method);
-        Counted {
+        CallMeter {
             metrics: metrics.clone(),
             method,
             code: Some(Code::Cancelled),
         }
     }
 
-    pub fn ended(&mut self, code: Code) {
+    pub fn set_code(&mut self, code: Code) {
         self.code = Some(code);
     }
 }
 
-impl Drop for Counted {
+impl Drop for CallMeter {
     fn drop(&mut self) {
         self.metrics.observe_end(self.method, self.code);
     }
@@ -51,7 +50,7 @@ impl Drop for Counted {
 pub struct Meter {
     metrics: Arc<RpcMetrics>,
     tracer: Tracer,
-    door: Authenticator,
+    auth: Authenticator,
     slow_calls: Arc<SlowCalls>,
 }
 
@@ -59,13 +58,13 @@ impl Meter {
     pub fn new(
         metrics: Arc<RpcMetrics>,
         tracer: Tracer,
-        door: Authenticator,
+        auth: Authenticator,
         slow_calls: SlowCalls,
     ) -> Meter {
         Meter {
             metrics,
             tracer,
-            door,
+            auth,
             slow_calls: Arc::new(slow_calls),
         }
     }
@@ -80,10 +79,11 @@ impl Meter {
         if !method.is_partners() {
             return None;
         }
-        let is_known = || identify(&self.door, request).is_ok();
+        let is_authenticated = || identify(&self.auth, request).is_ok();
         let state = || request.headers().get(STATE_HEADER)?.to_str().ok();
         let parent = parent.and_then(|value| value.to_str().ok());
-        self.tracer.call_of(method.label(), parent, state, is_known)
+        self.tracer
+            .call_of(method.label(), parent, state, is_authenticated)
     }
 }
 
@@ -111,7 +111,7 @@ where
 {
     type Response = S::Response;
     type Error = S::Error;
-    type Future = Metering<S::Future>;
+    type Future = MeterFuture<S::Future>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
         self.inner.poll_ready(cx)
@@ -120,68 +120,68 @@ where
     fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
         let method = Method::of(request.uri().path());
         let parent = request.headers().get(&TRACE_PARENT).cloned();
-        let traced = self.meter.trace(method, parent.as_ref(), &request);
-        if let Some(traced) = &traced {
-            request.extensions_mut().insert(Arc::clone(traced));
+        let span = self.meter.trace(method, parent.as_ref(), &request);
+        if let Some(span) = &span {
+            request.extensions_mut().insert(Arc::clone(span));
         }
-        Metering {
-            began: Instant::now(),
-            counted: Some(Counted::begin(&self.meter.metrics, method)),
+        MeterFuture {
+            started_at: Instant::now(),
+            meter: Some(CallMeter::begin(&self.meter.metrics, method)),
             slow_calls: self.meter.slow_calls.clone(),
             parent,
-            traced,
-            answering: self.inner.call(request),
+            span,
+            inner: self.inner.call(request),
         }
     }
 }
 
-pub struct Metering<F> {
-    began: Instant,
-    counted: Option<Counted>,
+pub struct MeterFuture<F> {
+    started_at: Instant,
+    meter: Option<CallMeter>,
     slow_calls: Arc<SlowCalls>,
-    /// As the caller sent it.
+    /// The caller's `traceparent` header.
     parent: Option<http::HeaderValue>,
-    traced: Option<Arc<CallSpan>>,
-    answering: F,
+    span: Option<Arc<CallSpan>>,
+    inner: F,
 }
 
-impl<F, B, E> Future for Metering<F>
+impl<F, B, E> Future for MeterFuture<F>
 where
     F: Future<Output = Result<http::Response<B>, E>> + Unpin,
 {
     type Output = F::Output;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
-        let mut answer = ready!(Pin::new(&mut self.answering).poll(cx));
-        if let (Ok(answer), Some(mut counted)) = (&mut answer, self.counted.take()) {
-            let took = self.began.elapsed();
-            counted.metrics.observe_answer(counted.method, took);
-            // An answer that went well says so behind its body.
-            let code = Status::from_header_map(answer.headers()).map_or(Code::Ok, |s| s.code());
-            let goes_on = code == Code::Ok && counted.method.is_stream();
-            counted.code = (!goes_on).then_some(code);
-            let method = counted.method.label();
-            let traced = self.traced.take();
-            self.slow_calls.answered(method, code, took, || {
-                let own = traced.as_ref().map(|traced| traced.trace_id());
+        let mut response = ready!(Pin::new(&mut self.inner).poll(cx));
+        if let (Ok(response), Some(mut meter)) = (&mut response, self.meter.take()) {
+            let elapsed = self.started_at.elapsed();
+            meter.metrics.observe_answer(meter.method, elapsed);
+            // A successful response has its status in the trailers.
+            let code = Status::from_header_map(response.headers()).map_or(Code::Ok, |s| s.code());
+            let is_open_stream = code == Code::Ok && meter.method.is_stream();
+            meter.code = (!is_open_stream).then_some(code);
+            let method = meter.method.label();
+            let span = self.span.take();
+            self.slow_calls.observe(method, code, elapsed, || {
+                let trace_id = span.as_ref().map(|span| span.trace_id());
                 let parent = || context::read(self.parent.as_ref()?.to_str().ok()?);
-                own.or_else(|| parent().map(|parent| parent.trace_id))
+                trace_id.or_else(|| parent().map(|parent| parent.trace_id))
             });
-            if let Some(traced) = traced {
-                finish(&traced, code, answer.headers_mut());
+            if let Some(span) = span {
+                end_span(&span, code, response.headers_mut());
             }
         }
-        Poll::Ready(answer)
+        Poll::Ready(response)
     }
 }
 
-/// Says in the answer where it is found.
-fn finish(traced: &CallSpan, code: Code, headers: &mut http::HeaderMap) {
-    traced.note("rpc.grpc.status_code", Value::Number(code as u64));
-    if let Ok(parent) = http::HeaderValue::try_from(traced.traceparent()) {
+/// Ends the span, and adds its `traceparent` to the response headers.
+fn end_span(span: &CallSpan, code: Code, headers: &mut http::HeaderMap) {
+    span.note("rpc.grpc.status_code", Value::Number(code as u64));
+    if let Ok(parent) = http::HeaderValue::try_from(span.traceparent()) {
         headers.insert(TRACE_HEADER, parent);
     }
-    // The partner's own fault is none of the node's, as in OpenTelemetry's conventions.
+    // Following OpenTelemetry's conventions, client errors do not mark the span as failed.
     let is_failed = matches!(
         code,
         Code::Unknown
@@ -191,5 +191,5 @@ fn finish(traced: &CallSpan, code: Code, headers: &mut http::HeaderMap) {
             | Code::Unavailable
             | Code::DataLoss
     );
-    traced.end(is_failed);
+    span.end(is_failed);
 }

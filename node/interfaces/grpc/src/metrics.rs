@@ -1,5 +1,7 @@
-//! Rate, errors and duration of what partners call. Labels are closed sets: the methods there are,
-//! and gRPC's codes. Sessions are counted by message, never by call.
+//! Rate, error and duration metrics of partner calls.
+//!
+//! Labels come from closed sets: the known methods and the gRPC codes. Session metrics are updated once per message,
+//! never per call.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -15,12 +17,12 @@ use tonic::Code;
 
 use crate::policy::{ALL_POLICIES, Policy};
 
-/// Calls of health checks, and all that nobody offers.
 const HEALTH_PATH: &str = "/grpc.health.v1.Health/Check";
+/// The labels for health checks and unknown methods.
 const OTHERS: [&str; 2] = ["health", "other"];
 const METHOD_COUNT: usize = PARTNER_METHODS.len() + OTHERS.len();
 
-/// In the sequence of their numbers.
+/// Indexed by gRPC status code.
 const CODES: [&str; 17] = [
     "OK",
     "CANCELLED",
@@ -41,8 +43,8 @@ const CODES: [&str; 17] = [
     "UNAUTHENTICATED",
 ];
 
-/// The objective for holds, 250 ms, is a border: how many kept it is then known and not guessed.
-const SECONDS: [f64; 12] = [
+/// Histogram buckets. The latency objective for holds, 250 ms, is a boundary, so compliance needs no interpolation.
+const BUCKETS: [f64; 12] = [
     0.000_5, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0,
 ];
 
@@ -57,7 +59,7 @@ const RARE_SERVICES: [&str; 7] = [
     "/onsale.channel.v1.SeasonService/",
 ];
 
-/// What was called: the place in `PARTNER_METHODS`, or behind them in `OTHERS`.
+/// An index into `PARTNER_METHODS` followed by `OTHERS`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Method(usize);
 
@@ -72,14 +74,11 @@ impl Method {
     const OTHER: Method = Method(METHOD_COUNT - 1);
 
     pub fn of(path: &str) -> Method {
-        let found = PARTNER_METHODS.iter().position(|known| known.path == path);
-        found.map_or_else(
-            || match path {
-                HEALTH_PATH => Method::HEALTH,
-                _ => Method::OTHER,
-            },
-            Method,
-        )
+        match PARTNER_METHODS.iter().position(|it| it.path == path) {
+            Some(index) => Method(index),
+            None if path == HEALTH_PATH => Method::HEALTH,
+            None => Method::OTHER,
+        }
     }
 
     /// Returns `None` for health, reflection and unknown methods, which need no key.
@@ -87,12 +86,12 @@ impl Method {
         ALL_POLICIES.get(self.0).copied()
     }
 
-    /// Of the partners' services.
+    /// Returns whether the method belongs to a partner service.
     pub fn is_partners(self) -> bool {
         self.0 < PARTNER_METHODS.len()
     }
 
-    /// Counted when the stream ends and not when it is answered.
+    /// Streams are counted when they end, not when their response headers are sent.
     pub fn is_stream(self) -> bool {
         PARTNER_METHODS
             .get(self.0)
@@ -128,17 +127,16 @@ impl Method {
     }
 }
 
-/// The form in which calls came in a session.
+/// The encoding of calls in a session: packed bytes, or nested protobuf messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
     Packed,
     Nested,
 }
 
-/// Handles, made once from the node's registry.
 pub struct RpcMetrics {
     requests: IntCounterVec,
-    /// By method and code, each looked up when first counted.
+    /// Indexed by method and code. Each counter is looked up on first use.
     counters: [[OnceLock<IntCounter>; CODES.len()]; METHOD_COUNT],
     durations: HistogramVec,
     seconds: [OnceLock<Histogram>; METHOD_COUNT],
@@ -157,7 +155,7 @@ impl RpcMetrics {
             "Time from request headers to response headers, in seconds. For streams, this \
              is the time to open.",
             &["method"],
-            SECONDS.to_vec(),
+            BUCKETS.to_vec(),
             registry
         )?;
         let in_flight = register_int_gauge_vec_with_registry!(
@@ -222,13 +220,13 @@ impl RpcMetrics {
         self.in_flight[method.0].inc();
     }
 
-    pub fn observe_answer(&self, method: Method, took: Duration) {
+    pub fn observe_answer(&self, method: Method, elapsed: Duration) {
         self.seconds[method.0]
             .get_or_init(|| self.durations.with_label_values(&[method.label()]))
-            .observe(took.as_secs_f64());
+            .observe(elapsed.as_secs_f64());
     }
 
-    /// `None`: it goes on as a stream, which is counted when that ends.
+    /// `code` is `None` if the call continues as a stream, which is counted when it ends.
     pub fn observe_end(&self, method: Method, code: Option<Code>) {
         self.in_flight[method.0].dec();
         let Some(code) = code else { return };
@@ -263,7 +261,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_method_that_partners_may_call_has_a_label_of_its_own() {
+    fn method_labels_are_unique() {
         let mut labels: Vec<_> = (0..METHOD_COUNT).map(|at| Method(at).label()).collect();
         labels.sort_unstable();
         labels.dedup();
@@ -280,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_called_the_series_are_few() {
+    fn series_count_is_bounded_for_arbitrary_methods() {
         let registry = Registry::new();
         let metrics = RpcMetrics::new(&registry).expect("registers");
         let count = |method, number| {
@@ -302,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_have_the_names_of_their_numbers() {
+    fn code_names_match_their_numbers() {
         for (number, name) in (0..).zip(CODES) {
             let code = format!("{:?}", Code::from_i32(number));
             let plain = name.replace('_', "").to_lowercase();

@@ -9,7 +9,7 @@ use onsale_engine::archive::ArchiveNote;
 use onsale_engine::catalogue;
 use onsale_engine::offer::Offer;
 use onsale_engine::providers::built_in;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::peer_request;
 use onsale_engine::summary::SaleSummary;
 use prost::Message as _;
 use proto::channel::v1 as pb;
@@ -19,7 +19,7 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use crate::reads::{self, Consistency, Location};
 use crate::seat_maps::SeatMaps;
-use crate::{Entrance, Lane, Partners, status};
+use crate::{Lane, Partners, Port, status};
 
 /// The names in a `SeatMap`. Decoding it skips the seats.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -37,47 +37,38 @@ struct SectionName {
 }
 
 pub(crate) async fn get(
-    entrance: &Entrance,
+    port: &Port,
     seat_maps: &SeatMaps,
     request: Request<pb::GetOfferRequest>,
 ) -> Result<pb::GetOfferResponse, Status> {
-    let (reader, until) = reads::read(entrance, Lane::Selling, &request)?;
+    let (reader, deadline) = reads::admit(port, Lane::Selling, &request)?;
     let mut message = request.into_inner();
-    let known_etag = std::mem::take(&mut message.if_none_match);
+    let cached_etag = std::mem::take(&mut message.if_none_match);
     let id = SaleId(message.event_id);
-    let (event, mut offer) = match reads::find(entrance, reader, id, Consistency::Any, until)
-        .await?
+    let (event, mut offer) = match reads::find(port, reader, id, Consistency::Any, deadline).await?
     {
-        Location::There(channel) => {
-            let request = passed_on(message, reader, Some(until));
+        Location::Remote(channel) => {
+            let request = peer_request(message, reader, Some(deadline));
             let mut client = CatalogueServiceClient::new(channel);
-            let answer = reads::told_in_time(until, client.get_offer(request))
-                .await?
-                .into_inner();
-            (
-                answer.event.unwrap_or_default(),
-                answer.offer.unwrap_or_default(),
-            )
+            let response = reads::await_peer(deadline, client.get_offer(request)).await?;
+            let pb::GetOfferResponse { event, offer, .. } = response.into_inner();
+            (event.unwrap_or_default(), offer.unwrap_or_default())
         }
-        Location::Here(replica) => {
+        Location::Local(replica) => {
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
             let read = replica.read_or_note(
                 move |sale, now_ms| {
-                    let parts = (
-                        Offer::of(sale, channel, now_ms),
-                        from_sale(sale, channel, now_ms),
-                    );
-                    (
-                        SaleSummary::for_channel(sale, Some(channel), now_ms),
-                        Some(parts),
-                    )
+                    let tickets = Offer::of(sale, channel, now_ms);
+                    let offer = from_sale(sale, channel, now_ms);
+                    let summary = SaleSummary::for_channel(sale, Some(channel), now_ms);
+                    (summary, Some((tickets, offer)))
                 },
-                move |noted: &ArchiveNote| skip_archive.then(|| (noted.figures.clone(), None)),
+                move |note: &ArchiveNote| skip_archive.then(|| (note.figures.clone(), None)),
             );
-            let (summary, parts) = reads::in_time(until, read).await?;
+            let (summary, parts) = reads::await_local(deadline, read).await?;
             let offer = if let Some((tickets, mut offer)) = parts {
                 add_tickets(&mut offer, &tickets);
-                let layout = reads::in_time(until, replica.layout()).await?;
+                let layout = reads::await_local(deadline, replica.layout()).await?;
                 let plan = seat_maps.unpacked(xxh3_128(&layout), &layout).ok();
                 let names = plan.and_then(|plan| PlanNames::decode(plan).ok());
                 add_names(
@@ -95,12 +86,12 @@ pub(crate) async fn get(
                     ..pb::SaleOffer::default()
                 }
             };
-            let entry = entrance.router().event(id);
+            let entry = port.router().event(id);
             let entry = entry.ok_or_else(|| status::failed(pb::FailureReason::UnknownEvent, 0))?;
-            (catalogue::whole(entry, Some(summary)), offer)
+            (catalogue::full_event(entry, Some(summary)), offer)
         }
     };
-    if let Entrance::Partners(partners) = entrance {
+    if let Port::Partners(partners) = port {
         add_node_settings(&mut offer, &event, partners);
     }
     let mut response = pb::GetOfferResponse {
@@ -109,7 +100,7 @@ pub(crate) async fn get(
         offer: Some(offer),
     };
     response.etag = format!("{:032x}", xxh3_128(&response.encode_to_vec()));
-    if response.etag == known_etag {
+    if response.etag == cached_etag {
         (response.event, response.offer) = (None, None);
     }
     Ok(response)
@@ -131,9 +122,9 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         hold_life_max_ms: limits.hold_life_max_ms,
         has_inventory: *sale.inventory() != Inventory::default(),
         has_groups: sale.policy().groups.is_some(),
-        // `add_node_settings` keeps those that carry paper.
+        // `add_node_settings` keeps only the destinations that deliver paper tickets.
         paper_carriers: sale.policy().destinations.clone(),
-        // `add_node_settings` checks that there is a server.
+        // `add_node_settings` checks that an email server is configured.
         sends_email: !sale.policy().is_silent,
         rotating_code_only: sale.policy().is_rotating_only,
         providers: Vec::from_iter(sale.bank_transfer_offer(now_ms).map(|terms| {
@@ -184,8 +175,8 @@ fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
     offer
         .categories
         .resize_with(count, pb::CategoryOffer::default);
-    for (category, named) in offer.categories.iter_mut().zip(names.categories) {
-        (category.name, category.color) = (named.name, named.color);
+    for (category, label) in offer.categories.iter_mut().zip(names.categories) {
+        (category.name, category.color) = (label.name, label.color);
     }
     offer.section_names = names
         .sections
@@ -194,12 +185,12 @@ fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
         .collect();
 }
 
-/// Adds what the called node's configuration decides.
+/// Adds the parts that depend on the configuration of the node that the partner called.
 fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
     let (providers, wallets) = (&partners.config.providers, &partners.config.wallets);
     let providers = providers.of_event(SaleId(event.event_id));
     // A configured sandbox replaces the built-in one.
-    let test = (event.test_mode && providers.iter().all(|it| it.real().is_some()))
+    let sandbox = (event.test_mode && providers.iter().all(|it| it.real().is_some()))
         .then_some((built_in::NAME, "sandbox"));
     let configured = providers
         .iter()
@@ -211,7 +202,7 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
                 None => Some((name, "sandbox")),
             }
         });
-    let offered = test
+    let offered = sandbox
         .into_iter()
         .chain(configured)
         .map(|(name, kind)| pb::ProviderOffer {
@@ -222,11 +213,11 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
     offer.providers = offered
         .chain(std::mem::take(&mut offer.providers))
         .collect();
-    let clock = &partners.wall;
+    let clock = &partners.clock;
     if offer.providers.len() > 1 && !clock.is_confirmed() {
-        // The deadline of a bank transfer is in log time, so the buyer could be told a date that is too close or past.
+        // The deadline of a bank transfer is in log time, so the buyer could be shown a date that is too close or past.
         let gap_ms = clock.now_ms().saturating_sub(clock.confirmed_ms());
-        // The confirmation then postpones it, which must not take it past the start.
+        // Confirming the clock postpones that deadline, which must not move it past the event's start.
         let starts_ms = u64::try_from(event.starts_at_ms).unwrap_or(0);
         let is_useful = |within_ms: u64| {
             let wait = clock.confirmed_ms()..clock.now_ms().saturating_add(within_ms);

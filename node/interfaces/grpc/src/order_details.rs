@@ -13,21 +13,22 @@ use domain::{Feature, Sale, Ticket};
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::routing::peer::{Reader, passed_on};
+use onsale_engine::routing::peer::{Reader, peer_request};
 use proto::channel::v1 as pb;
 use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use tokio::time::Instant;
 use tonic::Status;
 
 use crate::reads::{self, Consistency, Location};
-use crate::sales::{proved, read_id};
-use crate::{Entrance, orders, status};
+use crate::sales::{linearizable, parse_id};
+use crate::{Port, orders, status};
 
-/// Each ticket's checks look at its whole order.
+/// Actions are computed for at most this many tickets, because each ticket's checks scan its whole order.
 const ACTIONS_MAX: usize = 100;
 
-/// A response whose personal data is still encrypted. The lists follow its tickets and its invoices.
-struct Sealed {
+/// A response whose personal data is still encrypted. `recipients` is parallel to its tickets, and `customers` to its
+/// invoices.
+struct EncryptedDetails {
     details: pb::GetOrderDetailsResponse,
     contact: Option<Arc<Envelope>>,
     recipients: Vec<Option<Arc<Envelope>>>,
@@ -35,58 +36,45 @@ struct Sealed {
 }
 
 pub(crate) async fn get(
-    entrance: &Entrance,
-    asked: pb::GetOrderDetailsRequest,
-    (reader, until): (Reader, Instant),
+    port: &Port,
+    message: pb::GetOrderDetailsRequest,
+    reader: Reader,
+    deadline: Instant,
 ) -> Result<pb::GetOrderDetailsResponse, Status> {
-    let (event_id, id) = (
-        asked.event_id,
-        OrderId(read_id("order_id", &asked.order_id)?),
-    );
-    if !Feature::OrderDetails.is_active_at(entrance.router().log_level()) {
+    let event_id = message.event_id;
+    let id = OrderId(parse_id("order_id", &message.order_id)?);
+    if !Feature::OrderDetails.is_active_at(port.router().log_level()) {
         return Err(status::upgrade_unfinished(Feature::OrderDetails.level()));
     }
-    let mut details = match reads::find(
-        entrance,
-        reader,
-        SaleId(event_id),
-        Consistency::Leaders,
-        until,
-    )
-    .await?
-    {
-        Location::There(channel) => {
-            let (mut leader, request) = (
-                AfterSaleServiceClient::new(channel),
-                passed_on(asked, reader, Some(until)),
-            );
-            reads::told_in_time(until, leader.get_order_details(request))
+    let sale = SaleId(event_id);
+    let location = reads::find(port, reader, sale, Consistency::Leader, deadline).await?;
+    let mut details = match location {
+        Location::Remote(channel) => {
+            let mut leader = AfterSaleServiceClient::new(channel);
+            let request = peer_request(message, reader, Some(deadline));
+            reads::await_peer(deadline, leader.get_order_details(request))
                 .await?
                 .into_inner()
         }
-        Location::Here(replica) => {
+        Location::Local(replica) => {
             let read = replica.read_now(move |sale, now_ms| {
-                Sealed::of(
-                    sale,
-                    (event_id, id),
-                    reader.partner,
-                    asked.with_actions.then_some(now_ms),
-                )
+                let actions_at_ms = message.with_actions.then_some(now_ms);
+                EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)
             });
-            let sealed = reads::in_time(until, proved(&replica, read)).await?;
-            let decryptor = Decryptor::clear(entrance.router().master_file(), event_id);
-            sealed
-                .and_then(|it| it.open(&decryptor))
-                .map_err(|why| status::rejected(why, 0))?
+            let encrypted = reads::await_local(deadline, linearizable(&replica, read)).await?;
+            let decryptor = Decryptor::clear(port.router().master_file(), event_id);
+            encrypted
+                .and_then(|it| it.decrypt(&decryptor))
+                .map_err(|reason| status::rejected(reason, 0))?
         }
     };
-    if let Entrance::Partners(partners) = entrance {
+    if let Port::Partners(partners) = port {
         let config = &partners.config;
-        let shipped = details
+        let shipments = details
             .receipts
             .iter()
             .filter(|(name, _)| config.notifier.carries_paper(name));
-        details.tracking_number = shipped
+        details.tracking_number = shipments
             .min()
             .map(|(_, number)| number.clone())
             .unwrap_or_default();
@@ -96,21 +84,20 @@ pub(crate) async fn get(
     Ok(details)
 }
 
-impl Sealed {
-    fn of(
+impl EncryptedDetails {
+    fn read(
         sale: &Sale,
-        (event_id, id): (u64, OrderId),
+        event_id: u64,
+        id: OrderId,
         partner: PartnerId,
         actions_at_ms: Option<u64>,
-    ) -> Result<Sealed, Rejection> {
+    ) -> Result<EncryptedDetails, Rejection> {
         let order = sale.order(id).ok_or(Rejection::UnknownOrder)?;
         if order.partner != partner {
             return Err(Rejection::OrderOfAnotherPartner);
         }
-        let (case, tickets) = (
-            sale.case(id).cloned().unwrap_or_default(),
-            sale.tickets(id).unwrap_or_default(),
-        );
+        let case = sale.case(id).cloned().unwrap_or_default();
+        let tickets = sale.tickets(id).unwrap_or_default();
         let envelope = |number: Option<u32>| sale.vault().envelope(number).cloned();
         let entry = |number: Option<u32>| {
             number
@@ -118,8 +105,10 @@ impl Sealed {
                 .map(|it| format!("{event_id}.{it}"))
                 .unwrap_or_default()
         };
-        let recipient =
-            |ticket: &Ticket| sale.stub(ticket.number).and_then(|record| record.recipient);
+        let recipient = |ticket: &Ticket| {
+            sale.ticket_record(ticket.number)
+                .and_then(|record| record.recipient)
+        };
         let actions = tickets.iter().enumerate().map(|(index, ticket)| {
             let at_ms = actions_at_ms.filter(|_| index < ACTIONS_MAX);
             let TicketActions {
@@ -147,11 +136,11 @@ impl Sealed {
             order: Some(orders::order_message(
                 order,
                 Vec::new(),
-                orders::particulars(sale, id),
+                orders::extras(sale, id),
             )),
             payment: sale
                 .payment(id)
-                .and_then(|_| actors::codec::payment::told(sale, id, partner).ok()),
+                .and_then(|_| actors::codec::payment::status(sale, id, partner).ok()),
             contact_entry: entry(case.contact),
             tickets: actions.collect(),
             invoices: invoices(sale, event_id, id),
@@ -166,11 +155,11 @@ impl Sealed {
                 .as_ref()
                 .is_some_and(|it| it.stage == GroupStage::Waiting),
             group: case.gathering.map(|it| it.group).unwrap_or_default(),
-            is_event_cancelled: sale.desk().fate == EventStatus::Cancelled,
+            is_event_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
             is_rotating_only: sale.is_rotating_only(id),
             ..Default::default()
         };
-        Ok(Sealed {
+        Ok(EncryptedDetails {
             details,
             contact: envelope(case.contact),
             recipients: tickets
@@ -185,17 +174,17 @@ impl Sealed {
         })
     }
 
-    fn open(self, decryptor: &Decryptor) -> Result<pb::GetOrderDetailsResponse, Rejection> {
-        let open = |envelope: Option<Arc<Envelope>>| {
+    fn decrypt(self, decryptor: &Decryptor) -> Result<pb::GetOrderDetailsResponse, Rejection> {
+        let decrypt = |envelope: Option<Arc<Envelope>>| {
             envelope.map(|it| decryptor.open(Some(&it))).transpose()
         };
         let mut details = self.details;
-        details.contact = open(self.contact)?.map(contact);
+        details.contact = decrypt(self.contact)?.map(contact);
         for (ticket, recipient) in details.tickets.iter_mut().zip(self.recipients) {
-            ticket.recipient_url = open(recipient)?.unwrap_or_default().order_url;
+            ticket.recipient_url = decrypt(recipient)?.unwrap_or_default().order_url;
         }
         for (invoice, customer) in details.invoices.iter_mut().zip(self.customers) {
-            invoice.customer = open(customer)?.map(|person| pb::Contact {
+            invoice.customer = decrypt(customer)?.map(|person| pb::Contact {
                 name: person.name,
                 invoice_to: person.invoice_to,
                 vat_number: person.vat_number,

@@ -1,6 +1,7 @@
 //! `ListOrders`: the orders and gifts whose current contact is one person.
 //!
-//! The vault leads to the orders for which the person was ever named. Exchanges lead on from those.
+//! A search of the vault (the encrypted personal data) finds the orders that ever named the person. Exchanges are then
+//! followed from those orders to their successors.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -16,29 +17,32 @@ use onsale_engine::routing::peer::{Reader, is_rejected_with};
 use proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
-use crate::{Entrance, deadline, order_details, output, privacy, status};
+use crate::{Port, deadline, order_details, output, privacy, status};
 
 const EXAMINED_MAX: usize = 500;
 
 pub(crate) async fn list(
-    entrance: &Entrance,
+    port: &Port,
     request: Request<pb::ListOrdersRequest>,
 ) -> Result<pb::ListOrdersResponse, Status> {
-    let partners = privacy::partners(entrance)?;
-    let caller = partners.admitted(&request)?;
+    let partners = privacy::partners(port)?;
+    let caller = partners.admit(&request)?;
     if !Feature::OrderDetails.is_active_at(partners.router.log_level()) {
         return Err(status::upgrade_unfinished(Feature::OrderDetails.level()));
     }
-    let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
-    let wanted = privacy::wanted(request.get_ref().person.as_ref(), caller.partner)?;
+    let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+    let query = privacy::parse_query(request.get_ref().person.as_ref(), caller.partner)?;
     let (router, reader) = (Arc::clone(&partners.router), Reader::of(&caller));
     let search = Search::new(
         router,
         |organiser| reader.bound.knows(organiser),
         Some(caller.partner),
-        until,
+        deadline,
     );
-    let findings = search.matching(&wanted).await.map_err(privacy::failed)?;
+    let findings = search
+        .matching(&query)
+        .await
+        .map_err(privacy::search_error)?;
     privacy::check_unambiguous(&findings)?;
 
     let entries: BTreeSet<String> = findings.entries().map(Entry::id).collect();
@@ -50,18 +54,18 @@ pub(crate) async fn list(
         batch.retain(|order| examined.insert(order.clone()));
         let mut reads = Vec::new();
         for (event_id, order_id) in batch.clone() {
-            let asked = pb::GetOrderDetailsRequest {
+            let message = pb::GetOrderDetailsRequest {
                 event_id,
                 order_id,
                 with_actions: false,
             };
-            reads.push(order_details::get(entrance, asked, (reader, until)));
+            reads.push(order_details::get(port, message, reader, deadline));
         }
         let reads = join_all(reads).await;
         for ((event_id, _), details) in batch.into_iter().zip(reads) {
             let details = match details {
                 // A test sale was reset, or a restore has lost the order.
-                Err(refused) if is_rejected_with(&refused, Rejection::UnknownOrder) => continue,
+                Err(error) if is_rejected_with(&error, Rejection::UnknownOrder) => continue,
                 details => details?,
             };
             let successors = details
@@ -69,14 +73,12 @@ pub(crate) async fn list(
                 .iter()
                 .flat_map(|order| &order.successor_order_ids);
             pending.extend(successors.map(|order_id| (event_id, order_id.clone())));
-            orders.extend(listed(event_id, &details, &entries));
+            orders.extend(listed_orders(event_id, &details, &entries));
         }
     }
     orders.sort_by_key(|it| {
-        (
-            Reverse(it.order.as_ref().map(|order| order.placed_at_ms)),
-            it.event_id,
-        )
+        let placed_at_ms = it.order.as_ref().map(|order| order.placed_at_ms);
+        (Reverse(placed_at_ms), it.event_id)
     });
     Ok(pb::ListOrdersResponse {
         orders,
@@ -87,20 +89,17 @@ pub(crate) async fn list(
 /// Returns the orders that the entries are contacts for, newest last.
 fn first_orders(mut entries: Vec<&Entry>) -> Vec<(u64, Bytes)> {
     entries.sort_by_key(|entry| entry.kept.at_ms);
-    Vec::from_iter(
-        entries
-            .into_iter()
-            .filter_map(|entry| match entry.kept.origin {
-                Origin::Order { order } | Origin::Recipient { order, .. } => {
-                    Some((entry.event_id, output::id(order.0)))
-                }
-                _ => None,
-            }),
-    )
+    let order = |entry: &Entry| match entry.kept.origin {
+        Origin::Order { order } | Origin::Recipient { order, .. } => {
+            Some((entry.event_id, output::id(order.0)))
+        }
+        _ => None,
+    };
+    entries.into_iter().filter_map(order).collect()
 }
 
 /// Returns the order and those of its gifts that still have one of the entries as their contact.
-fn listed(
+fn listed_orders(
     event_id: u64,
     details: &pb::GetOrderDetailsResponse,
     entries: &BTreeSet<String>,

@@ -1,19 +1,17 @@
-//! `WatchOrders`: a partner's orders as they are placed and change, from any position on.
+//! `WatchOrders`: streams a partner's new and changed orders, starting at any position. Also builds order messages.
 
 use std::time::Duration;
 
 use actors::SaleHandle;
 use cluster::Cluster;
 use domain::Feature;
-use domain::ids::OrderId;
-use domain::ids::SaleId;
+use domain::ids::{OrderId, SaleId};
 use domain::order::Order;
 use domain::sale::{OrderEnding, OrderHistory, Priced, Sale};
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::prices::price_message;
-use onsale_engine::routing::peer::Reader;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::{Reader, peer_request};
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::{
     GetOrderResponse, NamedSeats, OrderState, Price, PricePart, WatchOrdersRequest,
@@ -22,77 +20,66 @@ use proto::channel::v1::{
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Status};
 
-use crate::ending::{ending, timed_out};
 use crate::feed_position::Position;
-use crate::meter::Counted;
+use crate::meter::CallMeter;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::seats::until_ended;
-use crate::{Entrance, Lane, deadline, output, staleness};
+use crate::stream_end::stream_end;
+use crate::{Lane, Port, deadline, output, staleness};
 
-/// What is looked through for one message.
-const LOOKED_AT: usize = 500;
-/// Between two looks that found nothing: twice as long each time, as long as nothing happens.
-const PAUSE_LEAST: Duration = Duration::from_millis(1);
-const PAUSE_MOST: Duration = Duration::from_millis(250);
-const HEARTBEAT_EVERY: Duration = Duration::from_secs(5);
+/// The maximum number of orders that are scanned for one message.
+const SCAN_LIMIT: usize = 500;
+/// The pause after a poll that found nothing. It doubles for as long as nothing changes.
+const PAUSE_MIN: Duration = Duration::from_millis(1);
+const PAUSE_MAX: Duration = Duration::from_millis(250);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 
 pub type Orders = BoxStream<'static, Result<WatchOrdersResponse, Status>>;
 
-pub async fn watch(
-    entrance: &Entrance,
-    request: Request<WatchOrdersRequest>,
-) -> Result<Orders, Status> {
-    let reader = entrance.reader(Lane::Reporting, &request)?;
-    let ends_after = deadline::timeout(request.metadata())?;
-    let ending = match entrance {
-        Entrance::Partners(partners) => {
-            let caller = partners.caller(&request)?;
-            futures::FutureExt::boxed(ending(
-                partners,
-                Method::WATCH_ORDERS,
-                caller,
-                Some(request.get_ref().event_id),
-                ends_after,
-            ))
-        }
-        Entrance::Peers(_) => futures::FutureExt::boxed(timed_out(ends_after)),
-    };
-    let until = deadline::of_call(request.metadata(), entrance.timeout())?;
+pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<Orders, Status> {
+    let reader = port.reader(Lane::Reporting, &request)?;
+    let event_id = request.get_ref().event_id;
+    let end = stream_end(port, Method::WATCH_ORDERS, &request, event_id)?;
+    let deadline = deadline::for_call(request.metadata(), port.timeout())?;
     let message = request.into_inner();
-    let sale = SaleId(message.event_id);
-    let mark = Position::read(sale, &message.position, entrance.router().cluster())?;
-    let mut location = reads::find(entrance, reader, sale, Consistency::Any, until).await?;
+    let sale = SaleId(event_id);
+    let position = Position::parse(sale, &message.position, port.router().cluster())?;
+    let mut location = reads::find(port, reader, sale, Consistency::Any, deadline).await?;
     // This replica may only be behind, which is no reason to send all orders again.
-    if let Location::Here(replica) = &location
+    if let Location::Local(replica) = &location
         && !message.position.is_empty()
-        && !reads::in_time(until, replica.read(move |sale| mark.is_known_to(sale))).await?
+        && !reads::await_local(
+            deadline,
+            replica.read(move |sale| position.is_known_to(sale)),
+        )
+        .await?
     {
-        location = reads::find(entrance, reader, sale, Consistency::Leaders, until).await?;
+        location = reads::find(port, reader, sale, Consistency::Leader, deadline).await?;
     }
     let orders = match location {
-        Location::Here(replica) => {
-            let stale = staleness::watch(entrance, &replica)?;
+        Location::Local(replica) => {
+            let stale = staleness::watch(port, &replica)?;
             let heartbeat = message.heartbeats.then(|| Heartbeat {
-                cluster: entrance.router().cluster().cloned(),
+                cluster: port.router().cluster().cloned(),
                 due: Instant::now(),
             });
-            until_ended(follow(replica, reader, mark, heartbeat), stale)
+            until_ended(follow(replica, reader, position, heartbeat), stale)
         }
-        Location::There(channel) => {
-            let request = passed_on(message, reader, None);
+        Location::Remote(channel) => {
+            let request = peer_request(message, reader, None);
             let mut client = SalesServiceClient::new(channel);
-            let followed = reads::told_in_time(until, client.watch_orders(request)).await?;
-            followed.into_inner().map_err(reads::of_peer).boxed()
+            let response = reads::await_peer(deadline, client.watch_orders(request)).await?;
+            response.into_inner().map_err(reads::peer_error).boxed()
         }
     };
-    let watched = until_ended(orders, ending);
-    let Entrance::Partners(partners) = entrance else {
-        return Ok(watched);
+    let stream = until_ended(orders, end);
+    let Port::Partners(partners) = port else {
+        return Ok(stream);
     };
-    let mut counted = Counted::begin(&partners.metrics, Method::WATCH_ORDERS);
-    let watched = watched.inspect_err(move |status| counted.ended(status.code()));
-    Ok(watched.boxed())
+    let mut meter = CallMeter::begin(&partners.metrics, Method::WATCH_ORDERS);
+    let stream = stream.inspect_err(move |status| meter.set_code(status.code()));
+    Ok(stream.boxed())
 }
 
 /// The next `caught_up` message of a stream.
@@ -114,48 +101,48 @@ impl Heartbeat {
 fn follow(
     replica: SaleHandle,
     reader: Reader,
-    mark: Position,
+    position: Position,
     heartbeat: Option<Heartbeat>,
 ) -> Orders {
-    let following = (replica, mark, heartbeat);
-    futures::stream::try_unfold(following, move |following| async move {
-        let (replica, mut mark, mut heartbeat) = following;
-        let mut pause = PAUSE_LEAST;
+    let state = (replica, position, heartbeat);
+    futures::stream::try_unfold(state, move |state| async move {
+        let (replica, mut position, mut heartbeat) = state;
+        let mut pause = PAUSE_MIN;
         loop {
             let is_confirmed = heartbeat
                 .as_ref()
                 .is_some_and(|it| it.is_confirmed(&replica));
-            let look = replica.read(move |sale| {
-                let (ids, next) = mark.advance(sale, LOOKED_AT);
+            let read = replica.read(move |sale| {
+                let (ids, next) = position.advance(sale, SCAN_LIMIT);
                 let orders = ids.iter().filter_map(|id| {
                     let order = sale
                         .order(*id)
                         .filter(|order| order.partner == reader.partner)?;
-                    Some((order, particulars(sale, *id)))
+                    Some((order, extras(sale, *id)))
                 });
                 let caught_up = is_confirmed && next.advance(sale, 1).1 == next;
                 (orders.collect::<Vec<_>>(), next, caught_up)
             });
-            let (orders, next, caught_up) = look.await.map_err(reads::read_failed)?;
-            let has_moved = next != mark;
-            mark = next;
+            let (orders, next, caught_up) = read.await.map_err(reads::read_error)?;
+            let has_moved = next != position;
+            position = next;
             if caught_up && let Some(heartbeat) = &mut heartbeat {
-                heartbeat.due = Instant::now() + HEARTBEAT_EVERY;
+                heartbeat.due = Instant::now() + HEARTBEAT_INTERVAL;
             }
             if caught_up || !orders.is_empty() {
                 let orders = orders.into_iter();
-                let told = WatchOrdersResponse {
+                let response = WatchOrdersResponse {
                     orders: orders
-                        .map(|(order, more)| order_message(order, Vec::new(), more))
+                        .map(|(order, extras)| order_message(order, Vec::new(), extras))
                         .collect(),
-                    position: mark.show(replica.id()),
+                    position: position.encode(replica.id()),
                     caught_up,
                 };
-                return Ok(Some((told, (replica, mark, heartbeat))));
+                return Ok(Some((response, (replica, position, heartbeat))));
             }
             if !has_moved {
                 sleep(pause).await;
-                pause = PAUSE_MOST.min(2 * pause);
+                pause = PAUSE_MAX.min(2 * pause);
             }
         }
     })
@@ -165,11 +152,11 @@ fn follow(
 pub(crate) fn order_message(
     order: Order,
     names: Vec<NamedSeats>,
-    Particulars {
+    OrderExtras {
         priced,
         premium,
         history,
-    }: Particulars,
+    }: OrderExtras,
 ) -> GetOrderResponse {
     let Order {
         id,
@@ -219,15 +206,15 @@ fn ending_message(ending: OrderEnding) -> proto::channel::v1::OrderEnding {
     }
 }
 
-/// What an order's message needs from the sale beside the order.
-pub(crate) struct Particulars {
+/// The data for an order's message that the sale stores outside the order.
+pub(crate) struct OrderExtras {
     priced: Option<Priced>,
-    /// What the buyer paid above face value in a resale.
+    /// The amount that the buyer paid above face value in a resale.
     premium: i64,
     history: OrderHistory,
 }
 
-pub(crate) fn particulars(sale: &Sale, order: OrderId) -> Particulars {
+pub(crate) fn extras(sale: &Sale, order: OrderId) -> OrderExtras {
     // Until an upgrade is finished, every node must report the same as version 0.2.
     let (premium, history) = if sale.has(Feature::OrderHistory) {
         (
@@ -237,7 +224,7 @@ pub(crate) fn particulars(sale: &Sale, order: OrderId) -> Particulars {
     } else {
         Default::default()
     };
-    Particulars {
+    OrderExtras {
         priced: sale.price_of_order(order),
         premium,
         history,

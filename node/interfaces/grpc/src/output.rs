@@ -1,4 +1,4 @@
-//! Domain values to partners' messages.
+//! Converts domain values to the messages of the partner API.
 
 use bytes::Bytes;
 use domain::outcome::{SeatRun, SeatRuns};
@@ -25,5 +25,5 @@ pub fn runs(runs: &SeatRuns) -> Vec<proto::channel::v1::SeatRun> {
         .collect()
 }
 
-/// Codes that are drawn at once: a drawing has some ten kilobytes.
-pub(crate) const DRAWN_MAX: usize = 50;
+/// The maximum number of ticket codes that one call renders as SVG. Each image is about ten kilobytes.
+pub(crate) const RENDER_MAX: usize = 50;

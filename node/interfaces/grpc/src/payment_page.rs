@@ -1,4 +1,4 @@
-//! The page on which an order is paid: what a partner may say of it, and its address.
+//! Validates a partner's options for a provider's payment page, and builds the page's URL.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -23,60 +23,57 @@ const URL_BYTES_MAX: usize = 1_000;
 const OPTIONS_MAX: usize = 20;
 const OPTION_BYTES_MAX: usize = 200;
 
-/// What the page of one payment is to be like.
+/// The settings of one payment's page.
 pub struct Page {
     /// `None` for the built-in sandbox and bank transfers, which have no page.
     provider: Option<Arc<Provider>>,
     pub(crate) event_id: u64,
-    wishes: PageOptions,
+    options: PageOptions,
     /// How far the provider's time is ahead of log time, while the clock is provisional.
     gap_ms: u64,
 }
 
 impl Page {
-    /// Reads it off a request, which is given the full name of the provider that it means.
-    pub fn of(
+    /// Validates the request's page options, and sets its `provider` to the selected provider's canonical name.
+    pub fn new(
         request: &mut StartPaymentRequest,
         partners: &Partners,
     ) -> Result<Page, Vec<FieldViolation>> {
         let mut violations = Violations::default();
-        let wishes = wishes(request, &mut violations);
-        let gap_ms = if partners.wall.is_confirmed() {
+        let mut options = page_options(request, &mut violations);
+        let gap_ms = if partners.clock.is_confirmed() {
             0
         } else {
             // It is rounded, so that a retry gets the same page.
-            let confirmed_ms = partners.wall.confirmed_ms();
-            partners.wall.now_ms().saturating_sub(confirmed_ms) / 10_000 * 10_000
+            let confirmed_ms = partners.clock.confirmed_ms();
+            partners.clock.now_ms().saturating_sub(confirmed_ms) / 10_000 * 10_000
         };
         let transfer = domain::Payment::BANK_TRANSFER;
         if request.provider.eq_ignore_ascii_case(transfer)
             && Feature::SlowPayments.is_active_at(partners.router.log_level())
         {
             request.provider = transfer.into();
-            return violations.none(Page {
+            return violations.finish(Page {
                 provider: None,
                 event_id: request.event_id,
-                wishes,
+                options,
                 gap_ms,
             });
         }
         if request.provider.eq_ignore_ascii_case(built_in::NAME) {
             let event_id = request.event_id;
-            if !partners
-                .router
-                .event(SaleId(event_id))
-                .is_some_and(|event| event.test_mode)
-            {
+            let event = partners.router.event(SaleId(event_id));
+            if !event.is_some_and(|event| event.test_mode) {
                 violations.add(
                     "provider",
                     "the built-in sandbox is only for events in test mode",
                 );
             }
             request.provider = built_in::NAME.into();
-            return violations.none(Page {
+            return violations.finish(Page {
                 provider: None,
                 event_id,
-                wishes,
+                options,
                 gap_ms,
             });
         }
@@ -86,7 +83,7 @@ impl Page {
             .find(|it| request.provider.is_empty() || it.name.is(&request.provider));
         if provider.is_none() {
             let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
-            let why = match names.as_slice() {
+            let reason = match names.as_slice() {
                 [] => "no payment provider is configured. Connect an account in the console, or add one under \
                      [[payment.providers]]"
                     .into(),
@@ -95,27 +92,26 @@ impl Page {
                     names.join(", ")
                 ),
             };
-            violations.add("provider", why);
+            violations.add("provider", reason);
         }
-        let provider = violations.none(provider)?.ok_or_else(Vec::new)?;
+        let provider = violations.finish(provider)?.ok_or_else(Vec::new)?;
         provider.name.as_str().clone_into(&mut request.provider);
-        let mut wishes = wishes;
         // Nodes of earlier releases can neither read such a link nor find its payment at Stripe.
         if provider.real().is_some()
             && Feature::PaymentDescriptions.is_active_at(partners.router.log_level())
         {
-            wishes.purchase = purchase(request, partners);
+            options.purchase = purchase(request, partners);
         }
         Ok(Page {
             provider: Some(Arc::clone(provider)),
             event_id: request.event_id,
-            wishes,
+            options,
             gap_ms,
         })
     }
 
-    /// Refuses a payment at a provider whose breaker an operator holds open.
-    pub fn must_be_offered(&self) -> Result<(), Status> {
+    /// Fails if an operator has suspended the provider by opening its circuit breaker.
+    pub fn check_available(&self) -> Result<(), Status> {
         if let Some(provider) = &self.provider
             && provider.is_held_off()
         {
@@ -124,8 +120,8 @@ impl Page {
         Ok(())
     }
 
-    /// Puts the page's address into a payment that is awaited.
-    pub fn put_into(&self, mut payment: Payment) -> Payment {
+    /// Adds the page's URL to a pending payment.
+    pub fn add_url(&self, mut payment: Payment) -> Payment {
         let order = payment
             .order_id
             .as_ref()
@@ -142,9 +138,9 @@ impl Page {
         };
         let money = Money::new(&payment.currency, payment.amount);
         let terms = providers::terms(id, money, payment.started_at_ms);
-        let mut wishes = Cow::Borrowed(&self.wishes);
-        if wishes.purchase != Purchase::default() {
-            let purchase = &mut wishes.to_mut().purchase;
+        let mut options = Cow::Borrowed(&self.options);
+        if options.purchase != Purchase::default() {
+            let purchase = &mut options.to_mut().purchase;
             purchase.tickets = payment.ticket_count;
             purchase.is_instant_only = !payment.allows_slow_methods;
             if !payment.statement_descriptor.is_empty() {
@@ -156,7 +152,7 @@ impl Page {
         if payment.pay_until_ms > 0 {
             payment.pay_until_ms += self.gap_ms;
         }
-        let page = provider.page(terms, payment.pay_until_ms, &wishes);
+        let page = provider.page(terms, payment.pay_until_ms, &options);
         payment.url = page.unwrap_or_else(|| {
             let provider = provider.name.as_str();
             let (amount, currency) = (payment.amount, &payment.currency);
@@ -177,16 +173,12 @@ impl Page {
     }
 }
 
-/// Describes the purchase as far as the request and the event do. The sale's response has the rest.
+/// Fills in the purchase details that the request and the event provide. `add_url` adds the rest.
 fn purchase(request: &StartPaymentRequest, partners: &Partners) -> Purchase {
     let contact = request.contact.as_deref();
-    let option = |name: &str, otherwise: Option<&String>| {
-        request
-            .options
-            .get(name)
-            .or(otherwise)
-            .cloned()
-            .unwrap_or_default()
+    let option = |name: &str, fallback: Option<&String>| {
+        let value = request.options.get(name).or(fallback);
+        value.cloned().unwrap_or_default()
     };
     let mut purchase = Purchase {
         language: option("language", contact.map(|it| &it.language)),
@@ -207,18 +199,14 @@ fn purchase(request: &StartPaymentRequest, partners: &Partners) -> Purchase {
     purchase
 }
 
-fn wishes(request: &StartPaymentRequest, violations: &mut Violations) -> PageOptions {
+fn page_options(request: &StartPaymentRequest, violations: &mut Violations) -> PageOptions {
     let StartPaymentRequest {
         return_url,
         options,
         ..
     } = request;
-    if request.group_number > 0
-        && request
-            .contact
-            .as_deref()
-            .is_none_or(|contact| *contact == Default::default())
-    {
+    let contact = request.contact.as_deref();
+    if request.group_number > 0 && contact.is_none_or(|it| *it == Default::default()) {
         violations.add(
             "group_number",
             "requires a contact. Without one, call JoinGroup after the payment",
@@ -239,7 +227,7 @@ fn wishes(request: &StartPaymentRequest, violations: &mut Violations) -> PageOpt
     }
     if return_url
         .chars()
-        .any(|letter| letter.is_control() || letter.is_whitespace())
+        .any(|it| it.is_control() || it.is_whitespace())
     {
         violations.add(
             "return_url",
@@ -249,19 +237,19 @@ fn wishes(request: &StartPaymentRequest, violations: &mut Violations) -> PageOpt
     let is_long = |text: &String| text.len() > OPTION_BYTES_MAX;
     let mut texts = options.iter().flat_map(|(name, value)| [name, value]);
     if options.len() > OPTIONS_MAX || texts.any(is_long) {
-        let most = format!(
+        let reason = format!(
             "must have at most {OPTIONS_MAX} entries, with names and values of at most \
                  {OPTION_BYTES_MAX} bytes each"
         );
-        violations.add("options", most);
+        violations.add("options", reason);
     }
-    // Sorted, so that a link is the same when it is asked for again.
-    let named: BTreeMap<&str, &str> = (options.iter())
+    // Sorted, so that a retry produces the same URL.
+    let sorted: BTreeMap<&str, &str> = (options.iter())
         .map(|(name, value)| (name.as_str(), value.as_str()))
         .collect();
     PageOptions {
         back: return_url.clone(),
-        options: providers::options(&named),
+        options: providers::options(&sorted),
         purchase: Purchase::default(),
     }
 }

@@ -1,6 +1,6 @@
 //! `PaymentsService`: orders that are paid on a provider's page.
 
-mod ending;
+mod abandon;
 mod sandbox;
 
 use actors::codec::answer::AnswerDetail;
@@ -8,8 +8,7 @@ use actors::codec::payment;
 use domain::Feature;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
-use onsale_engine::routing::peer::Reader;
-use onsale_engine::routing::peer::{is_rejected_with, passed_on};
+use onsale_engine::routing::peer::{Reader, is_rejected_with, peer_request};
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::payments_service_server::PaymentsService;
 use proto::channel::v1::{
@@ -22,49 +21,49 @@ use tonic::{Request, Response, Status};
 
 use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
-use crate::sales::{Sales, read_id};
-use crate::{Entrance, Lane, contacts, status};
+use crate::sales::{Sales, parse_id};
+use crate::{Lane, Port, contacts, status};
 
 #[derive(Clone)]
 pub struct Payments {
-    entrance: Entrance,
+    port: Port,
     sales: Sales,
 }
 
 impl Payments {
-    pub(crate) fn new(entrance: Entrance) -> Payments {
+    pub(crate) fn new(port: Port) -> Payments {
         Payments {
-            sales: Sales::new(entrance.clone()),
-            entrance,
+            sales: Sales::new(port.clone()),
+            port,
         }
     }
 
-    /// Reads how a payment stands where the sale's leader is.
+    /// Reads a payment from the sale's leader.
     async fn read(
         &self,
         message: GetPaymentRequest,
         reader: Reader,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Payment, Status> {
-        let id = OrderId(read_id("order_id", &message.order_id)?);
+        let id = OrderId(parse_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await? {
-                Location::Here(replica) => replica,
-                Location::There(channel) => {
-                    let request = passed_on(message, reader, Some(until));
+            match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, Some(deadline));
                     let mut client = PaymentsServiceClient::new(channel);
-                    let told = reads::told_in_time(until, client.get_payment(request)).await?;
-                    return Ok(told.into_inner().payment.unwrap_or_default());
+                    let response = reads::await_peer(deadline, client.get_payment(request)).await?;
+                    return Ok(response.into_inner().payment.unwrap_or_default());
                 }
             };
         let read = async {
             replica.prove().await?;
-            let told = replica.read(move |sale| payment::told(sale, id, reader.partner));
-            told.await
+            let read = replica.read(move |sale| payment::status(sale, id, reader.partner));
+            read.await
         };
-        let found = reads::in_time(until, read).await?;
-        found.map_err(|why| status::rejected(why, 0))
+        let result = reads::await_local(deadline, read).await?;
+        result.map_err(|reason| status::rejected(reason, 0))
     }
 }
 
@@ -72,45 +71,42 @@ impl Payments {
 impl PaymentsService for Payments {
     async fn start_payment(
         &self,
-        request: Request<StartPaymentRequest>,
+        mut request: Request<StartPaymentRequest>,
     ) -> Result<Response<StartPaymentResponse>, Status> {
-        let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented(
-                "this method is not available on the peer port",
-            ));
-        };
-        let mut request = request;
+        let partners = self.port.partners()?;
         let may_be_free = request.get_ref().provider.is_empty()
             && Feature::FreeCheckout.is_active_at(partners.router.log_level());
-        let page = match Page::of(request.get_mut(), partners) {
-            Ok(page) => page.must_be_offered().map(|()| Ok(page))?,
+        let page = match Page::new(request.get_mut(), partners) {
+            Ok(page) => page.check_available().map(|()| Ok(page))?,
             // Without a provider, the sale accepts only a total of zero.
-            Err(faults) if may_be_free && faults.iter().all(|fault| fault.field == "provider") => {
-                Err(faults)
+            Err(violations)
+                if may_be_free && violations.iter().all(|it| it.field == "provider") =>
+            {
+                Err(violations)
             }
-            Err(faults) => return Err(status::bad_request(faults)),
+            Err(violations) => return Err(status::bad_request(violations)),
         };
-        contacts::before_payment(&self.entrance, &request, "", request.get_ref()).await?;
+        contacts::store_for_payment(&self.port, &request, "", request.get_ref()).await?;
         let not_free = Rejection::PriceAboveMaximum { total: 0 };
-        let decided = self
+        let result = self
             .sales
-            .decide_for(request)
+            .execute(request)
             .await
             .map_err(|refusal| match &page {
-                Err(faults) if is_rejected_with(&refusal, not_free) => {
-                    status::bad_request(faults.clone())
+                Err(violations) if is_rejected_with(&refusal, not_free) => {
+                    status::bad_request(violations.clone())
                 }
                 _ => refusal,
             })?;
-        match decided.told {
+        match result.detail {
             Some(AnswerDetail::Payment(payment)) => Ok(Response::new(StartPaymentResponse {
                 payment: Some(match page {
                     Ok(page) => page.open(partners, *payment).await?,
                     Err(_) => *payment,
                 }),
-                log_index: decided.log_index,
+                log_index: result.log_index,
             })),
-            // It was over so long ago that it is forgotten.
+            // The payment ended so long ago that the sale no longer stores it.
             _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
         }
     }
@@ -135,8 +131,8 @@ impl PaymentsService for Payments {
         &self,
         request: Request<GetPaymentRequest>,
     ) -> Result<Response<GetPaymentResponse>, Status> {
-        let (reader, until) = reads::read(&self.entrance, Lane::Selling, &request)?;
-        let payment = self.read(request.into_inner(), reader, until).await?;
+        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let payment = self.read(request.into_inner(), reader, deadline).await?;
         Ok(Response::new(GetPaymentResponse {
             payment: Some(payment),
         }))

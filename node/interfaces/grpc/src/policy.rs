@@ -1,4 +1,4 @@
-//! The policy of each partner rpc, one row each. An rpc of the protocol files without a row does not compile.
+//! The permission, scope and load-shedding class of each partner rpc. An rpc without a row fails the build.
 
 use domain::command::CommandKind;
 use onsale_api::shedding::Class;
@@ -12,24 +12,24 @@ use proto::{ALL_PARTNER_METHODS, PARTNER_METHODS, partner_method as rpc};
 pub struct Policy {
     pub right: Right,
     pub scope: Scope,
-    /// The class with which it is shed; `None`: never.
+    /// The load-shedding class, or `None` if the rpc is never shed.
     pub class: Option<Class>,
 }
 
-/// The meaning of an rpc for a caller who is bound to one organiser.
+/// How an rpc treats a caller that is restricted to one organiser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// The message names an event; another organiser's is not found.
+    /// The request names an event. Another organiser's event is reported as not found.
     Event,
-    /// The answer lists only what the caller may know of.
+    /// The response lists only what the caller may see.
     Listing,
     /// The caller is refused.
     Cluster,
 }
 
-/// The core chain, which is never shed. A call that is shed may be the retry of one that was done. So every call that
-/// makes an order, moves money or changes a ticket is here, and so are the reads that tell what an earlier attempt did.
-/// Calls in a session go by their own rows.
+/// Core calls are never shed, because a shed call might be the retry of one that succeeded. They include every call
+/// that creates an order, moves money or changes a ticket, and the reads that reveal the outcome of an earlier attempt.
+/// Each call inside a session uses the row of its own rpc.
 const CORE: Option<Class> = None;
 
 const fn row(method: usize) -> Policy {
@@ -114,7 +114,7 @@ const fn row(method: usize) -> Policy {
     }
 }
 
-/// The policies in the sequence of `PARTNER_METHODS`, worked out by the compiler.
+/// The policies in the order of `PARTNER_METHODS`, computed at compile time.
 pub static POLICIES: [Policy; PARTNER_METHODS.len()] = rows();
 
 /// Also has the rpcs that were added after release 0.3.

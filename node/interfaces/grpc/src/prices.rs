@@ -1,4 +1,4 @@
-//! `PricesService`: what tickets cost and why; and prices of holds and orders in partners' words.
+//! `PricesService`: price lists, and quotes that also explain which pricing rules were skipped.
 
 use domain::PriceList;
 use domain::ids::{BuyerId, ChannelId, SaleId};
@@ -8,7 +8,7 @@ use domain::sale::Enquiry;
 use onsale_api::prices::{price_message, skip_reason};
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
 use onsale_engine::offer::Offer;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::peer_request;
 use proto::channel::v1::prices_service_client::PricesServiceClient;
 use proto::channel::v1::prices_service_server::PricesService;
 use proto::channel::v1::{
@@ -18,10 +18,10 @@ use proto::channel::v1::{
 use tonic::{Request, Response, Status};
 
 use crate::reads::{self, Consistency, Location};
-use crate::{Entrance, Lane, status};
+use crate::{Lane, Port, status};
 
 #[derive(Clone)]
-pub struct Prices(pub(crate) Entrance);
+pub struct Prices(pub(crate) Port);
 
 #[tonic::async_trait]
 impl PricesService for Prices {
@@ -29,30 +29,31 @@ impl PricesService for Prices {
         &self,
         request: Request<GetPriceListRequest>,
     ) -> Result<Response<GetPriceListResponse>, Status> {
-        let (reader, until) = reads::read(&self.0, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.0, Lane::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.0, reader, sale, Consistency::Any, until).await? {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request = passed_on(message, reader, Some(until));
+        let replica = match reads::find(&self.0, reader, sale, Consistency::Any, deadline).await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
                 let mut client = PricesServiceClient::new(channel);
-                return reads::told_in_time(until, client.get_price_list(request)).await;
+                return reads::await_peer(deadline, client.get_price_list(request)).await;
             }
         };
         let read = replica.read_now(move |sale, now_ms| {
             (sale.price_list(), Offer::of(sale, reader.channel, now_ms))
         });
-        let (known, offer) = reads::in_time(until, read).await?;
-        let (version, known) = known.ok_or_else(|| status::rejected(Rejection::NoPrices, 0))?;
-        let mut list = list_message(version, &known, reader.channel);
+        let (price_list, offer) = reads::await_local(deadline, read).await?;
+        let (version, price_list) =
+            price_list.ok_or_else(|| status::rejected(Rejection::NoPrices, 0))?;
+        let mut list = list_message(version, &price_list, reader.channel);
         for (listed, offered) in list.categories.iter_mut().zip(offer.categories()) {
             for price in &mut listed.prices {
                 let all_in = offered
                     .prices
                     .iter()
-                    .find(|one| one.ticket_type == price.ticket_type);
-                price.all_in = all_in.map(|one| one.total);
+                    .find(|it| it.ticket_type == price.ticket_type);
+                price.all_in = all_in.map(|it| it.total);
             }
         }
         Ok(Response::new(list))
@@ -62,28 +63,28 @@ impl PricesService for Prices {
         &self,
         request: Request<QuoteTicketsRequest>,
     ) -> Result<Response<QuoteTicketsResponse>, Status> {
-        let (reader, until) = reads::read(&self.0, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.0, Lane::Selling, &request)?;
         let message = request.into_inner();
-        let Asked {
+        let QuoteInput {
             spots,
-            wishes,
+            options,
             buyer,
-        } = read_quote(&message).map_err(status::bad_request)?;
+        } = parse_quote(&message).map_err(status::bad_request)?;
         let sale = SaleId(message.event_id);
-        let replica = match reads::find(&self.0, reader, sale, Consistency::Any, until).await? {
-            Location::Here(replica) => replica,
-            Location::There(channel) => {
-                let request = passed_on(message, reader, Some(until));
+        let replica = match reads::find(&self.0, reader, sale, Consistency::Any, deadline).await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
                 let mut client = PricesServiceClient::new(channel);
-                return reads::told_in_time(until, client.quote_tickets(request)).await;
+                return reads::await_peer(deadline, client.quote_tickets(request)).await;
             }
         };
         let channel = reader.channel;
-        let quoted = replica.read_with_options(wishes, move |sale, now_ms, wishes| {
+        let quote = replica.read_with_options(options, move |sale, now_ms, options| {
             let mut skipped = Vec::new();
-            let tell = |step| {
-                if let Step::Skipped { rule, why } = step {
-                    skipped.push((rule, why));
+            let on_step = |step| {
+                if let Step::Skipped { rule, why: reason } = step {
+                    skipped.push((rule, reason));
                 }
             };
             let enquiry = Enquiry {
@@ -91,28 +92,24 @@ impl PricesService for Prices {
                 partner: reader.partner,
                 channel,
                 buyer,
-                wishes: &wishes,
+                wishes: &options,
                 spots: &spots,
             };
-            let quoted = sale.quote(&enquiry, tell);
-            quoted.map(|priced| (priced, skipped))
+            let quote = sale.quote(&enquiry, on_step);
+            quote.map(|priced| (priced, skipped))
         });
-        let quoted = reads::in_time(until, quoted).await?;
-        let (priced, mut skipped) = quoted.map_err(|why| status::rejected(why, 0))?;
+        let quote = reads::await_local(deadline, quote).await?;
+        let (priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
         let limits = &priced.by.list.limits;
         // The name of a rule must not reveal its promo code to a buyer who has not entered it.
-        skipped.retain(|(rule, why)| {
+        skipped.retain(|(rule, reason)| {
             let rule = &limits[usize::from(*rule)];
-            *why != Skip::NotOpen
-                || rule
-                    .who
-                    .codes
-                    .binary_search(&rule.id.to_uppercase())
-                    .is_err()
+            let codes = &rule.who.codes;
+            *reason != Skip::NotOpen || codes.binary_search(&rule.id.to_uppercase()).is_err()
         });
-        let skipped = skipped.into_iter().map(|(rule, why)| SkippedRule {
+        let skipped = skipped.into_iter().map(|(rule, reason)| SkippedRule {
             name: limits[usize::from(rule)].id.clone(),
-            reason: skip_reason(why).into(),
+            reason: skip_reason(reason).into(),
         });
         Ok(Response::new(QuoteTicketsResponse {
             price: Some(price_message(&priced, channel)),
@@ -121,17 +118,18 @@ impl PricesService for Prices {
     }
 }
 
-/// What the price of tickets depends on.
-struct Asked {
-    /// One for each ticket.
+struct QuoteInput {
+    /// The category and section of each ticket.
     spots: Vec<Spot>,
-    wishes: PurchaseOptions,
+    options: PurchaseOptions,
     buyer: BuyerId,
 }
 
-fn read_quote(message: &QuoteTicketsRequest) -> Result<Asked, Vec<tonic_types::FieldViolation>> {
+fn parse_quote(
+    message: &QuoteTicketsRequest,
+) -> Result<QuoteInput, Vec<tonic_types::FieldViolation>> {
     let mut check = Violations::default();
-    let (mut spots, mut wishes) = (Vec::new(), PurchaseOptions::default());
+    let (mut spots, mut options) = (Vec::new(), PurchaseOptions::default());
     for (index, line) in message.lines.iter().take(TICKETS_MAX + 1).enumerate() {
         let field = format!("lines[{index}]");
         let Some(tickets) = &line.tickets else {
@@ -143,10 +141,10 @@ fn read_quote(message: &QuoteTicketsRequest) -> Result<Asked, Vec<tonic_types::F
             0
         });
         let section = (line.section).map(|section| check.section(&field, section));
-        let of_line = std::slice::from_ref(tickets);
-        let named = wishes.tickets.len();
-        read_types(of_line, &field, &mut wishes.tickets, &mut check);
-        let count = wishes.tickets.get(named).map_or(0, |wish| wish.count);
+        let line_types = std::slice::from_ref(tickets);
+        let next = options.tickets.len();
+        read_types(line_types, &field, &mut options.tickets, &mut check);
+        let count = options.tickets.get(next).map_or(0, |it| it.count);
         if spots.len() <= TICKETS_MAX {
             let spot = Spot { category, section };
             spots.extend(std::iter::repeat_n(spot, count.into()));
@@ -155,18 +153,18 @@ fn read_quote(message: &QuoteTicketsRequest) -> Result<Asked, Vec<tonic_types::F
     if !(1..=TICKETS_MAX).contains(&spots.len()) {
         check.add("lines", format!("must contain 1 to {TICKETS_MAX} tickets"));
     }
-    read_buyer(&message.codes, &message.member, &mut wishes, &mut check);
-    wishes.trip = read_trip(message.trip.as_ref(), &mut check);
+    read_buyer(&message.codes, &message.member, &mut options, &mut check);
+    options.trip = read_trip(message.trip.as_ref(), &mut check);
     let buyer = BuyerId(check.padded("buyer", &message.buyer));
-    check.none(Asked {
+    check.finish(QuoteInput {
         spots,
-        wishes,
+        options,
         buyer,
     })
 }
 
-fn list_message(version: u32, known: &PriceList, channel: ChannelId) -> GetPriceListResponse {
-    let list = &known.list;
+fn list_message(version: u32, price_list: &PriceList, channel: ChannelId) -> GetPriceListResponse {
+    let list = &price_list.list;
     let types = list.types.iter().map(|kind| TicketType {
         ticket_type: kind.id.clone(),
         names: kind.names.iter().cloned().collect(),
@@ -176,8 +174,8 @@ fn list_message(version: u32, known: &PriceList, channel: ChannelId) -> GetPrice
         restricted: kind.who != Default::default(),
     });
     let prices = list.prices.iter().map(|row| {
-        let sold = list.types.iter().zip(row);
-        let sold = sold.filter_map(|(kind, price)| {
+        let prices = list.types.iter().zip(row);
+        let prices = prices.filter_map(|(kind, price)| {
             Some(TypePrice {
                 ticket_type: kind.id.clone(),
                 price: (*price)?,
@@ -185,7 +183,7 @@ fn list_message(version: u32, known: &PriceList, channel: ChannelId) -> GetPrice
             })
         });
         CategoryPrices {
-            prices: sold.collect(),
+            prices: prices.collect(),
         }
     });
     let fees = list.fees_in(channel).map(|fee| Fee {

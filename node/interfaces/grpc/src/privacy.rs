@@ -1,4 +1,4 @@
-//! Personal data for partners: sealing what they bring, and exporting and erasing what they have brought.
+//! Encrypts ("seals") the personal data in partners' requests, and serves the rpcs that export and erase it.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId, SaleId};
 use domain::vault::Envelope;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use onsale_api::privacy::{Field, Person, Wanted, receipt};
+use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_auth::Caller;
 use onsale_engine::input::{Personal, Sealed, Violations};
 use onsale_engine::privacy_search::{self, Findings, Search, SearchFailure, TOGETHER};
@@ -19,80 +19,77 @@ use tokio::time::Instant;
 use tonic::{Request, Status};
 
 use crate::call::Call;
-use crate::{Entrance, Partners, deadline, status, unary};
+use crate::status::bad_field;
+use crate::{Partners, Port, deadline, status, unary};
 
-pub(crate) fn partners(entrance: &Entrance) -> Result<&Partners, Status> {
-    let Entrance::Partners(partners) = entrance else {
-        return Err(Status::unimplemented(
-            "this method is not available on the peer port",
-        ));
-    };
+/// Returns the partner port's state, if the cluster's log level supports personal data.
+pub(crate) fn partners(port: &Port) -> Result<&Partners, Status> {
+    let partners = port.partners()?;
     if !Feature::PersonalData.is_active_at(partners.router.log_level()) {
         return Err(status::upgrade_unfinished(Feature::PersonalData.level()));
     }
     Ok(partners)
 }
 
-fn malformed(field: &str, why: &str) -> Status {
-    status::bad_request(vec![tonic_types::FieldViolation::new(field, why)])
-}
-
-pub(crate) fn failed(failure: SearchFailure) -> Status {
+pub(crate) fn search_error(failure: SearchFailure) -> Status {
     match failure {
-        SearchFailure::Rejected(why) => status::rejected(why, 0),
+        SearchFailure::Rejected(reason) => status::rejected(reason, 0),
         SearchFailure::Unread(_) | SearchFailure::NotReady => {
             status::failed(FailureReason::NoLeader, 0)
         }
     }
 }
 
-/// Seals the person in a request. A malformed request stays unsealed, to be refused with all its faults.
+/// Seals the person in a request. A malformed request stays unsealed, and is refused later with all its violations.
 pub(crate) async fn seal<M: Personal>(
-    entrance: &Entrance,
+    port: &Port,
     request: Request<M>,
 ) -> Result<Request<Sealed<M>>, Status> {
     let mut check = Violations::default();
     let person = request.get_ref().person(&mut check);
-    let Ok(Some(person)) = check.none(person) else {
+    let Ok(Some(person)) = check.finish(person) else {
         return Ok(request.map(|message| Sealed(message, None)));
     };
     let event_id = request.get_ref().event_id();
-    let call = Call::of(&request);
+    let call = Call::new(&request);
     let level = Feature::PersonalData.level();
-    let envelope = seal_person(entrance, &call, event_id, &person, level).await?;
+    let envelope = seal_person(port, &call, event_id, &person, level).await?;
     Ok(request.map(|message| Sealed(message, Some(envelope))))
 }
 
 /// Seals a person for a command that needs this log level.
 pub(crate) async fn seal_person(
-    entrance: &Entrance,
+    port: &Port,
     call: &Call,
     event_id: u64,
     person: &Person,
     level: cluster::level::Level,
 ) -> Result<Arc<Envelope>, Status> {
-    let (partners, level) = (partners(entrance)?, level.max(person.level()));
+    let (partners, level) = (partners(port)?, level.max(person.level()));
     if partners.router.log_level() < level {
         return Err(status::upgrade_unfinished(level));
     }
     let caller = partners.caller(&call.with(()))?;
-    partners.must_know(&caller, SaleId(event_id))?;
+    partners.check_visible(&caller, SaleId(event_id))?;
     let router = Arc::clone(&partners.router);
     let envelope = privacy_search::seal(router, (event_id, caller.partner), person).await;
-    envelope.map_err(|why| status::rejected(why, 0))
+    envelope.map_err(|reason| status::rejected(reason, 0))
 }
 
-pub(crate) fn wanted(person: Option<&pb::Person>, partner: PartnerId) -> Result<Wanted, Status> {
+pub(crate) fn parse_query(
+    person: Option<&pb::Person>,
+    partner: PartnerId,
+) -> Result<Criterion, Status> {
     let (field, text) = match person.and_then(|person| person.known_by.as_ref()) {
         Some(KnownBy::Subject(text)) => (Field::Subject(partner), text),
         Some(KnownBy::Mail(text)) => (Field::Mail, text),
         Some(KnownBy::Phone(text)) => (Field::PhoneTail, text),
         Some(KnownBy::Document(text)) => (Field::Document, text),
         Some(KnownBy::Entry(id)) => {
-            return Wanted::entry(id)
-                .ok_or_else(|| malformed("person.entry", "must be an entry ID, such as 12.3"));
+            return Criterion::entry(id)
+                .ok_or_else(|| bad_field("person.entry", "must be an entry ID, such as 12.3"));
         }
-        None => return Err(malformed("person", "is missing")),
+        None => return Err(bad_field("person", "is missing")),
     };
     let mut check = Violations::default();
     let text = check.line("person", text);
@@ -100,13 +97,13 @@ pub(crate) fn wanted(person: Option<&pb::Person>, partner: PartnerId) -> Result<
         check.add("person", "must not be empty");
     }
     check
-        .none(Wanted::Text(field, text))
+        .finish(Criterion::Text(field, text))
         .map_err(status::bad_request)
 }
 
 pub(crate) fn check_unambiguous(findings: &Findings) -> Result<(), Status> {
     if findings.is_ambiguous {
-        return Err(malformed(
+        return Err(bad_field(
             "person.subject",
             "is used by several organisers. Search by email address or entry ID instead",
         ));
@@ -115,47 +112,47 @@ pub(crate) fn check_unambiguous(findings: &Findings) -> Result<(), Status> {
 }
 
 /// A call about one person, after the search.
-struct Asked<'a> {
+struct SubjectCall<'a> {
     partners: &'a Partners,
     caller: Caller,
-    until: Instant,
+    deadline: Instant,
     findings: Findings,
 }
 
-impl<'a> Asked<'a> {
+impl<'a> SubjectCall<'a> {
     async fn find<M>(
-        entrance: &'a Entrance,
+        port: &'a Port,
         request: &Request<M>,
         person: Option<&pb::Person>,
-    ) -> Result<Asked<'a>, Status> {
-        let partners = partners(entrance)?;
-        let caller = partners.admitted_to_report(request)?;
-        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
-        let (wanted, bound) = (wanted(person, caller.partner)?, caller.bound());
+    ) -> Result<SubjectCall<'a>, Status> {
+        let partners = partners(port)?;
+        let caller = partners.admit_report(request)?;
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let (query, bound) = (parse_query(person, caller.partner)?, caller.bound());
         let router = Arc::clone(&partners.router);
         let search = Search::new(
             router,
             |organiser| bound.knows(organiser),
             Some(caller.partner),
-            until,
+            deadline,
         );
         let findings = search
             .without_staffs()
-            .find(&wanted)
+            .find(&query)
             .await
-            .map_err(failed)?;
+            .map_err(search_error)?;
         check_unambiguous(&findings)?;
-        Ok(Asked {
+        Ok(SubjectCall {
             partners,
             caller,
-            until,
+            deadline,
             findings,
         })
     }
 
-    /// Has each command carried out in its event. Returns the events with the log indexes.
+    /// Executes each command in its event. Returns pairs of event ID and log index.
     async fn send(&self, commands: Vec<(u64, Service)>) -> Result<Vec<(u64, u64)>, Status> {
-        let sent = stream::iter(commands).map(|(event_id, service)| async move {
+        let results = stream::iter(commands).map(|(event_id, service)| async move {
             let request = domain::command::Request {
                 partner: self.caller.partner,
                 channel: self.caller.channel,
@@ -165,31 +162,24 @@ impl<'a> Asked<'a> {
             };
             let mut record = Vec::new();
             record::encode(&request, &mut record)
-                .map_err(|fault| status::internal(&fault.to_string()))?;
-            let answer = unary::ask(
-                &self.partners.gateway,
-                SaleId(event_id),
-                record,
-                self.until,
-                None,
-            )
-            .await;
-            Ok((
-                event_id,
-                status::of_answer(answer, self.partners.wall.now_ms())?.0,
-            ))
+                .map_err(|error| status::internal(&error.to_string()))?;
+            let gateway = &self.partners.gateway;
+            let answer =
+                unary::submit(gateway, SaleId(event_id), record, self.deadline, None).await;
+            let (log_index, _) = status::into_result(answer, self.partners.clock.now_ms())?;
+            Ok((event_id, log_index))
         });
-        sent.buffer_unordered(TOGETHER).try_collect().await
+        results.buffer_unordered(TOGETHER).try_collect().await
     }
 }
 
 pub(crate) async fn export(
-    entrance: &Entrance,
+    port: &Port,
     request: Request<pb::ExportSubjectRequest>,
 ) -> Result<pb::ExportSubjectResponse, Status> {
-    let asked = Asked::find(entrance, &request, request.get_ref().person.as_ref()).await?;
-    asked.send(asked.findings.readings()).await?;
-    let entries = asked.findings.entries().map(|entry| {
+    let call = SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
+    call.send(call.findings.readings()).await?;
+    let entries = call.findings.entries().map(|entry| {
         let (order, place) = entry.given_for();
         pb::PersonalEntry {
             entry: entry.id(),
@@ -211,36 +201,36 @@ pub(crate) async fn export(
 }
 
 pub(crate) async fn erase(
-    entrance: &Entrance,
+    port: &Port,
     request: Request<pb::EraseSubjectRequest>,
 ) -> Result<pb::EraseSubjectResponse, Status> {
-    let asked = Asked::find(entrance, &request, request.get_ref().person.as_ref()).await?;
-    let router = &*asked.partners.router;
-    // Some events may have erased their part, so no failure from here on is certain.
-    let mut done = Vec::new();
-    for round in asked.findings.erasures(router) {
-        done.extend(asked.send(round).await.map_err(|_| status::unknown())?);
+    let call = SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
+    let router = &*call.partners.router;
+    // Some events may already have erased their part, so every failure from here on is an unknown outcome.
+    let mut commits = Vec::new();
+    for round in call.findings.erasures(router) {
+        commits.extend(call.send(round).await.map_err(|_| status::unknown())?);
     }
-    let indexes = privacy_search::indexes(router, &asked.findings, &done);
+    let indexes = privacy_search::indexes(router, &call.findings, &commits);
     Ok(pb::EraseSubjectResponse {
-        erased: asked.findings.entries().len() as u32,
+        erased: call.findings.entries().len() as u32,
         receipt: receipt::write(&indexes.map_err(|_| status::unknown())?),
     })
 }
 
 pub(crate) fn erasure(
-    entrance: &Entrance,
+    port: &Port,
     request: &Request<pb::GetErasureRequest>,
 ) -> Result<pb::GetErasureResponse, Status> {
-    let partners = partners(entrance)?;
-    partners.admitted_to_report(request)?;
+    let partners = partners(port)?;
+    partners.admit_report(request)?;
     let indexes = receipt::read(&request.get_ref().receipt);
     let indexes = indexes
-        .ok_or_else(|| malformed("receipt", "must be a receipt returned by EraseSubject"))?;
+        .ok_or_else(|| bad_field("receipt", "must be a receipt returned by EraseSubject"))?;
     let cluster = partners.router.cluster().filter(|cluster| cluster.ready());
-    let cluster = cluster.ok_or_else(|| failed(SearchFailure::NotReady))?;
+    let cluster = cluster.ok_or_else(|| search_error(SearchFailure::NotReady))?;
     if cluster.predates_restore(&indexes) {
-        return Err(malformed("receipt", receipt::PREDATES_RESTORE));
+        return Err(bad_field("receipt", receipt::PREDATES_RESTORE));
     }
     let report = cluster.scrub_report(&indexes);
     Ok(pb::GetErasureResponse {

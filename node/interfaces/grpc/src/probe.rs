@@ -1,4 +1,4 @@
-//! `ProbeSales`: follows the route of a hold to the leader of every sale group, and stops short of the log.
+//! `ProbeSales`: checks that a hold could reach the leader of every sale group, without writing to the log.
 //!
 //! A probe costs one call to each leading node and one read barrier for each group, however many events there are.
 
@@ -11,19 +11,19 @@ use domain::ids::{IdempotencyKey, SaleId};
 use futures::future::try_join_all;
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::Router;
-use onsale_engine::routing::peer::{Reader, passed_on};
+use onsale_engine::routing::peer::{Reader, peer_request};
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::{FailureReason, ProbeSalesRequest};
 use tokio::time::Instant;
 use tonic::{Code, Request, Status};
 
-use crate::{Entrance, Lane, deadline, reads, status};
+use crate::{Lane, Port, deadline, reads, status};
 
-/// The limit for each partner. Probes take nothing from its other limits.
+/// The rate limit for each partner. Probes do not count against its other limits.
 pub const CALLS_PER_S: u32 = 100;
 /// The metadata that names the groups which a peer is expected to lead.
 const GROUP: &str = "x-onsale-group";
-/// So many of the newest events are searched for the latest date of each group, which judges the key.
+/// How many of the newest events are searched for a group's latest one, against which the idempotency key is checked.
 const EVENTS_SEARCHED: usize = 1000;
 
 struct Probe<'a> {
@@ -31,35 +31,35 @@ struct Probe<'a> {
     cluster: &'a Cluster,
     reader: Reader,
     key: IdempotencyKey,
-    until: Instant,
+    deadline: Instant,
 }
 
 pub async fn run(
-    entrance: &Entrance,
+    port: &Port,
     request: &Request<ProbeSalesRequest>,
     key: u128,
 ) -> Result<(), Status> {
-    let reader = match entrance {
-        Entrance::Partners(partners) => {
+    let reader = match port {
+        Port::Partners(partners) => {
             let caller = partners.caller(request)?;
             partners
-                .probes
+                .probe_limit
                 .check(caller.partner, 1)
                 .map_err(status::over_limit)?;
             Reader::of(&caller)
         }
-        Entrance::Peers(_) => entrance.reader(Lane::Selling, request)?,
+        Port::Peers(_) => port.reader(Lane::Selling, request)?,
     };
-    let router: &dyn Router = entrance.router().as_ref();
+    let router: &dyn Router = port.router().as_ref();
     let probe = Probe {
         router,
         cluster: router.cluster().ok_or_else(no_leader)?,
         reader,
         key: IdempotencyKey(key),
-        until: deadline::of_call(request.metadata(), entrance.timeout())?,
+        deadline: deadline::for_call(request.metadata(), port.timeout())?,
     };
-    if matches!(entrance, Entrance::Partners(_)) {
-        return reads::told_in_time(probe.until, probe.all_leaders()).await;
+    if matches!(port, Port::Partners(_)) {
+        return reads::await_peer(probe.deadline, probe.check_all()).await;
     }
     let groups: Vec<GroupId> = request
         .metadata()
@@ -67,11 +67,11 @@ pub async fn run(
         .iter()
         .filter_map(|group| group.to_str().ok()?.parse().ok())
         .collect();
-    reads::told_in_time(probe.until, probe.this_node(groups)).await
+    reads::await_peer(probe.deadline, probe.check_local(groups)).await
 }
 
 impl Probe<'_> {
-    async fn all_leaders(&self) -> Result<(), Status> {
+    async fn check_all(&self) -> Result<(), Status> {
         let mut leaders: BTreeMap<NodeId, Vec<GroupId>> = BTreeMap::new();
         for &group in self.cluster.map().groups.keys() {
             if group != ROOT_GROUP {
@@ -79,25 +79,18 @@ impl Probe<'_> {
                 leaders.entry(leader).or_default().push(group);
             }
         }
-        try_join_all(
-            leaders
-                .into_iter()
-                .map(|(node, groups)| self.leader(node, groups)),
-        )
-        .await?;
+        let check = |(node, groups)| self.check_leader(node, groups);
+        try_join_all(leaders.into_iter().map(check)).await?;
         Ok(())
     }
 
-    async fn leader(&self, node: NodeId, groups: Vec<GroupId>) -> Result<(), Status> {
+    async fn check_leader(&self, node: NodeId, groups: Vec<GroupId>) -> Result<(), Status> {
         if node == self.cluster.node_id() {
-            return self.this_node(groups).await;
+            return self.check_local(groups).await;
         }
         let idempotency_key = self.key.0.to_be_bytes().to_vec().into();
-        let mut request = passed_on(
-            ProbeSalesRequest { idempotency_key },
-            self.reader,
-            Some(self.until),
-        );
+        let message = ProbeSalesRequest { idempotency_key };
+        let mut request = peer_request(message, self.reader, Some(self.deadline));
         for group in groups {
             request.metadata_mut().append(GROUP, group.into());
         }
@@ -110,15 +103,15 @@ impl Probe<'_> {
         }
     }
 
-    async fn this_node(&self, groups: Vec<GroupId>) -> Result<(), Status> {
+    async fn check_local(&self, groups: Vec<GroupId>) -> Result<(), Status> {
         if self.cluster.is_disk_full() {
             return Err(status::failed(FailureReason::DiskFull, 0));
         }
-        try_join_all(groups.into_iter().map(|id| self.group(id))).await?;
+        try_join_all(groups.into_iter().map(|id| self.check_group(id))).await?;
         Ok(())
     }
 
-    async fn group(&self, id: GroupId) -> Result<(), Status> {
+    async fn check_group(&self, id: GroupId) -> Result<(), Status> {
         let group = self.cluster.group(id).ok_or_else(no_leader)?;
         group.read_barrier().await.map_err(|_| no_leader())?;
         if let Some(sale) = self
@@ -135,10 +128,10 @@ impl Probe<'_> {
     fn latest_event(&self, group: GroupId) -> Option<SaleId> {
         let map = self.cluster.map();
         let newest = map.sales.values().rev().take(EVENTS_SEARCHED);
-        let found = newest
+        let latest = newest
             .filter(|sale| sale.group == group && sale.state == SaleState::Opened)
             .max_by_key(|sale| (sale.starts_at_ms == 0, sale.starts_at_ms))?;
-        Some(SaleId(found.sale_id))
+        Some(SaleId(latest.sale_id))
     }
 }
 

@@ -11,14 +11,14 @@ use proto::channel::v1::{
 };
 use tonic::{Request, Status};
 
-use crate::{Entrance, Lane, reads, status};
+use crate::{Lane, Port, reads, status};
 
 pub fn get(
-    entrance: &Entrance,
+    port: &Port,
     request: &Request<GetProfileRequest>,
 ) -> Result<GetProfileResponse, Status> {
     let GetProfileRequest { event_id, language } = request.get_ref();
-    let (map, organiser) = organiser(entrance, request, *event_id)?;
+    let (map, organiser) = organiser(port, request, *event_id)?;
     let profile = Profile::of(&map, &organiser);
     Ok(GetProfileResponse {
         message: profile.message(language).to_owned(),
@@ -40,14 +40,14 @@ pub fn get(
 }
 
 pub fn upload(
-    entrance: &Entrance,
+    port: &Port,
     request: &Request<GetUploadRequest>,
 ) -> Result<GetUploadResponse, Status> {
     let GetUploadRequest {
         event_id,
         upload_id,
     } = request.get_ref();
-    let (map, organiser) = organiser(entrance, request, *event_id)?;
+    let (map, organiser) = organiser(port, request, *event_id)?;
     let upload = map
         .upload(&upload_id.to_ascii_lowercase())
         .filter(|upload| upload.organiser == organiser);
@@ -62,21 +62,19 @@ pub fn upload(
 
 /// Admits a call, and returns the map and the organiser of an event that the caller may see.
 fn organiser<T>(
-    entrance: &Entrance,
+    port: &Port,
     request: &Request<T>,
     event_id: u64,
 ) -> Result<(Arc<Map>, String), Status> {
-    let (reader, _) = reads::read(entrance, Lane::Reporting, request)?;
-    let router = entrance.router();
+    let (reader, _) = reads::admit(port, Lane::Reporting, request)?;
+    let router = port.router();
     let map = router
         .cluster()
         .map(cluster::Cluster::map)
         .unwrap_or_default();
     if event_id == 0 {
-        let bound = request
-            .extensions()
-            .get::<Caller>()
-            .and_then(|caller| caller.organiser.as_deref());
+        let caller = request.extensions().get::<Caller>();
+        let bound = caller.and_then(|caller| caller.organiser.as_deref());
         let organiser = bound.unwrap_or_else(|| default_organiser(&map)).to_owned();
         return Ok((map, organiser));
     }
@@ -89,12 +87,9 @@ fn organiser<T>(
 
 /// Returns the organiser whose profile stands for the whole cluster.
 pub(crate) fn default_organiser(map: &Map) -> &str {
-    let of_events = map
-        .sales
-        .values()
-        .map(|sale| &sale.organiser)
-        .filter(|name| !name.is_empty());
-    let mut names = map.profiles.keys().chain(of_events);
+    let organisers = map.sales.values().map(|sale| &sale.organiser);
+    let organisers = organisers.filter(|name| !name.is_empty());
+    let mut names = map.profiles.keys().chain(organisers);
     let first = names.next().map_or("", String::as_str);
     if names.all(|name| name == first) {
         first

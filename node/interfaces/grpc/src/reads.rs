@@ -1,4 +1,4 @@
-//! Where a read is answered: by a replica of the sale on this node, or by the node that has one.
+//! Routes a read to a replica of the sale on this node or on a peer, and enforces its deadline.
 
 use std::time::Duration;
 
@@ -13,78 +13,77 @@ use proto::channel::v1::FailureReason;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
-use crate::{Entrance, Lane, deadline, status};
+use crate::{Lane, Port, deadline, status};
 
-/// What a read needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Consistency {
-    /// Any replica's, a moment old.
+    /// Any replica, which may lag slightly.
     Any,
-    /// The leader's.
-    Leaders,
-    /// The leader's, which proves first that it leads: nothing that was told anywhere is missing.
-    Proved,
+    /// The leader's replica.
+    Leader,
+    /// The leader's replica, after a proof of leadership, so that no acknowledged change is missing.
+    Linearizable,
 }
 
 pub enum Location {
-    Here(SaleHandle),
-    There(PeerChannel),
+    Local(SaleHandle),
+    Remote(PeerChannel),
 }
 
-/// While nobody leads, a read looks again after this.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// How long to wait before looking for a leader again.
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// Finds a replica to read; waits for a leader until the deadline.
+/// Finds a replica to read from, waiting for a leader until the deadline.
 pub async fn find(
-    entrance: &Entrance,
+    port: &Port,
     reader: Reader,
     sale: SaleId,
-    copy: Consistency,
-    until: Instant,
+    consistency: Consistency,
+    deadline: Instant,
 ) -> Result<Location, Status> {
-    let router = entrance.router();
-    let is_peer = matches!(entrance, Entrance::Peers(_));
+    let router = port.router();
+    let is_peer = matches!(port, Port::Peers(_));
     let event = router.event(sale);
-    let is_theirs = match &event {
+    let is_visible = match &event {
         Some(event) => reader.bound.knows(&event.organiser),
         // A replica may know of a sale before this node's map does.
         None => reader.bound == Bound::default() && router.replica(sale).is_some(),
     };
-    if !is_theirs {
+    if !is_visible {
         return Err(status::failed(FailureReason::UnknownEvent, 0));
     }
     loop {
         let replica = router.replica(sale);
         if let Some(replica) = &replica
-            && (copy == Consistency::Any || is_peer)
+            && (consistency == Consistency::Any || is_peer)
             && router.has_caught_up(replica)
         {
-            return Ok(Location::Here(replica.clone()));
+            return Ok(Location::Local(replica.clone()));
         }
         match (router.keeper(sale), replica) {
-            (Owner::Here, Some(replica)) => return Ok(Location::Here(replica)),
-            (Owner::There(channel), _) if !is_peer => return Ok(Location::There(channel)),
+            (Owner::Here, Some(replica)) => return Ok(Location::Local(replica)),
+            (Owner::There(channel), _) if !is_peer => return Ok(Location::Remote(channel)),
             _ => {}
         }
-        if is_peer || Instant::now() + LOOK_AGAIN >= until {
+        if is_peer || Instant::now() + RETRY_DELAY >= deadline {
             return Err(status::failed(FailureReason::NoLeader, 0));
         }
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
-/// Who reads and until when.
-pub fn read<T>(
-    entrance: &Entrance,
+/// Admits a read, and returns its caller and deadline.
+pub fn admit<T>(
+    port: &Port,
     lane: Lane,
     request: &Request<T>,
 ) -> Result<(Reader, Instant), Status> {
-    let reader = entrance.reader(lane, request)?;
-    let until = deadline::of_call(request.metadata(), entrance.timeout())?;
-    Ok((reader, until))
+    let reader = port.reader(lane, request)?;
+    let deadline = deadline::for_call(request.metadata(), port.timeout())?;
+    Ok((reader, deadline))
 }
 
-pub fn read_failed(failure: ReadFailure) -> Status {
+pub fn read_error(failure: ReadFailure) -> Status {
     match failure {
         ReadFailure::Frozen => status::failed(FailureReason::SaleFrozen, 0),
         ReadFailure::Stopped | ReadFailure::Unproved(_) => {
@@ -93,37 +92,37 @@ pub fn read_failed(failure: ReadFailure) -> Status {
     }
 }
 
-/// Another node's answer, no later than the deadline. The call's own timeout begins only once there
-/// is a connection, and a way that was silenced takes long to be given up.
-pub async fn told_in_time<T>(
-    until: Instant,
-    answer: impl Future<Output = Result<T, Status>>,
+/// Awaits another node's response until the deadline. The call's own timeout is not enough: it starts only once there
+/// is a connection, and a route that silently drops packets takes long to fail.
+pub async fn await_peer<T>(
+    deadline: Instant,
+    response: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, Status> {
-    match tokio::time::timeout_at(until, answer).await {
-        Ok(Ok(answer)) => Ok(answer),
-        // The call's own timeout has no reason either.
-        Ok(Err(refused)) if Instant::now() < until => Err(of_peer(refused)),
-        Ok(Err(refused)) if !refused.details().is_empty() => Err(refused),
+    match tokio::time::timeout_at(deadline, response).await {
+        Ok(Ok(response)) => Ok(response),
+        // The call's own timeout has no details either, so the time distinguishes it from a broken connection.
+        Ok(Err(error)) if Instant::now() < deadline => Err(peer_error(error)),
+        Ok(Err(error)) if !error.details().is_empty() => Err(error),
         Ok(Err(_)) | Err(_) => Err(status::failed(FailureReason::DeadlinePassed, 0)),
     }
 }
 
-/// What the node that was asked has refused. Where no reason is given nobody there has looked at the call:
-/// the way to it broke.
-pub fn of_peer(refused: Status) -> Status {
-    match refused.details().is_empty() {
-        true => status::failed(FailureReason::NoLeader, 0),
-        false => refused,
+/// Converts a peer's error. One without details did not come from a service, which means that the connection failed.
+pub fn peer_error(error: Status) -> Status {
+    if error.details().is_empty() {
+        status::failed(FailureReason::NoLeader, 0)
+    } else {
+        error
     }
 }
 
-/// A replica's answer, no later than the deadline.
-pub async fn in_time<T>(
-    until: Instant,
+/// Awaits a read of the local replica until the deadline.
+pub async fn await_local<T>(
+    deadline: Instant,
     read: impl Future<Output = Result<T, ReadFailure>>,
 ) -> Result<T, Status> {
-    match tokio::time::timeout_at(until, read).await {
-        Ok(read) => read.map_err(read_failed),
+    match tokio::time::timeout_at(deadline, read).await {
+        Ok(read) => read.map_err(read_error),
         Err(_) => Err(status::failed(FailureReason::DeadlinePassed, 0)),
     }
 }

@@ -13,8 +13,7 @@ use domain::sale::HoldNow;
 use onsale_api::prices::price_message;
 use onsale_auth::bugs::{Bug, planted};
 use onsale_engine::input::{self, Stamp, ToRecord, Violations};
-use onsale_engine::routing::peer::Reader;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::{Reader, peer_request};
 use onsale_engine::seat_names::SeatNames;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::sales_service_server::SalesService;
@@ -30,133 +29,125 @@ use tonic::{Request, Response, Status};
 
 use crate::orders::{self, order_message};
 use crate::reads::{self, Consistency, Location};
-use crate::{Entrance, Lane, deadline, output, status, unary};
+use crate::{Lane, Port, deadline, output, status, unary};
 
-/// What the owner of a sale has done for a partner.
-pub(crate) struct Decided<M> {
-    pub asked: M,
+/// A partner's request that the sale has executed successfully.
+pub(crate) struct Executed<M> {
+    pub message: M,
     pub log_index: u64,
     pub done: Done,
-    pub told: Option<AnswerDetail>,
-    /// Who asked, and until when.
+    pub detail: Option<AnswerDetail>,
+    /// The caller, for follow-up reads.
     pub reader: Reader,
-    pub until: Instant,
+    pub deadline: Instant,
 }
 
 #[derive(Clone)]
 pub struct Sales {
-    entrance: Entrance,
+    port: Port,
     names: SeatNames,
 }
 
 impl Sales {
-    pub(crate) fn new(entrance: Entrance) -> Sales {
+    pub(crate) fn new(port: Port) -> Sales {
         Sales {
-            entrance,
+            port,
             names: SeatNames::default(),
         }
     }
 
-    /// The seats by name, if they are asked for.
-    async fn named(
+    /// Returns the seats' labels, if they are requested.
+    async fn seat_names(
         &self,
-        asked: bool,
+        is_requested: bool,
         replica: &SaleHandle,
         seats: &SeatRuns,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Vec<NamedSeats>, Status> {
-        if !asked {
+        if !is_requested {
             return Ok(Vec::new());
         }
-        let layout = reads::in_time(until, replica.layout()).await?;
+        let layout = reads::await_local(deadline, replica.layout()).await?;
         let names = self.names.of(&layout, seats);
-        names.map_err(|fault| {
-            status::internal(&format!("cannot read the event's seat map: {fault}"))
+        names.map_err(|error| {
+            status::internal(&format!("cannot read the event's seat map: {error}"))
         })
     }
 
-    /// What a hold that was just placed costs. It is held all the same where that cannot be told.
+    /// Returns the price of a hold that was just placed. The hold stands even if its price cannot be read.
     async fn price(
         &self,
         reader: Reader,
         event_id: u64,
         hold_id: &bytes::Bytes,
         places: SeatRuns,
-        until: Instant,
+        deadline: Instant,
     ) -> Option<Price> {
         let sale = SaleId(event_id);
-        let id = HoldId(read_id("hold_id", hold_id).ok()?);
-        match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await {
-            Ok(Location::Here(replica)) => {
-                let priced = replica.read(move |sale| sale.price_told(id, reader.partner, &places));
-                let priced = reads::in_time(until, priced).await.ok()??;
+        let id = HoldId(parse_id("hold_id", hold_id).ok()?);
+        match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await {
+            Ok(Location::Local(replica)) => {
+                let priced =
+                    replica.read(move |sale| sale.reported_price(id, reader.partner, &places));
+                let priced = reads::await_local(deadline, priced).await.ok()??;
                 Some(price_message(&priced, reader.channel))
             }
-            Ok(Location::There(channel)) => {
-                let ask = GetHoldRequest {
+            Ok(Location::Remote(channel)) => {
+                let request = GetHoldRequest {
                     event_id,
                     hold_id: hold_id.clone(),
                     name_seats: false,
                 };
-                let request = passed_on(ask, reader, Some(until));
+                let request = peer_request(request, reader, Some(deadline));
                 let mut client = SalesServiceClient::new(channel);
-                let told = reads::told_in_time(until, client.get_hold(request)).await;
-                let told = told.ok()?.into_inner();
-                told.price.filter(|_| told.seats == output::runs(&places))
+                let response = reads::await_peer(deadline, client.get_hold(request)).await;
+                let response = response.ok()?.into_inner();
+                response
+                    .price
+                    .filter(|_| response.seats == output::runs(&places))
             }
             Err(_) => None,
         }
     }
 
-    pub(crate) async fn decide<M: ToRecord>(
+    /// Admits a request, converts it to a command record, and submits that to the sale's leader.
+    pub(crate) async fn execute<M: ToRecord>(
         &self,
         request: Request<M>,
-    ) -> Result<(M, u64, Done), Status> {
-        let decided = self.decide_for(request).await?;
-        Ok((decided.asked, decided.log_index, decided.done))
-    }
-
-    /// Authenticates, converts, asks the sale's owner.
-    pub(crate) async fn decide_for<M: ToRecord>(
-        &self,
-        request: Request<M>,
-    ) -> Result<Decided<M>, Status> {
-        let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented(
-                "this method is not available on the peer port",
-            ));
-        };
-        let caller = partners.admitted(&request)?;
-        let deadline = deadline::of_call(request.metadata(), partners.config.timeout)?;
-        let traced = crate::traced(&request);
+    ) -> Result<Executed<M>, Status> {
+        let partners = self.port.partners()?;
+        let caller = partners.admit(&request)?;
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let span = crate::call_span(&request);
         let message = request.into_inner();
         let mut record = Vec::with_capacity(128);
         let keys = partners.pass_keys.as_ref();
-        input::take(&message, Stamp::of(&caller), keys, &mut record).map_err(status::not_taken)?;
-        let needed = record::split(&record).map_or(0, |(header, _)| header.level());
+        input::encode(&message, Stamp::of(&caller), keys, &mut record)
+            .map_err(status::not_taken)?;
+        let min_level = record::split(&record).map_or(0, |(header, _)| header.level());
         let level = partners.router.log_level();
-        if needed > level {
-            return Err(status::upgrade_unfinished(needed));
+        if min_level > level {
+            return Err(status::upgrade_unfinished(min_level));
         }
         let record = input::with_voucher_keys(&message, &record, level).unwrap_or(record);
         let sale = SaleId(message.event_id());
-        partners.must_know(&caller, sale)?;
-        let asked = unary::ask_told(&partners.gateway, sale, record, deadline, traced);
-        let (answer, told) = asked.await;
-        let (log_index, done) = status::of_answer(answer, partners.wall.now_ms())?;
-        Ok(Decided {
-            asked: message,
+        partners.check_visible(&caller, sale)?;
+        let reply = unary::submit_detailed(&partners.gateway, sale, record, deadline, span);
+        let (answer, detail) = reply.await;
+        let (log_index, done) = status::into_result(answer, partners.clock.now_ms())?;
+        Ok(Executed {
+            message,
             log_index,
             done,
-            told,
+            detail,
             reader: Reader::of(&caller),
-            until: deadline,
+            deadline,
         })
     }
 }
 
-/// The id that was chosen, or the key that stood in for it.
-pub(crate) fn chosen(id: bytes::Bytes, key: bytes::Bytes) -> bytes::Bytes {
+/// Returns the ID that the caller chose, which defaults to the idempotency key.
+pub(crate) fn id_or_key(id: bytes::Bytes, key: bytes::Bytes) -> bytes::Bytes {
     if id.is_empty() { key } else { id }
 }
 
@@ -168,32 +159,29 @@ impl SalesService for Sales {
         &self,
         request: Request<WatchOrdersRequest>,
     ) -> Result<Response<Self::WatchOrdersStream>, Status> {
-        orders::watch(&self.entrance, request)
-            .await
-            .map(Response::new)
+        orders::watch(&self.port, request).await.map(Response::new)
     }
 
     async fn place_hold(
         &self,
         request: Request<PlaceHoldRequest>,
     ) -> Result<Response<PlaceHoldResponse>, Status> {
-        let Decided {
-            asked,
+        let Executed {
+            message,
             log_index,
             done,
             reader,
-            until,
+            deadline,
             ..
-        } = self.decide_for(request).await?;
-        let asks_for_price = asks_for_price(&asked);
-        let hold_id = chosen(asked.hold_id, asked.idempotency_key);
-        let price = match asks_for_price {
-            true => {
-                let places = done.seats.clone();
-                // Boxed, so that holds without a price do not carry its large future.
-                Box::pin(self.price(reader, asked.event_id, &hold_id, places, until)).await
-            }
-            false => None,
+        } = self.execute(request).await?;
+        let asks_for_price = asks_for_price(&message);
+        let hold_id = id_or_key(message.hold_id, message.idempotency_key);
+        let price = if asks_for_price {
+            let places = done.seats.clone();
+            // Boxed, so that holds without a price do not carry its large future.
+            Box::pin(self.price(reader, message.event_id, &hold_id, places, deadline)).await
+        } else {
+            None
         };
         Ok(Response::new(PlaceHoldResponse {
             hold_id,
@@ -209,8 +197,8 @@ impl SalesService for Sales {
         &self,
         request: Request<ProbeSalesRequest>,
     ) -> Result<Response<ProbeSalesResponse>, Status> {
-        let key = read_id("idempotency_key", &request.get_ref().idempotency_key)?;
-        crate::probe::run(&self.entrance, &request, key).await?;
+        let key = parse_id("idempotency_key", &request.get_ref().idempotency_key)?;
+        crate::probe::run(&self.port, &request, key).await?;
         Ok(Response::new(ProbeSalesResponse {}))
     }
 
@@ -218,12 +206,12 @@ impl SalesService for Sales {
         &self,
         request: Request<ChangeHoldRequest>,
     ) -> Result<Response<ChangeHoldResponse>, Status> {
-        let (_, log_index, done) = self.decide(request).await?;
+        let result = self.execute(request).await?;
         Ok(Response::new(ChangeHoldResponse {
-            deadline_ms: done.deadline_ms,
-            seats: output::runs(&done.seats),
-            revision: done.revision.0,
-            log_index,
+            deadline_ms: result.done.deadline_ms,
+            seats: output::runs(&result.done.seats),
+            revision: result.done.revision.0,
+            log_index: result.log_index,
         }))
     }
 
@@ -231,11 +219,11 @@ impl SalesService for Sales {
         &self,
         request: Request<ExtendHoldRequest>,
     ) -> Result<Response<ExtendHoldResponse>, Status> {
-        let (_, log_index, done) = self.decide(request).await?;
+        let result = self.execute(request).await?;
         Ok(Response::new(ExtendHoldResponse {
-            deadline_ms: done.deadline_ms,
-            revision: done.revision.0,
-            log_index,
+            deadline_ms: result.done.deadline_ms,
+            revision: result.done.revision.0,
+            log_index: result.log_index,
         }))
     }
 
@@ -243,11 +231,11 @@ impl SalesService for Sales {
         &self,
         request: Request<ReleaseHoldRequest>,
     ) -> Result<Response<ReleaseHoldResponse>, Status> {
-        let (_, log_index, done) = self.decide(request).await?;
+        let result = self.execute(request).await?;
         Ok(Response::new(ReleaseHoldResponse {
-            seats: output::runs(&done.seats),
-            revision: done.revision.0,
-            log_index,
+            seats: output::runs(&result.done.seats),
+            revision: result.done.revision.0,
+            log_index: result.log_index,
         }))
     }
 
@@ -255,11 +243,11 @@ impl SalesService for Sales {
         &self,
         request: Request<ReleaseSeatsRequest>,
     ) -> Result<Response<ReleaseSeatsResponse>, Status> {
-        let (_, log_index, done) = self.decide(request).await?;
+        let result = self.execute(request).await?;
         Ok(Response::new(ReleaseSeatsResponse {
-            seats: output::runs(&done.seats),
-            revision: done.revision.0,
-            log_index,
+            seats: output::runs(&result.done.seats),
+            revision: result.done.revision.0,
+            log_index: result.log_index,
         }))
     }
 
@@ -267,12 +255,12 @@ impl SalesService for Sales {
         &self,
         request: Request<ConfirmHoldRequest>,
     ) -> Result<Response<ConfirmHoldResponse>, Status> {
-        let (asked, log_index, done) = self.decide(request).await?;
+        let result = self.execute(request).await?;
         Ok(Response::new(ConfirmHoldResponse {
-            order_id: chosen(asked.order_id, asked.idempotency_key),
-            seats: output::runs(&done.seats),
-            revision: done.revision.0,
-            log_index,
+            order_id: id_or_key(result.message.order_id, result.message.idempotency_key),
+            seats: output::runs(&result.done.seats),
+            revision: result.done.revision.0,
+            log_index: result.log_index,
         }))
     }
 
@@ -280,11 +268,11 @@ impl SalesService for Sales {
         &self,
         request: Request<CancelOrderRequest>,
     ) -> Result<Response<CancelOrderResponse>, Status> {
-        let (_, log_index, done) = self.decide(request).await?;
+        let result = self.execute(request).await?;
         Ok(Response::new(CancelOrderResponse {
-            seats: output::runs(&done.seats),
-            revision: done.revision.0,
-            log_index,
+            seats: output::runs(&result.done.seats),
+            revision: result.done.revision.0,
+            log_index: result.log_index,
         }))
     }
 
@@ -292,42 +280,46 @@ impl SalesService for Sales {
         &self,
         request: Request<GetHoldRequest>,
     ) -> Result<Response<GetHoldResponse>, Status> {
-        let (reader, until) = reads::read(&self.entrance, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
         let message = request.into_inner();
-        let id = HoldId(read_id("hold_id", &message.hold_id)?);
+        let id = HoldId(parse_id("hold_id", &message.hold_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await? {
-                Location::Here(replica) => replica,
-                Location::There(channel) => {
-                    let request = passed_on(message, reader, Some(until));
+            match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, Some(deadline));
                     let mut client = SalesServiceClient::new(channel);
-                    return reads::told_in_time(until, client.get_hold(request)).await;
+                    return reads::await_peer(deadline, client.get_hold(request)).await;
                 }
             };
         let read = replica.read_now(move |sale, now_ms| {
             let hold = sale.hold_now(id);
             let details = match &hold {
-                HoldNow::Held(hold) => Some(hold::Unnamed::read(sale, hold, now_ms)),
+                HoldNow::Held(hold) => Some(hold::Unlabelled::read(sale, hold, now_ms)),
                 HoldNow::Ordered(_) | HoldNow::Gone(_) => None,
             };
             (hold, details)
         });
-        let ours = |partner: PartnerId| partner == reader.partner;
-        match reads::in_time(until, proved(&replica, read)).await? {
-            (HoldNow::Held(hold), Some(details)) if ours(hold.partner) => {
-                let seats = self.named(name_seats, &replica, &hold.seats, until).await?;
-                let places = self
-                    .named(name_seats, &replica, &details.places, until)
+        let is_caller = |partner: PartnerId| partner == reader.partner;
+        match reads::await_local(deadline, linearizable(&replica, read)).await? {
+            (HoldNow::Held(hold), Some(details)) if is_caller(hold.partner) => {
+                let seats = self
+                    .seat_names(name_seats, &replica, &hold.seats, deadline)
                     .await?;
-                Ok(Response::new(details.named(seats, &places)))
+                let places = self
+                    .seat_names(name_seats, &replica, &details.places, deadline)
+                    .await?;
+                Ok(Response::new(details.with_labels(seats, &places)))
             }
-            (HoldNow::Ordered(order), _) if ours(order.partner) => Err(status::ordered(order.id)),
+            (HoldNow::Ordered(order), _) if is_caller(order.partner) => {
+                Err(status::ordered(order.id))
+            }
             (HoldNow::Held(_) | HoldNow::Ordered(_), _) => {
                 Err(status::rejected(Rejection::HoldOfAnotherPartner, 0))
             }
-            (HoldNow::Gone(why), _) => Err(status::rejected(why, 0)),
+            (HoldNow::Gone(reason), _) => Err(status::rejected(reason, 0)),
         }
     }
 
@@ -335,36 +327,36 @@ impl SalesService for Sales {
         &self,
         request: Request<GetOrderRequest>,
     ) -> Result<Response<GetOrderResponse>, Status> {
-        let (reader, until) = reads::read(&self.entrance, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
         let message = request.into_inner();
-        let id = OrderId(read_id("order_id", &message.order_id)?);
+        let id = OrderId(parse_id("order_id", &message.order_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await? {
-                Location::Here(replica) => replica,
-                Location::There(channel) => {
-                    let request = passed_on(message, reader, Some(until));
+            match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, Some(deadline));
                     let mut client = SalesServiceClient::new(channel);
-                    return reads::told_in_time(until, client.get_order(request)).await;
+                    return reads::await_peer(deadline, client.get_order(request)).await;
                 }
             };
-        let read = replica.read(move |sale| (sale.order(id), orders::particulars(sale, id)));
-        let (order, particulars) = reads::in_time(until, proved(&replica, read)).await?;
+        let read = replica.read(move |sale| (sale.order(id), orders::extras(sale, id)));
+        let (order, extras) = reads::await_local(deadline, linearizable(&replica, read)).await?;
         let order = order.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
         if order.partner != reader.partner {
             return Err(status::rejected(Rejection::OrderOfAnotherPartner, 0));
         }
         let names = self
-            .named(name_seats, &replica, &order.seats, until)
+            .seat_names(name_seats, &replica, &order.seats, deadline)
             .await?;
-        Ok(Response::new(order_message(order, names, particulars)))
+        Ok(Response::new(order_message(order, names, extras)))
     }
 }
 
-/// A read behind a proof of leadership: a leader that was cut off and does not know it yet would
-/// deny what others have acknowledged since.
-pub(crate) async fn proved<T>(
+/// Proves leadership before a read. A leader that is partitioned without knowing it could otherwise miss changes that
+/// its successor has acknowledged.
+pub(crate) async fn linearizable<T>(
     replica: &SaleHandle,
     read: impl Future<Output = Result<T, ReadFailure>>,
 ) -> Result<T, ReadFailure> {
@@ -374,10 +366,10 @@ pub(crate) async fn proved<T>(
     read.await
 }
 
-pub(crate) fn read_id(field: &str, bytes: &[u8]) -> Result<u128, Status> {
+pub(crate) fn parse_id(field: &str, bytes: &[u8]) -> Result<u128, Status> {
     let mut violations = Violations::default();
     let id = violations.uuid(field, bytes);
-    violations.none(id).map_err(status::bad_request)
+    violations.finish(id).map_err(status::bad_request)
 }
 
 /// Returns whether the caller wants to know what a hold costs.

@@ -1,7 +1,7 @@
-//! `SeasonService`: one order over several events.
+//! `SeasonService`: season tickets, each of which is one order that spans several events.
 //!
-//! A purchase or a cancellation is only begun here, and then watched: the first event's leader carries it out
-//! (`actors::broker`), whatever becomes of this call. Holds and payments are in `season/`.
+//! A purchase or a cancellation is a *round* of a two-phase commit. This service only starts the round and polls for
+//! its outcome. The first event's leader completes it (`actors::season_coordinator`), even if the call is abandoned.
 
 mod contact;
 pub(crate) mod events;
@@ -15,8 +15,7 @@ use bytes::Bytes;
 use domain::ids::{OrderId, SaleId};
 use futures::future::try_join_all;
 use onsale_engine::input::{Checkout, Violations};
-use onsale_engine::routing::peer::Reader;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::{Reader, peer_request};
 use proto::channel::v1 as pb;
 use proto::channel::v1::sales_service_server::SalesService as _;
 use proto::channel::v1::season_service_client::SeasonServiceClient;
@@ -27,118 +26,113 @@ use tonic::{Request, Response, Status};
 
 use crate::call::Call;
 use crate::reads::{self, Consistency, Location};
-use crate::sales::{Decided, Sales, chosen, read_id};
-use crate::{Entrance, Lane, deadline, output, status};
+use crate::sales::{Executed, Sales, id_or_key, parse_id};
+use crate::{Lane, Port, deadline, output, status};
 
-/// The pause between two looks at a round. It doubles each time.
-const PAUSE_LEAST: Duration = Duration::from_millis(10);
-const PAUSE_MOST: Duration = Duration::from_millis(80);
+/// The pause between polls of a round. It doubles each time.
+const PAUSE_MIN: Duration = Duration::from_millis(10);
+const PAUSE_MAX: Duration = Duration::from_millis(80);
 
-type Answer<T> = Result<Response<T>, Status>;
+type RpcResult<T> = Result<Response<T>, Status>;
 
 #[derive(Clone)]
 pub struct Seasons {
-    entrance: Entrance,
+    port: Port,
     sales: Sales,
 }
 
 impl Seasons {
-    pub(crate) fn new(entrance: Entrance) -> Seasons {
+    pub(crate) fn new(port: Port) -> Seasons {
         Seasons {
-            sales: Sales::new(entrance.clone()),
-            entrance,
+            sales: Sales::new(port.clone()),
+            port,
         }
     }
 
-    /// Checks that the caller may sell all these events, before any is asked. Returns the call's deadline.
+    /// Checks that the caller may sell all these events, before any of them is changed. Returns the call's deadline.
     fn admit<T>(
         &self,
         request: &Request<T>,
         first: u64,
         others: &[u64],
     ) -> Result<Instant, Status> {
-        let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented(
-                "this method is not available on the peer port",
-            ));
-        };
+        let partners = self.port.partners()?;
         let bound = partners.caller(request)?.bound();
         let mut check = Violations::default();
         let events = check.events(first, others);
-        for event in check.none(events).map_err(status::bad_request)? {
-            let known = partners.router.event(event);
-            if !known.is_some_and(|known| bound.knows(&known.organiser)) {
+        for event in check.finish(events).map_err(status::bad_request)? {
+            let entry = partners.router.event(event);
+            if !entry.is_some_and(|entry| bound.knows(&entry.organiser)) {
                 let unknown = status::failed(FailureReason::UnknownEvent, 0);
-                return Err(view::at_event(event.0, unknown));
+                return Err(view::in_event(event.0, unknown));
             }
         }
-        let needed = domain::command::CommandKind::BuySeason.about().level;
-        if needed > partners.router.log_level() {
-            return Err(status::upgrade_unfinished(needed));
+        let min_level = domain::command::CommandKind::BuySeason.about().level;
+        if min_level > partners.router.log_level() {
+            return Err(status::upgrade_unfinished(min_level));
         }
-        deadline::of_call(request.metadata(), partners.config.timeout)
+        deadline::for_call(request.metadata(), partners.config.timeout)
     }
 
-    /// Reads the first event's record at its leader, behind a proof of leadership.
-    async fn look(
+    /// Reads the season ticket from the first event's leader, after a proof of leadership.
+    async fn read(
         &self,
-        (event_id, order_id): (u64, &Bytes),
+        event_id: u64,
+        order_id: &Bytes,
         reader: Reader,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<pb::GetSeasonResponse, Status> {
-        let order = OrderId(read_id("order_id", order_id)?);
-        let found = reads::find(
-            &self.entrance,
-            reader,
-            SaleId(event_id),
-            Consistency::Leaders,
-            until,
-        );
-        match found.await? {
-            Location::There(channel) => {
+        let order = OrderId(parse_id("order_id", order_id)?);
+        let sale = SaleId(event_id);
+        match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+            Location::Remote(channel) => {
                 let message = pb::GetSeasonRequest {
                     event_id,
                     order_id: order_id.clone(),
                     with_orders: false,
                 };
-                let request = passed_on(message, reader, Some(until));
+                let request = peer_request(message, reader, Some(deadline));
                 let mut client = SeasonServiceClient::new(channel);
-                let told = reads::told_in_time(until, client.get_season(request)).await?;
-                Ok(told.into_inner())
+                let response = reads::await_peer(deadline, client.get_season(request)).await?;
+                Ok(response.into_inner())
             }
-            Location::Here(replica) => {
-                reads::in_time(until, replica.prove()).await?;
+            Location::Local(replica) => {
+                reads::await_local(deadline, replica.prove()).await?;
                 let read = replica.read(move |sale| sale.season_of(order, reader.partner).cloned());
-                match reads::in_time(until, read).await? {
+                match reads::await_local(deadline, read).await? {
                     Ok(season) => Ok(view::season(season)),
-                    Err(why) => Err(status::rejected(why, 0)),
+                    Err(reason) => Err(status::rejected(reason, 0)),
                 }
             }
         }
     }
 
-    /// Waits until the round that was begun is settled everywhere, and returns how it ended. At the deadline a refusal is
-    /// certain even so; anything else is unknown.
-    async fn outcome<M>(
+    /// Waits until the round is settled in all events, and returns its outcome. If the deadline passes first, a refusal
+    /// is still final, but anything else is an unknown outcome.
+    async fn await_outcome<M>(
         &self,
-        begun: &Decided<M>,
-        season: (u64, &Bytes),
+        start: &Executed<M>,
+        first: u64,
+        order_id: &Bytes,
         verdict: fn(&pb::GetSeasonResponse) -> Option<Result<(), Status>>,
     ) -> Result<(), Status> {
-        let (mut pause, mut otherwise) = (PAUSE_LEAST, status::unknown());
+        let (mut pause, mut fallback) = (PAUSE_MIN, status::unknown());
         loop {
-            if let Ok(seen) = self.look(season, begun.reader, begun.until).await {
-                match verdict(&seen) {
-                    Some(ended) if seen.settled => return ended,
-                    Some(Err(refused)) => otherwise = refused,
-                    Some(Ok(())) | None => otherwise = status::unknown(),
+            if let Ok(season) = self
+                .read(first, order_id, start.reader, start.deadline)
+                .await
+            {
+                match verdict(&season) {
+                    Some(result) if season.settled => return result,
+                    Some(Err(error)) => fallback = error,
+                    Some(Ok(())) | None => fallback = status::unknown(),
                 }
             }
-            if Instant::now() + pause >= begun.until {
-                return Err(otherwise);
+            if Instant::now() + pause >= start.deadline {
+                return Err(fallback);
             }
             sleep(pause).await;
-            pause = PAUSE_MOST.min(2 * pause);
+            pause = PAUSE_MAX.min(2 * pause);
         }
     }
 }
@@ -148,14 +142,14 @@ impl SeasonService for Seasons {
     async fn hold_season(
         &self,
         request: Request<pb::HoldSeasonRequest>,
-    ) -> Answer<pb::HoldSeasonResponse> {
+    ) -> RpcResult<pb::HoldSeasonResponse> {
         self.hold(request).await.map(Response::new)
     }
 
     async fn release_season(
         &self,
         request: Request<pb::ReleaseSeasonRequest>,
-    ) -> Answer<pb::ReleaseSeasonResponse> {
+    ) -> RpcResult<pb::ReleaseSeasonResponse> {
         self.release(request).await?;
         Ok(Response::new(pb::ReleaseSeasonResponse {}))
     }
@@ -163,39 +157,36 @@ impl SeasonService for Seasons {
     async fn confirm_season(
         &self,
         request: Request<pb::ConfirmSeasonRequest>,
-    ) -> Answer<pb::ConfirmSeasonResponse> {
+    ) -> RpcResult<pb::ConfirmSeasonResponse> {
         let first = request.get_ref().event_id;
         self.admit(&request, first, &request.get_ref().other_event_ids)?;
-        let asked = request.get_ref();
-        let checkout = Checkout::read(asked, "", asked.contact.as_ref(), &asked.holders);
+        let message = request.get_ref();
+        let checkout = Checkout::read(message, "", message.contact.as_ref(), &message.holders);
         if let Some(checkout) = checkout.map_err(status::bad_request)? {
-            self.store_checkout(
-                &Call::of(&request),
-                (first, &asked.other_event_ids),
-                &checkout,
-            )
-            .await?;
+            let call = Call::new(&request);
+            self.store_checkout(&call, first, &message.other_event_ids, &checkout)
+                .await?;
         }
-        let begun = self.sales.decide_for(request).await;
-        let begun = begun.map_err(|refused| view::at_event(first, refused))?;
-        let asked = &begun.asked;
-        let order_id = chosen(asked.order_id.clone(), asked.idempotency_key.clone());
-        self.outcome(&begun, (first, &order_id), |seen| match seen.state() {
+        let start = self.sales.execute(request).await;
+        let start = start.map_err(|error| view::in_event(first, error))?;
+        let message = &start.message;
+        let order_id = id_or_key(message.order_id.clone(), message.idempotency_key.clone());
+        self.await_outcome(&start, first, &order_id, |season| match season.state() {
             SeasonState::Unspecified | SeasonState::Confirming => None,
-            SeasonState::Refused => Some(Err(view::refused(seen))),
+            SeasonState::Refused => Some(Err(view::refusal_status(season))),
             SeasonState::Sold | SeasonState::Cancelling | SeasonState::Cancelled => Some(Ok(())),
         })
         .await?;
         Ok(Response::new(pb::ConfirmSeasonResponse {
             order_id,
-            seats: output::runs(&begun.done.seats),
+            seats: output::runs(&start.done.seats),
         }))
     }
 
     async fn start_season_payment(
         &self,
         request: Request<pb::StartSeasonPaymentRequest>,
-    ) -> Answer<pb::StartSeasonPaymentResponse> {
+    ) -> RpcResult<pb::StartSeasonPaymentResponse> {
         let payment = Some(self.start_payment(request).await?);
         Ok(Response::new(pb::StartSeasonPaymentResponse { payment }))
     }
@@ -203,14 +194,14 @@ impl SeasonService for Seasons {
     async fn cancel_season(
         &self,
         request: Request<pb::CancelSeasonRequest>,
-    ) -> Answer<pb::CancelSeasonResponse> {
+    ) -> RpcResult<pb::CancelSeasonResponse> {
         let first = request.get_ref().event_id;
-        let begun = self.sales.decide_for(request).await;
-        let begun = begun.map_err(|refused| view::at_event(first, refused))?;
-        let season = (first, &begun.asked.order_id);
-        self.outcome(&begun, season, |seen| match seen.state() {
+        let start = self.sales.execute(request).await;
+        let start = start.map_err(|error| view::in_event(first, error))?;
+        let order_id = &start.message.order_id;
+        self.await_outcome(&start, first, order_id, |season| match season.state() {
             SeasonState::Cancelled => Some(Ok(())),
-            SeasonState::Sold => Some(Err(view::refused(seen))),
+            SeasonState::Sold => Some(Err(view::refusal_status(season))),
             _ => None,
         })
         .await?;
@@ -220,28 +211,28 @@ impl SeasonService for Seasons {
     async fn get_season(
         &self,
         request: Request<pb::GetSeasonRequest>,
-    ) -> Answer<pb::GetSeasonResponse> {
-        let (reader, until) = reads::read(&self.entrance, Lane::Selling, &request)?;
-        let (call, asked) = (Call::of(&request), request.into_inner());
-        let season = (asked.event_id, &asked.order_id);
-        let mut seen = self.look(season, reader, until).await?;
-        if asked.with_orders && seen.settled && seen.state() != SeasonState::Refused {
-            let orders = seen.parts.iter_mut().map(async |part| {
-                let ask = call.with(pb::GetOrderRequest {
+    ) -> RpcResult<pb::GetSeasonResponse> {
+        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let (call, message) = (Call::new(&request), request.into_inner());
+        let read = self.read(message.event_id, &message.order_id, reader, deadline);
+        let mut season = read.await?;
+        if message.with_orders && season.settled && season.state() != SeasonState::Refused {
+            let orders = season.parts.iter_mut().map(async |part| {
+                let request = call.with(pb::GetOrderRequest {
                     event_id: part.event_id,
-                    order_id: asked.order_id.clone(),
+                    order_id: message.order_id.clone(),
                     name_seats: true,
                 });
-                let order = self.sales.get_order(ask).await;
-                let order = order.map_err(|refused| view::at_event(part.event_id, refused))?;
+                let order = self.sales.get_order(request).await;
+                let order = order.map_err(|error| view::in_event(part.event_id, error))?;
                 part.order = Some(order.into_inner());
                 Ok::<(), Status>(())
             });
             let orders = try_join_all(orders.collect::<Vec<_>>());
-            let late = |_| status::failed(FailureReason::DeadlinePassed, 0);
-            let in_time = tokio::time::timeout_at(until, orders).await;
-            in_time.map_err(late)??;
+            let timed_out = |_| status::failed(FailureReason::DeadlinePassed, 0);
+            let result = tokio::time::timeout_at(deadline, orders).await;
+            result.map_err(timed_out)??;
         }
-        Ok(Response::new(seen))
+        Ok(Response::new(season))
     }
 }

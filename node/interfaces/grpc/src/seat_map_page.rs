@@ -1,5 +1,5 @@
-//! Cuts a venue's layout into pages, for clients that take no more than 4 MiB at once: most libraries' default. Rows are
-//! copied as they stand, and nothing is decoded but where each begins.
+//! Splits an encoded seat map into pages, because most gRPC clients accept only 4 MiB per message by default. Rows are
+//! copied verbatim, and only the field boundaries are decoded.
 
 use bytes::Bytes;
 use prost::encoding::{
@@ -12,8 +12,8 @@ const SECTIONS: u32 = 3;
 const DRAWING: [u32; 2] = [6, 7];
 /// `Section.rows`.
 const ROWS: u32 = 2;
-/// The answer's etag and token, and the lengths in front of its parts.
-const AROUND_BYTES: usize = 1 << 10;
+/// The space reserved for the response's ETag, page token and length prefixes.
+const OVERHEAD_BYTES: usize = 1 << 10;
 
 /// The first row of a page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,11 +22,11 @@ pub struct Start {
     pub row: usize,
 }
 
-/// One page: all sections, each with those of its rows that have room, and where the next page starts. `None` if the
-/// layout is no `SeatMap`. A row that is longer than a page goes alone.
+/// Returns one page and the start of the next, or `None` if `map` is not a valid `SeatMap`. A page has all sections,
+/// each with the rows that fit. A row that is larger than a page gets a page of its own.
 pub fn page(map: &[u8], start: Start, bytes_max: usize) -> Option<(Bytes, Option<Start>)> {
-    let besides_rows = map.len() - rows_bytes(map)?;
-    let mut room = bytes_max.saturating_sub(besides_rows + AROUND_BYTES);
+    let fixed_bytes = map.len() - rows_bytes(map)?;
+    let mut budget = bytes_max.saturating_sub(fixed_bytes + OVERHEAD_BYTES);
     let mut page = Vec::with_capacity(bytes_max.min(map.len()));
     let mut next = None;
     let mut is_empty = true;
@@ -35,16 +35,16 @@ pub fn page(map: &[u8], start: Start, bytes_max: usize) -> Option<(Bytes, Option
         let field = field?;
         if field.number != SECTIONS {
             if start == Start::default() || !DRAWING.contains(&field.number) {
-                page.extend_from_slice(field.whole);
+                page.extend_from_slice(field.encoded);
             }
             continue;
         }
-        let mut kept = Vec::new();
+        let mut section_bytes = Vec::new();
         let mut row = 0;
-        for field in Fields(field.inside) {
+        for field in Fields(field.payload) {
             let field = field?;
             if field.number != ROWS {
-                kept.extend_from_slice(field.whole);
+                section_bytes.extend_from_slice(field.encoded);
                 continue;
             }
             let at = Start { section, row };
@@ -52,17 +52,17 @@ pub fn page(map: &[u8], start: Start, bytes_max: usize) -> Option<(Bytes, Option
             if at < start || next.is_some() {
                 continue;
             }
-            if !is_empty && field.whole.len() > room {
+            if !is_empty && field.encoded.len() > budget {
                 next = Some(at);
                 continue;
             }
             is_empty = false;
-            room = room.saturating_sub(field.whole.len());
-            kept.extend_from_slice(field.whole);
+            budget = budget.saturating_sub(field.encoded.len());
+            section_bytes.extend_from_slice(field.encoded);
         }
         encode_key(SECTIONS, WireType::LengthDelimited, &mut page);
-        encode_varint(kept.len() as u64, &mut page);
-        page.extend_from_slice(&kept);
+        encode_varint(section_bytes.len() as u64, &mut page);
+        page.extend_from_slice(&section_bytes);
         section += 1;
     }
     Some((page.into(), next))
@@ -73,13 +73,11 @@ fn rows_bytes(map: &[u8]) -> Option<usize> {
     for field in Fields(map) {
         let field = field?;
         if field.number == SECTIONS {
-            for field in Fields(field.inside) {
+            for field in Fields(field.payload) {
                 let field = field?;
-                bytes += if field.number == ROWS {
-                    field.whole.len()
-                } else {
-                    0
-                };
+                if field.number == ROWS {
+                    bytes += field.encoded.len();
+                }
             }
         }
     }
@@ -88,13 +86,13 @@ fn rows_bytes(map: &[u8]) -> Option<usize> {
 
 struct Field<'a> {
     number: u32,
-    /// With its number and length.
-    whole: &'a [u8],
-    /// Of a message or a text; else empty.
-    inside: &'a [u8],
+    /// The whole field, including its tag and length.
+    encoded: &'a [u8],
+    /// The content of a length-delimited field. It is empty for other wire types.
+    payload: &'a [u8],
 }
 
-/// The fields of an encoded message; `None` where it is none.
+/// Iterates over the fields of an encoded message. A malformed field yields `None` as the last item.
 struct Fields<'a>(&'a [u8]);
 
 impl<'a> Iterator for Fields<'a> {
@@ -114,19 +112,19 @@ impl<'a> Iterator for Fields<'a> {
 
 impl<'a> Fields<'a> {
     fn read(&mut self) -> Option<Field<'a>> {
-        let begun = self.0;
+        let start = self.0;
         let (number, wire) = decode_key(&mut self.0).ok()?;
-        let mut inside: &[u8] = &[];
+        let mut payload: &[u8] = &[];
         if wire == WireType::LengthDelimited {
             let len = usize::try_from(decode_varint(&mut self.0).ok()?).ok()?;
-            (inside, self.0) = self.0.split_at_checked(len)?;
+            (payload, self.0) = self.0.split_at_checked(len)?;
         } else {
             skip_field(wire, number, &mut self.0, DecodeContext::default()).ok()?;
         }
         Some(Field {
             number,
-            whole: &begun[..begun.len() - self.0.len()],
-            inside,
+            encoded: &start[..start.len() - self.0.len()],
+            payload,
         })
     }
 }
@@ -138,7 +136,7 @@ mod tests {
 
     use super::*;
 
-    /// A layout and its bytes.
+    /// Returns a stadium's seat map and its encoding.
     fn bowl(seats: u32) -> (SeatMap, Vec<u8>) {
         let plan = plan::bowl(seats).to_json();
         let read = plan::read(&plan, &plan::Options::default()).expect("a good plan");
@@ -146,33 +144,33 @@ mod tests {
         (read.seat_map, bytes)
     }
 
-    /// All pages, put together as a client does.
-    fn together(map: &[u8], bytes_max: usize) -> (SeatMap, usize) {
-        let (mut whole, mut start, mut pages) = (SeatMap::default(), Start::default(), 0);
+    /// Merges all pages as a client would, and also returns their number.
+    fn reassemble(map: &[u8], bytes_max: usize) -> (SeatMap, usize) {
+        let (mut merged, mut start, mut pages) = (SeatMap::default(), Start::default(), 0);
         loop {
             let (page, next) = page(map, start, bytes_max).expect("is a map");
             let page = SeatMap::decode(page).expect("is a map");
             pages += 1;
             if pages == 1 {
-                whole = page;
+                merged = page;
             } else {
-                for (section, more) in whole.sections.iter_mut().zip(page.sections) {
+                for (section, more) in merged.sections.iter_mut().zip(page.sections) {
                     section.rows.extend(more.rows);
                 }
             }
             match next {
                 Some(next) => start = next,
-                None => return (whole, pages),
+                None => return (merged, pages),
             }
         }
     }
 
     #[test]
-    fn pages_put_together_are_the_layout() {
+    fn pages_reassemble_into_the_seat_map() {
         let (map, bytes) = bowl(20_000);
-        for bytes_max in [1, 64 << 10, 500_000, bytes.len() + AROUND_BYTES] {
-            let (whole, pages) = together(&bytes, bytes_max);
-            assert!(whole == map, "in pages of {bytes_max} bytes");
+        for bytes_max in [1, 64 << 10, 500_000, bytes.len() + OVERHEAD_BYTES] {
+            let (merged, pages) = reassemble(&bytes, bytes_max);
+            assert!(merged == map, "in pages of {bytes_max} bytes");
             assert_eq!(
                 pages == 1,
                 bytes_max > bytes.len(),
@@ -182,13 +180,13 @@ mod tests {
     }
 
     #[test]
-    fn a_page_is_no_longer_than_was_asked() {
+    fn page_respects_the_size_limit() {
         let (_, bytes) = bowl(20_000);
-        let most = 300_000;
+        let limit = 300_000;
         let mut start = Start::default();
-        while let (page, Some(next)) = page(&bytes, start, most).expect("is a map") {
+        while let (page, Some(next)) = page(&bytes, start, limit).expect("is a map") {
             assert!(
-                page.len() <= most && page.len() > most / 2,
+                page.len() <= limit && page.len() > limit / 2,
                 "{}",
                 page.len()
             );
@@ -197,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_layout_is_told() {
+    fn invalid_seat_map_is_refused() {
         assert_eq!(page(b"no layout", Start::default(), 1000), None);
     }
 }

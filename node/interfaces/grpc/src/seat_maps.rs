@@ -1,6 +1,7 @@
-//! Layouts that were asked for lately, unpacked: when a sale opens everybody asks for the same one,
-//! and everybody gets the same bytes. A sale keeps its layout packed, so one that nobody asks for
-//! costs no memory here.
+//! An LRU cache of decompressed seat maps.
+//!
+//! When a sale opens, all callers request the same map and share one buffer. A sale stores its map compressed, so a map
+//! that nobody requests costs no memory here.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
@@ -8,46 +9,46 @@ use std::sync::{Mutex, PoisonError};
 use bytes::Bytes;
 use plan::{LayoutFault, unpack};
 
-/// Unpacked bytes kept in all: the layouts of some ten venues of 20,000 seats.
-const KEPT_BYTES: usize = 16 << 20;
+/// Enough for about ten venues of 20,000 seats.
+const CAPACITY_BYTES: usize = 16 << 20;
 
 #[derive(Default)]
 pub struct SeatMaps {
-    /// By the print of the packed bytes; asked for last, last.
+    /// Keyed by the hash of the compressed bytes, with the most recently used last.
     recent: Mutex<VecDeque<(u128, Bytes)>>,
 }
 
 impl SeatMaps {
-    /// The layout whose packed bytes have this print.
-    pub fn unpacked(&self, print: u128, packed: &[u8]) -> Result<Bytes, LayoutFault> {
-        if let Some(known) = self.known(print) {
-            return Ok(known);
+    /// Returns the decompressed form of `packed`, whose hash is `hash`.
+    pub fn unpacked(&self, hash: u128, packed: &[u8]) -> Result<Bytes, LayoutFault> {
+        if let Some(map) = self.get(hash) {
+            return Ok(map);
         }
-        // Unpacked outside of the lock: two that ask at once do it twice, and nobody waits.
-        let plain = unpack(packed)?;
-        self.keep(print, plain.clone());
-        Ok(plain)
+        // Decompressing outside the lock blocks nobody, at the cost that concurrent callers may repeat the work.
+        let map = unpack(packed)?;
+        self.insert(hash, map.clone());
+        Ok(map)
     }
 
-    fn known(&self, print: u128) -> Option<Bytes> {
+    fn get(&self, hash: u128) -> Option<Bytes> {
         let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
-        let at = recent.iter().position(|(known, _)| *known == print)?;
-        let found = recent.remove(at)?;
-        let plain = found.1.clone();
-        recent.push_back(found);
-        Some(plain)
+        let at = recent.iter().position(|(key, _)| *key == hash)?;
+        let entry = recent.remove(at)?;
+        let map = entry.1.clone();
+        recent.push_back(entry);
+        Some(map)
     }
 
-    fn keep(&self, print: u128, plain: Bytes) {
+    fn insert(&self, hash: u128, map: Bytes) {
         let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
-        if plain.len() > KEPT_BYTES || recent.iter().any(|(known, _)| *known == print) {
+        if map.len() > CAPACITY_BYTES || recent.iter().any(|(key, _)| *key == hash) {
             return;
         }
-        recent.push_back((print, plain));
-        let mut bytes: usize = recent.iter().map(|(_, plain)| plain.len()).sum();
-        while bytes > KEPT_BYTES {
+        recent.push_back((hash, map));
+        let mut bytes: usize = recent.iter().map(|(_, map)| map.len()).sum();
+        while bytes > CAPACITY_BYTES {
             let oldest = recent.pop_front();
-            bytes -= oldest.map_or(bytes, |(_, plain)| plain.len());
+            bytes -= oldest.map_or(bytes, |(_, map)| map.len());
         }
     }
 }
@@ -61,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_layout_is_the_same_bytes() {
+    fn cached_map_shares_its_buffer() {
         let maps = SeatMaps::default();
         let layout = packed(7, 1000);
         let first = maps.unpacked(1, &layout).expect("unpacks");
@@ -72,18 +73,18 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_is_bounded_and_the_longest_unused_goes_first() {
+    fn cache_is_bounded_and_evicts_least_recently_used() {
         let maps = SeatMaps::default();
-        let layout = packed(1, KEPT_BYTES / 4);
-        for print in 0..4 {
-            maps.unpacked(print, &layout).expect("unpacks");
+        let layout = packed(1, CAPACITY_BYTES / 4);
+        for hash in 0..4 {
+            maps.unpacked(hash, &layout).expect("unpacks");
         }
-        assert!(maps.known(0).is_some());
+        assert!(maps.get(0).is_some());
         maps.unpacked(4, &layout).expect("unpacks");
-        assert!(maps.known(0).is_some() && maps.known(4).is_some());
-        assert!(maps.known(1).is_none());
-        maps.unpacked(5, &packed(2, KEPT_BYTES + 1))
+        assert!(maps.get(0).is_some() && maps.get(4).is_some());
+        assert!(maps.get(1).is_none());
+        maps.unpacked(5, &packed(2, CAPACITY_BYTES + 1))
             .expect("unpacks");
-        assert!(maps.known(5).is_none());
+        assert!(maps.get(5).is_none());
     }
 }

@@ -1,7 +1,7 @@
 //! `SeatsService`: a snapshot of all seats, then every change without a gap.
 //!
-//! A watcher pulls: its stream reads the sale's ring of changes only when the connection takes
-//! more, so a slow one costs no memory, falls behind the ring and gets `COMPACTED`.
+//! Streams are pull-based: they read the sale's ring buffer of changes only when the connection accepts more. A slow
+//! client therefore costs no memory. It falls behind the buffer and gets `COMPACTED`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,8 +12,8 @@ use actors::sale::{
 use domain::change::SeatState;
 use domain::ids::{Revision, SaleId};
 use futures::stream::BoxStream;
-use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
-use onsale_engine::routing::peer::passed_on;
+use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_engine::routing::peer::peer_request;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
 use proto::channel::v1::seats_service_server::SeatsService;
 use proto::channel::v1::{
@@ -23,22 +23,21 @@ use proto::channel::v1::{
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-use crate::ending::{ending, timed_out};
-use crate::meter::Counted;
+use crate::meter::CallMeter;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
-use crate::{Entrance, Lane, deadline, staleness, status};
+use crate::stream_end::stream_end;
+use crate::{Lane, Port, deadline, staleness, status};
 
-/// Changes put into one message.
 const CHANGES_PER_MESSAGE: usize = 2000;
-/// How long a revision from ahead of this replica (a snapshot of the leader's) is waited for.
+/// How long to wait for this replica to reach a later revision, such as one from the leader's snapshot.
 const CATCH_UP_MAX: Duration = Duration::from_secs(2);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(20);
-/// Largest answer taken from another node: bit planes of ten million seats are below 4 MiB.
-const PASSED_BYTES_MAX: usize = 64 << 20;
+/// The largest response accepted from a peer. The bitmaps of ten million seats are below 4 MiB.
+const PEER_BYTES_MAX: usize = 64 << 20;
 
 #[derive(Clone)]
-pub struct Seats(pub(crate) Entrance);
+pub struct Seats(pub(crate) Port);
 
 #[tonic::async_trait]
 impl SeatsService for Seats {
@@ -55,25 +54,25 @@ impl SeatsService for Seats {
         &self,
         request: Request<GetSeatsRequest>,
     ) -> Result<Response<GetSeatsResponse>, Status> {
-        let (reader, until) = reads::read(&self.0, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.0, Lane::Reporting, &request)?;
         let message = request.into_inner();
-        let copy = if message.linearizable {
-            Consistency::Leaders
+        let consistency = if message.linearizable {
+            Consistency::Leader
         } else {
             Consistency::Any
         };
         let sale = SaleId(message.event_id);
-        match reads::find(&self.0, reader, sale, copy, until).await? {
-            Location::Here(replica) => {
+        match reads::find(&self.0, reader, sale, consistency, deadline).await? {
+            Location::Local(replica) => {
                 let seats = replica.seats(message.linearizable);
-                let view = reads::in_time(until, seats).await?;
+                let view = reads::await_local(deadline, seats).await?;
                 Ok(Response::new(snapshot(sale, view)))
             }
-            Location::There(channel) => {
+            Location::Remote(channel) => {
                 let mut client =
-                    SeatsServiceClient::new(channel).max_decoding_message_size(PASSED_BYTES_MAX);
-                let request = passed_on(message, reader, Some(until));
-                reads::told_in_time(until, client.get_seats(request)).await
+                    SeatsServiceClient::new(channel).max_decoding_message_size(PEER_BYTES_MAX);
+                let request = peer_request(message, reader, Some(deadline));
+                reads::await_peer(deadline, client.get_seats(request)).await
             }
         }
     }
@@ -83,100 +82,86 @@ impl SeatsService for Seats {
         request: Request<WatchSeatsRequest>,
     ) -> Result<Response<Self::WatchSeatsStream>, Status> {
         let reader = self.0.reader(Lane::Reporting, &request)?;
-        let ends_after = deadline::timeout(request.metadata())?;
-        let ending = match &self.0 {
-            Entrance::Partners(partners) => {
-                let caller = partners.caller(&request)?;
-                ending(
-                    partners,
-                    Method::WATCH_SEATS,
-                    caller,
-                    Some(request.get_ref().event_id),
-                    ends_after,
-                )
-                .boxed()
-            }
-            Entrance::Peers(_) => timed_out(ends_after).boxed(),
-        };
-        let until = deadline::of_call(request.metadata(), self.0.timeout())?;
+        let event_id = request.get_ref().event_id;
+        let end = stream_end(&self.0, Method::WATCH_SEATS, &request, event_id)?;
+        let deadline = deadline::for_call(request.metadata(), self.0.timeout())?;
         let message = request.into_inner();
-        let sale = SaleId(message.event_id);
-        let changes = match reads::find(&self.0, reader, sale, Consistency::Any, until).await? {
-            Location::Here(replica) => {
+        let sale = SaleId(event_id);
+        let changes = match reads::find(&self.0, reader, sale, Consistency::Any, deadline).await? {
+            Location::Local(replica) => {
                 let stale = staleness::watch(&self.0, &replica)?;
                 let from = Revision(message.from_revision);
-                let caught_up_by = until.min(Instant::now() + CATCH_UP_MAX);
+                let caught_up_by = deadline.min(Instant::now() + CATCH_UP_MAX);
                 let feed = loop {
                     match replica.watch(from).await {
                         Ok(feed) => break feed,
                         Err(WatchFailure::FromTheFuture) if Instant::now() < caught_up_by => {
                             tokio::time::sleep(CATCH_UP_PAUSE).await;
                         }
-                        Err(failure) => return Err(watch_failed(failure)),
+                        Err(failure) => return Err(watch_error(failure)),
                     }
                 };
                 until_ended(follow(feed), stale)
             }
-            Location::There(channel) => {
-                let request = passed_on(message, reader, None);
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, None);
                 let mut client = SeatsServiceClient::new(channel);
-                let followed = reads::told_in_time(until, client.watch_seats(request)).await?;
-                followed.into_inner().map_err(reads::of_peer).boxed()
+                let response = reads::await_peer(deadline, client.watch_seats(request)).await?;
+                response.into_inner().map_err(reads::peer_error).boxed()
             }
         };
-        let watched = until_ended(changes, ending);
-        let Entrance::Partners(partners) = &self.0 else {
-            return Ok(Response::new(watched));
+        let stream = until_ended(changes, end);
+        let Port::Partners(partners) = &self.0 else {
+            return Ok(Response::new(stream));
         };
-        let mut counted = Counted::begin(&partners.metrics, Method::WATCH_SEATS);
-        let watched = watched.inspect_err(move |status| counted.ended(status.code()));
-        Ok(Response::new(watched.boxed()))
+        let mut meter = CallMeter::begin(&partners.metrics, Method::WATCH_SEATS);
+        let stream = stream.inspect_err(move |status| meter.set_code(status.code()));
+        Ok(Response::new(stream.boxed()))
     }
 }
 
-/// What is told until the stream ends by itself.
+/// Forwards `changes` until it fails or ends, or until `end` resolves. The last item is always an error.
 pub(crate) fn until_ended<T: Send + 'static>(
     changes: BoxStream<'static, Result<T, Status>>,
-    ending: impl Future<Output = Status> + Send + 'static,
+    end: impl Future<Output = Status> + Send + 'static,
 ) -> BoxStream<'static, Result<T, Status>> {
-    let end = futures::stream::once(ending).map(Err);
-    // Whatever comes first ends the stream: an error, or the end of it all.
+    let end = futures::stream::once(end).map(Err);
     let mut is_over = false;
-    futures::stream::select(changes.chain(over()), end)
+    futures::stream::select(changes.chain(sale_moved()), end)
         .take_while(move |next| {
-            let goes_on = !is_over;
+            let is_open = !is_over;
             is_over = next.is_err();
-            std::future::ready(goes_on)
+            std::future::ready(is_open)
         })
         .boxed()
 }
 
-/// The sale left this node: its watcher starts anew elsewhere.
-fn over<T>() -> impl futures::Stream<Item = Result<T, Status>> {
+/// Reports that the sale has left this node, so that the client reconnects elsewhere.
+fn sale_moved<T>() -> impl futures::Stream<Item = Result<T, Status>> {
     futures::stream::once(async { Err(status::failed(FailureReason::NoLeader, 0)) })
 }
 
 fn follow(feed: ChangeFeed) -> BoxStream<'static, Result<WatchSeatsResponse, Status>> {
-    struct Following {
+    struct Cursor {
         feed: ChangeFeed,
         changes: Arc<[WatchedChange]>,
-        told: usize,
+        sent: usize,
     }
-    let following = Following {
+    let cursor = Cursor {
         feed,
         changes: Arc::default(),
-        told: 0,
+        sent: 0,
     };
-    futures::stream::try_unfold(following, |mut following| async move {
-        if following.told == following.changes.len() {
-            following.changes = following.feed.next().await.map_err(watch_failed)?;
-            following.told = 0;
+    futures::stream::try_unfold(cursor, |mut cursor| async move {
+        if cursor.sent == cursor.changes.len() {
+            cursor.changes = cursor.feed.next().await.map_err(watch_error)?;
+            cursor.sent = 0;
         }
-        let left = &following.changes[following.told..];
-        let next = &left[..left.len().min(CHANGES_PER_MESSAGE)];
+        let unsent = &cursor.changes[cursor.sent..];
+        let next = &unsent[..unsent.len().min(CHANGES_PER_MESSAGE)];
         let message = message(next);
-        following.told += next.len();
-        Ok(Some((message, following)))
+        cursor.sent += next.len();
+        Ok(Some((message, cursor)))
     })
     .boxed()
 }
@@ -188,7 +173,7 @@ fn message(changes: &[WatchedChange]) -> WatchSeatsResponse {
     }
 }
 
-/// `None` for a change that moves no seat; its revision counts all the same.
+/// Returns `None` for a change that affects no seat. Its revision still counts.
 fn seats_change(change: &WatchedChange) -> Option<SeatsChange> {
     let (run, from, to) = change.seats?;
     Some(SeatsChange {
@@ -211,7 +196,7 @@ fn state(state: SeatState) -> proto::channel::v1::SeatState {
     }
 }
 
-fn watch_failed(failure: WatchFailure) -> Status {
+fn watch_error(failure: WatchFailure) -> Status {
     match failure {
         WatchFailure::Compacted => status::compacted(),
         WatchFailure::FromTheFuture => status::revision_ahead(),

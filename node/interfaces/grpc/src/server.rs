@@ -1,4 +1,4 @@
-//! The listeners: which services stand where, and with which limits.
+//! Assembles the services, layers and message limits of the partner port and the peer port.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -30,12 +30,12 @@ use tower::{Service as _, ServiceBuilder};
 
 use crate::after_sale::AfterSale;
 use crate::catalogue::Catalogue;
+use crate::error_details::ErrorDetailsLayer;
 use crate::guard::Guard;
 use crate::meter::Meter;
 use crate::metrics::Method;
 use crate::payments::Payments;
 use crate::prices::Prices;
-use crate::reasons::Reasons;
 use crate::sales::Sales;
 use crate::season::Seasons;
 use crate::seats::Seats;
@@ -44,11 +44,11 @@ use crate::slow_calls::SlowCalls;
 use crate::tickets::Tickets;
 use crate::vault::VaultReads;
 use crate::waiting_room::{Admission, Rooms};
-use crate::{Entrance, Partners, direct, listener};
+use crate::{Partners, Port, direct, listener};
 
-/// The largest message for health and reflection, which anybody may call.
+/// The largest message for health and reflection, which need no API key.
 const KEYLESS_BYTES_MAX: usize = 4 << 10;
-const READINESS_EVERY: Duration = Duration::from_millis(100);
+const READINESS_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Debug, thiserror::Error)]
 pub enum ServeFailure {
@@ -56,9 +56,8 @@ pub enum ServeFailure {
     Reflection(#[from] tonic_reflection::server::Error),
 }
 
-/// Serves partners on the connections of `incoming` until the node goes down (the `going_down` of
-/// `partners`): then no connection is taken, streams end, calls under way are answered, and what
-/// is left after `Config::drain` is let go.
+/// Serves partners on `incoming` until the node shuts down. It then stops accepting connections, ends streams and
+/// finishes calls in progress. Anything that is left after `Config::drain` is dropped.
 pub async fn serve(
     partners: Partners,
     incoming: impl Stream<Item = std::io::Result<Accepted>> + Send,
@@ -68,7 +67,7 @@ pub async fn serve(
 
 type Connections<'a> = BoxStream<'a, std::io::Result<Accepted>>;
 
-/// Has the services compiled here, once and fully optimised, instead of in each crate that awaits them.
+/// Boxes the server, so that it is compiled here, once and fully optimised, instead of in each crate that awaits it.
 #[inline(never)]
 fn boxed(partners: Partners, incoming: Connections<'_>) -> BoxFuture<'_, Result<(), ServeFailure>> {
     Box::pin(run(partners, incoming))
@@ -78,49 +77,43 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
     let config = partners.config.clone();
     let router = partners.router.clone();
     let (health, health_service) = tonic_health::server::health_reporter();
-    // Before the first connection is taken: no service is ever unknown.
-    tell_health(&health, ServingStatus::NotServing).await;
+    // This precedes the first connection, so that health checks never report a service as unknown.
+    set_health(&health, ServingStatus::NotServing).await;
     let mut services = RoutesBuilder::default();
     services.add_service(health_service.max_decoding_message_size(KEYLESS_BYTES_MAX));
-    services.add_service(
-        descriptors()
-            .build_v1()?
-            .max_decoding_message_size(KEYLESS_BYTES_MAX),
-    );
-    // Older clients, Python's among them, know no other.
-    services.add_service(
-        descriptors()
-            .build_v1alpha()?
-            .max_decoding_message_size(KEYLESS_BYTES_MAX),
-    );
-    let entrance = Entrance::Partners(partners.clone());
-    let admission = Admission::new(Rooms::new(entrance.clone(), partners.waits.clone()));
+    let reflection = descriptors().build_v1()?;
+    services.add_service(reflection.max_decoding_message_size(KEYLESS_BYTES_MAX));
+    // Older clients, including Python's, support only v1alpha.
+    let reflection = descriptors().build_v1alpha()?;
+    services.add_service(reflection.max_decoding_message_size(KEYLESS_BYTES_MAX));
+    let port = Port::Partners(partners.clone());
+    let admission = Admission::new(Rooms::new(port.clone(), partners.waits.clone()));
     let bytes_max = config.message_bytes_max;
     services
         .add_service(
-            CatalogueServiceServer::new(Catalogue::new(entrance.clone()))
+            CatalogueServiceServer::new(Catalogue::new(port.clone()))
                 .max_decoding_message_size(bytes_max),
         )
         .add_service(
-            SeatsServiceServer::new(Seats(entrance.clone())).max_decoding_message_size(bytes_max),
+            SeatsServiceServer::new(Seats(port.clone())).max_decoding_message_size(bytes_max),
         )
         .add_service(
-            PricesServiceServer::new(Prices(entrance.clone())).max_decoding_message_size(bytes_max),
+            PricesServiceServer::new(Prices(port.clone())).max_decoding_message_size(bytes_max),
         )
         .add_service(
-            TicketsServiceServer::new(Tickets::new(entrance.clone()))
+            TicketsServiceServer::new(Tickets::new(port.clone()))
                 .max_decoding_message_size(bytes_max),
         )
         .add_service(
-            AfterSaleServiceServer::new(AfterSale::new(entrance.clone()))
+            AfterSaleServiceServer::new(AfterSale::new(port.clone()))
                 .max_decoding_message_size(bytes_max),
         )
         .add_service(
-            PaymentsServiceServer::new(Payments::new(entrance.clone()))
+            PaymentsServiceServer::new(Payments::new(port.clone()))
                 .max_decoding_message_size(bytes_max),
         )
         .add_service(
-            SeasonServiceServer::new(Seasons::new(entrance.clone()))
+            SeasonServiceServer::new(Seasons::new(port.clone()))
                 .max_decoding_message_size(bytes_max),
         )
         .add_service(
@@ -133,16 +126,13 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
             })
             .max_decoding_message_size(bytes_max),
         );
-    let sales = Arc::new(Sales::new(entrance));
+    let sales = Arc::new(Sales::new(port));
     let mut others = services.routes().prepare();
-    // Holds and confirmations are most calls, and go past the router.
+    // Holds and confirmations are the most frequent calls, so they bypass the router.
     let routes = tower::service_fn(move |request: hyper::Request<Incoming>| {
-        if request
-            .uri()
-            .path()
-            .starts_with("/onsale.channel.v1.SalesService/")
-        {
-            sell(Arc::clone(&sales), request, bytes_max)
+        let path = request.uri().path();
+        if path.starts_with("/onsale.channel.v1.SalesService/") {
+            serve_sales(Arc::clone(&sales), request, bytes_max)
         } else {
             Box::pin(others.call(request))
         }
@@ -151,59 +141,63 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
         .layer(Meter::new(
             partners.metrics.clone(),
             partners.tracer.clone(),
-            partners.door.clone(),
+            partners.auth.clone(),
             SlowCalls::new(config.slow_call),
         ))
-        .layer(DateLayer::new(partners.wall.clone()))
+        .layer(DateLayer::new(partners.clock.clone()))
         .layer(Guard {
-            door: partners.door.clone(),
+            auth: partners.auth.clone(),
             shedder: partners.shedder(),
         })
-        .layer(Reasons { bytes_max })
+        .layer(ErrorDetailsLayer { bytes_max })
         .service(routes);
     let drained = async {
-        listener::down(&partners).await;
+        listener::shutdown(&partners).await;
         tokio::time::sleep(config.drain).await;
     };
     tokio::select! {
         () = listener::serve(&partners, service, incoming) => Ok(()),
         () = drained => Ok(()),
-        never = follow_readiness(health, router, partners.going_down.clone()) => match never {},
+        never = follow_readiness(health, router, partners.shutdown.clone()) => match never {},
     }
 }
 
-type Responding = BoxFuture<'static, Result<hyper::Response<Body>, Infallible>>;
+type ResponseFuture = BoxFuture<'static, Result<hyper::Response<Body>, Infallible>>;
 
 /// Serves a call of `SalesService`, directly if it is a hold or a confirmation.
-fn sell(sales: Arc<Sales>, request: hyper::Request<Incoming>, bytes_max: usize) -> Responding {
+fn serve_sales(
+    sales: Arc<Sales>,
+    request: hyper::Request<Incoming>,
+    bytes_max: usize,
+) -> ResponseFuture {
     match Method::of(request.uri().path()) {
         Method::PLACE_HOLD => Box::pin(async move {
             match direct::read(request, bytes_max).await {
                 Ok(request) => Ok(direct::respond(sales.place_hold(request).await)),
-                Err(request) => sell_with_tonic(sales, request, bytes_max).await,
+                Err(request) => serve_with_tonic(sales, request, bytes_max).await,
             }
         }),
         Method::CONFIRM_HOLD => Box::pin(async move {
             match direct::read(request, bytes_max).await {
                 Ok(request) => Ok(direct::respond(sales.confirm_hold(request).await)),
-                Err(request) => sell_with_tonic(sales, request, bytes_max).await,
+                Err(request) => serve_with_tonic(sales, request, bytes_max).await,
             }
         }),
-        _ => sell_with_tonic(sales, request.map(Body::new), bytes_max),
+        _ => serve_with_tonic(sales, request.map(Body::new), bytes_max),
     }
 }
 
-fn sell_with_tonic(
+fn serve_with_tonic(
     sales: Arc<Sales>,
     request: hyper::Request<Body>,
     bytes_max: usize,
-) -> Responding {
+) -> ResponseFuture {
     SalesServiceServer::from_arc(sales)
         .max_decoding_message_size(bytes_max)
         .call(request)
 }
 
-/// What reflection lists; messages of other packages may be looked up, their services not.
+/// The services that reflection lists. Messages of other packages can be looked up, but their services are hidden.
 const SERVICES: [&str; 13] = [
     "onsale.channel.v1.AdmissionService",
     "onsale.channel.v1.AfterSaleService",
@@ -221,63 +215,60 @@ const SERVICES: [&str; 13] = [
 ];
 
 fn descriptors() -> tonic_reflection::server::Builder<'static> {
-    let all = tonic_reflection::server::Builder::configure()
+    let builder = tonic_reflection::server::Builder::configure()
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
         .register_encoded_file_descriptor_set(proto::DESCRIPTORS);
-    SERVICES
-        .into_iter()
-        .fold(all, |all, service| all.with_service_name(service))
+    SERVICES.into_iter().fold(builder, |builder, service| {
+        builder.with_service_name(service)
+    })
 }
 
-/// The reads that other nodes pass on, for the peer listener. Whoever reaches that listener is
-/// trusted to name the partner it reads for.
+/// Returns the services that answer reads forwarded by other nodes. Any caller that can reach the peer port is trusted
+/// to name the partner for which it reads.
 pub fn for_peers(router: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
     let vaults = VaultReads(Arc::clone(&router));
-    let entrance = Entrance::Peers(router);
+    let port = Port::Peers(router);
     let mut services = RoutesBuilder::default();
     services
         .add_service(proto::cluster::v1::vault_service_server::VaultServiceServer::new(vaults))
-        .add_service(CatalogueServiceServer::new(Catalogue::new(
-            entrance.clone(),
-        )))
-        .add_service(SeatsServiceServer::new(Seats(entrance.clone())))
-        .add_service(PricesServiceServer::new(Prices(entrance.clone())))
-        .add_service(TicketsServiceServer::new(Tickets::new(entrance.clone())))
-        .add_service(AfterSaleServiceServer::new(AfterSale::new(
-            entrance.clone(),
-        )))
-        .add_service(PaymentsServiceServer::new(Payments::new(entrance.clone())))
-        .add_service(SalesServiceServer::new(Sales::new(entrance.clone())))
-        .add_service(SeasonServiceServer::new(Seasons::new(entrance.clone())))
+        .add_service(CatalogueServiceServer::new(Catalogue::new(port.clone())))
+        .add_service(SeatsServiceServer::new(Seats(port.clone())))
+        .add_service(PricesServiceServer::new(Prices(port.clone())))
+        .add_service(TicketsServiceServer::new(Tickets::new(port.clone())))
+        .add_service(AfterSaleServiceServer::new(AfterSale::new(port.clone())))
+        .add_service(PaymentsServiceServer::new(Payments::new(port.clone())))
+        .add_service(SalesServiceServer::new(Sales::new(port.clone())))
+        .add_service(SeasonServiceServer::new(Seasons::new(port.clone())))
         .add_service(AdmissionServiceServer::new(Admission::new(Rooms::new(
-            entrance, waits,
+            port, waits,
         ))));
     services.routes()
 }
 
-/// Serving while the node is ready and not going down.
+/// Reports `Serving` while the node is ready and not shutting down.
 async fn follow_readiness(
     health: HealthReporter,
     router: Arc<dyn Router>,
-    going_down: tokio::sync::watch::Receiver<bool>,
+    shutdown: tokio::sync::watch::Receiver<bool>,
 ) -> Infallible {
-    let mut told = ServingStatus::NotServing;
-    let mut look = tokio::time::interval(READINESS_EVERY);
-    look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut last_status = ServingStatus::NotServing;
+    let mut interval = tokio::time::interval(READINESS_INTERVAL);
+    interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
-        look.tick().await;
-        let status = match router.is_ready() && !*going_down.borrow() {
-            true => ServingStatus::Serving,
-            false => ServingStatus::NotServing,
+        interval.tick().await;
+        let status = if router.is_ready() && !*shutdown.borrow() {
+            ServingStatus::Serving
+        } else {
+            ServingStatus::NotServing
         };
-        if told != status {
-            tell_health(&health, status).await;
-            told = status;
+        if last_status != status {
+            set_health(&health, status).await;
+            last_status = status;
         }
     }
 }
 
-async fn tell_health(health: &HealthReporter, status: ServingStatus) {
+async fn set_health(health: &HealthReporter, status: ServingStatus) {
     for service in std::iter::once("").chain(SERVICES) {
         health.set_service_status(service, status).await;
     }

@@ -1,11 +1,12 @@
-//! `SessionService`: many calls per message, many messages outstanding, for big partners.
+//! `SessionService`: a bidirectional stream that carries many calls per message, for high-volume partners. Calls are
+//! either *nested* protobuf messages or *packed* in a binary layout (see `split`).
 //!
-//! One object drives a stream both ways: polled for answers, it also reads requests. So requests
-//! are read only while answers are taken, and a partner that stops reading is not read from.
-//! A partner whose calls are refused is read no faster than the node means to refuse: a flood costs what
-//! that costs, and fills the partner's own connection.
-//! Calls of one sale reach its owner in the sequence they came (after a leadership change, those
-//! that are sent again may come later than their neighbours, and so does a join that waits for a CAPTCHA service).
+//! Polling a [`Session`] for responses also reads its requests, so a partner that stops reading is no longer read from.
+//! Reading also slows down to keep refusals within their rate limit. A flood therefore has a bounded cost, and backs up
+//! in the partner's own connection.
+//!
+//! A sale receives its calls in order. The exceptions are calls that are resent after a leadership change, and joins
+//! that wait for a CAPTCHA service.
 
 mod replies;
 pub(crate) mod split;
@@ -24,7 +25,7 @@ use futures::Stream;
 use futures::future::BoxFuture;
 use onsale_auth::{Bound, Caller};
 use onsale_engine::gateway::{Entry, Gateway};
-use onsale_engine::input::{self, NotTaken, Stamp, ToRecord};
+use onsale_engine::input::{self, InputError, Stamp, ToRecord};
 use onsale_engine::routing::peer::Reader;
 use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER};
 use proto::channel::v1::session_call::Call;
@@ -39,14 +40,13 @@ use tonic_types::FieldViolation;
 
 use self::replies::{Pages, Replies};
 use self::split::{ForSale, Splitter};
-use crate::ending::ending;
-use crate::meter::Counted;
+use crate::meter::CallMeter;
 use crate::metrics::{Form, Method};
 use crate::payment_page::Page;
-use crate::waiting_room::{Admission, Check, Obstacle, Unmet, VISITORS_MAX};
+use crate::stream_end::partner_stream_end;
+use crate::waiting_room::{Admission, CaptchaCheck, CaptchaError, Refusal, VISITORS_MAX};
 use crate::{Partners, deadline, policy, status, unary};
 
-/// The session service of a node.
 #[derive(Clone)]
 pub struct Sessions {
     pub partners: Partners,
@@ -63,29 +63,29 @@ impl SessionService for Sessions {
     ) -> Result<Response<Session>, Status> {
         let partners = self.partners.clone();
         let caller = partners.caller(&request)?;
-        let ends_after = deadline::timeout(request.metadata())?;
-        let ending = ending(&partners, Method::SESSION, caller.clone(), None, ends_after);
+        let timeout = deadline::timeout(request.metadata())?;
+        let ending = partner_stream_end(&partners, Method::SESSION, caller.clone(), None, timeout);
         let stamp = Stamp::of(&caller);
         let header = |name| request.metadata().get(name)?.to_str().ok();
-        let asked = partners
+        let trace_parent = partners
             .tracer
             .asked(header(TRACE_HEADER), || header(STATE_HEADER));
         Ok(Response::new(Session {
-            asked,
-            traced: None,
+            trace_parent,
+            span: None,
             gateway: partners.gateway.entered_by(Entry::Session),
-            counted: Counted::begin(&partners.metrics, Method::SESSION),
+            meter: CallMeter::begin(&partners.metrics, Method::SESSION),
             requests: request.into_inner(),
-            reading: true,
-            ending: Box::pin(ending),
-            until: deadline::of_stream(ends_after),
-            end: None,
+            is_reading: true,
+            end_signal: Box::pin(ending),
+            deadline: deadline::for_stream(timeout),
+            final_status: None,
             splitter: Splitter::new(stamp, Arc::clone(&partners.pass_keys)),
             admission: self.admission.clone(),
             replies: Replies::new(partners.config.session_calls),
-            refused: 0,
-            rest: None,
-            key_checked_at: partners.door.version(),
+            unpaced_refusals: 0,
+            pause: None,
+            keys_version: partners.auth.version(),
             caller,
             stamp,
             scratch: Vec::new(),
@@ -99,30 +99,30 @@ pub struct Session {
     partners: Partners,
     admission: Admission,
     gateway: Gateway,
-    counted: Counted,
+    meter: CallMeter,
     caller: Caller,
     stamp: Stamp,
-    /// The version of the keys that the caller's was last checked against.
-    key_checked_at: u64,
+    /// The version of the key set against which the caller's key was last checked.
+    keys_version: u64,
     requests: Streaming<SessionRequest>,
-    reading: bool,
-    /// Resolves when the stream is over by itself: its deadline, or the node goes down.
-    ending: BoxFuture<'static, Status>,
-    /// No call is worth trying any more after this: nobody would be there to be told.
-    until: Option<Instant>,
-    /// Told once what is outstanding has been answered.
-    end: Option<Status>,
+    is_reading: bool,
+    /// Resolves when the server has to end the stream, for example at its deadline or at shutdown.
+    end_signal: BoxFuture<'static, Status>,
+    /// The stream's deadline. No response could be delivered after it, so no call is attempted.
+    deadline: Option<Instant>,
+    /// Sent after all outstanding calls have been answered.
+    final_status: Option<Status>,
     splitter: Splitter,
     replies: Replies,
-    /// Calls refused whose share of the rate of refusals is still to be had, and until when nothing is read
-    /// for want of it.
-    refused: usize,
-    rest: Option<Pin<Box<Sleep>>>,
+    /// The refused calls that have not yet been counted against the refusal rate limit.
+    unpaced_refusals: usize,
+    /// Suspends reading while that limit is exceeded.
+    pause: Option<Pin<Box<Sleep>>>,
     scratch: Vec<u8>,
-    /// Whose trace each message is part of, where the stream asked for it.
-    asked: Option<TraceContext>,
-    /// The span of the message that is being taken.
-    traced: Option<Arc<CallSpan>>,
+    /// The parent span of every message, if the caller requested tracing.
+    trace_parent: Option<TraceContext>,
+    /// The span of the message that is being handled.
+    span: Option<Arc<CallSpan>>,
 }
 
 impl Session {
@@ -134,32 +134,32 @@ impl Session {
             if let Poll::Ready(response) = self.replies.poll_message(cx) {
                 return Poll::Ready(Some(Ok(response)));
             }
-            if !self.reading {
+            if !self.is_reading {
                 if !self.replies.is_idle() {
                     return Poll::Pending;
                 }
-                let end = self.end.take();
+                let end = self.final_status.take();
                 let code = end.as_ref().map_or(Code::Ok, Status::code);
-                self.counted.ended(code);
+                self.meter.set_code(code);
                 return Poll::Ready(end.map(Err));
             }
-            if let Poll::Ready(status) = self.ending.as_mut().poll(cx) {
+            if let Poll::Ready(status) = self.end_signal.as_mut().poll(cx) {
                 self.stop_reading(Some(status));
                 continue;
             }
-            if self.poll_pace(cx).is_pending() {
+            if self.poll_throttle(cx).is_pending() {
                 return Poll::Pending;
             }
             match Pin::new(&mut self.requests).poll_next(cx) {
-                Poll::Ready(Some(Ok(request))) => match self.take(request) {
+                Poll::Ready(Some(Ok(request))) => match self.handle(request) {
                     Ok(None) => {}
                     Ok(Some(response)) => return Poll::Ready(Some(Ok(response))),
                     Err(status) => self.stop_reading(Some(status)),
                 },
-                Poll::Ready(Some(Err(told))) => {
+                Poll::Ready(Some(Err(error))) => {
                     let bytes_max = self.partners.config.message_bytes_max;
-                    let reasoned = status::of_transport(&told, bytes_max);
-                    self.stop_reading(Some(reasoned.unwrap_or(told)));
+                    let detailed = status::of_transport(&error, bytes_max);
+                    self.stop_reading(Some(detailed.unwrap_or(error)));
                 }
                 Poll::Ready(None) => self.stop_reading(None),
                 Poll::Pending => return Poll::Pending,
@@ -168,14 +168,14 @@ impl Session {
     }
 
     fn stop_reading(&mut self, end: Option<Status>) {
-        self.reading = false;
-        self.traced = None;
-        self.submit_gathered();
-        self.end = self.end.take().or(end);
+        self.is_reading = false;
+        self.span = None;
+        self.flush();
+        self.final_status = self.final_status.take().or(end);
     }
 
-    /// Takes one message; returns answers that are there at once.
-    fn take(&mut self, request: SessionRequest) -> Result<Option<SessionResponse>, Status> {
+    /// Handles one message, and returns the responses that are available immediately.
+    fn handle(&mut self, request: SessionRequest) -> Result<Option<SessionResponse>, Status> {
         self.check_key()?;
         self.partners.metrics.observe_session_message();
         let SessionRequest { calls, packed } = request;
@@ -183,68 +183,72 @@ impl Session {
         self.splitter.follow_level(level);
         self.splitter.follow_shedder(&self.partners.shedder);
         let tracer = &self.partners.tracer;
-        let traced = tracer.message("session_message", self.asked.as_ref());
-        if traced.is_some() || !calls.is_empty() {
-            self.submit_gathered();
+        let span = tracer.message("session_message", self.trace_parent.as_ref());
+        if span.is_some() || !calls.is_empty() {
+            self.flush();
         }
-        self.traced = traced;
+        self.span = span;
         let mut response = SessionResponse::default();
         if !calls.is_empty() {
-            self.take_nested(calls);
-            if let Some((refused, count)) = self.splitter.take_refused() {
+            self.handle_nested(calls);
+            if let Some((refusals, count)) = self.splitter.take_refused() {
                 self.observe_refusals(count);
-                response.results.extend(replies::results(&refused, None));
+                response.results.extend(replies::results(&refusals, None));
             }
         }
         if !packed.is_empty() {
-            self.take_packed(&packed)?;
-            if let Some((refused, count)) = self.splitter.take_refused() {
+            self.handle_packed(&packed)?;
+            if let Some((refusals, count)) = self.splitter.take_refused() {
                 self.observe_refusals(count);
-                response.packed = refused;
+                response.packed = refusals;
             }
         }
-        self.traced = None;
-        let is_answered = !response.results.is_empty() || !response.packed.is_empty();
-        Ok(is_answered.then_some(response))
+        self.span = None;
+        let has_results = !response.results.is_empty() || !response.packed.is_empty();
+        Ok(has_results.then_some(response))
     }
 
-    fn take_packed(&mut self, packed: &[u8]) -> Result<(), Status> {
+    fn handle_packed(&mut self, packed: &[u8]) -> Result<(), Status> {
         let busy_ms = self.partners.config.busy_retry_ms;
         let gathered = self.splitter.collected();
-        let mut admitted = self.replies.room().saturating_sub(gathered);
+        let mut capacity = self.replies.capacity().saturating_sub(gathered);
         let mut wait_ms = busy_ms;
-        if self.partners.limit.is_on() {
+        if self.partners.call_limit.is_on() {
             let calls = split::count(packed);
-            if let Err(over) = self.partners.limit.check(self.stamp.partner, calls) {
-                admitted = 0;
-                wait_ms = millis(over.retry_after);
+            if let Err(limit) = self.partners.call_limit.check(self.stamp.partner, calls) {
+                capacity = 0;
+                wait_ms = millis(limit.retry_after);
             }
         }
-        if let Err(cut_off) = self.splitter.packed(packed, admitted, wait_ms) {
+        if let Err(error) = self.splitter.packed(packed, capacity, wait_ms) {
             self.splitter.truncate(gathered);
-            let violation = FieldViolation::new("packed", cut_off.to_string());
+            let violation = FieldViolation::new("packed", error.to_string());
             return Err(status::bad_request(vec![violation]));
         }
-        if self.traced.is_some() || !self.splitter.is_scattered() {
+        if self.span.is_some() || !self.splitter.is_scattered() {
             self.submit(false, None);
         }
         Ok(())
     }
 
-    /// Submits the packed calls that were kept so that messages which had already arrived could join them. A sale's
-    /// calls travel together, at a cost that hardly depends on their number.
-    fn submit_gathered(&mut self) {
+    /// Submits the packed calls that were held back to be batched with other messages that had already arrived. A batch
+    /// for one sale costs about the same regardless of its size.
+    fn flush(&mut self) {
         if self.splitter.collected() > 0 {
             self.submit(false, None);
         }
     }
 
-    fn take_nested(&mut self, calls: Vec<SessionCall>) {
-        let mut room = self.replies.room();
+    fn handle_nested(&mut self, calls: Vec<SessionCall>) {
+        let mut capacity = self.replies.capacity();
         let mut wait_ms = self.partners.config.busy_retry_ms;
-        if let Err(over) = self.partners.limit.check(self.stamp.partner, calls.len()) {
-            room = 0;
-            wait_ms = millis(over.retry_after);
+        if let Err(limit) = self
+            .partners
+            .call_limit
+            .check(self.stamp.partner, calls.len())
+        {
+            capacity = 0;
+            wait_ms = millis(limit.retry_after);
         }
         let mut pages = Pages::new();
         for SessionCall { call_id, mut call } in calls {
@@ -263,35 +267,35 @@ impl Session {
                 }
                 _ => false,
             };
-            if is_unary_only && room > 0 {
-                let why = "a session does not accept a contact, holders or `rejoin`. Send this request as a unary call";
-                let violations = vec![FieldViolation::new("call", why)];
-                room -= self.keep_out(call_id, Obstacle::Malformed(violations));
+            if is_unary_only && capacity > 0 {
+                let reason = "a session does not accept a contact, holders or `rejoin`. Send this request as a unary call";
+                let violations = vec![FieldViolation::new("call", reason)];
+                capacity -= self.refuse(call_id, Refusal::Malformed(violations));
                 continue;
             }
             if let Some(Call::StartPayment(start)) = &mut call {
-                match Page::of(start, &self.partners) {
-                    Ok(page) if page.must_be_offered().is_err() => {
+                match Page::new(start, &self.partners) {
+                    Ok(page) if page.check_available().is_err() => {
                         let wait_ms = status::HELD_OFF_RETRY_MS;
                         self.splitter.refuse(call_id, FailureReason::Busy, wait_ms);
                         continue;
                     }
                     Ok(page) => _ = pages.insert(call_id, page),
-                    Err(_) if room == 0 => {}
+                    Err(_) if capacity == 0 => {}
                     Err(violations) => {
-                        room -= self.keep_out(call_id, Obstacle::Malformed(violations));
+                        capacity -= self.refuse(call_id, Refusal::Malformed(violations));
                         continue;
                     }
                 }
             }
             let mut check = None;
-            if room > 0
+            if capacity > 0
                 && let Some(Call::Join(join)) = &mut call
             {
                 match self.partners.let_join(self.stamp, join) {
-                    Ok(due) => check = due,
-                    Err(obstacle) => {
-                        room -= self.keep_out(call_id, obstacle);
+                    Ok(captcha) => check = captcha,
+                    Err(error) => {
+                        capacity -= self.refuse(call_id, error);
                         continue;
                     }
                 }
@@ -308,37 +312,38 @@ impl Session {
                 Some(Call::Status(_)) | None => None,
             };
             if let Some(Call::Status(request)) = call {
-                room = room.saturating_sub(self.tell_places(call_id, request, room, wait_ms));
+                capacity =
+                    capacity.saturating_sub(self.spawn_status(call_id, request, capacity, wait_ms));
                 continue;
             }
             self.scratch.clear();
             let keys = self.partners.pass_keys.as_ref();
             match request.map(|request| {
                 let sale = SaleId(request.event_id());
-                input::take(request, self.stamp, keys, &mut self.scratch).map(|()| sale)
+                input::encode(request, self.stamp, keys, &mut self.scratch).map(|()| sale)
             }) {
-                Some(Err(NotTaken::PassInvalid(fault))) => {
+                Some(Err(InputError::PassInvalid(fault))) => {
                     self.splitter
                         .reject(call_id, Rejection::PassInvalid { fault });
                 }
                 None => self.splitter.refuse(call_id, FailureReason::BadRequest, 0),
-                Some(_) if room == 0 => {
+                Some(_) if capacity == 0 => {
                     self.splitter.refuse(call_id, FailureReason::Busy, wait_ms);
                 }
-                Some(Err(NotTaken::Malformed(violations))) => {
-                    room -= self.keep_out(call_id, Obstacle::Malformed(violations));
+                Some(Err(InputError::Malformed(violations))) => {
+                    capacity -= self.refuse(call_id, Refusal::Malformed(violations));
                 }
-                Some(Ok(_)) if self.says_too_much() => {
-                    let why = "uses a feature that is unavailable until the cluster's upgrade is \
+                Some(Ok(_)) if self.needs_upgrade() => {
+                    let reason = "uses a feature that is unavailable until the cluster's upgrade is \
                          finished";
-                    let violations = vec![FieldViolation::new("call", why)];
-                    room -= self.keep_out(call_id, Obstacle::Malformed(violations));
+                    let violations = vec![FieldViolation::new("call", reason)];
+                    capacity -= self.refuse(call_id, Refusal::Malformed(violations));
                 }
                 Some(Ok(sale)) => {
-                    room -= 1;
+                    capacity -= 1;
                     match check {
                         None => self.splitter.record(sale, call_id, &self.scratch),
-                        Some(check) => self.join_after(check, sale, call_id),
+                        Some(check) => self.spawn_join(check, sale, call_id),
                     }
                 }
             }
@@ -347,70 +352,72 @@ impl Session {
         self.submit(true, pages);
     }
 
-    /// Sends the record just made to its sale once its CAPTCHA has passed, beside the stream.
-    fn join_after(&mut self, check: Check, sale: SaleId, call_id: u32) {
-        let errand = self.replies.send_for(call_id, 1);
-        let (gateway, record, until) =
+    /// Spawns a task that submits the join in `scratch` once its CAPTCHA has been verified.
+    fn spawn_join(&mut self, check: CaptchaCheck, sale: SaleId, call_id: u32) {
+        let responder = self.replies.responder(call_id, 1);
+        let (gateway, record, deadline) =
             (self.gateway.clone(), self.scratch.clone(), self.deadline());
         self.partners.metrics.observe_session_calls(Form::Nested, 1);
         tokio::spawn(async move {
-            errand.answer(match check.finish(until).await {
+            responder.answer(match check.finish(deadline).await {
                 Ok(()) => {
-                    let answer = unary::ask(&gateway, sale, record, until, None).await;
+                    let answer = unary::submit(&gateway, sale, record, deadline, None).await;
                     replies::result(answer, None, None)
                 }
-                Err(Unmet::Challenge(asked)) => Outcome::Challenge(asked),
-                Err(Unmet::Failed(reason, retry_after_ms)) => Outcome::Failed(SessionFailed {
-                    reason: reason.into(),
-                    retry_after_ms,
-                    detail: "the CAPTCHA was not checked".into(),
-                }),
+                Err(CaptchaError::Challenge(challenge)) => Outcome::Challenge(challenge),
+                Err(CaptchaError::Failed(reason, retry_after_ms)) => {
+                    Outcome::Failed(SessionFailed {
+                        reason: reason.into(),
+                        retry_after_ms,
+                        detail: "the CAPTCHA was not checked".into(),
+                    })
+                }
             });
         });
     }
 
-    /// Returns whether the record just made says what the cluster's upgrade has not come to.
-    fn says_too_much(&self) -> bool {
+    /// Returns whether the record in `scratch` needs a higher log level than the cluster has.
+    fn needs_upgrade(&self) -> bool {
         let header = record::split(&self.scratch).map(|(header, _)| header);
         header.is_some_and(|header| header.level() > self.partners.router.log_level())
     }
 
-    /// Tells a partner what is in the way of a call; returns how many calls that counts for.
-    fn keep_out(&mut self, call_id: u32, obstacle: Obstacle) -> usize {
-        let said = match obstacle {
-            Obstacle::UnknownEvent => {
+    /// Responds to a call with an error. Returns how much of the session's capacity the response occupies.
+    fn refuse(&mut self, call_id: u32, error: Refusal) -> usize {
+        let outcome = match error {
+            Refusal::UnknownEvent => {
                 self.splitter
                     .refuse(call_id, FailureReason::UnknownEvent, 0);
                 return 0;
             }
-            Obstacle::OverLimit(over) => {
-                let wait_ms = millis(over.retry_after);
+            Refusal::OverLimit(limit) => {
+                let wait_ms = millis(limit.retry_after);
                 self.splitter.refuse(call_id, FailureReason::Busy, wait_ms);
                 return 0;
             }
-            Obstacle::PassInvalid(fault) => {
+            Refusal::PassInvalid(fault) => {
                 self.splitter
                     .reject(call_id, Rejection::PassInvalid { fault });
                 return 0;
             }
-            Obstacle::Malformed(violations) => Outcome::Failed(SessionFailed {
+            Refusal::Malformed(violations) => Outcome::Failed(SessionFailed {
                 reason: FailureReason::BadRequest.into(),
                 retry_after_ms: 0,
-                detail: status::said(&violations),
+                detail: status::describe(&violations),
             }),
-            Obstacle::Challenge(asked) => Outcome::Challenge(asked),
+            Refusal::Challenge(challenge) => Outcome::Challenge(challenge),
         };
         self.observe_refusals(1);
-        self.replies.send_for(call_id, 1).answer(said);
+        self.replies.responder(call_id, 1).answer(outcome);
         1
     }
 
-    /// Reads places beside the stream; returns how many calls that counts for.
-    fn tell_places(
+    /// Spawns a task that reads queue positions. Returns how much of the session's capacity the call occupies.
+    fn spawn_status(
         &mut self,
         call_id: u32,
         request: StatusManyRequest,
-        room: usize,
+        capacity: usize,
         wait_ms: u32,
     ) -> usize {
         let calls = request.visitors.len();
@@ -418,25 +425,25 @@ impl Session {
             self.splitter.refuse(call_id, FailureReason::BadRequest, 0);
             return 0;
         }
-        if calls > room {
+        if calls > capacity {
             self.splitter.refuse(call_id, FailureReason::Busy, wait_ms);
             return 0;
         }
-        let errand = self.replies.send_for(call_id, calls as u32);
+        let responder = self.replies.responder(call_id, calls as u32);
         let reader = Reader {
             partner: self.stamp.partner,
             channel: self.stamp.channel,
-            // Who opens a session sells for all.
+            // Only a caller that sells for all organisers can open a session.
             bound: Bound::default(),
         };
-        let until = self.deadline();
+        let deadline = self.deadline();
         let admission = self.admission.clone();
         tokio::spawn(async move {
-            let told = admission.session_status(reader, request, until).await;
-            errand.answer(match told {
+            let result = admission.read_places(reader, request, deadline).await;
+            responder.answer(match result {
                 Ok(places) => Outcome::Status(places),
                 Err(status) => Outcome::Failed(SessionFailed {
-                    reason: why(&status).into(),
+                    reason: failure_reason(&status).into(),
                     retry_after_ms: wait_ms,
                     detail: status.message().to_owned(),
                 }),
@@ -445,10 +452,10 @@ impl Session {
         calls
     }
 
-    /// Of a call that comes now.
+    /// Returns the deadline for a call that arrives now.
     fn deadline(&self) -> Instant {
-        let allowed = Instant::now() + self.partners.config.timeout;
-        self.until.map_or(allowed, |until| until.min(allowed))
+        let limit = Instant::now() + self.partners.config.timeout;
+        self.deadline.map_or(limit, |deadline| deadline.min(limit))
     }
 
     fn submit(&mut self, nested: bool, pages: Option<Arc<Pages>>) {
@@ -460,7 +467,7 @@ impl Session {
             call_ids,
         } in self.splitter.take_sales()
         {
-            let answers = (self.replies).expect(call_ids.len(), nested, &pages, &self.traced);
+            let answers = (self.replies).register(call_ids.len(), nested, &pages, &self.span);
             calls += call_ids.len();
             self.gateway.submit_traced(
                 sale,
@@ -471,7 +478,7 @@ impl Session {
                     answers,
                     trace: None,
                 },
-                self.traced.clone(),
+                self.span.clone(),
             );
         }
         let form = if nested { Form::Nested } else { Form::Packed };
@@ -480,43 +487,45 @@ impl Session {
 
     fn observe_refusals(&mut self, count: u32) {
         self.partners.metrics.observe_session_refusals(count);
-        self.refused += count as usize;
+        self.unpaced_refusals += count as usize;
     }
 
-    /// Ready when the refusals of before have had their time.
-    fn poll_pace(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+    /// Becomes ready when the rate limit has allowed all refusals so far.
+    fn poll_throttle(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
-            if let Some(rest) = &mut self.rest {
-                ready!(rest.as_mut().poll(cx));
-                self.rest = None;
+            if let Some(pause) = &mut self.pause {
+                ready!(pause.as_mut().poll(cx));
+                self.pause = None;
             }
-            self.refused += self.replies.take_refused();
-            if self.refused == 0 {
+            self.unpaced_refusals += self.replies.take_busy_count();
+            if self.unpaced_refusals == 0 {
                 return Poll::Ready(());
             }
-            let Partners { refusals, .. } = &self.partners;
-            match refusals.check(self.stamp.partner, self.refused) {
-                Ok(()) => self.refused = 0,
-                Err(over) => self.rest = Some(Box::pin(sleep(over.retry_after))),
+            let Partners {
+                refusal_limit: refusals,
+                ..
+            } = &self.partners;
+            match refusals.check(self.stamp.partner, self.unpaced_refusals) {
+                Ok(()) => self.unpaced_refusals = 0,
+                Err(limit) => self.pause = Some(Box::pin(sleep(limit.retry_after))),
             }
         }
     }
 
-    /// A key that was revoked ends the streams it opened.
+    /// Fails if the caller's key has been revoked since the stream was opened.
     fn check_key(&mut self) -> Result<(), Status> {
-        let version = self.partners.door.version();
-        if version != self.key_checked_at {
-            if !self.partners.door.still_valid(&self.caller) {
+        let version = self.partners.auth.version();
+        if version != self.keys_version {
+            if !self.partners.auth.still_valid(&self.caller) {
                 return Err(status::unauthenticated(onsale_auth::Refused::Invalid));
             }
-            self.key_checked_at = version;
+            self.keys_version = version;
         }
         Ok(())
     }
 }
 
-/// A read's failure in a session's words.
-fn why(status: &Status) -> FailureReason {
+fn failure_reason(status: &Status) -> FailureReason {
     match status.code() {
         Code::InvalidArgument | Code::FailedPrecondition => FailureReason::BadRequest,
         Code::NotFound => FailureReason::UnknownEvent,
@@ -536,7 +545,7 @@ impl Stream for Session {
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let polled = self.poll_response(cx);
-        self.submit_gathered();
+        self.flush();
         polled
     }
 }

@@ -7,30 +7,25 @@ use onsale_engine::notifier::{NotQueued, SignInEmail};
 use proto::channel::v1::{FailureReason, SendLinkRequest, SendLinkResponse};
 use tonic::{Request, Status};
 
-use crate::{Entrance, privacy, profile, status};
+use crate::{Port, privacy, profile, status};
 
 const CODE_BYTES_MAX: usize = 32;
 const BUSY_RETRY_MS: u32 = 2_000;
 
 pub(crate) fn send_link(
-    entrance: &Entrance,
+    port: &Port,
     request: &Request<SendLinkRequest>,
 ) -> Result<SendLinkResponse, Status> {
-    let partners = privacy::partners(entrance)?;
-    let (caller, asked) = (partners.admitted(request)?, request.get_ref());
-    let organiser = if asked.event_id == 0 {
-        let map = partners
-            .router
-            .cluster()
-            .map(cluster::Cluster::map)
-            .unwrap_or_default();
-        caller
-            .organiser
-            .as_deref()
-            .unwrap_or_else(|| profile::default_organiser(&map))
-            .to_owned()
+    let partners = privacy::partners(port)?;
+    let (caller, message) = (partners.admit(request)?, request.get_ref());
+    let organiser = if message.event_id == 0 {
+        let cluster = partners.router.cluster();
+        let map = cluster.map(cluster::Cluster::map).unwrap_or_default();
+        let default = || profile::default_organiser(&map);
+        let organiser = caller.organiser.as_deref();
+        organiser.unwrap_or_else(default).to_owned()
     } else {
-        let event = partners.router.event(SaleId(asked.event_id));
+        let event = partners.router.event(SaleId(message.event_id));
         let event = event.filter(|event| caller.bound().knows(&event.organiser));
         event
             .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?
@@ -39,41 +34,37 @@ pub(crate) fn send_link(
     let mut check = Violations::default();
     let email = SignInEmail {
         partner: caller.partner,
-        key: IdempotencyKey(check.uuid("idempotency_key", &asked.idempotency_key)),
-        at_ms: partners.wall.now_ms(),
+        key: IdempotencyKey(check.uuid("idempotency_key", &message.idempotency_key)),
+        at_ms: partners.clock.now_ms(),
         organiser,
-        to: recipient(asked, &mut check),
-        code: asked.code.clone(),
-        valid_minutes: asked.valid_minutes,
+        to: recipient(message, &mut check),
+        code: message.code.clone(),
+        valid_minutes: message.valid_minutes,
     };
-    if asked.code.len() > CODE_BYTES_MAX
-        || !asked
-            .code
-            .bytes()
-            .all(|it| it.is_ascii_alphanumeric() || it == b'-')
-    {
+    let is_allowed = |it: u8| it.is_ascii_alphanumeric() || it == b'-';
+    if message.code.len() > CODE_BYTES_MAX || !message.code.bytes().all(is_allowed) {
         check.add(
             "code",
             format!("must be at most {CODE_BYTES_MAX} ASCII letters, digits and hyphens"),
         );
     }
-    if !(2..=1_440).contains(&asked.valid_minutes) {
+    if !(2..=1_440).contains(&message.valid_minutes) {
         check.add("valid_minutes", "must be 2 to 1440");
     }
-    check.none(()).map_err(status::bad_request)?;
+    check.finish(()).map_err(status::bad_request)?;
     match partners.config.notifier.queue_sign_in(email) {
         Ok(()) => Ok(SendLinkResponse {}),
         Err(NotQueued::NoServer) => Err(status::no_email_server()),
         Err(NotQueued::Busy) => Err(status::failed(FailureReason::Busy, BUSY_RETRY_MS)),
-        Err(NotQueued::OverLimit(over)) => Err(status::too_many_emails(over)),
+        Err(NotQueued::OverLimit(limit)) => Err(status::too_many_emails(limit)),
     }
 }
 
-fn recipient(asked: &SendLinkRequest, check: &mut Violations) -> Person {
+fn recipient(message: &SendLinkRequest, check: &mut Violations) -> Person {
     let to = Person {
-        mail: check.line("mail", &asked.mail),
-        language: check.line("language", &asked.language),
-        order_url: asked.url.trim().into(),
+        mail: check.line("mail", &message.mail),
+        language: check.line("language", &message.language),
+        order_url: message.url.trim().into(),
         ..Person::default()
     };
     for (field, text) in [("mail", &to.mail), ("url", &to.order_url)] {
@@ -81,8 +72,8 @@ fn recipient(asked: &SendLinkRequest, check: &mut Violations) -> Person {
             check.add(field, "must not be empty");
         }
     }
-    for (field, fault) in to.faults() {
-        check.add(field.trim_start_matches("order_"), fault);
+    for (field, error) in to.errors() {
+        check.add(field.trim_start_matches("order_"), error);
     }
     to
 }

@@ -1,6 +1,5 @@
-//! The log of slow calls: which method, how it ended, how long it took, and the caller's trace, so that
-//! it can be found in the caller's own records. Nothing of the call's content. A node on which
-//! everything is slow tells ten a second and how many it left out.
+//! Logs slow calls with their method, status code, duration and trace ID, which lets callers find them in their own
+//! records. A call's content is never logged. At most ten calls are logged per second, with a count of those omitted.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -11,42 +10,42 @@ use tonic::Code;
 
 const LOG_TARGET: &str = "onsale::grpc::slow_calls";
 
-const TOLD_A_SECOND: u32 = 10;
+const LOGS_PER_SECOND: u32 = 10;
 
 pub struct SlowCalls {
-    /// Zero is never.
-    limit: Duration,
-    second: Mutex<Throttle>,
+    /// Zero disables the log.
+    threshold: Duration,
+    throttle: Mutex<Throttle>,
 }
 
 impl SlowCalls {
-    pub fn new(limit: Duration) -> SlowCalls {
+    pub fn new(threshold: Duration) -> SlowCalls {
         SlowCalls {
-            limit,
-            second: Mutex::new(Throttle::new(Instant::now())),
+            threshold,
+            throttle: Mutex::new(Throttle::new(Instant::now())),
         }
     }
 
-    pub fn answered(
+    pub fn observe(
         &self,
         method: &str,
         code: Code,
-        took: Duration,
+        elapsed: Duration,
         trace_id: impl FnOnce() -> Option<u128>,
     ) {
-        if self.limit.is_zero() || took <= self.limit {
+        if self.threshold.is_zero() || elapsed <= self.threshold {
             return;
         }
-        let mut second = self.second.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(left_out) = second.pass(TOLD_A_SECOND, Instant::now()) else {
+        let mut throttle = self.throttle.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(left_out) = throttle.pass(LOGS_PER_SECOND, Instant::now()) else {
             return;
         };
-        drop(second);
+        drop(throttle);
         tracing::warn!(
             target: LOG_TARGET,
             method,
             ?code,
-            took_ms = took.as_millis() as u64,
+            took_ms = elapsed.as_millis() as u64,
             trace_id = trace_id().map(|id| format!("{id:032x}")),
             left_out,
             "slow call"

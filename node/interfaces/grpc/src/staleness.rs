@@ -6,11 +6,11 @@ use futures::FutureExt as _;
 use futures::future::{BoxFuture, pending};
 use tonic::Status;
 
-use crate::{Entrance, status};
+use crate::{Port, status};
 
 /// Fails if this node answers reads of the event from a stale replica.
-pub(crate) fn check(entrance: &Entrance, sale: SaleId) -> Result<(), Status> {
-    let router = entrance.router();
+pub(crate) fn check(port: &Port, sale: SaleId) -> Result<(), Status> {
+    let router = port.router();
     if let (Some(cluster), Some(replica)) = (router.cluster(), router.replica(sale))
         && router.has_caught_up(&replica)
         && cluster.is_stale(replica.group())
@@ -22,11 +22,11 @@ pub(crate) fn check(entrance: &Entrance, sale: SaleId) -> Result<(), Status> {
 
 /// Fails if the replica is stale. Otherwise, returns a future that resolves when it becomes so.
 pub(crate) fn watch(
-    entrance: &Entrance,
+    port: &Port,
     replica: &SaleHandle,
 ) -> Result<BoxFuture<'static, Status>, Status> {
-    check(entrance, replica.id())?;
-    let Some(cluster) = entrance.router().cluster() else {
+    check(port, replica.id())?;
+    let Some(cluster) = port.router().cluster() else {
         return Ok(pending().boxed());
     };
     let stale = cluster.clone().until_stale(replica.group());

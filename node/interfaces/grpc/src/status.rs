@@ -1,7 +1,7 @@
-//! The one place where what went wrong becomes a gRPC status.
+//! Converts all errors to gRPC statuses.
 //!
-//! Every status carries `google.rpc.ErrorInfo` (domain `onsale.dev`, a reason that is stable,
-//! metadata that says what is in the way) and, where waiting helps, `google.rpc.RetryInfo`.
+//! Every status carries `google.rpc.ErrorInfo`, with the domain `onsale.dev`, a stable reason, and metadata about the
+//! cause. If waiting can help, it also carries `google.rpc.RetryInfo`.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -13,37 +13,39 @@ use domain::outcome::Done;
 use domain::rejection::{Class, Rejection, Retry};
 use onsale_api::rejection;
 use onsale_auth::{OverLimit, Refused};
-use onsale_engine::input::NotTaken;
+use onsale_engine::input::InputError;
 use onsale_engine::shedding::Shed;
 use proto::channel::v1::FailureReason;
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, FieldViolation, StatusExt as _};
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{describe as said, into_result as of_answer};
+
 const DOMAIN: &str = "onsale.dev";
 
-/// Told with `Retry::Later` when nothing says when: long enough that waiting is not hammering.
-const LATER: Duration = Duration::from_secs(2);
-const LATER_MIN: Duration = Duration::from_millis(100);
-/// Seats also come back long before their hold would end.
-const LATER_MAX: Duration = Duration::from_secs(30);
-/// An election takes this long or a few times so.
-const ELECTION: Duration = Duration::from_millis(500);
-
-/// A disk does not become empty sooner.
+/// The default delay for `Retry::Later`. It is long enough that retries do not overload the node.
+const DELAY: Duration = Duration::from_secs(2);
+const DELAY_MIN: Duration = Duration::from_millis(100);
+/// The longest delay, because seats are often released long before their hold expires.
+const DELAY_MAX: Duration = Duration::from_secs(30);
+/// An election takes this long, or a small multiple of it.
+const ELECTION_WAIT: Duration = Duration::from_millis(500);
+/// Disk space is unlikely to be freed sooner.
 const DISK_FULL_WAIT: Duration = Duration::from_secs(1);
 
 /// The delay for a payment whose provider's breaker is held open.
 pub const HELD_OFF_RETRY_MS: u32 = 5_000;
 
-const UNTRIED: &str = ". This attempt had no effect, but an earlier one with the same idempotency key may \
+const NO_EFFECT: &str = ". This attempt had no effect, but an earlier one with the same idempotency key may \
      have succeeded";
 const EARLIER_ATTEMPTS: (&str, &str) = ("earlier_attempts", "may_stand");
 
-/// What is in the way, by name.
+/// Named details about the cause of an error.
 pub type Metadata = Vec<(&'static str, String)>;
 
-/// Takes an answer apart: what was done and at which log index, or the status.
-pub fn of_answer(answer: Answer, now_ms: u64) -> Result<(u64, Done), Status> {
+/// Returns the log index and result of a successful command, or the status of a failed one.
+pub fn into_result(answer: Answer, now_ms: u64) -> Result<(u64, Done), Status> {
     match answer {
         Answer::Done { log_index, done } => Ok((log_index, done)),
         Answer::Rejected { at, rejection } => {
@@ -51,7 +53,7 @@ pub fn of_answer(answer: Answer, now_ms: u64) -> Result<(u64, Done), Status> {
                 ("revision", at.revision.0.to_string()),
                 ("log_index", at.log_index.to_string()),
             ];
-            Err(rejected_at(at.into(), rejection, now_ms))
+            Err(rejected_with(at.into(), rejection, now_ms))
         }
         Answer::Failed {
             reason,
@@ -61,23 +63,22 @@ pub fn of_answer(answer: Answer, now_ms: u64) -> Result<(u64, Done), Status> {
     }
 }
 
-/// A read found no such thing. `now_ms` is the wall clock, Unix milliseconds.
+/// Converts a rejection that has no log position, such as a read's. `now_ms` is the wall clock in Unix milliseconds.
 pub fn rejected(rejection: Rejection, now_ms: u64) -> Status {
-    rejected_at(Metadata::new(), rejection, now_ms)
+    rejected_with(Metadata::new(), rejection, now_ms)
 }
 
-/// A hold that was asked for has become this order.
+/// Reports that the requested hold has become this order.
 pub fn ordered(order: OrderId) -> Status {
     let order = uuid::Uuid::from_u128(order.0).to_string();
-    rejected_at(vec![("order_id", order)], Rejection::HoldConfirmed, 0)
+    rejected_with(vec![("order_id", order)], Rejection::HoldConfirmed, 0)
 }
 
-/// The sale said no; `at` names where in its sequence.
-fn rejected_at(at: Metadata, rejection: Rejection, now_ms: u64) -> Status {
+fn rejected_with(extra: Metadata, rejection: Rejection, now_ms: u64) -> Status {
     let about = rejection.about();
     let mut metadata: HashMap<String, String> = metadata(rejection)
         .into_iter()
-        .chain(at)
+        .chain(extra)
         .map(|(name, value)| (name.to_owned(), value))
         .collect();
     metadata.insert(
@@ -86,14 +87,14 @@ fn rejected_at(at: Metadata, rejection: Rejection, now_ms: u64) -> Status {
     );
     let mut details = ErrorDetails::with_error_info(rejection::name(rejection), DOMAIN, metadata);
     if rejection.retry() == Retry::Later {
-        details.set_retry_info(Some(later(rejection, now_ms)));
+        details.set_retry_info(Some(retry_delay(rejection, now_ms)));
     }
     Status::with_error_details(code(about.class), rejection::sentence(rejection), details)
 }
 
-/// Certainly without effect.
+/// Reports a call that failed and is certain to have had no effect.
 pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
-    let asked = Duration::from_millis(retry_after_ms.into());
+    let delay = Duration::from_millis(retry_after_ms.into());
     let (code, message, retry) = match reason {
         FailureReason::Unspecified => (Code::Internal, "the call failed", None),
         FailureReason::BadRequest => (Code::InvalidArgument, "the call is malformed", None),
@@ -101,12 +102,12 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
         FailureReason::Busy => (
             Code::ResourceExhausted,
             "too many calls are waiting. Retry after the delay",
-            Some(asked.max(Duration::from_millis(1))),
+            Some(delay.max(Duration::from_millis(1))),
         ),
         FailureReason::NoLeader => (
             Code::Unavailable,
             "the event currently has no leader. Retry after the delay",
-            Some(asked.max(ELECTION)),
+            Some(delay.max(ELECTION_WAIT)),
         ),
         FailureReason::DeadlinePassed => (
             Code::DeadlineExceeded,
@@ -121,7 +122,7 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
         FailureReason::DiskFull => (
             Code::ResourceExhausted,
             "the disk of the event's leader is full. Retry after the delay",
-            Some(asked.max(DISK_FULL_WAIT)),
+            Some(delay.max(DISK_FULL_WAIT)),
         ),
         FailureReason::Forbidden => (
             Code::PermissionDenied,
@@ -132,28 +133,29 @@ pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Status {
     status(code, failure_name(reason), message, retry)
 }
 
-/// The call is shed. Its key is not looked at, so the answer to a command speaks of this attempt alone, and says so.
+/// Reports a shed call. Its idempotency key was not looked up, so for a command the message warns that an earlier
+/// attempt may have succeeded.
 pub fn shed(shed: Shed) -> Status {
     let class = shed.class.name();
     let mut message =
         format!("calls of the class {class} are temporarily refused by load shedding");
     let mut metadata = vec![("shed", class)];
     if shed.class >= onsale_api::shedding::Class::Holds {
-        message += UNTRIED;
+        message += NO_EFFECT;
         metadata.push(EARLIER_ATTEMPTS);
     }
-    put_off(message, &metadata, shed.retry_after_ms)
+    busy(message, &metadata, shed.retry_after_ms)
 }
 
-/// An operator has opened the breaker of the provider at which a payment was to begin.
+/// Reports that an operator has opened the payment provider's circuit breaker.
 pub fn provider_held_off(provider: &str) -> Status {
-    let message = format!("payments through {provider} are temporarily suspended{UNTRIED}");
+    let message = format!("payments through {provider} are temporarily suspended{NO_EFFECT}");
     let metadata = [("breaker", provider), EARLIER_ATTEMPTS];
-    put_off(message, &metadata, HELD_OFF_RETRY_MS)
+    busy(message, &metadata, HELD_OFF_RETRY_MS)
 }
 
-/// Says BUSY, with the delay also in the header that the retry policies of gRPC's libraries obey.
-fn put_off(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> Status {
+/// Returns BUSY, and also puts the delay in the header that gRPC clients' retry policies obey.
+fn busy(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> Status {
     let metadata = metadata
         .iter()
         .map(|(name, value)| (name.to_string(), value.to_string()));
@@ -167,37 +169,37 @@ fn put_off(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> S
     status
 }
 
-/// A stream cannot be kept up to date on this node.
+/// Reports that this node cannot keep a stream up to date.
 pub(crate) fn stale() -> Status {
     status(
         Code::Unavailable,
         failure_name(FailureReason::NoLeader),
         "this node has lost contact with the event's leader. Resume the stream on another node",
-        Some(ELECTION),
+        Some(ELECTION_WAIT),
     )
 }
 
-/// The command may still happen.
+/// Reports that the command may or may not take effect.
 pub fn unknown() -> Status {
     status(
         Code::Unknown,
         "UNKNOWN_OUTCOME",
         "the outcome is unknown, and the command may still take effect. Retry with the same \
          idempotency key",
-        Some(LATER_MIN),
+        Some(DELAY_MIN),
     )
 }
 
-/// A join is not tried before the challenge is met.
-pub fn challenge_required(asked: proto::channel::v1::SessionChallenge) -> Status {
-    let hardness = (asked.hardness > 0).then(|| asked.hardness.to_string());
+/// Reports that the visitor must solve a challenge before joining.
+pub fn challenge_required(challenge: proto::channel::v1::SessionChallenge) -> Status {
+    let hardness = (challenge.hardness > 0).then(|| challenge.hardness.to_string());
     let metadata: HashMap<String, String> = [
-        ("challenge", asked.challenge),
+        ("challenge", challenge.challenge),
         ("hardness", hardness.unwrap_or_default()),
-        ("captcha", asked.captcha),
-        ("site_key", asked.site_key),
-        ("action", asked.action),
-        ("refused", asked.refused),
+        ("captcha", challenge.captcha),
+        ("site_key", challenge.site_key),
+        ("action", challenge.action),
+        ("refused", challenge.refused),
     ]
     .into_iter()
     .filter(|(_, value)| !value.is_empty())
@@ -211,7 +213,7 @@ pub fn challenge_required(asked: proto::channel::v1::SessionChallenge) -> Status
     )
 }
 
-/// Refuses the pass of a ticket that has no codes.
+/// Refuses a wallet pass for a ticket that is listed for resale.
 pub fn ticket_on_offer() -> Status {
     let message = "the ticket is listed for resale and has no codes until the offer ends";
     status(Code::FailedPrecondition, "TICKET_ON_OFFER", message, None)
@@ -233,24 +235,24 @@ pub fn no_email_server() -> Status {
     status(Code::FailedPrecondition, "NO_EMAIL_SERVER", message, None)
 }
 
-pub fn too_many_emails(over: OverLimit) -> Status {
+pub fn too_many_emails(limit: OverLimit) -> Status {
     let message = "this address has had too many sign-in emails. Retry after the delay";
     status(
         Code::ResourceExhausted,
         "TOO_MANY_EMAILS",
         message,
-        Some(over.retry_after),
+        Some(limit.retry_after),
     )
 }
 
-/// Reports that the operator's program gave no signature for a pass.
+/// Reports that the operator's signing program did not sign a wallet pass.
 pub fn signer_failed() -> Status {
     let message = "cannot sign the wallet pass. See the node's log for the cause";
-    status(Code::Unavailable, "SIGNER_FAILED", message, Some(LATER))
+    status(Code::Unavailable, "SIGNER_FAILED", message, Some(DELAY))
 }
 
-pub fn unauthenticated(refused: Refused) -> Status {
-    let reason = match refused {
+pub fn unauthenticated(error: Refused) -> Status {
+    let reason = match error {
         Refused::Missing => "API_KEY_MISSING",
         Refused::Ended => "API_KEY_ENDED",
         Refused::NotYet => "API_KEY_NOT_YET",
@@ -266,80 +268,78 @@ pub fn unauthenticated(refused: Refused) -> Status {
             return status(
                 Code::Unavailable,
                 reason,
-                &refused.to_string(),
-                Some(ELECTION),
+                &error.to_string(),
+                Some(ELECTION_WAIT),
             );
         }
     };
-    status(Code::Unauthenticated, reason, &refused.to_string(), None)
+    status(Code::Unauthenticated, reason, &error.to_string(), None)
 }
 
-pub fn forbidden(why: &str) -> Status {
-    status(
-        Code::PermissionDenied,
-        failure_name(FailureReason::Forbidden),
-        why,
-        None,
-    )
+pub fn forbidden(message: &str) -> Status {
+    let reason = failure_name(FailureReason::Forbidden);
+    status(Code::PermissionDenied, reason, message, None)
 }
 
-pub fn over_limit(over: OverLimit) -> Status {
+pub fn over_limit(limit: OverLimit) -> Status {
     status(
         Code::ResourceExhausted,
         "RATE_LIMITED",
         "the rate limit was exceeded. Retry after the delay",
-        Some(over.retry_after),
+        Some(limit.retry_after),
     )
 }
 
-pub fn not_taken(why: NotTaken) -> Status {
-    match why {
-        NotTaken::Malformed(violations) => bad_request(violations),
-        NotTaken::PassInvalid(fault) => rejected(Rejection::PassInvalid { fault }, 0),
+/// Reports a request that could not be converted to a command.
+pub fn not_taken(error: InputError) -> Status {
+    match error {
+        InputError::Malformed(violations) => bad_request(violations),
+        InputError::PassInvalid(fault) => rejected(Rejection::PassInvalid { fault }, 0),
     }
 }
 
-/// The call came with a version to which the cluster's upgrade is not finished.
+/// Reports that the call needs a log level that the cluster has not reached.
 pub fn upgrade_unfinished(level: Level) -> Status {
     let metadata = HashMap::from([("needs_log_level".to_owned(), level.to_string())]);
     let details = ErrorDetails::with_error_info("UPGRADE_UNFINISHED", DOMAIN, metadata);
     let release = level::release(level);
-    let why = format!(
+    let message = format!(
         "this call requires onsale {release}, and the cluster's upgrade to it is not \
          finished. Ask the operator to finish it"
     );
-    Status::with_error_details(Code::FailedPrecondition, why, details)
+    Status::with_error_details(Code::FailedPrecondition, message, details)
 }
 
-/// Violations that are listed: as many as fit into the headers that clients accept.
+/// The maximum number of listed violations, so that they fit in the headers that clients accept.
 const VIOLATIONS_MAX: usize = 10;
 
-/// Fields that cannot be taken, for a person to read.
-pub fn said(violations: &[FieldViolation]) -> String {
+/// Formats field violations as a human-readable message.
+pub fn describe(violations: &[FieldViolation]) -> String {
     let listed = violations.iter().take(VIOLATIONS_MAX);
-    let mut said: Vec<String> = listed
+    let mut parts: Vec<String> = listed
         .map(|violation| format!("{}: {}", violation.field, violation.description))
         .collect();
-    let more = violations.len() - said.len();
+    let more = violations.len() - parts.len();
     if more > 0 {
-        said.push(format!("and {more} more"));
+        parts.push(format!("and {more} more"));
     }
-    said.join("; ")
+    parts.join("; ")
 }
 
 pub fn bad_request(mut violations: Vec<FieldViolation>) -> Status {
-    let message = said(&violations);
+    let message = describe(&violations);
     violations.truncate(VIOLATIONS_MAX);
     let mut details = ErrorDetails::with_bad_request(violations);
-    details.set_error_info(
-        failure_name(FailureReason::BadRequest),
-        DOMAIN,
-        HashMap::new(),
-    );
+    let reason = failure_name(FailureReason::BadRequest);
+    details.set_error_info(reason, DOMAIN, HashMap::new());
     Status::with_error_details(Code::InvalidArgument, message, details)
 }
 
-/// A watcher is further behind than changes are kept.
+pub(crate) fn bad_field(field: impl Into<String>, reason: impl Into<String>) -> Status {
+    bad_request(vec![FieldViolation::new(field, reason)])
+}
+
+/// Reports that a watcher has fallen behind the retained changes.
 pub fn compacted() -> Status {
     status(
         Code::OutOfRange,
@@ -350,32 +350,32 @@ pub fn compacted() -> Status {
     )
 }
 
-/// A watcher names a revision that this replica has not reached in time.
+/// Reports that this replica did not reach a watcher's revision in time.
 pub fn revision_ahead() -> Status {
     status(
         Code::OutOfRange,
         "REVISION_AHEAD",
         "this replica has not reached that revision. Retry after the delay",
-        Some(LATER_MIN),
+        Some(DELAY_MIN),
     )
 }
 
-/// What tonic refused by itself; `None`: that has a reason, or is not tonic's. Behind these codes there is
-/// nothing else: whatever a service answers says why.
-pub fn of_transport(told: &Status, bytes_max: usize) -> Option<Status> {
-    if !told.details().is_empty() {
+/// Adds details to an error that tonic itself raised, and returns `None` for any other. The services' errors always
+/// have details, so these codes without details can only come from tonic.
+pub fn of_transport(error: &Status, bytes_max: usize) -> Option<Status> {
+    if !error.details().is_empty() {
         return None;
     }
-    Some(match told.code() {
+    Some(match error.code() {
         Code::OutOfRange => too_large(bytes_max),
-        // The caller's bytes, not a fault of the node.
+        // The caller's message is invalid, so this is not an internal error.
         Code::Internal => status(
             Code::InvalidArgument,
             failure_name(FailureReason::BadRequest),
-            &format!("the message cannot be read: {}", told.message()),
+            &format!("the message cannot be read: {}", error.message()),
             None,
         ),
-        Code::Unimplemented if told.message().is_empty() => status(
+        Code::Unimplemented if error.message().is_empty() => status(
             Code::Unimplemented,
             "UNKNOWN_METHOD",
             "there is no such method",
@@ -384,7 +384,7 @@ pub fn of_transport(told: &Status, bytes_max: usize) -> Option<Status> {
         Code::Unimplemented => status(
             Code::Unimplemented,
             "ENCODING_UNKNOWN",
-            told.message(),
+            error.message(),
             None,
         ),
         _ => return None,
@@ -400,9 +400,8 @@ fn too_large(bytes_max: usize) -> Status {
     Status::with_error_details(Code::InvalidArgument, message, details)
 }
 
-/// A fault of the node that it names for whoever looks at it.
-pub fn internal(fault: &str) -> Status {
-    status(Code::Internal, "INTERNAL", fault, None)
+pub fn internal(message: &str) -> Status {
+    status(Code::Internal, "INTERNAL", message, None)
 }
 
 pub fn unknown_upload() -> Status {
@@ -415,7 +414,7 @@ pub fn shutting_down() -> Status {
         Code::Unavailable,
         "SHUTTING_DOWN",
         "this node is shutting down. Connect to another node",
-        Some(LATER_MIN),
+        Some(DELAY_MIN),
     )
 }
 
@@ -427,14 +426,14 @@ fn status(code: Code, reason: &str, message: &str, retry: Option<Duration>) -> S
     Status::with_error_details(code, message, details)
 }
 
-/// How long to wait: until the next hold ends, when that is known.
-fn later(rejection: Rejection, now_ms: u64) -> Duration {
+/// Returns the time until the next hold expires if that is known, or else the default delay.
+fn retry_delay(rejection: Rejection, now_ms: u64) -> Duration {
     match rejection {
         Rejection::SoldOut {
             next_deadline_ms, ..
         } if next_deadline_ms > 0 => Duration::from_millis(next_deadline_ms.saturating_sub(now_ms))
-            .clamp(LATER_MIN, LATER_MAX),
-        _ => LATER,
+            .clamp(DELAY_MIN, DELAY_MAX),
+        _ => DELAY,
     }
 }
 
@@ -455,9 +454,9 @@ fn code(class: Class) -> Code {
     }
 }
 
-/// Returns what is in the way, by the names that partners know.
+/// Returns a rejection's details under the names that the partner API uses.
 pub fn metadata(rejection: Rejection) -> Metadata {
-    let mut metadata = rejection::in_the_way(rejection);
+    let mut metadata = rejection::details(rejection);
     for (name, _) in &mut metadata {
         if *name == "longest" {
             *name = "longest_adjacent";

@@ -2,18 +2,20 @@
 
 mod passes;
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use actors::SaleHandle;
-use domain::Ticket as Kept;
+use domain::after_sale::TicketRecord;
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, SeatRef};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::rejection::Rejection;
 use domain::sale::Priced;
+use domain::vault::Envelope;
+use domain::{Sale, TicketNumber};
 use onsale_auth::secret::random;
-use onsale_engine::input::Violations;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::routing::peer::Reader;
-use onsale_engine::routing::peer::is_rejected_with;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::{Reader, is_rejected_with, peer_request};
 use onsale_engine::seat_names::SeatNames;
 use proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use proto::channel::v1::tickets_service_server::TicketsService;
@@ -28,184 +30,176 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use crate::inventory::{entry_period, trip_message};
-use crate::output::DRAWN_MAX;
+use crate::output::RENDER_MAX;
 use crate::reads::{self, Consistency, Location};
-use crate::sales::{Sales, proved, read_id};
-use crate::{Entrance, Lane, buying, status, unary};
+use crate::sales::{Sales, linearizable, parse_id};
+use crate::{Lane, Port, buying, status, unary};
+
+/// An order's tickets, copied out of the sale so that their codes can be computed on another thread.
+struct OrderTickets {
+    tickets: Vec<Draft>,
+    /// The encrypted names of the tickets' holders.
+    holders: BTreeMap<TicketNumber, Arc<Envelope>>,
+    priced: Option<Priced>,
+    secret: [u8; 32],
+    is_rotating_only: bool,
+}
+
+/// A ticket whose `message` has only its trip and times so far.
+struct Draft {
+    ticket: domain::Ticket,
+    record: TicketRecord,
+    seats: Vec<SeatRef>,
+    message: Ticket,
+}
+
+impl OrderTickets {
+    fn read(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<OrderTickets, Rejection> {
+        if sale.order(id).ok_or(Rejection::UnknownOrder)?.partner != partner {
+            return Err(Rejection::OrderOfAnotherPartner);
+        }
+        let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
+        let tickets = sale.tickets(id)?;
+        let holder = |it: &domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
+        let draft = |ticket: domain::Ticket| {
+            let section = ticket.place.section;
+            let slots = &sale.inventory().slots;
+            let slot = slots.iter().find(|slot| slot.section == section);
+            Draft {
+                record: sale
+                    .ticket_record(ticket.number)
+                    .cloned()
+                    .unwrap_or_default(),
+                seats: sale.places_of_ticket(&ticket),
+                message: Ticket {
+                    trip: ticket.trip.and_then(|trip| trip_message(sale, trip)),
+                    slot_starts_ms: slot.map_or(0, |slot| slot.starts_ms),
+                    departs_ms: sale.departs_ms(section).unwrap_or(0),
+                    entry: entry_period(sale, section, sale.bearer(&ticket).kind),
+                    ..Ticket::default()
+                },
+                ticket,
+            }
+        };
+        Ok(OrderTickets {
+            holders: tickets.iter().filter_map(holder).collect(),
+            tickets: tickets.into_iter().map(draft).collect(),
+            priced: sale.price_of_order(id),
+            secret,
+            is_rotating_only: sale.is_rotating_only(id),
+        })
+    }
+}
 
 #[derive(Clone)]
 pub struct Tickets {
-    entrance: Entrance,
+    port: Port,
     names: SeatNames,
     sales: Sales,
 }
 
 impl Tickets {
-    pub(crate) fn new(entrance: Entrance) -> Tickets {
+    pub(crate) fn new(port: Port) -> Tickets {
         Tickets {
-            sales: Sales::new(entrance.clone()),
-            entrance,
+            sales: Sales::new(port.clone()),
+            port,
             names: SeatNames::default(),
         }
     }
 
-    /// Reads the tickets where the sale's leader is.
+    /// Reads an order's tickets from the sale's leader.
     async fn read(
         &self,
         message: &GetTicketsRequest,
         reader: Reader,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<GetTicketsResponse, Status> {
-        let id = OrderId(read_id("order_id", &message.order_id)?);
+        let id = OrderId(parse_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
         let replica =
-            match reads::find(&self.entrance, reader, sale, Consistency::Leaders, until).await? {
-                Location::Here(replica) => replica,
-                Location::There(channel) => {
-                    let request = passed_on(message.clone(), reader, Some(until));
+            match reads::find(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message.clone(), reader, Some(deadline));
                     let mut client = TicketsServiceClient::new(channel);
-                    let told = reads::told_in_time(until, client.get_tickets(request)).await;
-                    return told.map(Response::into_inner);
+                    let response = reads::await_peer(deadline, client.get_tickets(request)).await;
+                    return response.map(Response::into_inner);
                 }
             };
-        let read = replica.read(move |sale| {
-            let partner = sale.order(id).map(|order| order.partner);
-            match partner {
-                None => Err(Rejection::UnknownOrder),
-                Some(partner) if partner != reader.partner => Err(Rejection::OrderOfAnotherPartner),
-                Some(_) => {
-                    let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
-                    let kept = sale.tickets(id)?;
-                    let stubs = kept.iter().filter_map(|ticket| {
-                        let holder = sale.holder(ticket.number).cloned();
-                        Some((ticket.number, (sale.stub(ticket.number)?.clone(), holder)))
-                    });
-                    let stubs: std::collections::BTreeMap<_, _> = stubs.collect();
-                    let further = kept.iter().map(|ticket| {
-                        let trip = ticket.trip.and_then(|trip| trip_message(sale, trip));
-                        let mut slots = sale.inventory().slots.iter();
-                        let slot = slots.find(|slot| slot.section == ticket.place.section);
-                        let when = (
-                            trip,
-                            slot.map_or(0, |slot| slot.starts_ms),
-                            sale.departs_ms(ticket.place.section).unwrap_or(0),
-                            entry_period(sale, ticket.place.section, sale.bearer(ticket).kind),
-                        );
-                        (ticket.number, (sale.places_of_ticket(ticket), when))
-                    });
-                    let further: std::collections::BTreeMap<_, _> = further.collect();
-                    Ok((
-                        kept,
-                        (stubs, further),
-                        sale.price_of_order(id),
-                        (secret, sale.is_rotating_only(id)),
-                    ))
-                }
-            }
-        });
-        let read = reads::in_time(until, proved(&replica, read)).await?;
-        let (mut kept, (stubs, mut further), priced, (secret, is_rotating_only)) =
-            read.map_err(|why| status::rejected(why, 0))?;
+        let read = replica.read(move |sale| OrderTickets::read(sale, id, reader.partner));
+        let order = reads::await_local(deadline, linearizable(&replica, read)).await?;
+        let order = order.map_err(|reason| status::rejected(reason, 0))?;
+        let mut drafts = order.tickets;
         if !message.places.is_empty() {
-            let places: Vec<u32> = kept
-                .iter()
-                .map(|ticket| u32::from(ticket.number.place) + 1)
-                .collect();
-            if !message
-                .places
-                .iter()
-                .all(|place| places.binary_search(place).is_ok())
-            {
+            let place = |draft: &Draft| u32::from(draft.ticket.number.place) + 1;
+            let places: Vec<u32> = drafts.iter().map(place).collect();
+            let exists = |place: &u32| places.binary_search(place).is_ok();
+            if !message.places.iter().all(exists) {
                 return Err(status::rejected(Rejection::UnknownTicket, 0));
             }
-            kept.retain(|ticket| {
-                let place = u32::from(ticket.number.place) + 1;
-                message.places.contains(&place)
-            });
+            drafts.retain(|draft| message.places.contains(&place(draft)));
         }
-        let draws = message.draw;
-        if draws && kept.len() > DRAWN_MAX {
-            let mut violations = Violations::default();
-            let what = format!(
-                "is limited to {DRAWN_MAX} tickets per call. Select tickets with the places \
-                 field"
+        if message.draw && drafts.len() > RENDER_MAX {
+            let reason = format!(
+                "is limited to {RENDER_MAX} tickets per call. Select tickets with the places field"
             );
-            violations.add("draw", what);
-            return Err(violations.none(()).err().map_or_else(
-                || status::internal("internal error: the call was rejected without a reason"),
-                status::bad_request,
-            ));
+            return Err(status::bad_field("draw", reason));
         }
-        let sight = Decryptor::clear(self.entrance.router().master_file(), message.event_id);
-        let named = stubs.into_iter().map(|(number, (stub, holder))| {
-            Ok((number, (stub, sight.open(holder.as_ref())?.name)))
-        });
-        let named: Result<std::collections::BTreeMap<_, _>, _> = named.collect();
-        let mut stubs = named.map_err(|why| status::rejected(why, 0))?;
-        let key = EventKey::new(message.event_id, secret);
-        let further = kept
-            .iter()
-            .filter_map(|ticket| further.remove(&ticket.number));
-        let (places, whens): (Vec<_>, Vec<_>) = further.unzip();
-        let seats = self.seats(&replica, &places, until).await?;
-        let code = move || {
-            let tickets = kept.iter().zip(seats).zip(whens).map(
-                |((ticket, seats), (trip, slot_starts_ms, departs_ms, entry))| Ticket {
-                    entry,
-                    seat: seats.first().cloned(),
-                    also: seats.into_iter().skip(1).collect(),
-                    trip,
-                    slot_starts_ms,
-                    departs_ms,
-                    ..coded(
-                        ticket,
-                        stubs.remove(&ticket.number).unwrap_or_default(),
-                        priced.as_ref(),
-                        &key,
-                        (!is_rotating_only).then_some(draws),
-                    )
-                },
-            );
-            tickets.collect()
+        let decryptor = Decryptor::clear(self.port.router().master_file(), message.event_id);
+        let mut holders = BTreeMap::new();
+        for (number, envelope) in &order.holders {
+            let person = decryptor.open(Some(envelope));
+            holders.insert(*number, person.map_err(|it| status::rejected(it, 0))?.name);
+        }
+        self.add_seat_names(&replica, &mut drafts, deadline).await?;
+        let key = EventKey::new(message.event_id, order.secret);
+        let render = (!order.is_rotating_only).then_some(message.draw);
+        let priced = order.priced;
+        let complete = move |draft: Draft| {
+            let holder = holders.remove(&draft.ticket.number).unwrap_or_default();
+            ticket_message(draft, holder, priced.as_ref(), &key, render)
         };
-        let tickets = tokio::task::spawn_blocking(code).await;
-        let tickets = tickets.map_err(|fault| status::internal(&fault.to_string()))?;
+        let tickets = run_blocking(move || Ok(drafts.into_iter().map(complete).collect())).await?;
         Ok(GetTicketsResponse { tickets })
     }
 
-    async fn seats(
+    async fn add_seat_names(
         &self,
         replica: &SaleHandle,
-        tickets: &[Vec<SeatRef>],
-        until: Instant,
-    ) -> Result<Vec<Vec<proto::channel::v1::NamedSeats>>, Status> {
-        let layout = reads::in_time(until, replica.layout()).await?;
-        let name = |place: &SeatRef| {
-            let run = SeatRun {
-                section: place.section,
-                count: 1,
-                first: place.seat,
-            };
-            let names = self.names.of(&layout, &SeatRuns::One(run));
-            let unreadable =
-                |fault| status::internal(&format!("cannot read the event's seat map: {fault}"));
-            Ok(names.map_err(unreadable)?.pop().unwrap_or_default())
-        };
-        (tickets
-            .iter()
-            .map(|places| places.iter().map(name).collect()))
-        .collect()
+        drafts: &mut [Draft],
+        deadline: Instant,
+    ) -> Result<(), Status> {
+        let layout = reads::await_local(deadline, replica.layout()).await?;
+        for draft in drafts {
+            for place in &draft.seats {
+                let run = SeatRun {
+                    section: place.section,
+                    count: 1,
+                    first: place.seat,
+                };
+                let names = self.names.of(&layout, &SeatRuns::One(run));
+                let mut names = names.map_err(|error| {
+                    status::internal(&format!("cannot read the event's seat map: {error}"))
+                })?;
+                let name = names.pop().unwrap_or_default();
+                match draft.message.seat {
+                    None => draft.message.seat = Some(name),
+                    Some(_) => draft.message.also.push(name),
+                }
+            }
+        }
+        Ok(())
     }
 
-    /// Gives the event the secret that all its codes are computed from. Whoever comes second changes nothing.
-    async fn make_secret(&self, event_id: u64, until: Instant) -> Result<(), Status> {
-        let Entrance::Partners(partners) = &self.entrance else {
+    /// Creates the secret from which all the event's ticket codes are derived. If two calls race, the first one wins.
+    async fn make_secret(&self, event_id: u64, deadline: Instant) -> Result<(), Status> {
+        let Port::Partners(partners) = &self.port else {
             return Err(status::rejected(Rejection::NoTicketSecret, 0));
         };
-        let random: [u8; 42] = random().map_err(|fault| status::internal(&fault.to_string()))?;
+        let random: [u8; 42] = random().map_err(|error| status::internal(&error.to_string()))?;
         let (secret, rest) = random.split_at(32);
         let key = uuid::Builder::from_unix_timestamp_millis(
-            partners.wall.confirmed_ms(),
+            partners.clock.confirmed_ms(),
             rest.try_into().unwrap_or(&[0; 10]),
         );
         let request = domain::command::Request {
@@ -218,62 +212,66 @@ impl Tickets {
             },
         };
         let mut record = Vec::new();
-        let made = actors::codec::record::encode(&request, &mut record);
-        made.map_err(|fault| status::internal(&fault.to_string()))?;
-        let needed = request.command.level();
-        if needed > partners.router.log_level() {
-            return Err(status::upgrade_unfinished(needed));
+        let result = actors::codec::record::encode(&request, &mut record);
+        result.map_err(|error| status::internal(&error.to_string()))?;
+        let min_level = request.command.level();
+        if min_level > partners.router.log_level() {
+            return Err(status::upgrade_unfinished(min_level));
         }
         let sale = SaleId(event_id);
-        let answer = unary::ask(&partners.gateway, sale, record, until, None).await;
-        status::of_answer(answer, partners.wall.now_ms()).map(|_| ())
+        let answer = unary::submit(&partners.gateway, sale, record, deadline, None).await;
+        status::into_result(answer, partners.clock.now_ms()).map(|_| ())
     }
 }
 
-/// `draws` is `None` for a ticket without a static code.
-fn coded(
-    ticket: &Kept,
-    (stub, holder): (domain::after_sale::TicketRecord, String),
+/// Keeps signatures and images off the threads that serve sales.
+async fn run_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Status> + Send + 'static,
+) -> Result<T, Status> {
+    let result = tokio::task::spawn_blocking(work).await;
+    result.map_err(|error| status::internal(&error.to_string()))?
+}
+
+/// Completes a draft. `render` says whether to draw the static code as SVG, and is `None` if the ticket has none.
+fn ticket_message(
+    draft: Draft,
+    holder: String,
     priced: Option<&Priced>,
     key: &EventKey,
-    draws: Option<bool>,
+    render: Option<bool>,
 ) -> Ticket {
+    let (ticket, record) = (&draft.ticket, draft.record);
     let id = TicketId::from(ticket);
     let kind = ticket.kind.unwrap_or(0);
-    let types = priced.map(|priced| &priced.by.list.types);
-    let code = draws.map(|_| key.code(id, kind)).unwrap_or_default();
+    let ticket_type = priced.and_then(|priced| priced.by.list.types.get(usize::from(kind)));
+    let code = render.map(|_| key.code(id, kind)).unwrap_or_default();
     let rotating = key.rotating(id);
-    let bare = Ticket {
+    let without_codes = Ticket {
         number: TicketId::short(ticket.number),
         typed_number: TicketId::typed(key.event_id(), ticket.number, ticket.order),
-        ticket_type: types
-            .and_then(|types| types.get(usize::from(kind)))
-            .map_or_else(String::new, |kind| kind.id.clone()),
-        ticket_type_name: types
-            .and_then(|types| types.get(usize::from(kind)))
-            .map_or_else(String::new, |kind| {
-                let names = kind.names.iter();
-                let best = names.min_by_key(|(tag, _)| (!tag.starts_with("en"), !tag.is_empty()));
-                best.map_or(&kind.id, |(_, name)| name).clone()
-            }),
-        ticket_type_names: types
-            .and_then(|types| types.get(usize::from(kind)))
+        ticket_type: ticket_type.map_or_else(String::new, |kind| kind.id.clone()),
+        ticket_type_name: ticket_type.map_or_else(String::new, |kind| {
+            let names = kind.names.iter();
+            let best = names.min_by_key(|(tag, _)| (!tag.starts_with("en"), !tag.is_empty()));
+            best.map_or(&kind.id, |(_, name)| name).clone()
+        }),
+        ticket_type_names: ticket_type
             .map(|kind| kind.names.iter().cloned().collect())
             .unwrap_or_default(),
-        is_given: stub.is_given,
+        is_given: record.is_given,
         generation: ticket.generation.into(),
-        has_entered: stub.has_entered(),
+        has_entered: record.has_entered(),
         holder,
-        medium: stub.medium,
-        offered_at: stub.offer.map(|offer| offer.price),
-        ..Ticket::default()
+        medium: record.medium,
+        offered_at: record.offer.map(|offer| offer.price),
+        ..draft.message
     };
-    // A gate without a network would take the code for one that is newer than its kit.
-    if bare.offered_at.is_some() {
-        return bare;
+    // A ticket on resale gets no codes, because an offline scanner would accept them as newer than its own data.
+    if without_codes.offered_at.is_some() {
+        return without_codes;
     }
     Ticket {
-        drawn: match draws {
+        drawn: match render {
             Some(true) => svg(&code).unwrap_or_default(),
             Some(false) | None => String::new(),
         },
@@ -283,7 +281,7 @@ fn coded(
             key: hex::encode(rotating.key),
             period_ms: (PERIOD_S * 1_000) as u32,
         }),
-        ..bare
+        ..without_codes
     }
 }
 
@@ -293,12 +291,12 @@ impl TicketsService for Tickets {
         &self,
         request: Request<GetTicketsRequest>,
     ) -> Result<Response<GetTicketsResponse>, Status> {
-        let (reader, until) = reads::read(&self.entrance, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
         let message = request.into_inner();
-        match self.read(&message, reader, until).await {
-            Err(refused) if is_rejected_with(&refused, Rejection::NoTicketSecret) => {
-                self.make_secret(message.event_id, until).await?;
-                self.read(&message, reader, until).await
+        match self.read(&message, reader, deadline).await {
+            Err(error) if is_rejected_with(&error, Rejection::NoTicketSecret) => {
+                self.make_secret(message.event_id, deadline).await?;
+                self.read(&message, reader, deadline).await
             }
             read => read,
         }
@@ -310,8 +308,8 @@ impl TicketsService for Tickets {
         request: Request<BuyTicketsRequest>,
     ) -> Result<Response<BuyTicketsResponse>, Status> {
         let tickets = |order| async move {
-            let told = self.get_tickets(order).await?;
-            Ok(told.into_inner().tickets)
+            let response = self.get_tickets(order).await?;
+            Ok(response.into_inner().tickets)
         };
         buying::buy(&self.sales, request, tickets).await
     }
@@ -334,7 +332,7 @@ impl TicketsService for Tickets {
         &self,
         request: Request<ReissueTicketRequest>,
     ) -> Result<Response<ReissueTicketResponse>, Status> {
-        let (_, log_index, _) = self.sales.decide(request).await?;
+        let log_index = self.sales.execute(request).await?.log_index;
         Ok(Response::new(ReissueTicketResponse { log_index }))
     }
 }

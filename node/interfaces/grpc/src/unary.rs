@@ -1,4 +1,4 @@
-//! One call, one answer: waits for what the gateway brings back.
+//! Submits the command records of a unary call to the gateway, and waits for their answers.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -12,76 +12,78 @@ use onsale_engine::trace::CallSpan;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-/// The owner answers by the deadline; this is for its answer's way.
+/// The leader answers by the deadline. This is the extra time for the answer to arrive.
 const GRACE: Duration = Duration::from_millis(250);
 
-/// Sends one record and waits for its answer; unknown when none comes in time.
-pub async fn ask(
+/// Submits one record. Returns `Answer::Unknown` if no answer arrives in time.
+pub async fn submit(
     gateway: &Gateway,
     sale: SaleId,
     record: Vec<u8>,
     deadline: Instant,
-    traced: Option<Arc<CallSpan>>,
+    span: Option<Arc<CallSpan>>,
 ) -> Answer {
-    ask_told(gateway, sale, record, deadline, traced).await.0
+    submit_detailed(gateway, sale, record, deadline, span)
+        .await
+        .0
 }
 
-/// As `ask`, with what the answer tells besides.
-pub async fn ask_told(
+/// Like `submit`, but also returns the answer's detail, such as a price or a payment.
+pub async fn submit_detailed(
     gateway: &Gateway,
     sale: SaleId,
     record: Vec<u8>,
     deadline: Instant,
-    traced: Option<Arc<CallSpan>>,
+    span: Option<Arc<CallSpan>>,
 ) -> (Answer, Option<AnswerDetail>) {
     let (calls, reply) = Calls::one(record.into(), deadline);
-    gateway.submit_traced(sale, calls, traced);
-    reply.told_by(deadline + GRACE).await
+    gateway.submit_traced(sale, calls, span);
+    reply.detailed_by(deadline + GRACE).await
 }
 
-/// Answers of many records of one sale, in their sequence.
-struct Gather(Mutex<Gathered>);
+/// Collects the answers to a batch of records, indexed by call ID.
+struct Collector(Mutex<State>);
 
-struct Gathered {
+struct State {
     answers: Vec<Option<Answer>>,
     missing: usize,
-    all: Option<oneshot::Sender<()>>,
+    done: Option<oneshot::Sender<()>>,
 }
 
-impl Answers for Gather {
+impl Answers for Collector {
     fn answer(&self, packed: Bytes, _count: u32) {
-        let mut gathered = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for (call_id, answer) in decode(&packed) {
-            if let Some(place) = gathered.answers.get_mut(call_id as usize)
-                && place.is_none()
+            if let Some(slot) = state.answers.get_mut(call_id as usize)
+                && slot.is_none()
             {
-                *place = Some(answer);
-                gathered.missing -= 1;
+                *slot = Some(answer);
+                state.missing -= 1;
             }
         }
-        if gathered.missing == 0
-            && let Some(all) = gathered.all.take()
+        if state.missing == 0
+            && let Some(done) = state.done.take()
         {
-            // Who asked may have given up.
-            let _ = all.send(());
+            // The caller may have stopped waiting.
+            let _ = done.send(());
         }
     }
 }
 
-/// Sends `count` records and waits for their answers; unknown is what does not come in time.
-pub async fn ask_all(
+/// Submits `count` records, and returns their answers in order. A late answer becomes `Answer::Unknown`.
+pub async fn submit_all(
     gateway: &Gateway,
     sale: SaleId,
     records: Vec<u8>,
     count: usize,
     deadline: Instant,
-    traced: Option<Arc<CallSpan>>,
+    span: Option<Arc<CallSpan>>,
 ) -> Vec<Answer> {
-    let (all, answered) = oneshot::channel();
-    let gather = Arc::new(Gather(Mutex::new(Gathered {
+    let (done, finished) = oneshot::channel();
+    let collector = Arc::new(Collector(Mutex::new(State {
         answers: vec![None; count],
         missing: count,
-        all: Some(all),
+        done: Some(done),
     })));
     gateway.submit_traced(
         sale,
@@ -89,15 +91,14 @@ pub async fn ask_all(
             records: records.into(),
             call_ids: (0..count as u32).collect(),
             deadline,
-            answers: Arc::clone(&gather) as _,
+            answers: Arc::clone(&collector) as _,
             trace: None,
         },
-        traced,
+        span,
     );
-    // Late ones are unknown below.
-    let _in_time = tokio::time::timeout_at(deadline + GRACE, answered).await;
-    let mut gathered = gather.0.lock().unwrap_or_else(PoisonError::into_inner);
-    std::mem::take(&mut gathered.answers)
+    let _ = tokio::time::timeout_at(deadline + GRACE, finished).await;
+    let mut state = collector.0.lock().unwrap_or_else(PoisonError::into_inner);
+    std::mem::take(&mut state.answers)
         .into_iter()
         .map(|answer| answer.unwrap_or(Answer::Unknown))
         .collect()

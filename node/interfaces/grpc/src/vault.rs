@@ -26,7 +26,7 @@ impl VaultService for VaultReads {
     ) -> Result<Response<FindEnvelopesResponse>, Status> {
         match here(&*self.0, request.into_inner()).await {
             Some(Ok(page)) => Ok(Response::new(page)),
-            Some(Err(why)) => Err(status::rejected(why, 0)),
+            Some(Err(reason)) => Err(status::rejected(reason, 0)),
             None => Err(status::failed(FailureReason::NoLeader, 0)),
         }
     }

@@ -1,6 +1,7 @@
-//! `AdmissionService`: who comes to a waiting room, where they stand, and their passes.
+//! `AdmissionService`: lets visitors join a waiting room, reports their queue positions (`Place`), and issues the
+//! passes with which admitted visitors buy.
 
-mod check;
+mod captcha;
 mod entry;
 mod overview;
 mod people;
@@ -21,9 +22,8 @@ use futures::stream::BoxStream;
 use onsale_api::rejection;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, Claims};
-use onsale_engine::input::{self, NotTaken, Prepared, Stamp, ToRecord, Violations};
-use onsale_engine::routing::peer::Reader;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::input::{self, InputError, Prepared, Stamp, ToRecord, Violations};
+use onsale_engine::routing::peer::{Reader, peer_request};
 use onsale_engine::trace::CallSpan;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::admission_service_server::AdmissionService;
@@ -39,82 +39,75 @@ use tonic::{Request, Response, Status};
 
 use self::watchers::Watchers;
 use crate::call::Call;
-use crate::ending::ending;
-use crate::meter::Counted;
+use crate::meter::CallMeter;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
-use crate::{Entrance, Lane, Partners, contacts, deadline, status, unary};
+use crate::stream_end::partner_stream_end;
+use crate::{Lane, Partners, contacts, deadline, status, unary};
 
-pub use self::check::{Check, Unmet};
-pub use self::entry::Obstacle;
+pub use self::captcha::{CaptchaCheck, CaptchaError};
+pub use self::entry::Refusal;
 pub use self::reader::Rooms;
 
-/// Visitors of one batch.
+/// The maximum number of visitors in one request.
 pub const VISITORS_MAX: usize = 1000;
 
-/// Tokens of a batch looked at before others get their turn: some 50 us each.
+/// A batch yields to other tasks after verifying this many tokens, which take about 50 microseconds each.
 const TOKENS_AT_ONCE: u32 = 20;
 
 #[derive(Clone)]
 pub struct Admission {
     rooms: Rooms,
-    boards: Watchers,
+    watchers: Watchers,
 }
 
 impl Admission {
     pub(crate) fn new(rooms: Rooms) -> Admission {
         Admission {
             rooms,
-            boards: Watchers::default(),
+            watchers: Watchers::default(),
         }
     }
 
     fn partners(&self) -> Result<&Partners, Status> {
-        match &self.rooms.entrance {
-            Entrance::Partners(partners) => Ok(partners),
-            Entrance::Peers(_) => Err(Status::unimplemented(
-                "this method is not available on the peer port",
-            )),
-        }
+        self.rooms.port.partners()
     }
 
-    /// Asks the sale's owner for what a message says.
-    async fn decide<M: ToRecord>(
+    /// Executes a message's command in the sale, and returns its log index and result.
+    async fn execute<M: ToRecord>(
         &self,
         message: &M,
         stamp: Stamp,
-        until: Instant,
-        traced: Option<Arc<CallSpan>>,
+        deadline: Instant,
+        span: Option<Arc<CallSpan>>,
     ) -> Result<(u64, Done), Status> {
         let partners = self.partners()?;
         let mut record = Vec::with_capacity(64);
-        input::take(message, stamp, partners.pass_keys.as_ref(), &mut record)
+        input::encode(message, stamp, partners.pass_keys.as_ref(), &mut record)
             .map_err(status::not_taken)?;
         let sale = SaleId(message.event_id());
-        let answer = unary::ask(&partners.gateway, sale, record, until, traced).await;
-        status::of_answer(answer, partners.wall.now_ms())
+        let answer = unary::submit(&partners.gateway, sale, record, deadline, span).await;
+        status::into_result(answer, partners.clock.now_ms())
     }
 }
 
-impl From<Obstacle> for Status {
-    fn from(obstacle: Obstacle) -> Status {
-        match obstacle {
-            Obstacle::Malformed(violations) => status::bad_request(violations),
-            Obstacle::UnknownEvent => status::failed(FailureReason::UnknownEvent, 0),
-            Obstacle::OverLimit(over) => status::over_limit(over),
-            Obstacle::PassInvalid(fault) => status::not_taken(NotTaken::PassInvalid(fault)),
-            Obstacle::Challenge(asked) => status::challenge_required(asked),
+impl From<Refusal> for Status {
+    fn from(error: Refusal) -> Status {
+        match error {
+            Refusal::Malformed(violations) => status::bad_request(violations),
+            Refusal::UnknownEvent => status::failed(FailureReason::UnknownEvent, 0),
+            Refusal::OverLimit(limit) => status::over_limit(limit),
+            Refusal::PassInvalid(fault) => status::not_taken(InputError::PassInvalid(fault)),
+            Refusal::Challenge(challenge) => status::challenge_required(challenge),
         }
     }
 }
 
-/// The one visitor a request names.
-fn one(bytes: &[u8]) -> Result<VisitorId, Status> {
-    entry::one(bytes).map_err(status::bad_request)
+fn parse_visitor(bytes: &[u8]) -> Result<VisitorId, Status> {
+    entry::parse_visitor(bytes).map_err(status::bad_request)
 }
 
-/// The visitors a request names.
-pub fn many(bytes: &[bytes::Bytes]) -> Result<Vec<VisitorId>, Status> {
+pub fn parse_visitors(bytes: &[bytes::Bytes]) -> Result<Vec<VisitorId>, Status> {
     let mut violations = Violations::default();
     if !(1..=VISITORS_MAX).contains(&bytes.len()) {
         violations.add("visitors", format!("must have 1 to {VISITORS_MAX} entries"));
@@ -123,17 +116,18 @@ pub fn many(bytes: &[bytes::Bytes]) -> Result<Vec<VisitorId>, Status> {
     let visitors = visitors
         .map(|(at, bytes)| violations.visitor(&format!("visitors[{at}]"), bytes))
         .collect();
-    violations.none(visitors).map_err(status::bad_request)
+    violations.finish(visitors).map_err(status::bad_request)
 }
 
-fn copy_for(request: &StatusManyRequest) -> Consistency {
-    match request.linearizable {
-        true => Consistency::Proved,
-        false => Consistency::Any,
+fn consistency_for(request: &StatusManyRequest) -> Consistency {
+    if request.linearizable {
+        Consistency::Linearizable
+    } else {
+        Consistency::Any
     }
 }
 
-/// What each of the visitors of a batch wants.
+/// Returns each visitor's party size, which defaults to 1.
 fn party_sizes(message: &JoinManyRequest) -> Result<impl Iterator<Item = u32>, Status> {
     let (sizes, visitors) = (&message.party_sizes, message.visitors.len());
     let mut violations = Violations::default();
@@ -143,9 +137,9 @@ fn party_sizes(message: &JoinManyRequest) -> Result<impl Iterator<Item = u32>, S
             "must be empty, or have one entry for each visitor",
         );
     }
-    let known = sizes.iter().copied();
-    let sizes = known.chain(std::iter::repeat(1)).take(visitors);
-    violations.none(sizes).map_err(status::bad_request)
+    let explicit = sizes.iter().copied();
+    let sizes = explicit.chain(std::iter::repeat(1)).take(visitors);
+    violations.finish(sizes).map_err(status::bad_request)
 }
 
 #[tonic::async_trait]
@@ -154,19 +148,19 @@ impl AdmissionService for Admission {
 
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let partners = self.partners()?;
-        let caller = partners.admitted(&request)?;
-        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
-        let traced = crate::traced(&request);
-        let contact = contacts::of_visitor(&self.rooms.entrance, &request).await?;
-        let named = (!request.get_ref().holders.is_empty()).then(|| Call::of(&request));
+        let caller = partners.admit(&request)?;
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let span = crate::call_span(&request);
+        let contact = contacts::visitor_command(&self.rooms.port, &request).await?;
+        let holders_call = (!request.get_ref().holders.is_empty()).then(|| Call::new(&request));
         let mut message = request.into_inner();
-        partners.must_know(&caller, SaleId(message.event_id))?;
+        partners.check_visible(&caller, SaleId(message.event_id))?;
         let stamp = Stamp::of(&caller);
         if let Some(check) = partners.let_join(stamp, &mut message)? {
             // A malformed join must not spend its token.
-            let sound = message.to_record(stamp, &mut Vec::new());
-            sound.map_err(status::bad_request)?;
-            check.finish(until).await?;
+            let result = message.to_record(stamp, &mut Vec::new());
+            result.map_err(status::bad_request)?;
+            check.finish(deadline).await?;
         }
         if message.rejoin {
             let level = CommandKind::EndTurn.about().level;
@@ -177,21 +171,20 @@ impl AdmissionService for Admission {
                 event_id: message.event_id,
                 key: None,
                 service: Service::EndTurn {
-                    visitor: one(&message.visitor)?,
+                    visitor: parse_visitor(&message.visitor)?,
                 },
             };
-            Box::pin(self.decide(&end, stamp, until, None)).await?;
+            Box::pin(self.execute(&end, stamp, deadline, None)).await?;
         }
-        let (log_index, _) = match named {
+        let (log_index, _) = match holders_call {
             Some(call) => {
-                let join =
-                    Box::pin(people::named_join(&self.rooms.entrance, &call, &message)).await?;
-                self.decide(&join, stamp, until, traced).await?
+                let join = Box::pin(people::named_join(&self.rooms.port, &call, &message)).await?;
+                self.execute(&join, stamp, deadline, span).await?
             }
-            None => self.decide(&message, stamp, until, traced).await?,
+            None => self.execute(&message, stamp, deadline, span).await?,
         };
         if let Some(contact) = contact {
-            self.decide(&contact, stamp, until, None).await?;
+            self.execute(&contact, stamp, deadline, None).await?;
         }
         Ok(Response::new(JoinResponse { log_index }))
     }
@@ -202,12 +195,12 @@ impl AdmissionService for Admission {
     ) -> Result<Response<JoinManyResponse>, Status> {
         let partners = self.partners()?;
         let caller = partners.caller(&request)?;
-        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
-        let traced = crate::traced(&request);
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let span = crate::call_span(&request);
         let message = request.into_inner();
-        let visitors = many(&message.visitors)?;
+        let visitors = parse_visitors(&message.visitors)?;
         partners
-            .limit
+            .call_limit
             .check(caller.partner, visitors.len())
             .map_err(status::over_limit)?;
         let mut violations = Violations::default();
@@ -217,19 +210,19 @@ impl AdmissionService for Admission {
                 "must not have more entries than there are visitors",
             );
         }
-        violations.none(()).map_err(status::bad_request)?;
+        violations.finish(()).map_err(status::bad_request)?;
         let stamp = Stamp::of(&caller);
         let parties = party_sizes(&message)?;
         let sale = SaleId(message.event_id);
-        partners.must_know(&caller, sale)?;
+        partners.check_visible(&caller, sale)?;
         let policy = JoinPolicy::of(partners.pass_keys.as_ref(), sale, caller.partner);
-        let now_ms = partners.wall.now_ms();
-        let mut told = JoinManyResponse::default();
-        let (mut records, mut taken) = (Vec::new(), Vec::with_capacity(visitors.len()));
+        let now_ms = partners.clock.now_ms();
+        let mut response = JoinManyResponse::default();
+        let (mut records, mut indexes) = (Vec::new(), Vec::with_capacity(visitors.len()));
         let tokens = message.enqueue_tokens.iter().map(String::as_str);
         let tokens = tokens.chain(std::iter::repeat(""));
-        let wishes = tokens.zip(parties);
-        for ((at, visitor), (token, party_size)) in (0..).zip(&visitors).zip(wishes) {
+        let inputs = tokens.zip(parties);
+        for ((at, visitor), (token, party_size)) in (0..).zip(&visitors).zip(inputs) {
             if !token.is_empty() && at % TOKENS_AT_ONCE == 0 {
                 tokio::task::yield_now().await;
             }
@@ -237,46 +230,47 @@ impl AdmissionService for Admission {
             let priority_class = match policy.enter(*visitor, token, class, now_ms) {
                 Ok(class) => class,
                 Err(fault) => {
-                    told.refused
-                        .push(rejected(at, Rejection::PassInvalid { fault }));
+                    response
+                        .refused
+                        .push(join_rejection(at, Rejection::PassInvalid { fault }));
                     continue;
                 }
             };
             let join = JoinRequest {
                 event_id: message.event_id,
-                visitor: reader::bytes(*visitor),
+                visitor: reader::encode_id(*visitor),
                 priority_class,
                 party_size,
                 ..JoinRequest::default()
             };
             join.to_record(stamp, &mut records)
                 .map_err(status::bad_request)?;
-            taken.push(at);
+            indexes.push(at);
         }
-        if taken.is_empty() {
-            return Ok(Response::new(told));
+        if indexes.is_empty() {
+            return Ok(Response::new(response));
         }
-        let (gateway, count) = (&partners.gateway, taken.len());
-        let answers = unary::ask_all(gateway, sale, records, count, until, traced).await;
-        for (at, answer) in taken.into_iter().zip(answers) {
-            match refused(at, &answer) {
-                None => told.joined += 1,
-                Some(refused) => told.refused.push(refused),
+        let (gateway, count) = (&partners.gateway, indexes.len());
+        let answers = unary::submit_all(gateway, sale, records, count, deadline, span).await;
+        for (at, answer) in indexes.into_iter().zip(answers) {
+            match join_refusal(at, &answer) {
+                None => response.joined += 1,
+                Some(refusal) => response.refused.push(refusal),
             }
         }
-        Ok(Response::new(told))
+        Ok(Response::new(response))
     }
 
     async fn status(
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
-        let (reader, until) = reads::read(&self.rooms.entrance, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
         let StatusRequest { event_id, visitor } = request.into_inner();
-        let visitors = vec![one(&visitor)?];
+        let visitors = vec![parse_visitor(&visitor)?];
         let places = self
             .rooms
-            .places(reader, SaleId(event_id), visitors, until)
+            .places(reader, SaleId(event_id), visitors, deadline)
             .await?;
         Ok(Response::new(StatusResponse {
             place: places.into_iter().next(),
@@ -287,15 +281,9 @@ impl AdmissionService for Admission {
         &self,
         request: Request<StatusManyRequest>,
     ) -> Result<Response<StatusManyResponse>, Status> {
-        let (reader, until) = reads::read(&self.rooms.entrance, Lane::Reporting, &request)?;
-        let request = request.into_inner();
-        let visitors = many(&request.visitors)?;
-        let copy = copy_for(&request);
-        let places = self
-            .rooms
-            .read(reader, SaleId(request.event_id), visitors, copy, until)
-            .await?;
-        Ok(Response::new(StatusManyResponse { places }))
+        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
+        let response = self.read_places(reader, request.into_inner(), deadline);
+        response.await.map(Response::new)
     }
 
     async fn watch_place(
@@ -304,34 +292,31 @@ impl AdmissionService for Admission {
     ) -> Result<Response<Self::WatchPlaceStream>, Status> {
         let partners = self.partners()?;
         let caller = partners.caller(&request)?;
-        let ends_after = deadline::timeout(request.metadata())?;
-        let (reader, until) = reads::read(&self.rooms.entrance, Lane::Reporting, &request)?;
+        let timeout = deadline::timeout(request.metadata())?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
         let WatchPlaceRequest { event_id, visitor } = request.into_inner();
-        let (sale, visitor) = (SaleId(event_id), one(&visitor)?);
+        let (sale, visitor) = (SaleId(event_id), parse_visitor(&visitor)?);
         let places = self
             .rooms
-            .places(reader, sale, vec![visitor], until)
+            .places(reader, sale, vec![visitor], deadline)
             .await?;
-        crate::staleness::check(&self.rooms.entrance, sale)?;
-        let known = places.into_iter().next().unwrap_or_default();
-        let mut told = self.boards.watch(&self.rooms, reader, sale, visitor, known);
-        told.mark_changed();
-        let ending = Box::pin(ending(
-            partners,
-            Method::WATCH_PLACE,
-            caller,
-            Some(event_id),
-            ends_after,
-        ));
-        let counted = Counted::begin(&partners.metrics, Method::WATCH_PLACE);
-        let watching = Watching {
-            told,
-            ending,
-            counted,
+        crate::staleness::check(&self.rooms.port, sale)?;
+        let place = places.into_iter().next().unwrap_or_default();
+        let mut updates = self
+            .watchers
+            .watch(&self.rooms, reader, sale, visitor, place);
+        updates.mark_changed();
+        let method = Method::WATCH_PLACE;
+        let end = partner_stream_end(partners, method, caller, Some(event_id), timeout);
+        let meter = CallMeter::begin(&partners.metrics, method);
+        let stream = PlaceStream {
+            updates,
+            end: Box::pin(end),
+            meter,
             is_over: false,
         };
         Ok(Response::new(
-            futures::stream::unfold(watching, Watching::next).boxed(),
+            futures::stream::unfold(stream, PlaceStream::next).boxed(),
         ))
     }
 
@@ -340,13 +325,13 @@ impl AdmissionService for Admission {
         request: Request<LeaveRequest>,
     ) -> Result<Response<LeaveResponse>, Status> {
         let partners = self.partners()?;
-        let caller = partners.admitted(&request)?;
-        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
-        let traced = crate::traced(&request);
+        let caller = partners.admit(&request)?;
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let span = crate::call_span(&request);
         let message = request.into_inner();
-        partners.must_know(&caller, SaleId(message.event_id))?;
+        partners.check_visible(&caller, SaleId(message.event_id))?;
         let stamp = Stamp::of(&caller);
-        let (log_index, _) = self.decide(&message, stamp, until, traced).await?;
+        let (log_index, _) = self.execute(&message, stamp, deadline, span).await?;
         Ok(Response::new(LeaveResponse { log_index }))
     }
 
@@ -355,14 +340,14 @@ impl AdmissionService for Admission {
         request: Request<ClaimRequest>,
     ) -> Result<Response<ClaimResponse>, Status> {
         let partners = self.partners()?;
-        let (reader, until) = reads::read(&self.rooms.entrance, Lane::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Selling, &request)?;
         let ClaimRequest { event_id, visitor } = request.into_inner();
-        let (event, visitor) = (SaleId(event_id), one(&visitor)?);
+        let (event, visitor) = (SaleId(event_id), parse_visitor(&visitor)?);
         let place = self
             .rooms
-            .place_to_enter(reader, event, visitor, until)
+            .place_for_claim(reader, event, visitor, deadline)
             .await?;
-        let now_ms = partners.wall.now_ms();
+        let now_ms = partners.clock.now_ms();
         if place.phase() != VisitorPhase::Admitted {
             return Err(status::rejected(not_admitted(&place), now_ms));
         }
@@ -390,19 +375,19 @@ impl AdmissionService for Admission {
         &self,
         request: Request<ProofRequest>,
     ) -> Result<Response<ProofResponse>, Status> {
-        let (reader, until) = reads::read(&self.rooms.entrance, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
         let message = request.into_inner();
-        let (sale, visitor) = (SaleId(message.event_id), one(&message.visitor)?);
+        let (sale, visitor) = (SaleId(message.event_id), parse_visitor(&message.visitor)?);
         let replica =
-            match reads::find(&self.rooms.entrance, reader, sale, Consistency::Any, until).await? {
-                Location::Here(replica) => replica,
-                Location::There(channel) => {
-                    let request = passed_on(message, reader, Some(until));
+            match reads::find(&self.rooms.port, reader, sale, Consistency::Any, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(message, reader, Some(deadline));
                     let mut client = AdmissionServiceClient::new(channel);
-                    return reads::told_in_time(until, client.proof(request)).await;
+                    return reads::await_peer(deadline, client.proof(request)).await;
                 }
             };
-        let proof = reads::in_time(until, replica.proof(visitor, reader.partner)).await?;
+        let proof = reads::await_local(deadline, replica.proof(visitor, reader.partner)).await?;
         let proof = proof
             .filter(|proof| proof.status.partner == reader.partner)
             .ok_or_else(|| status::rejected(Rejection::UnknownVisitor, 0))?;
@@ -420,11 +405,7 @@ impl AdmissionService for Admission {
                 .map_or_else(Default::default, |seed| hash(&seed.0)),
             beacon: evidence.beacon.as_ref().map_or_else(Default::default, hash),
             party_size: proof.status.party.into(),
-            listed_as: shuffle::listed_as(visitor, proof.salt)
-                .0
-                .to_be_bytes()
-                .to_vec()
-                .into(),
+            listed_as: crate::output::id(shuffle::listed_as(visitor, proof.salt).0),
             salt: proof.salt.as_ref().map_or_else(Default::default, hash),
         }))
     }
@@ -433,10 +414,10 @@ impl AdmissionService for Admission {
         &self,
         request: Request<GetRoomRequest>,
     ) -> Result<Response<GetRoomResponse>, Status> {
-        let (reader, until) = reads::read(&self.rooms.entrance, Lane::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.rooms.port, Lane::Reporting, &request)?;
         let sale = SaleId(request.get_ref().event_id);
         self.rooms
-            .overview(reader, sale, until)
+            .overview(reader, sale, deadline)
             .await
             .map(Response::new)
     }
@@ -446,13 +427,12 @@ impl AdmissionService for Admission {
         request: Request<JoinWaitlistRequest>,
     ) -> Result<Response<JoinWaitlistResponse>, Status> {
         let partners = self.partners()?;
-        let caller = partners.admitted(&request)?;
-        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
-        let (call, traced) = (Call::of(&request), crate::traced(&request));
-        let entry =
-            people::waitlist_entry(&self.rooms.entrance, &call, request.into_inner()).await?;
+        let caller = partners.admit(&request)?;
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let (call, span) = (Call::new(&request), crate::call_span(&request));
+        let entry = people::waitlist_entry(&self.rooms.port, &call, request.into_inner()).await?;
         let (log_index, _) = self
-            .decide(&entry, Stamp::of(&caller), until, traced)
+            .execute(&entry, Stamp::of(&caller), deadline, span)
             .await?;
         Ok(Response::new(JoinWaitlistResponse { log_index }))
     }
@@ -462,7 +442,7 @@ impl AdmissionService for Admission {
         request: Request<ListPassKeysRequest>,
     ) -> Result<Response<ListPassKeysResponse>, Status> {
         let partners = self.partners()?;
-        partners.admitted(&request)?;
+        partners.admit(&request)?;
         let keys = partners.pass_keys.pass_keys();
         let keys = keys.into_iter().map(|key| PassKey {
             key_id: key.key_id,
@@ -475,7 +455,7 @@ impl AdmissionService for Admission {
     }
 }
 
-/// Why there is no pass.
+/// Returns the reason why a visitor cannot claim a pass.
 fn not_admitted(place: &proto::channel::v1::Place) -> Rejection {
     match place.phase() {
         VisitorPhase::Unknown => Rejection::UnknownVisitor,
@@ -487,7 +467,7 @@ fn not_admitted(place: &proto::channel::v1::Place) -> Rejection {
     }
 }
 
-fn rejected(at: u32, rejection: Rejection) -> JoinRefused {
+fn join_rejection(at: u32, rejection: Rejection) -> JoinRefused {
     JoinRefused {
         at,
         reason: rejection::name(rejection).to_owned(),
@@ -496,56 +476,56 @@ fn rejected(at: u32, rejection: Rejection) -> JoinRefused {
     }
 }
 
-fn refused(at: u32, answer: &Answer) -> Option<JoinRefused> {
-    let (reason, again) = match answer {
+fn join_refusal(at: u32, answer: &Answer) -> Option<JoinRefused> {
+    let (reason, may_retry) = match answer {
         Answer::Done { .. } => return None,
-        Answer::Rejected { rejection, .. } => return Some(rejected(at, *rejection)),
+        Answer::Rejected { rejection, .. } => return Some(join_rejection(at, *rejection)),
         Answer::Failed { reason, .. } => {
-            let again = !matches!(
+            let may_retry = !matches!(
                 reason,
                 FailureReason::UnknownEvent | FailureReason::BadRequest | FailureReason::Forbidden
             );
-            (status::failure_name(*reason), again)
+            (status::failure_name(*reason), may_retry)
         }
         Answer::Unknown => ("UNKNOWN_OUTCOME", true),
     };
     Some(JoinRefused {
         at,
         reason: reason.to_owned(),
-        again,
+        again: may_retry,
         detail: String::new(),
     })
 }
 
-/// A stream that tells a place until its last change.
-struct Watching {
-    told: tokio::sync::watch::Receiver<proto::channel::v1::Place>,
-    ending: std::pin::Pin<Box<dyn Future<Output = Status> + Send>>,
-    counted: Counted,
+/// Streams a visitor's queue position until it is final.
+struct PlaceStream {
+    updates: tokio::sync::watch::Receiver<proto::channel::v1::Place>,
+    end: std::pin::Pin<Box<dyn Future<Output = Status> + Send>>,
+    meter: CallMeter,
     is_over: bool,
 }
 
-impl Watching {
-    async fn next(mut self) -> Option<(Result<WatchPlaceResponse, Status>, Watching)> {
+impl PlaceStream {
+    async fn next(mut self) -> Option<(Result<WatchPlaceResponse, Status>, PlaceStream)> {
         if self.is_over {
             return None;
         }
         let next = tokio::select! {
-            changed = self.told.changed() => match changed {
+            changed = self.updates.changed() => match changed {
                 Ok(()) => {
-                    let place = *self.told.borrow_and_update();
-                    self.is_over = position::is_last(&place);
+                    let place = *self.updates.borrow_and_update();
+                    self.is_over = position::is_final(&place);
                     Ok(WatchPlaceResponse { place: Some(place) })
                 }
                 Err(_) => Err(status::stale()),
             },
-            status = &mut self.ending => Err(status),
+            status = &mut self.end => Err(status),
         };
         match &next {
-            Ok(_) if self.is_over => self.counted.ended(tonic::Code::Ok),
+            Ok(_) if self.is_over => self.meter.set_code(tonic::Code::Ok),
             Ok(_) => {}
             Err(status) => {
-                self.counted.ended(status.code());
+                self.meter.set_code(status.code());
                 self.is_over = true;
             }
         }
@@ -553,17 +533,20 @@ impl Watching {
     }
 }
 
-/// What a session asks of the room.
 impl Admission {
-    pub(crate) async fn session_status(
+    /// Serves `StatusMany`, both as a unary call and in a session.
+    pub(crate) async fn read_places(
         &self,
         reader: Reader,
         message: StatusManyRequest,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<StatusManyResponse, Status> {
-        let visitors = many(&message.visitors)?;
-        let (sale, copy) = (SaleId(message.event_id), copy_for(&message));
-        let places = self.rooms.read(reader, sale, visitors, copy, until).await?;
+        let visitors = parse_visitors(&message.visitors)?;
+        let (sale, consistency) = (SaleId(message.event_id), consistency_for(&message));
+        let places = self
+            .rooms
+            .read(reader, sale, visitors, consistency, deadline)
+            .await?;
         Ok(StatusManyResponse { places })
     }
 }

@@ -1,52 +1,50 @@
-//! Handlers of the accounting report. It asks other nodes for the events that this node lacks, and is never partial.
+//! Handlers for the accounting report. Events that this node does not host are fetched from other nodes, so a report is
+//! never partial.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_web::HttpResponse;
 use futures::FutureExt as _;
 use onsale_api::accounting::{AccountingQuery, DailyRevenue, LocalPeriod};
 use onsale_api::operation::Refusal;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right::ReadMoney;
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::policy::needs;
-use crate::reports::{answer, tabled, turn};
+use crate::reports::{reply_table, report_permit, table_responses};
 use crate::route_table::RouteTable;
 use crate::state::AppState;
-
-type Response = Result<HttpResponse, Problem>;
 
 const REMOTE_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    tabled(rows.get("/v1/reports/accounting", needs(ReadMoney).by_organiser(), report))
-        .asks::<AccountingQuery>()
-        .says("Returns sales, refunds, tax by rate, net revenue, fees and discounts for any period and events.");
-    rows.get("/v1/events/{event_id}/revenue", needs(ReadMoney), of_event)
-        .asks::<LocalPeriod>().answers::<DailyRevenue>()
-        .says("Returns the event's part of the accounting report, by day and in minor units.");
+pub fn routes(routes: &mut RouteTable) {
+    table_responses(routes.get("/v1/reports/accounting", needs(ReadMoney).organiser_scoped(), report))
+        .query::<AccountingQuery>()
+        .summary("Returns sales, refunds, tax by rate, net revenue, fees and discounts for any period and events.");
+    routes.get("/v1/events/{event_id}/revenue", needs(ReadMoney), event_revenue)
+        .query::<LocalPeriod>().response::<DailyRevenue>()
+        .summary("Returns the event's part of the accounting report, by day and in minor units.");
 }
 
-async fn of_event(call: Call) -> Response {
-    let (event_id, period, _turn) = (
-        call.number("event_id")?,
+async fn event_revenue(call: Call) -> Response {
+    let (event_id, period, _permit) = (
+        call.event_id()?,
         call.query::<LocalPeriod>()?,
-        turn(&call)?,
+        report_permit(&call)?,
     );
-    call.answer(move |admin| async move { admin.daily_revenue(event_id, &period).await })
+    call.reply(move |admin| async move { admin.daily_revenue(event_id, &period).await })
         .await
 }
 
 async fn report(call: Call) -> Response {
-    let (by, query) = (call.operator()?, call.query::<AccountingQuery>()?);
+    let (caller, query) = (call.caller()?, call.query::<AccountingQuery>()?);
     let (app, credentials, format) = (Arc::clone(&call.app), call.credentials(), query.format);
-    let make = async move {
-        let (mut report, events, period) = app.admin.begin_accounting(&by, &query)?;
+    let build = async move {
+        let (mut report, events, period) = app.admin.begin_accounting(&caller, &query)?;
         for event in events {
-            let revenue = read(&app, &credentials, event.event_id, &period).await;
+            let revenue = fetch_revenue(&app, &credentials, event.event_id, &period).await;
             let revenue = revenue.map_err(|mut problem| {
                 problem.detail = format!("cannot report on {:?}: {}", event.name, problem.detail);
                 problem.with("event_id", event.event_id)
@@ -55,10 +53,10 @@ async fn report(call: Call) -> Response {
         }
         Ok((report.into_table(), None))
     };
-    answer(&call, format, make.boxed()).await
+    reply_table(&call, format, build.boxed()).await
 }
 
-async fn read(
+async fn fetch_revenue(
     app: &AppState,
     credentials: &(String, String),
     event_id: u64,

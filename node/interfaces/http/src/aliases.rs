@@ -1,4 +1,5 @@
-//! Routes the standard paths of `onsale_api::aliases`, and adds them and the standard field names to the OpenAPI document.
+//! Routes and documents API aliases. Some paths and fields have both a *released* name, which older clients use, and a
+//! newer *standard* name (see `onsale_api::aliases`).
 
 use actix_web::dev::ServiceRequest;
 use actix_web::http::Uri;
@@ -54,14 +55,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn aliases_lead_to_routes_and_hide_none() {
-        let rows = crate::routes::rows();
+    fn aliases_resolve_to_routes_without_shadowing_any() {
+        let table = crate::routes::table();
         for (released, standard) in ROUTES {
             assert_eq!(released_path(standard).as_deref(), Some(released));
-            assert!(rows.iter().any(|row| row.path == released), "{released}");
+            assert!(
+                table.iter().any(|route| route.path == released),
+                "{released}"
+            );
         }
-        for row in rows.iter() {
-            assert_eq!(released_path(row.path), None);
+        for route in table.iter() {
+            assert_eq!(released_path(route.path), None);
         }
     }
 }

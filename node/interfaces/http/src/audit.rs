@@ -1,65 +1,62 @@
-//! Handlers of `/v1/audit`.
+//! Handlers for `/v1/audit`.
 
 use actix_web::HttpResponse;
 use actix_web::http::header::ContentType;
 use onsale_admin::Sealed;
-use onsale_api::problem::Problem;
 use onsale_audit::export::{CHECKPOINTS_PATH, LINES_PATH, Lines, Signed};
 use onsale_audit::search::{Page, Query};
 use onsale_auth::role::Right::*;
 
-use crate::call::{Call, Reached};
+use crate::call::{Call, Handled, Response};
 use crate::policy::needs;
-use crate::reports::turn;
+use crate::reports::report_permit;
 use crate::route_table::RouteTable;
 
-type Response = Result<HttpResponse, Problem>;
-
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/audit", needs(ReadAudit).by_organiser(), search)
-        .asks::<Query>().answers::<Page>()
-        .says("Searches the audit log for the changes and ledger postings that the caller may \
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/audit", needs(ReadAudit).organiser_scoped(), search)
+        .query::<Query>().response::<Page>()
+        .summary("Searches the audit log for the changes and ledger postings that the caller may \
              read.");
-    rows.post(CHECKPOINTS_PATH, needs(ReadAudit).by_organiser(), checkpoint)
-        .answers::<Signed>()
-        .says("Records the tree heads of all audit logs and returns a signed checkpoint.");
-    rows.post("/v1/audit/groups/{group_id}/seals", needs(ReadAudit).by_organiser(), seal)
-        .answers::<Sealed>()
-        .says("Records the tree heads of one group's audit logs. This is one step of a \
+    routes.post(CHECKPOINTS_PATH, needs(ReadAudit).organiser_scoped(), checkpoint)
+        .response::<Signed>()
+        .summary("Records the tree heads of all audit logs and returns a signed checkpoint.");
+    routes.post("/v1/audit/groups/{group_id}/seals", needs(ReadAudit).organiser_scoped(), record_tree_heads)
+        .response::<Sealed>()
+        .summary("Records the tree heads of one group's audit logs. This is one step of a \
              checkpoint.");
-    rows.get(LINES_PATH, needs(ExportAudit), lines)
-        .asks::<Lines>().answers_file("text/plain")
-        .says("Returns up to 5,000 audit records in export format. The response is empty if none \
+    routes.get(LINES_PATH, needs(ExportAudit), lines)
+        .query::<Lines>().file_response("text/plain")
+        .summary("Returns up to 5,000 audit records in export format. The response is empty if none \
              match.");
 }
 
 async fn search(call: Call) -> Response {
-    let (by, credentials, query) = (call.operator()?, call.credentials(), call.query()?);
-    let _turn = turn(&call)?;
-    call.answer(move |admin| async move { admin.search_audit(&by, &credentials, query).await })
+    let (caller, credentials, query) = (call.caller()?, call.credentials(), call.query()?);
+    let _permit = report_permit(&call)?;
+    call.reply(move |admin| async move { admin.search_audit(&caller, &credentials, query).await })
         .await
 }
 
 async fn checkpoint(call: Call) -> Response {
-    let (_turn, credentials) = (turn(&call)?, call.credentials());
-    call.answer(move |admin| async move { admin.checkpoint(&credentials).await })
+    let (_permit, credentials) = (report_permit(&call)?, call.credentials());
+    call.reply(move |admin| async move { admin.checkpoint(&credentials).await })
         .await
 }
 
-async fn seal(call: Call) -> Response {
-    let (_turn, group) = (turn(&call)?, call.number("group_id")?);
-    call.answer(move |admin| async move { admin.seal_trails(group).await })
+async fn record_tree_heads(call: Call) -> Response {
+    let (_permit, group) = (report_permit(&call)?, call.number("group_id")?);
+    call.reply(move |admin| async move { admin.seal_trails(group).await })
         .await
 }
 
 async fn lines(call: Call) -> Response {
-    let (_turn, asked) = (turn(&call)?, call.query()?);
-    let lines = call.run(move |admin| async move { admin.audit_lines(asked).await });
+    let (_permit, query) = (report_permit(&call)?, call.query()?);
+    let lines = call.run(move |admin| async move { admin.audit_lines(query).await });
     Ok(match lines.await? {
-        Reached::Here(lines) => HttpResponse::Ok()
+        Handled::Local(lines) => HttpResponse::Ok()
             .content_type(ContentType::plaintext())
             .body(lines),
-        Reached::There(response) => response,
+        Handled::Remote(response) => response,
     })
 }

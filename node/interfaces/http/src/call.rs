@@ -1,6 +1,7 @@
-//! The way in: who calls, how much may be sent, under which key; then the hand-over from actix's
-//! workers to the main runtime, and to another node when only that one can answer. Decides nothing
-//! about events.
+//! The `Call` extractor, which authenticates and authorizes a request, and reads its body and idempotency key.
+//!
+//! A handler passes its work to `Call`, which runs it on the main runtime and records it in the audit log. If only
+//! another node can do the work, `Call` forwards the request to that node.
 
 mod input;
 pub(crate) mod recording;
@@ -30,43 +31,50 @@ use onsale_engine::trace::{CallSpan, TRACE_HEADER, within};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-pub use self::input::Small;
-pub(crate) use self::input::read_query;
-use self::input::{bearer, header, read, read_key};
+pub use self::input::Body;
+pub(crate) use self::input::parse_query;
+use self::input::{bearer, header, parse_key, read_body};
 use self::recording::Recorder;
 use crate::policy::Policy;
 use crate::state::AppState;
 
-/// Largest body of a call that carries no plan.
+/// The body size limit, unless the route's policy allows a large body.
 const SMALL_BODY_BYTES: usize = 1 << 20;
 
-/// Time for a body to arrive, and for a call to be answered.
-const BODY_LIMIT: Duration = Duration::from_secs(60);
-const CALL_LIMIT: Duration = Duration::from_secs(30);
+const BODY_TIMEOUT: Duration = Duration::from_secs(60);
+const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The name of a joining node in logs and hops. No key and no person can have it.
+/// The key ID of a joining node in logs and forwarded requests. No real key or user can have it.
 const JOINING: &str = "a node that joins";
 
-/// A call of an operator: authorized, its body read.
+pub type Response = Result<HttpResponse, Problem>;
+
+/// An authorized request, with its body.
 #[derive(Clone)]
 pub struct Call {
     pub(crate) app: Arc<AppState>,
     pub(crate) request: HttpRequest,
     pub(crate) body: Bytes,
-    /// Given by the caller or made here; travels over the hop.
+    /// The key is generated if the caller sends none. A forwarded request keeps it.
     pub(crate) key: IdempotencyKey,
 }
 
-/// Where a call was answered.
-pub enum Reached<T> {
-    Here(T),
-    There(HttpResponse),
+/// The result of work on this node, or the response of the node to which the request was forwarded.
+pub enum Handled<T> {
+    Local(T),
+    Remote(HttpResponse),
 }
 
-/// A call's answer to come. Boxed, so that the way to it is compiled once and not for each of the routes.
+/// A boxed future, so that the dispatch code is compiled once instead of once per route.
 type Pending<'a, T> = LocalBoxFuture<'a, Result<T, Problem>>;
 
 type AnyResult = Box<dyn Any + Send>;
+
+/// Converts the panic of a spawned task into an error for the caller.
+pub fn task_failed(_: tokio::task::JoinError) -> Problem {
+    let detail = "the request failed unexpectedly: check the node's log";
+    Problem::new(Reason::Internal, detail)
+}
 
 impl FromRequest for Call {
     type Error = Problem;
@@ -76,27 +84,27 @@ impl FromRequest for Call {
         let request = request.clone();
         let payload = payload.take();
         Box::pin(async move {
-            let call = Call::unread(&request)?;
-            let operator = call.authorize()?;
-            call.must_be_allowed(&operator)?;
+            let call = Call::without_body(&request)?;
+            let operator = call.authenticate()?;
+            call.check_access(&operator)?;
             request.extensions_mut().insert(operator);
-            let body = call.read(payload).await?;
+            let body = call.read_body(payload).await?;
             let call = Call { body, ..call };
-            recording::open(&call)?;
+            recording::attach_author(&call)?;
             Ok(call)
         })
     }
 }
 
 impl Call {
-    fn unread(request: &HttpRequest) -> Result<Call, Problem> {
+    fn without_body(request: &HttpRequest) -> Result<Call, Problem> {
         let app = request
             .app_data::<web::Data<AppState>>()
             .map(|app| Arc::clone(app))
             .ok_or_else(|| Problem::new(Reason::Internal, "the HTTP server is not initialised"))?;
         let key = match header(request, "idempotency-key") {
             None => app.make_key(),
-            Some(text) => read_key(text)?,
+            Some(text) => parse_key(text)?,
         };
         Ok(Call {
             app,
@@ -107,32 +115,32 @@ impl Call {
     }
 
     pub(crate) fn policy(&self) -> Result<Policy, Problem> {
-        // Each row has one.
+        // A path outside the route table gets its policy from `require`.
         Policy::of(&self.request)
             .or_else(|| self.request.extensions().get().copied())
             .ok_or_else(|| Problem::new(Reason::Internal, "the route has no access policy"))
     }
 
-    fn authorize(&self) -> Result<Operator, Problem> {
+    fn authenticate(&self) -> Result<Operator, Problem> {
         let admin = &self.app.admin;
-        let shown = header(&self.request, AUTHORIZATION.as_str());
-        let joins = || Operator {
+        let authorization = header(&self.request, AUTHORIZATION.as_str());
+        let joining_node = || Operator {
             key_id: JOINING.into(),
             role: Role::Operator.into(),
             organiser: None,
             sells_as: None,
         };
         if let Some(token) = self.session() {
-            crate::cookie::must_be_meant(&self.request)?;
+            crate::cookie::check_csrf(&self.request)?;
             return admin.authorize(token);
         }
         let lets_nodes_join = self.policy()?.lets_nodes_join;
         match self.request.conn_data::<Certified>() {
-            Some(Certified::Key(key_id)) if shown.is_none() => {
+            Some(Certified::Key(key_id)) if authorization.is_none() => {
                 return admin.authorize_certified(key_id);
             }
             Some(Certified::Node(node)) => match header(&self.request, CALLER_HEADER) {
-                None | Some(JOINING) if lets_nodes_join => return Ok(joins()),
+                None | Some(JOINING) if lets_nodes_join => return Ok(joining_node()),
                 // That node has verified the caller's certificate.
                 Some(key_id) if admin.is_member(*node) => return admin.authorize_certified(key_id),
                 _ => {}
@@ -141,20 +149,20 @@ impl Call {
         }
         let token = bearer(&self.request)?;
         if lets_nodes_join && admin.knows_secret(token) {
-            return Ok(joins());
+            return Ok(joining_node());
         }
         admin.authorize(token)
     }
 
     /// Repeats the checks that admitted the call.
-    pub(crate) fn authorize_again(&self) -> Result<(), Problem> {
-        self.must_be_allowed(&self.authorize()?)
+    pub(crate) fn reauthorize(&self) -> Result<(), Problem> {
+        self.check_access(&self.authenticate()?)
     }
 
     /// Checks the caller of a path that is not in the route table.
     pub(crate) fn require(request: &HttpRequest, policy: Policy) -> Result<(), Problem> {
         request.extensions_mut().insert(policy);
-        Call::unread(request)?.authorize_again()
+        Call::without_body(request)?.reauthorize()
     }
 
     /// Returns the event and the orders in it that the path refers to, if any.
@@ -176,39 +184,39 @@ impl Call {
         if self.request.headers().contains_key(AUTHORIZATION) {
             return None;
         }
-        crate::cookie::cookie(&self.request, &self.app.admin)
+        crate::cookie::session_token(&self.request, &self.app.admin)
     }
 
-    /// What callers of one organiser may not know of is not there; then their role counts.
-    fn must_be_allowed(&self, operator: &Operator) -> Result<(), Problem> {
+    /// Checks the caller's scope, then their role. In that order, another organiser's event appears not to exist.
+    fn check_access(&self, operator: &Operator) -> Result<(), Problem> {
         let policy = self.policy()?;
-        let event_id = self.text("event_id").parse().ok();
+        let event_id = self.param("event_id").parse().ok();
         onsale_admin::box_office::pairing::must_allow(
             &self.app.admin,
             operator,
             policy.right,
             event_id,
         )?;
-        if let Some(own) = &operator.organiser {
+        if let Some(organiser) = &operator.organiser {
             let event = self.request.match_info().get("event_id");
             match event.map(str::parse) {
-                Some(Ok(event_id)) => self.app.admin.must_be_of(event_id, own)?,
-                // Says itself what is wrong with it.
+                Some(Ok(event_id)) => self.app.admin.must_be_of(event_id, organiser)?,
+                // The handler reports the malformed ID.
                 Some(Err(_)) => {}
                 None if policy.knows_organisers => {}
                 None => {
-                    let why = format!(
+                    let detail = format!(
                         "this request applies to the whole cluster, but the key is limited \
-                         to the events of {own:?}"
+                         to the events of {organiser:?}"
                     );
-                    return Err(Problem::new(Reason::Forbidden, why));
+                    return Err(Problem::new(Reason::Forbidden, detail));
                 }
             }
         }
         if operator.role.may(policy.right) {
             return Ok(());
         }
-        let why = match operator.role {
+        let detail = match operator.role {
             role if role == Role::Partner => {
                 "a partner's key works only with the gRPC API: use a staff key".into()
             }
@@ -218,25 +226,25 @@ impl Call {
                 policy.right
             ),
         };
-        Err(Problem::new(Reason::Forbidden, why).with("right", policy.right))
+        Err(Problem::new(Reason::Forbidden, detail).with("right", policy.right))
     }
 
-    /// Who calls.
-    pub fn operator(&self) -> Result<Operator, Problem> {
+    /// Returns the authenticated caller.
+    pub fn caller(&self) -> Result<Operator, Problem> {
         let operator = self.request.extensions().get::<Operator>().cloned();
         operator.ok_or_else(|| Problem::new(Reason::Internal, "the request was not authenticated"))
     }
 
-    /// At most as much as the route takes, within a time limit.
-    async fn read(&self, payload: Payload) -> Result<Bytes, Problem> {
-        let max = match self.policy()?.takes_plan {
-            true => self.app.plan_bytes_max,
-            false => SMALL_BODY_BYTES,
+    /// Reads the body, within the route's size limit.
+    async fn read_body(&self, payload: Payload) -> Result<Bytes, Problem> {
+        let max = if self.policy()?.takes_plan {
+            self.app.plan_bytes_max
+        } else {
+            SMALL_BODY_BYTES
         };
-        read(&self.request, payload, max, BODY_LIMIT).await
+        read_body(&self.request, payload, max, BODY_TIMEOUT).await
     }
 
-    /// The body as JSON.
     pub fn json<'a, T: serde::Deserialize<'a>>(&'a self) -> Result<T, Problem> {
         if self.body.is_empty() {
             return Err(Problem::bad_request("a JSON body is required"));
@@ -246,83 +254,93 @@ impl Call {
     }
 
     pub fn query<T: DeserializeOwned>(&self) -> Result<T, Problem> {
-        read_query(self.request.query_string()).map_err(Problem::bad_request)
+        parse_query(self.request.query_string()).map_err(Problem::bad_request)
     }
 
-    /// A number in the path.
+    pub fn event_id(&self) -> Result<u64, Problem> {
+        self.number("event_id")
+    }
+
+    pub fn order_id(&self) -> Result<OrderId, Problem> {
+        onsale_api::requests::id("order_id", self.param("order_id")).map(OrderId)
+    }
+
+    /// Returns a ticket's zero-based index in its order. The path parameter counts from 1.
+    pub fn ticket_index(&self) -> Result<u16, Problem> {
+        let index = self.number::<u16>("place")?.checked_sub(1);
+        index
+            .ok_or_else(|| Problem::bad_request(format!("place: {}", units::message!("input.one"))))
+    }
+
+    /// Parses a numeric path parameter.
     pub fn number<T: std::str::FromStr>(&self, name: &str) -> Result<T, Problem> {
-        let text = self.text(name);
+        let text = self.param(name);
         text.parse()
             .map_err(|_| Problem::bad_request(format!("{name}: {text:?} is not a number")))
     }
 
-    /// A text in the path.
-    pub fn text(&self, name: &str) -> &str {
+    /// Returns a path parameter, or an empty string if the route has none of that name.
+    pub fn param(&self, name: &str) -> &str {
         self.request.match_info().get(name).unwrap_or("")
     }
 
-    /// Returns the header that names the caller to another node: its key, its session's token, or its certificate's key id.
+    /// Returns the name and value of the header that identifies the caller to another node.
     pub fn credentials(&self) -> (String, String) {
-        let named = self
-            .request
-            .extensions()
-            .get::<Operator>()
-            .map(|operator| operator.key_id.clone());
-        let shown = header(&self.request, AUTHORIZATION.as_str()).map(str::to_owned);
-        match shown.or_else(|| Some(format!("Bearer {}", self.session()?))) {
-            Some(shown) => ("authorization".into(), shown),
-            None => (CALLER_HEADER.into(), named.unwrap_or_default()),
+        let key_id = self.caller().map(|operator| operator.key_id);
+        let authorization = header(&self.request, AUTHORIZATION.as_str()).map(str::to_owned);
+        match authorization.or_else(|| Some(format!("Bearer {}", self.session()?))) {
+            Some(authorization) => ("authorization".into(), authorization),
+            None => (CALLER_HEADER.into(), key_id.unwrap_or_default()),
         }
     }
 
-    pub fn came_over_a_hop(&self) -> bool {
+    pub fn is_forwarded(&self) -> bool {
         header(&self.request, HOP_HEADER).is_some()
     }
 
-    fn changes_something(&self) -> bool {
+    fn is_write(&self) -> bool {
         self.request.method() != actix_web::http::Method::GET
     }
 
-    /// Does the work on the main runtime and answers with its JSON.
-    pub fn answer<T, W, F>(&self, work: W) -> Pending<'_, HttpResponse>
+    /// Runs `work` on the main runtime, and replies with its result as JSON.
+    pub fn reply<T, W, F>(&self, work: W) -> Pending<'_, HttpResponse>
     where
         T: Serialize + Send + 'static,
         W: FnOnce(Arc<Admin>) -> F,
         F: Future<Output = Answer<T>> + Send + 'static,
     {
         let work = work(Arc::clone(&self.app.admin));
-        self.answer_json(Box::pin(async move {
+        self.reply_json(Box::pin(async move {
             let json = serde_json::to_vec(&work.await?);
             Ok(json.map_err(|error| Problem::new(Reason::Internal, error.to_string()))?)
         }))
     }
 
-    fn answer_json(&self, work: BoxFuture<'static, Answer<Vec<u8>>>) -> Pending<'_, HttpResponse> {
+    fn reply_json(&self, work: BoxFuture<'static, Answer<Vec<u8>>>) -> Pending<'_, HttpResponse> {
         Box::pin(async move {
             Ok(match self.run_boxed(work).await? {
-                Reached::Here(json) => HttpResponse::Ok()
+                Handled::Local(json) => HttpResponse::Ok()
                     .content_type(ContentType::json())
                     .body(json),
-                Reached::There(response) => response,
+                Handled::Remote(response) => response,
             })
         })
     }
 
-    /// The same for work that has nothing to say.
-    pub async fn done<W, F>(&self, work: W) -> Result<HttpResponse, Problem>
+    /// Runs `work` on the main runtime, and replies with 204 No Content.
+    pub async fn reply_empty<W, F>(&self, work: W) -> Result<HttpResponse, Problem>
     where
         W: FnOnce(Arc<Admin>) -> F,
         F: Future<Output = Answer<()>> + Send + 'static,
     {
         Ok(match self.run(work).await? {
-            Reached::Here(()) => HttpResponse::NoContent().finish(),
-            Reached::There(response) => response,
+            Handled::Local(()) => HttpResponse::NoContent().finish(),
+            Handled::Remote(response) => response,
         })
     }
 
-    /// Does the work on the main runtime: workers have runtimes of their own, where connections
-    /// made for everybody must not live.
-    pub fn run<T, W, F>(&self, work: W) -> Pending<'_, Reached<T>>
+    /// Runs `work` on the main runtime. Each actix worker has its own runtime, which must not own shared connections.
+    pub fn run<T, W, F>(&self, work: W) -> Pending<'_, Handled<T>>
     where
         T: Send + 'static,
         W: FnOnce(Arc<Admin>) -> F,
@@ -331,17 +349,19 @@ impl Call {
         self.run_boxed(Box::pin(work(Arc::clone(&self.app.admin))))
     }
 
-    /// Hides the type of the result, because each type would be compiled as a task of its own.
+    /// Erases the result's type, so that the task is not compiled again for each type.
     fn run_boxed<T: Send + 'static>(
         &self,
         work: BoxFuture<'static, Answer<T>>,
-    ) -> Pending<'_, Reached<T>> {
+    ) -> Pending<'_, Handled<T>> {
         let work = async move { Ok(Box::new(work.await?) as AnyResult) };
-        let reached: Pending<'_, _> = Box::pin(self.run_any(Box::pin(work)));
+        let handled: Pending<'_, _> = Box::pin(self.run_any(Box::pin(work)));
         Box::pin(async move {
-            Ok(match reached.await? {
-                Reached::Here(any) => Reached::Here(*any.downcast().expect("it was boxed as a T")),
-                Reached::There(response) => Reached::There(response),
+            Ok(match handled.await? {
+                Handled::Local(any) => {
+                    Handled::Local(*any.downcast().expect("it was boxed as a T"))
+                }
+                Handled::Remote(response) => Handled::Remote(response),
             })
         })
     }
@@ -349,59 +369,52 @@ impl Call {
     async fn run_any(
         &self,
         work: BoxFuture<'static, Answer<AnyResult>>,
-    ) -> Result<Reached<AnyResult>, Problem> {
-        let (admin, by, subject) = (
-            Arc::clone(&self.app.admin),
-            self.operator()?,
-            self.subject(),
-        );
+    ) -> Result<Handled<AnyResult>, Problem> {
+        let admin = Arc::clone(&self.app.admin);
+        let caller = self.caller()?;
+        let subject = self.subject();
         let work = async move {
             if let Some((event_id, subject)) = subject {
-                admin.must_handle(&by, event_id, subject).await?;
+                admin.must_handle(&caller, event_id, subject).await?;
             }
             work.await
         };
-        let work = within(self.traced(), work);
+        let work = within(self.span(), work);
         let work = author::within(recording::author(&self.request), work);
         let work = units::message::Collector::current().scope(work);
-        let recorder = Recorder::of(&self.request);
+        let recorder = Recorder::for_request(&self.request);
         let task = self.app.runtime.spawn(async move {
-            let answer = work.await;
+            let result = work.await;
             if let Some(recorder) = recorder {
-                if answer.is_ok() {
-                    recorder.done().await?;
-                } else if matches!(&answer, Err(Refusal::Problem(it)) if it.is(Reason::UnknownOutcome)) {
-                    recorder.unknown();
+                if result.is_ok() {
+                    recorder.record_success().await?;
+                } else if matches!(&result, Err(Refusal::Problem(it)) if it.is(Reason::UnknownOutcome)) {
+                    recorder.record_unknown_outcome();
                 }
             }
-            answer
+            result
         });
         let abort = task.abort_handle();
-        let ended = actix_web::rt::time::timeout(CALL_LIMIT, task).await;
-        if !matches!(ended, Ok(Ok(_)))
-            && self.changes_something()
-            && let Some(recorder) = Recorder::of(&self.request)
+        let outcome = actix_web::rt::time::timeout(CALL_TIMEOUT, task).await;
+        if !matches!(outcome, Ok(Ok(_)))
+            && self.is_write()
+            && let Some(recorder) = Recorder::for_request(&self.request)
         {
-            recorder.unknown();
+            recorder.record_unknown_outcome();
         }
-        match ended {
-            Ok(Ok(Ok(value))) => Ok(Reached::Here(value)),
+        match outcome {
+            Ok(Ok(Ok(value))) => Ok(Handled::Local(value)),
             Ok(Ok(Err(Refusal::Problem(problem)))) => Err(self.with_key(problem)),
             Ok(Ok(Err(Refusal::Elsewhere { node, address }))) => {
-                let passed = self.pass(node, address).await;
-                passed
-                    .map(Reached::There)
-                    .map_err(|problem| self.with_key(problem))
+                let response = self.forward(node, address).await;
+                Ok(Handled::Remote(response.map_err(|it| self.with_key(it))?))
             }
-            Ok(Err(_panicked)) if self.changes_something() => Err(self.unknown()),
-            Ok(Err(_panicked)) => Err(Problem::new(
-                Reason::Internal,
-                "the request failed unexpectedly: check the node's log",
-            )),
+            Ok(Err(_panicked)) if self.is_write() => Err(self.unknown_outcome()),
+            Ok(Err(panic)) => Err(task_failed(panic)),
             Err(_) => {
                 abort.abort();
-                Err(if self.changes_something() {
-                    self.unknown()
+                Err(if self.is_write() {
+                    self.unknown_outcome()
                 } else {
                     Problem::new(
                         Reason::DeadlinePassed,
@@ -412,28 +425,29 @@ impl Call {
         }
     }
 
-    /// The span of this call, where it is traced.
-    fn traced(&self) -> Option<Arc<CallSpan>> {
+    /// Returns the request's span, if it is traced.
+    fn span(&self) -> Option<Arc<CallSpan>> {
         self.request.extensions().get().cloned()
     }
 
-    /// A change that an election interrupted continues only under the same key, which this node may have made.
+    /// Adds the idempotency key to the error of an interrupted write. A retry needs the same key, which this node may
+    /// have generated.
     fn with_key(&self, problem: Problem) -> Problem {
         let is_interrupted = problem.is(Reason::NoLeader) || problem.is(Reason::UnknownOutcome);
-        if is_interrupted && self.changes_something() {
+        if is_interrupted && self.is_write() {
             problem.with("idempotency_key", id_text(self.key.0))
         } else {
             problem
         }
     }
 
-    fn unknown(&self) -> Problem {
+    fn unknown_outcome(&self) -> Problem {
         Problem::unknown_outcome().with("idempotency_key", id_text(self.key.0))
     }
 
-    /// Sends the request on to the node that can answer it, once.
-    async fn pass(&self, node: u64, address: String) -> Result<HttpResponse, Problem> {
-        if self.came_over_a_hop() || address.is_empty() {
+    /// Forwards the request to the node that can handle it. A request is forwarded at most once.
+    async fn forward(&self, node: u64, address: String) -> Result<HttpResponse, Problem> {
+        if self.is_forwarded() || address.is_empty() {
             return Err(Problem::new(
                 Reason::NoLeader,
                 format!(
@@ -444,7 +458,7 @@ impl Call {
             .with("node_id", node));
         }
         if let Some(author) = recording::author(&self.request) {
-            // By the node that does the work, which checks the caller again.
+            // The other node authorizes the caller again, and writes the audit record.
             author.set_recorded();
         }
         let headers = self.request.headers().iter();
@@ -455,9 +469,9 @@ impl Call {
         headers.push(("idempotency-key".into(), id_text(self.key.0)));
         headers.retain(|(name, _)| name != "authorization");
         headers.push(self.credentials());
-        if let Some(traced) = self.traced() {
+        if let Some(span) = self.span() {
             headers.retain(|(name, _)| name != TRACE_HEADER);
-            headers.push((TRACE_HEADER.into(), traced.traceparent()));
+            headers.push((TRACE_HEADER.into(), span.traceparent()));
         }
         let hop = Hop {
             method: self.request.method().to_string(),
@@ -471,7 +485,7 @@ impl Call {
             body: self.body.clone(),
         };
         let forward = self.app.forward.clone();
-        let sent = self
+        let result = self
             .app
             .runtime
             .spawn(async move { forward.send(&address, hop).await })
@@ -481,25 +495,25 @@ impl Call {
             Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
                 .with("node_id", node)
         };
-        match sent {
-            Ok(passed) => {
-                let status = actix_web::http::StatusCode::from_u16(passed.status)
+        match result {
+            Ok(upstream) => {
+                let status = actix_web::http::StatusCode::from_u16(upstream.status)
                     .unwrap_or(actix_web::http::StatusCode::BAD_GATEWAY);
                 let mut response = HttpResponse::build(status);
-                for (name, value) in &passed.headers {
+                for (name, value) in &upstream.headers {
                     let name = HeaderName::from_bytes(name.as_bytes());
                     if let (Ok(name), Ok(value)) = (name, HeaderValue::from_str(value)) {
                         response.insert_header((name, value));
                     }
                 }
                 // Even an empty stream ends with a last chunk, which the client would read as its next response.
-                if matches!(passed.status, 204 | 304) {
+                if matches!(upstream.status, 204 | 304) {
                     return Ok(response.finish());
                 }
-                if passed.status != 404 {
-                    return Ok(response.streaming(passed.into_stream()));
+                if upstream.status != 404 {
+                    return Ok(response.streaming(upstream.into_stream()));
                 }
-                let parts: Vec<Bytes> = passed
+                let parts: Vec<Bytes> = upstream
                     .into_stream()
                     .try_collect()
                     .await
@@ -509,11 +523,11 @@ impl Call {
                 if serde_json::from_slice::<Problem>(&body)
                     .is_ok_and(|problem| problem.is(Reason::UnknownPath))
                 {
-                    self.app.admin.must_have_reached(cluster::level::HIGHEST)?;
+                    self.app.admin.require_level(cluster::level::HIGHEST)?;
                 }
                 Ok(response.body(body))
             }
-            Err(HopFailure::BrokeOff(_)) if self.changes_something() => Err(self.unknown()),
+            Err(HopFailure::BrokeOff(_)) if self.is_write() => Err(self.unknown_outcome()),
             Err(failure) => Err(unreachable(failure)),
         }
     }

@@ -1,6 +1,6 @@
-//! The change feed of one event as server-sent events: `event: changes` with the changes of about
-//! a tenth of a second, a comment when nothing happens for long, and `event: compacted` as the last
-//! word when a new snapshot is needed.
+//! Streams an event's seat changes as server-sent events.
+//!
+//! A `changes` event carries a batch of changes. A final `compacted` event means that the client needs a new snapshot.
 
 use std::time::Duration;
 
@@ -17,15 +17,15 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::call::{Call, Reached};
+use crate::call::{Call, Handled, Response};
 
-/// What is collected into one message: a hot event changes more often than anybody draws.
-const GATHER: Duration = Duration::from_millis(100);
-const GATHER_CHANGES: usize = 20_000;
-/// Proxies and readers tell a quiet feed from a dead one by this.
-const QUIET: Duration = Duration::from_secs(10);
-/// Messages waiting for a slow reader; behind them the feed waits, until it is compacted.
-pub const QUEUE: usize = 4;
+/// Changes are batched for this long, because a busy event changes faster than a client can redraw.
+const BATCH_WINDOW: Duration = Duration::from_millis(100);
+const BATCH_CHANGES_MAX: usize = 20_000;
+/// An idle feed sends a comment this often, so that proxies and clients know that it is alive.
+const KEEP_ALIVE: Duration = Duration::from_secs(10);
+/// The messages buffered for a slow client. When the buffer is full, the feed stalls and is eventually compacted.
+pub const QUEUE_LEN: usize = 4;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -34,18 +34,16 @@ pub struct ChangesQuery {
     from: u64,
 }
 
-pub async fn watch(call: Call) -> Result<HttpResponse, Problem> {
-    let event_id = call.number("event_id")?;
+pub async fn watch(call: Call) -> Response {
+    let event_id = call.event_id()?;
     let query: ChangesQuery = call.query()?;
     let permit = permit(&call)?;
-    let feed = match call
-        .run(move |admin| async move { admin.follow(event_id, query.from).await })
-        .await?
-    {
-        Reached::Here(feed) => feed,
-        Reached::There(response) => return Ok(response),
+    let feed = call.run(move |admin| async move { admin.follow(event_id, query.from).await });
+    let feed = match feed.await? {
+        Handled::Local(feed) => feed,
+        Handled::Remote(response) => return Ok(response),
     };
-    let (messages, queue) = mpsc::channel(QUEUE);
+    let (messages, queue) = mpsc::channel(QUEUE_LEN);
     let stopping = call.app.stopping.clone();
     call.app
         .runtime
@@ -57,15 +55,15 @@ pub async fn watch(call: Call) -> Result<HttpResponse, Problem> {
         .streaming(ReceiverStream::new(queue).map(Ok::<_, Problem>)))
 }
 
-/// Takes one of the node's places for feeds.
+/// Acquires one of the node's permits for open streams.
 pub fn permit(call: &Call) -> Result<Permit, Problem> {
-    let by = call.operator()?;
+    let caller = call.caller()?;
     call.app
         .feeds
-        .take(by.tenant(), &by.key_id)
+        .take(caller.tenant(), &caller.key_id)
         .map_err(|limit| {
-            let why = format!("{limit} of open streams: close some, or use another node");
-            Problem::new(Reason::Busy, why)
+            let detail = format!("{limit} of open streams: close some, or use another node");
+            Problem::new(Reason::Busy, detail)
         })
 }
 
@@ -75,7 +73,7 @@ async fn pump(
     mut stopping: watch::Receiver<bool>,
     _permit: Permit,
 ) {
-    // The head of the answer leaves with the first bytes.
+    // Send something at once, because the response headers go out with the first bytes of the body.
     let mut message = Bytes::from_static(b": connected\n\n");
     loop {
         if messages.send(message).await.is_err() {
@@ -86,8 +84,8 @@ async fn pump(
                 Some(message) => message,
                 None => {
                     let last = Bytes::from_static(b"event: compacted\ndata: {}\n\n");
-                    // The reader may have gone.
-                    let _gone = messages.send(last).await;
+                    // The client may have disconnected.
+                    let _ = messages.send(last).await;
                     return;
                 }
             },
@@ -97,29 +95,29 @@ async fn pump(
     }
 }
 
-/// The node stops, or nobody is left who could say so.
+/// Waits until the node shuts down or the sender is dropped.
 pub async fn stopped(stopping: &mut watch::Receiver<bool>) {
-    let _seen = stopping.wait_for(|stopping| *stopping).await;
+    let _ = stopping.wait_for(|stopping| *stopping).await;
 }
 
-/// `None` when the feed has ended.
+/// Returns the next batch or keep-alive comment, or `None` when the feed has ended.
 async fn next_message(feed: &mut Feed) -> Option<Bytes> {
-    let Ok(first) = timeout(QUIET, feed.next()).await else {
+    let Ok(first) = timeout(KEEP_ALIVE, feed.next()).await else {
         return Some(Bytes::from_static(b": quiet\n\n"));
     };
-    let mut gathered = first?;
-    let until = Instant::now() + GATHER;
-    while gathered.changes.len() < GATHER_CHANGES {
-        match timeout_at(until, feed.next()).await {
+    let mut batch = first?;
+    let deadline = Instant::now() + BATCH_WINDOW;
+    while batch.changes.len() < BATCH_CHANGES_MAX {
+        match timeout_at(deadline, feed.next()).await {
             Ok(Some(more)) => {
-                gathered.revision = more.revision;
-                gathered.changes.extend(more.changes);
+                batch.revision = more.revision;
+                batch.changes.extend(more.changes);
             }
-            // The end is met again by the next call, after what was gathered is sent.
+            // Send the batch first. If the feed has ended, the next call finds that out again.
             Ok(None) | Err(_) => break,
         }
     }
-    Some(encode(&gathered))
+    Some(encode(&batch))
 }
 
 fn encode(changes: &responses::Changes) -> Bytes {
@@ -148,35 +146,35 @@ mod tests {
         }
     }
 
-    /// What a reader gets of a feed until it ends, or until the server stops.
-    async fn told(feed: Feed, stops: bool) -> Vec<Bytes> {
-        let (messages, mut queue) = mpsc::channel(QUEUE);
+    /// Collects the messages that a client receives until the feed ends or the server stops.
+    async fn collect(feed: Feed, stop_server: bool) -> Vec<Bytes> {
+        let (messages, mut queue) = mpsc::channel(QUEUE_LEN);
         let (stopping, stopped) = watch::channel(false);
         let permit = onsale_auth::shares::Shares::new(1);
         let permit = permit.take("", "").expect("is free");
-        let pumping = tokio::spawn(pump(feed, messages, stopped, permit));
-        let mut told = vec![queue.recv().await.expect("says that it is connected")];
-        stopping.send_replace(stops);
+        let task = tokio::spawn(pump(feed, messages, stopped, permit));
+        let mut received = vec![queue.recv().await.expect("says that it is connected")];
+        stopping.send_replace(stop_server);
         while let Some(message) = queue.recv().await {
-            told.push(message);
+            received.push(message);
         }
-        pumping.await.expect("ends");
-        told
+        task.await.expect("ends");
+        received
     }
 
     #[tokio::test]
     async fn changes_are_server_sent_events_that_end_with_compacted() {
-        let told = told(stream::iter([seat_taken()]).fuse().boxed(), false).await;
-        assert_eq!(told[0], ": connected\n\n");
-        let message = String::from_utf8_lossy(&told[1]).into_owned();
+        let received = collect(stream::iter([seat_taken()]).fuse().boxed(), false).await;
+        assert_eq!(received[0], ": connected\n\n");
+        let message = String::from_utf8_lossy(&received[1]).into_owned();
         let head = "event: changes\nid: 9\ndata: {\"revision\":9,\"changes\":[{";
         assert!(message.starts_with(head), "{message}");
-        assert_eq!(told[2..], ["event: compacted\ndata: {}\n\n"]);
+        assert_eq!(received[2..], ["event: compacted\ndata: {}\n\n"]);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_stopping_server_ends_its_feeds() {
-        let told = told(stream::pending().boxed(), true).await;
-        assert_eq!(told, [": connected\n\n"]);
+    async fn shutdown_ends_open_feeds() {
+        let received = collect(stream::pending().boxed(), true).await;
+        assert_eq!(received, [": connected\n\n"]);
     }
 }

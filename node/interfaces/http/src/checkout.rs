@@ -1,5 +1,6 @@
-//! The pages that a buyer's browser passes on its way to a real payment provider and back. They need no key, for each
-//! address is sealed.
+//! Serves the pages that send a buyer's browser to a payment provider, and from there back to the shop.
+//!
+//! They need no API key, because each URL contains a sealed `Link`, which only a node can create.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -14,41 +15,41 @@ use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder};
 use onsale_admin::Checkout;
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::page;
-use payments::account::Begun;
+use payments::account::NextAction;
 use payments::link::Link;
 
+use crate::call::{Response, task_failed};
 use crate::route_table::RouteTable;
 use crate::state::AppState;
 
-type Response = Result<HttpResponse, Problem>;
-
-const BACK: &str = "/payments/{provider}/back/{link}";
-/// The cookie that remembers the shop's page. Providers are not told that page, for their requests must be repeatable from
-/// the log alone.
-const SHOP: &str = "onsale_shop";
-/// A page with a code looks this often whether it is paid, in seconds.
-const LOOK_EVERY_S: u32 = 4;
+const RETURN_PATH: &str = "/payments/{provider}/back/{link}";
+/// The cookie that stores the shop's return URL. That URL is not sent to providers, because their requests must be
+/// reproducible from the log alone.
+const SHOP_COOKIE: &str = "onsale_shop";
+/// How often a QR code page or a waiting page reloads.
+const REFRESH_S: u32 = 4;
 
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.open(Method::GET, "/payments/{provider}/page/{link}", |route| route.to(send_on))
-        .answers_file("text/html")
-        .says("Sends a buyer to a payment provider with a redirect, a form or a QR code. \
+pub fn routes(routes: &mut RouteTable) {
+    routes.public(Method::GET, "/payments/{provider}/page/{link}", |route| route.to(send_to_provider))
+        .file_response("text/html")
+        .summary("Sends a buyer to a payment provider with a redirect, a form or a QR code. \
              StartPayment returns this URL.");
-    rows.open(Method::GET, BACK, |route| route.to(take_back))
-        .answers_file("text/html")
-        .says("Records the payment of a buyer who returns from a provider, and redirects to the shop.");
-    rows.open(Method::POST, BACK, |route| route.to(turn_to_get))
-        .answers_file("text/html")
-        .says("Redirects a buyer who returns from a provider with a form POST to a GET of the \
+    routes.public(Method::GET, RETURN_PATH, |route| route.to(return_to_shop))
+        .file_response("text/html")
+        .summary("Records the payment of a buyer who returns from a provider, and redirects to the shop.");
+    routes.public(Method::POST, RETURN_PATH, |route| route.to(redirect_to_get))
+        .file_response("text/html")
+        .summary("Redirects a buyer who returns from a provider with a form POST to a GET of the \
              same URL.");
 }
 
-fn open(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Problem> {
-    let part = |name| request.match_info().get(name).unwrap_or("");
-    let found = app.admin.checkout(part("provider")).and_then(|at| {
-        let link = at.real.unseal(part("link"))?;
-        Some((at, link))
+/// Returns the provider account and the verified link that the path refers to.
+fn resolve_link(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Problem> {
+    let param = |name| request.match_info().get(name).unwrap_or("");
+    let found = app.admin.checkout(param("provider")).and_then(|account| {
+        let link = account.real.unseal(param("link"))?;
+        Some((account, link))
     });
     found.ok_or_else(|| {
         Problem::new(
@@ -58,8 +59,8 @@ fn open(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Probl
     })
 }
 
-async fn send_on(request: HttpRequest, app: Data<AppState>) -> Response {
-    let (at, mut link) = open(&request, &app)?;
+async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response {
+    let (account, mut link) = resolve_link(&request, &app)?;
     let agent = request.headers().get(USER_AGENT);
     let agent = agent
         .map(|it| String::from_utf8_lossy(it.as_bytes()))
@@ -69,57 +70,57 @@ async fn send_on(request: HttpRequest, app: Data<AppState>) -> Response {
         .any(|word| agent.contains(word))
     {
         // WeChat's own browser opens neither provider's mobile page, and an order made now would rule that page out.
-        if agent.contains("MicroMessenger") && at.real.has_mobile_page() {
+        if agent.contains("MicroMessenger") && account.real.has_mobile_page() {
             let lines = [
                 "请点击右上角“…”，选择“在浏览器打开”以继续支付。",
                 "To pay, tap … at the top right and open this page in your browser.",
             ];
-            return Ok(answer(StatusCode::OK).body(page::explanation(&lines, &link.back)));
+            return Ok(html_response(StatusCode::OK).body(page::explanation(&lines, &link.back)));
         }
         link.purchase.phone = buyer_address(&request);
     }
-    let (admin, asked) = (Arc::clone(&app.admin), (at.clone(), link.clone()));
-    let begun = app
-        .runtime
-        .spawn(async move { admin.send_on(&asked.0, &asked.1).await });
-    let begun = match begun.await {
-        Ok(Ok(begun)) => begun,
-        Ok(Err(problem)) => return Ok(not_begun(&problem, &link.back)),
-        Err(_panicked) => {
-            return Err(Problem::new(
-                Reason::Internal,
-                "the request failed unexpectedly: check the node's log",
-            ));
-        }
+    let (admin, task_account, task_link) = (Arc::clone(&app.admin), account.clone(), link.clone());
+    let start = async move { admin.start_payment(&task_account, &task_link).await };
+    let next_step = match app.runtime.spawn(start).await.map_err(task_failed)? {
+        Ok(next_step) => next_step,
+        Err(problem) => return Ok(failure_page(&problem, &link.back)),
     };
-    let back = at.real.back(&link.terms);
-    let mut response = answer(StatusCode::OK);
-    let kept = Link {
+    let return_url = account.real.back(&link.terms);
+    let mut response = html_response(StatusCode::OK);
+    let cookie_link = Link {
         purchase: Default::default(),
         ..link.clone()
     };
-    response.insert_header((SET_COOKIE, cookie(&back, &at.real.seal(&kept))));
-    Ok(match begun {
-        Begun::Address(url) if at.real.checks_referrer() => response.body(page::link(&url)),
-        Begun::Address(url) => redirect(response, &url),
-        Begun::Ended => redirect(response, &back),
-        Begun::Form(url, fields) => response.body(page::form(&url, &fields)),
-        Begun::Code(code) => {
+    response.insert_header((
+        SET_COOKIE,
+        cookie(&return_url, &account.real.seal(&cookie_link)),
+    ));
+    Ok(match next_step {
+        NextAction::Address(url) if account.real.checks_referrer() => {
+            response.body(page::link(&url))
+        }
+        NextAction::Address(url) => redirect(response, &url),
+        NextAction::Ended => redirect(response, &return_url),
+        NextAction::Form(url, fields) => response.body(page::form(&url, &fields)),
+        NextAction::Code(code) => {
             let text = page::code(
-                &link.purchase.summary(at.real.title(), usize::MAX),
+                &link.purchase.summary(account.real.title(), usize::MAX),
                 &link.terms,
                 &code,
-                &back,
+                &return_url,
             );
-            let again = at.real.page(&Link { code, ..link });
-            response.insert_header(("refresh", format!("{LOOK_EVERY_S}; url={}", ascii(&again))));
+            let refresh_url = account.real.page(&Link { code, ..link });
+            response.insert_header((
+                "refresh",
+                format!("{REFRESH_S}; url={}", escape_url(&refresh_url)),
+            ));
             response.body(text)
         }
     })
 }
 
-/// Returns the first public address on the request's way. Any proxy's header is believed: the address goes only to the
-/// provider, which compares it with the one that it sees.
+/// Returns the first public IP address in the request's proxy chain. Any proxy's header is trusted, because the address
+/// goes only to the provider, which compares it with the one that it sees.
 fn buyer_address(request: &HttpRequest) -> Option<IpAddr> {
     let info = request.connection_info();
     let lines = request
@@ -142,19 +143,19 @@ fn buyer_address(request: &HttpRequest) -> Option<IpAddr> {
 }
 
 /// Tells the buyer whether to wait, to reload, or to choose another method.
-fn not_begun(problem: &Problem, shop: &str) -> HttpResponse {
-    let mut response = answer(StatusCode::UNPROCESSABLE_ENTITY);
+fn failure_page(problem: &Problem, shop: &str) -> HttpResponse {
+    let mut response = html_response(StatusCode::UNPROCESSABLE_ENTITY);
     let lines: &[&str] = if problem.is(Reason::Busy) {
         response
             .status(StatusCode::ACCEPTED)
-            .insert_header(("refresh", LOOK_EVERY_S.to_string()));
+            .insert_header(("refresh", REFRESH_S.to_string()));
         &[
             "Many people are paying right now. This page continues automatically.",
             "当前付款人数较多，本页面将自动继续。",
         ]
     } else if problem.is(Reason::BadRequest) {
         if !shop.is_empty() {
-            // The payment has the reason, and the shop offers another try.
+            // The payment records the reason, so the shop can show it and offer a retry.
             return redirect(response, shop);
         }
         &[
@@ -183,45 +184,49 @@ fn not_begun(problem: &Problem, shop: &str) -> HttpResponse {
     response.body(page::explanation(lines, shop))
 }
 
-async fn take_back(request: HttpRequest, app: Data<AppState>) -> Response {
-    let (at, Link { terms, .. }) = open(&request, &app)?;
+async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
+    let (account, Link { terms, .. }) = resolve_link(&request, &app)?;
     let cookies = request
         .headers()
         .get_all(COOKIE)
         .filter_map(|value| value.to_str().ok());
     let shop = (cookies.flat_map(|line| line.split(';')))
         .filter_map(|pair| {
-            at.real
-                .unseal(pair.trim().strip_prefix(SHOP)?.strip_prefix('=')?)
+            account
+                .real
+                .unseal(pair.trim().strip_prefix(SHOP_COOKIE)?.strip_prefix('=')?)
         })
         .find(|link| link.terms == terms && !link.back.is_empty());
-    let (admin, real, payment) = (Arc::clone(&app.admin), Arc::clone(&at.real), terms.id);
-    // After a failure the callback or the cashier records it, and the buyer goes to the shop all the same.
+    let (admin, provider, payment) = (Arc::clone(&app.admin), Arc::clone(&account.real), terms.id);
+    // If this fails, the webhook or the payment worker records the payment later, so the buyer is redirected anyway.
     let _ = app
         .runtime
-        .spawn(async move { admin.take_back(&at, terms).await })
+        .spawn(async move { admin.handle_return(&account, terms).await })
         .await;
     // PayPal returns a buyer who cancels with a token and without a payer.
     let query = request.query_string();
     let has_cancelled = query.contains("token=") && !query.contains("PayerID=");
-    if let Some(url) = real.page_to_revisit(payment).filter(|_| !has_cancelled) {
-        return Ok(redirect(answer(StatusCode::OK), &url));
+    if let Some(url) = provider.page_to_revisit(payment).filter(|_| !has_cancelled) {
+        return Ok(redirect(html_response(StatusCode::OK), &url));
     }
     Ok(match shop {
-        Some(link) => redirect(answer(StatusCode::OK), &link.back),
-        None => answer(StatusCode::OK).body(page::notice(
+        Some(link) => redirect(html_response(StatusCode::OK), &link.back),
+        None => html_response(StatusCode::OK).body(page::notice(
             "请返回商店查看订单 · Return to the shop to see your order.",
         )),
     })
 }
 
-/// A form from another site comes without the cookie, and the redirect brings it.
-async fn turn_to_get(request: HttpRequest, app: Data<AppState>) -> Response {
-    let (at, link) = open(&request, &app)?;
-    Ok(redirect(answer(StatusCode::OK), &at.real.back(&link.terms)))
+/// Turns a cross-site POST, which arrives without the cookie, into a GET, which carries it.
+async fn redirect_to_get(request: HttpRequest, app: Data<AppState>) -> Response {
+    let (account, link) = resolve_link(&request, &app)?;
+    Ok(redirect(
+        html_response(StatusCode::OK),
+        &account.real.back(&link.terms),
+    ))
 }
 
-fn answer(status: StatusCode) -> HttpResponseBuilder {
+fn html_response(status: StatusCode) -> HttpResponseBuilder {
     let mut response = HttpResponse::build(status);
     response
         .content_type("text/html; charset=utf-8")
@@ -234,24 +239,24 @@ fn answer(status: StatusCode) -> HttpResponseBuilder {
 fn redirect(mut response: HttpResponseBuilder, to: &str) -> HttpResponse {
     response
         .status(StatusCode::SEE_OTHER)
-        .insert_header((LOCATION, ascii(to)))
+        .insert_header((LOCATION, escape_url(to)))
         .finish()
 }
 
-/// Makes a cookie that is sent to one payment's return address only.
-fn cookie(back: &str, sealed: &str) -> String {
-    let (scheme, rest) = back.split_once("://").unwrap_or_default();
-    let path = ascii(&rest[rest.find('/').unwrap_or(0)..]);
+/// Builds a cookie that the browser sends only to one payment's return URL.
+fn cookie(return_url: &str, sealed: &str) -> String {
+    let (scheme, rest) = return_url.split_once("://").unwrap_or_default();
+    let path = escape_url(&rest[rest.find('/').unwrap_or(0)..]);
     let secure = if scheme.eq_ignore_ascii_case("https") {
         "; Secure"
     } else {
         ""
     };
-    format!("{SHOP}={sealed}; Path={path}; Max-Age=86400; HttpOnly; SameSite=Lax{secure}")
+    format!("{SHOP_COOKIE}={sealed}; Path={path}; Max-Age=86400; HttpOnly; SameSite=Lax{secure}")
 }
 
-/// Escapes the bytes of an address that cannot stand in a header.
-fn ascii(url: &str) -> String {
+/// Percent-encodes the bytes of a URL that are not allowed in a header.
+fn escape_url(url: &str) -> String {
     let escaped = url.bytes().map(|byte| match byte {
         b'!'..=b'~' => char::from(byte).to_string(),
         _ => format!("%{byte:02X}"),

@@ -1,4 +1,4 @@
-//! Serves the console's files. They are the program's own, from `console/`, and need no key: all data comes through `/v1`.
+//! Serves the console's static files, embedded from `console/`. They need no key, because all data comes through `/v1`.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -12,7 +12,7 @@ use bytes::Bytes;
 use onsale_api::problem::{Problem, Reason};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Nothing inline, no other host, and no text that becomes markup.
+/// The content security policy forbids inline code, other hosts and the conversion of strings to markup.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data: blob:; \
      base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
@@ -59,13 +59,13 @@ pub fn content(name: &str) -> Option<Bytes> {
     match name {
         "console.css" => {
             let sheets: Vec<Bytes> =
-                read(|known| known == name || known.starts_with("styles/")).collect();
+                read(|path| path == name || path.starts_with("styles/")).collect();
             Some(sheets.concat().into())
         }
         "text/en.json" => TEXTS[0].clone(),
         "text/zh.json" => TEXTS[1].clone(),
         "sample/plan.json" => Some(Bytes::from_static(plan::THEATRE)),
-        _ => read(|known| known == name).next(),
+        _ => read(|path| path == name).next(),
     }
 }
 
@@ -77,8 +77,8 @@ pub fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem>
         )
     })?;
     let tag = EntityTag::new_strong(format!("{:016x}", xxh3_64(&bytes)));
-    let is_known = matches!(request.get_header(), Some(IfNoneMatch::Items(tags)) if tags.iter().any(|known| known.weak_eq(&tag)));
-    let mut response = if is_known {
+    let is_cached = matches!(request.get_header(), Some(IfNoneMatch::Items(tags)) if tags.iter().any(|cached| cached.weak_eq(&tag)));
+    let mut response = if is_cached {
         HttpResponse::NotModified()
     } else {
         HttpResponse::Ok()
@@ -89,10 +89,10 @@ pub fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem>
         .insert_header((CONTENT_SECURITY_POLICY, POLICY))
         .insert_header((REFERRER_POLICY, "no-referrer"))
         .insert_header((X_CONTENT_TYPE_OPTIONS, "nosniff"));
-    if is_known {
+    if is_cached {
         return Ok(response.finish());
     }
-    let kind = match name.rsplit('.').next() {
+    let content_type = match name.rsplit('.').next() {
         Some("html") => "text/html; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
         Some("js") => "text/javascript; charset=utf-8",
@@ -101,7 +101,7 @@ pub fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem>
         Some("json") => "application/json",
         _ => "text/plain; charset=utf-8",
     };
-    Ok(response.content_type(kind).body(bytes))
+    Ok(response.content_type(content_type).body(bytes))
 }
 
 #[cfg(test)]
@@ -126,7 +126,7 @@ mod tests {
             let differing = defined
                 .iter()
                 .zip(&served)
-                .find(|(one, other)| one != other);
+                .find(|(left, right)| left != right);
             assert_eq!(
                 (differing, defined.len()),
                 (None, served.len()),

@@ -6,13 +6,13 @@ use actix_web::http::header::COOKIE;
 use onsale_admin::Admin;
 use onsale_api::problem::{Problem, Reason};
 
-/// A page of another origin cannot send this header, though it may make the browser send the cookie: ports do not count
-/// for `SameSite`.
+/// A page from another origin cannot send this header. It may still make the browser send the cookie, because
+/// `SameSite` ignores ports.
 const CONSOLE_HEADER: &str = "x-onsale-console";
 
 /// Returns the token in this cluster's cookie.
-pub fn cookie<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r str> {
-    // Another program's cookie on this host need not be text.
+pub fn session_token<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r str> {
+    // Another application's cookie on this host may not be valid UTF-8.
     let cookies = request
         .headers()
         .get_all(COOKIE)
@@ -23,16 +23,16 @@ pub fn cookie<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r str> {
     if cookies.is_empty() {
         return None;
     }
-    let named = |wanted: &String| cookies.iter().find(|(name, _)| name == wanted);
+    let find = |wanted: &String| cookies.iter().find(|(name, _)| name == wanted);
     admin
         .cookie_names()
         .iter()
-        .find_map(named)
+        .find_map(find)
         .map(|(_, token)| *token)
 }
 
 /// Refuses a write that a page of another origin may have caused.
-pub fn must_be_meant(request: &HttpRequest) -> Result<(), Problem> {
+pub fn check_csrf(request: &HttpRequest) -> Result<(), Problem> {
     if request.method() == Method::GET || request.headers().contains_key(CONSOLE_HEADER) {
         return Ok(());
     }

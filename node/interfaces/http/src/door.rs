@@ -1,4 +1,4 @@
-//! Serves the door page, its service worker, and the ticket list with which it works offline.
+//! Serves the check-in app for door staff: its page, its service worker, and the ticket list that it uses offline.
 //!
 //! The page loads the console's files from below `/gate/`, because a service worker's scope is a prefix of the path.
 
@@ -7,12 +7,11 @@ use std::sync::Arc;
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, HeaderValue};
 use actix_web::{HttpRequest, HttpResponse};
 use onsale_admin::box_office::door_list::{DoorQuery, DoorUpdate};
-use onsale_api::problem::Problem;
 use onsale_auth::role::Right::CheckTickets;
 use serde_json::json;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::console;
 use crate::policy::needs;
 use crate::route_table::RouteTable;
@@ -34,17 +33,17 @@ const CACHED: [&str; 6] = [
 ];
 
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/events/{event_id}/gate/updates", needs(CheckTickets).all_orders(true), updates)
-        .asks::<DoorQuery>().answers::<DoorUpdate>()
-        .says("Returns the offline bundle in pages, with buyers' names, and then only its changes.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/events/{event_id}/gate/updates", needs(CheckTickets).all_orders(true), updates)
+        .query::<DoorQuery>().response::<DoorUpdate>()
+        .summary("Returns the offline bundle in pages, with buyers' names, and then only its changes.");
 }
 
-async fn updates(call: Call) -> Result<HttpResponse, Problem> {
-    let (event_id, query) = (call.number("event_id")?, call.query::<DoorQuery>()?);
+async fn updates(call: Call) -> Response {
+    let (event_id, query) = (call.event_id()?, call.query::<DoorQuery>()?);
     let (lists, key) = (Arc::clone(&call.app.door_lists), call.app.make_key());
     let update =
-        call.answer(move |admin| async move { lists.update(&admin, event_id, key, query).await });
+        call.reply(move |admin| async move { lists.update(&admin, event_id, key, query).await });
     let mut response = update.await?;
     response
         .headers_mut()
@@ -52,7 +51,7 @@ async fn updates(call: Call) -> Result<HttpResponse, Problem> {
     Ok(response)
 }
 
-pub async fn page(request: HttpRequest) -> Result<HttpResponse, Problem> {
+pub async fn page(request: HttpRequest) -> Response {
     let mut response = console::serve(&request, PAGE)?;
     response
         .headers_mut()
@@ -97,7 +96,7 @@ mod tests {
             for import in String::from_utf8_lossy(&content).split(" from \".").skip(1) {
                 let path = import.split_once('"').unwrap().0;
                 let path = match path.strip_prefix("./") {
-                    Some(above) => above.to_owned(),
+                    Some(in_parent) => in_parent.to_owned(),
                     None => format!("{directory}{}", &path[1..]),
                 };
                 assert!(names.contains(&path.as_str()), "{name} imports {path}");

@@ -5,45 +5,42 @@ use actix_web::http::header::{
     CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY,
     X_CONTENT_TYPE_OPTIONS,
 };
-use onsale_api::problem::Problem;
 use onsale_api::requests::{EmailPart, EmailQuery, TestMessage};
 use onsale_api::responses::{EmailList, TestMessageSent};
 use onsale_auth::role::Right::*;
 
-use crate::call::{Call, Reached};
+use crate::call::{Call, Handled, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
-type Response = Result<HttpResponse, Problem>;
-
-/// An email contains text from buyers and organisers, so it gets no scripts, no requests and not the console's origin.
+/// An email contains text from buyers and organisers, so it is sandboxed: no scripts, no requests, and its own origin.
 const POLICY: &str = "sandbox allow-downloads; default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
      base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/events/{event_id}/emails", needs(ReadPersonal).all_orders(true), list)
-        .asks::<EmailQuery>().answers::<EmailList>()
-        .says("Lists the event's outgoing emails, and reports whether they are being sent.");
-    rows.get("/v1/events/{event_id}/emails/{sequence}", needs(ReadPersonal).all_orders(true), part)
-        .asks::<EmailPart>().answers_file("text/html").answers_file("application/pdf").answers_file("text/calendar")
-        .says("Returns an email as it would be sent now, or one of its attachments.");
-    rows.post("/v1/notifications/test", needs(ManageNodes), send_test)
-        .takes::<TestMessage>().answers::<TestMessageSent>()
-        .says("Sends a test email or SMS from this node. Each request sends one.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/events/{event_id}/emails", needs(ReadPersonal).all_orders(true), list)
+        .query::<EmailQuery>().response::<EmailList>()
+        .summary("Lists the event's outgoing emails, and reports whether they are being sent.");
+    routes.get("/v1/events/{event_id}/emails/{sequence}", needs(ReadPersonal).all_orders(true), part)
+        .query::<EmailPart>().file_response("text/html").file_response("application/pdf").file_response("text/calendar")
+        .summary("Returns an email as it would be sent now, or one of its attachments.");
+    routes.post("/v1/notifications/test", needs(ManageNodes), send_test)
+        .body::<TestMessage>().response::<TestMessageSent>()
+        .summary("Sends a test email or SMS from this node. Each request sends one.");
 }
 
 async fn list(call: Call) -> Response {
-    let (event_id, by, EmailQuery { before }) =
-        (call.number("event_id")?, call.operator()?, call.query()?);
+    let (event_id, caller, EmailQuery { before }) =
+        (call.event_id()?, call.caller()?, call.query()?);
     let key = call.key;
-    call.answer(move |admin| async move { admin.list_emails(&by, event_id, key, before).await })
+    call.reply(move |admin| async move { admin.list_emails(&caller, event_id, key, before).await })
         .await
 }
 
 async fn part(call: Call) -> Response {
-    let (event_id, sequence) = (call.number("event_id")?, call.number("sequence")?);
-    let (key, by, EmailPart { attachment }) = (call.key, call.operator()?, call.query()?);
+    let (event_id, sequence) = (call.event_id()?, call.number("sequence")?);
+    let (key, caller, EmailPart { attachment }) = (call.key, call.caller()?, call.query()?);
     let disposition = if attachment.is_some() {
         "attachment"
     } else {
@@ -51,14 +48,14 @@ async fn part(call: Call) -> Response {
     };
     let part = call.run(move |admin| async move {
         admin
-            .email_part(&by, event_id, key, sequence, attachment)
+            .email_part(&caller, event_id, key, sequence, attachment)
             .await
     });
     let mut response = match part.await? {
-        Reached::Here((media_type, content)) => {
+        Handled::Local((media_type, content)) => {
             HttpResponse::Ok().content_type(media_type).body(content)
         }
-        Reached::There(response) => response,
+        Handled::Remote(response) => response,
     };
     for (name, value) in [
         (CONTENT_SECURITY_POLICY, POLICY),
@@ -76,6 +73,6 @@ async fn part(call: Call) -> Response {
 
 async fn send_test(call: Call) -> Response {
     let (key, request) = (call.key, call.json()?);
-    call.answer(move |admin| async move { admin.send_test_message(key, request).await })
+    call.reply(move |admin| async move { admin.send_test_message(key, request).await })
         .await
 }

@@ -1,4 +1,4 @@
-//! Handlers of `/v1/events`.
+//! Handlers for `/v1/events`.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use onsale_auth::role::Right::*;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::call::{Call, Reached};
+use crate::call::{Call, Handled, Response};
 use crate::changes;
 use crate::policy::needs;
 use crate::route_table::RouteTable;
@@ -23,66 +23,64 @@ use crate::route_table::RouteTable;
 const PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 1_000;
 
-type Response = Result<HttpResponse, Problem>;
-
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/events", needs(ReadEvents).by_organiser(), list)
-        .asks::<ListQuery>().answers::<EventList>()
-        .says("Lists all events by ID, or one page of them.");
-    rows.post("/v1/events", needs(ManageEvents).with_plan().by_organiser(), create)
-        .asks::<CreateEventQuery>().takes::<CreateEvent<'_>>().takes_file("application/octet-stream").creates::<responses::EventSummary>()
-        .says("Creates an event. If the query string has a name, the whole body is the seating \
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/events", needs(ReadEvents).organiser_scoped(), list)
+        .query::<ListQuery>().response::<EventList>()
+        .summary("Lists all events by ID, or one page of them.");
+    routes.post("/v1/events", needs(ManageEvents).large_body().organiser_scoped(), create)
+        .query::<CreateEventQuery>().body::<CreateEvent<'_>>().file_body("application/octet-stream").creates::<responses::EventSummary>()
+        .summary("Creates an event. If the query string has a name, the whole body is the seating \
              plan.");
-    rows.get("/v1/events/{event_id}", needs(ReadEvents), show)
-        .asks::<ShowQuery>().answers::<responses::EventSummary>()
-        .says("Returns an event with its phase, counts and rules.");
-    rows.patch("/v1/events/{event_id}", needs(ManageEvents), change)
-        .takes::<ChangeEvent>().answers::<responses::ChangedEvent>()
-        .says("Changes an event's details. A new date or venue notifies its buyers and offers them a refund.");
-    rows.delete("/v1/events/{event_id}", needs(ManageEvents), delete)
-        .says("Deletes an event that has no orders.");
-    rows.get("/v1/events/{event_id}/layout", needs(ReadEvents), layout)
-        .asks::<LayoutQuery>().answers::<responses::Layout>()
-        .says("Returns the sections, rows and seats. Supports If-None-Match.");
-    rows.get("/v1/events/{event_id}/plan", needs(ReadEvents), plan)
-        .answers::<responses::PlanFile>()
-        .says("Returns the seating plan in the format from which events are created.");
-    rows.get("/v1/events/{event_id}/changes", needs(ReadEvents), changes::watch)
-        .asks::<changes::ChangesQuery>().streams::<responses::Changes>("changes")
-        .says("Streams the seat changes after a revision.");
-    rows.get("/v1/events/{event_id}/observe", needs(ReadNodes), observe)
-        .answers::<responses::Belief>()
-        .says("Returns diagnostic information about this node's replica of the event.");
-    rows.post("/v1/events/{event_id}/dump", needs(DumpSales), dump)
-        .answers_file("application/x-protobuf")
-        .says("Returns the whole state of this node's replica, for audits.");
-    rows.post("/v1/events/{event_id}/open", needs(ManageEvents), open)
-        .answers::<Applied>()
-        .says("Puts the event on sale.");
-    rows.post("/v1/events/{event_id}/pause", needs(PauseSales), pause)
-        .answers::<Applied>()
-        .says("Pauses the sale.");
-    rows.post("/v1/events/{event_id}/resume", needs(PauseSales), resume)
-        .answers::<Applied>()
-        .says("Resumes a paused sale.");
-    rows.post("/v1/events/{event_id}/close", needs(ManageEvents), close)
-        .answers::<Applied>()
-        .says("Closes the sale.");
-    rows.post("/v1/events/{event_id}/reopen", needs(ManageEvents), reopen)
-        .answers::<Applied>()
-        .says("Resets the sales of an event in test mode and puts it on sale again.");
-    rows.post("/v1/events/{event_id}/release", needs(ManageNodes), release)
-        .says("Unfreezes a sale, skipping the command that caused the error.");
-    rows.put("/v1/events/{event_id}/note", needs(ManageEvents), set_note)
-        .takes::<Note>().answers::<Applied>()
-        .says("Sets the note for the box office.");
-    rows.put("/v1/events/{event_id}/rules", needs(ManageEvents), set_rules)
-        .takes::<Rules>().answers::<Applied>()
-        .says("Sets hold times, limits and quotas.");
+    routes.get("/v1/events/{event_id}", needs(ReadEvents), show)
+        .query::<ShowQuery>().response::<responses::EventSummary>()
+        .summary("Returns an event with its phase, counts and rules.");
+    routes.patch("/v1/events/{event_id}", needs(ManageEvents), change)
+        .body::<ChangeEvent>().response::<responses::ChangedEvent>()
+        .summary("Changes an event's details. A new date or venue notifies its buyers and offers them a refund.");
+    routes.delete("/v1/events/{event_id}", needs(ManageEvents), delete)
+        .summary("Deletes an event that has no orders.");
+    routes.get("/v1/events/{event_id}/layout", needs(ReadEvents), layout)
+        .query::<LayoutQuery>().response::<responses::Layout>()
+        .summary("Returns the sections, rows and seats. Supports If-None-Match.");
+    routes.get("/v1/events/{event_id}/plan", needs(ReadEvents), plan)
+        .response::<responses::PlanFile>()
+        .summary("Returns the seating plan in the format from which events are created.");
+    routes.get("/v1/events/{event_id}/changes", needs(ReadEvents), changes::watch)
+        .query::<changes::ChangesQuery>().streams::<responses::Changes>("changes")
+        .summary("Streams the seat changes after a revision.");
+    routes.get("/v1/events/{event_id}/observe", needs(ReadNodes), observe)
+        .response::<responses::Belief>()
+        .summary("Returns diagnostic information about this node's replica of the event.");
+    routes.post("/v1/events/{event_id}/dump", needs(DumpSales), dump)
+        .file_response("application/x-protobuf")
+        .summary("Returns the whole state of this node's replica, for audits.");
+    routes.post("/v1/events/{event_id}/open", needs(ManageEvents), open)
+        .response::<Applied>()
+        .summary("Puts the event on sale.");
+    routes.post("/v1/events/{event_id}/pause", needs(PauseSales), pause)
+        .response::<Applied>()
+        .summary("Pauses the sale.");
+    routes.post("/v1/events/{event_id}/resume", needs(PauseSales), resume)
+        .response::<Applied>()
+        .summary("Resumes a paused sale.");
+    routes.post("/v1/events/{event_id}/close", needs(ManageEvents), close)
+        .response::<Applied>()
+        .summary("Closes the sale.");
+    routes.post("/v1/events/{event_id}/reopen", needs(ManageEvents), reopen)
+        .response::<Applied>()
+        .summary("Resets the sales of an event in test mode and puts it on sale again.");
+    routes.post("/v1/events/{event_id}/release", needs(ManageNodes), unfreeze)
+        .summary("Unfreezes a sale, skipping the command that caused the error.");
+    routes.put("/v1/events/{event_id}/note", needs(ManageEvents), set_note)
+        .body::<Note>().response::<Applied>()
+        .summary("Sets the note for the box office.");
+    routes.put("/v1/events/{event_id}/rules", needs(ManageEvents), set_rules)
+        .body::<Rules>().response::<Applied>()
+        .summary("Sets hold times, limits and quotas.");
 }
 
-/// The plan inside a JSON body, or, when the query names the event, as the whole body.
+/// Creates an event. The seating plan is a field of the JSON body, or the whole body if the query names the event.
 pub async fn create(call: Call) -> Response {
     let query: CreateEventQuery = call.query()?;
     let event = match query.name {
@@ -92,37 +90,35 @@ pub async fn create(call: Call) -> Response {
             body.into_event(call.key, &call.body, query.dedupe)?
         }
     };
-    let event = of_own(event, &call)?;
+    let event = assign_organiser(event, &call)?;
     let created = call.run(|admin| async move { admin.create(event).await });
     Ok(match created.await? {
-        Reached::Here(summary) => HttpResponse::Created()
+        Handled::Local(summary) => HttpResponse::Created()
             .insert_header((LOCATION, format!("/v1/events/{}", summary.entry.event_id)))
             .json(summary),
-        Reached::There(response) => response,
+        Handled::Remote(response) => response,
     })
 }
 
-/// Who works for one organiser creates that one's events.
-fn of_own(event: NewEvent, call: &Call) -> Result<NewEvent, Problem> {
-    let operator = call.operator()?;
+/// Assigns a new event to the caller's organiser by default, and rejects one that is outside the caller's scope.
+fn assign_organiser(event: NewEvent, call: &Call) -> Result<NewEvent, Problem> {
+    let operator = call.caller()?;
     match &operator.organiser {
         Some(own) if event.organiser.is_empty() => Ok(NewEvent {
             organiser: own.to_string(),
             ..event
         }),
-        _ => must_know(&operator, &event.organiser).map(|()| event),
+        _ => check_organiser(&operator, &event.organiser).map(|()| event),
     }
 }
 
-fn must_know(operator: &Operator, organiser: &str) -> Result<(), Problem> {
-    match operator.knows(organiser) {
-        true => Ok(()),
-        false => {
-            let own = operator.organiser.as_deref().unwrap_or_default();
-            let why = format!("organiser: this key is limited to the events of {own:?}");
-            Err(Problem::new(Reason::Forbidden, why))
-        }
+fn check_organiser(operator: &Operator, organiser: &str) -> Result<(), Problem> {
+    if operator.can_access(organiser) {
+        return Ok(());
     }
+    let own = operator.organiser.as_deref().unwrap_or_default();
+    let detail = format!("organiser: this key is limited to the events of {own:?}");
+    Err(Problem::new(Reason::Forbidden, detail))
 }
 
 /// Other parameters are ignored, as earlier releases ignore all.
@@ -143,14 +139,14 @@ struct EventList {
 }
 
 pub async fn list(call: Call) -> Response {
-    let (operator, query) = (call.operator()?, call.query::<ListQuery>()?);
+    let (operator, query) = (call.caller()?, call.query::<ListQuery>()?);
     let count = match query.page_size {
         None if query.page.is_none() => usize::MAX,
         None => PAGE_SIZE,
         Some(size @ 1..=PAGE_SIZE_MAX) => size,
         Some(size) => {
-            let why = format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}");
-            return Err(Problem::bad_request(why));
+            let detail = format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}");
+            return Err(Problem::bad_request(detail));
         }
     };
     // The prefix keeps a page number from being read as an event ID.
@@ -160,7 +156,7 @@ pub async fn list(call: Call) -> Response {
     };
     let from =
         from.ok_or_else(|| Problem::bad_request("page: must be the next_page of a response"))?;
-    call.answer(move |admin| async move {
+    call.reply(move |admin| async move {
         let (events, next) = admin.event_page(&operator, from, count);
         let next_page = next.map(|id| format!("e{id}"));
         Ok(EventList { events, next_page })
@@ -177,9 +173,9 @@ struct ShowQuery {
 }
 
 pub async fn show(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
+    let event_id = call.event_id()?;
     let query: ShowQuery = call.query()?;
-    call.answer(move |admin| async move {
+    call.reply(move |admin| async move {
         if query.linearizable {
             admin.prove_current(event_id).await?;
         }
@@ -188,21 +184,20 @@ pub async fn show(call: Call) -> Response {
     .await
 }
 
-/// Renames an event, or puts it off.
 pub async fn change(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
+    let event_id = call.event_id()?;
     let change = call.json::<ChangeEvent>()?.into_change()?;
     if let Some(organiser) = &change.organiser {
-        must_know(&call.operator()?, organiser)?;
+        check_organiser(&call.caller()?, organiser)?;
     }
-    let (key, by) = (call.key, call.operator()?);
-    call.answer(move |admin| async move { admin.change(&by, event_id, key, change).await })
+    let (key, caller) = (call.key, call.caller()?);
+    call.reply(move |admin| async move { admin.change(&caller, event_id, key, change).await })
         .await
 }
 
 pub async fn delete(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.done(move |admin| async move { admin.delete(event_id).await })
+    let event_id = call.event_id()?;
+    call.reply_empty(move |admin| async move { admin.delete(event_id).await })
         .await
 }
 
@@ -226,24 +221,22 @@ impl LayoutQuery {
 }
 
 pub async fn layout(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
+    let event_id = call.event_id()?;
     let positions = call.query::<LayoutQuery>()?.is_positions()?;
-    let layout = match call
-        .run(move |admin| async move { admin.read_layout(event_id).await })
-        .await?
-    {
-        Reached::Here(layout) => layout,
-        Reached::There(response) => return Ok(response),
+    let layout = call.run(move |admin| async move { admin.read_layout(event_id).await });
+    let layout = match layout.await? {
+        Handled::Local(layout) => layout,
+        Handled::Remote(response) => return Ok(response),
     };
     let form = if positions { "-p" } else { "" };
     let etag = EntityTag::new_strong(format!("{}{form}", layout.etag));
-    // A proxy that compresses the answer makes its tag a weak one.
-    let is_known = match call.request.get_header() {
+    // Compare weakly, because a proxy that compresses the response weakens its ETag.
+    let is_cached = match call.request.get_header() {
         Some(IfNoneMatch::Any) => true,
         Some(IfNoneMatch::Items(tags)) => tags.iter().any(|tag| tag.weak_eq(&etag)),
         None => false,
     };
-    if is_known {
+    if is_cached {
         return Ok(HttpResponse::NotModified()
             .insert_header(ETag(etag))
             .finish());
@@ -254,32 +247,32 @@ pub async fn layout(call: Call) -> Response {
 }
 
 async fn plan(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.read_plan(event_id).await })
+    let event_id = call.event_id()?;
+    call.reply(move |admin| async move { admin.read_plan(event_id).await })
         .await
 }
 
 pub async fn observe(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.belief(event_id).await })
+    let event_id = call.event_id()?;
+    call.reply(move |admin| async move { admin.belief(event_id).await })
         .await
 }
 
-/// The snapshot of this node's replica: never another node's, because audits compare them.
+/// Returns a snapshot of this node's replica. It never uses another node's, because audits compare the replicas.
 pub async fn dump(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
+    let event_id = call.event_id()?;
     let dumped = call.run(move |admin| async move { admin.dump_replica(event_id).await });
     Ok(match dumped.await? {
-        Reached::Here(dump) => HttpResponse::Ok()
+        Handled::Local(dump) => HttpResponse::Ok()
             .content_type("application/x-protobuf")
             .insert_header(("x-applied-index", dump.applied_index.to_string()))
             .body(dump.bytes),
-        Reached::There(response) => response,
+        Handled::Remote(response) => response,
     })
 }
 
 pub async fn open(call: Call) -> Response {
-    decided(call, |admin, event_id, key| async move {
+    with_event(call, |admin, event_id, key| async move {
         admin.open(event_id, key).await
     })
     .await
@@ -301,15 +294,15 @@ pub async fn reopen(call: Call) -> Response {
     command(call, Command::ReopenSale).await
 }
 
-pub async fn release(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.done(move |admin| async move { admin.release_frozen(event_id).await })
+pub async fn unfreeze(call: Call) -> Response {
+    let event_id = call.event_id()?;
+    call.reply_empty(move |admin| async move { admin.release_frozen(event_id).await })
         .await
 }
 
 pub async fn set_note(call: Call) -> Response {
     let note = call.json::<Note>()?.into_text()?;
-    decided(call, move |admin, event_id, key| async move {
+    with_event(call, move |admin, event_id, key| async move {
         let set = Command::SetNote { note: &note };
         admin.command(event_id, key, set).await
     })
@@ -318,28 +311,28 @@ pub async fn set_note(call: Call) -> Response {
 
 pub async fn set_rules(call: Call) -> Response {
     let rules = call.json::<Rules>()?.into_domain(false)?;
-    decided(call, move |admin, event_id, key| async move {
+    with_event(call, move |admin, event_id, key| async move {
         admin.set_rules(event_id, key, rules).await
     })
     .await
 }
 
-/// Has the event's sale decide a command that is ready as it is.
+/// Applies a command to the event in the path.
 pub async fn command(call: Call, command: Command<'static>) -> Response {
-    decided(call, move |admin, event_id, key| async move {
+    with_event(call, move |admin, event_id, key| async move {
         admin.command(event_id, key, command).await
     })
     .await
 }
 
-/// Answers with what the event's sale decided on what `ask` asked of it, under the call's key.
-pub async fn decided<T: serde::Serialize + Send + 'static, F>(
+/// Runs `work` with the event ID in the path and the idempotency key, and replies with its result.
+pub async fn with_event<T: serde::Serialize + Send + 'static, F>(
     call: Call,
-    ask: impl FnOnce(Arc<Admin>, u64, IdempotencyKey) -> F,
+    work: impl FnOnce(Arc<Admin>, u64, IdempotencyKey) -> F,
 ) -> Response
 where
     F: Future<Output = Answer<T>> + Send + 'static,
 {
-    let (event_id, key) = (call.number("event_id")?, call.key);
-    call.answer(|admin| ask(admin, event_id, key)).await
+    let (event_id, key) = (call.event_id()?, call.key);
+    call.reply(|admin| work(admin, event_id, key)).await
 }

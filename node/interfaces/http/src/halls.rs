@@ -1,6 +1,5 @@
-//! Handlers of saved halls, and of the conversion of files to seating plans.
+//! Handlers for saved halls, and for the conversion of files to seating plans.
 
-use actix_web::HttpResponse;
 use onsale_api::halls::{ConvertedPlan, Hall, HallList, SaveHall, SavedHall, plan_of};
 use onsale_api::problem::Problem;
 use onsale_api::profile::OrganiserQuery;
@@ -12,35 +11,33 @@ use proto::log::v1::PutHall;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::events::LayoutQuery;
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
-type Response = Result<HttpResponse, Problem>;
-
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/halls", needs(ReadEvents).by_organiser(), list)
-        .asks::<OrganiserQuery>().answers::<HallList>()
-        .says("Lists the saved halls of one organiser, or all that the key may see.");
-    rows.get("/v1/halls/{hall_id}", needs(ReadEvents).by_organiser(), show)
-        .answers::<Hall>()
-        .says("Returns a hall with the editor's data.");
-    rows.put("/v1/halls/{hall_id}", needs(ManageEvents).with_plan().by_organiser(), save)
-        .takes::<SaveHall>().answers::<SavedHall>()
-        .says("Saves a hall under a UUID of your choice. Existing events keep their own plans.");
-    rows.delete("/v1/halls/{hall_id}", needs(ManageEvents).by_organiser(), remove)
-        .says("Deletes a hall. Existing events keep their own plans.");
-    rows.get("/v1/halls/{hall_id}/plan", needs(ReadEvents).by_organiser(), plan)
-        .asks::<PlanQuery>().answers::<serde_json::Map<String, serde_json::Value>>()
-        .says("Returns a hall's seating plan in the format from which events are created.");
-    rows.get("/v1/halls/{hall_id}/layout", needs(ReadEvents).by_organiser(), layout)
-        .asks::<LayoutQuery>().answers::<Layout>()
-        .says("Returns the layout that an event in this hall would have, with the event ID 0.");
-    rows.post("/v1/plans/convert", needs(ManageEvents).with_plan().by_organiser(), convert)
-        .asks::<ConvertQuery>().takes_file("application/octet-stream").answers::<ConvertedPlan>()
-        .says("Converts a pretix plan, a sketch or a seat list to a seating plan. Nothing is saved.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/halls", needs(ReadEvents).organiser_scoped(), list)
+        .query::<OrganiserQuery>().response::<HallList>()
+        .summary("Lists the saved halls of one organiser, or all that the key may see.");
+    routes.get("/v1/halls/{hall_id}", needs(ReadEvents).organiser_scoped(), show)
+        .response::<Hall>()
+        .summary("Returns a hall with the editor's data.");
+    routes.put("/v1/halls/{hall_id}", needs(ManageEvents).large_body().organiser_scoped(), save)
+        .body::<SaveHall>().response::<SavedHall>()
+        .summary("Saves a hall under a UUID of your choice. Existing events keep their own plans.");
+    routes.delete("/v1/halls/{hall_id}", needs(ManageEvents).organiser_scoped(), remove)
+        .summary("Deletes a hall. Existing events keep their own plans.");
+    routes.get("/v1/halls/{hall_id}/plan", needs(ReadEvents).organiser_scoped(), plan)
+        .query::<PlanQuery>().response::<serde_json::Map<String, serde_json::Value>>()
+        .summary("Returns a hall's seating plan in the format from which events are created.");
+    routes.get("/v1/halls/{hall_id}/layout", needs(ReadEvents).organiser_scoped(), layout)
+        .query::<LayoutQuery>().response::<Layout>()
+        .summary("Returns the layout that an event in this hall would have, with the event ID 0.");
+    routes.post("/v1/plans/convert", needs(ManageEvents).large_body().organiser_scoped(), convert)
+        .query::<ConvertQuery>().file_body("application/octet-stream").response::<ConvertedPlan>()
+        .summary("Converts a pretix plan, a sketch or a seat list to a seating plan. Nothing is saved.");
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -65,24 +62,24 @@ struct ConvertQuery {
 }
 
 fn hall_id(call: &Call) -> Result<String, Problem> {
-    requests::id("hall_id", call.text("hall_id")).map(id_text)
+    requests::id("hall_id", call.param("hall_id")).map(id_text)
 }
 
 async fn list(call: Call) -> Response {
-    let (query, by) = (call.query::<OrganiserQuery>()?, call.operator()?);
-    call.answer(move |admin| async move { admin.list_halls(query.organiser, &by) })
+    let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
+    call.reply(move |admin| async move { admin.list_halls(query.organiser, &caller) })
         .await
 }
 
 async fn save(call: Call) -> Response {
-    let (id, hall, by) = (hall_id(&call)?, call.json::<SaveHall>()?, call.operator()?);
-    call.answer(move |admin| async move { admin.save_hall(id, hall, &by).await })
+    let (id, hall, caller) = (hall_id(&call)?, call.json::<SaveHall>()?, call.caller()?);
+    call.reply(move |admin| async move { admin.save_hall(id, hall, &caller).await })
         .await
 }
 
 async fn remove(call: Call) -> Response {
-    let (id, by) = (hall_id(&call)?, call.operator()?);
-    call.done(move |admin| async move { admin.remove_hall(id, &by).await })
+    let (id, caller) = (hall_id(&call)?, call.caller()?);
+    call.reply_empty(move |admin| async move { admin.remove_hall(id, &caller).await })
         .await
 }
 
@@ -115,13 +112,13 @@ async fn read<T: Serialize + Send + 'static>(
     call: Call,
     view: impl FnOnce(&PutHall) -> Result<T, Problem> + Send + 'static,
 ) -> Response {
-    let (id, by) = (hall_id(&call)?, call.operator()?);
-    call.answer(move |admin| async move { admin.read_hall(&id, &by, view).await })
+    let (id, caller) = (hall_id(&call)?, call.caller()?);
+    call.reply(move |admin| async move { admin.read_hall(&id, &caller, view).await })
         .await
 }
 
 async fn convert(call: Call) -> Response {
-    let (ConvertQuery { name }, file, by) = (call.query()?, call.body.clone(), call.operator()?);
-    call.answer(move |admin| async move { admin.convert_plan(file, name, &by).await })
+    let (ConvertQuery { name }, file, caller) = (call.query()?, call.body.clone(), call.caller()?);
+    call.reply(move |admin| async move { admin.convert_plan(file, name, &caller).await })
         .await
 }

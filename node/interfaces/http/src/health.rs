@@ -9,7 +9,7 @@ use onsale_auth::role::Right;
 use prometheus::{Encoder as _, TextEncoder};
 use serde_json::{Value, json};
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::state::AppState;
 
@@ -17,32 +17,32 @@ pub async fn alive() -> HttpResponse {
     HttpResponse::Ok().json(json!({ "alive": true }))
 }
 
-pub async fn ready(app: Data<AppState>) -> Result<HttpResponse, Problem> {
-    let mut answer = readiness(app.admin.health())?;
+pub async fn ready(app: Data<AppState>) -> Response {
+    let mut body = readiness(app.admin.health())?;
     if let state @ (ClockState::Provisional | ClockState::Disagrees) = app.admin.clock_state() {
-        answer["clock"] = json!(state);
+        body["clock"] = json!(state);
     }
-    Ok(HttpResponse::Ok().json(answer))
+    Ok(HttpResponse::Ok().json(body))
 }
 
 fn readiness(health: Health) -> Result<Value, Problem> {
     let Health {
         node_id,
         is_ready,
-        stranger,
+        stranger: membership_error,
         stopped_groups,
         disputed_groups,
     } = health;
     if is_ready {
-        let mut answer = json!({ "ready": true, "node_id": node_id });
+        let mut body = json!({ "ready": true, "node_id": node_id });
         if !disputed_groups.is_empty() {
-            answer["disputed_groups"] = disputed_groups.into();
+            body["disputed_groups"] = disputed_groups.into();
         }
-        return Ok(answer);
+        return Ok(body);
     }
     let stopped: Vec<String> = stopped_groups.iter().map(u32::to_string).collect();
-    let why = match (stranger, stopped.is_empty()) {
-        (Some(why), _) => why,
+    let detail = match (membership_error, stopped.is_empty()) {
+        (Some(detail), _) => detail,
         (None, true) => "the node is starting, catching up or shutting down".to_owned(),
         (None, false) => format!(
             "replicas on this node were stopped because they diverged from the others: \
@@ -50,10 +50,10 @@ fn readiness(health: Health) -> Result<Value, Problem> {
             stopped.join(", ")
         ),
     };
-    Err(Problem::new(Reason::NotReady, why))
+    Err(Problem::new(Reason::NotReady, detail))
 }
 
-pub async fn metrics(request: HttpRequest, app: Data<AppState>) -> Result<HttpResponse, Problem> {
+pub async fn metrics(request: HttpRequest, app: Data<AppState>) -> Response {
     if app.admin.metrics_need_key() {
         Call::require(&request, needs(Right::ReadNodes))?;
     }
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_with_a_stopped_replica_is_not_ready_and_names_the_group() {
+    fn stopped_replica_fails_readiness_and_is_reported() {
         let health = Health {
             stopped_groups: vec![3, 5],
             ..Health::default()
@@ -82,16 +82,16 @@ mod tests {
     }
 
     #[test]
-    fn a_node_with_a_disputed_replica_goes_on_and_says_so() {
+    fn disputed_replica_is_reported_without_failing_readiness() {
         let mut health = Health {
             is_ready: true,
             disputed_groups: vec![3],
             ..Health::default()
         };
-        let answer = readiness(health.clone()).expect("is ready");
-        assert_eq!(answer["disputed_groups"], json!([3]));
+        let body = readiness(health.clone()).expect("is ready");
+        assert_eq!(body["disputed_groups"], json!([3]));
         health.disputed_groups.clear();
-        let answer = readiness(health).expect("is ready");
-        assert!(answer.get("disputed_groups").is_none());
+        let body = readiness(health).expect("is ready");
+        assert!(body.get("disputed_groups").is_none());
     }
 }

@@ -1,10 +1,10 @@
-//! A seat map as JSON: whole, or only what a drawing needs.
+//! Converts a seat map to its JSON form, either in full or with only what is needed to draw it.
 
 use onsale_api::responses::{Category, Layout, PlanShape, Row, Seat, Section};
 use proto::channel::v1::{SeatMap, Section as ProtoSection, Shape};
 
-/// `positions` leaves labels and attributes out and packs the rest as numbers.
-pub fn view(event_id: u64, map: SeatMap, positions: bool) -> Layout {
+/// With `positions_only`, each seat is reduced to three numbers: x and y in tenths, and its category.
+pub fn view(event_id: u64, map: SeatMap, positions_only: bool) -> Layout {
     let SeatMap {
         name,
         categories,
@@ -28,7 +28,7 @@ pub fn view(event_id: u64, map: SeatMap, positions: bool) -> Layout {
             .collect(),
         sections: sections
             .into_iter()
-            .map(|section| section_view(section, positions))
+            .map(|section| section_view(section, positions_only))
             .collect(),
         stage: stage.map(shape_view),
         shapes: shapes.into_iter().map(shape_view).collect(),
@@ -53,7 +53,7 @@ fn shape_view(
     }
 }
 
-fn section_view(section: ProtoSection, positions: bool) -> Section {
+fn section_view(section: ProtoSection, positions_only: bool) -> Section {
     let ProtoSection {
         name,
         rows,
@@ -68,7 +68,7 @@ fn section_view(section: ProtoSection, positions: bool) -> Section {
         outline,
         ..Section::default()
     };
-    if positions {
+    if positions_only {
         let tenths = |value: f64| (value * 10.0).round() as i64;
         view.positions = rows
             .iter()

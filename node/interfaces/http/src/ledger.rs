@@ -1,4 +1,4 @@
-//! Handlers of `/v1/events/{event_id}/books`, and of the money owed to buyers.
+//! Handlers for an event's ledger (`/v1/events/{event_id}/books`), and for money owed to buyers.
 
 use actix_web::HttpResponse;
 use domain::after_sale::Creditor;
@@ -13,73 +13,71 @@ use onsale_auth::role::Right::*;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::after_sale::{order, serve};
-use crate::call::{Call, Reached};
+use crate::after_sale::apply_service;
+use crate::call::{Call, Handled, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
-type Response = Result<HttpResponse, Problem>;
-
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/events/{event_id}/books", needs(ReadMoney), balances)
-        .answers::<responses::Balances>()
-        .says("Returns the balance of each ledger account.");
-    rows.get("/v1/events/{event_id}/books/postings", needs(ReadMoney), postings)
-        .asks::<Page>().answers::<responses::PostingList>()
-        .says("Lists ledger postings, up to 1,000 at a time.");
-    rows.get("/v1/events/{event_id}/books/settlement", needs(ReadMoney), settlement)
-        .asks::<Period>().answers::<responses::Settlement>()
-        .says("Returns every account for a period, with the amount owed to each party.");
-    rows.get("/v1/events/{event_id}/books/movements", needs(ReadMoney), movements)
-        .asks::<Collected>().answers_file("application/x-ndjson")
-        .says("Returns the ledger's side of a reconciliation, with one line per order.");
-    rows.post("/v1/events/{event_id}/books/transfers", needs(KeepBooks), transfer)
-        .takes::<BookTransfer>().answers::<Applied>()
-        .says("Records a money transfer that is not part of an order.");
-    rows.post("/v1/events/{event_id}/books/close", needs(KeepBooks), close)
-        .takes::<Period>().answers::<Applied>()
-        .says("Closes a settlement period.");
-    rows.get("/v1/events/{event_id}/debts", needs(ReadMoney), debts)
-        .asks::<DebtQuery>().answers::<responses::DebtList>()
-        .says("Lists unpaid refunds, vouchers and resale profits, up to 1,000 at a time.");
-    rows.post("/v1/events/{event_id}/debts/{debt_id}/paid", needs(KeepBooks), debt_paid)
-        .takes::<DebtPaid>().answers::<Applied>()
-        .says("Records that money owed to a buyer was paid.");
-    rows.post("/v1/events/{event_id}/orders/{order_id}/refund-paid", needs(ManageOrders), refund_paid)
-        .takes::<RefundPaid>().answers::<Applied>()
-        .says("Records that a counter or a shop paid a refund to the buyer.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/events/{event_id}/books", needs(ReadMoney), balances)
+        .response::<responses::Balances>()
+        .summary("Returns the balance of each ledger account.");
+    routes.get("/v1/events/{event_id}/books/postings", needs(ReadMoney), postings)
+        .query::<Page>().response::<responses::PostingList>()
+        .summary("Lists ledger postings, up to 1,000 at a time.");
+    routes.get("/v1/events/{event_id}/books/settlement", needs(ReadMoney), settlement)
+        .query::<Period>().response::<responses::Settlement>()
+        .summary("Returns every account for a period, with the amount owed to each party.");
+    routes.get("/v1/events/{event_id}/books/movements", needs(ReadMoney), movements)
+        .query::<Collected>().file_response("application/x-ndjson")
+        .summary("Returns the ledger's side of a reconciliation, with one line per order.");
+    routes.post("/v1/events/{event_id}/books/transfers", needs(KeepBooks), transfer)
+        .body::<BookTransfer>().response::<Applied>()
+        .summary("Records a money transfer that is not part of an order.");
+    routes.post("/v1/events/{event_id}/books/close", needs(KeepBooks), close)
+        .body::<Period>().response::<Applied>()
+        .summary("Closes a settlement period.");
+    routes.get("/v1/events/{event_id}/debts", needs(ReadMoney), debts)
+        .query::<DebtQuery>().response::<responses::DebtList>()
+        .summary("Lists unpaid refunds, vouchers and resale profits, up to 1,000 at a time.");
+    routes.post("/v1/events/{event_id}/debts/{debt_id}/paid", needs(KeepBooks), debt_paid)
+        .body::<DebtPaid>().response::<Applied>()
+        .summary("Records that money owed to a buyer was paid.");
+    routes.post("/v1/events/{event_id}/orders/{order_id}/refund-paid", needs(ManageOrders), refund_paid)
+        .body::<RefundPaid>().response::<Applied>()
+        .summary("Records that a counter or a shop paid a refund to the buyer.");
 }
 
 async fn debts(call: Call) -> Response {
-    let (event_id, query) = (call.number("event_id")?, call.query()?);
-    call.answer(move |admin| async move { admin.debts(event_id, query).await })
+    let (event_id, query) = (call.event_id()?, call.query()?);
+    call.reply(move |admin| async move { admin.debts(event_id, query).await })
         .await
 }
 
 async fn debt_paid(call: Call) -> Response {
     let DebtPaid { kind, amount } = call.json()?;
-    let id = requests::id("debt_id", call.text("debt_id"))?;
+    let id = requests::id("debt_id", call.param("debt_id"))?;
     mark_paid(&call, kind.creditor(id), amount).await
 }
 
 async fn refund_paid(call: Call) -> Response {
-    let (order, RefundPaid { amount }) = (order(&call)?, call.json()?);
+    let (order, RefundPaid { amount }) = (call.order_id()?, call.json()?);
     mark_paid(&call, Creditor::Buyer { order }, amount).await
 }
 
 async fn mark_paid(call: &Call, creditor: Creditor, amount: String) -> Response {
-    let (event_id, key) = (call.number("event_id")?, call.key);
+    let (event_id, key) = (call.event_id()?, call.key);
     requests::text("amount", &amount, true)?;
-    let (operator, path) = (call.operator()?.key_id, call.request.path());
+    let (operator, path) = (call.caller()?.key_id, call.request.path());
     tracing::info!(target: OPERATORS, operator, path, amount, "payment to a buyer reported");
-    call.answer(move |admin| async move { admin.mark_paid(event_id, key, creditor, &amount).await })
+    call.reply(move |admin| async move { admin.mark_paid(event_id, key, creditor, &amount).await })
         .await
 }
 
 async fn balances(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.balances(event_id).await })
+    let event_id = call.event_id()?;
+    call.reply(move |admin| async move { admin.balances(event_id).await })
         .await
 }
 
@@ -91,35 +89,31 @@ struct Page {
 }
 
 async fn postings(call: Call) -> Response {
-    let (event_id, Page { after }) = (call.number("event_id")?, call.query()?);
-    call.answer(move |admin| async move { admin.postings(event_id, after).await })
+    let (event_id, Page { after }) = (call.event_id()?, call.query()?);
+    call.reply(move |admin| async move { admin.postings(event_id, after).await })
         .await
 }
 
 async fn settlement(call: Call) -> Response {
-    let (event_id, period) = (call.number("event_id")?, call.query()?);
-    call.answer(move |admin| async move { admin.settlement(event_id, period).await })
+    let (event_id, period) = (call.event_id()?, call.query()?);
+    call.reply(move |admin| async move { admin.settlement(event_id, period).await })
         .await
 }
 
 async fn movements(call: Call) -> Response {
-    let (event_id, by) = (call.number("event_id")?, call.query()?);
-    Ok(
-        match call
-            .run(move |admin| async move { admin.movements(event_id, by).await })
-            .await?
-        {
-            Reached::Here(lines) => HttpResponse::Ok()
-                .content_type("application/x-ndjson")
-                .body(lines),
-            Reached::There(response) => response,
-        },
-    )
+    let (event_id, query) = (call.event_id()?, call.query()?);
+    let lines = call.run(move |admin| async move { admin.movements(event_id, query).await });
+    Ok(match lines.await? {
+        Handled::Local(lines) => HttpResponse::Ok()
+            .content_type("application/x-ndjson")
+            .body(lines),
+        Handled::Remote(response) => response,
+    })
 }
 
 async fn transfer(call: Call) -> Response {
-    let (event_id, key, ask) = (call.number("event_id")?, call.key, call.json()?);
-    call.answer(move |admin| async move { admin.book_transfer(event_id, key, ask).await })
+    let (event_id, key, request) = (call.event_id()?, call.key, call.json()?);
+    call.reply(move |admin| async move { admin.book_transfer(event_id, key, request).await })
         .await
 }
 
@@ -130,11 +124,6 @@ async fn close(call: Call) -> Response {
              ends",
         ));
     };
-    serve(
-        &call,
-        Service::ClosePeriod {
-            until_ms: until_ms.unwrap_or(0),
-        },
-    )
-    .await
+    let until_ms = until_ms.unwrap_or(0);
+    apply_service(&call, Service::ClosePeriod { until_ms }).await
 }

@@ -98,17 +98,16 @@ pub use self::call::recording::Recording;
 pub use self::policy::Policy;
 pub use self::routes::policies;
 
-/// Calls still running when the server stops have this long.
-const STOP_LIMIT: Duration = Duration::from_secs(3);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How the server is set up; the rest is `Admin`.
+/// The server's configuration.
 pub struct Settings {
-    /// `host:port`; port 0 takes a free one.
+    /// The `host:port` to listen on. Port 0 picks a free port.
     pub address: String,
     pub workers: usize,
-    /// Largest body of a call that may carry a plan.
+    /// The body size limit of routes that accept a seating plan or another large file.
     pub plan_bytes_max: usize,
-    /// Seeds the keys made for callers who bring none.
+    /// Seeds the idempotency keys that are generated for requests without one.
     pub seed: u64,
     pub tracer: Tracer,
     pub tls: Option<Arc<Tls>>,
@@ -131,19 +130,19 @@ pub enum HttpFailure {
 }
 
 impl Http {
-    /// Binds and serves. Called on the main runtime, where all work will run.
+    /// Binds the address and starts serving. Call it on the main runtime, which will run the handlers' work.
     pub fn start(
         settings: Settings,
         admin: Arc<Admin>,
         net: Arc<dyn Net>,
         registry: prometheus::Registry,
     ) -> Result<Http, HttpFailure> {
-        let bind = |source| HttpFailure::Bind {
+        let bind_error = |source| HttpFailure::Bind {
             address: settings.address.clone(),
             source,
         };
-        let listener = listen(&settings.address).map_err(bind)?;
-        let address = listener.local_addr().map_err(bind)?;
+        let listener = listen(&settings.address).map_err(bind_error)?;
+        let address = listener.local_addr().map_err(bind_error)?;
         let (stopping, stopped) = watch::channel(false);
         let app = web::Data::new(AppState::new(
             admin,
@@ -158,20 +157,20 @@ impl Http {
         let server = Server::build()
             .workers(settings.workers)
             .disable_signals()
-            .shutdown_timeout(STOP_LIMIT.as_secs());
-        let stops = server.graceful_shutdown_signal();
+            .shutdown_timeout(SHUTDOWN_TIMEOUT.as_secs());
+        let shutdown = server.graceful_shutdown_signal();
         let tls = settings.tls;
         let service = move || {
-            let stops = stops.clone();
-            let stopped = move || {
-                let stops = stops.clone();
-                async move { stops.notified().await }
+            let shutdown = shutdown.clone();
+            let on_shutdown = move || {
+                let shutdown = shutdown.clone();
+                async move { shutdown.notified().await }
             };
-            listener::service(web::Data::clone(&app), tls.clone(), stopped)
+            listener::service(web::Data::clone(&app), tls.clone(), on_shutdown)
         };
         let server = server
             .listen("http", listener, service)
-            .map_err(bind)?
+            .map_err(bind_error)?
             .run();
         Ok(Http {
             address,
@@ -181,11 +180,11 @@ impl Http {
         })
     }
 
-    /// Ends the feeds, answers the calls in flight, then stops.
+    /// Ends open streams, waits for the requests in flight, and stops the server.
     pub async fn stop(self) {
         self.stopping.send_replace(true);
         self.handle.stop(true).await;
-        // What the server ended with no longer matters to anybody.
-        let _ended = self.server.await;
+        // The server's result is irrelevant during shutdown.
+        let _ = self.server.await;
     }
 }

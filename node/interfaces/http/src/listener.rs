@@ -1,4 +1,4 @@
-//! actix-web on connections that may speak TLS.
+//! Builds the actix-web service for incoming connections, with optional TLS.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -20,19 +20,19 @@ use tokio::net::TcpStream;
 use crate::state::AppState;
 use crate::{payments, routes};
 
-/// The head of a request must be there by then, and a connection that is let go must be gone.
-const HEAD_LIMIT: Duration = Duration::from_secs(5);
-const HANG_UP_LIMIT: Duration = Duration::from_secs(1);
+/// How long a client may take to send its request headers, and to complete a disconnect.
+const HEADER_TIMEOUT: Duration = Duration::from_secs(5);
+const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What answers the connections of one worker. `stops` resolves when the server stops: connections at rest end then.
-pub fn service<Stops, Stopped>(
+/// Returns the service for one worker. Idle connections close when the future from `on_shutdown` resolves.
+pub fn service<F, Fut>(
     app: Data<AppState>,
     tls: Option<Arc<Tls>>,
-    stops: Stops,
+    on_shutdown: F,
 ) -> impl ServiceFactory<TcpStream, Config = (), Response = (), Error = DispatchError, InitError = ()>
 where
-    Stops: Fn() -> Stopped + 'static,
-    Stopped: Future<Output = ()> + 'static,
+    F: Fn() -> Fut + 'static,
+    Fut: Future<Output = ()> + 'static,
 {
     let metrics = app.metrics.clone();
     let app = App::new().app_data(app).configure(routes::configure);
@@ -46,29 +46,29 @@ where
         })
         .into_factory()
         .map_err(|error: Error| error.error_response());
-    let served = HttpService::build()
-        .graceful_shutdown_signal(stops)
+    let http = HttpService::build()
+        .graceful_shutdown_signal(on_shutdown)
         .keep_alive(KeepAlive::Timeout(crate::proxy::IDLE_TIMEOUT))
-        .client_request_timeout(HEAD_LIMIT)
-        .client_disconnect_timeout(HANG_UP_LIMIT)
+        .client_request_timeout(HEADER_TIMEOUT)
+        .client_disconnect_timeout(DISCONNECT_TIMEOUT)
         .on_connect_ext(move |accepted: &Accepted, connection: &mut Extensions| {
-            // Dropped with it.
+            // The guard is dropped with the connection.
             connection.insert(metrics.observe_connect());
             connection.insert(accepted.certified.clone());
         })
         .finish(map_config(app, |()| AppConfig::default()));
-    fn_service(move |stream| greet(stream, tls.clone())).and_then(served)
+    fn_service(move |stream| handshake(stream, tls.clone())).and_then(http)
 }
 
-async fn greet(
+async fn handshake(
     stream: TcpStream,
     tls: Option<Arc<Tls>>,
 ) -> Result<(Accepted, Protocol, Option<SocketAddr>), DispatchError> {
-    let from = stream.peer_addr().ok();
+    let peer = stream.peer_addr().ok();
     let accepted = Accepted::plain(stream);
     let accepted = match tls {
-        Some(tls) => tls.greet(Listener::Http, accepted).await?,
+        Some(tls) => tls.accept(Listener::Http, accepted).await?,
         None => accepted,
     };
-    Ok((accepted, Protocol::Http1, from))
+    Ok((accepted, Protocol::Http1, peer))
 }

@@ -1,5 +1,5 @@
-//! `/v1/live`: all that a page follows, as one stream of server-sent events. Each event is named after its topic, and `beat`
-//! comes every second, so that a reader can tell a quiet sale from a dead connection.
+//! `/v1/live` multiplexes all the topics that a page follows into one stream of server-sent events, each named after
+//! its topic. A `beat` event every second lets the client distinguish an idle sale from a dead connection.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,26 +20,31 @@ use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::call::{Call, Reached};
-use crate::changes::{self, QUEUE};
+use crate::call::{Call, Handled, Response};
+use crate::changes::{self, QUEUE_LEN};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
-const BEAT: Duration = Duration::from_secs(1);
-/// Changes wait for this tick, and leave as one message.
+const HEARTBEAT: Duration = Duration::from_secs(1);
+/// Seat changes are batched into one message per tick.
 const TICK: Duration = Duration::from_millis(100);
 const CHANGES_MAX: usize = 20_000;
 
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/live", needs(Right::ReadEvents).by_organiser(), follow)
-        .asks::<LiveQuery>()
+pub fn routes(routes: &mut RouteTable) {
+    routes
+        .get(
+            "/v1/live",
+            needs(Right::ReadEvents).organiser_scoped(),
+            follow,
+        )
+        .query::<LiveQuery>()
         .streams::<responses::Seats>("seats")
         .streams::<responses::Changes>("changes")
         .streams::<responses::EventSummary>("event")
         .streams::<Option<responses::Queue>>("queue")
         .streams::<responses::NodeList>("nodes")
         .streams::<u64>("beat")
-        .says(
+        .summary(
             "Streams an event's seats, counts and waiting room, and node status. Resumes from \
              Last-Event-ID.",
         );
@@ -66,14 +71,14 @@ struct Topics {
 }
 
 impl Topics {
-    fn read(text: &str) -> Result<Topics, Problem> {
+    fn parse(text: &str) -> Result<Topics, Problem> {
         let mut topics = Topics::default();
         for topic in text
             .split(',')
             .map(str::trim)
             .filter(|topic| !topic.is_empty())
         {
-            let wrong = || {
+            let invalid = || {
                 Problem::bad_request(format!(
                     "topics: {topic:?} is not a valid topic: use seats:ID, event:ID, \
                      queue:ID or nodes"
@@ -83,8 +88,8 @@ impl Topics {
                 topics.nodes = true;
                 continue;
             }
-            let (name, id) = topic.split_once(':').ok_or_else(wrong)?;
-            let id = id.parse().map_err(|_| wrong())?;
+            let (name, id) = topic.split_once(':').ok_or_else(invalid)?;
+            let id = id.parse().map_err(|_| invalid())?;
             if *topics.event_id.get_or_insert(id) != id {
                 return Err(Problem::bad_request(
                     "topics: all topics of a stream must belong to the same event",
@@ -94,72 +99,72 @@ impl Topics {
                 "seats" => topics.seats = true,
                 "event" => topics.event = true,
                 "queue" => topics.queue = true,
-                _ => return Err(wrong()),
+                _ => return Err(invalid()),
             }
         }
         Ok(topics)
     }
 
-    fn must_be_allowed(&self, admin: &Admin, by: &Operator) -> Result<(), Problem> {
-        if self.nodes && (by.organiser.is_some() || !by.role.may(Right::ReadNodes)) {
+    fn check_access(&self, admin: &Admin, caller: &Operator) -> Result<(), Problem> {
+        if self.nodes && (caller.organiser.is_some() || !caller.role.may(Right::ReadNodes)) {
             return Err(Problem::new(
                 Reason::Forbidden,
                 "topics: nodes requires the permission nodes:read and a key that is not \
                  limited to an organiser",
             ));
         }
-        match (self.event_id, &by.organiser) {
-            (Some(event_id), Some(own)) => admin.must_be_of(event_id, own),
+        match (self.event_id, &caller.organiser) {
+            (Some(event_id), Some(organiser)) => admin.must_be_of(event_id, organiser),
             _ => Ok(()),
         }
     }
 }
 
-/// One reader's stream.
+/// The state of one client's stream.
 struct Live {
     admin: Arc<Admin>,
     topics: Topics,
-    by: Operator,
+    caller: Operator,
     feed: Feed,
-    /// The last message of each topic that comes whole.
-    told: BTreeMap<&'static str, String>,
+    /// The latest message of each topic that is sent in full, to suppress duplicates.
+    last_sent: BTreeMap<&'static str, String>,
     /// The messages to send next.
-    out: String,
+    pending: String,
 }
 
-async fn follow(call: Call) -> Result<HttpResponse, Problem> {
+async fn follow(call: Call) -> Response {
     let query: LiveQuery = call.query()?;
-    let topics = Topics::read(&query.topics)?;
-    topics.must_be_allowed(&call.app.admin, &call.operator()?)?;
-    let resumed = call
+    let topics = Topics::parse(&query.topics)?;
+    topics.check_access(&call.app.admin, &call.caller()?)?;
+    let resume_from = call
         .request
         .headers()
         .get("last-event-id")
         .and_then(|id| id.to_str().ok()?.parse().ok());
-    let (permit, by) = (changes::permit(&call)?, call.operator()?);
-    let begun = call.run(move |admin| async move {
-        let (feed, out) = (stream::pending().boxed(), "retry: 1000\n\n".into());
+    let (permit, caller) = (changes::permit(&call)?, call.caller()?);
+    let handled = call.run(move |admin| async move {
+        let (feed, pending) = (stream::pending().boxed(), "retry: 1000\n\n".into());
         let mut live = Live {
             admin,
             topics,
-            by,
+            caller,
             feed,
-            told: BTreeMap::new(),
-            out,
+            last_sent: BTreeMap::new(),
+            pending,
         };
-        live.look().await?;
-        live.follow_seats(resumed.or(query.from)).await?;
+        live.poll_topics().await?;
+        live.follow_seats(resume_from.or(query.from)).await?;
         Ok(live)
     });
-    let live = match begun.await? {
-        Reached::Here(live) => live,
-        Reached::There(response) => return Ok(response),
+    let live = match handled.await? {
+        Handled::Local(live) => live,
+        Handled::Remote(response) => return Ok(response),
     };
-    let ((messages, queue), mut stopping) = (mpsc::channel(QUEUE), call.app.stopping.clone());
+    let ((messages, queue), mut stopping) = (mpsc::channel(QUEUE_LEN), call.app.stopping.clone());
     call.app.runtime.spawn(async move {
         tokio::select! {
-            // A reader whose stream has ended comes again, and is then told why or passed to another node.
-            _ended = live.pump(&messages) => {}
+            // An error can be ignored: the client reconnects, and then gets the error or is forwarded.
+            _ = live.pump(&messages) => {}
             () = messages.closed() => {}
             () = changes::stopped(&mut stopping) => {}
         }
@@ -184,45 +189,45 @@ fn message(topic: &str, revision: Option<u64>, data: &impl Serialize) -> String 
 
 impl Live {
     async fn pump(mut self, messages: &mpsc::Sender<Bytes>) -> Answer<()> {
-        let [mut ticks, mut beats] = [TICK, BEAT].map(|period| {
+        let [mut ticks, mut beats] = [TICK, HEARTBEAT].map(|period| {
             let mut ticks = interval(period);
             ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
             ticks
         });
-        let mut gathered: Option<responses::Changes> = None;
+        let mut batch: Option<responses::Changes> = None;
         loop {
-            let has_room = gathered
+            let has_room = batch
                 .as_ref()
-                .is_none_or(|gathered| gathered.changes.len() < CHANGES_MAX);
+                .is_none_or(|batch| batch.changes.len() < CHANGES_MAX);
             tokio::select! {
                 _ = beats.tick() => {
                     // The event may have passed to another organiser.
-                    self.topics.must_be_allowed(&self.admin, &self.by)?;
-                    self.look().await?;
-                    self.out += &message("beat", None, &self.admin.now_ms());
+                    self.topics.check_access(&self.admin, &self.caller)?;
+                    self.poll_topics().await?;
+                    self.pending += &message("beat", None, &self.admin.now_ms());
                 }
-                _ = ticks.tick(), if gathered.is_some() => {
-                    if let Some(changes) = gathered.take() {
-                        self.out += &message("changes", Some(changes.revision), &changes);
+                _ = ticks.tick(), if batch.is_some() => {
+                    if let Some(changes) = batch.take() {
+                        self.pending += &message("changes", Some(changes.revision), &changes);
                     }
                 }
-                next = self.feed.next(), if has_room => match (next, &mut gathered) {
-                    (Some(more), Some(gathered)) => {
-                        gathered.revision = more.revision;
-                        gathered.changes.extend(more.changes);
+                next = self.feed.next(), if has_room => match (next, &mut batch) {
+                    (Some(more), Some(batch)) => {
+                        batch.revision = more.revision;
+                        batch.changes.extend(more.changes);
                     }
-                    (Some(first), None) => gathered = Some(first),
+                    (Some(first), None) => batch = Some(first),
                     (None, _) => {
-                        gathered = None;
-                        // At a tick's pace, should the next feed end at once, too.
+                        batch = None;
+                        // Wait for a tick, to avoid a busy loop if the next feed also ends immediately.
                         ticks.tick().await;
                         self.follow_seats(None).await?;
                     }
                 },
             }
-            if !self.out.is_empty()
+            if !self.pending.is_empty()
                 && messages
-                    .send(std::mem::take(&mut self.out).into())
+                    .send(std::mem::take(&mut self.pending).into())
                     .await
                     .is_err()
             {
@@ -231,7 +236,7 @@ impl Live {
         }
     }
 
-    /// Goes on from the reader's revision, or else from a new snapshot.
+    /// Resumes the seat feed from the client's revision if possible, and otherwise from a new snapshot.
     async fn follow_seats(&mut self, from: Option<u64>) -> Answer<()> {
         let Some(event_id) = self.topics.event_id.filter(|_| self.topics.seats) else {
             return Ok(());
@@ -243,39 +248,39 @@ impl Live {
             return Ok(());
         }
         let seats = self.admin.read_seats(event_id, false).await?;
-        self.out += &message("seats", Some(seats.revision), &seats);
+        self.pending += &message("seats", Some(seats.revision), &seats);
         self.feed = self.admin.follow(event_id, seats.revision).await?;
         Ok(())
     }
 
-    /// Reads the topics that come whole, and notes those that have changed.
-    async fn look(&mut self) -> Answer<()> {
+    /// Reads every topic except seats, and queues a message for each one that has changed.
+    async fn poll_topics(&mut self) -> Answer<()> {
         if let Some(event_id) = self.topics.event_id {
             self.admin.must_be_current(event_id)?;
             if self.topics.queue {
                 match self.admin.read_queue(event_id).await {
                     Err(Refusal::Problem(problem)) if problem.reason == "NO_ROOM" => {
-                        self.tell("queue", &())
+                        self.push_if_changed("queue", &())
                     }
-                    read => self.tell("queue", &read?),
+                    result => self.push_if_changed("queue", &result?),
                 }
             }
             if self.topics.event {
                 let summary = self.admin.summary(event_id).await?;
-                self.tell("event", &summary);
+                self.push_if_changed("event", &summary);
             }
         }
         if self.topics.nodes {
-            self.tell("nodes", &self.admin.list_nodes());
+            self.push_if_changed("nodes", &self.admin.list_nodes());
         }
         Ok(())
     }
 
-    fn tell(&mut self, topic: &'static str, data: &impl Serialize) {
+    fn push_if_changed(&mut self, topic: &'static str, data: &impl Serialize) {
         let message = message(topic, None, data);
-        if self.told.get(topic) != Some(&message) {
-            self.out += &message;
-            self.told.insert(topic, message);
+        if self.last_sent.get(topic) != Some(&message) {
+            self.pending += &message;
+            self.last_sent.insert(topic, message);
         }
     }
 }
@@ -285,10 +290,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn topics_are_of_one_event() {
-        let read = Topics::read("seats:12, queue:12,nodes,").unwrap();
+    fn topics_must_belong_to_one_event() {
+        let topics = Topics::parse("seats:12, queue:12,nodes,").unwrap();
         assert_eq!(
-            read,
+            topics,
             Topics {
                 event_id: Some(12),
                 seats: true,
@@ -297,8 +302,8 @@ mod tests {
                 nodes: true
             }
         );
-        for wrong in ["seats:12,event:13", "seats", "prices:12", "event:x"] {
-            assert_eq!(Topics::read(wrong).unwrap_err().status, 400, "{wrong}");
+        for invalid in ["seats:12,event:13", "seats", "prices:12", "event:x"] {
+            assert_eq!(Topics::parse(invalid).unwrap_err().status, 400, "{invalid}");
         }
     }
 }

@@ -22,7 +22,7 @@ pub(crate) struct MessageId {
     text: String,
 }
 
-/// Extends a problem, or any JSON object if the request asks for it.
+/// Adds the IDs to an error response, or to any JSON object if the request asks for them.
 pub(crate) fn attach(response: ServiceResponse, collector: &Collector) -> ServiceResponse {
     let is_requested = response
         .request()
@@ -35,7 +35,7 @@ pub(crate) fn attach(response: ServiceResponse, collector: &Collector) -> Servic
         return response;
     }
     response.map_body(|_, body| match body.try_into_bytes() {
-        Ok(json) => BoxBody::new(extended(&json, collector).unwrap_or(json)),
+        Ok(json) => BoxBody::new(with_message_ids(&json, collector).unwrap_or(json)),
         // A forwarded response is a stream, which the other node has extended.
         Err(stream) => stream,
     })
@@ -52,7 +52,7 @@ pub(crate) fn adopt(json: &[u8]) {
 }
 
 /// Lists only the messages that the body shows, because the request may have withheld others from the caller.
-fn extended(json: &[u8], collector: &Collector) -> Option<Bytes> {
+fn with_message_ids(json: &[u8], collector: &Collector) -> Option<Bytes> {
     let body: Value = serde_json::from_slice(json).ok()?;
     if body.as_object()?.contains_key("message_ids") {
         return None;
@@ -86,8 +86,8 @@ fn extended(json: &[u8], collector: &Collector) -> Option<Bytes> {
 /// Returns each line of a text, with and without prefixes such as `name: `.
 fn sentences(text: &str) -> impl Iterator<Item = &str> {
     text.lines().flat_map(|line| {
-        let rests = line.match_indices(": ").map(move |(at, _)| &line[at + 2..]);
-        rests.chain([line])
+        let suffixes = line.match_indices(": ").map(move |(at, _)| &line[at + 2..]);
+        suffixes.chain([line])
     })
 }
 
@@ -103,8 +103,9 @@ mod tests {
         leader.run(|| message!("team.exists", "withheld"));
         let text = leader.run(|| message!("gate.early", message!("duration.hours", 3)));
         let json = format!(r#"{{"detail":"code: {text}"}}"#).into_bytes();
-        follower.run(|| adopt(&extended(&json, &leader).unwrap()));
-        let body: Value = serde_json::from_slice(&extended(&json, &follower).unwrap()).unwrap();
+        follower.run(|| adopt(&with_message_ids(&json, &leader).unwrap()));
+        let body: Value =
+            serde_json::from_slice(&with_message_ids(&json, &follower).unwrap()).unwrap();
         let expected = serde_json::json!([
             { "id": "gate.early", "arguments": { "duration": "3 h" }, "text": "entry begins in 3 h" },
             { "id": "duration.hours", "arguments": { "count": "3" }, "text": "3 h" },

@@ -1,26 +1,25 @@
-//! What the HTTP server counts. Labels are route patterns and classes of status codes, never ids:
-//! whatever is asked, the series stay few.
+//! The HTTP server's metrics. Labels are route patterns and status classes, never IDs, so cardinality stays bounded.
 
 use std::time::Duration;
 
 use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, IntGauge, Opts, Registry};
 
-/// Operators' calls are few and there are many routes.
-const SECONDS: [f64; 4] = [0.01, 0.1, 1.0, 10.0];
+/// The buckets are coarse, because there are many routes and few requests.
+const BUCKETS_S: [f64; 4] = [0.01, 0.1, 1.0, 10.0];
 
 #[derive(Clone)]
 pub struct HttpMetrics {
     calls: IntCounterVec,
     seconds: HistogramVec,
     connections: IntGauge,
-    /// Refused, passed.
+    /// The counters of refused and of accepted scans, in that order.
     scans: [prometheus::IntCounter; 2],
 }
 
-/// A connection; counted until it is dropped.
-pub struct Open(IntGauge);
+/// Counts a connection as open until it is dropped.
+pub struct ConnectionGuard(IntGauge);
 
-impl Drop for Open {
+impl Drop for ConnectionGuard {
     fn drop(&mut self) {
         self.0.dec();
     }
@@ -41,7 +40,7 @@ impl HttpMetrics {
                 "Time from receiving an HTTP request's headers until the response headers \
                  are ready.",
             )
-            .buckets(SECONDS.to_vec()),
+            .buckets(BUCKETS_S.to_vec()),
             &["route"],
         )?;
         let connections = IntGauge::new(
@@ -66,22 +65,22 @@ impl HttpMetrics {
         self.scans[usize::from(passes)].inc();
     }
 
-    pub fn observe_connect(&self) -> Open {
+    pub fn observe_connect(&self) -> ConnectionGuard {
         self.connections.inc();
-        Open(self.connections.clone())
+        ConnectionGuard(self.connections.clone())
     }
 
-    pub fn observe_call(&self, method: &str, route: &str, status: u16, took: Duration) {
+    pub fn observe_call(&self, method: &str, route: &str, status: u16, elapsed: Duration) {
         self.calls
-            .with_label_values(&[method, route, class(status)])
+            .with_label_values(&[method, route, status_class(status)])
             .inc();
         self.seconds
             .with_label_values(&[route])
-            .observe(took.as_secs_f64());
+            .observe(elapsed.as_secs_f64());
     }
 }
 
-fn class(status: u16) -> &'static str {
+fn status_class(status: u16) -> &'static str {
     match status {
         0..=299 => "2xx",
         300..=399 => "3xx",
@@ -99,7 +98,7 @@ mod tests {
     use crate::routes::method_label;
 
     #[test]
-    fn whatever_is_asked_the_series_are_few() {
+    fn cardinality_is_bounded_for_any_requests() {
         const ROUTES: u32 = 50;
         const METHODS: [&str; 5] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
         let registry = Registry::new();
@@ -107,11 +106,11 @@ mod tests {
         let mut random = StdRng::seed_from_u64(1);
         for number in 0..500_000 {
             let route = random.random_range(0..ROUTES);
-            let taken = METHODS[route as usize % METHODS.len()];
+            let allowed = METHODS[route as usize % METHODS.len()];
             let (method, status) = match random.random_range(0..3) {
                 0 => (format!("ODD{number}"), 405),
                 1 => (METHODS[number % METHODS.len()].to_owned(), 405),
-                _ => (taken.to_owned(), random.random_range(100..600)),
+                _ => (allowed.to_owned(), random.random_range(100..600)),
             };
             let label = method_label(&method, status);
             metrics.observe_call(label, &format!("/v1/{route}"), status, Duration::ZERO);

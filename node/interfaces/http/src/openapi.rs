@@ -1,5 +1,5 @@
-//! The OpenAPI 3.1 document, made from the table of routes and the structs that its handlers read and write.
-//! `node/interfaces/http/openapi.json` is its frozen copy.
+//! Generates the OpenAPI 3.1 document from the route table and the handlers' request and response types.
+//! `node/interfaces/http/openapi.json` is the checked-in copy.
 
 #[cfg(test)]
 mod additions;
@@ -16,10 +16,11 @@ use serde_json::{Value, json};
 
 use crate::aliases;
 use crate::message_ids::MessageId;
-use crate::route_table::{About, RouteTable, Row};
+use crate::route_table::{Endpoint, RouteDocs, RouteTable};
 
 const SCHEMAS: &str = "/components/schemas";
-/// The place of requests' schemas while they are made. A struct that travels both ways has other required fields in each.
+/// The temporary location of request schemas. They are generated separately, because a struct has different required
+/// fields in a request and in a response.
 const INPUTS: &str = "/components/inputs";
 
 const INTRODUCTION: &str = "The API for organisers, box offices and operators. Partners sell through gRPC. You can \
@@ -32,45 +33,45 @@ struct Schemas {
     outputs: SchemaGenerator,
 }
 
-pub(crate) fn document(rows: &RouteTable) -> Value {
-    let at = |path: &'static str| {
+pub(crate) fn document(table: &RouteTable) -> Value {
+    let settings_at = |path: &'static str| {
         SchemaSettings::draft2020_12().with(|settings| settings.definitions_path = path.into())
     };
     let mut schemas = Schemas {
-        inputs: at(INPUTS).for_deserialize().into_generator(),
-        outputs: at(SCHEMAS).for_serialize().into_generator(),
+        inputs: settings_at(INPUTS).for_deserialize().into_generator(),
+        outputs: settings_at(SCHEMAS).for_serialize().into_generator(),
     };
-    let (mut paths, mut parts) = (json!({}), Vec::new());
-    for row in rows.iter() {
-        let method = row.method.as_str().to_lowercase();
-        let mut released = operation(row, &mut schemas);
-        if let Some(standard) = standard_route(row.path) {
+    let (mut paths, mut tags) = (json!({}), Vec::new());
+    for route in table.iter() {
+        let method = route.method.as_str().to_lowercase();
+        let mut released = operation(route, &mut schemas);
+        if let Some(standard) = standard_route(route.path) {
             paths[standard][&method] = released.clone();
-            paths[standard][&method]["operationId"] = name(&row.method, standard).into();
+            paths[standard][&method]["operationId"] = operation_id(&route.method, standard).into();
             aliases::deprecate(&mut released, standard);
         }
-        paths[row.path][&method] = released;
-        parts.push(json!({ "name": row.about.part }));
+        paths[route.path][&method] = released;
+        tags.push(json!({ "name": route.docs.tag }));
     }
-    parts.dedup();
+    tags.dedup();
     let problem = schemas.outputs.subschema_for::<Problem>();
     let message_ids = schemas.outputs.subschema_for::<Vec<MessageId>>();
-    let mut named = schemas.outputs.take_definitions(true);
-    named["Problem"]["properties"]["message_ids"] = message_ids.into();
-    for schema in named.values_mut().filter_map(Value::as_object_mut) {
+    let mut definitions = schemas.outputs.take_definitions(true);
+    definitions["Problem"]["properties"]["message_ids"] = message_ids.into();
+    for schema in definitions.values_mut().filter_map(Value::as_object_mut) {
         // A later version may add fields.
         schema.retain(|key, value| key != "additionalProperties" || *value != false);
     }
     let inputs = schemas.inputs.take_definitions(true).into_iter();
-    named.extend(inputs.map(|(name, schema)| (name + "Input", schema)));
+    definitions.extend(inputs.map(|(name, schema)| (name + "Input", schema)));
     let mut document = json!({
         "openapi": "3.1.0",
         "info": { "title": "Onsale", "version": env!("CARGO_PKG_VERSION"), "description": INTRODUCTION },
-        "tags": parts,
+        "tags": tags,
         "security": [{ "key": [] }],
         "paths": paths,
         "components": {
-            "schemas": named,
+            "schemas": definitions,
             "securitySchemes": { "key": { "type": "http", "scheme": "bearer", "description": "An API key or an access token." } },
             "parameters": { "IdempotencyKey": {
                 "name": "Idempotency-Key",
@@ -87,26 +88,26 @@ pub(crate) fn document(rows: &RouteTable) -> Value {
         },
     });
     aliases::describe_fields(&mut document["components"]["schemas"]);
-    point_at_inputs(&mut document);
+    rewrite_input_refs(&mut document);
     document
 }
 
-fn operation(row: &Row, schemas: &mut Schemas) -> Value {
-    let About {
-        part,
+fn operation(route: &Endpoint, schemas: &mut Schemas) -> Value {
+    let RouteDocs {
+        tag,
         summary,
-        takes,
-        answers,
+        bodies,
+        responses,
         ..
-    } = &row.about;
+    } = &route.docs;
     let mut operation = json!({
-        "operationId": name(&row.method, row.path),
-        "tags": [part],
+        "operationId": operation_id(&route.method, route.path),
+        "tags": [tag],
         "summary": summary,
-        "parameters": parameters(row, &mut schemas.inputs),
+        "parameters": parameters(route, &mut schemas.inputs),
         "responses": { "default": { "$ref": "#/components/responses/Problem" } },
     });
-    match row.policy {
+    match route.policy {
         None => operation["security"] = json!([]),
         Some(policy) => {
             let roles = Role::ALL.into_iter().filter(|role| role.may(policy.right));
@@ -115,28 +116,28 @@ fn operation(row: &Row, schemas: &mut Schemas) -> Value {
         }
     }
     let file = || json!({ "type": "string" });
-    for (media, shape) in takes {
-        let schema = shape.map_or_else(file, |shape| shape(&mut schemas.inputs).into());
+    for (media, generate) in bodies {
+        let schema = generate.map_or_else(file, |generate| generate(&mut schemas.inputs).into());
         operation["requestBody"]["required"] = true.into();
         operation["requestBody"]["content"][media]["schema"] = schema;
     }
-    for (status, media, shape) in answers {
-        let schema = shape.map_or_else(file, |shape| shape(&mut schemas.outputs).into());
+    for (status, media, generate) in responses {
+        let schema = generate.map_or_else(file, |generate| generate(&mut schemas.outputs).into());
         let response = &mut operation["responses"][status.to_string()];
         response["description"] = if *status < 400 { "Success." } else { "Error." }.into();
         response["content"][media]["schema"] = schema;
     }
-    for (event, shape) in &row.about.events {
-        operation["x-events"][event] = shape(&mut schemas.outputs).into();
+    for (event, generate) in &route.docs.events {
+        operation["x-events"][event] = generate(&mut schemas.outputs).into();
     }
-    if answers.is_empty() {
+    if responses.is_empty() {
         operation["responses"]["204"] = json!({ "description": "Success." });
     }
     operation
 }
 
 /// Names an operation after its method and path: `get_events_by_event_id_seats`.
-fn name(method: &Method, path: &str) -> String {
+fn operation_id(method: &Method, path: &str) -> String {
     let path = path.strip_prefix("/v1").unwrap_or(path);
     let words = path
         .replace('{', "by_")
@@ -145,11 +146,11 @@ fn name(method: &Method, path: &str) -> String {
     method.as_str().to_lowercase() + &words
 }
 
-fn parameters(row: &Row, inputs: &mut SchemaGenerator) -> Vec<Value> {
-    let in_path = row
+fn parameters(route: &Endpoint, inputs: &mut SchemaGenerator) -> Vec<Value> {
+    let in_path = route
         .path
         .split('/')
-        .filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'));
+        .filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
     let in_path = in_path.map(|name| {
         let schema = match name {
             "event_id" | "node_id" | "group_id" | "index" | "place" | "sequence" => {
@@ -164,10 +165,10 @@ fn parameters(row: &Row, inputs: &mut SchemaGenerator) -> Vec<Value> {
         json!({ "name": name, "in": "path", "required": true, "schema": schema })
     });
     let mut parameters: Vec<Value> = in_path.collect();
-    let query = row
-        .about
+    let query = route
+        .docs
         .query
-        .map(|shape| Value::from(shape(inputs)))
+        .map(|generate| Value::from(generate(inputs)))
         .unwrap_or_default();
     for (name, schema) in query["properties"].as_object().into_iter().flatten() {
         let required = query["required"]
@@ -182,13 +183,13 @@ fn parameters(row: &Row, inputs: &mut SchemaGenerator) -> Vec<Value> {
         }
         parameters.push(parameter);
     }
-    if row.method != Method::GET && row.policy.is_some() {
+    if route.method != Method::GET && route.policy.is_some() {
         parameters.push(json!({ "$ref": "#/components/parameters/IdempotencyKey" }));
     }
     parameters
 }
 
-/// A query string has no null: an optional parameter is left out.
+/// Removes null from a schema, because a query string omits an optional parameter instead.
 fn without_null(schema: &Value) -> Value {
     let mut schema = schema.clone();
     if let Some(fields) = schema.as_object_mut() {
@@ -205,7 +206,7 @@ fn without_null(schema: &Value) -> Value {
     schema
 }
 
-fn point_at_inputs(value: &mut Value) {
+fn rewrite_input_refs(value: &mut Value) {
     match value {
         Value::String(text) => {
             if let Some(name) = text
@@ -215,8 +216,8 @@ fn point_at_inputs(value: &mut Value) {
                 *text = format!("#{SCHEMAS}{name}Input");
             }
         }
-        Value::Array(values) => values.iter_mut().for_each(point_at_inputs),
-        Value::Object(fields) => fields.values_mut().for_each(point_at_inputs),
+        Value::Array(values) => values.iter_mut().for_each(rewrite_input_refs),
+        Value::Object(fields) => fields.values_mut().for_each(rewrite_input_refs),
         _ => {}
     }
 }
@@ -228,38 +229,38 @@ mod tests {
     use super::*;
     use crate::routes::OPENAPI;
 
-    const FROZEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/openapi.json");
+    const CHECKED_IN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/openapi.json");
 
-    fn must_only_add_to(earlier: &str) {
-        let [earlier, now] =
+    fn assert_compatible_with(earlier: &str) {
+        let [earlier, current] =
             [earlier, &OPENAPI].map(|text| serde_json::from_str(text).expect("is JSON"));
-        let breaks = additions::breaks(&earlier, &now);
+        let breaks = additions::breaks(&earlier, &current);
         assert!(breaks.is_empty(), "{}", breaks.join("\n"));
     }
 
-    /// After a change that is meant: `OPENAPI=write cargo test --workspace openapi`. That, too, takes only additions.
+    /// After an intended change, run `OPENAPI=write cargo test --workspace openapi`. It accepts only additions.
     #[test]
-    fn each_change_of_the_document_is_seen() {
+    fn checked_in_document_is_up_to_date() {
         if std::env::var_os("OPENAPI").is_some() {
-            if let Ok(frozen) = fs::read_to_string(FROZEN) {
-                must_only_add_to(&frozen);
+            if let Ok(checked_in) = fs::read_to_string(CHECKED_IN) {
+                assert_compatible_with(&checked_in);
             }
-            fs::write(FROZEN, &*OPENAPI).unwrap();
+            fs::write(CHECKED_IN, &*OPENAPI).unwrap();
         }
         assert!(
-            fs::read_to_string(FROZEN).unwrap() == *OPENAPI,
-            "{FROZEN} differs: see this test"
+            fs::read_to_string(CHECKED_IN).unwrap() == *OPENAPI,
+            "{CHECKED_IN} differs: see this test"
         );
     }
 
     #[test]
-    fn nothing_is_gone_that_a_release_described() {
+    fn document_is_compatible_with_every_release() {
         let releases =
             fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released")).unwrap();
         for release in releases.map(|entry| entry.unwrap().path()) {
-            // The first release had no document: its recorded calls stand for one.
+            // The first release had no document. Its recorded calls are tested instead.
             if release.is_dir() && !release.ends_with("de4af26") {
-                must_only_add_to(
+                assert_compatible_with(
                     &fs::read_to_string(release.join("openapi.json")).expect("has a document"),
                 );
             }
@@ -268,7 +269,7 @@ mod tests {
 
     #[test]
     fn no_two_structs_share_a_name() {
-        let document = document(&crate::routes::rows());
+        let document = document(&crate::routes::table());
         for name in document["components"]["schemas"]
             .as_object()
             .unwrap()

@@ -1,88 +1,82 @@
-//! Handlers of organisers' payment accounts.
+//! Handlers for organisers' payment accounts.
 
-use actix_web::HttpResponse;
 use onsale_admin::money::payment_accounts::events::{self, BindAccounts, EventAccounts};
 use onsale_admin::money::payment_accounts::{
     self as accounts, AccountRemoval, PaymentAccount, PaymentAccountForm, PaymentAccounts,
     RemovalQuery,
 };
-use onsale_api::problem::Problem;
 use onsale_api::profile::OrganiserQuery;
 use onsale_auth::role::Right::*;
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
-type Response = Result<HttpResponse, Problem>;
-
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/payment-accounts", needs(ReadMoney).by_organiser(), list)
-        .asks::<OrganiserQuery>().answers::<PaymentAccounts>()
-        .says("Lists payment accounts, without their secrets.");
-    rows.put("/v1/payment-accounts/{account}", needs(Refund).by_organiser(), put)
-        .takes::<PaymentAccountForm>().answers::<PaymentAccount>()
-        .says("Creates or changes an organiser's payment account on all nodes.");
-    rows.delete("/v1/payment-accounts/{account}", needs(Refund).by_organiser(), remove)
-        .asks::<RemovalQuery>().answers::<AccountRemoval>()
-        .says("Stops new payments to an account, and deletes it unless its payments still need it.");
-    rows.post("/v1/payment-accounts/{account}/test", needs(Refund).by_organiser(), test)
-        .asks::<accounts::AccountTestQuery>().takes::<PaymentAccountForm>()
-        .says("Has the provider check an account's credentials. Changes in the body are tested, but not stored.");
-    rows.get("/v1/events/{event_id}/payment-accounts", needs(ReadMoney), of_event)
-        .answers::<EventAccounts>()
-        .says("Lists the payment accounts that an event offers, and those that hold its payments.");
-    rows.put("/v1/events/{event_id}/payment-accounts", needs(ManageEvents), bind)
-        .takes::<BindAccounts>()
-        .says("Chooses the payment accounts that an event offers. Existing payments keep their accounts.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/payment-accounts", needs(ReadMoney).organiser_scoped(), list)
+        .query::<OrganiserQuery>().response::<PaymentAccounts>()
+        .summary("Lists payment accounts, without their secrets.");
+    routes.put("/v1/payment-accounts/{account}", needs(Refund).organiser_scoped(), put)
+        .body::<PaymentAccountForm>().response::<PaymentAccount>()
+        .summary("Creates or changes an organiser's payment account on all nodes.");
+    routes.delete("/v1/payment-accounts/{account}", needs(Refund).organiser_scoped(), remove)
+        .query::<RemovalQuery>().response::<AccountRemoval>()
+        .summary("Stops new payments to an account, and deletes it unless its payments still need it.");
+    routes.post("/v1/payment-accounts/{account}/test", needs(Refund).organiser_scoped(), test)
+        .query::<accounts::AccountTestQuery>().body::<PaymentAccountForm>()
+        .summary("Has the provider check an account's credentials. Changes in the body are tested, but not stored.");
+    routes.get("/v1/events/{event_id}/payment-accounts", needs(ReadMoney), list_for_event)
+        .response::<EventAccounts>()
+        .summary("Lists the payment accounts that an event offers, and those that hold its payments.");
+    routes.put("/v1/events/{event_id}/payment-accounts", needs(ManageEvents), bind)
+        .body::<BindAccounts>()
+        .summary("Chooses the payment accounts that an event offers. Existing payments keep their accounts.");
 }
 
 async fn list(call: Call) -> Response {
-    let (query, by) = (call.query::<OrganiserQuery>()?, call.operator()?);
-    call.answer(move |admin| async move { accounts::list(&admin, query.organiser, &by) })
+    let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
+    call.reply(move |admin| async move { accounts::list(&admin, query.organiser, &caller) })
         .await
 }
 
 async fn put(call: Call) -> Response {
-    let (name, form, by) = (
-        call.text("account").to_owned(),
-        call.json()?,
-        call.operator()?,
-    );
-    call.answer(move |admin| async move { accounts::put(&admin, &name, form, &by).await })
+    let name = call.param("account").to_owned();
+    let form = call.json()?;
+    let caller = call.caller()?;
+    call.reply(move |admin| async move { accounts::put(&admin, &name, form, &caller).await })
         .await
 }
 
 async fn remove(call: Call) -> Response {
-    let (name, query, caller) = (
-        call.text("account").to_owned(),
-        call.query()?,
-        crate::till::caller(&call)?,
-    );
-    call.answer(move |_| async move { accounts::remove(&caller, &name, query).await })
+    let name = call.param("account").to_owned();
+    let query = call.query()?;
+    let caller = crate::till::cluster_caller(&call)?;
+    call.reply(move |_| async move { accounts::remove(&caller, &name, query).await })
         .await
 }
 
 async fn test(call: Call) -> Response {
     let query = call.query()?;
-    let (name, form, by) = (
-        call.text("account").to_owned(),
-        call.json()?,
-        call.operator()?,
-    );
-    call.done(move |admin| async move { accounts::test(&admin, &name, query, form, &by).await })
-        .await
+    let name = call.param("account").to_owned();
+    let form = call.json()?;
+    let caller = call.caller()?;
+    call.reply_empty(move |admin| async move {
+        accounts::test(&admin, &name, query, form, &caller).await
+    })
+    .await
 }
 
-async fn of_event(call: Call) -> Response {
-    let (event_id, by) = (call.number("event_id")?, call.operator()?);
-    call.answer(move |admin| async move { events::show(&admin, event_id, &by).await })
+async fn list_for_event(call: Call) -> Response {
+    let (event_id, caller) = (call.event_id()?, call.caller()?);
+    call.reply(move |admin| async move { events::show(&admin, event_id, &caller).await })
         .await
 }
 
 async fn bind(call: Call) -> Response {
-    let (event_id, request, by) = (call.number("event_id")?, call.json()?, call.operator()?);
-    call.done(move |admin| async move { events::bind(&admin, event_id, request, &by).await })
-        .await
+    let (event_id, request, caller) = (call.event_id()?, call.json()?, call.caller()?);
+    call.reply_empty(
+        move |admin| async move { events::bind(&admin, event_id, request, &caller).await },
+    )
+    .await
 }

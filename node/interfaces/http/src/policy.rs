@@ -1,27 +1,28 @@
-//! Who may call a route, and how the route is treated.
+//! The access policy of a route: its permission, scope, body size limit and auditing.
 
 use actix_web::HttpRequest;
 use actix_web::http::Method;
 use onsale_auth::role::Right;
 
-/// Who may call a route, and how much they may send.
+/// The access policy of one route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Policy {
     pub right: Right,
-    /// Callers of one organiser may call it, too, though its path names no event: its handler looks at whose all is.
+    /// Whether callers limited to one organiser are allowed although the path names no event. If so, the handler must
+    /// enforce that limit.
     pub knows_organisers: bool,
-    /// Also a node that joins, with the cluster's secret or its certificate.
+    /// Whether a joining node may call the route with the cluster's secret or its certificate.
     pub lets_nodes_join: bool,
-    /// The body may be a plan, or name all seats of one.
+    /// Whether the body may be as large as a seating plan.
     pub takes_plan: bool,
-    /// A read that leaves an audit record, whatever its right.
+    /// Whether every request leaves an audit record, even a read.
     pub is_recorded: bool,
     /// Whether the route covers all partners' orders in its event, which closes it to outside points of sale. By
     /// default, it does if it needs a permission for orders and its path names none.
     pub covers_all_orders: Option<bool>,
 }
 
-/// The policy of a route for those whose role has this right.
+/// Returns the default policy for a route that requires this permission.
 pub const fn needs(right: Right) -> Policy {
     Policy {
         right,
@@ -34,7 +35,7 @@ pub const fn needs(right: Right) -> Policy {
 }
 
 impl Policy {
-    pub const fn with_plan(mut self) -> Policy {
+    pub const fn large_body(mut self) -> Policy {
         self.takes_plan = true;
         self
     }
@@ -49,7 +50,7 @@ impl Policy {
         self
     }
 
-    pub const fn by_organiser(mut self) -> Policy {
+    pub const fn organiser_scoped(mut self) -> Policy {
         self.knows_organisers = true;
         self
     }
@@ -59,23 +60,30 @@ impl Policy {
         self
     }
 
-    /// Returns the policy of the route that a request has come to. Each route that takes a `Call` has one.
+    /// Returns the policy of the route that a request matched. Each route that takes a `Call` has one.
     pub fn of(request: &HttpRequest) -> Option<Policy> {
-        let policies = request.app_data::<Policies>();
-        let row = policies.and_then(|Policies(rows)| {
-            let mut rows = rows.iter();
-            rows.find(|(method, _)| method == request.method())
-        });
-        row.and_then(|(_, policy)| *policy)
+        let Policies(policies) = request.app_data()?;
+        let (_, policy) = policies.iter().find(|(it, _)| it == request.method())?;
+        *policy
+    }
+
+    #[deprecated = "renamed to `large_body`"]
+    pub const fn with_plan(self) -> Policy {
+        self.large_body()
+    }
+
+    #[deprecated = "renamed to `organiser_scoped`"]
+    pub const fn by_organiser(self) -> Policy {
+        self.organiser_scoped()
     }
 }
 
 /// The policies of one path, by method.
 pub(crate) struct Policies(pub Vec<(Method, Option<Policy>)>);
 
-/// Returns the methods of the path that a request has come to, if rows made it.
-pub fn methods(request: &HttpRequest) -> Option<String> {
-    let Policies(rows) = request.app_data()?;
-    let methods: Vec<&str> = rows.iter().map(|(method, _)| method.as_str()).collect();
+/// Returns the `Allow` header for the request's path, if that path is in the route table.
+pub fn allowed_methods(request: &HttpRequest) -> Option<String> {
+    let Policies(policies) = request.app_data()?;
+    let methods: Vec<&str> = policies.iter().map(|(method, _)| method.as_str()).collect();
     Some(methods.join(", "))
 }

@@ -1,4 +1,4 @@
-//! What the server needs to work behind a reverse proxy with default settings.
+//! Support for running behind a reverse proxy that has default settings.
 
 use std::time::Duration;
 
@@ -14,10 +14,10 @@ pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// Returns whether the browser uses HTTPS. Any client can claim so, which only makes its own cookies stricter.
 pub(crate) fn is_https(request: &HttpRequest, admin: &Admin) -> bool {
-    admin.speaks_tls() || says_https(request.headers())
+    admin.speaks_tls() || indicates_https(request.headers())
 }
 
-fn says_https(headers: &HeaderMap) -> bool {
+fn indicates_https(headers: &HeaderMap) -> bool {
     // The first entry of a list is from the proxy that is nearest to the browser.
     let first = |name: &str| {
         let list = headers.get(name).and_then(|value| value.to_str().ok());
@@ -55,7 +55,7 @@ mod tests {
         ] {
             let mut headers = HeaderMap::new();
             headers.insert(name.parse().unwrap(), value.parse().unwrap());
-            assert_eq!(says_https(&headers), expected, "{name}: {value}");
+            assert_eq!(indicates_https(&headers), expected, "{name}: {value}");
         }
     }
 }

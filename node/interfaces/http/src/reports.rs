@@ -1,4 +1,4 @@
-//! Handlers of reports and lists. Each answers JSON, or streams the same rows as a file.
+//! Handlers for reports and order lists. Each returns JSON, or streams the same rows as a file.
 
 use std::io;
 use std::sync::Arc;
@@ -24,220 +24,202 @@ use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::call::{Call, Reached};
+use crate::call::{Call, Handled, Response};
 use crate::policy::needs;
-use crate::route_table::{Draft, RouteTable};
-
-type Response = Result<HttpResponse, Problem>;
+use crate::route_table::{RouteBuilder, RouteTable};
 
 const JSON_ROWS_MAX: usize = 5_000;
-/// A file is written in parts of so many rows of a report, or orders of a list. So many parts wait for a slow reader.
-const PART: usize = 2_000;
-const PARTS_QUEUED: usize = 4;
-/// A reader who takes no part for this long loses the file, and frees its place.
-const READER_LIMIT: Duration = Duration::from_secs(60);
+/// The number of report rows, or of listed orders, in one chunk of a file.
+const CHUNK_ROWS: usize = 2_000;
+const CHUNKS_QUEUED: usize = 4;
+/// A download is aborted, and its permit released, if the client reads no chunk for this long.
+const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    tabled(rows.get("/v1/events/{event_id}/reports/{report}", needs(ReadMoney), of_event))
-        .asks::<ReportQuery>()
-        .says("Returns a report about one event.");
-    tabled(rows.get("/v1/events/{event_id}/gate/entries", needs(CheckTickets), entries))
-        .asks::<ReportQuery>()
-        .says("Returns the check-in report for gate staff.");
-    tabled(rows.get("/v1/reports/orders", needs(ReadOrders).by_organiser(), |call| listed(call, List::Orders)))
-        .asks::<OrderQuery>()
-        .says("Lists orders, starting with the newest order of the newest event.");
-    tabled(rows.get("/v1/reports/tickets", needs(ReadOrders).by_organiser(), |call| listed(call, List::Tickets)))
-        .asks::<OrderQuery>()
-        .says("Lists the remaining tickets of the matching orders.");
-    tabled(rows.get("/v1/reports/returning-buyers", needs(ReadMoney).by_organiser(), returning_buyers))
-        .asks::<FormatQuery>()
-        .says("Lists the buyers of more than one event, by pseudonym.");
-    rows.get("/v1/events/{event_id}/seat-sales", needs(ReadEvents), seat_sales)
-        .answers::<SeatSales>()
-        .says("Returns when and through which channel each seat was sold.");
+pub fn routes(routes: &mut RouteTable) {
+    table_responses(routes.get("/v1/events/{event_id}/reports/{report}", needs(ReadMoney), named_report))
+        .query::<ReportQuery>()
+        .summary("Returns a report about one event.");
+    table_responses(routes.get("/v1/events/{event_id}/gate/entries", needs(CheckTickets), entries))
+        .query::<ReportQuery>()
+        .summary("Returns the check-in report for gate staff.");
+    table_responses(routes.get("/v1/reports/orders", needs(ReadOrders).organiser_scoped(), |call| list_orders(call, List::Orders)))
+        .query::<OrderQuery>()
+        .summary("Lists orders, starting with the newest order of the newest event.");
+    table_responses(routes.get("/v1/reports/tickets", needs(ReadOrders).organiser_scoped(), |call| list_orders(call, List::Tickets)))
+        .query::<OrderQuery>()
+        .summary("Lists the remaining tickets of the matching orders.");
+    table_responses(routes.get("/v1/reports/returning-buyers", needs(ReadMoney).organiser_scoped(), returning_buyers))
+        .query::<FormatQuery>()
+        .summary("Lists the buyers of more than one event, by pseudonym.");
+    routes.get("/v1/events/{event_id}/seat-sales", needs(ReadEvents), seat_sales)
+        .response::<SeatSales>()
+        .summary("Returns when and through which channel each seat was sold.");
 }
 
-pub(crate) fn tabled(row: Draft<'_>) -> Draft<'_> {
-    row.answers::<Table>()
-        .answers_file(XLSX)
-        .answers_file(CSV)
-        .answers_file(NDJSON)
+pub(crate) fn table_responses(route: RouteBuilder<'_>) -> RouteBuilder<'_> {
+    route
+        .response::<Table>()
+        .file_response(XLSX)
+        .file_response(CSV)
+        .file_response(NDJSON)
 }
 
-/// A table, and for a list the orders that follow its rows.
-type Made = (Table, Option<OrderWalk>);
+/// A table and, for an order list, a cursor over the orders after the table's rows.
+type Contents = (Table, Option<OrderWalk>);
 
-async fn of_event(call: Call) -> Response {
-    let report = serde_json::from_value(call.text("report").into());
+async fn named_report(call: Call) -> Response {
+    let report = serde_json::from_value(call.param("report").into());
     let report = report
         .map_err(|unknown| Problem::new(Reason::UnknownPath, format!("report: {unknown}")))?;
-    reported(call, report).await
+    event_report(call, report).await
 }
 
 async fn entries(call: Call) -> Response {
-    reported(call, Report::Entries).await
+    event_report(call, Report::Entries).await
 }
 
-async fn reported(call: Call, report: Report) -> Response {
-    let (event_id, by, query) = (
-        call.number("event_id")?,
-        call.operator()?,
-        call.query::<ReportQuery>()?,
-    );
+async fn event_report(call: Call, report: Report) -> Response {
+    let event_id = call.event_id()?;
+    let caller = call.caller()?;
+    let query = call.query::<ReportQuery>()?;
     let (admin, format) = (Arc::clone(&call.app.admin), query.format);
-    answer(
-        &call,
-        format,
-        async move {
-            Ok((
-                admin.event_report(&by, event_id, report, query).await?,
-                None,
-            ))
-        }
-        .boxed(),
-    )
-    .await
+    let build = async move {
+        let table = admin.event_report(&caller, event_id, report, query).await?;
+        Ok((table, None))
+    };
+    reply_table(&call, format, build.boxed()).await
 }
 
 async fn returning_buyers(call: Call) -> Response {
-    let (admin, by, FormatQuery { format }) =
-        (Arc::clone(&call.app.admin), call.operator()?, call.query()?);
-    answer(
-        &call,
-        format,
-        async move { Ok((admin.returning_buyers(&by).await?, None)) }.boxed(),
-    )
-    .await
+    let (admin, caller, FormatQuery { format }) =
+        (Arc::clone(&call.app.admin), call.caller()?, call.query()?);
+    let build = async move { Ok((admin.returning_buyers(&caller).await?, None)) };
+    reply_table(&call, format, build.boxed()).await
 }
 
-async fn listed(call: Call, list: List) -> Response {
-    let (admin, by, query) = (
-        Arc::clone(&call.app.admin),
-        call.operator()?,
-        call.query::<OrderQuery>()?,
-    );
+async fn list_orders(call: Call, list: List) -> Response {
+    let admin = Arc::clone(&call.app.admin);
+    let caller = call.caller()?;
+    let query = call.query::<OrderQuery>()?;
     let (filter, (size, start), format) = (query.filter()?, query.page()?, query.format);
-    let make = async move {
-        let mut walk = admin
-            .walk_orders(&by, (list, filter), query.event, start)
+    let build = async move {
+        let mut cursor = admin
+            .walk_orders(&caller, (list, filter), query.event, start)
             .await?;
-        let rows = walk.step(size).await?;
+        let rows = cursor.step(size).await?;
         let table = Table {
             rows_in_all: None,
-            next_page: walk
+            next_page: cursor
                 .position()
                 .map(|(event_id, below)| format!("{event_id}.{below}")),
-            ..Table::new(walk.about.clone(), &walk.list.columns(), rows)
+            ..Table::new(cursor.about.clone(), &cursor.list.columns(), rows)
         };
-        Ok((table, Some(walk)))
+        Ok((table, Some(cursor)))
     };
-    answer(&call, format, make.boxed()).await
+    reply_table(&call, format, build.boxed()).await
 }
 
 async fn seat_sales(call: Call) -> Response {
-    let (event_id, _turn) = (call.number("event_id")?, turn(&call)?);
-    call.answer(move |admin| async move { admin.seat_sales(event_id).await })
+    let (event_id, _permit) = (call.event_id()?, report_permit(&call)?);
+    call.reply(move |admin| async move { admin.seat_sales(event_id).await })
         .await
 }
 
-pub(crate) fn turn(call: &Call) -> Result<Permit, Problem> {
-    let by = call.operator()?;
+pub(crate) fn report_permit(call: &Call) -> Result<Permit, Problem> {
+    let caller = call.caller()?;
     call.app
         .reports
-        .take(by.tenant(), &by.key_id)
+        .take(caller.tenant(), &caller.key_id)
         .map_err(|limit| {
-            let why = format!("{limit} of concurrent reports and exports: try again shortly");
-            Problem::new(Reason::Busy, why)
+            let detail = format!("{limit} of concurrent reports and exports: try again shortly");
+            Problem::new(Reason::Busy, detail)
         })
 }
 
-pub(crate) async fn answer(
+pub(crate) async fn reply_table(
     call: &Call,
     format: Option<Format>,
-    make: BoxFuture<'static, Answer<Made>>,
+    build: BoxFuture<'static, Answer<Contents>>,
 ) -> Response {
-    let turn = turn(call)?;
-    let (mut table, walk) = match call.run(|_| make).await? {
-        Reached::Here(made) => made,
-        Reached::There(response) => return Ok(response),
+    let permit = report_permit(call)?;
+    let (mut table, cursor) = match call.run(|_| build).await? {
+        Handled::Local(contents) => contents,
+        Handled::Remote(response) => return Ok(response),
     };
     table.about.filter = call.request.query_string().into();
     let mut response = HttpResponse::Ok();
     response.insert_header((CACHE_CONTROL, "no-store"));
     let Some(format) = format else {
-        // A page of a list stays whole: the next begins behind it.
-        table.rows.truncate(if walk.is_some() {
-            usize::MAX
-        } else {
-            JSON_ROWS_MAX
-        });
+        // A page of a list is never truncated, because the next page starts after its last row.
+        if cursor.is_none() {
+            table.rows.truncate(JSON_ROWS_MAX);
+        }
         return Ok(response.json(table));
     };
     if table.about.events_elsewhere > 0 {
-        let why = format!(
+        let detail = format!(
             "the export would be incomplete, because {} events are on other nodes: export \
              one event at a time",
             table.about.events_elsewhere
         );
-        return Err(Problem::new(Reason::Conflict, why));
+        return Err(Problem::new(Reason::Conflict, detail));
     }
     table.prepare_for(format);
-    let (content_type, ending) = format.names();
+    let (content_type, extension) = format.names();
     let day = table.about.made_at.get(..10).unwrap_or_default();
-    let name = format!(
-        "attachment; filename=\"{}-{day}.{ending}\"",
+    let disposition = format!(
+        "attachment; filename=\"{}-{day}.{extension}\"",
         table.about.report
     );
-    let (parts, queue) = mpsc::channel(PARTS_QUEUED);
+    let (chunks, queue) = mpsc::channel(CHUNKS_QUEUED);
     call.app.runtime.spawn(async move {
-        // The place of the error is kept from the start, so that a broken file never ends like a whole one.
-        let Ok(last) = parts.clone().reserve_owned().await else {
+        // Reserve room for an error first, so that a failed download never looks complete.
+        let Ok(error_slot) = chunks.clone().reserve_owned().await else {
             return;
         };
-        if let Err(fault) = export(format, (table, walk), &parts).await {
-            last.send(Err(fault));
+        if let Err(error) = export(format, (table, cursor), &chunks).await {
+            error_slot.send(Err(error));
         }
-        drop(turn);
+        drop(permit);
     });
     Ok(response
         .content_type(content_type)
-        .insert_header((CONTENT_DISPOSITION, name))
+        .insert_header((CONTENT_DISPOSITION, disposition))
         .streaming(ReceiverStream::new(queue)))
 }
 
 async fn export(
     format: Format,
-    (table, mut walk): Made,
-    parts: &mpsc::Sender<io::Result<Bytes>>,
+    (table, mut cursor): Contents,
+    chunks: &mpsc::Sender<io::Result<Bytes>>,
 ) -> io::Result<()> {
     let send = async |bytes: Vec<u8>| {
         // An empty chunk would end the body.
         let sent = bytes.is_empty()
-            || parts
-                .send_timeout(Ok(bytes.into()), READER_LIMIT)
+            || chunks
+                .send_timeout(Ok(bytes.into()), SEND_TIMEOUT)
                 .await
                 .is_ok();
         sent.then_some(()).ok_or(io::ErrorKind::TimedOut)
     };
-    let (mut file, mut made) = (
-        Export::new(format, &table.about, &table.columns)?,
-        table.rows.into_iter(),
-    );
+    let mut file = Export::new(format, &table.about, &table.columns)?;
+    let mut first_rows = table.rows.into_iter();
     loop {
-        let rows: Vec<_> = match &mut walk {
-            _ if made.len() > 0 => made.by_ref().take(PART).collect(),
-            Some(walk) if walk.position().is_some() => {
-                walk.step(PART).await.map_err(|refusal| match refusal {
-                    Refusal::Problem(problem) => io::Error::other(problem),
-                    Refusal::Elsewhere { .. } => {
-                        io::Error::other("the event has moved to another node: try again")
-                    }
-                })?
-            }
-            _ => break,
-        };
+        let rows: Vec<_> =
+            match &mut cursor {
+                _ if first_rows.len() > 0 => first_rows.by_ref().take(CHUNK_ROWS).collect(),
+                Some(cursor) if cursor.position().is_some() => cursor
+                    .step(CHUNK_ROWS)
+                    .await
+                    .map_err(|refusal| match refusal {
+                        Refusal::Problem(problem) => io::Error::other(problem),
+                        Refusal::Elsewhere { .. } => {
+                            io::Error::other("the event has moved to another node: try again")
+                        }
+                    })?,
+                _ => break,
+            };
         let bytes;
         (bytes, file) = spawn_blocking(move || (file.write(&rows), file)).await?;
         send(bytes?).await?;

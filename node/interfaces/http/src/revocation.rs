@@ -22,13 +22,16 @@ const CHUNK_BYTES: usize = 64 << 10;
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 
 pub(crate) fn guard(call: Call, response: HttpResponse) -> HttpResponse {
-    until(response, async move {
-        let check = || call.authorize_again().map(|()| CHECK_EVERY);
+    stream_until(response, async move {
+        let check = || call.reauthorize().map(|()| CHECK_EVERY);
         call.app.admin.authenticator().until_refused(check).await;
     })
 }
 
-fn until(response: HttpResponse, revoked: impl Future<Output = ()> + 'static) -> HttpResponse {
+fn stream_until(
+    response: HttpResponse,
+    revoked: impl Future<Output = ()> + 'static,
+) -> HttpResponse {
     let size = response.body().size();
     if matches!(size, BodySize::None | BodySize::Sized(..LARGE_BYTES)) {
         return response;
@@ -40,7 +43,7 @@ fn until(response: HttpResponse, revoked: impl Future<Output = ()> + 'static) ->
     let (head, body) = response.into_parts();
     let (chunks, queue) = mpsc::channel(1);
     // The server does not poll the body of a client that has stopped reading, so a task must release its resources.
-    let relayed = actix_web::rt::spawn(async move {
+    let task = actix_web::rt::spawn(async move {
         tokio::select! {
             biased;
             // An incomplete download must not end like a complete one.
@@ -49,7 +52,7 @@ fn until(response: HttpResponse, revoked: impl Future<Output = ()> + 'static) ->
             relayed = relay(body, &chunks) => relayed,
         }
     });
-    let failure = stream::once(async { relayed.await? })
+    let failure = stream::once(async { task.await? })
         .filter_map(|end: io::Result<()>| ready(end.err().map(Err)));
     let body = ReceiverStream::new(queue).map(Ok).chain(failure);
     head.set_body(match size {
@@ -82,10 +85,10 @@ mod tests {
     fn download_is_complete_or_fails() {
         System::new().block_on(async {
             let file = || HttpResponse::Ok().body(vec![7; 3 << 20]);
-            let whole = until(file(), std::future::pending());
+            let whole = stream_until(file(), std::future::pending());
             assert_eq!(to_bytes(whole.into_body()).await.unwrap().len(), 3 << 20);
             assert!(
-                to_bytes(until(file(), ready(())).into_body())
+                to_bytes(stream_until(file(), ready(())).into_body())
                     .await
                     .is_err()
             );
@@ -97,7 +100,7 @@ mod tests {
         System::new().block_on(async {
             let (source, queue) = mpsc::channel::<io::Result<Bytes>>(1);
             let response = HttpResponse::Ok().streaming(ReceiverStream::new(queue));
-            let _unread = until(response, tokio::task::yield_now());
+            let _unread = stream_until(response, tokio::task::yield_now());
             while source.send(Ok("data".into())).await.is_ok() {}
         });
     }

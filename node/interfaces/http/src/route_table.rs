@@ -1,57 +1,51 @@
-//! The table of routes: method, path, policy, handler, description. Each file of handlers adds its rows. The router, the
-//! check of rights, the OpenAPI document and the labels of metrics all come from it.
+//! The route table, to which each handler module adds its routes. The router, the permission checks, the OpenAPI
+//! document and the metric labels are all derived from it.
 
-mod about;
+mod docs;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use actix_web::http::Method;
 use actix_web::web::{self, ServiceConfig};
-use actix_web::{Handler, HttpResponse, Resource, Route};
+use actix_web::{Handler, Resource, Route};
 use futures::future::LocalBoxFuture;
 use onsale_api::problem::Problem;
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::policy::{Policies, Policy};
 
-pub use self::about::{About, Draft};
+pub use self::docs::{RouteBuilder, RouteDocs};
 
-type Response = Result<HttpResponse, Problem>;
-
-/// One type for all handlers: actix's machinery around each further one would be compiled again.
+/// A type-erased handler, so that actix's generic code is compiled once instead of once per handler.
 type AnyHandler = Rc<dyn Fn(Call) -> LocalBoxFuture<'static, Response>>;
 
 fn route(method: Method, handler: AnyHandler) -> Route {
     web::method(method).to(move |call: Call| {
         let response = handler(call.clone());
-        async move {
-            response
-                .await
-                .map(|response| crate::revocation::guard(call, response))
-        }
+        async move { Ok::<_, Problem>(crate::revocation::guard(call, response.await?)) }
     })
 }
 
-pub struct Row {
+pub struct Endpoint {
     pub method: Method,
     pub path: &'static str,
-    /// `None`: the route needs no key.
+    /// `None` if the route needs no key.
     pub policy: Option<Policy>,
-    pub about: About,
+    pub docs: RouteDocs,
     route: Route,
 }
 
 #[derive(Default)]
 pub struct RouteTable {
-    rows: Vec<Row>,
-    /// The heading of the rows that are added next.
-    part: &'static str,
+    endpoints: Vec<Endpoint>,
+    /// The OpenAPI tag of the routes that are added next.
+    tag: &'static str,
 }
 
 macro_rules! methods {
     ($($name:ident $method:ident),+) => { $(
-        pub fn $name<H>(&mut self, path: &'static str, policy: Policy, handler: H) -> Draft<'_>
+        pub fn $name<H>(&mut self, path: &'static str, policy: Policy, handler: H) -> RouteBuilder<'_>
         where
             H: Handler<(Call,), Output = Response>,
         {
@@ -66,19 +60,19 @@ impl RouteTable {
     methods!(get GET, post POST, put PUT, patch PATCH, delete DELETE);
 
     /// Adds a route that needs no key. `to` gives the route its handler.
-    pub fn open(
+    pub fn public(
         &mut self,
         method: Method,
         path: &'static str,
         to: fn(Route) -> Route,
-    ) -> Draft<'_> {
+    ) -> RouteBuilder<'_> {
         let route = to(web::method(method.clone()));
         self.draft(method, path, None, route)
     }
 
-    /// Adds the rows of one file under a heading.
-    pub fn part(&mut self, heading: &'static str, add: fn(&mut RouteTable)) {
-        self.part = heading;
+    /// Adds the routes of one module under an OpenAPI tag.
+    pub fn add(&mut self, tag: &'static str, add: fn(&mut RouteTable)) {
+        self.tag = tag;
         add(self);
     }
 
@@ -88,41 +82,45 @@ impl RouteTable {
         path: &'static str,
         policy: Option<Policy>,
         route: Route,
-    ) -> Draft<'_> {
-        Draft::new(self.part, move |about| {
-            self.rows.push(Row {
+    ) -> RouteBuilder<'_> {
+        RouteBuilder::new(self.tag, move |docs| {
+            self.endpoints.push(Endpoint {
                 method,
                 path,
                 policy,
-                about,
+                docs,
                 route,
             });
         })
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Row> {
-        self.rows.iter()
+    pub fn iter(&self) -> impl Iterator<Item = &Endpoint> {
+        self.endpoints.iter()
     }
 
-    /// Each row that needs a key: method, path and policy.
+    /// Returns the method, path and policy of each route that needs a key.
     pub fn policies(&self) -> Vec<(String, &'static str, Policy)> {
-        let guarded = |row: &Row| Some((row.method.to_string(), row.path, row.policy?));
+        let guarded = |endpoint: &Endpoint| {
+            Some((endpoint.method.to_string(), endpoint.path, endpoint.policy?))
+        };
         let mut policies: Vec<_> = self.iter().filter_map(guarded).collect();
         policies.sort_by_key(|(_, path, _)| *path);
         policies
     }
 
-    /// Registers the rows; `resource` makes one for a path, with its answer to other methods.
+    /// Registers the routes. `resource` creates the resource for a path, with its fallback for unsupported methods.
     pub fn configure(self, config: &mut ServiceConfig, resource: fn(&str) -> Resource) {
-        let mut by_path: BTreeMap<_, Vec<Row>> = BTreeMap::new();
-        for row in self.rows {
-            by_path.entry(row.path).or_default().push(row);
+        let mut by_path: BTreeMap<_, Vec<Endpoint>> = BTreeMap::new();
+        for endpoint in self.endpoints {
+            by_path.entry(endpoint.path).or_default().push(endpoint);
         }
-        for (path, rows) in by_path {
-            let policies = rows.iter().map(|row| (row.method.clone(), row.policy));
-            let made = resource(path).app_data(Policies(policies.collect()));
-            let routes = rows.into_iter().map(|row| row.route);
-            config.service(routes.fold(made, Resource::route));
+        for (path, endpoints) in by_path {
+            let policies = endpoints
+                .iter()
+                .map(|endpoint| (endpoint.method.clone(), endpoint.policy));
+            let base = resource(path).app_data(Policies(policies.collect()));
+            let routes = endpoints.into_iter().map(|endpoint| endpoint.route);
+            config.service(routes.fold(base, Resource::route));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Which path and method goes to which handler, and what is counted, logged and traced about each call.
+//! Assembles the router, with the middleware that counts, logs and traces each request.
 
 use std::sync::{Arc, LazyLock};
 
@@ -17,7 +17,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Value};
 use tokio::time::Instant;
 
-use crate::policy::{Policy, methods};
+use crate::policy::{Policy, allowed_methods};
 use crate::route_table::RouteTable;
 use crate::state::AppState;
 use crate::{
@@ -26,114 +26,98 @@ use crate::{
     tickets, upgrade, waiting_room,
 };
 
-pub(crate) fn rows() -> RouteTable {
-    let mut rows = RouteTable::default();
-    rows.part("Events", events::rows);
-    rows.part("Events", crate::seats::rows);
-    rows.part("Events", crate::series::rows);
-    rows.part("Events", crate::imports::rows);
-    rows.part("Events", crate::moves::rows);
-    rows.part("Events", live::rows);
-    rows.part("Halls", crate::halls::rows);
-    rows.part("Catalogue", catalogue::rows);
-    rows.part("Catalogue", crate::profile::rows);
-    rows.part("Catalogue", crate::mail_server::rows);
-    rows.part("Catalogue", crate::checklist::rows);
-    rows.part("Catalogue", crate::uploads::rows);
-    rows.part("Waiting rooms", waiting_room::rows);
-    rows.part("Prices", prices::rows);
-    rows.part("Prices", crate::terms::rows);
-    rows.part("Prices", crate::promo_codes::rows);
-    rows.part("Forecasts", forecast::rows);
-    rows.part("Counter", box_office::rows);
-    rows.part("Counter", crate::till::rows);
-    rows.part("Counter", crate::refunds::rows);
-    rows.part("Orders", search::rows);
-    rows.part("Orders", crate::orders::rows);
-    rows.part("Orders", crate::reinstate::rows);
-    rows.part("After the purchase", after_sale::rows);
-    rows.part("After the purchase", crate::undelivered::rows);
-    rows.part("After the purchase", crate::leases::rows);
-    rows.part("After the purchase", crate::emails::rows);
-    rows.part("Personal data", crate::privacy::rows);
-    rows.part("Gates", tickets::rows);
-    rows.part("Gates", check_in::rows);
-    rows.part("Gates", crate::attendance::rows);
-    rows.part("Gates", crate::pairing::rows);
-    rows.part("Gates", crate::door::rows);
-    rows.part("Reports", reports::rows);
-    rows.part("Reports", crate::accounting::rows);
-    rows.part("Money", ledger::rows);
-    rows.part("Money", payments::rows);
-    rows.part("Money", crate::bank_transfers::rows);
-    rows.part("Money", crate::payment_accounts::rows);
-    rows.part("Audit", audit::rows);
-    rows.part("Access", partners::rows);
-    rows.part("Access", login::rows);
-    rows.part("Access", session::rows);
-    rows.part("Access", crate::team::rows);
-    rows.part("Access", crate::sso::rows);
-    rows.part("Cluster", nodes::rows);
-    rows.part("Cluster", crate::clock::rows);
-    rows.part("Cluster", crate::problems::rows);
-    rows.part("Cluster", standby::rows);
-    rows.part("Cluster", upgrade::rows);
-    rows.part("Cluster", crate::master_key::rows);
-    rows.part("Cluster", crate::shedding::rows);
-    rows.part("Cluster", crate::feature_flags::rows);
-    rows.part("Description", description_rows);
-    rows
+pub(crate) fn table() -> RouteTable {
+    let mut table = RouteTable::default();
+    table.add("Events", events::routes);
+    table.add("Events", crate::seats::routes);
+    table.add("Events", crate::series::routes);
+    table.add("Events", crate::imports::routes);
+    table.add("Events", crate::moves::routes);
+    table.add("Events", live::routes);
+    table.add("Halls", crate::halls::routes);
+    table.add("Catalogue", catalogue::routes);
+    table.add("Catalogue", crate::profile::routes);
+    table.add("Catalogue", crate::mail_server::routes);
+    table.add("Catalogue", crate::checklist::routes);
+    table.add("Catalogue", crate::uploads::routes);
+    table.add("Waiting rooms", waiting_room::routes);
+    table.add("Prices", prices::routes);
+    table.add("Prices", crate::terms::routes);
+    table.add("Prices", crate::promo_codes::routes);
+    table.add("Forecasts", forecast::routes);
+    table.add("Counter", box_office::routes);
+    table.add("Counter", crate::till::routes);
+    table.add("Counter", crate::refunds::routes);
+    table.add("Orders", search::routes);
+    table.add("Orders", crate::orders::routes);
+    table.add("Orders", crate::reinstate::routes);
+    table.add("After the purchase", after_sale::routes);
+    table.add("After the purchase", crate::undelivered::routes);
+    table.add("After the purchase", crate::leases::routes);
+    table.add("After the purchase", crate::emails::routes);
+    table.add("Personal data", crate::privacy::routes);
+    table.add("Gates", tickets::routes);
+    table.add("Gates", check_in::routes);
+    table.add("Gates", crate::attendance::routes);
+    table.add("Gates", crate::pairing::routes);
+    table.add("Gates", crate::door::routes);
+    table.add("Reports", reports::routes);
+    table.add("Reports", crate::accounting::routes);
+    table.add("Money", ledger::routes);
+    table.add("Money", payments::routes);
+    table.add("Money", crate::bank_transfers::routes);
+    table.add("Money", crate::payment_accounts::routes);
+    table.add("Audit", audit::routes);
+    table.add("Access", partners::routes);
+    table.add("Access", login::routes);
+    table.add("Access", session::routes);
+    table.add("Access", crate::team::routes);
+    table.add("Access", crate::sso::routes);
+    table.add("Cluster", nodes::routes);
+    table.add("Cluster", crate::clock::routes);
+    table.add("Cluster", crate::problems::routes);
+    table.add("Cluster", standby::routes);
+    table.add("Cluster", upgrade::routes);
+    table.add("Cluster", crate::master_key::routes);
+    table.add("Cluster", crate::shedding::routes);
+    table.add("Cluster", crate::feature_flags::routes);
+    table.add("Description", openapi_routes);
+    table
 }
 
-/// Each route that needs a key: method, path, and what it needs.
+/// Returns the method, path and policy of each route that needs a key.
 pub fn policies() -> Vec<(String, &'static str, Policy)> {
-    rows().policies()
+    table().policies()
 }
 
 pub fn configure(config: &mut ServiceConfig) {
-    let rows = rows();
-    // Probes and pages: they need no key, and are no part of the API.
+    let table = table();
+    // Probes and pages need no key, and are not part of the API.
     let scope = web::scope("")
         .wrap(from_fn(observe))
-        .service(looked_at(
-            "/",
-            get().to(console::page),
-            head().to(console::page),
-        ))
-        .service(looked_at(
-            "/healthz",
-            get().to(health::alive),
-            head().to(health::alive),
-        ))
-        .service(looked_at(
-            "/readyz",
-            get().to(health::ready),
-            head().to(health::ready),
-        ))
-        .service(looked_at(
-            "/metrics",
-            get().to(health::metrics),
-            head().to(health::metrics),
-        ))
-        .service(at("/console/{file:.+}").route(get().to(console::file)))
-        .service(at("/sso/callback").route(get().to(crate::sso::callback)))
-        .service(at("/gate").route(get().to(crate::door::page)))
-        .service(at("/gate/{file:.+}").route(get().to(console::file)))
-        .service(at("/gate.js").route(get().to(crate::door::service_worker)));
+        .service(get_or_head("/", |route| route.to(console::page)))
+        .service(get_or_head("/healthz", |route| route.to(health::alive)))
+        .service(get_or_head("/readyz", |route| route.to(health::ready)))
+        .service(get_or_head("/metrics", |route| route.to(health::metrics)))
+        .service(resource("/console/{file:.+}").route(get().to(console::file)))
+        .service(resource("/sso/callback").route(get().to(crate::sso::callback)))
+        .service(resource("/gate").route(get().to(crate::door::page)))
+        .service(resource("/gate/{file:.+}").route(get().to(console::file)))
+        .service(resource("/gate.js").route(get().to(crate::door::service_worker)));
     config.service(
         scope
-            .configure(|config| rows.configure(config, at))
+            .configure(|config| table.configure(config, resource))
             .default_service(web::to(unknown_path)),
     );
 }
 
-/// A resource for browsers and probes: many of those ask by HEAD.
-fn looked_at(path: &str, get: Route, head: Route) -> Resource {
-    at(path).route(get).route(head)
+/// Returns a resource that also serves HEAD, which many probes use. `to` gives a route its handler.
+fn get_or_head(path: &str, to: fn(Route) -> Route) -> Resource {
+    resource(path).route(to(get())).route(to(head()))
 }
 
-/// A resource that answers other methods with a problem.
-fn at(path: &str) -> Resource {
+/// Returns a resource that rejects unsupported methods with 405.
+fn resource(path: &str) -> Resource {
     web::resource(path).default_service(web::to(wrong_method))
 }
 
@@ -145,9 +129,9 @@ async fn unknown_path(request: HttpRequest) -> Result<HttpResponse, Problem> {
 }
 
 async fn wrong_method(request: HttpRequest) -> HttpResponse {
-    let why = format!("this path does not support {}", request.method());
-    let mut response = Problem::new(Reason::MethodNotAllowed, why).error_response();
-    let methods = methods(&request).unwrap_or_else(|| "GET, HEAD".into());
+    let detail = format!("this path does not support {}", request.method());
+    let mut response = Problem::new(Reason::MethodNotAllowed, detail).error_response();
+    let methods = allowed_methods(&request).unwrap_or_else(|| "GET, HEAD".into());
     if let Ok(methods) = HeaderValue::from_str(&methods) {
         response.headers_mut().insert(ALLOW, methods);
     }
@@ -159,18 +143,18 @@ async fn observe(
     mut request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
-    // Most refusals wait for nothing. Without this, a connection that sends thousands of requests at once keeps the worker
-    // from other connections and from its clock, by which it then takes them for overdue.
+    // Most rejections never yield. Without this, a connection that pipelines thousands of requests starves the worker's
+    // other connections and stalls its clock, which then makes those connections time out.
     tokio::task::yield_now().await;
-    let begun = Instant::now();
+    let started = Instant::now();
     crate::aliases::rewrite(&mut request);
-    let traced = trace(&request);
+    let span = start_span(&request);
     let collector = units::message::Collector::default();
     let handled = collector.clone().scope(async { next.call(request).await });
-    let response = crate::call::recording::close(handled.await?).await;
+    let response = crate::call::recording::ensure_recorded(handled.await?).await;
     let mut response = crate::message_ids::attach(response.map_into_boxed_body(), &collector);
-    if let Some(traced) = &traced {
-        finish(traced, &mut response);
+    if let Some(span) = &span {
+        finish_span(span, &mut response);
     }
     let request = response.request();
     let status = response.status().as_u16();
@@ -183,7 +167,7 @@ async fn observe(
             method_label(method, status),
             &route,
             status,
-            begun.elapsed(),
+            started.elapsed(),
         );
     }
     if method != "GET"
@@ -197,53 +181,52 @@ async fn observe(
             method,
             path = request.path(),
             status,
-            trace_id = traced.map(|traced| format!("{:032x}", traced.trace_id())),
+            trace_id = span.map(|span| format!("{:032x}", span.trace_id())),
             "operator call"
         );
     }
     Ok(response)
 }
 
-/// The span of a call of the API, where it is traced: it is found in the request.
-fn trace(request: &ServiceRequest) -> Option<Arc<CallSpan>> {
+/// Starts the span of an API request if it is traced, and stores the span in the request's extensions.
+fn start_span(request: &ServiceRequest) -> Option<Arc<CallSpan>> {
     if !request.path().starts_with("/v1/") {
         return None;
     }
     let app = request.app_data::<web::Data<AppState>>()?;
     let header = |name| request.headers().get(name)?.to_str().ok();
     let state = || header(STATE_HEADER);
-    let traced = app.tracer.call("http", header(TRACE_HEADER), state)?;
-    request.extensions_mut().insert(Arc::clone(&traced));
-    Some(traced)
+    let span = app.tracer.call("http", header(TRACE_HEADER), state)?;
+    request.extensions_mut().insert(Arc::clone(&span));
+    Some(span)
 }
 
-/// Ends it with the answer's head, which says where it is found; a caller without a key is nobody, and
-/// not told of.
-fn finish(traced: &CallSpan, response: &mut ServiceResponse<impl MessageBody>) {
-    let is_known = response.request().extensions().get::<Operator>().is_some();
-    if !is_known {
-        return traced.forget();
+/// Ends the span, and adds its `traceparent` to the response. The span of an unauthenticated request is discarded.
+fn finish_span(span: &CallSpan, response: &mut ServiceResponse<impl MessageBody>) {
+    let is_authenticated = response.request().extensions().get::<Operator>().is_some();
+    if !is_authenticated {
+        return span.forget();
     }
     let status = response.status();
     let request = response.request();
     let method = method_label(request.method().as_str(), status.as_u16());
     let route = request.match_pattern();
-    traced.rename(format!(
+    span.rename(format!(
         "{method} {}",
         route.as_deref().unwrap_or("unknown")
     ));
-    traced.note(
+    span.note(
         "http.response.status_code",
         Value::Number(status.as_u16().into()),
     );
-    if let Ok(parent) = HeaderValue::try_from(traced.traceparent()) {
+    if let Ok(parent) = HeaderValue::try_from(span.traceparent()) {
         let name = HeaderName::from_static(TRACE_HEADER);
         response.headers_mut().insert(name, parent);
     }
-    traced.end(status.is_server_error());
+    span.end(status.is_server_error());
 }
 
-/// A closed set, whatever callers send: what a route does not take is no series of its own.
+/// Maps any method to a fixed set of labels, so that unsupported methods create no new time series.
 pub(crate) fn method_label(method: &str, status: u16) -> &'static str {
     match method {
         _ if status == StatusCode::METHOD_NOT_ALLOWED.as_u16() => "other",
@@ -257,12 +240,13 @@ pub(crate) fn method_label(method: &str, status: u16) -> &'static str {
 }
 
 pub(crate) static OPENAPI: LazyLock<String> =
-    LazyLock::new(|| format!("{:#}\n", openapi::document(&rows())));
+    LazyLock::new(|| format!("{:#}\n", openapi::document(&table())));
 
-fn description_rows(rows: &mut RouteTable) {
-    rows.open(Method::GET, "/v1/openapi.json", |route| route.to(describe))
-        .answers::<serde_json::Map<String, serde_json::Value>>()
-        .says("Returns the OpenAPI document.");
+fn openapi_routes(routes: &mut RouteTable) {
+    routes
+        .public(Method::GET, "/v1/openapi.json", |route| route.to(describe))
+        .response::<serde_json::Map<String, serde_json::Value>>()
+        .summary("Returns the OpenAPI document.");
 }
 
 async fn describe() -> HttpResponse {
@@ -282,15 +266,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn other_work_has_a_turn_between_requests_that_are_refused_at_once() {
+    fn other_tasks_run_between_immediately_rejected_requests() {
         const REQUESTS: u32 = 100;
         actix_web::rt::System::new().block_on(async {
             let service = init_service(App::new().configure(configure)).await;
             let turns = Rc::new(Cell::new(0));
-            let counted = Rc::clone(&turns);
+            let counter = Rc::clone(&turns);
             actix_web::rt::spawn(async move {
                 loop {
-                    counted.set(counted.get() + 1);
+                    counter.set(counter.get() + 1);
                     tokio::task::yield_now().await;
                 }
             });

@@ -1,10 +1,11 @@
-//! Handlers of series. A request works through the performances in order, and sends each step that needs another
-//! node to that node, as the caller.
+//! Handlers for a series, which is a set of events that are performances of one production.
+//!
+//! A request processes the performances in order. A step that needs another node is forwarded with the caller's
+//! credentials.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_web::HttpResponse;
 use bytes::Bytes;
 use domain::ids::IdempotencyKey;
 use futures::{FutureExt as _, TryStreamExt as _};
@@ -25,50 +26,49 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 use crate::state::AppState;
-
-type Response = Result<HttpResponse, Problem>;
 
 /// No further performance is started after this, so that the response arrives before the request times out.
 const WORK_LIMIT: Duration = Duration::from_secs(15);
 
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/events/{event_id}/series", needs(ReadEvents), show)
-        .answers::<Series>()
-        .says("Lists the performances of the event's series.");
-    rows.post("/v1/events/{event_id}/series", needs(ManageEvents), create)
-        .takes::<Repetition>().answers::<SeriesResult>()
-        .says("Copies the event to each date of a repetition rule that its series lacks. Repeat it until `complete`.");
-    rows.patch("/v1/events/{event_id}/series", needs(ManageEvents), change)
-        .takes::<ChangeSeries>().answers::<SeriesResult>()
-        .says("Sets prices, policy or state for all or some performances. Repeat it until `complete`.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/events/{event_id}/series", needs(ReadEvents), show)
+        .response::<Series>()
+        .summary("Lists the performances of the event's series.");
+    routes.post("/v1/events/{event_id}/series", needs(ManageEvents), create)
+        .body::<Repetition>().response::<SeriesResult>()
+        .summary("Copies the event to each date of a repetition rule that its series lacks. Repeat it until `complete`.");
+    routes.patch("/v1/events/{event_id}/series", needs(ManageEvents), change)
+        .body::<ChangeSeries>().response::<SeriesResult>()
+        .summary("Sets prices, policy or state for all or some performances. Repeat it until `complete`.");
 }
 
 async fn show(call: Call) -> Response {
-    let (event_id, by) = (call.number("event_id")?, call.operator()?);
-    call.answer(move |admin| async move { admin.series(&by, event_id) })
+    let (event_id, caller) = (call.event_id()?, call.caller()?);
+    call.reply(move |admin| async move { admin.series(&caller, event_id) })
         .await
 }
 
 async fn create(call: Call) -> Response {
     let (job, rule) = (Job::new(&call, true)?, call.json()?);
-    call.answer(|_| job.create(rule)).await
+    call.reply(|_| job.create(rule)).await
 }
 
 async fn change(call: Call) -> Response {
     // A forwarded change is one step of another node's job.
-    let (job, change) = (Job::new(&call, !call.came_over_a_hop())?, call.json()?);
-    call.answer(|_| job.change(change)).await
+    let (job, change) = (Job::new(&call, !call.is_forwarded())?, call.json()?);
+    call.reply(|_| job.change(change)).await
 }
 
-/// One request. Its steps get new idempotency keys, so that a retry is not answered with an earlier rejection.
+/// The state of one request. Each step gets a new idempotency key, so that a retry does not replay an earlier
+/// rejection.
 struct Job {
     app: Arc<AppState>,
-    by: Operator,
+    caller: Operator,
     credentials: (String, String),
     /// The event in the path.
     event_id: u64,
@@ -80,9 +80,9 @@ impl Job {
     fn new(call: &Call, may_forward: bool) -> Result<Job, Problem> {
         Ok(Job {
             app: Arc::clone(&call.app),
-            by: call.operator()?,
+            caller: call.caller()?,
             credentials: call.credentials(),
-            event_id: call.number("event_id")?,
+            event_id: call.event_id()?,
             may_forward,
             deadline: Instant::now() + WORK_LIMIT,
         })
@@ -90,14 +90,14 @@ impl Job {
 
     async fn create(self, rule: Repetition) -> Answer<SeriesResult> {
         let admin = &self.app.admin;
-        let original = admin.original(&self.by, self.event_id).await?;
+        let original = admin.original(&self.caller, self.event_id).await?;
         let (mut rows, mut has_failed) = (Vec::new(), false);
         for start_ms in rule.starts(admin.rule_start_ms(&original), &original.zone)? {
             let mut row = PerformanceResult {
                 starts_at: Some(original.zone.local(start_ms).to_string()),
                 ..Default::default()
             };
-            match admin.find_performance(&self.by, original.series_id, start_ms) {
+            match admin.find_performance(&self.caller, original.series_id, start_ms) {
                 _ if start_ms == original.starts_at_ms => {
                     (row.event_id, row.outcome) = (Some(self.event_id), Unchanged)
                 }
@@ -116,15 +116,9 @@ impl Job {
                 // The next copy would probably fail too, and leave another unfinished event.
                 _ if rule.dry_run || has_failed || Instant::now() >= self.deadline => {}
                 _ => {
-                    let copied = self
-                        .copy(
-                            &original,
-                            start_ms,
-                            rule.fixed_sale_dates,
-                            &mut row.event_id,
-                        )
-                        .boxed()
-                        .await;
+                    let fixed_dates = rule.fixed_sale_dates;
+                    let copy = self.copy(&original, start_ms, fixed_dates, &mut row.event_id);
+                    let copied = copy.boxed().await;
                     has_failed = copied.is_err();
                     record(&mut row, copied);
                 }
@@ -134,7 +128,8 @@ impl Job {
         Ok(result(original.series_id, rows, original.warnings))
     }
 
-    /// Creates one performance, or finishes it. Sets `created` once its event exists.
+    /// Creates one performance or completes an unfinished one, and returns the outcome with notes for the caller. Sets
+    /// `created` once the event exists.
     async fn copy(
         &self,
         original: &Original,
@@ -144,7 +139,7 @@ impl Job {
     ) -> Answer<(PerformanceOutcome, Vec<String>)> {
         let (admin, entry) = (&self.app.admin, &original.summary.entry);
         let member = admin
-            .plan_performance(&self.by, original, start_ms, self.app.make_key())
+            .plan_performance(&self.caller, original, start_ms, self.app.make_key())
             .await?;
         let event_id = member.sale_id;
         let Ok(key) = <[u8; 16]>::try_from(&member.creation_key[..]) else {
@@ -152,10 +147,8 @@ impl Job {
             return Ok((Unchanged, Vec::new()));
         };
         if admin.start_if_created(event_id).is_none() {
-            let (key, body) = (
-                IdempotencyKey(u128::from_be_bytes(key)),
-                new_event(original, start_ms)?,
-            );
+            let key = IdempotencyKey(u128::from_be_bytes(key));
+            let body = new_event(original, start_ms)?;
             let event = serde_json::from_slice::<CreateEvent<'_>>(&body)
                 .map_err(internal)?
                 .into_event(key, &body, false)?;
@@ -192,7 +185,7 @@ impl Job {
             };
             let (key, body) = (self.app.make_key(), encode(&change)?);
             if let Err(refusal) = admin
-                .change(&self.by, event_id, key, change.into_change()?)
+                .change(&self.caller, event_id, key, change.into_change()?)
                 .boxed()
                 .await
             {
@@ -205,10 +198,9 @@ impl Job {
     }
 
     async fn change(self, change: ChangeSeries) -> Answer<SeriesResult> {
+        let admin = &self.app.admin;
         let (series_id, events) =
-            self.app
-                .admin
-                .select_performances(&self.by, self.event_id, &change)?;
+            admin.select_performances(&self.caller, self.event_id, &change)?;
         let mut rows = Vec::new();
         for event in events {
             let mut row = PerformanceResult {
@@ -221,7 +213,7 @@ impl Job {
             }
             rows.push(row);
         }
-        // A mistake in a file fails everywhere, and is reported once.
+        // An invalid price list or policy fails for every performance, so report it once.
         if rows
             .iter()
             .all(|row| matches!(row.outcome, Failed | Skipped))
@@ -237,15 +229,10 @@ impl Job {
         event_id: u64,
         change: &ChangeSeries,
     ) -> Answer<(PerformanceOutcome, Vec<String>)> {
-        let key = self.app.make_key();
-        let refusal = match self
-            .app
-            .admin
-            .change_performance(&self.by, event_id, key, self.event_id, change)
-            .boxed()
-            .await
-        {
-            Ok(done) => return Ok(done),
+        let (admin, key) = (&self.app.admin, self.app.make_key());
+        let local = admin.change_performance(&self.caller, event_id, key, self.event_id, change);
+        let refusal = match local.boxed().await {
+            Ok(outcome) => return Ok(outcome),
             Err(refusal) => refusal,
         };
         let only = PerformanceFilter {
@@ -256,15 +243,8 @@ impl Job {
             only,
             ..change.clone()
         })?;
-        let response = self
-            .forward(
-                refusal,
-                "PATCH",
-                format!("/{}/series", self.event_id),
-                key,
-                body,
-            )
-            .await?;
+        let path = format!("/{}/series", self.event_id);
+        let response = self.forward(refusal, "PATCH", path, key, body).await?;
         let mut result: SeriesResult = serde_json::from_slice(&response).map_err(internal)?;
         let row = result.performances.pop().unwrap_or_default();
         Ok((row.outcome, row.notes))
@@ -295,12 +275,21 @@ impl Job {
             ],
             body,
         };
-        let failed = |failure: HopFailure| {
+        let unreachable = |failure: HopFailure| {
             Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
         };
-        let response = self.app.forward.send(&address, hop).await.map_err(failed)?;
+        let response = self
+            .app
+            .forward
+            .send(&address, hop)
+            .await
+            .map_err(unreachable)?;
         let is_success = response.status < 300;
-        let parts: Vec<Bytes> = response.into_stream().try_collect().await.map_err(failed)?;
+        let parts: Vec<Bytes> = response
+            .into_stream()
+            .try_collect()
+            .await
+            .map_err(unreachable)?;
         let body = parts.concat();
         crate::message_ids::adopt(&body);
         if is_success {
@@ -351,7 +340,7 @@ fn shifted(original: &Original, at: Option<&str>, start_ms: i64) -> Option<Strin
 fn record(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcome, Vec<String>)>) {
     row.outcome = Failed;
     match answer {
-        Ok(done) => (row.outcome, row.notes) = done,
+        Ok(outcome) => (row.outcome, row.notes) = outcome,
         Err(Refusal::Problem(problem)) => row.error = Some(problem),
         Err(Refusal::Elsewhere { .. }) => {
             row.error = Some(Problem::new(

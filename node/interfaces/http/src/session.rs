@@ -1,5 +1,5 @@
-//! Handlers of `/v1/session`, and the cookie that stands for a browser's key. Scripts cannot read the cookie, and a download
-//! or an event stream carries it without a header.
+//! Handlers for browser sessions. The token is stored in a cookie, which scripts cannot read, and which downloads and
+//! event streams send without a custom header.
 
 use std::sync::Arc;
 
@@ -15,29 +15,27 @@ use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::call::{Call, Small};
-use crate::cookie::must_be_meant;
-use crate::login::{OF_PEOPLE, broke_off, unkept};
+use crate::call::{Body, Call, Response, task_failed};
+use crate::cookie::check_csrf;
+use crate::login::{SESSION_TTL, no_store};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 use crate::state::AppState;
 
-type Response = Result<HttpResponse, Problem>;
-
-/// Browsers drop a longer cookie without a word.
+/// Browsers silently drop a longer cookie.
 const COOKIE_BYTES_MAX: usize = 4_000;
 
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.open(Method::POST, "/v1/session", |route| route.to(begin))
-        .takes::<SignIn>().answers::<Session>()
-        .says("Signs in and sets a session cookie for 12 hours. This request and every write with \
+pub fn routes(routes: &mut RouteTable) {
+    routes.public(Method::POST, "/v1/session", |route| route.to(sign_in))
+        .body::<SignIn>().response::<Session>()
+        .summary("Signs in and sets a session cookie for 12 hours. This request and every write with \
              the cookie require the header X-Onsale-Console.");
-    rows.get("/v1/session", needs(Right::ReadEvents).by_organiser(), show)
-        .answers::<Session>()
-        .says("Returns the caller's role and permissions.");
-    rows.open(Method::DELETE, "/v1/session", |route| route.to(end))
-        .says("Signs out by removing the session cookie from the browser.");
+    routes.get("/v1/session", needs(Right::ReadEvents).organiser_scoped(), show)
+        .response::<Session>()
+        .summary("Returns the caller's role and permissions.");
+    routes.public(Method::DELETE, "/v1/session", |route| route.to(sign_out))
+        .summary("Signs out by removing the session cookie from the browser.");
 }
 
 /// Credentials: an API key or token, a username and password, or the secret of the link printed at first start.
@@ -90,50 +88,50 @@ fn set_cookie(
     admin: &Admin,
     name: &str,
     token: &str,
-    life_s: u64,
+    max_age_s: u64,
 ) -> String {
     let secure = if crate::proxy::is_https(request, admin) {
         "; Secure"
     } else {
         ""
     };
-    format!("{name}={token}; Max-Age={life_s}; HttpOnly; SameSite=Strict{secure}")
+    format!("{name}={token}; Max-Age={max_age_s}; HttpOnly; SameSite=Strict{secure}")
 }
 
-/// Reads a request of the sign-in page. An error names the expected `fields`, and never quotes the body.
+/// Parses a body that contains credentials. An error names the expected `fields`, and never quotes the body.
 pub fn secret_body<T: DeserializeOwned>(
     request: &HttpRequest,
     body: &[u8],
     fields: &str,
 ) -> Result<T, Problem> {
-    must_be_meant(request)?;
+    check_csrf(request)?;
     serde_json::from_slice(body)
         .map_err(|_| Problem::bad_request(format!("body: must contain {fields}")))
 }
 
-async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) -> Response {
-    must_be_meant(&request)?;
-    // The refusal never quotes the body, which has a secret.
-    let wrong =
+async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
+    check_csrf(&request)?;
+    // The error must not quote the body, which contains a secret.
+    let invalid =
         || Problem::bad_request("body: must contain one of: `key`; `name` with `password`; `link`");
-    let asked: SignIn = serde_json::from_slice(&body).map_err(|_| wrong())?;
+    let form: SignIn = serde_json::from_slice(&body).map_err(|_| invalid())?;
     let admin = Arc::clone(&app.admin);
     let work = app.spawn(async move {
-        match (asked.key, asked.name, asked.password, asked.link) {
-            (Some(key), None, None, None) => admin.session_by_key(key.trim(), OF_PEOPLE).await,
+        match (form.key, form.name, form.password, form.link) {
+            (Some(key), None, None, None) => admin.session_by_key(key.trim(), SESSION_TTL).await,
             (None, Some(name), Some(password), None) => {
-                admin.log_in(name, password, OF_PEOPLE).await
+                admin.log_in(name, password, SESSION_TTL).await
             }
-            (None, None, None, Some(link)) => admin.session_by_link(&link, OF_PEOPLE).await,
-            _ => Err(wrong()),
+            (None, None, None, Some(link)) => admin.session_by_link(&link, SESSION_TTL).await,
+            _ => Err(invalid()),
         }
     });
-    let (token, _) = work.await.map_err(broke_off)??;
-    signed_in(&request, &app.admin, &token)
+    let (token, _) = work.await.map_err(task_failed)??;
+    session_response(&request, &app.admin, &token)
 }
 
-/// Answers with a token's session, and sets its cookie.
-pub fn signed_in(request: &HttpRequest, admin: &Admin, token: &str) -> Response {
+/// Returns the session that a token belongs to, and sets its cookie.
+pub fn session_response(request: &HttpRequest, admin: &Admin, token: &str) -> Response {
     let caller = admin.authorize(token)?;
     if !caller.role.may(Right::ReadEvents) {
         return Err(Problem::new(
@@ -154,18 +152,18 @@ pub fn signed_in(request: &HttpRequest, admin: &Admin, token: &str) -> Response 
             "key: a token of more than 4,000 bytes does not fit in a cookie",
         ));
     }
-    let cookie = set_cookie(request, admin, &name, token, OF_PEOPLE.as_secs());
-    Ok(unkept()
+    let cookie = set_cookie(request, admin, &name, token, SESSION_TTL.as_secs());
+    Ok(no_store()
         .insert_header((SET_COOKIE, cookie))
         .json(Session::new(admin, &caller)))
 }
 
 async fn show(call: Call) -> Response {
-    Ok(unkept().json(Session::new(&call.app.admin, &call.operator()?)))
+    Ok(no_store().json(Session::new(&call.app.admin, &call.caller()?)))
 }
 
-async fn end(request: HttpRequest, app: Data<AppState>) -> Response {
-    must_be_meant(&request)?;
+async fn sign_out(request: HttpRequest, app: Data<AppState>) -> Response {
+    check_csrf(&request)?;
     let mut response = HttpResponse::NoContent();
     for name in app.admin.cookie_names() {
         response.append_header((SET_COOKIE, set_cookie(&request, &app.admin, &name, "", 0)));

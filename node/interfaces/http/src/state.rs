@@ -1,4 +1,4 @@
-//! What all workers of the HTTP server share.
+//! The state that all workers of the HTTP server share.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -16,13 +16,12 @@ use units::message::Collector;
 
 use crate::metrics::HttpMetrics;
 
-/// Change feeds open on one node.
-const FEEDS: usize = 256;
+/// The maximum number of open change feeds on one node.
+const FEEDS_MAX: usize = 256;
 
-/// Exports and reports that one node works on at once.
-const REPORTS: usize = 12;
+/// The maximum number of concurrent reports and exports on one node.
+const REPORTS_MAX: usize = 12;
 
-/// What all workers share.
 pub struct AppState {
     pub(crate) admin: Arc<Admin>,
     pub(crate) runtime: Handle,
@@ -35,14 +34,14 @@ pub struct AppState {
     pub(crate) feeds: Shares,
     /// One permit per report or export under way.
     pub(crate) reports: Shares,
-    /// True when the node stops: feeds end.
+    /// Becomes true when the node shuts down, which ends the feeds.
     pub(crate) stopping: watch::Receiver<bool>,
     pub(crate) door_lists: Arc<DoorLists>,
-    keys: Mutex<StdRng>,
+    rng: Mutex<StdRng>,
 }
 
 impl AppState {
-    #[allow(clippy::too_many_arguments)] // one each of what all workers share
+    #[allow(clippy::too_many_arguments)] // One argument for each shared component.
     pub fn new(
         admin: Arc<Admin>,
         runtime: Handle,
@@ -60,19 +59,19 @@ impl AppState {
             plan_bytes_max,
             metrics: HttpMetrics::new(&registry)?,
             registry,
-            feeds: Shares::new(FEEDS),
-            reports: Shares::new(REPORTS),
+            feeds: Shares::new(FEEDS_MAX),
+            reports: Shares::new(REPORTS_MAX),
             stopping,
             tracer,
             door_lists: Arc::default(),
-            keys: Mutex::new(StdRng::seed_from_u64(seed)),
+            rng: Mutex::new(StdRng::seed_from_u64(seed)),
         })
     }
 
-    /// A key for a caller who brought none: UUIDv7.
+    /// Generates a UUIDv7 idempotency key.
     pub(crate) fn make_key(&self) -> IdempotencyKey {
         let random: [u8; 10] = self
-            .keys
+            .rng
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .random();

@@ -1,6 +1,5 @@
 //! Handlers for the delivery of notifications: its progress, and the messages that were not delivered.
 
-use actix_web::HttpResponse;
 use domain::command::Resolution;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, SelectMessages, Through};
@@ -8,33 +7,31 @@ use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use serde_json::Value;
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
-type Response = Result<HttpResponse, Problem>;
-
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/events/{event_id}/post", needs(ReadEvents), report)
-        .answers::<responses::PostReport>()
-        .says("Returns the delivery progress of each notification destination, and the undelivered messages.");
-    rows.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), redeliver)
-        .takes::<Through>().answers::<Applied>()
-        .says("Redelivers notifications to a destination, starting after a sequence number.");
-    rows.post("/v1/events/{event_id}/notifications/{destination}/resend", needs(ManageEvents), resend)
-        .takes::<SelectMessages>().answers::<Applied>()
-        .says("Resends one undelivered message, optionally to a corrected address, or all failed ones.");
-    rows.post("/v1/events/{event_id}/notifications/{destination}/dismiss", needs(ManageEvents), dismiss)
-        .takes::<SelectMessages>().answers::<Applied>()
-        .says("Gives up on one undelivered message, or on all failed ones.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/events/{event_id}/post", needs(ReadEvents), report)
+        .response::<responses::PostReport>()
+        .summary("Returns the delivery progress of each notification destination, and the undelivered messages.");
+    routes.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), redeliver)
+        .body::<Through>().response::<Applied>()
+        .summary("Redelivers notifications to a destination, starting after a sequence number.");
+    routes.post("/v1/events/{event_id}/notifications/{destination}/resend", needs(ManageEvents), resend)
+        .body::<SelectMessages>().response::<Applied>()
+        .summary("Resends one undelivered message, optionally to a corrected address, or all failed ones.");
+    routes.post("/v1/events/{event_id}/notifications/{destination}/dismiss", needs(ManageEvents), dismiss)
+        .body::<SelectMessages>().response::<Applied>()
+        .summary("Gives up on one undelivered message, or on all failed ones.");
 }
 
 async fn report(call: Call) -> Response {
-    let (event_id, role) = (call.number("event_id")?, call.operator()?.role);
+    let (event_id, role) = (call.event_id()?, call.caller()?.role);
     // A box office may be confined to its partner's orders.
     let hides_orders = !role.may(ReadOrders) || role.is_clerk();
-    call.answer(move |admin| async move {
+    call.reply(move |admin| async move {
         let mut report = admin.post_report(event_id).await?;
         if hides_orders && let Some(messages) = report["undelivered"].as_array_mut() {
             for message in messages {
@@ -47,9 +44,9 @@ async fn report(call: Call) -> Response {
 }
 
 async fn redeliver(call: Call) -> Response {
-    let (event_id, key, Through { through }) = (call.number("event_id")?, call.key, call.json()?);
-    let destination = call.text("destination").to_owned();
-    call.answer(
+    let (event_id, key, Through { through }) = (call.event_id()?, call.key, call.json()?);
+    let destination = call.param("destination").to_owned();
+    call.reply(
         move |admin| async move { admin.redeliver(event_id, key, destination, through).await },
     )
     .await
@@ -64,7 +61,7 @@ async fn dismiss(call: Call) -> Response {
 }
 
 async fn resolve(call: Call, is_dismissal: bool) -> Response {
-    let (event_id, key) = (call.number("event_id")?, call.key);
+    let (event_id, key) = (call.event_id()?, call.key);
     let SelectMessages { sequence, all, to } = call.json()?;
     if all == sequence.is_some() {
         return Err(Problem::bad_request("give either `sequence` or `all`"));
@@ -78,12 +75,12 @@ async fn resolve(call: Call, is_dismissal: bool) -> Response {
         }
     }
     let resolution = Resolution {
-        destination: call.text("destination").to_owned(),
+        destination: call.param("destination").to_owned(),
         sequence,
         is_dismissal,
         contact: None,
     };
-    call.answer(
+    call.reply(
         move |admin| async move { admin.resolve_messages(event_id, key, resolution, to).await },
     )
     .await

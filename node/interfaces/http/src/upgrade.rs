@@ -1,47 +1,43 @@
-//! Handlers of `/v1/upgrade`: raising the log level once every node runs the new version.
+//! Handlers for `/v1/upgrade`, which raise the version of the replicated log once every node runs the new release.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_web::HttpResponse;
 use futures::future::join_all;
-use onsale_api::problem::Problem;
 use onsale_api::responses::UpgradeReport;
 use onsale_auth::role::Right::*;
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
-/// Another node examines its events for less than this.
-const ASK_LIMIT: Duration = Duration::from_secs(9);
-
-type Response = Result<HttpResponse, Problem>;
+/// This is longer than the time that another node spends examining its events.
+const PEER_TIMEOUT: Duration = Duration::from_secs(9);
 
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/upgrade", needs(ReadNodes), show)
-        .answers::<UpgradeReport>()
-        .says("Returns the progress of the cluster upgrade.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/upgrade", needs(ReadNodes), show)
+        .response::<UpgradeReport>()
+        .summary("Returns the progress of the cluster upgrade.");
     // This is not a parameter of the POST, because an older node would ignore it and finish the upgrade.
-    rows.get("/v1/upgrade/preview", needs(ReadNodes), preview)
-        .answers::<UpgradeReport>()
-        .says("Lists the events whose behaviour would change if the upgrade were finished. It changes nothing.");
-    rows.post("/v1/upgrade/finish", needs(ManageNodes), finish)
-        .answers::<UpgradeReport>()
-        .says("Finishes an upgrade by raising the cluster's log level. Nodes cannot be downgraded \
+    routes.get("/v1/upgrade/preview", needs(ReadNodes), preview)
+        .response::<UpgradeReport>()
+        .summary("Lists the events whose behaviour would change if the upgrade were finished. It changes nothing.");
+    routes.post("/v1/upgrade/finish", needs(ManageNodes), finish)
+        .response::<UpgradeReport>()
+        .summary("Finishes an upgrade by raising the cluster's log level. Nodes cannot be downgraded \
              afterwards.");
 }
 
 pub async fn show(call: Call) -> Response {
-    call.answer(|admin| async move { Ok(admin.read_upgrade().await) })
+    call.reply(|admin| async move { Ok(admin.read_upgrade().await) })
         .await
 }
 
-/// Repeating it is a success.
+/// Finishes the upgrade. This is idempotent.
 pub async fn finish(call: Call) -> Response {
     let preview = examine(&call);
-    call.answer(|admin| async move {
+    call.reply(|admin| async move {
         let events = preview.await.events;
         let upgrade = admin.raise_level().await?;
         Ok(UpgradeReport { upgrade, events })
@@ -51,13 +47,13 @@ pub async fn finish(call: Call) -> Response {
 
 async fn preview(call: Call) -> Response {
     // Another node also needs to know which events are unaffected.
-    if call.came_over_a_hop() {
+    if call.is_forwarded() {
         return call
-            .answer(|admin| async move { Ok(admin.preview_upgrade().await) })
+            .reply(|admin| async move { Ok(admin.preview_upgrade().await) })
             .await;
     }
     let preview = examine(&call);
-    call.answer(|_| async move { Ok(preview.await) }).await
+    call.reply(|_| async move { Ok(preview.await) }).await
 }
 
 /// Examines this node's events, and asks the other nodes about the rest.
@@ -68,12 +64,9 @@ fn examine(call: &Call) -> impl Future<Output = UpgradeReport> + use<> {
         if report.events.iter().any(|event| !event.examined) {
             let addresses = app.admin.upgraded_peers(&report.upgrade);
             let requests = addresses.iter().map(|address| {
-                app.forward.ask::<UpgradeReport>(
-                    address,
-                    "/v1/upgrade/preview",
-                    credentials.clone(),
-                    ASK_LIMIT,
-                )
+                let path = "/v1/upgrade/preview";
+                app.forward
+                    .ask::<UpgradeReport>(address, path, credentials.clone(), PEER_TIMEOUT)
             });
             for other in join_all(requests).await.into_iter().flatten() {
                 report.complete_with(other);

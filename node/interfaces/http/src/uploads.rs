@@ -1,51 +1,46 @@
-//! Handlers of uploaded logos and pictures.
+//! Handlers for uploaded logos and pictures.
 
 use actix_web::HttpResponse;
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, X_CONTENT_TYPE_OPTIONS};
-use onsale_api::problem::Problem;
 use onsale_api::profile::OrganiserQuery;
 use onsale_api::uploads::{UploadList, UploadQuery, UploadedPicture};
 use onsale_auth::role::Right::*;
 
-use crate::call::Call;
+use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
-type Response = Result<HttpResponse, Problem>;
-
 #[rustfmt::skip] // A table.
-pub fn rows(rows: &mut RouteTable) {
-    rows.get("/v1/uploads", needs(ReadEvents).by_organiser(), list)
-        .asks::<OrganiserQuery>().answers::<UploadList>()
-        .says("Lists the uploaded pictures of one organiser, or all that the key may see.");
-    rows.post("/v1/uploads", needs(ManageEvents).by_organiser(), add)
-        .asks::<UploadQuery>().takes_file("application/octet-stream").answers::<UploadedPicture>()
-        .says("Stores a PNG, JPEG or WebP picture of at most 1 MiB.");
-    rows.get("/v1/uploads/{upload_id}", needs(ReadEvents).by_organiser(), download)
-        .answers_file("image/png").answers_file("image/jpeg").answers_file("image/webp")
-        .says("Returns an uploaded picture.");
-    rows.delete("/v1/uploads/{upload_id}", needs(ManageEvents).by_organiser(), remove)
-        .says("Deletes an uploaded picture, unless it is a profile's logo.");
+pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/uploads", needs(ReadEvents).organiser_scoped(), list)
+        .query::<OrganiserQuery>().response::<UploadList>()
+        .summary("Lists the uploaded pictures of one organiser, or all that the key may see.");
+    routes.post("/v1/uploads", needs(ManageEvents).organiser_scoped(), add)
+        .query::<UploadQuery>().file_body("application/octet-stream").response::<UploadedPicture>()
+        .summary("Stores a PNG, JPEG or WebP picture of at most 1 MiB.");
+    routes.get("/v1/uploads/{upload_id}", needs(ReadEvents).organiser_scoped(), download)
+        .file_response("image/png").file_response("image/jpeg").file_response("image/webp")
+        .summary("Returns an uploaded picture.");
+    routes.delete("/v1/uploads/{upload_id}", needs(ManageEvents).organiser_scoped(), remove)
+        .summary("Deletes an uploaded picture, unless it is a profile's logo.");
 }
 
 async fn list(call: Call) -> Response {
-    let (query, by) = (call.query::<OrganiserQuery>()?, call.operator()?);
-    call.answer(move |admin| async move { admin.list_uploads(query.organiser, &by) })
+    let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
+    call.reply(move |admin| async move { admin.list_uploads(query.organiser, &caller) })
         .await
 }
 
 async fn add(call: Call) -> Response {
-    let (query, by) = (call.query::<UploadQuery>()?, call.operator()?);
+    let (query, caller) = (call.query::<UploadQuery>()?, call.caller()?);
     let content = call.body.clone();
-    call.answer(move |admin| async move { admin.add_upload(query, content, &by).await })
+    call.reply(move |admin| async move { admin.add_upload(query, content, &caller).await })
         .await
 }
 
 async fn download(call: Call) -> Response {
-    let upload = call
-        .app
-        .admin
-        .read_upload(call.text("upload_id"), &call.operator()?)?;
+    let admin = &call.app.admin;
+    let upload = admin.read_upload(call.param("upload_id"), &call.caller()?)?;
     Ok(HttpResponse::Ok()
         .content_type(upload.media_type)
         .insert_header((CACHE_CONTROL, "private, max-age=86400, immutable"))
@@ -56,7 +51,7 @@ async fn download(call: Call) -> Response {
 }
 
 async fn remove(call: Call) -> Response {
-    let (id, by) = (call.text("upload_id").to_owned(), call.operator()?);
-    call.done(move |admin| async move { admin.remove_upload(&id, &by).await })
+    let (id, caller) = (call.param("upload_id").to_owned(), call.caller()?);
+    call.reply_empty(move |admin| async move { admin.remove_upload(&id, &caller).await })
         .await
 }

@@ -1,7 +1,8 @@
 //! Returning, exchanging, giving away and reselling tickets, and buying a resale offer.
 //!
-//! Each page shows a quote, and its form carries the quoted amounts, which are checked again. A repeated form must
-//! reach the engine with its key, so a handler that posts does not require the tickets to be in the order still.
+//! Each page shows a quote, and its form carries the quoted amounts, which are checked again. A resubmitted form must
+//! reach the engine with its idempotency key, so POST handlers do not require the tickets to still be in the order. A
+//! ticket's *place* is its position in the order.
 
 mod best_seats;
 mod deal;
@@ -13,13 +14,13 @@ mod refund;
 mod resell;
 mod reservation;
 
-use crate::offer::{self, Offered};
+use crate::offer::{self, Sale};
 use crate::order_link::{Order, place, ticket_title};
 use crate::prelude::*;
 use crate::timetable::at_ticket_time;
 use crate::{sign_in, terms};
 
-/// The engine reports what may be done with this many tickets of an order.
+/// The engine reports the allowed actions for at most this many tickets of an order.
 const TICKETS_MAX: usize = 100;
 const NAME_MAX: usize = 100;
 
@@ -45,7 +46,7 @@ struct Change<'a> {
     cx: &'a Context,
     event_id: u64,
     order: Order,
-    offered: Arc<Offered>,
+    sale: Arc<Sale>,
     /// Why the buyer's last step failed.
     error: Option<String>,
 }
@@ -58,12 +59,12 @@ impl<'a> Change<'a> {
             cx,
             event_id,
             order,
-            offered: offer::load_complete(cx, event_id).await?,
+            sale: offer::load_complete(cx, event_id).await?,
             error: None,
         })
     }
 
-    /// Returns a value, or keeps the first error for the page.
+    /// Unwraps a result. If the buyer can fix the error, this stores the first one for the page and returns `None`.
     fn attempt<T>(&mut self, result: Result<T, impl Into<Error>>) -> Result<Option<T>, Error> {
         match result.map_err(Into::<Error>::into) {
             Ok(value) => Ok(Some(value)),
@@ -85,7 +86,7 @@ impl<'a> Change<'a> {
     }
 
     fn money(&self, amount: i64) -> String {
-        money(self.cx, &self.offered, amount)
+        self.sale.money(self.cx, amount)
     }
 
     fn refund_changed(&self, was: i64) -> Error {
@@ -97,12 +98,12 @@ impl<'a> Change<'a> {
 
     /// Returns the places of the selected tickets, or that of the only ticket.
     fn selected(&self) -> Vec<u32> {
-        let named = self
+        let submitted = self
             .cx
             .values("ticket")
             .into_iter()
             .filter_map(|place| place.parse().ok());
-        let mut places: Vec<u32> = named.take(TICKETS_MAX).collect();
+        let mut places: Vec<u32> = submitted.take(TICKETS_MAX).collect();
         if let ([], [only]) = (&places[..], &self.order.tickets[..]) {
             return vec![place(only)];
         }
@@ -111,7 +112,8 @@ impl<'a> Change<'a> {
         places
     }
 
-    /// Refuses what the engine would accept: no place, which means all, and a ticket that is somebody else's now.
+    /// Rejects two selections that the engine would accept: an empty one, which means all tickets, and a ticket that
+    /// was given away.
     fn check_own(&self, places: &[u32]) -> Result<(), Error> {
         if places.is_empty() {
             return Err(Error::Invalid(self.cx.t("after.select_one").into()));
@@ -129,9 +131,9 @@ impl<'a> Change<'a> {
     fn label(&self, ticket: &api::Ticket) -> Markup {
         html! {
             span.grow {
-                b { (ticket_title(self.cx, &self.offered.event, ticket)) } br;
+                b { (ticket_title(self.cx, &self.sale.event, ticket)) } br;
                 span.small.muted {
-                    (self.offered.type_name(self.cx.language(), &ticket.ticket_type))
+                    (self.sale.type_name(self.cx.language(), &ticket.ticket_type))
                     @if !ticket.holder.is_empty() { " · " (ticket.holder) }
                 }
             }
@@ -151,13 +153,8 @@ impl<'a> Change<'a> {
         submit: &str,
     ) -> Markup {
         let cx = self.cx;
-        let terms = terms::of_order(
-            cx,
-            self.event_id,
-            &self.order.link.order_id,
-            &self.offered.event.time_zone,
-        )
-        .await;
+        let (order_id, zone) = (&self.order.link.order_id, &self.sale.event.time_zone);
+        let terms = terms::for_order(cx, self.event_id, order_id, zone).await;
         let allowed = self
             .order
             .details
@@ -196,7 +193,7 @@ impl<'a> Change<'a> {
         let cx = self.cx;
         let body = html! {
             h1 { (title) }
-            (ui::event_header(cx, &at_ticket_time(&self.offered.event, &self.order.tickets)))
+            (ui::event_header(cx, &at_ticket_time(&self.sale.event, &self.order.tickets)))
             @if let Some(error) = &self.error { (ui::notice(Tone::Danger, error)) }
             (body)
             p { a.button.quiet href=(cx.url(self.path(""))) { (ui::icon("left")) (cx.t("after.back")) } }
@@ -208,23 +205,14 @@ impl<'a> Change<'a> {
     }
 }
 
-fn money(cx: &Context, offered: &Offered, amount: i64) -> String {
-    cx.money(amount, &offered.offer.currency, offered.offer.decimals)
-}
-
 /// Renders the amounts that are not zero, and their total.
-fn totals(
-    cx: &Context,
-    offered: &Offered,
-    rows: &[(&str, i64)],
-    (name, total): (&str, i64),
-) -> Markup {
+fn totals(cx: &Context, sale: &Sale, rows: &[(&str, i64)], (name, total): (&str, i64)) -> Markup {
     html! {
         dl.totals {
             @for (name, amount) in rows.iter().filter(|(_, amount)| *amount != 0) {
-                div { dt { (name) } dd { @if *amount < 0 { "−" } (money(cx, offered, amount.abs())) } }
+                div { dt { (name) } dd { @if *amount < 0 { "−" } (sale.money(cx, amount.abs())) } }
             }
-            div.total { dt { (name) } dd id="quoted" { (money(cx, offered, total)) } }
+            div.total { dt { (name) } dd id="quoted" { (sale.money(cx, total)) } }
         }
     }
 }
@@ -236,7 +224,7 @@ fn quoted(cx: &Context, name: &str) -> Result<i64, Error> {
         .map_err(|_| Error::Invalid(cx.t("after.incomplete").into()))
 }
 
-/// The person who gets a ticket, as a form names them.
+/// The form fields that identify the recipient of a ticket.
 struct Person<'a> {
     cx: &'a Context,
     offer: &'a api::SaleOffer,
@@ -277,7 +265,7 @@ impl Person<'_> {
         })
     }
 
-    /// Renders the fields. The browser fills them in only if they are about its own user.
+    /// Renders the fields. Autofill is enabled only if the recipient is the browser's own user.
     fn fields(&self, is_visitor: bool) -> Markup {
         let cx = self.cx;
         let field = |name: &str, label: &str| {

@@ -31,7 +31,7 @@ pub fn url(name: &str) -> String {
 
 pub fn content(name: &str) -> Option<Bytes> {
     files()
-        .find(|(known, _)| *known == name)
+        .find(|(file, _)| *file == name)
         .map(|(_, content)| Bytes::from_static(content))
 }
 

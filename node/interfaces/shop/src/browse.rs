@@ -23,10 +23,10 @@ pub fn routes(routes: &mut Routes) {
     routes.public("/e/{event}", 5, event::page);
     routes.get("/e/{event}/preview/{token}", event::preview);
     routes.public("/e/{event}/event.ics", 5, calendar::event);
-    routes.public("/e/{event}/sale.ics", 5, calendar::sale);
+    routes.public("/e/{event}/sale.ics", 5, calendar::sale_opening);
     routes.get("/o/{token}/event.ics", calendar::order);
     routes.get("/e/{event}/remind", reminder::page);
-    routes.post("/e/{event}/remind", reminder::ask);
+    routes.post("/e/{event}/remind", reminder::submit);
     routes.public("/embed", 10, embed::list);
     routes.public("/embed/{event}", 5, embed::button);
     routes.public("^/sitemap.xml", 10, search_engines::sitemap);

@@ -1,4 +1,5 @@
-//! A cache of bounded size that merges equal loads, and serves stale values while the engine is unavailable.
+//! A size-bounded cache that coalesces concurrent loads of a key, and serves stale values while the engine is
+//! unavailable.
 
 use std::any::Any;
 use std::collections::HashMap;
@@ -13,7 +14,7 @@ use crate::error::Error;
 /// How long after its expiry a value may still be served.
 const STALE_MAX: Duration = Duration::from_secs(3600);
 /// How long a request waits for a new value when there is a stale one.
-const PATIENCE: Duration = Duration::from_secs(2);
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(2);
 /// The time between two loads after a failure.
 const FAILURE_TTL: Duration = Duration::from_secs(1);
 /// The memory of an entry beside its key and value, including an error.
@@ -41,7 +42,7 @@ struct Entry {
     used_at: Instant,
     value_bytes: usize,
     /// Doubles after each timeout, so that even a slow load eventually completes.
-    patience: Duration,
+    max_wait: Duration,
     /// Held by the one request that loads the value.
     loading: Arc<tokio::sync::Mutex<()>>,
 }
@@ -85,7 +86,7 @@ impl Cache {
         if let Some(result) = self.fresh(key) {
             return result;
         }
-        let (loading, stale, overdue, patience) = {
+        let (loading, stale, overdue, max_wait) = {
             let mut entries = self.entries();
             let entry = entries.entry(key);
             let stale = entry
@@ -97,17 +98,17 @@ impl Cache {
                 entry.loading.clone(),
                 stale,
                 entry.reload_at.elapsed(),
-                entry.patience,
+                entry.max_wait,
             )
         };
         let is_loading = loading.try_lock().is_err();
         if let Some(value) = &stale
-            && overdue < patience
+            && overdue < max_wait
             && is_loading
         {
             return Ok(value.clone());
         }
-        let _turn = loading.lock().await;
+        let _guard = loading.lock().await;
         if let Some(result) = self.fresh(key) {
             return result;
         }
@@ -115,7 +116,7 @@ impl Cache {
             let loaded = load.await;
             return self.entries().store(key, ttl, loaded);
         };
-        match timeout(patience, load).await {
+        match timeout(max_wait, load).await {
             Ok(loaded) if !loaded.as_ref().is_err_and(Error::is_unavailable) => {
                 self.entries().store(key, ttl, loaded)
             }
@@ -123,10 +124,10 @@ impl Cache {
                 let mut entries = self.entries();
                 let entry = entries.entry(key);
                 entry.reload_at = Instant::now() + FAILURE_TTL;
-                entry.patience = if failed.is_err() {
-                    patience * 2
+                entry.max_wait = if failed.is_err() {
+                    max_wait * 2
                 } else {
-                    PATIENCE
+                    RELOAD_TIMEOUT
                 };
                 Ok(stale)
             }
@@ -152,7 +153,7 @@ impl Entries {
                 usable_until: now,
                 used_at: now,
                 value_bytes: 0,
-                patience: PATIENCE,
+                max_wait: RELOAD_TIMEOUT,
                 loading: Arc::default(),
             }
         });
@@ -172,7 +173,7 @@ impl Entries {
         };
         let entry = self.entry(key);
         entry.result = Some(result.clone());
-        entry.patience = PATIENCE;
+        entry.max_wait = RELOAD_TIMEOUT;
         entry.reload_at = Instant::now() + ttl;
         entry.usable_until = entry.reload_at + STALE_MAX;
         let freed = std::mem::replace(&mut entry.value_bytes, bytes);
@@ -222,7 +223,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn equal_loads_are_merged() {
+    async fn concurrent_loads_are_coalesced() {
         let cache = Cache::new(1 << 20);
         let all = futures::future::join_all((1..=20).map(|n| get(&cache, "a", 10, Ok(n))));
         assert_eq!(all.await, [Some(1); 20]);
@@ -231,7 +232,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn stale_value_replaces_only_a_missing_decision() {
+    async fn stale_value_is_served_only_while_engine_is_unavailable() {
         let cache = Cache::new(1 << 20);
         for (pause, delay_ms, result, expected) in [
             (TTL, 1, Ok(1), Some(1)),

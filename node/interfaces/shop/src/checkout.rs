@@ -61,7 +61,7 @@ async fn render(cx: &Context, basket: &Basket, problems: &Problems) -> Reply {
         state @ (State::Ended { .. } | State::Cancelled) => {
             status::ended(cx, basket, &state, problems).await
         }
-        State::Ordered(order_id) => group::show_or_leave(cx, basket, order_id).await,
+        State::Ordered(order_id) => group::show_or_redirect(cx, basket, order_id).await,
     }
 }
 
@@ -72,17 +72,19 @@ async fn submit(cx: Context) -> Reply {
     }
     let mut problems = Problems::default();
     let outcome = match state::read(&cx, &basket).await? {
-        State::Held(held) => act(&cx, &mut basket, *held, &mut problems).await,
+        State::Held(held) => perform_action(&cx, &mut basket, *held, &mut problems).await,
         State::Ended { .. } | State::Cancelled if cx.value("do") == "again" => {
-            holding::again(&cx, &basket).await.map(Some)
+            holding::renew(&cx, &basket).await.map(Some)
         }
         _ => Ok(None),
     };
     let next = match outcome {
         Ok(next) => next,
-        // Another tab, a double click or the clock came first. The page shows the result.
-        Err(Error::Refused(why))
-            if state::is_gone(&why) || why.is("PAYMENT_OPEN") || why.is("KEY_REUSED") =>
+        // Another tab, a double click or the hold's expiry got there first. The page shows the result.
+        Err(Error::Refused(refusal))
+            if state::is_gone(&refusal)
+                || refusal.is("PAYMENT_OPEN")
+                || refusal.is("KEY_REUSED") =>
         {
             None
         }
@@ -100,18 +102,19 @@ async fn submit(cx: Context) -> Reply {
     }
 }
 
-/// Carries out a button of a basket that still has its seats. Returns the next URL, unless it is the basket's own.
-async fn act(
+/// Performs the posted action on a basket that still holds its seats. Returns the next URL, or `None` to stay on the
+/// basket.
+async fn perform_action(
     cx: &Context,
     basket: &mut Basket,
     held: Held,
     problems: &mut Problems,
 ) -> Result<Option<String>, Error> {
     let action = cx.value("do");
-    basket.remember(&held.hold);
+    basket.update_from(&held.hold);
     match (action, &held.hold.open_payment) {
         ("withdraw", Some(open)) if open.transfer.is_some() => basket.id.release(cx).await?,
-        // The buttons of an older page must not give up tickets whose money is on its way.
+        // A button on a stale page must not release tickets whose payment is pending.
         _ if state::is_pending(&held.hold) => {}
         ("switch", Some(open)) => payment::abandon(cx, basket, open).await?,
         ("switch" | "withdraw", None) => {}

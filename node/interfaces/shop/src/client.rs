@@ -1,4 +1,5 @@
-//! Calls the partner API, on each node in turn. Messages pass as bytes, so the transport is compiled only once.
+//! A round-robin client for the partner API, with retries. Messages pass as bytes, so the transport is compiled only
+//! once.
 
 use std::marker::PhantomData;
 use std::pin::Pin;
@@ -34,7 +35,7 @@ const MESSAGE_BYTES_MAX: usize = 32 << 20;
 
 pub struct Client {
     nodes: Vec<Arc<Node>>,
-    turn: AtomicUsize,
+    cursor: AtomicUsize,
 }
 
 struct Node {
@@ -68,7 +69,7 @@ impl Client {
         });
         Ok(Client {
             nodes: nodes.map(Arc::new).collect(),
-            turn: AtomicUsize::new(0),
+            cursor: AtomicUsize::new(0),
         })
     }
 
@@ -76,7 +77,7 @@ impl Client {
         &self.nodes[0].metrics
     }
 
-    /// Makes a unary call, and repeats the same bytes while the engine gives no decision.
+    /// Makes a unary call, and retries it with the same bytes while the engine is unavailable.
     pub fn call(&self, method: usize, request: Bytes) -> BoxFuture<'_, Result<Bytes, Refusal>> {
         Box::pin(async move {
             let deadline = Instant::now() + RETRY_FOR;
@@ -84,7 +85,7 @@ impl Client {
             loop {
                 let refusal = match self.next_node().call(method, request.clone()).await {
                     Err(refusal) if is_worth_retrying(&refusal) => refusal,
-                    decided => return decided,
+                    result => return result,
                 };
                 let delay = refusal.retry_after.unwrap_or_default().max(backoff);
                 if Instant::now() + delay >= deadline {
@@ -111,8 +112,8 @@ impl Client {
 
     /// Takes the healthiest nodes in turn. A node that is down gets probes instead, so that no buyer waits for it.
     fn next_node(&self) -> &Node {
-        let (turn, now) = (self.turn.fetch_add(1, Relaxed), Instant::now());
-        let node = |step: usize| &self.nodes[turn.wrapping_add(step) % self.nodes.len()];
+        let (cursor, now) = (self.cursor.fetch_add(1, Relaxed), Instant::now());
+        let node = |step: usize| &self.nodes[cursor.wrapping_add(step) % self.nodes.len()];
         let best = (0..self.nodes.len()).map(node).min_by_key(|node| {
             let mut health = node.health();
             if health.probe_at.is_some_and(|at| at <= now) {
@@ -182,7 +183,7 @@ impl Node {
     }
 }
 
-/// Reads that are shed are not repeated: the caches serve stale copies, and the engine gets the relief it asked for.
+/// Reads that the engine sheds under load are not retried, because the caches can serve stale copies.
 fn is_worth_retrying(refusal: &Refusal) -> bool {
     refusal.is_unavailable()
         && !matches!(refusal.get("shed"), "browsing" | "watching" | "polls")

@@ -1,4 +1,4 @@
-//! One request, as a handler sees it. `form`, `format` and `error_page` add more methods.
+//! The request context that every handler receives. `form`, `format` and `error_page` add more methods to it.
 
 use std::fmt::Display;
 use std::ops::Deref;
@@ -62,7 +62,7 @@ impl Context {
 
     /// Returns the path segment that matched `{name}` in the route.
     pub fn param(&self, name: &str) -> &str {
-        let found = self.request.params.iter().find(|(known, _)| *known == name);
+        let found = self.request.params.iter().find(|(it, _)| *it == name);
         found.map_or("", |(_, value)| value)
     }
 
@@ -137,7 +137,7 @@ impl Context {
     pub fn tf(&self, key: &str, values: &[(&str, &(dyn Display + Sync))]) -> String {
         fill(
             self.t(key),
-            &|name| match values.iter().find(|(known, _)| *known == name) {
+            &|name| match values.iter().find(|(it, _)| *it == name) {
                 Some((_, value)) => value.to_string(),
                 None => format!("{{{name}}}"),
             },

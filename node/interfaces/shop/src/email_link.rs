@@ -1,4 +1,4 @@
-//! Makes the link of an email from the one that its contact has stored, under the shop's present secret.
+//! Renews the link that a contact has stored, so that an email carries a token sealed with the shop's current secret.
 
 use serde::Serialize;
 
@@ -6,7 +6,7 @@ use crate::language::Language;
 use crate::order_link::{GiftLink, OrderLink};
 use crate::token::Keys;
 
-/// What the recipient of an email may see.
+/// The order or ticket that the recipient of an email may open.
 #[derive(Clone, Copy)]
 pub struct Target {
     pub event_id: u64,
@@ -16,7 +16,8 @@ pub struct Target {
     pub gift_place: Option<u32>,
 }
 
-/// Returns `None` for a path that is not the shop's, and for a token that no secret opens if there is no target.
+/// Returns the renewed path. If no secret opens its token, a new link is built for `target`. Returns `None` if there is
+/// no such target, or if the path is not the shop's.
 pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<String> {
     let (language, page) = path.strip_prefix('/')?.split_once('/')?;
     Language::from_code(language)?;
@@ -34,7 +35,7 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
     let keys = Keys::new(secrets)?;
     if let Ok(value) = keys.open(purpose, token, 0) {
         let renewed = keys.seal(purpose, &value, u64::MAX);
-        // A gift is recognised by its stored token, so another token has to name that one.
+        // A gift is recognised by its stored token, so a different token must refer to that one through a `GiftLink`.
         if renewed == token || kind != "t" {
             return Some(format!("/{language}/{kind}/{renewed}{query}"));
         }

@@ -1,11 +1,10 @@
-//! Why a request failed. `error_page` turns these errors into messages and pages.
+//! The errors of a request. `error_page` turns them into messages and pages.
 
 use std::collections::HashMap;
 use std::time::Duration;
 
 use tonic_types::StatusExt as _;
 
-/// Why a handler has no response of its own.
 #[derive(Clone, Debug)]
 pub enum Error {
     NotFound,
@@ -23,7 +22,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns whether the engine gave no decision.
+    /// Returns whether the engine was unavailable, so that the outcome of the call is unknown.
     pub fn is_unavailable(&self) -> bool {
         matches!(self, Error::Refused(refusal) if refusal.is_unavailable())
     }

@@ -67,14 +67,8 @@ pub async fn show(cx: &Context, error: Error) -> Response {
         Error::Internal(_) => (500, "internal", None),
     };
     let message = message.unwrap_or_else(|| cx.t(&format!("core.error.{name}.text")).to_owned());
-    render(
-        cx,
-        status,
-        cx.t(&format!("core.error.{name}.title")),
-        &message,
-        exits(cx),
-    )
-    .await
+    let title = cx.t(&format!("core.error.{name}.title"));
+    render(cx, status, title, &message, navigation(cx)).await
 }
 
 /// Renders the page for a form that was too large or did not arrive.
@@ -84,14 +78,8 @@ pub async fn unreadable(cx: &Context, status: u16) -> Response {
     } else {
         cx.t("core.error.incomplete")
     };
-    render(
-        cx,
-        status,
-        cx.t("core.error.refused.title"),
-        message,
-        exits(cx),
-    )
-    .await
+    let title = cx.t("core.error.refused.title");
+    render(cx, status, title, message, navigation(cx)).await
 }
 
 /// Offers to repeat the request. A form keeps its key, so it takes effect at most once.
@@ -140,7 +128,7 @@ async fn render(
         .render(&profile.unwrap_or_default(), body)
 }
 
-fn exits(cx: &Context) -> Markup {
+fn navigation(cx: &Context) -> Markup {
     html! {
         @if cx.is_post() { button.button.js-only type="button" data-back { (cx.t("core.back")) } }
         a.button.primary href=(cx.url("/")) { (cx.t("core.all_events")) }
@@ -156,7 +144,7 @@ fn is_not_found(refusal: &Refusal) -> bool {
     refusal.is("UNKNOWN_EVENT") || refusal.is("UNKNOWN_UPLOAD")
 }
 
-/// Tells the operator what the buyer cannot fix, at most once in ten seconds.
+/// Logs an error that the buyer cannot fix, at most once in ten seconds.
 fn log(shop: &Shop, refusal: &Refusal) {
     #[derive(Default)]
     struct LastPeriod(AtomicU64);

@@ -15,7 +15,7 @@ const KEY_FIELD: &str = "_key";
 const BUYER_COOKIE: &str = "buyer";
 const BUYER_LIFETIME: Duration = Duration::from_secs(24 * 3600);
 
-/// What each form of a private page carries.
+/// The hidden token in each form of a private page.
 #[derive(Serialize, Deserialize)]
 struct FormToken {
     key: Vec<u8>,
@@ -58,17 +58,17 @@ impl Context {
 
     /// Returns the first value of a field, or an empty string.
     pub fn value(&self, name: &str) -> &str {
-        let found = self.fields().iter().find(|(known, _)| known == name);
+        let found = self.fields().iter().find(|(it, _)| it == name);
         found.map_or("", |(_, value)| value)
     }
 
     pub fn values(&self, name: &str) -> Vec<&str> {
-        let found = self.fields().iter().filter(|(known, _)| known == name);
+        let found = self.fields().iter().filter(|(it, _)| it == name);
         found.map(|(_, value)| value.as_str()).collect()
     }
 
     pub fn has(&self, name: &str) -> bool {
-        self.fields().iter().any(|(known, _)| known == name)
+        self.fields().iter().any(|(it, _)| it == name)
     }
 
     pub fn number(&self, name: &str) -> Option<u32> {
@@ -132,15 +132,12 @@ impl Context {
     /// Returns the buyer of the cookie, else of the posted form, else a new one, and sets the cookie.
     pub fn buyer(&self) -> [u8; 16] {
         *self.request().buyer.get_or_init(|| {
-            let known = self
+            let existing = self
                 .buyer_cookie()
                 .or_else(|| Some(self.posted_token()?.buyer));
-            let buyer = known.unwrap_or_else(random);
-            self.set_cookie(
-                BUYER_COOKIE,
-                &self.seal("buyer", &buyer, u64::MAX),
-                Some(BUYER_LIFETIME),
-            );
+            let buyer = existing.unwrap_or_else(random);
+            let token = self.seal("buyer", &buyer, u64::MAX);
+            self.set_cookie(BUYER_COOKIE, &token, Some(BUYER_LIFETIME));
             buyer
         })
     }

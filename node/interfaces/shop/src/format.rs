@@ -31,13 +31,8 @@ impl Context {
 
     pub fn date_time(&self, ms: impl TryInto<i64>, zone: &str) -> String {
         let ms: i64 = ms.try_into().unwrap_or(i64::MAX);
-        self.tf(
-            "core.date_time",
-            &[
-                ("date", &self.date(ms, zone)),
-                ("time", &self.time(ms, zone)),
-            ],
-        )
+        let (date, time) = (self.date(ms, zone), self.time(ms, zone));
+        self.tf("core.date_time", &[("date", &date), ("time", &time)])
     }
 
     pub fn day(&self, date: jiff::civil::Date) -> String {
@@ -107,7 +102,7 @@ impl Context {
             .unwrap_or_default()
     }
 
-    /// Returns what the listing calls a category, section, fee or place.
+    /// Translates the name of a category, section, fee or location, using the event's listing.
     pub fn name<'a>(&self, event: &'a api::Event, raw: &'a str) -> &'a str {
         let wanted = raw.to_lowercase();
         let mut names = texts_in(event, self.language()).flat_map(|text| &text.names);

@@ -1,4 +1,4 @@
-//! Why an instance cannot sell, and how it tells operators and proxies.
+//! The reasons why a shop instance cannot sell, as reported to operators and proxies.
 
 use crate::error::{Refusal, UNREACHABLE};
 
@@ -59,7 +59,7 @@ impl Problem {
         Problem::OTHER,
     ];
 
-    pub fn of(refusal: &Refusal) -> Problem {
+    pub fn from_refusal(refusal: &Refusal) -> Problem {
         match refusal.reason.as_str() {
             reason if reason.starts_with("API_KEY_") => Problem::API_KEY,
             "FORBIDDEN" => Problem::API_KEY,

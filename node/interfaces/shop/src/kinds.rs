@@ -1,6 +1,7 @@
-//! Pickers for all that is not a single seat: standing places, passes, add-ons, time slots, trips, seasons and groups.
+//! Ticket pickers for everything but single seats: standing areas, passes, add-ons, time slots, trips, seasons and
+//! groups.
 //!
-//! Each kind narrows the event's sections down, and the buyer then counts tickets in the same form.
+//! Each kind filters the event's sections, and the buyer then chooses quantities in one shared form.
 
 mod groups;
 mod products;
@@ -18,7 +19,7 @@ use crate::checkout::{Selection, place, with_codes};
 use crate::prelude::*;
 
 /// The parameters that choose a trip or a time slot.
-const CHOSEN: [&str; 4] = ["from", "to", "day", "slot"];
+const CHOICE_PARAMS: [&str; 4] = ["from", "to", "day", "slot"];
 /// Fees and taxes are rounded for the whole order, so it may cost this many minor units more for each further ticket.
 const ROUNDING: i64 = 2;
 
@@ -31,12 +32,12 @@ pub fn routes(routes: &mut Routes) {
 
 /// Returns the picker of an event, or `None` if the seat picker suits it.
 pub async fn picker(cx: &Context, event_id: u64) -> Result<Option<Response>, Error> {
-    let offered = crate::offer::load(cx, event_id).await?;
-    let offer = &offered.offer;
+    let sale = crate::offer::load(cx, event_id).await?;
+    let offer = &sale.offer;
     if offer.has_seats && !offer.has_inventory && !offer.has_groups {
         return Ok(None);
     }
-    let inventory = visit::inventory(cx, &offered, None).await?;
+    let inventory = visit::inventory(cx, &sale, None).await?;
     let is_plain = !offer.has_groups
         && inventory
             .sections
@@ -59,30 +60,30 @@ fn has_map(offer: &api::SaleOffer, inventory: &api::GetInventoryResponse) -> boo
 }
 
 async fn page(cx: Context) -> Reply {
-    let event_id = crate::offer::requested(&cx).await?.event.event_id;
-    let visit = match Visit::begin(&cx, event_id).await? {
+    let event_id = crate::offer::from_path(&cx).await?.event.event_id;
+    let visit = match Visit::load(&cx, event_id).await? {
         Ok(visit) => visit,
-        Err(elsewhere) => return Ok(Response::redirect(&elsewhere)),
+        Err(path) => return Ok(Response::redirect(&path)),
     };
     if cx.is_post() && cx.has("apply") {
         let fields = cx
             .fields()
             .iter()
             .map(|(name, value)| (name.as_str(), value.as_str()));
-        let kept = fields.filter(|(name, _)| {
-            name.starts_with("n.") || CHOSEN.contains(name) || *name == "wheelchair"
+        let params = fields.filter(|(name, _)| {
+            name.starts_with("n.") || CHOICE_PARAMS.contains(name) || *name == "wheelchair"
         });
         return Ok(Response::redirect(
-            &visit.url("places", &Vec::from_iter(kept)),
+            &visit.url("places", &Vec::from_iter(params)),
         ));
     }
-    let mut inventory = visit::inventory(&cx, &visit.offered, None).await?;
+    let mut inventory = visit::inventory(&cx, &visit.sale, None).await?;
     let trip = trips::chosen(&cx, &inventory);
     let (chooser, mut products) = if inventory.stops.is_empty() {
         let (calendar, slot) = slots::calendar(&visit, &inventory);
         (calendar, products::list(&visit, &inventory, slot))
     } else if let Some(trip) = &trip {
-        inventory = visit::inventory(&cx, &visit.offered, Some(trip.clone())).await?;
+        inventory = visit::inventory(&cx, &visit.sale, Some(trip.clone())).await?;
         let mut products = products::list(&visit, &inventory, None);
         quotes::set_fares(&visit, trip, &mut products).await;
         (trips::chooser(&visit, &inventory), products)
@@ -95,7 +96,7 @@ async fn page(cx: Context) -> Reply {
         Ok(is_accepted) => (is_accepted, None),
         Err(error) => (false, Some(visit.problem(error, None)?)),
     };
-    groups::narrow(&cx, &inventory, &mut products);
+    groups::restrict(&cx, &inventory, &mut products);
     let has_products = !products.is_empty();
     products.retain(|product| !product.prices.is_empty());
     if cx.is_post() && problem.is_none() {
@@ -115,9 +116,9 @@ async fn page(cx: Context) -> Reply {
         @if has_products { (form(&visit, &products, problem.as_ref())) }
         (trips::timetable(&visit, &inventory))
     };
-    let header = ui::event_header(&cx, &visit.offered.event);
-    let is_gone = visit.is_open && visit.offered.offer.tickets == 0 && inventory.stops.is_empty();
-    let title = if is_gone && products.iter().map(|product| product.left).max() == Some(0) {
+    let header = ui::event_header(&cx, &visit.sale.event);
+    let is_sold_out = visit.is_open && visit.sale.offer.tickets == 0 && inventory.stops.is_empty();
+    let title = if is_sold_out && products.iter().map(|product| product.left).max() == Some(0) {
         "seats.none_left"
     } else {
         "kinds.title"
@@ -126,7 +127,7 @@ async fn page(cx: Context) -> Reply {
 }
 
 fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Markup {
-    let (cx, offer) = (&visit.cx, &visit.offered.offer);
+    let (cx, offer) = (&visit.cx, &visit.sale.offer);
     let order_fee = products
         .iter()
         .flat_map(|product| &product.prices)
@@ -140,7 +141,7 @@ fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Marku
         script type="module" src=(crate::assets::url("kinds.js")) {}
     };
     let body = html! {
-        (visit.hidden(&CHOSEN))
+        (visit.hidden(&CHOICE_PARAMS))
         @if products.is_empty() {
             p { @if offer.takes_codes { (cx.t("kinds.code_required")) } @else { (cx.t("seats.none_left")) } }
         }
@@ -159,16 +160,15 @@ fn form(visit: &Visit, products: &[Product], problem: Option<&Problem>) -> Marku
 
 /// Links to the other ways of getting tickets.
 async fn links(visit: &Visit, inventory: &api::GetInventoryResponse) -> Markup {
-    let (cx, offer) = (&visit.cx, &visit.offered.offer);
+    let (cx, offer) = (&visit.cx, &visit.sale.offer);
     let request = api::ListOffersRequest {
         event_id: visit.event_id(),
         ..Default::default()
     };
     let resale = cx.cached(request, 5).await;
     let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
-    let can_wait = offer.tickets == 0
-        && offer.next_batch_ms == 0
-        && visit.offered.event.waiting_room.is_none();
+    let can_wait =
+        offer.tickets == 0 && offer.next_batch_ms == 0 && visit.sale.event.waiting_room.is_none();
     let has_map = has_map(offer, inventory) && offer.tickets > 0;
     html! {
         @if can_wait || has_map || has_resale {
@@ -194,14 +194,12 @@ async fn hold(
         .map(|tickets| i64::from(tickets.count))
         .sum();
     let total_max = shown.map(|shown| shown.saturating_add(ROUNDING * (tickets - 1)));
-    place(
-        &visit.cx,
-        Selection {
-            lines,
-            trip,
-            ..visit.selection(total_max)
-        },
-    )
-    .await
-    .map_err(|error| products::name_shortage(&visit.cx, products, error))
+    let selection = Selection {
+        lines,
+        trip,
+        ..visit.selection(total_max)
+    };
+    place(&visit.cx, selection)
+        .await
+        .map_err(|error| products::explain_shortage(&visit.cx, products, error))
 }

@@ -88,11 +88,8 @@ fn parse(files: Files) -> Texts {
         if let Some(refusals) = table.remove("refusal") {
             flatten("refusal".into(), refusals, &mut texts);
         }
-        flatten(
-            name.trim_end_matches(".toml").into(),
-            toml::Value::Table(table),
-            &mut texts,
-        );
+        let stem = name.trim_end_matches(".toml");
+        flatten(stem.into(), toml::Value::Table(table), &mut texts);
     }
     texts
 }

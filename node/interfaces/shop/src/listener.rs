@@ -57,7 +57,7 @@ impl Server {
             loop {
                 let max = server.shop().config().connections_max;
                 let has_room = connections.len() < max;
-                // Idle connections must not take the last places, or newcomers would wait for them to time out.
+                // Idle connections must not take the last slots, or new clients would wait for them to time out.
                 let keep_alive = connections.len() < max / 4 * 3;
                 let accepted = tokio::select! {
                     () = &mut stop => break,
@@ -98,7 +98,7 @@ async fn serve_connection(
 ) {
     let config = server.shop().config();
     let is_proxy = address::is_trusted(peer, &config.trusted_proxies);
-    let (_counted, open) = Counted::new(server.shop().state(), address::key(peer));
+    let (_guard, open) = ConnectionGuard::new(server.shop().state(), address::key(peer));
     if !is_proxy
         && config.limit_factor > 0
         && open > CONNECTIONS_PER_CLIENT.saturating_mul(config.limit_factor)
@@ -142,21 +142,21 @@ async fn serve_connection(
 struct OpenConnections(Mutex<HashMap<[u8; 16], u32>>);
 
 /// Counts one connection while it lives.
-struct Counted(Arc<OpenConnections>, [u8; 16]);
+struct ConnectionGuard(Arc<OpenConnections>, [u8; 16]);
 
-impl Counted {
+impl ConnectionGuard {
     /// Also returns how many connections the client now has.
-    fn new(all: Arc<OpenConnections>, client: [u8; 16]) -> (Counted, u32) {
+    fn new(all: Arc<OpenConnections>, client: [u8; 16]) -> (ConnectionGuard, u32) {
         let mut counts = all.0.lock().unwrap_or_else(PoisonError::into_inner);
         let count = counts.entry(client).or_default();
         *count += 1;
-        (Counted(all.clone(), client), *count)
+        (ConnectionGuard(all.clone(), client), *count)
     }
 }
 
-impl Drop for Counted {
+impl Drop for ConnectionGuard {
     fn drop(&mut self) {
-        let Counted(all, client) = &*self;
+        let ConnectionGuard(all, client) = &*self;
         let mut counts = all.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(count @ 2..) = counts.remove(client) {
             counts.insert(*client, count - 1);

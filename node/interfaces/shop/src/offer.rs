@@ -1,30 +1,30 @@
-//! An event with what the shop can sell of it, and its prices as buyers read them.
+//! Loads an event with its offer (the tickets and prices on sale), and renders its prices.
 
 use crate::prelude::*;
 
-/// The number of tickets left is shown from here down.
+/// The number of remaining tickets is shown when it is at most this.
 const FEW_TICKETS: u32 = 10;
 /// Keeps the page light for an event with a category for each time slot.
 const CATEGORIES_MAX: usize = 30;
 
-pub struct Offered {
+pub struct Sale {
     pub event: api::Event,
     pub offer: api::SaleOffer,
 }
 
-/// Returns the offer as of the last second, or an older one while the engine is unavailable.
-/// Of an archived event's offer it has only the currency.
-pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Offered>, Error> {
+/// Returns the offer, cached for a second, or for longer while the engine is unavailable. An archived event's offer has
+/// only its currency.
+pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
     fetch(cx, event_id, true).await
 }
 
 /// Returns the offer of the event that the path names, unless it is hidden.
-pub async fn requested(cx: &Context) -> Result<Arc<Offered>, Error> {
-    let offered = load(cx, cx.id("event")?).await?;
-    if offered.is_hidden() {
+pub async fn from_path(cx: &Context) -> Result<Arc<Sale>, Error> {
+    let sale = load(cx, cx.id("event")?).await?;
+    if sale.is_hidden() {
         return Err(Error::NotFound);
     }
-    Ok(offered)
+    Ok(sale)
 }
 
 pub fn is_draft(event: &api::Event) -> bool {
@@ -32,11 +32,11 @@ pub fn is_draft(event: &api::Event) -> bool {
 }
 
 /// Also loads an archived event, so it is only for visitors who have an order.
-pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Offered>, Error> {
+pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
     fetch(cx, event_id, false).await
 }
 
-async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Offered>, Error> {
+async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Sale>, Error> {
     let read = async {
         let request = api::GetOfferRequest {
             event_id,
@@ -45,30 +45,25 @@ async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Of
         };
         let response = cx.call(request).await?;
         let bytes = 4 * prost::Message::encoded_len(&response);
-        let mut offered = Offered {
+        let mut sale = Sale {
             event: response.event.unwrap_or_default(),
             offer: response.offer.unwrap_or_default(),
         };
-        offered.event.takes_reminders &= offered.offer.sends_email;
+        sale.event.takes_reminders &= sale.offer.sends_email;
         // A sandbox that is left in the configuration would give real tickets away.
-        if !offered.event.test_mode && cx.config().is_published() {
-            offered
-                .offer
+        if !sale.event.test_mode && cx.config().is_published() {
+            sale.offer
                 .providers
                 .retain(|provider| provider.kind != "sandbox");
         }
-        Ok::<_, Error>((offered, bytes))
+        Ok::<_, Error>((sale, bytes))
     };
-    cx.memo(
-        format!("offer/{event_id}/{skip_archive}"),
-        Duration::from_secs(1),
-        read,
-    )
-    .await
+    let key = format!("offer/{event_id}/{skip_archive}");
+    cx.memo(key, Duration::from_secs(1), read).await
 }
 
-impl Offered {
-    /// A draft has pages only once it sells, for those who are given the link.
+impl Sale {
+    /// A draft is hidden until it goes on sale or has a waiting room. Then anyone with its link can open it.
     pub fn is_hidden(&self) -> bool {
         let event = &self.event;
         is_draft(event)
@@ -93,16 +88,13 @@ impl Offered {
         let mut names = texts
             .filter(|text| language.matches(&text.language))
             .flat_map(|text| &text.names);
-        Some(
-            &names
-                .find(|named| named.name.eq_ignore_ascii_case(name))?
-                .text,
-        )
+        let entry = names.find(|it| it.name.eq_ignore_ascii_case(name))?;
+        Some(&entry.text)
     }
 
     pub fn rule_name(&self, language: Language, id: &str) -> String {
         self.listed_name(language, id)
-            .map_or_else(|| readable(id), str::to_owned)
+            .map_or_else(|| humanize(id), str::to_owned)
     }
 
     /// Returns a ticket type's name from the listing or the price list, or else its ID as a word.
@@ -125,7 +117,7 @@ impl Offered {
             .find(|name| matches!(name.language.as_str(), "" | "en"))
             .or(names.first())
             .filter(|other| other.name != id);
-        let name = other.map_or_else(|| readable(id), |other| other.name.clone());
+        let name = other.map_or_else(|| humanize(id), |other| other.name.clone());
         // Only plain names are translated: "Child under 14" must keep its condition.
         language
             .text(&format!("offer.types.{}", name.to_lowercase()))
@@ -134,17 +126,10 @@ impl Offered {
 
     /// Returns the all-in price of a category's first ticket type: in one section, or else the lowest.
     pub fn price(&self, category: u32, section: Option<u32>) -> Option<i64> {
-        let price = self
-            .offer
-            .categories
-            .get(category as usize)?
-            .prices
-            .first()?;
-        let there = price
-            .sections
-            .iter()
-            .find(|one| Some(one.section) == section);
-        Some(there.map_or(price.total, |one| one.total))
+        let category = self.offer.categories.get(category as usize)?;
+        let price = category.prices.first()?;
+        let in_section = price.sections.iter().find(|it| Some(it.section) == section);
+        Some(in_section.map_or(price.total, |it| it.total))
     }
 
     /// Returns the lowest price of the other ticket types, if it is below the advertised price.
@@ -166,25 +151,20 @@ impl Offered {
         }
     }
 
-    fn amount(&self, cx: &Context, amount: i64) -> String {
+    pub fn money(&self, cx: &Context, amount: i64) -> String {
         cx.money(amount, &self.offer.currency, self.offer.decimals)
     }
 }
 
 /// Turns an ID such as `early-bird` into "Early bird".
-pub fn readable(id: &str) -> String {
-    let mut letters = id.chars().map(|letter| {
-        if matches!(letter, '-' | '_') {
-            ' '
-        } else {
-            letter
-        }
-    });
-    let first = letters.next();
+pub fn humanize(id: &str) -> String {
+    let words = id.replace(['-', '_'], " ");
+    let mut chars = words.chars();
+    let first = chars.next();
     first
         .into_iter()
         .flat_map(char::to_uppercase)
-        .chain(letters)
+        .chain(chars)
         .collect()
 }
 
@@ -193,8 +173,8 @@ pub fn picture_path(event_id: u64, upload_id: &str) -> String {
 }
 
 /// Lists each category with its all-in prices, what is left of it, and the next price rise.
-pub fn price_table(cx: &Context, offered: &Offered) -> Markup {
-    let priced = offered
+pub fn price_table(cx: &Context, sale: &Sale) -> Markup {
+    let priced = sale
         .offer
         .categories
         .iter()
@@ -206,25 +186,25 @@ pub fn price_table(cx: &Context, offered: &Offered) -> Markup {
         .unwrap_or(0);
     html! {
         ul.list {
-            @for category in priced.clone().take(CATEGORIES_MAX) { (category_row(cx, offered, category)) }
+            @for category in priced.clone().take(CATEGORIES_MAX) { (category_row(cx, sale, category)) }
         }
         p.small.muted {
-            @if !offered.is_free() { (cx.t("offer.all_in")) }
-            @if order_fee > 0 { " " (cx.tf("offer.order_fee", &[("fee", &offered.amount(cx, order_fee))])) }
+            @if !sale.is_free() { (cx.t("offer.all_in")) }
+            @if order_fee > 0 { " " (cx.tf("offer.order_fee", &[("fee", &sale.money(cx, order_fee))])) }
             @if priced.count() > CATEGORIES_MAX { " " (cx.t("offer.more_categories")) }
         }
     }
 }
 
-fn category_row(cx: &Context, offered: &Offered, category: &api::CategoryOffer) -> Markup {
-    let (event, first) = (&offered.event, &category.prices[0]);
+fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Markup {
+    let (event, first) = (&sale.event, &category.prices[0]);
     let total = |price: &api::AllInPrice| match price.total_most {
         0 => cx.t("offer.free").to_owned(),
-        most if most == price.total => offered.amount(cx, most),
-        _ => cx.tf("offer.from", &[("price", &offered.amount(cx, price.total))]),
+        most if most == price.total => sale.money(cx, most),
+        _ => cx.tf("offer.from", &[("price", &sale.money(cx, price.total))]),
     };
     let may_return =
-        offered.offer.next_batch_ms > 0 || event.seats.as_ref().is_some_and(|seats| seats.held > 0);
+        sale.offer.next_batch_ms > 0 || event.seats.as_ref().is_some_and(|seats| seats.held > 0);
     let color = category
         .color
         .strip_prefix('#')
@@ -242,7 +222,7 @@ fn category_row(cx: &Context, offered: &Offered, category: &api::CategoryOffer) 
                                 (ui::badge(Tone::Warning, cx.t("offer.none_now")))
                             } @else if category.tickets == 0 {
                                 (ui::badge(Tone::Danger, cx.t("offer.sold_out")))
-                            } @else if category.tickets == category.accessible_tickets && offered.offer.tickets > category.tickets {
+                            } @else if category.tickets == category.accessible_tickets && sale.offer.tickets > category.tickets {
                                 (ui::badge(Tone::Warning, cx.t("offer.only_accessible")))
                             } @else if category.tickets <= FEW_TICKETS && event.stops.is_empty() {
                                 (ui::badge(Tone::Warning, cx.tf("offer.left", &[("n", &category.tickets)])))
@@ -251,10 +231,10 @@ fn category_row(cx: &Context, offered: &Offered, category: &api::CategoryOffer) 
                     }
                     span.price { (total(first)) }
                 }
-                @if let Some(rise) = rise(cx, offered, first) { div.small.muted { (rise) } }
+                @if let Some(rise) = price_rise(cx, sale, first) { div.small.muted { (rise) } }
                 @for price in category.prices.iter().filter(|price| price.total != first.total) {
                     div.row.between.small.muted {
-                        span { (offered.type_name(cx.language(), &price.ticket_type)) }
+                        span { (sale.type_name(cx.language(), &price.ticket_type)) }
                         span { (total(price)) }
                     }
                 }
@@ -264,15 +244,15 @@ fn category_row(cx: &Context, offered: &Offered, category: &api::CategoryOffer) 
 }
 
 /// Announces when a price ends.
-fn rise(cx: &Context, offered: &Offered, price: &api::AllInPrice) -> Option<String> {
-    let time = |at_ms: u64| cx.date_time(at_ms, &offered.event.time_zone);
+fn price_rise(cx: &Context, sale: &Sale, price: &api::AllInPrice) -> Option<String> {
+    let time = |at_ms: u64| cx.date_time(at_ms, &sale.event.time_zone);
     let Some(tier) = &price.tier else {
-        let kind = offered
+        let kind = sale
             .offer
             .ticket_types
             .iter()
             .find(|kind| kind.ticket_type == price.ticket_type)?;
-        let name = offered.type_name(cx.language(), &kind.ticket_type);
+        let name = sale.type_name(cx.language(), &kind.ticket_type);
         return (kind.until_ms > 0).then(|| {
             cx.tf(
                 "offer.until",
@@ -285,10 +265,8 @@ fn rise(cx: &Context, offered: &Offered, price: &api::AllInPrice) -> Option<Stri
         (_, 0) => "offer.tier_count",
         _ => "offer.tier_both",
     };
-    let (name, next) = (
-        offered.rule_name(cx.language(), &tier.name),
-        offered.amount(cx, tier.next_total),
-    );
+    let name = sale.rule_name(cx.language(), &tier.name);
+    let next = sale.money(cx, tier.next_total);
     Some(cx.tf(
         key,
         &[

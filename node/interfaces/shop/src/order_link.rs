@@ -15,7 +15,7 @@ pub struct OrderLink {
     revision: u32,
 }
 
-/// It stops working when its ticket gets new codes, unless it is the link of the ticket's recipient.
+/// A link to one ticket. It stops working when the ticket is reissued, unless it belongs to a gift's recipient.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct TicketLink {
     pub event_id: u64,
@@ -24,7 +24,8 @@ pub struct TicketLink {
     pub generation: u32,
 }
 
-/// Stands for the link in the contact of a gift's recipient, whose secret may be gone. It also reads as a `TicketLink`.
+/// Replaces the link stored for a gift's recipient, whose sealing secret may have been retired. It also decodes as a
+/// `TicketLink`.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct GiftLink {
     ticket: TicketLink,
@@ -39,7 +40,7 @@ pub struct Order {
     pub details: api::GetOrderDetailsResponse,
     /// Empty after an erasure.
     pub contact: api::Contact,
-    /// Those that were given away have no codes.
+    /// Tickets that were given away have no codes.
     pub tickets: Vec<api::Ticket>,
     /// The visitor is signed in with the order's address, or uses the browser that bought it.
     pub is_owner: bool,
@@ -90,7 +91,7 @@ impl OrderLink {
         }
     }
 
-    /// Returns a link that ends all earlier ones once it is in the order's contact.
+    /// Returns a link that invalidates all earlier ones once it is stored in the order's contact.
     pub fn replacement(&self, browser: [u8; 16], email_changes: u32) -> OrderLink {
         OrderLink {
             revision: self.revision.max(email_changes) + 1,
@@ -98,7 +99,7 @@ impl OrderLink {
         }
     }
 
-    pub fn is_of_browser(&self, cx: &Context) -> bool {
+    pub fn belongs_to_browser(&self, cx: &Context) -> bool {
         self.browser
             .zip(cx.buyer_cookie())
             .is_some_and(|(start, cookie)| cookie.starts_with(&start))
@@ -177,25 +178,26 @@ impl GiftLink {
 impl Order {
     /// Reads the order of the request's token.
     pub async fn open(cx: &Context) -> Result<Order, Error> {
-        let shown = OrderLink::read(cx, cx.param("token"))?;
-        let (event_id, order_id) = (shown.event_id, shown.id());
-        let details = cx
-            .call(api::GetOrderDetailsRequest {
-                event_id,
-                order_id,
-                with_actions: true,
-            })
-            .await?;
+        let presented = OrderLink::read(cx, cx.param("token"))?;
+        let (event_id, order_id) = (presented.event_id, presented.id());
+        let request = api::GetOrderDetailsRequest {
+            event_id,
+            order_id,
+            with_actions: true,
+        };
+        let details = cx.call(request).await?;
         let contact = details.contact.clone().unwrap_or_default();
         let newest = OrderLink::read(cx, &contact.order_url)
             .ok()
             .filter(|newest| {
-                newest.revision > 0 && newest.related(event_id, &shown.order_id) != shown
+                newest.revision > 0 && newest.related(event_id, &presented.order_id) != presented
             });
-        let link = newest.map_or(shown, |newest| newest.related(event_id, &shown.order_id));
+        let link = newest.map_or(presented, |newest| {
+            newest.related(event_id, &presented.order_id)
+        });
         // Staff cannot make a new link, so after they change the address, only a sign-in opens the order.
         let needs_sign_in = link.revision < details.email_changes;
-        let is_owner = (link.is_of_browser(cx) && !needs_sign_in)
+        let is_owner = (link.belongs_to_browser(cx) && !needs_sign_in)
             || sign_in::email(cx)
                 .is_some_and(|email| sign_in::address(&contact.mail) == Some(email));
         // An erasure removes the newest link and the address, but not the count of changes.
@@ -223,13 +225,8 @@ impl Order {
         } else {
             format!("{}?{}", cx.path(), cx.query_string())
         };
-        (!self.is_owner).then(|| {
-            Response::redirect(&sign_in::url(
-                cx,
-                next.trim_end_matches('?'),
-                self.link.event_id,
-            ))
-        })
+        let next = next.trim_end_matches('?');
+        (!self.is_owner).then(|| Response::redirect(&sign_in::url(cx, next, self.link.event_id)))
     }
 
     pub fn ticket(&self, wanted: u32) -> Option<&api::Ticket> {
@@ -269,15 +266,13 @@ pub async fn tickets(
     order_id: Bytes,
     places: Vec<u32>,
 ) -> Result<Vec<api::Ticket>, Error> {
-    match cx
-        .call(api::GetTicketsRequest {
-            event_id,
-            order_id,
-            places,
-            draw: false,
-        })
-        .await
-    {
+    let request = api::GetTicketsRequest {
+        event_id,
+        order_id,
+        places,
+        draw: false,
+    };
+    match cx.call(request).await {
         Err(refusal) if refusal.is("ORDER_CANCELLED") || refusal.is("UNKNOWN_TICKET") => {
             Ok(Vec::new())
         }
@@ -300,10 +295,8 @@ pub fn place(ticket: &api::Ticket) -> u32 {
 
 /// Names a ticket's seat in the visitor's language, after its trip if it has one.
 pub fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
-    let (mut seat, trip) = (
-        ticket.seat.clone().unwrap_or_default(),
-        ticket.trip.as_ref(),
-    );
+    let mut seat = ticket.seat.clone().unwrap_or_default();
+    let trip = ticket.trip.as_ref();
     let section = trip.map_or(seat.section.as_str(), |trip| {
         coach(&seat.section, &trip.from_stop)
     });

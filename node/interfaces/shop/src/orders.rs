@@ -1,4 +1,4 @@
-//! What a buyer has after paying: the list of orders, one order, one ticket, and their own data.
+//! The pages that a buyer uses after paying: the order list, an order, a ticket, and their personal data.
 
 mod contact;
 mod invoice;

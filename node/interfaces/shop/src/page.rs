@@ -1,4 +1,4 @@
-//! The frame of every page: its head, the organiser's header and footer, and its content security policy.
+//! The layout of every page: its head, the organiser's header and footer, and its content security policy.
 
 use maud::{DOCTYPE, Markup, html};
 use proto::channel::v1::GetProfileResponse as Profile;
@@ -79,27 +79,21 @@ impl Page {
         Page { step, ..self }
     }
 
-    pub fn narrow(self) -> Page {
-        Page {
-            is_narrow: true,
-            ..self
-        }
+    pub fn narrow(mut self) -> Page {
+        self.is_narrow = true;
+        self
     }
 
     /// Omits the header and footer, and lets any site frame the page.
-    pub fn embedded(self) -> Page {
-        Page {
-            is_embedded: true,
-            ..self
-        }
+    pub fn embedded(mut self) -> Page {
+        self.is_embedded = true;
+        self
     }
 
     /// Reloads the page after this time, also without scripts.
-    pub fn refresh(self, seconds: u64) -> Page {
-        Page {
-            refresh_s: Some(seconds),
-            ..self
-        }
+    pub fn refresh(mut self, seconds: u64) -> Page {
+        self.refresh_s = Some(seconds);
+        self
     }
 
     /// Lets the page load from another origin.

@@ -1,6 +1,6 @@
 //! The seat picker: best available, a live map or a list, in one form. Buying and exchanging both use it.
 //!
-//! It refills itself from the request, so after a refusal a page only renders it again.
+//! It restores its state from the request, so a page handles a rejected choice by rendering it again.
 
 mod best;
 mod choice;
@@ -12,7 +12,7 @@ pub use choice::{Area, Choice, TICKETS_MAX, View};
 use serde_json::json;
 
 use crate::assets;
-use crate::offer::{self, Offered};
+use crate::offer::{self, Sale};
 use crate::plan::availability::Availability;
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
@@ -32,20 +32,19 @@ pub struct Picker<'a> {
     pub held: &'a [api::SeatRun],
     /// Further fields, above the button.
     pub extra: Option<Markup>,
-    pub hide_prices: bool,
     /// Why the posted choice was refused.
     pub refusal: Option<&'a Refusal>,
 }
 
-/// What every view needs.
+/// The state that all views share.
 struct Form<'a> {
     cx: &'a Context,
     picker: &'a Picker<'a>,
-    offered: &'a Offered,
+    sale: &'a Sale,
     choice: Choice,
 }
 
-/// What the map and the list also need.
+/// The seat data that only the map and the list need.
 struct Seats {
     plan: Arc<Plan>,
     available: Availability,
@@ -55,14 +54,14 @@ struct Seats {
 
 /// Renders the picker, with its styles and scripts.
 pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
-    let offered = offer::load(cx, picker.event_id).await?;
+    let sale = offer::load(cx, picker.event_id).await?;
     let form = Form {
         cx,
         picker: &picker,
-        offered: &offered,
+        sale: &sale,
         choice: Choice::read(cx),
     };
-    let has_seats = offered.offer.has_seats;
+    let has_seats = sale.offer.has_seats;
     let wanted = if has_seats {
         form.choice.view
     } else {
@@ -108,7 +107,7 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
                 @if has_seats {
                     nav.tabs id="views" aria-label=(cx.t("seats.views")) {
                         @for (tab, label) in tabs {
-                            a.js-only[tab == View::Map] href=(form.choice.url_of(tab, picker.url))
+                            a.js-only[tab == View::Map] href=(form.choice.view_url(tab, picker.url))
                                 aria-current=[(tab == view).then_some("page")] { (label) }
                         }
                     }
@@ -142,10 +141,10 @@ pub fn standing_areas(
 
 impl Form<'_> {
     async fn seats(&self, plan: &Arc<Plan>) -> Option<Seats> {
-        let mut available = Availability::load(self.cx, self.picker.event_id, &self.offered.offer)
+        let mut available = Availability::load(self.cx, self.picker.event_id, &self.sale.offer)
             .await
             .ok()?;
-        let mut categories = 0..self.offered.offer.categories.len() as u32;
+        let mut categories = 0..self.sale.offer.categories.len() as u32;
         if !categories.all(|category| self.sells(category)) {
             for (section, details) in (0..).zip(&plan.map.sections) {
                 let seats = (0..).zip(details.rows.iter().flat_map(|row| &row.seats));
@@ -155,7 +154,7 @@ impl Form<'_> {
             }
         }
         self.held().for_each(|seat| available.set(seat, true));
-        // The refusal may be newer than the watch.
+        // The refusal may be more recent than the cached availability.
         if let Some(refusal) = self.picker.refusal
             && (refusal.is("SEAT_TAKEN") || refusal.is("SEAT_BLOCKED"))
             && let (Ok(section), Ok(seat)) =
@@ -164,12 +163,8 @@ impl Form<'_> {
             available.set(api::SeatRef { section, seat }, false);
         }
         let mut tables = Vec::new();
-        if self.offered.offer.has_inventory {
-            let request = api::GetInventoryRequest {
-                event_id: self.picker.event_id,
-                trip: None,
-            };
-            let inventory = self.cx.cached(request, 2).await.ok()?;
+        if self.sale.offer.has_inventory {
+            let inventory = self.cx.inventory(self.picker.event_id, 2).await.ok()?;
             let found = inventory
                 .sections
                 .iter()
@@ -184,20 +179,15 @@ impl Form<'_> {
     }
 
     fn held(&self) -> impl Iterator<Item = api::SeatRef> {
-        self.picker.held.iter().flat_map(
-            |&api::SeatRun {
-                 section,
-                 first,
-                 count,
-             }| {
-                (first..first + count).map(move |seat| api::SeatRef { section, seat })
-            },
-        )
+        self.picker.held.iter().flat_map(|run| {
+            let section = run.section;
+            (run.first..run.first + run.count).map(move |seat| api::SeatRef { section, seat })
+        })
     }
 
     /// Returns false for add-ons, and for a category that has no price and that no promo code can unlock.
     fn sells(&self, category: u32) -> bool {
-        let offer = &self.offered.offer;
+        let offer = &self.sale.offer;
         let needs_price = !offer.currency.is_empty() && !offer.takes_codes;
         let category = offer.categories.get(category as usize);
         category
@@ -205,31 +195,23 @@ impl Form<'_> {
     }
 
     fn tickets_max(&self) -> u32 {
-        let of_pass = self.picker.party.map_or(TICKETS_MAX, |(_, max)| max);
-        self.picker.quantity.unwrap_or(
-            self.offered
-                .tickets_max()
-                .min(of_pass)
-                .clamp(1, TICKETS_MAX),
-        )
+        let pass_max = self.picker.party.map_or(TICKETS_MAX, |(_, max)| max);
+        let max = self.sale.tickets_max().min(pass_max);
+        self.picker.quantity.unwrap_or(max.clamp(1, TICKETS_MAX))
     }
 
     /// Translates a name from the plan.
     fn name<'a>(&'a self, raw: &'a str) -> &'a str {
-        self.cx.name(&self.offered.event, raw)
+        self.cx.name(&self.sale.event, raw)
     }
 
     fn all_in(&self, category: u32) -> Option<&api::AllInPrice> {
-        let category = self.offered.offer.categories.get(category as usize)?;
-        category.prices.first().filter(|_| !self.picker.hide_prices)
+        let category = self.sale.offer.categories.get(category as usize)?;
+        category.prices.first()
     }
 
     fn money(&self, amount: i64) -> String {
-        self.cx.money(
-            amount,
-            &self.offered.offer.currency,
-            self.offered.offer.decimals,
-        )
+        self.sale.money(self.cx, amount)
     }
 
     /// Returns the all-in price of one ticket in a section, or the category's range.
@@ -243,15 +225,15 @@ impl Form<'_> {
                     self.money(price.total_most)
                 )
             }
-            Some(price) => self.money(self.offered.price(category, section).unwrap_or(price.total)),
+            Some(price) => self.money(self.sale.price(category, section).unwrap_or(price.total)),
         }
     }
 
     /// Returns a category's colour, which the plan may leave out.
     fn color(&self, category: u32) -> &str {
         const FALLBACKS: [&str; 4] = ["#3b6fd4", "#c2571a", "#1c8a66", "#9455c2"];
-        let known = self.offered.offer.categories.get(category as usize);
-        let color = known.map_or("", |category| &category.color);
+        let offer = self.sale.offer.categories.get(category as usize);
+        let color = offer.map_or("", |category| &category.color);
         let digits = color.strip_prefix('#').unwrap_or_default();
         let is_valid = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
         if is_valid {
@@ -266,10 +248,10 @@ impl Form<'_> {
     }
 
     fn script_data(&self) -> serde_json::Value {
-        let (cx, offer) = (self.cx, &self.offered.offer);
+        let (cx, offer) = (self.cx, &self.sale.offer);
         let categories = (0..).zip(&offer.categories).map(|(index, category)| {
             let price = self.all_in(index).map(|price| {
-                let sections: Vec<_> = price.sections.iter().map(|one| (one.section, one.total)).collect();
+                let sections: Vec<_> = price.sections.iter().map(|it| (it.section, it.total)).collect();
                 json!({"total": price.total, "most": price.total_most, "once": price.order_fees, "sections": sections})
             });
             let (name, color) = (self.name(&category.name), self.color(index));

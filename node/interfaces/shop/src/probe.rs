@@ -17,11 +17,11 @@ const GRACE: Duration = Duration::from_secs(3);
 
 /// Probes until it is dropped.
 pub async fn run(shop: Shop) {
-    let mut verdict = Verdict::default();
+    let mut monitor = Monitor::default();
     loop {
-        let began = Instant::now();
+        let started = Instant::now();
         let result = probe(&shop).await;
-        verdict.update(shop.metrics(), began, result);
+        monitor.update(shop.metrics(), started, result);
         sleep(INTERVAL).await;
     }
 }
@@ -38,12 +38,12 @@ async fn probe(shop: &Shop) -> Result<(), Refusal> {
 }
 
 #[derive(Default)]
-struct Verdict {
+struct Monitor {
     failing_since: Option<Instant>,
 }
 
-impl Verdict {
-    fn update(&mut self, metrics: &Metrics, began: Instant, result: Result<(), Refusal>) {
+impl Monitor {
+    fn update(&mut self, metrics: &Metrics, started: Instant, result: Result<(), Refusal>) {
         let before = metrics.problem();
         match result {
             Ok(()) => {
@@ -52,11 +52,11 @@ impl Verdict {
                 }
                 metrics.set_problem(None);
             }
-            // The limit of probes says nothing about holds.
+            // A rate-limited probe does not imply that holds fail.
             Err(refusal) if refusal.is("RATE_LIMITED") => {}
             Err(refusal) => {
-                let has_lasted = self.failing_since.get_or_insert(began).elapsed() >= GRACE;
-                let problem = Some(Problem::of(&refusal));
+                let has_lasted = self.failing_since.get_or_insert(started).elapsed() >= GRACE;
+                let problem = Some(Problem::from_refusal(&refusal));
                 if (has_lasted || before.is_some()) && problem != before {
                     tracing::warn!(target: LOG_TARGET, reason = %refusal.reason, detail = %refusal.message, "the shop cannot sell");
                     metrics.set_problem(problem);
@@ -73,7 +73,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn only_lasting_failures_withdraw_an_instance() {
         let metrics = Metrics::new(&prometheus::Registry::new()).unwrap();
-        let mut verdict = Verdict::default();
+        let mut monitor = Monitor::default();
         for (reason, takes_s, expected) in [
             (Some("RATE_LIMITED"), 8, Some("starting")),
             (Some("API_KEY_INVALID"), 0, Some("api_key")),
@@ -87,13 +87,10 @@ mod tests {
             (Some("RATE_LIMITED"), 8, None),
             (Some("NO_LEADER"), 8, Some("no_leader")),
         ] {
-            let began = Instant::now();
+            let started = Instant::now();
             sleep(Duration::from_secs(takes_s)).await;
-            verdict.update(
-                &metrics,
-                began,
-                reason.map(Refusal::new).map_or(Ok(()), Err),
-            );
+            let result = reason.map(Refusal::new).map_or(Ok(()), Err);
+            monitor.update(&metrics, started, result);
             assert_eq!(
                 metrics.problem().map(|problem| problem.name),
                 expected,

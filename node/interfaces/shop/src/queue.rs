@@ -1,7 +1,7 @@
 //! The waiting room and the waiting list.
 //!
-//! A place is a sealed token. Positions follow from that token and the room's cached state, so only visitors near the
-//! head of the queue cause calls to the engine.
+//! A visitor's place in the queue is stored in a sealed token (`Entry`). Their position is computed from that token and
+//! the room's cached state, so only visitors near the head of the queue cause calls to the engine.
 
 mod batch;
 mod challenge;
@@ -27,6 +27,7 @@ pub enum Gate {
     Queue(String),
 }
 
+/// An admitted visitor's permission to buy.
 pub struct Pass {
     pub buyer: [u8; 16],
     pub token: String,
@@ -59,11 +60,8 @@ pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>,
         return Ok(None);
     }
     let read = async {
-        let mut room = cx
-            .call(api::GetRoomRequest { event_id })
-            .await?
-            .room
-            .ok_or(Error::NotFound)?;
+        let request = api::GetRoomRequest { event_id };
+        let mut room = cx.call(request).await?.room.ok_or(Error::NotFound)?;
         position::widen_wait(&mut room);
         let size = prost::Message::encoded_len(&room);
         Ok::<_, Error>((room, size))
@@ -75,13 +73,13 @@ pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>,
 
 /// Returns the key under which this visitor buys through the event's waiting room.
 pub fn buyer(cx: &Context, event_id: u64) -> [u8; 16] {
-    Entry::of_visitor(cx, event_id)
+    Entry::from_request(cx, event_id)
         .map_or_else(|| join::anonymous_key(cx, event_id), |entry| entry.visitor)
 }
 
 /// Returns the people whom a buyer named in a high-demand queue, if this is that buyer's browser.
-pub fn named_by(cx: &Context, event_id: u64, buyer: &[u8]) -> Vec<api::Holder> {
-    let entry = Entry::of_cookie(cx, event_id).filter(|it| it.is_binding && it.visitor == buyer);
+pub fn registered_guests(cx: &Context, event_id: u64, buyer: &[u8]) -> Vec<api::Holder> {
+    let entry = Entry::from_cookie(cx, event_id).filter(|it| it.is_binding && it.visitor == buyer);
     entry.map(|entry| entry.holders("")).unwrap_or_default()
 }
 
@@ -91,10 +89,10 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
         return Ok(Gate::Open(None));
     }
     let entrance = || Ok(Gate::Queue(cx.url(format!("/e/{event_id}/queue"))));
-    let Some(entry) = Entry::of_visitor(cx, event_id) else {
+    let Some(entry) = Entry::from_request(cx, event_id) else {
         return entrance();
     };
-    // The room's state is shed earlier than passes are.
+    // Tolerate a failure, because an overloaded engine sheds reads of the room before it sheds claims.
     let room = room(cx, event_id).await.ok().flatten();
     let is_binding = room
         .as_ref()
@@ -102,13 +100,11 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
     if is_binding && !entry.is_binding {
         return entrance();
     }
-    let pass = match cx
-        .call(api::ClaimRequest {
-            event_id,
-            visitor: entry.key(),
-        })
-        .await
-    {
+    let request = api::ClaimRequest {
+        event_id,
+        visitor: entry.key(),
+    };
+    let pass = match cx.call(request).await {
         // The names of an earlier place do not carry over to a new one.
         Ok(pass) if !is_binding || pass.number == entry.number => pass,
         Err(refusal) if refusal.is_unavailable() => return Err(refusal.into()),

@@ -1,4 +1,4 @@
-//! What a handler returns, and how it is sent: security headers, gzip and validators.
+//! A handler's response, and its conversion to HTTP with security headers, gzip and ETags.
 
 use std::io::Write as _;
 
@@ -144,10 +144,10 @@ impl Response {
 
     fn compressed(&self, level: Compression) -> Option<Response> {
         let kind = self.headers.get(header::CONTENT_TYPE)?.to_str().ok()?;
-        let is_packed = ["png", "jpeg", "webp", "pdf", "pkpass"]
+        let is_compressed = ["png", "jpeg", "webp", "pdf", "pkpass"]
             .iter()
             .any(|format| kind.ends_with(format));
-        if is_packed || self.body.len() < GZIP_BYTES_MIN {
+        if is_compressed || self.body.len() < GZIP_BYTES_MIN {
             return None;
         }
         let body = self.gzip.clone().or_else(|| {
@@ -187,10 +187,10 @@ impl Public {
     pub fn send(&self, request: &HeaderMap) -> HttpResponse {
         let compressed = self.compressed.as_ref().filter(|_| accepts_gzip(request));
         let mut response = compressed.unwrap_or(&self.plain).clone();
-        let known = request
+        let cached = request
             .get(header::IF_NONE_MATCH)
             .and_then(|tags| tags.to_str().ok());
-        if response.status == StatusCode::OK && known.is_some_and(|tags| tags.contains(&self.etag))
+        if response.status == StatusCode::OK && cached.is_some_and(|tags| tags.contains(&self.etag))
         {
             response.status = StatusCode::NOT_MODIFIED;
             response.body = Bytes::new();

@@ -1,4 +1,5 @@
-//! The route table. A pattern is below each language, unless it begins with `^`. `{name}` matches one segment.
+//! The route table. A pattern is served under each language prefix, such as `/en`, unless it begins with `^`. `{name}`
+//! matches one segment.
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -83,16 +84,16 @@ impl Routes {
     /// Returns the matching route with the fewest parameters.
     pub fn find(&self, path: &str, is_post: bool) -> Option<&Route> {
         let (language, path) = split_language(path);
-        let given = segments(path);
+        let actual = segments(path);
         let matching = self.0.iter().filter(|route| {
-            route.segments.len() == given.len()
+            route.segments.len() == actual.len()
                 && (route.kind == Kind::Post) == is_post
                 && route.pattern.starts_with('^') == language.is_none()
                 && route
                     .segments
                     .iter()
-                    .zip(&given)
-                    .all(|(expected, given)| expected.starts_with('{') || expected == given)
+                    .zip(&actual)
+                    .all(|(expected, actual)| expected.starts_with('{') || expected == actual)
         });
         matching.min_by_key(|route| route.pattern.matches('{').count())
     }

@@ -44,28 +44,26 @@ async fn show(cx: Context) -> Reply {
         order_id,
         return_url,
     } = cx.open(PURPOSE, cx.param("token"))?;
-    let payment = match cx
-        .call(api::GetPaymentRequest {
-            event_id,
-            order_id: order_id.into(),
-        })
-        .await
-    {
+    let request = api::GetPaymentRequest {
+        event_id,
+        order_id: order_id.into(),
+    };
+    let payment = match cx.call(request).await {
         Err(refusal) if refusal.is_unavailable() => return Err(refusal.into()),
-        answer => answer.ok().and_then(|answer| answer.payment),
+        response => response.ok().and_then(|response| response.payment),
     };
     let Some(payment) = payment.filter(|payment| payment.state() == api::PaymentState::Awaiting)
     else {
         return Ok(Response::redirect(&return_url));
     };
-    let offered = crate::offer::load(&cx, event_id).await?;
-    let total = cx.money(payment.amount, &payment.currency, offered.offer.decimals);
+    let sale = crate::offer::load(&cx, event_id).await?;
+    let total = cx.money(payment.amount, &payment.currency, sale.offer.decimals);
     let buttons = html! {
         button.button.primary.wide name="choice" value="pay" { (cx.tf("sandbox.pay", &[("total", &total)])) }
         button.button.quiet.wide name="choice" value="abandon" { (cx.t("sandbox.abandon")) }
     };
     let body = html! {
-        p.center { b { (cx.title(&offered.event)) } }
+        p.center { b { (cx.title(&sale.event)) } }
         section.card.center {
             h1 { (cx.t("sandbox.name")) }
             p.figure { (total) }
@@ -88,14 +86,12 @@ async fn finish(cx: Context) -> Reply {
         return_url,
     } = cx.open(PURPOSE, cx.param("token"))?;
     let abandon = cx.value("choice") != "pay";
-    match cx
-        .call(api::FinishTestPaymentRequest {
-            event_id,
-            order_id: order_id.into(),
-            abandon,
-        })
-        .await
-    {
+    let request = api::FinishTestPaymentRequest {
+        event_id,
+        order_id: order_id.into(),
+        abandon,
+    };
+    match cx.call(request).await {
         Err(refusal) if !refusal.is("UNKNOWN_PAYMENT") => Err(refusal.into()),
         _ => Ok(Response::redirect(&return_url)),
     }

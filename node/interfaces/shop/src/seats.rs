@@ -2,7 +2,7 @@
 
 mod selection;
 
-use crate::offer::{self, Offered};
+use crate::offer::{self, Sale};
 use crate::picker::{Area, Choice, Picker, picker, standing_areas};
 use crate::plan::availability::Availability;
 use crate::plan::{compact, plan};
@@ -11,7 +11,7 @@ use crate::queue::{Gate, Pass, gate};
 use crate::{checkout, kinds};
 
 /// Query parameters that every link and form of the page keeps.
-const KEPT: [&str; 3] = ["basket", "group", "place"];
+const STICKY_PARAMS: [&str; 3] = ["basket", "group", "place"];
 
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/tickets", tickets);
@@ -22,7 +22,7 @@ pub fn routes(routes: &mut Routes) {
 
 async fn tickets(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
-    let offered = offer::requested(&cx).await?;
+    let sale = offer::from_path(&cx).await?;
     let pass = match gate(&cx, event_id).await? {
         Gate::Open(pass) => pass,
         Gate::Queue(path) if cx.value("basket").is_empty() => return Ok(Response::redirect(&path)),
@@ -32,7 +32,7 @@ async fn tickets(cx: Context) -> Reply {
         return Ok(response);
     }
     if !cx.is_post() {
-        return show(&cx, &offered, pass, None).await;
+        return show(&cx, &sale, pass, None).await;
     }
     let choice = Choice::read(&cx);
     if choice.lines().is_empty() {
@@ -43,20 +43,15 @@ async fn tickets(cx: Context) -> Reply {
     let mut shown = None;
     let placed = async {
         let selection;
-        (selection, shown) = selection::read(&cx, &offered, &choice).await?;
+        (selection, shown) = selection::read(&cx, &sale, &choice).await?;
         checkout::place(&cx, selection).await
     };
     let error = match placed.await {
         Ok(path) => return Ok(Response::redirect(&path)),
         Err(error) => error,
     };
-    show(
-        &cx,
-        &offered,
-        pass,
-        Some(Failure::new(&cx, &offered.offer, error, shown)?),
-    )
-    .await
+    let failure = Failure::new(&cx, &sale.offer, error, shown)?;
+    show(&cx, &sale, pass, Some(failure)).await
 }
 
 /// Why the posted choice was not held.
@@ -104,13 +99,8 @@ impl Failure {
     }
 }
 
-async fn show(
-    cx: &Context,
-    offered: &Offered,
-    pass: Option<Pass>,
-    failure: Option<Failure>,
-) -> Reply {
-    let (event, offer, event_id) = (&offered.event, &offered.offer, offered.event.event_id);
+async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Failure>) -> Reply {
+    let (event, offer, event_id) = (&sale.event, &sale.offer, sale.event.event_id);
     let basket = cx.value("basket");
     let is_token = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     let is_adding = !basket.is_empty() && basket.bytes().all(is_token);
@@ -119,7 +109,7 @@ async fn show(
     } else {
         (cx.t("seats.title"), cx.t("seats.continue"))
     };
-    // A pass is newer than the cached phase.
+    // A waiting-room pass proves that the sale is open, even if the cached phase is stale.
     let is_open = !event.cancelled && (event.phase() == api::EventPhase::Open || pass.is_some());
     let held = if is_adding {
         Vec::new()
@@ -134,7 +124,7 @@ async fn show(
             submit,
             held: &held,
             party: pass.map(|pass| (pass.party, pass.tickets_max)),
-            extra: Some(extra_fields(cx, offered, failure.as_ref())),
+            extra: Some(extra_fields(cx, sale, failure.as_ref())),
             refusal: failure
                 .as_ref()
                 .and_then(|failure| failure.refusal.as_ref()),
@@ -142,17 +132,13 @@ async fn show(
         };
         picker(cx, options).await?
     } else {
-        nothing_to_buy(cx, offered, is_open)
+        nothing_to_buy(cx, sale, is_open)
     };
-    let resale = cx
-        .cached(
-            api::ListOffersRequest {
-                event_id,
-                ..Default::default()
-            },
-            5,
-        )
-        .await;
+    let request = api::ListOffersRequest {
+        event_id,
+        ..Default::default()
+    };
+    let resale = cx.cached(request, 5).await;
     let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
     let has_places = offer.has_inventory && standing_areas(offer).next().is_some();
     let content = html! {
@@ -177,19 +163,19 @@ async fn show(
         .await
 }
 
-fn extra_fields(cx: &Context, offered: &Offered, failure: Option<&Failure>) -> Markup {
-    let others = offered.offer.ticket_types.iter().skip(1);
+fn extra_fields(cx: &Context, sale: &Sale, failure: Option<&Failure>) -> Markup {
+    let others = sale.offer.ticket_types.iter().skip(1);
     let others: Vec<_> = others
-        .map(|other| offered.type_name(cx.language(), &other.ticket_type))
+        .map(|other| sale.type_name(cx.language(), &other.ticket_type))
         .collect();
     let has_code = !cx.value("code").is_empty();
     html! {
-        input type="hidden" name="shown" value=(selection::shown_prices(&offered.offer));
+        input type="hidden" name="shown" value=(selection::shown_prices(&sale.offer));
         @if let Some(total) = failure.and_then(|failure| failure.new_total) {
             input type="hidden" name="accepted" value=(total);
         }
-        @if offered.offer.takes_codes || has_code {
-            details.card open[has_code || offered.offer.ticket_types.is_empty()] {
+        @if sale.offer.takes_codes || has_code {
+            details.card open[has_code || sale.offer.ticket_types.is_empty()] {
                 summary { (cx.t("seats.have_code")) }
                 (Field::new(cx, "code", cx.t("seats.code")).hint(cx.t("seats.code_hint")).autocomplete("off").max(64))
             }
@@ -198,8 +184,8 @@ fn extra_fields(cx: &Context, offered: &Offered, failure: Option<&Failure>) -> M
     }
 }
 
-fn nothing_to_buy(cx: &Context, offered: &Offered, is_open: bool) -> Markup {
-    let (event, next_batch_ms) = (&offered.event, offered.offer.next_batch_ms);
+fn nothing_to_buy(cx: &Context, sale: &Sale, is_open: bool) -> Markup {
+    let (event, next_batch_ms) = (&sale.event, sale.offer.next_batch_ms);
     let title = if is_open {
         cx.t("seats.none_left")
     } else {
@@ -222,11 +208,11 @@ fn nothing_to_buy(cx: &Context, offered: &Offered, is_open: bool) -> Markup {
     )
 }
 
-/// Returns the address of one of the event's pages, with the parameters in `KEPT`.
+/// Returns the URL of one of the event's pages, with the parameters in `STICKY_PARAMS`.
 fn link(cx: &Context, event_id: u64, page: &str) -> String {
-    let kept = KEPT.into_iter().map(|name| (name, cx.value(name)));
-    let kept: Vec<_> = kept.filter(|(_, value)| !value.is_empty()).collect();
-    let query = serde_urlencoded::to_string(kept).unwrap_or_default();
+    let params = STICKY_PARAMS.into_iter().map(|name| (name, cx.value(name)));
+    let params: Vec<_> = params.filter(|(_, value)| !value.is_empty()).collect();
+    let query = serde_urlencoded::to_string(params).unwrap_or_default();
     let separator = if query.is_empty() { "" } else { "?" };
     cx.url(format!("/e/{event_id}/{page}{separator}{query}"))
 }
@@ -235,7 +221,7 @@ async fn plan_file(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     offer::load(&cx, event_id).await?;
     let plan = plan(&cx, event_id).await?;
-    // Each query would have the plan encoded and cached again.
+    // Reject queries, because each distinct one would encode and cache the plan again.
     if cx.param("version") != plan.version || !cx.query_string().is_empty() {
         return Err(Error::NotFound);
     }
@@ -247,7 +233,7 @@ async fn seats_file(cx: Context) -> Reply {
         return Err(Error::NotFound);
     }
     let event_id = cx.id("event")?;
-    let offered = offer::load(&cx, event_id).await?;
-    let seats = Availability::load(&cx, event_id, &offered.offer).await?;
+    let sale = offer::load(&cx, event_id).await?;
+    let seats = Availability::load(&cx, event_id, &sale.offer).await?;
     Ok(Response::new("application/octet-stream", seats.to_bytes()))
 }

@@ -167,12 +167,8 @@ impl Server {
         } else {
             Ok(Bytes::new())
         };
-        let cx = self.context(
-            &head,
-            route,
-            body.as_deref().unwrap_or_default(),
-            Some(peer),
-        );
+        let bytes = body.as_deref().unwrap_or_default();
+        let cx = self.context(&head, route, bytes, Some(peer));
         let reply = match (route, body) {
             (_, Err(status)) => Ok(error_page::unreadable(&cx, status).await),
             (None, _) => nearest_page(&cx, self.0.routes),
@@ -221,11 +217,8 @@ impl Server {
         };
         if let Some(peer) = peer {
             request.headers = head.headers.clone();
-            request.client = address::key(address::client(
-                peer,
-                &head.headers,
-                &self.shop().config().trusted_proxies,
-            ));
+            let proxies = &self.shop().config().trusted_proxies;
+            request.client = address::key(address::client(peer, &head.headers, proxies));
         }
         let accepted = request
             .headers
@@ -267,12 +260,8 @@ impl Server {
     async fn post(&self, cx: &Context, route: &'static Route) -> Reply {
         cx.check_form()?;
         cx.limit(&FORMS, &cx.client(), 1)?;
-        let permit = self
-            .0
-            .posts
-            .clone()
-            .try_acquire_owned()
-            .map_err(|_| Refusal::new("BUSY"))?;
+        let permit = self.0.posts.clone().try_acquire_owned();
+        let permit = permit.map_err(|_| Refusal::new("BUSY"))?;
         let handler = run(route, cx.clone());
         let task = tokio::spawn(async move {
             let _permit = permit;

@@ -1,4 +1,4 @@
-//! What all requests of one instance share: the engine's client, cached reads, token keys and rate limits.
+//! The state that all requests of one instance share: the engine client, the read cache, token keys and rate limits.
 
 use std::any::{Any, TypeId, type_name};
 use std::collections::HashMap;
@@ -67,12 +67,8 @@ impl Shop {
 
     /// Calls the engine, with retries.
     pub async fn call<R: Rpc>(&self, request: R) -> Result<R::Response, Refusal> {
-        decode(
-            self.0
-                .client
-                .call(R::METHOD, request.encode_to_vec().into())
-                .await?,
-        )
+        let request = request.encode_to_vec().into();
+        decode(self.0.client.call(R::METHOD, request).await?)
     }
 
     /// Reads from the engine through the cache.
@@ -113,7 +109,7 @@ impl Shop {
         Ok(value.downcast().expect("the key names the type"))
     }
 
-    /// Returns an event. It uses `GetOffer`, which the engine sheds much later than `GetEvent`.
+    /// Returns an event. It uses `GetOffer`, which an overloaded engine sheds much later than `GetEvent`.
     pub async fn event(&self, event_id: u64) -> Result<Arc<api::Event>, Error> {
         let load = async {
             let request = api::GetOfferRequest {
@@ -127,6 +123,19 @@ impl Shop {
         };
         self.memo(event_id.to_string(), Duration::from_secs(2), load)
             .await
+    }
+
+    /// Returns an event's sections, time slots and stops, through the cache.
+    pub async fn inventory(
+        &self,
+        event_id: u64,
+        ttl_s: u64,
+    ) -> Result<Arc<api::GetInventoryResponse>, Refusal> {
+        let request = api::GetInventoryRequest {
+            event_id,
+            trip: None,
+        };
+        self.cached(request, ttl_s).await
     }
 
     /// Returns the profile of an event's organiser, or the shop's own for event 0. It is empty if it cannot be read.
@@ -143,11 +152,7 @@ impl Shop {
     /// Opens a stream of responses. After a failure, the next call goes to another node.
     pub async fn watch<R: Rpc>(&self, request: R) -> Result<Stream<R::Response>, Refusal> {
         let requests = Requests::one(request.encode_to_vec().into());
-        self.0
-            .client
-            .open(R::METHOD, requests)
-            .await
-            .map(Stream::new)
+        Ok(Stream::new(self.0.client.open(R::METHOD, requests).await?))
     }
 
     /// Opens a stream in both directions.
@@ -160,11 +165,7 @@ impl Shop {
                 .map(|request| Bytes::from(request.encode_to_vec()))
                 .boxed(),
         );
-        self.0
-            .client
-            .open(R::METHOD, requests)
-            .await
-            .map(Stream::new)
+        Ok(Stream::new(self.0.client.open(R::METHOD, requests).await?))
     }
 
     /// Seals a value into a URL-safe token. Equal arguments give equal tokens.
@@ -213,7 +214,7 @@ impl Shop {
         let _ = self.0.limiter.charge(limit, key, -i64::from(cost));
     }
 
-    /// Returns this instance's one value of a type.
+    /// Returns this instance's singleton of a type, creating it on first use.
     pub fn state<T: Any + Default + Send + Sync>(&self) -> Arc<T> {
         let mut states = self.0.states.lock().unwrap_or_else(PoisonError::into_inner);
         let state = states
@@ -261,11 +262,11 @@ static HOST_CLOCK: OnceLock<HostClock> = OnceLock::new();
 impl HostClock {
     /// Replaces the system clock for all shops of this process.
     pub fn install(self) {
-        let _again = HOST_CLOCK.set(self);
+        let _already_set = HOST_CLOCK.set(self);
     }
 }
 
-/// Returns the time by which events sell. It lags behind `now_ms` while the host's clock is provisional.
+/// Returns the time that governs sales. It lags behind `now_ms` until a jump in the host's clock is confirmed.
 pub fn confirmed_ms() -> u64 {
     let clock = HOST_CLOCK.get();
     clock.map_or_else(now_ms, |clock| (clock.confirmed_ms)())

@@ -15,7 +15,7 @@ const BY_CLIENT_TO_MAILBOX: Limit = Limit::new(
     Duration::from_secs(24 * 3_600),
 );
 const TO_MAILBOX: Limit = Limit::new("emails_to_mailbox", 8, HOUR);
-/// More than one client may use, so that nobody can lock a buyer out alone.
+/// This exceeds one client's allowance, so that a single client cannot lock a buyer out.
 const SIGN_INS_TO_MAILBOX: Limit = Limit::new("sign_ins_to_mailbox", 16, HOUR);
 
 /// Returns the address with which this browser is signed in.
@@ -41,10 +41,10 @@ pub fn url(cx: &Context, next: &str, event_id: u64) -> String {
 }
 
 /// Reads the full-width forms of East Asian keyboards as ASCII.
-pub fn narrow(letter: char) -> char {
-    match letter {
-        '\u{ff01}'..='\u{ff5e}' => char::from((u32::from(letter) - 0xfee0) as u8),
-        _ => letter,
+pub fn half_width(c: char) -> char {
+    match c {
+        '\u{ff01}'..='\u{ff5e}' => char::from((u32::from(c) - 0xfee0) as u8),
+        _ => c,
     }
 }
 
@@ -53,7 +53,7 @@ pub fn address(typed: &str) -> Option<String> {
     let address: String = typed
         .trim()
         .chars()
-        .map(|letter| narrow(letter).to_ascii_lowercase())
+        .map(|c| half_width(c).to_ascii_lowercase())
         .collect();
     let (name, host) = address.split_once('@')?;
     let is_valid = address.len() <= ADDRESS_BYTES_MAX
@@ -61,9 +61,7 @@ pub fn address(typed: &str) -> Option<String> {
         && host.split('.').all(|label| !label.is_empty())
         && host.contains('.')
         && !host.contains('@')
-        && !address.contains(|letter: char| {
-            letter.is_whitespace() || letter.is_control() || ",;<>\"".contains(letter)
-        });
+        && !address.contains(|c: char| c.is_whitespace() || c.is_control() || ",;<>\"".contains(c));
     is_valid.then_some(address)
 }
 
@@ -95,11 +93,8 @@ pub fn limit_sign_ins(cx: &Context, email: &str) -> Result<(), Error> {
 fn count_email(cx: &Context, email: &str, to_mailbox: &Limit) -> Result<(), Error> {
     let (client, mailbox) = (cx.client(), mailbox(email));
     cx.limit(&BY_CLIENT, &client, 1)?;
-    cx.limit(
-        &BY_CLIENT_TO_MAILBOX,
-        &[&client[..], mailbox.as_bytes()].concat(),
-        1,
-    )?;
+    let pair = [&client[..], mailbox.as_bytes()].concat();
+    cx.limit(&BY_CLIENT_TO_MAILBOX, &pair, 1)?;
     cx.limit(to_mailbox, mailbox.as_bytes(), 1)
 }
 

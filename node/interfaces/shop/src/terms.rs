@@ -5,49 +5,35 @@ use crate::{format, offer};
 
 const WHOLE_PPM: u32 = 1_000_000;
 
-pub async fn of_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
-    let terms = cx
-        .cached(
-            api::GetTermsRequest {
-                event_id,
-                ..Default::default()
-            },
-            5,
-        )
-        .await;
+pub async fn for_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
+    let request = api::GetTermsRequest {
+        event_id,
+        ..Default::default()
+    };
+    let terms = cx.cached(request, 5).await;
     render(cx, event_id, terms.as_deref(), zone).await
 }
 
-pub async fn of_hold(cx: &Context, event_id: u64, hold_id: &[u8], zone: &str) -> Markup {
-    let hold_id = Bytes::copy_from_slice(hold_id);
-    read(
-        cx,
-        api::GetTermsRequest {
-            event_id,
-            hold_id,
-            ..Default::default()
-        },
-        zone,
-    )
-    .await
+pub async fn for_hold(cx: &Context, event_id: u64, hold_id: &[u8], zone: &str) -> Markup {
+    let request = api::GetTermsRequest {
+        event_id,
+        hold_id: Bytes::copy_from_slice(hold_id),
+        ..Default::default()
+    };
+    read(cx, request, zone).await
 }
 
-pub async fn of_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str) -> Markup {
-    let order_id = Bytes::copy_from_slice(order_id);
-    read(
-        cx,
-        api::GetTermsRequest {
-            event_id,
-            order_id,
-            ..Default::default()
-        },
-        zone,
-    )
-    .await
+pub async fn for_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str) -> Markup {
+    let request = api::GetTermsRequest {
+        event_id,
+        order_id: Bytes::copy_from_slice(order_id),
+        ..Default::default()
+    };
+    read(cx, request, zone).await
 }
 
 /// Leaves out the refund tiers of the date, which apply only to single tickets.
-pub async fn of_season_order(cx: &Context, event_id: u64, order_id: Bytes, zone: &str) -> Markup {
+pub async fn for_season_order(cx: &Context, event_id: u64, order_id: Bytes, zone: &str) -> Markup {
     let request = api::GetTermsRequest {
         event_id,
         order_id,
@@ -61,17 +47,13 @@ pub async fn of_season_order(cx: &Context, event_id: u64, order_id: Bytes, zone:
     html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } (others) }
 }
 
-pub async fn of_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) -> Markup {
-    read(
-        cx,
-        api::GetTermsRequest {
-            event_id,
-            offer: ticket.into(),
-            ..Default::default()
-        },
-        zone,
-    )
-    .await
+pub async fn for_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) -> Markup {
+    let request = api::GetTermsRequest {
+        event_id,
+        offer: ticket.into(),
+        ..Default::default()
+    };
+    read(cx, request, zone).await
 }
 
 async fn read(cx: &Context, request: api::GetTermsRequest, zone: &str) -> Markup {
@@ -93,31 +75,31 @@ async fn render(
             return html! { @if refusal.is_unavailable() { p { (cx.t("terms.unavailable")) } } };
         }
     };
-    let is_of_event = terms.tickets.iter().all(|set| set.places.is_empty());
+    let is_event_wide = terms.tickets.iter().all(|set| set.places.is_empty());
     let mut final_types = Vec::new();
     let (mut has_fees, mut is_free) = (true, false);
-    if let Ok(offered) = offer::load(cx, event_id).await {
+    if let Ok(sale) = offer::load(cx, event_id).await {
         // An order may have been paid for before the event became free.
         let mut tiers = terms.tickets.iter().flat_map(|set| &set.refunds);
-        is_free = offered.is_free() && tiers.all(|tier| tier.refund.unwrap_or(0) == 0);
+        is_free = sale.is_free() && tiers.all(|tier| tier.refund.unwrap_or(0) == 0);
         // Types that are not on public sale stay unnamed.
-        for public in &offered.offer.ticket_types {
-            if is_of_event
+        for public in &sale.offer.ticket_types {
+            if is_event_wide
                 && terms
                     .final_ticket_types
                     .iter()
                     .any(|id| id.eq_ignore_ascii_case(&public.ticket_type))
             {
-                final_types.push(offered.type_name(cx.language(), &public.ticket_type));
+                final_types.push(sale.type_name(cx.language(), &public.ticket_type));
             }
         }
-        let prices: Vec<_> = offered
+        let prices: Vec<_> = sale
             .offer
             .categories
             .iter()
             .flat_map(|category| &category.prices)
             .collect();
-        has_fees = !offered.offer.paper_carriers.is_empty()
+        has_fees = !sale.offer.paper_carriers.is_empty()
             || prices.is_empty()
             || prices.iter().any(|price| price.fees > 0);
     }
@@ -162,13 +144,13 @@ impl Writer<'_> {
         let Writer { cx, terms, .. } = *self;
         let is_postponed = terms.full_refund_until_ms.is_some();
         let places: Vec<_> = set.places.iter().map(u32::to_string).collect();
-        let which = if places.len() == 1 {
+        let heading = if places.len() == 1 {
             "terms.ticket"
         } else {
             "terms.tickets"
         };
         html! {
-            @if terms.tickets.len() > 1 { li { b { (cx.tf(which, &[("places", &places.join(cx.t("terms.comma")))])) } } }
+            @if terms.tickets.len() > 1 { li { b { (cx.tf(heading, &[("places", &places.join(cx.t("terms.comma")))])) } } }
             @if self.is_free {
                 @if let Some(last) = set.refunds.last() {
                     li { (ui::icon("undo")) span { (self.sentence("terms.return_unpaid", last)) } }

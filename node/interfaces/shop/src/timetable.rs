@@ -1,6 +1,6 @@
 //! The times at which a train calls at its stops, and at which tickets start and end.
 
-use crate::offer::Offered;
+use crate::offer::Sale;
 use crate::prelude::*;
 
 const DAY_MS: i64 = 24 * 3_600_000;
@@ -23,12 +23,8 @@ pub fn time(
 
 /// Returns "Kassel 08:37 → Mannheim 10:46", if the line has a timetable.
 pub async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Trip) -> Option<String> {
-    let request = api::GetInventoryRequest {
-        event_id: event.event_id,
-        trip: None,
-    };
-    let line = cx.cached(request, 1).await.ok()?;
-    let call = |name: &str| {
+    let line = cx.inventory(event.event_id, 1).await.ok()?;
+    let label = |name: &str| {
         let stop = line.stops.iter().position(|stop| stop == name)?;
         Some(format!(
             "{} {}",
@@ -38,8 +34,8 @@ pub async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Trip) -> O
     };
     Some(format!(
         "{} → {}",
-        call(&trip.from_stop)?,
-        call(&trip.to_stop)?
+        label(&trip.from_stop)?,
+        label(&trip.to_stop)?
     ))
 }
 
@@ -49,29 +45,21 @@ pub fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize
 }
 
 /// Returns the event with the times of a hold's days, slots or departure, if it has any.
-pub async fn at_held_time(
-    cx: &Context,
-    offered: &Offered,
-    hold: &api::GetHoldResponse,
-) -> api::Event {
+pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
     let entries = hold.tickets.iter().filter_map(|ticket| ticket.entry);
     let mut event = spanning(
-        &offered.event,
-        entries.map(|entry| entry_times(&offered.event, entry)),
+        &sale.event,
+        entries.map(|entry| entry_times(&sale.event, entry)),
     );
-    let request = api::GetInventoryRequest {
-        event_id: event.event_id,
-        trip: None,
-    };
-    if offered.offer.has_inventory
-        && let Ok(inventory) = cx.cached(request, 1).await
+    if sale.offer.has_inventory
+        && let Ok(inventory) = cx.inventory(event.event_id, 1).await
     {
         let departure = hold.trip.as_ref().and_then(|trip| {
             let stop = inventory
                 .stops
                 .iter()
                 .position(|it| *it == trip.from_stop)?;
-            stop_ms(&offered.event, &inventory, stop)
+            stop_ms(&sale.event, &inventory, stop)
         });
         let slots = inventory.sections.iter().filter(|slot| {
             slot.starts_ms > 0 && hold.tickets.iter().any(|it| it.section == slot.section)
@@ -92,7 +80,7 @@ pub fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event
     )
 }
 
-/// Returns a ticket's start and end, or `None` if it goes with the other tickets.
+/// Returns a ticket's start and end, or `None` if it has no times of its own.
 pub fn ticket_times(event: &api::Event, ticket: &api::Ticket) -> Option<(i64, i64)> {
     match ticket.slot_starts_ms.max(ticket.departs_ms) as i64 {
         0 => Some(entry_times(event, ticket.entry?)),
@@ -103,17 +91,12 @@ pub fn ticket_times(event: &api::Event, ticket: &api::Ticket) -> Option<(i64, i6
 fn entry_times(event: &api::Event, entry: api::EntryPeriod) -> (i64, i64) {
     let start = event.starts_at_ms.max(entry.from_ms as i64);
     let ends = [event.ends_at_ms, entry.until_ms as i64];
-    // On a single evening, the last admission is not the end.
+    // A single-day event keeps its own end time, rather than the time of last admission.
     if start == event.starts_at_ms && ends.iter().all(|end| end.saturating_sub(start) <= DAY_MS) {
         return (start, event.ends_at_ms);
     }
-    (
-        start,
-        ends.into_iter()
-            .filter(|end| *end > start)
-            .min()
-            .unwrap_or(start + 1),
-    )
+    let end = ends.into_iter().filter(|end| *end > start).min();
+    (start, end.unwrap_or(start + 1))
 }
 
 fn spanning(event: &api::Event, times: impl Iterator<Item = (i64, i64)>) -> api::Event {

@@ -10,13 +10,12 @@ pub async fn quote(
     code: &str,
 ) -> Result<api::QuoteDealResponse, Error> {
     let deal = Some(api::quote_deal_request::Deal::Voucher(code.into()));
-    Ok(cx
-        .call(api::QuoteDealRequest {
-            event_id,
-            hold_id: Bytes::copy_from_slice(hold_id),
-            deal,
-        })
-        .await?)
+    let request = api::QuoteDealRequest {
+        event_id,
+        hold_id: Bytes::copy_from_slice(hold_id),
+        deal,
+    };
+    Ok(cx.call(request).await?)
 }
 
 /// Starts a payment of at most `due`. Returns `None` if the voucher has paid for the whole order.

@@ -25,12 +25,8 @@ pub struct Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let scratch = args.scratch.unwrap_or_else(std::env::temp_dir);
-    let config = args
-        .source
-        .config
-        .as_deref()
-        .map(Config::read)
-        .transpose()?;
+    let config = args.source.config.as_deref().map(Config::read);
+    let config = config.transpose()?;
     drill_with(
         || Ok(args.source.open()?.0),
         &scratch,

@@ -1,4 +1,4 @@
-//! The arguments by which a command names a backup.
+//! The command-line arguments that locate a backup, shared by `restore`, `verify-backup` and `backup-drill`.
 
 use std::path::PathBuf;
 
@@ -21,7 +21,7 @@ pub struct Source {
 }
 
 impl Source {
-    /// Returns the backup, and the configuration if one was named.
+    /// Opens the backup. Also returns the configuration, if `--config` was passed.
     pub(super) fn open(&self) -> anyhow::Result<(Backup, Option<Config>)> {
         let config = self.config.as_deref().map(Config::read).transpose()?;
         let mut section = config.clone().unwrap_or_default().backup;

@@ -1,20 +1,20 @@
-//! `onsale certs`: the certificates of a cluster, made and looked at without a node. The authorities stay in one folder
-//! with whoever runs the cluster; nodes get theirs by copy or by invitation.
+//! `onsale certs`: creates a cluster's TLS certificates without a running node. The operator keeps the CAs in one
+//! directory. A node gets its certificates either as copied files, or by accepting an invitation.
 
 use std::path::PathBuf;
 
 use clap::Subcommand;
 use onsale_api::invitation::now_s;
-use tls::making::Authorities;
+use tls::provision::Authorities;
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
     #[command(subcommand)]
-    verb: Verb,
+    verb: Command,
 }
 
 #[derive(Subcommand, Debug)]
-enum Verb {
+enum Command {
     /// Create the certificate authorities (CAs) of a new cluster and certificates for its first nodes.
     Init {
         /// The output directory. Keep it private, and do not store it on the nodes.
@@ -65,49 +65,51 @@ enum Verb {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     match args.verb {
-        Verb::Init {
-            folder,
+        Command::Init {
+            folder: dir,
             nodes,
             cluster,
             hosts,
         } => {
             let now_s = now_s();
-            let authorities = Authorities::make(&folder, &cluster, now_s)?;
+            let authorities = Authorities::make(&dir, &cluster, now_s)?;
             for id in 1..=nodes {
-                let of_node = authorities.node(id, &hosts, now_s)?;
-                println!(
-                    "node {id}: tls.directory = {:?}",
-                    of_node.display().to_string()
-                );
+                let path = authorities.node(id, &hosts, now_s)?.display().to_string();
+                println!("node {id}: tls.directory = {path:?}");
             }
-            let authority = folder.join(tls::folder::NODES);
+            let ca_cert = dir.join(tls::directory::NODES);
             println!(
                 "CA certificate for clients: {} (pass it to ctl with --ca-cert or \
                  ONSALE_CA_CERT)",
-                authority.display()
+                ca_cert.display()
             );
         }
-        Verb::Node { id, folder, hosts } => {
-            let of_node = Authorities::read(&folder)?.node(id, &hosts, now_s())?;
-            println!(
-                "node {id}: tls.directory = {:?}",
-                of_node.display().to_string()
-            );
+        Command::Node {
+            id,
+            folder: dir,
+            hosts,
+        } => {
+            let path = Authorities::read(&dir)?.node(id, &hosts, now_s())?;
+            let path = path.display().to_string();
+            println!("node {id}: tls.directory = {path:?}");
         }
-        Verb::Caller { key_id, folder } => {
-            let of_caller = Authorities::read(&folder)?.caller(&key_id, now_s())?;
-            println!("key {key_id}: {}", of_caller.display());
+        Command::Caller {
+            key_id,
+            folder: dir,
+        } => {
+            let path = Authorities::read(&dir)?.caller(&key_id, now_s())?;
+            println!("key {key_id}: {}", path.display());
         }
-        Verb::Accept {
+        Command::Accept {
             invitation,
             from,
-            folder,
+            folder: dir,
         } => {
-            let files = onsale_api::invitation::accept(&invitation, &from, &folder)?;
+            let files = onsale_api::invitation::accept(&invitation, &from, &dir)?;
             println!(
                 "wrote {files} files to {}. Set tls.directory to this path and start the \
                  node",
-                folder.display()
+                dir.display()
             );
         }
     }

@@ -1,4 +1,4 @@
-//! Tries a master key file on restored data, for `restore` and `backup-drill`.
+//! Checks that a master key file decrypts the personal data and secrets in a backup, for `restore` and `backup-drill`.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -21,21 +21,22 @@ pub struct KeyFile {
 }
 
 impl KeyFile {
-    /// A restored directory is complete without the key, so only a key that was named as an option must fit.
+    /// Tests the key after a restore. The restore is complete without it, so a failure is only a warning unless the
+    /// user passed `--master-key`.
     pub(super) fn after_restore(
         &self,
         config: Option<&Config>,
         data: &Encrypted,
     ) -> anyhow::Result<()> {
         match self.test(config, data) {
-            Err(why) if self.master_key.is_none() => print(format_args!("WARNING: {why:#}")),
-            tested => tested.context("the data directory was restored, but the key test failed"),
+            Err(error) if self.master_key.is_none() => print(format_args!("WARNING: {error:#}")),
+            result => result.context("the data directory was restored, but the key test failed"),
         }
     }
 
-    /// Prints the result. A machine that has no key is no failure.
+    /// Tests the key and prints the result. It is not an error if this machine has no key file.
     pub(super) fn test(&self, config: Option<&Config>, data: &Encrypted) -> anyhow::Result<()> {
-        let Some(needed) = needed(data) else {
+        let Some(needed) = needed_keys(data) else {
             return print(
                 "no master key is needed: the backup has no personal data or stored secrets",
             );
@@ -47,24 +48,19 @@ impl KeyFile {
                 "master key NOT tested: there is no readable key file (--master-key or privacy.master_key). This backup needs {needed}"
             ));
         };
-        let opened = MasterFile::read_keys(&path).and_then(|keys| try_keys(&keys, data));
-        print(opened.with_context(|| {
-            format!(
-                "this backup needs {needed}, and {} does not open it",
-                path.display()
-            )
-        })?)
+        let summary = MasterFile::read_keys(&path).and_then(|keys| try_keys(&keys, data));
+        let path = path.display();
+        let context = || format!("this backup needs {needed}, and {path} does not open it");
+        print(summary.with_context(context)?)
     }
 }
 
-/// Names the keys that a node needs for this data.
-fn needed(data: &Encrypted) -> Option<String> {
+/// Describes the keys that a node needs for this data, or returns `None` if nothing is encrypted.
+fn needed_keys(data: &Encrypted) -> Option<String> {
     let in_keyring = data.map.keyring.as_ref().map_or(&[][..], |it| &it.key_ids);
-    // The root group's log may end just before a rotation that an event's log has.
-    let used = data
-        .samples
-        .values()
-        .flat_map(|it| [it.master, it.key_id()]);
+    // An event may use a key that the keyring lacks, if the root group's backup ends just before a key rotation.
+    let samples = data.samples.values();
+    let used = samples.flat_map(|it| [it.master, it.key_id()]);
     let mut ids: BTreeSet<u64> = used.filter(|id| !in_keyring.contains(id)).collect();
     ids.extend(in_keyring.last());
     if ids.is_empty() {
@@ -116,28 +112,23 @@ mod tests {
     fn key_is_tried_on_contacts_and_on_secrets() {
         let master = Master::new(&[1; 32]);
         let (mut contacts, mut secrets) = (Encrypted::default(), Encrypted::default());
-        assert_eq!(needed(&contacts), None);
+        assert_eq!(needed_keys(&contacts), None);
         let envelope = master.seal(5, PartnerId(1), &Default::default()).unwrap();
         contacts.samples.insert((5, master.id()), envelope.into());
         let server = secrets.map.mail_servers.entry(String::new()).or_default();
-        server.encrypted_password = master
-            .encrypt_secret(&mail_context(server), "a")
-            .unwrap()
-            .into();
+        let password = master.encrypt_secret(&mail_context(server), "a").unwrap();
+        server.encrypted_password = password.into();
         for data in [&contacts, &secrets] {
-            assert!(needed(data).is_some());
+            assert!(needed_keys(data).is_some());
             assert!(try_keys(&[[1; 32]], data).is_ok() && try_keys(&[[2; 32]], data).is_err());
         }
 
         let new_id = Master::new(&[2; 32]).id();
         let both = Master::unlock(&[[1; 32], [2; 32]], None).unwrap();
         contacts.map.keyring = Some(both.rotated(new_id).unwrap().keyring().clone());
-        assert_eq!(
-            needed(&contacts).unwrap(),
-            format!("the master key {new_id:016x}")
-        );
-        assert!(
-            try_keys(&[[1; 32]], &contacts).is_err() && try_keys(&[[2; 32]], &contacts).is_ok()
-        );
+        let expected = format!("the master key {new_id:016x}");
+        assert_eq!(needed_keys(&contacts).unwrap(), expected);
+        assert!(try_keys(&[[1; 32]], &contacts).is_err());
+        assert!(try_keys(&[[2; 32]], &contacts).is_ok());
     }
 }

@@ -21,7 +21,7 @@ pub struct Args {
     pub source: Source,
     /// The restore point, such as 2026-09-01T10:15:00+02:00 or "10 minutes ago". A timestamp without an offset is in
     /// UTC [default: the end of the backup]
-    #[arg(long, value_name = "T", value_parser = read_moment)]
+    #[arg(long, value_name = "T", value_parser = parse_restore_point)]
     pub at: Option<u64>,
     /// Restore a copy for testing and leave the original cluster running. Never sell from such a copy.
     #[arg(long)]
@@ -44,13 +44,13 @@ pub struct Args {
     pub folder: PathBuf,
 }
 
-fn read_moment(text: &str) -> Result<u64, &'static str> {
+fn parse_restore_point(text: &str) -> Result<u64, &'static str> {
     restore_point::read(text, now_ms())
         .ok_or("expected a timestamp such as 2026-09-01T10:15:00+02:00 or \"10 minutes ago\"")
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let begun = Instant::now();
+    let start = Instant::now();
     let (backup, config) = args.source.open().map_err(|error| {
         if args.in_place && args.source.from.is_none() {
             error.context(
@@ -75,7 +75,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     };
     let outcome = match (&config, &args.source.config) {
         (Some(config), Some(file)) if args.in_place => {
-            replace(&args, &backup, &options, config, file)?
+            restore_in_place(&args, &backup, &options, config, file)?
         }
         _ => Some(block_on(restore_in_detail(
             &backup,
@@ -88,11 +88,11 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args.master_key
             .after_restore(config.as_ref(), &outcome.encrypted)?;
     }
-    print(format_args!("took {:.1} s", begun.elapsed().as_secs_f64()))
+    print(format_args!("took {:.1} s", start.elapsed().as_secs_f64()))
 }
 
-/// Restores in place. Returns `None` on a node that joins the restored one.
-fn replace(
+/// Replaces this node's data. Only the first node is restored: the others return `None`, and join it when they start.
+fn restore_in_place(
     args: &Args,
     backup: &Backup,
     options: &Options,
@@ -105,21 +105,21 @@ fn replace(
         "--in-place replaces the node's own data. Pass its node.data_dir, {}",
         config.node.data_dir.display()
     );
-    let mut next = config.backup.clone();
+    let mut target = config.backup.clone();
     match &args.backup_to {
-        Some(to) if to.contains("://") => next.to.clone_from(to),
+        Some(to) if to.contains("://") => target.to.clone_from(to),
         // The node may have another working directory.
-        Some(to) => next.to = std::path::absolute(to)?.display().to_string(),
+        Some(to) => target.to = std::path::absolute(to)?.display().to_string(),
         None => {}
     }
     let from = args.source.from.as_ref().unwrap_or(&config.backup.to);
     ensure!(
-        !next.is_on() || resolve(next.to.as_ref())? != resolve(from.as_ref())?,
+        !target.is_on() || resolve(target.to.as_ref())? != resolve(from.as_ref())?,
         "the restored cluster cannot back up to {from}, which it is restored from. Nothing was changed. \
          Pass the old location with --from, and an empty one with --backup-to"
     );
     if let Some(own) = Store::configured(&config.backup)?
-        && next.to != config.backup.to
+        && target.to != config.backup.to
         && resolve(from.as_ref())? != resolve(config.backup.to.as_ref())?
     {
         ensure!(
@@ -134,15 +134,16 @@ fn replace(
             file.display()
         )
     };
-    // Opened now, so that a read-only file is found before anything changes.
-    let edit = (next.to != config.backup.to).then(|| {
-        let text = with_backup_to(&fs::read_to_string(file)?, &next.to)?;
+    // Open the file now, to detect that it is read-only before anything has changed.
+    let edit = (target.to != config.backup.to).then(|| {
+        let text = with_backup_to(&fs::read_to_string(file)?, &target.to)?;
         anyhow::Ok((text, fs::OpenOptions::new().write(true).open(file)?))
     });
     let edit = edit.transpose().with_context(cannot_edit)?;
-    next.check(&config.node.data_dir)
-        .map_err(|(key, why)| anyhow::anyhow!("{key} {why}"))?;
-    let store = Store::configured(&next)?;
+    target
+        .check(&config.node.data_dir)
+        .map_err(|(key, reason)| anyhow::anyhow!("{key} {reason}"))?;
+    let store = Store::configured(&target)?;
 
     let first = in_place::first_node(backup)?;
     let (set_aside, outcome) = if first.id == config.node.id {
@@ -177,16 +178,15 @@ fn replace(
             ))?;
         }
     }
-    if let Some((text, mut opened)) = edit {
-        let written = opened
+    if let Some((text, mut handle)) = edit {
+        handle
             .write_all(text.as_bytes())
-            .and_then(|()| opened.set_len(text.len() as u64));
-        written
-            .and_then(|()| opened.sync_all())
+            .and_then(|()| handle.set_len(text.len() as u64))
+            .and_then(|()| handle.sync_all())
             .with_context(cannot_edit)?;
         print(format_args!(
             "backup.to is now {} instead of {}",
-            next.to, config.backup.to
+            target.to, config.backup.to
         ))?;
     }
     Ok(outcome)

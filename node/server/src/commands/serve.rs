@@ -25,8 +25,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         format: config.node.log_format.clone(),
         lines_per_s: config.node.log_lines_per_s,
     })?;
-    keep_memory_small();
-    // One thread has nobody to wake, and takes its tasks in turn: answers leave together.
+    disable_huge_pages();
+    // The single-threaded runtime needs no cross-thread wake-ups and runs tasks in order, so responses are batched.
     let mut builder = if config.node.threads == 1 {
         tokio::runtime::Builder::new_current_thread()
     } else {
@@ -37,14 +37,14 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         .enable_all()
         .build()
         .context("cannot start the runtime")?;
-    let served = runtime.block_on(crate::startup::run(config, logs));
-    // The lanes' threads sleep by its timers, and would panic once they are gone. The process ends now.
+    let result = runtime.block_on(crate::startup::run(config, logs));
+    // Other threads still use the runtime's timers, and would panic if it were dropped. The process exits next anyway.
     std::mem::forget(runtime);
-    served
+    result
 }
 
-/// Goes without pages of 2 MiB: a thousand sales' small blocks would fill little of each.
-pub(super) fn keep_memory_small() {
-    // SAFETY: takes integers only. Where it is refused the node merely takes more memory.
-    let _refused = unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, 1, 0, 0, 0) };
+/// Disables transparent huge pages. The small allocations of a thousand sales would use little of each 2 MiB page.
+pub(super) fn disable_huge_pages() {
+    // SAFETY: The call takes only integers. If it fails, the node merely uses more memory.
+    let _ = unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, 1, 0, 0, 0) };
 }

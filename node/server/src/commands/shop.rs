@@ -68,12 +68,8 @@ pub struct Args {
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let mut config = args
-        .config
-        .as_deref()
-        .map(Config::read)
-        .transpose()?
-        .unwrap_or_default();
+    let config = args.config.as_deref().map(Config::read).transpose()?;
+    let mut config = config.unwrap_or_default();
     if args.print_secret {
         let file = MasterFile::new(&config.privacy, &config.node.data_dir, false).ok();
         let master = file.and_then(|file| file.open_offline().ok()).context(
@@ -82,25 +78,25 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         println!("{}", onsale_admin::shop::secret(&master));
         return Ok(());
     }
-    let own = &mut config.shop;
+    let section = &mut config.shop;
     for (setting, option) in [
-        (&mut own.address, &args.listen),
-        (&mut own.public_url, &args.public_url),
-        (&mut own.api_key, &args.key),
+        (&mut section.address, &args.listen),
+        (&mut section.public_url, &args.public_url),
+        (&mut section.api_key, &args.key),
     ] {
         if let Some(value) = option {
             setting.clone_from(value);
         }
     }
     for (setting, option) in [
-        (&mut own.secrets, &args.secrets),
-        (&mut own.trusted_proxies, &args.trusted_proxies),
+        (&mut section.secrets, &args.secrets),
+        (&mut section.trusted_proxies, &args.trusted_proxies),
     ] {
         if !option.is_empty() {
             setting.clone_from(option);
         }
     }
-    let settings = own.settings()?;
+    let settings = section.settings()?;
     ensure!(
         !settings.api_key.is_empty(),
         "the shop needs an API key. Create one with `onsale ctl keys add --partner 60000`, and set ONSALE_SHOP_KEY"
@@ -115,9 +111,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         format: config.node.log_format,
         lines_per_s: config.node.log_lines_per_s,
     })?;
-    super::serve::keep_memory_small();
+    super::serve::disable_huge_pages();
     let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
-    runtime.spawn(logs.tell_what_was_left_out());
+    runtime.spawn(logs.report_dropped_lines());
     runtime.block_on(serve(&args, &config.shop.address, settings))
 }
 
@@ -137,12 +133,10 @@ async fn serve(
     };
     let (listener, registry) = (listen(address, "--listen")?, Registry::new());
     if let Some(address) = &args.metrics_listen {
-        tokio::spawn(shop::metrics::serve(
-            listen(address, "--metrics-listen")?,
-            registry.clone(),
-        ));
+        let socket = listen(address, "--metrics-listen")?;
+        tokio::spawn(shop::metrics::serve(socket, registry.clone()));
     }
-    try_nodes(args, &settings).await?;
+    check_api_key(args, &settings).await?;
     shop::limit_connections(&mut settings);
     let is_public_url = !settings.public_url.is_empty();
     shop::announce(&mut settings, "http", address);
@@ -154,20 +148,17 @@ async fn serve(
     Ok(())
 }
 
-/// Makes a call that is never shed. Fails only for a wrong key, because nodes may start later than the shop.
-async fn try_nodes(args: &Args, settings: &onsale_shop::Config) -> anyhow::Result<()> {
+/// Tests the API key with a call that is exempt from load shedding. An unreachable node causes only a warning, because
+/// nodes may start later than the shop.
+async fn check_api_key(args: &Args, settings: &onsale_shop::Config) -> anyhow::Result<()> {
     let mut refusal = None;
     for (node, channel) in args.nodes.iter().zip(&settings.nodes) {
         let mut request = tonic::Request::new(ListPassKeysRequest::default());
-        request.metadata_mut().insert(
-            "authorization",
-            format!("Bearer {}", settings.api_key).parse()?,
-        );
+        let bearer = format!("Bearer {}", settings.api_key).parse()?;
+        request.metadata_mut().insert("authorization", bearer);
         request.set_timeout(Duration::from_secs(2));
-        match AdmissionServiceClient::new(channel.clone())
-            .list_pass_keys(request)
-            .await
-        {
+        let mut client = AdmissionServiceClient::new(channel.clone());
+        match client.list_pass_keys(request).await {
             Ok(_) => return Ok(()),
             Err(status) if status.code() == tonic::Code::Unauthenticated => refusal = Some(status),
             Err(status) => {
@@ -187,10 +178,8 @@ async fn try_nodes(args: &Args, settings: &onsale_shop::Config) -> anyhow::Resul
 fn connect(args: &Args) -> anyhow::Result<Vec<Channel>> {
     let mut net: Arc<dyn Net> = Arc::new(Tcp);
     if let Some(file) = &args.ca_cert {
-        net = Arc::new(
-            tls::Client::new(net, file, None)
-                .with_context(|| format!("--ca-cert {}", file.display()))?,
-        );
+        let client = tls::Client::new(net, file, None);
+        net = Arc::new(client.with_context(|| format!("--ca-cert {}", file.display()))?);
     }
     let mut channels = Vec::new();
     for node in &args.nodes {

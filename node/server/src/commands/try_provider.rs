@@ -1,4 +1,5 @@
-//! `onsale try-provider` and `onsale fetch-statement`: a provider's account, used as a node would use it, without a node.
+//! `onsale try-provider` tests a payment provider's account with a payment, two refunds and a webhook. `onsale
+//! fetch-statement` downloads the account's daily statement. Both use a node's adapters, but need no node.
 
 mod webhooks;
 
@@ -10,15 +11,15 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use anyhow::{Context as _, bail, ensure};
 use onsale_engine::providers::{Providers, Real, page};
 use payments::PaymentId;
-use payments::account::{Begun, Date, Failure, Refunding, Terms};
-use payments::sandbox::{RefundState, Standing};
+use payments::account::{Date, Failure, NextAction, RefundRequest, Terms};
+use payments::sandbox::{PaymentStatus, RefundState};
 use prices::Currency;
 
 use self::webhooks::Receiver;
 use crate::config::Config;
 
-/// Without --listen or --node, webhooks may not reach this machine at all, so they get only this many intervals.
-const BRIEF_WAIT: u64 = 5;
+/// How many intervals to wait for a webhook without `--listen` or `--node`, when it may not reach this machine at all.
+const WEBHOOK_POLLS: u64 = 5;
 
 /// The account that both subcommands use.
 #[derive(clap::Args, Clone, Debug)]
@@ -78,42 +79,32 @@ pub struct StatementArgs {
 impl Named {
     fn open(&self) -> anyhow::Result<Arc<Real>> {
         let providers = Providers::from(&Config::read(&self.config)?.payment);
-        let Some(provider) = providers.find(&self.provider) else {
+        let name = &self.provider;
+        let Some(provider) = providers.find(name) else {
             let (file, names) = (self.config.display(), providers.names().join(", "));
-            bail!(
-                "{file} has no provider {:?}. Choose one of [{names}].",
-                self.provider
-            );
+            bail!("{file} has no provider {name:?}. Choose one of [{names}].");
         };
         provider.open()?;
-        let real = provider.real().cloned();
-        real.with_context(|| {
-            format!(
-                "{} is a sandbox provider and has no account. Choose a real provider.",
-                self.provider
-            )
+        provider.real().cloned().with_context(|| {
+            format!("{name} is a sandbox provider and has no account. Choose a real provider.")
         })
     }
 }
 
 pub fn fetch_statement(args: StatementArgs) -> anyhow::Result<()> {
-    let fetched = args.named.open()?.statement(args.day);
-    let file = fetched.with_context(|| format!("cannot fetch the statement for {}", args.day))?;
+    let result = args.named.open()?.statement(args.day);
+    let file = result.with_context(|| format!("cannot fetch the statement for {}", args.day))?;
     std::fs::write(&args.out, &file).with_context(|| args.out.display().to_string())?;
     println!("{}: {} bytes", args.out.display(), file.len());
     Ok(())
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let currency = Currency::of(&args.currency);
-    let currency = currency.with_context(|| {
-        format!(
-            "--currency {} is not an ISO 4217 currency code",
-            args.currency
-        )
-    })?;
-    let trial = Trial {
-        real: args.named.open()?,
+    let code = &args.currency;
+    let currency = Currency::of(code)
+        .with_context(|| format!("--currency {code} is not an ISO 4217 currency code"))?;
+    let test = AccountTest {
+        client: args.named.open()?,
         currency,
         args,
     };
@@ -121,25 +112,24 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         .enable_all()
         .build()?;
     runtime.block_on(async {
-        trial.close_unpaid().await?;
-        let receiver = Receiver::open(&trial.args, &trial.real)?;
-        let (terms, charge) = trial.take_money().await?;
-        trial
-            .refund(&terms, &charge)
+        test.close_unpaid().await?;
+        let receiver = Receiver::open(&test.args, &test.client)?;
+        let (terms, charge) = test.pay().await?;
+        test.refund(&terms, &charge)
             .await
             .with_context(|| format!("refund the rest of {charge} manually"))?;
-        trial.await_webhook(&receiver, terms.id).await
+        test.await_webhook(&receiver, terms.id).await
     })
 }
 
-struct Trial {
-    real: Arc<Real>,
+struct AccountTest {
+    client: Arc<Real>,
     currency: Currency,
     args: Args,
 }
 
-impl Trial {
-    /// Makes a payment of event 0, which no cluster has.
+impl AccountTest {
+    /// Returns the terms of a test payment. It belongs to event 0, which does not exist in any cluster.
     fn terms(&self, serial: u128) -> anyhow::Result<Terms> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
         let terms = Terms {
@@ -152,7 +142,7 @@ impl Trial {
             started_s: now.as_secs(),
         };
         ensure!(
-            self.real.takes(&terms),
+            self.client.takes(&terms),
             "the provider does not accept {}",
             self.show(terms.amount)
         );
@@ -163,11 +153,10 @@ impl Trial {
         format!("{} {}", self.currency.show(amount), self.currency.code)
     }
 
-    async fn begin(&self, terms: &Terms) -> anyhow::Result<Begun> {
-        let begin = || {
-            self.real
-                .begin(terms.clone(), terms.started_s + self.args.wait_s)
-        };
+    /// Starts a payment twice, to check that the request is idempotent.
+    async fn begin(&self, terms: &Terms) -> anyhow::Result<NextAction> {
+        let expires_s = terms.started_s + self.args.wait_s;
+        let begin = || self.client.begin(terms.clone(), expires_s);
         begin().await.context("cannot start a payment")?;
         begin().await.context("cannot start the same payment again")
     }
@@ -175,23 +164,17 @@ impl Trial {
     async fn close_unpaid(&self) -> anyhow::Result<()> {
         let terms = self.terms(0)?;
         self.begin(&terms).await?;
-        let standing = self
-            .real
-            .ask(terms.clone())
-            .await
-            .context("cannot query a payment")?;
+        let status = self.client.ask(terms.clone()).await;
+        let status = status.context("cannot query a payment")?;
         ensure!(
-            standing.is_open,
+            status.is_open,
             "a payment that was just started is not open"
         );
         for _ in 0..2 {
-            let standing = self
-                .real
-                .close(terms.clone())
-                .await
-                .context("cannot close a payment")?;
+            let status = self.client.close(terms.clone()).await;
+            let status = status.context("cannot close a payment")?;
             ensure!(
-                standing.charges.is_empty(),
+                status.charges.is_empty(),
                 "the provider reports a charge for an unpaid payment"
             );
         }
@@ -199,46 +182,36 @@ impl Trial {
         Ok(())
     }
 
-    /// Returns the payment and the provider's id of its charge.
-    async fn take_money(&self) -> anyhow::Result<(Terms, String)> {
-        let (terms, folder) = (self.terms(1)?, tempfile::tempdir()?);
+    /// Asks the user to pay. Returns the payment, and the provider's ID of its charge.
+    async fn pay(&self) -> anyhow::Result<(Terms, String)> {
+        let (terms, dir) = (self.terms(1)?, tempfile::tempdir()?);
         let file = |html: String| {
-            let path = folder.path().join("pay.html");
+            let path = dir.path().join("pay.html");
             std::fs::write(&path, html).map(|()| format!("file://{}", path.display()))
         };
         let address = match self.begin(&terms).await? {
-            Begun::Address(url) => url,
-            Begun::Form(url, fields) => file(page::form(&url, &fields))?,
-            Begun::Code(code) => file(page::code(self.real.title(), &terms, &code, ""))?,
-            Begun::Ended => bail!("a payment that was just started has already ended"),
+            NextAction::Address(url) => url,
+            NextAction::Form(url, fields) => file(page::form(&url, &fields))?,
+            NextAction::Code(code) => file(page::code(self.client.title(), &terms, &code, ""))?,
+            NextAction::Ended => bail!("a payment that was just started has already ended"),
         };
         println!("Pay {} in a browser: {address}", self.show(terms.amount));
-        let ended = self
-            .until(
-                || self.real.ask(terms.clone()),
-                |standing| !standing.is_open,
-            )
-            .await;
-        // Closing stops a page that was not paid, and must find the same money on one that was.
-        let closed = self
-            .real
-            .close(terms.clone())
-            .await
-            .context("cannot close the payment")?;
+        let query = || self.client.ask(terms.clone());
+        let outcome = self.poll(query, |status| !status.is_open).await;
+        // Closing cancels an unpaid payment. For a paid one, it must report the same charge.
+        let closed = self.client.close(terms.clone()).await;
+        let closed = closed.context("cannot close the payment")?;
         let [charge] = &closed.charges[..] else {
             ensure!(
                 !closed.is_processing,
                 "{} is still being processed. Refund it manually when it arrives, and test with a faster method",
                 terms.id
             );
-            if let Some(why) = ended.context("the payment was not received")?.refusal {
-                bail!("the payment was refused: {why}");
+            if let Some(reason) = outcome.context("the payment was not received")?.refusal {
+                bail!("the payment was refused: {reason}");
             }
-            bail!(
-                "{} has {} charges, expected one",
-                terms.id,
-                closed.charges.len()
-            );
+            let count = closed.charges.len();
+            bail!("{} has {count} charges, expected one", terms.id);
         };
         ensure!(
             (charge.amount, &charge.currency) == (terms.amount, &terms.currency),
@@ -252,10 +225,10 @@ impl Trial {
     }
 
     async fn refund(&self, terms: &Terms, charge: &str) -> anyhow::Result<()> {
-        // The first part is the smaller one, so a provider that made it twice refuses the second.
+        // The first refund is the smaller one. If the provider executed it twice, the second exceeds the charge.
         let first = terms.amount / 2;
         for (number, amount) in [(0, first), (1, terms.amount - first)] {
-            let refund = Refunding {
+            let refund = RefundRequest {
                 terms: terms.clone(),
                 charge: charge.to_owned(),
                 number,
@@ -263,17 +236,15 @@ impl Trial {
                 numbered_s: SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs(),
             };
             let state =
-                |standing: &Standing| Some(standing.charges.first()?.refunds.first()?.state);
-            let send = || self.real.refund(refund.clone());
+                |status: &PaymentStatus| Some(status.charges.first()?.refunds.first()?.state);
+            let send = || self.client.refund(refund.clone());
             send().await.with_context(|| format!("refund {number}"))?;
-            let ended = self.until(send, |standing| {
-                state(standing) != Some(RefundState::Pending)
-            });
-            let ended = ended.await.with_context(|| format!("refund {number}"))?;
+            let outcome = self.poll(send, |status| state(status) != Some(RefundState::Pending));
+            let outcome = outcome.await.with_context(|| format!("refund {number}"))?;
             ensure!(
-                state(&ended) == Some(RefundState::Done),
+                state(&outcome) == Some(RefundState::Done),
                 "refund {number} failed: {}",
-                ended
+                outcome
                     .charges
                     .iter()
                     .find_map(|it| it.refund_failure.as_deref())
@@ -285,25 +256,23 @@ impl Trial {
     }
 
     async fn await_webhook(&self, receiver: &Receiver, payment: PaymentId) -> anyhow::Result<()> {
-        let Args {
-            wait_s, every_ms, ..
-        } = self.args;
+        let (wait_s, every_ms) = (self.args.wait_s, self.args.every_ms);
         let is_required = self.args.listen.is_some() || !self.args.node.is_empty();
         let wait_ms = if is_required {
             wait_s * 1_000
         } else {
-            BRIEF_WAIT * every_ms
+            WEBHOOK_POLLS * every_ms
         };
-        let until = Instant::now() + Duration::from_millis(wait_ms);
+        let deadline = Instant::now() + Duration::from_millis(wait_ms);
         while !receiver.has_accepted(payment)? {
-            if Instant::now() >= until {
-                let why = format!(
+            if Instant::now() >= deadline {
+                let message = format!(
                     "no webhook arrived for the payment. Check that the provider sends its events to {}/webhook, and \
                      that they reach the address given with --listen or --node",
-                    self.real.base()
+                    self.client.base()
                 );
-                ensure!(!is_required, why);
-                eprintln!("warning: {why}");
+                ensure!(!is_required, message);
+                eprintln!("warning: {message}");
                 println!("The payment and its refunds passed. The webhook is NOT verified.");
                 return Ok(());
             }
@@ -316,21 +285,21 @@ impl Trial {
         Ok(())
     }
 
-    /// Repeats a step until it has ended, the provider refuses, or the time is over.
-    async fn until<F: Future<Output = Result<Standing, Failure>>>(
+    /// Repeats a request until `has_ended` holds, the provider returns a permanent error, or the wait times out.
+    async fn poll<F: Future<Output = Result<PaymentStatus, Failure>>>(
         &self,
         step: impl Fn() -> F,
-        has_ended: impl Fn(&Standing) -> bool,
-    ) -> anyhow::Result<Standing> {
-        let until = Instant::now() + Duration::from_secs(self.args.wait_s);
-        while Instant::now() < until {
+        has_ended: impl Fn(&PaymentStatus) -> bool,
+    ) -> anyhow::Result<PaymentStatus> {
+        let deadline = Instant::now() + Duration::from_secs(self.args.wait_s);
+        while Instant::now() < deadline {
             match step().await {
-                Ok(standing) if has_ended(&standing) => return Ok(standing),
+                Ok(status) if has_ended(&status) => return Ok(status),
                 Ok(_) => {}
-                Err(why @ (Failure::Unknown(_) | Failure::Limited(_))) => {
-                    println!("retrying: {why}")
+                Err(error @ (Failure::Unknown(_) | Failure::Limited(_))) => {
+                    println!("retrying: {error}")
                 }
-                Err(why) => return Err(why.into()),
+                Err(error) => return Err(error.into()),
             }
             tokio::time::sleep(Duration::from_millis(self.args.every_ms)).await;
         }

@@ -16,10 +16,10 @@ pub struct Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let (backup, _) = args.source.open()?;
-    let verdict = block_on(verify(&backup))?;
-    print(&verdict)?;
+    let report = block_on(verify(&backup))?;
+    print(&report)?;
     ensure!(
-        verdict.holes.is_empty(),
+        report.holes.is_empty(),
         "the backup has gaps or damaged files. Only the periods listed above can be \
          restored"
     );

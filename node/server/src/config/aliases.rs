@@ -27,15 +27,13 @@ pub(super) fn resolve(root: &mut DeTable<'_>) -> Result<(), Spanned<String>> {
             };
             if let Some((other, _)) = table.get_key_value(released) {
                 let later = std::cmp::max_by_key(key.span(), other.span(), |span| span.start);
-                let why = format!(
+                let reason = format!(
                     "`{released}` is the old name of `{standard}`, and both are set. Use only `{standard}`"
                 );
-                return Err(Spanned::new(later, why));
+                return Err(Spanned::new(later, reason));
             }
-            table.insert(
-                Spanned::new(key.span(), DeString::Borrowed(released)),
-                value,
-            );
+            let key = Spanned::new(key.span(), DeString::Borrowed(released));
+            table.insert(key, value);
         }
     }
     for destination in tables(root, DESTINATIONS) {
@@ -121,12 +119,12 @@ mod tests {
     #[test]
     fn setting_with_both_names_is_refused_at_the_later_line() {
         for (header, released, standard, value) in CASES {
-            let why = format!("`{released}` is the old name of `{standard}`, and both are set");
+            let reason = format!("`{released}` is the old name of `{standard}`, and both are set");
             for (first, second) in [(released, standard), (standard, released)] {
                 let text = format!("{header}\n{first} = {value}\n{second} = {value}");
                 let error = parse(&text).unwrap_err();
                 assert!(error.starts_with("node.toml: line 3: "), "{error}");
-                assert!(error.contains(&why), "{error}");
+                assert!(error.contains(&reason), "{error}");
             }
         }
         let error = parse("[[post.destinations]]\n[[notifications.destinations]]").unwrap_err();

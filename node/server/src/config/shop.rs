@@ -3,11 +3,11 @@
 use std::net::{IpAddr, SocketAddr};
 
 use ipnet::IpNet;
-use onsale_api::setting::{Fault, check_address, fault};
+use onsale_api::setting::{SettingError, check_address, invalid_setting};
 use serde::{Deserialize, Serialize};
 use tonic::transport::Uri;
 
-/// A guessed secret opens every order.
+/// An attacker who guesses the secret can forge a link to any order.
 const SECRET_MIN: usize = 32;
 
 /// `config/default.toml` describes the keys.
@@ -26,7 +26,7 @@ pub struct ShopConfig {
 
 impl Default for ShopConfig {
     fn default() -> Self {
-        let own = onsale_shop::Config::default();
+        let defaults = onsale_shop::Config::default();
         ShopConfig {
             enabled: true,
             address: "127.0.0.1:7600".into(),
@@ -34,68 +34,61 @@ impl Default for ShopConfig {
             api_key: String::new(),
             secrets: Vec::new(),
             trusted_proxies: Vec::new(),
-            limit_factor: own.limit_factor,
-            connections_max: own.connections_max,
+            limit_factor: defaults.limit_factor,
+            connections_max: defaults.connections_max,
         }
     }
 }
 
 impl ShopConfig {
-    /// Checks the section and converts it. The result has no nodes yet, and lacks what the section leaves empty.
-    pub(crate) fn settings(&self) -> Result<onsale_shop::Config, Fault> {
+    /// Validates and converts the section. The caller adds the nodes, and defaults for the settings that are empty.
+    pub(crate) fn settings(&self) -> Result<onsale_shop::Config, SettingError> {
         check_address("shop.address", &self.address)?;
         let api_key = self.api_key.trim();
         if !api_key.is_empty() && onsale_auth::key::parse(api_key).is_none() {
-            return Err(fault(
+            return Err(invalid_setting(
                 "shop.api_key",
                 "is not a valid API key. Copy all of it, beginning with onsale_",
             ));
         }
-        let secrets: Vec<Vec<u8>> = self
-            .secrets
-            .iter()
-            .map(|secret| secret.trim().into())
-            .collect();
+        let secrets: Vec<Vec<u8>> = self.secrets.iter().map(|it| it.trim().into()).collect();
         if secrets.iter().any(|secret| secret.len() < SECRET_MIN) {
-            let why = format!(
+            let reason = format!(
                 "must have at least {SECRET_MIN} characters each. Generate one with `openssl rand -hex 32`"
             );
-            return Err(fault("shop.secrets", why));
+            return Err(invalid_setting("shop.secrets", reason));
         }
         if !(1..=1_000_000).contains(&self.connections_max) {
-            return Err(fault("shop.connections_max", "must be 1 to 1000000"));
+            return Err(invalid_setting(
+                "shop.connections_max",
+                "must be 1 to 1000000",
+            ));
         }
+        let proxies = self.trusted_proxies.iter().map(|it| network(it.trim()));
         Ok(onsale_shop::Config {
             public_url: self.origin()?,
             nodes: Vec::new(),
             api_key: api_key.into(),
             secrets,
-            trusted_proxies: self
-                .trusted_proxies
-                .iter()
-                .map(|proxy| network(proxy.trim()))
-                .collect::<Result<_, _>>()?,
+            trusted_proxies: proxies.collect::<Result<_, _>>()?,
             limit_factor: self.limit_factor,
             connections_max: self.connections_max,
         })
     }
 
-    /// Returns `public_url` as browsers spell an origin.
-    fn origin(&self) -> Result<String, Fault> {
-        let typed = self.public_url.trim().to_ascii_lowercase();
-        if typed.is_empty() {
-            if self
-                .address
-                .parse::<SocketAddr>()
-                .is_ok_and(|address| address.ip().is_unspecified())
-            {
-                let why = "is required when the shop listens on all interfaces, because emails link to it. Set it to \
+    /// Normalises `public_url` to the form of a browser's `Origin` header.
+    fn origin(&self) -> Result<String, SettingError> {
+        let url = self.public_url.trim().to_ascii_lowercase();
+        if url.is_empty() {
+            let address = self.address.parse::<SocketAddr>();
+            if address.is_ok_and(|address| address.ip().is_unspecified()) {
+                let reason = "is required when the shop listens on all interfaces, because emails link to it. Set it to \
                      the address that buyers open";
-                return Err(fault("shop.public_url", why));
+                return Err(invalid_setting("shop.public_url", reason));
             }
-            return Ok(typed);
+            return Ok(url);
         }
-        let (scheme, host) = typed.split_once("://").unwrap_or(("https", typed.as_str()));
+        let (scheme, host) = url.split_once("://").unwrap_or(("https", url.as_str()));
         let host = host.trim_end_matches('/');
         let host = host
             .strip_suffix(if scheme == "http" { ":80" } else { ":443" })
@@ -105,21 +98,21 @@ impl ShopConfig {
             || host.contains(['/', '?', '#', '@'])
             || origin.parse::<Uri>().is_err()
         {
-            let why = format!(
+            let reason = format!(
                 "must be a URL without a path, such as https://tickets.example, but is {:?}",
                 self.public_url
             );
-            return Err(fault("shop.public_url", why));
+            return Err(invalid_setting("shop.public_url", reason));
         }
         Ok(origin)
     }
 }
 
-fn network(text: &str) -> Result<IpNet, Fault> {
+fn network(text: &str) -> Result<IpNet, SettingError> {
     text.parse::<IpNet>()
         .or_else(|_| text.parse::<IpAddr>().map(IpNet::from))
         .map_err(|_| {
-            fault(
+            invalid_setting(
                 "shop.trusted_proxies",
                 format!("{text:?} is not a valid IP address or range, such as 10.0.0.0/8"),
             )
@@ -130,7 +123,7 @@ fn network(text: &str) -> Result<IpNet, Fault> {
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Result<onsale_shop::Config, Fault> {
+    fn read(text: &str) -> Result<onsale_shop::Config, SettingError> {
         toml::from_str::<ShopConfig>(text).unwrap().settings()
     }
 
@@ -141,10 +134,8 @@ mod tests {
             "HTTPS://Tickets.Example/",
             "https://tickets.example:443",
         ] {
-            let settings = read(&format!(
-                "public_url = {url:?}\ntrusted_proxies = ['::1', '10.0.0.0/8']"
-            ))
-            .unwrap();
+            let text = format!("public_url = {url:?}\ntrusted_proxies = ['::1', '10.0.0.0/8']");
+            let settings = read(&text).unwrap();
             assert_eq!(settings.public_url, "https://tickets.example");
             assert_eq!(settings.trusted_proxies.len(), 2);
         }

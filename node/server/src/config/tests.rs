@@ -1,16 +1,16 @@
-//! The files under `config/` say what the code says, and a bad file is refused on one line.
+//! Tests that the files in `config/` match the code, and that an invalid file gives a one-line error.
 
 use std::path::Path;
 
 use super::{Config, Founder};
 
-fn folder() -> &'static Path {
+fn config_dir() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../config"))
 }
 
-fn refusal(text: &str) -> String {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("node.toml");
+fn read_error(text: &str) -> String {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("node.toml");
     std::fs::write(&file, text).unwrap();
     let line = Config::read(&file).unwrap_err().to_string();
     assert!(!line.contains('\n'), "{line}");
@@ -22,16 +22,16 @@ fn refusal(text: &str) -> String {
 
 #[test]
 fn default_toml_lists_every_key_and_equals_the_default() {
-    let file = folder().join("default.toml");
+    let file = config_dir().join("default.toml");
     assert_eq!(Config::read(&file).unwrap(), Config::default());
 
     let text = std::fs::read_to_string(file).unwrap();
-    let mut listed = toml::de::DeTable::parse(&text).unwrap().into_inner();
-    super::aliases::resolve(&mut listed).unwrap();
-    let known = toml::Table::try_from(Config::default()).unwrap();
-    for (table, keys) in &known {
+    let mut documented = toml::de::DeTable::parse(&text).unwrap().into_inner();
+    super::aliases::resolve(&mut documented).unwrap();
+    let defaults = toml::Table::try_from(Config::default()).unwrap();
+    for (table, keys) in &defaults {
         for key in keys.as_table().unwrap().keys() {
-            let set = listed
+            let set = documented
                 .get(table.as_str())
                 .and_then(|keys| keys.get_ref().get(key.as_str()));
             assert!(set.is_some(), "{table}.{key} is not in default.toml");
@@ -40,7 +40,7 @@ fn default_toml_lists_every_key_and_equals_the_default() {
 }
 
 #[test]
-fn a_configuration_survives_being_written_and_read() {
+fn config_round_trips() {
     let mut config = Config::default();
     config.node.id = 7;
     config.cluster.secret = "a \"quoted\" secret".into();
@@ -56,9 +56,9 @@ fn a_configuration_survives_being_written_and_read() {
 }
 
 #[test]
-fn a_configuration_is_the_same_however_an_editor_saved_it() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("node.toml");
+fn config_may_have_a_bom_or_be_utf16() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("node.toml");
     let text = "[node]\r\nid = 7\r\n";
     let little = text.encode_utf16().flat_map(u16::to_le_bytes);
     let saved = [
@@ -73,15 +73,10 @@ fn a_configuration_is_the_same_however_an_editor_saved_it() {
 
 #[test]
 fn fast_toml_differs_from_the_default_in_its_timeouts_alone() {
-    let mut fast = Config::read(&folder().join("fast.toml")).unwrap();
-    assert_eq!(
-        (
-            fast.raft.heartbeat_ms,
-            fast.raft.election_min_ms,
-            fast.raft.election_max_ms
-        ),
-        (40, 150, 250)
-    );
+    let mut fast = Config::read(&config_dir().join("fast.toml")).unwrap();
+    assert_eq!(fast.raft.heartbeat_ms, 40);
+    assert_eq!(fast.raft.election_min_ms, 150);
+    assert_eq!(fast.raft.election_max_ms, 250);
     let default = Config::default();
     fast.raft.heartbeat_ms = default.raft.heartbeat_ms;
     fast.raft.election_min_ms = default.raft.election_min_ms;
@@ -90,10 +85,10 @@ fn fast_toml_differs_from_the_default_in_its_timeouts_alone() {
 }
 
 #[test]
-fn the_three_files_describe_one_cluster() {
+fn three_node_example_is_consistent() {
     let nodes: Vec<Config> = ["1", "2", "3"]
         .iter()
-        .map(|name| Config::read(&folder().join(format!("three/{name}.toml"))).unwrap())
+        .map(|name| Config::read(&config_dir().join(format!("three/{name}.toml"))).unwrap())
         .collect();
     for (position, node) in nodes.iter().enumerate() {
         assert_eq!(node.node.id, position as u64 + 1);
@@ -102,22 +97,20 @@ fn the_three_files_describe_one_cluster() {
 }
 
 #[test]
-fn a_bad_file_is_refused_with_the_place_and_the_reason() {
+fn parse_errors_have_line_key_and_reason() {
     assert_eq!(
-        refusal("[raft]\nheartbeat_ms = \"soon\"\n"),
+        read_error("[raft]\nheartbeat_ms = \"soon\"\n"),
         "line 2: raft.heartbeat_ms: invalid type: string \"soon\", expected u64"
     );
-    assert!(
-        refusal("[raft]\n\nheart_beat_ms = 5\n")
-            .starts_with("line 3: raft.heart_beat_ms: unknown field")
-    );
-    assert!(refusal("[raft]\nheartbeat_ms = \n").starts_with("line 2: raft.heartbeat_ms: "));
-    assert!(refusal("[rafts]\nheartbeat_ms = 5\n").starts_with("line 1: rafts: unknown field"));
-    assert!(refusal("\u{0}\u{1}").starts_with("line 1: "));
+    let error = read_error("[raft]\n\nheart_beat_ms = 5\n");
+    assert!(error.starts_with("line 3: raft.heart_beat_ms: unknown field"));
+    assert!(read_error("[raft]\nheartbeat_ms = \n").starts_with("line 2: raft.heartbeat_ms: "));
+    assert!(read_error("[rafts]\nheartbeat_ms = 5\n").starts_with("line 1: rafts: unknown field"));
+    assert!(read_error("\u{0}\u{1}").starts_with("line 1: "));
 }
 
 #[test]
-fn a_value_out_of_range_is_refused_by_its_key() {
+fn validation_errors_name_the_key() {
     let cases = [
         (
             "[node]\nid = 0",
@@ -183,12 +176,12 @@ fn a_value_out_of_range_is_refused_by_its_key() {
         ),
     ];
     for (text, expected) in cases {
-        assert_eq!(refusal(text), expected);
+        assert_eq!(read_error(text), expected);
     }
 }
 
 #[test]
-fn the_node_to_join_may_be_named_by_its_url() {
+fn join_address_may_be_a_url() {
     let mut config = Config::default();
     config.cluster.secret = "between the nodes".into();
     for join in [
@@ -205,26 +198,25 @@ fn the_node_to_join_may_be_named_by_its_url() {
 }
 
 #[test]
-fn a_collector_is_named_to_a_build_that_knows_it() {
+fn otlp_endpoint_requires_the_otlp_feature() {
     let text = "[trace]\notlp_endpoint = \"http://127.0.0.1:4317\"";
     let config = Config::parse(text, Path::new("node.toml")).unwrap();
-    let refused = config.check().map_err(|fault| fault.to_string());
-    match cfg!(feature = "otlp") {
-        true => assert_eq!(refused, Ok(())),
-        false => assert_eq!(
-            refused.unwrap_err(),
+    let result = config.check().map_err(|error| error.to_string());
+    if cfg!(feature = "otlp") {
+        assert_eq!(result, Ok(()))
+    } else {
+        assert_eq!(
+            result.unwrap_err(),
             "trace.otlp_endpoint: this build cannot export traces. Build it with --features otlp"
-        ),
+        )
     }
 }
 
 #[test]
-fn what_is_no_toml_is_refused_by_its_line() {
-    let line = refusal("this is no TOML");
-    assert!(
-        line.starts_with("line 1: ") && !line.contains(": :"),
-        "{line}"
-    );
+fn syntax_error_without_a_key_names_only_the_line() {
+    let line = read_error("this is no TOML");
+    assert!(line.starts_with("line 1: "), "{line}");
+    assert!(!line.contains(": :"), "{line}");
 }
 
 #[test]
@@ -239,19 +231,19 @@ fn founders_must_agree_with_the_node() {
         )
     };
     assert_eq!(
-        refusal(&founder(2, 1000)),
+        read_error(&founder(2, 1000)),
         "cluster.founders: must include this node (node.id = 1)"
     );
     assert_eq!(
-        refusal(&founder(1, 1000)),
+        read_error(&founder(1, 1000)),
         "cluster.founders: the addresses of node 1 differ from those in [node]"
     );
     assert_eq!(
-        refusal(&(founder(2, 1000) + &founder(2, 2000))),
+        read_error(&(founder(2, 1000) + &founder(2, 2000))),
         "cluster.founders: node 2 is listed twice"
     );
     let node = "[node]\npeer_address = \"10.0.0.1:1000\"\npartner_address = \"10.0.0.1:1001\"\n\
                 http_address = \"10.0.0.1:1002\"\n";
     let both = node.to_owned() + &founder(1, 1000) + &founder(2, 2000);
-    assert!(refusal(&both).starts_with("cluster.secret: must be set"));
+    assert!(read_error(&both).starts_with("cluster.secret: must be set"));
 }

@@ -1,4 +1,4 @@
-//! Gives the nodes, which send the emails, what they need to make the shop's links.
+//! Passes the shop's URL and secrets to the nodes, which need them to put links to the shop into emails.
 
 use std::time::Duration;
 
@@ -36,7 +36,7 @@ fn renew(path: &str, secrets: &[Vec<u8>], target: Option<LinkTarget>) -> Option<
     email_link::renew(path, secrets, target)
 }
 
-/// Announces a separate instance for as long as its process runs.
+/// Spawns a task that periodically announces a standalone shop to each node in turn.
 pub(crate) fn keep_announcing(
     settings: &onsale_shop::Config,
     is_public_url: bool,

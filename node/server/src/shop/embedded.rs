@@ -1,7 +1,7 @@
-//! The storefront inside a node. It calls the partner API like any partner, over connections in memory.
+//! Runs the storefront inside a node. It calls the partner API like any other partner, but over in-memory connections.
 //!
-//! A shop without settings only holds its port until the first visitor comes. A cluster that does not use it therefore
-//! gets no partner, key or master key.
+//! An unconfigured shop starts lazily: it only binds its port until the first visitor arrives. A cluster that never
+//! uses the shop therefore creates no partner, API key or master key for it.
 
 use std::io;
 use std::net::{SocketAddr, TcpListener};
@@ -27,12 +27,12 @@ use crate::config::ShopConfig;
 
 const LOG_TARGET: &str = "onsale::serve::shop";
 
-/// If the default port is taken, so many ports from it are tried.
+/// The number of consecutive ports to try, starting at the default one.
 const DEFAULT_PORTS: u16 = 50;
-/// A node limits the concurrent calls on each connection.
+/// The shop needs several connections, because a node limits the concurrent calls on each.
 const CONNECTIONS: usize = 4;
 const BUFFER_BYTES: usize = 256 << 10;
-/// Failures that an election or another node's start explains end within these attempts.
+/// The first failures are not logged, because an election or a starting node is the likely cause.
 const QUIET_ATTEMPTS: u32 = 8;
 const SHORT_PAUSE: Duration = Duration::from_millis(250);
 const LONG_PAUSE: Duration = Duration::from_secs(10);
@@ -44,18 +44,15 @@ pub struct Node {
     pub in_process: mpsc::Sender<Accepted>,
     pub tls: Option<Arc<Tls>>,
     pub registry: Registry,
-    pub leaving: watch::Receiver<bool>,
+    pub stopping: watch::Receiver<bool>,
 }
 
-/// Takes the shop's port, prints its URL, and runs it until the node leaves.
+/// Binds the shop's port, prints its URL, and runs it until the node shuts down.
 pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
     if !config.enabled {
         // The shop may run in a process of its own.
-        if let Some(settings) = config
-            .settings()
-            .ok()
-            .filter(|it| !it.public_url.is_empty())
-        {
+        let settings = config.settings().ok();
+        if let Some(settings) = settings.filter(|it| !it.public_url.is_empty()) {
             node.admin.link_to_shop(links(&settings));
         }
         return Ok(());
@@ -67,15 +64,12 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
     };
     clock.install();
     let mut settings = config.settings()?;
-    let Some((listener, address)) = take_port(config)? else {
+    let Some((listener, address)) = bind(config)? else {
         tracing::warn!(target: LOG_TARGET, "the shop is not running, because its port is in use. Set shop.address");
         return Ok(());
     };
-    announce(
-        &mut settings,
-        if node.tls.is_some() { "https" } else { "http" },
-        &address,
-    );
+    let scheme = if node.tls.is_some() { "https" } else { "http" };
+    announce(&mut settings, scheme, &address);
     node.admin.link_to_shop(links(&settings));
     let is_lazy = *config == ShopConfig::default();
     tokio::spawn(async move {
@@ -95,8 +89,8 @@ fn links(settings: &onsale_shop::Config) -> ShopLinks {
     }
 }
 
-/// Fails only for an address that the operator chose.
-fn take_port(config: &ShopConfig) -> anyhow::Result<Option<(TcpListener, String)>> {
+/// Returns the listener and its address. A port in use is an error only if the operator chose the address.
+fn bind(config: &ShopConfig) -> anyhow::Result<Option<(TcpListener, String)>> {
     let address = &config.address;
     if *address != ShopConfig::default().address {
         let listener =
@@ -131,20 +125,20 @@ impl Node {
         loop {
             let copy = tokio::net::TcpListener::from_std(listener.try_clone()?)?;
             let mut serving = self.serve(settings.clone(), copy, starting.clone()).boxed();
-            let mut leaving = self.leaving.clone();
+            let mut stopping = self.stopping.clone();
             tokio::select! {
                 biased;
-                () = leaving.wait_for(|is_leaving| *is_leaving).map(drop) => {
+                () = stopping.wait_for(|it| *it).map(drop) => {
                     // A proxy must find the port closed while the last requests finish.
                     drop(listener);
                     return serving.await;
                 }
-                served = &mut serving => served?,
+                result = &mut serving => result?,
             }
         }
     }
 
-    /// Serves until the node leaves, or links are revoked, which changes the derived key and secret.
+    /// Serves until the node shuts down, or until links are revoked, which changes the derived key and secret.
     async fn serve(
         &self,
         mut settings: onsale_shop::Config,
@@ -153,11 +147,8 @@ impl Node {
     ) -> anyhow::Result<()> {
         let (cluster, mut versions) = (self.cluster.clone(), self.cluster.map_version());
         let revocations = move || {
-            cluster
-                .map()
-                .keyring
-                .as_ref()
-                .map_or(0, |it| it.link_revocations)
+            let map = cluster.map();
+            map.keyring.as_ref().map_or(0, |it| it.link_revocations)
         };
         let before = revocations();
         let mut attempts = 0;
@@ -176,12 +167,12 @@ impl Node {
         }
         super::limit_connections(&mut settings);
         let server = Server::start(settings, starting).map_err(anyhow::Error::msg)?;
-        let mut leaving = self.leaving.clone();
+        let mut stopping = self.stopping.clone();
         let stop = async move {
             while revocations() == before {
                 tokio::select! {
                     Ok(()) = versions.changed() => {}
-                    () = leaving.wait_for(|is_leaving| *is_leaving).map(drop) => break,
+                    () = stopping.wait_for(|it| *it).map(drop) => break,
                 }
             }
         };
@@ -200,14 +191,13 @@ impl Node {
             settings.api_key = self.admin.shop_key(&master).await?;
         }
         if settings.secrets.is_empty() {
-            settings
-                .secrets
-                .push(onsale_admin::shop::secret(&master).into());
+            let secret = onsale_admin::shop::secret(&master);
+            settings.secrets.push(secret.into());
         }
         Ok(())
     }
 
-    /// Answers visitors one at a time, so that they do not wait for a shop that cannot start.
+    /// Sends an error page to one visitor at a time, so that nobody hangs while the shop cannot start.
     async fn refuse_visitors(&self, listener: &tokio::net::TcpListener, starting: &Starting) {
         loop {
             let Ok((stream, _)) = listener.accept().await else {
@@ -215,7 +205,7 @@ impl Node {
                 continue;
             };
             let refuse = async {
-                let mut connection = greet(self.tls.clone(), stream).await?;
+                let mut connection = accept(self.tls.clone(), stream).await?;
                 let mut request = Vec::with_capacity(8 << 10);
                 connection.read_buf(&mut request).await?;
                 connection
@@ -236,9 +226,8 @@ impl Node {
     fn handshake(&self) -> Option<Handshake> {
         let tls = self.tls.clone()?;
         Some(Arc::new(move |stream| {
-            let greeted = greet(Some(Arc::clone(&tls)), stream);
-            greeted
-                .map(|greeted| greeted.map(|it| Box::new(it) as Box<dyn Connection>))
+            accept(Some(Arc::clone(&tls)), stream)
+                .map(|result| result.map(|it| Box::new(it) as Box<dyn Connection>))
                 .boxed()
         }))
     }
@@ -246,14 +235,15 @@ impl Node {
 
 async fn connect(in_process: mpsc::Sender<Accepted>) -> io::Result<Box<dyn Io>> {
     let (client, server) = tokio::io::duplex(BUFFER_BYTES);
-    let sent = in_process.send(Accepted::plain(server)).await;
-    sent.map_err(|_| io::ErrorKind::ConnectionRefused)?;
+    let result = in_process.send(Accepted::plain(server)).await;
+    result.map_err(|_| io::ErrorKind::ConnectionRefused)?;
     Ok(Box::new(client))
 }
 
-async fn greet(tls: Option<Arc<Tls>>, stream: TcpStream) -> io::Result<Accepted> {
+/// Performs the TLS handshake, if TLS is on.
+async fn accept(tls: Option<Arc<Tls>>, stream: TcpStream) -> io::Result<Accepted> {
     match tls {
-        Some(tls) => tls.greet(Listener::Http, Accepted::plain(stream)).await,
+        Some(tls) => tls.accept(Listener::Http, Accepted::plain(stream)).await,
         None => Ok(Accepted::plain(stream)),
     }
 }
@@ -265,15 +255,11 @@ mod tests {
     #[tokio::test]
     async fn taken_port_is_an_error_only_if_it_was_chosen() {
         let mut config = ShopConfig::default();
-        let [first, second] = [(); 2].map(|()| take_port(&config).unwrap().unwrap());
+        let [first, second] = [(); 2].map(|()| bind(&config).unwrap().unwrap());
         assert_ne!(first.1, second.1);
         let taken = listen("127.0.0.1:0").unwrap();
         config.address = taken.local_addr().unwrap().to_string();
-        assert!(
-            take_port(&config)
-                .unwrap_err()
-                .to_string()
-                .contains("shop.address")
-        );
+        let error = bind(&config).unwrap_err().to_string();
+        assert!(error.contains("shop.address"));
     }
 }

@@ -10,28 +10,23 @@ use prometheus::{Registry, TEXT_FORMAT, TextEncoder};
 use tokio::net::TcpListener;
 use tokio::time::{sleep, timeout};
 
-const SCRAPE_LIMIT: Duration = Duration::from_secs(2);
+const SCRAPE_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub async fn serve(listener: TcpListener, registry: Registry) {
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            sleep(SCRAPE_LIMIT).await;
+            sleep(SCRAPE_TIMEOUT).await;
             continue;
         };
         let registry = registry.clone();
         let service = service_fn(move |_| {
-            let text = TextEncoder::new()
-                .encode_to_string(&registry.gather())
-                .unwrap_or_default();
-            std::future::ready(
-                Response::builder()
-                    .header(header::CONTENT_TYPE, TEXT_FORMAT)
-                    .body(text),
-            )
+            let text = TextEncoder::new().encode_to_string(&registry.gather());
+            let response = Response::builder().header(header::CONTENT_TYPE, TEXT_FORMAT);
+            std::future::ready(response.body(text.unwrap_or_default()))
         });
         let connection = http1::Builder::new()
             .keep_alive(false)
             .serve_connection(TokioIo::new(stream), service);
-        _ = timeout(SCRAPE_LIMIT, connection).await;
+        _ = timeout(SCRAPE_TIMEOUT, connection).await;
     }
 }

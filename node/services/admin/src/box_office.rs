@@ -1,4 +1,5 @@
-//! The counter and the door: selling, finding and changing orders, and checking tickets.
+//! Use cases of the ticket counter and the venue's doors: selling, finding and changing orders, and checking tickets
+//! in.
 
 pub mod attendance;
 pub(crate) mod check_in;

@@ -1,10 +1,12 @@
-//! Operators' commands: one record each, through the gateway to the sale's owner, like partners'. One that is
-//! longer than a record may be goes into the log as a document (`documents`).
+//! Sends staff commands to a sale's leader.
+//!
+//! Like a partner's command, each is encoded as one record and goes through the gateway. A command that is too long for
+//! a record is sent as a document instead (see `documents`).
 
 use std::time::Duration;
 
 use actors::calls::Calls;
-use actors::codec::answer::Answer as Decided;
+use actors::codec::answer::Answer as Outcome;
 use actors::codec::record;
 use bytes::Bytes;
 use domain::command::{Command, Request, Service};
@@ -22,47 +24,50 @@ use onsale_engine::trace;
 use tokio::time::Instant;
 
 use crate::Admin;
-use crate::refusals::floors_beyond;
+use crate::refusals::floors_problem;
 
-/// How long a command is tried, and how long its answer is then still waited for.
-pub(crate) const TRY_LIMIT: Duration = Duration::from_secs(10);
+/// How long a command is retried.
+pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
+/// How much longer to wait for the answer to the last attempt.
 pub(crate) const ANSWER_GRACE: Duration = Duration::from_secs(2);
 
-/// Commands of operators are no partner's.
+/// The partner ID of commands that are not sent on behalf of a partner.
 pub(crate) const OPERATOR: PartnerId = PartnerId(0);
 pub(crate) const NO_CHANNEL: ChannelId = ChannelId(0);
 
-/// Returns the key of one step of a call that sends several commands.
-pub fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {
-    IdempotencyKey(key.0 ^ u128::from(step) << 56 ^ 0x005e_71ce_0ff1_ce00)
+/// Derives the idempotency key of one step of a request that sends several commands.
+pub fn step_key(key: IdempotencyKey, step_key: u8) -> IdempotencyKey {
+    IdempotencyKey(key.0 ^ u128::from(step_key) << 56 ^ 0x005e_71ce_0ff1_ce00)
 }
 
-pub fn seller(by: &Operator) -> (PartnerId, ChannelId) {
-    by.sells_as.unwrap_or((OPERATOR, NO_CHANNEL))
+/// Returns the partner and channel under which the caller sells.
+pub fn seller(caller: &Operator) -> (PartnerId, ChannelId) {
+    caller.sells_as.unwrap_or((OPERATOR, NO_CHANNEL))
 }
 
-/// Marks a failure behind a command that was carried out: the caller has to come again under the same key.
-pub fn unknown<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
+/// Maps an error that follows a successful command, so that the caller retries with the same key.
+pub fn retry_with<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
     move |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0))
 }
 
-/// As `unknown`, unless the order has gone since the first call under this key: coming again would never help.
-pub fn unknown_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
-    let gone = [Rejection::OrderCancelled, Rejection::UnknownOrder]
-        .map(|why| Problem::rejected(why).reason);
+/// Like [`retry_with`], but keeps the error if the order no longer exists, because a retry could never succeed.
+pub fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
+    let permanent = [Rejection::OrderCancelled, Rejection::UnknownOrder]
+        .map(|reason| Problem::rejected(reason).reason);
     move |refusal| match refusal {
-        Refusal::Problem(problem) if gone.contains(&problem.reason) => problem,
-        other => unknown(key)(other),
+        Refusal::Problem(problem) if permanent.contains(&problem.reason) => problem,
+        other => retry_with(key)(other),
     }
 }
 
-/// The answer to a command that was carried out, and the seats it was about.
-pub struct Carried {
+/// The result of a successful command, with the seats that it affected.
+pub struct Executed {
     pub applied: responses::Applied,
     pub seats: SeatRuns,
 }
 
 impl Admin {
+    /// Runs a [`Service`] command.
     pub fn serve(
         &self,
         event_id: u64,
@@ -72,7 +77,7 @@ impl Admin {
         Box::pin(self.command(event_id, key, service.into()))
     }
 
-    /// Has the event's sale decide a command, whichever node leads it.
+    /// Runs a command on the event's sale, whichever node leads it.
     pub async fn command(
         &self,
         event_id: u64,
@@ -82,18 +87,18 @@ impl Admin {
         Ok(self.carry_out(event_id, key, command).await?.applied)
     }
 
-    /// Has the event's sale decide a command; says which seats it was about, too.
+    /// Like [`Admin::command`], but also returns the affected seats.
     pub async fn carry_out(
         &self,
         event_id: u64,
         key: IdempotencyKey,
         command: Command<'_>,
-    ) -> Answer<Carried> {
+    ) -> Answer<Executed> {
         let operator = (OPERATOR, NO_CHANNEL);
         self.command_as(operator, event_id, key, command).await
     }
 
-    /// Cancels an order in the name of the partner that sold it.
+    /// Cancels an order on behalf of the partner that sold it.
     pub async fn cancel_order(
         &self,
         event_id: u64,
@@ -109,7 +114,7 @@ impl Admin {
         Ok(self.with_places(cancelled).await)
     }
 
-    /// Lets a hold go in the name of the partner that placed it.
+    /// Releases a hold on behalf of the partner that placed it.
     pub async fn release_hold(
         &self,
         event_id: u64,
@@ -120,10 +125,10 @@ impl Admin {
         let partner = match held.map_err(|failure| self.read_failed(failure))? {
             HoldNow::Held(held) => (held.partner, held.channel),
             HoldNow::Ordered(_) => return Err(Problem::rejected(Rejection::HoldConfirmed).into()),
-            // A retry gets the answer that the sale remembers under the partner's name.
-            HoldNow::Gone(why) => {
+            // This may be a retry. The sale stores the first answer under the partner's ID.
+            HoldNow::Gone(reason) => {
                 let partner = self.placed_by(hold).await;
-                partner.ok_or_else(|| Problem::rejected(why))?
+                partner.ok_or_else(|| Problem::rejected(reason))?
             }
         };
         let release = Command::ReleaseHold { hold };
@@ -137,10 +142,10 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         command: Command<'_>,
-    ) -> Answer<Carried> {
-        // A new event may be known to its owner before this node's map has it, never the reverse.
+    ) -> Answer<Executed> {
+        // A new event may reach its leader before it reaches this node's map, but never the reverse.
         self.entry(event_id)?;
-        self.must_have_reached(command.kind().about().level)?;
+        self.require_level(command.kind().about().level)?;
         let request = Request {
             partner,
             channel,
@@ -150,27 +155,27 @@ impl Admin {
         };
         let mut records = Vec::new();
         let encoded = record::encode(&request, &mut records).ok();
-        match encoded.and_then(|()| self.with_byline(records.into())) {
+        match encoded.and_then(|()| self.with_principal(records.into())) {
             Some(record) => Ok(self.submit(event_id, key, record).await?),
-            None => self.decide_document(event_id, &request).await,
+            None => self.submit_document(event_id, &request).await,
         }
     }
 
     pub async fn open(&self, event_id: u64, key: IdempotencyKey) -> Answer<responses::Applied> {
         let opens_ms = self.entry(event_id)?.details.sale_opens_at_ms;
         if opens_ms > self.confirmed_ms() as i64 {
-            let why = format!(
+            let reason = format!(
                 "the sale opens by itself at {}. To open it earlier, change or remove its sale_opens_at",
                 self.zone(event_id).show(opens_ms)
             );
-            return Err(Problem::new(Reason::Conflict, why).into());
+            return Err(Problem::new(Reason::Conflict, reason).into());
         }
-        self.must_be_finished(event_id).await?;
-        self.must_not_be_armed(event_id).await?;
+        self.require_created(event_id).await?;
+        self.check_room_is_open(event_id).await?;
         self.command(event_id, key, Command::OpenSale).await
     }
 
-    /// Leaves test mode as it is.
+    /// Replaces the sale's rules, except for its test mode.
     pub async fn set_rules(
         &self,
         event_id: u64,
@@ -179,52 +184,54 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let test_mode = self.entry(event_id)?.test_mode;
         let rules = SaleRules { test_mode, ..rules };
-        self.must_know(&rules)?;
-        self.must_have_floors(event_id, &rules).await?;
+        self.require_rule_support(&rules)?;
+        self.check_floors(event_id, &rules).await?;
         let set = Command::SetRules(Box::new(rules));
         self.command(event_id, key, set).await
     }
 
-    /// The sale says no to floors beyond its seats, too, but not how many there are of what.
-    async fn must_have_floors(&self, event_id: u64, rules: &SaleRules) -> Answer<()> {
+    /// Checks that the channels' minimum quotas fit the venue. The sale checks this too, but its error has no numbers.
+    async fn check_floors(&self, event_id: u64, rules: &SaleRules) -> Answer<()> {
         let summary = self.replica(event_id)?.summary().await;
         let counts = summary.map_err(|failure| self.read_failed(failure))?.counts;
         let seats = [counts.free, counts.held, counts.sold, counts.blocked];
-        match floors_beyond(rules, seats.into_iter().map(u64::from).sum()) {
+        match floors_problem(rules, seats.into_iter().map(u64::from).sum()) {
             Some(problem) => Err(problem.into()),
             None => Ok(()),
         }
     }
 
+    /// Runs a command that is already encoded.
     pub async fn decide(
         &self,
         event_id: u64,
         key: IdempotencyKey,
         record: Bytes,
-    ) -> Result<Carried, Problem> {
-        let record = self.with_byline(record).ok_or_else(too_long)?;
+    ) -> Result<Executed, Problem> {
+        let record = self.with_principal(record).ok_or_else(too_long)?;
         self.submit(event_id, key, record).await
     }
 
-    /// Has several records decided in a row, each by itself, and returns their answers. Another call can come between
-    /// them only where they fall into two entries.
-    pub(crate) async fn decide_in_a_row(
+    /// Runs several encoded commands in order. Each succeeds or fails on its own. Another request can run between two
+    /// of them only if they fall into different log entries.
+    pub(crate) async fn submit_all(
         &self,
         event_id: u64,
         records: Vec<Bytes>,
-    ) -> Result<Vec<Decided>, Problem> {
-        let records = records.into_iter().map(|record| self.with_byline(record));
+    ) -> Result<Vec<Outcome>, Problem> {
+        let records = records
+            .into_iter()
+            .map(|record| self.with_principal(record));
         let records: Vec<Bytes> = records.collect::<Option<_>>().ok_or_else(too_long)?;
-        let (gateway, deadline) = (&self.parts.gateway, Instant::now() + TRY_LIMIT);
-        Ok(gateway
-            .decide_all(SaleId(event_id), &records, deadline)
-            .await)
+        let (gateway, deadline) = (&self.parts.gateway, Instant::now() + RETRY_TIMEOUT);
+        let outcomes = gateway.decide_all(SaleId(event_id), &records, deadline);
+        Ok(outcomes.await)
     }
 
-    /// Adds the byline of the person who asks, if one does; `None`: the record has no room for it.
-    fn with_byline(&self, record: Bytes) -> Option<Bytes> {
-        match self.byline() {
-            Some(byline) => record::with_principal(&record, &byline).map(Bytes::from),
+    /// Adds the current request's audit principal, if any. Returns `None` if the record would become too long.
+    fn with_principal(&self, record: Bytes) -> Option<Bytes> {
+        match self.principal() {
+            Some(principal) => record::with_principal(&record, &principal).map(Bytes::from),
             None => Some(record),
         }
     }
@@ -234,31 +241,29 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         records: Bytes,
-    ) -> Result<Carried, Problem> {
-        let deadline = Instant::now() + TRY_LIMIT;
+    ) -> Result<Executed, Problem> {
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         let (calls, reply) = Calls::one(records, deadline);
         let (gateway, traced) = (&self.parts.gateway, trace::current());
         gateway.submit_traced(SaleId(event_id), calls, traced);
-        let decided = reply.by(deadline + ANSWER_GRACE).await;
-        carried(event_id, key, decided)
+        let outcome = reply.by(deadline + ANSWER_GRACE).await;
+        to_result(event_id, key, outcome)
     }
 }
 
 pub(crate) fn too_long() -> Problem {
-    Problem::new(
-        Reason::TooLarge,
-        "the request contains too many items. Split it into smaller requests",
-    )
+    let reason = "the request contains too many items. Split it into smaller requests";
+    Problem::new(Reason::TooLarge, reason)
 }
 
-/// What the sale decided, in the words of the API.
-pub(crate) fn carried(
+/// Converts a sale's answer to an API result.
+pub(crate) fn to_result(
     event_id: u64,
     key: IdempotencyKey,
-    decided: Decided,
-) -> Result<Carried, Problem> {
-    match decided {
-        Decided::Done { log_index, done } => Ok(Carried {
+    outcome: Outcome,
+) -> Result<Executed, Problem> {
+    match outcome {
+        Outcome::Done { log_index, done } => Ok(Executed {
             applied: responses::Applied {
                 event_id,
                 revision: done.revision.0,
@@ -270,11 +275,11 @@ pub(crate) fn carried(
             },
             seats: done.seats,
         }),
-        Decided::Rejected { at: _, rejection } => Err(Problem::rejected(rejection)),
-        Decided::Failed {
+        Outcome::Rejected { at: _, rejection } => Err(Problem::rejected(rejection)),
+        Outcome::Failed {
             reason,
             retry_after_ms,
         } => Err(Problem::failed(reason, retry_after_ms)),
-        Decided::Unknown => Err(Problem::unknown_outcome()),
+        Outcome::Unknown => Err(Problem::unknown_outcome()),
     }
 }

@@ -1,5 +1,7 @@
-//! Hides the types of closures and their results from tasks and channels, which would otherwise be compiled again for
-//! each of a hundred callers. The closures add their messages to those of the calling request.
+//! Runs closures on blocking threads and sale actors, with their types erased.
+//!
+//! Otherwise the task and channel code would be compiled once for each of about a hundred callers. Translatable
+//! messages that a closure creates are collected for the calling request.
 
 use std::any::Any;
 
@@ -7,9 +9,11 @@ use actors::SaleHandle;
 use actors::sale::ReadFailure;
 use domain::Sale;
 use futures::future::BoxFuture;
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use tokio::task::{JoinError, JoinHandle};
 use units::message::Collector;
+
+use crate::refusals::internal;
 
 type Value = Box<dyn Any + Send>;
 type Read = Box<dyn FnOnce(&Sale, u64) -> Value + Send>;
@@ -23,11 +27,11 @@ pub(crate) async fn spawn_blocking<T: Send + 'static>(
 }
 
 /// Runs `work` on a blocking thread, and reports a panic as an internal error.
-pub async fn apart<T: Send + 'static>(
+pub async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {
-    let done = spawn_blocking(work).await;
-    done.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))
+    let result = spawn_blocking(work).await;
+    result.map_err(internal)
 }
 
 /// Works like `SaleHandle::read_now`.

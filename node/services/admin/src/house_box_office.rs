@@ -1,4 +1,5 @@
-//! The partner for which a clerk sells who has no other. It has no keys, so it sells only at the counter.
+//! The venue's own box office: the built-in partner of clerks who are not assigned to another. It has no API keys, so
+//! it sells only at the counter.
 
 use cluster::map::Partner;
 use domain::Feature;
@@ -8,7 +9,6 @@ use proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::commands::NO_CHANNEL;
-use crate::refusals::map_failed;
 
 /// The channel is that of an organiser at the counter, so both see the same prices and seats.
 pub(crate) const SELLER: (PartnerId, ChannelId) = (domain::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
@@ -24,20 +24,16 @@ pub(crate) fn partner() -> Partner {
 impl Admin {
     /// Returns `None` during an upgrade, or if another partner has the ID.
     pub(crate) fn house_box_office(&self) -> Option<(PartnerId, ChannelId)> {
-        let (map, own) = (self.parts.cluster.map(), partner());
-        (Feature::HouseBoxOffice.is_active_at(map.log_level())
-            && map.partners.get(&own.id).is_none_or(|known| *known == own))
-        .then_some(SELLER)
+        let (map, own) = (self.map(), partner());
+        let is_available = map.partners.get(&own.id).is_none_or(|it| *it == own);
+        (Feature::HouseBoxOffice.is_active_at(map.log_level()) && is_available).then_some(SELLER)
     }
 
     /// Adds the partner before its first sale, so that reports can name it.
-    pub async fn add_house_box_office(&self, by: &Operator) -> Answer<()> {
+    pub async fn add_house_box_office(&self, caller: &Operator) -> Answer<()> {
         let cluster = &self.parts.cluster;
-        if by.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
-            cluster
-                .change_map(Change::PutPartner(partner().put()))
-                .await
-                .map_err(map_failed)?;
+        if caller.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
+            self.change_map(Change::PutPartner(partner().put())).await?;
         }
         Ok(())
     }

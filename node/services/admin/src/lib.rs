@@ -1,9 +1,9 @@
-//! The use cases of operators, organisers and box offices. Knows no HTTP.
+//! The use cases of operators, organisers and box offices, independent of HTTP.
 //!
-//! [`Admin`] turns a call into reads of this node's replicas, changes of the cluster map, and commands that pass the
-//! gateway like a partner's. If only another node can do the work, it names that node.
+//! [`Admin`] turns a request into reads of this node's replicas, changes to the cluster map, and commands that go
+//! through the gateway like a partner's. If only another node can do the work, it returns a redirect to that node.
 
-// The subjects.
+// Use cases, by subject.
 #[doc(hidden)]
 pub mod box_office;
 mod events;
@@ -13,7 +13,7 @@ pub mod notifications;
 mod operations;
 mod team;
 
-// What several subjects share.
+// Shared by several subjects.
 mod commands;
 mod documents;
 mod erased;
@@ -52,8 +52,8 @@ use tokio::sync::{Mutex, Semaphore, watch};
 use self::logging::Logs;
 
 pub use self::box_office::order_list::OrderWalk;
-pub use self::commands::{Carried, seller, step, unknown, unknown_unless_gone};
-pub use self::erased::apart;
+pub use self::commands::{Executed, retry_unless_gone, retry_with, seller, step_key};
+pub use self::erased::blocking;
 pub use self::events::checklist::ShopLinks;
 pub use self::events::series::Original;
 pub use self::money::checkout::Checkout;
@@ -64,6 +64,12 @@ pub use self::operations::audit::Sealed;
 pub use self::operations::problems;
 pub use self::order_scope::Subject;
 pub use self::seats::with_name;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{
+    Executed as Carried, blocking as apart, retry_unless_gone as unknown_unless_gone,
+    retry_with as unknown, step_key as step,
+};
 
 /// The parts of a node's configuration that the use cases read.
 pub struct Settings {
@@ -82,16 +88,17 @@ pub struct Settings {
     pub destinations: Vec<post::DestinationConfig>,
 }
 
-/// What a node's administration works with.
+/// The node's components that the use cases depend on.
 pub struct Parts {
     pub cluster: Cluster,
+    /// Finds the replica or leader of an event.
     pub place: Arc<ClusterRouter>,
     pub gateway: Gateway,
     pub mover: Arc<actors::moves::Mover>,
     pub shedder: Arc<onsale_engine::shedding::Shedder>,
     pub breakers: onsale_auth::breaker::Breakers,
     pub door: Authenticator,
-    /// `None`: switched off.
+    /// `None` if the index is disabled.
     pub index: Option<Index>,
     pub forecasts: Arc<ForecastStore>,
     pub components: Components,
@@ -105,27 +112,28 @@ pub struct Parts {
 
 pub struct Admin {
     parts: Parts,
-    /// Plans are large: one is read at a time.
+    /// Seating plans are large, so they are parsed one at a time.
     importing: Semaphore,
-    /// New partners get their numbers one after the other.
+    /// Serialises the assignment of partner IDs.
     numbering: Mutex<()>,
     /// An event's prices, policy and start depend on one another, so they change one at a time.
     editing: locks::Locks<u64>,
     /// Each organiser's files are parsed one at a time.
     parsing: locks::Locks<String>,
     /// Price proposals that wait for a decision.
-    desk: Proposals,
+    proposals: Proposals,
     recommendations: Recommendations,
     /// Partners get recommendations for as long as this exists.
     _also_bought: Option<Arc<AlsoBought>>,
-    outside: ProviderClient,
+    provider_client: ProviderClient,
     payment_updates: Batcher,
     trees: operations::audit::TreesByGroup,
     passwords: Passwords,
     /// New keys are derived from this, so that a retried request gets the same one.
     key_seed: std::sync::OnceLock<[u8; 32]>,
-    /// Links that managers send, by organiser, and that members ask for, by key ID.
+    /// Limits the password links that managers send, by organiser.
     link_emails: RateLimit<String>,
+    /// Limits the password resets that members request, by key ID.
     reset_emails: RateLimit<String>,
     /// The steps of single sign-on, by provider. Each occupies a blocking thread.
     provider_calls: RateLimit<String>,
@@ -133,7 +141,7 @@ pub struct Admin {
     /// Tests of payment accounts, by organiser. Each occupies a blocking thread.
     account_tests: RateLimit<String>,
     names: onsale_engine::seat_names::SeatNames,
-    venues: box_office::check_in::Venues,
+    venues: box_office::check_in::VenueCache,
     catalogue: onsale_engine::catalogue::Catalogue,
     first_link: team::session::FirstLink,
     rehearsals: Shares,
@@ -146,34 +154,34 @@ pub struct Admin {
 }
 
 /// Returns the organiser that a request names, or else the one that its key is limited to.
-pub fn organiser(named: Option<String>, by: &Operator) -> Result<Option<String>, Problem> {
-    let own = by.organiser.as_deref();
-    let Some(named) = named else {
+pub fn organiser(name: Option<String>, caller: &Operator) -> Result<Option<String>, Problem> {
+    let own = caller.organiser.as_deref();
+    let Some(name) = name else {
         return Ok(own.map(str::to_owned));
     };
-    onsale_api::requests::text("organiser", &named, false)?;
-    if !by.knows(&named) {
-        let why = format!(
+    onsale_api::requests::text("organiser", &name, false)?;
+    if !caller.can_access(&name) {
+        let reason = format!(
             "organiser: this key is limited to {:?}",
             own.unwrap_or_default()
         );
-        return Err(Problem::new(Reason::Forbidden, why));
+        return Err(Problem::new(Reason::Forbidden, reason));
     }
-    Ok(Some(named))
+    Ok(Some(name))
 }
 
-pub(crate) fn refused(refused: Refused) -> Problem {
-    let reason = match refused {
+pub(crate) fn auth_problem(error: Refused) -> Problem {
+    let reason = match error {
         Refused::Unknown => Reason::NotReady,
         _ => Reason::Unauthenticated,
     };
-    Problem::new(reason, refused.to_string())
+    Problem::new(reason, error.to_string())
 }
 
 impl Admin {
     pub fn new(parts: Parts) -> Admin {
         Admin {
-            outside: ProviderClient {
+            provider_client: ProviderClient {
                 providers: parts.settings.providers.clone(),
                 forward: Forward::new(Arc::clone(&parts.components.net)),
             },
@@ -181,13 +189,13 @@ impl Admin {
                 .index
                 .clone()
                 .map(|index| parts.place.recommend_from(index)),
-            payment_updates: Batcher::new(parts.gateway.clone(), commands::TRY_LIMIT),
+            payment_updates: Batcher::new(parts.gateway.clone(), commands::RETRY_TIMEOUT),
             parts,
             importing: Semaphore::new(1),
             numbering: Mutex::new(()),
             editing: Default::default(),
             parsing: Default::default(),
-            desk: Proposals::default(),
+            proposals: Proposals::default(),
             recommendations: Recommendations::default(),
             trees: Default::default(),
             passwords: Passwords::default(),
@@ -206,7 +214,7 @@ impl Admin {
             first_link: Default::default(),
             previews: Arc::new(Semaphore::new(4)),
             test_messages: Arc::new(Semaphore::new(4)),
-            rehearsals: Shares::new(events::rehearsal::AT_ONCE),
+            rehearsals: Shares::new(events::rehearsal::CONCURRENCY),
         }
     }
 
@@ -215,13 +223,13 @@ impl Admin {
         Health {
             node_id: cluster.node_id(),
             is_ready: !*self.parts.leaving.borrow() && cluster.ready() && !self.awaits_clock(),
-            stranger: cluster.stranger().map(|why| why.to_string()),
+            stranger: cluster.exclusion().map(|reason| reason.to_string()),
             stopped_groups: cluster.stopped_groups(),
             disputed_groups: cluster.disputed_groups(),
         }
     }
 
-    fn known(&self, identity: Identity) -> Operator {
+    fn to_operator(&self, identity: Identity) -> Operator {
         Operator {
             key_id: identity.key_id.to_string(),
             role: identity.role,
@@ -235,25 +243,26 @@ impl Admin {
     }
 
     pub fn authorize(&self, token: &str) -> Result<Operator, Problem> {
-        let first = self.parts.settings.operator_key.as_bytes();
-        if !first.is_empty() && bool::from(first.ct_eq(token.as_bytes())) {
-            return Ok(self.known(Identity::first_operator()));
+        let configured = self.parts.settings.operator_key.as_bytes();
+        if !configured.is_empty() && bool::from(configured.ct_eq(token.as_bytes())) {
+            return Ok(self.to_operator(Identity::first_operator()));
         }
-        let identity = self.parts.door.identify(Some(&format!("Bearer {token}")));
-        let identity =
-            identity.or_else(|refused| self.session_of_first_operator(token).ok_or(refused));
-        let identity = identity.map_err(refused)?;
-        self.first_link.end();
-        Ok(self.known(identity))
+        let identity = self
+            .authenticator()
+            .identify(Some(&format!("Bearer {token}")));
+        let identity = identity.or_else(|error| self.session_of_first_operator(token).ok_or(error));
+        let identity = identity.map_err(auth_problem)?;
+        self.first_link.revoke();
+        Ok(self.to_operator(identity))
     }
 
-    /// Whoever a certificate has named.
+    /// Authorises a caller whose client certificate names this key.
     pub fn authorize_certified(&self, key_id: &str) -> Result<Operator, Problem> {
-        self.parts
-            .door
+        let identity = self
+            .authenticator()
             .certified(key_id)
-            .map(|identity| self.known(identity))
-            .map_err(refused)
+            .map_err(auth_problem)?;
+        Ok(self.to_operator(identity))
     }
 
     pub fn map(&self) -> Arc<cluster::map::Map> {
@@ -264,20 +273,29 @@ impl Admin {
         &self.parts.door
     }
 
+    fn router(&self) -> &Arc<ClusterRouter> {
+        &self.parts.place
+    }
+
+    fn dispatcher(&self) -> &notifications::Dispatcher {
+        &self.parts.courier
+    }
+
     pub fn metrics_need_key(&self) -> bool {
         self.parts.settings.metrics_need_key
     }
 
     /// Returns whether a node belongs to the cluster. A removed one still has its certificate.
     pub fn is_member(&self, node_id: u64) -> bool {
-        self.parts.cluster.map().nodes.contains_key(&node_id)
+        self.map().nodes.contains_key(&node_id)
     }
 
-    /// Refuses an event of another organiser as one that there is not.
+    /// Checks that an event belongs to an organiser. Any other event is reported as not found.
     pub fn must_be_of(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
-        match self.entry(event_id)?.organiser == organiser {
-            true => Ok(()),
-            false => Err(Problem::unknown_event(event_id)),
+        if self.entry(event_id)?.organiser == organiser {
+            Ok(())
+        } else {
+            Err(Problem::unknown_event(event_id))
         }
     }
 
@@ -287,7 +305,8 @@ impl Admin {
         !secret.is_empty() && bool::from(secret.ct_eq(token.as_bytes()))
     }
 
-    /// Returns the apparent time, for credentials and signatures, in Unix milliseconds. It may be provisional.
+    /// Returns the current time in Unix milliseconds, for credentials and signatures. After a clock jump, it may not
+    /// have been confirmed yet.
     pub fn now_ms(&self) -> u64 {
         self.parts.components.wall.now_ms()
     }

@@ -1,12 +1,18 @@
-//! Locks by event or organiser, so that one tenant's slow request keeps no other waiting.
+//! Locks for each event or organiser, so that one tenant's slow request does not block other tenants.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::Admin;
+use crate::refusals::internal;
+
+/// Locks a mutex, even if it is poisoned.
+pub(crate) fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 #[derive(Default)]
 pub(crate) struct Locks<K>(std::sync::Mutex<BTreeMap<K, Arc<Mutex<()>>>>);
@@ -14,7 +20,7 @@ pub(crate) struct Locks<K>(std::sync::Mutex<BTreeMap<K, Arc<Mutex<()>>>>);
 impl<K: Ord> Locks<K> {
     pub(crate) async fn lock(&self, key: K) -> OwnedMutexGuard<()> {
         let lock = {
-            let mut locks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut locks = lock(&self.0);
             locks.retain(|_, lock| Arc::strong_count(lock) > 1);
             Arc::clone(locks.entry(key).or_default())
         };
@@ -32,22 +38,20 @@ impl Admin {
         self.parse_for(&self.entry(event_id)?.organiser, work).await
     }
 
-    /// Parses a file on a blocking thread. An organiser's files take turns, which bounds the memory that it can use.
+    /// Parses a file on a blocking thread. Each organiser parses one file at a time, which bounds its memory use.
     pub(crate) async fn parse_for<T: Send + 'static>(
         &self,
         organiser: &str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let turn = self.parsing.lock(organiser.to_owned()).await;
+        let guard = self.parsing.lock(organiser.to_owned()).await;
         let parsed = crate::erased::spawn_blocking(move || {
-            // The work continues if the request times out.
-            let _turn = turn;
+            // The work continues if the request times out, so it has to own the lock.
+            let _guard = guard;
             work()
         });
-        let why = "the file could not be parsed: check the node's log";
-        parsed
-            .await
-            .map_err(|_| Problem::new(Reason::Internal, why))
+        let reason = "the file could not be parsed: check the node's log";
+        parsed.await.map_err(|_| internal(reason))
     }
 }
 

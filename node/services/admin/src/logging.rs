@@ -1,6 +1,6 @@
-//! The node's logs: to standard error, as text or JSON. What is told can be changed while the node
-//! runs; after a restart it is what the configuration says. One place of the program tells so many
-//! lines a second (`limit`).
+//! Writes the node's logs to standard error, as text or JSON.
+//!
+//! The filter can be changed at run time, until the next restart. Each call site is rate limited (see `limit`).
 
 mod limit;
 mod safe;
@@ -15,7 +15,7 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, reload};
 
-use self::limit::{Left, Limit};
+use self::limit::{CallSites, Limit};
 use self::safe::{SafeFields, SafeJson};
 
 type Reload = Box<dyn Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync>;
@@ -28,95 +28,99 @@ pub struct Settings {
 }
 
 pub struct Logs {
-    /// As it was given.
+    /// The current filter's source text.
     filter: Mutex<String>,
     reload: Reload,
-    left: Arc<Left>,
+    call_sites: Arc<CallSites>,
 }
 
 impl Logs {
-    /// Standard output stays the node's few lines.
+    /// Installs the global subscriber. Standard output is left to the node's few status lines.
     pub fn start(config: &Settings) -> anyhow::Result<Logs> {
         let is_terminal = std::io::stderr().is_terminal();
         let writer = BoxMakeWriter::new(std::io::stderr);
-        let (logs, subscriber) = Logs::to(writer, is_terminal, config)?;
+        let (logs, subscriber) = Logs::with_writer(writer, is_terminal, config)?;
         subscriber.try_init().context("cannot initialise logging")?;
         Ok(logs)
     }
 
-    fn to(
+    fn with_writer(
         writer: BoxMakeWriter,
         is_terminal: bool,
         config: &Settings,
     ) -> anyhow::Result<(Logs, Box<dyn Subscriber + Send + Sync>)> {
         let filter = EnvFilter::try_new(&config.filter).context("node.log_filter")?;
         let limit = Limit::new(config.lines_per_s);
-        let left = limit.left();
-        let lines = tracing_subscriber::fmt()
+        let call_sites = limit.call_sites();
+        let builder = tracing_subscriber::fmt()
             .with_env_filter(filter)
             .with_ansi(is_terminal)
             .with_writer(writer);
         let (reload, subscriber): (Reload, Box<dyn Subscriber + Send + Sync>) =
             match config.format.as_str() {
                 "json" => {
-                    let lines = lines.json().map_writer(SafeJson).with_filter_reloading();
-                    let handle = lines.reload_handle();
+                    let builder = builder.json().map_writer(SafeJson).with_filter_reloading();
+                    let handle = builder.reload_handle();
                     let reload = move |filter| handle.reload(filter);
-                    (Box::new(reload), Box::new(lines.finish().with(limit)))
+                    (Box::new(reload), Box::new(builder.finish().with(limit)))
                 }
                 _ => {
-                    let lines = lines.fmt_fields(SafeFields).with_filter_reloading();
-                    let handle = lines.reload_handle();
+                    let builder = builder.fmt_fields(SafeFields).with_filter_reloading();
+                    let handle = builder.reload_handle();
                     let reload = move |filter| handle.reload(filter);
-                    (Box::new(reload), Box::new(lines.finish().with(limit)))
+                    (Box::new(reload), Box::new(builder.finish().with(limit)))
                 }
             };
         let filter = Mutex::new(config.filter.clone());
         let logs = Logs {
             filter,
             reload,
-            left,
+            call_sites,
         };
         Ok((logs, subscriber))
     }
 
-    /// Tells from time to time what was left out; to be spawned.
-    pub fn tell_what_was_left_out(&self) -> impl Future<Output = ()> + Send + 'static {
-        limit::tell(Arc::clone(&self.left))
+    /// Returns a task that periodically reports how many lines the rate limit has dropped.
+    pub fn report_dropped_lines(&self) -> impl Future<Output = ()> + Send + 'static {
+        limit::report(Arc::clone(&self.call_sites))
     }
 
     pub fn filter(&self) -> String {
         self.lock().clone()
     }
 
-    /// From here on this is told; what is no filter changes nothing.
+    /// Replaces the filter. An invalid one changes nothing.
     pub fn set_filter(&self, text: &str) -> Result<(), String> {
         let filter = EnvFilter::try_new(text).map_err(|error| error.to_string())?;
-        let mut known = self.lock();
+        let mut current = self.lock();
         (self.reload)(filter).map_err(|error| error.to_string())?;
-        text.clone_into(&mut known);
+        text.clone_into(&mut current);
         Ok(())
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, String> {
         self.filter.lock().unwrap_or_else(PoisonError::into_inner)
     }
+
+    #[deprecated = "renamed to `report_dropped_lines`"]
+    pub fn tell_what_was_left_out(&self) -> impl Future<Output = ()> + Send + 'static {
+        self.report_dropped_lines()
+    }
 }
 
-/// Lines that say who did what: none of them is ever left out.
+/// The log target for staff actions. It is exempt from the rate limit.
 pub const OPERATORS: &str = "onsale::operators";
 
 #[cfg(test)]
 mod tests {
     use std::io::{self, Write};
-    use std::sync::Arc;
 
     use super::*;
 
     #[derive(Clone, Default)]
-    struct Paper(Arc<Mutex<Vec<u8>>>);
+    struct Buffer(Arc<Mutex<Vec<u8>>>);
 
-    impl Write for Paper {
+    impl Write for Buffer {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
             self.0.lock().unwrap().write(bytes)
         }
@@ -126,49 +130,44 @@ mod tests {
         }
     }
 
+    fn capture(filter: &str, format: &str) -> (Logs, Buffer, tracing::subscriber::DefaultGuard) {
+        let config = Settings {
+            filter: filter.into(),
+            format: format.into(),
+            lines_per_s: 5,
+        };
+        let buffer = Buffer::default();
+        let sink = buffer.clone();
+        let writer = BoxMakeWriter::new(move || sink.clone());
+        let (logs, subscriber) = Logs::with_writer(writer, false, &config).unwrap();
+        (logs, buffer, tracing::subscriber::set_default(subscriber))
+    }
+
     #[test]
-    fn what_is_told_changes_while_the_node_runs() {
-        for log_format in ["text", "json"] {
-            let config = Settings {
-                filter: "warn".into(),
-                format: log_format.into(),
-                lines_per_s: 100,
-            };
-            let paper = Paper::default();
-            let page = paper.clone();
-            let writer = BoxMakeWriter::new(move || page.clone());
-            let (logs, subscriber) = Logs::to(writer, false, &config).expect("a good filter");
-            tracing::subscriber::with_default(subscriber, || {
-                tracing::info!("one");
-                logs.set_filter("info").expect("a filter");
-                tracing::info!("two");
-                let refused = logs.set_filter("onsale=loud").expect_err("no level");
-                assert!(refused.contains("level"), "{refused}");
-                tracing::info!(typed = %"a\u{202e}\u{9b}\u{1b}\nb", "three");
-            });
-            let told = String::from_utf8(paper.0.lock().unwrap().clone()).expect("text");
-            assert!(!told.contains("one"), "{told}");
-            assert!(told.contains("two") && told.contains("three"), "{told}");
-            assert_eq!(
-                told.matches(units::text::is_unsafe).collect::<String>(),
-                "\n\n"
+    fn filter_changes_at_run_time() {
+        for format in ["text", "json"] {
+            let (logs, buffer, _guard) = capture("warn", format);
+            tracing::info!("one");
+            logs.set_filter("info").unwrap();
+            tracing::info!("two");
+            let error = logs.set_filter("onsale=loud").unwrap_err();
+            assert!(error.contains("level"), "{error}");
+            tracing::info!(typed = %"a\u{202e}\u{9b}\u{1b}\nb", "three");
+            let output = String::from_utf8(buffer.0.lock().unwrap().clone()).expect("text");
+            assert!(!output.contains("one"), "{output}");
+            assert!(
+                output.contains("two") && output.contains("three"),
+                "{output}"
             );
+            let controls: String = output.matches(units::text::is_unsafe).collect();
+            assert_eq!(controls, "\n\n");
             assert_eq!(logs.filter(), "info");
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn one_place_tells_so_many_lines_a_second() {
-        let config = Settings {
-            filter: "info".into(),
-            lines_per_s: 5,
-            format: "text".into(),
-        };
-        let paper = Paper::default();
-        let page = paper.clone();
-        let writer = BoxMakeWriter::new(move || page.clone());
-        let (logs, subscriber) = Logs::to(writer, false, &config).expect("a good filter");
-        let _here = tracing::subscriber::set_default(subscriber);
+    async fn each_call_site_is_rate_limited() {
+        let (logs, buffer, _guard) = capture("info", "text");
         for number in 0..100 {
             tracing::info!(number, "often");
             tracing::debug!("not asked for");
@@ -177,17 +176,17 @@ mod tests {
         for _ in 0..100 {
             tracing::info!(target: onsale_engine::trace::LOG_TARGET, "traced");
         }
-        let telling = tokio::spawn(logs.tell_what_was_left_out());
-        tokio::time::sleep(limit::TELL_EVERY * 2).await;
-        telling.abort();
+        let reporter = tokio::spawn(logs.report_dropped_lines());
+        tokio::time::sleep(limit::REPORT_INTERVAL * 2).await;
+        reporter.abort();
         tracing::info!(number = 100, "once more");
-        let told = String::from_utf8(paper.0.lock().unwrap().clone()).expect("text");
-        let lines = |of: &str| told.lines().filter(|line| line.contains(of)).count();
-        assert_eq!(lines("often"), 5, "{told}");
-        assert_eq!(lines("elsewhere"), 1, "{told}");
-        // Bounded where calls are chosen, and by nothing here.
-        assert_eq!(lines("traced"), 100, "{told}");
-        assert_eq!(lines("lines_left_out=95"), 1, "{told}");
-        assert_eq!(lines("once more"), 1, "{told}");
+        let output = String::from_utf8(buffer.0.lock().unwrap().clone()).expect("text");
+        let lines = |text: &str| output.lines().filter(|line| line.contains(text)).count();
+        assert_eq!(lines("often"), 5, "{output}");
+        assert_eq!(lines("elsewhere"), 1, "{output}");
+        // Traces are limited by sampling instead.
+        assert_eq!(lines("traced"), 100, "{output}");
+        assert_eq!(lines("lines_left_out=95"), 1, "{output}");
+        assert_eq!(lines("once more"), 1, "{output}");
     }
 }

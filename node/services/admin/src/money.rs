@@ -17,6 +17,6 @@ mod unmatched_payments;
 /// Returns the event's currency and its number of decimals.
 fn currency(sale: &domain::Sale) -> (String, u8) {
     let list = sale.price_list();
-    list.map(|(_, known)| (known.list.currency.clone(), known.list.decimals))
+    list.map(|(_, it)| (it.list.currency.clone(), it.list.decimals))
         .unwrap_or_default()
 }

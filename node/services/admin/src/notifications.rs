@@ -1,21 +1,22 @@
-//! Webhooks, emails and text messages from the outboxes of the sales that this node leads.
+//! Sends webhooks, emails and text messages from the outboxes of the sales that this node leads.
 
+mod context;
 pub mod dispatcher;
-pub use self::dispatcher::Dispatcher;
 mod invoices;
-mod letterhead;
 mod links;
 mod mail_server;
 mod message_id;
-#[doc(hidden)]
-pub use self::links::{LinkTarget, OwnShop};
 mod messages;
 mod notices;
 mod order_messages;
-pub use self::order_messages::Channels;
 mod preview;
 mod reversals;
 mod staff_email;
-pub use self::staff_email::StaffEmail;
 mod test_message;
 mod undelivered;
+
+pub use self::dispatcher::Dispatcher;
+#[doc(hidden)]
+pub use self::links::{LinkTarget, OwnShop};
+pub use self::order_messages::Channels;
+pub use self::staff_email::StaffEmail;

@@ -1,4 +1,5 @@
-//! An order with its tickets, taken from the sale in one look and put into words afterwards.
+//! A snapshot of an order and its tickets. It is copied from the sale in one read, and decrypted and formatted outside
+//! the sale's actor.
 
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ use tickets::{EventKey, TicketId};
 
 pub struct WholeOrder {
     pub order: Order,
+    /// The order's after-sale record: its returns, exchanges and receipts.
     pub case: Case,
     pub contact: Option<Arc<Envelope>>,
     pub priced: Option<Priced>,
@@ -28,8 +30,9 @@ pub struct WholeOrder {
     /// The note of each reversal.
     pub(crate) notes: Vec<Option<Arc<Envelope>>>,
     is_disputed: bool,
-    /// The sums that its provider still has to refund, and has refunded.
-    refunds: (i64, i64),
+    /// The amount that its payment provider still has to refund.
+    refund_due: i64,
+    refunded: i64,
     /// The refund that its seller has yet to pay.
     refund_owed: i64,
     kept: i64,
@@ -40,10 +43,10 @@ pub struct WholeOrder {
 
 pub struct WholeTicket {
     pub ticket: Ticket,
-    /// Without the holder's name until `WholeOrder::open_holders`.
+    /// The ticket as a gate sees it. The holder's name is empty until `WholeOrder::open_holders`.
     pub listed: Listed,
     holder: Option<Arc<Envelope>>,
-    /// It is neither given away nor on offer, so its code may be sent to the buyer.
+    /// Whether the buyer may see its barcode, because it is neither transferred nor offered for resale.
     pub is_buyers: bool,
 }
 
@@ -60,19 +63,16 @@ impl WholeTicket {
 impl WholeOrder {
     pub fn of(sale: &Sale, id: OrderId) -> Option<WholeOrder> {
         let order = sale.order(id)?;
-        let tickets = sale
-            .tickets(id)
-            .into_iter()
-            .flatten()
-            .map(|ticket| WholeTicket {
-                ticket,
-                listed: Listed::of(sale, &ticket),
-                holder: sale.holder(ticket.number).cloned(),
-                is_buyers: sale
-                    .stub(ticket.number)
-                    .is_none_or(|stub| !stub.is_given && stub.offer.is_none()),
-            });
-        let payment = actors::codec::payment::told(sale, id, order.partner).unwrap_or_default();
+        let tickets = sale.tickets(id).unwrap_or_default();
+        let tickets = tickets.into_iter().map(|ticket| WholeTicket {
+            ticket,
+            listed: Listed::of(sale, &ticket),
+            holder: sale.holder(ticket.number).cloned(),
+            is_buyers: sale
+                .ticket_record(ticket.number)
+                .is_none_or(|stub| !stub.is_given && stub.offer.is_none()),
+        });
+        let payment = actors::codec::payment::status(sale, id, order.partner).unwrap_or_default();
         Some(WholeOrder {
             order,
             case: sale.case(id).cloned().unwrap_or_default(),
@@ -85,7 +85,8 @@ impl WholeOrder {
                 .map(|it| sale.vault().envelope(it.note).cloned())
                 .collect(),
             is_disputed: sale.is_disputed(id),
-            refunds: (payment.refund_due, payment.refunded),
+            refund_due: payment.refund_due,
+            refunded: payment.refunded,
             refund_owed: sale.debt(Creditor::Buyer { order: id }),
             kept: sale.kept(id),
             refundable: sale.refundable(id).unwrap_or(0),
@@ -93,19 +94,23 @@ impl WholeOrder {
         })
     }
 
-    /// Fills in the holders' names. Returns whether there are any.
-    pub fn open_holders(&mut self, sight: &Decryptor) -> Result<bool, Rejection> {
+    /// Decrypts the holders' names. Returns whether there are any.
+    pub fn open_holders(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
         for ticket in &mut self.tickets {
-            ticket.listed.holder = sight.open(ticket.holder.as_ref())?.name;
+            ticket.listed.holder = decryptor.open(ticket.holder.as_ref())?.name;
         }
         Ok(self.tickets.iter().any(|ticket| ticket.holder.is_some()))
     }
 
-    /// Lists what left the order, with the notes that only staff may read.
-    pub(crate) fn reversals(&self, map: &SeatMap, sight: &Decryptor) -> Result<Value, Rejection> {
+    /// Lists the order's refunds, voids and chargebacks, with the notes that only staff may read.
+    pub(crate) fn reversals(
+        &self,
+        map: &SeatMap,
+        decryptor: &Decryptor,
+    ) -> Result<Value, Rejection> {
         let reversals = self.case.money.iter().flat_map(|money| &money.reversals);
         let rows = reversals.zip(&self.notes).map(|(reversal, note)| {
-            let note = sight.open(note.as_ref())?.note;
+            let note = decryptor.open(note.as_ref())?.note;
             let seats = reversal.seats.iter();
             let places = seats.map(|&(section, seat)| place_name(map, SeatRef { section, seat }));
             Ok::<_, Rejection>(json!({
@@ -119,43 +124,33 @@ impl WholeOrder {
         rows.collect()
     }
 
-    /// Writes the order without the buyer's addresses. With a key it has the codes that are the buyer's.
+    /// Returns the order as JSON, without the buyer's addresses. With a key, it includes the buyer's barcodes.
     pub fn json(&self, event_id: u64, map: &SeatMap, key: Option<&EventKey>) -> Value {
         let WholeOrder { order, case, .. } = self;
-        let price = self
-            .priced
-            .as_ref()
-            .map(|priced| price_message(priced, order.channel))
-            .unwrap_or_default();
-        let tickets = self.tickets.iter().enumerate().map(|(at, whole)| {
-            let kind = self
-                .priced
-                .as_ref()
-                .and_then(|priced| priced.by.list.types.get(usize::from(whole.ticket.kind?)));
+        let priced = self.priced.as_ref();
+        let price = priced.map(|priced| price_message(priced, order.channel));
+        let price = price.unwrap_or_default();
+        let tickets = self.tickets.iter().enumerate().map(|(index, item)| {
+            let kind = priced.and_then(|it| it.by.list.types.get(usize::from(item.ticket.kind?)));
             let mut ticket = json!({
-                "number": TicketId::short(whole.ticket.number),
-                "typed_number": TicketId::typed(event_id, whole.ticket.number, order.id),
-                "ticket_type": whole.listed.kind,
-                "place": ticket_place(map, whole.ticket.place, whole.ticket.last_section),
-                "price": price.tickets.get(at).map(|ticket| ticket.price),
+                "number": TicketId::short(item.ticket.number),
+                "typed_number": TicketId::typed(event_id, item.ticket.number, order.id),
+                "ticket_type": item.listed.kind,
+                "place": ticket_place(map, item.ticket.place, item.ticket.last_section),
+                "price": price.tickets.get(index).map(|ticket| ticket.price),
                 "tax_ppm": kind.map(|kind| kind.tax_ppm),
-                "holder": whole.listed.holder,
-                "is_blocked": whole.listed.is_blocked,
-                "entries": whole.listed.scans.iter().filter(|scan| !scan.exit).count(),
+                "holder": item.listed.holder,
+                "is_blocked": item.listed.is_blocked,
+                "entries": item.listed.scans.iter().filter(|scan| !scan.exit).count(),
             });
-            if let Some(key) = key.filter(|_| whole.is_printable()) {
-                ticket["code"] = whole.code(key).into();
+            if let Some(key) = key.filter(|_| item.is_printable()) {
+                ticket["code"] = item.code(key).into();
             }
             ticket
         });
-        let fees = price
-            .fees
-            .iter()
-            .map(|fee| json!({ "name": fee.name, "amount": fee.amount }));
-        let receipts = case
-            .receipts
-            .iter()
-            .map(|(name, text)| json!({ "destination": name, "text": text }));
+        let (fees, receipts) = (price.fees.iter(), case.receipts.iter());
+        let fees = fees.map(|fee| json!({ "name": fee.name, "amount": fee.amount }));
+        let receipts = receipts.map(|(name, text)| json!({ "destination": name, "text": text }));
         json!({
             "order_id": id_text(order.id.0),
             "partner_id": order.partner.0,
@@ -170,8 +165,8 @@ impl WholeOrder {
             "tax": price.tax,
             "fees": fees.collect::<Value>(),
             "returned": case.returned,
-            "refund_due": self.refunds.0,
-            "refunded": self.refunds.1,
+            "refund_due": self.refund_due,
+            "refunded": self.refunded,
             "refund_owed": self.refund_owed,
             "kept": self.kept,
             "refundable": self.refundable,

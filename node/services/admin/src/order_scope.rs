@@ -1,4 +1,5 @@
-//! Which orders a box-office key handles: a venue's own handles all, and an outside point of sale only its partner's.
+//! Decides which orders a box-office key may handle. The venue's own box office handles all orders, while an outside
+//! point of sale is *confined* to those of its partner.
 //!
 //! The HTTP layer calls `must_handle` for every path that refers to orders. Lists filter by `confined_to` and
 //! `hides_lease`.
@@ -13,7 +14,7 @@ use onsale_api::problem::{Problem, Reason};
 use crate::Admin;
 use crate::commands::OPERATOR;
 
-/// What a request reads or changes.
+/// The object that a request reads or changes.
 #[derive(Clone, Copy, Debug)]
 pub enum Subject {
     Order(OrderId),
@@ -37,10 +38,7 @@ impl OrderScope {
 
     /// Returns whether an order is another partner's lease. It has the codes of unsold tickets, so no scope covers it.
     pub(crate) fn hides_lease(self, sale: &Sale, id: OrderId) -> bool {
-        sale.lease(id).is_ok()
-            && sale
-                .order(id)
-                .is_some_and(|order| order.partner != self.partner)
+        sale.lease(id).is_ok() && sale.order(id).is_some_and(|it| it.partner != self.partner)
     }
 
     fn check(self, sale: &Sale, subject: Subject) -> Result<(), Problem> {
@@ -55,9 +53,9 @@ impl OrderScope {
                 Rejection::UnknownHold,
             ),
             Subject::AllOrders if is_confined => {
-                let why = "this request covers the orders of all partners, but the key belongs to an outside \
+                let reason = "this request covers the orders of all partners, but the key belongs to an outside \
                      point of sale. For a venue's own box office, create a key with `--all-orders`";
-                return Err(Problem::new(Reason::Forbidden, why));
+                return Err(Problem::new(Reason::Forbidden, reason));
             }
             _ => return Ok(()),
         };
@@ -70,18 +68,16 @@ impl OrderScope {
 
 impl Admin {
     /// Returns `None` for roles whose permissions apply to all partners.
-    pub fn order_scope(&self, by: &Operator) -> Option<OrderScope> {
-        by.role.is_clerk().then(|| {
-            let map = self.parts.cluster.map();
-            let stated = map
-                .keys
-                .get(&by.key_id)
-                .and_then(|key| key.access.as_ref()?.all_orders);
+    pub fn order_scope(&self, caller: &Operator) -> Option<OrderScope> {
+        caller.role.is_clerk().then(|| {
+            let map = self.map();
+            let key = map.keys.get(&caller.key_id);
+            let explicit = key.and_then(|key| key.access.as_ref()?.all_orders);
+            let is_house = caller.sells_as == Some(crate::house_box_office::SELLER);
             OrderScope {
-                partner: by.sells_as.map_or(OPERATOR, |(partner, _)| partner),
+                partner: caller.sells_as.map_or(OPERATOR, |(partner, _)| partner),
                 all_orders: if Feature::OrderScope.is_active_at(map.log_level()) {
-                    stated
-                        .or((by.sells_as == Some(crate::house_box_office::SELLER)).then_some(true))
+                    explicit.or(is_house.then_some(true))
                 } else {
                     Some(true)
                 },
@@ -90,9 +86,14 @@ impl Admin {
     }
 
     /// Reports an order or hold outside the caller's scope as unknown.
-    pub async fn must_handle(&self, by: &Operator, event_id: u64, subject: Subject) -> Answer<()> {
-        if let Some(scope) = self.order_scope(by) {
-            self.report(event_id, move |sale, _| scope.check(sale, subject))
+    pub async fn must_handle(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        subject: Subject,
+    ) -> Answer<()> {
+        if let Some(scope) = self.order_scope(caller) {
+            self.query(event_id, move |sale, _| scope.check(sale, subject))
                 .await??;
         }
         Ok(())
@@ -109,10 +110,8 @@ impl Admin {
         };
         let is_confined = match (scope.all_orders, event_id) {
             (None, Some(event_id)) => {
-                self.look(&self.replica(event_id)?, move |sale, _| {
-                    scope.is_confined(sale)
-                })
-                .await?
+                let read = move |sale: &Sale, _| scope.is_confined(sale);
+                self.read(&self.replica(event_id)?, read).await?
             }
             (all_orders, _) => all_orders == Some(false),
         };

@@ -1,5 +1,4 @@
-//! What the cluster and the sales refuse, in the words of the HTTP API; and which node to ask
-//! instead.
+//! Converts the failures of the cluster and the sales to API errors, or to redirects to the node that can answer.
 
 use actors::sale::{ReadFailure, RoomView};
 use actors::sales::CreateFailure;
@@ -14,13 +13,18 @@ use onsale_api::operation::{Answer, NewRoom, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_api::{rejection, responses, timestamp};
+use proto::log::v1::map_change::Change;
 
 use crate::Admin;
 
 impl Admin {
-    /// The node to ask instead of this one.
-    pub(crate) fn elsewhere(&self, node: NodeId) -> Refusal {
-        let map = self.parts.cluster.map();
+    pub(crate) async fn change_map(&self, change: Change) -> Answer<()> {
+        let result = self.parts.cluster.change_map(change).await;
+        result.map(drop).map_err(map_failed)
+    }
+
+    pub(crate) fn redirect_to(&self, node: NodeId) -> Refusal {
+        let map = self.map();
         match map.nodes.get(&node) {
             Some(entry) if node != self.parts.cluster.node_id() => Refusal::Elsewhere {
                 node,
@@ -30,10 +34,10 @@ impl Admin {
         }
     }
 
-    /// The leader of a group, when it is another node.
-    pub(crate) fn at_leader(&self, group: GroupId) -> Refusal {
+    /// Redirects to a group's leader, if that is another node.
+    pub(crate) fn to_leader(&self, group: GroupId) -> Refusal {
         match self.parts.cluster.leader(group) {
-            Some(node) => self.elsewhere(node),
+            Some(node) => self.redirect_to(node),
             None => no_leader(),
         }
     }
@@ -46,7 +50,7 @@ impl Admin {
             )
             .into(),
             ReadFailure::Unproved(BarrierFailure::NotLeader { leader: Some(node) }) => {
-                self.elsewhere(node)
+                self.redirect_to(node)
             }
             ReadFailure::Stopped | ReadFailure::Unproved(_) => no_leader(),
         }
@@ -54,15 +58,15 @@ impl Admin {
 
     pub(crate) fn create_failed(&self, failure: CreateFailure, group: GroupId) -> Refusal {
         match failure {
-            CreateFailure::Invalid(why) => Problem::new(Reason::InvalidPlan, why).into(),
-            CreateFailure::NotLeader => self.at_leader(group),
+            CreateFailure::Invalid(reason) => Problem::new(Reason::InvalidPlan, reason).into(),
+            CreateFailure::NotLeader => self.to_leader(group),
             CreateFailure::DiskFull => Problem::new(
                 Reason::DiskFull,
                 "the disk of the group's leader is full, so nothing was created. Free some \
                  disk space and try again",
             )
             .into(),
-            CreateFailure::TooLarge { bytes, bytes_max } => too_large(bytes, bytes_max).into(),
+            CreateFailure::TooLarge { bytes, bytes_max } => plan_too_large(bytes, bytes_max).into(),
             CreateFailure::Busy => {
                 Problem::new(Reason::Busy, "the group's queue is full. Try again shortly").into()
             }
@@ -72,50 +76,45 @@ impl Admin {
 
     pub(crate) fn admin_failed(&self, failure: AdminFailure) -> Refusal {
         match failure {
-            AdminFailure::UnknownGroup(group) => self.at_leader(group),
+            AdminFailure::UnknownGroup(group) => self.to_leader(group),
             AdminFailure::NoLeader(group) => {
                 Problem::new(Reason::NoLeader, format!("group {group} has no leader"))
                     .with("group_id", group)
                     .into()
             }
-            AdminFailure::Refused(why) => Problem::new(Reason::Conflict, why).into(),
+            AdminFailure::Refused(reason) => Problem::new(Reason::Conflict, reason).into(),
             AdminFailure::Map(failure) => map_failed(failure),
         }
     }
 }
 
-/// A plan that no entry of the log can hold.
-pub(crate) fn too_large(bytes: usize, bytes_max: usize) -> Problem {
-    Problem::new(
-        Reason::TooLarge,
-        "the seating plan exceeds the maximum size of a log entry. Shorten its labels, or \
-         increase log.segment_mib on every node",
-    )
-    .with("bytes", bytes)
-    .with("max", bytes_max)
+pub(crate) fn internal(error: impl std::fmt::Display) -> Problem {
+    Problem::new(Reason::Internal, error.to_string())
+}
+
+pub(crate) fn plan_too_large(bytes: usize, bytes_max: usize) -> Problem {
+    let reason = "the seating plan exceeds the maximum size of a log entry. Shorten its labels, or \
+         increase log.segment_mib on every node";
+    Problem::new(Reason::TooLarge, reason)
+        .with("bytes", bytes)
+        .with("max", bytes_max)
 }
 
 pub(crate) fn no_leader() -> Refusal {
-    Problem::new(
-        Reason::NoLeader,
-        "the event's group has no leader, so no changes were made. Try again shortly",
-    )
-    .into()
+    let reason = "the event's group has no leader, so no changes were made. Try again shortly";
+    Problem::new(Reason::NoLeader, reason).into()
 }
 
-/// Its creation broke off, and may be taken up again.
+/// Returns the error for an event whose creation was interrupted.
 pub(crate) fn unfinished(event_id: u64) -> Problem {
-    Problem::new(
-        Reason::Conflict,
-        "the event has not been fully created. Repeat the request that created it, with the \
-         same Idempotency-Key",
-    )
-    .with("event_id", event_id)
+    let reason = "the event has not been fully created. Repeat the request that created it, with the \
+         same Idempotency-Key";
+    Problem::new(Reason::Conflict, reason).with("event_id", event_id)
 }
 
-/// What the rules' own body cannot tell: more seats are kept for channels than the venue has.
-pub(crate) fn floors_beyond(rules: &SaleRules, seats: u64) -> Option<Problem> {
-    let floors: u64 = rules.channels.iter().map(|of| u64::from(of.floor)).sum();
+/// Returns an error if the channels' minimum quotas (*floors*) add up to more seats than the venue has.
+pub(crate) fn floors_problem(rules: &SaleRules, seats: u64) -> Option<Problem> {
+    let floors: u64 = rules.channels.iter().map(|it| u64::from(it.floor)).sum();
     if floors <= seats {
         return None;
     }
@@ -124,10 +123,10 @@ pub(crate) fn floors_beyond(rules: &SaleRules, seats: u64) -> Option<Problem> {
     Some(problem.with("floors", floors).with("seats", seats))
 }
 
-/// The refusal to open a sale that its waiting room is to open.
-pub(crate) fn armed(room: &RoomView, zone: &Zone) -> Option<Problem> {
+/// Returns the error for manually opening a sale whose waiting room has not opened yet.
+pub(crate) fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
     let opens_at = timestamp::show(room.open_at_ms as i64);
-    let why = match room.phase {
+    let reason = match room.phase {
         RoomPhase::Open => return None,
         RoomPhase::AwaitsBeacon => {
             "the waiting room will open the event once you supply the beacon value with \
@@ -141,30 +140,30 @@ pub(crate) fn armed(room: &RoomView, zone: &Zone) -> Option<Problem> {
         ),
     };
     let phase = room.sale_phase;
-    let problem = Problem::rejected(Rejection::PhaseForbids { phase }).because(why);
+    let problem = Problem::rejected(Rejection::PhaseForbids { phase }).because(reason);
     Some(problem.with("opens_at", opens_at))
 }
 
-/// Says what is wrong with a room's plan, where the sale says only that something is.
-pub(crate) fn named(
+/// Adds the specific error to the sale's generic rejection of a waiting room's plan.
+pub(crate) fn explain_room(
     answer: Answer<responses::Applied>,
-    fault: Option<String>,
+    error: Option<String>,
 ) -> Answer<responses::Applied> {
     let invalid = rejection::name(Rejection::RoomPlanInvalid);
-    match (answer, fault) {
-        (Err(Refusal::Problem(problem)), Some(fault)) if problem.reason == invalid => {
-            Err(problem.because(fault).into())
+    match (answer, error) {
+        (Err(Refusal::Problem(problem)), Some(error)) if problem.reason == invalid => {
+            Err(problem.because(error).into())
         }
         (answer, _) => answer,
     }
 }
 
-/// Finds what no waiting room can have.
-pub(crate) fn room_fault(room: &NewRoom, now_ms: u64, zone: &Zone) -> Option<String> {
-    times_fault(room.lobby_at_ms, room.open_at_ms, now_ms, zone).or_else(|| room.fault())
+/// Describes the first invalid setting of a waiting room.
+pub(crate) fn room_error(room: &NewRoom, now_ms: u64, zone: &Zone) -> Option<String> {
+    times_error(room.lobby_at_ms, room.open_at_ms, now_ms, zone).or_else(|| room.fault())
 }
 
-pub(crate) fn times_fault(
+pub(crate) fn times_error(
     lobby_at_ms: u64,
     open_at_ms: u64,
     now_ms: u64,
@@ -199,8 +198,8 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
     let reason = match rejection {
         MapRejection::Empty | MapRejection::BadValue => Reason::BadRequest,
         MapRejection::UnknownNode => {
-            let why = "the node is not a member of the cluster. See `onsale ctl nodes list`";
-            return Problem::new(Reason::UnknownNode, why);
+            let detail = "the node is not a member of the cluster. See `onsale ctl nodes list`";
+            return Problem::new(Reason::UnknownNode, detail);
         }
         MapRejection::UnknownGroup => Reason::UnknownGroup,
         MapRejection::UnknownSale => Reason::UnknownEvent,
@@ -266,47 +265,47 @@ mod tests {
     }
 
     #[test]
-    fn a_room_that_cannot_be_says_which_field_is_wrong() {
-        assert_eq!(room_fault(&plan(), NOW_MS, &Zone::default()), None);
-        let says = |change: fn(&mut NewRoom), said: &str| {
+    fn invalid_room_error_names_the_field() {
+        assert_eq!(room_error(&plan(), NOW_MS, &Zone::default()), None);
+        let check = |change: fn(&mut NewRoom), expected: &str| {
             let mut plan = plan();
             change(&mut plan);
-            let fault =
-                room_fault(&plan, NOW_MS, &Zone::find("Europe/Rome").unwrap()).unwrap_or_default();
-            assert!(fault.starts_with(said), "{fault}, not {said}");
+            let error =
+                room_error(&plan, NOW_MS, &Zone::find("Europe/Rome").unwrap()).unwrap_or_default();
+            assert!(error.starts_with(expected), "{error}, not {expected}");
         };
-        says(
+        check(
             |plan| plan.open_at_ms = NOW_MS - MINUTE_MS,
             "opens_at: 2027-01-15T08:59:00+01:00 is in the past",
         );
-        says(
+        check(
             |plan| plan.lobby_at_ms += 2 * MINUTE_MS,
             "lobby_at: 2027-01-15T09:02:00+01:00 is after opens_at",
         );
-        says(|plan| plan.pass_tickets = 0, "pass_tickets");
-        says(
+        check(|plan| plan.pass_tickets = 0, "pass_tickets");
+        check(
             |plan| plan.lanes[0].weight = 0,
             "lanes: each needs a weight",
         );
-        says(
+        check(
             |plan| plan.lanes[0].class = Some(1),
             "lanes: one lane must accept all visitors",
         );
     }
 
     #[test]
-    fn an_armed_event_says_what_opens_it() {
-        let said = |phase| {
+    fn unopened_room_error_names_the_command_to_use() {
+        let detail = |phase| {
             let room = RoomView {
                 phase,
                 ..open_room()
             };
-            armed(&room, &Zone::default())
+            room_not_open(&room, &Zone::default())
                 .map(|problem| problem.detail)
                 .unwrap_or_default()
         };
-        assert_eq!(said(RoomPhase::Open), "");
-        assert!(said(RoomPhase::Gathering).contains("queue move"));
-        assert!(said(RoomPhase::AwaitsBeacon).contains("queue beacon"));
+        assert_eq!(detail(RoomPhase::Open), "");
+        assert!(detail(RoomPhase::Gathering).contains("queue move"));
+        assert!(detail(RoomPhase::AwaitsBeacon).contains("queue beacon"));
     }
 }

@@ -5,50 +5,69 @@ use std::sync::Arc;
 use actors::SaleHandle;
 use domain::Sale;
 use onsale_api::operation::Answer;
-use onsale_api::problem::{Problem, Reason};
 use proto::channel::v1::SeatMap;
 
 use crate::Admin;
+use crate::refusals::internal;
 
-/// The orders or tickets of one look at a sale, which answers nobody meanwhile.
-pub(crate) const LOOKED_AT: u32 = 1_000;
+/// The most orders or tickets in one read, which blocks the sale's actor.
+pub(crate) const PAGE_SIZE: u32 = 1_000;
 
 impl Admin {
-    /// Returns this node's replica once it is known to have everything that was acknowledged.
-    pub async fn proved(&self, event_id: u64) -> Answer<SaleHandle> {
+    /// Returns this node's replica after proving that it leads, so that it has every acknowledged change.
+    pub async fn fresh_replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let replica = self.leading_replica(event_id)?;
-        replica
-            .prove()
-            .await
-            .map_err(|failure| self.read_failed(failure))?;
+        let proof = replica.prove().await;
+        proof.map_err(|failure| self.read_failed(failure))?;
         Ok(replica)
     }
 
-    pub async fn look<T: Send + 'static>(
+    /// Runs a closure on a replica's actor, passing the sale and its current time. The replica may lag.
+    pub async fn read<T: Send + 'static>(
         &self,
         replica: &SaleHandle,
-        look: impl FnOnce(&Sale, u64) -> T + Send + 'static,
+        read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
     ) -> Answer<T> {
-        crate::erased::read_now(replica, look)
-            .await
-            .map_err(|failure| self.read_failed(failure))
+        let result = crate::erased::read_now(replica, read).await;
+        result.map_err(|failure| self.read_failed(failure))
     }
 
-    /// Reads the sale at its leader.
-    pub async fn report<T: Send + 'static>(
+    /// Like [`Admin::read`], but at the event's leader, so that it sees every acknowledged change.
+    pub async fn query<T: Send + 'static>(
         &self,
         event_id: u64,
-        look: impl FnOnce(&Sale, u64) -> T + Send + 'static,
+        read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
     ) -> Answer<T> {
-        self.look(&self.proved(event_id).await?, look).await
+        self.read(&self.fresh_replica(event_id).await?, read).await
     }
 
     pub async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
-        let layout = replica
-            .layout()
-            .await
-            .map_err(|failure| self.read_failed(failure))?;
+        let layout = replica.layout().await;
+        let layout = layout.map_err(|failure| self.read_failed(failure))?;
         let map = self.names.map(&layout);
-        Ok(map.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?)
+        Ok(map.map_err(internal)?)
+    }
+
+    #[deprecated = "renamed to `fresh_replica`"]
+    pub async fn proved(&self, event_id: u64) -> Answer<SaleHandle> {
+        self.fresh_replica(event_id).await
+    }
+
+    #[deprecated = "renamed to `read`"]
+    pub async fn look<T: Send + 'static>(
+        &self,
+        replica: &SaleHandle,
+        read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
+    ) -> Answer<T> {
+        self.read(replica, read).await
+    }
+
+    #[deprecated = "renamed to `query`"]
+    pub async fn report<T: Send + 'static>(
+        &self,
+        event_id: u64,
+        read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
+    ) -> Answer<T> {
+        self.query(event_id, read).await
     }
 }

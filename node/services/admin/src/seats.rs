@@ -1,4 +1,4 @@
-//! Seats off sale and on again, and the names by which operators say and read which seats are meant.
+//! Blocks and unblocks seats, and adds the seats' printed names to responses and errors.
 
 use domain::command::Command;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
@@ -8,17 +8,17 @@ use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::SeatList;
 use onsale_api::responses;
-use plan::names::{Numbered, named};
+use plan::names::{Numbered, seat_names};
 use proto::channel::v1::SeatMap;
 
 use crate::Admin;
-use crate::commands::Carried;
+use crate::commands::Executed;
 
-/// Rows that an answer to a command names at most.
+/// The most runs of seats that the response to a command names.
 const PLACES_MAX: usize = 100;
 
 impl Admin {
-    /// Takes free seats off sale.
+    /// Takes available seats off sale.
     pub async fn block(
         &self,
         event_id: u64,
@@ -36,7 +36,7 @@ impl Admin {
         self.command_on_seats(event_id, key, block, &map).await
     }
 
-    /// Puts blocked seats back on sale: those named, or all that are kept for a purpose.
+    /// Puts blocked seats back on sale: either the listed ones, or all that are blocked for a purpose.
     pub async fn unblock(
         &self,
         event_id: u64,
@@ -46,9 +46,9 @@ impl Admin {
         let purpose = list.purpose()?;
         match &purpose {
             Some(_) if !list.is_empty() => {
-                let why = "purpose: selects all seats blocked for that purpose, so it cannot be \
+                let reason = "purpose: selects all seats blocked for that purpose, so it cannot be \
                      combined with a list of seats";
-                return Err(Problem::bad_request(why).into());
+                return Err(Problem::bad_request(reason).into());
             }
             Some(_) => {}
             None => list.check()?,
@@ -65,7 +65,7 @@ impl Admin {
         self.command_on_seats(event_id, key, unblock, &map).await
     }
 
-    /// Has the sale decide; names the seats that changed, or the one that is in the way.
+    /// Runs a command. The result names the seats that changed, or the seat that caused a rejection.
     async fn command_on_seats(
         &self,
         event_id: u64,
@@ -74,31 +74,31 @@ impl Admin {
         map: &SeatMap,
     ) -> Answer<responses::Applied> {
         match self.carry_out(event_id, key, command).await {
-            Ok(Carried { applied, seats }) => Ok(responses::Applied {
-                places: first(places(map, seats.as_slice())),
+            Ok(Executed { applied, seats }) => Ok(responses::Applied {
+                places: truncate(places(map, seats.as_slice())),
                 ..applied
             }),
             Err(Refusal::Problem(problem)) => Err(with_name(problem, map).into()),
-            Err(elsewhere) => Err(elsewhere),
+            Err(redirect) => Err(redirect),
         }
     }
 
-    /// Adds the names of the seats to what was done.
-    pub async fn with_places(&self, Carried { applied, seats }: Carried) -> responses::Applied {
+    /// Adds the names of the affected seats to a command's result.
+    pub async fn with_places(&self, Executed { applied, seats }: Executed) -> responses::Applied {
         let sale = SaleId(applied.event_id);
         responses::Applied {
-            places: first(self.places(sale, seats.as_slice()).await),
+            places: truncate(self.places(sale, seats.as_slice()).await),
             ..applied
         }
     }
 
-    /// Names the seats that an order has or had, if this node carries the event.
+    /// Names the seats that an order has or had, if this node has a replica of the event.
     pub(crate) async fn places_of_order(
         &self,
         sale: SaleId,
         order: OrderId,
     ) -> Vec<responses::Place> {
-        let Some(handle) = self.parts.place.sales.get(sale) else {
+        let Some(handle) = self.router().sales.get(sale) else {
             return Vec::new();
         };
         match handle.order(order).await {
@@ -107,9 +107,9 @@ impl Admin {
         }
     }
 
-    /// Names the seats of a hold that lives or was paid, if this node carries the event.
+    /// Names the seats of an active or confirmed hold, if this node has a replica of the event.
     pub(crate) async fn places_of_hold(&self, sale: SaleId, hold: HoldId) -> Vec<responses::Place> {
-        let Some(handle) = self.parts.place.sales.get(sale) else {
+        let Some(handle) = self.router().sales.get(sale) else {
             return Vec::new();
         };
         match handle.hold(hold).await {
@@ -119,7 +119,7 @@ impl Admin {
         }
     }
 
-    /// Names seats by this node's copy of the plan; none where it has none.
+    /// Names seats from this node's copy of the plan. Returns nothing if there is no copy.
     async fn places(&self, sale: SaleId, runs: &[SeatRun]) -> Vec<responses::Place> {
         match self.read_layout(sale.0).await {
             Ok(layout) => places(&layout.map, runs),
@@ -128,34 +128,33 @@ impl Admin {
     }
 }
 
-/// Leaves as many names as the answer to a command may list.
-fn first(mut places: Vec<responses::Place>) -> Vec<responses::Place> {
+fn truncate(mut places: Vec<responses::Place>) -> Vec<responses::Place> {
     places.truncate(PLACES_MAX);
     places
 }
 
 /// Names seats, a row at a time.
 pub(crate) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
-    let named = runs.iter().flat_map(|run| {
+    let rows = runs.iter().flat_map(|run| {
         let seats = Numbered {
             section: run.section,
             first: run.first,
             count: run.count.into(),
         };
-        named(map, seats)
+        seat_names(map, seats)
     });
-    let place = |named: plan::names::Named<'_>| responses::Place {
-        section: named.section.into(),
-        row: named.row.into(),
-        first: named.first.into(),
-        last: named.last.into(),
-        count: named.count,
-        name: named.to_string(),
+    let place = |run: plan::names::Named<'_>| responses::Place {
+        section: run.section.into(),
+        row: run.row.into(),
+        first: run.first.into(),
+        last: run.last.into(),
+        count: run.count,
+        name: run.to_string(),
     };
-    named.map(place).collect()
+    rows.map(place).collect()
 }
 
-/// A refusal that counts a seat from 0 says what is printed on it, too.
+/// Adds the printed name of the seat to an error that identifies one by its index.
 pub fn with_name(problem: Problem, map: &SeatMap) -> Problem {
     let number = |name: &str| problem.in_the_way.get(name)?.parse::<u32>().ok();
     let (Some(section), Some(first)) = (number("section"), number("seat")) else {
@@ -166,9 +165,8 @@ pub fn with_name(problem: Problem, map: &SeatMap) -> Problem {
         first,
         count: 1,
     };
-    let name = named(map, seats).first().map(|seat| seat.to_string());
-    match name {
-        Some(name) => problem.with("seat_name", name),
+    match seat_names(map, seats).first() {
+        Some(seat) => problem.with("seat_name", seat.to_string()),
         None => problem,
     }
 }

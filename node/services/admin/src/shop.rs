@@ -17,7 +17,7 @@ use proto::log::v1::map_change::Change;
 
 use crate::Admin;
 
-/// The ID of its partner, and its sales channel.
+/// The shop's partner ID, which is also its sales channel.
 pub const ID: u16 = 60_000;
 /// Nodes that start together create the same ID, so only one of them succeeds.
 const KEY_ID: [u8; 4] = [0, 6, 0, 0];
@@ -43,12 +43,12 @@ fn derived_key(master: &Master, salt: &[u8]) -> Option<key::NewKey> {
 }
 
 pub(crate) fn new_key(master: &Master) -> anyhow::Result<PutKey> {
-    let made = derived_key(master, &random::<16>()?).context("cannot derive a key")?;
+    let key = derived_key(master, &random::<16>()?).context("cannot derive a key")?;
     Ok(PutKey {
-        key_id: made.key_id,
+        key_id: key.key_id,
         partner_id: ID.into(),
-        salt: made.salt.into(),
-        hash: made.hash.into(),
+        salt: key.salt.into(),
+        hash: key.hash.into(),
         ..PutKey::default()
     })
 }
@@ -67,7 +67,7 @@ impl Admin {
 
     /// Returns the master key from which the shop's credentials are derived.
     pub async fn shop_master(&self) -> anyhow::Result<Arc<Master>> {
-        let master = agreed_master(Arc::clone(&self.parts.place) as _).await;
+        let master = agreed_master(Arc::clone(self.router()) as _).await;
         master.map_err(|_| anyhow!("this node does not have the cluster's master key. Give all nodes the same privacy.master_key file"))
     }
 
@@ -79,7 +79,7 @@ impl Admin {
         ensure!(
             map.partners
                 .get(&u32::from(ID))
-                .is_none_or(|known| *known == partner()),
+                .is_none_or(|it| *it == partner()),
             "another partner has the shop's ID {ID}. Add a partner for the shop, and set shop.api_key to its key"
         );
         if !map.keys.contains_key(&key_id) {

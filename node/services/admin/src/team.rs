@@ -1,4 +1,4 @@
-//! Who has access: members, partners, keys and sign-in, and the organiser's profile.
+//! Access to the system: team members, partners, API keys and sign-in. Also the organiser's profile and uploads.
 
 mod key_history;
 mod login;

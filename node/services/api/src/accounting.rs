@@ -107,21 +107,21 @@ impl AccountingQuery {
 
     /// Returns `None` if the query names no events.
     pub fn events(&self) -> Result<Option<BTreeSet<u64>>, Problem> {
-        let read = |text: &String| {
+        let parse = |text: &String| {
             let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
             let ids: Option<BTreeSet<u64>> = ids.map(|id| id.parse().ok()).collect();
             ids.filter(|ids| !ids.is_empty()).ok_or_else(|| {
                 Problem::bad_request("events: must be event IDs, separated by commas")
             })
         };
-        self.events.as_ref().map(read).transpose()
+        self.events.as_ref().map(parse).transpose()
     }
 }
 
 impl LocalPeriod {
     /// Returns the period in Unix milliseconds.
     pub fn at(&self, zone: &Zone) -> Result<Range<u64>, Problem> {
-        let read = |field: &str, text: &Option<String>, unbounded: u64| {
+        let parse = |field: &str, text: &Option<String>, unbounded: u64| {
             let Some(text) = text else {
                 return Ok(unbounded);
             };
@@ -132,7 +132,7 @@ impl LocalPeriod {
                 ))
             })
         };
-        let period = read("from", &self.from, 0)?..read("until", &self.until, u64::MAX)?;
+        let period = parse("from", &self.from, 0)?..parse("until", &self.until, u64::MAX)?;
         if period.end < period.start {
             return Err(Problem::bad_request(format!(
                 "until: {}",
@@ -149,13 +149,13 @@ mod tests {
     use crate::timestamp;
 
     #[test]
-    fn day_follows_the_clocks_of_the_venue() {
+    fn day_boundaries_follow_venue_time_zone() {
         let period = LocalPeriod {
             from: Some("2027-03-28".into()),
             until: Some("2027-03-29".into()),
         };
         let period = period.at(&Zone::find("Europe/Berlin").unwrap()).unwrap();
-        let shown = [period.start, period.end].map(|at_ms| timestamp::show(at_ms as i64));
-        assert_eq!(shown, ["2027-03-27T23:00:00Z", "2027-03-28T22:00:00Z"]);
+        let bounds = [period.start, period.end].map(|at_ms| timestamp::show(at_ms as i64));
+        assert_eq!(bounds, ["2027-03-27T23:00:00Z", "2027-03-28T22:00:00Z"]);
     }
 }

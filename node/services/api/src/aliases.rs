@@ -30,17 +30,17 @@ pub fn standard_route(pattern: &str) -> Option<&'static str> {
 /// Translates a request's path, if it matches a standard pattern.
 pub fn released_path(path: &str) -> Option<String> {
     let matches = |pattern: &str| {
-        // Every request comes here. No pattern ends with a parameter, so its last bytes rule out most paths.
+        // This runs for every request. No pattern ends with a parameter, so its last bytes rule out most paths.
         if !path.ends_with(&pattern[pattern.len() - 4..]) {
             return false;
         }
         let mut segments = pattern.split('/').zip(path.split('/'));
-        segments.all(|(wanted, given)| wanted == given || wanted.starts_with('{'))
+        segments.all(|(expected, actual)| expected == actual || expected.starts_with('{'))
             && pattern.split('/').count() == path.split('/').count()
     };
     let (released, _) = ROUTES.into_iter().find(|(_, standard)| matches(standard))?;
     let pairs = released.split('/').zip(path.split('/'));
-    let segments = pairs.map(|(name, given)| if name.starts_with('{') { given } else { name });
+    let segments = pairs.map(|(name, value)| if name.starts_with('{') { value } else { name });
     Some(segments.collect::<Vec<_>>().join("/"))
 }
 

@@ -1,4 +1,4 @@
-//! The door's search, its corrections and the people inside, as JSON.
+//! JSON types for check-in: searching for tickets at the door, undoing scans and counting attendance.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

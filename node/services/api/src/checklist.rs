@@ -1,4 +1,4 @@
-//! What an event still needs before it goes on sale.
+//! The checklist of settings that an event needs before it goes on sale.
 
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -1,4 +1,4 @@
-//! What a feature flag can change, and the counts by which it is judged.
+//! The behaviours that a feature flag can change, and the request counts that show whether a rollout is healthy.
 
 use std::ops::RangeInclusive;
 
@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 
 const NAME_MAX: usize = 40;
 
-/// The meaning of a release, which follows from its name.
+/// The behaviour that a feature flag controls. The flag's name selects it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Behaviour {
-    /// Holds that name no time last `value` seconds.
+    /// Holds that request no duration last `value` seconds.
     HoldTime,
-    /// Visitors who join a waiting room meet a challenge: their shop's CAPTCHA, or work of `value` bits.
+    /// Visitors who join a waiting room must solve their shop's CAPTCHA, or a proof of work of `value` bits.
     JoinChallenge,
-    /// A shop's own, of which it learns through `GetFlags`.
+    /// A flag that a shop defines for itself and reads with `GetFlags`.
     Shop,
 }
 
@@ -24,18 +24,18 @@ impl Behaviour {
          digits and hyphens";
 
     pub fn of(name: &str) -> Option<Behaviour> {
-        let is_plain = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
+        let is_allowed = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
         match name {
             "hold-time" => Some(Behaviour::HoldTime),
             "join-challenge" => Some(Behaviour::JoinChallenge),
             _ => {
-                let own = name.strip_prefix("shop-").filter(|own| !own.is_empty())?;
-                (name.len() <= NAME_MAX && own.bytes().all(is_plain)).then_some(Behaviour::Shop)
+                let rest = name.strip_prefix("shop-").filter(|rest| !rest.is_empty())?;
+                (name.len() <= NAME_MAX && rest.bytes().all(is_allowed)).then_some(Behaviour::Shop)
             }
         }
     }
 
-    /// Returns the values that it takes, and their meaning.
+    /// Returns the range of valid values, and a description of the value.
     pub fn values(self) -> (RangeInclusive<u32>, &'static str) {
         match self {
             Behaviour::HoldTime => (1..=86_400, "the hold time in seconds"),

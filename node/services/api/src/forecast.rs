@@ -1,6 +1,7 @@
 //! The price limits within which a forecast may propose changes.
 
-/// A category as an operator describes it; amounts in minor units of one currency.
+/// A category's current price, its minimum (`floor`) and maximum (`cap`), and the size of a price change. All are in
+/// minor units of one currency.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Category {
     pub name: String,

@@ -11,19 +11,19 @@ use crate::requests::Reinstate;
 #[serde(deny_unknown_fields)]
 pub struct Gap {
     pub restored_to: String,
-    /// The backup has everything before this moment. What was told later only the partners know for certain.
+    /// The backup is complete up to this time. Only the partners know for certain what was acknowledged later.
     pub complete_until: String,
     pub channels: Vec<Channel>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub recordings: Vec<Recorded>,
 }
 
-/// The recorded results behind one event's lines.
+/// The recorded command results from which one event's lines are reapplied.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Recorded {
     pub event_id: u64,
-    /// The IDs of the lines that the restore wrote. One whose line was deleted is not reapplied.
+    /// The IDs of the lines that the restore wrote. If the operator deletes a line, its changes are not reapplied.
     pub ids: BTreeSet<String>,
     /// See `reapply::Recording::encode`.
     pub recording: String,
@@ -38,11 +38,12 @@ pub struct Channel {
     pub lines: Vec<Line>,
 }
 
+/// An order or a released hold to reinstate.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Line {
     pub event_id: u64,
-    /// The reason why only a recording can bring it back.
+    /// Set if the line can only be reinstated from a recording. Contains the reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_hand: Option<String>,
     pub what: Reinstate,

@@ -1,7 +1,7 @@
-//! Saved halls and converted plans as JSON, and their stored form.
+//! JSON types for halls (saved, reusable seating plans), and their conversion to and from the stored form.
 
 use cluster::map::Halls;
-use plan::{Normalised, Options, PlanFault};
+use plan::{Normalised, Options, PlanError};
 use prost::Message as _;
 use proto::log::v1::{HallCategory, PutHall};
 use schemars::JsonSchema;
@@ -11,7 +11,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use crate::problem::{Problem, Reason};
 use crate::requests;
 use crate::responses::Category;
-use crate::text::moment_text;
+use crate::text::time_text;
 
 const DOCUMENT_BYTES_MAX: usize = 16 << 20;
 
@@ -94,12 +94,12 @@ impl SaveHall {
         if document.len() > DOCUMENT_BYTES_MAX {
             return Err(too_large());
         }
-        let read = plan::normalise(self.plan.get().as_bytes(), &Options::default());
+        let result = plan::normalise(self.plan.get().as_bytes(), &Options::default());
         let Normalised {
             mut plan,
             seat_map,
             report,
-        } = read.map_err(invalid)?;
+        } = result.map_err(invalid)?;
         plan.name = self.name.trim().into();
         let json = plan.to_json();
         let categories = seat_map.categories.into_iter().map(|it| HallCategory {
@@ -139,7 +139,7 @@ impl From<&PutHall> for HallSummary {
             organiser: hall.organiser.clone(),
             name: hall.name.clone(),
             version: hall.version,
-            saved_at: moment_text(hall.saved_at_ms),
+            saved_at: time_text(hall.saved_at_ms),
             seats: hall.seats,
             standing: hall.standing,
             wheelchair: hall.wheelchair,
@@ -175,12 +175,12 @@ impl ConvertedPlan {
             dedupe: true,
             ..Options::default()
         };
-        let read = plan::drawn(file).and_then(|json| plan::normalise(&json, &options));
+        let result = plan::to_plan_json(file).and_then(|json| plan::normalise(&json, &options));
         let Normalised {
             mut plan,
             mut report,
             ..
-        } = read.map_err(invalid)?;
+        } = result.map_err(invalid)?;
         if plan.name.trim().is_empty() {
             plan.name = name;
         }
@@ -197,12 +197,11 @@ impl ConvertedPlan {
 }
 
 fn too_large() -> Problem {
-    let why = units::message!("plan.large");
-    Problem::new(Reason::TooLarge, why)
+    Problem::new(Reason::TooLarge, units::message!("plan.large"))
 }
 
-fn invalid(fault: PlanFault) -> Problem {
-    Problem::new(Reason::InvalidPlan, fault.to_string())
+fn invalid(error: PlanError) -> Problem {
+    Problem::new(Reason::InvalidPlan, error.to_string())
 }
 
 fn internal(error: impl ToString) -> Problem {

@@ -1,5 +1,7 @@
-//! Invitations carry a node's certificates to its machine. They are sealed with a secret that stands in the invitation's
-//! text alone: the cluster keeps what it cannot read, and whoever answers in its place can neither read nor change it.
+//! Invitations deliver a new node's certificates to its machine.
+//!
+//! The certificates are encrypted with a secret that appears only in the invitation text. The cluster therefore stores
+//! data that it cannot read, and a server that impersonates the cluster can neither read nor alter it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,25 +14,26 @@ use onsale_auth::secret::random;
 use onsale_auth::trust;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use sha2::{Digest as _, Sha256};
-use tls::making::Authorities;
+use tls::provision::Authorities;
 
 use crate::problem::Problem;
 
 const PREFIX: &str = "ons1.";
-const CALL_LIMIT: Duration = Duration::from_secs(20);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The files of a node's folder by name.
+/// The contents of a node's certificate and key files, by file name.
 type Files = BTreeMap<String, String>;
 
-/// Makes a node's certificates; returns the invitation's id, what the cluster keeps, and the text for the new machine.
+/// Issues a node's certificates. Returns the invitation's ID, the ciphertext for the cluster to store, and the
+/// invitation text for the new machine.
 pub fn make(
-    authorities: &Path,
+    ca_dir: &Path,
     node: u64,
     hosts: &[String],
 ) -> anyhow::Result<(String, String, String)> {
-    let folder = Authorities::read(authorities)?.node(node, hosts, now_s())?;
+    let dir = Authorities::read(ca_dir)?.node(node, hosts, now_s())?;
     let mut files = Files::new();
-    for file in std::fs::read_dir(&folder)? {
+    for file in std::fs::read_dir(&dir)? {
         let file = file?;
         let name = file.file_name().to_string_lossy().into_owned();
         if name.ends_with(".pem") || name.ends_with(".key") {
@@ -41,13 +44,13 @@ pub fn make(
         }
     }
     let (id, secret) = (hex::encode(random::<16>()?), hex::encode(random::<16>()?));
-    let sealed = seal(&id, &secret, serde_json::to_vec(&files)?)?;
+    let encrypted = encrypt(&id, &secret, serde_json::to_vec(&files)?)?;
     let text = format!("{PREFIX}{id}.{secret}");
-    Ok((id, STANDARD.encode(sealed), text))
+    Ok((id, STANDARD.encode(encrypted), text))
 }
 
-/// Takes the files from the cluster into a folder; returns how many.
-pub fn accept(invitation: &str, from: &str, folder: &Path) -> anyhow::Result<usize> {
+/// Downloads the files from the node at the URL `from`, and writes them to `dir`. Returns the number of files.
+pub fn accept(invitation: &str, from: &str, dir: &Path) -> anyhow::Result<usize> {
     let text = invitation.trim();
     let parts = text
         .strip_prefix(PREFIX)
@@ -58,55 +61,55 @@ pub fn accept(invitation: &str, from: &str, folder: &Path) -> anyhow::Result<usi
     )?;
     let options = outbound::Options {
         // The response is encrypted with the secret, and the CA certificate is only known once it has arrived.
-        tls: Some(trust::anybody()),
-        timeout: Some(CALL_LIMIT),
+        tls: Some(trust::insecure_skip_verify()),
+        timeout: Some(REQUEST_TIMEOUT),
         ..Default::default()
     };
     let agent = outbound::agent(outbound::Destination::ClusterApi, options);
     let url = format!("{}/invitations/{id}", from.trim_end_matches('/'));
-    let mut answer = agent
+    let mut response = agent
         .post(&url)
         .send_empty()
         .with_context(|| format!("cannot reach {from}"))?;
-    let body = answer.body_mut().read_to_vec()?;
-    if !answer.status().is_success() {
+    let body = response.body_mut().read_to_vec()?;
+    if !response.status().is_success() {
         return match serde_json::from_slice::<Problem>(&body) {
             Ok(problem) => Err(problem.into()),
-            Err(_) => bail!("{from} responded with status {}", answer.status()),
+            Err(_) => bail!("{from} responded with status {}", response.status()),
         };
     }
-    let files: Files = serde_json::from_slice(&open(id, secret, body)?)?;
-    std::fs::create_dir_all(folder).with_context(|| format!("{}", folder.display()))?;
+    let files: Files = serde_json::from_slice(&decrypt(id, secret, body)?)?;
+    std::fs::create_dir_all(dir).with_context(|| format!("{}", dir.display()))?;
     for (name, text) in &files {
         if name.contains(['/', '\\']) {
             bail!("the invitation contains an invalid file name: {name:?}");
         }
-        let path = folder.join(name);
-        tls::folder::write(&path, text).with_context(|| format!("{}", path.display()))?;
+        let path = dir.join(name);
+        tls::directory::write(&path, text).with_context(|| format!("{}", path.display()))?;
     }
     Ok(files.len())
 }
 
-/// One message for each key: the nonce may be the same.
+/// Derives the key. Each key encrypts only one message, so a fixed nonce is safe.
 fn key(secret: &str) -> anyhow::Result<LessSafeKey> {
     let key = UnboundKey::new(&AES_256_GCM, &Sha256::digest(secret.as_bytes()));
     key.map(LessSafeKey::new)
         .map_err(|_| anyhow!("cannot derive a key from the invitation's secret"))
 }
 
-fn seal(id: &str, secret: &str, mut text: Vec<u8>) -> anyhow::Result<Vec<u8>> {
+fn encrypt(id: &str, secret: &str, mut data: Vec<u8>) -> anyhow::Result<Vec<u8>> {
     let nonce = Nonce::assume_unique_for_key([0; 12]);
-    let sealed = key(secret)?.seal_in_place_append_tag(nonce, Aad::from(id), &mut text);
-    sealed.map_err(|_| anyhow!("cannot encrypt the certificates"))?;
-    Ok(text)
+    let result = key(secret)?.seal_in_place_append_tag(nonce, Aad::from(id), &mut data);
+    result.map_err(|_| anyhow!("cannot encrypt the certificates"))?;
+    Ok(data)
 }
 
-fn open(id: &str, secret: &str, mut sealed: Vec<u8>) -> anyhow::Result<Vec<u8>> {
+fn decrypt(id: &str, secret: &str, mut encrypted: Vec<u8>) -> anyhow::Result<Vec<u8>> {
     let nonce = Nonce::assume_unique_for_key([0; 12]);
-    let opened = key(secret)?.open_in_place(nonce, Aad::from(id), &mut sealed);
-    let opened = opened
+    let plaintext = key(secret)?.open_in_place(nonce, Aad::from(id), &mut encrypted);
+    let plaintext = plaintext
         .map_err(|_| anyhow!("cannot decrypt the response: it does not match this invitation"))?;
-    Ok(opened.to_vec())
+    Ok(plaintext.to_vec())
 }
 
 pub fn now_s() -> u64 {
@@ -120,14 +123,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_invitation_itself_opens_what_the_cluster_keeps() {
-        let folder = tempfile::tempdir().unwrap();
-        Authorities::make(folder.path(), "east", super::now_s()).unwrap();
-        let (id, sealed, text) = make(folder.path(), 4, &[]).unwrap();
-        let sealed = STANDARD.decode(sealed).unwrap();
+    fn decryption_needs_matching_id_and_secret() {
+        let dir = tempfile::tempdir().unwrap();
+        Authorities::make(dir.path(), "east", super::now_s()).unwrap();
+        let (id, encrypted, text) = make(dir.path(), 4, &[]).unwrap();
+        let encrypted = STANDARD.decode(encrypted).unwrap();
         let secret = text.rsplit('.').next().unwrap();
         let files: Files =
-            serde_json::from_slice(&open(&id, secret, sealed.clone()).unwrap()).unwrap();
+            serde_json::from_slice(&decrypt(&id, secret, encrypted.clone()).unwrap()).unwrap();
         let names: Vec<&str> = files.keys().map(String::as_str).collect();
         assert_eq!(
             names,
@@ -140,7 +143,7 @@ mod tests {
                 "server.pem"
             ]
         );
-        assert!(open(&id, "another", sealed.clone()).is_err());
-        assert!(open("another", secret, sealed).is_err());
+        assert!(decrypt(&id, "another", encrypted.clone()).is_err());
+        assert!(decrypt("another", secret, encrypted).is_err());
     }
 }

@@ -1,11 +1,11 @@
-//! Balances, postings and settlements in the words of the API. Amounts are minor units.
+//! Formats a ledger's balances, postings and settlements as JSON. Amounts are in minor units.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use domain::after_sale::Creditor;
 use domain::ids::OrderId;
-use domain::ledger::{Account, Cause, Ledger, Leg, Posting};
+use domain::ledger::{Account, Cause, Ledger, Leg};
 use domain::till::{HOUSE_BOX_OFFICE, counter_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,11 @@ use serde_json::{Value, json};
 use crate::text::id_text;
 use crate::timestamp;
 
-/// The name of `HOUSE_BOX_OFFICE`. A partner with that ID and another name is older, and is an ordinary partner.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::format_amount as shown;
+
+/// The name of the built-in partner `HOUSE_BOX_OFFICE`. A partner with that ID but another name predates it, and is an
+/// ordinary partner.
 pub const HOUSE_BOX_OFFICE_NAME: &str = "Box office";
 
 /// Why a buyer is owed money: a refund that the seller must pay, a voucher of a cancelled event, or a resale profit.
@@ -61,20 +65,19 @@ impl DebtKind {
     }
 }
 
-/// Writes an amount for people, like `12.50 EUR`.
-pub fn shown(amount: i64, currency: &str) -> String {
-    let known = prices::Currency::of(currency);
-    known.map_or_else(
-        || amount.to_string(),
-        |known| format!("{} {currency}", known.show(amount)),
-    )
+/// Formats an amount for display, such as `12.50 EUR`.
+pub fn format_amount(amount: i64, currency: &str) -> String {
+    match prices::Currency::of(currency) {
+        Some(unit) => format!("{} {currency}", unit.show(amount)),
+        None => amount.to_string(),
+    }
 }
 
-/// These names, and those of currencies and causes, stand in signed audit records: none may change.
-pub fn account_name(books: &Ledger, account: Account) -> String {
+/// Returns an account's name. Account, currency and cause names appear in signed audit records, so none may change.
+pub fn account_name(ledger: &Ledger, account: Account) -> String {
     let provider = account
         .provider()
-        .and_then(|at| books.providers().get(at as usize));
+        .and_then(|at| ledger.providers().get(at as usize));
     let provider = provider.map_or("", |name| name.as_str());
     match account {
         Account::Provider { .. } => format!("provider:{provider}"),
@@ -115,46 +118,39 @@ pub fn cause_name(cause: Cause) -> &'static str {
     }
 }
 
-pub fn legs(books: &Ledger, legs: impl Iterator<Item = Leg>) -> Value {
+pub fn legs(ledger: &Ledger, legs: impl Iterator<Item = Leg>) -> Value {
     let row = |leg: Leg| {
-        let (account, currency) = (
-            account_name(books, leg.account),
-            currency_name(leg.currency),
-        );
+        let account = account_name(ledger, leg.account);
+        let currency = currency_name(leg.currency);
         json!({ "account": account, "currency": currency, "amount": leg.amount })
     };
     legs.map(row).collect()
 }
 
-/// Writes the posting with this number; people count from 1.
-pub fn posting(books: &Ledger, number: u32) -> Option<Value> {
-    let Posting {
-        at_ms,
-        cause,
-        order,
-        legs: all,
-    } = books.posting(number)?;
+/// Formats the posting with this zero-based number. The output counts from 1.
+pub fn posting(ledger: &Ledger, number: u32) -> Option<Value> {
+    let posting = ledger.posting(number)?;
     Some(json!({
         "number": number + 1,
-        "at": timestamp::show(*at_ms as i64),
-        "cause": cause_name(*cause),
-        "order_id": (order.0 != 0).then(|| id_text(order.0)),
-        "legs": legs(books, all.iter().copied()),
+        "at": timestamp::show(posting.at_ms as i64),
+        "cause": cause_name(posting.cause),
+        "order_id": (posting.order.0 != 0).then(|| id_text(posting.order.0)),
+        "legs": legs(ledger, posting.legs.iter().copied()),
     }))
 }
 
-/// Returns what an account holds, for a reader who does not know the ledger.
-fn account_title(books: &Ledger, account: Account, partners: &BTreeMap<u32, String>) -> String {
-    let name = account_name(books, account);
-    let (_, which) = name.split_once(':').unwrap_or_default();
+/// Returns an account's display name, for readers who do not know the ledger.
+fn account_title(ledger: &Ledger, account: Account, partners: &BTreeMap<u32, String>) -> String {
+    let name = account_name(ledger, account);
+    let (_, suffix) = name.split_once(':').unwrap_or_default();
     match account {
-        Account::Provider { .. } => format!("Held by {which}"),
-        Account::Disputed { .. } => format!("Disputed at {which}"),
-        Account::RefundsDue { .. } => format!("Refunds pending at {which}"),
-        Account::Unmatched { .. } => format!("Unmatched payments at {which}"),
+        Account::Provider { .. } => format!("Held by {suffix}"),
+        Account::Disputed { .. } => format!("Disputed at {suffix}"),
+        Account::RefundsDue { .. } => format!("Refunds pending at {suffix}"),
+        Account::Unmatched { .. } => format!("Unmatched payments at {suffix}"),
         Account::Partner { partner } if partner.0 == 0 => "Counter cash".into(),
         Account::Partner { partner } => partners.get(&partner.0).unwrap_or(&name).clone(),
-        Account::Tax { .. } => format!("VAT {which}%"),
+        Account::Tax { .. } => format!("VAT {suffix}%"),
         Account::Bank => "Platform bank account".into(),
         Account::Organiser => "Organiser".into(),
         Account::Vouchers => "Unspent vouchers".into(),
@@ -167,8 +163,8 @@ fn account_title(books: &Ledger, account: Account, partners: &BTreeMap<u32, Stri
 }
 
 /// Returns what the organiser, each partner and the tax office are owed for a period. A negative amount is owed by them.
-pub fn settlement(books: &Ledger, period_ms: Range<u64>) -> Value {
-    full_settlement(books, period_ms, &BTreeMap::new())["parties"].take()
+pub fn settlement(ledger: &Ledger, period_ms: Range<u64>) -> Value {
+    full_settlement(ledger, period_ms, &BTreeMap::new())["parties"].take()
 }
 
 fn is_party(account: Account) -> bool {
@@ -180,7 +176,7 @@ fn is_party(account: Account) -> bool {
 
 /// Returns the `accounts`, `parties` and `payouts` of a `responses::Settlement`. `partners` has the partners' names.
 pub fn full_settlement(
-    books: &Ledger,
+    ledger: &Ledger,
     period_ms: Range<u64>,
     partners: &BTreeMap<u32, String>,
 ) -> Value {
@@ -188,8 +184,9 @@ pub fn full_settlement(
     let has_clerks = partners
         .get(&HOUSE_BOX_OFFICE.0)
         .is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
+    // The columns are `before`, `sold`, `returned` and `transferred`.
     let mut owed: BTreeMap<_, [i64; 4]> = BTreeMap::new();
-    for posting in books
+    for posting in ledger
         .postings()
         .take_while(|posting| posting.at_ms < period_ms.end)
     {
@@ -223,8 +220,8 @@ pub fn full_settlement(
             _ => {}
         }
         let row = json!({
-            "account": account_name(books, account),
-            "name": account_title(books, account, partners),
+            "account": account_name(ledger, account),
+            "name": account_title(ledger, account, partners),
             "currency": currency_name(currency),
             "before": sums[0],
             "sold": sums[1],

@@ -1,7 +1,8 @@
 //! The types of the cluster API, shared by the node and by `ctl`. This crate serves nothing and holds no state.
 //!
-//! [`requests`] are checked and become the values in [`operation`]; [`responses`] and [`problem`] go back. Their names and
-//! doc comments appear in the OpenAPI document, so a renamed type needs `#[schemars(rename)]`.
+//! [`requests`] are validated and converted to the types in [`operation`]. A call returns one of the [`responses`] or a
+//! [`problem`]. Type names and doc comments appear in the OpenAPI document, so a renamed type needs
+//! `#[schemars(rename)]`.
 
 pub mod accounting;
 pub mod aliases;

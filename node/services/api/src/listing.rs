@@ -50,57 +50,29 @@ pub struct Medium {
 
 impl From<pb::Listing> for Listing {
     fn from(listing: pb::Listing) -> Listing {
-        let pb::Listing {
-            kind,
-            city,
-            zone,
-            texts,
-            media,
-            draft,
-        } = listing;
-        let texts = texts.into_iter().map(
-            |pb::EventText {
-                 language,
-                 title,
-                 description,
-                 names,
-             }| {
-                let names = names
-                    .into_iter()
-                    .map(|named| (named.name, named.text))
-                    .collect();
-                (
-                    language,
-                    Text {
-                        title,
-                        description,
-                        names,
-                    },
-                )
-            },
-        );
-        let media = media.into_iter().map(
-            |pb::EventMedium {
-                 url,
-                 video,
-                 language,
-                 caption,
-                 upload_id,
-             }| Medium {
-                upload: upload_id,
-                url,
-                video,
-                language,
-                caption,
-            },
-        );
+        let texts = listing.texts.into_iter().map(|text| {
+            let names = text.names.into_iter().map(|it| (it.name, it.text));
+            let translation = Text {
+                title: text.title,
+                description: text.description,
+                names: names.collect(),
+            };
+            (text.language, translation)
+        });
+        let media = listing.media.into_iter().map(|medium| Medium {
+            url: medium.url,
+            upload: medium.upload_id,
+            video: medium.video,
+            language: medium.language,
+            caption: medium.caption,
+        });
         Listing {
-            kind,
-            city,
-            zone,
+            kind: listing.kind,
+            city: listing.city,
+            zone: listing.zone,
             texts: texts.collect(),
             media: media.collect(),
-            draft,
+            draft: listing.draft,
         }
     }
 }

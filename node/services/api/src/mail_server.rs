@@ -55,13 +55,10 @@ pub struct TestMailServer {
 }
 
 impl MailServer {
-    /// Checks the fields' form, and returns all but the password as the cluster map keeps them.
+    /// Validates the fields, and converts all but the password to the form that the cluster map stores.
     pub fn to_stored(&self, organiser: String) -> Result<pb::PutMailServer, Problem> {
-        let (host, username, sender) = (
-            self.host.trim().trim_matches(['[', ']']),
-            self.username.trim(),
-            self.sender.trim(),
-        );
+        let host = self.host.trim().trim_matches(['[', ']']);
+        let (username, sender) = (self.username.trim(), self.sender.trim());
         text("host", host, true)?;
         text("username", username, false)?;
         text("sender", sender, true)?;

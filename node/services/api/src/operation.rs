@@ -1,4 +1,4 @@
-//! The checked arguments that HTTP handlers pass to the use cases, and their results. Knows no HTTP.
+//! The validated arguments that HTTP handlers pass to the use cases, and their results. Independent of HTTP.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,11 +12,11 @@ use onsale_auth::role::{Right, Role, Roles};
 
 use crate::problem::Problem;
 
-/// Why a call has no answer here.
+/// The reason why this node did not carry out a request.
 #[derive(Debug)]
 pub enum Refusal {
     Problem(Problem),
-    /// Only the node at this HTTP address can do it.
+    /// The request must go to the node at this HTTP address.
     Elsewhere {
         node: u64,
         address: String,
@@ -31,13 +31,13 @@ impl From<Problem> for Refusal {
 
 pub type Answer<T> = Result<T, Refusal>;
 
-/// Who calls, for the log and for what they may see.
+/// The authenticated caller. Used for audit records and permission checks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operator {
-    /// The id of the key, never its secret.
+    /// The key's ID, never its secret.
     pub key_id: String,
     pub role: Roles,
-    /// Of whose events; `None`: of all.
+    /// The organiser to whose events the caller is restricted. `None` allows all events.
     pub organiser: Option<Arc<str>>,
     /// The partner and the channel of a box office.
     pub sells_as: Option<(PartnerId, ChannelId)>,
@@ -54,20 +54,25 @@ impl Operator {
         self.organiser.as_deref().unwrap_or_default()
     }
 
-    /// Whether events of this organiser are theirs to know of.
-    pub fn knows(&self, organiser: &str) -> bool {
+    /// Returns whether the caller may see this organiser's events.
+    pub fn can_access(&self, organiser: &str) -> bool {
         self.organiser.as_deref().is_none_or(|own| own == organiser)
+    }
+
+    #[deprecated = "renamed to `can_access`"]
+    pub fn knows(&self, organiser: &str) -> bool {
+        self.can_access(organiser)
     }
 }
 
-/// A key to be made.
+/// The parameters of a new key.
 #[derive(Debug)]
 pub struct KeyToMake {
     pub partner_id: Option<u32>,
     pub role: Role,
-    /// Empty: for all events.
+    /// Empty if the key is valid for all organisers.
     pub organiser: String,
-    /// Unix milliseconds; 0 is no limit.
+    /// The validity period, in Unix milliseconds. 0 means no limit.
     pub from_ms: u64,
     pub until_ms: u64,
     pub holder: String,
@@ -76,10 +81,10 @@ pub struct KeyToMake {
     pub all_orders: Option<bool>,
 }
 
-/// Who logs in by name instead of having a key.
+/// A user who signs in with a name and password instead of a key.
 pub struct Person {
     pub name: String,
-    /// `None`: one is made.
+    /// If `None`, a password is generated.
     pub password: Option<String>,
 }
 
@@ -95,24 +100,24 @@ impl fmt::Debug for Person {
 /// An event to be created.
 #[derive(Clone, Debug)]
 pub struct NewEvent {
-    /// Under the same key the same event is created, once.
+    /// Requests with the same key create only one event.
     pub key: IdempotencyKey,
     pub name: String,
     pub venue: String,
     pub organiser: String,
-    /// Unix milliseconds; 0 when not said.
+    /// Unix milliseconds, or 0 if the event has no date.
     pub starts_at_ms: i64,
     pub details: proto::log::v1::SaleDetails,
     pub rules: SaleRules,
     /// A seating plan in the JSON format of seats.pretix.eu.
     pub plan: Bytes,
-    /// Make ids for seats whose ids are not unique instead of refusing the plan.
+    /// Whether to generate new IDs for seats with duplicate IDs, instead of rejecting the plan.
     pub dedupe: bool,
-    /// What best seats are close to: what the plan calls it, or a point like `120,30`.
+    /// The focal point for ranking the best seats: a name in the plan, or coordinates such as `120,30`.
     pub stage: Option<String>,
 }
 
-/// What people read of an event, as far as it is to change.
+/// A partial update of an event's description. Fields that are `None` stay unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EventChange {
     pub name: Option<String>,
@@ -121,13 +126,13 @@ pub struct EventChange {
     /// Times stay text until the event's time zone is known. An empty start removes the date.
     pub starts_at: Option<String>,
     pub details: crate::performance::Details,
-    /// The deadline for refunds, after the name that it has in the request.
+    /// The name of the request field that set the refund deadline, and its value.
     pub refund_until: Option<(&'static str, String)>,
     /// Whether a new venue or address describes the same place.
     pub is_correction: bool,
 }
 
-/// A waiting room to be opened; its seed is made by the node.
+/// The parameters of a new waiting room. The node generates the shuffle seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewRoom {
     pub lobby_at_ms: u64,
@@ -139,17 +144,17 @@ pub struct NewRoom {
     pub lanes: Vec<LaneRules>,
 }
 
-/// What is looked for among orders or holds; everything given must match.
+/// Filters for a search of orders or holds. A result must match every filter that is set.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Search {
     pub event: Option<u64>,
     pub partner: Option<u32>,
     pub buyer: Option<u128>,
     pub state: Option<String>,
-    /// Placed at or after, before; Unix milliseconds.
+    /// The range of creation times, in Unix milliseconds. `from_ms` is inclusive and `to_ms` is exclusive.
     pub from_ms: Option<u64>,
     pub to_ms: Option<u64>,
-    /// `next_page` of the answer before.
+    /// The `next_page` token of the previous response.
     pub page: Option<String>,
     pub page_size: usize,
 }
@@ -162,30 +167,30 @@ pub struct NewNode {
     pub http_address: String,
 }
 
-/// The bytes of one replica of a sale, for audits.
+/// The encoded state of one replica of a sale, for audits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dump {
     pub applied_index: u64,
     pub bytes: Bytes,
 }
 
-/// A layout with its etag.
+/// A seat map with its ETag.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Layout {
     pub etag: String,
     pub map: proto::channel::v1::SeatMap,
 }
 
-/// What a node says of itself to whoever watches it.
+/// A node's response to health checks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Health {
     pub node_id: u64,
-    /// Recovered, caught up, not about to stop.
+    /// Whether the node has recovered, has caught up and is not shutting down.
     pub is_ready: bool,
-    /// Why the cluster does not count on this node's folder, and what to do.
+    /// Set if the cluster does not recognise this node's data directory. Explains the cause and the fix.
     pub stranger: Option<String>,
-    /// Groups whose replica here differed from the others and was stopped.
+    /// Groups whose local replica diverged from the others and was stopped.
     pub stopped_groups: Vec<u32>,
-    /// Groups whose replica here differs from another's and goes on, because nobody can tell who is right.
+    /// Groups whose local replica differs from another one but keeps running, because it is unknown which is correct.
     pub disputed_groups: Vec<u32>,
 }

@@ -1,4 +1,4 @@
-//! Paired phones as JSON. Types that hold a secret do not implement `Debug`.
+//! JSON types for pairing a phone as a ticket scanner. Types that hold a secret do not implement `Debug`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -101,14 +101,14 @@ impl CreatePairing {
         if self.doors.len() > DOORS_MAX {
             return Err(Problem::bad_request(units::message!("pairing.doors")));
         }
-        // A phone without doors may use its name as that of its gate.
+        // A phone that is not assigned to doors may use its own name as the gate name.
         self.name = gate_name("name", &self.name)?.to_owned();
         for door in &mut self.doors {
             *door = gate_name("doors", door)?.to_owned();
         }
         let url = crate::team::console_url(&self.console_url);
         self.console_url = url
-            .map_err(|why| Problem::bad_request(format!("console_url: {why}")))?
+            .map_err(|error| Problem::bad_request(format!("console_url: {error}")))?
             .to_owned();
         Ok(self)
     }

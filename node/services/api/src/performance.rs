@@ -1,4 +1,4 @@
-//! An event's time zone, address, end and sales window: as people write them, and as the cluster map keeps them.
+//! Parses and validates an event's time zone, address, end and sales window, for storage in the cluster map.
 
 use proto::log::v1::SaleDetails;
 use serde::Serialize;
@@ -59,24 +59,15 @@ impl Details {
         }
         if let Some(address) = &self.address {
             new.address = one_line(address);
-            if new.address.chars().count() > 200 || new.address.contains(units::text::is_forbidden)
-            {
-                return Err(Problem::bad_request(
-                    "address: must be 200 characters or fewer, without control characters",
-                ));
-            }
+            check_text("address", &new.address)?;
         }
         if let Some(season) = &self.season {
             new.season = season.trim().to_owned();
-            if new.season.chars().count() > 200 || new.season.contains(units::text::is_forbidden) {
-                return Err(Problem::bad_request(
-                    "season: must be 200 characters or fewer, without control characters",
-                ));
-            }
+            check_text("season", &new.season)?;
         }
         let zone = zone_of(&new, listed_zone).unwrap_or_default();
-        let time = |field: &str, text: Option<&str>, otherwise: i64| match text.map(str::trim) {
-            None => Ok(otherwise),
+        let time = |field: &str, text: Option<&str>, default: i64| match text.map(str::trim) {
+            None => Ok(default),
             Some("") => Ok(0),
             Some(text) => read(&zone, field, text),
         };
@@ -84,12 +75,12 @@ impl Details {
         if old_start_ms == 0 && start_ms != 0 && zone_of(&new, listed_zone).is_none() {
             new.offset = "UTC".into();
         }
-        let moved = |at_ms: i64| match (at_ms, old_start_ms, start_ms) {
+        let shift = |at_ms: i64| match (at_ms, old_start_ms, start_ms) {
             (0, ..) | (_, 0, _) => at_ms,
             (.., 0) => 0,
             _ => zone.shift(at_ms, old_start_ms, start_ms),
         };
-        new.ends_at_ms = time("ends_at", self.ends_at.as_deref(), moved(old.ends_at_ms))?;
+        new.ends_at_ms = time("ends_at", self.ends_at.as_deref(), shift(old.ends_at_ms))?;
         new.sale_opens_at_ms = time(
             "sale_opens_at",
             self.sale_opens_at.as_deref(),
@@ -98,23 +89,29 @@ impl Details {
         new.sale_closes_at_ms = time(
             "sale_closes_at",
             self.sale_closes_at.as_deref(),
-            moved(old.sale_closes_at_ms),
+            shift(old.sale_closes_at_ms),
         )?;
-        check(start_ms, &new, &zone)?;
+        check_times(start_ms, &new, &zone)?;
         Ok((start_ms, new))
     }
 }
 
-fn check(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), Problem> {
-    let (end_ms, opens_ms, closes_ms) = (
-        details.ends_at_ms,
-        details.sale_opens_at_ms,
-        details.sale_closes_at_ms,
-    );
+fn check_text(field: &str, text: &str) -> Result<(), Problem> {
+    if text.chars().count() > 200 || text.contains(units::text::is_forbidden) {
+        return Err(Problem::bad_request(format!(
+            "{field}: must be 200 characters or fewer, without control characters"
+        )));
+    }
+    Ok(())
+}
+
+fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), Problem> {
+    let end_ms = details.ends_at_ms;
+    let (opens_ms, closes_ms) = (details.sale_opens_at_ms, details.sale_closes_at_ms);
     let last_ms = [closes_ms, end_ms].into_iter().find(|at_ms| *at_ms != 0);
     let last_ms =
         last_ms.or((start_ms > 0 && !details.open_ended).then_some(start_ms + 86_400_000));
-    let why = if end_ms.min(opens_ms).min(closes_ms) < 0 {
+    let detail = if end_ms.min(opens_ms).min(closes_ms) < 0 {
         "ends_at, sale_opens_at and sale_closes_at must be after 1970".to_owned()
     } else if end_ms != 0 && start_ms == 0 {
         "ends_at: the event has no start. Set starts_at too".to_owned()
@@ -128,10 +125,11 @@ fn check(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), Proble
     } else {
         return Ok(());
     };
-    Err(Problem::bad_request(why))
+    Err(Problem::bad_request(detail))
 }
 
-/// Returns an event's time zone: the chosen one, or else what its listing, its files or its start say.
+/// Returns an event's time zone. An explicit zone takes precedence, then that of the listing, then that of the price
+/// list or policy, then the offset of the start time.
 pub fn zone_of(details: &SaleDetails, listed: &str) -> Option<Zone> {
     // Earlier versions stored UTC for a listing without a zone.
     let listed = if listed == "UTC" { "" } else { listed };
@@ -155,7 +153,7 @@ pub fn named_zone(name: &str) -> Result<Zone, Problem> {
     })
 }
 
-/// Reads a time. Without an offset, it is the venue's.
+/// Parses a timestamp. One without an offset is interpreted in `zone`.
 pub fn read(zone: &Zone, field: &str, text: &str) -> Result<i64, Problem> {
     zone.read(text).ok_or_else(|| {
         Problem::bad_request(format!(
@@ -176,7 +174,7 @@ pub fn one_line(address: &str) -> String {
 mod tests {
     use super::*;
 
-    fn evening() -> Details {
+    fn details_fixture() -> Details {
         Details {
             time_zone: Some("europe/berlin".into()),
             address: Some("Hauptstraße 1,\r\n10115 Berlin\n".into()),
@@ -189,7 +187,7 @@ mod tests {
 
     #[test]
     fn end_and_close_keep_their_clock_times_when_the_start_moves() {
-        let (start_ms, old) = evening().create(Some("2027-03-20 19:30")).unwrap();
+        let (start_ms, old) = details_fixture().create(Some("2027-03-20 19:30")).unwrap();
         assert_eq!(old.address, "Hauptstraße 1, 10115 Berlin");
         // Summer time begins on the new date.
         let (start_ms, new) = Details::default()
@@ -216,12 +214,12 @@ mod tests {
     fn contradictory_times_are_refused() {
         let late = Details {
             sale_opens_at: Some("2027-03-20".into()),
-            ..evening()
+            ..details_fixture()
         };
         for (details, start, cause) in [
-            (evening(), None, "has no start"),
+            (details_fixture(), None, "has no start"),
             (
-                evening(),
+                details_fixture(),
                 Some("2027-03-21"),
                 "after the start, 2027-03-21 00:00",
             ),

@@ -1,4 +1,4 @@
-//! What the API takes as the price list of an event.
+//! Decodes and parses uploaded price lists, and checks them against an event's seat map.
 
 use std::collections::BTreeSet;
 
@@ -9,31 +9,32 @@ use proto::channel::v1::SeatMap;
 use crate::problem::{Problem, Reason};
 use crate::timestamp;
 
-/// Puts the list beside the event: each category that has seats must have prices, and rules may only be for sections that
-/// there are. An event that starts at 0 starts at no known time.
-pub fn for_event(written: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result<List, Problem> {
-    let categories = map.categories.iter().map(|known| known.name.as_str());
-    let sections = map.sections.iter().map(|known| known.name.as_str());
+/// Resolves a price list for an event. Each category that has seats must have prices, and rules may only refer to
+/// existing sections. `starts_at_ms` is 0 if the event has no date.
+pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result<List, Problem> {
+    let categories = map.categories.iter().map(|it| it.name.as_str());
+    let sections = map.sections.iter().map(|it| it.name.as_str());
     let event = Event {
         categories: &categories.collect::<Vec<_>>(),
         sections: &sections.collect::<Vec<_>>(),
         starts_at_ms: (starts_at_ms != 0).then_some(starts_at_ms),
     };
-    let (list, unmatched) = written.for_event(&event);
-    let mut wrong = unmatched.told_sections(&event);
-    let mut forgotten = unmatched.without_price;
+    let (list, unmatched) = source.for_event(&event);
+    let mut errors = unmatched.section_errors(&event);
+    let mut unpriced = unmatched.without_price;
     let in_use = categories_in_use(map);
-    forgotten.retain(|name| in_use.contains(name.as_str()));
-    if !forgotten.is_empty() {
-        wrong.push(format!(
+    unpriced.retain(|name| in_use.contains(name.as_str()));
+    if !unpriced.is_empty() {
+        errors.push(format!(
             "these categories have no price: {}. Add their prices, or write `NAME = {{}}` \
              for a category that is not for sale",
-            forgotten.join(", ")
+            unpriced.join(", ")
         ));
     }
-    match wrong.is_empty() {
-        true => Ok(list),
-        false => Err(Problem::bad_request(wrong.join("; "))),
+    if errors.is_empty() {
+        Ok(list)
+    } else {
+        Err(Problem::bad_request(errors.join("; ")))
     }
 }
 
@@ -41,13 +42,8 @@ pub fn for_event(written: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Resul
 pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
     let mut numbers = BTreeSet::new();
     for section in &map.sections {
-        numbers.extend(
-            section
-                .rows
-                .iter()
-                .flat_map(|row| &row.seats)
-                .map(|seat| seat.category),
-        );
+        let seats = section.rows.iter().flat_map(|row| &row.seats);
+        numbers.extend(seats.map(|seat| seat.category));
         numbers.extend(section.rows.is_empty().then_some(section.category));
     }
     let categories = numbers
@@ -58,19 +54,19 @@ pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
 
 /// Decodes a price list.
 pub fn text(file: &[u8]) -> Result<String, Problem> {
-    decoded(file, "a price list", prices::BYTES_MAX)
+    decode(file, "a price list", prices::BYTES_MAX)
 }
 
 /// Decodes a policy.
 pub fn policy_text(file: &[u8]) -> Result<String, Problem> {
-    decoded(file, "a policy", prices::policy::BYTES_MAX)
+    decode(file, "a policy", prices::policy::BYTES_MAX)
 }
 
-fn decoded(file: &[u8], what: &str, bytes_max: usize) -> Result<String, Problem> {
+fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> {
     // UTF-16 takes up to twice the bytes. The parser checks the exact limit.
     if file.len() > 2 * bytes_max {
         return Err(Problem::bad_request(format!(
-            "{what} can be at most {bytes_max} bytes"
+            "{kind} can be at most {bytes_max} bytes"
         )));
     }
     plan::encoding::text(file).map_err(Problem::bad_request)
@@ -79,12 +75,12 @@ fn decoded(file: &[u8], what: &str, bytes_max: usize) -> Result<String, Problem>
 /// Reads the source of a list that a sale already has.
 pub fn read_stored(text: &str) -> Result<PriceList, Problem> {
     PriceList::read_stored(text, timestamp::read)
-        .map_err(|faults| Problem::new(Reason::Internal, faults.to_string()))
+        .map_err(|errors| Problem::new(Reason::Internal, errors.to_string()))
 }
 
 pub fn read(text: &str) -> Result<PriceList, Problem> {
     PriceList::read(text, timestamp::read)
-        .map_err(|faults| Problem::new(Reason::BadRequest, faults.to_string().replace('\n', "; ")))
+        .map_err(|errors| Problem::new(Reason::BadRequest, errors.to_string().replace('\n', "; ")))
 }
 
 #[cfg(test)]

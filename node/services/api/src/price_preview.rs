@@ -1,9 +1,10 @@
-//! Tries a price list without selling by it: what it says, and what tickets would cost. Shared by `onsale ctl prices`
-//! and the HTTP API; reads no file and no clock.
+//! Previews a price list without activating it: summarises its contents, and prices a sample order.
+//!
+//! `onsale ctl prices` and the HTTP API share this code, so it reads neither files nor the clock.
 
 use anyhow::{Context as _, bail};
 use domain::price::TICKETS_MAX;
-use prices::{Ask, Asked, Event, Preview, PriceList, Quote, Unmatched};
+use prices::{Event, Preview, PriceList, Quote, QuoteRequest, TicketRequest, Unmatched};
 use proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -35,9 +36,9 @@ pub struct Report {
     pub warnings: Vec<String>,
 }
 
-/// Sums a list up, and compares it with a seating plan if there is one.
+/// Summarises a price list, and compares it with the seating plan if there is one.
 pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
-    let (unmatched, unknown_sections) = map.map(|map| beside(&list, map)).unwrap_or_default();
+    let (unmatched, unknown_sections) = map.map(|map| compare(&list, map)).unwrap_or_default();
     let (fee_descriptions, rule_descriptions) = (list.describe_fees(), list.describe_rules());
     let warnings = match map {
         Some(map) => with_event(map, 0, |event| list.idle_rules(Some(event))),
@@ -69,19 +70,19 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
     }
 }
 
-/// Compares a list with a seating plan. Returns also what there is to say of sections.
-fn beside(list: &PriceList, map: &SeatMap) -> (Unmatched, Vec<String>) {
+/// Compares a price list with a seating plan. Also returns the messages about unknown sections.
+fn compare(list: &PriceList, map: &SeatMap) -> (Unmatched, Vec<String>) {
     with_event(map, 0, |event| {
         let (_, unmatched) = list.for_event(event);
-        let unknown = unmatched.told_sections(event);
+        let unknown = unmatched.section_errors(event);
         (unmatched, unknown)
     })
 }
 
-/// Calls `read` with what a price list needs to know of an event. A start of 0 is unknown.
+/// Calls `read` with the event data that a price list depends on. `starts_at_ms` is 0 if the event has no date.
 pub fn with_event<T>(map: &SeatMap, starts_at_ms: i64, read: impl FnOnce(&Event<'_>) -> T) -> T {
-    let categories = map.categories.iter().map(|known| known.name.as_str());
-    let sections = map.sections.iter().map(|known| known.name.as_str());
+    let categories = map.categories.iter().map(|it| it.name.as_str());
+    let sections = map.sections.iter().map(|it| it.name.as_str());
     read(&Event {
         categories: &categories.collect::<Vec<_>>(),
         sections: &sections.collect::<Vec<_>>(),
@@ -107,37 +108,27 @@ pub struct Question {
     pub used: u32,
 }
 
-/// Prices an order; `now_ms` counts where the question names no time.
+/// Prices a sample order. Uses `now_ms` unless the question has a time.
 pub fn explain(list: &PriceList, question: Question, now_ms: i64) -> anyhow::Result<Quote> {
     Ok(preview(list, None, question, now_ms)?.quote(None)?)
 }
 
-/// Reads a question about an event, or about the file alone.
+/// Parses a sample order and prepares its preview, for an event or for the price list alone.
 pub fn preview(
     list: &PriceList,
     event: Option<&Event<'_>>,
     question: Question,
     now_ms: i64,
 ) -> anyhow::Result<Preview> {
-    let Question {
-        tickets,
-        at,
-        starts_at,
-        channel,
-        member,
-        codes,
-        sold,
-        used,
-    } = question;
-    let moment = |text: String| {
+    let parse = |text: String| {
         timestamp::read(&text).with_context(|| {
             format!("{text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z")
         })
     };
-    let starts_at_ms = starts_at.map(moment).transpose()?;
-    let now_ms = at.map(moment).transpose()?.unwrap_or(now_ms);
-    let mut asked = Vec::new();
-    for text in &tickets {
+    let starts_at_ms = question.starts_at.map(parse).transpose()?;
+    let now_ms = question.at.map(parse).transpose()?.unwrap_or(now_ms);
+    let mut tickets = Vec::new();
+    for text in &question.tickets {
         let mut parts = text.splitn(4, ':');
         let (category, kind, count) = (parts.next().unwrap_or(text), parts.next(), parts.next());
         let count: usize = match count {
@@ -146,25 +137,25 @@ pub fn preview(
                 .parse()
                 .with_context(|| format!("{text:?}: {count:?} is not a valid number"))?,
         };
-        if count > TICKETS_MAX - asked.len() {
+        if count > TICKETS_MAX - tickets.len() {
             bail!("{text:?}: an order has at most {TICKETS_MAX} tickets");
         }
-        let ticket = Asked {
+        let ticket = TicketRequest {
             category,
             kind: kind.filter(|kind| !kind.is_empty()),
             section: parts.next(),
         };
-        asked.extend(std::iter::repeat_n(ticket, count));
+        tickets.extend(std::iter::repeat_n(ticket, count));
     }
-    let ask = Ask {
-        tickets: asked,
+    let request = QuoteRequest {
+        tickets,
         now_ms: u64::try_from(now_ms).unwrap_or(0),
         starts_at_ms,
-        channel,
-        member: member.as_deref(),
-        codes,
-        sold,
-        used,
+        channel: question.channel,
+        member: question.member.as_deref(),
+        codes: question.codes,
+        sold: question.sold,
+        used: question.used,
     };
-    Ok(list.preview(&ask, event)?)
+    Ok(list.preview(&request, event)?)
 }

@@ -1,4 +1,4 @@
-//! The price of a hold or an order as a partner's message.
+//! Converts the price of a hold or an order to its message in the partner API.
 
 use domain::ids::ChannelId;
 use domain::price::Skip;
@@ -6,21 +6,20 @@ use domain::promo_codes::{CodeState, EnteredCode};
 use domain::sale::Priced;
 use proto::channel::v1::{Price, PricePart, SkipReason, TicketPrice, UnusedCode};
 
-/// Tells the price of a hold or an order of this channel.
+/// Itemises a price. `channel` is the sales channel of the hold or order, which determines the fees.
 pub fn price_message(priced: &Priced, channel: ChannelId) -> Price {
-    let Priced { price, by } = priced;
-    let list = &by.list;
+    let (price, list) = (&priced.price, &priced.by.list);
     let tickets = price.tickets.iter().zip(price.listed());
     let tickets = tickets.zip(price.off_by_ticket());
-    let tickets = tickets.map(|((paid, listed), off)| TicketPrice {
+    let tickets = tickets.map(|((paid, listed), discounts)| TicketPrice {
         ticket_type: list.types[usize::from(paid.kind)].id.clone(),
         list: listed,
         price: paid.price,
-        off: off
+        off: discounts
             .into_iter()
-            .map(|off| PricePart {
-                name: list.limits[usize::from(off.rule)].id.clone(),
-                amount: off.amount,
+            .map(|discount| PricePart {
+                name: list.limits[usize::from(discount.rule)].id.clone(),
+                amount: discount.amount,
             })
             .collect(),
     });
@@ -29,16 +28,16 @@ pub fn price_message(priced: &Priced, channel: ChannelId) -> Price {
     let mut lines = lines.filter(|_| !is_waived).peekable();
     // A goodwill refund can exceed the ticket prices, and then reduces the fees too.
     let added_tax = if list.taxes.included { 0 } else { price.tax };
-    let for_tickets: i64 = price.tickets.iter().map(|paid| paid.price).sum();
-    let mut for_fees = (price.total - added_tax - for_tickets).max(0);
+    let ticket_total: i64 = price.tickets.iter().map(|paid| paid.price).sum();
+    let mut fees_left = (price.total - added_tax - ticket_total).max(0);
     let fees = std::iter::from_fn(|| {
         let first = lines.next()?;
         let mut amount = first.amount;
         while let Some(line) = lines.next_if(|line| std::ptr::eq(line.fee, first.fee)) {
             amount = amount.saturating_add(line.amount);
         }
-        amount = amount.min(for_fees);
-        for_fees -= amount;
+        amount = amount.min(fees_left);
+        fees_left -= amount;
         let name = first.fee.name.clone();
         Some(PricePart { name, amount })
     });
@@ -55,7 +54,7 @@ pub fn price_message(priced: &Priced, channel: ChannelId) -> Price {
 }
 
 fn unused_code(entry: &EnteredCode) -> Option<UnusedCode> {
-    let (reason, why) = match entry.state {
+    let (reason, detail) = match entry.state {
         CodeState::Used | CodeState::Spent => return None,
         CodeState::UsedUp => (
             SkipReason::UsedUp,
@@ -77,20 +76,20 @@ fn unused_code(entry: &EnteredCode) -> Option<UnusedCode> {
             SkipReason::NotOpen,
             "it needs another channel or member class",
         ),
-        CodeState::Skipped { why } => (skip_reason(why), prices::said(why)),
+        CodeState::Skipped { why } => (skip_reason(why), prices::skip_message(why)),
     };
     let code = crate::promo_codes::display(&entry.code);
     Some(UnusedCode {
         index: entry.at.into(),
-        message: format!("the promo code {code} was not applied: {why}"),
+        message: format!("the promo code {code} was not applied: {detail}"),
         code,
         name: entry.target.id.clone(),
         reason: reason.into(),
     })
 }
 
-pub fn skip_reason(why: Skip) -> SkipReason {
-    match why {
+pub fn skip_reason(skip: Skip) -> SkipReason {
+    match skip {
         Skip::NotOpen => SkipReason::NotOpen,
         Skip::Time => SkipReason::Time,
         Skip::Slot => SkipReason::Slot,

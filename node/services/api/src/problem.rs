@@ -1,5 +1,6 @@
-//! Every "no" of the HTTP API as `application/problem+json` (RFC 9457): the sale's rejections, the failures on the
-//! way, and what the edge itself refuses.
+//! The errors of the HTTP API, as `application/problem+json` (RFC 9457).
+//!
+//! A problem is a sale's rejection of a command, a failure to reach the sale, or an error of the HTTP layer itself.
 
 #[cfg(feature = "actix")]
 mod response;
@@ -35,7 +36,7 @@ pub struct Problem {
     pub retry_after_ms: Option<u32>,
 }
 
-/// What is refused outside the sale.
+/// The reason for an error other than a sale's rejection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(clap::ValueEnum))] // Lists the variants for the test of the error reference.
 pub enum Reason {
@@ -78,8 +79,8 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// Status, the word, the title, and whether waiting helps.
-    fn row(self) -> (u16, &'static str, &'static str, Retry) {
+    /// Returns the HTTP status, the error code, the title and the retry advice.
+    fn properties(self) -> (u16, &'static str, &'static str, Retry) {
         use Retry::{Later, Never};
         match self {
             Reason::BadRequest => (400, "BAD_REQUEST", "Malformed request", Never),
@@ -128,37 +129,38 @@ impl Reason {
 }
 
 impl Problem {
-    /// Returns whether a call that may be repeated freely can succeed in a moment: a leader changes, or a node is busy.
-    pub fn is_passing(&self) -> bool {
+    /// Returns whether an idempotent request may succeed shortly, such as after a leader change or when load drops.
+    pub fn is_transient(&self) -> bool {
         use Reason::{Busy, NoLeader, NodeUnreachable, UnknownOutcome};
-        let passing = [Busy, NoLeader, NodeUnreachable, UnknownOutcome];
-        passing.iter().any(|reason| reason.row().1 == self.reason)
+        let transient = [Busy, NoLeader, NodeUnreachable, UnknownOutcome];
+        transient.into_iter().any(|reason| self.is(reason))
     }
 
     pub fn is(&self, reason: Reason) -> bool {
-        self.reason == reason.row().1
+        self.reason == reason.properties().1
     }
 
     pub fn new(reason: Reason, detail: impl Into<String>) -> Problem {
-        let (status, word, title, retry) = reason.row();
+        let (status, code, title, retry) = reason.properties();
         Problem {
-            kind: urn(word),
+            kind: urn(code),
             title: title.into(),
             status,
             detail: detail.into(),
-            reason: word.into(),
+            reason: code.into(),
             in_the_way: BTreeMap::new(),
             retry: rejection::retry_name(retry).into(),
             retry_after_ms: matches!(retry, Retry::Later).then_some(RETRY_AFTER_MS),
         }
     }
 
+    /// Adds a named detail.
     pub fn with(mut self, name: &str, value: impl ToString) -> Problem {
         self.in_the_way.insert(name.into(), value.to_string());
         self
     }
 
-    /// The same problem in words that say more.
+    /// Replaces the explanation with a more specific one.
     pub fn because(mut self, detail: impl Into<String>) -> Problem {
         self.detail = detail.into();
         self
@@ -181,7 +183,7 @@ impl Problem {
         .with("event_id", event_id)
     }
 
-    /// The command may still happen.
+    /// Reports a command that may still take effect.
     pub fn unknown_outcome() -> Problem {
         Problem::new(
             Reason::UnknownOutcome,
@@ -189,7 +191,7 @@ impl Problem {
         )
     }
 
-    /// The call was not decided by the sale, certainly without effect.
+    /// Reports a request that failed before the sale decided it, and therefore had no effect.
     pub fn failed(reason: FailureReason, retry_after_ms: u32) -> Problem {
         let (reason, detail) = match reason {
             FailureReason::Unspecified => (
@@ -234,29 +236,33 @@ impl Problem {
         }
     }
 
-    /// The sale said no, replicated and with what is in the way.
+    /// Reports a command that the sale rejected, with the details of the rejection.
     pub fn rejected(rejection: Rejection) -> Problem {
-        let about = rejection.about();
-        let word = rejection::name(rejection);
-        let in_the_way = rejection::in_the_way(rejection).into_iter();
+        let code = rejection::name(rejection);
+        let details = rejection::details(rejection).into_iter();
         let retry = rejection.retry();
         let after_ms = matches!(retry, Retry::Later).then_some(RETRY_AFTER_MS);
         Problem {
-            kind: urn(word),
-            title: title(word),
-            status: status(about.class),
+            kind: urn(code),
+            title: title(code),
+            status: status(rejection.about().class),
             detail: rejection::sentence(rejection).into_owned(),
-            reason: word.into(),
-            in_the_way: in_the_way
+            reason: code.into(),
+            in_the_way: details
                 .map(|(name, value)| (name.to_owned(), value))
                 .collect(),
             retry: rejection::retry_name(retry).into(),
             retry_after_ms: after_ms,
         }
     }
+
+    #[deprecated = "renamed to `is_transient`"]
+    pub fn is_passing(&self) -> bool {
+        self.is_transient()
+    }
 }
 
-/// How long to wait when nothing better is known: about an election of the fast profile.
+/// The default retry delay, which is about the duration of an election with the fast timing profile.
 const RETRY_AFTER_MS: u32 = 500;
 
 fn status(class: Class) -> u16 {
@@ -269,16 +275,14 @@ fn status(class: Class) -> u16 {
     }
 }
 
-fn urn(word: &str) -> String {
-    format!(
-        "urn:onsale:problem:{}",
-        word.to_ascii_lowercase().replace('_', "-")
-    )
+fn urn(code: &str) -> String {
+    let name = code.to_ascii_lowercase().replace('_', "-");
+    format!("urn:onsale:problem:{name}")
 }
 
-/// `SEAT_TAKEN` as "Seat taken".
-fn title(word: &str) -> String {
-    let lower = word.to_ascii_lowercase().replace('_', " ");
+/// Turns `SEAT_TAKEN` into "Seat taken".
+fn title(code: &str) -> String {
+    let lower = code.to_ascii_lowercase().replace('_', " ");
     let (first, rest) = lower.split_at(1);
     first.to_ascii_uppercase() + rest
 }
@@ -290,8 +294,8 @@ impl fmt::Display for Problem {
         }
         f.write_str(&self.detail)?;
         for (position, (name, value)) in self.in_the_way.iter().enumerate() {
-            let before = if position == 0 { " (" } else { ", " };
-            write!(f, "{before}{name} {value}")?;
+            let separator = if position == 0 { " (" } else { ", " };
+            write!(f, "{separator}{name} {value}")?;
         }
         if !self.in_the_way.is_empty() {
             f.write_str(")")?;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::problem::{Problem, Reason};
 use crate::requests::{language, text};
 
-/// Every node keeps all profiles in its cluster map.
+/// The limit exists because every node keeps all profiles in its cluster map.
 const PROFILE_BYTES_MAX: usize = 200_000;
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -58,17 +58,17 @@ pub struct ProfileText {
 }
 
 impl Profile {
-    /// Checks everything but the logo, and returns the profile as the cluster map keeps it.
+    /// Validates everything but the logo, and returns the profile in the form that the cluster map stores.
     pub fn into_stored(self, organiser: String) -> Result<pb::PutProfile, Problem> {
         let mut texts = BTreeMap::new();
         for (tag, text) in self.texts {
             let text = pb::ProfileText {
                 language: language("texts", &tag)?,
-                message: lines("texts.message", &text.message, 15, 1000)?,
-                footer: lines("texts.footer", &text.footer, 15, 1000)?,
-                terms: lines("texts.terms", &text.terms, 1000, 40_000)?,
-                privacy: lines("texts.privacy", &text.privacy, 1000, 40_000)?,
-                accessibility: lines("texts.accessibility", &text.accessibility, 1000, 40_000)?,
+                message: multiline("texts.message", &text.message, 15, 1000)?,
+                footer: multiline("texts.footer", &text.footer, 15, 1000)?,
+                terms: multiline("texts.terms", &text.terms, 1000, 40_000)?,
+                privacy: multiline("texts.privacy", &text.privacy, 1000, 40_000)?,
+                accessibility: multiline("texts.accessibility", &text.accessibility, 1000, 40_000)?,
             };
             if texts.insert(text.language.clone(), text).is_some() {
                 return Err(Problem::bad_request(format!(
@@ -76,6 +76,7 @@ impl Profile {
                 )));
             }
         }
+        // Drop the languages that have no text.
         texts.retain(|_, text| {
             *text
                 != pb::ProfileText {
@@ -83,26 +84,26 @@ impl Profile {
                     ..Default::default()
                 }
         });
-        let email = line("email", &self.email)?;
+        let email = single_line("email", &self.email)?;
         if !email.is_empty() {
             units::email::to_ascii(&email)
-                .map_err(|why| Problem::bad_request(format!("email: {why}")))?;
+                .map_err(|error| Problem::bad_request(format!("email: {error}")))?;
         }
         let stored = pb::PutProfile {
             organiser,
-            name: line("name", &self.name)?,
-            logo_id: line("logo_id", &self.logo_id)?.to_ascii_lowercase(),
+            name: single_line("name", &self.name)?,
+            logo_id: single_line("logo_id", &self.logo_id)?.to_ascii_lowercase(),
             email,
-            color: color(&line("color", &self.color)?)?,
-            phone: line("phone", &self.phone)?,
-            website: website(&line("website", &self.website)?)?,
-            address: lines("address", &self.address, 6, 300)?,
-            vat_number: line("vat_number", &self.vat_number)?,
+            color: parse_color(&single_line("color", &self.color)?)?,
+            phone: single_line("phone", &self.phone)?,
+            website: parse_website(&single_line("website", &self.website)?)?,
+            address: multiline("address", &self.address, 6, 300)?,
+            vat_number: single_line("vat_number", &self.vat_number)?,
             texts: texts.into_values().collect(),
         };
         if stored.encoded_len() > PROFILE_BYTES_MAX {
-            let why = "a profile must not exceed 200,000 bytes in total: shorten its texts";
-            return Err(Problem::new(Reason::TooLarge, why));
+            let detail = "a profile must not exceed 200,000 bytes in total: shorten its texts";
+            return Err(Problem::new(Reason::TooLarge, detail));
         }
         Ok(stored)
     }
@@ -110,64 +111,42 @@ impl Profile {
 
 impl From<pb::PutProfile> for Profile {
     fn from(stored: pb::PutProfile) -> Profile {
-        let pb::PutProfile {
-            organiser: _,
-            name,
-            logo_id,
-            color,
-            email,
-            phone,
-            website,
-            address,
-            vat_number,
-            texts,
-        } = stored;
-        let texts = texts.into_iter().map(|text| {
-            let pb::ProfileText {
-                language,
-                message,
-                footer,
-                terms,
-                privacy,
-                accessibility,
-            } = text;
-            (
-                language,
-                ProfileText {
-                    message,
-                    footer,
-                    terms,
-                    privacy,
-                    accessibility,
-                },
-            )
+        let texts = stored.texts.into_iter().map(|text| {
+            let translation = ProfileText {
+                message: text.message,
+                footer: text.footer,
+                terms: text.terms,
+                privacy: text.privacy,
+                accessibility: text.accessibility,
+            };
+            (text.language, translation)
         });
         Profile {
-            name,
-            logo_id,
-            color,
-            email,
-            phone,
-            website,
-            address,
-            vat_number,
+            name: stored.name,
+            logo_id: stored.logo_id,
+            color: stored.color,
+            email: stored.email,
+            phone: stored.phone,
+            website: stored.website,
+            address: stored.address,
+            vat_number: stored.vat_number,
             texts: texts.collect(),
         }
     }
 }
 
-fn line(field: &str, value: &str) -> Result<String, Problem> {
+fn single_line(field: &str, value: &str) -> Result<String, Problem> {
     text(field, value.trim(), false).map(|()| value.trim().to_owned())
 }
 
-fn lines(
+fn multiline(
     field: &str,
     value: &str,
     lines_max: usize,
     characters_max: usize,
 ) -> Result<String, Problem> {
     let value = value.trim().replace("\r\n", "\n").replace('\t', " ");
-    let why = if value.lines().count() > lines_max || value.chars().count() > characters_max {
+    let detail = if value.lines().count() > lines_max || value.chars().count() > characters_max {
         format!("must not exceed {lines_max} lines or {characters_max} characters")
     } else if value
         .split('\n')
@@ -177,35 +156,35 @@ fn lines(
     } else {
         return Ok(value);
     };
-    Err(Problem::bad_request(format!("{field}: {why}")))
+    Err(Problem::bad_request(format!("{field}: {detail}")))
 }
 
 /// Reads three or six hexadecimal digits, with or without `#`.
-fn color(typed: &str) -> Result<String, Problem> {
-    let digits = typed
+fn parse_color(input: &str) -> Result<String, Problem> {
+    let digits = input
         .strip_prefix('#')
-        .unwrap_or(typed)
+        .unwrap_or(input)
         .to_ascii_lowercase();
     let is_hex = digits.bytes().all(|digit| digit.is_ascii_hexdigit());
     match digits.len() {
-        0 if typed.is_empty() => Ok(digits),
+        0 if input.is_empty() => Ok(digits),
         3 if is_hex => Ok(format!(
             "#{}",
             String::from_iter(digits.chars().flat_map(|digit| [digit; 2]))
         )),
         6 if is_hex => Ok(format!("#{digits}")),
         _ => Err(Problem::bad_request(format!(
-            "color: {typed:?} is not a valid hexadecimal colour, such as #b3123f"
+            "color: {input:?} is not a valid hexadecimal colour, such as #b3123f"
         ))),
     }
 }
 
 /// Reads a web address, with or without its scheme. It becomes a link, so no other scheme is accepted.
-fn website(typed: &str) -> Result<String, Problem> {
-    if typed.is_empty() {
+fn parse_website(input: &str) -> Result<String, Problem> {
+    if input.is_empty() {
         return Ok(String::new());
     }
-    let (scheme, rest) = typed.split_once("://").unwrap_or(("https", typed));
+    let (scheme, rest) = input.split_once("://").unwrap_or(("https", input));
     let scheme = scheme.to_ascii_lowercase();
     let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
     let (host, port) = authority.split_once(':').unwrap_or((authority, "443"));
@@ -218,7 +197,7 @@ fn website(typed: &str) -> Result<String, Problem> {
         .then(|| format!("{scheme}://{rest}"))
         .ok_or_else(|| {
             Problem::bad_request(format!(
-                "website: {typed:?} is not a valid URL, such as https://example.org"
+                "website: {input:?} is not a valid URL, such as https://example.org"
             ))
         })
 }

@@ -15,7 +15,7 @@ use crate::problem::Problem;
 /// The number of codes that one request can add.
 pub const BATCH_MAX: usize = 100_000;
 const PREFIX_MAX: usize = 20;
-/// Without vowels, which form words, and without characters that resemble others. Twelve of them carry 55 bits.
+/// Omits vowels, which could form words, and easily confused characters. Twelve characters carry 55 bits.
 const ALPHABET: &[u8] = b"23456789CDFGHJKMNPQRTVWX";
 
 /// Derives codes such as `PREFIX-7KQM-X3TD-9WHC` from a secret, so that a retry gets the same ones.
@@ -30,10 +30,10 @@ pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Prob
             .bytes()
             .all(|it| it.is_ascii_alphanumeric() || it == b'-')
     {
-        let why = format!(
+        let detail = format!(
             "prefix: must have at most {PREFIX_MAX} letters from A to Z, digits or hyphens"
         );
-        return Err(Problem::bad_request(why));
+        return Err(Problem::bad_request(detail));
     }
     let (mut codes, mut counter) = (Codes::new(), 0_u64);
     while codes.len() < count {
@@ -47,8 +47,8 @@ pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Prob
             .take(16)
             .fold(0, |bits: u128, byte| bits << 8 | u128::from(*byte));
         let mut code = prefix.trim_matches('-').to_ascii_uppercase();
-        for at in 0..12 {
-            if at % 4 == 0 && !code.is_empty() {
+        for position in 0..12 {
+            if position % 4 == 0 && !code.is_empty() {
                 code.push('-');
             }
             code.push(ALPHABET[(bits % ALPHABET.len() as u128) as usize].into());
@@ -59,8 +59,8 @@ pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Prob
     Ok(codes)
 }
 
-/// Returns a code as an entry of `Codes`, or what is wrong with it.
-fn stored(code: &str) -> Result<(String, String), String> {
+/// Validates a code, and returns its lookup key and its spelling, which form an entry of `Codes`.
+fn to_entry(code: &str) -> Result<(String, String), String> {
     let (key, spelling) = (fold(code), prices::lower(code).to_ascii_uppercase());
     if key.len().max(spelling.len()) > ID_MAX {
         Err(format!("is longer than {ID_MAX} bytes. Shorten it"))
@@ -76,7 +76,7 @@ fn stored(code: &str) -> Result<(String, String), String> {
     }
 }
 
-/// Returns a stored spelling as people see it.
+/// Formats a stored code for display.
 pub fn display(code: &str) -> String {
     code.to_uppercase()
 }

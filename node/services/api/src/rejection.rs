@@ -1,4 +1,4 @@
-//! Rejections in the words that partners and operators read.
+//! Converts a sale's rejections to the error codes, messages and details that partners and operators see.
 
 use std::borrow::Cow;
 
@@ -8,26 +8,29 @@ use proto::channel::v1 as pb;
 use proto::channel::v1::RejectionReason;
 use units::message;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::details as in_the_way;
+
 pub fn reason(rejection: Rejection) -> RejectionReason {
     let number = i32::from(rejection.about().number);
     RejectionReason::try_from(number).unwrap_or_default()
 }
 
-/// Returns `SEAT_TAKEN` of `REJECTION_REASON_SEAT_TAKEN`.
+/// Returns the error code, such as `SEAT_TAKEN` for `REJECTION_REASON_SEAT_TAKEN`.
 pub fn name(rejection: Rejection) -> &'static str {
     let name = reason(rejection).as_str_name();
     name.strip_prefix("REJECTION_REASON_").unwrap_or(name)
 }
 
-/// Tells a person what is in the way.
+/// Returns a human-readable explanation.
 pub fn sentence(rejection: Rejection) -> Cow<'static, str> {
     let sentence = rejection.about().sentence;
     match rejection {
         Rejection::PassInvalid { fault } if fault != PassFault::Unsaid => {
             format!("{sentence}: {}", fault.sentence()).into()
         }
-        Rejection::SeatTaken { seat, count, .. } => in_the_seat(seat, count, "held or sold"),
-        Rejection::SeatBlocked { seat, count, .. } => in_the_seat(seat, count, "not for sale"),
+        Rejection::SeatTaken { seat, count, .. } => seat_message(seat, count, "held or sold"),
+        Rejection::SeatBlocked { seat, count, .. } => seat_message(seat, count, "not for sale"),
         Rejection::SoldOut { free: 0, held, .. } if held > 0 => message!("seats.held", held).into(),
         Rejection::SoldOut { free: 0, .. } => message!("seats.gone").into(),
         Rejection::SoldOut { free, .. } => message!("seats.few", free).into(),
@@ -35,42 +38,42 @@ pub fn sentence(rejection: Rejection) -> Cow<'static, str> {
     }
 }
 
-fn in_the_seat(first: SeatRef, count: u16, what: &str) -> Cow<'static, str> {
+fn seat_message(first: SeatRef, count: u16, state: &str) -> Cow<'static, str> {
     let SeatRef { section, seat } = first;
     let more = match count.saturating_sub(1) {
         0 => String::new(),
         more => format!(", along with {more} more of the requested seats"),
     };
-    format!("seat {seat} of section {section} is {what}{more}").into()
+    format!("seat {seat} of section {section} is {state}{more}").into()
 }
 
-/// Returns `ANOTHER_VISITOR` of `PASS_FAULT_ANOTHER_VISITOR`.
+/// Returns the code of a pass error, such as `ANOTHER_VISITOR` for `PASS_FAULT_ANOTHER_VISITOR`.
 fn fault_name(fault: PassFault) -> &'static str {
     let fault = i32::try_from(fault.number()).map(pb::PassFault::try_from);
     let name = fault.map_or("", |fault| fault.unwrap_or_default().as_str_name());
     name.strip_prefix("PASS_FAULT_").unwrap_or(name)
 }
 
-/// Returns what is in the way, by name.
-pub fn in_the_way(rejection: Rejection) -> Vec<(&'static str, String)> {
+/// Returns a rejection's named details, such as the seat that is taken.
+pub fn details(rejection: Rejection) -> Vec<(&'static str, String)> {
     let facts = rejection.facts().into_iter();
-    let words = facts.flat_map(|(name, fact)| match fact {
+    let pairs = facts.flat_map(|(name, fact)| match fact {
         Fact::Seat(SeatRef { section, seat }) => {
             vec![("section", section.to_string()), ("seat", seat.to_string())]
         }
         Fact::Pass(PassFault::Unsaid) => Vec::new(),
         Fact::Pass(fault) => vec![(name, fault_name(fault).to_owned())],
         Fact::Phase(phase) => vec![(name, phase_name(phase).to_owned())],
-        // Bit n stands for the n-th seat behind the first.
-        Fact::Number(which) if name == "which" => vec![("offsets", offsets(which))],
+        // Bit n stands for the n-th seat after the first.
+        Fact::Number(mask) if name == "which" => vec![("offsets", offsets(mask))],
         Fact::Number(number) => vec![(name, number.to_string())],
     });
-    words.collect()
+    pairs.collect()
 }
 
-fn offsets(which: u64) -> String {
-    let offsets = (0..64).filter(|at| which >> at & 1 == 1);
-    let offsets: Vec<String> = offsets.map(|at: u32| at.to_string()).collect();
+fn offsets(mask: u64) -> String {
+    let offsets = (0..64).filter(|bit| mask >> bit & 1 == 1);
+    let offsets: Vec<String> = offsets.map(|bit: u32| bit.to_string()).collect();
     offsets.join(",")
 }
 
@@ -103,8 +106,8 @@ mod tests {
             env!("CARGO_MANIFEST_DIR"),
             "/../../../docs/reference/errors.md"
         );
-        let page = std::fs::read_to_string(page).expect("the page is there");
-        let (_, table) = page.split_once("| `fault` |").expect("has the table");
+        let page = std::fs::read_to_string(page).unwrap();
+        let (_, table) = page.split_once("| `fault` |").unwrap();
         for fault in &PassFault::ALL[1..] {
             let row = format!("| `{}` |", fault_name(*fault));
             assert!(table.contains(&row), "errors.md lacks {row}");
@@ -112,43 +115,43 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_of_a_pass_has_a_name_of_its_own_in_the_protocol() {
+    fn pass_faults_match_protocol_one_to_one() {
         let names: BTreeSet<&str> = PassFault::ALL.into_iter().map(fault_name).collect();
         assert_eq!(names.len(), PassFault::ALL.len());
         let next = PassFault::ALL.len() as i32;
-        assert!(pb::PassFault::try_from(next).is_err(), "has no fault");
+        assert!(pb::PassFault::try_from(next).is_err(), "unmapped value");
     }
 
     #[test]
-    fn a_party_too_large_is_told_how_many_seats_there_are() {
-        let said = |free, held| {
-            let refused = Rejection::SoldOut {
+    fn sold_out_reports_available_seats() {
+        let explain = |free, held| {
+            let rejection = Rejection::SoldOut {
                 free,
                 held,
                 next_deadline_ms: 0,
             };
-            (sentence(refused), refused.retry())
+            (sentence(rejection), rejection.retry())
         };
         assert_eq!(
-            said(0, 0),
+            explain(0, 0),
             ("no matching seats are left".into(), Retry::Never)
         );
-        let (text, retry) = said(3, 0);
+        let (text, retry) = explain(3, 0);
         assert!(
             text.starts_with("not enough matching seats (3 available)"),
             "{text}"
         );
         assert_eq!(retry, Retry::WithOtherSeats);
-        assert_eq!(said(3, 1).1, Retry::Later);
+        assert_eq!(explain(3, 1).1, Retry::Later);
     }
 
     #[test]
-    fn every_rejection_has_a_name_of_its_own_in_the_protocol() {
+    fn rejections_match_protocol_one_to_one() {
         let numbers = Rejection::NUMBERS.iter().map(|number| i32::from(*number));
         let names = numbers.map(|number| RejectionReason::try_from(number).map(|it| it as i32));
         let names: Result<BTreeSet<i32>, _> = names.collect();
         assert_eq!(names.map(|names| names.len()), Ok(Rejection::NUMBERS.len()));
         let next = Rejection::NUMBERS.len() as i32 + 1;
-        assert!(RejectionReason::try_from(next).is_err(), "has no rejection");
+        assert!(RejectionReason::try_from(next).is_err(), "unmapped value");
     }
 }

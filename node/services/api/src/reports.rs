@@ -1,4 +1,4 @@
-//! Which report a request asks for, with which filter and in which format.
+//! The kinds of report, the filter for orders, and the export formats.
 
 use std::ops::Range;
 
@@ -53,7 +53,7 @@ pub enum Format {
 }
 
 impl Format {
-    /// Returns the content type, and the end of a file's name.
+    /// Returns the content type and the file extension.
     pub fn names(self) -> (&'static str, &'static str) {
         match self {
             Format::Xlsx => (XLSX, "xlsx"),
@@ -63,7 +63,7 @@ impl Format {
     }
 }
 
-/// Everything that is given must match.
+/// A filter for orders. An order must match every field that is set.
 #[derive(Clone, Debug)]
 pub struct Filter {
     pub words: String,
@@ -73,7 +73,7 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// Returns whether the words may be a seat's name, which takes the event's plan to find.
+    /// Returns whether the search text may be a seat name, which can only be resolved with the event's seating plan.
     pub fn may_name_seats(&self) -> bool {
         self.words.contains('/')
     }

@@ -1,5 +1,6 @@
-//! What callers send: JSON bodies and query strings, checked and turned into the values of
-//! `operation`. Unknown fields are refused, so that a misspelt limit is not silently no limit.
+//! The JSON bodies and query strings of requests, with their validation and conversion to the types in `operation`.
+//!
+//! Unknown fields are refused, so that a misspelt limit is not silently ignored.
 
 mod after_sale;
 mod box_office;
@@ -52,7 +53,7 @@ pub use self::prices::{DecidePrices, PricedCategory, ProposePrices};
 pub use self::privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
 pub use self::promo_codes::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
 pub use self::reinstate::{
-    Acknowledged, Lost, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats,
+    Acknowledged, LostOperation, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats,
 };
 pub use self::reports::{FormatQuery, OrderQuery, ReportQuery};
 pub use self::rules::{Channel, Rules};
@@ -65,17 +66,20 @@ pub use self::waiting_room::{
     TrustPurpose,
 };
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{LostOperation as Lost, parse_time as moment};
+
 const TEXT_CHARS_MAX: usize = 200;
 
-/// A 16-byte id: a UUID, with or without hyphens.
+/// Parses a 16-byte ID from a UUID, with or without hyphens.
 pub fn id(field: &str, text: &str) -> Result<u128, Problem> {
     uuid::Uuid::try_parse(text)
         .map(|id| id.as_u128())
         .map_err(|_| Problem::bad_request(format!("{field}: {text:?} is not a UUID")))
 }
 
-/// A key that a partner chose for a buyer or a visitor: as the partner gave it, up to 16 bytes, or as a UUID. One that
-/// has blanks at its ends is found by its UUID alone.
+/// Parses a partner's key for a buyer or a visitor: either the original text of up to 16 bytes, or a UUID. A key with
+/// leading or trailing spaces can only be given as a UUID.
 pub fn chosen_key(field: &str, text: &str) -> Result<u128, Problem> {
     let text = text.trim();
     if let Ok(id) = id(field, text) {
@@ -85,19 +89,20 @@ pub fn chosen_key(field: &str, text: &str) -> Result<u128, Problem> {
     match bytes.get_mut(..text.len()) {
         Some(start) if !text.is_empty() => start.copy_from_slice(text.as_bytes()),
         _ => {
-            let why = format!("{field}: {text:?} is neither a key of up to 16 bytes nor a UUID");
-            return Err(Problem::bad_request(why));
+            let detail = format!("{field}: {text:?} is neither a key of up to 16 bytes nor a UUID");
+            return Err(Problem::bad_request(detail));
         }
     }
     Ok(u128::from_be_bytes(bytes))
 }
 
+/// Like `parse_time`, but clamps a time before 1970 to 0.
 pub fn instant(field: &str, text: &str) -> Result<u64, Problem> {
-    moment(field, text).map(|ms| u64::try_from(ms).unwrap_or(0))
+    parse_time(field, text).map(|ms| u64::try_from(ms).unwrap_or(0))
 }
 
-/// RFC 3339 as Unix milliseconds.
-pub fn moment(field: &str, text: &str) -> Result<i64, Problem> {
+/// Parses an RFC 3339 timestamp to Unix milliseconds.
+pub fn parse_time(field: &str, text: &str) -> Result<i64, Problem> {
     timestamp::read(text).ok_or_else(|| {
         Problem::bad_request(format!(
             "{field}: {text:?} is not a valid timestamp, such as 2026-09-01T19:30:00Z"
@@ -105,9 +110,9 @@ pub fn moment(field: &str, text: &str) -> Result<i64, Problem> {
     })
 }
 
-/// A name people read: not longer than a line, without control characters.
+/// Validates a text field: it must be one short line without control characters.
 pub fn text(field: &str, text: &str, required: bool) -> Result<(), Problem> {
-    let why = if required && text.trim().is_empty() {
+    let detail = if required && text.trim().is_empty() {
         message!("input.empty")
     } else if text.chars().count() > TEXT_CHARS_MAX {
         message!("input.long")
@@ -116,7 +121,7 @@ pub fn text(field: &str, text: &str, required: bool) -> Result<(), Problem> {
     } else {
         return Ok(());
     };
-    Err(Problem::bad_request(format!("{field}: {why}")))
+    Err(Problem::bad_request(format!("{field}: {detail}")))
 }
 
 fn milliseconds(field: &str, seconds: u32) -> Result<u32, Problem> {

@@ -1,5 +1,4 @@
-//! What the HTTP API says, as JSON: one struct per object. `onsale ctl` reads the same structs, so
-//! a field has one name in both.
+//! The JSON responses of the HTTP API. `onsale ctl` deserialises the same structs, so their field names always agree.
 
 mod after_sale;
 mod box_office;
@@ -29,8 +28,6 @@ mod upgrade;
 mod waiting_room;
 
 use futures::stream::BoxStream;
-
-use crate::responses;
 
 pub use self::after_sale::*;
 pub use self::box_office::*;
@@ -67,6 +64,6 @@ pub use self::upgrade::{AffectedEvent, BehaviourChange, UpgradeReport};
 pub use self::upgrade::{Upgrade, UpgradedNode};
 pub use self::waiting_room::{PassKeyList, PassKeyView, Queue, QueueLaneView};
 
-/// The changes of one event after a revision, as soon as there are any. It ends when it is too far behind, or the
-/// replica has gone: a new snapshot is needed.
-pub type Feed = BoxStream<'static, responses::Changes>;
+/// A live stream of one event's changes after a revision. It ends if the reader falls too far behind or the replica is
+/// removed. The reader then needs a new snapshot.
+pub type Feed = BoxStream<'static, Changes>;

@@ -125,10 +125,8 @@ impl PerformanceFilter {
         zone: &Zone,
     ) -> Result<Vec<EventEntry>, Problem> {
         if let Some(ids) = &self.events {
-            if let Some(id) = ids
-                .iter()
-                .find(|id| !events.iter().any(|event| event.event_id == **id))
-            {
+            let is_unknown = |id: &&u64| !events.iter().any(|event| event.event_id == **id);
+            if let Some(id) = ids.iter().find(is_unknown) {
                 return Err(Problem::bad_request(format!(
                     "events: event {id} is not a performance of this series"
                 )));
@@ -141,23 +139,18 @@ impl PerformanceFilter {
                 .transpose()
         };
         let (from, until) = (period("from", &self.from)?, period("until", &self.until)?);
-        let (weekdays, times) = (
-            calendar::weekdays(&self.weekdays)?,
-            calendar::times(&self.times)?,
-        );
+        let weekdays = calendar::weekdays(&self.weekdays)?;
+        let times = calendar::times(&self.times)?;
         if from.is_some() || until.is_some() || !weekdays.is_empty() || !times.is_empty() {
             events.retain(|event| {
                 // A performance may have moved to a venue in another zone.
-                event
-                    .starts_at_local
-                    .as_deref()
-                    .and_then(calendar::wall_clock)
-                    .is_some_and(|start| {
-                        from.as_ref().is_none_or(|from| *from.start() <= start)
-                            && until.as_ref().is_none_or(|until| start <= *until.end())
-                            && (weekdays.is_empty() || weekdays.contains(&start.weekday()))
-                            && (times.is_empty() || times.contains(&start.time()))
-                    })
+                let start = event.starts_at_local.as_deref();
+                start.and_then(calendar::wall_clock).is_some_and(|start| {
+                    from.as_ref().is_none_or(|from| *from.start() <= start)
+                        && until.as_ref().is_none_or(|until| start <= *until.end())
+                        && (weekdays.is_empty() || weekdays.contains(&start.weekday()))
+                        && (times.is_empty() || times.contains(&start.time()))
+                })
             });
         }
         if events.is_empty() {

@@ -1,4 +1,4 @@
-//! The classes of partners' calls, in the order in which a node sheds them.
+//! The classes of partner requests, in the order in which an overloaded node sheds them.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -56,7 +56,7 @@ impl Class {
         self as u8 + 1
     }
 
-    /// Returns the last of this many classes; `None` of none.
+    /// The inverse of [`Class::depth`]. Returns `None` for 0.
     pub fn at(depth: u32) -> Option<Class> {
         Class::ALL.into_iter().take(depth as usize).next_back()
     }

@@ -115,7 +115,7 @@ pub struct SetPassword {
 
 /// Reads the roles of a member of this organiser's team.
 pub fn roles(names: &[String], organiser: &str) -> Result<Roles, Problem> {
-    let read = |name: &String| match Role::read(name) {
+    let parse = |name: &String| match Role::read(name) {
         None | Some(Role::Partner) => Err(format!(
             "roles: must be among organiser, box-office, scanner, operator, auditor and sre, not {name:?}"
         )),
@@ -124,7 +124,7 @@ pub fn roles(names: &[String], organiser: &str) -> Result<Roles, Problem> {
         }
         Some(role) => Ok(role),
     };
-    let roles: Result<Vec<Role>, String> = names.iter().map(read).collect();
+    let roles: Result<Vec<Role>, String> = names.iter().map(parse).collect();
     Roles::new(roles.map_err(Problem::bad_request)?)
         .ok_or_else(|| Problem::bad_request("roles: choose at least one"))
 }
@@ -132,7 +132,7 @@ pub fn roles(names: &[String], organiser: &str) -> Result<Roles, Problem> {
 /// Returns the username for an email address.
 pub fn username(email: &str) -> Result<String, Problem> {
     let address = units::email::to_ascii(email)
-        .map_err(|why| Problem::bad_request(units::message!("team.email", why)))?;
+        .map_err(|error| Problem::bad_request(units::message!("team.email", error)))?;
     if address.chars().count() > EMAIL_CHARS_MAX || address.contains(['/', '%', '~', ':']) {
         return Err(Problem::bad_request(
             "email: must have at most 100 characters, and none of / % ~ :",
@@ -142,13 +142,13 @@ pub fn username(email: &str) -> Result<String, Problem> {
 }
 
 /// Checks the console's URL, which may be empty, and removes its final slash.
-pub fn console_url(typed: &str) -> Result<&str, &'static str> {
-    let url = typed.trim().trim_end_matches('/');
-    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-._~:/[]%".contains(letter);
+pub fn console_url(input: &str) -> Result<&str, &'static str> {
+    let url = input.trim().trim_end_matches('/');
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "-._~:/[]%".contains(letter);
     let is_web = url.split_once("://").is_some_and(|(scheme, rest)| {
         matches!(&*scheme.to_ascii_lowercase(), "http" | "https")
             && !rest.starts_with('/')
-            && rest.chars().all(is_plain)
+            && rest.chars().all(is_allowed)
     });
     if url.is_empty() || (is_web && url.len() <= URL_BYTES_MAX) {
         Ok(url)
@@ -169,7 +169,7 @@ mod tests {
             console_url(" https://a.example/office/ "),
             Ok("https://a.example/office")
         );
-        for wrong in [
+        for url in [
             "a.example",
             "https://",
             "ftp://a",
@@ -178,7 +178,7 @@ mod tests {
             "https://a/?b",
             "https://a b",
         ] {
-            assert!(console_url(wrong).is_err(), "{wrong}");
+            assert!(console_url(url).is_err(), "{url}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! An event's terms of sale, which are its price list, policy and sales window, in the form that an editor needs.
 //!
-//! The files stay the only stored form. `values` reads one as JSON, `rewrite` puts edited values back into its text,
-//! `merge` combines two people's edits, `draft` validates the result, and `example` tries an order under it.
+//! Only the TOML files are stored. `values` converts a file to JSON, `rewrite` puts edited values back into its text,
+//! `merge` combines concurrent edits, `draft` validates the result, and `example` prices a sample order with it.
 
 mod draft;
 mod example;

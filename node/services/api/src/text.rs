@@ -1,13 +1,16 @@
-//! IDs, keys and timestamps as responses spell them.
+//! Formats IDs, keys and timestamps for responses.
 
 use crate::timestamp;
 
-/// A 16-byte id as a UUID's text.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::time_text as moment_text;
+
+/// Formats a 16-byte ID as a UUID.
 pub fn id_text(id: u128) -> String {
     uuid::Uuid::from_u128(id).to_string()
 }
 
-/// A key of up to 16 bytes as the partner gave it, if that was text without blanks at its ends.
+/// Returns the original text of a partner's key, if it is printable and has no leading or trailing whitespace.
 pub fn key_text(id: u128) -> Option<String> {
     let bytes = id.to_be_bytes();
     let end = bytes.iter().rposition(|byte| *byte != 0)?;
@@ -16,7 +19,7 @@ pub fn key_text(id: u128) -> Option<String> {
     is_text.then(|| text.to_owned())
 }
 
-/// A moment of the log as RFC 3339.
-pub fn moment_text(unix_ms: u64) -> String {
+/// Formats Unix milliseconds as RFC 3339.
+pub fn time_text(unix_ms: u64) -> String {
     timestamp::show(i64::try_from(unix_ms).unwrap_or(i64::MAX))
 }

@@ -1,4 +1,5 @@
-//! Moments by the clocks of an event's venue. The zones are those that were built in, so that nodes do not differ.
+//! Converts between Unix time and a venue's local time. It uses the bundled time zone database, so that all nodes
+//! agree.
 
 use std::fmt;
 
@@ -8,10 +9,11 @@ use jiff::{Timestamp, ToSpan as _};
 
 use crate::timestamp;
 
+/// A time zone and its name.
 #[derive(Clone, Debug)]
 pub struct Zone(TimeZone, String);
 
-/// A moment with the offset that its venue's clocks had then.
+/// A timestamp with the venue's UTC offset at that time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Local {
     pub unix_ms: i64,
@@ -37,19 +39,12 @@ impl Zone {
         if minutes == 0 {
             return Some(Zone::default());
         }
-        let name = format!(
-            "{}{:02}:{:02}",
-            &offset[..1],
-            minutes.abs() / 60,
-            minutes.abs() % 60
-        );
-        Some(Zone(
-            TimeZone::fixed(Offset::from_seconds(minutes as i32 * 60).ok()?),
-            name,
-        ))
+        let zone = TimeZone::fixed(Offset::from_seconds(minutes as i32 * 60).ok()?);
+        let (sign, hours, minutes) = (&offset[..1], minutes.abs() / 60, minutes.abs() % 60);
+        Some(Zone(zone, format!("{sign}{hours:02}:{minutes:02}")))
     }
 
-    /// Returns the offset with which a timestamp is written. `Z` says nothing about the venue.
+    /// Returns a timestamp's explicit offset as a zone. `Z` does not count, because it says nothing about the venue.
     pub fn of_timestamp(text: &str) -> Option<Zone> {
         let (_, time) = text.trim().split_once(['T', 't', ' '])?;
         Zone::fixed(&time[time.find(['+', '-'])?..])
@@ -59,7 +54,7 @@ impl Zone {
         &self.1
     }
 
-    /// Returns what the venue's clocks show.
+    /// Returns the local date and time.
     pub fn civil(&self, unix_ms: i64) -> DateTime {
         self.0
             .to_datetime(Timestamp::from_millisecond(unix_ms).unwrap_or(Timestamp::MAX))
@@ -70,53 +65,48 @@ impl Zone {
         self.civil(unix_ms).strftime("%Y-%m-%d %H:%M").to_string()
     }
 
-    /// Reads a timestamp. Without an offset, it is the venue's time.
+    /// Parses a timestamp. One without an offset is interpreted in this zone.
     pub fn read(&self, text: &str) -> Option<i64> {
         let at_ms = timestamp::read(text)?;
         if text.ends_with(['Z', 'z']) || Zone::of_timestamp(text).is_some() {
             return Some(at_ms);
         }
-        self.when_clocks_show(at_ms)
+        self.wall_clock_to_unix(at_ms)
     }
 
-    /// Moves a time as far on the venue's clocks as `to_ms` is from `from_ms`. It stays if that would leave the calendar.
+    /// Shifts `at_ms` by the wall-clock difference between `from_ms` and `to_ms`. Returns it unchanged if the result is
+    /// out of range.
     pub fn shift(&self, at_ms: i64, from_ms: i64, to_ms: i64) -> i64 {
         let [at, from, to] = [at_ms, from_ms, to_ms].map(|unix_ms| self.local(unix_ms).clock_ms());
-        let moved = self.when_clocks_show(at + to - from);
+        let moved = self.wall_clock_to_unix(at + to - from);
         moved.filter(|_| from_ms != to_ms).unwrap_or(at_ms)
     }
 
-    fn when_clocks_show(&self, clock_ms: i64) -> Option<i64> {
+    fn wall_clock_to_unix(&self, clock_ms: i64) -> Option<i64> {
         let clock = Offset::UTC.to_datetime(Timestamp::from_millisecond(clock_ms).ok()?);
         Some(self.0.to_timestamp(clock).ok()?.as_millisecond())
     }
 
     pub fn local(&self, unix_ms: i64) -> Local {
         let offset = Timestamp::from_millisecond(unix_ms).map(|at| self.0.to_offset(at));
-        // RFC 3339 has no seconds in an offset; local mean times before 1900 have.
+        // Local mean times before 1900 have seconds in their offsets, which RFC 3339 cannot express.
         let offset_s = offset.map_or(0, |offset| offset.seconds() / 60 * 60);
         Local { unix_ms, offset_s }
     }
 
-    /// Returns the beginning of the day in which a moment lies, or of its week's Monday.
+    /// Returns the start of the local day that contains `unix_ms`, or with `of_week`, the start of that week's Monday.
     pub fn day_start(&self, unix_ms: i64, of_week: bool) -> i64 {
         let start = || {
-            let date = self
-                .0
-                .to_datetime(Timestamp::from_millisecond(unix_ms).ok()?)
-                .date();
+            let timestamp = Timestamp::from_millisecond(unix_ms).ok()?;
+            let date = self.0.to_datetime(timestamp).date();
             let back = if of_week {
                 date.weekday().to_monday_zero_offset()
             } else {
                 0
             };
             let date = date.checked_sub(back.days()).ok()?;
-            Some(
-                self.0
-                    .to_timestamp(date.at(0, 0, 0, 0))
-                    .ok()?
-                    .as_millisecond(),
-            )
+            let midnight = self.0.to_timestamp(date.at(0, 0, 0, 0)).ok()?;
+            Some(midnight.as_millisecond())
         };
         start().unwrap_or(unix_ms)
     }
@@ -129,12 +119,12 @@ impl Default for Zone {
 }
 
 impl Local {
-    /// Returns what the clocks show, as milliseconds since they showed 1970.
+    /// Returns the wall-clock time, in milliseconds since 1970-01-01 00:00 local time.
     pub fn clock_ms(self) -> i64 {
         self.unix_ms.saturating_add(i64::from(self.offset_s) * 1000)
     }
 
-    /// Returns the beginning of the minute, quarter or hour that the clocks are in.
+    /// Rounds down to a multiple of `step_ms` in local time, and returns Unix milliseconds.
     pub fn floor(self, step_ms: i64) -> i64 {
         self.unix_ms - self.clock_ms().rem_euclid(step_ms)
     }
@@ -144,17 +134,10 @@ impl Local {
 impl fmt::Display for Local {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let clock = timestamp::show(self.clock_ms().div_euclid(1000) * 1000);
-        let (sign, minutes) = (
-            if self.offset_s < 0 { '-' } else { '+' },
-            self.offset_s.abs() / 60,
-        );
-        write!(
-            f,
-            "{}{sign}{:02}:{:02}",
-            clock.trim_end_matches('Z'),
-            minutes / 60,
-            minutes % 60
-        )
+        let clock = clock.trim_end_matches('Z');
+        let sign = if self.offset_s < 0 { '-' } else { '+' };
+        let minutes = self.offset_s.abs() / 60;
+        write!(f, "{clock}{sign}{:02}:{:02}", minutes / 60, minutes % 60)
     }
 }
 
@@ -167,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_is_found_in_any_case_and_keeps_its_own_spelling() {
+    fn zone_lookup_ignores_case_and_returns_canonical_name() {
         assert_eq!(
             Zone::find(" europe/BERLIN").unwrap().name(),
             "Europe/Berlin"
@@ -178,18 +161,18 @@ mod tests {
     }
 
     #[test]
-    fn days_and_hours_are_those_of_the_venue() {
+    fn day_and_hour_boundaries_use_local_time() {
         let berlin = Zone::find("Europe/Berlin").unwrap();
-        let shown = |unix_ms| berlin.local(unix_ms).to_string();
+        let show = |unix_ms| berlin.local(unix_ms).to_string();
         // The clocks go back on this Sunday.
         let evening = at("2026-10-25T22:59:59Z");
-        assert_eq!(shown(evening), "2026-10-25T23:59:59+01:00");
+        assert_eq!(show(evening), "2026-10-25T23:59:59+01:00");
         assert_eq!(
-            shown(berlin.day_start(evening, false)),
+            show(berlin.day_start(evening, false)),
             "2026-10-25T00:00:00+02:00"
         );
         assert_eq!(
-            shown(berlin.day_start(evening, true)),
+            show(berlin.day_start(evening, true)),
             "2026-10-19T00:00:00+02:00"
         );
 

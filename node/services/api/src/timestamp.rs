@@ -1,5 +1,5 @@
-//! Moments as people write them (RFC 3339, UTC) against Unix milliseconds. No time zones beyond
-//! the offset in the text, no leap seconds. Used by the HTTP bodies and by `onsale ctl`'s tables.
+//! Converts between RFC 3339 timestamps and Unix milliseconds, for the HTTP API and `onsale ctl`. It supports numeric
+//! offsets, but neither named time zones nor leap seconds.
 
 use jiff::SignedDuration;
 use jiff::civil::{Date, DateTime, Time};
@@ -8,7 +8,7 @@ const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// The Gregorian calendar repeats every 400 years.
 const CYCLE_MS: i64 = 146_097 * 86_400_000;
 
-/// `2026-09-01T19:30:00Z`; milliseconds appear only when there are any.
+/// Formats a timestamp as `2026-09-01T19:30:00Z`. Milliseconds appear only if they are not zero.
 pub fn show(unix_ms: i64) -> String {
     // Callers may pass any number, but jiff's calendar ends with the year 9999.
     let at = EPOCH + SignedDuration::from_millis(unix_ms.rem_euclid(CYCLE_MS));
@@ -18,8 +18,7 @@ pub fn show(unix_ms: i64) -> String {
     format!("{year:04}-{month:02}-{day:02}T{time:.decimals$}Z")
 }
 
-/// Reads `2026-09-01`, `2026-09-01T19:30`, with seconds, a fraction, `Z` or an offset; without
-/// either the time is UTC. `None` for anything else.
+/// Parses `2026-09-01` or `2026-09-01T19:30`, with optional seconds, fraction, and `Z` or offset. The default is UTC.
 pub fn read(text: &str) -> Option<i64> {
     let (date, time) = text.split_once(['T', 't', ' ']).unwrap_or((text, "00:00"));
     let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));
@@ -41,10 +40,8 @@ fn time_of_day(text: &str) -> Option<Time> {
     if !is_accepted || text.contains(":60") {
         return None;
     }
-    text.get(.."hh:mm:ss.fff".len())
-        .unwrap_or(text)
-        .parse()
-        .ok()
+    let truncated = text.get(.."hh:mm:ss.fff".len()).unwrap_or(text);
+    truncated.parse().ok()
 }
 
 fn offset(zone: &str) -> Option<SignedDuration> {
@@ -68,7 +65,7 @@ mod tests {
     use super::{read, show};
 
     #[test]
-    fn moments_are_written_and_read_back() {
+    fn timestamps_round_trip() {
         assert_eq!(show(0), "1970-01-01T00:00:00Z");
         assert_eq!(show(1_788_291_000_000), "2026-09-01T19:30:00Z");
         assert_eq!(show(-1), "1969-12-31T23:59:59.999Z");
@@ -86,8 +83,8 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_forms_are_understood() {
-        let moment = Some(1_788_291_000_000);
+    fn common_formats_are_accepted() {
+        let expected = Some(1_788_291_000_000);
         for text in [
             "2026-09-01T19:30:00Z",
             "2026-09-01T19:30",
@@ -97,7 +94,7 @@ mod tests {
             "2026-09-01T21:30+02",
             "2026-09-01T14:00:00-05:30",
         ] {
-            assert_eq!(read(text), moment, "{text}");
+            assert_eq!(read(text), expected, "{text}");
         }
         assert_eq!(
             read("2024-02-29").map(show),
@@ -110,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_refused() {
+    fn invalid_timestamps_are_refused() {
         for text in [
             "",
             "tomorrow",

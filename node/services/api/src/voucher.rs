@@ -1,4 +1,5 @@
-//! The keys under which a sale may know a voucher. The sale stores only a hash of each code.
+//! Derives the lookup keys for a voucher code. A sale stores only a hash of each code, so each possible spelling of the
+//! code has a different key.
 
 use domain::after_sale::{TEXT_MAX, voucher_key};
 use domain::{Feature, Sale};
@@ -15,7 +16,7 @@ pub fn keys(code: &str) -> Vec<u128> {
     keys
 }
 
-/// Returns the key of the voucher that a code means, or else the key for a new voucher.
+/// Returns the key of the existing voucher with this code, or else the key for a new voucher.
 pub fn key_in(sale: &Sale, code: &str, level: u32) -> u128 {
     if !Feature::AnySpelling.is_active_at(level) || code.len() > TEXT_MAX {
         return voucher_key(code);

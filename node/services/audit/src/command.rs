@@ -1,4 +1,4 @@
-//! `onsale verify-audit`: checks an export of the audit trails. Needs no cluster.
+//! `onsale verify-audit`, which verifies an export of the audit logs without access to the cluster.
 
 use std::fs::File;
 use std::io::{BufReader, Write as _};
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 
 use crate::note::{Key, as_signed};
-use crate::verify::{Kept, Verdict, verify};
+use crate::verify::{SavedCheckpoint, Verdict, verify};
 
 /// Verify an audit log export. Fails and names the record if anything was changed.
 #[derive(clap::Args, Debug)]
@@ -33,24 +33,24 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         verdict.to_string()
     };
     match writeln!(std::io::stdout(), "{text}") {
-        // The reader has seen enough: `| head`.
+        // The reader closed the pipe, as `head` does.
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        written => Ok(written?),
+        result => Ok(result?),
     }
 }
 
-/// Checks the files as the command does.
-pub fn check(export: &Path, kept: &[PathBuf], key: Option<&str>) -> anyhow::Result<Verdict> {
+/// Verifies an export file against saved checkpoint files, and against a public key if one is given.
+pub fn check(export: &Path, checkpoints: &[PathBuf], key: Option<&str>) -> anyhow::Result<Verdict> {
     let unreadable = |file: &Path| format!("cannot read {}", file.display());
     let key = key.map(|key| key.trim().parse::<Key>());
     let key = key.transpose().context("--key")?;
-    let kept = kept.iter().map(|file| {
-        let saved = units::file::read(file, units::file::SETTINGS_BYTES_MAX)
+    let checkpoints = checkpoints.iter().map(|file| {
+        let bytes = units::file::read(file, units::file::SETTINGS_BYTES_MAX)
             .with_context(|| unreadable(file))?;
-        let (name, note) = (file.display().to_string(), as_signed(&saved));
-        Ok(Kept { name, note })
+        let (name, note) = (file.display().to_string(), as_signed(&bytes));
+        Ok(SavedCheckpoint { name, note })
     });
-    let kept = kept.collect::<anyhow::Result<Vec<_>>>()?;
+    let checkpoints = checkpoints.collect::<anyhow::Result<Vec<_>>>()?;
     let file = File::open(export).with_context(|| unreadable(export))?;
-    Ok(verify(BufReader::new(file), &kept, key.as_ref())?)
+    Ok(verify(BufReader::new(file), &checkpoints, key.as_ref())?)
 }

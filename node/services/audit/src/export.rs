@@ -1,6 +1,8 @@
-//! Writes an export: a key, a checkpoint, the cluster's trail up to it, and each trail that is sealed in there.
+//! Writes an audit export, which `verify` reads. It contains the public key, a checkpoint, the cluster's audit log up
+//! to that checkpoint, and every log for which the cluster's log has a tree head.
 //!
-//! It is put together by the caller, page by page, so that no node holds it whole. `verify` reads it.
+//! The client assembles the export page by page, so that no node holds all of it in memory. The format calls a log a
+//! *trail* and a tree head a *seal*.
 
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -45,45 +47,43 @@ pub struct Lines {
     pub through: Option<u64>,
 }
 
-/// Writes the export of a checkpoint. `get` returns the body of the answer to a path.
+/// Writes the export for a checkpoint. `get` requests a path and returns the response body.
 pub fn write(
     signed: &Signed,
     get: &dyn Fn(&str) -> anyhow::Result<Vec<u8>>,
     out: &mut dyn Write,
 ) -> anyhow::Result<()> {
-    let Signed {
-        checkpoint,
-        key,
-        size,
-    } = signed;
+    let (key, checkpoint) = (&signed.key, &signed.checkpoint);
     write!(out, "{FIRST_LINE}\n{KEY_BEGINS}{key}\n{checkpoint}")?;
-    let mut sealed: BTreeMap<String, (u32, u64)> = BTreeMap::new();
-    copy((CLUSTER, 0, *size), get, out, &mut |text| {
+    let mut logs: BTreeMap<String, (u32, u64)> = BTreeMap::new();
+    copy(CLUSTER, 0, signed.size, get, out, &mut |text| {
         let (_leaf, json) = text.split_once(' ').context("a line has no hash")?;
-        if let Some(seal) = serde_json::from_str::<Line>(json)?.seal {
-            // The last seal names the group: the event may have moved.
-            let (group, size) = sealed.entry(seal.trail).or_default();
-            (*group, *size) = (seal.group, seal.size.max(*size));
+        if let Some(head) = serde_json::from_str::<Line>(json)?.seal {
+            // The event may have moved, so use the group of the latest tree head.
+            let (group, size) = logs.entry(head.trail).or_default();
+            (*group, *size) = (head.group, head.size.max(*size));
         }
         Ok(())
     })?;
-    for (trail, (group, size)) in &sealed {
-        copy((trail, *group, *size), get, out, &mut |_| Ok(()))?;
+    for (log, (group, size)) in &logs {
+        copy(log, *group, *size, get, out, &mut |_| Ok(()))?;
     }
     Ok(out.flush()?)
 }
 
-/// Copies a trail as far as the cluster has it. Whether it may lack records is for `verify` to say.
+/// Copies up to `size` records of a log, or as many as the cluster has. `verify` decides whether any may be missing.
 fn copy(
-    (trail, group, size): (&str, u32, u64),
+    log: &str,
+    group: u32,
+    size: u64,
     get: &dyn Fn(&str) -> anyhow::Result<Vec<u8>>,
     out: &mut dyn Write,
-    see: &mut dyn FnMut(&str) -> anyhow::Result<()>,
+    on_line: &mut dyn FnMut(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let mut after = 0;
     while after < size {
         let query = serde_urlencoded::to_string(Lines {
-            trail: Some(trail.to_owned()),
+            trail: Some(log.to_owned()),
             group,
             after,
             through: Some(size),
@@ -93,11 +93,11 @@ fn copy(
             break;
         }
         if after == 0 {
-            writeln!(out, "{TRAIL_BEGINS}{trail}")?;
+            writeln!(out, "{TRAIL_BEGINS}{log}")?;
         }
         out.write_all(page.as_bytes())?;
         for line in page.lines() {
-            see(line)?;
+            on_line(line)?;
             after += 1;
         }
     }

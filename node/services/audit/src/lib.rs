@@ -1,10 +1,11 @@
-//! What outsiders can verify without a cluster: the audit logs, and the shuffle of a waiting room.
+//! Evidence that third parties can verify without a cluster: the audit logs, and the shuffle of a waiting room.
 //!
 //! ```text
 //! checkpoint ── signs ──► the cluster's log ── tree heads in it ──► each event's changes, and its money
 //! ```
 //!
-//! Records are made in apply. Here they become lines of JSON, which are the leaves of RFC 6962 trees.
+//! The state machines create audit records when they apply commands. This crate formats the records as lines of JSON,
+//! which are the leaves of RFC 6962 Merkle trees.
 
 pub mod command;
 pub mod export;

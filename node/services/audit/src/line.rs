@@ -1,11 +1,17 @@
-//! A record as one line of JSON. The line's bytes are the leaf that checkpoints sign, so no field, name or sequence here
-//! may ever change for records that exist: a kept checkpoint would then prove a forgery.
+//! An audit record as one line of JSON.
+//!
+//! The line's bytes are a leaf of the Merkle tree that checkpoints sign. The fields of existing records, their names
+//! and their order must therefore never change, or a saved checkpoint would indicate a forgery. The format calls an
+//! audit log a *trail* and a tree head a *seal*.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use domain::waiting_room::merkle::{Hash, leaf_hash};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::TreeHead as Seal;
 
 /// The outcome of a change that was carried out.
 pub const DONE: &str = "done";
@@ -28,7 +34,7 @@ pub struct Line {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub money: Option<Money>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub seal: Option<Seal>,
+    pub seal: Option<TreeHead>,
 }
 
 /// A change that a user requested.
@@ -79,7 +85,7 @@ pub struct Leg {
 /// A tree head: the size and root hash of an event's audit log when a checkpoint was taken.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditSeal")]
-pub struct Seal {
+pub struct TreeHead {
     pub trail: String,
     /// The group that stores the audit log.
     pub group: u32,
@@ -90,7 +96,7 @@ pub struct Seal {
 
 impl Line {
     pub fn text(&self) -> String {
-        // Texts and whole numbers: nothing that JSON cannot say.
+        // Serialising strings and integers cannot fail.
         serde_json::to_string(self).unwrap_or_default()
     }
 
@@ -98,7 +104,8 @@ impl Line {
         leaf_hash(self.text().as_bytes())
     }
 
-    /// Returns the line as an export has it: behind its leaf's hash, by which a changed byte is traced to its record.
+    /// Formats the line for an export. It is prefixed with its leaf hash, so that a changed byte can be traced to its
+    /// record.
     pub fn exported(&self) -> String {
         let text = self.text();
         let leaf = STANDARD.encode(leaf_hash(text.as_bytes()));

@@ -1,4 +1,6 @@
-//! The three kinds of trails behind one face: a name, and records that can be read as lines.
+//! A common interface to the three kinds of audit log: the cluster's, an event's changes, and an event's ledger.
+//!
+//! A change is stored with a `Byline`, which identifies the caller and the request.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,74 +18,74 @@ use proto::channel::v1::RejectionReason;
 use proto::cluster::v1::MapRejection;
 use proto::log::v1::{AuditRecord, Byline};
 
-use crate::line::{Change, DONE, Leg, Line, Money, Seal, UNKNOWN};
+use crate::line::{Change, DONE, Leg, Line, Money, TreeHead, UNKNOWN};
 
-/// The name of the cluster's trail.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Summary as Glance;
+
+/// The name of the cluster's audit log.
 pub const CLUSTER: &str = "cluster";
 
-/// A copy of a trail at one moment. It shares its records with the replica.
+/// A snapshot of an audit log. It shares its records with the replica.
 pub struct AuditLog {
     pub name: String,
     records: Records,
 }
 
 enum Records {
-    Cluster(cluster::map::Trail),
+    Cluster(cluster::map::RootAuditLog),
     Changes(u64, Arc<SaleLog>),
     Money(u64, Arc<SaleLog>),
 }
 
-/// The fields that a search compares before it makes a line.
+/// The part of a record that a search filters on. It is cheaper to read than a [`Line`].
 #[allow(clippy::large_enum_variant)] // Only one exists at a time.
-pub enum Glance {
-    /// `event_id` is that of the record.
+pub enum Summary {
+    /// A change, with the `event_id` of its record.
     Change(Byline),
     Money,
     Seal,
 }
 
 impl AuditLog {
-    pub fn of_cluster(trail: cluster::map::Trail) -> AuditLog {
+    pub fn of_cluster(log: cluster::map::RootAuditLog) -> AuditLog {
         AuditLog {
             name: CLUSTER.into(),
-            records: Records::Cluster(trail),
+            records: Records::Cluster(log),
         }
     }
 
-    /// Returns the trails of an event that have a record. A name ends in the time of the first one, because the id of a
-    /// deleted event can come again.
-    pub fn of_event(
-        event_id: u64,
-        trails: &Arc<SaleLog>,
-    ) -> impl Iterator<Item = AuditLog> + use<> {
-        let changes = trails.record(0).map(|first| AuditLog {
+    /// Returns an event's non-empty logs. Each name ends with the time of the first record, because a deleted event's
+    /// ID can be reused.
+    pub fn of_event(event_id: u64, log: &Arc<SaleLog>) -> impl Iterator<Item = AuditLog> + use<> {
+        let changes = log.record(0).map(|first| AuditLog {
             name: format!("event/{event_id}/changes/{}", first.at_ms),
-            records: Records::Changes(event_id, Arc::clone(trails)),
+            records: Records::Changes(event_id, Arc::clone(log)),
         });
-        let money = trails.books.posting(0).map(|first| AuditLog {
-            name: books_name(event_id, trails, first.at_ms),
-            records: Records::Money(event_id, Arc::clone(trails)),
+        let money = log.books.posting(0).map(|first| AuditLog {
+            name: ledger_name(event_id, log, first.at_ms),
+            records: Records::Money(event_id, Arc::clone(log)),
         });
         changes.into_iter().chain(money)
     }
 
     pub fn size(&self) -> usize {
         match &self.records {
-            Records::Cluster(trail) => trail.len(),
-            Records::Changes(_, trails) => trails.records_len(),
-            Records::Money(_, trails) => trails.books.postings_len(),
+            Records::Cluster(log) => log.len(),
+            Records::Changes(_, log) => log.records_len(),
+            Records::Money(_, log) => log.books.postings_len(),
         }
     }
 
-    /// Returns the place of each event's last removal from the map. Only the cluster's trail has any.
+    /// Returns, for each event, the index of its last removal from the cluster map. Only the cluster's log has any.
     pub fn removals(&self) -> BTreeMap<u64, usize> {
-        let Records::Cluster(trail) = &self.records else {
+        let Records::Cluster(log) = &self.records else {
             return BTreeMap::new();
         };
-        let records = trail.iter().enumerate();
+        let records = log.iter().enumerate();
         records
             .filter(|(_, it)| it.change == "remove_sale" && it.rejection == 0)
-            .map(|(at, it)| (byline(&it.byline, it.sale_id).event_id, at))
+            .map(|(index, it)| (decode_caller(&it.byline, it.sale_id).event_id, index))
             .collect()
     }
 
@@ -91,56 +93,62 @@ impl AuditLog {
         matches!(self.records, Records::Money(..))
     }
 
-    /// Returns the log time of a record, counted from 0.
-    pub fn at_ms(&self, at: usize) -> Option<u64> {
+    /// Returns the log time of the record at a zero-based index.
+    pub fn at_ms(&self, index: usize) -> Option<u64> {
         Some(match &self.records {
-            Records::Cluster(trail) => trail.get(at)?.at_ms,
-            Records::Changes(_, trails) => trails.record(at)?.at_ms,
-            Records::Money(_, trails) => trails.books.posting(at.try_into().ok()?)?.at_ms,
+            Records::Cluster(log) => log.get(index)?.at_ms,
+            Records::Changes(_, log) => log.record(index)?.at_ms,
+            Records::Money(_, log) => log.books.posting(index.try_into().ok()?)?.at_ms,
         })
     }
 
-    pub fn glance(&self, at: usize) -> Option<Glance> {
+    pub fn summary(&self, index: usize) -> Option<Summary> {
         Some(match &self.records {
-            Records::Cluster(trail) => match trail.get(at)? {
-                AuditRecord { seal: Some(_), .. } => Glance::Seal,
-                record => Glance::Change(byline(&record.byline, record.sale_id)),
+            Records::Cluster(log) => match log.get(index)? {
+                AuditRecord { seal: Some(_), .. } => Summary::Seal,
+                record => Summary::Change(decode_caller(&record.byline, record.sale_id)),
             },
-            Records::Changes(event_id, trails) => {
-                Glance::Change(byline(&trails.record(at)?.byline, *event_id))
+            Records::Changes(event_id, log) => {
+                Summary::Change(decode_caller(&log.record(index)?.byline, *event_id))
             }
-            Records::Money(..) => Glance::Money,
+            Records::Money(..) => Summary::Money,
         })
     }
 
-    pub fn line(&self, at: usize) -> Option<Line> {
+    pub fn line(&self, index: usize) -> Option<Line> {
         let line = match &self.records {
-            Records::Cluster(trail) => of_cluster(trail.get(at)?),
-            Records::Changes(event_id, trails) => of_command(*event_id, trails.record(at)?),
-            Records::Money(event_id, trails) => {
-                let posting = trails.books.posting(at.try_into().ok()?)?;
-                of_posting(*event_id, &trails.books, posting)
+            Records::Cluster(log) => cluster_line(log.get(index)?),
+            Records::Changes(event_id, log) => command_line(*event_id, log.record(index)?),
+            Records::Money(event_id, log) => {
+                let posting = log.books.posting(index.try_into().ok()?)?;
+                posting_line(*event_id, &log.books, posting)
             }
         };
         Some(Line {
             trail: self.name.clone(),
-            number: at as u64 + 1,
-            at: timestamp::show(self.at_ms(at)? as i64),
+            number: index as u64 + 1,
+            at: timestamp::show(self.at_ms(index)? as i64),
             ..line
         })
     }
+
+    #[deprecated = "renamed to `summary`"]
+    pub fn glance(&self, index: usize) -> Option<Summary> {
+        self.summary(index)
+    }
 }
 
-/// Returns the event that a trail's name says.
+/// Returns the event ID in a log's name.
 pub fn event_of(name: &str) -> Option<u64> {
     name.strip_prefix("event/")?.split('/').next()?.parse().ok()
 }
 
-/// The meaning of the name of an event's trail. Times are log times.
+/// The parsed name of an event's audit log. Times are log times.
 pub enum Name {
-    /// `life` is the time of the first change.
+    /// The log of changes. `life` is the time of the first change, which identifies this incarnation of the event.
     Changes { life: u64 },
-    /// The books of an event in test mode. `life` is that of its changes; 0: the books began before the first change.
+    /// The ledger of one test run of an event in test mode. `life` is that of the event's changes, or 0 if the ledger
+    /// began before the first change.
     Trial {
         number: u64,
         life: u64,
@@ -148,81 +156,83 @@ pub enum Name {
     },
 }
 
-/// Reads the name of a trail of changes or of a trial's books. Real books are neither.
+/// Parses the name of a change log or a test ledger. Returns `None` for a real ledger.
 pub fn read_name(name: &str) -> Option<(u64, Name)> {
     let parts: Vec<&str> = name.split('/').collect();
-    let read = match parts[..] {
-        ["event", _, "changes", life] => Name::Changes {
-            life: life.parse().ok()?,
+    let parsed = match parts[..] {
+        ["event", _, "changes", created_ms] => Name::Changes {
+            life: created_ms.parse().ok()?,
         },
-        ["event", _, trial, life, began_ms] => Name::Trial {
-            number: trial.strip_prefix("trial-")?.parse().ok()?,
-            life: life.parse().ok()?,
+        ["event", _, run, created_ms, began_ms] => Name::Trial {
+            number: run.strip_prefix("trial-")?.parse().ok()?,
+            life: created_ms.parse().ok()?,
             began_ms: began_ms.parse().ok()?,
         },
         _ => return None,
     };
-    Some((event_of(name)?, read))
+    Some((event_of(name)?, parsed))
 }
 
-fn books_name(event_id: u64, trails: &SaleLog, began_ms: u64) -> String {
-    let Some(trial) = trails.trial else {
+fn ledger_name(event_id: u64, log: &SaleLog, began_ms: u64) -> String {
+    let Some(run) = log.trial else {
         return format!("event/{event_id}/money/{began_ms}");
     };
-    // A first change that comes later must not rename books that are sealed.
-    let life = trails.record(0).map(|first| first.at_ms);
-    let life = life.filter(|life| *life < began_ms).unwrap_or(0);
-    format!("event/{event_id}/trial-{trial}/{life}/{began_ms}")
+    // A first change that arrives later must not rename a ledger that already has a tree head.
+    let created_ms = log.record(0).map(|first| first.at_ms);
+    let created_ms = created_ms
+        .filter(|created_ms| *created_ms < began_ms)
+        .unwrap_or(0);
+    format!("event/{event_id}/trial-{run}/{created_ms}/{began_ms}")
 }
 
-/// Reads a byline. `event_id` is 0 where only the call's path can tell the event.
-fn byline(bytes: &[u8], event_id: u64) -> Byline {
-    let mut byline = Byline::decode(bytes).unwrap_or_default();
+/// Decodes a record's caller. A non-zero `event_id` overrides the one that was taken from the request's path.
+fn decode_caller(bytes: &[u8], event_id: u64) -> Byline {
+    let mut caller = Byline::decode(bytes).unwrap_or_default();
     if event_id != 0 {
-        byline.event_id = event_id;
+        caller.event_id = event_id;
     }
-    byline
+    caller
 }
 
-fn unless_empty(text: &str) -> Option<String> {
+fn non_empty(text: &str) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
 }
 
-fn of_change(byline: Byline, command: &str, subject: &str, outcome: &str) -> Line {
-    let call = byline.call.as_ref().try_into().map(u128::from_be_bytes);
-    let outcome = if byline.is_outcome_unknown {
+fn change_line(caller: Byline, command: &str, subject: &str, outcome: &str) -> Line {
+    let call = caller.call.as_ref().try_into().map(u128::from_be_bytes);
+    let outcome = if caller.is_outcome_unknown {
         UNKNOWN
     } else {
         outcome
     };
     let change = Change {
-        actor: byline.actor,
-        role: byline.role,
-        route: byline.route,
-        object: byline.object,
+        actor: caller.actor,
+        role: caller.role,
+        route: caller.route,
+        object: caller.object,
         call: call.map(id_text).unwrap_or_default(),
-        body_sha256: unless_empty(&hex::encode(&byline.body_sha256)),
-        command: unless_empty(command),
-        subject: unless_empty(subject),
+        body_sha256: non_empty(&hex::encode(&caller.body_sha256)),
+        command: non_empty(command),
+        subject: non_empty(subject),
         outcome: outcome.to_owned(),
     };
     Line {
-        event_id: Some(byline.event_id).filter(|id| *id != 0),
+        event_id: Some(caller.event_id).filter(|id| *id != 0),
         change: Some(change),
         ..Line::default()
     }
 }
 
-fn of_cluster(record: &AuditRecord) -> Line {
-    if let Some(seal) = &record.seal {
-        let seal = Seal {
-            trail: seal.trail.clone(),
-            group: seal.group_id,
-            size: seal.size,
-            root: STANDARD.encode(&seal.root),
+fn cluster_line(record: &AuditRecord) -> Line {
+    if let Some(head) = &record.seal {
+        let head = TreeHead {
+            trail: head.trail.clone(),
+            group: head.group_id,
+            size: head.size,
+            root: STANDARD.encode(&head.root),
         };
         return Line {
-            seal: Some(seal),
+            seal: Some(head),
             ..Line::default()
         };
     }
@@ -232,11 +242,11 @@ fn of_cluster(record: &AuditRecord) -> Line {
             .as_str_name()
             .trim_start_matches("MAP_REJECTION_"),
     };
-    let byline = byline(&record.byline, record.sale_id);
-    of_change(byline, &record.change, &record.subject, outcome)
+    let caller = decode_caller(&record.byline, record.sale_id);
+    change_line(caller, &record.change, &record.subject, outcome)
 }
 
-fn of_command(event_id: u64, record: &Record) -> Line {
+fn command_line(event_id: u64, record: &Record) -> Line {
     let outcome = match i32::from(record.rejection) {
         0 => DONE,
         number => (RejectionReason::try_from(number).unwrap_or_default())
@@ -247,12 +257,17 @@ fn of_command(event_id: u64, record: &Record) -> Line {
         DELETION => "delete_sale",
         kind => CommandKind::from_number(kind).map_or("", |kind| kind.about().name),
     };
-    of_change(byline(&record.byline, event_id), command, "", outcome)
+    change_line(
+        decode_caller(&record.byline, event_id),
+        command,
+        "",
+        outcome,
+    )
 }
 
-fn of_posting(event_id: u64, books: &Ledger, posting: &Posting) -> Line {
+fn posting_line(event_id: u64, ledger: &Ledger, posting: &Posting) -> Line {
     let legs = posting.legs.iter().map(|leg| Leg {
-        account: account_name(books, leg.account),
+        account: account_name(ledger, leg.account),
         currency: currency_name(leg.currency),
         amount: leg.amount,
     });

@@ -1,4 +1,5 @@
-//! Checkpoints as signed notes with Ed25519, by c2sp.org/signed-note and c2sp.org/tlog-checkpoint.
+//! Signs and verifies audit checkpoints, as Ed25519 notes in the formats c2sp.org/signed-note and
+//! c2sp.org/tlog-checkpoint.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,12 +10,15 @@ use domain::waiting_room::merkle::Hash;
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use sha2::{Digest as _, Sha256};
 
-/// The number of Ed25519 among the signature types.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::NoteError as NoteFault;
+
+/// The signature type identifier of Ed25519.
 const ED25519: u8 = 1;
 
-const SIGNATURE_BEGINS: &str = "\u{2014} ";
+const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
-/// The head of the cluster's trail.
+/// The size and root hash of the cluster's audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
     pub origin: String,
@@ -35,7 +39,7 @@ pub struct Signer {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoteFault {
+pub enum NoteError {
     #[error("is not a valid checkpoint: {0}")]
     Malformed(&'static str),
     #[error("is not signed by {0}")]
@@ -45,13 +49,11 @@ pub enum NoteFault {
 }
 
 impl Signer {
-    /// Makes the signer of a cluster. Its name is the origin of its checkpoints, and follows from the key.
+    /// Creates a cluster's signer. Its name is derived from the key, and is the origin line of its checkpoints.
     pub fn new(secret: &[u8; 32]) -> Signer {
         let public = SigningKey::from_bytes(secret).verifying_key();
-        Signer::named(
-            format!("onsale/{}", hex::encode(&public.as_bytes()[..8])),
-            secret,
-        )
+        let name = format!("onsale/{}", hex::encode(&public.as_bytes()[..8]));
+        Signer::named(name, secret)
     }
 
     fn named(name: String, secret: &[u8; 32]) -> Signer {
@@ -69,7 +71,7 @@ impl Signer {
     fn sign(&self, text: &str) -> String {
         let signature = self.secret.sign(text.as_bytes()).to_bytes();
         let signature = STANDARD.encode([&self.key.id()[..], &signature].concat());
-        format!("{text}\n{SIGNATURE_BEGINS}{} {signature}\n", self.key.name)
+        format!("{text}\n{SIGNATURE_PREFIX}{} {signature}\n", self.key.name)
     }
 }
 
@@ -83,47 +85,47 @@ impl Key {
         [hash[0], hash[1], hash[2], hash[3]]
     }
 
-    /// Reads a checkpoint that this key has signed.
-    pub fn open_checkpoint(&self, note: &str) -> Result<Checkpoint, NoteFault> {
+    /// Verifies that this key signed a checkpoint, and parses it.
+    pub fn open_checkpoint(&self, note: &str) -> Result<Checkpoint, NoteError> {
         let mut lines = self.open(note)?.lines();
-        let mut read = || {
+        let mut parse = || {
             Some(Checkpoint {
                 origin: lines.next()?.to_owned(),
                 size: lines.next()?.parse().ok()?,
                 root: STANDARD.decode(lines.next()?).ok()?.try_into().ok()?,
             })
         };
-        read().ok_or(NoteFault::Malformed(
+        parse().ok_or(NoteError::Malformed(
             "the origin, size or root hash is missing",
         ))
     }
 
-    /// Returns the text of a note that this key has signed. Signatures of other keys, such as witnesses', are passed over.
-    fn open<'a>(&self, note: &'a str) -> Result<&'a str, NoteFault> {
+    /// Verifies that this key signed a note, and returns its text. Other signatures, such as a witness's, are ignored.
+    fn open<'a>(&self, note: &'a str) -> Result<&'a str, NoteError> {
         let gap = note.rfind("\n\n");
-        let gap = gap.ok_or(NoteFault::Malformed(
+        let gap = gap.ok_or(NoteError::Malformed(
             "the empty line before the signatures is missing",
         ))?;
         let (text, signatures) = (&note[..=gap], &note[gap + 2..]);
         let mut is_signed = false;
         for line in signatures.lines() {
-            let parts = line.strip_prefix(SIGNATURE_BEGINS);
+            let parts = line.strip_prefix(SIGNATURE_PREFIX);
             let (name, bytes) = parts
                 .and_then(|parts| parts.split_once(' '))
                 .and_then(|(name, bytes)| Some((name, STANDARD.decode(bytes).ok()?)))
-                .ok_or(NoteFault::Malformed(
+                .ok_or(NoteError::Malformed(
                     "a signature line must consist of an em dash in UTF-8, a name and \
                      base64 data",
                 ))?;
             if let Some(signature) = bytes.strip_prefix(&self.id()).filter(|_| name == self.name) {
                 Signature::from_slice(signature)
                     .and_then(|signature| self.public.verify_strict(text.as_bytes(), &signature))
-                    .map_err(|_| NoteFault::BadSignature)?;
+                    .map_err(|_| NoteError::BadSignature)?;
                 is_signed = true;
             }
         }
         let signed = is_signed.then_some(text);
-        signed.ok_or_else(|| NoteFault::AnotherSigner(self.to_string()))
+        signed.ok_or_else(|| NoteError::AnotherSigner(self.to_string()))
     }
 }
 
@@ -145,19 +147,19 @@ impl FromStr for Key {
     type Err = NotAKey;
 
     fn from_str(text: &str) -> Result<Key, NotAKey> {
-        let read = || {
+        let parse = || {
             let mut parts = text.splitn(3, '+');
             let name = parts.next()?.to_owned();
             let bytes = STANDARD.decode(parts.nth(1)?).ok()?;
             let public = VerifyingKey::try_from(bytes.get(1..)?).ok()?;
             Some(Key { name, public })
         };
-        // Writing it again checks the id and the type.
-        read().filter(|key| key.to_string() == text).ok_or(NotAKey)
+        // The round trip checks the key ID and the signature type.
+        parse().filter(|key| key.to_string() == text).ok_or(NotAKey)
     }
 }
 
-/// Returns a note as it was signed, whatever an editor or a mail program did to its encoding and its line ends.
+/// Restores a note to its signed form after an editor or email program has changed its encoding or line endings.
 pub fn as_signed(saved: &[u8]) -> String {
     let text = String::from_utf8_lossy(&plan::encoding::utf8(saved)).into_owned();
     let lines = text.trim().lines();
@@ -170,7 +172,7 @@ mod tests {
 
     /// The example in the documentation of golang.org/x/mod/sumdb/note, the format's first implementation.
     #[test]
-    fn a_note_is_signed_byte_for_byte_as_go_signs_it() {
+    fn signature_matches_go_implementation() {
         let secret = STANDARD.decode("AYEKFALVFGyNhPJEMzD1QIDr+Y7hfZx09iUvxdXHKDFz");
         let secret = secret.unwrap()[1..].try_into().unwrap();
         let signer = Signer::named("PeterNeumann".into(), &secret);
@@ -185,11 +187,11 @@ mod tests {
     }
 
     #[test]
-    fn a_checkpoint_is_read_however_it_was_saved_and_beside_a_witness() {
+    fn checkpoint_survives_reencoding_and_cosigning() {
         let (signer, witness) = (Signer::new(&[1; 32]), Signer::new(&[2; 32]));
         let note = signer.checkpoint(7, [9; 32]);
-        let read = signer.key.open_checkpoint(&note).unwrap();
-        assert_eq!((read.size, read.root), (7, [9; 32]));
+        let expected = signer.key.open_checkpoint(&note).unwrap();
+        assert_eq!((expected.size, expected.root), (7, [9; 32]));
         let cosigned = witness.sign(signer.key.open(&note).unwrap());
         let utf16 = [0xfeff].into_iter().chain(note.encode_utf16());
         for saved in [
@@ -200,12 +202,12 @@ mod tests {
         ] {
             assert_eq!(
                 signer.key.open_checkpoint(&as_signed(&saved)),
-                Ok(read.clone())
+                Ok(expected.clone())
             );
         }
         let changed = signer.key.open_checkpoint(&note.replace("\n7\n", "\n8\n"));
-        assert_eq!(changed, Err(NoteFault::BadSignature));
+        assert_eq!(changed, Err(NoteError::BadSignature));
         let unsigned = witness.key.open_checkpoint(&note);
-        assert!(matches!(unsigned, Err(NoteFault::AnotherSigner(_))));
+        assert!(matches!(unsigned, Err(NoteError::AnotherSigner(_))));
     }
 }

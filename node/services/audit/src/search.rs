@@ -1,9 +1,11 @@
-//! Searches trails, the newest record first, and shows a caller only what their role may read.
+//! Searches audit logs, newest record first, and returns only the records that the caller's role may read.
 //!
-//! There is no index: time is found by bisection, and the rest by reading bylines until a page is full.
+//! There is no index. A binary search finds the end of the time range, and a backward scan applies the other filters
+//! until the page is full.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use onsale_api::aliases::route_contains;
 use onsale_api::timestamp;
 use onsale_auth::role::{Right, Roles};
 use onsale_auth::username;
@@ -12,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::line::Line;
-use crate::log::{AuditLog, Glance};
+use crate::log::{AuditLog, Summary};
 
 const PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 1_000;
@@ -72,63 +74,62 @@ pub struct Page {
     pub next_page: Option<String>,
 }
 
-/// The place of a record among all: log time, trail, number.
-type Place<'a> = (u64, &'a str, u64);
+/// A record's sort key across all logs: its time, the log's name, and its number.
+type SortKey<'a> = (u64, &'a str, u64);
 
-/// A query that was found sound, and its caller.
+/// A validated query, with the caller's permissions.
 #[derive(Clone, Debug)]
 pub struct Search {
     query: Query,
     from_ms: u64,
-    /// Records stand before this place.
+    /// The exclusive upper bound, as an owned [`SortKey`].
     end: (u64, String, u64),
     page_size: usize,
     role: Roles,
-    /// The events whose records are wanted and may be read; `None`: all, and the records of no event.
+    /// The requested events that the caller may read. `None` selects all records, including those without an event.
     events: Option<BTreeSet<u64>>,
-    /// The caller is bound to an organiser. A deleted event with the id of one of theirs may have been another's.
+    /// Whether the caller is restricted to an organiser. If so, records of deleted events are hidden, because a reused
+    /// ID may have belonged to another organiser.
     pub is_bound: bool,
-    /// The caller's organiser, which also finds the changes to its keys.
+    /// The caller's organiser. Changes to its keys are included in the results.
     pub organiser: Option<String>,
 }
 
 impl Search {
-    /// `own` are the events of the caller's organiser, if the caller is bound to one. An error says what is wrong.
+    /// Validates a query. `allowed` lists the events of the caller's organiser, if the caller is restricted to one.
     pub fn new(
         query: Query,
         role: impl Into<Roles>,
-        own: Option<BTreeSet<u64>>,
+        allowed: Option<BTreeSet<u64>>,
     ) -> Result<Search, String> {
-        let moment = |name: &str, text: &Option<String>| {
-            let read = |text: &String| timestamp::read(text.trim()).map(|ms| ms.max(0) as u64);
-            let bad = || {
+        let time = |name: &str, text: &Option<String>| {
+            let parse = |text: &String| timestamp::read(text.trim()).map(|ms| ms.max(0) as u64);
+            let invalid = || {
                 format!(
                     "{name}: must be a date or timestamp, such as 2026-09-01 or \
                  2026-09-01T19:30:00Z"
                 )
             };
             text.as_ref()
-                .map(|text| read(text).ok_or_else(bad))
+                .map(|text| parse(text).ok_or_else(invalid))
                 .transpose()
         };
-        let until_ms = moment("until", &query.until)?.unwrap_or(u64::MAX);
-        let from_ms = moment("from", &query.from)?.unwrap_or(0);
+        let until_ms = time("until", &query.until)?.unwrap_or(u64::MAX);
+        let from_ms = time("from", &query.from)?.unwrap_or(0);
         let mut end = (until_ms, String::new(), 0);
         if let Some(page) = &query.page {
-            end = end.min(
-                read_place(page)
-                    .ok_or("page: must be the next_page value of an earlier response")?,
-            );
+            let invalid = "page: must be the next_page value of an earlier response";
+            end = end.min(parse_page_token(page).ok_or(invalid)?);
         }
         let page_size = query.page_size.unwrap_or(PAGE_SIZE);
         if !(1..=PAGE_SIZE_MAX).contains(&page_size) {
             return Err(format!("page_size: must be 1 to {PAGE_SIZE_MAX}"));
         }
-        let is_bound = own.is_some();
-        let events = match (query.event_id, own) {
-            (Some(id), Some(own)) => Some(own.into_iter().filter(|own| *own == id).collect()),
+        let is_bound = allowed.is_some();
+        let events = match (query.event_id, allowed) {
+            (Some(id), Some(allowed)) => Some(allowed.into_iter().filter(|it| *it == id).collect()),
             (Some(id), None) => Some([id].into()),
-            (None, own) => own,
+            (None, allowed) => allowed,
         };
         Ok(Search {
             from_ms,
@@ -146,29 +147,30 @@ impl Search {
         (self.events.as_ref()).is_none_or(|events| events.contains(&event_id))
     }
 
-    /// Searches trails. Those of events must be of events that `wants_event` has chosen.
-    pub fn run(&self, trails: &[AuditLog]) -> Page {
-        // One more than a page, which tells that there is another.
-        let mut found: BTreeMap<Place<'_>, &AuditLog> = BTreeMap::new();
-        for trail in trails.iter().filter(|trail| self.wants_trail(trail)) {
+    /// Searches the logs. The caller must leave out those of events that `wants_event` rejects.
+    pub fn run(&self, logs: &[AuditLog]) -> Page {
+        // Collect one extra record, which shows whether there is another page.
+        let mut found: BTreeMap<SortKey<'_>, &AuditLog> = BTreeMap::new();
+        for log in logs.iter().filter(|log| self.wants_log(log)) {
             let removals = if self.is_bound {
-                trail.removals()
+                log.removals()
             } else {
                 BTreeMap::new()
             };
-            for at in (0..self.end_in(trail)).rev() {
-                let place = place(trail, at);
+            for index in (0..self.end_in(log)).rev() {
+                let key = sort_key(log, index);
                 let is_full = found.len() > self.page_size;
                 let oldest = found.keys().next().filter(|_| is_full);
-                if place.0 < self.from_ms || oldest.is_some_and(|oldest| place < *oldest) {
+                if key.0 < self.from_ms || oldest.is_some_and(|oldest| key < *oldest) {
                     break;
                 }
-                let is_of_deleted = |glance: &Glance| matches!(glance, Glance::Change(it) if removals.get(&it.event_id) >= Some(&at));
-                if trail
-                    .glance(at)
-                    .is_some_and(|it| self.wants(&it) && !is_of_deleted(&it))
-                {
-                    found.insert(place, trail);
+                let is_of_deleted_event = |summary: &Summary| match summary {
+                    Summary::Change(change) => removals.get(&change.event_id) >= Some(&index),
+                    Summary::Money | Summary::Seal => false,
+                };
+                let summary = log.summary(index);
+                if summary.is_some_and(|it| self.wants(&it) && !is_of_deleted_event(&it)) {
+                    found.insert(key, log);
                     if is_full {
                         found.pop_first();
                     }
@@ -176,14 +178,14 @@ impl Search {
             }
         }
         let lines = found.into_iter().rev();
-        let lines = lines.filter_map(|((.., number), trail)| trail.line(number as usize - 1));
-        self.page(lines.map(|line| self.shown(line)).collect(), false)
+        let lines = lines.filter_map(|((.., number), log)| log.line(number as usize - 1));
+        self.page(lines.map(|line| self.redact(line)).collect(), false)
     }
 
-    /// Removes from a record what the caller may not know.
-    fn shown(&self, mut line: Line) -> Line {
+    /// Removes the parts of a record that the caller may not see.
+    fn redact(&self, mut line: Line) -> Line {
         if let Some(change) = &mut line.change {
-            // With a redacted copy of the file, its hash would confirm a guessed code.
+            // Together with a redacted copy of the file, the hash could confirm a guessed promo code.
             let has_codes = change.route.ends_with("/prices") || change.route.ends_with("/policy");
             if has_codes
                 && !self.role.may(Right::ManageEvents)
@@ -201,29 +203,29 @@ impl Search {
         line
     }
 
-    /// Makes one page of the pages that several groups have found.
+    /// Merges the pages from several Raft groups into one.
     pub fn merge(&self, pages: Vec<Page>) -> Page {
         let has_more = pages.iter().any(|page| page.next_page.is_some());
         let mut lines: Vec<Line> = pages.into_iter().flat_map(|page| page.records).collect();
-        lines.sort_by(|one, other| place_of(other).cmp(&place_of(one)));
+        lines.sort_by(|a, b| line_key(b).cmp(&line_key(a)));
         self.page(lines, has_more)
     }
 
     fn page(&self, mut records: Vec<Line>, has_more: bool) -> Page {
         let has_more = has_more || records.len() > self.page_size;
         records.truncate(self.page_size);
-        let last = records.last().filter(|_| has_more).map(place_of);
-        let next_page = last.map(|(at_ms, trail, number)| format!("{at_ms}.{number}.{trail}"));
+        let last = records.last().filter(|_| has_more).map(line_key);
+        let next_page = last.map(|(at_ms, log, number)| format!("{at_ms}.{number}.{log}"));
         Page { records, next_page }
     }
 
-    /// Returns how many records of a trail stand before the search's end.
-    fn end_in(&self, trail: &AuditLog) -> usize {
+    /// Returns the number of records in a log that sort before `self.end`.
+    fn end_in(&self, log: &AuditLog) -> usize {
         let end = (self.end.0, &*self.end.1, self.end.2);
-        let (mut low, mut high) = (0, trail.size());
+        let (mut low, mut high) = (0, log.size());
         while low < high {
             let middle = low.midpoint(high);
-            if place(trail, middle) < end {
+            if sort_key(log, middle) < end {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -232,42 +234,45 @@ impl Search {
         low
     }
 
-    fn wants_trail(&self, trail: &AuditLog) -> bool {
+    fn wants_log(&self, log: &AuditLog) -> bool {
         let query = &self.query;
-        if !trail.is_money() {
+        if !log.is_money() {
             return query.kind != Some(Kind::Money);
         }
-        let names_a_call = query.actor.is_some() || query.route.is_some();
-        query.kind != Some(Kind::Changes) && !names_a_call && self.role.may(Right::ReadMoney)
+        let filters_changes = query.actor.is_some() || query.route.is_some();
+        query.kind != Some(Kind::Changes) && !filters_changes && self.role.may(Right::ReadMoney)
     }
 
-    fn wants(&self, glance: &Glance) -> bool {
+    fn wants(&self, summary: &Summary) -> bool {
         let Query { actor, route, .. } = &self.query;
-        match glance {
-            Glance::Change(byline) => {
-                let own = self.organiser.as_deref();
+        match summary {
+            Summary::Change(caller) => {
+                let organiser = self.organiser.as_deref();
                 let is_own_key = self.query.event_id.is_none()
-                    && !byline.organiser.is_empty()
-                    && own == Some(&byline.organiser);
-                let shown = username::shown(&byline.actor, own);
-                actor.as_deref().is_none_or(|actor| {
-                    actor == shown || username::name_and_subject(shown).contains(&actor)
-                }) && (route.as_ref())
-                    .is_none_or(|route| onsale_api::aliases::route_contains(&byline.route, route))
-                    && (is_own_key || self.wants_event(byline.event_id))
-                    && may_read(self.role, byline)
+                    && !caller.organiser.is_empty()
+                    && organiser == Some(&caller.organiser);
+                let name = username::shown(&caller.actor, organiser);
+                let is_actor = |actor: &str| {
+                    actor == name || username::name_and_subject(name).contains(&actor)
+                };
+                let is_route = |part: &str| route_contains(&caller.route, part);
+                actor.as_deref().is_none_or(is_actor)
+                    && route.as_deref().is_none_or(is_route)
+                    && (is_own_key || self.wants_event(caller.event_id))
+                    && may_read(self.role, caller)
             }
-            Glance::Money => true,
-            Glance::Seal => false,
+            Summary::Money => true,
+            Summary::Seal => false,
         }
     }
 }
 
-/// Returns whether a role may read the record of a call: it must be able to read what the call changed, or to make it.
-fn may_read(role: Roles, byline: &Byline) -> bool {
+/// Returns whether a role may read a request's record. It needs the right to read what the request changed, or else the
+/// right to make the request.
+fn may_read(role: Roles, caller: &Byline) -> bool {
     use Right::*;
-    let needed = Right::ALL.into_iter().find(|it| it.name() == byline.right);
-    let reading = needed.map(|needed| match needed {
+    let needed = Right::ALL.into_iter().find(|it| it.name() == caller.right);
+    let read_right = needed.map(|needed| match needed {
         ManageEvents | PauseSales => ReadEvents,
         Sell | SellAtCounter | ManageOrders | CheckTickets => ReadOrders,
         Refund | KeepBooks => ReadMoney,
@@ -276,19 +281,19 @@ fn may_read(role: Roles, byline: &Byline) -> bool {
         ManageNodes => ReadNodes,
         other => other,
     });
-    role.may(ExportAudit) || reading.is_some_and(|right| role.may(right))
+    role.may(ExportAudit) || read_right.is_some_and(|right| role.may(right))
 }
 
-fn place(trail: &AuditLog, at: usize) -> Place<'_> {
-    (trail.at_ms(at).unwrap_or(0), &trail.name, at as u64 + 1)
+fn sort_key(log: &AuditLog, index: usize) -> SortKey<'_> {
+    (log.at_ms(index).unwrap_or(0), &log.name, index as u64 + 1)
 }
 
-fn place_of(line: &Line) -> Place<'_> {
+fn line_key(line: &Line) -> SortKey<'_> {
     let at_ms = timestamp::read(&line.at).unwrap_or(0);
     (at_ms as u64, &line.trail, line.number)
 }
 
-fn read_place(page: &str) -> Option<(u64, String, u64)> {
+fn parse_page_token(page: &str) -> Option<(u64, String, u64)> {
     let mut parts = page.splitn(3, '.');
     let (at_ms, number) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
     Some((at_ms, parts.next()?.to_owned(), number))

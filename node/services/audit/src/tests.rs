@@ -1,4 +1,4 @@
-//! Exports of a small history, forged in every way; the bytes of leaves; searches.
+//! Tests that forged exports are detected, that the bytes of leaves never change, and that searches filter correctly.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -23,15 +23,15 @@ use crate::log::AuditLog;
 use crate::note::Signer;
 use crate::search::{Kind, Query, Search};
 use crate::trees::Trees;
-use crate::verify::{Fault, Kept, Verdict, verify};
+use crate::verify::{SavedCheckpoint, Verdict, VerifyError, verify};
 
 /// 2026-01-01.
 const START_MS: u64 = 1_767_225_600_000;
 const CHANGES: &str = "event/7/changes/1767225600000";
 const MONEY: &str = "event/7/money/1767225600000";
 
-fn byline(actor: &str) -> Vec<u8> {
-    let byline = Byline {
+fn encoded_caller(actor: &str) -> Vec<u8> {
+    let caller = Byline {
         actor: actor.into(),
         role: "organiser".into(),
         route: "POST /v1/events/{event_id}/pause".into(),
@@ -43,7 +43,7 @@ fn byline(actor: &str) -> Vec<u8> {
         is_outcome_unknown: false,
         organiser: String::new(),
     };
-    byline.encode_to_vec()
+    caller.encode_to_vec()
 }
 
 fn record(at_ms: u64, actor: &str) -> Record {
@@ -51,22 +51,22 @@ fn record(at_ms: u64, actor: &str) -> Record {
         at_ms,
         kind: CommandKind::PauseSale as u8,
         rejection: 0,
-        byline: Arc::new(byline(actor)),
+        byline: Arc::new(encoded_caller(actor)),
     }
 }
 
-/// A cluster with event 7.
+/// The audit history of a cluster with one event, whose ID is 7.
 #[derive(Clone, Default)]
 struct History {
-    cluster: cluster::map::Trail,
+    cluster: cluster::map::RootAuditLog,
     records: Vec<Record>,
     postings: Vec<Posting>,
-    trial: Option<u32>,
+    test_run: Option<u32>,
 }
 
 impl History {
-    /// Adds a change and a posting for each actor, two to a millisecond.
-    fn act(&mut self, actors: &[&str]) {
+    /// Adds a change and a posting for each actor. Every two actors share a millisecond.
+    fn add_changes(&mut self, actors: &[&str]) {
         for actor in actors {
             let at_ms = START_MS + self.records.len() as u64 / 2;
             self.records.push(record(at_ms, actor));
@@ -87,20 +87,20 @@ impl History {
         }
     }
 
-    fn of_event(&self) -> Vec<AuditLog> {
+    fn event_logs(&self) -> Vec<AuditLog> {
         let providers = vec![Word::new("stripe").unwrap()];
         let stored = (
-            (self.records.clone(), self.trial),
+            (self.records.clone(), self.test_run),
             (providers, self.postings.clone()),
         );
-        let trails = SaleLog::from_bytes(&stored.to_bytes()).unwrap();
-        AuditLog::of_event(7, &Arc::new(trails)).collect()
+        let log = SaleLog::from_bytes(&stored.to_bytes()).unwrap();
+        AuditLog::of_event(7, &Arc::new(log)).collect()
     }
 
-    fn trails(&self) -> Vec<AuditLog> {
-        let mut trails = self.of_event();
-        trails.push(AuditLog::of_cluster(self.cluster.clone()));
-        trails
+    fn logs(&self) -> Vec<AuditLog> {
+        let mut logs = self.event_logs();
+        logs.push(AuditLog::of_cluster(self.cluster.clone()));
+        logs
     }
 
     fn change_map(&mut self, record: Option<AuditRecord>, change: Option<Change>) {
@@ -114,7 +114,7 @@ impl History {
     }
 
     fn checkpoint(&mut self, signer: &Signer) -> Signed {
-        let seals = Trees::default().seals(1, &self.of_event(), &self.cluster);
+        let seals = Trees::default().seals(1, &self.event_logs(), &self.cluster);
         self.change_map(None, Some(Change::ExtendTrail(ExtendTrail { seals })));
         let size = self.cluster.len() as u64;
         let root = Trees::default().root(&AuditLog::of_cluster(self.cluster.clone()));
@@ -127,19 +127,19 @@ impl History {
 
     /// Exports in pages of three records.
     fn export(&mut self, signer: &Signer) -> String {
-        self.export_with(signer, self.of_event())
+        self.export_with(signer, self.event_logs())
     }
 
-    fn export_with(&mut self, signer: &Signer, mut trails: Vec<AuditLog>) -> String {
+    fn export_with(&mut self, signer: &Signer, mut logs: Vec<AuditLog>) -> String {
         let (signed, mut file) = (self.checkpoint(signer), Vec::new());
-        trails.push(AuditLog::of_cluster(self.cluster.clone()));
+        logs.push(AuditLog::of_cluster(self.cluster.clone()));
         let get = |path: &str| {
-            let asked: Lines = serde_urlencoded::from_str(path.split_once('?').unwrap().1)?;
-            let trail = trails
+            let query: Lines = serde_urlencoded::from_str(path.split_once('?').unwrap().1)?;
+            let log = logs
                 .iter()
-                .find(|trail| asked.trail.as_ref() == Some(&trail.name));
-            let wanted = (asked.after..asked.through.unwrap()).take(3);
-            let lines = wanted.filter_map(|at| Some(trail?.line(at as usize)?.exported()));
+                .find(|log| query.trail.as_ref() == Some(&log.name));
+            let indices = (query.after..query.through.unwrap()).take(3);
+            let lines = indices.filter_map(|at| Some(log?.line(at as usize)?.exported()));
             Ok(lines.collect::<String>().into_bytes())
         };
         export::write(&signed, &get, &mut file).unwrap();
@@ -151,37 +151,33 @@ fn signer() -> Signer {
     Signer::new(&[1; 32])
 }
 
-/// Returns a history, and the checkpoint that was kept after two of its four changes.
-fn night(first: &str) -> (History, Kept) {
+/// Returns a history of four changes, and a checkpoint that was saved after the second.
+fn fixture(first_actor: &str) -> (History, SavedCheckpoint) {
     let mut history = History::default();
-    let made = AuditRecord {
-        byline: byline("root").into(),
+    let key_created = AuditRecord {
+        byline: encoded_caller("root").into(),
         change: "put_key".into(),
         subject: "key anna".into(),
         ..AuditRecord::default()
     };
-    history.change_map(Some(made), None);
-    history.act(&[first, "bo"]);
+    history.change_map(Some(key_created), None);
+    history.add_changes(&[first_actor, "bo"]);
     let note = history.checkpoint(&signer()).checkpoint;
-    history.act(&["anna", "cem"]);
-    (
-        history,
-        Kept {
-            name: "noon".into(),
-            note,
-        },
-    )
+    history.add_changes(&["anna", "cem"]);
+    let name = "noon".into();
+    (history, SavedCheckpoint { name, note })
 }
 
-fn check(file: &str) -> Result<Verdict, Fault> {
-    verify(file.as_bytes(), &[night("anna").1], Some(&signer().key))
+fn check(file: &str) -> Result<Verdict, VerifyError> {
+    verify(file.as_bytes(), &[fixture("anna").1], Some(&signer().key))
 }
 
 fn export() -> String {
-    night("anna").0.export(&signer())
+    fixture("anna").0.export(&signer())
 }
 
-/// Returns what is said of the export after `forge` has changed its lines; that gets the place of the event's first change.
+/// Returns the verification error after `forge` has edited the export. `forge` gets the lines, and the index of the
+/// event's first change.
 fn forged(forge: impl FnOnce(&mut Vec<String>, usize)) -> String {
     let mut lines: Vec<String> = export().lines().map(str::to_owned).collect();
     let heading = lines
@@ -191,18 +187,18 @@ fn forged(forge: impl FnOnce(&mut Vec<String>, usize)) -> String {
     check(&(lines.join("\n") + "\n")).unwrap_err().to_string()
 }
 
-/// Changes a record and computes its hash anew.
+/// Edits a record and recomputes its hash.
 fn rewritten(line: &str, from: &str, to: &str) -> String {
     let json = line.split_once(' ').unwrap().1.replace(from, to);
     format!("{} {json}", STANDARD.encode(leaf_hash(json.as_bytes())))
 }
 
 #[test]
-fn the_bytes_of_leaves_never_change() {
-    let (mut history, _) = night("anna");
+fn leaf_bytes_never_change() {
+    let (mut history, _) = fixture("anna");
     history.records[0].rejection = Rejection::UnknownOrder.about().number;
-    let trails = history.trails();
-    let text = |trail: usize, at| trails[trail].line(at).unwrap().text();
+    let logs = history.logs();
+    let text = |log: usize, at| logs[log].line(at).unwrap().text();
     let call = |actor: &str| {
         format!(
             r#""at":"2026-01-01T00:00:00Z","event_id":7,"change":{{"actor":"{actor}","role":"organiser","route":"POST /v1/events/{{event_id}}/pause","object":"/v1/events/7/pause","call":"01010101-0101-0101-0101-010101010101","body_sha256":"{}""#,
@@ -226,14 +222,14 @@ fn the_bytes_of_leaves_never_change() {
             r#"{{"trail":"cluster","number":1,{root},"command":"put_key","subject":"key anna","outcome":"done"}}}}"#
         )
     );
-    let seal = format!(
+    let head = format!(
         r#"{{"trail":"cluster","number":3,"at":"2026-01-01T00:00:00Z","seal":{{"trail":"{MONEY}","group":1,"size":2,"root":""#
     );
-    assert!(text(2, 2).starts_with(&seal), "{}", text(2, 2));
+    assert!(text(2, 2).starts_with(&head), "{}", text(2, 2));
 }
 
 #[test]
-fn the_bytes_of_seals_calls_and_deletions_never_change() {
+fn leaf_bytes_of_tree_heads_calls_and_deletions_never_change() {
     let mut history = History::default();
     let seals = vec![Seal {
         trail: MONEY.into(),
@@ -257,8 +253,8 @@ fn the_bytes_of_seals_calls_and_deletions_never_change() {
         byline: Arc::default(),
         ..record(START_MS + 1, "")
     });
-    let trails = history.trails();
-    let text = |trail: usize, at| trails[trail].line(at).unwrap().text();
+    let logs = history.logs();
+    let text = |log: usize, at| logs[log].line(at).unwrap().text();
     assert_eq!(
         text(1, 0),
         r#"{"trail":"cluster","number":1,"at":"2026-01-01T00:00:00Z","seal":{"trail":"event/7/money/1767225600000","group":1,"size":2,"root":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="}}"#
@@ -273,9 +269,9 @@ fn the_bytes_of_seals_calls_and_deletions_never_change() {
     );
 }
 
-/// Reports use the same names, and could be tempted to improve them.
+/// Reports use the same names, so a change that is meant for a report could break signatures.
 #[test]
-fn the_names_of_accounts_and_causes_in_leaves_never_change() {
+fn account_and_cause_names_never_change() {
     use Account::*;
     let provider = 0;
     #[rustfmt::skip] // A table.
@@ -297,10 +293,10 @@ fn the_names_of_accounts_and_causes_in_leaves_never_change() {
         accounts.into_iter().zip(causes.into_iter().cycle())
     {
         let mut history = History::default();
-        history.act(&["anna"]);
+        history.add_changes(&["anna"]);
         history.postings[0].cause = cause;
         Arc::make_mut(&mut history.postings[0].legs)[0].account = account;
-        let money = history.of_event()[1].line(0).unwrap().money.unwrap();
+        let money = history.event_logs()[1].line(0).unwrap().money.unwrap();
         assert_eq!(
             (&*money.legs[0].account, &*money.cause),
             (account_name, cause_name)
@@ -309,7 +305,7 @@ fn the_names_of_accounts_and_causes_in_leaves_never_change() {
 }
 
 #[test]
-fn a_true_export_is_true_however_it_was_saved_and_says_what_is_proven() {
+fn genuine_export_verifies_and_reports_what_is_proven() {
     let file = export();
     let verdict = check(&file).unwrap();
     assert_eq!(
@@ -320,18 +316,21 @@ fn a_true_export_is_true_however_it_was_saved_and_says_what_is_proven() {
     assert_eq!(check(&saved).unwrap(), verdict);
     assert_eq!(check(file.trim_end()).unwrap(), verdict);
     let utf16: Vec<u8> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    assert!(matches!(verify(&utf16[..], &[], None), Err(Fault::Utf16)));
+    assert!(matches!(
+        verify(&utf16[..], &[], None),
+        Err(VerifyError::Utf16)
+    ));
 
-    let said = |key| verify(file.as_bytes(), &[], key).unwrap().to_string();
+    let message = |key| verify(file.as_bytes(), &[], key).unwrap().to_string();
     assert!(
-        said(None).starts_with("consistent:")
-            && said(None).contains("only that the file is internally consistent")
+        message(None).starts_with("consistent:")
+            && message(None).contains("only that the file is internally consistent")
     );
-    assert!(said(Some(&signer().key)).contains("could have rewritten all records"));
+    assert!(message(Some(&signer().key)).contains("could have rewritten all records"));
 }
 
 #[test]
-fn each_changed_byte_is_found_and_its_record_named() {
+fn any_changed_byte_is_traced_to_its_record() {
     let (file, mut start) = (export(), 0);
     for line in file.split_inclusive('\n') {
         let record = line
@@ -341,10 +340,14 @@ fn each_changed_byte_is_found_and_its_record_named() {
         for at in start..start + line.len() {
             let mut bytes = file.clone().into_bytes();
             bytes[at] ^= 1 << (at % 8);
-            let fault = verify(&bytes[..], &[], None).expect_err(&format!("byte {at}"));
+            let error = verify(&bytes[..], &[], None).expect_err(&format!("byte {at}"));
             if let Some(record) = &record {
-                let named = format!("record {} of {:?} was changed", record.number, record.trail);
-                assert!(fault.to_string().starts_with(&named), "byte {at}: {fault}");
+                let expected =
+                    format!("record {} of {:?} was changed", record.number, record.trail);
+                assert!(
+                    error.to_string().starts_with(&expected),
+                    "byte {at}: {error}"
+                );
             }
         }
         start += line.len();
@@ -352,37 +355,22 @@ fn each_changed_byte_is_found_and_its_record_named() {
 }
 
 #[test]
-fn records_that_were_removed_inserted_swapped_or_cut_off_are_named() {
-    let names = |said: String, number: u32, what: &str| {
-        let named = format!("record {number} of {CHANGES:?} {what}");
-        assert!(said.starts_with(&named), "{said}");
+fn removed_inserted_swapped_and_truncated_records_are_identified() {
+    let assert_error = |error: String, number: u32, cause: &str| {
+        let expected = format!("record {number} of {CHANGES:?} {cause}");
+        assert!(error.starts_with(&expected), "{error}");
     };
-    names(
-        forged(|lines, at| drop(lines.remove(at + 1))),
-        2,
-        "was removed or moved",
-    );
-    names(
-        forged(|lines, at| lines.swap(at + 1, at + 2)),
-        2,
-        "was removed or moved",
-    );
-    names(
-        forged(|lines, at| lines.insert(at + 2, lines[at].clone())),
-        3,
-        "was removed or moved",
-    );
-    names(
-        forged(|lines, at| drop(lines.remove(at + 3))),
-        4,
-        "is missing",
-    );
+    let removed = forged(|lines, at| drop(lines.remove(at + 1)));
+    assert_error(removed, 2, "was removed or moved");
+    let swapped = forged(|lines, at| lines.swap(at + 1, at + 2));
+    assert_error(swapped, 2, "was removed or moved");
+    let inserted = forged(|lines, at| lines.insert(at + 2, lines[at].clone()));
+    assert_error(inserted, 3, "was removed or moved");
+    let truncated = forged(|lines, at| drop(lines.remove(at + 3)));
+    assert_error(truncated, 4, "is missing");
     let fifth = |line: &str| rewritten(line, r#""number":4"#, r#""number":5"#);
-    names(
-        forged(|lines, at| lines.insert(at + 4, fifth(&lines[at + 3]))),
-        5,
-        "was added",
-    );
+    let appended = forged(|lines, at| lines.insert(at + 4, fifth(&lines[at + 3])));
+    assert_error(appended, 5, "was added");
     let cut = forged(|lines, at| drop(lines.remove(at - 2)));
     assert!(
         cut.starts_with(r#"record 5 of "cluster" is missing"#),
@@ -391,15 +379,15 @@ fn records_that_were_removed_inserted_swapped_or_cut_off_are_named() {
 }
 
 #[test]
-fn a_record_with_a_new_hash_is_found_between_two_seals() {
-    let said = forged(|lines, at| lines[at + 2] = rewritten(&lines[at + 2], "anna", "eve"));
-    let named =
+fn rehashed_record_is_located_between_two_tree_heads() {
+    let message = forged(|lines, at| lines[at + 2] = rewritten(&lines[at + 2], "anna", "eve"));
+    let expected =
         format!("records 3 to 4 of {CHANGES:?} do not match the tree head in cluster record 4");
-    assert!(said.starts_with(&named), "{said}");
+    assert!(message.starts_with(&expected), "{message}");
 }
 
 #[test]
-fn real_books_may_never_go() {
+fn real_ledger_must_not_be_dropped() {
     let dropped = |name: &str| format!("the audit log {name:?} was signed but is missing");
     assert_eq!(
         forged(|lines, at| drop(lines.drain(at - 1..at + 4))),
@@ -407,12 +395,12 @@ fn real_books_may_never_go() {
     );
     assert_eq!(forged(|lines, at| lines.truncate(at + 4)), dropped(MONEY));
 
-    // The key's holder appends a reopening.
-    let (mut history, _) = night("anna");
+    // Appending a reopening does not let the key holder drop the ledger.
+    let (mut history, _) = fixture("anna");
     history.records.push(reopening(START_MS + 9));
     history.postings.clear();
-    let said = check(&history.export(&signer())).unwrap_err().to_string();
-    assert_eq!(said, dropped(MONEY));
+    let message = check(&history.export(&signer())).unwrap_err().to_string();
+    assert_eq!(message, dropped(MONEY));
 }
 
 fn reopening(at_ms: u64) -> Record {
@@ -423,99 +411,98 @@ fn reopening(at_ms: u64) -> Record {
 }
 
 #[test]
-fn a_trials_books_may_go_only_with_a_reopening_in_their_own_life() {
+fn test_ledger_may_be_dropped_only_after_its_incarnation_was_reopened() {
     let check = |file: &str| verify(file.as_bytes(), &[], None);
-    // Trial 3 follows reopenings that have no record. In life 0 the books begin before the first change.
-    for (trial, began_ms, life) in [
+    // Test run 3 follows reopenings that have no record. In the last case, the ledger predates the first change.
+    for (run, began_ms, created_ms) in [
         (0, START_MS + 5, START_MS),
         (3, START_MS + 5, START_MS),
         (0, START_MS, 0),
     ] {
         let mut history = History {
-            trial: Some(trial),
+            test_run: Some(run),
             ..History::default()
         };
-        history.act(&["anna"]);
+        history.add_changes(&["anna"]);
         history.postings[0].at_ms = began_ms;
         history.checkpoint(&signer());
-        let ended = format!("event/7/trial-{trial}/{life}/{began_ms}");
+        let ended = format!("event/7/trial-{run}/{created_ms}/{began_ms}");
 
-        let mut other_life = history.clone();
-        other_life.postings.clear();
-        let mut trails = other_life.of_event();
-        other_life.records = vec![record(START_MS - 1, "eve"), reopening(START_MS + 9)];
-        trails.extend(other_life.of_event());
-        let file = other_life.export_with(&signer(), trails);
-        assert!(matches!(check(&file), Err(Fault::Dropped(name)) if name == ended));
+        let mut recreated = history.clone();
+        recreated.postings.clear();
+        let mut logs = recreated.event_logs();
+        recreated.records = vec![record(START_MS - 1, "eve"), reopening(START_MS + 9)];
+        logs.extend(recreated.event_logs());
+        let file = recreated.export_with(&signer(), logs);
+        assert!(matches!(check(&file), Err(VerifyError::Dropped(name)) if name == ended));
 
         history.records.push(reopening(START_MS + 9));
         history.postings[0].at_ms = START_MS + 9;
-        history.trial = Some(trial + 1);
+        history.test_run = Some(run + 1);
         let file = history.export(&signer());
         let verdict = check(&file).unwrap();
         assert_eq!(verdict.ended_trials, [ended].into());
         assert!(verdict.to_string().contains("Not checked"));
-        let present = format!("event/7/trial-{}", trial + 1);
-        let (without_the_present, _) = file.split_once(&format!("trail {present}")).unwrap();
+        let current = format!("event/7/trial-{}", run + 1);
+        let (truncated, _) = file.split_once(&format!("trail {current}")).unwrap();
         assert!(
-            matches!(check(without_the_present), Err(Fault::Dropped(name)) if name.starts_with(&present))
+            matches!(check(truncated), Err(VerifyError::Dropped(name)) if name.starts_with(&current))
         );
     }
 }
 
 #[test]
-fn another_signer_is_found_by_the_key_or_by_a_kept_checkpoint() {
-    let (mut history, kept) = night("anna");
+fn wrong_signer_is_detected_by_key_or_saved_checkpoint() {
+    let (mut history, saved) = fixture("anna");
     let file = history.export(&Signer::new(&[2; 32]));
-    assert!(matches!(check(&file), Err(Fault::AnotherSigner { .. })));
-    let said = verify(file.as_bytes(), &[kept], None)
+    assert!(matches!(
+        check(&file),
+        Err(VerifyError::AnotherSigner { .. })
+    ));
+    let message = verify(file.as_bytes(), &[saved], None)
         .unwrap_err()
         .to_string();
     assert!(
-        said.starts_with("the saved checkpoint noon is not signed by"),
-        "{said}"
+        message.starts_with("the saved checkpoint noon is not signed by"),
+        "{message}"
     );
 }
 
 #[test]
-fn history_that_the_keys_holder_wrote_anew_is_found_only_by_a_kept_checkpoint() {
-    let file = night("eve").0.export(&signer());
+fn rewrite_by_key_holder_is_detected_only_by_saved_checkpoint() {
+    let file = fixture("eve").0.export(&signer());
     assert!(verify(file.as_bytes(), &[], Some(&signer().key)).is_ok());
-    let said = check(&file).unwrap_err().to_string();
-    let named = r#"records 1 to 3 of "cluster" do not match the saved checkpoint noon"#;
-    assert!(said.starts_with(named), "{said}");
+    let message = check(&file).unwrap_err().to_string();
+    let expected = r#"records 1 to 3 of "cluster" do not match the saved checkpoint noon"#;
+    assert!(message.starts_with(expected), "{message}");
 
     let mut shorter = History::default();
-    shorter.act(&["anna"]);
+    shorter.add_changes(&["anna"]);
     assert!(matches!(
         check(&shorter.export(&signer())),
-        Err(Fault::Behind { .. })
+        Err(VerifyError::Behind { .. })
     ));
 }
 
 #[test]
-fn a_tree_that_was_kept_gives_the_root_of_a_new_one() {
+fn cached_tree_has_same_root_as_new_tree() {
     let (mut history, mut trees) = (History::default(), Trees::default());
-    history.act(&["anna"; 5]);
-    let older = history.of_event();
-    history.act(&["bo"; 6]);
-    for trails in [&older, &history.of_event(), &older] {
-        assert_eq!(trees.root(&trails[0]), Trees::default().root(&trails[0]));
+    history.add_changes(&["anna"; 5]);
+    let older = history.event_logs();
+    history.add_changes(&["bo"; 6]);
+    for logs in [&older, &history.event_logs(), &older] {
+        assert_eq!(trees.root(&logs[0]), Trees::default().root(&logs[0]));
     }
 }
 
-/// Returns all that a search finds, page by page, with each trail in a group of its own.
-fn found(trails: &[AuditLog], role: Role, mut query: Query) -> Vec<(String, u64)> {
+/// Collects all pages of a search, as if each log were in a separate group.
+fn search_all(logs: &[AuditLog], role: Role, mut query: Query) -> Vec<(String, u64)> {
     let mut found = Vec::new();
     loop {
         let search = Search::new(query.clone(), role, None).unwrap();
-        let page = search.merge(trails.chunks(1).map(|group| search.run(group)).collect());
-        assert_eq!(page, search.run(trails));
-        found.extend(
-            page.records
-                .into_iter()
-                .map(|line| (line.trail, line.number)),
-        );
+        let page = search.merge(logs.chunks(1).map(|group| search.run(group)).collect());
+        assert_eq!(page, search.run(logs));
+        found.extend(page.records.into_iter().map(|it| (it.trail, it.number)));
         query.page = page.next_page;
         if query.page.is_none() {
             return found;
@@ -524,31 +511,26 @@ fn found(trails: &[AuditLog], role: Role, mut query: Query) -> Vec<(String, u64)
 }
 
 #[test]
-fn pages_of_any_size_bring_each_record_once() {
-    let trails = night("anna").0.trails();
-    let all = found(&trails, Role::Auditor, Query::default());
+fn every_page_size_returns_each_record_once() {
+    let logs = fixture("anna").0.logs();
+    let all = search_all(&logs, Role::Auditor, Query::default());
     assert_eq!((all.len(), &all[0]), (9, &(MONEY.to_owned(), 4)));
     for page_size in (1..10).map(Some) {
-        assert_eq!(
-            found(
-                &trails,
-                Role::Auditor,
-                Query {
-                    page_size,
-                    ..Query::default()
-                }
-            ),
-            all
-        );
+        let query = Query {
+            page_size,
+            ..Query::default()
+        };
+        assert_eq!(search_all(&logs, Role::Auditor, query), all);
     }
 }
 
 #[test]
-fn a_search_keeps_to_its_filters_and_to_the_role() {
-    let trails = night("anna").0.trails();
-    let count =
-        |role, query: &str| found(&trails, role, serde_urlencoded::from_str(query).unwrap()).len();
-    for (query, wanted) in [
+fn search_respects_filters_and_role() {
+    let logs = fixture("anna").0.logs();
+    let count = |role, query: &str| {
+        search_all(&logs, role, serde_urlencoded::from_str(query).unwrap()).len()
+    };
+    for (query, expected) in [
         ("actor=anna", 2),
         ("route=/pause", 5),
         ("route=/prices", 0),
@@ -556,21 +538,24 @@ fn a_search_keeps_to_its_filters_and_to_the_role() {
         ("from=2026-01-01T00:00:00.001Z", 4),
         ("until=2026-01-01T00:00:00.001Z&kind=changes", 3),
     ] {
-        assert_eq!(count(Role::Auditor, query), wanted, "{query}");
+        assert_eq!(count(Role::Auditor, query), expected, "{query}");
     }
-    assert_eq!(count(Role::Sre, ""), 5, "no money");
-    for wrong in ["from=soon", "page=x", "page_size=0", "page_size=1001"] {
-        let query = serde_urlencoded::from_str(wrong).unwrap();
-        assert!(Search::new(query, Role::Auditor, None).is_err(), "{wrong}");
+    assert_eq!(count(Role::Sre, ""), 5, "postings must be hidden");
+    for invalid in ["from=soon", "page=x", "page_size=0", "page_size=1001"] {
+        let query = serde_urlencoded::from_str(invalid).unwrap();
+        assert!(
+            Search::new(query, Role::Auditor, None).is_err(),
+            "{invalid}"
+        );
     }
 }
 
 #[test]
 #[ignore = "slow: searches a million records"]
-fn a_year_of_records_is_searched() {
+fn search_handles_a_year_of_records() {
     const EVENTS: u64 = 1_000;
-    const EACH: u64 = 1_000;
-    let of_event = |event_id: u64| {
+    const PER_EVENT: u64 = 1_000;
+    let event_logs = |event_id: u64| {
         let actor = |number| {
             if (event_id, number) == (500, 0) {
                 "rare"
@@ -578,16 +563,14 @@ fn a_year_of_records_is_searched() {
                 "anna"
             }
         };
-        let records = (0..EACH).map(|number| {
-            record(
-                START_MS + (number * EVENTS + event_id) * 31_536,
-                actor(number),
-            )
+        let records = (0..PER_EVENT).map(|number| {
+            let at_ms = START_MS + (number * EVENTS + event_id) * 31_536;
+            record(at_ms, actor(number))
         });
         AuditLog::of_event(event_id, &Arc::new(SaleLog::new(records.collect())))
     };
-    let trails: Vec<AuditLog> = (1..=EVENTS).flat_map(of_event).collect();
-    for (query, wanted) in [
+    let logs: Vec<AuditLog> = (1..=EVENTS).flat_map(event_logs).collect();
+    for (query, expected) in [
         ("", 100),
         ("until=2026-07-01", 100),
         ("actor=rare", 1),
@@ -598,11 +581,13 @@ fn a_year_of_records_is_searched() {
             ..serde_urlencoded::from_str(query).unwrap()
         };
         let name = serde_urlencoded::to_string(&query).unwrap();
-        let begun = Instant::now();
-        let page = Search::new(query, Role::Auditor, None)
-            .unwrap()
-            .run(&trails);
-        println!("{} records, {name}: {:?}", EVENTS * EACH, begun.elapsed());
-        assert_eq!(page.records.len(), wanted);
+        let start = Instant::now();
+        let page = Search::new(query, Role::Auditor, None).unwrap().run(&logs);
+        println!(
+            "{} records, {name}: {:?}",
+            EVENTS * PER_EVENT,
+            start.elapsed()
+        );
+        assert_eq!(page.records.len(), expected);
     }
 }

@@ -1,5 +1,7 @@
-//! The Merkle trees over a group's trails. They are no state: a node grows them from copies when a checkpoint is asked
-//! for, and keeps them so that the next one hashes only what is new.
+//! A cache of the Merkle trees over a Raft group's audit logs.
+//!
+//! The trees are not replicated state. A node builds them from snapshots of the logs when a checkpoint is requested,
+//! and keeps them so that the next checkpoint hashes only new records.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -11,51 +13,56 @@ use crate::log::AuditLog;
 
 #[derive(Default)]
 pub struct Trees {
-    /// The trees by their trails' names, each with its last leaf.
-    grown: HashMap<String, (Tree, Option<Hash>)>,
+    /// Each log's tree and last leaf, by the log's name.
+    cache: HashMap<String, (Tree, Option<Hash>)>,
 }
 
 impl Trees {
-    /// Returns the root over all records of a trail.
-    pub fn root(&mut self, trail: &AuditLog) -> Hash {
-        let (tree, last) = self.grown.entry(trail.name.clone()).or_default();
-        let known = (tree.len() as usize).checked_sub(1);
-        if known.and_then(|at| trail.line(at)).map(|line| line.leaf()) != *last {
-            // This copy is older than the one before.
+    /// Returns the root hash over all records of a log.
+    pub fn root(&mut self, log: &AuditLog) -> Hash {
+        let (tree, last) = self.cache.entry(log.name.clone()).or_default();
+        let last_index = (tree.len() as usize).checked_sub(1);
+        if last_index
+            .and_then(|index| log.line(index))
+            .map(|line| line.leaf())
+            != *last
+        {
+            // This snapshot is older than the cached tree, so start again.
             (*tree, *last) = Default::default();
         }
-        for line in (tree.len() as usize..).map_while(|at| trail.line(at)) {
+        for line in (tree.len() as usize..).map_while(|index| log.line(index)) {
             tree.push(*last.insert(line.leaf()));
         }
         tree.root()
     }
 
-    /// Returns seals for those of a group's trails that have grown since the cluster's trail last sealed them, or
-    /// have come from another group since.
+    /// Returns a tree head (`Seal`) for each log that has grown, or has moved here from another group, since its last
+    /// tree head in the cluster's log.
     pub fn seals(
         &mut self,
         group_id: GroupId,
-        trails: &[AuditLog],
-        cluster: &cluster::map::Trail,
+        logs: &[AuditLog],
+        cluster: &cluster::map::RootAuditLog,
     ) -> Vec<Seal> {
-        let mut sealed: BTreeMap<&str, u64> = trails.iter().map(|it| (&*it.name, 0)).collect();
-        self.grown.retain(|name, _| sealed.contains_key(&**name));
-        for seal in cluster.iter().filter_map(|record| record.seal.as_ref()) {
-            if let Some(size) = sealed.get_mut(&*seal.trail) {
-                *size = if seal.group_id == group_id {
-                    seal.size.max(*size)
+        let mut signed_sizes: BTreeMap<&str, u64> = logs.iter().map(|it| (&*it.name, 0)).collect();
+        self.cache
+            .retain(|name, _| signed_sizes.contains_key(&**name));
+        for head in cluster.iter().filter_map(|record| record.seal.as_ref()) {
+            if let Some(size) = signed_sizes.get_mut(&*head.trail) {
+                *size = if head.group_id == group_id {
+                    head.size.max(*size)
                 } else {
                     0
                 };
             }
         }
-        let has_grown = |trail: &&AuditLog| trail.size() as u64 > sealed[&*trail.name];
-        let seals = trails.iter().filter(has_grown).map(|trail| Seal {
-            trail: trail.name.clone(),
+        let has_grown = |log: &&AuditLog| log.size() as u64 > signed_sizes[&*log.name];
+        let heads = logs.iter().filter(has_grown).map(|log| Seal {
+            trail: log.name.clone(),
             group_id,
-            size: trail.size() as u64,
-            root: self.root(trail).to_vec().into(),
+            size: log.size() as u64,
+            root: self.root(log).to_vec().into(),
         });
-        seals.collect()
+        heads.collect()
     }
 }

@@ -1,9 +1,12 @@
-//! Checks an export, without a cluster, against its own checkpoint and against those that somebody has kept.
+//! Verifies an audit export against its own checkpoint and against checkpoints that were saved earlier.
 //!
-//! It reads line by line and stops at the first fault. A record that no longer fits the hash beside it is named exactly.
-//! If the forger has computed that hash anew, only a root tells, and the fault names the records since the last good one.
+//! The verifier needs no cluster. It reads line by line and stops at the first error. A record that does not match the
+//! hash on its line is identified exactly. If a forger has recomputed that hash, only a root hash reveals the change,
+//! so the error covers all records since the last matching root.
+//!
+//! The format calls an audit log a *trail*, a tree head a *seal*, and a run in test mode a *trial*.
 
-mod fault;
+mod error;
 mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,169 +22,177 @@ use crate::line::{DONE, Line};
 use crate::log::{CLUSTER, Name, read_name};
 use crate::note::{Checkpoint, Key};
 
-pub use self::fault::Fault;
+pub use self::error::VerifyError;
 pub use self::verdict::Verdict;
 
-/// No record is nearly as long.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{SavedCheckpoint as Kept, VerifyError as Fault};
+
+/// Far above the size of any record.
 const LINE_BYTES_MAX: u64 = 1 << 20;
-/// Lines of a checkpoint with its signatures.
+/// The maximum number of lines in a checkpoint, including its signatures.
 const NOTE_LINES_MAX: usize = 104;
 
-/// A checkpoint that somebody has kept.
-pub struct Kept {
-    /// Its name in messages.
+/// A checkpoint that the user saved earlier.
+pub struct SavedCheckpoint {
+    /// The name to use in error messages.
     pub name: String,
     pub note: String,
 }
 
-/// A root that a trail must have, in base64, and the name of what says so.
+/// The root hash in base64 that a log must have, and the checkpoint or record that requires it.
 struct Head {
     root: String,
-    said_by: String,
+    source: String,
 }
 
-/// The heads of one trail, by size.
+/// The expected tree heads of one log, by size.
 type Heads = BTreeMap<u64, Vec<Head>>;
 
-/// The times of reopenings, by event and life.
+/// The times at which test data was reset, by event ID and the time of the event's first change.
 type Reopenings = BTreeMap<(u64, u64), Vec<u64>>;
 
-pub fn verify(export: impl BufRead, kept: &[Kept], key: Option<&Key>) -> Result<Verdict, Fault> {
+pub fn verify(
+    export: impl BufRead,
+    saved: &[SavedCheckpoint],
+    key: Option<&Key>,
+) -> Result<Verdict, VerifyError> {
     let mut file = Reader::new(export)?;
-    let (signer, own) = file.front()?;
+    let (signer, export_note) = file.preamble()?;
     if let Some(key) = key.filter(|key| **key != signer) {
         let (wanted, found) = (key.to_string(), signer.to_string());
-        return Err(Fault::AnotherSigner { wanted, found });
+        return Err(VerifyError::AnotherSigner { wanted, found });
     }
-    let (heads, kept_size) = checkpoints(&signer, &own, kept)?;
+    let (heads, saved_size) = checkpoints(&signer, &export_note, saved)?;
 
-    let mut sealed: BTreeMap<String, Heads> = BTreeMap::new();
-    let mut kept_sizes: BTreeMap<String, u64> = [(CLUSTER.to_owned(), kept_size)].into();
+    let mut pending: BTreeMap<String, Heads> = BTreeMap::new();
+    let mut saved_sizes: BTreeMap<String, u64> = [(CLUSTER.to_owned(), saved_size)].into();
     if file.heading()?.as_deref() != Some(CLUSTER) {
-        return Err(Fault::Dropped(CLUSTER.into()));
+        return Err(VerifyError::Dropped(CLUSTER.into()));
     }
-    let mut records = file.trail(CLUSTER, &heads, |line| {
-        let Some(seal) = line.seal else { return };
-        if line.number <= kept_size {
-            let size = kept_sizes.entry(seal.trail.clone()).or_default();
-            *size = seal.size.max(*size);
+    let mut records = file.verify_log(CLUSTER, &heads, |line| {
+        let Some(head) = line.seal else { return };
+        if line.number <= saved_size {
+            let size = saved_sizes.entry(head.trail.clone()).or_default();
+            *size = head.size.max(*size);
         }
-        let (root, said_by) = (
-            seal.root,
-            format!("the tree head in {CLUSTER} record {}", line.number),
-        );
-        let heads = sealed.entry(seal.trail).or_default();
-        heads
-            .entry(seal.size)
-            .or_default()
-            .push(Head { root, said_by });
+        let root = head.root;
+        let source = format!("the tree head in {CLUSTER} record {}", line.number);
+        let heads = pending.entry(head.trail).or_default();
+        let heads = heads.entry(head.size).or_default();
+        heads.push(Head { root, source });
     })?;
 
-    let (mut trails, mut reopenings) = (1, Reopenings::new());
+    let (mut log_count, mut reopenings) = (1, Reopenings::new());
     while let Some(name) = file.heading()? {
         let line = file.number - 1;
-        let heads = sealed.remove(&name);
-        let heads = heads.ok_or_else(|| Fault::Unsealed {
+        let heads = pending.remove(&name);
+        let heads = heads.ok_or_else(|| VerifyError::Unsealed {
             trail: name.clone(),
             line,
         })?;
-        records += file.trail(&name, &heads, |line| {
+        records += file.verify_log(&name, &heads, |line| {
             if let Some(change) = line.change
-                && matches!(
-                    change.command.as_deref(),
-                    Some("reopen_sale" | "leave_test_mode")
-                )
+                && let Some("reopen_sale" | "leave_test_mode") = change.command.as_deref()
                 && change.outcome == DONE
-                && let Some((event_id, Name::Changes { life })) = read_name(&name)
+                && let Some((event_id, Name::Changes { life: created_ms })) = read_name(&name)
             {
                 let at_ms = timestamp::read(&line.at).unwrap_or(0).max(0) as u64;
-                reopenings.entry((event_id, life)).or_default().push(at_ms);
+                reopenings
+                    .entry((event_id, created_ms))
+                    .or_default()
+                    .push(at_ms);
             }
         })?;
-        trails += 1;
+        log_count += 1;
     }
 
-    let ended_trials: BTreeSet<String> = sealed.into_keys().collect();
+    let ended_trials: BTreeSet<String> = pending.into_keys().collect();
     for name in &ended_trials {
-        if !is_ended_trial(name, &reopenings) {
-            return Err(Fault::Dropped(name.clone()));
+        if !is_reset_test_ledger(name, &reopenings) {
+            return Err(VerifyError::Dropped(name.clone()));
         }
-        kept_sizes.remove(name);
+        saved_sizes.remove(name);
     }
     Ok(Verdict {
         key: signer.to_string(),
-        key_is_known: key.is_some() || !kept.is_empty(),
-        trails,
+        key_is_known: key.is_some() || !saved.is_empty(),
+        trails: log_count,
         records,
-        kept_checkpoints: kept.len(),
-        kept_records: kept_sizes.values().sum(),
+        kept_checkpoints: saved.len(),
+        kept_records: saved_sizes.values().sum(),
         ended_trials,
     })
 }
 
-/// Returns whether a trail is the books of a trial that was reopened. That is the only way for a trail to go.
+/// Returns whether a log is the ledger of a test run that was reset. No other log may be missing from an export.
 ///
-/// The name alone says that the books are a trial's, and a kept checkpoint fixes it. The key's holder can append
-/// reopenings, but cannot make real books a trial's.
-fn is_ended_trial(name: &str, reopenings: &Reopenings) -> bool {
+/// Only the name marks a ledger as a test ledger, and a saved checkpoint fixes that name. The key holder can therefore
+/// append reopenings, but cannot turn a real ledger into a test ledger.
+fn is_reset_test_ledger(name: &str, reopenings: &Reopenings) -> bool {
     let Some((
         event_id,
         Name::Trial {
             number,
-            life,
+            life: created_ms,
             began_ms,
         },
     )) = read_name(name)
     else {
         return false;
     };
-    let lives = match life {
+    let incarnations = match created_ms {
         0 => (event_id, began_ms)..=(event_id, u64::MAX),
-        _ => (event_id, life)..=(event_id, life),
+        _ => (event_id, created_ms)..=(event_id, created_ms),
     };
-    // The count is short after a reopening without a record. The time cannot order what happened in one millisecond.
-    reopenings.range(lives).any(|(_, times)| {
+    // Both checks are needed. The count is too low after an unrecorded reopening, and timestamps cannot order records
+    // within one millisecond.
+    reopenings.range(incarnations).any(|(_, times)| {
         times.len() as u64 > number || times.iter().any(|at_ms| *at_ms > began_ms)
     })
 }
 
-/// Returns the heads that the cluster's trail must have, and the size of the largest kept one.
-fn checkpoints(signer: &Key, own: &str, kept: &[Kept]) -> Result<(Heads, u64), Fault> {
+/// Returns the heads that the cluster's log must have, and the size of the largest saved checkpoint.
+fn checkpoints(
+    signer: &Key,
+    export_note: &str,
+    saved: &[SavedCheckpoint],
+) -> Result<(Heads, u64), VerifyError> {
     let mut heads = Heads::new();
-    let mut add = |said_by: String, note: &str| {
-        let opened = signer.open_checkpoint(note);
+    let mut add = |source: String, note: &str| {
+        let result = signer.open_checkpoint(note);
         let Checkpoint { size, root, .. } =
-            opened.map_err(|why| Fault::Note(said_by.clone(), why))?;
+            result.map_err(|error| VerifyError::Note(source.clone(), error))?;
         let root = STANDARD.encode(root);
-        heads.entry(size).or_default().push(Head { root, said_by });
-        Ok::<u64, Fault>(size)
+        heads.entry(size).or_default().push(Head { root, source });
+        Ok::<u64, VerifyError>(size)
     };
-    let size = add("the export's checkpoint".into(), own)?;
-    let mut kept_size = 0;
-    for Kept { name, note } in kept {
-        kept_size = add(format!("the saved checkpoint {name}"), note)?.max(kept_size);
-        if kept_size > size {
+    let size = add("the export's checkpoint".into(), export_note)?;
+    let mut saved_size = 0;
+    for SavedCheckpoint { name, note } in saved {
+        saved_size = add(format!("the saved checkpoint {name}"), note)?.max(saved_size);
+        if saved_size > size {
             let name = name.clone();
-            return Err(Fault::Behind {
+            return Err(VerifyError::Behind {
                 name,
                 size,
-                kept_size,
+                kept_size: saved_size,
             });
         }
     }
-    Ok((heads, kept_size))
+    Ok((heads, saved_size))
 }
 
 struct Reader<R> {
     input: R,
-    /// The line that is next to be looked at, without its end; `None` behind the last.
+    /// The next line without its line ending, or `None` at the end of the file.
     line: Option<Vec<u8>>,
-    /// Its number, from 1.
+    /// The number of that line, starting at 1.
     number: u64,
 }
 
 impl<R: BufRead> Reader<R> {
-    fn new(input: R) -> Result<Self, Fault> {
+    fn new(input: R) -> Result<Self, VerifyError> {
         let mut reader = Reader {
             input,
             line: None,
@@ -191,96 +202,92 @@ impl<R: BufRead> Reader<R> {
         Ok(reader)
     }
 
-    /// Returns the next line and reads the one behind it. Empty lines at the end of the file are none.
-    fn take(&mut self) -> Result<Option<Vec<u8>>, Fault> {
+    /// Returns the next line, and reads ahead by one. An empty last line is ignored.
+    fn take(&mut self) -> Result<Option<Vec<u8>>, VerifyError> {
         let mut next = Vec::new();
-        let read = (&mut self.input)
-            .take(LINE_BYTES_MAX)
-            .read_until(b'\n', &mut next);
-        let mut is_over = read? == 0;
+        let mut input = (&mut self.input).take(LINE_BYTES_MAX);
+        let mut is_eof = input.read_until(b'\n', &mut next)? == 0;
         if next.pop_if(|end| *end == b'\n').is_some() {
             next.pop_if(|end| *end == b'\r');
-            is_over = next.is_empty() && self.input.fill_buf()?.is_empty();
+            is_eof = next.is_empty() && self.input.fill_buf()?.is_empty();
         }
         self.number += 1;
-        Ok(std::mem::replace(
-            &mut self.line,
-            (!is_over).then_some(next),
-        ))
+        let next = (!is_eof).then_some(next);
+        Ok(std::mem::replace(&mut self.line, next))
     }
 
-    fn text(&mut self) -> Result<String, Fault> {
+    fn text(&mut self) -> Result<String, VerifyError> {
         Ok(String::from_utf8_lossy(&self.take()?.unwrap_or_default()).into_owned())
     }
 
-    /// Returns whether the next line belongs to the same part of the file as the one before.
-    fn goes_on(&self) -> bool {
+    /// Returns whether the current section has another line.
+    fn in_section(&self) -> bool {
         (self.line.as_ref()).is_some_and(|line| !line.starts_with(TRAIL_BEGINS.as_bytes()))
     }
 
     /// Reads the key and the checkpoint.
-    fn front(&mut self) -> Result<(Key, String), Fault> {
+    fn preamble(&mut self) -> Result<(Key, String), VerifyError> {
         let first = self.text()?;
         if first.contains('\0') {
-            return Err(Fault::Utf16);
+            return Err(VerifyError::Utf16);
         } else if first.trim_start_matches('\u{feff}') != FIRST_LINE {
-            return Err(Fault::NoExport);
+            return Err(VerifyError::NoExport);
         }
         let second = self.text()?;
         let key = second.strip_prefix(KEY_BEGINS).map(str::parse);
-        let key = key.and_then(Result::ok).ok_or(Fault::NoKey)?;
+        let key = key.and_then(Result::ok).ok_or(VerifyError::NoKey)?;
         let mut note = String::new();
         for _ in 0..NOTE_LINES_MAX {
-            if self.goes_on() {
+            if self.in_section() {
                 note += &(self.text()? + "\n");
             }
         }
         Ok((key, note))
     }
 
-    /// Reads the name of the next trail.
-    fn heading(&mut self) -> Result<Option<String>, Fault> {
+    /// Reads the name of the next log.
+    fn heading(&mut self) -> Result<Option<String>, VerifyError> {
         if self.line.is_none() {
             return Ok(None);
         }
         Ok(self.text()?.strip_prefix(TRAIL_BEGINS).map(str::to_owned))
     }
 
-    /// Checks the records of a trail and returns their number.
-    fn trail(
+    /// Verifies the records of one log, and returns how many there are.
+    fn verify_log(
         &mut self,
         name: &str,
         heads: &Heads,
-        mut see: impl FnMut(Line),
-    ) -> Result<u64, Fault> {
+        mut on_record: impl FnMut(Line),
+    ) -> Result<u64, VerifyError> {
         let size = heads.keys().next_back().copied().unwrap_or(0);
-        let (mut tree, mut proved) = (Tree::default(), 0);
-        let trail = || name.to_owned();
-        while self.goes_on() {
+        let (mut tree, mut verified) = (Tree::default(), 0);
+        let log_name = || name.to_owned();
+        while self.in_section() {
             let (line, number) = (self.number, tree.len() + 1);
             if number > size {
-                return Err(Fault::Added {
-                    trail: trail(),
+                return Err(VerifyError::Added {
+                    trail: log_name(),
                     number,
                     line,
                 });
             }
             let bytes = self.take()?.unwrap_or_default();
-            let read = || {
-                let (said, json) = bytes.split_at(bytes.iter().position(|byte| *byte == b' ')?);
+            let parse = || {
+                let (claimed, json) = bytes.split_at(bytes.iter().position(|byte| *byte == b' ')?);
                 let leaf = leaf_hash(&json[1..]);
                 let record: Line = serde_json::from_slice(json).ok()?;
-                (said == STANDARD.encode(leaf).as_bytes()).then_some((leaf, record))
+                (claimed == STANDARD.encode(leaf).as_bytes()).then_some((leaf, record))
             };
-            let (leaf, record) = read().ok_or_else(|| Fault::Changed {
-                trail: trail(),
+            let (leaf, record) = parse().ok_or_else(|| VerifyError::Changed {
+                trail: log_name(),
                 number,
                 line,
             })?;
             if record.trail != name || record.number != number {
                 let found = format!("record {} of {}", record.number, record.trail);
-                return Err(Fault::Misplaced {
-                    trail: trail(),
+                return Err(VerifyError::Misplaced {
+                    trail: log_name(),
                     number,
                     line,
                     found,
@@ -290,21 +297,21 @@ impl<R: BufRead> Reader<R> {
             if let Some(heads) = heads.get(&number) {
                 let root = STANDARD.encode(tree.root());
                 if let Some(head) = heads.iter().find(|head| head.root != root) {
-                    let (first, last, said_by) = (proved + 1, number, head.said_by.clone());
-                    return Err(Fault::Rewritten {
-                        trail: trail(),
+                    let (first, last, source) = (verified + 1, number, head.source.clone());
+                    return Err(VerifyError::Rewritten {
+                        trail: log_name(),
                         first,
                         last,
-                        said_by,
+                        said_by: source,
                     });
                 }
-                proved = number;
+                verified = number;
             }
-            see(record);
+            on_record(record);
         }
         if tree.len() < size {
-            return Err(Fault::Cut {
-                trail: trail(),
+            return Err(VerifyError::Cut {
+                trail: log_name(),
                 number: tree.len() + 1,
                 size,
             });

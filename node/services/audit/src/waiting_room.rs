@@ -1,19 +1,23 @@
-//! The evidence of a lobby's shuffle as a file: what is published, signed, and how anybody computes it
-//! anew. `onsale verify-queue` reads it; the cluster API writes it.
+//! The signed evidence file with which anyone can recompute a waiting room's queue order. The cluster API writes it,
+//! and `onsale verify-queue` verifies it.
 //!
-//! A file is exactly the JSON that its content makes, so that no byte of it may differ; a signature by
-//! the cluster's pass key binds what the shuffle does not prove, as why somebody was removed.
+//! The *lobby* is everyone who joined before the sale opened, and is shuffled with a seed whose hash was published in
+//! advance. A file must equal the serialisation of its content byte for byte. The signature by the cluster's pass key
+//! covers what the shuffle cannot prove, such as why a visitor was removed.
 
 use std::fmt;
 
 use actors::sale::Published;
 use domain::ids::VisitorId;
-use domain::waiting_room::shuffle::{self, Line, Misfit, Seed};
+use domain::waiting_room::shuffle::{self, Line, Mismatch, Seed};
 use domain::waiting_room::{Reason, Removal};
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use onsale_auth::pass::PassKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{Departure as Gone, EvidenceError as Untrue, Visitor as Came};
 
 /// Signed evidence of a waiting room's queue order. Hashes, seeds and keys are in hexadecimal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -41,15 +45,15 @@ pub struct Content {
     /// The shuffle seed, revealed once the lobby has been shuffled.
     pub seed: Option<String>,
     pub beacon: Option<String>,
-    pub removals: Vec<Gone>,
+    pub removals: Vec<Departure>,
     /// All visitors in order of arrival. Empty until the lobby has been shuffled.
-    pub visitors: Vec<Came>,
+    pub visitors: Vec<Visitor>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "EvidenceGone")]
-pub struct Gone {
+pub struct Departure {
     pub number: u32,
     pub at_ms: u64,
     /// The operator's reason code for the removal, or `null` if the visitor left.
@@ -59,7 +63,7 @@ pub struct Gone {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "EvidenceCame")]
-pub struct Came {
+pub struct Visitor {
     pub visitor: String,
     pub lane: u8,
     pub place: u32,
@@ -81,7 +85,7 @@ fn is_one(party: &u8) -> bool {
     *party == 1
 }
 
-/// What a file shows that is true.
+/// A summary of a file that passed verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Verdict {
     pub event_id: u64,
@@ -94,7 +98,7 @@ pub struct Verdict {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum Untrue {
+pub enum EvidenceError {
     #[error("this is not a valid queue evidence file: {0}")]
     Unreadable(String),
     #[error("the file was changed: it is not in its original format. Download it again")]
@@ -105,45 +109,47 @@ pub enum Untrue {
     Signature { key_id: String },
     #[error("signed by key {found}, not by {expected}")]
     OtherKey { found: String, expected: String },
-    #[error("{}", Explained(.0))]
-    Misfit(Misfit),
+    #[error("{}", MismatchMessage(.0))]
+    Misfit(Mismatch),
 }
 
-struct Explained<'a>(&'a Misfit);
+struct MismatchMessage<'a>(&'a Mismatch);
 
-impl fmt::Display for Explained<'_> {
+impl fmt::Display for MismatchMessage<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
-            Misfit::SeedHidden => write!(
+            Mismatch::SeedHidden => write!(
                 f,
                 "the lobby has not been shuffled yet, so the seed is still secret"
             ),
-            Misfit::Commitment => write!(f, "the seed does not match the commitment"),
-            Misfit::Root => write!(
+            Mismatch::Commitment => write!(f, "the seed does not match the commitment"),
+            Mismatch::Root => write!(
                 f,
                 "the visitor list does not match the hash taken when the lobby closed"
             ),
-            Misfit::LobbyLen => write!(
+            Mismatch::LobbyLen => write!(
                 f,
                 "the visitor list is shorter than the recorded lobby size"
             ),
-            Misfit::LaneLen { lane } => write!(f, "lane {lane} does not match its recorded length"),
-            Misfit::Place { number, expected } => {
+            Mismatch::LaneLen { lane } => {
+                write!(f, "lane {lane} does not match its recorded length")
+            }
+            Mismatch::Place { number, expected } => {
                 write!(f, "visitor {number} belongs at position {expected}")
             }
-            Misfit::Overtaken { number } => {
+            Mismatch::Overtaken { number } => {
                 write!(
                     f,
                     "visitor {number} was admitted before someone ahead of them"
                 )
             }
-            Misfit::PassedOver { number } => {
+            Mismatch::PassedOver { number } => {
                 write!(
                     f,
                     "visitor {number} was skipped although enough tickets were available"
                 )
             }
-            Misfit::Removal { number } => {
+            Mismatch::Removal { number } => {
                 write!(f, "visitor {number} was removed twice or never joined")
             }
         }
@@ -152,27 +158,19 @@ impl fmt::Display for Explained<'_> {
 
 impl Evidence {
     pub fn new(event_id: u64, published: &Published, key: &PassKey) -> Evidence {
-        let shuffle::Evidence {
-            commitment,
-            lobby_root,
-            lobby_len,
-            lane_lens,
-            seed,
-            beacon,
-            removals,
-        } = &published.evidence;
+        let evidence = &published.evidence;
         let content = Content {
             event_id,
-            commitment: hex(commitment),
-            lobby_root: hex(lobby_root),
-            lobby_len: *lobby_len,
-            lane_lens: lane_lens.clone(),
-            seed: seed.map(|seed| hex(&seed.0)),
-            beacon: beacon.as_ref().map(|beacon| hex(beacon)),
-            removals: removals.iter().map(gone).collect(),
-            visitors: published.lines.iter().map(came).collect(),
+            commitment: hex(&evidence.commitment),
+            lobby_root: hex(&evidence.lobby_root),
+            lobby_len: evidence.lobby_len,
+            lane_lens: evidence.lane_lens.clone(),
+            seed: evidence.seed.map(|seed| hex(&seed.0)),
+            beacon: evidence.beacon.map(|beacon| hex(&beacon)),
+            removals: evidence.removals.iter().map(encode_removal).collect(),
+            visitors: published.lines.iter().map(encode_visitor).collect(),
         };
-        let signature = SigningKey::from_bytes(&key.secret).sign(&bytes(&content));
+        let signature = SigningKey::from_bytes(&key.secret).sign(&to_json(&content));
         Evidence {
             content,
             key_id: key.key_id.clone(),
@@ -181,93 +179,70 @@ impl Evidence {
         }
     }
 
-    /// As a file.
+    /// Returns the contents of the evidence file.
     pub fn to_bytes(&self) -> Vec<u8> {
-        bytes(self)
+        to_json(self)
     }
 
-    /// Computes all anew. `key_id`, where given, is the key that must have signed.
-    pub fn verify(file: &[u8], key_id: Option<&str>) -> Result<Verdict, Untrue> {
-        let evidence: Evidence =
-            serde_json::from_slice(file).map_err(|error| Untrue::Unreadable(error.to_string()))?;
-        let written = file.strip_suffix(b"\n").unwrap_or(file);
-        if evidence.to_bytes() != written {
-            return Err(Untrue::Rewritten);
+    /// Verifies the signature and recomputes the queue order. If `key_id` is given, that key must be the signer.
+    pub fn verify(file: &[u8], key_id: Option<&str>) -> Result<Verdict, EvidenceError> {
+        let evidence: Evidence = serde_json::from_slice(file)
+            .map_err(|error| EvidenceError::Unreadable(error.to_string()))?;
+        let json = file.strip_suffix(b"\n").unwrap_or(file);
+        if evidence.to_bytes() != json {
+            return Err(EvidenceError::Rewritten);
         }
         evidence.verify_signature(key_id)?;
-        let Content {
-            event_id,
-            commitment,
-            lobby_root,
-            lobby_len,
-            lane_lens,
-            seed,
-            beacon,
-            removals,
-            visitors,
-        } = evidence.content;
-        let lines: Vec<Line> = visitors.iter().map(line).collect::<Result<_, _>>()?;
+        let content = evidence.content;
+        let lines = content.visitors.iter().map(decode_visitor);
+        let lines: Vec<Line> = lines.collect::<Result<_, _>>()?;
+        let seed = content.seed.map(|text| unhex("seed", &text).map(Seed));
+        let beacon = content.beacon.map(|text| unhex("beacon", &text));
         let published = shuffle::Evidence {
-            commitment: unhex("commitment", &commitment)?,
-            lobby_root: unhex("lobby_root", &lobby_root)?,
-            lobby_len,
-            lane_lens,
-            seed: match seed {
-                Some(seed) => Some(Seed(unhex("seed", &seed)?)),
-                None => None,
-            },
-            beacon: match &beacon {
-                Some(beacon) => Some(unhex("beacon", beacon)?),
-                None => None,
-            },
-            removals: removals.iter().map(removal).collect(),
+            commitment: unhex("commitment", &content.commitment)?,
+            lobby_root: unhex("lobby_root", &content.lobby_root)?,
+            lobby_len: content.lobby_len,
+            lane_lens: content.lane_lens,
+            seed: seed.transpose()?,
+            beacon: beacon.transpose()?,
+            removals: content.removals.iter().map(decode_removal).collect(),
         };
-        shuffle::verify(&published, &lines).map_err(Untrue::Misfit)?;
+        shuffle::verify(&published, &lines).map_err(EvidenceError::Misfit)?;
         Ok(Verdict {
-            event_id,
+            event_id: content.event_id,
             key_id: evidence.key_id,
             visitors: lines.len(),
-            lobby: lobby_len,
-            released: lines
-                .iter()
-                .filter(|line| line.released_as.is_some())
-                .count(),
-            removed: removals.len(),
-            has_beacon: beacon.is_some(),
+            lobby: content.lobby_len,
+            released: lines.iter().filter(|it| it.released_as.is_some()).count(),
+            removed: content.removals.len(),
+            has_beacon: published.beacon.is_some(),
         })
     }
 
-    fn verify_signature(&self, expected: Option<&str>) -> Result<(), Untrue> {
-        let Evidence {
-            content,
-            key_id,
-            public_key,
-            signature,
-        } = self;
-        let public: [u8; 32] = unhex("public_key", public_key)?;
-        let signature: [u8; 64] = unhex("signature", signature)?;
+    fn verify_signature(&self, expected: Option<&str>) -> Result<(), EvidenceError> {
+        let public: [u8; 32] = unhex("public_key", &self.public_key)?;
+        let signature = Signature::from_bytes(&unhex("signature", &self.signature)?);
         let found = onsale_auth::pass::key_id_of(&public);
         if let Some(expected) = expected.filter(|expected| *expected != found) {
-            return Err(Untrue::OtherKey {
+            return Err(EvidenceError::OtherKey {
                 found,
                 expected: expected.to_owned(),
             });
         }
         let is_signed = VerifyingKey::from_bytes(&public).is_ok_and(|key| {
-            key.verify_strict(&bytes(content), &Signature::from_bytes(&signature))
+            key.verify_strict(&to_json(&self.content), &signature)
                 .is_ok()
         });
-        match is_signed && found == *key_id {
-            true => Ok(()),
-            false => Err(Untrue::Signature {
-                key_id: key_id.clone(),
-            }),
+        if !is_signed || found != self.key_id {
+            let key_id = self.key_id.clone();
+            return Err(EvidenceError::Signature { key_id });
         }
+        Ok(())
     }
 }
 
-fn gone(removal: &Removal) -> Gone {
-    Gone {
+fn encode_removal(removal: &Removal) -> Departure {
+    Departure {
         number: removal.number,
         at_ms: removal.at_ms,
         reason: match removal.reason {
@@ -277,16 +252,16 @@ fn gone(removal: &Removal) -> Gone {
     }
 }
 
-fn removal(gone: &Gone) -> Removal {
+fn decode_removal(departure: &Departure) -> Removal {
     Removal {
-        number: gone.number,
-        at_ms: gone.at_ms,
-        reason: gone.reason.map_or(Reason::Left, Reason::Rule),
+        number: departure.number,
+        at_ms: departure.at_ms,
+        reason: departure.reason.map_or(Reason::Left, Reason::Rule),
     }
 }
 
-fn came(line: &Line) -> Came {
-    Came {
+fn encode_visitor(line: &Line) -> Visitor {
+    Visitor {
         visitor: format!("{:032x}", line.visitor.0),
         lane: line.lane,
         place: line.place,
@@ -296,20 +271,20 @@ fn came(line: &Line) -> Came {
     }
 }
 
-fn line(came: &Came) -> Result<Line, Untrue> {
-    let visitor: [u8; 16] = unhex("visitor", &came.visitor)?;
+fn decode_visitor(entry: &Visitor) -> Result<Line, EvidenceError> {
+    let visitor: [u8; 16] = unhex("visitor", &entry.visitor)?;
     Ok(Line {
         visitor: VisitorId(u128::from_be_bytes(visitor)),
-        lane: came.lane,
-        place: came.place,
-        party: came.party,
-        passed_with: came.passed_with,
-        released_as: came.released_as,
+        lane: entry.lane,
+        place: entry.place,
+        party: entry.party,
+        passed_with: entry.passed_with,
+        released_as: entry.released_as,
     })
 }
 
-fn bytes(value: &impl Serialize) -> Vec<u8> {
-    // Numbers, texts and lists: nothing that JSON has no words for.
+fn to_json(value: &impl Serialize) -> Vec<u8> {
+    // Serialising numbers, strings and lists cannot fail.
     serde_json::to_vec(value).unwrap_or_default()
 }
 
@@ -317,16 +292,16 @@ pub fn hex(bytes: &[u8]) -> String {
     hex::encode(bytes)
 }
 
-pub fn unhex<const N: usize>(field: &'static str, text: &str) -> Result<[u8; N], Untrue> {
-    let wrong = || Untrue::Hex { field, bytes: N };
+pub fn unhex<const N: usize>(field: &'static str, text: &str) -> Result<[u8; N], EvidenceError> {
+    let invalid = || EvidenceError::Hex { field, bytes: N };
     let (pairs, rest) = text.as_bytes().as_chunks::<2>();
     if pairs.len() != N || !rest.is_empty() {
-        return Err(wrong());
+        return Err(invalid());
     }
     let mut bytes = [0; N];
     for (byte, pair) in bytes.iter_mut().zip(pairs) {
-        let digits = std::str::from_utf8(pair).map_err(|_| wrong())?;
-        *byte = u8::from_str_radix(digits, 16).map_err(|_| wrong())?;
+        let digits = std::str::from_utf8(pair).map_err(|_| invalid())?;
+        *byte = u8::from_str_radix(digits, 16).map_err(|_| invalid())?;
     }
     Ok(bytes)
 }
@@ -340,7 +315,7 @@ mod tests {
     use super::*;
 
     fn file() -> Vec<u8> {
-        let everybodys = LaneRules {
+        let lane = LaneRules {
             channel: None,
             class: None,
             weight: 1,
@@ -353,7 +328,7 @@ mod tests {
             pass_life_ms: 600_000,
             pass_tickets: 4,
             ceilings: Ceilings::default(),
-            lanes: vec![everybodys],
+            lanes: vec![lane],
         };
         let mut room = WaitingRoom::new(1, plan).unwrap();
         for visitor in 1..=20 {
@@ -378,18 +353,11 @@ mod tests {
     }
 
     #[test]
-    fn true_as_it_was_published_and_false_after_any_change() {
+    fn evidence_verifies_only_if_unchanged() {
         let good = file();
         let verdict = Evidence::verify(&good, None).unwrap();
-        assert_eq!(
-            (
-                verdict.visitors,
-                verdict.lobby,
-                verdict.released,
-                verdict.removed
-            ),
-            (20, 20, 5, 1)
-        );
+        assert_eq!((verdict.visitors, verdict.lobby), (20, 20));
+        assert_eq!((verdict.released, verdict.removed), (5, 1));
         let key_id = verdict.key_id.as_str();
         assert!(Evidence::verify(&good, Some(key_id)).is_ok());
         assert!(Evidence::verify(&good, Some("0000000000000000")).is_err());
@@ -397,42 +365,45 @@ mod tests {
             for bit in [0, 1, 4] {
                 let mut changed = good.clone();
                 changed[at] ^= 1 << bit;
-                let told = Evidence::verify(&changed, None);
-                assert!(told.is_err(), "byte {at}: {told:?}");
+                let result = Evidence::verify(&changed, None);
+                assert!(result.is_err(), "byte {at}: {result:?}");
             }
             assert!(Evidence::verify(&good[..at], None).is_err());
         }
     }
 
-    /// Whoever has the key and signs anew is still found out by the shuffle itself.
+    /// Recomputing the shuffle exposes even a forger who has the signing key.
     #[test]
-    fn a_new_signature_does_not_make_another_sequence_true() {
+    fn forged_order_is_detected_despite_valid_signature() {
         let key = PassKey::new([1; 32], 0);
         let evidence: Evidence = serde_json::from_slice(&file()).unwrap();
-        let again = |change: &dyn Fn(&mut Content)| {
+        let verify_forged = |change: &dyn Fn(&mut Content)| {
             let mut evidence = evidence.clone();
             change(&mut evidence.content);
-            let signed = SigningKey::from_bytes(&key.secret).sign(&bytes(&evidence.content));
-            evidence.signature = hex(&signed.to_bytes());
+            let signature = SigningKey::from_bytes(&key.secret).sign(&to_json(&evidence.content));
+            evidence.signature = hex(&signature.to_bytes());
             Evidence::verify(&evidence.to_bytes(), None)
         };
-        assert!(again(&|_| {}).is_ok());
-        let misfits = [
-            again(&|content| content.visitors.swap(0, 1)),
-            again(&|content| content.visitors[5].place ^= 1),
-            again(&|content| content.visitors[7].visitor.replace_range(31.., "f")),
-            again(&|content| content.seed = Some("00".repeat(32))),
-            again(&|content| content.beacon = None),
-            again(&|content| content.removals.clear()),
-            again(&|content| content.lobby_len -= 1),
-            again(&|content| {
-                let waits = content.visitors.iter_mut();
-                let last = waits.filter(|came| came.released_as.is_none());
-                last.max_by_key(|came| came.place).unwrap().released_as = Some(5);
+        assert!(verify_forged(&|_| {}).is_ok());
+        let results = [
+            verify_forged(&|content| content.visitors.swap(0, 1)),
+            verify_forged(&|content| content.visitors[5].place ^= 1),
+            verify_forged(&|content| content.visitors[7].visitor.replace_range(31.., "f")),
+            verify_forged(&|content| content.seed = Some("00".repeat(32))),
+            verify_forged(&|content| content.beacon = None),
+            verify_forged(&|content| content.removals.clear()),
+            verify_forged(&|content| content.lobby_len -= 1),
+            verify_forged(&|content| {
+                let visitors = content.visitors.iter_mut();
+                let waiting = visitors.filter(|it| it.released_as.is_none());
+                waiting.max_by_key(|it| it.place).unwrap().released_as = Some(5);
             }),
         ];
-        for (change, told) in misfits.into_iter().enumerate() {
-            assert!(matches!(told, Err(Untrue::Misfit(_))), "{change}: {told:?}");
+        for (change, result) in results.into_iter().enumerate() {
+            assert!(
+                matches!(result, Err(EvidenceError::Misfit(_))),
+                "{change}: {result:?}"
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Tokens that stand for a key for a while, so that the key itself travels once: JSON web tokens that the cluster signs.
-//! What they may do is looked up with the key each time, so they end when it is revoked.
+//! Short-lived access tokens, so that an API key or password need be sent only once. They are JWTs signed by the
+//! cluster. A token's permissions are looked up from its key on every use, so revoking the key revokes the token.
 
 use std::time::Duration;
 
@@ -12,15 +12,17 @@ use sha2::{Digest as _, Sha256};
 use crate::identity::Refused;
 use crate::pass::{Parts, PassKey};
 
-/// Who issues them, and for whom they are.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::AccessClaims as StandsFor;
+
+/// Both the issuer and the audience of these tokens.
 pub const ISSUER: &str = "onsale";
 
-/// Tells them from passes of visitors, which the same keys sign (RFC 9068).
+/// Distinguishes access tokens from waiting-room passes, which the same keys sign (RFC 9068).
 const TYPE: &str = "at+jwt";
 const ALGORITHM: &str = "EdDSA";
 
-/// Clocks of nodes differ by this much at most.
-const AHEAD_MAX_MS: u64 = 10_000;
+const CLOCK_SKEW_MS: u64 = 10_000;
 
 #[derive(Serialize, Deserialize)]
 struct Header<'a> {
@@ -36,35 +38,35 @@ struct Body {
     sub: String,
     iat: u64,
     exp: u64,
-    /// Of which key under this id.
+    /// A digest of the key's fingerprint, so that the token is void if the key is replaced.
     key: String,
 }
 
-/// What a token says.
+/// The claims of a verified token.
 #[derive(Debug, PartialEq, Eq)]
-pub struct StandsFor {
+pub struct AccessClaims {
     pub key_id: String,
     pub ends_ms: u64,
     digest: String,
 }
 
-impl StandsFor {
-    /// Returns whether the key is still the one that it was made for.
-    pub fn is_for(&self, mark: &[u8]) -> bool {
-        self.digest == digest(mark)
+impl AccessClaims {
+    /// Returns whether the token was issued for the key with this fingerprint.
+    pub fn is_for(&self, fingerprint: &[u8]) -> bool {
+        self.digest == digest(fingerprint)
     }
 }
 
-fn digest(mark: &[u8]) -> String {
-    URL_SAFE_NO_PAD.encode(&Sha256::digest(mark)[..12])
+fn digest(fingerprint: &[u8]) -> String {
+    URL_SAFE_NO_PAD.encode(&Sha256::digest(fingerprint)[..12])
 }
 
-/// Signs one and says when it ends; `None` while the cluster has no key to sign with.
+/// Returns a signed token and its expiry, or `None` if the cluster has no signing key yet.
 pub fn sign(
     keys: &[PassKey],
     key_id: &str,
-    mark: &[u8],
-    life: Duration,
+    fingerprint: &[u8],
+    ttl: Duration,
     now_ms: u64,
 ) -> Option<(String, u64)> {
     let key = keys.first()?;
@@ -73,14 +75,14 @@ pub fn sign(
         kid: &key.key_id,
         typ: TYPE,
     };
-    let ends_ms = now_ms + life.as_millis() as u64;
+    let ends_ms = now_ms + ttl.as_millis() as u64;
     let body = Body {
         iss: ISSUER.into(),
         aud: ISSUER.into(),
         sub: key_id.into(),
         iat: now_ms / 1000,
         exp: ends_ms / 1000,
-        key: digest(mark),
+        key: digest(fingerprint),
     };
     let mut text = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&header).ok()?);
     text.push('.');
@@ -91,9 +93,9 @@ pub fn sign(
     Some((text, ends_ms))
 }
 
-/// Reads one that this cluster has signed.
-pub fn read(keys: &[PassKey], token: &str, now_ms: u64) -> Result<StandsFor, Refused> {
-    let parts = Parts::of(token.as_bytes()).ok_or(Refused::Invalid)?;
+/// Verifies a token that this cluster has signed.
+pub fn read(keys: &[PassKey], token: &str, now_ms: u64) -> Result<AccessClaims, Refused> {
+    let parts = Parts::parse(token.as_bytes()).ok_or(Refused::Invalid)?;
     let header = serde_json::from_slice(&parts.header);
     let Header { alg, kid, typ } = header.map_err(|_| Refused::Invalid)?;
     if alg != ALGORITHM || typ != TYPE {
@@ -104,32 +106,24 @@ pub fn read(keys: &[PassKey], token: &str, now_ms: u64) -> Result<StandsFor, Ref
         .find(|key| key.key_id == kid)
         .ok_or(Refused::Invalid)?;
     let body = parts.body_signed_by(&key.public).ok_or(Refused::Invalid)?;
-    let body = serde_json::from_slice(&body);
-    let Body {
-        aud,
-        sub,
-        iat,
-        exp,
-        key,
-        ..
-    } = body.map_err(|_| Refused::Invalid)?;
-    let ends_ms = exp.saturating_mul(1000);
-    if aud != ISSUER {
+    let body: Body = serde_json::from_slice(&body).map_err(|_| Refused::Invalid)?;
+    let ends_ms = body.exp.saturating_mul(1000);
+    if body.aud != ISSUER {
         Err(Refused::OtherAudience)
     } else if ends_ms <= now_ms {
         Err(Refused::Ended)
-    } else if iat.saturating_mul(1000) > now_ms.saturating_add(AHEAD_MAX_MS) {
+    } else if body.iat.saturating_mul(1000) > now_ms.saturating_add(CLOCK_SKEW_MS) {
         Err(Refused::NotYet)
     } else {
-        Ok(StandsFor {
-            key_id: sub,
+        Ok(AccessClaims {
+            key_id: body.sub,
             ends_ms,
-            digest: key,
+            digest: body.key,
         })
     }
 }
 
-/// Who a token says has issued it, before anything is checked.
+/// Returns a token's `iss` claim, without verifying the token.
 pub fn issuer_of(token: &str) -> Option<String> {
     #[derive(Deserialize)]
     struct Issued {
@@ -149,20 +143,20 @@ mod tests {
     use super::*;
 
     const NOW_MS: u64 = 1_800_000_000_000;
-    const LIFE: Duration = Duration::from_secs(600);
+    const TTL: Duration = Duration::from_secs(600);
 
     fn keys() -> Vec<PassKey> {
         vec![PassKey::new([1; 32], 0), PassKey::new([2; 32], 0)]
     }
 
     #[test]
-    fn a_token_is_good_for_its_time_and_its_key() {
-        let (token, ends_ms) = sign(&keys(), "00ab12cd", b"hash", LIFE, NOW_MS).unwrap();
+    fn token_is_valid_only_for_its_lifetime_and_key() {
+        let (token, ends_ms) = sign(&keys(), "00ab12cd", b"hash", TTL, NOW_MS).unwrap();
         assert_eq!(issuer_of(&token).as_deref(), Some(ISSUER));
         let read = |now_ms| read(&keys(), &token, now_ms);
-        let stands = read(NOW_MS).unwrap();
-        assert_eq!((&*stands.key_id, stands.ends_ms), ("00ab12cd", ends_ms));
-        assert!(stands.is_for(b"hash") && !stands.is_for(b"another"));
+        let claims = read(NOW_MS).unwrap();
+        assert_eq!((&*claims.key_id, claims.ends_ms), ("00ab12cd", ends_ms));
+        assert!(claims.is_for(b"hash") && !claims.is_for(b"another"));
         assert_eq!(read(ends_ms), Err(Refused::Ended));
         assert_eq!(read(NOW_MS - 60_000), Err(Refused::NotYet));
         let others = [PassKey::new([3; 32], 0)];
@@ -170,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pass_of_a_visitor_opens_nothing_else() {
+    fn waiting_room_pass_is_not_an_access_token() {
         use domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
 
         use crate::pass;
@@ -187,6 +181,6 @@ mod tests {
         let pass = pass::sign(&keys(), &claims, NOW_MS).unwrap();
         assert_eq!(issuer_of(&pass), None);
         assert_eq!(read(&keys(), &pass, NOW_MS), Err(Refused::Invalid));
-        assert!(sign(&[], "key", b"", LIFE, NOW_MS).is_none());
+        assert!(sign(&[], "key", b"", TTL, NOW_MS).is_none());
     }
 }

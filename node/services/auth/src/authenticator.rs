@@ -1,5 +1,5 @@
-//! Who a call comes from: its `authorization` against the keys of the cluster map, whether it brings the key itself, a
-//! token that stands for it, or a certificate that names it. What the caller may do is the role's matter.
+//! Authenticates a call by its API key, access token or client certificate, against the keys in the cluster map.
+//! Authorisation is in `role`.
 //!
 //! There is no shared cache of verified keys. A connection may remember its own last one, as [`Verified`].
 
@@ -16,22 +16,22 @@ use crate::pass::PassKey;
 use crate::role::Right;
 use crate::{access_token, key};
 
-/// The keys there are at this moment: the node's copy of the cluster map.
+/// The source of current API keys, which in a node is its copy of the cluster map.
 pub trait Keys: Send + Sync + 'static {
-    /// Returns whether these are the cluster's keys. A node that joins has none yet, and then those of the past.
+    /// Returns whether the keys are up to date. A joining node first has none, and then outdated ones.
     fn are_known(&self) -> bool;
     fn find(&self, key_id: &str) -> Option<KeyRecord>;
-    /// Rises whenever keys or partners may have changed.
+    /// Returns a number that increases whenever keys or partners may have changed.
     fn version(&self) -> u64;
-    /// Tells each new version; `None` before this node knows any key.
+    /// Subscribes to version changes. Returns `None` until this node knows any key.
     fn versions(&self) -> Option<watch::Receiver<u64>>;
 
-    /// Unix milliseconds. Keys that end need it.
+    /// Returns the Unix time against which expiry is checked.
     fn now_ms(&self) -> u64 {
         0
     }
 
-    /// What tokens that stand for keys are signed with.
+    /// Returns the keys that sign access tokens.
     fn signing_keys(&self) -> Vec<PassKey> {
         Vec::new()
     }
@@ -44,7 +44,7 @@ pub struct Authenticator {
     issuers: Arc<Issuers>,
 }
 
-/// The last credential that was accepted on a connection. It counts until it expires or any key changes.
+/// The last credential accepted on a connection. It stays valid until it expires or any key changes.
 #[derive(Clone)]
 pub struct Verified {
     authorization: Box<[u8]>,
@@ -63,8 +63,8 @@ impl Verified {
     }
 }
 
-/// An end that no clock reaches is looked at again after this.
-const LOOK_AGAIN: Duration = Duration::from_secs(3600);
+/// The longest time between two checks of an open stream's credential.
+const RECHECK_EVERY: Duration = Duration::from_secs(3600);
 
 impl Authenticator {
     pub fn new(keys: Arc<dyn Keys>) -> Authenticator {
@@ -74,7 +74,7 @@ impl Authenticator {
         }
     }
 
-    /// Also lets in the people whom these issuers vouch for.
+    /// Also accepts tokens from these OIDC issuers.
     pub fn vouched_by(self, issuers: Arc<Issuers>) -> Authenticator {
         Authenticator { issuers, ..self }
     }
@@ -85,18 +85,18 @@ impl Authenticator {
 
     /// Identifies a caller whose verified certificate names a key.
     pub fn certified(&self, key_id: &str) -> Result<Identity, Refused> {
-        self.in_time(key_id, self.record(key_id)?)
+        self.check_validity(key_id, self.record(key_id)?)
     }
 
     /// Returns the partner whose key a verified certificate names.
     pub fn certified_partner(&self, key_id: &str) -> Result<Caller, Refused> {
-        self.seller(|| self.certified(key_id))
+        self.require_partner(|| self.certified(key_id))
     }
 
-    /// The partner that the value of an `authorization` header stands for. Nobody comes in before the keys are
-    /// known: events and passes are in the same map, and would be refused for good.
+    /// Authenticates a partner by its `authorization` header. Every call is deferred until the map is up to date,
+    /// because a stale map would cause permanent rejections of events and passes.
     pub fn partner(&self, authorization: Option<&str>) -> Result<Caller, Refused> {
-        self.seller(|| self.identify(authorization))
+        self.require_partner(|| self.identify(authorization))
     }
 
     /// Like [`Authenticator::partner`], but does not verify the credential in `last` again.
@@ -132,37 +132,29 @@ impl Authenticator {
         Ok(caller)
     }
 
-    fn seller(
+    fn require_partner(
         &self,
         identify: impl FnOnce() -> Result<Identity, Refused>,
     ) -> Result<Caller, Refused> {
         if !self.keys.are_known() {
             return Err(Refused::Unknown);
         }
-        let Identity {
-            key_id,
-            role,
-            organiser,
-            partner,
-            ends_ms,
-            mark,
-        } = identify()?;
-        let partner = partner
-            .filter(|_| role.may(Right::Sell))
-            .ok_or(Refused::SellsNothing)?;
+        let identity = identify()?;
+        let partner = identity.partner.filter(|_| identity.role.may(Right::Sell));
+        let partner = partner.ok_or(Refused::SellsNothing)?;
         Ok(Caller {
             partner: partner.id,
             channel: partner.channel,
             name: partner.name.into(),
-            role,
-            organiser,
-            key_id,
-            mark,
-            ends_ms,
+            role: identity.role,
+            organiser: identity.organiser,
+            key_id: identity.key_id,
+            fingerprint: identity.fingerprint,
+            ends_ms: identity.ends_ms,
         })
     }
 
-    /// Who the value of an `authorization` header stands for.
+    /// Authenticates any caller by its `authorization` header.
     pub fn identify(&self, authorization: Option<&str>) -> Result<Identity, Refused> {
         let value = authorization.ok_or(Refused::Missing)?;
         let (scheme, text) = value.split_once(' ').ok_or(Refused::Invalid)?;
@@ -175,35 +167,30 @@ impl Authenticator {
             if record.password.is_some() || !key::matches(text, &record.salt, &record.hash) {
                 return Err(Refused::Invalid);
             }
-            return self.in_time(text.key_id, record);
+            return self.check_validity(text.key_id, record);
         }
         self.by_token(text)
     }
 
-    /// A token of this cluster stands for a key as long as that is the same; others' for whom their issuer says.
+    /// The cluster's own tokens are valid while their key is unchanged. Others are verified against their issuer.
     fn by_token(&self, text: &str) -> Result<Identity, Refused> {
         let now_ms = self.keys.now_ms();
-        match access_token::issuer_of(text)
-            .ok_or(Refused::Invalid)?
-            .as_str()
-        {
+        let issuer = access_token::issuer_of(text).ok_or(Refused::Invalid)?;
+        match issuer.as_str() {
             access_token::ISSUER => {
-                let stands = access_token::read(&self.keys.signing_keys(), text, now_ms)?;
-                if let Some(person) = self.issuers.session(&stands) {
-                    return self
-                        .keys
-                        .are_known()
-                        .then_some(person)
-                        .ok_or(Refused::Unknown);
+                let claims = access_token::read(&self.keys.signing_keys(), text, now_ms)?;
+                if let Some(person) = self.issuers.session(&claims) {
+                    let is_ready = self.keys.are_known();
+                    return is_ready.then_some(person).ok_or(Refused::Unknown);
                 }
-                let record = self.record(&stands.key_id)?;
-                if !stands.is_for(record.mark()) {
+                let record = self.record(&claims.key_id)?;
+                if !claims.is_for(record.fingerprint()) {
                     return Err(Refused::Invalid);
                 }
-                let mut identity = self.in_time(&stands.key_id, record)?;
+                let mut identity = self.check_validity(&claims.key_id, record)?;
                 identity.ends_ms = match identity.ends_ms {
-                    0 => stands.ends_ms,
-                    ends_ms => ends_ms.min(stands.ends_ms),
+                    0 => claims.ends_ms,
+                    ends_ms => ends_ms.min(claims.ends_ms),
                 };
                 Ok(identity)
             }
@@ -213,59 +200,53 @@ impl Authenticator {
     }
 
     fn record(&self, key_id: &str) -> Result<KeyRecord, Refused> {
-        self.keys
-            .find(key_id)
-            .ok_or_else(|| match self.keys.are_known() {
-                true => Refused::Invalid,
-                false => Refused::Unknown,
-            })
+        match self.keys.find(key_id) {
+            Some(record) => Ok(record),
+            None if self.keys.are_known() => Err(Refused::Invalid),
+            None => Err(Refused::Unknown),
+        }
     }
 
-    fn in_time(&self, key_id: &str, record: KeyRecord) -> Result<Identity, Refused> {
+    fn check_validity(&self, key_id: &str, record: KeyRecord) -> Result<Identity, Refused> {
         let now_ms = self.keys.now_ms();
         if record.until_ms != 0 && record.until_ms <= now_ms {
             Err(Refused::Ended)
         } else if record.from_ms > now_ms {
             Err(Refused::NotYet)
         } else {
-            Ok(Identity::of(key_id, record))
+            Ok(Identity::from_key(key_id, record))
         }
     }
 
-    /// A token that stands for a key for so long; `None` while nothing can be signed.
-    pub fn stand_in(&self, key_id: &str, life: Duration) -> Option<(String, u64)> {
+    /// Returns an access token for a key and its expiry, or `None` if the key or a signing key is missing.
+    pub fn issue_token(&self, key_id: &str, ttl: Duration) -> Option<(String, u64)> {
         let record = self.keys.find(key_id)?;
         let now_ms = self.keys.now_ms();
-        access_token::sign(
-            &self.keys.signing_keys(),
-            key_id,
-            record.mark(),
-            life,
-            now_ms,
-        )
+        let signing_keys = self.keys.signing_keys();
+        access_token::sign(&signing_keys, key_id, record.fingerprint(), ttl, now_ms)
     }
 
-    /// The hash of a person's password, and until when it opens anything.
+    /// Returns a user's password hash, if one is set and the account is currently valid.
     pub fn password(&self, name: &str) -> Option<Arc<str>> {
         let record = self.keys.find(name)?;
         let password = record
             .password
             .clone()
             .filter(|hash| crate::password::is_set(hash))?;
-        self.in_time(name, record).ok().map(|_| password)
+        self.check_validity(name, record).ok().map(|_| password)
     }
 
-    /// The map version that [`Authenticator::still_valid`] should be asked again after.
+    /// Returns the map's version. [`Authenticator::still_valid`] should be checked again when it changes.
     pub fn version(&self) -> u64 {
         self.keys.version()
     }
 
-    /// Whether a caller that came in earlier, and stays on its stream, may still call.
+    /// Returns whether the credential of an open stream is still valid.
     pub fn still_valid(&self, caller: &Caller) -> bool {
         let has_ended = caller.ends_ms != 0 && caller.ends_ms <= self.keys.now_ms();
         !has_ended
             && self.keys.find(&caller.key_id).is_some_and(|record| {
-                record.mark() == &caller.mark[..]
+                record.fingerprint() == &caller.fingerprint[..]
                     && record.organiser == caller.organiser
                     && record.partner.is_some_and(|partner| {
                         partner.id == caller.partner && partner.channel == caller.channel
@@ -273,12 +254,12 @@ impl Authenticator {
             })
     }
 
-    /// Resolves when a caller that came in earlier may call no more.
-    pub async fn shut(&self, caller: &Caller) -> Refused {
+    /// Resolves when the caller's credential expires or is revoked.
+    pub async fn until_invalid(&self, caller: &Caller) -> Refused {
         let check = || {
             let is_valid = self.still_valid(caller);
             let left = match caller.ends_ms {
-                0 => LOOK_AGAIN,
+                0 => RECHECK_EVERY,
                 ends_ms => Duration::from_millis(ends_ms.saturating_sub(self.keys.now_ms())),
             };
             if left.is_zero() {
@@ -304,15 +285,25 @@ impl Authenticator {
                     None => false,
                 }
             };
-            let goes_on = tokio::select! {
+            let is_running = tokio::select! {
                 changed = changed => changed,
-                () = tokio::time::sleep(left.min(LOOK_AGAIN)) => true,
+                () = tokio::time::sleep(left.min(RECHECK_EVERY)) => true,
             };
-            if !goes_on {
-                // Nobody changes keys any more: the node goes down.
+            if !is_running {
+                // The keys can no longer change, because the node is shutting down.
                 return std::future::pending().await;
             }
         }
+    }
+
+    #[deprecated = "renamed to `issue_token`"]
+    pub fn stand_in(&self, key_id: &str, ttl: Duration) -> Option<(String, u64)> {
+        self.issue_token(key_id, ttl)
+    }
+
+    #[deprecated = "renamed to `until_invalid`"]
+    pub async fn shut(&self, caller: &Caller) -> Refused {
+        self.until_invalid(caller).await
     }
 }
 
@@ -321,13 +312,11 @@ mod tests {
     use std::collections::BTreeMap;
     use std::sync::Mutex;
 
-    use crate::role::Role;
-
-    use crate::identity::PartnerRecord;
-
     use domain::ids::{ChannelId, PartnerId};
 
     use super::*;
+    use crate::identity::PartnerRecord;
+    use crate::role::Role;
 
     const NOW_MS: u64 = 1_800_000_000_000;
 
@@ -366,48 +355,49 @@ mod tests {
         }
     }
 
-    fn record(made: &key::NewKey, operator: bool) -> KeyRecord {
+    fn record(issued: &key::NewKey, operator: bool) -> KeyRecord {
         let partner = PartnerRecord {
             id: PartnerId(7),
             channel: ChannelId(3),
             name: "box office".into(),
         };
-        let record = KeyRecord::of_partner(partner, made.salt.clone(), made.hash.clone());
-        match operator {
-            false => record,
-            true => KeyRecord {
+        let record = KeyRecord::of_partner(partner, issued.salt.clone(), issued.hash.clone());
+        if operator {
+            KeyRecord {
                 partner: None,
                 role: Role::Operator.into(),
                 ..record
-            },
+            }
+        } else {
+            record
         }
     }
 
     #[test]
-    fn a_node_that_joins_tells_nobody_that_a_key_is_not_valid() {
+    fn joining_node_does_not_report_keys_as_invalid() {
         let partner = key::make([1; 36]);
         let table = Table::new([]);
         table.1.send_replace(0);
-        let door = Authenticator::new(table.clone());
+        let auth = Authenticator::new(table.clone());
         let bearer = format!("Bearer {}", partner.text);
-        assert_eq!(door.partner(Some(&bearer)), Err(Refused::Unknown));
+        assert_eq!(auth.partner(Some(&bearer)), Err(Refused::Unknown));
         table.change(|keys| {
             keys.insert(partner.key_id.clone(), record(&partner, false));
         });
-        assert!(door.partner(Some(&bearer)).is_ok());
+        assert!(auth.partner(Some(&bearer)).is_ok());
     }
 
     #[test]
     fn remembered_key_counts_until_it_expires_or_keys_change() {
-        let made = key::make([1; 36]);
+        let issued = key::make([1; 36]);
         let expiring = KeyRecord {
             until_ms: NOW_MS + 5,
-            ..record(&made, false)
+            ..record(&issued, false)
         };
-        let table = Table::new([(made.key_id.clone(), expiring)]);
-        let door = Authenticator::new(table.clone());
-        let (bearer, mut last) = (format!("Bearer {}", made.text), None);
-        let mut accepts = |text: &str| door.repeat_partner(text.as_bytes(), &mut last).is_ok();
+        let table = Table::new([(issued.key_id.clone(), expiring)]);
+        let auth = Authenticator::new(table.clone());
+        let (bearer, mut last) = (format!("Bearer {}", issued.text), None);
+        let mut accepts = |text: &str| auth.repeat_partner(text.as_bytes(), &mut last).is_ok();
         assert!(accepts(&bearer));
         table.0.lock().unwrap().clear();
         assert!(accepts(&bearer), "the key is not looked up again");
@@ -421,20 +411,18 @@ mod tests {
     }
 
     #[test]
-    fn only_the_right_key_opens() {
+    fn only_the_exact_key_is_accepted() {
         let (partner, operator) = (key::make([1; 36]), key::make([2; 36]));
         let table = Table::new([
             (partner.key_id.clone(), record(&partner, false)),
             (operator.key_id.clone(), record(&operator, true)),
         ]);
-        let door = Authenticator::new(table.clone());
+        let auth = Authenticator::new(table.clone());
         let bearer = |text: &str| format!("Bearer {text}");
-        let caller = door.partner(Some(&bearer(&partner.text))).expect("valid");
-        assert_eq!(
-            (caller.partner, caller.channel),
-            (PartnerId(7), ChannelId(3))
-        );
-        assert_eq!(door.partner(None), Err(Refused::Missing));
+        let caller = auth.partner(Some(&bearer(&partner.text))).expect("valid");
+        assert_eq!(caller.partner, PartnerId(7));
+        assert_eq!(caller.channel, ChannelId(3));
+        assert_eq!(auth.partner(None), Err(Refused::Missing));
         for wrong in [
             partner.text.clone(),
             bearer("nonsense"),
@@ -442,88 +430,89 @@ mod tests {
             bearer(&partner.text.replace("01010101_01", "01010101_02")),
             bearer(&key::make([3; 36]).text),
         ] {
-            assert_eq!(door.partner(Some(&wrong)), Err(Refused::Invalid), "{wrong}");
+            assert_eq!(auth.partner(Some(&wrong)), Err(Refused::Invalid), "{wrong}");
         }
-        let role = |text: &str| {
-            door.identify(Some(&bearer(text)))
-                .map(|identity| identity.role)
-        };
+        let role = |text: &str| auth.identify(Some(&bearer(text))).map(|it| it.role);
         assert_eq!(role(&partner.text), Ok(Role::Partner.into()));
         assert_eq!(role(&operator.text), Ok(Role::Operator.into()));
         assert_eq!(
-            door.partner(Some(&bearer(&operator.text))),
+            auth.partner(Some(&bearer(&operator.text))),
             Err(Refused::SellsNothing)
         );
-        assert!(door.still_valid(&caller));
+        assert!(auth.still_valid(&caller));
         table.change(|keys| drop(keys.remove(&partner.key_id)));
-        assert!(!door.still_valid(&caller));
+        assert!(!auth.still_valid(&caller));
     }
 
     #[tokio::test]
-    async fn the_door_shuts_behind_a_caller_whose_key_is_taken_away() {
+    async fn stream_ends_when_its_key_is_revoked() {
         let (first, second) = (key::make([1; 36]), key::make([2; 36]));
         let table = Table::new([
             (first.key_id.clone(), record(&first, false)),
             (second.key_id.clone(), record(&second, false)),
         ]);
-        let door = Authenticator::new(table.clone());
+        let auth = Authenticator::new(table.clone());
         let bearer = format!("Bearer {}", first.text);
-        let caller = door.partner(Some(&bearer)).expect("valid");
-        let shut = door.shut(&caller);
-        tokio::pin!(shut);
-        assert!(futures::poll!(&mut shut).is_pending());
+        let caller = auth.partner(Some(&bearer)).expect("valid");
+        let mut ended = std::pin::pin!(auth.until_invalid(&caller));
+        assert!(futures::poll!(&mut ended).is_pending());
         table.change(|keys| drop(keys.remove(&second.key_id)));
-        assert!(futures::poll!(&mut shut).is_pending(), "another's key");
+        assert!(futures::poll!(&mut ended).is_pending(), "a different key");
         table.change(|keys| drop(keys.remove(&first.key_id)));
-        assert_eq!(shut.await, Refused::Invalid);
-        assert_eq!(door.shut(&caller).await, Refused::Invalid, "at once");
+        assert_eq!(ended.await, Refused::Invalid);
+        assert_eq!(
+            auth.until_invalid(&caller).await,
+            Refused::Invalid,
+            "at once"
+        );
     }
 
     #[test]
-    fn a_key_opens_from_its_begin_to_its_end() {
-        let made = key::make([1; 36]);
-        let opens = |from_ms, until_ms| {
+    fn key_is_accepted_only_within_its_validity_period() {
+        let issued = key::make([1; 36]);
+        let check = |from_ms, until_ms| {
             let record = KeyRecord {
                 from_ms,
                 until_ms,
-                ..record(&made, false)
+                ..record(&issued, false)
             };
-            let door = Authenticator::new(Table::new([(made.key_id.clone(), record)]));
-            door.partner(Some(&format!("Bearer {}", made.text)))
+            let auth = Authenticator::new(Table::new([(issued.key_id.clone(), record)]));
+            auth.partner(Some(&format!("Bearer {}", issued.text)))
                 .map(|_| ())
         };
-        assert_eq!(opens(0, 0), Ok(()));
-        assert_eq!(opens(NOW_MS, NOW_MS + 1), Ok(()));
-        assert_eq!(opens(0, NOW_MS), Err(Refused::Ended));
-        assert_eq!(opens(NOW_MS + 1, 0), Err(Refused::NotYet));
+        assert_eq!(check(0, 0), Ok(()));
+        assert_eq!(check(NOW_MS, NOW_MS + 1), Ok(()));
+        assert_eq!(check(0, NOW_MS), Err(Refused::Ended));
+        assert_eq!(check(NOW_MS + 1, 0), Err(Refused::NotYet));
     }
 
     #[test]
-    fn a_token_stands_for_its_key_until_that_is_another() {
+    fn token_is_void_once_its_key_is_replaced() {
         let (first, second) = (key::make([1; 36]), key::make([2; 36]));
         let table = Table::new([(first.key_id.clone(), record(&first, true))]);
-        let door = Authenticator::new(table.clone());
-        let (token, ends_ms) = door
-            .stand_in(&first.key_id, Duration::from_secs(600))
+        let auth = Authenticator::new(table.clone());
+        let (token, ends_ms) = auth
+            .issue_token(&first.key_id, Duration::from_secs(600))
             .unwrap();
         let bearer = format!("Bearer {token}");
-        let identity = door.identify(Some(&bearer)).unwrap();
-        assert_eq!(
-            (identity.role, identity.ends_ms),
-            (Role::Operator.into(), ends_ms)
-        );
+        let identity = auth.identify(Some(&bearer)).unwrap();
+        assert_eq!(identity.role, Role::Operator);
+        assert_eq!(identity.ends_ms, ends_ms);
         assert_eq!(ends_ms, NOW_MS + 600_000);
         table.change(|keys| drop(keys.insert(first.key_id.clone(), record(&second, true))));
-        assert_eq!(door.identify(Some(&bearer)), Err(Refused::Invalid));
+        assert_eq!(auth.identify(Some(&bearer)), Err(Refused::Invalid));
     }
 
     #[test]
-    fn a_certificate_opens_as_long_as_its_key_does() {
-        let made = key::make([1; 36]);
-        let table = Table::new([(made.key_id.clone(), record(&made, false))]);
-        let door = Authenticator::new(table.clone());
-        assert!(door.certified_partner(&made.key_id).is_ok());
+    fn certificate_is_void_once_its_key_is_revoked() {
+        let issued = key::make([1; 36]);
+        let table = Table::new([(issued.key_id.clone(), record(&issued, false))]);
+        let auth = Authenticator::new(table.clone());
+        assert!(auth.certified_partner(&issued.key_id).is_ok());
         table.change(BTreeMap::clear);
-        assert_eq!(door.certified_partner(&made.key_id), Err(Refused::Invalid));
+        assert_eq!(
+            auth.certified_partner(&issued.key_id),
+            Err(Refused::Invalid)
+        );
     }
 }

@@ -1,7 +1,7 @@
-//! Breakers for outside services: payment providers, CAPTCHA services and the destinations of letters.
+//! Circuit breakers for payment providers, CAPTCHA services and notification destinations.
 //!
-//! A breaker only says whether to call now. Money and letters stay due in their sale, so a call that is not made is
-//! deferred and never lost. Each node has its own; the engine's `shedding` applies what operators set for all.
+//! Payments and notifications remain due in their sale, so a blocked call is deferred, never lost. Each node has its
+//! own breakers. The engine's `shedding` module applies operators' cluster-wide overrides to them.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,18 +15,19 @@ use tokio::time::{Instant, sleep};
 
 const LOG_TARGET: &str = "onsale::breaker";
 
-/// Failures in a row that open a breaker.
+/// The number of consecutive failures that opens a breaker.
 const FAILURES_MAX: u32 = 5;
 /// The time between a failure and the next probe.
 const PAUSE: Duration = Duration::from_secs(3);
-/// Older failures say nothing of a service. Longer than any caller's back-off.
-const FORGOTTEN: Duration = Duration::from_secs(600);
+/// Older failures are ignored. This must exceed every caller's backoff.
+const FAILURE_TTL: Duration = Duration::from_secs(600);
 const PROBE_POLL: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Payment,
     Captcha,
+    /// A notification destination.
     Post,
 }
 
@@ -57,7 +58,7 @@ pub enum Standing {
     HeldOpen,
 }
 
-/// The breaker of one service. Clones share it. The default is none, and lets every call pass.
+/// One service's circuit breaker, shared between clones. The default is disabled, and allows every call.
 #[derive(Clone, Debug, Default)]
 pub struct Breaker(Option<Arc<Shared>>);
 
@@ -74,16 +75,16 @@ struct State {
     failed_at: Option<Instant>,
     is_probing: bool,
     is_held_open: bool,
-    /// The time of the operator's last setting, Unix milliseconds.
+    /// The Unix time of the last manual override.
     set_at_ms: u64,
 }
 
-/// The call is not to be made now.
+/// The breaker is open, so the call must be postponed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("its circuit breaker is open")]
 pub struct Deferred;
 
-/// The permission for one call. Dropped without `settle`, it says nothing of the service.
+/// Permission for one call. If it is dropped without `settle`, the call counts as neither success nor failure.
 #[derive(Debug)]
 pub struct Permit {
     breaker: Breaker,
@@ -95,7 +96,7 @@ impl Breaker {
         let mut is_probe = false;
         if let Some(shared) = &self.0 {
             let mut state = shared.lock();
-            if state.is_shut() {
+            if state.blocks_calls() {
                 shared.deferred.fetch_add(1, Ordering::Relaxed);
                 return Err(Deferred);
             }
@@ -108,7 +109,7 @@ impl Breaker {
         })
     }
 
-    /// Waits for the end of a probe that is under way, then as `admit`. So a backlog follows a good probe at once.
+    /// Like `admit`, but first waits for a running probe, so that a backlog proceeds as soon as the probe succeeds.
     pub async fn admit_behind_probe(&self) -> Result<Permit, Deferred> {
         while self.read(|state| state.is_probing) {
             sleep(PROBE_POLL).await;
@@ -121,7 +122,7 @@ impl Breaker {
         standing.unwrap_or(Standing::Closed)
     }
 
-    /// Returns the failures in a row.
+    /// Returns the number of consecutive failures.
     pub fn failures(&self) -> u32 {
         self.read(State::failures)
     }
@@ -132,10 +133,10 @@ impl Breaker {
         shared.map_or(0, |shared| shared.deferred.load(Ordering::Relaxed))
     }
 
-    /// Applies an operator's last setting. A new one forgets the failures before it.
-    pub fn follow(&self, brake: Option<&PutBrake>, now_ms: u64) {
+    /// Applies the operator's latest manual override. A new one resets the failure count.
+    pub fn follow(&self, manual: Option<&PutBrake>, now_ms: u64) {
         let Some(shared) = &self.0 else { return };
-        let (set_at_ms, until_ms) = brake.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
+        let (set_at_ms, until_ms) = manual.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
         let mut state = shared.lock();
         if std::mem::replace(&mut state.set_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0 {
             state.failures = 0;
@@ -158,7 +159,7 @@ impl PartialEq for Breaker {
 impl Eq for Breaker {}
 
 impl Permit {
-    /// Notes whether the service has answered. A refusal is an answer.
+    /// Records whether the service responded. A rejection counts as a response.
     pub fn settle(self, has_answered: bool) {
         let Some(shared) = &self.breaker.0 else {
             return;
@@ -203,7 +204,7 @@ impl State {
     }
 
     fn failures(&self) -> u32 {
-        if self.has_failed_within(FORGOTTEN) {
+        if self.has_failed_within(FAILURE_TTL) {
             self.failures
         } else {
             0
@@ -222,7 +223,7 @@ impl State {
         }
     }
 
-    fn is_shut(&self) -> bool {
+    fn blocks_calls(&self) -> bool {
         match self.standing() {
             Standing::Closed => false,
             Standing::HalfOpen => self.is_probing,
@@ -236,7 +237,7 @@ impl State {
 pub struct Breakers(Arc<Mutex<BTreeMap<String, (Kind, Breaker)>>>);
 
 impl Breakers {
-    /// Returns the breaker of a service, which is made at the first call.
+    /// Returns a service's breaker, creating it on first use.
     pub fn of(&self, kind: Kind, service: &str) -> Breaker {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let entry = all.entry(format!("{}:{service}", kind.name()));
@@ -274,7 +275,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn only_failures_in_a_row_open_it_and_one_good_probe_closes_it() {
+    async fn breaker_opens_on_consecutive_failures_and_closes_after_a_probe() {
         let breaker = failing(FAILURES_MAX - 1);
         breaker.admit().expect("is closed").settle(true);
         fail(&breaker, FAILURES_MAX);
@@ -286,26 +287,24 @@ mod tests {
         drop(breaker.admit().expect("a probe that is given up"));
         let probe = breaker.admit().expect("the next probe");
         assert!(breaker.admit().is_err(), "one probe at a time");
-        let mut behind = Box::pin(breaker.admit_behind_probe());
-        assert!(futures::poll!(&mut behind).is_pending());
+        let mut queued = Box::pin(breaker.admit_behind_probe());
+        assert!(futures::poll!(&mut queued).is_pending());
         probe.settle(true);
-        assert!(behind.await.is_ok());
-        assert_eq!(
-            (breaker.standing(), breaker.deferred()),
-            (Standing::Closed, 2)
-        );
+        assert!(queued.await.is_ok());
+        assert_eq!(breaker.standing(), Standing::Closed);
+        assert_eq!(breaker.deferred(), 2);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn held_open_it_makes_no_probe_and_closing_it_counts_once() {
+    async fn override_blocks_probes_and_resets_failures_only_once() {
         let breaker = failing(FAILURES_MAX);
         let set = |set_at_ms, until_ms| {
-            let brake = PutBrake {
+            let manual = PutBrake {
                 set_at_ms,
                 until_ms,
                 ..PutBrake::default()
             };
-            breaker.follow(Some(&brake), 5);
+            breaker.follow(Some(&manual), 5);
         };
         set(1, 6);
         advance(2 * PAUSE).await;
@@ -314,10 +313,8 @@ mod tests {
         fail(&breaker, FAILURES_MAX);
         set(2, 0);
         assert_eq!(breaker.standing(), Standing::Open);
-        advance(FORGOTTEN).await;
-        assert_eq!(
-            (breaker.standing(), breaker.failures()),
-            (Standing::Closed, 0)
-        );
+        advance(FAILURE_TTL).await;
+        assert_eq!(breaker.standing(), Standing::Closed);
+        assert_eq!(breaker.failures(), 0);
     }
 }

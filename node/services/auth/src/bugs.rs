@@ -1,27 +1,27 @@
-//! Deliberate bugs of the gateway and the partners' services, for proving that the simulation would
-//! find them. As in `cluster::bugs`: nothing of it is compiled without the feature `bugs`.
+//! Deliberate bugs in the gateway and the partner API, which prove that the simulation would detect them. As with
+//! `cluster::bugs`, they are compiled only with the `bugs` feature.
 
 cluster::deliberate_bugs! {
-    /// What is sent again gets a key of its own.
+    /// A retry gets a new idempotency key.
     SentAgainUnderNewKey => "the gateway sends again under a new key",
-    /// What was sent over a stream that broke is told never to have been sent.
+    /// Calls that were sent on a stream that then broke are reported as unsent.
     SentIsNeverSent => "what a broken link had sent is reported as never sent",
-    /// A failure of the second attempt is told although the first may still happen.
+    /// A retry's failure is reported although the first attempt may still be applied.
     DoubtForgotten => "a failed second attempt hides the first",
     /// An order is looked up without proof of leadership.
     OrderUnproved => "an order is read from a leader that is none any more",
-    /// A place that was asked for as proved is told as the leader's copy has it.
+    /// A queue position is read without the proof of leadership that the caller requested.
     PlaceUnproved => "a proved place is told without proof",
     /// A pass is denied without proof of leadership.
     ClaimUnproved => "a pass is denied by a leader that is none any more",
-    /// Whatever is brought is taken for the answer to a challenge.
+    /// Any solution to a challenge is accepted.
     AnswerUnchecked => "any answer meets a challenge",
-    /// What one node asks for is nothing to the others.
+    /// One node's challenge is not valid on the others.
     ChallengeOfNode => "each node asks for a challenge of its own",
-    /// Who comes again and again with one device is somebody new each time.
+    /// Repeated joins from one device count as new devices.
     DevicesUncounted => "joins with one device are not counted",
-    /// What became of holds is not minded when their buyers come.
+    /// Risk scoring ignores a visitor's abandoned holds.
     HoldsUnminded => "abandoned holds are not minded",
-    /// Who is slow comes in with the others.
+    /// Visitors who should be deprioritised as bots queue with everyone else.
     SlowIsWelcome => "who comes like a bot waits with everybody",
 }

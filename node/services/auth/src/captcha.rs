@@ -1,5 +1,5 @@
-//! CAPTCHA services as the challenge of a waiting room. The shop shows the service's widget, and the
-//! node asks the service about the token that comes of it. Called by `waiting_room/entry.rs`.
+//! Verifies CAPTCHAs when visitors join a waiting room. The shop shows the service's widget, and the node checks the
+//! resulting token with that service.
 
 mod config;
 mod siteverify;
@@ -19,22 +19,25 @@ use crate::trust::Trust;
 pub use self::config::{Asks, CaptchaConfig, Service, WhenDown};
 pub use self::siteverify::Finding;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Submission as Shown;
+
 const LOG_TARGET: &str = "onsale::access::captcha";
 
-/// The longest token that a join may bring.
+/// The size limit of a token in a join request.
 pub const TOKEN_BYTES_MAX: usize = 16 << 10;
-/// Checks under way at one service from this node. Each takes a thread.
+/// The most concurrent checks at one service. Each takes a thread.
 const CHECKS_MAX: usize = 128;
-/// Services take a token once, but a join may be repeated. Good tokens are remembered for that.
+/// A service accepts a token only once, but a join may be retried, so valid tokens are cached.
 const PASSED_MAX: usize = 1 << 16;
-const PASSED_LIFE: Duration = Duration::from_secs(300);
+const PASSED_TTL: Duration = Duration::from_secs(300);
 
 /// The CAPTCHA services of a node. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Captchas(Vec<Arc<Captcha>>);
 
 impl Captchas {
-    /// Prepares the clients, and connects to nothing.
+    /// Creates the clients without connecting.
     pub fn open(configs: &[CaptchaConfig], breakers: &Breakers) -> anyhow::Result<Captchas> {
         let captchas = configs.iter().enumerate().map(|(at, config)| {
             let before = configs[..at].iter();
@@ -68,8 +71,8 @@ pub struct Captcha {
     passed: Mutex<Generations<[u8; 16], Instant>>,
 }
 
-/// A token and the visitor who shows it.
-pub struct Shown {
+/// A token and the visitor who submitted it.
+pub struct Submission {
     pub event: SaleId,
     pub partner: PartnerId,
     pub visitor: VisitorId,
@@ -93,53 +96,53 @@ impl Captcha {
         })
     }
 
-    /// Asks the service about a token. Returns `None`, with the token unspent, while too many checks are under way.
+    /// Verifies a token. Returns `None`, and leaves the token unspent, if too many checks are in progress.
     ///
-    /// The check goes on if the caller stops waiting, so that a repeated join finds a good token remembered.
-    pub async fn check(self: Arc<Self>, shown: Shown) -> Option<Finding> {
-        let mark = shown.mark();
-        if self.has_passed(&mark) {
+    /// The check continues if the caller stops waiting, so that a retried join finds the result cached.
+    pub async fn check(self: Arc<Self>, input: Submission) -> Option<Finding> {
+        let digest = input.digest();
+        if self.has_passed(&digest) {
             return Some(Finding::Passed);
         }
-        if !siteverify::may_be_token(&self.config, &shown.token) {
+        if !siteverify::may_be_token(&self.config, &input.token) {
             return Some(Finding::Refused("invalid"));
         }
         let permit = match self.breaker.admit() {
             Ok(permit) => permit,
             Err(deferred) => return Some(Finding::Down(deferred.to_string())),
         };
-        let turn = Arc::clone(&self.checks).try_acquire_owned().ok()?;
-        let ask = move || {
-            let _turn = turn;
-            let finding = siteverify::ask(&self.agent, &self.config, &shown.token, mark);
+        let slot = Arc::clone(&self.checks).try_acquire_owned().ok()?;
+        let verify = move || {
+            let _slot = slot;
+            let finding = siteverify::verify(&self.agent, &self.config, &input.token, digest);
             permit.settle(!matches!(finding, Finding::Down(_)));
             match &finding {
                 Finding::Passed => {
                     let mut passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
-                    passed.touch(mark, Instant::now);
+                    passed.touch(digest, Instant::now);
                 }
                 Finding::Refused(_) => {}
-                Finding::Down(why) => {
+                Finding::Down(reason) => {
                     let service = self.config.service.name();
-                    tracing::warn!(target: LOG_TARGET, service, why, "a CAPTCHA cannot be checked");
+                    tracing::warn!(target: LOG_TARGET, service, why = reason, "a CAPTCHA cannot be checked");
                 }
             }
             finding
         };
-        tokio::task::spawn_blocking(ask).await.ok()
+        tokio::task::spawn_blocking(verify).await.ok()
     }
 
-    fn has_passed(&self, mark: &[u8; 16]) -> bool {
+    fn has_passed(&self, digest: &[u8; 16]) -> bool {
         let passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
         passed
-            .get(mark)
-            .is_some_and(|at| at.elapsed() < PASSED_LIFE)
+            .get(digest)
+            .is_some_and(|at| at.elapsed() < PASSED_TTL)
     }
 }
 
-impl Shown {
+impl Submission {
     /// Returns a hash that is the same on every node, and differs for another visitor with the same token.
-    fn mark(&self) -> [u8; 16] {
+    fn digest(&self) -> [u8; 16] {
         let hash = Sha256::new()
             .chain_update(self.event.0.to_be_bytes())
             .chain_update(self.partner.0.to_be_bytes())

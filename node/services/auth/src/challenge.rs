@@ -1,23 +1,26 @@
-//! The challenge that a suspect meets before joining: a port, and proof of work as the reference. CAPTCHA
-//! services, which a join has to wait for, are in `captcha`.
+//! The challenge that a suspected bot must solve to join a waiting room: a trait, and proof of work as its default
+//! implementation. CAPTCHAs need a network call, and are in `captcha`.
 
 use domain::ids::{SaleId, VisitorId};
 use sha2::{Digest as _, Sha256};
 
 use crate::bugs::{Bug, planted};
 
-/// A challenge is the same on every node and needs no memory.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Solution as Asked;
+
+/// A stateless challenge, which must be the same on every node.
 pub trait Challenge: Send + Sync + 'static {
-    /// What to give to the visitor; `secret` is the cluster's.
+    /// Returns the challenge for a visitor. `secret` is shared by the cluster.
     fn ask(&self, secret: &[u8; 32], event: SaleId, visitor: VisitorId, now_ms: u64) -> String;
 
-    /// Whether the answer is one to what was asked a moment ago.
-    fn is_met(&self, asked: &Asked<'_>) -> bool;
+    /// Returns whether an answer solves a recently issued challenge.
+    fn is_met(&self, solution: &Solution<'_>) -> bool;
 }
 
-/// An answer and what it must fit.
+/// A visitor's answer, with the parameters of its challenge.
 #[derive(Clone, Copy)]
-pub struct Asked<'a> {
+pub struct Solution<'a> {
     pub secret: &'a [u8; 32],
     pub event: SaleId,
     pub visitor: VisitorId,
@@ -26,10 +29,10 @@ pub struct Asked<'a> {
     pub now_ms: u64,
 }
 
-/// Find bytes whose hash begins with zero bits: `SHA-256(challenge ‖ visitor ‖ answer)`.
+/// The visitor must find an answer for which `SHA-256(challenge ‖ visitor ‖ answer)` has `hardness` leading zero bits.
 pub struct ProofOfWork;
 
-/// A challenge is good in its own ten minutes and the next.
+/// A challenge is valid in its own ten-minute slot and the next.
 const SLOT_MS: u64 = 600_000;
 
 impl ProofOfWork {
@@ -44,7 +47,7 @@ impl ProofOfWork {
         hex::encode(&hash[..16])
     }
 
-    /// Zero bits that an answer's hash begins with.
+    /// Returns the number of leading zero bits in an answer's hash.
     pub fn zero_bits(challenge: &str, visitor: VisitorId, answer: &[u8]) -> u32 {
         let hash = Sha256::new()
             .chain_update(challenge)
@@ -67,15 +70,15 @@ impl Challenge for ProofOfWork {
         ProofOfWork::challenge(secret, event, visitor, now_ms / SLOT_MS)
     }
 
-    fn is_met(&self, asked: &Asked<'_>) -> bool {
-        let Asked {
+    fn is_met(&self, solution: &Solution<'_>) -> bool {
+        let Solution {
             secret,
             event,
             visitor,
             hardness,
             answer,
             now_ms,
-        } = *asked;
+        } = *solution;
         let slot = now_ms / SLOT_MS;
         if planted(Bug::AnswerUnchecked) {
             return !answer.is_empty();
@@ -93,14 +96,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_is_good_for_its_visitor_event_and_time() {
+    fn solution_is_valid_only_for_its_visitor_event_and_time() {
         let (secret, event, visitor) = ([7; 32], SaleId(1), VisitorId(9));
         let challenge = ProofOfWork.ask(&secret, event, visitor, SLOT_MS);
         let answer = (0_u32..)
             .map(u32::to_be_bytes)
             .find(|answer| ProofOfWork::zero_bits(&challenge, visitor, answer) >= 10)
             .unwrap();
-        let asked = Asked {
+        let solution = Solution {
             secret: &secret,
             event,
             visitor,
@@ -108,34 +111,18 @@ mod tests {
             answer: &answer,
             now_ms: SLOT_MS,
         };
-        assert!(ProofOfWork.is_met(&asked));
-        let next = Asked {
+        assert!(ProofOfWork.is_met(&solution));
+        let next = Solution {
             now_ms: 3 * SLOT_MS - 1,
-            ..asked
+            ..solution
         };
         assert!(ProofOfWork.is_met(&next));
-        let wrong = [
-            Asked {
-                now_ms: 3 * SLOT_MS,
-                ..asked
-            },
-            Asked {
-                visitor: VisitorId(10),
-                ..asked
-            },
-            Asked {
-                event: SaleId(2),
-                ..asked
-            },
-            Asked {
-                hardness: 40,
-                ..asked
-            },
-            Asked {
-                answer: b"",
-                ..asked
-            },
-        ];
+        let mut wrong = [solution; 5];
+        wrong[0].now_ms = 3 * SLOT_MS;
+        wrong[1].visitor = VisitorId(10);
+        wrong[2].event = SaleId(2);
+        wrong[3].hardness = 40;
+        wrong[4].answer = b"";
         assert!(wrong.iter().all(|wrong| !ProofOfWork.is_met(wrong)));
     }
 }

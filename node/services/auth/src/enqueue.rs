@@ -1,6 +1,5 @@
-//! Who may join a waiting room: everybody, or those whom a partner sends with an enqueue token, a JSON
-//! web token signed by a key that the operator trusts for that. What is asked of a join is decided
-//! here, before the log; the partners' services ask for each.
+//! Decides who may join a waiting room. By default anyone may. If the operator trusts a partner's key for this purpose,
+//! visitors need an *enqueue token*, a JWT signed with that key. Every join is checked before it is logged.
 
 use domain::ids::{PartnerId, SaleId, VisitorId};
 use domain::rejection::PassFault;
@@ -9,20 +8,20 @@ use serde::Deserialize;
 use crate::pass::{PassKeys, Purpose};
 use crate::token;
 
-/// What stands before an event's room for the visitors of one partner.
+/// The conditions under which one partner's visitors may join one event's waiting room.
 #[derive(Clone, Copy, Debug)]
 pub struct JoinPolicy {
     event: SaleId,
-    /// Signs the tokens that are asked for; `None`: none are.
+    /// The public key that verifies enqueue tokens, or `None` if they are not required.
     key: Option<[u8; 32]>,
-    /// See `PassKeys`.
+    /// See [`PassKeys::latest_ms`].
     latest_ms: u64,
 }
 
-/// What an enqueue token may say beside whose it is.
+/// The optional claims of an enqueue token.
 #[derive(Deserialize)]
 struct Class {
-    /// The priority class, instead of what the join says.
+    /// A priority class that overrides the one in the request.
     cls: Option<u8>,
 }
 
@@ -35,13 +34,13 @@ impl JoinPolicy {
         }
     }
 
-    /// Whether nobody comes in without a token.
+    /// Returns whether a token is required.
     pub fn asks(&self) -> bool {
         self.key.is_some()
     }
 
-    /// The class a visitor joins in. No token is an empty one; a token is never looked past, so that
-    /// nobody joins in another class than was signed.
+    /// Verifies `token`, which is empty if absent, and returns the visitor's priority class. An unexpected token is an
+    /// error, so that nobody silently joins in another class than the signed one.
     pub fn enter(
         &self,
         visitor: VisitorId,
@@ -57,9 +56,10 @@ impl JoinPolicy {
                 let token = token.as_bytes();
                 let (ends_ms, Class { cls }) =
                     token::read(&key, token, self.event, visitor, self.latest_ms)?;
-                match ends_ms > now_ms {
-                    true => Ok(cls.map_or(class, u32::from)),
-                    false => Err(PassFault::Ended),
+                if ends_ms > now_ms {
+                    Ok(cls.map_or(class, u32::from))
+                } else {
+                    Err(PassFault::Ended)
                 }
             }
         }
@@ -85,10 +85,10 @@ mod tests {
         SigningKey::from_bytes(&[byte; 32])
     }
 
-    fn token(by: &SigningKey, alg: &str, body: &str) -> String {
+    fn token(key: &SigningKey, alg: &str, body: &str) -> String {
         let header = URL_SAFE_NO_PAD.encode(format!(r#"{{"alg":"{alg}","typ":"JWT"}}"#));
         let signed = format!("{header}.{}", URL_SAFE_NO_PAD.encode(body));
-        let signature = URL_SAFE_NO_PAD.encode(by.sign(signed.as_bytes()).to_bytes());
+        let signature = URL_SAFE_NO_PAD.encode(key.sign(signed.as_bytes()).to_bytes());
         format!("{signed}.{signature}")
     }
 
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_lets_its_visitor_in_and_may_name_the_class() {
+    fn token_admits_its_visitor_and_may_set_the_class() {
         let policy = policy();
         assert!(policy.asks());
         let enter = |token: &str| policy.enter(VISITOR, token, 2, NOW_MS);
@@ -139,26 +139,26 @@ mod tests {
     }
 
     #[test]
-    fn nobody_else_comes_in() {
+    fn missing_or_invalid_token_is_rejected() {
         let policy = policy();
         let enter = |token: &str| policy.enter(VISITOR, token, 0, NOW_MS);
         let exp = NOW_MS / 1000 + 60;
         let own = signer(5);
         let signed = |body: String| token(&own, "EdDSA", &body);
-        let strangers = token(&signer(6), "EdDSA", &body(7, 9, exp, ""));
+        let foreign = token(&signer(6), "EdDSA", &body(7, 9, exp, ""));
         let unsigned = token(&own, "none", &body(7, 9, exp, ""));
         let wrong = [
             (String::new(), PassFault::Missing),
             ("no token".into(), PassFault::Unreadable),
-            (strangers, PassFault::BadSignature),
+            (foreign, PassFault::BadSignature),
             (unsigned, PassFault::Unreadable),
             (signed(body(8, 9, exp, "")), PassFault::AnotherEvent),
             (signed(body(7, 10, exp, "")), PassFault::AnotherVisitor),
             (signed(body(7, 9, NOW_MS / 1000, "")), PassFault::Ended),
             (signed("{}".into()), PassFault::ClaimMissing),
         ];
-        for (token, fault) in &wrong {
-            assert_eq!(enter(token), Err(*fault), "{token}");
+        for (token, error) in &wrong {
+            assert_eq!(enter(token), Err(*error), "{token}");
         }
         let good = good("");
         assert_eq!(enter(&good), Ok(0));
@@ -173,9 +173,8 @@ mod tests {
         }
     }
 
-    /// A key is for what it is trusted with and for nothing else.
     #[test]
-    fn a_token_of_a_key_for_something_else_is_none() {
+    fn key_is_trusted_only_for_its_purpose_event_and_partner() {
         let token = good("");
         let room = trusting(Purpose::Room);
         let policy = JoinPolicy::of(&room, EVENT, PARTNER);
@@ -183,7 +182,7 @@ mod tests {
         assert_eq!(policy.enter(VISITOR, "", 1, NOW_MS), Ok(1));
         let refused = policy.enter(VISITOR, &token, 1, NOW_MS);
         assert_eq!(refused, Err(PassFault::NoKeyTrusted));
-        let key = room.key_for(Purpose::Room, EVENT, PARTNER).expect("is one");
+        let key = room.key_for(Purpose::Room, EVENT, PARTNER).unwrap();
         assert!(read_token(&key, token.as_bytes(), EVENT, VISITOR, NOW_MS).is_ok());
         let enqueue = trusting(Purpose::Enqueue);
         assert_eq!(enqueue.key_for(Purpose::Room, EVENT, PARTNER), None);

@@ -1,4 +1,4 @@
-//! Who a caller is, or why its credentials were refused.
+//! The types that describe an authenticated caller, and the reasons for refusing credentials.
 
 use std::sync::Arc;
 
@@ -10,22 +10,22 @@ use crate::role::{Role, Roles};
 /// A stored key with the partner it belongs to.
 #[derive(Clone, Debug)]
 pub struct KeyRecord {
-    /// In whose name it sells.
+    /// The partner that the key sells for.
     pub partner: Option<PartnerRecord>,
     pub role: Roles,
-    /// Of whose events; `None`: of all.
+    /// The organiser to whose events the key is restricted, if any.
     pub organiser: Option<Arc<str>>,
-    /// Unix milliseconds; 0 is no limit.
+    /// The validity period in Unix milliseconds. 0 means no limit.
     pub from_ms: u64,
     pub until_ms: u64,
     pub salt: Vec<u8>,
     pub hash: Vec<u8>,
-    /// The hash of a person's password, where there is one instead of a secret.
+    /// A user's password hash, which replaces the key's secret.
     pub password: Option<Arc<str>>,
 }
 
 impl KeyRecord {
-    /// A partner's key, good for as long as it is there.
+    /// Creates a partner's key that never expires.
     pub fn of_partner(partner: PartnerRecord, salt: Vec<u8>, hash: Vec<u8>) -> KeyRecord {
         KeyRecord {
             partner: Some(partner),
@@ -39,8 +39,8 @@ impl KeyRecord {
         }
     }
 
-    /// What tells it from another one made later under the same id.
-    pub(crate) fn mark(&self) -> &[u8] {
+    /// Returns a value that distinguishes this key from a later one with the same ID.
+    pub(crate) fn fingerprint(&self) -> &[u8] {
         match &self.password {
             Some(password) => password.as_bytes(),
             None => &self.hash,
@@ -55,21 +55,21 @@ pub struct PartnerRecord {
     pub name: String,
 }
 
-/// Who calls, whatever they showed.
+/// An authenticated caller, with any kind of credential.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// The id of the key; of people whom somebody else vouches for, their name there.
+    /// The key's ID or, for an OIDC user, their name and subject.
     pub key_id: Arc<str>,
     pub role: Roles,
     pub organiser: Option<Arc<str>>,
     pub partner: Option<PartnerRecord>,
-    /// Unix milliseconds; 0 is never.
+    /// The expiry in Unix milliseconds. 0 means never.
     pub ends_ms: u64,
-    pub(crate) mark: Arc<[u8]>,
+    pub(crate) fingerprint: Arc<[u8]>,
 }
 
 impl Identity {
-    /// The caller with the configured key, which the map does not know.
+    /// Returns the identity of the operator key in the configuration, which is not in the cluster map.
     pub fn first_operator() -> Identity {
         Identity {
             key_id: "http.operator_key".into(),
@@ -77,12 +77,12 @@ impl Identity {
             organiser: None,
             partner: None,
             ends_ms: 0,
-            mark: Arc::default(),
+            fingerprint: Arc::default(),
         }
     }
 
-    /// A person whom an issuer vouches for.
-    pub(crate) fn vouched(
+    /// Creates the identity of a user whom an OIDC issuer has authenticated.
+    pub(crate) fn external(
         name: &str,
         role: Roles,
         organiser: Option<Arc<str>>,
@@ -94,23 +94,23 @@ impl Identity {
             organiser,
             partner: None,
             ends_ms,
-            mark: Arc::default(),
+            fingerprint: Arc::default(),
         }
     }
 
-    pub(crate) fn of(key_id: &str, record: KeyRecord) -> Identity {
+    pub(crate) fn from_key(key_id: &str, record: KeyRecord) -> Identity {
         Identity {
             key_id: key_id.into(),
             role: record.role,
             ends_ms: record.until_ms,
-            mark: record.mark().into(),
+            fingerprint: record.fingerprint().into(),
             organiser: record.organiser,
             partner: record.partner,
         }
     }
 }
 
-/// Whose events a caller may know of: all, or those of one organiser. By a hash, so that it costs a call nothing to carry.
+/// The events that a caller may see: all, or one organiser's. It holds a hash of the name, so it is cheap to copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bound(Option<u64>);
 
@@ -121,6 +121,7 @@ impl Bound {
         Bound(Some(u64::from_be_bytes(first)))
     }
 
+    /// Returns whether the caller may see this organiser's events.
     pub fn knows(self, organiser: &str) -> bool {
         self == Bound::default() || self == Bound::to(organiser)
     }
@@ -133,10 +134,10 @@ pub struct Caller {
     pub channel: ChannelId,
     pub name: Arc<str>,
     pub role: Roles,
-    /// Of whose events; `None`: of all.
+    /// The organiser to whose events the caller is restricted, if any.
     pub organiser: Option<Arc<str>>,
     pub(crate) key_id: Arc<str>,
-    pub(crate) mark: Arc<[u8]>,
+    pub(crate) fingerprint: Arc<[u8]>,
     pub(crate) ends_ms: u64,
 }
 

@@ -1,5 +1,5 @@
-//! People whom somebody else vouches for: tokens of an OpenID Connect issuer, with a claim that names their role here.
-//! Its keys are fetched beside the calls, never for one of them; without the issuer they are good for an hour.
+//! Verifies bearer tokens from OpenID Connect issuers. A claim in the token gives the user's role. Each issuer's keys
+//! are fetched in the background, never during a call, and stay valid for an hour if it is unreachable.
 
 mod claims;
 mod config;
@@ -28,17 +28,16 @@ use crate::identity::{Identity, Refused};
 
 const LOG_TARGET: &str = "onsale::access::issuer";
 
-/// Keys are asked for this often, and at most this often when a token names one that is not known.
+/// The regular refresh interval, and the shortest one, which applies when a token names an unknown key.
 const FETCH_EVERY: Duration = Duration::from_secs(300);
-const FETCH_APART: Duration = Duration::from_secs(30);
-/// Without their issuer.
-const KEYS_LIVE: Duration = Duration::from_secs(3_600);
+const FETCH_GAP_MIN: Duration = Duration::from_secs(30);
+const KEYS_TTL: Duration = Duration::from_secs(3_600);
 
 const TOKEN_LEN_MAX: usize = 16 << 10;
-/// Keys of one issuer that are looked at.
+/// Any further keys of an issuer are ignored.
 const KEYS_MAX: usize = 64;
 
-/// All whose word is taken.
+/// The trusted issuers, by their `iss` value.
 #[derive(Default)]
 pub struct Issuers(BTreeMap<String, Issuer>);
 
@@ -50,15 +49,14 @@ impl fmt::Debug for Issuers {
 
 struct Issuer {
     config: IssuerConfig,
-    keys: ArcSwap<Known>,
+    keys: ArcSwap<KeyCache>,
     unknown_key: Notify,
 }
 
 #[derive(Default)]
-struct Known {
+struct KeyCache {
     keys: Vec<(String, DecodingKey)>,
-    /// `None`: never.
-    fetched: Option<Instant>,
+    fetched_at: Option<Instant>,
 }
 
 #[derive(Deserialize)]
@@ -114,56 +112,48 @@ impl Issuers {
             .filter(|config| !config.client_id.is_empty())
     }
 
-    /// Reads a bearer token of this issuer.
+    /// Verifies a bearer token from the named issuer.
     pub(crate) fn read(&self, issuer: &str, token: &str, now_ms: u64) -> Result<Identity, Refused> {
-        let issuer = self
-            .0
-            .get(issuer)
-            .filter(|issuer| !issuer.config.keys.is_empty())
-            .ok_or(Refused::OtherIssuer)?;
-        issuer.read(token, now_ms)
+        let issuer = self.0.get(issuer).filter(|it| !it.config.keys.is_empty());
+        issuer.ok_or(Refused::OtherIssuer)?.read(token, now_ms)
     }
 
-    /// Keeps the keys of all issuers fresh. `fetch` blocks, and gets the text at an address.
+    /// Spawns tasks that refresh each issuer's keys. `fetch` is a blocking HTTP GET.
     pub fn follow(
         self: &Arc<Self>,
         fetch: impl Fn(&str) -> anyhow::Result<String> + Clone + Send + 'static,
     ) {
         for name in self.0.keys() {
-            tokio::spawn(Arc::clone(self).follow_one(name.clone(), fetch.clone()));
+            tokio::spawn(Arc::clone(self).refresh_keys(name.clone(), fetch.clone()));
         }
     }
 
-    async fn follow_one(
+    async fn refresh_keys(
         self: Arc<Self>,
         name: String,
         fetch: impl Fn(&str) -> anyhow::Result<String> + Clone + Send + 'static,
     ) {
-        let Some(issuer) = self
-            .0
-            .get(&name)
-            .filter(|issuer| !issuer.config.keys.is_empty())
-        else {
+        let Some(issuer) = self.0.get(&name).filter(|it| !it.config.keys.is_empty()) else {
             return;
         };
         loop {
             let (address, fetch) = (issuer.config.keys.clone(), fetch.clone());
             let fetched = tokio::task::spawn_blocking(move || fetch(&address)).await;
-            let known = fetched
+            let parsed = fetched
                 .map_err(anyhow::Error::from)
                 .flatten()
                 .and_then(|text| read_keys(&text));
-            match known {
-                Ok(keys) => issuer.keys.store(Arc::new(Known {
+            match parsed {
+                Ok(keys) => issuer.keys.store(Arc::new(KeyCache {
                     keys,
-                    fetched: Some(Instant::now()),
+                    fetched_at: Some(Instant::now()),
                 })),
                 Err(error) => {
                     tracing::warn!(target: LOG_TARGET, issuer = name, %error, "the keys of an issuer cannot be fetched")
                 }
             }
-            sleep(FETCH_APART).await;
-            let _sooner = timeout(FETCH_EVERY - FETCH_APART, issuer.unknown_key.notified()).await;
+            sleep(FETCH_GAP_MIN).await;
+            let _sooner = timeout(FETCH_EVERY - FETCH_GAP_MIN, issuer.unknown_key.notified()).await;
         }
     }
 }
@@ -172,13 +162,13 @@ fn read_keys(text: &str) -> anyhow::Result<Vec<(String, DecodingKey)>> {
     provider::install();
     let set: KeySet = serde_json::from_str(text)?;
     let keys = set.keys.into_iter().take(KEYS_MAX);
-    // Kinds that nobody here knows stand beside those that are meant.
+    // Unsupported key types are skipped, because a set may mix them with usable ones.
     Ok(keys
-        .filter_map(|key| public(serde_json::from_value(key).ok()?))
+        .filter_map(|key| public_key(serde_json::from_value(key).ok()?))
         .collect())
 }
 
-fn public(key: WebKey) -> Option<(String, DecodingKey)> {
+fn public_key(key: WebKey) -> Option<(String, DecodingKey)> {
     // Some issuers pad these, although RFC 7518 does not allow it.
     let [n, e, x, y] = [&key.n, &key.e, &key.x, &key.y].map(|text| text.trim_end_matches('='));
     if key.purpose == "enc" {
@@ -195,11 +185,9 @@ fn public(key: WebKey) -> Option<(String, DecodingKey)> {
 
 impl Issuer {
     fn read(&self, token: &str, now_ms: u64) -> Result<Identity, Refused> {
-        let known = self.keys.load();
-        let is_fresh = known
-            .fetched
-            .is_some_and(|fetched| fetched.elapsed() < KEYS_LIVE);
-        let keys = if is_fresh { known.keys.as_slice() } else { &[] };
+        let cache = self.keys.load();
+        let is_fresh = cache.fetched_at.is_some_and(|at| at.elapsed() < KEYS_TTL);
+        let keys = if is_fresh { cache.keys.as_slice() } else { &[] };
         let claims = verify(token, keys, || self.unknown_key.notify_one())?;
         claims.check(&self.config.issuer, &self.config.audience, now_ms)?;
         claims.identity(&self.config)
@@ -228,7 +216,7 @@ fn verify(
             .filter(|_| !name.starts_with("HS"))
             .ok_or(Refused::OtherAlgorithm)?,
     };
-    // A set of one key needs no names.
+    // An issuer with a single key may omit `kid`.
     let Some((_, key)) = keys.iter().find(|(id, _)| *id == kid || kid.is_empty()) else {
         on_unknown_key();
         return Err(Refused::Invalid);
@@ -271,15 +259,15 @@ mod tests {
         }
     }
 
-    /// An issuer with a key of each kind that can be made here.
-    struct House {
+    /// An issuer with an Ed25519 and a P-256 key. ring cannot generate RSA keys.
+    struct TestIssuer {
         issuers: Arc<Issuers>,
         ed: Ed25519KeyPair,
         ec: EcdsaKeyPair,
     }
 
-    impl House {
-        fn new() -> House {
+    impl TestIssuer {
+        fn new() -> TestIssuer {
             let random = SystemRandom::new();
             let ed = Ed25519KeyPair::from_seed_unchecked(&[3; 32]).unwrap();
             let algorithm = &ECDSA_P256_SHA256_FIXED_SIGNING;
@@ -295,19 +283,13 @@ mod tests {
                 text(&point[33..])
             );
             let issuers = Issuers::new(&[config()]);
-            let known = Known {
+            let cache = KeyCache {
                 keys: read_keys(&keys).unwrap(),
-                fetched: Some(Instant::now()),
+                fetched_at: Some(Instant::now()),
             };
-            assert_eq!(known.keys.len(), 2);
-            issuers
-                .0
-                .values()
-                .next()
-                .unwrap()
-                .keys
-                .store(Arc::new(known));
-            House { issuers, ed, ec }
+            assert_eq!(cache.keys.len(), 2);
+            issuers.0[&config().issuer].keys.store(Arc::new(cache));
+            TestIssuer { issuers, ed, ec }
         }
 
         fn read(&self, header: &str, claims: &str) -> Result<(Roles, Option<Arc<str>>), Refused> {
@@ -316,14 +298,10 @@ mod tests {
                 URL_SAFE_NO_PAD.encode(header),
                 URL_SAFE_NO_PAD.encode(claims)
             );
-            let signature = match header.contains("ES256") {
-                true => self
-                    .ec
-                    .sign(&SystemRandom::new(), body.as_bytes())
-                    .unwrap()
-                    .as_ref()
-                    .to_vec(),
-                false => self.ed.sign(body.as_bytes()).as_ref().to_vec(),
+            let signature = if header.contains("ES256") {
+                self.ec.sign(&SystemRandom::new(), body.as_bytes()).unwrap()
+            } else {
+                self.ed.sign(body.as_bytes())
             };
             let token = format!("{body}.{}", URL_SAFE_NO_PAD.encode(signature));
             let read = self.issuers.read("https://login.example", &token, NOW_MS);
@@ -342,22 +320,17 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn people_come_in_with_the_role_that_their_issuer_names() {
-        let house = House::new();
-        assert_eq!(
-            house.read(ED, &claims("")),
-            Ok((Role::Auditor.into(), None))
-        );
-        let es = r#"{"alg": "ES256", "kid": "ec", "typ": "JWT"}"#;
-        assert_eq!(
-            house.read(es, &claims("")),
-            Ok((Role::Auditor.into(), None))
-        );
+    async fn role_and_organiser_come_from_the_claims() {
+        let idp = TestIssuer::new();
+        for header in [ED, r#"{"alg": "ES256", "kid": "ec", "typ": "JWT"}"#] {
+            let user = idp.read(header, &claims(""));
+            assert_eq!(user, Ok((Role::Auditor.into(), None)));
+        }
         let organiser =
             claims(r#", "onsale_organiser": "City Theatre""#).replace("auditor", "Box Office");
-        let known = house.read(ED, &organiser);
+        let user = idp.read(ED, &organiser);
         assert_eq!(
-            known,
+            user,
             Ok((Role::BoxOffice.into(), Some("City Theatre".into())))
         );
     }
@@ -368,7 +341,10 @@ mod tests {
             r#"{"alg": "Ed25519", "kid": "ed"}"#,
             r#"{"alg": "EdDSA", "nonce": 7}"#,
         ] {
-            assert!(House::new().read(header, &claims("")).is_ok(), "{header}");
+            assert!(
+                TestIssuer::new().read(header, &claims("")).is_ok(),
+                "{header}"
+            );
         }
     }
 
@@ -376,16 +352,16 @@ mod tests {
     async fn claims_may_be_lists() {
         let listed = claims(r#", "onsale_organiser": ["Opera"]"#)
             .replace(r#""auditor""#, r#"["offline_access", "Auditor"]"#);
-        let known = House::new().read(ED, &listed);
-        assert_eq!(known, Ok((Role::Auditor.into(), Some("Opera".into()))));
+        let user = TestIssuer::new().read(ED, &listed);
+        assert_eq!(user, Ok((Role::Auditor.into(), Some("Opera".into()))));
     }
 
     #[tokio::test]
-    async fn what_is_not_said_for_us_and_now_is_refused() {
-        let house = House::new();
+    async fn invalid_claims_and_headers_are_refused() {
+        let idp = TestIssuer::new();
         let good = claims("");
         let exp = format!("{}", NOW_S + 60);
-        for (claims, why) in [
+        for (claims, error) in [
             (
                 good.replace("\"onsale\"", "\"shop\""),
                 Refused::OtherAudience,
@@ -413,27 +389,27 @@ mod tests {
                 Refused::Invalid,
             ),
         ] {
-            assert_eq!(house.read(ED, &claims), Err(why), "{claims}");
+            assert_eq!(idp.read(ED, &claims), Err(error), "{claims}");
         }
         for header in [
             r#"{"alg": "none", "kid": "ed"}"#,
             r#"{"alg": "HS256", "kid": "ed"}"#,
         ] {
-            assert_eq!(house.read(header, &good), Err(Refused::OtherAlgorithm));
+            assert_eq!(idp.read(header, &good), Err(Refused::OtherAlgorithm));
         }
         for header in [
             r#"{"alg": "RS256", "kid": "ed"}"#,
             r#"{"alg": "EdDSA", "kid": "other"}"#,
             r#"{"alg": "EdDSA", "kid": "ed", "crit": ["b64"]}"#,
         ] {
-            assert_eq!(house.read(header, &good), Err(Refused::Invalid), "{header}");
+            assert_eq!(idp.read(header, &good), Err(Refused::Invalid), "{header}");
         }
-        let other = house.issuers.read("https://other.example", "a.b.c", NOW_MS);
+        let other = idp.issuers.read("https://other.example", "a.b.c", NOW_MS);
         assert_eq!(other.unwrap_err(), Refused::OtherIssuer);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn keys_are_fetched_beside_the_calls_and_again_when_a_new_one_is_named() {
+    async fn unknown_key_triggers_a_rate_limited_refresh() {
         let issuers = Issuers::new(&[config()]);
         let fetched = Arc::new(AtomicU64::new(0));
         let count = Arc::clone(&fetched);
@@ -448,16 +424,14 @@ mod tests {
             }
         };
         until(1).await;
-        let begun = Instant::now();
+        let start = Instant::now();
         let header = URL_SAFE_NO_PAD.encode(ED);
         for _ in 0..1000 {
             let token = format!("{header}.e30.e30");
             let _refused = issuers.read("https://login.example", &token, NOW_MS);
         }
         until(2).await;
-        assert!(
-            begun.elapsed() >= FETCH_APART - Duration::from_secs(2)
-                && begun.elapsed() < FETCH_EVERY
-        );
+        assert!(start.elapsed() >= FETCH_GAP_MIN - Duration::from_secs(2));
+        assert!(start.elapsed() < FETCH_EVERY);
     }
 }

@@ -1,11 +1,11 @@
-//! How often anybody may come to a waiting room: by visitor, by address, by event, and at this node at
-//! all. A filter in front of the log; who was taken in already loses nothing by being held back.
+//! Rate-limits waiting-room joins by visitor, IP address, event and node, before they reach the log. A visitor who has
+//! already joined keeps their position if a repeated join is refused.
 
 use domain::ids::{PartnerId, SaleId, VisitorId};
 
 use crate::limit::{OverLimit, RateLimit};
 
-/// Per minute, but `node_per_s`; 0 is no limit.
+/// A rate of 0 means no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct JoinLimits {
     pub visitor_per_min: u32,
@@ -23,22 +23,15 @@ pub struct Joins {
 
 impl Joins {
     pub fn new(limits: JoinLimits) -> Joins {
-        let JoinLimits {
-            visitor_per_min,
-            address_per_min,
-            event_per_s,
-            node_per_s,
-        } = limits;
         Joins {
-            visitor: RateLimit::per_minute(visitor_per_min),
-            address: RateLimit::per_minute(address_per_min),
-            event: RateLimit::per_second(event_per_s),
-            node: RateLimit::per_second(node_per_s),
+            visitor: RateLimit::per_minute(limits.visitor_per_min),
+            address: RateLimit::per_minute(limits.address_per_min),
+            event: RateLimit::per_second(limits.event_per_s),
+            node: RateLimit::per_second(limits.node_per_s),
         }
     }
 
-    /// Lets one visitor come. The narrow limits first: who is over them takes nothing of the wide
-    /// ones.
+    /// Counts one join. The narrow limits come first, so that a join that exceeds them does not use up the shared ones.
     pub fn check(
         &self,
         event: SaleId,
@@ -60,40 +53,19 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_flood_from_one_address_is_held_back_and_others_are_not() {
+    async fn flood_from_one_address_or_visitor_does_not_affect_others() {
         let joins = Joins::new(JoinLimits {
             visitor_per_min: 5,
             address_per_min: 30,
             event_per_s: 0,
             node_per_s: 0,
         });
-        let event = SaleId(1);
-        let flood = (0..100).filter(|visitor| {
-            let visitor = VisitorId(*visitor);
-            joins.check(event, PartnerId(1), visitor, Some(9)).is_ok()
-        });
-        assert_eq!(flood.count(), 30);
-        assert_eq!(
-            joins.check(event, PartnerId(1), VisitorId(500), Some(1)),
-            Ok(())
-        );
-        assert_eq!(
-            joins.check(event, PartnerId(1), VisitorId(501), None),
-            Ok(())
-        );
-        let again = (0..100).filter(|_| {
-            joins
-                .check(event, PartnerId(1), VisitorId(500), None)
-                .is_ok()
-        });
-        assert_eq!(again.count(), 4);
-        let over = joins
-            .check(event, PartnerId(1), VisitorId(500), None)
-            .unwrap_err();
-        tokio::time::advance(over.retry_after).await;
-        assert_eq!(
-            joins.check(event, PartnerId(1), VisitorId(500), None),
-            Ok(())
-        );
+        let join = |id, address| joins.check(SaleId(1), PartnerId(1), VisitorId(id), address);
+        assert_eq!((0..100).filter(|id| join(*id, Some(9)).is_ok()).count(), 30);
+        assert_eq!(join(500, Some(1)), Ok(()));
+        assert_eq!(join(501, None), Ok(()));
+        assert_eq!((0..100).filter(|_| join(500, None).is_ok()).count(), 4);
+        tokio::time::advance(join(500, None).unwrap_err().retry_after).await;
+        assert_eq!(join(500, None), Ok(()));
     }
 }

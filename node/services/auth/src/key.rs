@@ -1,6 +1,5 @@
-//! The text of an API key and its salted hash: `onsale_<8 hex key id>_<32 hex secret>`.
-//!
-//! Stores nothing and looks nothing up. Randomness is the caller's.
+//! Creates, parses and hashes API keys, which have the form `onsale_<8 hex key id>_<32 hex secret>`. The caller
+//! provides storage and randomness.
 
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
@@ -9,7 +8,7 @@ const PREFIX: &str = "onsale_";
 const KEY_ID_LEN: usize = 8;
 const SECRET_LEN: usize = 32;
 
-/// A key's text, taken apart.
+/// A parsed API key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct KeyText<'a> {
     pub key_id: &'a str,
@@ -31,7 +30,6 @@ pub struct NewKey {
     pub hash: Vec<u8>,
 }
 
-/// Reads a key's text; `None` when it is not one.
 pub fn parse(text: &str) -> Option<KeyText<'_>> {
     let (key_id, secret) = text.strip_prefix(PREFIX)?.split_once('_')?;
     (is_id(key_id) && is_hex(secret, SECRET_LEN)).then_some(KeyText { key_id, secret })
@@ -73,7 +71,7 @@ pub fn make(random: [u8; 36]) -> NewKey {
     }
 }
 
-/// Whether the text's secret has this salted hash; takes the same time whatever differs.
+/// Checks the key's secret against a salted hash, in constant time.
 pub fn matches(text: KeyText<'_>, salt: &[u8], expected: &[u8]) -> bool {
     hash(salt, text.secret).ct_eq(expected).into()
 }
@@ -91,22 +89,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_made_key_is_read_and_matches_only_its_own_hash() {
+    fn new_key_parses_and_matches_only_its_own_hash() {
         let random = std::array::from_fn(|index| index as u8);
-        let made = make(random);
-        let text = parse(&made.text).expect("a made key reads");
+        let key = make(random);
+        let text = parse(&key.text).unwrap();
         assert_eq!(text.key_id, "00010203");
-        assert!(matches(text, &made.salt, &made.hash));
+        assert!(matches(text, &key.salt, &key.hash));
         let mut other = random;
         other[4] ^= 1;
         let other = make(other);
         assert!(!matches(text, &other.salt, &other.hash));
-        assert!(!matches(text, &made.salt, &[]));
+        assert!(!matches(text, &key.salt, &[]));
         assert!(!format!("{text:?}").contains(text.secret));
     }
 
     #[test]
-    fn what_is_not_a_key_is_refused() {
+    fn malformed_key_is_refused() {
         for text in [
             "",
             "onsale_",

@@ -1,7 +1,7 @@
-//! Who may call, and what they may do: API keys, tokens, certificates, roles, rate limits and bot checks.
+//! Authentication and authorisation: API keys, tokens, certificates, roles, rate limits and bot checks.
 //!
-//! Both transports ask the [`Authenticator`] before anything else. [`role`] lists the rights of each role. The crate also
-//! has what every caller of an outside service needs: [`breaker`] and [`trust`].
+//! The gRPC and HTTP APIs consult the [`Authenticator`] first. [`role`] lists each role's permissions. The crate also
+//! has circuit breakers ([`breaker`]) and TLS trust settings ([`trust`]) for calls to external services.
 
 pub mod access_token;
 mod authenticator;

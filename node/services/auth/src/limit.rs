@@ -1,5 +1,5 @@
-//! How often a caller may call on this node: a filter in front, so that one caller's flood does not take
-//! the others' room. Limits that must hold are decided in apply.
+//! Per-caller rate limits on this node, so that one caller cannot crowd out the others. They are best-effort: limits
+//! that must hold exactly are enforced when the sale applies a command.
 
 use std::hash::Hash;
 use std::num::NonZeroU32;
@@ -12,7 +12,7 @@ use governor::state::keyed::HashMapStateStore;
 use governor::{NotUntil, Quota, RateLimiter};
 use tokio::time::Instant;
 
-/// Tokio's monotonic clock: stands still and moves with simulated time.
+/// Tokio's monotonic clock, which follows simulated time in tests.
 #[derive(Clone)]
 struct TokioClock {
     start: Instant,
@@ -28,10 +28,10 @@ impl Clock for TokioClock {
 
 type Limiter<K> = RateLimiter<K, HashMapStateStore<K>, TokioClock, NoOpMiddleware<Duration>>;
 
-/// After so many checks those are forgotten who have not come for so long that all is allowed again.
-const FORGET_EVERY: u32 = 1 << 14;
+/// After this number of checks, callers whose allowance is fully restored are evicted.
+const EVICT_EVERY: u32 = 1 << 14;
 
-/// The period's worth may come at once; then the rate holds.
+/// A rate limit for each key, which allows a burst of one period's calls.
 pub struct RateLimit<K: Clone + Hash + Eq> {
     limited: Option<Limited<K>>,
 }
@@ -43,7 +43,7 @@ struct Limited<K: Clone + Hash + Eq> {
     checks: AtomicU32,
 }
 
-/// Too many calls: none of them was let in.
+/// The calls exceed the limit, and none of them was admitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OverLimit {
     pub retry_after: Duration,
@@ -84,7 +84,7 @@ impl<K: Clone + Hash + Eq> RateLimit<K> {
         self.limited.is_some()
     }
 
-    /// Lets `calls` in, all or none. More than a period's worth at once count as a period's.
+    /// Admits all of `calls` or none. A batch that exceeds the burst size counts as one full burst.
     pub fn check(&self, caller: K, calls: usize) -> Result<(), OverLimit> {
         let Some(limited) = &self.limited else {
             return Ok(());
@@ -98,7 +98,7 @@ impl<K: Clone + Hash + Eq> RateLimit<K> {
             burst,
             checks,
         } = limited;
-        if checks.fetch_add(1, Ordering::Relaxed) % FORGET_EVERY == FORGET_EVERY - 1 {
+        if checks.fetch_add(1, Ordering::Relaxed) % EVICT_EVERY == EVICT_EVERY - 1 {
             limiter.retain_recent();
             limiter.shrink_to_fit();
         }
@@ -136,7 +136,7 @@ mod tests {
         assert_eq!(limit.check(PartnerId(2), 100), Ok(()));
         tokio::time::advance(over.retry_after).await;
         assert_eq!(limit.check(PartnerId(1), 10), Ok(()));
-        // A burst larger than a second's worth gets through once a second has gathered.
+        // An oversized batch is admitted once the full allowance is available.
         tokio::time::advance(Duration::from_secs(1)).await;
         assert_eq!(limit.check(PartnerId(1), 5000), Ok(()));
     }
@@ -148,9 +148,9 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_has_long_gone_is_forgotten() {
+    async fn idle_callers_are_evicted() {
         let limit = RateLimit::per_second(10);
-        for caller in 0..FORGET_EVERY - 1 {
+        for caller in 0..EVICT_EVERY - 1 {
             assert_eq!(limit.check(caller, 10), Ok(()));
         }
         tokio::time::advance(Duration::from_secs(5)).await;

@@ -1,9 +1,8 @@
-//! Passes: what a visitor who was let in shows with a hold. A JSON web token (RFC 7519) in the compact
-//! form of RFC 7515, signed with EdDSA over Ed25519 (RFC 8037) and nothing else, so that no header can
-//! talk the check into a weaker one.
+//! Signs and verifies *passes*, which visitors admitted from a waiting room present with a hold. A pass is a compact
+//! JWT (RFC 7519, 7515). Only EdDSA over Ed25519 (RFC 8037) is accepted, so a header cannot downgrade the check.
 //!
-//! A pass says who was let in; what is left of it, and whether its time is over, the sale knows and
-//! decides by log time. So a retry after the end still gets its first answer.
+//! A pass proves only who was admitted. The sale tracks its remaining tickets and checks expiry by log time, so a retry
+//! after expiry still gets its original answer.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -12,13 +11,13 @@ use domain::rejection::PassFault;
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use serde::{Deserialize, Serialize};
 
-/// Longer ones are not looked at.
+/// Longer tokens are rejected without being parsed.
 pub const PASS_LEN_MAX: usize = 1024;
 
-/// A new key signs only after this, so that every node knows it when its first pass is shown.
-const KNOWN_EVERYWHERE_MS: u64 = 5_000;
+/// A new key signs only after this delay, so that every node knows it before its first pass is presented.
+const PROPAGATION_MS: u64 = 5_000;
 
-/// What a pass says.
+/// The contents of a pass.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Claims {
     pub event: SaleId,
@@ -28,11 +27,11 @@ pub struct Claims {
     pub tickets: u16,
     pub from_ms: u64,
     pub ends_ms: u64,
-    /// The visitor's number in the room: with the event, what the pass is one of its kind by.
+    /// The visitor's number in the waiting room. With the event, it identifies the pass.
     pub number: u32,
 }
 
-/// A key that signs, or once signed.
+/// A current or former signing key.
 #[derive(Clone)]
 pub struct PassKey {
     pub key_id: String,
@@ -53,21 +52,22 @@ impl PassKey {
     }
 }
 
-/// A key is named by its first bytes.
+/// Returns a key's ID, which is the start of its public key.
 pub fn key_id_of(public: &[u8; 32]) -> String {
     hex::encode(&public[..8])
 }
 
-/// The keys there are at this moment, in the sequence of being made.
+/// The source of the keys that sign and verify passes and partners' tokens.
 pub trait PassKeys: Send + Sync + 'static {
+    /// Returns the cluster's signing keys, oldest first.
     fn pass_keys(&self) -> Vec<PassKey>;
-    /// The partner's key that is trusted for the event.
+    /// Returns the partner's key that is trusted for the event.
     fn trust(&self, event: SaleId, partner: PartnerId) -> Option<Trust>;
 
-    /// The latest that any node's clock shows, Unix milliseconds: what begins later has not begun by any of them.
+    /// Returns the latest Unix time on any node's clock. A token that starts later is not yet valid on any of them.
     fn latest_ms(&self) -> u64;
 
-    /// The same, when it is trusted for this.
+    /// Returns the partner's key only if it is trusted for `purpose`.
     fn key_for(&self, purpose: Purpose, event: SaleId, partner: PartnerId) -> Option<[u8; 32]> {
         let trust = self.trust(event, partner)?;
         (trust.purpose == purpose).then_some(trust.key)
@@ -77,21 +77,21 @@ pub trait PassKeys: Send + Sync + 'static {
 /// A partner's key that is trusted for an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Trust {
-    /// Ed25519.
+    /// An Ed25519 public key.
     pub key: [u8; 32],
     pub purpose: Purpose,
 }
 
-/// What tokens of a partner's key are taken for, and for nothing else.
+/// The only use for which a partner's tokens are accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// As passes, of a waiting room that the partner runs for the event.
+    /// As passes from a waiting room that the partner runs itself.
     Room,
-    /// To join the waiting room here.
+    /// As permission to join the built-in waiting room.
     Enqueue,
 }
 
-/// Of a node that has none.
+/// An empty set of keys.
 pub struct NoPassKeys;
 
 impl PassKeys for NoPassKeys {
@@ -132,34 +132,24 @@ struct Body {
 const ALGORITHM: &str = "EdDSA";
 const TYPE: &str = "JWT";
 
-/// Signs with the newest key that every node knows by now; `None` while there is none.
+/// Signs with the newest key that has reached every node, or else the oldest. Returns `None` without any key.
 pub fn sign(keys: &[PassKey], claims: &Claims, now_ms: u64) -> Option<String> {
-    let known = |key: &&PassKey| key.made_at_ms.saturating_add(KNOWN_EVERYWHERE_MS) <= now_ms;
-    let key = keys.iter().rev().find(known).or(keys.first())?;
+    let is_ready = |key: &&PassKey| key.made_at_ms.saturating_add(PROPAGATION_MS) <= now_ms;
+    let key = keys.iter().rev().find(is_ready).or(keys.first())?;
     let header = Header {
         alg: ALGORITHM,
         kid: &key.key_id,
         typ: TYPE,
     };
-    let Claims {
-        event,
-        visitor,
-        partner,
-        channel,
-        tickets,
-        from_ms,
-        ends_ms,
-        number,
-    } = *claims;
     let body = Body {
-        evt: event.0,
-        sub: format!("{:032x}", visitor.0),
-        ptr: partner.0,
-        chn: channel.0,
-        max: tickets,
-        nbf: from_ms / 1000,
-        exp: ends_ms.div_ceil(1000),
-        jti: format!("{:x}-{number:x}", event.0),
+        evt: claims.event.0,
+        sub: format!("{:032x}", claims.visitor.0),
+        ptr: claims.partner.0,
+        chn: claims.channel.0,
+        max: claims.tickets,
+        nbf: claims.from_ms / 1000,
+        exp: claims.ends_ms.div_ceil(1000),
+        jti: format!("{:x}-{:x}", claims.event.0, claims.number),
     };
     let mut text = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&header).ok()?);
     text.push('.');
@@ -170,7 +160,7 @@ pub fn sign(keys: &[PassKey], claims: &Claims, now_ms: u64) -> Option<String> {
     Some(text)
 }
 
-/// Checks that a pass was signed here for this visitor of this partner at this event.
+/// Checks that this cluster signed the pass for this event, visitor, partner and channel.
 pub fn check(
     keys: &[PassKey],
     pass: &[u8],
@@ -193,24 +183,23 @@ pub fn check(
     }
 }
 
-/// Nothing is told of what a pass says before its signature was found good.
+/// Verifies the signature first, so that no error depends on unverified claims.
 fn verify(keys: &[PassKey], pass: &[u8]) -> Result<Body, PassFault> {
-    let parts = Parts::of(pass).ok_or(PassFault::Unreadable)?;
-    // A partner's token says less in its header.
+    let parts = Parts::parse(pass).ok_or(PassFault::Unreadable)?;
+    // A header with other fields may belong to a partner's token, so it counts as an unknown key.
     let header = serde_json::from_slice(&parts.header);
     let Header { alg, kid, typ } = header.map_err(|_| PassFault::UnknownKey)?;
     if alg != ALGORITHM || typ != TYPE {
         return Err(PassFault::UnknownKey);
     }
-    let mut keys = keys.iter();
-    let key = keys.find(|key| key.key_id == kid);
+    let key = keys.iter().find(|key| key.key_id == kid);
     let key = key.ok_or(PassFault::UnknownKey)?;
     let body = parts.body_signed_by(&key.public);
     let body = body.ok_or(PassFault::BadSignature)?;
     serde_json::from_slice(&body).map_err(|_| PassFault::ClaimMissing)
 }
 
-/// A token in its three parts.
+/// An unverified JWT, split into its parts.
 pub(crate) struct Parts<'a> {
     pub(crate) header: Vec<u8>,
     body: &'a str,
@@ -219,7 +208,7 @@ pub(crate) struct Parts<'a> {
 }
 
 impl<'a> Parts<'a> {
-    pub(crate) fn of(token: &'a [u8]) -> Option<Parts<'a>> {
+    pub(crate) fn parse(token: &'a [u8]) -> Option<Parts<'a>> {
         if token.len() > PASS_LEN_MAX {
             return None;
         }
@@ -270,23 +259,17 @@ mod tests {
         PassKey::new([byte; 32], made_at_ms)
     }
 
-    fn is_good(keys: &[PassKey], pass: &[u8]) -> bool {
-        let Claims {
-            event,
-            visitor,
-            partner,
-            channel,
-            ..
-        } = claims();
-        check(keys, pass, event, visitor, partner, channel).is_ok()
+    fn is_valid(keys: &[PassKey], pass: &[u8]) -> bool {
+        let own = claims();
+        check(keys, pass, own.event, own.visitor, own.partner, own.channel).is_ok()
     }
 
     #[test]
-    fn a_pass_is_good_for_its_own_visitor_event_partner_and_channel() {
+    fn pass_is_valid_only_for_its_visitor_event_partner_and_channel() {
         let keys = [key(1, 0)];
         let pass = sign(&keys, &claims(), NOW_MS).unwrap();
         assert_eq!(pass, sign(&keys, &claims(), NOW_MS).unwrap());
-        assert!(is_good(&keys, pass.as_bytes()));
+        assert!(is_valid(&keys, pass.as_bytes()));
         let Claims {
             event,
             visitor,
@@ -294,66 +277,46 @@ mod tests {
             channel,
             ..
         } = claims();
+        let pass = pass.as_bytes();
         let wrong = [
-            check(&keys, pass.as_bytes(), SaleId(1), visitor, partner, channel),
-            check(
-                &keys,
-                pass.as_bytes(),
-                event,
-                VisitorId(1),
-                partner,
-                channel,
-            ),
-            check(
-                &keys,
-                pass.as_bytes(),
-                event,
-                visitor,
-                PartnerId(1),
-                channel,
-            ),
-            check(
-                &keys,
-                pass.as_bytes(),
-                event,
-                visitor,
-                partner,
-                ChannelId(1),
-            ),
+            check(&keys, pass, SaleId(1), visitor, partner, channel),
+            check(&keys, pass, event, VisitorId(1), partner, channel),
+            check(&keys, pass, event, visitor, PartnerId(1), channel),
+            check(&keys, pass, event, visitor, partner, ChannelId(1)),
         ];
-        let faults = [
+        let errors = [
             PassFault::AnotherEvent,
             PassFault::AnotherVisitor,
             PassFault::AnotherPartner,
             PassFault::AnotherChannel,
         ];
-        assert_eq!(wrong, faults.map(Err));
+        assert_eq!(wrong, errors.map(Err));
     }
 
     #[test]
-    fn keys_overlap() {
+    fn old_and_new_keys_overlap_during_rotation() {
         let (old, new) = (key(1, 0), key(2, NOW_MS));
         let before = sign(std::slice::from_ref(&old), &claims(), NOW_MS).unwrap();
         let both = [old, new.clone()];
-        assert!(is_good(&both, before.as_bytes()));
-        // Right after the change the one that all nodes know still signs.
+        assert!(is_valid(&both, before.as_bytes()));
+        // Just after the rotation, the old key still signs.
         assert_eq!(sign(&both, &claims(), NOW_MS).unwrap(), before);
-        let after = sign(&both, &claims(), NOW_MS + KNOWN_EVERYWHERE_MS).unwrap();
+        let after = sign(&both, &claims(), NOW_MS + PROPAGATION_MS).unwrap();
         assert_ne!(after, before);
-        assert!(is_good(&both, after.as_bytes()));
-        assert!(!is_good(&[new], before.as_bytes()), "the old key is gone");
+        assert!(is_valid(&both, after.as_bytes()));
+        assert!(!is_valid(&[new], before.as_bytes()), "the old key is gone");
         assert_eq!(sign(&[], &claims(), NOW_MS), None);
     }
 
-    /// Flipped bits, cut ends, other algorithms, other keys, strangers' bytes: 100,000 of them.
+    /// Tries over 100,000 forgeries: flipped bits, truncations, other algorithms, other keys and random bytes.
     #[test]
-    fn nothing_forged_is_good() {
+    fn forged_passes_are_rejected() {
         let keys = [key(1, 0), key(2, 1)];
         let good = sign(&keys, &claims(), NOW_MS).unwrap().into_bytes();
         let mut tried = 0;
         let mut refused = |pass: &[u8]| {
             tried += 1;
-            assert!(!is_good(&keys, pass), "{}", String::from_utf8_lossy(pass));
+            assert!(!is_valid(&keys, pass), "{}", String::from_utf8_lossy(pass));
         };
         for at in 0..good.len() {
             refused(&good[..at]);
@@ -373,14 +336,14 @@ mod tests {
             refused(format!("{header}.{body}.{signature}").as_bytes());
             refused(format!("{header}.{body}.").as_bytes());
             refused(format!("{header}.{body}").as_bytes());
-            // Signed, even, but by an algorithm that says something else.
+            // The signature is valid, but the header names another algorithm.
             let signed = format!("{header}.{body}");
             let own = SigningKey::from_bytes(&keys[1].secret).sign(signed.as_bytes());
             refused(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(own.to_bytes())).as_bytes());
         }
         let mut rng = StdRng::seed_from_u64(9);
         for _ in 0..30_000 {
-            // Another key under the known id, and claims of all kinds.
+            // A different key under a valid ID, then random claims under a copied signature.
             let forger = PassKey {
                 key_id: key_id.clone(),
                 ..PassKey::new(rng.random(), 0)

@@ -1,5 +1,5 @@
-//! Passwords of people: argon2id with OWASP's least parameters, in a lane of its own. A hash takes 19 MiB and some
-//! 30 ms of a processor, so log-ins by the thousand must wait for each other and not for sales.
+//! Hashes and verifies users' passwords with Argon2id, using OWASP's minimum parameters. A hash takes 19 MiB and about
+//! 30 ms of CPU, so hashes run one at a time from a bounded queue, and a flood of sign-ins cannot slow sales.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -11,18 +11,20 @@ use crate::limit::{OverLimit, RateLimit};
 use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString};
 use argon2::{Algorithm, Argon2, Params, Version};
 
-/// Shorter ones are guessed, longer ones are no passwords.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Throttled as NotLooked;
+
+/// The allowed length of a password.
 pub const LEN: std::ops::RangeInclusive<usize> = 10..=200;
 
-/// Hashes that are computed at once, and that wait.
-const AT_ONCE: usize = 1;
+const RUNNING_MAX: usize = 1;
 const WAITING_MAX: usize = 32;
 
-/// Log-ins of one name in a minute.
-const PER_NAME_MIN: u32 = 10;
+/// The sign-in attempts allowed for each username.
+const ATTEMPTS_PER_MINUTE: u32 = 10;
 
-/// Takes as long as any other, for names that there are not: nobody learns by the clock who is known.
-const NOBODYS: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+/// Unknown users are checked against this hash, so that timing does not reveal which usernames exist.
+const DUMMY_HASH: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 /// Returns what is stored for a user who has no password. Like a hash, it is unique, so sessions can depend on it.
 pub fn unset(random: [u8; 16]) -> String {
@@ -38,7 +40,7 @@ fn argon2() -> Argon2<'static> {
     Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
 }
 
-/// The hash of a password, with its salt and parameters, as text.
+/// Returns a PHC string, which includes the salt and parameters.
 fn hash(password: &str, salt: [u8; 16]) -> anyhow::Result<String> {
     let failed = |error: argon2::password_hash::Error| {
         anyhow::anyhow!("the password cannot be hashed: {error}")
@@ -55,89 +57,99 @@ fn matches(password: &str, hash: &str) -> bool {
     hash.is_ok_and(|hash| argon2().verify_password(password.as_bytes(), &hash).is_ok())
 }
 
-/// Why nobody looked at a password.
+/// The reason that a password was not processed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NotLooked {
+pub enum Throttled {
     /// This name was tried too often.
     TooOften(OverLimit),
-    /// Too many others wait.
+    /// The queue is full.
     Busy,
 }
 
-/// Where passwords are looked at, a few at a time.
+/// The queue through which all passwords are hashed.
 pub struct Passwords {
-    lane: Arc<Semaphore>,
+    running: Arc<Semaphore>,
     waiting: AtomicUsize,
-    /// Keyed by the digest of a name, whose length the caller chooses.
+    /// Keyed by the digest of the username, because the caller controls its length.
     by_name: RateLimit<[u8; 32]>,
 }
 
 impl Default for Passwords {
     fn default() -> Self {
         Passwords {
-            lane: Arc::new(Semaphore::new(AT_ONCE)),
+            running: Arc::new(Semaphore::new(RUNNING_MAX)),
             waiting: AtomicUsize::new(0),
-            by_name: RateLimit::per_minute(PER_NAME_MIN),
+            by_name: RateLimit::per_minute(ATTEMPTS_PER_MINUTE),
         }
     }
 }
 
 impl Passwords {
-    /// Whether it is the password behind the hash; `None`: there is nobody of this name.
+    /// Returns whether a password matches `hash`, which is `None` for an unknown user.
+    pub async fn verify(
+        &self,
+        name: &str,
+        password: String,
+        hash: Option<Arc<str>>,
+    ) -> Result<bool, Throttled> {
+        let slot = QueueSlot::take(&self.waiting).ok_or(Throttled::Busy)?;
+        let attempt = self.by_name.check(Sha256::digest(name).into(), 1);
+        attempt.map_err(Throttled::TooOften)?;
+        let check =
+            move || matches(&password, hash.as_deref().unwrap_or(DUMMY_HASH)) && hash.is_some();
+        self.run(slot, check).await
+    }
+
+    /// Hashes a new password.
+    pub async fn hash(
+        &self,
+        password: String,
+        salt: [u8; 16],
+    ) -> Result<anyhow::Result<String>, Throttled> {
+        let slot = QueueSlot::take(&self.waiting).ok_or(Throttled::Busy)?;
+        self.run(slot, move || hash(&password, salt)).await
+    }
+
+    async fn run<T: Send + 'static>(
+        &self,
+        _slot: QueueSlot<'_>,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Throttled> {
+        let permit = Arc::clone(&self.running)
+            .acquire_owned()
+            .await
+            .map_err(|_| Throttled::Busy)?;
+        let task = tokio::task::spawn_blocking(move || {
+            // The thread holds the permit, so that no other hash starts even if the caller has given up.
+            let _permit = permit;
+            work()
+        });
+        task.await.map_err(|_| Throttled::Busy)
+    }
+
+    #[deprecated = "renamed to `verify`"]
     pub async fn are_right(
         &self,
         name: &str,
         password: String,
         hash: Option<Arc<str>>,
-    ) -> Result<bool, NotLooked> {
-        let place = Waiting::take(&self.waiting).ok_or(NotLooked::Busy)?;
-        let counted = self.by_name.check(Sha256::digest(name).into(), 1);
-        counted.map_err(NotLooked::TooOften)?;
-        let check =
-            move || matches(&password, hash.as_deref().unwrap_or(NOBODYS)) && hash.is_some();
-        self.in_turn(place, check).await
-    }
-
-    /// Hashes a new password, in the same lane.
-    pub async fn hash(
-        &self,
-        password: String,
-        salt: [u8; 16],
-    ) -> Result<anyhow::Result<String>, NotLooked> {
-        let place = Waiting::take(&self.waiting).ok_or(NotLooked::Busy)?;
-        self.in_turn(place, move || hash(&password, salt)).await
-    }
-
-    async fn in_turn<T: Send + 'static>(
-        &self,
-        _place: Waiting<'_>,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, NotLooked> {
-        let permit = Arc::clone(&self.lane)
-            .acquire_owned()
-            .await
-            .map_err(|_| NotLooked::Busy)?;
-        let looked = tokio::task::spawn_blocking(move || {
-            // Also of a caller who has gone: another must not begin beside it.
-            let _permit = permit;
-            work()
-        });
-        looked.await.map_err(|_| NotLooked::Busy)
+    ) -> Result<bool, Throttled> {
+        self.verify(name, password, hash).await
     }
 }
 
-/// A place among those who wait, given back at the end.
-struct Waiting<'a>(&'a AtomicUsize);
+/// A slot in the queue, which is released on drop.
+struct QueueSlot<'a>(&'a AtomicUsize);
 
-impl<'a> Waiting<'a> {
-    fn take(waiting: &'a AtomicUsize) -> Option<Waiting<'a>> {
+impl<'a> QueueSlot<'a> {
+    fn take(waiting: &'a AtomicUsize) -> Option<QueueSlot<'a>> {
         let one_more = |waiting| (waiting < WAITING_MAX).then_some(waiting + 1);
         let taken = waiting.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_more);
-        taken.ok().map(|_| Waiting(waiting))
+        taken.ok().map(|_| QueueSlot(waiting))
     }
 }
 
-impl Drop for Waiting<'_> {
+impl Drop for QueueSlot<'_> {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }
@@ -148,47 +160,45 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_password_is_known_by_its_hash() {
+    async fn password_matches_only_its_own_hash() {
         let hash: Arc<str> = hash("correct horse battery", [7; 16]).unwrap().into();
         assert!(
             hash.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"),
             "{hash}"
         );
         let passwords = Passwords::default();
-        let look =
-            async |password: &str, hash| passwords.are_right("anna", password.into(), hash).await;
+        let verify =
+            async |password: &str, hash| passwords.verify("anna", password.into(), hash).await;
         assert_eq!(
-            look("correct horse battery", Some(hash.clone())).await,
+            verify("correct horse battery", Some(hash.clone())).await,
             Ok(true)
         );
-        assert_eq!(look("correct horse batterz", Some(hash)).await, Ok(false));
-        assert_eq!(look("", None).await, Ok(false));
-        assert!(
-            PasswordHash::new(NOBODYS).is_ok(),
-            "takes as long as a real one"
-        );
+        assert_eq!(verify("correct horse batterz", Some(hash)).await, Ok(false));
+        assert_eq!(verify("", None).await, Ok(false));
+        // A malformed dummy would be rejected faster than a real hash.
+        assert!(PasswordHash::new(DUMMY_HASH).is_ok());
     }
 
     #[tokio::test]
-    async fn log_ins_by_the_thousand_are_refused_at_once() {
+    async fn sign_ins_are_limited_in_total_and_per_user() {
         let passwords = Arc::new(Passwords::default());
         let tries = (0..1000).map(|number| {
             let passwords = Arc::clone(&passwords);
             tokio::spawn(async move {
                 passwords
-                    .are_right(&format!("name {number}"), "guess".into(), None)
+                    .verify(&format!("name {number}"), "guess".into(), None)
                     .await
             })
         });
         let mut refused = 0;
-        for tried in tries.collect::<Vec<_>>() {
-            refused += usize::from(tried.await.unwrap() == Err(NotLooked::Busy));
+        for task in tries.collect::<Vec<_>>() {
+            refused += usize::from(task.await.unwrap() == Err(Throttled::Busy));
         }
         assert_eq!(refused, 1000 - WAITING_MAX);
-        let mut of_one = 0;
-        while passwords.are_right("anna", "guess".into(), None).await == Ok(false) {
-            of_one += 1;
+        let mut attempts = 0;
+        while passwords.verify("anna", "guess".into(), None).await == Ok(false) {
+            attempts += 1;
         }
-        assert_eq!(of_one, PER_NAME_MIN);
+        assert_eq!(attempts, ATTEMPTS_PER_MINUTE);
     }
 }

@@ -1,7 +1,7 @@
 //! The tokens in invitations and password reset links: `USER.EXPIRY.SIGNATURE`.
 //!
-//! No token is stored, so a stranger who asks for a reset writes nothing to the log. The signature covers the user's
-//! password hash and salt. Setting a password therefore ends all links, and a new salt withdraws them.
+//! No token is stored, so an anonymous reset request writes nothing to the log. The signature covers the user's
+//! password hash and salt, so setting a password or changing the salt invalidates all links.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -17,14 +17,10 @@ pub fn sign(key: &PassKey, user: &ApiKey, expires_ms: u64) -> String {
         .access
         .as_ref()
         .map_or("", |access| &access.password_hash);
-    let message = format!(
-        "password link {head} {} {password}",
-        hex::encode(&user.salt)
-    );
-    let tag = hmac::sign(
-        &hmac::Key::new(hmac::HMAC_SHA256, &key.secret),
-        message.as_bytes(),
-    );
+    let salt = hex::encode(&user.salt);
+    let message = format!("password link {head} {salt} {password}");
+    let key = hmac::Key::new(hmac::HMAC_SHA256, &key.secret);
+    let tag = hmac::sign(&key, message.as_bytes());
     // Mail programs drop a final hyphen or underscore from a link, so this part is hexadecimal.
     format!("{head}.{}", hex::encode(&tag.as_ref()[..16]))
 }
@@ -41,11 +37,8 @@ pub fn verify<'a>(
     let expires_ms: u64 = parts.next()?.parse().ok()?;
     let user = find(&key_id)?;
     let has_signed = |key: &PassKey| {
-        bool::from(
-            sign(key, user, expires_ms)
-                .as_bytes()
-                .ct_eq(token.as_bytes()),
-        )
+        let expected = sign(key, user, expires_ms);
+        bool::from(expected.as_bytes().ct_eq(token.as_bytes()))
     };
     (now_ms < expires_ms && keys.iter().any(has_signed)).then_some(user)
 }

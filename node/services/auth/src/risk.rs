@@ -1,36 +1,36 @@
-//! Who comes like a bot: a port, and a reference of plain rules. A score never turns anybody away: it
-//! asks for a challenge, or moves a visitor to a slower class.
+//! Bot detection for waiting rooms: the [`RiskScorer`] trait, and [`Rules`], its default implementation. A verdict
+//! never rejects a visitor. It only demands a challenge, or moves them to a slower priority class.
 
-mod crowd;
+mod abandonment;
 mod generations;
-mod habit;
+mod join_rate;
 
 use domain::ids::{BuyerId, PartnerId, SaleId, VisitorId};
 use tokio::time::Instant;
 
-use self::crowd::Crowd;
-use self::habit::Habit;
+use self::abandonment::Abandonment;
+use self::join_rate::JoinRate;
 use crate::bugs::{Bug, planted};
 
 pub use self::generations::Generations;
 
-/// Somebody who wants to join.
+/// A request to join a waiting room.
 #[derive(Clone, Copy, Debug)]
 pub struct Arrival {
     pub event: SaleId,
     pub partner: PartnerId,
     pub visitor: VisitorId,
-    /// What the partner says of the address and of the device; `None` when it says nothing.
+    /// Hashes of the visitor's IP address and device, if the partner provides them.
     pub address: Option<u128>,
     pub device: Option<u128>,
     pub now: Instant,
 }
 
-/// A hold is over.
+/// The outcome of a hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HoldEnded {
     pub partner: PartnerId,
-    /// One person with the visitor of the same id.
+    /// A buyer and a visitor with the same ID are the same person.
     pub buyer: BuyerId,
     pub fate: Fate,
 }
@@ -46,114 +46,102 @@ pub enum Fate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     Welcome,
-    /// After a challenge of this hardness (see `Challenge`).
+    /// The visitor must first solve a challenge of this hardness.
     Prove {
         hardness: u8,
     },
-    /// In the class of the slow; a challenge of this hardness comes first.
+    /// The visitor must solve a challenge, and then joins the slow class.
     Slow {
         hardness: u8,
     },
 }
 
 impl Verdict {
-    /// The stricter of two in each respect.
+    /// Combines two verdicts, taking the stricter kind and the higher hardness.
     fn and(self, other: Verdict) -> Verdict {
         use Verdict::{Prove, Slow, Welcome};
         match (self, other) {
             (Welcome, verdict) | (verdict, Welcome) => verdict,
-            (Prove { hardness: one }, Prove { hardness: two }) => Prove {
-                hardness: one.max(two),
-            },
+            (Prove { hardness: a }, Prove { hardness: b }) => Prove { hardness: a.max(b) },
             (
-                Prove { hardness: one } | Slow { hardness: one },
-                Prove { hardness: two } | Slow { hardness: two },
-            ) => Slow {
-                hardness: one.max(two),
-            },
+                Prove { hardness: a } | Slow { hardness: a },
+                Prove { hardness: b } | Slow { hardness: b },
+            ) => Slow { hardness: a.max(b) },
         }
     }
 }
 
-/// Judges who comes. Called once for each join, before the log; it may keep what it sees, bounded.
+/// Scores each join once, before it is logged. An implementation may keep a bounded amount of state.
 pub trait RiskScorer: Send + Sync + 'static {
-    fn judge(&self, comer: &Arrival) -> Verdict;
+    fn judge(&self, arrival: &Arrival) -> Verdict;
 
-    /// Told of holds that end on sales with a replica here, soon after; a node that lags leaves some
-    /// out, and one that reads its log again tells some twice.
+    /// Called soon after a hold ends in a sale with a local replica. A lagging node skips some holds, and a node that
+    /// replays its log reports some twice.
     fn learn(&self, _ended: &HoldEnded) {}
 }
 
-/// What the reference goes by; 0 switches a rule off.
+/// The thresholds of [`Rules`]. 0 disables a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RiskLimits {
-    /// Joins from one address, and with one device, in a minute that are welcome; twice as many cost
-    /// one bit more.
+    /// The joins per minute allowed without a challenge. Each doubling beyond that adds one bit of hardness.
     pub address_per_min: u32,
     pub device_per_min: u32,
-    /// Beyond so many times of that they are slow.
+    /// At this multiple of either limit, visitors join the slow class.
     pub slow_beyond: u32,
-    /// Holds that a buyer let go before it counts, and how many of a hundred are too many then.
+    /// The number of abandoned holds from which a buyer may be challenged.
     pub abandoned_least: u32,
+    /// Such a buyer is challenged if more than this percentage of their holds were abandoned.
     pub abandoned_per_100: u32,
 }
 
 impl RiskLimits {
-    /// Whether it matters what becomes of holds.
+    /// Returns whether the rule on abandoned holds is enabled.
     pub fn minds_holds(&self) -> bool {
         self.abandoned_least > 0 && self.abandoned_per_100 > 0
     }
 }
 
-/// Bits of the first challenge: some 65,000 hashes, a tenth of a second of a telephone.
+/// The bits of the easiest challenge: about 65,000 hashes, or a tenth of a second on a phone.
 pub const HARDNESS_FIRST: u8 = 16;
 pub const HARDNESS_MAX: u8 = 24;
 
-/// The hardness for somebody so many times over a limit.
-fn harder(times: u32) -> u8 {
+/// Returns the hardness for a visitor who has reached `times` times a limit.
+fn hardness_for(times: u32) -> u8 {
     HARDNESS_FIRST
         .saturating_add(times.max(1).ilog2() as u8)
         .min(HARDNESS_MAX)
 }
 
-/// The reference: many from one address or with one device in a minute, faster than people come, or
-/// buyers who mostly let their holds go again.
+/// Challenges frequent or inhumanly fast joins from one address or device, and buyers who abandon most holds.
 pub struct Rules {
-    addresses: Crowd,
-    devices: Crowd,
-    habit: Habit,
+    addresses: JoinRate,
+    devices: JoinRate,
+    holds: Abandonment,
 }
 
 impl Rules {
     pub fn new(limits: RiskLimits) -> Rules {
         Rules {
-            addresses: Crowd::new(limits.address_per_min, limits.slow_beyond),
-            devices: Crowd::new(limits.device_per_min, limits.slow_beyond),
-            habit: Habit::new(&limits),
+            addresses: JoinRate::new(limits.address_per_min, limits.slow_beyond),
+            devices: JoinRate::new(limits.device_per_min, limits.slow_beyond),
+            holds: Abandonment::new(&limits),
         }
     }
 }
 
 impl RiskScorer for Rules {
-    fn judge(&self, comer: &Arrival) -> Verdict {
-        let Arrival {
-            event,
-            partner,
-            visitor,
-            address,
-            device,
-            now,
-        } = *comer;
-        let by_address = self.addresses.judge(event, address, now);
-        let device = device.filter(|_| !planted(Bug::DevicesUncounted));
-        let by_device = self.devices.judge(event, device, now);
-        let by_habit = self.habit.judge(partner, visitor);
-        by_address.and(by_device).and(by_habit)
+    fn judge(&self, arrival: &Arrival) -> Verdict {
+        let Arrival { event, now, .. } = *arrival;
+        let by_address = self.addresses.score(event, arrival.address, now);
+        let device = arrival.device.filter(|_| !planted(Bug::DevicesUncounted));
+        let by_device = self.devices.score(event, device, now);
+        let by_holds = self.holds.score(arrival.partner, arrival.visitor);
+        by_address.and(by_device).and(by_holds)
     }
 
     fn learn(&self, ended: &HoldEnded) {
         if !planted(Bug::HoldsUnminded) {
-            self.habit.learn(ended);
+            self.holds.learn(ended);
         }
     }
 }

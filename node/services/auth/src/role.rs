@@ -1,5 +1,5 @@
-//! What callers may do: rights by area and action, and the roles that have them. There is no editor for roles: what one
-//! may do is read here, and `rights.txt` beside this file shows each change of it to whoever reviews it.
+//! Permissions ([`Right`]) and the roles that grant them. Roles are fixed in this file. A test keeps a snapshot of them
+//! in `rights.txt`, so that every change shows up in review.
 
 mod set;
 
@@ -9,16 +9,16 @@ use proto::log::v1 as pb;
 
 pub use self::set::Roles;
 
-/// What a route or an rpc needs.
+/// A permission that a route or an rpc requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Right {
     /// Events, their seats, prices, waiting rooms and forecasts.
     ReadEvents,
-    /// Creating, changing, opening and closing them.
+    /// Creating, changing, opening and closing events.
     ManageEvents,
-    /// Pausing a sale that runs, and letting it go on.
+    /// Pausing and resuming a sale.
     PauseSales,
-    /// Holding and buying, in the name of a partner.
+    /// Holding and buying seats on behalf of a partner.
     Sell,
     /// Selling to somebody at a counter, and printing, renaming and reissuing the tickets of any order.
     SellAtCounter,
@@ -26,24 +26,23 @@ pub enum Right {
     /// Cancelling orders and releasing holds of partners.
     ManageOrders,
     ReadMoney,
-    /// Sending money back.
     Refund,
     /// Recording payouts, fees and vouchers, and closing settlement periods.
     KeepBooks,
-    /// Telling whether a ticket is good, and the key by which scanners do so without a network.
+    /// Validating tickets, and fetching the key with which scanners do so offline.
     CheckTickets,
-    /// Searching the audit trails, as far as the other rights go, and taking checkpoints.
+    /// Searching the audit logs, within the caller's other permissions, and taking checkpoints.
     ReadAudit,
-    /// All records of all audit trails.
+    /// Exporting all records of all audit logs.
     ExportAudit,
     ReadPartners,
     ManagePartners,
     ReadKeys,
-    /// Making and revoking keys, for no more than one may do oneself.
+    /// Creating and revoking keys that have no more permissions than the caller.
     ManageKeys,
     ReadNodes,
     ManageNodes,
-    /// All that a replica holds of a sale, buyers among it.
+    /// Dumping a sale's entire state, including its buyers.
     DumpSales,
     /// Seeing names and addresses in orders and lists unmasked, and searching orders by them.
     ReadPersonal,
@@ -111,16 +110,16 @@ impl fmt::Display for Right {
     }
 }
 
-/// What a key was made for.
+/// The role of an API key or a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
     /// A program that sells.
     Partner,
     /// A device at a gate.
     Scanner,
-    /// Whoever sells at a counter.
+    /// Staff who sell at a counter.
     BoxOffice,
-    /// Whoever's events these are.
+    /// The owner of a set of events.
     Organiser,
     Operator,
     /// Keeps the nodes running, and sees nothing of buyers.
@@ -230,7 +229,7 @@ impl Role {
         self.rights().contains(&right)
     }
 
-    /// Whether who has this role may make keys of another. Nobody makes keys for more than they may do.
+    /// Returns whether this role may create keys for `other`. Only operators may grant permissions that they lack.
     pub fn may_appoint(self, other: Role) -> bool {
         self == Role::Operator
             || (self.may(Right::ManageKeys) && other.rights().iter().all(|right| self.may(*right)))
@@ -258,7 +257,7 @@ impl Role {
         }
     }
 
-    /// `None`: no role of a key that is written with one.
+    /// Converts a stored role, or returns `None` if it is unspecified.
     pub fn of(stored: pb::Role) -> Option<Role> {
         Role::ALL.into_iter().find(|role| role.write() == stored)
     }
@@ -274,9 +273,9 @@ impl fmt::Display for Role {
 mod tests {
     use super::*;
 
-    /// After a change that is meant: `RIGHTS=write cargo test --workspace role`.
+    /// After an intended change, update the snapshot with `RIGHTS=write cargo test --workspace role`.
     #[test]
-    fn each_change_of_a_right_is_seen() {
+    fn rights_match_their_snapshot() {
         let lines = Role::ALL.iter().map(|role| {
             let rights = Right::ALL.iter().filter(|right| role.may(**right));
             let rights: Vec<&str> = rights.map(|right| right.name()).collect();
@@ -291,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_role_is_read_as_people_write_it() {
+    fn role_names_are_parsed_leniently() {
         for role in Role::ALL {
             assert_eq!(Role::read(role.name()), Some(role));
             assert_eq!(Role::of(role.write()), Some(role));
@@ -301,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_appoints_to_more_than_they_may_do() {
+    fn creating_keys_cannot_escalate_privileges() {
         assert!(Role::Operator.may_appoint(Role::Partner));
         assert!(Role::Organiser.may_appoint(Role::Scanner));
         for role in [Role::Operator, Role::Sre, Role::Auditor, Role::Partner] {

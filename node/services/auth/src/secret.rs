@@ -1,4 +1,4 @@
-//! Random bytes of which secrets are made.
+//! Generates secrets, and reads them from files.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use rand::TryRng as _;
 use rand::rngs::SysRng;
 
-/// Secrets come from the operating system, never from a seed.
+/// Returns random bytes from the operating system. Secrets must never come from a seeded generator.
 pub fn random<const N: usize>() -> anyhow::Result<[u8; N]> {
     let mut bytes = [0; N];
     SysRng.try_fill_bytes(&mut bytes)?;

@@ -1,5 +1,5 @@
-//! Tokens that a partner signs for its visitors, with a key that the operator trusts: JSON web tokens as common
-//! libraries make them. Whose they are is decided here; what they are good for, by the callers.
+//! Verifies the JWTs that a partner signs for its visitors with a key that the operator trusts. It accepts what common
+//! libraries produce, and checks the event and visitor. Callers decide what a token permits.
 
 use domain::ids::{SaleId, VisitorId};
 use domain::rejection::PassFault;
@@ -12,13 +12,13 @@ use crate::pass::Parts;
 /// RFC 9864 gives the algorithm a name of its own; most libraries still use the older one.
 const ALGORITHMS: [&str; 2] = ["EdDSA", "Ed25519"];
 
-/// How far the clock of whoever signs may be ahead.
-const AHEAD_MAX_MS: u64 = 10_000;
+/// How far the signer's clock may be ahead.
+const CLOCK_SKEW_MS: u64 = 10_000;
 
 #[derive(Deserialize)]
 struct Header<'a> {
     alg: &'a str,
-    /// Extensions that a reader must understand; there are none here.
+    /// Mandatory extensions. None is supported.
     crit: Option<IgnoredAny>,
 }
 
@@ -28,30 +28,29 @@ struct Claims<M> {
     evt: u64,
     /// The visitor's 16 bytes in any spelling of a UUID.
     sub: String,
-    exp: Moment,
-    nbf: Option<Moment>,
+    exp: Timestamp,
+    nbf: Option<Timestamp>,
     #[serde(flatten)]
     more: M,
 }
 
-/// Seconds since 1970, whole or not (RFC 7519, section 2).
+/// A JWT timestamp, given as Unix seconds that may be fractional (RFC 7519, section 2).
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "f64")]
-struct Moment {
+struct Timestamp {
     ms: u64,
 }
 
-impl TryFrom<f64> for Moment {
+impl TryFrom<f64> for Timestamp {
     type Error = &'static str;
 
-    fn try_from(seconds: f64) -> Result<Moment, Self::Error> {
-        match seconds.is_finite() && seconds >= 0.0 {
-            // Larger ones become the largest.
-            true => Ok(Moment {
-                ms: (seconds * 1000.0) as u64,
-            }),
-            false => Err("is not a valid timestamp"),
+    fn try_from(seconds: f64) -> Result<Timestamp, Self::Error> {
+        if !seconds.is_finite() || seconds < 0.0 {
+            return Err("is not a valid timestamp");
         }
+        // The cast saturates.
+        let ms = (seconds * 1000.0) as u64;
+        Ok(Timestamp { ms })
     }
 }
 
@@ -65,8 +64,8 @@ fn one() -> u16 {
     1
 }
 
-/// Reads a token of a partner's own waiting room. The sale looks at its end: a retry after that still gets the first
-/// answer. `latest_ms` is that of `PassKeys`.
+/// Verifies a token from a partner's own waiting room. The sale checks the expiry, so that a late retry still gets its
+/// original answer. `latest_ms` comes from `PassKeys::latest_ms`.
 pub fn read_token(
     key: &[u8; 32],
     token: &[u8],
@@ -81,7 +80,7 @@ pub fn read_token(
     })
 }
 
-/// Reads a token of this visitor at this event: when it ends, and what else it says.
+/// Verifies a token for this visitor and event. Returns its expiry, which is not checked, and its other claims.
 pub(crate) fn read<M: DeserializeOwned>(
     key: &[u8; 32],
     token: &[u8],
@@ -89,29 +88,22 @@ pub(crate) fn read<M: DeserializeOwned>(
     visitor: VisitorId,
     latest_ms: u64,
 ) -> Result<(u64, M), PassFault> {
-    let claims: Claims<M> = signed(key, token)?;
-    let Claims {
-        evt,
-        sub,
-        exp,
-        nbf,
-        more,
-    } = claims;
-    let is_theirs = uuid::Uuid::try_parse(&sub).is_ok_and(|sub| sub.as_u128() == visitor.0);
-    let has_begun = nbf.is_none_or(|nbf| nbf.ms <= latest_ms.saturating_add(AHEAD_MAX_MS));
-    if evt != event.0 {
+    let claims: Claims<M> = verify(key, token)?;
+    let is_subject = uuid::Uuid::try_parse(&claims.sub).is_ok_and(|it| it.as_u128() == visitor.0);
+    let starts_ms = claims.nbf.map_or(0, |nbf| nbf.ms);
+    if claims.evt != event.0 {
         Err(PassFault::AnotherEvent)
-    } else if !is_theirs {
+    } else if !is_subject {
         Err(PassFault::AnotherVisitor)
-    } else if !has_begun {
+    } else if starts_ms > latest_ms.saturating_add(CLOCK_SKEW_MS) {
         Err(PassFault::NotYet)
     } else {
-        Ok((exp.ms, more))
+        Ok((claims.exp.ms, claims.more))
     }
 }
 
-fn signed<T: DeserializeOwned>(key: &[u8; 32], token: &[u8]) -> Result<T, PassFault> {
-    let parts = Parts::of(token).ok_or(PassFault::Unreadable)?;
+fn verify<T: DeserializeOwned>(key: &[u8; 32], token: &[u8]) -> Result<T, PassFault> {
+    let parts = Parts::parse(token).ok_or(PassFault::Unreadable)?;
     let header = serde_json::from_slice(&parts.header);
     let Header { alg, crit } = header.map_err(|_| PassFault::Unreadable)?;
     if !ALGORITHMS.contains(&alg) || crit.is_some() {
@@ -157,46 +149,46 @@ mod tests {
     }
 
     #[test]
-    fn tokens_are_read_as_common_libraries_make_them() {
+    fn tokens_from_common_libraries_are_accepted() {
         let plain = "0190aaaabbbb7ccc8ddd000000000001";
         let exp = format!(r#","exp":{NOW_S}"#);
-        let good = |header: &str, sub: &str, more: &str| read(header, &body(sub, more));
-        let said = Token {
+        let parse = |header: &str, sub: &str, more: &str| read(header, &body(sub, more));
+        let expected = Token {
             ends_ms: NOW_MS,
             tickets: 1,
         };
-        assert_eq!(good(EDDSA, plain, &exp), Ok(said));
+        assert_eq!(parse(EDDSA, plain, &exp), Ok(expected));
         assert_eq!(
-            good(r#"{"typ":"JWT","alg":"Ed25519"}"#, plain, &exp),
-            Ok(said)
+            parse(r#"{"typ":"JWT","alg":"Ed25519"}"#, plain, &exp),
+            Ok(expected)
         );
         for sub in [
             "0190AAAABBBB7CCC8DDD000000000001",
             "0190aaaa-bbbb-7ccc-8ddd-000000000001",
         ] {
-            assert_eq!(good(EDDSA, sub, &exp), Ok(said), "{sub}");
+            assert_eq!(parse(EDDSA, sub, &exp), Ok(expected), "{sub}");
         }
-        let fraction = good(EDDSA, plain, r#","exp":1800000000.6161394,"max":4"#);
-        let said = Token {
+        let fraction = parse(EDDSA, plain, r#","exp":1800000000.6161394,"max":4"#);
+        let expected = Token {
             ends_ms: NOW_MS + 616,
             tickets: 4,
         };
-        assert_eq!(fraction, Ok(said));
+        assert_eq!(fraction, Ok(expected));
     }
 
     #[test]
-    fn a_token_is_not_good_before_its_time() {
+    fn token_is_rejected_before_its_start() {
         let plain = "0190aaaabbbb7ccc8ddd000000000001";
-        let begins = |nbf: u64| {
+        let accepts = |nbf: u64| {
             let times = format!(r#","exp":{},"nbf":{nbf}"#, NOW_S + 900);
             read(EDDSA, &body(plain, &times)).is_ok()
         };
-        assert!(begins(NOW_S - 1) && begins(NOW_S + 10));
-        assert!(!begins(NOW_S + 11));
+        assert!(accepts(NOW_S - 1) && accepts(NOW_S + 10));
+        assert!(!accepts(NOW_S + 11));
     }
 
     #[test]
-    fn anything_else_is_forged() {
+    fn invalid_tokens_are_rejected_with_their_reason() {
         let plain = "0190aaaabbbb7ccc8ddd000000000001";
         let exp = format!(r#","exp":{NOW_S}"#);
         let wrong = [
@@ -212,7 +204,7 @@ mod tests {
                 &body(plain, &exp),
             ),
         ];
-        let faults = [
+        let errors = [
             PassFault::AnotherVisitor,
             PassFault::AnotherVisitor,
             PassFault::AnotherEvent,
@@ -222,14 +214,9 @@ mod tests {
             PassFault::Unreadable,
             PassFault::Unreadable,
         ];
-        assert_eq!(wrong, faults.map(Err));
-        let other = read_token(
-            &[9; 32],
-            token(EDDSA, &body(plain, &exp)).as_bytes(),
-            SaleId(7),
-            VISITOR,
-            NOW_MS,
-        );
+        assert_eq!(wrong, errors.map(Err));
+        let valid = token(EDDSA, &body(plain, &exp));
+        let other = read_token(&[9; 32], valid.as_bytes(), SaleId(7), VISITOR, NOW_MS);
         assert_eq!(other, Err(PassFault::BadSignature));
     }
 }

@@ -1,21 +1,22 @@
-//! HTTPS from here to elsewhere: whom this program trusts, and what it shows. By the authorities of this machine, or by
-//! those of a file.
+//! TLS settings for outgoing HTTPS: the trusted CA certificates, and an optional client certificate.
 
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use tls::making::{CALLER_CERTIFICATE, CALLER_KEY};
+use tls::provision::{CALLER_CERTIFICATE, CALLER_KEY};
 use ureq::tls::{
     Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, TlsConfigBuilder,
     TlsProvider, parse_pem,
 };
 
-/// What a caller trusts and shows.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::insecure_skip_verify as anybody;
+
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Trust<'a> {
-    /// Who signs the certificates of whoever is called; `None`: whom this machine trusts.
+    /// A PEM file of CA certificates. Defaults to the system trust store.
     pub authority: Option<&'a Path>,
-    /// The folder that `onsale certs caller` has made.
+    /// A directory with the client certificate and key, as created by `onsale certs caller`.
     pub shows: Option<&'a Path>,
 }
 
@@ -24,39 +25,39 @@ impl Trust<'_> {
         let roots = match self.authority {
             Some(file) => certificates(file)?,
             None => {
-                let found = rustls_native_certs::load_native_certs().certs;
-                found
+                let certs = rustls_native_certs::load_native_certs().certs;
+                certs
                     .iter()
-                    .map(|one| Certificate::from_der(one).to_owned())
+                    .map(|der| Certificate::from_der(der).to_owned())
                     .collect()
             }
         };
-        let shows = self.shows.map(|folder| {
-            let key = read(&folder.join(CALLER_KEY))?;
-            // The HTTP client would panic.
-            if !tls::is_pair(&read(&folder.join(CALLER_CERTIFICATE))?, &key) {
+        let client = self.shows.map(|dir| {
+            let key = read(&dir.join(CALLER_KEY))?;
+            // The HTTP client would panic on a mismatched pair.
+            if !tls::is_pair(&read(&dir.join(CALLER_CERTIFICATE))?, &key) {
                 bail!(
                     "{}: {CALLER_CERTIFICATE} does not match {CALLER_KEY}. Create both with \
                      `onsale certs caller KEY_ID`",
-                    folder.display()
+                    dir.display()
                 );
             }
             let key = PrivateKey::from_pem(&key)
-                .with_context(|| format!("{}", folder.join(CALLER_KEY).display()))?;
+                .with_context(|| format!("{}", dir.join(CALLER_KEY).display()))?;
             anyhow::Ok(ClientCert::new_with_certs(
-                &certificates(&folder.join(CALLER_CERTIFICATE))?,
+                &certificates(&dir.join(CALLER_CERTIFICATE))?,
                 key,
             ))
         });
         Ok(base()
             .root_certs(RootCerts::new_with_certs(&roots))
-            .client_cert(shows.transpose()?)
+            .client_cert(client.transpose()?)
             .build())
     }
 }
 
-/// For what is sealed in itself: whoever answers can neither read nor change it.
-pub fn anybody() -> TlsConfig {
+/// Disables certificate verification. Use it only for payloads that are themselves encrypted and authenticated.
+pub fn insecure_skip_verify() -> TlsConfig {
     base().disable_verification(true).build()
 }
 
@@ -78,11 +79,11 @@ fn certificates(file: &Path) -> anyhow::Result<Vec<Certificate<'static>>> {
         Ok(_) => None,
         Err(error) => Some(Err(error)),
     });
-    let found: Vec<_> = items
+    let certs: Vec<_> = items
         .collect::<Result<_, _>>()
         .with_context(|| format!("{}", file.display()))?;
-    match found.is_empty() {
-        true => bail!("{}: contains no PEM certificate", file.display()),
-        false => Ok(found),
+    if certs.is_empty() {
+        bail!("{}: contains no PEM certificate", file.display());
     }
+    Ok(certs)
 }

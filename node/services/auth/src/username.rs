@@ -3,17 +3,15 @@
 
 use sha2::{Digest as _, Sha256};
 
-/// No username contains it.
+/// Separates a username from its suffix. Usernames cannot contain it.
 pub const SEPARATOR: char = '~';
 
 pub fn with_suffix(name: &str, organiser: &str) -> String {
-    format!(
-        "{name}{SEPARATOR}{}",
-        hex::encode(&Sha256::digest(organiser)[..6])
-    )
+    let suffix = hex::encode(&Sha256::digest(organiser)[..6]);
+    format!("{name}{SEPARATOR}{suffix}")
 }
 
-/// Returns a text that ends in a key ID as it is shown to a caller who may be bound to an organiser.
+/// Strips the suffix of the caller's own organiser from a text that ends in a key ID.
 pub fn shown<'a>(text: &'a str, organiser: Option<&str>) -> &'a str {
     let organiser = organiser.filter(|_| text.contains(SEPARATOR));
     organiser

@@ -1,14 +1,16 @@
-//! Turns a cut into the state that a restored cluster begins with.
+//! Turns a [`Cut`], the states at the restore point and at the end of the backup, into a restored cluster's first
+//! state.
 //!
-//! `Map::rewind` and `rewind` declare which later changes are kept. This module applies them, and repeats erasures. What
-//! the world has seen since must not come again with another meaning, so revisions and feeds move on.
+//! `Map::rewind` and `rewind` declare which later changes are kept. This module applies them, and erases again the
+//! *envelopes* (encrypted personal data) that were erased later. Revisions and feed positions that clients have already
+//! seen must not be reused with another meaning, so both jump ahead.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use actors::codec::snapshot;
 use anyhow::{Context as _, anyhow};
-use cluster::map::{Map, PassKey, Rewound, SaleState};
+use cluster::map::{Map, PassKey, RewindReport, SaleState};
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::after_sale::EventStatus;
 use domain::command::{Command, Request, Service};
@@ -25,36 +27,39 @@ use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
 use crate::cut::{Cut, unpack};
-use crate::{earlier, gap, now_ms, rewind};
+use crate::{gap, later_orders, now_ms, rewind};
 
-/// Revisions go on this far beyond the last that the backup knows. A watcher's old one is then refused as too old.
+/// Revisions continue this far beyond the backup's last, so that a watcher's old revision is refused as too old.
 const REVISION_JUMP: u64 = 1_000_000_000;
 
 /// Holds that became orders later last this long after the restore.
 const PAID_HOLD_MS: u64 = 86_400_000;
 
-/// What was found and done.
+/// A report on the changes that were carried over.
 #[derive(Debug, Default)]
 pub struct CarriedOver {
-    /// The orders of each event, cancelled ones included.
+    /// The number of orders in each event, including cancelled ones.
     pub orders: BTreeMap<u64, usize>,
-    /// The entries of personal data that were erased again, and those that are left.
+    /// The number of personal data entries that were erased again.
     pub erased: usize,
+    /// The number of personal data entries that remain.
     pub sealed: u64,
+    /// The number of API keys that were revoked again.
     pub revoked: usize,
-    /// What partners were told after the cut.
+    /// The changes that were acknowledged to partners after the restore point.
     pub gap: Vec<Line>,
     pub recordings: Vec<Recorded>,
-    /// What an operator has to look at.
+    /// Messages for the operator.
     pub notes: Vec<String>,
-    /// What an operator has to do in another cluster that gets only the gap file, as after a forced takeover.
+    /// The operator's tasks in another cluster that gets only the gap file, as after a forced takeover.
     pub manual_steps: Vec<String>,
 }
 
-pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
-    let mut mended = CarriedOver::default();
+/// Rewrites the cut's map, groups and audit log so that a cluster can start from them.
+pub fn prepare(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
+    let mut report = CarriedOver::default();
     let homes = homes(&cut.map, &cut.groups);
-    let mut rewound = mended.rewind_map(cut, &homes)?;
+    let mut rewound = report.rewind_map(cut, &homes)?;
     // The logs end at different times, so the map may still name the group that a sale has left. A move raises its index.
     let mut later = BTreeMap::<u64, &log::SaleSnapshot>::new();
     for sale in cut.later_groups.values().flat_map(|state| &state.sales) {
@@ -64,13 +69,13 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
         }
     }
 
-    let in_flight = earlier::seasons_in_flight(&cut.groups)?;
+    let in_flight = later_orders::seasons_in_flight(&cut.groups)?;
     let awaited = if cut.groups == cut.later_groups {
         BTreeMap::new()
     } else {
-        earlier::awaited_seasons(&cut.later_groups)?
+        later_orders::awaited_seasons(&cut.later_groups)?
     };
-    let mut begun = cut.adopted.clone();
+    let mut opened = cut.adopted.clone();
     for (group, state) in &mut cut.groups {
         let log::GroupSnapshot {
             sales,
@@ -82,103 +87,90 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             moved: _,
         } = state;
         let level = cluster::level::read(log_level.as_ref())?;
-        // The group that these came from still has the sale, and takes it back.
+        // The source group of an unfinished move still has the sale, and takes it back.
         arrivals.clear();
         // The new directory has never held erased data.
         *erased_index = 0;
         for stored in sales {
             let event = stored.sale_id;
+            let is_home = homes.get(&event) == Some(group);
             let mut sale = unpack(stored)?;
             let changed = later.get(&event).filter(|last| **last != stored);
             let mut changed = changed.map(|last| unpack(last)).transpose()?;
             let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
-            let mut gone = gone_envelopes(&sale, last);
-            let unreached = cut.seen.erased.get(&event).into_iter().flatten();
-            gone.extend(unreached.filter(|number| sale.vault().get(**number).is_some()));
+            let mut erased = erased_envelopes(&sale, last);
+            let after_hole = cut.facts.erased.get(&event).into_iter().flatten();
+            erased.extend(after_hole.filter(|number| sale.vault().get(**number).is_some()));
             let paid_later = changed.as_ref().map(|last| paid_later(&sale, last));
-            if homes.get(&event) == Some(group) {
-                mended.orders.insert(event, sale.counts().orders);
-                mended.erased += gone.len();
-                mended.sealed += u64::from(sale.vault().held()) - gone.len() as u64;
+            if is_home {
+                report.orders.insert(event, sale.counts().orders);
+                report.erased += erased.len();
+                report.sealed += u64::from(sale.vault().held()) - erased.len() as u64;
             }
-            erase(&mut sale, gone);
-            begun.extend((sale.phase() != Phase::Announced).then_some(event));
-            let is_cancelled = |sale: &Sale| sale.desk().fate == EventStatus::Cancelled;
+            erase(&mut sale, erased);
+            opened.extend((sale.phase() != Phase::Announced).then_some(event));
+            let is_cancelled =
+                |sale: &Sale| sale.after_sale_header().fate == EventStatus::Cancelled;
             let was_cancelled = changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale);
             let undone = rewound.events.entry(event).or_default();
-            let mut state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
-            if let Some(last) = changed
-                .as_mut()
-                .filter(|_| homes.get(&event) == Some(group))
-            {
-                erase(
-                    last,
-                    cut.seen.erased.get(&event).cloned().unwrap_or_default(),
-                );
+            let mut state =
+                carry_forward(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
+            if is_home && let Some(last) = &mut changed {
+                let numbers = cut.facts.erased.get(&event);
+                erase(last, numbers.cloned().unwrap_or_default());
                 if sale.ticket_secret().is_none() && last.ticket_secret().is_some() {
-                    mended.manual_steps.push(format!(
+                    report.manual_steps.push(format!(
                         "test a ticket code of event {event} with `tickets check`. If it \
                          fails, resend the tickets to all buyers of the event"
                     ));
                 }
-                let lines = gap::between(event, Some(&sale), last, &cut.seen);
+                let lines = gap::between(event, Some(&sale), last, &cut.facts);
                 let last = last.export();
                 rewind::event(&mut state, &last, undone);
-                mended.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
+                report.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
             }
-            if homes.get(&event) == Some(group) {
-                let is_incomplete = [ROOT_GROUP, *group]
-                    .iter()
-                    .any(|it| cut.seen.incomplete.contains(it));
+            if is_home {
+                let incomplete = &cut.facts.incomplete;
+                let is_incomplete = incomplete.contains(&ROOT_GROUP) || incomplete.contains(group);
                 undone.pause("any that are missing from the backup", is_incomplete);
                 undone.pause("deletion", !later.contains_key(&event));
-                if let Some(entry) = cut
-                    .map
-                    .sales
-                    .get(&event)
-                    .filter(|_| undone.needs_pause || !undone.changes.is_empty())
+                let notes = &mut report.notes;
+                if let Some(entry) = cut.map.sales.get(&event)
+                    && (undone.needs_pause || !undone.changes.is_empty())
                 {
-                    let start = u64::try_from(entry.starts_at_ms)
-                        .ok()
-                        .filter(|at_ms| *at_ms > 0);
-                    let start = start.map_or("no date".into(), crate::moment);
-                    mended.notes.push(format!("{:?}, {start}:", entry.name));
+                    let start = u64::try_from(entry.starts_at_ms).ok().filter(|ms| *ms > 0);
+                    let start = start.map_or("no date".into(), crate::format_time);
+                    notes.push(format!("{:?}, {start}:", entry.name));
                 }
                 if !undone.changes.is_empty() {
                     let lost = undone.changes.join(", ");
-                    mended
-                        .notes
-                        .push(format!("event {event} loses these later changes: {lost}"));
+                    notes.push(format!("event {event} loses these later changes: {lost}"));
                 }
+                let recording = report.recordings.last();
                 if undone.needs_pause || cut.adopted.contains(&event) {
-                    mended
-                        .notes
-                        .extend(rewind::stop_sales(event, &mut state, &mut cut.map));
+                    notes.extend(rewind::stop_sales(event, &mut state, &mut cut.map));
                 } else if cut.awaits_reinstatement
-                    && mended
-                        .recordings
-                        .last()
-                        .is_some_and(|it| it.event_id == event)
+                    && recording.is_some_and(|it| it.event_id == event)
                     && changed.is_some_and(|last| last.phase() == Phase::Open)
                 {
                     rewind::pause_until_reinstated(&mut state);
                 }
                 if undone.changes.iter().any(|it| it == "postponement") {
-                    mended.notes.push(format!(
+                    notes.push(format!(
                         "buyers of event {event} were told of a new date or venue. Repeat that change, or tell them"
                     ));
                 }
             }
             if was_cancelled {
-                mended.manual_steps.push(format!(
+                report.manual_steps.push(format!(
                     "pause event {event} now, and cancel it again after `orders reinstate`"
                 ));
-                mended.notes.push(format!(
+                report.notes.push(format!(
                     "event {event} was cancelled after the restore point. Run `orders reinstate` \
                      before you cancel it again or resume it"
                 ));
             }
-            let written = snapshot::write(&state, level);
+            let encoded = snapshot::write(&state, level);
             let log::SaleSnapshot {
                 contents,
                 chapters,
@@ -188,24 +180,24 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                 layout: _,
                 applied_index: _,
             } = stored;
-            (*contents, *chapters) = (written.contents, written.chapters);
+            (*contents, *chapters) = (encoded.contents, encoded.chapters);
             if let Some(frozen) = frozen {
                 frozen.journal.clear();
             }
         }
     }
     for (event, last) in later.iter().filter(|(event, _)| !homes.contains_key(event)) {
-        mended.notes.push(format!(
+        report.notes.push(format!(
             "event {event} was created later and is not restored"
         ));
-        let lines = gap::between(*event, None, &unpack(last)?, &cut.seen);
-        mended.gap.extend(lines);
+        let lines = gap::between(*event, None, &unpack(last)?, &cut.facts);
+        report.gap.extend(lines);
     }
 
-    reconcile(cut, &homes, &begun, &mut mended.notes)?;
-    mended.notes.extend(rewound.notes);
-    rewind::audit_log(&mut cut.trail, &cut.later_trail, &mut mended.notes)?;
-    Ok(mended)
+    reconcile(cut, &homes, &opened, &mut report.notes)?;
+    report.notes.extend(rewound.notes);
+    rewind::audit_log(&mut cut.audit, &cut.later_audit, &mut report.notes)?;
+    Ok(report)
 }
 
 impl CarriedOver {
@@ -213,18 +205,16 @@ impl CarriedOver {
         &mut self,
         cut: &mut Cut,
         homes: &BTreeMap<u64, GroupId>,
-    ) -> anyhow::Result<Rewound> {
-        withdraw_unreached(cut);
+    ) -> anyhow::Result<RewindReport> {
+        apply_after_hole(cut);
         let (map, mut adopted) = (&mut cut.map, homes.clone());
         adopted.retain(|event, group| {
             map.groups.contains_key(group)
                 && (cut.adopted.contains(event) || !map.sales.contains_key(event))
         });
         let keys = map.keys.clone();
-        let deleted = map
-            .payment_accounts
-            .keys()
-            .filter(|name| !cut.later_map.payment_accounts.contains_key(*name));
+        let accounts = map.payment_accounts.keys();
+        let deleted = accounts.filter(|name| !cut.later_map.payment_accounts.contains_key(*name));
         self.notes.extend(deleted.map(|name| {
             format!("undone: deletion of payment account {name:?}. It takes no new payments")
         }));
@@ -240,12 +230,12 @@ impl CarriedOver {
             });
         }
         if !map.pass_keys.is_empty() {
-            let made = pass::PassKey::new(random()?, now_ms());
+            let key = pass::PassKey::new(random()?, now_ms());
             map.pass_keys = vec![PassKey {
-                key_id: made.key_id,
-                secret: made.secret,
-                public: made.public,
-                made_at_ms: made.made_at_ms,
+                key_id: key.key_id,
+                secret: key.secret,
+                public: key.public,
+                made_at_ms: key.made_at_ms,
             }];
         }
         Ok(rewound)
@@ -262,9 +252,9 @@ impl CarriedOver {
         awaited: &BTreeMap<u64, BTreeSet<u128>>,
     ) -> anyhow::Result<()> {
         let placed_ms = Vec::from_iter(last.orders.iter().map(|it| it.placed_at_ms));
-        if let Some(recording) = earlier::record(state, last, in_flight) {
+        if let Some(recording) = later_orders::record(state, last, in_flight) {
             if let Some(orders) = awaited.get(&event) {
-                earlier::prepare_for_seasons(state, &recording, orders, &placed_ms);
+                later_orders::prepare_for_seasons(state, &recording, orders, &placed_ms);
             }
             self.recordings.push(Recorded {
                 event_id: event,
@@ -277,7 +267,7 @@ impl CarriedOver {
     }
 }
 
-/// Returns the group of each sale. While a sale moves two groups have it: the one that the map names counts.
+/// Returns the group of each sale. During a move, two groups have the sale, and the one that the map names wins.
 fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<u64, GroupId> {
     let mut homes = BTreeMap::new();
     for (group, state) in groups {
@@ -291,28 +281,30 @@ fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<
     homes
 }
 
-/// Returns the envelopes of a sale that it no longer has at last. A sale that was deleted has none.
-fn gone_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
+/// Returns the sale's envelopes that its last state no longer has. If the sale was deleted, that is all of them.
+fn erased_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
     let has = |sale: &Sale, number: u32| sale.vault().get(number).is_some();
-    let kept = (0..sale.vault().taken()).filter(|number| has(sale, *number));
-    kept.filter(|number| {
-        !last.is_some_and(|last| has(last, *number) || was_applied(sale, last, *number))
-    })
-    .collect()
+    let present = (0..sale.vault().taken()).filter(|number| has(sale, *number));
+    present
+        .filter(|number| {
+            !last.is_some_and(|last| has(last, *number) || was_renumbered(sale, last, *number))
+        })
+        .collect()
 }
 
 /// Returns whether the envelope of an unpaid order is only gone because the payment has moved it to another number.
-fn was_applied(sale: &Sale, last: &Sale, number: u32) -> bool {
-    let kept = sale.vault().get(number);
-    kept.filter(|kept| matches!(kept.origin, Origin::Checkout { .. }))
-        .is_some_and(|kept| {
-            let tag = kept.envelope.tags.all().take(1);
+fn was_renumbered(sale: &Sale, last: &Sale, number: u32) -> bool {
+    let entry = sale.vault().get(number);
+    entry
+        .filter(|entry| matches!(entry.origin, Origin::Checkout { .. }))
+        .is_some_and(|entry| {
+            let tag = entry.envelope.tags.all().take(1);
             let mut later = tag.flat_map(|tag| last.vault().tagged(tag, number));
             // A rotation of the master key changes the rest of an envelope.
             later.any(|later| {
                 last.vault()
                     .get(later)
-                    .is_some_and(|it| it.envelope.sealed == kept.envelope.sealed)
+                    .is_some_and(|it| it.envelope.sealed == entry.envelope.sealed)
             })
         })
 }
@@ -320,11 +312,8 @@ fn was_applied(sale: &Sale, last: &Sale, number: u32) -> bool {
 fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {
     for numbers in Vec::from_iter(numbers).chunks(AT_ONCE_MAX) {
         let numbers = numbers.to_vec();
-        apply(
-            sale,
-            PartnerId(0),
-            Service::EraseEnvelopes { numbers }.into(),
-        );
+        let command = Service::EraseEnvelopes { numbers };
+        apply(sale, PartnerId(0), command.into());
     }
 }
 
@@ -342,18 +331,16 @@ pub fn apply(sale: &mut Sale, partner: PartnerId, command: Command<'_>) -> Outco
     sale.apply(sale.now_ms(), &request, &mut Vec::new())
 }
 
-/// Returns the holds of a sale that are paid orders at last.
+/// Returns the sale's holds that are paid orders in its last state.
 fn paid_later(sale: &Sale, last: &Sale) -> BTreeSet<HoldId> {
-    let paid = last
-        .orders()
-        .filter(|order| order.state == OrderState::Paid);
+    let paid = last.orders().filter(|it| it.state == OrderState::Paid);
     let waiting =
         paid.filter(|order| sale.hold(order.hold).is_some() && sale.order(order.id).is_none());
     waiting.map(|order| order.hold).collect()
 }
 
-/// Returns the sale's state with what it takes over from its last one.
-fn carry_on(
+/// Returns the sale's state with a new revision and feed epoch, and with the ticket secret and reissues of `last`.
+fn carry_forward(
     sale: &Sale,
     last: Option<&Sale>,
     paid_later: &BTreeSet<HoldId>,
@@ -361,11 +348,8 @@ fn carry_on(
     let mut state = sale.image().state();
     // If these ended, their seats would be sold again, and a provider's money for them would be sent back as too late.
     let until_ms = now_ms() + PAID_HOLD_MS;
-    for hold in state
-        .holds
-        .iter_mut()
-        .filter(|hold| paid_later.contains(&hold.id))
-    {
+    let holds = state.holds.iter_mut();
+    for hold in holds.filter(|hold| paid_later.contains(&hold.id)) {
         let latest_ms = hold.placed_at_ms + u64::from(u32::MAX);
         hold.deadline_ms = hold.deadline_ms.max(until_ms.min(latest_ms));
     }
@@ -377,15 +361,15 @@ fn carry_on(
         state.feed.trials = new_feed_epoch()?;
     }
     state.gate.secret = state.gate.secret.or(newest.ticket_secret());
-    if let Some(last) = last.filter(|last| last.trials() == sale.trials()) {
+    if let Some(last) = last.filter(|last| last.reset_count() == sale.reset_count()) {
         let reissued = Arc::unwrap_or_clone(last.image().state().gate.reissued).into_iter();
-        let reissued = reissued.filter(|known| (known.ticket.order as usize) < state.orders.len());
+        let reissued = reissued.filter(|it| (it.ticket.order as usize) < state.orders.len());
         state.gate.reissued = Arc::new(reissued.collect());
     }
-    // Better now than when the node starts.
-    let checked = Sale::restore(state.clone());
-    checked.map_err(|fault| {
-        anyhow!("cannot restore an event because its state would be invalid: {fault}")
+    // An invalid state should fail the restore, rather than the node's start.
+    let result = Sale::restore(state.clone());
+    result.map_err(|error| {
+        anyhow!("cannot restore an event because its state would be invalid: {error}")
     })?;
     Ok(state)
 }
@@ -396,17 +380,17 @@ fn new_feed_epoch() -> anyhow::Result<u32> {
     Ok((1 << 30) + u32::from_le_bytes(random()?) / 8)
 }
 
-/// Makes the map and the groups agree where the cut fell into the creation or deletion of an event.
+/// Makes the map and the groups agree if the restore point falls within the creation or deletion of an event.
 fn reconcile(
     cut: &mut Cut,
     homes: &BTreeMap<u64, GroupId>,
-    begun: &BTreeSet<u64>,
+    opened: &BTreeSet<u64>,
     notes: &mut Vec<String>,
 ) -> anyhow::Result<()> {
     for group in cut.map.groups.keys() {
-        let carries = cut.map.sales.values().any(|sale| sale.group == *group);
+        let has_events = cut.map.sales.values().any(|sale| sale.group == *group);
         anyhow::ensure!(
-            cut.groups.contains_key(group) || !carries,
+            cut.groups.contains_key(group) || !has_events,
             "the backup has no data for group {group}, which contains events"
         );
         cut.groups.entry(*group).or_default();
@@ -426,14 +410,14 @@ fn reconcile(
         if cut.map.sales.contains_key(event) {
             continue;
         }
-        let listed = cut.map.apply(&Change::ReserveSale(log::ReserveSale {
+        let result = cut.map.apply(&Change::ReserveSale(log::ReserveSale {
             sale_id: *event,
             group_id: *group,
             name: format!("event {event}"),
             ..Default::default()
         }));
-        listed.with_context(|| format!("cannot add event {event} to the cluster map"))?;
-        if begun.contains(event) {
+        result.with_context(|| format!("cannot add event {event} to the cluster map"))?;
+        if opened.contains(event) {
             cut.map.unpublish(*event);
             notes.push(format!(
                 "event {event} has lost its name, organiser and listing, and is a draft. Set them with \
@@ -443,7 +427,7 @@ fn reconcile(
     }
     for (event, entry) in &mut cut.map.sales {
         // Only an event whose creation was finished can have gone on sale.
-        if entry.state == SaleState::Reserved && begun.contains(event) {
+        if entry.state == SaleState::Reserved && opened.contains(event) {
             entry.state = SaleState::Opened;
         } else if entry.state == SaleState::Reserved && homes.contains_key(event) {
             notes.push(format!(
@@ -454,18 +438,19 @@ fn reconcile(
     Ok(())
 }
 
-/// Takes from the last map what the entries behind a missing object have withdrawn.
-fn withdraw_unreached(cut: &mut Cut) {
-    let (map, seen) = (&mut cut.later_map, &cut.seen);
-    map.keys.retain(|id, _| !seen.revoked.contains(id));
-    seen.drafts.iter().for_each(|event| map.unpublish(*event));
-    for put in &seen.releases {
+/// Updates the last map with the revoked keys, unpublished events and reduced feature flags that follow a hole in the
+/// log.
+fn apply_after_hole(cut: &mut Cut) {
+    let (map, facts) = (&mut cut.later_map, &cut.facts);
+    map.keys.retain(|id, _| !facts.revoked.contains(id));
+    facts.drafts.iter().for_each(|event| map.unpublish(*event));
+    for put in &facts.flags {
         if put.is_removed {
             map.releases.remove(&put.name);
-        } else if let Some(release) = map.releases.get_mut(&put.name) {
-            release.buckets = release.buckets.min(put.buckets);
+        } else if let Some(flag) = map.releases.get_mut(&put.name) {
+            flag.buckets = flag.buckets.min(put.buckets);
             if !put.returned.is_empty() {
-                release.returned.clone_from(&put.returned);
+                flag.returned.clone_from(&put.returned);
             }
         }
     }

@@ -1,11 +1,11 @@
 //! Keeps a second cluster from writing into a backup.
 //!
-//! A cluster is known by the folders of its nodes, whose lives are drawn at random. The first one to come writes them down.
-//! Later a node may write if its cluster has one of the folders that are written down, and it adds the others. So the
-//! claim outlasts the replacement of every node, and needs nothing in the cluster's own logs.
+//! A cluster is identified by the random incarnation IDs of its nodes' data directories. The first node to reach a
+//! store records them as its *claim*. From then on, a node may write if its cluster has one of the recorded IDs, and it
+//! adds the others. The claim thus survives the replacement of every node, and needs no state in the cluster's logs.
 //!
-//! A forced takeover keeps some folders, but goes on from shorter logs. So the claim also names the term of the last one,
-//! and a place that holds anything serves only that term.
+//! A forced takeover keeps some data directories, but continues from shorter logs. The claim therefore also names the
+//! term of the last takeover, and a store that has any data serves only that term.
 
 use std::collections::BTreeSet;
 
@@ -16,49 +16,49 @@ use cluster::types::{NodeId, Term};
 use crate::Store;
 use crate::layout::{CLUSTER, NODES, group_of};
 
-/// Stands before the time at which the place was claimed.
-const BEGUN: &str = "begun_ms ";
-/// Stands before the term of the last forced takeover; without the line it is 0.
-const SEIZED: &str = "seized_in ";
+/// Prefixes the time at which the store was claimed.
+const START_LABEL: &str = "begun_ms ";
+/// Prefixes the term of the last forced takeover. Without this line, the term is 0.
+const TERM_LABEL: &str = "seized_in ";
 
-/// A place that was found to be this cluster's.
+/// The content of a store's `cluster` object, verified to belong to this cluster.
 #[derive(Clone, Debug)]
 pub struct Claim(Bytes);
 
 /// The last forced takeover that has begun.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Takeover {
-    /// 0: there was none.
+    /// 0 if there was none.
     pub term: Term,
-    /// It has to be repeated, which gives it another term.
+    /// An unfinished takeover has to be repeated, which gives it another term.
     pub is_unfinished: bool,
 }
 
 impl Claim {
-    /// Takes a place that is nobody's, or checks that it is this cluster's since its last forced takeover.
-    pub fn take(
+    /// Claims an unclaimed store, or checks that it belongs to this cluster and its last forced takeover.
+    pub fn acquire(
         store: &Store,
-        folders: &BTreeSet<(NodeId, u64)>,
+        incarnations: &BTreeSet<(NodeId, u64)>,
         takeover: Takeover,
     ) -> anyhow::Result<Claim> {
-        let spell = |(node, life): &(NodeId, u64)| format!("{node}-{life:016x}");
-        let ours: Vec<String> = folders.iter().map(spell).collect();
+        let format = |(node, incarnation): &(NodeId, u64)| format!("{node}-{incarnation:016x}");
+        let names: Vec<String> = incarnations.iter().map(format).collect();
         if store.get(CLUSTER)?.is_none() {
-            // Another node may have begun just now.
+            // Another node may have claimed the store in the meantime.
             ensure!(
-                !has_parts(store)? || store.get(CLUSTER)?.is_some(),
+                !has_data(store)? || store.get(CLUSTER)?.is_some(),
                 "{store} contains parts of a backup but no `{CLUSTER}` file. Empty it, or \
                  set backup.to to another location"
             );
-            let text = format!("{BEGUN}{}\n{}\n", crate::now_ms(), ours.join("\n"));
+            let text = format!("{START_LABEL}{}\n{}\n", crate::now_ms(), names.join("\n"));
             store.put_if_absent(CLUSTER, text.into())?;
         }
         let mut claim = Claim(store.read(CLUSTER)?);
         let first = String::from_utf8_lossy(&claim.0);
         let later = store.list(NODES)?.into_iter().map(|(name, _)| name);
-        let known: BTreeSet<String> = first.lines().map(str::to_owned).chain(later).collect();
+        let recorded: BTreeSet<String> = first.lines().map(str::to_owned).chain(later).collect();
         ensure!(
-            ours.iter().any(|name| known.contains(name)),
+            names.iter().any(|name| recorded.contains(name)),
             "{store} contains the backup of another cluster and was not changed. Set \
              backup.to to an empty location. A restored cluster also counts as a new \
              cluster"
@@ -66,21 +66,21 @@ impl Claim {
         if claim.term() != takeover.term {
             claim = Claim::renew(store, takeover)?;
         }
-        for name in ours.iter().filter(|name| !known.contains(*name)) {
+        for name in names.iter().filter(|name| !recorded.contains(*name)) {
             store.put(&format!("{NODES}/{name}"), Bytes::new())?;
         }
         Ok(claim)
     }
 
-    /// Has a place that holds nothing yet follow a takeover. Standbys claim theirs long before they write there.
+    /// Updates the term of a store that has no data yet. Standbys claim their store long before they write to it.
     fn renew(store: &Store, takeover: Takeover) -> anyhow::Result<Claim> {
-        // In this sequence, because another node may renew the claim and begin to write just now.
-        let (is_used, found) = (has_parts(store)?, Claim(store.read(CLUSTER)?));
-        if found.term() == takeover.term {
-            return Ok(found);
+        // The order matters, because another node may concurrently renew the claim and start writing.
+        let (is_used, stored) = (has_data(store)?, Claim(store.read(CLUSTER)?));
+        if stored.term() == takeover.term {
+            return Ok(stored);
         }
         ensure!(
-            found.term() < takeover.term,
+            stored.term() < takeover.term,
             "{store} contains the backup of a site that has taken over by force, and this \
              node does not know about that takeover"
         );
@@ -94,35 +94,39 @@ impl Claim {
             !takeover.is_unfinished,
             "the backup at {store} will start when the forced takeover is finished"
         );
-        let text = String::from_utf8_lossy(&found.0);
-        let kept: Vec<&str> = text
+        let text = String::from_utf8_lossy(&stored.0);
+        let lines: Vec<&str> = text
             .lines()
-            .filter(|line| !line.starts_with(SEIZED))
+            .filter(|line| !line.starts_with(TERM_LABEL))
             .collect();
-        let renewed = Bytes::from(format!("{}\n{SEIZED}{}\n", kept.join("\n"), takeover.term));
+        let renewed = Bytes::from(format!(
+            "{}\n{TERM_LABEL}{}\n",
+            lines.join("\n"),
+            takeover.term
+        ));
         store.put(CLUSTER, renewed.clone())?;
         Ok(Claim(renewed))
     }
 
-    /// Writes the claim again into a place that has lost it.
+    /// Rewrites the claim if the store has lost it.
     pub fn put_back(&self, store: &Store) -> anyhow::Result<()> {
         store.put_if_absent(CLUSTER, self.0.clone())
     }
 
-    /// Returns when the backup began, Unix milliseconds.
-    pub fn begun_ms(&self) -> u64 {
-        self.number(BEGUN)
+    /// Returns when the backup started, in Unix milliseconds.
+    pub fn started_ms(&self) -> u64 {
+        self.number(START_LABEL)
     }
 
-    /// Returns the term of the forced takeover whose history the place serves, or 0.
+    /// Returns the term of the forced takeover whose history the store holds, or 0.
     pub fn term(&self) -> Term {
-        self.number(SEIZED)
+        self.number(TERM_LABEL)
     }
 
-    /// Returns the claim as it stands in the store now; `None`: the place was emptied, unmounted or exchanged.
-    pub fn find(&self, store: &Store) -> anyhow::Result<Option<Claim>> {
-        let found = store.get(CLUSTER)?.map(Claim);
-        Ok(found.filter(|found| found.folders().eq(self.folders())))
+    /// Reads the claim from the store again. Returns `None` if the store was emptied, unmounted or replaced.
+    pub fn reload(&self, store: &Store) -> anyhow::Result<Option<Claim>> {
+        let stored = store.get(CLUSTER)?.map(Claim);
+        Ok(stored.filter(|stored| stored.incarnations().eq(self.incarnations())))
     }
 
     fn number(&self, label: &str) -> u64 {
@@ -131,12 +135,10 @@ impl Claim {
         number.and_then(|number| number.parse().ok()).unwrap_or(0)
     }
 
-    fn folders(&self) -> impl Iterator<Item = &[u8]> {
+    fn incarnations(&self) -> impl Iterator<Item = &[u8]> {
         let lines = self.0.split(|byte| *byte == b'\n');
-        lines.filter(|line| {
-            ![BEGUN, SEIZED]
-                .iter()
-                .any(|label| line.starts_with(label.as_bytes()))
+        lines.filter(|it| {
+            !it.starts_with(START_LABEL.as_bytes()) && !it.starts_with(TERM_LABEL.as_bytes())
         })
     }
 }
@@ -149,17 +151,20 @@ pub fn incarnations(store: &Store) -> anyhow::Result<BTreeSet<(NodeId, u64)>> {
     let names = first
         .lines()
         .chain(later.iter().map(|(name, _)| name.as_str()));
-    let read = |name: &str| {
-        let (node, life) = name.split_once('-')?;
-        Some((node.parse().ok()?, u64::from_str_radix(life, 16).ok()?))
+    let parse = |name: &str| {
+        let (node, incarnation) = name.split_once('-')?;
+        Some((
+            node.parse().ok()?,
+            u64::from_str_radix(incarnation, 16).ok()?,
+        ))
     };
-    Ok(names.filter_map(read).collect())
+    Ok(names.filter_map(parse).collect())
 }
 
-/// Returns whether a place holds anything of a group.
-pub fn has_parts(store: &Store) -> anyhow::Result<bool> {
-    for folder in store.folders()? {
-        if group_of(&folder).is_some() && !store.list(&folder)?.is_empty() {
+/// Returns whether a store has objects of any group.
+pub fn has_data(store: &Store) -> anyhow::Result<bool> {
+    for dir in store.dirs()? {
+        if group_of(&dir).is_some() && !store.list(&dir)?.is_empty() {
             return Ok(true);
         }
     }

@@ -1,6 +1,8 @@
-//! Merges small chunks. A group that sells steadily writes one with every round, and a restore pays for each.
+//! Merges small log chunks. A group that sells steadily writes one in every shipping round, and each costs a restore
+//! one request.
 //!
-//! A merged chunk is an ordinary one that contains others. Readers prefer it, and `upkeep` deletes the others later.
+//! A merged chunk is an ordinary one whose range contains others. Readers prefer it, and `maintenance` deletes the
+//! others later.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +14,7 @@ use crate::layout::{self, Chunk, Object};
 use crate::read_ahead::read_chunk;
 use crate::{Entries, History, Item, Store};
 
-/// The newest chunks keep their names. Under steady sales that is ten minutes.
+/// This many of the newest chunks are not merged. Under steady sales, they cover ten minutes.
 const RECENT_CHUNKS: usize = 300;
 /// Larger chunks are left as they are.
 const SMALL_BYTES_MAX: u64 = 256 << 10;
@@ -21,7 +23,8 @@ const MERGED_CHUNKS_MAX: usize = 1_000;
 /// The newest run waits until it has this many chunks, so that no entry is rewritten often.
 const OPEN_RUN_MIN: usize = 100;
 
-/// Returns the runs of chunks to merge, newest first. None spans a snapshot, which would keep its old entries from retention.
+/// Returns the runs of chunks to merge, newest first. No run spans a snapshot, because retention could then not delete
+/// its older entries.
 pub fn runs(history: &History) -> Vec<Vec<(Chunk, u64)>> {
     let mut chunks = history.outer_chunks();
     chunks.truncate(chunks.len().saturating_sub(RECENT_CHUNKS));
@@ -48,7 +51,7 @@ pub fn runs(history: &History) -> Vec<Vec<(Chunk, u64)>> {
     runs.into_iter().filter(|run| run.len() > 1).rev().collect()
 }
 
-/// Reads a run, which is not empty. Returns the name and the bytes of the chunk that contains it.
+/// Reads a non-empty run, and returns the name and bytes of the merged chunk.
 pub fn merge(
     store: &Store,
     group: GroupId,
@@ -73,6 +76,6 @@ pub fn merge(
         }
     }
     let name = Object::Chunk(Chunk { first, ..newest }).name(group);
-    let bytes = layout::seal(&name, &merged);
+    let bytes = layout::encode(&name, &merged);
     Ok((name, bytes))
 }

@@ -7,15 +7,15 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct BackupConfig {
-    /// A folder, or `s3://BUCKET/PREFIX`. Empty: no backup.
+    /// A directory, or `s3://BUCKET/PREFIX`. An empty value disables the backup.
     pub to: String,
     /// The time between two shipments of a group.
     pub every_ms: u64,
-    /// The days back to which any moment can be restored.
+    /// Any point in time within this many days can be restored.
     pub keep_days: u32,
-    /// The least time for which the log keeps an entry.
+    /// The minimum time for which the Raft log keeps an entry, so that the backup can catch up after an outage.
     pub patience_s: u32,
-    /// Of an object store. Empty ones are taken from the usual `AWS_*` variables.
+    /// The object store's endpoint, region and credentials. Empty values default to the usual `AWS_*` variables.
     pub endpoint: String,
     pub region: String,
     pub access_key_id: String,
@@ -24,7 +24,7 @@ pub struct BackupConfig {
     pub use_role: bool,
     /// Names the bucket in the host, as `BUCKET.ENDPOINT`, instead of in the path.
     pub virtual_hosted: bool,
-    /// A file with 64 hexadecimal digits that encrypts the backup. Empty: no encryption.
+    /// A file with the backup's encryption key as 64 hexadecimal digits. An empty value disables encryption.
     pub key_file: PathBuf,
 }
 
@@ -60,11 +60,11 @@ impl BackupConfig {
         }
     }
 
-    /// Returns the key that cannot be used, and why.
+    /// Validates the settings. An error has the invalid key and the reason.
     pub fn check(&self, data_dir: &Path) -> Result<(), (&'static str, &'static str)> {
-        let whole = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.into());
-        let is_folder = self.is_on() && !self.to.contains("://");
-        if is_folder && whole(self.to.as_ref()).starts_with(whole(data_dir)) {
+        let absolute = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.into());
+        let is_dir = self.is_on() && !self.to.contains("://");
+        if is_dir && absolute(self.to.as_ref()).starts_with(absolute(data_dir)) {
             return Err(("backup.to", "must be outside node.data_dir"));
         }
         if !(50..=60_000).contains(&self.every_ms) {
@@ -77,8 +77,8 @@ impl BackupConfig {
             return Err(("backup.patience_s", "must be between 0 and 3600"));
         }
         if self.access_key_id.is_empty() != self.secret_access_key.is_empty() {
-            let why = "must be set together with backup.secret_access_key";
-            return Err(("backup.access_key_id", why));
+            let reason = "must be set together with backup.secret_access_key";
+            return Err(("backup.access_key_id", reason));
         }
         if self.use_role && !self.access_key_id.is_empty() {
             return Err((

@@ -1,7 +1,8 @@
-//! Makes groups agree whose logs end at different times.
+//! Makes the groups consistent although their logs end at different times.
 //!
 //! Each leader ships its own group, so the backup may have an effect in one log and lack its cause in another. Running
-//! nodes never meet that, so it is settled here. Moves, exchanges, imports and season tickets span groups.
+//! nodes never see such a state, so it is resolved here for the operations that span groups: moves, exchanges, imports
+//! and season tickets.
 
 mod events;
 mod exchanges;
@@ -11,7 +12,7 @@ mod tail;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::map::{SaleState, Stay};
+use cluster::map::{Assignment, SaleState};
 use cluster::types::GroupId;
 use proto::log::v1 as log;
 
@@ -26,8 +27,8 @@ const TAIL_MS: u64 = 60_000;
 /// An import that was decided this long before that end still counts as possibly incomplete.
 const IMPORT_MARGIN_MS: u64 = 1_000;
 
-/// Settles the last states of all groups, before `mend`. The shortest log ends at `complete_ms`. Returns what the
-/// operator has to look at.
+/// Settles the last states of all groups, before `carry_over::prepare`. The shortest log ends at `complete_ms`. Returns
+/// notes for the operator.
 pub fn sales(
     backup: &Backup,
     complete_ms: u64,
@@ -35,7 +36,7 @@ pub fn sales(
 ) -> anyhow::Result<Vec<String>> {
     keep_newest_copies(groups);
     let mut events = Events::new(groups);
-    let (mut exchanges, mut imports) = survey(&events)?;
+    let (mut exchanges, mut imports) = scan(&events)?;
     let from_ms = complete_ms.saturating_sub(TAIL_MS);
     tail::read(backup, from_ms, |event, at_ms, command| {
         exchanges.add_terms(event, command);
@@ -57,11 +58,12 @@ pub fn sales(
     Ok(notes)
 }
 
-/// Ends the exchanges and imports that are under way at a restore point. The running cluster would decide them at a
-/// later time, and in a race with `orders reinstate`. Runs after `mend`, whose recordings need the unchanged state.
+/// Ends the exchanges and imports that are in progress at a restore point. The running cluster would decide them at a
+/// later time, and in a race with `orders reinstate`. Runs after `carry_over::prepare`, whose recordings need the
+/// unchanged state.
 pub fn point(cut: &mut Cut) -> anyhow::Result<Vec<String>> {
     let (mut events, mut later) = (Events::new(&cut.groups), Events::new(&cut.later_groups));
-    let (mut exchanges, imports) = survey(&events)?;
+    let (mut exchanges, imports) = scan(&events)?;
     exchanges.adopt_decisions(&mut later)?;
     let mut notes = imports.settle(&mut events)?;
     notes.extend(exchanges.settle(&mut events)?);
@@ -71,7 +73,7 @@ pub fn point(cut: &mut Cut) -> anyhow::Result<Vec<String>> {
     Ok(notes)
 }
 
-fn survey(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
+fn scan(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
     let (mut exchanges, mut imports) = (Exchanges::default(), Imports::default());
     events.for_each(|event, sale| {
         exchanges.add_state(event, sale);
@@ -80,13 +82,13 @@ fn survey(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
     Ok((exchanges, imports))
 }
 
-/// Keeps of each event the copy that came by the last move, whatever the map says: it has all orders of the others.
+/// Keeps only the copy of each event that its last move created, regardless of the map. It has all the others' orders.
 fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
     let mut newest = BTreeMap::new();
     for state in groups.values() {
         for sale in &state.sales {
-            let came_by = newest.entry(sale.sale_id).or_insert(0);
-            *came_by = moves_of(state, sale.sale_id).came_by.max(*came_by);
+            let last_move = newest.entry(sale.sale_id).or_insert(0);
+            *last_move = moves_of(state, sale.sale_id).came_by.max(*last_move);
         }
     }
     let retired = groups.values().flat_map(|state| &state.retired);
@@ -102,7 +104,8 @@ fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
     }
 }
 
-/// Runs after `mend`. Makes the map name the group that has each event, and ends all moves. A leader lifts a fence that is left.
+/// Makes the map name the group that has each event, and ends all moves. A leader lifts any remaining fence. Runs after
+/// `carry_over::prepare`.
 pub fn map(cut: &mut Cut) {
     for (group, state) in &cut.groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
@@ -110,8 +113,12 @@ pub fn map(cut: &mut Cut) {
                 continue;
             };
             let moved = moves_of(state, event);
-            let known = cut.map.stays.get(&event).map_or(0, |stay| stay.moves);
-            let moves = known.max(moved.came_by).max(moved.fenced_by);
+            let in_map = cut
+                .map
+                .stays
+                .get(&event)
+                .map_or(0, |assignment| assignment.moves);
+            let moves = in_map.max(moved.came_by).max(moved.fenced_by);
             if moves == 0 {
                 continue;
             }
@@ -119,11 +126,11 @@ pub fn map(cut: &mut Cut) {
             if entry.state == SaleState::Reserved {
                 entry.state = SaleState::Opened;
             }
-            let stay = Stay {
+            let stay = Assignment {
                 group: *group,
                 came_by: moved.came_by,
                 moves,
-                ..Stay::default()
+                ..Assignment::default()
             };
             cut.map.stays.insert(event, stay);
         }

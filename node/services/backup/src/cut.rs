@@ -1,7 +1,8 @@
-//! The cluster at one moment, and as the backup knows it last.
+//! Replays a backup into a [`Cut`]: the cluster's state at the restore point, and its `later_*` state at the end of the
+//! backup.
 //!
-//! Each log is cut before its first entry that was stamped later. What causes an entry in another group was committed
-//! before that one was stamped, so the cut keeps no effect without its cause, as far as the clocks agree.
+//! Each log is cut before its first entry with a later timestamp. A cause in one group is committed before its effect
+//! in another is timestamped, so the cut has no effect without its cause, provided that the clocks agree.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -11,7 +12,7 @@ use actors::codec::record::{self, Records};
 use actors::codec::snapshot;
 use anyhow::Context as _;
 use cluster::machine::Committed;
-use cluster::map::{Map, SaleState, Trail};
+use cluster::map::{Map, RootAuditLog, SaleState};
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::Sale;
 use domain::command::{Command, CommandKind, Service};
@@ -24,36 +25,36 @@ use proto::log::v1::map_change::Change;
 use crate::entries::stamp_ms;
 use crate::playback::Playback;
 use crate::read_ahead::ReadAhead;
-use crate::{Backup, moment};
+use crate::{Backup, format_time};
 
 #[derive(Default)]
 pub struct Cut {
     pub map: Map,
-    pub trail: Trail,
+    pub audit: RootAuditLog,
     pub groups: BTreeMap<GroupId, log::GroupSnapshot>,
     pub later_map: Map,
-    pub later_trail: Trail,
+    pub later_audit: RootAuditLog,
     pub later_groups: BTreeMap<GroupId, log::GroupSnapshot>,
     /// The events that are restored with their last settings instead of those at the restore point.
     pub adopted: BTreeSet<u64>,
     /// Whether events with later orders are paused until those are reinstated.
     pub awaits_reinstatement: bool,
-    pub seen: Seen,
-    /// The digests that were compared on the way.
+    pub facts: LogFacts,
+    /// The number of state digests that the replay verified.
     pub digests: u64,
 }
 
-/// What entries say and states do not.
+/// Facts that the replay collects because the resulting states do not show them.
 #[derive(Default)]
-pub struct Seen {
-    /// The codes, classes and trips that holds were asked with, by event.
-    pub wishes: BTreeMap<(u64, HoldId), PurchaseOptions>,
-    /// By event, the envelopes that entries behind a missing object erase. No state includes those entries.
+pub struct LogFacts {
+    /// The promo codes, membership classes and trips with which holds were requested, by event and hold.
+    pub options: BTreeMap<(u64, HoldId), PurchaseOptions>,
+    /// The personal data that is erased by entries after a missing object, by event. No state includes those entries.
     pub erased: BTreeMap<u64, BTreeSet<u32>>,
     /// The keys that such entries revoke.
     pub revoked: BTreeSet<String>,
-    /// The changes of releases in such entries.
-    pub releases: Vec<log::PutRelease>,
+    /// The feature flag changes in such entries.
+    pub flags: Vec<log::PutRelease>,
     /// The events that such entries unpublish.
     pub drafts: BTreeSet<u64>,
     /// The groups whose last changes are unknown, because an object is missing.
@@ -72,12 +73,12 @@ pub fn horizon_ms() -> u64 {
 }
 
 impl Cut {
-    /// Replays all groups. The backup must cover the moment.
+    /// Replays all groups. The backup must cover `at_ms`.
     pub async fn at(backup: &Backup, at_ms: u64) -> anyhow::Result<Cut> {
         let mut cut = Cut::default();
         for group in backup.groups() {
-            cut.take_group(backup, group, at_ms).await?;
-            cut.seen.read_unreachable(backup, group)?;
+            cut.replay_group(backup, group, at_ms).await?;
+            cut.facts.read_unreachable(backup, group)?;
         }
         Ok(cut)
     }
@@ -92,9 +93,9 @@ impl Cut {
             let mut playback = Playback::begin(backup, group, &start).await?;
             playback.play(|_, _| false, |_| ()).await?;
             cut.digests += playback.digests;
-            cut.seen.note_clocks(&playback).await?;
+            cut.facts.check_clocks(&playback).await?;
             if group == ROOT_GROUP {
-                (cut.map, cut.trail) = playback.root.state();
+                (cut.map, cut.audit) = playback.root.state();
             } else {
                 cut.groups.insert(group, playback.sales().await?);
             }
@@ -103,12 +104,12 @@ impl Cut {
         Ok(cut)
     }
 
-    /// Finds the sales that have left one group's log before the other's shows them arriving. They would count as deleted.
-    /// Their last state is that of `complete_ms`, a moment that all groups have.
+    /// Finds the moved sales that one group's log shows leaving, but the other's does not yet show arriving. They would
+    /// otherwise count as deleted. Their last state is taken from `complete_ms`, which all groups cover.
     pub async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> anyhow::Result<()> {
-        let listed = self.later_map.sales.values();
-        let listed = listed.filter(|entry| entry.state != SaleState::Reserved);
-        let mut missing: BTreeSet<u64> = listed.map(|entry| entry.sale_id).collect();
+        let entries = self.later_map.sales.values();
+        let entries = entries.filter(|entry| entry.state != SaleState::Reserved);
+        let mut missing: BTreeSet<u64> = entries.map(|entry| entry.sale_id).collect();
         for state in self.later_groups.values() {
             let deleted = state.retired.iter().map(|sale| sale.sale_id);
             for event in state.sales.iter().map(|sale| sale.sale_id).chain(deleted) {
@@ -128,7 +129,7 @@ impl Cut {
         Ok(())
     }
 
-    async fn take_group(
+    async fn replay_group(
         &mut self,
         backup: &Backup,
         group: GroupId,
@@ -138,47 +139,47 @@ impl Cut {
         let mut covering = starts.iter();
         let start = covering.rfind(|start| start.span.is_some_and(|span| span.contains(at_ms)));
         let start = start.with_context(|| {
-            format!(
-                "the backup of group {group} does not cover {}",
-                moment(at_ms)
-            )
+            let time = format_time(at_ms);
+            format!("the backup of group {group} does not cover {time}")
         })?;
         let mut playback = Playback::begin(backup, group, start).await?;
-        // An entry cannot be younger than its copy, whatever the clock that stamped it said.
+        // An entry cannot be newer than its copy in the backup, regardless of its own timestamp.
         let is_later =
             |entry: &Committed, written_ms| written_ms > at_ms && stamp_ms(entry) > at_ms;
-        let seen = &mut self.seen;
-        let mut goes_on = playback.play(is_later, |entry| seen.note(entry)).await?;
+        let facts = &mut self.facts;
+        let mut has_more = playback
+            .play(is_later, |entry| facts.observe(entry))
+            .await?;
         if group == ROOT_GROUP {
-            (self.map, self.trail) = playback.root.state();
+            (self.map, self.audit) = playback.root.state();
         } else {
             self.groups.insert(group, playback.sales().await?);
         }
 
-        let expired = |sale: &Sale| sale.vault().ledger().expired;
+        let expired = |sale: &Sale| sale.vault().header().expired;
         let before = BTreeSet::from_iter(playback.read(None, expired).await?);
         if let Some(newest) = starts.last().filter(|newest| *newest != start) {
             self.digests += playback.digests;
             let skipped = playback.index + 1..newest.first();
             each_entry(backup, group, skipped, |entry| {
-                seen.note(entry);
+                facts.observe(entry);
                 Ok(())
             })?;
-            (playback, goes_on) = (Playback::begin(backup, group, newest).await?, true);
+            (playback, has_more) = (Playback::begin(backup, group, newest).await?, true);
         }
         playback
-            .play(|_, _| false, |entry| seen.note(entry))
+            .play(|_, _| false, |entry| facts.observe(entry))
             .await?;
         self.digests += playback.digests;
-        seen.note_clocks(&playback).await?;
+        facts.check_clocks(&playback).await?;
         for (event, count) in playback.read(None, expired).await? {
             if count > 0 && !before.contains(&(event, count)) {
-                seen.expired.insert(event);
+                facts.expired.insert(event);
             }
         }
         if group == ROOT_GROUP {
-            (self.later_map, self.later_trail) = playback.root.state();
-        } else if goes_on {
+            (self.later_map, self.later_audit) = playback.root.state();
+        } else if has_more {
             self.later_groups.insert(group, playback.sales().await?);
         } else {
             self.later_groups.insert(group, self.groups[&group].clone());
@@ -187,7 +188,7 @@ impl Cut {
     }
 }
 
-impl Seen {
+impl LogFacts {
     /// Returns what the log's clock showed at a time that it skipped.
     pub fn provisional_ms(&self, at_ms: u64) -> Option<u64> {
         let mut gaps = self.skipped.iter();
@@ -196,14 +197,14 @@ impl Seen {
         Some(gap.start.saturating_sub(gap.end - at_ms).max(*since_ms))
     }
 
-    async fn note_clocks(&mut self, playback: &Playback) -> anyhow::Result<()> {
+    async fn check_clocks(&mut self, playback: &Playback) -> anyhow::Result<()> {
         for (event, at_ms) in playback.read(None, Sale::now_ms).await? {
             self.ahead.extend((at_ms > horizon_ms()).then_some(event));
         }
         Ok(())
     }
 
-    fn note(&mut self, entry: &Committed) {
+    fn observe(&mut self, entry: &Committed) {
         if entry.group == ROOT_GROUP {
             return;
         }
@@ -222,14 +223,16 @@ impl Seen {
                     self.skipped.insert(since_ms, part.at_ms..to_ms);
                 }
             }
-            // Only records that came after the first release can have wishes.
+            // Only records from after the first release can have purchase options.
             if record::split(bytes).is_some_and(|(header, _)| header.says_from > 0)
                 && let Ok(request) = record::decode(bytes, &mut scratch)
-                && let Command::PlaceHold(ask) = request.command
-                && let Some(wishes) = ask.wishes
-                && (!wishes.codes.is_empty() || !wishes.member.is_empty() || wishes.trip.is_some())
+                && let Command::PlaceHold(hold) = request.command
+                && let Some(options) = hold.wishes
+                && (!options.codes.is_empty()
+                    || !options.member.is_empty()
+                    || options.trip.is_some())
             {
-                self.wishes.insert((event, ask.hold), wishes.clone());
+                self.options.insert((event, hold.hold), options.clone());
             }
             if record::kind_number(bytes) == CommandKind::HoldAtCounter as u8
                 && let Ok(request) = record::decode(bytes, &mut scratch)
@@ -237,24 +240,23 @@ impl Seen {
                 && let Service::HoldAtCounter { hold, cart } = *service
             {
                 for hold in cart.replaces.into_iter().chain([hold]) {
-                    self.wishes.insert((event, hold), cart.options.clone());
+                    self.options.insert((event, hold), cart.options.clone());
                 }
             }
             if record::kind_number(bytes) == CommandKind::ChangeHold as u8
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::ChangeHold(change) = request.command
-                && let Some(wishes) = change.wishes.filter(|_| !change.lines.is_empty())
+                && let Some(options) = change.wishes.filter(|_| !change.lines.is_empty())
             {
-                self.wishes.insert((event, change.hold), wishes.clone());
+                self.options.insert((event, change.hold), options.clone());
             }
         });
     }
 
-    /// Reads the erasures, revocations, drafts and releases in chunks that no replay reaches.
+    /// Reads the erasures, revocations, drafts and feature flags in chunks that no replay reaches.
     fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
         let history = backup.history(group)?;
-        self.incomplete
-            .extend(history.missing(group).map(|_| group));
+        self.incomplete.extend(history.hole(group).map(|_| group));
         let end = history.starts().last().map_or(0, |start| start.end);
         let mut scratch = Scratch::default();
         each_entry(backup, group, end..u64::MAX, |entry| {
@@ -268,7 +270,7 @@ impl Seen {
                         Some(Change::ReplaceKey(replace)) => {
                             self.revoked.extend(replace.after.map(|key| key.key_id));
                         }
-                        Some(Change::PutRelease(put)) => self.releases.push(put),
+                        Some(Change::PutRelease(put)) => self.flags.push(put),
                         Some(Change::PutListing(put)) if put.is_draft => {
                             self.drafts.insert(put.sale_id);
                         }
@@ -291,18 +293,18 @@ impl Seen {
     }
 }
 
-/// Shows the entries of all chunks that reach into a range of indexes, without a replay and across holes.
+/// Visits the entries of all chunks that overlap a range of indexes, without replaying them and across holes.
 pub fn each_entry(
     backup: &Backup,
     group: GroupId,
     range: Range<u64>,
-    mut see: impl FnMut(&Committed) -> anyhow::Result<()>,
+    mut visit: impl FnMut(&Committed) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let mut chunks = backup.history(group)?.outer_chunks();
     chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
     for (_, chunk) in ReadAhead::new(&backup.store, group, chunks) {
         for entry in chunk?.entries {
-            see(&Committed {
+            visit(&Committed {
                 group,
                 term: entry.term,
                 index: entry.index,
@@ -313,19 +315,17 @@ pub fn each_entry(
     Ok(())
 }
 
-/// Shows each command record of an entry, with its event.
-fn each_record(payload: &bytes::Bytes, mut see: impl FnMut(u64, &[u8])) {
-    for part in log::Entry::decode(payload.clone())
-        .unwrap_or_default()
-        .parts
-    {
+/// Visits each command record of an entry, with its event ID.
+fn each_record(payload: &bytes::Bytes, mut visit: impl FnMut(u64, &[u8])) {
+    let entry = log::Entry::decode(payload.clone()).unwrap_or_default();
+    for part in entry.parts {
         if let Some(log::part::Body::Commands(commands)) = &part.body {
-            Records::new(&commands.records).for_each(|bytes| see(part.sale_id, bytes));
+            Records::new(&commands.records).for_each(|bytes| visit(part.sale_id, bytes));
         }
     }
 }
 
-/// Restores a sale. Of a frozen one it is the state before the command that broke it.
+/// Decodes a stored sale. A frozen sale gets its state from before the command that broke it.
 pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
     let sale = snapshot::read(stored.contents.as_ref(), &stored.chapters);
     let mut sale = sale.with_context(|| format!("event {}", stored.sale_id))?;
@@ -336,14 +336,12 @@ pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
                 continue;
             };
             changes.clear();
-            // A command that its owner rejected as a bug fails here in the same way, and changes as little.
-            let _outcome =
-                std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| match record::principal(
-                    bytes,
-                ) {
-                    [] => sale.apply(entry.at_ms, &request, &mut changes),
-                    byline => sale.apply_by(entry.at_ms, &request, byline, &mut changes),
-                }));
+            let apply = || match record::principal(bytes) {
+                [] => sale.apply(entry.at_ms, &request, &mut changes),
+                principal => sale.apply_by(entry.at_ms, &request, principal, &mut changes),
+            };
+            // A command that panicked in the cluster fails here in the same way, with the same effect on the state.
+            let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(apply));
         }
     }
     Ok(sale)

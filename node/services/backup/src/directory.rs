@@ -9,16 +9,16 @@ use cluster::components::Components;
 use tokio::time::Instant;
 
 /// How long the previous user of the directory may take to unlock it.
-const UNLOCK_MAX: Duration = Duration::from_secs(5);
+const UNLOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Waits for the lock, because the previous process, or a thread of the restore before a drill, may still be ending.
 pub async fn open_directory(data_dir: &Path) -> anyhow::Result<Components> {
-    crate::must_be_whole(data_dir)?;
-    let until = Instant::now() + UNLOCK_MAX;
+    crate::ensure_complete(data_dir)?;
+    let deadline = Instant::now() + UNLOCK_TIMEOUT;
     loop {
         match cluster::production::production(data_dir) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                if Instant::now() > until {
+                if Instant::now() > deadline {
                     bail!(
                         "the directory is in use by another process. Stop that process or \
                          choose another directory"
@@ -26,7 +26,7 @@ pub async fn open_directory(data_dir: &Path) -> anyhow::Result<Components> {
                 }
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
-            opened => return Ok(opened?),
+            result => return Ok(result?),
         }
     }
 }
@@ -36,16 +36,16 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_restart_waits_for_the_process_before_it() {
-        let folder = tempfile::tempdir().unwrap();
-        let before = open_directory(folder.path()).await.unwrap();
+    async fn restart_waits_for_the_previous_process() {
+        let dir = tempfile::tempdir().unwrap();
+        let previous = open_directory(dir.path()).await.unwrap();
         let restart = tokio::spawn({
-            let path = folder.path().to_owned();
+            let path = dir.path().to_owned();
             async move { open_directory(&path).await.is_ok() }
         });
         tokio::task::yield_now().await;
         assert!(!restart.is_finished());
-        drop(before);
+        drop(previous);
         assert!(restart.await.unwrap());
     }
 }

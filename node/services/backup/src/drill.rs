@@ -1,8 +1,9 @@
-//! `onsale backup-drill`: restores the latest moment into a temporary folder, starts a cluster of one on it, counts its
-//! orders, and verifies the rest of the backup. A drill that succeeds leaves its time in the store, where the nodes read it.
+//! `onsale backup-drill`: restores the latest state into a temporary directory, starts a one-node cluster on it, counts
+//! its orders, and verifies the rest of the backup. A successful drill records its time in the store, where the nodes
+//! read it.
 //!
-//! It is a process of its own, for a timer: it needs the memory of all events, which a selling node must not risk. The
-//! cluster that it starts has no partners, providers or destinations, and knows no other node.
+//! It is a separate process, to be run on a schedule, because it loads all events into memory, which a selling node
+//! must not risk. Its cluster has no partners, payment providers or notification destinations, and knows no other node.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,7 +24,7 @@ use crate::restore::{Options, Restored, restore_in_detail};
 use crate::verify::verify;
 use crate::{Backup, layout, now_ms, print};
 
-const READY_WITHIN: Duration = Duration::from_secs(600);
+const READY_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Runs a drill in a temporary directory below `scratch`, and prints its result. Its time includes opening the backup.
 pub fn drill(
@@ -42,32 +43,29 @@ pub fn drill_with(
     max_loss_s: u64,
     test_key: impl FnOnce(&Encrypted) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
-    let (begun, at_ms) = (Instant::now(), now_ms());
+    let (start, at_ms) = (Instant::now(), now_ms());
     let backup = open()?;
     let temporary = tempfile::Builder::new()
         .prefix("onsale-drill-")
         .tempdir_in(scratch);
     let temporary = temporary.with_context(|| {
-        format!(
-            "cannot create a temporary directory in {} (--in)",
-            scratch.display()
-        )
+        let scratch = scratch.display();
+        format!("cannot create a temporary directory in {scratch} (--in)")
     })?;
-    let folder = temporary.path().join("data");
+    let dir = temporary.path().join("data");
     block_on(async {
         let restored = async {
-            let outcome = restore_in_detail(&backup, &Options::default(), &folder).await?;
-            start_on(&folder, &outcome.restored)
+            let outcome = restore_in_detail(&backup, &Options::default(), &dir).await?;
+            start_and_check(&dir, &outcome.restored)
                 .await
                 .context("the check of the restored directory failed")?;
             anyhow::Ok((outcome.restored, outcome.encrypted))
         };
-        let (restored, taken) = (restored.await, begun.elapsed());
+        let (restored, elapsed) = (restored.await, start.elapsed());
         let verdict = verify(&backup).await?;
         for group in &verdict.repairs {
-            backup
-                .store
-                .put(&format!("{}/{group}", layout::REPAIRS), Bytes::new())?;
+            let name = format!("{}/{group}", layout::REPAIRS);
+            backup.store.put(&name, Bytes::new())?;
             print(format_args!(
                 "group {group}: requested a new snapshot from its leader"
             ))?;
@@ -76,7 +74,7 @@ pub fn drill_with(
         let drill = BackupDrill {
             at_ms,
             orders: restored.orders() as u64,
-            taken_ms: taken.as_millis() as u64,
+            taken_ms: elapsed.as_millis() as u64,
             lost_ms: at_ms.saturating_sub(restored.at_ms),
         };
         print(format_args!(
@@ -93,13 +91,13 @@ pub fn drill_with(
              the same backup.to and can reach it, and that `onsale ctl clock` shows a confirmed time",
             max_loss_s
         );
-        let sealed = layout::seal(layout::DRILL, &drill);
-        backup.store.put(layout::DRILL, sealed)
+        let bytes = layout::encode(layout::DRILL, &drill);
+        backup.store.put(layout::DRILL, bytes)
     })
 }
 
-/// Starts the replicas of a restored folder, and checks that they have the orders.
-async fn start_on(folder: &Path, restored: &Restored) -> anyhow::Result<()> {
+/// Starts the replicas of a restored directory, and checks that they have the orders.
+async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> {
     let config = cluster::Config {
         node_id: restored.node.id,
         listen_address: "127.0.0.1:0".into(),
@@ -111,39 +109,37 @@ async fn start_on(folder: &Path, restored: &Restored) -> anyhow::Result<()> {
         sync_max_ms: 600_000,
         ..Default::default()
     };
-    let (components, registry) = (crate::open_directory(folder).await?, Registry::new());
+    let (components, registry) = (crate::open_directory(dir).await?, Registry::new());
     let sales = idle_sales().await?;
     let machines = Arc::new(SaleMachines(Arc::clone(&sales)));
     let cluster =
         Cluster::start(config, components, machines, Default::default(), &registry).await?;
-    let checked = async {
-        let until = Instant::now() + READY_WITHIN;
+    let check = async {
+        let deadline = Instant::now() + READY_TIMEOUT;
         while !cluster.ready() {
             ensure!(
-                Instant::now() < until,
+                Instant::now() < deadline,
                 "the node did not become ready in time"
             );
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         for (event, orders) in &restored.mended.orders {
             let sale = sales.get(SaleId(*event));
-            // The moment fell into the pause of a move. A node lifts the fence; nothing here does.
+            // The restore point fell within a move, so the sale is fenced. Only a real node would lift the fence.
             if sale.is_none() && sales.has_whole_copy(SaleId(*event)).await {
                 continue;
             }
-            let summary = sale
-                .with_context(|| format!("event {event} is missing"))?
-                .summary()
-                .await?;
-            let found = summary.counts.orders;
+            let sale = sale.with_context(|| format!("event {event} is missing"))?;
+            let summary = sale.summary().await?;
+            let count = summary.counts.orders;
             ensure!(
-                found == *orders || summary.frozen.is_some(),
-                "event {event} has {found} orders, but should have {orders}"
+                count == *orders || summary.frozen.is_some(),
+                "event {event} has {count} orders, but should have {orders}"
             );
         }
         Ok(())
     };
-    let checked = checked.await;
+    let result = check.await;
     cluster.shutdown().await;
-    checked
+    result
 }

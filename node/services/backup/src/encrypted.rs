@@ -12,25 +12,23 @@ use crate::cut::unpack;
 
 #[derive(Default)]
 pub struct Encrypted {
-    /// Has the keyring and the stored secrets.
+    /// The cluster map, which has the keyring and the stored secrets.
     pub map: Map,
-    /// One envelope for each event and master key.
+    /// One encrypted personal data entry for each pair of event ID and master key ID.
     pub samples: BTreeMap<(u64, u64), Arc<Envelope>>,
 }
 
 impl Encrypted {
-    pub(crate) fn of(
+    pub(crate) fn sample(
         map: &Map,
         groups: &BTreeMap<GroupId, GroupSnapshot>,
     ) -> anyhow::Result<Encrypted> {
         let mut samples = BTreeMap::new();
         for stored in groups.values().flat_map(|group| &group.sales) {
             let sale = unpack(stored)?;
-            for kept in (0..sale.vault().taken()).filter_map(|number| sale.vault().get(number)) {
-                samples.insert(
-                    (stored.sale_id, kept.envelope.key_id()),
-                    Arc::clone(&kept.envelope),
-                );
+            for entry in (0..sale.vault().taken()).filter_map(|number| sale.vault().get(number)) {
+                let key = (stored.sale_id, entry.envelope.key_id());
+                samples.insert(key, Arc::clone(&entry.envelope));
             }
         }
         Ok(Encrypted {

@@ -14,7 +14,7 @@ use crate::Store;
 use crate::layout::{Chunk, Object};
 use crate::read_ahead::ReadAhead;
 
-/// A group's log, read with a bounded lead. It ends after its first error.
+/// An iterator over a group's log, with bounded read-ahead. It ends after its first error.
 pub struct Entries {
     group: GroupId,
     chunks: ReadAhead,
@@ -41,14 +41,14 @@ impl Iterator for Entries {
             }
         }
         if self.ready.is_empty() {
-            self.tell_digests(self.next);
+            self.emit_digests(self.next);
         }
         self.ready.pop_front().map(Ok)
     }
 }
 
 impl Entries {
-    /// Reads a range of indexes from chunks that are in order. `digests` are known from elsewhere.
+    /// Reads a range of indexes from sorted chunks. `digests` adds to those that the chunks contain.
     pub(crate) fn new(
         store: &Store,
         group: GroupId,
@@ -85,20 +85,20 @@ impl Entries {
             (self.first..next).contains(&entry.index) && entry.index <= name.last
         };
         let content = |entry: &BackupEntry| (entry.index, entry.term, entry.payload.clone());
-        let known = self.recent.iter().filter(is_repeated).map(content);
+        let previous = self.recent.iter().filter(is_repeated).map(content);
         ensure!(
-            known.eq(chunk.entries.iter().filter(is_repeated).map(content)),
+            previous.eq(chunk.entries.iter().filter(is_repeated).map(content)),
             "{} contradicts the previous chunk: two clusters have written to this location",
             Object::Chunk(name).name(group)
         );
-        let digests = chunk.digests.iter().map(|one| (one.index, one.digest));
+        let digests = chunk.digests.iter().map(|it| (it.index, it.digest));
         self.digests.extend(digests);
-        // The state has passed earlier ones.
+        // Earlier digests can no longer be checked, because the replay has passed them.
         self.digests = self.digests.split_off(&next.saturating_sub(1));
-        let is_new = next..self.end;
+        let unread = next..self.end;
         for entry in chunk.entries {
-            if is_new.contains(&entry.index) {
-                self.tell_digests(entry.index);
+            if unread.contains(&entry.index) {
+                self.emit_digests(entry.index);
                 self.ready.push_back(Item::Entry {
                     entry: Committed {
                         group,
@@ -116,11 +116,11 @@ impl Entries {
             }
         }
         self.next = next.max(name.last + 1).min(self.end);
-        self.tell_digests(self.next);
+        self.emit_digests(self.next);
         Ok(())
     }
 
-    fn tell_digests(&mut self, before: u64) {
+    fn emit_digests(&mut self, before: u64) {
         let later = self.digests.split_off(&before);
         let due = std::mem::replace(&mut self.digests, later).into_iter();
         let due = due.filter(|(index, _)| index + 1 >= self.first);
@@ -129,7 +129,7 @@ impl Entries {
     }
 }
 
-/// Returns the latest time that an entry was stamped with; 0 if it cannot be read, which its machine will report.
+/// Returns an entry's latest timestamp, or 0 if it cannot be decoded. The state machine reports that error.
 pub fn stamp_ms(entry: &Committed) -> u64 {
     let payload = entry.payload.clone();
     let latest = if entry.group == ROOT_GROUP {

@@ -1,6 +1,7 @@
-//! The gap: what partners were told after the moment of a restore, as far as the backup knows it.
+//! Computes the *gap*: the changes that were acknowledged to partners after the restore point, as far as the backup has
+//! them. `orders reinstate` applies its lines, except those with a reason why they need manual handling.
 //!
-//! It is the difference between two states, so it is right across a hole in the log, too.
+//! The gap is the difference between two states, so it is correct even across a hole in the log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,104 +17,103 @@ use onsale_api::gap::{Channel, Gap, Line, Recorded};
 use onsale_api::requests::{Acknowledged, Reinstate, ReinstatedPrice, ReinstatedSeats};
 use onsale_api::text::id_text;
 
-use crate::cut::Seen;
-use crate::{moment, now_ms};
+use crate::cut::LogFacts;
+use crate::{format_time, now_ms};
 
-/// Returns what happened to the orders and holds of an event from one state to another; `None`: it did not exist.
-pub(crate) fn between(event_id: u64, then: Option<&Sale>, last: &Sale, seen: &Seen) -> Vec<Line> {
+/// Returns the changes to an event's orders and holds between two states. `base` is `None` if it did not exist yet.
+pub(crate) fn between(
+    event_id: u64,
+    base: Option<&Sale>,
+    last: &Sale,
+    facts: &LogFacts,
+) -> Vec<Line> {
     let mut lines = Vec::new();
     let mut confirmed = BTreeSet::new();
     for (number, order) in (1..).zip(last.orders()) {
-        let before = then.and_then(|sale| sale.order(order.id));
+        let before = base.and_then(|sale| sale.order(order.id));
         let is_paid = order.state == OrderState::Paid;
-        let (told, by_hand) = match (then, &before) {
+        let (kind, manual_reason) = match (base, &before) {
             (_, Some(before)) if *before == order => continue,
-            (Some(then), Some(_)) if !is_paid => {
-                (Acknowledged::Cancelled, unlike_a_cancel(then, order.id))
+            (Some(base), Some(_)) if !is_paid => {
+                (Acknowledged::Cancelled, cancel_obstacle(base, order.id))
             }
             (_, Some(_)) => (
                 Acknowledged::Shrunk,
                 Some("some of its tickets were returned"),
             ),
-            (_, None) if is_paid => (Acknowledged::Confirmed, unlike_a_purchase(last, order.id)),
+            (_, None) if is_paid => (Acknowledged::Confirmed, purchase_obstacle(last, order.id)),
             (_, None) => (
                 Acknowledged::ConfirmedAndCancelled,
-                unlike_a_cancel(last, order.id),
+                cancel_obstacle(last, order.id),
             ),
         };
-        let by_hand = by_hand.or_else(|| exchanged_at_counter(then, last, order.id));
-        let mut what = of_order(told, last, &order);
-        what.number = Some(number);
-        if let Some((price, wishes)) = what
-            .price
-            .as_mut()
-            .zip(seen.wishes.get(&(event_id, order.hold)))
-        {
-            price.codes = wishes
-                .codes
-                .iter()
-                .map(|code| code.as_str().into())
-                .collect();
-            price.member = wishes.member.as_str().into();
+        let manual_reason = manual_reason.or_else(|| exchange_obstacle(base, last, order.id));
+        let mut change = order_change(kind, last, &order);
+        change.number = Some(number);
+        let options = facts.options.get(&(event_id, order.hold));
+        if let Some((price, options)) = change.price.as_mut().zip(options) {
+            price.codes = options.codes.iter().map(|it| it.as_str().into()).collect();
+            price.member = options.member.as_str().into();
         }
-        let trip = seen
-            .wishes
-            .get(&(event_id, order.hold))
-            .and_then(|wishes| wishes.trip);
-        if let Some((from, to)) = trip {
-            what.trip = vec![from.as_str().into(), to.as_str().into()];
+        if let Some((from, to)) = options.and_then(|options| options.trip) {
+            change.trip = vec![from.as_str().into(), to.as_str().into()];
         }
         confirmed.insert(order.hold);
         lines.push(Line {
             event_id,
-            by_hand: by_hand.map(str::to_owned),
-            what,
+            by_hand: manual_reason.map(str::to_owned),
+            what: change,
         });
     }
-    for known in last.image().state().gate.reissued.iter() {
-        let is_given = |sale: &Sale| sale.stub(known.ticket).is_some_and(|stub| stub.is_given);
-        let ticket = last.ticket(known.ticket).ok();
+    for reissue in last.image().state().gate.reissued.iter() {
+        let is_given = |sale: &Sale| {
+            sale.ticket_record(reissue.ticket)
+                .is_some_and(|record| record.is_given)
+        };
+        let ticket = last.ticket(reissue.ticket).ok();
         if is_given(last)
-            && !then.is_some_and(is_given)
+            && !base.is_some_and(is_given)
             && let Some(order) = ticket.and_then(|ticket| last.order(ticket.order))
         {
-            let place = u32::from(known.ticket.place) + 1;
+            let place = u32::from(reissue.ticket.place) + 1;
             lines.push(Line {
                 event_id,
                 by_hand: Some(format!(
                     "its ticket {place} was transferred: the new code is valid, but the \
                      original buyer can read it"
                 )),
-                what: of_order(Acknowledged::Given, last, &order),
+                what: order_change(Acknowledged::Given, last, &order),
             });
         }
     }
-    // Holds that have ended would be in the way of those who got their seats since.
+    // Holds that ended later must be released, or they would block the buyers who got their seats since.
     let now_ms = now_ms();
-    let alive = then.into_iter().flat_map(Sale::holds);
+    let alive = base.into_iter().flat_map(Sale::holds);
     let alive = alive.filter(|hold| hold.deadline_ms > now_ms && !confirmed.contains(&hold.id));
     let released = alive.filter(|hold| last.hold(hold.id).is_none());
     lines.extend(released.map(|hold| Line {
         event_id,
         by_hand: None,
-        what: of_hold(last, hold),
+        what: hold_release(last, hold),
     }));
     lines
 }
 
-/// Says why an order cannot be entered without the other half of its exchange, which may be in another event.
-fn exchanged_at_counter(then: Option<&Sale>, last: &Sale, id: OrderId) -> Option<&'static str> {
-    let traces = |sale: &Sale| {
+/// Returns a reason if the order cannot be reinstated without the other half of its exchange, possibly in another
+/// event.
+fn exchange_obstacle(base: Option<&Sale>, last: &Sale, id: OrderId) -> Option<&'static str> {
+    let exchanges = |sale: &Sale| {
         let paid = sale
             .till_entries(id)
             .filter(|it| it.purpose == Purpose::Exchange);
         paid.count() + sale.case(id).map_or(0, |case| case.rebooked.len())
     };
-    (traces(last) > then.map_or(0, traces)).then_some("it is half of an exchange at the counter")
+    (exchanges(last) > base.map_or(0, exchanges))
+        .then_some("it is half of an exchange at the counter")
 }
 
-/// Says why a hold and its confirmation would not bring an order back with its money where it was.
-fn unlike_a_purchase(sale: &Sale, id: OrderId) -> Option<&'static str> {
+/// Returns a reason if a plain hold and confirmation would not restore the order with its money in the right accounts.
+fn purchase_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
     let is_plain = |source| [Source::Partner, Source::Payment { order: id }].contains(&source);
     let funds = sale.funds(id);
     let (case, payment) = (sale.case(id), sale.payment(id));
@@ -134,22 +134,19 @@ fn unlike_a_purchase(sale: &Sale, id: OrderId) -> Option<&'static str> {
     }
 }
 
-/// Says why cancelling an order again could move money twice.
-fn unlike_a_cancel(sale: &Sale, id: OrderId) -> Option<&'static str> {
+/// Returns a reason if cancelling the order again could move money twice.
+fn cancel_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
     if sale.season(id).is_some() {
         return Some("it is part of a season ticket");
     }
-    let is_partners = sale
-        .funds(id)
-        .iter()
-        .all(|fund| fund.source == Source::Partner);
-    (sale.payment(id).is_some() || !is_partners).then_some(
+    let is_partner_funded = sale.funds(id).iter().all(|it| it.source == Source::Partner);
+    (sale.payment(id).is_some() || !is_partner_funded).then_some(
         "it may already have been refunded: check with the payment provider before you \
          cancel it",
     )
 }
 
-fn of_order(told: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
+fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
     let price = sale.price_of_order(order.id).map(|priced| {
         let types = &priced.by.list.types;
         let kinds = priced.price.tickets.iter();
@@ -179,13 +176,13 @@ fn of_order(told: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
     let name = |stop| sale.inventory().line.as_ref()?.stops.get(usize::from(stop));
     Reinstate {
         reissues,
-        told,
+        told: kind,
         partner_id: order.partner.0,
         channel: order.channel.0,
         hold_id: id_text(order.hold.0),
         order_id: Some(id_text(order.id.0)),
         number: None,
-        placed_at: Some(moment(order.placed_at_ms)),
+        placed_at: Some(format_time(order.placed_at_ms)),
         buyer: id_text(order.buyer.0),
         payment_reference: String::from_utf8_lossy(order.payment.as_bytes()).into_owned(),
         seats: seats(sale, &order.seats),
@@ -196,7 +193,7 @@ fn of_order(told: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
     }
 }
 
-fn of_hold(sale: &Sale, hold: &Hold) -> Reinstate {
+fn hold_release(sale: &Sale, hold: &Hold) -> Reinstate {
     Reinstate {
         reissues: Vec::new(),
         told: Acknowledged::Released,
@@ -205,7 +202,7 @@ fn of_hold(sale: &Sale, hold: &Hold) -> Reinstate {
         hold_id: id_text(hold.id.0),
         order_id: None,
         number: None,
-        placed_at: Some(moment(hold.placed_at_ms)),
+        placed_at: Some(format_time(hold.placed_at_ms)),
         buyer: id_text(hold.buyer.0),
         payment_reference: String::new(),
         seats: seats(sale, &hold.seats),
@@ -235,25 +232,27 @@ pub(crate) fn by_channel(
 ) -> Gap {
     let mut channels = BTreeMap::<_, Vec<Line>>::new();
     for line in lines {
-        let of = (line.what.partner_id, line.what.channel);
-        channels.entry(of).or_default().push(line);
+        let key = (line.what.partner_id, line.what.channel);
+        channels.entry(key).or_default().push(line);
     }
     let channel = |((partner_id, channel), lines)| {
-        let known = map.partners.get(&partner_id);
+        let partner = map.partners.get(&partner_id);
         Channel {
             partner_id,
-            partner: known.map_or("the house", |known| &known.name).to_owned(),
+            partner: partner
+                .map_or("the house", |partner| &partner.name)
+                .to_owned(),
             channel,
             lines,
         }
     };
     Gap {
-        restored_to: moment(at_ms),
-        complete_until: moment(complete_ms),
+        restored_to: format_time(at_ms),
+        complete_until: format_time(complete_ms),
         channels: channels.into_iter().map(channel).collect(),
         recordings,
     }
 }
 
-/// The list of what partners were told later, in the restored folder.
+/// The file in the restored directory that contains the gap.
 pub const GAP_FILE: &str = "gap.json";

@@ -1,5 +1,5 @@
-//! What a backup has of one group, judged by the objects' names alone: where a replay can begin, how far it gets, and
-//! which moments that covers. Reads nothing.
+//! Derives from the names of a group's objects where a replay can start, how far it gets, and which restore points that
+//! covers. No object is read. `layout` explains chunks, bases, marks and heads.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use cluster::types::GroupId;
 use proto::log::v1::BackupMark;
 
 use crate::layout::{Base, Chunk, Damage, Mark, Object};
-use crate::store::Listed;
+use crate::store::ObjectInfo;
 
 #[derive(Clone, Debug, Default)]
 pub struct History {
@@ -15,29 +15,29 @@ pub struct History {
     pub(crate) chunks: Vec<(Chunk, u64)>,
     /// Sorted.
     pub(crate) bases: Vec<Base>,
-    /// Those that are objects of their own.
+    /// The marks that are stored as separate objects.
     pub(crate) marks: Vec<Mark>,
-    /// What the nodes' heads say of the group.
+    /// The group's marks from the nodes' heads.
     pub(crate) heads: Vec<BackupMark>,
     /// Objects that are left out, because they are empty or were found damaged.
     pub(crate) damaged: Vec<(Object, Damage)>,
 }
 
 /// A mark that is further ahead of this machine's clock was made by a wrong clock, and proves nothing.
-const CLOCKS_DIFFER_MS_MAX: u64 = 60_000;
+const CLOCK_SKEW_MAX_MS: u64 = 60_000;
 
-/// A place where a replay can begin, and how far the log goes from there without a hole.
+/// A position at which a replay can start, and how far the log continues from there without a hole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Start {
-    /// `None`: the beginning of the log.
+    /// The snapshot to load, or `None` for the beginning of the log.
     pub(crate) base: Option<Base>,
     /// The first index that is missing.
     pub end: u64,
-    /// The moments that can be restored from here; `None`: none yet.
+    /// The restore points that are reachable from here, if any.
     pub span: Option<Span>,
 }
 
-/// Moments from one to another, both included; Unix milliseconds.
+/// An inclusive range of times, in Unix milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Span {
     pub from_ms: u64,
@@ -49,8 +49,7 @@ impl Span {
         (self.from_ms..=self.until_ms).contains(&at_ms)
     }
 
-    /// Returns the moments that are in both.
-    pub(crate) fn common(self, other: Span) -> Option<Span> {
+    pub(crate) fn intersect(self, other: Span) -> Option<Span> {
         let from_ms = self.from_ms.max(other.from_ms);
         let until_ms = self.until_ms.min(other.until_ms);
         (from_ms <= until_ms).then_some(Span { from_ms, until_ms })
@@ -65,14 +64,14 @@ impl Start {
 }
 
 impl History {
-    pub(crate) fn new(group: GroupId, listed: &[Listed], heads: &[BackupMark]) -> History {
+    pub(crate) fn new(group: GroupId, listing: &[ObjectInfo], heads: &[BackupMark]) -> History {
         let heads = heads.iter().filter(|mark| mark.group_id == group);
         let mut history = History {
             heads: heads.copied().collect(),
             ..History::default()
         };
-        for (name, bytes) in listed {
-            match Object::read(name) {
+        for (name, bytes) in listing {
+            match Object::parse(name) {
                 Some(object @ (Object::Chunk(_) | Object::Base(_))) if *bytes == 0 => {
                     let damage = Damage::new(&object.name(group), "it is empty");
                     history.damaged.push((object, damage));
@@ -89,7 +88,7 @@ impl History {
     }
 
     /// Leaves a damaged object out. Returns whether it was in use.
-    pub(crate) fn set_aside(&mut self, object: Object, damage: Damage) -> bool {
+    pub(crate) fn exclude(&mut self, object: Object, damage: Damage) -> bool {
         let before = self.chunks.len() + self.bases.len();
         self.chunks
             .retain(|(chunk, _)| Object::Chunk(*chunk) != object);
@@ -105,7 +104,7 @@ impl History {
     pub(crate) fn outer_chunks(&self) -> Vec<(Chunk, u64)> {
         let mut outer: Vec<(Chunk, u64)> = Vec::new();
         for &(chunk, bytes) in &self.chunks {
-            // Of chunks that begin alike, the longest comes last.
+            // Among chunks with the same first index, the longest sorts last.
             outer.pop_if(|(last, _)| last.first == chunk.first);
             if outer.last().is_none_or(|(last, _)| last.last < chunk.last) {
                 outer.push((chunk, bytes));
@@ -114,7 +113,7 @@ impl History {
         outer
     }
 
-    /// Returns whether only a new snapshot lets the latest state be restored, or lets retention go on.
+    /// Returns whether a new snapshot is needed to restore the latest state, or for retention to continue.
     pub(crate) fn needs_snapshot(&self) -> bool {
         let newest = self.bases.last();
         let mut damaged = self.damaged.iter();
@@ -123,7 +122,7 @@ impl History {
                 .any(|(object, _)| matches!(object, Object::Base(base) if Some(base) > newest))
     }
 
-    /// Returns the places where a replay can begin, oldest first.
+    /// Returns the positions at which a replay can start, oldest first.
     pub fn starts(&self) -> Vec<Start> {
         // Runs of entries without a hole: the first index, and the first that is missing.
         let mut runs = BTreeMap::<u64, u64>::new();
@@ -135,21 +134,21 @@ impl History {
                 _ => drop(runs.insert(chunk.first, chunk.last + 1)),
             }
         }
-        let mut known = BTreeMap::new();
+        let mut cache = BTreeMap::new();
         let beginning = runs.contains_key(&0).then_some(None);
         let bases = self.bases.iter().copied().map(Some);
         let starts = beginning.into_iter().chain(bases).map(|base| {
             let (first, from_ms) = base.map_or((0, 0), |base| (base.index + 1, base.at_ms));
             let run = runs.range(..=first).next_back();
             let end = run.map_or(first, |(_, end)| first.max(*end));
-            let until_ms = *known.entry(end).or_insert_with(|| self.as_of_ms(end));
+            let until_ms = *cache.entry(end).or_insert_with(|| self.as_of_ms(end));
             let span = (until_ms >= from_ms.max(1)).then_some(Span { from_ms, until_ms });
             Start { base, end, span }
         });
         starts.collect()
     }
 
-    /// Returns the moments that can be restored, sorted. A hole lies between two spans.
+    /// Returns the sorted ranges of restore points. They are separated by holes in the log.
     pub fn spans(&self) -> Vec<Span> {
         let mut spans: Vec<Span> = self.starts().iter().filter_map(|at| at.span).collect();
         spans.sort_unstable();
@@ -163,54 +162,50 @@ impl History {
         spans
     }
 
-    /// Returns the first index that the backup never had, as far as it shows.
+    /// Returns the index after the last one that any object or mark mentions.
     pub fn end(&self) -> u64 {
         let bases = self.bases.iter().map(|base| base.index);
         let damaged = self.damaged.iter().map(|(object, _)| match object {
             Object::Chunk(chunk) => chunk.last,
             Object::Base(Base { index, .. }) | Object::Mark(Mark { index, .. }) => *index,
         });
-        let indexes = self
-            .all_marks()
-            .map(|mark| mark.index)
-            .chain(bases)
-            .chain(damaged);
+        let marks = self.all_marks().map(|mark| mark.index);
+        let indexes = marks.chain(bases).chain(damaged);
         indexes.max().map_or(0, |last| last + 1)
     }
 
-    /// Returns the first index that is missing behind the newest start, although the backup has had it or later ones.
+    /// Returns the first index of a hole after the newest start.
     fn first_missing(&self) -> Option<u64> {
         let first = self.starts().last().map_or(0, |start| start.end);
         (first < self.end()).then_some(first)
     }
 
-    /// Says why the latest state cannot be restored.
-    pub(crate) fn missing(&self, group: GroupId) -> Option<String> {
+    /// Describes the hole that prevents restoring the latest state, if there is one.
+    pub(crate) fn hole(&self, group: GroupId) -> Option<String> {
         let first = self.first_missing()?;
-        let cause = self
-            .damaged
-            .last()
-            .map_or(String::new(), |(_, damage)| format!(" ({damage})"));
+        let damage = self.damaged.last();
+        let cause = damage.map_or(String::new(), |(_, damage)| format!(" ({damage})"));
         Some(format!(
             "the backup of group {group} has a hole: objects with log entries from {first} \
              onwards are missing{cause}"
         ))
     }
 
-    /// Returns the latest moment before which everything that was acknowledged stands before the index `end`. The mark
-    /// that is furthest in the log counts, not the latest, so a clock that was ahead for a while leaves no trace.
+    /// Returns the time up to which the entries before `end` are complete. It uses the mark with the highest index, not
+    /// the latest time, so that a clock that was briefly ahead has no lasting effect.
     pub(crate) fn as_of_ms(&self, end: u64) -> u64 {
-        let plausible = 1..=crate::now_ms() + CLOCKS_DIFFER_MS_MAX;
+        let plausible = 1..=crate::now_ms() + CLOCK_SKEW_MAX_MS;
         let marks = self
             .all_marks()
             .filter(|mark| mark.index < end && plausible.contains(&mark.as_of_ms));
         marks.max().map_or(0, |mark| mark.as_of_ms)
     }
 
-    /// Lets marks from a wrong clock count as made at `at_ms`. They have replaced the heads that covered the time before.
+    /// Treats marks from a wrong clock as made at `at_ms`, because they have replaced the heads that covered the
+    /// earlier time.
     pub(crate) fn redate_future_marks(&mut self, at_ms: u64) {
         let (now_ms, mut marks) = (crate::now_ms(), Vec::from_iter(self.all_marks()));
-        marks.retain(|mark| mark.as_of_ms > now_ms + CLOCKS_DIFFER_MS_MAX);
+        marks.retain(|mark| mark.as_of_ms > now_ms + CLOCK_SKEW_MAX_MS);
         for Mark { index, .. } in marks {
             let as_of_ms = at_ms.min(now_ms);
             self.marks.push(Mark { index, as_of_ms });

@@ -25,26 +25,24 @@ pub fn first_node(backup: &Backup) -> anyhow::Result<NodeEntry> {
     let mut backup = backup.clone();
     let map = loop {
         match backup.map() {
-            Err(error) if backup.set_aside(&error) => {}
+            Err(error) if backup.exclude(&error) => {}
             map => break map?,
         }
     };
-    let first = map
-        .nodes
-        .into_values()
-        .find(|node| node.state == NodeState::Active);
+    let mut nodes = map.nodes.into_values();
+    let first = nodes.find(|node| node.state == NodeState::Active);
     first.context("the backup lists no active node. Restore without --in-place")
 }
 
 pub fn has_backup(store: &Store) -> anyhow::Result<bool> {
-    Ok(store.get(layout::CLUSTER)?.is_some() || claim::has_parts(store)?)
+    Ok(store.get(layout::CLUSTER)?.is_some() || claim::has_data(store)?)
 }
 
 /// Restores the first node. `next` is the store that the restored cluster will back up to.
 pub async fn restore(
     backup: &Backup,
     options: &Options,
-    folder: &Path,
+    dir: &Path,
     next: Option<Store>,
 ) -> anyhow::Result<Outcome> {
     if let Some(next) = next {
@@ -54,26 +52,26 @@ pub async fn restore(
              Pass an empty location with --backup-to"
         );
     }
-    restore_into(backup, options, Target::replace(folder)?).await
+    restore_into(backup, options, Target::replace(dir)?).await
 }
 
 /// Prepares another node to join. Returns where its old data is now, if it had any.
-pub fn vacate(folder: &Path) -> anyhow::Result<Option<PathBuf>> {
-    // A directory that root created here would be closed to the node.
-    if !folder.exists() {
+pub fn vacate(dir: &Path) -> anyhow::Result<Option<PathBuf>> {
+    // If root created the directory here, the node could not access it.
+    if !dir.exists() {
         return Ok(None);
     }
-    Ok(Target::replace(folder)?.set_aside()?)
+    Ok(Target::replace(dir)?.set_aside()?)
 }
 
 /// Promotes each node that was active before the restore, once, when it has joined again.
 pub async fn promote_returning_nodes(cluster: Cluster, data_dir: PathBuf) {
     let file = data_dir.join(REJOINING);
-    let listed = fs::read(&file).unwrap_or_default();
-    let mut awaited: BTreeSet<NodeId> = serde_json::from_slice(&listed).unwrap_or_default();
-    while !awaited.is_empty() {
+    let json = fs::read(&file).unwrap_or_default();
+    let mut pending: BTreeSet<NodeId> = serde_json::from_slice(&json).unwrap_or_default();
+    while !pending.is_empty() {
         tokio::time::sleep(Duration::from_millis(500)).await;
-        for node in awaited.clone() {
+        for node in pending.clone() {
             let state = cluster.map().nodes.get(&node).map(|it| it.state);
             if !cluster.ready()
                 || state.is_none()
@@ -82,8 +80,8 @@ pub async fn promote_returning_nodes(cluster: Cluster, data_dir: PathBuf) {
                 continue;
             }
             tracing::info!(target: LOG_TARGET, node, "a node has rejoined after the restore");
-            awaited.remove(&node);
-            if let Err(error) = fs::write(&file, serde_json::json!(awaited).to_string()) {
+            pending.remove(&node);
+            if let Err(error) = fs::write(&file, serde_json::json!(pending).to_string()) {
                 tracing::warn!(target: LOG_TARGET, %error, "cannot update {}", file.display());
             }
         }

@@ -1,20 +1,20 @@
 //! The names and bytes of a backup's objects.
 //!
 //! ```text
-//! cluster                         when the backup began, the folders of the nodes of that time, the last forced takeover
-//! nodes/NODE-LIFE                 those that came later
-//! heads/NODE                      a BackupHead; replaced with every round
+//! cluster                         the claim: start time, the nodes' incarnation IDs then, and the last forced takeover
+//! nodes/NODE-INCARNATION          empty: a data directory that was added later
+//! heads/NODE                      a BackupHead: the node's latest mark for each group; replaced in every round
 //! drill                           a BackupDrill: the last one that succeeded
 //! repairs/G                       empty: a drill has found damage that a new snapshot of the group would repair
 //! diverged                        why nothing more is written here: the cluster went back to older data
 //! group-G/log-FIRST-LAST-AS_OF    a BackupChunk; a merged one contains others for a while
 //! group-G/snapshot-INDEX-AT       a node's snapshot file, which existed at that time
-//! group-G/mark-INDEX-AS_OF        empty: how far the log before a hole is good
+//! group-G/mark-INDEX-AS_OF        empty: the time up to which the log before a hole is complete
 //! ```
 //!
-//! Times are Unix milliseconds. Everything that a group had acknowledged before AS_OF stands at or before the index.
-//! So a listing alone tells which moments can be restored. A message is stored behind `MAGIC` and an XXH3 of it, which is
-//! seeded by the object's name.
+//! Times are Unix milliseconds. Everything that a group acknowledged before AS_OF is at or before the index, so a
+//! listing alone determines the restore points. A message is preceded by `MAGIC` and its XXH3 checksum, which is seeded
+//! with the object's name.
 
 use std::fmt;
 
@@ -38,7 +38,7 @@ const HEADER_BYTES: usize = 16;
 pub struct Chunk {
     pub first: u64,
     pub last: u64,
-    /// 0: its writer had no proof yet.
+    /// 0 if the writer had not yet proved its leadership.
     pub as_of_ms: u64,
 }
 
@@ -49,14 +49,14 @@ pub struct Base {
     pub at_ms: u64,
 }
 
-/// A moment, and an index that covers everything acknowledged before it.
+/// A time, and an index that covers everything acknowledged before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Mark {
     pub index: u64,
     pub as_of_ms: u64,
 }
 
-/// An object in a group's folder.
+/// An object in a group's directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Object {
     Chunk(Chunk),
@@ -67,7 +67,7 @@ pub enum Object {
 impl Object {
     /// Returns its name in the store.
     pub fn name(self, group: GroupId) -> String {
-        format!("{}/{}", folder(group), self.file_name())
+        format!("{}/{}", group_dir(group), self.file_name())
     }
 
     fn file_name(self) -> String {
@@ -82,10 +82,10 @@ impl Object {
         }
     }
 
-    /// Reads a name in a group's folder; `None`: it is no name that is given here.
-    pub fn read(file_name: &str) -> Option<Object> {
+    /// Parses a name in a group's directory. Only the exact form that `file_name` produces is accepted.
+    pub fn parse(file_name: &str) -> Option<Object> {
         let (kind, numbers) = file_name.split_once('-')?;
-        // Small enough to be added to.
+        // Parsing as `i64` ensures that later additions cannot overflow.
         let number = |text: &str| u64::try_from(text.parse::<i64>().ok()?).ok();
         let numbers: Vec<u64> = numbers.split('-').map(number).collect::<Option<_>>()?;
         let object = match (kind, numbers.as_slice()) {
@@ -107,24 +107,24 @@ pub fn before_chunk(first: u64) -> String {
     format!("log-{first:020}")
 }
 
-pub fn folder(group: GroupId) -> String {
+pub fn group_dir(group: GroupId) -> String {
     format!("group-{group}")
 }
 
-pub fn group_of(folder: &str) -> Option<GroupId> {
-    folder.strip_prefix("group-")?.parse().ok()
+pub fn group_of(dir: &str) -> Option<GroupId> {
+    dir.strip_prefix("group-")?.parse().ok()
 }
 
-/// Returns the bytes of the object `name` that holds a message.
-pub fn seal(name: &str, message: &impl Message) -> Bytes {
+/// Encodes a message as the content of the object `name`.
+pub fn encode(name: &str, message: &impl Message) -> Bytes {
     let body = message.encode_to_vec();
     let checksum = checksum(name, &body).to_le_bytes();
     [MAGIC, &checksum, body.as_slice()].concat().into()
 }
 
 /// Checks the object `name` and returns its message.
-pub fn unseal<M: Message + Default>(name: &str, bytes: &Bytes) -> Result<M, Damage> {
-    let damage = |why| Damage::new(name, why);
+pub fn decode<M: Message + Default>(name: &str, bytes: &Bytes) -> Result<M, Damage> {
+    let damage = |reason| Damage::new(name, reason);
     let parts = bytes.split_at_checked(HEADER_BYTES);
     let (header, body) = parts.ok_or_else(|| damage("it is truncated"))?;
     if !header.starts_with(MAGIC) {
@@ -142,19 +142,19 @@ fn checksum(name: &str, body: &[u8]) -> u64 {
     xxh3_64_with_seed(body, xxh3_64(name.as_bytes()))
 }
 
-/// An object that cannot be used, however often it is read.
+/// The error for an object that is permanently unusable, so that a retry would not help.
 #[derive(Clone, Debug, thiserror::Error)]
-#[error("{name} is damaged: {why}")]
+#[error("{name} is damaged: {reason}")]
 pub(crate) struct Damage {
     pub name: String,
-    pub why: String,
+    pub reason: String,
 }
 
 impl Damage {
-    pub fn new(name: &str, why: impl fmt::Display) -> Damage {
+    pub fn new(name: &str, reason: impl fmt::Display) -> Damage {
         Damage {
             name: name.into(),
-            why: why.to_string(),
+            reason: reason.to_string(),
         }
     }
 }

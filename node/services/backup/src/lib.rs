@@ -2,18 +2,18 @@
 //!
 //! ```text
 //! shipping ─┬─ shipper    one group's log and snapshots, on its leader
-//!           ├─ claim      which cluster a place belongs to
-//!           ├─ lag        what the store has, against what is committed
+//!           ├─ claim      which cluster a store belongs to
+//!           ├─ lag        how far the store is behind the committed log
 //!           └─ maintenance ── compaction, retention   merges small chunks; deletes what no restore point needs
 //! drill ────┬─ verify     replays everything, through `playback`
 //!           └─ restore ─┬─ cut, converge   the state at one time, or at the ends of all logs
 //!                       ├─ premature       undoes what a wrong clock or date did too early
 //!                       ├─ rewind          declares what happens to each later change
-//!                       ├─ carry_over, gap   applies that; what was acknowledged later
-//!                       ├─ earlier         prepares for `reapply`, which merges later orders into an event
-//!                       └─ target          the data directory that is made
+//!                       ├─ carry_over, gap   applies those rules; lists the changes acknowledged later
+//!                       ├─ later_orders    prepares for `reapply`, which merges later orders into an event
+//!                       └─ target          the new data directory
 //! in_place                a restore on the nodes of the backed-up cluster
-//! reader ───── history, entries, read_ahead   which moments of a group a backup covers; its log
+//! reader ───── history, entries, read_ahead   a group's restore points and its log
 //! layout, store           the names and bytes of the objects; a directory or a bucket
 //! ```
 //!
@@ -27,7 +27,6 @@ mod converge;
 mod cut;
 mod directory;
 pub mod drill;
-mod earlier;
 #[doc(hidden)]
 pub mod encrypted;
 mod entries;
@@ -36,6 +35,7 @@ mod history;
 #[doc(hidden)]
 pub mod in_place;
 mod lag;
+mod later_orders;
 mod layout;
 mod metrics;
 pub mod playback;
@@ -65,22 +65,25 @@ pub use self::playback::{Leaderless, idle_sales};
 pub use self::reader::{Backup, Snapshot};
 pub use self::shipping::Shipping;
 pub use self::store::Store;
-pub use self::target::must_be_whole;
+pub use self::target::ensure_complete;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::ensure_complete as must_be_whole;
 
 pub fn now_ms() -> u64 {
     SystemWall.now_ms()
 }
 
-/// Spells Unix milliseconds for people.
-fn moment(unix_ms: u64) -> String {
+/// Formats Unix milliseconds for display.
+fn format_time(unix_ms: u64) -> String {
     onsale_api::timestamp::show(unix_ms.min(domain::sale::TIME_MAX_MS) as i64)
 }
 
-/// Prints a command's result. A reader that has closed the pipe has seen enough.
+/// Prints a command's result, ignoring a closed pipe.
 pub fn print(text: impl std::fmt::Display) -> anyhow::Result<()> {
     use std::io::Write as _;
     match writeln!(std::io::stdout(), "{text}") {
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        written => Ok(written?),
+        result => Ok(result?),
     }
 }

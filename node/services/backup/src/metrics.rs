@@ -1,4 +1,4 @@
-//! What a node tells of its backup. All are 0 on a node without one.
+//! A node's backup metrics. All are 0 if the backup is disabled.
 
 use prometheus::{Gauge, IntCounter, IntGauge, Registry};
 

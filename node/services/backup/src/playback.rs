@@ -1,6 +1,7 @@
-//! Plays a group's log from a backup into the machine that a node would use, and compares every recorded digest.
+//! Replays a group's log from a backup into the state machine that a node would use, and verifies every recorded
+//! digest.
 //!
-//! The machine never leads, so it proposes nothing and calls nobody.
+//! The machine is never the leader, so it proposes no commands and makes no external calls.
 
 use std::sync::Arc;
 
@@ -25,22 +26,20 @@ pub struct Playback {
     group: GroupId,
     machine: Arc<dyn Machine>,
     sales: Option<Arc<Sales>>,
-    /// Has the map, if this is the root group.
+    /// Holds the cluster map, if this is the root group.
     pub root: LoneRoot,
     items: std::iter::Peekable<Entries>,
     /// The index of the last entry or snapshot that the machine was given.
     pub index: u64,
     pub entries: u64,
-    /// The digests that were compared.
+    /// The number of digests that were verified.
     pub digests: u64,
 }
 
 /// Starts sale actors whose clock is never set, so that they decide nothing by themselves.
 pub async fn idle_sales() -> anyhow::Result<Arc<Sales>> {
-    let (clock, metrics) = (
-        DisciplinedClock::new(0),
-        SaleMetrics::new(&Registry::new())?,
-    );
+    let clock = DisciplinedClock::new(0);
+    let metrics = SaleMetrics::new(&Registry::new())?;
     let config = actors::Config::default();
     let starting = Sales::start(config, Arc::new(clock), metrics, Faults::default(), 0);
     Ok(starting.await?)
@@ -50,7 +49,7 @@ pub async fn idle_sales() -> anyhow::Result<Arc<Sales>> {
 pub fn block_on<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
     let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
     let outcome = runtime.block_on(work);
-    // Threads of a log may still sleep by its timers.
+    // The log's threads may still be sleeping on the runtime's timers.
     std::mem::forget(runtime);
     outcome
 }
@@ -88,12 +87,12 @@ impl Playback {
         })
     }
 
-    /// Plays entries up to the first that `is_beyond`, which is given the time at which it went into the backup.
-    /// `see` is shown each that is played. Returns whether entries are left.
+    /// Replays entries until `is_beyond` is true for one. Its second argument is the time at which the entry was backed
+    /// up. Calls `visit` for each replayed entry, and returns whether any are left.
     pub async fn play(
         &mut self,
         is_beyond: impl Fn(&Committed, u64) -> bool,
-        mut see: impl FnMut(&Committed),
+        mut visit: impl FnMut(&Committed),
     ) -> anyhow::Result<bool> {
         let group = self.group;
         let is_due = |item: &anyhow::Result<Item>| match item {
@@ -103,17 +102,17 @@ impl Playback {
         while let Some(item) = self.items.next_if(is_due) {
             match item? {
                 Item::Entry { entry, .. } => {
-                    see(&entry);
+                    visit(&entry);
                     (self.index, self.entries) = (entry.index, self.entries + 1);
                     let delivered = self.machine.deliver(entry).await;
                     delivered.with_context(|| format!("group {group}"))?;
                 }
                 Item::Digest { index, digest } => {
-                    let found = self.digest().await?;
+                    let actual = self.digest().await?;
                     ensure!(
-                        found == digest,
+                        actual == digest,
                         "digest mismatch in group {group} after entry {index}: the replay \
-                         computed {found:016x}, but the cluster recorded {digest:016x}"
+                         computed {actual:016x}, but the cluster recorded {digest:016x}"
                     );
                     self.digests += 1;
                 }
@@ -126,7 +125,7 @@ impl Playback {
         Ok(self.machine.digest().await?.await?)
     }
 
-    /// Reads one event, or all. Those that are frozen or in the pause of a move are left out.
+    /// Reads one event, or all. Events that are frozen, or fenced for a move, are skipped.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         event: Option<u64>,
@@ -134,20 +133,16 @@ impl Playback {
     ) -> anyhow::Result<Vec<(u64, T)>> {
         // Waits until everything that was played has been applied.
         self.digest().await?;
-        let mut found = Vec::new();
-        for sale in self
-            .sales
-            .as_ref()
-            .map(|sales| sales.all())
-            .unwrap_or_default()
-        {
+        let mut values = Vec::new();
+        let sales = self.sales.as_ref().map(|sales| sales.all());
+        for sale in sales.unwrap_or_default() {
             if event.is_none_or(|event| event == sale.id().0)
                 && let Ok(value) = sale.read(read.clone()).await
             {
-                found.push((sale.id().0, value));
+                values.push((sale.id().0, value));
             }
         }
-        Ok(found)
+        Ok(values)
     }
 
     /// Returns the state of a sale group.
@@ -157,7 +152,7 @@ impl Playback {
     }
 }
 
-/// A group that nobody leads.
+/// A Raft group that never has a leader.
 pub struct Leaderless(pub GroupId);
 
 #[async_trait]

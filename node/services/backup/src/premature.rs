@@ -1,43 +1,43 @@
 //! Undoes what the backed-up cluster did too early, because its clock was ahead or an event had a wrong date.
 //!
-//! Personal data whose retention has not ended comes back, and so do holds that are not yet due. Times in the future are
-//! set back to the present. This changes the last states too, so that neither the restore nor `orders reinstate` repeats
-//! the mistake. Erasures that people asked for are never undone.
+//! It restores *envelopes* (encrypted personal data) whose retention has not ended, and holds that are not yet due.
+//! Times in the future are set back to the present. The last states are corrected too, so that neither the restore nor
+//! `orders reinstate` repeats the mistake. Requested erasures are never undone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
 use actors::codec::snapshot;
-use cluster::map::Trail;
+use cluster::map::RootAuditLog;
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::command::{Command, Service};
 use domain::outcome::SeatRun;
 use domain::rejection::Phase;
 use domain::season::PINNED_MS;
 use domain::state::SaleState;
-use domain::vault::{AT_ONCE_MAX, Kept, Origin};
+use domain::vault::{AT_ONCE_MAX, Origin, VaultEntry};
 use domain::{Sale, SectionPlanes, Stage};
 use prost::Message as _;
 use proto::log::v1 as log;
 
 use crate::cut::{Cut, each_entry, horizon_ms, unpack};
 use crate::playback::Playback;
-use crate::reapply::redraw;
-use crate::{Backup, Start, moment, now_ms};
+use crate::reapply::rebuild_planes;
+use crate::{Backup, Start, format_time, now_ms};
 
-/// What the log tells about one event.
+/// The facts about one event that are collected from the log.
 #[derive(Default)]
 struct Evidence {
     /// The envelopes that were erased on request.
     requested: BTreeSet<u32>,
     /// The envelopes that retention erased after the restore point, or at a time in the future.
-    expired: BTreeMap<u32, Kept>,
+    expired: BTreeMap<u32, VaultEntry>,
     /// The first timestamp in the future, and the state before it.
     jump: Option<(u64, SaleState)>,
 }
 
-/// A batch before which the event has to be read.
+/// A batch that may have acted too early, so that the event has to be read just before it.
 struct Suspect {
     index: u64,
     event: u64,
@@ -54,19 +54,15 @@ pub async fn undo(
 ) -> anyhow::Result<Vec<String>> {
     let (now_ms, mut notes) = (now_ms(), Vec::new());
     // If the whole backup lies in the future, this machine's clock is the wrong one.
-    if backup
-        .groups
-        .values()
-        .all(|history| history.spans().is_empty())
-    {
+    if backup.groups.values().all(|it| it.spans().is_empty()) {
         return Ok(notes);
     }
-    let events = cut.seen.ahead.iter().chain(&cut.seen.expired);
+    let events = cut.facts.ahead.iter().chain(&cut.facts.expired);
     let mut events: BTreeMap<_, _> = events.map(|event| (*event, Evidence::default())).collect();
     for group in backup.groups() {
         if group != ROOT_GROUP && !events.is_empty() {
             // The restore itself may not need the object that cannot be read.
-            if let Err(error) = gather(backup, group, at_ms, &mut events).await {
+            if let Err(error) = collect_evidence(backup, group, at_ms, &mut events).await {
                 notes.push(format!(
                     "cannot search group {group} for data that expired too early: {error:#}"
                 ));
@@ -75,35 +71,33 @@ pub async fn undo(
     }
     let mut rewritten = Vec::new();
     for (event, evidence) in &mut events {
-        let [then, last] = [&cut.groups, &cut.later_groups].map(|groups| {
+        let [base, last] = [&cut.groups, &cut.later_groups].map(|groups| {
             let sales = groups.values().flat_map(|state| &state.sales);
             let copies = sales.filter(|it| it.sale_id == *event);
-            copies
-                .max_by_key(|it| it.applied_index)
-                .map(unpack)
-                .transpose()
+            let newest = copies.max_by_key(|it| it.applied_index);
+            newest.map(unpack).transpose()
         });
-        let (then, Some(last)) = (then?, last?) else {
+        let (base, Some(last)) = (base?, last?) else {
             continue;
         };
-        if let Some(then) = &then {
-            evidence.infer_expired(then, &last);
-            rewritten.extend((then.now_ms() > horizon_ms()).then(|| format!("event/{event}/")));
+        if let Some(base) = &base {
+            evidence.infer_expired(base, &last);
+            rewritten.extend((base.now_ms() > horizon_ms()).then(|| format!("event/{event}/")));
         }
         let entry = cut.map.sales.get(event).or(cut.later_map.sales.get(event));
-        let restored = then.as_ref().unwrap_or(&last);
+        let restored = base.as_ref().unwrap_or(&last);
         let ends_ms = restored.ends_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
-        evidence.expired.retain(|number, kept| {
+        evidence.expired.retain(|number, item| {
             let mut terms = [restored, &last].into_iter().map(Sale::vault);
             last.vault().get(*number).is_none()
-                && terms.any(|it| it.until_ms(kept, ends_ms) > now_ms)
+                && terms.any(|it| it.until_ms(item, ends_ms) > now_ms)
         });
         if last.now_ms() > horizon_ms() {
             notes.push(format!(
                 "the clock of event {event} is set back from {} to {}. If this machine's clock is wrong, \
                  correct it and restore again",
-                moment(last.now_ms()),
-                moment(now_ms)
+                format_time(last.now_ms()),
+                format_time(now_ms)
             ));
         } else if evidence.expired.is_empty() {
             continue;
@@ -119,21 +113,16 @@ pub async fn undo(
             let level = cluster::level::read(group.log_level.as_ref())?;
             for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
                 let state = evidence.correct(unpack(stored)?.export(), now_ms);
-                let written = snapshot::write(&state, level);
-                (stored.contents, stored.chapters) = (written.contents, written.chapters);
+                let encoded = snapshot::write(&state, level);
+                (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
                 stored.frozen.iter_mut().for_each(|it| it.journal.clear());
             }
         }
     }
-    if !rewritten.is_empty()
-        || cut
-            .trail
-            .iter()
-            .last()
-            .is_some_and(|it| it.at_ms > horizon_ms())
-    {
-        for trail in [&mut cut.trail, &mut cut.later_trail] {
-            set_back_audit_log(trail, &rewritten, now_ms)?;
+    let last_audit_ms = cut.audit.iter().last().map_or(0, |it| it.at_ms);
+    if !rewritten.is_empty() || last_audit_ms > horizon_ms() {
+        for audit in [&mut cut.audit, &mut cut.later_audit] {
+            set_back_audit_log(audit, &rewritten, now_ms)?;
         }
         notes.push(
             "times in the audit log are set back, so saved checkpoints may no longer match".into(),
@@ -143,7 +132,7 @@ pub async fn undo(
 }
 
 /// Replays a group up to each suspect batch, and reads what that batch is about to remove.
-async fn gather(
+async fn collect_evidence(
     backup: &Backup,
     group: GroupId,
     point_ms: Option<u64>,
@@ -158,33 +147,27 @@ async fn gather(
         expiries,
     } in suspects(backup, group, point_ms, events)?
     {
-        let Some(start) = starts
-            .iter()
-            .rfind(|it| (it.first()..=it.end).contains(&index))
-        else {
+        let covers = |start: &&Start| (start.first()..=start.end).contains(&index);
+        let Some(start) = starts.iter().rfind(covers) else {
             continue;
         };
         let mut playback = match current.take() {
-            Some((known, playback)) if known == *start => playback,
+            Some((previous, playback)) if previous == *start => playback,
             _ => Playback::begin(backup, group, start).await?,
         };
         playback
             .play(|entry, _| entry.index >= index, |_| ())
             .await?;
         let read = move |sale: &Sale| {
-            let (vault, is_jump) = (
-                sale.vault(),
-                sale.now_ms() <= horizon_ms && at_ms > horizon_ms,
-            );
+            let vault = sale.vault();
+            let is_jump = sale.now_ms() <= horizon_ms && at_ms > horizon_ms;
             let overdue = expiries.iter().flat_map(|starts_ms| {
                 let overdue = vault.overdue(sale.ends_ms(*starts_ms), at_ms.max(sale.now_ms()));
                 overdue.take(AT_ONCE_MAX * expiries.len())
             });
             let expired = overdue.filter_map(|number| Some((number, vault.get(number)?.clone())));
-            (
-                Vec::from_iter(expired),
-                is_jump.then(|| (at_ms, sale.export())),
-            )
+            let jump = is_jump.then(|| (at_ms, sale.export()));
+            (Vec::from_iter(expired), jump)
         };
         for (_, (expired, jump)) in playback.read(Some(event), read).await? {
             let evidence = events.entry(event).or_default();
@@ -248,25 +231,25 @@ fn suspects(
 impl Evidence {
     /// Covers an expiry that fell into a hole in the log. If all requested erasures are known, the other data of orders
     /// and tickets can only have expired.
-    fn infer_expired(&mut self, then: &Sale, last: &Sale) {
-        let (before, after) = (then.vault(), last.vault());
+    fn infer_expired(&mut self, base: &Sale, last: &Sale) {
+        let (before, after) = (base.vault(), last.vault());
         let is_later = |number: &&u32| **number >= before.taken() || before.get(**number).is_some();
         let requested = self.requested.iter().filter(is_later);
         let requested = requested
             .filter(|number| after.get(**number).is_none())
             .count() as u32;
-        if then.trials() == last.trials()
-            && after.ledger().erased == before.ledger().erased + requested
+        if base.reset_count() == last.reset_count()
+            && after.header().erased == before.header().erased + requested
         {
             for number in 0..before.taken() {
-                let lasting = before.get(number).filter(|kept| {
+                let lasting = before.get(number).filter(|item| {
                     matches!(
-                        kept.origin,
+                        item.origin,
                         Origin::Order { .. } | Origin::Ticket { .. } | Origin::Recipient { .. }
                     )
                 });
                 self.expired
-                    .extend(lasting.map(|kept| (number, kept.clone())));
+                    .extend(lasting.map(|item| (number, item.clone())));
             }
         }
         self.expired
@@ -274,12 +257,10 @@ impl Evidence {
     }
 
     fn correct(&self, mut state: SaleState, now_ms: u64) -> SaleState {
-        let returned = self.put_back(
-            &mut state,
-            self.expired.iter().map(|(number, it)| (*number, it)),
-        );
+        let expired = self.expired.iter().map(|(number, it)| (*number, it));
+        let count = self.put_back(&mut state, expired);
         if let Some(vault) = &mut state.vault {
-            vault.ledger.expired = vault.ledger.expired.saturating_sub(returned);
+            vault.ledger.expired = vault.ledger.expired.saturating_sub(count);
         }
         if state.now_ms <= horizon_ms() {
             return state;
@@ -295,60 +276,54 @@ impl Evidence {
         }
     }
 
-    /// Returns how many envelopes were missing.
+    /// Restores the missing envelopes, except requested erasures, and returns their number.
     fn put_back<'a>(
         &self,
         state: &mut SaleState,
-        envelopes: impl Iterator<Item = (u32, &'a Kept)>,
+        envelopes: impl Iterator<Item = (u32, &'a VaultEntry)>,
     ) -> u32 {
         let Some(vault) = &mut state.vault else {
             return 0;
         };
-        let master = vault
-            .kept
-            .iter()
-            .flatten()
-            .next()
-            .map(|it| it.envelope.master);
+        let first = vault.kept.iter().flatten().next();
+        let master = first.map(|it| it.envelope.master);
         let mut count = 0;
-        for (number, kept) in envelopes.filter(|(number, _)| !self.requested.contains(number)) {
+        for (number, item) in envelopes.filter(|(number, _)| !self.requested.contains(number)) {
             if let Some(slot @ None) = vault.kept.get_mut(number as usize)
-                && master.is_none_or(|master| master == kept.envelope.master)
+                && master.is_none_or(|master| master == item.envelope.master)
             {
-                (*slot, count) = (Some(kept.clone()), count + 1);
+                (*slot, count) = (Some(item.clone()), count + 1);
             }
         }
         count
     }
 
-    /// Brings back the holds that the jump ended, with their payments and contacts, if their seats are still available.
+    /// Restores the holds that the clock jump expired, with their payments and contacts, if their seats are still
+    /// available.
     fn revive_holds(&self, state: &mut SaleState) {
         let Some((jump_ms, before)) = &self.jump else {
             return;
         };
-        let awaited = before
+        let pending = before
             .payments
             .iter()
             .filter(|it| it.stage == Stage::Awaiting);
-        let awaited = BTreeMap::from_iter(awaited.map(|it| (it.hold, it)));
+        let pending = BTreeMap::from_iter(pending.map(|it| (it.hold, it)));
         let mut payments = BTreeMap::from_iter(state.payments.drain(..).map(|it| (it.order, it)));
         let sold = BTreeSet::from_iter(state.orders.iter().map(|order| order.hold));
         let mut revived = BTreeSet::new();
         for hold in &before.holds {
-            let payment = awaited.get(&hold.id).copied();
-            let has_money = payment.is_some_and(|then| {
+            let payment = pending.get(&hold.id).copied();
+            let has_money = payment.is_some_and(|base| {
                 payments
-                    .get(&then.order)
-                    .is_some_and(|now| now.charges != then.charges)
+                    .get(&base.order)
+                    .is_some_and(|now| now.charges != base.charges)
             });
+            let runs = hold.seats.as_slice();
             if (state.now_ms + 1..=*jump_ms).contains(&hold.deadline_ms)
                 && !has_money
                 && !sold.contains(&hold.id)
-                && hold
-                    .seats
-                    .as_slice()
-                    .iter()
-                    .all(|run| is_available(state, run))
+                && runs.iter().all(|run| is_available(state, run))
             {
                 state.holds.push(hold.clone());
                 payments.extend(payment.map(|it| (it.order, it.clone())));
@@ -358,20 +333,17 @@ impl Evidence {
         state.payments = payments.into_values().collect();
         state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
         state.ended.retain(|it| !revived.contains(&it.hold));
-        let prices = before
-            .prices
-            .of_holds
-            .iter()
-            .filter(|(id, _)| revived.contains(id));
+        let prices = before.prices.of_holds.iter();
+        let prices = prices.filter(|(id, _)| revived.contains(id));
         state.prices.of_holds.extend(prices.cloned());
         state.prices.of_holds.sort_by_key(|(id, _)| *id);
         let envelopes = (0..).zip(before.vault.iter().flat_map(|it| &it.kept));
-        let envelopes = envelopes.filter_map(|(number, kept)| Some((number, kept.as_ref()?)));
-        let contacts = envelopes.filter(|(_, kept)| {
-            matches!(kept.origin, Origin::Checkout { hold: Some(hold), .. } if revived.contains(&hold))
+        let envelopes = envelopes.filter_map(|(number, item)| Some((number, item.as_ref()?)));
+        let contacts = envelopes.filter(|(_, item)| {
+            matches!(item.origin, Origin::Checkout { hold: Some(hold), .. } if revived.contains(&hold))
         });
         self.put_back(state, contacts);
-        redraw(state);
+        rebuild_planes(state);
     }
 }
 
@@ -409,61 +381,58 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
         success.done.deadline_ms = success.done.deadline_ms.saturating_sub(early_ms);
         clamp(&mut success.at_ms);
     }
-    state
-        .watermarks
-        .iter_mut()
-        .for_each(|it| clamp(&mut it.made_at_ms));
-    state
-        .orders
-        .iter_mut()
-        .for_each(|it| clamp(&mut it.placed_at_ms));
-    state
-        .payments
-        .iter_mut()
-        .for_each(|it| clamp(&mut it.asked_at_ms));
+    for watermark in state.watermarks.iter_mut() {
+        clamp(&mut watermark.made_at_ms);
+    }
+    for order in &mut state.orders {
+        clamp(&mut order.placed_at_ms);
+    }
+    for payment in &mut state.payments {
+        clamp(&mut payment.asked_at_ms);
+    }
     state.trail.iter_mut().for_each(|it| clamp(&mut it.at_ms));
-    for kept in state.vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
-        clamp(&mut kept.at_ms);
-        clamp(&mut kept.missed_ms);
+    for item in state.vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
+        clamp(&mut item.at_ms);
+        clamp(&mut item.missed_ms);
     }
     // The wrong time has opened the waiting room, and its draw cannot be taken back.
-    let is_early = state
-        .room
-        .as_ref()
-        .is_some_and(|room| room.plan.open_at_ms > now_ms);
+    let room = state.room.as_ref();
+    let is_early = room.is_some_and(|room| room.plan.open_at_ms > now_ms);
     if is_early && state.phase == Phase::Open {
         state.phase = Phase::Paused;
     }
-    let Some(office) = &mut state.office else {
+    let Some(after_sale) = &mut state.office else {
         return;
     };
-    clamp(&mut office.desk.waitlist_next_ms);
-    office.desk.closed_ms.retain(|at_ms| *at_ms <= now_ms);
-    office
-        .postings
+    clamp(&mut after_sale.desk.waitlist_next_ms);
+    after_sale.desk.closed_ms.retain(|at_ms| *at_ms <= now_ms);
+    for posting in &mut after_sale.postings {
+        clamp(&mut posting.at_ms);
+    }
+    after_sale
+        .news
         .iter_mut()
         .for_each(|it| clamp(&mut it.at_ms));
-    office.news.iter_mut().for_each(|it| clamp(&mut it.at_ms));
-    for position in &mut office.desk.positions {
-        position
-            .retrying
-            .iter_mut()
-            .for_each(|it| clamp(&mut it.due_ms));
+    for position in &mut after_sale.desk.positions {
+        for message in position.retrying.iter_mut() {
+            clamp(&mut message.due_ms);
+        }
     }
-    for (_, ticket) in &mut office.stubs {
+    for (_, ticket) in &mut after_sale.stubs {
         clamp(&mut ticket.reissued_ms);
         ticket.scans.iter_mut().for_each(|it| clamp(&mut it.at_ms));
     }
 }
 
-/// Also drops the seals of the logs whose names have these prefixes. The next checkpoint seals them again.
-fn set_back_audit_log(trail: &mut Trail, rewritten: &[String], now_ms: u64) -> anyhow::Result<()> {
-    let is_stale = |seal: &log::Seal| {
-        rewritten
-            .iter()
-            .any(|prefix| seal.trail.starts_with(prefix))
-    };
-    let records = trail
+/// Sets the audit log's times back, and drops the tree heads of the event logs with these name prefixes. The next
+/// checkpoint records them again.
+fn set_back_audit_log(
+    audit: &mut RootAuditLog,
+    rewritten: &[String],
+    now_ms: u64,
+) -> anyhow::Result<()> {
+    let is_stale = |head: &log::Seal| rewritten.iter().any(|it| head.trail.starts_with(it));
+    let records = audit
         .iter()
         .filter(|it| !it.seal.as_ref().is_some_and(is_stale));
     let records = records.map(|it| log::AuditRecord {
@@ -472,8 +441,8 @@ fn set_back_audit_log(trail: &mut Trail, rewritten: &[String], now_ms: u64) -> a
     });
     let stored = log::AuditSnapshot {
         records: records.collect(),
-        secret: trail.secret().map(Vec::from).unwrap_or_default().into(),
+        secret: audit.secret().map(Vec::from).unwrap_or_default().into(),
     };
-    *trail = Trail::decode(stored.encode_to_vec().into())?;
+    *audit = RootAuditLog::decode(stored.encode_to_vec().into())?;
     Ok(())
 }

@@ -23,7 +23,7 @@ pub(crate) struct ReadAhead {
     group: GroupId,
     /// Each with its length in bytes.
     waiting: VecDeque<(Chunk, u64)>,
-    begun: VecDeque<(Chunk, u64, Fetch)>,
+    in_flight: VecDeque<(Chunk, u64, Fetch)>,
 }
 
 impl ReadAhead {
@@ -32,17 +32,17 @@ impl ReadAhead {
             store: store.clone(),
             group,
             waiting: chunks.into(),
-            begun: VecDeque::new(),
+            in_flight: VecDeque::new(),
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.waiting.is_empty() && self.begun.is_empty()
+        self.waiting.is_empty() && self.in_flight.is_empty()
     }
 
     pub fn stop(&mut self) {
         self.waiting.clear();
-        self.begun.clear();
+        self.in_flight.clear();
     }
 }
 
@@ -50,16 +50,21 @@ impl Iterator for ReadAhead {
     type Item = (Chunk, anyhow::Result<BackupChunk>);
 
     fn next(&mut self) -> Option<Self::Item> {
-        while self.begun.len() < PARALLEL_REQUESTS
-            && self.begun.iter().map(|(_, bytes, _)| bytes).sum::<u64>() < AHEAD_BYTES_MAX
+        while self.in_flight.len() < PARALLEL_REQUESTS
+            && self
+                .in_flight
+                .iter()
+                .map(|(_, bytes, _)| bytes)
+                .sum::<u64>()
+                < AHEAD_BYTES_MAX
             && let Some((chunk, bytes)) = self.waiting.pop_front()
         {
             let (store, group) = (self.store.clone(), self.group);
             let thread = Builder::new().name("backup-read".into());
             let fetch = thread.spawn(move || read_chunk(&store, group, chunk));
-            self.begun.push_back((chunk, bytes, fetch));
+            self.in_flight.push_back((chunk, bytes, fetch));
         }
-        let (chunk, _, fetch) = self.begun.pop_front()?;
+        let (chunk, _, fetch) = self.in_flight.pop_front()?;
         let wait = || {
             fetch?.join().map_err(|_| {
                 anyhow!("internal error: a thread panicked while reading the backup")
@@ -75,5 +80,5 @@ pub(crate) fn read_chunk(
     chunk: Chunk,
 ) -> anyhow::Result<BackupChunk> {
     let name = Object::Chunk(chunk).name(group);
-    Ok(layout::unseal(&name, &store.read(&name)?)?)
+    Ok(layout::decode(&name, &store.read(&name)?)?)
 }

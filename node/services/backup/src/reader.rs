@@ -1,5 +1,5 @@
-//! Reads a backup: its groups, their snapshots, their entries in sequence. Checks every object that it reads, and that
-//! chunks which overlap say the same. A cluster may go on writing meanwhile.
+//! Reads a backup's groups, snapshots and log entries. It verifies every object that it reads, and that overlapping
+//! chunks agree. A cluster may keep writing to the backup meanwhile.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ use crate::{BackupConfig, Entries, Store};
 pub struct Backup {
     pub(crate) store: Store,
     pub(crate) groups: BTreeMap<GroupId, History>,
-    /// What is wrong with the heads that were left out. They only make recent moments known.
+    /// The errors of the skipped heads. Losing a head only hides the most recent restore points.
     pub(crate) damaged_heads: Vec<String>,
 }
 
@@ -37,8 +37,8 @@ pub struct Snapshot {
 }
 
 impl Backup {
-    /// Opens a folder or `s3://BUCKET/PREFIX`; the latter with the usual `AWS_*` variables. `ONSALE_BACKUP_KEY_FILE`
-    /// names the key of an encrypted backup.
+    /// Opens a directory, or `s3://BUCKET/PREFIX` with the usual `AWS_*` variables. `ONSALE_BACKUP_KEY_FILE` names the
+    /// key of an encrypted backup.
     pub fn open(from: &str) -> anyhow::Result<Backup> {
         Backup::of(Store::open(&BackupConfig {
             to: from.to_owned(),
@@ -49,19 +49,20 @@ impl Backup {
         })?)
     }
 
+    /// Lists the backup in a store.
     pub fn of(store: Store) -> anyhow::Result<Backup> {
-        // A reader needs nothing of the claim, which is the first object that a lifecycle rule deletes.
-        let is_backup = store.get(layout::CLUSTER)?.is_some() || crate::claim::has_parts(&store)?;
+        // The claim is optional here, because it is the first object that a bucket's lifecycle rule deletes.
+        let is_backup = store.get(layout::CLUSTER)?.is_some() || crate::claim::has_data(&store)?;
         ensure!(is_backup, "there is no backup at {store}");
-        // Heads first: whatever they name is in the listings that follow.
+        // The heads are read first, so that the listings include everything that they refer to.
         let (heads, damaged_heads) = read_heads(&store)?;
-        let folders = store.folders()?;
-        let named = folders.iter().filter_map(|name| layout::group_of(name));
-        let named = named.chain(heads.iter().map(|mark| mark.group_id));
+        let dirs = store.dirs()?;
+        let ids = dirs.iter().filter_map(|name| layout::group_of(name));
+        let ids = ids.chain(heads.iter().map(|mark| mark.group_id));
         let mut groups = BTreeMap::new();
-        for group in named.chain([ROOT_GROUP]) {
-            if let std::collections::btree_map::Entry::Vacant(place) = groups.entry(group) {
-                place.insert(read_history(&store, group, &heads)?);
+        for group in ids.chain([ROOT_GROUP]) {
+            if let std::collections::btree_map::Entry::Vacant(slot) = groups.entry(group) {
+                slot.insert(read_history(&store, group, &heads)?);
             }
         }
         Ok(Backup {
@@ -71,15 +72,15 @@ impl Backup {
         })
     }
 
-    /// Leaves out the object whose damage has caused an error. Returns whether another attempt may get further.
-    pub(crate) fn set_aside(&mut self, error: &anyhow::Error) -> bool {
-        let mut set_aside = || {
+    /// Excludes the damaged object that caused an error. Returns whether a retry may get further.
+    pub(crate) fn exclude(&mut self, error: &anyhow::Error) -> bool {
+        let mut exclude = || {
             let damage = error.downcast_ref::<Damage>()?;
-            let (folder, name) = damage.name.split_once('/')?;
-            let history = self.groups.get_mut(&layout::group_of(folder)?)?;
-            Some(history.set_aside(Object::read(name)?, damage.clone()))
+            let (dir, name) = damage.name.split_once('/')?;
+            let history = self.groups.get_mut(&layout::group_of(dir)?)?;
+            Some(history.exclude(Object::parse(name)?, damage.clone()))
         };
-        set_aside().unwrap_or(false)
+        exclude().unwrap_or(false)
     }
 
     /// Describes each object that is known to be damaged.
@@ -89,7 +90,7 @@ impl Backup {
         heads.chain(objects.map(|(_, damage)| damage.to_string()))
     }
 
-    /// Returns the groups of which it has anything, the root group first.
+    /// Returns the groups that have any data, starting with the root group.
     pub fn groups(&self) -> Vec<GroupId> {
         self.groups.keys().copied().collect()
     }
@@ -99,25 +100,25 @@ impl Backup {
         history.with_context(|| format!("the backup has no data for group {group}"))
     }
 
-    /// Returns the moments to which all groups can be restored, sorted.
+    /// Returns the sorted time ranges to which all groups can be restored.
     pub fn spans(&self) -> Vec<Span> {
         let groups = self.groups.values().map(History::spans);
         let common = groups.reduce(|all, spans| {
-            let with = |one: Span| spans.iter().filter_map(move |other| one.common(*other));
-            all.into_iter().flat_map(with).collect()
+            let overlaps = |it: Span| spans.iter().filter_map(move |other| it.intersect(*other));
+            all.into_iter().flat_map(overlaps).collect()
         });
         common.unwrap_or_default()
     }
 
-    /// Works like `spans`, but begins where the cluster had its groups, and fails if there is no such moment.
-    pub(crate) fn moments(&self) -> anyhow::Result<Vec<Span>> {
+    /// Like `spans`, but starts when the cluster created its groups, and fails if there is no restore point.
+    pub(crate) fn restore_points(&self) -> anyhow::Result<Vec<Span>> {
         let mut spans = self.spans();
         if let Some(first) = spans.first_mut().filter(|first| first.from_ms == 0) {
             let root = self.history(ROOT_GROUP)?.starts();
             let end = root.first().map_or(0, |start| start.end);
             for item in self.items(ROOT_GROUP, 0..end)? {
                 if let Item::Entry { entry, .. } = item?
-                    && places_a_group(&entry)
+                    && creates_group(&entry)
                 {
                     first.from_ms = crate::entries::stamp_ms(&entry);
                     break;
@@ -127,7 +128,7 @@ impl Backup {
         spans.retain(|span| (1..=span.until_ms).contains(&span.from_ms));
         if spans.is_empty() {
             let mut groups = self.groups.iter();
-            let missing = groups.find_map(|(group, history)| history.missing(*group));
+            let missing = groups.find_map(|(group, history)| history.hole(*group));
             bail!(
                 missing
                     .unwrap_or("the backup has no restore point that covers all groups yet".into())
@@ -136,17 +137,17 @@ impl Backup {
         Ok(spans)
     }
 
-    /// Returns the latest moment to which all groups can be restored.
+    /// Returns the latest time to which all groups can be restored.
     pub fn covered_until_ms(&self) -> Option<u64> {
         self.spans().last().map(|span| span.until_ms)
     }
 
-    /// Returns the state that `entries` follow; `None`: they begin with the group's log.
+    /// Returns the state that `entries` follow, or `None` if they start at the beginning of the log.
     pub fn oldest_snapshot(&self, group: GroupId) -> anyhow::Result<Option<Snapshot>> {
         self.snapshot(group, &self.oldest(group)?)
     }
 
-    /// Returns all entries of a group behind `oldest_snapshot`, each once and in sequence. Fails at a hole.
+    /// Returns all entries of a group after `oldest_snapshot`, each once and in order. Fails at a hole.
     pub fn entries(
         &self,
         group: GroupId,
@@ -166,20 +167,20 @@ impl Backup {
         let start = start.context("the backup has no cluster map yet")?;
         let root = LoneRoot::default();
         let machine = root.machine();
-        let waits = "internal error: the root group's state machine did not finish immediately";
+        let not_ready = "internal error: the root group's state machine did not finish immediately";
         if let Some(snapshot) = self.snapshot(ROOT_GROUP, &start)? {
             let restored = machine.restore(snapshot.state).now_or_never();
-            restored.context(waits)??;
+            restored.context(not_ready)??;
         }
         for item in self.items(ROOT_GROUP, start.first()..start.end)? {
             if let Item::Entry { entry, .. } = item? {
-                machine.deliver(entry).now_or_never().context(waits)??;
+                machine.deliver(entry).now_or_never().context(not_ready)??;
             }
         }
         Ok(root.state().0)
     }
 
-    /// Returns the state at a start; `None` at the beginning of the log.
+    /// Returns the state at a start, or `None` at the beginning of the log.
     pub fn snapshot(&self, group: GroupId, start: &Start) -> anyhow::Result<Option<Snapshot>> {
         let read = |base| read_base(&self.store, group, base);
         start.base.map(read).transpose()
@@ -192,13 +193,8 @@ impl Backup {
         chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
         let heads = history.heads.iter();
         let heads = heads.filter_map(|head| Some((head.index, head.digest?)));
-        Ok(Entries::new(
-            &self.store,
-            group,
-            chunks,
-            heads.collect(),
-            range,
-        ))
+        let digests = heads.collect();
+        Ok(Entries::new(&self.store, group, chunks, digests, range))
     }
 
     fn oldest(&self, group: GroupId) -> anyhow::Result<Start> {
@@ -209,11 +205,9 @@ impl Backup {
     }
 }
 
-fn places_a_group(entry: &Committed) -> bool {
-    let changes = MapEntry::decode(entry.payload.clone())
-        .unwrap_or_default()
-        .changes;
-    let mut changes = changes.iter();
+fn creates_group(entry: &Committed) -> bool {
+    let entry = MapEntry::decode(entry.payload.clone()).unwrap_or_default();
+    let mut changes = entry.changes.iter();
     changes.any(|change| matches!(change.change, Some(Change::PutGroup(_))))
 }
 
@@ -231,7 +225,7 @@ pub(crate) fn read_base(store: &Store, group: GroupId, base: Base) -> anyhow::Re
     Ok(Snapshot { index, state })
 }
 
-/// Returns the marks of all sound heads, and what is wrong with the others.
+/// Returns the marks of all intact heads, and the errors of the others.
 pub(crate) fn read_heads(store: &Store) -> anyhow::Result<(Vec<BackupMark>, Vec<String>)> {
     let (mut marks, mut damaged) = (Vec::new(), Vec::new());
     for (node, _) in store.list(layout::HEADS)? {
@@ -247,7 +241,7 @@ pub(crate) fn read_heads(store: &Store) -> anyhow::Result<(Vec<BackupMark>, Vec<
 }
 
 pub(crate) fn read_head(store: &Store, name: &str) -> anyhow::Result<BackupHead> {
-    Ok(layout::unseal(name, &store.read(name)?)?)
+    Ok(layout::decode(name, &store.read(name)?)?)
 }
 
 pub(crate) fn read_history(
@@ -256,18 +250,15 @@ pub(crate) fn read_history(
     heads: &[BackupMark],
 ) -> anyhow::Result<History> {
     let list = || {
-        anyhow::Ok(History::new(
-            group,
-            &store.list(&layout::folder(group))?,
-            heads,
-        ))
+        let listing = store.list(&layout::group_dir(group))?;
+        anyhow::Ok(History::new(group, &listing, heads))
     };
     let first = list()?;
-    if first.missing(group).is_none() {
+    if first.hole(group).is_none() {
         return Ok(first);
     }
-    // A listing beside a writer may show a chunk without the one before it. The next listing has that one.
-    let (mut again, end) = (list()?, first.end());
-    again.chunks.retain(|(chunk, _)| chunk.first < end);
-    Ok(again)
+    // A listing that races with a writer may show a chunk without its predecessor. The next listing has both.
+    let (mut second, end) = (list()?, first.end());
+    second.chunks.retain(|(chunk, _)| chunk.first < end);
+    Ok(second)
 }

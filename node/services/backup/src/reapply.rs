@@ -1,10 +1,10 @@
-//! Reapplies what happened to an event's orders after a restore point. Pure.
+//! Reapplies the changes to an event's orders that followed a restore point. This module does no I/O.
 //!
-//! Nothing is bought again. It is a three-way merge, order by order, of the event as it was restored (`base`), as the
-//! backup knows it last (`recorded`), and as it is now (`current`). Settings stay as they are now.
+//! Nothing is purchased again. Instead, three states of the event are merged order by order: at the restore point
+//! (`base`), at the end of the backup (`recorded`), and now (`current`). The current settings are kept.
 //!
-//! `record` splits a state into orders, `family` finds those that stand or fall together, `plan` decides which come
-//! back, with `seats`, and `assemble` makes the new state.
+//! `record` splits a state into orders, `family` groups the orders that depend on each other, `plan` and `seats` decide
+//! which can be reinstated, and `assemble` builds the new state.
 
 mod assemble;
 mod family;
@@ -30,7 +30,7 @@ use proto::log::v1 as log;
 use self::record::Versions;
 
 pub(crate) use self::record::placeholder;
-pub(crate) use self::seats::redraw;
+pub(crate) use self::seats::rebuild_planes;
 
 /// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.
 pub const KEPT_FOR: &str = domain::Purpose::LOST_ORDER;
@@ -53,7 +53,7 @@ pub struct Choices {
     pub allows_new_codes: bool,
 }
 
-/// What a merge does.
+/// The effects of a merge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     /// The orders and payments that change. ID 0 stands for transfers and vouchers.
@@ -61,9 +61,9 @@ pub struct Report {
     /// The orders that have new ticket codes.
     pub renumbered: BTreeSet<OrderId>,
     pub released: BTreeSet<HoldId>,
-    /// The orders that cannot come back, each with the reason. The new order of an exchange may be in another event.
+    /// The orders that cannot be reinstated, with the reasons. The new order of an exchange may be in another event.
     pub unfit: BTreeMap<OrderId, String>,
-    /// Personal data comes back that an erasure since the restore could not have found.
+    /// Whether the merge restores personal data that an erasure since the restore could not have found.
     pub has_missed_erasures: bool,
 }
 
@@ -103,7 +103,7 @@ impl Recording {
         );
         let versions = Versions::new(&self.base, &self.recorded, current);
         let mut plan = plan::make(&versions, choices);
-        let mut state = assemble::state(&versions, &mut plan);
+        let mut state = assemble::merged_state(&versions, &mut plan);
         let is_resumed =
             plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
         if is_resumed && plan.report.changes_nothing() {
@@ -119,21 +119,21 @@ impl Recording {
         Ok((sale, plan.report))
     }
 
-    /// Refuses a result that breaks an invariant which both sides keep.
+    /// Refuses a result that violates an invariant which both sides satisfy.
     fn check(&self, merged: &Sale, current: &SaleState) -> anyhow::Result<()> {
-        let mut broken = invariants::check(merged);
-        // Both sides may have given the last of a discount away, and every buyer keeps their price.
-        broken.retain(|it| it.invariant != "no discount gives away more than it may");
+        let mut violations = invariants::check(merged);
+        // Both sides may have used up the same limited discount, and every buyer keeps their price.
+        violations.retain(|it| it.invariant != "no discount gives away more than it may");
         for side in [&self.recorded, current] {
-            if !broken.is_empty() {
-                let known = invariants::check(&Sale::restore(side.clone())?);
-                broken.retain(|it| known.iter().all(|known| known.invariant != it.invariant));
+            if !violations.is_empty() {
+                let existing = invariants::check(&Sale::restore(side.clone())?);
+                violations.retain(|it| existing.iter().all(|old| old.invariant != it.invariant));
             }
         }
-        if let Some(broken) = broken.first() {
+        if let Some(violation) = violations.first() {
             bail!(
                 "the recorded orders contradict what happened since the restore (expected: {})",
-                broken.invariant
+                violation.invariant
             );
         }
         Ok(())
@@ -152,11 +152,11 @@ impl Recording {
             chapters: chapters::write(state),
             ..Default::default()
         });
-        let both = log::GroupSnapshot {
+        let snapshot = log::GroupSnapshot {
             sales: sales.into(),
             ..Default::default()
         };
-        let bytes = both.encode_to_vec();
+        let bytes = snapshot.encode_to_vec();
         let mut encoder = zstd::Encoder::new(Vec::new(), 3)?;
         // The second state repeats most of the first.
         encoder.long_distance_matching(true)?;
@@ -169,8 +169,8 @@ impl Recording {
         let (compressed, mut bytes) = (STANDARD.decode(text)?, Vec::new());
         let decoder = zstd::Decoder::new(compressed.as_slice())?;
         decoder.take(RECORDING_BYTES_MAX).read_to_end(&mut bytes)?;
-        let both = log::GroupSnapshot::decode(bytes::Bytes::from(bytes))?;
-        let [base, recorded] = both.sales.as_slice() else {
+        let snapshot = log::GroupSnapshot::decode(bytes::Bytes::from(bytes))?;
+        let [base, recorded] = snapshot.sales.as_slice() else {
             bail!("it does not contain exactly two states");
         };
         let read = |stored: &log::SaleSnapshot| {
@@ -192,7 +192,7 @@ fn continues(base: &SaleState, later: &SaleState) -> bool {
     let mut pairs = base.orders.iter().zip(&later.orders);
     (base.hash_seed, &base.venue) == (later.hash_seed, &later.venue)
         && base.orders.len() <= later.orders.len()
-        && pairs.all(|(then, now)| then.id == now.id || record::is_placeholder(then))
+        && pairs.all(|(base, now)| base.id == now.id || record::is_placeholder(base))
 }
 
 /// Checks and decodes a request. Takes as long as reading a snapshot of the event.
@@ -202,13 +202,11 @@ pub fn read_request(request: &Reapply) -> Result<(Recording, Choices), Problem> 
         skipped: skipped.collect::<Result<_, _>>()?,
         allows_new_codes: request.allow_new_codes,
     };
-    let damaged = |why| {
+    let damaged = |reason| {
         Problem::bad_request(format!(
-            "recording: is damaged or was edited after the restore: {why:#}"
+            "recording: is damaged or was edited after the restore: {reason:#}"
         ))
     };
-    Ok((
-        Recording::decode(&request.recording).map_err(damaged)?,
-        choices,
-    ))
+    let recording = Recording::decode(&request.recording).map_err(damaged)?;
+    Ok((recording, choices))
 }

@@ -1,30 +1,30 @@
-//! Makes the data directory of one node out of a backup, offline. The backup is only read.
+//! Builds one node's data directory from a backup, offline. The backup is only read.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::map::{Expelled, Map, NodeEntry, NodeState, Seizure};
+use cluster::map::{Expelled, Fencing, Map, NodeEntry, NodeState};
 use cluster::restore::Contents;
 use onsale_api::gap::Gap;
 use onsale_api::requests::Acknowledged;
 use prost::Message as _;
 
-use crate::carry_over::{CarriedOver, mend};
+use crate::carry_over::{CarriedOver, prepare};
 use crate::cut::Cut;
 use crate::encrypted::Encrypted;
 use crate::gap::{self, GAP_FILE};
 use crate::target::Target;
-use crate::{Backup, claim, converge, earlier, moment, now_ms, premature};
+use crate::{Backup, claim, converge, format_time, later_orders, now_ms, premature};
 
 pub struct Options {
-    /// The restore point; `None`: everything that the backup has.
+    /// The restore point, or `None` for the latest state.
     pub at_ms: Option<u64>,
-    /// The node that will run on the directory; `None`: the backed-up cluster's first.
+    /// The node that will run on the directory. It defaults to the backed-up cluster's first active node.
     pub node: Option<NodeEntry>,
     /// That node's `log.segment_mib`.
     pub segment_mib: u64,
-    /// Whether that node stops the nodes of the backed-up cluster for good.
+    /// Whether that node permanently stops the nodes of the backed-up cluster.
     pub fences: bool,
 }
 
@@ -39,12 +39,14 @@ impl Default for Options {
     }
 }
 
-/// A folder that was made.
+/// A restored data directory.
 pub struct Restored {
     pub folder: PathBuf,
     pub node: NodeEntry,
     pub at_ms: u64,
+    /// The report on the later changes that were carried over.
     pub mended: CarriedOver,
+    /// The changes that were acknowledged after the restore point.
     pub gap: Gap,
     pub digests: u64,
     /// The nodes that the restored one fences off.
@@ -65,21 +67,17 @@ pub struct Outcome {
 }
 
 /// Restores a backup into an empty directory.
-pub async fn restore(
-    backup: &Backup,
-    options: &Options,
-    folder: &Path,
-) -> anyhow::Result<Restored> {
-    Ok(restore_in_detail(backup, options, folder).await?.restored)
+pub async fn restore(backup: &Backup, options: &Options, dir: &Path) -> anyhow::Result<Restored> {
+    Ok(restore_in_detail(backup, options, dir).await?.restored)
 }
 
 #[doc(hidden)]
 pub async fn restore_in_detail(
     backup: &Backup,
     options: &Options,
-    folder: &Path,
+    dir: &Path,
 ) -> anyhow::Result<Outcome> {
-    restore_into(backup, options, Target::begin(folder)?).await
+    restore_into(backup, options, Target::begin(dir)?).await
 }
 
 pub(crate) async fn restore_into(
@@ -87,12 +85,12 @@ pub(crate) async fn restore_into(
     options: &Options,
     target: Target,
 ) -> anyhow::Result<Outcome> {
-    let folder = target.folder.clone();
+    let dir = target.dir.clone();
     let mut backup = backup.clone();
     let (mut cut, complete_ms) = loop {
         match replay(&backup, options.at_ms).await {
-            Err(error) if backup.set_aside(&error) => {}
-            replayed => break replayed?,
+            Err(error) if backup.exclude(&error) => {}
+            result => break result?,
         }
     };
     let at_ms = options.at_ms.unwrap_or(complete_ms);
@@ -101,66 +99,52 @@ pub(crate) async fn restore_into(
         None => {
             let mut nodes = cut.later_map.nodes.values();
             let first = nodes.find(|node| node.state == NodeState::Active);
-            first
-                .context(
-                    "the backup lists no active node. Pass a node's configuration with --config",
-                )?
-                .clone()
+            let hint = "the backup lists no active node. Pass a node's configuration with --config";
+            first.context(hint)?.clone()
         }
     };
-    let mut notes: Vec<String> = backup
-        .damage()
-        .map(|damage| format!("skipped: {damage}"))
-        .collect();
+    let mut notes = Vec::from_iter(backup.damage().map(|damage| format!("skipped: {damage}")));
     notes.extend(premature::undo(&backup, &mut cut, options.at_ms).await?);
-    notes.extend(converge::sales(
-        &backup,
-        complete_ms,
-        &mut cut.later_groups,
-    )?);
+    let converged = converge::sales(&backup, complete_ms, &mut cut.later_groups)?;
+    notes.extend(converged);
     if options.at_ms.is_none() {
         cut.groups.clone_from(&cut.later_groups);
     } else {
-        let holes = backup
-            .groups
-            .iter()
-            .filter_map(|(group, history)| history.missing(*group));
+        let groups = backup.groups.iter();
+        let holes = groups.filter_map(|(group, history)| history.hole(*group));
         notes.extend(holes.map(|hole| {
             format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")
         }));
         cut.awaits_reinstatement = target.is_in_place;
-        earlier::keep_log_level(&mut cut)?;
-        earlier::add_later_events(&mut cut, &mut notes)?;
-        earlier::keep_events_live(&mut cut, &mut notes)?;
+        later_orders::keep_log_level(&mut cut)?;
+        later_orders::add_later_events(&mut cut, &mut notes)?;
+        later_orders::keep_events_live(&mut cut, &mut notes)?;
     }
-    let mut mended = mend(&mut cut)?;
+    let mut report = prepare(&mut cut)?;
     if options.at_ms.is_none() {
         converge::map(&mut cut);
     } else {
         notes.extend(converge::point(&mut cut)?);
-        if !mended.recordings.is_empty() {
-            earlier::ensure_two_groups(&mut cut);
+        if !report.recordings.is_empty() {
+            later_orders::ensure_two_groups(&mut cut);
         }
     }
-    let encrypted = Encrypted::of(&cut.map, &cut.groups)?;
+    let encrypted = Encrypted::sample(&cut.map, &cut.groups)?;
     let rejoining = target.is_in_place.then(|| {
-        let others = cut
-            .later_map
-            .nodes
-            .values()
-            .filter(|it| it.id != node.id && it.state == NodeState::Active);
+        let nodes = cut.later_map.nodes.values();
+        let others = nodes.filter(|it| it.id != node.id && it.state == NodeState::Active);
         Vec::from_iter(others.map(|it| it.id))
     });
     let mut fenced = Vec::new();
-    cut.map.seizure = Seizure::default();
+    cut.map.seizure = Fencing::default();
     if options.fences {
         fenced = predecessors(&backup, &cut.later_map, &mut notes)?;
         cut.map.seizure = cut.later_map.seizure.with(&fenced);
     }
-    mended.notes.extend(notes);
+    report.notes.extend(notes);
     let gap = gap::by_channel(
-        std::mem::take(&mut mended.gap),
-        std::mem::take(&mut mended.recordings),
+        std::mem::take(&mut report.gap),
+        std::mem::take(&mut report.recordings),
         &cut.map,
         at_ms,
         complete_ms,
@@ -170,26 +154,21 @@ pub(crate) async fn restore_into(
     let contents = Contents {
         node: node.clone(),
         map: cut.map,
-        trail: cut.trail,
+        trail: cut.audit,
         states: states
             .map(|(group, state)| (group, state.encode_to_vec().into()))
             .collect(),
         index: cluster::restore::first_index_after(ends.max().unwrap_or(0)),
     };
-    let written = target
-        .write(
-            contents,
-            options.segment_mib,
-            &gap,
-            rejoining.as_deref().unwrap_or_default(),
-        )
-        .await;
-    let set_aside = written.with_context(|| format!("cannot create {}", folder.display()))?;
+    let others = rejoining.as_deref().unwrap_or_default();
+    let write = target.write(contents, options.segment_mib, &gap, others);
+    let context = || format!("cannot create {}", dir.display());
+    let set_aside = write.await.with_context(context)?;
     let restored = Restored {
-        folder,
+        folder: dir,
         node,
         at_ms,
-        mended,
+        mended: report,
         gap,
         digests: cut.digests,
         fenced,
@@ -209,27 +188,30 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(Cut, u64
     let ends_ms = ends.map(|span| span.map_or(0, |span| span.until_ms));
     let complete_ms = ends_ms.fold(now_ms(), u64::min);
     let mut groups = backup.groups.iter();
-    let mut cut = match (
-        at_ms,
-        groups.find_map(|(group, history)| history.missing(*group)),
-    ) {
+    let hole = groups.find_map(|(group, history)| history.hole(*group));
+    let mut cut = match (at_ms, hole) {
         (None, None) => Cut::latest(backup).await?,
-        (None, Some(missing)) => bail!("{missing}. With --at you can restore {}", covered(backup)?),
+        (None, Some(missing)) => {
+            bail!("{missing}. With --at you can restore {}", coverage(backup)?)
+        }
         (Some(at_ms), _) => {
             let mut backup = backup.clone();
             for history in backup.groups.values_mut() {
                 history.redate_future_marks(at_ms);
             }
             let backup = &backup;
-            let is_covered = backup.moments()?.iter().any(|span| span.contains(at_ms));
-            let at = moment(at_ms);
+            let is_covered = backup
+                .restore_points()?
+                .iter()
+                .any(|span| span.contains(at_ms));
+            let at = format_time(at_ms);
             ensure!(
                 is_covered,
                 "{at} cannot be restored: the backup covers {}",
-                covered(backup)?
+                coverage(backup)?
             );
             let cut = Cut::at(backup, at_ms).await?;
-            match cut.seen.provisional_ms(at_ms) {
+            match cut.facts.provisional_ms(at_ms) {
                 Some(log_ms) => Cut::at(backup, log_ms).await?,
                 None => cut,
             }
@@ -240,9 +222,15 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(Cut, u64
 }
 
 /// Describes the restore points.
-fn covered(backup: &Backup) -> anyhow::Result<String> {
-    let spans = backup.moments()?.into_iter();
-    let spans = spans.map(|span| format!("{} to {}", moment(span.from_ms), moment(span.until_ms)));
+fn coverage(backup: &Backup) -> anyhow::Result<String> {
+    let spans = backup.restore_points()?.into_iter();
+    let spans = spans.map(|span| {
+        format!(
+            "{} to {}",
+            format_time(span.from_ms),
+            format_time(span.until_ms)
+        )
+    });
     Ok(spans.collect::<Vec<_>>().join(", and "))
 }
 
@@ -252,20 +240,18 @@ fn predecessors(
     map: &Map,
     notes: &mut Vec<String>,
 ) -> anyhow::Result<Vec<Expelled>> {
-    let known = claim::incarnations(&backup.store)?;
-    let mut folders = Vec::new();
+    let incarnations = claim::incarnations(&backup.store)?;
+    let mut dirs = Vec::new();
     for node in map.nodes.values() {
-        let before = folders.len();
-        folders.extend(
-            known
-                .range((node.id, 0)..=(node.id, u64::MAX))
-                .map(|&(_, life)| Expelled {
-                    node: node.id,
-                    life,
-                    peer_address: node.peer_address.clone(),
-                }),
-        );
-        if folders.len() == before {
+        let before = dirs.len();
+        for &(_, incarnation) in incarnations.range((node.id, 0)..=(node.id, u64::MAX)) {
+            dirs.push(Expelled {
+                node: node.id,
+                life: incarnation,
+                peer_address: node.peer_address.clone(),
+            });
+        }
+        if dirs.len() == before {
             notes.push(format!(
                 "old node {} cannot be fenced off, because the backup does not identify it. \
                  Keep it switched off",
@@ -273,7 +259,7 @@ fn predecessors(
             ));
         }
     }
-    Ok(folders)
+    Ok(dirs)
 }
 
 impl fmt::Display for Outcome {
@@ -294,9 +280,9 @@ impl Restored {
     }
 
     fn describe(&self, f: &mut fmt::Formatter<'_>, rejoining: Option<&[u64]>) -> fmt::Result {
-        let (mended, node, folder) = (&self.mended, &self.node, self.folder.display());
-        let at = onsale_api::local_time::repeated(&moment(self.at_ms));
-        let (events, orders) = (mended.orders.len(), self.orders());
+        let (report, node, dir) = (&self.mended, &self.node, self.folder.display());
+        let at = onsale_api::local_time::utc_and_local(&format_time(self.at_ms));
+        let (events, orders) = (report.orders.len(), self.orders());
         writeln!(
             f,
             "restored to {at}: {events} events, {orders} orders; {} digests matched",
@@ -305,9 +291,9 @@ impl Restored {
         writeln!(
             f,
             "later changes applied again: {} personal data entries erased, {} keys revoked",
-            mended.erased, mended.revoked
+            report.erased, report.revoked
         )?;
-        for note in &mended.notes {
+        for note in &report.notes {
             writeln!(f, "{note}")?;
         }
         for channel in &self.gap.channels {
@@ -335,7 +321,7 @@ impl Restored {
             )?,
             None => writeln!(
                 f,
-                "next: start node {} on {folder} with node.peer_address {} and backup.to set to \
+                "next: start node {} on {dir} with node.peer_address {} and backup.to set to \
                  a new, empty location\n  start the other nodes on empty directories, with their old \
                  cluster.founders or cluster.join = {:?}",
                 node.id, node.peer_address, node.http_address
@@ -349,7 +335,7 @@ impl Restored {
             };
             writeln!(
                 f,
-                "  before partners call: onsale ctl orders reinstate {folder}/{GAP_FILE}\n  \
+                "  before partners call: onsale ctl orders reinstate {dir}/{GAP_FILE}\n  \
                  until then, {risk}, and tickets that were refunded or used later are valid"
             )?;
         }
@@ -359,11 +345,8 @@ impl Restored {
             self.gap.complete_until
         )?;
         if !self.fenced.is_empty() {
-            let mut old: Vec<String> = self
-                .fenced
-                .iter()
-                .map(|it| format!("{} ({})", it.node, it.peer_address))
-                .collect();
+            let label = |it: &Expelled| format!("{} ({})", it.node, it.peer_address);
+            let mut old: Vec<String> = self.fenced.iter().map(label).collect();
             old.dedup();
             write!(
                 f,
@@ -377,7 +360,7 @@ impl Restored {
                 f,
                 "\nAll of the above applies to this copy only. After a forced takeover or `nodes recover`, do not start a node on it.\n`orders reinstate` brings only orders into the running cluster. In that cluster, you must also:\n  repeat the lost erasures and changes to settings"
             )?;
-            for step in &mended.manual_steps {
+            for step in &report.manual_steps {
                 write!(f, "\n  {step}")?;
             }
         }

@@ -1,14 +1,14 @@
-//! Reads a moment as an operator spells it.
+//! Parses the restore point that an operator enters.
 
 use onsale_api::timestamp;
 
-/// Reads RFC 3339 and its usual shortenings, or a time like `10 minutes ago`. Returns Unix milliseconds.
+/// Parses RFC 3339, its usual abbreviations, or a relative time such as `10 minutes ago` into Unix milliseconds.
 pub fn read(text: &str, now_ms: u64) -> Option<u64> {
     let text = text.trim().to_ascii_lowercase();
-    if let Some(span) = text.strip_suffix("ago") {
-        return now_ms.checked_sub(units::duration::seconds(span)? * 1_000);
+    if let Some(duration) = text.strip_suffix("ago") {
+        return now_ms.checked_sub(units::duration::seconds(duration)? * 1_000);
     }
-    // As `date` and logs write it, with a blank before the zone.
+    // `date` and many logs put a space before the time zone.
     let text = match text.rsplit_once(' ') {
         Some((time, "utc" | "gmt" | "z")) => format!("{time}Z"),
         Some((time, zone)) if zone.starts_with(['+', '-']) => format!("{time}{zone}"),

@@ -1,11 +1,11 @@
-//! Deletes what no moment of the last `keep_days` needs. Run by the root group's leader.
+//! Deletes the objects that no restore point within `keep_days` needs. The root group's leader runs this.
 
 use crate::Backup;
 use crate::layout::Object;
 use crate::reader::read_base;
 
-/// Deletes what is needed only for moments before `keep_from_ms`. The newest moment that can be restored is always kept.
-/// Returns the number of objects deleted.
+/// Deletes the objects that only restore points before `keep_from_ms` need, and returns their number. The newest
+/// restore point is always kept.
 pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
     let Some(newest_ms) = backup.covered_until_ms() else {
         return Ok(0);
@@ -16,27 +16,27 @@ pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
         let starts = history.starts();
         let usable = starts.iter().filter(|start| start.span.is_some());
         let mut bases = usable.filter_map(|start| start.base);
-        let Some(kept) = bases.rfind(|base| base.at_ms <= horizon_ms) else {
+        let Some(cutoff) = bases.rfind(|base| base.at_ms <= horizon_ms) else {
             continue;
         };
-        let bases = history.bases.iter().filter(|base| **base < kept);
+        let bases = history.bases.iter().filter(|base| **base < cutoff);
         let chunks = history.chunks.iter().map(|(chunk, _)| *chunk);
-        // A chunk that ends at the snapshot may be the only proof of how long that one is good.
+        // A chunk that ends at the snapshot may be the only proof of how long that state stayed current.
         let chunks = chunks.filter(|chunk| {
-            chunk.last < kept.index || (chunk.last == kept.index && chunk.as_of_ms < kept.at_ms)
+            chunk.last < cutoff.index
+                || (chunk.last == cutoff.index && chunk.as_of_ms < cutoff.at_ms)
         });
-        let marks = history.marks.iter().filter(|mark| mark.index < kept.index);
-        // Oldest first, so that an interruption leaves no start that leads into a hole.
+        let marks = history
+            .marks
+            .iter()
+            .filter(|mark| mark.index < cutoff.index);
         let is_old = |object: &Object| match object {
-            Object::Chunk(chunk) => chunk.last < kept.index,
-            Object::Base(base) => *base < kept,
+            Object::Chunk(chunk) => chunk.last < cutoff.index,
+            Object::Base(base) => *base < cutoff,
             Object::Mark(_) => false,
         };
-        let damaged = history
-            .damaged
-            .iter()
-            .map(|(object, _)| *object)
-            .filter(is_old);
+        let damaged = history.damaged.iter().map(|(it, _)| *it).filter(is_old);
+        // Oldest first, so that an interruption leaves no start that leads into a hole.
         let old: Vec<String> = (bases.copied().map(Object::Base))
             .chain(chunks.map(Object::Chunk))
             .chain(marks.copied().map(Object::Mark))
@@ -46,8 +46,8 @@ pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
         if old.is_empty() {
             continue;
         }
-        // Everything later will rest on this snapshot alone.
-        if let Err(damage) = read_base(&backup.store, *group, kept) {
+        // All later restore points will depend on this snapshot alone, so it is verified first.
+        if let Err(damage) = read_base(&backup.store, *group, cutoff) {
             failure = Some(damage);
             continue;
         }

@@ -1,13 +1,13 @@
-//! Declares what a restore to a point does with each later change to an event, and to the cluster's audit log.
+//! Declares what a point-in-time restore does with each later change to an event, and with the cluster's audit log.
 //!
 //! A change is kept, brought back by `orders reinstate`, or undone and listed. Undoing one that may have taken something
 //! off sale pauses the event. No pattern here has `..`, so new state does not compile until it has a rule. The map's
-//! rules are in `cluster/src/map/rewind.rs`, and `docs/operator/backup-and-restore.md` lists them all.
+//! rules are in `cluster/src/map/rewind.rs`, and `docs/reference/restores.md` lists them all.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cluster::map::{Map, Trail, Undone};
+use cluster::map::{Map, RootAuditLog, UndoneChanges};
 use domain::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus, OCCUPIED};
 use domain::policy::Policy;
 use domain::price::List;
@@ -23,11 +23,12 @@ use proto::log::v1::AuditSnapshot;
 
 use crate::now_ms;
 
-/// Starts the note of an event that only waits for its later orders. Staff see it, and a merge recognises it.
+/// Prefixes the note of an event that is paused only until its later orders are reinstated. Staff see it, and a merge
+/// recognises it.
 const AWAITING: &str = "[Paused by a restore until `onsale ctl orders reinstate`] ";
 
 /// Compares an event at the restore point with its last state.
-pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut Undone) {
+pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges) {
     let opens_by_itself = opens_by_itself(state);
     let SaleState {
         // These never change.
@@ -40,9 +41,9 @@ pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut Undone) {
         successes: _,
         rejections: _,
         watermarks: _,
-        // Kept by `earlier::keep_log_level`.
+        // Kept by `later_orders::keep_log_level`.
         level: _,
-        // Kept or advanced by `carry_over::carry_on`.
+        // Kept or advanced by `carry_over::carry_forward`.
         revision: _,
         feed: FeedState {
             trials: _,
@@ -68,12 +69,12 @@ pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut Undone) {
         holds,
         room,
         note,
-        trail,
+        trail: audit,
     } = state;
     price_lists(prices, &last.prices, undone);
-    let unused = AfterSaleState::default();
-    let [then, later] = [&*office, &last.office].map(|it| it.as_ref().unwrap_or(&unused));
-    after_sale(then, later, undone);
+    let empty = AfterSaleState::default();
+    let [base, later] = [&*office, &last.office].map(|it| it.as_ref().unwrap_or(&empty));
+    after_sale(base, later, undone);
     if let Some(later) = &last.vault {
         personal_data(vault, later, undone);
     }
@@ -85,23 +86,16 @@ pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut Undone) {
         Phase::Open => undone.list("opening", is_changed && !opens_by_itself),
     }
     blocks(planes, last, undone);
-    let [then, later] =
+    let [base, later] =
         [&*purposes, &last.purposes].map(|all| all.iter().filter(|it| it.name != OCCUPIED));
-    undone.list("purposes of blocked seats", !then.eq(later));
-    let paid_for = last
-        .payments
-        .iter()
-        .map(|payment| payment.hold)
-        .collect::<BTreeSet<_>>();
-    let known = holds
-        .iter()
-        .map(|hold| (hold.id, hold.deadline_ms))
-        .collect::<BTreeSet<_>>();
+    undone.list("purposes of blocked seats", !base.eq(later));
+    let paid_for = BTreeSet::from_iter(last.payments.iter().map(|payment| payment.hold));
+    let existing = BTreeSet::from_iter(holds.iter().map(|hold| (hold.id, hold.deadline_ms)));
     let running = now_ms()..PINNED_MS;
     for hold in &last.holds {
         if running.contains(&hold.deadline_ms)
             && !paid_for.contains(&hold.id)
-            && !known.contains(&(hold.id, hold.deadline_ms))
+            && !existing.contains(&(hold.id, hold.deadline_ms))
         {
             let is_long =
                 hold.deadline_ms > hold.placed_at_ms + u64::from(last.rules.hold_life_max_ms);
@@ -110,32 +104,29 @@ pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut Undone) {
         }
     }
     match (&*room, &last.room) {
-        (Some(then), Some(later)) => waiting_room(then, later, undone),
-        (then, later) => undone.pause("waiting room", then.is_some() != later.is_some()),
+        (Some(base), Some(later)) => waiting_room(base, later, undone),
+        (base, later) => undone.pause("waiting room", base.is_some() != later.is_some()),
     }
-    let mut ids = orders
-        .iter()
-        .zip(&last.orders)
-        .map(|(then, later)| (then.id, later.id));
-    let is_reset = last.orders.len() < orders.len() || ids.any(|(then, later)| then != later);
+    let mut pairs = orders.iter().zip(&last.orders);
+    let is_reset = last.orders.len() < orders.len() || pairs.any(|(old, new)| old.id != new.id);
     undone.list("reset of test orders", rules.test_mode && is_reset);
     undone.list("note", *note != last.note);
-    undone.list("audit records", trail.len() != last.trail.len());
+    undone.list("audit records", audit.len() != last.trail.len());
 }
 
-fn price_lists(then: &PricesState, last: &PricesState, undone: &mut Undone) {
+fn price_lists(base: &PricesState, last: &PricesState, undone: &mut UndoneChanges) {
     let PricesState {
         lists,
         codes,
         // Reinstated.
         of_holds: _,
         of_orders: _,
-    } = then;
+    } = base;
     match (lists.last(), last.lists.last()) {
-        (Some(then), Some(later)) if !may_offer_more(&then.list, &later.list) => {
-            undone.list("price list", then != later);
+        (Some(base), Some(later)) if !may_offer_more(&base.list, &later.list) => {
+            undone.list("price list", base != later);
         }
-        (then, later) => undone.pause("price list", then != later),
+        (base, later) => undone.pause("price list", base != later),
     }
     let is_any_removed = codes.0.iter().any(|(target, codes)| {
         let later = last.codes.0.get(target);
@@ -146,7 +137,7 @@ fn price_lists(then: &PricesState, last: &PricesState, undone: &mut Undone) {
 }
 
 /// Returns whether a list may sell a ticket, or accept a code, that the later one does not.
-fn may_offer_more(then: &List, later: &List) -> bool {
+fn may_offer_more(base: &List, later: &List) -> bool {
     let List {
         types,
         prices,
@@ -157,7 +148,7 @@ fn may_offer_more(then: &List, later: &List) -> bool {
         taxes: _,
         fees: _,
         terms: _,
-    } = then;
+    } = base;
     let [sold, sold_later] =
         [prices, &later.prices].map(|it| it.iter().flatten().map(Option::is_some));
     *types != later.types
@@ -165,7 +156,7 @@ fn may_offer_more(then: &List, later: &List) -> bool {
         || limits.iter().any(|it| !later.limits.contains(it))
 }
 
-fn sale_rules(then: &SaleRules, last: &SaleRules, undone: &mut Undone) {
+fn sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneChanges) {
     let SaleRules {
         buyer_limit,
         hold_seats_max,
@@ -175,22 +166,22 @@ fn sale_rules(then: &SaleRules, last: &SaleRules, undone: &mut Undone) {
         // These do not limit what is sold.
         hold_ttl_ms: _,
         hold_life_max_ms: _,
-    } = then;
+    } = base;
     // A limit of 0 is no limit.
     let is_stricter = last.buyer_limit.wrapping_sub(1) < buyer_limit.wrapping_sub(1)
         || last.hold_seats_max < *hold_seats_max
         || last.shared_buyers != *shared_buyers
         || last.channels != *channels;
     undone.pause("rules", is_stricter);
-    undone.list("rules", then != last);
+    undone.list("rules", base != last);
     undone.pause("test mode", *test_mode != last.test_mode);
 }
 
-fn after_sale(then: &AfterSaleState, last: &AfterSaleState, undone: &mut Undone) {
+fn after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneChanges) {
     let AfterSaleState {
-        desk,
+        desk: header,
         // Unsent messages are reinstated.
-        news,
+        news: outbox,
         // Listed with their contacts, in `personal_data`.
         reminders: _,
         // Counts recent orders for the fraud checks, which go on from the restore point.
@@ -207,10 +198,10 @@ fn after_sale(then: &AfterSaleState, last: &AfterSaleState, undone: &mut Undone)
         forfeits: _,
         groups: _,
         gatherings: _,
-    } = then;
+    } = base;
     let AfterSaleHeader {
         policies,
-        fate,
+        fate: status,
         reviewed,
         positions,
         closed_ms,
@@ -229,36 +220,32 @@ fn after_sale(then: &AfterSaleState, last: &AfterSaleState, undone: &mut Undone)
         // Those under way are ended by `converge::point`, and their orders are reinstated.
         imports: _,
         rebookings: _,
-    } = desk;
-    undone.list(
-        "history of sent messages",
-        !last.desk.positions.is_empty() && news.len() != last.news.len(),
-    );
-    let (last, plain) = (&last.desk, Policy::default());
-    let [then, later] =
-        [policies, &last.policies].map(|all| all.last().map_or(&plain, |(_, it)| &**it));
-    policy(then, later, undone);
+    } = header;
+    let has_new_messages = !last.desk.positions.is_empty() && outbox.len() != last.news.len();
+    undone.list("history of sent messages", has_new_messages);
+    let (last, default) = (&last.desk, Policy::default());
+    let [base, later] =
+        [policies, &last.policies].map(|all| all.last().map_or(&default, |(_, it)| &**it));
+    policy(base, later, undone);
     let name = match last.fate {
         EventStatus::Cancelled => "cancellation",
         _ => "postponement",
     };
-    undone.pause(name, *fate != last.fate);
-    undone.pause(
-        "waiting room",
-        last.room_options.is_high_demand && !room_options.is_high_demand,
-    );
+    undone.pause(name, *status != last.fate);
+    let is_stricter = last.room_options.is_high_demand && !room_options.is_high_demand;
+    undone.pause("waiting room", is_stricter);
     undone.list("waiting room", *room_options != last.room_options);
     undone.list("closed settlement periods", *closed_ms != last.closed_ms);
     undone.list("reviews of unusual orders", *reviewed != last.reviewed);
-    let [then, later] =
+    let [base, later] =
         [positions, &last.positions].map(|all| all.iter().flat_map(|it| &it.failed));
-    undone.list("list of failed messages", !then.eq(later));
+    undone.list("list of failed messages", !base.eq(later));
 }
 
-fn policy(then: &Policy, last: &Policy, undone: &mut Undone) {
+fn policy(base: &Policy, last: &Policy, undone: &mut UndoneChanges) {
     let Policy {
         entry,
-        handover,
+        handover: transfer,
         sellers,
         inventory,
         // These do not limit what is sold.
@@ -278,36 +265,34 @@ fn policy(then: &Policy, last: &Policy, undone: &mut Undone) {
         slow_payment_ms: _,
         bank_transfer: _,
         statement_descriptor: _,
-    } = then;
+    } = base;
     let later = (&last.entry, &last.handover, &last.sellers, &last.inventory);
-    undone.pause("policy", (entry, handover, sellers, inventory) != later);
-    undone.list("policy", then != last);
+    undone.pause("policy", (entry, transfer, sellers, inventory) != later);
+    undone.list("policy", base != last);
 }
 
 /// Keeps a longer retention, because the restored cluster would otherwise erase data for good.
-fn personal_data(then: &mut Option<VaultState>, last: &VaultState, undone: &mut Undone) {
-    let unused = VaultState::default();
+fn personal_data(base: &mut Option<VaultState>, last: &VaultState, undone: &mut UndoneChanges) {
+    let empty = VaultState::default();
     let VaultState {
-        // Erasures are repeated by `carry_over::mend`, and the data of later orders is reinstated.
-        kept,
+        // Erasures are repeated by `carry_over::prepare`, and the data of later orders is reinstated.
+        kept: entries,
         ledger:
             VaultHeader {
                 terms,
-                // These count what the restored state has been through.
+                // These counters describe the restored state's own history.
                 erased: _,
                 expired: _,
                 erasures: _,
                 readings: _,
             },
-    } = then.as_ref().unwrap_or(&unused);
-    let mut added = last.kept.iter().skip(kept.len()).flatten();
-    undone.list(
-        "sign-ups for reminders or the waiting list",
-        added.any(|it| it.origin.purpose() == Purpose::Reminder),
-    );
+    } = base.as_ref().unwrap_or(&empty);
+    let mut added = last.kept.iter().skip(entries.len()).flatten();
+    let has_sign_ups = added.any(|it| it.origin.purpose() == Purpose::Reminder);
+    undone.list("sign-ups for reminders or the waiting list", has_sign_ups);
     let [before, later] =
         [terms, &last.ledger.terms].map(|all| all.last().cloned().unwrap_or_default().1);
-    let (mut terms, from) = (Terms::clone(&before), kept.len() as u32);
+    let (mut terms, from) = (Terms::clone(&before), entries.len() as u32);
     let Terms {
         real_names,
         contact,
@@ -324,14 +309,12 @@ fn personal_data(then: &mut Option<VaultState>, last: &VaultState, undone: &mut 
     }
     undone.list("privacy terms", terms != *later);
     if terms != *before {
-        then.get_or_insert_default()
-            .ledger
-            .terms
-            .push((from, Arc::new(terms)));
+        let vault = base.get_or_insert_default();
+        vault.ledger.terms.push((from, Arc::new(terms)));
     }
 }
 
-fn waiting_room(then: &RoomState, last: &RoomState, undone: &mut Undone) {
+fn waiting_room(base: &RoomState, last: &RoomState, undone: &mut UndoneChanges) {
     let RoomState {
         plan,
         is_paused,
@@ -347,7 +330,7 @@ fn waiting_room(then: &RoomState, last: &RoomState, undone: &mut Undone) {
         credits: _,
         passes: _,
         outside: _,
-    } = then;
+    } = base;
     let is_stopped = (last.is_paused && !is_paused) || (last.is_closed && !is_closed);
     undone.pause("waiting room", is_stopped || *plan != last.plan);
     undone.list(
@@ -355,27 +338,28 @@ fn waiting_room(then: &RoomState, last: &RoomState, undone: &mut Undone) {
         (*is_paused, *is_closed, beacon) != (last.is_paused, last.is_closed, &last.beacon),
     );
     undone.pause("removals of visitors", *removals != last.removals);
-    undone.list(
-        "queue positions",
-        (visitors, released) != (&last.visitors, &last.released),
-    );
+    let has_moved = (visitors, released) != (&last.visitors, &last.released);
+    undone.list("queue positions", has_moved);
 }
 
-/// Lists the seats as `events block` takes them. Sales, and blocks of occupied seats, are reinstated.
-fn blocks(planes: &[SectionPlanes], last: &SaleState, undone: &mut Undone) {
-    let occupied = last
-        .purposes
-        .iter()
-        .filter(|it| it.name == OCCUPIED)
-        .flat_map(|it| &it.seats);
-    let occupied = occupied.flat_map(|run| {
+/// Returns the section and number of each seat that is blocked as occupied.
+pub(crate) fn occupied(state: &SaleState) -> BTreeSet<(u16, u32)> {
+    let purposes = state.purposes.iter().filter(|it| it.name == OCCUPIED);
+    let runs = purposes.flat_map(|it| &it.seats);
+    runs.flat_map(|run| {
         (run.first..)
             .take(run.count.into())
             .map(|seat| (run.section, seat))
-    });
-    let (occupied, mut runs) = (BTreeSet::from_iter(occupied), String::new());
-    for ((then, later), section) in planes.iter().zip(&last.planes).zip(0..=u16::MAX) {
-        let (before, seats, held, sold, blocked) = match (then, later) {
+    })
+    .collect()
+}
+
+/// Lists the seats that were blocked later, in the syntax of `events block`. Sales, and blocks of occupied seats, are
+/// reinstated.
+fn blocks(planes: &[SectionPlanes], last: &SaleState, undone: &mut UndoneChanges) {
+    let (occupied, mut runs) = (occupied(last), String::new());
+    for ((base, later), section) in planes.iter().zip(&last.planes).zip(0..=u16::MAX) {
+        let (before, seats, held, sold, blocked) = match (base, later) {
             (
                 SectionPlanes::Seated {
                     seats: _,
@@ -409,13 +393,11 @@ fn blocks(planes: &[SectionPlanes], last: &SaleState, undone: &mut Undone) {
         };
         let has = |plane: &[u64], seat: u32| plane[seat as usize / 64] >> (seat % 64) & 1 == 1;
         let is_available = |seat| !(has(held, seat) || has(sold, seat) || has(blocked, seat));
-        undone.list(
-            "unblocked seats",
-            (0..*seats).any(|seat| has(before, seat) && is_available(seat)),
-        );
+        let has_unblocked = (0..*seats).any(|seat| has(before, seat) && is_available(seat));
+        undone.list("unblocked seats", has_unblocked);
         let added = (0..*seats).filter(|seat| has(blocked, *seat) && !has(before, *seat));
         let added = Vec::from_iter(added.filter(|seat| !occupied.contains(&(section, *seat))));
-        for run in added.chunk_by(|one, next| one + 1 == *next) {
+        for run in added.chunk_by(|prev, next| prev + 1 == *next) {
             runs += &format!(" {section}:{}-{}", run[0], run[run.len() - 1]);
         }
     }
@@ -423,10 +405,7 @@ fn blocks(planes: &[SectionPlanes], last: &SaleState, undone: &mut Undone) {
 }
 
 fn opens_by_itself(state: &SaleState) -> bool {
-    let schedule = state
-        .office
-        .as_ref()
-        .and_then(|office| office.desk.schedule);
+    let schedule = state.office.as_ref().and_then(|it| it.desk.schedule);
     state.phase == Phase::Announced
         && (state.room.is_some() || schedule.is_some_and(|it| it.sale_opens_at_ms.is_some()))
 }
@@ -437,10 +416,8 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
         state.note = note.to_owned();
     }
     let is_draft = map.listings.get(&event).is_some_and(|it| it.0.is_draft);
-    let opens_ms = map
-        .sales
-        .get_mut(&event)
-        .map(|it| &mut it.details.sale_opens_at_ms);
+    let entry = map.sales.get_mut(&event);
+    let opens_ms = entry.map(|it| &mut it.details.sale_opens_at_ms);
     let opens_ms = opens_ms.filter(|at_ms| **at_ms > 0 && state.phase == Phase::Announced);
     if state.phase != Phase::Open && !opens_by_itself(state) && opens_ms.is_none() {
         return None;
@@ -448,10 +425,8 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
     // The shop hides a draft completely only while it is announced.
     if let Some(opens_ms) = opens_ms.filter(|_| is_draft && state.room.is_none()) {
         *opens_ms = 0;
-        if let Some(schedule) = state
-            .office
-            .as_mut()
-            .and_then(|it| it.desk.schedule.as_mut())
+        if let Some(after_sale) = &mut state.office
+            && let Some(schedule) = &mut after_sale.desk.schedule
         {
             schedule.sale_opens_at_ms = None;
         }
@@ -473,7 +448,7 @@ pub fn pause_until_reinstated(state: &mut SaleState) {
     }
 }
 
-/// Returns whether the event was waiting for its later orders.
+/// Ends the pause of `pause_until_reinstated`, and returns whether there was one.
 pub fn resume_reinstated(state: &mut SaleState) -> bool {
     let Some(note) = state.note.strip_prefix(AWAITING) else {
         return false;
@@ -486,22 +461,22 @@ pub fn resume_reinstated(state: &mut SaleState) -> bool {
     true
 }
 
-/// Undoes the later records of the cluster's audit log, because they seal events' records that are undone too. Keeps the
-/// key that signs checkpoints.
-pub fn audit_log(trail: &mut Trail, last: &Trail, notes: &mut Vec<String>) -> anyhow::Result<()> {
-    let lost = last.len().saturating_sub(trail.len());
+/// Undoes the later records of the cluster's audit log, because they contain tree heads of events' records that are
+/// undone too. Keeps the key that signs checkpoints.
+pub fn audit_log(
+    audit: &mut RootAuditLog,
+    last: &RootAuditLog,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<()> {
+    let lost = last.len().saturating_sub(audit.len());
     if lost > 0 {
         notes.push(format!("undone: {lost} records of the cluster's audit log"));
     }
+    let secret = audit.secret().or(last.secret());
     let stored = AuditSnapshot {
-        records: trail.iter().cloned().collect(),
-        secret: trail
-            .secret()
-            .or(last.secret())
-            .map(Vec::from)
-            .unwrap_or_default()
-            .into(),
+        records: audit.iter().cloned().collect(),
+        secret: secret.map(Vec::from).unwrap_or_default().into(),
     };
-    *trail = Trail::decode(stored.encode_to_vec().into())?;
+    *audit = RootAuditLog::decode(stored.encode_to_vec().into())?;
     Ok(())
 }

@@ -1,6 +1,9 @@
-//! The backup's threads in a node: a shipper for each group that it leads, one that writes its head, one that watches the
-//! store, one for upkeep, and one that starts shippers and reports the lag. The last never touches the store, so it reports
-//! also when that hangs.
+//! Runs the continuous backup on a node's own threads:
+//!
+//! - A *shipper* for each group that the node leads uploads its log and snapshots.
+//! - One thread writes the node's *head*, which has a *mark* for each group that says how far it has been shipped.
+//! - One thread monitors the store, and one does maintenance.
+//! - A supervisor starts shippers and reports the lag. Its loop never touches the store, so it works while that hangs.
 
 mod maintenance;
 mod shipper;
@@ -22,7 +25,7 @@ use tokio::runtime::Handle;
 
 use self::shipper::Shipper;
 use crate::claim::{Claim, Takeover};
-use crate::lag::Goals;
+use crate::lag::LagTracker;
 use crate::layout::{self, Damage};
 use crate::metrics::BackupMetrics;
 use crate::reader::{read_head, read_heads};
@@ -30,22 +33,21 @@ use crate::{BackupConfig, Store, now_ms};
 
 const LOG_TARGET: &str = "onsale::backup::shipping";
 
-/// The time between two looks at who leads.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// The time after which the cluster's folders are written down again.
-const CLAIM_EVERY: Duration = Duration::from_secs(60);
-/// A failure that lasts is logged this often.
-const COMPLAIN_EVERY: Duration = Duration::from_secs(60);
-/// The rounds between two looks at the last drill and at the heads.
-const LOOK_ROUNDS: u32 = 5;
+/// How often the threads check for changes of leadership and for shutdown.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How often the claim is updated with the cluster's data directories.
+const CLAIM_INTERVAL: Duration = Duration::from_secs(60);
+/// A persistent failure is logged this often.
+const LOG_INTERVAL: Duration = Duration::from_secs(60);
+/// The number of shipping rounds between reads of the last drill and the heads.
+const MONITOR_ROUNDS: u32 = 5;
 
 /// The handle of a node's backup, which may be off.
 pub struct Shipping(Option<(Arc<Shared>, JoinHandle<()>)>);
 
-/// By group: a mark, and when this process began the proof of its time.
+/// Each group's mark, and when this process started the leadership proof that dates it.
 type Marks = BTreeMap<GroupId, (BackupMark, Option<Instant>)>;
 
-/// What the threads have in common.
 pub(crate) struct Shared {
     pub store: Store,
     pub cluster: Cluster,
@@ -53,22 +55,22 @@ pub(crate) struct Shared {
     pub metrics: BackupMetrics,
     /// Held while a snapshot is read and written.
     pub uploading: Mutex<()>,
-    pub every: Duration,
+    pub interval: Duration,
     pub keep_ms: u64,
     claim: Mutex<Option<(Claim, Instant)>>,
     /// How far this node has shipped each group.
     shipped: Mutex<Marks>,
-    /// The same, as its head in the store says it.
+    /// The value of `shipped` that was last written to the node's head.
     published: Mutex<Marks>,
-    /// When the last good drill was, or the backup began.
-    drilled_ms: AtomicU64,
-    /// Since when the store has lacked something of any group, by the last look.
+    /// The time of the last successful drill, or else of the backup's start.
+    last_drill_ms: AtomicU64,
+    /// Since when the store has been behind for any group, as of the last check.
     behind_since: Mutex<Option<Instant>>,
     /// The groups whose backup needs a new snapshot.
     repairs: Mutex<BTreeSet<GroupId>>,
     /// This cluster's logs contradict the backup.
     is_diverged: AtomicBool,
-    is_ending: AtomicBool,
+    is_stopping: AtomicBool,
 }
 
 impl Shipping {
@@ -89,37 +91,37 @@ impl Shipping {
             runtime: Handle::current(),
             metrics,
             uploading: Mutex::default(),
-            every: Duration::from_millis(config.every_ms),
+            interval: Duration::from_millis(config.every_ms),
             keep_ms: u64::from(config.keep_days) * 86_400_000,
             claim: Mutex::default(),
             shipped: Mutex::default(),
             published: Mutex::default(),
-            drilled_ms: AtomicU64::new(now_ms()),
+            last_drill_ms: AtomicU64::new(now_ms()),
             behind_since: Mutex::default(),
             repairs: Mutex::default(),
             is_diverged: AtomicBool::new(false),
-            is_ending: AtomicBool::new(false),
+            is_stopping: AtomicBool::new(false),
         });
         let heads = shared.spawn("backup-head", |shared| shared.write_heads())?;
-        shared.spawn("backup-watch", |shared| shared.watch())?;
+        shared.spawn("backup-watch", |shared| shared.monitor())?;
         shared.spawn("backup-upkeep", |shared| maintenance::run(shared))?;
-        let overseer = shared.spawn("backup", |shared| shared.oversee(heads))?;
-        Ok(Shipping(Some((shared, overseer))))
+        let supervisor = shared.spawn("backup", |shared| shared.supervise(heads))?;
+        Ok(Shipping(Some((shared, supervisor))))
     }
 
-    /// Ships what is left and ends, or gives up after `limit`.
+    /// Ships the remaining entries and stops, or gives up after `limit`.
     pub async fn finish(&self, limit: Duration) {
-        let Some((shared, overseer)) = &self.0 else {
+        let Some((shared, supervisor)) = &self.0 else {
             return;
         };
-        shared.is_ending.store(true, Ordering::Release);
-        let until = Instant::now() + limit;
-        while !overseer.is_finished() {
-            if Instant::now() > until {
+        shared.is_stopping.store(true, Ordering::Release);
+        let deadline = Instant::now() + limit;
+        while !supervisor.is_finished() {
+            if Instant::now() > deadline {
                 return tracing::warn!(target: LOG_TARGET, "the last log entries may be missing from the backup because the store is \
                      slow");
             }
-            tokio::time::sleep(LOOK_EVERY / 5).await;
+            tokio::time::sleep(POLL_INTERVAL / 5).await;
         }
     }
 }
@@ -130,33 +132,29 @@ impl Shared {
         self.cluster.clock().confirmed_ms()
     }
 
-    /// Returns the claim to the store, once the place is known to be this cluster's.
+    /// Returns the claim, which proves that the store belongs to this cluster.
     pub fn claim(&self) -> anyhow::Result<Claim> {
-        let mut known = lock(&self.claim);
-        let term = self.cluster.seizure_term();
+        let mut cached = lock(&self.claim);
+        let term = self.cluster.takeover_term();
         if self.is_diverged.load(Ordering::Acquire) {
             return Err(diverged(&self.store));
         }
-        if let Some((claim, since)) = &*known {
-            if since.elapsed() < CLAIM_EVERY && claim.term() == term {
+        if let Some((claim, since)) = &*cached {
+            if since.elapsed() < CLAIM_INTERVAL && claim.term() == term {
                 return Ok(claim.clone());
             }
-            self.find(claim)?;
+            self.reload_claim(claim)?;
         }
         if self.store.get(layout::DIVERGED)?.is_some() {
             return Err(diverged(&self.store));
         }
-        let folders = self.runtime.block_on(self.cluster.folders());
-        let is_unfinished = self.cluster.map().seizure.term < term;
-        let claim = Claim::take(
-            &self.store,
-            &folders,
-            Takeover {
-                term,
-                is_unfinished,
-            },
-        )?;
-        *known = Some((claim.clone(), Instant::now()));
+        let dirs = self.runtime.block_on(self.cluster.incarnations());
+        let takeover = Takeover {
+            term,
+            is_unfinished: self.cluster.map().seizure.term < term,
+        };
+        let claim = Claim::acquire(&self.store, &dirs, takeover)?;
+        *cached = Some((claim.clone(), Instant::now()));
         Ok(claim)
     }
 
@@ -166,13 +164,16 @@ impl Shared {
         self.store.put(name, bytes)
     }
 
-    /// Checks that the place is still the one that was claimed, and that no forced takeover has begun since. Whatever the
-    /// node has read from its logs before this call then belongs to the history that the place holds.
+    /// Checks that the store is still the claimed one, and that no forced takeover has begun since. Everything that the
+    /// node read from its logs before this call then belongs to the store's history.
     pub fn confirm(&self, claim: &Claim) -> anyhow::Result<()> {
         if self.is_diverged.load(Ordering::Acquire) {
             return Err(diverged(&self.store));
         }
-        let terms = [self.find(claim)?.term(), self.cluster.seizure_term()];
+        let terms = [
+            self.reload_claim(claim)?.term(),
+            self.cluster.takeover_term(),
+        ];
         anyhow::ensure!(
             terms == [claim.term(); 2],
             "a site has taken over by force, so nothing more is written to {}. After the \
@@ -182,22 +183,19 @@ impl Shared {
         Ok(())
     }
 
-    /// A process never claims a second place: that may be the bare folder under a volume that was unmounted.
-    fn find(&self, claim: &Claim) -> anyhow::Result<Claim> {
-        if let Some(found) = claim.find(&self.store)? {
-            return Ok(found);
+    /// Reads the claim again. A process never claims a second store, which might be an unmounted volume's mount point.
+    fn reload_claim(&self, claim: &Claim) -> anyhow::Result<Claim> {
+        if let Some(stored) = claim.reload(&self.store)? {
+            return Ok(stored);
         }
-        // A place that has this process's last head is the same one, and has only lost its claim.
-        let published: Vec<BackupMark> = lock(&self.published)
-            .values()
-            .map(|(mark, _)| *mark)
-            .collect();
+        // A store that has this process's last head is the same store, and has only lost its claim.
+        let published = Vec::from_iter(lock(&self.published).values().map(|(mark, _)| *mark));
         if !published.is_empty()
             && read_head(&self.store, &self.head_name()).is_ok_and(|head| head.marks == published)
         {
             claim.put_back(&self.store)?;
         }
-        claim.find(&self.store)?.with_context(|| {
+        claim.reload(&self.store)?.with_context(|| {
             format!(
                 "{} was emptied, unmounted or replaced. Bring it back, or restart all nodes \
                  to start a new backup there",
@@ -206,22 +204,22 @@ impl Shared {
         })
     }
 
-    /// Notes how far a group is shipped, for the next head. `proven` is the monotonic time of the mark's `as_of_ms`.
-    pub fn note(&self, mark: BackupMark, proven: Option<Instant>) {
-        lock(&self.shipped).insert(mark.group_id, (mark, proven));
+    /// Records how far a group is shipped, for the next head. `proved_at` is the monotonic time of the mark's
+    /// `as_of_ms`.
+    pub fn set_mark(&self, mark: BackupMark, proved_at: Option<Instant>) {
+        lock(&self.shipped).insert(mark.group_id, (mark, proved_at));
     }
 
-    /// Stops all writing to the store for good, also by other nodes and after a restart. The evidence may be purged later.
-    pub fn note_divergence(&self, why: String) -> anyhow::Error {
-        let noted = self.store.put(layout::DIVERGED, why.clone().into());
+    /// Permanently stops all nodes from writing to the store. This is persisted, because the log entries that show the
+    /// divergence may be purged later.
+    pub fn mark_diverged(&self, reason: String) -> anyhow::Error {
+        let result = self.store.put(layout::DIVERGED, reason.clone().into());
         self.is_diverged.store(true, Ordering::Release);
-        noted
-            .err()
-            .unwrap_or_else(|| diverged(&self.store))
-            .context(why)
+        let error = result.err().unwrap_or_else(|| diverged(&self.store));
+        error.context(reason)
     }
 
-    pub fn ask_for_snapshot(&self, group: GroupId) {
+    pub fn request_snapshot(&self, group: GroupId) {
         lock(&self.repairs).insert(group);
     }
 
@@ -230,18 +228,18 @@ impl Shared {
         lock(&self.repairs).remove(&group)
     }
 
-    fn oversee(self: &Arc<Self>, heads: JoinHandle<()>) {
+    fn supervise(self: &Arc<Self>, heads: JoinHandle<()>) {
         let mut shippers = BTreeMap::<GroupId, JoinHandle<()>>::new();
         let mut led_since = BTreeMap::new();
-        while !self.is_ending() {
+        while !self.is_stopping() {
             shippers.retain(|_, thread| !thread.is_finished());
-            let led = self.led();
-            led_since.retain(|group, _| led.contains(group));
-            for group in led {
+            let led_groups = self.led_groups();
+            led_since.retain(|group, _| led_groups.contains(group));
+            for group in led_groups {
                 led_since.entry(group).or_insert_with(Instant::now);
-                if let Entry::Vacant(place) = shippers.entry(group) {
+                if let Entry::Vacant(slot) = shippers.entry(group) {
                     match self.spawn("backup-log", move |shared| shared.ship(group)) {
-                        Ok(thread) => drop(place.insert(thread)),
+                        Ok(thread) => drop(slot.insert(thread)),
                         Err(error) => {
                             tracing::error!(target: LOG_TARGET, group, %error, "cannot start the backup of this group")
                         }
@@ -249,49 +247,49 @@ impl Shared {
                 }
             }
             self.report_ages(&led_since);
-            thread::sleep(LOOK_EVERY);
+            thread::sleep(POLL_INTERVAL);
         }
         for thread in shippers.into_values().chain([heads]) {
             // A panic was printed where it happened.
             let _panicked = thread.join();
         }
-        Complaints::default().hear(self, self.write_head());
+        ErrorLog::default().record(self, self.write_head());
     }
 
     fn report_ages(&self, led_since: &BTreeMap<GroupId, Instant>) {
         let published = lock(&self.published).clone();
         let covered = led_since.iter().map(|(group, since)| {
-            let proven = published.get(group).and_then(|(_, proven)| *proven);
-            proven.map_or(*since, |proven| proven.max(*since))
+            let proved_at = published.get(group).and_then(|(_, proved_at)| *proved_at);
+            proved_at.map_or(*since, |proved_at| proved_at.max(*since))
         });
         let oldest = covered.chain(*lock(&self.behind_since)).min();
         self.metrics
             .lag
             .set(oldest.map_or(0.0, |at| at.elapsed().as_secs_f64()));
-        let drill_age_ms = now_ms().saturating_sub(self.drilled_ms.load(Ordering::Relaxed));
+        let drill_age_ms = now_ms().saturating_sub(self.last_drill_ms.load(Ordering::Relaxed));
         self.metrics.drill_age.set(drill_age_ms as f64 / 1e3);
     }
 
     fn ship(self: &Arc<Self>, group: GroupId) {
         let mut shipper = Shipper::new(Arc::clone(self), group);
-        let mut complaints = Complaints::default();
+        let mut errors = ErrorLog::default();
         loop {
-            // Committed entries are right whoever ships them, so a last round follows the end of a leadership.
-            let (leads, is_last) = (self.led().contains(&group), self.is_ending());
-            let shipped = shipper.round(leads);
-            complaints.hear(self, shipped.with_context(|| format!("group {group}")));
+            // Any node may ship committed entries, so one last round follows the loss of leadership.
+            let (leads, is_last) = (self.led_groups().contains(&group), self.is_stopping());
+            let result = shipper.round(leads);
+            errors.record(self, result.with_context(|| format!("group {group}")));
             if is_last || !leads {
                 return;
             }
-            self.pause(self.every);
+            self.pause(self.interval);
         }
     }
 
     fn write_heads(&self) {
-        let mut complaints = Complaints::default();
-        while !self.is_ending() {
-            self.pause(self.every / 2);
-            complaints.hear(self, self.write_head());
+        let mut errors = ErrorLog::default();
+        while !self.is_stopping() {
+            self.pause(self.interval / 2);
+            errors.record(self, self.write_head());
         }
     }
 
@@ -301,18 +299,18 @@ impl Shared {
 
     fn write_head(&self) -> anyhow::Result<()> {
         let shipped = lock(&self.shipped).clone();
-        let known = lock(&self.claim).clone();
-        let Some((claim, _)) = known.filter(|_| *lock(&self.published) != shipped) else {
+        let cached = lock(&self.claim).clone();
+        let Some((claim, _)) = cached.filter(|_| *lock(&self.published) != shipped) else {
             return Ok(());
         };
         let name = self.head_name();
         if lock(&self.published).is_empty() {
             // The head of this node's last run may be the only proof for a group that is idle.
-            let earlier = read_head(&self.store, &name);
-            let earlier = earlier
+            let previous = read_head(&self.store, &name);
+            let previous = previous
                 .or_else(|error| error.downcast::<Damage>().map(|_| BackupHead::default()))?;
             let mut shipped = lock(&self.shipped);
-            for mark in earlier.marks {
+            for mark in previous.marks {
                 shipped.entry(mark.group_id).or_insert((mark, None));
             }
         }
@@ -320,68 +318,65 @@ impl Shared {
         let head = BackupHead {
             marks: shipped.values().map(|(mark, _)| *mark).collect(),
         };
-        self.put(&claim, &name, layout::seal(&name, &head))?;
+        self.put(&claim, &name, layout::encode(&name, &head))?;
         *lock(&self.published) = shipped;
         Ok(())
     }
 
-    fn watch(&self) {
-        let (mut complaints, mut goals) = (Complaints::default(), Goals::default());
-        while !self.is_ending() {
+    fn monitor(&self) {
+        let (mut errors, mut lag) = (ErrorLog::default(), LagTracker::default());
+        while !self.is_stopping() {
             let map = self.cluster.map();
-            // A standby may have a place of its own, which stays empty until its site takes over.
+            // A standby may have its own store, which stays empty until its site takes over.
             if !self.cluster.ready() || map.is_standby(self.cluster.node_id()) {
-                (goals, *lock(&self.behind_since)) = (Goals::default(), None);
+                (lag, *lock(&self.behind_since)) = (LagTracker::default(), None);
             } else {
                 let groups = map.groups.keys().chain([&ROOT_GROUP]);
                 let mut committed: BTreeMap<GroupId, u64> =
                     groups.map(|group| (*group, 0)).collect();
-                committed.extend(
-                    self.cluster
-                        .status()
-                        .iter()
-                        .map(|it| (it.group, it.committed)),
-                );
+                for status in self.cluster.status() {
+                    committed.insert(status.group, status.committed);
+                }
                 let now = Instant::now();
                 let heads = read_heads(&self.store).map(|(heads, _)| heads);
                 *lock(&self.behind_since) =
-                    goals.look(now, &committed, heads.as_deref().unwrap_or_default());
-                complaints.hear(self, heads.map(drop));
+                    lag.update(now, &committed, heads.as_deref().unwrap_or_default());
+                errors.record(self, heads.map(drop));
             }
             if self.cluster.ready() {
-                complaints.hear(self, self.read_drill());
+                errors.record(self, self.read_drill());
             }
-            self.pause(self.every * LOOK_ROUNDS);
+            self.pause(self.interval * MONITOR_ROUNDS);
         }
     }
 
     fn read_drill(&self) -> anyhow::Result<()> {
-        let begun_ms = self.claim()?.begun_ms();
+        let started_ms = self.claim()?.started_ms();
         let at_ms = match self.store.get(layout::DRILL)? {
-            Some(bytes) => layout::unseal::<BackupDrill>(layout::DRILL, &bytes)?.at_ms,
-            None => begun_ms,
+            Some(bytes) => layout::decode::<BackupDrill>(layout::DRILL, &bytes)?.at_ms,
+            None => started_ms,
         };
-        self.drilled_ms.store(at_ms, Ordering::Relaxed);
+        self.last_drill_ms.store(at_ms, Ordering::Relaxed);
         Ok(())
     }
 
-    pub fn led(&self) -> Vec<GroupId> {
+    pub fn led_groups(&self) -> Vec<GroupId> {
         let all = self.cluster.status().into_iter();
-        let led = all.filter(|status| status.state == ReplicaState::Leader);
-        led.map(|status| status.group).collect()
+        let led_groups = all.filter(|status| status.state == ReplicaState::Leader);
+        led_groups.map(|status| status.group).collect()
     }
 
-    pub fn is_ending(&self) -> bool {
-        self.is_ending.load(Ordering::Acquire)
+    pub fn is_stopping(&self) -> bool {
+        self.is_stopping.load(Ordering::Acquire)
     }
 
-    /// Sleeps, unless the node ends meanwhile.
+    /// Sleeps, but returns early at shutdown.
     pub fn pause(&self, time: Duration) {
-        let until = Instant::now() + time;
-        while let Some(left) = until.checked_duration_since(Instant::now())
-            && !self.is_ending()
+        let deadline = Instant::now() + time;
+        while let Some(left) = deadline.checked_duration_since(Instant::now())
+            && !self.is_stopping()
         {
-            thread::sleep(left.min(LOOK_EVERY));
+            thread::sleep(left.min(POLL_INTERVAL));
         }
     }
 
@@ -396,15 +391,15 @@ impl Shared {
     }
 }
 
-/// Counts the failures of one thread, and logs some.
+/// Counts the failures of one thread, and logs them at a limited rate.
 #[derive(Default)]
-pub(crate) struct Complaints(Option<Instant>);
+pub(crate) struct ErrorLog(Option<Instant>);
 
-impl Complaints {
-    pub fn hear(&mut self, shared: &Shared, outcome: anyhow::Result<()>) {
+impl ErrorLog {
+    pub fn record(&mut self, shared: &Shared, outcome: anyhow::Result<()>) {
         let Err(error) = outcome else { return };
         shared.metrics.failures.inc();
-        if self.0.is_none_or(|at| at.elapsed() > COMPLAIN_EVERY) {
+        if self.0.is_none_or(|at| at.elapsed() > LOG_INTERVAL) {
             self.0 = Some(Instant::now());
             tracing::error!(target: LOG_TARGET, why = format!("{error:#}"), "the backup failed");
         }

@@ -1,4 +1,5 @@
-//! The place where a backup lies: named objects, each written whole or not at all. Knows nothing of what they mean.
+//! The storage of a backup: named objects that are written atomically and optionally encrypted. It does not interpret
+//! them.
 
 mod bucket;
 mod cipher;
@@ -17,32 +18,31 @@ use crate::layout::{CLUSTER, Damage};
 /// The most requests that one reader or one deletion has open.
 pub(crate) const PARALLEL_REQUESTS: usize = 32;
 
-/// A folder or a bucket. Cheap to clone. Its calls block, and its errors name the object.
+/// A directory or a bucket. Cheap to clone. Its calls block, and its errors name the object.
 #[derive(Clone)]
 pub struct Store {
-    objects: Arc<dyn Objects>,
-    place: Arc<str>,
+    backend: Arc<dyn Backend>,
+    location: Arc<str>,
     cipher: Option<Arc<Cipher>>,
 }
 
 /// An object's name, and its length in bytes.
-pub(crate) type Listed = (String, u64);
+pub(crate) type ObjectInfo = (String, u64);
 
-/// Names are `NAME` or `FOLDER/NAME`.
-trait Objects: Send + Sync {
+/// A storage backend. Object names have the form `NAME` or `DIRECTORY/NAME`.
+trait Backend: Send + Sync {
     fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>>;
-    /// Returns when the object is durable. With `replace` false, one that is there already stays.
+    /// Returns when the object is durable. Unless `replace` is set, an existing object is kept.
     fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()>;
-    /// Lists the objects in a folder whose names sort behind `after`, without the folder's name.
-    fn list(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>>;
-    /// Lists the folders.
-    fn folders(&self) -> anyhow::Result<Vec<String>>;
-    /// An object that is not there counts as deleted.
+    /// Lists the objects in a directory whose names sort after `after`. The names are relative to the directory.
+    fn list(&self, dir: &str, after: &str) -> anyhow::Result<Vec<ObjectInfo>>;
+    fn dirs(&self) -> anyhow::Result<Vec<String>>;
+    /// Succeeds even if the object does not exist.
     fn delete(&self, name: &str) -> anyhow::Result<()>;
 }
 
 impl Store {
-    /// Opens the store that `to` names; `None`: it names none. Nothing is read or written yet.
+    /// Opens the configured store, if there is one. Nothing is read or written yet.
     pub fn configured(config: &BackupConfig) -> anyhow::Result<Option<Store>> {
         if !config.is_on() {
             return Ok(None);
@@ -65,10 +65,12 @@ impl Store {
     }
 
     fn with_cipher(config: &BackupConfig, cipher: Option<Arc<Cipher>>) -> anyhow::Result<Store> {
-        let place = config.to.as_str();
-        let objects: Arc<dyn Objects> = match place.split_once("://") {
-            None if place.is_empty() => bail!("no backup location is set. Use --from or backup.to"),
-            None => Arc::new(directory::Folder(place.into())),
+        let location = config.to.as_str();
+        let backend: Arc<dyn Backend> = match location.split_once("://") {
+            None if location.is_empty() => {
+                bail!("no backup location is set. Use --from or backup.to")
+            }
+            None => Arc::new(directory::Directory(location.into())),
             Some(("s3", bucket)) => {
                 let variable = |name: &str| std::env::var(name).ok();
                 Arc::new(bucket::Bucket::open(bucket, config, variable)?)
@@ -78,19 +80,19 @@ impl Store {
             }
         };
         Ok(Store {
-            objects,
-            place: place.into(),
+            backend,
+            location: location.into(),
             cipher,
         })
     }
 
     pub(crate) fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
-        let got = self.objects.get(name);
-        let got = got.with_context(|| format!("cannot read {self}/{name}"))?;
-        got.map(|object| self.decrypt(name, object)).transpose()
+        let object = self.backend.get(name);
+        let object = object.with_context(|| format!("cannot read {self}/{name}"))?;
+        object.map(|object| self.decrypt(name, object)).transpose()
     }
 
-    /// The claim is read before anything else, so it tells a wrong key from damage.
+    /// The `cluster` object is read first, so a failure there means a wrong key, and a failure elsewhere means damage.
     fn decrypt(&self, name: &str, object: Bytes) -> anyhow::Result<Bytes> {
         let is_encrypted = cipher::is_encrypted(&object);
         let Some(cipher) = &self.cipher else {
@@ -122,7 +124,7 @@ impl Store {
         self.write(name, bytes, true)
     }
 
-    /// Writes an object unless there is one. Of two that try at once, one wins.
+    /// Writes an object unless it exists. If two writers race, exactly one wins.
     pub(crate) fn put_if_absent(&self, name: &str, bytes: Bytes) -> anyhow::Result<()> {
         self.write(name, bytes, false)
     }
@@ -132,27 +134,27 @@ impl Store {
             Some(cipher) => cipher.encrypt(name, &bytes),
             None => Ok(bytes),
         };
-        let put = object.and_then(|object| self.objects.put(name, object, replace));
-        put.with_context(|| format!("cannot write {self}/{name}"))
+        let result = object.and_then(|object| self.backend.put(name, object, replace));
+        result.with_context(|| format!("cannot write {self}/{name}"))
     }
 
-    pub(crate) fn list(&self, folder: &str) -> anyhow::Result<Vec<Listed>> {
-        self.list_after(folder, "")
+    pub(crate) fn list(&self, dir: &str) -> anyhow::Result<Vec<ObjectInfo>> {
+        self.list_after(dir, "")
     }
 
-    pub(crate) fn list_after(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>> {
-        let listed = self.objects.list(folder, after);
-        listed.with_context(|| format!("cannot list {self}/{folder}"))
+    pub(crate) fn list_after(&self, dir: &str, after: &str) -> anyhow::Result<Vec<ObjectInfo>> {
+        let result = self.backend.list(dir, after);
+        result.with_context(|| format!("cannot list {self}/{dir}"))
     }
 
-    pub(crate) fn folders(&self) -> anyhow::Result<Vec<String>> {
-        let listed = self.objects.folders();
-        listed.with_context(|| format!("cannot list {self}"))
+    pub(crate) fn dirs(&self) -> anyhow::Result<Vec<String>> {
+        let result = self.backend.dirs();
+        result.with_context(|| format!("cannot list {self}"))
     }
 
     pub(crate) fn delete(&self, name: &str) -> anyhow::Result<()> {
-        let deleted = self.objects.delete(name);
-        deleted.with_context(|| format!("cannot delete {self}/{name}"))
+        let result = self.backend.delete(name);
+        result.with_context(|| format!("cannot delete {self}/{name}"))
     }
 
     /// Deletes objects, several at a time and roughly in order.
@@ -176,6 +178,6 @@ impl Store {
 
 impl fmt::Display for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.place.trim_end_matches('/'))
+        f.write_str(self.location.trim_end_matches('/'))
     }
 }

@@ -1,5 +1,5 @@
-//! The data directory that a restore makes. It carries a marker from the first moment until it is whole, and no node
-//! starts on it meanwhile.
+//! The data directory that a restore writes. It contains a marker until it is complete, which keeps nodes from starting
+//! on it.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use cluster::disk::folder::FolderDisk;
-use cluster::restore::{Contents, make_folder};
+use cluster::restore::{Contents, write_data_dir};
 use cluster::types::NodeId;
 use onsale_api::gap::Gap;
 
 use crate::gap::GAP_FILE;
 
-/// The marker: the parts are made in here, and moved up when they are whole.
+/// The marker directory. The data is built inside it, and moved up when it is complete.
 const UNFINISHED: &str = "restoring";
 
 /// The file that lists the nodes to promote when they join.
@@ -37,7 +37,7 @@ pub const DATA_FILES: &[&str] = &[
 
 /// A directory that is being restored. Dropping it before anything is written leaves it as it was.
 pub struct Target {
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     /// Whether it may hold old data, which is set aside.
     pub is_in_place: bool,
     /// Keeps the node from running on the old data.
@@ -45,67 +45,61 @@ pub struct Target {
 }
 
 /// Refuses a directory whose restore has not finished.
-pub fn must_be_whole(folder: &Path) -> anyhow::Result<()> {
+pub fn ensure_complete(dir: &Path) -> anyhow::Result<()> {
     ensure!(
-        !folder.join(UNFINISHED).exists(),
+        !dir.join(UNFINISHED).exists(),
         "a restore into {} is running or was interrupted. Wait for it, or empty the directory and restore again. \
          A restore with --in-place can simply be repeated",
-        folder.display()
+        dir.display()
     );
     Ok(())
 }
 
 impl Target {
-    pub fn begin(folder: &Path) -> anyhow::Result<Target> {
-        must_be_whole(folder)?;
-        let unusable = || format!("cannot use {}", folder.display());
-        let mut private = fs::DirBuilder::new();
-        private
-            .mode(0o700)
-            .recursive(true)
-            .create(folder)
-            .with_context(unusable)?;
-        for item in fs::read_dir(folder).with_context(unusable)? {
+    pub fn begin(dir: &Path) -> anyhow::Result<Target> {
+        ensure_complete(dir)?;
+        let context = || format!("cannot use {}", dir.display());
+        let mut builder = fs::DirBuilder::new();
+        builder.mode(0o700).recursive(true);
+        builder.create(dir).with_context(context)?;
+        for item in fs::read_dir(dir).with_context(context)? {
             let name = item?.file_name();
-            // A new volume has that one.
+            // A newly formatted volume contains `lost+found`.
             ensure!(
                 name == "lost+found",
                 "{} is not empty: it contains {name:?}. Nothing was changed. Restore into \
                  an empty directory",
-                folder.display()
+                dir.display()
             );
         }
         // Fails if another restore has just begun here.
-        private
+        builder
             .recursive(false)
-            .create(folder.join(UNFINISHED))
-            .with_context(unusable)?;
+            .create(dir.join(UNFINISHED))
+            .with_context(context)?;
         Ok(Target {
-            folder: folder.to_owned(),
+            dir: dir.to_owned(),
             is_in_place: false,
             _lock: None,
         })
     }
 
     /// Begins in the directory of a stopped node.
-    pub fn replace(folder: &Path) -> anyhow::Result<Target> {
-        let unusable = || format!("cannot use {}", folder.display());
-        let (log, unfinished) = (folder.join("log"), folder.join(UNFINISHED));
+    pub fn replace(dir: &Path) -> anyhow::Result<Target> {
+        let context = || format!("cannot use {}", dir.display());
+        let (log, unfinished) = (dir.join("log"), dir.join(UNFINISHED));
         let lock = match log.exists().then(|| FolderDisk::open(&log)).transpose() {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => anyhow::bail!(
                 "{} is in use. Nothing was changed. Stop the node first",
-                folder.display()
+                dir.display()
             ),
-            lock => lock.with_context(unusable)?,
+            lock => lock.with_context(context)?,
         };
-        let mut private = fs::DirBuilder::new();
-        private
-            .mode(0o700)
-            .recursive(true)
-            .create(unfinished)
-            .with_context(unusable)?;
+        let mut builder = fs::DirBuilder::new();
+        builder.mode(0o700).recursive(true);
+        builder.create(unfinished).with_context(context)?;
         Ok(Target {
-            folder: folder.to_owned(),
+            dir: dir.to_owned(),
             is_in_place: true,
             _lock: lock,
         })
@@ -113,27 +107,22 @@ impl Target {
 
     /// Moves the node's old data into a new subdirectory, and returns that.
     pub fn set_aside(&self) -> io::Result<Option<PathBuf>> {
-        let old = Vec::from_iter(
-            DATA_FILES
-                .iter()
-                .filter(|name| self.folder.join(name).exists()),
-        );
+        let mut old = DATA_FILES.to_vec();
+        old.retain(|name| self.dir.join(name).exists());
         if old.is_empty() {
             return Ok(None);
         }
-        let aside = self
-            .folder
-            .join(format!("before-restore-{}", crate::now_ms()));
-        fs::DirBuilder::new().mode(0o700).create(&aside)?;
+        let old_dir = self.dir.join(format!("before-restore-{}", crate::now_ms()));
+        fs::DirBuilder::new().mode(0o700).create(&old_dir)?;
         for name in old {
-            fs::rename(self.folder.join(name), aside.join(name))?;
+            fs::rename(self.dir.join(name), old_dir.join(name))?;
         }
-        fs::File::open(&aside)?.sync_all()?;
-        fs::File::open(&self.folder)?.sync_all()?;
-        Ok(Some(aside))
+        fs::File::open(&old_dir)?.sync_all()?;
+        fs::File::open(&self.dir)?.sync_all()?;
+        Ok(Some(old_dir))
     }
 
-    /// Returns where the old data is now, if there was any.
+    /// Writes the restored data. Returns where the old data was moved, if there was any.
     pub async fn write(
         self,
         contents: Contents,
@@ -141,7 +130,7 @@ impl Target {
         gap: &Gap,
         rejoining: &[NodeId],
     ) -> anyhow::Result<Option<PathBuf>> {
-        let (folder, unfinished) = (&self.folder, self.folder.join(UNFINISHED));
+        let (dir, unfinished) = (&self.dir, self.dir.join(UNFINISHED));
         // An interrupted restore may have left parts behind.
         for part in fs::read_dir(&unfinished)? {
             fs::remove_dir_all(part?.path())?;
@@ -151,58 +140,54 @@ impl Target {
             ..Default::default()
         };
         let components = cluster::production::production(&unfinished)?;
-        make_folder(&components, log, contents).await?;
+        write_data_dir(&components, log, contents).await?;
 
-        let aside = self.set_aside()?;
+        let old_dir = self.set_aside()?;
         let mut options = fs::OpenOptions::new();
         options.write(true).create_new(true).mode(0o600);
         for (name, bytes) in [
             (GAP_FILE, serde_json::to_vec_pretty(gap)?),
             (REJOINING, serde_json::to_vec(rejoining)?),
         ] {
-            let mut file = options.open(folder.join(name))?;
+            let mut file = options.open(dir.join(name))?;
             file.write_all(&bytes)?;
             file.sync_all()?;
         }
-        if fs::metadata(folder.join(GAP_FILE))?.uid() == 0 {
-            give_to_owner(folder)?;
+        if fs::metadata(dir.join(GAP_FILE))?.uid() == 0 {
+            chown_to_owner(dir)?;
         }
         // A node refuses snapshots without a log, so the log comes last.
         for part in ["snapshots", "log"] {
-            fs::rename(unfinished.join(part), folder.join(part))?;
-            fs::File::open(folder)?.sync_all()?;
+            fs::rename(unfinished.join(part), dir.join(part))?;
+            fs::File::open(dir)?.sync_all()?;
         }
         fs::remove_dir(&unfinished)?;
-        fs::File::open(folder)?.sync_all()?;
-        fs::File::open(folder.join(".."))?.sync_all()?;
-        Ok(aside)
+        fs::File::open(dir)?.sync_all()?;
+        fs::File::open(dir.join(".."))?.sync_all()?;
+        Ok(old_dir)
     }
 }
 
 impl Drop for Target {
     fn drop(&mut self) {
         // Fails, and so keeps the marker, once anything is written into it.
-        let _kept = fs::remove_dir(self.folder.join(UNFINISHED));
+        let _ = fs::remove_dir(self.dir.join(UNFINISHED));
     }
 }
 
-/// Gives what root has restored to the user who owns the directory or its parent, as whom the node runs.
-fn give_to_owner(folder: &Path) -> io::Result<()> {
-    let owners = [fs::metadata(folder)?, fs::metadata(folder.join(".."))?];
+/// After a restore as root, gives the files to the node's user, who is taken to own the directory or its parent.
+fn chown_to_owner(dir: &Path) -> io::Result<()> {
+    let owners = [fs::metadata(dir)?, fs::metadata(dir.join(".."))?];
     let Some(owner) = owners.iter().find(|owner| owner.uid() != 0) else {
         return Ok(());
     };
-    let mut waiting = vec![
-        folder.to_owned(),
-        folder.join(GAP_FILE),
-        folder.join(REJOINING),
-    ];
-    for part in ["snapshots", "log"].map(|part| folder.join(UNFINISHED).join(part)) {
+    let mut paths = vec![dir.to_owned(), dir.join(GAP_FILE), dir.join(REJOINING)];
+    for part in ["snapshots", "log"].map(|part| dir.join(UNFINISHED).join(part)) {
         for item in fs::read_dir(&part)? {
-            waiting.push(item?.path());
+            paths.push(item?.path());
         }
-        waiting.push(part);
+        paths.push(part);
     }
-    let mut waiting = waiting.iter().rev();
-    waiting.try_for_each(|path| lchown(path, Some(owner.uid()), Some(owner.gid())))
+    let mut paths = paths.iter().rev();
+    paths.try_for_each(|path| lchown(path, Some(owner.uid()), Some(owner.gid())))
 }

@@ -1,9 +1,9 @@
-//! Backups in a folder, written object by object.
+//! Tests reading, retention, claims and encryption on backups that are written object by object.
 
 mod carry_over;
+mod cross_event;
 mod damage;
 mod day;
-mod halves;
 mod latest;
 mod merging;
 pub mod mock_store;
@@ -14,8 +14,8 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 
 use bytes::Bytes;
-use cluster::map::{Map, NodeEntry, NodeState, Trail};
-use cluster::restore::{Contents, make_folder};
+use cluster::map::{Map, NodeEntry, NodeState, RootAuditLog};
+use cluster::restore::{Contents, write_data_dir};
 use proto::log::v1::{BackupChunk, BackupEntry};
 use tempfile::TempDir;
 
@@ -24,21 +24,21 @@ use crate::claim::{Claim, Takeover};
 use crate::layout::{self, Base, Chunk, Object};
 
 /// A claimed store with the root group only.
-struct Place {
-    folder: TempDir,
+struct Fixture {
+    dir: TempDir,
     store: Store,
 }
 
-impl Place {
-    fn new() -> Place {
-        let folder = tempfile::tempdir().unwrap();
+impl Fixture {
+    fn new() -> Fixture {
+        let dir = tempfile::tempdir().unwrap();
         let config = BackupConfig {
-            to: folder.path().join("backup").display().to_string(),
+            to: dir.path().join("backup").display().to_string(),
             ..BackupConfig::default()
         };
         let store = Store::open(&config).unwrap();
-        Claim::take(&store, &[(1, 11), (2, 22)].into(), Takeover::default()).unwrap();
-        Place { folder, store }
+        Claim::acquire(&store, &[(1, 11), (2, 22)].into(), Takeover::default()).unwrap();
+        Fixture { dir, store }
     }
 
     fn chunk(&self, first: u64, last: u64, as_of_ms: u64, text: &str) -> String {
@@ -59,13 +59,15 @@ impl Place {
             as_of_ms,
         })
         .name(0);
-        self.store.put(&name, layout::seal(&name, &chunk)).unwrap();
+        self.store
+            .put(&name, layout::encode(&name, &chunk))
+            .unwrap();
         name
     }
 
-    /// Stores the snapshot file of a real folder.
+    /// Stores a snapshot file that is taken from a real data directory.
     async fn base(&self, index: u64, at_ms: u64) -> String {
-        let data = self.folder.path().join(format!("data-{index}"));
+        let data = self.dir.path().join(format!("data-{index}"));
         let contents = Contents {
             node: NodeEntry {
                 id: 1,
@@ -75,7 +77,7 @@ impl Place {
                 state: NodeState::Active,
             },
             map: Map::default(),
-            trail: Trail::default(),
+            trail: RootAuditLog::default(),
             states: Default::default(),
             index,
         };
@@ -84,7 +86,7 @@ impl Place {
             ..Default::default()
         };
         let components = cluster::production::production(&data).unwrap();
-        make_folder(&components, log, contents).await.unwrap();
+        write_data_dir(&components, log, contents).await.unwrap();
         let files = std::fs::read_dir(data.join("snapshots")).unwrap();
         let mut files = files.map(|file| file.unwrap().path());
         let file = files.find(|file| file.extension().is_some_and(|it| it == "snap"));
@@ -98,12 +100,17 @@ impl Place {
         Backup::of(self.store.clone()).unwrap()
     }
 
+    async fn restore(&self, options: &restore::Options) -> anyhow::Result<restore::Restored> {
+        let dir = self.dir.path().join("restored");
+        restore::restore(&self.backup(), options, &dir).await
+    }
+
     fn indexes(&self) -> Result<Vec<u64>, String> {
         let entries = self.backup().entries(0).unwrap();
         let indexes = entries.map(|entry| entry.map(|entry| entry.index));
         indexes
             .collect::<Result<_, _>>()
-            .map_err(|why| why.to_string())
+            .map_err(|reason| reason.to_string())
     }
 
     fn spans(&self) -> Vec<(u64, u64)> {
@@ -111,169 +118,149 @@ impl Place {
         spans.map(|span| (span.from_ms, span.until_ms)).collect()
     }
 
-    fn flip(&self, name: &str, at: usize) {
+    fn flip_bit(&self, name: &str, at: usize) {
         let mut bytes = self.store.read(name).unwrap().to_vec();
         bytes[at] ^= 1;
         self.store.put(name, bytes.into()).unwrap();
     }
 }
 
-#[test]
-fn chunks_that_overlap_give_each_entry_once_unless_they_differ() {
-    let place = Place::new();
-    for (first, last) in [(0, 5), (3, 4), (3, 9), (6, 7), (10, 10)] {
-        place.chunk(first, last, 100 + last, "a");
-    }
-    assert_eq!(place.indexes(), Ok((0..=10).collect()));
-    assert_eq!(place.spans(), [(0, 110)]);
-    place.chunk(8, 12, 0, "b");
-    assert!(place.indexes().unwrap_err().contains("two clusters"));
+#[track_caller]
+fn assert_fails<T>(result: Result<T, impl ToString>, expected: &str) {
+    let error = result.err().expect("the call should fail").to_string();
+    assert!(error.contains(expected), "{error}");
 }
 
 #[test]
-fn every_flipped_byte_and_a_renamed_chunk_are_found() {
-    let place = Place::new();
-    let name = place.chunk(0, 2, 100, "a");
-    let bytes = place.store.read(&name).unwrap();
+fn overlapping_chunks_are_deduplicated_and_must_agree() {
+    let fixture = Fixture::new();
+    for (first, last) in [(0, 5), (3, 4), (3, 9), (6, 7), (10, 10)] {
+        fixture.chunk(first, last, 100 + last, "a");
+    }
+    assert_eq!(fixture.indexes(), Ok((0..=10).collect()));
+    assert_eq!(fixture.spans(), [(0, 110)]);
+    fixture.chunk(8, 12, 0, "b");
+    assert_fails(fixture.indexes(), "two clusters");
+}
+
+#[test]
+fn corrupted_or_renamed_chunk_is_detected() {
+    let fixture = Fixture::new();
+    let name = fixture.chunk(0, 2, 100, "a");
+    let bytes = fixture.store.read(&name).unwrap();
     for at in 0..bytes.len() {
         let mut damaged = bytes.to_vec();
         damaged[at] ^= 1;
-        assert!(layout::unseal::<BackupChunk>(&name, &damaged.into()).is_err());
+        assert!(layout::decode::<BackupChunk>(&name, &damaged.into()).is_err());
     }
-    place
-        .store
-        .put(&name.replace("-100", "-900"), bytes)
-        .unwrap();
-    assert!(place.indexes().unwrap_err().contains("-900 is damaged"));
+    let renamed = name.replace("-100", "-900");
+    fixture.store.put(&renamed, bytes).unwrap();
+    assert_fails(fixture.indexes(), "-900 is damaged");
 }
 
 #[tokio::test]
-async fn a_hole_is_named_and_covers_no_moment() {
-    let place = Place::new();
-    place.chunk(0, 5, 100, "a");
-    place.chunk(21, 25, 400, "a");
-    assert!(place.indexes().unwrap_err().contains("6 to 20 are missing"));
-    assert_eq!(place.spans(), [(0, 100)]);
-    assert!(place.backup().history(0).unwrap().missing(0).is_some());
-    place.base(20, 300).await;
-    assert_eq!(place.spans(), [(0, 100), (300, 400)]);
-    assert_eq!(place.backup().history(0).unwrap().missing(0), None);
+async fn hole_is_reported_and_has_no_restore_points() {
+    let fixture = Fixture::new();
+    fixture.chunk(0, 5, 100, "a");
+    fixture.chunk(21, 25, 400, "a");
+    assert_fails(fixture.indexes(), "6 to 20 are missing");
+    assert_eq!(fixture.spans(), [(0, 100)]);
+    assert!(fixture.backup().history(0).unwrap().hole(0).is_some());
+    fixture.base(20, 300).await;
+    assert_eq!(fixture.spans(), [(0, 100), (300, 400)]);
+    assert_eq!(fixture.backup().history(0).unwrap().hole(0), None);
 }
 
 #[tokio::test]
-async fn retention_keeps_every_moment_from_its_horizon_on_and_the_newest() {
-    let place = Place::new();
+async fn retention_keeps_recent_restore_points_and_always_the_newest() {
+    let fixture = Fixture::new();
     for step in 0..6 {
-        place.chunk(step * 10, step * 10 + 9, (step + 1) * 100, "a");
+        fixture.chunk(step * 10, step * 10 + 9, (step + 1) * 100, "a");
     }
-    place.base(15, 190).await;
-    let second = place.base(35, 390).await;
-    // Nothing says that this one is complete as of any moment.
-    place.base(70, 700).await;
-    let enforce = |keep_from_ms| retention::enforce(&place.backup(), keep_from_ms);
+    fixture.base(15, 190).await;
+    let second = fixture.base(35, 390).await;
+    // No mark is as recent as this snapshot, so it provides no restore point.
+    fixture.base(70, 700).await;
+    let enforce = |keep_from_ms| retention::enforce(&fixture.backup(), keep_from_ms);
 
     assert_eq!(enforce(189).unwrap(), 0);
     assert_eq!(enforce(389).unwrap(), 1);
-    assert_eq!(place.spans(), [(190, 600)]);
-    place.flip(&second, 60);
-    assert!(
-        enforce(u64::MAX)
-            .unwrap_err()
-            .to_string()
-            .contains("damaged")
-    );
-    assert_eq!(place.spans(), [(190, 600)]);
-    place.flip(&second, 60);
+    assert_eq!(fixture.spans(), [(190, 600)]);
+    fixture.flip_bit(&second, 60);
+    assert_fails(enforce(u64::MAX), "damaged");
+    assert_eq!(fixture.spans(), [(190, 600)]);
+    fixture.flip_bit(&second, 60);
     assert_eq!(enforce(u64::MAX).unwrap(), 3);
-    assert_eq!(place.spans(), [(390, 600)]);
+    assert_eq!(fixture.spans(), [(390, 600)]);
     assert_eq!(enforce(u64::MAX).unwrap(), 0);
-    assert_eq!(
-        place.backup().oldest_snapshot(0).unwrap().unwrap().index,
-        35
-    );
+    let oldest = fixture.backup().oldest_snapshot(0).unwrap();
+    assert_eq!(oldest.unwrap().index, 35);
 }
 
 #[test]
-fn a_place_follows_its_cluster_through_new_nodes_and_refuses_another() {
-    let place = Place::new();
-    let take = |folders: &[(u64, u64)]| {
-        Claim::take(
-            &place.store,
-            &BTreeSet::from_iter(folders.iter().copied()),
-            Takeover::default(),
-        )
+fn claim_survives_node_replacement_and_refuses_another_cluster() {
+    let fixture = Fixture::new();
+    let take = |incarnations: &[(u64, u64)]| {
+        let incarnations = BTreeSet::from_iter(incarnations.iter().copied());
+        Claim::acquire(&fixture.store, &incarnations, Takeover::default())
     };
-    let refused = take(&[(1, 12), (3, 33)]).unwrap_err();
-    assert!(refused.to_string().contains("another cluster"));
+    assert_fails(take(&[(1, 12), (3, 33)]), "another cluster");
     take(&[(2, 22), (3, 33)]).unwrap();
     let claim = take(&[(3, 33), (4, 44)]).unwrap();
 
-    place.chunk(0, 1, 1, "a");
-    place.store.delete(layout::CLUSTER).unwrap();
-    assert!(claim.find(&place.store).unwrap().is_none());
-    assert!(
-        take(&[(5, 55)])
-            .unwrap_err()
-            .to_string()
-            .contains("parts of a backup")
-    );
+    fixture.chunk(0, 1, 1, "a");
+    fixture.store.delete(layout::CLUSTER).unwrap();
+    assert!(claim.reload(&fixture.store).unwrap().is_none());
+    assert_fails(take(&[(5, 55)]), "parts of a backup");
 }
 
 #[test]
-fn a_place_follows_a_forced_takeover_only_while_it_holds_nothing() {
-    let place = Place::new();
+fn claim_accepts_a_forced_takeover_only_while_the_store_is_empty() {
+    let fixture = Fixture::new();
     let take = |term, is_unfinished| {
         let takeover = Takeover {
             term,
             is_unfinished,
         };
-        Claim::take(&place.store, &[(2, 22), (term, 33)].into(), takeover)
-            .map_err(|why| why.to_string())
+        Claim::acquire(&fixture.store, &[(2, 22), (term, 33)].into(), takeover)
     };
     let first = take(0, false).unwrap();
-    assert!(take(1_000, true).unwrap_err().contains("is finished"));
+    assert_fails(take(1_000, true), "is finished");
     let renewed = take(2_000, false).unwrap();
-    assert_eq!(
-        (renewed.term(), renewed.begun_ms()),
-        (2_000, first.begun_ms())
-    );
-    assert_eq!(first.find(&place.store).unwrap().unwrap().term(), 2_000);
+    assert_eq!(renewed.term(), 2_000);
+    assert_eq!(renewed.started_ms(), first.started_ms());
+    assert_eq!(first.reload(&fixture.store).unwrap().unwrap().term(), 2_000);
 
-    place.chunk(0, 1, 1, "a");
-    let written = || {
-        (
-            place.store.read(layout::CLUSTER).unwrap(),
-            place.store.list(layout::NODES).unwrap().len(),
-        )
+    fixture.chunk(0, 1, 1, "a");
+    let contents = || {
+        let claim = fixture.store.read(layout::CLUSTER).unwrap();
+        (claim, fixture.store.list(layout::NODES).unwrap().len())
     };
-    let before = written();
+    let before = contents();
     // After a restart the map may be older than the fence.
     take(2_000, true).unwrap();
-    assert!(take(0, false).unwrap_err().contains("does not know"));
+    assert_fails(take(0, false), "does not know");
     for is_unfinished in [true, false] {
-        assert!(
-            take(3_000, is_unfinished)
-                .unwrap_err()
-                .contains("Set backup.to to an empty location on every node")
-        );
+        let advice = "Set backup.to to an empty location on every node";
+        assert_fails(take(3_000, is_unfinished), advice);
     }
-    assert_eq!(written(), before);
+    assert_eq!(contents(), before);
 }
 
 #[test]
-fn only_its_owner_may_read_a_backup() {
-    let place = Place::new();
-    let chunk = place.chunk(0, 1, 1, "a");
-    place.store.put_if_absent(&chunk, Bytes::new()).unwrap();
-    assert_eq!(place.indexes(), Ok(vec![0, 1]));
+fn backup_is_readable_only_by_its_owner() {
+    let fixture = Fixture::new();
+    let chunk = fixture.chunk(0, 1, 1, "a");
+    fixture.store.put_if_absent(&chunk, Bytes::new()).unwrap();
+    assert_eq!(fixture.indexes(), Ok(vec![0, 1]));
     for name in ["", "cluster", "group-0", &chunk] {
-        let about = std::fs::metadata(place.folder.path().join("backup").join(name));
-        assert_eq!(about.unwrap().permissions().mode() & 0o077, 0, "{name}");
+        let metadata = std::fs::metadata(fixture.dir.path().join("backup").join(name));
+        assert_eq!(metadata.unwrap().permissions().mode() & 0o077, 0, "{name}");
     }
 }
 
 #[test]
-fn moments_are_read_as_people_spell_them() {
+fn restore_point_accepts_common_formats() {
     let at_ms = 1_788_250_500_000;
     for text in [
         "2026-09-01T08:15:00Z",
@@ -285,11 +272,8 @@ fn moments_are_read_as_people_spell_them() {
         "600s ago",
         "10 mins ago",
     ] {
-        assert_eq!(
-            restore_point::read(text, at_ms + 600_000),
-            Some(at_ms),
-            "{text}"
-        );
+        let parsed = restore_point::read(text, at_ms + 600_000);
+        assert_eq!(parsed, Some(at_ms), "{text}");
     }
     for text in [
         "",
@@ -303,68 +287,61 @@ fn moments_are_read_as_people_spell_them() {
 }
 
 #[test]
-fn a_damaged_head_is_left_out() {
-    let place = Place::new();
-    place.chunk(0, 1, 100, "a");
-    place.store.put("heads/7", "half".into()).unwrap();
-    assert_eq!(place.spans(), [(0, 100)]);
+fn damaged_head_is_skipped() {
+    let fixture = Fixture::new();
+    fixture.chunk(0, 1, 100, "a");
+    fixture.store.put("heads/7", "half".into()).unwrap();
+    assert_eq!(fixture.spans(), [(0, 100)]);
     assert_eq!(
-        place.backup().damaged_heads,
+        fixture.backup().damaged_heads,
         ["heads/7 is damaged: it is truncated"]
     );
-    let later = place.chunk(2, 3, 200, "a");
-    let listed = place
+    let later = fixture.chunk(2, 3, 200, "a");
+    let listing = fixture
         .store
         .list_after("group-0", &layout::before_chunk(2))
         .unwrap();
-    assert!(listed.len() == 1 && later.ends_with(&listed[0].0));
+    assert!(listing.len() == 1 && later.ends_with(&listing[0].0));
 }
 
 #[test]
 fn encrypted_backup_opens_only_with_its_key() {
-    let folder = tempfile::tempdir().unwrap();
-    let open = |place: &str, digit: &str| {
+    let dir = tempfile::tempdir().unwrap();
+    let open = |name: &str, digit: &str| {
         let mut config = BackupConfig {
-            to: folder.path().join(place).display().to_string(),
+            to: dir.path().join(name).display().to_string(),
             ..BackupConfig::default()
         };
         if !digit.is_empty() {
-            config.key_file = folder.path().join(digit);
+            config.key_file = dir.path().join(digit);
             std::fs::write(&config.key_file, digit.repeat(64) + "\r\n").unwrap();
         }
         Store::open(&config).unwrap()
     };
     let refusal = |store| Backup::of(store).err().unwrap().to_string();
     let store = open("encrypted", "a");
-    Claim::take(&store, &[(1, 11)].into(), Takeover::default()).unwrap();
+    Claim::acquire(&store, &[(1, 11)].into(), Takeover::default()).unwrap();
     store.put("drill", "a ticket secret".into()).unwrap();
     assert_eq!(store.read("drill").unwrap(), "a ticket secret");
-    let file = folder.path().join("encrypted/drill");
+    let file = dir.path().join("encrypted/drill");
     assert!(!String::from_utf8_lossy(&std::fs::read(&file).unwrap()).contains("secret"));
     std::fs::rename(&file, file.with_file_name("other")).unwrap();
-    assert!(
-        store
-            .read("other")
-            .unwrap_err()
-            .is::<crate::layout::Damage>()
-    );
+    assert!(store.read("other").unwrap_err().is::<layout::Damage>());
 
     assert!(refusal(open("encrypted", "b")).contains("another key"));
     assert!(refusal(open("encrypted", "")).contains("is encrypted"));
-    Claim::take(&open("plain", ""), &[(1, 11)].into(), Takeover::default()).unwrap();
+    Claim::acquire(&open("plain", ""), &[(1, 11)].into(), Takeover::default()).unwrap();
     assert!(refusal(open("plain", "a")).contains("is not encrypted"));
 }
 
 #[test]
-fn unusable_key_file_is_reported_under_its_own_key() {
+fn invalid_key_file_error_names_its_setting() {
     let empty = tempfile::NamedTempFile::new().unwrap();
     let config = BackupConfig {
         to: "backup".into(),
         key_file: empty.path().into(),
         ..BackupConfig::default()
     };
-    assert_eq!(
-        Store::configured(&config).err().unwrap().to_string(),
-        "backup.key_file"
-    );
+    let error = Store::configured(&config).err().unwrap();
+    assert_eq!(error.to_string(), "backup.key_file");
 }

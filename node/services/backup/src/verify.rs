@@ -7,17 +7,18 @@ use anyhow::ensure;
 use cluster::types::GroupId;
 
 use crate::playback::Playback;
-use crate::{Backup, Span, Start, moment};
+use crate::{Backup, Span, Start, format_time};
 
-/// What was found in a backup.
+/// The result of verifying a backup.
 #[derive(Clone, Debug, Default)]
 pub struct Verdict {
     pub groups: usize,
     pub entries: u64,
     pub snapshots: u64,
     pub digests: u64,
+    /// The time ranges that can be restored.
     pub spans: Vec<Span>,
-    /// Damaged objects and missing entries, in words.
+    /// Descriptions of damaged objects and missing entries.
     pub holes: Vec<String>,
     /// The groups that a new snapshot would repair.
     pub repairs: Vec<GroupId>,
@@ -29,20 +30,20 @@ pub async fn verify(backup: &Backup) -> anyhow::Result<Verdict> {
     for group in backup.groups() {
         let before = verdict.clone();
         while let Err(error) = verify_group(&backup, group, &mut verdict).await {
-            if !backup.set_aside(&error) {
+            if !backup.exclude(&error) {
                 return Err(error);
             }
             verdict = before.clone();
         }
         verdict.groups += 1;
         let history = backup.history(group)?;
-        verdict.holes.extend(history.missing(group));
+        verdict.holes.extend(history.hole(group));
         verdict
             .repairs
             .extend(history.needs_snapshot().then_some(group));
     }
     verdict.holes.extend(backup.damage());
-    match backup.moments() {
+    match backup.restore_points() {
         Ok(spans) => verdict.spans = spans,
         Err(error) if verdict.holes.is_empty() => return Err(error),
         Err(_) => {}
@@ -57,16 +58,16 @@ async fn verify_group(
 ) -> anyhow::Result<()> {
     let history = backup.history(group)?;
     let starts = history.starts();
-    // The digest that the replay so far has come to, where the next start is.
-    let mut reached = None;
+    // The digest that the replay reached at the next start, whose snapshot must match it.
+    let mut expected = None;
     for (at, start) in starts.iter().enumerate() {
         let next = starts.get(at + 1).map(Start::first);
-        let mut stretch = *start;
-        stretch.end = next.map_or(start.end, |next| next.min(start.end));
-        let mut playback = Playback::begin(backup, group, &stretch).await?;
-        if let Some(reached) = reached.take() {
+        let mut segment = *start;
+        segment.end = next.map_or(start.end, |next| next.min(start.end));
+        let mut playback = Playback::begin(backup, group, &segment).await?;
+        if let Some(expected) = expected.take() {
             ensure!(
-                playback.digest().await? == reached,
+                playback.digest().await? == expected,
                 "group {group}: the snapshot at entry {} does not match the state replayed \
                  from the log",
                 playback.index
@@ -89,7 +90,7 @@ async fn verify_group(
                     "group {group} is missing log entries {first} to {last}: {cause}"
                 ));
             }
-            _ => reached = Some(playback.digest().await?),
+            _ => expected = Some(playback.digest().await?),
         }
     }
     Ok(())
@@ -104,8 +105,8 @@ impl fmt::Display for Verdict {
             self.groups, self.snapshots, self.entries, self.digests
         )?;
         for span in &self.spans {
-            let (from, until) = (moment(span.from_ms), moment(span.until_ms));
-            write!(f, "\ncan be restored: {from} to {until}")?;
+            let (from, to) = (format_time(span.from_ms), format_time(span.until_ms));
+            write!(f, "\ncan be restored: {from} to {to}")?;
         }
         self.holes.iter().try_for_each(|hole| write!(f, "\n{hole}"))
     }

@@ -1,4 +1,4 @@
-//! Finished events outside memory: their files, what is noted of them, and the round that puts them to rest.
+//! Offloads finished events from memory to files. A small summary of each, its [`ArchiveNote`], stays in memory.
 
 mod files;
 pub mod retention;
@@ -16,22 +16,25 @@ use cluster::Cluster;
 use domain::Sale;
 use domain::schedule::Schedule;
 
-use self::files::Folder;
+use self::files::Directory;
 use self::retention::Expiries;
 use self::vault::VaultNote;
 use crate::attention::Counts;
 use crate::summary::SaleSummary;
 
-/// The longest time between two rounds. An event that was loaded for a read leaves memory again within two visits.
-const ROUND_MAX: Duration = Duration::from_secs(30);
-/// A visit wakes a sale, so more sales than this take turns.
-const SALES_PER_ROUND: usize = 1_000;
-/// The life of a note whose figures still change with time.
-const NOTE_LIFE_MS: u64 = 3_600_000;
-/// What has not changed in this time never will.
-const FOR_EVER_MS: u64 = 100 * 365 * 86_400_000;
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::run as go_rounds;
 
-/// What the parts of a node that look at every event need of one that rests.
+/// The longest interval between two rounds. An event that was loaded for a read is offloaded again within two visits.
+const ROUND_MAX: Duration = Duration::from_secs(30);
+/// A visit wakes the sale's actor, so any further sales wait for a later round.
+const SALES_PER_ROUND: usize = 1_000;
+/// The lifetime of a note whose summary still changes over time.
+const NOTE_TTL_MS: u64 = 3_600_000;
+/// A summary that would be the same this far ahead is final.
+const CENTURY_MS: u64 = 100 * 365 * 86_400_000;
+
+/// The data that lets a scan of all events skip loading an archived one.
 pub struct ArchiveNote {
     pub figures: SaleSummary,
     pub test_mode: bool,
@@ -47,19 +50,19 @@ pub struct ArchiveNote {
 impl ArchiveNote {
     /// Returns the sale's schedule, or `None` if it needs one because only its policy has a start.
     pub fn schedule_of(sale: &Sale) -> Option<Schedule> {
-        sale.desk()
+        sale.after_sale_header()
             .schedule
             .or(sale.event_starts_ms().is_none().then(Schedule::default))
     }
 }
 
 #[derive(Debug)]
-pub struct DirectoryArchive(Folder);
+pub struct DirectoryArchive(Directory);
 
 impl DirectoryArchive {
-    /// Takes a folder for this process, and removes what an earlier one has left in it.
+    /// Opens a directory for this process's exclusive use, and deletes any files left by an earlier process.
     pub fn open(path: &Path) -> io::Result<DirectoryArchive> {
-        Folder::open(path).map(DirectoryArchive)
+        Directory::open(path).map(DirectoryArchive)
     }
 }
 
@@ -69,11 +72,11 @@ impl Archive for DirectoryArchive {
     }
 
     fn note(&self, sale: &Sale, now_ms: u64) -> Note {
-        let figures = SaleSummary::of(sale, now_ms);
-        let is_final = figures == SaleSummary::of(sale, now_ms + FOR_EVER_MS);
+        let summary = SaleSummary::of(sale, now_ms);
+        let is_final = summary == SaleSummary::of(sale, now_ms + CENTURY_MS);
         let till_times = || sale.all_till_entries().map(|entry| entry.at_ms);
-        let noted = ArchiveNote {
-            figures,
+        let content = ArchiveNote {
+            figures: summary,
             test_mode: sale.rules().test_mode,
             schedule: ArchiveNote::schedule_of(sale),
             attention: crate::attention::counts(sale, now_ms),
@@ -83,21 +86,21 @@ impl Archive for DirectoryArchive {
             till_period_ms: till_times().min().zip(till_times().max()),
         };
         Note {
-            content: Box::new(noted),
+            content: Box::new(content),
             until_ms: if is_final {
                 u64::MAX
             } else {
-                now_ms + NOTE_LIFE_MS
+                now_ms + NOTE_TTL_MS
             },
         }
     }
 }
 
-/// Puts finished sales to rest for as long as there are sales. A rush has the processors first.
-pub async fn go_rounds(sales: Weak<Sales>, cluster: Cluster, rest_after: Duration) {
+/// Periodically archives finished sales until `sales` is dropped. Pauses during peak load to spare the CPU.
+pub async fn run(sales: Weak<Sales>, cluster: Cluster, archive_after: Duration) {
     let mut unvisited = Vec::new();
     loop {
-        tokio::time::sleep(rest_after.min(ROUND_MAX)).await;
+        tokio::time::sleep(archive_after.min(ROUND_MAX)).await;
         let Some(sales) = sales.upgrade() else { return };
         if !sales.rush().is_on() {
             if unvisited.is_empty() {

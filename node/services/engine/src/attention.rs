@@ -1,11 +1,11 @@
-//! Counts what an operator should look at in one event.
+//! Counts the items in one event that need an operator's attention.
 
 use domain::Sale;
 use domain::rejection::Phase;
 use onsale_auth::role::Right;
 use onsale_auth::role::Right::{ReadEvents, ReadMoney, ReadOrders};
 
-/// Each kind of matter with the right that its reader needs, the most urgent first.
+/// Each kind of item with the permission needed to see it, most urgent first.
 pub const KINDS: [(&str, Right); 9] = [
     ("frozen", ReadEvents),
     ("unmatched_money", ReadMoney),
@@ -18,13 +18,13 @@ pub const KINDS: [(&str, Right); 9] = [
     ("paused", ReadEvents),
 ];
 
-/// The matters of a sale, in the sequence of `KINDS`.
+/// The number of items of each kind, in the order of `KINDS`.
 pub type Counts = [u64; KINDS.len()];
 
-/// Counts the matters of a sale that is not frozen.
+/// Counts the items of a sale that is not frozen.
 pub fn counts(sale: &Sale, now_ms: u64) -> Counts {
-    let (payments, office) = (sale.payment_counts(), sale.office_counts(now_ms));
-    let shut = sale
+    let (payments, after_sale) = (sale.payment_counts(), sale.after_sale_counts(now_ms));
+    let paused_room = sale
         .room()
         .filter(|room| room.is_paused() && sale.phase_at(now_ms) != Phase::Closed);
     [
@@ -32,10 +32,10 @@ pub fn counts(sale: &Sale, now_ms: u64) -> Counts {
         payments.unmatched.into(),
         payments.owing.into(),
         sale.debts().count() as u64,
-        office.set_aside.into(),
-        office.overdue_leases.into(),
-        office.unusual.into(),
-        shut.map_or(0, |room| room.census().waiting),
+        after_sale.set_aside.into(),
+        after_sale.overdue_leases.into(),
+        after_sale.unusual.into(),
+        paused_room.map_or(0, |room| room.census().waiting),
         (sale.phase_at(now_ms) == Phase::Paused).into(),
     ]
 }

@@ -1,5 +1,5 @@
-//! The catalogue: each event's description from the cluster map, with figures from its sale. Partners' `SearchEvents` and
-//! `/v1/catalogue` both search it.
+//! The event catalogue, which joins each event's description in the cluster map with a summary of its sale. It serves
+//! both the `SearchEvents` rpc and `/v1/catalogue`.
 
 mod facets;
 mod search;
@@ -26,27 +26,30 @@ use crate::routing::peer::{Reader, event_at_peer};
 use crate::routing::{EventEntry, Owner, Router};
 use crate::summary::SaleSummary;
 
-pub use self::search::Fault;
+pub use self::search::InvalidField;
 
-/// Figures are read again after this, so that searches cost the sales the same however many there are.
-const FRESH: Duration = Duration::from_secs(2);
-/// A search goes on without the figures that it has not got by then.
-const READ_LIMIT: Duration = Duration::from_secs(2);
-const READS_AT_ONCE: usize = 32;
-/// Most gRPC libraries take 4 MiB.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{InvalidField as Fault, full_event as whole};
+
+/// Summaries are cached, so that the load on the sales does not grow with the number of searches.
+const CACHE_TTL: Duration = Duration::from_secs(2);
+/// A search proceeds without the summaries that take longer than this to read.
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
+const CONCURRENT_READS: usize = 32;
+/// Most gRPC libraries limit a message to 4 MiB.
 const PAGE_BYTES_MAX: usize = 3 << 20;
 
-/// An event, with its figures if they could be read.
-type Found = (EventEntry, Option<SaleSummary>);
-/// The figures of each sale for a channel or for staff, and when they were asked for.
-type Known = BTreeMap<(SaleId, Option<ChannelId>), (Instant, Option<SaleSummary>)>;
+/// A matching event, with its summary if that could be read.
+type Hit = (EventEntry, Option<SaleSummary>);
+/// Each sale's summary as a channel or staff (`None`) see it, and when it was read.
+type Cache = BTreeMap<(SaleId, Option<ChannelId>), (Instant, Option<SaleSummary>)>;
 
 #[derive(Default)]
 pub struct Catalogue {
-    known: Mutex<Known>,
+    cache: Mutex<Cache>,
 }
 
-/// Who searches, and when. The default is a member of staff.
+/// The caller and time of a search. The default is a member of staff.
 #[derive(Clone, Copy, Default)]
 pub struct Viewer {
     pub partner: Option<Reader>,
@@ -55,52 +58,50 @@ pub struct Viewer {
 }
 
 impl Catalogue {
-    /// Returns one page of the events that match, of those that `may_know` lets through.
+    /// Returns one page of the events that match the request and pass `is_visible`.
     pub async fn search(
         &self,
         router: &dyn Router,
         request: &SearchEventsRequest,
         viewer: Viewer,
-        may_know: impl Fn(&EventEntry) -> bool,
-    ) -> Result<SearchEventsResponse, Fault> {
-        let mut search = Search::read(request, viewer.now_ms)?;
+        is_visible: impl Fn(&EventEntry) -> bool,
+    ) -> Result<SearchEventsResponse, InvalidField> {
+        let mut search = Search::parse(request, viewer.now_ms)?;
         if request.bought_with_event_id != 0 {
             let event = SaleId(request.bought_with_event_id);
             search.ranking = Some(also_bought(router, event, viewer).await.unwrap_or_default());
         }
         let mut entries = router.events_after(SaleId(0), usize::MAX);
-        entries.retain(|entry| may_know(entry) && search.fits_description(entry));
-        let figures = self.figures(router, &entries, viewer.partner).await;
-        let mut found: Vec<Found> = entries.into_iter().zip(figures).collect();
-        found.retain(|(entry, figures)| {
-            search.fits_words(entry, figures.as_ref()) && search.fits_days(entry, figures.as_ref())
+        entries.retain(|entry| is_visible(entry) && search.matches_entry(entry));
+        let summaries = self.summaries(router, &entries, viewer.partner).await;
+        let mut hits: Vec<Hit> = entries.into_iter().zip(summaries).collect();
+        hits.retain(|(entry, summary)| {
+            search.matches_words(entry, summary.as_ref())
+                && search.matches_days(entry, summary.as_ref())
         });
-        let unread = found
-            .iter()
-            .filter(|(_, figures)| figures.is_none())
-            .count();
-        found.retain(|(_, figures)| search.fits_figures(figures.as_ref()));
-        found.sort_by_cached_key(|(entry, figures)| search.rank(entry, figures.as_ref()));
+        let unread = hits.iter().filter(|(_, summary)| summary.is_none()).count();
+        hits.retain(|(_, summary)| search.matches_summary(summary.as_ref()));
+        hits.sort_by_cached_key(|(entry, summary)| search.rank(entry, summary.as_ref()));
         let mut performances = BTreeMap::new();
         if request.one_per_series {
-            performances = keep_one_per_series(&mut found);
+            performances = keep_one_per_series(&mut hits);
         }
 
         let mut response = SearchEventsResponse {
-            total: found.len() as u32,
+            total: hits.len() as u32,
             events_unread: unread as u32,
             ..SearchEventsResponse::default()
         };
         if request.with_facets {
-            facets::add(&mut response, &found);
+            facets::add(&mut response, &hits);
         }
         let mut bytes = 0;
-        let page = found.into_iter().skip(search.skip).take(search.page_size);
-        let events = page.map(|(entry, figures)| {
+        let page = hits.into_iter().skip(search.skip).take(search.page_size);
+        let events = page.map(|(entry, summary)| {
             let count = performances.get(&entry.sale).copied();
             Event {
                 performances: count.unwrap_or(request.one_per_series.into()),
-                ..whole(entry, figures)
+                ..full_event(entry, summary)
             }
         });
         response.events.extend(events.take_while(|event| {
@@ -114,58 +115,61 @@ impl Catalogue {
         Ok(response)
     }
 
-    async fn figures(
+    async fn summaries(
         &self,
         router: &dyn Router,
         entries: &[EventEntry],
         reader: Option<Reader>,
     ) -> Vec<Option<SaleSummary>> {
         let channel = reader.map(|reader| reader.channel);
-        let mut known = self.known.lock().await;
-        known.retain(|_, (at, _)| at.elapsed() < FRESH);
+        let mut cache = self.cache.lock().await;
+        cache.retain(|_, (at, _)| at.elapsed() < CACHE_TTL);
         let sales = entries.iter().map(|entry| entry.sale);
         let missing: Vec<SaleId> = sales
-            .filter(|sale| !known.contains_key(&(*sale, channel)))
+            .filter(|sale| !cache.contains_key(&(*sale, channel)))
             .collect();
-        let until = Instant::now() + READ_LIMIT;
+        let deadline = Instant::now() + READ_TIMEOUT;
         let reads = stream::iter(missing).map(|sale| async move {
-            let figures = timeout_at(until, read(router, sale, reader, until)).await;
-            ((sale, channel), (Instant::now(), figures.ok().flatten()))
+            let summary = timeout_at(deadline, read_summary(router, sale, reader, deadline)).await;
+            ((sale, channel), (Instant::now(), summary.ok().flatten()))
         });
-        known.extend(
+        cache.extend(
             reads
-                .buffer_unordered(READS_AT_ONCE)
+                .buffer_unordered(CONCURRENT_READS)
                 .collect::<Vec<_>>()
                 .await,
         );
         entries
             .iter()
-            .map(|entry| known.get(&(entry.sale, channel))?.1.clone())
+            .map(|entry| cache.get(&(entry.sale, channel))?.1.clone())
             .collect()
     }
 }
 
-/// Keeps each series' first performance that is not sold out, and returns how many each of those stands for.
-fn keep_one_per_series(found: &mut Vec<Found>) -> BTreeMap<SaleId, u32> {
+/// Keeps one performance of each series, preferring the first that is not sold out. Returns the number of hits that
+/// each retained performance represents.
+fn keep_one_per_series(hits: &mut Vec<Hit>) -> BTreeMap<SaleId, u32> {
     let mut series: BTreeMap<u64, (SaleId, bool, u32)> = BTreeMap::new();
-    for (entry, figures) in found.iter() {
+    for (entry, summary) in hits.iter() {
         let Some(id) = entry.series_id else { continue };
-        let sold_out = figures.as_ref().is_some_and(|figures| figures.sold_out);
-        let (kept, kept_is_sold_out, count) = series.entry(id).or_insert((entry.sale, sold_out, 0));
-        if *kept_is_sold_out && !sold_out {
-            (*kept, *kept_is_sold_out) = (entry.sale, false);
+        let sold_out = summary.as_ref().is_some_and(|summary| summary.sold_out);
+        let (chosen, chosen_sold_out, count) =
+            series.entry(id).or_insert((entry.sale, sold_out, 0));
+        if *chosen_sold_out && !sold_out {
+            (*chosen, *chosen_sold_out) = (entry.sale, false);
         }
         *count += 1;
     }
-    let kept: BTreeMap<_, _> = series
+    let counts: BTreeMap<_, _> = series
         .into_values()
         .map(|(sale, _, count)| (sale, count))
         .collect();
-    found.retain(|(entry, _)| entry.series_id.is_none() || kept.contains_key(&entry.sale));
-    kept
+    hits.retain(|(entry, _)| entry.series_id.is_none() || counts.contains_key(&entry.sale));
+    counts
 }
 
-/// A partner that is limited to one organiser learns only from that organiser's orders.
+/// Returns other events that this event's buyers bought. For a partner that is restricted to one organiser, only that
+/// organiser's orders count.
 async fn also_bought(router: &dyn Router, event: SaleId, viewer: Viewer) -> Option<Vec<SaleId>> {
     let (bound, organiser) = (viewer.partner?.bound, router.event(event)?.organiser);
     if !bound.knows(&organiser) {
@@ -181,24 +185,24 @@ async fn also_bought(router: &dyn Router, event: SaleId, viewer: Viewer) -> Opti
     router.also_bought()?.with(event, scope).await
 }
 
-/// Reads this node's replica, or asks the leader where there is none.
-async fn read(
+/// Reads the summary from the local replica, or from the leader if no local replica has caught up.
+async fn read_summary(
     router: &dyn Router,
     sale: SaleId,
     reader: Option<Reader>,
-    until: Instant,
+    deadline: Instant,
 ) -> Option<SaleSummary> {
     match (router.replica(sale), router.keeper(sale)) {
         (Some(replica), _) if router.has_caught_up(&replica) => {
             let channel = reader.map(|reader| reader.channel);
             let read = replica.read_or_note(
                 move |sale, now_ms| SaleSummary::for_channel(sale, channel, now_ms),
-                |noted: &ArchiveNote| Some(noted.figures.clone()),
+                |note: &ArchiveNote| Some(note.figures.clone()),
             );
             read.await.ok()
         }
         (_, Owner::There(channel)) => {
-            let mut event = event_at_peer(channel, sale, reader, until).await?;
+            let mut event = event_at_peer(channel, sale, reader, deadline).await?;
             // During an upgrade, the leader may not know all-in prices yet.
             if let Some(prices) = &mut event.prices
                 && prices.all_in_most == 0
@@ -238,16 +242,16 @@ pub fn described(entry: EventEntry) -> Event {
     }
 }
 
-/// Returns an event with its listing and its figures.
-pub fn whole(entry: EventEntry, figures: Option<SaleSummary>) -> Event {
+/// Returns an event with its listing and its sale's summary.
+pub fn full_event(entry: EventEntry, summary: Option<SaleSummary>) -> Event {
     let listing = entry.listing.as_deref().map(listing);
     let mut event = described(entry);
     event.listing = listing.map(|listing| Listing {
         zone: event.time_zone.clone(),
         ..listing
     });
-    match figures {
-        Some(figures) => figures.add_to(event),
+    match summary {
+        Some(summary) => summary.add_to(event),
         None => event,
     }
 }

@@ -1,8 +1,9 @@
-//! The node's one clock, which decides when a reading of the system clock may be believed. `clock_sync` feeds it.
+//! The node's clock, which decides when to trust the system clock. `clock_sync` supplies the readings.
 //!
-//! Its *confirmed* time stamps the log and drives all that cannot be undone. After a long gap, that time continues from
-//! where it was, until peers, a synchronised kernel clock or an operator confirm the new one. The *apparent* time
-//! follows the gap at once. It serves callers' keys, signatures, and credentials that must not be revived.
+//! The *confirmed* time stamps the log and drives everything irreversible. If the system clock jumps, or the node was
+//! down for long, the confirmed time ignores that *gap* and is *provisional* until peers, a synchronised kernel clock
+//! or an operator confirm the new time. The *apparent* time includes the gap immediately. It is used for idempotency
+//! keys, signatures, and credentials that must stay expired.
 
 pub(crate) mod kernel;
 #[cfg(test)]
@@ -15,7 +16,7 @@ use std::time::Duration;
 use actors::clock::{Clock, DisciplinedClock, Gap, believes_own_clock, median_ms};
 use cluster::components::WallClock;
 use onsale_api::responses::ClockState;
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -25,22 +26,22 @@ const LOG_TARGET: &str = "onsale::clock";
 const AGREE_MS: u64 = 5_000;
 /// A smaller difference is slewed, and is no reason to doubt the time.
 const NEAR_MS: u64 = 60_000;
-/// The allowed error of an operator's time, and the shortest gap that holds are carried across.
-const ROUGH_MS: u64 = 300_000;
+/// The tolerance for a time that an operator states. Also the shortest gap by which holds are extended.
+const TOLERANCE_MS: u64 = 300_000;
 /// The longest gap that needs no confirmation, such as that of a reboot.
 const SHORT_GAP_MS: u64 = 1_800_000;
-/// A running node believes an unsynchronised jump only after this long.
+/// Without time synchronisation, a running node accepts a jump only after it has lasted this long.
 const STEADY: Duration = Duration::from_secs(20);
 
 pub struct NodeClock {
     system: Arc<dyn WallClock>,
     confirmed: Arc<DisciplinedClock>,
-    judgement: Mutex<Judgement>,
-    /// Whether the apparent time is the system's. This and the next field spare requests the lock.
+    inner: Mutex<Inner>,
+    /// Whether the apparent time is the system time. This field and the next let requests avoid the lock.
     uses_system: AtomicBool,
-    /// No later time lies before a gap.
+    /// Only times before this can precede the last gap. It is 0 if there is no gap.
     gap_from_ms: AtomicU64,
-    /// Signals that the mark should be written at once.
+    /// Signals that the [`Mark`] should be saved immediately.
     pub(crate) changed: Notify,
 }
 
@@ -62,7 +63,7 @@ impl Status {
     }
 }
 
-/// What survives a restart. The log alone would not do, because an idle node writes none.
+/// A checkpoint of the clock that survives restarts. The log is not enough, because an idle node appends nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Mark {
     pub confirmed_ms: u64,
@@ -79,33 +80,34 @@ pub(crate) struct Readings {
     pub voters: usize,
     /// The clocks of the other nodes, such as standbys.
     pub others_ms: Vec<u64>,
-    /// The last stamp in the log, or 0 if it has none. It is read only if the clock cannot be set without it.
+    /// The last timestamp in the log, or 0 if there is none. It is read only if the clock cannot be set without it.
     pub log_ms: Option<u64>,
     /// The times at which events open, close, start or end. They are read only while the time is unconfirmed.
     pub schedule_ms: Vec<u64>,
 }
 
 #[derive(Default)]
-struct Judgement {
+struct Inner {
     mark_ms: Option<u64>,
     /// The log's time, while the clocks are behind it and there is no mark. The confirmed time does not start from it,
     /// because earlier releases could leave one event far ahead of the others.
     log_ahead_ms: Option<u64>,
     provisional_since_ms: Option<u64>,
-    /// Whether the time has been confirmed since the start, and whether a second clock has agreed with it.
+    /// Whether the time has been confirmed since startup.
     was_confirmed: bool,
+    /// Whether a second clock has agreed with the time since startup.
     was_witnessed: bool,
     /// Whether the previous run ended in provisional time.
-    resumed_doubt: bool,
+    was_provisional: bool,
     /// Whether an event opens, closes, starts or ends in the gap.
-    has_eventful_gap: bool,
+    gap_affects_events: bool,
     events_ahead: Vec<u64>,
     /// The part of a gap that was crossed without confirmation, for callers of a cluster at an old log level.
-    lent_ms: u64,
+    skipped_ms: u64,
     disagrees: bool,
     /// The proposed time minus the confirmed one.
     offset_ms: i64,
-    /// An offset that has stayed the same since that instant.
+    /// The current offset, and since when it has been stable.
     steady: Option<(i64, Instant)>,
     gap: Option<Gap>,
 }
@@ -113,17 +115,17 @@ struct Judgement {
 impl NodeClock {
     pub fn new(system: Arc<dyn WallClock>) -> NodeClock {
         let confirmed = Arc::new(DisciplinedClock::new(system.now_ms()));
-        NodeClock::around(confirmed, system)
+        NodeClock::wrapping(confirmed, system)
     }
 
-    pub(crate) fn around(
+    pub(crate) fn wrapping(
         confirmed: Arc<DisciplinedClock>,
         system: Arc<dyn WallClock>,
     ) -> NodeClock {
         NodeClock {
             system,
             confirmed,
-            judgement: Mutex::default(),
+            inner: Mutex::default(),
             uses_system: AtomicBool::new(true),
             gap_from_ms: AtomicU64::new(0),
             changed: Notify::new(),
@@ -131,68 +133,69 @@ impl NodeClock {
     }
 
     pub fn status(&self) -> Status {
-        let judgement = self.lock();
+        let inner = self.lock();
         let state = if !self.is_set() {
             ClockState::Starting
-        } else if judgement.provisional_since_ms.is_some() {
+        } else if inner.provisional_since_ms.is_some() {
             ClockState::Provisional
-        } else if judgement.disagrees {
+        } else if inner.disagrees {
             ClockState::Disagrees
         } else {
             ClockState::Confirmed
         };
         Status {
             state,
-            disagrees: judgement.disagrees,
+            disagrees: inner.disagrees,
             system_ms: self.system_ms(),
-            proposed_ms: self.proposed_ms(&judgement),
+            proposed_ms: self.proposed_ms(&inner),
             confirmed_ms: self.confirmed_ms(),
         }
     }
 
-    /// Ends a provisional time. Returns false, and changes nothing, unless the operator's time is the proposed one.
+    /// Confirms a provisional time. Returns false, and changes nothing, unless the operator's time is near the proposed
+    /// one.
     pub fn confirm(&self, stated_ms: u64) -> bool {
-        let mut judgement = self.lock();
-        let proposed_ms = self.proposed_ms(&judgement);
-        let is_right = self.is_set() && stated_ms.abs_diff(proposed_ms) <= ROUGH_MS;
-        if is_right && judgement.provisional_since_ms.is_some() {
-            self.accept(&mut judgement, proposed_ms, "an operator");
+        let mut inner = self.lock();
+        let proposed_ms = self.proposed_ms(&inner);
+        let matches = self.is_set() && stated_ms.abs_diff(proposed_ms) <= TOLERANCE_MS;
+        if matches && inner.provisional_since_ms.is_some() {
+            self.accept(&mut inner, proposed_ms, "an operator");
         }
-        is_right
+        matches
     }
 
-    /// Returns the events on this node that a wrong clock has left ahead.
+    /// Returns the local events whose timestamps are in the future because of a wrong clock.
     pub fn events_ahead(&self) -> Vec<u64> {
         self.lock().events_ahead.clone()
     }
 
-    /// Takes the ID and the last stamp of each event on this node.
+    /// Updates `events_ahead` from the ID and last timestamp of each local event.
     pub(crate) fn compare_events(&self, stamps: &[(u64, u64)]) {
-        let limit_ms = self.confirmed_ms().saturating_add(ROUGH_MS);
+        let limit_ms = self.confirmed_ms().saturating_add(TOLERANCE_MS);
         let ahead = stamps.iter().filter(|(_, at_ms)| *at_ms > limit_ms);
         self.lock().events_ahead = ahead.map(|(id, _)| *id).collect();
     }
 
-    /// Takes the mark of the previous run.
+    /// Restores the mark that the previous run saved.
     pub(crate) fn resume(&self, mark: Mark) {
-        let mut judgement = self.lock();
-        judgement.mark_ms = Some(mark.confirmed_ms);
-        judgement.provisional_since_ms = mark.provisional_since_ms;
-        judgement.resumed_doubt = mark.provisional_since_ms.is_some();
-        if !follows(self.system_ms(), mark.confirmed_ms) {
+        let mut inner = self.lock();
+        inner.mark_ms = Some(mark.confirmed_ms);
+        inner.provisional_since_ms = mark.provisional_since_ms;
+        inner.was_provisional = mark.provisional_since_ms.is_some();
+        if !is_short_gap(self.system_ms(), mark.confirmed_ms) {
             self.confirmed.step(mark.confirmed_ms);
         }
     }
 
     pub(crate) fn mark(&self) -> Option<Mark> {
-        let judgement = self.lock();
-        (self.is_set() && judgement.log_ahead_ms.is_none()).then(|| Mark {
-            confirmed_ms: self.confirmed_ms().saturating_sub(judgement.lent_ms),
-            provisional_since_ms: judgement.provisional_since_ms,
+        let inner = self.lock();
+        (self.is_set() && inner.log_ahead_ms.is_none()).then(|| Mark {
+            confirmed_ms: self.confirmed_ms().saturating_sub(inner.skipped_ms),
+            provisional_since_ms: inner.provisional_since_ms,
         })
     }
 
-    /// Compares the readings with the confirmed time, and slews, steps or doubts it.
+    /// Compares the readings with the confirmed time, and slews it, steps it or marks it provisional.
     pub(crate) fn observe(&self, readings: &Readings) {
         let Some(median_ms) = median_ms(readings.voters_ms.clone(), readings.voters) else {
             return;
@@ -200,19 +203,19 @@ impl NodeClock {
         if believes_own_clock() {
             return self.confirmed.follow(median_ms);
         }
-        let judgement = &mut *self.lock();
+        let inner = &mut *self.lock();
         let witness = readings.witness(median_ms);
         let expected_ms = if self.is_set() {
-            let confirmed_ms = self.confirmed_ms().saturating_sub(judgement.lent_ms);
-            Some(judgement.log_ahead_ms.unwrap_or(confirmed_ms))
+            let confirmed_ms = self.confirmed_ms().saturating_sub(inner.skipped_ms);
+            Some(inner.log_ahead_ms.unwrap_or(confirmed_ms))
         } else {
-            judgement.last_known_ms(readings, median_ms, witness.is_some())
+            inner.last_known_ms(readings, median_ms, witness.is_some())
         };
         let Some(expected_ms) = expected_ms else {
             return;
         };
         let voters_ms = readings.voters_ms.iter().copied();
-        let is_restart = |ms: u64| !judgement.was_confirmed && follows(ms, expected_ms);
+        let is_restart = |ms: u64| !inner.was_confirmed && is_short_gap(ms, expected_ms);
         let closest_ms = voters_ms
             .clone()
             .min_by_key(|ms| (!is_restart(*ms), ms.abs_diff(expected_ms)));
@@ -221,34 +224,35 @@ impl NodeClock {
         let (is_restart, distance_ms) =
             (is_restart(proposed_ms), proposed_ms.abs_diff(expected_ms));
 
-        // One fast clock must not end everybody's sessions. Until two clocks have agreed, it may be the right one.
-        judgement.was_witnessed |= witness.is_some();
+        // A single fast clock must not expire all sessions. Until two clocks have agreed, though, it may be the correct
+        // one.
+        inner.was_witnessed |= witness.is_some();
         let credible = voters_ms
-            .filter(|ms| !judgement.was_witnessed || ms.saturating_sub(proposed_ms) <= ROUGH_MS);
+            .filter(|ms| !inner.was_witnessed || ms.saturating_sub(proposed_ms) <= TOLERANCE_MS);
         self.confirmed.hear(credible.fold(proposed_ms, u64::max));
-        judgement.compare(readings.own_ms, proposed_ms);
+        inner.check_agreement(readings.own_ms, proposed_ms);
 
-        let is_steady = judgement.is_steady(difference(proposed_ms, expected_ms));
-        let is_synchronised = readings.is_synchronised && !judgement.disagrees;
-        // A node that is silent may be the one whose clock did not jump. Neither its loss nor a restart ends a doubt.
+        let is_steady = inner.is_steady(difference(proposed_ms, expected_ms));
+        let is_synchronised = readings.is_synchronised && !inner.disagrees;
+        // An unreachable node may have the only correct clock, so neither losing it nor restarting confirms the time.
         let agreeing = readings
             .voters_ms
             .iter()
             .filter(|ms| ms.abs_diff(proposed_ms) <= AGREE_MS);
         let is_unanimous = agreeing.count() == readings.voters;
-        let peers_suffice = if judgement.was_confirmed {
+        let peers_suffice = if inner.was_confirmed {
             is_unanimous && is_steady
         } else {
-            is_unanimous || !judgement.resumed_doubt
+            is_unanimous || !inner.was_provisional
         };
-        // A step back makes nothing due.
+        // Stepping backwards cannot trigger a deadline.
         let harmless_ms = if proposed_ms < expected_ms {
             SHORT_GAP_MS
         } else {
             NEAR_MS
         };
         let confirmed_by = match witness {
-            _ if judgement.was_confirmed && distance_ms <= AGREE_MS => None,
+            _ if inner.was_confirmed && distance_ms <= AGREE_MS => None,
             Some((_, by)) if is_synchronised || peers_suffice => Some(by),
             _ if is_restart || (is_steady && distance_ms <= harmless_ms) => {
                 Some("the last confirmed time")
@@ -256,37 +260,35 @@ impl NodeClock {
             _ => None,
         };
         if let Some(by) = confirmed_by {
-            self.accept(judgement, proposed_ms, by);
+            self.accept(inner, proposed_ms, by);
         } else if distance_ms <= NEAR_MS {
             self.confirmed.follow(proposed_ms);
-            self.end_doubt(judgement, "the last confirmed time");
+            self.leave_provisional(inner, "the last confirmed time");
         } else {
             let gap = expected_ms..=proposed_ms;
-            judgement.has_eventful_gap = readings.schedule_ms.iter().any(|ms| gap.contains(ms));
-            self.doubt(judgement, expected_ms, proposed_ms);
+            inner.gap_affects_events = readings.schedule_ms.iter().any(|ms| gap.contains(ms));
+            self.enter_provisional(inner, expected_ms, proposed_ms);
         }
-        judgement.offset_ms = difference(proposed_ms, self.confirmed_ms());
-        let uses_system = judgement.provisional_since_ms.is_none() && !judgement.disagrees;
+        inner.offset_ms = difference(proposed_ms, self.confirmed_ms());
+        let uses_system = inner.provisional_since_ms.is_none() && !inner.disagrees;
         self.uses_system.store(uses_system, Ordering::Relaxed);
     }
 
-    fn doubt(&self, judgement: &mut Judgement, expected_ms: u64, proposed_ms: u64) {
-        if !self.is_set() || judgement.provisional_since_ms.is_none() {
+    fn enter_provisional(&self, inner: &mut Inner, expected_ms: u64, proposed_ms: u64) {
+        if !self.is_set() || inner.provisional_since_ms.is_none() {
             tracing::warn!(
                 target: LOG_TARGET,
-                expected = moment_text(expected_ms),
-                proposed = moment_text(proposed_ms),
+                expected = time_text(expected_ms),
+                proposed = time_text(proposed_ms),
                 "the clock has jumped, so the time is provisional. Open sales continue, but deadlines and schedules \
                  ignore the gap. Correct the clock, or run `onsale ctl clock confirm` if it is right"
             );
             self.changed.notify_one();
         }
-        judgement.provisional_since_ms.get_or_insert(expected_ms);
-        let mut now_ms = expected_ms.saturating_add(judgement.lent_ms);
-        if judgement.log_ahead_ms.is_some() {
-            judgement
-                .log_ahead_ms
-                .take_if(|log_ms| *log_ms <= proposed_ms);
+        inner.provisional_since_ms.get_or_insert(expected_ms);
+        let mut now_ms = expected_ms.saturating_add(inner.skipped_ms);
+        if inner.log_ahead_ms.is_some() {
+            inner.log_ahead_ms.take_if(|log_ms| *log_ms <= proposed_ms);
             now_ms = now_ms.min(proposed_ms);
             if now_ms.abs_diff(self.confirmed_ms()) > NEAR_MS {
                 self.confirmed.step(now_ms);
@@ -295,66 +297,58 @@ impl NodeClock {
         self.confirmed.follow(now_ms);
     }
 
-    fn accept(&self, judgement: &mut Judgement, to_ms: u64, by: &str) {
+    fn accept(&self, inner: &mut Inner, to_ms: u64, by: &str) {
         let from_ms = if self.is_set() {
             self.confirmed_ms()
         } else {
-            judgement.mark_ms.unwrap_or(to_ms)
+            inner.mark_ms.unwrap_or(to_ms)
         };
-        // A jump while the node runs must not end the checkouts under way either.
-        let since_ms = judgement
+        // A jump while the node is running must not expire checkouts in progress either.
+        let since_ms = inner
             .was_confirmed
             .then_some(from_ms.saturating_sub(SHORT_GAP_MS));
-        let since_ms = since_ms
-            .into_iter()
-            .chain(judgement.provisional_since_ms)
-            .min();
+        let since_ms = since_ms.into_iter().chain(inner.provisional_since_ms).min();
         // An event's time can be a little ahead of a clock that was resumed from its mark.
-        let near_ms = from_ms.saturating_add(ROUGH_MS);
-        judgement.gap = since_ms.filter(|_| to_ms > near_ms).map(|since_ms| Gap {
+        let near_ms = from_ms.saturating_add(TOLERANCE_MS);
+        inner.gap = since_ms.filter(|_| to_ms > near_ms).map(|since_ms| Gap {
             since_ms,
             from_ms,
             to_ms,
         });
         self.gap_from_ms
-            .store(judgement.gap.map_or(0, |_| near_ms), Ordering::SeqCst);
+            .store(inner.gap.map_or(0, |_| near_ms), Ordering::SeqCst);
         if self.is_set() {
-            let (from, to) = (moment_text(from_ms), moment_text(to_ms));
+            let (from, to) = (time_text(from_ms), time_text(to_ms));
             tracing::info!(target: LOG_TARGET, from, to, "the node's time was stepped");
         }
         self.confirmed.step(to_ms);
         self.confirmed.follow(to_ms);
-        (
-            judgement.was_confirmed,
-            judgement.offset_ms,
-            judgement.lent_ms,
-        ) = (true, 0, 0);
-        (judgement.log_ahead_ms, judgement.steady) = (None, None);
-        self.end_doubt(judgement, by);
+        inner.was_confirmed = true;
+        inner.offset_ms = 0;
+        inner.skipped_ms = 0;
+        (inner.log_ahead_ms, inner.steady) = (None, None);
+        self.leave_provisional(inner, by);
         self.changed.notify_one();
     }
 
-    fn end_doubt(&self, judgement: &mut Judgement, by: &str) {
-        if judgement.provisional_since_ms.take().is_some() {
+    fn leave_provisional(&self, inner: &mut Inner, by: &str) {
+        if inner.provisional_since_ms.take().is_some() {
             tracing::info!(target: LOG_TARGET, by, "the clock is confirmed");
             self.changed.notify_one();
         }
     }
 
-    fn proposed_ms(&self, judgement: &Judgement) -> u64 {
-        self.confirmed_ms()
-            .saturating_add_signed(judgement.offset_ms)
+    fn proposed_ms(&self, inner: &Inner) -> u64 {
+        self.confirmed_ms().saturating_add_signed(inner.offset_ms)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Judgement> {
-        self.judgement
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, Inner> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Readings {
-    /// Returns the time for which a second source vouches, and that source.
+    /// Returns a time that a second source confirms, and the name of that source.
     fn witness(&self, median_ms: u64) -> Option<(u64, &'static str)> {
         let agreeing = |clocks: &[u64]| {
             clocks
@@ -372,7 +366,7 @@ impl Readings {
     }
 }
 
-impl Judgement {
+impl Inner {
     /// Returns the time at which the previous run ended, or `None` if the log has to be read for that.
     fn last_known_ms(
         &mut self,
@@ -380,16 +374,18 @@ impl Judgement {
         median_ms: u64,
         has_witness: bool,
     ) -> Option<u64> {
-        if has_witness || self.mark_ms.is_some_and(|ms| follows(median_ms, ms)) {
+        if has_witness || self.mark_ms.is_some_and(|ms| is_short_gap(median_ms, ms)) {
             return self.mark_ms.or(Some(median_ms));
         }
         let log_ms = readings.log_ms?;
         Some(match self.mark_ms {
             // A time that a caller brought into the log confirms nothing.
-            Some(mark_ms) if self.provisional_since_ms.is_some() && !follows(log_ms, mark_ms) => {
+            Some(mark_ms)
+                if self.provisional_since_ms.is_some() && !is_short_gap(log_ms, mark_ms) =>
+            {
                 mark_ms
             }
-            // The mark is stale after a full disk, or a spell under an earlier release.
+            // The mark is stale if the disk was full, or if an earlier release ran in between.
             Some(mark_ms) if log_ms <= median_ms => mark_ms.max(log_ms),
             Some(mark_ms) => mark_ms,
             None if log_ms == 0 => median_ms,
@@ -400,7 +396,7 @@ impl Judgement {
         })
     }
 
-    fn compare(&mut self, own_ms: u64, proposed_ms: u64) {
+    fn check_agreement(&mut self, own_ms: u64, proposed_ms: u64) {
         let offset_ms = difference(own_ms, proposed_ms);
         let disagrees = offset_ms.unsigned_abs() > AGREE_MS;
         if disagrees && !self.disagrees {
@@ -424,12 +420,12 @@ impl Judgement {
 }
 
 /// Returns whether a node that stopped at `last_ms` can start at `now_ms` without confirmation.
-fn follows(now_ms: u64, last_ms: u64) -> bool {
+fn is_short_gap(now_ms: u64, last_ms: u64) -> bool {
     (last_ms.saturating_sub(NEAR_MS)..=last_ms.saturating_add(SHORT_GAP_MS)).contains(&now_ms)
 }
 
-fn difference(one_ms: u64, other_ms: u64) -> i64 {
-    one_ms.wrapping_sub(other_ms) as i64
+fn difference(left_ms: u64, right_ms: u64) -> i64 {
+    left_ms.wrapping_sub(right_ms) as i64
 }
 
 impl Clock for NodeClock {
@@ -446,19 +442,22 @@ impl Clock for NodeClock {
     }
 
     fn may_be_slow(&self) -> bool {
-        let judgement = self.lock();
-        judgement.log_ahead_ms.is_some()
-            || (judgement.provisional_since_ms.is_some() && judgement.offset_ms < 0)
+        let inner = self.lock();
+        inner.log_ahead_ms.is_some()
+            || (inner.provisional_since_ms.is_some() && inner.offset_ms < 0)
     }
 
     fn hear_caller(&self, caller_ms: u64) {
-        let mut judgement = self.lock();
-        let proposed_ms = self.proposed_ms(&judgement);
-        // A caller may share this machine's clock. It moves the time only at a start, as earlier releases did anyway,
-        // and only if no event is affected. The time stays provisional.
-        let is_open = self.is_set() && !judgement.was_confirmed && judgement.offset_ms > 0;
-        if is_open && !judgement.has_eventful_gap && caller_ms.abs_diff(proposed_ms) <= ROUGH_MS {
-            judgement.lent_ms += std::mem::take(&mut judgement.offset_ms).unsigned_abs();
+        let mut inner = self.lock();
+        let proposed_ms = self.proposed_ms(&inner);
+        // The caller may share this machine's clock, so the time stays provisional. A caller moves the time only after
+        // startup, when earlier releases moved it anyway, and only if no event is affected.
+        let may_advance = self.is_set() && !inner.was_confirmed && inner.offset_ms > 0;
+        if may_advance
+            && !inner.gap_affects_events
+            && caller_ms.abs_diff(proposed_ms) <= TOLERANCE_MS
+        {
+            inner.skipped_ms += std::mem::take(&mut inner.offset_ms).unsigned_abs();
             self.confirmed.step(proposed_ms);
         }
     }

@@ -1,4 +1,5 @@
-//! Feeds the node's clock with readings of the system clock, the peers and the log. Stores its mark, and exports its state.
+//! Feeds the node's clock with readings of the system clock, the peers and the log. Also exports the clock's metrics,
+//! and saves its *mark*, the checkpoint from which it resumes after a restart.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -18,15 +19,15 @@ use crate::clock::{Mark, NodeClock, Readings, Status, kernel};
 const LOG_TARGET: &str = "onsale::clock";
 
 const PERIOD: Duration = Duration::from_millis(500);
-/// Until the clock is set, a leader's batches wait for it.
+/// Polling is faster at first, because a leader cannot propose batches until the clock is set.
 const PERIOD_UNTIL_SET: Duration = Duration::from_millis(20);
-/// What a clock showed longer ago says nothing.
-const SHOWN_AGE_MAX: Duration = Duration::from_secs(30);
+/// Older readings of a peer's clock are ignored.
+const READING_AGE_MAX: Duration = Duration::from_secs(30);
 const MARK_PERIOD: Duration = Duration::from_secs(60);
-/// A node that does not become ready goes by the part of the log that it has applied by then.
+/// A node that is still not ready after this long uses the part of the log that it has applied.
 const REPLAY_LIMIT: Duration = Duration::from_secs(60);
 
-/// Resumes from the stored mark, and keeps the clock until the node ends.
+/// Resumes from the stored mark, and spawns the tasks that keep the clock up to date.
 #[doc(hidden)]
 pub async fn start(
     clock: Arc<NodeClock>,
@@ -68,14 +69,10 @@ pub async fn start(
     Ok(())
 }
 
-/// Keeps a clock near the nodes' wall clocks until the node ends.
+/// Keeps a clock close to the nodes' system clocks until shutdown.
 pub async fn follow(clock: Arc<DisciplinedClock>, wall: Arc<dyn WallClock>, cluster: Cluster) {
-    observe(
-        Arc::new(NodeClock::around(clock, wall)),
-        Weak::new(),
-        cluster,
-    )
-    .await;
+    let clock = Arc::new(NodeClock::wrapping(clock, wall));
+    observe(clock, Weak::new(), cluster).await;
 }
 
 async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
@@ -107,24 +104,24 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
         .filter(|node| map.counts_on(**node))
         .count();
     if voters == 0 || !cluster.takes_part() {
-        // By a map that is not written yet, or an old one, this clock alone may pass for a majority.
+        // With an empty or outdated map, this clock alone could be mistaken for a majority.
         return None;
     }
     let mut readings = Readings {
         own_ms,
-        is_synchronised: kernel::vouches_for(own_ms),
+        is_synchronised: kernel::confirms(own_ms),
         voters,
         ..Readings::default()
     };
     let peers = cluster.peer_clocks().into_iter();
     let peers = peers
-        .filter(|(_, (_, at))| at.elapsed() < SHOWN_AGE_MAX)
+        .filter(|(_, (_, at))| at.elapsed() < READING_AGE_MAX)
         .map(|(node, (ms, at))| (node, ms.saturating_add(at.elapsed().as_millis() as u64)));
-    for (node, shown_ms) in [(cluster.node_id(), own_ms)].into_iter().chain(peers) {
+    for (node, reading_ms) in [(cluster.node_id(), own_ms)].into_iter().chain(peers) {
         if map.counts_on(node) {
-            readings.voters_ms.push(shown_ms);
+            readings.voters_ms.push(reading_ms);
         } else {
-            readings.others_ms.push(shown_ms);
+            readings.others_ms.push(reading_ms);
         }
     }
     Some(readings)
@@ -132,12 +129,13 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
 
 fn schedule_ms(cluster: &Cluster) -> Vec<u64> {
     let map = cluster.map();
-    let times = map.sales.values().flat_map(|it| {
-        let (details, default_end_ms) = (&it.details, it.starts_at_ms.saturating_add(86_400_000));
+    let times = map.sales.values().flat_map(|sale| {
+        let (details, default_end_ms) =
+            (&sale.details, sale.starts_at_ms.saturating_add(86_400_000));
         [
             details.sale_opens_at_ms,
             details.sale_closes_at_ms,
-            it.starts_at_ms,
+            sale.starts_at_ms,
             details.ends_at_ms,
             default_end_ms,
         ]
@@ -145,7 +143,7 @@ fn schedule_ms(cluster: &Cluster) -> Vec<u64> {
     times.filter_map(|ms| u64::try_from(ms).ok()).collect()
 }
 
-/// Returns the ID and the last stamp of each event on this node. That of an archived event is 0.
+/// Returns the ID and last timestamp of each local event. An archived event reports 0.
 async fn stamps(sales: &Weak<Sales>) -> Vec<(u64, u64)> {
     let mut stamps = Vec::new();
     for sale in sales.upgrade().map(|it| it.all()).unwrap_or_default() {
@@ -160,18 +158,18 @@ async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
     let mut last_ms = stamps(sales).await.iter().map(|(_, ms)| *ms).max();
     if last_ms == Some(0) {
         // All events are archived or unused.
-        last_ms = cluster.trail().iter().last().map(|record| record.at_ms);
+        last_ms = cluster.audit_log().iter().last().map(|record| record.at_ms);
     }
     last_ms.unwrap_or(0)
 }
 
-/// Stores the mark, and looks for events that are ahead. That wakes every sale, so it needs a reason.
+/// Saves the mark. Looking for events that are ahead wakes every sale, so that starts only when the clock changes.
 async fn follow_changes(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
     let mut must_compare = false;
     loop {
         must_compare |= timeout(MARK_PERIOD, clock.changed.notified()).await.is_ok();
         if let Some(mark) = clock.mark()
-            && let Err(error) = cluster.write_clock_note(print(mark)).await
+            && let Err(error) = cluster.write_clock_note(encode(mark)).await
         {
             tracing::warn!(target: LOG_TARGET, %error, "cannot store the confirmed time; trying again in a minute");
         }
@@ -182,7 +180,7 @@ async fn follow_changes(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Clus
     }
 }
 
-fn print(mark: Mark) -> String {
+fn encode(mark: Mark) -> String {
     let since_ms = mark.provisional_since_ms.unwrap_or(0);
     let times = format!("{} {since_ms}", mark.confirmed_ms);
     format!("{times} {:016x}\n", xxh3_64(times.as_bytes()))
@@ -194,7 +192,7 @@ fn parse(text: &str) -> Option<Mark> {
         confirmed_ms: numbers.next()??,
         provisional_since_ms: numbers.next()?.filter(|ms| *ms > 0),
     };
-    (print(mark) == text).then_some(mark)
+    (encode(mark) == text).then_some(mark)
 }
 
 #[cfg(test)]
@@ -207,8 +205,8 @@ mod tests {
             confirmed_ms: 1_795_000_000_000,
             provisional_since_ms: Some(7),
         };
-        assert_eq!(parse(&print(mark)), Some(mark));
-        assert_eq!(parse(&print(mark).replacen("17", "19", 1)), None);
+        assert_eq!(parse(&encode(mark)), Some(mark));
+        assert_eq!(parse(&encode(mark).replacen("17", "19", 1)), None);
         assert_eq!(parse(""), None);
     }
 }

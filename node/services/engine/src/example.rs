@@ -1,10 +1,10 @@
-//! The open room that tests of what is observed and told begin with.
+//! A waiting-room fixture for the tests of metrics and wait times.
 
 use actors::sale::RoomView;
 use domain::rejection::Phase;
 use domain::waiting_room::{Census, RoomPhase};
 
-/// It lets in; nobody has come.
+/// Returns an open waiting room without visitors.
 pub fn open_room() -> RoomView {
     RoomView {
         applied_index: 1,

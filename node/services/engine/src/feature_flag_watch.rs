@@ -1,4 +1,4 @@
-//! Keeps a node's releases as the cluster map has them, judges them, and returns a bad one for the whole cluster.
+//! Syncs the node's feature flags with the cluster map, which calls them releases, and rolls harmful ones back.
 
 use std::time::Duration;
 
@@ -17,15 +17,15 @@ use crate::gateway::Gateway;
 
 const LOG_TARGET: &str = "onsale::release::watch";
 
-/// The shortest window.
-const JUDGE_EVERY: Duration = Duration::from_secs(5);
+/// The minimum length of an evaluation window.
+const EVALUATE_EVERY: Duration = Duration::from_secs(5);
 
 pub struct Watch {
     gateway: Gateway,
     cluster: Cluster,
     states: IntGaugeVec,
     calls: IntCounterVec,
-    faults: IntCounterVec,
+    bad_calls: IntCounterVec,
 }
 
 impl Watch {
@@ -51,7 +51,7 @@ impl Watch {
                 &["side"],
                 registry
             )?,
-            faults: register_int_counter_vec_with_registry!(
+            bad_calls: register_int_counter_vec_with_registry!(
                 "onsale_release_bad_calls_total",
                 "Calls in the evaluated windows of all feature flags that failed or were \
                  slow.",
@@ -67,17 +67,17 @@ impl Watch {
     pub async fn run(self) {
         tokio::select! {
             () = self.follow() => {}
-            () = self.judge() => {}
+            () = self.evaluate() => {}
         }
     }
 
     async fn follow(&self) {
         let mut versions = self.cluster.map_version();
         loop {
-            let (map, releases) = (self.cluster.map(), self.gateway.releases());
-            releases.follow(&map);
-            let returned = map.releases.values().filter(|put| !put.returned.is_empty());
-            for (state, count) in [("on", releases.all().len()), ("returned", returned.count())] {
+            let (map, flags) = (self.cluster.map(), self.gateway.releases());
+            flags.sync(&map);
+            let rolled_back = map.releases.values().filter(|it| !it.returned.is_empty());
+            for (state, count) in [("on", flags.all().len()), ("returned", rolled_back.count())] {
                 self.states.with_label_values(&[state]).set(count as i64);
             }
             drop(map);
@@ -87,26 +87,26 @@ impl Watch {
         }
     }
 
-    async fn judge(&self) {
+    async fn evaluate(&self) {
         loop {
-            tokio::time::sleep(JUDGE_EVERY).await;
-            for release in self.gateway.releases().all().iter() {
-                let window = release.trial().judge(release.put.tolerance);
+            tokio::time::sleep(EVALUATE_EVERY).await;
+            for flag in self.gateway.releases().all().iter() {
+                let window = flag.canary().evaluate(flag.put.tolerance);
                 self.observe_window(window.unwrap_or_default());
-                let finding = release.trial().finding.clone();
+                let finding = flag.canary().finding.clone();
                 if let Some(finding) = finding {
-                    self.send_back(release, finding).await;
+                    self.roll_back(flag, finding).await;
                 }
             }
         }
     }
 
-    /// Switches a release off in the map. A failure is tried again with the next window, unless the release has changed.
-    async fn send_back(&self, release: &FeatureFlag, finding: String) {
-        let (name, node) = (release.put.name.as_str(), self.cluster.node_id());
+    /// Disables a flag cluster-wide. A failure is retried after the next window, unless the flag has changed.
+    async fn roll_back(&self, flag: &FeatureFlag, finding: String) {
+        let (name, node) = (flag.put.name.as_str(), self.cluster.node_id());
         let change = Change::PutRelease(PutRelease {
             returned: format!("on node {node}, {finding}"),
-            ..release.put.clone()
+            ..flag.put.clone()
         });
         let author = Author::new(&Byline {
             actor: format!("node {node}"),
@@ -127,8 +127,10 @@ impl Watch {
     fn observe_window(&self, window: [Side; 2]) {
         for (side, counts) in ["off", "on"].into_iter().zip(window) {
             self.calls.with_label_values(&[side]).inc_by(counts.calls);
-            for (fault, calls) in [("failed", counts.failed), ("slow", counts.slow)] {
-                self.faults.with_label_values(&[side, fault]).inc_by(calls);
+            for (kind, calls) in [("failed", counts.failed), ("slow", counts.slow)] {
+                self.bad_calls
+                    .with_label_values(&[side, kind])
+                    .inc_by(calls);
             }
         }
     }

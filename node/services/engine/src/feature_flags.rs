@@ -1,11 +1,11 @@
-//! Gives behaviours to a share of the buyers, who stay in it as it grows.
+//! Feature flags, which enable a behaviour for a percentage of buyers. Buyers keep it as the percentage grows.
 //!
-//! The node that is called decides, before the log: replicas see the cluster map at different moments, so no sale ever
-//! asks. `holds.rs` and `waiting_room/entry.rs` carry the behaviours out, `verdict.rs` compares buyers with and without
-//! one, and `feature_flag_watch` follows the map and switches a bad one off.
+//! The node that receives a call applies the flags before the command is logged. Sales never read flags, because
+//! replicas see the cluster map change at different times. `holds` and the waiting room implement the behaviours,
+//! `canary` compares buyers with and without a flag, and `feature_flag_watch` rolls harmful flags back.
 
+mod canary;
 mod holds;
-mod verdict;
 
 use std::hash::Hasher as _;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,7 +18,7 @@ use onsale_api::feature_flags::{Behaviour, Side};
 use proto::log::v1::PutRelease;
 use siphasher::sip::SipHasher24;
 
-use self::verdict::Trial;
+use self::canary::Canary;
 
 /// A buyer or visitor at an event.
 #[derive(Clone, Copy, Debug)]
@@ -26,42 +26,43 @@ pub struct Buyer {
     pub event: SaleId,
     pub partner: PartnerId,
     pub channel: ChannelId,
-    /// The partner's key for the person; 0: none.
+    /// The partner's key for the person, or 0 if there is none.
     pub key: u128,
 }
 
-/// One revision of a release that is in force, and how its calls have fared on this node.
+/// One revision of an active flag, with the outcomes of its calls on this node.
 pub struct FeatureFlag {
+    /// The flag's definition in the cluster map.
     pub put: PutRelease,
     pub behaviour: Behaviour,
     seed: [u8; 16],
-    trial: Mutex<Trial>,
+    canary: Mutex<Canary>,
 }
 
 impl FeatureFlag {
-    /// Returns `None` for a release that nobody gets, and for one that only a later version knows.
+    /// Returns `None` if the flag is off for everyone, or is known only to a later version.
     fn new(put: &PutRelease) -> Option<FeatureFlag> {
         let behaviour = Behaviour::of(&put.name)?;
-        let is_in_force = put.buckets > 0 && put.returned.is_empty();
-        let release = FeatureFlag {
+        let is_active = put.buckets > 0 && put.returned.is_empty();
+        let flag = FeatureFlag {
             behaviour,
             seed: put.seed.as_ref().try_into().ok()?,
-            trial: Mutex::default(),
+            canary: Mutex::default(),
             put: put.clone(),
         };
-        (is_in_force && behaviour.values().0.contains(&put.value)).then_some(release)
+        (is_active && behaviour.values().0.contains(&put.value)).then_some(flag)
     }
 
-    /// Returns whether a buyer gets the behaviour; `None`: the release is not for this event or channel, or there is no buyer.
+    /// Returns whether a buyer gets the behaviour, or `None` without a key or outside the flag's events and channels.
     pub fn is_on(&self, buyer: &Buyer) -> Option<bool> {
         let (channels, events) = (&self.put.channels, &self.put.sale_ids);
-        let is_meant = buyer.key != 0
+        let in_scope = buyer.key != 0
             && (channels.is_empty() || channels.contains(&buyer.channel.0.into()))
             && (events.is_empty() || events.contains(&buyer.event.0));
-        is_meant.then(|| self.bucket(buyer) < self.put.buckets)
+        in_scope.then(|| self.bucket(buyer) < self.put.buckets)
     }
 
-    /// Leaves the event out, so that a buyer is treated alike at all of them.
+    /// The event is not hashed, so that a buyer gets the same behaviour at every event.
     fn bucket(&self, buyer: &Buyer) -> u32 {
         let mut hash = SipHasher24::new_with_key(&self.seed);
         hash.write(&buyer.partner.0.to_be_bytes());
@@ -69,27 +70,27 @@ impl FeatureFlag {
         (hash.finish() % u64::from(BUCKETS)) as u32
     }
 
-    /// Counts a join that goes on: one without the behaviour, or one that has met its challenge.
+    /// Counts a waiting-room join that proceeds, because the flag is off or its challenge was solved.
     pub fn observe_join(&self, is_on: bool) {
-        self.trial().observe_join(is_on);
+        self.canary().observe_join(is_on);
     }
 
-    /// Counts a join that is answered with a challenge. It has failed unless a join that meets one follows.
+    /// Counts a join that was challenged. It counts as failed unless a join with a solution follows.
     pub fn observe_challenge(&self) {
-        self.trial().observe_challenge();
+        self.canary().observe_challenge();
     }
 
-    /// Returns the calls without and with the behaviour in the last window that was judged.
+    /// Returns the counts without and with the behaviour in the last evaluated window.
     pub fn last_window(&self) -> Option<[Side; 2]> {
-        self.trial().last
+        self.canary().last
     }
 
-    pub(crate) fn trial(&self) -> MutexGuard<'_, Trial> {
-        self.trial.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn canary(&self) -> MutexGuard<'_, Canary> {
+        self.canary.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// The releases that are in force on a node, sorted by name.
+/// A node's active feature flags, sorted by name.
 #[derive(Default)]
 pub struct FeatureFlags {
     is_any: AtomicBool,
@@ -97,7 +98,7 @@ pub struct FeatureFlags {
 }
 
 impl FeatureFlags {
-    /// Returns whether any is in force: the one branch that selling pays while none is.
+    /// Returns whether any flag is active. Without flags, this check is their only cost on the hot path.
     #[inline]
     pub fn is_any(&self) -> bool {
         self.is_any.load(Ordering::Relaxed)
@@ -107,24 +108,22 @@ impl FeatureFlags {
         self.all.load_full()
     }
 
-    /// Returns the release of a behaviour if it is meant for a buyer, and whether that buyer gets it.
+    /// Returns the flag for a behaviour if the buyer is in its scope, and whether it is on for that buyer.
     pub fn find(&self, behaviour: Behaviour, buyer: &Buyer) -> Option<(Arc<FeatureFlag>, bool)> {
         if !self.is_any() {
             return None;
         }
         let all = self.all.load();
-        let release = all.iter().find(|release| release.behaviour == behaviour)?;
-        Some((Arc::clone(release), release.is_on(buyer)?))
+        let flag = all.iter().find(|flag| flag.behaviour == behaviour)?;
+        Some((Arc::clone(flag), flag.is_on(buyer)?))
     }
 
-    /// Takes over what the map says. A release that has changed begins a new trial.
-    pub(crate) fn follow(&self, map: &Map) {
+    /// Loads the flags from the map. A changed flag starts with fresh statistics.
+    pub(crate) fn sync(&self, map: &Map) {
         let before = self.all();
         let all = map.releases.values().filter_map(|put| {
-            let known = before.iter().find(|known| known.put == *put);
-            known
-                .cloned()
-                .or_else(|| FeatureFlag::new(put).map(Arc::new))
+            let unchanged = before.iter().find(|flag| flag.put == *put).cloned();
+            unchanged.or_else(|| FeatureFlag::new(put).map(Arc::new))
         });
         let all: Vec<Arc<FeatureFlag>> = all.collect();
         self.is_any.store(!all.is_empty(), Ordering::Relaxed);
@@ -154,26 +153,30 @@ mod tests {
         }
     }
 
-    fn chosen(put: &PutRelease) -> Vec<u128> {
-        let release = FeatureFlag::new(put).expect("is in force");
-        let is_on = |key: &u128| release.is_on(&buyer(*key)) == Some(true);
+    fn enabled_keys(put: &PutRelease) -> Vec<u128> {
+        let flag = FeatureFlag::new(put).unwrap();
+        let is_on = |key: &u128| flag.is_on(&buyer(*key)) == Some(true);
         (0..=20_000).filter(is_on).collect()
     }
 
     #[test]
-    fn a_share_is_met_keeps_its_buyers_as_it_grows_and_is_independent_of_others() {
-        let (one, ten) = (chosen(&put(1, 100)), chosen(&put(1, 1_000)));
+    fn rollout_is_proportional_sticky_and_independent_of_other_flags() {
+        let (one, ten) = (enabled_keys(&put(1, 100)), enabled_keys(&put(1, 1_000)));
         assert!((150..250).contains(&one.len()), "{}", one.len());
         assert!((1_850..2_150).contains(&ten.len()), "{}", ten.len());
         assert!(one.iter().all(|key| ten.contains(key)));
-        let other = chosen(&put(2, 1_000));
+        let other = enabled_keys(&put(2, 1_000));
         let both = ten.iter().filter(|key| other.contains(key)).count();
         assert!((150..250).contains(&both), "{both}");
-        assert_eq!(chosen(&put(1, BUCKETS)).len(), 20_000, "all but nobody");
+        assert_eq!(
+            enabled_keys(&put(1, BUCKETS)).len(),
+            20_000,
+            "all but key 0"
+        );
     }
 
     #[test]
-    fn only_the_named_channels_and_events_are_meant() {
+    fn flag_applies_only_to_its_channels_and_events() {
         for (channels, sale_ids, expected) in [
             (vec![1, 2], vec![7], Some(true)),
             (vec![1], vec![], None),
@@ -184,8 +187,7 @@ mod tests {
                 sale_ids,
                 ..put(1, BUCKETS)
             };
-            let release = FeatureFlag::new(&put).expect("is in force");
-            assert_eq!(release.is_on(&buyer(1)), expected);
+            assert_eq!(FeatureFlag::new(&put).unwrap().is_on(&buyer(1)), expected);
         }
     }
 }

@@ -1,14 +1,9 @@
-//! When a sale will have sold out, and how many seats it will have sold by a time: estimates for people,
-//! which decide nothing. A node forecasts the sales that it leads, from the figures that it looks at anyway.
+//! Forecasts when a sale will sell out, and how many seats it will have sold by a given time. Forecasts are only
+//! advisory. Each node forecasts the sales that it leads, from statistics that monitoring collects anyway.
 //!
-//! ```text
-//! observe ─ figures ─► book ◄─ answers ─ http
-//!                       │ ▲
-//!               curves  ▼ │ outlooks
-//!                     work ── a `Forecaster`
-//! ```
-//!
-//! `price` makes a proposal of an outlook; it changes no price, for the engine has none.
+//! Monitoring adds samples to each sale's [`Curve`] in the [`ForecastStore`]. A background task runs a [`Forecaster`]
+//! on the curves, and stores each result, an [`Outlook`], for the HTTP API. [`price`] turns an outlook into a proposal
+//! for an operator; it never changes a price itself.
 
 mod curve;
 mod holt;
@@ -31,17 +26,17 @@ pub use self::work::{Closing, work};
 
 /// Estimates the future of a sale from its past alone.
 pub trait Forecaster: Send + Sync {
-    /// `at_s`: times for which the number of seats sold is wanted, in seconds after the last sample.
-    /// `None`: the curve says too little.
+    /// Returns `None` if the curve has too little data. `at_s` lists the times for which to estimate the seats sold, in
+    /// seconds after the last sample.
     fn forecast(&self, curve: &Curve, at_s: &[f64]) -> Option<Outlook>;
 }
 
-/// Who made an estimate.
+/// The model that produced a forecast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Model {
     /// Exponential smoothing with a trend.
     Smoothing,
-    /// The rate of late, carried on.
+    /// Extrapolation of the recent rate.
     Pace,
 }
 
@@ -56,7 +51,7 @@ impl Model {
     }
 }
 
-/// Of what is estimated: one in ten is lower, half are lower, nine in ten are lower.
+/// A prediction interval: the 10th, 50th and 90th percentiles.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Band<T> {
     pub low: T,
@@ -67,9 +62,8 @@ pub struct Band<T> {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Outlook {
     pub model: Model,
-    /// Seconds from the last sample until the sale counts as sold out (`SOLD_OUT`); `None`: later than the past lets
-    /// anybody say, or never.
+    /// Seconds from the last sample until [`SOLD_OUT`] is reached, or `None` if that is beyond the horizon.
     pub sell_out_s: Band<Option<f64>>,
-    /// For each time that was asked for; `None`: it is farther off than the past lets anybody say.
+    /// The seats sold at each requested time, or `None` if that time is beyond the horizon.
     pub sold_at: Vec<Option<Band<f64>>>,
 }

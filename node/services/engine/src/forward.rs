@@ -1,6 +1,6 @@
-//! The one hop: a request that another node must answer is sent to its HTTP address with the same
-//! authorization, and its answer is passed on as it comes. A header stops a second hop. Also asks
-//! other nodes for their part of a list. Runs on the main runtime, over the injected network.
+//! Proxies an HTTP request, with its credentials, to the node that must answer it, and streams the response back. A
+//! header prevents a second hop. Also fetches other nodes' parts of cluster-wide lists. Runs on the main runtime, over
+//! the injected network.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,17 +19,20 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use crate::trace::{STATE_HEADER, TRACE_HEADER};
 
-/// Marks a request that came over a hop.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::HopResponse as Passed;
+
+/// Marks a request that has already been forwarded.
 pub const HOP_HEADER: &str = "x-onsale-hop";
 
 /// Asks for `message_ids` in a successful response too.
 #[doc(hidden)]
 pub const MESSAGE_IDS_HEADER: &str = "x-onsale-message-ids";
 
-/// Names the key whose certificate another node has seen; believed of nodes only.
+/// Names the API key whose client certificate the forwarding node verified. Trusted only from other nodes.
 pub const CALLER_HEADER: &str = "x-onsale-for";
 
-/// Headers that travel with a request.
+/// The request headers that are forwarded.
 const REQUEST_HEADERS: [&str; 8] = [
     MESSAGE_IDS_HEADER,
     "last-event-id",
@@ -41,8 +44,8 @@ const REQUEST_HEADERS: [&str; 8] = [
     STATE_HEADER,
 ];
 
-/// Headers that travel with an answer.
-const ANSWER_HEADERS: [&str; 8] = [
+/// The response headers that are forwarded.
+const RESPONSE_HEADERS: [&str; 8] = [
     "x-accel-buffering",
     "content-type",
     "content-disposition",
@@ -53,11 +56,10 @@ const ANSWER_HEADERS: [&str; 8] = [
     "cache-control",
 ];
 
-/// Time to connect, and to the head of the answer.
-const CONNECT_LIMIT: Duration = Duration::from_secs(2);
-const HEAD_LIMIT: Duration = Duration::from_secs(30);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const HEADERS_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Parts of an answer waiting for a slow reader.
+/// The number of body chunks buffered for a slow reader.
 const BODY_QUEUE: usize = 16;
 
 #[derive(Clone)]
@@ -65,7 +67,7 @@ pub struct Forward {
     net: Arc<dyn Net>,
 }
 
-/// A request as it is sent on.
+/// A request to forward.
 #[derive(Clone, Debug)]
 pub struct Hop {
     pub method: String,
@@ -75,7 +77,7 @@ pub struct Hop {
 }
 
 impl Hop {
-    /// Keeps of the headers what travels.
+    /// Returns the headers that should be forwarded.
     pub fn keep<'a>(headers: impl Iterator<Item = (&'a str, &'a str)>) -> Vec<(String, String)> {
         headers
             .filter(|(name, _)| REQUEST_HEADERS.contains(name))
@@ -84,21 +86,21 @@ impl Hop {
     }
 }
 
-/// The other node's answer: the body comes in parts.
-pub struct Passed {
+/// The other node's response, with a streamed body.
+pub struct HopResponse {
     pub status: u16,
     pub headers: Vec<(String, String)>,
     pub body: mpsc::Receiver<Bytes>,
-    /// Ends with whether the body came to its end.
-    passing: JoinHandle<bool>,
+    /// Resolves to whether the body was complete.
+    relay: JoinHandle<bool>,
 }
 
-impl Passed {
-    /// Returns the body. One that broke off ends in an error, so that nobody takes half an export for a whole one.
+impl HopResponse {
+    /// Returns the body. A truncated one ends in an error, so that a partial export is not mistaken for a full one.
     pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, HopFailure>> {
-        let broken = stream::once(self.passing).filter_map(|is_whole| async {
-            let is_whole = is_whole.unwrap_or(false);
-            (!is_whole).then(|| Err(HopFailure::BrokeOff("the response is incomplete".into())))
+        let broken = stream::once(self.relay).filter_map(|is_complete| async {
+            let is_complete = is_complete.unwrap_or(false);
+            (!is_complete).then(|| Err(HopFailure::BrokeOff("the response is incomplete".into())))
         });
         ReceiverStream::new(self.body).map(Ok).chain(broken)
     }
@@ -106,10 +108,10 @@ impl Passed {
 
 #[derive(Debug, thiserror::Error)]
 pub enum HopFailure {
-    /// Nothing was tried.
+    /// The request was not sent.
     #[error("cannot be reached: {0}")]
     Unreachable(String),
-    /// It may have been carried out.
+    /// The request may have been executed.
     #[error("did not complete the request: {0}")]
     BrokeOff(String),
 }
@@ -119,16 +121,16 @@ impl Forward {
         Forward { net }
     }
 
-    /// Sends the request and returns with the head of the answer.
-    pub async fn send(&self, address: &str, hop: Hop) -> Result<Passed, HopFailure> {
-        let io = timeout(CONNECT_LIMIT, self.net.dial(address))
+    /// Sends the request, and returns once the response headers have arrived.
+    pub async fn send(&self, address: &str, hop: Hop) -> Result<HopResponse, HopFailure> {
+        let io = timeout(CONNECT_TIMEOUT, self.net.dial(address))
             .await
             .map_err(|_| HopFailure::Unreachable("the connection timed out".into()))?
             .map_err(|error| HopFailure::Unreachable(error.to_string()))?;
         let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(io))
             .await
             .map_err(|error| HopFailure::Unreachable(error.to_string()))?;
-        // Ends with the answer's body, or when it is dropped.
+        // The task ends when the response body is finished or dropped.
         tokio::spawn(connection);
 
         let mut request = Request::builder()
@@ -142,29 +144,29 @@ impl Forward {
         let request = request
             .body(Full::new(hop.body))
             .map_err(|error| HopFailure::Unreachable(error.to_string()))?;
-        let answer = timeout(HEAD_LIMIT, sender.send_request(request))
+        let response = timeout(HEADERS_TIMEOUT, sender.send_request(request))
             .await
             .map_err(|_| HopFailure::BrokeOff("the response timed out".into()))?
             .map_err(|error| HopFailure::BrokeOff(error.to_string()))?;
 
-        let status = answer.status().as_u16();
-        let headers = ANSWER_HEADERS
+        let status = response.status().as_u16();
+        let headers = RESPONSE_HEADERS
             .iter()
             .filter_map(|name| {
-                let value = answer.headers().get(*name)?.to_str().ok()?;
+                let value = response.headers().get(*name)?.to_str().ok()?;
                 Some(((*name).to_owned(), value.to_owned()))
             })
             .collect();
-        let (parts, body) = mpsc::channel(BODY_QUEUE);
-        Ok(Passed {
-            passing: tokio::spawn(pass_on(answer.into_body(), parts)),
+        let (chunks, body) = mpsc::channel(BODY_QUEUE);
+        Ok(HopResponse {
+            relay: tokio::spawn(relay_body(response.into_body(), chunks)),
             status,
             headers,
             body,
         })
     }
 
-    /// Asks another node for JSON, within `limit`; `None` when it does not answer well.
+    /// Fetches JSON from another node within `limit`. Returns `None` on any failure.
     pub async fn ask<T: serde::de::DeserializeOwned>(
         &self,
         address: &str,
@@ -178,31 +180,31 @@ impl Forward {
             headers: vec![credentials],
             body: Bytes::new(),
         };
-        let whole = async {
-            let mut passed = self.send(address, hop).await.ok()?;
+        let fetch = async {
+            let mut response = self.send(address, hop).await.ok()?;
             let mut text = Vec::new();
-            while let Some(part) = passed.body.recv().await {
-                text.extend_from_slice(&part);
+            while let Some(chunk) = response.body.recv().await {
+                text.extend_from_slice(&chunk);
             }
-            let good = passed.status == 200;
-            good.then(|| serde_json::from_slice(&text).ok()).flatten()
+            let is_ok = response.status == 200;
+            is_ok.then(|| serde_json::from_slice(&text).ok()).flatten()
         };
-        timeout(limit, whole).await.ok().flatten()
+        timeout(limit, fetch).await.ok().flatten()
     }
 }
 
-/// Returns whether the body came to its end. Stops when nobody reads any more.
-async fn pass_on(mut body: Incoming, parts: mpsc::Sender<Bytes>) -> bool {
+/// Copies the body into the channel while it has a receiver. Returns whether the body was complete.
+async fn relay_body(mut body: Incoming, chunks: mpsc::Sender<Bytes>) -> bool {
     loop {
         let frame = tokio::select! {
             frame = body.frame() => frame,
-            () = parts.closed() => return false,
+            () = chunks.closed() => return false,
         };
         let Some(Ok(frame)) = frame else {
             return frame.is_none();
         };
-        if let Ok(part) = frame.into_data()
-            && parts.send(part).await.is_err()
+        if let Ok(chunk) = frame.into_data()
+            && chunks.send(chunk).await.is_err()
         {
             return false;
         }
@@ -215,41 +217,41 @@ mod tests {
 
     use super::*;
 
-    async fn passed(answer: &'static str) -> Vec<bool> {
-        let (here, mut there) = tokio::io::duplex(1024);
+    async fn relayed(response: &'static str) -> Vec<bool> {
+        let (client, mut server) = tokio::io::duplex(1024);
         tokio::spawn(async move {
-            assert!(there.read(&mut [0; 1024]).await.unwrap() > 0);
-            there.write_all(answer.as_bytes()).await.unwrap();
+            assert!(server.read(&mut [0; 1024]).await.unwrap() > 0);
+            server.write_all(response.as_bytes()).await.unwrap();
         });
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(here))
+        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(client))
             .await
             .unwrap();
         tokio::spawn(connection);
-        let answer = sender
+        let response = sender
             .send_request(Request::new(Full::new(Bytes::new())))
             .await
             .unwrap();
-        let (parts, body) = mpsc::channel(BODY_QUEUE);
-        let passing = tokio::spawn(pass_on(answer.into_body(), parts));
-        let passed = Passed {
+        let (chunks, body) = mpsc::channel(BODY_QUEUE);
+        let relay = tokio::spawn(relay_body(response.into_body(), chunks));
+        let response = HopResponse {
             status: 200,
             headers: Vec::new(),
             body,
-            passing,
+            relay,
         };
-        passed
+        response
             .into_stream()
-            .map(|part| part.is_ok())
+            .map(|chunk| chunk.is_ok())
             .collect()
             .await
     }
 
     #[tokio::test]
-    async fn an_answer_that_breaks_off_is_not_passed_on_as_a_whole_one() {
+    async fn truncated_response_ends_in_an_error() {
         let whole = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n3\r\nrow\r\n0\r\n\r\n";
-        assert_eq!(passed(whole).await, [true]);
+        assert_eq!(relayed(whole).await, [true]);
         assert_eq!(
-            passed(whole.trim_end_matches("0\r\n\r\n")).await.last(),
+            relayed(whole.trim_end_matches("0\r\n\r\n")).await.last(),
             Some(&false)
         );
     }

@@ -1,14 +1,14 @@
-//! Takes partners' calls on any node and brings them, in batches, to the sale's owner.
+//! Accepts partners' calls on any node, and delivers them in batches to the node that leads the sale.
 //!
 //! ```text
-//! session, unary ─ submit ─ Flight ─┬─ here:  the sale's own queue
-//!                             ↑     └─ there: Link ── one stream per peer ── Forwarding ─ its queue
-//!                             └── answers, passed through as they are; retried where that is safe
+//! submit ─ Flight ─┬─ local:  the sale's queue
+//!            ↑     └─ remote: Link ── one stream per peer ── Forwarding ─ the sale's queue
+//!            └── answers, passed through unchanged, or retried where that is safe
 //! ```
 //!
-//! Decides nothing about seats and opens no packed answer beyond its status. Every queue is
-//! bounded: what does not fit is answered BUSY. Ownership is looked up for each batch, so a
-//! leadership change costs a partner some delay and no failed call, within its deadline.
+//! A `Flight` is one delivery attempt of a batch. The gateway reads only the status of each packed answer. Every queue
+//! is bounded, and calls that do not fit are answered BUSY. The leader is looked up for each attempt, so a leadership
+//! change delays calls, but does not fail them before their deadline.
 
 mod batcher;
 mod channels;
@@ -17,9 +17,9 @@ mod commands;
 mod directory;
 mod flight;
 mod forwarding;
+mod histogram;
 mod link;
 mod metrics;
-mod seconds;
 mod slow;
 
 use std::sync::Arc;
@@ -46,22 +46,22 @@ pub use self::directory::{Directory, PeerChannel, Route, boxed};
 pub use self::forwarding::Forwarding;
 pub use self::metrics::{Entry, GatewayMetrics};
 
-/// Bounds of the gateway.
+/// The gateway's limits.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Config {
-    /// Calls this node may have under way for all its partners together.
+    /// The maximum number of calls in flight on this node, across all partners.
     pub calls_max: usize,
-    /// And the bytes of their records: calls are as long as their partners make them.
+    /// The maximum total size of those calls, which is limited too because partners control it.
     pub call_bytes_max: usize,
-    /// Calls that may be under way to one other node.
+    /// The maximum number of calls in flight to one peer.
     pub link_calls_max: usize,
-    /// Batches queued for one other node.
+    /// The maximum number of batches queued for one peer.
     pub link_batches_max: usize,
-    /// How long a caller that finds no room should wait, milliseconds.
+    /// The retry delay suggested in a BUSY answer.
     pub busy_retry_ms: u32,
-    /// A session's batch that is answered later is logged; zero is never.
+    /// A session's batch that takes longer than this is logged. Zero disables the log.
     pub slow_call: Duration,
-    /// A checkout that is answered later counts as slow in [`Checkouts`].
+    /// A checkout that takes longer than this counts as slow in [`Checkouts`].
     pub slow_checkout: Duration,
 }
 
@@ -79,7 +79,7 @@ impl Default for Config {
     }
 }
 
-/// The part of a node that finds each sale's owner. Cheap to clone.
+/// Routes calls to each sale's leader. Cheap to clone.
 #[derive(Clone)]
 pub struct Gateway {
     inner: Arc<Inner>,
@@ -90,16 +90,16 @@ struct Inner {
     config: Config,
     directory: Arc<dyn Directory>,
     links: Links,
-    under_way: AtomicUsize,
-    bytes_under_way: AtomicUsize,
+    in_flight: AtomicUsize,
+    bytes_in_flight: AtomicUsize,
     metrics: GatewayMetrics,
     slow: SlowBatches,
     checkouts: checkouts::Counts,
-    releases: FeatureFlags,
+    flags: FeatureFlags,
 }
 
 impl Gateway {
-    /// For calls of operators; see [`Gateway::entered_by`].
+    /// Creates a gateway whose calls count as operators' calls. See [`Gateway::entered_by`].
     pub fn new(config: Config, directory: Arc<dyn Directory>, metrics: GatewayMetrics) -> Gateway {
         let links = Links::new(&config, directory.clone());
         let slow = SlowBatches::new(config.slow_call);
@@ -108,18 +108,18 @@ impl Gateway {
                 config,
                 directory,
                 links,
-                under_way: AtomicUsize::new(0),
-                bytes_under_way: AtomicUsize::new(0),
+                in_flight: AtomicUsize::new(0),
+                bytes_in_flight: AtomicUsize::new(0),
                 metrics,
                 slow,
                 checkouts: checkouts::Counts::default(),
-                releases: FeatureFlags::default(),
+                flags: FeatureFlags::default(),
             }),
             entry: Entry::Operator,
         }
     }
 
-    /// The same gateway for calls that come through another door.
+    /// Returns a handle to the same gateway for another entry point.
     pub fn entered_by(&self, entry: Entry) -> Gateway {
         Gateway {
             inner: self.inner.clone(),
@@ -127,80 +127,79 @@ impl Gateway {
         }
     }
 
-    /// Brings the calls to the sale's owner. Each is answered exactly once, by its deadline or
-    /// soon after.
+    /// Delivers calls to the sale's leader. Each is answered exactly once, by its deadline or soon after.
     pub fn submit(&self, sale: SaleId, calls: Calls) {
         self.submit_traced(sale, calls, None);
     }
 
-    /// The same for calls that may be traced: `traced` is the span they are part of.
-    pub fn submit_traced(&self, sale: SaleId, mut calls: Calls, traced: Option<Arc<CallSpan>>) {
-        if self.inner.releases.is_any() && self.entry != Entry::Operator {
-            self.inner.releases.apply_to_holds(sale, &mut calls);
+    /// Like [`Gateway::submit`], with the trace span that the calls belong to.
+    pub fn submit_traced(&self, sale: SaleId, mut calls: Calls, span: Option<Arc<CallSpan>>) {
+        if self.inner.flags.is_any() && self.entry != Entry::Operator {
+            self.inner.flags.apply_to_holds(sale, &mut calls);
         }
         let (count, bytes) = (calls.call_ids.len(), calls.records.len());
         let config = &self.inner.config;
-        let before = self.inner.under_way.fetch_add(count, Ordering::Relaxed);
+        let before = self.inner.in_flight.fetch_add(count, Ordering::Relaxed);
         let full = if before + count > config.calls_max {
             Some(Full::Calls)
-        } else if self.bytes_under_way() + bytes > config.call_bytes_max {
+        } else if self.bytes_in_flight() + bytes > config.call_bytes_max {
             Some(Full::Bytes)
         } else {
             None
         };
         if let Some(full) = full {
-            self.inner.under_way.fetch_sub(count, Ordering::Relaxed);
+            self.inner.in_flight.fetch_sub(count, Ordering::Relaxed);
             self.inner.metrics.observe_busy(full, count);
-            let checkouts = Commands::of(&calls.records, count).counts()[Load::Checkout as usize];
+            let checkouts = Commands::new(&calls.records, count).counts()[Load::Checkout as usize];
             self.inner.checkouts.observe_answers(checkouts, false);
             self.inner.checkouts.observe_refusals(checkouts);
             let (packed, count) = self.busy(&calls.call_ids);
             calls.answers.answer(packed, count);
             return;
         }
-        self.inner.metrics.observe_taken(count);
-        self.dispatch(Flight::first(self.clone(), sale, calls, traced));
+        self.inner.metrics.observe_accepted(count);
+        self.dispatch(Flight::first(self.clone(), sale, calls, span));
     }
 
-    /// Calls that were submitted and are not yet answered.
+    /// Returns the number of calls that are submitted but not yet answered.
     pub fn calls_under_way(&self) -> usize {
-        self.inner.under_way.load(Ordering::Relaxed)
+        self.inner.in_flight.load(Ordering::Relaxed)
     }
 
-    /// Returns how checkouts have fared since the last call.
+    /// Returns and resets the checkout statistics.
     pub fn take_checkouts(&self) -> Checkouts {
         self.inner.checkouts.take()
     }
 
-    /// Returns the behaviours that this node gives to a share of the buyers.
+    /// Returns this node's active feature flags.
     pub fn releases(&self) -> &FeatureFlags {
-        &self.inner.releases
+        &self.inner.flags
     }
 
-    fn bytes_under_way(&self) -> usize {
-        self.inner.bytes_under_way.load(Ordering::Relaxed)
+    fn bytes_in_flight(&self) -> usize {
+        self.inner.bytes_in_flight.load(Ordering::Relaxed)
     }
 
-    /// Half of the room is taken: what can wait should.
+    /// Returns whether the gateway is more than half full, in which case deferrable work should wait.
     pub fn is_crowded(&self) -> bool {
         let config = &self.inner.config;
         self.calls_under_way() > config.calls_max / 2
-            || self.bytes_under_way() > config.call_bytes_max / 2
+            || self.bytes_in_flight() > config.call_bytes_max / 2
     }
 
-    /// Looks the owner up and hands the flight over; what goes wrong becomes its answers.
+    /// Sends a flight to the sale's leader. If that is not possible, answers its calls with a failure.
     fn dispatch(&self, flight: Arc<Flight>) {
         let inner = &self.inner;
         let (sale, counts) = (flight.sale(), flight.counts());
-        let refused = match inner.directory.route(sale, flight.calls()) {
-            Route::Taken => return inner.metrics.observe_here(counts),
+        let (packed, count) = match inner.directory.route(sale, flight.calls()) {
+            Route::Taken => return inner.metrics.observe_local(counts),
             Route::Node(node, calls) => {
-                flight.goes_to(node);
+                flight.set_peer(node);
                 match inner.directory.peer(node) {
                     Some(_) => match inner.links.send(node, sale, calls) {
-                        Ok(()) => return inner.metrics.observe_there(counts),
+                        Ok(()) => return inner.metrics.observe_remote(counts),
                         Err(calls) => {
-                            flight.finds_link_full();
+                            flight.mark_link_full();
                             self.busy(&calls.call_ids)
                         }
                     },
@@ -211,23 +210,19 @@ impl Gateway {
             Route::NoLeader(calls) => failed(&calls.call_ids, FailureReason::NoLeader, 0),
             Route::UnknownSale(calls) => failed(&calls.call_ids, FailureReason::UnknownEvent, 0),
         };
-        let (packed, count) = refused;
         flight.answer(packed, count);
     }
 
     fn busy(&self, call_ids: &CallIds) -> (bytes::Bytes, u32) {
-        failed(
-            call_ids,
-            FailureReason::Busy,
-            self.inner.config.busy_retry_ms,
-        )
+        let retry_ms = self.inner.config.busy_retry_ms;
+        failed(call_ids, FailureReason::Busy, retry_ms)
     }
 
-    fn landed(&self, channel: Option<ChannelId>, count: u32, tally: &Tally, took: Duration) {
+    fn finish(&self, channel: Option<ChannelId>, count: u32, tally: &Tally, took: Duration) {
         let metrics = &self.inner.metrics;
         metrics.observe_answers(self.entry, channel, tally, took);
         self.inner
-            .under_way
+            .in_flight
             .fetch_sub(count as usize, Ordering::Relaxed);
     }
 }

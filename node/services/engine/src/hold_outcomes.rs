@@ -1,7 +1,7 @@
-//! What became of buyers' holds, told to who judges those that join, while the sales' changes pass by
-//! on their way to the index. Decides nothing; started with the node when somebody minds holds.
+//! Reports to the waiting room's risk scorer whether each hold was bought or abandoned. It taps the feed of changes
+//! between the sales and the search index, and runs only if the scorer uses holds.
 //!
-//! Changes wait for the index where they did before: what finds no room there is told as a gap.
+//! It adds no buffer: changes wait in the feed until the index has room, and an overflow is reported as a gap.
 
 use std::sync::Arc;
 
@@ -14,12 +14,10 @@ use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TryRecvError;
 use tokio::time::MissedTickBehavior;
 
-/// Batches taken before others get their turn.
-const BATCHES_AT_ONCE: usize = 64;
+const BATCHES_PER_YIELD: usize = 64;
 
-/// Tells what ended.
-fn learn(risk: &dyn RiskScorer, fed: &FeedItem) {
-    if let FeedItem::Changes { changes, .. } = fed {
+fn learn(risk: &dyn RiskScorer, item: &FeedItem) {
+    if let FeedItem::Changes { changes, .. } = item {
         learn_facts(risk, changes.iter().map(|change| change.fact));
     }
 }
@@ -39,7 +37,7 @@ fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
             | Fact::PhaseChanged { .. }
             | Fact::RulesSet => continue,
         };
-        // Who names no buyer is nobody in particular.
+        // Buyer 0 means that the hold was anonymous.
         if buyer != BuyerId(0) {
             risk.learn(&HoldEnded {
                 partner,
@@ -50,8 +48,7 @@ fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
     }
 }
 
-/// Until the sales are gone. Looks as often as the index does, so that no change wakes anybody. Reads nothing while
-/// `is_rushed`.
+/// Runs until the feed closes, pausing during peak load. It polls at the index's rate, so changes cause no wake-ups.
 pub async fn follow(
     risk: Arc<dyn RiskScorer>,
     mut feed: mpsc::Receiver<FeedItem>,
@@ -66,22 +63,22 @@ pub async fn follow(
         to_index = to_index.filter(|index| !index.is_closed());
         let mut taken = 0;
         while !is_rushed() {
-            let place = match to_index.as_ref().map(mpsc::Sender::try_reserve) {
+            let permit = match to_index.as_ref().map(mpsc::Sender::try_reserve) {
                 None => None,
-                Some(Ok(place)) => Some(place),
+                Some(Ok(permit)) => Some(permit),
                 Some(Err(_)) => break,
             };
-            let fed = match feed.try_recv() {
-                Ok(fed) => fed,
+            let item = match feed.try_recv() {
+                Ok(item) => item,
                 Err(TryRecvError::Empty) => break,
                 Err(TryRecvError::Disconnected) => return,
             };
-            learn(&*risk, &fed);
-            if let Some(place) = place {
-                place.send(fed);
+            learn(&*risk, &item);
+            if let Some(permit) = permit {
+                permit.send(item);
             }
             taken += 1;
-            if taken % BATCHES_AT_ONCE == 0 {
+            if taken % BATCHES_PER_YIELD == 0 {
                 tokio::task::yield_now().await;
             }
         }
@@ -95,7 +92,7 @@ pub async fn follow(
 mod tests {
     use std::sync::Mutex;
 
-    use actors::feed::Room;
+    use actors::feed::Reservation;
     use domain::change::Change;
     use domain::ids::{HoldId, OrderId, PartnerId, Revision, SaleId, VisitorId};
     use onsale_auth::risk::{Arrival, RiskLimits, Rules, Verdict};
@@ -103,7 +100,7 @@ mod tests {
 
     use super::*;
 
-    fn fed(facts: &[Fact]) -> FeedItem {
+    fn item(facts: &[Fact]) -> FeedItem {
         let change = |fact: &Fact| Change {
             revision: Revision(1),
             at_ms: 1,
@@ -112,7 +109,7 @@ mod tests {
         FeedItem::Changes {
             sale: SaleId(1),
             changes: facts.iter().map(change).collect(),
-            room: Room::default(),
+            room: Reservation::default(),
         }
     }
 
@@ -140,19 +137,18 @@ mod tests {
         }
     }
 
-    /// Each end of a hold is told once, to its buyer's account, and all goes on to the index.
     #[tokio::test(start_paused = true)]
-    async fn what_became_of_each_hold_is_learned_on_the_way_to_the_index() {
-        let told = Arc::new(Recorder::default());
+    async fn each_outcome_is_scored_once_and_forwarded_to_the_index() {
+        let recorder = Arc::new(Recorder::default());
         let (sender, feed) = mpsc::channel(16);
         let (to_index, mut index) = mpsc::channel(2);
-        let learned = Arc::clone(&told);
-        let following = follow(learned, feed, Some(to_index), Missed::default(), || false);
-        let following = tokio::spawn(following);
+        let scorer = Arc::clone(&recorder);
+        let task = follow(scorer, feed, Some(to_index), Missed::default(), || false);
+        let task = tokio::spawn(task);
         let batches = [
-            fed(&[Fact::RulesSet]),
+            item(&[Fact::RulesSet]),
             FeedItem::Gap { sale: SaleId(9) },
-            fed(&[
+            item(&[
                 expired(11),
                 Fact::HoldReleased {
                     hold: HoldId(2),
@@ -167,58 +163,58 @@ mod tests {
                     seats: 2,
                 },
             ]),
-            fed(&[expired(0), Fact::RulesSet]),
+            item(&[expired(0), Fact::RulesSet]),
         ];
         for batch in batches {
-            sender.send(batch).await.expect("is read");
+            sender.send(batch).await.unwrap();
         }
         tokio::time::sleep(2 * TICK).await;
-        assert!(told.0.lock().unwrap().is_empty(), "the index has no room");
-        let mut seen = 0;
-        while seen < 4 {
-            index.recv().await.expect("goes on");
-            seen += 1;
+        assert!(
+            recorder.0.lock().unwrap().is_empty(),
+            "the index has no room"
+        );
+        for _ in 0..4 {
+            index.recv().await.expect("every batch is forwarded");
         }
         let ends = [
             (11, Fate::Abandoned),
             (12, Fate::Abandoned),
             (13, Fate::Kept),
         ];
-        assert_eq!(*told.0.lock().unwrap(), ends);
-        // Without an index it goes on alone.
+        assert_eq!(*recorder.0.lock().unwrap(), ends);
+        // Scoring continues without an index.
         drop(index);
-        sender.send(fed(&[expired(14)])).await.expect("is read");
+        sender.send(item(&[expired(14)])).await.unwrap();
         tokio::time::sleep(2 * TICK).await;
-        assert_eq!(told.0.lock().unwrap().len(), 4);
+        assert_eq!(recorder.0.lock().unwrap().len(), 4);
         drop(sender);
-        following.await.expect("ends with the sales");
+        task.await.unwrap();
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_ended_in_a_rush_is_learned_afterwards() {
-        let told = Arc::new(Recorder::default());
+    async fn outcomes_during_peak_load_are_scored_afterwards() {
+        let recorder = Arc::new(Recorder::default());
         let (sender, feed) = mpsc::channel(16);
         let missed = Missed::default();
-        if let FeedItem::Changes { changes, .. } = fed(&[expired(12)]) {
+        if let FeedItem::Changes { changes, .. } = item(&[expired(12)]) {
             missed.keep(&changes);
         }
         let calm = Instant::now() + 10 * TICK;
-        tokio::spawn(follow(told.clone(), feed, None, missed, move || {
+        tokio::spawn(follow(recorder.clone(), feed, None, missed, move || {
             Instant::now() < calm
         }));
-        sender.send(fed(&[expired(11)])).await.expect("is read");
+        sender.send(item(&[expired(11)])).await.unwrap();
         tokio::time::sleep(9 * TICK).await;
-        assert!(told.0.lock().unwrap().is_empty());
+        assert!(recorder.0.lock().unwrap().is_empty());
         tokio::time::sleep(2 * TICK).await;
         assert_eq!(
-            *told.0.lock().unwrap(),
+            *recorder.0.lock().unwrap(),
             [(11, Fate::Abandoned), (12, Fate::Abandoned)]
         );
     }
 
-    /// From the sale's changes to the verdict on the visitor who was the buyer.
     #[test]
-    fn a_buyer_who_let_holds_go_is_asked_for_work_as_a_visitor() {
+    fn buyer_who_abandons_holds_is_challenged_on_joining() {
         let rules = Arc::new(Rules::new(RiskLimits {
             address_per_min: 0,
             device_per_min: 0,
@@ -226,7 +222,7 @@ mod tests {
             abandoned_least: 3,
             abandoned_per_100: 80,
         }));
-        let judge = |visitor| {
+        let verdict = |visitor| {
             rules.judge(&Arrival {
                 event: SaleId(5),
                 partner: PARTNER,
@@ -237,10 +233,10 @@ mod tests {
             })
         };
         for _ in 0..3 {
-            assert_eq!(judge(7), Verdict::Welcome);
-            learn(&*rules, &fed(&[expired(7)]));
+            assert_eq!(verdict(7), Verdict::Welcome);
+            learn(&*rules, &item(&[expired(7)]));
         }
-        assert!(matches!(judge(7), Verdict::Prove { .. }));
-        assert_eq!(judge(8), Verdict::Welcome);
+        assert!(matches!(verdict(7), Verdict::Prove { .. }));
+        assert_eq!(verdict(8), Verdict::Welcome);
     }
 }

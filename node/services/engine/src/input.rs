@@ -1,8 +1,8 @@
-//! Partners' messages to command records. Bad input ends here, each bad field named. What each message says is in
-//! `input/requests.rs`.
+//! Validates partners' requests and encodes them as *command records*, the form in which commands are logged. An error
+//! names every invalid field. `requests` has the conversion of each message type.
 //!
-//! Checks what needs no knowledge of the sale: lengths, ranges, what must not be empty. Whether a
-//! seat exists, or is asked for twice, the sale decides.
+//! Only stateless checks belong here, such as lengths, ranges and required fields. The sale decides whether a seat
+//! exists or is requested twice.
 
 mod after_sale;
 mod checkout;
@@ -29,7 +29,10 @@ pub use self::lists::Lists;
 pub use self::lists::{read_buyer, read_trip, read_types};
 pub use self::personal::{Personal, Sealed};
 
-/// Who a record is stamped with.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{InputError as NotTaken, encode as take};
+
+/// The caller's identity, which is written into each record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stamp {
     pub partner: PartnerId,
@@ -45,7 +48,7 @@ impl Stamp {
     }
 }
 
-/// The fields of a request that cannot be taken.
+/// Collects the invalid fields of a request.
 #[derive(Default, Debug)]
 pub struct Violations(Vec<FieldViolation>);
 
@@ -54,8 +57,8 @@ impl Violations {
         self.0.push(FieldViolation::new(field, description));
     }
 
-    /// Ends a reading: the value, if nothing was wrong.
-    pub fn none<T>(self, value: T) -> Result<T, Vec<FieldViolation>> {
+    /// Returns `value` if no field was invalid.
+    pub fn finish<T>(self, value: T) -> Result<T, Vec<FieldViolation>> {
         if self.0.is_empty() {
             Ok(value)
         } else {
@@ -71,16 +74,14 @@ impl Violations {
                 0
             }
             Err(_) => {
-                self.add(
-                    field,
-                    format!("must be a UUID of 16 bytes, but has {}", bytes.len()),
-                );
+                let len = bytes.len();
+                self.add(field, format!("must be a UUID of 16 bytes, but has {len}"));
                 0
             }
         }
     }
 
-    /// Any other UUID would be taken for one of a wrong time.
+    /// An idempotency key must be a UUIDv7, because its timestamp is read.
     fn key(&mut self, field: &str, bytes: &[u8]) -> u128 {
         let key = self.uuid(field, bytes);
         let version = key >> 76 & 0xf;
@@ -98,7 +99,7 @@ impl Violations {
         }
     }
 
-    /// An opaque key of up to 16 bytes.
+    /// Reads an opaque key of up to 16 bytes, padded with zeros.
     pub fn padded(&mut self, field: &str, bytes: &[u8]) -> u128 {
         let mut padded = [0; 16];
         match padded.get_mut(..bytes.len()) {
@@ -108,7 +109,7 @@ impl Violations {
         u128::from_be_bytes(padded)
     }
 
-    /// As a buyer, but there is no visitor without a key.
+    /// Reads a visitor's key. Unlike a buyer's, it is required.
     pub fn visitor(&mut self, field: &str, bytes: &[u8]) -> VisitorId {
         let visitor = self.padded(field, bytes);
         if bytes.len() <= 16 && visitor == 0 {
@@ -135,13 +136,16 @@ impl Violations {
         match u16::try_from(quantity) {
             Ok(quantity) if (1..=SEATS_MAX).contains(&usize::from(quantity)) => quantity,
             _ => {
-                self.add(
-                    field,
-                    format!("must be 1 to {SEATS_MAX}, but is {quantity}"),
-                );
+                let message = format!("must be 1 to {SEATS_MAX}, but is {quantity}");
+                self.add(field, message);
                 0
             }
         }
+    }
+
+    #[deprecated = "renamed to `finish`"]
+    pub fn none<T>(self, value: T) -> Result<T, Vec<FieldViolation>> {
+        self.finish(value)
     }
 }
 
@@ -151,11 +155,11 @@ pub type Refused = Vec<FieldViolation>;
 pub trait ToRecord {
     fn event_id(&self) -> u64;
 
-    /// The partner's idempotency key; `None`: such a request has none.
+    /// Returns the idempotency key, or `None` if this type of request has none.
     fn key(&self) -> Option<&[u8]>;
 
-    /// Reads the command, and notes each field that cannot be taken. `key` stands in for an id that was not
-    /// chosen; `lists` is room for what the command borrows.
+    /// Builds the command, and adds each invalid field to `check`. `key` is the default for IDs that the partner left
+    /// out. `lists` provides the storage that the command borrows.
     fn command<'a>(
         &'a self,
         key: u128,
@@ -163,7 +167,7 @@ pub trait ToRecord {
         lists: &'a mut Lists,
     ) -> Command<'a>;
 
-    /// What was shown beside the request; empty is none.
+    /// Returns the waiting-room pass sent with the request, or an empty slice.
     fn pass(&self) -> &[u8] {
         &[]
     }
@@ -173,7 +177,7 @@ pub trait ToRecord {
         None
     }
 
-    /// Appends the record to `out`, or names the fields that cannot be taken.
+    /// Appends the record to `out`, or returns the invalid fields.
     fn to_record(&self, stamp: Stamp, out: &mut Vec<u8>) -> Result<(), Refused> {
         let mut check = Violations::default();
         let key = self.key();
@@ -184,7 +188,7 @@ pub trait ToRecord {
             partner: stamp.partner,
             channel: stamp.channel,
             key: IdempotencyKey(key),
-            hash: 0, // Follows from the record.
+            hash: 0, // Derived from the record.
             command,
         };
         let start = out.len();
@@ -192,38 +196,40 @@ pub trait ToRecord {
             out.truncate(start);
             check.add("lines", "too long");
         }
-        check.none(())
+        check.finish(())
     }
 }
 
-/// Why a request does not become a record.
+/// The reason that a request cannot be encoded.
 #[derive(Debug)]
-pub enum NotTaken {
+pub enum InputError {
     Malformed(Refused),
-    /// The pass that came with it is none, or somebody else's.
+    /// The waiting-room pass is invalid, or belongs to someone else.
     PassInvalid(PassFault),
 }
 
-/// Appends the record of a request, with a note of its pass when that is good.
-pub fn take<M: ToRecord + ?Sized>(
+/// Appends a request's record to `out`, and verifies and attaches its waiting-room pass, if any.
+pub fn encode<M: ToRecord + ?Sized>(
     request: &M,
     stamp: Stamp,
     keys: &dyn PassKeys,
     out: &mut Vec<u8>,
-) -> Result<(), NotTaken> {
+) -> Result<(), InputError> {
     let start = out.len();
-    request.to_record(stamp, out).map_err(NotTaken::Malformed)?;
+    request
+        .to_record(stamp, out)
+        .map_err(InputError::Malformed)?;
     if request.pass().is_empty() {
         return Ok(());
     }
     let event = SaleId(request.event_id());
-    show_pass(out, start, event, request.pass(), keys).map_err(|fault| {
+    show_pass(out, start, event, request.pass(), keys).map_err(|error| {
         out.truncate(start);
-        NotTaken::PassInvalid(fault)
+        InputError::PassInvalid(error)
     })
 }
 
-/// Returns a request's record with the possible keys of its voucher, or `None` if the leader has nothing to choose.
+/// Adds the candidate keys of an ambiguous voucher code, for the leader to resolve. Returns `None` if not needed.
 pub fn with_voucher_keys(request: &impl ToRecord, record: &[u8], level: u32) -> Option<Vec<u8>> {
     with_keys_of(request.voucher()?, record, level)
 }
@@ -237,8 +243,8 @@ fn with_keys_of(voucher: &str, record: &[u8], level: u32) -> Option<Vec<u8>> {
     record::respelled(record, &record::decode(record, &mut scratch).ok()?, &keys)
 }
 
-/// Notes in the record of a hold at the end of `out` what its buyer shows: a pass of the room here, or
-/// a token of one that the partner runs and is trusted with.
+/// Verifies a buyer's admission, and notes it in the hold's record at `out[start..]`. `pass` is either a pass from the
+/// built-in waiting room, or a token from a trusted waiting room that the partner runs.
 pub fn show_pass(
     out: &mut Vec<u8>,
     start: usize,
@@ -253,24 +259,24 @@ pub fn show_pass(
     let visitor = VisitorId(buyer.0);
     let (partner, channel) = (header.partner, header.channel);
     let checked = pass::check(&keys.pass_keys(), pass, event, visitor, partner, channel);
-    let Err(fault) = checked else {
+    let Err(error) = checked else {
         record::note_pass(out.get_mut(start..).unwrap_or_default());
         return Ok(());
     };
     let trusted = keys.key_for(Purpose::Room, event, partner);
-    let trusted = trusted.ok_or(fault)?;
+    let trusted = trusted.ok_or(error)?;
     let token = read_token(&trusted, pass, event, visitor, keys.latest_ms());
-    let token = token.map_err(|of_token| match fault {
-        // No pass of the room here, so it was meant as a token.
-        PassFault::Unreadable | PassFault::UnknownKey => of_token,
-        fault => fault,
+    let token = token.map_err(|token_error| match error {
+        // It is not one of our passes, so the token's error is the relevant one.
+        PassFault::Unreadable | PassFault::UnknownKey => token_error,
+        error => error,
     })?;
     record::put_token(out, start, token);
     Ok(())
 }
 
-/// Looks at what lets a visitor join, and puts the class that it names into the request. Who has no key
-/// is left to what makes the record.
+/// Verifies a visitor's permission to join a waiting room, and sets the priority class that it grants. An invalid
+/// visitor key is reported later, when the record is encoded.
 pub fn enter(
     join: &mut JoinRequest,
     partner: PartnerId,
@@ -279,7 +285,7 @@ pub fn enter(
 ) -> Result<(), PassFault> {
     let mut violations = Violations::default();
     let visitor = violations.visitor("visitor", &join.visitor);
-    if violations.none(()).is_err() {
+    if violations.finish(()).is_err() {
         return Ok(());
     }
     let policy = JoinPolicy::of(keys, SaleId(join.event_id), partner);

@@ -1,9 +1,9 @@
-//! What a node does for both transports: it finds an event's owner, brings commands there, and calls outside services.
+//! The services behind both the gRPC and HTTP APIs: routing commands to an event's leader, reads, and external calls.
 //!
 //! ```text
-//! a command   input ── gateway ── answers           routing finds the owner; shedding and feature_flags act on the way
+//! commands    input ── gateway ── answers, with routing, shedding and feature_flags
 //! reads       catalogue, summary, seat_names, privacy_search, wait_times, forecast, recommend
-//! outside     providers, wallets, notifier, forward
+//! external    providers, wallets, notifier, forward
 //! background  archive, clock, clock_sync, hold_outcomes, moves, season
 //! telemetry   monitoring, trace
 //! ```

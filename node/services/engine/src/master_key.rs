@@ -1,4 +1,4 @@
-//! Finds what is encrypted under the master key, and reports whether each node's key opens it.
+//! Finds the data that is encrypted under the master key, and reports whether each node's key can decrypt it.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::routing::Router;
 
 const PEER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Names the account to which a password belongs. It cannot be decrypted for another, so it is never sent elsewhere.
+/// Returns the encryption context of an SMTP password. It binds the password to one account and server.
 pub fn mail_context(server: &PutMailServer) -> String {
     let PutMailServer {
         organiser,
@@ -38,7 +38,7 @@ pub fn sign_on_context(provider: &PutIdentityProvider) -> String {
     )
 }
 
-/// Returns every encrypted secret in the map, after its context.
+/// Returns the context and ciphertext of every encrypted secret in the map.
 pub fn stored_secrets(map: &Map) -> Vec<(String, &[u8])> {
     let payment = map
         .payment_accounts
@@ -56,18 +56,17 @@ pub fn stored_secrets(map: &Map) -> Vec<(String, &[u8])> {
     all.filter(|(_, secret)| !secret.is_empty()).collect()
 }
 
-/// Returns the first key of an event's envelopes, and how many are not under `key_id`. It loads no archived event.
+/// Returns the ID of an event's original master key, and the number of its encrypted records that are not under
+/// `key_id`. An archived event is not loaded.
 pub async fn envelope_keys(replica: &SaleHandle, key_id: u64) -> Option<(Option<u64>, u64)> {
     let read = |sale: &Sale, _: u64| {
-        (
-            sale.vault().master(),
-            Vec::from_iter(sale.envelopes_by_key()),
-        )
+        let counts = Vec::from_iter(sale.envelopes_by_key());
+        (sale.vault().master(), counts)
     };
-    let noted = |noted: &ArchiveNote| Some((noted.vault.master, noted.vault.by_key.clone()));
-    let (first, counts) = replica.read_or_note(read, noted).await.ok()?;
+    let note = |note: &ArchiveNote| Some((note.vault.master, note.vault.by_key.clone()));
+    let (original, counts) = replica.read_or_note(read, note).await.ok()?;
     let others = counts.into_iter().filter(|(id, _)| *id != key_id);
-    Some((first, others.map(|(_, count)| u64::from(count)).sum()))
+    Some((original, others.map(|(_, count)| u64::from(count)).sum()))
 }
 
 /// Reads this node's key file again, and compares it with the map and the node's replicas.
@@ -84,15 +83,15 @@ pub async fn status(router: &dyn Router) -> GetKeyStatusResponse {
     let (ids, master) = file.reload();
     match ids {
         Ok(ids) => status.file_key_ids = ids,
-        Err(why) => status.file_error = format!("{why:#}"),
+        Err(error) => status.file_error = format!("{error:#}"),
     }
     status.key_id = master.as_ref().map_or(0, |master| master.key_id());
     let secrets = stored_secrets(&map);
     let mut has_data = map.keyring.is_some() || !secrets.is_empty();
-    let mut opens_any = map.keyring.is_some() && master.is_some();
+    let mut can_decrypt = map.keyring.is_some() && master.is_some();
     if let Some(master) = &master {
         for (context, secret) in &secrets {
-            opens_any |= master.decrypt_secret(context, secret).is_some();
+            can_decrypt |= master.decrypt_secret(context, secret).is_some();
             status.remaining += u64::from(master.reencrypt_secret(context, secret).is_some());
         }
     }
@@ -100,18 +99,20 @@ pub async fn status(router: &dyn Router) -> GetKeyStatusResponse {
         let Some(replica) = router.replica(SaleId(event_id)) else {
             continue;
         };
-        let Some((first, remaining)) = envelope_keys(&replica, status.key_id).await else {
+        let Some((original, remaining)) = envelope_keys(&replica, status.key_id).await else {
             status.unread_event_ids.push(event_id);
             continue;
         };
         status.remaining += remaining;
-        if let Some(first) = first {
-            let is_same = master.as_ref().is_some_and(|master| master.id() == first);
-            (has_data, opens_any) = (true, opens_any || is_same);
+        if let Some(original) = original {
+            let is_same = master
+                .as_ref()
+                .is_some_and(|master| master.id() == original);
+            (has_data, can_decrypt) = (true, can_decrypt || is_same);
             status.is_mismatched |= !is_same;
         }
     }
-    status.is_mismatched |= has_data && !opens_any;
+    status.is_mismatched |= has_data && !can_decrypt;
     file.needs_attention.fetch_or(
         status.is_mismatched || status.remaining > 0,
         Ordering::Relaxed,
@@ -126,9 +127,9 @@ pub async fn status_of(router: &dyn Router, node: NodeId) -> Option<GetKeyStatus
         return Some(status(router).await);
     }
     let mut client = VaultServiceClient::new(cluster.peer(node)?);
-    let asked = client.get_key_status(GetKeyStatusRequest {});
-    let answer = tokio::time::timeout(PEER_TIMEOUT, asked).await;
-    Some(answer.ok()?.ok()?.into_inner())
+    let request = client.get_key_status(GetKeyStatusRequest {});
+    let response = tokio::time::timeout(PEER_TIMEOUT, request).await;
+    Some(response.ok()?.ok()?.into_inner())
 }
 
 #[cfg(test)]

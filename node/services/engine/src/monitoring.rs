@@ -1,8 +1,7 @@
-//! What the node tells of itself for Prometheus beside what each part counts as it works: the sales
-//! and waiting rooms it leads, its process, its health and its disk.
+//! Prometheus metrics that are polled: the sales and waiting rooms that the node leads, its process, health and disk.
 //!
-//! Nothing here but `ration`, which bounds what is told of single calls, is on a call's way. Sales are asked at leisure
-//! (`rounds`), the process and the disk when somebody reads `/metrics` (`process`, `health`).
+//! None of this is on the request path. `rounds` polls the sales in the background, and the rest is read on each
+//! scrape.
 
 mod certificates;
 mod channels;
@@ -19,5 +18,8 @@ pub use self::channels::{CHANNELS_MAX, OTHER_CHANNELS};
 pub use self::health::Health;
 pub use self::metrics::LedMetrics;
 pub use self::process::Process;
-pub use self::rounds::{Source, look};
+pub use self::rounds::{Source, poll};
 pub use actors::size::Size;
+
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::poll as look;

@@ -1,4 +1,4 @@
-//! The way of a sale's move to the cluster map and to other groups' leaders, and its end on the peer listener.
+//! The transport for moving a sale between Raft groups (see `actors::moves`). Each step goes to a group's leader.
 
 use std::sync::Arc;
 
@@ -18,6 +18,7 @@ use tonic::{Request, Response, Status};
 
 use crate::gateway::boxed;
 
+/// The client side, which runs a step locally or sends it to the group's leader.
 pub struct Peers {
     pub sales: Arc<Sales>,
     pub cluster: Cluster,
@@ -57,7 +58,7 @@ impl ClusterAccess for Peers {
     }
 }
 
-/// The service on the peer listener.
+/// The server side, on the peer listener.
 pub struct Steps(pub Arc<Sales>);
 
 #[tonic::async_trait]
@@ -72,8 +73,9 @@ impl MoveService for Steps {
             step,
         } = request.into_inner();
         let step = step.ok_or_else(|| Status::invalid_argument("step: is missing"))?;
-        let told = self.0.take_step(group_id, SaleId(sale_id), step).await;
-        let unled = || Status::unavailable(format!("this node does not lead group {group_id}"));
-        told.map(Response::new).ok_or_else(unled)
+        let response = self.0.take_step(group_id, SaleId(sale_id), step).await;
+        let not_leader =
+            || Status::unavailable(format!("this node does not lead group {group_id}"));
+        response.map(Response::new).ok_or_else(not_leader)
     }
 }

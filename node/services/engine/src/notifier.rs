@@ -1,4 +1,4 @@
-//! The way from the partners' services to this node's notification destinations, which start after them.
+//! Lets the partner API reach this node's notification dispatcher, which starts later and is connected then.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -13,7 +13,7 @@ pub struct SignInEmail {
     pub key: IdempotencyKey,
     pub at_ms: u64,
     pub organiser: String,
-    /// The link is the `order_url`.
+    /// The recipient, whose `order_url` holds the sign-in link.
     pub to: Person,
     pub code: String,
     pub valid_minutes: u32,
@@ -30,9 +30,10 @@ pub enum NotQueued {
 pub trait Notifications: Send + Sync {
     fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued>;
 
+    /// Returns whether a destination delivers printed tickets.
     fn carries_paper(&self, destination: &str) -> bool;
 
-    /// Returns whether one of a policy's destinations carries email, or the default if it lists none.
+    /// Returns whether any of the `listed` destinations sends email. If none is listed, the default is checked.
     fn sends_email(&self, organiser: &str, listed: &[String]) -> bool;
 }
 

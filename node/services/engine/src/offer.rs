@@ -1,4 +1,4 @@
-//! What one channel can sell of an event: the tickets left and their all-in prices.
+//! Computes an event's offer for one sales channel: the remaining tickets and their prices including fees.
 //!
 //! [`Offer::of`] copies a few counters from the sale. Prices are computed from that copy, with the code that
 //! prices a hold.
@@ -19,7 +19,7 @@ use proto::channel::v1 as pb;
 pub struct Offer {
     /// The tickets that are available now, without add-ons.
     pub tickets: u32,
-    /// The tickets of later batches.
+    /// The tickets that will be released in later batches.
     pub later: u32,
     pub next_batch_ms: u64,
     channel: ChannelId,
@@ -28,7 +28,7 @@ pub struct Offer {
     add_ons: Vec<Spot>,
     prices: Option<Arc<PriceList>>,
     stock: Vec<Stock>,
-    /// The lowest and the highest fare of a line, or 1 and 1.
+    /// The lowest and highest fares of a train line, or (1, 1) for other events.
     fares: (u16, u16),
     /// The time at which the prices apply.
     at_ms: u64,
@@ -43,7 +43,7 @@ struct Single<'a> {
     fare: u16,
 }
 
-/// Returns when the sale opens by its waiting room, sales window or reminder, or 0 if that is unknown.
+/// Returns the opening time, taken from the waiting room, sales window or policy, or 0 if it is unknown.
 pub fn opens_at_ms(sale: &Sale) -> u64 {
     let room = sale.room().map(|room| room.plan().open_at_ms);
     room.max(sale.sale_opens_ms())
@@ -68,13 +68,13 @@ impl Offer {
                 place.available = place.available.min(section.tickets);
             }
         }
-        sections.retain(|one| add_ons.iter().all(|spot| spot.section != Some(one.section)));
+        sections.retain(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
         let tickets: u32 = if sections.is_empty() {
             sale.free_to_admit()
         } else {
-            sections.iter().map(|one| one.tickets).sum()
+            sections.iter().map(|it| it.tickets).sum()
         };
-        let later = sections.iter().filter(|one| one.later > 0);
+        let later = sections.iter().filter(|it| it.later > 0);
         let quota_left = sale.channel_limits(channel).quota_left;
         let fares = sale
             .inventory()
@@ -83,8 +83,8 @@ impl Offer {
             .flat_map(|line| line.fares.iter().flatten().copied());
         let mut offer = Offer {
             tickets: tickets.min(quota_left),
-            later: quota_left.min(later.clone().map(|one| one.later).sum()),
-            next_batch_ms: later.map(|one| one.next_batch_ms).min().unwrap_or(0),
+            later: quota_left.min(later.clone().map(|it| it.later).sum()),
+            next_batch_ms: later.map(|it| it.next_batch_ms).min().unwrap_or(0),
             channel,
             supply,
             add_ons,
@@ -93,7 +93,7 @@ impl Offer {
             fares: (fares.clone().min().unwrap_or(1), fares.max().unwrap_or(1)),
             at_ms: match phase {
                 Phase::Announced | Phase::Open | Phase::Paused => now_ms,
-                // The figures of a finished event must not change, or the archive would keep loading it.
+                // A finished event's summary must not change, or the archive would keep reloading it.
                 Phase::Closed => sale.now_ms(),
             },
             closes_ms: sale.sale_closes_ms().unwrap_or(u64::MAX),
@@ -136,11 +136,13 @@ impl Offer {
             .or_else(|| self.range_of(|_| true))
     }
 
-    fn range_of(&self, counts: fn(&Supply) -> bool) -> Option<(i64, i64)> {
+    fn range_of(&self, include: fn(&Supply) -> bool) -> Option<(i64, i64)> {
         let list = self.list()?;
-        let categories = self
-            .by_category()
-            .filter(|places| places.iter().any(|place| !place.is_add_on && counts(place)));
+        let categories = self.by_category().filter(|places| {
+            places
+                .iter()
+                .any(|place| !place.is_add_on && include(place))
+        });
         let ranges = categories.filter_map(|places| {
             let listed = |at: u16| list.listed(places[0].category, at);
             let (_, first) = self.types().find(|(at, _)| listed(*at).is_some())?;
@@ -193,8 +195,8 @@ impl Offer {
     /// Prices one ticket of a type in the places of one category.
     fn all_in(&self, places: &[Supply], kind: &TicketType) -> Option<pb::AllInPrice> {
         let list = self.list()?;
-        // Sections that the same rules name cost the same.
-        let mut known = BTreeMap::new();
+        // Sections that match the same price rules cost the same.
+        let mut cache = BTreeMap::new();
         let mut totals = Vec::with_capacity(places.len());
         for place in places {
             let rules = list.terms.rules().iter().fold(0_u64, |rules, rule| {
@@ -202,7 +204,7 @@ impl Offer {
             });
             let fare = if place.is_seated { self.fares.0 } else { 1 };
             let single = Single { kind, place, fare };
-            let total = known
+            let total = cache
                 .entry((rules, place.is_add_on, fare))
                 .or_insert_with(|| self.total(single, self.at_ms, &self.stock));
             totals.push((single, (*total)?));
@@ -240,14 +242,14 @@ impl Offer {
 
     fn price(&self, single: Single<'_>, now_ms: u64, stock: &[Stock]) -> Option<Price> {
         let kind = Word::new(&single.kind.id)?;
-        let wishes = PurchaseOptions {
+        let options = PurchaseOptions {
             tickets: vec![TicketChoice { kind, count: 1 }],
             ..PurchaseOptions::default()
         };
         let basket = Basket {
             now_ms,
             channel: self.channel,
-            wishes: &wishes,
+            wishes: &options,
             spots: &[spot(single.place)],
             fares: &[single.fare],
             add_ons: &self.add_ons,

@@ -1,4 +1,4 @@
-//! What people read of an event: its title, and when and where it takes place.
+//! An event as people see it: its translated title, date and venue.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ pub struct Performance {
     pub listing: Option<Arc<PutListing>>,
 }
 
-/// A change of date or venue. It has the previous value of what changed.
+/// A change of date or venue, with the previous value of whichever changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Move {
     /// Counts the event's changes from 1.
@@ -77,10 +77,8 @@ impl Performance {
 
     /// Returns the listing's translation of a name, such as a fee's or a stop's, or else the name.
     pub fn translate<'a>(&'a self, name: &'a str, language: &str) -> &'a str {
-        let (tag, wanted) = (
-            language.to_lowercase().replace('_', "-"),
-            name.to_lowercase(),
-        );
+        let tag = language.to_lowercase().replace('_', "-");
+        let wanted = name.to_lowercase();
         let texts = self.listing.iter().flat_map(|listing| &listing.texts);
         texts
             .filter(|text| text.language.split('-').next() == tag.split('-').next())
@@ -110,7 +108,7 @@ impl Performance {
         whole.to_owned()
     }
 
-    /// Returns the name with the start in the venue's time, which tells performances apart.
+    /// Returns the name with the local start time, which distinguishes the performances of a series.
     pub fn label(&self) -> String {
         match self.starts_at_ms {
             Some(at_ms) => format!("{}, {}", self.name, self.zone.show(at_ms)),

@@ -1,7 +1,7 @@
-//! Personal data at the node's edge: sealed before it enters the log, opened only for a caller who may see it.
+//! Encrypts personal data before it enters the log, and decrypts it only for authorised callers.
 //!
-//! Sales keep the envelopes (`domain::vault`), and `cluster` scrubs the files after an erasure. The manual is
-//! `docs/organiser/personal-data.md`.
+//! Sales store the encrypted records, called *envelopes* (`domain::vault`), and `cluster` scrubs its files after an
+//! erasure. See `docs/reference/privacy.md`.
 
 mod config;
 mod decryptor;

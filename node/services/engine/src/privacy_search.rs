@@ -1,6 +1,7 @@
-//! Finds a person's entries in all events that a caller may know of, and says which commands export or erase them.
+//! Finds a person's data in all events that the caller may see, and builds the commands that export or erase it. An
+//! *entry* is one encrypted record, a *tag* is a keyed hash to search by, and a *subject* is a partner's customer ID.
 //!
-//! Each event is read at its leader. If one cannot be read, the whole search fails: half an erasure must not look done.
+//! Each event is read at its leader. If one is unreadable the search fails, so a partial erasure never looks complete.
 
 pub mod leader;
 
@@ -14,30 +15,30 @@ use domain::command::Service;
 use domain::ids::{OrderId, PartnerId, SaleId};
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
-use domain::vault::{AT_ONCE_MAX, Envelope, Kept, Origin, Reading, Tag, Tags};
+use domain::vault::{AT_ONCE_MAX, Envelope, Origin, Reading, Tag, Tags, VaultEntry};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use onsale_api::privacy::{Field, Person, Wanted};
+use onsale_api::privacy::{Criterion, Field, Person};
 use proto::cluster::v1::FindEnvelopesRequest;
 use tokio::time::Instant;
 
 use crate::privacy::Master;
 use crate::routing::Router;
 
-/// The seller of every key without a partner. Each organiser has its own subjects there.
-const HOUSE: PartnerId = PartnerId(0);
+/// The partner ID of in-house sales. Its subjects are unique only within an organiser.
+const IN_HOUSE: PartnerId = PartnerId(0);
 
-/// The events that are asked at once.
+/// The number of events queried concurrently.
 pub const TOGETHER: usize = 32;
-/// The most entries of one search, and the most subjects that it leads to.
+/// Limits on the entries and the subjects that one search may find.
 const ENTRIES_MAX: usize = 20_000;
 const SUBJECTS_MAX: usize = 100;
-/// The time for comparing a node's master key with those of all events.
-const AGREE_LIMIT: Duration = Duration::from_secs(2);
+/// The timeout for checking this node's master key against all events.
+const KEY_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug)]
 pub enum SearchFailure {
     Rejected(Rejection),
-    /// This event has no leader that answers, or is frozen.
+    /// This event has no reachable leader, or is frozen.
     Unread(u64),
     NotReady,
 }
@@ -45,7 +46,8 @@ pub enum SearchFailure {
 pub struct Entry {
     pub event_id: u64,
     pub number: u32,
-    pub kept: Kept,
+    /// The record as the sale stores it.
+    pub kept: VaultEntry,
     pub statement: String,
     pub until_ms: u64,
     pub person: Person,
@@ -53,31 +55,31 @@ pub struct Entry {
 
 #[derive(Default)]
 pub struct Findings {
-    /// By event and number.
+    /// Keyed by event ID and entry number.
     entries: BTreeMap<(u64, u32), Entry>,
     /// The events that were searched, each with whether it was ever given personal data.
     events: BTreeMap<u64, bool>,
-    /// The entries that match by themselves. All others were reached through these.
+    /// The entries that match directly. All others were reached through these.
     matched: BTreeSet<(u64, u32)>,
-    /// The house's subject that was asked for exists at several organisers.
+    /// Whether the requested in-house subject exists at several organisers.
     pub is_ambiguous: bool,
-    /// The events whose names without a folded tag were not all decrypted.
+    /// The events in which some older names, which lack a normalised tag, were not checked.
     pub incomplete: BTreeSet<u64>,
 }
 
-/// The part of the cluster's personal data that a caller may see.
+/// A search over the personal data that one caller may see.
 pub struct Search {
     router: Arc<dyn Router>,
     /// The organiser of each event.
     events: BTreeMap<u64, String>,
     partner: Option<PartnerId>,
-    sees_staffs: bool,
-    until: Instant,
+    includes_staff: bool,
+    deadline: Instant,
 }
 
 impl From<Rejection> for SearchFailure {
-    fn from(why: Rejection) -> Self {
-        SearchFailure::Rejected(why)
+    fn from(rejection: Rejection) -> Self {
+        SearchFailure::Rejected(rejection)
     }
 }
 
@@ -86,7 +88,7 @@ impl Search {
         router: Arc<dyn Router>,
         knows_organiser: impl Fn(&str) -> bool,
         partner: Option<PartnerId>,
-        until: Instant,
+        deadline: Instant,
     ) -> Search {
         let mut events = router.events_after(SaleId(0), usize::MAX);
         events.retain(|event| knows_organiser(&event.organiser));
@@ -97,53 +99,53 @@ impl Search {
                 .collect(),
             router,
             partner,
-            sees_staffs: true,
-            until,
+            includes_staff: true,
+            deadline,
         }
     }
 
-    /// Leaves out what staff have entered for a partner's orders.
+    /// Excludes the entries that staff added to a partner's orders.
     pub fn without_staffs(self) -> Search {
         Search {
-            sees_staffs: false,
+            includes_staff: false,
             ..self
         }
     }
 
     fn sees(&self, entry: &Entry) -> bool {
-        self.sees_staffs || !entry.kept.by_staff
+        self.includes_staff || !entry.kept.by_staff
     }
 
-    /// Returns the organiser to which an entry's subject is confined, if it is the house's.
+    /// Returns the organiser that an entry's subject belongs to, if it is an in-house sale.
     fn scope(&self, entry: &Entry) -> Option<&String> {
         self.events
             .get(&entry.event_id)
-            .filter(|_| entry.kept.partner == HOUSE)
+            .filter(|_| entry.kept.partner == IN_HOUSE)
     }
 
-    /// Returns the entries that match, all others of their subjects, and the earlier ones that any of these replaced.
-    pub async fn find(&self, wanted: &Wanted) -> Result<Findings, SearchFailure> {
+    /// Returns the matching entries, all other entries of their subjects, and the older entries that these replaced.
+    pub async fn find(&self, wanted: &Criterion) -> Result<Findings, SearchFailure> {
         let mut findings = self.matching(wanted).await?;
-        if !matches!(wanted, Wanted::Text(Field::Subject(_), _)) {
+        if !matches!(wanted, Criterion::Text(Field::Subject(_), _)) {
             self.add_subjects(&mut findings).await?;
         }
         self.add_replaced(&mut findings).await?;
         Ok(findings)
     }
 
-    /// Returns only the entries that match by themselves.
-    pub async fn matching(&self, wanted: &Wanted) -> Result<Findings, SearchFailure> {
-        // Until then the list of events may be an old one.
+    /// Returns only the entries that match directly.
+    pub async fn matching(&self, wanted: &Criterion) -> Result<Findings, SearchFailure> {
+        // Until the node is ready, its list of events may be stale.
         if !self.router.is_ready() {
             return Err(SearchFailure::NotReady);
         }
         let mut findings = Findings::default();
         self.add(wanted, None, &mut findings).await?;
-        if matches!(wanted, Wanted::Text(Field::Name, _)) {
+        if matches!(wanted, Criterion::Text(Field::Name, _)) {
             self.add_unfolded(wanted, &mut findings).await?;
         }
         findings.matched = findings.entries.keys().copied().collect();
-        if matches!(wanted, Wanted::Text(Field::Subject(_), _)) {
+        if matches!(wanted, Criterion::Text(Field::Subject(_), _)) {
             let scopes: BTreeSet<_> = findings.entries().map(|entry| self.scope(entry)).collect();
             findings.is_ambiguous = scopes.len() > 1;
         }
@@ -156,16 +158,13 @@ impl Search {
             .filter(|entry| !entry.person.subject.is_empty());
         let subjects: BTreeSet<_> = named
             .map(|entry| {
-                (
-                    entry.kept.partner,
-                    entry.person.subject.clone(),
-                    self.scope(entry),
-                )
+                let subject = entry.person.subject.clone();
+                (entry.kept.partner, subject, self.scope(entry))
             })
             .collect();
-        at_most(subjects.len(), SUBJECTS_MAX)?;
+        check_limit(subjects.len(), SUBJECTS_MAX)?;
         for (partner, subject, organiser) in subjects {
-            let wanted = Wanted::Text(Field::Subject(partner), subject);
+            let wanted = Criterion::Text(Field::Subject(partner), subject);
             self.add(&wanted, organiser, findings).await?;
         }
         Ok(())
@@ -180,11 +179,11 @@ impl Search {
             if findings.entries.contains_key(&(event_id, number)) {
                 continue;
             }
-            let wanted = Wanted::Entry(event_id, number);
+            let wanted = Criterion::Entry(event_id, number);
             let found = self.in_event(event_id, master.as_deref(), &wanted).await?;
             links.extend(found.entries().filter_map(link));
             findings.entries.extend(found.entries);
-            at_most(findings.entries.len(), ENTRIES_MAX)?;
+            check_limit(findings.entries.len(), ENTRIES_MAX)?;
         }
         findings.entries.retain(|_, entry| self.sees(entry));
         Ok(())
@@ -199,35 +198,35 @@ impl Search {
 
     async fn add(
         &self,
-        wanted: &Wanted,
+        wanted: &Criterion,
         organiser: Option<&String>,
         findings: &mut Findings,
     ) -> Result<(), SearchFailure> {
         let master = self.router.master_file().read().ok();
-        let asked = stream::iter(self.events_of(organiser))
+        let queries = stream::iter(self.events_of(organiser))
             .map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
-        let mut answers = asked.buffer_unordered(TOGETHER);
+        let mut answers = queries.buffer_unordered(TOGETHER);
         while let Some(mut found) = answers.try_next().await? {
             found.entries.retain(|_, entry| self.sees(entry));
             findings.entries.extend(found.entries);
             findings.events.extend(found.events);
-            at_most(findings.entries.len(), ENTRIES_MAX)?;
+            check_limit(findings.entries.len(), ENTRIES_MAX)?;
         }
         Ok(())
     }
 
-    /// A node without a master key finds nothing in an event without personal data, and is refused by any other.
+    /// Without a master key, this finds nothing in an event without personal data, and fails for any other event.
     async fn in_event(
         &self,
         event_id: u64,
         master: Option<&Master>,
-        wanted: &Wanted,
+        wanted: &Criterion,
     ) -> Result<Findings, SearchFailure> {
-        let (Wanted::Text(field, text), Some(key)) = (wanted, master) else {
+        let (Criterion::Text(field, text), Some(key)) = (wanted, master) else {
             return self.tagged(event_id, master, wanted, None).await;
         };
         let mut tags = BTreeSet::from_iter(key.equivalent_tags(event_id, *field, text));
-        // Only names are folded. They never select what is exported or erased.
+        // Only names are normalised. That is safe, because a name never selects what is exported or erased.
         if *field == Field::Name {
             tags.extend(key.name_tags(event_id, text));
         }
@@ -240,18 +239,15 @@ impl Search {
         Ok(findings)
     }
 
-    /// Decrypts the names that have no folded tag, for at most half of the remaining time.
+    /// Decrypts and checks the names that lack a normalised tag, for at most half of the remaining time.
     async fn add_unfolded(
         &self,
-        wanted: &Wanted,
+        wanted: &Criterion,
         findings: &mut Findings,
     ) -> Result<(), SearchFailure> {
         let master = self.router.master_file().read().ok();
-        let limit = self.until.saturating_duration_since(Instant::now()) / 2;
-        let with_data = findings
-            .events
-            .iter()
-            .filter(|(_, has_taken_any)| **has_taken_any);
+        let limit = self.deadline.saturating_duration_since(Instant::now()) / 2;
+        let with_data = findings.events.iter().filter(|(_, has_data)| **has_data);
         findings.incomplete = with_data.map(|(event_id, _)| *event_id).collect();
         let add = async {
             for event_id in findings.incomplete.clone().into_iter().rev() {
@@ -265,24 +261,24 @@ impl Search {
                 findings
                     .entries
                     .extend(entries.filter(|(_, entry)| self.sees(entry)));
-                at_most(findings.entries.len(), ENTRIES_MAX)?;
+                check_limit(findings.entries.len(), ENTRIES_MAX)?;
             }
             Ok(())
         };
         tokio::time::timeout(limit, add).await.unwrap_or(Ok(()))
     }
 
-    /// Returns the fitting entries with a tag or, without a tag, the one entry that is wanted.
+    /// Returns the matching entries that have `tag`. Without a tag, returns the single entry that `wanted` names.
     async fn tagged(
         &self,
         event_id: u64,
         master: Option<&Master>,
-        wanted: &Wanted,
+        wanted: &Criterion,
         tag: Option<Tag>,
     ) -> Result<Findings, SearchFailure> {
         let (tag, from) = match (wanted, tag) {
             (_, Some(tag)) => (tag.to_bytes(), 0),
-            (Wanted::Entry(event, number), _) if *event == event_id => (Vec::new(), *number),
+            (Criterion::Entry(event, number), _) if *event == event_id => (Vec::new(), *number),
             _ => (Vec::new(), u32::MAX),
         };
         let mut request = FindEnvelopesRequest {
@@ -294,11 +290,15 @@ impl Search {
         };
         let mut findings = Findings::default();
         loop {
-            let page = leader::ask(&*self.router, request.clone(), self.until).await;
+            let page = leader::fetch(&*self.router, request.clone(), self.deadline).await;
             let page = page.map_err(|failure| match (failure, master) {
-                (SearchFailure::Rejected(why), None) => {
-                    self.router.master_file().open().err().unwrap_or(why).into()
-                }
+                (SearchFailure::Rejected(rejection), None) => self
+                    .router
+                    .master_file()
+                    .open()
+                    .err()
+                    .unwrap_or(rejection)
+                    .into(),
                 _ => failure,
             })?;
             findings.events.insert(event_id, page.has_taken_any);
@@ -306,7 +306,7 @@ impl Search {
                 .incomplete
                 .extend(page.is_skipped.then_some(event_id));
             for found in page.envelopes {
-                let kept = Kept::from_bytes(&found.kept).ok_or(Rejection::NotSealed)?;
+                let kept = VaultEntry::from_bytes(&found.kept).ok_or(Rejection::NotSealed)?;
                 let person = master
                     .ok_or(Rejection::NoMasterKey)?
                     .open(event_id, &kept.envelope)?;
@@ -322,7 +322,7 @@ impl Search {
                     findings.entries.insert((event_id, found.number), entry);
                 }
             }
-            at_most(findings.entries.len(), ENTRIES_MAX)?;
+            check_limit(findings.entries.len(), ENTRIES_MAX)?;
             match page.next {
                 Some(next) => request.from = next,
                 None => return Ok(findings),
@@ -331,16 +331,17 @@ impl Search {
     }
 }
 
-fn at_most(count: usize, max: usize) -> Result<(), Rejection> {
+fn check_limit(count: usize, max: usize) -> Result<(), Rejection> {
     if count > max {
         return Err(Rejection::TooMuchToKeep { max: max as u32 });
     }
     Ok(())
 }
 
-/// Seals a person for an event. Until this node has seen the cluster's data under its own master key, it first looks
-/// for data under another: a cluster with two keys could export and erase with neither. A missing key is made only
-/// when every event has answered that it holds nothing.
+/// Encrypts a person's data for an event.
+///
+/// Until this node has verified its master key, it first checks that no event uses another, because a cluster with two
+/// keys could neither export nor erase. A missing key is created only if every event reports that it has no data.
 pub async fn seal(
     router: Arc<dyn Router>,
     (event_id, partner): (u64, PartnerId),
@@ -355,38 +356,34 @@ pub async fn seal(
 /// Returns the master key under the conditions of [`seal`].
 pub async fn agreed_master(router: Arc<dyn Router>) -> Result<Arc<Master>, Rejection> {
     let file = router.master_file();
-    let mut may_make = false;
-    'compare: while !file.is_agreed.load(Ordering::Relaxed) {
-        // Until then the list of events may be an old one.
-        may_make = router.is_ready();
-        let search = Search::new(
-            Arc::clone(&router),
-            |_| true,
-            None,
-            Instant::now() + AGREE_LIMIT,
-        );
-        let (master, nobody) = (file.read().ok(), Wanted::Entry(0, u32::MAX));
-        let asked = stream::iter(search.events_of(None))
-            .map(|event_id| search.in_event(event_id, master.as_deref(), &nobody));
-        let (mut answers, mut has_seen) = (asked.buffer_unordered(TOGETHER), false);
+    let mut may_create = false;
+    'compare: while !file.is_verified.load(Ordering::Relaxed) {
+        // Until the node is ready, its list of events may be stale.
+        may_create = router.is_ready();
+        let deadline = Instant::now() + KEY_CHECK_TIMEOUT;
+        let search = Search::new(Arc::clone(&router), |_| true, None, deadline);
+        let (master, probe) = (file.read().ok(), Criterion::Entry(0, u32::MAX));
+        let queries = stream::iter(search.events_of(None))
+            .map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
+        let (mut answers, mut found_data) = (queries.buffer_unordered(TOGETHER), false);
         while let Some(answer) = answers.next().await {
             match answer {
-                Ok(found) => has_seen |= found.events.values().any(|has_taken_any| *has_taken_any),
+                Ok(found) => found_data |= found.events.values().any(|has_data| *has_data),
                 // A concurrent call has just created the key and used it.
                 Err(SearchFailure::Rejected(_)) if master.is_none() && file.read().is_ok() => {
                     continue 'compare;
                 }
-                Err(SearchFailure::Rejected(why)) => return Err(why),
+                Err(SearchFailure::Rejected(rejection)) => return Err(rejection),
                 // Each sale still refuses a second key by itself.
-                Err(SearchFailure::Unread(_) | SearchFailure::NotReady) => may_make = false,
+                Err(SearchFailure::Unread(_) | SearchFailure::NotReady) => may_create = false,
             }
         }
-        file.is_agreed
-            .store(has_seen && master.is_some(), Ordering::Relaxed);
+        file.is_verified
+            .store(found_data && master.is_some(), Ordering::Relaxed);
         break;
     }
-    if may_make {
-        file.open_or_make()
+    if may_create {
+        file.open_or_create()
     } else {
         file.open()
     }
@@ -397,7 +394,7 @@ impl Entry {
         format!("{}.{}", self.event_id, self.number)
     }
 
-    /// Returns the order for which it was given, and the ticket's place there counted from 1.
+    /// Returns the order that the entry belongs to, and its ticket's one-based position in that order.
     pub fn given_for(&self) -> (Option<OrderId>, Option<u32>) {
         match self.kept.origin {
             Origin::Order { order } | Origin::Note { order } => (Some(order), None),
@@ -420,11 +417,11 @@ impl Findings {
         self.entries.values()
     }
 
-    /// Returns the commands that have to be in the log before the entries are shown.
+    /// Returns the audit commands that must be committed before the entries are shown.
     pub fn readings(&self) -> Vec<(u64, Service)> {
         let reading = Reading::Export;
-        let pieces = pieces(self.entries.keys()).into_iter();
-        pieces
+        let chunks = chunks(self.entries.keys()).into_iter();
+        chunks
             .map(|(event_id, numbers)| (event_id, Service::NoteReading { reading, numbers }))
             .collect()
     }
@@ -442,18 +439,14 @@ impl Findings {
             .map(|(event_id, _)| group(event_id))
             .collect();
         let mut empty = Vec::new();
-        for (event_id, has_taken_any) in &self.events {
-            if *has_taken_any && covered.insert(group(event_id)) {
+        for (event_id, has_data) in &self.events {
+            if *has_data && covered.insert(group(event_id)) {
                 empty.push((*event_id, Vec::new()));
             }
         }
         if covered.is_empty() {
-            empty.extend(
-                self.events
-                    .keys()
-                    .next()
-                    .map(|event_id| (*event_id, Vec::new())),
-            );
+            let first = self.events.keys().next();
+            empty.extend(first.map(|event_id| (*event_id, Vec::new())));
         }
         rounds.push(empty);
         let erase = |(event_id, numbers)| (event_id, Service::EraseEnvelopes { numbers });
@@ -464,34 +457,37 @@ impl Findings {
     }
 }
 
-/// An event and the numbers of as many of its entries as one command takes.
-type Piece = (u64, Vec<u32>);
+/// An event ID with as many of its entry numbers as fit in one command.
+type Chunk = (u64, Vec<u32>);
 
-fn pieces<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Piece> {
-    let mut pieces: Vec<Piece> = Vec::new();
+fn chunks<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Chunk> {
+    let mut chunks: Vec<Chunk> = Vec::new();
     for (event_id, number) in entries {
-        match pieces.last_mut() {
+        match chunks.last_mut() {
             Some((last, numbers)) if last == event_id && numbers.len() < AT_ONCE_MAX => {
                 numbers.push(*number)
             }
-            _ => pieces.push((*event_id, vec![*number])),
+            _ => chunks.push((*event_id, vec![*number])),
         }
     }
-    pieces
+    chunks
 }
 
-/// Orders an erasure so that a repeat finds whatever a failure has left: no entry goes before one that it leads to.
-/// The matched entries go last, and within an event the older ones go first.
+/// Orders an erasure so that a retry still finds everything that a failure left: an entry outlives those found through
+/// it. Direct matches therefore go last, and within an event older entries go first.
 fn rounds<'a>(
     entries: impl Iterator<Item = &'a (u64, u32)>,
     matched: &BTreeSet<(u64, u32)>,
-) -> Vec<Vec<Piece>> {
+) -> Vec<Vec<Chunk>> {
     let reached = entries.filter(|entry| !matched.contains(*entry));
-    let mut rounds = BTreeMap::<_, Vec<Piece>>::new();
-    for (stage, pieces) in [pieces(reached), pieces(matched)].iter().enumerate() {
-        for of_event in pieces.chunk_by(|one, next| one.0 == next.0) {
-            for (turn, piece) in of_event.iter().enumerate() {
-                rounds.entry((stage, turn)).or_default().push(piece.clone());
+    let mut rounds = BTreeMap::<_, Vec<Chunk>>::new();
+    for (stage, chunks) in [chunks(reached), chunks(matched)].iter().enumerate() {
+        for same_event in chunks.chunk_by(|chunk, next| chunk.0 == next.0) {
+            for (index, chunk) in same_event.iter().enumerate() {
+                rounds
+                    .entry((stage, index))
+                    .or_default()
+                    .push(chunk.clone());
             }
         }
     }
@@ -502,10 +498,10 @@ fn group_of(router: &dyn Router, event_id: u64) -> Option<u32> {
     Some(router.cluster()?.map().sales.get(&event_id)?.group)
 }
 
-/// Returns the last log index in each group, of commands that were carried out in these events at these indexes, and of
-/// the copies that moves of the searched events have left in other groups.
+/// Returns the log index up to which each group must be scrubbed. It covers the erasures in `done`, given as (event ID,
+/// log index), and the copies that moving the searched events has left in other groups.
 ///
-/// Fails while an event with personal data is being moved: it has a copy that no erasure reaches.
+/// Fails while an event with personal data is being moved, because an erasure cannot reach its second copy.
 pub fn indexes(
     router: &dyn Router,
     findings: &Findings,
@@ -519,16 +515,20 @@ pub fn indexes(
     };
     for (event_id, index) in done {
         let unread = || SearchFailure::Unread(*event_id);
-        let stay = map.stay(*event_id).ok_or_else(unread)?;
-        add(stay.group, stay.group_index(*index).ok_or_else(unread)?);
+        let assigned = map.assignment(*event_id).ok_or_else(unread)?;
+        add(
+            assigned.group,
+            assigned.group_index(*index).ok_or_else(unread)?,
+        );
     }
-    for (event_id, stay) in &map.stays {
+    for (event_id, assigned) in &map.stays {
         if findings.events.get(event_id) != Some(&true) {
             continue;
-        } else if stay.moving.is_some() {
+        } else if assigned.moving.is_some() {
             return Err(SearchFailure::Unread(*event_id));
         }
-        stay.traces
+        assigned
+            .traces
             .iter()
             .for_each(|(group, index)| add(*group, *index));
     }
@@ -540,7 +540,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_entry_is_erased_before_one_that_it_leads_to() {
+    fn entry_is_erased_after_those_found_through_it() {
         let full = AT_ONCE_MAX as u32;
         let mut entries: BTreeSet<_> = (0..=full).map(|number| (2, number)).collect();
         entries.extend([(1, 0), (1, 1)]);

@@ -38,29 +38,29 @@ impl Profile {
         }
     }
 
-    /// Returns the words that accompany tickets.
+    /// Returns the message that accompanies tickets.
     pub fn message(&self, language: &str) -> &str {
         self.text(language, |text| &text.message)
     }
 
-    /// Returns the words at the end of every email.
+    /// Returns the footer of every email.
     pub fn footer(&self, language: &str) -> &str {
         self.text(language, |text| &text.footer)
     }
 
-    /// Prefers the tag that starts with the most parts of the buyer's, then English, then any language.
+    /// Returns a text in the language whose tag best matches the buyer's, falling back to English, then to any.
     pub fn text(&self, language: &str, field: fn(&ProfileText) -> &str) -> &str {
         let shared = |wanted: &str, tag: &str| {
             let parts = wanted.trim().split(['-', '_']).zip(tag.split('-'));
             parts.take_while(|(a, b)| a.eq_ignore_ascii_case(b)).count()
         };
-        // The last of equals wins, so reversing prefers `zh` to `zh-hant`.
-        let written = self
+        // `max_by_key` returns the last of equal items, so reversing prefers `zh` to `zh-hant`.
+        let candidates = self
             .texts
             .iter()
             .rev()
             .filter(|text| !field(text).is_empty());
-        written
+        candidates
             .max_by_key(|text| {
                 (
                     shared(language, &text.language),

@@ -1,5 +1,5 @@
-//! Payment providers as the nodes are configured with them: where buyers pay, what their news say, and what a sale's
-//! cashier does there. The sandbox is called from here, and real providers through [`Real`].
+//! The configured payment providers: their checkout pages, their webhooks, and the calls that a sale's payment worker
+//! makes to them. Sandbox providers are called from here, and real ones through [`Real`].
 
 mod budget;
 pub mod built_in;
@@ -24,15 +24,15 @@ use bytes::Bytes;
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{OrderId, SaleId};
 use domain::price::Word;
-use domain::sale::Due;
+use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Money};
 use onsale_auth::breaker::{Breaker, Standing as BreakerStanding};
-use payments::account::{Failure, Purchase, Refunding, Terms};
+use payments::account::{Failure, Purchase, RefundRequest, Terms};
 use payments::link::Link;
 use payments::sandbox::{
-    Ask, AskRefund, DisputeState, PAGE, PAYMENTS, REFUNDS, Refund, RefundState, Standing,
+    AskRefund, DisputeState, PAGE, PAYMENTS, PaymentRequest, PaymentStatus, REFUNDS, RefundState,
 };
-use payments::signature::Fault;
+use payments::signature::VerifyError;
 use payments::signature::standard::{self, Headers, Key};
 use payments::units::Units;
 use payments::{NoPaymentId, PaymentId};
@@ -47,24 +47,27 @@ pub use self::real::Real;
 pub use self::registry::Providers;
 pub use self::webhooks::WebhookCounts;
 
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::WebhookError as NotTaken;
+
 const LOG_TARGET: &str = "onsale::providers";
 
-/// Longer answers are none.
-const ANSWER_BYTES_MAX: usize = 1 << 20;
+/// Longer responses are discarded.
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
 #[derive(Clone)]
 pub struct Provider {
     pub name: Word,
-    /// Where buyers' browsers find it.
+    /// The base URL for buyers' browsers.
     page: String,
-    /// Where nodes do: `host:port`.
+    /// The `host:port` that nodes call.
     address: String,
     key: Key,
     secret: String,
     units: Units,
-    /// The time that a sandbox may take to answer.
-    answer_limit: Duration,
-    /// `None`: it is a sandbox.
+    /// The timeout for calls to a sandbox.
+    timeout: Duration,
+    /// `None` for a sandbox.
     real: Option<Arc<Real>>,
     breaker: Breaker,
     budget: Arc<Budget>,
@@ -73,44 +76,38 @@ pub struct Provider {
 
 impl PartialEq for Provider {
     fn eq(&self, other: &Provider) -> bool {
-        let [ours, theirs] = [self, other].map(|it| {
-            let sandbox = (&it.address, &it.units, it.answer_limit);
-            (
-                it.name,
-                &it.page,
-                &it.secret,
-                sandbox,
-                &it.real,
-                &it.breaker,
-            )
+        let [left, right] = [self, other].map(|it| {
+            let sandbox = (&it.address, &it.secret, &it.units, it.timeout);
+            (it.name, &it.page, sandbox, &it.real, &it.breaker)
         });
-        ours == theirs
+        left == right
     }
 }
 
 impl Eq for Provider {}
 
 impl std::fmt::Debug for Provider {
-    /// Without its secret.
+    /// Omits the secret.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{:?} at {}", self.name, self.address)
     }
 }
 
-/// What a buyer's page is to say beside the price.
+/// The settings of a checkout page, other than its price.
 #[derive(Clone, Debug, Default)]
 pub struct PageOptions {
+    /// The URL to which the buyer returns.
     pub back: String,
-    /// As `name=value&…`.
+    /// A query string of provider-specific options.
     pub options: String,
     pub purchase: Purchase,
 }
 
-/// Why news of a provider are not taken.
+/// The reason that a provider's webhook is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotTaken {
+pub enum WebhookError {
     #[error("{0}")]
-    Signature(#[from] Fault),
+    Signature(#[from] VerifyError),
     #[error("the provider's message has no valid payment status")]
     Unreadable,
     #[error("{0}")]
@@ -128,8 +125,8 @@ impl Provider {
             key: Key::read(&config.secret),
             secret: config.secret.clone(),
             units: Units(config.decimals.clone()),
-            answer_limit: config.timeout(),
-            real: Real::of(config, &breaker, &budget).map(Arc::new),
+            timeout: config.timeout(),
+            real: Real::new(config, &breaker, &budget).map(Arc::new),
             breaker,
             budget,
             webhooks: Arc::default(),
@@ -140,7 +137,7 @@ impl Provider {
         self.real.as_ref()
     }
 
-    /// Returns whether an operator has opened its breaker: no payment is to begin there.
+    /// Returns whether an operator has opened the circuit breaker, so that no new payment may start.
     pub fn is_held_off(&self) -> bool {
         self.breaker.standing() == BreakerStanding::HeldOpen
     }
@@ -156,45 +153,45 @@ impl Provider {
         }
     }
 
-    /// Reads the keys of its account, if it has one.
+    /// Loads the account's keys, if this is a real provider.
     pub fn open(&self) -> anyhow::Result<()> {
         match self.real.as_ref().map(|real| real.account()) {
-            Some(Err(why)) => anyhow::bail!("payment provider {}: {why}", self.name.as_str()),
+            Some(Err(error)) => anyhow::bail!("payment provider {}: {error}", self.name.as_str()),
             _ => Ok(()),
         }
     }
 
-    /// Returns the address of the page on which an order is paid; `None`: the provider cannot take such an amount.
-    pub fn page(&self, terms: Terms, until_ms: u64, wishes: &PageOptions) -> Option<String> {
+    /// Returns the URL of an order's checkout page, or `None` if the provider cannot charge the amount.
+    pub fn page(&self, terms: Terms, until_ms: u64, options: &PageOptions) -> Option<String> {
         if let Some(real) = &self.real {
             let link = Link {
                 terms,
                 until_s: until_ms / 1_000,
-                back: wishes.back.clone(),
+                back: options.back.clone(),
                 code: String::new(),
-                purchase: wishes.purchase.clone(),
+                purchase: options.purchase.clone(),
             };
             return real.takes(&link.terms).then(|| real.page(&link));
         }
-        let ask = Ask {
+        let request = PaymentRequest {
             payment: terms.id.to_string(),
             amount: self.units.to_provider(&terms.currency, terms.amount)?,
             currency: terms.currency,
             until_s: until_ms / 1_000,
-            back: wishes.back.clone(),
-            options: wishes.options.clone(),
+            back: options.back.clone(),
+            options: options.options.clone(),
         };
-        let query = ask.to_query(self.key.secret());
+        let query = request.to_query(self.key.secret());
         Some(format!("{}{PAGE}?{query}", self.page))
     }
 
-    /// Reads the news of a sandbox, if they are its own.
+    /// Verifies a sandbox's webhook, and converts it to commands.
     pub fn read(
         &self,
         headers: Headers<'_>,
         body: &[u8],
         now_ms: u64,
-    ) -> Result<(PaymentId, Vec<Command<'static>>), NotTaken> {
+    ) -> Result<(PaymentId, Vec<Command<'static>>), WebhookError> {
         self.commands(&self.verify(headers, body, now_ms)?)
     }
 
@@ -204,26 +201,26 @@ impl Provider {
         headers: Headers<'_>,
         body: &[u8],
         now_ms: u64,
-    ) -> Result<Standing, NotTaken> {
+    ) -> Result<PaymentStatus, WebhookError> {
         standard::check(&self.key, headers, body, now_ms / 1_000)?;
-        serde_json::from_slice(body).map_err(|_| NotTaken::Unreadable)
+        serde_json::from_slice(body).map_err(|_| WebhookError::Unreadable)
     }
 
-    /// Says what a sale has to record of a payment. Refunds go by their numbers alone: see [`Provider::check_refunds`].
+    /// Converts a payment's status to commands. Refunds are matched only by number: see [`Provider::check_refunds`].
     pub fn commands(
         &self,
-        standing: &Standing,
-    ) -> Result<(PaymentId, Vec<Command<'static>>), NotTaken> {
-        let id: PaymentId = standing.payment.parse()?;
+        status: &PaymentStatus,
+    ) -> Result<(PaymentId, Vec<Command<'static>>), WebhookError> {
+        let id: PaymentId = status.payment.parse()?;
         let order = OrderId(id.order);
         let mut commands = Vec::with_capacity(1);
-        for (left, charge) in (0..standing.charges.len()).rev().zip(&standing.charges) {
+        for (remaining, charge) in (0..status.charges.len()).rev().zip(&status.charges) {
             let reference = PaymentReference::new(charge.id.as_bytes());
-            let reference = reference.ok_or(NotTaken::Unreadable)?;
+            let reference = reference.ok_or(WebhookError::Unreadable)?;
             let amount = self.units.from_provider(&charge.currency, charge.amount);
             let money = match amount {
                 Some(amount) => Money::new(&charge.currency, amount),
-                // No whole number of ours, so it fits no price.
+                // The amount is not a whole number of our minor units, so it must not match any price.
                 None => Money::new("", charge.amount),
             };
             let name = Box::new(ChargeName {
@@ -234,72 +231,57 @@ impl Provider {
                 order,
                 charge: name.clone(),
                 money,
-                // Nobody asks about a payment that is closed: only the last charge closes it, so that none is missed when
-                // recording breaks off.
-                is_open: standing.is_open || left > 0,
+                // A closed payment is no longer polled. Only the last charge closes it, so that an interrupted
+                // recording cannot miss one.
+                is_open: status.is_open || remaining > 0,
             });
             commands.extend(refunds::failure_reason(order, &name, charge));
             let outside = self.outside_refunds(order, &name, charge);
-            let ended =
-                charge
-                    .refunds
-                    .iter()
-                    .filter_map(|Refund { number, state, .. }| match state {
-                        RefundState::Pending => None,
-                        RefundState::Done => Some((*number, true)),
-                        RefundState::Failed => Some((*number, false)),
-                    });
+            let ended = charge.refunds.iter().filter_map(|it| match it.state {
+                RefundState::Pending => None,
+                RefundState::Done => Some((it.number, true)),
+                RefundState::Failed => Some((it.number, false)),
+            });
             commands.extend(ended.map(|(number, is_done)| Command::RecordRefund {
                 order,
                 charge: name.clone(),
                 number,
                 is_done,
             }));
-            if let Some(told) = charge.dispute {
-                let ours = |amount| {
+            if let Some(reported) = charge.dispute {
+                let convert = |amount| {
                     self.units
                         .from_provider(&charge.currency, amount)
-                        .ok_or(NotTaken::Unreadable)
+                        .ok_or(WebhookError::Unreadable)
                 };
-                let stage = match told.state {
+                let stage = match reported.state {
                     DisputeState::Open => DisputeStage::Open,
                     DisputeState::Won => DisputeStage::Won,
                     DisputeState::Lost => DisputeStage::Lost,
                 };
                 let dispute = Dispute {
                     stage,
-                    amount: ours(told.amount)?,
-                    fee: ours(told.fee)?,
+                    amount: convert(reported.amount)?,
+                    fee: convert(reported.fee)?,
                 };
-                commands.push(
-                    Service::RecordDispute {
-                        order,
-                        charge: *name,
-                        dispute,
-                    }
-                    .into(),
-                );
+                commands.push(Command::from(Service::RecordDispute {
+                    order,
+                    charge: *name,
+                    dispute,
+                }));
             }
             commands.extend(outside);
         }
-        let refused = standing
-            .refusal
-            .as_deref()
-            .map(domain::PaymentNote::refused);
-        let pending = standing
-            .is_processing
-            .then_some(domain::PaymentNote::Pending);
+        let refused = status.refusal.as_deref().map(domain::PaymentNote::refused);
+        let pending = status.is_processing.then_some(domain::PaymentNote::Pending);
         for note in refused.into_iter().chain(pending) {
-            commands.push(
-                Service::NotePayment {
-                    order,
-                    provider: self.name,
-                    note,
-                }
-                .into(),
-            );
+            commands.push(Command::from(Service::NotePayment {
+                order,
+                provider: self.name,
+                note,
+            }));
         }
-        if !standing.is_open && standing.charges.is_empty() {
+        if !status.is_open && status.charges.is_empty() {
             let provider = self.name;
             commands.push(Command::ClosePayment { order, provider });
         }
@@ -307,29 +289,26 @@ impl Provider {
     }
 }
 
-/// Calls providers for the cashiers of the sales that this node leads.
+/// Calls providers for the payment workers of the sales that this node leads.
 pub struct ProviderClient {
     pub providers: Providers,
     pub forward: Forward,
 }
 
 impl ProviderClient {
-    async fn ask(
+    async fn request(
         &self,
         provider: &Provider,
         method: &str,
         path: String,
         body: Bytes,
-    ) -> Option<Standing> {
-        let asked = path.clone();
+    ) -> Option<PaymentStatus> {
+        let bearer = format!("Bearer {}", provider.secret);
         let hop = Hop {
             method: method.to_owned(),
-            path_and_query: path,
+            path_and_query: path.clone(),
             headers: vec![
-                (
-                    "authorization".into(),
-                    format!("Bearer {}", provider.secret),
-                ),
+                ("authorization".into(), bearer),
                 ("content-type".into(), "application/json".into()),
             ],
             body,
@@ -340,46 +319,52 @@ impl ProviderClient {
             Priority::Bulk
         };
         let (budget, now) = (&provider.budget, Instant::now());
-        let turn = budget
-            .reserve(method, priority, now, now + wire::PATIENCE)
+        let slot = budget
+            .reserve(method, priority, now, now + wire::WAIT_MAX)
             .ok()?;
-        if turn > now {
-            sleep_until(turn).await;
+        if slot > now {
+            sleep_until(slot).await;
         }
         let permit = provider.breaker.admit_behind_probe().await.ok()?;
         if !budget.spend(method, priority, Instant::now()) {
             return None;
         }
         let mut has_answered = false;
-        let whole = async {
-            let mut passed = self.forward.send(&provider.address, hop).await.ok()?;
+        let fetch = async {
+            let mut response = self.forward.send(&provider.address, hop).await.ok()?;
             let mut text = Vec::new();
-            while let Some(part) = passed.body.recv().await {
+            while let Some(part) = response.body.recv().await {
                 text.extend_from_slice(&part);
-                if text.len() > ANSWER_BYTES_MAX {
+                if text.len() > RESPONSE_BYTES_MAX {
                     return None;
                 }
             }
-            has_answered = wire::is_up(passed.status);
-            let retry_after = passed
+            has_answered = wire::is_up(response.status);
+            let retry_after = response
                 .headers
                 .iter()
                 .find(|(name, _)| name == "retry-after");
             let retry_after = retry_after.map_or("", |(_, value)| value);
-            budget.observe(method, priority, passed.status, retry_after, Instant::now());
-            if passed.status == 429 {
+            budget.observe(
+                method,
+                priority,
+                response.status,
+                retry_after,
+                Instant::now(),
+            );
+            if response.status == 429 {
                 return None;
             }
-            if passed.status != 200 {
-                let (provider, status) = (provider.name.as_str(), passed.status);
-                tracing::warn!(target: LOG_TARGET, provider, status, asked, "a payment provider refused a request");
+            if response.status != 200 {
+                let (provider, status) = (provider.name.as_str(), response.status);
+                tracing::warn!(target: LOG_TARGET, provider, status, asked = path, "a payment provider refused a request");
                 return None;
             }
             serde_json::from_slice(&text).ok()
         };
-        let standing = timeout(provider.answer_limit, whole).await.ok().flatten();
+        let status = timeout(provider.timeout, fetch).await.ok().flatten();
         permit.settle(has_answered);
-        standing
+        status
     }
 }
 
@@ -421,8 +406,8 @@ impl payment_worker::Providers for ProviderClient {
     async fn settle(
         &self,
         sale: SaleId,
-        due: &Due,
-        told: payment_worker::Terms,
+        due: &PaymentTask,
+        details: payment_worker::Terms,
     ) -> Option<Vec<Command<'static>>> {
         if due.provider().is(domain::Payment::BANK_TRANSFER) {
             let reason =
@@ -438,72 +423,73 @@ impl payment_worker::Providers for ProviderClient {
             event: sale.0,
             order,
         };
-        let mut standing = match self.call(provider, payment, due, told).await? {
-            Reply::Stands(standing) => standing,
-            Reply::Refused(why) => return Some(refunds::stop(due, &why)),
-            // This is an answer, so other payments go on at full pace. The step stays due.
-            Reply::Blocked(why) => return Some(refunds::delay(due, &why)),
+        let mut status = match self.call(provider, payment, due, details).await? {
+            Reply::Status(status) => status,
+            Reply::Refused(reason) => return Some(refunds::stop(due, &reason)),
+            // The provider did respond, so other payments need not back off. This step remains due.
+            Reply::Blocked(reason) => return Some(refunds::delay(due, &reason)),
         };
-        for charge in &mut standing.charges {
-            let paid = self.paid_refund(provider, payment, due, told, charge).await;
+        for charge in &mut status.charges {
+            let paid = self
+                .paid_refund(provider, payment, due, details, charge)
+                .await;
             // Every other refund that is owed has a step of its own, which knows its amount.
             refunds::keep_paid(charge, |refund| Some(refund.number) == paid);
         }
-        Some(provider.commands(&standing).ok()?.1)
+        Some(provider.commands(&status).ok()?.1)
     }
 }
 
 enum Reply {
-    Stands(Standing),
+    Status(PaymentStatus),
     Refused(String),
     Blocked(String),
 }
 
 impl ProviderClient {
-    /// Takes one step at a provider. Returns `None` without a usable answer.
+    /// Polls, closes or refunds a payment at its provider. Returns `None` without a usable response.
     async fn call(
         &self,
         provider: &Provider,
         payment: PaymentId,
-        due: &Due,
-        told: payment_worker::Terms,
+        due: &PaymentTask,
+        details: payment_worker::Terms,
     ) -> Option<Reply> {
         if let Some(real) = &provider.real {
-            // Gives the permit back: the step takes its own.
+            // This only waits for the circuit breaker. The call acquires its own permit.
             drop(provider.breaker.admit_behind_probe().await.ok()?);
-            return match settle_at(real, payment, due, told).await {
-                Ok(standing) => Some(Reply::Stands(standing)),
+            return match settle_at(real, payment, due, details).await {
+                Ok(status) => Some(Reply::Status(status)),
                 Err(Failure::Limited(_)) => None,
-                Err(why) => {
+                Err(failure) => {
                     let provider = provider.name.as_str();
-                    tracing::warn!(target: LOG_TARGET, provider, %payment, %why, "a call to a payment provider failed");
-                    match why {
-                        Failure::Refused(why) => Some(Reply::Refused(why)),
-                        Failure::Blocked(why) => Some(Reply::Blocked(why)),
+                    tracing::warn!(target: LOG_TARGET, provider, %payment, why = %failure, "a call to a payment provider failed");
+                    match failure {
+                        Failure::Refused(reason) => Some(Reply::Refused(reason)),
+                        Failure::Blocked(reason) => Some(Reply::Blocked(reason)),
                         _ => None,
                     }
                 }
             };
         }
-        let standing = match due {
-            Due::Ask { is_over, .. } => {
+        let status = match due {
+            PaymentTask::Ask { is_over, .. } => {
                 let path = format!("{PAYMENTS}/{payment}");
-                match is_over {
-                    false => self.ask(provider, "GET", path, Bytes::new()).await?,
-                    true => {
-                        let path = format!("{path}/close");
-                        self.ask(provider, "POST", path, Bytes::new()).await?
-                    }
+                if *is_over {
+                    let path = format!("{path}/close");
+                    self.request(provider, "POST", path, Bytes::new()).await?
+                } else {
+                    self.request(provider, "GET", path, Bytes::new()).await?
                 }
             }
-            Due::Refund {
+            PaymentTask::Refund {
                 reference,
                 number,
                 money,
                 is_part,
                 ..
             } => {
-                let ask = AskRefund {
+                let refund = AskRefund {
                     payment: payment.to_string(),
                     charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
                     number: *number,
@@ -513,44 +499,44 @@ impl ProviderClient {
                         None
                     },
                 };
-                let body = serde_json::to_vec(&ask).ok()?;
-                self.ask(provider, "POST", REFUNDS.to_owned(), body.into())
+                let body = serde_json::to_vec(&refund).ok()?;
+                self.request(provider, "POST", REFUNDS.to_owned(), body.into())
                     .await?
             }
         };
-        (standing.payment.parse() == Ok(payment)).then_some(Reply::Stands(standing))
+        (status.payment.parse() == Ok(payment)).then_some(Reply::Status(status))
     }
 }
 
 async fn settle_at(
     real: &Real,
     payment: PaymentId,
-    due: &Due,
-    told: payment_worker::Terms,
-) -> Result<Standing, Failure> {
-    let terms = terms(payment, told.money, told.started_ms);
+    due: &PaymentTask,
+    details: payment_worker::Terms,
+) -> Result<PaymentStatus, Failure> {
+    let terms = terms(payment, details.money, details.started_ms);
     match due {
-        Due::Ask { is_over: false, .. } => real.ask(terms).await,
-        Due::Ask { is_over: true, .. } => real.close(terms).await,
-        Due::Refund {
+        PaymentTask::Ask { is_over: false, .. } => real.ask(terms).await,
+        PaymentTask::Ask { is_over: true, .. } => real.close(terms).await,
+        PaymentTask::Refund {
             reference,
             number,
             money,
             ..
         } => {
-            let refund = Refunding {
+            let refund = RefundRequest {
                 terms,
                 charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
                 number: *number,
                 amount: money.amount,
-                numbered_s: told.numbered_ms / 1_000,
+                numbered_s: details.numbered_ms / 1_000,
             };
             real.refund(refund).await
         }
     }
 }
 
-/// Returns a payment as providers are told it.
+/// Describes a payment in the form that providers take.
 pub fn terms(id: PaymentId, money: Money, started_ms: u64) -> Terms {
     Terms {
         id,
@@ -560,7 +546,7 @@ pub fn terms(id: PaymentId, money: Money, started_ms: u64) -> Terms {
     }
 }
 
-/// Options of a payment as a page takes them.
+/// Encodes a payment's options as a query string.
 pub fn options(named: &BTreeMap<&str, &str>) -> String {
     serde_urlencoded::to_string(named).unwrap_or_default()
 }

@@ -1,6 +1,6 @@
-//! Which events are bought by those who bought this one: for partners' pages, from the orders in this node's
-//! index. It knows buyers by a keyed hash whose key is made anew with each look and kept nowhere, and says
-//! nothing that rests on a few of them. It decides nothing. Operators and partners' searches ask it.
+//! "Customers also bought" recommendations for operators and partners, learned from the orders in this node's index.
+//!
+//! Buyers are pseudonymised with a key that is never stored or reused, and no result is based on only a few of them.
 
 mod co_purchase;
 mod shared;
@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use domain::ids::{BuyerId, PartnerId, SaleId};
-use index::{Index, Kind, Query, QueryFault, RowState};
+use index::{Index, Kind, Query, QueryError, RowState};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -17,13 +17,12 @@ use tokio::time::Instant;
 pub use self::co_purchase::CoPurchases;
 pub use self::shared::AlsoBought;
 
-/// Learned anew when it is so old.
-const FRESH: Duration = Duration::from_secs(300);
+const MODEL_TTL: Duration = Duration::from_secs(300);
 /// Recommendations are based on at most this many of the newest orders.
 const ORDERS_MAX: usize = 200_000;
 const PAGE: usize = 1_000;
 
-/// A buyer of one partner, whom nobody finds again without the key.
+/// Identifies one partner's buyer. It cannot be linked to the buyer without the key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Pseudonym(pub u64);
 
@@ -34,63 +33,61 @@ impl Pseudonym {
             .chain_update(partner.0.to_be_bytes())
             .chain_update(buyer.0.to_be_bytes())
             .finalize();
-        let mut first = [0; 8];
-        first.iter_mut().zip(hash).for_each(|(to, byte)| *to = byte);
-        Pseudonym(u64::from_be_bytes(first))
+        Pseudonym(u64::from_be_bytes(std::array::from_fn(|at| hash[at])))
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Recommendation {
     pub event: SaleId,
-    /// From 0 to 1: how much of both events' buyers are the same.
+    /// The overlap between the two events' buyers, from 0 to 1.
     pub likeness: f64,
 }
 
-/// Learns who bought what, and says what goes with an event.
+/// Learns from purchases, and recommends related events.
 pub trait Recommender: Send {
     fn learn(&mut self, buyer: Pseudonym, event: SaleId);
-    /// The best first, `most` at most.
-    fn recommend(&self, event: SaleId, most: usize) -> Vec<Recommendation>;
+    /// Returns up to `limit` events, best first.
+    fn recommend(&self, event: SaleId, limit: usize) -> Vec<Recommendation>;
 }
 
-/// What one look at the index taught.
-struct Learned {
+/// A recommender trained on one scan of the index.
+struct Model {
     at: Instant,
-    from: Box<dyn Recommender>,
+    recommender: Box<dyn Recommender>,
     orders: usize,
     sales_missing: usize,
 }
 
-/// Recommendations of a node.
+/// A node's cache of trained models.
 #[derive(Default)]
 pub struct Recommendations {
-    /// By organiser. The empty name stands for all events.
-    learned: Mutex<BTreeMap<String, Learned>>,
-    /// Learns more often while there are few orders.
+    /// Keyed by organiser. The empty name stands for all events.
+    models: Mutex<BTreeMap<String, Model>>,
+    /// Whether to retrain more often while there are few orders.
     is_eager: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Answer {
     pub recommendations: Vec<Recommendation>,
-    /// Orders that were looked at.
+    /// The number of orders that the model was trained on.
     pub orders: usize,
-    /// Sales of this node that the index did not cover.
+    /// The number of local sales that the index did not cover.
     pub sales_missing: usize,
     pub age: Duration,
 }
 
 impl Recommendations {
-    /// Looks at the index when the last look is long ago; others who ask wait for the same look.
+    /// Recommends events, retraining first if the model is stale. Concurrent callers wait for the same training.
     pub async fn of(
         &self,
         event: SaleId,
-        most: usize,
+        limit: usize,
         index: &Index,
         key: &[u8; 32],
-    ) -> Result<Answer, QueryFault> {
-        self.within(("", None), event, most, index, key).await
+    ) -> Result<Answer, QueryError> {
+        self.within(("", None), event, limit, index, key).await
     }
 
     /// Works like `of`, but learns only from the given events of one organiser.
@@ -98,44 +95,40 @@ impl Recommendations {
         &self,
         (organiser, events): (&str, Option<BTreeSet<SaleId>>),
         event: SaleId,
-        most: usize,
+        limit: usize,
         index: &Index,
         key: &[u8; 32],
-    ) -> Result<Answer, QueryFault> {
-        let mut learned = self.learned.lock().await;
-        learned.retain(|_, of| {
-            let by_size = Duration::from_millis(2_000 + 10 * of.orders as u64);
-            of.at.elapsed()
-                < if self.is_eager {
-                    FRESH.min(by_size)
-                } else {
-                    FRESH
-                }
+    ) -> Result<Answer, QueryError> {
+        let mut models = self.models.lock().await;
+        models.retain(|_, model| {
+            let age = model.at.elapsed();
+            let eager_ttl = Duration::from_millis(2_000 + 10 * model.orders as u64);
+            age < MODEL_TTL && (!self.is_eager || age < eager_ttl)
         });
-        let of = match learned.remove(organiser) {
-            Some(of) => of,
-            None => learn(index, events, key).await?,
+        let model = match models.remove(organiser) {
+            Some(model) => model,
+            None => train(index, events, key).await?,
         };
         let answer = Answer {
-            recommendations: of.from.recommend(event, most),
-            orders: of.orders,
-            sales_missing: of.sales_missing,
-            age: of.at.elapsed(),
+            recommendations: model.recommender.recommend(event, limit),
+            orders: model.orders,
+            sales_missing: model.sales_missing,
+            age: model.at.elapsed(),
         };
-        learned.insert(organiser.to_owned(), of);
+        models.insert(organiser.to_owned(), model);
         Ok(answer)
     }
 }
 
-/// Page after page, so that searches of others come between.
-async fn learn(
+/// Reads the index page by page, so that other searches can run in between.
+async fn train(
     index: &Index,
     among: Option<BTreeSet<SaleId>>,
     key: &[u8; 32],
-) -> Result<Learned, QueryFault> {
-    let mut learned = Learned {
+) -> Result<Model, QueryError> {
+    let mut model = Model {
         at: Instant::now(),
-        from: Box::new(CoPurchases::default()),
+        recommender: Box::new(CoPurchases::default()),
         orders: 0,
         sales_missing: 0,
     };
@@ -157,17 +150,17 @@ async fn learn(
             newest.push_front((buyer, row.sale));
         }
         newest.truncate(ORDERS_MAX);
-        learned.sales_missing = page.sales_missing;
+        model.sales_missing = page.sales_missing;
         token = page.next_page_token;
         if token.is_none() {
             break;
         }
     }
-    learned.orders = newest.len();
+    model.orders = newest.len();
     for (buyer, event) in newest {
-        learned.from.learn(buyer, event);
+        model.recommender.learn(buyer, event);
     }
-    Ok(learned)
+    Ok(model)
 }
 
 #[cfg(test)]
@@ -175,10 +168,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_buyer_is_another_under_another_key_and_at_another_partner() {
-        let of = |key, partner| Pseudonym::of(&[key; 32], PartnerId(partner), BuyerId(7));
-        assert_eq!(of(1, 1), of(1, 1));
-        assert_ne!(of(1, 1), of(2, 1));
-        assert_ne!(of(1, 1), of(1, 2));
+    fn pseudonym_depends_on_key_and_partner() {
+        let hash = |key, partner| Pseudonym::of(&[key; 32], PartnerId(partner), BuyerId(7));
+        assert_eq!(hash(1, 1), hash(1, 1));
+        assert_ne!(hash(1, 1), hash(2, 1));
+        assert_ne!(hash(1, 1), hash(1, 2));
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the replica or the node that answers for an event. Both transports ask it.
+//! The [`Router`] trait, through which the gRPC and HTTP APIs find an event's local replica or its leader.
 
 pub mod cluster_map;
 pub mod peer;
@@ -15,7 +15,7 @@ use crate::gateway::PeerChannel;
 use crate::privacy::MasterFile;
 use crate::recommend::AlsoBought;
 
-/// An event as the cluster map has it.
+/// An event's entry in the cluster map.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EventEntry {
     pub sale: SaleId,
@@ -29,28 +29,29 @@ pub struct EventEntry {
     pub listing: Option<Arc<PutListing>>,
 }
 
-/// Where a sale's leader is.
+/// The location of a sale's leader.
 pub enum Owner {
     Here,
-    /// On the node this connection leads to.
+    /// On the peer that this channel connects to.
     There(PeerChannel),
-    /// Nobody leads at the moment.
+    /// There is currently no leader.
     Nobody,
 }
 
-/// What is on sale and who has it, from this node's memory.
+/// Looks up events and their locations in this node's memory.
 pub trait Router: Send + Sync + 'static {
     fn event(&self, sale: SaleId) -> Option<EventEntry>;
-    /// Events with a larger id, in order, at most `count`.
+    /// Returns up to `count` events with IDs above `after`, in order.
     fn events_after(&self, after: SaleId, count: usize) -> Vec<EventEntry>;
-    /// The replica on this node.
+    /// Returns the local replica.
     fn replica(&self, sale: SaleId) -> Option<SaleHandle>;
-    /// Returns whether a replica on this node has caught up with its group. Until then it shows the sale's past.
+    /// Returns whether a local replica has caught up with its group. Until then, its state is stale.
     fn has_caught_up(&self, replica: &SaleHandle) -> bool;
+    /// Returns the location of the sale's leader.
     fn keeper(&self, sale: SaleId) -> Owner;
-    /// Recovered and caught up.
+    /// Returns whether the node has recovered and caught up.
     fn is_ready(&self) -> bool;
-    /// Returns the level that the cluster's logs have reached: commands of a later one wait for it.
+    /// Returns the cluster's log format version. Commands that need a later one cannot be used yet.
     fn log_level(&self) -> Level;
     /// Returns the master key's file. A node that was given none refuses personal data.
     fn master_file(&self) -> Arc<MasterFile> {

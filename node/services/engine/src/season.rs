@@ -1,4 +1,4 @@
-//! The way from one sale's leader to the others, for season tickets: through the gateway, like any call.
+//! Sends a season-ticket coordinator's commands to the season's other events, through the gateway like any call.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -19,16 +19,16 @@ use tokio::time::{Instant, timeout};
 
 use crate::gateway::Gateway;
 
-/// The time for one answer. An election passes within it.
-const ASK_LIMIT: Duration = Duration::from_secs(3);
+/// Long enough to outlast a leader election.
+const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The parts of a node that reach every sale. The engine owns them.
+/// The handles needed to reach any sale. The engine owns them.
 pub struct Reach {
     pub gateway: Gateway,
     pub cluster: Cluster,
 }
 
-/// The sales' view of `Reach`. It is weak because the gateway holds the sales.
+/// The sales' handle to [`Reach`]. It is weak to avoid a cycle, because the gateway holds the sales.
 pub struct OtherEvents(Weak<Reach>);
 
 impl OtherEvents {
@@ -52,10 +52,10 @@ impl Events for OtherEvents {
         else {
             return StepReply::Nothing;
         };
-        let latest = Instant::now() + ASK_LIMIT;
-        let (calls, reply) = Calls::one(records.into(), latest);
+        let deadline = Instant::now() + TIMEOUT;
+        let (calls, reply) = Calls::one(records.into(), deadline);
         reach.gateway.submit(event, calls);
-        match reply.by(latest).await {
+        match reply.by(deadline).await {
             Answer::Done { .. } => StepReply::Done,
             Answer::Rejected { rejection, .. } => StepReply::Refused(rejection),
             Answer::Failed {
@@ -68,18 +68,18 @@ impl Events for OtherEvents {
 }
 
 impl Reach {
-    /// Returns whether the root group knows no such event. This node's own map may be older than the event.
+    /// Asks the root group whether the event is gone, because this node's map may simply predate the event.
     async fn is_deleted(&self, event: SaleId) -> bool {
         if self.cluster.map().sales.contains_key(&event.0) {
             return false;
         }
-        // A sale's state never goes back, so asking for the first one changes nothing.
+        // A sale's state never moves backwards, so setting the initial state is a harmless probe.
         let probe = Change::SetSaleState(SetSaleState {
             sale_id: event.0,
             state: SaleState::Reserved.into(),
         });
         matches!(
-            timeout(ASK_LIMIT, self.cluster.change_map(probe)).await,
+            timeout(TIMEOUT, self.cluster.change_map(probe)).await,
             Ok(Err(MapFailure::Rejected(MapRejection::UnknownSale)))
         )
     }

@@ -1,7 +1,8 @@
-//! Sheds partners' calls by class, so that the core chain goes on: confirming, releasing, refunds, tickets.
+//! Load shedding: refuses partners' calls class by class, so that confirmations, releases, refunds and tickets
+//! continue.
 //!
-//! `grpc/src/policy.rs` gives each rpc its class. The guard, sessions and open streams ask the [`Shedder`]; [`watch`] tells it
-//! what operators have set and what `pressure` finds. Operators' HTTP calls, gates and providers' callbacks never ask.
+//! `grpc/src/policy.rs` assigns each rpc a class. Calls, sessions and open streams consult the [`Shedder`], which
+//! [`Watch`] updates from manual overrides and measured load. Operators' calls, check-in and webhooks are never shed.
 
 mod config;
 mod metrics;
@@ -19,7 +20,7 @@ pub use self::config::SheddingConfig;
 pub use self::metrics::ShedMetrics;
 pub use self::watch::Watch;
 
-/// The delays that callers are told are at least these, and less than twice as long, so that they do not return together.
+/// The minimum retry delays. Jitter makes them up to twice as long, so that callers do not return together.
 const RETRY_MS: u32 = 2_000;
 const RATIONED_RETRY_MS: u32 = 250;
 
@@ -30,18 +31,18 @@ pub struct Shed {
     pub retry_after_ms: u32,
 }
 
-/// The classes that a node sheds now.
+/// The node's current shedding state.
 pub struct Shedder {
     gateway: Gateway,
-    /// The classes of which any call may be refused. It is all that a call reads while nothing is shed.
+    /// The number of classes affected. While nothing is shed, a call reads only this field.
     depth: AtomicU8,
-    /// The classes that are refused whole. One more is rationed: refused while more than `room` calls are under way.
-    whole: AtomicU8,
-    room: AtomicUsize,
+    /// The number of classes refused entirely. The next may be *rationed*: refused above `limit` calls in flight.
+    blocked: AtomicU8,
+    limit: AtomicUsize,
     by_pressure: AtomicU8,
-    /// `whole`, for streams that are open.
-    ends: tokio::sync::watch::Sender<u8>,
-    /// Reads that were let in, and calls that were shed by class, since the last look.
+    /// Publishes `blocked` to open streams.
+    updates: tokio::sync::watch::Sender<u8>,
+    /// The reads admitted, and the calls shed in each class, since the last sample.
     reads: AtomicU64,
     shed: [AtomicU64; Class::ALL.len()],
 }
@@ -51,24 +52,24 @@ impl Shedder {
         Shedder {
             gateway,
             depth: AtomicU8::new(0),
-            whole: AtomicU8::new(0),
-            room: AtomicUsize::new(0),
+            blocked: AtomicU8::new(0),
+            limit: AtomicUsize::new(0),
             by_pressure: AtomicU8::new(0),
-            ends: tokio::sync::watch::Sender::new(0),
+            updates: tokio::sync::watch::Sender::new(0),
             reads: AtomicU64::new(0),
             shed: Default::default(),
         }
     }
 
-    /// Decides on one call, and counts it. `None` as its class: it belongs to the core chain.
+    /// Admits or refuses one call, and counts it. A call without a class is essential, and always admitted.
     #[inline]
     pub fn admit(&self, class: Option<Class>) -> Result<(), Shed> {
         let Some(class) = class else { return Ok(()) };
         if class.depth() <= self.depth.load(Relaxed) {
-            if class.depth() <= self.whole.load(Relaxed) {
+            if class.depth() <= self.blocked.load(Relaxed) {
                 return Err(self.refuse(class, RETRY_MS));
             }
-            if self.gateway.calls_under_way() > self.room.load(Relaxed) {
+            if self.gateway.calls_under_way() > self.limit.load(Relaxed) {
                 return Err(self.refuse(class, RATIONED_RETRY_MS));
             }
         }
@@ -92,30 +93,33 @@ impl Shedder {
         let Some(class) = class else {
             return std::future::pending().await;
         };
-        let mut ends = self.ends.subscribe();
+        let mut updates = self.updates.subscribe();
         // The sender lives as long as `self`.
-        let _is_shed = ends.wait_for(|whole| class.depth() <= *whole).await.is_ok();
+        let _is_shed = updates
+            .wait_for(|blocked| class.depth() <= *blocked)
+            .await
+            .is_ok();
         self.refuse(class, RETRY_MS)
     }
 
     #[cold]
-    fn refuse(&self, class: Class, least_ms: u32) -> Shed {
+    fn refuse(&self, class: Class, min_ms: u32) -> Shed {
         let before = self.shed[class as usize].fetch_add(1, Relaxed);
-        // 37 and 64 have no common divisor, so callers in a row get all steps, far apart.
+        // 37 and 64 are coprime, so consecutive callers get all 64 steps, spread far apart.
         let step = (before % 64 * 37 % 64) as u32;
         Shed {
             class,
-            retry_after_ms: least_ms + least_ms * step / 64,
+            retry_after_ms: min_ms + min_ms * step / 64,
         }
     }
 
-    fn set(&self, by_hand: u8, pressure: &pressure::Pressure) {
-        let whole = by_hand.max(pressure.whole());
-        self.room.store(pressure.room(), Relaxed);
-        self.whole.store(whole, Relaxed);
-        self.depth.store(by_hand.max(pressure.depth()), Relaxed);
+    fn set(&self, manual: u8, pressure: &pressure::Pressure) {
+        let blocked = manual.max(pressure.blocked());
+        self.limit.store(pressure.limit(), Relaxed);
+        self.blocked.store(blocked, Relaxed);
+        self.depth.store(manual.max(pressure.depth()), Relaxed);
         self.by_pressure.store(pressure.depth(), Relaxed);
-        self.ends
-            .send_if_modified(|told| std::mem::replace(told, whole) != whole);
+        self.updates
+            .send_if_modified(|current| std::mem::replace(current, blocked) != blocked);
     }
 }

@@ -1,6 +1,6 @@
 //! The URLs and secrets of separate shop instances, from which a node makes the links in emails.
 //!
-//! Instances repeat their announcement, so it stays in memory only, and one that has stopped is forgotten.
+//! Instances announce themselves periodically, so the list is kept only in memory, and stopped ones expire.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -47,7 +47,7 @@ impl Shops {
     }
 }
 
-/// Passes an announcement to the other nodes. One that misses it gets the next.
+/// Forwards an announcement to the other nodes. Failures are ignored, because announcements are repeated.
 pub async fn relay(cluster: &Cluster, shop: &Shop) {
     let mut calls = Vec::new();
     for &node in cluster.map().nodes.keys() {

@@ -1,4 +1,4 @@
-//! The figures that only an event's sale knows: phase, seats, prices, popularity.
+//! Summarises a sale for the catalogue: its phase, seat counts, prices and popularity.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +30,7 @@ pub struct SaleSummary {
 }
 
 impl SaleSummary {
-    /// Returns the figures for all channels together.
+    /// Summarises the sale across all channels.
     pub fn of(sale: &Sale, now_ms: u64) -> SaleSummary {
         SaleSummary::for_channel(sale, None, now_ms)
     }
@@ -45,7 +45,7 @@ impl SaleSummary {
             |_| (offer.tickets, offer.later),
         );
         let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
-        let cancelled = sale.desk().fate == EventStatus::Cancelled;
+        let cancelled = sale.after_sale_header().fate == EventStatus::Cancelled;
         SaleSummary {
             phase: match sale.phase_at(now_ms) {
                 Phase::Announced => EventPhase::Announced,
@@ -151,13 +151,13 @@ fn prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<PriceRange> {
     })
 }
 
-/// Leaves out the types that need a code or a membership, those whose time is over, and additions.
+/// Returns the range of list prices, without add-ons, expired types, and types that need a code or membership.
 fn list_prices(sale: &Sale, now_ms: u64) -> Option<(i64, i64)> {
-    let (_, known) = sale.price_list()?;
-    let list = &known.list;
-    let of_additions = categories_of_additions(sale);
+    let (_, current) = sale.price_list()?;
+    let list = &current.list;
+    let add_ons = add_on_categories(sale);
     let rows = (0..=u16::MAX).zip(&list.prices);
-    let rows = rows.filter(|(category, _)| !of_additions.contains(category));
+    let rows = rows.filter(|(category, _)| !add_ons.contains(category));
     let offered = rows.flat_map(|(_, row)| list.types.iter().zip(row));
     let offered = offered.filter(|(kind, _)| {
         kind.who == Default::default() && !(1..=now_ms).contains(&kind.until_ms)
@@ -165,37 +165,33 @@ fn list_prices(sale: &Sale, now_ms: u64) -> Option<(i64, i64)> {
     let prices = offered.filter_map(|(_, price)| *price);
     let line = sale.inventory().line.iter();
     let fares = line.flat_map(|line| line.fares.iter().flatten().copied().map(i64::from));
+    let (low, high) = (prices.clone().min()?, prices.max()?);
     Some((
-        prices
-            .clone()
-            .min()?
-            .saturating_mul(fares.clone().min().unwrap_or(1)),
-        prices.max()?.saturating_mul(fares.max().unwrap_or(1)),
+        low.saturating_mul(fares.clone().min().unwrap_or(1)),
+        high.saturating_mul(fares.max().unwrap_or(1)),
     ))
 }
 
-/// Returns the categories that additions have, and no other standing section.
-fn categories_of_additions(sale: &Sale) -> BTreeSet<u16> {
+/// Returns the categories that are used by add-ons, and by no other standing section.
+fn add_on_categories(sale: &Sale) -> BTreeSet<u16> {
     let additions = &sale.inventory().additions;
     if additions.is_empty() {
         return BTreeSet::new();
     }
-    let (mut theirs, mut others) = (BTreeSet::new(), BTreeSet::new());
+    let (mut add_ons, mut others) = (BTreeSet::new(), BTreeSet::new());
     for (section, plan) in (0..=u16::MAX).zip(&sale.venue().sections) {
         if let SectionPlan::General { category, .. } = plan {
-            let is_addition = additions.iter().any(|one| one.section == section);
-            let set = if is_addition {
-                &mut theirs
+            if additions.iter().any(|it| it.section == section) {
+                add_ons.insert(*category);
             } else {
-                &mut others
-            };
-            set.insert(*category);
+                others.insert(*category);
+            }
         }
     }
-    &theirs - &others
+    &add_ons - &others
 }
 
-/// Counts by bisection: orders stand in the sequence of log time.
+/// Counts by binary search, since orders are sorted by log time.
 fn orders_since(sale: &Sale, from_ms: u64) -> u32 {
     let (mut low, mut high) = (0, sale.orders_placed());
     while low < high {

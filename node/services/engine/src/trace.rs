@@ -1,26 +1,25 @@
-//! Traces of single calls: which are taken, and what is told of them. A call that is not taken costs a
-//! look at one header and one number; it carries nothing, and no byte of it goes to other nodes.
+//! Distributed tracing of sampled calls. An unsampled call costs one header lookup and one comparison, and sends no
+//! trace data to other nodes.
 //!
 //! ```text
-//! grpc, http ── Tracer ── CallSpan ─┬─ Leg      gateway: one attempt, here or sent to the owner
+//! grpc, http ── Tracer ── CallSpan ─┬─ Leg      one gateway attempt, local or forwarded
 //!                                   └─ reply
-//!     owner's end of a link ── Visit ── sale ─┬─ mailbox, collect, prove, log, decide: `actors::trace`
+//!    leader's end of a link ── Visit ── sale ── mailbox, collect, prove, log, decide (`actors::trace`)
 //! ```
 //!
-//! Spans are made at the end, of stamps that were taken on the way, by each node for its own part and by
-//! its own clock; what travels to another node is the trace's id and the parent's. They go to a `Sink`:
-//! a line of the log, or a collector (feature `otlp`). A span holds numbers and words of this program,
-//! and nothing that a caller sent but the ids of its trace; its `tracestate` is passed on as it came.
+//! When a call ends, each node builds its own spans from timestamps taken on its own clock. Only the trace and parent
+//! IDs travel between nodes. Spans go to a [`Sink`]: the log, or a collector with the `otlp` feature. They contain no
+//! data from the caller except its trace IDs and its `tracestate`, which is forwarded unchanged.
 
 mod config;
 pub mod context;
-#[cfg(test)]
-pub(crate) mod kept;
 mod lines;
 mod metrics;
 #[cfg(feature = "otlp")]
 pub mod otlp;
 mod span;
+#[cfg(test)]
+pub(crate) mod testing;
 mod tracer;
 mod visit;
 

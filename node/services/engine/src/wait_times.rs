@@ -1,11 +1,8 @@
-//! How long visitors are told to wait, and whether it was true: of those who are told a time on this node a
-//! few are followed until they are let in. Decides nothing; `Rooms` tells, `follow` looks, the observing rounds
-//! ask what a newcomer would be told.
+//! Estimates how long waiting-room visitors will wait, and measures the accuracy of those estimates.
 //!
-//! A wait is measured from the moment of an answer, any answer of a visitor's wait, to the moment at which the
-//! log let them in. Who is followed is drawn: so often that some thirty of a sale are followed at a time,
-//! however long they wait, for else long waits would be left out once there is no more room. Not followed is
-//! who was told that their turn comes too late, or that it is a matter of seconds.
+//! A random sample of visitors is tracked from an estimate until the log admits them. The sampling interval grows with
+//! the estimate, so that about 32 per sale are tracked at once and long waits are not crowded out. Visitors are skipped
+//! if they are not expected to get a ticket, or will wait only a few seconds.
 
 pub mod forecast;
 mod metrics;
@@ -26,72 +23,68 @@ use tokio::time::{Instant, sleep, timeout};
 use self::forecast::{Flow, Forecasts};
 use self::metrics::WaitMetrics;
 
-/// Followed at a time: of one sale, and on a node.
-const EACH_MAX: usize = 64;
-const ALL_MAX: usize = 4_096;
-/// Of a sale nobody is taken sooner after the last one, and nobody sooner than this part of their wait.
-const DRAW_EVERY: Duration = Duration::from_secs(1);
-const AT_A_TIME: u32 = 32;
-/// A shorter wait is not followed: it is over between two looks.
-const WAIT_LEAST: Duration = Duration::from_secs(5);
-/// Who still waits after this has waited in vain.
-const WAIT_MOST: Duration = Duration::from_secs(24 * 60 * 60);
+/// The most visitors tracked at once, for each sale and for the node.
+const PER_SALE_MAX: usize = 64;
+const TOTAL_MAX: usize = 4_096;
+/// A sale's next sample comes after this interval, or after `1 / TARGET_COUNT` of the estimate if that is longer.
+const SAMPLE_EVERY: Duration = Duration::from_secs(1);
+const TARGET_COUNT: u32 = 32;
+/// Shorter waits are not tracked, because they could end between two polls.
+const WAIT_MIN: Duration = Duration::from_secs(5);
+/// A visitor who is still waiting after this counts as never admitted.
+const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Between two looks at those who are followed.
-const LOOK_EVERY: Duration = Duration::from_secs(2);
-const ANSWER_LIMIT: Duration = Duration::from_secs(1);
+const POLL_EVERY: Duration = Duration::from_secs(2);
+const POLL_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Whom a partner means by a key.
+/// A visitor's ID is unique only within its partner.
 type Visitor = (VisitorId, PartnerId);
 
-/// What a node tells of waits, and whom of those it follows.
+/// A node's admission rates, and the visitors whose estimates it is tracking.
 pub struct WaitTimes {
     forecasts: Forecasts,
-    followed: Mutex<Followed>,
+    tracked: Mutex<Tracked>,
     metrics: WaitMetrics,
 }
 
 #[derive(Default)]
-struct Followed {
-    sales: BTreeMap<SaleId, Follow>,
-    all: usize,
-    /// Of a sequence that says whose turn it is to be followed.
-    draw: u64,
+struct Tracked {
+    sales: BTreeMap<SaleId, Sample>,
+    total: usize,
+    rng_state: u64,
 }
 
-/// Of one sale.
-struct Follow {
-    told: Vec<Estimate>,
-    /// Nobody is taken sooner.
+struct Sample {
+    quotes: Vec<Quote>,
+    /// The earliest time at which another visitor may be added.
     next: Instant,
 }
 
-/// What a visitor was told.
+/// The wait that was quoted to a visitor.
 #[derive(Clone, Copy, Debug, PartialEq)]
-struct Estimate {
+struct Quote {
     visitor: Visitor,
     at: Instant,
     wait: Duration,
-    /// Nine in ten who are told so wait no longer.
     wait_p90: Duration,
 }
 
-/// What has become of somebody who waited.
+/// How a tracked wait ended.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Ending {
-    /// After so long.
-    LetIn(Duration),
+enum Outcome {
+    /// Holds the actual wait.
+    Admitted(Duration),
     Left,
-    InVain,
-    /// Let in, and nobody knows when.
-    Unseen,
+    NeverAdmitted,
+    /// The visitor was admitted at an unknown time.
+    Unknown,
 }
 
-/// Looks at those who are followed until the node ends.
+/// Polls the tracked visitors until shutdown.
 pub async fn follow(waits: Arc<WaitTimes>, sales: Arc<Sales>) {
     loop {
-        sleep(LOOK_EVERY).await;
-        waits.look(&sales).await;
+        sleep(POLL_EVERY).await;
+        waits.poll(&sales).await;
     }
 }
 
@@ -99,18 +92,18 @@ impl WaitTimes {
     pub fn new(registry: &Registry) -> prometheus::Result<WaitTimes> {
         Ok(WaitTimes {
             forecasts: Forecasts::default(),
-            followed: Mutex::default(),
+            tracked: Mutex::default(),
             metrics: WaitMetrics::new(registry)?,
         })
     }
 
-    /// Notes how many were let in so far, and tells the flow.
+    /// Records the total number of admissions so far, and returns the admission rate.
     pub fn flow(&self, sale: SaleId, now: Instant, released: u64) -> Option<Flow> {
         self.forecasts.look(sale, now, released)
     }
 
-    /// How long who comes now is to wait behind all who wait, which is so in the lane that is the last to empty,
-    /// milliseconds; `None` where nobody is let in any more or yet, or at no pace that is known.
+    /// Returns the expected wait of a visitor who joins now, behind everyone else, as in the slowest lane. Returns
+    /// `None` if the room is not admitting, or its rate is unknown.
     pub fn of_newcomer_ms(&self, sale: SaleId, now: Instant, room: &RoomView) -> Option<u64> {
         let flow = self.flow(sale, now, room.census.released);
         let is_sold_out = room.free == 0 && room.held == 0;
@@ -123,151 +116,162 @@ impl WaitTimes {
         }
     }
 
-    /// Whom of those who ask to follow from now on, and where in the sequence they stand.
+    /// Picks one of `visitors` to track, if a sample is due. Returns it with its index.
     pub fn draw(
         &self,
         sale: SaleId,
         now: Instant,
         visitors: &[Visitor],
     ) -> Option<(usize, Visitor)> {
-        let mut followed = self.lock();
-        let known = followed.sales.get(&sale);
-        let is_due = known.is_none_or(|of| now >= of.next && of.told.len() < EACH_MAX);
-        if !is_due || followed.all >= ALL_MAX {
+        let mut tracked = self.lock();
+        let current = tracked.sales.get(&sale);
+        let is_due = current.is_none_or(|it| now >= it.next && it.quotes.len() < PER_SALE_MAX);
+        if !is_due || tracked.total >= TOTAL_MAX {
             return None;
         }
-        // Knuth's linear congruential sequence, by its better half: alike in every run of a simulation.
-        let next = followed.draw.wrapping_mul(6_364_136_223_846_793_005);
-        followed.draw = next.wrapping_add(1_442_695_040_888_963_407);
-        let at = ((followed.draw >> 32) as usize).checked_rem(visitors.len())?;
+        // The high bits of Knuth's linear congruential generator, which keeps simulations deterministic.
+        let next = tracked.rng_state.wrapping_mul(6_364_136_223_846_793_005);
+        tracked.rng_state = next.wrapping_add(1_442_695_040_888_963_407);
+        let at = ((tracked.rng_state >> 32) as usize).checked_rem(visitors.len())?;
         let visitor = *visitors.get(at)?;
-        let known = followed.sales.get(&sale);
-        let is_new = known.is_none_or(|of| of.told.iter().all(|told| told.visitor != visitor));
+        let current = tracked.sales.get(&sale);
+        let is_new =
+            current.is_none_or(|it| it.quotes.iter().all(|quote| quote.visitor != visitor));
         is_new.then_some((at, visitor))
     }
 
-    /// A visitor that was drawn has been told this.
+    /// Starts tracking a visitor whom [`WaitTimes::draw`] picked, with the estimate that they were given.
     pub fn follow(&self, sale: SaleId, visitor: Visitor, now: Instant, place: &Place) {
         let (Some(wait_ms), Some(p90_ms)) = (place.wait_ms, place.wait_p90_ms) else {
             return;
         };
-        let told = Estimate {
+        let quote = Quote {
             visitor,
             at: now,
             wait: Duration::from_millis(wait_ms),
             wait_p90: Duration::from_millis(p90_ms),
         };
-        let waits = place.phase() == VisitorPhase::Waiting && !place.out_of_reach;
-        if !waits || told.wait < WAIT_LEAST {
+        let is_waiting = place.phase() == VisitorPhase::Waiting && !place.out_of_reach;
+        if !is_waiting || quote.wait < WAIT_MIN {
             return;
         }
-        let mut followed = self.lock();
-        let Followed { sales, all, .. } = &mut *followed;
-        let of = sales.entry(sale).or_insert_with(|| Follow {
-            told: Vec::new(),
+        let mut tracked = self.lock();
+        let Tracked { sales, total, .. } = &mut *tracked;
+        let sample = sales.entry(sale).or_insert_with(|| Sample {
+            quotes: Vec::new(),
             next: now,
         });
-        // Another may have been drawn while this one was read.
-        if now >= of.next {
-            of.next = now + DRAW_EVERY.max(told.wait / AT_A_TIME);
-            of.told.push(told);
-            *all += 1;
+        // Another visitor may have been picked while this one's status was being read.
+        if now >= sample.next {
+            sample.next = now + SAMPLE_EVERY.max(quote.wait / TARGET_COUNT);
+            sample.quotes.push(quote);
+            *total += 1;
         }
     }
 
-    async fn look(&self, sales: &Sales) {
-        for (sale, visitors) in self.all(Instant::now()) {
+    async fn poll(&self, sales: &Sales) {
+        for (sale, visitors) in self.visitors(Instant::now()) {
             let Some(replica) = sales.get(sale) else {
                 self.forget(sale);
                 continue;
             };
-            let asked = timeout(ANSWER_LIMIT, replica.places(visitors.clone()));
-            match asked.await {
-                Ok(Ok(Some(places))) => self.learn(sale, Instant::now(), &visitors, &places),
+            let read = timeout(POLL_TIMEOUT, replica.places(visitors.clone()));
+            match read.await {
+                Ok(Ok(Some(places))) => self.update(sale, Instant::now(), &visitors, &places),
                 Ok(Ok(None)) => self.forget(sale),
-                // Busy or frozen: the next look asks again.
+                // The sale is busy or frozen. The next poll tries again.
                 Ok(Err(_)) | Err(_) => {}
             }
         }
     }
 
-    fn all(&self, now: Instant) -> Vec<(SaleId, Vec<Visitor>)> {
-        let mut followed = self.lock();
-        followed
+    fn visitors(&self, now: Instant) -> Vec<(SaleId, Vec<Visitor>)> {
+        let mut tracked = self.lock();
+        tracked
             .sales
-            .retain(|_, of| !of.told.is_empty() || now < of.next);
-        let sales = followed.sales.iter();
+            .retain(|_, sample| !sample.quotes.is_empty() || now < sample.next);
+        let sales = tracked.sales.iter();
         sales
-            .filter(|(_, of)| !of.told.is_empty())
-            .map(|(sale, of)| (*sale, of.told.iter().map(|told| told.visitor).collect()))
+            .filter(|(_, sample)| !sample.quotes.is_empty())
+            .map(|(sale, sample)| {
+                (
+                    *sale,
+                    sample.quotes.iter().map(|quote| quote.visitor).collect(),
+                )
+            })
             .collect()
     }
 
-    /// The sale has left this node.
+    /// Stops tracking a sale that has left this node.
     fn forget(&self, sale: SaleId) {
-        let mut followed = self.lock();
-        if let Some(of) = followed.sales.remove(&sale) {
-            followed.all -= of.told.len();
+        let mut tracked = self.lock();
+        if let Some(sample) = tracked.sales.remove(&sale) {
+            tracked.total -= sample.quotes.len();
         }
     }
 
-    /// What is known at this moment of visitors, in the sequence they were asked for.
-    fn learn(&self, sale: SaleId, now: Instant, visitors: &[Visitor], places: &Places) {
-        let mut followed = self.lock();
-        let Followed { sales, all, .. } = &mut *followed;
-        let Some(of) = sales.get_mut(&sale) else {
+    /// Records the waits that have ended. `places` has the statuses of `visitors`, in the same order.
+    fn update(&self, sale: SaleId, now: Instant, visitors: &[Visitor], places: &Places) {
+        let mut tracked = self.lock();
+        let Tracked { sales, total, .. } = &mut *tracked;
+        let Some(sample) = sales.get_mut(&sale) else {
             return;
         };
         for (visitor, status) in visitors.iter().zip(&places.statuses) {
-            let Some(at) = of.told.iter().position(|told| told.visitor == *visitor) else {
+            let Some(at) = sample
+                .quotes
+                .iter()
+                .position(|quote| quote.visitor == *visitor)
+            else {
                 continue;
             };
-            let Some(ending) = ending(&of.told[at], now, &places.room, status.as_ref()) else {
+            let Some(outcome) = outcome(&sample.quotes[at], now, &places.room, status.as_ref())
+            else {
                 continue;
             };
-            let told = of.told.swap_remove(at);
-            *all -= 1;
-            match ending {
-                Ending::LetIn(waited) => {
+            let quote = sample.quotes.swap_remove(at);
+            *total -= 1;
+            match outcome {
+                Outcome::Admitted(waited) => {
                     self.metrics
-                        .observe_let_in(told.wait, told.wait_p90, waited);
+                        .observe_admitted(quote.wait, quote.wait_p90, waited);
                 }
-                Ending::Left => self.metrics.count_left(),
-                Ending::InVain => self.metrics.count_in_vain(),
-                Ending::Unseen => {}
+                Outcome::Left => self.metrics.count_left(),
+                Outcome::NeverAdmitted => self.metrics.count_never_admitted(),
+                Outcome::Unknown => {}
             }
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Followed> {
-        self.followed.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, Tracked> {
+        self.tracked.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// `None` while they wait.
-fn ending(
-    told: &Estimate,
+/// Returns `None` while the visitor is still waiting.
+fn outcome(
+    quote: &Quote,
     now: Instant,
     room: &RoomView,
     status: Option<&Status>,
-) -> Option<Ending> {
-    let passed = now.duration_since(told.at);
-    // A replica that began anew may not know them yet; the log knows for good.
+) -> Option<Outcome> {
+    let elapsed = now.duration_since(quote.at);
+    // A restarted replica may not know the visitor yet, so an unknown one counts as waiting.
     match status.map(|status| status.turn) {
         None | Some(Turn::Lobby | Turn::Waiting { .. }) => {
-            let is_over = room.sale_phase == Phase::Closed || passed > WAIT_MOST;
-            is_over.then_some(Ending::InVain)
+            let is_over = room.sale_phase == Phase::Closed || elapsed > WAIT_MAX;
+            is_over.then_some(Outcome::NeverAdmitted)
         }
         Some(Turn::Admitted { ends_ms, .. }) => {
-            // By log time, and so not by when this node happened to look.
+            // The admission is dated by log time, so the polling delay does not count.
             let from_ms = ends_ms.saturating_sub(room.pass_life_ms.into());
             let since = Duration::from_millis(room.now_ms.saturating_sub(from_ms));
-            Some(Ending::LetIn(passed.saturating_sub(since)))
+            Some(Outcome::Admitted(elapsed.saturating_sub(since)))
         }
-        // Within the two seconds since the last look.
-        Some(Turn::Served) => Some(Ending::LetIn(passed)),
-        Some(Turn::Expired) => Some(Ending::Unseen),
-        Some(Turn::Left | Turn::Removed { .. }) => Some(Ending::Left),
+        // The admission happened since the last poll, two seconds ago.
+        Some(Turn::Served) => Some(Outcome::Admitted(elapsed)),
+        Some(Turn::Expired) => Some(Outcome::Unknown),
+        Some(Turn::Left | Turn::Removed { .. }) => Some(Outcome::Left),
     }
 }
 

@@ -1,5 +1,5 @@
-//! The operator's accounts at Google Wallet and Apple Wallet: the `[wallet]` table of the configuration,
-//! and the files that it names. The passes themselves are made in `tickets::wallet`.
+//! Loads the operator's Google Wallet and Apple Wallet credentials from the `[wallet]` configuration section and the
+//! files that it names. The passes themselves are built in `tickets::wallet`.
 
 mod certificate;
 mod google_api;
@@ -18,10 +18,10 @@ use tickets::wallet::google::{self, Account};
 pub use self::google_api::GoogleApi;
 pub use self::signer::{Signer, Unsigned};
 
-/// The most bytes of the key file, and of all images together. Every pass carries the images.
+/// The size limit for a key file, and for all images together, because every pass embeds them.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// The settings of wallets. An empty value means that the key is not set.
+/// Wallet settings. An empty value means that the setting is not used.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct WalletConfig {
@@ -35,7 +35,7 @@ pub struct WalletConfig {
     pub google_api_url: String,
     pub apple_pass_type_id: String,
     pub apple_team_id: String,
-    /// A folder with `icon.png` and further images of every pass.
+    /// A directory with `icon.png` and the other images that every pass shows.
     pub apple_images: PathBuf,
     /// The pass certificate. The file may also contain the key and the intermediate certificate.
     #[serde(skip_serializing_if = "is_unset")]
@@ -69,7 +69,7 @@ impl Default for WalletConfig {
 }
 
 impl WalletConfig {
-    /// Returns the first key whose value cannot be used, and the cause. Reads nothing.
+    /// Validates the section without reading any file. An error has the name of the setting and a message.
     pub fn check(&self) -> Result<(), (&'static str, &'static str)> {
         let has_google = !self.google_issuer_id.is_empty() || is_set(&self.google_key_file);
         if has_google && !google::is_issuer_id(&self.google_issuer_id) {
@@ -132,7 +132,7 @@ impl fmt::Debug for WalletConfig {
     }
 }
 
-/// The settings with what was read for them at the node's start.
+/// The wallet settings, with the credentials and images loaded at startup.
 #[derive(Default)]
 pub struct Wallets {
     pub config: WalletConfig,
@@ -144,10 +144,10 @@ pub struct Wallets {
 
 impl Wallets {
     pub fn open(config: &WalletConfig) -> anyhow::Result<Wallets> {
-        let (key_file, folder) = (&config.google_key_file, &config.apple_images);
-        let account =
-            is_set(key_file).then(|| Account::read(&read(key_file)?).map_err(|why| anyhow!(why)));
-        let images = is_set(folder).then(|| images(folder));
+        let (key_file, dir) = (&config.google_key_file, &config.apple_images);
+        let account = is_set(key_file)
+            .then(|| Account::read(&read(key_file)?).map_err(|error| anyhow!(error)));
+        let images = is_set(dir).then(|| images(dir));
         let timeout = Duration::from_millis(config.apple_signer_timeout_ms);
         let google_api =
             (!config.google_api_url.is_empty()).then(|| GoogleApi::new(&config.google_api_url));
@@ -163,7 +163,7 @@ impl Wallets {
                 .with_context(|| format!("wallet.google_key_file {}", key_file.display()))?,
             images: images
                 .transpose()
-                .with_context(|| format!("wallet.apple_images {}", folder.display()))?
+                .with_context(|| format!("wallet.apple_images {}", dir.display()))?
                 .unwrap_or_default(),
             signer,
             config: config.clone(),
@@ -206,11 +206,11 @@ fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Reads only the names that a pass may show, so that a key in the same folder never travels.
-fn images(folder: &Path) -> anyhow::Result<Images> {
+/// Reads only the file names that a pass may contain, so that a key in the same directory cannot leak.
+fn images(dir: &Path) -> anyhow::Result<Images> {
     let mut files = Vec::new();
-    for name in Images::names().filter(|name| folder.join(name).exists()) {
-        let bytes = read(&folder.join(&name)).with_context(|| name.clone())?;
+    for name in Images::names().filter(|name| dir.join(name).exists()) {
+        let bytes = read(&dir.join(&name)).with_context(|| name.clone())?;
         files.push((name, bytes));
     }
     let total: usize = files.iter().map(|(_, bytes)| bytes.len()).sum();
@@ -218,5 +218,5 @@ fn images(folder: &Path) -> anyhow::Result<Images> {
         total as u64 <= FILE_BYTES_MAX,
         "the images are larger than 1 MiB in total"
     );
-    Images::new(files).map_err(|why| anyhow!(why))
+    Images::new(files).map_err(|error| anyhow!(error))
 }

@@ -1,4 +1,4 @@
-//! Reads the values of a row: texts, codes, counts, amounts, statuses and people.
+//! Parses the cells of an imported row: texts, codes, counts, amounts, statuses and contact details.
 
 use domain::price::{List, TICKETS_MAX};
 use onsale_api::privacy::Person;
@@ -7,12 +7,12 @@ use sheets::Row;
 use units::message;
 use units::text::{fold, is_forbidden};
 
-use crate::report::Fault;
+use crate::report::RowError;
 
 const TEXT_BYTES_MAX: usize = 200;
-/// What people write in a cell that has no value.
+/// Placeholders that mean that a cell has no value.
 const BLANKS: [&str; 9] = ["-", "--", "–", "—", "n/a", "#n/a", "null", "none", "无"];
-/// Statuses, folded. The single letters are pretix's.
+/// Status words, normalised with `fold`. The single letters come from pretix exports.
 const VALID: &str = "paid p valid sold confirmed complete completed active open issued attending printed ok free comp \
     bezahlt gultig verkauft aktiv paye valide 已支付 已付款 已出票 有效";
 const VOID: &str = "cancelled canceled c refunded r returned void voided expired e deleted invalid inactive redeemed notattending \
@@ -21,7 +21,7 @@ const ACCEPTED: &str =
     "yes y x 1 true ok accepted confirmed attending coming ja zugesagt oui 是 出席 已确认";
 const DECLINED: &str = "no n 0 false declined cancelled canceled notattending notcoming regrets nein abgesagt non 否 不出席 已取消";
 
-/// Returns a field's text, or nothing for a placeholder such as `n/a`.
+/// Returns a field's text, or an empty string for a placeholder such as `n/a`.
 pub(crate) fn value<'a>(row: &Row<'a>, field: &str) -> &'a str {
     let text = row.text(field);
     if BLANKS.iter().any(|blank| blank.eq_ignore_ascii_case(text)) {
@@ -31,8 +31,8 @@ pub(crate) fn value<'a>(row: &Row<'a>, field: &str) -> &'a str {
     }
 }
 
-/// Returns a text that can be stored, on one line.
-pub(crate) fn line(row: &Row<'_>, field: &'static str) -> Result<String, Fault> {
+/// Validates a text field, and collapses its whitespace to a single line.
+pub(crate) fn line(row: &Row<'_>, field: &'static str) -> Result<String, RowError> {
     let text = Vec::from_iter(value(row, field).split_whitespace()).join(" ");
     if text.len() > TEXT_BYTES_MAX {
         return Err((field, message!("import.long", TEXT_BYTES_MAX)));
@@ -43,8 +43,8 @@ pub(crate) fn line(row: &Row<'_>, field: &'static str) -> Result<String, Fault> 
     Ok(text)
 }
 
-/// Returns a text in which every character counts.
-pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Fault> {
+/// Returns a value that must be exact, such as a barcode. Fails if the spreadsheet may have rounded it.
+pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, RowError> {
     let text = value(row, field);
     let is_digits = |text: &str| text.bytes().all(|it| it.is_ascii_digit());
     // Programs that hold numbers as floats write `1234.0`, which is exact up to 15 digits.
@@ -62,7 +62,7 @@ pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Fa
     Ok(text)
 }
 
-pub(crate) fn count(row: &Row<'_>, field: &'static str) -> Result<Option<usize>, Fault> {
+pub(crate) fn count(row: &Row<'_>, field: &'static str) -> Result<Option<usize>, RowError> {
     let text = units::text::simplify(value(row, field));
     let whole = text
         .split_once(['.', ','])
@@ -94,20 +94,20 @@ pub(crate) fn amount(
     row: &Row<'_>,
     field: &'static str,
     currency: &Currency,
-) -> Result<Option<i64>, Fault> {
+) -> Result<Option<i64>, RowError> {
     let text = value(row, field);
     if text.is_empty() {
         return Ok(None);
     }
     // A workbook holds 19.99 as 19.989999999999998.
     let is_float = text.contains(['E', 'e']) || row.cell(field).is_some_and(|cell| !cell.is_exact);
-    let read = match text.parse::<f64>() {
+    let parsed = match text.parse::<f64>() {
         Ok(number) if is_float && (0.0..1e12).contains(&number) => {
             Ok((number * 10_f64.powi(currency.exponent as i32)).round() as i64)
         }
         _ => prices::amount(text, currency),
     };
-    match read {
+    match parsed {
         Ok(amount) if amount % currency.step == 0 => Ok(Some(amount)),
         Ok(_) => Err((
             field,
@@ -120,8 +120,8 @@ pub(crate) fn amount(
     }
 }
 
-/// Returns whether the row's status says that it no longer counts.
-pub(crate) fn is_void(row: &Row<'_>) -> Result<bool, Fault> {
+/// Returns whether the row's status is cancelled, refunded, expired or similar.
+pub(crate) fn is_void(row: &Row<'_>) -> Result<bool, RowError> {
     let text = value(row, "status");
     let status = fold(text);
     let is_in = |words: &str| words.split(' ').any(|word| word == status);
@@ -134,8 +134,8 @@ pub(crate) fn is_void(row: &Row<'_>) -> Result<bool, Fault> {
     }
 }
 
-/// Returns whether a guest is not coming. One who has not replied is expected.
-pub(crate) fn has_declined(row: &Row<'_>) -> Result<bool, Fault> {
+/// Returns whether a guest has declined. A guest who has not replied is assumed to attend.
+pub(crate) fn has_declined(row: &Row<'_>) -> Result<bool, RowError> {
     let text = value(row, "rsvp");
     let reply = fold(text);
     let is_in = |words: &str| words.split(' ').any(|word| word == reply);
@@ -148,7 +148,7 @@ pub(crate) fn has_declined(row: &Row<'_>) -> Result<bool, Fault> {
     }
 }
 
-pub(crate) fn person(row: &Row<'_>) -> Result<Person, Fault> {
+pub(crate) fn person(row: &Row<'_>) -> Result<Person, RowError> {
     let (first, mut name) = (line(row, "first_name")?, line(row, "name")?);
     if !first.is_empty() && !name.starts_with(&format!("{first} ")) {
         name = format!("{first} {name}").trim_end().into();

@@ -1,4 +1,4 @@
-//! The items that an import adds to each event. People stay unsealed until the items are sent.
+//! The items that an import adds to each event. Personal data is only encrypted when the items are sent.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,15 +12,15 @@ use domain::rejection::Rejection;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
 use onsale_engine::privacy::Master;
-use plan::names::{Numbered, named};
+use plan::names::{Numbered, seat_names};
 use proto::channel::v1::SeatMap;
 use units::message;
 
 use crate::file::Performance;
-use crate::report::{Fault, ImportReport};
-use crate::seats::Seats;
+use crate::report::{ImportReport, RowError};
+use crate::seats::SeatIndex;
 
-/// The most tickets or seats of one import, over all its performances.
+/// The maximum number of tickets or seats in one import, across all its performances.
 pub(crate) const PLACES_MAX: usize = 300_000;
 
 /// An event with a private copy of its sale.
@@ -30,7 +30,7 @@ pub struct Event {
     pub map: Arc<SeatMap>,
 }
 
-/// The partner that imported orders belong to, and the key that seals their people.
+/// The partner that owns the imported orders, and the key that encrypts their personal data.
 #[derive(Clone)]
 pub struct Seller {
     pub partner: PartnerId,
@@ -40,19 +40,19 @@ pub struct Seller {
 
 pub struct Changes {
     pub(crate) seller: Seller,
-    pub(crate) by_event: BTreeMap<u64, Vec<Planned>>,
+    pub(crate) by_event: BTreeMap<u64, Vec<PlannedItem>>,
 }
 
-pub(crate) struct Planned {
+pub(crate) struct PlannedItem {
     pub row: u32,
     pub item: Item,
     /// The contact of an order, or the holder of a ticket.
     pub person: Option<Arc<Person>>,
-    /// The row that names each seat of an order.
+    /// Each seat of an order, with the file row that lists it.
     pub seat_rows: Vec<(SeatRef, u32)>,
 }
 
-pub(crate) fn single(seat: SeatRef) -> SeatRun {
+pub(crate) fn single_seat(seat: SeatRef) -> SeatRun {
     SeatRun {
         section: seat.section,
         first: seat.seat,
@@ -64,20 +64,20 @@ pub(crate) fn too_many() -> String {
     message!("import.many_places", PLACES_MAX)
 }
 
-/// Returns each event by its ID, with the index of its seats. Equal plans share one.
-pub(crate) fn with_seats(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<Seats>)> {
-    let mut all = BTreeMap::<u64, (&Event, Arc<Seats>)>::new();
+/// Maps each event's ID to the event and its seat index. Events with equal plans share an index.
+pub(crate) fn with_seats(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<SeatIndex>)> {
+    let mut by_id = BTreeMap::<u64, (&Event, Arc<SeatIndex>)>::new();
     for event in events {
-        let same = all
+        let same = by_id
             .values()
             .find(|(other, _)| other.map.sections == event.map.sections);
         let seats = same.map_or_else(
-            || Arc::new(Seats::of(&event.map)),
+            || Arc::new(SeatIndex::new(&event.map)),
             |(_, seats)| Arc::clone(seats),
         );
-        all.insert(event.performance.event_id, (event, seats));
+        by_id.insert(event.performance.event_id, (event, seats));
     }
-    all
+    by_id
 }
 
 /// Names a performance by its start, or else by its name.
@@ -88,22 +88,20 @@ pub(crate) fn label(performance: &Performance) -> String {
     )
 }
 
-pub(crate) fn taken(map: &SeatMap, performance: &Performance, seat: SeatRef) -> Fault {
-    let names = named(
-        map,
-        Numbered {
-            section: seat.section,
-            first: seat.seat,
-            count: 1,
-        },
-    );
+pub(crate) fn taken_error(map: &SeatMap, performance: &Performance, seat: SeatRef) -> RowError {
+    let range = Numbered {
+        section: seat.section,
+        first: seat.seat,
+        count: 1,
+    };
+    let names = seat_names(map, range);
     let name = names.first().map(ToString::to_string).unwrap_or_default();
     ("seat", message!("import.taken", name, label(performance)))
 }
 
-impl Planned {
-    pub fn new(row: u32, item: Item) -> Planned {
-        Planned {
+impl PlannedItem {
+    pub fn new(row: u32, item: Item) -> PlannedItem {
+        PlannedItem {
             row,
             item,
             person: None,
@@ -120,37 +118,32 @@ impl Changes {
         }
     }
 
-    pub(crate) fn add(&mut self, event_id: u64, planned: Planned) {
+    pub(crate) fn add(&mut self, event_id: u64, planned: PlannedItem) {
         self.by_event.entry(event_id).or_default().push(planned);
     }
 
-    /// Reports the items that the sales would refuse now.
-    pub(crate) fn rehearse(&self, events: Vec<Event>, report: &mut ImportReport) {
+    /// Tries the items on copies of the sales, and reports those that would be rejected.
+    pub(crate) fn dry_run(&self, events: Vec<Event>, report: &mut ImportReport) {
         for Event {
             performance,
             sale,
             map,
         } in events
         {
-            let planned = self
-                .by_event
-                .get(&performance.event_id)
-                .into_iter()
-                .flatten();
+            let planned = self.by_event.get(&performance.event_id);
+            let planned = planned.into_iter().flatten();
             let planned =
                 Vec::from_iter(planned.filter(|it| !matches!(it.item, Item::Holder { .. })));
-            if sale.desk().fate == EventStatus::Cancelled && !planned.is_empty() {
+            if sale.after_sale_header().fate == EventStatus::Cancelled && !planned.is_empty() {
                 report.refuse(message!("import.cancelled", label(&performance)));
             }
-            for (at, rejection) in sale.rehearse_import(planned.iter().map(|it| &it.item)) {
-                let Planned { row, seat_rows, .. } = planned[at];
+            for (index, rejection) in sale.rehearse_import(planned.iter().map(|it| &it.item)) {
+                let PlannedItem { row, seat_rows, .. } = planned[index];
                 match rejection {
                     Rejection::SeatTaken { seat, .. } | Rejection::SeatBlocked { seat, .. } => {
-                        let row = seat_rows
-                            .iter()
-                            .find(|(named, _)| *named == seat)
-                            .map_or(row, |(_, row)| row);
-                        report.fail(*row, taken(&map, &performance, seat));
+                        let source = seat_rows.iter().find(|(it, _)| *it == seat);
+                        let row = source.map_or(row, |(_, row)| row);
+                        report.fail(*row, taken_error(&map, &performance, seat));
                     }
                     Rejection::SoldOut { .. } => {
                         report.fail(*row, ("", message!("import.full", label(&performance))))

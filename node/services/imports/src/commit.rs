@@ -1,4 +1,7 @@
-//! The importing node's side of the protocol in `domain::import`. The sales finish or undo the import if this stops.
+//! Coordinates the two-phase commit of an import, as defined in `domain::import`.
+//!
+//! Items are staged in every event, and the *home* event, which has the lowest ID, records the decision. If this node
+//! stops, the sales finish or roll back the import themselves.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,17 +19,18 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::problem::Problem;
 use tokio::time::{Instant, sleep};
 
-use crate::changes::{Changes, Planned, Seller};
+use crate::changes::{Changes, PlannedItem, Seller};
 
-/// A batch ends once it is this large. With the largest order after that, it still fits a command record.
+/// A batch is closed once it reaches this size. Even if its last item is the largest order, it fits in a command
+/// record.
 const BATCH_BYTES: usize = 32 << 10;
-const EVENTS_AT_ONCE: usize = 4;
+const CONCURRENT_EVENTS: usize = 4;
 const HEARTBEAT: Duration = Duration::from_secs(2);
-/// How long a step is repeated, which is enough for an election.
-const STEP_LIMIT: Duration = Duration::from_secs(10);
+/// How long a step is retried. This is long enough for a leader election.
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 const BACK_OFF: Duration = Duration::from_millis(100);
 
-struct Run<'a> {
+struct Coordinator<'a> {
     events: &'a dyn Events,
     id: u128,
     home: u64,
@@ -37,13 +41,8 @@ impl Changes {
     pub fn beginnings(&self, id: u128) -> Vec<(u64, Service)> {
         let home = self.home();
         Vec::from_iter(self.by_event.keys().map(|event_id| {
-            (
-                *event_id,
-                Service::Import {
-                    id,
-                    step: begin(*event_id, home),
-                },
-            )
+            let step = begin(*event_id, home);
+            (*event_id, Service::Import { id, step })
         }))
     }
 
@@ -51,45 +50,43 @@ impl Changes {
         self.by_event.keys().next().copied().unwrap_or_default()
     }
 
-    /// Ends an import that could not start in all its events.
+    /// Aborts an import that could not be started in all its events.
     pub async fn abort(self, events: &dyn Events, id: u128) {
-        let run = Run {
-            events,
-            id,
-            home: self.home(),
-        };
-        run.announce(Vec::from_iter(self.by_event.into_keys()), false)
-            .await;
+        let home = self.home();
+        let coordinator = Coordinator { events, id, home };
+        let event_ids = self.by_event.into_keys().collect();
+        coordinator.announce(event_ids, false).await;
     }
 
-    /// Stages all items and decides the import. The sales' leaders then apply it.
+    /// Stages all items and records the commit decision. The sales' leaders then apply the import.
     pub async fn commit(self, events: &dyn Events, id: u128) -> Result<(), Problem> {
-        let run = Run {
-            events,
-            id,
-            home: self.home(),
-        };
+        let home = self.home();
+        let coordinator = Coordinator { events, id, home };
         let (event_ids, mut stages) = (Vec::from_iter(self.by_event.keys().copied()), Vec::new());
         for (event_id, planned) in self.by_event {
-            stages.push(run.stage(event_id, planned, self.seller.clone()));
+            stages.push(coordinator.stage(event_id, planned, self.seller.clone()));
         }
         let staging = stream::iter(stages)
-            .buffer_unordered(EVENTS_AT_ONCE)
+            .buffer_unordered(CONCURRENT_EVENTS)
             .try_collect::<()>();
         let staged = tokio::select! {
             staged = staging => staged,
-            aborted = run.keep_alive() => aborted,
+            aborted = coordinator.keep_alive() => aborted,
         };
         let decision = match staged {
-            Ok(()) => run.ask(run.home, Step::Decide { is_committed: true }).await,
-            Err(why) => StepReply::Refused(why),
+            Ok(()) => {
+                coordinator
+                    .send(coordinator.home, Step::Decide { is_committed: true })
+                    .await
+            }
+            Err(rejection) => StepReply::Refused(rejection),
         };
         let result = match decision {
             StepReply::Done => Ok(()),
-            StepReply::Refused(why) => Err(Problem::rejected(why)),
+            StepReply::Refused(rejection) => Err(Problem::rejected(rejection)),
             StepReply::Gone | StepReply::Nothing => return Err(Problem::unknown_outcome()),
         };
-        run.announce(event_ids, result.is_ok()).await;
+        coordinator.announce(event_ids, result.is_ok()).await;
         result
     }
 }
@@ -101,12 +98,10 @@ fn begin(event_id: u64, home: u64) -> Step {
     }
 }
 
-impl Run<'_> {
-    async fn ask(&self, event_id: u64, step: Step) -> StepReply {
-        let (command, deadline) = (
-            Service::Import { id: self.id, step },
-            Instant::now() + STEP_LIMIT,
-        );
+impl Coordinator<'_> {
+    async fn send(&self, event_id: u64, step: Step) -> StepReply {
+        let command = Service::Import { id: self.id, step };
+        let deadline = Instant::now() + STEP_TIMEOUT;
         loop {
             match self.events.ask(SaleId(event_id), &command).await {
                 StepReply::Nothing if Instant::now() < deadline => sleep(BACK_OFF).await,
@@ -115,69 +110,66 @@ impl Run<'_> {
         }
     }
 
-    async fn must(&self, event_id: u64, step: Step) -> Result<(), Rejection> {
-        match self.ask(event_id, step).await {
+    async fn require(&self, event_id: u64, step: Step) -> Result<(), Rejection> {
+        match self.send(event_id, step).await {
             StepReply::Done => Ok(()),
-            StepReply::Refused(why) => Err(why),
+            StepReply::Refused(rejection) => Err(rejection),
             StepReply::Gone | StepReply::Nothing => Err(Rejection::ImportAborted),
         }
     }
 
-    /// Returns only if the home has aborted or is unreachable.
+    /// Sends heartbeats to the home event. Returns only if it has aborted the import or is unreachable.
     async fn keep_alive(&self) -> Result<(), Rejection> {
         loop {
             sleep(HEARTBEAT).await;
-            self.must(self.home, begin(self.home, self.home)).await?;
+            self.require(self.home, begin(self.home, self.home)).await?;
         }
     }
 
-    /// Sends an event's items, and returns its vote. The next batch is sealed while one is on its way.
+    /// Sends an event's items, and returns its vote. The next batch is encrypted while the previous one is in flight.
     async fn stage(
         &self,
         event_id: u64,
-        planned: Vec<Planned>,
+        planned: Vec<PlannedItem>,
         seller: Seller,
     ) -> Result<(), Rejection> {
-        let seal = |mut rest: IntoIter<Planned>| {
+        let encrypt = |mut rest: IntoIter<PlannedItem>| {
             let seller = seller.clone();
             tokio::task::spawn_blocking(move || (next_batch(&mut rest, event_id, &seller), rest))
         };
-        let mut sealing = seal(planned.into_iter());
+        let mut next = encrypt(planned.into_iter());
         for batch in 0.. {
-            let (items, rest) = sealing.await.map_err(|_| Rejection::NotSealed)?;
+            let (items, rest) = next.await.map_err(|_| Rejection::NotSealed)?;
             let items = Arc::new(items?);
             if items.is_empty() {
                 break;
             }
-            sealing = seal(rest);
-            self.must(event_id, Step::Stage { batch, items }).await?;
+            next = encrypt(rest);
+            self.require(event_id, Step::Stage { batch, items }).await?;
         }
-        self.must(event_id, begin(event_id, self.home)).await
+        self.require(event_id, begin(event_id, self.home)).await
     }
 
-    /// Tells the events the decision, once. One that misses it asks the home.
+    /// Sends the decision to the events, without retries. An event that misses it asks the home event.
     async fn announce(&self, event_ids: Vec<u64>, is_committed: bool) {
         let command = Service::Import {
             id: self.id,
             step: Step::Decide { is_committed },
         };
-        let asks = Vec::from_iter(
-            event_ids
-                .into_iter()
-                .map(|event_id| self.events.ask(SaleId(event_id), &command)),
-        );
-        join_all(asks).await;
+        let send = |event_id| self.events.ask(SaleId(event_id), &command);
+        let requests = Vec::from_iter(event_ids.into_iter().map(send));
+        join_all(requests).await;
     }
 }
 
 fn next_batch(
-    rest: &mut IntoIter<Planned>,
+    rest: &mut IntoIter<PlannedItem>,
     event_id: u64,
     seller: &Seller,
 ) -> Result<Vec<Item>, Rejection> {
     let (mut items, mut bytes) = (Vec::new(), Vec::new());
     while bytes.len() < BATCH_BYTES
-        && let Some(Planned {
+        && let Some(PlannedItem {
             mut item, person, ..
         }) = rest.next()
     {

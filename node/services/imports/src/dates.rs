@@ -1,11 +1,11 @@
-//! Reads dates and times as people and programs spell them. Day and month are never swapped by guessing.
+//! Parses dates and times in the many formats that spreadsheets contain. It never guesses the order of day and month.
 
 use jiff::civil::{Date, Time};
 use onsale_api::time_zone::Zone;
 
 use crate::request::DateOrder;
 
-/// English, German, French, Spanish, Italian and Dutch, without accents.
+/// Month names in English, German, French, Spanish, Italian and Dutch, without accents.
 const MONTHS: [&str; 12] = [
     "january januar janner janvier enero gennaio januari",
     "february februar fevrier febrero febbraio februari",
@@ -21,58 +21,53 @@ const MONTHS: [&str; 12] = [
     "december dezember decembre diciembre dicembre",
 ];
 
-/// A date in both orders, at least one of which is valid.
+/// The day-first and month-first interpretations of a date. At least one is valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Spelled {
+pub(crate) struct ParsedDate {
     day_first: Option<Date>,
     month_first: Option<Date>,
     pub time: Option<Time>,
 }
 
-/// A number with the text up to the next one.
+/// A run of digits, and the text between it and the next one.
 type Number<'a> = (&'a str, &'a str);
 
-impl Spelled {
-    /// A timestamp with an offset is converted to the venue's `zone`.
-    pub fn read(text: &str, zone: &Zone) -> Option<Spelled> {
-        let certain = |date, time: Option<Time>| Spelled {
+impl ParsedDate {
+    /// Parses a date with an optional time. A timestamp with an offset is converted to the venue's `zone`.
+    pub fn parse(text: &str, zone: &Zone) -> Option<ParsedDate> {
+        let unambiguous = |date, time: Option<Time>| ParsedDate {
             day_first: Some(date),
             month_first: Some(date),
             time: time.filter(|it| *it != Time::midnight()),
         };
-        if let Ok(at) = text
-            .replace(" UTC", "Z")
-            .replace(" +", "+")
-            .parse::<jiff::Timestamp>()
-        {
+        let normalised = text.replace(" UTC", "Z").replace(" +", "+");
+        if let Ok(at) = normalised.parse::<jiff::Timestamp>() {
             let at = zone.civil(at.as_millisecond());
-            return Some(certain(at.date(), Some(at.time())));
+            return Some(unambiguous(at.date(), Some(at.time())));
         }
-        let is_serial = text
-            .split(['.', ','])
-            .next()
-            .is_some_and(|days| days.len() == 5);
+        // A spreadsheet stores a date as a five-digit count of days.
+        let is_serial = text.find(['.', ',']).unwrap_or(text.len()) == 5;
         let serial = sheets::from_serial(&text.replace(',', "."), false).filter(|_| is_serial);
         let text = serial.unwrap_or_else(|| units::text::simplify(text));
-        let mut numbers = numbers(&text);
-        // A weekday comes first, and may look like a month.
+        let mut numbers = split_numbers(&text);
+        // Search from the end, because a leading weekday may look like a month.
         let month = text
             .rsplit(|it: char| !it.is_alphabetic())
             .find_map(month_number);
-        let length = match numbers.first()? {
+        let date_len = match numbers.first()? {
             (digits, _) if digits.len() == 8 => 1,
             _ if month.is_some() => 2,
             _ => 3,
         };
-        let clock = numbers.split_off(length.min(numbers.len()));
+        let clock = numbers.split_off(date_len.min(numbers.len()));
         let time = if clock.is_empty() {
             None
         } else {
-            Some(time(&clock, &text)?)
+            Some(parse_time(&clock, &text)?)
         };
         let date = match (&numbers[..], month) {
-            (&[(all, _)], _) if length == 1 => date(&all[..4], all[4..6].parse().ok(), &all[6..]),
-            // Without a year, the hour would be taken for one.
+            (&[(all, _)], _) if date_len == 1 => date(&all[..4], all[4..6].parse().ok(), &all[6..]),
+            // If the year is missing, the hour must not be mistaken for it.
             (&[.., (_, after)], _)
                 if [":", "am", "pm"]
                     .iter()
@@ -89,22 +84,20 @@ impl Spelled {
                 date(year, month.parse().ok(), day)
             }
             (&[(first, _), (second, _), (year, _)], _) => {
-                let (day_first, month_first) = (
-                    date(year, second.parse().ok(), first),
-                    date(year, first.parse().ok(), second),
-                );
-                return Some(Spelled {
+                let day_first = date(year, second.parse().ok(), first);
+                let month_first = date(year, first.parse().ok(), second);
+                return Some(ParsedDate {
                     day_first,
                     month_first,
-                    ..certain(day_first.or(month_first)?, time)
+                    ..unambiguous(day_first.or(month_first)?, time)
                 });
             }
             _ => None,
         };
-        Some(certain(date?, time))
+        Some(unambiguous(date?, time))
     }
 
-    /// Returns the order that this date proves for its file.
+    /// Returns the order of day and month, if only one order gives a valid date.
     pub fn order(self) -> Option<DateOrder> {
         match (self.day_first, self.month_first) {
             (_, None) => Some(DateOrder::DayFirst),
@@ -125,7 +118,7 @@ impl Spelled {
     }
 }
 
-fn numbers(mut text: &str) -> Vec<Number<'_>> {
+fn split_numbers(mut text: &str) -> Vec<Number<'_>> {
     let is_digit = |it: char| it.is_ascii_digit();
     let mut numbers = Vec::new();
     while let Some(start) = text.find(is_digit) {
@@ -138,9 +131,9 @@ fn numbers(mut text: &str) -> Vec<Number<'_>> {
 }
 
 fn month_number(word: &str) -> Option<i8> {
-    let is_meant =
+    let matches =
         |names: &&str| word.len() >= 3 && names.split(' ').any(|name| name.starts_with(word));
-    MONTHS.iter().position(is_meant).map(|at| at as i8 + 1)
+    MONTHS.iter().position(matches).map(|at| at as i8 + 1)
 }
 
 fn date(year: &str, month: Option<i8>, day: &str) -> Option<Date> {
@@ -149,29 +142,27 @@ fn date(year: &str, month: Option<i8>, day: &str) -> Option<Date> {
         4 => 0,
         _ => return None,
     };
-    Date::new(
-        century + year.parse::<i16>().ok()?,
-        month?,
-        day.parse().ok()?,
-    )
-    .ok()
+    let year = century + year.parse::<i16>().ok()?;
+    Date::new(year, month?, day.parse().ok()?).ok()
 }
 
-fn time(numbers: &[Number<'_>], text: &str) -> Option<Time> {
+fn parse_time(numbers: &[Number<'_>], text: &str) -> Option<Time> {
     let (hour, minute) = match numbers {
         [(both, _), ..] if both.len() >= 4 => (&both[..2], &both[2..4]),
         [(hour, after), (minute, _), ..] if after.chars().count() == 1 => (*hour, *minute),
         [(hour, _), ..] => (*hour, "0"),
         [] => return None,
     };
-    let says = |word: &str| {
+    let has_suffix = |word: &str| {
         numbers
             .iter()
             .any(|(_, after)| after.replace(['.', ' '], "").starts_with(word))
     };
     let hour = match hour.parse::<i8>().ok()? {
-        12 if says("am") => 0,
-        hour @ 1..12 if says("pm") || text.contains("下午") || text.contains('晚') => hour + 12,
+        12 if has_suffix("am") => 0,
+        hour @ 1..12 if has_suffix("pm") || text.contains("下午") || text.contains('晚') => {
+            hour + 12
+        }
         hour => hour,
     };
     Time::new(hour, minute.parse().ok()?, 0, 0).ok()

@@ -4,14 +4,14 @@ use units::message;
 
 use crate::request::ImportKind;
 
-/// A name, and other headings that mean it, the best first.
+/// A field's name, and its alternative column headings in order of preference.
 pub(crate) type Field = (&'static str, &'static [&'static str]);
 
-/// The fields that may hold a workbook's dates.
+/// The fields in which date-formatted cells are allowed.
 pub(crate) const DATES: [&str; 3] = ["event_date", "event_time", "expires"];
 
 #[rustfmt::skip] // A table.
-pub(crate) fn of(kind: ImportKind) -> &'static [Field] {
+pub(crate) fn for_kind(kind: ImportKind) -> &'static [Field] {
     const ORDER: Field = ("order", &["order number", "order code", "order id", "order no", "order ref", "order reference", "booking", "booking number",
         "booking reference", "booking ref", "reference", "subscription", "subscription number", "bestellnummer", "bestellnr", "bestellung", "auftrag", "commande", "订单号", "订单"]);
     const BARCODE: Field = ("barcode", &["barcode number", "ticket barcode", "ticket secret", "qr code", "ticket code", "secret", "strichcode", "code-barres", "code", "条码", "条形码", "票码"]);
@@ -49,7 +49,7 @@ pub(crate) fn of(kind: ImportKind) -> &'static [Field] {
     }
 }
 
-/// Returns what to do if a field that this kind needs has no column.
+/// Returns an error message if a required field has no column.
 pub(crate) fn missing(kind: ImportKind, has: impl Fn(&str) -> bool) -> Option<&'static str> {
     use ImportKind::*;
     Some(match kind {

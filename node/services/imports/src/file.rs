@@ -1,4 +1,4 @@
-//! Reads a file's table, and finds the performances that each row is for.
+//! Reads an uploaded spreadsheet, and matches each row to the performances that it applies to.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,9 +9,9 @@ use onsale_api::time_zone::Zone;
 use sheets::{Options, Row, Table};
 use units::message;
 
-use crate::dates::Spelled;
+use crate::dates::ParsedDate;
 use crate::fields::{self, Field};
-use crate::report::{Fault, ImportPerformance, ImportReport};
+use crate::report::{ImportPerformance, ImportReport, RowError};
 use crate::request::{DateOrder, ImportKind, ImportQuery};
 
 const ROWS_MAX: usize = 100_000;
@@ -23,7 +23,7 @@ const CELL_BYTES_MAX: usize = 1_000;
 pub struct Performance {
     pub event_id: u64,
     pub name: String,
-    /// By the venue's clocks.
+    /// The start in the venue's local time.
     pub starts_at: Option<DateTime>,
 }
 
@@ -33,9 +33,9 @@ pub struct File {
     pub(crate) report: ImportReport,
     /// Sorted by start.
     performances: Vec<Performance>,
-    /// The events of rows without a date.
+    /// The events to which rows without a date apply.
     selected: Vec<u64>,
-    /// The rows to import, each with the event that its date names.
+    /// The numbers of the rows to import, each with the event that matches its date, if it has a date.
     accepted: BTreeMap<u32, Option<u64>>,
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn read_table(
 }
 
 impl File {
-    /// `performances` include `event_id`.
+    /// Parses a file for the event `event_id`, which must be one of `performances`.
     pub fn read(
         bytes: &[u8],
         query: ImportQuery,
@@ -77,18 +77,15 @@ impl File {
         zone: &Zone,
         now_ms: u64,
     ) -> Result<File, Problem> {
-        let (kind, fields, now) = (
-            query.kind,
-            fields::of(query.kind),
-            zone.civil(now_ms as i64),
-        );
+        let (kind, fields) = (query.kind, fields::for_kind(query.kind));
+        let now = zone.civil(now_ms as i64);
         let options = Options {
             sheet: query.sheet.clone(),
             header_row: query.header_row,
             ..Options::default()
         };
         let table = read_table(bytes, fields, options, query.columns.as_deref())?;
-        let mut report = ImportReport::of(&table, fields);
+        let mut report = ImportReport::from_table(&table, fields);
         if let Some(advice) = fields::missing(kind, |field| table.has(field)) {
             report.refuse(advice);
         }
@@ -115,7 +112,7 @@ impl File {
         Ok(file)
     }
 
-    /// Returns the events that have rows, by their start.
+    /// Returns the events that have rows, sorted by start.
     pub fn events(&self) -> Vec<Performance> {
         let dated = BTreeSet::from_iter(self.accepted.values().copied());
         let is_used = |it: &&Performance| {
@@ -127,19 +124,15 @@ impl File {
 
     /// Returns the rows to import, each with its events.
     pub(crate) fn rows(&self) -> impl Iterator<Item = (Row<'_>, &[u64])> {
-        self.table.rows().filter_map(|row| {
-            let dated = self.accepted.get(&row.number)?;
-            Some((
-                row,
-                if dated.is_some() {
-                    dated.as_slice()
-                } else {
-                    &self.selected[..]
-                },
-            ))
-        })
+        self.table
+            .rows()
+            .filter_map(|row| match self.accepted.get(&row.number)? {
+                Some(event_id) => Some((row, std::slice::from_ref(event_id))),
+                None => Some((row, &self.selected[..])),
+            })
     }
 
+    /// Selects the performances for a file without dates.
     fn select(&mut self, now: DateTime) -> Result<(), Problem> {
         let is_season = self.query.kind == ImportKind::SeasonTickets;
         let all = self.performances.iter();
@@ -176,6 +169,7 @@ impl File {
         Ok(())
     }
 
+    /// Checks each row's cells and date, and fills `self.accepted`.
     fn accept_rows(&mut self, zone: &Zone, today: Date) {
         let is_expiry = self.query.kind == ImportKind::Vouchers;
         let field = if is_expiry { "expires" } else { "event_date" };
@@ -188,29 +182,28 @@ impl File {
         for row in self.table.rows().filter(|_| self.table.has(field)) {
             dates
                 .entry(text(&row))
-                .or_insert_with_key(|text| Spelled::read(text, zone));
+                .or_insert_with_key(|text| ParsedDate::parse(text, zone));
         }
-        let order = self
-            .query
-            .date_order
-            .or_else(|| self.date_order(&Vec::from_iter(dates.values().flatten().copied())));
+        let parsed = Vec::from_iter(dates.values().flatten().copied());
+        let order = self.query.date_order.or_else(|| self.date_order(&parsed));
         let (mut skipped, mut report) = (Vec::new(), std::mem::take(&mut self.report));
         for row in self.table.rows() {
-            let mut accept = || -> Result<Option<Option<u64>>, Fault> {
+            // Returns the row's entry for `self.accepted`, or `None` to skip the row.
+            let mut accept = || -> Result<Option<Option<u64>>, RowError> {
                 check_cells(&row, self.query.kind)?;
                 if !self.table.has(field) || is_expiry && row.text(field).is_empty() {
                     return Ok(Some(None));
                 }
                 let text = text(&row);
-                let spelled = dates[&text].ok_or_else(|| (field, message!("import.date", text)))?;
-                let Some(date) = spelled.date(order) else {
+                let parsed = dates[&text].ok_or_else(|| (field, message!("import.date", text)))?;
+                let Some(date) = parsed.date(order) else {
                     report.has_ambiguous_dates = true;
                     return Err((field, message!("import.date_order", text)));
                 };
                 if is_expiry {
                     return Ok((date >= today).then_some(None));
                 }
-                let found = self.starting(spelled, order);
+                let found = self.events_at(parsed, order);
                 report.has_other_dates |= found.is_empty();
                 match found[..] {
                     [event_id] => Ok(Some(Some(event_id))),
@@ -222,7 +215,7 @@ impl File {
             match accept() {
                 Ok(Some(event_id)) => _ = self.accepted.insert(row.number, event_id),
                 Ok(None) => skipped.push(row.number),
-                Err(fault) => report.fail(row.number, fault),
+                Err(error) => report.fail(row.number, error),
             }
         }
         report.note_rows(
@@ -236,8 +229,9 @@ impl File {
         self.report = report;
     }
 
-    /// Returns the order that the dates prove, or else the only one in which all of them are performances.
-    fn date_order(&self, dates: &[Spelled]) -> Option<DateOrder> {
+    /// Infers the order of day and month from dates that are valid in only one order, or else from the only order in
+    /// which all dates match performances.
+    fn date_order(&self, dates: &[ParsedDate]) -> Option<DateOrder> {
         let only = |fits: &dyn Fn(Option<DateOrder>) -> bool| {
             let [day, month] = [DateOrder::DayFirst, DateOrder::MonthFirst]
                 .map(|order| fits(Some(order)).then_some(order));
@@ -248,36 +242,30 @@ impl File {
                 self.table.has("event_date")
                     && dates
                         .iter()
-                        .all(|date| !self.starting(*date, order).is_empty())
+                        .all(|date| !self.events_at(*date, order).is_empty())
             })
         })
     }
 
-    fn starting(&self, spelled: Spelled, order: Option<DateOrder>) -> Vec<u64> {
-        let is_then = |start: DateTime| {
-            Some(start.date()) == spelled.date(order)
-                && spelled.time.is_none_or(|time| {
+    fn events_at(&self, parsed: ParsedDate, order: Option<DateOrder>) -> Vec<u64> {
+        let matches = |start: DateTime| {
+            Some(start.date()) == parsed.date(order)
+                && parsed.time.is_none_or(|time| {
                     (time.hour(), time.minute()) == (start.hour(), start.minute())
                 })
         };
-        Vec::from_iter(
-            self.performances
-                .iter()
-                .filter(|it| it.starts_at.is_some_and(is_then))
-                .map(|it| it.event_id),
-        )
+        let events = self.performances.iter();
+        let events = events.filter(|it| it.starts_at.is_some_and(matches));
+        events.map(|it| it.event_id).collect()
     }
 }
 
-fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), Fault> {
-    if let Some(why) = row.fault_with_dates(&fields::DATES) {
-        return Err(("", why));
+fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {
+    if let Some(error) = row.fault_with_dates(&fields::DATES) {
+        return Err(("", error));
     }
-    if row
-        .cells
-        .iter()
-        .any(|cell| cell.text.len() > CELL_BYTES_MAX)
-        && let Some((field, _)) = fields::of(kind)
+    if row.cells.iter().any(|it| it.text.len() > CELL_BYTES_MAX)
+        && let Some((field, _)) = fields::for_kind(kind)
             .iter()
             .find(|(field, _)| row.text(field).len() > CELL_BYTES_MAX)
     {

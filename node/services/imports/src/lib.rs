@@ -31,7 +31,7 @@ pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
 
 use onsale_api::problem::Problem;
 
-/// Works out what a file adds to its events, which are those of [`File::events`].
+/// Validates a file and returns the changes that it would make. `events` must be those of [`File::events`].
 pub fn check(
     mut file: File,
     events: Vec<Event>,
@@ -50,6 +50,6 @@ pub fn check(
         }
         ImportKind::PromoCodes => {}
     }
-    changes.rehearse(events, &mut report);
-    Ok((report.finished(), changes))
+    changes.dry_run(events, &mut report);
+    Ok((report.finish(), changes))
 }

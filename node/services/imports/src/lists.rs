@@ -1,4 +1,5 @@
-//! The imports whose rows stand alone: seat lists, promo codes, house seats and vouchers.
+//! Imports whose rows are independent of each other: seat lists, promo codes, house seats (which are blocked for staff
+//! to sell) and vouchers.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -15,19 +16,19 @@ use units::message;
 
 use crate::cells;
 use crate::changes::{
-    Changes, Event, PLACES_MAX, Planned, label, single, taken, too_many, with_seats,
+    Changes, Event, PLACES_MAX, PlannedItem, label, single_seat, taken_error, too_many, with_seats,
 };
 use crate::file::{File, Performance, read_table};
-use crate::report::{Fault, ImportCodeTarget, ImportReport};
+use crate::report::{ImportCodeTarget, ImportReport, RowError};
 use crate::request::SeatListQuery;
-use crate::seats::Named;
+use crate::seats::Selection;
 
 const REASONS_MAX: usize = 100;
 const VOUCHER_CODE_MIN: usize = 6;
 /// The length that Onsale requires of its own vouchers.
 const VOUCHER_CODE_SAFE: usize = 12;
 
-/// Draws a plan from a list of seats.
+/// Generates a seating plan from a list of seats.
 pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Problem> {
     let options = Options {
         sheet: query.sheet,
@@ -35,14 +36,14 @@ pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Pro
         ..Options::default()
     };
     let table = read_table(bytes, &COLUMNS, options, query.columns.as_deref())?;
-    let (mut report, mut lines) = (ImportReport::of(&table, &COLUMNS), Vec::new());
+    let (mut report, mut lines) = (ImportReport::from_table(&table, &COLUMNS), Vec::new());
     if !table.has("seat") && !table.has("places") {
         report.refuse(message!("import.need_seats"));
-        return Ok(report.finished());
+        return Ok(report.finish());
     }
     for row in table.rows() {
         match row.fault() {
-            Some(why) => report.fail(row.number, ("", why)),
+            Some(error) => report.fail(row.number, ("", error)),
             None => lines.push(Line {
                 number: row.number,
                 cells: COLUMNS.map(|(field, _)| format!("{:.300}", row.text(field))),
@@ -51,12 +52,8 @@ pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Pro
     }
     match draw(&query.name, &lines) {
         Ok(plan) if report.errors.is_empty() => {
-            report.added = plan
-                .zones
-                .iter()
-                .flat_map(|zone| &zone.rows)
-                .map(|row| row.seats.len())
-                .sum();
+            let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
+            report.added = rows.map(|row| row.seats.len()).sum();
             report.plan = serde_json::to_value(plan).ok();
         }
         Ok(_) => {}
@@ -64,52 +61,51 @@ pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Pro
             .into_iter()
             .for_each(|error| report.fail(error.line, (error.column, error.message))),
     }
-    Ok(report.finished())
+    Ok(report.finish())
 }
 
-/// Returns the codes of a file, with the rule or ticket type that they are for unless the report has errors.
+/// Returns a file's promo codes, and the rule or ticket type that they unlock. The target is only meaningful if the
+/// report has no errors.
 pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>, Codes) {
     let (mut report, mut codes, mut skipped) =
         (std::mem::take(&mut file.report), Codes::new(), Vec::new());
     let prices = sale.price_list();
-    let target = code_target(
-        &file,
-        prices.as_ref().map(|(_, known)| &known.list),
-        &mut report,
-    );
+    let list = prices.as_ref().map(|(_, prices)| &prices.list);
+    let target = code_target(&file, list, &mut report);
     let has_space = |row: &Row<'_>| row.text("code").contains(' ');
     let are_spaces_rare = file.rows().filter(|(row, _)| has_space(row)).count() * 2 <= report.rows;
     for (row, _) in file.rows() {
-        let mut fail = |why: &str| {
-            report.fail(
-                row.number,
-                ("code", message!("import.code", row.text("code"), why)),
-            )
+        let mut fail = |error: &str| {
+            let message = message!("import.code", row.text("code"), error);
+            report.fail(row.number, ("code", message))
         };
         match row.cell("code").and_then(code_in) {
             Some(Ok(_)) if are_spaces_rare && has_space(&row) => fail(message!("import.remark")),
             Some(Ok((key, spelling))) if !codes.contains_key(&key) => {
                 _ = codes.insert(key, spelling)
             }
-            Some(Err(why)) => fail(&why),
+            Some(Err(error)) => fail(&error),
             _ => skipped.push(row.number),
         }
     }
     report.note_rows("import.repeated", &skipped);
-    let known = target
+    let existing = target
         .as_ref()
         .and_then(|target| sale.added_codes().0.remove(target))
         .unwrap_or_default();
-    report.existing = codes.keys().filter(|key| known.contains_key(*key)).count();
+    report.existing = codes
+        .keys()
+        .filter(|key| existing.contains_key(*key))
+        .count();
     report.added = codes.len() - report.existing;
-    (report.finished(), target, codes)
+    (report.finish(), target, codes)
 }
 
-/// Returns the target that the options name, or the only one.
+/// Returns the rule or ticket type that the query selects, or by default the only one that takes codes.
 fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> Option<Target> {
-    let (query, mut meant) = (&file.query, Vec::new());
+    let (query, mut candidates) = (&file.query, Vec::new());
     for (kind, id, _) in list.into_iter().flat_map(List::code_targets) {
-        let (option, asked) = match kind {
+        let (option, requested) = match kind {
             TargetKind::Rule => ("rule", &query.rule),
             TargetKind::TicketType => ("ticket_type", &query.ticket_type),
         };
@@ -118,19 +114,19 @@ fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> O
             id: id.into(),
         });
         if query.rule.is_none() && query.ticket_type.is_none()
-            || asked
+            || requested
                 .as_ref()
-                .is_some_and(|asked| asked.eq_ignore_ascii_case(id))
+                .is_some_and(|it| it.eq_ignore_ascii_case(id))
         {
-            meant.push(Target::new(kind, id));
+            candidates.push(Target::new(kind, id));
         }
     }
     if report.code_targets.is_empty() {
         report.refuse(message!("import.no_target"));
-    } else if meant.len() != 1 {
+    } else if candidates.len() != 1 {
         report.refuse(message!("import.need_target"));
     }
-    meant.pop()
+    candidates.pop()
 }
 
 pub(crate) fn house_seats(
@@ -141,50 +137,46 @@ pub(crate) fn house_seats(
 ) {
     let (events, mut count) = (with_seats(events), 0);
     // The reason and the row of each seat, by event.
-    let mut named = BTreeMap::<u64, BTreeMap<SeatRef, (usize, u32)>>::new();
-    let (mut reasons, mut whole) = (Vec::new(), Vec::new());
+    let mut listed = BTreeMap::<u64, BTreeMap<SeatRef, (usize, u32)>>::new();
+    let (mut reasons, mut whole_rows) = (Vec::new(), Vec::new());
     for (row, event_ids) in file.rows() {
-        let mut read = || -> Result<(), Fault> {
-            let reason = reason(&row, &mut reasons)?;
+        let mut read = || -> Result<(), RowError> {
+            let reason = reason_index(&row, &mut reasons)?;
             for event_id in event_ids {
                 let seats = match events[event_id].1.find(&row)? {
-                    Named::Seats(seats) => seats,
-                    Named::WholeRow(seats) => {
-                        whole.push(row.number);
+                    Selection::Seats(seats) => seats,
+                    Selection::WholeRow(seats) => {
+                        whole_rows.push(row.number);
                         seats
                     }
-                    Named::Standing(_) => {
+                    Selection::Standing(_) => {
                         return Err(("section", message!("import.standing").into()));
                     }
-                    Named::Nothing(_) => return Err(("seat", message!("import.no_seat").into())),
+                    Selection::Unspecified(_) => {
+                        return Err(("seat", message!("import.no_seat").into()));
+                    }
                 };
                 count += seats.len();
-                named
+                listed
                     .entry(*event_id)
                     .or_default()
                     .extend(seats.into_iter().map(|seat| (seat, (reason, row.number))));
             }
             Ok(())
         };
-        if let Err(fault) = read() {
-            report.fail(row.number, fault);
+        if let Err(error) = read() {
+            report.fail(row.number, error);
         }
         if count > PLACES_MAX {
             return report.refuse(too_many());
         }
     }
-    whole.dedup();
-    report.note_rows("import.whole_row", &whole);
-    for (event_id, mut seats) in named {
-        let (
-            Event {
-                performance,
-                sale,
-                map,
-            },
-            all,
-        ) = (events[&event_id].0, seats.len());
-        // A house seat that staff have sold is still one.
+    whole_rows.dedup();
+    report.note_rows("import.whole_row", &whole_rows);
+    for (event_id, mut seats) in listed {
+        let (event, listed_count) = (events[&event_id].0, seats.len());
+        let sale = &event.sale;
+        // A house seat that staff have sold still counts as existing.
         for run in sale.purposes().iter().flat_map(|purpose| &purpose.seats) {
             for seat in run.first..run.first + u32::from(run.count) {
                 seats.remove(&SeatRef {
@@ -194,27 +186,22 @@ pub(crate) fn house_seats(
             }
         }
         seats.retain(|seat, _| !sale.is_seat_blocked(*seat));
-        report.existing += all - seats.len();
+        report.existing += listed_count - seats.len();
         let mut by_reason = vec![Vec::new(); reasons.len()];
         for (seat, (reason, row)) in seats {
             if sale.is_seat_available(seat) {
-                by_reason[reason].push(single(seat));
+                by_reason[reason].push(single_seat(seat));
                 report.added += 1;
             } else {
-                report.fail(row, taken(map, performance, seat));
+                report.fail(row, taken_error(&event.map, &event.performance, seat));
             }
         }
         for (purpose, seats) in reasons.iter().zip(by_reason) {
             for seats in seats.chunks(TICKETS_MAX) {
+                let (purpose, seats) = (purpose.clone(), seats.to_vec());
                 changes.add(
                     event_id,
-                    Planned::new(
-                        0,
-                        Item::Block {
-                            purpose: purpose.clone(),
-                            seats: seats.to_vec(),
-                        },
-                    ),
+                    PlannedItem::new(0, Item::Block { purpose, seats }),
                 );
             }
         }
@@ -222,14 +209,11 @@ pub(crate) fn house_seats(
 }
 
 /// Returns the index of a row's reason, which is added if it is new.
-fn reason(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, Fault> {
+fn reason_index(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, RowError> {
     let name = Some(cells::line(row, "reason")?)
         .filter(|name| !name.is_empty())
         .unwrap_or_else(|| "House seats".into());
-    if let Some(at) = reasons
-        .iter()
-        .position(|known| known.eq_ignore_ascii_case(&name))
-    {
+    if let Some(at) = reasons.iter().position(|it| it.eq_ignore_ascii_case(&name)) {
         return Ok(at);
     }
     let purpose = Purpose {
@@ -246,7 +230,7 @@ fn reason(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, Fault> {
     Ok(reasons.len() - 1)
 }
 
-/// Marks the vouchers that another performance has as errors, because they could be spent in both.
+/// Reports an error for each voucher that `other` already has, because it could then be spent in both events.
 pub fn refuse_vouchers_of(mut file: File, other: &Performance, sale: &Sale) -> File {
     let mut report = std::mem::take(&mut file.report);
     for (row, _) in file.rows() {
@@ -255,8 +239,8 @@ pub fn refuse_vouchers_of(mut file: File, other: &Performance, sale: &Sale) -> F
                 .voucher(onsale_api::voucher::key_in(sale, code, sale.level()))
                 .is_some()
         {
-            let why = message!("import.voucher_twice", label(other));
-            report.fail(row.number, ("code", why));
+            let error = message!("import.voucher_twice", label(other));
+            report.fail(row.number, ("code", error));
         }
     }
     file.report = report;
@@ -269,21 +253,15 @@ pub(crate) fn vouchers(
     changes: &mut Changes,
     report: &mut ImportReport,
 ) {
-    let [
-        Event {
-            performance, sale, ..
-        },
-    ] = events
-    else {
-        return;
-    };
+    let [event] = events else { return };
+    let (sale, event_id) = (&event.sale, event.performance.event_id);
     let Some((_, prices)) = sale.price_list() else {
         return report.refuse(message!("import.no_prices"));
     };
     let (currency, mut rows, mut value) = (cells::currency(&prices.list), HashMap::new(), 0_i64);
     let (mut spent, mut short) = (Vec::new(), Vec::new());
     for (row, _) in file.rows() {
-        let mut read = || -> Result<(), Fault> {
+        let mut read = || -> Result<(), RowError> {
             let balance = if cells::is_void(&row)? {
                 Some(0)
             } else {
@@ -309,16 +287,14 @@ pub(crate) fn vouchers(
                 report.existing += 1;
             } else {
                 short.extend((length < VOUCHER_CODE_SAFE).then_some(row.number));
-                changes.add(
-                    performance.event_id,
-                    Planned::new(row.number, Item::Voucher { key, amount }),
-                );
+                let item = Item::Voucher { key, amount };
+                changes.add(event_id, PlannedItem::new(row.number, item));
                 (report.added, value) = (report.added + 1, value.saturating_add(amount));
             }
             Ok(())
         };
-        if let Err(fault) = read() {
-            report.fail(row.number, fault);
+        if let Err(error) = read() {
+            report.fail(row.number, error);
         }
     }
     report.note_rows("import.spent", &spent);

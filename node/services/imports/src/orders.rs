@@ -1,7 +1,7 @@
 //! Turns the rows of guest lists, orders and season tickets into orders.
 //!
-//! An order's ID is a keyed hash of what identifies it in the file. A repeated import therefore finds it, even after a
-//! refund or an erasure.
+//! An order's ID is a keyed hash of its *identity*: the order number, barcode, seat or guest name in the file. A
+//! repeated import therefore finds the same order, even after a refund or an erasure.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -18,25 +18,28 @@ use units::message;
 use units::text::fold;
 
 use crate::cells;
-use crate::changes::{Changes, Event, PLACES_MAX, Planned, Seller, single, too_many, with_seats};
+use crate::changes::{
+    Changes, Event, PLACES_MAX, PlannedItem, Seller, single_seat, too_many, with_seats,
+};
 use crate::file::File;
-use crate::report::{Fault, ImportReport};
+use crate::report::{ImportReport, RowError};
 use crate::request::ImportKind;
-use crate::seats::{Named, Seats};
+use crate::seats::{SeatIndex, Selection};
 
 const BARCODE_MIN: usize = 4;
 
 struct Reader<'a> {
     kind: ImportKind,
-    events: BTreeMap<u64, (&'a Event, Arc<Seats>)>,
+    events: BTreeMap<u64, (&'a Event, Arc<SeatIndex>)>,
     currency: Option<Currency>,
     drafts: Vec<Draft<'a>>,
     /// The index of each draft, by its first event and its identity.
-    known: HashMap<(u64, String), usize>,
-    /// The row that has each seat and each barcode, by event.
+    draft_index: HashMap<(u64, String), usize>,
+    /// The row that lists each seat and each barcode, by event.
     seat_rows: HashMap<(u64, SeatRef), u32>,
     barcode_rows: HashMap<(u64, u64), u32>,
-    places: usize,
+    ticket_count: usize,
+    // The remaining fields collect row numbers for the report's notes.
     void: Vec<u32>,
     void_but_valid: Vec<u32>,
     unpriced: Vec<u32>,
@@ -44,6 +47,7 @@ struct Reader<'a> {
     without_barcode: Vec<u32>,
 }
 
+/// An order that is being assembled from one or more rows.
 struct Draft<'a> {
     row: u32,
     identity: String,
@@ -64,8 +68,9 @@ struct Ticket {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
-    /// A standing place has seat 0.
+    /// A specific seat. Standing tickets use seat 0 of their section.
     Named(SeatRef),
+    /// The best available seat, optionally in a given section.
     BestIn(Option<u16>),
 }
 
@@ -76,11 +81,8 @@ pub(crate) fn read(
     report: &mut ImportReport,
 ) {
     let kind = file.query.kind;
-    let mut currencies = Vec::from_iter(
-        events
-            .iter()
-            .map(|event| Some(cells::currency(&event.sale.price_list()?.1.list))),
-    );
+    let currency = |event: &Event| Some(cells::currency(&event.sale.price_list()?.1.list));
+    let mut currencies = Vec::from_iter(events.iter().map(currency));
     currencies.dedup();
     if file.table.has("price") && currencies.contains(&None) {
         return report.refuse(message!("import.no_prices"));
@@ -88,18 +90,16 @@ pub(crate) fn read(
     if kind != ImportKind::Guests && currencies.len() > 1 {
         return report.refuse(message!("import.currencies"));
     }
+    let currency = currencies.pop().flatten();
     let mut reader = Reader {
         kind,
         events: with_seats(events),
-        currency: currencies
-            .pop()
-            .flatten()
-            .filter(|_| kind != ImportKind::Guests),
+        currency: currency.filter(|_| kind != ImportKind::Guests),
         drafts: Vec::new(),
-        known: HashMap::new(),
+        draft_index: HashMap::new(),
         seat_rows: HashMap::new(),
         barcode_rows: HashMap::new(),
-        places: 0,
+        ticket_count: 0,
         void: Vec::new(),
         void_but_valid: Vec::new(),
         unpriced: Vec::new(),
@@ -107,10 +107,10 @@ pub(crate) fn read(
         without_barcode: Vec::new(),
     };
     for (row, event_ids) in file.rows() {
-        if let Err(fault) = reader.add_row(&row, event_ids) {
-            report.fail(row.number, fault);
+        if let Err(error) = reader.add_row(&row, event_ids) {
+            report.fail(row.number, error);
         }
-        if reader.places > PLACES_MAX {
+        if reader.ticket_count > PLACES_MAX {
             return report.refuse(too_many());
         }
     }
@@ -123,32 +123,25 @@ pub(crate) fn read(
 }
 
 impl<'a> Reader<'a> {
-    fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [u64]) -> Result<(), Fault> {
+    fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [u64]) -> Result<(), RowError> {
         let is_guest = self.kind == ImportKind::Guests;
-        let quantity = match (
-            cells::count(row, "quantity")?,
-            cells::count(row, "companions")?,
-        ) {
-            (None, Some(companions)) => Some(companions + 1),
-            (quantity, _) => quantity,
-        };
+        let quantity = cells::count(row, "quantity")?;
+        let companions = cells::count(row, "companions")?;
+        let quantity = quantity.or(companions.map(|count| count + 1));
         if cells::is_void(row)? || cells::has_declined(row)? || quantity == Some(0) {
             let sale = &self.events[&event_ids[0]].0.sale;
             let earlier = sale.imported_ticket(barcode_key(row.text("barcode")));
-            self.void_but_valid.extend(
-                earlier
-                    .filter(|number| sale.ticket(*number).is_ok())
-                    .map(|_| row.number),
-            );
+            if earlier.is_some_and(|number| sale.ticket(number).is_ok()) {
+                self.void_but_valid.push(row.number);
+            }
             self.void.push(row.number);
             return Ok(());
         }
         let (contact, barcode) = (cells::person(row)?, self.barcode(row, event_ids[0])?);
-        let price = self
-            .currency
-            .as_ref()
-            .map(|currency| cells::amount(row, "price", currency))
-            .transpose()?;
+        let price = match &self.currency {
+            Some(currency) => Some(cells::amount(row, "price", currency)?),
+            None => None,
+        };
         self.unpriced
             .extend((price == Some(None)).then_some(row.number));
         self.without_barcode
@@ -159,10 +152,10 @@ impl<'a> Reader<'a> {
             cells::line(row, "attendee")?
         };
         let (mut parts, mut left) = (Vec::<Vec<Ticket>>::new(), price.flatten().unwrap_or(0));
-        for (at, event_id) in event_ids.iter().enumerate() {
+        for (index, event_id) in event_ids.iter().enumerate() {
             // A season ticket's price is divided evenly, and the last performances take the remainder.
             let step = self.currency.as_ref().map_or(1, |currency| currency.step);
-            let price = left / step / (event_ids.len() - at) as i64 * step;
+            let price = left / step / (event_ids.len() - index) as i64 * step;
             left -= price;
             let prices = self.events[event_id].0.sale.price_list();
             let kind = prices.map_or(Ok(0), |(_, prices)| ticket_type(row, &prices))?;
@@ -197,16 +190,10 @@ impl<'a> Reader<'a> {
             }
             _ if barcode != 0 => format!("barcode {barcode}"),
             Place::Named(seat) if self.seat_rows.contains_key(&(event_ids[0], seat)) => {
-                format!(
-                    "seat {} {} {}",
-                    seat.section,
-                    seat.seat,
-                    fold(&contact.name)
-                )
+                let name = fold(&contact.name);
+                format!("seat {} {} {name}", seat.section, seat.seat)
             }
-            _ => {
-                return Err(("order", message!("import.identity").into()));
-            }
+            _ => return Err(("order", message!("import.identity").into())),
         };
         let reference = match reference {
             _ if is_guest => "guest list",
@@ -223,15 +210,15 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Returns the key of the row's barcode, or 0.
-    fn barcode(&mut self, row: &Row<'_>, event_id: u64) -> Result<u64, Fault> {
+    /// Returns the key of the row's barcode, or 0 if it has none.
+    fn barcode(&mut self, row: &Row<'_>, event_id: u64) -> Result<u64, RowError> {
         let text = cells::code(row, "barcode")?;
         if text.is_empty() {
             return Ok(0);
         }
         if text.len() < BARCODE_MIN || text.bytes().all(|it| it == b'0') {
-            let why = message!("import.guess", format!("{text:.40}"), BARCODE_MIN);
-            return Err(("barcode", why));
+            let message = message!("import.guess", format!("{text:.40}"), BARCODE_MIN);
+            return Err(("barcode", message));
         }
         let key = barcode_key(text);
         match self.barcode_rows.insert((event_id, key), row.number) {
@@ -240,24 +227,24 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Returns at least one place.
+    /// Resolves a row to its seats or standing places. The result is never empty.
     fn places(
         &mut self,
         row: &Row<'_>,
         event_id: u64,
         quantity: Option<usize>,
-    ) -> Result<Vec<Place>, Fault> {
+    ) -> Result<Vec<Place>, RowError> {
         let places = match self.events[&event_id].1.find(row)? {
-            Named::Standing(section) => {
+            Selection::Standing(section) => {
                 vec![Place::Named(SeatRef { section, seat: 0 }); quantity.unwrap_or(1)]
             }
-            Named::Nothing(section) if self.kind == ImportKind::Guests => {
+            Selection::Unspecified(section) if self.kind == ImportKind::Guests => {
                 vec![Place::BestIn(section); quantity.unwrap_or(1)]
             }
-            Named::Nothing(_) | Named::WholeRow(_) => {
+            Selection::Unspecified(_) | Selection::WholeRow(_) => {
                 return Err(("seat", message!("import.no_seat").into()));
             }
-            Named::Seats(seats) => {
+            Selection::Seats(seats) => {
                 if let Some(other) = seats
                     .iter()
                     .find_map(|seat| self.seat_rows.insert((event_id, *seat), row.number))
@@ -267,7 +254,7 @@ impl<'a> Reader<'a> {
                 seats.into_iter().map(Place::Named).collect()
             }
         };
-        self.places += places.len();
+        self.ticket_count += places.len();
         match quantity.filter(|quantity| *quantity != places.len()) {
             Some(quantity) => Err(("seat", message!("import.quantity", quantity, places.len()))),
             None => Ok(places),
@@ -275,12 +262,10 @@ impl<'a> Reader<'a> {
     }
 
     /// Adds a row's tickets to their order.
-    fn add_draft(&mut self, new: Draft<'a>) -> Result<(), Fault> {
-        let at = *self
-            .known
-            .entry((new.event_ids[0], new.identity.clone()))
-            .or_insert(self.drafts.len());
-        let Some(draft) = self.drafts.get_mut(at) else {
+    fn add_draft(&mut self, new: Draft<'a>) -> Result<(), RowError> {
+        let key = (new.event_ids[0], new.identity.clone());
+        let index = *self.draft_index.entry(key).or_insert(self.drafts.len());
+        let Some(draft) = self.drafts.get_mut(index) else {
             self.drafts.push(new);
             return Ok(());
         };
@@ -298,17 +283,15 @@ impl<'a> Reader<'a> {
         {
             draft.contact = new.contact;
         }
-        draft
-            .parts
-            .iter_mut()
-            .zip(new.parts)
-            .for_each(|(tickets, more)| tickets.extend(more));
+        for (tickets, more) in draft.parts.iter_mut().zip(new.parts) {
+            tickets.extend(more);
+        }
         Ok(())
     }
 
-    fn finish(mut self, is_announced: bool, changes: &mut Changes, report: &mut ImportReport) {
+    fn finish(mut self, send_tickets: bool, changes: &mut Changes, report: &mut ImportReport) {
         let (mut drafts, mut value) = (std::mem::take(&mut self.drafts), 0_i64);
-        // Guests without seats must not get those that later rows name.
+        // Guests without seats go last, so that they do not take seats that other rows list.
         drafts.sort_by_key(|draft| matches!(draft.parts[0][0].place, Place::BestIn(_)));
         let mut similar = Vec::new();
         for draft in drafts {
@@ -316,17 +299,16 @@ impl<'a> Reader<'a> {
             match self.exists(id, &draft) {
                 Ok(true) => report.existing += draft.parts[0].len(),
                 Ok(false) => {
-                    similar.extend(
-                        self.resembles_earlier(&changes.seller, &draft)
-                            .then_some(draft.row),
-                    );
+                    if self.resembles_earlier(&changes.seller, &draft) {
+                        similar.push(draft.row);
+                    }
                     report.added += draft.parts[0].len();
                     value = draft.parts.iter().flatten().fold(value, |sum, ticket| {
                         sum.saturating_add(ticket.imported.price)
                     });
-                    self.plan(id, draft, is_announced, changes);
+                    self.add_items(id, draft, send_tickets, changes);
                 }
-                Err((row, fault)) => report.fail(row, fault),
+                Err((row, error)) => report.fail(row, error),
             }
         }
         report.note_rows("import.similar", &similar);
@@ -338,11 +320,8 @@ impl<'a> Reader<'a> {
     /// Returns whether a new order may be an earlier one that was edited in the file.
     fn resembles_earlier(&self, seller: &Seller, draft: &Draft<'_>) -> bool {
         if self.kind == ImportKind::Guests {
-            let id = order_id(
-                seller,
-                draft.event_ids,
-                &guest_identity(&draft.contact.name, ""),
-            );
+            let identity = guest_identity(&draft.contact.name, "");
+            let id = order_id(seller, draft.event_ids, &identity);
             return self.events[&draft.event_ids[0]].0.sale.issued(id) > 0;
         }
         let barcode = draft.parts[0][0].imported.barcode;
@@ -353,7 +332,7 @@ impl<'a> Reader<'a> {
             })
     }
 
-    /// Returns whether a ticket's barcode is valid for another seat than its row names.
+    /// Returns whether a ticket's barcode is already valid for a different seat than its row lists.
     fn has_moved(&self, event_id: u64, ticket: &Ticket) -> bool {
         let Place::Named(seat) = ticket.place else {
             return false;
@@ -366,25 +345,19 @@ impl<'a> Reader<'a> {
                 .is_some_and(|earlier| earlier.place != seat)
     }
 
-    /// Returns whether an earlier import has made the order, or the row that contradicts that import.
-    fn exists(&self, id: OrderId, draft: &Draft<'_>) -> Result<bool, (u32, Fault)> {
-        let exists = draft
-            .event_ids
-            .iter()
-            .any(|event_id| self.events[event_id].0.sale.issued(id) > 0);
+    /// Returns whether an earlier import created the order. Fails with the first row that contradicts that import.
+    fn exists(&self, id: OrderId, draft: &Draft<'_>) -> Result<bool, (u32, RowError)> {
+        let has_order = |event_id: &u64| self.events[event_id].0.sale.issued(id) > 0;
+        let exists = draft.event_ids.iter().any(has_order);
         let differs = |row| (row, ("", message!("import.differs").to_owned()));
         for (event_id, tickets) in draft.event_ids.iter().zip(&draft.parts) {
             let sale = &self.events[event_id].0.sale;
             for ticket in tickets.iter().filter(|ticket| ticket.imported.barcode != 0) {
-                match sale
-                    .imported_ticket(ticket.imported.barcode)
-                    .and_then(|number| sale.nth_order(number.order))
-                {
+                let earlier = sale.imported_ticket(ticket.imported.barcode);
+                match earlier.and_then(|number| sale.nth_order(number.order)) {
                     Some(owner) if owner != id => {
-                        return Err((
-                            ticket.row,
-                            ("barcode", message!("import.barcode_owner").into()),
-                        ));
+                        let message = message!("import.barcode_owner").into();
+                        return Err((ticket.row, ("barcode", message)));
                     }
                     Some(_) if self.has_moved(*event_id, ticket) => {
                         return Err(differs(ticket.row));
@@ -400,15 +373,11 @@ impl<'a> Reader<'a> {
         Ok(exists)
     }
 
-    fn plan(&self, id: OrderId, draft: Draft<'_>, is_announced: bool, changes: &mut Changes) {
-        let season = Vec::from_iter(
-            draft
-                .event_ids
-                .iter()
-                .filter(|_| draft.event_ids.len() > 1)
-                .copied()
-                .map(SaleId),
-        );
+    fn add_items(&self, id: OrderId, draft: Draft<'_>, send_tickets: bool, changes: &mut Changes) {
+        let season: Vec<SaleId> = match draft.event_ids {
+            [_] => Vec::new(),
+            ids => ids.iter().copied().map(SaleId).collect(),
+        };
         let contact = Arc::new(draft.contact);
         for (event_id, mut tickets) in draft.event_ids.iter().zip(draft.parts) {
             let sale = &self.events[event_id].0.sale;
@@ -425,31 +394,31 @@ impl<'a> Reader<'a> {
                 reference: PaymentReference::new(draft.reference.as_bytes()).unwrap_or_default(),
                 places: match tickets[0].place {
                     Place::Named(_) => Places::Named {
-                        seats: seat_rows.iter().map(|(seat, _)| single(*seat)).collect(),
+                        seats: seat_rows
+                            .iter()
+                            .map(|(seat, _)| single_seat(*seat))
+                            .collect(),
                     },
                     Place::BestIn(section) => Places::Best { section },
                 },
                 price_version: sale.price_list().map_or(0, |(version, _)| version),
                 tickets: tickets.iter().map(|ticket| ticket.imported).collect(),
                 contact: None,
-                is_announced,
+                is_announced: send_tickets,
                 season: season.clone(),
             });
-            let person = (*contact != Person::default()).then(|| Arc::clone(&contact));
-            changes.add(
-                *event_id,
-                Planned {
-                    row: draft.row,
-                    item: Item::Order { order },
-                    person,
-                    seat_rows,
-                },
-            );
-            // With real names, the box office names each holder from an ID document.
+            let planned = PlannedItem {
+                row: draft.row,
+                item: Item::Order { order },
+                person: (*contact != Person::default()).then(|| Arc::clone(&contact)),
+                seat_rows,
+            };
+            changes.add(*event_id, planned);
+            // At a real-name event, the box office must enter each holder from an identity document.
             let is_named =
                 |ticket: &Ticket| !ticket.holder.is_empty() && !sale.vault().terms().real_names;
             for (place, ticket) in (0..).zip(tickets).filter(|(_, ticket)| is_named(ticket)) {
-                // The buyer's address lets an erasure find the holders too.
+                // Storing the buyer's email address lets an erasure find the holders too.
                 let person = Some(Arc::new(Person {
                     name: ticket.holder,
                     mail: contact.mail.clone(),
@@ -460,49 +429,41 @@ impl<'a> Reader<'a> {
                     place,
                     holder: Arc::default(),
                 };
-                changes.add(
-                    *event_id,
-                    Planned {
-                        person,
-                        ..Planned::new(ticket.row, item)
-                    },
-                );
+                let mut planned = PlannedItem::new(ticket.row, item);
+                planned.person = person;
+                changes.add(*event_id, planned);
             }
         }
     }
 }
 
-/// Returns the ticket type that a row names by its ID or any of its names, or else the first one.
-fn ticket_type(row: &Row<'_>, prices: &PriceList) -> Result<u16, Fault> {
-    let (typed, types) = (cells::value(row, "ticket_type"), &prices.list.types);
+/// Finds the row's ticket type by its ID or any of its names. An empty cell selects the first type.
+fn ticket_type(row: &Row<'_>, prices: &PriceList) -> Result<u16, RowError> {
+    let (input, types) = (cells::value(row, "ticket_type"), &prices.list.types);
     let find = |is_same: &dyn Fn(&str) -> bool| {
         types
             .iter()
             .position(|kind| is_same(&kind.id) || kind.names.iter().any(|(_, name)| is_same(name)))
     };
-    let found = find(&|name| typed.is_empty() || name.eq_ignore_ascii_case(typed))
-        .or_else(|| find(&|name| fold(name) == fold(typed)));
+    let found = find(&|name| input.is_empty() || name.eq_ignore_ascii_case(input))
+        .or_else(|| find(&|name| fold(name) == fold(input)));
     found
         .map(|at| at as u16)
-        .ok_or_else(|| ("ticket_type", message!("import.type", typed)))
+        .ok_or_else(|| ("ticket_type", message!("import.type", input)))
 }
 
 fn guest_identity(name: &str, email: &str) -> String {
     format!("guest {} {}", fold(name), email.to_lowercase())
 }
 
-/// Returns a UUIDv7. A season ticket's does not depend on its events, whose number shrinks as the season goes on.
+/// Derives an order's ID, in the format of a UUIDv7. A season ticket's ID does not depend on its events, because fewer
+/// remain as the season goes on.
 fn order_id(seller: &Seller, event_ids: &[u64], identity: &str) -> OrderId {
     let event_id = if let [only] = event_ids { *only } else { 0 };
-    let hash = seller.master.derive(
-        "imported order",
-        format!("{event_id} {identity}").as_bytes(),
-    );
-    let id = uuid::Builder::from_bytes(std::array::from_fn(|at| hash[at]));
-    OrderId(
-        id.with_version(uuid::Version::SortRand)
-            .with_variant(uuid::Variant::RFC4122)
-            .into_uuid()
-            .as_u128(),
-    )
+    let input = format!("{event_id} {identity}");
+    let hash = seller.master.derive("imported order", input.as_bytes());
+    let id = uuid::Builder::from_bytes(std::array::from_fn(|i| hash[i]))
+        .with_version(uuid::Version::SortRand)
+        .with_variant(uuid::Variant::RFC4122);
+    OrderId(id.into_uuid().as_u128())
 }

@@ -1,4 +1,4 @@
-//! What was read from a file, what importing it changes, and what is wrong with it.
+//! The report on an imported file: the detected columns, the changes that importing it makes, and its errors.
 
 use std::collections::BTreeSet;
 
@@ -96,11 +96,11 @@ pub struct ImportError {
     pub message: String,
 }
 
-/// A field, and what is wrong with it.
-pub(crate) type Fault = (&'static str, String);
+/// A field's name and an error message. The name is empty if the error concerns the whole row.
+pub(crate) type RowError = (&'static str, String);
 
 impl ImportReport {
-    pub(crate) fn of(table: &Table, fields: &[Field]) -> ImportReport {
+    pub(crate) fn from_table(table: &Table, fields: &[Field]) -> ImportReport {
         let sample = Vec::from_iter(table.rows().take(SAMPLE_ROWS));
         let columns = table.headings().into_iter().map(|(number, heading)| {
             let text = |row: &Row<'_>| {
@@ -131,27 +131,22 @@ impl ImportReport {
         if let Some(encoding) = table.sheet.guessed_encoding
             && let Some(cell) = table.sheet.cells.iter().rfind(|cell| !cell.text.is_ascii())
         {
-            report
-                .notes
-                .push(message!("import.encoding", encoding, cell.text));
+            let note = message!("import.encoding", encoding, cell.text);
+            report.notes.push(note);
         }
-        for ImportColumn {
-            number, heading, ..
-        } in &report.columns
-        {
+        for column in &report.columns {
+            let heading = &column.heading;
             let words = units::text::words(heading);
-            if VOID_HEADINGS
-                .split(' ')
-                .any(|void| words.iter().any(|word| word == void))
-                && report.fields.iter().all(|field| field.column != *number)
+            let has_word = |word: &str| words.iter().any(|it| it == word);
+            if VOID_HEADINGS.split(' ').any(has_word)
+                && report.fields.iter().all(|it| it.column != column.number)
             {
                 report.notes.push(message!("import.void_column", heading));
             }
         }
         if report.sheets.len() > 1 {
-            report
-                .notes
-                .push(message!("import.sheet_only", report.sheet));
+            let note = message!("import.sheet_only", report.sheet);
+            report.notes.push(note);
         }
         if report.rows == 0 {
             report.refuse(message!("import.no_rows"));
@@ -159,7 +154,8 @@ impl ImportReport {
         report
     }
 
-    pub(crate) fn fail(&mut self, row: u32, (field, message): Fault) {
+    /// Adds an error, unless the row already has one.
+    pub(crate) fn fail(&mut self, row: u32, (field, message): RowError) {
         if self.failed.insert(row) {
             self.errors.push(ImportError {
                 row,
@@ -178,6 +174,7 @@ impl ImportReport {
         self.failed.contains(&0)
     }
 
+    /// Adds a note that lists the first few of these rows.
     pub(crate) fn note_rows(&mut self, message_id: &str, rows: &[u32]) {
         if !rows.is_empty() {
             let first = Vec::from_iter(rows.iter().take(NOTED_ROWS).map(u32::to_string)).join(", ");
@@ -190,7 +187,7 @@ impl ImportReport {
         }
     }
 
-    pub(crate) fn finished(mut self) -> ImportReport {
+    pub(crate) fn finish(mut self) -> ImportReport {
         self.error_count = self.errors.len();
         self.errors.sort_by_key(|error| error.row);
         self.errors.truncate(ERRORS_MAX);
@@ -202,14 +199,12 @@ impl ImportReport {
         let Some(ImportError { row, message, .. }) = self.errors.first() else {
             return Ok(());
         };
-        let place = if *row == 0 {
+        let prefix = if *row == 0 {
             String::new()
         } else {
             format!("row {row}: ")
         };
-        Err(
-            Problem::bad_request(format!("nothing was imported: {place}{message}"))
-                .with("errors", self.error_count),
-        )
+        let detail = format!("nothing was imported: {prefix}{message}");
+        Err(Problem::bad_request(detail).with("errors", self.error_count))
     }
 }

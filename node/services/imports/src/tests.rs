@@ -1,8 +1,9 @@
-//! Three performances in memory, with the real records, snapshots and invariants.
+//! The fixture for import tests: a theatre with three in-memory sales. Every command goes through the real record
+//! encoding, the invariant checks and a snapshot round trip.
 
+mod after_import;
 mod atomicity;
-mod reading;
-mod using;
+mod parsing;
 
 use std::sync::{Arc, Mutex};
 
@@ -43,7 +44,7 @@ struct Theatre {
 struct State {
     sales: Vec<Sale>,
     now_ms: u64,
-    /// What the importing node and the leaders have sent.
+    /// The commands that the importing node and the leaders have sent, each with its event's index.
     sent: Vec<(usize, Service)>,
     /// Runs before the command with this index, and returns whether the importing node dies.
     interruption: Option<(usize, Interruption)>,
@@ -69,17 +70,14 @@ impl State {
         let (mut bytes, mut scratch) = (Vec::new(), Scratch::default());
         record::encode(&request, &mut bytes).expect("fits a record");
         let sale = &mut self.sales[event];
-        let outcome = sale.apply(
-            self.now_ms,
-            &record::decode(&bytes, &mut scratch).unwrap(),
-            &mut Vec::new(),
-        );
+        let request = record::decode(&bytes, &mut scratch).unwrap();
+        let outcome = sale.apply(self.now_ms, &request, &mut Vec::new());
         assert_eq!(domain::invariants::check(sale), []);
-        // Each command finds a new leader, which has only a snapshot.
+        // Simulate a failover after each command, to a leader that has only a snapshot.
         *sale = Sale::restore(chapters::read(&chapters::write(&sale.export())).unwrap()).unwrap();
         match outcome {
             Outcome::Done(_) => Ok(()),
-            Outcome::Rejected(why) => Err(why),
+            Outcome::Rejected(rejection) => Err(rejection),
         }
     }
 }
@@ -105,19 +103,12 @@ impl Events for Theatre {
 
 impl Theatre {
     fn new() -> Theatre {
-        let drawn = seat_list(
-            HALL.as_bytes(),
-            SeatListQuery {
-                name: "Hall".into(),
-                ..Default::default()
-            },
-        )
-        .unwrap();
-        let hall = plan::read(
-            drawn.plan.unwrap().to_string().as_bytes(),
-            &plan::Options::default(),
-        )
-        .unwrap();
+        let query = SeatListQuery {
+            name: "Hall".into(),
+            ..Default::default()
+        };
+        let json = seat_list(HALL.as_bytes(), query).unwrap().plan.unwrap();
+        let hall = plan::read(json.to_string().as_bytes(), &plan::Options::default()).unwrap();
         let mut list = List::plain(&vec![5_000; hall.venue.categories()]);
         list.types[0].tax_ppm = 70_000;
         let prices = Arc::new(PriceList {
@@ -131,17 +122,11 @@ impl Theatre {
             interruption: None,
         };
         for event in 0..3 {
-            state.sales.push(
-                Sale::new(
-                    &hall.venue,
-                    SaleRules {
-                        test_mode: true,
-                        ..SaleRules::default()
-                    },
-                    7,
-                )
-                .unwrap(),
-            );
+            let rules = SaleRules {
+                test_mode: true,
+                ..SaleRules::default()
+            };
+            state.sales.push(Sale::new(&hall.venue, rules, 7).unwrap());
             state.sales[event].raise_level(Feature::HIGHEST_LEVEL);
             state
                 .apply(event, Command::SetPrices(Arc::clone(&prices)))
@@ -159,12 +144,16 @@ impl Theatre {
         work(&mut self.state.lock().unwrap())
     }
 
+    fn apply<'a>(&self, event: usize, command: impl Into<Command<'a>>) {
+        self.with(|state| state.apply(event, command)).unwrap();
+    }
+
     fn sale(&self, event: usize) -> Sale {
         self.with(|state| state.sales[event].clone())
     }
 
-    /// Returns the places that are sold, held and blocked in each event.
-    fn taken(&self) -> [[u32; 3]; 3] {
+    /// Returns the numbers of sold, held and blocked seats in each event.
+    fn counts(&self) -> [[u32; 3]; 3] {
         [0, 1, 2]
             .map(|event| self.sale(event).counts())
             .map(|it| [it.sold, it.held, it.blocked])
@@ -176,35 +165,21 @@ impl Theatre {
             name: "Hamlet".into(),
             starts_at: Some(jiff::civil::date(2027, 3, day).at(19, 30, 0, 0)),
         });
-        let (query, zone) = (
-            serde_json::from_value(query).unwrap(),
-            Zone::find("Europe/Berlin").unwrap(),
-        );
-        let file = File::read(
-            file.as_ref(),
-            query,
-            1,
-            performances.into(),
-            &zone,
-            START_MS,
-        )
-        .unwrap();
+        let query = serde_json::from_value(query).unwrap();
+        let (bytes, zone) = (file.as_ref(), Zone::find("Europe/Berlin").unwrap());
+        let file = File::read(bytes, query, 1, performances.into(), &zone, START_MS).unwrap();
         let event = |performance: Performance| Event {
             sale: self.sale(performance.event_id as usize - 1),
             map: Arc::clone(&self.map),
             performance,
         };
         let events = file.events().into_iter().map(event).collect();
-        check(
-            file,
-            events,
-            Seller {
-                partner: SHOP,
-                channel: ChannelId(1),
-                master: Arc::new(Master::new(&[1; 32])),
-            },
-        )
-        .unwrap()
+        let seller = Seller {
+            partner: SHOP,
+            channel: ChannelId(1),
+            master: Arc::new(Master::new(&[1; 32])),
+        };
+        check(file, events, seller).unwrap()
     }
 
     /// Returns the number of new and of existing entries, unless the import was aborted or its node died.
@@ -225,15 +200,11 @@ impl Theatre {
         self.with(|state| {
             (state.interruption, state.now_ms) = (None, state.now_ms + ABORT_AFTER_MS)
         });
-        // The home comes last, so the others first find it undecided.
+        // The home event, which records the decision, runs last. The others therefore first find it undecided.
         for event in [2, 1, 0].repeat(5) {
-            if let Some(import) = self.sale(event).desk().imports.current.clone() {
-                take_step(
-                    self,
-                    &import,
-                    import.step_due(self.with(|state| state.now_ms)).unwrap(),
-                )
-                .await;
+            if let Some(import) = self.sale(event).after_sale_header().imports.current.clone() {
+                let now_ms = self.with(|state| state.now_ms);
+                take_step(self, &import, import.step_due(now_ms).unwrap()).await;
             }
         }
         assert!((0..3).all(|event| self.sale(event).check_no_import().is_ok()));

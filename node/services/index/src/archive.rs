@@ -1,14 +1,16 @@
-//! The chunks: what is in them is kept in memory, some five bytes a row; the rows of the newest,
-//! short ones too, until they are enough for a full one. Everything goes into the caller's batch;
-//! should that fail, the whole store is thrown away, and with it this.
+//! Stores orders and ended holds in chunks of rows.
+//!
+//! Each full chunk's metadata stays in memory, at about five bytes per row. Newer rows are written as *short chunks*,
+//! and also stay in memory until there are enough for a full one. All writes go into the caller's batch. If it fails,
+//! the store and this state are both discarded.
 
 use std::collections::BTreeMap;
 
-use super::chunk::{self, Family, Filed, Meta};
+use super::chunk::{self, Family, Meta, StoredRow};
 use super::keys;
-use super::store::{Batch, IndexStore, StoreFault};
+use super::store::{Batch, IndexStore, StoreError};
 
-/// Rows of a full chunk: some 50 KB. Tests have few rows and want many chunks.
+/// The number of rows in a full chunk, which takes about 50 KB. Tests use a small number to get many chunks.
 pub(super) const CHUNK_ROWS: usize = if cfg!(test) { 4 } else { 512 };
 
 #[derive(Default)]
@@ -21,45 +23,48 @@ pub(super) struct Archive {
 /// The rows of a family that do not yet fill a chunk.
 #[derive(Default)]
 struct Tail {
-    rows: Vec<Filed>,
-    /// The short chunks they are stored in.
+    rows: Vec<StoredRow>,
+    /// The numbers of the short chunks that store these rows.
     numbers: Vec<u64>,
 }
 
 impl Archive {
-    pub fn open(store: &dyn IndexStore) -> Result<Archive, StoreFault> {
+    pub fn open(store: &dyn IndexStore) -> Result<Archive, StoreError> {
         let mut archive = Archive::default();
-        let mut sound = true;
-        let end = keys::behind(keys::METAS);
+        let mut is_valid = true;
+        let end = keys::prefix_end(keys::METAS);
         store.scan(keys::METAS, end.as_deref(), &mut |key, value| {
             match (keys::number(key), Meta::decode(value)) {
                 (Some(number), Some(meta)) => {
                     archive.next_number = archive.next_number.max(number + 1);
                     archive.metas.insert(number, meta);
                 }
-                _ => sound = false,
+                _ => is_valid = false,
             }
-            sound
+            is_valid
         })?;
-        let end = keys::behind(keys::SHORT_CHUNKS);
+        let end = keys::prefix_end(keys::SHORT_CHUNKS);
         store.scan(keys::SHORT_CHUNKS, end.as_deref(), &mut |key, value| {
             match (keys::number(key), chunk::decode(value)) {
                 (Some(number), Some(rows)) => {
                     archive.next_number = archive.next_number.max(number + 1);
-                    sound = archive.remember(number, rows);
+                    is_valid = archive.load_short_chunk(number, rows);
                 }
-                _ => sound = false,
+                _ => is_valid = false,
             }
-            sound
+            is_valid
         })?;
-        match sound {
-            true => Ok(archive),
-            false => Err(damaged()),
+        if is_valid {
+            Ok(archive)
+        } else {
+            Err(damaged())
         }
     }
 
-    fn remember(&mut self, number: u64, rows: Vec<Filed>) -> bool {
-        let family = rows.first().and_then(|filed| Family::of(filed.row.state));
+    fn load_short_chunk(&mut self, number: u64, rows: Vec<StoredRow>) -> bool {
+        let family = rows
+            .first()
+            .and_then(|stored| Family::from_state(stored.row.state));
         let Some(family) = family else { return false };
         let tail = &mut self.tails[family as usize];
         tail.rows.extend(rows);
@@ -67,22 +72,22 @@ impl Archive {
         true
     }
 
-    /// Files rows that are no live holds.
-    pub fn file(&mut self, rows: Vec<Filed>, batch: &mut Batch) {
-        let mut by_family: [Vec<Filed>; Family::ALL.len()] = Default::default();
-        for filed in rows {
-            if let Some(family) = Family::of(filed.row.state) {
-                by_family[family as usize].push(filed);
+    /// Adds orders and ended holds. Live holds are ignored.
+    pub fn insert(&mut self, rows: Vec<StoredRow>, batch: &mut Batch) {
+        let mut by_family: [Vec<StoredRow>; Family::ALL.len()] = Default::default();
+        for stored in rows {
+            if let Some(family) = Family::from_state(stored.row.state) {
+                by_family[family as usize].push(stored);
             }
         }
         for (family, rows) in Family::ALL.into_iter().zip(by_family) {
             if !rows.is_empty() {
-                self.file_family(family, rows, batch);
+                self.insert_family(family, rows, batch);
             }
         }
     }
 
-    fn file_family(&mut self, family: Family, rows: Vec<Filed>, batch: &mut Batch) {
+    fn insert_family(&mut self, family: Family, rows: Vec<StoredRow>, batch: &mut Batch) {
         let tail = &mut self.tails[family as usize];
         if tail.rows.len() + rows.len() < CHUNK_ROWS {
             let number = self.next_number;
@@ -100,56 +105,56 @@ impl Archive {
             batch.remove(keys::short_chunk(number));
         }
         all.extend(rows);
-        all.sort_by_cached_key(|filed| filed.row.place());
+        all.sort_by_cached_key(|stored| stored.row.sort_key());
         let full = all.len() - all.len() % CHUNK_ROWS;
         let rest = all.split_off(full);
         for rows in all.chunks(CHUNK_ROWS) {
             let number = self.next_number;
             self.next_number += 1;
-            if let Some(meta) = Meta::of(family, rows) {
+            if let Some(meta) = Meta::new(family, rows) {
                 batch.put(keys::chunk(number), chunk::encode(rows));
                 batch.put(keys::meta(number), meta.encode());
                 self.metas.insert(number, meta);
             }
         }
         if !rest.is_empty() {
-            self.file_family(family, rest, batch);
+            self.insert_family(family, rest, batch);
         }
     }
 
-    /// Rows that are in no full chunk.
-    pub fn tail(&self) -> impl Iterator<Item = &Filed> {
+    /// Returns the rows that are not in a full chunk yet.
+    pub fn tail(&self) -> impl Iterator<Item = &StoredRow> {
         self.tails.iter().flat_map(|tail| &tail.rows)
     }
 
-    pub fn read(&self, store: &dyn IndexStore, number: u64) -> Result<Vec<Filed>, StoreFault> {
+    pub fn read(&self, store: &dyn IndexStore, number: u64) -> Result<Vec<StoredRow>, StoreError> {
         let bytes = store.get(&keys::chunk(number))?;
         bytes
             .and_then(|bytes| chunk::decode(&bytes))
             .ok_or_else(damaged)
     }
 
-    /// Throws a chunk away, all but the rows that live, when fewer than half of them do.
+    /// Compacts a chunk. If fewer than half of its rows are current, deletes it and inserts those rows again.
     pub fn sweep(
         &mut self,
         store: &dyn IndexStore,
         number: u64,
-        lives: impl Fn(&Filed) -> bool,
+        is_current: impl Fn(&StoredRow) -> bool,
         batch: &mut Batch,
-    ) -> Result<(), StoreFault> {
+    ) -> Result<(), StoreError> {
         let mut rows = self.read(store, number)?;
         let before = rows.len();
-        rows.retain(lives);
+        rows.retain(is_current);
         if rows.len() * 2 < before {
             self.metas.remove(&number);
             batch.remove(keys::meta(number));
             batch.remove(keys::chunk(number));
-            self.file(rows, batch);
+            self.insert(rows, batch);
         }
         Ok(())
     }
 }
 
-pub(super) fn damaged() -> StoreFault {
-    StoreFault("a row is missing or damaged".into())
+pub(super) fn damaged() -> StoreError {
+    StoreError("a row is missing or damaged".into())
 }

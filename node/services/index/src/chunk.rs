@@ -1,22 +1,22 @@
-//! Rows packed together, and what tells without unpacking whether a search can find anything in
-//! them. The bytes are the index's own and change with `keys::FORMAT`; nothing else reads them.
+//! Encodes chunks of rows, and the metadata that lets a search skip a chunk without decoding it. The encoding is
+//! private to the index, and is versioned by `keys::FORMAT`.
 
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::query::{Kind, Query};
-use super::row::{Place, Row, RowState};
+use super::row::{Row, RowState, SortKey};
 
-/// A row with when it was filed: rows whose sale was taken anew since, and orders that were
-/// forgotten since, are dead.
+/// A row with its sale's counters at the time of writing. The row is stale if the sale has since been rebuilt
+/// (`epoch`), or if it is an order and the sale has since been reset (`reopened`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Filed {
+pub(super) struct StoredRow {
     pub row: Row,
     pub epoch: u32,
     pub reopened: u32,
 }
 
-/// Rows of one chunk are of one family, so that the time a chunk spans is short.
+/// The kind of rows in a chunk. Keeping the kinds apart keeps each chunk's time range short.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Family {
     Orders = 0,
@@ -27,8 +27,8 @@ pub(super) enum Family {
 impl Family {
     pub const ALL: [Family; 3] = [Family::Orders, Family::Released, Family::Expired];
 
-    /// `None` for a live hold, which is in no chunk.
-    pub fn of(state: RowState) -> Option<Family> {
+    /// Returns `None` for a live hold, which is not stored in a chunk.
+    pub fn from_state(state: RowState) -> Option<Family> {
         match state {
             RowState::Held => None,
             RowState::Released => Some(Family::Released),
@@ -40,28 +40,29 @@ impl Family {
 
 const ROW_BYTES: usize = 4 + 4 + 1 + 8 + 8 + 16 + 16 + 4 + 2 + 16 + 4 + 8 + 8;
 
-pub(super) fn encode(rows: &[Filed]) -> Vec<u8> {
+pub(super) fn encode(rows: &[StoredRow]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(rows.len() * ROW_BYTES);
-    rows.iter().for_each(|filed| filed.encode(&mut bytes));
+    rows.iter().for_each(|stored| stored.encode(&mut bytes));
     bytes
 }
 
-/// `None` for bytes that are no rows: a damaged store.
-pub(super) fn decode(bytes: &[u8]) -> Option<Vec<Filed>> {
+/// Returns `None` if the bytes are corrupt.
+pub(super) fn decode(bytes: &[u8]) -> Option<Vec<StoredRow>> {
     let rows = bytes.chunks_exact(ROW_BYTES);
-    match rows.remainder().is_empty() {
-        true => rows.map(Filed::decode).collect(),
-        false => None,
+    if rows.remainder().is_empty() {
+        rows.map(StoredRow::decode).collect()
+    } else {
+        None
     }
 }
 
-impl Filed {
+impl StoredRow {
     fn encode(&self, bytes: &mut Vec<u8>) {
         let row = &self.row;
         bytes.extend(self.epoch.to_le_bytes());
         bytes.extend(self.reopened.to_le_bytes());
         let state = RowState::ALL.iter().position(|state| *state == row.state);
-        // Orders have an id of their own, holds do not: the state tells.
+        // The state determines whether the order ID below is meaningful.
         bytes.push(state.unwrap_or_default() as u8);
         bytes.extend(row.sale.0.to_le_bytes());
         bytes.extend(row.at_ms.to_le_bytes());
@@ -75,7 +76,7 @@ impl Filed {
         bytes.extend(row.deadline_ms.to_le_bytes());
     }
 
-    fn decode(mut bytes: &[u8]) -> Option<Filed> {
+    fn decode(mut bytes: &[u8]) -> Option<StoredRow> {
         let bytes = &mut bytes;
         let epoch = u32::from_le_bytes(take(bytes)?);
         let reopened = u32::from_le_bytes(take(bytes)?);
@@ -98,7 +99,7 @@ impl Filed {
             held_at_ms: u64::from_le_bytes(take(bytes)?),
             deadline_ms: u64::from_le_bytes(take(bytes)?),
         };
-        Some(Filed {
+        Some(StoredRow {
             row,
             epoch,
             reopened,
@@ -112,7 +113,7 @@ pub(super) fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
     Some(*first)
 }
 
-/// What a chunk can be found by.
+/// A value in a chunk's Bloom filter.
 #[derive(Clone, Copy, Debug)]
 enum Tag {
     Sale(u64),
@@ -134,13 +135,13 @@ impl Tag {
     }
 }
 
-/// What is in a chunk: the times it spans, and a Bloom filter of its tags. With 12 bits a tag and 6
-/// probes about one chunk in 300 is looked into for nothing.
+/// A chunk's key range and a Bloom filter of its tags. With 12 bits per tag and 6 probes, the false positive rate is
+/// about 1 in 300.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Meta {
     pub family: Family,
-    pub first: Place,
-    pub last: Place,
+    pub first: SortKey,
+    pub last: SortKey,
     filter: Vec<u64>,
 }
 
@@ -148,10 +149,10 @@ const BITS_PER_TAG: usize = 12;
 const PROBES: u64 = 6;
 
 impl Meta {
-    /// Of rows in sequence; `None` when there are none.
-    pub fn of(family: Family, rows: &[Filed]) -> Option<Meta> {
+    /// Summarises sorted rows. Returns `None` if there are none.
+    pub fn new(family: Family, rows: &[StoredRow]) -> Option<Meta> {
         let mut tags = Vec::with_capacity(rows.len() * 5);
-        for Filed { row, .. } in rows {
+        for StoredRow { row, .. } in rows {
             tags.push(Tag::Sale(row.sale.0).hash());
             tags.push(Tag::Partner(row.partner.0).hash());
             tags.push(Tag::Buyer(row.buyer.0).hash());
@@ -162,8 +163,8 @@ impl Meta {
         tags.dedup();
         let mut meta = Meta {
             family,
-            first: rows.first()?.row.place(),
-            last: rows.last()?.row.place(),
+            first: rows.first()?.row.sort_key(),
+            last: rows.last()?.row.sort_key(),
             filter: vec![0; (tags.len() * BITS_PER_TAG).div_ceil(64)],
         };
         for tag in tags {
@@ -185,29 +186,21 @@ impl Meta {
             .all(|bit| self.filter[bit / 64] & (1 << (bit % 64)) != 0)
     }
 
-    /// False when no row of the chunk can match.
-    pub fn may_match(&self, query: &Query, from: Place) -> bool {
-        let of_kind = query.kind == Kind::Holds || self.family == Family::Orders;
-        let in_time = self.last >= from && query.to_ms.is_none_or(|to| self.first.at_ms < to);
-        of_kind
-            && in_time
-            && query
-                .among
-                .as_ref()
-                .is_none_or(|among| among.iter().any(|sale| self.may_have(Tag::Sale(sale.0))))
-            && query
-                .event
-                .is_none_or(|sale| self.may_have(Tag::Sale(sale.0)))
-            && query
-                .partner
-                .is_none_or(|partner| self.may_have(Tag::Partner(partner.0)))
-            && query
-                .buyer
-                .is_none_or(|buyer| self.may_have(Tag::Buyer(buyer.0)))
-            && query.id.is_none_or(|id| {
-                self.may_have(Tag::Order(id))
-                    || query.kind == Kind::Holds && self.may_have(Tag::Hold(id))
-            })
+    /// Returns false if no row of the chunk can match.
+    pub fn may_match(&self, query: &Query, from: SortKey) -> bool {
+        let has = |tag| self.may_have(tag);
+        let has_sale = |sale: &SaleId| has(Tag::Sale(sale.0));
+        let wants_holds = query.kind == Kind::Holds;
+        let has_id = |id| has(Tag::Order(id)) || wants_holds && has(Tag::Hold(id));
+        let allowed = query.among.as_ref();
+        (wants_holds || self.family == Family::Orders)
+            && self.last >= from
+            && query.to_ms.is_none_or(|to| self.first.at_ms < to)
+            && allowed.is_none_or(|sales| sales.iter().any(has_sale))
+            && query.event.as_ref().is_none_or(has_sale)
+            && query.partner.is_none_or(|it| has(Tag::Partner(it.0)))
+            && query.buyer.is_none_or(|it| has(Tag::Buyer(it.0)))
+            && query.id.is_none_or(has_id)
     }
 
     pub fn encode(&self) -> Vec<u8> {
@@ -229,8 +222,8 @@ impl Meta {
         }
         Some(Meta {
             family: *Family::ALL.get(usize::from(family))?,
-            first: Place::from_bytes(&first)?,
-            last: Place::from_bytes(&last)?,
+            first: SortKey::from_bytes(&first)?,
+            last: SortKey::from_bytes(&last)?,
             filter: words
                 .map(|mut word| take(&mut word).map(u64::from_le_bytes))
                 .collect::<Option<_>>()?,
@@ -243,8 +236,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chunk_of_rows_takes_about_four_bytes_a_row_to_find() {
-        let row = |n: u64| Filed {
+    fn metadata_is_small_and_has_few_false_positives() {
+        let row = |n: u64| StoredRow {
             row: Row {
                 sale: SaleId(7),
                 at_ms: n,
@@ -261,20 +254,20 @@ mod tests {
             epoch: 1,
             reopened: 2,
         };
-        let rows: Vec<Filed> = (0..512).map(row).collect();
+        let rows: Vec<StoredRow> = (0..512).map(row).collect();
         assert_eq!(decode(&encode(&rows)).as_deref(), Some(&rows[..]));
         assert_eq!(decode(&encode(&rows)[1..]), None);
-        let meta = Meta::of(Family::Orders, &rows).expect("there are rows");
+        let meta = Meta::new(Family::Orders, &rows).expect("there are rows");
         assert!(meta.encode().len() < 512 * 5);
         assert_eq!(Meta::decode(&meta.encode()).as_ref(), Some(&meta));
         let by_id = |id| Query {
             id: Some(id),
             ..Query::default()
         };
-        let found = (0..512).filter(|n| meta.may_match(&by_id(n << 32), Place::default()));
+        let found = (0..512).filter(|n| meta.may_match(&by_id(n << 32), SortKey::default()));
         assert_eq!(found.count(), 512);
-        let wrong = (600..10_600).filter(|n| meta.may_match(&by_id(n << 32), Place::default()));
-        let wrong = wrong.count();
-        assert!(wrong < 200, "{wrong} of 10,000 found for nothing");
+        let found = (600..10_600).filter(|n| meta.may_match(&by_id(n << 32), SortKey::default()));
+        let count = found.count();
+        assert!(count < 200, "{count} false positives in 10,000");
     }
 }

@@ -1,5 +1,6 @@
-//! The changes of one drain, folded into what has to be written: a hold that was placed, extended
-//! and confirmed since the last drain is one row written once.
+//! Coalesces the changes of one *drain*, which is one read of the change feed, into a single write.
+//!
+//! A hold that was placed, extended and confirmed since the previous drain becomes one row that is written once.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -7,61 +8,63 @@ use domain::change::{Change, Fact};
 use domain::ids::{HoldId, OrderId, SaleId};
 use foldhash::quality::RandomState;
 
-use super::chunk::Filed;
+use super::chunk::StoredRow;
 use super::keys;
 use super::row::{Row, RowState};
-use super::state::{Cover, Covers, IndexState};
-use super::store::{Batch, StoreFault};
+use super::state::{IndexState, Watermark, Watermarks};
+use super::store::{Batch, StoreError};
 
 /// A hold or an order that the drain touched.
 #[derive(Clone, Copy, Debug)]
 struct Pending {
-    /// It was stored as a live hold before.
-    stored: Option<HoldId>,
-    /// `None`: forgotten again.
-    now: Option<Row>,
+    /// Set if the row was stored as a live hold before this drain.
+    live_hold: Option<HoldId>,
+    /// The row's latest value, or `None` if a reset of the sale deleted it.
+    latest: Option<Row>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Of {
+enum RowId {
     Hold(HoldId),
     Order(OrderId),
 }
 
-/// What a step of a sale led to.
+/// The result of applying a sale's changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Step {
-    Folded,
-    /// The changes do not fit what is stored: the sale has to be taken anew.
-    Doubt,
+pub(super) enum Outcome {
+    Applied,
+    /// The changes are inconsistent with the stored rows, so the sale must be rebuilt.
+    Mismatch,
 }
 
-/// What a drain writes.
-pub(super) struct Folded {
-    /// All but the live holds, what is filed, and the covers.
+/// The writes that result from a drain.
+pub(super) struct Writes {
+    /// The writes that the other fields do not cover.
     pub batch: Batch,
-    pub filed: Vec<Filed>,
-    /// Live holds that were stored and ended, by sale and hold.
+    pub archived: Vec<StoredRow>,
+    /// The sale and hold IDs of stored live holds that have ended or changed.
     pub ended: Vec<(u64, u128)>,
-    /// Live holds as they are now.
+    /// The live holds that are new or have changed.
     pub live: Vec<Row>,
-    pub covers: Covers,
-    /// Orders died.
+    pub watermarks: Watermarks,
+    /// Whether a sale was reset, which makes its stored orders stale.
     pub reopened: bool,
     pub rows: usize,
 }
 
 pub(super) struct Drain<'l> {
     index: &'l IndexState,
-    /// Each hold of a rush passes through it. Its ids come from partners, who see no hash and no time of a look-up.
-    touched: HashMap<(u64, Of), Pending, RandomState>,
+    /// Every hold passes through this map, so it uses a fast hasher. Partners choose the IDs, but can observe neither
+    /// hashes nor lookup times.
+    touched: HashMap<(u64, RowId), Pending, RandomState>,
     /// Ended holds whose id was used again in the same drain.
     replaced: Vec<Pending>,
+    /// Changes to stored orders: the sale, the order, and its remaining seats or `None` if it was cancelled.
     amended: Vec<(u64, OrderId, Option<u32>)>,
     reopened: BTreeSet<u64>,
-    /// Nothing of these sales is written but that they are not covered.
-    doubted: BTreeSet<u64>,
-    covers: Covers,
+    /// The sales with a mismatch. The only write for them is the removal of their watermark.
+    invalid: BTreeSet<u64>,
+    watermarks: Watermarks,
 }
 
 impl<'l> Drain<'l> {
@@ -72,43 +75,43 @@ impl<'l> Drain<'l> {
             replaced: Vec::new(),
             amended: Vec::new(),
             reopened: BTreeSet::new(),
-            doubted: BTreeSet::new(),
-            covers: BTreeMap::new(),
+            invalid: BTreeSet::new(),
+            watermarks: BTreeMap::new(),
         }
     }
 
-    /// Takes changes of a sale that is covered. After a doubt nothing more of it may be taken.
-    pub fn take(&mut self, sale: SaleId, changes: &[Change]) -> Step {
-        let step = self.fold_all(sale, changes);
-        if step == Step::Doubt {
-            self.doubted.insert(sale.0);
+    /// Applies changes of an indexed sale. After a mismatch, the caller must not pass more changes of that sale.
+    pub fn apply(&mut self, sale: SaleId, changes: &[Change]) -> Outcome {
+        let outcome = self.fold_all(sale, changes);
+        if outcome == Outcome::Mismatch {
+            self.invalid.insert(sale.0);
         }
-        step
+        outcome
     }
 
-    fn fold_all(&mut self, sale: SaleId, changes: &[Change]) -> Step {
-        let before = self.covers.get(&sale.0).copied();
-        let Some(mut cover) = before.or_else(|| self.index.cover(sale)) else {
-            return Step::Doubt;
+    fn fold_all(&mut self, sale: SaleId, changes: &[Change]) -> Outcome {
+        let before = self.watermarks.get(&sale.0).copied();
+        let Some(mut watermark) = before.or_else(|| self.index.watermark(sale)) else {
+            return Outcome::Mismatch;
         };
         for change in changes {
-            // Seen before: the log is read again after a restart.
-            if change.revision.0 <= cover.revision {
+            // Already indexed. The log is replayed after a restart.
+            if change.revision.0 <= watermark.revision {
                 continue;
             }
-            if change.revision.0 != cover.revision + 1 {
-                return Step::Doubt;
+            if change.revision.0 != watermark.revision + 1 {
+                return Outcome::Mismatch;
             }
-            if self.fold(sale, &mut cover, change) == Step::Doubt {
-                return Step::Doubt;
+            if self.fold(sale, &mut watermark, change) == Outcome::Mismatch {
+                return Outcome::Mismatch;
             }
-            cover.revision = change.revision.0;
+            watermark.revision = change.revision.0;
         }
-        self.covers.insert(sale.0, cover);
-        Step::Folded
+        self.watermarks.insert(sale.0, watermark);
+        Outcome::Applied
     }
 
-    fn fold(&mut self, sale: SaleId, cover: &mut Cover, change: &Change) -> Step {
+    fn fold(&mut self, sale: SaleId, watermark: &mut Watermark, change: &Change) -> Outcome {
         match change.fact {
             Fact::HoldPlaced {
                 hold,
@@ -131,8 +134,8 @@ impl<'l> Drain<'l> {
                     held_at_ms: change.at_ms,
                     deadline_ms,
                 };
-                self.insert(Of::Hold(hold), row, None);
-                Step::Folded
+                self.insert(RowId::Hold(hold), row, None);
+                Outcome::Applied
             }
             Fact::HoldChanged {
                 hold,
@@ -158,116 +161,125 @@ impl<'l> Drain<'l> {
                 ..held
             }),
             Fact::OrderCancelled { order } => {
-                self.amend(sale, cover, order, None);
-                Step::Folded
+                self.amend(sale, watermark, order, None);
+                Outcome::Applied
             }
             Fact::OrderShrunk { order, seats } => {
-                self.amend(sale, cover, order, Some(seats));
-                Step::Folded
+                self.amend(sale, watermark, order, Some(seats));
+                Outcome::Applied
             }
             Fact::SaleReopened { .. } => {
-                self.reopen(sale, cover);
-                Step::Folded
+                self.reopen(sale, watermark);
+                Outcome::Applied
             }
-            Fact::SeatsChanged { .. } | Fact::PhaseChanged { .. } | Fact::RulesSet => Step::Folded,
+            Fact::SeatsChanged { .. } | Fact::PhaseChanged { .. } | Fact::RulesSet => {
+                Outcome::Applied
+            }
         }
     }
 
-    fn insert(&mut self, of: Of, row: Row, stored: Option<HoldId>) {
-        let now = Some(row);
-        let before = self
-            .touched
-            .insert((row.sale.0, of), Pending { stored, now });
-        self.replaced.extend(before);
+    fn insert(&mut self, id: RowId, row: Row, live_hold: Option<HoldId>) {
+        let pending = Pending {
+            live_hold,
+            latest: Some(row),
+        };
+        let previous = self.touched.insert((row.sale.0, id), pending);
+        self.replaced.extend(previous);
     }
 
-    fn change_hold(&mut self, sale: SaleId, hold: HoldId, change: impl FnOnce(&mut Row)) -> Step {
+    fn change_hold(
+        &mut self,
+        sale: SaleId,
+        hold: HoldId,
+        change: impl FnOnce(&mut Row),
+    ) -> Outcome {
         let held = self.load(sale, hold);
-        match held.and_then(|pending| pending.now.as_mut()) {
+        match held.and_then(|pending| pending.latest.as_mut()) {
             Some(row) => {
                 change(row);
-                Step::Folded
+                Outcome::Applied
             }
-            None => Step::Doubt,
+            None => Outcome::Mismatch,
         }
     }
 
-    fn confirm(&mut self, sale: SaleId, hold: HoldId, order: impl FnOnce(Row) -> Row) -> Step {
+    fn confirm(&mut self, sale: SaleId, hold: HoldId, order: impl FnOnce(Row) -> Row) -> Outcome {
         let held = self.load(sale, hold).copied();
-        let Some((pending, row)) = held.and_then(|held| Some((held, held.now?))) else {
-            return Step::Doubt;
+        let Some((pending, row)) = held.and_then(|held| Some((held, held.latest?))) else {
+            return Outcome::Mismatch;
         };
-        self.touched.remove(&(sale.0, Of::Hold(hold)));
+        self.touched.remove(&(sale.0, RowId::Hold(hold)));
         let row = order(row);
-        self.insert(
-            Of::Order(row.order.unwrap_or_default()),
-            row,
-            pending.stored,
-        );
-        Step::Folded
+        let id = RowId::Order(row.order.unwrap_or_default());
+        self.insert(id, row, pending.live_hold);
+        Outcome::Applied
     }
 
-    /// Notes that an order has so many seats left, or is cancelled.
-    fn amend(&mut self, sale: SaleId, cover: &mut Cover, order: OrderId, left: Option<u32>) {
-        let pending = self.touched.get_mut(&(sale.0, Of::Order(order)));
-        match pending.and_then(|pending| pending.now.as_mut()) {
-            Some(row) => match left {
+    /// Records an order's remaining seats, or its cancellation if `seats_left` is `None`.
+    fn amend(
+        &mut self,
+        sale: SaleId,
+        watermark: &mut Watermark,
+        order: OrderId,
+        seats_left: Option<u32>,
+    ) {
+        let pending = self.touched.get_mut(&(sale.0, RowId::Order(order)));
+        match pending.and_then(|pending| pending.latest.as_mut()) {
+            Some(row) => match seats_left {
                 Some(seats) => row.seats = seats,
                 None => row.state = RowState::Cancelled,
             },
             None => {
-                cover.cancellations += 1;
-                self.amended.push((sale.0, order, left));
+                watermark.cancellations += 1;
+                self.amended.push((sale.0, order, seats_left));
             }
         }
     }
 
-    /// Every order of the sale so far was forgotten.
-    fn reopen(&mut self, sale: SaleId, cover: &mut Cover) {
-        cover.reopened = cover.reopened.wrapping_add(1);
-        cover.cancellations = 0;
+    /// Handles a reset of the sale, which deletes all its orders.
+    fn reopen(&mut self, sale: SaleId, watermark: &mut Watermark) {
+        watermark.reopened = watermark.reopened.wrapping_add(1);
+        watermark.cancellations = 0;
         self.reopened.insert(sale.0);
-        self.amended.retain(|(of, ..)| *of != sale.0);
-        for ((of, id), pending) in &mut self.touched {
-            if *of == sale.0 && matches!(id, Of::Order(_)) {
-                pending.now = None;
+        self.amended.retain(|(sale_id, ..)| *sale_id != sale.0);
+        for ((sale_id, id), pending) in &mut self.touched {
+            if *sale_id == sale.0 && matches!(id, RowId::Order(_)) {
+                pending.latest = None;
             }
         }
+        let is_order = |row: Row| row.sale == sale && row.order.is_some();
         for pending in &mut self.replaced {
-            let order = pending
-                .now
-                .filter(|row| row.sale == sale && row.order.is_some());
-            if order.is_some() {
-                pending.now = None;
+            if pending.latest.is_some_and(is_order) {
+                pending.latest = None;
             }
         }
     }
 
-    /// The live hold: touched already, or stored.
+    /// Returns a hold's pending entry, loading it from the live holds if this drain has not touched it yet.
     fn load(&mut self, sale: SaleId, hold: HoldId) -> Option<&mut Pending> {
         use std::collections::hash_map::Entry;
-        match self.touched.entry((sale.0, Of::Hold(hold))) {
+        match self.touched.entry((sale.0, RowId::Hold(hold))) {
             Entry::Occupied(pending) => Some(pending.into_mut()),
             Entry::Vacant(vacant) => {
                 let row = self.index.live.get(sale.0, hold.0);
                 let pending = |row| Pending {
-                    stored: Some(hold),
-                    now: Some(row),
+                    live_hold: Some(hold),
+                    latest: Some(row),
                 };
                 row.map(|row| vacant.insert(pending(row)))
             }
         }
     }
 
-    pub fn finish(mut self) -> Result<Folded, StoreFault> {
+    pub fn finish(mut self) -> Result<Writes, StoreError> {
         let mut batch = Batch::default();
-        for sale in &self.doubted {
-            self.covers.remove(sale);
-            batch.remove(keys::cover(*sale));
+        for sale in &self.invalid {
+            self.watermarks.remove(sale);
+            batch.remove(keys::watermark(*sale));
         }
-        for sale in self.reopened.difference(&self.doubted) {
+        for sale in self.reopened.difference(&self.invalid) {
             let prefix = keys::cancellations(*sale);
-            let end = keys::behind(&prefix);
+            let end = keys::prefix_end(&prefix);
             self.index
                 .store
                 .scan(&prefix, end.as_deref(), &mut |key, _| {
@@ -275,9 +287,9 @@ impl<'l> Drain<'l> {
                     true
                 })?;
         }
-        for (sale, order, left) in &self.amended {
-            if !self.doubted.contains(sale) {
-                match left {
+        for (sale, order, seats_left) in &self.amended {
+            if !self.invalid.contains(sale) {
+                match seats_left {
                     Some(seats) => batch.put(
                         keys::seats_left(*sale, order.0),
                         seats.to_le_bytes().to_vec(),
@@ -287,39 +299,34 @@ impl<'l> Drain<'l> {
             }
         }
         let mut rows = self.amended.len();
-        let mut filed = Vec::new();
+        let mut archived = Vec::new();
         let (mut ended, mut live) = (Vec::new(), Vec::new());
-        let touched = self
-            .touched
-            .iter()
-            .map(|((sale, _), pending)| (*sale, pending));
-        let replaced = self
-            .replaced
-            .iter()
-            .filter_map(|p| Some((p.now?.sale.0, p)));
+        let (touched, replaced) = (self.touched.iter(), self.replaced.iter());
+        let touched = touched.map(|((sale, _), pending)| (*sale, pending));
+        let replaced = replaced.filter_map(|pending| Some((pending.latest?.sale.0, pending)));
         for (sale, pending) in touched.chain(replaced) {
-            let Some(cover) = self.covers.get(&sale) else {
+            let Some(watermark) = self.watermarks.get(&sale) else {
                 continue;
             };
             rows += 1;
-            let Pending { stored, now } = *pending;
-            ended.extend(stored.map(|hold| (sale, hold.0)));
-            match now {
+            let Pending { live_hold, latest } = *pending;
+            ended.extend(live_hold.map(|hold| (sale, hold.0)));
+            match latest {
                 None => {}
                 Some(row) if row.state == RowState::Held => live.push(row),
-                Some(row) => filed.push(Filed {
+                Some(row) => archived.push(StoredRow {
                     row,
-                    epoch: cover.epoch,
-                    reopened: cover.reopened,
+                    epoch: watermark.epoch,
+                    reopened: watermark.reopened,
                 }),
             }
         }
-        Ok(Folded {
+        Ok(Writes {
             batch,
-            filed,
+            archived,
             ended,
             live,
-            covers: self.covers,
+            watermarks: self.watermarks,
             reopened: !self.reopened.is_empty(),
             rows,
         })

@@ -1,40 +1,42 @@
-//! The keys of the one tree: a letter, then big-endian numbers.
+//! The key layout of the index's store. Each key is a letter followed by big-endian numbers.
 //!
 //! ```text
-//! f              format stamp
-//! n              the next sale to be taken in whole gets this epoch
-//! w sale         how far the sale is covered (`Cover`)
-//! l number       live holds that came and went (`Live`)
-//! s sale order   the order was cancelled after it was filed
-//! s sale order n the seats that it has left after a partial return
-//! c number       a full chunk of orders or ended holds   } rows are filed in chunks, because a key
-//! d number       what is in it (`Meta`)                  } for each row and each way to find it
-//! m number       a short chunk, until there is a full one  costs sled 100 µs an order, measured
+//! f              the format version
+//! n              the epoch of the next rebuild of a sale
+//! w sale         how far the sale is indexed (`Watermark`)
+//! l number       a page of the log of live holds (`Live`)
+//! s sale order   marks an order that was cancelled after it was stored
+//! s sale order n the order's remaining seats after a partial refund
+//! c number       a full chunk of orders or ended holds
+//! d number       that chunk's metadata (`Meta`)
+//! m number       a short chunk, which is later merged into a full one
 //! ```
+//!
+//! Rows are stored in chunks because a key for each row and each search field was measured at 100 µs per order in sled.
 
-/// Changes with the meaning of any key or value: another stamp means rebuild.
+/// Change this whenever the meaning of a key or value changes. A store with another version is rebuilt.
 pub(super) const FORMAT: &[u8] = b"onsale-index-3";
-pub(super) const STAMP: &[u8] = b"f";
+pub(super) const FORMAT_KEY: &[u8] = b"f";
 pub(super) const NEXT_EPOCH: &[u8] = b"n";
-pub(super) const COVERS: &[u8] = b"w";
+pub(super) const WATERMARKS: &[u8] = b"w";
 pub(super) const LIVE: &[u8] = b"l";
 pub(super) const METAS: &[u8] = b"d";
 pub(super) const SHORT_CHUNKS: &[u8] = b"m";
 
-pub(super) fn cover(sale: u64) -> Vec<u8> {
-    with(b'w', &sale.to_be_bytes())
+pub(super) fn watermark(sale: u64) -> Vec<u8> {
+    prefixed(b'w', &sale.to_be_bytes())
 }
 
 pub(super) fn live(number: u64) -> Vec<u8> {
-    with(b'l', &number.to_be_bytes())
+    prefixed(b'l', &number.to_be_bytes())
 }
 
-/// All cancellations of a sale.
+/// Returns the prefix of all cancellations of a sale.
 pub(super) fn cancellations(sale: u64) -> Vec<u8> {
-    with(b's', &sale.to_be_bytes())
+    prefixed(b's', &sale.to_be_bytes())
 }
 
-/// Stands among the cancellations, and is removed with them.
+/// This key shares the prefix of the sale's cancellations, so that it is removed with them.
 pub(super) fn seats_left(sale: u64, order: u128) -> Vec<u8> {
     [cancellation(sale, order), vec![b'n']].concat()
 }
@@ -46,24 +48,24 @@ pub(super) fn cancellation(sale: u64, order: u128) -> Vec<u8> {
 }
 
 pub(super) fn chunk(number: u64) -> Vec<u8> {
-    with(b'c', &number.to_be_bytes())
+    prefixed(b'c', &number.to_be_bytes())
 }
 
 pub(super) fn meta(number: u64) -> Vec<u8> {
-    with(b'd', &number.to_be_bytes())
+    prefixed(b'd', &number.to_be_bytes())
 }
 
 pub(super) fn short_chunk(number: u64) -> Vec<u8> {
-    with(b'm', &number.to_be_bytes())
+    prefixed(b'm', &number.to_be_bytes())
 }
 
-/// The number at the end of a key of a sale or chunk.
+/// Returns the sale ID, page number or chunk number at the end of a key.
 pub(super) fn number(key: &[u8]) -> Option<u64> {
     key.last_chunk().map(|number| u64::from_be_bytes(*number))
 }
 
-/// The first key behind all that start with the prefix; `None` when there is no such key.
-pub(super) fn behind(prefix: &[u8]) -> Option<Vec<u8>> {
+/// Returns the exclusive upper bound of the keys with this prefix, or `None` if there is none.
+pub(super) fn prefix_end(prefix: &[u8]) -> Option<Vec<u8>> {
     let mut end = prefix.to_vec();
     while let Some(last) = end.pop() {
         if last < u8::MAX {
@@ -74,7 +76,7 @@ pub(super) fn behind(prefix: &[u8]) -> Option<Vec<u8>> {
     None
 }
 
-fn with(letter: u8, number: &[u8]) -> Vec<u8> {
+fn prefixed(letter: u8, number: &[u8]) -> Vec<u8> {
     let mut key = Vec::with_capacity(1 + number.len() + 16);
     key.push(letter);
     key.extend_from_slice(number);

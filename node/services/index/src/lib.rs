@@ -1,8 +1,8 @@
-//! The node's rebuildable index of orders and holds: what operators search in.
+//! Each node's rebuildable index of orders and holds, which serves operators' searches.
 //!
-//! It is fed by the changes of every sale on this node, never stands in the way of one, and is
-//! never read to decide anything. Whatever it may have missed or damaged it throws away and takes
-//! again from the sales: sled's flush is not safe against power loss, so nothing lives here alone.
+//! The index consumes the changes of every sale on the node. It never blocks a sale, and no decision depends on it. If
+//! it may have missed a change or be corrupt, it discards the affected rows and rebuilds them from the sales. No data
+//! exists only here, because sled's flush is not safe against power loss.
 //!
 //! ```text
 //! sales ─ feed ──► worker (a thread of its own) ──► store (sled, or memory in tests)
@@ -10,11 +10,9 @@
 //! http ── Index ──►  │ answers searches between writes
 //! ```
 //!
-//! What it can not know: holds that had ended when a sale was last taken in whole are not in the
-//! sale's state, so they are searchable only when they ended since. Of a confirmed hold it then
-//! knows the time of the order alone.
+//! A rebuild loses some history, because a sale does not keep ended holds. Holds that ended before the rebuild can no
+//! longer be found, and a confirmed hold has only the time of its order.
 
-mod answer;
 mod archive;
 mod chunk;
 mod coalesce;
@@ -24,6 +22,7 @@ mod metrics;
 mod query;
 mod rebuild;
 mod row;
+mod search;
 mod sled_store;
 mod source;
 mod state;
@@ -37,40 +36,42 @@ use futures::future::BoxFuture;
 use tokio::sync::{mpsc, oneshot};
 
 pub use metrics::{Cause, IndexMetrics};
-pub use query::{Kind, Page, Query, QueryFault};
+pub use query::{Kind, Page, Query, QueryError};
 pub use row::{Row, RowState};
 pub use sled_store::SledOpener;
 pub use source::{SaleActors, Source};
-pub use store::{Batch, IndexStore, MemoryStore, Opener, StoreFault};
+pub use store::{Batch, IndexStore, MemoryStore, Opener, StoreError};
 pub use worker::Worker;
 
-/// Time between two drains: what is placed and confirmed between them is written once.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{QueryError as QueryFault, StoreError as StoreFault};
+
+/// The interval between reads of the change feed. A hold that is placed and confirmed within it is written once.
 pub const TICK: Duration = Duration::from_millis(50);
 pub(crate) const TICKS_PER_S: u64 = 20;
-/// Searches that may wait.
+/// The maximum number of queued searches.
 const QUERIES_MAX: usize = 64;
 
-/// What can be set.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Orders and holds written per second at most.
+    /// The maximum number of orders and holds written per second.
     pub rows_per_s_max: u32,
 }
 
-pub(crate) struct Ask {
+pub(crate) struct SearchRequest {
     pub query: Query,
-    pub reply: oneshot::Sender<Result<Page, QueryFault>>,
+    pub reply: oneshot::Sender<Result<Page, QueryError>>,
 }
 
-/// The way to search. Cheap to clone; the worker ends when the last one is gone.
+/// A handle for searching the index. It is cheap to clone, and the worker stops when the last one is dropped.
 #[derive(Clone)]
 pub struct Index {
-    queries: mpsc::Sender<Ask>,
+    queries: mpsc::Sender<SearchRequest>,
 }
 
 impl Index {
-    /// Starts the index: `run` is given the worker, which blocks while it writes and so belongs on a
-    /// thread of its own (`Lanes::run`). To be called in a tokio runtime, which only ticks.
+    /// Starts the index. `run` receives the worker, which blocks on writes and therefore needs its own thread. Must be
+    /// called in a Tokio runtime, which runs only the ticker.
     pub fn start(
         config: Config,
         opener: Box<dyn Opener>,
@@ -86,8 +87,8 @@ impl Index {
         index
     }
 
-    /// The two halves, for a caller that keeps time itself: each message of `ticks` says how many
-    /// have passed since the one before.
+    /// Creates a handle and its worker, for a caller that supplies the clock. Each message on `ticks` is the number of
+    /// ticks since the previous one.
     pub fn with_ticks(
         config: Config,
         opener: Box<dyn Opener>,
@@ -96,36 +97,36 @@ impl Index {
         metrics: IndexMetrics,
         ticks: mpsc::Receiver<u64>,
     ) -> (Index, Worker) {
-        let (queries, asked) = mpsc::channel(QUERIES_MAX);
-        let worker = Worker::new(config, opener, source, feed, metrics, ticks, asked);
+        let (queries, requests) = mpsc::channel(QUERIES_MAX);
+        let worker = Worker::new(config, opener, source, feed, metrics, ticks, requests);
         (Index { queries }, worker)
     }
 
-    /// One page of what matches.
-    pub async fn search(&self, query: Query) -> Result<Page, QueryFault> {
-        let (reply, answer) = oneshot::channel();
-        let ask = Ask { query, reply };
+    /// Returns one page of matching rows.
+    pub async fn search(&self, query: Query) -> Result<Page, QueryError> {
+        let (reply, response) = oneshot::channel();
+        let request = SearchRequest { query, reply };
         self.queries
-            .try_send(ask)
-            .map_err(|refused| match refused {
-                mpsc::error::TrySendError::Full(_) => QueryFault::Busy,
-                mpsc::error::TrySendError::Closed(_) => QueryFault::Stopped,
+            .try_send(request)
+            .map_err(|error| match error {
+                mpsc::error::TrySendError::Full(_) => QueryError::Busy,
+                mpsc::error::TrySendError::Closed(_) => QueryError::Stopped,
             })?;
-        answer.await.unwrap_or(Err(QueryFault::Stopped))
+        response.await.unwrap_or(Err(QueryError::Stopped))
     }
 }
 
-/// Ticks until the worker is gone. One that is busy is told later how many it slept through; it may
-/// not write more for them.
-async fn tick(to: mpsc::Sender<u64>) {
+/// Sends ticks until the worker stops. A busy worker later learns how many it missed, but gets no write budget for
+/// them.
+async fn tick(ticker: mpsc::Sender<u64>) {
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    let mut passed = 0;
+    let mut elapsed = 0;
     loop {
         interval.tick().await;
-        passed += 1;
-        match to.try_send(passed) {
-            Ok(()) => passed = 0,
+        elapsed += 1;
+        match ticker.try_send(elapsed) {
+            Ok(()) => elapsed = 0,
             Err(mpsc::error::TrySendError::Full(_)) => {}
             Err(mpsc::error::TrySendError::Closed(_)) => return,
         }

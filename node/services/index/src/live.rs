@@ -1,7 +1,8 @@
-//! The live holds: in memory, because each is looked up once more before long; on disk as pages of
-//! what came and went since, in sequence. Pages of which most is gone are written anew, the oldest
-//! first. Everything goes into the caller's batch; should that fail, the whole store is thrown
-//! away, and with it this.
+//! The live holds. They are kept in memory, because each one is soon looked up again.
+//!
+//! On disk they are a log of insertions and removals, divided into pages. When most entries are obsolete, the oldest
+//! pages are compacted. All writes go into the caller's batch. If it fails, the store and this state are both
+//! discarded.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
@@ -12,32 +13,32 @@ use super::archive::damaged;
 use super::chunk::take;
 use super::keys;
 use super::row::{Row, RowState};
-use super::store::{Batch, IndexStore, StoreFault};
+use super::store::{Batch, IndexStore, StoreError};
 
-/// Entries of a page: some 40 KB. Tests have few holds and want many pages.
+/// The number of entries in a page, which takes about 40 KB. Tests use a small number to get many pages.
 const PAGE_ENTRIES: usize = if cfg!(test) { 4 } else { 512 };
-/// Entries that may be on disk beside two for each live hold.
+/// Compaction starts when the log exceeds two entries per live hold by this many.
 const SLACK_ENTRIES: usize = if cfg!(test) { 8 } else { 8_192 };
 
-/// By sale and hold.
+/// A sale ID and a hold ID.
 type Key = (u64, u128);
 
 #[derive(Default)]
 pub(super) struct Live {
-    holds: BTreeMap<Key, Held>,
+    holds: BTreeMap<Key, LiveHold>,
     pages: VecDeque<Page>,
     next_number: u64,
-    /// Of all pages.
+    /// The total number of entries in all pages.
     entries: usize,
 }
 
-/// What of a hold's row is not in its key or known of every live hold.
+/// The fields of a hold's row that are neither in its key nor the same for all live holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Held {
+struct LiveHold {
     buyer: BuyerId,
     at_ms: u64,
     deadline_ms: u64,
-    /// Where its newest entry is.
+    /// The page that has the hold's newest entry.
     page: u64,
     partner: PartnerId,
     seats: u32,
@@ -50,34 +51,34 @@ struct Page {
     entries: usize,
 }
 
-/// What a page says of a hold.
+/// An entry in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Entry {
-    Came(Row),
-    Went(Key),
+    Insert(Row),
+    Remove(Key),
 }
 
 impl Live {
-    pub fn open(store: &dyn IndexStore) -> Result<Live, StoreFault> {
+    pub fn open(store: &dyn IndexStore) -> Result<Live, StoreError> {
         let mut live = Live::default();
-        let mut sound = true;
-        let end = keys::behind(keys::LIVE);
+        let mut is_valid = true;
+        let end = keys::prefix_end(keys::LIVE);
         store.scan(keys::LIVE, end.as_deref(), &mut |key, value| {
             match (keys::number(key), decode(value)) {
                 (Some(number), Some(entries)) => live.replay(number, &entries),
-                _ => sound = false,
+                _ => is_valid = false,
             }
-            sound
+            is_valid
         })?;
-        match sound {
-            true => Ok(live),
-            false => Err(damaged()),
-        }
+        if is_valid { Ok(live) } else { Err(damaged()) }
     }
 
     fn replay(&mut self, number: u64, entries: &[Entry]) {
         for entry in entries {
-            self.take_note(number, entry);
+            match entry {
+                Entry::Insert(row) => self.holds.insert(key(row), LiveHold::from_row(row, number)),
+                Entry::Remove(key) => self.holds.remove(key),
+            };
         }
         self.next_number = number + 1;
         self.entries += entries.len();
@@ -87,23 +88,12 @@ impl Live {
         });
     }
 
-    fn take_note(&mut self, page: u64, entry: &Entry) {
-        match entry {
-            Entry::Came(row) => {
-                self.holds.insert(key(row), Held::of(row, page));
-            }
-            Entry::Went(key) => {
-                self.holds.remove(key);
-            }
-        }
-    }
-
     pub fn get(&self, sale: u64, hold: u128) -> Option<Row> {
         let key = (sale, hold);
         self.holds.get(&key).map(|held| held.row(key))
     }
 
-    /// All of one sale, or of all sales.
+    /// Returns the live holds of one sale, or of all sales.
     pub fn rows(&self, sale: Option<SaleId>) -> impl Iterator<Item = Row> {
         let (from, to) = match sale {
             Some(SaleId(sale)) => ((sale, 0), Bound::Included((sale, u128::MAX))),
@@ -113,29 +103,29 @@ impl Live {
         range.map(|(key, held)| held.row(*key))
     }
 
-    /// What came and went in one drain: a hold that went may have come again.
+    /// Logs removals and then insertions. A hold may appear in both.
     pub fn write(
         &mut self,
         store: &dyn IndexStore,
-        went: Vec<Key>,
-        came: &[Row],
+        removed: Vec<Key>,
+        inserted: &[Row],
         batch: &mut Batch,
-    ) -> Result<(), StoreFault> {
-        let went = went.into_iter().map(Entry::Went);
-        let came = came.iter().copied().map(Entry::Came);
-        self.append(went.chain(came).collect(), batch);
+    ) -> Result<(), StoreError> {
+        let removed = removed.into_iter().map(Entry::Remove);
+        let inserted = inserted.iter().copied().map(Entry::Insert);
+        self.append(removed.chain(inserted).collect(), batch);
         while self.entries > 2 * self.holds.len() + SLACK_ENTRIES {
-            self.clean(store, batch)?;
+            self.compact(store, batch)?;
         }
         Ok(())
     }
 
-    /// Lets up to `max` holds of a sale go; how many there were.
+    /// Removes up to `max` holds of a sale, and returns how many it removed.
     pub fn clear(&mut self, sale: SaleId, max: usize, batch: &mut Batch) -> usize {
         let held = self.rows(Some(sale)).take(max);
-        let went: Vec<Entry> = held.map(|row| Entry::Went(key(&row))).collect();
-        let cleared = went.len();
-        self.append(went, batch);
+        let removed: Vec<Entry> = held.map(|row| Entry::Remove(key(&row))).collect();
+        let cleared = removed.len();
+        self.append(removed, batch);
         cleared
     }
 
@@ -146,35 +136,35 @@ impl Live {
         }
     }
 
-    /// The oldest page goes. What of it lives is written again; that something went needs to be
-    /// said no more, because whatever it ended was in this page or before.
-    fn clean(&mut self, store: &dyn IndexStore, batch: &mut Batch) -> Result<(), StoreFault> {
+    /// Deletes the oldest page, and appends its current insertions again. Its removals can be dropped, because they
+    /// only refer to this page or earlier ones.
+    fn compact(&mut self, store: &dyn IndexStore, batch: &mut Batch) -> Result<(), StoreError> {
         let Some(page) = self.pages.pop_front() else {
             return Ok(());
         };
         self.entries -= page.entries;
-        let name = keys::live(page.number);
-        // A page of this very batch is not in the store yet.
-        let written = batch
+        let page_key = keys::live(page.number);
+        // A page that this batch wrote is not in the store yet.
+        let in_batch = batch
             .writes
             .iter()
-            .find(|(key, value)| *key == name && value.is_some())
+            .find(|(key, value)| *key == page_key && value.is_some())
             .and_then(|(_, value)| value.clone());
-        let bytes = match written {
+        let bytes = match in_batch {
             Some(bytes) => Some(bytes),
-            None => store.get(&name)?,
+            None => store.get(&page_key)?,
         };
         let entries = bytes.and_then(|bytes| decode(&bytes)).ok_or_else(damaged)?;
-        batch.remove(name);
-        let lives = entries.into_iter().filter(|entry| match entry {
-            Entry::Came(row) => {
+        batch.remove(page_key);
+        let current = entries.into_iter().filter(|entry| match entry {
+            Entry::Insert(row) => {
                 let held = self.holds.get(&key(row));
                 held.is_some_and(|held| held.page == page.number)
             }
-            Entry::Went(_) => false,
+            Entry::Remove(_) => false,
         });
-        let lives: Vec<Entry> = lives.collect();
-        self.append(lives, batch);
+        let current: Vec<Entry> = current.collect();
+        self.append(current, batch);
         Ok(())
     }
 }
@@ -183,9 +173,9 @@ fn key(row: &Row) -> Key {
     (row.sale.0, row.hold.0)
 }
 
-impl Held {
-    fn of(row: &Row, page: u64) -> Held {
-        Held {
+impl LiveHold {
+    fn from_row(row: &Row, page: u64) -> LiveHold {
+        LiveHold {
             buyer: row.buyer,
             at_ms: row.at_ms,
             deadline_ms: row.deadline_ms,
@@ -197,45 +187,36 @@ impl Held {
     }
 
     fn row(&self, (sale, hold): Key) -> Row {
-        let Held {
-            buyer,
-            at_ms,
-            deadline_ms,
-            page: _,
-            partner,
-            seats,
-            channel,
-        } = *self;
         Row {
             sale: SaleId(sale),
-            at_ms,
+            at_ms: self.at_ms,
             hold: HoldId(hold),
             order: None,
             state: RowState::Held,
-            partner,
-            channel,
-            buyer,
-            seats,
-            held_at_ms: at_ms,
-            deadline_ms,
+            partner: self.partner,
+            channel: self.channel,
+            buyer: self.buyer,
+            seats: self.seats,
+            held_at_ms: self.at_ms,
+            deadline_ms: self.deadline_ms,
         }
     }
 }
 
-const CAME: u8 = 1;
-const WENT: u8 = 2;
+const INSERT: u8 = 1;
+const REMOVE: u8 = 2;
 
 fn encode(entries: &[Entry]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(entries.len() * 71);
     for entry in entries {
         let (kind, (sale, hold)) = match entry {
-            Entry::Came(row) => (CAME, key(row)),
-            Entry::Went(key) => (WENT, *key),
+            Entry::Insert(row) => (INSERT, key(row)),
+            Entry::Remove(key) => (REMOVE, *key),
         };
         bytes.push(kind);
         bytes.extend(sale.to_le_bytes());
         bytes.extend(hold.to_le_bytes());
-        if let Entry::Came(row) = entry {
+        if let Entry::Insert(row) = entry {
             bytes.extend(row.at_ms.to_le_bytes());
             bytes.extend(row.deadline_ms.to_le_bytes());
             bytes.extend(row.buyer.0.to_le_bytes());
@@ -247,7 +228,7 @@ fn encode(entries: &[Entry]) -> Vec<u8> {
     bytes
 }
 
-/// `None` for bytes that are no page: a damaged store.
+/// Returns `None` if the bytes are corrupt.
 fn decode(mut bytes: &[u8]) -> Option<Vec<Entry>> {
     let mut entries = Vec::new();
     let bytes = &mut bytes;
@@ -258,8 +239,8 @@ fn decode(mut bytes: &[u8]) -> Option<Vec<Entry>> {
             u128::from_le_bytes(take(bytes)?),
         );
         entries.push(match kind {
-            CAME => {
-                let held = Held {
+            INSERT => {
+                let held = LiveHold {
                     at_ms: u64::from_le_bytes(take(bytes)?),
                     deadline_ms: u64::from_le_bytes(take(bytes)?),
                     buyer: BuyerId(u128::from_le_bytes(take(bytes)?)),
@@ -268,9 +249,9 @@ fn decode(mut bytes: &[u8]) -> Option<Vec<Entry>> {
                     channel: ChannelId(u16::from_le_bytes(take(bytes)?)),
                     page: 0,
                 };
-                Entry::Came(held.row(key))
+                Entry::Insert(held.row(key))
             }
-            WENT => Entry::Went(key),
+            REMOVE => Entry::Remove(key),
             _ => return None,
         });
     }
@@ -285,7 +266,7 @@ mod tests {
     use super::*;
 
     fn row(sale: u64, hold: u8, seats: u32) -> Row {
-        let held = Held {
+        let held = LiveHold {
             buyer: BuyerId(7),
             at_ms: 1,
             deadline_ms: 2,
@@ -299,18 +280,18 @@ mod tests {
 
     fn pages(store: &MemoryStore) -> usize {
         let mut count = 0;
-        let end = keys::behind(keys::LIVE);
-        let counted = store.scan(keys::LIVE, end.as_deref(), &mut |_, _| {
+        let end = keys::prefix_end(keys::LIVE);
+        let result = store.scan(keys::LIVE, end.as_deref(), &mut |_, _| {
             count += 1;
             true
         });
-        counted.expect("memory reads");
+        result.unwrap();
         count
     }
 
     proptest! {
         #[test]
-        fn what_lives_is_what_came_and_did_not_go(
+        fn live_holds_match_a_plain_map(
             drains in prop::collection::vec(
                 (
                     prop::collection::vec((0..2_u64, 0..20_u8), 0..8),
@@ -322,36 +303,36 @@ mod tests {
             let mut store = MemoryStore::default();
             let mut live = Live::default();
             let mut naive: BTreeMap<Key, Row> = BTreeMap::new();
-            for (number, (went, came)) in drains.into_iter().enumerate() {
-                let went: Vec<Key> = went.into_iter().map(|(sale, hold)| (sale, hold.into())).collect();
-                let came: Vec<Row> = came
+            for (number, (removed, inserted)) in drains.into_iter().enumerate() {
+                let removed: Vec<Key> = removed.into_iter().map(|(sale, hold)| (sale, hold.into())).collect();
+                let inserted: Vec<Row> = inserted
                     .into_iter()
                     .map(|(sale, hold)| row(sale, hold, number as u32))
                     .collect();
-                for key in &went {
+                for key in &removed {
                     naive.remove(key);
                 }
-                naive.extend(came.iter().map(|row| (key(row), *row)));
+                naive.extend(inserted.iter().map(|row| (key(row), *row)));
                 let mut batch = Batch::default();
-                live.write(&store, went, &came, &mut batch).expect("memory writes");
-                store.apply(batch).expect("memory writes");
+                live.write(&store, removed, &inserted, &mut batch).unwrap();
+                store.apply(batch).unwrap();
                 prop_assert!(live.entries <= 2 * naive.len() + SLACK_ENTRIES);
                 prop_assert_eq!(pages(&store), live.pages.len());
-                let opened = Live::open(&store).expect("a sound store");
+                let opened = Live::open(&store).unwrap();
                 for live in [&live, &opened] {
                     let all: Vec<Row> = live.rows(None).collect();
                     let expected: Vec<Row> = naive.values().copied().collect();
                     prop_assert_eq!(all, expected);
-                    let of_one = live.rows(Some(SaleId(1))).count();
-                    prop_assert_eq!(of_one, naive.keys().filter(|(sale, _)| *sale == 1).count());
+                    let count = live.rows(Some(SaleId(1))).count();
+                    prop_assert_eq!(count, naive.keys().filter(|(sale, _)| *sale == 1).count());
                 }
             }
         }
     }
 
     #[test]
-    fn bytes_that_are_no_page_are_damage() {
-        let page = encode(&[Entry::Came(row(1, 2, 3)), Entry::Went((1, 2))]);
+    fn truncated_page_fails_to_decode() {
+        let page = encode(&[Entry::Insert(row(1, 2, 3)), Entry::Remove((1, 2))]);
         assert_eq!(decode(&page).map(|entries| entries.len()), Some(2));
         assert_eq!(decode(&page[1..]), None);
         assert_eq!(decode(&page[..page.len() - 1]), None);

@@ -1,23 +1,23 @@
-//! What the index tells about itself.
+//! The Prometheus metrics of the search index.
 
 use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 
-/// Why rows were thrown away and taken again.
+/// The reason why rows were discarded and rebuilt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// The store did not open, failed, panicked, or held what cannot be.
+    /// The store could not be opened, failed, panicked or was corrupt.
     Store,
     /// Another version of the index wrote the store.
     Format,
     /// The sale was not in the index yet.
     New,
-    /// The feed left changes of the sale out.
+    /// The feed dropped some of the sale's changes.
     Gap,
-    /// The changes did not fit the rows.
+    /// The changes were inconsistent with the stored rows.
     Misfit,
-    /// The rows covered a revision the sale does not have.
+    /// The index was at a later revision than the sale.
     Ahead,
-    /// The sale moved on without its changes: a snapshot was installed.
+    /// The sale advanced without sending its changes, because a snapshot was installed.
     Behind,
 }
 
@@ -93,11 +93,11 @@ impl IndexMetrics {
         Ok(metrics)
     }
 
-    pub(super) fn throw_away(&self, cause: Cause) {
+    pub(super) fn count_rebuild(&self, cause: Cause) {
         self.rebuilds.with_label_values(&[cause.label()]).inc();
     }
 
-    pub(super) fn write(&self, changes: usize, rows: usize) {
+    pub(super) fn count_write(&self, changes: usize, rows: usize) {
         self.changes.inc_by(changes as u64);
         self.rows.inc_by(rows as u64);
     }
@@ -114,7 +114,7 @@ impl IndexMetrics {
         self.up.set(i64::from(usable));
     }
 
-    /// For tests and the demo's report.
+    /// Returns the number of rebuilds with this cause, for tests and the demo's report.
     pub fn rebuilds(&self, cause: Cause) -> u64 {
         self.rebuilds.with_label_values(&[cause.label()]).get()
     }

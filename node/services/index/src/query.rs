@@ -1,4 +1,4 @@
-//! What can be asked, and what comes back.
+//! Index queries, their result pages and their errors.
 
 use std::collections::BTreeSet;
 
@@ -10,48 +10,47 @@ use super::row::{Row, RowState};
 pub enum Kind {
     #[default]
     Orders,
-    /// Also those that became orders.
+    /// All holds, including those that became orders.
     Holds,
 }
 
-/// All that is given must match.
+/// A search. A row must match every filter that is set.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Query {
     pub kind: Kind,
     pub event: Option<SaleId>,
-    /// The events that the caller may know of; `None` is all.
+    /// The events that the caller may see. `None` allows all.
     pub among: Option<BTreeSet<SaleId>>,
     pub partner: Option<PartnerId>,
     pub buyer: Option<BuyerId>,
-    /// Empty: any.
+    /// An empty list matches every state.
     pub states: Vec<RowState>,
-    /// Of the order or the hold.
+    /// An order ID or a hold ID.
     pub id: Option<u128>,
-    /// Order placed (for a hold without one: hold placed) at or after, Unix milliseconds.
+    /// The inclusive lower bound on [`Row::at_ms`].
     pub from_ms: Option<u64>,
-    /// Before.
+    /// The exclusive upper bound.
     pub to_ms: Option<u64>,
     /// Skips all but roughly this many of the newest rows. Only the first page needs it.
     pub newest: Option<usize>,
-    /// Rows of a page: at most 1,000; 0 is 100.
+    /// The page size, up to 1,000. 0 selects the default of 100.
     pub limit: usize,
-    /// From the page before.
+    /// The `next_page_token` of the previous page.
     pub page_token: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Page {
-    /// In sequence of time.
+    /// The matching rows, oldest first.
     pub rows: Vec<Row>,
-    /// There may be more behind it. A page may have few rows or none and still have one, when
-    /// much had to be looked at.
+    /// Set if there may be more rows. A short or empty page can have a token if the search reached its scan limit.
     pub next_page_token: Option<String>,
-    /// Sales of this node that the index does not cover at the moment; at least 1 while changes of a rush wait.
+    /// The number of this node's sales that are not currently indexed. At least 1 while heavy load delays indexing.
     pub sales_missing: usize,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum QueryFault {
+pub enum QueryError {
     #[error("too many searches are waiting; try again")]
     Busy,
     #[error("this node's index has stopped. Use another node")]
@@ -69,13 +68,11 @@ pub(super) const LIMIT_DEFAULT: usize = 100;
 pub(super) const LIMIT_MAX: usize = 1_000;
 
 impl Query {
-    pub(super) fn matches_but_state(&self, row: &Row) -> bool {
+    pub(super) fn matches_except_state(&self, row: &Row) -> bool {
+        let allowed = self.among.as_ref();
         (self.kind == Kind::Holds || row.order.is_some())
             && self.event.is_none_or(|event| event == row.sale)
-            && self
-                .among
-                .as_ref()
-                .is_none_or(|among| among.contains(&row.sale))
+            && allowed.is_none_or(|sales| sales.contains(&row.sale))
             && self.partner.is_none_or(|partner| partner == row.partner)
             && self.buyer.is_none_or(|buyer| buyer == row.buyer)
             && self.from_ms.is_none_or(|from| from <= row.at_ms)

@@ -1,6 +1,7 @@
-//! One sale taken anew: its old rows go, what it holds now comes, in steps that leave time for
-//! the other sales. Until the last step the sale has no watermark, so a crash in between starts it
-//! again.
+//! Rebuilds one sale's rows from a snapshot of its holds and orders.
+//!
+//! The work is done in small steps, so that other sales are still indexed meanwhile. The sale has no watermark (the
+//! record of how far it is indexed) until the last step, so a crash restarts the rebuild.
 
 use std::sync::Arc;
 
@@ -9,32 +10,31 @@ use domain::change::Change;
 use domain::ids::SaleId;
 use domain::order::OrderState;
 
-use super::chunk::Filed;
+use super::chunk::StoredRow;
 use super::row::{Row, RowState};
-use super::state::{Cover, IndexState};
-use super::store::StoreFault;
+use super::state::{IndexState, Watermark};
+use super::store::StoreError;
 
-/// Rows of one step.
+/// The number of rows removed or written in one step.
 const STEP_ROWS: usize = 2_000;
-/// Changes that may wait until the rows are there.
+/// The maximum number of changes to buffer during a rebuild.
 const WAITING_CHANGES_MAX: usize = 200_000;
 
 pub(super) struct Rebuild {
     pub sale: SaleId,
     pub started_tick: u64,
-    /// Changes that came since, in sequence.
+    /// The changes that have arrived since the rebuild started, in order.
     pub waiting: Vec<Arc<[Change]>>,
     waiting_changes: usize,
-    /// `None`: the sale is gone, its rows only go.
+    /// The snapshot's revision. `None` if the sale has left this node, in which case its rows are only removed.
     revision: Option<u64>,
     epoch: u32,
     cleared: bool,
     rows: std::vec::IntoIter<Row>,
 }
 
-/// How far a step got.
+/// The result of a step, with the number of rows that it removed or wrote.
 pub(super) enum Progress {
-    /// So many rows were touched, and there are more.
     More(usize),
     Done(usize),
 }
@@ -45,10 +45,10 @@ impl Rebuild {
         sale: SaleId,
         bookings: Option<Bookings>,
         started_tick: u64,
-    ) -> Result<Rebuild, StoreFault> {
-        let epoch = index.begin(sale)?;
-        let revision = bookings.as_ref().map(|taken| taken.revision.0);
-        let rows = bookings.map_or(Vec::new(), |taken| rows(sale, &taken));
+    ) -> Result<Rebuild, StoreError> {
+        let epoch = index.begin_rebuild(sale)?;
+        let revision = bookings.as_ref().map(|it| it.revision.0);
+        let rows = bookings.map_or(Vec::new(), |it| rows(sale, &it));
         Ok(Rebuild {
             sale,
             started_tick,
@@ -61,26 +61,26 @@ impl Rebuild {
         })
     }
 
-    /// False when more wait than the rebuild is worth.
-    pub fn wait(&mut self, changes: Arc<[Change]>) -> bool {
+    /// Buffers changes. Returns false if the buffer is over its limit, and the rebuild should start again.
+    pub fn buffer(&mut self, changes: Arc<[Change]>) -> bool {
         self.waiting_changes += changes.len();
         self.waiting.push(changes);
         self.waiting_changes <= WAITING_CHANGES_MAX
     }
 
-    pub fn step(&mut self, index: &mut IndexState) -> Result<Progress, StoreFault> {
+    pub fn step(&mut self, index: &mut IndexState) -> Result<Progress, StoreError> {
         if !self.cleared {
             let cleared = index.clear(self.sale, STEP_ROWS)?;
             self.cleared = cleared < STEP_ROWS;
             return Ok(Progress::More(cleared));
         }
         let epoch = self.epoch;
-        let file = |row| Filed {
+        let stamp = |row| StoredRow {
             row,
             epoch,
             reopened: 0,
         };
-        let rows: Vec<Filed> = self.rows.by_ref().take(STEP_ROWS).map(file).collect();
+        let rows: Vec<StoredRow> = self.rows.by_ref().take(STEP_ROWS).map(stamp).collect();
         let written = rows.len();
         if written > 0 {
             index.add(rows)?;
@@ -89,23 +89,22 @@ impl Rebuild {
             return Ok(Progress::More(written));
         }
         if let Some(revision) = self.revision {
-            let cover = Cover {
+            let watermark = Watermark {
                 revision,
                 epoch,
-                ..Cover::default()
+                ..Watermark::default()
             };
-            index.finish(self.sale, cover)?;
+            index.finish_rebuild(self.sale, watermark)?;
         }
         Ok(Progress::Done(written))
     }
 
-    /// Whether there was a sale to take.
-    pub fn is_here(&self) -> bool {
+    pub fn sale_exists(&self) -> bool {
         self.revision.is_some()
     }
 }
 
-/// The rows of what is alive: the active holds and all orders.
+/// Returns the rows for all orders and live holds.
 fn rows(sale: SaleId, bookings: &Bookings) -> Vec<Row> {
     let orders = bookings.orders.iter().map(|order| Row {
         sale,
@@ -136,6 +135,6 @@ fn rows(sale: SaleId, bookings: &Bookings) -> Vec<Row> {
         held_at_ms: hold.placed_at_ms,
         deadline_ms: hold.deadline_ms,
     });
-    // Holds last: a hold's id may have been used by an order's hold before.
+    // Holds come last, because a live hold may reuse the hold ID of an earlier order.
     orders.chain(holds).collect()
 }

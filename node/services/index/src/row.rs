@@ -1,4 +1,4 @@
-//! One row: a hold from its placing to its end, or the order it became.
+//! A row of the index, which represents a hold or the order that it became.
 
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
 
@@ -25,11 +25,11 @@ impl RowState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Row {
     pub sale: SaleId,
-    /// When the hold was placed or the order confirmed, log time in Unix milliseconds: what rows
-    /// are in sequence by.
+    /// When the order was confirmed, or else when the hold was placed, in Unix milliseconds of log time. Rows are
+    /// sorted by it.
     pub at_ms: u64,
     pub hold: HoldId,
-    /// Of an order.
+    /// Set once the hold has become an order.
     pub order: Option<OrderId>,
     pub state: RowState,
     pub partner: PartnerId,
@@ -43,13 +43,13 @@ pub struct Row {
 }
 
 impl Row {
-    /// Of the order, else of the hold.
+    /// Returns the order ID, or the hold ID if there is no order.
     pub(super) fn id(&self) -> u128 {
         self.order.map_or(self.hold.0, |order| order.0)
     }
 
-    pub(super) fn place(&self) -> Place {
-        Place {
+    pub(super) fn sort_key(&self) -> SortKey {
+        SortKey {
             at_ms: self.at_ms,
             sale: self.sale.0,
             id: self.id(),
@@ -57,15 +57,15 @@ impl Row {
     }
 }
 
-/// Where a row stands: in time, then by sale and id.
+/// The sort order of rows: by time, then by sale and ID.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Place {
+pub(super) struct SortKey {
     pub at_ms: u64,
     pub sale: u64,
     pub id: u128,
 }
 
-impl Place {
+impl SortKey {
     pub fn to_bytes(self) -> [u8; 32] {
         let mut bytes = [0; 32];
         bytes[..8].copy_from_slice(&self.at_ms.to_be_bytes());
@@ -74,10 +74,10 @@ impl Place {
         bytes
     }
 
-    pub fn from_bytes(bytes: &[u8]) -> Option<Place> {
+    pub fn from_bytes(bytes: &[u8]) -> Option<SortKey> {
         let (at_ms, rest) = bytes.split_first_chunk()?;
         let (sale, rest) = rest.split_first_chunk()?;
-        Some(Place {
+        Some(SortKey {
             at_ms: u64::from_be_bytes(*at_ms),
             sale: u64::from_be_bytes(*sale),
             id: u128::from_be_bytes(rest.try_into().ok()?),

@@ -1,4 +1,4 @@
-//! Where the index takes whole sales from: the sale actors of this node.
+//! The interface through which the index reads whole sales, and its implementation for this node's sale actors.
 
 use std::sync::Arc;
 
@@ -6,17 +6,17 @@ use actors::sale::Bookings;
 use async_trait::async_trait;
 use domain::ids::{Revision, SaleId};
 
-/// The sales of this node. The waiting of these calls must not need a runtime around it.
+/// The sales of this node. The returned futures must work without a Tokio runtime.
 #[async_trait]
 pub trait Source: Send + Sync + 'static {
-    /// Sales with a replica here, once the node has caught up with what it knows to be committed;
-    /// `None` before that.
+    /// Returns the sales with a local replica, or `None` until the node has applied all entries that it knows to be
+    /// committed.
     fn sales(&self) -> Option<Vec<SaleId>>;
-    /// `None` when the sale is not here or frozen.
+    /// Returns `None` if the sale is frozen or not on this node.
     async fn revision(&self, sale: SaleId) -> Option<Revision>;
     async fn bookings(&self, sale: SaleId) -> Option<Bookings>;
 
-    /// Returns whether the sales need the processors, so that nothing is to be written.
+    /// Returns whether the sales are under heavy load. The index then pauses its writes to leave them the CPU.
     fn is_rushed(&self) -> bool {
         false
     }

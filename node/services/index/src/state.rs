@@ -1,32 +1,35 @@
-//! All the index knows, on top of a store: how far each sale is covered, live holds, chunks of what
-//! has ended. Writes whole drains and parts of sales taken anew; `answer` reads it.
+//! The index's state on top of a store: each sale's watermark, the live holds, and the archive of orders and ended
+//! holds.
+//!
+//! Archived rows are not deleted individually. They become *stale* when their counters no longer match the sale's
+//! watermark, and a background *sweep* later compacts their chunks.
 
 use std::collections::{BTreeMap, HashMap};
 
 use domain::ids::SaleId;
 
 use super::archive::{Archive, damaged};
-use super::chunk::Filed;
-use super::coalesce::Folded;
+use super::chunk::StoredRow;
+use super::coalesce::Writes;
 use super::keys;
 use super::live::Live;
 use super::row::{Row, RowState};
-use super::store::{Batch, IndexStore, StoreFault};
+use super::store::{Batch, IndexStore, StoreError};
 
-/// How far a sale is covered.
+/// Records how far a sale is indexed. A sale without a watermark is hidden from searches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Cover {
+pub(super) struct Watermark {
     /// Everything up to this revision is in the index.
     pub revision: u64,
-    /// Rows filed in another epoch are dead: the sale was taken anew.
+    /// Identifies the sale's latest rebuild. Rows with another epoch are stale.
     pub epoch: u32,
-    /// Orders filed before the sale was last reopened are dead.
+    /// Counts the resets of the sale. Orders that were stored with another count are stale.
     pub reopened: u32,
-    /// Orders cancelled or partly returned after they were filed.
+    /// The number of cancellations and partial refunds of orders that were already stored.
     pub cancellations: u64,
 }
 
-impl Cover {
+impl Watermark {
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = self.revision.to_le_bytes().to_vec();
         bytes.extend(self.epoch.to_le_bytes());
@@ -35,11 +38,11 @@ impl Cover {
         bytes
     }
 
-    fn decode(bytes: &[u8]) -> Option<Cover> {
+    fn decode(bytes: &[u8]) -> Option<Watermark> {
         let (revision, rest) = bytes.split_first_chunk()?;
         let (epoch, rest) = rest.split_first_chunk()?;
         let (reopened, rest) = rest.split_first_chunk()?;
-        Some(Cover {
+        Some(Watermark {
             revision: u64::from_le_bytes(*revision),
             epoch: u32::from_le_bytes(*epoch),
             reopened: u32::from_le_bytes(*reopened),
@@ -52,21 +55,21 @@ pub(super) struct IndexState {
     pub store: Box<dyn IndexStore>,
     pub archive: Archive,
     pub live: Live,
-    covers: HashMap<u64, Cover>,
+    watermarks: HashMap<u64, Watermark>,
     next_epoch: u32,
-    /// Sales that the store still takes for covered.
-    uncovered: Vec<SaleId>,
-    /// The next chunk to be swept; `None` while nothing died since the last round.
+    /// The sales whose watermark was removed from memory, but may still be in the store.
+    invalidated: Vec<SaleId>,
+    /// The next chunk to sweep, or `None` if no rows have become stale since the last pass.
     sweep_from: Option<u64>,
-    /// Something died behind the sweep.
+    /// Whether rows became stale during the current pass.
     sweep_again: bool,
 }
 
 impl IndexState {
-    /// `None` when another version wrote the store.
-    pub fn open(mut store: Box<dyn IndexStore>) -> Result<Option<IndexState>, StoreFault> {
-        match store.get(keys::STAMP)? {
-            Some(written) if written == keys::FORMAT => {}
+    /// Loads the state. Returns `None` if the store has another format version.
+    pub fn open(mut store: Box<dyn IndexStore>) -> Result<Option<IndexState>, StoreError> {
+        match store.get(keys::FORMAT_KEY)? {
+            Some(format) if format == keys::FORMAT => {}
             Some(_) => return Ok(None),
             None => {
                 let mut empty = true;
@@ -78,7 +81,7 @@ impl IndexState {
                     return Ok(None);
                 }
                 let mut batch = Batch::default();
-                batch.put(keys::STAMP.to_vec(), keys::FORMAT.to_vec());
+                batch.put(keys::FORMAT_KEY.to_vec(), keys::FORMAT.to_vec());
                 store.apply(batch)?;
             }
         }
@@ -89,44 +92,46 @@ impl IndexState {
         Ok(Some(IndexState {
             archive: Archive::open(&*store)?,
             live: Live::open(&*store)?,
-            covers: covers(&*store)?,
+            watermarks: load_watermarks(&*store)?,
             store,
             next_epoch,
-            uncovered: Vec::new(),
-            // Who knows how far the last sweep got.
+            invalidated: Vec::new(),
+            // The progress of the last sweep is not stored.
             sweep_from: Some(0),
             sweep_again: false,
         }))
     }
 
-    pub fn cover(&self, sale: SaleId) -> Option<Cover> {
-        self.covers.get(&sale.0).copied()
+    pub fn watermark(&self, sale: SaleId) -> Option<Watermark> {
+        self.watermarks.get(&sale.0).copied()
     }
 
-    pub fn covered_sales(&self) -> impl Iterator<Item = u64> {
-        self.covers.keys().copied()
+    pub fn indexed_sales(&self) -> impl Iterator<Item = u64> {
+        self.watermarks.keys().copied()
     }
 
-    /// Nothing of the sale is found any more, until it was taken anew.
-    pub fn uncover(&mut self, sale: SaleId) {
-        if self.covers.remove(&sale.0).is_some() {
-            self.uncovered.push(sale);
-            self.rows_died();
+    /// Hides a sale from searches until it has been rebuilt.
+    pub fn invalidate(&mut self, sale: SaleId) {
+        if self.watermarks.remove(&sale.0).is_some() {
+            self.invalidated.push(sale);
+            self.schedule_sweep();
         }
     }
 
-    fn rows_died(&mut self) {
+    fn schedule_sweep(&mut self) {
         self.sweep_again = self.sweep_from.is_some();
         self.sweep_from = self.sweep_from.or(Some(0));
     }
 
-    pub fn lives(&self, filed: &Filed) -> bool {
-        lives(&self.covers, filed)
+    pub fn is_current(&self, stored: &StoredRow) -> bool {
+        is_current(&self.watermarks, stored)
     }
 
-    /// Gives a row that was filed the state and the seats that it has by now.
-    pub fn amend(&self, row: &mut Row) -> Result<(), StoreFault> {
-        let cancellations = self.cover(row.sale).map_or(0, |cover| cover.cancellations);
+    /// Applies later cancellations and partial refunds to a stored row.
+    pub fn amend(&self, row: &mut Row) -> Result<(), StoreError> {
+        let cancellations = self
+            .watermark(row.sale)
+            .map_or(0, |watermark| watermark.cancellations);
         let Some(order) = row.order.filter(|_| cancellations > 0) else {
             return Ok(());
         };
@@ -140,54 +145,53 @@ impl IndexState {
         Ok(())
     }
 
-    /// Writes a drain.
-    pub fn write(&mut self, folded: Folded) -> Result<(), StoreFault> {
-        let Folded {
+    /// Stores coalesced changes in one batch.
+    pub fn write(&mut self, writes: Writes) -> Result<(), StoreError> {
+        let Writes {
             mut batch,
-            filed,
+            archived,
             ended,
             live,
-            covers,
+            watermarks,
             reopened,
             rows: _,
-        } = folded;
+        } = writes;
         self.live.write(&*self.store, ended, &live, &mut batch)?;
-        self.archive.file(filed, &mut batch);
-        for (sale, cover) in &covers {
-            batch.put(keys::cover(*sale), cover.encode());
+        self.archive.insert(archived, &mut batch);
+        for (sale, watermark) in &watermarks {
+            batch.put(keys::watermark(*sale), watermark.encode());
         }
         if reopened {
-            self.rows_died();
+            self.schedule_sweep();
         }
-        self.covers.extend(covers);
-        match batch.is_empty() {
-            true => Ok(()),
-            false => self.store.apply(batch),
+        self.watermarks.extend(watermarks);
+        if batch.is_empty() {
+            Ok(())
+        } else {
+            self.store.apply(batch)
         }
     }
 
-    /// The sale is about to be taken anew, in the epoch that comes back.
-    pub fn begin(&mut self, sale: SaleId) -> Result<u32, StoreFault> {
-        self.uncover(sale);
+    /// Invalidates a sale, and returns the epoch for its new rows.
+    pub fn begin_rebuild(&mut self, sale: SaleId) -> Result<u32, StoreError> {
+        self.invalidate(sale);
         let epoch = self.next_epoch;
         self.next_epoch = self.next_epoch.wrapping_add(1);
         let mut batch = Batch::default();
-        batch.remove(keys::cover(sale.0));
-        batch.put(
-            keys::NEXT_EPOCH.to_vec(),
-            self.next_epoch.to_le_bytes().to_vec(),
-        );
+        batch.remove(keys::watermark(sale.0));
+        let next = self.next_epoch.to_le_bytes().to_vec();
+        batch.put(keys::NEXT_EPOCH.to_vec(), next);
         self.store.apply(batch)?;
         Ok(epoch)
     }
 
     /// Removes up to `max` live holds and cancellations of the sale.
-    pub fn clear(&mut self, sale: SaleId, max: usize) -> Result<usize, StoreFault> {
+    pub fn clear(&mut self, sale: SaleId, max: usize) -> Result<usize, StoreError> {
         let mut batch = Batch::default();
         let mut cleared = self.live.clear(sale, max, &mut batch);
         if cleared < max {
             let prefix = keys::cancellations(sale.0);
-            let end = keys::behind(&prefix);
+            let end = keys::prefix_end(&prefix);
             self.store.scan(&prefix, end.as_deref(), &mut |key, _| {
                 batch.remove(key.to_vec());
                 cleared += 1;
@@ -198,28 +202,27 @@ impl IndexState {
         Ok(cleared)
     }
 
-    /// Adds rows of a sale that is being taken anew.
-    pub fn add(&mut self, rows: Vec<Filed>) -> Result<(), StoreFault> {
+    /// Adds rows of a sale that is being rebuilt.
+    pub fn add(&mut self, rows: Vec<StoredRow>) -> Result<(), StoreError> {
         let mut batch = Batch::default();
-        let held = rows.iter().map(|filed| filed.row);
+        let held = rows.iter().map(|stored| stored.row);
         let held: Vec<Row> = held.filter(|row| row.state == RowState::Held).collect();
         self.live
             .write(&*self.store, Vec::new(), &held, &mut batch)?;
-        self.archive.file(rows, &mut batch);
+        self.archive.insert(rows, &mut batch);
         self.store.apply(batch)
     }
 
-    /// From here on the sale is found.
-    pub fn finish(&mut self, sale: SaleId, cover: Cover) -> Result<(), StoreFault> {
+    /// Stores the sale's watermark, which makes it searchable.
+    pub fn finish_rebuild(&mut self, sale: SaleId, watermark: Watermark) -> Result<(), StoreError> {
         let mut batch = Batch::default();
-        batch.put(keys::cover(sale.0), cover.encode());
-        self.covers.insert(sale.0, cover);
+        batch.put(keys::watermark(sale.0), watermark.encode());
+        self.watermarks.insert(sale.0, watermark);
         self.store.apply(batch)
     }
 
-    /// Looks at one chunk, and throws it away when most of it is dead. False when there is nothing
-    /// to do until more dies.
-    pub fn sweep(&mut self) -> Result<bool, StoreFault> {
+    /// Examines one chunk, and compacts it if most of its rows are stale. Returns false if there is nothing to sweep.
+    pub fn sweep(&mut self) -> Result<bool, StoreError> {
         let Some(from) = self.sweep_from else {
             return Ok(false);
         };
@@ -231,45 +234,49 @@ impl IndexState {
         };
         self.sweep_from = Some(number + 1);
         let mut batch = Batch::default();
-        // What is thrown away must not be taken for covered after a restart.
-        for sale in self.uncovered.drain(..) {
-            if !self.covers.contains_key(&sale.0) {
-                batch.remove(keys::cover(sale.0));
+        // A sale whose rows are deleted here must not appear to be indexed after a restart.
+        for sale in self.invalidated.drain(..) {
+            if !self.watermarks.contains_key(&sale.0) {
+                batch.remove(keys::watermark(sale.0));
             }
         }
-        let covers = &self.covers;
-        let lives = |filed: &Filed| lives(covers, filed);
+        let watermarks = &self.watermarks;
+        let is_current = |stored: &StoredRow| is_current(watermarks, stored);
         self.archive
-            .sweep(&*self.store, number, lives, &mut batch)?;
-        match batch.is_empty() {
-            true => Ok(true),
-            false => self.store.apply(batch).map(|()| true),
+            .sweep(&*self.store, number, is_current, &mut batch)?;
+        if batch.is_empty() {
+            Ok(true)
+        } else {
+            self.store.apply(batch).map(|()| true)
         }
     }
 }
 
-fn lives(covers: &HashMap<u64, Cover>, filed: &Filed) -> bool {
-    covers.get(&filed.row.sale.0).is_some_and(|cover| {
-        let forgotten = filed.row.order.is_some() && filed.reopened != cover.reopened;
-        filed.epoch == cover.epoch && !forgotten
+fn is_current(watermarks: &HashMap<u64, Watermark>, stored: &StoredRow) -> bool {
+    watermarks.get(&stored.row.sale.0).is_some_and(|watermark| {
+        let was_reset = stored.row.order.is_some() && stored.reopened != watermark.reopened;
+        stored.epoch == watermark.epoch && !was_reset
     })
 }
 
-fn covers(store: &dyn IndexStore) -> Result<HashMap<u64, Cover>, StoreFault> {
-    let (mut covers, mut sound) = (HashMap::new(), true);
-    let end = keys::behind(keys::COVERS);
-    store.scan(keys::COVERS, end.as_deref(), &mut |key, value| {
-        match (keys::number(key), Cover::decode(value)) {
-            (Some(sale), Some(cover)) => sound = covers.insert(sale, cover).is_none(),
-            _ => sound = false,
+fn load_watermarks(store: &dyn IndexStore) -> Result<HashMap<u64, Watermark>, StoreError> {
+    let (mut watermarks, mut is_valid) = (HashMap::new(), true);
+    let end = keys::prefix_end(keys::WATERMARKS);
+    store.scan(keys::WATERMARKS, end.as_deref(), &mut |key, value| {
+        match (keys::number(key), Watermark::decode(value)) {
+            (Some(sale), Some(watermark)) => {
+                is_valid = watermarks.insert(sale, watermark).is_none()
+            }
+            _ => is_valid = false,
         }
-        sound
+        is_valid
     })?;
-    match sound {
-        true => Ok(covers),
-        false => Err(damaged()),
+    if is_valid {
+        Ok(watermarks)
+    } else {
+        Err(damaged())
     }
 }
 
-/// By sale.
-pub(super) type Covers = BTreeMap<u64, Cover>;
+/// Watermarks by sale ID.
+pub(super) type Watermarks = BTreeMap<u64, Watermark>;

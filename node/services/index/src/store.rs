@@ -1,9 +1,9 @@
-//! What the index needs of a store, and the one in memory that stands beside sled in tests.
+//! The key-value store interface of the index, and an in-memory implementation for tests.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-/// Changes that become visible together. Later ones win over earlier ones of the same key.
+/// Writes that are applied atomically. The last write to a key wins.
 #[derive(Clone, Debug, Default)]
 pub struct Batch {
     pub(super) writes: Vec<(Vec<u8>, Option<Vec<u8>>)>,
@@ -23,28 +23,28 @@ impl Batch {
     }
 }
 
-/// The store cannot be trusted any more: throw it away.
+/// A failure after which the store must be discarded.
 #[derive(Debug, thiserror::Error)]
 #[error("the index store failed: {0}")]
-pub struct StoreFault(pub String);
+pub struct StoreError(pub String);
 
-/// Takes a key and a value; false ends the scan.
-pub type Each<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> bool;
+/// A scan callback. It receives a key and a value, and returns false to stop.
+pub type Visitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> bool;
 
-/// A map with keys in sequence. All calls are made by one thread and may block.
+/// An ordered map. All calls come from one thread, and may block.
 pub trait IndexStore: Send {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreFault>;
-    /// All or nothing.
-    fn apply(&mut self, batch: Batch) -> Result<(), StoreFault>;
-    /// From `from` on, below `end` (`None`: to the end).
-    fn scan(&self, from: &[u8], end: Option<&[u8]>, each: Each<'_>) -> Result<(), StoreFault>;
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError>;
+    /// Applies the batch atomically.
+    fn apply(&mut self, batch: Batch) -> Result<(), StoreError>;
+    /// Visits the keys in `from..end` in order. `None` means no upper bound.
+    fn scan(&self, from: &[u8], end: Option<&[u8]>, visit: Visitor<'_>) -> Result<(), StoreError>;
 }
 
-/// Opens the store, or a new and empty one in its place.
+/// Opens a store, or replaces it with an empty one.
 pub trait Opener: Send {
-    fn open(&mut self) -> Result<Box<dyn IndexStore>, StoreFault>;
-    /// Deletes what is there first. The store that was open has been dropped.
-    fn renew(&mut self) -> Result<Box<dyn IndexStore>, StoreFault>;
+    fn open(&mut self) -> Result<Box<dyn IndexStore>, StoreError>;
+    /// Deletes the store and opens an empty one. The caller must have dropped the old store.
+    fn renew(&mut self) -> Result<Box<dyn IndexStore>, StoreError>;
 }
 
 #[derive(Clone, Debug, Default)]
@@ -53,11 +53,11 @@ pub struct MemoryStore {
 }
 
 impl IndexStore for MemoryStore {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreFault> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
         Ok(self.map.get(key).cloned())
     }
 
-    fn apply(&mut self, batch: Batch) -> Result<(), StoreFault> {
+    fn apply(&mut self, batch: Batch) -> Result<(), StoreError> {
         for (key, value) in batch.writes {
             match value {
                 Some(value) => self.map.insert(key, value),
@@ -67,14 +67,14 @@ impl IndexStore for MemoryStore {
         Ok(())
     }
 
-    fn scan(&self, from: &[u8], end: Option<&[u8]>, each: Each<'_>) -> Result<(), StoreFault> {
+    fn scan(&self, from: &[u8], end: Option<&[u8]>, visit: Visitor<'_>) -> Result<(), StoreError> {
         if end.is_some_and(|end| end <= from) {
             return Ok(());
         }
         let end = end.map_or(Bound::Unbounded, Bound::Excluded);
         let range = self.map.range::<[u8], _>((Bound::Included(from), end));
         for (key, value) in range {
-            if !each(key, value) {
+            if !visit(key, value) {
                 break;
             }
         }
@@ -84,11 +84,11 @@ impl IndexStore for MemoryStore {
 
 /// Opens an empty store every time.
 impl Opener for MemoryStore {
-    fn open(&mut self) -> Result<Box<dyn IndexStore>, StoreFault> {
+    fn open(&mut self) -> Result<Box<dyn IndexStore>, StoreError> {
         Ok(Box::new(MemoryStore::default()))
     }
 
-    fn renew(&mut self) -> Result<Box<dyn IndexStore>, StoreFault> {
+    fn renew(&mut self) -> Result<Box<dyn IndexStore>, StoreError> {
         self.open()
     }
 }

@@ -1,7 +1,7 @@
-//! The index against real sales, against a naive reading of the same facts, and against sled.
-//! Everything is driven by ticks; random tests print what repeats them.
+//! Tests the index with real sales, against a naive model, and on sled. Manual ticks drive the worker, and property
+//! tests print the input that reproduces a failure.
 
-mod driven;
+mod mock_sales;
 mod model;
 mod stores;
-mod town;
+mod worker;

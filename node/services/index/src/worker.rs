@@ -1,5 +1,5 @@
-//! The index's one thread: drains the feed at every tick, rebuilds what is in doubt, answers
-//! searches. It keeps time by ticks alone, so that a test or a simulation can drive it.
+//! The index's worker thread. On each tick it drains the change feed and rebuilds invalidated sales, and between ticks
+//! it serves searches. Ticks are its only clock, so a test or a simulation can drive it.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -8,63 +8,63 @@ use actors::feed::FeedItem;
 use domain::ids::SaleId;
 use tokio::sync::mpsc;
 
-use super::answer::{self, AnswerFault};
-use super::coalesce::{Drain, Step};
+use super::coalesce::{Drain, Outcome};
 use super::metrics::Cause;
-use super::query::{Page, Query, QueryFault};
+use super::query::{Page, Query, QueryError};
 use super::rebuild::{Progress, Rebuild};
+use super::search::{self, SearchError};
 use super::source::Source;
 use super::state::IndexState;
-use super::store::{Opener, StoreFault};
-use super::{Ask, Config, IndexMetrics, TICKS_PER_S};
+use super::store::{Opener, StoreError};
+use super::{Config, IndexMetrics, SearchRequest, TICKS_PER_S};
 
-/// Operators filter log lines by it.
+/// Operators' log filters depend on this name.
 const LOG_TARGET: &str = "onsale::index::worker";
 
-/// Changes folded into one batch, about.
+/// The approximate maximum number of changes in one batch.
 const DRAIN_CHANGES: usize = 40_000;
-/// A drain writes a watermark for each sale it touched: after one of so many there is a tick's pause.
-const COVERS_PER_TICK: usize = 100;
+/// A drain writes a watermark for each sale that it touched. The next drain waits one tick per this many.
+const WATERMARKS_PER_TICK: usize = 100;
 const PAUSE_TICKS_MAX: u64 = TICKS_PER_S / 2;
-/// After this many changes of a few sales, the next drain waits. Most rows then go straight into full chunks, instead
-/// of being written twice. The batches of more sales could fill the feed meanwhile.
+/// After this many changes from a few sales, the next drain waits. Most rows then go straight into full chunks instead
+/// of being written twice. With more sales there is no such wait, because their batches could fill the feed.
 pub(super) const BUSY_CHANGES: usize = 512;
 const BUSY_SALES_MAX: usize = 8;
 const BUSY_PAUSE_TICKS: u64 = 4;
-/// Time for the changes of a rush to be passed on, before an empty feed means that none is left.
+/// After heavy load, delayed changes need this long to arrive. Only then does an empty feed mean that none are left.
 const AFTER_RUSH_TICKS: u64 = 3;
 /// How often revisions are compared, and for how many sales at a time.
 const COMPARE_TICKS: u64 = 2 * TICKS_PER_S;
 const COMPARED_MAX: usize = 500;
-/// A sale is taken anew at most this often, and more rarely the longer it took.
+/// The minimum backoff between two rebuilds of a sale.
 const REBUILD_TICKS_MIN: u64 = TICKS_PER_S;
-const REBUILD_SHARE: u64 = 4;
-/// One that is in doubt again soon after is given twice as long each time, up to this.
+/// The backoff is this many times the duration of the last rebuild.
+const BACKOFF_FACTOR: u64 = 4;
+/// The backoff doubles each time that a sale is invalidated soon after a rebuild, up to this limit.
 const REBUILD_TICKS_MAX: u64 = 60 * TICKS_PER_S;
-/// Sales, most of them small or new, taken anew in one tick.
+/// The maximum number of rebuilds in one tick. Most rebuilt sales are small or new.
 const REBUILDS_PER_TICK: usize = 64;
-/// Chunks looked at for dead rows in one tick, when there may be any.
+/// The maximum number of chunks that are checked for stale rows in one tick.
 const SWEEPS_PER_TICK: usize = 8;
-/// How long a store that cannot be renewed is left alone.
+/// How long to wait before trying again to recreate the store.
 const RENEW_TICKS: u64 = 30 * TICKS_PER_S;
 
 pub struct Worker {
     opener: Box<dyn Opener>,
-    /// `None` while it cannot even be renewed.
+    /// `None` while the store can be neither opened nor recreated.
     index: Option<IndexState>,
     source: Arc<dyn Source>,
     feed: mpsc::Receiver<FeedItem>,
     metrics: IndexMetrics,
     ticks: mpsc::Receiver<u64>,
-    asked: mpsc::Receiver<Ask>,
-    /// Sales to be taken anew, and from which tick on.
-    doubtful: BTreeMap<u64, u64>,
+    requests: mpsc::Receiver<SearchRequest>,
+    /// The sales that need a rebuild, each with the earliest tick at which it may start.
+    rebuild_at: BTreeMap<u64, u64>,
     rebuilding: Option<Rebuild>,
-    /// When sales may be taken anew again.
-    rests: HashMap<u64, Rest>,
-    /// Revisions at the last comparison.
-    compared: HashMap<u64, u64>,
-    compared_last: u64,
+    backoffs: HashMap<u64, Backoff>,
+    /// Each sale's revision at the last comparison.
+    last_revisions: HashMap<u64, u64>,
+    compare_cursor: u64,
     /// Rows that may still be written; negative after a large drain.
     budget: i64,
     rows_per_s_max: i64,
@@ -72,39 +72,39 @@ pub struct Worker {
     renew_tick: u64,
     compare_tick: u64,
     drain_tick: u64,
-    /// The feed was read to its end since revisions were last compared.
+    /// Whether the feed was read to its end since revisions were last compared.
     emptied: bool,
-    /// Changes of a rush may still wait in the feed.
-    has_waited: bool,
+    /// Whether changes that heavy load delayed may still be in the feed.
+    has_backlog: bool,
 }
 
-/// A sale that was taken anew is left alone for a while.
-pub(super) struct Rest {
+/// The delay before a sale may be rebuilt again.
+pub(super) struct Backoff {
     pub until: u64,
     ticks: u64,
-    /// It was in doubt again soon after.
-    is_again: bool,
+    /// Whether the sale was invalidated again soon after its rebuild.
+    should_double: bool,
 }
 
-impl Rest {
-    /// After a rebuild that took `took` ticks and ended at `tick`.
-    pub fn after(last: Option<&Rest>, took: u64, tick: u64) -> Rest {
-        let by_work = took * REBUILD_SHARE;
+impl Backoff {
+    /// Returns the backoff after a rebuild that took `duration` ticks and ended at `tick`.
+    pub fn after(last: Option<&Backoff>, duration: u64, tick: u64) -> Backoff {
+        let base = duration * BACKOFF_FACTOR;
         let ticks = match last {
-            Some(last) if last.is_again => by_work.max(last.ticks * 2),
-            _ => by_work,
+            Some(last) if last.should_double => base.max(last.ticks * 2),
+            _ => base,
         };
         let ticks = ticks.clamp(REBUILD_TICKS_MIN, REBUILD_TICKS_MAX);
-        Rest {
+        Backoff {
             until: tick + ticks,
             ticks,
-            is_again: false,
+            should_double: false,
         }
     }
 
-    /// The sale is in doubt at `tick`.
-    pub fn doubt(&mut self, tick: u64) {
-        self.is_again = tick < self.until + self.ticks;
+    /// Records that the sale was invalidated at `tick`.
+    pub fn on_invalidation(&mut self, tick: u64) {
+        self.should_double = tick < self.until + self.ticks;
     }
 }
 
@@ -116,7 +116,7 @@ impl Worker {
         feed: mpsc::Receiver<FeedItem>,
         metrics: IndexMetrics,
         ticks: mpsc::Receiver<u64>,
-        asked: mpsc::Receiver<Ask>,
+        requests: mpsc::Receiver<SearchRequest>,
     ) -> Worker {
         let rows_per_s_max = i64::from(config.rows_per_s_max.max(1));
         Worker {
@@ -126,12 +126,12 @@ impl Worker {
             feed,
             metrics,
             ticks,
-            asked,
-            doubtful: BTreeMap::new(),
+            requests,
+            rebuild_at: BTreeMap::new(),
             rebuilding: None,
-            rests: HashMap::new(),
-            compared: HashMap::new(),
-            compared_last: 0,
+            backoffs: HashMap::new(),
+            last_revisions: HashMap::new(),
+            compare_cursor: 0,
             budget: rows_per_s_max,
             rows_per_s_max,
             tick: 0,
@@ -139,57 +139,57 @@ impl Worker {
             compare_tick: 0,
             drain_tick: 0,
             emptied: false,
-            has_waited: false,
+            has_backlog: false,
         }
     }
 
-    /// Until nobody ticks or nobody can ask any more.
+    /// Runs until the ticker or the last `Index` handle is dropped.
     pub async fn run(mut self) {
         self.open();
         loop {
             tokio::select! {
                 biased;
-                ask = self.asked.recv() => match ask {
-                    Some(ask) => {
-                        let answer = self.answer(&ask.query);
-                        // Who asked may have given up.
-                        let _ = ask.reply.send(answer);
+                request = self.requests.recv() => match request {
+                    Some(request) => {
+                        let result = self.search(&request.query);
+                        // The caller may have stopped waiting.
+                        let _ = request.reply.send(result);
                     }
                     None => return,
                 },
                 tick = self.ticks.recv() => match tick {
-                    Some(passed) => self.tick(passed).await,
+                    Some(elapsed) => self.tick(elapsed).await,
                     None => return,
                 },
             }
         }
     }
 
-    async fn tick(&mut self, passed: u64) {
-        self.tick += passed;
+    async fn tick(&mut self, elapsed: u64) {
+        self.tick += elapsed;
         let share = (self.rows_per_s_max / TICKS_PER_S as i64).max(1);
         self.budget = (self.budget + share).min(self.rows_per_s_max);
         if self.index.is_none() && self.tick >= self.renew_tick {
             self.renew(Cause::Store, "it was not usable");
         }
         if self.index.is_none() {
-            // The senders must not find the feed full for nothing.
+            // Discard the changes, so that the feed does not fill up needlessly.
             while self.feed.try_recv().is_ok() {}
             return;
         }
-        if let Err(fault) = self.work().await {
-            self.renew(Cause::Store, &fault.0);
+        if let Err(error) = self.work().await {
+            self.renew(Cause::Store, &error.0);
         }
         let rebuilding = usize::from(self.rebuilding.is_some());
         self.metrics
-            .observe_missing(self.doubtful.len() + rebuilding);
+            .observe_missing(self.rebuild_at.len() + rebuilding);
     }
 
-    async fn work(&mut self) -> Result<(), StoreFault> {
+    async fn work(&mut self) -> Result<(), StoreError> {
         if self.source.is_rushed() {
-            // Changes that wait are not lost, so the comparison only measures the lag.
+            // Delayed changes are not lost, so the comparison must only measure the lag.
             self.emptied = false;
-            self.has_waited = true;
+            self.has_backlog = true;
             self.drain_tick = self.tick + AFTER_RUSH_TICKS;
         } else {
             self.write().await?;
@@ -201,7 +201,7 @@ impl Worker {
         Ok(())
     }
 
-    async fn write(&mut self) -> Result<(), StoreFault> {
+    async fn write(&mut self) -> Result<(), StoreError> {
         if self.budget > 0 && self.tick >= self.drain_tick {
             self.drain()?;
         }
@@ -209,7 +209,7 @@ impl Worker {
             self.rebuild().await?;
         }
         if let Some(index) = &mut self.index {
-            // Not out of the budget: it is what makes room after the rebuilds that are.
+            // Sweeps are not charged to the budget, because they free the space of rebuilds that were already charged.
             for _ in 0..SWEEPS_PER_TICK {
                 if !index.sweep()? {
                     break;
@@ -219,89 +219,81 @@ impl Worker {
         Ok(())
     }
 
-    fn drain(&mut self) -> Result<(), StoreFault> {
+    fn drain(&mut self) -> Result<(), StoreError> {
         let Some(index) = &mut self.index else {
             return Ok(());
         };
         let mut drain = Drain::new(index);
-        let mut taken = 0;
-        let mut doubts = Vec::new();
-        while taken < DRAIN_CHANGES {
+        let mut change_count = 0;
+        let mut invalid = Vec::new();
+        while change_count < DRAIN_CHANGES {
             let (sale, changes) = match self.feed.try_recv() {
-                Ok(FeedItem::Changes {
-                    sale,
-                    changes,
-                    room: _,
-                }) => (sale, changes),
+                Ok(FeedItem::Changes { sale, changes, .. }) => (sale, changes),
                 Ok(FeedItem::Gap { sale }) => {
-                    doubts.push((sale, Cause::Gap));
+                    invalid.push((sale, Cause::Gap));
                     continue;
                 }
                 Err(_) => {
                     self.emptied = true;
-                    self.has_waited = false;
+                    self.has_backlog = false;
                     break;
                 }
             };
-            taken += changes.len();
+            change_count += changes.len();
             if let Some(rebuild) = self.rebuilding.as_mut().filter(|r| r.sale == sale) {
-                if !rebuild.wait(changes) {
-                    doubts.push((sale, Cause::Gap));
+                if !rebuild.buffer(changes) {
+                    invalid.push((sale, Cause::Gap));
                 }
                 continue;
             }
-            let doubted = self.doubtful.contains_key(&sale.0)
-                || doubts.iter().any(|(doubted, _)| *doubted == sale);
-            if doubted {
+            let is_invalid =
+                self.rebuild_at.contains_key(&sale.0) || invalid.iter().any(|(it, _)| *it == sale);
+            if is_invalid {
                 continue;
             }
-            if index.cover(sale).is_none() {
-                doubts.push((sale, Cause::New));
-            } else if drain.take(sale, &changes) == Step::Doubt {
-                doubts.push((sale, Cause::Misfit));
+            if index.watermark(sale).is_none() {
+                invalid.push((sale, Cause::New));
+            } else if drain.apply(sale, &changes) == Outcome::Mismatch {
+                invalid.push((sale, Cause::Misfit));
             }
         }
-        let folded = drain.finish()?;
-        self.metrics.write(taken, folded.rows);
-        self.budget -= folded.rows as i64;
-        let pause = if taken >= BUSY_CHANGES && folded.covers.len() <= BUSY_SALES_MAX {
+        let writes = drain.finish()?;
+        self.metrics.count_write(change_count, writes.rows);
+        self.budget -= writes.rows as i64;
+        let pause = if change_count >= BUSY_CHANGES && writes.watermarks.len() <= BUSY_SALES_MAX {
             BUSY_PAUSE_TICKS
         } else {
-            (folded.covers.len() / COVERS_PER_TICK) as u64
+            (writes.watermarks.len() / WATERMARKS_PER_TICK) as u64
         };
-        if taken < DRAIN_CHANGES {
+        if change_count < DRAIN_CHANGES {
             self.drain_tick = self.tick + pause.min(PAUSE_TICKS_MAX);
         }
-        index.write(folded)?;
-        for (sale, cause) in doubts {
-            self.doubt(sale, cause);
+        index.write(writes)?;
+        for (sale, cause) in invalid {
+            self.invalidate(sale, cause);
         }
         Ok(())
     }
 
-    /// The sale is taken anew as soon as it may.
-    fn doubt(&mut self, sale: SaleId, cause: Cause) {
+    /// Hides a sale from searches, and schedules its rebuild for the end of its backoff.
+    fn invalidate(&mut self, sale: SaleId, cause: Cause) {
         if self.rebuilding.as_ref().is_some_and(|r| r.sale == sale) {
             self.end_rebuild();
         }
         if let Some(index) = &mut self.index {
-            index.uncover(sale);
+            index.invalidate(sale);
         }
-        let rest = self.rests.get_mut(&sale.0);
-        let allowed = rest.as_ref().map_or(0, |rest| rest.until);
-        if self
-            .doubtful
-            .insert(sale.0, allowed.max(self.tick))
-            .is_none()
-        {
-            if let Some(rest) = rest {
-                rest.doubt(self.tick);
+        let backoff = self.backoffs.get_mut(&sale.0);
+        let due = backoff.as_ref().map_or(0, |it| it.until).max(self.tick);
+        if self.rebuild_at.insert(sale.0, due).is_none() {
+            if let Some(backoff) = backoff {
+                backoff.on_invalidation(self.tick);
             }
-            self.metrics.throw_away(cause);
+            self.metrics.count_rebuild(cause);
         }
     }
 
-    async fn rebuild(&mut self) -> Result<(), StoreFault> {
+    async fn rebuild(&mut self) -> Result<(), StoreError> {
         for _ in 0..REBUILDS_PER_TICK {
             if self.rebuilding.is_none() && !self.begin_rebuild().await? {
                 return Ok(());
@@ -314,7 +306,7 @@ impl Worker {
                     Progress::More(rows) => self.budget -= rows as i64,
                     Progress::Done(rows) => {
                         self.budget -= rows as i64;
-                        self.rebuilt()?;
+                        self.complete_rebuild()?;
                     }
                 }
             }
@@ -322,97 +314,103 @@ impl Worker {
         Ok(())
     }
 
-    /// False when no sale is due.
-    async fn begin_rebuild(&mut self) -> Result<bool, StoreFault> {
-        let due = self.doubtful.iter().filter(|(_, due)| **due <= self.tick);
+    /// Starts the rebuild that has been due the longest. Returns false if none is due.
+    async fn begin_rebuild(&mut self) -> Result<bool, StoreError> {
+        let due = self.rebuild_at.iter().filter(|(_, due)| **due <= self.tick);
         let Some((sale, _)) = due.min_by_key(|(_, due)| **due) else {
             return Ok(false);
         };
         let sale = SaleId(*sale);
         let bookings = self.source.bookings(sale).await;
-        let here = |sales: Vec<SaleId>| sales.contains(&sale);
-        if bookings.is_none() && self.source.sales().is_none_or(here) {
-            // Frozen, or just arriving: later.
-            self.doubtful.insert(sale.0, self.tick + REBUILD_TICKS_MIN);
+        let is_local = |sales: Vec<SaleId>| sales.contains(&sale);
+        if bookings.is_none() && self.source.sales().is_none_or(is_local) {
+            // The sale is frozen or still arriving on this node, so try again later.
+            self.rebuild_at
+                .insert(sale.0, self.tick + REBUILD_TICKS_MIN);
             return Ok(true);
         }
-        self.doubtful.remove(&sale.0);
+        self.rebuild_at.remove(&sale.0);
         if let Some(index) = &mut self.index {
             self.rebuilding = Some(Rebuild::begin(index, sale, bookings, self.tick)?);
         }
         Ok(true)
     }
 
-    fn rebuilt(&mut self) -> Result<(), StoreFault> {
+    /// Applies the changes that were buffered during the rebuild.
+    fn complete_rebuild(&mut self) -> Result<(), StoreError> {
         let (Some(rebuild), Some(index)) = (self.end_rebuild(), &mut self.index) else {
             return Ok(());
         };
-        if !rebuild.is_here() {
-            self.rests.remove(&rebuild.sale.0);
+        if !rebuild.sale_exists() {
+            self.backoffs.remove(&rebuild.sale.0);
             return Ok(());
         }
         let mut drain = Drain::new(index);
-        let mut doubt = false;
+        let mut mismatch = false;
         for changes in &rebuild.waiting {
-            doubt = doubt || drain.take(rebuild.sale, changes) == Step::Doubt;
+            mismatch = mismatch || drain.apply(rebuild.sale, changes) == Outcome::Mismatch;
         }
-        let folded = drain.finish()?;
-        self.budget -= folded.rows as i64;
-        index.write(folded)?;
-        if doubt {
-            self.doubt(rebuild.sale, Cause::Misfit);
+        let writes = drain.finish()?;
+        self.budget -= writes.rows as i64;
+        index.write(writes)?;
+        if mismatch {
+            self.invalidate(rebuild.sale, Cause::Misfit);
         }
         Ok(())
     }
 
     fn end_rebuild(&mut self) -> Option<Rebuild> {
         let rebuild = self.rebuilding.take()?;
-        let took = self.tick.saturating_sub(rebuild.started_tick);
+        let duration = self.tick.saturating_sub(rebuild.started_tick);
         let sale = rebuild.sale.0;
-        let rest = Rest::after(self.rests.get(&sale), took, self.tick);
-        self.rests.insert(sale, rest);
+        let backoff = Backoff::after(self.backoffs.get(&sale), duration, self.tick);
+        self.backoffs.insert(sale, backoff);
         Some(rebuild)
     }
 
-    /// Compares what is covered with where some of the sales are; forgets sales that left.
+    /// Compares the watermarks of the next batch of sales with their revisions, and removes sales that left the node.
     async fn compare(&mut self) {
         let (Some(mut sales), Some(index)) = (self.source.sales(), &mut self.index) else {
             return;
         };
         sales.sort();
-        let here = |sale: &u64| sales.binary_search(&SaleId(*sale)).is_ok();
-        let left: Vec<u64> = index.covered_sales().filter(|sale| !here(sale)).collect();
-        for sale in left {
-            // Not counted: nothing was wrong with it.
-            index.uncover(SaleId(sale));
-            self.compared.remove(&sale);
-            self.doubtful.insert(sale, self.tick);
+        let is_local = |sale: &u64| sales.binary_search(&SaleId(*sale)).is_ok();
+        let departed: Vec<u64> = index
+            .indexed_sales()
+            .filter(|sale| !is_local(sale))
+            .collect();
+        for sale in departed {
+            // This is not an error, so it does not count as a rebuild in the metrics.
+            index.invalidate(SaleId(sale));
+            self.last_revisions.remove(&sale);
+            self.rebuild_at.insert(sale, self.tick);
         }
-        let from = sales.partition_point(|sale| sale.0 <= self.compared_last);
-        let some: Vec<SaleId> = sales[from..].iter().copied().take(COMPARED_MAX).collect();
-        self.compared_last = match from + some.len() < sales.len() {
-            true => some.last().map_or(0, |sale| sale.0),
-            false => 0,
+        let from = sales.partition_point(|sale| sale.0 <= self.compare_cursor);
+        let batch: Vec<SaleId> = sales[from..].iter().copied().take(COMPARED_MAX).collect();
+        self.compare_cursor = if from + batch.len() < sales.len() {
+            batch.last().map_or(0, |sale| sale.0)
+        } else {
+            0
         };
         let emptied = std::mem::take(&mut self.emptied);
         let mut lag = 0;
-        for sale in some {
-            let known = self.doubtful.contains_key(&sale.0)
+        for sale in batch {
+            let is_invalid = self.rebuild_at.contains_key(&sale.0)
                 || self.rebuilding.as_ref().is_some_and(|r| r.sale == sale);
-            let Some(revision) = self.source.revision(sale).await.filter(|_| !known) else {
+            let Some(revision) = self.source.revision(sale).await.filter(|_| !is_invalid) else {
                 continue;
             };
-            let before = self.compared.insert(sale.0, revision.0);
-            let covered = self.index.as_ref().and_then(|index| index.cover(sale));
-            match covered.map(|cover| cover.revision) {
-                None => self.doubt(sale, Cause::New),
-                Some(covered) if covered > revision.0 => self.doubt(sale, Cause::Ahead),
-                Some(covered) => {
-                    lag += revision.0 - covered;
-                    // All that came was read, and still it is not where the sale was last time.
-                    let stuck = before.is_some_and(|before| covered < before);
+            let before = self.last_revisions.insert(sale.0, revision.0);
+            let watermark = self.index.as_ref().and_then(|index| index.watermark(sale));
+            match watermark.map(|it| it.revision) {
+                None => self.invalidate(sale, Cause::New),
+                Some(indexed) if indexed > revision.0 => self.invalidate(sale, Cause::Ahead),
+                Some(indexed) => {
+                    lag += revision.0 - indexed;
+                    // If the feed was emptied and the index is still behind the previous comparison, changes were lost.
+                    let stuck = before.is_some_and(|before| indexed < before);
                     if stuck && emptied {
-                        self.doubt(sale, Cause::Behind);
+                        self.invalidate(sale, Cause::Behind);
                     }
                 }
             }
@@ -420,23 +418,23 @@ impl Worker {
         self.metrics.observe_lag(lag);
     }
 
-    fn answer(&mut self, query: &Query) -> Result<Page, QueryFault> {
+    fn search(&mut self, query: &Query) -> Result<Page, QueryError> {
         let Some(index) = &self.index else {
-            return Err(QueryFault::Unavailable);
+            return Err(QueryError::Unavailable);
         };
-        match answer::answer(index, query) {
+        match search::run_query(index, query) {
             Ok(mut page) => {
                 let rebuilding = usize::from(self.rebuilding.is_some());
-                page.sales_missing = self.doubtful.len() + rebuilding;
-                if self.has_waited || self.source.is_rushed() {
+                page.sales_missing = self.rebuild_at.len() + rebuilding;
+                if self.has_backlog || self.source.is_rushed() {
                     page.sales_missing = page.sales_missing.max(1);
                 }
                 Ok(page)
             }
-            Err(AnswerFault::Query(fault)) => Err(fault),
-            Err(AnswerFault::Store(fault)) => {
-                self.renew(Cause::Store, &fault.0);
-                Err(QueryFault::Unavailable)
+            Err(SearchError::Query(error)) => Err(error),
+            Err(SearchError::Store(error)) => {
+                self.renew(Cause::Store, &error.0);
+                Err(QueryError::Unavailable)
             }
         }
     }
@@ -448,19 +446,19 @@ impl Worker {
                 self.metrics.observe_store(true);
             }
             Ok(None) => self.renew(Cause::Format, "another version wrote it"),
-            Err(fault) => self.renew(Cause::Store, &fault.0),
+            Err(error) => self.renew(Cause::Store, &error.0),
         }
     }
 
-    /// Throws the whole store away. The comparison that follows finds every sale missing.
+    /// Discards the whole store. The next comparison finds every sale missing, and schedules its rebuild.
     fn renew(&mut self, cause: Cause, why: &str) {
         tracing::warn!(target: LOG_TARGET, why, "discarding and rebuilding the index");
-        self.metrics.throw_away(cause);
-        // sled's folder is locked while it is open.
+        self.metrics.count_rebuild(cause);
+        // Close the store first, because sled locks its directory.
         self.index = None;
         self.rebuilding = None;
-        self.compared.clear();
-        self.rests.clear();
+        self.last_revisions.clear();
+        self.backoffs.clear();
         match self.opener.renew().and_then(IndexState::open) {
             Ok(index) => self.index = index,
             Err(fault) => {

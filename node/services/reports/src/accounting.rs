@@ -7,9 +7,10 @@ use onsale_api::accounting::{AccountingRows, DailyRevenue, Revenue};
 use crate::Kind::{Count, Moment, Money, Text};
 use crate::{About, Cell, Column, EventFacts, Row, Table};
 
+/// A column's name, and the function that computes it.
 type Amount = (&'static str, fn(&Revenue) -> i64);
 
-/// A column for each tax rate stands between these two groups.
+/// The columns before and after those for the individual tax rates.
 const BEFORE_RATES: [Amount; 3] = [
     ("sales", |it| it.sales),
     ("refunds", |it| it.refunds),
@@ -37,7 +38,7 @@ fn tax(revenue: &Revenue) -> i64 {
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Group {
-    /// The start and the ID.
+    /// An event's start time and ID.
     Event(i64, u64),
     Dates(String),
 }
@@ -75,11 +76,8 @@ impl Accounting {
     }
 
     pub fn into_table(self) -> Table {
-        let rates: BTreeSet<u32> = self
-            .rows
-            .values()
-            .flat_map(|(_, sum)| sum.tax.keys().copied())
-            .collect();
+        let sums = self.rows.values().map(|(_, sum)| sum);
+        let rates: BTreeSet<u32> = sums.flat_map(|sum| sum.tax.keys().copied()).collect();
         let mut columns = match self.by {
             AccountingRows::Event => vec![
                 Column::new("event", Text),
@@ -101,23 +99,19 @@ impl Accounting {
         }));
         columns.extend(AFTER_RATES.map(|(name, _)| Column::summed(name, Money)));
 
-        let rows = self
-            .rows
-            .into_iter()
-            .map(|((currency, _), (mut row, sum))| {
-                let decimals = units::currency::exponent(&currency).unwrap_or(0) as u8;
-                let money = |minor| Cell::Money(minor, decimals);
-                row.extend([Cell::Text(currency), Cell::Count(sum.tickets)]);
-                row.extend(BEFORE_RATES.map(|(_, amount)| money(amount(&sum))));
-                row.extend(
-                    rates
-                        .iter()
-                        .map(|rate| money(sum.tax.get(rate).copied().unwrap_or(0))),
-                );
-                row.extend(AFTER_RATES.map(|(_, amount)| money(amount(&sum))));
-                row
-            });
-        Table::new(self.about, &columns, rows.collect())
+        let mut rows = Vec::new();
+        for ((currency, _), (mut row, sum)) in self.rows {
+            let decimals = units::currency::exponent(&currency).unwrap_or(0) as u8;
+            let money = |minor| Cell::Money(minor, decimals);
+            row.extend([Cell::Text(currency), Cell::Count(sum.tickets)]);
+            row.extend(BEFORE_RATES.map(|(_, amount)| money(amount(&sum))));
+            for rate in &rates {
+                row.push(money(sum.tax.get(rate).copied().unwrap_or(0)));
+            }
+            row.extend(AFTER_RATES.map(|(_, amount)| money(amount(&sum))));
+            rows.push(row);
+        }
+        Table::new(self.about, &columns, rows)
     }
 }
 

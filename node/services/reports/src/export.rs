@@ -1,4 +1,4 @@
-//! Writes a table as a file, some rows at a time, and keeps none of them.
+//! Streams a table as CSV, NDJSON or XLSX, without keeping its rows in memory.
 
 use std::io::{self, Write as _};
 
@@ -13,7 +13,7 @@ use crate::{About, Cell, Column, Kind, Row, Table};
 pub struct Export {
     columns: Vec<Column>,
     writer: Writer,
-    /// Written and not yet taken.
+    /// Output that has not been returned yet.
     bytes: Vec<u8>,
 }
 
@@ -24,7 +24,7 @@ enum Writer {
 }
 
 impl Table {
-    /// Adds what the console shows around a report, so that its file can be read alone.
+    /// Adds the context that the console shows around a report, so that the exported file is self-contained.
     pub fn prepare_for(&mut self, format: Format) {
         if format == Format::Xlsx && self.about.report == "settlement" {
             self.label_settlement();
@@ -71,7 +71,7 @@ impl Export {
             Format::Xlsx => Writer::Xlsx(Box::new(Workbook::new(about, columns)?)),
             Format::Ndjson => Writer::Ndjson,
             Format::Csv => {
-                // Without the mark Excel takes UTF-8 for its own code page.
+                // Without a byte order mark, Excel reads the file in the system's code page.
                 let names: Vec<_> = columns.iter().map(|column| &*column.name).collect();
                 write!(bytes, "\u{feff}{}\r\n", names.join(","))?;
                 Writer::Csv
@@ -107,68 +107,64 @@ impl Export {
     }
 }
 
-fn json_line(to: &mut Vec<u8>, columns: &[Column], row: &Row) -> io::Result<()> {
-    for (at, (column, cell)) in columns.iter().zip(row).enumerate() {
-        write!(
-            to,
-            "{}\"{}\":",
-            if at == 0 { '{' } else { ',' },
-            column.name
-        )?;
+fn json_line(out: &mut Vec<u8>, columns: &[Column], row: &Row) -> io::Result<()> {
+    for (index, (column, cell)) in columns.iter().zip(row).enumerate() {
+        let separator = if index == 0 { '{' } else { ',' };
+        write!(out, "{separator}\"{}\":", column.name)?;
         if matches!(cell, Cell::Text(text) if text.contains(is_unsafe)) {
-            to.write_all(safe_json(&serde_json::to_string(cell)?).as_bytes())?;
+            out.write_all(safe_json(&serde_json::to_string(cell)?).as_bytes())?;
         } else {
-            serde_json::to_writer(&mut *to, cell)?;
+            serde_json::to_writer(&mut *out, cell)?;
         }
     }
-    to.write_all(b"}\n")
+    out.write_all(b"}\n")
 }
 
-fn csv_line(to: &mut Vec<u8>, row: &Row) -> io::Result<()> {
-    for (at, cell) in row.iter().enumerate() {
-        if at > 0 {
-            to.push(b',');
+fn csv_line(out: &mut Vec<u8>, row: &Row) -> io::Result<()> {
+    for (index, cell) in row.iter().enumerate() {
+        if index > 0 {
+            out.push(b',');
         }
         match cell {
             Cell::Empty => {}
             Cell::Text(text) if text.is_empty() => {}
-            Cell::Text(text) => csv_text(to, &safe_line(text)),
-            Cell::Count(count) => write!(to, "{count}")?,
-            Cell::Money(minor, decimals) => write!(to, "{}", decimal(*minor, *decimals))?,
-            Cell::Share(share) => write!(to, "{share}")?,
-            Cell::Moment(local) => write!(to, "{local}")?,
+            Cell::Text(text) => csv_text(out, &safe_line(text)),
+            Cell::Count(count) => write!(out, "{count}")?,
+            Cell::Money(minor, decimals) => write!(out, "{}", decimal(*minor, *decimals))?,
+            Cell::Share(share) => write!(out, "{share}")?,
+            Cell::Moment(local) => write!(out, "{local}")?,
         }
     }
-    to.write_all(b"\r\n")
+    out.write_all(b"\r\n")
 }
 
-/// Quotes a text, and puts a tab wherever a spreadsheet could begin a formula: at the start, and behind each semicolon,
-/// where an Excel that splits at semicolons begins a cell in spite of the quotes.
-fn csv_text(to: &mut Vec<u8>, text: &str) {
-    to.push(b'"');
-    let (mut written, mut may_begin) = (0, true);
+/// Quotes a text, and prevents formula injection by inserting a tab before a leading `=`, `+`, `-` or `@`. The same
+/// applies after a semicolon, where some locales of Excel start a new cell despite the quotes.
+fn csv_text(out: &mut Vec<u8>, text: &str) {
+    out.push(b'"');
+    let (mut written, mut at_cell_start) = (0, true);
     for (at, letter) in text.char_indices() {
         let inserted = match letter {
             '"' => Some(b'"'),
-            '=' | '+' | '-' | '@' | '＝' | '＋' | '－' | '＠' if may_begin => Some(b'\t'),
+            '=' | '+' | '-' | '@' | '＝' | '＋' | '－' | '＠' if at_cell_start => Some(b'\t'),
             _ => None,
         };
         if let Some(byte) = inserted {
-            to.extend_from_slice(&text.as_bytes()[written..at]);
-            to.push(byte);
+            out.extend_from_slice(&text.as_bytes()[written..at]);
+            out.push(byte);
             written = at;
         }
-        may_begin = letter == ';' || may_begin && (letter.is_whitespace() || letter == '"');
+        at_cell_start = letter == ';' || at_cell_start && (letter.is_whitespace() || letter == '"');
     }
-    to.extend_from_slice(&text.as_bytes()[written..]);
-    to.push(b'"');
+    out.extend_from_slice(&text.as_bytes()[written..]);
+    out.push(b'"');
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn written(format: Format, names: &[&str]) -> String {
+    fn render(format: Format, names: &[&str]) -> String {
         let columns = [
             Column::new("name", Kind::Text),
             Column::summed("amount", Kind::Money),
@@ -176,19 +172,16 @@ mod tests {
         let mut export = Export::new(format, &About::default(), &columns).unwrap();
         let mut file = Vec::new();
         for name in names {
-            file.extend(
-                export
-                    .write(&[vec![Cell::text(name), Cell::Money(-150, 2)]])
-                    .unwrap(),
-            );
+            let row = vec![Cell::text(name), Cell::Money(-150, 2)];
+            file.extend(export.write(&[row]).unwrap());
         }
         file.extend(export.finish().unwrap());
         String::from_utf8(file).unwrap()
     }
 
     #[test]
-    fn no_text_of_a_csv_file_begins_a_formula_and_numbers_stay_numbers() {
-        let file = written(
+    fn csv_escapes_formulas_but_not_negative_numbers() {
+        let file = render(
             Format::Csv,
             &["=1+1", " @SUM", "a;=2", "Jo \"Q\", 李", "Anne-Marie"],
         );
@@ -196,7 +189,7 @@ mod tests {
             .lines()
             .map(|line| line.trim_end_matches(",-1.50"))
             .collect();
-        let wanted = [
+        let expected = [
             "\u{feff}name,amount",
             "\"\t=1+1\"",
             "\" \t@SUM\"",
@@ -204,21 +197,21 @@ mod tests {
             "\"Jo \"\"Q\"\", 李\"",
             "\"Anne-Marie\"",
         ];
-        assert_eq!(lines, wanted);
-        assert_eq!(written(Format::Csv, &[]), "\u{feff}name,amount\r\n");
+        assert_eq!(lines, expected);
+        assert_eq!(render(Format::Csv, &[]), "\u{feff}name,amount\r\n");
     }
 
     #[test]
-    fn control_characters_reach_no_export_and_hide_no_formula() {
+    fn control_characters_are_neutralised_and_cannot_hide_formulas() {
         let names = ["\u{202e}=1\u{1b}[2J\u{9b}שרה"];
-        assert!(written(Format::Csv, &names).contains("\"\t=1 [2J שרה\""));
-        assert!(written(Format::Ndjson, &names).contains(r"\u202e=1\u001b[2J\u009bשרה"));
+        assert!(render(Format::Csv, &names).contains("\"\t=1 [2J שרה\""));
+        assert!(render(Format::Ndjson, &names).contains(r"\u202e=1\u001b[2J\u009bשרה"));
     }
 
     #[test]
-    fn ndjson_has_texts_as_they_were_typed() {
+    fn ndjson_keeps_text_unchanged() {
         assert_eq!(
-            written(Format::Ndjson, &["=1\n"]),
+            render(Format::Ndjson, &["=1\n"]),
             "{\"name\":\"=1\\n\",\"amount\":\"-1.50\"}\n"
         );
     }

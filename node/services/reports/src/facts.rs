@@ -1,4 +1,5 @@
-//! What reports take from a sale. It is copied in short looks, and worked on while the sale goes on.
+//! The data that reports copy out of a sale. It is copied in short reads and processed elsewhere, so that the sale is
+//! not held up.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use proto::channel::v1::SeatMap;
 
 use crate::Cell;
 
-/// An event at the beginning of a report.
+/// A snapshot of an event, taken when a report starts.
 #[derive(Clone, Default)]
 pub struct EventFacts {
     pub event_id: u64,
@@ -27,38 +28,39 @@ pub struct EventFacts {
     pub map: Arc<SeatMap>,
     pub partners: Arc<BTreeMap<u32, String>>,
     pub revision: u64,
-    /// Cancelled ones included.
+    /// The number of orders, including cancelled ones.
     pub orders: u32,
     /// The times of the first order and of the last.
     pub span_ms: (u64, u64),
-    /// The code and its decimals.
+    /// The currency code and its number of decimal places.
     pub currency: Option<(String, u8)>,
     /// The seats that are not blocked.
     pub sellable: u32,
+    /// The waiting room's visitor counts.
     pub census: Option<Census>,
     pub shares_buyers: bool,
 }
 
 pub struct OrderFacts {
-    /// Counted from 0.
+    /// The order's zero-based number in its event.
     pub number: u32,
     pub order: Order,
     pub priced: Option<Priced>,
-    /// Those that it still has.
+    /// The tickets that have not been returned.
     pub tickets: Vec<TicketFacts>,
-    /// The number of tickets that it had at first.
+    /// The original number of tickets.
     pub issued: u32,
-    /// The passages of each ticket that has any, also of those that went back since.
+    /// The scans by ticket position, including those of tickets that were returned later.
     pub scans: Vec<(u16, Vec<Scan>)>,
     pub is_lease: bool,
-    /// The money that went back.
+    /// The amount refunded.
     pub returned: i64,
     /// The money retained for tickets that were returned or voided.
     pub kept: i64,
     /// The money retained for a discount that related orders have lost. It is in `total`, and not in `kept`.
     pub withheld: i64,
     pub contact: Option<Arc<Envelope>>,
-    /// Empty until `open`, like the names of holders.
+    /// Empty until [`OrderFacts::open`] decrypts it, like the email address and the holders' names.
     pub name: String,
     pub mail: String,
 }
@@ -66,12 +68,12 @@ pub struct OrderFacts {
 pub struct TicketFacts {
     pub number: TicketNumber,
     pub place: SeatRef,
-    /// Its further places: the days of a pass, or the other legs of a trip.
+    /// The ticket's additional seats: the other days of a festival pass, or the other legs of a trip.
     pub also: Vec<SeatRef>,
     /// See `Ticket::last_section`.
     pub last_section: u16,
     pub kind: Option<u16>,
-    /// After discounts, without fees.
+    /// The price after discounts, without fees.
     pub price: Option<i64>,
     pub sealed_holder: Option<Arc<Envelope>>,
     pub holder: String,
@@ -82,7 +84,7 @@ impl EventFacts {
         (self.starts_at_ms != 0).then(|| self.zone.local(self.starts_at_ms))
     }
 
-    /// Fills in what the sale knows.
+    /// Fills in the fields that come from the sale.
     pub fn with_sale(self, sale: &Sale) -> EventFacts {
         let (counts, orders) = (sale.counts(), sale.orders_placed());
         let placed_at = |number| {
@@ -96,7 +98,7 @@ impl EventFacts {
             span_ms: (placed_at(0), placed_at(orders.saturating_sub(1))),
             currency: sale
                 .price_list()
-                .map(|(_, known)| (known.list.currency.clone(), known.list.decimals)),
+                .map(|(_, it)| (it.list.currency.clone(), it.list.decimals)),
             sellable: counts.free + counts.held + counts.sold,
             census: sale.room().map(|room| room.census()),
             shares_buyers: sale.rules().shared_buyers,
@@ -128,15 +130,15 @@ impl EventFacts {
         }
     }
 
-    /// Returns the row in which a place is, if any, and its category.
+    /// Returns a seat's row index, which is `None` in a standing area, and its category.
     pub fn row_and_category(&self, place: SeatRef) -> (Option<usize>, u32) {
         let Some(section) = self.map.sections.get(usize::from(place.section)) else {
             return (None, 0);
         };
         let mut seat = place.seat as usize;
-        for (at, row) in section.rows.iter().enumerate() {
+        for (index, row) in section.rows.iter().enumerate() {
             match row.seats.get(seat) {
-                Some(found) => return (Some(at), found.category),
+                Some(found) => return (Some(index), found.category),
                 None => seat -= row.seats.len(),
             }
         }
@@ -144,7 +146,7 @@ impl EventFacts {
     }
 }
 
-/// Returns how many places each section has, and how many of them are held, blocked and sold.
+/// Returns each section's `[total, held, blocked, sold]` counts.
 pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
     let ones = |plane: Vec<u64>| plane.iter().map(|word| word.count_ones()).sum();
     let planes = (0..=u16::MAX).map_while(|section| sale.planes(section));
@@ -169,41 +171,35 @@ impl OrderFacts {
     pub fn of(sale: &Sale, number: u32) -> Option<OrderFacts> {
         let id = sale.nth_order(number)?;
         let (order, priced, case) = (sale.order(id)?, sale.price_of_order(id), sale.case(id));
-        let has_several = !sale.inventory().passes.is_empty() || sale.inventory().line.is_some();
-        let tickets = sale
-            .tickets(id)
-            .unwrap_or_default()
-            .into_iter()
-            .enumerate()
-            .map(|(at, ticket)| TicketFacts {
-                number: ticket.number,
-                place: ticket.place,
-                also: if has_several {
-                    sale.places_of_ticket(&ticket).split_off(1)
-                } else {
-                    Vec::new()
-                },
-                last_section: ticket.last_section,
-                kind: ticket.kind,
-                price: priced
-                    .as_ref()
-                    .and_then(|priced| Some(priced.price.tickets.get(at)?.price)),
-                sealed_holder: sale.holder(ticket.number).cloned(),
-                holder: String::new(),
-            });
+        let is_multi_seat = !sale.inventory().passes.is_empty() || sale.inventory().line.is_some();
+        let tickets = sale.tickets(id).unwrap_or_default().into_iter();
+        let tickets = tickets.enumerate().map(|(at, ticket)| TicketFacts {
+            number: ticket.number,
+            place: ticket.place,
+            also: if is_multi_seat {
+                sale.places_of_ticket(&ticket).split_off(1)
+            } else {
+                Vec::new()
+            },
+            last_section: ticket.last_section,
+            kind: ticket.kind,
+            price: priced
+                .as_ref()
+                .and_then(|priced| Some(priced.price.tickets.get(at)?.price)),
+            sealed_holder: sale.holder(ticket.number).cloned(),
+            holder: String::new(),
+        });
         let tickets = tickets.collect();
         let issued = sale.issued(id);
         let scans = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
-            let scans = sale
-                .stub(TicketNumber {
-                    order: number,
-                    place,
-                })?
-                .scans
-                .iter();
+            let ticket = TicketNumber {
+                order: number,
+                place,
+            };
+            let scans = sale.ticket_record(ticket)?.scans.iter();
             Some((place, scans.filter(|scan| scan.counts()).cloned().collect()))
         });
-        // An order that was simply cancelled has no case: all of its money went back.
+        // A plain cancellation leaves no after-sale record, and refunds the whole total.
         let cancelled = priced
             .as_ref()
             .filter(|_| order.state == OrderState::Cancelled);
@@ -227,39 +223,32 @@ impl OrderFacts {
         })
     }
 
-    /// Fills in the names and the mail address. Returns whether the order has any.
-    pub fn open(&mut self, sight: &Decryptor) -> Result<bool, Rejection> {
-        let buyer = sight.open(self.contact.as_ref())?;
+    /// Decrypts the names and the email address. Returns whether the order has any personal data.
+    pub fn open(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
+        let buyer = decryptor.open(self.contact.as_ref())?;
         (self.name, self.mail) = (buyer.name, buyer.mail);
         for ticket in &mut self.tickets {
-            ticket.holder = sight.open(ticket.sealed_holder.as_ref())?.name;
+            ticket.holder = decryptor.open(ticket.sealed_holder.as_ref())?.name;
         }
-        Ok(self.contact.is_some()
-            || self
-                .tickets
-                .iter()
-                .any(|ticket| ticket.sealed_holder.is_some()))
+        let mut tickets = self.tickets.iter();
+        Ok(self.contact.is_some() || tickets.any(|ticket| ticket.sealed_holder.is_some()))
     }
 
     pub fn is_paid(&self) -> bool {
         self.order.state == OrderState::Paid
     }
 
-    /// Returns the prices of its tickets, after discounts and without fees.
+    /// Returns the sum of the ticket prices, after discounts and without fees.
     pub fn amount(&self) -> i64 {
-        self.tickets
-            .iter()
-            .filter_map(|ticket| ticket.price)
-            .fold(0, i64::saturating_add)
+        let prices = self.tickets.iter().filter_map(|ticket| ticket.price);
+        prices.fold(0, i64::saturating_add)
     }
 
-    /// Returns what its tickets cost with fees and taxes.
+    /// Returns the order's current total, including fees and taxes.
     pub fn total(&self) -> i64 {
-        self.priced
-            .as_ref()
-            .filter(|_| self.is_paid())
-            .map_or(0, |priced| priced.price.total)
-            .saturating_add(self.withheld)
+        let priced = self.priced.as_ref().filter(|_| self.is_paid());
+        let total = priced.map_or(0, |priced| priced.price.total);
+        total.saturating_add(self.withheld)
     }
 
     pub fn first_entry(&self, ticket: &TicketFacts) -> Option<&Scan> {
@@ -272,12 +261,8 @@ impl OrderFacts {
 
     pub fn type_of(&self, ticket: &TicketFacts) -> &str {
         let kind = || {
-            self.priced
-                .as_ref()?
-                .by
-                .list
-                .types
-                .get(usize::from(ticket.kind?))
+            let types = &self.priced.as_ref()?.by.list.types;
+            types.get(usize::from(ticket.kind?))
         };
         kind().map_or("", |kind| &kind.id)
     }

@@ -1,10 +1,10 @@
-//! The lists of orders and of tickets: a row for each.
+//! The columns and rows of the order list and the ticket list.
 
 use domain::price::Paid;
 use domain::sale::Priced;
 use onsale_api::text::{id_text, key_text};
 use onsale_engine::seat_names::ticket_place;
-use plan::names::{Numbered, named};
+use plan::names::{Numbered, seat_names};
 use tickets::TicketId;
 
 use crate::Kind::{Count, Moment, Money, Text};
@@ -16,8 +16,8 @@ pub enum List {
     Tickets,
 }
 
-/// Ids are texts: a spreadsheet keeps 15 digits of a number.
-const OF_ANY_ROW: [Column; 8] = [
+/// IDs are text, because a spreadsheet keeps only 15 digits of a number.
+const SHARED_COLUMNS: [Column; 8] = [
     Column::new("placed_at", Moment),
     Column::new("zone", Text),
     Column::new("partner", Text),
@@ -28,7 +28,7 @@ const OF_ANY_ROW: [Column; 8] = [
     Column::new("starts_at", Moment),
 ];
 
-const OF_ORDERS: [Column; 10] = [
+const ORDER_COLUMNS: [Column; 10] = [
     Column::new("number", Text),
     Column::new("state", Text),
     Column::new("name", Text),
@@ -41,7 +41,7 @@ const OF_ORDERS: [Column; 10] = [
     Column::summed("returned", Money),
 ];
 
-const OF_TICKETS: [Column; 7] = [
+const TICKET_COLUMNS: [Column; 7] = [
     Column::new("number", Text),
     Column::new("place", Text),
     Column::new("ticket_type", Text),
@@ -51,7 +51,8 @@ const OF_TICKETS: [Column; 7] = [
     Column::summed("price", Money),
 ];
 
-/// These come last, so that the released columns keep their positions. A released ticket row has no JSON numbers.
+/// These come last, so that the released columns keep their positions. Released ticket rows contain no JSON numbers, so
+/// the added columns have none either.
 const ORDER_AMOUNTS: [Column; 3] = [
     Column::summed("discount", Money),
     Column::summed("fees", Money),
@@ -64,8 +65,8 @@ const TICKET_ADDITIONS: [Column; 3] = [
     Column::new("short_number", Text),
 ];
 
-/// A cell of a spreadsheet holds 32,767 characters.
-const RUNS_NAMED_MAX: usize = 50;
+/// Limits the seat ranges listed for an order, because a spreadsheet cell holds at most 32,767 characters.
+const SEAT_RANGES_MAX: usize = 50;
 
 impl List {
     pub fn name(self) -> &'static str {
@@ -77,15 +78,15 @@ impl List {
 
     pub fn columns(self) -> Vec<Column> {
         match self {
-            List::Orders => [&OF_ORDERS[..], &OF_ANY_ROW, &ORDER_AMOUNTS].concat(),
-            List::Tickets => [&OF_TICKETS[..], &OF_ANY_ROW, &TICKET_ADDITIONS].concat(),
+            List::Orders => [&ORDER_COLUMNS[..], &SHARED_COLUMNS, &ORDER_AMOUNTS].concat(),
+            List::Tickets => [&TICKET_COLUMNS[..], &SHARED_COLUMNS, &TICKET_ADDITIONS].concat(),
         }
     }
 
     pub fn add_rows(self, rows: &mut Vec<Row>, event: &EventFacts, facts: &OrderFacts) {
         let order = &facts.order;
-        let ended = |mut row: Row, amounts: &[Cell]| {
-            row.reserve(OF_ANY_ROW.len() + amounts.len());
+        let complete = |mut row: Row, amounts: &[Cell]| {
+            row.reserve(SHARED_COLUMNS.len() + amounts.len());
             row.extend([
                 event.moment(order.placed_at_ms as i64),
                 Cell::text(event.zone.name()),
@@ -106,7 +107,7 @@ impl List {
             let amounts = priced
                 .map_or([0; 3], order_amounts)
                 .map(|amount| event.money(amount));
-            return rows.push(ended(order_cells(event, facts), &amounts));
+            return rows.push(complete(order_cells(event, facts), &amounts));
         }
         let mut discounts = vec![0; facts.tickets.len()];
         for off in priced.iter().flat_map(|priced| &priced.price.off) {
@@ -114,52 +115,31 @@ impl List {
                 *discount += off.amount;
             }
         }
-        rows.extend(
-            facts
-                .tickets
-                .iter()
-                .zip(discounts)
-                .map(|(ticket, discount)| {
-                    let rate = priced
-                        .zip(ticket.kind)
-                        .map(|(priced, kind)| tax_ppm(priced, kind));
-                    let rate = rate.map_or(Cell::Empty, |ppm| Cell::text(f64::from(ppm) / 1e4));
-                    let entry = facts.first_entry(ticket);
-                    ended(
-                        vec![
-                            Cell::Text(TicketId::typed(
-                                event.event_id,
-                                ticket.number,
-                                facts.order.id,
-                            )),
-                            Cell::Text(ticket_place(&event.map, ticket.place, ticket.last_section)),
-                            Cell::text(facts.type_of(ticket)),
-                            Cell::text(&ticket.holder),
-                            Cell::text(&facts.name),
-                            entry.map_or(Cell::Empty, |scan| event.moment(scan.at_ms as i64)),
-                            ticket.price.map_or(Cell::Empty, |price| event.money(price)),
-                        ],
-                        &[
-                            event.money(discount),
-                            rate,
-                            Cell::Text(TicketId::short(ticket.number)),
-                        ],
-                    )
-                }),
-        );
+        for (ticket, discount) in facts.tickets.iter().zip(discounts) {
+            let rate = priced.zip(ticket.kind).map(|(it, kind)| tax_ppm(it, kind));
+            let rate = rate.map_or(Cell::Empty, |ppm| Cell::text(f64::from(ppm) / 1e4));
+            let entry = facts.first_entry(ticket);
+            let row = vec![
+                Cell::Text(TicketId::typed(event.event_id, ticket.number, order.id)),
+                Cell::Text(ticket_place(&event.map, ticket.place, ticket.last_section)),
+                Cell::text(facts.type_of(ticket)),
+                Cell::text(&ticket.holder),
+                Cell::text(&facts.name),
+                entry.map_or(Cell::Empty, |scan| event.moment(scan.at_ms as i64)),
+                ticket.price.map_or(Cell::Empty, |price| event.money(price)),
+            ];
+            let short_number = Cell::Text(TicketId::short(ticket.number));
+            rows.push(complete(row, &[event.money(discount), rate, short_number]));
+        }
     }
 }
 
 fn tax_ppm(priced: &Priced, kind: u16) -> u32 {
-    priced
-        .by
-        .list
-        .types
-        .get(usize::from(kind))
-        .map_or(0, |kind| kind.tax_ppm)
+    let types = &priced.by.list.types;
+    types.get(usize::from(kind)).map_or(0, |kind| kind.tax_ppm)
 }
 
-/// Returns the discount, the fees with their tax, and all tax.
+/// Returns an order's discount, its fees including their tax, and its total tax.
 fn order_amounts(priced: &Priced) -> [i64; 3] {
     let (price, list) = (&priced.price, &priced.by.list);
     let mut tickets: i64 = price.tickets.iter().map(|paid| paid.price).sum();
@@ -177,21 +157,19 @@ fn order_amounts(priced: &Priced) -> [i64; 3] {
 fn order_cells(event: &EventFacts, facts: &OrderFacts) -> Row {
     let (order, runs) = (&facts.order, facts.order.seats.as_slice());
     let names = runs.iter().flat_map(|run| {
-        named(
-            &event.map,
-            Numbered {
-                section: run.section,
-                first: run.first,
-                count: run.count.into(),
-            },
-        )
+        let range = Numbered {
+            section: run.section,
+            first: run.first,
+            count: run.count.into(),
+        };
+        seat_names(&event.map, range)
     });
     let mut names: Vec<String> = names
-        .take(RUNS_NAMED_MAX + 1)
+        .take(SEAT_RANGES_MAX + 1)
         .map(|name| name.to_string())
         .collect();
-    if let Some(beyond) = names.get_mut(RUNS_NAMED_MAX) {
-        *beyond = "…".into();
+    if let Some(excess) = names.get_mut(SEAT_RANGES_MAX) {
+        *excess = "…".into();
     }
     let buyer = (order.buyer.0 != 0)
         .then(|| key_text(order.buyer.0).unwrap_or_else(|| id_text(order.buyer.0)));
@@ -199,7 +177,7 @@ fn order_cells(event: &EventFacts, facts: &OrderFacts) -> Row {
         Cell::text(facts.number + 1),
         Cell::text(match facts.tickets.len() {
             0 => "cancelled",
-            kept if kept < facts.issued as usize => "partly returned",
+            count if count < facts.issued as usize => "partly returned",
             _ => "paid",
         }),
         Cell::text(&facts.name),

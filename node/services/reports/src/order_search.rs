@@ -1,4 +1,5 @@
-//! The one search box of orders: whatever was typed is tried as everything that it could be.
+//! Free-text search of an event's orders. The text is tried as a name, contact detail, number, code, ID, payment
+//! reference and seat.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,23 +15,23 @@ use plan::names::Numbered;
 use proto::channel::v1::SeatMap;
 use tickets::{EventKey, TicketId};
 
-/// No ticket's code is shorter.
-const CODE_LEN_LEAST: usize = 20;
+/// The minimum length of a ticket code.
+const CODE_LEN_MIN: usize = 20;
 
 /// A filter as it applies to one event.
 pub struct OrderSearch {
     filter: Filter,
     /// `None` for a reader without access to personal data.
     person: Option<PersonSearch>,
-    /// The id of an order or a hold, or a buyer's key.
+    /// The text as an order ID, hold ID or buyer key.
     id: Option<u128>,
     seats: Vec<Numbered>,
-    /// The orders that a number, a code or a wristband's ID leads to.
+    /// The orders that match the text as an order number, ticket number, ticket code or wristband ID.
     numbers: BTreeSet<u32>,
 }
 
 impl OrderSearch {
-    /// `map` may be empty unless `Filter::may_name_seats`. Without `master`, nobody is found by name or address.
+    /// `map` is only needed if `Filter::may_name_seats` is true. Without `master`, personal data is not searched.
     pub fn new(
         filter: Filter,
         (event_id, map): (u64, &SeatMap),
@@ -39,15 +40,10 @@ impl OrderSearch {
         now_ms: u64,
     ) -> OrderSearch {
         let text = filter.words.trim();
-        let number = text
-            .trim_start_matches('#')
-            .parse::<u32>()
-            .ok()
-            .and_then(|number| number.checked_sub(1));
-        let secret = sale
-            .ticket_secret()
-            .filter(|_| text.len() >= CODE_LEN_LEAST);
-        let coded =
+        let number = text.trim_start_matches('#').parse::<u32>().ok();
+        let number = number.and_then(|number| number.checked_sub(1));
+        let secret = sale.ticket_secret().filter(|_| text.len() >= CODE_LEN_MIN);
+        let decoded =
             secret.and_then(|secret| EventKey::new(event_id, secret).read(text, now_ms).ok());
         let tickets = units::text::encodings(text)
             .into_iter()
@@ -57,7 +53,7 @@ impl OrderSearch {
             })
             .into_iter()
             .chain(TicketId::find(sale, event_id, text))
-            .chain(coded.map(|said| said.ticket.number));
+            .chain(decoded.map(|code| code.ticket.number));
         OrderSearch {
             person: master.map(|master| PersonSearch::new(master, event_id, text)),
             id: chosen_key("q", text).ok().filter(|id| *id != 0),
@@ -73,36 +69,27 @@ impl OrderSearch {
             && sale.vault().tagged(Tags::UNFOLDED, 0).next().is_some()
     }
 
+    /// Returns whether the order with this zero-based number matches.
     pub fn finds(&self, sale: &Sale, number: u32) -> bool {
-        let Filter {
-            state,
-            partner,
-            placed_ms,
-            ..
-        } = &self.filter;
-        sale.nth_order(number)
-            .and_then(|id| sale.order(id))
-            .is_some_and(|order| {
-                state.is_none_or(|state| state == order.state)
-                    && partner.is_none_or(|partner| partner == order.partner.0)
-                    && placed_ms.contains(&order.placed_at_ms)
-                    && (self.filter.words.trim().is_empty()
-                        || self.numbers.contains(&number)
-                        || self.is_meant(&order)
-                        || self.names_person(sale, number, &order))
-            })
+        let Some(order) = sale.nth_order(number).and_then(|id| sale.order(id)) else {
+            return false;
+        };
+        let filter = &self.filter;
+        filter.state.is_none_or(|state| state == order.state)
+            && filter.partner.is_none_or(|id| id == order.partner.0)
+            && filter.placed_ms.contains(&order.placed_at_ms)
+            && (filter.words.trim().is_empty()
+                || self.numbers.contains(&number)
+                || self.matches_id_or_seat(&order)
+                || self.matches_person(sale, number, &order))
     }
 
-    fn names_person(&self, sale: &Sale, number: u32, order: &Order) -> bool {
+    fn matches_person(&self, sale: &Sale, number: u32, order: &Order) -> bool {
         let Some(person) = &self.person else {
             return false;
         };
-        let seats: usize = order
-            .seats
-            .as_slice()
-            .iter()
-            .map(|run| usize::from(run.count))
-            .sum();
+        let runs = order.seats.as_slice().iter();
+        let seats: usize = runs.map(|run| usize::from(run.count)).sum();
         let returned = sale.case(order.id).map_or(0, |case| case.gone.len());
         let places = (0..=u16::MAX).take(seats + returned);
         let holders = places.filter_map(|place| {
@@ -115,21 +102,19 @@ impl OrderSearch {
         people.any(|envelope| person.finds(envelope))
     }
 
-    fn is_meant(&self, order: &Order) -> bool {
-        let has_seat = |asked: &Numbered| {
+    fn matches_id_or_seat(&self, order: &Order) -> bool {
+        let has_seat = |range: &Numbered| {
             let mut runs = order.seats.as_slice().iter();
             runs.any(|run| {
-                run.section == asked.section
-                    && run.first < asked.first + asked.count
-                    && asked.first < run.first + u32::from(run.count)
+                run.section == range.section
+                    && run.first < range.first + range.count
+                    && range.first < run.first + u32::from(run.count)
             })
         };
-        self.id
-            .is_some_and(|id| [order.id.0, order.hold.0, order.buyer.0].contains(&id))
-            || order
-                .payment
-                .as_bytes()
-                .eq_ignore_ascii_case(self.filter.words.trim().as_bytes())
+        let ids = [order.id.0, order.hold.0, order.buyer.0];
+        let text = self.filter.words.trim().as_bytes();
+        self.id.is_some_and(|id| ids.contains(&id))
+            || order.payment.as_bytes().eq_ignore_ascii_case(text)
             || self.seats.iter().any(has_seat)
     }
 }

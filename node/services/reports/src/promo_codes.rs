@@ -24,7 +24,8 @@ pub const COLUMNS: [Column; 10] = [
 ];
 const ORDER_NUMBERS_MAX: usize = 10;
 
-/// Takes all orders and then yields all rows, a few at a time, so that selling continues in between.
+/// Builds the report incrementally, so that the sale can keep selling in between. Add all orders first, then read the
+/// rows.
 pub struct CodeReport {
     prices: Arc<PriceList>,
     codes: BTreeMap<(Target, String), Usage>,
@@ -41,15 +42,13 @@ struct Usage {
 impl CodeReport {
     pub fn new(prices: Arc<PriceList>, added: &AddedCodes) -> CodeReport {
         let mut codes = BTreeMap::<_, Usage>::new();
-        for (kind, id, who) in prices.list.code_targets() {
+        for (kind, id, eligibility) in prices.list.code_targets() {
             let target = Target::new(kind, id);
             let added = added.0.get(&target).into_iter().flat_map(|it| it.values());
-            let listed = who.codes.iter().map(|code| (code, "price list"));
+            let listed = eligibility.codes.iter().map(|code| (code, "price list"));
             for (code, source) in added.map(|code| (code, "added")).chain(listed) {
-                codes
-                    .entry((target.clone(), code.clone()))
-                    .or_default()
-                    .source = Some(source);
+                let key = (target.clone(), code.clone());
+                codes.entry(key).or_default().source = Some(source);
             }
         }
         CodeReport { prices, codes }
@@ -65,10 +64,8 @@ impl CodeReport {
         for entry in priced.price.codes.counted() {
             let rule = entry.target.rule_in(&priced.by.list);
             let off = priced.price.off.iter().filter(|off| Some(off.rule) == rule);
-            let usage = self
-                .codes
-                .entry((entry.target.clone(), entry.code.clone()))
-                .or_default();
+            let key = (entry.target.clone(), entry.code.clone());
+            let usage = self.codes.entry(key).or_default();
             usage.orders.push(number + 1);
             usage.discount = off.fold(usage.discount, |sum, off| sum.saturating_add(off.amount));
         }
@@ -78,7 +75,7 @@ impl CodeReport {
         let ((target, code), usage) = self.codes.pop_first()?;
         let (list, uses) = (&self.prices.list, sale.code_uses(&target, &code));
         let limit = match usage.source {
-            Some(_) => target.who_in(list).and_then(|who| who.code_limit()),
+            Some(_) => target.who_in(list).and_then(|it| it.code_limit()),
             None => Some(0),
         };
         let id = |kind| {
@@ -88,12 +85,8 @@ impl CodeReport {
                 Cell::Empty
             }
         };
-        let mut numbers: Vec<_> = usage
-            .orders
-            .iter()
-            .take(ORDER_NUMBERS_MAX)
-            .map(u32::to_string)
-            .collect();
+        let listed = usage.orders.iter().take(ORDER_NUMBERS_MAX);
+        let mut numbers: Vec<_> = listed.map(u32::to_string).collect();
         numbers.extend((usage.orders.len() > ORDER_NUMBERS_MAX).then(|| "…".to_owned()));
         Some(vec![
             Cell::Text(display(&code)),
@@ -101,7 +94,7 @@ impl CodeReport {
             id(TargetKind::TicketType),
             Cell::text(usage.source.unwrap_or("removed")),
             Cell::count(uses),
-            limit.map_or(Cell::Empty, |most| Cell::count(most.saturating_sub(uses))),
+            limit.map_or(Cell::Empty, |max| Cell::count(max.saturating_sub(uses))),
             Cell::count(usage.orders.len()),
             Cell::Text(numbers.join(", ")),
             Cell::Money(usage.discount, list.decimals),

@@ -1,4 +1,4 @@
-//! Adds up one event's revenue by day, in steps between which the sale goes on.
+//! Sums one event's revenue by day. It works in small steps, so that the sale can keep selling in between.
 
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
@@ -15,9 +15,9 @@ const DAY_MS: i64 = 86_400_000;
 pub struct RevenueWalk {
     zone: Zone,
     period_ms: Range<u64>,
-    /// The numbers that are left, and how many postings the ledger had at the first step.
+    /// The range of revenue records that are still to be read, and the number of ledger postings at the first step.
     progress: Option<(Range<u32>, u32)>,
-    /// By days since 1970 at the venue.
+    /// Keyed by the venue's local date, in days since 1970, and by currency.
     days: BTreeMap<(i64, Currency), Revenue>,
 }
 
@@ -37,12 +37,12 @@ impl RevenueWalk {
 
     /// Reads up to `size` orders and postings, and returns whether the walk is complete.
     pub fn step(&mut self, sale: &Sale, size: u32) -> bool {
-        // The walk ends at the time of its first step, so that it sees both halves of a transaction or neither.
+        // Cap the period at the time of the first step, so that it includes both halves of a transaction or neither.
         self.period_ms.end = self.period_ms.end.min(sale.now_ms() + 1);
         if !overlaps(&self.period_ms, &sale.revenue_period_ms()) {
             return true;
         }
-        let all = (0..sale.revenue_len(), sale.books().postings_len() as u32);
+        let all = (0..sale.revenue_len(), sale.ledger().postings_len() as u32);
         let (left, postings) = self.progress.take().unwrap_or(all);
         let next = left.end.min(left.start.saturating_add(size));
         sale.revenue_lines(left.start..next, &mut |line| self.add(line));
@@ -50,8 +50,8 @@ impl RevenueWalk {
             self.progress = Some((next..left.end, postings));
             return false;
         }
-        // If more was posted within that same millisecond, it starts again.
-        let later = sale.books().posting(postings);
+        // If more was posted within the first step's millisecond, start again.
+        let later = sale.ledger().posting(postings);
         let is_complete = later.is_none_or(|posting| posting.at_ms >= self.period_ms.end);
         if !is_complete {
             self.days.clear();
@@ -63,11 +63,8 @@ impl RevenueWalk {
         if !self.period_ms.contains(&line.at_ms) {
             return;
         }
-        let day = self
-            .zone
-            .local(line.at_ms as i64)
-            .clock_ms()
-            .div_euclid(DAY_MS);
+        let local = self.zone.local(line.at_ms as i64);
+        let day = local.clock_ms().div_euclid(DAY_MS);
         let revenue = self.days.entry((day, line.currency)).or_default();
         let sum = match line.item {
             RevenueItem::Sales => &mut revenue.sales,
@@ -87,10 +84,8 @@ impl RevenueWalk {
 
     pub fn finish(self) -> DailyRevenue {
         let utc = Zone::default();
-        let days = self
-            .days
-            .into_iter()
-            .filter(|(_, revenue)| *revenue != Revenue::default());
+        let days = self.days.into_iter();
+        let days = days.filter(|(_, revenue)| *revenue != Revenue::default());
         let days = days.map(|((day, currency), revenue)| RevenueDay {
             day: utc.civil(day * DAY_MS).date().to_string(),
             currency: currency_name(currency),

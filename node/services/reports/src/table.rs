@@ -1,4 +1,4 @@
-//! A report's columns, cells and sums.
+//! The table that every report produces: its columns, cells and totals.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -38,6 +38,7 @@ pub enum Cell {
     /// Minor units, and the currency's decimals.
     Money(i64, u8),
     Share(f64),
+    /// A timestamp in the venue's time zone.
     Moment(Local),
 }
 
@@ -128,7 +129,7 @@ impl Cell {
         count.try_into().map_or(Cell::Empty, Cell::Count)
     }
 
-    /// Rounds to hundredths of a percent.
+    /// Returns `part / whole`, rounded to hundredths of a percent.
     pub fn share(part: u64, whole: u64) -> Cell {
         if whole == 0 {
             return Cell::Empty;
@@ -137,35 +138,33 @@ impl Cell {
     }
 }
 
-/// Writes minor units as a decimal: `-0.05`.
+/// Formats minor units as a decimal, such as `-0.05`.
 pub fn decimal(minor: i64, decimals: u8) -> String {
     let digits = format!("{:01$}", minor.unsigned_abs(), usize::from(decimals) + 1);
-    let (whole, part) = digits.split_at(digits.len() - usize::from(decimals));
-    format!(
-        "{}{whole}{}{part}",
-        if minor < 0 { "-" } else { "" },
-        if decimals > 0 { "." } else { "" }
-    )
+    let (whole, fraction) = digits.split_at(digits.len() - usize::from(decimals));
+    let sign = if minor < 0 { "-" } else { "" };
+    let point = if decimals > 0 { "." } else { "" };
+    format!("{sign}{whole}{point}{fraction}")
 }
 
 impl Serialize for Cell {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
-            Cell::Empty => to.serialize_none(),
-            Cell::Text(text) => to.serialize_str(text),
-            Cell::Count(count) => to.serialize_i64(*count),
-            Cell::Money(minor, decimals) => to.serialize_str(&decimal(*minor, *decimals)),
-            Cell::Share(share) => to.serialize_f64(*share),
-            Cell::Moment(local) => to.collect_str(local),
+            Cell::Empty => serializer.serialize_none(),
+            Cell::Text(text) => serializer.serialize_str(text),
+            Cell::Count(count) => serializer.serialize_i64(*count),
+            Cell::Money(minor, decimals) => serializer.serialize_str(&decimal(*minor, *decimals)),
+            Cell::Share(share) => serializer.serialize_f64(*share),
+            Cell::Moment(local) => serializer.collect_str(local),
         }
     }
 }
 
-/// The sums of the rows seen so far.
+/// Running totals of a table's rows.
 pub struct Totals {
     columns: Vec<Column>,
-    currency_at: Option<usize>,
-    /// By currency. Rows without one have the empty key.
+    currency_column: Option<usize>,
+    /// The totals by currency. Rows without a currency use the empty key.
     sums: BTreeMap<String, Row>,
     pub rows: u64,
 }
@@ -188,7 +187,7 @@ impl Totals {
     pub fn new(columns: &[Column]) -> Totals {
         Totals {
             columns: columns.to_vec(),
-            currency_at: columns.iter().position(|column| column.name == "currency"),
+            currency_column: columns.iter().position(|column| column.name == "currency"),
             sums: BTreeMap::new(),
             rows: 0,
         }
@@ -196,25 +195,21 @@ impl Totals {
 
     pub fn add(&mut self, row: &Row) {
         self.rows += 1;
-        let currency = match self.currency_at.and_then(|at| row.get(at)) {
+        let currency = match self.currency_column.and_then(|at| row.get(at)) {
             Some(Cell::Text(currency)) => currency.clone(),
             _ => String::new(),
         };
-        let sums = self
-            .sums
-            .entry(currency)
-            .or_insert_with(|| vec![Cell::Empty; row.len()]);
+        let sums = self.sums.entry(currency);
+        let sums = sums.or_insert_with(|| vec![Cell::Empty; row.len()]);
         add_cells(&self.columns, sums, row);
     }
 
     pub fn by_currency(&self) -> Vec<Row> {
-        let priced = self
-            .sums
-            .iter()
-            .filter(|(currency, _)| !currency.is_empty());
+        let priced = self.sums.iter().filter(|(code, _)| !code.is_empty());
         priced.map(|(_, sums)| sums.clone()).collect()
     }
 
+    /// Returns the grand totals. Amounts are left empty if there are several currencies.
     pub fn row(&self) -> Row {
         let mut all = vec![Cell::Empty; self.columns.len()];
         for sums in self.sums.values() {
@@ -231,7 +226,7 @@ impl Totals {
 }
 
 impl Table {
-    /// Makes a table of all these rows.
+    /// Creates a complete table, and computes its totals.
     pub fn new(about: About, columns: &[Column], rows: Vec<Row>) -> Table {
         let mut totals = Totals::new(columns);
         rows.iter().for_each(|row| totals.add(row));
@@ -252,10 +247,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_have_their_currencys_digits() {
-        let written = [(1250, 2), (-5, 2), (0, 2), (1200, 0), (7, 3)]
+    fn amounts_use_the_decimals_of_their_currency() {
+        let texts = [(1250, 2), (-5, 2), (0, 2), (1200, 0), (7, 3)]
             .map(|(minor, decimals)| decimal(minor, decimals));
-        assert_eq!(written, ["12.50", "-0.05", "0.00", "1200", "0.007"]);
+        assert_eq!(texts, ["12.50", "-0.05", "0.00", "1200", "0.007"]);
     }
 
     #[test]

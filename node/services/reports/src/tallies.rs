@@ -1,5 +1,7 @@
-//! The reports that add orders up. Each counts the tickets that are still sold, at the time of their purchase, so that all
-//! of them come to the same sums; what came back is in `Refunds`.
+//! The reports that aggregate orders.
+//!
+//! Each counts only the tickets that are still sold, dated by their purchase, so all reports have the same totals.
+//! Returned tickets appear in [`Refunds`].
 
 mod people;
 mod places;
@@ -23,15 +25,15 @@ const ORDERS: Column = Column::summed("orders", Count);
 const TICKETS: Column = Column::summed("tickets", Count);
 /// The tickets' prices after discounts, without fees.
 const AMOUNT: Column = Column::summed("amount", Money);
-/// With fees and taxes.
+/// The orders' totals, including fees and taxes.
 const TOTAL: Column = Column::summed("total", Money);
 const CURRENCY: Column = Column::new("currency", Text);
 
-/// A report under way. It is given each order of its events, the oldest first.
+/// An accumulator for a report. It receives each order of its events, oldest first.
 pub trait Tally: Send {
     fn columns(&self) -> &'static [Column];
     fn add(&mut self, event: &EventFacts, order: &OrderFacts);
-    /// Returns the rows about an event whose orders were all added.
+    /// Returns an event's rows, after all its orders have been added.
     fn rows(&mut self, event: &EventFacts) -> Vec<Row>;
 }
 
@@ -67,20 +69,20 @@ impl Sum {
     }
 }
 
-/// Sales over time. Steps without a sale have no row.
+/// Sales over time. Intervals without a sale have no row.
 #[derive(Default)]
 pub struct Sales {
     step: Option<Step>,
-    /// Oldest first.
-    steps: Vec<(i64, Sum)>,
+    /// Each interval's start and totals, oldest first.
+    intervals: Vec<(i64, Sum)>,
 }
 
 impl Sales {
-    /// Without a step it takes one that suits the length of the sale.
+    /// If `step` is `None`, the interval is chosen from the length of the sale.
     pub fn by(step: Option<Step>) -> Sales {
         Sales {
             step,
-            steps: Vec::new(),
+            intervals: Vec::new(),
         }
     }
 }
@@ -104,41 +106,35 @@ impl Tally for Sales {
         if !order.is_paid() && order.withheld == 0 {
             return;
         }
-        let step = self.step.unwrap_or(
-            match event.span_ms.1.saturating_sub(event.span_ms.0) as i64 / HOUR_MS {
-                ..3 => Step::Minute,
-                3..168 => Step::Hour,
-                _ => Step::Day,
-            },
-        );
+        let hours = event.span_ms.1.saturating_sub(event.span_ms.0) as i64 / HOUR_MS;
+        let step = self.step.unwrap_or(match hours {
+            ..3 => Step::Minute,
+            3..168 => Step::Hour,
+            _ => Step::Day,
+        });
         let at_ms = order.order.placed_at_ms as i64;
         let from_ms = match step {
             Step::Minute => event.zone.local(at_ms).floor(MINUTE_MS),
             Step::Hour => event.zone.local(at_ms).floor(HOUR_MS),
             Step::Day | Step::Week => event.zone.day_start(at_ms, step == Step::Week),
         };
-        if self
-            .steps
-            .last()
-            .is_none_or(|(last_ms, _)| *last_ms != from_ms)
-        {
-            self.steps.push((from_ms, Sum::default()));
+        let last_ms = self.intervals.last().map(|(start_ms, _)| *start_ms);
+        if last_ms != Some(from_ms) {
+            self.intervals.push((from_ms, Sum::default()));
         }
-        if let Some((_, sum)) = self.steps.last_mut() {
+        if let Some((_, sum)) = self.intervals.last_mut() {
             sum.add_order(order);
         }
     }
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let mut so_far = 0;
-        let rows = self.steps.drain(..).map(|(from_ms, sum)| {
+        let rows = self.intervals.drain(..).map(|(from_ms, sum)| {
             so_far += sum.tickets;
-            [
-                &[event.moment(from_ms)][..],
-                &sum.cells(event),
-                &[Cell::count(so_far)],
-            ]
-            .concat()
+            let mut row = vec![event.moment(from_ms)];
+            row.extend(sum.cells(event));
+            row.push(Cell::count(so_far));
+            row
         });
         rows.collect()
     }
@@ -147,6 +143,7 @@ impl Tally for Sales {
 const PARTNER: Column = Column::new("partner", Text);
 const CHANNEL: Column = Column::new("channel", Count);
 
+/// A sales channel and a partner.
 type Seller = (u16, PartnerId);
 
 fn seller(order: &OrderFacts) -> Seller {
@@ -169,20 +166,25 @@ impl Tally for Channels {
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let row = |(&(channel, partner), sum): (&Seller, &Sum)| {
-            [
-                &[event.partner(partner), Cell::count(channel)][..],
-                &sum.cells(event),
-            ]
-            .concat()
+            let mut row = vec![event.partner(partner), Cell::count(channel)];
+            row.extend(sum.cells(event));
+            row
         };
         self.0.iter().map(row).collect()
     }
 }
 
-/// By seller: the tickets ever issued, the orders, tickets and money that came back, and the money kept.
-/// Exchanged tickets count as back.
+/// Refunds by seller. Exchanged tickets count as returned.
 #[derive(Default)]
-pub struct Refunds(BTreeMap<Seller, (u64, Sum, i64)>);
+pub struct Refunds(BTreeMap<Seller, RefundTotals>);
+
+#[derive(Default)]
+struct RefundTotals {
+    issued: u64,
+    returned: Sum,
+    /// The money that was not refunded for returned tickets.
+    retained: i64,
+}
 
 impl Tally for Refunds {
     fn columns(&self) -> &'static [Column] {
@@ -201,43 +203,38 @@ impl Tally for Refunds {
     }
 
     fn add(&mut self, _: &EventFacts, order: &OrderFacts) {
-        // What comes back of a lease was never sold.
+        // Seats that an offline box office returns from its lease were never sold.
         if order.is_lease {
             return;
         }
-        let (issued, back, kept) = self.0.entry(seller(order)).or_default();
-        let gone = u64::from(order.issued).saturating_sub(order.tickets.len() as u64);
-        *issued += u64::from(order.issued);
-        back.orders += u64::from(gone > 0 || order.returned > 0);
-        *kept = kept.saturating_add(order.kept);
-        back.tickets += gone;
-        back.amount = back.amount.saturating_add(order.returned);
+        let totals = self.0.entry(seller(order)).or_default();
+        let tickets = u64::from(order.issued).saturating_sub(order.tickets.len() as u64);
+        totals.issued += u64::from(order.issued);
+        totals.retained = totals.retained.saturating_add(order.kept);
+        totals.returned.orders += u64::from(tickets > 0 || order.returned > 0);
+        totals.returned.tickets += tickets;
+        totals.returned.amount = totals.returned.amount.saturating_add(order.returned);
     }
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
-        let rows = self.0.iter().map(|(&(_, partner), &(issued, back, kept))| {
-            let counts = [
-                Cell::count(issued),
-                Cell::count(back.tickets),
-                Cell::share(back.tickets, issued),
-                Cell::count(back.orders),
-            ];
-            [
-                &[event.partner(partner)][..],
-                &counts,
-                &[
-                    event.money(back.amount),
-                    event.currency(),
-                    event.money(kept),
-                ],
+        let rows = self.0.iter().map(|(&(_, partner), totals)| {
+            vec![
+                event.partner(partner),
+                Cell::count(totals.issued),
+                Cell::count(totals.returned.tickets),
+                Cell::share(totals.returned.tickets, totals.issued),
+                Cell::count(totals.returned.orders),
+                event.money(totals.returned.amount),
+                event.currency(),
+                event.money(totals.retained),
             ]
-            .concat()
         });
         rows.collect()
     }
 }
 
-/// The tickets and the places of each week before the event. Week 0 is the last seven days, and all that was sold after the start.
+/// The numbers of tickets and seats sold in each week before the event. Week 0 covers the last seven days, and any
+/// sales after the start.
 #[derive(Default)]
 pub struct Pace(BTreeMap<i64, (u64, u64)>);
 

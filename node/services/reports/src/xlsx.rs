@@ -1,5 +1,6 @@
-//! A workbook of Office Open XML, written front to back. `rust_xlsxwriter` keeps a sheet in memory or in a temporary file
-//! and sends nothing before the last row, so it cannot stream. Texts are inline strings, which are never formulas.
+//! A streaming XLSX writer. Text is written as inline strings, which are never evaluated as formulas.
+//!
+//! `rust_xlsxwriter` cannot stream: it keeps a sheet in memory or in a temporary file until the last row.
 
 use std::fmt::Write as _;
 use std::io::{self, Write};
@@ -11,18 +12,18 @@ use zip::{CompressionMethod, ZipWriter};
 use crate::table::decimal;
 use crate::{About, Cell, Column, Kind, Row, Totals};
 
-/// A sheet has 1,048,576 rows: these, the heading, an empty row and the totals.
+/// The data rows per sheet: the limit of 1,048,576, less the heading, an empty row and the totals.
 const SHEET_ROWS: u64 = if cfg!(test) { 2 } else { 1_048_573 };
 /// Spreadsheets count days from 30 December 1899.
 const DAYS_UNTIL_1970: f64 = 25_569.0;
 
-const HEAD: &str = r#"<?xml version="1.0" encoding="UTF-8" standalone="yes"?>"#;
+const XML_HEADER: &str = r#"<?xml version="1.0" encoding="UTF-8" standalone="yes"?>"#;
 const MAIN: &str = "http://schemas.openxmlformats.org/spreadsheetml/2006/main";
 const PACKAGE: &str = "http://schemas.openxmlformats.org/package/2006";
 const RELATIONS: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 const PART: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml";
 
-/// The number formats. A cell's style is one more than its format's place here, or that again in bold.
+/// The number formats. A cell's style is its format's index plus 1, plus `FORMATS.len()` if it is bold.
 const FORMATS: [&str; 8] = [
     "@",
     "yyyy\\-mm\\-dd\\ hh:mm:ss",
@@ -34,17 +35,17 @@ const FORMATS: [&str; 8] = [
     "#,##0.0000",
 ];
 const TEXT: usize = 1;
-const MOMENT: usize = 2;
+const DATE: usize = 2;
 const SHARE: usize = 3;
-const WHOLE: usize = 4;
+const INTEGER: usize = 4;
 
-/// The bytes that the archive has put out and nobody has taken.
+/// The ZIP writer's output that has not been returned to the caller yet.
 #[derive(Clone, Default)]
-struct Ready(Arc<Mutex<Vec<u8>>>);
+struct SharedBuffer(Arc<Mutex<Vec<u8>>>);
 
 pub struct Workbook {
-    zip: ZipWriter<StreamWriter<Ready>>,
-    ready: Ready,
+    zip: ZipWriter<StreamWriter<SharedBuffer>>,
+    output: SharedBuffer,
     about: About,
     columns: Vec<Column>,
     totals: Totals,
@@ -53,11 +54,11 @@ pub struct Workbook {
 
 impl Workbook {
     pub fn new(about: &About, columns: &[Column]) -> io::Result<Workbook> {
-        let ready = Ready::default();
-        let zip = ZipWriter::new_stream(ready.clone());
+        let output = SharedBuffer::default();
+        let zip = ZipWriter::new_stream(output.clone());
         let mut workbook = Workbook {
             zip,
-            ready,
+            output,
             about: about.clone(),
             columns: columns.to_vec(),
             totals: Totals::new(columns),
@@ -79,10 +80,10 @@ impl Workbook {
             write_row(&mut xml, row, false);
         }
         self.zip.write_all(xml.as_bytes())?;
-        Ok(self.ready.take())
+        Ok(self.output.take())
     }
 
-    /// Adds the totals, a sheet that says what the table was made from, and the parts that name all sheets.
+    /// Writes the totals, an About sheet that describes the data's source, and the parts that list the sheets.
     pub fn finish(mut self) -> io::Result<Vec<u8>> {
         let mut totals = self.totals.row();
         if let Some(first @ Cell::Empty) = totals.first_mut() {
@@ -105,36 +106,26 @@ impl Workbook {
         }
         self.end_sheet(&xml)?;
 
-        let About {
-            report,
-            event,
-            filter,
-            zone,
-            revision,
-            made_at,
-            ..
-        } = self.about.clone();
-        let revision = revision
-            .map(|revision| revision.to_string())
-            .unwrap_or_default();
+        let about = &self.about;
+        let revision = about.revision.map(|it| it.to_string()).unwrap_or_default();
         let lines = [
-            ("Report", report),
-            ("Event", event),
-            ("Starts at", self.about.starts_at.clone()),
-            ("Filter", filter),
-            ("Time zone", zone),
-            ("Revision", revision),
-            ("Made at", made_at),
+            ("Report", &about.report),
+            ("Event", &about.event),
+            ("Starts at", &about.starts_at),
+            ("Filter", &about.filter),
+            ("Time zone", &about.zone),
+            ("Revision", &revision),
+            ("Made at", &about.made_at),
         ];
         let mut xml = String::new();
         for (name, value) in lines.into_iter().filter(|(_, value)| !value.is_empty()) {
-            write_row(&mut xml, &vec![Cell::text(name), Cell::Text(value)], false);
+            write_row(&mut xml, &vec![Cell::text(name), Cell::text(value)], false);
         }
         self.begin_sheet("", [14, 60].into_iter())?;
         self.end_sheet(&xml)?;
         self.write_index()?;
         self.zip.finish()?;
-        Ok(self.ready.take())
+        Ok(self.output.take())
     }
 
     fn begin_part(&mut self, name: &str, xml: &str) -> io::Result<()> {
@@ -142,7 +133,7 @@ impl Workbook {
             .compression_method(CompressionMethod::Deflated)
             .compression_level(Some(2));
         self.zip.start_file(name, options)?;
-        self.zip.write_all(format!("{HEAD}{xml}").as_bytes())
+        self.zip.write_all(format!("{XML_HEADER}{xml}").as_bytes())
     }
 
     fn begin_table(&mut self) -> io::Result<()> {
@@ -183,7 +174,7 @@ impl Workbook {
 
     fn write_index(&mut self) -> io::Result<()> {
         let count = self.sheets;
-        let each = |line: &dyn Fn(usize) -> String| (1..=count).map(line).collect::<String>();
+        let per_sheet = |line: &dyn Fn(usize) -> String| (1..=count).map(line).collect::<String>();
         let part = |name: &str, kind: &str| {
             format!(r#"<Override PartName="/xl/{name}.xml" ContentType="{PART}.{kind}+xml"/>"#)
         };
@@ -194,7 +185,7 @@ impl Workbook {
             format!(r#"<Relationships xmlns="{PACKAGE}/relationships">{links}</Relationships>"#)
         };
 
-        let sheets = each(&|at| {
+        let sheets = per_sheet(&|at| {
             let name = if at == count {
                 "About".into()
             } else {
@@ -207,28 +198,24 @@ impl Workbook {
         );
         self.begin_part("xl/workbook.xml", &book)?;
         self.begin_part("xl/styles.xml", &styles())?;
-        let to_sheets = each(&|at| link(at, "worksheet", &format!("worksheets/sheet{at}")));
-        self.begin_part(
-            "xl/_rels/workbook.xml.rels",
-            &links(to_sheets + &link(0, "styles", "styles")),
-        )?;
-        self.begin_part(
-            "_rels/.rels",
-            &links(link(1, "officeDocument", "xl/workbook")),
-        )?;
-        let parts = each(&|at| part(&format!("worksheets/sheet{at}"), "worksheet"))
+        let to_sheets = per_sheet(&|at| link(at, "worksheet", &format!("worksheets/sheet{at}")));
+        let workbook_links = links(to_sheets + &link(0, "styles", "styles"));
+        self.begin_part("xl/_rels/workbook.xml.rels", &workbook_links)?;
+        let root_links = links(link(1, "officeDocument", "xl/workbook"));
+        self.begin_part("_rels/.rels", &root_links)?;
+        let parts = per_sheet(&|at| part(&format!("worksheets/sheet{at}"), "worksheet"))
             + &part("workbook", "sheet.main")
             + &part("styles", "styles");
-        let of_links = r#"<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>"#;
+        let rels_type = r#"<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>"#;
         self.begin_part(
             "[Content_Types].xml",
-            &format!(r#"<Types xmlns="{PACKAGE}/content-types">{of_links}{parts}</Types>"#),
+            &format!(r#"<Types xmlns="{PACKAGE}/content-types">{rels_type}{parts}</Types>"#),
         )
     }
 }
 
 fn styles() -> String {
-    // Formats of one's own are numbered from 164 on.
+    // Custom format IDs start at 164.
     let formats = (164..)
         .zip(FORMATS)
         .map(|(id, code)| format!(r#"<numFmt numFmtId="{id}" formatCode="{code}"/>"#));
@@ -253,18 +240,18 @@ fn write_row(xml: &mut String, row: &Row, is_bold: bool) {
     xml.push_str("<row>");
     for cell in row {
         let mut number = |style: usize, value: &dyn std::fmt::Display| {
-            // A string takes any text.
+            // Writing to a `String` cannot fail.
             let _infallible = write!(xml, r#"<c s="{}"><v>{value}</v></c>"#, style + bold);
         };
         match cell {
-            Cell::Count(count) => number(WHOLE, count),
+            Cell::Count(count) => number(INTEGER, count),
             Cell::Money(minor, decimals) => number(
-                WHOLE + usize::from(*decimals).min(4),
+                INTEGER + usize::from(*decimals).min(4),
                 &decimal(*minor, *decimals),
             ),
             Cell::Share(share) => number(SHARE, share),
             Cell::Moment(local) => number(
-                MOMENT,
+                DATE,
                 &(local.clock_ms().div_euclid(1000) as f64 / 86_400.0 + DAYS_UNTIL_1970),
             ),
             Cell::Text(text) if !text.is_empty() => {
@@ -282,7 +269,8 @@ fn write_row(xml: &mut String, row: &Row, is_bold: bool) {
     xml.push_str("</row>");
 }
 
-/// XML cannot hold control characters. Spreadsheets read `_x0007_` as one, so a text that has `_x` needs that escape, too.
+/// Escapes text. XML cannot contain control characters, so XLSX writes them as `_x0007_`. A literal `_x` must therefore
+/// be escaped too.
 fn write_text(xml: &mut String, text: &str) {
     let text = units::text::safe_lines(text);
     for (at, letter) in text.char_indices() {
@@ -300,18 +288,16 @@ fn write_text(xml: &mut String, text: &str) {
     }
 }
 
-impl Ready {
+impl SharedBuffer {
     fn take(&self) -> Vec<u8> {
         std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-impl Write for Ready {
+impl Write for SharedBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .write(bytes)
+        let mut buffer = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        buffer.write(bytes)
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -324,7 +310,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_beyond_a_sheet_go_on_in_the_next_and_the_totals_cover_all() {
+    fn rows_overflow_into_next_sheet_and_totals_cover_all() {
         let columns = [
             Column::new("name", Kind::Text),
             Column::summed("tickets", Kind::Count),
@@ -344,12 +330,9 @@ mod tests {
         );
         assert_eq!(first.matches("<row>").count(), 3);
         let second = part("xl/worksheets/sheet2.xml");
-        assert!(
-            [">Tickets<", ">c<", ">Total of 3 rows<", "<v>21</v>"]
-                .iter()
-                .all(|text| second.contains(text)),
-            "{second}"
-        );
+        for text in [">Tickets<", ">c<", ">Total of 3 rows<", "<v>21</v>"] {
+            assert!(second.contains(text), "{second}");
+        }
         assert_eq!(part("xl/workbook.xml").matches("<sheet ").count(), 3);
     }
 }

@@ -1,4 +1,4 @@
-//! What a shop without a database can find out about a buyer's orders.
+//! The rpcs that let a shop without a database find and show a buyer's orders.
 
 use bytes::Bytes;
 use pb::OrderEnding;
@@ -16,39 +16,34 @@ fn contact(mail: &str) -> Option<pb::Contact> {
     })
 }
 
-fn address(night: &Night, order: &Bytes, mail: &str) {
-    night.set_contact(order.clone(), contact(mail));
+fn set_email(sale: &TestSale, order: &Bytes, mail: &str) {
+    sale.set_contact(order.clone(), contact(mail));
 }
 
-/// Returns each order's number, ending and gift.
-fn list(night: &Night, mail: &str) -> Vec<(u32, OrderEnding, u32)> {
+/// Returns each order's number, how it ended, and the position of the ticket that was given to this address (or 0).
+fn list(sale: &TestSale, mail: &str) -> Vec<(u32, OrderEnding, u32)> {
     let person = Some(pb::Person {
         known_by: Some(pb::person::KnownBy::Mail(mail.into())),
     });
-    let orders = rpc!(
-        night,
-        AfterSale.list_orders,
-        pb::ListOrdersRequest { person }
-    )
-    .unwrap()
-    .orders;
+    let request = pb::ListOrdersRequest { person };
+    let orders = rpc!(sale, AfterSale.list_orders, request).unwrap().orders;
     Vec::from_iter(orders.into_iter().map(|listed| {
         let order = listed.order.unwrap();
         (order.number, order.ending(), listed.gift_place)
     }))
 }
 
-fn details(night: &Night, order: &Bytes) -> pb::GetOrderDetailsResponse {
+fn details(sale: &TestSale, order: &Bytes) -> pb::GetOrderDetailsResponse {
     let request = pb::GetOrderDetailsRequest {
-        event_id: night.event,
+        event_id: sale.event,
         order_id: order.clone(),
         with_actions: true,
     };
-    rpc!(night, AfterSale.get_order_details, request).unwrap()
+    rpc!(sale, AfterSale.get_order_details, request).unwrap()
 }
 
-fn actions(night: &Night, order: &Bytes) -> Vec<[bool; 4]> {
-    let tickets = details(night, order).tickets.into_iter();
+fn actions(sale: &TestSale, order: &Bytes) -> Vec<[bool; 4]> {
+    let tickets = details(sale, order).tickets.into_iter();
     tickets
         .map(|it| [it.can_return, it.can_exchange, it.can_give, it.can_resell])
         .collect()
@@ -57,109 +52,96 @@ fn actions(night: &Night, order: &Bytes) -> Vec<[bool; 4]> {
 /// Waits for an email to an address, and returns its text.
 fn email(inbox: &Path, to: &str) -> String {
     until(to, || {
-        inbox.read_dir().ok()?.flatten().find_map(|file| {
-            let message: Value = serde_json::from_slice(&std::fs::read(file.path()).ok()?).ok()?;
-            message["data"]["text"]
-                .as_str()
-                .filter(|_| message["data"]["to"] == to)
-                .map(String::from)
-        })
+        let message = read_messages(inbox).find(|it| it["data"]["to"] == to)?;
+        message["data"]["text"].as_str().map(String::from)
     })
 }
 
 #[test]
-fn address_leads_to_current_orders_and_their_codes() {
+fn email_address_finds_current_orders_and_their_codes() {
     let inbox = tempfile::tempdir().unwrap();
     let config = format!(
         "[[post.destinations]]\nname = 'mail'\ncarries = 'mail'\nto = 'file:{}'",
         inbox.path().display()
     );
-    let night = Night::open(toml::from_str(&config).unwrap(), "transfer = 'free'");
-    list_follows_exchanges_gifts_and_new_addresses(&night);
-    rotating_only_withholds_static_codes(&night, inbox.path());
-    sign_in_email_needs_no_order(&night, inbox.path());
+    let sale = TestSale::open(toml::from_str(&config).unwrap(), "transfer = 'free'");
+    list_follows_exchanges_gifts_and_new_addresses(&sale);
+    rotating_only_withholds_static_codes(&sale, inbox.path());
+    sign_in_email_needs_no_order(&sale, inbox.path());
 }
 
-fn list_follows_exchanges_gifts_and_new_addresses(night: &Night) {
-    let old = night.wait(night.shop.buy(2)).order_id;
-    address(night, &old, "typo@example.org");
-    address(night, &old, ADA);
-    assert_eq!(details(night, &old).invoices[0].total, 10_000);
+fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
+    let old = sale.wait(sale.shop.buy(2)).order_id;
+    set_email(sale, &old, "typo@example.org");
+    set_email(sale, &old, ADA);
+    assert_eq!(details(sale, &old).invoices[0].total, 10_000);
     let seats = vec![pb::SeatRun {
         section: 0,
         first: 498,
         count: 2,
     }];
-    let new = night.wait(night.shop.exchange(&old, &[], seats)).order_id;
-    let (exchanged, current) = (
-        (1, OrderEnding::Exchanged, 0),
-        (2, OrderEnding::Unspecified, 0),
-    );
-    assert_eq!(list(night, "Ada@Example.org"), [current, exchanged]);
+    let new = sale.wait(sale.shop.exchange(&old, &[], seats)).order_id;
+    let exchanged = (1, OrderEnding::Exchanged, 0);
+    let current = (2, OrderEnding::Unspecified, 0);
+    assert_eq!(list(sale, "Ada@Example.org"), [current, exchanged]);
     assert_eq!(
-        details(night, &old).order.unwrap().successor_order_ids,
+        details(sale, &old).order.unwrap().successor_order_ids,
         [&new[..]]
     );
 
     let gift = pb::GiveTicketRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
         order_id: new.clone(),
         place: 2,
         recipient: contact(BOB),
         ..Default::default()
     };
-    rpc!(night, AfterSale.give_ticket, gift).unwrap();
-    let tickets = night.wait(night.shop.tickets(&new));
+    rpc!(sale, AfterSale.give_ticket, gift).unwrap();
+    let tickets = sale.wait(sale.shop.tickets(&new));
     assert_eq!(
         Vec::from_iter(tickets.iter().map(|it| (it.is_given, it.generation))),
         [(false, 0), (true, 1)]
     );
-    assert_eq!(actions(night, &new), [[true; 4], [false; 4]]);
-    assert_eq!(list(night, BOB), [(2, OrderEnding::Unspecified, 2)]);
+    assert_eq!(actions(sale, &new), [[true; 4], [false; 4]]);
+    assert_eq!(list(sale, BOB), [(2, OrderEnding::Unspecified, 2)]);
 
-    address(night, &new, "eve@example.org");
-    assert_eq!(list(night, ADA), [exchanged]);
+    set_email(sale, &new, "eve@example.org");
+    assert_eq!(list(sale, ADA), [exchanged]);
     assert_eq!(
-        [&old, &new].map(|order| details(night, order).email_changes),
+        [&old, &new].map(|order| details(sale, order).email_changes),
         [1, 2]
     );
-    night.wait(night.shop.give_back(&new, &[1, 2]));
+    sale.wait(sale.shop.give_back(&new, &[1, 2]));
     assert_eq!(
-        list(night, "eve@example.org"),
+        list(sale, "eve@example.org"),
         [(2, OrderEnding::Refunded, 0)]
     );
-    assert!(list(night, BOB).is_empty());
+    assert!(list(sale, BOB).is_empty());
 }
 
-fn rotating_only_withholds_static_codes(night: &Night, inbox: &Path) {
-    let earlier = night.wait(night.shop.buy(1)).order_id;
+fn rotating_only_withholds_static_codes(sale: &TestSale, inbox: &Path) {
+    let earlier = sale.wait(sale.shop.buy(1)).order_id;
+    let (api, event) = (sale.local.api(), sale.event);
     until("the policy is set", || {
-        night
-            .local
-            .api()
-            .set_policy(night.event, "rotating_code_only = true")
-            .ok()
+        api.set_policy(event, "rotating_code_only = true").ok()
     });
-    let later = night.wait(night.shop.buy(1)).order_id;
+    let later = sale.wait(sale.shop.buy(1)).order_id;
     let [printed, rotating] =
-        [&earlier, &later].map(|order| night.wait(night.shop.tickets(order)).remove(0));
+        [&earlier, &later].map(|order| sale.wait(sale.shop.tickets(order)).remove(0));
     assert!(rotating.code.is_empty() && rotating.rotating.is_some());
-    assert_eq!(night.redeem("code", &printed.code), "");
-    assert_eq!(actions(night, &earlier), [[false; 4]]);
-    assert_eq!(actions(night, &later), [[true, true, true, false]]);
+    assert_eq!(sale.redeem("code", &printed.code), "");
+    assert_eq!(actions(sale, &earlier), [[false; 4]]);
+    assert_eq!(actions(sale, &later), [[true, true, true, false]]);
 
-    let (api, event) = (night.local.api(), night.event);
     let cart = serde_json::json!({ "lines": [{ "quantity": 1 }] });
-    let cart: Value = api.post(event, "counter/holds", &cart).unwrap();
-    let sale = serde_json::json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
-    let sold: Value = api.post(event, "counter/orders", &sale).unwrap();
-    assert_eq!(
-        night.redeem("code", sold["tickets"][0]["code"].as_str().unwrap()),
-        ""
-    );
+    let cart = sale.post("counter/holds", cart);
+    let body = serde_json::json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
+    let order = sale.post("counter/orders", body);
+    let code = order["tickets"][0]["code"].as_str().unwrap();
+    assert_eq!(sale.redeem("code", code), "");
 
-    address(night, &later, "kim@example.org");
+    set_email(sale, &later, "kim@example.org");
     let text = email(inbox, "kim@example.org");
     assert!(
         text.contains("not a ticket") && text.split_whitespace().all(|word| word.len() < 80),
@@ -167,10 +149,10 @@ fn rotating_only_withholds_static_codes(night: &Night, inbox: &Path) {
     );
 }
 
-fn sign_in_email_needs_no_order(night: &Night, inbox: &Path) {
+fn sign_in_email_needs_no_order(sale: &TestSale, inbox: &Path) {
     let send = |mail: &str, url: &str| {
         let request = pb::SendLinkRequest {
-            idempotency_key: night.shop.key(),
+            idempotency_key: sale.shop.key(),
             mail: mail.into(),
             language: "zh".into(),
             url: url.into(),
@@ -178,7 +160,7 @@ fn sign_in_email_needs_no_order(night: &Night, inbox: &Path) {
             valid_minutes: 15,
             ..Default::default()
         };
-        rpc!(night, AfterSale.send_link, request).map_err(|error| error.to_string())
+        rpc!(sale, AfterSale.send_link, request).map_err(|error| error.to_string())
     };
     send("li@example.org", "https://shop.example/in").unwrap();
     let text = email(inbox, "li@example.org");

@@ -1,4 +1,4 @@
-//! Contacts that come with a season ticket's payment and with a gift, as the partner's export shows them.
+//! Contact details sent with a season ticket's payment or with a gift, checked through the personal data export.
 
 use super::*;
 
@@ -13,19 +13,19 @@ fn contact(mail: &str) -> pb::Contact {
 }
 
 /// Returns the events that have an entry with this address.
-fn events_with(night: &Night, mail: &str) -> Vec<u64> {
+fn events_with(sale: &TestSale, mail: &str) -> Vec<u64> {
     let known_by = Some(pb::person::KnownBy::Mail(mail.into()));
     let export = pb::ExportSubjectRequest {
         person: Some(pb::Person { known_by }),
     };
-    let mut entries = rpc!(night, AfterSale.export_subject, export)
+    let mut entries = rpc!(sale, AfterSale.export_subject, export)
         .unwrap()
         .entries;
     entries.retain(|entry| entry.texts["mail"] == mail && entry.texts["order_url"] == LINK);
     entries.iter().map(|entry| entry.event_id).collect()
 }
 
-fn start_season(night: &Night, other: u64, mail: &str) -> pb::Payment {
+fn start_season(sale: &TestSale, other: u64, mail: &str) -> pb::Payment {
     let best = pb::BestAvailable {
         quantity: 1,
         ..Default::default()
@@ -35,8 +35,8 @@ fn start_season(night: &Night, other: u64, mail: &str) -> pb::Payment {
         tickets: Vec::new(),
     };
     let hold = pb::PlaceHoldRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
         lines: vec![line],
         ..Default::default()
     };
@@ -44,11 +44,11 @@ fn start_season(night: &Night, other: u64, mail: &str) -> pb::Payment {
         hold: Some(hold),
         other_event_ids: vec![other],
     };
-    let held = rpc!(night, Seasons.hold_season, hold).unwrap();
+    let held = rpc!(sale, Seasons.hold_season, hold).unwrap();
     let start = pb::StartSeasonPaymentRequest {
         payment: Some(pb::StartPaymentRequest {
-            event_id: night.event,
-            idempotency_key: night.shop.key(),
+            event_id: sale.event,
+            idempotency_key: sale.shop.key(),
             hold_id: held.hold_id,
             contact: Some(Box::new(contact(mail))),
             holders: vec![pb::Holder {
@@ -61,7 +61,7 @@ fn start_season(night: &Night, other: u64, mail: &str) -> pb::Payment {
         totals: vec![5_000; 2],
     };
     let [first, retried] = [start.clone(), start]
-        .map(|start| rpc!(night, Seasons.start_season_payment, start).unwrap());
+        .map(|start| rpc!(sale, Seasons.start_season_payment, start).unwrap());
     assert_eq!(first, retried);
     first.payment.unwrap()
 }
@@ -70,56 +70,56 @@ fn start_season(night: &Night, other: u64, mail: &str) -> pb::Payment {
 fn season_ticket_has_one_contact_from_checkout_on() {
     let mut config = Config::default();
     config.privacy.retention_every_s = 1;
-    let night = Night::open(config, "handover = 'free'");
-    let (api, plan) = (night.local.api(), venue::plan("Hall", 1, 500));
+    let sale = TestSale::open(config, "handover = 'free'");
+    let (api, plan) = (sale.local.api(), venue::plan("Hall", 1, 500));
     let other = new_event("Tosca", "Hall", 600, &plan);
     let other = api.open_event(&other).unwrap().event_id;
     api.set_prices(other, PRICES).unwrap();
-    let both = [night.event, other];
+    let both = [sale.event, other];
 
-    let order_id = night.pay(Some(start_season(&night, other, "ada@münchen.example")));
+    let order_id = sale.pay(Some(start_season(&sale, other, "ada@münchen.example")));
     let release = pb::ReleaseSeasonRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
-        hold_id: start_season(&night, other, "bob@example.org").hold_id,
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
+        hold_id: start_season(&sale, other, "bob@example.org").hold_id,
         other_event_ids: vec![other],
     };
-    assert_eq!(events_with(&night, "bob@example.org"), both);
-    rpc!(night, Seasons.release_season, release).unwrap();
+    assert_eq!(events_with(&sale, "bob@example.org"), both);
+    rpc!(sale, Seasons.release_season, release).unwrap();
     until("the unpaid contact is dropped", || {
-        events_with(&night, "bob@example.org")
+        events_with(&sale, "bob@example.org")
             .is_empty()
             .then_some(())
     });
-    assert_eq!(events_with(&night, "ada@münchen.example"), both);
+    assert_eq!(events_with(&sale, "ada@münchen.example"), both);
 
     let describe = |mail| {
-        let ask = pb::DescribeOrderRequest {
+        let request = pb::DescribeOrderRequest {
             event_id: other,
-            idempotency_key: night.shop.key(),
+            idempotency_key: sale.shop.key(),
             order_id: order_id.clone(),
             contact: Some(contact(mail)),
             referral: String::new(),
         };
-        rpc!(night, AfterSale.describe_order, ask)
+        rpc!(sale, AfterSale.describe_order, request)
     };
     let refusal = describe("ada@example,org").unwrap_err().to_string();
     assert!(refusal.contains("contact.mail"), "{refusal}");
     until("the second event has the order", || {
         describe("ada@example.org").ok()
     });
-    assert_eq!(events_with(&night, "ada@example.org"), both);
+    assert_eq!(events_with(&sale, "ada@example.org"), both);
 
     let gift = pb::GiveTicketRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
         order_id,
         place: 1,
         recipient: Some(contact("eve@example.org")),
         ..Default::default()
     };
     for attempt in [gift.clone(), gift] {
-        rpc!(night, AfterSale.give_ticket, attempt).unwrap();
+        rpc!(sale, AfterSale.give_ticket, attempt).unwrap();
     }
-    assert_eq!(events_with(&night, "eve@example.org"), [night.event]);
+    assert_eq!(events_with(&sale, "eve@example.org"), [sale.event]);
 }

@@ -6,34 +6,34 @@ use mocks::smtp::Smtp;
 
 use super::*;
 
-fn set_address(night: &Night, order_id: &bytes::Bytes, name: &str) {
+fn set_address(sale: &TestSale, order_id: &bytes::Bytes, name: &str) {
     let contact = Some(pb::Contact {
         mail: format!("{name}@buyer.example"),
         ..Default::default()
     });
-    night.set_contact(order_id.clone(), contact);
+    sale.set_contact(order_id.clone(), contact);
 }
 
 /// Buys without fetching the tickets, so that the email is the first to need their codes.
-fn buy(night: &Night, name: &str) -> bytes::Bytes {
-    let hold = crate::admin::matrix::house::best(night.event, 1);
-    let held = rpc!(night, Sales.place_hold, hold).unwrap();
+fn buy(sale: &TestSale, name: &str) -> bytes::Bytes {
+    let hold = crate::admin::matrix::fixture::best_hold(sale.event, 1);
+    let held = rpc!(sale, Sales.place_hold, hold).unwrap();
     let confirm = pb::ConfirmHoldRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
         hold_id: held.hold_id,
-        order_id: night.shop.key(),
+        order_id: sale.shop.key(),
         payment_reference: "cash".into(),
     };
-    let order_id = rpc!(night, Sales.confirm_hold, confirm).unwrap().order_id;
-    set_address(night, &order_id, name);
+    let order_id = rpc!(sale, Sales.confirm_hold, confirm).unwrap().order_id;
+    set_address(sale, &order_id, name);
     order_id
 }
 
-/// Waits for so many waiting and undelivered messages, and returns the latter.
-fn settled(night: &Night, waiting: u32, undelivered: usize) -> Vec<Value> {
+/// Waits until the given numbers of messages are waiting and undelivered, and returns the undelivered ones.
+fn await_delivery(sale: &TestSale, waiting: u32, undelivered: usize) -> Vec<Value> {
     until("delivery has settled", || {
-        let report = night.ctl("notifications show EVENT");
+        let report = sale.ctl("notifications show EVENT");
         let listed = report["undelivered"].as_array()?;
         (report["destinations"][0]["waiting"] == waiting && listed.len() == undelivered)
             .then(|| listed.clone())
@@ -41,12 +41,12 @@ fn settled(night: &Night, waiting: u32, undelivered: usize) -> Vec<Value> {
 }
 
 /// Returns the states of the messages in an order's timeline.
-fn message_states(night: &Night, order_id: &[u8]) -> Vec<Value> {
+fn message_states(sale: &TestSale, order_id: &[u8]) -> Vec<Value> {
     let order = uuid::Uuid::from_slice(order_id).unwrap();
-    let path = format!("/v1/events/{}/orders/{order}/timeline", night.event);
+    let path = format!("/v1/events/{}/orders/{order}/timeline", sale.event);
     until("the timeline is read", || {
-        let asked = crate::admin::ask::Asked::by(&night.local, "GET", &path);
-        let timeline = asked.send_to(&night.local.nodes()[0].http_address).json();
+        let request = crate::admin::client::ApiCall::new(&sale.local, "GET", &path);
+        let timeline = request.send_to(&sale.local.nodes()[0].http_address).json();
         let steps = timeline["steps"].as_array()?.iter();
         Some(Vec::from_iter(
             steps.filter_map(|step| step["message"].get("state").cloned()),
@@ -56,9 +56,9 @@ fn message_states(night: &Night, order_id: &[u8]) -> Vec<Value> {
 
 #[test]
 fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
-    let mut night = Night::open(Config::default(), "");
-    let early = buy(&night, "early");
-    settled(&night, 0, 0);
+    let mut sale = TestSale::open(Config::default(), "");
+    let early = buy(&sale, "early");
+    await_delivery(&sale, 0, 0);
 
     let smtp = Smtp::start();
     let settings = format!(
@@ -74,19 +74,19 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     };
     for node in 0..3 {
         let change = |config: &mut Config| config.post = toml::from_str(&settings).unwrap();
-        night.local.reconfigure(node, change).unwrap();
-        night.local.kill(node);
-        night.revive(node);
+        sale.local.reconfigure(node, change).unwrap();
+        sale.local.kill(node);
+        sale.restart(node);
     }
 
-    let [typo, gone, dismissed, delivered] =
-        ["typo", "gone", "gone", "ada"].map(|name| buy(&night, name));
-    settled(&night, 1, 3);
+    let [typo, unknown, dismissed, delivered] =
+        ["typo", "gone", "gone", "ada"].map(|name| buy(&sale, name));
+    await_delivery(&sale, 1, 3);
     assert_eq!(take(), ["ada@buyer.example"]);
-    night.kill_leader();
-    let listed = settled(&night, 1, 3);
+    sale.restart_leader();
+    let listed = await_delivery(&sale, 1, 3);
     for (message, order, state, cause) in [
-        (&listed[0], &gone, "failed", "User unknown"),
+        (&listed[0], &unknown, "failed", "User unknown"),
         (&listed[2], &typo, "retrying", "Domain not found"),
     ] {
         assert_eq!(
@@ -104,10 +104,10 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     for (order, state) in [
         (&early, "not_sent"),
         (&typo, "waiting"),
-        (&gone, "failed"),
+        (&unknown, "failed"),
         (&delivered, "sent"),
     ] {
-        assert_eq!(message_states(&night, order), [state]);
+        assert_eq!(message_states(&sale, order), [state]);
     }
 
     let resend = format!(
@@ -115,37 +115,30 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         listed[0]["sequence"]
     );
     until("a bad address is refused", || {
-        let error = night
+        let error = sale
             .run(0, &format!("ctl {resend} bob@buyer,example"), "")
             .stderr;
         String::from_utf8_lossy(&error)
             .contains("must be an email address")
             .then_some(())
     });
-    night.ctl(&format!("{resend} bob@buyer.example"));
-    set_address(&night, &typo, "cy");
-    night.ctl("notifications dismiss EVENT relay --all");
-    settled(&night, 0, 0);
+    sale.ctl(&format!("{resend} bob@buyer.example"));
+    set_address(&sale, &typo, "cy");
+    sale.ctl("notifications dismiss EVENT relay --all");
+    await_delivery(&sale, 0, 0);
     assert_eq!(take(), ["bob@buyer.example", "cy@buyer.example"]);
-    assert_eq!(message_states(&night, &gone), ["sent"]);
-    assert_eq!(message_states(&night, &dismissed), ["not_sent"]);
+    assert_eq!(message_states(&sale, &unknown), ["sent"]);
+    assert_eq!(message_states(&sale, &dismissed), ["not_sent"]);
 
-    night
-        .local
-        .api()
-        .set_policy(night.event, "transfer = 'gift'")
-        .unwrap();
+    let api = sale.local.api();
+    api.set_policy(sale.event, "transfer = 'gift'").unwrap();
     assert_eq!(
-        night.ctl("notifications show EVENT")["destinations"][0]["destination"],
+        sale.ctl("notifications show EVENT")["destinations"][0]["destination"],
         "relay"
     );
-    night
-        .local
-        .api()
-        .set_policy(night.event, "notifications = []")
-        .unwrap();
+    api.set_policy(sale.event, "notifications = []").unwrap();
     assert_eq!(
-        night.ctl("notifications show EVENT")["destinations"],
+        sale.ctl("notifications show EVENT")["destinations"],
         serde_json::json!([])
     );
 }

@@ -1,4 +1,4 @@
-//! The ticket list that door phones keep.
+//! Incremental updates of the ticket list that scanners store for offline check-in.
 
 use serde_json::json;
 
@@ -6,15 +6,15 @@ use super::*;
 
 #[test]
 fn door_list_follows_scans_returns_and_erasures_across_a_restart() {
-    let mut night = Night::open(Config::default(), "");
-    let (api, event) = (night.local.api(), night.event);
+    let mut sale = TestSale::open(Config::default(), "");
+    let (api, event) = (sale.local.api(), sale.event);
     let post = |route: &str, body: Value| api.post::<Value>(event, route, &body).unwrap();
     let update = |previous: &Value| -> Value {
         let cursor = previous["cursor"].as_str().unwrap_or_default();
         let route = format!("gate/updates?cursor={cursor}");
         serde_json::from_slice(&until("a leader answers", || api.read(event, &route).ok())).unwrap()
     };
-    let bought = night.wait(night.shop.buy(3));
+    let bought = sale.wait(sale.shop.buy(3));
     let hold = post("counter/holds", json!({ "lines": [{ "quantity": 1 }] }));
     post(
         "counter/orders",
@@ -28,20 +28,20 @@ fn door_list_follows_scans_returns_and_erasures_across_a_restart() {
         (update(&update(&first))["orders"] == json!([])).then_some(())
     });
 
-    night.wait(night.shop.give_back(&bought.order_id, &[1]));
-    assert_eq!(night.redeem("number", "1-2"), "");
+    sale.wait(sale.shop.give_back(&bought.order_id, &[1]));
+    assert_eq!(sale.redeem("number", "1-2"), "");
     let second = update(&first);
     let order = &second["orders"][0];
     assert_eq!(order["issued"], 3);
     assert_eq!(order["tickets"].as_array().unwrap().len(), 2);
     assert_eq!(order["tickets"][0]["scans"][0]["gate"], "north");
 
-    night.ctl("privacy erase --mail ada@example.org");
+    sale.ctl("privacy erase --mail ada@example.org");
     let third = update(&second);
     let erased = third["orders"].as_array().unwrap().last().unwrap();
     assert_eq!(erased["number"], 2);
     assert!(!third.to_string().contains("Ada Example"));
 
-    night.kill_leader();
+    sale.restart_leader();
     assert_eq!(update(&third)["orders"].as_array().unwrap().len(), 2);
 }

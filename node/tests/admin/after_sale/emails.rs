@@ -1,21 +1,21 @@
 //! Emails of a cluster without an email server, and the test message.
 
 use super::*;
-use crate::admin::ask::Asked;
+use crate::admin::client::ApiCall;
 
 #[test]
 fn unsent_emails_are_readable_on_every_node_until_erased() {
-    let night = Night::open(Config::default(), "handover = 'free'");
-    let ask = |node: usize, method, path: &str, body: &str| {
+    let sale = TestSale::open(Config::default(), "handover = 'free'");
+    let call = |node: usize, method, path: &str, body: &str| {
         until(path, || {
-            let asked = Asked::by(&night.local, method, path).body(body);
-            Some(asked.send_to(&night.local.nodes()[node].http_address))
+            let request = ApiCall::new(&sale.local, method, path).body(body);
+            Some(request.send_to(&sale.local.nodes()[node].http_address))
                 .filter(|reply| reply.status < 500)
         })
     };
-    let log = std::fs::read_to_string(&night.local.nodes()[0].log).unwrap();
+    let log = std::fs::read_to_string(&sale.local.nodes()[0].log).unwrap();
     assert!(log.contains("no email is being sent"));
-    let test = night.run(0, "ctl notifications test ada@buyer.example", "");
+    let test = sale.run(0, "ctl notifications test ada@buyer.example", "");
     assert!(!test.status.success());
     assert!(String::from_utf8_lossy(&test.stderr).contains("email server is configured"));
 
@@ -25,39 +25,35 @@ fn unsent_emails_are_readable_on_every_node_until_erased() {
             mail: format!("ada{number}@buyer.example"),
             ..Default::default()
         });
-        night.set_contact(night.wait(night.shop.buy(1)).order_id, contact);
+        sale.set_contact(sale.wait(sale.shop.buy(1)).order_id, contact);
     }
-    let list = format!("/v1/events/{}/emails", night.event);
-    let newest = ask(0, "GET", &list, "").json();
+    let list = format!("/v1/events/{}/emails", sale.event);
+    let newest = call(0, "GET", &list, "").json();
     assert!(newest["has_server"] == false && newest["is_sending"] == false);
     assert_eq!(newest["emails"][0]["to"], "ada20@buyer.example");
     let older = format!("{list}?before={}", newest["before"]);
-    let oldest = ask(0, "GET", &older, "").json();
+    let oldest = call(0, "GET", &older, "").json();
     assert_eq!(oldest["emails"][0]["to"], "ada0@buyer.example");
     assert!(oldest["before"].is_null());
 
     let email = format!("{list}/{}", oldest["emails"][0]["sequence"]);
     for node in 0..3 {
-        let html = ask(node, "GET", &email, "");
+        let html = call(node, "GET", &email, "");
         assert!(html.header("content-type").starts_with("text/html"));
         assert!(
             html.header("content-security-policy")
                 .starts_with("sandbox")
         );
         assert!(html.text().contains("data:image/png") && !html.text().contains("<b>Ada"));
-        let pdf = ask(node, "GET", &format!("{email}?attachment=tickets.pdf"), "");
+        let pdf = call(node, "GET", &format!("{email}?attachment=tickets.pdf"), "");
         assert!(pdf.body.starts_with(b"%PDF-"));
     }
 
-    let erased = ask(
-        0,
-        "POST",
-        "/v1/subjects/erase",
-        r#"{"email": "ada0@buyer.example"}"#,
-    );
+    let subject = r#"{"email": "ada0@buyer.example"}"#;
+    let erased = call(0, "POST", "/v1/subjects/erase", subject);
     assert_eq!(erased.status, 200, "{}", erased.text());
-    assert_eq!(ask(0, "GET", &email, "").status, 404);
-    assert!(!ask(0, "GET", &older, "").text().contains("ada0"));
+    assert_eq!(call(0, "GET", &email, "").status, 404);
+    assert!(!call(0, "GET", &older, "").text().contains("ada0"));
 }
 
 #[test]
@@ -69,7 +65,7 @@ fn test_message_goes_to_the_email_destination() {
     );
     let local = crate::support::nodes::start(1, toml::from_str(&config).unwrap());
     let send = |body: &str| {
-        Asked::by(&local, "POST", "/v1/notifications/test")
+        ApiCall::new(&local, "POST", "/v1/notifications/test")
             .body(body)
             .send_to(&local.nodes()[0].http_address)
     };
@@ -80,18 +76,9 @@ fn test_message_goes_to_the_email_destination() {
     );
     let valid = r#"{"to": "ada@buyer.example"}"#;
     assert_eq!(send(valid).json()["destination"], "out");
-    let file = directory
-        .path()
-        .read_dir()
-        .unwrap()
-        .next()
-        .unwrap()
-        .unwrap();
-    assert!(
-        std::fs::read_to_string(file.path())
-            .unwrap()
-            .contains("ada@buyer.example")
-    );
+    let file = directory.path().read_dir().unwrap().next().unwrap();
+    let message = std::fs::read_to_string(file.unwrap().path()).unwrap();
+    assert!(message.contains("ada@buyer.example"));
     directory.close().unwrap();
     assert!(send(valid).text().contains("cannot send through"));
 }

@@ -18,7 +18,7 @@ fn payloads(directory: &Path, count: usize) -> Vec<Value> {
 }
 
 #[test]
-fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
+fn late_invoice_minus_credit_notes_equals_amount_paid() {
     let directory = tempfile::tempdir().unwrap();
     let config = ["invoices", "paper"].map(|name| {
         let to = directory.path().join(name);
@@ -28,12 +28,12 @@ fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
         )
     });
     let policy = "post = ['invoices', 'paper']\nentry.types = 'adult'";
-    let night = Night::open(toml::from_str(&config.concat()).unwrap(), policy);
+    let sale = TestSale::open(toml::from_str(&config.concat()).unwrap(), policy);
     let prices = "currency = 'EUR'\ntax = 25\ntype = [{ id = 'adult' }, { id = 'student' }]\n\
                   prices.Any = { adult = 50, student = 20 }";
-    std::fs::write(night.local.folder().join("prices.toml"), prices).unwrap();
+    std::fs::write(sale.local.folder().join("prices.toml"), prices).unwrap();
     let output = until("the prices are set", || {
-        Some(night.run(0, "ctl prices put EVENT prices.toml", "")).filter(|it| it.status.success())
+        Some(sale.run(0, "ctl prices put EVENT prices.toml", "")).filter(|it| it.status.success())
     });
     let warnings = String::from_utf8_lossy(&output.stderr);
     assert!(
@@ -41,12 +41,12 @@ fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
         "{warnings}"
     );
 
-    let order_id = night.buy_by_card(0, 2);
+    let order_id = sale.buy_by_card(0, 2);
     let order = uuid::Uuid::from_slice(&order_id).unwrap();
-    night.ctl(&format!(
+    sale.ctl(&format!(
         "returns void EVENT {order} --places 1 --reason fraud"
     ));
-    night.ctl(&format!("returns goodwill EVENT {order} 10 --reason late"));
+    sale.ctl(&format!("returns goodwill EVENT {order} 10 --reason late"));
     for vat_number in ["DE1", "DE2"] {
         let contact = Some(pb::Contact {
             invoice_to: "Firm".into(),
@@ -54,9 +54,9 @@ fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
             vat_number: vat_number.into(),
             ..Default::default()
         });
-        night.set_contact(order_id.clone(), contact);
+        sale.set_contact(order_id.clone(), contact);
     }
-    night.ctl(&format!("returns goodwill EVENT {order} 90 --reason late"));
+    sale.ctl(&format!("returns goodwill EVENT {order} 90 --reason late"));
 
     let sent = payloads(&directory.path().join("invoices"), 4);
     let taxes = json!([{ "tax_ppm": 250_000, "net": 7_200, "tax": 1_800, "total": 9_000 }]);

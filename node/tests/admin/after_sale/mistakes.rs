@@ -1,22 +1,22 @@
-//! Files and settings that would not do what they say.
+//! Errors and warnings for files and settings that would not have the intended effect.
 
-use crate::admin::matrix::house::{House, PRICES};
+use crate::admin::matrix::fixture::{PRICES, TestNode};
 use crate::support::program::as_operator;
 
 #[test]
 fn mistakes_are_reported_with_their_line_and_cause() {
-    let house = House::start();
-    let event = house.event("Theatre").to_string();
-    house.done(
+    let node = TestNode::start();
+    let event = node.add_event("Theatre").to_string();
+    node.call_ok(
         "PATCH",
         &format!("/v1/events/{event}"),
         r#"{"starts_at": "2090-06-01T18:00:00Z"}"#,
     );
-    let run = |words: &str, file: &str| {
-        std::fs::write(house.local.folder().join("file"), file).unwrap();
-        let output = as_operator(&house.local, 0, "ctl")
-            .args(words.replace("EVENT", &event).split(' '))
-            .current_dir(house.local.folder())
+    let run = |args: &str, file: &str| {
+        std::fs::write(node.local.folder().join("file"), file).unwrap();
+        let output = as_operator(&node.local, 0, "ctl")
+            .args(args.replace("EVENT", &event).split(' '))
+            .current_dir(node.local.folder())
             .output()
             .unwrap();
         (
@@ -24,8 +24,8 @@ fn mistakes_are_reported_with_their_line_and_cause() {
             String::from_utf8(output.stderr).unwrap(),
         )
     };
-    let check = |words, file: &str, is_accepted, cause: &str| {
-        let (succeeded, errors) = run(words, file);
+    let check = |args, file: &str, is_accepted, cause: &str| {
+        let (succeeded, errors) = run(args, file);
         assert!(
             succeeded == is_accepted && errors.contains(cause),
             "{file}: {errors}"
@@ -83,12 +83,12 @@ fn mistakes_are_reported_with_their_line_and_cause() {
         "Theatre",
     );
 
-    let at = format!("/v1/events/{event}/queue");
-    house.done("POST", &at, r#"{"lobby_at": "2089-01-01T09:00:00Z", "opens_at": "2089-01-01T10:00:00Z", "per_minute": 0}"#);
+    let path = format!("/v1/events/{event}/queue");
+    node.post(&path, r#"{"lobby_at": "2089-01-01T09:00:00Z", "opens_at": "2089-01-01T10:00:00Z", "per_minute": 0}"#);
     check("queue set EVENT --max-active 0", "", true, "admits nobody");
     let backwards = "from=2089-02-01T00:00:00Z&until=2089-01-01T00:00:00Z";
     for route in ["reports/orders", "catalogue", "audit"] {
-        house.done("GET", &format!("/v1/{route}?{backwards}"), "");
+        node.get(&format!("/v1/{route}?{backwards}"));
     }
 
     let queue = "name = 'A'\nplan = 'a'\n[queue]\nlobby_at = 2099-01-01T09:00:00Z\nopens_at = 2099-01-01T10:00:00Z";

@@ -3,20 +3,20 @@
 use onsale::config::Config;
 use proto::channel::v1 as pb;
 
-use super::Night;
+use super::TestSale;
 use crate::support::partner::rpc;
 
 #[test]
 fn offers_end_with_the_event_and_orders_include_the_premium() {
-    let night = Night::open(Config::default(), "transfer = 'free'");
-    let (event_id, order_id, price) = (night.event, night.buy_by_card(0, 1), 8_000);
+    let sale = TestSale::open(Config::default(), "transfer = 'free'");
+    let (event_id, order_id, price) = (sale.event, sale.buy_by_card(0, 1), 8_000);
     let quote = pb::QuoteResaleRequest {
         event_id,
         order_id: order_id.clone(),
         place: 1,
         price: Some(price),
     };
-    let quote = rpc!(night, AfterSale.quote_resale, quote).unwrap();
+    let quote = rpc!(sale, AfterSale.quote_resale, quote).unwrap();
     assert_eq!(
         (quote.refund, quote.profit, quote.price_max),
         (5_000, 3_000, None)
@@ -26,26 +26,26 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         order_id: order_id.clone(),
         ..Default::default()
     };
-    let terms = rpc!(night, AfterSale.get_terms, terms).unwrap();
+    let terms = rpc!(sale, AfterSale.get_terms, terms).unwrap();
     assert_eq!(
         (terms.transfer(), &terms.tickets[0].places[..]),
         (pb::TransferTerms::Free, &[1][..])
     );
     let offer = pb::OfferTicketRequest {
         event_id,
-        idempotency_key: night.shop.key(),
+        idempotency_key: sale.shop.key(),
         order_id,
         place: 1,
         price: Some(price),
     };
-    rpc!(night, AfterSale.offer_ticket, offer).unwrap();
+    rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
     let offers = |start: &str| {
-        night.ctl(&format!("events change EVENT --starts-at={start}"));
+        sale.ctl(&format!("events change EVENT --starts-at={start}"));
         let list = pb::ListOffersRequest {
             event_id,
             from: String::new(),
         };
-        rpc!(night, AfterSale.list_offers, list).unwrap().offers
+        rpc!(sale, AfterSale.list_offers, list).unwrap().offers
     };
     assert_eq!(offers("2020-01-01T20:00:00Z"), []);
     let pb::Offer { ticket, total, .. } = offers("").remove(0);
@@ -54,7 +54,7 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
     let deal = pb::MakeDealRequest {
         order: Some(pb::StartPaymentRequest {
             event_id,
-            idempotency_key: night.shop.key(),
+            idempotency_key: sale.shop.key(),
             ..Default::default()
         }),
         deal: Some(pb::make_deal_request::Deal::Resale(pb::Resale {
@@ -66,12 +66,12 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         collected_most: price,
         ..Default::default()
     };
-    let order_id = rpc!(night, AfterSale.make_deal, deal).unwrap().order_id;
+    let order_id = rpc!(sale, AfterSale.make_deal, deal).unwrap().order_id;
     let get = pb::GetOrderRequest {
         event_id,
         order_id,
         ..Default::default()
     };
-    let paid = rpc!(night, Sales.get_order, get).unwrap().price.unwrap();
+    let paid = rpc!(sale, Sales.get_order, get).unwrap().price.unwrap();
     assert_eq!((paid.total, paid.fees[0].amount), (price, 3_000));
 }

@@ -4,115 +4,95 @@ use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::HALL;
-use crate::admin::ask::until;
-use crate::admin::matrix::house::{House, PRICES, best, moment, now_ms};
+use crate::admin::client::until;
+use crate::admin::matrix::fixture::{PRICES, TestNode, best_hold, now_ms, rfc3339};
 use crate::support::program::{as_operator, output_of};
 
-/// Returns the date that is so many days ahead.
+/// Returns the date `days` from now.
 fn day(days: u64) -> String {
-    moment(now_ms() + days * 86_400_000)[..10].to_owned()
+    rfc3339(now_ms() + days * 86_400_000)[..10].to_owned()
 }
 
-fn change(house: &House, event: u64, body: Value) -> Value {
-    house.done("PATCH", &format!("/v1/events/{event}"), &body.to_string())
+fn change(node: &TestNode, event: u64, body: Value) -> Value {
+    node.call_ok("PATCH", &format!("/v1/events/{event}"), &body.to_string())
 }
 
-fn shown(house: &House, event_id: u64) -> pb::Event {
-    let answer: pb::GetEventResponse = house
-        .ask_as_shop("get_event", pb::GetEventRequest { event_id })
+fn get_event(node: &TestNode, event_id: u64) -> pb::Event {
+    let response: pb::GetEventResponse = node
+        .shop_rpc("get_event", pb::GetEventRequest { event_id })
         .unwrap();
-    answer.event.unwrap()
+    response.event.unwrap()
 }
 
-fn ctl(house: &House, words: &str) -> String {
-    let mut command = as_operator(&house.local, 0, &format!("ctl {words}"));
-    output_of(command.current_dir(house.local.folder())).unwrap_or_else(|text| text)
+fn ctl(node: &TestNode, args: &str) -> String {
+    let mut command = as_operator(&node.local, 0, &format!("ctl {args}"));
+    output_of(command.current_dir(node.local.folder())).unwrap_or_else(|text| text)
 }
 
 #[test]
 fn dates_and_venues_are_set_and_changed_by_each_route() {
-    let house = House::start();
-    window_opens_and_closes(&house);
-    price_list_keeps_the_written_start(&house);
-    move_is_announced_once(&house);
-    file_sets_and_moves_an_event(&house);
+    let node = TestNode::start();
+    window_opens_and_closes(&node);
+    price_list_keeps_the_written_start(&node);
+    move_is_announced_once(&node);
+    file_sets_and_moves_an_event(&node);
 }
 
-fn window_opens_and_closes(house: &House) {
-    let event = house.event("Opera");
-    change(house, event, json!({ "sale_opens_at": day(9) }));
-    assert!(ctl(house, &format!("events open {event}")).contains("opens by itself"));
-    let reaches = |phase| {
+fn window_opens_and_closes(node: &TestNode) {
+    let event = node.add_event("Opera");
+    change(node, event, json!({ "sale_opens_at": day(9) }));
+    assert!(ctl(node, &format!("events open {event}")).contains("opens by itself"));
+    let await_phase = |phase| {
         until("the phase follows the window", || {
-            (shown(house, event).phase() == phase).then_some(())
+            (get_event(node, event).phase() == phase).then_some(())
         })
     };
-    change(
-        house,
-        event,
-        json!({ "sale_opens_at": moment(now_ms() + 500) }),
-    );
-    reaches(pb::EventPhase::Open);
-    house.order(best(event, 1));
-    change(
-        house,
-        event,
-        json!({ "sale_closes_at": moment(now_ms() + 500) }),
-    );
-    reaches(pb::EventPhase::Closed);
-    assert!(house.as_shop("place_hold", best(event, 1)).is_err());
-    assert!(ctl(house, &format!("events open {event}")).contains("--sale-closes-at"));
-    assert_eq!(
-        ctl(house, &format!("events show {event}"))
-            .matches("sale closes at")
-            .count(),
-        1
-    );
-    house.done("POST", &format!("/v1/events/{event}/close"), "");
+    let soon = || rfc3339(now_ms() + 500);
+    change(node, event, json!({ "sale_opens_at": soon() }));
+    await_phase(pb::EventPhase::Open);
+    node.order(best_hold(event, 1));
+    change(node, event, json!({ "sale_closes_at": soon() }));
+    await_phase(pb::EventPhase::Closed);
+    assert!(node.shop_send("place_hold", best_hold(event, 1)).is_err());
+    assert!(ctl(node, &format!("events open {event}")).contains("--sale-closes-at"));
+    let output = ctl(node, &format!("events show {event}"));
+    assert_eq!(output.matches("sale closes at").count(), 1);
+    node.post(&format!("/v1/events/{event}/close"), "");
 }
 
-fn price_list_keeps_the_written_start(house: &House) {
+fn price_list_keeps_the_written_start(node: &TestNode) {
     for (offset, zone) in [("+09:00", "Asia/Tokyo"), ("+02:00", "+02:00"), ("Z", "UTC")] {
-        let event = house.event("Opera");
-        change(
-            house,
-            event,
-            json!({ "starts_at": format!("{}T19:30{offset}", day(9)) }),
-        );
-        house.done(
-            "PUT",
+        let event = node.add_event("Opera");
+        let start = format!("{}T19:30{offset}", day(9));
+        change(node, event, json!({ "starts_at": start }));
+        node.put(
             &format!("/v1/events/{event}/prices"),
             &format!("{PRICES}zone = 'Asia/Tokyo'"),
         );
-        assert_eq!(shown(house, event).time_zone, zone);
+        assert_eq!(get_event(node, event).time_zone, zone);
     }
 }
 
-fn move_is_announced_once(house: &House) {
-    let (event, [old, new, last]) = (house.event("Opera"), [20, 30, 40].map(day));
+fn move_is_announced_once(node: &TestNode) {
+    let (event, [old, new, last]) = (node.add_event("Opera"), [20, 30, 40].map(day));
     let path = |tail: &str| format!("/v1/events/{event}/{tail}");
     let policy = |day: &str| {
         format!(
             "time_zone = 'Asia/Tokyo'\n[[entry]]\nfrom = {day}T18:00:00+09:00 # Doors\nuntil = {day}T21:00:00+09:00"
         )
     };
-    house.put_on_sale(event);
-    house.done("PUT", &path("policy"), &policy(&old));
+    node.put_on_sale(event);
+    node.put(&path("policy"), &policy(&old));
     let first = change(
-        house,
+        node,
         event,
         json!({ "starts_at": format!("{old} 19:00"), "venue": "Hall" }),
     );
     assert_eq!(first["starts_at"], format!("{old}T10:00:00Z"));
-    house.order(best(event, 1));
+    node.order(best_hold(event, 1));
 
-    assert!(
-        ctl(
-            house,
-            &format!("events change {event} --starts-at 2020-06-01T19:00")
-        )
-        .contains("Check the year")
-    );
+    let past = format!("events change {event} --starts-at 2020-06-01T19:00");
+    assert!(ctl(node, &past).contains("Check the year"));
     let start = json!(format!("{new}T19:00:00+09:00"));
     for (body, refund_until) in [
         (json!({ "starts_at": start }), &start),
@@ -128,36 +108,33 @@ fn move_is_announced_once(house: &House) {
         (json!({ "venue": "Arena" }), &start),
     ] {
         assert_eq!(
-            change(house, event, body.clone())["refund_until"],
+            change(node, event, body.clone())["refund_until"],
             *refund_until,
             "{body}"
         );
+        assert_eq!(node.get(&path("policy"))["source"], policy(&new));
         assert_eq!(
-            house.done("GET", &path("policy"), "")["source"],
-            policy(&new)
-        );
-        assert_eq!(
-            house.done("GET", &path("returns"), "")["answer_until"],
+            node.get(&path("returns"))["answer_until"],
             format!("{new}T10:00:00Z")
         );
     }
-    assert_eq!(shown(house, event).address, "");
+    assert_eq!(get_event(node, event).address, "");
     let postpone =
         json!({ "starts_at": format!("{last} 19:00"), "answer_until": format!("{old} 09:00") });
     assert_eq!(
-        house.done("POST", &path("postpone"), &postpone.to_string())["answer_until"],
+        node.post(&path("postpone"), &postpone.to_string())["answer_until"],
         format!("{old}T00:00:00Z")
     );
     assert_eq!(
-        moment(shown(house, event).sale_closes_at_ms),
+        rfc3339(get_event(node, event).sale_closes_at_ms),
         format!("{last}T12:00:00Z")
     );
 }
 
-fn file_sets_and_moves_an_event(house: &House) {
+fn file_sets_and_moves_an_event(node: &TestNode) {
     let [old, new] = [20, 30].map(day);
     let write =
-        |name: &str, text: &str| std::fs::write(house.local.folder().join(name), text).unwrap();
+        |name: &str, text: &str| std::fs::write(node.local.folder().join(name), text).unwrap();
     write("plan.json", HALL);
     write("prices.toml", PRICES);
     let apply = |head: &str, day: &str, entry: &str| {
@@ -173,7 +150,7 @@ fn file_sets_and_moves_an_event(house: &House) {
              sale_opens_at = 2020-01-01\nlisting = {{ kind = 'Opera', texts.ZH.title = '露露' }}"
             ),
         );
-        ctl(house, "events apply event.toml --yes")
+        ctl(node, "events apply event.toml --yes")
     };
     let created = apply("", &old, &old);
     assert!(
@@ -184,22 +161,30 @@ fn file_sets_and_moves_an_event(house: &House) {
         .lines()
         .find_map(|line| line.strip_prefix("event ")?.parse().ok())
         .expect(&created);
-    house.order(best(event, 1));
-    for (day, entry, words) in [
+    node.order(best_hold(event, 1));
+    for (day, entry, expected) in [
         (&old, &old, "nothing to apply"),
         (&new, &old, "still those of the old date"),
         (&new, &new, "notifies the buyers"),
         (&new, &new, "nothing to apply"),
     ] {
         let output = apply(&format!("event = {event}"), day, entry);
-        assert!(output.contains(words), "{output}");
+        assert!(output.contains(expected), "{output}");
     }
-    ctl(house, &format!("events listing {event} --city Kolkata"));
-    let shown = shown(house, event);
-    let listing = shown.listing.unwrap();
+    ctl(node, &format!("events listing {event} --city Kolkata"));
+    let details = get_event(node, event);
+    let listing = details.listing.unwrap();
     assert_eq!(
-        [shown.time_zone, shown.address, listing.kind, listing.city],
+        [
+            details.time_zone,
+            details.address,
+            listing.kind,
+            listing.city
+        ],
         ["Asia/Kolkata", "1 Park Street", "opera", "Kolkata"]
     );
-    assert_eq!(moment(shown.ends_at_ms as u64), format!("{new}T16:30:00Z"));
+    assert_eq!(
+        rfc3339(details.ends_at_ms as u64),
+        format!("{new}T16:30:00Z")
+    );
 }

@@ -14,14 +14,14 @@ rule = [
 ]
 "#;
 
-fn hold(night: &Night, code: &str) -> pb::PlaceHoldRequest {
+fn hold(sale: &TestSale, code: &str) -> pb::PlaceHoldRequest {
     let best = pb::BestAvailable {
         quantity: 1,
         ..Default::default()
     };
     pb::PlaceHoldRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
         lines: vec![pb::HoldLine {
             line: Some(pb::hold_line::Line::BestAvailable(best)),
             tickets: vec![pb::TicketCount {
@@ -36,35 +36,31 @@ fn hold(night: &Night, code: &str) -> pb::PlaceHoldRequest {
 
 #[test]
 fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
-    let mut night = Night::open(
+    let mut sale = TestSale::open(
         Config::default(),
         r#"referrals = { code = "CAFÉ", partner = 1, percent = 5 }"#,
     );
-    night.local.api().set_prices(night.event, LIST).unwrap();
-    let total = |night: &Night, hold: &pb::PlaceHoldRequest| {
+    sale.local.api().set_prices(sale.event, LIST).unwrap();
+    let total = |sale: &TestSale, hold: &pb::PlaceHoldRequest| {
         // A response omits the price while leadership moves.
         until("the response has a price", || {
-            let held = rpc!(night, Sales.place_hold, hold.clone()).unwrap();
+            let held = rpc!(sale, Sales.place_hold, hold.clone()).unwrap();
             held.price.map(|price| price.total)
         })
     };
     let holds =
-        ["co\u{302}te", "côté", "gruen 27", "ＧＲＵＮ２７\u{200b}"].map(|code| hold(&night, code));
+        ["co\u{302}te", "côté", "gruen 27", "ＧＲＵＮ２７\u{200b}"].map(|code| hold(&sale, code));
     assert_eq!(
-        holds.each_ref().map(|hold| total(&night, hold)),
+        holds.each_ref().map(|hold| total(&sale, hold)),
         [4_500, 2_500, 2_500, 2_500]
     );
 
-    night.local.api().set_prices(night.event, PRICES).unwrap();
-    night.kill_leader();
-    assert_eq!(total(&night, &holds[2]), 2_500);
+    sale.local.api().set_prices(sale.event, PRICES).unwrap();
+    sale.restart_leader();
+    assert_eq!(total(&sale, &holds[2]), 2_500);
 
     let voucher = json!({ "kind": "voucher_sold", "amount": "50", "code": "Noël-2027-ABCD", "reference": "v" });
-    night
-        .local
-        .api()
-        .post::<Value>(night.event, "books/transfers", &voucher)
-        .unwrap();
+    sale.post("books/transfers", voucher);
     for (hold_id, credit) in [
         (Default::default(), 0),
         (holds[0].idempotency_key.clone(), 4_500),
@@ -73,11 +69,11 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
             "noel 2027 abcd".into(),
         ));
         let quote = pb::QuoteDealRequest {
-            event_id: night.event,
+            event_id: sale.event,
             hold_id,
             deal,
         };
-        let quote = rpc!(night, AfterSale.quote_deal, quote).unwrap();
+        let quote = rpc!(sale, AfterSale.quote_deal, quote).unwrap();
         assert_eq!(
             (quote.voucher_balance, quote.credit, quote.due),
             (5_000, credit, 0)
@@ -86,8 +82,8 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
     let deal = pb::MakeDealRequest {
         total_max: Some(0),
         order: Some(pb::StartPaymentRequest {
-            event_id: night.event,
-            idempotency_key: night.shop.key(),
+            event_id: sale.event,
+            idempotency_key: sale.shop.key(),
             hold_id: holds[0].idempotency_key.clone(),
             ..Default::default()
         }),
@@ -96,31 +92,31 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
         )),
         ..Default::default()
     };
-    let bought = rpc!(night, AfterSale.make_deal, deal).unwrap();
-    let referred = pb::DescribeOrderRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
+    let bought = rpc!(sale, AfterSale.make_deal, deal).unwrap();
+    let referral = pb::DescribeOrderRequest {
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
         order_id: bought.order_id,
         referral: "cafe".into(),
         contact: None,
     };
-    rpc!(night, AfterSale.describe_order, referred).unwrap();
+    rpc!(sale, AfterSale.describe_order, referral).unwrap();
 }
 
 #[test]
 fn gate_prefers_the_exact_name_and_accepts_a_passport_spelling() {
-    let night = Night::open(Config::default(), r#"entry = { doors = "Nörth" }"#);
-    let order_id = night.wait(night.shop.buy(2)).order_id;
+    let sale = TestSale::open(Config::default(), r#"entry = { doors = "Nörth" }"#);
+    let order_id = sale.wait(sale.shop.buy(2)).order_id;
     for (place, name) in [(1, "Jan Möller"), (2, "Jan Moller")] {
-        let named = pb::DescribeTicketRequest {
-            event_id: night.event,
-            idempotency_key: night.shop.key(),
+        let request = pb::DescribeTicketRequest {
+            event_id: sale.event,
+            idempotency_key: sale.shop.key(),
             order_id: order_id.clone(),
             place,
             holder: Some(name.into()),
             ..Default::default()
         };
-        rpc!(night, AfterSale.describe_ticket, named).unwrap();
+        rpc!(sale, AfterSale.describe_ticket, request).unwrap();
     }
     for (name, reason) in [
         ("Moller Jan", "ambiguous"),
@@ -129,6 +125,6 @@ fn gate_prefers_the_exact_name_and_accepts_a_passport_spelling() {
         ("MOELLER<<JAN", ""),
         ("Jan Mo\u{308}ller", "already_redeemed"),
     ] {
-        assert_eq!(night.redeem("name", name), reason, "{name}");
+        assert_eq!(sale.redeem("name", name), reason, "{name}");
     }
 }

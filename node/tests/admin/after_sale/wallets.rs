@@ -1,8 +1,8 @@
-//! Passes for wallets from real nodes: their codes at the gate, and their signatures before `openssl` and `unzip`.
+//! Apple and Google Wallet passes: their codes work at the gate, and `openssl` verifies their signatures.
 
 mod signing;
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::UNIX_EPOCH;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -12,46 +12,47 @@ use tickets::rotating;
 use tonic_types::StatusExt as _;
 
 use super::*;
-use crate::admin::ask::Asked;
+use crate::admin::client::ApiCall;
 
-/// Runs a script in a folder and returns its output; `None` if it fails.
-fn shell(folder: &Path, script: &str) -> Option<String> {
-    let done = Command::new("sh")
+/// Runs a shell script in `dir`. Returns its standard output, or `None` if it fails.
+fn shell(dir: &Path, script: &str) -> Option<String> {
+    let output = Command::new("sh")
         .args(["-ec", script])
-        .current_dir(folder)
+        .current_dir(dir)
         .output()
         .ok()?;
-    eprint!("{}", String::from_utf8_lossy(&done.stderr));
-    done.status
+    eprint!("{}", String::from_utf8_lossy(&output.stderr));
+    output
+        .status
         .success()
-        .then(|| String::from_utf8_lossy(&done.stdout).into_owned())
+        .then(|| String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Makes a service account, and a pass certificate below an authority. OpenSSL is the signer.
-fn accounts(folder: &Path) -> WalletConfig {
+/// Creates a Google service account, a CA and an Apple pass certificate. `openssl` is the external signer.
+fn wallet_config(dir: &Path) -> WalletConfig {
     let script = "openssl genpkey -algorithm RSA -out pass.key
         openssl pkey -in pass.key -pubout -out public.pem
         openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout wwdr.key -subj /CN=Authority -out wwdr.pem
         openssl req -new -key pass.key -subj /CN=Pass | openssl x509 -req -CA wwdr.pem -CAkey wwdr.key -set_serial 2 -out pass.pem";
-    shell(folder, script).unwrap();
-    let key = std::fs::read_to_string(folder.join("pass.key")).unwrap();
+    shell(dir, script).unwrap();
+    let key = std::fs::read_to_string(dir.join("pass.key")).unwrap();
     let account = json!({ "type": "service_account", "client_email": "passes@shop.example", "private_key": key });
-    std::fs::write(folder.join("account.json"), account.to_string()).unwrap();
+    std::fs::write(dir.join("account.json"), account.to_string()).unwrap();
     let signer = "openssl cms -sign -binary -outform DER -signer pass.pem -inkey pass.key -certfile wwdr.pem";
-    let placed = |word: &str| {
+    let absolute = |word: &str| {
         if word.contains('.') {
-            folder.join(word).display().to_string()
+            dir.join(word).display().to_string()
         } else {
             word.into()
         }
     };
     WalletConfig {
         google_issuer_id: "3388".into(),
-        google_key_file: folder.join("account.json"),
+        google_key_file: dir.join("account.json"),
         google_origins: vec!["https://shop.example".into()],
         apple_pass_type_id: "pass.example.shop".into(),
         apple_team_id: "EXAMPLE123".into(),
-        apple_signer: signer.split(' ').map(placed).collect(),
+        apple_signer: signer.split(' ').map(absolute).collect(),
         ..WalletConfig::default()
     }
 }
@@ -59,16 +60,16 @@ fn accounts(folder: &Path) -> WalletConfig {
 #[test]
 #[ignore = "external-tools: needs openssl and unzip"]
 fn passes_are_signed_and_open_the_gate() {
-    let folder = tempfile::tempdir().unwrap();
-    let folder = folder.path();
-    shell(folder, "openssl version; unzip -v").expect("openssl and unzip are installed");
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    shell(dir, "openssl version; unzip -v").expect("openssl and unzip are installed");
     let mut base = Config {
-        wallet: accounts(folder),
+        wallet: wallet_config(dir),
         ..Config::default()
     };
-    // Most calls then meet a node that has to ask another for the ticket.
+    // With one replica, most calls reach a node that must fetch the ticket from another.
     base.cluster.replicas = 1;
-    let night = Night::open(base, "handover = 'free'");
+    let sale = TestSale::open(base, "handover = 'free'");
     for (method, tail, body) in [
         (
             "PATCH",
@@ -81,42 +82,43 @@ fn passes_are_signed_and_open_the_gate() {
             r#"{"city": "Berlin", "zone": "Europe/Berlin"}"#,
         ),
     ] {
-        let path = format!("/v1/events/{}{tail}", night.event);
+        let path = format!("/v1/events/{}{tail}", sale.event);
         until(method, || {
-            (Asked::by(&night.local, method, &path)
-                .body(body)
-                .send_to(&night.local.nodes()[0].http_address)
-                .status
-                == 200)
-                .then_some(())
+            let request = ApiCall::new(&sale.local, method, &path).body(body);
+            let response = request.send_to(&sale.local.nodes()[0].http_address);
+            (response.status == 200).then_some(())
         });
     }
-    let named = PRICES.replace("\"adult\"", "\"adult\", name = \"Full price\"");
-    night.local.api().set_prices(night.event, &named).unwrap();
-    let order_id = night.wait(night.shop.buy(3)).order_id;
+    let prices = PRICES.replace("\"adult\"", "\"adult\", name = \"Full price\"");
+    sale.local.api().set_prices(sale.event, &prices).unwrap();
+    let order_id = sale.wait(sale.shop.buy(3)).order_id;
     let google = pb::GetGooglePassRequest {
-        event_id: night.event,
+        event_id: sale.event,
         order_id: order_id.clone(),
         place: 1,
         issuer_id: String::new(),
     };
     let apple = pb::GetApplePassRequest {
-        event_id: night.event,
+        event_id: sale.event,
         order_id,
         place: 2,
         ..Default::default()
     };
-    google_saves_a_rotating_code(&night, folder, &google);
-    apple_gets_a_signed_archive(&night, folder, &apple);
-    a_pass_is_refused_by_name(&night, folder, &apple);
+    google_pass_has_a_rotating_code(&sale, dir, &google);
+    apple_pass_is_a_signed_archive(&sale, dir, &apple);
+    refusals_state_their_reason(&sale, dir, &apple);
 }
 
-fn google_saves_a_rotating_code(night: &Night, folder: &Path, asked: &pb::GetGooglePassRequest) {
-    let get = |asked: &pb::GetGooglePassRequest| {
-        rpc!(night, Tickets.get_google_pass, asked.clone()).unwrap()
+fn google_pass_has_a_rotating_code(
+    sale: &TestSale,
+    dir: &Path,
+    request: &pb::GetGooglePassRequest,
+) {
+    let get = |request: &pb::GetGooglePassRequest| {
+        rpc!(sale, Tickets.get_google_pass, request.clone()).unwrap()
     };
     let pass = until("the node knows the listing", || {
-        Some(get(asked)).filter(|pass| pass.class_json.contains("Berlin"))
+        Some(get(request)).filter(|pass| pass.class_json.contains("Berlin"))
     });
     let [class, object] =
         [&pass.class_json, &pass.object_json].map(|text| text.parse::<Value>().unwrap());
@@ -129,17 +131,11 @@ fn google_saves_a_rotating_code(night: &Night, folder: &Path, asked: &pb::GetGoo
         format!("https://pay.google.com/gp/v/save/{}", pass.jwt)
     );
     let (signed, signature) = pass.jwt.rsplit_once('.').unwrap();
-    std::fs::write(folder.join("signed"), signed).unwrap();
-    std::fs::write(
-        folder.join("rs256"),
-        URL_SAFE_NO_PAD.decode(signature).unwrap(),
-    )
-    .unwrap();
-    shell(
-        folder,
-        "openssl dgst -sha256 -verify public.pem -signature rs256 signed",
-    )
-    .unwrap();
+    std::fs::write(dir.join("signed"), signed).unwrap();
+    let signature = URL_SAFE_NO_PAD.decode(signature).unwrap();
+    std::fs::write(dir.join("rs256"), signature).unwrap();
+    let verify = "openssl dgst -sha256 -verify public.pem -signature rs256 signed";
+    shell(dir, verify).unwrap();
     let claims = URL_SAFE_NO_PAD
         .decode(signed.split_once('.').unwrap().1)
         .unwrap();
@@ -152,63 +148,55 @@ fn google_saves_a_rotating_code(night: &Night, folder: &Path, asked: &pb::GetGoo
     assert_eq!(claims, expected);
 
     let reissue = pb::ReissueTicketRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
-        order_id: asked.order_id.clone(),
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
+        order_id: request.order_id.clone(),
         place: 1,
     };
-    rpc!(night, Tickets.reissue_ticket, reissue).unwrap();
-    let own = get(&pb::GetGooglePassRequest {
+    rpc!(sale, Tickets.reissue_ticket, reissue).unwrap();
+    let unsigned = get(&pb::GetGooglePassRequest {
         issuer_id: "77".into(),
-        ..asked.clone()
+        ..request.clone()
     });
-    assert_eq!((&*own.jwt, &*own.save_url), ("", ""));
-    let newer: Value = own.object_json.parse().unwrap();
+    assert_eq!((&*unsigned.jwt, &*unsigned.save_url), ("", ""));
+    let newer: Value = unsigned.object_json.parse().unwrap();
     assert!(newer["id"].as_str().unwrap().starts_with("77."));
     let reasons = [(&object, 0), (&newer, 600), (&newer, 0)]
-        .map(|(object, age_s)| night.redeem("code", &shown(object, age_s)));
+        .map(|(object, age_s)| sale.redeem("code", &rotating_code(object, age_s)));
     assert_eq!(reasons, ["revoked", "invalid", ""]);
 }
 
-/// Returns the code that a phone makes of an object, as it was some seconds ago.
-fn shown(object: &Value, age_s: u64) -> String {
-    let (barcode, details) = (
-        &object["rotatingBarcode"],
-        &object["rotatingBarcode"]["totpDetails"],
-    );
-    let (key, digits) = (
-        details["parameters"][0]["key"].as_str().unwrap(),
-        details["parameters"][0]["valueLength"].as_u64().unwrap(),
-    );
+/// Returns the rotating code that a phone would have shown for this pass `age_s` seconds ago.
+fn rotating_code(object: &Value, age_s: u64) -> String {
+    let barcode = &object["rotatingBarcode"];
+    let details = &barcode["totpDetails"];
+    let key = details["parameters"][0]["key"].as_str().unwrap();
+    let digits = details["parameters"][0]["valueLength"].as_u64().unwrap();
     let key = Vec::from_iter(
         (0..key.len())
             .step_by(2)
             .map(|at| u8::from_str_radix(&key[at..at + 2], 16).unwrap()),
     );
     let period_ms: u64 = details["periodMillis"].as_str().unwrap().parse().unwrap();
-    let at_s = SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .unwrap()
-        .as_secs()
-        - age_s;
+    let at_s = UNIX_EPOCH.elapsed().unwrap().as_secs() - age_s;
     let password = rotating::password(&key, at_s * 1000 / period_ms, digits as u32);
     rotating::fill(barcode["valuePattern"].as_str().unwrap(), &password, at_s)
 }
 
-fn apple_gets_a_signed_archive(night: &Night, folder: &Path, asked: &pb::GetApplePassRequest) {
-    let get = |asked: &pb::GetApplePassRequest| {
-        rpc!(night, Tickets.get_apple_pass, asked.clone()).unwrap()
+fn apple_pass_is_a_signed_archive(sale: &TestSale, dir: &Path, request: &pb::GetApplePassRequest) {
+    let get = |request: &pb::GetApplePassRequest| {
+        rpc!(sale, Tickets.get_apple_pass, request.clone()).unwrap()
     };
-    let pass = get(asked);
+    let pass = get(request);
     assert!(pass.is_signed);
-    std::fs::write(folder.join("ticket.pkpass"), &pass.pkpass).unwrap();
+    std::fs::write(dir.join("ticket.pkpass"), &pass.pkpass).unwrap();
     let verify = "unzip -q ticket.pkpass -d pass
         openssl cms -verify -binary -inform DER -in pass/signature -content pass/manifest.json -CAfile wwdr.pem -purpose any >/dev/null
         openssl cms -cmsout -print -inform DER -in pass/signature";
-    let signature = shell(folder, verify).unwrap();
+    let signature = shell(dir, verify).unwrap();
     assert!(signature.contains("signingTime") && signature.contains("eContent: <ABSENT>"));
     let hashes = shell(
-        &folder.join("pass"),
+        &dir.join("pass"),
         "rm signature manifest.json; openssl dgst -sha1 -r *",
     )
     .unwrap();
@@ -220,80 +208,76 @@ fn apple_gets_a_signed_archive(night: &Night, folder: &Path, asked: &pb::GetAppl
         serde_json::from_slice::<Value>(&pass.manifest).unwrap(),
         hashes
     );
-    let contents: Value = std::fs::read_to_string(folder.join("pass/pass.json"))
+    let contents: Value = std::fs::read_to_string(dir.join("pass/pass.json"))
         .unwrap()
         .parse()
         .unwrap();
     assert_eq!(contents["passTypeIdentifier"], "pass.example.shop");
     assert_eq!(
-        night.redeem("code", contents["barcodes"][0]["message"].as_str().unwrap()),
+        sale.redeem("code", contents["barcodes"][0]["message"].as_str().unwrap()),
         ""
     );
 
-    let own = get(&pb::GetApplePassRequest {
+    let unsigned = get(&pb::GetApplePassRequest {
         pass_type_id: "pass.example.own".into(),
-        ..asked.clone()
+        ..request.clone()
     });
-    std::fs::write(folder.join("own.pkpass"), &own.pkpass).unwrap();
-    assert!(
-        !own.is_signed
-            && !shell(folder, "unzip -l own.pkpass")
-                .unwrap()
-                .contains("signature")
-    );
+    std::fs::write(dir.join("own.pkpass"), &unsigned.pkpass).unwrap();
+    let listing = shell(dir, "unzip -l own.pkpass").unwrap();
+    assert!(!unsigned.is_signed && !listing.contains("signature"));
 }
 
-fn a_pass_is_refused_by_name(night: &Night, folder: &Path, asked: &pb::GetApplePassRequest) {
+fn refusals_state_their_reason(sale: &TestSale, dir: &Path, request: &pb::GetApplePassRequest) {
     let offer = pb::OfferTicketRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
-        order_id: asked.order_id.clone(),
+        event_id: sale.event,
+        idempotency_key: sale.shop.key(),
+        order_id: request.order_id.clone(),
         place: 3,
         price: Some(5000),
     };
-    rpc!(night, AfterSale.offer_ticket, offer).unwrap();
-    std::fs::remove_file(folder.join("pass.key")).unwrap();
-    let stranger = night.local.api().partner("Other").unwrap().key;
-    let refusal = |key: Option<&str>, asked: pb::GetApplePassRequest| {
+    rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
+    std::fs::remove_file(dir.join("pass.key")).unwrap();
+    let other_key = sale.local.api().partner("Other").unwrap().key;
+    let refusal = |key: Option<&str>, request: pb::GetApplePassRequest| {
         let shop = key.map(|key| {
-            night.runtime.block_on(async {
-                Counter::new(&night.local.partner_addresses(), key, night.event, 2).unwrap()
+            sale.runtime.block_on(async {
+                Counter::new(&sale.local.partner_addresses(), key, sale.event, 2).unwrap()
             })
         });
         let call = shop
             .as_ref()
-            .unwrap_or(&night.shop)
-            .call(asked, |node, ask| async {
+            .unwrap_or(&sale.shop)
+            .call(request, |node, request| async {
                 let status = pb::tickets_service_client::TicketsServiceClient::new(node)
-                    .get_apple_pass(ask)
+                    .get_apple_pass(request)
                     .await
                     .unwrap_err();
                 Ok(tonic::Response::new(
                     status.get_details_error_info().unwrap().reason,
                 ))
             });
-        night.wait(call)
+        sale.wait(call)
     };
     for (key, place, team_id, reason) in [
         (None, 0, "", "UNKNOWN_TICKET"),
         (None, 3, "", "TICKET_ON_OFFER"),
         (None, 2, "../x", "BAD_REQUEST"),
         (None, 2, "", "SIGNER_FAILED"),
-        (Some(&*stranger), 2, "", "ORDER_OF_ANOTHER_PARTNER"),
+        (Some(&*other_key), 2, "", "ORDER_OF_ANOTHER_PARTNER"),
     ] {
-        let asked = pb::GetApplePassRequest {
+        let request = pb::GetApplePassRequest {
             place,
             team_id: team_id.into(),
-            ..asked.clone()
+            ..request.clone()
         };
         until(reason, || {
-            (refusal(key, asked.clone()) == reason).then_some(())
+            (refusal(key, request.clone()) == reason).then_some(())
         });
     }
 }
 
 #[tokio::test]
-async fn a_signer_that_misbehaves_signs_nothing() {
+async fn broken_signer_yields_no_signature() {
     for command in ["no-such-signer", "false", "true", "cat", "yes", "sleep 600"] {
         let config = WalletConfig {
             apple_signer: command.split(' ').map(String::from).collect(),
@@ -306,17 +290,17 @@ async fn a_signer_that_misbehaves_signs_nothing() {
 }
 
 #[test]
-fn only_images_are_taken_from_their_folder_and_faults_name_their_key() {
-    let folder = tempfile::tempdir().unwrap();
-    let write = |name: &str, bytes: &[u8]| std::fs::write(folder.path().join(name), bytes).unwrap();
-    let fault = |config: &WalletConfig| format!("{:#}", Wallets::open(config).unwrap_err());
+fn pass_includes_only_images_and_errors_name_their_setting() {
+    let dir = tempfile::tempdir().unwrap();
+    let write = |name: &str, bytes: &[u8]| std::fs::write(dir.path().join(name), bytes).unwrap();
+    let error = |config: &WalletConfig| format!("{:#}", Wallets::open(config).unwrap_err());
     let mut config = WalletConfig {
-        apple_images: folder.path().into(),
+        apple_images: dir.path().into(),
         ..WalletConfig::default()
     };
-    assert!(fault(&config).ends_with("has no icon.png"));
+    assert!(error(&config).ends_with("has no icon.png"));
     write("icon.png", b"GIF89a");
-    assert!(fault(&config).starts_with("wallet.apple_images"));
+    assert!(error(&config).starts_with("wallet.apple_images"));
     write("icon.png", b"\x89PNG\r\n\x1a\n");
     write(
         "key.json",
@@ -327,9 +311,9 @@ fn only_images_are_taken_from_their_folder_and_faults_name_their_key() {
         tickets::wallet::apple::Pass::new(&Default::default(), "pass.a", "EXAMPLE123", &images);
     let manifest: serde_json::Map<String, Value> = serde_json::from_slice(pass.manifest()).unwrap();
     assert_eq!(Vec::from_iter(manifest.keys()), ["icon.png", "pass.json"]);
-    config.google_key_file = folder.path().join("key.json");
+    config.google_key_file = dir.path().join("key.json");
     assert!(
-        fault(&config).starts_with("wallet.google_key_file") && !fault(&config).contains("hush")
+        error(&config).starts_with("wallet.google_key_file") && !error(&config).contains("hush")
     );
     assert_eq!(config.check().unwrap_err().0, "google_issuer_id");
 }

@@ -1,4 +1,4 @@
-//! A backup in a real server of the S3 protocol: MinIO on loopback.
+//! Backup to a real S3 server: MinIO on loopback.
 
 use std::process::{Child, Stdio};
 
@@ -16,30 +16,22 @@ impl Drop for Server {
 
 #[test]
 #[ignore = "s3: needs MinIO"]
-fn a_cluster_is_restored_from_a_bucket() {
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::create_dir(folder.path().join("tickets")).unwrap();
+fn cluster_is_restored_from_a_bucket() {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::create_dir(dir.path().join("tickets")).unwrap();
     let [address, console, _] = ports::free(|_| false)
         .unwrap()
         .map(|port| format!("127.0.0.1:{port}"));
     let from = "s3://tickets/on sale/1";
-    let mut config = backed_up_to(from.as_ref());
+    let mut config = backup_config(from.as_ref());
     config.backup.endpoint = format!("http://{address}");
     config.backup.access_key_id = "the-test".into();
     config.backup.secret_access_key = "the-secret-of-this-test".into();
     let started = Command::new("minio")
-        .args([
-            "server",
-            "--address",
-            &address,
-            "--console-address",
-            &console,
-        ])
-        .args([
-            "--certs-dir",
-            text(&folder.path().join(".certs")),
-            text(folder.path()),
-        ])
+        .args(["server", "--address", &address])
+        .args(["--console-address", &console])
+        .args(["--certs-dir", text(&dir.path().join(".certs"))])
+        .arg(dir.path())
         .env("MINIO_ROOT_USER", &config.backup.access_key_id)
         .env("MINIO_ROOT_PASSWORD", &config.backup.secret_access_key)
         .envs([("MINIO_UPDATE", "off"), ("MINIO_BROWSER", "off")])
@@ -50,19 +42,19 @@ fn a_cluster_is_restored_from_a_bucket() {
     let mut old = crate::admin::start(1, config.clone());
     let event = open_event(&old);
     sell(&old, event, 0);
-    until_covered(&config);
+    until_backed_up(&config);
     let file = old.folder().join("node-1.toml");
-    must_say(
-        &onsale(&["backup-drill", "--config", text(&file)]).unwrap(),
+    assert_ok(
+        onsale(&["backup-drill", "--config", text(&file)]),
         "1 orders restored",
     );
     sell(&old, event, 1);
-    until_covered(&config);
+    until_backed_up(&config);
     old.kill(0);
 
-    let heir = Heir::of(&old);
-    heir.restore(from, None).unwrap();
-    assert_eq!(sold(&heir.start(), event), 2);
+    let spare = SpareNode::replacing(&old);
+    spare.restore(from, None).unwrap();
+    assert_eq!(sold(&spare.start(), event), 2);
     config.backup.secret_access_key = "another".into();
     assert!(Backup::of(Store::open(&config.backup).unwrap()).is_err());
 }

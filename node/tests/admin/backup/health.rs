@@ -1,22 +1,18 @@
-//! A running cluster notices what is wrong with its backup, and repairs what it can.
+//! A running cluster detects damage to its backup, and repairs it where possible.
 
 use super::*;
 
-fn start(place: &Path, nodes: usize) -> (Local, Config) {
-    let mut config = backed_up_to(place);
+fn start(target: &Path, nodes: usize) -> (Local, Config) {
+    let mut config = backup_config(target);
     (config.backup.every_ms, config.backup.patience_s) = (50, 0);
     (crate::support::nodes::start(nodes, config.clone()), config)
 }
 
 /// Returns the chunks of an event's group, oldest first.
-fn chunks(place: &Path, local: &Local, event: u64) -> Vec<PathBuf> {
-    let group = place.join(format!(
-        "group-{}",
-        local.api().event_proved(event).unwrap().group
-    ));
-    let files = std::fs::read_dir(group)
-        .unwrap()
-        .map(|file| file.unwrap().path());
+fn chunks(target: &Path, local: &Local, event: u64) -> Vec<PathBuf> {
+    let group = local.api().event_proved(event).unwrap().group;
+    let files = target.join(format!("group-{group}")).read_dir().unwrap();
+    let files = files.map(|file| file.unwrap().path());
     let mut chunks: Vec<PathBuf> = files.filter(|file| text(file).contains("/log-")).collect();
     chunks.sort();
     chunks
@@ -29,16 +25,16 @@ fn lost_chunk_and_lost_claim_are_repaired() {
     let event = open_event(&local);
     for seat in 0..3 {
         sell(&local, event, seat);
-        until_covered(&config);
+        until_backed_up(&config);
     }
     let chunks = chunks(store.path(), &local, event);
     std::fs::remove_file(&chunks[chunks.len() - 2]).unwrap();
     std::fs::remove_file(store.path().join("cluster")).unwrap();
     sell(&local, event, 3);
-    until_covered(&config);
-    let said = onsale(&["backup-drill", "--from", text(store.path())]).unwrap();
-    must_say(&said, "4 orders restored");
-    must_say(&said, "objects are missing or damaged");
+    until_backed_up(&config);
+    let output = onsale(&["backup-drill", "--from", text(store.path())]).unwrap();
+    assert_has(&output, "4 orders restored");
+    assert_has(&output, "objects are missing or damaged");
     assert!(store.path().join("cluster").exists());
 }
 
@@ -68,10 +64,7 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     local.kill(0);
     for part in ["log", "snapshots"] {
         std::fs::create_dir_all(copy.join(part)).unwrap();
-        for file in std::fs::read_dir(data.join(part))
-            .unwrap()
-            .map(Result::unwrap)
-        {
+        for file in data.join(part).read_dir().unwrap().map(Result::unwrap) {
             std::fs::copy(file.path(), copy.join(part).join(file.file_name())).unwrap();
         }
     }
@@ -81,21 +74,20 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     };
     restart(&mut local);
     sell(&local, event, 0);
-    until_covered(&config);
+    until_backed_up(&config);
     local.kill(0);
     std::fs::remove_dir_all(&data).unwrap();
     std::fs::rename(copy, data).unwrap();
 
     restart(&mut local);
-    until("the contradiction is written down", || {
+    until("the backup is marked as diverged", || {
         store.path().join("diverged").exists().then_some(())
     });
-    // The scrub after an erasure purges the entry that showed it.
+    // An erasure purges the log, including the entry that revealed the divergence.
     confirm(&local, event, hold(&local, event, 1), "ada@example.org");
     (2..5).for_each(|seat| drop(sell(&local, event, seat)));
-    call(
+    post(
         &local,
-        "POST",
         "/v1/subjects/erase",
         json!({ "mail": "ada@example.org" }),
     );
@@ -105,8 +97,8 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     until("the lag rises", || {
         (metric(&local, 0, "onsale_backup_lag_seconds") > 2.0).then_some(())
     });
-    must_say(
-        &Heir::of(&local).restore(text(store.path()), None).unwrap(),
+    assert_ok(
+        SpareNode::replacing(&local).restore(text(store.path()), None),
         "1 events, 1 orders",
     );
 }
@@ -120,7 +112,7 @@ fn merged_chunks_replace_their_originals() {
     let event = local.api().open_event(&hall(&plan)).unwrap().event_id;
     for seat in 0..420 {
         sell(&local, event, seat);
-        until_covered(&config);
+        until_backed_up(&config);
     }
     let original = chunks(store.path(), &local, event).remove(10);
     let is_deleted = (0..600).any(|_| {
@@ -128,9 +120,9 @@ fn merged_chunks_replace_their_originals() {
         !original.exists()
     });
     assert!(is_deleted);
-    let said = until("the deletions end", || {
+    let output = until("the deletions end", || {
         onsale(&["backup-drill", "--from", text(store.path())]).ok()
     });
-    must_say(&said, "420 orders restored");
+    assert_has(&output, "420 orders restored");
     onsale(&["verify-backup", "--from", text(store.path())]).unwrap();
 }

@@ -3,51 +3,37 @@
 use super::*;
 
 #[test]
-fn latest_state_comes_back_without_manual_steps() {
+fn latest_state_is_restored_without_manual_steps() {
     let store = tempfile::tempdir().unwrap();
-    let place = store.path().join("backup");
-    let (mut config, from) = (backed_up_to(&place), text(&place));
+    let target = store.path().join("backup");
+    let (mut config, from) = (backup_config(&target), text(&target));
     config.backup.key_file = store.path().join("backup.key");
     std::fs::write(&config.backup.key_file, "5a".repeat(32)).unwrap();
     let mut old = crate::support::nodes::start(3, config.clone());
     let event = open_event(&old);
-    let [refunded, kept] = [0, 1].map(|seat| sell(&old, event, seat));
-    call(
-        &old,
-        "POST",
-        &order_path(event, &refunded, "cancel"),
-        json!({}),
-    );
-    until_covered(&config);
-    must_say(
-        &onsale(&["verify-backup", "--from", from]).unwrap_err(),
-        "is encrypted",
-    );
+    let [refunded, valid] = [0, 1].map(|seat| sell(&old, event, seat));
+    post(&old, &order_path(event, &refunded, "cancel"), json!({}));
+    until_backed_up(&config);
+    assert_err(onsale(&["verify-backup", "--from", from]), "is encrypted");
 
-    // A restored node does not start beside the cluster that it would stop.
+    // A restored node refuses to start while the old cluster runs, because it would stop that cluster for good.
     old.kill(0);
-    let heir = Heir::of(&old);
-    let said = heir.restore(from, None).unwrap();
-    must_say(&said, "1 events, 2 orders");
-    must_say(&said, "permanently stops these old nodes");
-    assert!(!said.contains("reinstate"), "{said}");
-    must_say(
-        &onsale(&["serve", "--config", text(&heir.file)]).unwrap_err(),
+    let spare = SpareNode::replacing(&old);
+    let output = spare.restore(from, None).unwrap();
+    assert_has(&output, "1 events, 2 orders");
+    assert_has(&output, "permanently stops these old nodes");
+    assert!(!output.contains("reinstate"), "{output}");
+    assert_err(
+        onsale(&["serve", "--config", text(&spare.file)]),
         "still runs",
     );
     sell(&old, event, 2);
 
     (1..3).for_each(|node| old.kill(node));
-    let new = heir.start();
-    let tickets = call(&new, "GET", &order_path(event, &kept, "tickets"), json!({}));
-    assert_eq!(
-        (&tickets["tickets"], sold(&new, event)),
-        (&kept["tickets"], 1)
-    );
-    must_say(
-        &ctl(&new, &["nodes", "list"]).unwrap(),
-        "Redundancy is reduced",
-    );
+    let new = spare.start();
+    assert_eq!(tickets(&new, event, &valid), valid["tickets"]);
+    assert_eq!(sold(&new, event), 1);
+    assert_ok(ctl(&new, &["nodes", "list"]), "Redundancy is reduced");
     for node in [1, 2] {
         std::fs::remove_dir_all(old.folder().join(format!("node-{}", node + 1))).unwrap();
         old.restart(node).unwrap();
@@ -63,42 +49,28 @@ fn latest_state_comes_back_without_manual_steps() {
 fn restore_in_place_needs_one_command_on_each_node() {
     let store = tempfile::tempdir().unwrap();
     let [before, after] = ["before", "after"].map(|name| store.path().join(name));
-    let config = backed_up_to(&before);
+    let config = backup_config(&before);
     let mut local = crate::support::nodes::start(3, config.clone());
     let event = open_event(&local);
-    let at = show(moment_between());
+    let at = format_time(restore_point());
     sell(&local, event, 0);
-    until_covered(&config);
-    let folders = [1, 2, 3].map(|id| local.folder().join(format!("node-{id}")));
-    let restore = |folder: &Path, flags: &[&str]| {
-        let file = folder.with_extension("toml");
-        onsale(
-            &[
-                &[
-                    "restore",
-                    "--in-place",
-                    "--config",
-                    text(&file),
-                    text(folder),
-                ],
-                flags,
-            ]
-            .concat(),
-        )
+    until_backed_up(&config);
+    let dirs = [1, 2, 3].map(|id| local.folder().join(format!("node-{id}")));
+    let restore = |dir: &Path, flags: &[&str]| {
+        let file = dir.with_extension("toml");
+        let command = ["restore", "--in-place", "--config", text(&file)];
+        onsale(&[&command[..], &[text(dir)], flags].concat())
     };
     let flags = ["--backup-to", text(&after), "--at", &at];
-    for folder in &folders {
-        must_say(&restore(folder, &flags).unwrap_err(), "Stop the node first");
+    for dir in &dirs {
+        assert_err(restore(dir, &flags), "Stop the node first");
     }
     (0..3).for_each(|node| local.kill(node));
-    must_say(&restore(&folders[0], &[]).unwrap_err(), "--backup-to");
+    assert_err(restore(&dirs[0], &[]), "--backup-to");
     let too_early = [&flags[..2], &["--at", "2001-01-01T00:00Z"]].concat();
-    must_say(
-        &restore(&folders[0], &too_early).unwrap_err(),
-        "the backup covers",
-    );
-    for folder in &folders {
-        for item in std::fs::read_dir(folder).unwrap() {
+    assert_err(restore(&dirs[0], &too_early), "the backup covers");
+    for dir in &dirs {
+        for item in std::fs::read_dir(dir).unwrap() {
             let name = item.unwrap().file_name().into_string().unwrap();
             let is_declared = onsale_backup::in_place::DATA_FILES.contains(&name.as_str());
             assert!(
@@ -106,7 +78,7 @@ fn restore_in_place_needs_one_command_on_each_node() {
                 "declare in DATA_FILES what a restore does with {name}"
             );
         }
-        must_say(&restore(folder, &flags).unwrap(), "the old data is in");
+        assert_ok(restore(dir, &flags), "the old data is in");
     }
 
     (0..3).for_each(|node| local.restart(node).unwrap());
@@ -115,21 +87,15 @@ fn restore_in_place_needs_one_command_on_each_node() {
         (groups.len() == 3 && groups.iter().all(|it| it.voters.len() == 3)).then_some(())
     });
     assert_eq!(
-        call(&local, "GET", &format!("/v1/events/{event}"), json!({}))["phase"],
+        get(&local, &format!("/v1/events/{event}"))["phase"],
         "paused"
     );
-    ctl(
-        &local,
-        &["orders", "reinstate", text(&folders[0].join("gap.json"))],
-    )
-    .unwrap();
+    let gap = dirs[0].join("gap.json");
+    ctl(&local, &["orders", "reinstate", text(&gap)]).unwrap();
     sell(&local, event, 1);
     assert_eq!(sold(&local, event), 2);
-    until_covered(&backed_up_to(&after));
+    until_backed_up(&backup_config(&after));
     let third = store.path().join("third");
     let stale = ["--from", text(&before), "--backup-to", text(&third)];
-    must_say(
-        &restore(&folders[0], &stale).unwrap_err(),
-        "--accept-data-loss",
-    );
+    assert_err(restore(&dirs[0], &stale), "--accept-data-loss");
 }

@@ -1,4 +1,4 @@
-//! The goal: a million orders are back within two minutes, and ten seconds are lost at most. Prints both figures.
+//! Measures the restore of a million orders. The goal is to take at most two minutes and lose at most ten seconds.
 //!
 //! `ONSALE=target/release/onsale cargo test --test integration a_million_orders -- --ignored --nocapture`; `ORDERS` sets another number.
 
@@ -14,9 +14,9 @@ use super::*;
 use crate::support::nodes::start_program;
 use crate::support::partner::{confirm_call, hold_call, new_keys};
 
-const BUYERS_AT_ONCE: u64 = 2_000;
+const BUYERS: u64 = 2_000;
 const EVENTS: u64 = 16;
-const LIMIT: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Buys single seats until the event is sold out.
 async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>) {
@@ -24,10 +24,13 @@ async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>)
     loop {
         keys.tick(tokio::time::Instant::now());
         let (hold, order) = (keys.make(), keys.make());
-        let place = hold_call(hold, 0, vec![Line::best(1)]);
+        let place_hold = hold_call(hold, 0, vec![Line::best(1)]);
         let payment = "paid".into();
-        for (key, call) in [(hold, place), (order, confirm_call(hold, order, payment))] {
-            let Ok(Answer::Done { .. }) = client.call(event, key, call, LIMIT).await else {
+        for (key, call) in [
+            (hold, place_hold),
+            (order, confirm_call(hold, order, payment)),
+        ] {
+            let Ok(Answer::Done { .. }) = client.call(event, key, call, TIMEOUT).await else {
                 return;
             };
         }
@@ -37,76 +40,69 @@ async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>)
 
 #[test]
 #[ignore = "slow: sells a million seats"]
-fn a_million_orders_come_back() {
+fn a_million_orders_are_restored() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let program = root.join(std::env::var("ONSALE").unwrap_or(ONSALE.into()));
-    let wanted: u64 = std::env::var("ORDERS").map_or(1_000_000, |orders| orders.parse().unwrap());
+    let target: u64 = std::env::var("ORDERS").map_or(1_000_000, |orders| orders.parse().unwrap());
     let store = tempfile::tempdir().unwrap();
     let mut base = Config::default();
     base.backup.to = text(store.path()).into();
     let mut old = start_program(&program, 3, base);
     // Twice the seats, so that the cluster is lost in the middle of the rush.
-    let plan = venue::plan("Arena", (2 * wanted).div_ceil(EVENTS * 2_500) as u32, 2_500);
+    let plan = venue::plan("Arena", (2 * target).div_ceil(EVENTS * 2_500) as u32, 2_500);
     let events = (0..EVENTS).map(|_| old.api().open_event(&hall(&plan)).unwrap().event_id);
     let events: Vec<u64> = events.collect();
     let key = Bearer::new(&old.api().partner("Shop").unwrap().key).unwrap();
 
-    let (runtime, orders) = (
-        tokio::runtime::Runtime::new().unwrap(),
-        Arc::new(AtomicU64::new(0)),
-    );
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let orders = Arc::new(AtomicU64::new(0));
     let buyers: Vec<_> = runtime.block_on(async {
         let net: Arc<dyn Net> = Arc::new(Tcp);
         let client = Arc::new(Client::session(net, old.partner_addresses(), key));
-        let buyers = (0..BUYERS_AT_ONCE).zip(events.iter().cycle());
+        let buyers = (0..BUYERS).zip(events.iter().cycle());
         let buyers =
             buyers.map(|(seed, event)| buy(Arc::clone(&client), *event, seed, Arc::clone(&orders)));
         buyers.map(tokio::spawn).collect()
     });
-    let selling = Instant::now();
-    while orders.load(Ordering::Relaxed) < wanted {
+    let sale_start = Instant::now();
+    while orders.load(Ordering::Relaxed) < target {
         assert!(
             !buyers.iter().all(|buyer| buyer.is_finished()),
             "the buyers have given up"
         );
         std::thread::sleep(Duration::from_millis(10));
     }
-    // Selling goes on until the backup has them all.
-    let (sold_s, reached_ms) = (selling.elapsed().as_secs_f64(), MachineClock.now_ms());
+    // Sales continue until the backup contains the target number of orders.
+    let (sold_s, reached_ms) = (sale_start.elapsed().as_secs_f64(), MachineClock.now_ms());
     let covered_ms = || Backup::open(text(store.path())).ok()?.covered_until_ms();
-    until("the backup has them", || {
+    until("the backup has the orders", || {
         covered_ms().filter(|at_ms| *at_ms > reached_ms)
     });
-    // Just before the next shipment the most is at stake.
+    // A crash just before the next upload loses the most.
     std::thread::sleep(Duration::from_millis(
         Config::default().backup.every_ms * 3 / 4,
     ));
-    let (lost_ms, begun) = (MachineClock.now_ms(), Instant::now());
+    let (lost_ms, crashed_at) = (MachineClock.now_ms(), Instant::now());
     (0..3).for_each(|node| old.kill(node));
     drop(runtime);
 
-    let heir = Heir::of(&old);
+    let spare = SpareNode::replacing(&old);
     let restore = Command::new(&program)
-        .args([
-            "restore",
-            "--from",
-            text(store.path()),
-            "--config",
-            text(&heir.file),
-        ])
-        .arg(&heir.config.node.data_dir)
+        .args(["restore", "--from", text(store.path())])
+        .args(["--config", text(&spare.file)])
+        .arg(&spare.config.node.data_dir)
         .status();
     assert!(restore.unwrap().success());
-    let new = Local::resume(program, std::slice::from_ref(&heir.file)).unwrap();
-    let back: u64 = events.iter().map(|event| sold(&new, *event)).sum();
-    let (taken_s, told) = (
-        begun.elapsed().as_secs_f64(),
-        orders.load(Ordering::Relaxed),
-    );
+    let new = Local::resume(program, std::slice::from_ref(&spare.file)).unwrap();
+    let restored: u64 = events.iter().map(|event| sold(&new, *event)).sum();
+    let elapsed_s = crashed_at.elapsed().as_secs_f64();
+    let acknowledged = orders.load(Ordering::Relaxed);
     let lost_s = lost_ms.saturating_sub(covered_ms().unwrap()) as f64 / 1e3;
     println!(
-        "{wanted} orders were sold in {sold_s:.1} s, and {told} by the time that all nodes were killed"
+        "{target} orders were sold in {sold_s:.1} s, and {acknowledged} by the time that all nodes were killed"
     );
-    println!("{back} orders are back on a ready node {taken_s:.1} s later; {lost_s:.1} s are lost");
-    assert!(back >= wanted);
+    println!(
+        "{restored} orders are back on a ready node {elapsed_s:.1} s later; {lost_s:.1} s are lost"
+    );
+    assert!(restored >= target);
 }

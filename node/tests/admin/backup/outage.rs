@@ -1,100 +1,83 @@
-//! A store that goes away, is shared with another cluster, or loses and damages objects.
+//! A backup store that becomes unavailable, is shared with another cluster, or loses and corrupts objects.
 
 use super::*;
 
 fn snapshot_and_purge(local: &Local, event: u64) {
     // The scrub that follows an erasure snapshots every group and purges its log.
-    call(
-        local,
-        "POST",
-        "/v1/subjects/erase",
-        json!({ "mail": "ada@example.org" }),
-    );
-    until("the node has scrubbed", || {
-        let log = std::fs::read_to_string(&local.nodes()[0].log).unwrap();
-        log.contains("erased data is scrubbed").then_some(())
-    });
+    let subject = json!({ "mail": "ada@example.org" });
+    post(local, "/v1/subjects/erase", subject);
+    until_logged(local, 0, "erased data is scrubbed");
     sell(local, event, 3);
 }
 
 #[test]
-fn selling_goes_on_while_the_store_is_away_and_the_hole_is_told() {
-    let folder = tempfile::tempdir().unwrap();
-    // A link that points at a file is a store that fails.
-    let [place, real, broken, next] =
-        ["place", "real", "broken", "next"].map(|name| folder.path().join(name));
+fn sales_continue_during_backup_outage_and_gap_is_reported() {
+    let dir = tempfile::tempdir().unwrap();
+    // The store is a symlink. Pointing it at a regular file simulates an outage.
+    let [link, real, broken, next] =
+        ["place", "real", "broken", "next"].map(|name| dir.path().join(name));
     let point_at = |target: &Path| {
         std::os::unix::fs::symlink(target, &next).unwrap();
-        std::fs::rename(&next, &place).unwrap();
+        std::fs::rename(&next, &link).unwrap();
     };
     std::fs::create_dir(&real).unwrap();
     std::fs::write(&broken, "").unwrap();
     point_at(&real);
-    let (mut config, from) = (backed_up_to(&place), text(&place));
+    let (mut config, from) = (backup_config(&link), text(&link));
     config.backup.patience_s = 1;
     let mut old = crate::admin::start(1, config.clone());
     let event = open_event(&old);
     confirm(&old, event, hold(&old, event, 0), "ada@example.org");
-    let before_ms = moment_between();
-    until_covered(&config);
+    let before_ms = restore_point();
+    until_backed_up(&config);
 
     let other = crate::admin::start(1, config.clone());
-    until("the second cluster is refused", || {
-        let log = std::fs::read_to_string(&other.nodes()[0].log).unwrap();
-        log.contains("the backup of another cluster").then_some(())
-    });
+    until_logged(&other, 0, "the backup of another cluster");
     assert_eq!(metric(&other, 0, "onsale_backup_written_bytes_total"), 0.0);
     drop(other);
 
     point_at(&broken);
     sell(&old, event, 1);
-    let within_ms = moment_between();
+    let within_ms = restore_point();
     sell(&old, event, 2);
     snapshot_and_purge(&old, event);
     until("the lag shows", || {
         (metric(&old, 0, "onsale_backup_lag_seconds") > 1.0).then_some(())
     });
     point_at(&real);
-    until_covered(&config);
+    until_backed_up(&config);
     assert!(metric(&old, 0, "onsale_backup_holes_total") >= 1.0);
     sell(&old, event, 4);
-    until_covered(&config);
-    must_say(
-        &onsale(&["backup-drill", "--from", from]).unwrap(),
+    until_backed_up(&config);
+    assert_ok(
+        onsale(&["backup-drill", "--from", from]),
         "5 orders restored",
     );
     old.kill(0);
 
-    must_say(
-        &onsale(&["verify-backup", "--from", from]).unwrap_err(),
+    assert_err(
+        onsale(&["verify-backup", "--from", from]),
         "was unavailable for too long",
     );
-    let heir = Heir::of(&old);
-    must_say(
-        &heir.restore(from, Some(within_ms)).unwrap_err(),
-        "cannot be restored",
-    );
+    let spare = SpareNode::replacing(&old);
+    assert_err(spare.restore(from, Some(within_ms)), "cannot be restored");
 
-    let group = real.join(format!(
-        "group-{}",
-        Backup::open(from).unwrap().map().unwrap().sales[&event].group
-    ));
-    let files = std::fs::read_dir(group)
-        .unwrap()
-        .map(|file| file.unwrap().path());
+    let group = Backup::open(from).unwrap().map().unwrap().sales[&event].group;
+    let files = real.join(format!("group-{group}")).read_dir().unwrap();
+    let files = files.map(|file| file.unwrap().path());
     let newest = files
         .filter(|file| text(file).contains("/log-"))
         .max()
         .unwrap();
     let bytes = std::fs::read(&newest).unwrap();
     std::fs::write(&newest, &bytes[..bytes.len() - 1]).unwrap();
-    must_say(&heir.restore(from, None).unwrap_err(), "is damaged");
+    assert_err(spare.restore(from, None), "is damaged");
     std::fs::remove_file(&newest).unwrap();
-    must_say(&heir.restore(from, None).unwrap_err(), "are missing");
+    assert_err(spare.restore(from, None), "are missing");
     std::fs::write(&newest, bytes).unwrap();
 
-    // The erasure and two of the orders fell into the hole.
-    let said = heir.restore(from, Some(before_ms)).unwrap();
-    must_say(&said, "1 personal data entries erased");
-    must_say(&said, "4 orders confirmed");
+    // The erasure and two of the orders happened during the outage.
+    let output = spare.restore(from, Some(before_ms)).unwrap();
+    assert_has(&output, "1 personal data entries erased");
+    assert_has(&output, "4 orders confirmed");
 }

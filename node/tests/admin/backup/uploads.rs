@@ -1,6 +1,6 @@
 //! Uploads and profiles survive the loss of the cluster.
 
-use super::{Heir, backed_up_to, ctl, must_say, text, until_covered};
+use super::{SpareNode, assert_has, backup_config, ctl, text, until_backed_up};
 
 #[test]
 fn uploads_and_profiles_are_restored() {
@@ -11,40 +11,24 @@ fn uploads_and_profiles_are_restored() {
     std::fs::write(&logo, &picture).unwrap();
     picture.resize(cluster::map::Uploads::FILE_BYTES_MAX, 7);
     std::fs::write(&poster, &picture).unwrap();
-    let config = backed_up_to(&backup);
+    let config = backup_config(&backup);
     let mut local = crate::support::nodes::start(1, config.clone());
 
     let id = ctl(&local, &["uploads", "add", text(&poster)]).unwrap();
-    must_say(
-        &ctl(&local, &["profile", "set", "--logo", text(&poster)]).unwrap_err(),
-        "256 KiB",
-    );
-    ctl(
-        &local,
-        &[
-            "profile",
-            "set",
-            "--name",
-            "City Opera",
-            "--logo",
-            text(&logo),
-        ],
-    )
-    .unwrap();
-    let profile = ctl(
-        &local,
-        &["profile", "set", "--language", "ZH", "--message", "欢迎"],
-    )
-    .unwrap();
-    for kept in ["City Opera", "logo", "message (zh)"] {
-        must_say(&profile, kept);
+    let set_profile = |flags: &[&str]| ctl(&local, &[&["profile", "set"], flags].concat());
+    let error = set_profile(&["--logo", text(&poster)]).unwrap_err();
+    assert_has(&error, "256 KiB");
+    set_profile(&["--name", "City Opera", "--logo", text(&logo)]).unwrap();
+    let profile = set_profile(&["--language", "ZH", "--message", "欢迎"]).unwrap();
+    for expected in ["City Opera", "logo", "message (zh)"] {
+        assert_has(&profile, expected);
     }
-    until_covered(&config);
+    until_backed_up(&config);
     local.kill(0);
 
-    let heir = Heir::of(&local);
-    heir.restore(text(&backup), None).unwrap();
-    let restored = heir.start();
+    let spare = SpareNode::replacing(&local);
+    spare.restore(text(&backup), None).unwrap();
+    let restored = spare.start();
     assert_eq!(ctl(&restored, &["profile", "show"]).unwrap(), profile);
     ctl(&restored, &["uploads", "download", id.trim(), text(&copy)]).unwrap();
     assert!(std::fs::read(&copy).unwrap() == picture);

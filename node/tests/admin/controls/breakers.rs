@@ -1,4 +1,4 @@
-//! Breakers put money and letters off without losing them, and spare visitors the wait for a dead service.
+//! Open circuit breakers defer payments and notifications without losing them, and skip a CAPTCHA service that is down.
 
 use std::path::Path;
 
@@ -17,10 +17,10 @@ impl Shop {
         breakers.find(|it| it["name"] == name).unwrap().clone()
     }
 
-    fn switch(&self, words: &str, state: &str) {
-        self.ctl(&format!("breakers {words}")).unwrap();
-        let name = words.split(' ').nth(1).unwrap();
-        until(words, || {
+    fn set_breaker(&self, args: &str, state: &str) {
+        self.ctl(&format!("breakers {args}")).unwrap();
+        let name = args.split(' ').nth(1).unwrap();
+        until(args, || {
             (self.breaker(1, name)["state"] == state).then_some(())
         });
     }
@@ -29,23 +29,23 @@ impl Shop {
         let start = pb::StartPaymentRequest {
             event_id: self.event,
             idempotency_key: id(),
-            hold_id: self.hold(&best(self.event, 1))?.hold_id,
+            hold_id: self.hold(&best_hold(self.event, 1))?.hold_id,
             ..Default::default()
         };
-        let begun: pb::StartPaymentResponse = self.call("start_payment", &start)?;
-        Ok(begun.payment.unwrap())
+        let response: pb::StartPaymentResponse = self.call("start_payment", &start)?;
+        Ok(response.payment.unwrap())
     }
 }
 
 #[test]
 fn open_breakers_defer_and_lose_nothing() {
-    let (folder, provider) = (tempfile::tempdir().unwrap(), Provider::new().unwrap());
-    let [nobody, ..] = ports::free(|_| false).unwrap();
+    let (dir, provider) = (tempfile::tempdir().unwrap(), Provider::new().unwrap());
+    let [closed_port, ..] = ports::free(|_| false).unwrap();
     let config = format!(
         "[[post.destinations]]\nname = 'orders'\ncarries = 'orders'\nto = 'file:{}'\n\
          [[access.captchas]]\nservice = 'turnstile'\nsite_key = 'site'\nsecret = 'secret'\nasks = 'everybody'\n\
-         address = 'http://127.0.0.1:{nobody}/'\n",
-        folder.path().display()
+         address = 'http://127.0.0.1:{closed_port}/'\n",
+        dir.path().display()
     );
     let mut base: Config = toml::from_str(&config).unwrap();
     provider.configure(&mut base);
@@ -61,30 +61,30 @@ fn open_breakers_defer_and_lose_nothing() {
     );
 
     let payment = shop.start_payment().unwrap();
-    shop.switch("open post:orders --for 10m", "held-open");
-    shop.switch("open payment:sandbox --for 10m", "held-open");
+    shop.set_breaker("open post:orders --for 10m", "held-open");
+    shop.set_breaker("open payment:sandbox --for 10m", "held-open");
     let refused = shop.start_payment().unwrap_err();
-    assert_eq!(said(&refused, "breaker").as_deref(), Some("sandbox"));
+    assert_eq!(metadata(&refused, "breaker").as_deref(), Some("sandbox"));
     press(&payment.url).unwrap();
     let order = pb::GetOrderRequest {
         event_id: shop.event,
         order_id: payment.order_id,
         name_seats: false,
     };
-    until("the provider's callback is heard all the same", || {
+    until("the webhook is processed despite the breaker", || {
         shop.call::<_, ()>("get_order", &order).ok()
     });
-    shop.must_show_on_top("node 2 has an open circuit breaker");
-    let letters = || std::fs::read_dir(folder.path()).unwrap().count();
-    assert_eq!(letters(), 0);
-    shop.switch("close post:orders", "closed");
-    until("the letter arrives", || (letters() > 0).then_some(()));
-    shop.switch("open payment:sandbox --for 1s", "closed");
+    shop.assert_top_shows("node 2 has an open circuit breaker");
+    let messages = || std::fs::read_dir(dir.path()).unwrap().count();
+    assert_eq!(messages(), 0);
+    shop.set_breaker("close post:orders", "closed");
+    until("the message arrives", || (messages() > 0).then_some(()));
+    shop.set_breaker("open payment:sandbox --for 1s", "closed");
     shop.start_payment().unwrap();
-    shop.must_have_audited("breaker post:orders open for 600 s");
+    shop.assert_audited("breaker post:orders open for 600 s");
 
-    let lobby = shop.lobby();
-    until("joins are spared the dead service", || {
+    let lobby = shop.open_lobby();
+    until("joins skip the unreachable service", || {
         let join = pb::JoinRequest {
             event_id: lobby,
             visitor: id(),
@@ -92,9 +92,9 @@ fn open_breakers_defer_and_lose_nothing() {
             ..Default::default()
         };
         let before = shop.breaker(1, "captcha:turnstile")["deferred"].as_u64();
-        let work = said(&shop.call::<_, ()>("join", &join).err()?, "hardness");
+        let work = metadata(&shop.call::<_, ()>("join", &join).err()?, "hardness");
         work.filter(|_| shop.breaker(1, "captcha:turnstile")["deferred"].as_u64() > before)
     });
     assert_eq!(shop.breaker(0, "captcha:turnstile")["state"], "closed");
-    shop.switch("close captcha:turnstile", "closed");
+    shop.set_breaker("close captcha:turnstile", "closed");
 }

@@ -1,4 +1,4 @@
-//! Classes of calls are shed by hand and by pressure, and the core chain goes on.
+//! Load shedding refuses classes of calls, manually or under pressure, while checkouts continue.
 
 use std::cell::RefCell;
 
@@ -7,7 +7,7 @@ use pb::session_result::Result as Nested;
 
 use super::*;
 
-/// An rpc of each class, in the sequence of shedding.
+/// Each class with one of its rpcs, in the order in which they are shed.
 const CLASSES: [(&str, &str); 5] = [
     ("browsing", "get_event"),
     ("watching", "get_seats"),
@@ -15,21 +15,21 @@ const CLASSES: [(&str, &str); 5] = [
     ("holds", "place_hold"),
     ("payments", "start_payment"),
 ];
-const CORE: &str = "confirm_hold buy_tickets release_hold extend_hold cancel_order return_tickets get_hold get_order \
+const NEVER_SHED: &str = "confirm_hold buy_tickets release_hold extend_hold cancel_order return_tickets get_hold get_order \
     get_payment get_tickets confirm_season make_deal session";
 
 impl Shop {
-    /// Returns the class with which an rpc is shed now.
-    fn sheds(&self, label: &str) -> Option<String> {
-        said(&self.begin::<_, ()>(label, ()).err()?, "shed")
+    /// Returns the rpc's class if it is being shed.
+    fn shed_class(&self, label: &str) -> Option<String> {
+        metadata(&self.start_rpc::<_, ()>(label, ()).err()?, "shed")
     }
 
-    fn must_shed(&self, classes: usize) {
+    fn await_shedding(&self, classes: usize) {
         let expected = CLASSES.iter().enumerate();
-        let expected = expected.map(|(at, (class, _))| (at < classes).then(|| class.to_string()));
+        let expected = expected.map(|(i, (class, _))| (i < classes).then(|| class.to_string()));
         let expected: Vec<_> = expected.collect();
         until(&format!("{classes} classes are shed"), || {
-            (CLASSES.map(|(_, label)| self.sheds(label))[..] == expected[..]).then_some(())
+            (CLASSES.map(|(_, label)| self.shed_class(label))[..] == expected[..]).then_some(())
         });
     }
 
@@ -38,120 +38,120 @@ impl Shop {
             event_id: self.event,
             ..Default::default()
         };
-        self.begin("watch_orders", watch).unwrap()
+        self.start_rpc("watch_orders", watch).unwrap()
     }
 
-    fn must_end(&self, mut stream: tonic::Streaming<()>) {
-        let ended = self.runtime.block_on(async {
+    fn assert_stream_shed(&self, mut stream: tonic::Streaming<()>) {
+        let result = self.runtime.block_on(async {
             tokio::time::timeout(Duration::from_secs(30), stream.message()).await
         });
-        let status = ended.expect("ends").expect_err("with a status");
-        assert_eq!(said(&status, "shed").as_deref(), Some("watching"));
+        let status = result.expect("the stream ends").unwrap_err();
+        assert_eq!(metadata(&status, "shed").as_deref(), Some("watching"));
     }
 }
 
 #[test]
-fn by_hand_classes_go_in_sequence_and_a_hold_from_before_is_still_sold() {
+fn manual_shedding_follows_class_order_and_existing_holds_can_be_confirmed() {
     let shop = Shop::open(Config::default());
-    let ask = best(shop.event, 1);
-    let held = shop.hold(&ask).unwrap();
+    let request = best_hold(shop.event, 1);
+    let held = shop.hold(&request).unwrap();
     let (watching, mut session) = (shop.watch(), shop.session());
-    for wrong in [
+    for invalid in [
         "holds",
         "holds --for 10",
         "holds --for 25h",
         "orders --for 1m",
     ] {
-        shop.ctl(&format!("shed {wrong}")).unwrap_err();
+        shop.ctl(&format!("shed {invalid}")).unwrap_err();
     }
-    for (at, (class, _)) in CLASSES.iter().enumerate() {
+    for (i, (class, _)) in CLASSES.iter().enumerate() {
         shop.ctl(&format!("shed {class} --for 10m")).unwrap();
-        shop.must_shed(at + 1);
+        shop.await_shedding(i + 1);
     }
-    shop.must_end(watching);
-    for label in CORE.split(' ') {
-        assert_eq!(shop.sheds(label), None, "{label}");
+    shop.assert_stream_shed(watching);
+    for label in NEVER_SHED.split(' ') {
+        assert_eq!(shop.shed_class(label), None, "{label}");
     }
 
-    let retried = shop.hold(&ask).unwrap_err();
+    let retried = shop.hold(&request).unwrap_err();
     assert_eq!(retried.code(), Code::ResourceExhausted);
     assert_eq!(retried.get_details_error_info().unwrap().reason, "BUSY");
-    assert_eq!(said(&retried, "earlier_attempts").unwrap(), "may_stand");
+    assert_eq!(metadata(&retried, "earlier_attempts").unwrap(), "may_stand");
     let delay = retried.get_details_retry_info().unwrap().retry_delay;
     let pushback = retried.metadata().get("grpc-retry-pushback-ms").unwrap();
     assert_eq!(pushback, &delay.unwrap().as_millis().to_string());
-    let look = pb::GetHoldRequest {
+    let lookup = pb::GetHoldRequest {
         event_id: shop.event,
         hold_id: held.hold_id.clone(),
         name_seats: false,
     };
-    let found: pb::GetHoldResponse = shop.call("get_hold", &look).unwrap();
+    let found: pb::GetHoldResponse = shop.call("get_hold", &lookup).unwrap();
     assert_eq!(found.seats, held.seats);
 
-    let ended = shop.send(&mut session, 2, |writer, at, head| match at {
+    let results = shop.send(&mut session, 2, |writer, i, head| match i {
         0 => writer.place_best(head, &head.key, &head.key, 1, &[]),
         _ => writer.confirm_hold(head, &packed(&held.hold_id), &head.key, b"cash"),
     });
     assert!(
         matches!(
-            ended[..],
+            results[..],
             [
-                Ended::Busy {
+                CallResult::Busy {
                     retry_after_ms: 2_000..
                 },
-                Ended::Done { .. }
+                CallResult::Done { .. }
             ]
         ),
-        "{ended:?}"
+        "{results:?}"
     );
     let nested = pb::SessionRequest {
         calls: vec![pb::SessionCall {
             call_id: 1,
-            call: Some(Call::PlaceHold(best(shop.event, 1))),
+            call: Some(Call::PlaceHold(best_hold(shop.event, 1))),
         }],
         ..Default::default()
     };
-    let told: pb::SessionResponse = shop.call("session", &nested).unwrap();
+    let response: pb::SessionResponse = shop.call("session", &nested).unwrap();
     let is_busy = |failed: &pb::SessionFailed| failed.reason() == pb::FailureReason::Busy;
-    assert!(matches!(&told.results[0].result, Some(Nested::Failed(it)) if is_busy(it)));
+    assert!(matches!(&response.results[0].result, Some(Nested::Failed(it)) if is_busy(it)));
 
-    shop.must_show_on_top("shedding load manually: browsing, watching, polls, holds, payments");
-    shop.must_have_audited("shedding of 5 classes for 600 s");
+    shop.assert_top_shows("shedding load manually: browsing, watching, polls, holds, payments");
+    shop.assert_audited("shedding of 5 classes for 600 s");
     shop.ctl("shed --off").unwrap();
-    shop.must_shed(0);
-    assert_eq!(shop.hold(&ask).unwrap().deadline_ms, held.deadline_ms);
+    shop.await_shedding(0);
+    assert_eq!(shop.hold(&request).unwrap().deadline_ms, held.deadline_ms);
     shop.ctl("shed payments --for 10m").unwrap();
-    shop.must_shed(5);
+    shop.await_shedding(5);
     shop.ctl("shed payments --for 1s").unwrap();
-    shop.must_shed(0);
+    shop.await_shedding(0);
 }
 
 #[test]
-fn a_node_whose_checkouts_find_the_queue_full_sheds_by_itself_and_recovers() {
+fn full_queue_triggers_shedding_and_the_node_recovers() {
     let mut base = Config::default();
     base.sale.queue_commands = 1_000;
     let shop = Shop::open(base);
     let (watching, session) = (shop.watch(), RefCell::new(shop.session()));
     until("browsing and watching are shed", || {
-        // More than the queue takes, however fast the node is.
+        // One message exceeds the queue's capacity, however fast the node is.
         shop.send(&mut session.borrow_mut(), 1_001, |writer, _, head| {
             writer.confirm_hold(head, &head.key, &head.key, b"cash");
         });
         std::thread::sleep(Duration::from_millis(100));
-        shop.sheds("get_seats")
+        shop.shed_class("get_seats")
     });
-    shop.must_end(watching);
+    shop.assert_stream_shed(watching);
     assert_eq!(shop.get(0, "/v1/shedding").get("by_pressure"), None);
     until("watching comes back", || {
         std::thread::sleep(Duration::from_millis(200));
-        shop.sheds("get_seats").is_none().then_some(())
+        shop.shed_class("get_seats").is_none().then_some(())
     });
 }
 
 #[test]
-fn a_room_lets_nobody_in_while_polls_are_shed_and_goes_on_afterwards() {
+fn admission_pauses_while_polls_are_shed() {
     let shop = Shop::open(Config::default());
-    let (api, event_id) = (shop.local.api(), shop.lobby());
+    let (api, event_id) = (shop.local.api(), shop.open_lobby());
     for _ in 0..3 {
         let join = pb::JoinRequest {
             event_id,
@@ -170,13 +170,13 @@ fn a_room_lets_nobody_in_while_polls_are_shed_and_goes_on_afterwards() {
     let room = || until("the room answers", || api.queue(event_id).ok());
     until("the opening is moved", || {
         let times =
-            json!({ "lobby_at": room().lobby_at, "opens_at": moment_in(Duration::from_secs(1)) });
+            json!({ "lobby_at": room().lobby_at, "opens_at": time_in(Duration::from_secs(1)) });
         let moved = api.move_queue(event_id, &serde_json::from_value(times).unwrap());
         let is_open = || api.queue(event_id).is_ok_and(|room| room.phase == "open");
         (moved.is_ok() || is_open()).then_some(())
     });
     until("the room opens", || (room().phase == "open").then_some(()));
-    // Several looks of the admission.
+    // Let the admission task run several times.
     std::thread::sleep(Duration::from_secs(1));
     assert_eq!((room().waiting, room().released), (3, 0));
     shop.ctl("shed watching --for 10m").unwrap();

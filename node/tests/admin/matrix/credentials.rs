@@ -1,4 +1,4 @@
-//! Everything that a caller may show, right or wrong, and an issuer of tokens on loopback.
+//! The valid and invalid credentials of the permission matrix, and a mock OIDC issuer.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -8,18 +8,18 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::json;
 
-use super::house::{House, OTHERS, OURS, moment, now_ms};
-use crate::admin::ask::{Asked, until};
+use super::fixture::{CIRCUS, OPERA, TestNode, now_ms, rfc3339};
+use crate::admin::client::{ApiCall, until};
 
 /// A token from `/oauth/token` lasts ten minutes, which is less than the matrix takes on a slow machine.
 const RENEW_AFTER: Duration = Duration::from_secs(120);
 
-/// A credential, and what its holder is known as.
+/// A credential, with the role and organiser that it should authenticate as.
 pub struct Credential {
     pub name: &'static str,
-    /// The value of the header; `None`: nothing is sent.
-    pub shows: Option<String>,
-    /// `None`: nobody is let in with it.
+    /// The value of the `authorization` header, if one is sent.
+    pub header: Option<String>,
+    /// `None` if the credential is invalid.
     pub role: Option<&'static str>,
     pub organiser: Option<&'static str>,
     /// The request that renews a short-lived token, and when it is next due.
@@ -27,12 +27,12 @@ pub struct Credential {
 }
 
 impl Credential {
-    /// Reads the list of rights that reviewers see, not the code that decides.
+    /// Looks the permission up in the reviewed list, `rights.txt`, so that it is independent of the code under test.
     pub fn may(&self, right: &str) -> bool {
         let lines = include_str!("../../../services/auth/src/rights.txt").lines();
         let mut roles = lines.filter_map(|line| line.split_once(": "));
         roles.any(|(role, rights)| {
-            Some(role) == self.role && rights.split(' ').any(|has| has == right)
+            Some(role) == self.role && rights.split(' ').any(|it| it == right)
         })
     }
 }
@@ -41,13 +41,13 @@ fn now_s() -> u64 {
     now_ms() / 1000
 }
 
-fn login() -> SigningKey {
+fn issuer_key() -> SigningKey {
     SigningKey::from_bytes(&[9; 32])
 }
 
-/// Answers every request with an issuer's keys and discovery document in one.
-pub fn issuer() -> String {
-    let key = URL_SAFE_NO_PAD.encode(login().verifying_key().to_bytes());
+/// Starts a mock issuer and returns its URL. One response serves as both its key set and its discovery document.
+pub fn start_issuer() -> String {
+    let key = URL_SAFE_NO_PAD.encode(issuer_key().verifying_key().to_bytes());
     let address = mocks::http::serve(move |_, stream| {
         let url = format!("http://{}/keys", stream.local_addr()?);
         mocks::http::respond(stream, 200, mocks::accounts::issuer_document(&url, &key))
@@ -55,9 +55,9 @@ pub fn issuer() -> String {
     format!("http://{address}/keys")
 }
 
-fn token(key: &SigningKey, audience: &str, ends_s: u64) -> String {
+fn token(key: &SigningKey, audience: &str, expires_s: u64) -> String {
     let claims = json!({
-        "iss": "https://login.example", "sub": "anna", "aud": audience, "exp": ends_s, "onsale_role": "auditor",
+        "iss": "https://login.example", "sub": "anna", "aud": audience, "exp": expires_s, "onsale_role": "auditor",
     });
     let header = r#"{"alg":"EdDSA","kid":"one"}"#;
     let body = format!(
@@ -69,91 +69,80 @@ fn token(key: &SigningKey, audience: &str, ends_s: u64) -> String {
     format!("{body}.{}", URL_SAFE_NO_PAD.encode(signature))
 }
 
-impl House {
-    /// All that somebody may come with.
+impl TestNode {
+    /// Creates one credential of each kind.
     pub fn credentials(&mut self) -> Vec<Credential> {
-        let login = &login();
+        let signer = &issuer_key();
         let partner = json!(self.partner_id);
         let soon = now_s() + 2;
         let bearer = |text: &str| Some(format!("Bearer {text}"));
-        let credential = |name, shows, role, organiser| Credential {
+        let credential = |name, header, role, organiser| Credential {
             name,
-            shows,
+            header,
             role,
             organiser,
             renewal: None,
         };
-        let (_, ended) = self.key(json!({ "role": "operator", "until": moment(soon * 1000) }));
-        let (_, not_yet) = self.key(json!({ "role": "operator", "from": "2099-01-01T00:00:00Z" }));
-        let (revoked_id, revoked) = self.key(json!({ "role": "operator" }));
-        self.done("DELETE", &format!("/v1/keys/{revoked_id}"), "");
+        let (_, expired) =
+            self.add_key(json!({ "role": "operator", "until": rfc3339(soon * 1000) }));
+        let (_, future) =
+            self.add_key(json!({ "role": "operator", "from": "2099-01-01T00:00:00Z" }));
+        let (revoked_id, revoked) = self.add_key(json!({ "role": "operator" }));
+        self.call_ok("DELETE", &format!("/v1/keys/{revoked_id}"), "");
+        let jwt = |audience, expires_s| bearer(&token(signer, audience, expires_s));
+        let (past, later) = (now_s() - 3600, now_s() + 3600);
         let mut all = vec![
             credential("nothing", None, None, None),
             credential("garbage", bearer("garbage"), None, None),
-            credential("an ended key", bearer(&ended), None, None),
-            credential("a key of later", bearer(&not_yet), None, None),
-            credential("a revoked key", bearer(&revoked), None, None),
-            credential(
-                "a token for others",
-                bearer(&token(login, "elsewhere", now_s() + 3600)),
-                None,
-                None,
-            ),
-            credential(
-                "an ended token",
-                bearer(&token(login, "onsale", now_s() - 3600)),
-                None,
-                None,
-            ),
-            credential(
-                "an auditor's token",
-                bearer(&token(login, "onsale", now_s() + 3600)),
-                Some("auditor"),
-                None,
-            ),
+            credential("expired key", bearer(&expired), None, None),
+            credential("future key", bearer(&future), None, None),
+            credential("revoked key", bearer(&revoked), None, None),
+            credential("wrong audience", jwt("elsewhere", later), None, None),
+            credential("expired token", jwt("onsale", past), None, None),
+            credential("auditor token", jwt("onsale", later), Some("auditor"), None),
         ];
         for (name, role, organiser) in [
             ("operator", "operator", None),
             ("sre", "sre", None),
             ("auditor", "auditor", None),
-            ("organiser", "organiser", Some(OURS)),
-            ("scanner", "scanner", Some(OURS)),
-            ("box office", "box-office", Some(OURS)),
-            ("another organiser", "organiser", Some(OTHERS)),
-            ("another's box office", "box-office", Some(OTHERS)),
-            ("another's operator", "operator", Some(OTHERS)),
+            ("organiser", "organiser", Some(OPERA)),
+            ("scanner", "scanner", Some(OPERA)),
+            ("box office", "box-office", Some(OPERA)),
+            ("another organiser", "organiser", Some(CIRCUS)),
+            ("another's box office", "box-office", Some(CIRCUS)),
+            ("another's operator", "operator", Some(CIRCUS)),
         ] {
-            let sells = (role == "box-office").then_some(&partner);
-            let (_, key) =
-                self.key(json!({ "role": role, "organiser": organiser, "partner_id": sells }));
+            let partner_id = (role == "box-office").then_some(&partner);
+            let (_, key) = self
+                .add_key(json!({ "role": role, "organiser": organiser, "partner_id": partner_id }));
             all.push(credential(name, bearer(&key), Some(role), organiser));
         }
-        let (_, key) = self.key(json!({ "partner_id": partner }));
+        let (_, key) = self.add_key(json!({ "partner_id": partner }));
         all.push(credential("partner", bearer(&key), Some("partner"), None));
-        // Tokens that stand for a key: by OAuth's client credentials, and by a person's password.
+        // The cluster issues its own tokens in exchange for OAuth client credentials or a user's password.
         let operator = self.local.operator_key().to_owned();
         self.secrets.push(operator);
-        let (key_id, key) = self.key(json!({ "role": "sre" }));
+        let (key_id, key) = self.add_key(json!({ "role": "sre" }));
         let grant = format!("grant_type=client_credentials&client_id={key_id}&client_secret={key}");
         let mut exchanged = credential("own token of an sre", None, Some("sre"), None);
         exchanged.renewal = Some((grant, Instant::now()));
         self.renew(&mut exchanged);
         all.push(exchanged);
         let (name, password) =
-            self.key(json!({ "role": "organiser", "organiser": OURS, "log_in": "Anna" }));
+            self.add_key(json!({ "role": "organiser", "organiser": OPERA, "log_in": "Anna" }));
         assert_eq!(name, "anna");
-        let entered = self.open(
+        let session = self.post_anonymous(
             "/v1/log-in",
             &json!({ "name": "ANNA ", "password": password }).to_string(),
         );
         all.push(credential(
             "own token of an organiser, by password",
-            bearer(&entered["token"]),
+            bearer(&session["token"]),
             Some("organiser"),
-            Some(OURS),
+            Some(OPERA),
         ));
-        self.secrets.push(entered["token"].clone());
-        until("the key has ended", || (now_s() > soon).then_some(()));
+        self.secrets.push(session["token"].clone());
+        until("the key has expired", || (now_s() > soon).then_some(()));
         all
     }
 
@@ -163,19 +152,19 @@ impl House {
             && *due <= Instant::now()
         {
             *due = Instant::now() + RENEW_AFTER;
-            let token = self.open("/oauth/token", grant)["access_token"].clone();
-            credential.shows = Some(format!("Bearer {token}"));
+            let token = self.post_anonymous("/oauth/token", grant)["access_token"].clone();
+            credential.header = Some(format!("Bearer {token}"));
             self.secrets.push(token);
         }
     }
 
-    /// A call that needs no key, and the texts of its answer.
-    fn open(&self, path: &str, body: &str) -> BTreeMap<String, String> {
-        let answer = Asked::nobody("POST", path)
+    /// Posts without a credential, and returns the string fields of the response.
+    fn post_anonymous(&self, path: &str, body: &str) -> BTreeMap<String, String> {
+        let response = ApiCall::anonymous("POST", path)
             .body(body)
             .send_to(&self.local.nodes()[0].http_address);
-        assert_eq!(answer.status, 200, "{path}: {}", answer.text());
-        let object = answer.json().as_object().cloned().expect("is an object");
+        assert_eq!(response.status, 200, "{path}: {}", response.text());
+        let object = response.json().as_object().cloned().unwrap();
         let texts = object
             .into_iter()
             .filter_map(|(name, value)| Some((name, value.as_str()?.to_owned())));

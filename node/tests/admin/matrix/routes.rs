@@ -1,4 +1,4 @@
-//! The HTTP routes as rows of the matrix, each with a request that succeeds.
+//! The HTTP routes as rows of the permission matrix, each with a sample request that succeeds.
 
 use actors::codec::snapshot;
 use mocks::smtp::Smtp;
@@ -10,14 +10,16 @@ use proto::log::v1::SaleSnapshot;
 use serde_json::{Value, json};
 
 use super::credentials::Credential;
-use super::described::must_be_described;
-use super::house::{House, OTHERS, OURS, POLICY, PRICES, ROOM, best, fresh, id, id_text};
+use super::fixture::{
+    CIRCUS, OPERA, POLICY, PRICES, ROOM, TestNode, best_hold, id, id_text, unique_number,
+};
+use super::openapi::assert_documented;
 use super::{DONE, Row, Sample};
 use crate::admin::HALL;
-use crate::admin::ask::Asked;
+use crate::admin::client::ApiCall;
 
-/// Replaces the keys that sign the cluster's tokens.
-pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";
+/// The route that replaces the keys that sign the cluster's tokens. It runs last, because it invalidates them.
+pub const ROTATE_KEYS: &str = "POST /v1/pass-keys";
 
 const SEAT: &str = r#"{"seats": [{"section": 0, "seat": 3}]}"#;
 const LEASE: &str = r#"{"partner_id": 1, "until": "2099-01-01", "seats": ["0:1-2"]}"#;
@@ -48,10 +50,10 @@ pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
     };
     let mut aliases: Vec<_> = routes.iter().filter_map(alias).collect();
     routes.append(&mut aliases);
-    // Nodes that are taken in and never start would hold up an upgrade.
+    // Node routes run late, because nodes that are added but never start would block an upgrade.
     routes.sort_by_key(|route| {
         (
-            route.name() == ENDS_TOKENS,
+            route.name() == ROTATE_KEYS,
             route.path.starts_with("/v1/nodes"),
         )
     });
@@ -65,11 +67,11 @@ impl Row for Route {
 
     fn refusal(&self, credential: &Credential) -> Option<&'static str> {
         let names_event = self.path.contains("{event_id}");
-        let is_stranger = credential.organiser == Some(OTHERS);
+        let is_foreign = credential.organiser == Some(CIRCUS);
         let is_for_cluster = !names_event && !self.policy.knows_organisers;
         if credential.role.is_none() {
             return Some("401 UNAUTHENTICATED");
-        } else if is_stranger && names_event {
+        } else if is_foreign && names_event {
             return Some("404 UNKNOWN_EVENT");
         } else if !credential.may(self.policy.right.name())
             || (is_for_cluster && credential.organiser.is_some())
@@ -77,7 +79,7 @@ impl Row for Route {
             return Some("403 FORBIDDEN");
         }
         match (self.method, self.path) {
-            _ if !is_stranger => None,
+            _ if !is_foreign => None,
             ("POST", "/v1/events" | "/v1/keys") => Some("403 FORBIDDEN"),
             ("POST", "/v1/gate/pairings") => Some("404 UNKNOWN_EVENT"),
             (_, "/v1/orders/{order_id}") => Some("404 UNKNOWN_ORDER"),
@@ -91,7 +93,7 @@ impl Row for Route {
             ("PUT", "/v1/payment-accounts/{account}") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/payment-accounts/") => Some("404 UNKNOWN_PATH"),
             (_, "/v1/uploads/{upload_id}") => Some("404 UNKNOWN_UPLOAD"),
-            // Lists: `organisers.rs` looks into them.
+            // These are lists, whose contents `organisers.rs` checks.
             _ => None,
         }
     }
@@ -100,69 +102,62 @@ impl Row for Route {
         self.method == "GET" || self.tail() == "/price-proposals"
     }
 
-    fn sample<'a>(&self, house: &'a House) -> Sample<'a> {
-        let (method, path, row) = (self.method, self.filled_path(house), self.requested);
-        let body = self.body(house, &path);
+    fn sample<'a>(&self, node: &'a TestNode) -> Sample<'a> {
+        let (method, path, row) = (self.method, self.filled_path(node), self.requested);
+        let body = self.body(node, &path);
         Box::new(move |credential| {
-            let mut asked = Asked::nobody(method, &path).body(&body);
+            let mut request = ApiCall::anonymous(method, &path).body(&body);
             if (method, row) == ("POST", "/v1/uploads") {
-                asked = asked.bytes(&crate::admin::profile::picture());
+                request = request.bytes(&crate::admin::profile::picture());
             }
-            if let Some(shown) = &credential.shows {
-                asked = asked.header("authorization", shown);
-                // Only who placed a hold can sell it.
+            if let Some(auth) = &credential.header {
+                request = request.header("authorization", auth);
+                // Only the caller who placed a hold can sell it.
                 if let Some(counter) = path.strip_suffix("/counter/orders") {
-                    let hold = Asked::nobody("POST", &format!("{counter}/counter/holds"))
-                        .header("authorization", shown);
+                    let hold = ApiCall::anonymous("POST", &format!("{counter}/counter/holds"))
+                        .header("authorization", auth);
                     let hold = hold
                         .body(CART)
-                        .send_to(&house.local.nodes()[0].http_address)
+                        .send_to(&node.local.nodes()[0].http_address)
                         .json();
-                    asked = asked.body(
+                    request = request.body(
                         &json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" })
                             .to_string(),
                     );
                 }
             }
             // The body of a feed never ends.
-            let mut answer = asked.begin(&house.local.nodes()[0].http_address);
-            if answer.status().is_success() {
-                let content_type = answer
+            let mut response = request.stream(&node.local.nodes()[0].http_address);
+            if response.status().is_success() {
+                let content_type = response
                     .headers()
                     .get("content-type")
-                    .map(|text| text.to_str().expect("is text").to_owned());
-                let status = answer.status().as_u16();
-                let body = || answer.body_mut().read_json().expect("is JSON");
-                must_be_described((method, row), status, content_type.as_deref(), body);
+                    .map(|text| text.to_str().unwrap().to_owned());
+                let status = response.status().as_u16();
+                let body = || response.body_mut().read_json().unwrap();
+                assert_documented(method, row, status, content_type.as_deref(), body);
                 return DONE.into();
             }
-            let text = answer.body_mut().read_to_string().expect("has a body");
-            house.has_no_secret(&text);
-            let problem: Value = serde_json::from_str(&text).expect("is JSON");
-            format!(
-                "{} {}",
-                answer.status().as_u16(),
-                problem["reason"].as_str().expect("has one")
-            )
+            let text = response.body_mut().read_to_string().unwrap();
+            node.assert_no_secret(&text);
+            let problem: Value = serde_json::from_str(&text).unwrap();
+            let reason = problem["reason"].as_str().unwrap();
+            format!("{} {reason}", response.status().as_u16())
         })
     }
 }
 
 /// Sells a ticket to an email address, and returns the email's sequence number.
-fn email(house: &House, event: u64) -> String {
+fn email(node: &TestNode, event: u64) -> String {
     let path = format!("/v1/events/{event}");
-    let hold = house.done("POST", &format!("{path}/counter/holds"), CART);
+    let hold = node.post(&format!("{path}/counter/holds"), CART);
     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": "ada@buyer.example" });
-    house.done(
-        "POST",
-        &format!("{path}/counter/orders"),
-        &order.to_string(),
-    );
-    house.done("GET", &format!("{path}/emails"), "")["emails"][0]["sequence"].to_string()
+    node.post(&format!("{path}/counter/orders"), &order.to_string());
+    node.get(&format!("{path}/emails"))["emails"][0]["sequence"].to_string()
 }
 
 fn invitation() -> Value {
-    json!({ "email": format!("usher{}@opera.example", fresh()), "roles": ["scanner"], "organiser": OURS })
+    json!({ "email": format!("usher{}@opera.example", unique_number()), "roles": ["scanner"], "organiser": OPERA })
 }
 
 /// Describes a node that never starts.
@@ -172,10 +167,10 @@ fn absent_node(id: u64) -> Value {
     json!({ "node_id": id, "peer_address": peer, "partner_address": partner, "http_address": http })
 }
 
-/// Returns a recording in which nothing happens to the event of a path.
-fn empty_recording(house: &House, path: &str) -> String {
-    let dump = Asked::by(&house.local, "POST", &path.replace("/reapply", "/dump"));
-    let dump = dump.send_to(&house.local.nodes()[0].http_address).body;
+/// Returns a recording of changes to reapply, in which the event in `path` does not change.
+fn empty_recording(node: &TestNode, path: &str) -> String {
+    let dump = ApiCall::new(&node.local, "POST", &path.replace("/reapply", "/dump"));
+    let dump = dump.send_to(&node.local.nodes()[0].http_address).body;
     let stored = SaleSnapshot::decode(dump.as_slice()).unwrap();
     let state = snapshot::read(stored.contents.as_ref(), &[])
         .unwrap()
@@ -193,21 +188,20 @@ impl Route {
             .unwrap_or(self.path)
     }
 
-    /// Makes what the path names.
-    fn filled_path(&self, house: &House) -> String {
-        let event = std::cell::LazyCell::new(|| self.event(house));
+    /// Creates the resources that the path's parameters refer to, and returns the path with their IDs.
+    fn filled_path(&self, node: &TestNode) -> String {
+        let event = std::cell::LazyCell::new(|| self.event(node));
         let parts = self.requested.split('/').map(|part| match part {
             "{event_id}" => event.to_string(),
             "{destination}" => "mail".into(),
             "{order_id}" if self.path.contains("/leases/") => {
                 let leases = format!("/v1/events/{}/leases", *event);
-                let lease = house.done("POST", &leases, LEASE)["lease_id"]
+                let lease = node.post(&leases, LEASE)["lease_id"]
                     .as_str()
-                    .expect("is text")
+                    .unwrap()
                     .to_owned();
-                // Then it can be ended without waiting for its time.
-                house.done(
-                    "POST",
+                // After its last report, a lease can be ended before it expires.
+                node.post(
                     &format!("{leases}/{lease}/report"),
                     r#"{"sold": [], "is_last": true}"#,
                 );
@@ -218,75 +212,69 @@ impl Route {
                     || self.path.ends_with("paid")
                     || self.path.contains("/reversals/") =>
             {
-                let order = id_text(&house.order(best(*event, 1)));
+                let order = id_text(&node.order(best_hold(*event, 1)));
                 let refund = format!("/v1/events/{}/orders/{order}/refund", *event);
-                house.done("POST", &refund, r#"{"reason": "ill"}"#);
+                node.post(&refund, r#"{"reason": "ill"}"#);
                 order
             }
             "{order_id}" if self.path.ends_with("/resend") => {
-                let order = id_text(&house.order(best(*event, 1)));
+                let order = id_text(&node.order(best_hold(*event, 1)));
                 let contact = format!("/v1/events/{}/orders/{order}/contact", *event);
-                house.done("PATCH", &contact, r#"{"email": "ada@buyer.example"}"#);
+                node.call_ok("PATCH", &contact, r#"{"email": "ada@buyer.example"}"#);
                 order
             }
             "{order_id}"
                 if self.path.ends_with("/retry-refund")
                     || self.path.ends_with("/record-refund") =>
             {
-                let (order, path) = (
-                    house.await_transfer(*event),
-                    format!("/v1/events/{}", *event),
-                );
-                house.done(
-                    "POST",
-                    &format!("{path}/bank-transfers/{order}/receipts"),
-                    "{}",
-                );
-                house.done("POST", &format!("{path}/orders/{order}/cancel"), "");
+                let order = node.start_transfer(*event);
+                let path = format!("/v1/events/{}", *event);
+                node.post(&format!("{path}/bank-transfers/{order}/receipts"), "{}");
+                node.post(&format!("{path}/orders/{order}/cancel"), "");
                 order
             }
             "{order_id}"
                 if self.tail() == "/payments/{order_id}"
                     || self.path.contains("/bank-transfers/") =>
             {
-                house.await_transfer(*event)
+                node.start_transfer(*event)
             }
-            "{order_id}" => id_text(&house.order(best(*event, 1))),
+            "{order_id}" => id_text(&node.order(best_hold(*event, 1))),
             "{hold_id}" if self.path.ends_with("/reservation") => {
-                crate::admin::counter::reserve(house, *event)
+                crate::admin::counter::reserve(node, *event)
             }
-            "{hold_id}" => id_text(&house.hold(best(*event, 1)).hold_id),
+            "{hold_id}" => id_text(&node.hold(best_hold(*event, 1)).hold_id),
             "{key_id}" if self.path.starts_with("/v1/team") => {
                 let invitation = invitation();
-                house.done("POST", "/v1/team", &invitation.to_string());
-                invitation["email"].as_str().expect("is text").into()
+                node.post("/v1/team", &invitation.to_string());
+                invitation["email"].as_str().unwrap().into()
             }
-            "{key_id}" => house.done("POST", "/v1/keys", SCANNER)["key_id"]
+            "{key_id}" => node.post("/v1/keys", SCANNER)["key_id"]
                 .as_str()
-                .expect("is text")
+                .unwrap()
                 .into(),
             "{node_id}" if self.method == "DELETE" || self.path.ends_with("/drain") => {
-                let node = fresh();
-                house.done("POST", "/v1/nodes", &absent_node(node).to_string());
+                let node_id = unique_number();
+                node.post("/v1/nodes", &absent_node(node_id).to_string());
                 if self.method == "DELETE" {
-                    house.done("POST", &format!("/v1/nodes/{node}/drain"), "");
+                    node.post(&format!("/v1/nodes/{node_id}/drain"), "");
                 }
-                node.to_string()
+                node_id.to_string()
             }
             "{node_id}" if self.path.ends_with("/standby") => "2".into(),
             "{node_id}" | "{group_id}" | "{place}" => "1".into(),
-            "{sequence}" => email(house, *event),
+            "{sequence}" => email(node, *event),
             "{index}" => "0".into(),
             "{report}" => "sections".into(),
             "{account}" => {
                 let mut form = crate::providers::accounts::sample();
-                form["organiser"] = OURS.into();
-                house.done("PUT", "/v1/payment-accounts/opera", &form.to_string());
+                form["organiser"] = OPERA.into();
+                node.put("/v1/payment-accounts/opera", &form.to_string());
                 "opera".into()
             }
-            "{till_id}" => crate::admin::till::open(house),
-            "{hall_id}" => crate::admin::halls::save(house),
-            "{upload_id}" => crate::admin::profile::upload(house),
+            "{till_id}" => crate::admin::till::open(node),
+            "{hall_id}" => crate::admin::halls::save(node),
+            "{upload_id}" => crate::admin::profile::upload(node),
             word => word.into(),
         });
         let query = match (self.method, self.tail()) {
@@ -303,40 +291,38 @@ impl Route {
         parts.collect::<Vec<_>>().join("/") + query
     }
 
-    /// Makes an event, and brings it to where the request fits.
-    fn event(&self, house: &House) -> u64 {
-        let event = house.event(OURS);
-        let post =
-            |verb, body| drop(house.done("POST", &format!("/v1/events/{event}/{verb}"), body));
+    /// Creates an event in the state that the request needs.
+    fn event(&self, node: &TestNode) -> u64 {
+        let event = node.add_event(OPERA);
+        let post = |verb, body| drop(node.post(&format!("/v1/events/{event}/{verb}"), body));
         match (self.method, self.tail()) {
             (_, "" | "/open") | ("POST", "/queue") => {}
             (_, "/queue" | "/queue/times" | "/queue/options" | "/queue/removals") => {
-                house.fill_lobby(event, ROOM)
+                node.fill_lobby(event, ROOM)
             }
-            (_, "/queue/evidence") => house.fill_lobby(event, ROOM),
+            (_, "/queue/evidence") => node.fill_lobby(event, ROOM),
             (_, "/queue/beacon") => {
-                house.fill_lobby(event, &ROOM.replace('}', r#", "beacon": true}"#))
+                node.fill_lobby(event, &ROOM.replace('}', r#", "beacon": true}"#))
             }
-            _ => house.put_on_sale(event),
+            _ => node.put_on_sale(event),
         }
         match self.tail() {
             tail if ["/leases", "/{destination}/", "/receipts"]
                 .iter()
                 .any(|word| tail.contains(word)) =>
             {
-                house.set_policy(event)
+                node.set_policy(event)
             }
             tail if tail.starts_with("/codes") => {
                 let rule =
                     "rule = { id = 'guests', kind = 'percent', off = 50, uses_per_code = 1 }";
-                house.done(
-                    "PUT",
+                node.put(
                     &format!("/v1/events/{event}/prices"),
                     &format!("{PRICES}{rule}"),
                 );
             }
             "/series" => {
-                house.done(
+                node.call_ok(
                     "PATCH",
                     &format!("/v1/events/{event}"),
                     r#"{"starts_at": "2099-01-01"}"#,
@@ -345,17 +331,17 @@ impl Route {
                     post("series", r#"{"every": "day", "count": 2}"#);
                 }
             }
-            "/gate/undo" | "/gate/search" => drop(house.order(best(event, 1))),
+            "/gate/undo" | "/gate/search" => drop(node.order(best_hold(event, 1))),
             "/resume" => post("pause", ""),
             "/reopen" => post("close", ""),
             "/unblock" => post("block", SEAT),
-            "/queue/evidence" | "/queue/beacon" => house.close_lobby(event),
+            "/queue/evidence" | "/queue/beacon" => node.close_lobby(event),
             _ => {}
         }
         event
     }
 
-    fn body(&self, house: &House, path: &str) -> String {
+    fn body(&self, node: &TestNode, path: &str) -> String {
         let body = match (self.method, self.tail()) {
             ("GET" | "DELETE", _) => return String::new(),
             (_, "/v1/events" | "/v1/plans/convert") => return HALL.into(),
@@ -363,7 +349,7 @@ impl Route {
             (_, "/v1/tills/{till_id}/movements") => json!({ "amount": 1, "note": "Change" }),
             (_, "/v1/tills/{till_id}/close") => json!({ "counted": 1 }),
             (_, "/orders/{order_id}/payout") => {
-                json!({ "amount": house.done("GET", path, "")["amount"], "method": "cash" })
+                json!({ "amount": node.get(path)["amount"], "method": "cash" })
             }
             (_, "/v1/halls/{hall_id}") => crate::admin::halls::empty(1),
             (_, "/block" | "/unblock") => return SEAT.into(),
@@ -381,7 +367,7 @@ impl Route {
             (_, "/v1/team/{key_id}") => json!({ "roles": ["box-office"] }),
             (_, "/v1/team/{key_id}/link") => json!({}),
             (_, "/v1/identity-provider") => {
-                json!({ "name": "Work", "issuer": super::credentials::issuer(), "client_id": "console" })
+                json!({ "name": "Work", "issuer": super::credentials::start_issuer(), "client_id": "console" })
             }
             (_, "/counter/voucher") => json!({ "code": "GIFT-2345-6789" }),
             (_, "/counter/holds") => return CART.into(),
@@ -392,15 +378,15 @@ impl Route {
                 json!({ "holder": "Bo", "email": "bo@buyer.example" })
             }
             (_, "/orders/{order_id}/tickets/{place}/medium") => {
-                json!({ "medium": format!("band{}", fresh()) })
+                json!({ "medium": format!("band{}", unique_number()) })
             }
             (_, "/v1/master-key/rotate") => {
                 // This creates the first key if there is none.
-                house.done("POST", "/v1/master-key/revoke-links", "");
-                let file = house.local.folder().join("master.key");
+                node.post("/v1/master-key/revoke-links", "");
+                let file = node.local.folder().join("master.key");
                 let keys = std::fs::read_to_string(&file).unwrap();
                 std::fs::write(file, format!("{keys}{:064}\n", keys.len())).unwrap();
-                json!({ "key_id": house.done("GET", "/v1/master-key", "")["nodes"][0]["new_key_id"] })
+                json!({ "key_id": node.get("/v1/master-key")["nodes"][0]["new_key_id"] })
             }
             (_, "/privacy") => json!({ "contact": { "keep_days": 30 } }),
             (_, "/v1/subjects/search" | "/v1/subjects/export" | "/v1/subjects/erase") => {
@@ -409,7 +395,7 @@ impl Route {
             (_, "/reinstatements") => {
                 json!({ "told": "released", "partner_id": 1, "channel": 1, "hold_id": id_text(&id()), "buyer": "1001" })
             }
-            (_, "/reapply") => json!({ "recording": empty_recording(house, path) }),
+            (_, "/reapply") => json!({ "recording": empty_recording(node, path) }),
             (_, "/terms" | "/terms/check" | "/terms/preview") => {
                 json!({ "policy": { "base": "", "values": { "transfer": "none" } }, "example": { "category": "Front", "tickets": ["adult"] } })
             }
@@ -454,7 +440,9 @@ impl Route {
             (_, "/gate/redeem") => json!({ "gate": "north", "code": "x" }),
             (_, "/gate/undo") => json!({ "ticket": "1-1" }),
             (_, "/gate/search") => json!({ "q": "1-1" }),
-            (_, "/v1/gate/pairings") => json!({ "name": "Phone", "events": [house.event(OURS)] }),
+            (_, "/v1/gate/pairings") => {
+                json!({ "name": "Phone", "events": [node.add_event(OPERA)] })
+            }
             (_, "/gate/scans") => json!({ "scans": [] }),
             (_, "/books/close") => json!({}),
             (_, "/books/transfers") => {
@@ -484,17 +472,17 @@ impl Route {
             (_, "/v1/nodes") => absent_node(9),
             (_, "/v1/nodes/{node_id}/replace") => json!({}),
             (_, "/v1/nodes/{node_id}/addresses") => {
-                json!({ "peer_address": house.local.nodes()[0].peer_address })
+                json!({ "peer_address": node.local.nodes()[0].peer_address })
             }
             (_, "/v1/cluster/recover") => json!({ "lost_nodes": [77], "accept_data_loss": true }),
             (_, "/v1/standby/take-over") => json!({ "site": "west" }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/clock/confirm") => {
-                json!({ "time": tools::local::api::moment_in(Default::default()) })
+                json!({ "time": tools::local::api::time_in(Default::default()) })
             }
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
             (_, "/v1/notifications/test") => json!({ "to": "ada@buyer.example" }),
-            (_, "/v1/payment-accounts/{account}") => json!({ "organiser": OURS, "label": "Main" }),
+            (_, "/v1/payment-accounts/{account}") => json!({ "organiser": OPERA, "label": "Main" }),
             (_, "/v1/payment-accounts/{account}/test") => json!({}),
             (_, "/payment-accounts") => json!({ "accounts": [] }),
             (_, "/v1/mail-server") => Smtp::start().settings(),
@@ -506,7 +494,7 @@ impl Route {
             (_, "/v1/releases") => json!({ "name": "shop-cart", "tolerance": 100 }),
             (_, "/v1/groups/{group_id}/transfer") => json!({ "to": 1 }),
             (_, "/v1/invitations") => {
-                json!({ "id": format!("{:032x}", fresh()), "sealed": "AAAA" })
+                json!({ "id": format!("{:032x}", unique_number()), "sealed": "AAAA" })
             }
             _ => return String::new(),
         };

@@ -1,4 +1,5 @@
-//! A shop that buys one ticket after the other, repeats each call until it is decided, and keeps what it was told.
+//! A background client that buys one ticket at a time, retries each call until its outcome is known, and records when
+//! each order was acknowledged.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -10,16 +11,16 @@ use tools::load::connect::{Bearer, Tcp};
 use tools::load::{Answer, Client, Line, venue};
 use tools::local::Local;
 
-use super::{LIMIT, until};
+use super::{TIMEOUT, until};
 use crate::support::nodes::new_event;
 use crate::support::partner::{confirm_call, hold_call, new_keys};
 
 pub struct Shop {
     pub event: u64,
-    is_closing: Arc<AtomicBool>,
+    stop: Arc<AtomicBool>,
     /// When each order was confirmed.
     orders: Arc<Mutex<Vec<Instant>>>,
-    buying: JoinHandle<()>,
+    buyer: JoinHandle<()>,
 }
 
 impl Shop {
@@ -27,71 +28,64 @@ impl Shop {
         let api = local.api();
         let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
         let plan = venue::plan("Hall", 20, 500);
-        let night = new_event("Night", "Hall", 1800, &plan);
-        let event = api.open_event(&night).unwrap().event_id;
-        let (is_closing, orders) = (
-            Arc::<AtomicBool>::default(),
-            Arc::<Mutex<Vec<Instant>>>::default(),
-        );
-        let (nodes, closes, told) = (
-            local.partner_addresses(),
-            Arc::clone(&is_closing),
-            Arc::clone(&orders),
-        );
-        let buying = async move {
+        let spec = new_event("Night", "Hall", 1800, &plan);
+        let event = api.open_event(&spec).unwrap().event_id;
+        let stop = Arc::<AtomicBool>::default();
+        let orders = Arc::<Mutex<Vec<Instant>>>::default();
+        let nodes = local.partner_addresses();
+        let (stopped, acked) = (Arc::clone(&stop), Arc::clone(&orders));
+        let buyer = async move {
             let net: Arc<dyn Net> = Arc::new(Tcp);
             let (client, mut keys) = (Client::unary(&net, &nodes, key).unwrap(), new_keys(1));
-            while !closes.load(Ordering::Relaxed) {
+            while !stopped.load(Ordering::Relaxed) {
                 keys.tick(tokio::time::Instant::now());
                 let (hold, order) = (keys.make(), keys.make());
                 let place = hold_call(hold, 0, vec![Line::best(1)]);
                 // A node may not know of the key or the event yet, and a takeover may lose a hold.
-                if let Ok(Answer::Done { .. }) = client.call(event, hold, place, LIMIT).await {
+                if let Ok(Answer::Done { .. }) = client.call(event, hold, place, TIMEOUT).await {
                     let confirm = confirm_call(hold, order, "paid".into());
-                    if let Ok(Answer::Done { .. }) = client.call(event, order, confirm, LIMIT).await
+                    if let Ok(Answer::Done { .. }) =
+                        client.call(event, order, confirm, TIMEOUT).await
                     {
-                        told.lock().unwrap().push(Instant::now());
+                        acked.lock().unwrap().push(Instant::now());
                     }
                 }
                 tokio::time::sleep(Duration::from_millis(40)).await;
             }
         };
-        let buying =
-            std::thread::spawn(|| tokio::runtime::Runtime::new().unwrap().block_on(buying));
+        let buyer = std::thread::spawn(|| tokio::runtime::Runtime::new().unwrap().block_on(buyer));
         let shop = Shop {
             event,
-            is_closing,
+            stop,
             orders,
-            buying,
+            buyer,
         };
-        shop.sells_on();
+        shop.await_orders();
         shop
     }
 
-    /// Waits for some more orders. Returns how many there are.
-    pub fn sells_on(&self) -> usize {
+    /// Waits for five more orders, and returns the total that it waited for.
+    pub fn await_orders(&self) -> usize {
         let count = || self.orders.lock().unwrap().len();
-        let enough = count() + 5;
-        until("the shop sells", || count() >= enough);
-        enough
+        let target = count() + 5;
+        until("the shop sells", || count() >= target);
+        target
     }
 
-    /// Returns the longest time between two orders, from the last one of so many on.
+    /// Returns the longest interval between consecutive orders, starting at order number `after`.
     pub fn longest_pause(&self, after: usize) -> Duration {
-        self.sells_on();
+        self.await_orders();
         let orders = self.orders.lock().unwrap();
         let pauses = orders[after - 1..].windows(2).map(|pair| pair[1] - pair[0]);
         pauses.max().unwrap()
     }
 
-    /// Returns how many orders the shop was told of, and how many tickets the cluster has sold.
+    /// Stops buying. Returns the number of acknowledged orders, and the number of tickets that the cluster has sold.
     pub fn close(self, local: &Local) -> (u64, u64) {
-        self.is_closing.store(true, Ordering::Relaxed);
-        self.buying.join().unwrap();
-        let told = self.orders.lock().unwrap().len() as u64;
-        (
-            told,
-            local.api().event_proved(self.event).unwrap().seats.sold,
-        )
+        self.stop.store(true, Ordering::Relaxed);
+        self.buyer.join().unwrap();
+        let acked = self.orders.lock().unwrap().len() as u64;
+        let sold = local.api().event_proved(self.event).unwrap().seats.sold;
+        (acked, sold)
     }
 }

@@ -1,4 +1,5 @@
-//! A cluster with a configured sandbox and two organisers, each with one event.
+//! The fixture for tests of payment accounts: a cluster with the sandbox provider and two organisers, each with one
+//! event.
 
 use onsale::config::Config;
 use payments::account::wire::Message;
@@ -11,9 +12,9 @@ use tools::load::{Answer, Client, Line, Payments};
 use tools::local::Local;
 
 use crate::providers::browser;
+use crate::providers::mock_apis::PUBLIC_URL;
 use crate::providers::server::Reply;
-use crate::providers::stage::{PATIENCE, Stage};
-use crate::providers::twins::FRONT;
+use crate::providers::test_env::{TIMEOUT, TestEnv};
 use crate::support::partner::{hold_call, new_keys};
 
 const PRICES: &str =
@@ -23,7 +24,7 @@ pub struct Site {
     pub local: Local,
     pub operator: String,
     partner: String,
-    sandbox: Stage,
+    sandbox: TestEnv,
     keys: std::cell::RefCell<Keys>,
 }
 
@@ -34,7 +35,7 @@ pub struct Organiser {
 
 impl Site {
     pub fn start(nodes: usize, allow_private: &[&str]) -> (Site, Organiser, Organiser) {
-        let (mut base, sandbox) = (Config::default(), Stage::new("sandbox"));
+        let (mut base, sandbox) = (Config::default(), TestEnv::new("sandbox"));
         base.payment.providers = vec![sandbox.config.clone()];
         base.post.inside = allow_private.iter().map(|it| (*it).into()).collect();
         let local = crate::support::nodes::start(nodes, base);
@@ -50,13 +51,13 @@ impl Site {
     }
 
     fn organiser(&self, name: &str) -> Organiser {
-        let made = self.done(
+        let new_key = self.ok(
             &self.operator,
             "POST /v1/keys",
             json!({ "role": "organiser", "organiser": name }),
         );
         let plan = serde_json::from_str(include_str!("../../plans/hall.json")).unwrap();
-        let event = self.done(
+        let event = self.ok(
             &self.operator,
             &format!("POST /v1/events?name=Gala&dedupe=true&organiser={name}"),
             plan,
@@ -65,18 +66,15 @@ impl Site {
         api.set_prices(event, PRICES).unwrap();
         api.command(event, "open").unwrap();
         Organiser {
-            key: made["key"].as_str().unwrap().into(),
+            key: new_key["key"].as_str().unwrap().into(),
             event,
         }
     }
 
     fn visit(&self, method: &str, url: &str, message: &Message) -> Reply {
         let node = &self.local.nodes()[0].http_address;
-        browser::send(
-            method,
-            &format!("http://{node}{}", url.trim_start_matches(FRONT)),
-            message,
-        )
+        let url = format!("http://{node}{}", url.trim_start_matches(PUBLIC_URL));
+        browser::send(method, &url, message)
     }
 
     pub fn call(&self, key: &str, route: &str, body: Value) -> (u16, Value) {
@@ -89,35 +87,32 @@ impl Site {
         let request =
             Reply::text(0, body).header("authorization", format!("Bearer {key}").as_str());
         let reply = self.visit(method, path, &request.message);
-        (
-            reply.status,
-            serde_json::from_slice(&reply.message.body).unwrap_or_default(),
-        )
+        let body = serde_json::from_slice(&reply.message.body).unwrap_or_default();
+        (reply.status, body)
     }
 
+    /// Makes an API call that must succeed, and returns its JSON body.
     #[track_caller]
-    pub fn done(&self, key: &str, route: &str, body: Value) -> Value {
-        let (status, answer) = self.call(key, route, body);
-        assert!(status < 300, "{route}: {answer}");
-        answer
+    pub fn ok(&self, key: &str, route: &str, body: Value) -> Value {
+        let (status, response) = self.call(key, route, body);
+        assert!(status < 300, "{route}: {response}");
+        response
     }
 
+    /// Makes an API call that must fail with an error that contains `reason`.
     #[track_caller]
-    pub fn refused(&self, key: &str, route: &str, body: Value, why: &str) {
-        let (status, answer) = self.call(key, route, body);
+    pub fn fails(&self, key: &str, route: &str, body: Value, reason: &str) {
+        let (status, response) = self.call(key, route, body);
         assert!(
-            status >= 400 && answer.to_string().contains(why),
-            "{route}: {answer}"
+            status >= 400 && response.to_string().contains(reason),
+            "{route}: {response}"
         );
     }
 
+    /// Returns the names of the payment accounts that an event offers.
     pub fn offered(&self, event: u64) -> Value {
-        self.done(
-            &self.operator,
-            &format!("GET /v1/events/{event}/payment-accounts"),
-            Value::Null,
-        )["accounts"]
-            .take()
+        let route = format!("GET /v1/events/{event}/payment-accounts");
+        self.ok(&self.operator, &route, Value::Null)["accounts"].take()
     }
 
     /// Holds a seat and starts its payment.
@@ -132,7 +127,7 @@ impl Site {
                 &nodes,
                 Bearer::new(&self.partner).unwrap(),
             );
-            let held = client.unwrap().call(event_id, hold, place, PATIENCE).await;
+            let held = client.unwrap().call(event_id, hold, place, TIMEOUT).await;
             assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
             let mut request = tonic::Request::new(StartPaymentRequest {
                 event_id,
@@ -148,48 +143,31 @@ impl Site {
             let mut client = PaymentsServiceClient::connect(format!("http://{}", nodes[0]))
                 .await
                 .unwrap();
-            Ok(client
-                .start_payment(request)
-                .await?
-                .into_inner()
-                .payment
-                .unwrap())
+            let response = client.start_payment(request).await?;
+            Ok(response.into_inner().payment.unwrap())
         })
     }
 
     pub fn state(&self, event: u64, payment: &Payment) -> PaymentState {
-        let (order, bearer) = (
-            payment.order_id[..].try_into().unwrap(),
-            Bearer::new(&self.partner).unwrap(),
-        );
+        let order = payment.order_id[..].try_into().unwrap();
+        let bearer = Bearer::new(&self.partner).unwrap();
+        let nodes = self.local.partner_addresses();
         self.sandbox.runtime.block_on(async {
-            let payments = Payments::new(
-                &self.local.net().unwrap(),
-                &self.local.partner_addresses(),
-                &bearer,
-            )
-            .unwrap();
-            payments
-                .stands(event, &order)
-                .await
-                .unwrap()
-                .unwrap()
-                .state()
+            let payments = Payments::new(&self.local.net().unwrap(), &nodes, &bearer).unwrap();
+            let payment = payments.stands(event, &order).await.unwrap();
+            payment.unwrap().state()
         })
     }
 
     /// Pays on the provider's page, and does not return to the shop.
-    pub fn pay(&self, stage: &Stage, payment: &Payment) {
-        assert!(
-            stage.pay(
-                &browser::next(&self.visit("GET", &payment.url, &Message::default())).unwrap()
-            )
-        );
+    pub fn pay(&self, env: &TestEnv, payment: &Payment) {
+        let page = self.visit("GET", &payment.url, &Message::default());
+        assert!(env.pay(&browser::next_step(&page).unwrap()));
     }
 
     /// Sends the provider's pending webhooks to each of these accounts.
-    pub fn deliver(&self, stage: &Stage, accounts: &[&str]) {
-        let webhooks = std::mem::take(&mut stage.server.books().news);
+    pub fn deliver(&self, env: &TestEnv, accounts: &[&str]) {
+        let webhooks = std::mem::take(&mut env.server.store().webhooks);
         assert!(!webhooks.is_empty());
         for account in accounts {
             for webhook in &webhooks {
@@ -203,20 +181,17 @@ impl Site {
         }
     }
 
-    pub fn buy(&self, event: u64, stage: &Stage, account: &str) -> Payment {
+    pub fn buy(&self, event: u64, env: &TestEnv, account: &str) -> Payment {
         let payment = self.start_payment(event, account).unwrap();
-        self.pay(stage, &payment);
-        self.deliver(stage, &[account]);
+        self.pay(env, &payment);
+        self.deliver(env, &[account]);
         assert_eq!(self.state(event, &payment), PaymentState::Paid, "{account}");
         payment
     }
 
     pub fn cancel(&self, event: u64, payment: &Payment) {
         let order = uuid::Uuid::from_slice(&payment.order_id).unwrap();
-        self.done(
-            &self.operator,
-            &format!("POST /v1/events/{event}/orders/{order}/cancel"),
-            Value::Null,
-        );
+        let route = format!("POST /v1/events/{event}/orders/{order}/cancel");
+        self.ok(&self.operator, &route, Value::Null);
     }
 }

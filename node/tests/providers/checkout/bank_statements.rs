@@ -1,26 +1,23 @@
-//! Pays bank transfers on a real node, with `onsale ctl bank-transfers`.
+//! Imports bank statements into a real node with `onsale ctl bank-transfers`, to mark orders as paid.
 
 use super::*;
 
 #[test]
 fn statement_pays_each_order_once_and_then_reconciles() {
-    let house = House::open();
-    let (stage, event) = (&house.stages["sandbox"], house.event);
+    let node = TestNode::open();
+    let (env, event) = (&node.envs["sandbox"], node.event);
     let policy = "[bank_transfer]\naccount_holder = \"Hall\"\niban = \"GB82WEST12345698765432\"\npay_within = \"7 days\"\n";
-    house.local.api().set_policy(event, policy).unwrap();
-    let payments = [(); 4].map(|()| stage.runtime.block_on(house.start("bank_transfer")));
+    node.local.api().set_policy(event, policy).unwrap();
+    let payments = [(); 4].map(|()| env.runtime.block_on(node.start_payment("bank_transfer")));
     let [exact, halves, excess, by_hand] = payments
         .each_ref()
         .map(|it| &it.transfer.as_ref().unwrap().reference);
-    let ctl = |words: &str| -> Value {
-        serde_json::from_str(&house.run(stage, &format!("ctl --json {words}"))).unwrap()
+    let ctl = |args: &str| -> Value {
+        serde_json::from_str(&node.run(env, &format!("ctl --json {args}"))).unwrap()
     };
     let import = |rows: &str, options: &str| {
-        std::fs::write(
-            stage.folder.path().join("bank.csv"),
-            format!("Date,Amount (CNY),Reference\n{rows}"),
-        )
-        .unwrap();
+        let csv = format!("Date,Amount (CNY),Reference\n{rows}");
+        std::fs::write(env.dir.path().join("bank.csv"), csv).unwrap();
         let report = ctl(&format!("bank-transfers import all bank.csv{options}"));
         let lines = report["lines"].as_array().unwrap().iter();
         Vec::from_iter(lines.map(|line| line["outcome"].as_str().unwrap())).join(" ")
@@ -50,15 +47,8 @@ fn statement_pays_each_order_once_and_then_reconciles() {
     assert_eq!(import(&both, "").matches("already_recorded").count(), 5);
     assert_eq!(awaited(), 0);
     for payment in &payments {
-        assert_eq!(
-            stage.runtime.block_on(house.stands(payment)).state(),
-            PaymentState::Paid
-        );
+        assert_eq!(node.reload(payment).state(), PaymentState::Paid);
     }
-    assert_eq!(
-        ctl(&format!(
-            "money reconcile {event} bank.csv --provider bank_transfer"
-        ))["matched"],
-        6
-    );
+    let reconcile = format!("money reconcile {event} bank.csv --provider bank_transfer");
+    assert_eq!(ctl(&reconcile)["matched"], 6);
 }

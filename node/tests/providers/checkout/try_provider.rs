@@ -1,4 +1,4 @@
-//! `onsale try-provider`, with a buyer who pays and a provider that delivers its webhooks.
+//! Tests `onsale try-provider` with a buyer who pays and a mock provider that delivers webhooks.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
@@ -7,11 +7,11 @@ use super::*;
 
 /// Returns whether the command succeeded, and its error output. `deliver` gets each webhook and the address for it.
 fn try_provider(
-    stage: &Stage,
+    env: &TestEnv,
     options: &[&str],
     deliver: impl Fn(&str, &Message),
 ) -> (bool, String) {
-    let name = stage.config.name.as_str();
+    let name = env.config.name.as_str();
     let mut child = Command::new(ONSALE)
         .args([
             "try-provider",
@@ -23,7 +23,7 @@ fn try_provider(
         ])
         .args(options)
         .arg("--config")
-        .arg(config_file(stage))
+        .arg(write_config(env))
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
@@ -35,16 +35,16 @@ fn try_provider(
             url = address.into();
         } else if let Some(address) = line.strip_prefix("Pay 2.01 CNY in a browser: ") {
             let page = match address.strip_prefix("file://") {
-                Some(file) => next(&Reply::text(200, std::fs::read(file).unwrap())).unwrap(),
-                None => Begun::Address(address.into()),
+                Some(file) => next_step(&Reply::text(200, std::fs::read(file).unwrap())).unwrap(),
+                None => NextAction::Address(address.into()),
             };
-            stage.server.books().news.clear();
-            assert!(stage.pay(&page));
-            deliver(&url, &stage.news());
+            env.server.store().webhooks.clear();
+            assert!(env.pay(&page));
+            deliver(&url, &env.webhook());
         }
     }
     let output = child.wait_with_output().unwrap();
-    let refunds = Vec::from_iter(stage.server.books().refunds.iter().map(|it| it.amount));
+    let refunds = Vec::from_iter(env.server.store().refunds.iter().map(|it| it.amount));
     assert_eq!(refunds, [100, 101], "{name}: {output:?}");
     (
         output.status.success(),
@@ -55,9 +55,9 @@ fn try_provider(
 #[test]
 fn each_real_provider_pays_refunds_and_delivers_a_webhook() {
     for name in &NAMES[1..] {
-        let deliver = |url: &str, news: &Message| drop(browser::send("POST", url, news));
+        let deliver = |url: &str, webhook: &Message| drop(browser::send("POST", url, webhook));
         assert_eq!(
-            try_provider(&Stage::new(name), &["--listen=127.0.0.1:0"], deliver),
+            try_provider(&TestEnv::new(name), &["--listen=127.0.0.1:0"], deliver),
             (true, String::new()),
             "{name}"
         );
@@ -66,41 +66,35 @@ fn each_real_provider_pays_refunds_and_delivers_a_webhook() {
 
 #[test]
 fn rejected_webhook_fails_after_the_money_is_back() {
-    let (passed, said) = try_provider(
-        &Stage::new("stripe"),
-        &["--listen=127.0.0.1:0"],
-        |url, news| {
-            browser::send(
-                "POST",
-                url,
-                &Message {
-                    body: b"{}".into(),
-                    ..news.clone()
-                },
-            );
-        },
+    let tamper = |url: &str, webhook: &Message| {
+        let mut forged = webhook.clone();
+        forged.body = b"{}".into();
+        browser::send("POST", url, &forged);
+    };
+    let (passed, stderr) = try_provider(&TestEnv::new("stripe"), &["--listen=127.0.0.1:0"], tamper);
+    assert!(
+        !passed && stderr.contains("webhook was rejected"),
+        "{stderr}"
     );
-    assert!(!passed && said.contains("webhook was rejected"), "{said}");
 }
 
 #[test]
 fn missing_webhook_is_a_warning_if_no_receiver_is_named() {
-    let (passed, said) = try_provider(&Stage::new("stripe"), &[], |_, _| {});
+    let (passed, stderr) = try_provider(&TestEnv::new("stripe"), &[], |_, _| {});
     assert!(
-        passed && said.contains("warning: no webhook arrived"),
-        "{said}"
+        passed && stderr.contains("warning: no webhook arrived"),
+        "{stderr}"
     );
 }
 
 #[test]
 fn running_node_receives_the_webhook_and_keeps_no_money() {
-    let house = House::open();
-    let stage = &house.stages["stripe"];
-    let (passed, said) = try_provider(stage, &["--node", &house.url()], |url, news| {
-        browser::send("POST", &format!("{url}/payments/stripe/news"), news);
+    let node = TestNode::open();
+    let env = &node.envs["stripe"];
+    let (passed, stderr) = try_provider(env, &["--node", &node.url()], |url, webhook| {
+        browser::send("POST", &format!("{url}/payments/stripe/news"), webhook);
     });
-    assert!(passed, "{said}");
-    let unknown: Value =
-        serde_json::from_str(&house.run(stage, "ctl --json payments list")).unwrap();
-    assert_eq!(unknown["unmatched"], 0);
+    assert!(passed, "{stderr}");
+    let list: Value = serde_json::from_str(&node.run(env, "ctl --json payments list")).unwrap();
+    assert_eq!(list["unmatched"], 0);
 }

@@ -1,4 +1,4 @@
-//! The workload `gate`: half of a stadium enters through all nodes, the other half at a gate without a network.
+//! The `gate` workload: half of a stadium's tickets are scanned online through all nodes, and the rest offline.
 
 use std::time::Instant;
 
@@ -14,9 +14,9 @@ use crate::load::{Counter, venue};
 use crate::local::Local;
 use crate::local::api::{self, Api, NewEvent};
 
-const PARTY: u32 = 10;
+const ORDER_SIZE: u32 = 10;
 
-/// The JSON object's keys are its fields.
+/// The results. The field names are the JSON keys, in which `kit` is the scanner's offline bundle.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct GateReport {
     pub workload: &'static str,
@@ -32,11 +32,6 @@ pub struct GateReport {
 }
 
 impl GateReport {
-    pub fn json(&self) -> String {
-        // Numbers of our own: nothing that JSON cannot say.
-        serde_json::to_string_pretty(self).unwrap_or_default()
-    }
-
     pub fn text(&self) -> String {
         format!(
             "gate, {} tickets, {} gates: {:.0} scans/s, p50 {:.1} ms, p99 {:.1} ms\n  offline: {} kB bundle in {:.2} s, {:.0} us per code, {:.0} scans/s uploaded\n",
@@ -53,12 +48,12 @@ impl GateReport {
     }
 }
 
-pub async fn measured(args: &Args) -> anyhow::Result<GateReport> {
+pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     let local = Local::started(settings).await?;
     let (api, tickets) = (local.api(), args.tickets);
-    let opened = api::off(move || {
+    let setup = api::unblock(move || {
         let plan = venue::plan("Stadium", tickets.div_ceil(5_000), 5_000);
         let event = NewEvent {
             name: "Gates",
@@ -70,9 +65,9 @@ pub async fn measured(args: &Args) -> anyhow::Result<GateReport> {
         };
         Ok((api.open_event(&event)?.event_id, api.partner("Shop")?))
     });
-    let (event, partner) = opened.await?;
+    let (event, partner) = setup.await?;
     let counter = Counter::new(&local.partner_addresses(), &partner.key, event, args.seed)?;
-    let orders = futures::stream::iter(0..tickets / PARTY).map(|_| counter.buy(PARTY));
+    let orders = futures::stream::iter(0..tickets / ORDER_SIZE).map(|_| counter.buy(ORDER_SIZE));
     let orders: Vec<_> = orders.buffer_unordered(16).try_collect().await?;
     let codes: Vec<String> = orders
         .into_iter()
@@ -87,7 +82,7 @@ pub async fn measured(args: &Args) -> anyhow::Result<GateReport> {
     let gates: Vec<Api> = nodes
         .map(|node| Api::new(vec![node.http_address.clone()], local.operator_key()))
         .collect();
-    let report = api::off(move || {
+    let report = api::unblock(move || {
         let (first, second) = codes.split_at(codes.len() / 2);
         let mut report = GateReport {
             workload: super::Workload::Gate.name(),
@@ -95,26 +90,26 @@ pub async fn measured(args: &Args) -> anyhow::Result<GateReport> {
             gates: gates.len(),
             ..GateReport::default()
         };
-        online(&gates, event, first, &mut report)?;
-        offline(&gates[0], event, second, &mut report)?;
-        let told: Value = serde_json::from_slice(&gates[0].read(event, "gate")?)?;
+        scan_online(&gates, event, first, &mut report)?;
+        scan_offline(&gates[0], event, second, &mut report)?;
+        let totals: Value = serde_json::from_slice(&gates[0].read(event, "gate")?)?;
         ensure!(
-            told["entered"] == codes.len() && told["conflicts"] == json!([]),
-            "unexpected check-in totals: {told}"
+            totals["entered"] == codes.len() && totals["conflicts"] == json!([]),
+            "unexpected check-in totals: {totals}"
         );
         Ok(report)
     });
     report.await
 }
 
-fn online(
+fn scan_online(
     gates: &[Api],
     event: u64,
     codes: &[String],
     report: &mut GateReport,
 ) -> anyhow::Result<()> {
     let scan = |gate: &Api, code| {
-        let began = Instant::now();
+        let start = Instant::now();
         let verdict: Verdict = gate.post(
             event,
             "gate/redeem",
@@ -125,9 +120,9 @@ fn online(
             "a valid ticket was rejected: {}",
             verdict.advice
         );
-        Ok(began.elapsed().as_secs_f64() * 1e3)
+        Ok(start.elapsed().as_secs_f64() * 1e3)
     };
-    let (began, mut took_ms) = (Instant::now(), Vec::new());
+    let (start, mut times_ms) = (Instant::now(), Vec::new());
     std::thread::scope(|scope| {
         let queues = gates
             .iter()
@@ -139,24 +134,29 @@ fn online(
             let times: anyhow::Result<Vec<f64>> = thread
                 .join()
                 .map_err(|_| anyhow!("a gate stopped unexpectedly"))?;
-            took_ms.extend(times?);
+            times_ms.extend(times?);
         }
         anyhow::Ok(())
     })?;
-    report.scans_per_s = codes.len() as f64 / began.elapsed().as_secs_f64();
-    took_ms.sort_by(f64::total_cmp);
-    (report.p50_ms, report.p99_ms) = (took_ms[codes.len() / 2], took_ms[codes.len() * 99 / 100]);
+    report.scans_per_s = codes.len() as f64 / start.elapsed().as_secs_f64();
+    times_ms.sort_by(f64::total_cmp);
+    (report.p50_ms, report.p99_ms) = (times_ms[codes.len() / 2], times_ms[codes.len() * 99 / 100]);
     Ok(())
 }
 
-fn offline(api: &Api, event: u64, codes: &[String], report: &mut GateReport) -> anyhow::Result<()> {
-    let began = Instant::now();
-    let kit = api.read(event, "gate/kit")?;
-    (report.kit_bytes, report.kit_s) = (kit.len(), began.elapsed().as_secs_f64());
-    let kit: Kit = serde_json::from_slice(&kit)?;
-    let (at_ms, mut scans) = (kit.made_at_ms, Vec::new());
-    let mut scanner = Scanner::new(kit).context("the offline bundle is corrupt")?;
-    let began = Instant::now();
+fn scan_offline(
+    api: &Api,
+    event: u64,
+    codes: &[String],
+    report: &mut GateReport,
+) -> anyhow::Result<()> {
+    let start = Instant::now();
+    let bundle = api.read(event, "gate/kit")?;
+    (report.kit_bytes, report.kit_s) = (bundle.len(), start.elapsed().as_secs_f64());
+    let bundle: Kit = serde_json::from_slice(&bundle)?;
+    let (at_ms, mut scans) = (bundle.made_at_ms, Vec::new());
+    let mut scanner = Scanner::new(bundle).context("the offline bundle is corrupt")?;
+    let start = Instant::now();
     for (scan_id, code) in (0..).zip(codes) {
         let passage = Passage {
             scan_id,
@@ -170,18 +170,18 @@ fn offline(api: &Api, event: u64, codes: &[String], report: &mut GateReport) -> 
             "a valid ticket was rejected: {}",
             verdict.advice
         );
-        let passed = Passed {
+        let scan = Passed {
             ticket: verdict.ticket,
             passage,
         };
-        scanner.note(&passed);
-        scans.push(passed);
+        scanner.note(&scan);
+        scans.push(scan);
     }
-    report.offline_check_us = began.elapsed().as_secs_f64() * 1e6 / codes.len() as f64;
-    let began = Instant::now();
+    report.offline_check_us = start.elapsed().as_secs_f64() * 1e6 / codes.len() as f64;
+    let start = Instant::now();
     for scans in scans.chunks(1_000) {
         api.post::<Value>(event, "gate/scans", &json!({ "scans": scans }))?;
     }
-    report.uploads_per_s = codes.len() as f64 / began.elapsed().as_secs_f64();
+    report.uploads_per_s = codes.len() as f64 / start.elapsed().as_secs_f64();
     Ok(())
 }

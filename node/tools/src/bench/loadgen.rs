@@ -1,5 +1,4 @@
-//! Runs the connections of one measurement: starts them, lets them warm up, holds the watch,
-//! re-opens what sells out.
+//! The load generator: opens the connections, warms up, measures, and resets events before they sell out.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -13,8 +12,8 @@ use tokio::sync::{Notify, mpsc};
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::Instant;
 
-use super::measure::{Figures, Watch};
-use super::setup::{Connection, Scene};
+use super::measure::{Stats, Stopwatch};
+use super::setup::{Connection, Fixture};
 use super::stock::Stock;
 use super::tally::Tally;
 use super::workload::Ask;
@@ -22,31 +21,31 @@ use super::{Args, Mode, Workload, stream, unary};
 use crate::local::Local;
 use crate::local::api::{self, Api};
 
-/// What all connections of a measurement share.
+/// State that all connections of a measurement share.
 pub struct Shared {
     pub workload: Workload,
     pub pack: usize,
     pub tally: Tally,
-    pub flight: Flight,
-    /// The sequence in which uniform takes its seats.
+    pub in_flight: InFlight,
+    /// The order in which the `uniform` workload takes seats.
     pub shuffled: Vec<u32>,
 }
 
-/// The operations under way, by the place of their slot; all connections together.
-pub struct Flight {
+/// The operations in flight on all connections. Each occupies one slot.
+pub struct InFlight {
     numbers: Vec<Cell<u64>>,
     busy: Cell<usize>,
-    rest: Notify,
+    idle: Notify,
 }
 
-const NOTHING: u64 = u64::MAX;
+const EMPTY_SLOT: u64 = u64::MAX;
 
-impl Flight {
-    fn new(slots: usize) -> Flight {
-        Flight {
-            numbers: vec![Cell::new(NOTHING); slots],
+impl InFlight {
+    fn new(slots: usize) -> InFlight {
+        InFlight {
+            numbers: vec![Cell::new(EMPTY_SLOT); slots],
             busy: Cell::new(0),
-            rest: Notify::new(),
+            idle: Notify::new(),
         }
     }
 
@@ -56,83 +55,82 @@ impl Flight {
     }
 
     pub fn end(&self, slot: usize) {
-        self.numbers[slot].set(NOTHING);
+        self.numbers[slot].set(EMPTY_SLOT);
         self.busy.set(self.busy.get() - 1);
         if self.busy.get() == 0 {
-            self.rest.notify_one();
+            self.idle.notify_one();
         }
     }
 
-    /// Every operation with a lower number has ended.
+    /// Returns the number below which all operations have finished.
     fn done_below(&self, started: u64) -> u64 {
         let oldest = self.numbers.iter().map(Cell::get).min();
-        oldest.unwrap_or(NOTHING).min(started)
+        oldest.unwrap_or(EMPTY_SLOT).min(started)
     }
 }
 
-/// What one connection sells.
+/// Generates the operations of one connection.
 #[derive(Clone)]
-pub struct Supply {
+pub struct Generator {
     pub stock: Rc<Stock>,
-    /// Event ids, taken in turn.
+    /// The event IDs, which are used round-robin.
     events: Rc<[u64]>,
     shared: Rc<Shared>,
 }
 
-/// An operation that may start.
 #[derive(Clone, Copy, Debug)]
-pub struct Start {
+pub struct Operation {
     pub number: u64,
     pub event: u64,
-    pub ask: Ask,
+    pub seats: Ask,
 }
 
-impl Supply {
-    pub fn start(&self) -> Option<Start> {
+impl Generator {
+    pub fn start(&self) -> Option<Operation> {
         let number = self.stock.start()?;
         let events = self.events.len() as u64;
-        Some(Start {
+        Some(Operation {
             number,
             event: self.events[(number % events) as usize],
-            ask: (self.shared.workload).ask(number / events, &self.shared.shuffled),
+            seats: (self.shared.workload).ask(number / events, &self.shared.shuffled),
         })
     }
 }
 
-/// One measurement on a prepared scene.
-pub async fn run(local: &Local, args: &Args, scene: &Scene) -> anyhow::Result<Figures> {
+/// Runs one measurement.
+pub async fn run(local: &Local, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
     LocalSet::new()
-        .run_until(measurement(local, args, scene))
+        .run_until(measure(local, args, fixture))
         .await
 }
 
-async fn measurement(local: &Local, args: &Args, scene: &Scene) -> anyhow::Result<Figures> {
+async fn measure(local: &Local, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
     let mut rng = StdRng::seed_from_u64(args.seed);
     let mut shuffled = args.workload.places();
     shuffled.shuffle(&mut rng);
-    let slots = scene.connections.iter().map(|one| one.calls).sum();
+    let slots = fixture.connections.iter().map(|it| it.calls).sum();
     let shared = Rc::new(Shared {
         workload: args.workload,
         pack: args.pack as usize,
         tally: Tally::new()?,
-        flight: Flight::new(slots),
+        in_flight: InFlight::new(slots),
         shuffled,
     });
     if args.workload != Workload::Soldout {
-        // The run before has left its orders.
-        reopen_all(&scene.api, &scene.events).await?;
+        // Remove the orders of the previous run.
+        reopen_all(&fixture.api, &fixture.events).await?;
     }
 
     let mut tasks = JoinSet::new();
-    let stocks = connect(args, scene, &shared, &mut tasks).await?;
+    let stocks = connect(args, fixture, &shared, &mut tasks).await?;
     let run = async {
-        let figures = match args.workload {
-            Workload::Many => in_rounds(local, args, scene, &shared, &stocks).await,
+        let stats = match args.workload {
+            Workload::Many => run_in_rounds(local, args, fixture, &shared, &stocks).await,
             Workload::Soldout => {
                 while shared.tally.refusals_ever() < u64::from(args.concurrency()) {
                     tokio::time::sleep(Duration::from_millis(10)).await;
                 }
-                at_a_stretch(local, args, &shared).await
+                run_steadily(local, args, &shared).await
             }
             Workload::Uniform
             | Workload::Hot
@@ -142,19 +140,19 @@ async fn measurement(local: &Local, args: &Args, scene: &Scene) -> anyhow::Resul
             | Workload::Shop
             | Workload::Group4
             | Workload::Queue => {
-                let reopening = reopen_when_low(scene, &shared, &stocks);
+                let reopening = reopen_when_low(fixture, &shared, &stocks);
                 tokio::select! {
-                    figures = at_a_stretch(local, args, &shared) => figures,
-                    ended = reopening => ended,
+                    stats = run_steadily(local, args, &shared) => stats,
+                    result = reopening => result,
                 }
             }
         }?;
-        come_to_rest(&shared, &stocks).await;
-        anyhow::Ok(figures)
+        drain(&shared, &stocks).await;
+        anyhow::Ok(stats)
     };
     tokio::select! {
-        figures = run => figures,
-        Some(ended) = tasks.join_next() => match ended {
+        stats = run => stats,
+        Some(result) = tasks.join_next() => match result {
             Ok(Ok(())) => bail!("a connection closed unexpectedly"),
             Ok(Err(error)) => Err(error.context("a connection failed")),
             Err(panic) => bail!("a connection failed: {panic}"),
@@ -162,68 +160,72 @@ async fn measurement(local: &Local, args: &Args, scene: &Scene) -> anyhow::Resul
     }
 }
 
-/// Starts a task per connection; the stocks they sell from.
+/// Spawns a task for each connection, and returns the stocks that they sell from.
 async fn connect(
     args: &Args,
-    scene: &Scene,
+    fixture: &Fixture,
     shared: &Rc<Shared>,
     tasks: &mut JoinSet<anyhow::Result<()>>,
 ) -> anyhow::Result<Vec<Rc<Stock>>> {
     let mut stocks: Vec<(Vec<usize>, Rc<Stock>)> = Vec::new();
     let mut slot = 0;
-    for (index, connection) in scene.connections.iter().enumerate() {
-        let events: Rc<[u64]> = connection.events.iter().map(|e| scene.events[*e]).collect();
-        let stock = match stocks.iter().find(|(of, _)| *of == connection.events) {
+    for (index, connection) in fixture.connections.iter().enumerate() {
+        let events: Rc<[u64]> = connection
+            .events
+            .iter()
+            .map(|e| fixture.events[*e])
+            .collect();
+        let stock = match stocks.iter().find(|(key, _)| *key == connection.events) {
             Some((_, stock)) => Rc::clone(stock),
             None => {
-                let stock = Rc::new(stock_of(shared.workload, connection));
+                let stock = Rc::new(new_stock(shared.workload, connection));
                 stocks.push((connection.events.clone(), Rc::clone(&stock)));
                 stock
             }
         };
-        let supply = Supply {
+        let generator = Generator {
             stock,
             events,
             shared: Rc::clone(shared),
         };
-        // Ids of different connections and runs differ.
-        let seed = args.seed << 32 ^ scene.wall.now_ms() << 8 ^ index as u64;
-        let keys = crate::load::keys::Keys::new(seed, &scene.wall);
-        let channel = crate::load::connect::connect(&scene.net, &connection.address)
+        // Each connection and run needs different IDs.
+        let seed = args.seed << 32 ^ fixture.wall.now_ms() << 8 ^ index as u64;
+        let keys = crate::load::keys::Keys::new(seed, &fixture.wall);
+        let channel = crate::load::connect::connect(&fixture.net, &connection.address)
             .await
             .with_context(|| format!("cannot connect to {}", connection.address))?;
-        let seat = Seat {
+        let task = TaskState {
             shared: Rc::clone(shared),
-            supply,
+            generator,
             keys,
             slots: slot..slot + connection.calls,
         };
         slot += connection.calls;
-        let key = scene.key.clone();
+        let key = fixture.key.clone();
         match args.mode {
-            Mode::Stream => tasks.spawn_local(stream::run(seat, channel, key)),
-            Mode::Unary => tasks.spawn_local(unary::run(seat, channel, key, None)),
+            Mode::Stream => tasks.spawn_local(stream::run(task, channel, key)),
+            Mode::Unary => tasks.spawn_local(unary::run(task, channel, key, None)),
             Mode::UnaryMinimal => {
-                let io = scene.net.dial(&connection.address).await?;
+                let io = fixture.net.dial(&connection.address).await?;
                 let client = Rc::new(unary::Minimal::new(&connection.address, key.as_bytes()));
                 tasks.spawn_local(Rc::clone(&client).run(io));
-                tasks.spawn_local(unary::run(seat, channel, key, Some(client)))
+                tasks.spawn_local(unary::run(task, channel, key, Some(client)))
             }
         };
     }
     Ok(stocks.into_iter().map(|(_, stock)| stock).collect())
 }
 
-/// What a connection's task is given.
-pub struct Seat {
+/// The state of one connection's task.
+pub struct TaskState {
     pub shared: Rc<Shared>,
-    pub supply: Supply,
+    pub generator: Generator,
     pub keys: crate::load::keys::Keys,
-    /// Its places in `Flight`.
+    /// The connection's slots in `InFlight`.
     pub slots: std::ops::Range<usize>,
 }
 
-fn stock_of(workload: Workload, connection: &Connection) -> Stock {
+fn new_stock(workload: Workload, connection: &Connection) -> Stock {
     let per_event = workload.operations_per_opening();
     match workload {
         Workload::Soldout => Stock::endless(),
@@ -239,101 +241,105 @@ fn stock_of(workload: Workload, connection: &Connection) -> Stock {
     }
 }
 
-/// Ends what is under way: a later run finds no holds of this one.
-async fn come_to_rest(shared: &Shared, stocks: &[Rc<Stock>]) {
+/// Finishes the operations in flight, so that this run leaves no holds behind.
+async fn drain(shared: &Shared, stocks: &[Rc<Stock>]) {
     for stock in stocks {
         stock.close();
     }
-    let rest = async {
-        while shared.flight.busy.get() > 0 {
-            shared.flight.rest.notified().await;
+    let idle = async {
+        while shared.in_flight.busy.get() > 0 {
+            shared.in_flight.idle.notified().await;
         }
     };
-    // Not worth failing for: what is left shows as refusals.
-    let _ = tokio::time::timeout(Duration::from_secs(10), rest).await;
+    // A timeout is not an error: leftover holds show up as rejections.
+    let _ = tokio::time::timeout(Duration::from_secs(10), idle).await;
 }
 
-async fn at_a_stretch(local: &Local, args: &Args, shared: &Shared) -> anyhow::Result<Figures> {
+async fn run_steadily(local: &Local, args: &Args, shared: &Shared) -> anyhow::Result<Stats> {
     tokio::time::sleep(args.warmup()).await;
-    let mut figures = Figures::default();
-    let watch = Watch::start(local, &shared.tally).await?;
+    let mut stats = Stats::default();
+    let timer = Stopwatch::start(local, &shared.tally).await?;
     tokio::time::sleep(args.seconds()).await;
-    watch.stop(local, &shared.tally, &mut figures).await?;
-    figures.count(&shared.tally);
-    Ok(figures)
+    timer.stop(local, &shared.tally, &mut stats).await?;
+    stats.set_counts(&shared.tally);
+    Ok(stats)
 }
 
-/// Sells all events, re-opens them with the watch stopped, and again.
-async fn in_rounds(
+/// Sells out all events repeatedly. The resets between the rounds are not timed.
+async fn run_in_rounds(
     local: &Local,
     args: &Args,
-    scene: &Scene,
+    fixture: &Fixture,
     shared: &Shared,
     stocks: &[Rc<Stock>],
-) -> anyhow::Result<Figures> {
-    let mut figures = Figures::default();
-    let began = Instant::now();
-    while figures.measured < args.seconds() {
-        let warm = began.elapsed() >= args.warmup();
-        let watch = Watch::start(local, &shared.tally).await?;
-        shared.tally.measure(warm);
+) -> anyhow::Result<Stats> {
+    let mut stats = Stats::default();
+    let start = Instant::now();
+    while stats.elapsed < args.seconds() {
+        let warm = start.elapsed() >= args.warmup();
+        let timer = Stopwatch::start(local, &shared.tally).await?;
+        shared.tally.set_measuring(warm);
         for stock in stocks {
-            stock.release();
+            stock.next_round();
         }
-        while shared.flight.busy.get() > 0 || !stocks.iter().all(|stock| stock.is_exhausted()) {
-            shared.flight.rest.notified().await;
+        while shared.in_flight.busy.get() > 0 || !stocks.iter().all(|stock| stock.is_exhausted()) {
+            shared.in_flight.idle.notified().await;
         }
         if warm {
-            watch.stop(local, &shared.tally, &mut figures).await?;
+            timer.stop(local, &shared.tally, &mut stats).await?;
         }
-        reopen_all(&scene.api, &scene.events).await?;
+        reopen_all(&fixture.api, &fixture.events).await?;
     }
-    figures.count(&shared.tally);
-    Ok(figures)
+    stats.set_counts(&shared.tally);
+    Ok(stats)
 }
 
-/// Re-opens the one event whenever its stock asks for it. Ends only with an error.
+/// Resets the workload's only event whenever its stock runs low. Returns only on an error.
 async fn reopen_when_low(
-    scene: &Scene,
+    fixture: &Fixture,
     shared: &Shared,
     stocks: &[Rc<Stock>],
-) -> anyhow::Result<Figures> {
-    let (Some(stock), Some(event)) = (stocks.first(), scene.events.first().copied()) else {
+) -> anyhow::Result<Stats> {
+    let (Some(stock), Some(event)) = (stocks.first(), fixture.events.first().copied()) else {
         bail!("there is nothing to sell");
     };
-    // One thread for all calls: starting one for each would cost more than the call.
-    let (asks, mut asked) = mpsc::channel::<()>(1);
-    let (answers, mut answered) = mpsc::channel::<anyhow::Result<()>>(1);
-    let api = scene.api.clone();
+    // All calls share one thread, because starting a thread costs more than a call.
+    let (request_tx, mut request_rx) = mpsc::channel::<()>(1);
+    let (reply_tx, mut reply_rx) = mpsc::channel::<anyhow::Result<()>>(1);
+    let api = fixture.api.clone();
     tokio::task::spawn_blocking(move || {
-        while asked.blocking_recv().is_some() {
-            if answers.blocking_send(api.command(event, "reopen")).is_err() {
+        while request_rx.blocking_recv().is_some() {
+            if reply_tx
+                .blocking_send(api.command(event, "reopen"))
+                .is_err()
+            {
                 return;
             }
         }
     });
     loop {
         stock.low.notified().await;
-        let done_below = shared.flight.done_below(stock.started());
-        asks.send(())
+        let done_below = shared.in_flight.done_below(stock.started());
+        request_tx
+            .send(())
             .await
             .context("the thread that resets events stopped")?;
-        answered
+        reply_rx
             .recv()
             .await
             .context("the thread that resets events stopped")?
             .context("cannot reset the event")?;
-        stock.reopened(done_below);
+        stock.on_reset(done_below);
     }
 }
 
-/// Re-opens many events, some calls at a time.
+/// Resets all `events`, several in parallel.
 async fn reopen_all(api: &Api, events: &[u64]) -> anyhow::Result<()> {
-    const AT_A_TIME: usize = 4;
+    const THREADS: usize = 4;
     let mut calls = JoinSet::new();
-    for part in events.chunks(events.len().div_ceil(AT_A_TIME)) {
+    for part in events.chunks(events.len().div_ceil(THREADS)) {
         let (api, part) = (api.clone(), part.to_vec());
-        calls.spawn(api::off(move || {
+        calls.spawn(api::unblock(move || {
             part.iter().try_for_each(|event| {
                 api.command(*event, "reopen")
                     .context("cannot reset an event")

@@ -1,4 +1,4 @@
-//! The stop-watch: time, CPU by process and the nodes' own counters between start and stop.
+//! Measures the elapsed time, each process's CPU time and the nodes' counters over an interval.
 
 use std::time::Duration;
 
@@ -7,10 +7,10 @@ use tokio::time::Instant;
 use super::tally::Tally;
 use crate::local::{self, Local, Usage, api, metrics};
 
-/// What was measured, summed over all times the watch ran.
+/// Measurements, summed over all timed intervals.
 #[derive(Clone, Debug, Default)]
-pub struct Figures {
-    pub measured: Duration,
+pub struct Stats {
+    pub elapsed: Duration,
     pub ops: u64,
     pub refused: u64,
     pub failed: u64,
@@ -23,16 +23,16 @@ pub struct Figures {
     pub fsyncs: f64,
     pub log_bytes: f64,
     pub loopback_bytes: f64,
-    /// By node.
+    /// The CPU time of each node.
     pub server_cpu: Vec<Duration>,
     pub resident_bytes: Vec<u64>,
     pub client_cpu: Duration,
-    /// Reasons of refusals with their counts.
+    /// Pairs of a rejection reason and its count.
     pub reasons: Vec<(u16, u64)>,
 }
 
-impl Figures {
-    pub fn count(&mut self, tally: &Tally) {
+impl Stats {
+    pub fn set_counts(&mut self, tally: &Tally) {
         self.ops = tally.ops.get();
         self.refused = tally.refused.get();
         self.failed = tally.failed.get();
@@ -44,61 +44,56 @@ impl Figures {
     }
 }
 
-/// Sums over all nodes.
+/// Counters summed over all nodes.
 #[derive(Clone, Copy, Debug, Default)]
 struct Counters {
-    /// Applied, by each replica.
+    /// Commands applied. Every replica counts them.
     commands: f64,
-    /// Proposed, by leaders.
+    /// Log entries proposed by leaders.
     entries: f64,
     fsyncs: f64,
     log_bytes: f64,
-    /// Of all programs that share the network; 0 where the system does not tell.
+    /// Includes other programs' traffic. It is 0 if the operating system does not report it.
     loopback_bytes: f64,
 }
 
-pub struct Watch {
+pub struct Stopwatch {
     counters: Counters,
     usage: Vec<Usage>,
-    own: Duration,
-    at: Instant,
+    own_cpu: Duration,
+    start: Instant,
 }
 
-impl Watch {
-    pub async fn start(local: &Local, tally: &Tally) -> anyhow::Result<Watch> {
+impl Stopwatch {
+    pub async fn start(local: &Local, tally: &Tally) -> anyhow::Result<Stopwatch> {
         let counters = counters(local).await?;
-        tally.measure(true);
-        Ok(Watch {
+        tally.set_measuring(true);
+        Ok(Stopwatch {
             counters,
             usage: local.usage(),
-            own: local::own_cpu()?,
-            at: Instant::now(),
+            own_cpu: local::own_cpu()?,
+            start: Instant::now(),
         })
     }
 
-    pub async fn stop(
-        self,
-        local: &Local,
-        tally: &Tally,
-        figures: &mut Figures,
-    ) -> anyhow::Result<()> {
-        tally.measure(false);
-        figures.measured += self.at.elapsed();
-        figures.client_cpu += local::own_cpu()?.saturating_sub(self.own);
+    pub async fn stop(self, local: &Local, tally: &Tally, stats: &mut Stats) -> anyhow::Result<()> {
+        tally.set_measuring(false);
+        stats.elapsed += self.start.elapsed();
+        stats.client_cpu += local::own_cpu()?.saturating_sub(self.own_cpu);
         let usage = local.usage();
-        figures.server_cpu.resize(usage.len(), Duration::ZERO);
+        stats.server_cpu.resize(usage.len(), Duration::ZERO);
         for (index, (before, after)) in self.usage.iter().zip(&usage).enumerate() {
-            figures.server_cpu[index] += after.cpu.saturating_sub(before.cpu);
+            stats.server_cpu[index] += after.cpu.saturating_sub(before.cpu);
         }
-        figures.resident_bytes = usage.iter().map(|one| one.resident_bytes).collect();
+        stats.resident_bytes = usage.iter().map(|it| it.resident_bytes).collect();
         let after = counters(local).await?;
         // Every replica counts the commands it applies; a group has three replicas at most.
         let replicas = usage.len().clamp(1, 3) as f64;
-        figures.commands += (after.commands - self.counters.commands) / replicas;
-        figures.entries += after.entries - self.counters.entries;
-        figures.fsyncs += after.fsyncs - self.counters.fsyncs;
-        figures.log_bytes += after.log_bytes - self.counters.log_bytes;
-        figures.loopback_bytes += after.loopback_bytes - self.counters.loopback_bytes;
+        stats.commands += (after.commands - self.counters.commands) / replicas;
+        stats.entries += after.entries - self.counters.entries;
+        stats.fsyncs += after.fsyncs - self.counters.fsyncs;
+        stats.log_bytes += after.log_bytes - self.counters.log_bytes;
+        stats.loopback_bytes += after.loopback_bytes - self.counters.loopback_bytes;
         Ok(())
     }
 }
@@ -109,7 +104,7 @@ async fn counters(local: &Local) -> anyhow::Result<Counters> {
         .iter()
         .map(|node| node.http_address.clone())
         .collect();
-    api::off(move || {
+    api::unblock(move || {
         let mut counters = Counters::default();
         for address in addresses {
             let text = api::metrics(&address)?;
@@ -125,7 +120,7 @@ async fn counters(local: &Local) -> anyhow::Result<Counters> {
     .await
 }
 
-/// Reads the bytes that loopback has carried from Linux's table of network devices.
+/// Parses the loopback device's byte count from `/proc/net/dev`.
 fn loopback_bytes(devices: &str) -> Option<f64> {
     let counts = devices
         .lines()

@@ -1,6 +1,5 @@
-//! The workload `page`: each buyer pays on the page of a provider, which is a process of its own and tells the nodes by
-//! signed news. One operation is a hold with its price, its order and the payment; it is done when the feed of orders tells
-//! of it.
+//! The `page` workload: each buyer pays on the page of a sandbox provider, which runs as a separate process and sends
+//! signed webhooks. One operation is a priced hold and its payment. It ends when the order appears in the order feed.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -19,7 +18,6 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Args, Workload};
-use crate::load::call::Id;
 use crate::load::connect::{self, Bearer, MachineClock, Tcp};
 use crate::load::http::Connection;
 use crate::load::keys::Keys;
@@ -33,9 +31,9 @@ const SEATS: u32 = 20_000;
 /// The measurement ends early once this many seats are taken, so that no hold is rejected.
 const TAKEN_MAX: u64 = 150_000;
 /// A purchase that takes longer has failed.
-const LIMIT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The JSON object's keys are its fields.
+/// The results. The field names are the JSON keys.
 #[derive(Clone, Debug, Serialize)]
 pub struct PageReport {
     pub workload: &'static str,
@@ -52,11 +50,6 @@ pub struct PageReport {
 }
 
 impl PageReport {
-    pub fn json(&self) -> String {
-        // Numbers of our own: nothing that JSON cannot say.
-        serde_json::to_string_pretty(self).unwrap_or_default()
-    }
-
     pub fn text(&self) -> String {
         format!(
             "page, {} concurrent buyers, {} nodes: {:.0} paid orders/s\n  from hold to order p50 {:.0} ms, p99 {:.0} ms\n  CPU per order: nodes {:.0} us, provider {:.0} us, load {:.0} us\n",
@@ -72,10 +65,10 @@ impl PageReport {
     }
 }
 
-/// Buyers who wait for their order.
+/// The buyers that are waiting for their order, by order ID.
 type Waiting = Arc<Mutex<HashMap<Bytes, oneshot::Sender<()>>>>;
 
-/// What all buyers share.
+/// State that all buyers share.
 struct Shop {
     event: u64,
     holds: Client,
@@ -87,7 +80,7 @@ struct Shop {
     latency_us: Mutex<Histogram<u64>>,
 }
 
-pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
+pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     let provider = Provider::new()?;
@@ -111,8 +104,8 @@ pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
         .reset();
-    let used = || anyhow::Ok([cpu(&local), provider.cpu()?, local::own_cpu()?]);
-    let (before, began, paid) = (used()?, Instant::now(), shop.paid.load(Ordering::Relaxed));
+    let usage = || anyhow::Ok([cpu(&local), provider.cpu()?, local::own_cpu()?]);
+    let (before, start, paid) = (usage()?, Instant::now(), shop.paid.load(Ordering::Relaxed));
     let nearly_sold_out = async {
         while shop.paid.load(Ordering::Relaxed) + u64::from(args.concurrency()) < TAKEN_MAX {
             sleep(Duration::from_millis(20)).await;
@@ -120,14 +113,14 @@ pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
     };
     tokio::select! {
         () = sleep(args.seconds()) => {}
-        () = nearly_sold_out => eprintln!("nearly sold out: measured only {:.1?}", began.elapsed()),
-        Some(ended) = buyers.join_next() => match ended? {
+        () = nearly_sold_out => eprintln!("nearly sold out: measured only {:.1?}", start.elapsed()),
+        Some(result) = buyers.join_next() => match result? {
             Err(error) => return Err(error),
             Ok(()) => bail!("a simulated buyer stopped unexpectedly"),
         },
     }
     let orders = shop.paid.load(Ordering::Relaxed) - paid;
-    let (after, seconds) = (used()?, began.elapsed().as_secs_f64());
+    let (after, seconds) = (usage()?, start.elapsed().as_secs_f64());
     while shop.paid.load(Ordering::Relaxed) < args.cancel_at.unwrap_or(0) {
         buyers.try_join_next().transpose()?.transpose()?;
         sleep(Duration::from_millis(20)).await;
@@ -137,8 +130,8 @@ pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
         buyers.join_all().await;
         cancel(&local, &provider, shop.event).await?;
     }
-    let per_order = |at: usize| {
-        let cpu = after[at].saturating_sub(before[at]);
+    let per_order = |process: usize| {
+        let cpu = after[process].saturating_sub(before[process]);
         cpu.as_secs_f64() * 1e6 / orders.max(1) as f64
     };
     let latency_us = shop
@@ -161,23 +154,23 @@ pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
     })
 }
 
-/// Cancels the event, and waits until the provider has sent all money back.
+/// Cancels the event, and waits until the provider has refunded every order.
 async fn cancel(local: &Local, provider: &Running, event: u64) -> anyhow::Result<()> {
-    let (api, began) = (local.api(), Instant::now());
-    let orders = api::off(move || {
-        let mut told: serde_json::Value =
+    let (api, start) = (local.api(), Instant::now());
+    let orders = api::unblock(move || {
+        let mut status: serde_json::Value =
             api.post(event, "cancel", &serde_json::json!({ "name": "Page" }))?;
-        while told["orders_to_go"] != 0 || told["refunds_under_way"] != 0 {
+        while status["orders_to_go"] != 0 || status["refunds_under_way"] != 0 {
             std::thread::sleep(Duration::from_millis(200));
-            told = serde_json::from_slice(&api.read(event, "returns")?)?;
+            status = serde_json::from_slice(&api.read(event, "returns")?)?;
         }
-        Ok(told["orders"].take())
+        Ok(status["orders"].take())
     });
-    let (orders, seconds) = (orders.await?, began.elapsed().as_secs_f64());
-    let kept: i64 = provider.statement()?.iter().map(|row| row.amount).sum();
+    let (orders, seconds) = (orders.await?, start.elapsed().as_secs_f64());
+    let balance: i64 = provider.statement()?.iter().map(|row| row.amount).sum();
     anyhow::ensure!(
-        kept == 0,
-        "the provider still has {kept} after the cancellation"
+        balance == 0,
+        "the provider still has {balance} after the cancellation"
     );
     eprintln!("cancelled: {orders} orders were refunded in {seconds:.1} s");
     Ok(())
@@ -189,7 +182,7 @@ fn cpu(local: &Local) -> Duration {
 
 async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
     let api = local.api();
-    let (key, event) = api::off(move || {
+    let (key, event) = api::unblock(move || {
         let key = api.partner("bench")?.key;
         let event = api.create_event(&NewEvent {
             name: "Page",
@@ -213,19 +206,19 @@ async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
     let waiting = Waiting::default();
     let channel = connect::connect(&net, &nodes[0]).await?;
     let mut sales = SalesServiceClient::with_interceptor(channel, key.clone());
-    let follow = WatchOrdersRequest {
+    let request = WatchOrdersRequest {
         event_id: event.event_id,
         position: String::new(),
         heartbeats: false,
     };
-    let mut feed = sales.watch_orders(follow).await?.into_inner();
-    let told = Arc::clone(&waiting);
+    let mut feed = sales.watch_orders(request).await?.into_inner();
+    let waiters = Arc::clone(&waiting);
     tokio::spawn(async move {
-        while let Ok(Some(news)) = feed.message().await {
-            let mut told = told.lock().unwrap_or_else(PoisonError::into_inner);
-            for order in news.orders {
-                if let Some(buyer) = told.remove(&order.order_id) {
-                    // A buyer who has given up does not listen.
+        while let Ok(Some(update)) = feed.message().await {
+            let mut waiters = waiters.lock().unwrap_or_else(PoisonError::into_inner);
+            for order in update.orders {
+                if let Some(buyer) = waiters.remove(&order.order_id) {
+                    // The buyer may have timed out.
                     let _ = buyer.send(());
                 }
             }
@@ -243,19 +236,17 @@ async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
     })
 }
 
-/// Buys one ticket after the other.
+/// Buys one ticket at a time until the run ends.
 async fn buy(shop: Arc<Shop>, mut keys: Keys) -> anyhow::Result<()> {
     let mut browser = Connection::open(&shop.provider).await?;
     while !shop.is_over.load(Ordering::Relaxed) {
-        let began = Instant::now();
-        keys.tick(began);
-        let (hold, key, order) = (keys.make(), keys.make(), keys.make());
-        let bought = buy_one(&shop, &mut browser, (&hold, &key, &order));
-        timeout(LIMIT, bought)
+        let start = Instant::now();
+        keys.tick(start);
+        timeout(TIMEOUT, buy_one(&shop, &mut browser, &mut keys))
             .await
             .context("a purchase timed out")??;
         shop.paid.fetch_add(1, Ordering::Relaxed);
-        let took_us = began.elapsed().as_micros() as u64;
+        let took_us = start.elapsed().as_micros() as u64;
         let mut latency_us = shop
             .latency_us
             .lock()
@@ -265,29 +256,26 @@ async fn buy(shop: Arc<Shop>, mut keys: Keys) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn buy_one(
-    shop: &Shop,
-    browser: &mut Connection,
-    (hold, key, order): (&Id, &Id, &Id),
-) -> anyhow::Result<()> {
-    let place = Call::PlaceHold {
+async fn buy_one(shop: &Shop, browser: &mut Connection, keys: &mut Keys) -> anyhow::Result<()> {
+    let (hold, key, order) = (keys.make(), keys.make(), keys.make());
+    let call = Call::PlaceHold {
         pass: String::new(),
-        hold: *hold,
-        buyer: *hold,
+        hold,
+        buyer: hold,
         ttl_s: 0,
         lines: vec![Line::best(1)],
     };
-    match shop.holds.call(shop.event, *hold, place, LIMIT).await? {
+    match shop.holds.call(shop.event, hold, call, TIMEOUT).await? {
         Answer::Done { .. } => {}
-        Answer::Rejected { why, .. } => {
-            bail!("a hold was rejected, possibly because the event is sold out: {why:?}")
+        Answer::Rejected { why: reason, .. } => {
+            bail!("a hold was rejected, possibly because the event is sold out: {reason:?}")
         }
     }
-    let (paid, is_paid) = oneshot::channel();
-    let id = Bytes::copy_from_slice(order);
-    (shop.waiting.lock().unwrap_or_else(PoisonError::into_inner)).insert(id, paid);
-    let begun = shop.payments.begin(shop.event, key, (hold, order)).await?;
-    let page = begun.url;
+    let (paid_tx, paid_rx) = oneshot::channel();
+    let id = Bytes::copy_from_slice(&order);
+    (shop.waiting.lock().unwrap_or_else(PoisonError::into_inner)).insert(id, paid_tx);
+    let payment = shop.payments.begin(shop.event, &key, (&hold, &order));
+    let page = payment.await?.url;
     let (_, path) = page.split_at(
         page.find("/pay")
             .context("the payment page URL has no path")?,
@@ -296,5 +284,5 @@ async fn buy_one(
     let request =
         format!("POST {path} HTTP/1.1\r\nhost: {host}\r\ncontent-length: 6\r\n\r\ndo=pay");
     browser.send(&request, "200").await?;
-    is_paid.await.context("the order feed closed unexpectedly")
+    paid_rx.await.context("the order feed closed unexpectedly")
 }

@@ -1,5 +1,5 @@
-//! The workload `queue`: a lobby that fills, its shuffle, places asked for, places watched. Its figures
-//! are not operations: they have a report of their own.
+//! The `queue` workload: fills a waiting room, shuffles it, then looks up and watches queue positions. It sells
+//! nothing, so it has its own report.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::requests::{ArmQueue, MoveQueue};
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Told;
+use proto::channel::v1::session_result::Result as CallResult;
 use proto::channel::v1::session_service_client::SessionServiceClient;
 use proto::channel::v1::{
     SessionCall, SessionRequest, StatusManyRequest, StatusRequest, WatchPlaceRequest,
@@ -30,23 +30,22 @@ use crate::load::packed::{Answers, Head, Outcome, Writer};
 use crate::load::session::Stream;
 use crate::load::venue;
 use crate::local::Local;
-use crate::local::api::{self, NewEvent, moment_in};
+use crate::local::api::{self, NewEvent, time_in};
 
-/// Joins under way on a connection.
+/// The number of joins in flight on each connection.
 const OUTSTANDING: usize = 8192;
-/// Visitors that one question names, and questions under way on a connection.
-const ASKED_AT_ONCE: u32 = 1000;
-const QUESTIONS: usize = 8;
-/// Streams of one connection, below what a node allows.
+const VISITORS_PER_LOOKUP: u32 = 1000;
+const LOOKUPS_IN_FLIGHT: usize = 8;
+/// Stays below a node's limit on streams per connection.
 const WATCHERS_PER_CONNECTION: u32 = 1000;
 const WATCHES_AT_ONCE: usize = 256;
-/// The lobby is far from its opening until all are there.
-const GATHERING: Duration = Duration::from_secs(3600);
+/// The initial time until the opening, which is long enough for all visitors to join.
+const LOBBY_DURATION: Duration = Duration::from_secs(3600);
 const OPENS_IN: Duration = Duration::from_millis(1500);
-/// Memory has come to rest after this.
-const REST: Duration = Duration::from_secs(2);
+/// The time to let memory usage settle before it is read.
+const SETTLE_TIME: Duration = Duration::from_secs(2);
 
-/// The JSON object's keys are its fields.
+/// The results. The field names are the JSON keys.
 #[derive(Clone, Debug, Serialize)]
 pub struct QueueReport {
     pub workload: &'static str,
@@ -54,26 +53,20 @@ pub struct QueueReport {
     pub visitors: u64,
     pub joins_per_s: f64,
     pub status_per_s: f64,
-    /// Resident memory of the node that grew most, above before the joins.
+    /// The growth of resident memory during the joins, on the node that grew most.
     pub bytes_per_visitor: f64,
-    /// From the opening until a place is told: the shuffle, the entry that opened the room, and the
-    /// question.
+    /// The time from the opening to the first position. It includes the shuffle, its log entry and the lookup.
     pub shuffle_ms: f64,
     pub watchers: u32,
-    /// Resident memory of the watched node, above before the first.
+    /// The growth of resident memory on the watched node.
     pub bytes_per_watcher: f64,
-    /// Beyond what is compared over time.
+    // The remaining fields are not tracked over time.
     pub joins_s: f64,
     pub server_mib_by_node: Vec<f64>,
     pub cores: usize,
 }
 
 impl QueueReport {
-    pub fn json(&self) -> String {
-        // Numbers of our own: nothing that JSON cannot say.
-        serde_json::to_string_pretty(self).unwrap_or_default()
-    }
-
     pub fn text(&self) -> String {
         format!(
             "queue, {} visitors, {} nodes: {:.0} joins/s in {:.1} s, {:.0} bytes per visitor per node\n  shuffled {:.0} ms after the opening\n  {:.0} position lookups/s\n  {} watched positions, {:.0} bytes each\n",
@@ -95,36 +88,36 @@ pub struct Room {
     key: Bearer,
     pub event: u64,
     visitors: u64,
-    /// The leader's address first.
+    /// The leader's address comes first.
     addresses: Vec<String>,
 }
 
-pub async fn measured(args: &Args) -> anyhow::Result<QueueReport> {
+pub async fn run(args: &Args) -> anyhow::Result<QueueReport> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
-    // What the log keeps for followers is not the room's memory.
+    // Keep the log cache small, so that it does not count as the waiting room's memory.
     settings.base.log.cache_mib = 8;
     eprintln!("starting {} nodes, workload queue", args.nodes);
     let local = Local::started(settings).await?;
     let room = open(&local, args.visitors).await?;
     let api = local.api();
 
-    let before = resident(&local).await;
-    let began = Instant::now();
+    let before = resident_bytes(&local).await;
+    let start = Instant::now();
     join_all(&room, args.sessions()).await?;
-    let joins_s = began.elapsed().as_secs_f64();
-    let after = resident(&local).await;
-    let grown = before.iter().zip(&after);
-    let grown = grown.map(|(before, after)| after.saturating_sub(*before));
-    let bytes_per_visitor = grown.max().unwrap_or(0) as f64 / room.visitors as f64;
+    let joins_s = start.elapsed().as_secs_f64();
+    let after = resident_bytes(&local).await;
+    let growth = before.iter().zip(&after);
+    let growth = growth.map(|(before, after)| after.saturating_sub(*before));
+    let bytes_per_visitor = growth.max().unwrap_or(0) as f64 / room.visitors as f64;
 
-    let shuffle_ms = shuffle(&room, api).await?;
-    let status_per_s = ask_places(&room, args).await?;
-    let before = resident(&local).await;
-    let watching = watch(&room, args.watchers).await?;
-    let after = resident(&local).await;
-    let watchers = watching.len() as u32;
-    drop(watching);
+    let shuffle_ms = time_shuffle(&room, api).await?;
+    let status_per_s = lookup_rate(&room, args).await?;
+    let before = resident_bytes(&local).await;
+    let streams = watch(&room, args.watchers).await?;
+    let after = resident_bytes(&local).await;
+    let watchers = streams.len() as u32;
+    drop(streams);
     let mib = |bytes: &u64| *bytes as f64 / f64::from(1 << 20);
     Ok(QueueReport {
         workload: "queue",
@@ -145,7 +138,7 @@ pub async fn measured(args: &Args) -> anyhow::Result<QueueReport> {
 /// Creates an event with a paused waiting room, whose lobby is open.
 pub async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
     let api = local.api();
-    let (key, event) = api::off(move || {
+    let (key, event) = api::unblock(move || {
         let key = api.partner("bench")?.key;
         let event = api.create_event(&NewEvent {
             name: "Queue",
@@ -156,8 +149,8 @@ pub async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
             dedupe: false,
         })?;
         let queue = ArmQueue {
-            lobby_at: moment_in(Duration::ZERO),
-            opens_at: moment_in(GATHERING),
+            lobby_at: time_in(Duration::ZERO),
+            opens_at: time_in(LOBBY_DURATION),
             beacon: false,
             pass_life_s: 600,
             pass_tickets: 8,
@@ -185,14 +178,14 @@ pub async fn open(local: &Local, visitors: u64) -> anyhow::Result<Room> {
     })
 }
 
-/// Any sequence of keys, none of them zero.
+/// Returns a unique, non-zero and well-distributed visitor key.
 fn visitor(number: u64) -> Id {
     let spread = u128::from(number + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
     spread.to_be_bytes()
 }
 
-async fn resident(local: &Local) -> Vec<u64> {
-    tokio::time::sleep(REST).await;
+async fn resident_bytes(local: &Local) -> Vec<u64> {
+    tokio::time::sleep(SETTLE_TIME).await;
     let usage = local.usage();
     usage.iter().map(|node| node.resident_bytes).collect()
 }
@@ -209,19 +202,19 @@ async fn join_all(room: &Room, sessions: usize) -> anyhow::Result<()> {
         .await
 }
 
-/// Brings some visitors in over one packed stream; who is held back comes again.
+/// Adds `visitors` over one packed stream, and retries joins that fail temporarily.
 async fn join(room: &Room, visitors: std::ops::Range<u64>) -> anyhow::Result<()> {
     let channel = connect::connect(&room.net, &room.addresses[0]).await?;
     let mut stream = Stream::open(channel, room.key.clone(), OUTSTANDING).await?;
     let first = visitors.start;
-    let mut missing = visitors.end.saturating_sub(first);
-    let mut fresh = visitors;
-    let mut again: VecDeque<u64> = VecDeque::new();
+    let mut remaining = visitors.end.saturating_sub(first);
+    let mut unsent = visitors;
+    let mut retries: VecDeque<u64> = VecDeque::new();
     let mut outstanding = 0;
     let mut writer = Writer::default();
-    while missing > 0 {
+    while remaining > 0 {
         while outstanding < OUTSTANDING {
-            let Some(number) = again.pop_front().or_else(|| fresh.next()) else {
+            let Some(number) = retries.pop_front().or_else(|| unsent.next()) else {
                 break;
             };
             let head = Head {
@@ -243,28 +236,28 @@ async fn join(room: &Room, visitors: std::ops::Range<u64>) -> anyhow::Result<()>
             let answer = answer?;
             outstanding -= 1;
             match answer.outcome {
-                Outcome::Done { .. } => missing -= 1,
+                Outcome::Done { .. } => remaining -= 1,
                 Outcome::Failed { .. } | Outcome::Unknown => {
-                    again.push_back(first + u64::from(answer.call_id));
+                    retries.push_back(first + u64::from(answer.call_id));
                 }
-                Outcome::Rejected(why) => bail!("a join was rejected: {why:?}"),
+                Outcome::Rejected(reason) => bail!("a join was rejected: {reason:?}"),
             }
         }
-        if !again.is_empty() {
+        if !retries.is_empty() {
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
     }
     Ok(())
 }
 
-async fn shuffle(room: &Room, api: api::Api) -> anyhow::Result<f64> {
+async fn time_shuffle(room: &Room, api: api::Api) -> anyhow::Result<f64> {
     let opens = Instant::now() + OPENS_IN;
     let event = room.event;
     let times = MoveQueue {
-        lobby_at: moment_in(Duration::ZERO),
-        opens_at: moment_in(OPENS_IN),
+        lobby_at: time_in(Duration::ZERO),
+        opens_at: time_in(OPENS_IN),
     };
-    api::off(move || api.move_queue(event, &times)).await?;
+    api::unblock(move || api.move_queue(event, &times)).await?;
     let channel = connect::connect(&room.net, &room.addresses[0]).await?;
     let mut admission = AdmissionServiceClient::with_interceptor(channel, room.key.clone());
     tokio::time::sleep_until(opens).await;
@@ -273,8 +266,8 @@ async fn shuffle(room: &Room, api: api::Api) -> anyhow::Result<f64> {
             event_id: event,
             visitor: Bytes::copy_from_slice(&visitor(0)),
         };
-        let told = admission.status(request).await?.into_inner();
-        if told.place.is_some_and(|place| place.place.is_some()) {
+        let status = admission.status(request).await?.into_inner();
+        if status.place.is_some_and(|place| place.place.is_some()) {
             return Ok(opens.elapsed().as_secs_f64() * 1000.0);
         }
         if opens.elapsed() > Duration::from_secs(60) {
@@ -283,31 +276,31 @@ async fn shuffle(room: &Room, api: api::Api) -> anyhow::Result<f64> {
     }
 }
 
-/// Places told a second, by all nodes together.
-async fn ask_places(room: &Room, args: &Args) -> anyhow::Result<f64> {
+/// Returns the number of positions per second that all nodes return together.
+async fn lookup_rate(room: &Room, args: &Args) -> anyhow::Result<f64> {
     let until = Instant::now() + args.seconds();
-    let asking = (0..args.sessions())
-        .map(|session| ask(room, session as u64, until))
+    let sessions = (0..args.sessions())
+        .map(|session| look_up_positions(room, session as u64, until))
         .collect::<FuturesUnordered<_>>();
-    let told: Vec<u64> = asking.try_collect().await?;
-    let told: u64 = told.iter().sum();
-    Ok(told as f64 / args.seconds().as_secs_f64())
+    let counts: Vec<u64> = sessions.try_collect().await?;
+    let total: u64 = counts.iter().sum();
+    Ok(total as f64 / args.seconds().as_secs_f64())
 }
 
-async fn ask(room: &Room, session: u64, until: Instant) -> anyhow::Result<u64> {
+async fn look_up_positions(room: &Room, session: u64, until: Instant) -> anyhow::Result<u64> {
     let address = &room.addresses[session as usize % room.addresses.len()];
     let channel = connect::connect(&room.net, address).await?;
-    let (requests, queued) = mpsc::channel(QUESTIONS);
+    let (requests, queued) = mpsc::channel(LOOKUPS_IN_FLIGHT);
     let mut answers = SessionServiceClient::with_interceptor(channel, room.key.clone())
         .max_decoding_message_size(16 << 20)
         .session(ReceiverStream::new(queued))
         .await?
         .into_inner();
     let mut next = session * 7919;
-    let mut question = |call_id: u32| {
-        let asked = next..next + u64::from(ASKED_AT_ONCE);
-        next = asked.end;
-        let visitors = asked.map(|number| {
+    let mut request = |call_id: u32| {
+        let numbers = next..next + u64::from(VISITORS_PER_LOOKUP);
+        next = numbers.end;
+        let visitors = numbers.map(|number| {
             let id = visitor(number % room.visitors);
             Bytes::copy_from_slice(&id)
         });
@@ -324,45 +317,45 @@ async fn ask(room: &Room, session: u64, until: Instant) -> anyhow::Result<u64> {
             packed: Bytes::new(),
         }
     };
-    for call_id in 0..QUESTIONS as u32 {
-        requests.send(question(call_id)).await?;
+    for call_id in 0..LOOKUPS_IN_FLIGHT as u32 {
+        requests.send(request(call_id)).await?;
     }
-    let mut told = 0;
+    let mut count = 0;
     while Instant::now() < until {
         let response = answers.message().await?.context("the session ended")?;
         for result in response.results {
             match result.result {
-                Some(Told::Status(status)) => told += status.places.len() as u64,
+                Some(CallResult::Status(status)) => count += status.places.len() as u64,
                 other => bail!("a position lookup returned {other:?}"),
             }
-            requests.send(question(result.call_id)).await?;
+            requests.send(request(result.call_id)).await?;
         }
     }
-    Ok(told)
+    Ok(count)
 }
 
-type Watched = tonic::Streaming<proto::channel::v1::WatchPlaceResponse>;
+type PositionStream = tonic::Streaming<proto::channel::v1::WatchPlaceResponse>;
 
-/// Streams to the first node, each of which has told a place once.
-async fn watch(room: &Room, watchers: u32) -> anyhow::Result<Vec<Watched>> {
+/// Opens position streams to the leader, and waits for the first message on each.
+async fn watch(room: &Room, watchers: u32) -> anyhow::Result<Vec<PositionStream>> {
     let mut streams = Vec::with_capacity(watchers as usize);
     for first in (0..watchers).step_by(WATCHERS_PER_CONNECTION as usize) {
         let channel = connect::connect(&room.net, &room.addresses[0]).await?;
         let admission = AdmissionServiceClient::with_interceptor(channel, room.key.clone());
-        let these = first..watchers.min(first + WATCHERS_PER_CONNECTION);
-        let opened = stream::iter(these).map(|number| {
+        let numbers = first..watchers.min(first + WATCHERS_PER_CONNECTION);
+        let opened = stream::iter(numbers).map(|number| {
             let mut admission = admission.clone();
             let request = WatchPlaceRequest {
                 event_id: room.event,
                 visitor: Bytes::copy_from_slice(&visitor(u64::from(number) % room.visitors)),
             };
             async move {
-                let mut told = admission.watch_place(request).await?.into_inner();
-                told.message().await?;
-                anyhow::Ok(told)
+                let mut updates = admission.watch_place(request).await?.into_inner();
+                updates.message().await?;
+                anyhow::Ok(updates)
             }
         });
-        let opened: Vec<Watched> = opened
+        let opened: Vec<PositionStream> = opened
             .buffer_unordered(WATCHES_AT_ONCE)
             .try_collect()
             .await?;

@@ -1,14 +1,14 @@
-//! The figures of a benchmark, for people and as JSON.
+//! The results of a sales workload, as text and as JSON.
 
 use std::fmt::Write as _;
 
 use proto::channel::v1::RejectionReason;
 use serde::Serialize;
 
-use super::measure::Figures;
+use super::measure::Stats;
 use super::{Args, Workload};
 
-/// One measurement; the JSON object's keys are its fields.
+/// The results of one run. The field names are the JSON keys.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     pub workload: &'static str,
@@ -25,7 +25,7 @@ pub struct Report {
     pub server_cpu_us_per_op: f64,
     pub client_cpu_us_per_op: f64,
     pub nodes: u32,
-    // Beyond what is compared over time.
+    // The remaining fields are not tracked over time.
     pub max_ms: f64,
     pub seconds: f64,
     pub warmup_s: u32,
@@ -35,76 +35,75 @@ pub struct Report {
     pub spread: bool,
     pub server_cpu_us_per_op_by_node: Vec<f64>,
     pub server_mib_by_node: Vec<f64>,
-    /// Written by all nodes together.
+    /// The sum over all nodes.
     pub log_bytes_per_op: f64,
-    /// Between load and nodes and among the nodes, with headers. Other programs' traffic counts too.
+    /// Client and replication traffic, including headers. Other programs' traffic counts too.
     pub loopback_bytes_per_op: f64,
-    /// Attempts without effect that were repeated.
+    /// Attempts that were not applied and were retried.
     pub failed: u64,
     pub unknown: u64,
     pub refusals: std::collections::BTreeMap<String, u64>,
     pub cores: usize,
-    /// Of all runs, in sequence.
+    /// The throughput of each run, in order.
     pub runs_ops_per_s: Vec<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overload: Option<Overload>,
 }
 
-/// The same under a load that is too much.
+/// The results of the second run of `--overload`.
 #[derive(Clone, Debug, Serialize)]
 pub struct Overload {
     pub concurrency: u32,
     pub ops_per_s: f64,
-    /// As a part of what was done without the overload.
+    /// The throughput as a fraction of the throughput without overload.
     pub goodput: f64,
     pub p99_ms: f64,
-    /// Calls refused and repeated.
+    /// Calls that were temporarily rejected and retried.
     pub failed: u64,
     pub unknown: u64,
     pub server_mib_by_node: Vec<f64>,
 }
 
 impl Report {
-    pub fn new(args: &Args, figures: Figures) -> Report {
-        let seconds = figures.measured.as_secs_f64();
-        let per_op = |cpu: std::time::Duration| {
-            round(cpu.as_secs_f64() * 1e6 / figures.ops.max(1) as f64, 3)
-        };
-        let bytes_per_op = |bytes: f64| round(bytes / figures.ops.max(1) as f64, 0);
-        let ops_per_s = round(figures.ops as f64 / seconds.max(1e-9), 1);
+    pub fn new(args: &Args, stats: Stats) -> Report {
+        let seconds = stats.elapsed.as_secs_f64();
+        let per_op =
+            |cpu: std::time::Duration| round(cpu.as_secs_f64() * 1e6 / stats.ops.max(1) as f64, 3);
+        let bytes_per_op = |bytes: f64| round(bytes / stats.ops.max(1) as f64, 0);
+        let ops_per_s = round(stats.ops as f64 / seconds.max(1e-9), 1);
         Report {
             workload: args.workload.name(),
             mode: args.mode.name(),
             pack: args.pack,
             concurrency: args.concurrency(),
-            ops: figures.ops,
+            ops: stats.ops,
             ops_per_s,
-            p50_ms: round(figures.p50_ms, 3),
-            p99_ms: round(figures.p99_ms, 3),
-            refused: figures.refused,
-            commands_per_entry: round(figures.commands / figures.entries.max(1.0), 1),
-            fsyncs: figures.fsyncs as u64,
-            server_cpu_us_per_op: per_op(figures.server_cpu.iter().sum()),
-            client_cpu_us_per_op: per_op(figures.client_cpu),
+            p50_ms: round(stats.p50_ms, 3),
+            p99_ms: round(stats.p99_ms, 3),
+            refused: stats.refused,
+            commands_per_entry: round(stats.commands / stats.entries.max(1.0), 1),
+            fsyncs: stats.fsyncs as u64,
+            server_cpu_us_per_op: per_op(stats.server_cpu.iter().sum()),
+            client_cpu_us_per_op: per_op(stats.client_cpu),
             nodes: args.nodes,
-            max_ms: round(figures.max_ms, 3),
+            max_ms: round(stats.max_ms, 3),
             seconds: round(seconds, 3),
             warmup_s: args.warmup,
             sessions: args.sessions() as u32,
             threads: args.threads(),
             groups: args.groups,
             spread: args.spread,
-            server_cpu_us_per_op_by_node: figures.server_cpu.iter().map(|c| per_op(*c)).collect(),
-            server_mib_by_node: figures
+            server_cpu_us_per_op_by_node: stats.server_cpu.iter().map(|c| per_op(*c)).collect(),
+            server_mib_by_node: stats
                 .resident_bytes
                 .iter()
                 .map(|bytes| round(*bytes as f64 / f64::from(1 << 20), 1))
                 .collect(),
-            log_bytes_per_op: bytes_per_op(figures.log_bytes),
-            loopback_bytes_per_op: bytes_per_op(figures.loopback_bytes),
-            failed: figures.failed,
-            unknown: figures.unknown,
-            refusals: figures
+            log_bytes_per_op: bytes_per_op(stats.log_bytes),
+            loopback_bytes_per_op: bytes_per_op(stats.loopback_bytes),
+            failed: stats.failed,
+            unknown: stats.unknown,
+            refusals: stats
                 .reasons
                 .iter()
                 .map(|(reason, count)| (reason_name(*reason), *count))
@@ -115,8 +114,7 @@ impl Report {
         }
     }
 
-    /// Notes what the same nodes did under more load.
-    pub fn compare(&mut self, overloaded: Report) {
+    pub fn set_overload(&mut self, overloaded: Report) {
         self.overload = Some(Overload {
             concurrency: overloaded.concurrency,
             ops_per_s: overloaded.ops_per_s,
@@ -128,7 +126,7 @@ impl Report {
         });
     }
 
-    /// The run in the middle by throughput, a whole run and not a mixture.
+    /// Returns the run with the median throughput. Results of different runs are not mixed.
     pub fn median(mut runs: Vec<Report>) -> Report {
         let runs_ops_per_s = runs.iter().map(|run| run.ops_per_s).collect();
         runs.sort_by(|a, b| a.ops_per_s.total_cmp(&b.ops_per_s));
@@ -139,24 +137,17 @@ impl Report {
         }
     }
 
-    pub fn json(&self) -> String {
-        // Numbers and texts of our own: nothing that JSON cannot say.
-        serde_json::to_string_pretty(self).unwrap_or_default()
-    }
-
     pub fn text(&self) -> String {
-        let mut text = String::new();
-        let operation = match self.workload == Workload::Soldout.name() {
-            true => "a rejected hold",
-            false => "hold and confirm",
+        let operation = if self.workload == Workload::Soldout.name() {
+            "a rejected hold"
+        } else {
+            "hold and confirm"
         };
         let pack = match self.mode {
             "stream" => format!(", {} per message", self.pack),
             _ => String::new(),
         };
-        // Writing to a string does not fail.
-        let _ = write!(
-            text,
+        let mut text = format!(
             "{} by {}{pack}, {} in flight, {} nodes: {:.0} operations/s ({operation})\n  latency p50 {:.2} ms, p99 {:.2} ms, max {:.1} ms\n  CPU per operation: nodes {:.2} us, load {:.2} us\n  {:.0} commands per log entry, {} syncs, {:.1} s measured\n",
             self.workload,
             self.mode,

@@ -1,4 +1,4 @@
-//! Before the load: a partner, the events, who leads them, who connects where.
+//! Prepares a benchmark: creates a partner and the events, finds their leaders and plans the connections.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,8 +11,8 @@ use crate::load::connect::{Bearer, MachineClock};
 use crate::local::Local;
 use crate::local::api::{self, Api, NewEvent};
 
-/// What the load needs to know.
-pub struct Scene {
+/// Everything that the load generator needs to know about the cluster.
+pub struct Fixture {
     pub net: Arc<dyn Net>,
     pub wall: Arc<dyn WallClock>,
     pub key: Bearer,
@@ -20,25 +20,26 @@ pub struct Scene {
     pub events: Vec<u64>,
     pub connections: Vec<Connection>,
     addresses: Vec<String>,
-    /// Of the node that leads each event, by its place among the addresses.
+    /// The leader of each event, as an index into `addresses`.
     leaders: Vec<usize>,
 }
 
-/// One connection: to whom, for which events (by their place in `Scene::events`), and how many of
-/// the outstanding calls are its.
+/// The plan for one connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Connection {
     pub address: String,
+    /// Indexes into `Fixture::events`.
     pub events: Vec<usize>,
+    /// The number of calls that the connection keeps in flight.
     pub calls: usize,
 }
 
-pub async fn prepare(local: &Local, args: &Args) -> anyhow::Result<Scene> {
+pub async fn prepare(local: &Local, args: &Args) -> anyhow::Result<Fixture> {
     let api = local.api();
     let workload = args.workload;
     let (key, events) = {
         let api = api.clone();
-        api::off(move || Ok((api.partner("bench")?.key, open_events(&api, workload)?))).await?
+        api::unblock(move || Ok((api.partner("bench")?.key, open_events(&api, workload)?))).await?
     };
     let ids: Vec<u64> = events.iter().map(|(id, _)| *id).collect();
     let leaders = events
@@ -49,7 +50,7 @@ pub async fn prepare(local: &Local, args: &Args) -> anyhow::Result<Scene> {
                 .context("the leader is not a known node")
         })
         .collect::<anyhow::Result<Vec<usize>>>()?;
-    let mut scene = Scene {
+    let mut fixture = Fixture {
         net: local.net()?,
         wall: Arc::new(MachineClock),
         key: Bearer::new(&key).context("the node returned a malformed API key")?,
@@ -59,13 +60,13 @@ pub async fn prepare(local: &Local, args: &Args) -> anyhow::Result<Scene> {
         addresses: local.partner_addresses(),
         leaders,
     };
-    scene.offer(args);
-    Ok(scene)
+    fixture.plan_connections(args);
+    Ok(fixture)
 }
 
-impl Scene {
-    /// Gives the calls that are to be outstanding to connections.
-    pub fn offer(&mut self, args: &Args) {
+impl Fixture {
+    /// Distributes the requested concurrency over connections.
+    pub fn plan_connections(&mut self, args: &Args) {
         let calls = args.concurrency() as usize;
         self.connections = if args.spread {
             spread(&self.addresses, self.leaders.len(), args.sessions(), calls)
@@ -75,7 +76,7 @@ impl Scene {
     }
 }
 
-/// Ids and the nodes that lead them.
+/// Opens the workload's events, and returns each one's ID and leader.
 fn open_events(api: &Api, workload: Workload) -> anyhow::Result<Vec<(u64, u64)>> {
     let plan = workload.plan();
     let mut events = Vec::with_capacity(workload.events());
@@ -84,7 +85,7 @@ fn open_events(api: &Api, workload: Workload) -> anyhow::Result<Vec<(u64, u64)>>
             name: &format!("{} {number}", workload.name()),
             venue: "Benchmark",
             test_mode: true,
-            // Nothing expires while it is measured.
+            // No hold may expire during the measurement.
             hold_ttl_s: 1800,
             plan: &plan,
             dedupe: false,
@@ -98,34 +99,34 @@ fn open_events(api: &Api, workload: Workload) -> anyhow::Result<Vec<(u64, u64)>>
     events
         .into_iter()
         .map(|(id, group)| {
-            let leader = leaders.iter().find(|(led, _)| *led == group);
+            let leader = leaders.iter().find(|(other, _)| *other == group);
             Ok((id, leader.context("an event's group is not listed")?.1))
         })
         .collect()
 }
 
-/// Groups and who leads them, once leadership is spread and at rest.
+/// Waits until leadership is stable, and returns each group's ID and leader.
 fn leaders(api: &Api) -> anyhow::Result<Vec<(u32, u64)>> {
-    let until = Instant::now() + Duration::from_secs(20);
-    let mut before = Vec::new();
+    let deadline = Instant::now() + Duration::from_secs(20);
+    let mut previous = Vec::new();
     loop {
-        let led: Vec<(u32, u64)> = api
+        let current: Vec<(u32, u64)> = api
             .groups()?
             .iter()
             .filter_map(|group| Some((group.group_id, group.leader?)))
             .collect();
-        if !led.is_empty() && led == before {
-            return Ok(led);
+        if !current.is_empty() && current == previous {
+            return Ok(current);
         }
-        if Instant::now() > until {
+        if Instant::now() > deadline {
             bail!("timed out waiting for group leadership to stabilise");
         }
-        before = led;
+        previous = current;
         std::thread::sleep(Duration::from_millis(500));
     }
 }
 
-/// Connections to all nodes in turn, each for all events.
+/// Plans connections to all nodes, round-robin. Each connection sells all events.
 fn spread(addresses: &[String], events: usize, sessions: usize, calls: usize) -> Vec<Connection> {
     (0..sessions)
         .map(|session| Connection {
@@ -136,8 +137,7 @@ fn spread(addresses: &[String], events: usize, sessions: usize, calls: usize) ->
         .collect()
 }
 
-/// Connections only to nodes that lead, in turn, each for what its node leads; calls by how many
-/// events that is.
+/// Plans connections to leaders only. Each node gets calls in proportion to the number of events that it leads.
 fn to_leaders(
     addresses: &[String],
     leaders: &[usize],
@@ -149,30 +149,30 @@ fn to_leaders(
     nodes.dedup();
     let sessions = sessions.max(nodes.len());
     let mut connections = Vec::new();
-    let mut given = 0;
-    let mut counted = 0;
-    for (turn, node) in nodes.iter().enumerate() {
-        let led: Vec<usize> = (0..leaders.len())
+    let mut assigned = 0;
+    let mut event_count = 0;
+    for (index, node) in nodes.iter().enumerate() {
+        let events: Vec<usize> = (0..leaders.len())
             .filter(|event| leaders[*event] == *node)
             .collect();
-        counted += led.len();
-        // Rounded on the running sum, so that all calls are given out.
-        let calls_here = calls * counted / leaders.len() - given;
-        given += calls_here;
-        let sessions_here = share(sessions, nodes.len(), turn).clamp(1, calls_here.max(1));
-        connections.extend((0..sessions_here).map(|session| Connection {
+        event_count += events.len();
+        // Round the running total, so that every call is assigned.
+        let node_calls = calls * event_count / leaders.len() - assigned;
+        assigned += node_calls;
+        let node_sessions = share(sessions, nodes.len(), index).clamp(1, node_calls.max(1));
+        connections.extend((0..node_sessions).map(|session| Connection {
             address: addresses[*node].clone(),
-            events: led.clone(),
-            calls: share(calls_here, sessions_here, session),
+            events: events.clone(),
+            calls: share(node_calls, node_sessions, session),
         }));
     }
     connections.retain(|connection| connection.calls > 0);
     connections
 }
 
-/// The part of `whole` that is the `index`-th of `parts`.
-fn share(whole: usize, parts: usize, index: usize) -> usize {
-    whole * (index + 1) / parts - whole * index / parts
+/// Splits `total` evenly into `parts`, and returns the size of part `index`.
+fn share(total: usize, parts: usize, index: usize) -> usize {
+    total * (index + 1) / parts - total * index / parts
 }
 
 #[cfg(test)]
@@ -186,22 +186,22 @@ mod tests {
     fn calls(connections: &[Connection]) -> Vec<(&str, usize, usize)> {
         connections
             .iter()
-            .map(|one| (one.address.as_str(), one.events.len(), one.calls))
+            .map(|it| (it.address.as_str(), it.events.len(), it.calls))
             .collect()
     }
 
     #[test]
-    fn a_hot_event_is_called_at_its_leader() {
+    fn single_event_connects_only_to_its_leader() {
         let connections = to_leaders(&addresses(), &[1], 4, 4096);
         assert_eq!(calls(&connections), [("b", 1, 1024); 4]);
         assert_eq!(calls(&to_leaders(&addresses(), &[2], 1, 1)), [("c", 1, 1)]);
     }
 
     #[test]
-    fn many_events_share_the_calls_by_who_leads_how_many() {
+    fn calls_are_proportional_to_events_led() {
         let leaders = [0, 0, 0, 1, 1, 1, 2, 2];
         let connections = to_leaders(&addresses(), &leaders, 4, 1000);
-        let total: usize = connections.iter().map(|one| one.calls).sum();
+        let total: usize = connections.iter().map(|it| it.calls).sum();
         assert_eq!(total, 1000);
         assert_eq!(
             calls(&connections),

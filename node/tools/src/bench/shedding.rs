@@ -1,6 +1,6 @@
-//! Asks a node for one call of each class beside the load, and notes when which is shed.
+//! Probes a loaded node with one call of each request class, and records when each class is shed.
 //!
-//! The calls are empty: a class is shed before its message is read, and else such a call is refused at no cost.
+//! The calls are empty. Shedding happens before the message is read, and a call that is not shed is rejected cheaply.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -15,38 +15,36 @@ use tokio::time::{Instant, sleep};
 use tonic::service::interceptor::InterceptedService;
 use tonic_types::StatusExt as _;
 
-use super::setup::Scene;
+use super::setup::Fixture;
 use crate::load::connect::connect;
 use crate::load::nodes::Keyed;
 
-const ASK_EVERY: Duration = Duration::from_millis(50);
+const PROBE_INTERVAL: Duration = Duration::from_millis(50);
 const CLASSES: [&str; 6] = [
     "browsing", "watching", "polls", "holds", "payments", "critical",
 ];
 
-/// The probes of each class: how many were shed, and the time of the first of those.
 #[derive(Default)]
 pub struct Probes {
     rounds: u32,
+    /// For each class, the number of probes that were shed and the time of the first.
     shed: [(u32, Option<Duration>); CLASSES.len()],
 }
 
 impl Probes {
-    /// Probes the node of the load's first connection until it is dropped.
-    pub async fn run(&mut self, scene: &Scene) -> anyhow::Result<Infallible> {
-        let channel = connect(&scene.net, &scene.connections[0].address).await?;
-        let (node, begun) = (
-            InterceptedService::new(channel, scene.key.clone()),
-            Instant::now(),
-        );
+    /// Probes the node of the first connection until the future is dropped.
+    pub async fn run(&mut self, fixture: &Fixture) -> anyhow::Result<Infallible> {
+        let channel = connect(&fixture.net, &fixture.connections[0].address).await?;
+        let node = InterceptedService::new(channel, fixture.key.clone());
+        let start = Instant::now();
         loop {
-            let found = ask(&node).await;
+            let results = probe(&node).await;
             self.rounds += 1;
-            for ((count, first), _) in self.shed.iter_mut().zip(found).filter(|(_, is)| *is) {
+            for ((count, first), _) in self.shed.iter_mut().zip(results).filter(|(_, shed)| *shed) {
                 *count += 1;
-                first.get_or_insert(begun.elapsed());
+                first.get_or_insert(start.elapsed());
             }
-            sleep(ASK_EVERY).await;
+            sleep(PROBE_INTERVAL).await;
         }
     }
 
@@ -55,11 +53,11 @@ impl Probes {
             .iter()
             .zip(self.shed)
             .map(|(class, (count, first))| {
-                let said = first.map_or_else(
+                let onset = first.map_or_else(
                     || "never".to_owned(),
                     |first| format!("first after {:.1} s", first.as_secs_f64()),
                 );
-                format!("  {class:<12}{said}, {count} of {} probes\n", self.rounds)
+                format!("  {class:<12}{onset}, {count} of {} probes\n", self.rounds)
             });
         format!(
             "requests shed during the overload:\n{}",
@@ -69,16 +67,13 @@ impl Probes {
 }
 
 /// Returns for each class whether its call was shed.
-async fn ask(node: &Keyed) -> [bool; CLASSES.len()] {
+async fn probe(node: &Keyed) -> [bool; CLASSES.len()] {
     macro_rules! is_shed {
         ($client:ident.$rpc:ident($request:ident)) => {
             async {
-                let told = $client::new(node.clone())
-                    .$rpc(pb::$request::default())
-                    .await;
-                let info = told
-                    .err()
-                    .and_then(|status| status.get_details_error_info());
+                let mut client = $client::new(node.clone());
+                let error = client.$rpc(pb::$request::default()).await.err();
+                let info = error.and_then(|status| status.get_details_error_info());
                 info.is_some_and(|info| info.metadata.contains_key("shed"))
             }
         };

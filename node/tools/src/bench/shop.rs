@@ -1,5 +1,5 @@
-//! The workload `shop`: one `onsale shop` in front of the nodes. Visitors join a queue through it and wait, and its cached
-//! pages are compared with nginx serving the same bytes.
+//! The `shop` workload: runs one `onsale shop` in front of the nodes. Visitors join a queue through it and wait, and
+//! its cached pages are compared with nginx serving the same bytes.
 
 mod servers;
 
@@ -17,27 +17,27 @@ use tokio::time::{Instant, sleep, sleep_until};
 use self::servers::Server;
 use super::Args;
 use crate::load::http::{self, Connection};
-use crate::local::api::{self, NewEvent, moment_in};
+use crate::local::api::{self, NewEvent, time_in};
 use crate::local::{Local, metrics};
 
 const PRICES: &str = include_str!("../../assets/config/prices/theatre.toml");
 /// The shop batches the joins that arrive together.
 const JOIN_CONNECTIONS: usize = 512;
-/// The numbers of distant visitors whose calls to the engine are compared.
+/// The load on the engine is compared for these two numbers of visitors, who are far from the head of the queue.
 const FEW: usize = 100;
 const MANY: usize = 100_000;
-/// The shop and nginx take turns, and each one's median counts.
+/// The shop and nginx are measured alternately, and each one's median is reported.
 const ROUNDS: usize = 3;
 
 /// Returns the results as text and as JSON.
-pub async fn measured(args: &Args) -> anyhow::Result<(String, String)> {
+pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
     let executable = settings.executable.clone();
     eprintln!("starting {} nodes, workload shop", args.nodes);
     let local = Local::started(settings).await?;
     let operator = local.api();
-    let (key, event) = api::off(move || {
+    let (key, event) = api::unblock(move || {
         let event = operator.open_event(&NewEvent {
             name: "First night",
             venue: "Benchmark",
@@ -52,59 +52,57 @@ pub async fn measured(args: &Args) -> anyhow::Result<(String, String)> {
     .await?;
     let room = super::queue::open(&local, args.visitors).await?.event;
     let (shop, metrics_address) = Server::shop(&executable, &local, &key).await?;
-    let mut figures = json!({
+    let mut stats = json!({
         "workload": "shop", "nodes": args.nodes, "visitors": args.visitors, "concurrency": args.concurrency(), "cores": servers::cores(),
     });
 
-    let (places, joins_per_s) = fill_queue(&local, &shop, room, args.visitors as usize).await?;
+    let (pages, joins_per_s) = fill_queue(&local, &shop, room, args.visitors as usize).await?;
     let mut text = format!(
         "shop, {} visitors, {} nodes: {joins_per_s:.0} joins/s\n",
         args.visitors, args.nodes
     );
-    figures["joins_per_s"] = json!(joins_per_s);
-    for (name, places) in [("few", &places[..FEW]), ("many", &places[..])] {
-        let (before, began) = (engine_calls(&metrics_address).await?, Instant::now());
-        let reloads = reload(args, &shop, places).await? as f64;
-        let seconds = began.elapsed().as_secs_f64();
-        let (reloads, calls) = (
-            reloads / seconds,
-            (engine_calls(&metrics_address).await? - before) / seconds,
-        );
+    stats["joins_per_s"] = json!(joins_per_s);
+    for (name, pages) in [("few", &pages[..FEW]), ("many", &pages[..])] {
+        let (before, start) = (engine_calls(&metrics_address).await?, Instant::now());
+        let reloads = reload(args, &shop, pages).await? as f64;
+        let seconds = start.elapsed().as_secs_f64();
+        let reloads = reloads / seconds;
+        let calls = (engine_calls(&metrics_address).await? - before) / seconds;
         writeln!(
             text,
             "  {} distant visitors: {reloads:.0} reloads/s cause {calls:.1} engine calls/s",
-            places.len()
+            pages.len()
         )?;
-        figures[format!("{name}_reloads_per_s")] = json!(reloads);
-        figures[format!("{name}_calls_per_s")] = json!(calls);
+        stats[format!("{name}_reloads_per_s")] = json!(reloads);
+        stats[format!("{name}_calls_per_s")] = json!(calls);
     }
 
     for (name, path) in [
         ("page", format!("/en/e/{event}")),
         ("room", format!("/en/e/{room}/room.json")),
     ] {
-        text += &compare(args, &shop, name, &path, &mut figures).await?;
+        text += &compare(args, &shop, name, &path, &mut stats).await?;
     }
     for (name, path) in [
         ("home", "/en".to_owned()),
         ("event", format!("/en/e/{event}")),
         ("picker", format!("/en/e/{event}/tickets")),
-        ("queue", places[0].clone()),
+        ("queue", pages[0].clone()),
     ] {
-        let bytes = weigh(&shop, &path).await?;
+        let bytes = page_size(&shop, &path).await?;
         writeln!(
             text,
             "  {name} page: {bytes} bytes of HTML and CSS with gzip"
         )?;
-        figures[format!("{name}_bytes")] = json!(bytes);
+        stats[format!("{name}_bytes")] = json!(bytes);
     }
     let peak_mb = shop.peak_bytes()?.div_ceil(1_000_000);
     writeln!(text, "  the instance used at most {peak_mb} MB")?;
-    figures["shop_mb"] = json!(peak_mb);
-    Ok((text, serde_json::to_string_pretty(&figures)?))
+    stats["shop_mb"] = json!(peak_mb);
+    Ok((text, serde_json::to_string_pretty(&stats)?))
 }
 
-/// Half of the visitors join before the draw. Returns pages of the others, who are far from the head, and the join rate.
+/// Adds half of the visitors before the draw and half after it. Returns the latter's queue pages, and the join rate.
 async fn fill_queue(
     local: &Local,
     shop: &Server,
@@ -114,13 +112,13 @@ async fn fill_queue(
     let (_, early) = join(shop, event, 0..visitors / 2).await?;
     let operator = local.api();
     let times = MoveQueue {
-        lobby_at: moment_in(Duration::ZERO),
-        opens_at: moment_in(Duration::from_secs(2)),
+        lobby_at: time_in(Duration::ZERO),
+        opens_at: time_in(Duration::from_secs(2)),
     };
-    api::off(move || operator.move_queue(event, &times)).await?;
+    api::unblock(move || operator.move_queue(event, &times)).await?;
     sleep(Duration::from_secs(4)).await;
-    let (places, late) = join(shop, event, visitors / 2..visitors).await?;
-    Ok((places, visitors as f64 / (early + late).as_secs_f64()))
+    let (pages, late) = join(shop, event, visitors / 2..visitors).await?;
+    Ok((pages, visitors as f64 / (early + late).as_secs_f64()))
 }
 
 async fn join(
@@ -128,7 +126,7 @@ async fn join(
     event: u64,
     visitors: std::ops::Range<usize>,
 ) -> anyhow::Result<(Vec<String>, Duration)> {
-    let (places, visitors, began) = (&RefCell::new(Vec::new()), &visitors, Instant::now());
+    let (pages, visitors, start) = (&RefCell::new(Vec::new()), &visitors, Instant::now());
     try_join_all((0..JOIN_CONNECTIONS).map(|first| async move {
         let mut connection = Connection::open(&shop.address).await?;
         for visitor in visitors.clone().skip(first).step_by(JOIN_CONNECTIONS) {
@@ -137,34 +135,30 @@ async fn join(
                 forwarded(visitor)
             );
             let response = connection.send(&request, "303").await?;
-            if places.borrow().len() < MANY {
-                places.borrow_mut().push(response.header("location").to_owned());
+            if pages.borrow().len() < MANY {
+                pages.borrow_mut().push(response.header("location").to_owned());
             }
         }
         anyhow::Ok(())
     }))
     .await?;
-    Ok((places.take(), began.elapsed()))
+    Ok((pages.take(), start.elapsed()))
 }
 
-/// Has each visitor reload their page once a second, as far as the machine keeps up. Returns the number of reloads.
-async fn reload(args: &Args, shop: &Server, places: &[String]) -> anyhow::Result<u64> {
+/// Reloads each visitor's page once a second, if the machine keeps up. Returns the number of reloads.
+async fn reload(args: &Args, shop: &Server, pages: &[String]) -> anyhow::Result<u64> {
     let (end, connections) = (Instant::now() + args.seconds(), args.concurrency() as usize);
     let counts = try_join_all((0..connections).map(|first| async move {
         let mut connection = Connection::open(&shop.address).await?;
         let mut count = 0_u64;
         while Instant::now() < end {
             let next = end.min(Instant::now() + Duration::from_secs(1));
-            for visitor in (first..places.len())
+            for visitor in (first..pages.len())
                 .step_by(connections)
                 .take_while(|_| Instant::now() < end)
             {
-                connection
-                    .send(
-                        &http::get(&places[visitor], &(forwarded(visitor) + http::GZIP)),
-                        "200",
-                    )
-                    .await?;
+                let request = http::get(&pages[visitor], &(forwarded(visitor) + http::GZIP));
+                connection.send(&request, "200").await?;
                 count += 1;
             }
             sleep_until(next).await;
@@ -184,7 +178,7 @@ fn forwarded(visitor: usize) -> String {
 
 async fn engine_calls(address: &str) -> anyhow::Result<f64> {
     let address = address.to_owned();
-    let text = api::off(move || api::metrics(&address)).await?;
+    let text = api::unblock(move || api::metrics(&address)).await?;
     Ok(metrics::sum(&text, "onsale_shop_engine_calls_total"))
 }
 
@@ -194,7 +188,7 @@ async fn compare(
     shop: &Server,
     name: &str,
     path: &str,
-    figures: &mut Value,
+    stats: &mut Value,
 ) -> anyhow::Result<String> {
     let request = http::get(path, http::GZIP);
     let mut connection = Connection::open(&shop.address).await?;
@@ -215,8 +209,8 @@ async fn compare(
             text,
             "    {server}: {per_s:.0} requests/s, {cpu_us:.1} µs of CPU time each"
         )?;
-        figures[format!("{name}_{server}_per_s")] = json!(per_s);
-        figures[format!("{name}_{server}_cpu_us")] = json!(cpu_us);
+        stats[format!("{name}_{server}_per_s")] = json!(per_s);
+        stats[format!("{name}_{server}_cpu_us")] = json!(cpu_us);
         rates.push(per_s);
     }
     if let [shop, nginx] = rates[..] {
@@ -225,7 +219,7 @@ async fn compare(
             "    the shop has {:.2} times the rate of nginx",
             shop / nginx
         )?;
-        figures[format!("{name}_ratio")] = json!(shop / nginx);
+        stats[format!("{name}_ratio")] = json!(shop / nginx);
     } else {
         text += "    not compared: install nginx to measure it too\n";
     }
@@ -239,11 +233,11 @@ async fn rate(
     request: &str,
     duration: Duration,
 ) -> anyhow::Result<(f64, f64)> {
-    let (before, began) = (server.cpu()?, Instant::now());
+    let (before, start) = (server.cpu()?, Instant::now());
     let counts = try_join_all((0..args.concurrency()).map(|_| async move {
         let mut connection = Connection::open(&server.address).await?;
         let mut count = 0_u64;
-        while count == 0 || began.elapsed() < duration {
+        while count == 0 || start.elapsed() < duration {
             connection.send(request, "200").await?;
             count += 1;
         }
@@ -252,21 +246,16 @@ async fn rate(
     let count = counts.await?.iter().sum::<u64>() as f64;
     let cpu = server.cpu()?.saturating_sub(before);
     Ok((
-        count / began.elapsed().as_secs_f64(),
+        count / start.elapsed().as_secs_f64(),
         cpu.as_secs_f64() * 1e6 / count,
     ))
 }
 
 /// Returns the compressed size of a page and its stylesheets.
-async fn weigh(shop: &Server, path: &str) -> anyhow::Result<usize> {
+async fn page_size(shop: &Server, path: &str) -> anyhow::Result<usize> {
     let mut connection = Connection::open(&shop.address).await?;
-    let html = String::from_utf8(
-        connection
-            .send(&http::get(path, ""), "200")
-            .await?
-            .body
-            .to_vec(),
-    )?;
+    let request = http::get(path, "");
+    let html = String::from_utf8(connection.send(&request, "200").await?.body.to_vec())?;
     let mut files: Vec<&str> = html
         .split('"')
         .filter(|value| value.starts_with("/a/") && value.ends_with(".css"))
@@ -275,11 +264,8 @@ async fn weigh(shop: &Server, path: &str) -> anyhow::Result<usize> {
     files.push(path);
     let mut bytes = 0;
     for file in files {
-        bytes += connection
-            .send(&http::get(file, http::GZIP), "200")
-            .await?
-            .body
-            .len();
+        let request = http::get(file, http::GZIP);
+        bytes += connection.send(&request, "200").await?.body.len();
     }
     Ok(bytes)
 }

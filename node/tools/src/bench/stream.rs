@@ -1,5 +1,5 @@
-//! Load over one packed session stream: one task, a slot per outstanding call, no allocation per
-//! call.
+//! Generates load over one packed session stream. A single task keeps a slot for each call in flight, and allocates
+//! nothing per call.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use tonic::transport::Channel;
 
 use super::Workload;
-use super::loadgen::{Seat, Start};
+use super::loadgen::{Operation, TaskState};
 use super::workload::Ask;
 use crate::load::call::{Id, Line};
 use crate::load::connect::Bearer;
@@ -21,80 +21,81 @@ use crate::load::session::Stream;
 
 /// One operation: the hold, then its confirmation.
 struct Slot {
-    start: Start,
-    began: Instant,
-    /// The hold's id and key.
+    operation: Operation,
+    started_at: Instant,
+    /// The hold's ID, which is also its idempotency key.
     hold: Id,
-    /// The order's id and key.
+    /// The order's ID, which is also its idempotency key.
     order: Id,
     confirming: bool,
-    /// Tells the answer of this call from that of an earlier one.
+    /// Distinguishes the current call's response from that of an earlier call in this slot.
     generation: u16,
 }
 
 struct Connection {
-    seat: Seat,
+    task: TaskState,
     slots: Vec<Slot>,
     idle: Vec<u16>,
-    /// Slots whose call had no effect or an unknown outcome, to be repeated at a time.
-    again: BinaryHeap<Reverse<(Instant, u16)>>,
+    /// Slots whose call was not applied or has an unknown outcome, by the time of their retry.
+    retries: BinaryHeap<Reverse<(Instant, u16)>>,
     writer: Writer,
+    /// Messages that are ready to send.
     full: Vec<Bytes>,
     now: Instant,
 }
 
 const PAYMENT: &[u8] = b"bench";
 const RETRY_DELAY: Duration = Duration::from_millis(2);
-/// Messages taken in before answers are followed by new calls.
+/// The maximum number of additional messages to read before new calls are sent.
 const MESSAGES_AT_ONCE: usize = 32;
 
-pub async fn run(seat: Seat, channel: Channel, key: Bearer) -> anyhow::Result<()> {
-    let calls = seat.slots.len();
+pub async fn run(task: TaskState, channel: Channel, key: Bearer) -> anyhow::Result<()> {
+    let calls = task.slots.len();
     let mut stream = Stream::open(channel, key, calls + 1)
         .await
         .context("cannot open a session")?;
-    let stock = seat.supply.stock.clone();
-    let mut connection = Connection::new(seat);
+    let stock = task.generator.stock.clone();
+    let mut connection = Connection::new(task);
     loop {
-        // Made before the stock is asked: a re-opening in between is not missed.
+        // Subscribe before checking the stock, so that a reset in between is not missed.
         let more = stock.more.notified();
         connection.start_more();
-        connection.repeat_due();
-        for message in connection.messages() {
+        connection.retry_due();
+        for message in connection.take_messages() {
             stream.send(message).await.context("the session ended")?;
         }
-        let due = connection.again.peek().map(|Reverse((at, _))| *at);
+        let due = connection.retries.peek().map(|Reverse((at, _))| *at);
         tokio::select! {
             answers = stream.answers() => {
-                connection.take_time();
-                connection.answered(&answers.context("the session ended")?)?;
+                connection.update_clock();
+                connection.on_message(&answers.context("the session ended")?)?;
                 for _ in 0..MESSAGES_AT_ONCE {
                     let Some(answers) = stream.answers().now_or_never() else { break };
-                    connection.answered(&answers.context("the session ended")?)?;
+                    connection.on_message(&answers.context("the session ended")?)?;
                 }
             }
-            () = more, if !connection.idle.is_empty() => connection.take_time(),
+            () = more, if !connection.idle.is_empty() => connection.update_clock(),
             () = tokio::time::sleep_until(due.unwrap_or(connection.now)), if due.is_some() => {
-                connection.take_time();
+                connection.update_clock();
             }
         }
     }
 }
 
 impl Connection {
-    fn new(seat: Seat) -> Connection {
+    fn new(task: TaskState) -> Connection {
         let now = Instant::now();
-        let unused = Start {
+        let unused = Operation {
             number: 0,
             event: 0,
-            ask: Ask::Best,
+            seats: Ask::Best,
         };
-        let slots: Vec<Slot> = seat
+        let slots: Vec<Slot> = task
             .slots
             .clone()
             .map(|_| Slot {
-                start: unused,
-                began: now,
+                operation: unused,
+                started_at: now,
                 hold: [0; 16],
                 order: [0; 16],
                 confirming: false,
@@ -104,53 +105,56 @@ impl Connection {
         Connection {
             idle: (0..slots.len() as u16).rev().collect(),
             slots,
-            seat,
-            again: BinaryHeap::new(),
+            task,
+            retries: BinaryHeap::new(),
             writer: Writer::default(),
             full: Vec::new(),
             now,
         }
     }
 
-    fn take_time(&mut self) {
+    fn update_clock(&mut self) {
         self.now = Instant::now();
-        self.seat.keys.tick(self.now);
+        self.task.keys.tick(self.now);
     }
 
     fn start_more(&mut self) {
         while let Some(index) = self.idle.pop() {
-            let Some(start) = self.seat.supply.start() else {
+            let Some(operation) = self.task.generator.start() else {
                 self.idle.push(index);
                 return;
             };
-            let place = self.seat.slots.start + usize::from(index);
-            self.seat.shared.flight.begin(place, start.number);
-            let hold = self.seat.keys.make();
+            let global_slot = self.task.slots.start + usize::from(index);
+            self.task
+                .shared
+                .in_flight
+                .begin(global_slot, operation.number);
+            let hold = self.task.keys.make();
             let slot = &mut self.slots[usize::from(index)];
-            slot.start = start;
-            slot.began = self.now;
+            slot.operation = operation;
+            slot.started_at = self.now;
             slot.hold = hold;
             slot.confirming = false;
             self.call(index);
         }
     }
 
-    fn repeat_due(&mut self) {
-        while let Some(Reverse((at, index))) = self.again.peek().copied()
+    fn retry_due(&mut self) {
+        while let Some(Reverse((at, index))) = self.retries.peek().copied()
             && at <= self.now
         {
-            self.again.pop();
+            self.retries.pop();
             self.call(index);
         }
     }
 
-    /// Writes the call a slot is at.
+    /// Encodes the slot's current call.
     fn call(&mut self, index: u16) {
         let slot = &mut self.slots[usize::from(index)];
         slot.generation = slot.generation.wrapping_add(1);
         let head = Head {
             call_id: u32::from(slot.generation) << 16 | u32::from(index),
-            event: slot.start.event,
+            event: slot.operation.event,
             key: if slot.confirming {
                 slot.order
             } else {
@@ -158,12 +162,12 @@ impl Connection {
             },
         };
         let writer = &mut self.writer;
-        // The buyer is as good as new each time: nobody is limited here.
+        // Each operation has a new buyer, so that no per-buyer limit applies.
         let (hold, buyer) = (&slot.hold, &slot.hold);
         if slot.confirming {
             writer.confirm_hold(head, hold, &slot.order, PAYMENT);
         } else {
-            match slot.start.ask {
+            match slot.operation.seats {
                 Ask::Best => writer.place_best(head, hold, buyer, 1, &[]),
                 Ask::Four { section } => writer.place_best(head, hold, buyer, 4, &[section]),
                 Ask::Seat { section, seat } => {
@@ -171,78 +175,77 @@ impl Connection {
                 }
             }
         }
-        if writer.count() >= self.seat.shared.pack {
+        if writer.count() >= self.task.shared.pack {
             self.full.push(writer.take());
         }
     }
 
-    /// What is to be sent now.
-    fn messages(&mut self) -> Vec<Bytes> {
+    fn take_messages(&mut self) -> Vec<Bytes> {
         if self.writer.count() > 0 {
             self.full.push(self.writer.take());
         }
         std::mem::take(&mut self.full)
     }
 
-    fn answered(&mut self, answers: &[u8]) -> anyhow::Result<()> {
+    fn on_message(&mut self, answers: &[u8]) -> anyhow::Result<()> {
         for answer in Answers::new(answers) {
-            self.answer(&answer.context("the node sent a malformed response")?);
+            self.on_answer(&answer.context("the node sent a malformed response")?);
         }
         Ok(())
     }
 
-    fn answer(&mut self, answer: &Packed<'_>) {
-        let index = answer.call_id as u16;
+    fn on_answer(&mut self, on_answer: &Packed<'_>) {
+        let index = on_answer.call_id as u16;
         let Some(slot) = self.slots.get_mut(usize::from(index)) else {
             return;
         };
-        if u32::from(slot.generation) != answer.call_id >> 16 {
+        if u32::from(slot.generation) != on_answer.call_id >> 16 {
             return;
         }
-        let tally = &self.seat.shared.tally;
-        match answer.outcome {
+        let tally = &self.task.shared.tally;
+        match on_answer.outcome {
             Outcome::Done { .. } if slot.confirming => {
-                tally.operation(self.now.duration_since(slot.began));
+                tally.record_op(self.now.duration_since(slot.started_at));
                 self.end(index);
             }
             Outcome::Done { .. } => {
                 slot.confirming = true;
-                slot.order = self.seat.keys.make();
+                slot.order = self.task.keys.make();
                 self.call(index);
             }
-            Outcome::Rejected(why) => {
-                tally.refusal(why.reason);
-                if self.seat.shared.workload == Workload::Soldout && !slot.confirming {
-                    tally.operation(self.now.duration_since(slot.began));
+            Outcome::Rejected(rejection) => {
+                tally.record_refusal(rejection.reason);
+                if self.task.shared.workload == Workload::Soldout && !slot.confirming {
+                    tally.record_op(self.now.duration_since(slot.started_at));
                 }
                 self.end(index);
             }
             Outcome::Failed { retry_after_ms, .. } => {
-                tally.failure();
-                let told = Duration::from_millis(retry_after_ms.into());
-                self.again
-                    .push(Reverse((self.now + told.max(RETRY_DELAY), index)));
+                tally.record_failure();
+                let delay = Duration::from_millis(retry_after_ms.into());
+                self.retries
+                    .push(Reverse((self.now + delay.max(RETRY_DELAY), index)));
             }
             Outcome::Unknown => {
-                tally.unknown();
-                self.again.push(Reverse((self.now + RETRY_DELAY, index)));
+                tally.record_unknown();
+                self.retries.push(Reverse((self.now + RETRY_DELAY, index)));
             }
         }
     }
 
     fn end(&mut self, index: u16) {
         let slot = &mut self.slots[usize::from(index)];
-        // A second answer to the same call finds nothing.
+        // Make sure that a duplicate response is ignored.
         slot.generation = slot.generation.wrapping_add(1);
-        let place = self.seat.slots.start + usize::from(index);
-        self.seat.shared.flight.end(place);
+        let global_slot = self.task.slots.start + usize::from(index);
+        self.task.shared.in_flight.end(global_slot);
         self.idle.push(index);
     }
 }
 
-/// The same question as a line of a plain call.
-pub fn line(ask: Ask) -> Line {
-    match ask {
+/// Converts a seat request to a hold line for a unary call.
+pub fn line(seats: Ask) -> Line {
+    match seats {
         Ask::Best => Line::best(1),
         Ask::Four { section } => Line::Best {
             quantity: 4,

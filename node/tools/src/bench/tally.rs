@@ -1,4 +1,4 @@
-//! What is counted while the load runs. One thread: shared by all connections without a lock.
+//! Counters for a running benchmark. All connections run on one thread, so they share them without a lock.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -7,13 +7,13 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 
 pub struct Tally {
-    /// Nothing is counted while false: warm-up, re-openings.
+    /// False during the warm-up and between rounds, when nothing is counted.
     measuring: Cell<bool>,
     pub ops: Cell<u64>,
     pub refused: Cell<u64>,
-    /// Attempts that certainly had no effect and were made again.
+    /// Attempts that were definitely not applied, and were retried.
     pub failed: Cell<u64>,
-    /// Outcomes that were unknown; the call was repeated with its key.
+    /// Attempts with an unknown outcome, which were retried with the same idempotency key.
     pub unknown: Cell<u64>,
     /// Refusals since the start, measured or not.
     refused_ever: Cell<u64>,
@@ -39,19 +39,19 @@ impl Tally {
         })
     }
 
-    pub fn measure(&self, on: bool) {
+    pub fn set_measuring(&self, on: bool) {
         self.measuring.set(on);
     }
 
-    pub fn operation(&self, took: Duration) {
+    pub fn record_op(&self, latency: Duration) {
         if self.measuring.get() {
             self.ops.set(self.ops.get() + 1);
-            let took_us = took.as_micros() as u64;
-            self.latency.borrow_mut().saturating_record(took_us.max(1));
+            let micros = latency.as_micros() as u64;
+            self.latency.borrow_mut().saturating_record(micros.max(1));
         }
     }
 
-    pub fn refusal(&self, reason: u16) {
+    pub fn record_refusal(&self, reason: u16) {
         self.refused_ever.set(self.refused_ever.get() + 1);
         if self.measuring.get() {
             self.refused.set(self.refused.get() + 1);
@@ -64,24 +64,20 @@ impl Tally {
     }
 
     pub fn reasons(&self) -> Vec<(u16, u64)> {
-        let reasons = self.reasons.borrow();
-        reasons
-            .iter()
-            .map(|(reason, count)| (*reason, *count))
-            .collect()
+        self.reasons.borrow().clone().into_iter().collect()
     }
 
-    pub fn failure(&self) {
-        self.count(&self.failed);
+    pub fn record_failure(&self) {
+        self.increment(&self.failed);
     }
 
-    pub fn unknown(&self) {
-        self.count(&self.unknown);
+    pub fn record_unknown(&self) {
+        self.increment(&self.unknown);
     }
 
-    fn count(&self, what: &Cell<u64>) {
+    fn increment(&self, counter: &Cell<u64>) {
         if self.measuring.get() {
-            what.set(what.get() + 1);
+            counter.set(counter.get() + 1);
         }
     }
 

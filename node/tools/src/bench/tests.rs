@@ -1,22 +1,22 @@
-//! What a benchmark can show without nodes: arguments, venues, the words of its report.
+//! Tests of the benchmark that need no nodes: arguments, seating plans and the report.
 
 use clap::Parser as _;
 
-use super::measure::Figures;
+use super::measure::Stats;
 use super::*;
 
 #[derive(clap::Parser)]
-struct Line {
+struct Cli {
     #[command(flatten)]
     args: Args,
 }
 
 fn args(line: &str) -> Args {
-    Line::parse_from(format!("bench {line}").split_whitespace()).args
+    Cli::parse_from(format!("bench {line}").split_whitespace()).args
 }
 
 #[test]
-fn what_cannot_be_measured_is_refused_first() {
+fn unsupported_arguments_are_rejected() {
     assert!(args("--workload hot --concurrency 4096").check().is_ok());
     let error = args("--workload hot --concurrency 20000")
         .check()
@@ -35,11 +35,11 @@ fn what_cannot_be_measured_is_refused_first() {
     assert!(args("--concurrency 1000 --overload 10").check().is_ok());
     let error = args("--json /no/such/folder/x.json").check().unwrap_err();
     assert!(error.to_string().contains("/no/such/folder"), "{error}");
-    assert!(Line::try_parse_from(["bench", "--pack", "0"]).is_err());
+    assert!(Cli::try_parse_from(["bench", "--pack", "0"]).is_err());
 }
 
 #[test]
-fn venues_are_plans_with_the_seats_they_promise() {
+fn plans_have_the_documented_seat_counts() {
     for (workload, sections, seats) in [
         (Workload::Uniform, 100, 1000),
         (Workload::Hot, 1, 20_000),
@@ -51,16 +51,16 @@ fn venues_are_plans_with_the_seats_they_promise() {
         assert_eq!(zones.len(), sections);
         for zone in zones {
             let rows = zone["rows"].as_array().unwrap();
-            let of_row = |row: &serde_json::Value| row["seats"].as_array().unwrap().len();
-            assert_eq!(rows.iter().map(of_row).sum::<usize>(), seats);
+            let row_len = |row: &serde_json::Value| row["seats"].as_array().unwrap().len();
+            assert_eq!(rows.iter().map(row_len).sum::<usize>(), seats);
         }
     }
 }
 
 #[test]
 fn the_report_has_the_keys_that_are_compared() {
-    let figures = Figures {
-        measured: Duration::from_secs(2),
+    let stats = Stats {
+        elapsed: Duration::from_secs(2),
         ops: 1000,
         server_cpu: vec![Duration::from_millis(3), Duration::from_millis(1)],
         client_cpu: Duration::from_millis(1),
@@ -70,10 +70,10 @@ fn the_report_has_the_keys_that_are_compared() {
         p50_ms: 1.25,
         p99_ms: 2.5,
         max_ms: 3.0,
-        ..Figures::default()
+        ..Stats::default()
     };
-    let report = Report::new(&args("--workload hot --pack 10"), figures);
-    let json: serde_json::Value = serde_json::from_str(&report.json()).unwrap();
+    let report = Report::new(&args("--workload hot --pack 10"), stats);
+    let json = serde_json::to_value(&report).unwrap();
     for key in "workload mode pack concurrency ops ops_per_s p50_ms p99_ms refused \
                 commands_per_entry fsyncs server_cpu_us_per_op client_cpu_us_per_op nodes"
         .split_whitespace()
@@ -89,13 +89,13 @@ fn the_report_has_the_keys_that_are_compared() {
          4.00 us, load 1.00 us\n  1000 commands per log entry, 9 syncs, 2.0 s measured\n"
     );
     let mut compared = report.clone();
-    compared.compare(Report {
+    compared.set_overload(Report {
         ops_per_s: 450.0,
         concurrency: 10_240,
         failed: 77,
         ..report.clone()
     });
-    let json: serde_json::Value = serde_json::from_str(&compared.json()).unwrap();
+    let json = serde_json::to_value(&compared).unwrap();
     assert_eq!(json["overload"]["goodput"], 0.9);
     assert!(
         compared

@@ -1,5 +1,5 @@
-//! Load by plain calls: as many workers as calls are outstanding, each a loop of two calls, all of
-//! a connection on one HTTP/2 connection.
+//! Generates load with unary calls over one HTTP/2 connection. There is one worker for each call in flight, which
+//! places and confirms holds in a loop.
 
 mod minimal;
 
@@ -16,7 +16,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 
 use super::Workload;
-use super::loadgen::{Seat, Shared, Supply};
+use super::loadgen::{Generator, Shared, TaskState};
 use super::stream::line;
 use crate::load::call::{Answer, Call, Id};
 use crate::load::connect::Bearer;
@@ -28,18 +28,18 @@ pub use self::minimal::{CALLS_MAX, Minimal};
 const RETRY_DELAY: Duration = Duration::from_millis(2);
 
 pub async fn run(
-    seat: Seat,
+    task: TaskState,
     channel: Channel,
     key: Bearer,
     minimal: Option<Rc<Minimal>>,
 ) -> anyhow::Result<()> {
     let sales = Sales::new(InterceptedService::new(channel, key));
-    let keys = Rc::new(RefCell::new(seat.keys));
+    let keys = Rc::new(RefCell::new(task.keys));
     let mut workers = JoinSet::new();
-    for slot in seat.slots {
+    for slot in task.slots {
         let worker = Worker {
-            shared: Rc::clone(&seat.shared),
-            supply: seat.supply.clone(),
+            shared: Rc::clone(&task.shared),
+            generator: task.generator.clone(),
             sales: sales.clone(),
             minimal: minimal.clone(),
             keys: Rc::clone(&keys),
@@ -56,7 +56,7 @@ pub async fn run(
 
 struct Worker {
     shared: Rc<Shared>,
-    supply: Supply,
+    generator: Generator,
     sales: Sales,
     minimal: Option<Rc<Minimal>>,
     keys: Rc<RefCell<Keys>>,
@@ -64,35 +64,35 @@ struct Worker {
 }
 
 impl Worker {
-    /// Ends only with an error.
+    /// Returns only on an error.
     async fn run(self) -> anyhow::Result<()> {
         loop {
-            let more = self.supply.stock.more.notified();
-            let Some(start) = self.supply.start() else {
+            let more = self.generator.stock.more.notified();
+            let Some(operation) = self.generator.start() else {
                 more.await;
                 continue;
             };
-            self.shared.flight.begin(self.slot, start.number);
-            let began = Instant::now();
-            let (hold, order) = self.ids(began);
+            self.shared.in_flight.begin(self.slot, operation.number);
+            let start = Instant::now();
+            let (hold, order) = self.ids(start);
             let place = Call::PlaceHold {
                 pass: String::new(),
                 hold,
                 buyer: hold,
                 ttl_s: 0,
-                lines: vec![line(start.ask)],
+                lines: vec![line(operation.seats)],
             };
             let confirm = Call::ConfirmHold {
                 hold,
                 order,
                 payment: "bench".to_owned(),
             };
-            let held = self.call(start.event, hold, &place).await?;
-            let sold = held && self.call(start.event, order, &confirm).await?;
+            let held = self.call(operation.event, hold, &place).await?;
+            let sold = held && self.call(operation.event, order, &confirm).await?;
             if sold || (!held && self.shared.workload == Workload::Soldout) {
-                self.shared.tally.operation(began.elapsed());
+                self.shared.tally.record_op(start.elapsed());
             }
-            self.shared.flight.end(self.slot);
+            self.shared.in_flight.end(self.slot);
         }
     }
 
@@ -138,37 +138,37 @@ impl Worker {
         }
     }
 
-    /// Repeats the call until it is decided: whether it was done.
+    /// Retries the call until it is decided, and returns whether it succeeded.
     async fn call(&self, event: u64, key: Id, call: &Call) -> anyhow::Result<bool> {
         if self.call_minimal(event, key, call).await.is_some() {
             return Ok(true);
         }
         if self.minimal.is_some() {
             // The generated client repeats the call with the same key, and learns why it failed.
-            self.shared.tally.failure();
+            self.shared.tally.record_failure();
         }
         loop {
             let status = match unary::send(self.sales.clone(), event, key, call).await {
                 Ok(Answer::Done { .. }) => return Ok(true),
-                Ok(Answer::Rejected { why, .. }) => {
-                    self.shared.tally.refusal(why.reason);
+                Ok(Answer::Rejected { why: rejection, .. }) => {
+                    self.shared.tally.record_refusal(rejection.reason);
                     return Ok(false);
                 }
                 Err(status) => status,
             };
             let mut delay = RETRY_DELAY;
-            match unary::judge(&status) {
-                Verdict::Rejected { why, .. } => {
-                    self.shared.tally.refusal(why.reason);
+            match unary::classify(&status) {
+                Verdict::Rejected { why: rejection, .. } => {
+                    self.shared.tally.record_refusal(rejection.reason);
                     return Ok(false);
                 }
                 Verdict::Final => bail!("a call failed: {status}"),
-                Verdict::Unknown => self.shared.tally.unknown(),
-                Verdict::Later(told) => {
-                    self.shared.tally.failure();
-                    delay = told.max(RETRY_DELAY);
+                Verdict::Unknown => self.shared.tally.record_unknown(),
+                Verdict::Later(retry_after) => {
+                    self.shared.tally.record_failure();
+                    delay = retry_after.max(RETRY_DELAY);
                 }
-                Verdict::Elsewhere => self.shared.tally.failure(),
+                Verdict::Elsewhere => self.shared.tally.record_failure(),
             }
             tokio::time::sleep(delay).await;
         }

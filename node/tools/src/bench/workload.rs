@@ -1,4 +1,4 @@
-//! What is sold in a benchmark: venues and the holds asked for.
+//! Defines the benchmark's workloads: their venues, prices and holds.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Workload {
@@ -24,7 +24,7 @@ pub enum Workload {
     Shop,
 }
 
-/// What one hold asks for.
+/// The seats that one hold requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ask {
     Best,
@@ -38,7 +38,7 @@ pub enum Ask {
     },
 }
 
-/// One category, two types, a fee, and rules of which two take something off a single ticket.
+/// One category, two ticket types, a fee and three discount rules, two of which apply to a single ticket.
 const PRICES: &str = r#"
 currency = "EUR"
 tax = 7
@@ -90,6 +90,7 @@ impl Workload {
         }
     }
 
+    /// Returns the number of sections, and the number of seats in each.
     fn sections(self) -> (u32, u32) {
         match self {
             Workload::Uniform => (100, 1000),
@@ -105,25 +106,23 @@ impl Workload {
         }
     }
 
-    /// Operations one opening of an event certainly has seats for.
+    /// Returns how many operations are guaranteed to find seats between two resets of an event.
     pub fn operations_per_opening(self) -> u64 {
         let (sections, seats) = self.sections();
         let seats = u64::from(sections * seats);
         match self {
-            // Groups leave gaps: a row of 50 seats has room for 12 of them, and orders that end in
-            // another sequence than they began leave holes.
+            // Groups leave gaps: a row of 50 seats fits only 12 of them, and orders may complete out of order.
             Workload::Group4 => seats / 4 * 7 / 10,
             _ => seats,
         }
     }
 
-    /// Half of the seats at most are under way at any time, so that re-opening keeps ahead.
+    /// Returns the concurrency at which half of the seats are in flight. Above it, resets would fall behind.
     pub fn concurrency_max(self) -> u32 {
         (self.operations_per_opening() * self.events() as u64 / 2) as u32
     }
 
-    /// The hold of the `count`-th operation on an event. `shuffled` is the sequence in which
-    /// uniform takes the seats.
+    /// Returns the seats for an event's `count`-th operation. `Uniform` takes them in the order of `shuffled`.
     pub fn ask(self, count: u64, shuffled: &[u32]) -> Ask {
         match self {
             Workload::Hot
@@ -147,7 +146,7 @@ impl Workload {
         }
     }
 
-    /// Places of a uniform event, to be shuffled.
+    /// Returns the seat numbers to shuffle. Only `Uniform` has any.
     pub fn places(self) -> Vec<u32> {
         match self {
             Workload::Uniform => (0..100_000).collect(),
@@ -155,12 +154,12 @@ impl Workload {
         }
     }
 
-    /// What the tickets cost, if they cost something.
+    /// Returns the price list, if the workload has one.
     pub fn prices(self) -> Option<String> {
         matches!(self, Workload::Checkout | Workload::Page).then(|| PRICES.to_owned())
     }
 
-    /// The venue as a seating plan.
+    /// Returns the venue's seating plan.
     pub fn plan(self) -> Vec<u8> {
         let (sections, seats) = self.sections();
         crate::load::venue::plan(&format!("Benchmark {}", self.name()), sections, seats)

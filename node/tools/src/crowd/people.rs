@@ -1,4 +1,4 @@
-//! The model of who comes: fans, and four kinds of touts who know the settings and make the most of them.
+//! Models the visitors: fans, and four kinds of touts (scalpers), who know the settings and exploit them.
 //!
 //! The constants are assumptions. None was measured at a real sale.
 
@@ -13,16 +13,16 @@ use super::setting::Setting;
 
 /// How long the lobby is open.
 pub const LOBBY_MS: u64 = 1_800_000;
-/// Half of the fans come in the lobby's last minutes.
+/// Half of the fans arrive within this time before the opening.
 const LAST_MINUTES_MS: u64 = 180_000;
-/// Twenty typical parties of fans, 2.5 persons on average.
+/// A sample of party sizes, with a mean of 2.5.
 const PARTIES: [u8; 20] = [1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 4, 4, 4, 4, 5];
-/// A quarter of the fans come through mobile carriers, this many behind one address.
+/// A quarter of the fans use mobile carriers, which put this many behind one IP address.
 const FANS_PER_ADDRESS: u32 = 200;
 const KEYS_PER_SCRIPT_ADDRESS: u32 = 1_000;
-/// The time from a pass to its hold. A fan needs the least time, and a minute more on average, with a long tail.
-const FAN_DELAY_LEAST_MS: u64 = 20_000;
-const FAN_DELAY_MORE_MS: f64 = 60_000.0;
+/// The time from admission to the hold. A fan takes this minimum plus an exponentially distributed extra time.
+const FAN_DELAY_MIN_MS: u64 = 20_000;
+const FAN_DELAY_EXTRA_MS: f64 = 60_000.0;
 const RESELLER_DELAY_MS: Range<u64> = 5_000..20_000;
 const BOT_DELAY_MS: Range<u64> = 50..500;
 const SHOPS: [PartnerId; 2] = [PartnerId(1), PartnerId(2)];
@@ -62,6 +62,7 @@ pub enum Kind {
     Fan,
     Script,
     Farm,
+    /// A bot with an identity bought from a real person.
     Bought,
     Reseller,
 }
@@ -72,34 +73,35 @@ pub struct Entrant {
     pub kind: Kind,
     pub key: u128,
     pub shop: PartnerId,
-    /// Since the lobby opened.
-    pub comes_ms: u64,
+    /// The time since the lobby opened.
+    pub arrival_ms: u64,
     pub address: u128,
     /// Tickets wanted. A fan takes all or none; a tout takes what is left.
     pub tickets: u8,
     pub has_account: bool,
     pub is_regular: bool,
-    pub does_work: bool,
+    /// Whether the visitor completes a proof-of-work challenge.
+    pub solves_pow: bool,
     pub solves_captcha: bool,
-    /// From the pass to the hold; `None` for a visitor who has gone away by then.
+    /// The time from admission to the hold, or `None` for a no-show.
     pub delay_ms: Option<u64>,
 }
 
 impl Crowd {
-    /// Draws a night's visitors, in the order of their coming.
-    pub fn draw(&self, setting: &Setting, seed: u64) -> Vec<Entrant> {
-        let mut night = Drawing {
-            chance: StdRng::seed_from_u64(seed),
+    /// Generates the visitors of one run, in order of arrival.
+    pub fn generate(&self, setting: &Setting, seed: u64) -> Vec<Entrant> {
+        let mut builder = CrowdBuilder {
+            rng: StdRng::seed_from_u64(seed),
             limit: setting.pass_tickets,
             keys: 0,
             entrants: Vec::new(),
         };
-        night.fans(self);
-        night.invented(self);
-        night.resellers(self, setting);
-        night.bought(self, setting);
-        night.entrants.sort_by_key(|entrant| entrant.comes_ms);
-        night.entrants
+        builder.add_fans(self);
+        builder.add_fake_visitors(self);
+        builder.add_resellers(self, setting);
+        builder.add_bought_identities(self, setting);
+        builder.entrants.sort_by_key(|entrant| entrant.arrival_ms);
+        builder.entrants
     }
 
     /// Returns the touts' share of all real persons: fans with their parties, resellers and bought identities.
@@ -110,16 +112,16 @@ impl Crowd {
     }
 }
 
-struct Drawing {
-    chance: StdRng,
+struct CrowdBuilder {
+    rng: StdRng,
     limit: u8,
     keys: u128,
     entrants: Vec<Entrant>,
 }
 
-impl Drawing {
+impl CrowdBuilder {
     fn percent(&mut self, percent: u32) -> bool {
-        self.chance.random_ratio(percent, 100)
+        self.rng.random_ratio(percent, 100)
     }
 
     /// Returns a bot with a fresh key and an address of its own, which passes every challenge.
@@ -128,43 +130,43 @@ impl Drawing {
         Entrant {
             kind,
             key: self.keys,
-            shop: SHOPS[self.chance.random_range(0..SHOPS.len())],
-            comes_ms: self.chance.random_range(0..LOBBY_MS),
+            shop: SHOPS[self.rng.random_range(0..SHOPS.len())],
+            arrival_ms: self.rng.random_range(0..LOBBY_MS),
             address: self.keys,
             tickets: self.limit,
             has_account: true,
             is_regular: false,
-            does_work: true,
+            solves_pow: true,
             solves_captcha: true,
-            delay_ms: Some(self.chance.random_range(BOT_DELAY_MS)),
+            delay_ms: Some(self.rng.random_range(BOT_DELAY_MS)),
         }
     }
 
-    fn fans(&mut self, crowd: &Crowd) {
+    fn add_fans(&mut self, crowd: &Crowd) {
         for number in 0..crowd.fans {
             let mut fan = self.entrant(Kind::Fan);
             if self.percent(50) {
-                fan.comes_ms = LOBBY_MS - 1 - fan.comes_ms % LAST_MINUTES_MS;
+                fan.arrival_ms = LOBBY_MS - 1 - fan.arrival_ms % LAST_MINUTES_MS;
             }
             if number % 4 == 0 {
                 fan.address = 1 << 64 | u128::from(number / 4 / FANS_PER_ADDRESS);
             }
-            fan.tickets = PARTIES[self.chance.random_range(0..PARTIES.len())].min(self.limit);
+            fan.tickets = PARTIES[self.rng.random_range(0..PARTIES.len())].min(self.limit);
             fan.is_regular = self.percent(crowd.regulars_percent);
             fan.has_account = self.percent(90) || fan.is_regular;
-            fan.does_work = self.percent(99);
+            fan.solves_pow = self.percent(99);
             fan.solves_captcha = self.percent(95);
-            let more_ms = -FAN_DELAY_MORE_MS * (1.0 - self.chance.random::<f64>()).ln();
-            let delay_ms = FAN_DELAY_LEAST_MS + more_ms as u64;
+            let extra_ms = -FAN_DELAY_EXTRA_MS * (1.0 - self.rng.random::<f64>()).ln();
+            let delay_ms = FAN_DELAY_MIN_MS + extra_ms as u64;
             fan.delay_ms = self.percent(90).then_some(delay_ms);
             self.entrants.push(fan);
         }
     }
 
-    fn invented(&mut self, crowd: &Crowd) {
+    fn add_fake_visitors(&mut self, crowd: &Crowd) {
         for number in 0..crowd.scripted {
             let mut bot = self.entrant(Kind::Script);
-            bot.comes_ms %= 60_000;
+            bot.arrival_ms %= 60_000;
             bot.address = 2 << 64 | u128::from(number / KEYS_PER_SCRIPT_ADDRESS);
             (bot.has_account, bot.solves_captcha) = (false, false);
             self.entrants.push(bot);
@@ -176,20 +178,20 @@ impl Drawing {
         }
     }
 
-    fn resellers(&mut self, crowd: &Crowd, setting: &Setting) {
+    fn add_resellers(&mut self, crowd: &Crowd, setting: &Setting) {
         for _ in 0..crowd.resellers {
             let mut reseller = self.entrant(Kind::Reseller);
             reseller.is_regular = self.percent(crowd.regulars_percent);
-            reseller.delay_ms = Some(self.chance.random_range(RESELLER_DELAY_MS));
+            reseller.delay_ms = Some(self.rng.random_range(RESELLER_DELAY_MS));
             if setting.registers_names {
                 reseller.tickets = 1;
             }
-            self.at_every_shop(reseller);
+            self.add_at_every_shop(reseller);
         }
     }
 
-    /// Where names are registered, the identities form parties, and those of regulars lead them.
-    fn bought(&mut self, crowd: &Crowd, setting: &Setting) {
+    /// If names must be registered, the identities form parties, led by returning customers where possible.
+    fn add_bought_identities(&mut self, crowd: &Crowd, setting: &Setting) {
         let mut regulars = crowd.identities * crowd.bought_regulars_percent / 100;
         let mut identities = crowd.identities;
         while identities > 0 {
@@ -202,11 +204,11 @@ impl Drawing {
             } else {
                 identities -= 1;
             }
-            self.at_every_shop(bot);
+            self.add_at_every_shop(bot);
         }
     }
 
-    fn at_every_shop(&mut self, entrant: Entrant) {
+    fn add_at_every_shop(&mut self, entrant: Entrant) {
         self.entrants
             .extend(SHOPS.map(|shop| Entrant { shop, ..entrant }));
     }

@@ -1,7 +1,7 @@
-//! The report of simulated nights: a table in Markdown that also reads in a terminal.
+//! Formats the simulation's results as a Markdown table that is also readable in a terminal.
 
-use super::night::{Fans, Tally};
 use super::people::{Crowd, Kind};
+use super::simulation::{Fans, Tally};
 
 const TOUTS: [Kind; 4] = [Kind::Script, Kind::Farm, Kind::Bought, Kind::Reseller];
 const HEADINGS: [&str; 12] = [
@@ -40,16 +40,16 @@ impl Tally {
     }
 
     pub fn share(&self, kind: Kind) -> f64 {
-        part(self.tickets[kind as usize], self.tickets.iter().sum())
+        ratio(self.tickets[kind as usize], self.tickets.iter().sum())
     }
 
-    pub fn of_fans(&self, count: u64) -> f64 {
-        part(count, self.regulars.came + self.newcomers.came)
+    pub fn fan_share(&self, count: u64) -> f64 {
+        ratio(count, self.regulars.total + self.newcomers.total)
     }
 }
 
-fn part(some: u64, all: u64) -> f64 {
-    some as f64 / all.max(1) as f64
+fn ratio(count: u64, total: u64) -> f64 {
+    count as f64 / total.max(1) as f64
 }
 
 pub fn write(crowd: &Crowd, rows: &[Row]) -> String {
@@ -66,27 +66,27 @@ pub fn write(crowd: &Crowd, rows: &[Row]) -> String {
 
 fn cells(row: &Row) -> Vec<String> {
     let tally = &row.at_once;
-    let luck = |fans: Fans| part(fans.bought, fans.came);
+    let success_rate = |fans: Fans| ratio(fans.bought, fans.total);
     let mut shares = vec![tally.touts_share()];
     shares.extend(TOUTS.map(|kind| tally.share(kind)));
     shares.extend([
         row.lying_low.touts_share(),
-        luck(tally.regulars),
-        luck(tally.newcomers),
-        tally.of_fans(tally.shut_out),
-        tally.of_fans(tally.let_in_for_nothing),
+        success_rate(tally.regulars),
+        success_rate(tally.newcomers),
+        tally.fan_share(tally.excluded),
+        tally.fan_share(tally.found_no_seats),
     ]);
-    let minutes = part(tally.selling_ms, tally.nights * 60_000);
-    let figures = shares.iter().map(|share| 100.0 * share).chain([minutes]);
+    let minutes = ratio(tally.selling_ms, tally.runs * 60_000);
+    let values = shares.iter().map(|share| 100.0 * share).chain([minutes]);
     let mut cells = vec![row.setting.to_owned()];
-    cells.extend(figures.map(|figure| format!("{figure:.1}")));
+    cells.extend(values.map(|value| format!("{value:.1}")));
     cells
 }
 
 fn line(cells: &[String]) -> String {
     let padded = cells.iter().zip(HEADINGS).skip(1);
-    let figures: Vec<String> = padded
+    let values: Vec<String> = padded
         .map(|(cell, heading)| format!("{cell:>width$}", width = heading.len()))
         .collect();
-    format!("| {:23} | {} |\n", cells[0], figures.join(" | "))
+    format!("| {:23} | {} |\n", cells[0], values.join(" | "))
 }

@@ -2,7 +2,7 @@
 
 use domain::waiting_room::LaneRules;
 
-/// The class that a node gives to visitors who come far too fast.
+/// The class that a node assigns to visitors whose address or device joins far too often.
 pub const SLOW: u8 = 255;
 /// The class that shops give to customers who have been to an event before.
 pub const REGULAR: u8 = 1;
@@ -12,25 +12,25 @@ pub struct Setting {
     pub name: &'static str,
     pub has_room: bool,
     pub has_slow_lane: bool,
-    /// Everybody meets a CAPTCHA. Otherwise suspects are asked for proof of work.
-    pub asks_captcha: bool,
-    /// Shops sign a token to join only for an account with a verified identity.
-    pub asks_account: bool,
+    /// Every visitor must solve a CAPTCHA. Otherwise, only suspicious ones are challenged, with proof of work.
+    pub needs_captcha: bool,
+    /// Shops issue join tokens only to accounts with a verified identity.
+    pub needs_account: bool,
     pub shares_buyers: bool,
     pub pass_tickets: u8,
-    /// A party names a document for each ticket before the draw, and a document counts once.
+    /// A party registers an identity document for each ticket before the draw. Each document can be used once.
     pub registers_names: bool,
     pub has_regulars_lane: bool,
 }
 
-pub fn ladder() -> Vec<Setting> {
+pub fn all() -> Vec<Setting> {
     type Step = (&'static str, fn(&mut Setting));
     let steps: [Step; 9] = [
         ("no waiting room", |_| {}),
         ("waiting room, defaults", |next| next.has_room = true),
         ("+ slow lane", |next| next.has_slow_lane = true),
-        ("+ CAPTCHA for all", |next| next.asks_captcha = true),
-        ("+ verified accounts", |next| next.asks_account = true),
+        ("+ CAPTCHA for all", |next| next.needs_captcha = true),
+        ("+ verified accounts", |next| next.needs_account = true),
         ("+ shared buyers", |next| next.shares_buyers = true),
         ("+ 4 tickets per pass", |next| next.pass_tickets = 4),
         ("+ names before the draw", |next| {
@@ -42,19 +42,19 @@ pub fn ladder() -> Vec<Setting> {
         name: "",
         has_room: false,
         has_slow_lane: false,
-        asks_captcha: false,
-        asks_account: false,
+        needs_captcha: false,
+        needs_account: false,
         shares_buyers: false,
         pass_tickets: 8,
         registers_names: false,
         has_regulars_lane: false,
     };
-    let climb = |(name, step): Step| {
+    let apply = |(name, step): Step| {
         setting.name = name;
         step(&mut setting);
         setting
     };
-    steps.map(climb).to_vec()
+    steps.map(apply).to_vec()
 }
 
 impl Setting {

@@ -1,4 +1,4 @@
-//! What the manual says of the settings holds for a crowd a tenth the size.
+//! Checks the manual's claims about the settings, with a crowd of a tenth of the default size.
 
 use super::people::Kind;
 use super::*;
@@ -14,25 +14,28 @@ const CROWD: Crowd = Crowd {
     bought_regulars_percent: 5,
 };
 
-fn night(crowd: &Crowd, name: &str, tactic: Tactic) -> Tally {
-    let ladder = setting::ladder();
-    let setting = ladder.iter().find(|setting| setting.name == name).unwrap();
+fn run_once(crowd: &Crowd, name: &str, tactic: Tactic) -> Tally {
+    let settings = setting::all();
+    let setting = settings
+        .iter()
+        .find(|setting| setting.name == name)
+        .unwrap();
     simulate(crowd, setting, tactic, 1).unwrap()
 }
 
 #[test]
-fn without_a_room_bots_take_everything() {
-    let tally = night(&CROWD, "no waiting room", Tactic::AtOnce);
+fn bots_take_everything_without_a_waiting_room() {
+    let tally = run_once(&CROWD, "no waiting room", Tactic::AtOnce);
     assert_eq!(tally.tickets[Kind::Fan as usize], 0);
     assert_eq!(tally.tickets.iter().sum::<u64>(), 2_000);
 }
 
 #[test]
-fn in_a_room_the_draw_decides_and_not_the_speed() {
-    let tally = night(&CROWD, "+ 4 tickets per pass", Tactic::AtOnce);
+fn waiting_room_removes_the_advantage_of_speed() {
+    let tally = run_once(&CROWD, "+ 4 tickets per pass", Tactic::AtOnce);
     // 1,100 touts want four tickets each; some 3,300 fans get in and stay, and want 2.4 each.
     assert!((0.3..0.42).contains(&tally.touts_share()), "{tally:?}");
-    assert!(tally.of_fans(tally.let_in_for_nothing) < 0.02, "{tally:?}");
+    assert!(tally.fan_share(tally.found_no_seats) < 0.02, "{tally:?}");
     assert_eq!(tally.share(Kind::Script) + tally.share(Kind::Farm), 0.0);
     assert_eq!(tally.tickets.iter().sum::<u64>(), 2_000);
 }
@@ -40,14 +43,14 @@ fn in_a_room_the_draw_decides_and_not_the_speed() {
 #[test]
 fn registered_names_keep_touts_near_their_share_of_persons() {
     for tactic in [Tactic::AtOnce, Tactic::LieLow] {
-        let tally = night(&CROWD, "+ names before the draw", tactic);
+        let tally = run_once(&CROWD, "+ names before the draw", tactic);
         let ratio = tally.touts_share() / CROWD.touts_share_of_persons();
         assert!((0.8..1.6).contains(&ratio), "{tactic:?}: {tally:?}");
     }
 }
 
 #[test]
-fn a_night_ends_when_there_are_more_seats_than_buyers() {
+fn run_ends_when_there_are_more_seats_than_buyers() {
     let few = Crowd {
         fans: 50,
         scripted: 0,
@@ -56,9 +59,9 @@ fn a_night_ends_when_there_are_more_seats_than_buyers() {
         resellers: 0,
         ..CROWD
     };
-    let tally = night(&few, "+ lane for regulars", Tactic::LieLow);
+    let tally = run_once(&few, "+ lane for regulars", Tactic::LieLow);
     assert_eq!(tally.tickets[Kind::Bought as usize], 3);
-    assert_eq!(tally.let_in_for_nothing, 0);
+    assert_eq!(tally.found_no_seats, 0);
 }
 
 #[test]

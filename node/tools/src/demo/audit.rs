@@ -1,6 +1,5 @@
-//! The audit: what buyers were told against what each replica holds, read from the raw snapshot
-//! bytes of each node. Shares nothing with the domain: it has its own reading of the packed
-//! records and its own idea of what must be true.
+//! Compares the orders that were confirmed to buyers with each replica's raw snapshot. The audit shares no code with
+//! the domain: it has its own decoder and its own invariants.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -10,44 +9,46 @@ use crate::load::call::Id;
 
 mod dump;
 
-pub use dump::{Held, Replica, read};
+pub use dump::{Replica, StoredOrder, read};
 
-/// One place: a seat. Standing places have no number and are counted per section.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::StoredOrder as Held;
+
+/// A section and a seat number. Standing places have no number, and are counted per section instead.
 type Seat = (u16, u32);
 
-/// What was found. The numbers that must be 0 come first.
+/// The audit's results. The first two counts must be 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Findings {
-    /// Places sold or told more often than there are.
+    /// Places that were sold twice or beyond a section's capacity.
     pub oversold: u64,
-    /// Orders buyers were told that a replica does not hold so.
+    /// Confirmed orders that are missing from a replica, or have different seats there.
     pub lost_orders: u64,
-    /// Whether all replicas stand at the same index with the same digest.
+    /// Whether all replicas are at the same log index with the same digest.
     pub replicas_agree: bool,
     pub replicas: usize,
     pub applied_index: u64,
     pub digest: u64,
-    /// Orders the replicas hold and nobody was told of: their answers were lost.
+    /// Orders that exist on the replicas but were never confirmed to a buyer, because the response was lost.
     pub untold_orders: u64,
     pub seats_sold: u64,
-    /// What was wrong, in words, the first few.
+    /// Descriptions of the first few violations.
     pub faults: Vec<String>,
 }
 
-const FAULTS_MAX: usize = 10;
+const VIOLATIONS_MAX: usize = 10;
 
 impl Findings {
-    fn fault(&mut self, text: impl FnOnce() -> String) {
-        if self.faults.len() < FAULTS_MAX {
-            self.faults.push(text());
+    fn report(&mut self, describe: impl FnOnce() -> String) {
+        if self.faults.len() < VIOLATIONS_MAX {
+            self.faults.push(describe());
         }
     }
 }
 
-/// Compares what was told with every replica. `standing` is the capacity of the sections that have
-/// no seats.
+/// Compares the confirmed orders with every replica. `standing` maps each standing section to its capacity.
 pub fn audit(
-    told: &[ConfirmedOrder],
+    orders: &[ConfirmedOrder],
     replicas: &[Replica],
     standing: &BTreeMap<u16, u32>,
 ) -> Findings {
@@ -57,39 +58,29 @@ pub fn audit(
     };
     check_places(
         "confirmed to buyers",
-        told.iter().map(|told| (&told.order, &told.seats[..])),
+        orders.iter().map(|it| (&it.order, &it.seats[..])),
         standing,
         &mut findings,
     );
     for replica in replicas {
-        check_replica(told, replica, standing, &mut findings);
+        check_replica(orders, replica, standing, &mut findings);
     }
-    agree(replicas, &mut findings);
+    check_agreement(replicas, &mut findings);
     findings
 }
 
 fn check_replica(
-    told: &[ConfirmedOrder],
+    confirmed: &[ConfirmedOrder],
     replica: &Replica,
     standing: &BTreeMap<u16, u32>,
     findings: &mut Findings,
 ) {
     let node = replica.node;
-    let live: HashMap<&Id, &Held> = replica
-        .orders
-        .iter()
-        .filter(|order| !order.cancelled)
-        .map(|order| (&order.order, order))
-        .collect();
-    if live.len()
-        != replica
-            .orders
-            .iter()
-            .filter(|order| !order.cancelled)
-            .count()
-    {
+    let paid = || replica.orders.iter().filter(|order| !order.cancelled);
+    let live: HashMap<&Id, &StoredOrder> = paid().map(|order| (&order.order, order)).collect();
+    if live.len() != paid().count() {
         findings.oversold += 1;
-        findings.fault(|| format!("node {node} has two orders with the same ID"));
+        findings.report(|| format!("node {node} has two orders with the same ID"));
     }
     let seats = check_places(
         &format!("on node {node}"),
@@ -97,57 +88,57 @@ fn check_replica(
         standing,
         findings,
     );
-    // The planes say the same as the orders.
+    // The seat bitmaps must agree with the orders.
     if seats != replica.sold_in_planes {
         findings.oversold += seats.abs_diff(replica.sold_in_planes);
-        findings.fault(|| {
+        findings.report(|| {
             format!(
                 "node {node} marks {} seats as sold, but its orders contain {seats}",
                 replica.sold_in_planes
             )
         });
     }
-    for told in told {
-        match live.get(&told.order) {
-            Some(held) if sorted(&held.seats) == sorted(&told.seats) => {}
+    for order in confirmed {
+        match live.get(&order.order) {
+            Some(stored) if sorted(&stored.seats) == sorted(&order.seats) => {}
             Some(_) => {
                 findings.lost_orders += 1;
-                findings.fault(|| {
+                findings.report(|| {
                     format!(
                         "order {} has different seats on node {node}",
-                        text(&told.order)
+                        format_id(&order.order)
                     )
                 });
             }
             None => {
                 findings.lost_orders += 1;
-                findings.fault(|| format!("order {} is not on node {node}", text(&told.order)));
+                findings
+                    .report(|| format!("order {} is not on node {node}", format_id(&order.order)));
             }
         }
     }
     findings.seats_sold = findings.seats_sold.max(seats);
-    let untold = (live.len() as u64).saturating_sub(told.len() as u64);
-    findings.untold_orders = findings.untold_orders.max(untold);
+    let unconfirmed = (live.len() as u64).saturating_sub(confirmed.len() as u64);
+    findings.untold_orders = findings.untold_orders.max(unconfirmed);
 }
 
-/// Buyers who have more tickets than their pass was good for, on the replica with the most of them.
+/// Counts the buyers who have more tickets than a pass allows. Returns the maximum over all replicas.
 pub fn passes_spent_twice(replicas: &[Replica], pass_tickets: u16) -> u64 {
-    let over = |replica: &Replica| {
+    let over_limit = |replica: &Replica| {
         let mut tickets: HashMap<&Id, u64> = HashMap::new();
         for order in replica.orders.iter().filter(|order| !order.cancelled) {
             let places = order.seats.iter().map(|run| u64::from(run.count));
             *tickets.entry(&order.buyer).or_insert(0) += places.sum::<u64>();
         }
-        let over = tickets.values();
-        over.filter(|tickets| **tickets > u64::from(pass_tickets))
-            .count() as u64
+        let limit = u64::from(pass_tickets);
+        tickets.values().filter(|count| **count > limit).count() as u64
     };
-    replicas.iter().map(over).max().unwrap_or(0)
+    replicas.iter().map(over_limit).max().unwrap_or(0)
 }
 
-/// Counts places that stand in two orders, and standing places beyond the capacity. All places.
+/// Reports seats that are in two orders, and oversold standing sections. Returns the total number of places.
 fn check_places<'a>(
-    whose: &str,
+    location: &str,
     orders: impl Iterator<Item = (&'a Id, &'a [Run])>,
     standing: &BTreeMap<u16, u32>,
     findings: &mut Findings,
@@ -167,12 +158,12 @@ fn check_places<'a>(
                     continue;
                 };
                 findings.oversold += 1;
-                findings.fault(|| {
+                findings.report(|| {
                     format!(
-                        "seat {seat} of section {} is in the orders {} and {} {whose}",
+                        "seat {seat} of section {} is in the orders {} and {} {location}",
                         run.section,
-                        text(before),
-                        text(order)
+                        format_id(before),
+                        format_id(order)
                     )
                 });
             }
@@ -182,10 +173,10 @@ fn check_places<'a>(
         let capacity = u64::from(standing[&section]);
         if sold > capacity {
             findings.oversold += sold - capacity;
-            findings.fault(|| {
+            findings.report(|| {
                 format!(
                     "section {section} has a capacity of {capacity}, but {sold} tickets are in \
-                     orders {whose}"
+                     orders {location}"
                 )
             });
         }
@@ -193,7 +184,7 @@ fn check_places<'a>(
     places
 }
 
-fn agree(replicas: &[Replica], findings: &mut Findings) {
+fn check_agreement(replicas: &[Replica], findings: &mut Findings) {
     let Some(first) = replicas.first() else {
         return;
     };
@@ -205,7 +196,7 @@ fn agree(replicas: &[Replica], findings: &mut Findings) {
             == (first.applied_index, first.digest, first.revision);
         if !same {
             findings.replicas_agree = false;
-            findings.fault(|| {
+            findings.report(|| {
                 format!(
                     "node {} is at index {} with digest {:016x}, but node {} is at {} with \
                      {:016x}",
@@ -234,7 +225,7 @@ fn sorted(runs: &[Run]) -> Vec<Seat> {
     seats
 }
 
-fn text(id: &Id) -> String {
+fn format_id(id: &Id) -> String {
     uuid::Uuid::from_bytes(*id).to_string()
 }
 

@@ -1,4 +1,4 @@
-//! `--backup`: the nodes back the night up, and stay until all of it is there.
+//! `--backup`: backs up the demo's sale, and keeps the nodes running until the backup is complete.
 
 use std::time::Duration;
 
@@ -11,41 +11,41 @@ use super::Args;
 use crate::load::connect::MachineClock;
 use crate::local::{Settings, api};
 
-const PATIENCE: Duration = Duration::from_secs(100);
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_secs(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub fn configure(args: &Args, settings: &mut Settings) -> anyhow::Result<()> {
-    let Some(folder) = &args.backup else {
+    let Some(dir) = &args.backup else {
         return Ok(());
     };
-    let shown = folder.display();
-    std::fs::create_dir_all(folder).with_context(|| format!("--backup: cannot create {shown}"))?;
-    let is_empty = folder.read_dir()?.next().is_none();
+    let path = dir.display();
+    std::fs::create_dir_all(dir).with_context(|| format!("--backup: cannot create {path}"))?;
+    let is_empty = dir.read_dir()?.next().is_none();
     ensure!(
         is_empty,
-        "--backup: the directory {shown} is not empty. Choose a new or empty directory."
+        "--backup: the directory {path} is not empty. Choose a new or empty directory."
     );
-    settings.base.backup.to = folder.canonicalize()?.display().to_string();
+    settings.base.backup.to = dir.canonicalize()?.display().to_string();
     Ok(())
 }
 
-/// Waits until the backup covers this moment, and suggests a replay with these flags.
+/// Waits until the backup covers the current time, and suggests a replay with `flags`.
 pub async fn catch_up(args: &Args, flags: &str) -> anyhow::Result<()> {
-    let Some(folder) = &args.backup else {
+    let Some(dir) = &args.backup else {
         return Ok(());
     };
     eprintln!("  Waiting for the backup ...");
-    let (over_ms, until) = (MachineClock.now_ms(), Instant::now() + PATIENCE);
+    let (end_ms, deadline) = (MachineClock.now_ms(), Instant::now() + TIMEOUT);
     loop {
-        let from = folder.display().to_string();
-        match api::off(move || Ok(Backup::open(&from)?.covered_until_ms())).await {
-            Ok(covered_ms) if covered_ms >= Some(over_ms) => break,
-            _ if Instant::now() < until => sleep(LOOK_EVERY).await,
+        let from = dir.display().to_string();
+        match api::unblock(move || Ok(Backup::open(&from)?.covered_until_ms())).await {
+            Ok(covered_ms) if covered_ms >= Some(end_ms) => break,
+            _ if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
             Ok(_) => bail!("timed out waiting for the backup to catch up"),
             Err(error) => return Err(error),
         }
     }
-    let folder = folder.display();
-    eprintln!("    To replay this sale: onsale replay --from {folder} {flags}");
+    let dir = dir.display();
+    eprintln!("    To replay this sale: onsale replay --from {dir} {flags}");
     Ok(())
 }

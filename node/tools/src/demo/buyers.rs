@@ -1,58 +1,57 @@
-//! The crowd: parties that were let in, each at a desk of its own, through its partner's client. It
-//! looks at the map, asks for seats, thinks, pays or goes; towards the end it buys whatever single
-//! places are left.
+//! Simulates the buyers that the waiting room has admitted. Each looks at the seat map, places a hold through its
+//! partner's client, pauses, and then pays or leaves. Near the end, buyers take any single seats that are left over.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use proto::channel::v1::{Payment, PaymentState, RejectionReason as Reason, Trip};
+use rand::RngExt as _;
 use rand::rngs::StdRng;
-use rand::{RngExt as _, SeedableRng as _};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio::time::error::Elapsed;
 
-use super::house::{House, Leftover, View};
 use super::kinds::Kinds;
+use super::layout::{Layout, Leftover, View};
 use super::ledger::{ConfirmedOrder, Ledger};
-use super::party::{End, Offer, Party, Wish};
+use super::party::{End, Offer, Party, Preference};
 use super::queue::PASS_TICKETS;
 use crate::load::call::Id;
 use crate::load::keys::Keys;
 use crate::load::{Answer, Call, Client, GaveUp, Line, Payments, Rejected, Run, Trips};
 use crate::local::{api, provider};
 
-/// A buyer tries that long before giving up on an answer; no cluster is away for so long.
+/// How long a buyer waits for a response. It is far longer than any failover.
 const CALL_LIMIT: Duration = Duration::from_secs(90);
-/// Below this share of free places parties stop and what is left is sold one by one.
+/// When less than this share of places is available, the rest is sold seat by seat instead of to parties.
 const LEFTOVERS_BELOW_PERCENT: u64 = 2;
-/// Of those who are let in, who never come.
+/// The share of admitted visitors who never use their pass.
 const NO_SHOWS_PER_MILLE: u32 = 100;
-/// A buyer looks so often whether the money has arrived.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// How often a buyer checks the status of a payment.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// What all desks share.
+/// State that all buyers share.
 pub struct Sale {
     pub event: u64,
-    pub house: House,
+    pub layout: Layout,
     pub offer: Offer,
-    /// `None`: the house has single places only.
+    /// The special ticket kinds of an example event, or `None` if only single places are sold.
     pub kinds: Option<Arc<Kinds>>,
     pub ledger: Ledger,
-    /// Refreshed some times a second.
+    /// Seat availability, which is refreshed several times a second.
     pub view: watch::Receiver<Arc<View>>,
     /// Places for sale.
     pub for_sale: u64,
-    /// Sales beyond this wait until what is planned for then has happened.
-    pub gate: AtomicU64,
+    /// Buyers pause once this many seats are sold, until the next planned node kill has happened.
+    pub pause_at: AtomicU64,
     pub over: AtomicBool,
-    /// Single places left over when the last parties had been served.
+    /// The number of isolated seats at the time when only leftovers remained.
     pub orphans: AtomicU64,
-    pub leftovers: AtomicBool,
+    pub only_leftovers: AtomicBool,
 }
 
-pub struct Desk {
+pub struct Buyer {
     pub sale: Arc<Sale>,
     pub client: Client,
     pub payments: Arc<Payments>,
@@ -61,111 +60,99 @@ pub struct Desk {
     pub pass: String,
     pub keys: Keys,
     pub rng: StdRng,
-    /// How long people think: 1 is about a second.
-    pub patience: f64,
+    /// Scales the buyer's pauses. At 1, a pause is about a second.
+    pub think_time: f64,
 }
 
-impl Desk {
-    pub fn new(
-        sale: Arc<Sale>,
-        (client, payments, trips): (Client, Arc<Payments>, Arc<Trips>),
-        (visitor, pass): (Id, String),
-        wall: &Arc<dyn cluster::components::WallClock>,
-        seed: u64,
-        patience: f64,
-    ) -> Desk {
-        Desk {
-            sale,
-            client,
-            payments,
-            trips,
-            visitor,
-            pass,
-            keys: Keys::new(seed, wall),
-            rng: StdRng::seed_from_u64(seed),
-            patience,
-        }
-    }
-
-    /// Serves one party, if it comes at all.
+impl Buyer {
+    /// Simulates the buyer's visit.
     pub async fn run(mut self) {
         if self.rng.random_range(0..1000) < NO_SHOWS_PER_MILLE {
-            self.sale.ledger.book().no_shows += 1;
+            self.sale.ledger.stats().no_shows += 1;
             return;
         }
         self.think(0.0, 1.0).await;
-        self.wait_at_the_gate().await;
+        self.wait_while_paused().await;
         if self.sale.is_down_to_leftovers() {
             for _ in 0..PASS_TICKETS {
-                if self.sale.over.load(Ordering::Relaxed) || !self.sell_a_leftover().await {
+                if self.sale.over.load(Ordering::Relaxed) || !self.buy_leftover().await {
                     return;
                 }
             }
         } else {
-            let party = Party::of(&self.sale.offer, &self.visitor);
-            self.serve(&party).await;
+            let party = Party::for_visitor(&self.sale.offer, &self.visitor);
+            self.buy_for(&party).await;
         }
     }
 
-    async fn think(&mut self, least: f64, most: f64) {
-        let seconds = self.rng.random_range(least..most) * self.patience;
+    async fn think(&mut self, min: f64, max: f64) {
+        let seconds = self.rng.random_range(min..max) * self.think_time;
         tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
     }
 
-    async fn wait_at_the_gate(&self) {
-        while self.sale.seats_sold() >= self.sale.gate.load(Ordering::Relaxed)
+    async fn wait_while_paused(&self) {
+        while self.sale.seats_sold() >= self.sale.pause_at.load(Ordering::Relaxed)
             && !self.sale.over.load(Ordering::Relaxed)
         {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
 
-    async fn serve(&mut self, party: &Party) {
-        self.sale.ledger.book().parties += 1;
+    async fn buy_for(&mut self, party: &Party) {
+        self.sale.ledger.stats().parties += 1;
         let Some((hold, seats)) = self.find_seats(party).await else {
-            self.sale.ledger.book().went_home += 1;
+            self.sale.ledger.stats().went_home += 1;
             return;
         };
-        let best = matches!(party.wish, Wish::Best | Wish::Category(_));
-        if best && self.sale.kinds.is_none() && party.size > 1 && !self.sale.house.together(&seats)
+        let best = matches!(party.preference, Preference::Best | Preference::Category(_));
+        if best
+            && self.sale.kinds.is_none()
+            && party.size > 1
+            && !self.sale.layout.are_adjacent(&seats)
         {
-            self.sale.ledger.book().split_groups += 1;
+            self.sale.ledger.stats().split_groups += 1;
         }
         self.think(0.4, 1.4).await;
         match party.end {
             End::Pays => {
                 self.pay(hold, seats, party.presses_twice).await;
             }
-            End::Vanishes => self.sale.ledger.book().expired += 1,
+            End::Abandons => self.sale.ledger.stats().expired += 1,
             End::Releases => {
                 let answer = self.call(Call::ReleaseHold { hold }).await;
                 if let Ok(Answer::Done { .. }) = answer {
-                    let mut book = self.sale.ledger.book();
-                    book.released += 1;
-                    book.acknowledged(Instant::now());
+                    let mut stats = self.sale.ledger.stats();
+                    stats.released += 1;
+                    stats.acknowledged(Instant::now());
                 }
             }
         }
     }
 
-    /// A hold for the party, with what it is ready to give up, in sequence.
+    /// Places a hold for the party, and relaxes its preferences after each rejection.
     async fn find_seats(&mut self, party: &Party) -> Option<(Id, Vec<Run>)> {
         if let Some(kinds) = self.sale.kinds.clone() {
             return self.find_tickets(&kinds, party).await;
         }
-        let mut wish = party.wish;
+        let mut preference = party.preference;
         let mut split = false;
         for _ in 0..8 {
-            let line = self.line(wish, party.size, split)?;
-            let why = match self.hold((vec![line], None)).await? {
+            let line = self.line(preference, party.size, split)?;
+            let rejection = match self.hold(vec![line], None).await? {
                 Ok(held) => return Some(held),
-                Err(why) => why,
+                Err(rejection) => rejection,
             };
-            match (reason(why), wish) {
-                // Somebody was quicker: look again.
-                (Reason::SeatTaken, Wish::Chosen) => {}
-                (_, Wish::Chosen | Wish::Category(_) | Wish::Standing(_) | Wish::Accessible) => {
-                    wish = Wish::Best;
+            match (reason(rejection), preference) {
+                // Another buyer was faster, so pick again.
+                (Reason::SeatTaken, Preference::Chosen) => {}
+                (
+                    _,
+                    Preference::Chosen
+                    | Preference::Category(_)
+                    | Preference::Standing(_)
+                    | Preference::Accessible,
+                ) => {
+                    preference = Preference::Best;
                 }
                 (Reason::NotEnoughAdjacent, _) if party.would_split && !split => split = true,
                 _ => return None,
@@ -174,26 +161,26 @@ impl Desk {
         None
     }
 
-    /// In an example a party tries a few wishes, and then takes a place that is left.
+    /// Tries a few of an example event's ticket kinds, and then falls back to any available place.
     async fn find_tickets(&mut self, kinds: &Kinds, party: &Party) -> Option<(Id, Vec<Run>)> {
         for _ in 0..4 {
-            let wish = kinds.wish(party.size, party.would_split, &mut self.rng);
-            if let Ok(held) = self.hold(wish).await? {
+            let (lines, trip) = kinds.request(party.size, party.would_split, &mut self.rng);
+            if let Ok(held) = self.hold(lines, trip).await? {
                 return Some(held);
             }
         }
         let view = Arc::clone(&self.sale.view.borrow());
-        let line = match self.sale.house.leftover(&view, &mut self.rng)? {
+        let line = match self.sale.layout.leftover(&view, &mut self.rng)? {
             Leftover::Standing { section, free } => Line::General {
                 section,
                 quantity: free.min(party.size.into()) as u16,
             },
             Leftover::Seat { section, seat, .. } => Line::Seats(kinds.with_seat(section, seat)),
         };
-        self.hold((vec![line], None)).await?.ok()
+        self.hold(vec![line], None).await?.ok()
     }
 
-    fn line(&mut self, wish: Wish, size: u16, split: bool) -> Option<Line> {
+    fn line(&mut self, preference: Preference, size: u16, split: bool) -> Option<Line> {
         let best = |category: Option<u16>, accessible: bool| Line::Best {
             quantity: size,
             category,
@@ -202,32 +189,28 @@ impl Desk {
             split,
             sections: Vec::new(),
         };
-        Some(match wish {
-            Wish::Best => best(None, false),
-            Wish::Category(category) => best(Some(category), false),
-            Wish::Accessible => best(None, true),
-            Wish::Standing(section) => Line::General {
+        Some(match preference {
+            Preference::Best => best(None, false),
+            Preference::Category(category) => best(Some(category), false),
+            Preference::Accessible => best(None, true),
+            Preference::Standing(section) => Line::General {
                 section,
                 quantity: size,
             },
-            Wish::Chosen => {
+            Preference::Chosen => {
                 let view = Arc::clone(&self.sale.view.borrow());
-                let found = self.sale.house.pick(&view, size.into(), &mut self.rng);
-                match found {
-                    Some(seats) => Line::Seats(seats),
-                    None => best(None, false),
-                }
+                let seats = self.sale.layout.pick(&view, size.into(), &mut self.rng);
+                seats.map_or_else(|| best(None, false), Line::Seats)
             }
         })
     }
 
-    /// One place that the map shows as free, bought at once; whether there may be another for the
-    /// same visitor.
-    async fn sell_a_leftover(&mut self) -> bool {
+    /// Tries to buy a leftover place without pausing. Returns whether the pass is still usable.
+    async fn buy_leftover(&mut self) -> bool {
         let view = Arc::clone(&self.sale.view.borrow());
-        let leftover = self.sale.house.leftover(&view, &mut self.rng);
+        let leftover = self.sale.layout.leftover(&view, &mut self.rng);
         let Some(leftover) = leftover else {
-            // Only holds are in the way: they are paid or run out.
+            // All remaining places are held. Wait for the holds to be paid or to expire.
             tokio::time::sleep(Duration::from_millis(100)).await;
             return true;
         };
@@ -236,8 +219,8 @@ impl Desk {
                 section,
                 quantity: free.min(2) as u16,
             },
-            // A buyer in a wheelchair asks for such a place; should only the companion's seat of
-            // a pair be left, it is chosen like any other.
+            // Wheelchair spaces must be requested as such. A lone companion seat must be picked like any other seat, so
+            // both ways are tried at random.
             Leftover::Seat {
                 accessible: true, ..
             } if self.rng.random() => Line::Best {
@@ -253,17 +236,19 @@ impl Desk {
                 None => vec![(section, seat)],
             }),
         };
-        match self.hold((vec![line], None)).await {
+        match self.hold(vec![line], None).await {
             Some(Ok((hold, seats))) => {
                 if self.pay(hold, seats, false).await {
-                    self.sale.ledger.book().latecomers += 1;
+                    self.sale.ledger.stats().latecomers += 1;
                 }
                 true
             }
-            Some(Err(why)) if matches!(reason(why), Reason::PassSpent | Reason::PassExpired) => {
+            Some(Err(rejection))
+                if matches!(reason(rejection), Reason::PassSpent | Reason::PassExpired) =>
+            {
                 false
             }
-            // Somebody was quicker: the map is refreshed in a moment.
+            // Another buyer was faster. Wait for the seat map to be refreshed.
             _ => {
                 self.think(0.2, 1.5).await;
                 true
@@ -271,18 +256,19 @@ impl Desk {
         }
     }
 
-    /// Places a hold; `None` when there was no answer.
+    /// Places a hold. Returns `None` if there was no response.
     async fn hold(
         &mut self,
-        (lines, trip): (Vec<Line>, Option<Trip>),
+        lines: Vec<Line>,
+        trip: Option<Trip>,
     ) -> Option<Result<(Id, Vec<Run>), Rejected>> {
         let (hold, buyer) = (self.key(), self.visitor);
-        let began = Instant::now();
+        let start = Instant::now();
         let answer = match trip {
             Some(trip) => {
-                let ask =
+                let call =
                     (self.trips).hold(self.sale.event, (&hold, &buyer, &self.pass), (&lines, trip));
-                Ok(self.given_up(tokio::time::timeout(CALL_LIMIT, ask).await)?)
+                Ok(self.ok_or_record(tokio::time::timeout(CALL_LIMIT, call).await)?)
             }
             None => {
                 let place = Call::PlaceHold {
@@ -298,84 +284,89 @@ impl Desk {
         match answer {
             Ok(Answer::Done { seats, .. }) => {
                 let now = Instant::now();
-                let mut book = self.sale.ledger.book();
-                book.held(now.duration_since(began), now);
+                let mut stats = self.sale.ledger.stats();
+                stats.held(now.duration_since(start), now);
                 Some(Ok((hold, seats)))
             }
-            Ok(Answer::Rejected { why, .. }) => {
-                self.sale.ledger.book().refused(why.reason);
-                Some(Err(why))
+            Ok(Answer::Rejected { why: rejection, .. }) => {
+                self.sale.ledger.stats().refused(rejection.reason);
+                Some(Err(rejection))
             }
             Err(_) => None,
         }
     }
 
-    /// Pays for a hold on the provider's page, and says whether the seats were bought; who presses twice must be sent to the
-    /// same page twice.
+    /// Pays for a hold on the provider's page, and returns whether the seats were bought. With `twice`, the payment is
+    /// started twice, which must lead to the same page.
     async fn pay(&mut self, hold: Id, seats: Vec<Run>, twice: bool) -> bool {
         let (order, key) = (self.key(), self.key());
-        let Some(begun) = self.start(&key, &hold, &order).await else {
+        let Some(first) = self.start_payment(&key, &hold, &order).await else {
             return false;
         };
-        if twice && let Some(again) = self.start(&key, &hold, &order).await {
-            let mut book = self.sale.ledger.book();
-            book.pressed_twice += 1;
-            book.told_differently += u64::from(!is_same_page(&begun, &again));
+        if twice && let Some(second) = self.start_payment(&key, &hold, &order).await {
+            let mut stats = self.sale.ledger.stats();
+            stats.pressed_twice += 1;
+            stats.told_differently += u64::from(!is_same_page(&first, &second));
         }
-        let page = match begun {
+        let page = match first {
             Ok(payment) => payment.url,
-            Err(why) => {
-                let mut book = self.sale.ledger.book();
-                book.refused(why.reason);
-                book.expired += u64::from(reason(why) == Reason::HoldExpired);
+            Err(rejection) => {
+                let mut stats = self.sale.ledger.stats();
+                stats.refused(rejection.reason);
+                stats.expired += u64::from(reason(rejection) == Reason::HoldExpired);
                 return false;
             }
         };
-        if let Err(error) = api::off(move || provider::press(&page)).await {
-            self.sale.ledger.book().last_trouble = Some(error.to_string());
+        if let Err(error) = api::unblock(move || provider::press(&page)).await {
+            self.sale.ledger.stats().last_trouble = Some(error.to_string());
         }
-        self.await_money(order, seats).await
+        self.await_payment(order, seats).await
     }
 
-    async fn start(&self, key: &Id, hold: &Id, order: &Id) -> Option<Result<Payment, Rejected>> {
+    async fn start_payment(
+        &self,
+        key: &Id,
+        hold: &Id,
+        order: &Id,
+    ) -> Option<Result<Payment, Rejected>> {
         let start = self.payments.start(self.sale.event, key, (hold, order));
-        self.given_up(tokio::time::timeout(CALL_LIMIT, start).await)
+        self.ok_or_record(tokio::time::timeout(CALL_LIMIT, start).await)
     }
 
-    /// Looks until the order is paid, or its money is on the way back.
-    async fn await_money(&self, order: Id, seats: Vec<Run>) -> bool {
-        let until = Instant::now() + CALL_LIMIT;
-        while Instant::now() < until {
-            let look = self.payments.stands(self.sale.event, &order);
-            let Some(Ok(payment)) = self.given_up(tokio::time::timeout(CALL_LIMIT, look).await)
+    /// Polls until the order is paid or its payment is being refunded. Returns whether it is paid.
+    async fn await_payment(&self, order: Id, seats: Vec<Run>) -> bool {
+        let deadline = Instant::now() + CALL_LIMIT;
+        while Instant::now() < deadline {
+            let poll = self.payments.stands(self.sale.event, &order);
+            let Some(Ok(payment)) = self.ok_or_record(tokio::time::timeout(CALL_LIMIT, poll).await)
             else {
                 return false;
             };
             if payment.state() == PaymentState::Paid {
-                let told = ConfirmedOrder { order, seats };
-                self.sale.ledger.book().sold(told, Instant::now());
+                let confirmed = ConfirmedOrder { order, seats };
+                self.sale.ledger.stats().sold(confirmed, Instant::now());
                 return true;
             }
             if payment.refund_due + payment.refunded + payment.unmatched > 0 {
-                self.sale.ledger.book().expired += 1;
+                self.sale.ledger.stats().expired += 1;
                 return false;
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-        self.sale.ledger.book().given_up += 1;
+        self.sale.ledger.stats().given_up += 1;
         false
     }
 
-    /// Notes a call that had no answer.
-    fn given_up<T>(&self, told: Result<Result<T, GaveUp>, Elapsed>) -> Option<T> {
-        let trouble = match told {
-            Ok(Ok(told)) => return Some(told),
+    /// Returns a call's response, or records that the call failed.
+    fn ok_or_record<T>(&self, result: Result<Result<T, GaveUp>, Elapsed>) -> Option<T> {
+        let message = match result {
+            Ok(Ok(response)) => return Some(response),
             Ok(Err(error)) => error.to_string(),
             Err(elapsed) => elapsed.to_string(),
         };
-        let mut book = self.sale.ledger.book();
-        book.given_up += 1;
-        book.last_trouble = Some(trouble);
+        let mut stats = self.sale.ledger.stats();
+        stats.given_up += 1;
+        stats.last_trouble = Some(message);
         None
     }
 
@@ -386,18 +377,14 @@ impl Desk {
 
     async fn call(&mut self, call: Call) -> Result<Answer, GaveUp> {
         let key = self.key();
-        self.call_under(key, call).await
-    }
-
-    async fn call_under(&mut self, key: Id, call: Call) -> Result<Answer, GaveUp> {
         let answer = self
             .client
             .call(self.sale.event, key, call, CALL_LIMIT)
             .await;
         if let Err(error) = &answer {
-            let mut book = self.sale.ledger.book();
-            book.given_up += 1;
-            book.last_trouble = Some(error.to_string());
+            let mut stats = self.sale.ledger.stats();
+            stats.given_up += 1;
+            stats.last_trouble = Some(error.to_string());
         }
         answer
     }
@@ -405,35 +392,35 @@ impl Desk {
 
 impl Sale {
     pub fn seats_sold(&self) -> u64 {
-        self.ledger.book().seats_sold
+        self.ledger.stats().seats_sold
     }
 
-    /// From the first moment on that hardly anything is free; counts the orphans then.
+    /// Returns whether the sale has ever run low on places. When that first happens, counts the isolated seats.
     fn is_down_to_leftovers(&self) -> bool {
-        if self.leftovers.load(Ordering::Relaxed) {
+        if self.only_leftovers.load(Ordering::Relaxed) {
             return true;
         }
         let view = Arc::clone(&self.view.borrow());
-        let mark = (self.for_sale * LEFTOVERS_BELOW_PERCENT / 100).max(8);
-        // Holds may still come back to the parties.
-        if view.free > mark || view.sold + view.free + view.held < self.for_sale {
+        let threshold = (self.for_sale * LEFTOVERS_BELOW_PERCENT / 100).max(8);
+        // Held places may still become available to parties.
+        if view.free > threshold || view.sold + view.free + view.held < self.for_sale {
             return false;
         }
-        if !self.leftovers.swap(true, Ordering::Relaxed) {
+        if !self.only_leftovers.swap(true, Ordering::Relaxed) {
             self.orphans
-                .store(self.house.orphans(&view), Ordering::Relaxed);
+                .store(self.layout.orphans(&view), Ordering::Relaxed);
         }
         true
     }
 }
 
-fn reason(why: Rejected) -> Reason {
-    Reason::try_from(i32::from(why.reason)).unwrap_or_default()
+fn reason(rejection: Rejected) -> Reason {
+    Reason::try_from(i32::from(rejection.reason)).unwrap_or_default()
 }
 
 /// Whether two answers send a buyer to the same page.
-fn is_same_page(one: &Result<Payment, Rejected>, other: &Result<Payment, Rejected>) -> bool {
-    match (one, other) {
+fn is_same_page(first: &Result<Payment, Rejected>, second: &Result<Payment, Rejected>) -> bool {
+    match (first, second) {
         (Ok(a), Ok(b)) => a.order_id == b.order_id && a.amount == b.amount && a.url == b.url,
         (Err(a), Err(b)) => a.reason == b.reason,
         _ => false,

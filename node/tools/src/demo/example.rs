@@ -1,4 +1,4 @@
-//! The examples of `config/` as the demo sells them: their files, with dates that suit an evening of half a minute.
+//! The example events from `config/`, with their dates adjusted to a demo that lasts half a minute.
 
 use std::time::Duration;
 
@@ -6,9 +6,9 @@ use anyhow::Context as _;
 use toml::{Table, Value};
 
 use super::money;
-use crate::local::api::moment_in;
+use crate::local::api::time_in;
 
-/// The last batch begins so long after the doors have opened.
+/// The time from the opening of the sale to the release of the last ticket batch.
 const LAST_BATCH_AFTER: Duration = Duration::from_secs(3);
 
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub enum Example {
     Season,
 }
 
-/// An example's sketch, price list and policy.
+/// An example's seating plan (as a TOML sketch), price list and policy.
 #[derive(Clone, Debug)]
 pub struct Files {
     pub sketch: String,
@@ -42,7 +42,7 @@ macro_rules! files {
 }
 
 impl Files {
-    pub fn of(example: Example) -> anyhow::Result<Files> {
+    pub fn load(example: Example) -> anyhow::Result<Files> {
         let texts = match example {
             Example::Festival => files!("festival"),
             Example::Museum => files!("museum"),
@@ -60,23 +60,20 @@ impl Files {
         })
     }
 
-    /// Returns the policy for tonight: all batches but the last have begun, gates are open now, and tickets come back at
-    /// any time.
-    pub fn tonight(&self, doors_open_in: Duration) -> String {
+    /// Returns the policy for the demo: all batches but the last are on sale, the gates are open, and tickets can be
+    /// returned at any time.
+    pub fn demo_policy(&self, opens_in: Duration) -> String {
         let mut policy = self.policy.clone();
         policy.remove("returns");
         let batches = rows(&mut policy, "batch").collect::<Vec<_>>();
         for (from_end, batch) in batches.into_iter().rev().enumerate() {
             batch.remove("from");
             if from_end == 0 {
-                batch.insert(
-                    "from".into(),
-                    moment_in(doors_open_in + LAST_BATCH_AFTER).into(),
-                );
+                batch.insert("from".into(), time_in(opens_in + LAST_BATCH_AFTER).into());
             }
         }
-        for way in rows(&mut policy, "entry") {
-            way.retain(|key, _| !matches!(key, "from" | "until" | "doors"));
+        for rule in rows(&mut policy, "entry") {
+            rule.retain(|key, _| !matches!(key, "from" | "until" | "doors"));
         }
         if let Some(slots) = policy.get_mut("slots").and_then(Value::as_table_mut) {
             slots.insert("early".into(), "800 days".into());

@@ -1,5 +1,5 @@
-//! Which node is killed when, and when it comes back. One node is down at a time, and the next
-//! kill waits until the last one has caught up.
+//! Kills and restarts nodes during the demo. Only one node is down at a time: the next kill waits until the previous
+//! node has caught up.
 
 use std::time::Duration;
 
@@ -13,10 +13,10 @@ use super::screen::Screen;
 use crate::local::Local;
 use crate::local::api::{self, Api};
 
-/// What is planned.
+/// Selects the nodes to kill.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Plan {
-    /// The leader, when half is sold.
+    /// The leader, when half of the seats are sold.
     LeaderHalfway,
     /// Random nodes, spread over the sale.
     Random(u32),
@@ -30,13 +30,13 @@ impl Plan {
         }
     }
 
-    /// Places sold when the `index`-th kill is due.
+    /// Returns the number of places sold at which kill `index` is due.
     fn due_at(self, index: u32, for_sale: u64) -> u64 {
         for_sale * u64::from(index + 1) / u64::from(self.count() + 1)
     }
 
-    /// Sales beyond this wait for the `index`-th kill to be over.
-    fn gate(self, index: u32, for_sale: u64) -> u64 {
+    /// Returns the number of places sold at which buyers pause until kill `index` is over.
+    fn pause_at(self, index: u32, for_sale: u64) -> u64 {
         if index >= self.count() {
             return u64::MAX;
         }
@@ -47,32 +47,34 @@ impl Plan {
 
 pub struct Kills {
     plan: Plan,
+    for_sale: u64,
     done: u32,
     state: State,
-    /// The longest silence after each kill.
-    silences: Vec<Duration>,
+    /// The longest pause in sales after each kill.
+    pauses: Vec<Duration>,
     rng: StdRng,
-    /// Of the audit trails, taken just before the first kill.
+    /// A checkpoint of the audit logs, taken just before the first kill.
     pub checkpoint: Option<Signed>,
 }
 
 enum State {
     Waiting,
     Down { node: usize, until: Instant },
-    Rising { node: usize, until: Instant },
+    Restarting { node: usize, until: Instant },
 }
 
-/// The leader stays away so long that one sees the others sell on.
-const LEADER_AWAY: Duration = Duration::from_millis(4000);
+/// Long enough to show that the other nodes keep selling.
+const LEADER_DOWNTIME: Duration = Duration::from_millis(4000);
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
 impl Kills {
-    pub fn new(plan: Plan, rng: StdRng) -> Kills {
+    pub fn new(plan: Plan, for_sale: u64, rng: StdRng) -> Kills {
         Kills {
             plan,
+            for_sale,
             done: 0,
             state: State::Waiting,
-            silences: Vec::new(),
+            pauses: Vec::new(),
             rng,
             checkpoint: None,
         }
@@ -82,44 +84,44 @@ impl Kills {
         self.done
     }
 
-    /// Sales beyond this wait.
-    pub fn gate(&self, for_sale: u64) -> u64 {
+    /// Returns the number of places sold at which buyers must currently pause.
+    pub fn pause_threshold(&self) -> u64 {
         match self.state {
-            State::Waiting => self.plan.gate(self.done, for_sale),
-            // The node that is down counts as not yet done.
-            State::Down { .. } | State::Rising { .. } => {
-                self.plan.gate(self.done.saturating_sub(1), for_sale)
-            }
+            State::Waiting => self.plan.pause_at(self.done, self.for_sale),
+            // A kill is not over until its node has recovered.
+            State::Down { .. } | State::Restarting { .. } => self
+                .plan
+                .pause_at(self.done.saturating_sub(1), self.for_sale),
         }
     }
 
-    /// Every node is up and nothing more is planned.
+    /// Returns whether all kills are done and every node is up.
     pub fn is_over(&self) -> bool {
         matches!(self.state, State::Waiting) && self.done == self.plan.count()
     }
 
-    pub fn longest_silence(&self) -> Duration {
-        self.silences.iter().max().copied().unwrap_or_default()
+    pub fn longest_pause(&self) -> Duration {
+        self.pauses.iter().max().copied().unwrap_or_default()
     }
 
-    /// Does what is due. Called some times a second, on the thread that owns the nodes.
+    /// Advances the state machine. It is called several times a second, on the thread that owns the nodes.
     pub async fn step(
         &mut self,
         local: &mut Local,
         api: &Api,
         event: u64,
-        (sold, for_sale): (u64, u64),
+        sold: u64,
         ledger: &Ledger,
         screen: &Screen,
     ) -> anyhow::Result<()> {
         let now = Instant::now();
         match self.state {
             State::Waiting => {
-                let due =
-                    self.done < self.plan.count() && sold >= self.plan.due_at(self.done, for_sale);
+                let due = self.done < self.plan.count()
+                    && sold >= self.plan.due_at(self.done, self.for_sale);
                 if due && self.checkpoint.is_none() {
                     let api = api.clone();
-                    self.checkpoint = Some(api::off(move || api.checkpoint()).await?);
+                    self.checkpoint = Some(api::unblock(move || api.checkpoint()).await?);
                 }
                 if due {
                     self.kill(local, api, event, ledger, screen).await?;
@@ -127,14 +129,15 @@ impl Kills {
             }
             State::Down { node, until } if now >= until => {
                 local.restart(node)?;
-                self.state = State::Rising {
+                self.state = State::Restarting {
                     node,
                     until: now + READY_WITHIN,
                 };
             }
             State::Down { .. } => {}
-            State::Rising { node, until } => {
-                self.rising(local, node, until, ledger, screen).await?
+            State::Restarting { node, until } => {
+                self.check_recovery(local, node, until, ledger, screen)
+                    .await?
             }
         }
         Ok(())
@@ -148,40 +151,40 @@ impl Kills {
         ledger: &Ledger,
         screen: &Screen,
     ) -> anyhow::Result<()> {
-        let asked = api.clone();
-        let leader = api::off(move || asked.event_now(event)).await?.leader;
+        let api = api.clone();
+        let leader = api::unblock(move || api.event_now(event)).await?.leader;
         let leader = leader.and_then(|id| local.index_of(id));
         let node = match self.plan {
             Plan::LeaderHalfway => match leader {
                 Some(leader) => leader,
-                // An election is under way: the next step asks again.
+                // An election is in progress. Try again in the next step.
                 None => return Ok(()),
             },
             Plan::Random(_) => self.rng.random_range(0..local.nodes().len()),
         };
-        let away = match self.plan {
-            Plan::LeaderHalfway => LEADER_AWAY,
+        let downtime = match self.plan {
+            Plan::LeaderHalfway => LEADER_DOWNTIME,
             Plan::Random(_) => Duration::from_millis(self.rng.random_range(300..2500)),
         };
         let now = Instant::now();
-        ledger.book().listen(now);
+        ledger.stats().listen(now);
         local.kill(node);
         let id = local.nodes()[node].id;
-        let what = if Some(node) == leader {
+        let role = if Some(node) == leader {
             " (the leader)"
         } else {
             ""
         };
-        screen.tell(&format!("Killed node {id}{what} with SIGKILL"));
+        screen.log(&format!("Killed node {id}{role} with SIGKILL"));
         self.done += 1;
         self.state = State::Down {
             node,
-            until: now + away,
+            until: now + downtime,
         };
         Ok(())
     }
 
-    async fn rising(
+    async fn check_recovery(
         &mut self,
         local: &mut Local,
         node: usize,
@@ -192,7 +195,7 @@ impl Kills {
         let address = local.nodes()[node].http_address.clone();
         let id = local.nodes()[node].id;
         local.check_alive(node)?;
-        let ready = api::off(move || Ok(api::is_ready(&address))).await?;
+        let ready = api::unblock(move || Ok(api::is_ready(&address))).await?;
         if !ready {
             if Instant::now() > until {
                 anyhow::bail!(
@@ -202,11 +205,11 @@ impl Kills {
             }
             return Ok(());
         }
-        let silence = ledger.book().silence().unwrap_or_default();
-        self.silences.push(silence);
-        screen.tell(&format!(
+        let pause = ledger.stats().silence().unwrap_or_default();
+        self.pauses.push(pause);
+        screen.log(&format!(
             "Node {id} restarted and caught up; the longest pause in sales was {} ms",
-            silence.as_millis()
+            pause.as_millis()
         ));
         self.state = State::Waiting;
         Ok(())
@@ -222,9 +225,9 @@ mod tests {
         let plan = Plan::Random(4);
         let due: Vec<u64> = (0..4).map(|index| plan.due_at(index, 1000)).collect();
         assert_eq!(due, [200, 400, 600, 800]);
-        let gates: Vec<u64> = (0..5).map(|index| plan.gate(index, 1000)).collect();
-        assert_eq!(gates, [400, 600, 800, 999, u64::MAX]);
+        let pauses: Vec<u64> = (0..5).map(|index| plan.pause_at(index, 1000)).collect();
+        assert_eq!(pauses, [400, 600, 800, 999, u64::MAX]);
         assert_eq!(Plan::LeaderHalfway.due_at(0, 1000), 500);
-        assert_eq!(Plan::Random(0).gate(0, 1000), u64::MAX);
+        assert_eq!(Plan::Random(0).pause_at(0, 1000), u64::MAX);
     }
 }

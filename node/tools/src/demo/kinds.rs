@@ -1,5 +1,6 @@
-//! The kinds of tickets of an example, read a second time from its files: what buyers wish for, and which tickets an
-//! order's places make and what they cost. The sale's own reading has no part in it.
+//! Models an example event's special ticket kinds: multi-day passes, add-ons, tables and train journeys. It generates
+//! buyers' requests, and calculates which tickets an order contains and what they cost. It parses the example's files
+//! itself, so that the audit is independent of the product's code.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +12,7 @@ use rand::seq::IndexedRandom as _;
 use serde::Deserialize;
 use toml::Value;
 
-use super::audit::{Held, Replica};
+use super::audit::{Replica, StoredOrder};
 use super::example::Files;
 use crate::load::{Line, Run};
 
@@ -19,15 +20,15 @@ use crate::load::{Line, Run};
 pub struct Kinds {
     /// The sections that each pass includes.
     passes: BTreeMap<u16, Vec<u16>>,
-    /// The sections that each addition goes with.
+    /// The sections with which each add-on can be bought.
     additions: BTreeMap<u16, Vec<u16>>,
     /// The seats at each table of a section.
     tables: BTreeMap<u16, u16>,
     /// The standing sections that are sold by themselves, with their capacities.
     standing: Vec<(u16, u32)>,
-    /// A sketch has the legs of each coach one after the other.
-    line: Route,
-    /// An adult's price with the fee, by section.
+    /// The railway line, if any. The plan has one section for each leg of each coach, with a coach's legs in order.
+    route: Route,
+    /// The adult price and the fee, by section.
     prices: Vec<(i64, i64)>,
 }
 
@@ -35,18 +36,19 @@ pub struct Kinds {
 struct Route {
     stops: Vec<String>,
     fares: Vec<i64>,
-    through: Vec<Through>,
+    through: Vec<ThroughFare>,
 }
 
 #[derive(Debug, Deserialize)]
-struct Through {
+struct ThroughFare {
     from: String,
     to: String,
     fare: i64,
 }
 
-/// So many tickets that are alike.
+/// A group of identical tickets.
 struct Tickets {
+    /// One place for each ticket, without a pass's days or a journey's later legs.
     head: Run,
     fare: i64,
 }
@@ -54,7 +56,7 @@ struct Tickets {
 fn rows<'a>(table: &'a toml::Table, key: &str) -> &'a [Value] {
     match table.get(key) {
         Some(Value::Array(rows)) => rows,
-        one => one.map_or(&[], std::slice::from_ref),
+        value => value.map_or(&[], std::slice::from_ref),
     }
 }
 
@@ -64,12 +66,12 @@ impl Kinds {
             let find = |name: &Value| {
                 map.sections
                     .iter()
-                    .position(|one| Some(one.name.as_str()) == name.as_str())
+                    .position(|it| Some(it.name.as_str()) == name.as_str())
             };
             rows(table, key)
                 .iter()
                 .filter_map(find)
-                .map(|at| at as u16)
+                .map(|index| index as u16)
                 .collect()
         };
         let related = |key, others| {
@@ -103,7 +105,7 @@ impl Kinds {
         };
         let standing = (0..)
             .zip(&map.sections)
-            .map(|(at, section)| (at, section.capacity));
+            .map(|(index, section)| (index, section.capacity));
         Ok(Kinds {
             passes: related("pass", "includes"),
             tables: sections(&files.policy, "tables")
@@ -111,10 +113,10 @@ impl Kinds {
                 .map(table)
                 .collect(),
             standing: standing
-                .filter(|(at, capacity)| *capacity > 0 && !additions.contains_key(at))
+                .filter(|(index, capacity)| *capacity > 0 && !additions.contains_key(index))
                 .collect(),
             additions,
-            line: (files.policy.get("line").cloned().map(Value::try_into))
+            route: (files.policy.get("line").cloned().map(Value::try_into))
                 .transpose()?
                 .unwrap_or_default(),
             prices: (map.sections.iter().map(price).collect::<Option<_>>())
@@ -122,7 +124,7 @@ impl Kinds {
         })
     }
 
-    /// Returns the sections whose places admit nobody by themselves. The house is sold out without them.
+    /// Returns the sections of passes and add-ons, which do not count towards a sell-out.
     pub fn uncounted(&self) -> BTreeSet<u16> {
         self.passes
             .keys()
@@ -131,21 +133,14 @@ impl Kinds {
             .collect()
     }
 
-    /// Draws what a party asks for.
-    pub fn wish(&self, size: u16, split: bool, rng: &mut StdRng) -> (Vec<Line>, Option<Trip>) {
-        let stops: Vec<&String> = self.line.stops.sample(rng, 2).collect();
-        if let [one, other] = stops[..] {
-            let is_forward = self
-                .line
-                .stops
-                .iter()
-                .find(|stop| [one, other].contains(stop))
-                == Some(one);
-            let (from, to) = if is_forward {
-                (one, other)
-            } else {
-                (other, one)
-            };
+    /// Generates a random request for a party.
+    pub fn request(&self, size: u16, split: bool, rng: &mut StdRng) -> (Vec<Line>, Option<Trip>) {
+        let stops: Vec<&String> = self.route.stops.sample(rng, 2).collect();
+        if let [mut from, mut to] = stops[..] {
+            let position = |stop: &String| self.route.stops.iter().position(|it| it == stop);
+            if position(from) > position(to) {
+                std::mem::swap(&mut from, &mut to);
+            }
             let mut line = Line::best(size);
             if let Line::Best { split: apart, .. } = &mut line {
                 *apart = split || size > 2;
@@ -176,16 +171,16 @@ impl Kinds {
         (lines, None)
     }
 
-    /// Returns the seats that are sold with this one.
+    /// Returns the seats that must be bought together with this one, such as its whole table.
     pub fn with_seat(&self, section: u16, seat: u32) -> Vec<(u16, u32)> {
         let seats = u32::from(self.tables.get(&section).copied().unwrap_or(1));
         let first = seat / seats * seats;
         (first..first + seats).map(|seat| (section, seat)).collect()
     }
 
-    /// Returns `None` for places that are no whole tickets.
+    /// Groups places into tickets. Returns `None` if they do not form complete tickets.
     fn tickets(&self, runs: &[Run]) -> Option<Vec<Tickets>> {
-        if !self.line.stops.is_empty() {
+        if !self.route.stops.is_empty() {
             return self.trips(runs);
         }
         let mut heads = runs.to_vec();
@@ -197,11 +192,13 @@ impl Kinds {
         }
         let is_whole = |run: &Run| {
             let table = self.tables.get(&run.section).copied().unwrap_or(1);
-            let carried = self.additions.get(&run.section).is_none_or(|with| {
-                let beside = heads.iter().filter(|other| with.contains(&other.section));
-                run.count <= beside.map(|other| other.count).sum()
+            let has_main_ticket = self.additions.get(&run.section).is_none_or(|with| {
+                let main = heads.iter().filter(|other| with.contains(&other.section));
+                run.count <= main.map(|other| other.count).sum()
             });
-            carried && run.count.is_multiple_of(table) && run.first.is_multiple_of(table.into())
+            has_main_ticket
+                && run.count.is_multiple_of(table)
+                && run.first.is_multiple_of(table.into())
         };
         let tickets = heads.iter().map(|head| {
             is_whole(head).then_some(Tickets {
@@ -217,28 +214,28 @@ impl Kinds {
             stops,
             fares,
             through,
-        } = &self.line;
+        } = &self.route;
         let leg = |run: &Run| usize::from(run.section) % fares.len();
         let (from, to) = (runs.iter().map(leg).min()?, runs.iter().map(leg).max()? + 1);
         let heads = runs.iter().filter(|run| leg(run) == from);
         let in_all_legs = |head: &Run| {
             (0..(to - from) as u16)
-                .map(|more| Run {
-                    section: head.section + more,
+                .map(|offset| Run {
+                    section: head.section + offset,
                     ..*head
                 })
                 .collect::<Vec<_>>()
         };
-        let whole: BTreeSet<Run> = heads.clone().flat_map(in_all_legs).collect();
-        let named = through
+        let expected: BTreeSet<Run> = heads.clone().flat_map(in_all_legs).collect();
+        let direct = through
             .iter()
-            .find(|one| (&one.from, &one.to) == (&stops[from], &stops[to]));
-        let fare = named.map_or(fares[from..to].iter().sum(), |one| one.fare);
+            .find(|it| (&it.from, &it.to) == (&stops[from], &stops[to]));
+        let fare = direct.map_or(fares[from..to].iter().sum(), |it| it.fare);
         let tickets = heads.map(|head| Tickets { head: *head, fare });
-        (whole == runs.iter().copied().collect()).then(|| tickets.collect())
+        (expected == runs.iter().copied().collect()).then(|| tickets.collect())
     }
 
-    /// Returns what an order must cost; `None`: its places are no whole tickets.
+    /// Returns an order's expected price, or `None` if its places do not form complete tickets.
     pub fn price(&self, runs: &[Run]) -> Option<i64> {
         let price = |Tickets { head, fare }| {
             let (listed, fee) = self.prices[usize::from(head.section)];
@@ -247,16 +244,16 @@ impl Kinds {
         Some(self.tickets(runs)?.into_iter().map(price).sum())
     }
 
-    /// Returns the replica with one place for each ticket. Orders that are not whole stay as they are.
+    /// Returns a copy of the replica with one place for each ticket. Orders with incomplete tickets are unchanged.
     pub fn by_tickets(&self, replica: &Replica, with_additions: bool) -> Replica {
-        let by_tickets = |order: &Held| {
+        let by_tickets = |order: &StoredOrder| {
             let Some(tickets) = self.tickets(&order.seats) else {
                 return order.clone();
             };
             let heads = tickets.into_iter().map(|tickets| tickets.head);
             let heads =
                 heads.filter(|head| with_additions || !self.additions.contains_key(&head.section));
-            Held {
+            StoredOrder {
                 seats: heads.collect(),
                 ..order.clone()
             }
@@ -274,9 +271,9 @@ mod tests {
     use super::*;
 
     fn price(example: Example, runs: &[(u16, u32, u16)]) -> Option<i64> {
-        let files = Files::of(example).unwrap();
-        let drawn = plan::drawn(files.sketch.clone().into()).unwrap();
-        let map = plan::read(&drawn, &plan::Options::default())
+        let files = Files::load(example).unwrap();
+        let json = plan::to_plan_json(files.sketch.clone().into()).unwrap();
+        let map = plan::read(&json, &plan::Options::default())
             .unwrap()
             .seat_map;
         let runs = runs.iter().map(|&(section, first, count)| Run {
@@ -290,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_tickets_have_their_price_and_broken_ones_have_none() {
+    fn only_complete_tickets_have_a_price() {
         let weekend = [(1, 0, 1), (3, 0, 2), (4, 0, 1), (5, 0, 1), (6, 0, 1)];
         assert_eq!(
             price(Example::Festival, &weekend),

@@ -1,5 +1,5 @@
-//! What buyers were told, kept by the process that told them: the one side of the audit. Also what
-//! the box office saw: latencies, silences, what went wrong.
+//! The buyers' own record of the sale: confirmed orders, which the audit compares with the replicas, and latencies,
+//! pauses and errors. It is unrelated to an event's financial ledger.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -13,17 +13,20 @@ use crate::load::call::Id;
 #[doc(hidden)]
 pub use ConfirmedOrder as Told;
 
-/// An order a buyer was told is theirs.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Stats as Book;
+
+/// An order that was confirmed to a buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfirmedOrder {
     pub order: Id,
     pub seats: Vec<Run>,
 }
 
-/// All buyers write here; short steps under one lock.
-pub struct Ledger(Mutex<Book>);
+/// The record that all buyers share. Its lock is held only briefly.
+pub struct Ledger(Mutex<Stats>);
 
-pub struct Book {
+pub struct Stats {
     pub orders: Vec<ConfirmedOrder>,
     pub seats_sold: u64,
     /// The sections whose places `seats_sold` leaves out.
@@ -32,30 +35,33 @@ pub struct Book {
     /// Holds that were placed.
     pub holds: u64,
     pub released: u64,
-    /// Holds nobody wanted any more, and holds that ran out while their buyer paid.
+    /// Holds that were abandoned, or that expired during payment.
     pub expired: u64,
-    /// Parties of two or more that took seats apart.
+    /// Parties whose seats are not adjacent.
     pub split_groups: u64,
+    /// Parties that found no seats.
     pub went_home: u64,
-    /// Were let in and never came.
+    /// Admitted visitors who never used their pass.
     pub no_shows: u64,
-    /// Orders of what was left over, which no party waited for.
+    /// Orders for leftover places at the end of the sale.
     pub latecomers: u64,
-    /// Calls made twice with one key, and how often the answers differed.
+    /// Calls that were sent twice with the same idempotency key.
     pub pressed_twice: u64,
+    /// Duplicate calls whose two responses differed.
     pub told_differently: u64,
-    /// Calls given up without an answer.
+    /// Calls that never got a response.
     pub given_up: u64,
+    /// The most recent error message.
     pub last_trouble: Option<String>,
     /// Refusals by reason.
     pub refusals: std::collections::BTreeMap<u16, u64>,
     hold_us: Histogram<u64>,
     last_acknowledged: Option<Instant>,
-    silence: Option<Silence>,
+    gap: Option<Gap>,
 }
 
 /// The longest pause between acknowledged writes since a kill.
-struct Silence {
+struct Gap {
     last: Instant,
     longest: Duration,
 }
@@ -64,7 +70,7 @@ const HOLD_US_MAX: u64 = 120_000_000;
 
 impl Ledger {
     pub fn new() -> anyhow::Result<Ledger> {
-        Ok(Ledger(Mutex::new(Book {
+        Ok(Ledger(Mutex::new(Stats {
             orders: Vec::new(),
             seats_sold: 0,
             uncounted: std::collections::BTreeSet::new(),
@@ -83,33 +89,38 @@ impl Ledger {
             refusals: std::collections::BTreeMap::new(),
             hold_us: Histogram::new_with_bounds(1, HOLD_US_MAX, 3)?,
             last_acknowledged: None,
-            silence: None,
+            gap: None,
         })))
     }
 
-    /// The book is plain counts: it stays readable whatever a writer did.
-    pub fn book(&self) -> MutexGuard<'_, Book> {
+    /// Locks the statistics. Poisoning is ignored, because they are plain counters.
+    pub fn stats(&self) -> MutexGuard<'_, Stats> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    #[deprecated = "renamed to `stats`"]
+    pub fn book(&self) -> MutexGuard<'_, Stats> {
+        self.stats()
     }
 }
 
-impl Book {
-    /// A hold was placed; `took` is from the buyer's first attempt.
-    pub fn held(&mut self, took: Duration, now: Instant) {
+impl Stats {
+    /// Records a hold. `latency` is measured from the buyer's first attempt.
+    pub fn held(&mut self, latency: Duration, now: Instant) {
         self.holds += 1;
-        let took_us = took.as_micros() as u64;
-        self.hold_us.saturating_record(took_us.max(1));
+        let micros = latency.as_micros() as u64;
+        self.hold_us.saturating_record(micros.max(1));
         self.acknowledged(now);
     }
 
-    pub fn sold(&mut self, told: ConfirmedOrder, now: Instant) {
-        self.seats_sold += told
+    pub fn sold(&mut self, order: ConfirmedOrder, now: Instant) {
+        self.seats_sold += order
             .seats
             .iter()
             .filter(|run| !self.uncounted.contains(&run.section))
             .map(|run| u64::from(run.count))
             .sum::<u64>();
-        self.orders.push(told);
+        self.orders.push(order);
         self.acknowledged(now);
     }
 
@@ -118,10 +129,10 @@ impl Book {
     }
 
     pub fn acknowledged(&mut self, now: Instant) {
-        if let Some(silence) = &mut self.silence {
-            let pause = now.saturating_duration_since(silence.last);
-            silence.longest = silence.longest.max(pause);
-            silence.last = now;
+        if let Some(gap) = &mut self.gap {
+            let pause = now.saturating_duration_since(gap.last);
+            gap.longest = gap.longest.max(pause);
+            gap.last = now;
         }
         self.last_acknowledged = Some(now);
     }
@@ -130,17 +141,17 @@ impl Book {
         self.last_acknowledged
     }
 
-    /// A node is killed now: listen for the silence from the last acknowledged write on.
+    /// Starts measuring pauses, from the last acknowledged write. Call it when a node is killed.
     pub fn listen(&mut self, now: Instant) {
-        self.silence = Some(Silence {
+        self.gap = Some(Gap {
             last: self.last_acknowledged.unwrap_or(now),
             longest: Duration::ZERO,
         });
     }
 
-    /// The longest pause since `listen`.
+    /// Returns the longest pause between acknowledged writes since `listen`.
     pub fn silence(&self) -> Option<Duration> {
-        self.silence.as_ref().map(|silence| silence.longest)
+        self.gap.as_ref().map(|gap| gap.longest)
     }
 
     pub fn hold_ms(&self, quantile: f64) -> f64 {
@@ -157,20 +168,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_silence_around_a_kill_is_the_longest_pause() {
+    fn longest_pause_around_a_kill_is_measured() {
         let ledger = Ledger::new().unwrap();
-        let mut book = ledger.book();
-        let at = Instant::now();
-        let ms = |ms: u64| at + Duration::from_millis(ms);
-        book.acknowledged(ms(0));
-        book.listen(ms(10));
-        // On the wire when the node died.
-        book.acknowledged(ms(12));
-        book.acknowledged(ms(1512));
-        book.acknowledged(ms(1520));
-        assert_eq!(book.silence(), Some(Duration::from_millis(1500)));
-        book.listen(ms(3000));
-        book.acknowledged(ms(3001));
-        assert_eq!(book.silence(), Some(Duration::from_millis(1481)));
+        let mut stats = ledger.stats();
+        let start = Instant::now();
+        let ms = |ms: u64| start + Duration::from_millis(ms);
+        stats.acknowledged(ms(0));
+        stats.listen(ms(10));
+        // This response was already in flight when the node died.
+        stats.acknowledged(ms(12));
+        stats.acknowledged(ms(1512));
+        stats.acknowledged(ms(1520));
+        assert_eq!(stats.silence(), Some(Duration::from_millis(1500)));
+        stats.listen(ms(3000));
+        stats.acknowledged(ms(3001));
+        assert_eq!(stats.silence(), Some(Duration::from_millis(1481)));
     }
 }

@@ -1,5 +1,5 @@
-//! What the evening's tickets cost, and whether each replica's orders add up to it. The sums are this file's own: the
-//! prices that nodes work out have no part in them.
+//! Defines the demo's ticket prices, and checks each replica's order totals. The expected totals are calculated here,
+//! independently of the nodes' pricing code.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -9,10 +9,10 @@ use proto::channel::v1::SeatMap;
 use super::audit::Replica;
 use super::kinds::Kinds;
 
-/// Of all tickets, in minor units.
+/// The fee per ticket, in minor units.
 const FEE: i64 = 250;
-/// The dearest category; each one behind costs a fifth less.
-const DEAREST: i64 = 9_500;
+/// The price of the first category. Each further category costs 20% less.
+const TOP_PRICE: i64 = 9_500;
 pub const POLICY: &str =
     "sellers = [{ partner = \"Corner shop\", kind = \"point of sale\", percent = 5 }]\n";
 pub const CURRENCY: &str = "EUR";
@@ -20,15 +20,15 @@ pub const CURRENCY: &str = "EUR";
 /// Prices of all places.
 #[derive(Debug, Default)]
 pub struct Prices {
-    /// By section, then by seat; of a section without seats one.
+    /// Indexed by section and seat. A standing section has a single entry.
     places: Vec<Vec<i64>>,
-    /// An example has its own.
+    /// An example event's own prices, which take precedence.
     kinds: Option<Arc<Kinds>>,
 }
 
 fn price(category: u32) -> i64 {
-    let fifths = (0..category.min(12)).fold(DEAREST, |price, _| price * 4 / 5);
-    fifths / 50 * 50
+    let exact = (0..category.min(12)).fold(TOP_PRICE, |price, _| price * 4 / 5);
+    exact / 50 * 50
 }
 
 /// Writes the price list of a plan with these categories.
@@ -50,7 +50,7 @@ pub fn list(categories: &[String]) -> String {
     )
 }
 
-/// Minor units as people read them.
+/// Formats cents as euros.
 pub fn euros(amount: i64) -> String {
     format!("{}.{:02}", amount / 100, amount % 100)
 }
@@ -59,9 +59,10 @@ impl Prices {
     pub fn new(map: &SeatMap, kinds: Option<Arc<Kinds>>) -> Prices {
         let sections = map.sections.iter().map(|section| {
             let seats = section.rows.iter().flat_map(|row| &row.seats);
-            match section.rows.is_empty() {
-                true => vec![price(section.category)],
-                false => seats.map(|seat| price(seat.category)).collect(),
+            if section.rows.is_empty() {
+                vec![price(section.category)]
+            } else {
+                seats.map(|seat| price(seat.category)).collect()
             }
         });
         Prices {
@@ -70,37 +71,37 @@ impl Prices {
         }
     }
 
-    /// Returns what the paid orders of a replica must have brought in, and by how much it says otherwise.
+    /// Returns the expected revenue of a replica's paid orders, and the sum of their totals' deviations.
     pub fn check(&self, replica: &Replica) -> (i64, i64) {
-        let (mut revenue, mut off) = (0, 0);
+        let (mut revenue, mut error) = (0, 0);
         for order in replica.orders.iter().filter(|order| !order.cancelled) {
-            let mut must = 0;
+            let mut expected = 0;
             for run in &order.seats {
                 let prices = &self.places[usize::from(run.section)];
                 let seats = (run.first as usize..).take(run.count.into());
-                let of_seat = |seat: usize| prices.get(seat).or(prices.first());
-                let tickets = seats.filter_map(of_seat).map(|price| price + FEE);
-                must += tickets.sum::<i64>();
+                let seat_price = |seat: usize| prices.get(seat).or(prices.first());
+                let tickets = seats.filter_map(seat_price).map(|price| price + FEE);
+                expected += tickets.sum::<i64>();
             }
             if let Some(kinds) = &self.kinds {
-                // An order that is no whole tickets is wrong by all that it cost.
-                must = kinds.price(&order.seats).unwrap_or(0);
+                // If an order has incomplete tickets, its whole total counts as an error.
+                expected = kinds.price(&order.seats).unwrap_or(0);
             }
-            revenue += must;
-            off += (must - order.total.unwrap_or(0)).abs();
+            revenue += expected;
+            error += (expected - order.total.unwrap_or(0)).abs();
         }
-        (revenue, off)
+        (revenue, error)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::audit::Held;
+    use super::super::audit::StoredOrder;
     use super::*;
     use crate::load::Run;
 
     #[test]
-    fn an_order_that_costs_something_else_is_found() {
+    fn wrong_order_total_is_detected() {
         let prices = Prices {
             places: vec![vec![price(0), price(1)], vec![price(2)]],
             kinds: None,
@@ -110,19 +111,19 @@ mod tests {
             count,
             first,
         };
-        let order = |total| Held {
+        let order = |total| StoredOrder {
             seats: vec![run(0, 0, 2), run(1, 0, 3)],
             total,
-            ..Held::default()
+            ..StoredOrder::default()
         };
-        let must = price(0) + price(1) + 3 * price(2) + 5 * FEE;
+        let expected = price(0) + price(1) + 3 * price(2) + 5 * FEE;
         let replica = |orders| Replica {
             orders,
             ..Replica::default()
         };
-        let right = replica(vec![order(Some(must)), order(Some(must))]);
-        assert_eq!(prices.check(&right), (2 * must, 0));
-        let wrong = replica(vec![order(Some(must - 1)), order(None)]);
-        assert_eq!(prices.check(&wrong), (2 * must, 1 + must));
+        let right = replica(vec![order(Some(expected)), order(Some(expected))]);
+        assert_eq!(prices.check(&right), (2 * expected, 0));
+        let wrong = replica(vec![order(Some(expected - 1)), order(None)]);
+        assert_eq!(prices.check(&wrong), (2 * expected, 1 + expected));
     }
 }

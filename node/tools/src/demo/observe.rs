@@ -1,5 +1,5 @@
-//! `demo --observe`: Prometheus beside the demo's nodes, with the project's own alarms and their pages, where
-//! Grafana's provisioning (`grafana/provisioning`) looks for it. A demo sells without it too.
+//! `demo --observe`: runs Prometheus next to the demo's nodes, with the project's alert rules and runbooks, on the port
+//! that `grafana/provisioning` expects.
 
 use std::fs::File;
 use std::io::ErrorKind;
@@ -13,13 +13,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail};
 use serde_json::json;
 
-/// Where Grafana's provisioning looks.
+/// The port that Grafana's provisioning expects.
 const PORT: u16 = 9090;
 const PROGRAM: &str = "prometheus";
-/// In which it listens.
-const STARTS_WITHIN: Duration = Duration::from_secs(10);
+const START_TIMEOUT: Duration = Duration::from_secs(10);
 
-const ALARMS: [(&str, &str); 6] = [
+const ALERTS: [(&str, &str); 6] = [
     (
         "cluster.yaml",
         include_str!("../../assets/alerts/cluster.yaml"),
@@ -37,8 +36,8 @@ macro_rules! pages {
     };
 }
 
-/// What an alarm links: Prometheus serves them.
-const PAGES: &[(&str, &str)] = pages![
+/// The runbooks that alerts link to. Prometheus serves them.
+const RUNBOOKS: &[(&str, &str)] = pages![
     "README.md",
     "actor-failed.md",
     "apply-lag.md",
@@ -91,52 +90,51 @@ const PAGES: &[(&str, &str)] = pages![
     "webhooks-rejected.md",
 ];
 
-/// Ends when it is dropped.
+/// A Prometheus process, which is killed on drop.
 pub struct Observer {
     process: Child,
     pub address: String,
 }
 
 impl Observer {
-    /// Scrapes the nodes at these HTTP addresses, with its files in `folder`; `None`: it is not
-    /// installed.
-    pub fn start(folder: &Path, nodes: &[String]) -> anyhow::Result<Option<Observer>> {
-        std::fs::create_dir_all(folder)?;
-        for (name, rules) in ALARMS {
-            std::fs::write(folder.join(name), rules)?;
+    /// Starts Prometheus in `dir` to scrape the given HTTP addresses. Returns `None` if it is not installed.
+    pub fn start(dir: &Path, nodes: &[String]) -> anyhow::Result<Option<Observer>> {
+        std::fs::create_dir_all(dir)?;
+        for (name, rules) in ALERTS {
+            std::fs::write(dir.join(name), rules)?;
         }
-        let pages = folder.join("runbooks");
+        let pages = dir.join("runbooks");
         std::fs::create_dir_all(&pages)?;
-        for (name, page) in PAGES {
+        for (name, page) in RUNBOOKS {
             std::fs::write(pages.join(name), page)?;
         }
-        let configuration = folder.join("prometheus.yml");
-        // JSON is YAML.
+        let configuration = dir.join("prometheus.yml");
+        // JSON is valid YAML.
         let text = json!({
             "global": { "scrape_interval": "1s", "evaluation_interval": "5s" },
-            "rule_files": ALARMS.map(|(name, _)| name),
+            "rule_files": ALERTS.map(|(name, _)| name),
             "scrape_configs": [{ "job_name": "onsale", "static_configs": [{ "targets": nodes }] }],
         });
         std::fs::write(&configuration, serde_json::to_vec_pretty(&text)?)?;
         let address = format!("127.0.0.1:{}", free_port()?);
-        let words = File::create(folder.join("prometheus.log"))?;
+        let log = File::create(dir.join("prometheus.log"))?;
         let mut command = Command::new(PROGRAM);
         command
             .arg(format!("--config.file={}", configuration.display()))
             .arg(format!(
                 "--storage.tsdb.path={}",
-                folder.join("tsdb").display()
+                dir.join("tsdb").display()
             ))
             .arg(format!("--web.listen-address={address}"))
             .arg(format!("--web.external-url=http://{address}"))
             .arg(format!("--web.user-assets={}", pages.display()))
             .stdin(Stdio::null())
             .stdout(Stdio::null())
-            .stderr(words);
-        // SAFETY: asks the kernel for a signal; allocates nothing between fork and exec.
+            .stderr(log);
+        // SAFETY: the closure only calls `prctl`, and does not allocate between fork and exec.
         unsafe {
             command.pre_exec(|| {
-                // A demo that is killed does not leave it behind.
+                // Stop Prometheus even if the demo is killed.
                 libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
                 Ok(())
             });
@@ -144,7 +142,7 @@ impl Observer {
         match command.spawn() {
             Ok(process) => {
                 let mut observer = Observer { process, address };
-                observer.wait_until_up(folder)?;
+                observer.wait_until_up(dir)?;
                 Ok(Some(observer))
             }
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -152,43 +150,42 @@ impl Observer {
         }
     }
 
-    /// A Prometheus that ends at once would leave a night that nobody watched.
-    fn wait_until_up(&mut self, folder: &Path) -> anyhow::Result<()> {
-        let until = Instant::now() + STARTS_WITHIN;
+    /// Waits until Prometheus listens, so that a failed start does not leave the sale unmonitored.
+    fn wait_until_up(&mut self, dir: &Path) -> anyhow::Result<()> {
+        let deadline = Instant::now() + START_TIMEOUT;
         while TcpStream::connect(&self.address).is_err() {
-            let words = folder.join("prometheus.log");
+            let log = dir.join("prometheus.log");
             if let Some(status) = self.process.try_wait()? {
                 bail!(
                     "Prometheus exited during startup, {status}: {}",
-                    words.display()
+                    log.display()
                 );
             }
-            if Instant::now() > until {
-                bail!("Prometheus is not listening: {}", words.display());
+            if Instant::now() > deadline {
+                bail!("Prometheus is not listening: {}", log.display());
             }
             sleep(Duration::from_millis(50));
         }
         Ok(())
     }
 
-    /// Whether it is where Grafana's provisioning looks.
-    pub fn is_where_grafana_looks(&self) -> bool {
+    pub fn has_default_port(&self) -> bool {
         self.address.ends_with(&format!(":{PORT}"))
     }
 }
 
 impl Drop for Observer {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The process may already have exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
 }
 
 fn free_port() -> anyhow::Result<u16> {
-    let known = TcpListener::bind(("127.0.0.1", PORT));
-    let found = known.or_else(|_| TcpListener::bind(("127.0.0.1", 0)));
-    let listener = found.context("no port is free for Prometheus")?;
+    let preferred = TcpListener::bind(("127.0.0.1", PORT));
+    let bound = preferred.or_else(|_| TcpListener::bind(("127.0.0.1", 0)));
+    let listener = bound.context("no port is free for Prometheus")?;
     Ok(listener.local_addr()?.port())
 }
 
@@ -196,36 +193,34 @@ fn free_port() -> anyhow::Result<u16> {
 mod tests {
     use super::*;
 
-    /// Every file of alarms, and every page that they link, is among those that are shown.
     #[test]
-    fn all_alarms_and_pages_are_taken_along() {
-        let there = |folder: &str, ending: &str| {
-            let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../grafana/").to_owned() + folder;
-            let mut files: Vec<String> = std::fs::read_dir(folder)
-                .expect("the folder is there")
+    fn all_alerts_and_runbooks_are_embedded() {
+        let list = |dir: &str, suffix: &str| {
+            let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/../../grafana/").to_owned() + dir;
+            let mut files: Vec<String> = std::fs::read_dir(dir)
+                .unwrap()
                 .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
-                .filter(|name| name.ends_with(ending))
+                .filter(|name| name.ends_with(suffix))
                 .collect();
             files.sort_unstable();
             files
         };
-        assert_eq!(there("alerts", ".yaml"), ALARMS.map(|(name, _)| name));
-        let pages: Vec<&str> = PAGES.iter().map(|(name, _)| *name).collect();
-        assert_eq!(there("runbooks", ".md"), pages);
+        assert_eq!(list("alerts", ".yaml"), ALERTS.map(|(name, _)| name));
+        let pages: Vec<&str> = RUNBOOKS.iter().map(|(name, _)| *name).collect();
+        assert_eq!(list("runbooks", ".md"), pages);
     }
 
-    /// With any program that ends before it listens.
     #[test]
-    fn one_that_ends_at_once_is_noticed() {
+    fn early_exit_is_reported() {
         let port = TcpListener::bind(("127.0.0.1", 0)).and_then(|listener| listener.local_addr());
-        let process = Command::new("false").spawn().expect("is on every system");
+        let process = Command::new("false").spawn().unwrap();
         let mut observer = Observer {
             process,
-            address: port.expect("is bound").to_string(),
+            address: port.unwrap().to_string(),
         };
-        let ended = observer.wait_until_up(Path::new("here"));
-        let why = ended.expect_err("nobody listens").to_string();
-        assert!(why.contains("exit status: 1"), "{why}");
-        assert!(why.contains("here/prometheus.log"), "{why}");
+        let result = observer.wait_until_up(Path::new("here"));
+        let error = result.expect_err("nobody listens").to_string();
+        assert!(error.contains("exit status: 1"), "{error}");
+        assert!(error.contains("here/prometheus.log"), "{error}");
     }
 }

@@ -1,37 +1,37 @@
-//! Who comes to buy: how many they are, what they want, whether they pay.
+//! Generates parties of buyers: their size, their seat preference, and whether they pay.
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::load::call::Id;
 
-/// In a thousand parties, by size from 1 to 8: couples first, then families; clubs are rare.
+/// The frequency of each party size from 1 to 8, per thousand parties.
 const SIZES: [u32; 8] = [130, 430, 120, 190, 45, 50, 10, 25];
 const ABANDON_PER_MILLE: u32 = 150;
-/// Of those who abandon, who say so; the others just close the page.
+/// The share of abandoned holds that are released explicitly. The others expire.
 const RELEASE_PER_MILLE: u32 = 400;
 const CHOOSE_PER_MILLE: u32 = 120;
 const CATEGORY_PER_MILLE: u32 = 300;
 const SPLIT_PER_MILLE: u32 = 600;
 const ACCESSIBLE_PER_MILLE: u32 = 12;
-/// Who presses the button twice.
+/// The share of buyers who press the pay button twice.
 const TWICE_PER_MILLE: u32 = 40;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Party {
     pub size: u16,
-    pub wish: Wish,
-    /// Would rather sit apart than go home.
+    pub preference: Preference,
+    /// Whether the party accepts seats that are not adjacent.
     pub would_split: bool,
     pub end: End,
     pub presses_twice: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wish {
-    /// Good seats, wherever.
+pub enum Preference {
+    /// The best available seats.
     Best,
-    /// This price or a cheaper one.
+    /// This price category or a cheaper one.
     Category(u16),
     /// Picks seats on the map.
     Chosen,
@@ -41,16 +41,16 @@ pub enum Wish {
     Accessible,
 }
 
-/// What becomes of the hold.
+/// The way in which a party's hold ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
     Pays,
     Releases,
-    /// Closes the page: the hold runs out.
-    Vanishes,
+    /// The buyer closes the page, and the hold expires.
+    Abandons,
 }
 
-/// What there is to wish for.
+/// The options that the venue offers.
 #[derive(Clone, Debug, Default)]
 pub struct Offer {
     pub categories: u16,
@@ -61,80 +61,79 @@ pub struct Offer {
 }
 
 impl Party {
-    /// The party of a visitor: the same when it joins and when its turn has come.
-    pub fn of(offer: &Offer, visitor: &Id) -> Party {
+    /// Derives the party from a visitor's ID, so that it is the same at joining and at buying.
+    pub fn for_visitor(offer: &Offer, visitor: &Id) -> Party {
         let seed = u128::from_be_bytes(*visitor) as u64;
-        Party::draw(offer, &mut StdRng::seed_from_u64(seed))
+        Party::random(offer, &mut StdRng::seed_from_u64(seed))
     }
 
-    /// How many tickets it asks for together when it joins.
+    /// Returns the party size that is declared to the waiting room.
     pub fn tickets(&self) -> u8 {
         u8::try_from(self.size).unwrap_or(u8::MAX)
     }
 
-    fn draw(offer: &Offer, rng: &mut StdRng) -> Party {
-        let size = size(rng);
-        let wish = wish(offer, rng);
+    fn random(offer: &Offer, rng: &mut StdRng) -> Party {
+        let size = random_size(rng);
+        let preference = random_preference(offer, rng);
         let chance = |rng: &mut StdRng, per_mille: u32| rng.random_range(0..1000) < per_mille;
         let abandons = chance(rng, ABANDON_PER_MILLE);
         let releases = chance(rng, RELEASE_PER_MILLE);
         Party {
-            // One in a wheelchair and at most one who comes along.
-            size: if wish == Wish::Accessible {
+            // A wheelchair user has at most one companion.
+            size: if preference == Preference::Accessible {
                 size.min(2)
             } else {
                 size
             },
-            wish,
+            preference,
             would_split: chance(rng, SPLIT_PER_MILLE),
             end: match (abandons, releases) {
                 (false, _) => End::Pays,
                 (true, true) => End::Releases,
-                (true, false) => End::Vanishes,
+                (true, false) => End::Abandons,
             },
             presses_twice: chance(rng, TWICE_PER_MILLE),
         }
     }
 }
 
-fn size(rng: &mut StdRng) -> u16 {
-    let mut ticket = rng.random_range(0..SIZES.iter().sum::<u32>());
+fn random_size(rng: &mut StdRng) -> u16 {
+    let mut roll = rng.random_range(0..SIZES.iter().sum::<u32>());
     for (size, share) in (1..).zip(SIZES) {
-        if ticket < share {
+        if roll < share {
             return size;
         }
-        ticket -= share;
+        roll -= share;
     }
     1
 }
 
-fn wish(offer: &Offer, rng: &mut StdRng) -> Wish {
-    // As many want to stand as there is room for.
-    let mut ticket = rng.random_range(0..offer.capacity.max(1));
+fn random_preference(offer: &Offer, rng: &mut StdRng) -> Preference {
+    // The demand for standing places is proportional to their share of the capacity.
+    let mut roll = rng.random_range(0..offer.capacity.max(1));
     for (section, capacity) in &offer.standing {
-        if ticket < u64::from(*capacity) {
-            return Wish::Standing(*section);
+        if roll < u64::from(*capacity) {
+            return Preference::Standing(*section);
         }
-        ticket -= u64::from(*capacity);
+        roll -= u64::from(*capacity);
     }
-    let mut ticket = rng.random_range(0..1000);
+    let mut roll = rng.random_range(0..1000);
     let mut falls_on = |share: u32| {
-        let hit = ticket < share;
-        ticket = ticket.saturating_sub(share);
+        let hit = roll < share;
+        roll = roll.saturating_sub(share);
         hit
     };
     if offer.accessible && falls_on(ACCESSIBLE_PER_MILLE) {
-        Wish::Accessible
+        Preference::Accessible
     } else if falls_on(CHOOSE_PER_MILLE) {
-        Wish::Chosen
+        Preference::Chosen
     } else if offer.categories > 1 && falls_on(CATEGORY_PER_MILLE) {
-        Wish::Category(rng.random_range(0..offer.categories))
+        Preference::Category(rng.random_range(0..offer.categories))
     } else {
-        Wish::Best
+        Preference::Best
     }
 }
 
-/// Seats an average party asks for.
 pub fn mean_size() -> f64 {
     let people: u32 = (1..)
         .zip(SIZES)
@@ -143,7 +142,7 @@ pub fn mean_size() -> f64 {
     f64::from(people) / f64::from(SIZES.iter().sum::<u32>())
 }
 
-/// Of all parties, who pay.
+/// Returns the share of parties that pay.
 pub fn paying_share() -> f64 {
     1.0 - f64::from(ABANDON_PER_MILLE) / 1000.0
 }
@@ -153,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parties_are_as_they_are_at_a_box_office() {
+    fn parties_follow_the_configured_distribution() {
         let offer = Offer {
             categories: 5,
             standing: vec![(7, 2000)],
@@ -161,9 +160,11 @@ mod tests {
             accessible: true,
         };
         let mut rng = StdRng::seed_from_u64(5);
-        let parties: Vec<Party> = (0..20_000).map(|_| Party::draw(&offer, &mut rng)).collect();
-        let share = |of: &dyn Fn(&Party) -> bool| {
-            parties.iter().filter(|party| of(party)).count() as f64 / parties.len() as f64
+        let parties: Vec<Party> = (0..20_000)
+            .map(|_| Party::random(&offer, &mut rng))
+            .collect();
+        let share = |test: &dyn Fn(&Party) -> bool| {
+            parties.iter().filter(|party| test(party)).count() as f64 / parties.len() as f64
         };
         let near = |value: f64, expected: f64| (value - expected).abs() < 0.015;
         assert!(parties.iter().all(|party| (1..=8).contains(&party.size)));
@@ -174,22 +175,28 @@ mod tests {
         );
         assert!(share(&|p| p.size == 8) > 0.01);
         assert!(near(share(&|p| p.end == End::Pays), paying_share()));
-        assert!(near(share(&|p| p.wish == Wish::Standing(7)), 0.1));
-        assert!(near(share(&|p| p.wish == Wish::Chosen), 0.11));
-        let accessible = share(&|p| p.wish == Wish::Accessible);
+        assert!(near(
+            share(&|p| p.preference == Preference::Standing(7)),
+            0.1
+        ));
+        assert!(near(share(&|p| p.preference == Preference::Chosen), 0.11));
+        let accessible = share(&|p| p.preference == Preference::Accessible);
         assert!((0.005..0.02).contains(&accessible), "{accessible}");
         assert!(
             parties
                 .iter()
-                .all(|p| p.wish != Wish::Accessible || p.size <= 2)
+                .all(|p| p.preference != Preference::Accessible || p.size <= 2)
         );
         assert!((2.0..3.5).contains(&mean_size()));
         let visitor: Id = rng.random();
-        assert_eq!(Party::of(&offer, &visitor), Party::of(&offer, &visitor));
+        assert_eq!(
+            Party::for_visitor(&offer, &visitor),
+            Party::for_visitor(&offer, &visitor)
+        );
     }
 
     #[test]
-    fn a_plain_house_has_plain_wishes() {
+    fn preferences_are_limited_to_the_offer() {
         let offer = Offer {
             categories: 1,
             capacity: 100,
@@ -197,8 +204,11 @@ mod tests {
         };
         let mut rng = StdRng::seed_from_u64(6);
         for _ in 0..1000 {
-            let wish = Party::draw(&offer, &mut rng).wish;
-            assert!(matches!(wish, Wish::Best | Wish::Chosen), "{wish:?}");
+            let preference = Party::random(&offer, &mut rng).preference;
+            assert!(
+                matches!(preference, Preference::Best | Preference::Chosen),
+                "{preference:?}"
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The waiting room of the evening: everybody comes to the lobby through one of the partners, and
-//! whoever is let in goes to a desk with a pass.
+//! Drives the demo's waiting room: visitors join through one of the partners, and each admitted visitor claims a pass
+//! and becomes a buyer. Afterwards, the order of admission is audited.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::requests::ArmQueue;
-use onsale_audit::waiting_room::{Came, Content, Evidence};
+use onsale_audit::waiting_room::{Content, Evidence, Visitor};
 use proto::channel::v1::{Place, VisitorPhase};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -17,18 +17,18 @@ use super::report::Admissions;
 use crate::load::call::Id;
 use crate::load::visitors::BATCH;
 use crate::load::{GaveUp, Pass, Visitors};
-use crate::local::api::moment_in;
+use crate::local::api::time_in;
 
-/// Joins under way at a time, of each partner.
+/// The number of join calls in flight for each partner.
 const JOINS_AT_ONCE: usize = 8;
-/// The lobby stays open for so long, and longer with so many who come a second.
-const LOBBY_LEAST: Duration = Duration::from_secs(3);
-const COME_PER_S: u64 = 60_000;
-const LOOK_EVERY: Duration = Duration::from_millis(150);
-/// Passes outlast what kills and elections hold up.
-const PASS_LIFE_S: u32 = 60;
+/// The lobby stays open for this long, plus the time that the joins take at `JOINS_PER_S`.
+const LOBBY_MIN: Duration = Duration::from_secs(3);
+const JOINS_PER_S: u64 = 60_000;
+const POLL_INTERVAL: Duration = Duration::from_millis(150);
+/// Passes must outlast the delays caused by kills and elections.
+const PASS_TTL_S: u32 = 60;
 pub const PASS_TICKETS: u16 = 8;
-/// Trouble outlasts no cluster's recovery.
+/// Longer than any failover takes.
 const CALL_LIMIT: Duration = Duration::from_secs(90);
 
 /// Visitors of one partner.
@@ -37,27 +37,27 @@ pub struct Crowd {
     pub ids: Vec<Id>,
 }
 
-/// Somebody who was let in.
+/// A visitor who has been admitted.
 pub struct Admitted {
-    /// Which crowd they came with.
+    /// The index of the visitor's `Crowd`.
     pub crowd: usize,
     pub visitor: Id,
     pub pass: Pass,
 }
 
-/// How long the lobby is open for so many.
+/// Returns how long the lobby stays open.
 pub fn lobby_time(visitors: u64) -> Duration {
-    LOBBY_LEAST + Duration::from_millis(visitors * 1000 / COME_PER_S)
+    LOBBY_MIN + Duration::from_millis(visitors * 1000 / JOINS_PER_S)
 }
 
-/// A room that lets in at most so many a second.
+/// Returns the settings of a waiting room that admits at most `per_s` visitors a second.
 pub fn room(visitors: u64, per_s: f64) -> ArmQueue {
     ArmQueue {
         high_demand: false,
-        lobby_at: moment_in(Duration::ZERO),
-        opens_at: moment_in(lobby_time(visitors)),
+        lobby_at: time_in(Duration::ZERO),
+        opens_at: time_in(lobby_time(visitors)),
         beacon: false,
-        pass_life_s: PASS_LIFE_S,
+        pass_life_s: PASS_TTL_S,
         pass_tickets: PASS_TICKETS,
         per_minute: Some((per_s * 60.0).ceil() as u32),
         at_the_desk: None,
@@ -66,13 +66,13 @@ pub fn room(visitors: u64, per_s: f64) -> ArmQueue {
     }
 }
 
-/// Brings everybody into the lobby, with the tickets that their party wants.
-pub async fn gather(
+/// Adds all visitors to the lobby with their party sizes, and returns how long that took.
+pub async fn join_all(
     event: u64,
     crowds: &[Crowd],
     party: &impl Fn(&Id) -> u8,
 ) -> anyhow::Result<Duration> {
-    let began = Instant::now();
+    let start = Instant::now();
     let batches = crowds.iter().flat_map(|crowd| {
         let batches = crowd.ids.chunks(BATCH);
         batches.map(|batch| (Arc::clone(&crowd.visitors), batch))
@@ -82,64 +82,63 @@ pub async fn gather(
             let with_party = |id: &Id| (*id, party(id));
             let batch: Vec<(Id, u8)> = batch.iter().map(with_party).collect();
             let joined = visitors.join(event, &batch, 0);
-            within(joined)
+            with_timeout(joined)
                 .await
                 .context("visitors cannot join the waiting room")
         })
         .buffer_unordered(JOINS_AT_ONCE * crowds.len())
         .try_collect::<()>()
         .await?;
-    Ok(began.elapsed())
+    Ok(start.elapsed())
 }
 
-/// Tells who is let in, in the sequence of each crowd, until nobody listens any more.
-pub fn follow(event: u64, crowds: Vec<Crowd>) -> mpsc::Receiver<anyhow::Result<Admitted>> {
-    let (tell, told) = mpsc::channel(BATCH);
+/// Streams each crowd's admitted visitors in queue order, until the receiver is dropped.
+pub fn admissions(event: u64, crowds: Vec<Crowd>) -> mpsc::Receiver<anyhow::Result<Admitted>> {
+    let (sender, receiver) = mpsc::channel(BATCH);
     for (number, crowd) in crowds.into_iter().enumerate() {
-        let tell = tell.clone();
+        let sender = sender.clone();
         tokio::spawn(async move {
-            if let Err(trouble) = watch(event, number, crowd, &tell).await {
-                // Nobody listens any more, or hears why nobody comes.
-                let _gone = tell.send(Err(trouble)).await;
+            if let Err(error) = watch(event, number, crowd, &sender).await {
+                let _closed = sender.send(Err(error)).await;
             }
         });
     }
-    told
+    receiver
 }
 
 async fn watch(
     event: u64,
     number: usize,
     crowd: Crowd,
-    tell: &mpsc::Sender<anyhow::Result<Admitted>>,
+    sender: &mpsc::Sender<anyhow::Result<Admitted>>,
 ) -> anyhow::Result<()> {
     let Crowd { visitors, ids } = crowd;
-    let mut line: VecDeque<Id> = line_up(event, &visitors, ids).await?.into();
-    // Parties for which too little was left when their turn came: they may still be let in.
-    let mut passed: Vec<Id> = Vec::new();
-    while !tell.is_closed() && (!line.is_empty() || !passed.is_empty()) {
-        let before = passed.len();
-        let window = passed.drain(..).chain(line.iter().take(BATCH).copied());
+    let mut queue: VecDeque<Id> = sort_by_position(event, &visitors, ids).await?.into();
+    // Parties that were skipped because too few seats were left. They may still be admitted later.
+    let mut skipped: Vec<Id> = Vec::new();
+    while !sender.is_closed() && (!queue.is_empty() || !skipped.is_empty()) {
+        let rechecked = skipped.len();
+        let window = skipped.drain(..).chain(queue.iter().take(BATCH).copied());
         let window: Vec<Id> = window.collect();
-        let places = within(visitors.places(event, &window)).await?;
+        let places = with_timeout(visitors.places(event, &window)).await?;
         let mut admitted = Vec::new();
-        let mut turns = 0;
+        let mut advanced = 0;
         for (at, (visitor, place)) in window.into_iter().zip(&places).enumerate() {
             match place.phase() {
                 VisitorPhase::Admitted => admitted.push(visitor),
-                // Whoever has gone past their turn without coming is not waited for.
+                // Do not wait for a visitor whose turn is over.
                 _ if is_over(place) => {}
-                _ if at < before || place.passed_over_with.is_some() => passed.push(visitor),
+                _ if at < rechecked || place.passed_over_with.is_some() => skipped.push(visitor),
                 _ => break,
             }
-            turns += usize::from(at >= before);
+            advanced += usize::from(at >= rechecked);
         }
-        line.drain(..turns);
+        queue.drain(..advanced);
         let is_quiet = admitted.is_empty();
         let claims = stream::iter(admitted)
             .map(|visitor| {
                 let visitors = Arc::clone(&visitors);
-                async move { (visitor, within(visitors.claim(event, &visitor)).await) }
+                async move { (visitor, with_timeout(visitors.claim(event, &visitor)).await) }
             })
             .buffered(JOINS_AT_ONCE);
         let mut claims = std::pin::pin!(claims);
@@ -150,36 +149,40 @@ async fn watch(
                 visitor,
                 pass,
             };
-            if tell.send(Ok(admitted)).await.is_err() {
+            if sender.send(Ok(admitted)).await.is_err() {
                 return Ok(());
             }
         }
         if is_quiet {
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
     Ok(())
 }
 
-/// The crowd by place, as soon as there are places.
-async fn line_up(event: u64, visitors: &Visitors, ids: Vec<Id>) -> anyhow::Result<Vec<Id>> {
-    let until = Instant::now() + CALL_LIMIT;
+/// Waits for the draw, and returns the visitors in queue order.
+async fn sort_by_position(
+    event: u64,
+    visitors: &Visitors,
+    ids: Vec<Id>,
+) -> anyhow::Result<Vec<Id>> {
+    let deadline = Instant::now() + CALL_LIMIT;
     loop {
-        let places = within(visitors.places(event, &ids)).await?;
+        let places = with_timeout(visitors.places(event, &ids)).await?;
         if places
             .iter()
             .all(|place| place.phase() != VisitorPhase::Lobby)
         {
-            // Who has been let in meanwhile stood in front of all who wait.
-            let mut line: Vec<(Option<u32>, Id)> =
+            // Visitors who are already admitted have no position, and so sort first.
+            let mut queue: Vec<(Option<u32>, Id)> =
                 places.iter().map(|place| place.place).zip(ids).collect();
-            line.sort_by_key(|(place, _)| *place);
-            return Ok(line.into_iter().map(|(_, id)| id).collect());
+            queue.sort_by_key(|(place, _)| *place);
+            return Ok(queue.into_iter().map(|(_, id)| id).collect());
         }
-        if Instant::now() > until {
+        if Instant::now() > deadline {
             bail!("the waiting room's draw did not take place");
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -190,49 +193,54 @@ fn is_over(place: &Place) -> bool {
     )
 }
 
-async fn within<T>(call: impl Future<Output = Result<T, GaveUp>>) -> Result<T, GaveUp> {
+async fn with_timeout<T>(call: impl Future<Output = Result<T, GaveUp>>) -> Result<T, GaveUp> {
     tokio::time::timeout(CALL_LIMIT, call)
         .await
         .unwrap_or(Err(GaveUp::TimedOut))
 }
 
-/// Compares who was told that they are in the room with what is published of it.
+/// Compares the acknowledged joins with the waiting room's published evidence.
 pub fn audit(file: &[u8], joined: &[Id]) -> anyhow::Result<Admissions> {
     let evidence: Evidence =
         serde_json::from_slice(file).context("cannot parse the draw evidence")?;
     let Content { visitors, .. } = &evidence.content;
-    let listed: HashSet<&str> = visitors.iter().map(|came| came.visitor.as_str()).collect();
+    let listed: HashSet<&str> = visitors
+        .iter()
+        .map(|entry| entry.visitor.as_str())
+        .collect();
     let lost = joined
         .iter()
         .filter(|id| !listed.contains(hex::encode(id).as_str()))
         .count();
-    let admitted = visitors.iter().filter(|came| came.released_as.is_some());
+    let admitted = visitors.iter().filter(|entry| entry.released_as.is_some());
     Ok(Admissions {
         visitors: joined.len() as u64,
         listed: visitors.len() as u64,
         admitted: admitted.count() as u64,
-        out_of_sequence: out_of_sequence(visitors),
+        out_of_order: count_overtakers(visitors),
         join_lost: (lost + listed.len().abs_diff(joined.len()).saturating_sub(lost)) as u64,
         passes_spent_twice: 0,
-        is_proved: Evidence::verify(file, None).is_ok(),
+        is_verified: Evidence::verify(file, None).is_ok(),
     })
 }
 
-/// Who was let in before somebody who stood before them. With one lane and nobody gone the sequence of
-/// being let in is that of the places, but for parties that were passed over because too little was
-/// left for them.
-fn out_of_sequence(visitors: &[Came]) -> u64 {
-    let was_passed = |came: &&Came| came.passed_with.is_some_and(|left| left < came.party);
-    let mut by_place: Vec<&Came> = visitors.iter().filter(|came| !was_passed(came)).collect();
-    by_place.sort_unstable_by_key(|came| came.place);
+/// Counts the visitors who were admitted before someone ahead of them. With one lane and no departures, admission must
+/// follow the queue order, except for parties that were skipped because too few seats were left.
+fn count_overtakers(visitors: &[Visitor]) -> u64 {
+    let was_skipped = |entry: &&Visitor| entry.passed_with.is_some_and(|left| left < entry.party);
+    let mut by_place: Vec<&Visitor> = visitors
+        .iter()
+        .filter(|entry| !was_skipped(entry))
+        .collect();
+    by_place.sort_unstable_by_key(|entry| entry.place);
     let mut last: Option<u64> = None;
-    let mut waits = false;
+    let mut someone_waits = false;
     let mut overtakers = 0;
-    for came in by_place {
-        match came.released_as {
-            Some(turn) if waits || last.is_some_and(|last| last >= turn) => overtakers += 1,
+    for entry in by_place {
+        match entry.released_as {
+            Some(turn) if someone_waits || last.is_some_and(|last| last >= turn) => overtakers += 1,
             Some(turn) => last = Some(turn),
-            None => waits = true,
+            None => someone_waits = true,
         }
     }
     overtakers
@@ -242,8 +250,8 @@ fn out_of_sequence(visitors: &[Came]) -> u64 {
 mod tests {
     use super::*;
 
-    fn came(place: u32, party: u8, passed_with: Option<u8>, released_as: Option<u64>) -> Came {
-        Came {
+    fn entry(place: u32, party: u8, passed_with: Option<u8>, released_as: Option<u64>) -> Visitor {
+        Visitor {
             visitor: String::new(),
             lane: 0,
             place,
@@ -254,20 +262,20 @@ mod tests {
     }
 
     #[test]
-    fn whoever_overtakes_is_counted_and_who_was_passed_over_for_cause_is_not() {
-        let line = [
-            came(2, 2, None, Some(1)),
-            came(0, 1, None, Some(0)),
-            came(1, 4, Some(3), Some(2)),
-            came(3, 2, None, None),
-            came(4, 8, Some(2), None),
+    fn overtaking_is_counted_unless_the_skip_was_justified() {
+        let queue = [
+            entry(2, 2, None, Some(1)),
+            entry(0, 1, None, Some(0)),
+            entry(1, 4, Some(3), Some(2)),
+            entry(3, 2, None, None),
+            entry(4, 8, Some(2), None),
         ];
-        assert_eq!(out_of_sequence(&line), 0);
-        let needlessly = [came(0, 2, Some(2), None), came(1, 1, None, Some(0))];
-        assert_eq!(out_of_sequence(&needlessly), 1);
-        let swapped = [came(0, 1, None, Some(1)), came(1, 1, None, Some(0))];
-        assert_eq!(out_of_sequence(&swapped), 1);
-        let skipped = [came(0, 1, None, None), came(1, 1, None, Some(0))];
-        assert_eq!(out_of_sequence(&skipped), 1);
+        assert_eq!(count_overtakers(&queue), 0);
+        let needlessly = [entry(0, 2, Some(2), None), entry(1, 1, None, Some(0))];
+        assert_eq!(count_overtakers(&needlessly), 1);
+        let swapped = [entry(0, 1, None, Some(1)), entry(1, 1, None, Some(0))];
+        assert_eq!(count_overtakers(&swapped), 1);
+        let skipped = [entry(0, 1, None, None), entry(1, 1, None, Some(0))];
+        assert_eq!(count_overtakers(&skipped), 1);
     }
 }

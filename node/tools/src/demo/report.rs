@@ -1,4 +1,4 @@
-//! The evening's report, for people and as JSON, and what it claims.
+//! The demo's final report, as text and as JSON, and the checks that decide its exit status.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -8,73 +8,75 @@ use onsale_audit::verify::Verdict;
 use proto::channel::v1::RejectionReason;
 use serde::Serialize;
 
+use super::after_sale::AfterSale;
 use super::audit::Findings;
-use super::doors::Doors;
 use super::money::euros;
 use super::takings::Takings;
 
-/// The figures; those of the JSON object are its first fields.
+/// All results. Only `summary` is included in the JSON.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    pub figures: Figures,
+    pub summary: Summary,
     pub venue: String,
     pub parties: u64,
     pub orders: u64,
     pub hold_max_ms: f64,
     pub holds: u64,
     pub released: u64,
-    pub went_home: u64,
-    /// Orders of single places at the end.
-    pub latecomers: u64,
-    /// By reason.
+    pub found_no_seats: u64,
+    /// Orders for leftover places at the end of the sale.
+    pub leftover_orders: u64,
+    /// The number of rejections for each reason.
     pub refusals: BTreeMap<u16, u64>,
-    pub pressed_twice: u64,
-    pub told_differently: u64,
+    pub duplicates: u64,
+    /// Duplicate requests that got a different response.
+    pub inconsistent: u64,
     pub retries: u64,
     pub unknown: u64,
     pub kills: u32,
-    pub given_up: u64,
+    pub abandoned: u64,
     pub nodes: usize,
     pub findings: Findings,
     pub admissions: Admissions,
-    /// Were let in and never came.
+    /// Admitted visitors who never used their pass.
     pub no_shows: u64,
-    /// By category, type and channel.
+    /// Earnings by category, ticket type and channel.
     pub earned: Vec<Earned>,
-    /// What `onsale verify-audit` says of the night's export.
-    pub trails: Option<Result<Verdict, String>>,
+    /// The result of verifying the exported audit log, as `onsale verify-audit` does.
+    pub audit_log: Option<Result<Verdict, String>>,
 }
 
-/// The evening's money: what the orders must have brought in, and what the event says.
+/// The results of the financial audit.
 pub struct Revenue {
-    pub doors: Doors,
+    pub after_sale: AfterSale,
     pub takings: Takings,
+    /// The expected revenue, in minor units.
     pub revenue: i64,
-    /// By how much any two differ.
+    /// The sum of all discrepancies between the expected revenue, the orders, the ledger and the provider.
     pub imbalance: i64,
     pub earnings: Earnings,
 }
 
-/// What came of those who came to the waiting room.
+/// The results of the waiting room's audit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Admissions {
-    /// Were told that they are in the room.
+    /// Visitors whose join was acknowledged.
     pub visitors: u64,
-    /// Stand in the published list.
+    /// Visitors in the published list.
     pub listed: u64,
     pub admitted: u64,
-    pub out_of_sequence: u64,
-    /// Were told so and are not in the list, or are in it twice.
+    pub out_of_order: u64,
+    /// Acknowledged visitors who are missing from the list, or are listed twice.
     pub join_lost: u64,
-    /// Visitors with more tickets than their pass was good for.
+    /// Visitors with more tickets than their pass allowed.
     pub passes_spent_twice: u64,
-    /// The published evidence holds.
-    pub is_proved: bool,
+    /// Whether the published evidence is valid.
+    pub is_verified: bool,
 }
 
-/// The JSON object's keys are its fields.
+/// The main results. The field names are the JSON keys.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct Figures {
+pub struct Summary {
     pub seats_total: u64,
     pub seats_sold: u64,
     pub oversold: u64,
@@ -91,165 +93,114 @@ pub struct Figures {
     pub duration_s: f64,
     pub visitors: u64,
     pub admitted: u64,
-    /// Let in before somebody who stood ahead of them.
+    /// Despite its name, this counts the visitors who were admitted out of order.
     pub admitted_in_sequence: u64,
     pub passes_spent_twice: u64,
     pub join_lost: u64,
     pub paid_orders: u64,
-    /// What they must have brought in, by the plan's prices.
+    /// The expected revenue according to the price list.
     pub revenue_minor: i64,
     pub currency: String,
-    /// By how much the replicas' orders or the event's earnings say otherwise.
+    /// How far the replicas' orders and the event's earnings deviate from the expected revenue.
     pub ledger_imbalance: i64,
     pub tickets_issued: u64,
-    /// Payments that came when their hold had ended. Most get their places all the same, the others go back.
+    /// Payments that arrived after their hold had expired. Most still get their seats, and the others are refunded.
     pub late_payments: u64,
     pub auto_refunds: u64,
-    /// Money that the provider kept without an order on each disk, and orders without their money.
+    /// Payments that the provider kept although some replica has no order for them.
     pub paid_without_ticket: u64,
     pub ticket_without_payment: u64,
-    /// Of the visitors that the room's ceiling allowed in the time of the sale, how many were let in.
+    /// The number of admissions as a fraction of the number that the rate limit allowed.
     pub utilisation: f64,
     #[serde(flatten)]
-    pub doors: Doors,
+    pub after_sale: AfterSale,
     pub seed: u64,
 }
 
 impl Report {
-    /// Adds the evening's money.
-    pub fn with(mut self, till: Revenue) -> Report {
+    pub fn with_revenue(mut self, audit: Revenue) -> Report {
         let Revenue {
             takings,
             revenue,
             imbalance,
             earnings,
-            doors,
-        } = till;
-        self.figures.doors = doors;
-        self.figures.paid_orders = earnings.orders.into();
-        self.figures.revenue_minor = revenue;
-        self.figures.currency = earnings.currency;
-        self.figures.ledger_imbalance = imbalance;
-        self.figures.tickets_issued = takings.tickets_issued;
-        self.figures.late_payments = takings.late_payments;
-        self.figures.auto_refunds = takings.auto_refunds;
-        self.figures.paid_without_ticket = takings.paid_without_ticket;
-        self.figures.ticket_without_payment = takings.ticket_without_payment;
+            after_sale,
+        } = audit;
+        self.summary.after_sale = after_sale;
+        self.summary.paid_orders = earnings.orders.into();
+        self.summary.revenue_minor = revenue;
+        self.summary.currency = earnings.currency;
+        self.summary.ledger_imbalance = imbalance;
+        self.summary.tickets_issued = takings.tickets_issued;
+        self.summary.late_payments = takings.late_payments;
+        self.summary.auto_refunds = takings.auto_refunds;
+        self.summary.paid_without_ticket = takings.paid_without_ticket;
+        self.summary.ticket_without_payment = takings.ticket_without_payment;
         self.earned = earnings.earned;
         self
     }
 
-    /// Everything claimed that does not hold.
-    pub fn broken_claims(&self) -> Vec<String> {
-        let figures = &self.figures;
-        let mut broken = Vec::new();
-        let mut claim = |holds: bool, text: String| {
-            if !holds {
-                broken.push(text);
-            }
-        };
-        claim(
-            figures.seats_sold == figures.seats_total,
-            format!(
-                "only {} of {} seats were sold",
-                figures.seats_sold, figures.seats_total
+    /// Returns a message for each check that failed.
+    pub fn failures(&self) -> Vec<String> {
+        let summary = &self.summary;
+        let after_sale = &summary.after_sale;
+        let nonzero = |count: u64, text: &str| (count > 0).then(|| format!("{count} {text}"));
+        let (sold, total) = (summary.seats_sold, summary.seats_total);
+        let overtakers = summary.admitted_in_sequence;
+        let (mismatches, missed) = (after_sale.recon_mismatches, after_sale.recon_overlooked);
+        let log_error = self.audit_log.as_ref().and_then(|it| it.as_ref().err());
+        let failures = [
+            (sold != total).then(|| format!("only {sold} of {total} seats were sold")),
+            nonzero(summary.oversold, "seats were sold more than once"),
+            nonzero(summary.lost_orders, "confirmed orders were lost"),
+            (!summary.replicas_agree || self.findings.replicas != self.nodes)
+                .then(|| "the replicas do not agree".to_owned()),
+            (overtakers > 0 || !self.admissions.is_verified).then(|| {
+                let text = "visitors were admitted out of order, or the draw evidence is invalid";
+                format!("{overtakers} {text}")
+            }),
+            nonzero(
+                summary.passes_spent_twice,
+                "queue passes were used beyond their ticket limit",
             ),
-        );
-        claim(
-            figures.oversold == 0,
-            format!("{} seats were sold more than once", figures.oversold),
-        );
-        claim(
-            figures.lost_orders == 0,
-            format!("{} confirmed orders were lost", figures.lost_orders),
-        );
-        claim(
-            figures.replicas_agree && self.findings.replicas == self.nodes,
-            "the replicas do not agree".to_owned(),
-        );
-        claim(
-            figures.admitted_in_sequence == 0 && self.admissions.is_proved,
-            format!(
-                "{} visitors were admitted out of order, or the draw evidence is invalid",
-                figures.admitted_in_sequence
+            nonzero(summary.join_lost, "visitors lost their queue position"),
+            (summary.ledger_imbalance != 0).then(|| {
+                let amount = money(summary.ledger_imbalance);
+                format!("the ledger is unbalanced by {amount} {}", summary.currency)
+            }),
+            nonzero(
+                summary.paid_without_ticket,
+                "buyers paid but received no ticket",
             ),
-        );
-        claim(
-            figures.passes_spent_twice == 0,
-            format!(
-                "{} queue passes were used beyond their ticket limit",
-                figures.passes_spent_twice
+            nonzero(summary.ticket_without_payment, "orders were not paid"),
+            nonzero(
+                self.inconsistent,
+                "duplicate requests got a different response",
             ),
-        );
-        claim(
-            figures.join_lost == 0,
-            format!("{} visitors lost their queue position", figures.join_lost),
-        );
-        claim(
-            figures.ledger_imbalance == 0,
-            format!(
-                "the ledger is unbalanced by {} {}",
-                money(figures.ledger_imbalance),
-                figures.currency
+            nonzero(
+                after_sale.wrong_entries,
+                "tickets were wrongly accepted or rejected at check-in",
             ),
-        );
-        claim(
-            figures.paid_without_ticket == 0,
-            format!(
-                "{} buyers paid but received no ticket",
-                figures.paid_without_ticket
-            ),
-        );
-        claim(
-            figures.ticket_without_payment == 0,
-            format!("{} orders were not paid", figures.ticket_without_payment),
-        );
-        claim(
-            self.told_differently == 0,
-            format!(
-                "{} duplicate requests got a different response",
-                self.told_differently
-            ),
-        );
-        let doors = &figures.doors;
-        claim(
-            doors.wrong_entries == 0,
-            format!(
-                "{} tickets were wrongly accepted or rejected at check-in",
-                doors.wrong_entries
-            ),
-        );
-        claim(
-            doors.recon_mismatches == 0,
-            format!(
-                "the provider's statement has {} mismatches",
-                doors.recon_mismatches
-            ),
-        );
-        claim(
-            doors.recon_overlooked == 0,
-            format!(
-                "reconciliation missed {} injected errors",
-                doors.recon_overlooked
-            ),
-        );
-        if let Some(Err(fault)) = &self.trails {
-            broken.push(format!("the audit log failed verification: {fault}"));
-        }
-        broken
+            (mismatches > 0)
+                .then(|| format!("the provider's statement has {mismatches} mismatches")),
+            (missed > 0).then(|| format!("reconciliation missed {missed} injected errors")),
+            log_error.map(|error| format!("the audit log failed verification: {error}")),
+        ];
+        failures.into_iter().flatten().collect()
     }
 
     pub fn json(&self) -> String {
-        // Numbers of our own: nothing that JSON cannot say.
-        serde_json::to_string_pretty(&self.figures).unwrap_or_default()
+        // Serializing plain numbers and strings cannot fail.
+        serde_json::to_string_pretty(&self.summary).unwrap_or_default()
     }
 
     pub fn text(&self) -> String {
-        let figures = &self.figures;
+        let summary = &self.summary;
         let mut text = String::new();
-        let title = match figures.seats_sold == figures.seats_total {
-            true => "SOLD OUT",
-            false => "NOT SOLD OUT",
+        let title = if summary.seats_sold == summary.seats_total {
+            "SOLD OUT"
+        } else {
+            "NOT SOLD OUT"
         };
         let mut line = |label: &str, value: String| {
             // Writing to a string does not fail.
@@ -265,32 +216,32 @@ impl Report {
             "seats",
             format!(
                 "{} of {} sold in {:.1} s ({:.0} per second)",
-                grouped(figures.seats_sold),
-                grouped(figures.seats_total),
-                figures.duration_s,
-                figures.sold_per_s
+                grouped(summary.seats_sold),
+                grouped(summary.seats_total),
+                summary.duration_s,
+                summary.sold_per_s
             ),
         );
         line(
             "waiting room",
             format!(
                 "{} joined, {} admitted, of whom {} did not show up",
-                grouped(figures.visitors),
-                grouped(figures.admitted),
+                grouped(summary.visitors),
+                grouped(summary.admitted),
                 grouped(self.no_shows)
             ),
         );
         line(
             "admission rate",
-            format!("{:.0}% of the limit", figures.utilisation * 100.0),
+            format!("{:.0}% of the limit", summary.utilisation * 100.0),
         );
-        let bought = self.orders.saturating_sub(self.latecomers);
+        let bought = self.orders.saturating_sub(self.leftover_orders);
         line(
             "orders",
             format!(
                 "{} in the main sale, {} for the last single seats",
                 grouped(bought),
-                grouped(self.latecomers)
+                grouped(self.leftover_orders)
             ),
         );
         line(
@@ -299,15 +250,15 @@ impl Report {
                 "{} served; {} released their seats, {} never paid, {} found no seats",
                 grouped(self.parties),
                 grouped(self.released),
-                grouped(figures.holds_expired),
-                grouped(self.went_home)
+                grouped(summary.holds_expired),
+                grouped(self.found_no_seats)
             ),
         );
         line("holds", format!("{} placed", grouped(self.holds)));
         line("requests rejected", refusals(&self.refusals));
         line(
             "groups seated apart",
-            match figures.split_groups {
+            match summary.split_groups {
                 0 => "none".to_owned(),
                 groups => format!("{}, all with the buyer's consent", grouped(groups)),
             },
@@ -316,15 +267,15 @@ impl Report {
             "orphan seats",
             format!(
                 "{} single seats were left between groups",
-                grouped(figures.orphan_seats)
+                grouped(summary.orphan_seats)
             ),
         );
         line(
             "hold latency",
             format!(
                 "p50 {:.1} ms, p99 {:.1} ms, max {} ms",
-                figures.hold_p50_ms,
-                figures.hold_p99_ms,
+                summary.hold_p50_ms,
+                summary.hold_p99_ms,
                 grouped(self.hold_max_ms.round() as u64)
             ),
         );
@@ -334,7 +285,7 @@ impl Report {
                 0 => "none".to_owned(),
                 kills => format!(
                     "{kills}; the longest pause in sales was {} ms",
-                    grouped(figures.failover_gap_ms.round() as u64)
+                    grouped(summary.failover_gap_ms.round() as u64)
                 ),
             },
         );
@@ -348,28 +299,28 @@ impl Report {
         );
         line(
             "duplicate requests",
-            match self.told_differently {
+            match self.inconsistent {
                 0 => format!(
                     "{} sent, each got the original response",
-                    grouped(self.pressed_twice)
+                    grouped(self.duplicates)
                 ),
-                differently => format!(
-                    "{} sent, {differently} GOT A DIFFERENT RESPONSE",
-                    grouped(self.pressed_twice)
+                count => format!(
+                    "{} sent, {count} GOT A DIFFERENT RESPONSE",
+                    grouped(self.duplicates)
                 ),
             },
         );
-        if self.given_up > 0 {
-            line("requests abandoned", grouped(self.given_up));
+        if self.abandoned > 0 {
+            line("requests abandoned", grouped(self.abandoned));
         }
-        let (revenue, orders) = (figures.revenue_minor, figures.paid_orders);
+        let (revenue, orders) = (summary.revenue_minor, summary.paid_orders);
         line("", String::new());
         line(
             "",
             format!(
                 "  Revenue: {} {} from {} orders, including fees",
                 money(revenue),
-                figures.currency,
+                summary.currency,
                 grouped(orders)
             ),
         );
@@ -378,27 +329,27 @@ impl Report {
             "tickets issued",
             format!(
                 "{}; {} payments arrived late, of which {} were refunded",
-                grouped(figures.tickets_issued),
-                grouped(figures.late_payments),
-                grouped(figures.auto_refunds)
+                grouped(summary.tickets_issued),
+                grouped(summary.late_payments),
+                grouped(summary.auto_refunds)
             ),
         );
-        for of_category in self.earned.chunk_by(|a, b| a.category == b.category) {
-            line(&of_category[0].category, by_channel(of_category));
+        for rows in self.earned.chunk_by(|a, b| a.category == b.category) {
+            line(&rows[0].category, by_channel(rows));
         }
-        let doors = &figures.doors;
+        let after_sale = &summary.after_sale;
         line(
             "after the sale",
             format!(
                 "{} tickets refunded, {} exchanged",
-                doors.returned_tickets, doors.exchanged
+                after_sale.returned_tickets, after_sale.exchanged
             ),
         );
         line(
             "check-in at two gates",
             format!(
                 "{} admitted; {} duplicate or voided tickets rejected",
-                doors.entered, doors.refused_entries
+                after_sale.entered, after_sale.refused_entries
             ),
         );
         line("", String::new());
@@ -410,64 +361,66 @@ impl Report {
             ),
         );
         line("", String::new());
-        line("seats sold twice", grouped(figures.oversold));
-        line("confirmed orders lost", grouped(figures.lost_orders));
+        line("seats sold twice", grouped(summary.oversold));
+        line("confirmed orders lost", grouped(summary.lost_orders));
         line(
             "replicas",
-            match figures.replicas_agree {
-                true => format!(
+            if summary.replicas_agree {
+                format!(
                     "agree at log index {}, digest {:016x}",
                     grouped(self.findings.applied_index),
                     self.findings.digest
-                ),
-                false => "DO NOT AGREE".to_owned(),
+                )
+            } else {
+                "DO NOT AGREE".to_owned()
             },
         );
         line(
             "ledger imbalance",
-            format!("{} {}", money(figures.ledger_imbalance), figures.currency),
+            format!("{} {}", money(summary.ledger_imbalance), summary.currency),
         );
         line(
             "paid without a ticket",
-            grouped(figures.paid_without_ticket),
+            grouped(summary.paid_without_ticket),
         );
         line(
             "tickets without payment",
-            grouped(figures.ticket_without_payment),
+            grouped(summary.ticket_without_payment),
         );
-        line("check-in errors", grouped(doors.wrong_entries));
+        line("check-in errors", grouped(after_sale.wrong_entries));
         line(
             "payment reconciliation",
             format!(
                 "{} mismatches (self-test: {} errors injected, {} missed)",
-                doors.recon_mismatches, doors.recon_planted, doors.recon_overlooked
+                after_sale.recon_mismatches, after_sale.recon_planted, after_sale.recon_overlooked
             ),
         );
-        line("queue positions lost", grouped(figures.join_lost));
+        line("queue positions lost", grouped(summary.join_lost));
         line(
             "queue passes overspent",
-            grouped(figures.passes_spent_twice),
+            grouped(summary.passes_spent_twice),
         );
         line(
             "admitted out of order",
-            match self.admissions.is_proved {
-                true => format!(
+            if self.admissions.is_verified {
+                format!(
                     "{}, verified from the draw evidence",
-                    grouped(figures.admitted_in_sequence)
-                ),
-                false => "THE DRAW EVIDENCE IS INVALID".to_owned(),
+                    grouped(summary.admitted_in_sequence)
+                )
+            } else {
+                "THE DRAW EVIDENCE IS INVALID".to_owned()
             },
         );
-        if let Some(trails) = &self.trails {
+        if let Some(audit_log) = &self.audit_log {
             line(
                 "audit log",
-                match trails {
+                match audit_log {
                     Ok(verdict) => format!(
                         "{} records verified, {} of them against a checkpoint saved earlier",
                         grouped(verdict.records),
                         grouped(verdict.kept_records)
                     ),
-                    Err(fault) => format!("VERIFICATION FAILED: {fault}"),
+                    Err(error) => format!("VERIFICATION FAILED: {error}"),
                 },
             );
         }
@@ -480,40 +433,37 @@ impl Report {
                 ),
             );
         }
-        for fault in &self.findings.faults {
-            line("", format!("    ! {fault}"));
+        for error in &self.findings.faults {
+            line("", format!("    ! {error}"));
         }
         text
     }
 }
 
-/// Minor units with commas between thousands.
+/// Formats an amount in cents, with thousands separators.
 fn money(amount: i64) -> String {
     let text = euros(amount);
     let (whole, part) = text.split_once('.').unwrap_or((&text, ""));
     format!("{}.{part}", grouped(whole.parse().unwrap_or(0)))
 }
 
-/// What each channel has sold of one category. Types of tickets are added up.
+/// Formats each channel's sales in one category, summed over ticket types.
 fn by_channel(earned: &[Earned]) -> String {
     let channels = earned.chunk_by(|a, b| a.channel == b.channel);
-    let sold = channels.map(|of_channel| {
-        let tickets: u64 = of_channel.iter().map(|one| u64::from(one.tickets)).sum();
-        let amount = of_channel.iter().map(|one| one.amount).sum();
+    let sold = channels.map(|rows| {
+        let tickets: u64 = rows.iter().map(|row| u64::from(row.tickets)).sum();
+        let amount = rows.iter().map(|row| row.amount).sum();
         let (tickets, amount) = (grouped(tickets), money(amount));
-        format!(
-            "channel {}: {tickets} tickets, {amount}",
-            of_channel[0].channel
-        )
+        format!("channel {}: {tickets} tickets, {amount}", rows[0].channel)
     });
     sold.collect::<Vec<_>>().join("; ")
 }
 
-/// How many, and why, the most frequent reason first.
+/// Formats the number of rejections and their reasons, most frequent first.
 fn refusals(by_reason: &BTreeMap<u16, u64>) -> String {
     let mut reasons: Vec<(u64, &str)> = by_reason
         .iter()
-        .map(|(reason, count)| (*count, in_words(*reason)))
+        .map(|(reason, count)| (*count, reason_text(*reason)))
         .collect();
     reasons.sort_by_key(|(count, _)| std::cmp::Reverse(*count));
     let total: u64 = reasons.iter().map(|(count, _)| count).sum();
@@ -521,13 +471,14 @@ fn refusals(by_reason: &BTreeMap<u16, u64>) -> String {
         .into_iter()
         .map(|(count, words)| format!("{} {words}", grouped(count)))
         .collect();
-    match reasons.is_empty() {
-        true => "none".to_owned(),
-        false => format!("{}: {}", grouped(total), reasons.join(", ")),
+    if reasons.is_empty() {
+        "none".to_owned()
+    } else {
+        format!("{}: {}", grouped(total), reasons.join(", "))
     }
 }
 
-fn in_words(reason: u16) -> &'static str {
+fn reason_text(reason: u16) -> &'static str {
     match RejectionReason::try_from(i32::from(reason)) {
         Ok(RejectionReason::SeatTaken) => "seat taken",
         Ok(RejectionReason::NotEnoughAdjacent) => "no adjacent seats",
@@ -540,7 +491,7 @@ fn in_words(reason: u16) -> &'static str {
     }
 }
 
-/// 12345 as `12,345`.
+/// Formats 12345 as `12,345`.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);

@@ -1,4 +1,4 @@
-//! What one sees while the house sells: bars on a terminal, a line every other second elsewhere.
+//! Displays the sale's progress: as a progress bar on a terminal, and otherwise as a line every two seconds.
 
 use std::io::IsTerminal as _;
 use std::time::Duration;
@@ -8,9 +8,8 @@ use tokio::time::Instant;
 
 use super::report::grouped;
 
-/// One look at the sale.
 #[derive(Clone, Debug, Default)]
-pub struct Glance {
+pub struct Progress {
     pub sold: u64,
     pub held: u64,
     pub free: u64,
@@ -26,10 +25,10 @@ pub enum Screen {
     Bars {
         all: MultiProgress,
         sold: ProgressBar,
-        figures: ProgressBar,
+        status: ProgressBar,
     },
     Lines {
-        said: Option<Instant>,
+        printed_at: Option<Instant>,
     },
 }
 
@@ -38,43 +37,47 @@ const LINE_EVERY: Duration = Duration::from_secs(2);
 impl Screen {
     pub fn new(for_sale: u64) -> Screen {
         if !std::io::stderr().is_terminal() {
-            return Screen::Lines { said: None };
+            return Screen::Lines { printed_at: None };
         }
         let all = MultiProgress::new();
         let sold = all.add(ProgressBar::new(for_sale));
-        let figures = all.add(ProgressBar::new_spinner());
-        // The templates are constants; should indicatif not like one, its own style will do.
+        let status = all.add(ProgressBar::new_spinner());
+        // If indicatif rejects a template, its default style is good enough.
         if let Ok(style) = ProgressStyle::with_template("  {bar:46.green/white.dim} {msg}") {
             sold.set_style(style.progress_chars("█▓░"));
         }
         if let Ok(style) = ProgressStyle::with_template("  {msg}") {
-            figures.set_style(style);
+            status.set_style(style);
         }
-        Screen::Bars { all, sold, figures }
+        Screen::Bars { all, sold, status }
     }
 
-    pub fn show(&mut self, glance: &Glance) {
+    pub fn show(&mut self, progress: &Progress) {
         match self {
-            Screen::Bars { sold, figures, .. } => {
-                sold.set_position(glance.sold);
-                sold.set_message(seats(glance));
-                figures.set_message(rates(glance));
+            Screen::Bars { sold, status, .. } => {
+                sold.set_position(progress.sold);
+                sold.set_message(seats(progress));
+                status.set_message(rates(progress));
             }
-            Screen::Lines { said } => {
-                if said.is_none_or(|said| said.elapsed() >= LINE_EVERY) {
-                    *said = Some(Instant::now());
-                    let percent = glance.sold * 100 / glance.for_sale.max(1);
-                    eprintln!("  {percent:3} %  {}  |  {}", seats(glance), rates(glance));
+            Screen::Lines { printed_at } => {
+                if printed_at.is_none_or(|printed_at| printed_at.elapsed() >= LINE_EVERY) {
+                    *printed_at = Some(Instant::now());
+                    let percent = progress.sold * 100 / progress.for_sale.max(1);
+                    eprintln!(
+                        "  {percent:3} %  {}  |  {}",
+                        seats(progress),
+                        rates(progress)
+                    );
                 }
             }
         }
     }
 
-    /// Something happened.
-    pub fn tell(&self, text: &str) {
+    /// Prints a message above the progress bar.
+    pub fn log(&self, text: &str) {
         match self {
             Screen::Bars { all, .. } => {
-                // A line that cannot be shown is no reason to stop a sale.
+                // A display error must not stop the sale.
                 let _ = all.println(format!("  {text}"));
             }
             Screen::Lines { .. } => eprintln!("  {text}"),
@@ -82,36 +85,35 @@ impl Screen {
     }
 
     pub fn close(self) {
-        if let Screen::Bars { all, sold, figures } = self {
+        if let Screen::Bars { all, sold, status } = self {
             sold.finish_and_clear();
-            figures.finish_and_clear();
-            // As above.
+            status.finish_and_clear();
             let _ = all.clear();
         }
     }
 }
 
-fn seats(glance: &Glance) -> String {
+fn seats(progress: &Progress) -> String {
     format!(
         "{} sold, {} held, {} available",
-        grouped(glance.sold),
-        grouped(glance.held),
-        grouped(glance.free)
+        grouped(progress.sold),
+        grouped(progress.held),
+        grouped(progress.free)
     )
 }
 
-fn rates(glance: &Glance) -> String {
-    let leader = match glance.leader {
+fn rates(progress: &Progress) -> String {
+    let leader = match progress.leader {
         Some(node) => format!("leader: node {node}"),
         None => "no leader".to_owned(),
     };
-    let what = if glance.leftovers {
+    let note = if progress.leftovers {
         ", only single seats left"
     } else {
         ""
     };
     format!(
-        "{:.0} seats/s, holds p50 {:.1} ms p99 {:.1} ms, {leader}{what}",
-        glance.per_s, glance.hold_p50_ms, glance.hold_p99_ms
+        "{:.0} seats/s, holds p50 {:.1} ms p99 {:.1} ms, {leader}{note}",
+        progress.per_s, progress.hold_p50_ms, progress.hold_p99_ms
     )
 }

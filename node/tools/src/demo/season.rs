@@ -1,10 +1,10 @@
-//! `onsale demo --example season`: the season of `config/events/season.toml` is sold out as season tickets, behind a
-//! waiting room and while nodes are killed. Then every replica of every event is compared with what the buyers were told and
-//! with what the provider took.
+//! `onsale demo --example season`: sells out `config/events/season.toml` as season tickets, behind a waiting room and
+//! while nodes are killed. Every replica of every event is then compared with the buyers' confirmations and the
+//! provider's statement.
 
 mod crowd;
 mod findings;
-mod night;
+mod settlement;
 mod shop;
 
 use std::path::Path;
@@ -21,14 +21,14 @@ use tokio::time::{Instant, sleep};
 
 use self::crowd::Crowd;
 use self::findings::Findings;
-use self::night::Night;
+use self::settlement::Settlement;
 use self::shop::Shop;
 use super::audit::{self, Replica};
 use super::kills::Kills;
 use super::queue::{self, Admitted};
 use super::report::Admissions;
-use super::screen::{Glance, Screen};
-use super::{Args, NODES, VISITORS_A_PLACE, evening};
+use super::screen::{Progress, Screen};
+use super::{Args, NODES, VISITORS_PER_SEAT, scenario};
 use crate::load::Visitors;
 use crate::load::connect::Bearer;
 use crate::local::api::{self, Api};
@@ -40,8 +40,8 @@ const PRICES: &str = include_str!("../../assets/config/prices/season.toml");
 const PLAN: &str = include_str!("../../assets/config/plans/theatre.json");
 
 const STEP: Duration = Duration::from_millis(100);
-/// The demo gives up when nothing has been sold for so long, or the replicas do not come to rest.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// The demo fails if nothing is sold for this long, or if the replicas take this long to converge.
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub fn run(args: &Args) -> anyhow::Result<()> {
     let has_venue = args.plan.is_some() || args.seats.is_some();
@@ -74,11 +74,11 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
     }
     match findings.faults.as_slice() {
         [] => backed_up,
-        faults => bail!("{} (seed {})", faults.join("; "), args.seed),
+        failures => bail!("{} (seed {})", failures.join("; "), args.seed),
     }
 }
 
-/// Returns the findings, and whether a backup that was asked for has caught up.
+/// Returns the findings, and the result of waiting for the backup, if there is one.
 async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)> {
     let mut settings = Settings::of_this_program(NODES, args.profile)?;
     settings.data.clone_from(&args.data);
@@ -87,10 +87,10 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     let provider = Provider::new()?;
     provider.configure(&mut settings.base);
     let mut local = Local::started(settings).await?;
-    let provider = provider.start(&program, &local, evening::MISBEHAVES)?;
+    let provider = provider.start(&program, &local, scenario::WEBHOOK_FAULTS)?;
     let api = local.api();
     let partner = api.partner("Season shop")?;
-    let events = put_on(&program, &local)?;
+    let events = create_events(&program, &local)?;
     let groups = events.iter().map(|event| Ok(api.event(*event)?.group));
     let groups = groups.collect::<anyhow::Result<Vec<u32>>>()?;
 
@@ -103,42 +103,42 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     );
 
     let mut rng = StdRng::seed_from_u64(args.seed);
-    let visitors = args.visitors.unwrap_or(for_sale * VISITORS_A_PLACE);
-    let per_s = for_sale as f64 / crowd::PARTY_MEAN / super::pace(args).as_secs_f64();
+    let visitors = args.visitors.unwrap_or(for_sale * VISITORS_PER_SEAT);
+    let per_s = for_sale as f64 / crowd::PARTY_MEAN / super::target_duration(args).as_secs_f64();
     let joined: Vec<_> = (0..visitors).map(|_| rng.random()).collect();
     let (net, key) = (local.net()?, Bearer::new(&partner.key)?);
     let lobby = vec![queue::Crowd {
         visitors: Arc::new(Visitors::new(&net, &local.partner_addresses(), key)?),
         ids: joined.clone(),
     }];
-    // The room opens the first event. Nobody gets to the others without a hold in it.
+    // The waiting room opens the first event. Buyers reach the others only with a hold in the first.
     (events[1..].iter()).try_for_each(|event| api.command(*event, "open"))?;
     api.arm_queue(events[0], &queue::room(visitors, per_s))?;
-    queue::gather(events[0], &lobby, &crowd::party).await?;
-    let admitted = queue::follow(events[0], lobby);
-    let kills = rush(args, &mut local, &crowd, admitted, rng).await?;
+    queue::join_all(events[0], &lobby, &crowd::party_size).await?;
+    let admitted = queue::admissions(events[0], lobby);
+    let kills = run_buyers(args, &mut local, &crowd, admitted, rng).await?;
 
     eprintln!("  Waiting for the last payments ...");
-    night::settle(&api, &events).await?;
+    settlement::settle(&api, &events).await?;
     let mut replicas = Vec::new();
     for event in &events {
-        replicas.push(at_rest(&local, &api, *event).await?);
+        replicas.push(read_replicas(&local, &api, *event).await?);
     }
-    let told = crowd.ledger.book().orders.clone();
-    let mut findings = Findings::of(&told, &crowd.tally(), &events, &replicas, for_sale);
+    let confirmed = crowd.ledger.stats().orders.clone();
+    let mut findings = Findings::new(&confirmed, &crowd.tally(), &events, &replicas, for_sale);
     findings.kills = kills;
     let room = Admissions {
         passes_spent_twice: audit::passes_spent_twice(&replicas.concat(), queue::PASS_TICKETS),
         ..queue::audit(&api.evidence(events[0])?, &joined)?
     };
     eprintln!("  Refunding some tickets and checking in at two gates per event ...");
-    let night = Night::pass(&local, &provider, &crowd, &replicas).await?;
+    let settlement = Settlement::run(&local, &provider, &crowd, &replicas).await?;
     let backed_up = super::backup::catch_up(args, &format!("--event {}", events[0])).await;
-    Ok((findings.with(&room, night), backed_up))
+    Ok((findings.with_audits(&room, settlement), backed_up))
 }
 
-/// Serves the visitors who are let in until the season is sold out. Returns how many nodes were killed on the way.
-async fn rush(
+/// Simulates admitted visitors until the season is sold out. Returns the number of nodes killed.
+async fn run_buyers(
     args: &Args,
     local: &mut Local,
     crowd: &Arc<Crowd>,
@@ -146,41 +146,41 @@ async fn rush(
     mut rng: StdRng,
 ) -> anyhow::Result<u32> {
     let (api, first, for_sale) = (local.api(), crowd.shop.events[0], crowd.for_sale());
-    let mut kills = Kills::new(super::kill_plan(args), StdRng::seed_from_u64(args.seed));
-    crowd.stop_at(kills.gate(for_sale));
+    let kill_rng = StdRng::seed_from_u64(args.seed);
+    let mut kills = Kills::new(super::kill_plan(args), for_sale, kill_rng);
+    crowd.stop_at(kills.pause_threshold());
     let mut buyers = JoinSet::new();
-    let (mut screen, began) = (Screen::new(for_sale), Instant::now());
-    let mut progress = (0, began);
+    let (mut screen, start) = (Screen::new(for_sale), Instant::now());
+    let mut progress = (0, start);
     while crowd.sold() < for_sale || !buyers.is_empty() || !kills.is_over() {
         while let Ok(visitor) = admitted.try_recv() {
             let rng = StdRng::seed_from_u64(rng.random());
             buyers.spawn(Arc::clone(crowd).serve(visitor?, rng));
         }
-        while let Some(ended) = buyers.try_join_next() {
-            ended.context("a simulated buyer failed")??;
+        while let Some(result) = buyers.try_join_next() {
+            result.context("a simulated buyer failed")??;
         }
         let sold = crowd.sold();
-        let stand = (sold, for_sale);
-        // The first kill is of the leader that decides all season tickets.
-        let step = kills.step(local, &api, first, stand, &crowd.ledger, &screen);
+        // The first kill targets the first event's leader, which coordinates all season tickets.
+        let step = kills.step(local, &api, first, sold, &crowd.ledger, &screen);
         step.await?;
-        crowd.stop_at(kills.gate(for_sale));
+        crowd.stop_at(kills.pause_threshold());
         if sold != progress.0 {
             progress = (sold, Instant::now());
         }
-        let is_stuck = (sold < for_sale || !buyers.is_empty()) && progress.1.elapsed() > PATIENCE;
+        let is_stuck = (sold < for_sale || !buyers.is_empty()) && progress.1.elapsed() > TIMEOUT;
         ensure!(!is_stuck, "the sale is stuck at {sold} of {for_sale} seats");
-        let asked = api.clone();
-        if let Ok(event) = api::off(move || asked.event_now(first)).await {
-            let book = crowd.ledger.book();
-            screen.show(&Glance {
+        let client = api.clone();
+        if let Ok(event) = api::unblock(move || client.event_now(first)).await {
+            let stats = crowd.ledger.stats();
+            screen.show(&Progress {
                 sold,
                 held: event.seats.held,
                 free: event.seats.free,
                 for_sale,
-                per_s: sold as f64 / began.elapsed().as_secs_f64(),
-                hold_p50_ms: book.hold_ms(0.5),
-                hold_p99_ms: book.hold_ms(0.99),
+                per_s: sold as f64 / start.elapsed().as_secs_f64(),
+                hold_p50_ms: stats.hold_ms(0.5),
+                hold_p99_ms: stats.hold_ms(0.99),
                 leader: event.leader,
                 leftovers: false,
             });
@@ -191,64 +191,64 @@ async fn rush(
     Ok(kills.done())
 }
 
-/// Puts the example on as an organiser does, with `events apply`. Returns its events, which are not open yet.
-fn put_on(program: &Path, local: &Local) -> anyhow::Result<Vec<u64>> {
-    let folder = tempfile::tempdir().context("cannot create a directory for the example")?;
+/// Creates the example's events with `events apply`, as an organiser would. Returns their IDs. They are not open yet.
+fn create_events(program: &Path, local: &Local) -> anyhow::Result<Vec<u64>> {
+    let dir = tempfile::tempdir().context("cannot create a directory for the example")?;
     let season = SEASON.replace("open = true", "open = false");
     for (part, name, text) in [
         ("events", "season.toml", season.as_str()),
         ("prices", "season.toml", PRICES),
         ("plans", "theatre.json", PLAN),
     ] {
-        std::fs::create_dir(folder.path().join(part))?;
-        std::fs::write(folder.path().join(part).join(name), text)?;
+        std::fs::create_dir(dir.path().join(part))?;
+        std::fs::write(dir.path().join(part).join(name), text)?;
     }
     let url = format!("http://{}", local.nodes()[0].http_address);
-    let applied = Command::new(program)
+    let output = Command::new(program)
         .args(["ctl", "--url", &url, "--json", "events", "apply", "--yes"])
-        .arg(folder.path().join("events/season.toml"))
+        .arg(dir.path().join("events/season.toml"))
         .env("ONSALE_KEY", local.operator_key())
         .env_remove("ONSALE_AUTHORITY")
         .env_remove("ONSALE_CA_CERT")
         .env_remove("ONSALE_CERTIFICATE")
         .output()
         .context("cannot start `events apply`")?;
-    let said = String::from_utf8_lossy(&applied.stderr);
-    ensure!(applied.status.success(), "events apply: {said}");
-    let mut report: serde_json::Value = serde_json::from_slice(&applied.stdout)?;
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "events apply: {stderr}");
+    let mut report: serde_json::Value = serde_json::from_slice(&output.stdout)?;
     serde_json::from_value(report["event_ids"].take())
         .context("`events apply` returned no event IDs")
 }
 
 /// Returns section and number of every seat that is for sale.
 fn seats() -> anyhow::Result<Vec<(u16, u32)>> {
-    let read = plan::read(PLAN.as_bytes(), &plan::Options::default());
-    let read = read.map_err(|fault| anyhow::anyhow!("the example's plan: {fault}"))?;
-    let sections = (0..).zip(&read.seat_map.sections);
+    let imported = plan::read(PLAN.as_bytes(), &plan::Options::default());
+    let imported = imported.map_err(|error| anyhow::anyhow!("the example's plan: {error}"))?;
+    let sections = (0..).zip(&imported.seat_map.sections);
     let all = sections.flat_map(|(number, section)| {
         let seats = section.rows.iter().flat_map(|row| &row.seats);
         (0..).zip(seats).map(move |(seat, _)| (number, seat))
     });
-    let is_blocked = |seat| (read.blocked.iter()).any(|it| (it.section, it.seat) == seat);
+    let is_blocked = |seat| (imported.blocked.iter()).any(|it| (it.section, it.seat) == seat);
     Ok(all.filter(|seat| !is_blocked(*seat)).collect())
 }
 
-/// Reads an event's replicas once they stand at the same entry.
-async fn at_rest(local: &Local, api: &Api, event: u64) -> anyhow::Result<Vec<Replica>> {
-    let until = Instant::now() + PATIENCE;
+/// Reads an event's replicas, and retries until they are at the same log index.
+async fn read_replicas(local: &Local, api: &Api, event: u64) -> anyhow::Result<Vec<Replica>> {
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let mut replicas = Vec::new();
         for node in local.nodes() {
             let (api, address, id) = (api.clone(), node.http_address.clone(), node.id);
-            let dump = api::off(move || api.dump(&address, id, event)).await?;
+            let dump = api::unblock(move || api.dump(&address, id, event)).await?;
             replicas.push(audit::read(dump.node, &dump.bytes)?);
         }
-        let are_level = replicas.is_sorted_by(|a, b| a.applied_index == b.applied_index);
-        if are_level {
+        let in_sync = replicas.is_sorted_by(|a, b| a.applied_index == b.applied_index);
+        if in_sync {
             return Ok(replicas);
         }
         anyhow::ensure!(
-            Instant::now() < until,
+            Instant::now() < deadline,
             "cannot compare the replicas: they were never read at the same log index"
         );
         sleep(STEP).await;

@@ -1,61 +1,61 @@
-//! The provider's books against the orders on a node's disk. Neither is asked through the program that sells.
+//! Compares the payment provider's statement with the orders in a replica's snapshot, bypassing the product's own
+//! reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::audit::{Held, Replica};
+use super::audit::{Replica, StoredOrder};
 use crate::local::provider::Row;
 
-/// What the two say of one another. The last two must be 0.
+/// The result of the comparison. The last two counts must be 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Takings {
     pub tickets_issued: u64,
-    /// Payments that came when their hold had ended: those that got their places all the same, and those that went back.
+    /// Payments that arrived after their hold had expired, whether they still got their seats or were refunded.
     pub late_payments: u64,
     pub auto_refunds: u64,
-    /// Money that was kept, and no order for it.
+    /// Charges that were not refunded and have no order.
     pub paid_without_ticket: u64,
-    /// Orders that nobody has paid the price of.
+    /// Orders without a matching charge.
     pub ticket_without_payment: u64,
 }
 
-/// Compares; `hold_ttl_ms` is how long seats were kept for who pays.
 pub fn compare(replica: &Replica, statement: &[Row], hold_ttl_ms: u64) -> Takings {
-    let back: BTreeSet<&str> = (statement.iter())
+    let refunded: BTreeSet<&str> = (statement.iter())
         .filter(|row| row.is_refund)
         .filter_map(|row| row.reference.split_once('/'))
         .map(|(charge, _)| charge)
         .collect();
-    let kept = statement
+    let charges = statement
         .iter()
-        .filter(|row| !row.is_refund && !back.contains(row.reference.as_str()));
-    let mut kept: BTreeMap<&str, &Row> = kept.map(|row| (row.reference.as_str(), row)).collect();
+        .filter(|row| !row.is_refund && !refunded.contains(row.reference.as_str()));
+    let mut charges: BTreeMap<&str, &Row> =
+        charges.map(|row| (row.reference.as_str(), row)).collect();
     let mut takings = Takings {
-        auto_refunds: back.len() as u64,
-        late_payments: back.len() as u64,
+        auto_refunds: refunded.len() as u64,
+        late_payments: refunded.len() as u64,
         ..Takings::default()
     };
     for order in replica.orders.iter().filter(|order| !order.cancelled) {
-        takings.tickets_issued += order
-            .seats
-            .iter()
-            .map(|run| u64::from(run.count))
-            .sum::<u64>();
+        let counts = order.seats.iter().map(|run| u64::from(run.count));
+        takings.tickets_issued += counts.sum::<u64>();
         takings.late_payments += u64::from(was_late(order, hold_ttl_ms));
-        let money = kept.remove(order.payment.as_str());
+        let charge = charges.remove(order.payment.as_str());
         let id = uuid::Uuid::from_bytes(order.order).simple().to_string();
-        let pays =
-            money.is_some_and(|row| Some(row.amount) == order.total && row.payment.ends_with(&id));
-        takings.ticket_without_payment += u64::from(!pays);
+        let is_paid =
+            charge.is_some_and(|row| Some(row.amount) == order.total && row.payment.ends_with(&id));
+        takings.ticket_without_payment += u64::from(!is_paid);
     }
-    takings.paid_without_ticket = kept.len() as u64;
+    takings.paid_without_ticket = charges.len() as u64;
     takings
 }
 
-/// A hold's id is made when it is asked for, and says so.
-fn was_late(order: &Held, hold_ttl_ms: u64) -> bool {
-    let asked = order.hold.first_chunk::<6>().copied().unwrap_or_default();
-    let asked_ms = asked.iter().fold(0, |ms, byte| ms << 8 | u64::from(*byte));
-    order.placed_at_ms > asked_ms + hold_ttl_ms
+/// A hold's ID is a UUIDv7, so it contains the time at which the hold was requested.
+fn was_late(order: &StoredOrder, hold_ttl_ms: u64) -> bool {
+    let timestamp = order.hold.first_chunk::<6>().copied().unwrap_or_default();
+    let held_at_ms = timestamp
+        .iter()
+        .fold(0, |ms, byte| ms << 8 | u64::from(*byte));
+    order.placed_at_ms > held_at_ms + hold_ttl_ms
 }
 
 #[cfg(test)]
@@ -81,19 +81,19 @@ mod tests {
             first: 0,
         }];
         Replica {
-            orders: vec![Held {
+            orders: vec![StoredOrder {
                 order,
                 seats: runs,
                 payment: payment.into(),
                 total: Some(total),
-                ..Held::default()
+                ..StoredOrder::default()
             }],
             ..Replica::default()
         }
     }
 
     #[test]
-    fn each_side_is_held_against_the_other() {
+    fn mismatches_are_found_in_both_directions() {
         let statement = [row("ch_1", 500), row("ch_2", 500), row("ch_2/0", -500)];
         let right = compare(&replica("ch_1", 500), &statement, 8_000);
         let expected = Takings {

@@ -1,4 +1,4 @@
-//! Looks at the seats some times a second, through the public gRPC, on whichever node answers.
+//! Polls seat availability through the public gRPC API, and switches nodes when one does not respond.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,20 +15,20 @@ use tokio::sync::watch;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 
-use super::house::View;
+use super::layout::View;
 use crate::load::connect::{self, Bearer};
 
 const MESSAGE_BYTES_MAX: usize = 256 << 20;
-const EVERY: Duration = Duration::from_millis(150);
-const PATIENCE: Duration = Duration::from_secs(1);
+const INTERVAL: Duration = Duration::from_millis(150);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
-pub type Door = InterceptedService<Channel, Bearer>;
+pub type Node = InterceptedService<Channel, Bearer>;
 
-pub fn doors(
+pub fn connect_all(
     net: &Arc<dyn Net>,
     nodes: &[String],
     key: &Bearer,
-) -> Result<Vec<Door>, tonic::transport::Error> {
+) -> Result<Vec<Node>, tonic::transport::Error> {
     nodes
         .iter()
         .map(|node| {
@@ -38,64 +38,64 @@ pub fn doors(
         .collect()
 }
 
-/// The layout, from the first node that has it.
-pub async fn seat_map(doors: &[Door], event: u64) -> anyhow::Result<SeatMap> {
-    let mut last = anyhow::anyhow!("no node is available");
+/// Fetches the seat map from the first node that has it.
+pub async fn seat_map(nodes: &[Node], event: u64) -> anyhow::Result<SeatMap> {
+    let mut error = anyhow::anyhow!("no node is available");
     for _ in 0..20 {
-        for door in doors {
+        for node in nodes {
             let request = GetSeatMapRequest {
                 event_id: event,
                 ..Default::default()
             };
-            let answer = CatalogueServiceClient::new(door.clone())
+            let response = CatalogueServiceClient::new(node.clone())
                 .max_decoding_message_size(MESSAGE_BYTES_MAX)
                 .get_seat_map(request)
                 .await;
-            match answer {
-                Ok(answer) => {
-                    let map = answer.into_inner().seat_map.unwrap_or_default();
+            match response {
+                Ok(response) => {
+                    let map = response.into_inner().seat_map.unwrap_or_default();
                     return SeatMap::decode(map).context("cannot decode the seat map");
                 }
-                Err(status) => last = anyhow::anyhow!("cannot read the seat map: {status}"),
+                Err(status) => error = anyhow::anyhow!("cannot read the seat map: {status}"),
             }
         }
-        tokio::time::sleep(EVERY).await;
+        tokio::time::sleep(INTERVAL).await;
     }
-    Err(last)
+    Err(error)
 }
 
-/// Sends every view until nobody looks any more.
+/// Publishes fresh views until all receivers are dropped.
 pub async fn watch(
-    doors: Vec<Door>,
+    nodes: Vec<Node>,
     event: u64,
     uncounted: BTreeSet<u16>,
     views: watch::Sender<Arc<View>>,
 ) {
     let mut node = 0;
     while !views.is_closed() {
-        match look(&doors[node % doors.len()], event, &uncounted).await {
+        match fetch_view(&nodes[node % nodes.len()], event, &uncounted).await {
             Some(view) => {
                 views.send_replace(Arc::new(view));
-                tokio::time::sleep(EVERY).await;
+                tokio::time::sleep(INTERVAL).await;
             }
             None => {
                 node += 1;
-                tokio::time::sleep(EVERY / 4).await;
+                tokio::time::sleep(INTERVAL / 4).await;
             }
         }
     }
 }
 
-/// Shows the uncounted sections as if they had no places.
-pub async fn look(door: &Door, event: u64, uncounted: &BTreeSet<u16>) -> Option<View> {
+/// Fetches the current availability. The `uncounted` sections are treated as empty.
+pub async fn fetch_view(node: &Node, event: u64, uncounted: &BTreeSet<u16>) -> Option<View> {
     let request = GetSeatsRequest {
         event_id: event,
         linearizable: false,
     };
     let mut seats =
-        SeatsServiceClient::new(door.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let answer = tokio::time::timeout(PATIENCE, seats.get_seats(request)).await;
-    let mut seats = answer.ok()?.ok()?.into_inner();
+        SeatsServiceClient::new(node.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let response = tokio::time::timeout(TIMEOUT, seats.get_seats(request)).await;
+    let mut seats = response.ok()?.ok()?.into_inner();
     for section in uncounted {
         *seats.sections.get_mut(usize::from(*section))? = Default::default();
     }

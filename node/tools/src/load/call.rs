@@ -1,5 +1,4 @@
-//! What a partner asks and what it is told, in the client's own words: neither the generated
-//! messages nor the domain's types.
+//! The client's request and response types, which are independent of the generated messages and of the domain.
 
 /// A UUID in network order.
 pub type Id = [u8; 16];
@@ -11,12 +10,12 @@ pub enum Line {
     Seats(Vec<(u16, u32)>),
     Best {
         quantity: u16,
-        /// `None` is any.
+        /// `None` allows any category.
         category: Option<u16>,
         or_cheaper: bool,
         accessible: bool,
         split: bool,
-        /// Empty is any.
+        /// An empty list allows any section.
         sections: Vec<u16>,
     },
     General {
@@ -26,7 +25,7 @@ pub enum Line {
 }
 
 impl Line {
-    /// Any seats of any category, the best there are.
+    /// Requests the best available seats in any category.
     pub fn best(quantity: u16) -> Line {
         Line::Best {
             quantity,
@@ -39,15 +38,15 @@ impl Line {
     }
 }
 
-/// A mutating call. The idempotency key is chosen by who sends it, once for all attempts.
+/// A mutating call. The sender chooses one idempotency key for all attempts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Call {
     PlaceHold {
-        /// Of a buyer who came through a waiting room; else empty.
+        /// The waiting-room pass, or empty if there is none.
         pass: String,
         hold: Id,
         buyer: Id,
-        /// 0 is the sale's hold time.
+        /// 0 selects the sale's default.
         ttl_s: u32,
         lines: Vec<Line>,
     },
@@ -68,7 +67,7 @@ pub enum Call {
     },
 }
 
-/// `count` seats of one section from `first` on.
+/// `count` consecutive seats in one section, starting at `first`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Run {
     pub section: u16,
@@ -81,21 +80,22 @@ pub struct Run {
 pub struct Rejected {
     /// A `RejectionReason`.
     pub reason: u16,
-    /// 0 never, 1 later, 2 with other seats.
+    /// When a retry may succeed: 0 means never, 1 later, and 2 with other seats.
     pub retry: u8,
     pub section: u16,
     pub seat: u32,
+    /// `a` and `b` are details whose meaning depends on the reason.
     pub a: u64,
     pub b: u64,
 }
 
-/// What a call led to, for certain.
+/// The definite outcome of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     Done {
         revision: u64,
         log_index: u64,
-        /// Of a hold, Unix milliseconds of log time; else 0.
+        /// A hold's deadline in Unix milliseconds of log time, or 0 for other calls.
         deadline_ms: u64,
         seats: Vec<Run>,
     },

@@ -1,5 +1,5 @@
-//! A partner that calls until it knows: the outcome of a call, or that its time is over. Whatever
-//! is in between (a node that died, no leader, busy, unknown) is retried with the same key.
+//! A partner's client that retries a call until its outcome is certain or it times out. Transient failures (a dead
+//! node, no leader, overload, an unknown outcome) are retried with the same idempotency key.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,10 +12,13 @@ use super::connect::Bearer;
 use super::session::Sessions;
 use super::unary::Unary;
 
-/// Why a call has no answer.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::RetryStats as Trouble;
+
+/// The reason why the client stopped retrying a call.
 #[derive(Debug, thiserror::Error)]
 pub enum GaveUp {
-    /// It may still have happened.
+    /// The call may still have been applied.
     #[error("the request timed out")]
     TimedOut,
     #[error("the node returned {0:?}")]
@@ -24,9 +27,9 @@ pub enum GaveUp {
     Status(String),
 }
 
-/// What happened on the way to the answers.
+/// Counts the transient failures that a client has recovered from.
 #[derive(Debug, Default)]
-pub struct Trouble {
+pub struct RetryStats {
     /// Attempts beyond the first.
     pub retries: AtomicU64,
     /// Outcomes that were unknown at first.
@@ -35,7 +38,7 @@ pub struct Trouble {
     pub reconnects: AtomicU64,
 }
 
-impl Trouble {
+impl RetryStats {
     pub(super) fn retry(&self) {
         self.retries.fetch_add(1, Ordering::Relaxed);
     }
@@ -49,44 +52,44 @@ impl Trouble {
     }
 }
 
-/// How a partner is connected.
+/// The transport that a client uses.
 #[derive(Clone)]
 pub enum Seller {
-    /// One stream for everything.
+    /// All calls share one stream.
     Session(Sessions),
-    /// A call at a time.
+    /// Each call is a separate gRPC request.
     Unary(Arc<Unary>),
 }
 
-/// A partner's client: cheap to clone, for many buyers at once.
+/// A partner's client. It is cheap to clone, and many buyers can use it at once.
 #[derive(Clone)]
 pub struct Client {
-    seller: Seller,
-    trouble: Arc<Trouble>,
+    transport: Seller,
+    stats: Arc<RetryStats>,
 }
 
 impl Client {
-    /// A client that keeps one session stream, to the first of `nodes` that answers.
+    /// Creates a client that keeps one session stream open to the first of `nodes` that responds.
     pub fn session(net: Arc<dyn Net>, nodes: Vec<String>, key: Bearer) -> Client {
-        let trouble = Arc::new(Trouble::default());
-        let sessions = Sessions::start(net, nodes, key, Arc::clone(&trouble));
+        let stats = Arc::new(RetryStats::default());
+        let sessions = Sessions::start(net, nodes, key, Arc::clone(&stats));
         Client {
-            seller: Seller::Session(sessions),
-            trouble,
+            transport: Seller::Session(sessions),
+            stats,
         }
     }
 
-    /// A client that makes plain calls.
+    /// Creates a client that makes unary calls.
     pub fn unary(
         net: &Arc<dyn Net>,
         nodes: &[String],
         key: Bearer,
     ) -> Result<Client, tonic::transport::Error> {
-        let trouble = Arc::new(Trouble::default());
-        let unary = Unary::new(net, nodes, key, Arc::clone(&trouble))?;
+        let stats = Arc::new(RetryStats::default());
+        let unary = Unary::new(net, nodes, key, Arc::clone(&stats))?;
         Ok(Client {
-            seller: Seller::Unary(Arc::new(unary)),
-            trouble,
+            transport: Seller::Unary(Arc::new(unary)),
+            stats,
         })
     }
 
@@ -99,7 +102,7 @@ impl Client {
         limit: Duration,
     ) -> Result<Answer, GaveUp> {
         let answer = async {
-            match &self.seller {
+            match &self.transport {
                 Seller::Session(sessions) => sessions.call(event, key, call).await,
                 Seller::Unary(unary) => unary.call(event, key, &call).await,
             }
@@ -109,7 +112,7 @@ impl Client {
             .unwrap_or(Err(GaveUp::TimedOut))
     }
 
-    pub fn trouble(&self) -> &Trouble {
-        &self.trouble
+    pub fn trouble(&self) -> &RetryStats {
+        &self.stats
     }
 }

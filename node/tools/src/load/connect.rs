@@ -1,4 +1,4 @@
-//! How the load tools reach nodes: channels over an injected network, the bearer key on each call.
+//! Opens gRPC channels to nodes over an injected network, and adds the partner's API key to each call.
 
 use std::future::Future;
 use std::io;
@@ -40,10 +40,10 @@ impl tower::Service<Uri> for Dial {
 fn endpoint(address: &str) -> Result<Endpoint, tonic::transport::Error> {
     Ok(Endpoint::from_shared(format!("http://{address}"))?
         .connect_timeout(Duration::from_secs(1))
-        // Thousands of answers may be on their way on one stream.
+        // Thousands of responses may be in flight on one stream.
         .initial_stream_window_size(4 << 20)
         .initial_connection_window_size(8 << 20)
-        // A node that is only slow, on a machine that is full, is not taken for dead.
+        // Generous timeouts keep a slow node on a busy machine from being considered dead.
         .http2_keep_alive_interval(Duration::from_secs(5))
         .keep_alive_timeout(Duration::from_secs(10))
         .keep_alive_while_idle(true))
@@ -72,7 +72,7 @@ pub fn connect_lazily(
 pub struct Bearer(MetadataValue<Ascii>);
 
 impl Bearer {
-    /// Keys are ASCII by their form.
+    /// Fails only for a malformed key, because valid keys are ASCII.
     pub fn new(key: &str) -> Result<Bearer, tonic::metadata::errors::InvalidMetadataValue> {
         Ok(Bearer(format!("Bearer {key}").parse()?))
     }
@@ -91,7 +91,7 @@ impl Interceptor for Bearer {
     }
 }
 
-/// TCP of this machine.
+/// The operating system's TCP stack.
 pub struct Tcp;
 
 #[async_trait::async_trait]

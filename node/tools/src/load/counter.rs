@@ -1,4 +1,5 @@
-//! A partner's calls about tickets, and their errors as sentences: for programs that stop at the first refusal.
+//! A simple ticket counter: a partner's client that buys, returns and exchanges tickets. Rejections become errors,
+//! which suits programs that stop at the first one.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -15,7 +16,7 @@ use super::connect::{Bearer, MachineClock, Tcp};
 use super::keys::Keys;
 use super::nodes::{Keyed, Nodes};
 
-const LIMIT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct Counter {
     event_id: u64,
@@ -24,7 +25,7 @@ pub struct Counter {
 }
 
 impl Counter {
-    /// Counters of one event need different seeds.
+    /// Counters for the same event need different seeds, or their idempotency keys could collide.
     pub fn new(nodes: &[String], key: &str, event_id: u64, seed: u64) -> anyhow::Result<Counter> {
         let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
             (Arc::new(Tcp), Arc::new(MachineClock));
@@ -37,16 +38,11 @@ impl Counter {
     }
 
     pub fn key(&self) -> Bytes {
-        Bytes::copy_from_slice(
-            &self
-                .keys
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .make(),
-        )
+        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
+        Bytes::copy_from_slice(&keys.make())
     }
 
-    /// Sends a message to one node after the other until one has decided.
+    /// Sends a request, and tries the nodes in turn until the outcome is certain.
     pub async fn call<M: Clone, T, F>(
         &self,
         message: M,
@@ -55,17 +51,15 @@ impl Counter {
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
-        let told = tokio::time::timeout(
-            LIMIT,
-            self.nodes.persist(|channel| send(channel, message.clone())),
-        );
-        told.await.context("no node is reachable")??.map_err(|why| {
-            let reason = pb::RejectionReason::try_from(i32::from(why.reason)).unwrap_or_default();
+        let call = self.nodes.retry(|channel| send(channel, message.clone()));
+        let result = tokio::time::timeout(TIMEOUT, call).await;
+        result.context("no node is reachable")??.map_err(|it| {
+            let reason = pb::RejectionReason::try_from(i32::from(it.reason)).unwrap_or_default();
             anyhow!("{}", reason.as_str_name())
         })
     }
 
-    /// Buys the best seats, for money that the partner has.
+    /// Buys the best available seats. The partner collects the payment itself.
     pub async fn buy(&self, quantity: u32) -> anyhow::Result<pb::BuyTicketsResponse> {
         let best = pb::BestAvailable {
             quantity,
@@ -81,64 +75,64 @@ impl Counter {
             lines: vec![line],
             ..Default::default()
         };
-        let ask = pb::BuyTicketsRequest {
+        let req = pb::BuyTicketsRequest {
             hold: Some(hold),
             payment_reference: "cash".into(),
             draw: false,
         };
-        self.call(ask, |node, ask| async {
-            TicketsServiceClient::new(node).buy_tickets(ask).await
+        self.call(req, |node, req| async {
+            TicketsServiceClient::new(node).buy_tickets(req).await
         })
         .await
     }
 
     pub async fn tickets(&self, order: &[u8]) -> anyhow::Result<Vec<pb::Ticket>> {
-        let ask = pb::GetTicketsRequest {
+        let req = pb::GetTicketsRequest {
             event_id: self.event_id,
             order_id: Bytes::copy_from_slice(order),
             ..Default::default()
         };
-        let told = self.call(ask, |node, ask| async {
-            TicketsServiceClient::new(node).get_tickets(ask).await
+        let response = self.call(req, |node, req| async {
+            TicketsServiceClient::new(node).get_tickets(req).await
         });
-        Ok(told.await?.tickets)
+        Ok(response.await?.tickets)
     }
 
-    /// Returns tickets by their places; none: all. Answers with the seats that are free now.
+    /// Refunds the tickets at positions `places` in the order, or all if it is empty. Returns the released seats.
     pub async fn give_back(
         &self,
         order: &[u8],
         places: &[u32],
     ) -> anyhow::Result<Vec<pb::SeatRun>> {
-        let ask = pb::ReturnTicketsRequest {
+        let req = pb::ReturnTicketsRequest {
             event_id: self.event_id,
             idempotency_key: self.key(),
             order_id: Bytes::copy_from_slice(order),
             places: places.to_vec(),
             refund_least: 0,
         };
-        let told = self.call(ask, |node, ask| async {
-            AfterSaleServiceClient::new(node).return_tickets(ask).await
+        let response = self.call(req, |node, req| async {
+            AfterSaleServiceClient::new(node).return_tickets(req).await
         });
-        Ok(told.await?.seats)
+        Ok(response.await?.seats)
     }
 
-    /// Exchanges tickets for other seats. The provider takes what they cost more.
+    /// Exchanges tickets for other seats. Any extra cost is paid at the provider.
     pub async fn exchange(
         &self,
         order: &[u8],
         places: &[u32],
         seats: Vec<pb::SeatRun>,
     ) -> anyhow::Result<pb::MakeDealResponse> {
-        let old = pb::Exchange {
+        let swap = pb::Exchange {
             order_id: Bytes::copy_from_slice(order),
             places: places.to_vec(),
             seats,
         };
-        self.deal(pb::make_deal_request::Deal::Exchange(old)).await
+        self.deal(pb::make_deal_request::Deal::Exchange(swap)).await
     }
 
-    /// Makes a deal that needs no hold.
+    /// Makes an after-sale transaction that needs no hold, such as an exchange.
     pub async fn deal(
         &self,
         deal: pb::make_deal_request::Deal,
@@ -148,13 +142,13 @@ impl Counter {
             idempotency_key: self.key(),
             ..Default::default()
         };
-        let ask = pb::MakeDealRequest {
+        let req = pb::MakeDealRequest {
             order: Some(order),
             deal: Some(deal),
             ..Default::default()
         };
-        self.call(ask, |node, ask| async {
-            AfterSaleServiceClient::new(node).make_deal(ask).await
+        self.call(req, |node, req| async {
+            AfterSaleServiceClient::new(node).make_deal(req).await
         })
         .await
     }

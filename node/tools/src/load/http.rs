@@ -1,4 +1,5 @@
-//! A minimal HTTP/1.1 client. A general one needs more CPU time than the servers, and would hide their difference.
+//! A minimal HTTP/1.1 client for benchmarks. A general-purpose client would use more CPU time than the servers, and so
+//! hide the differences between them.
 
 use anyhow::{Context as _, ensure};
 use cluster::components::Io;
@@ -19,7 +20,7 @@ pub struct Response<'a> {
     pub is_complete: bool,
 }
 
-/// Returns a request. Each of the headers ends with a line break.
+/// Formats a GET request. Each line of `headers` must end with CRLF.
 pub fn get(path: &str, headers: &str) -> String {
     format!("GET {path} HTTP/1.1\r\nhost: shop\r\n{headers}\r\n")
 }
@@ -103,7 +104,7 @@ impl Response<'_> {
     /// Returns a header's value, or an empty string.
     pub fn header(&self, name: &str) -> &str {
         self.headers()
-            .find(|(known, _)| known.eq_ignore_ascii_case(name))
+            .find(|(key, _)| key.eq_ignore_ascii_case(name))
             .map_or("", |(_, value)| value.trim())
     }
 }

@@ -1,4 +1,4 @@
-//! UUIDv7 ids and idempotency keys from a seeded generator and the wall clock it is given.
+//! Generates UUIDv7 IDs and idempotency keys from a seed and an injected wall clock.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,32 +10,32 @@ use tokio::time::Instant;
 
 use super::call::Id;
 
-/// Makes ids that rise. The wall clock is read once and then advanced by monotonic time, so that a
-/// clock that jumps does not make keys that are refused as expired or from the future.
+/// Generates increasing IDs. The wall clock is read once and then advanced by monotonic time, so that a clock jump
+/// cannot produce keys that are rejected as expired or as from the future.
 pub struct Keys {
     rng: StdRng,
-    began: Instant,
-    began_ms: u64,
+    start: Instant,
+    start_ms: u64,
     now_ms: u64,
     count: u16,
 }
 
 impl Keys {
     pub fn new(seed: u64, wall: &Arc<dyn WallClock>) -> Keys {
-        let began_ms = wall.now_ms();
+        let start_ms = wall.now_ms();
         Keys {
             rng: StdRng::seed_from_u64(seed),
-            began: Instant::now(),
-            began_ms,
-            now_ms: began_ms,
+            start: Instant::now(),
+            start_ms,
+            now_ms: start_ms,
             count: 0,
         }
     }
 
-    /// Reads the time; once per message is enough.
+    /// Updates the timestamp of new IDs. Once per message is enough.
     pub fn tick(&mut self, now: Instant) {
-        let since: Duration = now.saturating_duration_since(self.began);
-        let now_ms = self.began_ms + since.as_millis() as u64;
+        let elapsed: Duration = now.saturating_duration_since(self.start);
+        let now_ms = self.start_ms + elapsed.as_millis() as u64;
         if now_ms > self.now_ms {
             self.now_ms = now_ms;
             self.count = 0;
@@ -43,7 +43,7 @@ impl Keys {
     }
 
     pub fn make(&mut self) -> Id {
-        // 12 bits count within a millisecond; when they are used up the time moves ahead.
+        // A 12-bit counter orders the IDs within a millisecond. On overflow, advance the timestamp.
         if self.count == 0x0fff {
             self.now_ms += 1;
             self.count = 0;
@@ -70,18 +70,18 @@ mod tests {
     }
 
     #[test]
-    fn keys_rise_are_version_7_and_repeat_by_seed() {
+    fn keys_are_increasing_deterministic_v7_uuids() {
         let wall: Arc<dyn WallClock> = Arc::new(Fixed);
-        let made = |seed| {
+        let generate = |seed| {
             let mut keys = Keys::new(seed, &wall);
             (0..10_000).map(|_| keys.make()).collect::<Vec<_>>()
         };
-        let keys = made(1);
-        assert!(keys.is_sorted() && keys.windows(2).all(|two| two[0] != two[1]));
+        let keys = generate(1);
+        assert!(keys.is_sorted() && keys.windows(2).all(|pair| pair[0] != pair[1]));
         let first = uuid::Uuid::from_bytes(keys[0]);
         assert_eq!(first.get_version_num(), 7);
         assert_eq!(first.get_variant(), uuid::Variant::RFC4122);
-        assert_eq!(keys, made(1));
-        assert_ne!(keys, made(2));
+        assert_eq!(keys, generate(1));
+        assert_ne!(keys, generate(2));
     }
 }

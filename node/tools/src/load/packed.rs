@@ -1,11 +1,10 @@
-//! The packed layouts of `session.proto`, from the partner's side: calls are written, answers are
-//! read. Nothing here is shared with the server.
+//! Encodes calls and decodes answers in the packed layouts of `session.proto`. No code is shared with the server.
 
 use bytes::Bytes;
 
 use super::call::{Call, Id, Line, Rejected, Run};
 
-/// What every packed call starts with.
+/// The header of a packed call.
 #[derive(Clone, Copy, Debug)]
 pub struct Head {
     pub call_id: u32,
@@ -30,17 +29,13 @@ impl Writer {
         self.count
     }
 
-    /// The message, leaving an empty writer with room for as much again.
+    /// Returns the message, and leaves an empty buffer of the same capacity.
     pub fn take(&mut self) -> Bytes {
-        let room = self.buffer.capacity();
+        let empty = Vec::with_capacity(self.buffer.capacity());
         self.count = 0;
-        Bytes::from(std::mem::replace(
-            &mut self.buffer,
-            Vec::with_capacity(room),
-        ))
+        Bytes::from(std::mem::replace(&mut self.buffer, empty))
     }
 
-    /// Any call.
     pub fn call(&mut self, head: Head, call: &Call) {
         match call {
             Call::PlaceHold {
@@ -89,8 +84,7 @@ impl Writer {
         });
     }
 
-    /// A hold of `quantity` seats side by side wherever they are best, without a `Line` built.
-    /// No sections are all sections.
+    /// Writes a hold of the best adjacent seats without allocating a `Line`. Empty `sections` allows any section.
     pub fn place_best(
         &mut self,
         head: Head,
@@ -105,7 +99,7 @@ impl Writer {
         });
     }
 
-    /// A hold of one chosen seat, without a `Line` built.
+    /// Writes a hold of one specific seat without allocating a `Line`.
     pub fn place_seat(&mut self, head: Head, hold: &Id, buyer: &Id, section: u16, seat: u32) {
         self.record(head, 1, |out| {
             place_head(out, hold, buyer, 0, 1);
@@ -125,7 +119,7 @@ impl Writer {
         });
     }
 
-    /// A visitor comes to the waiting room; the head's key is not looked at.
+    /// Writes a join of the waiting room. The node ignores the idempotency key.
     pub fn join(&mut self, head: Head, visitor: &Id, class: u8) {
         self.record(head, 60, |out| {
             out.extend_from_slice(visitor);
@@ -133,7 +127,7 @@ impl Writer {
         });
     }
 
-    /// Header and body; the length is filled in when the body is known.
+    /// Writes a header and a body, and then fills in the length.
     fn record(&mut self, head: Head, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
         let start = self.buffer.len();
         let mut header = [0u8; 32];
@@ -184,13 +178,8 @@ fn write_line(out: &mut Vec<u8>, line: &Line) {
                     flags |= flag;
                 }
             }
-            write_best(
-                out,
-                *quantity,
-                category.unwrap_or(ANY_CATEGORY),
-                flags,
-                sections,
-            );
+            let category = category.unwrap_or(ANY_CATEGORY);
+            write_best(out, *quantity, category, flags, sections);
         }
         Line::General { section, quantity } => {
             out.push(3);
@@ -211,7 +200,7 @@ fn write_best(out: &mut Vec<u8>, quantity: u16, category: u16, flags: u8, sectio
     }
 }
 
-/// One packed answer, still in its message.
+/// One answer, which borrows from its message.
 #[derive(Clone, Copy, Debug)]
 pub struct Packed<'a> {
     pub call_id: u32,
@@ -228,7 +217,7 @@ pub enum Outcome<'a> {
     Unknown,
 }
 
-/// The runs of a done answer, decoded when asked for.
+/// The seat runs of a successful answer, which are decoded lazily.
 #[derive(Clone, Copy, Debug)]
 pub struct Runs<'a>(&'a [u8]);
 
@@ -241,13 +230,12 @@ impl Runs<'_> {
         })
     }
 
-    /// Seats in all.
+    /// Returns the total number of seats.
     pub fn seats(&self) -> u32 {
         self.iter().map(|run| u32::from(run.count)).sum()
     }
 }
 
-/// The server sent bytes that are no answers.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the packed responses are malformed at byte {at}")]
 pub struct Malformed {

@@ -1,4 +1,4 @@
-//! Payments begun over a session stream, many in one message: what a large partner does for its buyers.
+//! Starts payments over a session stream, many per message, as a large partner would.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -18,20 +18,18 @@ use tokio_stream::wrappers::ReceiverStream;
 use super::call::Id;
 use super::connect::{self, Bearer};
 
-/// Calls put into one message.
 const CALLS_PER_MESSAGE: usize = 100;
-/// Messages that may wait to be sent.
-const MESSAGES: usize = 64;
+const QUEUED_MESSAGES: usize = 64;
 
-struct Ask {
+struct Pending {
     request: StartPaymentRequest,
     reply: oneshot::Sender<Outcome>,
 }
 
-/// The handle: cheap to clone. The stream ends with the last one, and is not opened again when it breaks.
+/// A handle that is cheap to clone. The stream closes when the last one is dropped, and is not reopened if it breaks.
 #[derive(Clone)]
 pub struct PaymentStream {
-    mailbox: mpsc::Sender<Ask>,
+    mailbox: mpsc::Sender<Pending>,
 }
 
 impl PaymentStream {
@@ -41,40 +39,40 @@ impl PaymentStream {
         key: Bearer,
     ) -> anyhow::Result<PaymentStream> {
         let channel = connect::connect(net, node).await?;
-        let (requests, queued) = mpsc::channel(MESSAGES);
+        let (requests, queued) = mpsc::channel(QUEUED_MESSAGES);
         let mut client = SessionServiceClient::with_interceptor(channel, key);
         let answers = client.session(ReceiverStream::new(queued)).await?;
         let mut answers = answers.into_inner();
-        let (mailbox, mut asks) = mpsc::channel::<Ask>(1024);
+        let (mailbox, mut inbox) = mpsc::channel::<Pending>(1024);
         tokio::spawn(async move {
             let mut waiting: HashMap<u32, oneshot::Sender<Outcome>> = HashMap::new();
-            let mut fresh = Vec::with_capacity(CALLS_PER_MESSAGE);
-            let mut calls = 0_u32;
+            let mut batch = Vec::with_capacity(CALLS_PER_MESSAGE);
+            let mut last_id = 0_u32;
             loop {
                 tokio::select! {
-                    told = answers.message() => {
-                        let Ok(Some(told)) = told else { return };
-                        for SessionResult { call_id, result } in told.results {
+                    response = answers.message() => {
+                        let Ok(Some(response)) = response else { return };
+                        for SessionResult { call_id, result } in response.results {
                             if let (Some(reply), Some(result)) = (waiting.remove(&call_id), result) {
-                                // A buyer who has given up does not listen.
+                                // The caller may have timed out.
                                 let _ = reply.send(result);
                             }
                         }
                     }
-                    count = asks.recv_many(&mut fresh, CALLS_PER_MESSAGE) => {
+                    count = inbox.recv_many(&mut batch, CALLS_PER_MESSAGE) => {
                         if count == 0 {
                             return;
                         }
-                        let begun = fresh.drain(..).map(|Ask { request, reply }| {
-                            calls = calls.wrapping_add(1);
-                            waiting.insert(calls, reply);
+                        let calls = batch.drain(..).map(|Pending { request, reply }| {
+                            last_id = last_id.wrapping_add(1);
+                            waiting.insert(last_id, reply);
                             SessionCall {
-                                call_id: calls,
+                                call_id: last_id,
                                 call: Some(Call::StartPayment(request)),
                             }
                         });
                         let request = SessionRequest {
-                            calls: begun.collect(),
+                            calls: calls.collect(),
                             packed: Bytes::new(),
                         };
                         if requests.send(request).await.is_err() {
@@ -87,14 +85,14 @@ impl PaymentStream {
         Ok(PaymentStream { mailbox })
     }
 
-    /// Has an order wait for its money.
+    /// Starts the payment for a hold.
     pub async fn begin(
         &self,
         event_id: u64,
         key: &Id,
         (hold, order): (&Id, &Id),
     ) -> anyhow::Result<Payment> {
-        let (reply, told) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let request = StartPaymentRequest {
             event_id,
             idempotency_key: Bytes::copy_from_slice(key),
@@ -102,10 +100,10 @@ impl PaymentStream {
             order_id: Bytes::copy_from_slice(order),
             ..StartPaymentRequest::default()
         };
-        let ended = "the payment stream has closed";
-        (self.mailbox.send(Ask { request, reply }).await).context(ended)?;
-        match told.await.context(ended)? {
-            Outcome::Payment(begun) => Ok(begun.payment.unwrap_or_default()),
+        let closed = "the payment stream has closed";
+        (self.mailbox.send(Pending { request, reply }).await).context(closed)?;
+        match response.await.context(closed)? {
+            Outcome::Payment(started) => Ok(started.payment.unwrap_or_default()),
             other => bail!("cannot start a payment: {other:?}"),
         }
     }

@@ -1,4 +1,4 @@
-//! Buyers who pay on a provider's page, through `PaymentsService`.
+//! A client of `PaymentsService`, for buyers who pay on a provider's page.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use tonic::Request;
 
 use super::call::{Id, Rejected};
-use super::client::{GaveUp, Trouble};
+use super::client::{GaveUp, RetryStats};
 use super::connect::Bearer;
 use super::nodes::{Keyed, Nodes};
 
@@ -24,11 +24,11 @@ impl Payments {
         Nodes::new(net, nodes, key, PaymentsServiceClient::new).map(Payments)
     }
 
-    pub fn trouble(&self) -> &Trouble {
+    pub fn trouble(&self) -> &RetryStats {
         &self.0.trouble
     }
 
-    /// Has an order wait for its money; the same key is the same payment.
+    /// Starts the payment for a hold. Repeating `key` returns the same payment.
     pub async fn start(
         &self,
         event_id: u64,
@@ -42,13 +42,14 @@ impl Payments {
             order_id: bytes(order),
             ..pb::StartPaymentRequest::default()
         };
-        let told = self.0.persist(|mut client| {
+        let reply = self.0.retry(|mut client| {
             let request = Request::new(request.clone());
             async move { client.start_payment(request).await }
         });
-        Ok(told.await?.map(|told| told.payment.unwrap_or_default()))
+        Ok(reply.await?.map(|it| it.payment.unwrap_or_default()))
     }
 
+    /// Returns the current state of an order's payment.
     pub async fn stands(
         &self,
         event_id: u64,
@@ -58,11 +59,11 @@ impl Payments {
             event_id,
             order_id: bytes(order),
         };
-        let told = self.0.persist(|mut client| {
+        let reply = self.0.retry(|mut client| {
             let request = Request::new(request.clone());
             async move { client.get_payment(request).await }
         });
-        Ok(told.await?.map(|told| told.payment.unwrap_or_default()))
+        Ok(reply.await?.map(|it| it.payment.unwrap_or_default()))
     }
 }
 

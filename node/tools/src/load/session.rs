@@ -1,6 +1,6 @@
-//! Calls over `SessionService.Session`, packed. [`Stream`] is the bare stream, which the benchmark
-//! drives itself; [`Sessions`] is a task that keeps one alive for many buyers, moves to the next
-//! node when it breaks and sends again, under the same keys, what was not answered.
+//! Sends packed calls over `SessionService.Session`. [`Stream`] is the bare stream, which the benchmark drives itself.
+//! [`Sessions`] shares one stream among many buyers: if the stream breaks, it connects to the next node and resends the
+//! unanswered calls with the same idempotency keys.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use tonic::Status;
 use tonic::transport::Channel;
 
 use super::call::{Answer, Call, Id};
-use super::client::{GaveUp, Trouble};
+use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
 use super::packed::{Answers, Head, Outcome, Packed, Writer};
 use super::slab::Slab;
@@ -29,9 +29,9 @@ pub struct Stream {
 }
 
 impl Stream {
-    /// `room`: messages that may wait to be sent.
-    pub async fn open(channel: Channel, key: Bearer, room: usize) -> Result<Stream, Status> {
-        let (requests, queued) = mpsc::channel(room);
+    /// `capacity` is the number of messages that may be queued for sending.
+    pub async fn open(channel: Channel, key: Bearer, capacity: usize) -> Result<Stream, Status> {
+        let (requests, queued) = mpsc::channel(capacity);
         let answers = SessionServiceClient::with_interceptor(channel, key)
             .max_decoding_message_size(16 << 20)
             .session(ReceiverStream::new(queued))
@@ -40,7 +40,7 @@ impl Stream {
         Ok(Stream { requests, answers })
     }
 
-    /// Sends one message; an error means that the stream is over.
+    /// Sends one message. An error means that the stream has closed.
     pub async fn send(&self, packed: Bytes) -> Result<(), Status> {
         let request = SessionRequest {
             calls: Vec::new(),
@@ -52,7 +52,7 @@ impl Stream {
             .map_err(|_| Status::unavailable("the stream has closed"))
     }
 
-    /// The next packed answers; an error means that the stream is over.
+    /// Receives the next message of packed answers. An error means that the stream has closed.
     pub async fn answers(&mut self) -> Result<Bytes, Status> {
         match self.answers.message().await? {
             Some(response) => Ok(response.packed),
@@ -61,26 +61,25 @@ impl Stream {
     }
 }
 
-/// Calls outstanding on the stream of a [`Sessions`]; the rest waits in the mailbox.
+/// The maximum number of calls in flight. Further calls wait in the mailbox.
 const OUTSTANDING_MAX: usize = 8192;
-/// Calls put into one message.
 const CALLS_PER_MESSAGE: usize = 100;
-/// A stream that owes answers and is silent for so long is given up.
+/// A stream is abandoned if it has calls in flight and receives nothing for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(6);
 const RECONNECT_DELAY: Duration = Duration::from_millis(20);
 const RETRY_DELAY_MIN: Duration = Duration::from_millis(20);
 
-struct Ask {
+struct Pending {
     event: u64,
     key: Id,
     call: Call,
     reply: oneshot::Sender<Result<Answer, GaveUp>>,
 }
 
-/// The handle: cheap to clone. The stream ends when the last one is dropped.
+/// A handle that is cheap to clone. The stream closes when the last one is dropped.
 #[derive(Clone)]
 pub struct Sessions {
-    mailbox: mpsc::Sender<Ask>,
+    mailbox: mpsc::Sender<Pending>,
 }
 
 impl Sessions {
@@ -88,68 +87,68 @@ impl Sessions {
         net: Arc<dyn Net>,
         nodes: Vec<String>,
         key: Bearer,
-        trouble: Arc<Trouble>,
+        stats: Arc<RetryStats>,
     ) -> Sessions {
-        let (mailbox, asks) = mpsc::channel(1024);
-        let keeper = Keeper {
+        let (mailbox, inbox) = mpsc::channel(1024);
+        let task = SessionTask {
             net,
             nodes,
             key,
-            trouble,
-            asks,
+            stats,
+            inbox,
             outstanding: Slab::new(OUTSTANDING_MAX),
-            later: BTreeMap::new(),
-            later_count: 0,
+            retries: BTreeMap::new(),
+            retry_count: 0,
         };
-        tokio::spawn(keeper.run());
+        tokio::spawn(task.run());
         Sessions { mailbox }
     }
 
     pub async fn call(&self, event: u64, key: Id, call: Call) -> Result<Answer, GaveUp> {
         let (reply, answer) = oneshot::channel();
-        let ask = Ask {
+        let pending = Pending {
             event,
             key,
             call,
             reply,
         };
         let ended = || GaveUp::Status("the session has ended".to_owned());
-        self.mailbox.send(ask).await.map_err(|_| ended())?;
+        self.mailbox.send(pending).await.map_err(|_| ended())?;
         answer.await.map_err(|_| ended())?
     }
 }
 
-struct Keeper {
+struct SessionTask {
     net: Arc<dyn Net>,
     nodes: Vec<String>,
     key: Bearer,
-    trouble: Arc<Trouble>,
-    asks: mpsc::Receiver<Ask>,
-    outstanding: Slab<Ask>,
-    /// To be sent (again) at a time; the count keeps calls of one time apart.
-    later: BTreeMap<(Instant, u64), Ask>,
-    later_count: u64,
+    stats: Arc<RetryStats>,
+    inbox: mpsc::Receiver<Pending>,
+    outstanding: Slab<Pending>,
+    /// Calls to resend, by due time. The counter makes the keys unique.
+    retries: BTreeMap<(Instant, u64), Pending>,
+    retry_count: u64,
 }
 
-/// Nobody holds the handle any more.
-struct Ended;
+/// All handles have been dropped.
+struct Shutdown;
 
-impl Keeper {
+impl SessionTask {
     async fn run(mut self) {
         let mut node = 0;
-        while !self.asks.is_closed() || !self.asks.is_empty() {
+        while !self.inbox.is_closed() || !self.inbox.is_empty() {
             let address = &self.nodes[node % self.nodes.len()];
             let stream = match connect::connect(&self.net, address).await {
                 Ok(channel) => Stream::open(channel, self.key.clone(), 64).await.ok(),
                 Err(_) => None,
             };
             if let Some(stream) = stream {
-                if let Err(Ended) = self.serve(stream).await {
+                if let Err(Shutdown) = self.serve(stream).await {
                     return;
                 }
-                self.trouble.reconnect();
-                for ask in self.outstanding.drain() {
-                    self.again(ask, Duration::ZERO);
+                self.stats.reconnect();
+                for pending in self.outstanding.drain() {
+                    self.retry_after(pending, Duration::ZERO);
                 }
             }
             node += 1;
@@ -157,46 +156,46 @@ impl Keeper {
         }
     }
 
-    /// Until the stream breaks (`Ok`) or nobody needs it.
-    async fn serve(&mut self, mut stream: Stream) -> Result<(), Ended> {
+    /// Runs one stream. Returns `Ok` when it breaks, so that the caller reconnects.
+    async fn serve(&mut self, mut stream: Stream) -> Result<(), Shutdown> {
         let mut writer = Writer::default();
-        let mut fresh = Vec::with_capacity(CALLS_PER_MESSAGE);
-        let mut heard = Instant::now();
+        let mut batch = Vec::with_capacity(CALLS_PER_MESSAGE);
+        let mut idle_since = Instant::now();
         loop {
             let room = CALLS_PER_MESSAGE.min(OUTSTANDING_MAX - self.outstanding.len());
-            let due = self.later.first_key_value().map(|((at, _), _)| *at);
+            let due = self.retries.first_key_value().map(|((at, _), _)| *at);
             tokio::select! {
                 answers = stream.answers() => {
                     let Ok(answers) = answers else { return Ok(()) };
-                    heard = Instant::now();
+                    idle_since = Instant::now();
                     for answer in Answers::new(&answers) {
-                        // A node that speaks nonsense is left for another.
+                        // Switch to another node after a malformed response.
                         let Ok(answer) = answer else { return Ok(()) };
-                        self.answered(answer);
+                        self.on_answer(answer);
                     }
                 }
-                count = self.asks.recv_many(&mut fresh, room), if room > 0 => {
+                count = self.inbox.recv_many(&mut batch, room), if room > 0 => {
                     if count == 0 {
-                        return Err(Ended);
+                        return Err(Shutdown);
                     }
                     if self.outstanding.is_empty() {
-                        heard = Instant::now();
+                        idle_since = Instant::now();
                     }
-                    for ask in fresh.drain(..) {
-                        self.write(&mut writer, ask);
+                    for pending in batch.drain(..) {
+                        self.write(&mut writer, pending);
                     }
                 }
-                () = until(due), if due.is_some() && room > 0 => {
+                () = sleep_until_due(due), if due.is_some() && room > 0 => {
                     let now = Instant::now();
                     while writer.count() < room
-                        && let Some(first) = self.later.first_entry()
+                        && let Some(first) = self.retries.first_entry()
                         && first.key().0 <= now
                     {
-                        let ask = first.remove();
-                        self.write(&mut writer, ask);
+                        let pending = first.remove();
+                        self.write(&mut writer, pending);
                     }
                 }
-                () = tokio::time::sleep_until(heard + SILENCE_MAX),
+                () = tokio::time::sleep_until(idle_since + SILENCE_MAX),
                     if !self.outstanding.is_empty() => return Ok(()),
             }
             if writer.count() > 0 && stream.send(writer.take()).await.is_err() {
@@ -205,13 +204,13 @@ impl Keeper {
         }
     }
 
-    fn write(&mut self, writer: &mut Writer, ask: Ask) {
-        if ask.reply.is_closed() {
+    fn write(&mut self, writer: &mut Writer, pending: Pending) {
+        if pending.reply.is_closed() {
             return;
         }
-        let (event, key) = (ask.event, ask.key);
-        let call = ask.call.clone();
-        match self.outstanding.insert(ask) {
+        let (event, key) = (pending.event, pending.key);
+        let call = pending.call.clone();
+        match self.outstanding.insert(pending) {
             Ok(call_id) => writer.call(
                 Head {
                     call_id,
@@ -220,24 +219,24 @@ impl Keeper {
                 },
                 &call,
             ),
-            Err(ask) => self.again(ask, RETRY_DELAY_MIN),
+            Err(pending) => self.retry_after(pending, RETRY_DELAY_MIN),
         }
     }
 
-    fn answered(&mut self, answer: Packed<'_>) {
-        let Some(ask) = self.outstanding.remove(answer.call_id) else {
+    fn on_answer(&mut self, answer: Packed<'_>) {
+        let Some(pending) = self.outstanding.remove(answer.call_id) else {
             return;
         };
-        let told = match answer.outcome {
+        let result = match answer.outcome {
             Outcome::Done { deadline_ms, runs } => Ok(Answer::Done {
                 revision: answer.revision,
                 log_index: answer.log_index,
                 deadline_ms,
                 seats: runs.iter().collect(),
             }),
-            Outcome::Rejected(why) => Ok(Answer::Rejected {
+            Outcome::Rejected(rejection) => Ok(Answer::Rejected {
                 revision: answer.revision,
-                why,
+                why: rejection,
             }),
             Outcome::Failed {
                 reason,
@@ -247,28 +246,29 @@ impl Keeper {
                 | FailureReason::NoLeader
                 | FailureReason::DiskFull
                 | FailureReason::DeadlinePassed => {
-                    return self.again(ask, Duration::from_millis(u64::from(retry_after_ms)));
+                    return self
+                        .retry_after(pending, Duration::from_millis(u64::from(retry_after_ms)));
                 }
                 reason => Err(GaveUp::Failed(reason)),
             },
             Outcome::Unknown => {
-                self.trouble.unknown();
-                return self.again(ask, RETRY_DELAY_MIN);
+                self.stats.unknown();
+                return self.retry_after(pending, RETRY_DELAY_MIN);
             }
         };
-        // A buyer that no longer waits is no concern of the session's.
-        let _ = ask.reply.send(told);
+        // The caller may have timed out.
+        let _ = pending.reply.send(result);
     }
 
-    fn again(&mut self, ask: Ask, delay: Duration) {
-        self.trouble.retry();
-        self.later_count += 1;
+    fn retry_after(&mut self, pending: Pending, delay: Duration) {
+        self.stats.retry();
+        self.retry_count += 1;
         let at = Instant::now() + delay.max(RETRY_DELAY_MIN);
-        self.later.insert((at, self.later_count), ask);
+        self.retries.insert((at, self.retry_count), pending);
     }
 }
 
-async fn until(due: Option<Instant>) {
+async fn sleep_until_due(due: Option<Instant>) {
     if let Some(due) = due {
         tokio::time::sleep_until(due).await;
     }

@@ -1,8 +1,8 @@
-//! Outstanding calls by number, without a map: the call id is the place in the slab and a
-//! generation, so that the late answer to an earlier attempt is recognised and dropped.
+//! Stores the calls in flight by call ID. An ID consists of a slot index and a generation, so that a late answer to an
+//! earlier attempt is recognised and dropped.
 
-/// Bits of a call id that are the place; a session allows 16,384 calls outstanding.
-const PLACE_BITS: u32 = 16;
+/// The low bits of a call ID, which hold the slot index. A session allows 16,384 calls in flight.
+const INDEX_BITS: u32 = 16;
 
 #[derive(Debug)]
 pub struct Slab<T> {
@@ -17,9 +17,9 @@ struct Slot<T> {
 }
 
 impl<T> Slab<T> {
-    /// Room for `capacity` outstanding calls, at most 65,536.
+    /// `capacity` is capped at 65,536.
     pub fn new(capacity: usize) -> Slab<T> {
-        let capacity = capacity.min(1 << PLACE_BITS);
+        let capacity = capacity.min(1 << INDEX_BITS);
         Slab {
             slots: (0..capacity)
                 .map(|_| Slot {
@@ -43,37 +43,37 @@ impl<T> Slab<T> {
         self.len() == 0
     }
 
-    /// The call id, or the value back when there is no room.
+    /// Returns the new call ID, or gives the value back if the slab is full.
     pub fn insert(&mut self, value: T) -> Result<u32, T> {
-        let Some(place) = self.free.pop() else {
+        let Some(index) = self.free.pop() else {
             return Err(value);
         };
-        let slot = &mut self.slots[place as usize];
+        let slot = &mut self.slots[index as usize];
         slot.value = Some(value);
-        Ok(slot.generation << PLACE_BITS | place)
+        Ok(slot.generation << INDEX_BITS | index)
     }
 
-    /// `None` when the call was answered before.
+    /// Returns `None` if the call has already been removed.
     pub fn remove(&mut self, call_id: u32) -> Option<T> {
-        let place = call_id & ((1 << PLACE_BITS) - 1);
-        let slot = self.slots.get_mut(place as usize)?;
-        if slot.generation != call_id >> PLACE_BITS {
+        let index = call_id & ((1 << INDEX_BITS) - 1);
+        let slot = self.slots.get_mut(index as usize)?;
+        if slot.generation != call_id >> INDEX_BITS {
             return None;
         }
         let value = slot.value.take()?;
         slot.generation = (slot.generation + 1) & 0xffff;
-        self.free.push(place);
+        self.free.push(index);
         Some(value)
     }
 
-    /// Everything outstanding, which is no longer.
+    /// Removes and returns all values.
     pub fn drain(&mut self) -> Vec<T> {
         let mut values = Vec::with_capacity(self.len());
-        for place in 0..self.slots.len() {
-            let slot = &mut self.slots[place];
+        for index in 0..self.slots.len() {
+            let slot = &mut self.slots[index];
             if let Some(value) = slot.value.take() {
                 slot.generation = (slot.generation + 1) & 0xffff;
-                self.free.push(place as u32);
+                self.free.push(index as u32);
                 values.push(value);
             }
         }
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_late_answer_finds_nothing() {
+    fn stale_call_ids_are_ignored() {
         let mut slab = Slab::new(2);
         let first = slab.insert('a').unwrap();
         let second = slab.insert('b').unwrap();

@@ -1,4 +1,4 @@
-//! Holds for trips on a line, as plain calls: `Call` has no words for stops.
+//! Places holds for train journeys with unary calls, because `Call` cannot express stops.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ impl Trips {
         Nodes::new(net, nodes, key, SalesServiceClient::new).map(Trips)
     }
 
-    /// Places a hold, whose id is its key too, for a buyer with a pass.
+    /// Places a hold for a buyer with a pass. The hold ID is also the idempotency key.
     pub async fn hold(
         &self,
         event_id: u64,
@@ -40,13 +40,16 @@ impl Trips {
             trip: Some(trip),
             ..Default::default()
         };
-        let told = self.0.persist(|mut client| {
+        let reply = self.0.retry(|mut client| {
             let request = request.clone();
             async move { client.place_hold(request).await }
         });
-        Ok(match told.await? {
-            Ok(told) => unary::done(told.revision, told.log_index, told.deadline_ms, &told.seats),
-            Err(why) => Answer::Rejected { revision: 0, why },
+        Ok(match reply.await? {
+            Ok(held) => unary::done(held.revision, held.log_index, held.deadline_ms, &held.seats),
+            Err(rejection) => Answer::Rejected {
+                revision: 0,
+                why: rejection,
+            },
         })
     }
 }

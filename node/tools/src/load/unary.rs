@@ -1,4 +1,4 @@
-//! Calls over `SalesService`, one at a time, to the next node when one fails.
+//! Makes unary calls to `SalesService`, and fails over to the next node when one does not respond.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -11,17 +11,20 @@ use proto::channel::v1 as pb;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
-use tonic::{Code, Request, Status};
+use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
 use super::call::{Answer, Call, Id, Line, Rejected, Run};
-use super::client::{GaveUp, Trouble};
+use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
 
-/// The generated client with the key put on.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::classify as judge;
+
+/// The generated client, with the API key attached.
 pub type Sales = SalesServiceClient<InterceptedService<Channel, Bearer>>;
 
-/// A call that is silent for so long is made again elsewhere.
+/// The timeout of a single attempt.
 const ATTEMPT_MAX: Duration = Duration::from_secs(3);
 const RETRY_DELAY: Duration = Duration::from_millis(20);
 
@@ -29,7 +32,7 @@ pub struct Unary {
     nodes: Vec<Sales>,
     /// The node that answered last.
     node: AtomicUsize,
-    trouble: Arc<Trouble>,
+    stats: Arc<RetryStats>,
 }
 
 impl Unary {
@@ -37,7 +40,7 @@ impl Unary {
         net: &Arc<dyn Net>,
         nodes: &[String],
         key: Bearer,
-        trouble: Arc<Trouble>,
+        stats: Arc<RetryStats>,
     ) -> Result<Unary, tonic::transport::Error> {
         let nodes = nodes
             .iter()
@@ -49,11 +52,11 @@ impl Unary {
         Ok(Unary {
             nodes,
             node: AtomicUsize::new(0),
-            trouble,
+            stats,
         })
     }
 
-    /// Tries until the outcome is certain; the caller limits the time.
+    /// Retries until the outcome is certain. The caller must apply a timeout.
     pub async fn call(&self, event: u64, key: Id, call: &Call) -> Result<Answer, GaveUp> {
         loop {
             let node = self.node.load(Ordering::Relaxed);
@@ -64,28 +67,34 @@ impl Unary {
                 Ok(Err(status)) => status,
                 Err(_) => Status::deadline_exceeded("silence"),
             };
-            let (elsewhere, delay) = match judge(&status) {
-                Verdict::Rejected { revision, why } => {
-                    return Ok(Answer::Rejected { revision, why });
+            let (fail_over, delay) = match classify(&status) {
+                Verdict::Rejected {
+                    revision,
+                    why: rejection,
+                } => {
+                    return Ok(Answer::Rejected {
+                        revision,
+                        why: rejection,
+                    });
                 }
                 Verdict::Final => return Err(GaveUp::Status(status.to_string())),
                 Verdict::Unknown => {
-                    self.trouble.unknown();
+                    self.stats.unknown();
                     (false, RETRY_DELAY)
                 }
                 Verdict::Later(delay) => (false, delay),
                 Verdict::Elsewhere => (true, RETRY_DELAY),
             };
-            self.trouble.retry();
-            if elsewhere {
-                // Only the first of many callers moves everybody on.
+            self.stats.retry();
+            if fail_over {
+                // If several callers fail at once, only the first advances to the next node.
                 let next = node.wrapping_add(1);
                 if self
                     .node
                     .compare_exchange(node, next, Ordering::Relaxed, Ordering::Relaxed)
                     .is_ok()
                 {
-                    self.trouble.reconnect();
+                    self.stats.reconnect();
                 }
             }
             tokio::time::sleep(delay).await;
@@ -93,24 +102,31 @@ impl Unary {
     }
 }
 
-/// What a status means for the call.
+/// The way to handle a call's error status.
 #[derive(Debug, PartialEq)]
 pub enum Verdict {
-    Rejected { revision: u64, why: Rejected },
+    Rejected {
+        revision: u64,
+        why: Rejected,
+    },
+    /// The call may have been applied. Retry it with the same key.
     Unknown,
+    /// Retry on the same node after this delay.
     Later(Duration),
+    /// Retry on another node.
     Elsewhere,
+    /// The error is permanent.
     Final,
 }
 
-pub fn judge(status: &Status) -> Verdict {
+pub fn classify(status: &Status) -> Verdict {
     let details = status.get_error_details();
     if let Some(info) = details.error_info() {
         let name = format!("REJECTION_REASON_{}", info.reason);
         if let Some(reason) = pb::RejectionReason::from_str_name(&name) {
             return Verdict::Rejected {
                 revision: number(&info.metadata, "revision"),
-                why: rejected(reason, &info.metadata),
+                why: parse_rejection(reason, &info.metadata),
             };
         }
         if info.reason == "UNKNOWN_OUTCOME" {
@@ -125,7 +141,7 @@ pub fn judge(status: &Status) -> Verdict {
         Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled | Code::Unknown => {
             Verdict::Elsewhere
         }
-        // How a connection that broke in the middle of a call shows itself.
+        // A connection that breaks during a call is reported like this.
         Code::Internal if details.error_info().is_none() => Verdict::Elsewhere,
         _ => Verdict::Final,
     }
@@ -138,7 +154,7 @@ fn number(metadata: &HashMap<String, String>, name: &str) -> u64 {
         .unwrap_or(0)
 }
 
-fn rejected(reason: pb::RejectionReason, metadata: &HashMap<String, String>) -> Rejected {
+fn parse_rejection(reason: pb::RejectionReason, metadata: &HashMap<String, String>) -> Rejected {
     Rejected {
         reason: reason as i32 as u16,
         retry: match metadata.get("retry").map(String::as_str) {
@@ -153,7 +169,7 @@ fn rejected(reason: pb::RejectionReason, metadata: &HashMap<String, String>) -> 
     }
 }
 
-/// One attempt.
+/// Makes a single attempt.
 pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Result<Answer, Status> {
     let idempotency_key = Bytes::copy_from_slice(&key);
     let bytes = |id: &Id| Bytes::copy_from_slice(id);
@@ -175,8 +191,8 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 lines: lines.iter().map(line).collect(),
                 ..Default::default()
             };
-            let told = sales.place_hold(Request::new(request)).await?.into_inner();
-            done(told.revision, told.log_index, told.deadline_ms, &told.seats)
+            let hold = sales.place_hold(request).await?.into_inner();
+            done(hold.revision, hold.log_index, hold.deadline_ms, &hold.seats)
         }
         Call::ExtendHold { hold, ttl_s } => {
             let request = pb::ExtendHoldRequest {
@@ -185,8 +201,8 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 hold_id: bytes(hold),
                 ttl_s: *ttl_s,
             };
-            let told = sales.extend_hold(Request::new(request)).await?.into_inner();
-            done(told.revision, told.log_index, told.deadline_ms, &[])
+            let reply = sales.extend_hold(request).await?.into_inner();
+            done(reply.revision, reply.log_index, reply.deadline_ms, &[])
         }
         Call::ReleaseHold { hold } => {
             let request = pb::ReleaseHoldRequest {
@@ -194,11 +210,8 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 idempotency_key,
                 hold_id: bytes(hold),
             };
-            let told = sales
-                .release_hold(Request::new(request))
-                .await?
-                .into_inner();
-            done(told.revision, told.log_index, 0, &told.seats)
+            let reply = sales.release_hold(request).await?.into_inner();
+            done(reply.revision, reply.log_index, 0, &reply.seats)
         }
         Call::ConfirmHold {
             hold,
@@ -212,11 +225,8 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 order_id: bytes(order),
                 payment_reference: payment.clone(),
             };
-            let told = sales
-                .confirm_hold(Request::new(request))
-                .await?
-                .into_inner();
-            done(told.revision, told.log_index, 0, &told.seats)
+            let reply = sales.confirm_hold(request).await?.into_inner();
+            done(reply.revision, reply.log_index, 0, &reply.seats)
         }
         Call::CancelOrder { order } => {
             let request = pb::CancelOrderRequest {
@@ -224,11 +234,8 @@ pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Resu
                 idempotency_key,
                 order_id: bytes(order),
             };
-            let told = sales
-                .cancel_order(Request::new(request))
-                .await?
-                .into_inner();
-            done(told.revision, told.log_index, 0, &told.seats)
+            let reply = sales.cancel_order(request).await?.into_inner();
+            done(reply.revision, reply.log_index, 0, &reply.seats)
         }
     };
     Ok(answer)
@@ -255,7 +262,7 @@ pub(super) fn done(
     }
 }
 
-/// A line as the generated messages have it.
+/// Converts a line to its protobuf message.
 pub fn line(line: &Line) -> pb::HoldLine {
     use pb::hold_line::Line as Wire;
     let wire = match line {
@@ -310,26 +317,30 @@ mod tests {
     }
 
     #[test]
-    fn statuses_are_told_apart() {
+    fn statuses_are_classified() {
         let status = refusal(
             Code::ResourceExhausted,
             "SOLD_OUT",
             &[("free", "1"), ("held", "4"), ("revision", "9")],
         );
-        let Verdict::Rejected { revision: 9, why } = judge(&status) else {
-            panic!("{:?}", judge(&status));
+        let Verdict::Rejected {
+            revision: 9,
+            why: rejection,
+        } = classify(&status)
+        else {
+            panic!("{:?}", classify(&status));
         };
-        assert_eq!((why.reason, why.a, why.b), (18, 1, 4));
+        assert_eq!((rejection.reason, rejection.a, rejection.b), (18, 1, 4));
         let unknown = refusal(Code::Unknown, "UNKNOWN_OUTCOME", &[]);
-        assert_eq!(judge(&unknown), Verdict::Unknown);
+        assert_eq!(classify(&unknown), Verdict::Unknown);
         let busy = refusal(Code::ResourceExhausted, "BUSY", &[]);
-        assert_eq!(judge(&busy), Verdict::Later(RETRY_DELAY));
+        assert_eq!(classify(&busy), Verdict::Later(RETRY_DELAY));
         assert_eq!(
-            judge(&Status::unavailable("connection refused")),
+            classify(&Status::unavailable("connection refused")),
             Verdict::Elsewhere
         );
         assert_eq!(
-            judge(&refusal(Code::PermissionDenied, "FORBIDDEN", &[])),
+            classify(&refusal(Code::PermissionDenied, "FORBIDDEN", &[])),
             Verdict::Final
         );
     }

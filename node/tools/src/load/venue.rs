@@ -1,30 +1,24 @@
-//! Plain venues for loads and tests: equal sections of straight rows, as a seating plan in the
-//! format of seats.pretix.eu.
-
-use std::fmt::Write as _;
+//! Generates simple seating plans for benchmarks and tests: equal sections of straight rows, in the format of
+//! seats.pretix.eu.
 
 const SEATS_PER_ROW: u32 = 50;
 const PITCH: u32 = 20;
-/// Between two sections.
+/// The gap between two sections.
 const GANGWAY: u32 = 4 * PITCH;
 
-/// `sections` sections of `seats` seats each (a multiple of 50), one price.
+/// Returns a plan with one price category. Each section has `seats` seats, which must be a multiple of 50.
 pub fn plan(name: &str, sections: u32, seats: u32) -> Vec<u8> {
     let rows = seats / SEATS_PER_ROW;
     let section_width = SEATS_PER_ROW * PITCH + GANGWAY;
     let (width, height) = (sections * section_width, rows * PITCH + 2 * GANGWAY);
-    let mut zones = String::new();
-    for section in 0..sections {
+    let zones = list(sections, |section| {
         let x = section * section_width;
         let rows = list(rows, |row| self::row(section, row));
-        // Writing to a string does not fail.
-        let _ = write!(
-            zones,
-            "{}{{\"name\":\"Section {section}\",\"zone_id\":\"s{section}\",\
-             \"position\":{{\"x\":{x},\"y\":{GANGWAY}}},\"areas\":[],\"rows\":[{rows}]}}",
-            if section == 0 { "" } else { "," }
-        );
-    }
+        format!(
+            "{{\"name\":\"Section {section}\",\"zone_id\":\"s{section}\",\
+             \"position\":{{\"x\":{x},\"y\":{GANGWAY}}},\"areas\":[],\"rows\":[{rows}]}}"
+        )
+    });
     format!(
         "{{\"name\":\"{name}\",\"categories\":[{{\"name\":\"Any\",\"color\":\"#336699\"}}],\
          \"size\":{{\"width\":{width},\"height\":{height}}},\"zones\":[{zones}]}}"
@@ -46,14 +40,14 @@ fn row(section: u32, row: u32) -> String {
     )
 }
 
-fn list(count: u32, one: impl Fn(u32) -> String) -> String {
-    (0..count).map(one).collect::<Vec<_>>().join(",")
+fn list(count: u32, item: impl Fn(u32) -> String) -> String {
+    (0..count).map(item).collect::<Vec<_>>().join(",")
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_plain_venue_is_a_plan_without_faults() {
+    fn generated_plan_is_valid() {
         let plan = super::plan("Plain", 3, 200);
         let imported = plan::read(&plan, &plan::Options::default()).unwrap();
         let sections = &imported.seat_map.sections;

@@ -1,5 +1,4 @@
-//! Visitors of a waiting room, through `AdmissionService`: many at once, to the next node when one
-//! fails.
+//! A client of the waiting room's `AdmissionService`. It sends visitors in batches, and fails over between nodes.
 
 use std::sync::Arc;
 
@@ -10,16 +9,16 @@ use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tonic::Request;
 
 use super::call::{Id, Rejected};
-use super::client::{GaveUp, Trouble};
+use super::client::{GaveUp, RetryStats};
 use super::connect::Bearer;
 use super::nodes::{Keyed, Nodes, RETRY_DELAY};
 
 type Admission = AdmissionServiceClient<Keyed>;
 
-/// Visitors of one call.
+/// The maximum number of visitors per call.
 pub const BATCH: usize = 1000;
 
-/// What a visitor who was let in has.
+/// An admitted visitor's permission to hold tickets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pass {
     pub text: String,
@@ -38,21 +37,20 @@ impl Visitors {
         Nodes::new(net, nodes, &key, Admission::new).map(Visitors)
     }
 
-    pub fn trouble(&self) -> &Trouble {
+    pub fn trouble(&self) -> &RetryStats {
         &self.0.trouble
     }
 
-    /// Brings visitors in until all are there, each with the tickets that the party wants; one who is
-    /// refused for good ends it.
+    /// Adds visitors, each with a party size. Temporary refusals are retried, and a permanent one is an error.
     pub async fn join(
         &self,
         event_id: u64,
         visitors: &[(Id, u8)],
         class: u32,
     ) -> Result<(), GaveUp> {
-        let mut missing: Vec<(Id, u8)> = visitors.to_vec();
-        while !missing.is_empty() {
-            let batch: Vec<(Id, u8)> = missing[..missing.len().min(BATCH)].to_vec();
+        let mut pending: Vec<(Id, u8)> = visitors.to_vec();
+        while !pending.is_empty() {
+            let batch: Vec<(Id, u8)> = pending[..pending.len().min(BATCH)].to_vec();
             let request = pb::JoinManyRequest {
                 event_id,
                 visitors: batch.iter().map(|(id, _)| bytes(id)).collect(),
@@ -60,30 +58,27 @@ impl Visitors {
                 party_sizes: batch.iter().map(|(_, party)| (*party).into()).collect(),
                 enqueue_tokens: Vec::new(),
             };
-            let told = self
-                .0
-                .persist(|mut client| {
-                    let request = Request::new(request.clone());
-                    async move { client.join_many(request).await }
-                })
-                .await?;
-            let told = told.map_err(|why| GaveUp::Status(format!("{why:?}")))?;
-            if let Some(refused) = told.refused.iter().find(|refused| !refused.again) {
-                return Err(GaveUp::Status(refused.reason.clone()));
+            let call = self.0.retry(|mut client| {
+                let request = Request::new(request.clone());
+                async move { client.join_many(request).await }
+            });
+            let reply = call.await?.map_err(give_up)?;
+            if let Some(refusal) = reply.refused.iter().find(|refusal| !refusal.again) {
+                return Err(GaveUp::Status(refusal.reason.clone()));
             }
-            let rest = missing.split_off(batch.len());
-            let again = told.refused.iter().map(|refused| refused.at as usize);
-            missing = again.filter_map(|at| batch.get(at).copied()).collect();
-            if !missing.is_empty() {
+            let rest = pending.split_off(batch.len());
+            let retries = reply.refused.iter().map(|refusal| refusal.at as usize);
+            pending = retries.filter_map(|at| batch.get(at).copied()).collect();
+            if !pending.is_empty() {
                 self.0.trouble.retry();
                 tokio::time::sleep(RETRY_DELAY).await;
             }
-            missing.extend(rest);
+            pending.extend(rest);
         }
         Ok(())
     }
 
-    /// Where visitors stand, in the sequence of the question.
+    /// Returns the visitors' queue positions, in the order of `visitors`.
     pub async fn places(&self, event_id: u64, visitors: &[Id]) -> Result<Vec<pb::Place>, GaveUp> {
         let mut places = Vec::with_capacity(visitors.len());
         for batch in visitors.chunks(BATCH) {
@@ -92,22 +87,16 @@ impl Visitors {
                 event_id,
                 visitors: batch.iter().map(bytes).collect(),
             };
-            let told = self
-                .0
-                .persist(|mut client| {
-                    let request = Request::new(request.clone());
-                    async move { client.status_many(request).await }
-                })
-                .await?;
-            places.extend(
-                told.map_err(|why| GaveUp::Status(format!("{why:?}")))?
-                    .places,
-            );
+            let call = self.0.retry(|mut client| {
+                let request = Request::new(request.clone());
+                async move { client.status_many(request).await }
+            });
+            places.extend(call.await?.map_err(give_up)?.places);
         }
         Ok(places)
     }
 
-    /// The pass of a visitor who was let in, or why there is none.
+    /// Claims an admitted visitor's pass.
     pub async fn claim(
         &self,
         event_id: u64,
@@ -117,19 +106,20 @@ impl Visitors {
             event_id,
             visitor: bytes(visitor),
         };
-        let told = self
-            .0
-            .persist(|mut client| {
-                let request = Request::new(request.clone());
-                async move { client.claim(request).await }
-            })
-            .await?;
-        Ok(told.map(|told| Pass {
-            text: told.pass_token,
-            ends_ms: told.ends_ms,
-            tickets_left: told.tickets_left,
+        let call = self.0.retry(|mut client| {
+            let request = Request::new(request.clone());
+            async move { client.claim(request).await }
+        });
+        Ok(call.await?.map(|reply| Pass {
+            text: reply.pass_token,
+            ends_ms: reply.ends_ms,
+            tickets_left: reply.tickets_left,
         }))
     }
+}
+
+fn give_up(rejection: Rejected) -> GaveUp {
+    GaveUp::Status(format!("{rejection:?}"))
 }
 
 fn bytes(id: &Id) -> Bytes {

@@ -1,5 +1,5 @@
-//! The cluster API over HTTP as the demo, the benchmark and tests use it. Calls block; `off` takes
-//! them off an async thread. The structs name only the fields that are read.
+//! A client of the cluster's HTTP API for the demo, the benchmark and tests. Its calls block, so async code wraps them
+//! in `unblock`. The response structs declare only the fields that are used.
 
 use std::time::{Duration, Instant};
 
@@ -14,12 +14,15 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use ureq::Agent;
 
-/// One call, its answer included.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{time_in as moment_in, unblock as off};
+
+/// The timeout of one request, including its response.
 const CALL_MAX: Duration = Duration::from_secs(10);
-/// The creation of an event. An unoptimised node on a busy machine takes many seconds to read a large plan.
+/// The timeout for creating an event. A debug build on a busy machine takes many seconds to parse a large plan.
 const CREATION_MAX: Duration = Duration::from_secs(60);
-/// Elections and restarts pass within this.
-const PERSIST_FOR: Duration = Duration::from_secs(20);
+/// Long enough for an election or a restart.
+const RETRY_FOR: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(50);
 const BODY_BYTES_MAX: u64 = 1 << 30;
 
@@ -30,7 +33,6 @@ pub struct Api {
     authorization: String,
 }
 
-/// What an event is made of.
 #[derive(Clone, Debug)]
 pub struct NewEvent<'a> {
     pub name: &'a str,
@@ -67,7 +69,7 @@ pub struct Counts {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Group {
     pub group_id: u32,
-    /// Where the cluster map wants replicas.
+    /// The nodes to which the cluster map assigns replicas.
     pub replicas: Vec<u64>,
     pub leader: Option<u64>,
     pub voters: Vec<u64>,
@@ -81,7 +83,7 @@ pub struct Group {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Member {
     pub node_id: u64,
-    /// leader, follower, learner, candidate or stopped.
+    /// One of leader, follower, learner, candidate and stopped.
     pub state: String,
     /// How its digest compares with the others'; empty before it was compared.
     #[serde(default)]
@@ -101,7 +103,7 @@ pub struct NodeView {
     pub lost_folder: bool,
 }
 
-/// A partner and a key of it.
+/// A partner with one of its API keys.
 #[derive(Clone, Debug)]
 pub struct Partner {
     pub partner_id: u32,
@@ -151,10 +153,10 @@ enum Method {
     Delete,
 }
 
-/// A call that certainly will not do, or that another node or time may help.
-enum Refusal {
-    Final(anyhow::Error),
-    Passing(anyhow::Error),
+/// A failed request. A transient failure may succeed later or on another node.
+enum Failure {
+    Permanent(anyhow::Error),
+    Transient(anyhow::Error),
 }
 
 impl Api {
@@ -174,13 +176,13 @@ impl Api {
         Ok(created)
     }
 
-    /// Creates an event and leaves it announced.
+    /// Creates an event without opening its sale.
     pub fn create_event(&self, event: &NewEvent<'_>) -> anyhow::Result<Event> {
         let name = serde_json::to_string(event.name)?;
         let venue = serde_json::to_string(event.venue)?;
         let (test_mode, dedupe) = (event.test_mode, event.dedupe);
         let hold_ttl_s = event.hold_ttl_s;
-        // The plan is put in as the text it is, not parsed and written again.
+        // Insert the plan verbatim, instead of parsing and serializing it again.
         let mut body = format!(
             "{{\"name\":{name},\"venue\":{venue},\"organiser\":\"onsale\",\
              \"test_mode\":{test_mode},\"dedupe\":{dedupe},\
@@ -189,32 +191,32 @@ impl Api {
         .into_bytes();
         body.extend_from_slice(event.plan);
         body.push(b'}');
-        let patient = Api {
+        let slow_api = Api {
             agent: agent(CREATION_MAX),
             ..self.clone()
         };
-        patient
-            .persist(Method::Post, "/v1/events", &body)
+        slow_api
+            .call(Method::Post, "/v1/events", &body)
             .context("cannot create the event")
     }
 
-    /// Sells an event by a price list in TOML.
+    /// Sets an event's price list, given as TOML.
     pub fn set_prices(&self, event: u64, list: &str) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/prices");
-        self.persist_raw(Method::Put, &path, list.as_bytes())
+        self.call_raw(Method::Put, &path, list.as_bytes())
             .context("cannot set the price list")?;
         Ok(())
     }
 
     pub fn set_policy(&self, event: u64, policy: &str) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/policy");
-        self.persist_raw(Method::Put, &path, policy.as_bytes())
+        self.call_raw(Method::Put, &path, policy.as_bytes())
             .map(drop)
     }
 
     /// Reads a route below an event.
     pub fn read(&self, event: u64, route: &str) -> anyhow::Result<Vec<u8>> {
-        self.persist_raw(Method::Get, &format!("/v1/events/{event}/{route}"), b"")
+        self.call_raw(Method::Get, &format!("/v1/events/{event}/{route}"), b"")
     }
 
     /// Posts to a route below an event.
@@ -224,27 +226,24 @@ impl Api {
         route: &str,
         body: &serde_json::Value,
     ) -> anyhow::Result<T> {
-        self.persist(
-            Method::Post,
-            &format!("/v1/events/{event}/{route}"),
-            body.to_string().as_bytes(),
-        )
+        let path = format!("/v1/events/{event}/{route}");
+        self.call(Method::Post, &path, body.to_string().as_bytes())
     }
 
-    /// What an event's paid orders have brought in.
+    /// Returns the revenue from an event's paid orders.
     pub fn earnings(&self, event: u64) -> anyhow::Result<Earnings> {
-        self.persist(Method::Get, &format!("/v1/events/{event}/earnings"), b"")
+        self.call(Method::Get, &format!("/v1/events/{event}/earnings"), b"")
     }
 
-    /// Payments of an event that are not at rest.
+    /// Returns an event's pending payments and refunds.
     pub fn payments(&self, event: u64) -> anyhow::Result<Payments> {
-        self.persist(Method::Get, &format!("/v1/events/{event}/payments"), b"")
+        self.call(Method::Get, &format!("/v1/events/{event}/payments"), b"")
     }
 
-    /// Gives an announced event a waiting room.
+    /// Enables the waiting room of an event that is not yet on sale.
     pub fn arm_queue(&self, event: u64, queue: &ArmQueue) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/queue");
-        self.persist_raw(Method::Post, &path, &serde_json::to_vec(queue)?)
+        self.call_raw(Method::Post, &path, &serde_json::to_vec(queue)?)
             .context("cannot enable the waiting room")?;
         Ok(())
     }
@@ -261,14 +260,14 @@ impl Api {
             weights: Vec::new(),
         };
         let path = format!("/v1/events/{event}/queue");
-        self.persist_raw(Method::Put, &path, &serde_json::to_vec(&settings)?)?;
+        self.call_raw(Method::Put, &path, &serde_json::to_vec(&settings)?)?;
         Ok(())
     }
 
-    /// Moves the opening of a lobby that has not closed.
+    /// Reschedules a waiting room whose draw has not happened yet.
     pub fn move_queue(&self, event: u64, times: &MoveQueue) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/queue/times");
-        self.persist_raw(Method::Put, &path, &serde_json::to_vec(times)?)?;
+        self.call_raw(Method::Put, &path, &serde_json::to_vec(times)?)?;
         Ok(())
     }
 
@@ -286,44 +285,40 @@ impl Api {
             public_key: Some(hex::encode(public_key)),
             purpose,
         };
-        self.persist_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;
+        self.call_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;
         Ok(())
     }
 
-    /// Makes a new key to sign passes with.
+    /// Creates a new signing key for waiting-room passes.
     pub fn rotate_pass_key(&self) -> anyhow::Result<()> {
-        self.persist_raw(Method::Post, "/v1/pass-keys", b"")?;
+        self.call_raw(Method::Post, "/v1/pass-keys", b"")?;
         Ok(())
     }
 
     pub fn queue(&self, event: u64) -> anyhow::Result<Queue> {
-        self.persist(Method::Get, &format!("/v1/events/{event}/queue"), b"")
+        self.call(Method::Get, &format!("/v1/events/{event}/queue"), b"")
     }
 
     pub fn checkpoint(&self) -> anyhow::Result<Signed> {
-        self.persist(Method::Post, export::CHECKPOINTS_PATH, b"")
+        self.call(Method::Post, export::CHECKPOINTS_PATH, b"")
     }
 
-    /// Returns what `onsale verify-audit` reads.
+    /// Exports the audit log for `onsale verify-audit`.
     pub fn audit_export(&self) -> anyhow::Result<Vec<u8>> {
         let mut file = Vec::new();
-        let get = |path: &str| self.persist_raw(Method::Get, path, b"");
+        let get = |path: &str| self.call_raw(Method::Get, path, b"");
         export::write(&self.checkpoint()?, &get, &mut file)?;
         Ok(file)
     }
 
-    /// What `onsale verify-queue` reads.
+    /// Returns the waiting room's evidence for `onsale verify-queue`.
     pub fn evidence(&self, event: u64) -> anyhow::Result<Vec<u8>> {
-        self.persist_raw(
-            Method::Get,
-            &format!("/v1/events/{event}/queue/evidence"),
-            b"",
-        )
+        self.read(event, "queue/evidence")
     }
 
-    /// `open`, `pause`, `resume`, `close`, `reopen`.
+    /// Changes an event's phase. `verb` is `open`, `pause`, `resume`, `close` or `reopen`.
     pub fn command(&self, event: u64, verb: &str) -> anyhow::Result<()> {
-        self.persist_raw(Method::Post, &format!("/v1/events/{event}/{verb}"), b"")?;
+        self.call_raw(Method::Post, &format!("/v1/events/{event}/{verb}"), b"")?;
         Ok(())
     }
 
@@ -331,7 +326,7 @@ impl Api {
     pub fn set_note(&self, event: u64, note: &str) -> anyhow::Result<()> {
         let body = Note { note: note.into() };
         let path = format!("/v1/events/{event}/note");
-        self.persist_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;
+        self.call_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;
         Ok(())
     }
 
@@ -348,44 +343,45 @@ impl Api {
             purpose,
             ..SeatList::default()
         })?;
-        self.persist(Method::Post, &format!("/v1/events/{event}/block"), &body)
+        self.call(Method::Post, &format!("/v1/events/{event}/block"), &body)
     }
 
     pub fn blocked(&self, event: u64) -> anyhow::Result<Blocked> {
-        self.persist(Method::Get, &format!("/v1/events/{event}/blocked"), b"")
+        self.call(Method::Get, &format!("/v1/events/{event}/blocked"), b"")
     }
 
     pub fn event(&self, event: u64) -> anyhow::Result<Event> {
-        self.persist(Method::Get, &format!("/v1/events/{event}"), b"")
+        self.call(Method::Get, &format!("/v1/events/{event}"), b"")
     }
 
-    /// Returns the event with everything that was acknowledged; `event` may read a copy that is a moment old.
+    /// Reads an event linearizably, whereas `event` may read a slightly stale replica.
     pub fn event_proved(&self, event: u64) -> anyhow::Result<Event> {
         let path = format!("/v1/events/{event}?linearizable=true");
-        self.persist(Method::Get, &path, b"")
+        self.call(Method::Get, &path, b"")
     }
 
-    /// Without patience: the first node that answers, or an error.
+    /// Reads an event, trying each node only once.
     pub fn event_now(&self, event: u64) -> anyhow::Result<Event> {
         let path = format!("/v1/events/{event}");
         let mut last = anyhow!("no node is available");
         for address in &self.addresses {
-            match self.once(address, &Method::Get, &path, b"", None) {
+            match self.attempt(address, &Method::Get, &path, b"", None) {
                 Ok(body) => return Ok(serde_json::from_slice(&body)?),
-                Err(Refusal::Final(error) | Refusal::Passing(error)) => last = error,
+                Err(Failure::Permanent(error) | Failure::Transient(error)) => last = error,
             }
         }
         Err(last)
     }
 
+    /// Creates a partner and an API key for it.
     pub fn partner(&self, name: &str) -> anyhow::Result<Partner> {
         let body = serde_json::to_vec(&serde_json::json!({ "name": name }))?;
         let PartnerId { partner_id } = self
-            .persist(Method::Post, "/v1/partners", &body)
+            .call(Method::Post, "/v1/partners", &body)
             .context("cannot create a partner")?;
         let body = serde_json::to_vec(&serde_json::json!({ "partner_id": partner_id }))?;
         let Key { key } = self
-            .persist(Method::Post, "/v1/keys", &body)
+            .call(Method::Post, "/v1/keys", &body)
             .context("cannot create an API key")?;
         Ok(Partner {
             partner_id,
@@ -395,120 +391,122 @@ impl Api {
     }
 
     pub fn groups(&self) -> anyhow::Result<Vec<Group>> {
-        let Groups { groups } = self.persist(Method::Get, "/v1/groups", b"")?;
+        let Groups { groups } = self.call(Method::Get, "/v1/groups", b"")?;
         Ok(groups)
     }
 
     pub fn nodes(&self) -> anyhow::Result<Vec<NodeView>> {
-        let Nodes { nodes } = self.persist(Method::Get, "/v1/nodes", b"")?;
+        let Nodes { nodes } = self.call(Method::Get, "/v1/nodes", b"")?;
         Ok(nodes)
     }
 
     pub fn promote(&self, node: u64) -> anyhow::Result<()> {
-        self.persist_raw(Method::Post, &format!("/v1/nodes/{node}/promote"), b"")?;
+        self.call_raw(Method::Post, &format!("/v1/nodes/{node}/promote"), b"")?;
         Ok(())
     }
 
-    /// Returns how far the cluster's upgrade has come.
+    /// Returns the progress of the cluster's upgrade.
     pub fn upgrade(&self) -> anyhow::Result<Upgrade> {
-        self.persist(Method::Get, "/v1/upgrade", b"")
+        self.call(Method::Get, "/v1/upgrade", b"")
     }
 
-    /// Asks one node to finish the upgrade, once: a refusal names the nodes in the way.
+    /// Makes a single attempt to finish the upgrade. The error names any nodes that prevent it.
     pub fn finish_upgrade(&self) -> anyhow::Result<Upgrade> {
         let address = self.addresses.first().context("no node is available")?;
         let key = idempotency_key();
         let path = "/v1/upgrade/finish";
-        match self.once(address, &Method::Post, path, b"{}", Some(&key)) {
+        match self.attempt(address, &Method::Post, path, b"{}", Some(&key)) {
             Ok(answer) => Ok(serde_json::from_slice(&answer)?),
-            Err(Refusal::Final(error) | Refusal::Passing(error)) => Err(error),
+            Err(Failure::Permanent(error) | Failure::Transient(error)) => Err(error),
         }
     }
 
     /// Hands a group's leadership to another of its voters.
     pub fn transfer(&self, group: u32, to: u64) -> anyhow::Result<()> {
         let body = serde_json::to_vec(&serde_json::json!({ "to": to }))?;
-        self.persist_raw(Method::Post, &format!("/v1/groups/{group}/transfer"), &body)?;
+        self.call_raw(Method::Post, &format!("/v1/groups/{group}/transfer"), &body)?;
         Ok(())
     }
 
     pub fn drain(&self, node: u64) -> anyhow::Result<()> {
-        self.persist_raw(Method::Post, &format!("/v1/nodes/{node}/drain"), b"")?;
+        self.call_raw(Method::Post, &format!("/v1/nodes/{node}/drain"), b"")?;
         Ok(())
     }
 
-    /// Has the cluster count on the folder that a node has now; also when an attempt did whose answer was
-    /// lost.
+    /// Makes the cluster accept a node's new data directory. Also succeeds if an earlier attempt did so, but its
+    /// response was lost.
     pub fn replace(&self, node: u64) -> anyhow::Result<()> {
-        match self.persist_raw(Method::Post, &format!("/v1/nodes/{node}/replace"), b"{}") {
-            Err(refused) => {
+        match self.call_raw(Method::Post, &format!("/v1/nodes/{node}/replace"), b"{}") {
+            Err(error) => {
                 let nodes = self.nodes()?;
-                let is_back = |known: &NodeView| known.node_id == node && !known.lost_folder;
-                nodes.iter().any(is_back).then_some(()).ok_or(refused)
+                let is_replaced = |it: &NodeView| it.node_id == node && !it.lost_folder;
+                nodes.iter().any(is_replaced).then_some(()).ok_or(error)
             }
             Ok(_) => Ok(()),
         }
     }
 
-    /// Also when it was removed by an attempt whose answer was lost.
+    /// Removes a node. Also succeeds if an earlier attempt did so, but its response was lost.
     pub fn remove(&self, node: u64) -> anyhow::Result<()> {
-        match self.persist_raw(Method::Delete, &format!("/v1/nodes/{node}"), b"") {
-            Err(refused) if self.nodes()?.iter().any(|known| known.node_id == node) => Err(refused),
+        match self.call_raw(Method::Delete, &format!("/v1/nodes/{node}"), b"") {
+            Err(error) if self.nodes()?.iter().any(|it| it.node_id == node) => Err(error),
             Err(_) | Ok(_) => Ok(()),
         }
     }
 
-    /// The raw snapshot of the replica on one node, of no other.
+    /// Returns the raw snapshot of one specific node's replica.
     pub fn dump(&self, address: &str, node: u64, event: u64) -> anyhow::Result<Dump> {
         let path = format!("/v1/events/{event}/dump");
-        let until = Instant::now() + PERSIST_FOR;
+        let deadline = Instant::now() + RETRY_FOR;
         loop {
-            match self.once(address, &Method::Post, &path, b"", None) {
+            match self.attempt(address, &Method::Post, &path, b"", None) {
                 Ok(bytes) => return Ok(Dump { node, bytes }),
-                Err(Refusal::Passing(_)) if Instant::now() < until => std::thread::sleep(PAUSE),
-                Err(Refusal::Final(error) | Refusal::Passing(error)) => {
+                Err(Failure::Transient(_)) if Instant::now() < deadline => {
+                    std::thread::sleep(PAUSE)
+                }
+                Err(Failure::Permanent(error) | Failure::Transient(error)) => {
                     return Err(error.context(format!("cannot get a state dump from node {node}")));
                 }
             }
         }
     }
 
-    fn persist<T: DeserializeOwned>(
+    fn call<T: DeserializeOwned>(
         &self,
         method: Method,
         path: &str,
         body: &[u8],
     ) -> anyhow::Result<T> {
-        let answer = self.persist_raw(method, path, body)?;
+        let answer = self.call_raw(method, path, body)?;
         serde_json::from_slice(&answer)
             .with_context(|| format!("{path} returned an unexpected response"))
     }
 
-    /// Asks one node after the other, under one idempotency key, until one has decided.
-    fn persist_raw(&self, method: Method, path: &str, body: &[u8]) -> anyhow::Result<Vec<u8>> {
-        let until = Instant::now() + PERSIST_FOR;
+    /// Tries the nodes in turn, with one idempotency key, until the request succeeds or fails permanently.
+    fn call_raw(&self, method: Method, path: &str, body: &[u8]) -> anyhow::Result<Vec<u8>> {
+        let deadline = Instant::now() + RETRY_FOR;
         let key = idempotency_key();
         for address in self.addresses.iter().cycle() {
-            match self.once(address, &method, path, body, Some(&key)) {
+            match self.attempt(address, &method, path, body, Some(&key)) {
                 Ok(answer) => return Ok(answer),
-                Err(Refusal::Final(error)) => return Err(error),
-                Err(Refusal::Passing(error)) if Instant::now() > until => return Err(error),
-                Err(Refusal::Passing(_)) => std::thread::sleep(PAUSE),
+                Err(Failure::Permanent(error)) => return Err(error),
+                Err(Failure::Transient(error)) if Instant::now() > deadline => return Err(error),
+                Err(Failure::Transient(_)) => std::thread::sleep(PAUSE),
             }
         }
         bail!("no node is available")
     }
 
-    fn once(
+    fn attempt(
         &self,
         address: &str,
         method: &Method,
         path: &str,
         body: &[u8],
         key: Option<&str>,
-    ) -> Result<Vec<u8>, Refusal> {
+    ) -> Result<Vec<u8>, Failure> {
         let url = format!("http://{address}{path}");
-        let sent = match method {
+        let result = match method {
             Method::Get => self.with_headers(self.agent.get(&url), None).call(),
             Method::Delete => self.with_headers(self.agent.delete(&url), key).call(),
             Method::Put => self
@@ -520,8 +518,8 @@ impl Api {
                 .header("content-type", "application/json")
                 .send(body),
         };
-        let mut response =
-            sent.map_err(|error| Refusal::Passing(anyhow!("cannot reach {address}: {error}")))?;
+        let mut response = result
+            .map_err(|error| Failure::Transient(anyhow!("cannot reach {address}: {error}")))?;
         let status = response.status();
         let answer = response
             .body_mut()
@@ -529,7 +527,7 @@ impl Api {
             .limit(BODY_BYTES_MAX)
             .read_to_vec()
             .map_err(|error| {
-                Refusal::Passing(anyhow!(
+                Failure::Transient(anyhow!(
                     "the response from {address} was interrupted: {error}"
                 ))
             })?;
@@ -540,12 +538,12 @@ impl Api {
             Ok(problem) => anyhow!("{}: {}", problem.reason, problem.detail),
             Err(_) => anyhow!("{path} returned status {status}"),
         };
-        // The map of a node that starts may lag: a new event, partner or replica is unknown to it.
-        let may_pass = status.is_server_error() || matches!(status.as_u16(), 404 | 409 | 429);
-        Err(if may_pass && !is_decided(&answer) {
-            Refusal::Passing(error)
+        // A starting node's cluster map may be stale, and lack a new event, partner or replica.
+        let may_retry = status.is_server_error() || matches!(status.as_u16(), 404 | 409 | 429);
+        Err(if may_retry && !forbids_retry(&answer) {
+            Failure::Transient(error)
         } else {
-            Refusal::Final(error)
+            Failure::Permanent(error)
         })
     }
 
@@ -562,20 +560,19 @@ impl Api {
     }
 }
 
-/// Whether the problem says that trying again is of no use.
-fn is_decided(problem: &[u8]) -> bool {
+/// Returns whether an error response says that retrying is pointless.
+fn forbids_retry(problem: &[u8]) -> bool {
     serde_json::from_slice::<serde_json::Value>(problem)
         .is_ok_and(|problem| problem["retry"] == "never" && problem["status"].as_u64() != Some(404))
 }
 
-/// A moment some time from now, as the API reads it.
-pub fn moment_in(ahead: Duration) -> String {
+/// Formats the time `ahead` from now as an API timestamp.
+pub fn time_in(ahead: Duration) -> String {
     use cluster::components::WallClock as _;
     let now_ms = crate::load::connect::MachineClock.now_ms();
     timestamp::show((now_ms + ahead.as_millis() as u64) as i64)
 }
 
-/// UUIDv7, as text.
 fn idempotency_key() -> String {
     use cluster::components::WallClock as _;
     use rand::RngExt as _;
@@ -588,46 +585,42 @@ fn idempotency_key() -> String {
 
 fn agent(timeout: Duration) -> Agent {
     let options = outbound::Options {
-        // Nodes of this machine, and nothing secret is asked of them that way.
-        tls: Some(onsale_auth::trust::anybody()),
+        // Certificates are not verified: the nodes are local, and only public routes are read over TLS.
+        tls: Some(onsale_auth::trust::insecure_skip_verify()),
         timeout: Some(timeout),
         ..Default::default()
     };
     outbound::agent(outbound::Destination::ClusterApi, options)
 }
 
-/// Whether the node at an HTTP address says that it is ready.
+/// Returns whether the node at an HTTP address reports that it is ready.
 pub fn is_ready(address: &str) -> bool {
-    get_open(address, "/readyz").is_ok()
+    get_public(address, "/readyz").is_ok()
 }
 
-/// The text of a node's metrics.
+/// Returns a node's metrics in the Prometheus text format.
 pub fn metrics(address: &str) -> anyhow::Result<String> {
-    get_open(address, "/metrics")
+    get_public(address, "/metrics")
 }
 
-/// What needs no key.
-fn get_open(address: &str, path: &str) -> anyhow::Result<String> {
+/// Reads a route that needs no API key.
+fn get_public(address: &str, path: &str) -> anyhow::Result<String> {
     let agent = agent(Duration::from_secs(2));
-    let ask = |scheme: &str| agent.get(format!("{scheme}://{address}{path}")).call();
-    let mut response = ask("http")?;
+    let get = |scheme: &str| agent.get(format!("{scheme}://{address}{path}")).call();
+    let mut response = get("http")?;
     if response.status().as_u16() == 400 {
-        // It speaks TLS only.
-        response = ask("https")?;
+        // The node accepts only TLS.
+        response = get("https")?;
     }
     if !response.status().is_success() {
         bail!("{address}{path} returned status {}", response.status());
     }
-    let body = response
-        .body_mut()
-        .with_config()
-        .limit(BODY_BYTES_MAX)
-        .read_to_string()?;
-    Ok(body)
+    let body = response.body_mut().with_config().limit(BODY_BYTES_MAX);
+    Ok(body.read_to_string()?)
 }
 
-/// Runs blocking calls on a thread of their own.
-pub async fn off<T: Send + 'static>(
+/// Runs blocking calls on the runtime's blocking pool.
+pub async fn unblock<T: Send + 'static>(
     work: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
 ) -> anyhow::Result<T> {
     tokio::task::spawn_blocking(work)

@@ -1,6 +1,6 @@
 //! Reads counters from a node's `/metrics` in the prometheus text format.
 
-/// Sum over all series of the metric `name`, whatever their labels.
+/// Sums all series of the metric `name`, regardless of their labels.
 pub fn sum(text: &str, name: &str) -> f64 {
     text.lines()
         .filter_map(|line| {

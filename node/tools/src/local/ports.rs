@@ -1,7 +1,7 @@
-//! Ports for nodes that are not yet running.
+//! Reserves ports for nodes that are not yet running.
 //!
-//! A port is free until its node listens on it, so two clusters that start at once could choose the same. Whoever chooses a
-//! TCP port therefore keeps the UDP port of that number, which no other process can then have.
+//! A port stays unbound until its node listens on it, so two clusters that start at once could choose the same one. To
+//! prevent that, choosing a TCP port also binds the UDP port of the same number, as a lock between processes.
 
 use std::collections::VecDeque;
 use std::io;
@@ -10,13 +10,12 @@ use std::sync::{Mutex, PoisonError};
 
 use rand::{RngExt as _, rngs::StdRng};
 
-/// Below the range from which the kernel gives ports to outgoing connections: a node that is down
-/// for a moment finds its ports still free when it comes back.
+/// Lies below the kernel's ephemeral range, so that outgoing connections cannot take the ports of a restarting node.
 const RANGE: std::ops::Range<u16> = 10_000..32_000;
 /// Each claim is an open file, so only the latest are kept.
 const CLAIMS_MAX: usize = 96;
 
-/// Three ports that are free now and not those of a node that is yet to start.
+/// Reserves three unused ports, skipping those for which `is_taken` returns true.
 pub fn free(is_taken: impl Fn(u16) -> bool) -> io::Result<[u16; 3]> {
     let mut rng: StdRng = rand::make_rng();
     let mut found = Vec::with_capacity(3);
@@ -54,14 +53,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_is_given_once() {
+    fn ports_are_distinct_and_not_taken() {
         let [first, second, third] = free(|port| port % 2 == 0).unwrap();
         assert!(first != second && second != third && third != first);
         assert!([first, second, third].iter().all(|port| port % 2 == 1));
     }
 
     #[test]
-    fn a_port_that_was_given_is_refused_before_its_node_listens() {
+    fn reserved_port_cannot_be_claimed_again() {
         for port in free(|_| false).unwrap() {
             assert_eq!(claim(port).unwrap_err().kind(), io::ErrorKind::AddrInUse);
         }

@@ -1,4 +1,5 @@
-//! One node's process: start, end, and what it costs. Linux only, by `/proc` and `prctl`.
+//! Starts and stops child processes, and measures their resource usage. Linux only, because it uses `/proc` and
+//! `prctl`.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -16,26 +17,26 @@ pub struct Process {
     child: Child,
 }
 
-type Birth = (Command, mpsc::SyncSender<io::Result<Child>>);
+type SpawnRequest = (Command, mpsc::SyncSender<io::Result<Child>>);
 
-/// Forks on a thread that lives as long as this process: `PR_SET_PDEATHSIG` fires when the *thread*
-/// ends that forked, and threads of a runtime's pool end when they are idle.
+/// Forks on a thread that lives as long as this process. `PR_SET_PDEATHSIG` fires when the forking *thread* exits, and
+/// the threads of a runtime's pool exit when they are idle.
 fn spawn(command: Command) -> io::Result<Child> {
-    static MOTHER: OnceLock<mpsc::Sender<Birth>> = OnceLock::new();
-    let gone = || io::Error::other("the thread that starts nodes has ended");
-    let mother = MOTHER.get_or_init(|| {
-        let (births, asked) = mpsc::channel::<Birth>();
+    static SPAWNER: OnceLock<mpsc::Sender<SpawnRequest>> = OnceLock::new();
+    let stopped = || io::Error::other("the thread that starts nodes has ended");
+    let spawner = SPAWNER.get_or_init(|| {
+        let (sender, requests) = mpsc::channel::<SpawnRequest>();
         std::thread::spawn(move || {
-            for (mut command, reply) in asked {
-                // Who asked waits for it.
+            for (mut command, reply) in requests {
+                // This cannot fail, because the caller blocks on the reply.
                 let _ = reply.send(command.spawn());
             }
         });
-        births
+        sender
     });
-    let (reply, born) = mpsc::sync_channel(1);
-    mother.send((command, reply)).map_err(|_| gone())?;
-    born.recv().map_err(|_| gone())?
+    let (reply, result) = mpsc::sync_channel(1);
+    spawner.send((command, reply)).map_err(|_| stopped())?;
+    result.recv().map_err(|_| stopped())?
 }
 
 /// Prepares a child that appends its output to `log`, and is killed when the thread that spawns it ends.
@@ -48,7 +49,7 @@ pub fn child_command(executable: &Path, arguments: &[&OsStr], log: &Path) -> io:
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log)
-        // Ctrl-C is for the parent, which ends its nodes itself.
+        // Only the parent receives Ctrl-C. It stops its nodes itself.
         .process_group(0);
     let parent = std::process::id();
     // SAFETY: between fork and exec only async-signal-safe calls are made: prctl and getppid.
@@ -67,7 +68,7 @@ pub fn child_command(executable: &Path, arguments: &[&OsStr], log: &Path) -> io:
     Ok(command)
 }
 
-/// What a process has used up to now.
+/// A process's resource usage so far.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Usage {
     /// User and system time.
@@ -76,7 +77,7 @@ pub struct Usage {
 }
 
 impl Process {
-    /// `onsale serve --config FILE`: see `run`.
+    /// Runs `onsale serve --config FILE`. See `run`.
     pub fn start(executable: &Path, config: &Path, log: &Path) -> io::Result<Process> {
         let arguments = [
             OsStr::new("serve"),
@@ -86,24 +87,23 @@ impl Process {
         Process::run(executable, &arguments, log)
     }
 
-    /// Runs the program with these arguments, its output appended to `log`. It is killed when this process ends, however
-    /// it ends.
+    /// Runs a program, and appends its output to `log`. The child is killed when this process exits for any reason.
     pub fn run(executable: &Path, arguments: &[&OsStr], log: &Path) -> io::Result<Process> {
         let child = spawn(child_command(executable, arguments, log)?)?;
         Ok(Process { child })
     }
 
-    /// `kill -9`, and waits until the kernel has taken everything back.
+    /// Sends SIGKILL, and waits for the process to exit.
     pub fn kill(self) {
         drop(self);
     }
 
-    /// SIGTERM; `None` when it had to be killed after `within`.
-    pub fn terminate(mut self, within: Duration) -> io::Result<Option<ExitStatus>> {
-        // SAFETY: the child was not waited for, so the id is still its own.
+    /// Sends SIGTERM. Returns `None` if the process had to be killed after `timeout`.
+    pub fn terminate(mut self, timeout: Duration) -> io::Result<Option<ExitStatus>> {
+        // SAFETY: the child has not been reaped, so its PID has not been reused.
         unsafe { libc::kill(self.child.id() as libc::pid_t, libc::SIGTERM) };
-        let until = Instant::now() + within;
-        while Instant::now() < until {
+        let deadline = Instant::now() + timeout;
+        while Instant::now() < deadline {
             if let Some(status) = self.child.try_wait()? {
                 return Ok(Some(status));
             }
@@ -113,7 +113,7 @@ impl Process {
         Ok(None)
     }
 
-    /// How it ended, if it has.
+    /// Returns the exit status if the process has exited.
     pub fn ended(&mut self) -> io::Result<Option<ExitStatus>> {
         self.child.try_wait()
     }
@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_has_used_time() {
+    fn own_cpu_time_is_positive() {
         assert!(own_cpu().unwrap() > Duration::ZERO);
     }
 }

@@ -1,4 +1,4 @@
-//! A payment provider beside the nodes: `onsale sandbox-pay` as a process of its own, and its books.
+//! Runs `onsale sandbox-pay` as the payment provider of a local cluster, and reads its statement.
 
 use std::ffi::OsStr;
 use std::path::Path;
@@ -12,28 +12,28 @@ use serde_json::Value;
 use super::process::Process;
 use super::{Local, ports, secret};
 
-const STARTS_WITHIN: Duration = Duration::from_secs(10);
+const START_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What nodes have to know of it before it runs.
+/// The provider's address and secret, which the nodes need before it starts.
 #[derive(Clone, Debug)]
 pub struct Provider {
     address: String,
     secret: String,
 }
 
-/// It ends with this.
+/// A running provider, which is killed on drop.
 pub struct Running {
     provider: Provider,
     process: Process,
 }
 
-/// A row of its statement.
+/// A row of the provider's statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    /// `EVENT-ORDER`
+    /// The payment's ID, in the form `EVENT-ORDER`.
     pub payment: String,
     pub is_refund: bool,
-    /// The charge's id; of a refund with its number behind a slash.
+    /// The charge ID. For a refund, it is followed by a slash and the refund's number.
     pub reference: String,
     /// Refunds are negative.
     pub amount: i64,
@@ -58,15 +58,15 @@ impl Provider {
         }];
     }
 
-    /// Starts it, for the nodes that run. Such a share of its news comes twice, late or never.
+    /// Starts the provider. `fault_rate` is the share of its webhooks that are duplicated, delayed or dropped.
     pub fn start(
         self,
         executable: &Path,
         local: &Local,
-        misbehave: f64,
+        fault_rate: f64,
     ) -> anyhow::Result<Running> {
         let nodes = local.nodes().iter().map(|node| node.http_address.clone());
-        self.start_for(executable, nodes, local.folder(), misbehave)
+        self.start_for(executable, nodes, local.folder(), fault_rate)
     }
 
     /// Works like `start`, for nodes at these HTTP addresses. It logs into `directory`.
@@ -75,22 +75,23 @@ impl Provider {
         executable: &Path,
         nodes: impl Iterator<Item = String>,
         directory: &Path,
-        misbehave: f64,
+        fault_rate: f64,
     ) -> anyhow::Result<Running> {
-        let news = nodes.map(|address| format!("--news=http://{address}/payments/sandbox/news"));
+        let webhooks =
+            nodes.map(|address| format!("--news=http://{address}/payments/sandbox/news"));
         let mut arguments = vec![
             "sandbox-pay".to_owned(),
             format!("--listen={}", self.address),
             format!("--secret={}", self.secret),
-            format!("--misbehave={misbehave}"),
+            format!("--misbehave={fault_rate}"),
         ];
-        arguments.extend(news);
+        arguments.extend(webhooks);
         let arguments: Vec<&OsStr> = arguments.iter().map(OsStr::new).collect();
         let log = directory.join("sandbox-pay.log");
         let process = Process::run(executable, &arguments, &log)?;
-        let until = Instant::now() + STARTS_WITHIN;
+        let deadline = Instant::now() + START_TIMEOUT;
         while std::net::TcpStream::connect(&self.address).is_err() {
-            if Instant::now() > until {
+            if Instant::now() > deadline {
                 bail!(
                     "the sandbox payment provider did not start: see {}",
                     log.display()
@@ -110,24 +111,23 @@ impl Running {
         &self.provider.address
     }
 
-    /// Processor time it has used.
     pub fn cpu(&self) -> std::io::Result<Duration> {
         Ok(self.process.usage()?.cpu)
     }
 
-    /// All money that it took and sent back.
+    /// Returns all charges and refunds.
     pub fn statement(&self) -> anyhow::Result<Vec<Row>> {
-        self.statement_file()?.lines().skip(1).map(row).collect()
+        self.statement_file()?
+            .lines()
+            .skip(1)
+            .map(parse_row)
+            .collect()
     }
 
-    /// Has a payment's dispute be `open`, `won` or `lost`.
+    /// Sets a payment's dispute to `open`, `won` or `lost`.
     pub fn dispute(&self, payment: &str, state: &str) -> anyhow::Result<()> {
-        self.call(
-            "POST",
-            &format!("payments/{payment}/dispute"),
-            &state.into(),
-        )
-        .map(drop)
+        let route = format!("payments/{payment}/dispute");
+        self.call("POST", &route, &state.into()).map(drop)
     }
 
     /// Calls a route of its API below `/v1`.
@@ -138,21 +138,21 @@ impl Running {
             .uri(format!("http://{address}/v1/{route}"))
             .header("authorization", format!("Bearer {secret}"))
             .header("content-type", "application/json");
-        let mut answer = if body.is_null() {
+        let mut response = if body.is_null() {
             sandbox_api().run(request.body(())?)?
         } else {
             sandbox_api().run(request.body(body.to_string())?)?
         };
-        Ok(answer.body_mut().read_json()?)
+        Ok(response.body_mut().read_json()?)
     }
 
     pub fn statement_file(&self) -> anyhow::Result<String> {
         let Provider { address, secret } = &self.provider;
-        let asked = sandbox_api()
+        let response = sandbox_api()
             .get(format!("http://{address}/v1/statement"))
             .header("authorization", format!("Bearer {secret}"))
             .call();
-        let text = asked?
+        let text = response?
             .body_mut()
             .with_config()
             .limit(1 << 30)
@@ -165,7 +165,7 @@ fn sandbox_api() -> ureq::Agent {
     outbound::agent(outbound::Destination::SandboxApi, Default::default())
 }
 
-fn row(line: &str) -> anyhow::Result<Row> {
+fn parse_row(line: &str) -> anyhow::Result<Row> {
     let cells: Vec<&str> = line.split(',').collect();
     let [_, kind, payment, reference, amount, _, _] = cells[..] else {
         bail!("a statement row has the wrong number of columns: {line}");
@@ -180,7 +180,7 @@ fn row(line: &str) -> anyhow::Result<Row> {
     })
 }
 
-/// Presses the button on a payment page. Whether money was taken, the order says.
+/// Presses the pay button on a payment page. Check the order to see whether the payment succeeded.
 pub fn press(page: &str) -> anyhow::Result<()> {
     submit(page, "do=pay")
 }

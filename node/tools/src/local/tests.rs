@@ -1,19 +1,19 @@
-//! Local clusters without a server behind them: a stand-in program shows that children end with
-//! their parent's handle, and that a node that ends at once is reported with its last words.
+//! Tests of process management, which run shell scripts in place of real nodes.
 
 use std::os::unix::fs::PermissionsExt as _;
 
 use super::*;
 
-fn script(folder: &Path, text: &str) -> PathBuf {
-    let path = folder.join("program");
-    // A child writes it. A file that this process has open for writing is inherited by another test's fork, and cannot run.
-    let written = std::process::Command::new("sh")
+fn script(dir: &Path, text: &str) -> PathBuf {
+    let path = dir.join("program");
+    // Let a child write the file. If this process did, another test's fork could inherit the descriptor, and executing
+    // the file would fail with ETXTBSY.
+    let status = std::process::Command::new("sh")
         .args(["-c", "printf '#!/bin/sh\\n%s\\n' \"$1\" >\"$0\""])
         .arg(&path)
         .arg(text)
         .status();
-    assert!(written.unwrap().success());
+    assert!(status.unwrap().success());
     let mut permissions = std::fs::metadata(&path).unwrap().permissions();
     permissions.set_mode(0o755);
     std::fs::set_permissions(&path, permissions).unwrap();
@@ -31,11 +31,11 @@ fn settings(executable: PathBuf) -> Settings {
 }
 
 #[test]
-fn a_node_that_ends_at_once_is_reported_with_its_last_words() {
-    let folder = tempfile::tempdir().unwrap();
-    // The other founders would wait for it.
+fn early_exit_is_reported_with_the_log_tail() {
+    let dir = tempfile::tempdir().unwrap();
+    // Only node 2 exits. The other founders would wait for it forever.
     let text = "case $3 in *node-2.toml) echo disk on fire >&2; exit 3;; esac; exec sleep 600";
-    let program = script(folder.path(), text);
+    let program = script(dir.path(), text);
     let Err(error) = Local::start(settings(program)) else {
         panic!("it started");
     };
@@ -46,9 +46,9 @@ fn a_node_that_ends_at_once_is_reported_with_its_last_words() {
 
 #[test]
 fn configurations_name_all_founders_and_read_back() {
-    let folder = tempfile::tempdir().unwrap();
-    let data = folder.path().join("data");
-    let mut settings = settings(script(folder.path(), "exit 3"));
+    let dir = tempfile::tempdir().unwrap();
+    let data = dir.path().join("data");
+    let mut settings = settings(script(dir.path(), "exit 3"));
     settings.data = Some(data.clone());
     assert!(Local::start(settings.clone()).is_err());
     let config = Config::read(&data.join("node-2.toml")).unwrap();
@@ -60,7 +60,7 @@ fn configurations_name_all_founders_and_read_back() {
         config.node.peer_address
     );
     assert_eq!(config.http.operator_key.len(), 32);
-    // A folder in use is not taken over.
+    // A directory that is already in use is rejected.
     let Err(error) = Local::start(settings) else {
         panic!("it started");
     };
@@ -68,13 +68,13 @@ fn configurations_name_all_founders_and_read_back() {
 }
 
 #[test]
-fn a_process_is_killed_terminated_and_accounted_for() {
-    let folder = tempfile::tempdir().unwrap();
+fn process_can_be_measured_killed_and_terminated() {
+    let dir = tempfile::tempdir().unwrap();
     let program = script(
-        folder.path(),
+        dir.path(),
         "trap 'exit 0' TERM; echo up; while :; do sleep 0.01; done",
     );
-    let log = folder.path().join("log");
+    let log = dir.path().join("log");
     // Says "up" once the trap is set.
     let start = || {
         std::fs::write(&log, "").unwrap();
@@ -94,14 +94,14 @@ fn a_process_is_killed_terminated_and_accounted_for() {
 }
 
 #[test]
-fn a_process_outlives_the_thread_that_asked_for_it() {
-    let folder = tempfile::tempdir().unwrap();
-    let program = script(folder.path(), "while :; do sleep 0.01; done");
-    let log = folder.path().join("log");
-    let asking =
+fn process_outlives_the_thread_that_started_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let program = script(dir.path(), "while :; do sleep 0.01; done");
+    let log = dir.path().join("log");
+    let thread =
         std::thread::spawn(move || Process::start(&program, Path::new("none"), &log).unwrap());
-    let mut process = asking.join().unwrap();
-    // The signal would come with the thread's end; give it the time to be seen.
+    let mut process = thread.join().unwrap();
+    // A parent-death signal would be sent when the thread exits, so give it time to arrive.
     std::thread::sleep(Duration::from_millis(100));
     assert!(process.ended().unwrap().is_none());
     process.kill();

@@ -1,177 +1,178 @@
-//! States what the other nights take for granted, and how many people each assumption touches on each of them.
+//! Lists the assumptions behind the simulated scenarios, and how many people each one affects in each scenario.
 
+use super::formatting::{count, duration, grouped};
 use super::intentions::Intentions;
-use super::study::{Column, Study};
+use super::study::{Scenario, Study};
 use super::what_if::Guesses;
-use super::words::{count, duration, grouped};
 
-pub fn of(study: &Study, meant: &Intentions) -> Vec<String> {
+pub fn describe(study: &Study, intent: &Intentions) -> Vec<String> {
     let mut list = List {
-        others: &study.nights[1..],
-        said: Vec::new(),
+        scenarios: &study.scenarios[1..],
+        sentences: Vec::new(),
     };
-    if meant.open_holds > 0 {
-        let open = count(meant.open_holds as u64, "hold");
-        list.say(format!(
+    if intent.open_holds > 0 {
+        let open = count(intent.open_holds as u64, "hold");
+        list.add(format!(
             "The log ends with {open} open. Open holds count as expired."
         ));
     }
-    if list.others.is_empty() {
-        list.say(
+    if list.scenarios.is_empty() {
+        list.add(
             "Requests that the leader rejected as sold out without a log entry are not counted.",
         );
-        return list.said;
+        return list.sentences;
     }
-    list.say(
+    list.add(
         "The same people arrive at the same times, and operators act at the same times. \
          Each visitor requests the same seats with the same delay after admission, and \
          pays, gives up or returns tickets with the same delay after the hold.",
     );
-    list.of_settings(meant);
-    if study.nights[0].night.figures.visitors > 0 {
-        list.of_room();
+    list.add_settings(intent);
+    if study.scenarios[0].result.metrics.visitors > 0 {
+        list.add_waiting_room();
     } else {
-        list.of_rush();
+        list.add_no_waiting_room();
     }
-    list.of_buyers();
-    list.said
+    list.add_buyers();
+    list.sentences
 }
 
 struct List<'a> {
-    others: &'a [Column],
-    said: Vec<String>,
+    scenarios: &'a [Scenario],
+    sentences: Vec<String>,
 }
 
 impl List<'_> {
-    fn say(&mut self, sentence: impl Into<String>) {
-        self.said.push(sentence.into());
+    fn add(&mut self, sentence: impl Into<String>) {
+        self.sentences.push(sentence.into());
     }
 
-    /// Says it if any night needs it, with a figure for each that does. Nights are called A, B, C.
-    fn say_of(&mut self, sentence: &str, of: impl Fn(&Column) -> Option<String>) {
-        let nights = ('A'..).zip(self.others);
-        let nights = nights.filter_map(|(letter, night)| Some(format!("{letter}: {}", of(night)?)));
-        let nights: Vec<String> = nights.collect();
-        if !nights.is_empty() {
-            self.say(format!("{sentence} ({}).", nights.join("; ")));
+    /// Adds a sentence if it applies to any scenario, followed by each such scenario's letter and detail.
+    fn add_with(&mut self, sentence: &str, detail: impl Fn(&Scenario) -> Option<String>) {
+        let details = ('A'..).zip(self.scenarios);
+        let details = details
+            .filter_map(|(letter, scenario)| Some(format!("{letter}: {}", detail(scenario)?)));
+        let details: Vec<String> = details.collect();
+        if !details.is_empty() {
+            self.add(format!("{sentence} ({}).", details.join("; ")));
         }
     }
 
-    fn say_counted(&mut self, sentence: &str, of: impl Fn(&Guesses) -> u64) {
-        self.say_of(sentence, |night| {
-            Some(of(&night.guesses)).filter(|n| *n > 0).map(grouped)
+    fn add_counted(&mut self, sentence: &str, detail: impl Fn(&Guesses) -> u64) {
+        self.add_with(sentence, |scenario| {
+            Some(detail(&scenario.guesses))
+                .filter(|n| *n > 0)
+                .map(grouped)
         });
     }
 
-    fn of_settings(&mut self, meant: &Intentions) {
-        let mut settings = self.others.iter().map(|night| &night.settings);
+    fn add_settings(&mut self, intent: &Intentions) {
+        let mut settings = self.scenarios.iter().map(|scenario| &scenario.settings);
         if settings.clone().any(|set| set.hold_ttl_ms.is_some()) {
-            self.say(
+            self.add(
                 "A shorter hold time does not make buyers faster, and a hold that expires \
                  before payment is lost. A longer hold time helps only buyers whose late \
                  payment attempt is in the log.",
             );
-            if meant.extensions > 0 {
-                let extensions = count(meant.extensions, "extension");
-                self.say(format!(
+            if intent.extensions > 0 {
+                let extensions = count(intent.extensions, "extension");
+                self.add(format!(
                     "Shops extend holds at the original times and by the original durations \
                      ({extensions}). With a shorter hold time, a shop that extends just before \
                      the deadline loses those holds, although in reality it would not."
                 ));
             }
-            if meant.own_hold_times > 0 {
-                let own = count(meant.own_hold_times, "hold");
-                self.say(format!(
+            if intent.own_hold_times > 0 {
+                let own = count(intent.own_hold_times, "hold");
+                self.add(format!(
                     "Shops set their own hold time for {own}. The new hold time overrides \
                      it."
                 ));
             }
         }
         if settings.any(|set| set.prices.is_some()) {
-            self.say(
+            self.add(
                 "Prices do not affect how many or which seats people buy. The new price list \
                  applies to the whole sale.",
             );
         }
     }
 
-    fn of_room(&mut self) {
-        self.say_of(
+    fn add_waiting_room(&mut self) {
+        self.add_with(
             "Admission follows the log while about as many seats are available as in the \
              real sale. After that, or with a different admission rate, it is simulated \
              for a cluster that is not overloaded",
-            |night| {
-                Some(format!(
-                    "from {} on",
-                    duration(night.guesses.steered_from_ms?)
-                ))
+            |scenario| {
+                let start = duration(scenario.guesses.steered_from_ms?);
+                Some(format!("from {start} on"))
             },
         );
-        self.say("Nobody leaves the queue because it is slower.");
-        self.say_counted(
+        self.add("Nobody leaves the queue because it is slower.");
+        self.add_counted(
             "A visitor who was not admitted before the sell-out behaves like an admitted \
              visitor with the same shop and party size, and so may not show up",
             |guesses| guesses.visitors_never_let_in,
         );
-        self.say_counted(
+        self.add_counted(
             "An admitted visitor with no logged request counts as a no-show, unless too few \
              seats were available at the time. The leader rejects such requests without a \
              log entry, so those visitors are assumed to have requested seats",
             |guesses| guesses.visitors_without_trace,
         );
-        self.say_of(
+        self.add_with(
             "Admission ends a day after the log does, with visitors still waiting",
-            |night| night.guesses.was_cut_off.then(|| "cut off".to_owned()),
+            |scenario| scenario.guesses.was_cut_off.then(|| "cut off".to_owned()),
         );
     }
 
-    fn of_rush(&mut self) {
-        self.say(
+    fn add_no_waiting_room(&mut self) {
+        self.add(
             "Buyers who were rejected as sold out without a log entry are unknown and are \
              not simulated. Seats released late may therefore stay unsold, so seats, \
              revenue and buyers turned away are lower bounds.",
         );
-        self.say_of(
+        self.add_with(
             "Without a waiting room, a buyer who got seats in the real sale but finds \
              none in the scenario keeps trying",
-            |night| {
-                let served = grouped(night.guesses.holds_after_waiting);
-                let patience = duration(night.settings.patience_ms());
+            |scenario| {
+                let served = grouped(scenario.guesses.holds_after_waiting);
+                let patience = duration(scenario.settings.patience_ms());
                 Some(format!("for {patience}, which serves {served}"))
             },
         );
     }
 
-    fn of_buyers(&mut self) {
-        self.say_counted(
+    fn add_buyers(&mut self) {
+        self.add_counted(
             "A buyer whose seats are taken gets the best available in the same category, or \
              else any remaining seats, which counts as an assumed purchase",
             |guesses| guesses.holds_of_other_seats,
         );
-        self.say_counted(
+        self.add_counted(
             "A buyer who was rejected in the real sale but gets a hold in the scenario \
              behaves like another buyer from the same shop",
             |guesses| guesses.holds_never_granted,
         );
-        self.say_counted(
+        self.add_counted(
             "Buyers who miss the payment deadline try again as often as such buyers did in \
              the real sale",
             |guesses| guesses.buyers_who_come_back,
         );
-        self.say_counted(
+        self.add_counted(
             "A payment that could not start in the real sale succeeds after the median \
              payment time",
             |guesses| guesses.payments_never_begun,
         );
-        self.say_counted(
+        self.add_counted(
             "Blocks, leases and exchanges are skipped if their seats are taken in the \
              scenario",
             |guesses| guesses.commands_refused,
         );
-        self.say_of(
+        self.add_with(
             "The operator stopped the real sale once it had sold out, and leaves it open \
              in a scenario that has not sold out",
-            |night| night.guesses.stayed_open.then(|| "left open".to_owned()),
+            |scenario| scenario.guesses.stayed_open.then(|| "left open".to_owned()),
         );
     }
 }

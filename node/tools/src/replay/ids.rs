@@ -1,9 +1,9 @@
-//! The hold and the order that a command is about, and commands that nobody sends.
+//! Extracts hold and order IDs from commands, and builds internal requests.
 
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 
-/// Returns the hold that a command needs.
+/// Returns the existing hold that a command refers to.
 pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {
     match command {
         Command::ExtendHold { hold, .. }
@@ -13,7 +13,7 @@ pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {
         | Command::StartPayment { hold, .. } => Some(*hold),
         Command::ChangeHold(change) => Some(change.hold),
         Command::Service(service) => match &**service {
-            Service::MakeDeal { ask } if ask.deal.has_hold() => Some(ask.hold),
+            Service::MakeDeal { ask: args } if args.deal.has_hold() => Some(args.hold),
             Service::BuySeason { hold, .. } | Service::PaySeason { hold, .. } => Some(*hold),
             _ => None,
         },
@@ -21,7 +21,7 @@ pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {
     }
 }
 
-/// Returns the order that a command makes or needs.
+/// Returns the order that a command creates or refers to.
 pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
     match command {
         Command::ConfirmHold { order, .. }
@@ -33,9 +33,9 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
         | Command::ClosePayment { order, .. }
         | Command::RefundCharge { order, .. } => Some(*order),
         Command::Service(service) => match &**service {
-            Service::MakeDeal { ask } => Some(ask.order),
-            Service::RefundAtCounter { ask } => Some(ask.order),
-            Service::ExchangeAtCounter { ask } => Some(ask.new_order),
+            Service::MakeDeal { ask: args } => Some(args.order),
+            Service::RefundAtCounter { ask: args } => Some(args.order),
+            Service::ExchangeAtCounter { ask: args } => Some(args.new_order),
             Service::ReturnTickets { order, .. }
             | Service::TakeBack { order, .. }
             | Service::NoteReversal { order, .. }
@@ -60,8 +60,8 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
     }
 }
 
-/// Makes a request of no partner, without a key.
-pub fn unsigned(command: Command<'_>) -> Request<'_> {
+/// Builds a request that has no partner and no idempotency key.
+pub fn internal(command: Command<'_>) -> Request<'_> {
     Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
@@ -71,7 +71,7 @@ pub fn unsigned(command: Command<'_>) -> Request<'_> {
     }
 }
 
-/// Makes the request that only moves a sale's time.
+/// Builds the request that only advances a sale's clock.
 pub fn expire_holds() -> Request<'static> {
-    unsigned(Command::ExpireHolds)
+    internal(Command::ExpireHolds)
 }

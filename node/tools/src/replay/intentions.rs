@@ -1,47 +1,48 @@
-//! What people meant to do on the real night, free of the times and seats that they happened to get.
+//! Describes what people tried to do in the real sale, independently of the times and seats that they happened to get.
+//! `real` extracts this from the log, and `what_if` simulates it with other settings.
 //!
-//! Three clocks run. Operators act and visitors come by the wall clock. A visitor asks for seats so long after being let
-//! in. Everything that follows a hold comes so long after that hold. `real` fills this in, and `what_if` plays it.
+//! Times are relative to one of three origins. Operators act and visitors arrive at fixed times. A visitor requests
+//! seats at a fixed delay after admission. Every later step has a fixed delay after its hold.
 
 use domain::ids::{BuyerId, ChannelId, HoldId, PartnerId};
 
 #[derive(Default)]
 pub struct Intentions {
-    /// Everything that happens by the wall clock, in log order.
-    pub appointments: Vec<(Cue, Appointment)>,
+    /// Everything that happens at a fixed time, in log order.
+    pub actions: Vec<(LogTime, Action)>,
     pub people: Vec<Person>,
-    pub wants: Vec<Want>,
-    /// When the leader could refuse a hold without a log entry, in time order.
+    pub purchases: Vec<Purchase>,
+    /// The periods in which the leader could reject holds without a log entry, in time order.
     pub shortages: Vec<Shortage>,
-    /// The median time from starting a payment to its money.
+    /// The median time from starting a payment to its charge.
     pub paying_ms: u64,
-    /// The most visitors that were let in, by the minute.
+    /// The highest rate of admission.
     pub peak_per_minute: Option<u32>,
-    /// Holds whose shop named a hold time.
+    /// The number of holds for which the shop chose the TTL.
     pub own_hold_times: u64,
     /// Extensions of holds.
     pub extensions: u64,
-    /// The house was full at some time and had no waiting room, so the log lacks people who wanted seats.
+    /// The event sold out at some point and had no waiting room, so the log omits some people who wanted seats.
     pub lacks_demand: bool,
     /// Holds that were open when the log ended.
     pub open_holds: usize,
     pub ended_ms: u64,
-    /// When 99 of 100 seats were sold.
+    /// The time at which 99% of the seats were sold.
     pub sold_out_at_ms: Option<u64>,
-    /// Why no other night can be played from these intentions.
-    pub obstacle: Option<&'static str>,
+    /// The reason why no scenario can be simulated, if there is one.
+    pub unsupported: Option<&'static str>,
 }
 
-/// A line of the log and the sale's time at it. Cues sort in log order.
+/// A line of the log and the sale's time at that line. Values sort in log order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Cue {
+pub struct LogTime {
     pub at_ms: u64,
     pub line: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub enum Appointment {
-    /// A command that is repeated as it stands. `moved_seats`: it took, freed or blocked some.
+pub enum Action {
+    /// A command that is repeated unchanged. `moved_seats` is true if it took, released or blocked seats.
     Command {
         moved_seats: bool,
     },
@@ -52,69 +53,69 @@ pub enum Appointment {
     Leave {
         person: usize,
     },
-    /// The leader let visitors in.
+    /// The leader admitted visitors.
     Release,
-    /// The operator closed or paused a sale that had next to nothing left, with so many tickets sold.
+    /// The operator closed or paused a nearly sold-out sale, after `sold` tickets.
     StopSoldOut {
         sold: u32,
     },
-    /// A buyer who waited in no room here began to ask for seats.
-    Want {
-        want: usize,
+    /// A buyer who did not come through this event's waiting room began to request seats.
+    Purchase {
+        purchase: usize,
     },
 }
 
-/// A visitor from joining on, or a buyer who never joined.
+/// A visitor of the waiting room, or a buyer who never joined it.
 pub struct Person {
     pub partner: PartnerId,
     pub channel: ChannelId,
     pub buyer: BuyerId,
-    /// Tickets wanted together, as told when joining.
+    /// The party size that the visitor declared when joining.
     pub party: u8,
     pub admitted_ms: Option<u64>,
-    /// Was let in while a tenth of the seats or more were free.
+    /// Whether at least a tenth of the seats were available at admission.
     pub had_choice: bool,
-    /// The wants that followed the admission.
-    pub wants: Vec<usize>,
-    /// When the visitor gave the pass up.
-    pub left: Option<Cue>,
+    /// The purchases after admission, as indexes into `Intentions::purchases`.
+    pub purchases: Vec<usize>,
+    /// When the visitor gave up the pass.
+    pub left_at: Option<LogTime>,
 }
 
-/// A person's requests for seats up to the first that was granted. All before it were refused.
-pub struct Want {
+/// An attempted purchase: a person's requests for seats, up to the first one that was granted.
+pub struct Purchase {
     pub person: usize,
-    pub tries: Vec<Cue>,
-    /// The hold that the last try got; `None`: the person gave up.
-    pub got: Option<Got>,
-    /// The person's want before, if its hold had lapsed: this one is a second go at it.
-    pub repeats: Option<usize>,
+    pub tries: Vec<LogTime>,
+    /// The hold that the last try got, or `None` if the person gave up.
+    pub grant: Option<Grant>,
+    /// The person's previous purchase, if its hold had expired and this one retries it.
+    pub retry_of: Option<usize>,
 }
 
-pub struct Got {
+pub struct Grant {
     pub hold: HoldId,
     pub at_ms: u64,
     pub tickets: u32,
-    /// When the buyer came to pay and found the hold lapsed.
+    /// When the buyer tried to pay and found that the hold had expired.
     pub late_ms: Option<u64>,
-    /// Everything that was done about the hold and its order.
-    pub steps: Vec<(Cue, Step)>,
+    /// All later commands for the hold and its order.
+    pub steps: Vec<(LogTime, Step)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     Confirm,
-    /// `was_awaited`: the provider was asked for money, so the log knows whether it came.
+    /// `was_awaited` is true if the payment was started at the provider, so that the log records its outcome.
     StartPayment {
         was_awaited: bool,
     },
-    /// The provider took the price. `was_in_time`: the hold had not lapsed.
+    /// The provider charged the full price. `was_in_time` is true if the hold had not expired.
     Charge {
         was_in_time: bool,
     },
     Other,
 }
 
-/// From `from_ms` and before `until_ms` only `free` seats were left.
+/// A period `from_ms..until_ms` in which only `free` seats were available.
 #[derive(Clone, Copy, Debug)]
 pub struct Shortage {
     pub from_ms: u64,
@@ -123,10 +124,10 @@ pub struct Shortage {
 }
 
 impl Intentions {
-    /// Returns whether a request for so many tickets would have been refused without a trace at that time.
-    pub fn was_hopeless(&self, at_ms: u64, tickets: u32) -> bool {
-        let begun = self.shortages.partition_point(|one| one.from_ms <= at_ms);
-        let last = self.shortages[..begun].last();
+    /// Returns whether a request for `tickets` at `at_ms` would have been rejected without a log entry.
+    pub fn was_unlogged_refusal(&self, at_ms: u64, tickets: u32) -> bool {
+        let count = self.shortages.partition_point(|it| it.from_ms <= at_ms);
+        let last = self.shortages[..count].last();
         last.is_some_and(|last| at_ms < last.until_ms && last.free < tickets)
     }
 }

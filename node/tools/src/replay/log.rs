@@ -1,4 +1,4 @@
-//! One sale's share of its groups' logs: the sale as it began, and its commands in log order.
+//! Extracts one sale from the logs of its Raft groups: its initial state, and its commands in log order.
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
@@ -13,7 +13,7 @@ use prost::Message as _;
 use proto::log::v1 as pb;
 
 pub struct SaleLog {
-    /// The sale before anybody came.
+    /// The sale before any visitor or buyer arrived.
     pub start: Sale,
     /// The packed seat map, which has the names of categories and sections.
     pub layout: Bytes,
@@ -33,75 +33,76 @@ pub enum Body {
 }
 
 impl Line {
-    /// Decodes the command. A malformed one is `None`: it changed nothing on any replica.
+    /// Decodes the command. Returns `None` for a malformed one, which had no effect on any replica.
     pub fn request<'a>(&'a self, scratch: &'a mut Scratch) -> Option<Request<'a>> {
         match &self.body {
             Body::Record(bytes) => record::decode(bytes, scratch).ok(),
-            Body::Document(written) => document::from_proto(written, scratch).ok(),
+            Body::Document(doc) => document::from_proto(doc, scratch).ok(),
             Body::Level(_) => None,
         }
     }
 
-    pub fn byline(&self) -> &[u8] {
+    pub fn principal(&self) -> &[u8] {
         match &self.body {
             Body::Record(bytes) => record::principal(bytes),
-            Body::Document(written) => &written.byline,
+            Body::Document(doc) => &doc.byline,
             Body::Level(_) => &[],
         }
     }
 }
 
-/// A sale's time in one group, from its creation or arrival until it leaves.
-pub struct Stay {
+/// The part of a sale's log that is in one group, from the sale's creation or arrival until it moves away.
+pub struct Segment {
     pub origin: Origin,
-    /// The move that brought it; 0: none did.
-    pub came_by: u32,
-    /// The move that has ended it; 0: none has.
+    /// The number of the move that brought the sale to this group, or 0.
+    pub arrived_by: u32,
+    /// The number of the move that has fenced the sale to take it away, or 0.
     pub fenced_by: u32,
     pub lines: Vec<Line>,
     pub commands: usize,
-    /// The digests of its group that were recorded meanwhile, and the commands before the last of them.
+    /// The number of digests that the group recorded during the segment.
     pub digests: u64,
+    /// The number of commands before the last digest.
     pub commands_checked: usize,
 }
 
 pub enum Origin {
-    /// The sale before anybody came, and its packed seat map.
+    /// The sale's initial state and its packed seat map.
     Unsold(Box<Sale>, Bytes),
     Move,
-    /// A snapshot of a sale that was under way.
+    /// A snapshot that was taken after selling had begun.
     Midway,
 }
 
-/// Collects a sale's stays from the entries of a group. It takes the steps of moves as a replica does.
-pub struct Sieve {
+/// Collects a sale's segments from a group's entries. It follows moves between groups as a replica does.
+pub struct Extractor {
     sale: u64,
     level: Level,
-    stays: Vec<Stay>,
-    /// The group has the sale, which is that of the last stay.
+    segments: Vec<Segment>,
+    /// Whether the group currently has the sale. If so, the last segment is still open.
     is_here: bool,
-    /// The move whose pieces are all there.
+    /// The number of an incoming move whose pieces have all arrived.
     arrived: Option<u32>,
 }
 
-impl Sieve {
-    pub fn new(sale: u64) -> Sieve {
-        Sieve {
+impl Extractor {
+    pub fn new(sale: u64) -> Extractor {
+        Extractor {
             sale,
             level: level::FIRST,
-            stays: Vec::new(),
+            segments: Vec::new(),
             is_here: false,
             arrived: None,
         }
     }
 
-    /// Takes the snapshot behind which the entries begin.
+    /// Loads the snapshot that precedes the entries.
     pub fn restore(&mut self, state: Bytes) -> anyhow::Result<()> {
         let group = pb::GroupSnapshot::decode(state).context("cannot decode the snapshot")?;
         self.level = level::read(group.log_level.as_ref())?;
         let arriving = group.arrivals.iter().find(|it| it.sale_id == self.sale);
-        let whole = arriving.filter(|it| it.pieces.iter().any(|piece| piece.digest.is_some()));
-        self.arrived = whole.map(|it| it.number);
+        let complete = arriving.filter(|it| it.pieces.iter().any(|piece| piece.digest.is_some()));
+        self.arrived = complete.map(|it| it.number);
         let mut sales = group.sales.into_iter();
         let Some(part) = sales.find(|part| part.sale_id == self.sale) else {
             return Ok(());
@@ -117,39 +118,39 @@ impl Sieve {
             Origin::Midway
         };
         let moved = group.moved.iter().find(|it| it.sale_id == self.sale);
-        let (came_by, fenced_by) = moved.map_or((0, 0), |it| (it.came_by, it.fenced_by));
-        self.begin(origin, came_by, fenced_by);
+        let (arrived_by, fenced_by) = moved.map_or((0, 0), |it| (it.came_by, it.fenced_by));
+        self.begin(origin, arrived_by, fenced_by);
         Ok(())
     }
 
-    /// Takes the payload of the next committed entry.
+    /// Processes the payload of the next committed entry.
     pub fn add(&mut self, payload: Bytes) -> anyhow::Result<()> {
-        use pb::part::Body as Said;
+        use pb::part::Body as Part;
         let entry = pb::Entry::decode(payload).context("cannot decode a log entry")?;
         for part in entry.parts {
             let at_ms = part.at_ms;
             match part.body {
-                Some(Said::RaiseLevel(raise)) => {
+                Some(Part::RaiseLevel(raise)) => {
                     self.level = self.level.max(level::read(Some(&raise))?);
                     self.push(0, Body::Level(self.level));
                 }
                 _ if part.sale_id != self.sale => {}
-                Some(Said::CreateSale(create)) => self.create(create),
-                Some(Said::Commands(pb::Commands { records, .. })) => {
-                    for one in Records::new(&records) {
-                        self.push(at_ms, Body::Record(records.slice_ref(one)));
+                Some(Part::CreateSale(create)) => self.create(create),
+                Some(Part::Commands(pb::Commands { records, .. })) => {
+                    for bytes in Records::new(&records) {
+                        self.push(at_ms, Body::Record(records.slice_ref(bytes)));
                     }
                 }
-                Some(Said::Document(written)) => {
-                    self.push(at_ms, Body::Document(Box::new(written)));
+                Some(Part::Document(doc)) => {
+                    self.push(at_ms, Body::Document(Box::new(doc)));
                 }
-                // A sale that is not frozen ignores the first, and one that has sold anything the second.
-                Some(Said::ReleaseSale(_) | Said::DeleteSale(_)) => {}
-                Some(Said::MoveStep(pb::MoveStep {
+                // `ReleaseSale` affects only a frozen sale, and `DeleteSale` only one that has sold nothing.
+                Some(Part::ReleaseSale(_) | Part::DeleteSale(_)) => {}
+                Some(Part::MoveStep(pb::MoveStep {
                     number,
                     step: Some(step),
-                })) => self.take_step(number, step),
-                Some(Said::MoveStep(_)) | None => {
+                })) => self.apply_move_step(number, step),
+                Some(Part::MoveStep(_)) | None => {
                     bail!("its log was written by a newer version. Use that version of onsale.")
                 }
             }
@@ -157,24 +158,24 @@ impl Sieve {
         Ok(())
     }
 
-    /// Notes that a digest of the group was reached. Returns whether it covers the sale.
+    /// Records that a digest of the group was verified. Returns whether it covers the sale.
     pub fn note_digest(&mut self) -> bool {
-        if let Some(stay) = self.stay() {
-            stay.digests += 1;
-            stay.commands_checked = stay.commands;
+        if let Some(segment) = self.current() {
+            segment.digests += 1;
+            segment.commands_checked = segment.commands;
         }
         self.is_here
     }
 
-    /// Returns the stays in their sequence.
-    pub fn finish(self) -> Vec<Stay> {
-        self.stays
+    /// Returns the segments in log order.
+    pub fn finish(self) -> Vec<Segment> {
+        self.segments
     }
 
-    fn take_step(&mut self, number: u32, step: pb::move_step::Step) {
+    fn apply_move_step(&mut self, number: u32, step: pb::move_step::Step) {
         use pb::move_step::Step;
         let has_arrived = self.arrived == Some(number);
-        match (step, self.stay()) {
+        match (step, self.current()) {
             _ if number == 0 => {}
             (Step::Piece(piece), None) if piece.digest.is_some() => self.arrived = Some(number),
             (Step::Open(_), None) if has_arrived => {
@@ -183,21 +184,23 @@ impl Sieve {
                 self.push(0, Body::Level(self.level));
             }
             (Step::Discard(_), None) if has_arrived => self.arrived = None,
-            (Step::Fence(fence), Some(stay))
-                if stay.fenced_by == 0 && stay.came_by == fence.came_by =>
+            (Step::Fence(fence), Some(segment))
+                if segment.fenced_by == 0 && segment.arrived_by == fence.came_by =>
             {
-                stay.fenced_by = number;
+                segment.fenced_by = number;
             }
-            (Step::Lift(_), Some(stay)) if stay.fenced_by == number => {
-                stay.fenced_by = 0;
+            (Step::Lift(_), Some(segment)) if segment.fenced_by == number => {
+                segment.fenced_by = 0;
                 self.push(0, Body::Level(self.level));
             }
-            (Step::Discard(_), Some(stay)) if stay.fenced_by == number => self.is_here = false,
+            (Step::Discard(_), Some(segment)) if segment.fenced_by == number => {
+                self.is_here = false
+            }
             _ => {}
         }
     }
 
-    /// A creation that replicas refuse, or one that comes twice, changes nothing.
+    /// Ignores an invalid or duplicate creation, as replicas do.
     fn create(&mut self, create: pb::CreateSale) {
         let plan = create.venue.as_ref().and_then(venue::from_proto);
         let terms = create.rules.as_ref().and_then(rules::from_proto);
@@ -210,11 +213,11 @@ impl Sieve {
         }
     }
 
-    fn begin(&mut self, origin: Origin, came_by: u32, fenced_by: u32) {
+    fn begin(&mut self, origin: Origin, arrived_by: u32, fenced_by: u32) {
         self.is_here = true;
-        self.stays.push(Stay {
+        self.segments.push(Segment {
             origin,
-            came_by,
+            arrived_by,
             fenced_by,
             lines: Vec::new(),
             commands: 0,
@@ -223,15 +226,15 @@ impl Sieve {
         });
     }
 
-    fn stay(&mut self) -> Option<&mut Stay> {
-        self.stays.last_mut().filter(|_| self.is_here)
+    fn current(&mut self) -> Option<&mut Segment> {
+        self.segments.last_mut().filter(|_| self.is_here)
     }
 
-    /// Behind a fence nothing has effect.
+    /// Appends a line, unless the sale is fenced, in which case commands have no effect.
     fn push(&mut self, at_ms: u64, body: Body) {
-        if let Some(stay) = self.stay().filter(|stay| stay.fenced_by == 0) {
-            stay.commands += usize::from(!matches!(body, Body::Level(_)));
-            stay.lines.push(Line { at_ms, body });
+        if let Some(segment) = self.current().filter(|segment| segment.fenced_by == 0) {
+            segment.commands += usize::from(!matches!(body, Body::Level(_)));
+            segment.lines.push(Line { at_ms, body });
         }
     }
 }

@@ -1,8 +1,8 @@
-//! The report as one HTML page with inline pictures. It has no script and loads nothing.
+//! Renders the replay's report as one HTML page with inline charts. It has no script and loads nothing.
 
 mod bars;
 mod curves;
-mod house;
+mod seat_map;
 
 use domain::venue::Venue;
 
@@ -20,7 +20,7 @@ pub fn write(study: &Study, venue: &Venue) -> String {
         .chain(opened)
         .filter(|part| !part.is_empty());
     let about = escape(&about.collect::<Vec<_>>().join(" · "));
-    let heading = match study.nights.len() {
+    let heading = match study.scenarios.len() {
         1 => "replay",
         _ => "what if?",
     };
@@ -35,7 +35,7 @@ pub fn write(study: &Study, venue: &Venue) -> String {
          <h2>Checks</h2>\n{}\n<h2>Assumptions</h2>\n{}\n</main></html>\n",
         cards(study),
         curves::draw(study, span_ms),
-        house::draw(study, venue),
+        seat_map::draw(study, venue),
         bars::draw(study),
         side_by_side(study),
         list(&study.checks),
@@ -44,31 +44,36 @@ pub fn write(study: &Study, venue: &Venue) -> String {
 }
 
 fn cards(study: &Study) -> String {
-    let cards = study.nights.iter().enumerate().map(|(number, night)| {
-        let (headline, rest) = night.says.split_at(night.says.len().min(1));
+    let cards = study.scenarios.iter().enumerate().map(|(number, scenario)| {
+        let (headline, rest) = scenario.summary.split_at(scenario.summary.len().min(1));
         format!(
             "<section class=\"card n{number}\"><h3>{}</h3><p class=\"headline\">{}</p>{}</section>\n",
-            named(study, number),
-            unbroken(&escape(&headline.concat())),
+            label_html(study, number),
+            no_wrap(&escape(&headline.concat())),
             list(rest)
         )
     });
     cards.collect()
 }
 
-/// Returns a night's badge, in its colour.
+/// Returns a scenario's badge, in its colour.
 fn badge(number: usize) -> String {
     format!("<b class=\"badge n{number}\">{}</b>", letter(number))
 }
 
-fn named(study: &Study, number: usize) -> String {
-    format!("{} {}", badge(number), escape(&study.nights[number].title))
+fn label_html(study: &Study, number: usize) -> String {
+    format!(
+        "{} {}",
+        badge(number),
+        escape(&study.scenarios[number].title)
+    )
 }
 
 fn side_by_side(study: &Study) -> String {
-    let nights = study.nights.iter().enumerate();
-    let heads = nights
-        .map(|(number, night)| format!("<th>{}<br>{}</th>", badge(number), escape(&night.set)));
+    let scenarios = study.scenarios.iter().enumerate();
+    let heads = scenarios.map(|(number, scenario)| {
+        format!("<th>{}<br>{}</th>", badge(number), escape(&scenario.set))
+    });
     let rows = table::rows(study).into_iter().map(|row| {
         let class = match (row.is_part, row.cells.is_empty()) {
             (true, _) => "part",
@@ -93,12 +98,12 @@ fn side_by_side(study: &Study) -> String {
 fn list(sentences: &[String]) -> String {
     let items = sentences
         .iter()
-        .map(|one| format!("<li>{}</li>", unbroken(&escape(one))));
+        .map(|it| format!("<li>{}</li>", no_wrap(&escape(it))));
     format!("<ul>{}</ul>", items.collect::<String>())
 }
 
-/// Keeps each number on one line with the word behind it.
-fn unbroken(text: &str) -> String {
+/// Keeps each number on the same line as the word that follows it.
+fn no_wrap(text: &str) -> String {
     let words = text
         .split_inclusive(' ')
         .map(|word| match word.strip_suffix(' ') {

@@ -1,4 +1,4 @@
-//! The real night: applies a sale's log exactly as its replicas did, and notes on the way what people meant.
+//! Replays the real sale: applies its log exactly as the replicas did, and extracts the buyers' intentions from it.
 
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -13,30 +13,30 @@ use domain::outcome::Outcome;
 use domain::rejection::Rejection;
 
 use super::ids::{expire_holds, hold_of, order_of};
-use super::intentions::{Appointment, Cue, Got, Intentions, Person, Shortage, Step, Want};
+use super::intentions::{Action, Grant, Intentions, LogTime, Person, Purchase, Shortage, Step};
 use super::log::{Body, FROZEN, Line, SaleLog};
-use super::tally::{Night, Tally, Why, for_sale};
+use super::tally::{Cause, SaleResult, Tally, for_sale};
 
-/// With more seats free than these, a leader sends every request into the log.
-const FEW: u32 = 64;
+/// While more seats than this are available, the leader writes every request to the log.
+const SHORTAGE_SEATS: u32 = 64;
 /// The peak rate of admission is measured over this time.
 const PEAK_MS: u64 = 2_000;
 
-pub struct Real {
-    /// The sale's digest behind the last line.
+pub struct RealSale {
+    /// The sale's digest after the last line.
     pub digest: u64,
-    pub night: Night,
+    pub result: SaleResult,
     pub intentions: Intentions,
 }
 
-pub fn play(log: &SaleLog) -> anyhow::Result<Real> {
+pub fn play(log: &SaleLog) -> anyhow::Result<RealSale> {
     let mut reader = Reader {
         sale: log.start.clone(),
         tally: Tally::default(),
         changes: Vec::new(),
-        meant: Intentions::default(),
-        known: HashMap::new(),
-        last_wants: HashMap::new(),
+        intent: Intentions::default(),
+        people: HashMap::new(),
+        last_purchase: HashMap::new(),
         holds: HashMap::new(),
         orders: HashMap::new(),
         visitors: Vec::new(),
@@ -47,7 +47,7 @@ pub fn play(log: &SaleLog) -> anyhow::Result<Real> {
     for (number, line) in log.lines.iter().enumerate() {
         if let Body::Level(level) = line.body {
             reader.sale.raise_level(level);
-            reader.appoint(number, Appointment::Command { moved_seats: false });
+            reader.add_action(number, Action::Command { moved_seats: false });
         } else if let Some(request) = line.request(&mut scratch) {
             reader.apply(number, line, &request)?;
         }
@@ -59,17 +59,17 @@ struct Reader {
     sale: Sale,
     tally: Tally,
     changes: Vec<Change>,
-    meant: Intentions,
-    /// The person behind each key.
-    known: HashMap<(PartnerId, BuyerId), usize>,
-    /// The last want of each person who has one.
-    last_wants: HashMap<usize, usize>,
-    /// The want behind each hold and each order.
+    intent: Intentions,
+    /// Indexes into `Intentions::people`.
+    people: HashMap<(PartnerId, BuyerId), usize>,
+    /// Each person's most recent purchase.
+    last_purchase: HashMap<usize, usize>,
+    /// The purchase to which each hold and each order belongs.
     holds: HashMap<HoldId, usize>,
     orders: HashMap<OrderId, usize>,
-    /// The person behind each number of the waiting room.
+    /// Maps the waiting room's visitor numbers to people.
     visitors: Vec<usize>,
-    /// When each visitor was let in.
+    /// The time of each admission.
     admissions: Vec<u64>,
     paying_ms: Vec<u64>,
 }
@@ -80,67 +80,73 @@ impl Reader {
             && self.sale.remembers(request.partner, request.key);
         let (sale, changes) = (&mut self.sale, &mut self.changes);
         changes.clear();
-        let applied = catch_unwind(AssertUnwindSafe(|| match line.byline() {
+        let applied = catch_unwind(AssertUnwindSafe(|| match line.principal() {
             [] => sale.apply(line.at_ms, request, changes),
-            byline => sale.apply_by(line.at_ms, request, byline, changes),
+            principal => sale.apply_by(line.at_ms, request, principal, changes),
         }));
         ensure!(applied.is_ok() || !self.sale.is_changing(), FROZEN);
-        self.tally.see(&self.sale, &self.changes);
+        self.tally.observe(&self.sale, &self.changes);
         self.note_shortage();
         match applied {
-            // A key that was forgotten in this very command is refused as expired, which means nothing either.
-            Ok(outcome) if !is_retry => self.understand(number, request, &outcome),
+            // Retries express no new intention. A retry whose key this command evicts is rejected as expired, and is
+            // ignored too.
+            Ok(outcome) if !is_retry => self.classify(number, request, &outcome),
             _ => {}
         }
         Ok(())
     }
 
-    fn understand(&mut self, line: usize, request: &Request<'_>, outcome: &Outcome) {
-        if let Command::PlaceHold(ask) = &request.command {
-            return self.note_ask(line, request, ask, outcome);
+    fn classify(&mut self, line: usize, request: &Request<'_>, outcome: &Outcome) {
+        if let Command::PlaceHold(place) = &request.command {
+            return self.note_hold_request(line, request, place, outcome);
         }
-        let of_hold = hold_of(&request.command).and_then(|hold| self.holds.get(&hold));
-        let of_order = || order_of(&request.command).and_then(|order| self.orders.get(&order));
-        let want = of_hold.or_else(of_order).copied();
-        match (outcome, want) {
-            (Outcome::Done(_), Some(want)) => self.note_step(line, want, &request.command, true),
+        let by_hold = hold_of(&request.command).and_then(|hold| self.holds.get(&hold));
+        let by_order = || order_of(&request.command).and_then(|order| self.orders.get(&order));
+        let purchase = by_hold.or_else(by_order).copied();
+        match (outcome, purchase) {
+            (Outcome::Done(_), Some(purchase)) => {
+                self.note_step(line, purchase, &request.command, true)
+            }
             (Outcome::Done(done), None) => self.note_other(line, request, done.seats.seats() > 0),
-            // With a longer hold time it would have been in time.
-            (Outcome::Rejected(Rejection::HoldExpired | Rejection::UnknownHold), Some(want)) => {
-                self.note_step(line, want, &request.command, false);
+            // With a longer hold TTL, this command would have succeeded.
+            (
+                Outcome::Rejected(Rejection::HoldExpired | Rejection::UnknownHold),
+                Some(purchase),
+            ) => {
+                self.note_step(line, purchase, &request.command, false);
             }
             (Outcome::Rejected(_), _) => {}
         }
     }
 
     fn note_other(&mut self, line: usize, request: &Request<'_>, moved_seats: bool) {
-        let plain = Appointment::Command { moved_seats };
+        let plain = Action::Command { moved_seats };
         if let Some((visitor, party)) = request.command.arrival() {
             let joined = self.sale.room().map_or(0, |room| room.census().joined);
             if joined > self.visitors.len() as u64 {
                 let person = self.add_person(request, BuyerId(visitor.0), party);
                 self.visitors.push(person);
-                self.tally.join(&self.sale, person, request.channel);
-                self.appoint(line, Appointment::Join { person });
+                self.tally.on_join(&self.sale, person, request.channel);
+                self.add_action(line, Action::Join { person });
             }
             return;
         }
         match &request.command {
             Command::LeaveRoom { visitor } => {
                 let key = (request.partner, BuyerId(visitor.0));
-                let (cue, Some(&person)) = (self.cue(line), self.known.get(&key)) else {
+                let (time, Some(&person)) = (self.time(line), self.people.get(&key)) else {
                     return;
                 };
-                let known = &mut self.meant.people[person];
-                if known.admitted_ms.is_some() {
-                    known.left.get_or_insert(cue);
+                let entry = &mut self.intent.people[person];
+                if entry.admitted_ms.is_some() {
+                    entry.left_at.get_or_insert(time);
                 } else {
-                    self.appoint(line, Appointment::Leave { person });
+                    self.add_action(line, Action::Leave { person });
                 }
             }
             Command::ReleaseVisitors { .. } => {
                 self.note_admissions();
-                self.appoint(line, Appointment::Release);
+                self.add_action(line, Action::Release);
             }
             Command::CloseSale
             | Command::PauseSale
@@ -148,7 +154,7 @@ impl Reader {
                 is_paused: true, ..
             }) if u64::from(self.sale.tickets_sold()) * 100 >= for_sale(&self.sale) * 95 => {
                 let sold = self.sale.tickets_sold();
-                self.appoint(line, Appointment::StopSoldOut { sold });
+                self.add_action(line, Action::StopSoldOut { sold });
             }
             command
                 if matches!(
@@ -156,12 +162,12 @@ impl Reader {
                     "reopen_sale" | "leave_test_mode"
                 ) =>
             {
-                self.meant.obstacle = Some("it is a test event that was reset");
+                self.intent.unsupported = Some("it is a test event that was reset");
             }
             Command::Service(service) if matches!(**service, Service::PinSeason { .. }) => {
-                self.meant.obstacle = Some(SEASON);
+                self.intent.unsupported = Some(SEASON);
             }
-            _ => self.appoint(line, plain),
+            _ => self.add_action(line, plain),
         }
     }
 
@@ -171,41 +177,42 @@ impl Reader {
         let released = self.sale.room().map_or(&[][..], |room| room.released());
         for number in &released[self.admissions.len()..] {
             let person = self.visitors[*number as usize];
-            let known = &mut self.meant.people[person];
-            (known.admitted_ms, known.had_choice) = (Some(now_ms), had_choice);
+            let entry = &mut self.intent.people[person];
+            (entry.admitted_ms, entry.had_choice) = (Some(now_ms), had_choice);
             self.admissions.push(now_ms);
-            self.tally.let_in(person, now_ms);
+            self.tally.on_admit(person, now_ms);
         }
     }
 
-    fn note_ask(
+    fn note_hold_request(
         &mut self,
         line: usize,
         request: &Request<'_>,
-        ask: &PlaceHold<'_>,
+        place: &PlaceHold<'_>,
         outcome: &Outcome,
     ) {
-        // Other refusals are a shop's mistakes, and would be refused on any night.
-        if matches!(outcome, Outcome::Rejected(why) if Why::of(&self.sale, *why) == Why::Other) {
+        // Other rejections are a shop's mistakes, which would be rejected in every scenario.
+        if matches!(outcome, Outcome::Rejected(reason) if Cause::classify(&self.sale, *reason) == Cause::Other)
+        {
             return;
         }
-        let known = self.known.get(&(request.partner, ask.buyer));
-        let known = known.filter(|_| ask.buyer.0 != 0 || self.sale.room().is_some());
-        let person = match known {
+        let existing = self.people.get(&(request.partner, place.buyer));
+        let existing = existing.filter(|_| place.buyer.0 != 0 || self.sale.room().is_some());
+        let person = match existing {
             Some(person) => *person,
-            None => self.add_person(request, ask.buyer, 1),
+            None => self.add_person(request, place.buyer, 1),
         };
-        let cue = self.cue(line);
-        let want = self.open_want(cue, person, ask.token.is_none());
-        self.meant.wants[want].tries.push(cue);
-        let asker = (person, request.channel, false);
-        self.tally.ask(&self.sale, asker, ask.hold, outcome);
+        let time = self.time(line);
+        let purchase = self.current_purchase(time, person, place.token.is_none());
+        self.intent.purchases[purchase].tries.push(time);
+        let (sale, tally) = (&self.sale, &mut self.tally);
+        tally.on_request(sale, person, request.channel, false, place.hold, outcome);
         if let Outcome::Done(done) = outcome {
-            self.meant.own_hold_times += u64::from(ask.ttl_ms != 0);
-            self.holds.insert(ask.hold, want);
-            self.meant.wants[want].got = Some(Got {
-                hold: ask.hold,
-                at_ms: cue.at_ms,
+            self.intent.own_hold_times += u64::from(place.ttl_ms != 0);
+            self.holds.insert(place.hold, purchase);
+            self.intent.purchases[purchase].grant = Some(Grant {
+                hold: place.hold,
+                at_ms: time.at_ms,
                 tickets: self.sale.counted_tickets(&done.seats),
                 late_ms: None,
                 steps: Vec::new(),
@@ -213,34 +220,34 @@ impl Reader {
         }
     }
 
-    /// Returns the want that a person's next request belongs to.
-    fn open_want(&mut self, cue: Cue, person: usize, is_on_pass: bool) -> usize {
-        let last = self.last_wants.get(&person).copied();
-        let repeats = match last.map(|last| (last, &self.meant.wants[last].got)) {
+    /// Returns the purchase to which a person's next request belongs, and starts a new one if necessary.
+    fn current_purchase(&mut self, time: LogTime, person: usize, is_on_pass: bool) -> usize {
+        let last = self.last_purchase.get(&person).copied();
+        let retry_of = match last.map(|last| (last, &self.intent.purchases[last].grant)) {
             Some((last, None)) => return last,
-            Some((last, Some(got))) => self.tally.is_lost(got.hold).then_some(last),
+            Some((last, Some(grant))) => self.tally.is_lost(grant.hold).then_some(last),
             None => None,
         };
-        let want = self.meant.wants.len();
-        self.meant.wants.push(Want {
+        let purchase = self.intent.purchases.len();
+        self.intent.purchases.push(Purchase {
             person,
             tries: Vec::new(),
-            got: None,
-            repeats,
+            grant: None,
+            retry_of,
         });
-        self.last_wants.insert(person, want);
-        let known = &mut self.meant.people[person];
-        if is_on_pass && known.admitted_ms.is_some() {
-            known.wants.push(want);
+        self.last_purchase.insert(person, purchase);
+        let entry = &mut self.intent.people[person];
+        if is_on_pass && entry.admitted_ms.is_some() {
+            entry.purchases.push(purchase);
         } else {
-            self.appoint(cue.line, Appointment::Want { want });
+            self.add_action(time.line, Action::Purchase { purchase });
         }
-        want
+        purchase
     }
 
-    fn note_step(&mut self, line: usize, want: usize, command: &Command<'_>, is_done: bool) {
-        let cue = self.cue(line);
-        let Some(got) = &mut self.meant.wants[want].got else {
+    fn note_step(&mut self, line: usize, purchase: usize, command: &Command<'_>, is_done: bool) {
+        let time = self.time(line);
+        let Some(grant) = &mut self.intent.purchases[purchase].grant else {
             return;
         };
         let order = order_of(command).filter(|_| is_done);
@@ -253,39 +260,43 @@ impl Reader {
             Command::RecordCharge { money, .. } => match payment {
                 Some(payment) if payment.money == *money => {
                     if !self.changes.is_empty() {
-                        self.paying_ms.push(cue.at_ms - payment.asked_at_ms);
+                        self.paying_ms.push(time.at_ms - payment.asked_at_ms);
                     }
-                    let was_in_time = !self.tally.has_lapsed(got.hold);
+                    let was_in_time = !self.tally.has_expired(grant.hold);
                     Step::Charge { was_in_time }
                 }
                 _ => Step::Other,
             },
             Command::Service(service) if is_season(service) => {
-                self.meant.obstacle = Some(SEASON);
+                self.intent.unsupported = Some(SEASON);
                 Step::Other
             }
             _ => Step::Other,
         };
-        self.meant.extensions += u64::from(matches!(command, Command::ExtendHold { .. }));
-        if step != Step::Other && self.tally.is_lost(got.hold) {
-            got.late_ms.get_or_insert(cue.at_ms);
-            self.tally.pay(got.hold);
+        self.intent.extensions += u64::from(matches!(command, Command::ExtendHold { .. }));
+        if step != Step::Other && self.tally.is_lost(grant.hold) {
+            grant.late_ms.get_or_insert(time.at_ms);
+            self.tally.on_payment(grant.hold);
         }
-        got.steps.push((cue, step));
+        grant.steps.push((time, step));
         if let Some(order) = order {
-            self.orders.insert(order, want);
+            self.orders.insert(order, purchase);
         }
     }
 
-    /// Where channels have allotments, a request beyond what is left is refused for that, in the log.
+    /// Records when few seats are left. Sales with channel allocations are exempt, because their quota rejections are
+    /// logged.
     fn note_shortage(&mut self) {
         let (from_ms, free) = (self.sale.now_ms(), self.sale.free_to_admit());
-        self.meant.lacks_demand |= free == 0 && self.visitors.is_empty() && !self.holds.is_empty();
-        if let Some(last) = self.meant.shortages.last_mut() {
+        self.intent.lacks_demand |= free == 0 && self.visitors.is_empty() && !self.holds.is_empty();
+        if let Some(last) = self.intent.shortages.last_mut() {
             last.until_ms = last.until_ms.min(from_ms);
         }
-        if free <= FEW && self.sale.room().is_some() && self.sale.rules().channels.is_empty() {
-            self.meant.shortages.push(Shortage {
+        if free <= SHORTAGE_SEATS
+            && self.sale.room().is_some()
+            && self.sale.rules().channels.is_empty()
+        {
+            self.intent.shortages.push(Shortage {
                 from_ms,
                 until_ms: self.sale.next_deadline_ms().unwrap_or(u64::MAX),
                 free,
@@ -294,53 +305,53 @@ impl Reader {
     }
 
     fn add_person(&mut self, request: &Request<'_>, buyer: BuyerId, party: u8) -> usize {
-        let person = self.meant.people.len();
-        self.known.insert((request.partner, buyer), person);
-        self.meant.people.push(Person {
+        let person = self.intent.people.len();
+        self.people.insert((request.partner, buyer), person);
+        self.intent.people.push(Person {
             partner: request.partner,
             channel: request.channel,
             buyer,
             party,
             admitted_ms: None,
             had_choice: false,
-            wants: Vec::new(),
-            left: None,
+            purchases: Vec::new(),
+            left_at: None,
         });
         person
     }
 
-    fn cue(&self, line: usize) -> Cue {
+    fn time(&self, line: usize) -> LogTime {
         let at_ms = self.sale.now_ms();
-        Cue { at_ms, line }
+        LogTime { at_ms, line }
     }
 
-    fn appoint(&mut self, line: usize, appointment: Appointment) {
-        self.meant.appointments.push((self.cue(line), appointment));
+    fn add_action(&mut self, line: usize, action: Action) {
+        self.intent.actions.push((self.time(line), action));
     }
 
-    /// Takes the digest, and then lets the holds lapse that are still open, as every other night does.
-    fn finish(mut self) -> Real {
+    /// Takes the digest, and then expires the remaining holds, as every scenario does.
+    fn finish(mut self) -> RealSale {
         let digest = self.sale.digest();
-        self.meant.ended_ms = self.sale.now_ms();
-        self.meant.open_holds = self.sale.counts().holds;
+        self.intent.ended_ms = self.sale.now_ms();
+        self.intent.open_holds = self.sale.counts().holds;
         while let Some(due_ms) = self.sale.next_deadline_ms()
             && due_ms > self.sale.now_ms()
         {
             self.changes.clear();
             self.sale.apply(due_ms, &expire_holds(), &mut self.changes);
-            self.tally.see(&self.sale, &self.changes);
+            self.tally.observe(&self.sale, &self.changes);
         }
         self.paying_ms.sort_unstable();
         let median = self.paying_ms.get(self.paying_ms.len() / 2);
-        self.meant.paying_ms = median.copied().unwrap_or(0);
-        self.meant.peak_per_minute = peak_per_minute(&self.admissions);
-        let night = self.tally.finish(&self.sale);
-        let sold_out = night.opened_ms.zip(night.figures.sold_99_percent_ms);
-        self.meant.sold_out_at_ms = sold_out.map(|(opened_ms, after_ms)| opened_ms + after_ms);
-        Real {
+        self.intent.paying_ms = median.copied().unwrap_or(0);
+        self.intent.peak_per_minute = peak_per_minute(&self.admissions);
+        let result = self.tally.finish(&self.sale);
+        let sold_out = result.opened_ms.zip(result.metrics.sold_99_percent_ms);
+        self.intent.sold_out_at_ms = sold_out.map(|(opened_ms, after_ms)| opened_ms + after_ms);
+        RealSale {
             digest,
-            night,
-            intentions: self.meant,
+            result,
+            intentions: self.intent,
         }
     }
 }
@@ -354,12 +365,12 @@ fn is_season(service: &Service) -> bool {
 
 fn peak_per_minute(admissions: &[u64]) -> Option<u32> {
     let mut first = 0;
-    let within = admissions.iter().enumerate().map(|(last, at_ms)| {
+    let counts = admissions.iter().enumerate().map(|(last, at_ms)| {
         while admissions[first] + PEAK_MS <= *at_ms {
             first += 1;
         }
         (last + 1 - first) as u64
     });
-    let most = within.max()?;
-    Some(u32::try_from(most * 60_000 / PEAK_MS).unwrap_or(u32::MAX))
+    let max = counts.max()?;
+    Some(u32::try_from(max * 60_000 / PEAK_MS).unwrap_or(u32::MAX))
 }

@@ -1,4 +1,4 @@
-//! What can be different on another night: read from `--set`, and then fitted to the event.
+//! A scenario's settings: parses them from `--set`, and resolves them against the event.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,12 +10,12 @@ use domain::ids::ChannelId;
 use domain::rules::{ChannelRules, SaleRules};
 use onsale_api::price_list;
 
-use super::real::Real;
+use super::formatting::{count, duration, grouped, printable, short_list};
+use super::real::RealSale;
 use super::source::Source;
-use super::words::{count, duration, grouped, listed, printable};
 
-/// Nights beside the real one at most.
-pub const NIGHTS_MAX: usize = 5;
+/// The maximum number of scenarios, not counting the real sale.
+pub const SCENARIOS_MAX: usize = 5;
 const PATIENCE_MS: u64 = 900_000;
 const TIME_MAX_S: u64 = 30 * 86_400;
 
@@ -32,14 +32,14 @@ const KEYS: [(&str, &str); 6] = [
 ];
 
 pub fn help() -> String {
-    let keys = KEYS.map(|(key, what)| format!("  {key:<17}{what}\n"));
+    let keys = KEYS.map(|(key, help)| format!("  {key:<17}{help}\n"));
     keys.concat() + "\nCHANNEL is a channel's number or its partner's name."
 }
 
-/// One `--set` that is well formed.
+/// One parsed `--set` argument.
 #[derive(Debug)]
-pub struct Wish {
-    pub typed: String,
+pub struct ScenarioSpec {
+    pub text: String,
     changes: Vec<Change>,
 }
 
@@ -64,49 +64,49 @@ pub struct Settings {
     pub patience_ms: Option<u32>,
 }
 
-impl Wish {
-    pub fn read(typed: &str) -> anyhow::Result<Wish> {
-        // A comma that no `key=` follows belongs to a value.
+impl ScenarioSpec {
+    pub fn parse(text: &str) -> anyhow::Result<ScenarioSpec> {
+        // A comma is part of a value unless `key=` follows it.
         let mut pairs: Vec<String> = Vec::new();
-        for piece in typed.split(',') {
+        for piece in text.split(',') {
             match pairs.last_mut() {
                 Some(last) if !piece.contains('=') => *last = format!("{last},{piece}"),
                 _ => pairs.push(piece.to_owned()),
             }
         }
-        let typed = printable(typed);
-        let changes = pairs.iter().map(|pair| Change::read(pair));
-        let changes = changes.collect::<anyhow::Result<_>>().map_err(|why| {
-            let keys = KEYS.map(|(key, what)| format!("{key} ({what})")).join("; ");
-            anyhow!("--set {typed}: {why:#}. Available settings: {keys}")
+        let text = printable(text);
+        let changes = pairs.iter().map(|pair| Change::parse(pair));
+        let changes = changes.collect::<anyhow::Result<_>>().map_err(|error| {
+            let keys = KEYS.map(|(key, help)| format!("{key} ({help})")).join("; ");
+            anyhow!("--set {text}: {error:#}. Available settings: {keys}")
         })?;
-        Ok(Wish { typed, changes })
+        Ok(ScenarioSpec { text, changes })
     }
 
-    /// Returns the settings for this event, and a title that says them.
-    pub fn fit(&self, source: &Source, real: &Real) -> anyhow::Result<(Settings, String)> {
+    /// Returns the settings for this event, and a title that describes them.
+    pub fn resolve(&self, source: &Source, real: &RealSale) -> anyhow::Result<(Settings, String)> {
         let mut settings = Settings::default();
-        let mut said = Vec::new();
+        let mut phrases = Vec::new();
         for change in &self.changes {
-            let (before, words) = change.put(&mut settings, source, real)?;
+            let (was_set, phrase) = change.apply(&mut settings, source, real)?;
             ensure!(
-                !before,
+                !was_set,
                 "a setting is given twice: use a separate --set for each scenario"
             );
-            said.push(words);
+            phrases.push(phrase);
         }
-        Ok((settings, format!("With {}", said.join(" and "))))
+        Ok((settings, format!("With {}", phrases.join(" and "))))
     }
 }
 
 impl Change {
-    fn read(pair: &str) -> anyhow::Result<Change> {
+    fn parse(pair: &str) -> anyhow::Result<Change> {
         let (key, value) = pair.split_once('=').context("expected KEY=VALUE")?;
         let (key, value) = (key.trim(), value.trim());
         let (key, channel) = key.split_once('.').unwrap_or((key, ""));
-        let number = |least: u32| {
-            let number = value.parse().ok().filter(|number| *number >= least);
-            number.with_context(|| format!("{value:?} is not a whole number of at least {least}"))
+        let number = |min: u32| {
+            let number = value.parse().ok().filter(|number| *number >= min);
+            number.with_context(|| format!("{value:?} is not a whole number of at least {min}"))
         };
         Ok(match (key, channel) {
             ("hold_ttl" | "hold_ttl_s", "") => Change::HoldTtl(time_ms(value, 1)?),
@@ -121,14 +121,14 @@ impl Change {
         })
     }
 
-    /// Returns whether it was set before, and the change in words.
-    fn put(
+    /// Applies the change. Returns whether the setting was already set, and a phrase for the title.
+    fn apply(
         &self,
         settings: &mut Settings,
         source: &Source,
-        real: &Real,
+        real: &RealSale,
     ) -> anyhow::Result<(bool, String)> {
-        let has_room = real.night.figures.visitors > 0;
+        let has_room = real.result.metrics.visitors > 0;
         Ok(match self {
             Change::HoldTtl(ms) => (
                 settings.hold_ttl_ms.replace(*ms).is_some(),
@@ -139,42 +139,36 @@ impl Change {
                     has_room,
                     "pace does not apply, because no visitors came through a waiting room"
                 );
-                (
-                    settings.per_minute.replace(*per_minute).is_some(),
-                    format!(
-                        "up to {} admitted per minute",
-                        grouped((*per_minute).into())
-                    ),
-                )
+                let rate = grouped((*per_minute).into());
+                let phrase = format!("up to {rate} admitted per minute");
+                (settings.per_minute.replace(*per_minute).is_some(), phrase)
             }
-            Change::Cap(named, most) => {
-                let (channel, name) = channel(source, named)?;
-                let words = match *most {
+            Change::Cap(query, max) => {
+                let (channel, name) = channel(source, query)?;
+                let phrase = match *max {
                     u32::MAX => format!("no cap for {name}"),
-                    most => format!("at most {} for {name}", count(most.into(), "seat")),
+                    max => format!("at most {} for {name}", count(max.into(), "seat")),
                 };
-                (settings.caps.insert(channel, *most).is_some(), words)
+                (settings.caps.insert(channel, *max).is_some(), phrase)
             }
-            Change::Floor(named, kept) => {
-                let (channel, name) = channel(source, named)?;
-                let words = format!("{} reserved for {name}", count((*kept).into(), "seat"));
-                (settings.floors.insert(channel, *kept).is_some(), words)
+            Change::Floor(query, floor) => {
+                let (channel, name) = channel(source, query)?;
+                let phrase = format!("{} reserved for {name}", count((*floor).into(), "seat"));
+                (settings.floors.insert(channel, *floor).is_some(), phrase)
             }
             Change::Prices(file, text) => {
-                let list = fit_prices(text, source, real)?;
+                let list = resolve_prices(text, source, real)?;
                 let name = file.file_name().unwrap_or_default().to_string_lossy();
-                let words = format!("the prices of {}", printable(&name));
-                (settings.prices.replace(list).is_some(), words)
+                let phrase = format!("the prices of {}", printable(&name));
+                (settings.prices.replace(list).is_some(), phrase)
             }
             Change::Patience(ms) => {
                 ensure!(
                     !has_room,
                     "patience does not apply to an event with a waiting room"
                 );
-                (
-                    settings.patience_ms.replace(*ms).is_some(),
-                    format!("buyers who keep trying for {}", duration((*ms).into())),
-                )
+                let phrase = format!("buyers who keep trying for {}", duration((*ms).into()));
+                (settings.patience_ms.replace(*ms).is_some(), phrase)
             }
         })
     }
@@ -189,25 +183,25 @@ impl Settings {
         self.hold_ttl_ms.is_some() || !self.caps.is_empty() || !self.floors.is_empty()
     }
 
-    pub fn put_into(&self, rules: &mut SaleRules) {
+    pub fn apply_to(&self, rules: &mut SaleRules) {
         if let Some(ttl_ms) = self.hold_ttl_ms {
             rules.hold_ttl_ms = ttl_ms;
             rules.hold_life_max_ms = rules.hold_life_max_ms.max(ttl_ms);
-            rules.channels.iter_mut().for_each(|of| of.hold_ttl_ms = 0);
+            rules.channels.iter_mut().for_each(|it| it.hold_ttl_ms = 0);
         }
         for (channel, cap) in &self.caps {
-            rules_of(rules, *channel).cap = *cap;
+            channel_rules(rules, *channel).cap = *cap;
         }
         for (channel, floor) in &self.floors {
-            rules_of(rules, *channel).floor = *floor;
+            channel_rules(rules, *channel).floor = *floor;
         }
     }
 }
 
-fn rules_of(rules: &mut SaleRules, channel: u16) -> &mut ChannelRules {
+fn channel_rules(rules: &mut SaleRules, channel: u16) -> &mut ChannelRules {
     let (channel, all) = (ChannelId(channel), &mut rules.channels);
-    let at = all.partition_point(|of| of.channel < channel);
-    if all.get(at).is_none_or(|of| of.channel != channel) {
+    let at = all.partition_point(|it| it.channel < channel);
+    if all.get(at).is_none_or(|it| it.channel != channel) {
         let unlisted = ChannelRules {
             channel,
             floor: 0,
@@ -219,49 +213,49 @@ fn rules_of(rules: &mut SaleRules, channel: u16) -> &mut ChannelRules {
     &mut all[at]
 }
 
-fn time_ms(value: &str, least_s: u64) -> anyhow::Result<u32> {
+fn time_ms(value: &str, min_s: u64) -> anyhow::Result<u32> {
     // In a replay setting, a number without a unit means seconds.
     let seconds = units::duration::seconds(value).or_else(|| value.trim().parse().ok());
-    let seconds = seconds.filter(|seconds| (least_s..=TIME_MAX_S).contains(seconds));
+    let seconds = seconds.filter(|seconds| (min_s..=TIME_MAX_S).contains(seconds));
     let seconds = seconds
-        .with_context(|| format!("{value:?} is not a duration between {least_s} s and 30 days"))?;
+        .with_context(|| format!("{value:?} is not a duration between {min_s} s and 30 days"))?;
     Ok(seconds as u32 * 1000)
 }
 
 /// Finds a channel by its number or by the name of one of its partners.
-fn channel(source: &Source, named: &str) -> anyhow::Result<(u16, String)> {
-    let is_meant = |(number, names): &(&u16, &Vec<String>)| {
-        let is_named = |name: &String| name.to_lowercase() == named.to_lowercase();
-        named.parse() == Ok(**number) || names.iter().any(is_named)
+fn channel(source: &Source, query: &str) -> anyhow::Result<(u16, String)> {
+    let is_match = |(number, names): &(&u16, &Vec<String>)| {
+        let is_named = |name: &String| name.to_lowercase() == query.to_lowercase();
+        query.parse() == Ok(**number) || names.iter().any(is_named)
     };
-    let meant: Vec<_> = source.channels.iter().filter(is_meant).collect();
-    if let [(number, names)] = meant[..] {
+    let matches: Vec<_> = source.channels.iter().filter(is_match).collect();
+    if let [(number, names)] = matches[..] {
         return Ok((*number, names.join(", ")));
     }
     let all = source.channels.iter();
-    let all = listed(all.map(|(number, names)| format!("{number} ({})", names.join(", "))));
-    bail!("{named:?} does not match exactly one channel. Choose from {all}")
+    let all = short_list(all.map(|(number, names)| format!("{number} ({})", names.join(", "))));
+    bail!("{query:?} does not match exactly one channel. Choose from {all}")
 }
 
 fn read_prices(file: &Path) -> anyhow::Result<String> {
-    let cannot = || format!("cannot read {}", file.display());
-    let found = std::fs::metadata(file).with_context(cannot)?;
+    let context = || format!("cannot read {}", file.display());
+    let metadata = std::fs::metadata(file).with_context(context)?;
     ensure!(
-        found.is_file() && found.len() <= prices::BYTES_MAX as u64,
+        metadata.is_file() && metadata.len() <= prices::BYTES_MAX as u64,
         "the price list must be a file of at most 1 MiB"
     );
-    let bytes = std::fs::read(file).with_context(cannot)?;
+    let bytes = std::fs::read(file).with_context(context)?;
     let text = price_list::text(&bytes).map_err(|problem| anyhow!(problem.detail))?;
     price_list::read(&text).map_err(|problem| anyhow!(problem.detail))?;
     Ok(text)
 }
 
-fn fit_prices(text: &str, source: &Source, real: &Real) -> anyhow::Result<Arc<PriceList>> {
+fn resolve_prices(text: &str, source: &Source, real: &RealSale) -> anyhow::Result<Arc<PriceList>> {
     let (_, map) = plan::layout_from_bytes(&source.log.layout)?;
     let list = price_list::read(text)
-        .and_then(|written| price_list::for_event(&written, &map, source.event.starts_at_ms))
+        .and_then(|parsed| price_list::for_event(&parsed, &map, source.event.starts_at_ms))
         .map_err(|problem| anyhow!(problem.detail))?;
-    if let Some(currency) = &real.night.currency {
+    if let Some(currency) = &real.result.currency {
         let other = &list.currency;
         ensure!(
             other == currency,

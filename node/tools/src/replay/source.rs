@@ -1,4 +1,5 @@
-//! Finds an event in a backup and reads its log, under the eyes of a witness. A moved event is followed back from group to group.
+//! Finds an event in a backup and reads its log, while a shadow replica verifies the recorded digests. If the event was
+//! moved, its log is traced back through the earlier groups.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +10,9 @@ use cluster::types::{GroupId, ROOT_GROUP};
 use onsale_backup::{Backup, Item};
 use serde::Serialize;
 
-use super::log::{Origin, SaleLog, Sieve, Stay};
-use super::witness::Witness;
-use super::words::{listed, printable};
+use super::formatting::{printable, short_list};
+use super::log::{Extractor, Origin, SaleLog, Segment};
+use super::shadow_replica::ShadowReplica;
 
 pub struct Source {
     pub event: SaleEntry,
@@ -21,18 +22,18 @@ pub struct Source {
     pub proof: Proof,
 }
 
-/// How far the replay is known to be the night that the cluster had.
+/// Evidence that the replay matches what the cluster computed.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Proof {
     pub commands: usize,
-    /// Digests that the cluster recorded since the event was made. The replay reached each of them.
+    /// The number of digests recorded since the event was created. The replay matched all of them.
     pub digests_equal: u64,
-    /// The last of them, in hexadecimal, and the entry of the log that it stands behind.
+    /// The last digest in hexadecimal. It was taken after the log entry `last_digest_index`.
     pub last_digest: String,
     pub last_digest_index: u64,
-    /// Commands behind the last digest.
+    /// The number of commands after the last digest.
     pub commands_unchecked: usize,
-    /// The sale's own digest at the end, as a replica has it.
+    /// The sale's own final digest, according to the shadow replica.
     #[serde(skip)]
     pub sale_digest: u64,
 }
@@ -42,10 +43,10 @@ pub fn read(from: &str, event: Option<u64>) -> anyhow::Result<Source> {
     let map = backup.map()?;
     let event = choose(&map, event)?.clone();
     let id = event.sale_id;
-    let followed = follow(&event, backup.groups(), |group| {
+    let assembled = assemble(&event, backup.groups(), |group| {
         let history = backup.history(group)?;
         let starts = history.starts();
-        // The oldest that no hole parts from the newest.
+        // Use the oldest starting point whose log continues to the newest one without a gap.
         let end = starts.last().map(|start| start.end);
         let start = starts.iter().find(|start| Some(start.end) == end);
         let start =
@@ -54,7 +55,7 @@ pub fn read(from: &str, event: Option<u64>) -> anyhow::Result<Source> {
         let items = backup.items(group, start.first()..history.end())?;
         Ok((snapshot.map(|snapshot| snapshot.state), items))
     });
-    let (log, proof) = followed.with_context(|| format!("event {id} cannot be replayed"))?;
+    let (log, proof) = assembled.with_context(|| format!("event {id} cannot be replayed"))?;
     let mut channels = BTreeMap::<u16, Vec<String>>::new();
     for partner in map.partners.values() {
         let names = channels.entry(partner.channel).or_default();
@@ -75,56 +76,53 @@ fn choose(map: &Map, wanted: Option<u64>) -> anyhow::Result<&SaleEntry> {
     }
     ensure!(!map.sales.is_empty(), "the backup contains no events");
     let events = map.sales.values().rev();
-    let events = listed(events.map(|one| format!("{} ({})", one.sale_id, printable(&one.name))));
+    let events = short_list(events.map(|it| format!("{} ({})", it.sale_id, printable(&it.name))));
     match wanted {
         Some(id) => bail!("the backup has no event {id}; it has {events}"),
         None => bail!("choose an event with --event: the backup has {events}"),
     }
 }
 
-/// Puts an event's log together. `open` returns the snapshot with which a group's log begins, if any, and that log.
-pub fn follow<Items: Iterator<Item = anyhow::Result<Item>>>(
+/// Assembles an event's log from all its groups. `open` returns a group's initial snapshot, if any, and its log.
+pub fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
     event: &SaleEntry,
     groups: Vec<GroupId>,
     open: impl Fn(GroupId) -> anyhow::Result<(Option<Bytes>, Items)>,
 ) -> anyhow::Result<(SaleLog, Proof)> {
     let read = |group| read_group(event.sale_id, group, open(group)?);
-    let (mut stays, mut proof, witness) = read(event.group)?;
-    let mut stay = stays
+    let (mut segments, mut proof, replica) = read(event.group)?;
+    let mut segment = segments
         .pop()
         .context("the backup of its group does not have it yet")?;
     ensure!(
-        stay.fenced_by == 0,
+        segment.fenced_by == 0,
         "the backup ends while it is being moved: try again when the move has finished"
     );
     ensure!(
-        stay.digests > 0,
+        segment.digests > 0,
         "the backup has no digest to compare with yet: try again when the sale is idle"
     );
-    // A sale's digest runs on through its moves, so the last group's digests cover the earlier stays.
-    proof.commands_unchecked = stay.commands - stay.commands_checked;
-    proof.sale_digest = witness.sale_digest(event.sale_id)?;
-    drop(witness);
+    // A sale's digest carries over when it moves, so the last group's digests also cover the earlier segments.
+    proof.commands_unchecked = segment.commands - segment.commands_checked;
+    proof.sale_digest = replica.sale_digest(event.sale_id)?;
+    drop(replica);
     let mut unread = groups
         .into_iter()
         .filter(|it| ![ROOT_GROUP, event.group].contains(it));
     let mut lines = Vec::new();
     loop {
-        proof.commands += stay.commands;
-        proof.digests_equal += stay.digests;
-        stay.lines.append(&mut lines);
-        lines = stay.lines;
-        match stay.origin {
+        proof.commands += segment.commands;
+        proof.digests_equal += segment.digests;
+        segment.lines.append(&mut lines);
+        lines = segment.lines;
+        match segment.origin {
             Origin::Unsold(start, layout) => {
-                let start = *start;
-                return Ok((
-                    SaleLog {
-                        start,
-                        layout,
-                        lines,
-                    },
-                    proof,
-                ));
+                let log = SaleLog {
+                    start: *start,
+                    layout,
+                    lines,
+                };
+                return Ok((log, proof));
             }
             Origin::Midway => bail!(
                 "its on-sale had begun before the backup started, or continued after a gap \
@@ -132,51 +130,54 @@ pub fn follow<Items: Iterator<Item = anyhow::Result<Item>>>(
             ),
             Origin::Move => {}
         }
-        let by = stay.came_by;
-        stay = loop {
-            if let Some(at) = stays.iter().position(|earlier| earlier.fenced_by == by) {
-                break stays.swap_remove(at);
+        let move_id = segment.arrived_by;
+        segment = loop {
+            if let Some(at) = segments
+                .iter()
+                .position(|earlier| earlier.fenced_by == move_id)
+            {
+                break segments.swap_remove(at);
             }
-            let gone =
+            let missing =
                 "it was moved, and the backup does not have its history from the previous group";
-            stays.extend(read(unread.next().context(gone)?)?.0);
+            segments.extend(read(unread.next().context(missing)?)?.0);
         };
     }
 }
 
-/// Reads a group's log once, and fails at the first recorded digest that a replica does not reach. The proof has only the last
-/// digest.
+/// Reads one group's log, and fails at the first recorded digest that the shadow replica does not match. The returned
+/// proof contains only the last digest.
 fn read_group(
     event: u64,
     group: GroupId,
     (snapshot, items): (Option<Bytes>, impl Iterator<Item = anyhow::Result<Item>>),
-) -> anyhow::Result<(Vec<Stay>, Proof, Witness)> {
-    let witness = Witness::start(group)?;
-    let mut sieve = Sieve::new(event);
+) -> anyhow::Result<(Vec<Segment>, Proof, ShadowReplica)> {
+    let replica = ShadowReplica::start(group)?;
+    let mut extractor = Extractor::new(event);
     if let Some(state) = snapshot {
-        sieve.restore(state.clone())?;
-        witness.restore(state)?;
+        extractor.restore(state.clone())?;
+        replica.restore(state)?;
     }
     let mut proof = Proof::default();
     for item in items {
         match item? {
             Item::Entry { entry, .. } => {
-                sieve.add(entry.payload.clone())?;
-                witness.deliver(entry)?;
+                extractor.add(entry.payload.clone())?;
+                replica.deliver(entry)?;
             }
             Item::Digest { index, digest } => {
-                let reached = witness.digest()?;
+                let computed = replica.digest()?;
                 ensure!(
-                    reached == digest,
+                    computed == digest,
                     "the digests DIFFER after entry {index} of group {group}: the cluster \
-                     recorded {digest:016x}, but the replay computed {reached:016x}"
+                     recorded {digest:016x}, but the replay computed {computed:016x}"
                 );
-                if sieve.note_digest() {
+                if extractor.note_digest() {
                     (proof.last_digest, proof.last_digest_index) =
                         (format!("{digest:016x}"), index);
                 }
             }
         }
     }
-    Ok((sieve.finish(), proof, witness))
+    Ok((extractor.finish(), proof, replica))
 }

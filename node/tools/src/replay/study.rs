@@ -1,19 +1,20 @@
-//! Plays all nights of one replay, checks the model against the real one, and collects what is reported.
+//! Runs a whole replay: plays the real sale, checks the model against it, simulates each scenario and collects the
+//! report.
 
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
 use serde::Serialize;
 
-use super::real::{self, Real};
-use super::settings::{Settings, Wish};
+use super::formatting::{count, grouped, printable};
+use super::real::{self, RealSale};
+use super::settings::{ScenarioSpec, Settings};
 use super::source::{Proof, Source};
-use super::tally::{Figures, Night};
-use super::what_if::{self, Admission, Doubles, Guesses, Played, Script};
-use super::words::{count, grouped, printable};
+use super::tally::{Metrics, SaleResult};
+use super::what_if::{self, Admission, Guesses, Inputs, SimOutput, StandIns};
 use super::{assumptions, sentences};
 
-/// The whole report. As JSON it is what `--json` writes.
+/// The whole report, which `--json` serializes.
 #[derive(Serialize)]
 pub struct Study {
     pub event_id: u64,
@@ -24,35 +25,38 @@ pub struct Study {
     /// The partners of each channel.
     pub channels: BTreeMap<u16, String>,
     pub proof: Proof,
-    /// The log lacks people who wanted seats, so seats and money of the other nights are lower bounds.
+    /// The log omits some people who wanted seats, so the scenarios' seats and revenue are lower bounds.
     pub lacks_demand: bool,
-    /// The real night first.
-    pub nights: Vec<Column>,
-    /// The unchanged night with computed admission, where another night needed that. It shows the model's error.
-    pub steered_unchanged: Option<Figures>,
+    /// The real sale, followed by the simulated scenarios.
+    #[serde(rename = "nights")]
+    pub scenarios: Vec<Scenario>,
+    /// The unchanged sale with simulated admission, which shows the model's error. Set only if a scenario needs it.
+    #[serde(rename = "steered_unchanged")]
+    pub baseline: Option<Metrics>,
     pub checks: Vec<String>,
     pub assumptions: Vec<String>,
 }
 
 #[derive(Serialize)]
-pub struct Column {
-    /// As typed behind `--set`; empty for the real night.
+pub struct Scenario {
+    /// The text of the `--set` argument, or empty for the real sale.
     pub set: String,
     pub title: String,
-    pub says: Vec<String>,
+    #[serde(rename = "says")]
+    pub summary: Vec<String>,
     pub guesses: Guesses,
-    #[serde(rename = "figures", serialize_with = "figures")]
-    pub night: Night,
+    #[serde(rename = "figures", serialize_with = "only_metrics")]
+    pub result: SaleResult,
     #[serde(skip)]
     pub settings: Settings,
 }
 
-fn figures<S: serde::Serializer>(night: &Night, to: S) -> Result<S::Ok, S::Error> {
-    night.figures.serialize(to)
+fn only_metrics<S: serde::Serializer>(result: &SaleResult, to: S) -> Result<S::Ok, S::Error> {
+    result.metrics.serialize(to)
 }
 
 impl Study {
-    pub fn of(source: &Source, wishes: &[Wish]) -> anyhow::Result<Study> {
+    pub fn run(source: &Source, specs: &[ScenarioSpec]) -> anyhow::Result<Study> {
         let real = real::play(&source.log)?;
         ensure!(
             real.digest == source.proof.sale_digest,
@@ -60,78 +64,78 @@ impl Study {
             source.proof.sale_digest,
             real.digest
         );
-        let opened_at = real.night.opened_ms.map(|ms| (ms - ms % 1000) as i64);
+        let opened_at = real.result.opened_ms.map(|ms| (ms - ms % 1000) as i64);
         let channels = source.channels.iter();
         let mut study = Study {
             event_id: source.event.sale_id,
             event: printable(&source.event.name),
             venue: printable(&source.event.venue),
             opened_at: opened_at.map(onsale_api::timestamp::show),
-            currency: real.night.currency.clone(),
+            currency: real.result.currency.clone(),
             channels: channels
                 .map(|(id, names)| (*id, names.join(", ")))
                 .collect(),
             checks: vec![digests_sentence(&source.proof)],
             proof: source.proof.clone(),
             lacks_demand: real.intentions.lacks_demand,
-            nights: vec![Column {
+            scenarios: vec![Scenario {
                 set: String::new(),
                 title: "The real sale".to_owned(),
-                says: Vec::new(),
+                summary: Vec::new(),
                 guesses: Guesses::default(),
-                night: real.night.clone(),
+                result: real.result.clone(),
                 settings: Settings::default(),
             }],
-            steered_unchanged: None,
+            baseline: None,
             assumptions: Vec::new(),
         };
-        if !wishes.is_empty() {
-            study.add_other_nights(source, &real, wishes)?;
+        if !specs.is_empty() {
+            study.add_scenarios(source, &real, specs)?;
         }
-        for number in 0..study.nights.len() {
-            study.nights[number].says = sentences::of_night(&study, number);
+        for number in 0..study.scenarios.len() {
+            study.scenarios[number].summary = sentences::summary(&study, number);
         }
-        study.checks.extend(sentences::of_model(&study));
-        study.assumptions = assumptions::of(&study, &real.intentions);
+        study.checks.extend(sentences::model_accuracy(&study));
+        study.assumptions = assumptions::describe(&study, &real.intentions);
         Ok(study)
     }
 
-    fn add_other_nights(
+    fn add_scenarios(
         &mut self,
         source: &Source,
-        real: &Real,
-        wishes: &[Wish],
+        real: &RealSale,
+        specs: &[ScenarioSpec],
     ) -> anyhow::Result<()> {
-        if let Some(obstacle) = real.intentions.obstacle {
-            bail!("this event can only be replayed unchanged: {obstacle}");
+        if let Some(reason) = real.intentions.unsupported {
+            bail!("this event can only be replayed unchanged: {reason}");
         }
-        let script = Script {
+        let inputs = Inputs {
             log: &source.log,
-            meant: &real.intentions,
-            doubles: Doubles::new(&real.intentions),
+            intent: &real.intentions,
+            stand_ins: StandIns::new(&real.intentions),
         };
         let unchanged = Settings::default();
-        let control = what_if::play(&script, &unchanged, Admission::Recorded)?;
-        let (found, known) = (control.night.figures.known(), &real.night.figures);
+        let control = what_if::play(&inputs, &unchanged, Admission::Recorded)?;
+        let (modelled, logged) = (control.result.metrics.logged(), &real.result.metrics);
         ensure!(
-            found == *known,
+            modelled == *logged,
             "cannot simulate scenarios, because the model does not reproduce the real \
              sale. With no settings changed the model gives {}, but the log gives {}",
-            serde_json::to_string(&found)?,
-            serde_json::to_string(known)?
+            serde_json::to_string(&modelled)?,
+            serde_json::to_string(logged)?
         );
-        for wish in wishes {
-            let played = other_night(&script, &control, wish, (source, real));
-            let column = played.with_context(|| format!("--set {}", wish.typed))?;
-            self.currency = self.currency.take().or(column.night.currency.clone());
-            self.nights.push(column);
+        for spec in specs {
+            let result = simulate(&inputs, &control, spec, source, real);
+            let scenario = result.with_context(|| format!("--set {}", spec.text))?;
+            self.currency = self.currency.take().or(scenario.result.currency.clone());
+            self.scenarios.push(scenario);
         }
-        if (self.nights.iter()).any(|column| column.guesses.steered_from_ms.is_some()) {
-            let steered = what_if::play(&script, &unchanged, Admission::Steered)?;
-            self.steered_unchanged = Some(steered.night.figures);
+        if (self.scenarios.iter()).any(|scenario| scenario.guesses.steered_from_ms.is_some()) {
+            let baseline = what_if::play(&inputs, &unchanged, Admission::Simulated)?;
+            self.baseline = Some(baseline.result.metrics);
         }
-        // It adds the people who were presumably refused without a trace, whom all other nights have too.
-        (self.nights[0].night, self.nights[0].guesses) = (control.night, control.guesses);
+        // Report the control run as the real sale. Like the scenarios, it includes the presumed unlogged rejections.
+        (self.scenarios[0].result, self.scenarios[0].guesses) = (control.result, control.guesses);
         Ok(())
     }
 
@@ -140,34 +144,37 @@ impl Study {
         name.unwrap_or_else(|| format!("Channel {channel}"))
     }
 
-    /// Returns the channels that did anything on any night.
-    pub fn busy_channels(&self) -> Vec<u16> {
-        let of_nights = self.nights.iter().map(|one| &one.night.figures.channels);
-        let mut channels: Vec<u16> = of_nights.flat_map(|all| all.keys().copied()).collect();
+    /// Returns the channels that had any activity in any scenario.
+    pub fn active_channels(&self) -> Vec<u16> {
+        let maps = self.scenarios.iter().map(|it| &it.result.metrics.channels);
+        let mut channels: Vec<u16> = maps.flat_map(|all| all.keys().copied()).collect();
         channels.sort_unstable();
         channels.dedup();
         channels
     }
 }
 
-fn other_night(
-    script: &Script<'_>,
-    control: &Played,
-    wish: &Wish,
-    (source, real): (&Source, &Real),
-) -> anyhow::Result<Column> {
-    let (settings, title) = wish.fit(source, real)?;
+fn simulate(
+    inputs: &Inputs<'_>,
+    control: &SimOutput,
+    spec: &ScenarioSpec,
+    source: &Source,
+    real: &RealSale,
+) -> anyhow::Result<Scenario> {
+    let (settings, title) = spec.resolve(source, real)?;
     let admission = match settings.per_minute {
-        Some(_) => Admission::Steered,
-        None => Admission::WhileAlike(&control.free),
+        Some(_) => Admission::Simulated,
+        None => Admission::WhileSimilar(&control.free),
     };
-    let Played { night, guesses, .. } = what_if::play(script, &settings, admission)?;
-    Ok(Column {
-        set: wish.typed.clone(),
+    let SimOutput {
+        result, guesses, ..
+    } = what_if::play(inputs, &settings, admission)?;
+    Ok(Scenario {
+        set: spec.text.clone(),
         title,
-        says: Vec::new(),
+        summary: Vec::new(),
         guesses,
-        night,
+        result,
         settings,
     })
 }
@@ -183,9 +190,9 @@ fn digests_sentence(proof: &Proof) -> String {
     );
     match proof.commands_unchecked as u64 {
         0 => equal,
-        behind => format!(
+        unchecked => format!(
             "{equal} No digest covers the last {} yet.",
-            count(behind, "command")
+            count(unchecked, "command")
         ),
     }
 }

@@ -1,22 +1,22 @@
-//! The figures of all nights side by side, for the terminal and for the page.
+//! Builds the table that compares the real sale with the scenarios, for both the text and the HTML report.
 
+use super::formatting::{duration, grouped, money};
 use super::study::Study;
-use super::tally::{Figures, Share};
-use super::words::{duration, grouped, money};
+use super::tally::{ChannelMetrics, Metrics};
 
 pub struct Row {
     pub label: String,
-    /// The row is a part of the one above, or belongs to the channel above.
+    /// Whether the row is indented, because it details the row or the channel above it.
     pub is_part: bool,
-    /// One for each night; none in a channel's heading.
+    /// One cell for each scenario, or none in a channel's heading.
     pub cells: Vec<String>,
 }
 
-/// Returns a night's short name: the others are A, B, C.
-pub fn letter(night: usize) -> String {
-    match night {
+/// Returns a column's short name: "Real", and then A, B, C for the scenarios.
+pub fn letter(column: usize) -> String {
+    match column {
         0 => "Real".to_owned(),
-        _ => char::from(b'A' + night as u8 - 1).to_string(),
+        _ => char::from(b'A' + column as u8 - 1).to_string(),
     }
 }
 
@@ -25,30 +25,30 @@ pub fn rows(study: &Study) -> Vec<Row> {
         study,
         rows: Vec::new(),
     };
-    table.count("Seats sold", |of| of.all.seats_sold);
-    table.part("assumed purchases", |of| of.all.seats_sold_assumed);
-    table.money("Revenue with fees and taxes", false, |of| of.all.money);
-    if table.any(|of| of.all.money_assumed != 0) {
-        table.money("assumed purchases", true, |of| of.all.money_assumed);
+    table.count("Seats sold", |it| it.all.seats_sold);
+    table.part("assumed purchases", |it| it.all.seats_sold_assumed);
+    table.money("Revenue with fees and taxes", false, |it| it.all.money);
+    if table.any(|it| it.all.money_assumed != 0) {
+        table.money("assumed purchases", true, |it| it.all.money_assumed);
     }
-    table.time("90 % sold after", false, |of| of.sold_90_percent_ms);
-    table.time("Sold out (99 %) after", false, |of| of.sold_99_percent_ms);
-    table.time("Last seat sold after", false, |of| of.sold_out_ms);
-    table.count("Holds", |of| of.holds);
-    table.count("Holds expired", |of| of.holds_lapsed);
-    table.part("payment was too late", |of| of.too_late_to_pay);
-    table.count("Buyers turned away", |of| of.all.turned_away);
-    table.part("assumed", |of| of.all.turned_away_assumed);
-    table.part("by a channel allocation", |of| of.turned_away_by_allotment);
-    table.part("by the price list", |of| of.turned_away_by_price_list);
-    table.part("by a pause or a limit", |of| of.turned_away_otherwise);
-    if table.any(|of| of.visitors > 0) {
-        table.count("Visitors admitted", |of| of.let_in);
-        table.count("Visitors never admitted", |of| of.visitors - of.let_in);
+    table.time("90 % sold after", false, |it| it.sold_90_percent_ms);
+    table.time("Sold out (99 %) after", false, |it| it.sold_99_percent_ms);
+    table.time("Last seat sold after", false, |it| it.sold_out_ms);
+    table.count("Holds", |it| it.holds);
+    table.count("Holds expired", |it| it.holds_lapsed);
+    table.part("payment was too late", |it| it.too_late_to_pay);
+    table.count("Buyers turned away", |it| it.all.turned_away);
+    table.part("assumed", |it| it.all.turned_away_assumed);
+    table.part("by a channel allocation", |it| it.turned_away_by_allotment);
+    table.part("by the price list", |it| it.turned_away_by_price_list);
+    table.part("by a pause or a limit", |it| it.turned_away_otherwise);
+    if table.any(|it| it.visitors > 0) {
+        table.count("Visitors admitted", |it| it.let_in);
+        table.count("Visitors never admitted", |it| it.visitors - it.let_in);
     }
-    table.time("Wait, median", false, |of| of.all.wait_median_ms);
-    table.time("Wait, 90th percentile", false, |of| of.all.wait_p90_ms);
-    let channels = study.busy_channels();
+    table.time("Wait, median", false, |it| it.all.wait_median_ms);
+    table.time("Wait, 90th percentile", false, |it| it.all.wait_p90_ms);
+    let channels = study.active_channels();
     for channel in channels.iter().filter(|_| channels.len() > 1) {
         table.channel(*channel);
     }
@@ -62,50 +62,54 @@ struct Table<'a> {
 
 impl Table<'_> {
     fn channel(&mut self, channel: u16) {
-        let share =
-            |of: &Figures| -> Share { of.channels.get(&channel).cloned().unwrap_or_default() };
+        let share = |it: &Metrics| -> ChannelMetrics {
+            it.channels.get(&channel).cloned().unwrap_or_default()
+        };
         self.rows.push(Row {
             label: self.study.channel_name(channel),
             is_part: false,
             cells: Vec::new(),
         });
-        self.add("seats sold", true, |of| grouped(share(of).seats_sold));
-        self.money("revenue", true, |of| share(of).money);
-        self.add("turned away", true, |of| grouped(share(of).turned_away));
-        self.time("wait, median", true, |of| share(of).wait_median_ms);
-        self.time("wait, 90th percentile", true, |of| share(of).wait_p90_ms);
+        self.add("seats sold", true, |it| grouped(share(it).seats_sold));
+        self.money("revenue", true, |it| share(it).money);
+        self.add("turned away", true, |it| grouped(share(it).turned_away));
+        self.time("wait, median", true, |it| share(it).wait_median_ms);
+        self.time("wait, 90th percentile", true, |it| share(it).wait_p90_ms);
     }
 
-    fn any(&self, of: impl Fn(&Figures) -> bool) -> bool {
-        self.study.nights.iter().any(|one| of(&one.night.figures))
+    fn any(&self, metric: impl Fn(&Metrics) -> bool) -> bool {
+        self.study
+            .scenarios
+            .iter()
+            .any(|it| metric(&it.result.metrics))
     }
 
-    fn add(&mut self, label: &str, is_part: bool, of: impl Fn(&Figures) -> String) {
-        let nights = self.study.nights.iter();
+    fn add(&mut self, label: &str, is_part: bool, metric: impl Fn(&Metrics) -> String) {
+        let scenarios = self.study.scenarios.iter();
         self.rows.push(Row {
             label: label.to_owned(),
             is_part,
-            cells: nights.map(|one| of(&one.night.figures)).collect(),
+            cells: scenarios.map(|it| metric(&it.result.metrics)).collect(),
         });
     }
 
-    fn count(&mut self, label: &str, of: impl Fn(&Figures) -> u64) {
-        self.add(label, false, |figures| grouped(of(figures)));
+    fn count(&mut self, label: &str, metric: impl Fn(&Metrics) -> u64) {
+        self.add(label, false, |it| grouped(metric(it)));
     }
 
-    /// Leaves out a part that is nothing on all nights.
-    fn part(&mut self, label: &str, of: impl Fn(&Figures) -> u64) {
-        if self.any(|figures| of(figures) > 0) {
-            self.add(label, true, |figures| grouped(of(figures)));
+    /// Adds an indented row, unless it is zero in every column.
+    fn part(&mut self, label: &str, metric: impl Fn(&Metrics) -> u64) {
+        if self.any(|it| metric(it) > 0) {
+            self.add(label, true, |it| grouped(metric(it)));
         }
     }
 
-    fn money(&mut self, label: &str, is_part: bool, of: impl Fn(&Figures) -> i64) {
+    fn money(&mut self, label: &str, is_part: bool, metric: impl Fn(&Metrics) -> i64) {
         if self.study.currency.is_none() {
             return;
         }
-        let cells = self.study.nights.iter().map(|one| {
-            let (amount, code) = (of(&one.night.figures), one.night.currency.as_deref());
+        let cells = self.study.scenarios.iter().map(|it| {
+            let (amount, code) = (metric(&it.result.metrics), it.result.currency.as_deref());
             code.map_or("–".to_owned(), |code| money(amount.unsigned_abs(), code))
         });
         self.rows.push(Row {
@@ -115,7 +119,9 @@ impl Table<'_> {
         });
     }
 
-    fn time(&mut self, label: &str, is_part: bool, of: impl Fn(&Figures) -> Option<u64>) {
-        self.add(label, is_part, |it| of(it).map_or("–".to_owned(), duration));
+    fn time(&mut self, label: &str, is_part: bool, metric: impl Fn(&Metrics) -> Option<u64>) {
+        self.add(label, is_part, |it| {
+            metric(it).map_or("–".to_owned(), duration)
+        });
     }
 }

@@ -1,213 +1,210 @@
-//! Replays of seeded nights: unchanged they are the real night, and changed they are near the one that would have been.
+//! Tests of replays of generated sales. An unchanged replay must equal the real sale, and a scenario must be close to
+//! what the same buyers would really have done.
 
-mod evening;
-mod pieces;
+mod fixture;
+mod segments;
 
 use std::time::Instant;
 
 use onsale_backup::Item;
 
-use self::evening::{BUYER, Evening, SHOP, Terms, price_file, source_of};
+use self::fixture::{BUYER, Fixture, Params, SHOP, price_file, source_of};
 use super::settings::Settings;
 use super::source::Source;
-use super::tally::Figures;
-use super::what_if::{Admission, Doubles, Script};
+use super::tally::Metrics;
+use super::what_if::{Admission, Inputs, StandIns};
 use super::*;
 
-const ROOM: Terms = Terms {
+const ROOM: Params = Params {
     seed: 1,
     seats: 400,
     per_minute: Some(120),
     hold_ttl_s: 120,
     price: Some(50),
 };
-const RUSH: Terms = Terms {
+const NO_ROOM: Params = Params {
     per_minute: None,
     ..ROOM
 };
 
-fn try_study(source: &Source, wishes: &[&str]) -> anyhow::Result<Study> {
-    let wishes = wishes.iter().map(|typed| Wish::read(typed));
-    Study::of(source, &wishes.collect::<anyhow::Result<Vec<_>>>()?)
+fn try_study(source: &Source, specs: &[&str]) -> anyhow::Result<Study> {
+    let specs = specs.iter().map(|text| ScenarioSpec::parse(text));
+    Study::run(source, &specs.collect::<anyhow::Result<Vec<_>>>()?)
 }
 
-fn study(terms: Terms, wishes: &[&str]) -> Study {
-    try_study(&Evening::pass(terms).source(), wishes).unwrap()
+fn study(params: Params, specs: &[&str]) -> Study {
+    try_study(&Fixture::run(params).source(), specs).unwrap()
 }
 
-fn figures(study: &Study, night: usize) -> &Figures {
-    &study.nights[night].night.figures
+fn metrics(study: &Study, index: usize) -> &Metrics {
+    &study.scenarios[index].result.metrics
 }
 
 #[test]
-fn with_nothing_changed_the_model_has_the_figures_and_the_seats_of_the_real_night() {
-    let mut untraced = 0;
+fn unchanged_model_reproduces_the_real_sale() {
+    let mut unlogged = 0;
     for seed in 0..8 {
-        let evening = Evening::pass(Terms {
+        let fixture = Fixture::run(Params {
             seed,
             seats: 300,
             per_minute: ROOM.per_minute.filter(|_| seed % 2 == 0),
             price: ROOM.price.filter(|_| seed % 4 < 2),
             ..ROOM
         });
-        let source = evening.source();
+        let source = fixture.source();
         let real = real::play(&source.log).unwrap();
-        assert_eq!(real.digest, evening.sale.digest(), "seed {seed}");
-        let known = &real.night.figures;
-        assert_eq!(known.all.seats_sold, u64::from(evening.sale.counts().sold));
-        assert_eq!(known.all.money, evening.sale.image().earnings().total);
+        assert_eq!(real.digest, fixture.sale.digest(), "seed {seed}");
+        let logged = &real.result.metrics;
+        assert_eq!(logged.all.seats_sold, u64::from(fixture.sale.counts().sold));
+        assert_eq!(logged.all.money, fixture.sale.image().earnings().total);
         assert!(
-            known.holds_lapsed > 0 && known.sold_90_percent_ms.is_some(),
+            logged.holds_lapsed > 0 && logged.sold_90_percent_ms.is_some(),
             "seed {seed}"
         );
 
-        let script = Script {
+        let inputs = Inputs {
             log: &source.log,
-            meant: &real.intentions,
-            doubles: Doubles::new(&real.intentions),
+            intent: &real.intentions,
+            stand_ins: StandIns::new(&real.intentions),
         };
-        let control = what_if::play(&script, &Settings::default(), Admission::Recorded).unwrap();
-        let alike = what_if::play(
-            &script,
-            &Settings::default(),
-            Admission::WhileAlike(&control.free),
-        );
-        for played in [&control, &alike.unwrap()] {
-            assert_eq!(played.night.figures.known(), *known, "seed {seed}");
-            assert_eq!(played.night.sold, real.night.sold, "seed {seed}");
-            assert_eq!(played.guesses.steered_from_ms, None, "seed {seed}");
+        let unchanged = Settings::default();
+        let control = what_if::play(&inputs, &unchanged, Admission::Recorded).unwrap();
+        let hybrid = what_if::play(&inputs, &unchanged, Admission::WhileSimilar(&control.free));
+        for run in [&control, &hybrid.unwrap()] {
+            assert_eq!(run.result.metrics.logged(), *logged, "seed {seed}");
+            assert_eq!(run.result.sold, real.result.sold, "seed {seed}");
+            assert_eq!(run.guesses.steered_from_ms, None, "seed {seed}");
         }
-        untraced += evening.untraced;
+        unlogged += fixture.unlogged;
     }
-    assert!(untraced > 0, "no night was ever full");
+    assert!(unlogged > 0, "no generated sale ever ran out of seats");
 }
 
 #[test]
-fn setting_what_was_set_changes_nothing() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("same, again.toml");
+fn original_settings_change_nothing() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("same, again.toml");
     std::fs::write(&file, price_file(ROOM.seats, 50)).unwrap();
-    let wish = format!("hold_ttl=2m,prices={}", file.display());
-    for terms in [ROOM, RUSH] {
-        let study = study(terms, &[&wish]);
-        assert_eq!(figures(&study, 1), figures(&study, 0));
-        assert!(study.nights[1].says[0].starts_with("Nothing would have changed"));
+    let spec = format!("hold_ttl=2m,prices={}", file.display());
+    for params in [ROOM, NO_ROOM] {
+        let study = study(params, &[&spec]);
+        assert_eq!(metrics(&study, 1), metrics(&study, 0));
+        assert!(study.scenarios[1].summary[0].starts_with("Nothing would have changed"));
     }
 }
 
-/// The same fans go through the other night themselves, which the log of the first knows only in part.
+/// The ground truth comes from running the same fans with the new settings. The original log knows them only in part.
 #[test]
-fn what_is_told_of_another_night_is_near_what_the_same_people_do_on_it() {
-    let room = Terms {
+fn prediction_is_close_to_a_real_run_with_the_same_buyers() {
+    let room = Params {
         seats: 2_000,
         per_minute: Some(400),
         ..ROOM
     };
+    let with_ttl = |hold_ttl_s| Params { hold_ttl_s, ..room };
+    let with_pace = |per_minute| Params { per_minute, ..room };
     let others = [
-        (
-            "hold_ttl=60",
-            Terms {
-                hold_ttl_s: 60,
-                ..room
-            },
-        ),
-        (
-            "hold_ttl=600",
-            Terms {
-                hold_ttl_s: 600,
-                ..room
-            },
-        ),
-        (
-            "pace=100",
-            Terms {
-                per_minute: Some(100),
-                ..room
-            },
-        ),
+        ("hold_ttl=60", with_ttl(60)),
+        ("hold_ttl=600", with_ttl(600)),
+        ("pace=100", with_pace(Some(100))),
     ];
-    let told = study(room, &others.map(|(wish, _)| wish));
-    let mut far = Vec::new();
-    for (night, (wish, terms)) in (1..).zip(others) {
-        let truth = study(terms, &[]);
-        type Figure = fn(&Figures) -> u64;
-        let compared: [(&str, Figure); 5] = [
-            ("seats", |of| of.all.seats_sold),
-            ("90 % sold", |of| of.sold_90_percent_ms.unwrap_or(0)),
-            ("lapsed", |of| of.holds_lapsed),
-            ("too late", |of| of.too_late_to_pay),
-            ("wait", |of| of.all.wait_median_ms.unwrap_or(0)),
+    let predicted = study(room, &others.map(|(spec, _)| spec));
+    let mut outliers = Vec::new();
+    for (index, (spec, params)) in (1..).zip(others) {
+        let truth = study(params, &[]);
+        type Metric = fn(&Metrics) -> u64;
+        let compared: [(&str, Metric); 5] = [
+            ("seats", |it| it.all.seats_sold),
+            ("90 % sold", |it| it.sold_90_percent_ms.unwrap_or(0)),
+            ("lapsed", |it| it.holds_lapsed),
+            ("too late", |it| it.too_late_to_pay),
+            ("wait", |it| it.all.wait_median_ms.unwrap_or(0)),
         ];
-        for (name, of) in compared {
-            let [real, told, truth] =
-                [figures(&told, 0), figures(&told, night), figures(&truth, 0)].map(of);
-            println!("{wish}: {name} was {real}, is told as {told}, and is {truth}");
-            if told.abs_diff(truth) > truth / 5 + 5 {
-                far.push((wish, name));
+        for (name, metric) in compared {
+            let [real, predicted, truth] = [
+                metrics(&predicted, 0),
+                metrics(&predicted, index),
+                metrics(&truth, 0),
+            ]
+            .map(metric);
+            println!("{spec}: {name} was {real}, predicted {predicted}, actual {truth}");
+            if predicted.abs_diff(truth) > truth / 5 + 5 {
+                outliers.push((spec, name));
             }
         }
     }
-    assert_eq!(far, []);
+    assert_eq!(outliers, []);
 }
 
 #[test]
-fn other_prices_change_the_money_and_nothing_else() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("dearer.toml");
+fn new_prices_change_only_the_revenue() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("dearer.toml");
     std::fs::write(&file, price_file(ROOM.seats, 60)).unwrap();
-    let wish = format!("prices={}", file.display());
+    let spec = format!("prices={}", file.display());
     for price in [ROOM.price, None] {
-        let study = study(Terms { price, ..ROOM }, &[&wish]);
-        let (real, dearer) = (figures(&study, 0), figures(&study, 1));
-        assert_eq!(study.nights[1].night.sold, study.nights[0].night.sold);
+        let study = study(Params { price, ..ROOM }, &[&spec]);
+        let (real, dearer) = (metrics(&study, 0), metrics(&study, 1));
+        assert_eq!(
+            study.scenarios[1].result.sold,
+            study.scenarios[0].result.sold
+        );
         assert_eq!(dearer.all.money, real.all.seats_sold as i64 * 6_000);
         assert_eq!(dearer.all.seats_sold_assumed, 0);
-        let says = study.nights[1].says.join(" ");
-        assert_eq!(says.contains("more (+20.0 %)"), price.is_some(), "{says}");
+        let summary = study.scenarios[1].summary.join(" ");
+        assert_eq!(
+            summary.contains("more (+20.0 %)"),
+            price.is_some(),
+            "{summary}"
+        );
     }
 }
 
 #[test]
 fn an_allotment_moves_seats_between_channels() {
-    let named = format!("cap.{}=50", SHOP.to_uppercase());
-    for terms in [ROOM, RUSH] {
-        let study = study(terms, &[&named, "floor.2=300"]);
-        let sold = |night, channel| figures(&study, night).channels[&channel].seats_sold;
+    let by_name = format!("cap.{}=50", SHOP.to_uppercase());
+    for params in [ROOM, NO_ROOM] {
+        let study = study(params, &[&by_name, "floor.2=300"]);
+        let sold = |index, channel| metrics(&study, index).channels[&channel].seats_sold;
         assert!(sold(0, 2) > 60 && (30..=50).contains(&sold(1, 2)));
         assert!(sold(0, 1) > 200 && sold(2, 1) <= 100);
-        // Only a waiting room knows who else would have bought.
-        let headline = &study.nights[2].says[0];
+        // The unmet demand is known only if there was a waiting room.
+        let headline = &study.scenarios[2].summary[0];
         assert_eq!(
             headline.starts_with("At least"),
-            terms.per_minute.is_none(),
+            params.per_minute.is_none(),
             "{headline}"
         );
-        assert!(terms.per_minute.is_none() || sold(1, 1) > sold(0, 1));
-        assert_eq!(figures(&study, 0).turned_away_by_allotment, 0);
-        assert!(figures(&study, 1).turned_away_by_allotment > 5);
+        assert!(params.per_minute.is_none() || sold(1, 1) > sold(0, 1));
+        assert_eq!(metrics(&study, 0).turned_away_by_allotment, 0);
+        assert!(metrics(&study, 1).turned_away_by_allotment > 5);
     }
 }
 
 #[test]
-fn without_a_room_patient_buyers_get_what_comes_back_late() {
-    let study = study(RUSH, &["hold_ttl=10m", "hold_ttl=10m,patience=0"]);
-    let sold = |night| figures(&study, night).all.seats_sold;
+fn patient_buyers_get_released_seats_without_a_waiting_room() {
+    let study = study(NO_ROOM, &["hold_ttl=10m", "hold_ttl=10m,patience=0"]);
+    let sold = |index| metrics(&study, index).all.seats_sold;
     assert!(sold(1) > sold(2), "{} and {}", sold(1), sold(2));
-    assert_eq!(figures(&study, 1).too_late_to_pay, 0);
+    assert_eq!(metrics(&study, 1).too_late_to_pay, 0);
     assert!(study.lacks_demand);
     assert!(study.assumptions.join(" ").contains("lower bounds"));
 }
 
 #[test]
-fn a_log_that_does_not_lead_to_the_recorded_digests_is_refused() {
-    let items = Evening::pass(Terms { seats: 300, ..RUSH }).items();
+fn digest_mismatch_is_rejected() {
+    let items = Fixture::run(Params {
+        seats: 300,
+        ..NO_ROOM
+    })
+    .items();
     let refusal = |items| source_of(items).err().expect("is refused").to_string();
     let mut shorter = items.clone();
     shorter.remove(100);
     assert!(refusal(shorter).contains("digests DIFFER after entry 256"));
-    let mut bare = items.clone();
-    bare.retain(|item| matches!(item, Item::Entry { .. }));
-    assert!(refusal(bare).contains("no digest"));
+    let mut no_digests = items.clone();
+    no_digests.retain(|item| matches!(item, Item::Entry { .. }));
+    assert!(refusal(no_digests).contains("no digest"));
 
     let mut source = source_of(items[..300].to_vec()).unwrap();
     let checks = try_study(&source, &[]).unwrap().checks;
@@ -216,18 +213,13 @@ fn a_log_that_does_not_lead_to_the_recorded_digests_is_refused() {
         "{checks:?}"
     );
     source.log.lines.pop();
-    assert!(
-        try_study(&source, &[])
-            .err()
-            .unwrap()
-            .to_string()
-            .contains("DIFFER")
-    );
+    let error = try_study(&source, &[]).err().unwrap();
+    assert!(error.to_string().contains("DIFFER"));
 }
 
 #[test]
 fn bad_settings_are_refused_with_their_cause() {
-    for typed in [
+    for text in [
         "",
         "ttl=600",
         "hold_ttl",
@@ -241,17 +233,21 @@ fn bad_settings_are_refused_with_their_cause() {
         "floor.1=-1",
         "prices=/",
     ] {
-        let said = Wish::read(typed).unwrap_err().to_string();
+        let error = ScenarioSpec::parse(text).unwrap_err().to_string();
         assert!(
-            said.contains("Available settings: hold_ttl=TIME"),
-            "{typed}: {said}"
+            error.contains("Available settings: hold_ttl=TIME"),
+            "{text}: {error}"
         );
     }
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("dollars.toml");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("dollars.toml");
     std::fs::write(&file, price_file(300, 60).replace("EUR", "USD")).unwrap();
-    let source = Evening::pass(Terms { seats: 300, ..RUSH }).source();
-    for (typed, cause) in [
+    let source = Fixture::run(Params {
+        seats: 300,
+        ..NO_ROOM
+    })
+    .source();
+    for (text, cause) in [
         ("pace=100", "waiting room"),
         ("cap.Nobody=5", "Choose from 1 (Web), 2 (Corner"),
         ("floor.1=301", "must not exceed the venue's capacity"),
@@ -259,32 +255,30 @@ fn bad_settings_are_refused_with_their_cause() {
         ("hold_ttl=5,hold_ttl=6", "twice"),
         (&format!("prices={}", file.display()), "sold in EUR"),
     ] {
-        let said = format!("{:#}", try_study(&source, &[typed]).err().unwrap());
-        assert!(said.starts_with("--set ") && said.contains(cause), "{said}");
+        let error = format!("{:#}", try_study(&source, &[text]).err().unwrap());
+        assert!(
+            error.starts_with("--set ") && error.contains(cause),
+            "{error}"
+        );
     }
 }
 
 #[test]
-fn reports_are_the_same_each_time_name_no_buyer_and_keep_names_as_text() {
-    let source = Evening::pass(ROOM).source();
+fn reports_are_deterministic_anonymous_and_escaped() {
+    let source = Fixture::run(ROOM).source();
     let reports = || {
         let study = try_study(&source, &["hold_ttl=45", "pace=40,cap.2=90"]).unwrap();
         let page = page::write(&study, source.log.start.venue());
-        [
-            text::write(&study),
-            page,
-            serde_json::to_string(&study).unwrap(),
-        ]
+        let json = serde_json::to_string(&study).unwrap();
+        [text::write(&study), page, json]
     };
     let [text, page, json] = reports();
     assert!([&text, &page, &json] == reports().each_ref());
     assert!(text.contains("Digests equal") && text.contains("instead") && !text.contains('\u{1b}'));
     assert!(page.contains("&lt;script&gt;") && page.contains("&quot;&lt;b&gt;"));
-    assert!(
-        ["<script", "<b>", "NaN", "src=", "href="]
-            .iter()
-            .all(|bad| !page.contains(bad))
-    );
+    for bad in ["<script", "<b>", "NaN", "src=", "href="] {
+        assert!(!page.contains(bad), "{bad}");
+    }
     for report in [text, page, json] {
         assert!(!report.contains("b0b0cafe") && !report.contains(&BUYER.to_string()[..20]));
     }
@@ -296,18 +290,18 @@ fn reports_are_the_same_each_time_name_no_buyer_and_keep_names_as_text() {
 fn cost_grows_with_the_log() {
     for seats in [5_000, 50_000] {
         let per_minute = Some(seats / 5);
-        let items = Evening::pass(Terms {
+        let items = Fixture::run(Params {
             seats,
             per_minute,
             ..ROOM
         })
         .items();
-        let began = Instant::now();
+        let start = Instant::now();
         let source = source_of(items).unwrap();
-        let read = began.elapsed();
+        let read = start.elapsed();
         try_study(&source, &["hold_ttl=60", &format!("pace={}", seats / 10)]).unwrap();
         let commands = source.proof.commands as u32;
-        let (read, all) = (read / commands, began.elapsed() / commands);
+        let (read, all) = (read / commands, start.elapsed() / commands);
         println!("{commands} commands: {all:?} each, of which {read:?} to read and compare");
     }
 }

@@ -1,4 +1,4 @@
-//! The report for a terminal.
+//! Renders the replay's report as plain text.
 
 use super::study::Study;
 use super::table::{self, Row, letter};
@@ -7,12 +7,12 @@ const WIDTH: usize = 110;
 
 pub fn write(study: &Study) -> String {
     let mut text = format!("{} (event {})\n", study.event, study.event_id);
-    for (number, night) in study.nights.iter().enumerate() {
+    for (number, scenario) in study.scenarios.iter().enumerate() {
         text += &match number {
-            0 => format!("\n{}\n", night.title),
-            _ => format!("\n{}: {}\n", letter(number), night.title),
+            0 => format!("\n{}\n", scenario.title),
+            _ => format!("\n{}: {}\n", letter(number), scenario.title),
         };
-        text += &wrapped("  ", &night.says.join(" "));
+        text += &wrap("  ", &scenario.summary.join(" "));
     }
     text += "\n";
     text += &side_by_side(study);
@@ -21,7 +21,7 @@ pub fn write(study: &Study) -> String {
         ("Assumptions", &study.assumptions),
     ] {
         text += &format!("\n{heading}\n");
-        text.extend(sentences.iter().map(|sentence| wrapped("  - ", sentence)));
+        text.extend(sentences.iter().map(|sentence| wrap("  - ", sentence)));
     }
     text
 }
@@ -30,7 +30,7 @@ fn side_by_side(study: &Study) -> String {
     let mut rows = vec![Row {
         label: String::new(),
         is_part: false,
-        cells: (0..study.nights.len()).map(letter).collect(),
+        cells: (0..study.scenarios.len()).map(letter).collect(),
     }];
     rows.extend(table::rows(study));
     let cells = rows.iter().flat_map(|row| &row.cells);
@@ -44,8 +44,8 @@ fn side_by_side(study: &Study) -> String {
     lines.collect()
 }
 
-/// Breaks a paragraph into lines. Those behind the first are indented as far as its mark.
-fn wrapped(mark: &str, paragraph: &str) -> String {
+/// Wraps a paragraph. The first line starts with `prefix`, and the others are indented to match.
+fn wrap(prefix: &str, paragraph: &str) -> String {
     let mut lines: Vec<String> = Vec::new();
     for word in paragraph.split(' ') {
         match lines.last_mut() {
@@ -53,8 +53,8 @@ fn wrapped(mark: &str, paragraph: &str) -> String {
                 *line += " ";
                 *line += word;
             }
-            Some(_) => lines.push(" ".repeat(mark.len()) + word),
-            None => lines.push(format!("{mark}{word}")),
+            Some(_) => lines.push(" ".repeat(prefix.len()) + word),
+            None => lines.push(format!("{prefix}{word}")),
         }
     }
     lines.join("\n") + "\n"

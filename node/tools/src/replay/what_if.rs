@@ -1,13 +1,13 @@
-//! Another night: plays people's intentions through a real `Sale` under other settings, in virtual time.
+//! Simulates a scenario: runs people's recorded intentions through a real `Sale` with other settings, in virtual time.
 //!
-//! Nothing is drawn by chance and no clock is read. Whatever goes beyond the log is stated in `assumptions`.
+//! The simulation is deterministic, and reads no clock. `assumptions` lists everything that goes beyond the log.
 
 mod admission;
-mod agenda;
-mod asking;
 mod checkout;
-mod doubles;
+mod holds;
+mod schedule;
 mod seats;
+mod stand_ins;
 
 use std::collections::BTreeSet;
 
@@ -22,145 +22,145 @@ use domain::rejection::{Phase, Rejection};
 use domain::waiting_room::WaitingRoom;
 use serde::Serialize;
 
-use self::admission::Doorman;
-use self::agenda::{Agenda, Due};
-use self::asking::Errand;
-pub use self::doubles::Doubles;
-use super::ids::{expire_holds, unsigned};
-use super::intentions::{Appointment, Cue, Intentions};
+use self::admission::Admitter;
+use self::holds::Task;
+use self::schedule::{Due, Schedule};
+pub use self::stand_ins::StandIns;
+use super::ids::{expire_holds, internal};
+use super::intentions::{Action, Intentions, LogTime};
 use super::log::{Body, SaleLog};
 use super::settings::Settings;
-use super::tally::{Night, Tally};
+use super::tally::{SaleResult, Tally};
 
-/// No visitor is let in later than this after the log's end.
+/// Admission stops this long after the end of the log.
 pub const OVERTIME_MS: u64 = 24 * 3_600_000;
 
-/// What all other nights are played from.
-pub struct Script<'a> {
+/// The inputs that all scenarios share.
+pub struct Inputs<'a> {
     pub log: &'a SaleLog,
-    pub meant: &'a Intentions,
-    pub doubles: Doubles,
+    pub intent: &'a Intentions,
+    pub stand_ins: StandIns,
 }
 
-/// Who decides how many visitors are let in.
+/// Selects how the number of admitted visitors is decided.
 #[derive(Clone, Copy)]
 pub enum Admission<'a> {
-    /// The log, throughout.
+    /// Always follow the log.
     Recorded,
-    /// The log while about as many seats are free as in this course of the real night; then the leader's control law.
-    WhileAlike(&'a [(u64, u32)]),
-    /// The leader's control law, throughout.
-    Steered,
+    /// Follow the log while availability stays close to this timeline of the real sale, and then simulate.
+    WhileSimilar(&'a [(u64, u32)]),
+    /// Always use the leader's admission controller.
+    Simulated,
 }
 
-pub struct Played {
-    pub night: Night,
+pub struct SimOutput {
+    pub result: SaleResult,
     pub guesses: Guesses,
-    /// The free seats at each moment at which they changed.
+    /// The timeline of available seats, as pairs of a time and a count.
     pub free: Vec<(u64, u32)>,
 }
 
-/// How often a night rests on something that the log does not say.
+/// Counts how often a scenario relies on an assumption instead of the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Guesses {
-    /// Visitors who were let in here, and on the real night never, or in vain after the sell-out.
+    /// Visitors who are admitted in the scenario, but in the real sale never were, or only after the sell-out.
     pub visitors_never_let_in: u64,
     /// Visitors who may have been refused without a log entry.
     pub visitors_without_trace: u64,
-    /// Holds of buyers who were refused on the real night.
+    /// Holds of buyers who were rejected in the real sale.
     pub holds_never_granted: u64,
-    /// Holds of other seats than were asked for.
+    /// Holds for other seats than were requested.
     pub holds_of_other_seats: u64,
-    /// Holds that a buyer got by asking again.
+    /// Holds that a buyer got by retrying.
     pub holds_after_waiting: u64,
-    /// Buyers who are too late to pay only on this night, and ask again.
+    /// Buyers who miss the payment deadline only in the scenario, and try again.
     pub buyers_who_come_back: u64,
-    /// Payments that could not begin on the real night.
+    /// Payments that could not start in the real sale.
     pub payments_never_begun: u64,
-    /// Recorded blocks, leases and exchanges that this night refuses.
+    /// Recorded blocks, leases and exchanges that are rejected in the scenario.
     pub commands_refused: u64,
-    /// From when on admission was computed, in milliseconds after the opening.
+    /// The time from which admission was simulated, in milliseconds after the opening.
     pub steered_from_ms: Option<u64>,
-    /// The operator's closing or pausing of the sold-out sale was left out.
+    /// The operator stopped the real sale because it had sold out, and the scenario skipped that.
     pub stayed_open: bool,
     /// Seats that were free at the end, if the operator had closed or paused the sale.
     pub free_when_stopped: u32,
-    /// Visitors were still being let in a day after the log's end.
+    /// Visitors were still being admitted a day after the end of the log.
     pub was_cut_off: bool,
 }
 
-struct World<'a> {
-    script: &'a Script<'a>,
+struct Simulation<'a> {
+    inputs: &'a Inputs<'a>,
     settings: &'a Settings,
     sale: Sale,
     now_ms: u64,
-    /// Commands so far. Each gets a key of its own time.
-    asked: u64,
+    /// The number of commands so far, which makes their idempotency keys unique.
+    requests: u64,
     changes: Vec<Change>,
-    agenda: Agenda,
-    errands: Vec<Errand>,
-    /// The people who have had an assumed second go.
-    came_back: BTreeSet<usize>,
-    doorman: Doorman<'a>,
+    schedule: Schedule,
+    tasks: Vec<Task>,
+    /// The people who have used their one assumed retry.
+    retried: BTreeSet<usize>,
+    admitter: Admitter<'a>,
     tally: Tally,
     guesses: Guesses,
 }
 
 pub fn play(
-    script: &Script<'_>,
+    inputs: &Inputs<'_>,
     settings: &Settings,
     admission: Admission<'_>,
-) -> anyhow::Result<Played> {
-    let sale = script.log.start.clone();
-    let mut world = World {
-        script,
+) -> anyhow::Result<SimOutput> {
+    let sale = inputs.log.start.clone();
+    let mut sim = Simulation {
+        inputs,
         settings,
         now_ms: sale.now_ms(),
         sale,
-        asked: 0,
+        requests: 0,
         changes: Vec::new(),
-        agenda: Agenda::default(),
-        errands: Errand::of_all(script.meant),
-        came_back: BTreeSet::new(),
-        doorman: Doorman::new(admission, script.meant.people.len()),
+        schedule: Schedule::default(),
+        tasks: Task::from_log(inputs.intent),
+        retried: BTreeSet::new(),
+        admitter: Admitter::new(admission, inputs.intent.people.len()),
         tally: Tally::default(),
         guesses: Guesses::default(),
     };
     if settings.changes_rules() {
-        let rules = Box::new(world.sale.rules().clone());
-        world.command(unsigned(Command::SetRules(rules)))?;
+        let rules = Box::new(sim.sale.rules().clone());
+        sim.command(internal(Command::SetRules(rules)))?;
     }
     if let Some(list) = &settings.prices {
-        world.command(unsigned(Command::SetPrices(list.clone())))?;
+        sim.command(internal(Command::SetPrices(list.clone())))?;
     }
-    world.run()?;
-    world.now_ms = world.now_ms.max(script.meant.ended_ms);
-    world.apply(expire_holds());
-    if world.sale.phase() != Phase::Open || world.sale.room().is_some_and(WaitingRoom::is_paused) {
-        world.guesses.free_when_stopped = world.sale.free_to_admit();
+    sim.run()?;
+    sim.now_ms = sim.now_ms.max(inputs.intent.ended_ms);
+    sim.apply(expire_holds());
+    if sim.sale.phase() != Phase::Open || sim.sale.room().is_some_and(WaitingRoom::is_paused) {
+        sim.guesses.free_when_stopped = sim.sale.free_to_admit();
     }
-    let broken = domain::invariants::check_cheap(&world.sale);
+    let violation = domain::invariants::check_cheap(&sim.sale);
     ensure!(
-        broken.is_none(),
-        "the sale violates its invariants: {broken:?}"
+        violation.is_none(),
+        "the sale violates its invariants: {violation:?}"
     );
-    Ok(Played {
-        night: world.tally.finish(&world.sale),
-        guesses: world.guesses,
-        free: world.doorman.free,
+    Ok(SimOutput {
+        result: sim.tally.finish(&sim.sale),
+        guesses: sim.guesses,
+        free: sim.admitter.free,
     })
 }
 
-impl World<'_> {
-    /// Goes from one moment to the next until nothing is left to happen.
+impl Simulation<'_> {
+    /// Advances from one scheduled time to the next until nothing is left to do.
     fn run(&mut self) -> anyhow::Result<()> {
         let mut scratch = Scratch::default();
-        let mut appointments = self.script.meant.appointments.iter().peekable();
+        let mut actions = self.inputs.intent.actions.iter().peekable();
         loop {
-            let appointed = appointments.peek().map(|(cue, _)| cue.at_ms);
-            let planned = self.agenda.next().map(|cue| cue.at_ms);
-            let (deadline, look) = (self.sale.next_deadline_ms(), self.next_look_ms());
-            let times = [appointed, planned, deadline, look];
+            let fixed = actions.peek().map(|(time, _)| time.at_ms);
+            let planned = self.schedule.peek().map(|time| time.at_ms);
+            let (deadline, tick) = (self.sale.next_deadline_ms(), self.next_tick_ms());
+            let times = [fixed, planned, deadline, tick];
             let Some(now_ms) = times.into_iter().flatten().min() else {
                 return Ok(());
             };
@@ -168,42 +168,48 @@ impl World<'_> {
             if deadline == Some(now_ms) {
                 self.apply(expire_holds());
             }
-            // Within a millisecond, everything keeps its sequence in the log.
+            // Within a millisecond, keep the order of the log.
             loop {
-                let planned = self.agenda.next().filter(|cue| cue.at_ms <= now_ms);
-                let is_next = |cue: Cue| cue.at_ms <= now_ms && planned.is_none_or(|it| cue < it);
-                if let Some((cue, what)) = appointments.next_if(|(cue, _)| is_next(*cue)) {
-                    self.keep(*cue, *what, &mut scratch)?;
-                } else if let Some(due) = planned.and_then(|_| self.agenda.pop()) {
-                    self.carry_out(due, &mut scratch);
+                let planned = self.schedule.peek().filter(|time| time.at_ms <= now_ms);
+                let is_next =
+                    |time: LogTime| time.at_ms <= now_ms && planned.is_none_or(|it| time < it);
+                if let Some((time, action)) = actions.next_if(|(time, _)| is_next(*time)) {
+                    self.run_action(*time, *action, &mut scratch)?;
+                } else if let Some(due) = planned.and_then(|_| self.schedule.pop()) {
+                    self.run_due(due, &mut scratch);
                 } else {
                     break;
                 }
             }
-            self.watch_door();
+            self.update_admission();
         }
     }
 
-    fn keep(&mut self, cue: Cue, what: Appointment, scratch: &mut Scratch) -> anyhow::Result<()> {
-        let line = &self.script.log.lines[cue.line];
+    fn run_action(
+        &mut self,
+        time: LogTime,
+        action: Action,
+        scratch: &mut Scratch,
+    ) -> anyhow::Result<()> {
+        let line = &self.inputs.log.lines[time.line];
         if let Body::Level(level) = line.body {
             self.sale.raise_level(level);
         }
         let Some(request) = line.request(scratch) else {
             return Ok(());
         };
-        match what {
-            Appointment::Want { want } => self.plan_tries(want, cue.at_ms),
-            Appointment::Join { person } => self.join(person, request),
-            Appointment::Release => self.release_as_recorded(request),
-            Appointment::Leave { person } if self.doorman.has_let_in(person) => {}
-            Appointment::StopSoldOut { sold } if self.sale.tickets_sold() < sold - sold / 100 => {
+        match action {
+            Action::Purchase { purchase } => self.plan_tries(purchase, time.at_ms),
+            Action::Join { person } => self.join(person, request),
+            Action::Release => self.release_as_recorded(request),
+            Action::Leave { person } if self.admitter.is_admitted(person) => {}
+            Action::StopSoldOut { sold } if self.sale.tickets_sold() < sold - sold / 100 => {
                 self.guesses.stayed_open = true;
             }
-            Appointment::Leave { .. } | Appointment::StopSoldOut { .. } => {
+            Action::Leave { .. } | Action::StopSoldOut { .. } => {
                 self.apply(request);
             }
-            Appointment::Command { moved_seats } => {
+            Action::Command { moved_seats } => {
                 let is_refused = matches!(self.command(request)?, Outcome::Rejected(_));
                 self.guesses.commands_refused += u64::from(moved_seats && is_refused);
             }
@@ -211,28 +217,28 @@ impl World<'_> {
         Ok(())
     }
 
-    fn carry_out(&mut self, due: Due, scratch: &mut Scratch) {
+    fn run_due(&mut self, due: Due, scratch: &mut Scratch) {
         match due {
-            Due::Try { errand, number } => self.try_for_seats(errand, number, scratch),
+            Due::Try { task, number } => self.try_for_seats(task, number, scratch),
             Due::Step {
-                errand,
-                like,
+                task,
+                template,
                 number,
-            } => self.take_step(errand, like, number, scratch),
+            } => self.take_step(task, template, number, scratch),
             Due::Pay { order } => self.pay_unrecorded(order),
             Due::Leave { line } => {
-                if let Some(request) = self.script.log.lines[line].request(scratch) {
+                if let Some(request) = self.inputs.log.lines[line].request(scratch) {
                     self.apply(request);
                 }
             }
         }
     }
 
-    /// Applies a command with the settings put into it. A setting that the sale refuses ends the night.
+    /// Applies a command, overriding its rules or prices with the scenario's. Fails if the sale rejects an override.
     fn command(&mut self, mut request: Request<'_>) -> anyhow::Result<Outcome> {
         let is_changed = match (&mut request.command, &self.settings.prices) {
             (Command::SetRules(rules), _) => {
-                self.settings.put_into(rules);
+                self.settings.apply_to(rules);
                 self.settings.changes_rules()
             }
             (Command::SetPrices(list), Some(other)) => {
@@ -246,20 +252,21 @@ impl World<'_> {
                 "these allocations are not valid: no floor may be above its cap, and the \
                  floors together must not exceed the venue's capacity"
             ),
-            Outcome::Rejected(why) if is_changed => {
-                bail!("the event rejects this setting: {why:?}")
+            Outcome::Rejected(reason) if is_changed => {
+                bail!("the event rejects this setting: {reason:?}")
             }
             outcome => Ok(outcome),
         }
     }
 
-    /// Applies a request now. Retries were left out, so it gets a new key: its own may be too old or too young by now.
+    /// Applies a request with a new idempotency key, because the original key's timestamp may no longer be valid. That
+    /// is safe, because retries have been removed.
     fn apply(&mut self, mut request: Request<'_>) -> Outcome {
-        self.asked += 1;
-        request.key = IdempotencyKey(u128::from(self.now_ms) << 80 | u128::from(self.asked));
+        self.requests += 1;
+        request.key = IdempotencyKey(u128::from(self.now_ms) << 80 | u128::from(self.requests));
         self.changes.clear();
         let outcome = self.sale.apply(self.now_ms, &request, &mut self.changes);
-        self.tally.see(&self.sale, &self.changes);
+        self.tally.observe(&self.sale, &self.changes);
         outcome
     }
 }

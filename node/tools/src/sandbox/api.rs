@@ -1,33 +1,33 @@
-//! What nodes ask of the provider, and what a person switches.
+//! The sandbox provider's HTTP API: the routes that nodes call, and those with which a tester injects faults.
 
 use std::time::Duration;
 
 use actix_web::http::header::AUTHORIZATION;
 use actix_web::web::{Data, Json, Path, Query};
 use actix_web::{HttpRequest, HttpResponse};
-use payments::sandbox::{AskRefund, DisputeState, RefundState, Standing};
+use payments::sandbox::{AskRefund, DisputeState, PaymentStatus, RefundState};
 use serde_json::json;
 
-use super::books::{Books, Way};
-use super::{Desk, Switches};
+use super::ledger::{Delivery, Ledger};
+use super::{Sandbox, Switches};
 
-/// A refund that does not arrive comes back after this.
+/// The delay after which a refund fails under the `refund_returns` fault.
 const RETURNS_AFTER: Duration = Duration::from_secs(5);
 
-/// Lets in who knows the secret, unless the provider is down.
-fn check(request: &HttpRequest, desk: &Desk) -> Result<(), HttpResponse> {
+fn authenticate(request: &HttpRequest, sandbox: &Sandbox) -> Result<(), HttpResponse> {
     let token = request.headers().get(AUTHORIZATION);
     let token = token.and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
-    if token != Some(desk.secret.as_str()) {
-        let why = "send the provider's secret as `authorization: Bearer <secret>`";
-        return Err(HttpResponse::Unauthorized().json(json!({ "detail": why })));
+    if token != Some(sandbox.secret.as_str()) {
+        let detail = "send the provider's secret as `authorization: Bearer <secret>`";
+        return Err(HttpResponse::Unauthorized().json(json!({ "detail": detail })));
     }
     Ok(())
 }
 
-fn check_up(request: &HttpRequest, desk: &Desk) -> Result<(), HttpResponse> {
-    check(request, desk)?;
-    let switches = &mut desk.books().switches;
+/// Authenticates a request, and then applies the injected outage or rate limit.
+fn admit(request: &HttpRequest, sandbox: &Sandbox) -> Result<(), HttpResponse> {
+    authenticate(request, sandbox)?;
+    let switches = &mut sandbox.ledger().switches;
     if switches.is_down {
         return Err(HttpResponse::ServiceUnavailable().finish());
     }
@@ -38,134 +38,146 @@ fn check_up(request: &HttpRequest, desk: &Desk) -> Result<(), HttpResponse> {
     Ok(())
 }
 
-pub async fn stands(request: HttpRequest, desk: Data<Desk>, payment: Path<String>) -> HttpResponse {
-    match check_up(&request, &desk) {
-        Ok(()) => HttpResponse::Ok().json(desk.books().standing(&payment)),
-        Err(refused) => refused,
+pub async fn get_payment(
+    request: HttpRequest,
+    sandbox: Data<Sandbox>,
+    payment: Path<String>,
+) -> HttpResponse {
+    match admit(&request, &sandbox) {
+        Ok(()) => HttpResponse::Ok().json(sandbox.ledger().status(&payment)),
+        Err(error) => error,
     }
 }
 
-pub async fn close(request: HttpRequest, desk: Data<Desk>, payment: Path<String>) -> HttpResponse {
-    match check_up(&request, &desk) {
-        Ok(()) => HttpResponse::Ok().json(desk.books().close(&payment)),
-        Err(refused) => refused,
+pub async fn close(
+    request: HttpRequest,
+    sandbox: Data<Sandbox>,
+    payment: Path<String>,
+) -> HttpResponse {
+    match admit(&request, &sandbox) {
+        Ok(()) => HttpResponse::Ok().json(sandbox.ledger().close(&payment)),
+        Err(error) => error,
     }
 }
 
-pub async fn refund(request: HttpRequest, desk: Data<Desk>, ask: Json<AskRefund>) -> HttpResponse {
-    if let Err(refused) = check_up(&request, &desk) {
-        return refused;
+pub async fn refund(
+    request: HttpRequest,
+    sandbox: Data<Sandbox>,
+    body: Json<AskRefund>,
+) -> HttpResponse {
+    if let Err(error) = admit(&request, &sandbox) {
+        return error;
     }
-    let Some(standing) = desk.books().refund(&ask) else {
-        let why = format!("{} has no charge {}", ask.payment, ask.charge);
-        return HttpResponse::NotFound().json(json!({ "detail": why }));
+    let Some(status) = sandbox.ledger().refund(&body) else {
+        let detail = format!("{} has no charge {}", body.payment, body.charge);
+        return HttpResponse::NotFound().json(json!({ "detail": detail }));
     };
-    if is_under_way(&standing) {
-        let (desk, payment) = (Data::clone(&desk), ask.payment.clone());
+    if has_pending_refund(&status) {
+        let (sandbox, payment) = (Data::clone(&sandbox), body.payment.clone());
         actix_web::rt::spawn(async move {
             tokio::time::sleep(RETURNS_AFTER).await;
-            let standing = desk.books().return_refunds(&payment);
-            let way = desk.books().way();
-            desk.news.tell(&standing, way);
+            let status = sandbox.ledger().fail_pending_refunds(&payment);
+            let delivery = sandbox.ledger().next_delivery();
+            sandbox.webhooks.notify(&status, delivery);
         });
     }
-    HttpResponse::Ok().json(standing)
+    HttpResponse::Ok().json(status)
 }
 
 #[derive(serde::Deserialize)]
-pub struct Part {
+pub struct DisputeQuery {
     amount: Option<std::num::NonZeroU32>,
 }
 
-/// Plays the buyer's bank. The body is `"open"`, `"won"` or `"lost"`.
+/// Acts as the buyer's bank. The body is `"open"`, `"won"` or `"lost"`.
 pub async fn dispute(
     request: HttpRequest,
-    desk: Data<Desk>,
+    sandbox: Data<Sandbox>,
     payment: Path<String>,
     state: Json<DisputeState>,
-    part: Query<Part>,
+    query: Query<DisputeQuery>,
 ) -> HttpResponse {
-    let most = part.amount.map_or(i64::MAX, |amount| amount.get().into());
+    let max = query.amount.map_or(i64::MAX, |amount| amount.get().into());
     let missing = format!("{payment} has no charge");
-    change(&request, &desk, &missing, |books| {
-        books.dispute(&payment, *state, most)
+    change(&request, &sandbox, &missing, |ledger| {
+        ledger.dispute(&payment, *state, max)
     })
 }
 
 pub async fn end_debit(
     request: HttpRequest,
-    desk: Data<Desk>,
+    sandbox: Data<Sandbox>,
     payment: Path<String>,
     clears: Json<bool>,
 ) -> HttpResponse {
     let missing = format!("{payment} has no pending debit");
-    change(&request, &desk, &missing, |books| {
-        books.end_debit(&payment, *clears)
+    change(&request, &sandbox, &missing, |ledger| {
+        ledger.end_debit(&payment, *clears)
     })
 }
 
 pub async fn refund_outside(
     request: HttpRequest,
-    desk: Data<Desk>,
+    sandbox: Data<Sandbox>,
     payment: Path<String>,
     amount: Json<i64>,
 ) -> HttpResponse {
     let missing = format!("{payment} has no charge from which {amount} can be refunded");
-    change(&request, &desk, &missing, |books| {
-        books.refund_outside(&payment, *amount)
+    change(&request, &sandbox, &missing, |ledger| {
+        ledger.refund_outside(&payment, *amount)
     })
 }
 
 /// Makes a change that no node has asked for. Nodes poll such a payment rarely or never, so the webhook must arrive.
 fn change(
     request: &HttpRequest,
-    desk: &Desk,
+    sandbox: &Sandbox,
     missing: &str,
-    make: impl FnOnce(&mut Books) -> Option<Standing>,
+    update: impl FnOnce(&mut Ledger) -> Option<PaymentStatus>,
 ) -> HttpResponse {
-    if let Err(refused) = check(request, desk) {
-        return refused;
+    if let Err(error) = authenticate(request, sandbox) {
+        return error;
     }
-    let Some(standing) = make(&mut desk.books()) else {
+    let Some(status) = update(&mut sandbox.ledger()) else {
         return HttpResponse::NotFound().json(json!({ "detail": missing }));
     };
-    desk.news.tell(&standing, Way::Straight);
-    HttpResponse::Ok().json(standing)
+    sandbox.webhooks.notify(&status, Delivery::Normal);
+    HttpResponse::Ok().json(status)
 }
 
-fn is_under_way(standing: &Standing) -> bool {
-    let mut refunds = standing.charges.iter().flat_map(|charge| &charge.refunds);
+fn has_pending_refund(status: &PaymentStatus) -> bool {
+    let mut refunds = status.charges.iter().flat_map(|charge| &charge.refunds);
     refunds.any(|refund| refund.state == RefundState::Pending)
 }
 
-pub async fn switches(request: HttpRequest, desk: Data<Desk>) -> HttpResponse {
-    match check(&request, &desk) {
-        Ok(()) => HttpResponse::Ok().json(desk.books().switches),
-        Err(refused) => refused,
+pub async fn switches(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse {
+    match authenticate(&request, &sandbox) {
+        Ok(()) => HttpResponse::Ok().json(sandbox.ledger().switches),
+        Err(error) => error,
     }
 }
 
-pub async fn switch(
+pub async fn set_switches(
     request: HttpRequest,
-    desk: Data<Desk>,
+    sandbox: Data<Sandbox>,
     switches: Json<Switches>,
 ) -> HttpResponse {
-    if let Err(refused) = check(&request, &desk) {
-        return refused;
+    if let Err(error) = authenticate(&request, &sandbox) {
+        return error;
     }
     if let Some(name) = switches.fault() {
-        let why = format!("{name} must be between 0 and 1");
-        return HttpResponse::BadRequest().json(json!({ "detail": why }));
+        let detail = format!("{name} must be between 0 and 1");
+        return HttpResponse::BadRequest().json(json!({ "detail": detail }));
     }
-    desk.books().switches = *switches;
+    sandbox.ledger().switches = *switches;
     HttpResponse::Ok().json(*switches)
 }
 
-pub async fn statement(request: HttpRequest, desk: Data<Desk>) -> HttpResponse {
-    match check(&request, &desk) {
+pub async fn statement(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse {
+    match authenticate(&request, &sandbox) {
         Ok(()) => HttpResponse::Ok()
             .content_type("text/csv; charset=utf-8")
-            .body(desk.books().statement()),
-        Err(refused) => refused,
+            .body(sandbox.ledger().statement()),
+        Err(error) => error,
     }
 }

@@ -1,4 +1,4 @@
-//! The page on which a buyer pays with no money.
+//! The sandbox provider's payment page, on which a buyer pays without real money.
 
 use std::sync::LazyLock;
 
@@ -6,11 +6,11 @@ use actix_web::http::StatusCode;
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, LOCATION};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
-use payments::sandbox::Ask;
+use payments::sandbox::PaymentRequest;
 use prices::Currency;
 
-use super::books::Way;
-use super::{Desk, now_s};
+use super::ledger::Delivery;
+use super::{Sandbox, now_s};
 
 /// The template, split at each `{title}` and before its `{body}`.
 static PAGE: LazyLock<(Vec<&str>, &str)> = LazyLock::new(|| {
@@ -20,104 +20,98 @@ static PAGE: LazyLock<(Vec<&str>, &str)> = LazyLock::new(|| {
     (top.split("{title}").collect(), bottom)
 });
 
-/// Nothing but this page; its one form comes back here, and a shop may be where it leads.
+/// The page loads nothing. There is no `form-action`, because the form may redirect to the shop.
 const POLICY: &str =
     "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
 
-/// Which button was pressed.
+/// The form bodies that the page accepts.
 const PAY: &str = "do=pay";
 const DEBIT: &str = "do=debit";
 const GIVE_UP: &str = "do=give-up";
 
-fn read(request: &HttpRequest, desk: &Desk) -> Result<Ask, HttpResponse> {
-    Ask::from_query(request.query_string(), desk.key.secret()).map_err(|fault| {
-        told(
-            StatusCode::BAD_REQUEST,
-            "Invalid payment link",
-            &fault.to_string(),
-            None,
-        )
+fn parse_link(request: &HttpRequest, sandbox: &Sandbox) -> Result<PaymentRequest, HttpResponse> {
+    PaymentRequest::from_query(request.query_string(), sandbox.key.secret()).map_err(|error| {
+        let title = "Invalid payment link";
+        notice(StatusCode::BAD_REQUEST, title, &error.to_string(), None)
     })
 }
 
-pub async fn show(request: HttpRequest, desk: Data<Desk>) -> HttpResponse {
-    let ask = match read(&request, &desk) {
-        Ok(ask) => ask,
-        Err(refused) => return refused,
+pub async fn show(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse {
+    let link = match parse_link(&request, &sandbox) {
+        Ok(link) => link,
+        Err(error) => return error,
     };
-    if let Err(why) = desk.books().check(&ask, now_s()) {
-        return told(
-            StatusCode::OK,
-            "Nothing to pay",
-            &why.to_string(),
-            Some(&ask),
-        );
+    if let Err(detail) = sandbox.ledger().check(&link, now_s()) {
+        let detail = detail.to_string();
+        return notice(StatusCode::OK, "Nothing to pay", &detail, Some(&link));
     }
-    let left_s = ask.until_s.saturating_sub(now_s());
+    let left_s = link.until_s.saturating_sub(now_s());
     let left = match left_s {
         0..120 => format!("{left_s} seconds"),
         _ => format!("{} minutes", left_s / 60),
     };
     let mut rows =
-        row("Order", &ask.payment).replace("<dd>", "<dd class=\"id\">") + &row("Time left", &left);
+        row("Order", &link.payment).replace("<dd>", "<dd class=\"id\">") + &row("Time left", &left);
     let options: Vec<(String, String)> =
-        serde_urlencoded::from_str(&ask.options).unwrap_or_default();
+        serde_urlencoded::from_str(&link.options).unwrap_or_default();
     for (name, value) in options {
         rows += &row(&name, &value);
     }
     let form = "<form method=\"post\"><button name=\"do\" value=\"pay\">Pay</button>\
                 <button name=\"do\" value=\"give-up\" class=\"quiet\">Cancel</button></form>";
-    page(
-        StatusCode::OK,
-        &price(&ask),
-        &format!("<dl>{rows}</dl>{form}"),
-    )
+    let body = format!("<dl>{rows}</dl>{form}");
+    page(StatusCode::OK, &price(&link), &body)
 }
 
-pub async fn pay(request: HttpRequest, desk: Data<Desk>, pressed: String) -> HttpResponse {
-    let ask = match read(&request, &desk) {
-        Ok(ask) => ask,
-        Err(refused) => return refused,
+pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> HttpResponse {
+    let link = match parse_link(&request, &sandbox) {
+        Ok(link) => link,
+        Err(error) => return error,
     };
-    let paid = match pressed.as_str() {
-        PAY => desk.books().pay(&ask, now_s()),
-        DEBIT => desk.books().start_debit(&ask, now_s()),
-        GIVE_UP => Ok(desk.books().close(&ask.payment)),
+    let paid = match form.as_str() {
+        PAY => sandbox.ledger().pay(&link, now_s()),
+        DEBIT => sandbox.ledger().start_debit(&link, now_s()),
+        GIVE_UP => Ok(sandbox.ledger().close(&link.payment)),
         _ => {
-            let why = format!("The request body must be {PAY}, {DEBIT} or {GIVE_UP}.");
-            return told(
+            let detail = format!("The request body must be {PAY}, {DEBIT} or {GIVE_UP}.");
+            return notice(
                 StatusCode::BAD_REQUEST,
                 "Payment not made",
-                &why,
-                Some(&ask),
+                &detail,
+                Some(&link),
             );
         }
     };
-    let standing = match paid {
-        Ok(standing) => standing,
-        Err(why) => {
-            let why = why.to_string();
-            return told(StatusCode::CONFLICT, "Payment not made", &why, Some(&ask));
+    let status = match paid {
+        Ok(status) => status,
+        Err(detail) => {
+            let detail = detail.to_string();
+            return notice(
+                StatusCode::CONFLICT,
+                "Payment not made",
+                &detail,
+                Some(&link),
+            );
         }
     };
-    let way: Way = desk.books().way();
-    desk.news.tell(&standing, way);
-    if !ask.back.is_empty() {
+    let delivery: Delivery = sandbox.ledger().next_delivery();
+    sandbox.webhooks.notify(&status, delivery);
+    if !link.back.is_empty() {
         return HttpResponse::SeeOther()
-            .insert_header((LOCATION, address(&ask.back)))
+            .insert_header((LOCATION, encode_location(&link.back)))
             .finish();
     }
-    let sum = format!("{} for order {}.", price(&ask), ask.payment);
-    let (title, what) = match pressed.as_str() {
-        _ if standing.is_processing => ("Debit pending", sum.as_str()),
+    let summary = format!("{} for order {}.", price(&link), link.payment);
+    let (title, message) = match form.as_str() {
+        _ if status.is_processing => ("Debit pending", summary.as_str()),
         GIVE_UP => ("Payment cancelled", "You have not been charged."),
-        _ => ("Paid", sum.as_str()),
+        _ => ("Paid", summary.as_str()),
     };
-    told(StatusCode::OK, title, what, None)
+    notice(StatusCode::OK, title, message, None)
 }
 
-/// A header has no letters beyond ASCII.
-fn address(back: &str) -> String {
+/// Percent-encodes the bytes that a header value cannot contain.
+fn encode_location(back: &str) -> String {
     let mut address = String::with_capacity(back.len());
     for byte in back.bytes() {
         match byte {
@@ -128,29 +122,43 @@ fn address(back: &str) -> String {
     address
 }
 
-fn price(ask: &Ask) -> String {
-    match Currency::of(&ask.currency) {
-        Some(currency) => format!("{} {}", currency.show(ask.amount), ask.currency),
-        None => format!("{} {}", ask.amount, ask.currency),
+fn price(link: &PaymentRequest) -> String {
+    match Currency::of(&link.currency) {
+        Some(currency) => format!("{} {}", currency.show(link.amount), link.currency),
+        None => format!("{} {}", link.amount, link.currency),
     }
 }
 
 fn row(name: &str, value: &str) -> String {
-    format!("<div><dt>{}</dt><dd>{}</dd></div>", text(name), text(value))
+    format!(
+        "<div><dt>{}</dt><dd>{}</dd></div>",
+        escape(name),
+        escape(value)
+    )
 }
 
-fn told(status: StatusCode, title: &str, what: &str, ask: Option<&Ask>) -> HttpResponse {
-    let back = ask.map_or("", |ask| ask.back.as_str());
-    let link = match back.starts_with("http") {
-        true => format!("<p><a href=\"{}\">Back to the shop</a></p>", text(back)),
-        false => String::new(),
+fn notice(
+    status: StatusCode,
+    title: &str,
+    message: &str,
+    link: Option<&PaymentRequest>,
+) -> HttpResponse {
+    let back = link.map_or("", |link| link.back.as_str());
+    let anchor = if back.starts_with("http") {
+        format!("<p><a href=\"{}\">Back to the shop</a></p>", escape(back))
+    } else {
+        String::new()
     };
-    page(status, title, &format!("<p>{}</p>{link}", text(what)))
+    page(
+        status,
+        title,
+        &format!("<p>{}</p>{anchor}", escape(message)),
+    )
 }
 
 fn page(status: StatusCode, title: &str, body: &str) -> HttpResponse {
     let (top, bottom) = &*PAGE;
-    let page = top.join(text(title).as_str()) + body + bottom;
+    let page = top.join(escape(title).as_str()) + body + bottom;
     HttpResponse::build(status)
         .content_type("text/html; charset=utf-8")
         .insert_header((CONTENT_SECURITY_POLICY, POLICY))
@@ -158,7 +166,6 @@ fn page(status: StatusCode, title: &str, body: &str) -> HttpResponse {
         .body(page)
 }
 
-/// What somebody typed, as text in a page.
-fn text(typed: &str) -> String {
-    maud::Render::render(typed).into_string()
+fn escape(raw: &str) -> String {
+    maud::Render::render(raw).into_string()
 }

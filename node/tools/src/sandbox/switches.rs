@@ -1,27 +1,28 @@
-//! What the provider does wrong, each as a share from 0 to 1.
+//! The faults that the sandbox provider can inject. Each `f64` is a probability from 0 to 1.
 
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Switches {
-    /// News that come twice, late, or never.
+    /// Webhooks that are duplicated, delayed or dropped.
     pub misbehave: f64,
-    /// Payments of which a cent is missing.
+    /// Payments that are one cent short.
     pub short: f64,
-    /// Buyers who pay twice.
+    /// Payments that are charged twice.
     pub twice: f64,
-    /// Refunds that fail, and those that fail a moment after they were made.
+    /// Refunds that fail immediately.
     pub refund_fails: f64,
+    /// Refunds that are pending at first, and fail a few seconds later.
     pub refund_returns: f64,
-    /// Nothing is answered or told; buyers go on paying.
+    /// Simulates an outage: the API fails and no webhooks are sent, but buyers can still pay.
     pub is_down: bool,
     /// The number of coming API requests that get HTTP 429.
     pub rate_limited: u32,
 }
 
 impl Switches {
-    /// Returns the share that is none.
+    /// Returns the name of a probability that is out of range, if there is one.
     pub fn fault(&self) -> Option<&'static str> {
         let shares = [
             ("misbehave", self.misbehave),

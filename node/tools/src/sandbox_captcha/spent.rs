@@ -1,4 +1,4 @@
-//! The tokens that the sandbox has taken. The oldest are forgotten.
+//! Remembers the tokens that have been used, so that each is accepted only once. The oldest are evicted.
 
 use std::collections::{HashMap, VecDeque};
 use std::hash::BuildHasher as _;
@@ -7,14 +7,14 @@ const TOKENS_MAX: usize = 1 << 18;
 
 #[derive(Default)]
 pub struct Spent {
-    /// Hashes of each token and of the idempotency key of its first check.
+    /// Maps each token's hash to the hash of the idempotency key with which it was first verified.
     keys: HashMap<u64, Option<u64>>,
     oldest_first: VecDeque<u64>,
 }
 
 impl Spent {
-    /// Takes a token. Returns `false` if it was taken before, unless that was under the same idempotency key.
-    pub fn take(&mut self, token: &str, key: Option<&str>) -> bool {
+    /// Marks a token as used. Returns `false` if it was used before, unless with the same idempotency key.
+    pub fn spend(&mut self, token: &str, key: Option<&str>) -> bool {
         let hash = |text: &str| self.keys.hasher().hash_one(text);
         let (token, key) = (hash(token), key.map(hash));
         if let Some(first) = self.keys.get(&token) {

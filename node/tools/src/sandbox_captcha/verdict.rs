@@ -1,4 +1,4 @@
-//! The sandbox's answer to one token, in the form of each service.
+//! Decides the mock CAPTCHA service's response to a token, in each real service's format.
 
 use actix_web::http::StatusCode;
 use onsale_auth::captcha::Service;
@@ -10,7 +10,7 @@ use super::{Site, Spent};
 /// The form of a `siteverify` call.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Asked {
+pub struct VerifyForm {
     secret: String,
     response: String,
     sitekey: String,
@@ -24,10 +24,10 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    pub fn of(service: Service, asked: &Asked, site: &Site, spent: &mut Spent) -> Verdict {
+    pub fn decide(service: Service, form: &VerifyForm, site: &Site, spent: &mut Spent) -> Verdict {
         let (is_turnstile, is_hcaptcha) =
             (service == Service::Turnstile, service == Service::Hcaptcha);
-        if asked.secret != site.secret {
+        if form.secret != site.secret {
             let status = if is_turnstile {
                 StatusCode::BAD_REQUEST
             } else {
@@ -35,17 +35,17 @@ impl Verdict {
             };
             return failure(status, "invalid-input-secret");
         }
-        if is_hcaptcha && asked.sitekey != site.site_key {
+        if is_hcaptcha && form.sitekey != site.site_key {
             return failure(StatusCode::OK, "sitekey-secret-mismatch");
         }
-        let word = asked.response.split('.').next().unwrap_or_default();
-        let said = match success(service, site, word) {
-            Ok(said) => said,
+        let word = form.response.split('.').next().unwrap_or_default();
+        let body = match success(service, site, word) {
+            Ok(body) => body,
             Err(other) => return other,
         };
-        let key = asked.idempotency_key.as_deref().filter(|_| is_turnstile);
-        if spent.take(&asked.response, key) {
-            Verdict::Json(StatusCode::OK, said)
+        let key = form.idempotency_key.as_deref().filter(|_| is_turnstile);
+        if spent.spend(&form.response, key) {
+            Verdict::Json(StatusCode::OK, body)
         } else if is_hcaptcha {
             failure(StatusCode::OK, "already-seen-response")
         } else {
@@ -54,47 +54,45 @@ impl Verdict {
     }
 }
 
-/// Returns the success that a token's first word stands for. The error is any other answer, and spends no token.
+/// Returns the success response that a token's first word selects. `Err` is any other response, and spends no token.
 fn success(service: Service, site: &Site, word: &str) -> Result<Value, Verdict> {
-    let mut said = json!({ "success": true, "hostname": site.hostname });
+    let mut body = json!({ "success": true, "hostname": site.hostname });
     match service {
         Service::Turnstile => {
-            (said["action"], said["error-codes"]) = (json!(site.action), json!([]))
+            (body["action"], body["error-codes"]) = (json!(site.action), json!([]))
         }
-        Service::RecaptchaV3 => (said["action"], said["score"]) = (json!(site.action), json!(0.9)),
+        Service::RecaptchaV3 => (body["action"], body["score"]) = (json!(site.action), json!(0.9)),
         Service::Hcaptcha | Service::RecaptchaV2 => {}
     }
     let percent = word
         .strip_prefix("score-")
         .and_then(|percent| percent.parse::<u8>().ok());
     match (word, percent) {
-        (_, Some(percent @ ..=100)) => said["score"] = json!(f64::from(percent) / 100.0),
+        (_, Some(percent @ ..=100)) => body["score"] = json!(f64::from(percent) / 100.0),
         ("good", _) => {}
         ("app", _) => {
-            (said["hostname"], said["apk_package_name"]) = (Value::Null, json!(site.hostname))
+            (body["hostname"], body["apk_package_name"]) = (Value::Null, json!(site.hostname))
         }
-        ("elsewhere", _) => said["hostname"] = json!(format!("{}.invalid", site.hostname)),
-        ("crowded", _) => said["hostname"] = json!("not-provided"),
-        ("other-action", _) => said["action"] = json!(format!("{}-not", site.action)),
-        ("unscored", _) => said["score"] = Value::Null,
-        ("quota", _) => said["error-codes"] = json!(["Over free quota."]),
+        ("elsewhere", _) => body["hostname"] = json!(format!("{}.invalid", site.hostname)),
+        ("crowded", _) => body["hostname"] = json!("not-provided"),
+        ("other-action", _) => body["action"] = json!(format!("{}-not", site.action)),
+        ("unscored", _) => body["score"] = Value::Null,
+        ("quota", _) => body["error-codes"] = json!(["Over free quota."]),
         ("malformed", _) => return Err(failure(StatusCode::BAD_REQUEST, "bad-request")),
         ("internal", _) => return Err(failure(StatusCode::OK, "internal-error")),
         ("gateway", _) => return Err(Verdict::Text(StatusCode::BAD_GATEWAY, "<html>".into())),
         ("page", _) => return Err(Verdict::Text(StatusCode::OK, "<html>".into())),
         ("long", _) => {
-            return Err(Verdict::Text(
-                StatusCode::OK,
-                " ".repeat(64 << 10) + &said.to_string(),
-            ));
+            let padded = " ".repeat(64 << 10) + &body.to_string();
+            return Err(Verdict::Text(StatusCode::OK, padded));
         }
         ("silent", _) => return Err(Verdict::Silence),
         _ => return Err(failure(StatusCode::OK, "invalid-input-response")),
     }
-    if let Some(fields) = said.as_object_mut() {
+    if let Some(fields) = body.as_object_mut() {
         fields.retain(|_, value| !value.is_null());
     }
-    Ok(said)
+    Ok(body)
 }
 
 fn failure(status: StatusCode, code: &str) -> Verdict {

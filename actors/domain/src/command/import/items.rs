@@ -3,7 +3,7 @@
 use crate::after_sale::{Mark, OutboxTopic, ROWS_MAX};
 use crate::bounds::PINNED_MS;
 use crate::change::{Change, SeatState};
-use crate::command::service::{at_most, short};
+use crate::command::service::{at_most, check_texts};
 use crate::command::{CategoryChoice, HoldLine, PlaceHold, Request};
 use crate::hold::Hold;
 use crate::ids::{BuyerId, OrderId, SaleId, SeatRef};
@@ -14,7 +14,7 @@ use crate::price::{AMOUNT_MAX, Paid, Price, TICKETS_MAX};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::{Season, Standing, Terms, first_and_others};
-use crate::seating::Closed;
+use crate::seating::ClosedCategories;
 use crate::ticket::TicketNumber;
 use crate::vault::Origin;
 
@@ -50,15 +50,13 @@ impl Sale {
                     .map_or(Ok(()), |_| Err(Rejection::ReferenceInUse))
             }
             Item::Block { purpose, seats } => {
-                short([purpose])?;
-                let count = seats
-                    .iter()
-                    .fold(0_usize, |sum, run| sum.saturating_add(run.count.into()));
+                check_texts([purpose])?;
+                let count = seats.iter().map(|run| usize::from(run.count)).sum();
                 at_most(count, TICKETS_MAX)?;
                 let seats = Vec::from_iter(self.places_of(&SeatRuns::from_slice(seats)));
                 let found = self.seating.check_free(&seats)?;
                 let runs = self.seating.block(found, Some(purpose));
-                self.tell_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
+                self.emit_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
                 Ok(())
             }
         }
@@ -79,11 +77,8 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let _unused = self.orders.check_new(order.id)?;
-        if self.hold(order.hold()).is_some()
-            || self
-                .season(order.id)
-                .is_some_and(|season| !season.is_at_rest())
-        {
+        let season = self.season(order.id);
+        if self.hold(order.hold()).is_some() || season.is_some_and(|it| !it.is_at_rest()) {
             return Err(Rejection::OrderIdInUse);
         }
         if order.tickets.is_empty() {
@@ -92,32 +87,29 @@ impl Sale {
         at_most(order.tickets.len(), TICKETS_MAX)?;
         if !order.season.is_empty() {
             first_and_others(&order.season)?;
-            self.check_room_for_season()?;
+            self.check_season_capacity()?;
         }
-        if order
-            .tickets
-            .iter()
-            .any(|ticket| self.imported_ticket(ticket.barcode).is_some())
-        {
+        let mut barcodes = order.tickets.iter().map(|ticket| ticket.barcode);
+        if barcodes.any(|barcode| self.imported_ticket(barcode).is_some()) {
             return Err(Rejection::MediumInUse);
         }
         self.vault.check_all(order.contact.iter())?;
         let price = self.imported_price(order)?;
-        let hold = self.passing_hold(order.hold(), BuyerId(0), order.partner, order.channel);
+        let hold = self.transient_hold(order.hold(), BuyerId(0), order.partner, order.channel);
         let seats = match &order.places {
             Places::Named { seats } => seats.clone(),
             Places::Best { section } => {
                 self.best_imported_seats(&hold, order.tickets.len() as u16, *section)?
             }
         };
-        let places = self.check_exactly(&hold, &seats)?;
+        let places = self.check_exact_seats(&hold, &seats)?;
         self.seating.check_single(&places)?;
         self.seating.check_whole(&places)?;
         if places.seats() as usize != order.tickets.len() {
             return Err(Rejection::UnknownTicket);
         }
         let held = self.with_house_seats(&places, changes, |sale, changes| {
-            sale.hold_exactly(hold, &places, price, changes)
+            sale.hold_exact_seats(hold, &places, price, changes)
         })?;
         self.move_deadline(held, PINNED_MS, changes);
         Ok(())
@@ -127,10 +119,8 @@ impl Sale {
         let Some(prices) = self.orders.prices() else {
             return Ok(None);
         };
-        let list = &prices
-            .list(order.price_version)
-            .ok_or(Rejection::NoPrices)?
-            .list;
+        let version = order.price_version;
+        let list = &prices.list(version).ok_or(Rejection::NoPrices)?.list;
         let mut tickets = Vec::with_capacity(order.tickets.len());
         for ticket in &order.tickets {
             list.types
@@ -139,11 +129,7 @@ impl Sale {
             self.check_imported_amount(ticket.price)?;
             tickets.push(Paid::new(ticket.kind, ticket.price));
         }
-        Ok(Some(list.price_plainly(
-            order.price_version,
-            self.now_ms,
-            tickets,
-        )))
+        Ok(Some(list.price_plainly(version, self.now_ms, tickets)))
     }
 
     /// Finds the best available seats without taking them.
@@ -160,16 +146,16 @@ impl Sale {
             accessible: false,
             split: true,
         }];
-        let nothing = self.exactly(&SeatRuns::default());
-        let ask = PlaceHold {
+        let empty = self.exact_seats(&SeatRuns::default());
+        let cmd = PlaceHold {
             lines: &lines,
             sections: section.as_slice(),
-            ..nothing.ask(hold)
+            ..empty.to_request(hold)
         };
-        self.seating.check_known(&ask)?;
-        let picked = self.seating.pick(&ask, &Closed::default())?;
-        let seats = self.seating.places(&ask, &picked);
-        self.seating.give_up(picked);
+        self.seating.check_exist(&cmd)?;
+        let picked = self.seating.pick(&cmd, &ClosedCategories::default())?;
+        let seats = self.seating.places(&cmd, &picked);
+        self.seating.cancel_pick(picked);
         Ok(Vec::from_iter(seats.iter().map(|seat| SeatRun {
             section: seat.section,
             first: seat.seat,
@@ -190,11 +176,8 @@ impl Sale {
                 place,
                 holder,
             } => {
-                let partner = self
-                    .orders
-                    .bill(*order)
-                    .ok_or(Rejection::UnknownOrder)?
-                    .partner;
+                let record = self.orders.get(*order).ok_or(Rejection::UnknownOrder)?;
+                let partner = record.partner;
                 self.describe_ticket((partner, false), (*order, *place), Some(holder), None)?;
             }
             Item::Voucher { key, amount } => {
@@ -204,7 +187,7 @@ impl Sale {
                 self.post(Cause::Transfer, OrderId(0));
                 self.after_sale
                     .voucher_labels
-                    .change(*key, |label| label.reference = "import".into());
+                    .update(*key, |label| label.reference = "import".into());
             }
             Item::Block { .. } => {}
         }
@@ -226,17 +209,15 @@ impl Sale {
         self.change_case(id, |case| {
             (case.imported, case.at_partner) = (Some(Box::new(shares)), Vec::new())
         });
-        for (place, ticket) in (0..=u16::MAX)
-            .zip(&order.tickets)
-            .filter(|(_, ticket)| ticket.barcode != 0)
-        {
+        let tickets = (0..=u16::MAX).zip(&order.tickets);
+        for (place, ticket) in tickets.filter(|(_, ticket)| ticket.barcode != 0) {
             let number = TicketNumber {
                 order: number,
                 place,
             };
             self.after_sale
                 .ticket_records
-                .change(number, |record| record.barcode = ticket.barcode);
+                .update(number, |record| record.barcode = ticket.barcode);
         }
         if let Some((first, others)) = order.season.split_first() {
             let terms = Terms {
@@ -245,37 +226,24 @@ impl Sale {
                 hold: order.hold(),
                 payment: order.reference.clone(),
             };
-            let others = if *first == event {
-                others.to_vec()
-            } else {
-                Vec::new()
+            let others = if *first == event { others } else { &[] };
+            let season = Season {
+                others: others.to_vec(),
+                standing: Standing::Sold,
+                ..Season::unsold(terms)
             };
-            self.put_season(
-                id,
-                Season {
-                    others,
-                    standing: Standing::Sold,
-                    ..Season::unsold(terms)
-                },
-            );
+            self.put_season(id, season);
         }
         if order.is_announced {
-            self.tell(id, OutboxTopic::Placed);
+            self.notify(id, OutboxTopic::Placed);
         }
-        if let Some(contact) = order
-            .contact
-            .as_ref()
-            .filter(|contact| self.vault.check_new(contact).is_ok())
+        if let Some(contact) = &order.contact
+            && self.vault.check_new(contact).is_ok()
         {
-            let envelope = self.keep(
-                (partner, false),
-                Origin::Order { order: id },
-                contact,
-                None,
-                Vec::new(),
-            );
+            let origin = Origin::Order { order: id };
+            let envelope = self.store_envelope((partner, false), origin, contact, None, Vec::new());
             if order.is_announced {
-                self.address(id, envelope);
+                self.set_contact(id, envelope);
             } else {
                 self.change_case(id, |case| case.contact = Some(envelope));
             }
@@ -283,7 +251,7 @@ impl Sale {
         Ok(())
     }
 
-    /// Gives back the seats of a staged item. A refusal only means that they are back already.
+    /// Releases the seats of a staged item. A rejection only means that they are already released.
     pub(super) fn undo_item(
         &mut self,
         request: &Request<'_>,

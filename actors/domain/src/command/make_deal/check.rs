@@ -1,7 +1,8 @@
-//! Checks a deal, and works out what is left to pay. It changes nothing.
+//! Validates a deal (an exchange, a voucher payment or a resale) and computes the amount due, without changing the
+//! sale.
 
 use super::exchange::Exchange;
-use super::paid_by;
+use super::funding_orders;
 use crate::after_sale::{EventStatus, Lineage};
 use crate::command::service::at_most;
 use crate::hold::Hold;
@@ -10,30 +11,31 @@ use crate::orders::Deal;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{Paid, Price};
 use crate::rejection::Rejection;
-use crate::sale::{Leaving, Rest, Sale, Way};
-use crate::seating::{Earmark, Occasion, Weight};
+use crate::sale::{Removal, Repricing, Sale, SaleAction};
+use crate::seating::{CheckedHold, SaleContext, Weight};
 use crate::ticket::{Ticket, TicketNumber};
 
-/// The most payments that one order may rest on, and the most exchanges that may rest on one payment.
+/// The most payments that may fund one order.
 const FUNDS_MAX: usize = 16;
+/// The most exchanges that one payment may fund.
 const HEIRS_MAX: usize = 1_000;
 
-/// A deal that a check has found possible.
 #[must_use]
-pub(in crate::command) struct Agreed {
+pub(in crate::command) struct CheckedDeal {
     /// The money that is left to pay.
     pub(super) due: i64,
     pub(super) owner: Hold,
-    pub(super) given: Given,
-    pub(super) taken: Taken,
-    /// The new order's price; `None`: that of its hold, if any.
+    pub(super) trade: Trade,
+    pub(super) target: Target,
+    /// The new order's price, or `None` to keep the price of its hold.
     pub(super) price: Option<Price>,
     pub(super) lineage: Option<Lineage>,
 }
 
-pub(super) enum Given {
+/// The tickets or the voucher that a deal consumes.
+pub(super) enum Trade {
     Tickets {
-        old: Leaving,
+        old: Removal,
         credit: i64,
         /// The goodwill refunds that move to the new order.
         goodwill: i64,
@@ -42,57 +44,54 @@ pub(super) enum Given {
         key: u128,
         credit: i64,
     },
-    /// Another buyer's ticket, and what that buyer gains beyond its price.
+    /// Another buyer's ticket, and that seller's profit above face value.
     Resold {
-        old: Leaving,
+        old: Removal,
         profit: i64,
     },
 }
 
-pub(super) enum Taken {
-    Hold(Earmark),
-    /// Places that are free, or will be once the other half is done.
+/// The places that the new order gets.
+pub(super) enum Target {
+    Hold(CheckedHold),
+    /// Places that are available, or will be once the old tickets are returned.
     Places(SeatRuns),
 }
 
 impl Sale {
-    /// The deadlines of the policy are those of `at_ms`. Only a quote has one after the log's time, which then replaces it.
+    /// Evaluates the policy's deadlines at `at_ms`. Only a quote passes a time after log time, which then counts as
+    /// now.
     pub(super) fn check_deal(
         &self,
         deal: &Deal,
         order: OrderId,
         owner: Hold,
         at_ms: u64,
-    ) -> Result<Agreed, Rejection> {
-        if self.desk().fate == EventStatus::Cancelled {
+    ) -> Result<CheckedDeal, Rejection> {
+        if self.after_sale_header().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         if !deal.has_hold() && self.seating.hold(owner.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
-        let total = self
-            .orders
-            .owed_for(owner.id)
-            .map_or(0, |money| money.amount);
+        let total = self.orders.owed_for(owner.id).map_or(0, |it| it.amount);
         let held = self.seating.check_hold(owner.id, owner.partner);
         let now_ms = at_ms.max(self.now_ms);
         let held = held.and_then(|held| self.check_checkout_at(held.hold(), now_ms).map(|()| held));
-        let (credit, given) = match deal {
+        let (credit, trade) = match deal {
             Deal::Resale { ticket, price } => {
                 return self.check_resale(*ticket, *price, order, owner, now_ms);
             }
             Deal::Move { old, places, seats } => {
-                let mut old = self.check_given(*old, places, owner.partner, at_ms)?;
-                old.tickets.sort_by_cached_key(|ticket| {
-                    places
-                        .iter()
-                        .position(|place| *place == ticket.number.place)
-                });
+                let mut old = self.check_old_tickets(*old, places, owner.partner, at_ms)?;
+                sort_as_requested(&mut old.tickets, places);
+                let house_seats = SeatRuns::default();
                 return self.check_move(
                     old,
                     seats,
                     owner,
-                    (Way::Purchase, &SeatRuns::default()),
+                    SaleAction::Purchase,
+                    &house_seats,
                     at_ms,
                 );
             }
@@ -104,120 +103,127 @@ impl Sale {
                 let left = self
                     .voucher(*key)
                     .zip(self.price_list())
-                    .map(|(left, (_, known))| known.list.chargeable(left));
+                    .map(|(left, (_, prices))| prices.list.chargeable(left));
                 let left = left.filter(|left| *left > 0);
                 let credit = left.ok_or(Rejection::UnknownVoucher)?.min(total);
-                (credit, Given::Voucher { key: *key, credit })
+                (credit, Trade::Voucher { key: *key, credit })
             }
             Deal::Exchange { old, places } => {
-                let old = self.check_given(*old, places, owner.partner, at_ms)?;
-                let hold = held.as_ref().map_err(|why| *why)?.hold();
+                let old = self.check_old_tickets(*old, places, owner.partner, at_ms)?;
+                let hold = held.as_ref().map_err(|error| *error)?.hold();
                 let places = &hold.seats;
-                // A group that fails is refunded in full, whatever the ladder says.
-                let own = self
+                // A failed buying group is refunded in full, which would bypass the refund tiers.
+                let quoted = self
                     .price_of_hold(owner.id)
                     .map(|priced| Price::clone(&priced.price));
-                if own.as_ref().is_some_and(|price| self.is_for_groups(price)) {
+                if quoted.as_ref().is_some_and(|price| self.needs_group(price)) {
                     return Err(Rejection::GroupOpen);
                 }
-                // Fewer new tickets than old ones would be a return that passes the ladder by.
-                let had = self.seating.weigh(&self.places_of_tickets(&old.tickets));
-                let all = (old.tickets.len() as u32, self.seating.tickets_in(places));
-                for (given, taken) in [all, (had.tickets, self.seating.weigh(places).tickets)] {
+                // Taking fewer tickets than were handed in would be a return that bypasses the refund tiers.
+                let before = self.seating.weigh(&self.places_of_tickets(&old.tickets));
+                let counts = (old.tickets.len() as u32, self.seating.tickets_in(places));
+                for (given, taken) in [counts, (before.tickets, self.seating.weigh(places).tickets)]
+                {
                     if taken < given {
                         return Err(Rejection::ExchangeUneven { given, taken });
                     }
                 }
                 let (owner, places) = (hold.clone(), places.clone());
                 let exchange =
-                    self.price_exchange(old, (&places, own.clone()), owner.channel, at_ms)?;
-                let mut agreed = self.agree(exchange, &places, (owner, Taken::Hold(held?)), at_ms);
-                agreed.price.take_if(|price| own.as_ref() == Some(price));
-                return Ok(agreed);
+                    self.price_exchange(old, &places, quoted.clone(), owner.channel, at_ms)?;
+                let mut checked =
+                    self.exchange_deal(exchange, &places, owner, Target::Hold(held?), at_ms);
+                checked
+                    .price
+                    .take_if(|price| quoted.as_ref() == Some(price));
+                return Ok(checked);
             }
         };
         let held = held?;
-        Ok(Agreed {
+        Ok(CheckedDeal {
             due: total.saturating_sub(credit),
             owner: held.hold().clone(),
-            given,
-            taken: Taken::Hold(held),
+            trade,
+            target: Target::Hold(held),
             price: None,
             lineage: None,
         })
     }
 
-    pub(super) fn check_given(
+    pub(super) fn check_old_tickets(
         &self,
         old: OrderId,
         places: &[u16],
         partner: PartnerId,
         at_ms: u64,
-    ) -> Result<Leaving, Rejection> {
-        let leaving = self.check_exchange(old, places, partner, at_ms, Rest::Anew)?;
+    ) -> Result<Removal, Rejection> {
+        let plan = self.check_exchange(old, places, partner, at_ms, Repricing::Recalculate)?;
         self.check_divisible(old)?;
-        Ok(leaving)
+        Ok(plan)
     }
 
-    /// Checks that one more order may come from a purchase.
+    /// Checks that one more order may be derived from a purchase.
     pub(super) fn check_divisible(&self, old: OrderId) -> Result<(), Rejection> {
-        self.check_gathered(old)?;
+        self.check_not_awaiting_group(old)?;
         self.check_relatives(old)?;
         let funds = self.funds(old);
         at_most(funds.len(), FUNDS_MAX)?;
-        for case in paid_by(&funds).filter_map(|order| self.case(order)) {
+        for case in funding_orders(&funds).filter_map(|order| self.case(order)) {
             at_most(case.heirs.len(), HEIRS_MAX)?;
         }
         Ok(())
     }
 
-    /// The buyer ends with as many tickets as before, so no pass and no limit is asked. The quota is asked for more places.
-    /// The counter uses `Way::Checkout`, and may name house seats.
+    /// Validates a move to other seats. The number of tickets stays the same, so no pass or buyer limit is checked, and
+    /// only additional places count against the channel's quota. A counter sells in checkout mode, and may name house
+    /// seats.
     pub(super) fn check_move(
         &self,
-        mut old: Leaving,
+        mut old: Removal,
         seats: &[SeatRun],
         owner: Hold,
-        (way, house_seats): (Way, &SeatRuns),
+        mode: SaleAction,
+        house_seats: &SeatRuns,
         at_ms: u64,
-    ) -> Result<Agreed, Rejection> {
+    ) -> Result<CheckedDeal, Rejection> {
         let now_ms = at_ms.max(self.now_ms);
-        self.check_on_sale(way, [], now_ms)?;
+        self.check_on_sale(mode, [], now_ms)?;
         let owner = Hold {
             buyer: old.order.buyer,
             channel: old.order.channel,
             ..owner
         };
-        let places = self.check_exactly(&owner, seats)?;
-        let instead = self.places_of_tickets(&old.tickets);
+        let places = self.check_exact_seats(&owner, seats)?;
+        let vacated = self.places_of_tickets(&old.tickets);
         let channel = Some(owner.channel);
-        self.seating
-            .check_sellable(&places, instead.as_slice(), Occasion { channel, now_ms })?;
-        let (had, has) = (self.seating.weigh(&instead), self.seating.weigh(&places));
-        let all = (old.tickets.len() as u32, self.seating.tickets_in(&places));
-        for (given, taken) in [all, (had.tickets, has.tickets)] {
+        self.seating.check_sellable(
+            &places,
+            vacated.as_slice(),
+            SaleContext { channel, now_ms },
+        )?;
+        let (before, after) = (self.seating.weigh(&vacated), self.seating.weigh(&places));
+        let counts = (old.tickets.len() as u32, self.seating.tickets_in(&places));
+        for (given, taken) in [counts, (before.tickets, after.tickets)] {
             if taken != given {
                 return Err(Rejection::ExchangeUneven { given, taken });
             }
         }
-        let (more, left) = (
-            has.places.saturating_sub(had.places),
-            self.seating.quota_left(owner.channel),
-        );
-        if !self.rules().channels.is_empty() && more > left {
+        let added = after.places.saturating_sub(before.places);
+        let left = self.seating.quota_left(owner.channel);
+        if !self.rules().channels.is_empty() && added > left {
             return Err(Rejection::ChannelQuota { left });
         }
-        let mut needed = self.places_beyond(&places, &instead);
+        let mut needed = self.extra_places(&places, &vacated);
         if house_seats.seats() > 0 {
             needed = self
                 .seating
-                .runs_of(self.divide(&needed, house_seats).1.into_iter());
+                .runs_of(self.partition_places(&needed, house_seats).1.into_iter());
         }
-        let exactly = self.exactly(&needed);
-        self.seating.check_available(&exactly.ask(&owner))?;
-        // The first ticket that was named gets the first place that was named.
-        let asked = self.heads_as_named(&SeatRuns::from_slice(seats), &places);
-        let mut pairs: Vec<_> = asked.into_iter().zip(old.tickets).collect();
+        let exact = self.exact_seats(&needed);
+        self.seating.check_available(&exact.to_request(&owner))?;
+        // Tickets and places are paired in the order of the request.
+        let requested = self.heads_in_request_order(&SeatRuns::from_slice(seats), &places);
+        let mut pairs: Vec<_> = requested.into_iter().zip(old.tickets).collect();
         pairs.sort_by_key(|(place, _)| *place);
         old.tickets = pairs.into_iter().map(|(_, ticket)| ticket).collect();
         let kinds = old.tickets.iter().map(|ticket| self.bearer(ticket).kind);
@@ -226,81 +232,81 @@ impl Sale {
             at_ms: now_ms,
             ..price
         });
-        self.check_places_at(way, &places, price.as_ref(), now_ms)?;
+        self.check_places_at(mode, &places, price.as_ref(), now_ms)?;
         let free = price
             .as_ref()
-            .filter(|_| way == Way::Checkout)
-            .and_then(|price| self.complimentary_again(&old, price));
-        let price =
-            price.map(|price| self.price_named_seats(&old, (&places, price), owner.channel));
+            .filter(|_| mode == SaleAction::Checkout)
+            .and_then(|price| self.keep_complimentary(&old, price));
+        let price = price.map(|price| self.price_named_seats(&old, &places, price, owner.channel));
         let exchange = match free {
             Some(price) => Exchange::free(old, price),
-            None => self.price_exchange(old, (&places, price), owner.channel, at_ms)?,
+            None => self.price_exchange(old, &places, price, owner.channel, at_ms)?,
         };
-        Ok(self.agree(
-            exchange,
-            &places,
-            (owner, Taken::Places(places.clone())),
-            at_ms,
-        ))
+        let target = Target::Places(places.clone());
+        Ok(self.exchange_deal(exchange, &places, owner, target, at_ms))
     }
 
     /// Returns the price of a resold ticket up to its face value, and the rest of the asking price.
     pub(super) fn price_resale(
         &self,
         ticket: &Ticket,
-        asked: i64,
+        asking: i64,
     ) -> Result<(Price, i64), Rejection> {
         let (priced, face) = self.face_value(ticket)?;
         let paid = Paid {
-            price: asked.min(face.price),
+            price: asking.min(face.price),
             ..face
         };
-        let price = priced
-            .by
-            .list
-            .price_plainly(priced.price.version, self.now_ms, vec![paid]);
-        Ok((price, asked.saturating_sub(paid.price)))
+        let list = &priced.by.list;
+        let price = list.price_plainly(priced.price.version, self.now_ms, vec![paid]);
+        Ok((price, asking.saturating_sub(paid.price)))
     }
 
     fn check_resale(
         &self,
         number: TicketNumber,
-        asked: i64,
+        asking: i64,
         order: OrderId,
         owner: Hold,
         now_ms: u64,
-    ) -> Result<Agreed, Rejection> {
-        let offer = self.stub(number).and_then(|stub| stub.offer);
+    ) -> Result<CheckedDeal, Rejection> {
+        let offer = self.ticket_record(number).and_then(|record| record.offer);
         let offer = offer
-            .filter(|offer| offer.price == asked)
+            .filter(|offer| offer.price == asking)
             .ok_or(Rejection::NotOnOffer)?;
         if offer.taker != Some(order) && self.is_taken(number, now_ms) {
             return Err(Rejection::OfferTaken);
         }
         // The place is sold already, so only the buyer's limit counts, and no quota.
-        if let Err(limit @ Rejection::LimitPerBuyer { .. }) =
-            self.seating
-                .check_limits(owner.partner, owner.buyer, owner.channel, Weight::of(1))
-        {
+        if let Err(limit @ Rejection::LimitPerBuyer { .. }) = self.seating.check_limits(
+            owner.partner,
+            owner.buyer,
+            owner.channel,
+            Weight::from_seats(1),
+        ) {
             return Err(limit);
         }
         let ticket = self.ticket(number)?;
         self.check_resellable(&ticket, Some(owner.channel), now_ms)?;
         self.check_relatives(ticket.order)?;
-        let (mut price, profit) = self.price_resale(&ticket, asked)?;
-        let mut old = self.check_leaving(ticket.order, &[number.place], Rest::AsItIs)?;
-        (old.for_tickets, old.for_fees) = (old.refund().min(price.total), 0);
+        let (mut price, profit) = self.price_resale(&ticket, asking)?;
+        let mut old = self.check_removal(ticket.order, &[number.place], Repricing::Keep)?;
+        (old.ticket_refund, old.fee_refund) = (old.refund().min(price.total), 0);
         let places = self.places_of_tickets(&[ticket]);
         self.seating.check_whole(&places)?;
         let lineage = self.inherit_in_resale(&old, &owner, &mut price);
-        Ok(Agreed {
+        Ok(CheckedDeal {
             due: price.total.saturating_add(profit),
             owner,
-            given: Given::Resold { old, profit },
-            taken: Taken::Places(places),
+            trade: Trade::Resold { old, profit },
+            target: Target::Places(places),
             price: Some(price),
             lineage,
         })
     }
+}
+
+/// Sorts tickets into the order in which `places` lists them.
+pub(super) fn sort_as_requested(tickets: &mut [Ticket], places: &[u16]) {
+    tickets.sort_by_cached_key(|ticket| places.iter().position(|it| *it == ticket.number.place));
 }

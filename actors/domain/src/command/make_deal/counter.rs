@@ -1,53 +1,46 @@
-//! Checks the exchanges that staff make at a counter. It changes nothing.
+//! Validates the exchanges that staff make at a counter, without changing the sale.
 
-use super::check::{Agreed, Given};
+use super::check::{CheckedDeal, Trade, sort_as_requested};
 use crate::after_sale::EventStatus;
 use crate::command::CounterExchange;
 use crate::ids::{HoldId, OrderId};
 use crate::outcome::SeatRuns;
 use crate::price::{Paid, Price};
 use crate::rejection::Rejection;
-use crate::sale::{CounterQuote, Leaving, Sale, Way};
+use crate::sale::{CounterQuote, Removal, Sale, SaleAction};
 
 impl Sale {
-    fn check_counter_given(
+    fn check_counter_tickets(
         &self,
         order: OrderId,
         places: &[u16],
         is_overridden: bool,
         now_ms: u64,
-    ) -> Result<Leaving, Rejection> {
-        let partner = self
-            .orders
-            .bill(order)
-            .ok_or(Rejection::UnknownOrder)?
-            .partner;
-        if self.desk().fate == EventStatus::Cancelled {
+    ) -> Result<Removal, Rejection> {
+        let record = self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
+        let partner = record.partner;
+        if self.after_sale_header().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         if is_overridden {
             self.check_divisible(order)?;
             return self.check_overridden(order, places);
         }
-        self.check_single(order, partner)?;
-        self.check_given(order, places, partner, now_ms)
+        self.check_standalone(order, partner)?;
+        self.check_old_tickets(order, places, partner, now_ms)
     }
 
-    /// Returns the deal, its money, and the house seats that it takes.
+    /// Returns the deal, its quote, and the house seats that it takes.
     pub(in crate::command) fn check_counter_move(
         &self,
-        ask: &CounterExchange,
+        cmd: &CounterExchange,
         now_ms: u64,
-    ) -> Result<(Agreed, CounterQuote, SeatRuns), Rejection> {
+    ) -> Result<(CheckedDeal, CounterQuote, SeatRuns), Rejection> {
         let mut old =
-            self.check_counter_given(ask.order, &ask.places, ask.is_overridden, now_ms)?;
-        old.tickets.sort_by_cached_key(|ticket| {
-            ask.places
-                .iter()
-                .position(|place| *place == ticket.number.place)
-        });
-        let owner = self.passing_hold(
-            HoldId(ask.new_order.0),
+            self.check_counter_tickets(cmd.order, &cmd.places, cmd.is_overridden, now_ms)?;
+        sort_as_requested(&mut old.tickets, &cmd.places);
+        let owner = self.transient_hold(
+            HoldId(cmd.new_order.0),
             old.order.buyer,
             old.order.partner,
             old.order.channel,
@@ -55,52 +48,53 @@ impl Sale {
         if self.seating.hold(owner.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
-        self.orders.check_unawaited(owner.id)?;
-        let places = self.check_exactly(&owner, &ask.seats)?;
+        self.orders.check_no_open_payment(owner.id)?;
+        let places = self.check_exact_seats(&owner, &cmd.seats)?;
         let house_seats = self
             .places_of(&places)
-            .filter(|seat| ask.takes_house_seats && self.seating.is_house_seat(*seat));
+            .filter(|seat| cmd.takes_house_seats && self.seating.is_house_seat(*seat));
         let house_seats = self.seating.runs_of(house_seats);
-        let mut agreed = self.check_move(
+        let mut checked = self.check_move(
             old,
-            &ask.seats,
+            &cmd.seats,
             owner,
-            (Way::Checkout, &house_seats),
+            SaleAction::Checkout,
+            &house_seats,
             now_ms,
         )?;
         let mut quote = CounterQuote::default();
-        if let Given::Tickets { old, credit, .. } = &mut agreed.given {
-            quote = self.counter_quote(old, credit.saturating_add(agreed.due));
-            (*credit, agreed.due) = (quote.credit, quote.due);
+        if let Trade::Tickets { old, credit, .. } = &mut checked.trade {
+            quote = self.counter_quote(old, credit.saturating_add(checked.due));
+            (*credit, checked.due) = (quote.credit, quote.due);
         }
-        Ok((agreed, quote, house_seats))
+        Ok((checked, quote, house_seats))
     }
 
-    /// Checks tickets that are given for those of another event, which cost `total`.
+    /// Validates tickets that are traded in for tickets of another event, which cost `total`.
     pub(in crate::command) fn check_trade_in(
         &self,
         (order, places): (OrderId, &[u16]),
         total: i64,
         is_overridden: bool,
         now_ms: u64,
-    ) -> Result<Leaving, Rejection> {
-        let mut old = self.check_counter_given(order, places, is_overridden, now_ms)?;
-        // The new tickets go to the buyer.
-        if old
+    ) -> Result<Removal, Rejection> {
+        let mut old = self.check_counter_tickets(order, places, is_overridden, now_ms)?;
+        // The new tickets go to the buyer, so tickets that were given away cannot be traded in.
+        let mut records = old
             .tickets
             .iter()
-            .filter_map(|ticket| self.stub(ticket.number))
-            .any(|stub| stub.is_given)
-        {
+            .filter_map(|it| self.ticket_record(it.number));
+        if records.any(|record| record.is_given) {
             return Err(Rejection::TicketGivenAway);
         }
-        let fees = old.for_fees;
-        self.limit_to_tiers(&mut old, (fees, total), now_ms);
+        let fees = old.fee_refund;
+        self.limit_to_tiers(&mut old, fees, total, now_ms);
         Ok(old)
     }
 
-    /// Returns `new` at no cost if the old tickets were issued at no cost although their places have a price.
-    pub(super) fn complimentary_again(&self, old: &Leaving, new: &Price) -> Option<Price> {
+    /// Returns a zero-cost version of `new` if the old tickets were complimentary: free although they have a list
+    /// price.
+    pub(super) fn keep_complimentary(&self, old: &Removal, new: &Price) -> Option<Price> {
         let priced = self.listed_price_of_order(old.order.id)?;
         let has_price = old.tickets.iter().any(|ticket| {
             let listed = ticket
@@ -109,14 +103,9 @@ impl Sale {
             listed.is_some_and(|listed| listed > 0)
         });
         let is_free = priced.price.total == 0 && priced.price.off.is_empty();
-        let known = self
-            .price_list_of(new.version)
-            .filter(|_| has_price && is_free)?;
+        let prices = self.price_list_of(new.version);
+        let list = &prices.filter(|_| has_price && is_free)?.list;
         let tickets = new.tickets.iter().map(|paid| Paid::new(paid.kind, 0));
-        Some(
-            known
-                .list
-                .price_plainly(new.version, new.at_ms, tickets.collect()),
-        )
+        Some(list.price_plainly(new.version, new.at_ms, tickets.collect()))
     }
 }

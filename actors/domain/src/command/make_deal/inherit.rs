@@ -1,4 +1,7 @@
-//! What the new order of an exchange or a resale inherits from log level 3 on: discounts and refund terms.
+//! Passes discounts and refund terms on to the new order of an exchange or a resale, from log level 3 on.
+//!
+//! A ticket's *notice* is the time that was left before its old time slot when it moved to a later one. It caps the
+//! refund tier, so that moving a ticket cannot revive a tier that has expired.
 
 use core::cmp::Reverse;
 
@@ -7,35 +10,30 @@ use crate::command::service::at_most;
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
-use crate::price::{Located, Price, sum, times};
+use crate::price::{Located, Price, apply_fare, sum};
 use crate::rejection::Rejection;
-use crate::sale::{Leaving, Priced, Sale};
+use crate::sale::{Priced, Removal, Sale};
 
 /// The most orders that share the discounts of one purchase.
 const RELATIVES_MAX: usize = 1_000;
 
 impl Sale {
-    /// Returns what the leaving tickets cost as an order of their own, before any resale below face value. The price has
-    /// an origin if the order has discounts to share.
-    pub(super) fn price_of_leaving(&self, old: &Leaving) -> Option<Located> {
+    /// Prices the returned tickets as a separate order, before any resale below face value. `Price::origin` is set if
+    /// the order has discounts to share.
+    pub(super) fn price_of_returned(&self, old: &Removal) -> Option<Located> {
         let priced = self.listed_price_of_order(old.order.id)?;
-        let (list, channel, leaving) = (
-            &priced.by.list,
-            old.order.channel,
-            self.leaving_sections(old),
-        );
-        let mut price = list.price_kept(&priced.price, &leaving, channel);
+        let (list, channel) = (&priced.by.list, old.order.channel);
+        let leaving = self.leaving_sections(old);
+        let mut price = list.price_subset(&priced.price, &leaving, channel);
         price.origin = match priced.price.origin {
             0 if !priced.price.off.is_empty() => {
                 old.tickets.first()?.number.order.saturating_add(1)
             }
             origin => origin,
         };
-        let mut staying_fees = old
-            .rest
-            .iter()
-            .flat_map(|rest| list.fee_lines(&rest.tickets, channel));
-        let has_order_fee = staying_fees.any(|line| line.ticket.is_none());
+        let rest = old.remaining_price.iter();
+        let mut remaining_fees = rest.flat_map(|rest| list.fee_lines(&rest.tickets, channel));
+        let has_order_fee = remaining_fees.any(|line| line.ticket.is_none());
         let has_no_fees = list.waives_fees(&priced.price, channel);
         let markdown = self.markdown(old, &priced).unwrap_or(0);
         for paid in &mut price.tickets {
@@ -50,7 +48,7 @@ impl Sale {
     }
 
     /// Returns `Lineage::markdown`. A resale at log level 2 recorded neither that nor its discounts.
-    fn markdown(&self, old: &Leaving, priced: &Priced) -> Option<i64> {
+    fn markdown(&self, old: &Removal, priced: &Priced) -> Option<i64> {
         if let Some(lineage) = self.lineage(old.order.id).filter(|it| it.first.is_some()) {
             return Some(lineage.markdown);
         }
@@ -58,18 +56,15 @@ impl Sale {
         else {
             return None;
         };
-        let listed = priced
-            .by
-            .list
-            .listed(self.category(ticket.place), paid.kind)?;
-        let fare = self
-            .seating
-            .fare(ticket.place.section, self.seating.trip_of(&old.order.seats));
-        Some(times(listed, fare).saturating_sub(paid.price).max(0))
+        let category = self.category(ticket.place);
+        let listed = priced.by.list.listed(category, paid.kind)?;
+        let trip = self.seating.trip_of(&old.order.seats);
+        let fare = self.seating.fare(ticket.place.section, trip);
+        Some(apply_fare(listed, fare).saturating_sub(paid.price).max(0))
     }
 
-    /// Returns for each ticket of the order its section if it leaves, and `None` if it stays.
-    fn leaving_sections(&self, old: &Leaving) -> Vec<Option<u16>> {
+    /// Returns one item for each ticket of the order: its section if it is being returned, or `None` if it stays.
+    fn leaving_sections(&self, old: &Removal) -> Vec<Option<u16>> {
         let all = self.tickets(old.order.id).unwrap_or_default().into_iter();
         all.map(|ticket| {
             old.prices
@@ -81,76 +76,63 @@ impl Sale {
 
     pub(super) fn check_relatives(&self, old: OrderId) -> Result<(), Rejection> {
         let first = self.lineage(self.first_order(old));
-        at_most(
-            first.map_or(0, |first| first.relatives.len()),
-            RELATIVES_MAX,
-        )
+        at_most(first.map_or(0, |it| it.relatives.len()), RELATIVES_MAX)
     }
 
     /// Returns the lineage of the order that takes over from `old` in these sections. `place_notices` completes it.
     pub(super) fn lineage_after(
         &self,
-        old: &Leaving,
-        (sections, price): (&[u16], Option<&Price>),
+        old: &Removal,
+        sections: &[u16],
+        price: Option<&Price>,
         at_ms: u64,
     ) -> Option<Lineage> {
         let has_own_discounts =
             price.is_some_and(|price| price.origin == 0 && !price.off.is_empty());
         self.has(Feature::ExchangesKeepTerms).then(|| Lineage {
             first: Some(self.first_order(old.order.id)),
-            notices_ms: self.notices_after(old, (sections, price), at_ms),
+            notices_ms: self.notices_after(old, sections, price, at_ms),
             is_second_hand: self.is_second_hand(old.order.id) && !has_own_discounts,
             ..Lineage::default()
         })
     }
 
-    /// Returns the notices of the new tickets by index. Ended tiers follow the money: tickets are paired by price, and
-    /// one that got dearer also inherits from those that got cheaper.
+    /// Returns the notice of each new ticket, by index. Expired tiers follow the money: old and new tickets are paired
+    /// by price, and one that became more expensive also inherits from those that became cheaper.
     fn notices_after(
         &self,
-        old: &Leaving,
-        (sections, price): (&[u16], Option<&Price>),
+        old: &Removal,
+        sections: &[u16],
+        price: Option<&Price>,
         at_ms: u64,
     ) -> Vec<(u16, u64)> {
-        let mut had = Vec::from_iter(old.tickets.iter().map(|ticket| {
+        let mut before = Vec::from_iter(old.tickets.iter().map(|ticket| {
             let price = old.prices.get(&ticket.number.place).copied().unwrap_or(0);
             (price, self.ticket_starts_ms(ticket), self.notice_ms(ticket))
         }));
-        let mut has = Vec::from_iter((0..=u16::MAX).zip(sections).map(|(at, section)| {
-            let paid = price.and_then(|price| price.tickets.get(usize::from(at)));
-            (
-                paid.map_or(0, |paid| paid.price),
-                self.section_starts_ms(*section),
-                at,
-            )
+        let mut after = Vec::from_iter((0..=u16::MAX).zip(sections).map(|(index, section)| {
+            let paid = price.and_then(|price| price.tickets.get(usize::from(index)));
+            let price = paid.map_or(0, |paid| paid.price);
+            (price, self.section_starts_ms(*section), index)
         }));
-        had.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
-        has.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
-        had.resize(has.len(), (0, u64::MAX, None));
-        let pairs = had.into_iter().zip(has);
-        let cheaper = pairs.clone().filter(|((was, ..), (is, ..))| is < was);
-        let earliest_ms = cheaper
-            .clone()
-            .map(|((_, starts_ms, _), _)| starts_ms)
-            .min();
+        before.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
+        after.sort_by_key(|(price, starts_ms, _)| (Reverse(*price), *starts_ms));
+        before.resize(after.len(), (0, u64::MAX, None));
+        let pairs = before.into_iter().zip(after);
+        let cheaper = pairs.clone().filter(|((old, ..), (new, ..))| new < old);
+        let earliest_ms = cheaper.clone().map(|((_, start, _), _)| start).min();
         let shortest_ms = cheaper.filter_map(|((.., notice_ms), _)| notice_ms).min();
-        let mut notices = Vec::from_iter(pairs.filter_map(
-            |((was, from_ms, notice_ms), (is, to_ms, at))| {
-                let starts = [Some(from_ms), earliest_ms.filter(|_| is > was)];
-                let delayed = starts
-                    .into_iter()
-                    .flatten()
-                    .filter(|from_ms| *from_ms < to_ms);
-                let notices = delayed.map(|from_ms| from_ms.saturating_sub(at_ms));
-                Some((
-                    at,
-                    notices
-                        .chain(notice_ms)
-                        .chain(shortest_ms.filter(|_| is > was))
-                        .min()?,
-                ))
-            },
-        ));
+        let mut notices = Vec::new();
+        for ((old_price, from_ms, notice_ms), (new_price, to_ms, index)) in pairs {
+            let costs_more = new_price > old_price;
+            let starts = [Some(from_ms), earliest_ms.filter(|_| costs_more)];
+            let delayed = starts.into_iter().flatten().filter(|start| *start < to_ms);
+            let candidates = delayed
+                .map(|start| start.saturating_sub(at_ms))
+                .chain(notice_ms)
+                .chain(shortest_ms.filter(|_| costs_more));
+            notices.extend(candidates.min().map(|notice_ms| (index, notice_ms)));
+        }
         notices.sort_unstable();
         notices
     }
@@ -168,22 +150,20 @@ impl Sale {
     /// Gives a resold ticket its discounts, so that they stay used, and returns its order's lineage.
     pub(super) fn inherit_in_resale(
         &self,
-        old: &Leaving,
+        old: &Removal,
         buyer: &Hold,
         price: &mut Price,
     ) -> Option<Lineage> {
         let Located {
-            price: given,
+            price: prior,
             sections,
-        } = self.price_of_leaving(old)?;
-        let mut lineage = self.lineage_after(old, (&sections, None), self.now_ms)?;
+        } = self.price_of_returned(old)?;
+        let mut lineage = self.lineage_after(old, &sections, None, self.now_ms)?;
         let value = |price: &Price| sum(price.tickets.iter().map(|paid| paid.price));
-        lineage.markdown = value(&given).saturating_sub(value(price));
+        lineage.markdown = value(&prior).saturating_sub(value(price));
         let person = self.seating.buyer(buyer.partner, buyer.buyer).person();
-        let origin = given
-            .origin
-            .checked_sub(1)
-            .and_then(|number| self.order(self.nth_order(number)?));
+        let number = prior.origin.checked_sub(1);
+        let origin = number.and_then(|number| self.order(self.nth_order(number)?));
         lineage.is_second_hand = person.is_none()
             || origin.is_none_or(|first| {
                 self.seating.buyer(first.partner, first.buyer).person() != person
@@ -191,25 +171,23 @@ impl Sale {
         for paid in &mut price.tickets {
             paid.marks.waives_fees = true;
         }
-        price.codes = given.codes.resold();
+        price.codes = prior.codes.resold();
         (price.at_ms, price.open, price.origin, price.off) =
-            (given.at_ms, given.open, given.origin, given.off);
+            (prior.at_ms, prior.open, prior.origin, prior.off);
         Some(lineage)
     }
 
-    /// Lets a new order share the discounts of `old`. Call it before the old tickets leave.
-    pub(super) fn share_discounts(&mut self, old: &Leaving, order: OrderId, price: &Price) {
+    /// Lets a new order share the discounts of `old`. Call it before the old tickets are returned.
+    pub(super) fn share_discounts(&mut self, old: &Removal, order: OrderId, price: &Price) {
         if price.origin == 0 {
             return;
         }
         let (id, first) = (old.order.id, self.first_order(old.order.id));
-        // What was posted can no longer be derived from the price after this.
+        // Store the posted shares now, because they cannot be derived from the price afterwards.
         self.put_money(id, self.money_of(id));
-        let (leaving, buyer) = (
-            self.leaving_sections(old),
-            self.seating.buyer(old.order.partner, old.order.buyer),
-        );
-        let sold = self.orders.bill(id).map(|bill| bill.sold);
+        let leaving = self.leaving_sections(old);
+        let buyer = self.seating.buyer(old.order.partner, old.order.buyer);
+        let sold = self.orders.get(id).map(|it| it.sold);
         if let Some((prices, sold)) = self.orders.prices_mut().zip(sold) {
             prices.share(sold, &leaving, price, buyer);
         }

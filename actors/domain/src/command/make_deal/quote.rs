@@ -1,57 +1,57 @@
-//! Previews of deals and resales. They share their checks with the commands.
+//! Quotes for exchanges, voucher payments and resales. They run the same checks as the commands.
 
 use std::sync::Arc;
 
-use super::check::{Agreed, Given};
+use super::check::{CheckedDeal, Trade};
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::orders::Deal;
 use crate::price::AMOUNT_MAX;
 use crate::rejection::Rejection;
-use crate::sale::{Priced, Rest, Sale};
+use crate::sale::{Priced, Repricing, Sale};
 use crate::ticket::Ticket;
 
-/// The money of a deal, in minor units.
+/// The amounts of a deal, in minor units.
 #[derive(Clone, Debug)]
 pub struct DealQuote {
-    /// What is left to pay.
+    /// The amount left to pay.
     pub due: i64,
-    /// What the old tickets or the voucher contribute.
+    /// The amount that the old tickets or the voucher contribute.
     pub credit: i64,
     pub refund: i64,
-    /// What was paid for the old tickets and is neither credited nor refunded.
+    /// The part of the old tickets' price that is neither credited nor refunded.
     pub kept: i64,
-    /// What a resold ticket costs beyond `price`.
+    /// The cost of a resold ticket above `price`.
     pub premium: i64,
     /// The new order's price, with the fees of `channel`.
     pub price: Option<Priced>,
     pub channel: ChannelId,
 }
 
-/// The money of a resale, as its seller sees it.
+/// The amounts of a resale, as shown to the seller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ResaleQuote {
     /// The asking price.
     pub price: i64,
     pub price_max: Option<i64>,
     pub price_step: i64,
-    /// What the buyer pays.
+    /// The amount that the buyer pays.
     pub total: i64,
     pub refund: i64,
     pub profit: i64,
 }
 
-impl Agreed {
-    /// Returns what the buyer who makes the deal gets back.
+impl CheckedDeal {
+    /// Returns the refund to the buyer who makes the deal.
     pub(super) fn refund(&self) -> i64 {
-        match &self.given {
-            Given::Tickets { old, credit, .. } => old.refund().saturating_sub(*credit),
-            Given::Voucher { .. } | Given::Resold { .. } => 0,
+        match &self.trade {
+            Trade::Tickets { old, credit, .. } => old.refund().saturating_sub(*credit),
+            Trade::Voucher { .. } | Trade::Resold { .. } => 0,
         }
     }
 }
 
 impl Sale {
-    /// Works out what a deal would cost at a time. `hold` and `buyer` are as in `MakeDeal`.
+    /// Computes the cost of a deal at `now_ms`. `hold` and `buyer` are as in `MakeDeal`.
     pub fn quote_deal(
         &self,
         deal: &Deal,
@@ -60,23 +60,23 @@ impl Sale {
         now_ms: u64,
     ) -> Result<DealQuote, Rejection> {
         if let Deal::Exchange { old, .. } | Deal::Move { old, .. } = deal {
-            self.check_single(*old, partner)?;
+            self.check_standalone(*old, partner)?;
         }
-        let owner = self.passing_hold(hold, buyer, partner, channel);
-        let agreed = self.check_deal(deal, OrderId(0), owner, now_ms.max(self.now_ms))?;
-        let (credit, kept, premium) = match &agreed.given {
-            Given::Tickets { old, credit, .. } => (*credit, old.kept(), 0),
-            Given::Voucher { credit, .. } => (*credit, 0, 0),
-            Given::Resold { profit, .. } => (0, 0, *profit),
+        let owner = self.transient_hold(hold, buyer, partner, channel);
+        let checked = self.check_deal(deal, OrderId(0), owner, now_ms.max(self.now_ms))?;
+        let (credit, kept, premium) = match &checked.trade {
+            Trade::Tickets { old, credit, .. } => (*credit, old.retained(), 0),
+            Trade::Voucher { credit, .. } => (*credit, 0, 0),
+            Trade::Resold { profit, .. } => (0, 0, *profit),
         };
         Ok(DealQuote {
-            due: agreed.due,
+            due: checked.due,
             credit,
-            refund: agreed.refund(),
+            refund: checked.refund(),
             kept,
             premium,
-            channel: agreed.owner.channel,
-            price: match agreed.price.map(Arc::new) {
+            channel: checked.owner.channel,
+            price: match checked.price.map(Arc::new) {
                 Some(price) => self
                     .price_list_of(price.version)
                     .map(|by| Priced { price, by }),
@@ -85,7 +85,7 @@ impl Sale {
         })
     }
 
-    /// Works out what a ticket would bring at an asking price, which defaults to its face value.
+    /// Computes the proceeds of reselling a ticket at an asking price, which defaults to its face value.
     pub fn quote_resale(
         &self,
         (order, place): (OrderId, u16),
@@ -93,16 +93,16 @@ impl Sale {
         partner: PartnerId,
         now_ms: u64,
     ) -> Result<ResaleQuote, Rejection> {
-        self.check_single(order, partner)?;
+        self.check_standalone(order, partner)?;
         self.orders.check_paid(order, partner)?;
         let (priced, face) = self.face_value(&self.ticket_of(order, place)?)?;
         let price = price.unwrap_or(face.price);
-        let (ticket, most) = self.check_offer(partner, (order, place), Some(price), now_ms)?;
+        let (ticket, max) = self.check_offer(partner, (order, place), Some(price), now_ms)?;
         let (resold, profit) = self.price_resale(&ticket, price)?;
-        let old = self.check_leaving(order, &[place], Rest::AsItIs)?;
+        let old = self.check_removal(order, &[place], Repricing::Keep)?;
         Ok(ResaleQuote {
             price,
-            price_max: Some(most).filter(|most| *most < AMOUNT_MAX),
+            price_max: Some(max).filter(|max| *max < AMOUNT_MAX),
             price_step: priced.by.list.terms.step().max(1),
             total: resold.total.saturating_add(profit),
             refund: old.refund().min(resold.total),

@@ -1,4 +1,4 @@
-//! The sealed personal data in services.
+//! Accesses the envelopes (encrypted personal data) in commands, and normalizes commands for idempotency checks.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use crate::till::Tender;
 use crate::vault::Envelope;
 
 impl Service {
-    /// Returns the personal data that the command brings.
+    /// Returns the personal data that the command carries.
     pub fn envelope_mut(&mut self) -> Option<&mut Arc<Envelope>> {
         use Service::*;
         match self {
@@ -33,15 +33,15 @@ impl Service {
         }
     }
 
-    /// Returns the bytes that a retry repeats, where they are not the record's: each attempt is sealed under a new key,
-    /// and names the clerk's current cash session.
+    /// Returns a canonical encoding that is the same for every retry, or `None` if the command's own bytes are. Retries
+    /// can differ, because each one is encrypted with a new key and names the clerk's current cash session.
     pub fn as_asked(&self) -> Option<Vec<u8>> {
         use CommandKind::*;
         let has_tender = matches!(
             self.kind(),
             PayOut | SellAtCounter | RefundAtCounter | ExchangeAtCounter
         );
-        let may_be_sealed = matches!(
+        let may_be_encrypted = matches!(
             self.kind(),
             GiveTicket
                 | SendTicket
@@ -52,11 +52,11 @@ impl Service {
                 | ResolveMessages
                 | NoteReversal
         );
-        let mut asked = (may_be_sealed || has_tender).then(|| self.clone())?;
-        if let Some(tender) = asked.tender_mut() {
+        let mut canonical = (may_be_encrypted || has_tender).then(|| self.clone())?;
+        if let Some(tender) = canonical.tender_mut() {
             (tender.session, tender.seller) = Default::default();
         }
-        let envelopes: Vec<&mut Arc<Envelope>> = match &mut asked {
+        let envelopes: Vec<&mut Arc<Envelope>> = match &mut canonical {
             Service::DescribeCheckout {
                 contact, holders, ..
             } => holders
@@ -71,8 +71,8 @@ impl Service {
             other => vec![other.envelope_mut()?],
         };
         for envelope in envelopes {
-            *envelope = Arc::new(envelope.as_asked());
+            *envelope = Arc::new(envelope.for_request_hash());
         }
-        Some(crate::stored::Stored::to_bytes(&asked))
+        Some(crate::stored::Stored::to_bytes(&canonical))
     }
 }

@@ -1,4 +1,4 @@
-//! What only some payments have: a provider's refusal, or the terms on which they may take days.
+//! Optional payment details: a provider's refusal, or the terms of a *slow* payment (a bank transfer or direct debit).
 //!
 //! A slow payment is `Stage::Awaiting` like any other. Its hold just has a much later deadline.
 
@@ -19,7 +19,7 @@ pub struct PaymentDetails {
     pub refusal: String,
     /// The money is on its way.
     pub is_pending: bool,
-    /// Pending money keeps the seats until then. 0 if the organiser does not wait for it.
+    /// A pending payment keeps the seats until this time. 0 if the organiser does not wait for slow payments.
     pub keep_until_ms: u64,
     pub wait: Wait,
     pub transfer: Option<BankTransfer>,
@@ -30,7 +30,7 @@ pub struct PaymentDetails {
 pub enum Wait {
     #[default]
     NotStarted,
-    /// It lasts until the buyer has been told the outcome.
+    /// Lasts until the buyer has been notified of the outcome.
     Running {
         remind_at_ms: Option<u64>,
     },
@@ -39,7 +39,7 @@ pub enum Wait {
     },
 }
 
-/// The instructions that a buyer was given, and the money that followed them.
+/// The payment instructions that a buyer was given, and the transfers received so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BankTransfer {
     pub account: Arc<BankAccount>,
@@ -96,7 +96,7 @@ impl Payment {
         self.is_open && self.details.as_ref().is_some_and(|it| it.is_pending)
     }
 
-    /// Returns whether seats are being kept for slow money.
+    /// Returns whether seats are being held for a slow payment.
     pub fn is_processing(&self) -> bool {
         self.stage == Stage::Awaiting && self.was_processing()
     }
@@ -114,18 +114,17 @@ impl Payment {
         self.details.as_ref()?.transfer.as_ref()
     }
 
-    /// Returns the money in the order's currency that has arrived and does not go back.
+    /// Returns the money that has arrived in the order's currency, less completed and owed refunds.
     pub fn received(&self) -> i64 {
         let charges = self.charges.iter();
         let own = charges.filter(|it| it.money.currency == self.money.currency);
         sum(own.map(|it| {
-            it.money
-                .amount
-                .saturating_sub(sum([it.owed(), it.refunded()]))
+            let refunds = sum([it.owed(), it.refunded()]);
+            it.money.amount.saturating_sub(refunds)
         }))
     }
 
-    /// Returns the deadline that the buyer of a slow payment is told.
+    /// Returns the deadline that is shown to the buyer of a slow payment.
     pub fn slow_deadline_ms(&self) -> u64 {
         self.transfer().map_or(self.keep_until_ms(), |it| it.due_ms)
     }
@@ -147,10 +146,10 @@ impl Payment {
         }
     }
 
-    pub(super) fn has_sound_details(&self) -> bool {
-        let is_open_in_vain = self.is_open && self.stage != Stage::Awaiting;
+    pub(super) fn has_valid_details(&self) -> bool {
+        let is_left_open = self.is_open && self.stage != Stage::Awaiting;
         (self.allows_slow() || !self.was_processing())
-            && (self.transfer().is_none() || self.was_processing() && !is_open_in_vain)
+            && (self.transfer().is_none() || self.was_processing() && !is_left_open)
     }
 }
 

@@ -1,4 +1,7 @@
 //! The history of a charge: full or partial refunds, and a dispute.
+//!
+//! Three fields of `Charge` keep their released names: `later` is this history, `lot` is the disposition, and `failed`
+//! is the next refund number.
 
 mod outside;
 mod stops;
@@ -15,9 +18,10 @@ use crate::rejection::Rejection;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChargeHistory {
+    /// The partial refunds.
     pub parts: Vec<Refund>,
     pub dispute: Option<Dispute>,
-    /// A lost dispute has replaced the refunds below this number that were not done. News that one went through still counts.
+    /// A lost dispute has superseded the pending refunds below this number. A later confirmation of one still counts.
     pub replaced: u16,
     pub outside: Option<Box<Outside>>,
     pub stops: Vec<RefundStop>,
@@ -27,11 +31,12 @@ pub struct ChargeHistory {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refund {
-    /// The provider knows it by this number. After a failure it gets the charge's next one.
+    /// Identifies the refund to the provider. After a failure, the refund gets the charge's next number.
     pub number: u16,
     pub amount: i64,
     pub is_done: bool,
-    /// The log time at which a part got its number, for a provider that knows a refund by its time too. 0 for a whole charge.
+    /// The log time at which a partial refund got its number, which some providers need to identify it. 0 for a full
+    /// refund.
     pub numbered_ms: u64,
 }
 
@@ -39,7 +44,7 @@ pub struct Refund {
 pub struct Dispute {
     pub stage: DisputeStage,
     pub amount: i64,
-    /// The provider's fee for it, which stays paid however it ends.
+    /// The provider's dispute fee, which is charged regardless of the outcome.
     pub fee: i64,
 }
 
@@ -57,73 +62,55 @@ stored!(DisputeStage: 1 Open, 2 Won, 3 Lost);
 
 impl Charge {
     pub fn parts(&self) -> &[Refund] {
-        self.later.as_ref().map_or(&[], |later| &later.parts)
+        self.later.as_ref().map_or(&[], |history| &history.parts)
     }
 
     /// Returns the refunds that are done or owed.
     pub fn refunds(&self) -> impl Iterator<Item = Refund> {
-        let whole = matches!(
-            self.lot,
-            ChargeDisposition::Owed | ChargeDisposition::Refunded
-        )
-        .then_some(Refund {
+        use ChargeDisposition::{Owed, Refunded};
+        let whole = matches!(self.lot, Owed | Refunded).then_some(Refund {
             number: self.failed,
             amount: self.money.amount,
-            is_done: self.lot == ChargeDisposition::Refunded,
+            is_done: self.lot == Refunded,
             numbered_ms: 0,
         });
-        let all = self
-            .parts()
-            .iter()
-            .copied()
-            .chain(whole.filter(|_| !self.is_itemised()));
+        let whole = whole.filter(|_| !self.is_itemised());
+        let all = self.parts().iter().copied().chain(whole);
         all.filter(|refund| !self.is_replaced(refund))
     }
 
-    /// Returns whether `parts` lists all refunds, even if the whole charge goes back.
+    /// Returns whether `parts` lists all refunds, even if the whole charge is refunded.
     fn is_itemised(&self) -> bool {
         self.is_lost() || !self.outside().withdrawn.is_empty()
     }
 
     fn is_replaced(&self, refund: &Refund) -> bool {
-        !refund.is_done
-            && self
-                .later
-                .as_ref()
-                .is_some_and(|later| refund.number < later.replaced)
+        let history = self.later.as_ref();
+        !refund.is_done && history.is_some_and(|it| refund.number < it.replaced)
     }
 
-    /// Replaces all that is owed by one refund of so much, or of what a lost dispute has left if that is less.
+    /// Replaces all pending refunds by one of `amount`, capped at what a lost dispute has left of the charge.
     fn owe_instead(&mut self, amount: i64, at_ms: u64) {
-        let taken = self.disputed();
-        let left = self
-            .money
-            .amount
-            .saturating_sub(taken)
-            .saturating_sub(self.settled());
+        let undisputed = self.money.amount.saturating_sub(self.disputed());
+        let left = undisputed.saturating_sub(self.settled());
         self.later.get_or_insert_default().replaced = self.failed;
         self.owe_part(amount.min(left), at_ms);
     }
 
-    /// Returns what the buyer has got back in any way except a dispute.
+    /// Returns the amount that the buyer has received back in any way except a dispute.
     pub fn refunded(&self) -> i64 {
         self.settled().saturating_add(self.advance())
     }
 
-    /// Returns the refunds that were owed and are paid.
+    /// Returns the sum of the refunds that were owed and have been paid.
     fn settled(&self) -> i64 {
-        sum(self
-            .refunds()
-            .filter(|refund| refund.is_done)
-            .map(|refund| refund.amount))
-        .saturating_add(self.settled_otherwise())
+        let done = self.refunds().filter(|refund| refund.is_done);
+        sum(done.map(|refund| refund.amount)).saturating_add(self.settled_otherwise())
     }
 
     pub fn owed(&self) -> i64 {
-        sum(self
-            .refunds()
-            .filter(|refund| !refund.is_done)
-            .map(|refund| refund.amount))
+        let pending = self.refunds().filter(|refund| !refund.is_done);
+        sum(pending.map(|refund| refund.amount))
     }
 
     /// Returns the refunds to make now. They wait for the end of a dispute, or the buyer could get the money twice.
@@ -147,9 +134,9 @@ impl Charge {
     }
 
     fn owe_part(&mut self, amount: i64, at_ms: u64) {
-        let later = self.later.get_or_insert_default();
+        let history = self.later.get_or_insert_default();
         if amount > 0 {
-            later.parts.push(Refund {
+            history.parts.push(Refund {
                 number: self.failed,
                 amount,
                 is_done: false,
@@ -163,9 +150,7 @@ impl Charge {
 impl Payment {
     /// Returns whether a refund waits for staff.
     pub fn has_stopped_refund(&self) -> bool {
-        self.charges
-            .iter()
-            .any(|charge| charge.stopped().next().is_some())
+        self.charges.iter().any(|it| it.stopped().next().is_some())
     }
 
     /// Returns the charge that paid for the order.
@@ -175,23 +160,21 @@ impl Payment {
             .find(|charge| charge.lot == ChargeDisposition::Pays)
     }
 
-    /// Returns the part of that charge that has not gone back and is not promised.
+    /// Returns the part of the paying charge that is neither refunded nor owed.
     pub fn left(&self) -> i64 {
         let paying = self.paying().filter(|charge| !charge.is_lost());
         paying.map_or(0, |charge| {
-            charge
-                .money
-                .amount
-                .wrapping_sub(sum(charge.parts().iter().map(|part| part.amount)))
-                .wrapping_sub(charge.settled_otherwise())
+            let refunds = sum(charge.parts().iter().map(|part| part.amount));
+            let left = charge.money.amount.wrapping_sub(refunds);
+            left.wrapping_sub(charge.settled_otherwise())
         })
     }
 }
 
 impl Payments {
-    /// Promises back so much of what paid for an order. `is_over`: the order has no tickets left.
+    /// Schedules a refund from the charge that paid for an order. `is_over` means that the order has no tickets left.
     pub(crate) fn owe(&mut self, order: OrderId, amount: i64, is_over: bool, at_ms: u64) {
-        self.change(order, |payment| {
+        self.update(order, |payment| {
             let mut charges = payment.charges.iter_mut();
             let Some(charge) =
                 charges.find(|charge| charge.lot == ChargeDisposition::Pays && !charge.is_lost())
@@ -212,7 +195,7 @@ impl Payments {
         });
     }
 
-    /// Promises back all that is left of every payment.
+    /// Schedules a refund of the remainder of every payment.
     pub(in crate::orders) fn cancel_all(&mut self, at_ms: u64) {
         let left = self.all().map(|payment| (payment.order, payment.left()));
         let mut paid: Vec<(OrderId, i64)> = left.filter(|(_, left)| *left > 0).collect();
@@ -222,20 +205,20 @@ impl Payments {
         }
     }
 
-    pub(crate) fn set_charge(
+    pub(crate) fn update_charge(
         &mut self,
         order: OrderId,
-        place: usize,
-        set: impl FnOnce(&mut Charge),
+        index: usize,
+        update: impl FnOnce(&mut Charge),
     ) {
-        self.change(order, |payment| {
-            if let Some(charge) = payment.charges.get_mut(place) {
-                set(charge);
-                let goes_back = matches!(
+        self.update(order, |payment| {
+            if let Some(charge) = payment.charges.get_mut(index) {
+                update(charge);
+                let is_full_refund = matches!(
                     charge.lot,
                     ChargeDisposition::Owed | ChargeDisposition::Refunded
                 );
-                if goes_back && !charge.outside().withdrawn.is_empty() {
+                if is_full_refund && !charge.outside().withdrawn.is_empty() {
                     charge.lot = if charge.owed() > 0 {
                         ChargeDisposition::Owed
                     } else {
@@ -253,12 +236,12 @@ impl Payments {
     ) -> Result<(usize, &Charge), Rejection> {
         let found = self
             .get(order)
-            .and_then(|payment| payment.place(name).zip(payment.find(name)));
+            .and_then(|payment| payment.index_of(name).zip(payment.find(name)));
         found.ok_or(Rejection::UnknownPayment)
     }
 
-    /// Records how refund `number` of a charge went, and returns whether that is news. A refund may fail long after it was
-    /// confirmed; then it is owed again.
+    /// Records the result of a charge's refund `number`, and returns whether anything changed. A refund may fail long
+    /// after it was confirmed, and is then owed again.
     pub(crate) fn record_refund(
         &mut self,
         order: OrderId,
@@ -267,23 +250,19 @@ impl Payments {
         is_done: bool,
         at_ms: u64,
     ) -> Result<bool, Rejection> {
-        let (place, charge) = self.charge(order, name)?;
-        if let Some(known) = charge
-            .outside()
-            .withdrawn
-            .iter()
-            .find(|it| it.number == number)
-        {
-            let is_news = known.amount > 0 && known.is_done != is_done;
-            self.set_charge(order, place, |charge| {
+        let (index, charge) = self.charge(order, name)?;
+        let withdrawn = &charge.outside().withdrawn;
+        if let Some(refund) = withdrawn.iter().find(|it| it.number == number) {
+            let is_new = refund.amount > 0 && refund.is_done != is_done;
+            self.update_charge(order, index, |charge| {
                 let mut all = charge.outside_mut().withdrawn.iter_mut();
-                if let Some(known) = all.find(|it| it.number == number && it.amount > 0) {
-                    // A failure is final, whatever news comes after it.
-                    (known.is_done, known.amount) =
-                        (is_done, if is_done { known.amount } else { 0 });
+                if let Some(refund) = all.find(|it| it.number == number && it.amount > 0) {
+                    // A failure is final: the zero amount makes later updates miss this refund.
+                    (refund.is_done, refund.amount) =
+                        (is_done, if is_done { refund.amount } else { 0 });
                 }
             });
-            return Ok(is_news);
+            return Ok(is_new);
         }
         let part = charge.parts().iter().find(|part| part.number == number);
         let was_done = match (charge.lot, part) {
@@ -299,8 +278,11 @@ impl Payments {
         if was_done && (is_done || planted(Bug::RefundFailureIgnored)) {
             return Ok(false);
         }
-        self.set_charge(order, place, |charge| {
-            let mut parts = charge.later.iter_mut().flat_map(|later| &mut later.parts);
+        self.update_charge(order, index, |charge| {
+            let mut parts = charge
+                .later
+                .iter_mut()
+                .flat_map(|history| &mut history.parts);
             match parts.find(|part| part.number == number) {
                 Some(part) if is_done => part.is_done = true,
                 Some(part) => {
@@ -328,16 +310,17 @@ impl Payments {
         Ok(true)
     }
 
-    /// Keeps how a dispute stands. `funded` is the part of the charge that pays for tickets, which a loss ends.
+    /// Stores a dispute's state. `funded` is the part of the charge that pays for tickets, which a lost dispute
+    /// cancels.
     pub(crate) fn record_dispute(
         &mut self,
         order: OrderId,
-        place: usize,
+        index: usize,
         dispute: Dispute,
         funded: i64,
         at_ms: u64,
     ) {
-        self.set_charge(order, place, |charge| {
+        self.update_charge(order, index, |charge| {
             let (parts, owed) = (charge.refunds().collect(), charge.owed());
             charge.set_dispute(dispute);
             if dispute.stage == DisputeStage::Lost {
@@ -353,7 +336,7 @@ impl Payments {
         });
     }
 
-    /// Sends money back that was unmatched. Of charges with one name, that which has waited longest.
+    /// Schedules the refund of an unmatched charge. If several have this reference, the oldest is refunded.
     pub(crate) fn refund(
         &mut self,
         order: OrderId,
@@ -362,20 +345,18 @@ impl Payments {
     ) -> Result<(), Rejection> {
         let payment = self.get(order).ok_or(Rejection::UnknownPayment)?;
         let named = |charge: &Charge| charge.reference == *reference;
-        let is_meant =
+        let is_match =
             |charge: &Charge| named(charge) && charge.lot == ChargeDisposition::Unmatched;
-        match payment.charges.iter().position(is_meant) {
-            Some(place) => {
-                self.set_charge(order, place, |charge| {
+        match payment.charges.iter().position(is_match) {
+            Some(index) => {
+                self.update_charge(order, index, |charge| {
                     charge.lot = ChargeDisposition::Owed;
                     charge.offset_owed(true, at_ms);
                 });
                 Ok(())
             }
             None => match payment.charges.iter().find(|charge| named(charge)) {
-                Some(known) if known.lot == ChargeDisposition::Pays => {
-                    Err(Rejection::PaysForAnOrder)
-                }
+                Some(it) if it.lot == ChargeDisposition::Pays => Err(Rejection::PaysForAnOrder),
                 Some(_) => Ok(()),
                 None => Err(Rejection::UnknownPayment),
             },

@@ -1,8 +1,8 @@
-//! Prices each distinct basket of a batch once. In a rush, most buyers ask for one of a few baskets.
+//! Prices each distinct basket of a batch once. Under load, most buyers ask for one of a few baskets.
 
 use std::sync::Arc;
 
-use super::{Prices, Version, Wanted};
+use super::{PriceQuery, Prices, Version};
 use crate::ids::ChannelId;
 use crate::price::{Kind, List, Price, PurchaseOptions, Spot, Stock};
 use crate::recent::Recent;
@@ -24,7 +24,7 @@ struct Entry {
     now_ms: u64,
     channel: ChannelId,
     /// `None` stands for the default, which most buyers have.
-    wishes: Option<PurchaseOptions>,
+    options: Option<PurchaseOptions>,
     spots: Vec<Spot>,
     fares: Vec<u16>,
     add_ons: Vec<Spot>,
@@ -59,58 +59,54 @@ impl Scarce {
 }
 
 impl Prices {
-    /// Returns what `quote` would.
+    /// Returns the same price as `quote`, from the cache if possible.
     #[inline]
-    pub(super) fn price(&mut self, wanted: &Wanted<'_>) -> Result<Arc<Price>, Rejection> {
+    pub(super) fn price(&mut self, query: &PriceQuery<'_>) -> Result<Arc<Price>, Rejection> {
         // Without `..`, a new input does not compile until it is part of the key.
-        let Wanted {
+        let PriceQuery {
             now_ms,
             channel,
-            // Counts through the stock.
+            // The buyer affects the price only through the stock.
             buyer: _,
-            wishes,
+            options,
             spots,
             fares,
             add_ons,
-        } = *wanted;
-        // A quiet sale has one hold in a batch. A promo code's remaining uses are not in the key.
+        } = *query;
+        // Skip the cache for a batch's first hold, which is often its only one, and for promo codes, whose remaining
+        // uses are not in the key.
         let is_first = core::mem::replace(&mut self.cache.last_ms, now_ms) != now_ms;
-        if is_first || !wishes.codes.is_empty() || spots.len() > TICKETS_MAX {
-            return self.calculate(wanted).map(Arc::new);
+        if is_first || !options.codes.is_empty() || spots.len() > TICKETS_MAX {
+            return self.calculate(query).map(Arc::new);
         }
-        let (version, present) = (
-            self.version(),
-            self.versions.last().ok_or(Rejection::NoPrices)?,
-        );
-        let wishes = Some(wishes).filter(|wishes| !wishes.is_default());
-        let known = self.cache.entries.find(|entry| {
+        let version = self.version();
+        let current = self.versions.last().ok_or(Rejection::NoPrices)?;
+        let options = Some(options).filter(|options| !options.is_default());
+        let hit = self.cache.entries.find(|entry| {
             (entry.now_ms, entry.version, entry.channel) == (now_ms, version, channel)
                 && entry.spots == spots
-                && entry.wishes.as_ref() == wishes
+                && entry.options.as_ref() == options
                 && entry.fares.iter().eq(fares)
                 && entry.add_ons == add_ons
-                && (entry.stock.iter().zip(&present.scarce))
-                    .all(|(stock, rule)| *stock == self.scarce_stock(present, *rule, wanted))
+                && (entry.stock.iter().zip(&current.scarce))
+                    .all(|(stock, rule)| *stock == self.scarce_stock(current, *rule, query))
         });
-        if let Some(known) = known {
-            debug_assert_eq!(
-                self.quote(wanted, |_| {}).ok().as_ref(),
-                Some(&*known.price)
-            );
-            return Ok(Arc::clone(&known.price));
+        if let Some(hit) = hit {
+            debug_assert_eq!(self.quote(query, |_| {}).ok().as_ref(), Some(&*hit.price));
+            return Ok(Arc::clone(&hit.price));
         }
-        let stock = (present.scarce.iter())
-            .map(|rule| self.scarce_stock(present, *rule, wanted))
+        let stock = (current.scarce.iter())
+            .map(|rule| self.scarce_stock(current, *rule, query))
             .collect();
-        let price = self.calculate(wanted)?;
-        // The first hold of the batch may have this price. With a copy of it, `keep` would search for every hold.
-        let kept = self.recent.find(|kept| **kept == price).cloned();
-        let price = kept.unwrap_or_else(|| Arc::new(price));
+        let price = self.calculate(query)?;
+        // Reuse the allocation of the batch's first hold. With a separate copy, `reserve` would search for every hold.
+        let shared = self.recent.find(|shared| **shared == price).cloned();
+        let price = shared.unwrap_or_else(|| Arc::new(price));
         self.cache.entries.add(Entry {
             version,
             now_ms,
             channel,
-            wishes: wishes.cloned(),
+            options: options.cloned(),
             spots: spots.to_vec(),
             fares: fares.to_vec(),
             add_ons: add_ons.to_vec(),
@@ -123,10 +119,10 @@ impl Prices {
     /// Returns a rule's stock without the sales that cannot affect an order of this size, so that successive orders
     /// compare equal.
     #[inline]
-    fn scarce_stock(&self, version: &Version, scarce: Scarce, wanted: &Wanted<'_>) -> Stock {
-        let stock = self.stock_of(version, scarce.rule, Some(wanted.buyer), &[]);
+    fn scarce_stock(&self, version: &Version, scarce: Scarce, query: &PriceQuery<'_>) -> Stock {
+        let stock = self.stock_of(version, scarce.rule, Some(query.buyer), &[]);
         let stock = stock.unwrap_or_default();
-        let unaffected = scarce.until_sold.saturating_sub(wanted.spots.len() as u32);
+        let unaffected = scarce.until_sold.saturating_sub(query.spots.len() as u32);
         Stock {
             sold: stock.sold.clamp(unaffected, scarce.until_sold),
             ..stock
@@ -135,11 +131,11 @@ impl Prices {
 
     /// Works like `quote`, and reuses its buffers.
     #[inline(never)]
-    fn calculate(&mut self, wanted: &Wanted<'_>) -> Result<Price, Rejection> {
+    fn calculate(&mut self, query: &PriceQuery<'_>) -> Result<Price, Rejection> {
         let (version, mut stock) = (self.version(), core::mem::take(&mut self.stock));
-        self.count_stock(version, Some(wanted.buyer), &[], &mut stock);
-        let list = &self.versions.last().ok_or(Rejection::NoPrices)?.known.list;
-        let basket = wanted.basket(&stock);
+        self.count_stock(version, Some(query.buyer), &[], &mut stock);
+        let list = &self.versions.last().ok_or(Rejection::NoPrices)?.stored.list;
+        let basket = query.basket(&stock);
         let price = list.price_with_codes(&self.codes, &basket, &mut self.scratch, |_| {});
         self.stock = stock;
         Ok(Price { version, ..price? })

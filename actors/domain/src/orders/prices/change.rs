@@ -1,8 +1,8 @@
-//! The price of a hold while `ChangeHold` is decided.
+//! Reprices a hold whose contents or delivery method change.
 
 use std::sync::Arc;
 
-use super::{NewPrice, Prices, Wanted};
+use super::{NewPrice, PriceQuery, Prices};
 use crate::ids::{ChannelId, HoldId};
 use crate::price::{Basket, Price, PurchaseOptions, Scratch, Unpriced};
 use crate::rejection::Rejection;
@@ -16,36 +16,29 @@ impl Prices {
     #[cold]
     pub(crate) fn check_change(
         &self,
-        wanted: &Wanted<'_>,
+        query: &PriceQuery<'_>,
         earlier: &Price,
     ) -> Result<NewPrice, Rejection> {
         let Price { version, at_ms, .. } = *earlier;
         let list = &self.list(version).ok_or(Rejection::NoPrices)?.list;
         let mut stock = Vec::new();
-        self.count_stock(version, Some(wanted.buyer), &[], &mut stock);
+        self.count_stock(version, Some(query.buyer), &[], &mut stock);
         let basket = Basket {
             now_ms: at_ms,
-            ..wanted.basket(&stock)
+            ..query.basket(&stock)
         };
         let locked = list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), |_| {});
         let current = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
-        let count = |price: &Price, kind: u16| {
-            price
-                .tickets
-                .iter()
-                .filter(|paid| paid.kind == kind)
-                .count()
-        };
+        let count =
+            |price: &Price, kind: u16| price.tickets.iter().filter(|it| it.kind == kind).count();
         let adds_only_types_on_sale = |price: &Price| {
-            (0_u16..).zip(&list.types).all(|(kind, known)| {
+            (0_u16..).zip(&list.types).all(|(kind, old)| {
+                let mut types = current.types.iter();
                 count(price, kind) <= count(earlier, kind)
-                    || current
-                        .types
-                        .iter()
-                        .any(|it| it.id == known.id && it.is_on_sale(wanted.now_ms))
+                    || types.any(|it| it.id == old.id && it.is_on_sale(query.now_ms))
             })
         };
-        Ok(NewPrice::new(match (locked, self.quote(wanted, |_| {})) {
+        Ok(NewPrice::new(match (locked, self.quote(query, |_| {})) {
             (Ok(locked), Ok(now)) if locked.total <= now.total => Price { version, ..locked },
             (Ok(locked), Err(Unpriced::NotNow { .. })) if adds_only_types_on_sale(&locked) => {
                 Price { version, ..locked }
@@ -54,7 +47,7 @@ impl Prices {
         }))
     }
 
-    /// Undoes `give_back`.
+    /// Undoes `release`.
     pub(crate) fn put_back(&mut self, hold: HoldId, price: Arc<Price>, buyer: Buyer) {
         self.count(&price, Some(buyer), true);
         self.of_holds.insert(hold.0, price);
@@ -70,16 +63,14 @@ impl Prices {
         NewPrice(price): NewPrice,
         channel: ChannelId,
         by_post: bool,
-        wishes: Option<&PurchaseOptions>,
+        options: Option<&PurchaseOptions>,
     ) -> Result<NewPrice, Rejection> {
-        let known = self.list(price.version).ok_or(Rejection::NoPrices)?;
+        let stored = self.list(price.version).ok_or(Rejection::NoPrices)?;
         let mut price = Arc::unwrap_or_clone(price);
         price.set_by_post(by_post);
-        known.list.add_up(&mut price, channel);
-        if wishes
-            .and_then(|wishes| wishes.total_max)
-            .is_some_and(|most| price.total > most)
-        {
+        stored.list.add_up(&mut price, channel);
+        let total_max = options.and_then(|it| it.total_max);
+        if total_max.is_some_and(|max| price.total > max) {
             let total = price.total.unsigned_abs();
             return Err(Rejection::PriceAboveMaximum { total });
         }
@@ -88,8 +79,8 @@ impl Prices {
 
     /// Replaces a hold's price with one that has the same discounts and promo codes.
     pub(crate) fn set_delivery(&mut self, hold: HoldId, NewPrice(price): NewPrice) {
-        if let Some(known) = self.of_holds.get_mut(hold.0) {
-            *known = price;
+        if let Some(stored) = self.of_holds.get_mut(hold.0) {
+            *stored = price;
         }
     }
 }

@@ -13,39 +13,36 @@ const ABRIDGED_MAX: usize = 256 << 20;
 
 impl Prices {
     fn lists(&self) -> impl Iterator<Item = &PriceList> {
-        self.versions.iter().map(|version| &*version.known)
+        self.versions.iter().map(|version| &*version.stored)
     }
 
     /// Returns whether a new list fits without abridging any version.
-    pub(crate) fn keeps_whole(&self, new: &PriceList) -> bool {
+    pub(crate) fn fits_unabridged(&self, new: &PriceList) -> bool {
         let whole = self.lists().filter(|list| !list.is_abridged());
         whole.chain([new]).map(PriceList::weight).sum::<usize>() <= SOURCES_MAX
     }
 
-    /// Returns whether a new list fits once unused versions are forgotten and the others are abridged.
+    /// Returns whether a new list fits once unused versions are dropped and the others are abridged.
     pub(crate) fn fits_abridged(&self, new: &PriceList, lapsed: &[u32]) -> bool {
         let used = self.lists().zip(self.used(lapsed));
         let used: Vec<&PriceList> = used
             .filter_map(|(list, is_used)| is_used.then_some(list))
             .collect();
-        let rules = used.iter().flat_map(|known| &known.list.limits);
+        let rules = used.iter().flat_map(|stored| &stored.list.limits);
         let rules: BTreeSet<&str> = rules.map(|rule| &*rule.id).collect();
         new.fits_beside((rules.len(), 0))
             && used.iter().map(|it| it.abridged_weight()).sum::<usize>() <= ABRIDGED_MAX
     }
 
-    /// Frees half of the room, so that the next changes need no pass over the orders. `new` must be put next.
+    /// Abridges old versions until half of the space is free, so that the next changes need no pass over the orders.
+    /// The caller must add `new` next.
     pub(crate) fn abridge_for(&mut self, new: &PriceList) {
         let mut weight = new.weight();
-        for version in self
-            .versions
-            .iter_mut()
-            .rev()
-            .filter(|it| !it.known.is_abridged())
-        {
-            weight = weight.saturating_add(version.known.weight());
+        let newest_first = self.versions.iter_mut().rev();
+        for version in newest_first.filter(|it| !it.stored.is_abridged()) {
+            weight = weight.saturating_add(version.stored.weight());
             if weight.saturating_mul(2) > SOURCES_MAX {
-                version.known = Arc::new(version.known.abridged());
+                version.stored = Arc::new(version.stored.abridged());
             }
         }
     }

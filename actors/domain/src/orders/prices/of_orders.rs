@@ -1,4 +1,5 @@
-//! The prices of orders, listed by the number of their sale. An order's record has that number, so no index is needed.
+//! The prices of orders, in an array indexed by order number. Each order's record has that number, so no hash index is
+//! needed.
 
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use crate::ids::OrderId;
 use crate::price::Price;
 use crate::seating::SoldNumber;
 
-/// An order without a price has a vacant place, or none if no later order has a price.
+/// An order without a price has a vacant slot, or none if no later order has a price.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OrderPrices(Slab<Arc<Price>>);
 
@@ -18,23 +19,23 @@ impl OrderPrices {
 
     #[inline]
     pub(super) fn get(&self, sold: SoldNumber) -> Option<&Arc<Price>> {
-        let (_, price) = self.0.get(sold.count() as usize)?.as_ref()?;
+        let (_, price) = self.0.get(sold.index() as usize)?.as_ref()?;
         Some(price)
     }
 
     pub(super) fn get_mut(&mut self, sold: SoldNumber) -> Option<&mut Arc<Price>> {
-        let (_, price) = self.0.get_mut(sold.count() as usize)?.as_mut()?;
+        let (_, price) = self.0.get_mut(sold.index() as usize)?.as_mut()?;
         Some(price)
     }
 
     #[inline]
     pub(super) fn insert(&mut self, sold: SoldNumber, order: OrderId, price: Arc<Price>) {
-        let at = sold.count() as usize;
+        let at = sold.index() as usize;
         while self.0.len() < at {
             self.0.push(None);
         }
         match self.0.get_mut(at) {
-            Some(place) => *place = Some((order.0, price)),
+            Some(slot) => *slot = Some((order.0, price)),
             None => self.0.push(Some((order.0, price))),
         }
     }

@@ -1,14 +1,14 @@
-//! The price of an order that loses some of its tickets.
+//! Reprices an order after some of its tickets are returned or exchanged, and updates the usage of its discounts.
 
 use std::sync::Arc;
 
-use super::given::amount;
+use super::usage::amount;
 use super::{NewPrice, Prices};
 use crate::ids::{ChannelId, HoldId};
 use crate::price::{Off, Price, Spot};
 use crate::seating::{Buyer, SoldNumber};
 
-/// The part of a rule that returned tickets had, and that nobody else may have because the rule does not reopen.
+/// Discount usage of returned tickets that stays counted, because the rule does not reopen after a return.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Forfeit {
     pub rule: String,
@@ -20,8 +20,8 @@ pub struct Forfeit {
 stored!(Forfeit: rule tickets amount orders);
 
 impl Prices {
-    /// Works out what the tickets that stay cost under the order's own rules: see `List::price_rest`.
-    pub(crate) fn rest(
+    /// Prices the remaining tickets under the order's own rules. See `List::price_rest`.
+    pub(crate) fn price_remaining(
         &self,
         price: &Price,
         (channel, buyer): (ChannelId, Buyer),
@@ -30,55 +30,47 @@ impl Prices {
     ) -> Option<Price> {
         let mut stock = Vec::new();
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
-        Some(
-            self.list(price.version)?
-                .list
-                .price_remaining(price, stays, channel, &stock, add_ons),
-        )
+        let list = &self.list(price.version)?.list;
+        Some(list.price_remaining(price, stays, channel, &stock, add_ons))
     }
 
-    /// Gives an order the price of what has stayed.
+    /// Replaces an order's price with that of its remaining tickets.
     pub(crate) fn shrink(&mut self, sold: SoldNumber, mut rest: Price, buyer: Buyer) {
         self.settle_codes(&mut rest, self.of_order(sold).map(Arc::as_ref));
-        let Some(kept) = self.of_orders.get_mut(sold) else {
+        let Some(slot) = self.of_orders.get_mut(sold) else {
             return;
         };
         let rest = Arc::new(Price {
-            origin: kept.origin,
+            origin: slot.origin,
             ..rest
         });
-        let before = core::mem::replace(kept, Arc::clone(&rest));
+        let before = core::mem::replace(slot, Arc::clone(&rest));
         self.count(&before, Some(buyer), false);
         self.count(&rest, Some(buyer), true);
-        let Some(known) = self.list(rest.version).cloned() else {
+        let Some(stored) = self.list(rest.version).cloned() else {
             return;
         };
-        for (rule, limits) in (0_u8..).zip(&known.list.limits) {
-            let of = |price: &Price| -> Vec<Off> {
-                price
-                    .off
-                    .iter()
-                    .filter(|off| off.rule == rule)
-                    .copied()
-                    .collect()
+        for (rule, limits) in (0_u8..).zip(&stored.list.limits) {
+            let discounts = |price: &Price| -> Vec<Off> {
+                Vec::from_iter(price.off.iter().filter(|off| off.rule == rule).copied())
             };
-            let (had, has) = (of(&before), of(&rest));
-            if !limits.reopens && !had.is_empty() {
-                let mut given = self.given.iter().filter(|given| given.is_of(&limits.id));
+            let (old, new) = (discounts(&before), discounts(&rest));
+            if !limits.reopens && !old.is_empty() {
+                let mut usage = self.usage.iter().filter(|usage| usage.is_for(&limits.id));
                 let is_counted =
-                    !has.is_empty() || given.any(|given| given.is_shared_by(rest.origin));
+                    !new.is_empty() || usage.any(|usage| usage.is_shared_by(rest.origin));
                 self.forfeit(Forfeit {
                     rule: limits.id.clone(),
-                    tickets: had.len().saturating_sub(has.len()) as u32,
-                    amount: amount(&had).saturating_sub(amount(&has)).max(0),
+                    tickets: old.len().saturating_sub(new.len()) as u32,
+                    amount: amount(&old).saturating_sub(amount(&new)).max(0),
                     orders: (!is_counted).into(),
                 });
             }
         }
     }
 
-    /// Gives an order the origin of `heir`, the price that takes over its `leaving` tickets. Discounts that move there and
-    /// do not reopen leave the order now, or they would be counted twice.
+    /// Gives an order the origin of `heir`, the price of the new order that takes over its `leaving` tickets. Discounts
+    /// that move there and do not reopen are removed now, or they would be counted twice.
     pub(crate) fn share(
         &mut self,
         sold: SoldNumber,
@@ -86,7 +78,7 @@ impl Prices {
         heir: &Price,
         buyer: Buyer,
     ) {
-        let Some((before, known)) = self.of_order(sold).cloned().zip(self.list(heir.version))
+        let Some((before, stored)) = self.of_order(sold).cloned().zip(self.list(heir.version))
         else {
             return;
         };
@@ -95,18 +87,12 @@ impl Prices {
             ..Price::clone(&before)
         };
         after.off.retain(|off| {
-            leaving
-                .get(usize::from(off.ticket))
-                .is_none_or(Option::is_none)
-                || known
-                    .list
-                    .limits
-                    .get(usize::from(off.rule))
-                    .is_none_or(|limits| limits.reopens)
-                || heir
-                    .off
-                    .binary_search_by_key(&off.rule, |off| off.rule)
-                    .is_err()
+            let section = leaving.get(usize::from(off.ticket));
+            let limits = stored.list.limits.get(usize::from(off.rule));
+            let inherited = heir.off.binary_search_by_key(&off.rule, |off| off.rule);
+            section.is_none_or(Option::is_none)
+                || limits.is_none_or(|limits| limits.reopens)
+                || inherited.is_err()
         });
         self.count(&before, Some(buyer), false);
         self.count(&after, Some(buyer), true);
@@ -116,17 +102,15 @@ impl Prices {
     }
 
     pub(crate) fn forfeit(&mut self, more: Forfeit) {
-        self.given.iter_mut().for_each(|given| given.add(&more));
-        match self
-            .forfeits
+        self.usage
             .iter_mut()
-            .find(|known| known.rule == more.rule)
-        {
+            .for_each(|usage| usage.add_forfeit(&more));
+        match self.forfeits.iter_mut().find(|it| it.rule == more.rule) {
             None => self.forfeits.push(more),
-            Some(known) => {
-                known.tickets = known.tickets.saturating_add(more.tickets);
-                known.amount = known.amount.saturating_add(more.amount);
-                known.orders = known.orders.saturating_add(more.orders);
+            Some(stored) => {
+                stored.tickets = stored.tickets.saturating_add(more.tickets);
+                stored.amount = stored.amount.saturating_add(more.amount);
+                stored.orders = stored.orders.saturating_add(more.orders);
             }
         }
     }
@@ -135,8 +119,8 @@ impl Prices {
         self.forfeits.clone()
     }
 
-    /// Keeps a price that needs no check, because it has no discounts or only inherited ones.
-    pub(crate) fn keep_plain(&mut self, price: Price, hold: HoldId, buyer: Buyer) {
-        self.keep(NewPrice::new(price), hold, buyer);
+    /// Locks a price that needs no check, because it has no discounts or only inherited ones.
+    pub(crate) fn reserve_unchecked(&mut self, price: Price, hold: HoldId, buyer: Buyer) {
+        self.reserve(NewPrice::new(price), hold, buyer);
     }
 }

@@ -1,12 +1,12 @@
-//! Prefetches the tables of prices. See `Sale::warm_for`.
+//! Prefetches the table of hold prices into the CPU cache before a batch is applied.
 
 use super::Prices;
 use crate::ids::HoldId;
-use crate::warm::Lines;
+use crate::warm::CacheLines;
 
 impl Prices {
     #[inline]
-    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut Lines<'a>) {
+    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
         self.of_holds.warm_id(hold.0, lines);
     }
 

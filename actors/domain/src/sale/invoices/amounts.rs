@@ -1,5 +1,5 @@
-//! Itemises the money that an order has now, with its tax by rate. The tax is the ledger's, less that of discounts which
-//! the platform pays for.
+//! Breaks down the amount currently paid for an order into invoice lines, with the tax at each rate. The tax matches
+//! the ledger, minus the tax on discounts that the platform funds.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::sale::Sale;
 use crate::ticket::Ticket;
 
 impl Sale {
-    /// Returns what the buyer has paid for an order and has not got back.
+    /// Returns the amounts that the buyer has paid for an order, net of refunds.
     pub fn paid_amounts(&self, order: OrderId) -> InvoiceAmounts {
         let (money, mut amounts) = (self.money_of(order), self.funded_amounts(order));
         let taxes = taxes_in(&money.posted_for_kept);
@@ -46,7 +46,7 @@ impl Sale {
     /// Divides `funds` among the tickets and fees of an order's price. Returns `None` if it has no price.
     pub(crate) fn itemise(&self, order: OrderId, funds: i64) -> Option<InvoiceAmounts> {
         let priced = self.listed_price_of_order(order)?;
-        let channel = self.seating.sold(self.orders.bill(order)?.sold)?.channel;
+        let channel = self.seating.sold(self.orders.get(order)?.sold)?.channel;
         let (list, mut listed) = (&priced.by.list, (*priced.price).clone());
         listed.off.clear();
         let taxes = taxes_in(&self.net_shares(order, &listed, funds, &[])?.posted());
@@ -74,19 +74,21 @@ impl Sale {
         lines.sort_by_key(|line| line.rate_ppm);
         let rates = lines
             .chunk_by(|a, b| a.rate_ppm == b.rate_ppm)
-            .map(|alike| {
-                let taxed = Vec::from_iter(alike.iter().map(|line| (line.amount, line.rate_ppm)));
-                (alike, list.gross(&taxed))
+            .map(|group| {
+                let taxed = Vec::from_iter(group.iter().map(|line| (line.amount, line.rate_ppm)));
+                (group, list.gross(&taxed))
             });
         let mut amounts = InvoiceAmounts {
             is_net: !list.taxes.included,
             lines: Vec::new(),
         };
-        for (alike, gross) in apportion(funds, rates) {
-            let rate_ppm = alike.first()?.rate_ppm;
+        for (group, gross) in apportion(funds, rates) {
+            let rate_ppm = group.first()?.rate_ppm;
             let tax = taxes.get(&rate_ppm).copied().unwrap_or(0);
-            let weights = alike.iter().map(|line| (*line, line.amount));
-            for (line, amount) in apportion(amounts.of_lines(TaxSubtotal { gross, tax }), weights) {
+            let weights = group.iter().map(|line| (*line, line.amount));
+            for (line, amount) in
+                apportion(amounts.line_amount(TaxSubtotal { gross, tax }), weights)
+            {
                 amounts.lines.push(InvoiceLine { amount, ..line });
             }
             amounts.lines.push(InvoiceLine {
@@ -99,16 +101,17 @@ impl Sale {
         Some(amounts)
     }
 
-    /// Divides the money that a return keeps by tax rate. The order had the amounts `before`, and has `funds` left.
-    pub(crate) fn retained_of(
+    /// Splits the money that a return retains by tax rate. The order had the amounts `before`, and has `funds` left.
+    pub(crate) fn split_retained(
         &self,
         order: OrderId,
-        (before, funds): (&InvoiceAmounts, i64),
-        kept: &Shares,
+        before: &InvoiceAmounts,
+        funds: i64,
+        retained: &Shares,
     ) -> Vec<(u32, i64)> {
-        let left = before.less(&self.itemise(order, funds).unwrap_or_default());
+        let removed = before.minus(&self.itemise(order, funds).unwrap_or_default());
         let weights = |are_fees: bool| {
-            let lines = left.lines.iter().filter(move |line| {
+            let lines = removed.lines.iter().filter(move |line| {
                 line.item != InvoiceItem::Tax
                     && matches!(line.item, InvoiceItem::Fee { .. }) == are_fees
             });
@@ -121,32 +124,34 @@ impl Sale {
             })
         };
         [
-            apportion(kept.tickets.whole, merged(weights(false))),
-            apportion(kept.fees.whole, merged(weights(true))),
+            apportion(retained.tickets.whole, sum_by_rate(weights(false))),
+            apportion(retained.fees.whole, sum_by_rate(weights(true))),
         ]
         .concat()
     }
 }
 
 impl OrderMoney {
-    /// Divides the kept money by tax rate.
+    /// Splits the retained money by tax rate.
     pub(crate) fn retained_by_rate(&self) -> Vec<(u32, i64)> {
-        let kept = Fund::total(&self.kept);
-        let mut weights = merged(self.kept_by_rate.iter().copied());
+        let retained = Fund::total(&self.kept);
+        let mut weights = sum_by_rate(self.kept_by_rate.iter().copied());
         weights.retain(|_, weight| *weight != 0);
         let taxes = taxes_in(&self.posted_for_kept);
         if weights.is_empty() {
-            // Level 2 recorded only the tax. What its rounding cannot explain had none.
+            // Log level 2 recorded only the tax. A remainder that is too large to be a rounding error was untaxed.
             let gross = |rate: u32, tax: i64| part_of(tax, with_tax(rate), rate.into());
             weights.extend(taxes.iter().map(|(rate, tax)| (*rate, gross(*rate, *tax))));
-            let untaxed = kept.wrapping_sub(sum(weights.values().copied()));
+            let untaxed = retained.wrapping_sub(sum(weights.values().copied()));
             if untaxed > sum(taxes.keys().map(|rate| gross(*rate, 2))) {
                 weights.insert(0, untaxed);
             }
         }
         let without_amount = taxes.into_keys().map(|rate| (rate, 0));
-        Vec::from_iter(merged(
-            apportion(kept, weights).into_iter().chain(without_amount),
+        Vec::from_iter(sum_by_rate(
+            apportion(retained, weights)
+                .into_iter()
+                .chain(without_amount),
         ))
     }
 }
@@ -171,17 +176,17 @@ fn line(item: InvoiceItem, (amount, rate_ppm): (i64, u32)) -> InvoiceLine {
 }
 
 fn taxes_in(posted: &Posted) -> BTreeMap<u32, i64> {
-    merged(posted.credits().filter_map(|(account, tax)| match account {
+    sum_by_rate(posted.credits().filter_map(|(account, tax)| match account {
         Account::Tax { rate_ppm } => Some((rate_ppm, tax)),
         _ => None,
     }))
 }
 
-fn merged(amounts: impl Iterator<Item = (u32, i64)>) -> BTreeMap<u32, i64> {
+fn sum_by_rate(amounts: impl Iterator<Item = (u32, i64)>) -> BTreeMap<u32, i64> {
     let mut sums: BTreeMap<u32, i64> = BTreeMap::new();
     for (rate_ppm, amount) in amounts {
-        let known = sums.entry(rate_ppm).or_default();
-        *known = known.wrapping_add(amount);
+        let total = sums.entry(rate_ppm).or_default();
+        *total = total.wrapping_add(amount);
     }
     sums
 }
@@ -197,15 +202,15 @@ pub(crate) fn apportion<K>(
     weights: impl IntoIterator<Item = (K, i64)>,
 ) -> Vec<(K, i64)> {
     let mut parts = Vec::from_iter(weights);
-    let whole = sum(parts.iter().map(|(_, weight)| *weight));
-    let (mut seen, mut given) = (0_i64, 0_i64);
+    let total_weight = sum(parts.iter().map(|(_, weight)| *weight));
+    let (mut running_weight, mut allocated) = (0_i64, 0_i64);
     for (_, part) in &mut parts {
-        seen = seen.wrapping_add(*part);
-        let due = part_of(amount, seen, whole);
-        (*part, given) = (due.wrapping_sub(given), due);
+        running_weight = running_weight.wrapping_add(*part);
+        let due = part_of(amount, running_weight, total_weight);
+        (*part, allocated) = (due.wrapping_sub(allocated), due);
     }
     if let Some((_, last)) = parts.last_mut() {
-        *last = last.wrapping_add(amount.wrapping_sub(given));
+        *last = last.wrapping_add(amount.wrapping_sub(allocated));
     }
     parts
 }

@@ -1,4 +1,4 @@
-//! Finds the tickets that no entry rule admits.
+//! Finds tickets that no entry rule would admit at a gate, so that they are not sold.
 
 use std::collections::BTreeSet;
 
@@ -10,31 +10,32 @@ use crate::schedule::DEFAULT_DURATION_MS;
 use crate::venue::SectionPlan;
 
 impl Sale {
-    /// Returns whether a gate would admit a new ticket at a time, or at any later one.
+    /// Returns whether a gate would admit a new ticket at or after `now_ms`.
     pub(crate) fn has_entry(&self, ticket: Bearer<'_>, now_ms: u64) -> bool {
         self.has_rule(ticket, |rule| self.policy().entry.admits_from(rule, now_ms))
     }
 
-    fn has_rule(&self, ticket: Bearer<'_>, is_meant: impl Fn(&EntryRule) -> bool) -> bool {
+    fn has_rule(&self, ticket: Bearer<'_>, filter: impl Fn(&EntryRule) -> bool) -> bool {
         let (policy, timetable) = (self.policy(), &self.after_sale.timetable);
-        let is_for = |rule: &EntryRule| rule.is_for_type(ticket.kind) && is_meant(rule);
+        let applies = |rule: &EntryRule| rule.is_for_type(ticket.kind) && filter(rule);
         policy.entry.ways.is_empty()
             || match ticket.section {
-                // The seating has a more exact refusal for an unknown section.
+                // Let `seating` reject an unknown section, with a more specific error.
                 Some(section) if usize::from(section) >= self.venue.sections.len() => true,
-                Some(section) => timetable.rules_in(policy, section).any(is_for),
-                None => policy.entry.ways.iter().any(is_for),
+                Some(section) => timetable.rules_in(policy, section).any(applies),
+                None => policy.entry.ways.iter().any(applies),
             }
     }
 
-    /// Returns each ticket type that has a price in sections for which it has no entry rule, with those sections. The
-    /// type of an event without prices is empty.
+    /// Returns each ticket type with the sections in which it has a price but no entry rule. An event without prices
+    /// has a single type, whose name is empty.
     pub fn tickets_without_entry(&self) -> Vec<(String, Vec<u16>)> {
         self.tickets_without_rule(|rule| self.policy().entry.admits_from(rule, 0))
     }
 
-    /// Returns whether the entry rules all end over a day before the event, or all admit only after its given end. A single
-    /// rule may do so, as for a warm-up party, and time slots have dates of their own.
+    /// Returns whether the entry rules look misdated: they all end more than a day before the event, or all start after
+    /// its explicit end. Individual rules may do so, as for a warm-up party. Time slots are exempt because they have
+    /// their own dates.
     #[inline]
     pub fn entry_misses_event(&self, now_ms: u64) -> bool {
         let policy = self.policy();
@@ -48,20 +49,20 @@ impl Sale {
             return false;
         };
         match self.after_sale.timetable.gates_close_ms() {
-            // `EntryEnded` is the more exact refusal.
+            // `EntryEnded` is the more specific rejection.
             Some(close_ms) if close_ms <= now_ms => return false,
             Some(close_ms) if close_ms.saturating_add(DEFAULT_DURATION_MS) < starts_ms => {
                 return true;
             }
             _ => {}
         }
-        let ends_ms = self.desk().schedule.and_then(|it| it.given_end_ms());
+        let ends_ms = self
+            .after_sale_header()
+            .schedule
+            .and_then(|it| it.explicit_end_ms());
         ends_ms.is_some_and(|ends_ms| {
-            !policy
-                .entry
-                .ways
-                .iter()
-                .any(|rule| self.admits_between(rule, starts_ms, ends_ms))
+            let mut rules = policy.entry.ways.iter();
+            !rules.any(|rule| self.admits_between(rule, starts_ms, ends_ms))
         })
     }
 
@@ -83,7 +84,10 @@ impl Sale {
             return false;
         };
         let entry = &self.policy().entry;
-        let ends_ms = self.desk().schedule.and_then(|it| it.given_end_ms());
+        let ends_ms = self
+            .after_sale_header()
+            .schedule
+            .and_then(|it| it.explicit_end_ms());
         let ends_ms = ends_ms.unwrap_or(starts_ms.saturating_add(DEFAULT_DURATION_MS));
         let until_ms = entry
             .ways
@@ -97,12 +101,9 @@ impl Sale {
         self.tickets_without_rule(is_in_time) != self.tickets_without_entry()
     }
 
-    fn tickets_without_rule(
-        &self,
-        is_meant: impl Fn(&EntryRule) -> bool,
-    ) -> Vec<(String, Vec<u16>)> {
-        let known = self.price_list();
-        let list = known.as_ref().map(|(_, known)| &known.list);
+    fn tickets_without_rule(&self, filter: impl Fn(&EntryRule) -> bool) -> Vec<(String, Vec<u16>)> {
+        let current = self.price_list();
+        let list = current.as_ref().map(|(_, current)| &current.list);
         let mut types: Vec<(String, Vec<u16>)> = match list {
             Some(list) => list
                 .types
@@ -115,13 +116,11 @@ impl Sale {
         for (section, plan) in (0..=u16::MAX).zip(&self.venue.sections) {
             let mut categories = None;
             for (at, (kind, sections)) in types.iter_mut().enumerate() {
-                if self.has_rule(
-                    Bearer {
-                        kind,
-                        section: Some(section),
-                    },
-                    &is_meant,
-                ) {
+                let ticket = Bearer {
+                    kind,
+                    section: Some(section),
+                };
+                if self.has_rule(ticket, &filter) {
                     continue;
                 }
                 let categories = categories.get_or_insert_with(|| categories_of(plan));
@@ -134,7 +133,7 @@ impl Sale {
         types
     }
 
-    /// Notes whether holds have to be checked ticket by ticket. Call it when the prices or the policy have changed.
+    /// Caches whether holds must be checked ticket by ticket. Call this after the prices or the policy change.
     pub(crate) fn index_entry(&mut self) {
         // The last weekday of a rule can pass before the rule ends.
         let lasts = |rule: &EntryRule| rule.weekdays == 0 || rule.until_ms == 0;

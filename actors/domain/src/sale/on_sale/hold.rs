@@ -1,6 +1,7 @@
-//! Passes a hold request through the guard if an entry rule has ended or is missing, before any seats are picked.
+//! Keeps a hold request away from sections that no gate would admit its tickets to. This runs before seats are picked,
+//! and only if an entry rule has ended or is missing.
 
-use super::Way;
+use super::SaleAction;
 use crate::check_in::Bearer;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::price::{PurchaseOptions, TICKETS_MAX};
@@ -17,39 +18,40 @@ fn tickets_in(line: &HoldLine) -> usize {
 }
 
 impl Sale {
-    /// Refuses named places that have no entry. Otherwise calls `decide` with a request whose best-available lines
-    /// leave such sections out.
+    /// Rejects explicitly requested places that no gate would admit. Otherwise calls `decide` with a request whose
+    /// best-available lines exclude such sections.
     #[inline(never)]
     pub(crate) fn with_open_entry<T>(
         &mut self,
-        ask: &PlaceHold<'_>,
+        params: &PlaceHold<'_>,
         now_ms: u64,
         decide: impl FnOnce(&mut Sale, &PlaceHold<'_>) -> Result<T, Rejection>,
     ) -> Result<T, Rejection> {
-        self.with_open_entry_for(Way::Purchase, ask, now_ms, decide)
+        self.with_open_entry_for(SaleAction::Purchase, params, now_ms, decide)
     }
 
     pub(crate) fn with_open_entry_for<T>(
         &mut self,
-        way: Way,
-        ask: &PlaceHold<'_>,
+        action: SaleAction,
+        params: &PlaceHold<'_>,
         now_ms: u64,
         decide: impl FnOnce(&mut Sale, &PlaceHold<'_>) -> Result<T, Rejection>,
     ) -> Result<T, Rejection> {
-        self.check_on_sale(way, [], now_ms)?;
-        let Some(kinds) = self.kinds_asked(ask) else {
-            return decide(self, ask);
+        self.check_on_sale(action, [], now_ms)?;
+        let Some(kinds) = self.requested_types(params) else {
+            return decide(self, params);
         };
         let check = |kind: &str, section: u16| {
             let section = Some(section);
-            match self.check_on_sale(way, [Bearer { kind, section }], now_ms) {
+            match self.check_on_sale(action, [Bearer { kind, section }], now_ms) {
                 // The picker skips or refuses past slots itself.
                 Err(Rejection::SectionNotOnSale { .. }) => Ok(()),
                 checked => checked,
             }
         };
-        let (mut lines, mut sections) = (ask.lines.to_vec(), Vec::new());
-        let (mut kinds, mut seats, mut named) = (kinds.into_iter(), ask.seats.iter(), ask.sections);
+        let (mut lines, mut sections) = (params.lines.to_vec(), Vec::new());
+        let (mut kinds, mut seats, mut remaining_sections) =
+            (kinds.into_iter(), params.seats.iter(), params.sections);
         for line in &mut lines {
             let mut kinds: Vec<&str> = kinds.by_ref().take(tickets_in(line)).collect();
             if kinds.is_empty() {
@@ -67,12 +69,12 @@ impl Sale {
                     kinds.iter().try_for_each(|kind| check(kind, *section))?
                 }
                 HoldLine::BestAvailable { section_count, .. } => {
-                    let wanted = named
+                    let wanted = remaining_sections
                         .split_off(..usize::from(*section_count))
                         .ok_or(Rejection::EmptyHold)?;
                     kinds.sort_unstable();
                     kinds.dedup();
-                    let open = self.sections_passing(wanted, |section| {
+                    let open = self.filter_sections(wanted, |section| {
                         kinds.iter().try_for_each(|kind| check(kind, section))
                     })?;
                     *section_count = open.len() as u16;
@@ -80,25 +82,26 @@ impl Sale {
                 }
             }
         }
-        sections.extend_from_slice(named);
+        sections.extend_from_slice(remaining_sections);
         let (lines, sections) = (&lines, &sections);
         decide(
             self,
             &PlaceHold {
                 lines,
                 sections,
-                ..*ask
+                ..*params
             },
         )
     }
 
-    /// Returns the type of each ticket, or none without prices. `None`: pricing will refuse the request.
-    fn kinds_asked(&self, ask: &PlaceHold<'_>) -> Option<Vec<&str>> {
+    /// Returns the type of each ticket, or an empty list if the event has no prices. Returns `None` if pricing will
+    /// reject the request.
+    fn requested_types(&self, params: &PlaceHold<'_>) -> Option<Vec<&str>> {
         let Some(prices) = self.orders.prices() else {
             return Some(Vec::new());
         };
         let list = &prices.list(prices.version())?.list;
-        let tickets = ask
+        let tickets = params
             .lines
             .iter()
             .map(tickets_in)
@@ -107,14 +110,17 @@ impl Sale {
             return None;
         }
         let kinds = list
-            .kinds(ask.wishes.unwrap_or(&PurchaseOptions::default()), tickets)
+            .kinds(
+                params.wishes.unwrap_or(&PurchaseOptions::default()),
+                tickets,
+            )
             .ok()?;
         let id = |kind: u16| Some(list.types.get(usize::from(kind))?.id.as_str());
         kinds.into_iter().map(id).collect()
     }
 
-    /// Narrows a choice of sections, in which none stands for all, to those that pass a check.
-    fn sections_passing(
+    /// Filters `wanted` to the sections that pass `check`. An empty list means all seated sections.
+    fn filter_sections(
         &self,
         wanted: &[u16],
         check: impl Fn(u16) -> Result<(), Rejection>,
@@ -126,12 +132,12 @@ impl Sale {
         }
         open.retain(|section| {
             check(*section)
-                .inspect_err(|why| refusal = Some(*why))
+                .inspect_err(|rejection| refusal = Some(*rejection))
                 .is_ok()
         });
         match refusal {
             None => Ok(wanted.to_vec()),
-            Some(why) if open.is_empty() => Err(why),
+            Some(rejection) if open.is_empty() => Err(rejection),
             Some(_) => Ok(open),
         }
     }

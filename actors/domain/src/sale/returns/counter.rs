@@ -1,6 +1,6 @@
-//! What refunds and exchanges at a counter share: their quotes, and a manager's override of the exchange terms.
+//! Quotes refunds and exchanges at a box-office counter, and lets a manager override the exchange terms.
 
-use super::{Leaving, Rest};
+use super::{Removal, Repricing};
 use crate::after_sale::{Fund, ReversalReason, Source};
 use crate::ids::OrderId;
 use crate::price::sum;
@@ -8,17 +8,17 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::sale::postings::draw;
 
-/// The money of a refund or an exchange, in minor units.
+/// The amounts of a refund or exchange, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CounterQuote {
-    /// What the buyer pays.
+    /// The amount that the buyer pays.
     pub due: i64,
-    /// What the old tickets contribute to the new ones.
+    /// The value of the old tickets that is applied to the new ones.
     pub credit: i64,
     pub refund: i64,
-    /// The part of the refund that goes neither to a provider nor to a voucher.
+    /// The part of the refund that the clerk pays out, rather than a provider or a voucher.
     pub at_counter: i64,
-    /// What was paid for the old tickets and is neither credited nor refunded.
+    /// The amount paid for the old tickets that is neither credited nor refunded.
     pub kept: i64,
 }
 
@@ -28,9 +28,9 @@ impl CounterQuote {
         self.due.saturating_sub(self.refund)
     }
 
-    /// Refuses any other difference than the one that the clerk has told the buyer.
+    /// Checks that the difference is still the one that the clerk quoted to the buyer.
     pub fn check(&self, difference: Option<i64>) -> Result<(), Rejection> {
-        if difference.is_some_and(|told| told != self.difference()) {
+        if difference.is_some_and(|quoted| quoted != self.difference()) {
             return Err(Rejection::AmountNotAllowed {
                 most: self.difference().unsigned_abs(),
             });
@@ -40,20 +40,21 @@ impl CounterQuote {
 }
 
 impl Sale {
-    /// Divides the money of leaving tickets, for which the buyer gets new ones that cost `payable`.
-    pub(crate) fn counter_quote(&self, old: &Leaving, payable: i64) -> CounterQuote {
+    /// Quotes an exchange of the `old` tickets for new ones that cost `payable`.
+    pub(crate) fn counter_quote(&self, old: &Removal, payable: i64) -> CounterQuote {
         let (mut funds, mut money) = (self.funds(old.order.id), self.money_of(old.order.id));
-        // A season ticket's first event could refund a share again that pays for another order, so it is refunded now.
+        // A share of a season ticket is refunded, not credited. If it funded another order, the season's first event
+        // could refund it a second time.
         let is_share = funds
             .iter()
             .any(|fund| matches!(fund.source, Source::Season { .. }));
         let credit = if is_share {
             0
         } else {
-            old.for_price().min(payable)
+            old.price_refund().min(payable)
         };
-        let mut repaid = draw(&mut funds, old.for_price().saturating_sub(credit));
-        repaid.extend(draw(&mut money.kept, old.of_kept));
+        let mut repaid = draw(&mut funds, old.price_refund().saturating_sub(credit));
+        repaid.extend(draw(&mut money.kept, old.released_refund));
         repaid.extend(money.premium.map(|premium| Fund {
             amount: old.premium,
             ..premium.fund
@@ -64,22 +65,22 @@ impl Sale {
             credit,
             refund: old.refund().saturating_sub(credit),
             at_counter: sum(repaid.iter().map(|fund| fund.amount)),
-            kept: old.kept(),
+            kept: old.retained(),
         }
     }
 
-    /// Checks the old half of an exchange that has no deadline and no fee.
+    /// Plans the removal of the old tickets in an exchange whose deadline and fee are waived.
     pub(crate) fn check_overridden(
         &self,
         order: OrderId,
         places: &[u16],
-    ) -> Result<Leaving, Rejection> {
+    ) -> Result<Removal, Rejection> {
         self.check_unpinned_order(order)?;
-        let leaving = self.check_leaving(order, places, Rest::AsItIs)?;
-        self.check_unused(order, &leaving.tickets)?;
-        Ok(Leaving {
+        let removal = self.check_removal(order, places, Repricing::Keep)?;
+        self.check_unused(order, &removal.tickets)?;
+        Ok(Removal {
             is_overridden: true,
-            ..leaving.because(ReversalReason::Requested)
+            ..removal.with_reason(ReversalReason::Requested)
         })
     }
 }

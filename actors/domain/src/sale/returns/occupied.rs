@@ -11,34 +11,34 @@ impl Sale {
     /// Returns the places of the tickets whose last scan is an entry.
     pub(super) fn occupied_places(&self, tickets: &[Ticket]) -> SeatRuns {
         let is_inside = |ticket: &&Ticket| {
-            self.stub(ticket.number)
+            self.ticket_record(ticket.number)
                 .is_some_and(|record| record.is_inside())
         };
         let inside: Vec<Ticket> = tickets.iter().filter(is_inside).copied().collect();
-        if inside.is_empty() || self.desk().fate == EventStatus::Cancelled {
+        if inside.is_empty() || self.after_sale_header().fate == EventStatus::Cancelled {
             return SeatRuns::default();
         }
         self.places_of_tickets(&inside)
     }
 
-    /// Takes places off sale that have just become available. Standing places cannot be blocked, so they count as sold;
-    /// these are returned.
+    /// Takes newly released places off sale. Standing places cannot be blocked, so they are counted as sold instead.
+    /// Returns those standing places.
     pub(super) fn occupy(&mut self, places: &SeatRuns, changes: &mut Vec<Change>) -> Vec<SeatRun> {
         let is_seat = |place: &SeatRef| self.seating.is_seated(place.section);
         let seats: Vec<SeatRef> = self.places_of(places).filter(is_seat).collect();
         if let Ok(found) = self.seating.check_free(&seats) {
             let runs = self.seating.block(found, Some(OCCUPIED));
-            self.tell_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
+            self.emit_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
         }
         let mut standing = places.as_slice().to_vec();
         standing.retain(|run| self.seating.occupy_standing(*run));
-        self.tell_seats(&standing, SeatState::Free, SeatState::Sold, changes);
+        self.emit_seats(&standing, SeatState::Free, SeatState::Sold, changes);
         standing
     }
 
     /// Puts the occupied seats on sale again, when an event in test mode is reset.
     pub(crate) fn release_occupied(&mut self, changes: &mut Vec<Change>) {
-        let runs = self.seating.unblock(self.seating.kept_for(OCCUPIED));
-        self.tell_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
+        let runs = self.seating.unblock(self.seating.blocked_for(OCCUPIED));
+        self.emit_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
     }
 }

@@ -9,7 +9,7 @@ use crate::rejection::Rejection;
 use crate::sale::{Priced, Sale};
 use crate::ticket::TicketNumber;
 
-/// The most tiers whose amount is worked out, since each costs a whole quote.
+/// The maximum number of tiers whose refund is calculated, because each needs a full quote.
 const AMOUNTS_MAX: usize = 8;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub struct DatedTier {
 }
 
 impl Sale {
-    /// Returns the terms of a purchase at a time.
+    /// Returns the terms that a purchase at `now_ms` would have.
     pub fn terms_of_event(&self, now_ms: u64) -> BuyerTerms {
         let policy = self.policy();
         let mut terms = self.terms_under(policy);
@@ -56,7 +56,7 @@ impl Sale {
         terms
     }
 
-    /// Returns the terms that a hold's tickets would have if they were paid at a time.
+    /// Returns the terms that a hold's tickets would have if they were paid at `now_ms`.
     pub fn terms_of_hold(
         &self,
         id: HoldId,
@@ -71,11 +71,8 @@ impl Sale {
         let mut terms = self.terms_under(policy);
         for (place, bearer) in (0..=u16::MAX).zip(bearers) {
             terms.add(policy, Some((place, bearer.kind)), now_ms, |tier| {
-                self.unsold_tier_ends_ms(
-                    tier,
-                    bearer.section.unwrap_or(0),
-                    self.entry_ends_ms(bearer),
-                )
+                let section = bearer.section.unwrap_or(0);
+                self.unsold_tier_ends_ms(tier, section, self.entry_ends_ms(bearer))
             });
         }
         let with_fees = terms.refunds_fees;
@@ -86,32 +83,36 @@ impl Sale {
         Ok(terms)
     }
 
-    /// Returns the terms that are left to an order at a time.
+    /// Returns the terms that still apply to an order at `now_ms`.
     pub fn terms_of_order(
         &self,
         order: OrderId,
         partner: PartnerId,
         now_ms: u64,
     ) -> Result<BuyerTerms, Rejection> {
-        let number = self.orders.check_paid(order, partner)?.count();
+        let number = self.orders.check_paid(order, partner)?.index();
         let policy = self.after_sale.policy_at(self.terms_number(order));
         let mut terms = self.terms_under(policy);
         terms.transfer = self.transfer_under(self.after_sale.policy_at(number));
         if let EventStatus::Postponed {
             answer_until_ms, ..
-        } = self.desk().fate
+        } = self.after_sale_header().fate
         {
-            terms.full_refund_until_ms = self.is_excused(order, now_ms).then_some(answer_until_ms);
+            terms.full_refund_until_ms = self
+                .has_full_refund(order, now_ms)
+                .then_some(answer_until_ms);
         }
         let from_ms = terms.full_refund_until_ms.unwrap_or(now_ms);
         for ticket in self.tickets(order)? {
-            let named = (ticket.number.place, self.bearer(&ticket).kind);
-            terms.add(policy, Some(named), from_ms, |tier| match policy.returns {
-                None if !self.has(Feature::TicketRefundDeadlines) => u64::MAX,
-                _ => self.tier_ends_ms(tier, &ticket),
+            let place_and_type = (ticket.number.place, self.bearer(&ticket).kind);
+            terms.add(policy, Some(place_and_type), from_ms, |tier| {
+                match policy.returns {
+                    None if !self.has(Feature::TicketRefundDeadlines) => u64::MAX,
+                    _ => self.tier_ends_ms(tier, &ticket),
+                }
             });
         }
-        if self.check_single(order, partner).is_err() {
+        if self.check_standalone(order, partner).is_err() {
             terms.season_refund = self
                 .season(order)
                 .and_then(|season| self.check_part_refund(order, season, now_ms).ok());
@@ -133,8 +134,8 @@ impl Sale {
         number: TicketNumber,
         now_ms: u64,
     ) -> Result<BuyerTerms, Rejection> {
-        self.stub(number)
-            .and_then(|stub| stub.offer)
+        self.ticket_record(number)
+            .and_then(|record| record.offer)
             .ok_or(Rejection::NotOnOffer)?;
         let ticket = self.ticket(number)?;
         let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
@@ -184,7 +185,7 @@ impl Sale {
 }
 
 impl BuyerTerms {
-    /// Adds the tiers that outlast `from_ms`, for a ticket's place and type or for any ticket.
+    /// Adds the tiers that end after `from_ms`. `ticket` is a ticket's position and type, or `None` for any ticket.
     fn add(
         &mut self,
         policy: &Policy,
@@ -246,9 +247,9 @@ impl RefundTier {
         } else {
             0
         };
-        let kept = self.fee.saturating_mul(price.tickets.len() as i64);
+        let refund_fees = self.fee.saturating_mul(price.tickets.len() as i64);
         let share = part_of(tickets, self.share_ppm.into(), WHOLE_PPM.into());
-        let for_tickets = rounded(share.saturating_sub(kept).max(0), tickets);
+        let for_tickets = rounded(share.saturating_sub(refund_fees).max(0), tickets);
         rounded(for_tickets.saturating_add(fees), price.total)
     }
 }

@@ -1,25 +1,26 @@
-//! The premium of a resale follows its ticket through exchanges, and leaves an order with the last ticket.
+//! Tracks the *premium* of a resold ticket: the amount that its buyer paid above face value. The premium follows the
+//! ticket through exchanges, and leaves an order with the order's last ticket.
 
-use super::Leaving;
+use super::Removal;
 use crate::after_sale::{Fund, Premium};
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn leaving_premium(&self, leaving: &Leaving) -> i64 {
-        if self.has(Feature::ResalePremiums) && leaving.staying.is_empty() {
-            self.premium(leaving.order.id)
+    pub(crate) fn removed_premium(&self, removal: &Removal) -> i64 {
+        if self.has(Feature::ResalePremiums) && removal.remaining.is_empty() {
+            self.premium(removal.order.id)
         } else {
             0
         }
     }
 
     /// Adds the premium to a refund.
-    pub(crate) fn with_premium(&self, leaving: Leaving) -> Leaving {
-        Leaving {
-            premium: self.leaving_premium(&leaving),
-            ..leaving
+    pub(crate) fn with_premium(&self, removal: Removal) -> Removal {
+        Removal {
+            premium: self.removed_premium(&removal),
+            ..removal
         }
     }
 
@@ -30,12 +31,9 @@ impl Sale {
             return 0;
         };
         let paid = Fund::total(&self.funds(order)).saturating_add(self.goodwill(order));
-        let below = priced
-            .price
-            .total
-            .saturating_add(lineage.markdown)
-            .saturating_sub(paid);
-        self.chargeable(order, self.premium(order).min(below).max(0))
+        let original = priced.price.total.saturating_add(lineage.markdown);
+        let shortfall = original.saturating_sub(paid);
+        self.chargeable(order, self.premium(order).min(shortfall).max(0))
     }
 
     /// Takes the premium out of an order whose last tickets have just been exchanged. It counts as credit.

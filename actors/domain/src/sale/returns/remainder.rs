@@ -1,6 +1,7 @@
-//! Prices the tickets that stay in an order, and divides its money between them and those that leave.
+//! Prices the tickets that remain after a partial return, and splits the order's funds between them and the removed
+//! ones.
 
-use super::Rest;
+use super::Repricing;
 use crate::after_sale::Fund;
 use crate::features::Feature;
 use crate::ids::OrderId;
@@ -11,7 +12,7 @@ use crate::sale::{Priced, Sale};
 
 pub(super) struct Remainder {
     pub(super) price: Price,
-    /// The part of the order's funds that it needs.
+    /// The part of the order's funds that pays for the remaining tickets.
     funds: i64,
 }
 
@@ -21,38 +22,35 @@ impl Sale {
         self.recorded_money(order).map_or(0, |money| money.goodwill)
     }
 
-    /// `stays` is that of `List::price_rest`.
+    /// Prices the remaining tickets. See `List::price_rest` for `remaining_sections`.
     pub(super) fn remainder(
         &self,
         order: &Order,
         priced: &Priced,
-        stays: &[Option<u16>],
-        rest: Rest,
+        remaining_sections: &[Option<u16>],
+        repricing: Repricing,
     ) -> Option<Remainder> {
-        let (list, whole) = (&priced.by.list, &*priced.price);
+        let (list, original) = (&priced.by.list, &*priced.price);
         let funds = Fund::total(&self.funds(order.id));
-        let unchanged = list.price_kept(whole, stays, order.channel);
-        // After a lost discount the tickets cost more than was paid: each then has its share of that.
-        let share = if whole.count_underpaid() > 0 {
-            let net = list.reduced_to(whole, funds, order.channel);
-            part_of(
-                list.price_kept(&net, stays, order.channel).total,
-                funds,
-                net.total,
-            )
+        let unchanged = list.price_subset(original, remaining_sections, order.channel);
+        // After losing a discount, the tickets cost more than was paid, so each gets a proportional share of the funds.
+        let share = if original.count_underpaid() > 0 {
+            let net = list.reduced_to(original, funds, order.channel);
+            let remaining = list.price_subset(&net, remaining_sections, order.channel);
+            part_of(remaining.total, funds, net.total)
         } else {
-            part_of(unchanged.total, funds, whole.total)
+            part_of(unchanged.total, funds, original.total)
         };
-        if rest == Rest::AsItIs || self.is_second_hand(order.id) {
+        if repricing == Repricing::Keep || self.is_second_hand(order.id) {
             return Some(Remainder {
                 price: unchanged,
                 funds: share,
             });
         }
-        let mut price = if whole.off.is_empty() {
+        let mut price = if original.off.is_empty() {
             unchanged.clone()
         } else {
-            self.reprice(order, whole, stays)?
+            self.reprice(order, original, remaining_sections)?
         };
         if !self.has(Feature::Reversals) {
             return Some(Remainder {
@@ -60,23 +58,23 @@ impl Sale {
                 price,
             });
         }
-        for (paid, was) in price.tickets.iter_mut().zip(&unchanged.tickets) {
-            paid.marks = was.marks;
+        for (paid, old) in price.tickets.iter_mut().zip(&unchanged.tickets) {
+            paid.marks = old.marks;
         }
-        if !whole.off.is_empty() {
+        if !original.off.is_empty() {
             list.add_up(&mut price, order.channel);
         }
         let paid = funds.saturating_add(self.goodwill(order.id));
         let mut needed = part_of(price.total, funds, paid);
         // A ticket that had no part in a lost discount does not pay for it.
         if price.tickets == unchanged.tickets
-            && (1..=price.count_underpaid()).contains(&whole.count_underpaid())
+            && (1..=price.count_underpaid()).contains(&original.count_underpaid())
         {
             needed = needed.min(share);
         } else {
-            for (now, was) in price.tickets.iter_mut().zip(&unchanged.tickets) {
-                now.marks.is_underpaid =
-                    price.total > paid && (was.marks.is_underpaid || now.price > was.price);
+            for (new, old) in price.tickets.iter_mut().zip(&unchanged.tickets) {
+                new.marks.is_underpaid =
+                    price.total > paid && (old.marks.is_underpaid || new.price > old.price);
             }
         }
         Some(Remainder {
@@ -85,38 +83,46 @@ impl Sale {
         })
     }
 
-    fn reprice(&self, order: &Order, whole: &Price, stays: &[Option<u16>]) -> Option<Price> {
-        if whole.origin > 0
+    fn reprice(
+        &self,
+        order: &Order,
+        original: &Price,
+        remaining_sections: &[Option<u16>],
+    ) -> Option<Price> {
+        if original.origin > 0
             || self.has(Feature::ExchangesKeepTerms)
                 && self.has_money_history(order.id)
                 && self.covered(order.id) > 0
         {
-            return self.shared_rest(order.id, stays, order.channel);
+            return self.price_shared_remainder(order.id, remaining_sections, order.channel);
         }
         let buyer = self.seating.buyer(order.partner, order.buyer);
-        self.orders
-            .prices()?
-            .rest(whole, (order.channel, buyer), stays, &self.add_ons())
+        self.orders.prices()?.price_remaining(
+            original,
+            (order.channel, buyer),
+            remaining_sections,
+            &self.add_ons(),
+        )
     }
 
-    /// Returns the funds that an order does not need for the `rest` of its tickets, and their shares.
-    pub(super) fn worth_beyond(
+    /// Returns the value of the removed tickets and its ledger shares: the order's funds minus those that `rest` needs.
+    pub(super) fn removed_value(
         &self,
         order: OrderId,
         rest: Option<&Remainder>,
         sections: &[u16],
     ) -> (i64, Shares) {
         let funds = Fund::total(&self.funds(order));
-        let mut stays = rest.map_or(0, |rest| rest.funds).min(funds);
+        let mut needed = rest.map_or(0, |rest| rest.funds).min(funds);
         let rest = rest.map(|rest| &rest.price);
         if !self.has(Feature::Reversals) {
             let shares = self.shares_beyond_at_level_2(order, rest, sections);
-            return (funds.saturating_sub(stays), shares);
+            return (funds.saturating_sub(needed), shares);
         }
         if self.chargeable(order, funds) == funds {
-            stays = self.chargeable(order, stays);
+            needed = self.chargeable(order, needed);
         }
-        // The platform does not fund the discount of a ticket that has left, even if some of its price is kept.
+        // The platform does not fund the discount of a removed ticket, even if part of its price is retained.
         let shares = |price: Option<&Price>, funds, sections: &[u16]| {
             let price = price.map(|price| Price {
                 off: Vec::new(),
@@ -128,9 +134,7 @@ impl Sale {
         };
         let price = self.listed_price_of_order(order).map(|priced| priced.price);
         let all = shares(price.as_deref(), funds, &self.sections_of(order));
-        (
-            funds.saturating_sub(stays),
-            all.less(&shares(rest, stays, sections)),
-        )
+        let removed = all.minus(&shares(rest, needed, sections));
+        (funds.saturating_sub(needed), removed)
     }
 }

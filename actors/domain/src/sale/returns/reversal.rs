@@ -1,7 +1,7 @@
-//! The one way by which money leaves an order, from log level 3 on.
+//! Takes money back out of an order. From log level 3 on, every refund, exchange and chargeback is such a *reversal*.
 //!
-//! The order records what is posted for it. A reversal debits all of that except the shares of the money that stays, so
-//! an order without money has nothing left on any account.
+//! Each order records what has been posted to the ledger for it. A reversal debits all of that except the shares of the
+//! money that remains, so a fully refunded order leaves no balance on any account.
 
 use crate::after_sale::{Fund, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason, Source};
 use crate::features::Feature;
@@ -12,77 +12,75 @@ use crate::price::{Price, part_of};
 use crate::sale::Sale;
 use crate::sale::postings::draw;
 
-/// A reversal under way. Begin it before the order changes, and end it with `Sale::reverse`.
+/// A reversal in progress. Call `Sale::begin_reversal` before the order changes, and `Sale::reverse` to finish.
 #[must_use]
-pub(crate) struct Reversing {
+pub(crate) struct PendingReversal {
     order: OrderId,
     pub(super) money: OrderMoney,
     pub(super) funds: Vec<Fund>,
     pub(super) record: Reversal,
     posted_before: Posted,
     repaid: Vec<Fund>,
-    of_premium: i64,
+    repaid_premium: i64,
 }
 
-/// Each `repay_` method sends back at most `most`, and returns the part of `most` that it could not cover.
-impl Reversing {
-    pub(super) fn repay_funds(&mut self, most: i64) -> i64 {
-        let drawn = draw(&mut self.funds, most);
-        self.repay(drawn, most)
+/// Each `repay_` method refunds up to `max`, and returns the part of `max` that it could not cover.
+impl PendingReversal {
+    pub(super) fn repay_funds(&mut self, max: i64) -> i64 {
+        let drawn = draw(&mut self.funds, max);
+        self.repay(drawn, max)
     }
 
     /// Repays money for tickets that stay valid.
-    pub(crate) fn repay_as_goodwill(&mut self, most: i64) -> i64 {
-        let left = self.repay_funds(most);
-        self.money.goodwill = self
-            .money
-            .goodwill
-            .saturating_add(most.saturating_sub(left));
-        left
+    pub(crate) fn repay_as_goodwill(&mut self, max: i64) -> i64 {
+        let shortfall = self.repay_funds(max);
+        let repaid = max.saturating_sub(shortfall);
+        self.money.goodwill = self.money.goodwill.saturating_add(repaid);
+        shortfall
     }
 
     /// Works like `repay_as_goodwill` with the money of one source.
-    pub(crate) fn repay_source_as_goodwill(&mut self, most: i64, source: Source) -> i64 {
+    pub(crate) fn repay_source_as_goodwill(&mut self, max: i64, source: Source) -> i64 {
         let Some(at) = self.funds.iter().rposition(|fund| fund.source == source) else {
-            return most;
+            return max;
         };
         let later = self.funds.split_off(at.saturating_add(1));
-        let part = most.min(self.funds.last().map_or(0, |fund| fund.amount));
+        let part = max.min(self.funds.last().map_or(0, |fund| fund.amount));
         self.repay_as_goodwill(part);
         self.funds.extend(later);
-        most.saturating_sub(part)
+        max.saturating_sub(part)
     }
 
-    pub(crate) fn repay_kept(&mut self, most: i64, is_meant: impl Fn(Source) -> bool) -> i64 {
+    pub(crate) fn repay_retained(&mut self, max: i64, filter: impl Fn(Source) -> bool) -> i64 {
         let money = &mut self.money;
-        let mut meant = money
+        let mut matching = money
             .kept
-            .extract_if(.., |fund| is_meant(fund.source))
+            .extract_if(.., |fund| filter(fund.source))
             .collect();
-        let drawn = draw(&mut meant, most);
-        money.kept.extend(meant);
+        let drawn = draw(&mut matching, max);
+        money.kept.extend(matching);
         money.posted_for_kept = money.posted_for_kept.portion(Fund::total(&money.kept));
-        self.repay(drawn, most)
+        self.repay(drawn, max)
     }
 
-    pub(crate) fn repay_premium(&mut self, most: i64) -> i64 {
-        let Some(Premium { fund, .. }) = self.money.premium.as_mut().filter(|_| most > 0) else {
-            return most;
+    pub(crate) fn repay_premium(&mut self, max: i64) -> i64 {
+        let Some(Premium { fund, .. }) = self.money.premium.as_mut().filter(|_| max > 0) else {
+            return max;
         };
-        let drawn = draw(&mut vec![*fund], most);
-        self.of_premium = Fund::total(&drawn);
-        fund.amount = fund.amount.saturating_sub(self.of_premium);
-        self.repay(drawn, most)
+        let drawn = draw(&mut vec![*fund], max);
+        self.repaid_premium = Fund::total(&drawn);
+        fund.amount = fund.amount.saturating_sub(self.repaid_premium);
+        self.repay(drawn, max)
     }
 
-    fn repay(&mut self, drawn: Vec<Fund>, most: i64) -> i64 {
-        let left = most.saturating_sub(Fund::total(&drawn));
+    fn repay(&mut self, drawn: Vec<Fund>, max: i64) -> i64 {
+        let shortfall = max.saturating_sub(Fund::total(&drawn));
         merge(&mut self.repaid, drawn);
-        left
+        shortfall
     }
 
-    /// Sets funds aside that pay for no ticket any more.
-    pub(super) fn keep(&mut self, shares: &Shares) {
+    /// Sets aside funds that no longer pay for a ticket but are not refunded, such as a cancellation fee.
+    pub(super) fn retain(&mut self, shares: &Shares) {
         merge(&mut self.money.kept, draw(&mut self.funds, shares.total()));
         self.money.posted_for_kept = self.money.posted_for_kept.plus(&shares.posted());
     }
@@ -90,8 +88,8 @@ impl Reversing {
 
 fn merge(funds: &mut Vec<Fund>, more: Vec<Fund>) {
     for fund in more {
-        match funds.iter_mut().find(|known| known.source == fund.source) {
-            Some(known) => known.amount = known.amount.saturating_add(fund.amount),
+        match funds.iter_mut().find(|it| it.source == fund.source) {
+            Some(it) => it.amount = it.amount.saturating_add(fund.amount),
             None => funds.push(fund),
         }
     }
@@ -105,7 +103,7 @@ impl Sale {
     }
 
     /// Marks an order's latest reversal as a resale.
-    pub(crate) fn note_resale(&mut self, seller: OrderId, profit: i64) {
+    pub(crate) fn record_resale(&mut self, seller: OrderId, profit: i64) {
         self.change_case(seller, |case| {
             if let Some(last) = case.money.as_mut().and_then(|it| it.reversals.last_mut()) {
                 last.resale_profit = Some(profit);
@@ -113,7 +111,7 @@ impl Sale {
         });
     }
 
-    /// Returns the money that was kept for tickets that have left an order.
+    /// Returns the money that was retained when tickets were removed from an order.
     pub fn kept(&self, order: OrderId) -> i64 {
         if !self.has_money_history(order) {
             return 0;
@@ -121,17 +119,18 @@ impl Sale {
         Fund::total(&self.money_of(order).kept)
     }
 
-    /// Returns what the buyer of a resold ticket paid above face value and has not got back.
+    /// Returns what the buyer of a resold ticket paid above face value, net of refunds.
     pub fn premium(&self, order: OrderId) -> i64 {
         let premium = match self.recorded_money(order) {
             Some(money) => money.premium,
             None => self.unrecorded_premium(order),
         };
-        let premium = premium.filter(|premium| !self.is_lost(premium.fund.source));
+        let premium = premium.filter(|premium| !self.has_lost_dispute(premium.fund.source));
         premium.map_or(0, |premium| premium.fund.amount)
     }
 
-    /// Returns where the premium for an order's valid tickets came from. After goodwill, it may be all that pays for them.
+    /// Returns the source of the premium for an order's valid tickets. After a goodwill refund, it may be their only
+    /// funding.
     pub(crate) fn premium_source(&self, order: OrderId) -> Option<Source> {
         let Fund { source, amount } = self.recorded_money(order)?.premium?.fund;
         (amount > 0 && self.is_paid(order)).then_some(source)
@@ -146,7 +145,7 @@ impl Sale {
         recorded.unwrap_or_else(|| self.unrecorded_money(order))
     }
 
-    /// Returns whether anything but the shares of its price may be posted for an order.
+    /// Returns whether an order's postings may differ from the plain shares of its price.
     pub(crate) fn has_money_history(&self, order: OrderId) -> bool {
         self.case(order).is_some_and(|case| {
             case.money.is_some() || !case.gone.is_empty() || !self.is_paid(order)
@@ -175,7 +174,7 @@ impl Sale {
     }
 
     /// Records what the buyer of a new order paid to a seller above face value.
-    pub(crate) fn note_premium(&mut self, order: OrderId, seller: OrderId, amount: i64) {
+    pub(crate) fn record_premium(&mut self, order: OrderId, seller: OrderId, amount: i64) {
         if self.has(Feature::ResalePremiums) && amount > 0 {
             let source = self
                 .payment(order)
@@ -200,11 +199,11 @@ impl Sale {
     }
 
     /// Returns whether a lost dispute prevents refunds to a source.
-    pub(crate) fn is_lost(&self, source: Source) -> bool {
+    pub(crate) fn has_lost_dispute(&self, source: Source) -> bool {
         self.charge_of(source).is_some_and(Charge::is_lost)
     }
 
-    /// Splits the `funds` that pay for tickets at a price.
+    /// Splits `funds` into ledger shares, in the proportions of `price`.
     pub(crate) fn net_shares(
         &self,
         order: OrderId,
@@ -212,7 +211,7 @@ impl Sale {
         funds: i64,
         sections: &[u16],
     ) -> Option<Shares> {
-        let channel = self.seating.sold(self.orders.bill(order)?.sold)?.channel;
+        let channel = self.seating.sold(self.orders.get(order)?.sold)?.channel;
         let list = &self.orders.prices()?.list(price.version)?.list;
         let shares = self.shares(order, &list.reduced_to(price, funds, channel), sections)?;
         if shares.total() == funds {
@@ -226,12 +225,8 @@ impl Sale {
     pub(crate) fn earned(&self, order: OrderId) -> Posted {
         let price = self.orders.price_of(order);
         let shares = price.filter(|_| self.is_paid(order)).and_then(|price| {
-            self.net_shares(
-                order,
-                price,
-                Fund::total(&self.funds(order)),
-                &self.sections_of(order),
-            )
+            let funds = Fund::total(&self.funds(order));
+            self.net_shares(order, price, funds, &self.sections_of(order))
         });
         shares.unwrap_or_default().posted()
     }
@@ -242,10 +237,14 @@ impl Sale {
         }
     }
 
-    pub(crate) fn begin_reversal(&mut self, order: OrderId, reason: ReversalReason) -> Reversing {
+    pub(crate) fn begin_reversal(
+        &mut self,
+        order: OrderId,
+        reason: ReversalReason,
+    ) -> PendingReversal {
         self.mark_for_invoicing(order);
         let money = self.money_of(order);
-        Reversing {
+        PendingReversal {
             order,
             posted_before: money.posted.plus(&money.posted_for_kept),
             money,
@@ -256,51 +255,51 @@ impl Sale {
                 ..Reversal::default()
             },
             repaid: Vec::new(),
-            of_premium: 0,
+            repaid_premium: 0,
         }
     }
 
-    /// Sends the money back, drafts the reversal and notifies the buyer. The caller posts.
-    pub(crate) fn reverse(&mut self, reversing: Reversing) {
-        let Reversing {
+    /// Refunds the money, drafts the ledger entry and notifies the buyer. The caller must post the draft.
+    pub(crate) fn reverse(&mut self, pending: PendingReversal) {
+        let PendingReversal {
             order,
             mut money,
             funds,
             mut record,
             posted_before,
             repaid,
-            of_premium,
-        } = reversing;
+            repaid_premium,
+        } = pending;
         if record.tickets == 0 {
             if repaid.is_empty() {
                 return;
             }
-            self.note_change(order);
+            self.mark_order_changed(order);
         }
         self.changing = true;
         self.change_case(order, |case| case.funds = funds);
         money.posted = self.earned(order);
         let reversed = posted_before
-            .less(&money.posted)
-            .less(&money.posted_for_kept);
+            .minus(&money.posted)
+            .minus(&money.posted_for_kept);
         self.draft_debits(&reversed);
-        if let Some(Premium { seller, .. }) = money.premium.filter(|_| of_premium > 0) {
-            self.draft(Account::ResaleProfit, of_premium);
+        if let Some(Premium { seller, .. }) = money.premium.filter(|_| repaid_premium > 0) {
+            self.draft(Account::ResaleProfit, repaid_premium);
             self.change_case(seller, |case| {
-                case.profit = case.profit.saturating_sub(of_premium)
+                case.profit = case.profit.saturating_sub(repaid_premium)
             });
-            self.note_change(seller);
+            self.mark_order_changed(seller);
         }
         let partner = self
             .orders
-            .bill(order)
+            .get(order)
             .map_or(PartnerId(0), |bill| bill.partner);
         for fund in repaid {
-            self.note_repaid(order, fund, &mut record);
+            self.record_repayment(order, fund, &mut record);
             self.repay(partner, fund);
         }
-        // A shop that asks for a refund pays it as part of that call. Nothing does so at the in-house counter, or for
-        // money that another system or counter collected.
+        // A shop that requests a refund pays the buyer as part of that call. In other cases the refund is still owed:
+        // at the in-house counter, and for money that another system or counter collected.
         if partner == PartnerId(0)
             || self.is_imported(order)
             || record.by_partner <= self.taken_elsewhere(order)
@@ -315,11 +314,11 @@ impl Sale {
         money.reversals.reserve_exact(1);
         money.reversals.push(record);
         self.put_money(order, money);
-        self.tell(order, OutboxTopic::Reversed { number });
+        self.notify(order, OutboxTopic::Reversed { number });
     }
 
-    /// Records where a fund goes.
-    fn note_repaid(
+    /// Adds a repaid amount to the total for its destination in `record`.
+    fn record_repayment(
         &mut self,
         order: OrderId,
         Fund { source, amount }: Fund,
@@ -345,13 +344,13 @@ impl Sale {
             Source::Voucher { key } => {
                 self.after_sale
                     .voucher_labels
-                    .change(key, |label| label.order = Some(order));
+                    .update(key, |label| label.order = Some(order));
                 &mut record.to_voucher
             }
             Source::Season { .. } if record.reason == ReversalReason::Dispute => {
                 &mut record.disputed
             }
-            _ if self.is_lost(source) => &mut record.disputed,
+            _ if self.has_lost_dispute(source) => &mut record.disputed,
             Source::Payment { .. } | Source::Season { .. } => {
                 if self.has_open_dispute(source) {
                     let paid = self.charge_of(source).map_or(0, Charge::advance);
@@ -365,13 +364,13 @@ impl Sale {
         *total = total.saturating_add(amount);
     }
 
-    /// Refunds up to `most` of the money that was kept of an order, and posts that.
-    pub(crate) fn refund_kept(&mut self, order: OrderId, most: i64, reason: ReversalReason) {
-        let mut reversing = self.begin_reversal(order, reason);
-        reversing.repay_kept(most, |source| {
-            reason == ReversalReason::Dispute || !self.is_lost(source)
+    /// Refunds up to `max` of an order's retained money, and posts the refund.
+    pub(crate) fn refund_retained(&mut self, order: OrderId, max: i64, reason: ReversalReason) {
+        let mut pending = self.begin_reversal(order, reason);
+        pending.repay_retained(max, |source| {
+            reason == ReversalReason::Dispute || !self.has_lost_dispute(source)
         });
-        self.reverse(reversing);
+        self.reverse(pending);
         self.post(Cause::Return, order);
     }
 }

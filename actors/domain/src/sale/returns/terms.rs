@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Leaving, Rest, ReturnQuote};
+use super::{Removal, Repricing, ReturnQuote};
 use crate::after_sale::{EventStatus, ReversalReason};
 use crate::bugs::{Bug, planted};
 use crate::features::Feature;
@@ -14,7 +14,7 @@ use crate::sale::Sale;
 use crate::ticket::Ticket;
 
 impl Sale {
-    /// Works out what a return would bring at a time. No places: all tickets.
+    /// Quotes a return at `now_ms`. An empty `places` means all tickets.
     pub fn quote_return(
         &self,
         order: OrderId,
@@ -24,21 +24,17 @@ impl Sale {
     ) -> Result<ReturnQuote, Rejection> {
         let now_ms = now_ms.max(self.now_ms);
         self.check_returnable_alone(order, partner, now_ms)?;
-        let leaving = self.check_return(order, places, partner, now_ms)?;
-        Ok(self.quote_of(&leaving))
+        let removal = self.check_return(order, places, partner, now_ms)?;
+        Ok(self.quote_of(&removal))
     }
 
-    /// Returns a ticket's refund tiers, each after its end, and whether they refund booking fees. An end of `u64::MAX`
-    /// never comes.
+    /// Returns a ticket's refund tiers with their end times (`u64::MAX` for never), and whether booking fees are
+    /// refunded.
     pub fn refund_terms(&self, ticket: &Ticket) -> (Vec<(u64, RefundTier)>, bool) {
         let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
         let kind = self.bearer(ticket).kind;
-        let is_final = |returns: &Returns| {
-            returns
-                .never
-                .iter()
-                .any(|never| never.eq_ignore_ascii_case(kind))
-        };
+        let is_final =
+            |returns: &Returns| returns.never.iter().any(|it| it.eq_ignore_ascii_case(kind));
         let with_end = |tier: &RefundTier| (self.tier_ends_ms(tier, ticket), *tier);
         match &policy.returns {
             None if !self.has(Feature::TicketRefundDeadlines) => {
@@ -53,53 +49,58 @@ impl Sale {
         }
     }
 
-    pub(crate) fn quote_of(&self, leaving: &Leaving) -> ReturnQuote {
+    pub(crate) fn quote_of(&self, removal: &Removal) -> ReturnQuote {
         let forfeited = self
-            .leaving_premium(leaving)
-            .saturating_sub(leaving.premium);
+            .removed_premium(removal)
+            .saturating_sub(removal.premium);
         ReturnQuote {
-            refund: leaving.refund(),
-            kept: leaving.kept().saturating_add(forfeited),
-            related_refund: leaving.related_refund,
+            refund: removal.refund(),
+            kept: removal.retained().saturating_add(forfeited),
+            related_refund: removal.related_refund,
         }
     }
 
-    /// Checks a return by the refund tiers that the order was bought under.
+    /// Checks a return against the refund tiers that applied when the order was bought.
     pub(crate) fn check_return(
         &self,
         order: OrderId,
         places: &[u16],
         partner: PartnerId,
         now_ms: u64,
-    ) -> Result<Leaving, Rejection> {
-        let mut leaving =
-            self.check_by((order, places), partner, now_ms, Rest::Anew, |returns| {
-                (&returns.ladder, returns.with_fees)
-            })?;
-        leaving = self.with_premium(leaving);
-        if leaving.premium > 0 && !self.is_excused(order, now_ms) {
-            leaving.premium = self.premium_within_price(order);
+    ) -> Result<Removal, Rejection> {
+        let mut removal = self.check_terms(
+            order,
+            places,
+            partner,
+            now_ms,
+            Repricing::Recalculate,
+            |returns| (&returns.ladder, returns.with_fees),
+        )?;
+        removal = self.with_premium(removal);
+        if removal.premium > 0 && !self.has_full_refund(order, now_ms) {
+            removal.premium = self.premium_within_price(order);
             if let Some(returns) = &self.after_sale.policy_at(self.terms_number(order)).returns {
                 let by_tiers =
-                    |amount| self.refund_by_tiers(&leaving, amount, &returns.ladder, now_ms);
-                let more = by_tiers(leaving.worth.saturating_add(leaving.premium))?
-                    .saturating_sub(by_tiers(leaving.worth)?);
-                leaving.premium = self.chargeable(order, more.min(leaving.premium));
+                    |amount| self.refund_by_tiers(&removal, amount, &returns.ladder, now_ms);
+                let more = by_tiers(removal.worth.saturating_add(removal.premium))?
+                    .saturating_sub(by_tiers(removal.worth)?);
+                removal.premium = self.chargeable(order, more.min(removal.premium));
             }
         }
-        Ok(self.with_released(leaving))
+        Ok(self.with_released(removal))
     }
 
-    /// Checks the old half of an exchange. Its booking fees count, because they move to the new order.
+    /// Checks the return of the old tickets in an exchange. Booking fees are credited, because they move to the new
+    /// order.
     pub(crate) fn check_exchange(
         &self,
         order: OrderId,
         places: &[u16],
         partner: PartnerId,
         now_ms: u64,
-        rest: Rest,
-    ) -> Result<Leaving, Rejection> {
-        self.check_by((order, places), partner, now_ms, rest, |returns| {
+        repricing: Repricing,
+    ) -> Result<Removal, Rejection> {
+        self.check_terms(order, places, partner, now_ms, repricing, |returns| {
             (returns.exchange.as_slice(), true)
         })
     }
@@ -108,13 +109,13 @@ impl Sale {
     pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
         let inherited = self.case(order).and_then(|case| case.chosen_at_ms);
         let held = || Some(self.orders.price_of(order)?.at_ms);
-        let placed = self.orders.bill(order).map_or(0, |bill| bill.placed_at_ms);
+        let placed = self.orders.get(order).map_or(0, |bill| bill.placed_at_ms);
         inherited.or_else(held).unwrap_or(placed)
     }
 
     /// Returns whether a postponement or cancellation entitles an order to a full refund.
-    pub fn is_excused(&self, order: OrderId, now_ms: u64) -> bool {
-        match self.desk().fate {
+    pub fn has_full_refund(&self, order: OrderId, now_ms: u64) -> bool {
+        match self.after_sale_header().fate {
             EventStatus::AsPlanned => false,
             EventStatus::Postponed {
                 answer_until_ms,
@@ -124,35 +125,40 @@ impl Sale {
             } => {
                 let was_placed = self
                     .orders
-                    .bill(order)
-                    .is_some_and(|bill| bill.sold.count() < orders);
+                    .get(order)
+                    .is_some_and(|bill| bill.sold.index() < orders);
                 (was_placed || self.chosen_at_ms(order) < at_ms) && now_ms < answer_until_ms
             }
             EventStatus::Cancelled => true,
         }
     }
 
-    fn check_by(
+    /// Plans a removal and applies the refund policy. `terms` selects the tiers, and whether fees are refunded.
+    fn check_terms(
         &self,
-        (order, places): (OrderId, &[u16]),
+        order: OrderId,
+        places: &[u16],
         partner: PartnerId,
         now_ms: u64,
-        rest: Rest,
+        repricing: Repricing,
         terms: fn(&Returns) -> (&[RefundTier], bool),
-    ) -> Result<Leaving, Rejection> {
+    ) -> Result<Removal, Rejection> {
         self.orders.check_paid(order, partner)?;
         let number = self.terms_number(order);
-        let is_excused = self.is_excused(order, now_ms);
-        let rest = if is_excused && self.has(Feature::ExcusedReturns) {
-            Rest::AsItIs
+        let has_full_refund = self.has_full_refund(order, now_ms);
+        let repricing = if has_full_refund && self.has(Feature::ExcusedReturns) {
+            Repricing::Keep
         } else {
-            rest
+            repricing
         };
-        let mut leaving = self.check_leaving(order, places, rest)?;
-        leaving.reason = ReversalReason::Requested;
-        self.check_unused(order, &leaving.tickets)?;
-        let is_given = |ticket: &Ticket| self.stub(ticket.number).is_some_and(|stub| stub.is_given);
-        if places.is_empty() && leaving.tickets.iter().any(is_given) {
+        let mut removal = self.check_removal(order, places, repricing)?;
+        removal.reason = ReversalReason::Requested;
+        self.check_unused(order, &removal.tickets)?;
+        let is_gift = |ticket: &Ticket| {
+            self.ticket_record(ticket.number)
+                .is_some_and(|record| record.is_given)
+        };
+        if places.is_empty() && removal.tickets.iter().any(is_gift) {
             return Err(Rejection::TicketGivenAway);
         }
         let policy = self.after_sale.policy_at(if planted(Bug::PolicyNotLocked) {
@@ -161,68 +167,71 @@ impl Sale {
             number
         });
         let (tiers, with_fees) = match &policy.returns {
-            _ if is_excused => return Ok(leaving),
-            None if !self.has(Feature::TicketRefundDeadlines) => return Ok(leaving),
+            _ if has_full_refund => return Ok(removal),
+            None if !self.has(Feature::TicketRefundDeadlines) => return Ok(removal),
             None => (&[RefundTier::UNTIL_END][..], true),
             Some(returns) => terms(returns),
         };
         let is_final = |ticket: &Ticket| {
             let kind = self.bearer(ticket).kind;
-            let mut never = policy.returns.iter().flat_map(|returns| &returns.never);
-            never.any(|never| never.eq_ignore_ascii_case(kind))
+            let mut final_types = policy.returns.iter().flat_map(|returns| &returns.never);
+            final_types.any(|it| it.eq_ignore_ascii_case(kind))
         };
-        if leaving.tickets.iter().any(is_final) {
+        if removal.tickets.iter().any(is_final) {
             return Err(Rejection::NotReturnable { until_ms: 0 });
         }
-        let left = self.refund_by_tiers(&leaving, leaving.for_tickets, tiers, now_ms)?;
-        if left < leaving.for_tickets {
-            leaving.for_tickets = self.chargeable(order, left);
+        let refund = self.refund_by_tiers(&removal, removal.ticket_refund, tiers, now_ms)?;
+        if refund < removal.ticket_refund {
+            removal.ticket_refund = self.chargeable(order, refund);
         }
-        if rest == Rest::Anew {
-            self.withhold_unearned(&mut leaving);
+        if repricing == Repricing::Recalculate {
+            self.withhold_unearned(&mut removal);
         }
         if !with_fees {
-            leaving.for_fees = 0;
+            removal.fee_refund = 0;
         }
-        if self.has(Feature::ChargeableAmounts) && leaving.kept() > 0 {
-            let refund = self.chargeable(order, leaving.refund());
-            leaving.for_fees = leaving.for_fees.min(refund);
-            leaving.for_tickets = refund.saturating_sub(leaving.for_fees);
+        if self.has(Feature::ChargeableAmounts) && removal.retained() > 0 {
+            let refund = self.chargeable(order, removal.refund());
+            removal.fee_refund = removal.fee_refund.min(refund);
+            removal.ticket_refund = refund.saturating_sub(removal.fee_refund);
         }
-        Ok(leaving)
+        Ok(removal)
     }
 
-    /// Returns what the tiers refund of `amount`. Tickets in different tiers share the amount by their prices.
+    /// Returns the refundable part of `amount`. If tickets are in different tiers, the amount is split by their prices.
     pub(crate) fn refund_by_tiers(
         &self,
-        leaving: &Leaving,
+        removal: &Removal,
         amount: i64,
         tiers: &[RefundTier],
         now_ms: u64,
     ) -> Result<i64, Rejection> {
         let mut by_terms: BTreeMap<(u32, i64), Vec<i64>> = BTreeMap::new();
-        for ticket in &leaving.tickets {
+        for ticket in &removal.tickets {
             let end_ms = |tier: &RefundTier| self.tier_ends_ms(tier, ticket);
             let tier = tiers.iter().find(|tier| now_ms < end_ms(tier));
             let tier = tier.ok_or_else(|| Rejection::NotReturnable {
                 until_ms: tiers.last().map_or(0, end_ms),
             })?;
-            let price = leaving.prices.get(&ticket.number.place).copied();
+            let price = removal.prices.get(&ticket.number.place).copied();
             by_terms
                 .entry((tier.share_ppm, tier.fee))
                 .or_default()
                 .push(price.unwrap_or(0));
         }
-        let (mut amount, mut whole) = (amount, sum(leaving.prices.values().copied()));
+        let (mut amount, mut total_weight) = (amount, sum(removal.prices.values().copied()));
         Ok(sum(by_terms.into_iter().map(
             |((share_ppm, fee), prices)| {
                 let (fees, weight) = (fee.saturating_mul(prices.len() as i64), sum(prices));
-                let part = if weight == whole {
+                let part = if weight == total_weight {
                     amount
                 } else {
-                    part_of(amount, weight, whole)
+                    part_of(amount, weight, total_weight)
                 };
-                (amount, whole) = (amount.saturating_sub(part), whole.saturating_sub(weight));
+                (amount, total_weight) = (
+                    amount.saturating_sub(part),
+                    total_weight.saturating_sub(weight),
+                );
                 part_of(part, share_ppm.into(), WHOLE_PPM.into())
                     .saturating_sub(fees)
                     .max(0)
@@ -243,12 +252,18 @@ impl Sale {
         }
     }
 
-    /// Rounds an amount down to the step of an order's price list, unless that list itself charges amounts off its step.
+    /// Rounds an amount down to a multiple of the price list's step, unless the list itself has amounts that are not
+    /// multiples.
     pub(crate) fn chargeable(&self, order: OrderId, amount: i64) -> i64 {
         self.listed_price_of_order(order)
             .filter(|priced| {
                 !(self.has(Feature::OffStepAmounts) && priced.by.list.has_off_step_amount())
             })
             .map_or(amount, |priced| priced.by.list.chargeable(amount))
+    }
+
+    #[deprecated = "renamed to `has_full_refund`"]
+    pub fn is_excused(&self, order: OrderId, now_ms: u64) -> bool {
+        self.has_full_refund(order, now_ms)
     }
 }

@@ -1,10 +1,10 @@
 //! Seats a wheelchair user's party when the marked companion seats are too few, from log level 3 on.
 //!
-//! The party gets adjacent seats around a wheelchair place, including ordinary ones. The best choice uses the fewest
-//! wheelchair places, then the fewest marked seats beside another available one, then the fewest ordinary seats, and
-//! then has the least weight.
+//! The party gets adjacent seats around a wheelchair place, including ordinary ones. Candidates are ranked by the
+//! fewest wheelchair places, then the fewest companion seats taken from other available wheelchair places, then the
+//! fewest ordinary seats, and finally the lowest weight (distance to the stage).
 
-use super::Choice;
+use super::SeatFilter;
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::seating::seats::Seats;
@@ -18,22 +18,22 @@ type Score = (u32, u32, u32, u64);
 impl Seats {
     /// Returns the best seats for the party among those that `is_available` accepts.
     ///
-    /// `marked` is the best choice of marked seats alone. It stands unless another uses fewer wheelchair places.
+    /// `marked` is the best run of accessible seats alone. It is returned unless another uses fewer wheelchair places.
     #[cold]
     pub(crate) fn best_with_companions(
         &self,
-        choice: &Choice<'_>,
+        filter: &SeatFilter<'_>,
         count: u16,
         marked: Option<SeatRun>,
         is_available: &dyn Fn(SeatRef) -> bool,
     ) -> Option<SeatRun> {
-        let score = marked.and_then(|run| self.score_party(choice, run, is_available));
+        let score = marked.and_then(|run| self.score_party(filter, run, is_available));
         let wheelchairs = score.map_or(u32::MAX, |score| score.0);
         if count > PARTY_MAX || wheelchairs == 1 {
             return marked;
         }
         let mut best: Option<(Score, u16, u32)> = None;
-        choice.each_pool(&self.layout, |_, pool| {
+        filter.each_pool(&self.layout, |_, pool| {
             let ids = pool.stretches.start as usize..pool.stretches.end as usize;
             for stretch in self.layout.stretches.get(ids).unwrap_or_default() {
                 let section = stretch.section;
@@ -45,7 +45,7 @@ impl Seats {
                         count,
                         first,
                     };
-                    if let Some(score) = self.score_party(choice, run, is_available)
+                    if let Some(score) = self.score_party(filter, run, is_available)
                         && score.0 < wheelchairs
                         && best.is_none_or(|best| (score, section, first) < best)
                     {
@@ -65,7 +65,7 @@ impl Seats {
     /// Returns `None` unless the seats are available, adjacent and allowed, and include a wheelchair place.
     fn score_party(
         &self,
-        choice: &Choice<'_>,
+        filter: &SeatFilter<'_>,
         run: SeatRun,
         is_available: &dyn Fn(SeatRef) -> bool,
     ) -> Option<Score> {
@@ -80,7 +80,7 @@ impl Seats {
             let (stretch, offset) = layout.locate(seat)?;
             let is_adjacent = seat.seat == run.first || offset > 0 || stretch.adjoins_previous;
             let category = layout.pools.get(stretch.pool as usize)?.category;
-            if !is_adjacent || !choice.allows(category) || !is_available(seat) {
+            if !is_adjacent || !filter.allows(category) || !is_available(seat) {
                 return None;
             }
             if layout.is_accessible(stretch) {

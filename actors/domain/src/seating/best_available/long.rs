@@ -1,33 +1,34 @@
-//! Parties of more than 8: runs of free seats, and the best window in them by trying each.
+//! Finds seats for parties of more than 8 by trying every position in every available run of a row segment (*stretch*).
+//! This is slower than `window`, but rare.
 //!
-//! Slower than `window` and rare. Also the longest free run of a stretch, which rejections name.
+//! Also computes each stretch's longest available run, which rejections report.
 
-use super::tree::{NOTHING, STRETCH_BITS};
+use super::tree::{NO_FIT, STRETCH_BITS};
 use crate::seating::seats::{Layout, Stretch, Word};
 
-/// Orphans, cost, runs left.
+/// The number of single seats stranded, the total weight, and the number of runs left over. Lower is better.
 pub(super) type Score = (u8, u64, u8);
 
-/// The key of the tree of longest runs: the longest is the least.
+/// Returns a stretch's key in the tree of longest runs. A longer run has a lower key.
 pub(super) fn longest_key(layout: &Layout, words: &[Word], id: u32, stretch: &Stretch) -> u64 {
     let longest = runs(layout, words, stretch)
         .map(|(_, len)| len)
         .max()
         .unwrap_or(0);
     match longest {
-        0 => NOTHING,
+        0 => NO_FIT,
         longest => u64::from(u16::MAX.wrapping_sub(longest)) << STRETCH_BITS | u64::from(id),
     }
 }
 
 pub(super) fn longest_of(key: u64) -> u16 {
     match key {
-        NOTHING => 0,
+        NO_FIT => 0,
         key => u16::MAX.wrapping_sub((key >> STRETCH_BITS) as u16),
     }
 }
 
-/// The best window of `size` seats in the stretch and where it starts.
+/// Returns the score and start of the best `size` adjacent seats in the stretch.
 pub(super) fn best(
     layout: &Layout,
     words: &[Word],
@@ -37,16 +38,16 @@ pub(super) fn best(
     let prefixes = layout.prefixes.get(stretch.prefix as usize..)?;
     let mut best: Option<(Score, u16)> = None;
     for (first, len) in runs(layout, words, stretch) {
-        let Some(room) = len.checked_sub(size) else {
+        let Some(slack) = len.checked_sub(size) else {
             continue;
         };
-        for before in 0..=room {
+        for before in 0..=slack {
             let start = first.saturating_add(before);
             let end = start.saturating_add(size);
             if !has_wheelchair(layout, stretch, start, end) {
                 continue;
             }
-            let after = room.saturating_sub(before);
+            let after = slack.saturating_sub(before);
             let orphans = u8::from(before == 1).saturating_add(u8::from(after == 1));
             let runs_left = u8::from(before > 0).saturating_add(u8::from(after > 0));
             let (Some(low), Some(high)) = (
@@ -64,8 +65,7 @@ pub(super) fn best(
     best
 }
 
-/// The runs of free seats of a stretch, as (first seat in the stretch, length); in accessible
-/// stretches only those with a wheelchair place.
+/// Returns the (offset, length) of each available run. In an accessible stretch, a run must include a wheelchair place.
 pub(super) fn runs(
     layout: &Layout,
     words: &[Word],
@@ -92,7 +92,7 @@ pub(super) fn runs(
     })
 }
 
-/// The first bit from `from` on that is set, over the words that `word` gives.
+/// Returns the first set bit at or after `from`, in a bitmap of `len` bits that is read through `word`.
 fn next_bit(from: u32, len: u32, word: impl Fn(u32) -> u64) -> Option<u32> {
     let mut at = from >> 6;
     let mut bits = word(at) & u64::MAX.wrapping_shl(from);
@@ -106,7 +106,7 @@ fn next_bit(from: u32, len: u32, word: impl Fn(u32) -> u64) -> Option<u32> {
     None
 }
 
-/// Whether one of the seats is a wheelchair place; in ordinary stretches always.
+/// Returns whether `start..end` includes a wheelchair place. Always true for ordinary stretches, which need none.
 pub(super) fn has_wheelchair(layout: &Layout, stretch: &Stretch, start: u16, end: u16) -> bool {
     if !layout.is_accessible(stretch) {
         return true;

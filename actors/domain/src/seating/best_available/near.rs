@@ -1,40 +1,40 @@
-//! Where the pieces of a parted party sit: near one another, from log level 2 on.
+//! Seats the pieces of a split party near each other, from log level 2 on.
 //!
-//! **The objective**: the least sum, over all who come, of
-//! - the distance from the seat to the stage, as everywhere in `best_available`;
-//! - `APART` times the distance from the middle of their piece to that of the largest;
-//! - `ORPHAN` seats' breadths for each new orphan.
+//! It minimises the sum, over all party members, of:
+//! - the seat's distance to the stage, as elsewhere in `best_available`;
+//! - `SEPARATION_WEIGHT` times the distance between the centres of their piece and the largest piece;
+//! - `ORPHAN_PENALTY` seat widths for each single seat that their piece strands.
 //!
-//! So rows behind one another come before two ends of a row, and a party goes some rows back to stay together,
-//! but not to the last one. The largest piece is tried in the best places for it, and the others, by size, take
-//! the best place beside it: the sum is the least of those tried, and need not be the least there is.
+//! This prefers consecutive rows to opposite ends of a row, and moves a party back a few rows to keep it together. The
+//! search is a heuristic: it tries the best positions for the largest piece (the *anchor*), and places the others
+//! greedily around it, largest first.
 //!
-//! Where the pieces then sit far from one another, one more piece is tried, as long as nobody sits alone: better
-//! three pairs at neighbouring tables than two threes at opposite ends of the hall.
+//! If the pieces end up far apart, it also tries one more piece, provided that nobody sits alone. Three pairs at
+//! neighbouring tables are better than two threes at opposite ends of the hall.
 //!
-//! It always finds places: each piece takes a run of its own that is long enough, whichever it is, and leaves the
-//! others runs at least as long as those they were planned for. Called by `pick`.
+//! The original plan always succeeds: whichever run a piece takes, the remaining pieces still have runs at least as
+//! long as those they were planned for.
 
-use super::{Choice, LONGEST, SplitPlan, long, run_at};
+use super::{LONGEST, SeatFilter, SplitPlan, long, run_at};
 use crate::outcome::SeatRun;
 use crate::seating::seats::{Layout, Seats, Stretch, distance};
 
-/// A step apart counts as so many steps away from the stage.
-const APART: u64 = 3;
-/// For each who comes.
-const ORPHAN: u64 = 4;
+/// How much more the distance between pieces costs than the distance to the stage.
+const SEPARATION_WEIGHT: u64 = 3;
+/// The cost of stranding a single seat, in seat widths per person.
+const ORPHAN_PENALTY: u64 = 4;
 
-/// From how many seats' breadths on pieces are far from one another.
+/// Pieces are far apart beyond this many seat widths.
 const FAR: u64 = 8;
-/// Price of one more piece, in seats' breadths for each who comes.
-const PIECE: u64 = 12;
+/// The cost of an extra piece, in seat widths per person.
+const PIECE_PENALTY: u64 = 12;
 
-/// Places that are tried for the largest piece: fewer where there are many runs, so that the work is bounded.
+/// Bounds on the number of anchors tried. To limit the work, fewer are tried when there are many runs.
 const ANCHORS_MIN: usize = 8;
 const ANCHORS_MAX: usize = 48;
-const LOOKS_MAX: usize = 1 << 18;
+const WORK_MAX: usize = 1 << 18;
 
-/// Free seats side by side.
+/// Adjacent available seats in one row segment (stretch).
 #[derive(Clone, Copy, Debug)]
 struct Run {
     stretch: u32,
@@ -43,28 +43,28 @@ struct Run {
     len: u16,
 }
 
-/// Some of them, for a piece.
+/// A candidate position for one piece within a run.
 #[derive(Clone, Copy, Debug)]
-struct Place {
+struct Placement {
     /// Index of its run.
     run: usize,
-    /// 0 where the pieces may be in different ones.
+    /// 0 if the pieces may be in different sections.
     section: u16,
     start: u16,
     size: u16,
-    middle: (i64, i64),
-    /// The sum over its seats, without the distance between pieces.
+    centre: (i64, i64),
+    /// The total cost of its seats.
     cost: u64,
 }
 
-/// Places of one size, by section and cost.
-struct Alone {
+/// The best standalone placement in each run for one piece size, sorted by section and cost.
+struct Candidates {
     size: u16,
-    places: Vec<Place>,
+    places: Vec<Placement>,
 }
 
-impl Alone {
-    fn in_section(&self, section: u16) -> &[Place] {
+impl Candidates {
+    fn in_section(&self, section: u16) -> &[Placement] {
         let first = self.places.partition_point(|place| place.section < section);
         let end = self
             .places
@@ -73,62 +73,71 @@ impl Alone {
     }
 }
 
-/// A party in its places.
-struct Seated {
+/// A complete seating of the party.
+struct Arrangement {
     runs: Vec<SeatRun>,
     cost: u64,
-    /// From the largest piece to the one that is farthest from it.
-    apart: u64,
-    /// Breadth of a seat there.
-    breadth: u64,
+    /// The greatest distance from the anchor to another piece.
+    separation: u64,
+    /// The width of a seat at the anchor.
+    seat_width: u64,
 }
 
 impl Seats {
-    /// The places of the pieces, largest first; `None` if there are none, which cannot be.
-    pub(crate) fn near(&mut self, choice: &Choice<'_>, plan: &SplitPlan) -> Option<Vec<SeatRun>> {
-        let fewest = self.seat(choice, plan)?;
-        if fewest.apart <= fewest.breadth.saturating_mul(FAR) || choice.accessible {
+    /// Returns the seats of each piece, largest first. Never returns `None` for a plan from `split`.
+    pub(crate) fn seat_nearby(
+        &mut self,
+        filter: &SeatFilter<'_>,
+        plan: &SplitPlan,
+    ) -> Option<Vec<SeatRun>> {
+        let fewest = self.arrange(filter, plan)?;
+        if fewest.separation <= fewest.seat_width.saturating_mul(FAR) || filter.accessible {
             return Some(fewest.runs);
         }
         let people: u16 = plan
             .sizes
             .iter()
             .fold(0, |sum, size| sum.saturating_add(*size));
-        let more = one_more(people, plan.sizes.len());
-        let more = more.and_then(|plan| self.seat(choice, &plan));
-        let dearer = |more: &Seated| {
-            let piece = more.breadth.saturating_mul(PIECE);
-            more.cost
+        let finer = with_extra_piece(people, plan.sizes.len());
+        let finer = finer.and_then(|plan| self.arrange(filter, &plan));
+        let penalised_cost = |finer: &Arrangement| {
+            let piece = finer.seat_width.saturating_mul(PIECE_PENALTY);
+            finer
+                .cost
                 .saturating_add(piece.saturating_mul(people.into()))
         };
-        Some(match more {
-            Some(more) if dearer(&more) < fewest.cost => more.runs,
+        Some(match finer {
+            Some(finer) if penalised_cost(&finer) < fewest.cost => finer.runs,
             _ => fewest.runs,
         })
     }
 
-    fn seat(&mut self, choice: &Choice<'_>, plan: &SplitPlan) -> Option<Seated> {
+    fn arrange(&mut self, filter: &SeatFilter<'_>, plan: &SplitPlan) -> Option<Arrangement> {
         let (largest, others) = plan.sizes.split_first()?;
-        let runs = self.runs_from(choice, *plan.sizes.last()?);
-        let stays = plan.section.is_some();
+        let runs = self.runs_of_at_least(filter, *plan.sizes.last()?);
+        let same_section = plan.section.is_some();
         let mut sizes = plan.sizes.clone();
         sizes.dedup();
-        let alone: Vec<Alone> = sizes
+        let candidates: Vec<Candidates> = sizes
             .iter()
-            .map(|size| self.alone(&runs, *size, stays))
+            .map(|size| self.candidates(&runs, *size, same_section))
             .collect();
-        let mut anchors = alone.first()?.places.clone();
+        let mut anchors = candidates.first()?.places.clone();
         anchors.sort_by_key(|place| place.cost);
-        let looks = LOOKS_MAX.checked_div(runs.len()).unwrap_or(ANCHORS_MAX);
-        anchors.truncate(looks.clamp(ANCHORS_MIN, ANCHORS_MAX));
-        debug_assert!(alone.iter().all(|alone| alone.size <= *largest));
-        let mut best: Option<(u64, Vec<Place>)> = None;
+        let budget = WORK_MAX.checked_div(runs.len()).unwrap_or(ANCHORS_MAX);
+        anchors.truncate(budget.clamp(ANCHORS_MIN, ANCHORS_MAX));
+        debug_assert!(
+            candidates
+                .iter()
+                .all(|candidates| candidates.size <= *largest)
+        );
+        let mut best: Option<(u64, Vec<Placement>)> = None;
         for anchor in anchors {
             let least = best.as_ref().map_or(u64::MAX, |(least, _)| *least);
             if anchor.cost >= least {
                 break;
             }
-            if let Some((cost, places)) = self.around(&runs, &alone, anchor, others)
+            if let Some((cost, places)) = self.place_around(&runs, &candidates, anchor, others)
                 && cost < least
             {
                 best = Some((cost, places));
@@ -136,55 +145,58 @@ impl Seats {
         }
         let (cost, places) = best?;
         let largest = places.first()?;
-        let far = |place: &Place| distance(place.middle, largest.middle);
+        let from_anchor = |place: &Placement| distance(place.centre, largest.centre);
         let taken = places.iter().map(|place| {
             let run = runs.get(place.run)?;
             let stretch = self.layout.stretches.get(run.stretch as usize)?;
             Some(run_at(stretch, place.start, place.size))
         });
-        Some(Seated {
+        Some(Arrangement {
             runs: taken.collect::<Option<_>>()?,
             cost,
-            apart: places.iter().map(far).max()?,
-            breadth: self.layout.breadth(runs.get(largest.run)?.stretch),
+            separation: places.iter().map(from_anchor).max()?,
+            seat_width: self.layout.seat_width(runs.get(largest.run)?.stretch),
         })
     }
 
-    /// The best place in each run for a piece of this size, as if there were no other.
-    fn alone(&self, runs: &[Run], size: u16, stays: bool) -> Alone {
-        let mut places: Vec<Place> = (0..runs.len())
-            .filter_map(|run| self.place(runs, run, size, None))
-            .map(|place| Place {
-                section: if stays { place.section } else { 0 },
+    /// Finds the best placement in each run for a piece of `size`, ignoring the other pieces.
+    fn candidates(&self, runs: &[Run], size: u16, same_section: bool) -> Candidates {
+        let mut places: Vec<Placement> = (0..runs.len())
+            .filter_map(|run| self.best_placement(runs, run, size, None))
+            .map(|place| Placement {
+                section: if same_section { place.section } else { 0 },
                 ..place
             })
             .collect();
         places.sort_by_key(|place| (place.section, place.cost));
-        Alone { size, places }
+        Candidates { size, places }
     }
 
-    /// The other pieces beside the largest, and the sum for all.
-    fn around(
+    /// Places pieces of the sizes `others` around the anchor. Returns the total cost and all placements.
+    fn place_around(
         &self,
         runs: &[Run],
-        alone: &[Alone],
-        anchor: Place,
+        candidates: &[Candidates],
+        anchor: Placement,
         others: &[u16],
-    ) -> Option<(u64, Vec<Place>)> {
+    ) -> Option<(u64, Vec<Placement>)> {
         let mut places = vec![anchor];
         let mut sum = anchor.cost;
         for size in others {
-            let alone = alone.iter().find(|alone| alone.size == *size)?;
-            let mut best: Option<Place> = None;
-            for at in alone.in_section(anchor.section) {
-                // Beside another piece none costs less than alone, and those that follow cost more.
-                if best.is_some_and(|best| at.cost >= best.cost) {
+            let candidates = candidates
+                .iter()
+                .find(|candidates| candidates.size == *size)?;
+            let mut best: Option<Placement> = None;
+            for candidate in candidates.in_section(anchor.section) {
+                // The standalone cost is a lower bound and candidates are sorted by it, so no later one can win.
+                if best.is_some_and(|best| candidate.cost >= best.cost) {
                     break;
                 }
-                if places.iter().any(|place| place.run == at.run) {
+                if places.iter().any(|place| place.run == candidate.run) {
                     continue;
                 }
-                if let Some(place) = self.place(runs, at.run, *size, Some(anchor.middle))
+                if let Some(place) =
+                    self.best_placement(runs, candidate.run, *size, Some(anchor.centre))
                     && best.is_none_or(|best| place.cost < best.cost)
                 {
                     best = Some(place);
@@ -197,22 +209,22 @@ impl Seats {
         Some((sum, places))
     }
 
-    /// The best place for a piece in a run, beside the middle of another if there is one.
-    fn place(
+    /// Returns a piece's best placement in `runs[at]`, counting its distance from `anchor` if there is one.
+    fn best_placement(
         &self,
         runs: &[Run],
         at: usize,
         size: u16,
-        beside: Option<(i64, i64)>,
-    ) -> Option<Place> {
+        anchor: Option<(i64, i64)>,
+    ) -> Option<Placement> {
         let run = runs.get(at)?;
         let stretch = self.layout.stretches.get(run.stretch as usize)?;
         let prefixes = self.layout.prefixes.get(stretch.prefix as usize..)?;
-        let breadth = self.layout.breadth(run.stretch);
-        let room = run.len.checked_sub(size)?;
+        let seat_width = self.layout.seat_width(run.stretch);
+        let slack = run.len.checked_sub(size)?;
         let people = u64::from(size);
-        let mut best: Option<Place> = None;
-        for before in 0..=room {
+        let mut best: Option<Placement> = None;
+        for before in 0..=slack {
             let start = run.first.saturating_add(before);
             let end = start.saturating_add(size);
             if !long::has_wheelchair(&self.layout, stretch, start, end) {
@@ -220,23 +232,25 @@ impl Seats {
             }
             let low = prefixes.get(usize::from(start))?;
             let high = prefixes.get(usize::from(end))?;
-            let after = room.saturating_sub(before);
+            let after = slack.saturating_sub(before);
             let orphans = u64::from(before == 1).saturating_add(u64::from(after == 1));
-            let middle = self.layout.middle(run.stretch, stretch, start, size);
-            let apart = beside.map_or(0, |other| distance(middle, other));
-            let steps = apart
-                .saturating_mul(APART)
-                .saturating_add(breadth.saturating_mul(ORPHAN).saturating_mul(orphans));
+            let centre = self.layout.centre(run.stretch, stretch, start, size);
+            let separation = anchor.map_or(0, |other| distance(centre, other));
+            let penalty = separation.saturating_mul(SEPARATION_WEIGHT).saturating_add(
+                seat_width
+                    .saturating_mul(ORPHAN_PENALTY)
+                    .saturating_mul(orphans),
+            );
             let cost = high
                 .saturating_sub(*low)
-                .saturating_add(steps.saturating_mul(people));
+                .saturating_add(penalty.saturating_mul(people));
             if best.is_none_or(|best| cost < best.cost) {
-                best = Some(Place {
+                best = Some(Placement {
                     run: at,
                     section: run.section,
                     start,
                     size,
-                    middle,
+                    centre,
                     cost,
                 });
             }
@@ -244,14 +258,14 @@ impl Seats {
         best
     }
 
-    /// Free runs of the choice that have room for so many.
-    fn runs_from(&mut self, choice: &Choice<'_>, size: u16) -> Vec<Run> {
+    /// Returns the matching available runs of at least `size` seats.
+    fn runs_of_at_least(&mut self, filter: &SeatFilter<'_>, size: u16) -> Vec<Run> {
         self.finder.refresh(&self.layout, &self.words, LONGEST);
         let mut found = Vec::new();
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST)) else {
             return found;
         };
-        choice.each_pool(&self.layout, |_, pool| {
+        filter.each_pool(&self.layout, |_, pool| {
             for id in pool.stretches.clone() {
                 if long::longest_of(tree.leaf(id)) < size {
                     continue;
@@ -273,8 +287,8 @@ impl Seats {
     }
 }
 
-/// The same party in one section and one more piece, as even as can be; `None` if somebody would sit alone.
-fn one_more(people: u16, pieces: usize) -> Option<SplitPlan> {
+/// Splits the party evenly into one more piece, all in one section. Returns `None` if anyone would sit alone.
+fn with_extra_piece(people: u16, pieces: usize) -> Option<SplitPlan> {
     let pieces = u16::try_from(pieces).ok()?.checked_add(1)?;
     let (least, larger) = (people.checked_div(pieces)?, people.checked_rem(pieces)?);
     let size = |piece: u16| least.saturating_add(u16::from(piece < larger));
@@ -285,38 +299,38 @@ fn one_more(people: u16, pieces: usize) -> Option<SplitPlan> {
 }
 
 impl Layout {
-    /// The middle of some seats of a stretch, as if they stood in a line.
-    fn middle(&self, id: u32, stretch: &Stretch, start: u16, size: u16) -> (i64, i64) {
+    /// Returns the centre of `size` seats from `start`, treating the stretch as a straight line.
+    fn centre(&self, id: u32, stretch: &Stretch, start: u16, size: u16) -> (i64, i64) {
         let Some([x, y, last_x, last_y]) = self.ends.get(id as usize).copied() else {
             return (0, 0);
         };
-        // Twice the place in the line, so that it is whole.
+        // Positions are doubled to keep the midpoint an integer.
         let at = i64::from(start)
             .saturating_mul(2)
             .saturating_add(i64::from(size))
             .saturating_sub(1);
-        let whole = i64::from(stretch.len).saturating_sub(1).saturating_mul(2);
-        let along = |from: i32, to: i32| {
-            let way = i64::from(to).saturating_sub(i64::from(from));
-            let passed = way.saturating_mul(at).checked_div(whole).unwrap_or(0);
-            i64::from(from).saturating_add(passed)
+        let length = i64::from(stretch.len).saturating_sub(1).saturating_mul(2);
+        let interpolate = |from: i32, to: i32| {
+            let extent = i64::from(to).saturating_sub(i64::from(from));
+            let offset = extent.saturating_mul(at).checked_div(length).unwrap_or(0);
+            i64::from(from).saturating_add(offset)
         };
-        (along(x, last_x), along(y, last_y))
+        (interpolate(x, last_x), interpolate(y, last_y))
     }
 
-    /// From one seat of a stretch to the next; 0 where there is but one.
-    fn breadth(&self, id: u32) -> u64 {
+    /// Returns the distance between neighbouring seats of a stretch, or 0 if it has only one.
+    fn seat_width(&self, id: u32) -> u64 {
         let ends = self.ends.get(id as usize);
         let (Some([x, y, last_x, last_y]), Some(stretch)) =
             (ends.copied(), self.stretches.get(id as usize))
         else {
             return 0;
         };
-        let whole = distance(
+        let length = distance(
             (i64::from(x), i64::from(y)),
             (i64::from(last_x), i64::from(last_y)),
         );
-        let steps = u64::from(stretch.len).saturating_sub(1);
-        whole.checked_div(steps).unwrap_or(0)
+        let gaps = u64::from(stretch.len).saturating_sub(1);
+        length.checked_div(gaps).unwrap_or(0)
     }
 }

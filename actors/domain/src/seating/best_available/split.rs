@@ -1,48 +1,41 @@
-//! How to seat a party apart when it fits nowhere together.
+//! Splits a party into pieces when it cannot sit together. Each piece is adjacent seats in one row segment, and
+//! includes a wheelchair place if the request is accessible.
 //!
-//! **The objective**, one after the other:
-//! 1. the fewest pieces, each piece adjacent seats of one stretch of the choice (for accessible
-//!    requests each piece with a wheelchair place); from log level 2 on one more, where these would be far apart;
-//! 2. all pieces in one section, if that needs no more pieces;
-//! 3. the most even sizes: the smallest piece as large as possible, then the next smallest, and so
-//!    on, so that nobody sits alone without need;
-//! 4. among sections that are equal so far, the lowest;
-//! 5. the pieces are then placed near one another, in whichever section has room for the same sizes: see `near`.
-//!    Before log level 2 they were placed one after the other, the largest first, each by the objective of
-//!    `best_available` given those before it, in the section of (4).
+//! Plans are ranked by:
+//! 1. the fewest pieces;
+//! 2. all pieces being in one section;
+//! 3. the most even sizes, maximising the smallest piece first, so that nobody sits alone unnecessarily;
+//! 4. the lowest section.
 //!
-//! Why (5) always succeeded before: no run of free seats holds two pieces, or they would be one and the
-//! pieces not the fewest; and a piece that takes a longer run than it needs leaves the others runs
-//! at least as long as those they were planned for. Called by `place_hold`.
+//! From log level 2 on, `near` then places the pieces in any section with room for them, and may add a piece. Before
+//! that level, they are placed in the chosen section by best available, largest first. That always succeeds: no run can
+//! hold two pieces, or there would be a plan with fewer, and a piece that takes a longer run than planned still leaves
+//! long enough runs for the rest.
 
-use super::{Choice, LONGEST, long};
+use super::{LONGEST, SeatFilter, long};
 use crate::seating::seats::Seats;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SplitPlan {
-    /// The section all pieces are in; `None`: any of the choice.
+    /// The section that contains all pieces, or `None` if they span sections.
     pub(crate) section: Option<u16>,
     /// Largest first.
     pub(crate) sizes: Vec<u16>,
 }
 
 impl Seats {
-    /// The pieces for a party of `size`; `None` if the choice has not so many seats.
-    pub(crate) fn split(&mut self, choice: &Choice<'_>, size: u16) -> Option<SplitPlan> {
-        // (section, length) of every run, longest first within a section.
-        let mut runs = self.free_runs(choice);
+    /// Plans the pieces for a party of `size`. Returns `None` if too few matching seats are available.
+    pub(crate) fn split(&mut self, filter: &SeatFilter<'_>, size: u16) -> Option<SplitPlan> {
+        let mut runs = self.free_runs(filter);
         let mut lengths: Vec<u16> = runs.iter().map(|(_, len)| *len).collect();
         lengths.sort_unstable_by(|a, b| b.cmp(a));
-        let fewest = pieces(&lengths, size)?;
+        let fewest = min_pieces(&lengths, size)?;
         runs.sort_unstable_by(|a, b| a.0.cmp(&b.0).then(b.1.cmp(&a.1)));
         let mut best: Option<SplitPlan> = None;
-        for of_section in runs.chunk_by(|a, b| a.0 == b.0) {
-            let lengths: Vec<u16> = of_section
-                .iter()
-                .map(|(_, len)| *len)
-                .take(fewest)
-                .collect();
-            if pieces(&lengths, size) != Some(fewest) {
+        for section_runs in runs.chunk_by(|a, b| a.0 == b.0) {
+            let longest = section_runs.iter().take(fewest);
+            let lengths: Vec<u16> = longest.map(|(_, len)| *len).collect();
+            if min_pieces(&lengths, size) != Some(fewest) {
                 continue;
             }
             let sizes = even_sizes(&lengths, size);
@@ -51,7 +44,7 @@ impl Seats {
                 .is_none_or(|best| sizes.iter().rev().gt(best.sizes.iter().rev()));
             if is_better {
                 best = Some(SplitPlan {
-                    section: of_section.first().map(|(section, _)| *section),
+                    section: section_runs.first().map(|(section, _)| *section),
                     sizes,
                 });
             }
@@ -65,14 +58,15 @@ impl Seats {
         })
     }
 
-    fn free_runs(&mut self, choice: &Choice<'_>) -> Vec<(u16, u16)> {
+    /// Returns the (section, length) of each matching available run.
+    fn free_runs(&mut self, filter: &SeatFilter<'_>) -> Vec<(u16, u16)> {
         self.finder.refresh(&self.layout, &self.words, LONGEST);
         let mut found = Vec::new();
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST)) else {
             return found;
         };
-        choice.each_pool(&self.layout, |_, pool| {
-            if long::longest_of(tree.least((pool.stretches.start, pool.stretches.end))) == 0 {
+        filter.each_pool(&self.layout, |_, pool| {
+            if long::longest_of(tree.range_min((pool.stretches.start, pool.stretches.end))) == 0 {
                 return;
             }
             for id in pool.stretches.clone() {
@@ -92,8 +86,8 @@ impl Seats {
     }
 }
 
-/// How many of the longest runs it takes; `lengths` descend.
-fn pieces(lengths: &[u16], size: u16) -> Option<usize> {
+/// Returns how many runs are needed to seat `size` people. `lengths` must be in descending order.
+fn min_pieces(lengths: &[u16], size: u16) -> Option<usize> {
     let mut left = u32::from(size);
     for (taken, len) in (1_usize..).zip(lengths) {
         left = left.saturating_sub(u32::from(*len));
@@ -104,7 +98,7 @@ fn pieces(lengths: &[u16], size: u16) -> Option<usize> {
     None
 }
 
-/// One piece a run, as even as the runs allow; `lengths` descend, so do the sizes.
+/// Assigns one piece to each run, as evenly as the runs allow. `lengths` and the result are in descending order.
 fn even_sizes(lengths: &[u16], size: u16) -> Vec<u16> {
     let mut left = size;
     let mut sizes = Vec::with_capacity(lengths.len());
@@ -124,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_sits_alone_without_need() {
+    fn pieces_are_as_even_as_runs_allow() {
         assert_eq!(even_sizes(&[5, 5], 6), [3, 3]);
         assert_eq!(even_sizes(&[4, 4], 5), [3, 2]);
         assert_eq!(even_sizes(&[6, 1], 7), [6, 1]);
@@ -132,9 +126,9 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_runs_make_the_fewest_pieces() {
-        assert_eq!(pieces(&[5, 2, 2], 6), Some(2));
-        assert_eq!(pieces(&[5, 2, 2], 9), Some(3));
-        assert_eq!(pieces(&[5, 2, 2], 10), None);
+    fn min_pieces_uses_longest_runs() {
+        assert_eq!(min_pieces(&[5, 2, 2], 6), Some(2));
+        assert_eq!(min_pieces(&[5, 2, 2], 9), Some(3));
+        assert_eq!(min_pieces(&[5, 2, 2], 10), None);
     }
 }

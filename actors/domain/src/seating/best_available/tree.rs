@@ -1,28 +1,28 @@
-//! A tournament tree of packed scores over stretches: the least of any range in a few loads.
+//! A tournament tree for range-minimum queries, with one leaf for each row segment (*stretch*).
 //!
-//! It knows nothing of seats. A key ends in the stretch's number, so equal scores go to the lowest
-//! stretch and no two keys are equal.
+//! A key is a packed score with the stretch's index in its low bits, so keys are unique and ties go to the lowest
+//! stretch.
 
 use crate::warm::warm_first;
 
-/// No window fits.
-pub(super) const NOTHING: u64 = u64::MAX;
+/// The key of a stretch in which the party does not fit.
+pub(super) const NO_FIT: u64 = u64::MAX;
 
-/// Bits of the stretch's number at the low end of a key: more stretches than `SEATS_MAX`.
+/// The number of low key bits that hold the stretch's index, enough for `SEATS_MAX` stretches.
 pub(super) const STRETCH_BITS: u32 = 24;
 
 #[derive(Clone, Debug)]
 pub(super) struct Tree {
-    /// Node 1 is the root, node `i` the lesser of `2i` and `2i + 1`; the leaves are the upper half.
+    /// Node 1 is the root, and node `i` is the minimum of nodes `2i` and `2i + 1`. The second half holds the leaves.
     nodes: Vec<u64>,
-    /// Where the window starts in its stretch, by stretch.
+    /// The offset of the best seats in each stretch.
     starts: Vec<u16>,
 }
 
 impl Tree {
     pub(super) fn new(leaves: impl ExactSizeIterator<Item = (u64, u16)>) -> Tree {
         let width = leaves.len().next_power_of_two();
-        let mut nodes = vec![NOTHING; width.saturating_mul(2)];
+        let mut nodes = vec![NO_FIT; width.saturating_mul(2)];
         let mut starts = Vec::with_capacity(leaves.len());
         for (node, (key, start)) in nodes.iter_mut().skip(width).zip(leaves) {
             *node = key;
@@ -30,7 +30,7 @@ impl Tree {
         }
         let mut tree = Tree { nodes, starts };
         for node in (1..width).rev() {
-            let least = tree.lesser_child(node);
+            let least = tree.min_child(node);
             tree.put(node, least);
         }
         tree
@@ -48,16 +48,16 @@ impl Tree {
     }
 
     fn at(&self, node: usize) -> u64 {
-        self.nodes.get(node).copied().unwrap_or(NOTHING)
+        self.nodes.get(node).copied().unwrap_or(NO_FIT)
     }
 
     fn put(&mut self, node: usize, key: u64) {
-        if let Some(place) = self.nodes.get_mut(node) {
-            *place = key;
+        if let Some(slot) = self.nodes.get_mut(node) {
+            *slot = key;
         }
     }
 
-    fn lesser_child(&self, node: usize) -> u64 {
+    fn min_child(&self, node: usize) -> u64 {
         self.at(node.wrapping_mul(2))
             .min(self.at(node.wrapping_mul(2) | 1))
     }
@@ -72,8 +72,8 @@ impl Tree {
 
     #[inline]
     pub(super) fn set(&mut self, stretch: u32, key: u64, start: u16) {
-        if let Some(place) = self.starts.get_mut(stretch as usize) {
-            *place = start;
+        if let Some(slot) = self.starts.get_mut(stretch as usize) {
+            *slot = start;
         }
         let mut node = self.width().wrapping_add(stretch as usize);
         if self.at(node) == key {
@@ -84,7 +84,7 @@ impl Tree {
         while node > 1 {
             least = least.min(self.at(node ^ 1));
             node >>= 1;
-            // Above a node that keeps its key nothing changes.
+            // If this node is unchanged, so are its ancestors.
             if self.at(node) == least {
                 return;
             }
@@ -92,12 +92,12 @@ impl Tree {
         }
     }
 
-    /// The least key of the stretches from `first` up to, not including, `end`.
+    /// Returns the lowest key of the stretches in `first..end`.
     #[inline]
-    pub(super) fn least(&self, (first, end): (u32, u32)) -> u64 {
+    pub(super) fn range_min(&self, (first, end): (u32, u32)) -> u64 {
         let mut low = self.width().wrapping_add(first as usize);
         let mut high = self.width().wrapping_add(end as usize);
-        let mut least = NOTHING;
+        let mut least = NO_FIT;
         while low < high {
             if low & 1 == 1 {
                 least = least.min(self.at(low));
@@ -114,7 +114,7 @@ impl Tree {
     }
 
     pub(super) fn is_consistent(&self) -> bool {
-        (1..self.width()).all(|node| self.at(node) == self.lesser_child(node))
+        (1..self.width()).all(|node| self.at(node) == self.min_child(node))
     }
 }
 

@@ -1,28 +1,28 @@
-//! The best window of up to 8 seats in one stretch, by bit arithmetic.
+//! Uses bit arithmetic to find the best *window* of up to 8 adjacent seats in one row segment (*stretch*).
 //!
-//! All windows of a word are judged at once: a bit stands for the window that starts there. Only
-//! those with the fewest orphans are weighed, and where the weights have one valley only the ones
-//! around it. Larger windows are in `long`. Called when a tree is refreshed.
+//! All windows in a 64-seat word are tested at once, with each bit representing the window that starts there. Only
+//! those that leave the fewest *orphans* (stranded single seats) are scored. If seat weights fall to a single minimum
+//! (the *valley*) and rise again, only the windows nearest to it are scored. `long` handles larger windows.
 
-use super::tree::{NOTHING, STRETCH_BITS};
+use super::tree::{NO_FIT, STRETCH_BITS};
 use crate::seating::seats::{Layout, Stretch, Word};
 
 /// Bits of the weight in a key: 8 seats of `RESTRICTED_VIEW_PENALTY + DISTANCE_MAX` fit.
 const COST_BITS: u32 = 36;
 
-/// The windows of one word.
+/// Bit masks over the windows that start in one word.
 struct Windows {
-    /// All seats of the window are free (and one is a wheelchair place, where that is wanted).
+    /// All seats are available and, if required, one is a wheelchair place.
     fits: u64,
-    /// The seat before, after the window is free.
+    /// The seat just before (or after) the window is available.
     before: u64,
     after: u64,
-    /// The seat before, after the window would be an orphan.
+    /// The seat just before (or after) the window would become an orphan.
     orphan_before: u64,
     orphan_after: u64,
 }
 
-/// The key (orphans, cost, runs left, stretch) and the start of the stretch's best window.
+/// Returns the key and start of the stretch's best window. The key packs orphans, cost, leftover runs and `id`.
 pub(super) fn best(
     layout: &Layout,
     words: &[Word],
@@ -32,9 +32,9 @@ pub(super) fn best(
 ) -> (u64, u16) {
     let first = stretch.word as usize;
     let Some(prefixes) = layout.prefixes.get(stretch.prefix as usize..) else {
-        return (NOTHING, 0);
+        return (NO_FIT, 0);
     };
-    let weigher = Weigher {
+    let scorer = Scorer {
         prefixes,
         size,
         lightest: i32::from(stretch.lightest),
@@ -46,10 +46,10 @@ pub(super) fn best(
             .map_or(0, |[free, ..]| *free)
     };
     let wheelchairs = |at: usize| layout.wheelchair_word(stretch.word.wrapping_add(at as u32));
-    let mut best = (NOTHING, 0);
+    let mut best = (NO_FIT, 0);
     if stretch.len <= 64 {
         let windows = windows_of_word(free(0), wheelchairs(0), size);
-        return weigher.best(&windows, 0, id);
+        return scorer.best(&windows, 0, id);
     }
     let count = usize::from(stretch.len).div_ceil(64);
     for at in 0..count {
@@ -61,8 +61,8 @@ pub(super) fn best(
         };
         let before = at.checked_sub(1).map_or(0, free);
         let windows = windows_across(before, (free(at), wheelchairs(at)), after, size);
-        let found = weigher.best(&windows, (at as u32).wrapping_mul(64), id);
-        // Words are in sequence, so on equal keys the earlier window stays.
+        let found = scorer.best(&windows, (at as u32).wrapping_mul(64), id);
+        // On a tie, the earlier window wins.
         if found.0 < best.0 {
             best = found;
         }
@@ -89,10 +89,10 @@ fn windows_of_word(free: u64, wheelchairs: u64, size: u16) -> Windows {
     }
 }
 
-/// As `windows_of_word`, for a word with neighbours: two bits of the word before and all of the word
-/// after are in sight.
+/// Works like `windows_of_word` in a stretch of several words. `word` and `after` are the (available, wheelchair) masks
+/// of this word and the next, and `before` is the previous word's available mask.
 fn windows_across(before: u64, word: (u64, u64), after: (u64, u64), size: u16) -> Windows {
-    // Bit 2 is the word's first seat. The 62 bits of the next word that remain are more than 9.
+    // Bit 2 is this word's first seat. That leaves 62 bits for the next word, of which at most 9 are needed.
     let free = u128::from(before >> 62) | u128::from(word.0) << 2 | u128::from(after.0) << 66;
     let wheelchairs = u128::from(word.1) << 2 | u128::from(after.1) << 66;
     let mut fits = free;
@@ -113,14 +113,14 @@ fn windows_across(before: u64, word: (u64, u64), after: (u64, u64), size: u16) -
     }
 }
 
-struct Weigher<'a> {
+struct Scorer<'a> {
     prefixes: &'a [u64],
     size: u16,
     lightest: i32,
     one_valley: bool,
 }
 
-impl Weigher<'_> {
+impl Scorer<'_> {
     fn cost(&self, start: u32) -> u64 {
         let end = (start as usize).wrapping_add(usize::from(self.size));
         match (self.prefixes.get(end), self.prefixes.get(start as usize)) {
@@ -129,28 +129,29 @@ impl Weigher<'_> {
         }
     }
 
-    /// The best of the windows of the word whose first seat is `base`.
+    /// Returns the key and start of the best window in the word whose first seat is `base`.
     fn best(&self, windows: &Windows, base: u32, id: u32) -> (u64, u16) {
         let fits = windows.fits;
         if fits == 0 {
-            return (NOTHING, 0);
+            return (NO_FIT, 0);
         }
-        let none = fits & !(windows.orphan_before | windows.orphan_after);
-        let one = fits & (windows.orphan_before ^ windows.orphan_after);
-        let (orphans, candidates) = match (none, one) {
+        let no_orphan = fits & !(windows.orphan_before | windows.orphan_after);
+        let one_orphan = fits & (windows.orphan_before ^ windows.orphan_after);
+        let (orphans, candidates) = match (no_orphan, one_orphan) {
             (0, 0) => (2_u64, fits),
-            (0, one) => (1, one),
-            (none, _) => (0, none),
+            (0, one_orphan) => (1, one_orphan),
+            (no_orphan, _) => (0, no_orphan),
         };
-        let (score, bit) = match self.one_valley {
-            true => self.least_around_valley(windows, candidates, base),
-            false => self.least_of_all(windows, candidates, base),
+        let (score, bit) = if self.one_valley {
+            self.least_around_valley(windows, candidates, base)
+        } else {
+            self.least_of_all(windows, candidates, base)
         };
         let key = orphans << 62 | score << STRETCH_BITS | u64::from(id);
         (key, base.wrapping_add(bit) as u16)
     }
 
-    /// Cost and runs left, packed, of the window that starts at this bit.
+    /// Packs the cost and leftover runs of the window that starts at `bit`.
     fn score(&self, windows: &Windows, base: u32, bit: u32) -> u64 {
         let runs_left = (windows.before.wrapping_shr(bit) & 1)
             .wrapping_add(windows.after.wrapping_shr(bit) & 1);
@@ -168,47 +169,47 @@ impl Weigher<'_> {
         best
     }
 
-    /// Windows before the valley only get worse going back, those after it going on: there the
-    /// nearest candidate decides, and those that weigh the same.
+    /// Scores the windows that cover the valley. Cost only rises away from it, so on each side only the nearest
+    /// candidate and those of equal cost need scoring.
     fn least_around_valley(&self, windows: &Windows, candidates: u64, base: u32) -> (u64, u32) {
         let last = self.lightest.wrapping_sub(base as i32);
         let first = last.wrapping_sub(i32::from(self.size)).wrapping_add(1);
         let below = bits_below(first);
         let above = !bits_below(last.wrapping_add(1));
         let mut best = self.least_of_all(windows, candidates & !below & !above, base);
-        let mut back = candidates & below;
+        let mut backward = candidates & below;
         let mut limit = u64::MAX;
-        while back != 0 {
-            let bit = 63_u32.wrapping_sub(back.leading_zeros());
+        while backward != 0 {
+            let bit = 63_u32.wrapping_sub(backward.leading_zeros());
             let score = self.score(windows, base, bit);
             if score >> 2 > limit {
                 break;
             }
             limit = score >> 2;
             best = best.min((score, bit));
-            back &= !1_u64.wrapping_shl(bit);
+            backward &= !1_u64.wrapping_shl(bit);
         }
-        let mut on = candidates & above;
+        let mut forward = candidates & above;
         limit = u64::MAX;
-        while on != 0 {
-            let bit = on.trailing_zeros();
+        while forward != 0 {
+            let bit = forward.trailing_zeros();
             let score = self.score(windows, base, bit);
             if score >> 2 > limit {
                 break;
             }
             limit = score >> 2;
             best = best.min((score, bit));
-            on &= on.wrapping_sub(1);
+            forward &= forward.wrapping_sub(1);
         }
         best
     }
 }
 
-/// The bits below a place that may lie outside of the word.
-fn bits_below(place: i32) -> u64 {
-    match place {
+/// Returns a mask of the bits below `position`, which may be outside the word.
+fn bits_below(position: i32) -> u64 {
+    match position {
         ..=0 => 0,
-        1..=63 => 1_u64.wrapping_shl(place as u32).wrapping_sub(1),
+        1..=63 => 1_u64.wrapping_shl(position as u32).wrapping_sub(1),
         64.. => u64::MAX,
     }
 }

@@ -1,7 +1,8 @@
-//! Best available on a line: seats that are free in every leg of a trip, by best fit.
+//! Best available for trains and buses: finds seats that are available on every leg of a trip.
 //!
-//! A seat's free legs around the trip are its *gap*. The trip goes where it leaves the fewest pieces of a gap, and then the
-//! shortest. So short trips fill up seats that are broken already, and whole seats stay for long ones.
+//! Booking a seat may leave a *fragment* of available legs before and after the trip. Best fit chooses the seats that
+//! leave the fewest fragments, and then the shortest. Short trips therefore fill partly booked seats, and empty seats
+//! remain for long trips.
 
 use crate::bits::set_bits;
 use crate::change::SeatState;
@@ -11,47 +12,48 @@ use crate::inventory::{STOPS_MAX, Trip};
 use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
 use crate::seating::Seating;
-use crate::seating::best_available::Choice;
+use crate::seating::best_available::SeatFilter;
 use crate::seating::roles::{Role, Roles};
 use crate::seating::runs::push_seats;
 
-/// A piece that is left costs more than any length.
-const PIECE: u32 = STOPS_MAX as u32;
+/// The cost of leaving a fragment, which exceeds any fragment's length.
+const FRAGMENT_COST: u32 = STOPS_MAX as u32;
 
-/// A seat that is free throughout.
+/// A seat that is available for the whole trip.
 #[derive(Clone, Copy)]
 struct Candidate {
     seat: SeatRef,
     stretch: u32,
     waste: u32,
-    /// True of every ordinary seat too.
+    /// Also true for ordinary seats, so that ordinary requests pass the wheelchair check.
     is_wheelchair: bool,
 }
 
 impl Seating {
-    /// Returns the heads of a party's seats. The choice's sections are the first legs of its coaches.
+    /// Returns the party's seats on the trip's first leg. The filter must list each coach's section for that leg.
     pub(super) fn best_for_trip(
         &self,
         roles: &Roles,
-        choice: &Choice<'_>,
-        (quantity, split): (u16, bool),
+        filter: &SeatFilter<'_>,
+        quantity: u16,
+        split: bool,
         trip: Trip,
     ) -> Result<Vec<SeatRun>, Rejection> {
         let coaches =
-            (choice.sections.iter()).map(|head| self.candidates(roles, choice, *head, trip));
+            (filter.sections.iter()).map(|head| self.candidates(roles, filter, *head, trip));
         let coaches: Vec<Vec<Candidate>> = coaches.collect();
         let party = usize::from(quantity).max(1);
         let free = coaches.iter().map(Vec::len).sum::<usize>();
         let windows = coaches.iter().flat_map(|coach| coach.windows(party));
-        let windows = windows.filter(|window| window.iter().any(|one| one.is_wheelchair));
-        let waste = |window: &&[Candidate]| window.iter().map(|one| one.waste).sum::<u32>();
+        let windows = windows.filter(|window| window.iter().any(|it| it.is_wheelchair));
+        let waste = |window: &&[Candidate]| window.iter().map(|it| it.waste).sum::<u32>();
         let together = windows.clone().filter(|window| is_together(window));
         let together = together.min_by_key(waste);
-        if choice.accessible && Feature::CompanionSeats.is_active_at(self.level) {
-            let marked = together.and_then(<[Candidate]>::first).map(|one| SeatRun {
-                section: one.seat.section,
+        if filter.accessible && Feature::CompanionSeats.is_active_at(self.level) {
+            let marked = together.and_then(<[Candidate]>::first).map(|it| SeatRun {
+                section: it.seat.section,
                 count: quantity,
-                first: one.seat.seat,
+                first: it.seat.seat,
             });
             let is_free = |head: SeatRef| {
                 let mut legs = roles.sections_of(head.section, Some(trip)).into_iter();
@@ -61,13 +63,13 @@ impl Seating {
             };
             if let Some(run) = self
                 .seats
-                .best_with_companions(choice, quantity, marked, &is_free)
+                .best_with_companions(filter, quantity, marked, &is_free)
             {
                 return Ok(vec![run]);
             }
         }
         if free < party {
-            return Err(self.why_no_seats(roles, choice, (quantity, free as u32), trip));
+            return Err(self.no_seats_error(roles, filter, quantity, free as u32, trip));
         }
         let near = || windows.min_by_key(|window| (span(window), waste(window)));
         let found = together.or_else(|| split.then(near).flatten());
@@ -85,18 +87,18 @@ impl Seating {
                 free: free as u32,
             });
         };
-        let mut seats: Vec<SeatRef> = chosen.iter().map(|one| one.seat).collect();
+        let mut seats: Vec<SeatRef> = chosen.iter().map(|it| it.seat).collect();
         seats.sort_unstable();
         let mut heads = Vec::new();
         push_seats(&seats, &mut heads);
         Ok(heads)
     }
 
-    /// Returns the seats of one coach that the choice allows and that are free throughout, in their sequence.
+    /// Returns one coach's matching seats that are available for the whole trip, in seat order.
     fn candidates(
         &self,
         roles: &Roles,
-        choice: &Choice<'_>,
+        filter: &SeatFilter<'_>,
         head: u16,
         trip: Trip,
     ) -> Vec<Candidate> {
@@ -122,35 +124,36 @@ impl Seating {
             };
             let (stretch, offset) = layout.locate(seat)?;
             let word = layout.wheelchair_word(stretch.word.saturating_add(offset >> 6));
-            self.seats.matches(choice, seat).then(|| Candidate {
+            self.seats.matches(filter, seat).then(|| Candidate {
                 seat,
                 stretch: stretch.first_seat,
-                waste: piece(&before, number).saturating_add(piece(&after, number)),
+                waste: fragment_cost(&before, number).saturating_add(fragment_cost(&after, number)),
                 is_wheelchair: word.wrapping_shr(offset) & 1 == 1,
             })
         };
         set_bits(&throughout).filter_map(candidate).collect()
     }
 
-    /// Tells a full leg from seats that are all broken somewhere.
-    fn why_no_seats(
+    /// Returns `SoldOut` if some leg is full, or `NoSeatThroughout` if the party would have to change seats.
+    fn no_seats_error(
         &self,
         roles: &Roles,
-        choice: &Choice<'_>,
-        (quantity, free): (u16, u32),
+        filter: &SeatFilter<'_>,
+        quantity: u16,
+        free: u32,
         trip: Trip,
     ) -> Rejection {
         let (mut is_full, mut held) = (false, 0);
         for from in trip.from..trip.to {
             let to = from.saturating_add(1);
-            let legs = (choice.sections.iter())
+            let legs = (filter.sections.iter())
                 .flat_map(|head| roles.sections_of(*head, Some(Trip { from, to })));
             let mut sections: Vec<u16> = legs.collect();
             sections.sort_unstable();
             let sections = &sections;
-            let (free_here, held_here) = self.seats.free_and_held(&Choice {
+            let (free_here, held_here) = self.seats.free_and_held(&SeatFilter {
                 sections,
-                ..*choice
+                ..*filter
             });
             is_full |= free_here < quantity.into();
             held = held_here.max(held);
@@ -160,14 +163,14 @@ impl Seating {
         }
         let reaches = |to: &u16| {
             let part = Some(Trip { to: *to, ..trip });
-            let seats = choice.sections.iter().map(|head| {
+            let seats = filter.sections.iter().map(|head| {
                 let plane = self.seats.free_in_all(&roles.sections_of(*head, part));
                 let seats = set_bits(&plane).map(|seat| SeatRef {
                     section: *head,
                     seat,
                 });
                 seats
-                    .filter(|seat| self.seats.matches(choice, *seat))
+                    .filter(|seat| self.seats.matches(filter, *seat))
                     .count()
             });
             seats.sum::<usize>() >= quantity.into()
@@ -178,15 +181,15 @@ impl Seating {
     }
 }
 
-/// Returns what the free legs on one side of a trip cost; `planes` are those legs, the nearest first.
-fn piece(planes: &[Vec<u64>], seat: u32) -> u32 {
+/// Returns the cost of the fragment on one side of a trip. `planes` has those legs' availability, nearest first.
+fn fragment_cost(planes: &[Vec<u64>], seat: u32) -> u32 {
     let is_free = |plane: &&Vec<u64>| {
         let word = plane.get((seat >> 6) as usize);
         word.is_some_and(|word| word.wrapping_shr(seat) & 1 == 1)
     };
     match planes.iter().take_while(is_free).count() as u32 {
         0 => 0,
-        legs => PIECE.saturating_add(legs),
+        legs => FRAGMENT_COST.saturating_add(legs),
     }
 }
 
@@ -199,14 +202,14 @@ fn span(window: &[Candidate]) -> u32 {
 }
 
 fn is_together(window: &[Candidate]) -> bool {
-    let stretch = |one: &Candidate| one.stretch;
+    let stretch = |it: &Candidate| it.stretch;
     span(window) as usize == window.len().saturating_sub(1)
         && window.first().map(stretch) == window.last().map(stretch)
 }
 
 /// Returns the best seats of any coaches, for a party that no coach has room for.
 fn scattered(mut all: Vec<Candidate>, party: usize) -> Option<Vec<Candidate>> {
-    all.sort_by_key(|one| (!one.is_wheelchair, one.waste, one.seat));
+    all.sort_by_key(|it| (!it.is_wheelchair, it.waste, it.seat));
     all.truncate(party);
-    all.iter().any(|one| one.is_wheelchair).then_some(all)
+    all.iter().any(|it| it.is_wheelchair).then_some(all)
 }

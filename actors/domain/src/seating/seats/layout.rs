@@ -1,25 +1,25 @@
-//! What never changes about the seats: stretches, pools, groups, weights.
+//! The immutable layout of a venue's seats, built once per sale for `Seats` and best available.
 //!
-//! A *stretch* is a maximal run of adjacent seats of one row with the same category and class;
-//! aisles, category borders and class borders end it. Each stretch starts on a word of its own. A
-//! *pool* is all stretches of one class, category and section; a *group* all pools of one class and
-//! category. Stretches are numbered by (class, category, section, seat), so a group, a pool and a
-//! whole class are ranges of stretches. Built once per sale; called by `Seats` and best available.
+//! - A seat's *class* is ordinary or accessible. Its *weight* is its distance from the stage, so lower is better.
+//! - A *stretch* is a maximal row segment with no aisle and one category and class. It starts a new bitmap word.
+//! - A *pool* is all stretches of one class, category and section.
+//! - A *group* is all pools of one class and category.
+//!
+//! Stretches are numbered by (class, category, section, seat), so each pool, group and class is a contiguous range.
 
 use core::hint::black_box;
 use core::ops::Range;
 
 use super::stretch_map::StretchMap;
 use crate::ids::SeatRef;
-use crate::venue::{Attributes, RowPlan, SEATS_MAX, SeatPlan, SectionPlan, Venue, VenueFault};
+use crate::venue::{Attributes, RowPlan, SEATS_MAX, SeatPlan, SectionPlan, Venue, VenueError};
 use crate::warm::warm_first;
 
-/// Distances are cut off here (tenths of the plan's unit), so that the penalty stays above them.
+/// The cap on distances, in tenths of the plan's unit, which keeps them below `RESTRICTED_VIEW_PENALTY`.
 pub(crate) const DISTANCE_MAX: u64 = (1 << 22) - 1;
 
-/// Added to the weight of a seat with restricted view: more than the distances of 15 seats
-/// together, so that up to that size a group gets such a seat only if nothing else is possible at
-/// equal orphans.
+/// Added to the weight of a seat with a restricted view. It exceeds the distances of any 15 seats, so parties up to
+/// that size get such a seat only if every alternative strands more single seats.
 pub(crate) const RESTRICTED_VIEW_PENALTY: u64 = 1 << 26;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,19 +38,19 @@ pub(crate) enum Section {
 pub(crate) struct Stretch {
     /// Index of its first seat in the section.
     pub(crate) first_seat: u32,
-    /// Its first word in the planes.
+    /// The index of its first word in `Seats::words`.
     pub(crate) word: u32,
-    /// Its first entry in the prefix sums, which has `len + 1` entries.
+    /// The index of the first of its `len + 1` entries in `Layout::prefixes`.
     pub(crate) prefix: u32,
     pub(crate) pool: u32,
     pub(crate) group: u32,
     pub(crate) section: u16,
     pub(crate) len: u16,
-    /// The lightest seat.
+    /// The offset of the seat with the lowest weight.
     pub(crate) lightest: u16,
-    /// Weights fall up to the lightest seat and rise after it, so the best window is beside it.
+    /// Whether weights only fall before `lightest` and only rise after it, so that the best seats are nearest to it.
     pub(crate) one_valley: bool,
-    /// Only a border of category or class separates it from the seat before it.
+    /// Whether it is physically adjacent to the previous seat, differing only in category or class.
     pub(crate) adjoins_previous: bool,
 }
 
@@ -76,13 +76,13 @@ pub(crate) struct Layout {
     pub(crate) general_capacities: Vec<u32>,
     seat_stretches: StretchMap,
     pub(crate) stretches: Vec<Stretch>,
-    /// Where the first and the last seat of each stretch are: x, y, x, y.
+    /// The coordinates of each stretch's first and last seat: x, y, x, y.
     pub(crate) ends: Vec<[i32; 4]>,
     pub(crate) pools: Vec<Pool>,
     pub(crate) groups: Vec<Group>,
     /// Sums of the weights of a stretch's first 0, 1, 2, … seats.
     pub(crate) prefixes: Vec<u64>,
-    /// Wheelchair places, by word, from `accessible_word` on.
+    /// A bitmap of the wheelchair places, starting at word `accessible_word`.
     wheelchairs: Vec<u64>,
     accessible_word: u32,
     pub(crate) word_count: usize,
@@ -113,14 +113,14 @@ impl Layout {
         warm_first(&self.wheelchairs);
     }
 
-    pub(crate) fn new(venue: &Venue) -> Result<Layout, VenueFault> {
+    pub(crate) fn new(venue: &Venue) -> Result<Layout, VenueError> {
         let mut drafts = Vec::new();
         let mut sections = Vec::with_capacity(venue.sections.len());
         let mut general_capacities = Vec::new();
         let mut seats_total = 0_u32;
         let mut seated_total = 0_u32;
         if venue.sections.len() > usize::from(u16::MAX) {
-            return Err(VenueFault::TooManySections {
+            return Err(VenueError::TooManySections {
                 sections: venue.sections.len(),
             });
         }
@@ -138,7 +138,7 @@ impl Layout {
                     focal_y,
                     rows,
                 } => {
-                    let seats = draft(section, rows, (*focal_x, *focal_y), &mut drafts)?;
+                    let seats = split_rows(section, rows, (*focal_x, *focal_y), &mut drafts)?;
                     sections.push(Section::Seated {
                         base: seated_total,
                         seats,
@@ -149,10 +149,10 @@ impl Layout {
             };
             seats_total = seats_total.saturating_add(seats);
             if seats_total > SEATS_MAX {
-                return Err(VenueFault::TooManySeats { max: SEATS_MAX });
+                return Err(VenueError::TooManySeats { max: SEATS_MAX });
             }
         }
-        // Stable: seats stay in sequence within a pool.
+        // The sort must be stable, to keep the seats of a pool in order.
         drafts.sort_by_key(|draft| (draft.accessible, draft.category, draft.section));
         let mut layout = Layout {
             sections,
@@ -169,7 +169,7 @@ impl Layout {
             seats_total,
         };
         for draft in &drafts {
-            layout.number(draft);
+            layout.push_stretch(draft);
         }
         let firsts = (0..).zip(&layout.stretches).filter_map(|(id, stretch)| {
             match layout.sections.get(usize::from(stretch.section))? {
@@ -181,7 +181,7 @@ impl Layout {
         Ok(layout)
     }
 
-    fn number(&mut self, draft: &Draft<'_>) {
+    fn push_stretch(&mut self, draft: &Draft<'_>) {
         let id = self.stretches.len() as u32;
         let word = self.word_count as u32;
         if draft.accessible {
@@ -194,11 +194,7 @@ impl Layout {
             }
         }
         let prefix = self.prefixes.len() as u32;
-        let weights: Vec<u64> = draft
-            .seats
-            .iter()
-            .map(|seat| weight(seat, draft.focal))
-            .collect();
+        let weights = Vec::from_iter(draft.seats.iter().map(|seat| weight(seat, draft.focal)));
         let mut sum = 0_u64;
         self.prefixes.push(sum);
         for weight in &weights {
@@ -206,7 +202,7 @@ impl Layout {
             self.prefixes.push(sum);
         }
         let (lightest, one_valley) = valley(&weights);
-        let pool = self.pool_of(draft, id);
+        let pool = self.assign_pool(draft, id);
         self.word_count = self
             .word_count
             .saturating_add(draft.seats.len().div_ceil(64));
@@ -227,9 +223,8 @@ impl Layout {
         });
     }
 
-    /// The pool of the stretch with the number `id`, which is the last so far; extends pool and
-    /// group over it.
-    fn pool_of(&mut self, draft: &Draft<'_>, id: u32) -> u32 {
+    /// Adds the newest stretch to the last pool and group, or starts new ones. Returns its pool.
+    fn assign_pool(&mut self, draft: &Draft<'_>, id: u32) -> u32 {
         let end = id.saturating_add(1);
         let same_group = matches!(self.groups.last(), Some(group)
             if group.accessible == draft.accessible && group.category == draft.category);
@@ -273,14 +268,14 @@ impl Layout {
         }
     }
 
-    /// The seat's stretch and its place there.
+    /// Returns the seat's stretch and its offset in it.
     #[inline]
     pub(crate) fn locate(&self, seat: SeatRef) -> Option<(&Stretch, u32)> {
         let stretch = self.stretches.get(self.stretch_of(seat)? as usize)?;
         Some((stretch, seat.seat.saturating_sub(stretch.first_seat)))
     }
 
-    /// The stretches of a section's seats in sequence of seats.
+    /// Returns a section's stretches with their indexes, in seat order.
     pub(crate) fn stretches_of_section(
         &self,
         section: u16,
@@ -294,13 +289,13 @@ impl Layout {
         })
     }
 
-    /// Whether these are wheelchair and companion places.
+    /// Returns whether a stretch consists of wheelchair and companion places.
     pub(crate) fn is_accessible(&self, stretch: &Stretch) -> bool {
         stretch.word >= self.accessible_word
     }
 
-    /// The wheelchair places of a word; all seats of ordinary stretches count, so that a window
-    /// needs nothing more there.
+    /// Returns the wheelchair bits of a word. Ordinary stretches return all ones, so they always pass the wheelchair
+    /// check.
     #[inline]
     pub(crate) fn wheelchair_word(&self, word: u32) -> u64 {
         match word.checked_sub(self.accessible_word) {
@@ -310,16 +305,17 @@ impl Layout {
     }
 }
 
-fn draft<'a>(
+/// Splits a section's rows into stretches, and returns its number of seats.
+fn split_rows<'a>(
     section: u16,
     rows: &'a [RowPlan],
     focal: (i32, i32),
     drafts: &mut Vec<Draft<'a>>,
-) -> Result<u32, VenueFault> {
+) -> Result<u32, VenueError> {
     let mut first_seat = 0_u32;
     for (row, plan) in rows.iter().enumerate() {
         if plan.seats.len() > usize::from(u16::MAX) {
-            return Err(VenueFault::RowTooLong {
+            return Err(VenueError::RowTooLong {
                 section,
                 row,
                 seats: plan.seats.len(),
@@ -347,7 +343,7 @@ fn draft<'a>(
             first_seat = first_seat.saturating_add(seats.len() as u32);
         }
         if first_seat > SEATS_MAX {
-            return Err(VenueFault::TooManySeats { max: SEATS_MAX });
+            return Err(VenueError::TooManySeats { max: SEATS_MAX });
         }
     }
     Ok(first_seat)
@@ -367,28 +363,23 @@ pub(crate) fn distance((x, y): (i64, i64), (other_x, other_y): (i64, i64)) -> u6
     square.isqrt() as u64
 }
 
-/// Distance to the focal point, and the penalty.
+/// Returns a seat's distance to the focal point, plus any penalty.
 fn weight(seat: &SeatPlan, (focal_x, focal_y): (i32, i32)) -> u64 {
     let place = (i64::from(seat.x), i64::from(seat.y));
     let focal = (i64::from(focal_x), i64::from(focal_y));
     let distance = distance(place, focal).min(DISTANCE_MAX);
-    let penalty = match seat.attributes.contains(Attributes::RESTRICTED_VIEW) {
-        true => RESTRICTED_VIEW_PENALTY,
-        false => 0,
+    let penalty = if seat.attributes.contains(Attributes::RESTRICTED_VIEW) {
+        RESTRICTED_VIEW_PENALTY
+    } else {
+        0
     };
     distance.saturating_add(penalty)
 }
 
-/// The lightest seat (the first of equals), and whether weights never rise before it nor fall after.
+/// Returns the index of the first lowest weight, and whether weights never rise before it or fall after it.
 fn valley(weights: &[u64]) -> (u16, bool) {
-    let mut lightest = 0_usize;
-    let mut least = u64::MAX;
-    for (at, weight) in weights.iter().enumerate() {
-        if *weight < least {
-            least = *weight;
-            lightest = at;
-        }
-    }
+    let lightest = weights.iter().enumerate().min_by_key(|(_, it)| **it);
+    let lightest = lightest.map_or(0, |(index, _)| index);
     let falls = weights
         .iter()
         .take(lightest.saturating_add(1))

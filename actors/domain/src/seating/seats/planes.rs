@@ -1,13 +1,12 @@
-//! The seats of a section as bit planes in sequence of seats: what snapshots of seats carry.
-//!
-//! Inside a sale the planes follow the stretches; here they are put in sequence and back.
+//! Exports a section's seat states as bitmaps (*planes*) in seat order, as snapshots and seat maps need them.
+//! Internally, the bits are grouped by row segment (*stretch*) instead.
 
 use crate::bits::set_bits;
 use crate::change::SeatState;
 use crate::ids::SeatRef;
 use crate::seating::seats::{Seats, Section};
 
-/// A section's seats by state. One bit a seat, lowest bit first; a seat in no plane is free.
+/// A section's seats by state, with one bit per seat, lowest bit first. A seat in no plane is available.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SectionPlanes {
     Seated {
@@ -24,7 +23,7 @@ pub enum SectionPlanes {
 }
 
 impl Seats {
-    /// `None` if the venue has no such section.
+    /// Returns `None` if the venue has no such section.
     pub(crate) fn planes(&self, section: u16) -> Option<SectionPlanes> {
         match self.layout.sections.get(usize::from(section))? {
             Section::General { number } => {
@@ -53,36 +52,31 @@ impl Seats {
             for (bit, word) in (u64::from(stretch.first_seat)..).step_by(64).zip(source) {
                 let bits = word.get(state as usize).copied().unwrap_or(0);
                 let at = (bit >> 6) as usize;
-                let inside = (bit & 63) as u32;
+                let shift = (bit & 63) as u32;
                 if let Some(low) = plane.get_mut(at) {
-                    *low |= bits.wrapping_shl(inside);
+                    *low |= bits.wrapping_shl(shift);
                 }
-                // What was shifted out belongs to the next word.
-                let over = bits.checked_shr(64_u32.saturating_sub(inside)).unwrap_or(0);
+                // The bits that were shifted out belong to the next word.
+                let carry = bits.checked_shr(64_u32.saturating_sub(shift)).unwrap_or(0);
                 if let Some(high) = plane.get_mut(at.saturating_add(1)) {
-                    *high |= over;
+                    *high |= carry;
                 }
             }
         }
         plane
     }
 
-    /// Returns the plane of the seats that are free in each of some sections with as many seats.
+    /// Returns a bitmap of the seats that are available in all of `sections`, which must be the same size.
     pub(crate) fn free_in_all(&self, sections: &[u16]) -> Vec<u64> {
-        let planes =
-            sections.iter().map(
-                |section| match self.layout.sections.get(usize::from(*section)) {
-                    Some(Section::Seated { seats, .. }) => {
-                        self.plane(*section, *seats, SeatState::Free)
-                    }
-                    _ => Vec::new(),
-                },
-            );
-        let both = |all: Vec<u64>, one: Vec<u64>| all.iter().zip(one).map(|(a, b)| a & b).collect();
-        planes.reduce(both).unwrap_or_default()
+        let free = |&section: &u16| match self.layout.sections.get(usize::from(section)) {
+            Some(Section::Seated { seats, .. }) => self.plane(section, *seats, SeatState::Free),
+            _ => Vec::new(),
+        };
+        let both = |a: Vec<u64>, b: Vec<u64>| a.iter().zip(b).map(|(a, b)| a & b).collect();
+        sections.iter().map(free).reduce(both).unwrap_or_default()
     }
 
-    /// The runs of seats of a section that are in a state, as long as possible, in sequence.
+    /// Returns the (first seat, count) of each maximal run of a section's seats in `state`, in seat order.
     pub(crate) fn runs_in(&self, section: u16, state: SeatState) -> Vec<(u32, u32)> {
         let mut runs: Vec<(u32, u32)> = Vec::new();
         let Some(Section::Seated { seats, .. }) = self.layout.sections.get(usize::from(section))
@@ -101,7 +95,7 @@ impl Seats {
         runs
     }
 
-    /// Whether all seats from `first` on are there and in this state.
+    /// Returns whether the `count` seats from `first` all exist and are in `state`.
     pub(crate) fn all_in(&self, section: u16, first: u32, count: u32, state: SeatState) -> bool {
         (first..first.saturating_add(count))
             .all(|seat| self.state(SeatRef { section, seat }) == Some(state))

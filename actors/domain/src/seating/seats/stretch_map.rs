@@ -1,20 +1,21 @@
-//! Finds the stretch of a seat, in some three bits a seat: a stadium's map stays in the processor's cache.
+//! Maps a seat to its row segment (*stretch*) with a rank bitmap. At about three bits per seat, a whole stadium fits in
+//! the CPU cache.
 
 use crate::warm::warm_first;
 
-/// 32 seats that follow one another.
+/// Covers 32 consecutive seats.
 #[derive(Clone, Copy, Debug, Default)]
 struct Block {
-    /// The seats that begin a stretch, as bits.
+    /// A bit for each seat that begins a stretch.
     begins: u32,
-    /// The stretches that begin before the block.
+    /// The number of stretches that begin before this block.
     before: u32,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct StretchMap {
     blocks: Vec<Block>,
-    /// The numbers of the stretches, in the sequence of their seats.
+    /// The stretches' indexes, in seat order.
     stretches: Vec<u32>,
 }
 
@@ -44,13 +45,13 @@ impl StretchMap {
         warm_first(&self.stretches);
     }
 
-    /// Returns the stretch of a seat that the venue has.
+    /// Returns the stretch of a seat, which must exist.
     #[inline]
     pub(super) fn get(&self, seat: u32) -> Option<u32> {
         let block = self.blocks.get((seat >> 5) as usize)?;
         let begun = block.begins.wrapping_shl(!seat).count_ones();
-        let place = block.before.wrapping_add(begun).wrapping_sub(1);
-        self.stretches.get(place as usize).copied()
+        let rank = block.before.wrapping_add(begun).wrapping_sub(1);
+        self.stretches.get(rank as usize).copied()
     }
 }
 
@@ -59,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_seat_is_in_the_last_stretch_that_begins_up_to_it() {
+    fn every_seat_maps_to_its_stretch() {
         let firsts = [(0, 4), (1, 2), (31, 0), (32, 5), (33, 1), (159, 3)];
         let map = StretchMap::new(161, firsts.into_iter().rev().collect());
         for seat in 0..161 {

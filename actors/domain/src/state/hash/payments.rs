@@ -1,4 +1,4 @@
-//! The payments' part of the hash.
+//! Adds payments and their charges to the state hash.
 
 use super::prices::hash_price;
 use super::{Words, hash_all, hash_text};
@@ -43,24 +43,24 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
     }
     hash_all(charges, words, |charge, words| {
         let Charge {
-            elsewhere,
+            elsewhere: other_provider,
             reference,
             money,
-            lot,
+            lot: disposition,
             failed,
-            later,
+            later: history,
         } = charge;
-        if let Some(later) = later {
-            later.put(&mut words.buffer);
+        if let Some(history) = history {
+            history.put(&mut words.buffer);
         }
-        if let Some(provider) = elsewhere {
+        if let Some(provider) = other_provider {
             hash_text(provider.as_str(), words);
         }
         hash_all(reference.as_bytes(), words, |byte, words| {
             words.add(u64::from(*byte))
         });
         hash_money(money, words);
-        words.add((*lot as u64) << 16 | u64::from(*failed));
+        words.add((*disposition as u64) << 16 | u64::from(*failed));
     });
 }
 

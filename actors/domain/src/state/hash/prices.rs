@@ -1,9 +1,10 @@
-//! The prices' part of the hash.
+//! Adds price lists, and the prices of holds and orders, to the state hash.
 
 use super::{Words, hash_all, hash_text};
 use crate::orders::{PriceList, PricesState};
 use crate::price::{
-    Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes, TicketType, Who,
+    Audience, Fee, FeePer, Kind, Limits, List, Off, Paid, Per, Price, Round, Rule, Taxes,
+    TicketType,
 };
 use crate::stored::{Stored, is_default};
 
@@ -111,10 +112,10 @@ fn hash_list(list: &List, words: &mut Words) {
         words.add(u64::from(*tax_ppm) << 16 | u64::from(*most));
         words.add(*from_ms);
         words.add(*until_ms);
-        hash_who(who, words);
+        hash_audience(who, words);
     });
     hash_all(prices, words, |row, words| {
-        hash_all(row, words, |price, words| hash_maybe(*price, words));
+        hash_all(row, words, |price, words| hash_option(*price, words));
     });
     hash_all(fees, words, |fee, words| {
         let Fee {
@@ -152,10 +153,10 @@ fn hash_list(list: &List, words: &mut Words) {
             reopens,
         } = limits;
         hash_text(id, words);
-        hash_who(who, words);
-        hash_maybe(*budget, words);
-        hash_maybe(uses.map(i64::from), words);
-        hash_maybe(uses_per_buyer.map(i64::from), words);
+        hash_audience(who, words);
+        hash_option(*budget, words);
+        hash_option(uses.map(i64::from), words);
+        hash_option(uses_per_buyer.map(i64::from), words);
         words.add(u64::from(*reopens));
     });
     words.add(terms.step() as u64);
@@ -209,7 +210,7 @@ fn hash_rule(rule: &Rule, words: &mut Words) {
     words.add(u64::from(*misses_slot));
     words.add(u64::from(*min_count));
     words.add(*min_total as u64);
-    hash_maybe(best_of.map(i64::from), words);
+    hash_option(best_of.map(i64::from), words);
     words.add(u64::from(*gives_rest));
     if let Some(add_ons) = add_on_slots {
         hash_numbers(&add_ons.untimed, words);
@@ -217,13 +218,13 @@ fn hash_rule(rule: &Rule, words: &mut Words) {
     }
 }
 
-fn hash_who(who: &Who, words: &mut Words) {
-    let Who {
+fn hash_audience(audience: &Audience, words: &mut Words) {
+    let Audience {
         channels,
         members,
         codes,
         uses_per_code,
-    } = who;
+    } = audience;
     hash_added(uses_per_code, words);
     hash_numbers(channels, words);
     for texts in [members, codes] {
@@ -237,7 +238,7 @@ fn hash_numbers(numbers: &[u16], words: &mut Words) {
     });
 }
 
-fn hash_maybe(amount: Option<i64>, words: &mut Words) {
+fn hash_option(amount: Option<i64>, words: &mut Words) {
     words.add(u64::from(amount.is_some()));
     words.add(amount.unwrap_or(0) as u64);
 }

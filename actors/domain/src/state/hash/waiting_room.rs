@@ -1,4 +1,4 @@
-//! A waiting room's part of the hash.
+//! Adds the waiting room to the state hash.
 
 use super::{Words, hash_all};
 use crate::waiting_room::pace::Ceilings;
@@ -43,8 +43,8 @@ pub(super) fn hash_room(room: &RoomState, words: &mut Words) {
         } = visitor;
         words.add_id(visitor.0);
         words.add(u64::from(partner.0) << 32 | u64::from(joined_s));
-        let wish = u64::from(party) << 8 | u64::from(passed_with);
-        words.add(wish << 16 | u64::from(lane) << 8 | phase as u64);
+        let party_bits = u64::from(party) << 8 | u64::from(passed_with);
+        words.add(party_bits << 16 | u64::from(lane) << 8 | phase as u64);
     }
     hash_all(credits, words, |credit, words| words.add(*credit as u64));
     hash_all(removals, words, |removal, words| {
@@ -103,10 +103,10 @@ fn hash_plan(plan: &Plan, words: &mut Words) {
     words.add(u64::from(*pass_life_ms) << 16 | u64::from(*pass_tickets));
     let Ceilings {
         per_minute,
-        at_the_desk,
+        at_the_desk: checking_out,
         hold_ms,
     } = ceilings;
-    for ceiling in [per_minute, at_the_desk, &Some(*hold_ms)] {
+    for ceiling in [per_minute, checking_out, &Some(*hold_ms)] {
         words.add(ceiling.map_or(0, |ceiling| 1 << 32 | u64::from(ceiling)));
     }
     hash_all(lanes, words, |lane, words| {

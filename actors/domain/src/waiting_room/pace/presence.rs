@@ -1,9 +1,8 @@
-//! Who of those let in will use the pass, and how soon: learned from all of them, those included of
-//! whom nothing is known yet.
+//! Estimates how many admitted visitors will use their pass, and how soon.
 //!
-//! The estimate of Kaplan and Meier (*Nonparametric Estimation from Incomplete Observations*, 1958):
-//! for each second of waiting, of those who had not used their pass so long, how many did in it. The
-//! product over all seconds tells how many never do, however fast the flow grows meanwhile.
+//! This is the Kaplan-Meier estimator (*Nonparametric Estimation from Incomplete Observations*, 1958), which also
+//! learns from visitors whose outcome is still open. For each second since admission, it takes the fraction of unused
+//! passes that stayed unused. The product is the no-show rate, however fast the admission rate grows.
 
 use std::collections::VecDeque;
 
@@ -12,35 +11,35 @@ use super::ratio;
 /// Shares are counted in millionths.
 pub(super) const ONE: u64 = 1_000_000;
 
-/// Longer waits are not told apart.
+/// Visitors are tracked for this long after admission.
 const SECONDS_MAX: usize = 1_800;
 
-/// Uses after which there is an estimate, and by how many uses it is too high, for safety: twice as
-/// high as what was seen after ten, a tenth higher after a hundred.
-const USES_LEAST: u64 = 3;
-const USES_MORE: u64 = 10;
+/// The number of used passes needed for an estimate.
+const USES_MIN: u64 = 3;
+/// Extra uses added as a safety margin, which doubles the estimate at 10 uses and adds a tenth at 100.
+const USES_MARGIN: u64 = 10;
 
-/// After so many of the usual delays who comes has come.
+/// After this multiple of the mean delay, no more visitors are expected.
 const DELAYS_ENOUGH: u64 = 3;
 
-/// Seconds beyond the time to choose.
+/// The time allowed for stragglers beyond `choosing_s`.
 const STRAGGLING_S: u64 = 60;
 
-/// Thirds of the time that the last third goes on for.
-const GOES_ON: u32 = 5;
+/// How many more times the decline over the last third of the curve is assumed to repeat.
+const EXTRAPOLATIONS: u32 = 5;
 
-/// Seconds that fewer have waited through say nothing.
-const REACHED_LEAST: u64 = 30;
+/// The curve ends at the first second with fewer observations than this.
+const REACHED_MIN: u64 = 30;
 
-/// Let in within the same second.
+/// The visitors who were admitted in the same second.
 #[derive(Clone, Copy, Debug)]
 struct Cohort {
     second: u64,
     released: u64,
-    /// Before this second, and in it.
+    /// The passes used before the current second, and during it.
     used: u64,
     used_now: u64,
-    /// Seconds of its passes' life in which they could not be used.
+    /// The seconds during which its passes could not be used.
     halted_s: u64,
 }
 
@@ -63,70 +62,67 @@ impl Cohort {
 pub(super) struct Presence {
     now_second: u64,
     cohorts: VecDeque<Cohort>,
-    /// By seconds of waiting: visitors who came so far without using their pass.
+    /// For each second since admission, the number of passes that were still unused at its start.
     reached: Vec<u64>,
-    /// By seconds of waiting: those who used it then.
+    /// For each second since admission, the number of passes that were used during it.
     used: Vec<u64>,
     uses: u64,
-    /// By seconds of waiting, and one more: the share who wait so long or stay away.
+    /// The survival curve: the share of passes that are still unused after 0, 1, 2, … seconds.
     remaining: Vec<u64>,
-    /// The time that a person may need from the pass to the hold.
+    /// The time that a person may need between admission and placing a hold.
     choosing_s: u64,
 }
 
 impl Presence {
-    pub(super) fn allow_for_choosing(&mut self, choosing_ms: u64) {
+    pub(super) fn set_choosing_time(&mut self, choosing_ms: u64) {
         self.choosing_s = second(choosing_ms);
     }
 
     /// Returns whether the estimate covers the whole time to choose.
-    pub(super) fn has_seen_choosing(&self) -> bool {
+    pub(super) fn covers_choosing_time(&self) -> bool {
         self.remaining.len().saturating_sub(1) as u64 >= self.choosing_s
     }
 
     /// Returns how many unused passes are younger than the time to choose.
     pub(super) fn choosing(&self) -> u64 {
-        let young = self
-            .cohorts
-            .iter()
-            .rev()
-            .take_while(|cohort| cohort.waited(self.now_second) <= self.choosing_s);
+        let newest = self.cohorts.iter().rev();
+        let young = newest.take_while(|it| it.waited(self.now_second) <= self.choosing_s);
         young.map(Cohort::unused).sum()
     }
 
-    pub(super) fn pass_time(&mut self, now_ms: u64) {
+    pub(super) fn advance(&mut self, now_ms: u64) {
         let now = second(now_ms);
         if self.cohorts.is_empty() {
             self.now_second = self.now_second.max(now);
         }
-        let behind = now.saturating_sub(self.now_second);
-        if behind == 0 {
+        let elapsed = now.saturating_sub(self.now_second);
+        if elapsed == 0 {
             return;
         }
-        for _ in 0..behind.min(SECONDS_MAX as u64) {
+        for _ in 0..elapsed.min(SECONDS_MAX as u64) {
             self.end_second();
         }
         self.now_second = now;
         self.estimate();
     }
 
-    /// Lets time pass that counts as nobody's wait.
+    /// Advances the clock without counting the time towards any visitor's delay.
     pub(super) fn skip_time(&mut self, now_ms: u64) {
-        let behind = second(now_ms).saturating_sub(self.now_second);
-        self.now_second = self.now_second.saturating_add(behind);
+        let elapsed = second(now_ms).saturating_sub(self.now_second);
+        self.now_second = self.now_second.saturating_add(elapsed);
         for cohort in &mut self.cohorts {
-            cohort.halted_s = cohort.halted_s.saturating_add(behind);
+            cohort.halted_s = cohort.halted_s.saturating_add(elapsed);
         }
     }
 
-    /// Stops following visitors whose passes have ended without their full time: nobody knows whether they would have come.
-    pub(super) fn forget_cut_short(&mut self, pass_life_ms: u32) {
+    /// Drops cohorts whose passes expired after losing time to a pause, because their outcome cannot be known.
+    pub(super) fn drop_interrupted(&mut self, pass_life_ms: u32) {
         let ended = self.now_second.saturating_sub(second(pass_life_ms.into()));
         self.cohorts
             .retain(|cohort| cohort.halted_s == 0 || cohort.second > ended);
     }
 
-    /// What happened in it counts once it is over: then all of it is known.
+    /// Adds the current second's observations, which are now complete.
     fn end_second(&mut self) {
         for cohort in &mut self.cohorts {
             let waited = cohort.waited(self.now_second);
@@ -159,7 +155,7 @@ impl Presence {
         }
     }
 
-    /// A visitor who was let in at that time used the pass.
+    /// Records that a visitor who was admitted at `released_ms` used their pass.
     pub(super) fn use_pass(&mut self, released_ms: u64) {
         let released = second(released_ms);
         self.uses = self.uses.saturating_add(1);
@@ -178,7 +174,7 @@ impl Presence {
         let mut remaining = ONE;
         self.remaining.push(remaining);
         for (second, reached) in self.reached.iter().enumerate() {
-            if *reached < REACHED_LEAST {
+            if *reached < REACHED_MIN {
                 break;
             }
             let used = self.used.get(second).copied().unwrap_or(0);
@@ -187,31 +183,31 @@ impl Presence {
         }
     }
 
-    /// The share of visitors who use their pass, as far as anybody has waited; `None` while it is not known.
+    /// Returns the estimated share of visitors who use their pass, or `None` if there is too little data.
     pub(super) fn share(&self) -> Option<u64> {
-        let seen = ONE.saturating_sub(self.away());
-        let share = ratio(seen, self.uses.saturating_add(USES_MORE), self.uses);
-        (self.uses >= USES_LEAST).then_some(share.clamp(1, ONE))
+        let observed = ONE.saturating_sub(self.no_shows());
+        let share = ratio(observed, self.uses.saturating_add(USES_MARGIN), self.uses);
+        (self.uses >= USES_MIN).then_some(share.clamp(1, ONE))
     }
 
-    /// The share who never use their pass. As long as nobody has waited for several times the usual
-    /// delay, those of the last third of the seconds are taken to go on for as long again.
-    fn away(&self) -> u64 {
+    /// Returns the share of visitors who never use their pass. Until the curve covers several times the mean delay, its
+    /// last third is extrapolated.
+    fn no_shows(&self) -> u64 {
         let seconds = self.remaining.len().saturating_sub(1);
         let Some(last) = self.remaining.get(seconds) else {
             return ONE;
         };
-        let enough = self.delay().saturating_mul(DELAYS_ENOUGH);
+        let enough = self.mean_delay_s().saturating_mul(DELAYS_ENOUGH);
         if seconds as u64 >= enough.max(self.stragglers_s()) {
             return *last;
         }
         let third = seconds.saturating_sub(seconds.checked_div(3).unwrap_or(0));
         let before = self.remaining.get(third).copied().unwrap_or(ONE).max(1);
-        (0..GOES_ON).fold(*last, |away, _| ratio(away, *last, before))
+        (0..EXTRAPOLATIONS).fold(*last, |no_shows, _| ratio(no_shows, *last, before))
     }
 
-    /// Returns how long people are taken to go on buying, however short bots make the usual delay look. A time to choose
-    /// of under a minute is not meant for people.
+    /// Returns the minimum time for which people are assumed to keep buying, even if bots make the mean delay short. It
+    /// is 0 if the time to choose is under a minute, which is not meant for people.
     fn stragglers_s(&self) -> u64 {
         if self.choosing_s < STRAGGLING_S {
             0
@@ -220,8 +216,8 @@ impl Presence {
         }
     }
 
-    /// The usual delay of those who used their pass, in seconds.
-    fn delay(&self) -> u64 {
+    /// Returns the mean time from admission to using a pass.
+    fn mean_delay_s(&self) -> u64 {
         let (mut uses, mut seconds) = (0_u64, 0_u64);
         for (second, used) in (0_u64..).zip(&self.used) {
             uses = uses.saturating_add(*used);
@@ -230,19 +226,25 @@ impl Presence {
         seconds.checked_div(uses).unwrap_or(0).saturating_add(1)
     }
 
-    /// How many of those at the desk will still use their pass; all while it is not known.
+    /// Estimates how many unused passes will still be used. Assumes all of them if there is too little data.
     pub(super) fn expected(&self) -> u64 {
-        let away = self.away();
+        let no_shows = self.no_shows();
         let expected: u64 = self
             .cohorts
             .iter()
             .map(|cohort| {
                 let unused = cohort.unused();
                 let waited = cohort.waited(self.now_second) as usize;
-                let remaining = self.remaining.get(waited).copied().unwrap_or(away).max(1);
-                match self.uses >= USES_LEAST {
-                    true => unused.saturating_mul(ONE.saturating_sub(ratio(away, ONE, remaining))),
-                    false => unused.saturating_mul(ONE),
+                let remaining = self
+                    .remaining
+                    .get(waited)
+                    .copied()
+                    .unwrap_or(no_shows)
+                    .max(1);
+                if self.uses >= USES_MIN {
+                    unused.saturating_mul(ONE.saturating_sub(ratio(no_shows, ONE, remaining)))
+                } else {
+                    unused.saturating_mul(ONE)
                 }
             })
             .sum();
@@ -268,7 +270,7 @@ fn add(counts: &mut Vec<u64>, second: u64, more: u64) {
 }
 
 #[cfg(test)]
-// A test may panic, and counts as it likes.
+// Tests may panic and use plain arithmetic.
 #[allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
@@ -279,48 +281,48 @@ fn add(counts: &mut Vec<u64>, second: u64, more: u64) {
 mod tests {
     use super::*;
 
-    /// Four of ten use their pass, one after each of 2, 4, 6 and 8 seconds, while ever more are let
-    /// in: the share is right although most have not had the time.
+    /// 40% of visitors use their pass, a quarter each after 2, 4, 6 and 8 seconds. Admissions keep growing, so most
+    /// visitors have not had that long yet.
     #[test]
-    fn the_share_is_right_while_the_flow_grows() {
+    fn estimate_is_accurate_while_admissions_grow() {
         let mut presence = Presence::default();
         let mut flow = 10_u64;
         let mut released: Vec<(u64, u64)> = Vec::new();
         for second in 0..20_u64 {
-            presence.pass_time(second * 1000);
-            for (then, visitors) in &released {
-                if [2, 4, 6, 8].contains(&(second - then)) {
-                    (0..visitors / 10).for_each(|_| presence.use_pass(then * 1000));
+            presence.advance(second * 1000);
+            for (start, visitors) in &released {
+                if [2, 4, 6, 8].contains(&(second - start)) {
+                    (0..visitors / 10).for_each(|_| presence.use_pass(start * 1000));
                 }
             }
             presence.release(flow);
             released.push((second, flow));
             flow = flow * 3 / 2 / 10 * 10;
         }
-        presence.pass_time(20_000);
+        presence.advance(20_000);
         let share = presence.share().unwrap();
         let uses = presence.uses;
-        let safe = 400_000 * (uses + USES_MORE) / uses;
+        let safe = 400_000 * (uses + USES_MARGIN) / uses;
         assert!(share.abs_diff(safe) < 5_000, "{share} after {uses} uses");
         let expected: u64 = released
             .iter()
-            .map(|(then, visitors)| {
-                let to_come = [2, 4, 6, 8].iter().filter(|delay| then + **delay >= 20);
+            .map(|(start, visitors)| {
+                let to_come = [2, 4, 6, 8].iter().filter(|delay| start + **delay >= 20);
                 visitors / 10 * to_come.count() as u64
             })
             .sum();
-        let told = presence.expected();
+        let estimate = presence.expected();
         assert!(
-            told.abs_diff(expected) * 50 < expected,
-            "{told} of {expected}"
+            estimate.abs_diff(expected) * 50 < expected,
+            "{estimate} of {expected}"
         );
     }
 
     #[test]
-    fn nobody_is_given_up_before_anything_is_known() {
+    fn everyone_is_expected_until_there_is_data() {
         let mut presence = Presence::default();
         presence.release(10);
-        presence.pass_time(60_000);
+        presence.advance(60_000);
         assert_eq!((presence.share(), presence.expected()), (None, 10));
     }
 }

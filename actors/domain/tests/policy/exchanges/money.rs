@@ -1,4 +1,6 @@
-//! Goodwill, premiums, fees and lost discounts on their way through exchanges and resales.
+//! Tests how fees, lost discounts, goodwill and premiums carry through exchanges and resales.
+//!
+//! *Goodwill* is a refund that leaves the ticket valid. A *premium* is the part of a resale price above face value.
 
 use domain::promo_codes::CodeState;
 use domain::{Dispute, DisputeStage};
@@ -7,13 +9,10 @@ use super::*;
 
 const FLAT: &str = "currency = 'EUR'\ntype.id = 'adult'\nprices = { A = 20, B = 20, C = 20 }\n";
 
+/// Refunds a ticket as staff do, regardless of the policy, and returns the amount.
 fn take_back(shop: &mut Shop, order: OrderId, place: u16) -> i64 {
-    -cost(shop, |shop| {
-        shop.serve(Service::TakeBack {
-            order,
-            places: vec![place],
-        })
-    })
+    let places = vec![place];
+    -cost(shop, |shop| shop.apply(Service::TakeBack { order, places }))
 }
 
 #[test]
@@ -33,13 +32,12 @@ fn an_order_fee_is_paid_once() {
 
 #[test]
 fn goodwill_survives_exchanges_and_resale() {
-    let shop = &mut open(NEWEST, HALF, "transfer = 'face value'");
+    let shop = &mut open(NEWEST, HALF_OFF, "transfer = 'face value'");
     let mut order = shop.buy(1, "");
-    shop.serve(Service::RefundAmount {
+    shop.run(Service::RefundAmount {
         order,
         amount: 2_000,
-    })
-    .unwrap();
+    });
     for (section, total) in [(0, 8_000), (1, 18_000), (2, 2_000), (0, 8_000)] {
         order = by_seats(shop, order, 0, section).unwrap();
         assert_eq!(spent(shop), total);
@@ -51,24 +49,24 @@ fn goodwill_survives_exchanges_and_resale() {
             price: Some(10_005),
         };
         assert_eq!(
-            shop.serve(offer),
+            shop.apply(offer),
             Err(Rejection::AmountNotAllowed { most: 10_000 })
         );
-        order = to_stranger(shop, order, 0, 10_000);
+        order = resell(shop, order, 0, 10_000);
     }
-    assert_eq!(shop.give_back(order, &[]), Ok(10_000));
+    assert_eq!(shop.refund(order, &[]), Ok(10_000));
 }
 
 #[test]
-fn a_cheap_resale_is_neither_charged_nor_paid_out() {
+fn exchange_neither_charges_nor_refunds_a_resale_markdown() {
     for (resold_at, moved_at, costs) in [
         (2, 2, [9_000, 19_000, 3_000]),
         (2, 3, [0, 10_000, 0]),
         (3, 3, [0, 10_000, 0]),
     ] {
-        let shop = &mut open(resold_at, HALF, "transfer = 'free'");
+        let shop = &mut open(resold_at, HALF_OFF, "transfer = 'free'");
         let seller = shop.buy(1, "");
-        let order = to_stranger(shop, seller, 0, 1_000);
+        let order = resell(shop, seller, 0, 1_000);
         shop.sale.raise_level(moved_at);
         assert_eq!(
             [0, 1, 2].map(|to| cost(&mut shop.clone(), |shop| by_seats(shop, order, 0, to))),
@@ -79,12 +77,12 @@ fn a_cheap_resale_is_neither_charged_nor_paid_out() {
 
 #[test]
 fn a_premium_follows_its_ticket() {
-    let shop = &mut open(NEWEST, HALF, "transfer = 'free'");
+    let shop = &mut open(NEWEST, HALF_OFF, "transfer = 'free'");
     let seller = shop.buy(1, "");
-    let bought = to_stranger(shop, seller, 0, 14_000);
+    let bought = resell(shop, seller, 0, 14_000);
     let order = by_seats(shop, bought, 0, 0).unwrap();
     assert_eq!(
-        shop.ask(Command::CancelOrder { order }),
+        shop.apply(Command::CancelOrder { order }),
         Err(Rejection::RefundTooSmall { refund: 10_000 })
     );
     let disputed = &mut shop.clone();
@@ -93,13 +91,11 @@ fn a_premium_follows_its_ticket() {
         amount: 14_000,
         fee: 0,
     };
-    disputed
-        .serve(Service::RecordDispute {
-            order: bought,
-            charge: *charge(),
-            dispute,
-        })
-        .unwrap();
+    disputed.run(Service::RecordDispute {
+        order: bought,
+        charge: *charge(),
+        dispute,
+    });
     assert_eq!(take_back(shop, order, 0), 14_000);
     assert_eq!(
         [shop, disputed].map(|it| it.sale.case(seller).unwrap().profit),
@@ -108,25 +104,22 @@ fn a_premium_follows_its_ticket() {
 }
 
 #[test]
-fn a_discount_that_staff_left_is_not_charged_later() {
+fn discount_spared_by_a_staff_refund_is_not_charged_later() {
     for (level, refund) in [(2, 4_000), (3, 8_000)] {
-        let shop = &mut open(level, FOUR, "");
+        let shop = &mut open(level, BUNDLE, "");
         let order = shop.buy(4, "");
         take_back(shop, order, 0);
-        assert_eq!(shop.give_back(order, &[1]), Ok(refund));
+        assert_eq!(shop.refund(order, &[1]), Ok(refund));
     }
 }
 
 #[test]
 fn a_discount_that_one_refund_cannot_cover_is_charged_later() {
-    let shop = &mut open(
-        NEWEST,
-        "kind = 'bundle', of = { adult = 4 }, price = 120",
-        "",
-    );
+    let rule = "kind = 'bundle', of = { adult = 4 }, price = 120";
+    let shop = &mut open(NEWEST, rule, "");
     let old = shop.buy(4, "");
     for order in [0, 1, 2].map(|place| by_seats(shop, old, place, 0).unwrap()) {
-        shop.give_back(order, &[]).unwrap();
+        shop.refund(order, &[]).unwrap();
     }
     assert_eq!(spent(shop), 10_000);
 }
@@ -139,21 +132,16 @@ fn a_ticket_outside_a_broken_bundle_keeps_its_price() {
         );
         let shop = &mut Shop::at_level(level, &prices, "");
         let order = shop.buy(5, "");
-        assert_eq!(shop.give_back(order, &[0, 1]), Ok(0));
-        assert_eq!(
-            (
-                take_back(&mut shop.clone(), order, 4),
-                shop.give_back(order, &[4]).unwrap()
-            ),
-            refunds
-        );
+        assert_eq!(shop.refund(order, &[0, 1]), Ok(0));
+        let by_staff = take_back(&mut shop.clone(), order, 4);
+        assert_eq!((by_staff, shop.refund(order, &[4]).unwrap()), refunds);
     }
 }
 
 #[test]
 fn the_new_slot_sets_the_price_and_a_code_still_counts() {
     let prices = format!(
-        "{FLAT}rule = [{{ id = 'tue', kind = 'set', price = 12 }}, {{ id = 'wed', kind = 'set', price = 10 }}, {{ id = 'code', {HALF} }}]"
+        "{FLAT}rule = [{{ id = 'tue', kind = 'set', price = 12 }}, {{ id = 'wed', kind = 'set', price = 10 }}, {{ id = 'code', {HALF_OFF} }}]"
     );
     for exchange in [by_seats, by_hold] {
         for (code, divisor) in [("", 1), ("X", 2)] {
@@ -170,21 +158,11 @@ fn the_new_slot_sets_the_price_and_a_code_still_counts() {
 
 #[test]
 fn a_second_code_stays_unused_if_the_old_discount_is_kept() {
-    let shop = &mut open(
-        NEWEST,
-        "kind = 'amount', off = 20, codes = ['A', 'X'], uses_per_code = 1",
-        "",
-    );
+    let rule = "kind = 'amount', off = 20, codes = ['A', 'X'], uses_per_code = 1";
+    let shop = &mut open(NEWEST, rule, "");
     let (old, hold) = (shop.buy(1, "A"), shop.hold(0, 1, "X"));
-    let new = close(
-        shop,
-        Deal::Exchange {
-            old,
-            places: vec![],
-        },
-        Some(hold),
-    )
-    .unwrap();
+    let places = vec![];
+    let new = make_deal(shop, Deal::Exchange { old, places }, Some(hold)).unwrap();
     let price = shop.sale.price_of_order(new).unwrap().price;
     assert_eq!(
         Vec::from_iter(price.codes.unused().map(|it| it.state)),
@@ -194,8 +172,9 @@ fn a_second_code_stays_unused_if_the_old_discount_is_kept() {
 }
 
 #[test]
-fn only_the_ticket_that_moved_later_keeps_its_ended_tier() {
-    let mut policy = read(&format!("{EXCHANGE}returns.refund_tiers.before = '7 days'")).unwrap();
+fn only_the_ticket_moved_after_its_deadline_stays_nonrefundable() {
+    let mut policy =
+        parse_policy(&format!("{EXCHANGE}returns.refund_tiers.before = '7 days'")).unwrap();
     let starts_ms = START_MS + 30 * DAY_MS;
     policy.inventory.slots.push(Slot {
         section: 1,
@@ -203,10 +182,9 @@ fn only_the_ticket_that_moved_later_keeps_its_ended_tier() {
         sold_until_ms: starts_ms,
     });
     let shop = &mut Shop::at_level(NEWEST, FLAT, "");
-    shop.serve(Service::SetPolicy {
+    shop.run(Service::SetPolicy {
         policy: Arc::new(policy),
-    })
-    .unwrap();
+    });
     let mut old = shop.buy(2, "");
     for runs in [&[(0, 1), (1, 1)][..], &[(1, 2)]] {
         let seats = runs
@@ -217,44 +195,27 @@ fn only_the_ticket_that_moved_later_keeps_its_ended_tier() {
                 first: 0,
             })
             .collect();
-        old = close(
-            shop,
-            Deal::Move {
-                old,
-                places: vec![],
-                seats,
-            },
-            None,
-        )
-        .unwrap();
+        let places = vec![];
+        old = make_deal(shop, Deal::Move { old, places, seats }, None).unwrap();
         shop.now_ms = START_MS - DAY_MS;
     }
     assert_eq!(
-        [0, 1].map(|place| shop.give_back(old, &[place]).is_ok()),
+        [0, 1].map(|place| shop.refund(old, &[place]).is_ok()),
         [false, true]
     );
 }
 
 #[test]
 fn goodwill_of_the_whole_price_survives_a_return() {
-    let shop = &mut open(NEWEST, HALF, "");
+    let shop = &mut open(NEWEST, HALF_OFF, "");
     let order = shop.buy(2, "");
-    shop.serve(Service::RefundAmount {
+    shop.run(Service::RefundAmount {
         order,
         amount: 20_000,
-    })
-    .unwrap();
-    assert_eq!(shop.give_back(order, &[1]), Ok(0));
+    });
+    assert_eq!(shop.refund(order, &[1]), Ok(0));
     let new = by_seats(shop, order, 0, 1).unwrap();
-    assert_eq!(
-        shop.sale
-            .case(new)
-            .unwrap()
-            .money
-            .as_ref()
-            .unwrap()
-            .goodwill,
-        10_000
-    );
+    let case = shop.sale.case(new).unwrap();
+    assert_eq!(case.money.as_ref().unwrap().goodwill, 10_000);
     assert_eq!(spent(shop), 10_000);
 }

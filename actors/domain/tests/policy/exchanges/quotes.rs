@@ -1,4 +1,4 @@
-//! Terms and quotes name the amounts that the commands then move.
+//! Tests that exchanges, resales and returns charge or refund exactly the amounts that were quoted.
 
 use domain::command::DealQuote;
 use domain::ids::ChannelId;
@@ -52,7 +52,7 @@ fn exchanges_move_the_quoted_amounts() {
             places: vec![0],
         });
         let (quoted, before) = (quote(&shop, &deal, hold).unwrap(), spent(&shop));
-        let new = close(&mut shop, deal, hold).unwrap();
+        let new = make_deal(&mut shop, deal, hold).unwrap();
         assert_eq!(spent(&shop) - before, quoted.due - quoted.refund);
         assert_eq!(quoted.refund > 0, section == 2);
         assert_eq!(
@@ -67,8 +67,8 @@ fn quote_fails_like_the_deal_after_a_deadline_that_the_log_has_not_reached() {
     let mut shop = Shop::new(TIERS);
     let deal = move_to(shop.buy(1, ""), 1);
     shop.now_ms = START_MS - DAY_MS;
-    let why = quote(&shop, &deal, None).unwrap_err();
-    assert_eq!(close(&mut shop, deal, None), Err(why));
+    let reason = quote(&shop, &deal, None).unwrap_err();
+    assert_eq!(make_deal(&mut shop, deal, None), Err(reason));
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn deal_that_is_worse_than_its_quote_is_refused() {
         let deal = move_to(shop.buy(1, ""), section);
         let DealQuote { due, refund, .. } = quote(&shop, &deal, None).unwrap();
         let mut make = |most, refund_least| {
-            let (id, provider) = (shop.fresh(), charge().provider);
+            let (id, provider) = (shop.next_id(), charge().provider);
             let payer = Payer::Quoted {
                 provider,
                 most,
@@ -93,7 +93,7 @@ fn deal_that_is_worse_than_its_quote_is_refused() {
             };
             let command = Command::from(Service::MakeDeal { ask });
             assert_eq!(command.level(), 3);
-            shop.ask(command)
+            shop.apply(command)
         };
         assert_eq!(
             make(due - 1, refund),
@@ -122,7 +122,7 @@ fn resale_moves_the_quoted_amounts() {
             .sale
             .quote_resale((order, 1), price, PARTNER, shop.now_ms)
             .unwrap();
-        let bought = to_stranger(&mut shop, order, 1, quoted.price);
+        let bought = resell(&mut shop, order, 1, quoted.price);
         assert_eq!(
             shop.sale.payment(bought).unwrap().money.amount,
             quoted.total
@@ -133,19 +133,16 @@ fn resale_moves_the_quoted_amounts() {
 }
 
 #[test]
-fn terms_of_a_hold_stay_with_its_order_and_are_paid() {
+fn order_is_refunded_on_the_terms_shown_for_its_hold() {
     for (prices, with_fees) in [
         (PRICES, false),
         (PRICES, true),
         (NET_PRICES, false),
         (NET_PRICES, true),
     ] {
-        let mut shop = Shop::at_level(
-            NEWEST,
-            prices,
-            &format!("{TIERS}booking_fees_too = {with_fees}"),
-        );
-        let order = shop.begin(3, "TEN");
+        let policy = format!("{TIERS}booking_fees_too = {with_fees}");
+        let mut shop = Shop::at_level(NEWEST, prices, &policy);
+        let order = shop.check_out(3, "TEN");
         let hold = shop.sale.payment(order).unwrap().hold;
         let terms = shop.sale.terms_of_hold(hold, PARTNER, shop.now_ms).unwrap();
         shop.pay(order);
@@ -154,23 +151,17 @@ fn terms_of_a_hold_stay_with_its_order_and_are_paid() {
             shop.sale.terms_of_event(shop.now_ms).transfer,
             TransferPolicy::None
         );
-        assert_eq!(
-            shop.sale
-                .terms_of_order(order, PARTNER, shop.now_ms)
-                .as_ref(),
-            Ok(&terms)
-        );
+        let order_terms = shop.sale.terms_of_order(order, PARTNER, shop.now_ms);
+        assert_eq!(order_terms.as_ref(), Ok(&terms));
         for (at, days) in [30, 2].into_iter().enumerate() {
-            let (mut shop, tier, until_ms) = (
-                shop.clone(),
-                terms.tickets[0].refunds[at],
-                START_MS - days * DAY_MS,
-            );
+            let mut shop = shop.clone();
+            let tier = terms.tickets[0].refunds[at];
+            let until_ms = START_MS - days * DAY_MS;
             assert_eq!(tier.until_ms, Some(until_ms));
             let later = shop.sale.terms_of_order(order, PARTNER, until_ms).unwrap();
             assert_eq!(later.tickets[0].refunds.len(), 1 - at);
             shop.now_ms = until_ms - 1;
-            assert_eq!(shop.give_back(order, &[]), Ok(tier.refund.unwrap()));
+            assert_eq!(shop.refund(order, &[]), Ok(tier.refund.unwrap()));
         }
     }
 }
@@ -185,7 +176,7 @@ fn offer_from_before_high_demand_can_be_withdrawn_but_not_bought() {
         place: 0,
         price,
     };
-    shop.serve(offer(Some(price))).unwrap();
+    shop.run(offer(Some(price)));
     let mut state = shop.sale.export();
     let desk = &mut state.office.as_mut().unwrap().desk;
     desk.room_options.is_high_demand = true;
@@ -196,6 +187,6 @@ fn offer_from_before_high_demand_can_be_withdrawn_but_not_bought() {
         shop.deal(Deal::Resale { ticket, price }, 0).map(drop),
         forbidden
     );
-    assert_eq!(shop.serve(offer(None)), Ok(()));
-    assert_eq!(shop.serve(offer(Some(price))), forbidden);
+    assert_eq!(shop.apply(offer(None)), Ok(()));
+    assert_eq!(shop.apply(offer(Some(price))), forbidden);
 }

@@ -1,9 +1,10 @@
-//! The rules of exchanges, resales and returns, in seeded histories. `Shop` checks the invariants after every step.
+//! Property tests over random sequences of exchanges, resales and returns. `Shop` checks the invariants after every
+//! step.
 
 use domain::Ticket;
 
 use super::*;
-use crate::policy::shop::Dice;
+use crate::policy::shop::Rng;
 
 const RULES: [&str; 8] = [
     "kind = 'bundle', of = { adult = 4 }, price = 320, codes = 'X', uses = 1, reopens = false",
@@ -29,16 +30,18 @@ fn tickets(shop: &Shop) -> Vec<Ticket> {
         .collect()
 }
 
-fn pick(shop: &Shop, dice: &mut Dice) -> Option<(OrderId, u16, u16)> {
+/// Returns the order, place and section of a random ticket.
+fn pick(shop: &Shop, rng: &mut Rng) -> Option<(OrderId, u16, u16)> {
     let all = tickets(shop);
-    let ticket = all.get(dice.below(all.len().max(1)))?;
+    let ticket = all.get(rng.below(all.len().max(1)))?;
     Some((ticket.order, ticket.number.place, ticket.place.section))
 }
 
-/// Calls `check` after each step of each history. Some purchases are made at level 2.
-fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Dice)) {
+/// Runs 48 seeded sequences, and calls `check` on a copy of the sale after each step. Some start with a purchase at log
+/// level 2.
+fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
     for seed in 0..48 {
-        let dice = &mut Dice(seed as u64);
+        let rng = &mut Rng(seed as u64);
         let (rule, fees) = (RULES[seed % 8], FEES[seed % 3]);
         println!("seed {seed}: {rule}");
         let prices = format!(
@@ -48,48 +51,41 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Dice)) {
         let level = if fees.contains('%') {
             3
         } else {
-            2 + dice.below(2) as u32
+            2 + rng.below(2) as u32
         };
-        let shop = &mut Shop::at_level(
-            level,
-            &prices,
-            &format!("transfer = 'free'\nplatform_pays = 'coupon'\n{terms}"),
-        );
-        if dice.below(2) == 0 {
+        let policy = format!("transfer = 'free'\nplatform_pays = 'coupon'\n{terms}");
+        let shop = &mut Shop::at_level(level, &prices, &policy);
+        if rng.below(2) == 0 {
             limit_rules(shop, &[&[0, 1]]);
         }
         shop.buy(5, if rule.contains("codes") { "X" } else { "" });
         shop.sale.raise_level(NEWEST);
         for _ in 0..8 {
-            let Some((order, place, _)) = pick(shop, dice) else {
+            let Some((order, place, _)) = pick(shop, rng) else {
                 break;
             };
-            let (step, section) = (
-                dice.below(if has_resales { 8 } else { 6 }),
-                dice.below(3) as u16,
-            );
+            let step = rng.below(if has_resales { 8 } else { 6 });
+            let section = rng.below(3) as u16;
             println!("step {step} with {order:?}, place {place}, section {section}");
             match step {
                 0 | 1 => _ = by_seats(shop, order, place, section).unwrap(),
                 2 => _ = by_hold(shop, order, place, section).unwrap(),
-                3 => _ = shop.give_back(order, &[place]).unwrap(),
-                4 => shop
-                    .serve(Service::TakeBack {
-                        order,
-                        places: vec![place],
-                    })
-                    .unwrap(),
+                3 => _ = shop.refund(order, &[place]).unwrap(),
+                4 => shop.run(Service::TakeBack {
+                    order,
+                    places: vec![place],
+                }),
                 5 => {
-                    _ = shop.serve(Service::RefundAmount {
+                    _ = shop.apply(Service::RefundAmount {
                         order,
                         amount: 1_500,
                     })
                 }
                 6 => _ = by_resale(shop, order, place, 0).unwrap(),
-                _ => _ = to_stranger(shop, order, place, [1_000, 7_000, 25_000][dice.below(3)]),
+                _ => _ = resell(shop, order, place, [1_000, 7_000, 25_000][rng.below(3)]),
             }
             assert!(spent(shop) >= 0);
-            check(shop.clone(), dice);
+            check(shop.clone(), rng);
         }
     }
 }
@@ -99,16 +95,16 @@ const EXCHANGE_FEE: &str = "returns = { refund_tiers.before = 0, booking_fees_to
 #[test]
 fn an_equal_seat_costs_only_the_exchange_fee() {
     for (terms, fee) in [("", 0), (EXCHANGE_FEE, 200)] {
-        walk(terms, true, |mut shop, dice| {
-            if let Some((order, place, section)) = pick(&shop, dice) {
+        walk(terms, true, |mut shop, rng| {
+            if let Some((order, place, section)) = pick(&shop, rng) {
                 let is_cheap = shop.sale.quote_take_back(order, &[place]).unwrap() < 1_000
                     || shop.sale.premium(order) > 0;
-                let exchange = [by_seats, by_hold][dice.below(2)];
+                let exchange = [by_seats, by_hold][rng.below(2)];
                 let paid = cost(&mut shop, |shop| exchange(shop, order, place, section));
-                // The fee comes out of the ticket's money, and rounding may favour the buyer.
-                let least = if is_cheap { 0 } else { fee } - 10;
+                // The fee is deducted from the ticket's value, and rounding may favour the buyer.
+                let min = if is_cheap { 0 } else { fee } - 10;
                 assert!(
-                    (least..=fee).contains(&paid),
+                    (min..=fee).contains(&paid),
                     "{paid} for {order:?}, place {place}"
                 );
             }
@@ -118,13 +114,13 @@ fn an_equal_seat_costs_only_the_exchange_fee() {
 
 #[test]
 fn a_resale_buyer_never_pays_for_the_sellers_discount() {
-    walk("", true, |mut shop, dice| {
-        if let Some((order, place, section)) = pick(&shop, dice) {
-            let price = face_value(&shop, order, place) / [5, 10][dice.below(2)] * 5;
-            let bought = to_stranger(&mut shop, order, place, price);
-            let order = [Some(by_seats), None][dice.below(2)]
+    walk("", true, |mut shop, rng| {
+        if let Some((order, place, section)) = pick(&shop, rng) {
+            let price = face_value(&shop, order, place) / [5, 10][rng.below(2)] * 5;
+            let bought = resell(&mut shop, order, place, price);
+            let order = [Some(by_seats), None][rng.below(2)]
                 .map_or(bought, |it| it(&mut shop, bought, 0, section).unwrap());
-            shop.give_back(order, &[]).unwrap();
+            shop.refund(order, &[]).unwrap();
             assert_eq!(shop.sale.payment(bought).map_or(0, |it| it.left()), 0);
         }
     });
@@ -132,14 +128,14 @@ fn a_resale_buyer_never_pays_for_the_sellers_discount() {
 
 #[test]
 fn any_order_of_returns_gives_everything_back_as_quoted() {
-    walk("", false, |mut shop, dice| {
-        while let Some((order, place, _)) = pick(&shop, dice) {
+    walk("", false, |mut shop, rng| {
+        while let Some((order, place, _)) = pick(&shop, rng) {
             let quote = shop
                 .sale
                 .quote_return(order, &[place], PARTNER, shop.now_ms)
                 .unwrap();
             assert_eq!(
-                -cost(&mut shop, |shop| shop.give_back(order, &[place])),
+                -cost(&mut shop, |shop| shop.refund(order, &[place])),
                 quote.refund + quote.related_refund
             );
         }
@@ -153,7 +149,7 @@ fn a_cancellation_refunds_all_that_was_paid_for_exchanged_and_resold_tickets() {
         cancel_event(&mut shop);
         let left = shop
             .sale
-            .books()
+            .ledger()
             .balances()
             .filter(|leg| leg.account.provider().is_none());
         assert_eq!((spent(&shop), Vec::from_iter(left)), (0, vec![]));

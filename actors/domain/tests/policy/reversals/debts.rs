@@ -1,4 +1,4 @@
-//! Leases, payouts and open disputes.
+//! Tests the money that is owed after leases to offline box offices, payouts and open disputes.
 
 use super::*;
 
@@ -10,7 +10,7 @@ fn lease(shop: &mut Shop) -> Result<(), Rejection> {
         first: 0,
         count: 8,
     }];
-    shop.serve(Service::LeaseSeats {
+    shop.apply(Service::LeaseSeats {
         order: LEASE,
         seats,
         until_ms: START_MS + DAY_MS,
@@ -18,7 +18,7 @@ fn lease(shop: &mut Shop) -> Result<(), Rejection> {
 }
 
 fn settle(shop: &mut Shop, creditor: Creditor, amount: i64) -> Result<(), Rejection> {
-    shop.serve(Service::SettleDebts {
+    shop.apply(Service::SettleDebts {
         debts: vec![(creditor, amount)],
     })
 }
@@ -33,10 +33,10 @@ fn offline_sales_that_are_reported_too_late_are_owed_once() {
             is_last: false,
         };
         lease(&mut shop).unwrap();
-        shop.serve(report(&[0])).unwrap();
+        shop.run(report(&[0]));
         cancel_event(&mut shop);
         for _ in 0..2 {
-            shop.serve(report(&[0, 1, 1, 5])).unwrap();
+            shop.run(report(&[0, 1, 1, 5]));
             assert_eq!(shop.sale.debt(Creditor::Buyer { order }), owed);
             assert_eq!(shares(&shop), []);
         }
@@ -44,7 +44,7 @@ fn offline_sales_that_are_reported_too_late_are_owed_once() {
 }
 
 #[test]
-fn a_lease_ends_with_entry() {
+fn lease_ends_when_entry_ends() {
     let policy = format!("{PARTIES}entry = {{ until = 2026-09-04T19:00:00Z }}");
     for (level, lasts_ms) in [(2, DAY_MS), (3, 3_600_000)] {
         let mut shop = Shop::at_level(level, PRICES, &policy);
@@ -58,7 +58,7 @@ fn a_lease_ends_with_entry() {
 
 #[test]
 fn a_restricted_type_is_not_leased() {
-    for (condition, why) in [
+    for (condition, reason) in [
         ("members = 'club'", TicketTypeForOthers { ticket_type: 0 }),
         ("codes = ['PRESS']", TicketTypeForOthers { ticket_type: 0 }),
         (
@@ -67,7 +67,7 @@ fn a_restricted_type_is_not_leased() {
         ),
     ] {
         let prices = PRICES.replace("type = {", &format!("type = {{ {condition},"));
-        for (level, outcome) in [(2, Ok(())), (3, Err(why))] {
+        for (level, outcome) in [(2, Ok(())), (3, Err(reason))] {
             assert_eq!(lease(&mut Shop::at_level(level, &prices, PARTIES)), outcome);
         }
     }
@@ -78,12 +78,11 @@ fn a_members_ticket_is_not_resold() {
     let prices = PRICES.replace("type = {", "type = { members = 'club',");
     let mut shop = Shop::at_level(2, &prices, PARTIES);
     lease(&mut shop).unwrap();
-    shop.serve(Service::ReportLease {
+    shop.run(Service::ReportLease {
         order: LEASE,
         sold: vec![0, 1],
         is_last: true,
-    })
-    .unwrap();
+    });
     resell(&mut shop, LEASE, 100).unwrap();
     shop.sale.raise_level(NEWEST);
     assert_eq!(
@@ -101,12 +100,11 @@ fn a_profit_that_a_transfer_paid_is_not_posted_again() {
         assert_eq!(shop.sale.reversals(order)[0].resale_profit, Some(9_300));
         Creditor::Reseller { order }
     });
-    shop.serve(Service::RecordTransfer {
+    shop.run(Service::RecordTransfer {
         reference: "bank".into(),
         transfer: Transfer::ResaleProfitPaid,
         amount: 9_300,
-    })
-    .unwrap();
+    });
     settle(&mut shop, paid, 9_300).unwrap();
     assert_eq!(shop.sale.profit_owed(), 9_300);
     settle(&mut shop, waiting, 9_300).unwrap();
@@ -133,20 +131,10 @@ fn dispute_blocks_and_ends_a_ticket_of_which_only_the_premium_is_left() {
     let mut shop = Shop::at_level(NEWEST, PRICES, "transfer = 'free'");
     let seller = shop.buy(1, "");
     let order = resell(&mut shop, seller, 20_000).unwrap();
-    let most = shop.sale.refundable(order).unwrap();
-    goodwill(&mut shop, order, most - 1_000).unwrap();
+    let max = shop.sale.refundable(order).unwrap();
+    goodwill(&mut shop, order, max - 1_000).unwrap();
     assert_eq!(shop.sale.funds(order), []);
-    let dispute = Dispute {
-        stage: DisputeStage::Open,
-        amount: 1_000,
-        fee: 0,
-    };
-    shop.serve(Service::RecordDispute {
-        order,
-        charge: *charge(),
-        dispute,
-    })
-    .unwrap();
+    record_dispute(&mut shop, order, DisputeStage::Open, 1_000);
     assert!(shop.sale.is_disputed(order));
     lose_dispute(&mut shop, order, 200);
     assert!(shop.sale.tickets(order).is_err());
@@ -155,29 +143,14 @@ fn dispute_blocks_and_ends_a_ticket_of_which_only_the_premium_is_left() {
 }
 
 #[test]
-fn an_open_dispute_stops_a_staff_refund_and_holds_that_of_a_cancellation() {
+fn open_dispute_rejects_a_staff_refund_and_defers_a_cancellation_refund() {
     for (level, outcome, on_hold) in [(2, Ok(()), None), (3, Err(OrderDisputed), Some(11_000))] {
         let mut shop = Shop::at_level(level, PRICES, "");
         let order = shop.buy(1, "");
-        let dispute = Dispute {
-            stage: DisputeStage::Open,
-            amount: 11_000,
-            fee: 0,
-        };
-        shop.serve(Service::RecordDispute {
-            order,
-            charge: *charge(),
-            dispute,
-        })
-        .unwrap();
+        record_dispute(&mut shop, order, DisputeStage::Open, 11_000);
         assert_eq!(shop.sale.quote_take_back(order, &[]).map(drop), outcome);
-        assert_eq!(
-            shop.serve(Service::TakeBack {
-                order,
-                places: vec![]
-            }),
-            outcome
-        );
+        let places = vec![];
+        assert_eq!(shop.apply(Service::TakeBack { order, places }), outcome);
         cancel_event(&mut shop);
         assert_eq!(
             shop.sale.reversals(order).first().map(|it| it.on_hold),

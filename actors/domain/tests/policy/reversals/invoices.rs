@@ -1,4 +1,4 @@
-//! Invoices and credit notes, as a destination receives them. Tickets have 7% tax, and the fee has 19%.
+//! Tests the invoices and credit notes in a sale's outbox. Tickets have 7% tax, and the fee has 19%.
 
 use std::collections::BTreeMap;
 
@@ -7,25 +7,25 @@ use domain::ids::SaleId;
 use domain::sale::IssuedInvoice;
 
 use super::*;
-use crate::policy::shop::Dice;
-use crate::policy::vault::{named, sealed};
+use crate::policy::shop::Rng;
+use crate::policy::vault::{envelope, named};
 
 fn invoice_to(shop: &mut Shop, order: OrderId, address: &str) -> Result<(), Rejection> {
-    let contact = Some(sealed(address, |tags, tag| tags.invoice_to = tag));
-    shop.serve(Service::DescribeOrder {
+    let contact = Some(envelope(address, |tags, tag| tags.invoice_to = tag));
+    shop.apply(Service::DescribeOrder {
         order,
         contact,
         referral: String::new(),
     })
 }
 
-fn erase_everybody(shop: &mut Shop) {
+fn erase_contacts(shop: &mut Shop) {
     let numbers = (0..shop.sale.vault().taken()).collect();
-    shop.serve(Service::EraseEnvelopes { numbers }).unwrap();
+    shop.run(Service::EraseEnvelopes { numbers });
 }
 
 fn documents(shop: &Shop) -> Vec<IssuedInvoice> {
-    (0..shop.sale.news_len())
+    (0..shop.sale.outbox_len())
         .filter_map(|index| shop.sale.invoice_in_outbox(index))
         .collect()
 }
@@ -58,7 +58,7 @@ fn a_credit_note_has_the_tax_of_the_refund_and_a_correction_cancels_the_rest() {
     let shop = &mut Shop::new(TIERS);
     let order = shop.buy(2, "");
     invoice_to(shop, order, "Acne").unwrap();
-    assert_eq!(shop.give_back(order, &[1]), Ok(8_560));
+    assert_eq!(shop.refund(order, &[1]), Ok(8_560));
     for address in ["Acme", "ACME"] {
         invoice_to(shop, order, address).unwrap();
     }
@@ -80,23 +80,15 @@ fn an_invoice_outlasts_its_address() {
     let order = shop.buy(2, "");
     invoice_to(shop, order, "Acme").unwrap();
     let contact = Some(named("Ada"));
-    shop.serve(Service::DescribeOrder {
+    shop.run(Service::DescribeOrder {
         order,
         contact,
         referral: String::new(),
-    })
-    .unwrap();
-    shop.give_back(order, &[0]).unwrap();
-    erase_everybody(shop);
-    let new = shop
-        .deal(
-            Deal::Exchange {
-                old: order,
-                places: vec![1],
-            },
-            1,
-        )
-        .unwrap();
+    });
+    shop.refund(order, &[0]).unwrap();
+    erase_contacts(shop);
+    let (old, places) = (order, vec![1]);
+    let new = shop.deal(Deal::Exchange { old, places }, 1).unwrap();
     shop.pay(new);
     assert_eq!(totals(shop), [22_000, -11_000, 16_350, -11_000]);
 }
@@ -123,19 +115,17 @@ fn unsold_tickets_of_a_lease_are_credited() {
         count: 3,
         first: 0,
     }];
-    shop.serve(Service::LeaseSeats {
+    shop.run(Service::LeaseSeats {
         order,
         seats,
         until_ms: START_MS,
-    })
-    .unwrap();
+    });
     invoice_to(shop, order, "Kiosk").unwrap();
-    shop.serve(Service::ReportLease {
+    shop.run(Service::ReportLease {
         order,
         sold: vec![0],
         is_last: true,
-    })
-    .unwrap();
+    });
     assert_eq!(totals(shop), [32_100, -21_400]);
 }
 
@@ -144,21 +134,19 @@ fn a_season_ticket_is_invoiced_and_credited_event_by_event() {
     let (shop, order, round) = (&mut Shop::new(""), OrderId(900), 0);
     let (hold, provider) = (shop.hold(0, 1, ""), charge().provider);
     let parts = vec![(SaleId(1), 11_000), (SaleId(2), 5_000)];
-    shop.serve(Service::PaySeason {
+    shop.run(Service::PaySeason {
         hold,
         order,
         parts,
         provider,
-    })
-    .unwrap();
+    });
     shop.pay(order);
-    shop.serve(Service::DecideSeason {
+    shop.run(Service::DecideSeason {
         order,
         round,
         refusal: None,
-    })
-    .unwrap();
-    shop.serve(Service::FinishSeason { order, round }).unwrap();
+    });
+    shop.run(Service::FinishSeason { order, round });
     invoice_to(shop, order, "Acme").unwrap();
     lose_dispute(shop, order, 16_000);
     assert_eq!(totals(shop), [11_000, -11_000]);
@@ -170,15 +158,15 @@ fn an_invoice_from_before_the_upgrade_keeps_its_total_and_gets_credit_notes() {
         let shop = &mut Shop::at_level(2, PRICES, &format!("notifications = 'mail'\n{TIERS}"));
         let order = shop.buy(3, "");
         invoice_to(shop, order, "Acne").unwrap();
-        shop.give_back(order, &[2]).unwrap();
+        shop.refund(order, &[2]).unwrap();
         invoice_to(shop, order, "Acme").unwrap();
         assert_eq!(totals(shop), [33_000, -8_560, 0]);
         assert!(!shop.sale.case(order).unwrap().has_added_fields());
         if is_erased {
-            erase_everybody(shop);
+            erase_contacts(shop);
         }
         shop.sale.raise_level(NEWEST);
-        shop.give_back(order, &[1]).unwrap();
+        shop.refund(order, &[1]).unwrap();
         invoice_to(shop, order, "Acme Ltd").unwrap();
         assert_eq!(totals(shop), [33_000, -8_560, 0, -8_560, -15_880, 15_880]);
         assert_eq!(taxes(&documents(shop)[3])[0], (7, 8_000, 560));
@@ -189,38 +177,26 @@ fn an_invoice_from_before_the_upgrade_keeps_its_total_and_gets_credit_notes() {
 fn documents_never_change_and_add_up_to_the_money_in_any_history() {
     for seed in 0..60 {
         println!("seed {seed}");
-        let dice = &mut Dice(seed);
+        let rng = &mut Rng(seed);
         let tax = [
             "tax = 7",
             "tax = { rate = 8.1, included = false }",
             "tax = 0",
-        ][dice.below(3)];
+        ][rng.below(3)];
         let fee = ["amount = 3,", "amount = \"3.3%\","];
         let prices = PRICES
             .replace("tax = 7", tax)
-            .replace(fee[0], fee[dice.below(2)]);
+            .replace(fee[0], fee[rng.below(2)]);
         let parties = PARTIES.replace("platform_pays = \"coupon\"", "");
-        let shop = &mut Shop::at_level(
-            NEWEST,
-            &prices,
-            &format!("{parties}{}", ["", TIERS][dice.below(2)]),
-        );
-        sell_voucher(shop, 7, 5_000).unwrap();
-        let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
-        shop.pay(by_voucher);
-        for buy in [Shop::buy, buy_in_cash] {
-            buy(
-                shop,
-                3 + dice.below(3) as u16,
-                ["", "TEN", "TRIO"][dice.below(3)],
-            );
-        }
+        let policy = format!("{parties}{}", ["", TIERS][rng.below(2)]);
+        let shop = &mut Shop::at_level(NEWEST, &prices, &policy);
+        walk::buy_by_each_method(shop, rng);
         let mut sent = Vec::new();
-        for turn in 0..18 {
+        for round in 0..18 {
             let orders = Vec::from_iter(shop.sale.orders().map(|order| order.id));
             for order in &orders {
-                if shop.sale.invoices(*order).is_empty() || dice.below(12) == 0 {
-                    let _cancelled = invoice_to(shop, *order, &format!("Street {turn}"));
+                if shop.sale.invoices(*order).is_empty() || rng.below(12) == 0 {
+                    let _cancelled = invoice_to(shop, *order, &format!("Street {round}"));
                 }
             }
             let all = documents(shop);
@@ -228,11 +204,11 @@ fn documents_never_change_and_add_up_to_the_money_in_any_history() {
             assert!(all.iter().all(|it| it.document.amounts.total() >= 0));
             sent = all;
             check_against_money(shop, &orders);
-            match turn {
-                8 => erase_everybody(shop),
+            match round {
+                8 => erase_contacts(shop),
                 16 => cancel_event(shop),
                 17 => {}
-                _ => _ = walk::step(shop, dice),
+                _ => _ = walk::step(shop, rng),
             }
         }
     }

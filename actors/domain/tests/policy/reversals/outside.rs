@@ -1,26 +1,28 @@
-//! Refunds that are made outside the sale, and refunds that the provider refuses. Two tickets cost 220.00.
+//! Tests *outside* refunds, which the sale did not request, and refunds that the provider refuses. Two tickets cost
+//! 220.00.
 
 use domain::OutsideKind::{self, *};
 use domain::OutsideRefund;
-use domain::sale::Due;
+use domain::sale::PaymentTask;
 
 use super::*;
-use crate::policy::shop::Dice;
+use crate::policy::shop::Rng;
 
 const TOTAL: i64 = 22_000;
 const TICKET: i64 = 11_000;
 
-fn paid() -> (Shop, OrderId) {
+fn paid_order() -> (Shop, OrderId) {
     let mut shop = Shop::new("");
     let order = shop.buy(2, "");
     (shop, order)
 }
 
-/// Delivers the news twice.
+/// Records the provider's webhook about an outside refund. It does so twice, to check idempotency.
 fn report(
     shop: &mut Shop,
     order: OrderId,
-    (reference, amount): (&str, i64),
+    reference: &str,
+    amount: i64,
     kind: OutsideKind,
     has_failed: bool,
 ) {
@@ -31,64 +33,52 @@ fn report(
             kind,
             has_failed,
         };
-        shop.serve(Service::RecordOutsideRefund {
+        shop.run(Service::RecordOutsideRefund {
             order,
             charge: *charge(),
             refund,
-        })
-        .unwrap();
+        });
     }
 }
 
-fn outside(shop: &mut Shop, order: OrderId, amount: i64) {
-    let reference = shop.fresh().to_string();
-    report(shop, order, (&reference, amount), Refund, false);
+fn refund_outside(shop: &mut Shop, order: OrderId, amount: i64) {
+    let reference = shop.next_id().to_string();
+    report(shop, order, &reference, amount, Refund, false);
 }
 
 fn dispute(shop: &mut Shop, order: OrderId, stage: DisputeStage) {
-    let dispute = Dispute {
-        stage,
-        amount: TOTAL,
-        fee: 0,
-    };
-    shop.serve(Service::RecordDispute {
-        order,
-        charge: *charge(),
-        dispute,
-    })
-    .unwrap();
+    record_dispute(shop, order, stage, TOTAL);
 }
 
-fn answer(shop: &mut Shop, order: OrderId, number: u16, is_done: bool) {
-    shop.ask(Command::RecordRefund {
+fn record_result(shop: &mut Shop, order: OrderId, number: u16, is_done: bool) {
+    shop.run(Command::RecordRefund {
         order,
         charge: charge(),
         number,
         is_done,
-    })
-    .unwrap();
+    });
 }
 
+/// Records that the provider has permanently refused the first refund that is due.
 fn refuse(shop: &mut Shop, order: OrderId) {
     let (number, reason, request_id) = (due(shop)[0].0, "too old".into(), "req_1".into());
-    shop.serve(Service::StopRefund {
+    shop.run(Service::StopRefund {
         order,
         charge: *charge(),
         number,
         reason,
         request_id,
-    })
-    .unwrap();
+    });
 }
 
-fn record(
+fn record_manual(
     shop: &mut Shop,
     order: OrderId,
     amount: i64,
     at_provider: bool,
 ) -> Result<(), Rejection> {
     let reference = format!("transfer of {amount}");
-    shop.serve(Service::RecordManualRefund {
+    shop.apply(Service::RecordManualRefund {
         order,
         charge: *charge(),
         amount,
@@ -99,7 +89,7 @@ fn record(
 }
 
 fn retry(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
-    shop.serve(Service::RetryRefund {
+    shop.apply(Service::RetryRefund {
         order,
         charge: *charge(),
     })
@@ -112,68 +102,63 @@ fn due(shop: &Shop) -> Vec<(u16, i64)> {
         .payments_due(0, usize::MAX, |_, _| true)
         .into_iter();
     Vec::from_iter(steps.filter_map(|due| match due {
-        Due::Refund { number, money, .. } => Some((number, money.amount)),
-        Due::Ask { .. } => None,
+        PaymentTask::Refund { number, money, .. } => Some((number, money.amount)),
+        PaymentTask::Ask { .. } => None,
     }))
 }
 
 fn balance(shop: &Shop, account: Account) -> i64 {
     shop.sale
-        .books()
+        .ledger()
         .balances()
         .find(|leg| leg.account == account)
         .map_or(0, |leg| leg.amount)
 }
 
-/// Returns the valid tickets, the money at the provider and the money that is owed.
+/// Returns the number of valid tickets, the balance at the provider, and the amount owed to the buyer.
 fn state(shop: &Shop, order: OrderId) -> (usize, i64, i64) {
     let tickets = shop.sale.tickets(order).map_or(0, |all| all.len());
-    assert_eq!(
-        balance(shop, Account::RefundsDue { provider: 0 }),
-        -shop.owed(order)
-    );
-    (
-        tickets,
-        balance(shop, Account::Provider { provider: 0 }),
-        shop.owed(order),
-    )
+    let owed = shop.owed(order);
+    assert_eq!(balance(shop, Account::RefundsDue { provider: 0 }), -owed);
+    let at_provider = balance(shop, Account::Provider { provider: 0 });
+    (tickets, at_provider, owed)
 }
 
 #[test]
 fn outside_refunds_end_the_tickets_when_nothing_is_left() {
-    let (mut shop, order) = paid();
-    outside(&mut shop, order, 1_000);
+    let (mut shop, order) = paid_order();
+    refund_outside(&mut shop, order, 1_000);
     assert_eq!(
         (state(&shop, order), total(&shop, order)),
         ((2, 21_000, 0), 21_000)
     );
-    outside(&mut shop, order, 21_000);
+    refund_outside(&mut shop, order, 21_000);
     assert_eq!(
         (state(&shop, order), returned(&shop, order)),
         ((0, 0, 0), TOTAL)
     );
-    assert_eq!(shop.sale.books().balances().count(), 0);
+    assert_eq!(shop.sale.ledger().balances().count(), 0);
 }
 
 #[test]
-fn cancellation_asks_only_for_the_rest_whenever_the_news_comes() {
-    for moment in 0..3 {
-        let (mut shop, order) = paid();
-        if moment > 0 {
+fn cancellation_refunds_only_the_remainder_whenever_the_webhook_arrives() {
+    for timing in 0..3 {
+        let (mut shop, order) = paid_order();
+        if timing > 0 {
             cancel_event(&mut shop);
         }
-        if moment > 1 {
+        if timing > 1 {
             refuse(&mut shop, order);
         }
-        outside(&mut shop, order, 1_000);
-        if moment == 0 {
+        refund_outside(&mut shop, order, 1_000);
+        if timing == 0 {
             cancel_event(&mut shop);
         }
         let [(number, 21_000)] = due(&shop)[..] else {
             panic!("{:?}", due(&shop))
         };
-        answer(&mut shop, order, number, true);
-        assert_eq!(shop.sale.books().balances().count(), 0);
+        record_result(&mut shop, order, number, true);
+        assert_eq!(shop.sale.ledger().balances().count(), 0);
         assert!(shop.sale.payment(order).unwrap().is_at_rest());
     }
 }
@@ -181,11 +166,11 @@ fn cancellation_asks_only_for_the_rest_whenever_the_news_comes() {
 #[test]
 fn refund_in_flight_is_counted_once_beside_an_outside_refund() {
     for amount in [1_000, 3_000] {
-        let (mut shop, order) = paid();
+        let (mut shop, order) = paid_order();
         goodwill(&mut shop, order, 3_000).unwrap();
-        outside(&mut shop, order, amount);
+        refund_outside(&mut shop, order, amount);
         assert_eq!(due(&shop).is_empty(), amount == 3_000);
-        answer(&mut shop, order, 0, true);
+        record_result(&mut shop, order, 0, true);
         assert_eq!(
             (state(&shop, order), total(&shop, order)),
             ((2, 19_000 - amount, 0), 19_000 - amount)
@@ -194,32 +179,33 @@ fn refund_in_flight_is_counted_once_beside_an_outside_refund() {
 }
 
 #[test]
-fn failed_outside_refund_waits_for_staff_despite_stale_news() {
-    let (mut shop, order) = paid();
+fn failed_outside_refund_waits_for_staff_despite_a_stale_webhook() {
+    let (mut shop, order) = paid_order();
     for has_failed in [false, true, false] {
-        report(&mut shop, order, ("re_1", TOTAL), Refund, has_failed);
+        report(&mut shop, order, "re_1", TOTAL, Refund, has_failed);
     }
     assert_eq!(
         (state(&shop, order), due(&shop)),
         ((0, TOTAL, TOTAL), vec![])
     );
-    outside(&mut shop, order, TOTAL);
+    refund_outside(&mut shop, order, TOTAL);
     assert_eq!(state(&shop, order), (0, 0, 0));
 }
 
 #[test]
 fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
-    for news in ["rol", "rlo", "orl", "olr", "lro", "lor"] {
+    // Each letter is a webhook: refund, dispute opened, or dispute lost.
+    for webhooks in ["rol", "rlo", "orl", "olr", "lro", "lor"] {
         for (kind, amount) in [
             (Reversal, TOTAL),
             (Reversal, 2_000),
             (Unspecified, TOTAL),
             (Unspecified, 2_000),
         ] {
-            let (mut shop, order) = paid();
-            for one in news.chars() {
-                match one {
-                    'r' => report(&mut shop, order, ("re_1", amount), kind, false),
+            let (mut shop, order) = paid_order();
+            for webhook in webhooks.chars() {
+                match webhook {
+                    'r' => report(&mut shop, order, "re_1", amount, kind, false),
                     'o' => dispute(&mut shop, order, DisputeStage::Open),
                     _ => lose_dispute(&mut shop, order, amount),
                 }
@@ -227,7 +213,7 @@ fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
             assert_eq!(
                 (state(&shop, order), shares(&shop)),
                 ((0, TOTAL - amount, TOTAL - amount), vec![]),
-                "{news} {kind:?}"
+                "{webhooks} {kind:?}"
             );
         }
     }
@@ -235,28 +221,28 @@ fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
 
 #[test]
 fn won_dispute_undoes_its_reversal() {
-    let (mut shop, order) = paid();
+    let (mut shop, order) = paid_order();
     dispute(&mut shop, order, DisputeStage::Open);
-    report(&mut shop, order, ("re_1", TOTAL), Reversal, false);
+    report(&mut shop, order, "re_1", TOTAL, Reversal, false);
     dispute(&mut shop, order, DisputeStage::Won);
-    report(&mut shop, order, ("re_1", TOTAL), Reversal, false);
+    report(&mut shop, order, "re_1", TOTAL, Reversal, false);
     assert_eq!(state(&shop, order), (2, TOTAL, 0));
 }
 
 #[test]
 fn refund_paid_by_bank_is_never_asked_for_again() {
-    let (mut shop, order) = paid();
+    let (mut shop, order) = paid_order();
     cancel_event(&mut shop);
     assert_eq!(
-        record(&mut shop, order, TOTAL, false),
+        record_manual(&mut shop, order, TOTAL, false),
         Err(AmountNotAllowed { most: 0 })
     );
     refuse(&mut shop, order);
     for amount in [2_000, 2_000, 20_000] {
-        record(&mut shop, order, amount, false).unwrap();
+        record_manual(&mut shop, order, amount, false).unwrap();
         assert_eq!(due(&shop), []);
     }
-    answer(&mut shop, order, 0, false);
+    record_result(&mut shop, order, 0, false);
     assert!(retry(&mut shop, order).is_err() && !shop.sale.has_payments_due());
     assert_eq!(
         (state(&shop, order), balance(&shop, Account::Bank)),
@@ -266,17 +252,17 @@ fn refund_paid_by_bank_is_never_asked_for_again() {
 
 #[test]
 fn recorded_refund_is_not_counted_again_when_the_provider_reports_it() {
-    let (mut shop, order) = paid();
-    record(&mut shop, order, TICKET, true).unwrap();
-    outside(&mut shop, order, 1_000);
-    outside(&mut shop, order, TICKET - 1_000);
-    assert!(record(&mut shop, order, TICKET, true).is_err());
+    let (mut shop, order) = paid_order();
+    record_manual(&mut shop, order, TICKET, true).unwrap();
+    refund_outside(&mut shop, order, 1_000);
+    refund_outside(&mut shop, order, TICKET - 1_000);
+    assert!(record_manual(&mut shop, order, TICKET, true).is_err());
     assert_eq!(state(&shop, order), (2, TICKET, 0));
 }
 
 #[test]
 fn late_win_brings_the_money_back_once() {
-    let (mut shop, order) = paid();
+    let (mut shop, order) = paid_order();
     for stage in [DisputeStage::Lost, DisputeStage::Won].repeat(2) {
         dispute(&mut shop, order, stage);
     }
@@ -286,11 +272,11 @@ fn late_win_brings_the_money_back_once() {
 #[test]
 fn third_failure_stops_a_refund_until_staff_retry_it() {
     for (places, amount) in [(&[0][..], TICKET), (&[], TOTAL)] {
-        let (mut shop, order) = paid();
-        shop.give_back(order, places).unwrap();
+        let (mut shop, order) = paid_order();
+        shop.refund(order, places).unwrap();
         for number in 0..3 {
             assert_eq!(due(&shop), [(number, amount)]);
-            answer(&mut shop, order, number, false);
+            record_result(&mut shop, order, number, false);
         }
         assert_eq!(
             (due(&shop), shop.sale.stopped_payments().count()),
@@ -303,34 +289,30 @@ fn third_failure_stops_a_refund_until_staff_retry_it() {
 
 #[test]
 fn temporary_refusal_stops_a_refund_after_a_week() {
-    let (mut shop, order) = paid();
+    let (mut shop, order) = paid_order();
     cancel_event(&mut shop);
     for day in 0..=7 {
         let (reason, request_id) = ("low balance".into(), String::new());
-        shop.serve(Service::DelayRefund {
+        shop.run(Service::DelayRefund {
             order,
             charge: *charge(),
             number: 0,
             reason,
             request_id,
-        })
-        .unwrap();
+        });
         assert_eq!(due(&shop).is_empty(), day == 7);
         shop.now_ms += DAY_MS;
     }
     retry(&mut shop, order).unwrap();
-    assert_eq!(
-        due(&shop),
-        [(0, TOTAL)],
-        "the provider may have it under its number"
-    );
+    // The retry keeps its number, because the provider may already have the request.
+    assert_eq!(due(&shop), [(0, TOTAL)]);
 }
 
 #[test]
 fn refunds_that_together_settle_a_dispute_count_once() {
-    let (mut shop, order) = paid();
+    let (mut shop, order) = paid_order();
     for reference in ["re_1", "re_2"] {
-        report(&mut shop, order, (reference, 1_000), Unspecified, false);
+        report(&mut shop, order, reference, 1_000, Unspecified, false);
     }
     lose_dispute(&mut shop, order, 2_000);
     assert_eq!(state(&shop, order), (0, 20_000, 20_000));
@@ -340,26 +322,26 @@ fn refunds_that_together_settle_a_dispute_count_once() {
 fn any_history_ends_at_zero_when_the_provider_has_refunded_everything() {
     for seed in 0..60 {
         println!("seed {seed}");
-        let dice = &mut Dice(seed);
-        let shop = &mut Shop::new(&format!("{PARTIES}{}", ["", TIERS][dice.below(2)]));
+        let rng = &mut Rng(seed);
+        let shop = &mut Shop::new(&format!("{PARTIES}{}", ["", TIERS][rng.below(2)]));
         sell_voucher(shop, 7, 5_000).unwrap();
         let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
         shop.pay(by_voucher);
-        shop.buy(4, ["", "TEN", "TRIO"][dice.below(3)]);
+        shop.buy(4, ["", "TEN", "TRIO"][rng.below(3)]);
         let refund = |shop: &mut Shop, number: usize, divisor: i64| {
             let order = shop.sale.nth_order(number as u32).unwrap();
             let charge = shop.sale.payment(order).map(|it| &it.charges[0]);
             let amount =
                 charge.map_or(0, |it| it.money.amount - it.refunded() - it.disputed()) / divisor;
             if amount > 0 {
-                outside(shop, order, amount);
+                refund_outside(shop, order, amount);
             }
         };
         for _ in 0..12 {
-            let _refused = walk::step(shop, dice);
-            if dice.below(3) == 0 {
-                let number = dice.below(shop.sale.orders_placed() as usize);
-                refund(shop, number, 1 + dice.below(7) as i64);
+            let _refused = walk::step(shop, rng);
+            if rng.below(3) == 0 {
+                let number = rng.below(shop.sale.orders_placed() as usize);
+                refund(shop, number, 1 + rng.below(7) as i64);
             }
         }
         for number in 0..shop.sale.orders_placed() {
@@ -372,20 +354,19 @@ fn any_history_ends_at_zero_when_the_provider_has_refunded_everything() {
 
 #[test]
 fn refund_that_fails_after_completing_keeps_the_reason() {
-    let (mut shop, order) = paid();
+    let (mut shop, order) = paid_order();
     cancel_event(&mut shop);
     for number in 0..3 {
-        answer(&mut shop, order, number, true);
+        record_result(&mut shop, order, number, true);
         let (reason, request_id) = ("expired card".into(), String::new());
-        shop.serve(Service::DelayRefund {
+        shop.run(Service::DelayRefund {
             order,
             charge: *charge(),
             number,
             reason,
             request_id,
-        })
-        .unwrap();
-        answer(&mut shop, order, number, false);
+        });
+        record_result(&mut shop, order, number, false);
     }
     let charge = &shop.sale.payment(order).unwrap().charges[0];
     assert_eq!(charge.stopped().next().unwrap().1.reason, "expired card");

@@ -1,4 +1,4 @@
-//! Money that the house's counter handles for another partner's order.
+//! Tests the money that the venue's own counter collects or pays out for a partner's order.
 
 use domain::ids::PartnerId;
 use domain::till::Tender;
@@ -6,7 +6,7 @@ use domain::till::Tender;
 use super::*;
 
 fn pay_out(shop: &mut Shop, order: OrderId, amount: i64) -> Result<(), Rejection> {
-    shop.serve(Service::PayOut {
+    shop.apply(Service::PayOut {
         order,
         amount,
         tender: Tender::default(),
@@ -43,39 +43,28 @@ fn counter_owes_what_it_took_when_the_shop_exchanges_and_refunds_the_order() {
     let mut shop = Shop::new(
         "returns = { refund_tiers = { before = 0, percent = 100 }, exchange = { before = 0 } }",
     );
-    let (hold, old) = (shop.hold(0, 1, ""), OrderId(shop.fresh()));
+    let (hold, old) = (shop.hold(0, 1, ""), OrderId(shop.next_id()));
     let (payment, tender) = (charge().reference, Tender::default());
-    shop.serve(Service::SellAtCounter {
+    shop.run(Service::SellAtCounter {
         hold,
         order: old,
         payment,
         contact: None,
         voucher: None,
         tender,
-    })
-    .unwrap();
-    let order = shop
-        .deal(
-            Deal::Exchange {
-                old,
-                places: Vec::new(),
-            },
-            0,
-        )
-        .unwrap();
+    });
+    let places = Vec::new();
+    let order = shop.deal(Deal::Exchange { old, places }, 0).unwrap();
     pay_if_due(&mut shop, order);
-    shop.give_back(order, &[]).unwrap();
+    shop.refund(order, &[]).unwrap();
     let refund = shop.sale.reversals(order)[0].by_partner;
     assert_eq!(pay_out(&mut shop, order, refund), Ok(()));
     assert_eq!(
         Vec::from_iter(shop.sale.all_till_entries().map(|it| it.amount)),
         [11_000, -refund]
     );
-    assert!(
-        shares(&shop)
-            .iter()
-            .all(|(account, _)| *account != Account::Partner { partner: PARTNER })
-    );
+    let partner = Account::Partner { partner: PARTNER };
+    assert!(shares(&shop).iter().all(|(account, _)| *account != partner));
 }
 
 #[test]
@@ -83,7 +72,7 @@ fn counter_owes_nothing_when_a_partner_that_collects_refunds_an_upgraded_order()
     let mut shop = Shop::new(
         "returns = { refund_tiers = { before = 0, percent = 10 }, exchange = { before = 0 } }",
     );
-    let (old, order) = (buy_in_cash(&mut shop, 1, ""), OrderId(shop.fresh()));
+    let (old, order) = (buy_in_cash(&mut shop, 1, ""), OrderId(shop.next_id()));
     let ask = Box::new(domain::command::CounterExchange {
         order: old,
         places: Vec::new(),
@@ -100,9 +89,9 @@ fn counter_owes_nothing_when_a_partner_that_collects_refunds_an_upgraded_order()
         note: None,
         tender: Tender::default(),
     });
-    shop.serve(Service::ExchangeAtCounter { ask }).unwrap();
+    shop.run(Service::ExchangeAtCounter { ask });
     let upgrade = shop.sale.till_entries(order).next().unwrap().amount;
-    shop.give_back(order, &[]).unwrap();
+    shop.refund(order, &[]).unwrap();
     assert!((1..=upgrade).contains(&shop.sale.reversals(order)[0].by_partner));
     assert_eq!(shop.sale.debt(Creditor::Buyer { order }), 0);
 }

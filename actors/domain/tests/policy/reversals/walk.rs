@@ -1,13 +1,13 @@
-//! Seeded histories of orders, after which everything is refunded.
+//! Applies random after-sale operations, then refunds everything and checks that no balance remains.
 
 use super::*;
-use crate::policy::shop::Dice;
+use crate::policy::shop::Rng;
 
 #[test]
 fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
     for seed in 0..100 {
         println!("seed {seed}");
-        let dice = &mut Dice(seed);
+        let rng = &mut Rng(seed);
         let tax = [
             "tax = 7",
             "tax = { rate = 8.1, included = false }",
@@ -15,30 +15,18 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
         ];
         let fee = ["amount = 3,", "amount = \"3.3%\","];
         let prices = PRICES
-            .replace("tax = 7", tax[dice.below(3)])
-            .replace(fee[0], fee[dice.below(2)]);
-        let shop = &mut Shop::at_level(
-            NEWEST,
-            &prices,
-            &format!("{PARTIES}{}", ["", TIERS][dice.below(2)]),
-        );
-        sell_voucher(shop, 7, 5_000).unwrap();
-        let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
-        shop.pay(by_voucher);
-        for buy in [Shop::buy, buy_in_cash] {
-            buy(
-                shop,
-                3 + dice.below(3) as u16,
-                ["", "TEN", "TRIO"][dice.below(3)],
-            );
-        }
+            .replace("tax = 7", tax[rng.below(3)])
+            .replace(fee[0], fee[rng.below(2)]);
+        let policy = format!("{PARTIES}{}", ["", TIERS][rng.below(2)]);
+        let shop = &mut Shop::at_level(NEWEST, &prices, &policy);
+        buy_by_each_method(shop, rng);
         for _ in 0..16 {
-            let _refused = step(shop, dice);
+            let _refused = step(shop, rng);
         }
         cancel_event(shop);
         for order in Vec::from_iter(shop.sale.orders().map(|order| order.id)) {
-            let most = shop.sale.refundable(order).unwrap();
-            assert_eq!(goodwill(shop, order, most).is_ok(), most > 0);
+            let max = shop.sale.refundable(order).unwrap();
+            assert_eq!(goodwill(shop, order, max).is_ok(), max > 0);
         }
         let payments = shop
             .sale
@@ -49,12 +37,24 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
     }
 }
 
-pub(super) fn step(shop: &mut Shop, dice: &mut Dice) -> Result<(), Rejection> {
-    let number = dice.below(shop.sale.orders_placed() as usize);
+/// Creates three orders: with a voucher of 50.00, by card and in cash.
+pub(super) fn buy_by_each_method(shop: &mut Shop, rng: &mut Rng) {
+    sell_voucher(shop, 7, 5_000).unwrap();
+    let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
+    shop.pay(by_voucher);
+    for buy in [Shop::buy, buy_in_cash] {
+        let quantity = 3 + rng.below(3) as u16;
+        buy(shop, quantity, ["", "TEN", "TRIO"][rng.below(3)]);
+    }
+}
+
+/// Applies a random operation to a random order. If the operation has a quote, checks that the refund matches it.
+pub(super) fn step(shop: &mut Shop, rng: &mut Rng) -> Result<(), Rejection> {
+    let number = rng.below(shop.sale.orders_placed() as usize);
     let order = shop.sale.nth_order(number as u32).unwrap();
-    let places = Vec::from_iter((0..dice.below(3)).map(|_| dice.below(4) as u16));
+    let places = Vec::from_iter((0..rng.below(3)).map(|_| rng.below(4) as u16));
     let before = returned(shop, order);
-    let (quote, command) = match dice.below(12) {
+    let (quote, command) = match rng.below(12) {
         0..4 => {
             let quote = shop.sale.quote_return(order, &places, PARTNER, shop.now_ms);
             (
@@ -74,22 +74,22 @@ pub(super) fn step(shop: &mut Shop, dice: &mut Dice) -> Result<(), Rejection> {
             shop.sale.quote_take_back(order, &places).map(|_| 0),
             Service::VoidTickets { order, places },
         ),
-        6 => return goodwill(shop, order, 50 * dice.below(220) as i64),
+        6 => return goodwill(shop, order, 50 * rng.below(220) as i64),
         7 => return refer(shop, order),
-        8 => return resell(shop, order, 1_000 * dice.below(20) as i64).map(drop),
+        8 => return resell(shop, order, 1_000 * rng.below(20) as i64).map(drop),
         9 => {
             let amount = shop.sale.payment(order).ok_or(UnknownPayment)?.money.amount;
             lose_dispute(shop, order, amount);
             return Ok(());
         }
         _ => {
-            let new = shop.deal(Deal::Exchange { old: order, places }, dice.below(3) as u16)?;
+            let new = shop.deal(Deal::Exchange { old: order, places }, rng.below(3) as u16)?;
             pay_if_due(shop, new);
             return Ok(());
         }
     };
     assert_eq!(
-        shop.serve(command).map(|()| returned(shop, order) - before),
+        shop.apply(command).map(|()| returned(shop, order) - before),
         quote
     );
     Ok(())

@@ -1,4 +1,4 @@
-//! A patron's calls to the partners' gRPC and to the nodes' door for gates. Each attempt goes to the next node.
+//! Makes a patron's calls to the gRPC API and to the nodes' gate endpoint. Each attempt goes to the next node.
 
 use std::sync::Arc;
 
@@ -14,13 +14,13 @@ use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 use super::Patron;
-use crate::sim::components::Links;
-use crate::sim::node::gate::{Ask, address};
+use crate::sim::components::SimNet;
+use crate::sim::node::gate::{GateCall, address};
 use crate::sim::plan::THEATRE;
-use crate::sim::shop::call::{Attempt, judge};
-use crate::sim::shop::ledger::{Basket, Line};
+use crate::sim::shop::call::{Attempt, classify};
+use crate::sim::shop::history::{Basket, Line};
 use crate::sim::shop::request::{id, line};
-use crate::sim::world::SHOP;
+use crate::sim::simulator::SHOP;
 
 const ATTEMPTS_MAX: usize = 8;
 
@@ -32,7 +32,7 @@ impl Patron<'_> {
             children,
             code: None,
         };
-        let asked = pb::PlaceHoldRequest {
+        let body = pb::PlaceHoldRequest {
             event_id: THEATRE,
             idempotency_key: id(hold),
             hold_id: id(hold),
@@ -41,40 +41,39 @@ impl Patron<'_> {
             lines: vec![line(&Line::Best(adults + children), Some(&basket))],
             ..Default::default()
         };
-        let told = self.call("place_hold", asked, |node, asked| async {
-            SalesServiceClient::new(node).place_hold(asked).await
+        let reply = self.call("place_hold", body, |node, body| async {
+            SalesServiceClient::new(node).place_hold(body).await
         });
-        told.await.map(|_| hold)
+        reply.await.map(|_| hold)
     }
 
     /// Returns the address of the provider's page.
     pub(super) async fn start_payment(&mut self, hold: u128, order: u128) -> Option<String> {
-        let told = self.call("start_payment", payment(hold, order), |node, asked| async {
-            PaymentsServiceClient::new(node).start_payment(asked).await
+        let reply = self.call("start_payment", payment(hold, order), |node, body| async {
+            PaymentsServiceClient::new(node).start_payment(body).await
         });
-        Some(told.await?.payment?.url).filter(|url| !url.is_empty())
+        Some(reply.await?.payment?.url).filter(|url| !url.is_empty())
     }
 
     /// Returns whether the return was acknowledged.
     pub(super) async fn return_ticket(&mut self, order: u128, place: u16) -> bool {
-        let asked = pb::ReturnTicketsRequest {
+        let body = pb::ReturnTicketsRequest {
             event_id: THEATRE,
             idempotency_key: id(self.shop.key()),
             order_id: id(order),
             places: vec![u32::from(place) + 1],
             refund_least: 0,
         };
-        let told = self.call("return_tickets", asked, |node, asked| async {
-            AfterSaleServiceClient::new(node)
-                .return_tickets(asked)
-                .await
+        let reply = self.call("return_tickets", body, |node, body| async {
+            AfterSaleServiceClient::new(node).return_tickets(body).await
         });
-        told.await.is_some()
+        reply.await.is_some()
     }
 
     pub(super) async fn make_deal(
         &mut self,
-        (old, place): (u128, u16),
+        old: u128,
+        place: u16,
         hold: u128,
         new: u128,
     ) -> Option<pb::MakeDealResponse> {
@@ -83,21 +82,21 @@ impl Patron<'_> {
             places: vec![u32::from(place) + 1],
             seats: Vec::new(),
         };
-        let asked = pb::MakeDealRequest {
+        let body = pb::MakeDealRequest {
             order: Some(payment(hold, new)),
             deal: Some(pb::make_deal_request::Deal::Exchange(exchange)),
             ..Default::default()
         };
-        let told = self.call("make_deal", asked, |node, asked| async {
-            AfterSaleServiceClient::new(node).make_deal(asked).await
+        let reply = self.call("make_deal", body, |node, body| async {
+            AfterSaleServiceClient::new(node).make_deal(body).await
         });
-        told.await
+        reply.await
     }
 
     /// Returns `None` if the call is refused or stays unanswered.
     async fn call<M: Clone, T, F>(
         &mut self,
-        what: &str,
+        label: &str,
         message: M,
         send: fn(Channel, Request<M>) -> F,
     ) -> Option<T>
@@ -105,39 +104,39 @@ impl Patron<'_> {
         F: Future<Output = Result<Response<T>, Status>>,
     {
         let shop = self.shop;
-        let (wires, trace) = (&shop.inner.wires, &shop.inner.trace);
+        let (connections, trace) = (&shop.inner.connections, &shop.inner.trace);
         for _ in 0..ATTEMPTS_MAX {
             let node = self.next_node();
-            let request = wires.request(message.clone(), shop.inner.plan.call_timeout);
-            let told = shop
-                .bounded(what, node, send(wires.to(node), request))
+            let request = connections.request(message.clone(), shop.inner.plan.call_timeout);
+            let reply = shop
+                .timed(label, node, send(connections.get(node), request))
                 .await;
-            let said = told.as_ref().map_or_else(Status::message, |_| "done");
-            trace.event(SHOP, "patron", format_args!("n{node} {what}: {said}"));
-            match told {
-                Ok(told) => return Some(told.into_inner()),
-                Err(status) if matches!(judge(&status), Attempt::Rejected(_)) => return None,
-                Err(_) => self.rest(400).await,
+            let status = reply.as_ref().map_or_else(Status::message, |_| "done");
+            trace.event(SHOP, "patron", format_args!("n{node} {label}: {status}"));
+            match reply {
+                Ok(reply) => return Some(reply.into_inner()),
+                Err(status) if matches!(classify(&status), Attempt::Rejected(_)) => return None,
+                Err(_) => self.pause(400).await,
             }
         }
         None
     }
 
-    /// Asks at the door until a node has decided.
-    pub(super) async fn insist(&mut self, ask: impl Fn() -> Ask) -> bool {
+    /// Calls the gate endpoint until a node returns a definite result.
+    pub(super) async fn retry_gate(&mut self, call: impl Fn() -> GateCall) -> bool {
         loop {
-            if let Some(is_done) = self.ask(ask()).await {
+            if let Some(is_done) = self.call_gate(call()).await {
                 return is_done;
             }
-            self.rest(400).await;
+            self.pause(400).await;
         }
     }
 
-    /// Asks at the door of one node.
-    pub(super) async fn ask<T: DeserializeOwned>(&mut self, ask: Ask) -> Option<T> {
+    /// Calls the gate endpoint of one node.
+    pub(super) async fn call_gate<T: DeserializeOwned>(&mut self, call: GateCall) -> Option<T> {
         let node = self.next_node();
         let (plan, trace) = (&self.shop.inner.plan, &self.shop.inner.trace);
-        let forward = Forward::new(Arc::new(Links {
+        let forward = Forward::new(Arc::new(SimNet {
             trace: trace.clone(),
             host: SHOP.to_owned(),
             computer: None,
@@ -146,9 +145,9 @@ impl Patron<'_> {
             method: "POST".into(),
             path_and_query: "/".into(),
             headers: Vec::new(),
-            body: serde_json::to_vec(&ask).ok()?.into(),
+            body: serde_json::to_vec(&call).ok()?.into(),
         };
-        // An answer has a few bytes and comes in one part. A failure has none.
+        // A successful body is short enough to arrive in one chunk. An error has no body.
         let answer = async {
             forward
                 .send(&address(node), hop)
@@ -159,14 +158,14 @@ impl Patron<'_> {
                 .await
         };
         let body = timeout(plan.call_timeout, answer).await.ok().flatten();
-        trace.event(SHOP, "gate", format_args!("n{node} {ask:?}: {body:?}"));
+        trace.event(SHOP, "gate", format_args!("n{node} {call:?}: {body:?}"));
         serde_json::from_slice(&body?).ok()
     }
 
     fn next_node(&mut self) -> NodeId {
         let nodes = self.shop.nodes();
-        self.turn += 1;
-        nodes[self.turn % nodes.len()]
+        self.node_cursor += 1;
+        nodes[self.node_cursor % nodes.len()]
     }
 }
 

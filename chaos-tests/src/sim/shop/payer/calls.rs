@@ -1,4 +1,4 @@
-//! The calls of `PaymentsService`, and what must not be said of a payment twice in two ways.
+//! Calls `PaymentsService`, and checks that the responses about a payment do not contradict each other.
 
 use std::time::Duration;
 
@@ -11,14 +11,14 @@ use tokio::time::sleep;
 use tonic::Status;
 
 use crate::sim::shop::Shop;
-use crate::sim::shop::call::{Attempt, judge};
+use crate::sim::shop::call::{Attempt, classify};
 use crate::sim::shop::request::id;
-use crate::sim::world::SHOP;
+use crate::sim::simulator::SHOP;
 
 const ATTEMPTS_MAX: usize = 6;
 
 impl Shop {
-    /// Has a hold wait for its money. Returns where to pay; `None`: nowhere, or nobody says.
+    /// Starts the payment of a hold. Returns `None` if it is refused, unanswered, or has no page to pay on.
     pub(super) async fn start_payment(
         &self,
         rng: &mut StdRng,
@@ -27,27 +27,35 @@ impl Shop {
         order: u128,
     ) -> Option<Payment> {
         let key = self.key();
-        self.ledger().payments.entry((event_id, order)).or_default();
+        self.history()
+            .payments
+            .entry((event_id, order))
+            .or_default();
         let mut first: Option<Payment> = None;
         for _ in 0..ATTEMPTS_MAX {
-            let known = self.ledger().revisions.get(&event_id).copied().unwrap_or(0);
-            let node = self.any_node(rng);
-            let asked = StartPaymentRequest {
+            let min_revision = self
+                .history()
+                .revisions
+                .get(&event_id)
+                .copied()
+                .unwrap_or(0);
+            let node = self.random_node(rng);
+            let body = StartPaymentRequest {
                 event_id,
                 idempotency_key: id(key),
                 hold_id: id(hold),
                 order_id: id(order),
                 ..StartPaymentRequest::default()
             };
-            let wires = &self.inner.wires;
-            let request = wires.request(asked, self.inner.plan.call_timeout);
-            let mut payments = PaymentsServiceClient::new(wires.to(node));
+            let connections = &self.inner.connections;
+            let request = connections.request(body, self.inner.plan.call_timeout);
+            let mut payments = PaymentsServiceClient::new(connections.get(node));
             let call = payments.start_payment(request);
-            let attempt = match self.bounded("start_payment", node, call).await {
-                Ok(told) => Ok(told.into_inner().payment.unwrap_or_default()),
+            let attempt = match self.timed("start_payment", node, call).await {
+                Ok(reply) => Ok(reply.into_inner().payment.unwrap_or_default()),
                 Err(status) => {
-                    self.check_refusal(node, event_id, known, &status);
-                    Err(judge(&status))
+                    self.check_refusal(node, event_id, min_revision, &status);
+                    Err(classify(&status))
                 }
             };
             match attempt {
@@ -66,9 +74,9 @@ impl Shop {
                             "sale {event_id}: n{node} says {payment:?} of a payment that was {first:?}"
                         ));
                     }
-                    // Some ask again, as when the page was closed by mistake.
-                    let is_enough = first.is_some() || rng.random_range(0..10) > 0;
-                    if !has_url || is_enough {
+                    // Some buyers repeat the call, as if they had closed the page by mistake.
+                    let is_last = first.is_some() || rng.random_range(0..10) > 0;
+                    if !has_url || is_last {
                         return has_url.then_some(payment);
                     }
                     first = Some(payment);
@@ -80,42 +88,42 @@ impl Shop {
         first
     }
 
-    /// Reads how a payment stands. What is paid stays so, unless somebody cancels it.
+    /// Reads a payment's state, and checks that it stays paid unless a cancellation was attempted.
     pub(super) async fn read_payment(
         &self,
         node: NodeId,
         event_id: u64,
         order: u128,
     ) -> Result<PaymentState, Status> {
-        let place = (event_id, order);
-        let before = self.ledger().payments.get(&place).copied();
-        let asked = GetPaymentRequest {
+        let key = (event_id, order);
+        let before = self.history().payments.get(&key).copied();
+        let body = GetPaymentRequest {
             event_id,
             order_id: id(order),
         };
-        let wires = &self.inner.wires;
-        let request = wires.request(asked, self.inner.plan.call_timeout);
-        let mut payments = PaymentsServiceClient::new(wires.to(node));
+        let connections = &self.inner.connections;
+        let request = connections.request(body, self.inner.plan.call_timeout);
+        let mut payments = PaymentsServiceClient::new(connections.get(node));
         let call = payments.get_payment(request);
-        let told = self.bounded("get_payment", node, call).await?.into_inner();
-        let state = told.payment.unwrap_or_default().state();
-        let mut ledger = self.ledger();
-        let begun = ledger.payments.entry(place).or_default();
-        begun.is_paid |= state == PaymentState::Paid;
-        begun.is_over |= state == PaymentState::Over;
+        let reply = self.timed("get_payment", node, call).await?.into_inner();
+        let state = reply.payment.unwrap_or_default().state();
+        let mut history = self.history();
+        let record = history.payments.entry(key).or_default();
+        record.is_paid |= state == PaymentState::Paid;
+        record.is_over |= state == PaymentState::Over;
         let was_paid = before.is_some_and(|before| before.is_paid);
-        if was_paid && !begun.may_be_cancelled && state != PaymentState::Paid {
-            ledger.violations.push(format!(
+        if was_paid && !record.may_be_cancelled && state != PaymentState::Paid {
+            history.violations.push(format!(
                 "sale {event_id}: n{node} says that order {order:x} is {state:?}, which was paid before"
             ));
         }
         Ok(state)
     }
 
-    /// Somebody is about to cancel an order that is paid.
+    /// Notes that a paid order may be cancelled. Call it before the attempt.
     pub(super) fn note_cancel(&self, sale: u64, order: u128) {
-        let mut ledger = self.ledger();
-        ledger
+        let mut history = self.history();
+        history
             .payments
             .entry((sale, order))
             .or_default()

@@ -1,26 +1,27 @@
-//! One block of one tier: how many seats each row has, where they stand, what is special about them.
+//! One block of a stadium tier: the length of its rows, and the positions and attributes of its seats.
 
 use domain::venue::Attributes;
 
 use super::super::model::Point;
-use super::oval::Part;
+use super::oval::Sector;
 use super::tiers::Tier;
 
-/// From one seat to the next.
+/// The distance between neighbouring seats.
 pub(super) const SEAT_PITCH: f64 = 5.0;
-/// A wheelchair place is wider on either side.
+/// The distance between a wheelchair place and its neighbour.
 const WHEELCHAIR_PITCH: f64 = 7.0;
-/// A stair between blocks or inside a row.
+/// The width of a stair, between blocks or within a row.
 const STAIR: f64 = 12.0;
 /// A row with more seats has a stair in its middle.
 const SEATS_BETWEEN_STAIRS_MAX: u32 = 28;
 
 pub(super) struct RowSeats {
+    /// The distance from the oval's inner edge.
     pub depth: f64,
     pub count: u32,
-    /// Seats before the stair, when there is one.
+    /// The number of seats before the stair, if the row has one.
     stair_after: Option<u32>,
-    /// A wheelchair place at either end, each with a companion's seat beside it.
+    /// Whether each end has a wheelchair place and a companion seat.
     wheelchairs: bool,
 }
 
@@ -32,24 +33,24 @@ pub(super) struct Block {
     pub rows: Vec<RowSeats>,
     level: usize,
     number: usize,
-    part: Part,
+    sector: Sector,
 }
 
 impl Block {
-    pub fn new(tier: &Tier, number: usize, part: Part) -> Block {
+    pub fn new(tier: &Tier, number: usize, sector: Sector) -> Block {
         let row = |index: usize| {
             // The walkway behind the lower tier is level with its last row.
             let wheelchairs = tier.level == 0 && index + 1 == tier.rows && number.is_multiple_of(2);
-            RowSeats::fitting(&part, tier.row_depth(index), wheelchairs)
+            RowSeats::fit(&sector, tier.row_depth(index), wheelchairs)
         };
         Block {
             tier_name: tier.name,
             name: format!("{}", (tier.level + 1) * 100 + number + 1),
-            category: category(tier.level, &part),
+            category: category(tier.level, &sector),
             rows: (0..tier.rows).map(row).collect(),
             level: tier.level,
             number,
-            part,
+            sector,
         }
     }
 
@@ -65,11 +66,12 @@ impl Block {
         self.rows.last().map_or(0, |row| row.count)
     }
 
-    /// How far from the middle of a long side: 0 to 1, more behind the goals.
-    pub fn off_middle(&self) -> f64 {
-        match self.part.end {
-            true => 2.0 - self.part.off_middle,
-            false => self.part.off_middle,
+    /// Returns the distance from the middle of a long side: 0 to 1 along the side, and 1 to 2 behind a goal.
+    pub fn off_centre(&self) -> f64 {
+        if self.sector.is_end {
+            2.0 - self.sector.off_centre
+        } else {
+            self.sector.off_centre
         }
     }
 
@@ -78,25 +80,21 @@ impl Block {
             return;
         };
         row.count = row.count.saturating_sub(1);
-        row.stair_after = row
-            .stair_after
-            .filter(|_| row.count > SEATS_BETWEEN_STAIRS_MAX);
-        if let Some(before) = &mut row.stair_after {
-            *before = row.count / 2;
-        }
+        let keeps_stair = row.stair_after.is_some() && row.count > SEATS_BETWEEN_STAIRS_MAX;
+        row.stair_after = keeps_stair.then_some(row.count / 2);
         if row.count == 0 {
             self.rows.pop();
         }
     }
 
-    /// Relative to the middle of the pitch, left to right as seen from the pitch.
+    /// Returns the seats' positions relative to the centre of the pitch, from left to right as seen from there.
     pub fn positions(&self, row: &RowSeats) -> impl Iterator<Item = Point> {
         let steps: Vec<f64> = (0..row.count).map(|seat| row.step_before(seat)).collect();
-        let (depth, part) = (row.depth, self.part);
-        let mut along = -steps.iter().sum::<f64>() / 2.0;
+        let (depth, sector) = (row.depth, self.sector);
+        let mut offset = -steps.iter().sum::<f64>() / 2.0;
         steps.into_iter().map(move |step| {
-            along += step;
-            part.at(depth, part.angle(depth, along))
+            offset += step;
+            sector.at(depth, sector.angle(depth, offset))
         })
     }
 
@@ -109,38 +107,33 @@ impl Block {
                 _ => {}
             }
         }
-        // Pillars carry the tier above at every third block, in the rows under it.
-        let under = self.level == 0 && index + 3 >= self.rows.len() && index + 1 < self.rows.len();
-        match under && self.number.is_multiple_of(3) && from_end < 2 {
-            true => Attributes::RESTRICTED_VIEW,
-            false => Attributes::default(),
+        // In every third block, pillars support the tier above and obstruct the rows beneath it.
+        let covered =
+            self.level == 0 && index + 3 >= self.rows.len() && index + 1 < self.rows.len();
+        if covered && self.number.is_multiple_of(3) && from_end < 2 {
+            Attributes::RESTRICTED_VIEW
+        } else {
+            Attributes::default()
         }
     }
 }
 
 impl RowSeats {
-    fn fitting(part: &Part, depth: f64, wheelchairs: bool) -> RowSeats {
-        let room = part.length(depth) - STAIR;
+    /// Returns the longest row that fits into `sector` at `depth`.
+    fn fit(sector: &Sector, depth: f64, wheelchairs: bool) -> RowSeats {
+        let room = sector.length(depth) - STAIR;
         let extra = if wheelchairs {
             2.0 * (WHEELCHAIR_PITCH - SEAT_PITCH)
         } else {
             0.0
         };
         let fits = |room: f64| (room / SEAT_PITCH).floor().max(0.0) as u32;
-        let count = fits(room - extra);
-        if count <= SEATS_BETWEEN_STAIRS_MAX {
-            return RowSeats {
-                depth,
-                count,
-                stair_after: None,
-                wheelchairs,
-            };
-        }
-        let count = fits(room - extra - STAIR);
+        let has_stair = fits(room - extra) > SEATS_BETWEEN_STAIRS_MAX;
+        let count = fits(room - extra - if has_stair { STAIR } else { 0.0 });
         RowSeats {
             depth,
             count,
-            stair_after: Some(count / 2),
+            stair_after: has_stair.then_some(count / 2),
             wheelchairs,
         }
     }
@@ -156,10 +149,10 @@ impl RowSeats {
     }
 }
 
-/// Index of the price: the middle of the long sides is dearest, low before high.
-fn category(level: usize, part: &Part) -> usize {
-    let middle = !part.end && part.off_middle < 0.5;
-    match (level, part.end, middle) {
+/// Returns the index of a block's price category. The middle of the long sides and the lower tiers cost more.
+fn category(level: usize, sector: &Sector) -> usize {
+    let middle = !sector.is_end && sector.off_centre < 0.5;
+    match (level, sector.is_end, middle) {
         (1, false, _) => 0,
         (0, _, true) => 1,
         (0, false, _) | (1, true, _) => 2,

@@ -1,6 +1,6 @@
-//! The oval that the rows follow: four arcs that meet with one tangent, so that rows further out
-//! are arcs about the same centres. Angles in radians, clockwise on screen (y points down), from
-//! the east; positions relative to the middle of the pitch.
+//! The oval that a stadium's rows follow. It consists of four arcs that join smoothly, so outer rows are concentric
+//! with inner ones. Angles are in radians, clockwise from east (y points down). Positions are relative to the centre of
+//! the pitch.
 
 use std::f64::consts::{PI, TAU};
 
@@ -14,45 +14,45 @@ pub(super) struct Oval {
     side_radius: f64,
     /// Half the angle of an end's arc.
     end_angle: f64,
-    end_parts: u32,
-    side_parts: u32,
+    end_sectors: u32,
+    side_sectors: u32,
 }
 
-/// The piece of an arc that a block stands on.
+/// The part of an arc that one block occupies.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Part {
+pub(super) struct Sector {
     centre: Point,
     radius: f64,
     pub from: f64,
     pub to: f64,
-    /// Behind a goal.
-    pub end: bool,
-    /// How far from the middle of its arc: 0 in the middle to 1 at its ends.
-    pub off_middle: f64,
-    /// One of the middle parts of the west end.
+    /// Whether the sector is behind a goal.
+    pub is_end: bool,
+    /// The distance from the middle of the arc, which is 1 at the arc's ends.
+    pub off_centre: f64,
+    /// Whether the sector is in the middle of the west end, where the standing terrace goes.
     pub terrace: bool,
 }
 
 impl Oval {
-    /// Around a pitch of 105 by 68 metres times `scale`.
+    /// Returns the oval around a pitch of 105 by 68 metres, multiplied by `scale`.
     pub fn scaled(scale: f64) -> Oval {
         let (a, b, r) = (750.0 * scale, 560.0 * scale, 420.0 * scale);
         // The side's circle touches the end's from inside: the centres are R − r apart.
         let side_radius = (a * a - 2.0 * a * r + b * b) / (2.0 * (b - r));
-        let parts = |whole: f64| (whole * scale).round().max(1.0) as u32;
+        let sectors = |count: f64| (count * scale).round().max(1.0) as u32;
         Oval {
             a,
             b,
             end_radius: r,
             side_radius,
             end_angle: (side_radius - b).atan2(a - r),
-            end_parts: parts(6.0),
-            side_parts: parts(12.0),
+            end_sectors: sectors(6.0),
+            side_sectors: sectors(12.0),
         }
     }
 
-    /// All the way round, from the north-east corner over the east, clockwise.
-    pub fn parts(&self) -> Vec<Part> {
+    /// Returns all sectors, clockwise from the north-east corner.
+    pub fn sectors(&self) -> Vec<Sector> {
         let end = self.a - self.end_radius;
         let side = self.side_radius - self.b;
         let arcs = [
@@ -61,67 +61,63 @@ impl Oval {
             (Point { x: -end, y: 0.0 }, PI, true),
             (Point { x: 0.0, y: side }, TAU * 0.75, false),
         ];
-        let mut parts = Vec::new();
-        for (index, (centre, middle, end)) in arcs.into_iter().enumerate() {
-            let (radius, half, count) = match end {
-                true => (self.end_radius, self.end_angle, self.end_parts),
-                false => (self.side_radius, PI / 2.0 - self.end_angle, self.side_parts),
+        let mut sectors = Vec::new();
+        for (index, (centre, middle, is_end)) in arcs.into_iter().enumerate() {
+            let (radius, half, count) = if is_end {
+                (self.end_radius, self.end_angle, self.end_sectors)
+            } else {
+                (
+                    self.side_radius,
+                    PI / 2.0 - self.end_angle,
+                    self.side_sectors,
+                )
             };
             let width = 2.0 * half / f64::from(count);
             for n in 0..count {
                 let from = middle - half + width * f64::from(n);
-                let off_middle = ((f64::from(n) + 0.5) * 2.0 / f64::from(count) - 1.0).abs();
-                parts.push(Part {
+                let off_centre = ((f64::from(n) + 0.5) * 2.0 / f64::from(count) - 1.0).abs();
+                sectors.push(Sector {
                     centre,
                     radius,
                     from,
                     to: from + width,
-                    end,
-                    off_middle,
-                    terrace: index == 2 && off_middle < 0.67,
+                    is_end,
+                    off_centre,
+                    terrace: index == 2 && off_centre < 0.67,
                 });
             }
         }
-        parts
+        sectors
     }
 }
 
-impl Part {
-    /// The point `depth` outside the inner edge.
+impl Sector {
+    /// Returns the point at `angle` that is `depth` outside the inner edge.
     pub fn at(&self, depth: f64, angle: f64) -> Point {
         let radius = self.radius + depth;
-        let arm = Point {
-            x: radius * angle.cos(),
-            y: radius * angle.sin(),
-        };
+        let arm = Point::new(radius * angle.cos(), radius * angle.sin());
         self.centre.plus(arm)
     }
 
-    /// Length of the row `depth` outside the inner edge.
+    /// Returns the length of the row at `depth`.
     pub fn length(&self, depth: f64) -> f64 {
         (self.radius + depth) * (self.to - self.from)
     }
 
-    /// The angle of the point `along` the row from its middle.
-    pub fn angle(&self, depth: f64, along: f64) -> f64 {
-        (self.from + self.to) / 2.0 + along / (self.radius + depth)
+    /// Returns the angle of the point that is `offset` from the middle of the row at `depth`.
+    pub fn angle(&self, depth: f64, offset: f64) -> f64 {
+        (self.from + self.to) / 2.0 + offset / (self.radius + depth)
     }
 }
 
 impl Point {
-    /// To tenths: centimetres in a stadium.
+    /// Rounds to tenths of a unit, which are centimetres in a stadium.
     pub(super) fn tenths(self) -> Point {
         let round = |value: f64| (value * 10.0).round() / 10.0 + 0.0;
-        Point {
-            x: round(self.x),
-            y: round(self.y),
-        }
+        Point::new(round(self.x), round(self.y))
     }
 
     pub(super) fn ceil(self) -> Point {
-        Point {
-            x: self.x.ceil(),
-            y: self.y.ceil(),
-        }
+        Point::new(self.x.ceil(), self.y.ceil())
     }
 }

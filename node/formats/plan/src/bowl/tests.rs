@@ -1,19 +1,19 @@
-//! The generator keeps its promises for every size, and the plans in `config/plans` are what it
-//! writes. After changing a generator: `ONSALE_WRITE_PLANS=1 cargo test -p plan bowl`.
+//! Tests the generated plans, and checks that `config/plans` is up to date. After changing a generator, run
+//! `ONSALE_WRITE_PLANS=1 cargo test -p plan bowl`.
 
 use std::path::Path;
 
 use super::super::{BOWL, Options, THEATRE, read, theatre};
 use super::*;
 
-fn imported(plan: &Plan) -> crate::Imported {
-    read(&plan.to_json(), &Options::default()).expect("a generated plan reads")
+fn import(plan: &Plan) -> crate::Imported {
+    read(&plan.to_json(), &Options::default()).expect("a generated plan is valid")
 }
 
 #[test]
-fn every_size_has_exactly_the_places_asked_for() {
+fn stadium_has_exactly_the_requested_capacity() {
     for seats in [1, 2, 7, 60, 200, 738, 999, 1_000, 4_321, 8_000, 20_000] {
-        let report = imported(&bowl(seats)).report;
+        let report = import(&bowl(seats)).report;
         assert_eq!(report.seats + report.standing, seats, "{report:?}");
         assert_eq!(report.warnings, Vec::<String>::new());
     }
@@ -21,14 +21,14 @@ fn every_size_has_exactly_the_places_asked_for() {
 
 #[test]
 fn a_hundred_thousand_places_fit() {
-    let report = imported(&bowl(100_000)).report;
+    let report = import(&bowl(100_000)).report;
     assert_eq!(report.seats + report.standing, 100_000);
     assert_eq!(report.standing, 5_000);
 }
 
 #[test]
-fn a_stadium_has_what_stadiums_have() {
-    let stadium = imported(&bowl(20_000));
+fn stadium_has_aisles_tiers_and_special_seats() {
+    let stadium = import(&bowl(20_000));
     let report = &stadium.report;
     assert!(report.accessible >= 30, "{report:?}");
     assert_eq!(report.accessible, report.companion);
@@ -43,49 +43,46 @@ fn a_stadium_has_what_stadiums_have() {
 
 #[test]
 fn no_two_seats_of_the_stadium_overlap() {
-    let stadium = imported(&bowl(20_000)).seat_map;
+    let stadium = import(&bowl(20_000)).seat_map;
     let seats = stadium
         .sections
         .iter()
         .flat_map(|s| &s.rows)
         .flat_map(|row| &row.seats);
-    let mut at: Vec<(f64, f64)> = seats.map(|seat| (seat.x, seat.y)).collect();
-    at.sort_by(|a, b| a.0.total_cmp(&b.0));
-    for (index, seat) in at.iter().enumerate() {
-        for other in &at[index + 1..] {
+    let mut points: Vec<(f64, f64)> = seats.map(|seat| (seat.x, seat.y)).collect();
+    points.sort_by(|a, b| a.0.total_cmp(&b.0));
+    for (index, seat) in points.iter().enumerate() {
+        for other in &points[index + 1..] {
             if other.0 - seat.0 > 4.0 {
                 break;
             }
-            let apart = (other.0 - seat.0).hypot(other.1 - seat.1);
-            assert!(apart > 4.0, "{seat:?} and {other:?} are {apart} apart");
+            let gap = (other.0 - seat.0).hypot(other.1 - seat.1);
+            assert!(gap > 4.0, "{seat:?} and {other:?} are {gap} apart");
         }
     }
 }
 
 #[test]
-fn the_plans_in_the_repository_are_what_the_generators_write() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../config/plans");
+fn bundled_plans_match_their_generators() {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../config/plans");
     let plans = [
         ("bowl.json", bowl(20_000), BOWL),
         ("theatre.json", theatre(), THEATRE),
     ];
     for (file, plan, embedded) in plans {
-        let written = plan.to_json();
-        assert!(written.len() < 3_000_000);
+        let json = plan.to_json();
+        assert!(json.len() < 3_000_000);
         if std::env::var_os("ONSALE_WRITE_PLANS").is_some() {
-            std::fs::write(folder.join(file), &written).expect("the folder is writable");
+            std::fs::write(dir.join(file), &json).unwrap();
         } else {
-            assert!(
-                written == embedded,
-                "{file} is not what its generator writes"
-            );
+            assert!(json == embedded, "{file} is out of date");
         }
     }
 }
 
 #[test]
 fn the_theatre_has_a_stair_in_every_row_of_the_stalls() {
-    let theatre = imported(&theatre());
+    let theatre = import(&theatre());
     let report = &theatre.report;
     assert_eq!(report.aisles, 14 + 7);
     assert_eq!((report.accessible, report.companion), (2, 2));

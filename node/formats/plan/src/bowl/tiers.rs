@@ -1,6 +1,6 @@
-//! How a number of rows is parted into tiers.
+//! Divides a stadium's rows into tiers.
 
-/// From one row to the next.
+/// The distance between neighbouring rows.
 pub(super) const ROW_PITCH: f64 = 8.0;
 
 #[derive(Clone, Copy, Debug)]
@@ -9,7 +9,7 @@ pub(super) struct Tier {
     pub level: usize,
     pub name: &'static str,
     pub rows: usize,
-    /// Of the first row, outside the oval's inner edge.
+    /// The distance of the first row from the oval's inner edge.
     pub depth: f64,
 }
 
@@ -18,17 +18,17 @@ impl Tier {
         self.depth + row as f64 * ROW_PITCH
     }
 
-    /// Behind the last row.
+    /// Returns the depth just behind the last row.
     pub fn depth_end(&self) -> f64 {
         self.row_depth(self.rows)
     }
 }
 
-/// Small houses have a lower tier and a balcony, large ones a narrow club tier between them.
+/// Divides `rows` between a lower tier and a balcony. Large stadiums also get a narrow club tier in between.
 pub(super) fn tiers(rows: usize) -> Vec<Tier> {
     let balcony = if rows < 6 { 0 } else { rows * 2 / 5 };
     let club = if rows < 16 { 0 } else { rows / 6 };
-    // The names, and the width of the walkway before each.
+    // Each tier's name, its number of rows, and the width of the walkway in front of it.
     let parts = [
         ("Lower", rows - balcony - club, 20.0),
         ("Club", club, 30.0),

@@ -1,4 +1,4 @@
-//! The categories of a plan: what each name means for a seat. The format does not ask for them to be declared.
+//! Resolves the category names in a plan to price categories and seat attributes. The format allows undeclared names.
 
 use std::collections::HashMap;
 
@@ -6,22 +6,23 @@ use domain::venue::Attributes;
 use proto::channel::v1;
 
 use super::super::convention;
-use super::super::fault::PlanFault;
+use super::super::error::PlanError;
 use super::super::model::Plan;
 use super::super::report::{Topic, Warnings};
 use super::invalid;
 
-/// What a category stands for when there is no usable colour.
+/// The fallback for a missing or invalid colour.
 const GREY: &str = "#888888";
 
-/// The name of a category that has none.
+/// Replaces an empty category name.
 const NAMELESS: &str = "no category";
 
-/// As many as may be declared.
+/// Matches the parser's limit on declared categories.
 const CATEGORIES_MAX: usize = 1_000;
 
+/// The properties that a category name gives a seat.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Meaning {
+pub(super) struct SeatClass {
     /// Index of the price category.
     pub category: u32,
     pub attributes: Attributes,
@@ -29,31 +30,31 @@ pub(super) struct Meaning {
 }
 
 pub(super) struct Categories<'p> {
-    /// The price categories in the file's sequence: dearest first.
-    pub layout: Vec<v1::Category>,
-    meanings: HashMap<&'p str, Meaning>,
+    /// The price categories in file order, most expensive first.
+    pub list: Vec<v1::Category>,
+    classes: HashMap<&'p str, SeatClass>,
     /// Price categories by name.
     bases: HashMap<&'p str, u32>,
 }
 
 impl<'p> Categories<'p> {
-    pub fn of(plan: &'p Plan, warnings: &mut Warnings) -> Result<Categories<'p>, PlanFault> {
+    pub fn from_plan(plan: &'p Plan, warnings: &mut Warnings) -> Result<Categories<'p>, PlanError> {
         let mut categories = Categories {
-            layout: Vec::new(),
-            meanings: HashMap::new(),
+            list: Vec::new(),
+            classes: HashMap::new(),
             bases: HashMap::new(),
         };
         for (index, category) in plan.categories.iter().enumerate() {
-            let place = format!("categories[{index}]");
-            if categories.meanings.contains_key(category.name.as_str()) {
-                let what = format!("the category {:?} is declared twice", category.name);
-                return Err(invalid(place, what));
+            let path = format!("categories[{index}]");
+            if categories.classes.contains_key(category.name.as_str()) {
+                let reason = format!("the category {:?} is declared twice", category.name);
+                return Err(invalid(path, reason));
             }
             if !category.color.is_empty() && !is_color(&category.color) {
                 warnings.add(Topic::Colour, || {
                     let color = &category.color;
                     format!(
-                        "{place}.color: {color:?} is not a colour in the form #rrggbb; using \
+                        "{path}.color: {color:?} is not a colour in the form #rrggbb; using \
                          {GREY}"
                     )
                 });
@@ -61,9 +62,8 @@ impl<'p> Categories<'p> {
             categories.add(&category.name, &category.color);
         }
         categories.add_undeclared(plan, warnings)?;
-        for (name, meaning) in &categories.meanings {
-            if meaning.attributes == Attributes::default() && convention::mentions_wheelchair(name)
-            {
+        for (name, class) in &categories.classes {
+            if class.attributes == Attributes::default() && convention::mentions_wheelchair(name) {
                 warnings.add(Topic::Wheelchair((*name).into()), || {
                     let advice = convention::WHEELCHAIR_ADVICE;
                     format!("the category {name:?} is sold as ordinary seats, not as wheelchair places. {advice}")
@@ -73,35 +73,36 @@ impl<'p> Categories<'p> {
         Ok(categories)
     }
 
-    /// Adds what seats name. But for its spelling it may be a declared category; any other is one of its own.
-    fn add_undeclared(&mut self, plan: &'p Plan, warnings: &mut Warnings) -> Result<(), PlanFault> {
-        let same = |name: &str| name.trim().to_lowercase();
+    /// Adds the undeclared names that seats use. A variant spelling maps to the declared category, and any other name
+    /// becomes a new category.
+    fn add_undeclared(&mut self, plan: &'p Plan, warnings: &mut Warnings) -> Result<(), PlanError> {
+        let fold = |name: &str| name.trim().to_lowercase();
         let similar =
             units::text::Names::new(plan.categories.iter().map(|category| &category.name));
-        let declared: HashMap<String, Meaning> = self
-            .meanings
+        let declared: HashMap<String, SeatClass> = self
+            .classes
             .iter()
-            .map(|(name, meaning)| (same(name), *meaning))
+            .map(|(name, class)| (fold(name), *class))
             .collect();
         let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
         for seat in rows.flat_map(|row| &row.seats) {
             let name: &'p str = &seat.category;
-            if self.meanings.contains_key(name) {
+            if self.classes.contains_key(name) {
                 continue;
             }
             // Brackets carry attributes, so they must not be folded away.
             let respelled = similar.find(name).filter(|_| !name.ends_with(']'));
-            let respelled = respelled.and_then(|at| self.meaning(&plan.categories[at].name));
+            let respelled = respelled.and_then(|at| self.class(&plan.categories[at].name));
             let encodings = units::text::encodings(name);
             let respelled =
-                respelled.or_else(|| encodings.iter().find_map(|other| self.meaning(other)));
-            if let Some(meaning) = declared.get(&same(name)).copied().or(respelled) {
-                self.meanings.insert(name, meaning);
+                respelled.or_else(|| encodings.iter().find_map(|other| self.class(other)));
+            if let Some(class) = declared.get(&fold(name)).copied().or(respelled) {
+                self.classes.insert(name, class);
                 continue;
             }
-            if self.meanings.len() >= CATEGORIES_MAX {
-                let what = format!("the seats use more than {CATEGORIES_MAX} categories");
-                return Err(invalid("categories", what));
+            if self.classes.len() >= CATEGORIES_MAX {
+                let reason = format!("the seats use more than {CATEGORIES_MAX} categories");
+                return Err(invalid("categories", reason));
             }
             if self.add(name, GREY) && !plan.categories.is_empty() {
                 warnings.add(Topic::Category(name.into()), || {
@@ -112,43 +113,45 @@ impl<'p> Categories<'p> {
         Ok(())
     }
 
-    /// Returns whether that made a new price category.
+    /// Registers a name, and returns whether it introduced a new price category.
     fn add(&mut self, name: &'p str, color: &str) -> bool {
-        let meant = convention::category_name(name);
-        let next = self.layout.len() as u32;
-        let base = *self.bases.entry(meant.base).or_insert(next);
+        let parsed = convention::parse_category(name);
+        let next = self.list.len() as u32;
+        let base = *self.bases.entry(parsed.base).or_insert(next);
         if base == next {
-            let name = match meant.base.trim().is_empty() {
-                true => NAMELESS,
-                false => meant.base,
+            let name = if parsed.base.trim().is_empty() {
+                NAMELESS
+            } else {
+                parsed.base
             };
-            self.layout.push(v1::Category {
+            self.list.push(v1::Category {
                 name: name.to_owned(),
-                color: match is_color(color) {
-                    true => color.to_ascii_lowercase(),
-                    false => GREY.to_owned(),
+                color: if is_color(color) {
+                    color.to_ascii_lowercase()
+                } else {
+                    GREY.to_owned()
                 },
             });
         }
-        let meaning = Meaning {
+        let class = SeatClass {
             category: base,
-            attributes: meant.attributes,
-            blocked: meant.blocked,
+            attributes: parsed.attributes,
+            blocked: parsed.blocked,
         };
-        self.meanings.insert(name, meaning);
+        self.classes.insert(name, class);
         base == next
     }
 
-    pub fn meaning(&self, name: &str) -> Option<Meaning> {
-        self.meanings.get(name).copied()
+    pub fn class(&self, name: &str) -> Option<SeatClass> {
+        self.classes.get(name).copied()
     }
 
     pub fn cheapest(&self) -> Option<u32> {
-        (self.layout.len() as u32).checked_sub(1)
+        (self.list.len() as u32).checked_sub(1)
     }
 }
 
-fn is_color(text: &str) -> bool {
+pub(super) fn is_color(text: &str) -> bool {
     let digits = text.strip_prefix('#').unwrap_or_default();
     digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
 }

@@ -1,119 +1,133 @@
-//! Sections from zones: the rows of a zone are one, each standing area is one more.
+//! Builds sections from a plan's zones. A zone's rows form one section, and each standing area forms another.
 
 use domain::ids::SeatRef;
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
 use proto::channel::v1;
 
-use super::super::fault::PlanFault;
-use super::super::identity::seat_place;
-use super::super::model::{Area, Point, Row, Seat, Zone};
+use super::super::error::PlanError;
+use super::super::identity::seat_path;
+use super::super::model::{Area, Point, Seat, Zone};
 use super::super::report::{Report, Topic, Warnings};
 use super::super::{Options, adjacency, convention};
-use super::categories::{Categories, Meaning};
+use super::categories::{Categories, SeatClass};
 use super::{PLACES_MAX, invalid};
 
-/// No sum of positions is further from zero.
-pub(super) const REACH_MAX: f64 = 1_000_000.0;
+/// The largest absolute coordinate, after adding the offsets of zone, row and seat.
+pub(super) const COORDINATE_MAX: f64 = 1_000_000.0;
 const SECTIONS_MAX: usize = 65_535;
 const ROW_SEATS_MAX: usize = 65_535;
 
-pub(super) struct Sections<'a, 'p> {
+pub(super) struct SectionBuilder<'a, 'p> {
     pub options: &'a Options,
+    /// The point that the best seats are closest to.
     pub focal: Point,
     pub categories: &'a Categories<'p>,
-    /// Of the seats that are not yet taken, in the file's sequence.
+    /// The IDs of the seats that are still to be converted, in file order.
     pub ids: std::vec::IntoIter<String>,
     pub report: &'a mut Report,
     pub warnings: &'a mut Warnings,
-    pub made: Vec<(v1::Section, SectionPlan)>,
+    pub built: Vec<(v1::Section, SectionPlan)>,
     pub blocked: Vec<SeatRef>,
 }
 
-/// A row on its way: positions in the plan's coordinates, seats in the sequence they stand in.
-struct Standing<'p> {
+/// A row with absolute positions, and with its seats in physical order.
+struct OrderedRow<'p> {
     label: &'p str,
-    seats: Vec<(Point, &'p Seat, String, Meaning)>,
+    seats: Vec<PlacedSeat<'p>>,
     spacings: Vec<f64>,
-    /// Its aisles do not follow from the spacings: it is a table, or its seats state them.
+    /// Whether to skip aisle detection, because the row is a table or its seats declare their aisles.
     is_explicit: bool,
 }
 
-impl Sections<'_, '_> {
-    pub fn take(&mut self, index: usize, zone: &Zone) -> Result<(), PlanFault> {
+struct PlacedSeat<'p> {
+    position: Point,
+    source: &'p Seat,
+    id: String,
+    class: SeatClass,
+}
+
+impl SectionBuilder<'_, '_> {
+    pub fn add_zone(&mut self, index: usize, zone: &Zone) -> Result<(), PlanError> {
         let mut rows = Vec::with_capacity(zone.rows.len());
         for (row_index, row) in zone.rows.iter().enumerate() {
             if !row.seats.is_empty() {
-                rows.push(self.row((index, zone), (row_index, row))?);
+                rows.push(self.order_row(index, zone, row_index)?);
             }
         }
         if !rows.is_empty() {
-            self.seated(index, zone, rows)?;
+            self.add_seated(index, zone, rows)?;
         }
         for (area_index, area) in zone.areas.iter().enumerate() {
             let text = area.text.as_ref().map_or("", |text| text.text.as_str());
-            if let Some(standing) = convention::standing(text) {
-                let place = format!("zones[{index}].areas[{area_index}].text.text");
-                self.standing(place, zone, area, standing)?;
+            if let Some(standing) = convention::parse_standing(text) {
+                let path = format!("zones[{index}].areas[{area_index}].text.text");
+                self.add_standing(path, zone, area, standing)?;
             }
         }
         Ok(())
     }
 
-    fn row<'p>(
+    fn order_row<'p>(
         &mut self,
-        zone: (usize, &Zone),
-        row: (usize, &'p Row),
-    ) -> Result<Standing<'p>, PlanFault> {
-        let seats = &row.1.seats;
+        zone_index: usize,
+        zone: &'p Zone,
+        row_index: usize,
+    ) -> Result<OrderedRow<'p>, PlanError> {
+        let row = &zone.rows[row_index];
+        let seats = &row.seats;
         if seats.len() > ROW_SEATS_MAX {
-            let place = format!("zones[{}].rows[{}].seats", zone.0, row.0);
-            let what = format!(
+            let path = format!("zones[{zone_index}].rows[{row_index}].seats");
+            let reason = format!(
                 "the row has {} seats, but the limit is {ROW_SEATS_MAX}",
                 seats.len()
             );
-            return Err(invalid(place, what));
+            return Err(invalid(path, reason));
         }
-        let origin = zone.1.position.plus(row.1.position);
+        let origin = zone.position.plus(row.position);
         let mut placed = Vec::with_capacity(seats.len());
         for (index, seat) in seats.iter().enumerate() {
-            let place = || seat_place(zone.0, row.0, index);
+            let path = || seat_path(zone_index, row_index, index);
             let id = self.ids.next().unwrap_or_default();
             if id.is_empty() {
-                return Err(invalid(place() + ".seat_guid", "the seat has no id"));
+                return Err(invalid(path() + ".seat_guid", "the seat has no id"));
             }
-            let Some(meaning) = self.categories.meaning(&seat.category) else {
-                let what = format!("the category {:?} is not declared", &*seat.category);
-                return Err(invalid(place() + ".category", what));
+            let Some(class) = self.categories.class(&seat.category) else {
+                let reason = format!("the category {:?} is not declared", &*seat.category);
+                return Err(invalid(path() + ".category", reason));
             };
             let at = origin.plus(seat.position).rounded();
-            if at.x.abs() > REACH_MAX || at.y.abs() > REACH_MAX {
-                let what = format!("the seat's position {}, {} is out of range", at.x, at.y);
-                return Err(invalid(place() + ".position", what));
+            if at.x.abs() > COORDINATE_MAX || at.y.abs() > COORDINATE_MAX {
+                let reason = format!("the seat's position {}, {} is out of range", at.x, at.y);
+                return Err(invalid(path() + ".position", reason));
             }
-            placed.push(Some((at, seat, id, meaning)));
+            placed.push(Some(PlacedSeat {
+                position: at,
+                source: seat,
+                id,
+                class,
+            }));
         }
-        let points: Vec<Point> = placed.iter().flatten().map(|seat| seat.0).collect();
-        let given = if seats.iter().any(|seat| seat.aisle_after.is_some()) {
+        let points: Vec<Point> = placed.iter().flatten().map(|seat| seat.position).collect();
+        let explicit_order = if seats.iter().any(|seat| seat.aisle_after.is_some()) {
             Some((0..seats.len()).collect())
         } else {
-            adjacency::around(&points)
+            adjacency::table_order(&points)
         };
-        let is_explicit = given.is_some();
-        let sequence = given.unwrap_or_else(|| adjacency::sequence(&points));
-        if !sequence.is_sorted() {
+        let is_explicit = explicit_order.is_some();
+        let order = explicit_order.unwrap_or_else(|| adjacency::row_order(&points));
+        if !order.is_sorted() {
             self.report.rows_put_in_sequence += 1;
         }
-        let in_sequence: Vec<Point> = sequence.iter().map(|index| points[*index]).collect();
-        let spacings = adjacency::spacings(&in_sequence);
+        let ordered: Vec<Point> = order.iter().map(|index| points[*index]).collect();
+        let spacings = adjacency::spacings(&ordered);
         if spacings.contains(&0.0) {
             self.warnings.add(Topic::SamePosition, || {
-                let (zone, row) = (zone.0, row.0);
-                format!("zones[{zone}].rows[{row}]: two seats have the same position")
+                format!("zones[{zone_index}].rows[{row_index}]: two seats have the same position")
             });
         }
-        Ok(Standing {
-            label: &row.1.row_number,
-            seats: sequence
+        Ok(OrderedRow {
+            label: &row.row_number,
+            seats: order
                 .iter()
                 .filter_map(|index| placed[*index].take())
                 .collect(),
@@ -122,12 +136,12 @@ impl Sections<'_, '_> {
         })
     }
 
-    fn seated(
+    fn add_seated(
         &mut self,
         index: usize,
         zone: &Zone,
-        rows: Vec<Standing<'_>>,
-    ) -> Result<(), PlanFault> {
+        rows: Vec<OrderedRow<'_>>,
+    ) -> Result<(), PlanError> {
         let section = self.next_section(&format!("zones[{index}]"))?;
         let pitch = adjacency::pitch(rows.iter().flat_map(|row| row.spacings.iter().copied()));
         let mut layout_rows = Vec::with_capacity(rows.len());
@@ -137,7 +151,7 @@ impl Sections<'_, '_> {
             let aisles = if row.is_explicit {
                 let inner = row.seats.iter().take(row.spacings.len());
                 inner
-                    .map(|(_, seat, ..)| seat.aisle_after == Some(true))
+                    .map(|seat| seat.source.aisle_after == Some(true))
                     .collect()
             } else {
                 adjacency::aisles(&row.spacings, pitch)
@@ -145,21 +159,21 @@ impl Sections<'_, '_> {
             self.report.rows += 1;
             self.report.seats += row.seats.len() as u32;
             self.report.aisles += aisles.iter().filter(|aisle| **aisle).count() as u32;
-            // The row's end parts neighbours as an aisle does.
+            // The end of a row separates seats just as an aisle does.
             let breaks = aisles.into_iter().chain([true]);
             let mut layout_row = Vec::with_capacity(row.seats.len());
             let mut plan_row = Vec::with_capacity(row.seats.len());
-            for ((at, seat, id, meaning), aisle_after) in row.seats.into_iter().zip(breaks) {
-                self.count(meaning.attributes);
-                if meaning.blocked {
+            for (seat, aisle_after) in row.seats.into_iter().zip(breaks) {
+                self.count(seat.class.attributes);
+                if seat.class.blocked {
                     self.blocked.push(SeatRef {
                         section,
                         seat: number,
                     });
                 }
                 number += 1;
-                layout_row.push(layout_seat(at, seat, id, meaning, aisle_after));
-                plan_row.push(plan_seat(at, meaning, aisle_after));
+                plan_row.push(plan_seat(seat.position, seat.class, aisle_after));
+                layout_row.push(layout_seat(seat, aisle_after));
             }
             layout_rows.push(v1::Row {
                 label: row.label.to_owned(),
@@ -167,9 +181,9 @@ impl Sections<'_, '_> {
             });
             plan_rows.push(RowPlan { seats: plan_row });
         }
-        let named = self.options.section_focals.get(&zone.name);
-        let focal = named.copied().unwrap_or(self.focal);
-        self.made.push((
+        let custom_focal = self.options.section_focals.get(&zone.name);
+        let focal = custom_focal.copied().unwrap_or(self.focal);
+        self.built.push((
             v1::Section {
                 name: zone.name.clone(),
                 rows: layout_rows,
@@ -184,40 +198,36 @@ impl Sections<'_, '_> {
         Ok(())
     }
 
-    fn standing(
+    fn add_standing(
         &mut self,
-        place: String,
+        path: String,
         zone: &Zone,
         area: &Area,
         standing: convention::Standing<'_>,
-    ) -> Result<(), PlanFault> {
-        self.next_section(&place)?;
+    ) -> Result<(), PlanError> {
+        self.next_section(&path)?;
         let Some(capacity) = standing.capacity.filter(|c| (1..=PLACES_MAX).contains(c)) else {
-            let what = format!("the capacity is not a number from 1 to {PLACES_MAX}");
-            return Err(invalid(place, what));
+            let reason = format!("the capacity is not a number from 1 to {PLACES_MAX}");
+            return Err(invalid(path, reason));
         };
         let category = match standing.category {
-            Some(name) => self
-                .categories
-                .meaning(name)
-                .map(|meaning| meaning.category),
+            Some(name) => self.categories.class(name).map(|class| class.category),
             None => self.categories.cheapest(),
         };
         let Some(category) = category else {
             let name = standing.category.unwrap_or_default();
-            return Err(invalid(
-                place,
-                format!("the category {name:?} is not declared"),
-            ));
+            let reason = format!("the category {name:?} is not declared");
+            return Err(invalid(path, reason));
         };
         self.report.standing = self.report.standing.saturating_add(capacity);
-        let name = match standing.name.is_empty() {
-            true => zone.name.clone(),
-            false => standing.name.to_owned(),
+        let name = if standing.name.is_empty() {
+            zone.name.clone()
+        } else {
+            standing.name.to_owned()
         };
         let outline = area.outline().into_iter();
         let outline = outline.map(|point| zone.position.plus(point).rounded());
-        self.made.push((
+        self.built.push((
             v1::Section {
                 name,
                 rows: Vec::new(),
@@ -233,10 +243,11 @@ impl Sections<'_, '_> {
         Ok(())
     }
 
-    fn next_section(&self, place: &str) -> Result<u16, PlanFault> {
-        match self.made.len() < SECTIONS_MAX {
-            true => Ok(self.made.len() as u16),
-            false => Err(invalid(place, format!("more than {SECTIONS_MAX} sections"))),
+    fn next_section(&self, path: &str) -> Result<u16, PlanError> {
+        if self.built.len() < SECTIONS_MAX {
+            Ok(self.built.len() as u16)
+        } else {
+            Err(invalid(path, format!("more than {SECTIONS_MAX} sections")))
         }
     }
 
@@ -248,14 +259,15 @@ impl Sections<'_, '_> {
     }
 }
 
-fn layout_seat(at: Point, seat: &Seat, guid: String, meaning: Meaning, aisle: bool) -> v1::Seat {
-    let has = |attribute| meaning.attributes.contains(attribute);
+fn layout_seat(seat: PlacedSeat<'_>, aisle: bool) -> v1::Seat {
+    let attributes = seat.class.attributes;
+    let has = |attribute| attributes.contains(attribute);
     v1::Seat {
-        guid,
-        number: seat.seat_number.clone(),
-        x: at.x,
-        y: at.y,
-        category: meaning.category,
+        guid: seat.id,
+        number: seat.source.seat_number.clone(),
+        x: seat.position.x,
+        y: seat.position.y,
+        category: seat.class.category,
         accessible: has(Attributes::ACCESSIBLE),
         companion: has(Attributes::COMPANION),
         restricted_view: has(Attributes::RESTRICTED_VIEW),
@@ -263,17 +275,17 @@ fn layout_seat(at: Point, seat: &Seat, guid: String, meaning: Meaning, aisle: bo
     }
 }
 
-fn plan_seat(at: Point, meaning: Meaning, aisle_after: bool) -> SeatPlan {
+fn plan_seat(position: Point, class: SeatClass, aisle_after: bool) -> SeatPlan {
     SeatPlan {
-        x: tenths(at.x),
-        y: tenths(at.y),
-        category: meaning.category as u16,
-        attributes: meaning.attributes,
+        x: tenths(position.x),
+        y: tenths(position.y),
+        category: class.category as u16,
+        attributes: class.attributes,
         aisle_after,
     }
 }
 
-/// Saturates; what comes here is within `REACH_MAX` or the caller's own focal point.
+/// Converts to tenths of a unit, saturating. Only a focal point that the caller supplied can exceed `COORDINATE_MAX`.
 fn tenths(value: f64) -> i32 {
     (value * 10.0).round() as i32
 }

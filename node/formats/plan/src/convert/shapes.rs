@@ -7,7 +7,8 @@ use super::super::convention;
 use super::super::model::{Area, Plan, Point, Zone};
 use super::super::report::{Topic, Warnings};
 use super::super::stage::{self, Stage};
-use super::section::REACH_MAX;
+use super::categories::is_color;
+use super::section::COORDINATE_MAX;
 
 /// Further shapes are left out, so that all fit in the smallest page of a seat map.
 const BYTES_MAX: usize = 40 << 10;
@@ -17,18 +18,15 @@ const CORNERS_MAX: usize = 1_000;
 /// Returns the stage, unless its position is only assumed, and all other shapes except standing areas.
 pub(super) fn shapes(
     plan: &Plan,
-    found: &Stage,
+    focus: &Stage,
     warnings: &mut Warnings,
 ) -> (Option<Shape>, Vec<Shape>) {
-    let shown = stage::shown(plan, found);
-    let found = shown.as_ref().unwrap_or(found);
-    let centre = Point {
-        x: found.x,
-        y: found.y,
-    };
-    let is_known = shown.is_some() && is_in_range(&centre);
+    let visible = stage::visible(plan, focus);
+    let focus = visible.as_ref().unwrap_or(focus);
+    let centre = Point::new(focus.x, focus.y);
+    let is_known = visible.is_some() && is_in_range(&centre);
     let mut stage = is_known.then(|| Shape {
-        label: found.label.clone().unwrap_or_default(),
+        label: focus.label.clone().unwrap_or_default(),
         x: centre.x as f32,
         y: centre.y as f32,
         ..Shape::default()
@@ -41,7 +39,7 @@ pub(super) fn shapes(
         };
         let is_stage = |stage: &mut &mut Shape| {
             stage::centre_of(zone, area) == centre
-                && (stage.label == shape.label || stage.label == stage::short(&zone.name))
+                && (stage.label == shape.label || stage.label == stage::shorten(&zone.name))
         };
         if let Some(stage) = undrawn.take_if(is_stage) {
             stage.x = middle(&shape.outline, 0).unwrap_or(stage.x);
@@ -66,27 +64,27 @@ fn shape(zone: &Zone, area: &Area) -> Option<Shape> {
     if corners.len() > CORNERS_MAX || !corners.iter().all(is_in_range) {
         corners.clear();
     }
-    let label = stage::short(text);
-    let at = zone.position.plus(area.text_position());
-    let is_visible = !(corners.is_empty() && label.is_empty()) && is_in_range(&at);
-    let is_rgb = |color: &String| {
-        let digits = color.strip_prefix('#').unwrap_or_default();
-        digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
-    };
-    (is_visible && convention::standing(text).is_none()).then(|| Shape {
+    let label = stage::shorten(text);
+    let position = zone.position.plus(area.text_position());
+    let is_visible = !(corners.is_empty() && label.is_empty()) && is_in_range(&position);
+    (is_visible && convention::parse_standing(text).is_none()).then(|| Shape {
         outline: corners
             .iter()
             .flat_map(|at| [at.x as f32, at.y as f32])
             .collect(),
         label,
-        x: at.x as f32,
-        y: at.y as f32,
-        color: area.color.clone().filter(is_rgb).unwrap_or_default(),
+        x: position.x as f32,
+        y: position.y as f32,
+        color: area
+            .color
+            .clone()
+            .filter(|it| is_color(it))
+            .unwrap_or_default(),
     })
 }
 
 fn is_in_range(point: &Point) -> bool {
-    point.x.abs() <= REACH_MAX && point.y.abs() <= REACH_MAX
+    point.x.abs() <= COORDINATE_MAX && point.y.abs() <= COORDINATE_MAX
 }
 
 /// Uses the rounded outline, so that an exported plan reads back with the same centre.

@@ -1,8 +1,8 @@
-//! What a plan's fields mean together. Reading and writing a layout is in `tests/plan_round_trip.rs`.
+//! Tests the conversion of a small plan, and the checks that involve several fields.
 
 use domain::venue::{Attributes, SectionPlan};
 
-use super::super::{Options, PlanFault, StageChoice, read};
+use super::super::{Options, PlanError, StageChoice, read};
 
 const PLAN: &str = r##"{"name":"House","size":{"width":200,"height":100},
 "categories":[{"name":"A","color":"#FF0000"},{"name":"A [wheelchair]","color":"#ff0000"},
@@ -23,14 +23,18 @@ const PLAN: &str = r##"{"name":"House","size":{"width":200,"height":100},
    "text":{"text":"Main stage","position":{"x":0,"y":0}}},
   {"shape":"star","position":{"x":0,"y":0}}]}]}"##;
 
-fn with(good: &str, bad: &str) -> Result<super::Imported, PlanFault> {
-    assert!(PLAN.contains(good));
-    read(PLAN.replacen(good, bad, 1).as_bytes(), &Options::default())
+fn imported() -> super::Imported {
+    read(PLAN.as_bytes(), &Options::default()).unwrap()
+}
+
+fn read_edited(from: &str, to: &str) -> Result<super::Imported, PlanError> {
+    assert!(PLAN.contains(from));
+    read(PLAN.replacen(from, to, 1).as_bytes(), &Options::default())
 }
 
 #[test]
 fn a_plan_becomes_sections_rows_and_seats() {
-    let imported = read(PLAN.as_bytes(), &Options::default()).expect("a good plan");
+    let imported = imported();
     let SectionPlan::Seated {
         focal_x,
         focal_y,
@@ -59,21 +63,12 @@ fn a_plan_becomes_sections_rows_and_seats() {
 }
 
 #[test]
-fn the_layout_says_the_same_with_names() {
-    let map = read(PLAN.as_bytes(), &Options::default())
-        .expect("a good plan")
-        .seat_map;
-    let names: Vec<&str> = map
-        .sections
-        .iter()
-        .map(|section| section.name.as_str())
-        .collect();
+fn seat_map_has_names_colours_and_outlines() {
+    let map = imported().seat_map;
+    let names: Vec<&str> = map.sections.iter().map(|it| &*it.name).collect();
     assert_eq!(names, ["Stalls", "Pit"]);
-    let numbers: Vec<&str> = map.sections[0].rows[0]
-        .seats
-        .iter()
-        .map(|s| &*s.number)
-        .collect();
+    let seats = &map.sections[0].rows[0].seats;
+    let numbers: Vec<&str> = seats.iter().map(|seat| &*seat.number).collect();
     assert_eq!(numbers, ["1", "2", "3", "4", "5"]);
     let categories: Vec<&str> = map.categories.iter().map(|c| c.name.as_str()).collect();
     assert_eq!(categories, ["A", "B", "Not available"]);
@@ -87,18 +82,10 @@ fn the_layout_says_the_same_with_names() {
 
 #[test]
 fn the_report_counts_and_warns() {
-    let report = read(PLAN.as_bytes(), &Options::default())
-        .expect("a good plan")
-        .report;
+    let report = imported().report;
     assert_eq!((report.seats, report.standing, report.aisles), (5, 70, 1));
-    assert_eq!(
-        (
-            report.rows_put_in_sequence,
-            report.blocked,
-            report.accessible
-        ),
-        (1, 1, 1)
-    );
+    assert_eq!(report.rows_put_in_sequence, 1);
+    assert_eq!((report.blocked, report.accessible), (1, 1));
     let warnings = report.warnings.join("\n");
     assert!(
         warnings.contains("zones[1].areas[2]: an area of shape \"star\""),
@@ -110,7 +97,7 @@ fn the_report_counts_and_warns() {
     );
 }
 
-/// Beer tables as people make them for the web have no categories at all.
+/// Some real plans, such as those of beer tents, declare no categories at all.
 #[test]
 fn a_category_need_not_be_declared() {
     let names = |imported: super::Imported| {
@@ -118,17 +105,15 @@ fn a_category_need_not_be_declared() {
         let names: Vec<String> = categories.map(|category| category.name).collect();
         (names, imported.report.warnings.join("\n"))
     };
-    let (known, usual) = names(with("House", "House").expect("a good plan"));
-    let spelled = with(r#""category":"B""#, r#""category":"b ""#);
-    assert_eq!(names(spelled.expect("is B")), (known, usual));
+    let respelled = read_edited(r#""category":"B""#, r#""category":"b ""#);
+    assert_eq!(names(respelled.unwrap()), names(imported()));
 
-    let (added, warnings) =
-        names(with(r#""category":"B""#, r#""category":"X""#).expect("one more"));
+    let (added, warnings) = names(read_edited(r#""category":"B""#, r#""category":"X""#).unwrap());
     assert_eq!(added, ["A", "B", "Not available", "X"]);
     assert!(warnings.contains("\"X\" is not declared"), "{warnings}");
 
-    let wheelchair = with(r#""category":"B""#, r#""category":"B [wheelchair]""#);
-    let (same, warnings) = names(wheelchair.expect("is B, too"));
+    let wheelchair = read_edited(r#""category":"B""#, r#""category":"B [wheelchair]""#);
+    let (same, warnings) = names(wheelchair.unwrap());
     assert_eq!(same, ["A", "B", "Not available"]);
     assert!(!warnings.contains("not declared"), "{warnings}");
 
@@ -140,36 +125,22 @@ fn a_category_need_not_be_declared() {
 }
 
 #[test]
-fn what_does_not_fit_together_is_refused_at_its_place() {
-    let capacity = with("standing 70", "standing many")
-        .expect_err("no number")
-        .to_string();
-    assert!(
-        capacity.starts_with("zones[1].areas[0].text.text: the capacity"),
-        "{capacity}"
-    );
-    let capacity = with("standing 70", "standing 10000001")
-        .expect_err("too many")
-        .to_string();
+fn inconsistent_plan_is_rejected_with_the_field_path() {
+    let error = |from: &str, to: &str| read_edited(from, to).unwrap_err().to_string();
+    let capacity = error("standing 70", "standing many");
+    let expected = "zones[1].areas[0].text.text: the capacity";
+    assert!(capacity.starts_with(expected), "{capacity}");
+    let capacity = error("standing 70", "standing 10000001");
     assert!(capacity.contains("10000000"), "{capacity}");
-    let category = with("70: B", "70: X").expect_err("no X").to_string();
+    let category = error("70: B", "70: X");
     assert!(category.contains("\"X\" is not declared"), "{category}");
-    let twice = with(r#"{"name":"B""#, r#"{"name":"A""#)
-        .expect_err("twice")
-        .to_string();
+    let twice = error(r#"{"name":"B""#, r#"{"name":"A""#);
     assert_eq!(twice, "categories[2]: the category \"A\" is declared twice");
-    let far = with(r#""x":10,"y":20"#, r#""x":999999,"y":20"#)
-        .expect_err("far")
-        .to_string();
-    assert!(
-        far.starts_with("zones[0].rows[0].seats[1].position: the seat's position"),
-        "{far}"
-    );
-    let nameless = with(r#""seat_guid":"1""#, r#""seat_guid":"""#)
-        .expect_err("no id")
-        .to_string();
+    let position = error(r#""x":10,"y":20"#, r#""x":999999,"y":20"#);
+    let expected = "zones[0].rows[0].seats[1].position: the seat's position";
+    assert!(position.starts_with(expected), "{position}");
     assert_eq!(
-        nameless,
+        error(r#""seat_guid":"1""#, r#""seat_guid":"""#),
         "zones[0].rows[0].seats[0].seat_guid: the seat has no id"
     );
 }
@@ -177,12 +148,12 @@ fn what_does_not_fit_together_is_refused_at_its_place() {
 #[test]
 fn an_empty_plan_is_refused() {
     let empty = r#"{"name":"","categories":[],"zones":[],"size":{"width":1,"height":1}}"#;
-    let fault = read(empty.as_bytes(), &Options::default()).expect_err("nothing to sell");
-    assert_eq!(fault, PlanFault::Empty);
+    let error = read(empty.as_bytes(), &Options::default()).expect_err("nothing to sell");
+    assert_eq!(error, PlanError::Empty);
 }
 
 #[test]
-fn the_caller_may_say_where_to_look() {
+fn options_override_the_focal_point() {
     let mut options = Options {
         stage: Some(StageChoice::At(super::Point { x: 1.0, y: 2.0 })),
         ..Options::default()

@@ -1,4 +1,4 @@
-//! What is refused, what is renamed, and that made ids stay.
+//! Tests that duplicate seat IDs are rejected or replaced, and that generated IDs are stable.
 
 use std::sync::Arc;
 
@@ -9,15 +9,10 @@ fn plan(rows: &[&[(&str, Option<&str>)]]) -> Plan {
     let seat = |row: usize, index: usize, (guid, uuid): (&str, Option<&str>)| Seat {
         seat_guid: guid.into(),
         seat_number: index.to_string(),
-        position: Point {
-            x: index as f64,
-            y: row as f64,
-        },
+        position: Point::new(index as f64, row as f64),
         category: Arc::from("C"),
         uuid: uuid.map(str::to_owned),
-        radius: None,
-        start_direction: None,
-        aisle_after: None,
+        ..Seat::default()
     };
     let rows = rows.iter().enumerate().map(|(row, seats)| Row {
         row_number: "A".into(),
@@ -40,7 +35,7 @@ fn plan(rows: &[&[(&str, Option<&str>)]]) -> Plan {
 
 fn dedupe(plan: &Plan) -> (Vec<String>, Report) {
     let mut report = Report::default();
-    let ids = identify(plan, true, &mut report).expect("with dedupe nothing is refused");
+    let ids = assign_ids(plan, true, &mut report).expect("with dedupe nothing is refused");
     let mut sorted = ids.clone();
     sorted.sort();
     sorted.dedup();
@@ -49,20 +44,20 @@ fn dedupe(plan: &Plan) -> (Vec<String>, Report) {
 }
 
 #[test]
-fn a_uuid_is_the_id_where_there_is_one() {
+fn uuid_takes_precedence_over_guid() {
     let plan = plan(&[&[("a", Some("u1")), ("b", None)]]);
-    let ids = identify(&plan, false, &mut Report::default()).expect("no duplicates");
+    let ids = assign_ids(&plan, false, &mut Report::default()).expect("no duplicates");
     assert_eq!(ids, ["u1", "b"]);
 }
 
 #[test]
-fn a_shared_guid_is_refused_by_name_even_when_uuids_differ() {
+fn duplicate_guid_is_rejected_even_if_uuids_differ() {
     let plan = plan(&[&[("a", Some("u1")), ("b", None)], &[("a", Some("u2"))]]);
-    let fault = identify(&plan, false, &mut Report::default()).expect_err("a duplicate");
-    let text = fault.to_string();
+    let error = assign_ids(&plan, false, &mut Report::default()).expect_err("a duplicate");
+    let text = error.to_string();
     assert!(text.starts_with("2 seats share 1 ids"), "{text}");
-    let named = "seat_guid \"a\" on 2 seats (zones[0].rows[0].seats[0], zones[0].rows[1].seats[0])";
-    assert!(text.contains(named), "{text}");
+    let entry = "seat_guid \"a\" on 2 seats (zones[0].rows[0].seats[0], zones[0].rows[1].seats[0])";
+    assert!(text.contains(entry), "{text}");
 
     let (ids, report) = dedupe(&plan);
     assert_eq!(ids, ["u1", "b", "u2"]);
@@ -70,7 +65,7 @@ fn a_shared_guid_is_refused_by_name_even_when_uuids_differ() {
 }
 
 #[test]
-fn seats_without_an_id_of_their_own_get_one_from_their_place() {
+fn seats_without_a_unique_id_get_a_generated_one() {
     let plan = plan(&[
         &[("a", None), ("a", Some("u")), ("c", Some("u"))],
         &[("a", None)],
@@ -83,7 +78,7 @@ fn seats_without_an_id_of_their_own_get_one_from_their_place() {
 }
 
 #[test]
-fn made_ids_do_not_depend_on_the_files_sequence() {
+fn generated_ids_do_not_depend_on_file_order() {
     let mut plan = plan(&[&[("a", None), ("a", None), ("b", None), ("a", None)]]);
     let (mut ids, _) = dedupe(&plan);
     plan.zones[0].rows[0].seats.reverse();
@@ -94,7 +89,7 @@ fn made_ids_do_not_depend_on_the_files_sequence() {
 }
 
 #[test]
-fn seats_that_agree_in_everything_are_told_apart_by_sequence() {
+fn identical_seats_are_numbered_in_file_order() {
     let mut plan = plan(&[&[("a", None), ("a", None)]]);
     let first = plan.zones[0].rows[0].seats[0].clone();
     plan.zones[0].rows[0].seats[1] = first;
@@ -103,10 +98,10 @@ fn seats_that_agree_in_everything_are_told_apart_by_sequence() {
 }
 
 #[test]
-fn a_uuid_that_is_anothers_guid_is_nobodys_id() {
+fn uuid_equal_to_another_seats_guid_is_a_duplicate() {
     let plan = plan(&[&[("a", Some("b")), ("b", None)]]);
     let mut report = Report::default();
-    assert!(identify(&plan, false, &mut report).is_err());
+    assert!(assign_ids(&plan, false, &mut report).is_err());
     dedupe(&plan);
 }
 
@@ -115,8 +110,8 @@ fn many_duplicates_are_counted_and_the_first_are_named() {
     let guids: Vec<String> = (0..50).map(|n| format!("g{n}")).collect();
     let row: Vec<(&str, Option<&str>)> = guids.iter().map(|g| (g.as_str(), None)).collect();
     let plan = plan(&[&row, &row, &row]);
-    let fault = identify(&plan, false, &mut Report::default()).expect_err("duplicates");
-    let text = fault.to_string();
+    let error = assign_ids(&plan, false, &mut Report::default()).expect_err("duplicates");
+    let text = error.to_string();
     assert!(text.starts_with("150 seats share 50 ids"), "{text}");
     assert!(
         text.contains("\"g0\" on 3 seats (") && text.contains("; and 30 more"),

@@ -2,11 +2,11 @@
 
 use super::{Area, Point, Shape};
 
-/// Corners of the polygon that stands for an ellipse.
+/// The number of corners of the polygon that approximates an ellipse.
 const ELLIPSE_CORNERS: u32 = 24;
 
 impl Area {
-    /// Corners in sequence; empty for a text.
+    /// Returns the corners in order. A text has none.
     pub fn outline(&self) -> Vec<Point> {
         let at = |x, y| Point { x, y };
         let corners = match &self.shape {
@@ -19,44 +19,27 @@ impl Area {
             Shape::Ellipse { ellipse: e } => ellipse(e.radius),
             Shape::Polygon { polygon } => polygon.points.clone(),
         };
-        corners.into_iter().map(|p| self.place(p)).collect()
+        corners.into_iter().map(|p| self.transform(p)).collect()
     }
 
     /// The centre of the area's text.
     pub(crate) fn text_position(&self) -> Point {
         self.text
             .as_ref()
-            .map_or(self.position, |text| self.place(text.position))
+            .map_or(self.position, |text| self.transform(text.position))
     }
 
-    fn place(&self, Point { x, y }: Point) -> Point {
+    fn transform(&self, Point { x, y }: Point) -> Point {
         let (sin, cos) = self.rotation.to_radians().sin_cos();
-        self.position.plus(Point {
-            x: x * cos - y * sin,
-            y: x * sin + y * cos,
-        })
+        self.position
+            .plus(Point::new(x * cos - y * sin, x * sin + y * cos))
     }
 
-    /// The middle of what the outline spans, or the position of a text.
+    /// Returns the centre of the outline's bounding box, or the position of a text.
     pub fn centre(&self) -> Point {
-        let outline = self.outline();
-        let Some(first) = outline.first() else {
-            return self.position;
-        };
-        let (mut least, mut most) = (*first, *first);
-        for corner in &outline {
-            least = Point {
-                x: least.x.min(corner.x),
-                y: least.y.min(corner.y),
-            };
-            most = Point {
-                x: most.x.max(corner.x),
-                y: most.y.max(corner.y),
-            };
-        }
-        Point {
-            x: (least.x + most.x) / 2.0,
-            y: (least.y + most.y) / 2.0,
+        match Point::bounds(self.outline()) {
+            Some((min, max)) => Point::new((min.x + max.x) / 2.0, (min.y + max.y) / 2.0),
+            None => self.position,
         }
     }
 }
@@ -64,10 +47,7 @@ impl Area {
 fn ellipse(radius: Point) -> Vec<Point> {
     let corner = |n: u32| {
         let angle = f64::from(n) * std::f64::consts::TAU / f64::from(ELLIPSE_CORNERS);
-        Point {
-            x: radius.x * angle.cos(),
-            y: radius.y * angle.sin(),
-        }
+        Point::new(radius.x * angle.cos(), radius.y * angle.sin())
     };
     (0..ELLIPSE_CORNERS).map(corner).collect()
 }

@@ -1,14 +1,14 @@
-//! Files that have a plan in them: what pretix's API answers is the plan as `layout`, beside its id and name.
+//! Extracts a plan from a saved response of pretix's API, which has it in the field `layout`.
 
 use std::borrow::Cow;
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::fault::PlanFault;
+use crate::error::PlanError;
 
 #[derive(Deserialize)]
-struct Answer<'a> {
+struct Envelope<'a> {
     #[serde(borrow)]
     layout: &'a RawValue,
 }
@@ -16,24 +16,24 @@ struct Answer<'a> {
 #[derive(Deserialize)]
 struct List<'a> {
     #[serde(borrow)]
-    results: Vec<Answer<'a>>,
+    results: Vec<Envelope<'a>>,
 }
 
-/// The plan inside, as JSON text.
-pub(super) struct Inside<'a> {
+/// The JSON text of an embedded plan.
+pub(super) struct EmbeddedPlan<'a> {
     pub text: Cow<'a, str>,
-    /// The file up to the plan; `None` where the plan is a text inside a text, and has lines of its own.
-    before: Option<&'a [u8]>,
+    /// The part of the file before the plan. `None` if the plan is in a JSON string, and so has its own line numbers.
+    prefix: Option<&'a [u8]>,
 }
 
-/// `None` where no plan is inside. Of several nobody says which is meant.
-pub(super) fn open(bytes: &[u8]) -> Result<Option<Inside<'_>>, PlanFault> {
-    let mut plans = match serde_json::from_slice::<Answer<'_>>(bytes) {
-        Ok(answer) => vec![answer],
+/// Returns the embedded plan, if there is one. Fails if there are several, because the choice would be arbitrary.
+pub(super) fn extract(bytes: &[u8]) -> Result<Option<EmbeddedPlan<'_>>, PlanError> {
+    let mut plans = match serde_json::from_slice::<Envelope<'_>>(bytes) {
+        Ok(envelope) => vec![envelope],
         Err(_) => serde_json::from_slice::<List<'_>>(bytes).map_or(Vec::new(), |list| list.results),
     };
     if plans.len() > 1 {
-        return Err(PlanFault::Invalid {
+        return Err(PlanError::Invalid {
             place: "results".into(),
             what: format!(
                 "the file contains {} plans: save the one you want in a file of its own",
@@ -41,37 +41,37 @@ pub(super) fn open(bytes: &[u8]) -> Result<Option<Inside<'_>>, PlanFault> {
             ),
         });
     }
-    // Some programs keep the plan as a text: inside an answer, or as the whole file.
-    let in_text = |json: &[u8]| {
+    // Some programs store the plan as a JSON string, either in `layout` or as the whole file.
+    let from_string = |json: &[u8]| {
         let text = serde_json::from_slice(json).ok().map(Cow::Owned);
-        text.map(|text| Inside { text, before: None })
+        text.map(|text| EmbeddedPlan { text, prefix: None })
     };
-    let inside = match plans.pop() {
-        Some(answer) => answer.layout.get(),
-        None if bytes.trim_ascii().starts_with(b"\"") => return Ok(in_text(bytes)),
+    let layout = match plans.pop() {
+        Some(envelope) => envelope.layout.get(),
+        None if bytes.trim_ascii().starts_with(b"\"") => return Ok(from_string(bytes)),
         None => return Ok(None),
     };
-    if inside.starts_with('"') {
-        return Ok(in_text(inside.as_bytes()));
+    if layout.starts_with('"') {
+        return Ok(from_string(layout.as_bytes()));
     }
-    let at = inside.as_ptr() as usize - bytes.as_ptr() as usize;
-    Ok(Some(Inside {
-        text: Cow::Borrowed(inside),
-        before: bytes.get(..at),
+    let offset = layout.as_ptr() as usize - bytes.as_ptr() as usize;
+    Ok(Some(EmbeddedPlan {
+        text: Cow::Borrowed(layout),
+        prefix: bytes.get(..offset),
     }))
 }
 
-impl Inside<'_> {
-    /// A fault in the plan, with its line and column in the file.
-    pub fn in_file(&self, mut fault: PlanFault) -> PlanFault {
-        if let (PlanFault::Malformed { line, column, .. }, Some(before)) = (&mut fault, self.before)
+impl EmbeddedPlan<'_> {
+    /// Makes an error's line and column relative to the enclosing file.
+    pub fn relocate(&self, mut error: PlanError) -> PlanError {
+        if let (PlanError::Malformed { line, column, .. }, Some(prefix)) = (&mut error, self.prefix)
         {
             if *line == 1 {
-                let same_line = before.rsplit(|byte| *byte == b'\n').next();
+                let same_line = prefix.rsplit(|byte| *byte == b'\n').next();
                 *column += same_line.map_or(0, <[u8]>::len);
             }
-            *line += before.iter().filter(|byte| **byte == b'\n').count();
+            *line += prefix.iter().filter(|byte| **byte == b'\n').count();
         }
-        fault
+        error
     }
 }

@@ -1,10 +1,10 @@
-//! The fields of each object of the format: whether each has to be there, and how it is read.
+//! Declares the fields of each JSON object in a plan: whether a field is required, and how it is parsed.
 
 use serde::de::{Error as _, MapAccess};
 
-use super::object::Need::{Optional, Required};
-use super::object::{List, Maybe, Need, Number, Object, ObjectSeed, Text};
-use super::place::{Counted, Place, Step};
+use super::context::{Context, Counted, Step};
+use super::object::Presence::{Optional, Required};
+use super::object::{List, Maybe, Number, Object, ObjectSeed, Presence, Text};
 use crate::model::{
     self, Area, Category, Circle, Ellipse, Plan, Point, Polygon, Row, Seat, Shape, Size, Zone,
 };
@@ -20,11 +20,8 @@ fn maybe_text<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<String>, A::
 
 /// Ignores other values, because another tool may use the same field name.
 fn flag<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<bool>, A::Error> {
-    Ok(map
-        .next_value::<&serde_json::value::RawValue>()?
-        .get()
-        .parse()
-        .ok())
+    let raw: &serde_json::value::RawValue = map.next_value()?;
+    Ok(raw.get().parse().ok())
 }
 
 fn number<'de, A: MapAccess<'de>>(map: &mut A) -> Result<f64, A::Error> {
@@ -33,51 +30,48 @@ fn number<'de, A: MapAccess<'de>>(map: &mut A) -> Result<f64, A::Error> {
 
 fn length<'de, A: MapAccess<'de>>(map: &mut A) -> Result<f64, A::Error> {
     let length = number(map)?;
-    match length < 0.0 {
-        true => Err(A::Error::custom("a size must not be negative")),
-        false => Ok(length),
+    if length < 0.0 {
+        Err(A::Error::custom("a size must not be negative"))
+    } else {
+        Ok(length)
     }
 }
 
-fn object<'de, A: MapAccess<'de>, T: Object>(map: &mut A, place: &Place) -> Result<T, A::Error> {
-    map.next_value_seed(ObjectSeed::new(place))
+fn object<'de, A: MapAccess<'de>, T: Object>(map: &mut A, cx: &Context) -> Result<T, A::Error> {
+    map.next_value_seed(ObjectSeed::new(cx))
 }
 
 fn maybe_object<'de, A: MapAccess<'de>, T: Object>(
     map: &mut A,
-    place: &Place,
+    cx: &Context,
 ) -> Result<Option<T>, A::Error> {
-    map.next_value_seed(Maybe(ObjectSeed::new(place)))
+    map.next_value_seed(Maybe(ObjectSeed::new(cx)))
 }
 
 fn list<'de, A: MapAccess<'de>, T: Object>(
     map: &mut A,
-    place: &Place,
+    cx: &Context,
     counted: Counted,
 ) -> Result<Vec<T>, A::Error> {
-    map.next_value_seed(List::new(place, counted))
+    map.next_value_seed(List::new(cx, counted))
 }
 
-/// `fields!(Type, "what it is called", |object, map, place| { Need "name" => how it is read, … })`
+/// Implements `Object`: `fields!(Type, "description", |object, map, cx| { Required "name" => statement, … })`.
 macro_rules! fields {
-    ($type:ty, $what:literal, |$object:ident, $map:ident, $place:ident| {
-        $($need:ident $name:literal => $read:expr,)*
+    ($type:ty, $description:literal, |$object:ident, $map:ident, $cx:ident| {
+        $($presence:ident $name:literal => $read:expr,)*
     }) => {
         impl Object for $type {
-            const WHAT: &'static str = $what;
-            const FIELDS: &'static [(&'static str, Need)] = &[$(($name, $need)),*];
-
-            fn empty() -> $type {
-                <$type>::default()
-            }
+            const DESCRIPTION: &'static str = $description;
+            const FIELDS: &'static [(&'static str, Presence)] = &[$(($name, $presence)),*];
 
             fn field<'de, A: MapAccess<'de>>(
                 &mut self,
                 name: &'static str,
                 $map: &mut A,
-                $place: &Place,
+                $cx: &Context,
             ) -> Result<(), A::Error> {
-                let ($object, _) = (self, $place);
+                let ($object, _) = (self, $cx);
                 match name {
                     $($name => $read,)*
                     _ => {}
@@ -88,24 +82,24 @@ macro_rules! fields {
     };
 }
 
-fields!(Plan, "a seating plan", |plan, map, place| {
+fields!(Plan, "a seating plan", |plan, map, cx| {
     Required "name" => plan.name = text(map)?,
-    Required "categories" => plan.categories = list(map, place, Counted::Categories)?,
-    Required "zones" => plan.zones = zones(map, place)?,
-    Optional "size" => plan.size = object(map, place)?,
+    Required "categories" => plan.categories = list(map, cx, Counted::Categories)?,
+    Required "zones" => plan.zones = zones(map, cx)?,
+    Optional "size" => plan.size = object(map, cx)?,
 });
 
-fields!(Category, "a category", |category, map, place| {
+fields!(Category, "a category", |category, map, cx| {
     Required "name" => category.name = text(map)?,
     Optional "color" => category.color = maybe_text(map)?.unwrap_or_default(),
 });
 
-fields!(Size, "a size", |size, map, place| {
+fields!(Size, "a size", |size, map, cx| {
     Optional "width" => size.width = length(map)?,
     Optional "height" => size.height = length(map)?,
 });
 
-fields!(Point, "a position", |point, map, place| {
+fields!(Point, "a position", |point, map, cx| {
     Required "x" => point.x = number(map)?,
     Required "y" => point.y = number(map)?,
 });
@@ -116,18 +110,18 @@ struct ZoneFields {
     name: Option<String>,
 }
 
-fields!(ZoneFields, "a zone", |fields, map, place| {
+fields!(ZoneFields, "a zone", |fields, map, cx| {
     Optional "name" => fields.name = maybe_text(map)?,
     Optional "zone_id" => fields.zone.zone_id = maybe_text(map)?,
     Optional "uuid" => fields.zone.uuid = maybe_text(map)?,
-    Required "position" => fields.zone.position = object(map, place)?,
-    Required "rows" => fields.zone.rows = list(map, place, Counted::Rows)?,
-    Optional "areas" => fields.zone.areas = areas(map, place)?,
+    Required "position" => fields.zone.position = object(map, cx)?,
+    Required "rows" => fields.zone.rows = list(map, cx, Counted::Rows)?,
+    Optional "areas" => fields.zone.areas = areas(map, cx)?,
 });
 
 /// Numbers the zones that have no name, because tickets and commands need one.
-fn zones<'de, A: MapAccess<'de>>(map: &mut A, place: &Place) -> Result<Vec<Zone>, A::Error> {
-    let listed: Vec<ZoneFields> = list(map, place, Counted::Zones)?;
+fn zones<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Zone>, A::Error> {
+    let listed: Vec<ZoneFields> = list(map, cx, Counted::Zones)?;
     let zones = listed.into_iter().zip(1..).map(|(fields, number)| Zone {
         name: fields.name.unwrap_or_else(|| format!("Zone {number}")),
         ..fields.zone
@@ -135,29 +129,29 @@ fn zones<'de, A: MapAccess<'de>>(map: &mut A, place: &Place) -> Result<Vec<Zone>
     Ok(zones.collect())
 }
 
-fn areas<'de, A: MapAccess<'de>>(map: &mut A, place: &Place) -> Result<Vec<Area>, A::Error> {
+fn areas<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Area>, A::Error> {
     let listed: Option<Vec<AreaFields>> =
-        map.next_value_seed(Maybe(List::new(place, Counted::Areas)))?;
+        map.next_value_seed(Maybe(List::new(cx, Counted::Areas)))?;
     let areas = listed.unwrap_or_default().into_iter().enumerate();
-    Ok(areas.map(|(n, area)| area.into_area(n, place)).collect())
+    Ok(areas.map(|(n, area)| area.into_area(n, cx)).collect())
 }
 
-fields!(Row, "a row", |row, map, place| {
+fields!(Row, "a row", |row, map, cx| {
     Required "row_number" => row.row_number = text(map)?,
     Optional "row_label" => row.row_label = maybe_text(map)?,
     Optional "seat_label" => row.seat_label = maybe_text(map)?,
     Optional "uuid" => row.uuid = maybe_text(map)?,
     Optional "row_number_position" => row.row_number_position = maybe_text(map)?,
-    Optional "position" => row.position = maybe_object(map, place)?.unwrap_or_default(),
-    Required "seats" => row.seats = list(map, place, Counted::Seats)?,
+    Optional "position" => row.position = maybe_object(map, cx)?.unwrap_or_default(),
+    Required "seats" => row.seats = list(map, cx, Counted::Seats)?,
 });
 
-fields!(Seat, "a seat", |seat, map, place| {
+fields!(Seat, "a seat", |seat, map, cx| {
     Required "seat_guid" => seat.seat_guid = text(map)?,
     Required "seat_number" => seat.seat_number = text(map)?,
-    Required "position" => seat.position = object(map, place)?,
+    Required "position" => seat.position = object(map, cx)?,
     Required "category" => {
-        seat.category = map.next_value_seed(Text(|name: &str| place.name(name)))??;
+        seat.category = map.next_value_seed(Text(|name: &str| cx.name(name)))??;
     },
     Optional "uuid" => seat.uuid = maybe_text(map)?,
     Optional "radius" => seat.radius = map.next_value_seed(Maybe(Number))?,
@@ -165,25 +159,25 @@ fields!(Seat, "a seat", |seat, map, place| {
     Optional "aisle_after" => seat.aisle_after = flag(map)?,
 });
 
-fields!(Circle, "a circle", |circle, map, place| {
+fields!(Circle, "a circle", |circle, map, cx| {
     Optional "radius" => circle.radius = number(map)?,
 });
 
-fields!(Ellipse, "an ellipse", |ellipse, map, place| {
-    Optional "radius" => ellipse.radius = object(map, place)?,
+fields!(Ellipse, "an ellipse", |ellipse, map, cx| {
+    Optional "radius" => ellipse.radius = object(map, cx)?,
 });
 
-fields!(Polygon, "a polygon", |polygon, map, place| {
-    Optional "points" => polygon.points = list(map, place, Counted::Points)?,
+fields!(Polygon, "a polygon", |polygon, map, cx| {
+    Optional "points" => polygon.points = list(map, cx, Counted::Points)?,
 });
 
-fields!(model::Text, "an area's text", |text, map, place| {
-    Optional "position" => text.position = object(map, place)?,
+fields!(model::Text, "an area's text", |text, map, cx| {
+    Optional "position" => text.position = object(map, cx)?,
     Optional "color" => text.color = maybe_text(map)?,
     Optional "text" => text.text = maybe_text(map)?.unwrap_or_default(),
 });
 
-/// An area while its fields come in: the shape's name and its sizes may stand in any sequence.
+/// Collects an area's fields, because the shape's name and its dimensions may come in any order.
 #[derive(Default)]
 struct AreaFields {
     area: Area,
@@ -194,7 +188,7 @@ struct AreaFields {
     polygon: Option<Polygon>,
 }
 
-fields!(AreaFields, "an area", |fields, map, place| {
+fields!(AreaFields, "an area", |fields, map, cx| {
     Optional "shape" => fields.shape = maybe_text(map)?.unwrap_or_default(),
     Optional "color" => fields.area.color = maybe_text(map)?,
     Optional "border_color" => fields.area.border_color = maybe_text(map)?,
@@ -202,18 +196,18 @@ fields!(AreaFields, "an area", |fields, map, place| {
         fields.area.rotation = map.next_value_seed(Maybe(Number))?.unwrap_or(0.0);
     },
     Optional "uuid" => fields.area.uuid = maybe_text(map)?,
-    Optional "position" => fields.area.position = maybe_object(map, place)?.unwrap_or_default(),
-    Optional "text" => fields.area.text = maybe_object(map, place)?,
+    Optional "position" => fields.area.position = maybe_object(map, cx)?.unwrap_or_default(),
+    Optional "text" => fields.area.text = maybe_object(map, cx)?,
     Optional "stage" => fields.area.stage = flag(map)? == Some(true),
-    Optional "rectangle" => fields.rectangle = maybe_object(map, place)?,
-    Optional "circle" => fields.circle = maybe_object(map, place)?,
-    Optional "ellipse" => fields.ellipse = maybe_object(map, place)?,
-    Optional "polygon" => fields.polygon = maybe_object(map, place)?,
+    Optional "rectangle" => fields.rectangle = maybe_object(map, cx)?,
+    Optional "circle" => fields.circle = maybe_object(map, cx)?,
+    Optional "ellipse" => fields.ellipse = maybe_object(map, cx)?,
+    Optional "polygon" => fields.polygon = maybe_object(map, cx)?,
 });
 
-/// An area is drawing, except for its text: a shape we cannot draw is a warning.
 impl AreaFields {
-    fn into_area(self, index: usize, place: &Place) -> Area {
+    /// An unusable shape causes only a warning, because everything in an area except its text is decoration.
+    fn into_area(self, index: usize, cx: &Context) -> Area {
         let rectangle = self
             .rectangle
             .map(|rectangle| Shape::Rectangle { rectangle });
@@ -234,15 +228,15 @@ impl AreaFields {
             _ => None,
         };
         if shape.is_none() {
-            place.enter(Step::Index(index));
-            place.warn(Topic::Shape, || {
+            cx.enter(Step::Index(index));
+            cx.warn(Topic::Shape, || {
                 format!(
                     "an area of shape {:?} is not drawn, because its shape is unknown or \
                      its size is missing",
                     self.shape
                 )
             });
-            place.leave();
+            cx.leave();
         }
         Area {
             shape: shape.unwrap_or_default(),

@@ -1,47 +1,46 @@
-//! The seeds a plan is read with: objects with known fields, lists that count, bounded texts and
-//! numbers. They keep the place up to date and know nothing of what they read.
+//! Generic serde seeds for parsing a plan: objects with known fields, and size-limited lists, strings and numbers. They
+//! track the current JSON path in a shared `Context`.
 
 use std::fmt;
 use std::marker::PhantomData;
 
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 
-use super::place::{Counted, Place, Step};
+use super::context::{Context, Counted, Step};
 use crate::convention::{WHEELCHAIR_ADVICE, mentions_wheelchair};
 use crate::report::Topic;
 
-/// Longest name, number or id of anything, as in the API's other texts: a plan of 200,000 seats
-/// stays what a log and its followers can carry.
+/// The length limit of any name, number or ID, as elsewhere in the API. It keeps a plan of 200,000 seats small enough
+/// to replicate through the log.
 pub(crate) const TEXT_CHARS_MAX: usize = 200;
-/// No coordinate or size is further from zero, in the plan's unit.
+/// The largest absolute value of a coordinate or size.
 pub(super) const COORDINATE_MAX: f64 = 1_000_000.0;
 
-/// Whether a field has to be there.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Need {
+pub(super) enum Presence {
     Required,
     Optional,
 }
 
-/// Something with known fields.
-pub(super) trait Object: Sized {
-    /// For messages: "a seat".
-    const WHAT: &'static str;
-    const FIELDS: &'static [(&'static str, Need)];
-    fn empty() -> Self;
+/// A JSON object with a fixed set of fields.
+pub(super) trait Object: Default {
+    /// The object's name in error messages, such as "a seat".
+    const DESCRIPTION: &'static str;
+    const FIELDS: &'static [(&'static str, Presence)];
+    /// Reads the value of the field `name` from `map`.
     fn field<'de, A: MapAccess<'de>>(
         &mut self,
         name: &'static str,
         map: &mut A,
-        place: &Place,
+        cx: &Context,
     ) -> Result<(), A::Error>;
 }
 
-pub(super) struct ObjectSeed<'p, T>(&'p Place, PhantomData<T>);
+pub(super) struct ObjectSeed<'p, T>(&'p Context, PhantomData<T>);
 
 impl<'p, T> ObjectSeed<'p, T> {
-    pub fn new(place: &'p Place) -> Self {
-        ObjectSeed(place, PhantomData)
+    pub fn new(cx: &'p Context) -> Self {
+        ObjectSeed(cx, PhantomData)
     }
 }
 
@@ -56,44 +55,44 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(T::WHAT)
+        f.write_str(T::DESCRIPTION)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<T, A::Error> {
-        let place = self.0;
-        let mut object = T::empty();
-        let mut seen = 0_u32;
+        let cx = self.0;
+        let mut object = T::default();
+        let mut present = 0_u32;
         while let Some(key) = map.next_key_seed(KeySeed(T::FIELDS))? {
             let index = match key {
                 Key::Known(index) => index,
                 Key::Unknown(name) => {
                     let ignored = || format!("unknown field {name:?} is ignored");
                     if map.next_value_seed(Skipped)? || mentions_wheelchair(&name) {
-                        place.warn(Topic::Wheelchair(name.clone()), || {
+                        cx.warn(Topic::Wheelchair(name.clone()), || {
                             format!(
                                 "{}, so it marks no wheelchair place. {WHEELCHAIR_ADVICE}",
                                 ignored()
                             )
                         });
                     } else {
-                        place.warn(Topic::Field(name.clone()), ignored);
+                        cx.warn(Topic::Field(name.clone()), ignored);
                     }
                     continue;
                 }
             };
             let name = T::FIELDS[index].0;
-            place.enter(Step::Field(name));
-            if seen & (1 << index) != 0 {
+            cx.enter(Step::Field(name));
+            if present & (1 << index) != 0 {
                 return Err(A::Error::custom("the field appears twice"));
             }
-            seen |= 1 << index;
-            object.field(name, &mut map, place)?;
-            place.leave();
+            present |= 1 << index;
+            object.field(name, &mut map, cx)?;
+            cx.leave();
         }
-        for (index, (name, need)) in T::FIELDS.iter().enumerate() {
-            if *need == Need::Required && seen & (1 << index) == 0 {
-                let what = format!("{} needs the field {name:?}", T::WHAT);
-                return Err(A::Error::custom(what));
+        for (index, (name, presence)) in T::FIELDS.iter().enumerate() {
+            if *presence == Presence::Required && present & (1 << index) == 0 {
+                let message = format!("{} needs the field {name:?}", T::DESCRIPTION);
+                return Err(A::Error::custom(message));
             }
         }
         Ok(object)
@@ -102,11 +101,11 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
 
 enum Key {
     Known(usize),
-    /// Shortened.
+    /// The name, truncated for use in a warning.
     Unknown(String),
 }
 
-struct KeySeed(&'static [(&'static str, Need)]);
+struct KeySeed(&'static [(&'static str, Presence)]);
 
 impl<'de> DeserializeSeed<'de> for KeySeed {
     type Value = Key;
@@ -130,12 +129,12 @@ impl Visitor<'_> for KeySeed {
     }
 }
 
-/// A list of objects, each counted before it is read.
-pub(super) struct List<'p, T>(&'p Place, Counted, PhantomData<T>);
+/// A list of objects. Each element is counted against a limit before it is parsed.
+pub(super) struct List<'p, T>(&'p Context, Counted, PhantomData<T>);
 
 impl<'p, T> List<'p, T> {
-    pub fn new(place: &'p Place, counted: Counted) -> Self {
-        List(place, counted, PhantomData)
+    pub fn new(cx: &'p Context, counted: Counted) -> Self {
+        List(cx, counted, PhantomData)
     }
 }
 
@@ -168,8 +167,8 @@ impl<'de, T: Object> Visitor<'de> for List<'_, T> {
     }
 }
 
-/// One element of a list: only known to exist when its seed is asked for a value.
-struct Counting<'p, T>(&'p Place, Counted, PhantomData<T>);
+/// Counts and parses one element. Counting happens here because serde only calls the seed if there is an element.
+struct Counting<'p, T>(&'p Context, Counted, PhantomData<T>);
 
 impl<'de, T: Object> DeserializeSeed<'de> for Counting<'_, T> {
     type Value = T;
@@ -179,39 +178,33 @@ impl<'de, T: Object> DeserializeSeed<'de> for Counting<'_, T> {
     }
 }
 
-/// A text of at most `TEXT_CHARS_MAX` without control characters, handed on without a copy. A label that was drawn on
-/// several lines is read as one.
+/// Passes a string to `F` without copying it. The string may have at most `TEXT_CHARS_MAX` characters and no control
+/// characters, except that a multi-line label is joined into one line.
 pub(super) struct Text<F>(pub F);
 
-impl<'de, F, T> DeserializeSeed<'de> for Text<F>
-where
-    F: FnOnce(&str) -> T,
-{
+impl<'de, F: FnOnce(&str) -> T, T> DeserializeSeed<'de> for Text<F> {
     type Value = T;
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<T, D::Error> {
         deserializer.deserialize_str(self)
     }
 }
 
-impl<F, T> Visitor<'_> for Text<F>
-where
-    F: FnOnce(&str) -> T,
-{
+impl<F: FnOnce(&str) -> T, T> Visitor<'_> for Text<F> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a string")
     }
 
-    /// The number of a seat or a row, as programs write it that take it for one.
+    /// Some programs write seat and row numbers as JSON numbers.
     fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<T, E> {
         self.visit_str(&number.to_string())
     }
 
     fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<T, E> {
         if text.chars().nth(TEXT_CHARS_MAX).is_some() {
-            let what = format!("the text is longer than {TEXT_CHARS_MAX} characters");
-            return Err(E::custom(what));
+            let message = format!("the text is longer than {TEXT_CHARS_MAX} characters");
+            return Err(E::custom(message));
         }
         let mut controls = text
             .chars()
@@ -247,12 +240,12 @@ impl Visitor<'_> for Number {
     }
 
     fn visit_f64<E: serde::de::Error>(self, number: f64) -> Result<f64, E> {
-        // Written so that NaN is refused as well.
+        // This form of the comparison also rejects NaN.
         if number.abs() <= COORDINATE_MAX {
             return Ok(number);
         }
-        let what = format!("{number:e} is not within ±{COORDINATE_MAX}");
-        Err(E::custom(what))
+        let message = format!("{number:e} is not within ±{COORDINATE_MAX}");
+        Err(E::custom(message))
     }
 
     fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<f64, E> {
@@ -264,7 +257,7 @@ impl Visitor<'_> for Number {
     }
 }
 
-/// What `null` or a value of the seed is.
+/// Makes a seed accept `null`.
 pub(super) struct Maybe<S>(pub S);
 
 impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Maybe<S> {
@@ -294,8 +287,7 @@ impl<'de, S: DeserializeSeed<'de>> Visitor<'de> for Maybe<S> {
     }
 }
 
-/// A value that is read, so that it is well-formed and not too deep, and forgotten. The result says whether
-/// it mentions wheelchairs.
+/// Discards a value, after checking its syntax and depth. Returns whether it mentions wheelchairs.
 pub(super) struct Skipped;
 
 impl<'de> DeserializeSeed<'de> for Skipped {

@@ -1,4 +1,4 @@
-//! What is refused, and where it is said to be.
+//! Tests that the parser rejects bad input, and reports where the error is.
 
 use super::*;
 
@@ -15,30 +15,29 @@ fn with_seat(seat: &str) -> String {
     format!("{HEAD}{}{TAIL}", row(seat))
 }
 
-fn fault(text: &str) -> String {
-    let fault = parse(text.as_bytes(), 1_000).expect_err("a fault");
-    fault.to_string()
+fn parse_error(text: &str) -> String {
+    parse(text.as_bytes(), 1_000).unwrap_err().to_string()
 }
 
 #[test]
-fn a_small_plan_reads() {
+fn minimal_plan_parses() {
     let (plan, warnings) = parse(with_seat(SEAT).as_bytes(), 1).expect("a plan");
     assert_eq!(plan.seats().count(), 1);
-    assert_eq!(warnings.listed(), Vec::<String>::new());
+    assert_eq!(warnings.messages(), Vec::<String>::new());
 }
 
 #[test]
-fn a_wrong_type_is_named_with_its_place_and_line() {
+fn type_error_has_path_and_line() {
     let text = with_seat(&SEAT.replace(r#""C""#, "5"));
-    let fault = fault(&text);
-    let place = "zones[0].rows[0].seats[0].category: invalid type: integer `5`, expected a string";
-    assert!(fault.starts_with(place), "{fault}");
-    assert!(fault.contains("(line 2, column "), "{fault}");
+    let error = parse_error(&text);
+    let start = "zones[0].rows[0].seats[0].category: invalid type: integer `5`, expected a string";
+    assert!(error.starts_with(start), "{error}");
+    assert!(error.contains("(line 2, column "), "{error}");
 }
 
 #[test]
-fn every_wrong_value_is_refused_at_its_place() {
-    let at = "zones[0].rows[0].seats[0]";
+fn invalid_values_are_rejected_with_their_path() {
+    let path = "zones[0].rows[0].seats[0]";
     let cases = [
         (
             r#""x":0"#,
@@ -88,51 +87,54 @@ fn every_wrong_value_is_refused_at_its_place() {
             ".seat_number: invalid type: map, expected a string",
         ),
     ];
-    for (good, bad, what) in cases {
-        let fault = fault(&with_seat(&SEAT.replacen(good, bad, 1)));
-        assert!(fault.starts_with(&format!("{at}{what}")), "{bad}: {fault}");
+    for (good, bad, message) in cases {
+        let error = parse_error(&with_seat(&SEAT.replacen(good, bad, 1)));
+        assert!(
+            error.starts_with(&format!("{path}{message}")),
+            "{bad}: {error}"
+        );
     }
 }
 
 #[test]
-fn texts_are_as_long_as_a_line_and_no_longer() {
-    let at = "zones[0].rows[0].seats[0]";
+fn strings_are_limited_to_200_characters() {
+    let path = "zones[0].rows[0].seats[0]";
     for field in ["seat_guid", "seat_number", "category", "uuid"] {
-        let with = |text: &str| {
+        let plan_with = |text: &str| {
             let seat = SEAT.replacen('{', "{\"uuid\":\"u\",", 1);
-            let (head, tail) = seat.split_once(&format!("\"{field}\":\"")).expect("has it");
-            let (_, tail) = tail.split_once('"').expect("ends");
+            let (head, tail) = seat.split_once(&format!("\"{field}\":\"")).unwrap();
+            let (_, tail) = tail.split_once('"').unwrap();
             with_seat(&format!("{head}\"{field}\":\"{text}\"{tail}"))
         };
-        assert!(parse(with(&"ü".repeat(200)).as_bytes(), 1).is_ok());
-        let fault = fault(&with(&"ü".repeat(201)));
-        let expected = format!("{at}.{field}: the text is longer than 200 characters (line 2");
-        assert!(fault.starts_with(&expected), "{fault}");
+        assert!(parse(plan_with(&"ü".repeat(200)).as_bytes(), 1).is_ok());
+        let error = parse_error(&plan_with(&"ü".repeat(201)));
+        let expected = format!("{path}.{field}: the text is longer than 200 characters (line 2");
+        assert!(error.starts_with(&expected), "{error}");
     }
 }
 
 #[test]
-fn what_is_no_json_is_refused_with_its_line() {
+fn malformed_json_is_rejected() {
     for text in ["[]", "null", "{", "\u{feff}{}", "{\"name\":\"\u{1}\"}"] {
-        let fault = parse(text.as_bytes(), 1).expect_err("a fault");
+        let error = parse(text.as_bytes(), 1).unwrap_err();
         assert!(
-            matches!(fault, PlanFault::Malformed { .. }),
-            "{text:?}: {fault}"
+            matches!(error, PlanError::Malformed { .. }),
+            "{text:?}: {error}"
         );
     }
     let cut = with_seat(SEAT);
-    assert!(fault(&cut[..cut.len() - 3]).contains("EOF"));
-    assert!(fault(&(with_seat(SEAT) + "x")).contains("trailing characters"));
+    assert!(parse_error(&cut[..cut.len() - 3]).contains("EOF"));
+    assert!(parse_error(&(with_seat(SEAT) + "x")).contains("trailing characters"));
     let latin1 = [b"{\"name\":\"".as_slice(), &[0xfc], b"\"}"].concat();
-    let fault = parse(&latin1, 1).expect_err("a fault").to_string();
+    let error = parse(&latin1, 1).unwrap_err().to_string();
     assert!(
-        fault.starts_with("name: the text is neither UTF-8"),
-        "{fault}"
+        error.starts_with("name: the text is neither UTF-8"),
+        "{error}"
     );
 }
 
 #[test]
-fn a_plan_cut_anywhere_is_refused() {
+fn truncated_plan_is_rejected() {
     let whole = with_seat(SEAT);
     for end in 0..whole.len() {
         assert!(parse(&whole.as_bytes()[..end], 10).is_err(), "cut at {end}");
@@ -143,41 +145,39 @@ fn a_plan_cut_anywhere_is_refused() {
 fn deep_nesting_is_refused_and_not_followed() {
     let deep = "[".repeat(100_000);
     let unknown = with_seat(&SEAT.replacen('{', &format!("{{\"odd\":{deep},"), 1));
-    assert!(fault(&unknown).contains("recursion limit exceeded"));
-    assert!(fault(&deep).contains("invalid type"));
+    assert!(parse_error(&unknown).contains("recursion limit exceeded"));
+    assert!(parse_error(&deep).contains("invalid type"));
 }
 
 #[test]
-fn one_seat_too_many_stops_the_read() {
+fn parsing_stops_at_the_seat_limit() {
     let seats = [SEAT; 3].join(",");
-    // What follows the seat too many is never looked at: it is no JSON.
+    // The invalid JSON after the third seat shows that the parser reads no further.
     let text = format!("{HEAD}{}", row(&format!("{seats},!")));
-    let fault = parse(text.as_bytes(), 2).expect_err("too many");
-    let expected = PlanFault::TooMany {
+    let error = parse(text.as_bytes(), 2).expect_err("too many");
+    let expected = PlanError::TooMany {
         place: "zones[0].rows[0].seats[2]".into(),
         what: "seats",
         max: 2,
     };
-    assert_eq!(fault, expected);
+    assert_eq!(error, expected);
 }
 
 #[test]
 fn ten_million_seats_are_refused_before_they_are_read() {
-    // 64 MiB of the shortest things that could be seats.
+    // An empty object is the shortest possible seat.
     let seats = "{},".repeat(10_000_000);
     let text = format!("{HEAD}{}", row(&seats));
-    assert!(fault(&text).contains("seats[0]: a seat needs the field"));
+    assert!(parse_error(&text).contains("seats[0]: a seat needs the field"));
     let many = format!("{SEAT},").repeat(250_000);
     let text = format!("{HEAD}{}", row(&many));
-    let fault = parse(text.as_bytes(), 200_000)
-        .expect_err("too many")
-        .to_string();
+    let error = parse(text.as_bytes(), 200_000).unwrap_err().to_string();
     assert_eq!(
-        fault,
+        error,
         "zones[0].rows[0].seats[200000]: more than 200000 seats"
     );
     let long = vec![b' '; crate::BYTES_MAX + 1];
-    assert!(matches!(parse(&long, 1), Err(PlanFault::TooLong { .. })));
+    assert!(matches!(parse(&long, 1), Err(PlanError::TooLong { .. })));
 }
 
 #[test]
@@ -186,36 +186,33 @@ fn unknown_fields_are_warned_about_and_left_out() {
     let (plan, warnings) = parse(with_seat(&odd).as_bytes(), 10).expect("a plan");
     assert_eq!(plan.seats().count(), 1);
     let expected = "zones[0].rows[0].seats[0]: unknown field \"price\" is ignored";
-    assert_eq!(warnings.listed(), [expected]);
+    assert_eq!(warnings.messages(), [expected]);
 
     let many = [odd.as_str(); 100].join(",");
     let (_, warnings) = parse(with_seat(&many).as_bytes(), 100).expect("a plan");
     assert_eq!(
-        warnings.listed(),
+        warnings.messages(),
         [format!("{expected} (100 times in the plan)")]
     );
     assert_eq!(warnings.left_out, 0);
 }
 
 #[test]
-fn a_long_quotation_of_the_file_is_cut_short() {
+fn long_error_message_is_truncated() {
     let text = with_seat(&SEAT.replace(r#""x":0"#, &format!("\"x\":\"{}\"", "ü".repeat(9_000))));
-    assert!(fault(&text).chars().count() < 300);
+    assert!(parse_error(&text).chars().count() < 300);
 }
 
 #[test]
-fn fields_that_may_be_empty_may_be_null() {
-    let seat = SEAT.replacen(
-        '{',
-        r#"{"uuid":null,"radius":null,"start_direction":null,"#,
-        1,
-    );
+fn optional_fields_may_be_null() {
+    let nulls = r#"{"uuid":null,"radius":null,"start_direction":null,"#;
+    let seat = SEAT.replacen('{', nulls, 1);
     assert!(parse(with_seat(&seat).as_bytes(), 1).is_ok());
 }
 
 #[test]
 fn a_label_on_several_lines_is_read_as_one() {
-    let plan = String::from_utf8(super::super::theatre().to_json()).expect("is text");
+    let plan = String::from_utf8(crate::theatre().to_json()).unwrap();
     let broken = plan.replace("\"Stalls", "\"\\tStalls\\r\\n");
     assert_ne!(plan, broken);
     let read = |text: &str| super::parse(text.as_bytes(), 1000).expect("a good plan").0;
@@ -223,12 +220,12 @@ fn a_label_on_several_lines_is_read_as_one() {
 }
 
 #[test]
-fn a_plan_is_found_in_what_an_api_answers() {
-    let plan = String::from_utf8(super::super::theatre().to_json()).expect("is text");
-    let text = serde_json::to_string(&plan).expect("is text");
+fn plan_is_extracted_from_an_api_response() {
+    let plan = String::from_utf8(crate::theatre().to_json()).unwrap();
+    let text = serde_json::to_string(&plan).unwrap();
     let read = |text: &str| parse(text.as_bytes(), 1000).map(|(plan, _)| plan);
-    let known = read(&plan).expect("a good plan");
-    for answer in [
+    let expected = read(&plan).expect("a good plan");
+    for response in [
         format!("{{\"id\": 7, \"name\": \"Main plan\",\n \"layout\": {plan}}}"),
         format!(
             "{{\"count\": 1, \"next\": null, \"results\": [{{\"id\": 7, \"layout\": {plan}}}]}}"
@@ -236,24 +233,24 @@ fn a_plan_is_found_in_what_an_api_answers() {
         format!("{{\"layout\": {text}}}"),
         text,
     ] {
-        assert!(read(&answer).expect("has a plan") == known, "{answer:.80}");
+        assert!(read(&response).unwrap() == expected, "{response:.80}");
     }
     let two = format!("{{\"results\": [{{\"layout\": {plan}}}, {{\"layout\": {plan}}}]}}");
-    let fault = read(&two).expect_err("which one?").to_string();
+    let error = read(&two).unwrap_err().to_string();
     assert_eq!(
-        fault,
+        error,
         "results: the file contains 2 plans: save the one you want in a file of its own"
     );
-    let fault = read("{\"id\": 7,\n \"layout\": {\"name\": 1.5}}").expect_err("no name");
+    let error = read("{\"id\": 7,\n \"layout\": {\"name\": 1.5}}").expect_err("no name");
     assert!(
-        fault.to_string().ends_with("(line 2, column 23)"),
-        "{fault}"
+        error.to_string().ends_with("(line 2, column 23)"),
+        "{error}"
     );
 }
 
 #[test]
-fn what_is_no_plan_at_all_says_what_it_is() {
-    for (bytes, what) in [
+fn error_names_the_actual_file_format() {
+    for (bytes, expected) in [
         (&b""[..], "empty"),
         (b" \r\n", "empty"),
         (
@@ -267,8 +264,8 @@ fn what_is_no_plan_at_all_says_what_it_is() {
         (b"<!DOCTYPE html><p>Log in", "is HTML, SVG or XML"),
         (b"{\"name\": \"Th\xe9\xe2tre\"}", "save it as UTF-8"),
     ] {
-        let fault = parse(bytes, 1).expect_err("no plan").to_string();
-        assert!(fault.contains(what), "{fault}");
+        let error = parse(bytes, 1).expect_err("no plan").to_string();
+        assert!(error.contains(expected), "{error}");
     }
 }
 
@@ -301,7 +298,7 @@ fn fields_that_the_schema_does_not_require_may_be_missing() {
     let (plan, warnings) = parse(text.as_bytes(), 1).unwrap();
     assert_eq!(plan.zones[0].name, "Zone 1");
     assert_eq!((plan.size.width, plan.size.height), (125.0, 70.0));
-    assert!(warnings.listed().is_empty());
+    assert!(warnings.messages().is_empty());
 }
 
 #[test]
@@ -313,5 +310,7 @@ fn declared_category_counts_once() {
 
 #[test]
 fn right_to_left_override_is_refused() {
-    assert!(fault(&with_seat(SEAT).replace('Z', "a\u{202e}b")).contains("control characters"));
+    assert!(
+        parse_error(&with_seat(SEAT).replace('Z', "a\u{202e}b")).contains("control characters")
+    );
 }

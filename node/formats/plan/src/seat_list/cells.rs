@@ -20,8 +20,8 @@ const LAST_SEAT: usize = 9;
 const CHARS_MAX: usize = 80;
 const RANGE_MAX: u32 = 1_000;
 
-/// A column, and what is wrong with its cell.
-pub type Fault = (usize, String);
+/// A column index, and the error message for its cell.
+pub type CellError = (usize, String);
 
 #[derive(Default)]
 pub struct Entry {
@@ -36,39 +36,32 @@ pub struct Entry {
     pub id: String,
 }
 
-/// `above` has the section and row of the previous line.
-pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
-    let is_unfit = |cell: &String| {
-        cell.chars().nth(CHARS_MAX).is_some()
-            || cell
-                .chars()
-                .any(|it| !it.is_whitespace() && units::text::is_forbidden(it))
+/// The most recent section and row. A blank cell repeats them, as it does under a merged cell.
+#[derive(Default)]
+pub struct Previous {
+    section: String,
+    row: String,
+}
+
+pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
+    let is_invalid = |cell: &String| {
+        let is_forbidden = |it: char| !it.is_whitespace() && units::text::is_forbidden(it);
+        cell.chars().nth(CHARS_MAX).is_some() || cell.contains(is_forbidden)
     };
-    if let Some(column) = line.cells.iter().position(is_unfit) {
+    if let Some(column) = line.cells.iter().position(is_invalid) {
         return Err((column, message!("plan.cell", CHARS_MAX)));
     }
-    let [
-        section,
-        mut row,
-        mut seat,
-        category,
-        kind,
-        places,
-        x,
-        y,
-        id,
-        last,
-    ] = line
-        .cells
-        .each_ref()
-        .map(|cell| Vec::from_iter(cell.split_whitespace()).join(" "));
-    if !section.is_empty() && section != above.0 {
-        *above = (section, String::new());
+    let tidy = |cell: &String| Vec::from_iter(cell.split_whitespace()).join(" ");
+    let [section, mut row, mut seat, rest @ ..] = line.cells.each_ref().map(tidy);
+    let [category, kind, places, x, y, id, last] = rest;
+    if !section.is_empty() && section != previous.section {
+        previous.section = section;
+        previous.row.clear();
     }
-    let section = if above.0.is_empty() {
+    let section = if previous.section.is_empty() {
         "Hall".into()
     } else {
-        above.0.clone()
+        previous.section.clone()
     };
     let entry = Entry {
         section,
@@ -80,9 +73,9 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
         if places.is_empty() || !row.is_empty() {
             return Err((SEAT, message!("plan.seat").into()));
         }
-        let why = || (PLACES, message!("plan.capacity").into());
+        let error = || (PLACES, message!("plan.capacity").into());
         return Ok(Entry {
-            places: Some(capacity(&places).ok_or_else(why)?),
+            places: Some(capacity(&places).ok_or_else(error)?),
             ..entry
         });
     }
@@ -96,9 +89,9 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
         return Err((ROW, message!("plan.rows").into()));
     }
     if !row.is_empty() {
-        above.1.clone_from(&row);
-    } else if !above.1.is_empty() {
-        row.clone_from(&above.1);
+        previous.row.clone_from(&row);
+    } else if !previous.row.is_empty() {
+        row.clone_from(&previous.row);
     } else if let Some(at @ 1..) = seat.find(|it: char| it.is_ascii_digit()) {
         // A12 is seat 12 of row A.
         row = seat[..at].trim_end_matches([' ', '-', '/']).into();
@@ -118,7 +111,7 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
     })
 }
 
-/// Rewrites a list with one line for each row, if its seat column has the rows' lengths.
+/// Treats each seat cell as the length of its row, and rewrites `12` as `1-12`. Returns `None` if that is implausible.
 pub fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
     let (mut lines, mut rows) = (lines.to_vec(), 0);
     for Line { cells, .. } in lines.iter_mut().filter(|line| !line.cells[SEAT].is_empty()) {
@@ -133,26 +126,19 @@ pub fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
     (rows > 1).then_some(lines)
 }
 
-/// Accepts separators of thousands.
+/// Parses a positive number that may have thousands separators.
 fn capacity(text: &str) -> Option<u32> {
     let groups = Vec::from_iter(text.split([',', '.', ' ', '\'']));
     let is_grouped = groups[1..].iter().all(|group| group.len() == 3);
-    groups
-        .concat()
-        .parse()
-        .ok()
-        .filter(|places| is_grouped && *places > 0)
+    let places: u32 = groups.concat().parse().ok()?;
+    (is_grouped && places > 0).then_some(places)
 }
 
 /// Spreadsheets turn `1-12` into a date such as `01-Dec` or `2030-12-01`.
 fn is_date(text: &str) -> bool {
     const MONTHS: &str = "jan feb mar mrz apr may mai jun jul aug sep oct okt nov dec dez";
     let parts = Vec::from_iter(text.split(['-', '/', '.']).map(str::trim));
-    let is_month = |part: &&str| {
-        MONTHS
-            .split(' ')
-            .any(|month| part.eq_ignore_ascii_case(month))
-    };
+    let is_month = |part: &&str| MONTHS.split(' ').any(|it| part.eq_ignore_ascii_case(it));
     let is_year = |part: &&str| matches!(part.parse::<u32>(), Ok(1900..2200));
     match parts.len() {
         2 => parts.iter().any(is_month),
@@ -162,7 +148,7 @@ fn is_date(text: &str) -> bool {
 }
 
 /// Expands `1-4, 7`, `1-7 odd`, and `C1-C4` in row C. Anything else is one seat's label.
-fn numbers(text: &str, row: &str) -> Result<Vec<String>, Fault> {
+fn numbers(text: &str, row: &str) -> Result<Vec<String>, CellError> {
     let (mut seats, row) = (Vec::new(), row.to_lowercase());
     let number = |end: &str| {
         let end = end.trim();
@@ -170,11 +156,8 @@ fn numbers(text: &str, row: &str) -> Result<Vec<String>, Fault> {
             .ok()
             .or_else(|| end.strip_prefix(&row)?.parse().ok())
     };
-    for part in text
-        .split([',', ';', '，', '、'])
-        .map(str::trim)
-        .filter(|part| !part.is_empty())
-    {
+    let parts = text.split([',', ';', '，', '、']).map(str::trim);
+    for part in parts.filter(|part| !part.is_empty()) {
         let lower = part.to_lowercase().replace(['(', ')'], "");
         let (range, skipped) = [("odd", 0), ("even", 1)]
             .into_iter()
@@ -191,22 +174,17 @@ fn numbers(text: &str, row: &str) -> Result<Vec<String>, Fault> {
         if first.abs_diff(last) >= RANGE_MAX {
             return Err((SEAT, message!("plan.range", RANGE_MAX)));
         }
-        let all = (0..=first.abs_diff(last)).map(|at| {
-            if first <= last {
-                first + at
-            } else {
-                first - at
-            }
-        });
-        seats.extend(
-            all.filter(|it| first == last || Some(it % 2) != skipped)
-                .map(|it| it.to_string()),
-        );
+        let mut all: Vec<u32> = (first.min(last)..=first.max(last)).collect();
+        if first > last {
+            all.reverse();
+        }
+        all.retain(|it| first == last || Some(it % 2) != skipped);
+        seats.extend(all.iter().map(u32::to_string));
     }
     Ok(seats)
 }
 
-fn position(x: &str, y: &str) -> Result<Option<Point>, Fault> {
+fn position(x: &str, y: &str) -> Result<Option<Point>, CellError> {
     if x.is_empty() && y.is_empty() {
         return Ok(None);
     }
@@ -218,14 +196,11 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, Fault> {
             .filter(|number: &f64| number.abs() <= 1e6);
         number.ok_or_else(|| (column, message!("plan.xy").to_owned()))
     };
-    Ok(Some(Point {
-        x: read(X, x)?,
-        y: read(X + 1, y)?,
-    }))
+    Ok(Some(Point::new(read(X, x)?, read(X + 1, y)?)))
 }
 
-/// A yes means a wheelchair place, because such a column is usually headed so.
-fn marks(text: &str) -> Result<Marks, Fault> {
+/// Parses the `kind` cell. "Yes" means a wheelchair place, because a yes/no column usually has that heading.
+fn marks(text: &str) -> Result<Marks, CellError> {
     text.split([',', ';', '，', '、'])
         .try_fold(Marks::default(), |all, part| {
             let folded = units::text::fold(part);

@@ -1,30 +1,24 @@
-//! Places the seats of a seat list.
+//! Assigns positions to the seats of a seat list.
 
 use crate::adjacency;
-use crate::auditorium::{self, AISLE, MARGIN, ROW_PITCH, SEAT_PITCH, STANDING};
+use crate::auditorium::{self, AISLE, MARGIN, ROW_PITCH, SEAT_PITCH, STANDING_SIZE};
 use crate::model::{Plan, Point, Row, Seat};
 
 const STAGE: &str = "Stage";
 
-/// Draws straight, centred rows.
-pub fn invent(plan: &mut Plan) {
+/// Lays out straight, centred rows, for a list without coordinates.
+pub fn generate(plan: &mut Plan) {
     for zone in &mut plan.zones {
         let number = |row: &Row| row.row_number.parse::<u32>().ok();
         // Rows such as AA may be at the front or at the back, so they stay as listed.
-        if zone
-            .rows
-            .iter()
-            .all(|row| number(row).is_some() || row.row_number.len() == 1)
-        {
+        let is_sortable = |row: &Row| number(row).is_some() || row.row_number.len() == 1;
+        if zone.rows.iter().all(is_sortable) {
             zone.rows
                 .sort_by_cached_key(|row| (number(row), row.row_number.to_uppercase()));
         }
         for (index, row) in zone.rows.iter_mut().enumerate() {
             let width = line_up(&mut row.seats);
-            row.position = Point {
-                x: -width / 2.0,
-                y: index as f64 * ROW_PITCH,
-            };
+            row.position = Point::new(-width / 2.0, index as f64 * ROW_PITCH);
         }
     }
     auditorium::arrange(plan, STAGE);
@@ -33,10 +27,8 @@ pub fn invent(plan: &mut Plan) {
 /// Orders and spaces a row, and returns its width. Two or more missing numbers make an aisle.
 fn line_up(seats: &mut [Seat]) -> f64 {
     let number = |seat: &Seat| {
-        seat.seat_number
-            .trim_end_matches(char::is_alphabetic)
-            .parse::<u32>()
-            .ok()
+        let digits = seat.seat_number.trim_end_matches(char::is_alphabetic);
+        digits.parse::<u32>().ok()
     };
     if let Some(numbers) = seats.iter().map(number).collect::<Option<Vec<u32>>>() {
         let is_monotonic = |part: &[u32]| part.is_sorted() || part.iter().rev().is_sorted();
@@ -61,39 +53,23 @@ fn line_up(seats: &mut [Seat]) -> f64 {
 
 /// Converts the list's own positions from whatever unit they have. Standing areas go behind the seats.
 pub fn scale(plan: &mut Plan) {
-    let spacings = plan
-        .zones
-        .iter()
-        .flat_map(|zone| &zone.rows)
-        .flat_map(|row| {
-            let points = Vec::from_iter(row.seats.iter().map(|seat| seat.position));
-            adjacency::spacings(&Vec::from_iter(
-                adjacency::sequence(&points)
-                    .into_iter()
-                    .map(|at| points[at]),
-            ))
-        });
+    let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
+    let spacings = rows.flat_map(|row| {
+        let points = Vec::from_iter(row.seats.iter().map(|seat| seat.position));
+        let order = adjacency::row_order(&points);
+        adjacency::spacings(&Vec::from_iter(order.into_iter().map(|at| points[at])))
+    });
     let factor = adjacency::pitch(spacings).map_or(1.0, |pitch| SEAT_PITCH / pitch.max(0.001));
-    let mut next = Point {
-        x: f64::MAX,
-        y: f64::MIN,
-    };
-    for seat in plan
-        .zones
-        .iter_mut()
-        .flat_map(|zone| &mut zone.rows)
-        .flat_map(|row| &mut row.seats)
-    {
+    let mut next = Point::new(f64::MAX, f64::MIN);
+    let rows = plan.zones.iter_mut().flat_map(|zone| &mut zone.rows);
+    for seat in rows.flat_map(|row| &mut row.seats) {
         let (x, y) = (seat.position.x * factor, seat.position.y * factor);
         seat.position = Point { x, y }.rounded();
-        next = Point {
-            x: next.x.min(x),
-            y: next.y.max(y + MARGIN),
-        };
+        next = Point::new(next.x.min(x), next.y.max(y + MARGIN));
     }
     for zone in plan.zones.iter_mut().filter(|zone| zone.rows.is_empty()) {
         zone.position = next;
-        next.y += STANDING.height + MARGIN;
+        next.y += STANDING_SIZE.height + MARGIN;
     }
     auditorium::add_stage(plan, STAGE);
 }

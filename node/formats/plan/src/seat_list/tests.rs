@@ -1,10 +1,10 @@
-//! Seat lists as box offices keep them.
+//! Tests seat lists in the forms that box offices use.
 
-use crate::{Imported, Options, drawn};
+use crate::{Imported, Options, to_plan_json};
 
 fn read(file: impl Into<Vec<u8>>) -> Result<Imported, String> {
-    let read = drawn(file.into()).and_then(|json| crate::read(&json, &Options::default()));
-    read.map_err(|fault| fault.to_string())
+    let result = to_plan_json(file.into()).and_then(|json| crate::read(&json, &Options::default()));
+    result.map_err(|error| error.to_string())
 }
 
 /// Returns each row as text, with a bar at each aisle and at its end.
@@ -30,23 +30,11 @@ fn list_with_a_title_ranges_and_merged_cells_becomes_a_theatre() {
           Stalls;A;1;Top;Wheelchair;\r\n;;2;top;wheelchair companion;\r\n;B;1 - 6;Top;blocked;\r\nPit;;;;;1.200\r\n",
     )
     .unwrap();
-    assert_eq!(
-        [
-            report.seats,
-            report.standing,
-            report.accessible,
-            report.companion,
-            report.blocked
-        ],
-        [12, 1_200, 1, 1, 6]
-    );
-    assert!(
-        seat_map
-            .categories
-            .iter()
-            .map(|band| &band.name)
-            .eq(["Café", "Top", "Pit"])
-    );
+    assert_eq!((report.seats, report.standing), (12, 1_200));
+    assert_eq!((report.accessible, report.companion), (1, 1));
+    assert_eq!(report.blocked, 6);
+    let categories = seat_map.categories.iter().map(|it| &it.name);
+    assert!(categories.eq(["Café", "Top", "Pit"]));
     let [balcony, stalls] = [0, 1].map(|at| &seat_map.sections[at].rows[0].seats);
     assert!(report.stage.y < stalls[0].y && stalls[0].y < balcony[0].y);
     assert_eq!(stalls[0].x + stalls[1].x, 2.0 * report.stage.x);
@@ -89,11 +77,8 @@ fn errors_name_every_line() {
     ] {
         assert!(error.contains(part), "{error}");
     }
-    assert!(
-        read("name,email\nAda,a@b.example\n")
-            .unwrap_err()
-            .contains("seat list")
-    );
+    let error = read("name,email\nAda,a@b.example\n").unwrap_err();
+    assert!(error.contains("seat list"));
     let huge = format!("row,seat\n{}", "A,1-1000\n".repeat(201));
     assert!(read(huge).unwrap_err().contains("200000 seats"));
 }
@@ -108,12 +93,12 @@ fn range_never_becomes_a_single_seat() {
         rows("Row,First seat,Last seat\nA,2,4\nB,3,3\n"),
         ["A: 2 3 4|", "B: 3|"]
     );
-    for (line, why) in [
+    for (line, expected) in [
         ("A,01-Dec", "a date"),
         ("A,2030-12-01", "a date"),
         ("A-C,1-4", "one row"),
     ] {
         let error = read(format!("row,seat\n{line}\n")).unwrap_err();
-        assert!(error.contains(why), "{error}");
+        assert!(error.contains(expected), "{error}");
     }
 }

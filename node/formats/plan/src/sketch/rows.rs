@@ -10,7 +10,7 @@ use crate::bands::Bands;
 use crate::convention::Marks;
 use crate::model::{Point, Row, Seat};
 
-/// Each entry may cover every seat of its section.
+/// Bounds the work of drawing, because each list entry may cover every seat of its section.
 const ENTRIES_MAX: usize = 200;
 
 /// One value, or a list of them.
@@ -35,8 +35,8 @@ impl<T> std::ops::Deref for List<T> {
 
     fn deref(&self) -> &[T] {
         match self {
-            List::Many(all) => all,
-            List::One(one) => std::slice::from_ref(one),
+            List::Many(items) => items,
+            List::One(item) => std::slice::from_ref(item),
         }
     }
 }
@@ -60,11 +60,8 @@ pub struct Band {
 
 impl Section {
     pub(super) fn check_lists(&self) -> Result<(), String> {
-        let lists = self
-            .bands
-            .iter()
-            .map(|band| &band.seats)
-            .chain(self.marks().map(|(list, _)| list));
+        let bands = self.bands.iter().map(|band| &band.seats);
+        let lists = bands.chain(self.marks().map(|(list, _)| list));
         let entries = lists.map(|list| list.len()).sum::<usize>() + self.skip_rows.len();
         if self.places.is_some() && entries > 0 {
             return Err("a standing section has no rows or seats to name".into());
@@ -94,14 +91,14 @@ impl Section {
         bands: &mut Bands,
     ) -> Result<Vec<Row>, String> {
         let (labels, count) = (self.row_labels()?, self.seats.unwrap_or(0));
-        // By row and seat number.
+        // The category and marks of each seat, indexed by row and seat number.
         let mut kinds = vec![vec![(category, Marks::default()); count.into()]; labels.len()];
-        let of_bands = self
+        let band_lists = self
             .bands
             .iter()
             .map(|band| (&band.seats, Some(band.category.as_str()), Marks::default()));
         for (names, band, marks) in
-            of_bands.chain(self.marks().map(|(names, marks)| (names, None, marks)))
+            band_lists.chain(self.marks().map(|(names, marks)| (names, None, marks)))
         {
             for name in names.iter() {
                 let (rows, seats) = select(name, &labels, count.into())?;
@@ -123,10 +120,7 @@ impl Section {
                     Seat {
                         seat_guid: format!("{zone}-{row}-{seat}"),
                         seat_number: number.to_string(),
-                        position: Point {
-                            x: self.x(seat),
-                            y: f64::from(row) * ROW_PITCH,
-                        },
+                        position: Point::new(self.x(seat), f64::from(row) * ROW_PITCH),
                         category: marks.apply(&bands.declare(band)).into(),
                         // Positions show a single aisle, but not several in a short row.
                         aisle_after: (self.aisle_after.len() > 1)
@@ -184,11 +178,10 @@ fn label(value: &toml::Value) -> String {
 /// Returns `A` for 1 and `AA` for 27.
 fn letters(number: u32) -> String {
     match number.checked_sub(1) {
-        Some(rest) => format!(
-            "{}{}",
-            letters(rest / 26),
-            char::from(b'A' + (rest % 26) as u8)
-        ),
+        Some(rest) => {
+            let last = char::from(b'A' + (rest % 26) as u8);
+            format!("{}{last}", letters(rest / 26))
+        }
         None => String::new(),
     }
 }
@@ -202,16 +195,10 @@ fn select(name: &str, labels: &[String], count: usize) -> Result<(Indexes, Index
         let (first, last) = (find(first.trim())?, find(last.trim())?);
         Some(first.min(last)..=first.max(last))
     };
-    let row = |text: &str| {
-        labels
-            .iter()
-            .position(|label| label.eq_ignore_ascii_case(text))
-    };
+    let row = |text: &str| labels.iter().position(|it| it.eq_ignore_ascii_case(text));
     let seat = |text: &str| {
-        text.parse::<usize>()
-            .ok()?
-            .checked_sub(1)
-            .filter(|at| *at < count)
+        let number: usize = text.parse().ok()?;
+        number.checked_sub(1).filter(|at| *at < count)
     };
     let all = format!("1-{count}");
     let (rows, seats) = name.split_once('/').unwrap_or((name, &all));

@@ -1,11 +1,11 @@
-//! Sketches as people write them, and as they mistype them.
+//! Tests valid sketches, and the errors for typical mistakes.
 
 use super::*;
 
 fn read(text: impl Into<Vec<u8>>) -> Result<proto::channel::v1::SeatMap, String> {
-    let plan = drawn(text.into()).and_then(|json| crate::read(&json, &Options::default()));
+    let plan = to_plan_json(text.into()).and_then(|json| crate::read(&json, &Options::default()));
     plan.map(|plan| plan.seat_map)
-        .map_err(|fault| fault.to_string())
+        .map_err(|error| error.to_string())
 }
 
 #[test]
@@ -14,15 +14,10 @@ fn a_coach_has_its_aisle_in_every_leg() {
         "stops = ['A', 'B', 'C']\n[[section]]\nname = 'Bus'\nrows = 3\nseats = 4\naisle_after = 2",
     )
     .unwrap();
-    let names: Vec<&str> = map.sections.iter().map(|one| one.name.as_str()).collect();
+    let names: Vec<&str> = map.sections.iter().map(|it| it.name.as_str()).collect();
     assert_eq!(names, ["Bus (A – B)", "Bus (B – C)"]);
     for row in map.sections.iter().flat_map(|section| &section.rows) {
-        let aisles: Vec<bool> = row
-            .seats
-            .iter()
-            .take(3)
-            .map(|seat| seat.aisle_after)
-            .collect();
+        let aisles: Vec<bool> = row.seats[..3].iter().map(|seat| seat.aisle_after).collect();
         assert_eq!(aisles, [false, true, false]);
     }
 }
@@ -43,7 +38,7 @@ fn other_spellings_and_encodings_give_the_same_slots() {
 }
 
 #[test]
-fn a_fault_names_its_section_and_its_cause() {
+fn error_names_the_section_and_the_cause() {
     for (rest, cause) in [
         ("rows = 3", "section 1 (\"A\"): needs either"),
         ("places = 5\nrow = 3", "unknown field `row`"),
@@ -82,8 +77,8 @@ fn a_fault_names_its_section_and_its_cause() {
         ),
         ("rows = 60000\nseats = 60000", "200000 seats"),
     ] {
-        let said = read(format!("[[section]]\nname = 'A'\n{rest}")).unwrap_err();
-        assert!(said.contains(cause), "{rest}: {said}");
+        let error = read(format!("[[section]]\nname = 'A'\n{rest}")).unwrap_err();
+        assert!(error.contains(cause), "{rest}: {error}");
     }
 }
 
@@ -93,10 +88,8 @@ fn sections_face_a_stage_and_keep_their_seat_ids() {
     let sketch = names
         .map(|name| format!("[[section]]\nname = '{name}'\nrows = 2\nseats = 5\n"))
         .concat();
-    let (theatre, grid) = (
-        read(&*sketch).unwrap(),
-        read(format!("stage = false\n{sketch}")).unwrap(),
-    );
+    let theatre = read(&*sketch).unwrap();
+    let grid = read(format!("stage = false\n{sketch}")).unwrap();
     for map in [&theatre, &grid] {
         assert!(map.sections.iter().map(|section| &section.name).eq(names));
         assert_eq!(map.sections[3].rows[1].seats[4].guid, "3-2-5");
@@ -111,12 +104,8 @@ fn sections_face_a_stage_and_keep_their_seat_ids() {
     assert!(left.x < right.x && left.y == right.y);
     assert!([stage.y.into(), left.y, rear.y, balcony.y].is_sorted_by(|a, b| a < b));
     assert_eq!(grid.stage, None);
-    assert_eq!(
-        read(include_str!("../../assets/plans/festival.toml"))
-            .unwrap()
-            .stage,
-        None
-    );
+    let festival = read(include_str!("../../assets/plans/festival.toml")).unwrap();
+    assert_eq!(festival.stage, None);
 }
 
 #[test]
@@ -128,27 +117,14 @@ fn section_has_letters_bands_and_wheelchair_places() {
     )
     .unwrap();
     let rows = &map.sections[0].rows;
-    assert!(
-        rows.iter()
-            .map(|row| (&*row.label, row.seats[0].category))
-            .eq([("Y", 0), ("AA", 0), ("AB", 1)])
-    );
+    let labels = rows.iter().map(|row| (&*row.label, row.seats[0].category));
+    assert!(labels.eq([("Y", 0), ("AA", 0), ("AB", 1)]));
     let seats = &rows[0].seats;
-    assert!(
-        seats
-            .iter()
-            .map(|seat| &seat.number)
-            .eq(["5", "3", "1", "2", "4"])
-    );
-    assert!(
-        seats[0].accessible && seats[1].companion && seats[1].aisle_after && seats[3].aisle_after
-    );
-    assert!(
-        map.categories
-            .iter()
-            .map(|band| &band.name)
-            .eq(["Top", "Nave"])
-    );
+    let numbers = seats.iter().map(|seat| &seat.number);
+    assert!(numbers.eq(["5", "3", "1", "2", "4"]));
+    assert!(seats[0].accessible && seats[1].companion);
+    assert!(seats[1].aisle_after && seats[3].aisle_after);
+    assert!(map.categories.iter().map(|it| &it.name).eq(["Top", "Nave"]));
     assert_eq!(map.stage.unwrap().label, "Altar");
 }
 

@@ -1,15 +1,15 @@
-//! Labels as people write them, and choices as people type them.
+//! Tests stage detection from labels, and the user's choice of stage.
 
-use super::super::{Options, PlanFault, read};
+use super::super::{Options, PlanError, read};
 use super::*;
 
-/// A house with one seat and areas called so, each ten units to the right of the one before.
-fn house(labels: &[&str]) -> String {
+/// Returns a plan with one seat and an area for each label. The areas are at x = 0, 10, 20 and so on.
+fn plan_with_labels(labels: &[&str]) -> String {
     let areas: Vec<String> = labels
         .iter()
         .enumerate()
         .map(|(number, label)| {
-            let text = serde_json::to_string(label).expect("is text");
+            let text = serde_json::to_string(label).unwrap();
             let x = number * 10;
             format!(
                 r#"{{"shape":"circle","circle":{{"radius":1}},"position":{{"x":{x},"y":0}},"text":{{"text":{text},"position":{{"x":0,"y":0}}}}}}"#
@@ -25,16 +25,16 @@ fn house(labels: &[&str]) -> String {
     )
 }
 
-fn stage(labels: &[&str], choice: Option<&str>) -> Result<Stage, PlanFault> {
+fn stage(labels: &[&str], choice: Option<&str>) -> Result<Stage, PlanError> {
     let options = Options {
         stage: choice.map(StageChoice::from),
         ..Options::default()
     };
-    read(house(labels).as_bytes(), &options).map(|imported| imported.report.stage)
+    read(plan_with_labels(labels).as_bytes(), &options).map(|imported| imported.report.stage)
 }
 
 #[test]
-fn a_stage_is_known_however_its_label_is_spelled() {
+fn stage_is_detected_in_any_spelling() {
     for label in [
         "Stage",
         "MAIN STAGE",
@@ -84,13 +84,13 @@ fn a_stage_is_known_however_its_label_is_spelled() {
 }
 
 #[test]
-fn the_clearest_label_wins_wherever_it_stands() {
+fn clearest_label_wins_regardless_of_order() {
     let labels = ["Stage door", "Palco 5", "Stage"];
     assert_eq!(stage(&labels, None).expect("a good plan").x, 20.0);
 }
 
 #[test]
-fn people_choose_by_name_or_by_point() {
+fn stage_can_be_chosen_by_name_or_coordinates() {
     let labels = ["Stage", "Second  Stage", "Orgel"];
     for (choice, x) in [
         ("orgel", 20.0),
@@ -98,17 +98,14 @@ fn people_choose_by_name_or_by_point() {
         ("55,20", 55.0),
         ("55.5, 20", 55.5),
         ("55,5; 20", 55.5),
-        // The zone, by its drawings.
+        // A zone's name selects the middle of its areas.
         ("stalls", 10.0),
     ] {
-        let found = stage(&labels, Some(choice)).expect("it is there");
+        let found = stage(&labels, Some(choice)).unwrap();
         assert_eq!((found.x, found.is_chosen), (x, true), "{choice}: {found}");
     }
-    let refused = stage(&labels, Some("Orchestra")).expect_err("there is none");
-    let words = refused.to_string();
-    assert!(
-        words.starts_with("stage: nothing in the plan is called \"Orchestra\""),
-        "{words}"
-    );
-    assert!(words.contains("\"Orgel\""), "{words}");
+    let error = stage(&labels, Some("Orchestra")).unwrap_err().to_string();
+    let expected = "stage: nothing in the plan is called \"Orchestra\"";
+    assert!(error.starts_with(expected), "{error}");
+    assert!(error.contains("\"Orgel\""), "{error}");
 }

@@ -1,9 +1,9 @@
-//! Amounts in many countries' spellings, and those that are refused.
+//! Tests the parsing of amounts in many countries' formats, and the rejection of ambiguous ones.
 
 use super::*;
 
-fn of(code: &str, text: &str) -> Result<i64, String> {
-    amount(text, &Currency::of(code).expect("is one"))
+fn parse(code: &str, text: &str) -> Result<i64, String> {
+    amount(text, &Currency::of(code).unwrap())
 }
 
 #[test]
@@ -19,18 +19,18 @@ fn amounts_are_read_as_people_write_them() {
         "EUR 1234.50",
         "€1,234.50",
     ] {
-        assert_eq!(of("EUR", text), Ok(123_450), "{text}");
+        assert_eq!(parse("EUR", text), Ok(123_450), "{text}");
     }
-    assert_eq!(of("EUR", "65"), Ok(6_500));
-    assert_eq!(of("EUR", "1.234.567"), Ok(123_456_700));
-    assert_eq!(of("JPY", "1,985"), Ok(1_985));
-    assert_eq!(of("KWD", "1.234"), Ok(1_234));
+    assert_eq!(parse("EUR", "65"), Ok(6_500));
+    assert_eq!(parse("EUR", "1.234.567"), Ok(123_456_700));
+    assert_eq!(parse("JPY", "1,985"), Ok(1_985));
+    assert_eq!(parse("KWD", "1.234"), Ok(1_234));
     assert_eq!((percent("12,5 %"), percent("7")), (Ok(125_000), Ok(70_000)));
 }
 
 #[test]
-fn what_may_mean_two_things_is_refused() {
-    for (code, text, why) in [
+fn ambiguous_or_malformed_amounts_are_rejected() {
+    for (code, text, reason) in [
         ("EUR", "1.234", "could mean thousands or decimals"),
         ("EUR", "12.345,678", "too many decimal places"),
         ("EUR", "12.3456", "too many decimal places"),
@@ -42,8 +42,8 @@ fn what_may_mean_two_things_is_refused() {
         ("EUR", "5.", "not a valid amount"),
         ("EUR", "99999999999999999999", "larger than the maximum"),
     ] {
-        let refused = of(code, text).expect_err(text);
-        assert!(refused.contains(why), "{refused}");
+        let error = parse(code, text).expect_err(text);
+        assert!(error.contains(reason), "{error}");
     }
     assert!(percent("101").is_err());
 }
@@ -68,13 +68,13 @@ fn amount_may_carry_the_signs_of_its_currency() {
         ("EGP", "١٢٫٥", 1_250),
         ("TND", "12,500 DT", 12_500),
     ] {
-        assert_eq!(of(code, text), Ok(expected), "{text}");
+        assert_eq!(parse(code, text), Ok(expected), "{text}");
     }
 }
 
 #[test]
 fn misread_amount_is_refused_but_keeps_its_value_when_stored() {
-    for (code, text, why, released) in [
+    for (code, text, reason, released) in [
         ("EUR", "5%", "is a percentage", 500),
         ("EUR", "$1.234,5", "not a sign of that currency", 123_450),
         ("USD", "5 €", "not a sign of that currency", 500),
@@ -84,16 +84,13 @@ fn misread_amount_is_refused_but_keeps_its_value_when_stored() {
         ("JPY", "0.500", "without decimals", 500),
         ("KWD", "1,500", "thousands or decimals", 1_500),
     ] {
-        let refused = of(code, text).expect_err(text);
-        assert!(refused.contains(why), "{refused}");
-        assert_eq!(
-            stored_amount(text, &Currency::of(code).unwrap()),
-            Ok(released),
-            "{text}"
-        );
+        let error = parse(code, text).expect_err(text);
+        assert!(error.contains(reason), "{error}");
+        let stored = stored_amount(text, &Currency::of(code).unwrap());
+        assert_eq!(stored, Ok(released), "{text}");
     }
     for text in ["5 USD", "A$5", "5k", "1e3", "5-", "12.50,-", "1,500 €"] {
-        assert!(of("EUR", text).is_err(), "{text}");
+        assert!(parse("EUR", text).is_err(), "{text}");
     }
 }
 
@@ -116,12 +113,9 @@ fn accepted_numbers_have_their_released_value() {
         let character = |at| ['0', '1', '.', ',', ' '][number / 5_usize.pow(at) % 5];
         let text: String = (0..6).map(character).collect();
         for currency in &currencies {
-            if let Ok(read) = amount(&text, currency) {
-                assert_eq!(
-                    Some(read),
-                    released::scaled(&text, currency.exponent),
-                    "{text}"
-                );
+            if let Ok(value) = amount(&text, currency) {
+                let old = released::scaled(&text, currency.exponent);
+                assert_eq!(Some(value), old, "{text}");
             }
         }
     }

@@ -1,5 +1,5 @@
-//! Reads the kinds of tickets of a policy: `docs/organiser/ticket-types.md`. Time slots become moments here, so no sale
-//! looks up a time zone.
+//! Parses the parts of a policy that shape the inventory: passes, add-ons, tables, time slots, batches and group sales.
+//! See `docs/organiser/ticket-types.md`. Time slots become timestamps here, so that a sale needs no time zone database.
 
 use domain::check_in::{CheckInPolicy, EntryRule};
 use domain::ids::ChannelId;
@@ -7,22 +7,22 @@ use domain::inventory::{Addition, Batch, Corporate, Inventory, Pass, SLOTS_MAX, 
 use domain::policy::{GROUP_MAX, Groups, ROWS_MAX};
 use jiff::tz::TimeZoneDatabase;
 
-use super::Reading;
+use super::Parser;
 use crate::fields::{Fields, Value};
 
-/// A hold's life is counted in 32 bits of milliseconds.
+/// A hold's TTL must fit in 32 bits of milliseconds.
 const HOLD_MAX_MS: u64 = 45 * 86_400_000;
-const GROUP_LIFE_MAX_MS: u64 = 366 * 86_400_000;
+const YEAR_MS: u64 = 366 * 86_400_000;
 
-/// The spans around the start of each time slot.
+/// How long before and after a time slot's start its tickets are admitted, and how long after it they are sold.
 struct Window {
     early_ms: u64,
     lasts_ms: u64,
     sold_for_ms: u64,
 }
 
-impl Reading<'_> {
-    /// Also gives each time slot its way in.
+impl Parser<'_> {
+    /// Reads the inventory, and adds a rule to `entry` for each time slot.
     pub(super) fn inventory(
         &mut self,
         fields: &mut Fields<'_, '_>,
@@ -31,7 +31,7 @@ impl Reading<'_> {
         let (passes, tables) = (fields.get("pass"), fields.get("tables"));
         let inventory = Inventory {
             passes: self.rows(passes, ROWS_MAX, Self::pass),
-            additions: self.rows(fields.get("addition"), ROWS_MAX, Self::addition),
+            additions: self.rows(fields.get("addition"), ROWS_MAX, Self::add_on),
             tables: self.sections(tables, Some(false)),
             line: self.rows(fields.get("line"), 1, Self::line).pop(),
             slots: self.slots(fields, entry),
@@ -42,95 +42,80 @@ impl Reading<'_> {
         inventory
     }
 
-    /// A section is one thing at most, and what a pass includes is nothing else.
+    /// Checks that no section has two roles, such as pass and add-on, and that no corporate channel is listed twice.
     fn check_roles(&mut self, inventory: &Inventory) {
         let passes = inventory.passes.iter();
         let legs = inventory.line.iter().flat_map(|line| line.coaches.concat());
-        let mut included: Vec<u16> = passes
-            .clone()
-            .flat_map(|pass| pass.includes.clone())
-            .collect();
-        included.sort_unstable();
-        included.dedup();
+        let included = passes.clone().flat_map(|pass| pass.includes.clone());
+        let included = std::collections::BTreeSet::from_iter(included);
         let roles = (passes.map(|pass| (pass.section, "a pass")))
-            .chain((inventory.additions.iter()).map(|one| (one.section, "an add-on")))
+            .chain((inventory.additions.iter()).map(|it| (it.section, "an add-on")))
             .chain(inventory.tables.iter().map(|section| (*section, "tables")))
             .chain(legs.map(|section| (section, "a leg")))
-            .chain(
-                included
-                    .into_iter()
-                    .map(|section| (section, "included in a pass")),
-            );
-        let mut known = std::collections::BTreeMap::new();
+            .chain(included.into_iter().map(|it| (it, "included in a pass")));
+        let mut assigned = std::collections::BTreeMap::new();
         for (section, role) in roles {
-            if let Some(before) = known.insert(section, role) {
-                let name = &self.known.sections[usize::from(section)];
-                (self.reader).fault(0..0, format!("{name:?} cannot be both {before} and {role}"));
+            if let Some(before) = assigned.insert(section, role) {
+                let name = &self.cx.sections[usize::from(section)];
+                self.error(0..0, format!("{name:?} cannot be both {before} and {role}"));
             }
         }
-        let mut channels: Vec<_> = inventory.corporate.iter().map(|one| one.channel).collect();
+        let mut channels: Vec<_> = inventory.corporate.iter().map(|it| it.channel).collect();
         channels.sort_unstable();
         if let Some(pair) = channels.windows(2).find(|pair| pair[0] == pair[1]) {
-            (self.reader).fault(
-                0..0,
-                format!("the corporate channel {} is listed twice", pair[0].0),
-            );
+            let message = format!("the corporate channel {} is listed twice", pair[0].0);
+            self.error(0..0, message);
         }
     }
 
-    /// Reads sections as a sorted set; `standing` says of which kind they must be.
+    /// Reads a sorted set of sections. `standing` can require them to be standing (`true`) or seated (`false`).
     fn sections(&mut self, value: Option<&Value<'_>>, standing: Option<bool>) -> Vec<u16> {
-        let mut sections = self.places(value);
+        let mut sections = self.section_indices(value);
         sections.sort_unstable();
         sections.dedup();
         for section in sections.iter().map(|section| usize::from(*section)) {
-            let is_standing = self.known.seats.get(section).is_some_and(Option::is_none);
+            let is_standing = self.cx.seats.get(section).is_some_and(Option::is_none);
             if let Some(value) = value.filter(|_| standing == Some(!is_standing)) {
-                let (name, has) = (&self.known.sections[section], ["seats", "no seats"]);
-                let what = format!(
+                let (name, has) = (&self.cx.sections[section], ["seats", "no seats"]);
+                let message = format!(
                     "{name:?} has {}: tables need seated sections, and passes and add-ons \
                      need standing sections",
                     has[usize::from(is_standing)]
                 );
-                self.reader.fault(value.span(), what);
+                self.error(value.span(), message);
             }
         }
         sections
     }
 
     /// Reads a key that has to name at least one section.
-    fn some_sections(
+    fn required_sections(
         &mut self,
         fields: &mut Fields<'_, '_>,
         key: &'static str,
         standing: Option<bool>,
     ) -> Option<Vec<u16>> {
-        let value = fields.need(key, &mut self.reader)?;
+        let value = fields.require(key, &mut self.reader)?;
         if self.list(Some(value)).is_empty() {
-            self.reader.fault(value.span(), "must name a section");
+            self.error(value.span(), "must name a section");
         }
         Some(self.sections(Some(value), standing)).filter(|sections| !sections.is_empty())
     }
 
-    fn own_section(&mut self, fields: &mut Fields<'_, '_>) -> Option<u16> {
-        let sections = self.some_sections(fields, "section", Some(true))?;
+    fn single_section(&mut self, fields: &mut Fields<'_, '_>) -> Option<u16> {
+        let sections = self.required_sections(fields, "section", Some(true))?;
         if sections.len() > 1 {
-            self.reader
-                .fault(fields.at(), "`section` must name exactly one section");
+            self.error(fields.span(), "`section` must name exactly one section");
         }
         sections.first().copied()
     }
 
     fn pass(&mut self, fields: &mut Fields<'_, '_>) -> Option<Pass> {
-        let (section, includes) = (
-            self.own_section(fields),
-            self.some_sections(fields, "includes", Some(true)),
-        );
+        let section = self.single_section(fields);
+        let includes = self.required_sections(fields, "includes", Some(true));
         if includes.as_ref().is_some_and(|all| all.len() > ROWS_MAX) {
-            (self.reader).fault(
-                fields.at(),
-                format!("a pass can include at most {ROWS_MAX} sections"),
-            );
+            let message = format!("a pass can include at most {ROWS_MAX} sections");
+            self.error(fields.span(), message);
         }
         Some(Pass {
             section: section?,
@@ -138,10 +123,10 @@ impl Reading<'_> {
         })
     }
 
-    fn addition(&mut self, fields: &mut Fields<'_, '_>) -> Option<Addition> {
+    fn add_on(&mut self, fields: &mut Fields<'_, '_>) -> Option<Addition> {
         let with = self.filter(fields.get("with"), "section");
         let with = self.sections(with, None);
-        let section = self.own_section(fields)?;
+        let section = self.single_section(fields)?;
         Some(Addition { section, with })
     }
 
@@ -152,7 +137,7 @@ impl Reading<'_> {
         let channels = channels.filter_map(|value| self.channel(value)).collect();
         let up_to = (fields.get("up_to")).and_then(|value| self.reader.count(value, 1..u32::MAX));
         Some(Batch {
-            sections: self.some_sections(fields, "sections", None)?,
+            sections: self.required_sections(fields, "sections", None)?,
             channels,
             from_ms,
             until_ms,
@@ -167,9 +152,9 @@ impl Reading<'_> {
 
     fn corporate(&mut self, fields: &mut Fields<'_, '_>) -> Option<Corporate> {
         let channel =
-            (fields.need("channel", &mut self.reader)).and_then(|value| self.channel(value));
-        let hold_ms = self.span_up_to(fields, "hold", (HOLD_MAX_MS, "45 days"));
-        let tickets = fields.need("tickets", &mut self.reader);
+            (fields.require("channel", &mut self.reader)).and_then(|value| self.channel(value));
+        let hold_ms = self.duration_up_to(fields, "hold", HOLD_MAX_MS, "45 days");
+        let tickets = fields.require("tickets", &mut self.reader);
         let tickets_max = self.count(tickets);
         Some(Corporate {
             channel: channel?,
@@ -179,14 +164,14 @@ impl Reading<'_> {
     }
 
     pub(super) fn groups(&mut self, fields: &mut Fields<'_, '_>) -> Option<Groups> {
-        let types = fields.need("types", &mut self.reader);
+        let types = fields.require("types", &mut self.reader);
         if let Some(types) = types.filter(|types| self.list(Some(types)).is_empty()) {
-            self.reader.fault(types.span(), "must name a ticket type");
+            self.error(types.span(), "must name a ticket type");
         }
-        let types = self.names(types, &self.known.types);
-        let buyers = fields.need("buyers", &mut self.reader);
+        let types = self.names(types, &self.cx.types);
+        let buyers = fields.require("buyers", &mut self.reader);
         let buyers = buyers.and_then(|value| self.reader.count(value, 2..u32::from(GROUP_MAX) + 1));
-        let within_ms = self.span_up_to(fields, "within", (GROUP_LIFE_MAX_MS, "a year"))?;
+        let within_ms = self.duration_up_to(fields, "within", YEAR_MS, "a year")?;
         Some(Groups {
             types,
             buyers: buyers? as u16,
@@ -194,37 +179,36 @@ impl Reading<'_> {
         })
     }
 
-    /// Reads a span that has to be there and is not zero.
-    fn span_up_to(
+    /// Reads a required, non-zero duration.
+    fn duration_up_to(
         &mut self,
         fields: &mut Fields<'_, '_>,
         key: &'static str,
-        (most_ms, most): (u64, &str),
+        max_ms: u64,
+        max_text: &str,
     ) -> Option<u64> {
-        let value = fields.need(key, &mut self.reader)?;
-        let span_ms = self.span(Some(value));
-        if !(1..=most_ms).contains(&span_ms) {
-            (self.reader).fault(
-                value.span(),
-                format!("must be longer than zero and at most {most}"),
-            );
+        let value = fields.require(key, &mut self.reader)?;
+        let duration_ms = self.duration(Some(value));
+        if !(1..=max_ms).contains(&duration_ms) {
+            let message = format!("must be longer than zero and at most {max_text}");
+            self.error(value.span(), message);
         }
-        Some(span_ms)
+        Some(duration_ms)
     }
 
     fn window(&mut self, fields: &mut Fields<'_, '_>) -> Option<Window> {
         let (early, sold_for) = (fields.get("early"), fields.get("sold_for"));
-        let lasts_ms = self.span_up_to(fields, "lasts", (GROUP_LIFE_MAX_MS, "a year"))?;
-        let sold_for_ms = sold_for.map_or(lasts_ms, |value| self.span(Some(value)));
+        let lasts_ms = self.duration_up_to(fields, "lasts", YEAR_MS, "a year")?;
+        let sold_for_ms = sold_for.map_or(lasts_ms, |value| self.duration(Some(value)));
         if sold_for_ms > lasts_ms {
-            (self.reader).fault(
-                fields.at(),
+            self.error(
+                fields.span(),
                 "`sold_for` must not be longer than `lasts`, or tickets would be sold after \
                  entry has closed",
             );
         }
         Some(Window {
-            early_ms: self.span(early),
+            early_ms: self.duration(early),
             lasts_ms,
             sold_for_ms,
         })
@@ -241,14 +225,12 @@ impl Reading<'_> {
                 .ok()
         });
         let Some(zone) = zone else {
-            (self.reader).fault(
-                value.span(),
-                "time slots need a time_zone, like \"Europe/Berlin\"",
-            );
+            let message = "time slots need a time_zone, like \"Europe/Berlin\"";
+            self.error(value.span(), message);
             return Vec::new();
         };
         let (mut slots, mut others) = (Vec::new(), Vec::new());
-        for (name, section) in self.known.sections.iter().zip(0..=u16::MAX) {
+        for (name, section) in self.cx.sections.iter().zip(0..=u16::MAX) {
             let start = crate::slot::start_of_section(name);
             match start.and_then(|start| zone.to_timestamp(start).ok()) {
                 Some(start) => slots.push((section, start.as_millisecond().max(0) as u64)),
@@ -256,12 +238,12 @@ impl Reading<'_> {
             }
         }
         if !(1..=SLOTS_MAX).contains(&slots.len()) {
-            let what = format!(
+            let message = format!(
                 "time slots need 1 to {SLOTS_MAX} sections whose names end in a start time \
                  like \"2027-03-02 10:00\", but the plan has {}",
                 slots.len()
             );
-            self.reader.fault(value.span(), what);
+            self.error(value.span(), message);
         }
         if entry.ways.is_empty() {
             entry.ways.push(EntryRule {
@@ -269,12 +251,12 @@ impl Reading<'_> {
                 ..EntryRule::default()
             });
         }
-        // A way for all sections would let a slot's tickets in at any time.
-        entry.ways.retain_mut(|way| {
-            if way.sections.is_empty() {
-                way.sections.clone_from(&others);
+        // A rule for all sections would admit a slot's tickets at any time, so limit it to the other sections.
+        entry.ways.retain_mut(|rule| {
+            if rule.sections.is_empty() {
+                rule.sections.clone_from(&others);
             }
-            !way.sections.is_empty()
+            !rule.sections.is_empty()
         });
         entry
             .ways

@@ -1,4 +1,5 @@
-//! Reads a line: its stops, its coaches by the names of their sections, and the fare of every trip.
+//! Parses a policy's transport line: its stops, timetable and fares. A coach consists of one section for each leg
+//! between two stops, and is recognised by the names of those sections.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +7,16 @@ use domain::check_in::folded;
 use domain::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
 use domain::price::ID_MAX;
 
-use super::{Names, Reading};
+use super::{Names, Parser};
 use crate::fields::{Fields, Value};
 
 const FARE_MAX: u32 = u16::MAX as u32;
 
-impl Reading<'_> {
+impl Parser<'_> {
     pub(super) fn line(&mut self, fields: &mut Fields<'_, '_>) -> Option<Line> {
         let (legs, through) = (fields.get("fares"), fields.get("through"));
         let times = fields.get("times");
-        let value = fields.need("stops", &mut self.reader)?;
+        let value = fields.require("stops", &mut self.reader)?;
         let stops = self.stops(value)?;
         let mut fares = self.fares(legs, stops.len() - 1)?;
         let names = Names::new(&stops);
@@ -38,27 +39,23 @@ impl Reading<'_> {
         let mut clock = Vec::new();
         for time in self.list(Some(value)) {
             let text = self.reader.text(time)?;
-            let read = text
+            let parsed = text
                 .trim()
                 .split_once([':', '.'])
                 .and_then(|(hour, minute)| {
                     let minute = minute.strip_suffix(":00").unwrap_or(minute);
                     Some((hour.parse::<u32>().ok()?, minute.parse::<u32>().ok()?))
                 });
-            let Some((hour @ 0..24, minute @ 0..60)) = read else {
-                self.reader.fault(
-                    time.span(),
-                    format!("{text:?} is not a valid time, such as \"06:24\""),
-                );
+            let Some((hour @ 0..24, minute @ 0..60)) = parsed else {
+                let message = format!("{text:?} is not a valid time, such as \"06:24\"");
+                self.error(time.span(), message);
                 return None;
             };
             clock.push(hour * 60 + minute);
         }
         if clock.len() != stops {
-            self.reader.fault(
-                value.span(),
-                format!("needs one time for each of the {stops} stops"),
-            );
+            let message = format!("needs one time for each of the {stops} stops");
+            self.error(value.span(), message);
             return None;
         }
         let (mut minutes, mut total) = (vec![0], 0);
@@ -75,7 +72,7 @@ impl Reading<'_> {
         let stops: Vec<String> = names.collect::<Option<_>>()?;
         let mut sorted: Vec<String> = stops.iter().map(|stop| folded(stop)).collect();
         sorted.sort_unstable();
-        let fault = if !(2..=STOPS_MAX).contains(&stops.len()) {
+        let error = if !(2..=STOPS_MAX).contains(&stops.len()) {
             format!("a line needs 2 to {STOPS_MAX} stops")
         } else if sorted[0].is_empty() || stops.iter().any(|stop| stop.len() > ID_MAX) {
             format!(
@@ -87,45 +84,46 @@ impl Reading<'_> {
         } else {
             return Some(stops);
         };
-        self.reader.fault(value.span(), fault);
+        self.error(value.span(), error);
         None
     }
 
     /// Returns `Line::fares`, where a trip costs the sum of its legs.
     fn fares(&mut self, value: Option<&Value<'_>>, legs: usize) -> Option<Vec<Vec<u16>>> {
-        let mut of_legs = vec![1; legs];
+        let mut leg_fares = vec![1; legs];
         if let Some(value) = value {
             let fares = self.list(Some(value)).into_iter();
             let fares = fares.map(|fare| self.reader.count(fare, 1..FARE_MAX + 1));
-            of_legs = fares.collect::<Option<_>>()?;
-            if of_legs.len() != legs || of_legs.iter().sum::<u32>() > FARE_MAX {
-                let what = format!(
+            leg_fares = fares.collect::<Option<_>>()?;
+            if leg_fares.len() != legs || leg_fares.iter().sum::<u32>() > FARE_MAX {
+                let message = format!(
                     "needs one fare for each of the {legs} legs, adding up to at most \
                      {FARE_MAX}"
                 );
-                self.reader.fault(value.span(), what);
+                self.error(value.span(), message);
                 return None;
             }
         }
         let from = |from: usize| {
-            let sum = |to: usize| of_legs[from..to].iter().sum::<u32>() as u16;
+            let sum = |to: usize| leg_fares[from..to].iter().sum::<u32>() as u16;
             (from + 1..=legs).map(sum).collect()
         };
         Some((0..legs).map(from).collect())
     }
 
+    /// Reads a through fare, which overrides the sum of a trip's legs. Returns the two stops' indices and the fare.
     fn through(&mut self, value: &Value<'_>, stops: &Names<'_>) -> Option<(usize, usize, u16)> {
         let mut fields = self.reader.table(value)?;
         let [from, to] = ["from", "to"].map(|key| {
-            let stop = fields.need(key, &mut self.reader);
+            let stop = fields.require(key, &mut self.reader);
             stops.find(stop?, &mut self.reader).map(usize::from)
         });
-        let fare = fields.need("fare", &mut self.reader);
+        let fare = fields.require("fare", &mut self.reader);
         let fare = fare.and_then(|fare| self.reader.count(fare, 1..FARE_MAX + 1));
-        fields.end(&mut self.reader);
+        fields.finish(&mut self.reader);
         let (from, to) = from.zip(to)?;
         if from >= to {
-            (self.reader).fault(value.span(), "`from` must come before `to` on the line");
+            self.error(value.span(), "`from` must come before `to` on the line");
             return None;
         }
         Some((from, to, fare? as u16))
@@ -135,20 +133,21 @@ impl Reading<'_> {
     fn coaches(&mut self, value: &Value<'_>, stops: &[String]) -> Option<Vec<Vec<u16>>> {
         let exact = |name: &str| folded(&name.replace(['–', '—', '→'], "-"));
         let loose = |name: &str| exact(&units::text::simplify(name));
-        // Accents count only where they tell two sections apart.
-        let mut seen = BTreeMap::new();
-        let mut all = self.known.sections.iter();
+        // Ignore accents, unless they distinguish two sections.
+        let mut by_loose = BTreeMap::new();
+        let mut all = self.cx.sections.iter();
         let collide = all.any(|name| {
-            seen.insert(loose(name), name)
+            by_loose
+                .insert(loose(name), name)
                 .is_some_and(|other| other != name)
         });
-        let plain = |name: &str| if collide { exact(name) } else { loose(name) };
-        let names: Vec<String> = self.known.sections.iter().map(|name| plain(name)).collect();
-        let mut numbers = BTreeMap::new();
+        let fold = |name: &str| if collide { exact(name) } else { loose(name) };
+        let names: Vec<String> = self.cx.sections.iter().map(|name| fold(name)).collect();
+        let mut indices = BTreeMap::new();
         for (number, name) in names.iter().enumerate() {
-            numbers.entry(name).or_insert(number);
+            indices.entry(name).or_insert(number);
         }
-        let leg = |at: usize| plain(&[stops[at].as_str(), &stops[at + 1]].concat());
+        let leg = |at: usize| fold(&[stops[at].as_str(), &stops[at + 1]].concat());
         let (first, mut coaches, mut seat_legs) = (leg(0), Vec::new(), 0);
         for (head, coach) in (0..)
             .zip(&names)
@@ -157,35 +156,34 @@ impl Reading<'_> {
             let mut sections = Vec::new();
             for at in 0..stops.len() - 1 {
                 let name = format!("{coach}{}", leg(at));
-                let found = numbers.get(&name).copied();
-                let Some(found) = found
-                    .filter(|found| self.known.seats.get(*found) == self.known.seats.get(head))
+                let index = indices.get(&name).copied();
+                let Some(index) =
+                    index.filter(|index| self.cx.seats.get(*index) == self.cx.seats.get(head))
                 else {
-                    let (coach, from, to) =
-                        (&self.known.sections[head], &stops[at], &stops[at + 1]);
-                    let what =
+                    let (coach, from, to) = (&self.cx.sections[head], &stops[at], &stops[at + 1]);
+                    let message =
                         format!("{coach:?} has no section with the same seats from {from} to {to}");
-                    self.reader.fault(value.span(), what);
+                    self.error(value.span(), message);
                     return None;
                 };
-                seat_legs += self.known.seats.get(found).copied().flatten().unwrap_or(0);
-                sections.push(found as u16);
+                seat_legs += self.cx.seats.get(index).copied().flatten().unwrap_or(0);
+                sections.push(index as u16);
             }
             coaches.push(sections);
         }
         if coaches.is_empty() {
-            let what = format!(
+            let message = format!(
                 "the plan has no section like \"Coach 1 ({} – {})\"",
                 stops[0], stops[1]
             );
-            self.reader.fault(value.span(), what);
+            self.error(value.span(), message);
         }
         if seat_legs > SEAT_LEGS_MAX {
-            let what = format!(
+            let message = format!(
                 "the line has {seat_legs} seat-legs (seats times legs), but the limit is \
                  {SEAT_LEGS_MAX}"
             );
-            self.reader.fault(value.span(), what);
+            self.error(value.span(), message);
         }
         Some(coaches)
     }
@@ -193,32 +191,26 @@ impl Reading<'_> {
 
 #[cfg(test)]
 mod tests {
-    use crate::policy::{Known, read};
+    use crate::policy::{PolicyContext, read};
 
     #[test]
     fn timetable_runs_past_midnight_and_covers_every_stop() {
         let sections = vec!["Deck (A – B)".into(), "Deck (B – C)".into()];
-        let known = Known {
+        let cx = PolicyContext {
             sections,
             seats: vec![None; 2],
-            ..Known::default()
+            ..PolicyContext::default()
         };
         let minutes = |times: &str| {
-            let policy = read(
-                &format!("line = {{ stops = ['A', 'B', 'C'], times = [{times}] }}"),
-                &known,
-                |_| None,
-            );
+            let text = format!("line = {{ stops = ['A', 'B', 'C'], times = [{times}] }}");
+            let policy = read(&text, &cx, |_| None);
             policy
                 .map(|policy| policy.inventory.line.clone().unwrap().minutes)
-                .map_err(|faults| faults.to_string())
+                .map_err(|errors| errors.to_string())
         };
         assert_eq!(minutes("'23:30', '0:15', '06:00'"), Ok(vec![0, 45, 390]));
         assert!(minutes("'23:30', '0:15'").unwrap_err().contains("3 stops"));
-        assert!(
-            minutes("'1:00', '2:60', '3:00'")
-                .unwrap_err()
-                .contains("not a valid time")
-        );
+        let error = minutes("'1:00', '2:60', '3:00'").unwrap_err();
+        assert!(error.contains("not a valid time"));
     }
 }

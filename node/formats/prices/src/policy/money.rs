@@ -1,4 +1,4 @@
-//! Reads the parts of a policy that are about money: the ladder of returns, and who earns what.
+//! Parses the financial parts of a policy: refund tiers, commissions and suppliers' shares.
 
 use std::cmp::Reverse;
 
@@ -6,57 +6,54 @@ use domain::ids::PartnerId;
 use domain::policy::{ROWS_MAX, Referral, RefundTier, Returns, Seller, SellerKind, Supplier};
 use domain::price::WHOLE_PPM;
 
-use super::Reading;
+use super::Parser;
 use crate::fields::{Fields, Value};
 
-/// Returns whether `[returns]` only makes exceptions to the terms of an event without a policy.
+/// Returns whether `[returns]` only lists exceptions, and so keeps the default refund terms.
 pub(super) fn keeps_default_terms(fields: &mut Fields<'_, '_>) -> bool {
     let exceptions = ["booking_fees_too", "never"]
         .into_iter()
         .filter_map(|key| fields.get(key))
         .count();
-    exceptions > 0 && exceptions == fields.all().len()
+    exceptions > 0 && exceptions == fields.entries().len()
 }
 
-impl Reading<'_> {
+impl Parser<'_> {
     pub(super) fn returns(&mut self, fields: &mut Fields<'_, '_>) -> Option<Returns> {
-        let tiers = fields.renamed("refund_tiers", "ladder", &mut self.reader);
-        let mut ladder = self.rows(tiers, ROWS_MAX, Self::rung);
-        ladder.sort_by_key(|rung| Reverse(rung.before_ms));
-        if ladder
-            .windows(2)
-            .any(|pair| pair[0].before_ms == pair[1].before_ms)
-        {
-            self.reader
-                .fault(fields.at(), units::message!("terms.tiers"));
+        let value = fields.get_aliased("refund_tiers", "ladder", &mut self.reader);
+        let mut tiers = self.rows(value, ROWS_MAX, Self::tier);
+        tiers.sort_by_key(|tier| Reverse(tier.before_ms));
+        let mut pairs = tiers.windows(2);
+        if pairs.any(|pair| pair[0].before_ms == pair[1].before_ms) {
+            self.error(fields.span(), units::message!("terms.tiers"));
         }
         let default = keeps_default_terms(fields).then_some(RefundTier::UNTIL_END);
-        ladder.extend(default);
+        tiers.extend(default);
         let with_fees = fields
             .get("booking_fees_too")
             .and_then(|value| self.reader.flag(value));
         Some(Returns {
-            ladder,
+            ladder: tiers,
             with_fees: with_fees.unwrap_or(default.is_some()),
-            never: self.names(fields.get("never"), &self.known.types),
+            never: self.names(fields.get("never"), &self.cx.types),
             exchange: self
-                .rows(fields.get("exchange"), 1, Self::rung)
+                .rows(fields.get("exchange"), 1, Self::tier)
                 .pop()
                 .or(default),
         })
     }
 
-    fn rung(&mut self, fields: &mut Fields<'_, '_>) -> Option<RefundTier> {
-        if self.known.starts_at_ms == 0 {
-            self.reader.fault(
-                fields.at(),
+    fn tier(&mut self, fields: &mut Fields<'_, '_>) -> Option<RefundTier> {
+        if self.cx.starts_at_ms == 0 {
+            self.error(
+                fields.span(),
                 "`before` counts back from the event's start: set the event's start time \
                  first",
             );
         }
-        let before = fields.need("before", &mut self.reader);
+        let before = fields.require("before", &mut self.reader);
         Some(RefundTier {
-            before_ms: self.span(before),
+            before_ms: self.duration(before),
             share_ppm: self.percent(fields.get("percent")).unwrap_or(WHOLE_PPM),
             fee: self.amount(fields.get("fee")).unwrap_or(0),
         })
@@ -79,44 +76,42 @@ impl Reading<'_> {
     }
 
     pub(super) fn referral(&mut self, fields: &mut Fields<'_, '_>) -> Option<Referral> {
-        let [code, percent] = ["code", "percent"].map(|name| fields.need(name, &mut self.reader));
+        let [code, percent] =
+            ["code", "percent"].map(|name| fields.require(name, &mut self.reader));
+        let advice = "give each code its own table";
         Some(Referral {
             partner: self.partner(fields)?,
-            code: crate::lower(
-                &self
-                    .reader
-                    .single_id(code?, "give each code its own table")?,
-            ),
+            code: crate::lower(&self.reader.single_id(code?, advice)?),
             share_ppm: self.percent(percent)?,
         })
     }
 
     pub(super) fn supplier(&mut self, fields: &mut Fields<'_, '_>) -> Option<Supplier> {
         let [sections, percent] =
-            ["sections", "percent"].map(|name| fields.need(name, &mut self.reader));
+            ["sections", "percent"].map(|name| fields.require(name, &mut self.reader));
         if let Some(value) = sections.filter(|_| self.list(sections).is_empty()) {
             self.reader.warn(value.span(), "must name a section");
         }
         Some(Supplier {
             partner: self.partner(fields)?,
-            sections: self.places(sections),
+            sections: self.section_indices(sections),
             share_ppm: self.percent(percent)?,
         })
     }
 
-    /// Finds a partner by its number or its name.
+    /// Finds a partner by ID or name. `self.partners` has two entries for each partner.
     fn partner(&mut self, fields: &mut Fields<'_, '_>) -> Option<PartnerId> {
-        let value = fields.need("partner", &mut self.reader)?;
+        let value = fields.require("partner", &mut self.reader)?;
         let text = self.reader.text(value)?;
         match self.partners.all(&text) {
             all @ [first, ..] if all.iter().all(|at| at / 2 == first / 2) => {
-                return Some(self.known.partners[first / 2].0);
+                return Some(self.cx.partners[first / 2].0);
             }
-            [] => self.reader.fault(
+            [] => self.error(
                 value.span(),
                 "unknown partner: `onsale ctl partners list` shows the partners",
             ),
-            _ => self.reader.fault(
+            _ => self.error(
                 value.span(),
                 "several partners have this name: use the partner's ID",
             ),
@@ -130,10 +125,9 @@ impl Reading<'_> {
 
     fn amount(&mut self, value: Option<&Value<'_>>) -> Option<i64> {
         let value = value?;
-        if self.known.currency.is_none() {
-            self.reader
-                .fault(value.span(), units::message!("terms.currency"));
+        if self.cx.currency.is_none() {
+            self.error(value.span(), units::message!("terms.currency"));
         }
-        self.reader.amount(value, self.known.currency.as_ref()?)
+        self.reader.amount(value, self.cx.currency.as_ref()?)
     }
 }

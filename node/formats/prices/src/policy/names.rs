@@ -9,13 +9,13 @@ const SUGGESTED_MAX: usize = 20;
 
 pub struct Names<'a> {
     exact: BTreeMap<&'a str, u16>,
-    plain: BTreeMap<String, u16>,
+    folded: BTreeMap<String, u16>,
     similar: units::text::Names,
     suggested: String,
 }
 
-/// Returns the form in which names are compared: in any case, and with `_` or `-` for a space.
-fn plain(name: &str) -> String {
+/// Returns the form in which names are compared: lowercase, with `_` and `-` replaced by spaces.
+fn fold(name: &str) -> String {
     name.to_lowercase().replace(['_', '-'], " ")
 }
 
@@ -25,7 +25,7 @@ impl<'a> Names<'a> {
         let suggested: Vec<&str> = names.clone().take(SUGGESTED_MAX).collect();
         let mut index = Names {
             exact: BTreeMap::new(),
-            plain: BTreeMap::new(),
+            folded: BTreeMap::new(),
             similar: units::text::Names::new(names.clone()),
             suggested: if suggested.is_empty() {
                 "(none is defined yet)".into()
@@ -35,7 +35,7 @@ impl<'a> Names<'a> {
         };
         for (name, at) in names.zip(0..=u16::MAX) {
             index.exact.entry(name).or_insert(at);
-            index.plain.entry(plain(name)).or_insert(at);
+            index.folded.entry(fold(name)).or_insert(at);
         }
         index
     }
@@ -46,15 +46,13 @@ impl<'a> Names<'a> {
         let found = self
             .exact
             .get(text.as_str())
-            .or_else(|| self.plain.get(&plain(&text)));
+            .or_else(|| self.folded.get(&fold(&text)));
         let found = found
             .copied()
             .or_else(|| self.similar.find(&text)?.try_into().ok());
         if found.is_none() {
-            reader.fault(
-                value.span(),
-                format!("unknown name {text:?}, expected one of: {}", self.suggested),
-            );
+            let message = format!("unknown name {text:?}, expected one of: {}", self.suggested);
+            reader.error(value.span(), message);
         }
         found
     }
@@ -65,7 +63,7 @@ impl<'a> Names<'a> {
         let found = values
             .into_iter()
             .filter_map(|value| self.find(value, reader));
-        let mut seen = BTreeSet::new();
-        found.filter(|at| seen.insert(*at)).collect()
+        let mut unique = BTreeSet::new();
+        found.filter(|at| unique.insert(*at)).collect()
     }
 }

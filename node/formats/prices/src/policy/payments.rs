@@ -5,47 +5,46 @@ use std::sync::Arc;
 use domain::policy::{BankAccount, BankTransferPolicy, SLOW_PAYMENT_MAX_MS};
 use units::message;
 
-use super::Reading;
+use super::Parser;
 use crate::fields::{Fields, Value};
 
 type Checked = Result<String, &'static str>;
 
-impl Reading<'_> {
+impl Parser<'_> {
     pub(super) fn slow_payments(&mut self, fields: &mut Fields<'_, '_>) -> Option<u64> {
-        self.wait(fields, "keep_seats")
+        self.payment_period(fields, "keep_seats")
     }
 
     pub(super) fn bank_transfer(
         &mut self,
         fields: &mut Fields<'_, '_>,
     ) -> Option<BankTransferPolicy> {
-        let holder = fields.need("account_holder", &mut self.reader);
-        let number = fields.need("iban", &mut self.reader);
+        let holder = fields.require("account_holder", &mut self.reader);
+        let number = fields.require("iban", &mut self.reader);
         let account = BankAccount {
-            holder: self.checked(holder, name),
-            iban: self.checked(number, iban),
-            bic: self.checked(fields.get("bic"), bic),
-            bank_name: self.checked(fields.get("bank_name"), name),
+            holder: self.validated_text(holder, name),
+            iban: self.validated_text(number, iban),
+            bic: self.validated_text(fields.get("bic"), bic),
+            bank_name: self.validated_text(fields.get("bank_name"), name),
         };
         let (reminder, grace) = (fields.get("remind_before"), fields.get("grace"));
         let terms = BankTransferPolicy {
             account: Arc::new(account),
-            remind_before_ms: self.span(reminder),
-            grace_ms: self.span(grace),
-            within_ms: self.wait(fields, "pay_within")?,
+            remind_before_ms: self.duration(reminder),
+            grace_ms: self.duration(grace),
+            within_ms: self.payment_period(fields, "pay_within")?,
         };
         if let Some(value) = reminder.filter(|_| terms.remind_before_ms >= terms.within_ms) {
-            self.reader
-                .fault(value.span(), message!("payments.reminder"));
+            self.error(value.span(), message!("payments.reminder"));
         }
         if let Some(value) = grace.filter(|_| terms.keep_ms() > SLOW_PAYMENT_MAX_MS) {
-            self.reader.fault(value.span(), message!("payments.grace"));
+            self.error(value.span(), message!("payments.grace"));
         }
         Some(terms)
     }
 
     pub(super) fn descriptor(&mut self, value: Option<&Value<'_>>) -> String {
-        self.checked(value, |text| {
+        self.validated_text(value, |text| {
             let is_allowed = |it: char| it.is_ascii() && !"<>\\'\"*".contains(it);
             let is_valid = text.len() <= 22
                 && text.chars().all(is_allowed)
@@ -56,26 +55,30 @@ impl Reading<'_> {
         })
     }
 
-    fn wait(&mut self, fields: &mut Fields<'_, '_>, key: &'static str) -> Option<u64> {
-        let value = fields.need(key, &mut self.reader)?;
-        let faults = self.reader.fault_count();
-        let wait_ms = self.span(Some(value));
+    /// Reads the required time that a buyer gets to pay.
+    fn payment_period(&mut self, fields: &mut Fields<'_, '_>, key: &'static str) -> Option<u64> {
+        let value = fields.require(key, &mut self.reader)?;
+        let errors = self.reader.error_count();
+        let wait_ms = self.duration(Some(value));
         let is_valid = (1..=SLOW_PAYMENT_MAX_MS).contains(&wait_ms);
-        if !is_valid && faults == self.reader.fault_count() {
-            self.reader
-                .fault(value.span(), message!("payments.wait", key));
+        if !is_valid && errors == self.reader.error_count() {
+            self.error(value.span(), message!("payments.wait", key));
         }
         is_valid.then_some(wait_ms)
     }
 
-    fn checked(&mut self, value: Option<&Value<'_>>, check: fn(String) -> Checked) -> String {
-        let read = value.and_then(|value| {
+    fn validated_text(
+        &mut self,
+        value: Option<&Value<'_>>,
+        check: fn(String) -> Checked,
+    ) -> String {
+        let text = value.and_then(|value| {
             let checked = check(self.reader.text(value)?);
             checked
-                .map_err(|why| self.reader.fault(value.span(), why))
+                .map_err(|reason| self.error(value.span(), reason))
                 .ok()
         });
-        read.unwrap_or_default()
+        text.unwrap_or_default()
     }
 }
 

@@ -1,4 +1,4 @@
-//! Moves a policy's entry rules with its event, both in the file and in the form that the sale keeps.
+//! Shifts a policy's entry rules when its event is rescheduled, both in the TOML source and in the parsed form.
 
 use std::ops::Range;
 
@@ -7,7 +7,7 @@ use domain::policy::Policy;
 use toml::de::DeTable;
 
 use super::entry::misses_its_weekdays;
-use crate::Moment;
+use crate::TimeParser;
 use crate::fields::{Fields, Reader};
 
 const DAY_MS: i64 = 86_400_000;
@@ -19,18 +19,18 @@ struct EntryTime {
     span: Range<usize>,
 }
 
-fn entry_times(source: &str, moment: Moment) -> Vec<EntryTime> {
+fn entry_times(source: &str, parse_time: TimeParser) -> Vec<EntryTime> {
     let Ok(table) = DeTable::parse(source) else {
         return Vec::new();
     };
-    let (mut reader, mut times) = (Reader::new(source, moment), Vec::new());
-    let rules = Fields::of(&table)
+    let (mut reader, mut times) = (Reader::new(source, parse_time), Vec::new());
+    let rules = Fields::root(&table)
         .get("entry")
         .map(|rules| reader.list(rules));
     for rule in rules.unwrap_or_default() {
         for (key, is_end) in [("from", false), ("until", true)] {
             if let Some(value) = reader.table(rule).and_then(|mut rule| rule.get(key))
-                && let Some(at_ms) = reader.moment(value)
+                && let Some(at_ms) = reader.timestamp(value)
             {
                 times.push(EntryTime {
                     is_end,
@@ -46,24 +46,21 @@ fn entry_times(source: &str, moment: Moment) -> Vec<EntryTime> {
 
 /// Returns whether entry begins at most `late_ms` after a start, and no rule has ended by that start.
 fn fit(times: &[EntryTime], starts_ms: i64, late_ms: i64) -> bool {
-    let of = |is_end: bool| {
-        times
-            .iter()
-            .filter(move |time| time.is_end == is_end)
-            .map(|time| time.at_ms)
-    };
-    of(false).min() <= Some(starts_ms + late_ms) && of(true).all(|at_ms| at_ms > starts_ms)
+    let starts = times.iter().filter(|time| !time.is_end);
+    let mut ends = times.iter().filter(|time| time.is_end);
+    starts.map(|time| time.at_ms).min() <= Some(starts_ms + late_ms)
+        && ends.all(|time| time.at_ms > starts_ms)
 }
 
 /// Returns whether the entry times in a policy's text could be meant for an event with this start.
-pub fn suits_start(source: &str, moment: Moment, starts_ms: i64) -> bool {
-    fit(&entry_times(source, moment), starts_ms, DAY_MS)
+pub fn suits_start(source: &str, parse_time: TimeParser, starts_ms: i64) -> bool {
+    fit(&entry_times(source, parse_time), starts_ms, DAY_MS)
 }
 
 /// Replaces each `from` and `until` of the entry rules with an RFC 3339 timestamp, and keeps all other text.
-pub fn shift(source: &str, moment: Moment, shifted: impl Fn(i64) -> String) -> String {
+pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> String) -> String {
     let mut text = source.to_owned();
-    for time in entry_times(source, moment).into_iter().rev() {
+    for time in entry_times(source, parse_time).into_iter().rev() {
         text.replace_range(time.span, &shifted(time.at_ms));
     }
     text
@@ -73,7 +70,7 @@ pub fn shift(source: &str, moment: Moment, shifted: impl Fn(i64) -> String) -> S
 pub fn reschedule(
     policy: &Policy,
     starts_ms: u64,
-    moment: Moment,
+    parse_time: TimeParser,
     shifted: impl Fn(i64) -> String,
 ) -> Policy {
     let mut moved = Policy {
@@ -81,22 +78,19 @@ pub fn reschedule(
         ..policy.clone()
     };
     let (old_ms, new_ms) = (policy.starts_at_ms as i64, starts_ms as i64);
-    let times = entry_times(&policy.source, moment);
-    // The organiser may have set the rules for the new date first, or only a last day that is still ahead. After a
-    // short move, that is more likely the old end of a festival.
+    let times = entry_times(&policy.source, parse_time);
+    // Keep rules that already suit the new date: the organiser may have updated them first, or set only a last day that
+    // is still ahead. After a move of less than a week, such a last day is more likely the old end of a festival.
     let has_last_day = new_ms - old_ms >= 7 * DAY_MS && times.iter().all(|time| time.is_end);
     let is_prepared = fit(&times, new_ms, 0) && (!fit(&times, old_ms, 0) || has_last_day);
     if old_ms == 0 || old_ms == new_ms || is_prepared || !policy.inventory.slots.is_empty() {
         return moved;
     }
-    moved.source = shift(&policy.source, moment, &shifted);
-    let times = moved
-        .entry
-        .ways
-        .iter_mut()
-        .flat_map(|rule| [&mut rule.from_ms, &mut rule.until_ms]);
+    moved.source = shift(&policy.source, parse_time, &shifted);
+    let rules = moved.entry.ways.iter_mut();
+    let times = rules.flat_map(|rule| [&mut rule.from_ms, &mut rule.until_ms]);
     for at_ms in times.filter(|at_ms| **at_ms > 0) {
-        *at_ms = moment(&shifted(*at_ms as i64)).map_or(*at_ms, |to_ms| to_ms.max(1) as u64);
+        *at_ms = parse_time(&shifted(*at_ms as i64)).map_or(*at_ms, |to_ms| to_ms.max(1) as u64);
     }
     moved
 }
@@ -125,7 +119,7 @@ pub fn missed_rules(policy: &Policy, ends_ms: u64) -> usize {
 /// Returns the time zone that a policy or a price list names.
 pub fn named_zone(source: &str) -> Option<String> {
     let table = DeTable::parse(source.trim_start_matches('\u{feff}')).ok()?;
-    let mut fields = Fields::of(&table);
+    let mut fields = Fields::root(&table);
     let zone = fields.get("time_zone").or(fields.get("zone"))?;
     zone.get_ref().as_str().map(str::to_owned)
 }

@@ -38,7 +38,7 @@ const PREFERRED: [&[&str]; 5] = [
     ],
 ];
 
-/// If none of those has Chinese, this many other files are tried that are large enough to have it.
+/// If no preferred font covers Chinese, this limits how many other large font files are tried.
 const CANDIDATES_MAX: usize = 16;
 const CHINESE_BYTES_MIN: u64 = 2 << 20;
 
@@ -49,10 +49,10 @@ static SYSTEM: LazyLock<Vec<Arc<Font>>> = LazyLock::new(system_fonts);
 pub struct Fonts(pub(super) Vec<Arc<Font>>);
 
 #[derive(Debug, thiserror::Error)]
-#[error("cannot use the font {}: {why}. Specify a .ttf, .otf or .ttc file in notifications.fonts", path.display())]
+#[error("cannot use the font {}: {reason}. Specify a .ttf, .otf or .ttc file in notifications.fonts", path.display())]
 pub struct FontError {
     path: PathBuf,
-    why: String,
+    reason: String,
 }
 
 pub(super) struct Font {
@@ -69,9 +69,9 @@ impl Fonts {
     pub fn load(files: &[PathBuf]) -> Result<Fonts, FontError> {
         let mut fonts = Vec::new();
         for path in files {
-            fonts.push(Font::read(path).map_err(|why| FontError {
+            fonts.push(Font::read(path).map_err(|reason| FontError {
                 path: path.clone(),
-                why,
+                reason,
             })?);
         }
         fonts.extend(SYSTEM.iter().cloned());
@@ -100,10 +100,8 @@ impl Font {
             .map_err(|error| format!("it is not a valid font ({error})"))?;
         subsetter::subset(&data, index, &GlyphRemapper::new())
             .map_err(|error| format!("it cannot be embedded in a PDF ({error})"))?;
-        let (name, family) = (
-            name(&face, name_id::POST_SCRIPT_NAME),
-            name(&face, name_id::FAMILY),
-        );
+        let family = name(&face, name_id::FAMILY);
+        let name = name(&face, name_id::POST_SCRIPT_NAME);
         Ok(Arc::new(Font {
             data,
             index,
@@ -114,14 +112,12 @@ impl Font {
     }
 
     pub fn face(&self) -> Face<'_> {
-        Face::parse(&self.data, self.index).expect("it was parsed when it was read")
+        Face::parse(&self.data, self.index).expect("`Font::read` validated the face")
     }
 
     fn has_chinese(&self) -> bool {
         let face = self.face();
-        "张门票"
-            .chars()
-            .all(|character| face.glyph_index(character).is_some())
+        "张门票".chars().all(|it| face.glyph_index(it).is_some())
     }
 }
 
@@ -136,8 +132,8 @@ fn name(face: &Face<'_>, id: u16) -> String {
 fn system_fonts() -> Vec<Arc<Font>> {
     let shared = env::var_os("XDG_DATA_DIRS").filter(|paths| !paths.is_empty());
     let shared = shared.unwrap_or_else(|| "/usr/local/share:/usr/share".into());
-    let own = env::var_os("HOME").map(|home| Path::new(&home).join(".local/share"));
-    let directories = own
+    let user = env::var_os("HOME").map(|home| Path::new(&home).join(".local/share"));
+    let directories = user
         .into_iter()
         .chain(env::split_paths(&shared))
         .map(|path| path.join("fonts"));
@@ -147,11 +143,7 @@ fn system_fonts() -> Vec<Arc<Font>> {
     {
         list(&directory, 4, &mut files);
     }
-    let first = |names: &&[&str]| {
-        names
-            .iter()
-            .find_map(|name| Font::read(files.get(*name)?).ok())
-    };
+    let first = |names: &&[&str]| names.iter().find_map(|it| Font::read(files.get(*it)?).ok());
     let mut fonts: Vec<_> = PREFERRED.iter().filter_map(first).collect();
     if !fonts.iter().any(|font| font.has_chinese()) {
         let other = files
@@ -169,10 +161,7 @@ fn system_fonts() -> Vec<Arc<Font>> {
 fn list(directory: &Path, depth: u8, files: &mut BTreeMap<String, PathBuf>) {
     for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
         let name = entry.file_name().to_string_lossy().to_lowercase();
-        if [".ttf", ".otf", ".ttc"]
-            .iter()
-            .any(|extension| name.ends_with(extension))
-        {
+        if [".ttf", ".otf", ".ttc"].iter().any(|it| name.ends_with(it)) {
             files.entry(name).or_insert_with(|| entry.path());
         } else if depth > 0 {
             list(&entry.path(), depth - 1, files);

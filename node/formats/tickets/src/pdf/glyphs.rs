@@ -37,7 +37,7 @@ struct Subset<'a> {
     font: &'a Font,
     face: Face<'a>,
     remapper: GlyphRemapper,
-    /// What each code stands for, so that the text can be searched, copied and read aloud.
+    /// The character for each code, so that the text can be searched, copied and read aloud.
     characters: BTreeMap<u16, char>,
 }
 
@@ -63,41 +63,29 @@ impl<'a> Glyphs<'a> {
     pub fn has(&self, character: char) -> bool {
         is_emoji(character)
             || helvetica(character).is_some()
-            || self
-                .subsets
-                .iter()
-                .any(|subset| subset.find(character).is_some())
+            || self.subsets.iter().any(|it| it.find(character).is_some())
     }
 
-    /// Returns a character's glyph. Without one, it loses its accent or becomes a question mark.
+    /// Returns a character's glyph. If no font has one, it drops the accent or substitutes a question mark.
     pub fn get(&mut self, character: char, bold: bool) -> Glyph {
         if let Some(glyph) = self.selected.get(&(character, bold)) {
             return *glyph;
         }
-        let glyph = [
-            character,
-            base_letter(character),
-            if is_emoji(character) { ' ' } else { '?' },
-        ]
-        .into_iter()
-        .find_map(|character| {
-            self.select(character, bold)
-                .or_else(|| helvetica(character))
-        })
-        .expect("Helvetica has all of ASCII");
+        let substitute = if is_emoji(character) { ' ' } else { '?' };
+        let glyph = [character, base_letter(character), substitute]
+            .into_iter()
+            .find_map(|it| self.select(it, bold).or_else(|| helvetica(it)))
+            .expect("Helvetica has all of ASCII");
         self.selected.insert((character, bold), glyph);
         glyph
     }
 
     /// Takes the first family that has the character, in the requested weight if there is one.
     fn select(&mut self, character: char, bold: bool) -> Option<Glyph> {
-        let mut having = self
-            .subsets
-            .iter()
-            .enumerate()
-            .filter(|(_, subset)| subset.find(character).is_some());
-        let first = having.clone().next()?;
-        let (index, _) = having
+        let subsets = self.subsets.iter().enumerate();
+        let mut candidates = subsets.filter(|(_, it)| it.find(character).is_some());
+        let first = candidates.clone().next()?;
+        let (index, _) = candidates
             .find(|(_, subset)| {
                 subset.font.family == first.1.font.family && subset.face.is_bold() == bold
             })
@@ -142,10 +130,8 @@ impl<'a> Glyphs<'a> {
 
 impl Subset<'_> {
     fn find(&self, character: char) -> Option<u16> {
-        self.face
-            .glyph_index(character)
-            .map(|id| id.0)
-            .filter(|id| *id != 0)
+        let GlyphId(id) = self.face.glyph_index(character)?;
+        (id != 0).then_some(id)
     }
 
     /// Adds the characters of numbers, seats and most names, so that an event's orders share a cached subset.
@@ -242,13 +228,11 @@ fn is_emoji(character: char) -> bool {
 }
 
 fn base_letter(character: char) -> char {
-    std::iter::once(character)
-        .nfkd()
-        .next()
-        .unwrap_or(character)
+    let mut decomposed = std::iter::once(character).nfkd();
+    decomposed.next().unwrap_or(character)
 }
 
-/// Returns a glyph of the font that needs no file. Rare characters get a generous width, so they never overflow a line.
+/// Returns a glyph of the viewer's Helvetica. Rare characters get a generous width, so they never overflow a line.
 fn helvetica(character: char) -> Option<Glyph> {
     let mut buffer = [0; 4];
     let (bytes, _, is_missing) =

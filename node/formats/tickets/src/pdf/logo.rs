@@ -53,7 +53,7 @@ impl Logo {
         logo.ok_or(PictureError::Damaged)
     }
 
-    /// Averages squares of pixels.
+    /// Scales the picture down by averaging squares of pixels, and blends it onto white.
     fn reduce(pixels: &[u8], (width, height): (usize, usize)) -> Option<Logo> {
         let channels = pixels
             .len()
@@ -103,13 +103,13 @@ impl Logo {
 /// Keeps only the chunks of a PNG that define its pixels. The decoder would inflate texts and colour profiles of any size.
 fn without_metadata(file: &[u8]) -> Option<Vec<u8>> {
     let mut rest = file.strip_prefix(PNG_SIGNATURE)?;
-    let mut kept = PNG_SIGNATURE.to_vec();
+    let mut output = PNG_SIGNATURE.to_vec();
     loop {
         let length = u32::from_be_bytes(*rest.first_chunk::<4>()?) as usize;
         let (chunk, after) = rest.split_at_checked(length.checked_add(12)?)?;
         match &chunk[4..8] {
-            b"IEND" => return Some([kept.as_slice(), chunk].concat()),
-            b"IHDR" | b"PLTE" | b"tRNS" | b"IDAT" => kept.extend(chunk),
+            b"IEND" => return Some([output.as_slice(), chunk].concat()),
+            b"IHDR" | b"PLTE" | b"tRNS" | b"IDAT" => output.extend(chunk),
             _ => {}
         }
         rest = after;

@@ -2,6 +2,8 @@
 //!
 //! Every text has a maximum height, and their sum fits the page. So no text can cover the code or push it off.
 
+use std::ops::Range;
+
 use pdf_writer::types::{LineJoinStyle, TextRenderingMode};
 use pdf_writer::{Content, Name, Str};
 use qrcode::Color;
@@ -35,7 +37,7 @@ struct Style {
     size: f32,
     bold: bool,
     colour: Colour,
-    /// The share of the box's free width and height that lies before the text.
+    /// Horizontal and vertical alignment: 0 is left or top, 0.5 is centred, and 1 is right or bottom.
     align: (f32, f32),
 }
 
@@ -86,24 +88,15 @@ pub fn draw(
     let details_end = page.details(ticket, fold + PADDING);
     let bottom = details_end.max(page.code(ticket, fold + 12.0)) + 18.0;
     page.outline(fold, bottom);
-    let notes: Vec<_> = document
-        .notes
-        .iter()
-        .map(|note| note.trim())
-        .filter(|note| !note.is_empty())
-        .collect();
+    let mut notes: Vec<_> = document.notes.iter().map(|note| note.trim()).collect();
+    notes.retain(|note| !note.is_empty());
     let top = bottom + PADDING;
-    page.text(
-        &notes.join("\n\n"),
-        regular(9.5, MUTED),
-        (LEFT, RIGHT),
-        top,
-        HEIGHT - MARGIN - top,
-    );
+    let (style, height) = (regular(9.5, MUTED), HEIGHT - MARGIN - top);
+    page.text(&notes.join("\n\n"), style, LEFT..RIGHT, top, height);
     page.content.finish().into_vec()
 }
 
-// A method that returns a number returns where its part ends.
+// The methods that return `f32` return the bottom edge of what they drew.
 impl Page<'_, '_> {
     fn header(&mut self, organiser: &str, logo: Option<&Logo>, caption: &str) {
         let mut left = MARGIN;
@@ -120,21 +113,9 @@ impl Page<'_, '_> {
         }
         let split = WIDTH - MARGIN - 130.0;
         let style = bold(14.0, INK).aligned(0.0, 0.5);
-        self.text(
-            organiser,
-            style,
-            (left, split - 12.0),
-            MARGIN,
-            HEADER_HEIGHT,
-        );
+        self.text(organiser, style, left..split - 12.0, MARGIN, HEADER_HEIGHT);
         let style = regular(10.0, MUTED).aligned(1.0, 0.5);
-        self.text(
-            caption,
-            style,
-            (split, WIDTH - MARGIN),
-            MARGIN,
-            HEADER_HEIGHT,
-        );
+        self.text(caption, style, split..WIDTH - MARGIN, MARGIN, HEADER_HEIGHT);
     }
 
     fn event(&mut self, ticket: &Ticket) -> f32 {
@@ -146,7 +127,7 @@ impl Page<'_, '_> {
             (&ticket.address, regular(10.5, MUTED), 2.0, 42.0),
         ] {
             if !text.is_empty() {
-                top = self.text(text, style, (LEFT, RIGHT), top + gap, height);
+                top = self.text(text, style, LEFT..RIGHT, top + gap, height);
             }
         }
         top
@@ -155,30 +136,16 @@ impl Page<'_, '_> {
     fn details(&mut self, ticket: &Ticket, top: f32) -> f32 {
         const GAP: f32 = 7.0;
         let (split, right, end) = (LEFT + 78.0, CODE_LEFT - 6.0, top + 290.0);
-        let mut top = self.text(&ticket.seat, bold(17.0, INK), (LEFT, right), top, 68.0) + GAP;
-        let rows: Vec<_> = ticket
-            .details
-            .iter()
-            .filter(|(_, value)| !value.is_empty())
-            .collect();
+        let mut top = self.text(&ticket.seat, bold(17.0, INK), LEFT..right, top, 68.0) + GAP;
+        let rows = Vec::from_iter(ticket.details.iter().filter(|(_, value)| !value.is_empty()));
         for (index, (label, value)) in rows.iter().enumerate() {
             // A row may grow while it leaves two lines, or an equal share, for each of the following ones.
             let (free, following) = (end - top, (rows.len() - index - 1) as f32);
             let height = (free - 35.0 * following).max(free / (following + 1.0)) - GAP;
-            let label_end = self.text(
-                label,
-                regular(9.0, MUTED),
-                (LEFT, split - 8.0),
-                top + GAP + 1.5,
-                height - 1.5,
-            );
-            top = label_end.max(self.text(
-                value,
-                regular(10.5, INK),
-                (split, right),
-                top + GAP,
-                height,
-            ));
+            top += GAP;
+            let style = regular(9.0, MUTED);
+            let label_end = self.text(label, style, LEFT..split - 8.0, top + 1.5, height - 1.5);
+            top = label_end.max(self.text(value, regular(10.5, INK), split..right, top, height));
         }
         top
     }
@@ -202,13 +169,8 @@ impl Page<'_, '_> {
             self.content.fill_nonzero().restore_state();
         }
         let style = bold(13.0, INK).aligned(0.5, 0.0);
-        self.text(
-            &ticket.number,
-            style,
-            (CODE_LEFT, CODE_LEFT + CODE_SIDE),
-            top + CODE_SIDE,
-            18.0,
-        )
+        let column = CODE_LEFT..CODE_LEFT + CODE_SIDE;
+        self.text(&ticket.number, style, column, top + CODE_SIDE, 18.0)
     }
 
     /// Draws the ticket's edge, with a coloured top and a notch at each end of the perforation.
@@ -240,21 +202,11 @@ impl Page<'_, '_> {
         path.fill_nonzero().restore_state();
     }
 
-    fn text(
-        &mut self,
-        text: &str,
-        style: Style,
-        (left, right): (f32, f32),
-        mut top: f32,
-        height: f32,
-    ) -> f32 {
-        let text::Block { size, lines } = text::fit(
-            self.glyphs,
-            text,
-            style.size,
-            style.bold,
-            (right - left, height),
-        );
+    fn text(&mut self, text: &str, style: Style, x: Range<f32>, mut top: f32, height: f32) -> f32 {
+        let (left, right) = (x.start, x.end);
+        let area = (right - left, height);
+        let text::Block { size, lines } =
+            text::fit(self.glyphs, text, style.size, style.bold, area);
         let heights = lines
             .iter()
             .map(|line| size * text::line_height(line.is_empty()));
@@ -287,10 +239,7 @@ impl Page<'_, '_> {
             TextRenderingMode::Fill
         };
         let codes: Vec<u8> = match font {
-            Some(_) => run
-                .iter()
-                .flat_map(|glyph| glyph.code.to_be_bytes())
-                .collect(),
+            Some(_) => run.iter().flat_map(|it| it.code.to_be_bytes()).collect(),
             None => run.iter().map(|glyph| glyph.code as u8).collect(),
         };
         self.content

@@ -1,4 +1,5 @@
-//! Keeps a font's most recently used subsets. Making one takes longer than drawing a page.
+//! An LRU cache of a font's subsets: font files with only the glyphs that a PDF uses. Building one takes longer than
+//! drawing a page.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -25,20 +26,14 @@ impl Subsets {
         make: impl FnOnce() -> Result<Vec<u8>, subsetter::Error>,
     ) -> Result<Arc<FontFile>, subsetter::Error> {
         let lock = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = lock()
-            .iter()
-            .find(|file| file.glyph_ids == glyph_ids)
-            .cloned();
-        let file = match known {
+        let cached = lock().iter().find(|it| it.glyph_ids == glyph_ids).cloned();
+        let file = match cached {
             Some(file) => file,
             None => {
                 let compressed = make()?;
                 let hash = Sha256::digest(&compressed);
-                let tag = hash
-                    .iter()
-                    .take(6)
-                    .map(|byte| char::from(b'A' + byte % 26))
-                    .collect();
+                let letter = |byte: &u8| char::from(b'A' + byte % 26);
+                let tag = hash.iter().take(6).map(letter).collect();
                 Arc::new(FontFile {
                     glyph_ids,
                     compressed,
@@ -60,15 +55,15 @@ mod tests {
 
     #[test]
     fn common_subset_is_made_once_among_many_rare_ones() {
-        let (subsets, mut made) = (Subsets::default(), 0);
+        let (subsets, mut builds) = (Subsets::default(), 0);
         for id in (1..=100_u8).flat_map(|rare| [0, rare]) {
             let file = subsets.get(vec![id.into()], || {
-                made += 1;
+                builds += 1;
                 Ok(vec![id])
             });
             assert_eq!(file.unwrap().compressed, [id]);
         }
-        assert_eq!(made, 101);
+        assert_eq!(builds, 101);
         assert_eq!(subsets.0.lock().unwrap().len(), SUBSETS_MAX);
     }
 }

@@ -7,7 +7,7 @@ use super::glyphs::{Glyph, Glyphs};
 
 /// The smallest font size, in points.
 const SIZE_MIN: f32 = 6.0;
-/// More than any box holds.
+/// Longer input is cut off, because no box could hold it.
 const CHARACTERS_MAX: usize = 10_000;
 
 pub struct Block {
@@ -155,13 +155,8 @@ mod tests {
     fn long_text_shrinks_before_it_is_shortened() {
         let fonts = Fonts::default();
         let fitted = |count| {
-            fit(
-                &mut Glyphs::new(&fonts),
-                &"1".repeat(count),
-                20.0,
-                false,
-                (100.0, 30.0),
-            )
+            let text = "1".repeat(count);
+            fit(&mut Glyphs::new(&fonts), &text, 20.0, false, (100.0, 30.0))
         };
         assert_eq!(fitted(5).size, 20.0);
         assert!(fitted(40).size < 20.0);

@@ -1,5 +1,5 @@
-//! A ticket for Apple Wallet: `pass.json` with the static code, images, their manifest, and the
-//! archive of all. The caller gets the manifest signed.
+//! Builds an Apple Wallet pass: a ZIP archive of `pass.json` with the static code, the images, and a manifest of their
+//! hashes. The caller supplies the manifest's signature.
 
 use std::io::{self, Cursor, Write as _};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use sha1::{Digest as _, Sha1};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::{Face, filled, icon};
+use super::{Face, icon, json_object};
 
 /// The object identifier of CMS signed data, with its tag and length.
 const SIGNED_DATA: [u8; 11] = [6, 9, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 7, 2];
@@ -20,13 +20,11 @@ pub fn is_pass_type_id(text: &str) -> bool {
 }
 
 pub fn is_team_id(text: &str) -> bool {
-    text.len() == 10
-        && text
-            .bytes()
-            .all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9'))
+    let is_allowed = |byte: u8| matches!(byte, b'A'..=b'Z' | b'0'..=b'9');
+    text.len() == 10 && text.bytes().all(is_allowed)
 }
 
-/// Checks that bytes begin as a CMS signature in DER does. It verifies nothing.
+/// Returns whether the bytes start like a DER-encoded CMS signature. It does not verify the signature.
 pub fn is_signature(bytes: &[u8]) -> bool {
     let [0x30, length, rest @ ..] = bytes else {
         return false;
@@ -48,11 +46,7 @@ impl Pass {
         pass["passTypeIdentifier"] = pass_type_id.into();
         pass["teamIdentifier"] = team_id.into();
         let json = pass.to_string();
-        let mut manifest: Value = images
-            .0
-            .iter()
-            .map(|image| (&*image.name, &*image.hash))
-            .collect();
+        let mut manifest: Value = images.0.iter().map(|it| (&*it.name, &*it.hash)).collect();
         manifest["pass.json"] = hex::encode(Sha1::digest(&json)).into();
         Pass {
             json,
@@ -66,17 +60,13 @@ impl Pass {
         self.manifest.as_bytes()
     }
 
-    /// Returns the `.pkpass` archive. Phones take it only with a signature.
+    /// Returns the `.pkpass` archive. Phones reject it without a signature.
     pub fn pack(&self, signature: Option<&[u8]>) -> io::Result<Vec<u8>> {
         let texts = [
             ("pass.json", self.json.as_bytes()),
             ("manifest.json", self.manifest()),
         ];
-        let images = self
-            .images
-            .0
-            .iter()
-            .map(|image| (&*image.name, &image.bytes[..]));
+        let images = self.images.0.iter().map(|it| (&*it.name, &it.bytes[..]));
         let signature = signature.map(|signature| ("signature", signature));
         // Images are most of a pass, and are compressed already.
         let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
@@ -114,7 +104,7 @@ fn contents(face: &Face) -> Value {
     }
     let text = |text: &str| json!(text);
     let seats = face.seats.iter().map(|seat| {
-        filled(
+        json_object(
             [
                 ("seatSection", &seat.section),
                 ("seatRow", &seat.row),
@@ -142,7 +132,7 @@ fn contents(face: &Face) -> Value {
             "auxiliaryFields": fields(&[("venue", "VENUE", &face.venue), ("type", "TYPE", &face.ticket_type), ("holder", "NAME", &face.holder)]),
             "backFields": back,
         },
-        "semantics": filled([("eventName", &face.event), ("venueName", &face.venue)], text),
+        "semantics": json_object([("eventName", &face.event), ("venueName", &face.venue)], text),
     });
     pass["semantics"]["seats"] = seats.collect();
     if let Some(end) = &face.ends_at {
@@ -156,16 +146,16 @@ fn contents(face: &Face) -> Value {
             "value": start,
             "dateStyle": "PKDateStyleShort",
             "timeStyle": "PKDateStyleShort",
-            // The venue's clock, wherever the phone is.
+            // Show the venue's local time, wherever the phone is.
             "ignoresTimeZone": true,
         }]);
     }
     pass
 }
 
-/// Makes fields of key, label and value, without the empty ones.
-fn fields(all: &[(&str, &str, &str)]) -> Vec<Value> {
-    let shown = all.iter().filter(|(_, _, value)| !value.is_empty());
+/// Converts `(key, label, value)` rows to pass fields, skipping empty values.
+fn fields(rows: &[(&str, &str, &str)]) -> Vec<Value> {
+    let shown = rows.iter().filter(|(_, _, value)| !value.is_empty());
     shown
         .map(|(key, label, value)| json!({ "key": key, "label": label, "value": value }))
         .collect()
@@ -190,10 +180,7 @@ impl Images {
 
     /// Takes PNG files by name. Wallet refuses a pass without `icon.png`.
     pub fn new(files: Vec<(String, Vec<u8>)>) -> Result<Images, String> {
-        if let Some((name, _)) = files
-            .iter()
-            .find(|(_, bytes)| !bytes.starts_with(icon::PNG))
-        {
+        if let Some((name, _)) = files.iter().find(|(_, it)| !it.starts_with(icon::PNG)) {
             return Err(format!("{name} is not a PNG file"));
         }
         if !files.iter().any(|(name, _)| name == "icon.png") {

@@ -1,8 +1,7 @@
 //! Signs the manifest of an Apple pass: detached CMS signed data (RFC 5652) with RSA and SHA-256.
 
 use jiff::Timestamp;
-use ring::rand::SystemRandom;
-use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
+use ring::signature::RsaKeyPair;
 use sha2::{Digest as _, Sha256};
 use yasna::models::ObjectIdentifier;
 use yasna::tags::{TAG_GENERALIZEDTIME, TAG_UTCTIME};
@@ -50,16 +49,13 @@ impl Identity {
         let key = RsaKeyPair::from_pkcs8(key).or_else(|_| RsaKeyPair::from_der(key));
         let key = key.map_err(|_| IdentityError::Key)?;
         let newest = |fits: &dyn Fn(&Certificate) -> bool| {
-            certificates
-                .iter()
-                .filter(|one| fits(one))
-                .max_by_key(|one| one.expires)
-                .cloned()
+            let candidates = certificates.iter().filter(|cert| fits(cert));
+            candidates.max_by_key(|cert| cert.expires).cloned()
         };
-        let certificate = newest(&|one| one.public_key.ends_with(key.public().as_ref()))
+        let certificate = newest(&|cert| cert.public_key.ends_with(key.public().as_ref()))
             .ok_or(IdentityError::Certificate)?;
-        let intermediate =
-            newest(&|one| one.subject == certificate.issuer).ok_or(IdentityError::Intermediate)?;
+        let intermediate = newest(&|cert| cert.subject == certificate.issuer)
+            .ok_or(IdentityError::Intermediate)?;
         Ok(Identity {
             key,
             certificate,
@@ -91,15 +87,8 @@ impl Identity {
             (MESSAGE_DIGEST, octets(&Sha256::digest(manifest))),
         ]
         .map(|(kind, value)| sequence(&[oid(kind), set(&[value])]));
-        let mut signature = vec![0; self.key.public().modulus_len()];
-        self.key
-            .sign(
-                &RSA_PKCS1_SHA256,
-                &SystemRandom::new(),
-                &set(&attributes),
-                &mut signature,
-            )
-            .map_err(|_| "cannot sign with the certificate's key")?;
+        let signature = super::rsa_sign(&self.key, &set(&attributes))
+            .ok_or("cannot sign with the certificate's key")?;
         let version = construct_der(|writer| writer.write_u8(1));
         let signer = sequence(&[
             version.clone(),

@@ -3,12 +3,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use ring::rand::SystemRandom;
-use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
+use ring::signature::RsaKeyPair;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::{Face, filled};
+use super::{Face, json_object};
 use crate::rotating::{DIGITS, PERIOD_S};
 
 /// The two resources, as the Wallet API takes them.
@@ -29,7 +28,7 @@ pub fn save_url(jwt: &str) -> String {
 impl Pass {
     pub fn new(face: &Face, issuer_id: &str) -> Pass {
         let class = class(face, issuer_id);
-        // It has no static code: a picture of that would stay good.
+        // The pass omits the static code, because a screenshot of that would stay valid.
         let mut object = json!({
             "id": format!("{issuer_id}.{}", face.serial()),
             "classId": class["id"],
@@ -55,7 +54,7 @@ impl Pass {
         match &face.seats[..] {
             [] => {}
             [seat] => {
-                object["seatInfo"] = filled(
+                object["seatInfo"] = json_object(
                     [
                         ("section", &seat.section),
                         ("row", &seat.row),
@@ -79,10 +78,10 @@ fn class(face: &Face, issuer_id: &str) -> Value {
     });
     // Google demands both a name and an address, so each stands in for the other.
     let location = face.location();
-    let known = [&face.venue, &location]
+    let texts = [&face.venue, &location]
         .into_iter()
         .filter(|text| !text.is_empty());
-    if let Some((name, address)) = known.clone().next().zip(known.clone().next_back()) {
+    if let Some((name, address)) = texts.clone().next().zip(texts.clone().next_back()) {
         class["venue"] = json!({ "name": localized(name), "address": localized(address) });
     }
     if let Some(start) = &face.starts_at {
@@ -92,8 +91,8 @@ fn class(face: &Face, issuer_id: &str) -> Value {
         class["dateTime"]["end"] = json!(end);
     }
     // A save link never changes a class that exists, so an event with a new date needs a new one.
-    let print = hex::encode(&Sha256::digest(class.to_string())[..4]);
-    class["id"] = format!("{issuer_id}.{}-{print}", face.event_id).into();
+    let hash = hex::encode(&Sha256::digest(class.to_string())[..4]);
+    class["id"] = format!("{issuer_id}.{}-{hash}", face.event_id).into();
     class
 }
 
@@ -109,15 +108,12 @@ pub struct Account {
 }
 
 impl Account {
-    /// Reads the JSON key file of a service account. An error quotes nothing of it.
+    /// Parses a service account's JSON key file. Errors never quote its content.
     pub fn read(file: &[u8]) -> Result<Account, &'static str> {
         let file: Value = serde_json::from_slice(file).map_err(|_| "is not JSON")?;
         let email = file["client_email"].as_str().ok_or("has no client_email")?;
         let pem = file["private_key"].as_str().ok_or("has no private_key")?;
-        let body: String = pem
-            .lines()
-            .filter(|line| !line.starts_with("-----"))
-            .collect();
+        let body: String = pem.lines().filter(|it| !it.starts_with("-----")).collect();
         let key = STANDARD.decode(body).ok().and_then(|der| {
             RsaKeyPair::from_pkcs8(&der)
                 .or_else(|_| RsaKeyPair::from_der(&der))
@@ -188,15 +184,8 @@ impl Account {
     fn token(&self, claims: &Value) -> Result<String, &'static str> {
         let header = URL_SAFE_NO_PAD.encode(r#"{"alg":"RS256","typ":"JWT"}"#);
         let signed = format!("{header}.{}", URL_SAFE_NO_PAD.encode(claims.to_string()));
-        let mut signature = vec![0; self.key.public().modulus_len()];
-        self.key
-            .sign(
-                &RSA_PKCS1_SHA256,
-                &SystemRandom::new(),
-                signed.as_bytes(),
-                &mut signature,
-            )
-            .map_err(|_| "cannot sign with the service account's key")?;
+        let signature = super::rsa_sign(&self.key, signed.as_bytes())
+            .ok_or("cannot sign with the service account's key")?;
         Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 }

@@ -1,4 +1,4 @@
-//! Draws the icon of passes whose operator has none: a white ticket on a dark square.
+//! Draws the default icon for wallet passes: a white ticket on a dark square.
 
 pub(crate) use crate::draw::PNG_SIGNATURE as PNG;
 
@@ -10,15 +10,10 @@ pub fn draw(scale: u32) -> Vec<u8> {
     let side = SIDE * scale;
     let mut rows = Vec::new();
     for y in 0..side {
-        // No filter.
+        // Each PNG row starts with its filter type, and 0 means none.
         rows.push(0);
-        rows.extend((0..side).map(|x| {
-            if is_ticket(x / scale, y / scale) {
-                0xff
-            } else {
-                0x28
-            }
-        }));
+        let pixels = (0..side).map(|x| is_ticket(x / scale, y / scale));
+        rows.extend(pixels.map(|is_white| if is_white { 0xff_u8 } else { 0x28 }));
     }
     crate::draw::grey_png(side, 8, &rows)
 }

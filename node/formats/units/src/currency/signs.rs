@@ -114,6 +114,6 @@ pub fn is_of(code: &str, text: &str) -> bool {
 pub fn thousands_separator(code: &str) -> Option<char> {
     const COMMA: &str = "AED AUD BDT CNY EGP GBP GHS HKD ILS INR KES LKR MXN MYR NGN NPR NZD PHP PKR SAR SGD THB TWD USD";
     const FULL_STOP: &str = "ARS BRL COP DKK HUF IDR RON RSD TRY UYU";
-    let mut known = [(COMMA, ','), (FULL_STOP, '.')].into_iter();
-    known.find_map(|(codes, separator)| codes.contains(code).then_some(separator))
+    let mut groups = [(COMMA, ','), (FULL_STOP, '.')].into_iter();
+    groups.find_map(|(codes, separator)| codes.contains(code).then_some(separator))
 }

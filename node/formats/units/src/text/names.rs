@@ -1,4 +1,5 @@
-//! Finds a typed name or code among known ones. The closest spelling wins, so names that fold alike all stay usable.
+//! Looks up user input in a set of names or codes, tolerating differences in spelling. The closest spelling wins, so
+//! two names that differ only in accents can both still be selected.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,7 @@ struct Entry {
     only: Option<usize>,
 }
 
-/// What two spellings may differ in. Each variant includes those before it.
+/// The ways in which two spellings may differ, from strict to loose. Each level includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Closeness {
     Case,
@@ -74,14 +75,14 @@ pub fn find(names: impl IntoIterator<Item = impl AsRef<str>>, typed: &str) -> Op
 }
 
 /// Returns whether two texts are spellings of one name.
-pub fn same(one: &str, other: &str) -> bool {
-    find([one], other).is_some()
+pub fn same(a: &str, b: &str) -> bool {
+    find([a], b).is_some()
 }
 
 /// Works like [`same`], but the order of words counts: the event `Ajax v PSV` is not `PSV v Ajax`.
-pub fn same_in_order(one: &str, other: &str) -> bool {
-    let others = forms(other, false);
-    forms(one, false)
+pub fn same_in_order(a: &str, b: &str) -> bool {
+    let others = forms(b, false);
+    forms(a, false)
         .iter()
         .any(|form| form.0 < Closeness::WordOrder && others.contains(form))
 }

@@ -6,14 +6,14 @@ use super::{split, variants};
 const WORDS_MAX: usize = 32;
 
 /// Returns whether two texts spell one whole name, with any spacing and in any order of words.
-pub fn same(one: &str, other: &str) -> bool {
-    variants(one)
-        .any(|one| variants(other).any(|other| spells(&one, &other) || spells(&other, &one)))
+pub fn same(a: &str, b: &str) -> bool {
+    variants(a).any(|a| variants(b).any(|b| has_same_words(&a, &b) || has_same_words(&b, &a)))
 }
 
-fn spells(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(|name| name.replace('\'', ""));
-    let [mut words, mut others] = [&one, &other].map(|name| Vec::from_iter(split(name)));
+/// Returns whether `b` consists of the words of `a` in some order.
+fn has_same_words(a: &str, b: &str) -> bool {
+    let [a, b] = [a, b].map(|name| name.replace('\'', ""));
+    let [mut words, mut others] = [&a, &b].map(|name| Vec::from_iter(split(name)));
     let whole = others.concat();
     // The other name may lack the spaces that sorting needs.
     for _ in 0..words.len().min(WORDS_MAX) {
@@ -59,12 +59,8 @@ impl<T: PartialEq> Terms<T> {
     /// Converts each term, for example to its hash.
     pub fn map<U>(&self, convert: impl Fn(&T) -> U) -> Terms<U> {
         let reading = |terms: &Vec<T>| terms.iter().map(&convert).collect();
-        Terms(
-            self.0
-                .iter()
-                .map(|word| word.iter().map(reading).collect())
-                .collect(),
-        )
+        let word = |readings: &Vec<Vec<T>>| readings.iter().map(reading).collect();
+        Terms(self.0.iter().map(word).collect())
     }
 
     /// Returns whether every word has a reading among the indexed terms.

@@ -1,3 +1,5 @@
+//! Tests text folding, name matching and output sanitising across many scripts.
+
 use super::person::Terms;
 use super::*;
 
@@ -23,7 +25,7 @@ fn folded_forms_are_stable_because_their_hashes_are_stored() {
 
 #[test]
 fn whole_names_match_in_any_spelling_and_share_a_key() {
-    for (one, other) in [
+    for (a, b) in [
         ("José Müller", "MUELLER<<JOSE"),
         ("José Müller", "muller, jose"),
         ("Åse Sørensen", "SOERENSEN AASE"),
@@ -34,21 +36,15 @@ fn whole_names_match_in_any_spelling_and_share_a_key() {
         ("王小明", "小明\u{3000}王"),
         ("ヤマダ タロウ", "ﾔﾏﾀﾞﾀﾛｳ"),
     ] {
-        assert!(
-            person::same(one, other) && person::same(other, one),
-            "{other}"
-        );
-        let keys = person::keys(one);
-        assert!(
-            person::keys(other).iter().any(|key| keys.contains(key)),
-            "{other}"
-        );
+        assert!(person::same(a, b) && person::same(b, a), "{b}");
+        let keys = person::keys(a);
+        assert!(person::keys(b).iter().any(|key| keys.contains(key)), "{b}");
     }
 }
 
 #[test]
 fn different_names_stay_different() {
-    for (one, other) in [
+    for (a, b) in [
         ("Amy Lee", "May Lee"),
         ("Ada Lee", "Ada"),
         ("Manuel", "Manul"),
@@ -59,7 +55,7 @@ fn different_names_stay_different() {
         ("Майя", "Маия"),
         ("-", "’"),
     ] {
-        assert!(!person::same(one, other) && !same(one, other), "{other}");
+        assert!(!person::same(a, b) && !same(a, b), "{b}");
     }
 }
 
@@ -97,10 +93,8 @@ fn closest_name_wins_and_ties_match_nothing() {
     assert!(same_in_order("Köln v Mainz", "koeln v. mainz"));
     assert!(!same_in_order("Köln v Mainz", "Mainz v Köln"));
     let codes = Names::of_codes(["1234-5678", "RED-FOX"]);
-    assert_eq!(
-        (codes.find("12345678"), codes.find("FOX-RED")),
-        (Some(0), None)
-    );
+    assert_eq!(codes.find("12345678"), Some(0));
+    assert_eq!(codes.find("FOX-RED"), None);
 }
 
 #[test]

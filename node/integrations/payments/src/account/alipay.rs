@@ -1,5 +1,5 @@
-//! Alipay's payment for desktop and mobile web sites, in public key mode. The page is a signed address, and the trade exists
-//! only once the buyer has logged in there.
+//! Alipay payments for desktop and mobile websites, in public key mode. The payment page is a signed URL, and the trade
+//! (Alipay's term for a payment) exists only once the buyer has logged in there.
 
 use std::collections::BTreeMap;
 
@@ -7,24 +7,24 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 
 use super::text::{
-    beijing, decimal, hundredths, id, missing, plain, query, reason, refund_number, word,
+    beijing, decimal, hundredths, id, missing, query, reason, refund_number, safe_id, string,
 };
 use super::wire::{Message, Request};
 use super::{
-    Account, Begun, Date, Failure, Heard, NO_ORDER, Purchase, Refunding, Shop, Terms, charge,
-    outside, paid, unpaid,
+    Account, Date, Failure, NO_ORDER, NextAction, Purchase, RefundRequest, Shop, Terms,
+    WebhookEvent, charge, outside_refund, paid, unpaid,
 };
 use crate::PaymentId;
-use crate::sandbox::{Refund, RefundState, Standing};
-use crate::signature::{self, Fault, Signer};
+use crate::sandbox::{PaymentStatus, Refund, RefundState};
+use crate::signature::{self, Signer, VerifyError};
 
 const SUBJECT_BYTES_MAX: usize = 256;
-const TIME: &str = "%Y-%m-%d %H:%M:%S";
+const TIME_FORMAT: &str = "%Y-%m-%d %H:%M:%S";
 /// The header with the ID of a request.
 const TRACE: &str = "trace_id";
 const NO_TRADE: &str = "ACQ.TRADE_NOT_EXIST";
-/// Alipay refuses a trade that ends within a minute.
-const LIFE_MIN_S: u64 = 70;
+/// Alipay refuses a trade that expires within a minute.
+const TTL_MIN_S: u64 = 70;
 
 pub struct Alipay {
     pub shop: Shop,
@@ -42,15 +42,15 @@ impl Account for Alipay {
         terms: &Terms,
         until_s: u64,
         purchase: &Purchase,
-    ) -> Result<Begun, Failure> {
-        let until_s = until_s.max(self.shop.wire.now_s() + LIFE_MIN_S);
+    ) -> Result<NextAction, Failure> {
+        let until_s = until_s.max(self.shop.wire.now_s() + TTL_MIN_S);
         let mut content = json!({
             "out_trade_no": terms.short_id()?,
             "total_amount": decimal(terms.amount),
             // Alipay forbids these characters in a subject.
             "subject": purchase.summary(&self.shop.title, SUBJECT_BYTES_MAX).replace(['/', '=', '&'], " "),
             "product_code": "FAST_INSTANT_TRADE_PAY",
-            "time_expire": beijing(until_s, TIME),
+            "time_expire": beijing(until_s, TIME_FORMAT),
         });
         let method = if self.mobile_web && purchase.phone.is_some() {
             content["product_code"] = "QUICK_WAP_WAY".into();
@@ -63,31 +63,35 @@ impl Account for Alipay {
             ("notify_url", self.shop.news.clone()),
             ("return_url", (self.shop.back)(terms)),
         ];
-        let fields = self.signed(method, &content, addresses.into())?;
-        Ok(Begun::Address(format!("{}?{}", self.api, query(fields))))
+        let fields = self.sign(method, &content, addresses.into())?;
+        Ok(NextAction::Address(format!(
+            "{}?{}",
+            self.api,
+            query(fields)
+        )))
     }
 
     fn test(&self) -> Result<(), Failure> {
         let trade = self.call("alipay.trade.query", &json!({ "out_trade_no": NO_ORDER }))?;
         if trade["sub_code"] != NO_TRADE {
-            succeeded(trade)?;
+            check_result(trade)?;
         }
         Ok(())
     }
 
-    fn ask(&self, terms: &Terms) -> Result<Standing, Failure> {
+    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
         let number = terms.short_id()?;
         let trade = self.call("alipay.trade.query", &json!({ "out_trade_no": number }))?;
         if trade["sub_code"] == NO_TRADE {
             return Ok(unpaid(terms.id, true));
         }
-        let trade = succeeded(trade)?;
+        let trade = check_result(trade)?;
         if trade["out_trade_no"] != number {
             return Err(missing("out_trade_no"));
         }
-        match word(&trade["trade_status"]) {
+        match string(&trade["trade_status"]) {
             "TRADE_SUCCESS" | "TRADE_FINISHED" => {
-                let amount = hundredths(word(&trade["total_amount"]))?;
+                let amount = hundredths(string(&trade["total_amount"]))?;
                 Ok(paid(
                     terms.id,
                     vec![charge(id(&trade["trade_no"])?, amount, "CNY")],
@@ -97,7 +101,7 @@ impl Account for Alipay {
         }
     }
 
-    fn close(&self, terms: &Terms) -> Result<Standing, Failure> {
+    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
         let Some(number) = terms.id.short() else {
             return Ok(unpaid(terms.id, false));
         };
@@ -106,56 +110,65 @@ impl Account for Alipay {
             return Ok(unpaid(terms.id, false));
         }
         // A trade that is paid or closed cannot be closed.
-        let standing = self.ask(terms)?;
-        if standing.is_open {
-            succeeded(closed)?;
+        let status = self.ask(terms)?;
+        if status.is_open {
+            check_result(closed)?;
         }
-        Ok(standing)
+        Ok(status)
     }
 
-    fn refund(&self, refund: &Refunding) -> Result<Standing, Failure> {
+    fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure> {
         let request = format!("{}R{}", refund.terms.short_id()?, refund.number);
         let mut content = json!({ "trade_no": refund.charge, "out_request_no": request });
-        let asked = content.clone();
+        let lookup = content.clone();
         content["refund_amount"] = decimal(refund.amount).into();
-        let made = succeeded(self.call("alipay.trade.refund", &content)?);
-        if made.as_ref().is_ok_and(|made| made["fund_change"] == "Y") {
-            return Ok(refund.stands(RefundState::Done));
+        let created = check_result(self.call("alipay.trade.refund", &content)?);
+        if created
+            .as_ref()
+            .is_ok_and(|created| created["fund_change"] == "Y")
+        {
+            return Ok(refund.status(RefundState::Done));
         }
         // A repeated request moves no money, and only the query says whether the first one did.
-        let found = self
-            .call("alipay.trade.fastpay.refund.query", &asked)
-            .map_err(Failure::undecided)?;
-        if found["refund_status"] == "REFUND_SUCCESS" {
-            return refund.found(RefundState::Done, hundredths(word(&found["refund_amount"])));
+        let result = self
+            .call("alipay.trade.fastpay.refund.query", &lookup)
+            .map_err(Failure::inconclusive)?;
+        if result["refund_status"] == "REFUND_SUCCESS" {
+            return refund.existing_status(
+                RefundState::Done,
+                hundredths(string(&result["refund_amount"])),
+            );
         }
-        made.map(|_| refund.stands(RefundState::Pending))
+        created.map(|_| refund.status(RefundState::Pending))
     }
 
-    fn hear(&self, news: &Message) -> Result<Heard, Failure> {
+    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         let form: Vec<(String, String)> =
-            serde_urlencoded::from_bytes(&news.body).map_err(|_| Fault::Unreadable)?;
+            serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
         signature::alipay::check(&self.alipay_key, &form)?;
         let field = |name: &str| {
-            let found = form
+            let pair = form
                 .iter()
-                .find(|(known, value)| known == name && !value.is_empty());
-            found.map_or("", |(_, value)| value.as_str())
+                .find(|(key, value)| key == name && !value.is_empty());
+            pair.map_or("", |(_, value)| value.as_str())
         };
         if field("app_id") != self.app_id {
-            return Err(Fault::Wrong.into());
+            return Err(VerifyError::Wrong.into());
         }
         let Some(payment) = PaymentId::from_short(field("out_trade_no")) else {
-            return Ok(Heard::Nothing);
+            return Ok(WebhookEvent::Nothing);
         };
         let is_refund = !field("gmt_refund").is_empty();
-        // A trade that has gone back whole is closed too.
+        // A fully refunded trade is also closed.
         let status = field("trade_status");
         if !is_refund && !matches!(status, "TRADE_SUCCESS" | "TRADE_FINISHED") {
-            return Ok(Heard::Stands(unpaid(payment, status != "TRADE_CLOSED")));
+            return Ok(WebhookEvent::Stands(unpaid(
+                payment,
+                status != "TRADE_CLOSED",
+            )));
         }
         let mut charge = charge(
-            plain(field("trade_no"))?,
+            safe_id(field("trade_no"))?,
             hundredths(field("total_amount"))?,
             "CNY",
         );
@@ -168,25 +181,26 @@ impl Account for Alipay {
                 amount: 0,
             }),
             None => {
-                // A refund that was made without a number has that of its trade.
+                // A refund without a request number is identified by the number of its trade.
                 let name = Some(field("out_biz_no"))
                     .filter(|it| !it.is_empty())
                     .unwrap_or(field("out_trade_no"));
-                let asked = json!({ "trade_no": charge.id, "out_request_no": name });
-                let found = succeeded(self.call("alipay.trade.fastpay.refund.query", &asked)?)?;
-                match found["refund_amount"].as_str() {
-                    Some(amount) => {
-                        charge
-                            .outside
-                            .push(outside(name, RefundState::Done, hundredths(amount)?))
-                    }
+                let lookup = json!({ "trade_no": charge.id, "out_request_no": name });
+                let result =
+                    check_result(self.call("alipay.trade.fastpay.refund.query", &lookup)?)?;
+                match result["refund_amount"].as_str() {
+                    Some(amount) => charge.outside.push(outside_refund(
+                        name,
+                        RefundState::Done,
+                        hundredths(amount)?,
+                    )),
                     // A later change of the trade repeats the time of an earlier refund.
                     None if field("out_biz_no").is_empty() => {}
                     None => return Err(missing("refund_amount")),
                 }
             }
         }
-        Ok(Heard::Stands(paid(payment, vec![charge])))
+        Ok(WebhookEvent::Stands(paid(payment, vec![charge])))
     }
 
     fn receipt(&self) -> (u16, &'static str) {
@@ -196,18 +210,18 @@ impl Account for Alipay {
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
         let content = json!({ "bill_type": "trade", "bill_date": day.to_string() });
         let method = "alipay.data.dataservice.bill.downloadurl.query";
-        let found = succeeded(self.call(method, &content)?)?;
-        let url = found["bill_download_url"]
+        let result = check_result(self.call(method, &content)?)?;
+        let url = result["bill_download_url"]
             .as_str()
             .ok_or_else(|| missing("bill_download_url"))?;
-        let answer = self
+        let response = self
             .shop
             .wire
             .send(&Request::get(url.to_owned()).for_file())?;
-        if !answer.is_success() {
-            return Err(answer.failure(""));
+        if !response.is_success() {
+            return Err(response.failure(""));
         }
-        Ok(answer.message.body)
+        Ok(response.message.body)
     }
 }
 
@@ -215,14 +229,14 @@ type Fields = BTreeMap<&'static str, String>;
 
 impl Alipay {
     /// Adds the common fields and the signature. Unlike in a callback, `sign_type` is signed here.
-    fn signed(&self, method: &str, content: &Value, mut fields: Fields) -> Result<Fields, Failure> {
+    fn sign(&self, method: &str, content: &Value, mut fields: Fields) -> Result<Fields, Failure> {
         fields.extend([
             ("app_id", self.app_id.clone()),
             ("method", method.to_owned()),
             ("format", "JSON".to_owned()),
             ("charset", "utf-8".to_owned()),
             ("sign_type", "RSA2".to_owned()),
-            ("timestamp", beijing(self.shop.wire.now_s(), TIME)),
+            ("timestamp", beijing(self.shop.wire.now_s(), TIME_FORMAT)),
             ("version", "1.0".to_owned()),
             ("biz_content", content.to_string()),
         ]);
@@ -234,47 +248,50 @@ impl Alipay {
         Ok(fields)
     }
 
-    /// Returns the signed part of the answer, which may be a refusal.
+    /// Calls an API method and returns the signed part of the response, which may be an error.
     fn call(&self, method: &str, content: &Value) -> Result<Value, Failure> {
-        let mut fields = self.signed(method, content, Fields::new())?;
-        // The gateway reads the charset from the address.
+        let mut fields = self.sign(method, content, Fields::new())?;
+        // The gateway reads the charset from the URL.
         let body = query(fields.remove_entry("biz_content"));
         let request = Request::form(format!("{}?{}", self.api, query(fields)), body);
-        let answer = self.shop.wire.send(&request)?;
-        if !answer.is_success() {
-            return Err(answer.failure("").undecided());
+        let response = self.shop.wire.send(&request)?;
+        if !response.is_success() {
+            return Err(response.failure("").inconclusive());
         }
         let parts: BTreeMap<String, &RawValue> =
-            serde_json::from_slice(&answer.message.body).map_err(|_| missing("the body"))?;
+            serde_json::from_slice(&response.message.body).map_err(|_| missing("the body"))?;
         let name = format!("{}_response", method.replace('.', "_"));
         let raw = parts.get(&name).or(parts.get("error_response"));
         let raw = raw.ok_or_else(|| missing(&name))?.get();
-        let mut said: Map<String, Value> = serde_json::from_str(raw).map_err(|_| missing(&name))?;
-        said.insert(TRACE.into(), answer.message.header(TRACE).into());
-        let said = Value::Object(said);
+        let mut result: Map<String, Value> =
+            serde_json::from_str(raw).map_err(|_| missing(&name))?;
+        result.insert(TRACE.into(), response.message.header(TRACE).into());
+        let result = Value::Object(result);
         let Some(signature) = parts.get("sign") else {
             // The gateway does not sign for an application that it does not know.
-            return Err(succeeded(said).err().unwrap_or(Fault::Unreadable.into()));
+            return Err(check_result(result)
+                .err()
+                .unwrap_or(VerifyError::Unreadable.into()));
         };
         let signature: String =
-            serde_json::from_str(signature.get()).map_err(|_| Fault::Unreadable)?;
+            serde_json::from_str(signature.get()).map_err(|_| VerifyError::Unreadable)?;
         signature::check_rsa(&self.alipay_key, raw.as_bytes(), &signature)?;
-        Ok(said)
+        Ok(result)
     }
 }
 
-fn succeeded(said: Value) -> Result<Value, Failure> {
-    let (code, detail) = (word(&said["code"]), word(&said["sub_code"]));
-    let message = said["sub_msg"].as_str().unwrap_or(word(&said["msg"]));
-    let why = reason(&format!("{code} {detail}"), message, word(&said[TRACE]));
+fn check_result(result: Value) -> Result<Value, Failure> {
+    let (code, detail) = (string(&result["code"]), string(&result["sub_code"]));
+    let message = result["sub_msg"].as_str().unwrap_or(string(&result["msg"]));
+    let error = reason(&format!("{code} {detail}"), message, string(&result[TRACE]));
     match (code, detail) {
-        ("10000", _) => Ok(said),
-        ("40005", _) => Err(Failure::Limited(why)),
-        ("20000", _) | (_, "ACQ.REFUND_CHARGE_ERROR") => Err(Failure::Unknown(why)),
-        _ if detail.ends_with("SYSTEM_ERROR") => Err(Failure::Unknown(why)),
+        ("10000", _) => Ok(result),
+        ("40005", _) => Err(Failure::Limited(error)),
+        ("20000", _) | (_, "ACQ.REFUND_CHARGE_ERROR") => Err(Failure::Unknown(error)),
+        _ if detail.ends_with("SYSTEM_ERROR") => Err(Failure::Unknown(error)),
         // The gateway's own codes concern the application, its keys or its permissions.
         ("20001" | "40001" | "40002" | "40003" | "40006", _)
-        | (_, "ACQ.SELLER_BALANCE_NOT_ENOUGH") => Err(Failure::Blocked(why)),
-        _ => Err(Failure::Refused(why)),
+        | (_, "ACQ.SELLER_BALANCE_NOT_ENOUGH") => Err(Failure::Blocked(error)),
+        _ => Err(Failure::Refused(error)),
     }
 }

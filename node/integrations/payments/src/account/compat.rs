@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use super::{Account, Begun, Failure, Terms};
+use super::{Account, Failure, NextAction, Terms};
 
 /// An account's address and type. A wrapper can have the same address as the account inside it.
 type Caller = Option<(usize, &'static str)>;
@@ -23,7 +23,7 @@ pub(super) fn begin_once<A: Account + ?Sized>(
     account: &A,
     terms: &Terms,
     until_s: u64,
-) -> Result<Begun, Failure> {
+) -> Result<NextAction, Failure> {
     let caller = Some((
         std::ptr::from_ref(account).addr(),
         std::any::type_name::<A>(),
@@ -47,10 +47,10 @@ mod tests {
             struct $name;
             impl Account for $name {
                 $($methods)*
-                fn ask(&self, _: &Terms) -> Result<Standing, Failure> { unreachable!() }
-                fn close(&self, _: &Terms) -> Result<Standing, Failure> { unreachable!() }
-                fn refund(&self, _: &Refunding) -> Result<Standing, Failure> { unreachable!() }
-                fn hear(&self, _: &Message) -> Result<Heard, Failure> { unreachable!() }
+                fn ask(&self, _: &Terms) -> Result<PaymentStatus, Failure> { unreachable!() }
+                fn close(&self, _: &Terms) -> Result<PaymentStatus, Failure> { unreachable!() }
+                fn refund(&self, _: &RefundRequest) -> Result<PaymentStatus, Failure> { unreachable!() }
+                fn hear(&self, _: &Message) -> Result<WebhookEvent, Failure> { unreachable!() }
                 fn receipt(&self) -> (u16, &'static str) { unreachable!() }
                 fn statement(&self, _: Date) -> Result<Vec<u8>, Failure> { unreachable!() }
             }
@@ -58,31 +58,31 @@ mod tests {
     }
 
     account!(Release2 {
-        fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure> {
-            Ok(Begun::Code(format!("{} until {until_s}", terms.amount)))
+        fn begin(&self, terms: &Terms, until_s: u64) -> Result<NextAction, Failure> {
+            Ok(NextAction::Code(format!("{} until {until_s}", terms.amount)))
         }
     });
     account!(Release3 {
-        fn begin_for(&self, terms: &Terms, until_s: u64, purchase: &Purchase) -> Result<Begun, Failure> {
+        fn begin_for(&self, terms: &Terms, until_s: u64, purchase: &Purchase) -> Result<NextAction, Failure> {
             Release2.begin_for(terms, until_s, purchase)
         }
         fn test(&self) -> Result<(), Failure> { Ok(()) }
     });
     account!(Wrapper {
-        fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure> { Release3.begin(terms, until_s) }
+        fn begin(&self, terms: &Terms, until_s: u64) -> Result<NextAction, Failure> { Release3.begin(terms, until_s) }
     });
     account!(Neither {});
 
-    fn begin_both_ways(account: &dyn Account) -> Result<Begun, Failure> {
+    fn begin_both_ways(account: &dyn Account) -> Result<NextAction, Failure> {
         let terms = Terms {
             id: PaymentId { event: 1, order: 1 },
             amount: 500,
             currency: "EUR".into(),
             started_s: 0,
         };
-        let begun = account.begin_for(&terms, 60, &Purchase::default());
-        assert_eq!(account.begin(&terms, 60), begun);
-        begun
+        let action = account.begin_for(&terms, 60, &Purchase::default());
+        assert_eq!(account.begin(&terms, 60), action);
+        action
     }
 
     #[test]
@@ -90,7 +90,7 @@ mod tests {
         for account in [&Release2 as &dyn Account, &Release3, &Wrapper] {
             assert_eq!(
                 begin_both_ways(account),
-                Ok(Begun::Code("500 until 60".into()))
+                Ok(NextAction::Code("500 until 60".into()))
             );
         }
     }

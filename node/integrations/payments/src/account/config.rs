@@ -1,4 +1,4 @@
-//! The settings of an account, as they stand under `[payment.providers.account]`, and the limits that need no call.
+//! The `[payment.providers.account]` settings, and the provider limits that can be checked offline.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::wire::Wire;
+use super::wire::Transport;
 use super::{Account, Connect, Terms, alipay, paypal, stripe, unionpay, wechatpay};
 use crate::signature::{Signer, is_rsa_key};
 
@@ -64,7 +64,7 @@ fn enabled() -> bool {
     true
 }
 
-/// A text that is never printed.
+/// A string that is redacted in debug output.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Secret(pub String);
@@ -75,19 +75,19 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// The node's side of an account.
+/// The transport, title and URLs that the node supplies to an account.
 pub struct Shop {
-    pub wire: Box<dyn Wire>,
+    pub wire: Box<dyn Transport>,
     /// The name of the goods on the provider's page.
     pub title: String,
-    /// The address to which the provider sends callbacks.
+    /// The URL to which the provider sends webhooks.
     pub news: String,
-    /// Returns the address to which the provider sends the buyer back.
+    /// Builds the URL to which the provider redirects the buyer afterwards.
     pub back: Box<dyn Fn(&Terms) -> String + Send + Sync>,
 }
 
 impl AccountConfig {
-    /// Returns the first key whose value cannot be used, and why. Reads no file.
+    /// Validates the settings without reading files. The error is the first invalid key and the reason.
     pub fn check(&self) -> Result<(), (&'static str, &'static str)> {
         if let Self::Stripe {
             connect: Some(connect),
@@ -176,9 +176,9 @@ impl AccountConfig {
             }
         };
         check_address("api", api)?;
-        let is_word =
+        let is_valid =
             |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
-        match texts.into_iter().find(|(_, text)| !is_word(text)) {
+        match texts.into_iter().find(|(_, text)| !is_valid(text)) {
             Some((key, _)) => Err((
                 key,
                 "must be non-empty and contain only visible ASCII characters",
@@ -199,32 +199,32 @@ impl AccountConfig {
     }
 
     pub fn takes_currency(&self, currency: &str) -> bool {
-        // A whole amount in every currency.
+        // This is a whole number of major units in every currency.
         let amount = 10_000;
         match self {
-            Self::Stripe { .. } => stripe::to_theirs(amount, currency).is_ok(),
-            Self::Paypal { .. } => paypal::to_theirs(amount, currency).is_ok(),
+            Self::Stripe { .. } => stripe::to_stripe(amount, currency).is_ok(),
+            Self::Paypal { .. } => paypal::to_paypal(amount, currency).is_ok(),
             Self::Alipay { .. } | Self::Wechatpay { .. } | Self::Unionpay { .. } => {
                 currency == "CNY"
             }
         }
     }
 
-    /// Checks whether the provider has the currency, and can write the amount and the order's number.
+    /// Returns whether the provider supports the currency and can represent the amount and the order number.
     pub fn takes(&self, terms: &Terms) -> bool {
         let (amount, currency) = (terms.amount, terms.currency.as_str());
-        let in_yuan = |most| currency == "CNY" && amount <= most && terms.id.short().is_some();
+        let in_yuan = |max| currency == "CNY" && amount <= max && terms.id.short().is_some();
         amount > 0
             && match self {
                 Self::Stripe { .. } => stripe::chargeable(amount, currency).is_ok(),
-                Self::Paypal { .. } => paypal::to_theirs(amount, currency).is_ok(),
+                Self::Paypal { .. } => paypal::to_paypal(amount, currency).is_ok(),
                 Self::Alipay { .. } => in_yuan(100_000_000 * 100),
                 Self::Wechatpay { .. } => in_yuan(i32::MAX.into()),
                 Self::Unionpay { .. } => in_yuan(999_999_999_999),
             }
     }
 
-    /// Reads the files of keys. The error names the file that cannot be used.
+    /// Loads the key files and builds the account. The error names the file that cannot be used.
     pub fn open(&self, shop: Shop) -> Result<Arc<dyn Account>, String> {
         self.open_with(shop, &read)
     }
@@ -329,7 +329,7 @@ impl AccountConfig {
     }
 }
 
-/// Refuses addresses to which keys would travel unencrypted.
+/// Rejects URLs to which credentials would be sent unencrypted.
 fn check_address(key: &'static str, url: &str) -> Result<(), (&'static str, &'static str)> {
     let host = url
         .strip_prefix("http://")
@@ -351,12 +351,12 @@ fn read(file: &Path) -> Result<String, String> {
 }
 
 fn signer(file: &Path, pem: &str) -> Result<Signer, String> {
-    let why = units::message!("accounts.private");
-    Signer::read(pem).map_err(|_| format!("{}: {why}", file.display()))
+    let reason = units::message!("accounts.private");
+    Signer::read(pem).map_err(|_| format!("{}: {reason}", file.display()))
 }
 
 fn public_key(file: &Path, pem: String) -> Result<String, String> {
-    let why = units::message!("accounts.public");
+    let reason = units::message!("accounts.public");
     let pem = Some(pem).filter(|pem| is_rsa_key(pem));
-    pem.ok_or_else(|| format!("{}: {why}", file.display()))
+    pem.ok_or_else(|| format!("{}: {reason}", file.display()))
 }

@@ -1,11 +1,11 @@
-//! What a provider's page shows and offers to the buyer, and how that is fitted into each provider's limits.
+//! The description of a purchase on the provider's payment page, adapted to each provider's limits.
 
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::text::cut;
+use super::text::truncate;
 
 /// The description of a payment. Unlike its terms, this may differ between two visits; the first one usually decides.
 /// Every field may be empty, and the default makes the same requests as nodes of earlier releases.
@@ -23,7 +23,7 @@ pub struct Purchase {
     pub descriptor: String,
     /// Hides the methods that take days to confirm, such as bank debits.
     pub is_instant_only: bool,
-    /// The buyer's address, if the buyer uses a phone's browser. It is not part of a link.
+    /// The buyer's IP address, if the buyer uses a mobile browser. It is not included in a payment link.
     #[serde(skip)]
     pub phone: Option<IpAddr>,
 }
@@ -51,11 +51,11 @@ impl Purchase {
             "" => String::new(),
             date => format!(", {date}"),
         };
-        let name = cut(&name, bytes_max.saturating_sub(count.len() + date.len()));
+        let name = truncate(&name, bytes_max.saturating_sub(count.len() + date.len()));
         format!("{count}{name}{date}")
     }
 
-    /// Takes the descriptor from another name of the event if the buyer's title gives none.
+    /// Derives the descriptor from another name of the event if the localized name yields none.
     pub fn fall_back_on(&mut self, name: &str) {
         if self.statement_text().is_none() {
             let named = Purchase {
@@ -70,10 +70,10 @@ impl Purchase {
     pub(super) fn statement_text(&self) -> Option<String> {
         let (text, length) = match self.descriptor.trim() {
             "" => (self.event.as_str(), DEFAULT_DESCRIPTOR_MAX),
-            own => (own, DESCRIPTOR_MAX),
+            custom => (custom, DESCRIPTOR_MAX),
         };
         // These letters have no decomposition.
-        let spelled = [
+        let replacements = [
             ('Œ', "OE"),
             ('Æ', "AE"),
             ('Ø', "O"),
@@ -81,15 +81,15 @@ impl Purchase {
             ('Đ', "D"),
             ('Þ', "TH"),
         ];
-        let upper = spelled
+        let upper = replacements
             .into_iter()
             .fold(text.to_uppercase(), |text, (letter, plain)| {
                 text.replace(letter, plain)
             });
-        let is_kept = |it: &char| it.is_ascii_alphanumeric() || " .-".contains(*it);
-        let kept: String = upper.nfkd().filter(is_kept).collect();
-        let kept = kept.split_whitespace().collect::<Vec<_>>().join(" ");
-        Some(cut(&kept, length).to_owned()).filter(|text| text.contains(char::is_alphabetic))
+        let is_allowed = |it: &char| it.is_ascii_alphanumeric() || " .-".contains(*it);
+        let ascii: String = upper.nfkd().filter(is_allowed).collect();
+        let ascii = ascii.split_whitespace().collect::<Vec<_>>().join(" ");
+        Some(truncate(&ascii, length).to_owned()).filter(|text| text.contains(char::is_alphabetic))
     }
 
     /// Returns the email address, unless a provider would refuse the payment because of it.
@@ -104,17 +104,18 @@ impl Purchase {
         (fits && has_only(name, "+-_'") && has_only(host, "-")).then_some(email)
     }
 
-    /// Chooses among a provider's locales, which are separated by spaces: the buyer's own, or the first of that language.
-    pub(super) fn locale(&self, known: &'static str) -> Option<&'static str> {
+    /// Chooses from a provider's space-separated locales: an exact match, or else the first in the buyer's language.
+    pub(super) fn locale(&self, locales: &'static str) -> Option<&'static str> {
         let tag = self.language.trim().to_ascii_lowercase().replace('_', "-");
         let tag = if tag.starts_with("zh-hant") {
             "zh-tw"
         } else {
             &tag
         };
-        let exact = known.split(' ').find(|it| it.eq_ignore_ascii_case(tag));
-        exact
-            .or_else(|| (known.split(' ')).find(|it| it.split('-').next() == tag.split('-').next()))
+        let exact = locales.split(' ').find(|it| it.eq_ignore_ascii_case(tag));
+        exact.or_else(|| {
+            (locales.split(' ')).find(|it| it.split('-').next() == tag.split('-').next())
+        })
     }
 }
 
@@ -132,7 +133,7 @@ mod tests {
         assert_eq!(purchase.statement_text().as_deref(), Some("OEUVRE"));
     }
 
-    fn of(event: &str) -> Purchase {
+    fn sample(event: &str) -> Purchase {
         Purchase {
             event: event.into(),
             date: "2030-07-01 20:00".into(),
@@ -144,23 +145,23 @@ mod tests {
     #[test]
     fn summary_keeps_count_and_date_within_the_limit() {
         assert_eq!(
-            of("Summer 🎸\nconcert").summary("Tickets", 127),
+            sample("Summer 🎸\nconcert").summary("Tickets", 127),
             "3 × Summer concert, 2030-07-01 20:00"
         );
         assert_eq!(
-            of("夏季音乐会").summary("Tickets", 31),
+            sample("夏季音乐会").summary("Tickets", 31),
             "3 × 夏季, 2030-07-01 20:00"
         );
-        assert_eq!(of("").summary("Tickets", 127), "Tickets");
+        assert_eq!(sample("").summary("Tickets", 127), "Tickets");
     }
 
     #[test]
     fn values_that_providers_refuse_are_adapted_or_left_out() {
         assert_eq!(
-            of("\"Größe\" <*> Live").statement_text().as_deref(),
+            sample("\"Größe\" <*> Live").statement_text().as_deref(),
             Some("GROSSE LIV")
         );
-        assert_eq!(of("音乐会 2030").statement_text(), None);
+        assert_eq!(sample("音乐会 2030").statement_text(), None);
         for (email, is_valid) in [
             ("a.b+c@example.org", true),
             ("a@b", false),
@@ -168,7 +169,7 @@ mod tests {
         ] {
             let purchase = Purchase {
                 email: email.into(),
-                ..of("")
+                ..sample("")
             };
             assert_eq!(purchase.valid_email().is_some(), is_valid, "{email}");
         }
@@ -180,7 +181,7 @@ mod tests {
         ] {
             let purchase = Purchase {
                 language: language.into(),
-                ..of("")
+                ..sample("")
             };
             assert_eq!(purchase.locale("de zh zh-TW"), locale);
         }

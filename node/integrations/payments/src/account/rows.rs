@@ -1,8 +1,8 @@
-//! A statement in Onsale's own columns, for providers whose API lists movements instead of giving a file.
+//! Writes a statement in Onsale's own CSV format, for providers whose API lists transactions but offers no file.
 
 use std::fmt::Write as _;
 
-/// Pages of one day's list. A longer list is refused, never cut.
+/// The page limit for one day's transactions. A longer list is an error; it is never truncated.
 pub const PAGES_MAX: usize = 10_000;
 
 pub struct Rows(String);
@@ -14,7 +14,7 @@ pub struct Row<'a> {
     pub id: &'a str,
     pub amount: i64,
     pub currency: &'a str,
-    /// Positive when the provider takes it.
+    /// Positive when the provider charges it.
     pub fee: i64,
 }
 
@@ -24,24 +24,16 @@ impl Rows {
     }
 
     pub fn add(&mut self, row: Row<'_>) {
-        let Row {
-            at_ms,
-            kind,
-            payment,
-            id,
-            amount,
-            currency,
-            fee,
-        } = row;
-        // Other shops on the account write what they like into their references.
-        let cell = |text: &str| text.replace([',', '"', '\r', '\n'], " ");
-        let (payment, id, currency) = (cell(payment), cell(id), cell(currency));
+        // Other shops on the same account may put any character into their references.
+        let [payment, id, currency] =
+            [row.payment, row.id, row.currency].map(|it| it.replace([',', '"', '\r', '\n'], " "));
         // Spreadsheets round the milliseconds to six digits, but leave this text alone.
-        let utc = jiff::Timestamp::from_millisecond(at_ms).unwrap_or_default();
+        let utc = jiff::Timestamp::from_millisecond(row.at_ms).unwrap_or_default();
         // Writing to a string does not fail.
         let _ = writeln!(
             self.0,
-            "{at_ms},{kind},{payment},{id},{amount},{currency},{fee},{utc}"
+            "{},{},{payment},{id},{},{currency},{},{utc}",
+            row.at_ms, row.kind, row.amount, row.fee
         );
     }
 

@@ -1,4 +1,4 @@
-//! Amounts, times and fields as providers write them.
+//! Parses and formats the amounts, times, IDs and errors of provider APIs.
 
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -18,18 +18,14 @@ pub fn reason(code: &str, message: &str, request_id: &str) -> String {
     let is_private = |word: &str| {
         let mut parts = word.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
         word.contains('@')
-            || parts.any(|part| {
-                ["sk_", "rk_", "whsec_"]
-                    .iter()
-                    .any(|key| part.starts_with(key))
-            })
+            || parts.any(|it| matches!(it.split_once('_'), Some(("sk" | "rk" | "whsec", _))))
     };
     let clean = |text: &str, bytes_max| {
         let words: Vec<_> = (text.split(|it: char| it.is_whitespace() || it.is_control()))
             .filter(|word| !word.is_empty())
             .map(|word| if is_private(word) { "…" } else { word })
             .collect();
-        cut(&words.join(" "), bytes_max).to_owned()
+        truncate(&words.join(" "), bytes_max).to_owned()
     };
     let parts = [clean(code, 100), clean(message, 200)];
     let text = parts.join(if parts.contains(&String::new()) {
@@ -44,38 +40,38 @@ pub fn reason(code: &str, message: &str, request_id: &str) -> String {
 }
 
 /// Shortens a text without splitting a character.
-pub fn cut(text: &str, bytes_max: usize) -> &str {
+pub fn truncate(text: &str, bytes_max: usize) -> &str {
     let mut ends = (0..=bytes_max.min(text.len())).rev();
     ends.find_map(|end| text.get(..end))
         .unwrap_or("")
         .trim_end()
 }
 
-/// Returns the text of a field, or an empty one.
-pub fn word(value: &Value) -> &str {
+/// Returns a JSON string, or "" for any other value.
+pub fn string(value: &Value) -> &str {
     value.as_str().unwrap_or("")
 }
 
-/// Returns the items of a list, or none.
+/// Returns the items of a JSON array, or an empty slice for any other value.
 pub fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
-/// Returns an id of the provider's, which can stand in a path as it is.
+/// Returns a provider's ID, after checking that it is safe to use in a URL path.
 pub fn id(value: &Value) -> Result<&str, Failure> {
-    plain(word(value))
+    safe_id(string(value))
 }
 
-pub fn plain(id: &str) -> Result<&str, Failure> {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
-    if (1..=255).contains(&id.len()) && id.bytes().all(is_plain) {
+pub fn safe_id(id: &str) -> Result<&str, Failure> {
+    let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+    if (1..=255).contains(&id.len()) && id.bytes().all(is_safe) {
         Ok(id)
     } else {
         Err(missing("an ID"))
     }
 }
 
-pub fn whole(value: &Value) -> Result<i64, Failure> {
+pub fn integer(value: &Value) -> Result<i64, Failure> {
     value.as_i64().ok_or_else(|| missing("an amount"))
 }
 
@@ -88,8 +84,9 @@ pub fn decimal(hundredths: i64) -> String {
 pub fn hundredths(text: &str) -> Result<i64, Failure> {
     let (units, part) = text.split_once('.').unwrap_or((text, ""));
     let is_exact = part.len() <= 2 && units.ends_with(|last: char| last.is_ascii_digit());
-    let read = format!("{units}{part:0<2}").parse().ok();
-    read.filter(|_| is_exact)
+    let value = format!("{units}{part:0<2}").parse().ok();
+    value
+        .filter(|_| is_exact)
         .ok_or_else(|| missing("an amount"))
 }
 
@@ -101,13 +98,13 @@ pub fn query<N: AsRef<str>, V: AsRef<str>>(fields: impl IntoIterator<Item = (N, 
     serde_urlencoded::to_string(pairs.collect::<Vec<_>>()).unwrap_or_default()
 }
 
-/// Writes a moment as clocks in Beijing show it.
+/// Formats a Unix time in Beijing's time zone.
 pub fn beijing(at_s: u64, format: &str) -> String {
-    let local = Offset::constant(8).to_datetime(moment(at_s));
+    let local = Offset::constant(8).to_datetime(timestamp(at_s));
     local.strftime(format).to_string()
 }
 
-pub fn moment(at_s: u64) -> Timestamp {
+pub fn timestamp(at_s: u64) -> Timestamp {
     Timestamp::from_second(at_s as i64).unwrap_or(Timestamp::UNIX_EPOCH)
 }
 

@@ -1,29 +1,31 @@
-//! UnionPay's online gateway, version 5.1.0. A transaction is known by its order number together with its time, so both must
-//! follow from what every node knows: a payment has the time of `StartPayment`, and a partial refund the time at which it got
-//! its number, so every attempt is the same transaction. UnionPay cannot make a whole refund twice; it has the full hour.
+//! UnionPay's online gateway, version 5.1.0.
+//!
+//! UnionPay identifies a transaction by its order number and time, so every node must derive the same values on every
+//! attempt. A payment uses the time of `StartPayment`, and a partial refund the time at which its number was assigned.
+//! A full refund cannot succeed twice, so it uses the start of the current hour.
 
 use std::io::Read as _;
 use std::ops::RangeInclusive;
 
 use ring::digest::{SHA256, digest};
 
-use super::text::{beijing, missing, plain, query, reason};
+use super::text::{beijing, missing, query, reason, safe_id};
 use super::wire::{Message, Request};
 use super::{
-    Account, Begun, Date, Failure, Heard, NO_ORDER, Purchase, Refunding, Shop, Terms, charge, paid,
-    unpaid,
+    Account, Date, Failure, NO_ORDER, NextAction, Purchase, RefundRequest, Shop, Terms,
+    WebhookEvent, charge, paid, unpaid,
 };
 use crate::PaymentId;
-use crate::sandbox::{RefundState, Standing};
+use crate::sandbox::{PaymentStatus, RefundState};
 use crate::signature::unionpay::{self, Fields, Issuer};
-use crate::signature::{Fault, Signer, base64};
+use crate::signature::{Signer, VerifyError, base64};
 
-const TIME: &str = "%Y%m%d%H%M%S";
+const TIME_FORMAT: &str = "%Y%m%d%H%M%S";
 const YUAN: &str = "156";
 const PURCHASE: &str = "01";
 const REFUND: &str = "04";
 const HOUR_S: u64 = 3_600;
-/// Earlier hours in which a whole refund is looked for when UnionPay refuses it.
+/// The number of past hours to search for an existing full refund when UnionPay refuses a new one.
 const HOURS_BACK: u64 = 24;
 const FILE_BYTES_MAX: u64 = 256 << 20;
 
@@ -39,95 +41,95 @@ pub struct Unionpay {
 }
 
 impl Account for Unionpay {
-    fn begin_for(&self, terms: &Terms, until_s: u64, _: &Purchase) -> Result<Begun, Failure> {
-        let fields = self.signed(&[
+    fn begin_for(&self, terms: &Terms, until_s: u64, _: &Purchase) -> Result<NextAction, Failure> {
+        let fields = self.sign(&[
             ("txnType", PURCHASE),
             ("txnSubType", "01"),
             ("bizType", "000201"),
             ("channelType", "07"),
             ("orderId", &terms.short_id()?),
-            ("txnTime", &beijing(terms.started_s, TIME)),
+            ("txnTime", &beijing(terms.started_s, TIME_FORMAT)),
             ("txnAmt", &terms.amount.to_string()),
             ("currencyCode", YUAN),
-            ("payTimeout", &beijing(until_s, TIME)),
+            ("payTimeout", &beijing(until_s, TIME_FORMAT)),
             ("frontUrl", &(self.shop.back)(terms)),
             ("backUrl", &self.shop.news),
         ])?;
         let url = format!("{}/gateway/api/frontTransReq.do", self.api);
-        Ok(Begun::Form(url, fields.into_iter().collect()))
+        Ok(NextAction::Form(url, fields.into_iter().collect()))
     }
 
     fn test(&self) -> Result<(), Failure> {
         self.find(NO_ORDER, self.shop.wire.now_s()).map(drop)
     }
 
-    fn ask(&self, terms: &Terms) -> Result<Standing, Failure> {
+    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
         match self.find(&terms.short_id()?, terms.started_s)? {
-            Some(found) if state(field(&found, "origRespCode")) == RefundState::Done => {
-                purchase(terms.id, &found)
+            Some(reply) if state(field(&reply, "origRespCode")) == RefundState::Done => {
+                purchase_status(terms.id, &reply)
             }
             // After a refused card the buyer may try another on the same page.
             _ => Ok(unpaid(terms.id, true)),
         }
     }
 
-    fn close(&self, terms: &Terms) -> Result<Standing, Failure> {
-        // There is no call for it. The page ends at its `payTimeout`, and money that comes before that is late money.
+    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
+        // UnionPay has no close call. The page expires at `payTimeout`; a payment before then is treated as late.
         if terms.id.short().is_none() {
             return Ok(unpaid(terms.id, false));
         }
-        Ok(Standing {
+        Ok(PaymentStatus {
             is_open: false,
             ..self.ask(terms)?
         })
     }
 
-    fn refund(&self, refund: &Refunding) -> Result<Standing, Failure> {
-        if refund.is_part() {
+    fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure> {
+        if refund.is_partial() {
             return match self.find_refund(refund, [refund.numbered_s])? {
-                Some(standing) => Ok(standing),
+                Some(status) => Ok(status),
                 None => self.send_refund(refund, refund.numbered_s),
             };
         }
         let hour_s = self.shop.wire.now_s() / HOUR_S * HOUR_S;
-        let hours = |backs: RangeInclusive<u64>| {
-            let times = backs.map(move |back| hour_s.saturating_sub(back * HOUR_S));
+        let hours = |range: RangeInclusive<u64>| {
+            let times = range.map(move |ago| hour_s.saturating_sub(ago * HOUR_S));
             times.take_while(|at_s| at_s + 2 * HOUR_S > refund.terms.started_s)
         };
-        if let Some(standing) = self.find_refund(refund, hours(0..=1))? {
-            return Ok(standing);
+        if let Some(status) = self.find_refund(refund, hours(0..=1))? {
+            return Ok(status);
         }
         match self.send_refund(refund, hour_s) {
-            Err(why @ (Failure::Refused(_) | Failure::Blocked(_))) => {
-                self.find_refund(refund, hours(2..=HOURS_BACK))?.ok_or(why)
-            }
-            sent => sent,
+            Err(error @ (Failure::Refused(_) | Failure::Blocked(_))) => self
+                .find_refund(refund, hours(2..=HOURS_BACK))?
+                .ok_or(error),
+            result => result,
         }
     }
 
-    fn hear(&self, news: &Message) -> Result<Heard, Failure> {
-        let said: Fields =
-            serde_urlencoded::from_bytes(&news.body).map_err(|_| Fault::Unreadable)?;
-        unionpay::check(&self.issuer, &said, self.shop.wire.now_s())?;
-        // UnionPay signs for all merchants with one key, and any of them can name our address.
-        if field(&said, "merId") != self.merchant_id {
-            return Err(Fault::Wrong.into());
+    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
+        let reply: Fields =
+            serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
+        unionpay::check(&self.issuer, &reply, self.shop.wire.now_s())?;
+        // UnionPay signs for all merchants with one key, and any of them could use our webhook URL.
+        if field(&reply, "merId") != self.merchant_id {
+            return Err(VerifyError::Wrong.into());
         }
-        let state = state(field(&said, "respCode"));
-        let standing = match (
-            field(&said, "txnType"),
-            PaymentId::from_short(field(&said, "orderId")),
+        let state = state(field(&reply, "respCode"));
+        let status = match (
+            field(&reply, "txnType"),
+            PaymentId::from_short(field(&reply, "orderId")),
         ) {
             (PURCHASE, Some(payment)) if state == RefundState::Done => {
-                Some(purchase(payment, &said)?)
+                Some(purchase_status(payment, &reply)?)
             }
-            // A failure is believed only from a query, for the answer to a refused request has the same fields.
+            // Only a query can prove a failure, because the response to a refused request has the same fields.
             (REFUND, _) if state == RefundState::Done => {
-                refunding(&said).map(|refund| refund.stands(state))
+                parse_refund(&reply).map(|refund| refund.status(state))
             }
             _ => None,
         };
-        Ok(standing.map_or(Heard::Nothing, Heard::Stands))
+        Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Stands))
     }
 
     fn receipt(&self) -> (u16, &'static str) {
@@ -142,21 +144,21 @@ impl Account for Unionpay {
                 ("txnSubType", "01"),
                 ("bizType", "000000"),
                 ("settleDate", &day.strftime("%m%d").to_string()),
-                ("txnTime", &beijing(self.shop.wire.now_s(), TIME)),
+                ("txnTime", &beijing(self.shop.wire.now_s(), TIME_FORMAT)),
                 ("fileType", "00"),
             ],
         )?;
-        let said = self.call(&request.for_file())?;
-        match field(&said, "respCode") {
+        let reply = self.call(&request.for_file())?;
+        match field(&reply, "respCode") {
             "00" => {}
             "98" => {
                 return Err(Failure::Refused(
                     "respCode 98: there is no file for that day".into(),
                 ));
             }
-            _ => return Err(failure(&said)),
+            _ => return Err(failure(&reply)),
         }
-        let (packed, mut file) = (base64(field(&said, "fileContent"))?, Vec::new());
+        let (packed, mut file) = (base64(field(&reply, "fileContent"))?, Vec::new());
         let mut unpacked = flate2::read::ZlibDecoder::new(&packed[..]).take(FILE_BYTES_MAX);
         match unpacked.read_to_end(&mut file) {
             Ok(length) if (length as u64) < FILE_BYTES_MAX => Ok(file),
@@ -166,7 +168,7 @@ impl Account for Unionpay {
 }
 
 impl Unionpay {
-    fn signed(&self, own: &[(&str, &str)]) -> Result<Fields, Failure> {
+    fn sign(&self, params: &[(&str, &str)]) -> Result<Fields, Failure> {
         let common = [
             ("version", "5.1.0"),
             ("encoding", "UTF-8"),
@@ -175,7 +177,7 @@ impl Unionpay {
             ("merId", self.merchant_id.as_str()),
             ("certId", self.serial.as_str()),
         ];
-        let mut fields: Fields = (common.iter().chain(own))
+        let mut fields: Fields = (common.iter().chain(params))
             .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
             .collect();
         let signature = self
@@ -185,42 +187,40 @@ impl Unionpay {
         Ok(fields)
     }
 
-    fn request(&self, url: String, own: &[(&str, &str)]) -> Result<Request, Failure> {
-        Ok(Request::form(url, query(self.signed(own)?)))
+    fn request(&self, url: String, params: &[(&str, &str)]) -> Result<Request, Failure> {
+        Ok(Request::form(url, query(self.sign(params)?)))
     }
 
     fn call(&self, request: &Request) -> Result<Fields, Failure> {
-        let answer = self.shop.wire.send(request)?;
-        if !answer.is_success() {
-            return Err(answer.failure("").undecided());
+        let response = self.shop.wire.send(request)?;
+        if !response.is_success() {
+            return Err(response.failure("").inconclusive());
         }
-        let said = fields(&String::from_utf8_lossy(&answer.message.body));
-        unionpay::check(&self.issuer, &said, self.shop.wire.now_s())?;
-        Ok(said)
+        let reply = parse_fields(&String::from_utf8_lossy(&response.message.body));
+        unionpay::check(&self.issuer, &reply, self.shop.wire.now_s())?;
+        Ok(reply)
     }
 
-    /// Returns how a refund stands, if it was sent with one of these times.
+    /// Returns the status of a refund, if it was sent with one of these transaction times.
     fn find_refund(
         &self,
-        refund: &Refunding,
+        refund: &RefundRequest,
         times_s: impl IntoIterator<Item = u64>,
-    ) -> Result<Option<Standing>, Failure> {
+    ) -> Result<Option<PaymentStatus>, Failure> {
         let number = order_number(refund);
         for at_s in times_s {
-            if let Some(found) = self.find(&number, at_s)? {
-                let paid = field(&found, "txnAmt")
-                    .parse()
-                    .map_err(|_| missing("txnAmt"));
-                return refund
-                    .found(state(field(&found, "origRespCode")), paid)
-                    .map(Some);
+            if let Some(reply) = self.find(&number, at_s)? {
+                let amount = field(&reply, "txnAmt").parse();
+                let amount = amount.map_err(|_| missing("txnAmt"));
+                let state = state(field(&reply, "origRespCode"));
+                return refund.existing_status(state, amount).map(Some);
             }
         }
         Ok(None)
     }
 
-    fn send_refund(&self, refund: &Refunding, at_s: u64) -> Result<Standing, Failure> {
-        let Refunding { terms, number, .. } = refund;
+    fn send_refund(&self, refund: &RefundRequest, at_s: u64) -> Result<PaymentStatus, Failure> {
+        let RefundRequest { terms, number, .. } = refund;
         let request = self.request(
             format!("{}/gateway/api/backTransReq.do", self.api),
             &[
@@ -229,26 +229,26 @@ impl Unionpay {
                 ("bizType", "000201"),
                 ("channelType", "07"),
                 ("orderId", &order_number(refund)),
-                ("txnTime", &beijing(at_s, TIME)),
+                ("txnTime", &beijing(at_s, TIME_FORMAT)),
                 ("origQryId", &refund.charge),
                 ("txnAmt", &refund.amount.to_string()),
                 ("backUrl", &self.shop.news),
-                // The callback returns it.
+                // The webhook echoes this field.
                 (
                     "reqReserved",
                     &format!("{}.{number}.{}", terms.id, terms.amount),
                 ),
             ],
         )?;
-        let said = self.call(&request)?;
-        match field(&said, "respCode") {
+        let reply = self.call(&request)?;
+        match field(&reply, "respCode") {
             // Accepted, of unknown outcome, or sent before. The callback or the next query has the result.
-            "00" | "03" | "04" | "05" | "12" => Ok(refund.stands(RefundState::Pending)),
-            _ => Err(failure(&said)),
+            "00" | "03" | "04" | "05" | "12" => Ok(refund.status(RefundState::Pending)),
+            _ => Err(failure(&reply)),
         }
     }
 
-    /// Queries a transaction; `None`: UnionPay has none of that number and time.
+    /// Queries a transaction. Returns `None` if UnionPay has none with that number and time.
     fn find(&self, number: &str, at_s: u64) -> Result<Option<Fields>, Failure> {
         let request = self.request(
             format!("{}/gateway/api/queryTrans.do", self.api),
@@ -257,41 +257,41 @@ impl Unionpay {
                 ("txnSubType", "00"),
                 ("bizType", "000000"),
                 ("orderId", number),
-                ("txnTime", &beijing(at_s, TIME)),
+                ("txnTime", &beijing(at_s, TIME_FORMAT)),
             ],
         )?;
-        let said = self.call(&request)?;
-        match field(&said, "respCode") {
+        let reply = self.call(&request)?;
+        match field(&reply, "respCode") {
             "34" => Ok(None),
-            "00" if field(&said, "orderId") == number
-                && field(&said, "merId") == self.merchant_id =>
+            "00" if field(&reply, "orderId") == number
+                && field(&reply, "merId") == self.merchant_id =>
             {
-                Ok(Some(said))
+                Ok(Some(reply))
             }
-            _ => Err(failure(&said).undecided()),
+            _ => Err(failure(&reply).inconclusive()),
         }
     }
 }
 
-/// Classifies a response code. UnionPay knows a request by its order number.
-fn failure(said: &Fields) -> Failure {
-    let code = field(said, "respCode");
-    let why = reason(
+/// Classifies a response code. The order number serves as the request ID.
+fn failure(reply: &Fields) -> Failure {
+    let code = field(reply, "respCode");
+    let reason = reason(
         &format!("respCode {code}"),
-        field(said, "respMsg"),
-        field(said, "orderId"),
+        field(reply, "respMsg"),
+        field(reply, "orderId"),
     );
     match code {
         // The system is closed or busy.
-        "02" | "06" => Failure::Unknown(why),
-        // The signature, the merchant's state, its permissions or its balance.
-        "11" | "31" | "32" | "64" => Failure::Blocked(why),
-        "37" => Failure::Limited(why),
-        _ => Failure::Refused(why),
+        "02" | "06" => Failure::Unknown(reason),
+        // There is a problem with the signature, or with the merchant's state, permissions or balance.
+        "11" | "31" | "32" | "64" => Failure::Blocked(reason),
+        "37" => Failure::Limited(reason),
+        _ => Failure::Refused(reason),
     }
 }
 
-fn order_number(Refunding { charge, number, .. }: &Refunding) -> String {
+fn order_number(RefundRequest { charge, number, .. }: &RefundRequest) -> String {
     let hash = hex::encode(digest(&SHA256, format!("{charge}/{number}").as_bytes()));
     format!("R{}", &hash[..31])
 }
@@ -300,8 +300,8 @@ fn field<'a>(fields: &'a Fields, name: &str) -> &'a str {
     fields.get(name).map_or("", String::as_str)
 }
 
-/// Splits an answer. It is not URL-encoded, and a value in braces or brackets may contain `&`.
-fn fields(text: &str) -> Fields {
+/// Parses a response. It is not URL-encoded, and a value in braces or brackets may contain `&`.
+fn parse_fields(text: &str) -> Fields {
     let mut depth = 0_u32;
     let pairs = text.trim_end_matches(['\r', '\n']).split(|letter| {
         match letter {
@@ -325,35 +325,33 @@ fn state(code: &str) -> RefundState {
     }
 }
 
-fn purchase(payment: PaymentId, said: &Fields) -> Result<Standing, Failure> {
-    let amount = field(said, "txnAmt")
+fn purchase_status(payment: PaymentId, reply: &Fields) -> Result<PaymentStatus, Failure> {
+    let amount = field(reply, "txnAmt")
         .parse()
         .map_err(|_| missing("txnAmt"))?;
-    let currency = if field(said, "currencyCode") == YUAN {
+    let currency = if field(reply, "currencyCode") == YUAN {
         "CNY"
     } else {
         ""
     };
-    Ok(paid(
-        payment,
-        vec![charge(plain(field(said, "queryId"))?, amount, currency)],
-    ))
+    let id = safe_id(field(reply, "queryId"))?;
+    Ok(paid(payment, vec![charge(id, amount, currency)]))
 }
 
 /// Reads the refund that a callback is about, if it is ours.
-fn refunding(said: &Fields) -> Option<Refunding> {
-    let mut parts = field(said, "reqReserved").split('.');
+fn parse_refund(reply: &Fields) -> Option<RefundRequest> {
+    let mut parts = field(reply, "reqReserved").split('.');
     let (id, number) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
-    Some(Refunding {
+    Some(RefundRequest {
         terms: Terms {
             id,
             amount: parts.next()?.parse().ok()?,
             currency: "CNY".into(),
             started_s: 0,
         },
-        charge: plain(field(said, "origQryId")).ok()?.to_owned(),
+        charge: safe_id(field(reply, "origQryId")).ok()?.to_owned(),
         number,
-        amount: field(said, "txnAmt").parse().ok()?,
+        amount: field(reply, "txnAmt").parse().ok()?,
         numbered_s: 0,
     })
 }

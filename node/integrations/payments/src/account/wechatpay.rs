@@ -1,5 +1,5 @@
-//! WeChat Pay's API version 3: a Native payment shows a code to scan, and an H5 payment opens the app from a phone's browser.
-//! Requests, answers and callbacks are all signed.
+//! WeChat Pay's API version 3. A Native payment shows a QR code, and an H5 payment opens the app from a mobile browser.
+//! Requests, responses and webhooks are all signed.
 
 use std::collections::BTreeMap;
 
@@ -7,16 +7,16 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use ring::rand::{SystemRandom, generate};
 use serde_json::{Value, json};
 
-use super::text::{beijing, id, missing, query, refund_number, whole, word};
-use super::wire::{Answer, Message, Request};
+use super::text::{beijing, id, integer, missing, query, refund_number, string};
+use super::wire::{Message, Request, Response};
 use super::{
-    Account, Begun, Date, Failure, Heard, NO_ORDER, Purchase, Refunding, Secret, Shop, Terms,
-    charge, outside, paid, unpaid,
+    Account, Date, Failure, NO_ORDER, NextAction, Purchase, RefundRequest, Secret, Shop, Terms,
+    WebhookEvent, charge, outside_refund, paid, unpaid,
 };
 use crate::PaymentId;
-use crate::sandbox::{Refund, RefundState, Standing};
+use crate::sandbox::{PaymentStatus, Refund, RefundState};
 use crate::signature::wechatpay::{self, Headers, Sealed};
-use crate::signature::{Fault, Signer};
+use crate::signature::{Signer, VerifyError};
 
 const DESCRIPTION_BYTES_MAX: usize = 127;
 const TRADES: &str = "/v3/pay/transactions/out-trade-no";
@@ -43,7 +43,7 @@ impl Account for Wechatpay {
         terms: &Terms,
         until_s: u64,
         purchase: &Purchase,
-    ) -> Result<Begun, Failure> {
+    ) -> Result<NextAction, Failure> {
         let body = json!({
             "appid": self.app_id,
             "mchid": self.merchant_id,
@@ -56,155 +56,155 @@ impl Account for Wechatpay {
         if let Some(address) = purchase.phone.filter(|_| self.h5) {
             let mut body = body.clone();
             body["scene_info"] = json!({ "payer_client_ip": address.to_canonical().to_string(), "h5_info": { "type": "Wap" } });
-            match self.read(self.post("/v3/pay/transactions/h5", &body)?) {
-                Ok(made) => {
-                    let page = made["h5_url"].as_str().ok_or_else(|| missing("h5_url"))?;
-                    let mark = if page.contains('?') { '&' } else { '?' };
-                    let back = query([("redirect_url", (self.shop.back)(terms))]);
-                    return Ok(Begun::Address(format!("{page}{mark}{back}")));
+            match self.parse(self.post("/v3/pay/transactions/h5", &body)?) {
+                Ok(order) => {
+                    let page = order["h5_url"].as_str().ok_or_else(|| missing("h5_url"))?;
+                    let separator = if page.contains('?') { '&' } else { '?' };
+                    let return_url = query([("redirect_url", (self.shop.back)(terms))]);
+                    return Ok(NextAction::Address(format!(
+                        "{page}{separator}{return_url}"
+                    )));
                 }
                 // The merchant has no H5 contract, or the order was opened on a computer first, or has ended.
                 Err(Failure::Refused(_) | Failure::Blocked(_)) => {}
-                Err(why) => return Err(why),
+                Err(error) => return Err(error),
             }
         }
-        let answer = self.post("/v3/pay/transactions/native", &body)?;
-        if matches!(code(&answer).as_str(), "ORDERPAID" | "ORDERCLOSED") {
-            return Ok(Begun::Ended);
+        let response = self.post("/v3/pay/transactions/native", &body)?;
+        if matches!(code(&response).as_str(), "ORDERPAID" | "ORDERCLOSED") {
+            return Ok(NextAction::Ended);
         }
-        let made = match self.read(answer) {
+        let order = match self.parse(response) {
             // An order keeps the product and the details of its first request, and may be open in the buyer's app.
-            Err(why @ Failure::Refused(_)) => {
-                let found = self.get(&format!(
-                    "{TRADES}/{}?mchid={}",
-                    terms.short_id()?,
-                    self.merchant_id
-                ))?;
-                if code(&found) == "ORDERNOTEXIST" {
-                    return Err(why);
+            Err(error @ Failure::Refused(_)) => {
+                let number = terms.short_id()?;
+                let existing =
+                    self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
+                if code(&existing) == "ORDERNOTEXIST" {
+                    return Err(error);
                 }
-                self.read(found)?;
+                self.parse(existing)?;
                 return Err(Failure::BegunElsewhere);
             }
-            made => made?,
+            order => order?,
         };
-        let code = made["code_url"]
+        let code = order["code_url"]
             .as_str()
             .ok_or_else(|| missing("code_url"))?;
-        Ok(Begun::Code(code.to_owned()))
+        Ok(NextAction::Code(code.to_owned()))
     }
 
     fn test(&self) -> Result<(), Failure> {
-        let answer = self.get(&format!("{TRADES}/{NO_ORDER}?mchid={}", self.merchant_id))?;
-        if code(&answer) != "ORDERNOTEXIST" {
-            self.read(answer)?;
-        } else if !answer.message.header("wechatpay-signature").is_empty() {
-            self.check(&answer.message)?;
+        let response = self.get(&format!("{TRADES}/{NO_ORDER}?mchid={}", self.merchant_id))?;
+        if code(&response) != "ORDERNOTEXIST" {
+            self.parse(response)?;
+        } else if !response.message.header("wechatpay-signature").is_empty() {
+            self.verify(&response.message)?;
         }
         Ok(())
     }
 
-    fn ask(&self, terms: &Terms) -> Result<Standing, Failure> {
+    fn ask(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
         let number = terms.short_id()?;
-        let answer = self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
-        if code(&answer) == "ORDERNOTEXIST" {
+        let response = self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
+        if code(&response) == "ORDERNOTEXIST" {
             return Ok(unpaid(terms.id, true));
         }
-        let trade = self.read(answer)?;
+        let trade = self.parse(response)?;
         if trade["out_trade_no"] != number {
             return Err(missing("out_trade_no"));
         }
-        standing(terms.id, &trade)
+        trade_status(terms.id, &trade)
     }
 
-    fn close(&self, terms: &Terms) -> Result<Standing, Failure> {
+    fn close(&self, terms: &Terms) -> Result<PaymentStatus, Failure> {
         let Some(number) = terms.id.short() else {
             return Ok(unpaid(terms.id, false));
         };
         let body = json!({ "mchid": self.merchant_id });
-        let answer = self.post(&format!("{TRADES}/{number}/close"), &body)?;
-        if code(&answer) == "ORDERNOTEXIST" {
+        let response = self.post(&format!("{TRADES}/{number}/close"), &body)?;
+        if code(&response) == "ORDERNOTEXIST" {
             return Ok(unpaid(terms.id, false));
         }
-        let closed = self.read(answer);
-        // Only the query says whether the buyer was faster.
-        let standing = self.ask(terms)?;
-        if standing.is_open {
+        let closed = self.parse(response);
+        // Only a query shows whether the buyer paid before the order was closed.
+        let status = self.ask(terms)?;
+        if status.is_open {
             closed?;
         }
-        Ok(Standing {
+        Ok(PaymentStatus {
             is_open: false,
-            ..standing
+            ..status
         })
     }
 
-    fn refund(&self, refund: &Refunding) -> Result<Standing, Failure> {
+    fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure> {
         let terms = &refund.terms;
         let number = format!("{}R{}", terms.short_id()?, refund.number);
-        let mut answer = self.get(&format!("{REFUNDS}/{number}"))?;
-        if answer.status == 404 {
+        let mut response = self.get(&format!("{REFUNDS}/{number}"))?;
+        if response.status == 404 {
             let body = json!({
                 "transaction_id": refund.charge,
                 "out_refund_no": number,
                 "notify_url": self.shop.news,
                 "amount": { "refund": refund.amount, "total": terms.amount, "currency": terms.currency },
             });
-            answer = self.post(REFUNDS, &body)?;
-        } else if !answer.is_success() {
-            return Err(failure(&answer).undecided());
+            response = self.post(REFUNDS, &body)?;
+        } else if !response.is_success() {
+            return Err(failure(&response).inconclusive());
         }
-        let found = self.read(answer)?;
-        match word(&found["status"]) {
+        let result = self.parse(response)?;
+        match string(&result["status"]) {
             "ABNORMAL" => Err(Failure::Blocked(
                 "ABNORMAL: finish the refund on the merchant platform".into(),
             )),
-            status => refund.found(refund_state(status), whole(&found["amount"]["refund"])),
+            status => {
+                refund.existing_status(refund_state(status), integer(&result["amount"]["refund"]))
+            }
         }
     }
 
-    fn hear(&self, news: &Message) -> Result<Heard, Failure> {
-        self.check(news)?;
-        let event = news.json();
+    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
+        self.verify(webhook)?;
+        let event = webhook.json();
         let resource = &event["resource"];
-        let sealed = Sealed {
-            nonce: word(&resource["nonce"]),
-            associated_data: word(&resource["associated_data"]),
-            ciphertext: word(&resource["ciphertext"]),
+        let encrypted = Sealed {
+            nonce: string(&resource["nonce"]),
+            associated_data: string(&resource["associated_data"]),
+            ciphertext: string(&resource["ciphertext"]),
         };
-        let opened = wechatpay::open(&self.api_v3_key.0, sealed)?;
-        let said: Value = serde_json::from_slice(&opened).unwrap_or_default();
-        let payment = PaymentId::from_short(word(&said["out_trade_no"]));
-        let Some(payment) = payment.filter(|_| said["mchid"] == self.merchant_id) else {
-            return Ok(Heard::Nothing);
+        let plaintext = wechatpay::open(&self.api_v3_key.0, encrypted)?;
+        let data: Value = serde_json::from_slice(&plaintext).unwrap_or_default();
+        let payment = PaymentId::from_short(string(&data["out_trade_no"]));
+        let Some(payment) = payment.filter(|_| data["mchid"] == self.merchant_id) else {
+            return Ok(WebhookEvent::Nothing);
         };
         if event["event_type"] == "TRANSACTION.SUCCESS" {
-            return standing(payment, &said).map(Heard::Stands);
+            return trade_status(payment, &data).map(WebhookEvent::Stands);
         }
-        let Some(name) = said["out_refund_no"].as_str() else {
-            return Ok(Heard::Nothing);
+        let Some(name) = data["out_refund_no"].as_str() else {
+            return Ok(WebhookEvent::Nothing);
         };
         let mut charge = charge(
-            id(&said["transaction_id"])?,
-            whole(&said["amount"]["total"])?,
+            id(&data["transaction_id"])?,
+            integer(&data["amount"]["total"])?,
             "CNY",
         );
-        let (state, amount) = (
-            refund_state(word(&said["refund_status"])),
-            whole(&said["amount"]["refund"])?,
-        );
+        let state = refund_state(string(&data["refund_status"]));
+        let amount = integer(&data["amount"]["refund"])?;
         match refund_number(name) {
             Some((_, number)) => charge.refunds.push(Refund {
                 number,
                 state,
                 amount,
             }),
-            None => charge.outside.push(outside(
-                said["refund_id"].as_str().unwrap_or(name),
+            None => charge.outside.push(outside_refund(
+                data["refund_id"].as_str().unwrap_or(name),
                 state,
                 amount,
             )),
         }
-        Ok(Heard::Stands(paid(payment, vec![charge])))
+        Ok(WebhookEvent::Stands(paid(payment, vec![charge])))
     }
 
     fn receipt(&self) -> (u16, &'static str) {
@@ -213,32 +213,32 @@ impl Account for Wechatpay {
 
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
         let bill =
-            self.read(self.get(&format!("/v3/bill/tradebill?bill_date={day}&bill_type=ALL"))?)?;
-        let url = word(&bill["download_url"]);
+            self.parse(self.get(&format!("/v3/bill/tradebill?bill_date={day}&bill_type=ALL"))?)?;
+        let url = string(&bill["download_url"]);
         let path = &url[url.find("/v3/").ok_or_else(|| missing("download_url"))?..];
         // The file is not signed, but its hash was.
-        let answer = self.send(Request::get(format!("{}{path}", self.api)).for_file())?;
-        if !answer.is_success() {
-            return Err(failure(&answer));
+        let response = self.send(Request::get(format!("{}{path}", self.api)).for_file())?;
+        if !response.is_success() {
+            return Err(failure(&response));
         }
-        let hash = hex::encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, &answer.message.body));
-        if !hash.eq_ignore_ascii_case(word(&bill["hash_value"])) {
-            return Err(Fault::Wrong.into());
+        let hash = hex::encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, &response.message.body));
+        if !hash.eq_ignore_ascii_case(string(&bill["hash_value"])) {
+            return Err(VerifyError::Wrong.into());
         }
-        Ok(answer.message.body)
+        Ok(response.message.body)
     }
 }
 
 impl Wechatpay {
-    fn get(&self, path: &str) -> Result<Answer, Failure> {
+    fn get(&self, path: &str) -> Result<Response, Failure> {
         self.send(Request::get(format!("{}{path}", self.api)))
     }
 
-    fn post(&self, path: &str, body: &Value) -> Result<Answer, Failure> {
+    fn post(&self, path: &str, body: &Value) -> Result<Response, Failure> {
         self.send(Request::json(format!("{}{path}", self.api), body))
     }
 
-    fn send(&self, request: Request) -> Result<Answer, Failure> {
+    fn send(&self, request: Request) -> Result<Response, Failure> {
         let random =
             generate::<[u8; 16]>(&SystemRandom::new()).map_err(|_| missing("randomness"))?;
         let (nonce, now_s) = (hex::encode(random.expose()), self.shop.wire.now_s());
@@ -255,26 +255,26 @@ impl Wechatpay {
         let mut request = request
             .header("authorization", authorization)
             .header("accept", "application/json");
-        // An account that changes over from certificates gets its answers signed with the key that it names.
+        // While an account migrates from certificates to public keys, this header selects the responses' key.
         if let Some(key) = self.keys.keys().find(|key| key.starts_with("PUB_KEY_ID_")) {
             request = request.header("wechatpay-serial", key);
         }
         self.shop.wire.send(&request)
     }
 
-    fn read(&self, answer: Answer) -> Result<Value, Failure> {
-        if !answer.is_success() {
-            return Err(failure(&answer));
+    fn parse(&self, response: Response) -> Result<Value, Failure> {
+        if !response.is_success() {
+            return Err(failure(&response));
         }
-        self.check(&answer.message)?;
-        Ok(answer.message.json())
+        self.verify(&response.message)?;
+        Ok(response.message.json())
     }
 
-    fn check(&self, message: &Message) -> Result<(), Fault> {
+    fn verify(&self, message: &Message) -> Result<(), VerifyError> {
         let key = self
             .keys
             .get(message.header("wechatpay-serial"))
-            .ok_or(Fault::Key)?;
+            .ok_or(VerifyError::Key)?;
         let headers = Headers {
             timestamp: message.header("wechatpay-timestamp"),
             nonce: message.header("wechatpay-nonce"),
@@ -284,36 +284,34 @@ impl Wechatpay {
     }
 }
 
-/// Returns the code of a refusal without underscores, for the documentation has both spellings.
-fn code(answer: &Answer) -> String {
-    if answer.is_success() {
+/// Returns the error code without underscores, because the documentation uses both spellings.
+fn code(response: &Response) -> String {
+    if response.is_success() {
         return String::new();
     }
-    word(&answer.message.json()["code"]).replace('_', "")
+    string(&response.message.json()["code"]).replace('_', "")
 }
 
-fn failure(answer: &Answer) -> Failure {
-    let body = answer.message.json();
-    let why = answer.reason(word(&body["code"]), word(&body["message"]));
-    match code(answer).as_str() {
+fn failure(response: &Response) -> Failure {
+    let body = response.message.json();
+    let reason = response.reason(string(&body["code"]), string(&body["message"]));
+    match code(response).as_str() {
         "USERACCOUNTABNORMAL" | "TRADEOVERDUE" | "OUTTRADENOUSED" | "TRADEERROR" => {
-            Failure::Refused(why)
+            Failure::Refused(reason)
         }
-        "NOTENOUGH" | "MCHNOTEXISTS" => Failure::Blocked(why),
-        _ => answer.classify(why),
+        "NOTENOUGH" | "MCHNOTEXISTS" => Failure::Blocked(reason),
+        _ => response.classify(reason),
     }
 }
 
-fn standing(payment: PaymentId, trade: &Value) -> Result<Standing, Failure> {
-    match word(&trade["trade_state"]) {
+fn trade_status(payment: PaymentId, trade: &Value) -> Result<PaymentStatus, Failure> {
+    match string(&trade["trade_state"]) {
         "SUCCESS" | "REFUND" => {
-            // `payer_total` lacks what coupons paid.
-            let amount = whole(&trade["amount"]["total"])?;
+            // `payer_total` would exclude the part paid with coupons.
+            let amount = integer(&trade["amount"]["total"])?;
             let currency = trade["amount"]["currency"].as_str().unwrap_or("CNY");
-            Ok(paid(
-                payment,
-                vec![charge(id(&trade["transaction_id"])?, amount, currency)],
-            ))
+            let id = id(&trade["transaction_id"])?;
+            Ok(paid(payment, vec![charge(id, amount, currency)]))
         }
         state => Ok(unpaid(payment, !matches!(state, "CLOSED" | "REVOKED"))),
     }

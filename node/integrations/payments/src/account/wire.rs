@@ -1,23 +1,26 @@
-//! HTTP as the accounts need it. The node supplies the connections, their deadline and the clock.
+//! The HTTP types that accounts use to call their providers. The node supplies connections, timeouts and the clock.
 
 use serde_json::Value;
 
 use super::Failure;
-use super::text::{reason, word};
+use super::text::{reason, string};
 
-/// The longest ordinary answer, and the longest statement.
-const ANSWER_BYTES_MAX: u64 = 4 << 20;
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::{Response as Answer, Transport as Wire};
+
+/// The size limit of any response other than a statement file.
+const RESPONSE_BYTES_MAX: u64 = 4 << 20;
 const FILE_BYTES_MAX: u64 = 256 << 20;
 
-pub trait Wire: Send + Sync {
-    /// Sends a request once and follows no redirect. Every status is an answer.
-    fn send(&self, request: &Request) -> Result<Answer, Failure>;
+pub trait Transport: Send + Sync {
+    /// Sends a request once, without following redirects. An HTTP error status is returned as `Ok`.
+    fn send(&self, request: &Request) -> Result<Response, Failure>;
 
     /// Returns Unix seconds.
     fn now_s(&self) -> u64;
 }
 
-/// Headers and a body. It has no `Debug`, for headers carry keys.
+/// HTTP headers and a body. It does not implement `Debug`, because headers contain credentials.
 #[derive(Clone, Default)]
 pub struct Message {
     pub headers: Vec<(String, String)>,
@@ -28,21 +31,21 @@ pub struct Request {
     pub method: &'static str,
     pub url: String,
     pub message: Message,
-    /// The answer is a statement, which may be large and slow.
+    /// Whether the response is a statement file, which may be large and slow.
     pub is_file: bool,
 }
 
-pub struct Answer {
+pub struct Response {
     pub status: u16,
     pub message: Message,
 }
 
 impl Message {
-    /// Returns a header's value, or an empty text.
+    /// Returns a header's value, or an empty string.
     pub fn header(&self, name: &str) -> &str {
         let mut headers = self.headers.iter();
-        let found = headers.find(|(known, _)| known.eq_ignore_ascii_case(name));
-        found.map_or("", |(_, value)| value)
+        let header = headers.find(|(key, _)| key.eq_ignore_ascii_case(name));
+        header.map_or("", |(_, value)| value)
     }
 
     /// Returns the body as JSON, or `null`.
@@ -69,8 +72,8 @@ impl Request {
         Request::post(url, "application/json", body.to_string())
     }
 
-    fn post(url: String, kind: &str, body: String) -> Request {
-        let mut request = Request::get(url).header("content-type", kind);
+    fn post(url: String, content_type: &str, body: String) -> Request {
+        let mut request = Request::get(url).header("content-type", content_type);
         request.method = "POST";
         request.message.body = body.into_bytes();
         request
@@ -92,12 +95,12 @@ impl Request {
         if self.is_file {
             FILE_BYTES_MAX
         } else {
-            ANSWER_BYTES_MAX
+            RESPONSE_BYTES_MAX
         }
     }
 }
 
-impl Answer {
+impl Response {
     pub(super) fn is_success(&self) -> bool {
         (200..300).contains(&self.status)
     }
@@ -108,19 +111,19 @@ impl Answer {
         let ids = [
             self.message.header("request-id"),
             self.message.header("paypal-debug-id"),
-            word(&body["debug_id"]),
+            string(&body["debug_id"]),
         ];
         let id = ids.into_iter().find(|id| !id.is_empty()).unwrap_or("");
         reason(&format!("HTTP {} {code}", self.status), message, id)
     }
 
     /// Classifies an error by its status.
-    pub(super) fn classify(&self, why: String) -> Failure {
+    pub(super) fn classify(&self, reason: String) -> Failure {
         match self.status {
-            401 | 403 | 407 => Failure::Blocked(why),
-            429 => Failure::Limited(why),
-            400 | 402 | 404..=406 | 410..=422 => Failure::Refused(why),
-            _ => Failure::Unknown(why),
+            401 | 403 | 407 => Failure::Blocked(reason),
+            429 => Failure::Limited(reason),
+            400 | 402 | 404..=406 | 410..=422 => Failure::Refused(reason),
+            _ => Failure::Unknown(reason),
         }
     }
 

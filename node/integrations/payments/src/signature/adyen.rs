@@ -1,7 +1,7 @@
-//! Adyen: standard webhooks sign some fields of each item, those of platforms the whole body. The fields are joined by
-//! colons, so no reference of ours may have one.
+//! Verifies Adyen's signatures. Standard webhooks sign selected fields of each item, and platform webhooks sign the
+//! whole body. The fields are joined by colons, so our references must not contain one.
 
-use super::{Fault, base64, is_same, mac};
+use super::{VerifyError, base64, ct_eq, mac};
 
 /// The fields of a notification item that are signed.
 #[derive(Clone, Copy, Debug)]
@@ -16,38 +16,29 @@ pub struct Item<'a> {
     pub success: &'a str,
 }
 
-/// `key` in base 16, as Adyen shows it.
-pub fn check_item(key: &str, item: &Item<'_>, signature: &str) -> Result<(), Fault> {
-    let Item {
-        psp_reference,
-        original_reference,
-        merchant_account,
-        merchant_reference,
-        amount,
-        currency,
-        event_code,
-        success,
-    } = item;
-    let amount = amount.to_string();
+/// Verifies one item. `key` is hexadecimal, as Adyen displays it.
+pub fn check_item(key: &str, item: &Item<'_>, signature: &str) -> Result<(), VerifyError> {
+    let amount = item.amount.to_string();
     let fields = [
-        psp_reference,
-        original_reference,
-        merchant_account,
-        merchant_reference,
+        item.psp_reference,
+        item.original_reference,
+        item.merchant_account,
+        item.merchant_reference,
         amount.as_str(),
-        currency,
-        event_code,
-        success,
+        item.currency,
+        item.event_code,
+        item.success,
     ];
     check_body(key, fields.join(":").as_bytes(), signature)
 }
 
-pub fn check_body(key: &str, body: &[u8], signature: &str) -> Result<(), Fault> {
+pub fn check_body(key: &str, body: &[u8], signature: &str) -> Result<(), VerifyError> {
     let byte = |at: usize| u8::from_str_radix(key.get(at..at + 2)?, 16).ok();
     let key: Option<Vec<u8>> = (0..key.len()).step_by(2).map(byte).collect();
-    let expected = mac(&key.ok_or(Fault::Key)?, &[body]);
-    match is_same(expected.as_ref(), &base64(signature)?) {
-        true => Ok(()),
-        false => Err(Fault::Wrong),
+    let expected = mac(&key.ok_or(VerifyError::Key)?, &[body]);
+    if ct_eq(expected.as_ref(), &base64(signature)?) {
+        Ok(())
+    } else {
+        Err(VerifyError::Wrong)
     }
 }

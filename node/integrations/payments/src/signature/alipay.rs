@@ -1,9 +1,9 @@
-//! Alipay's `RSA2`: all fields of the form but the signature and its kind, sorted by name; empty ones are left out.
+//! Verifies Alipay's `RSA2` signature, which covers the sorted, non-empty form fields except `sign` and `sign_type`.
 
-use super::{Fault, check_rsa};
+use super::{VerifyError, check_rsa};
 
-/// `form` after URL decoding, `pem` Alipay's public key.
-pub fn check(pem: &str, form: &[(String, String)]) -> Result<(), Fault> {
+/// `form` must be URL-decoded, and `pem` is Alipay's public key.
+pub fn check(pem: &str, form: &[(String, String)]) -> Result<(), VerifyError> {
     let (mut signed, mut signature) = (Vec::new(), None);
     for (name, value) in form {
         match name.as_str() {
@@ -14,6 +14,6 @@ pub fn check(pem: &str, form: &[(String, String)]) -> Result<(), Fault> {
         }
     }
     signed.sort_unstable();
-    let signature = signature.ok_or(Fault::Unreadable)?;
+    let signature = signature.ok_or(VerifyError::Unreadable)?;
     check_rsa(pem, signed.join("&").as_bytes(), signature)
 }

@@ -1,4 +1,4 @@
-//! Public keys and certificates in PEM, as far as checking a signature needs their DER to be read.
+//! Parses just enough of PEM and DER public keys and certificates to verify signatures.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -17,14 +17,14 @@ pub(super) fn decode(pem: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
-/// The parts of a certificate that say whose it is, until when, and who vouches for that.
+/// The parts of a certificate that are needed to check its subject, validity and issuer.
 pub(super) struct Certificate<'a> {
     /// The bytes that the issuer signed.
     pub signed: &'a [u8],
     pub signature: &'a [u8],
     pub subject: &'a [u8],
-    /// The first and the last second of its life, as `YYYYMMDDhhmmssZ`.
-    pub life: [String; 2],
+    /// The first and the last second of its validity, as `YYYYMMDDhhmmssZ`.
+    pub validity: [String; 2],
 }
 
 pub(super) fn certificate(der: &[u8]) -> Option<Certificate<'_>> {
@@ -37,11 +37,11 @@ pub(super) fn certificate(der: &[u8]) -> Option<Certificate<'_>> {
         signed,
         signature: bit_string(&mut parts)?,
         subject: sequence(&mut rest)?,
-        life: [time(&mut validity)?, time(&mut validity)?],
+        validity: [time(&mut validity)?, time(&mut validity)?],
     })
 }
 
-/// Returns the key as RFC 8017 writes it.
+/// Extracts an RSA public key in the encoding of RFC 8017.
 pub(super) fn rsa_key(pem: &str) -> Option<Vec<u8>> {
     let der = decode(pem)?;
     let mut info = if pem.contains("CERTIFICATE") {
@@ -117,11 +117,11 @@ mod tests {
         for version in [&[][..], &[0xa0, 3, 2, 1, 2]] {
             let (der, signed) = sample(version);
             let chain = der.repeat(2);
-            let read = certificate(&chain).unwrap();
-            assert_eq!(read.signed, signed);
-            assert_eq!(read.signature, b"signature");
-            assert_eq!(read.subject, b"holder");
-            assert_eq!(read.life, ["20200101000000Z", "20601231235959Z"]);
+            let parsed = certificate(&chain).unwrap();
+            assert_eq!(parsed.signed, signed);
+            assert_eq!(parsed.signature, b"signature");
+            assert_eq!(parsed.subject, b"holder");
+            assert_eq!(parsed.validity, ["20200101000000Z", "20601231235959Z"]);
             let pem = format!("-----BEGIN CERTIFICATE-----\n{}", STANDARD.encode(&chain));
             assert_eq!(rsa_key(&pem).unwrap(), b"key");
         }

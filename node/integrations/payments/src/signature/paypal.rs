@@ -1,7 +1,8 @@
-//! PayPal: RSA over the transmission and a checksum of the body. In life the key is in the certificate whose address the
-//! message names: take only https and hosts of paypal.com, and check its chain.
+//! Verifies PayPal's RSA signature over the transmission headers and a checksum of the body. The key is in the
+//! certificate whose URL the message names. A caller that fetches this URL must accept only HTTPS hosts under
+//! paypal.com, and must check the chain.
 
-use super::{Fault, check_rsa};
+use super::{VerifyError, check_rsa};
 
 /// The headers of a message.
 #[derive(Clone, Copy, Debug)]
@@ -14,13 +15,14 @@ pub struct Headers<'a> {
     pub signature: &'a str,
 }
 
-/// `pem` is PayPal's public key or certificate, `webhook_id` that of our own webhook there.
-pub fn check(pem: &str, headers: Headers<'_>, webhook_id: &str, body: &[u8]) -> Result<(), Fault> {
-    let Headers {
-        id,
-        time,
-        signature,
-    } = headers;
+/// `pem` is PayPal's public key or certificate, and `webhook_id` is PayPal's ID for our webhook endpoint.
+pub fn check(
+    pem: &str,
+    headers: Headers<'_>,
+    webhook_id: &str,
+    body: &[u8],
+) -> Result<(), VerifyError> {
+    let Headers { id, time, .. } = headers;
     let signed = format!("{id}|{time}|{webhook_id}|{}", crc32fast::hash(body));
-    check_rsa(pem, signed.as_bytes(), signature)
+    check_rsa(pem, signed.as_bytes(), headers.signature)
 }

@@ -1,12 +1,12 @@
-//! Standard Webhooks: `v1` with a shared secret, `v1a` with Ed25519.
+//! Signs and verifies by the Standard Webhooks specification: `v1` with a shared secret, `v1a` with Ed25519.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ring::signature::{ED25519, UnparsedPublicKey};
 
-use super::{Fault, base64, check_age, is_same, mac};
+use super::{VerifyError, base64, check_age, ct_eq, mac};
 
-/// What messages of one sender are checked with.
+/// The key that verifies one sender's messages.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Key {
     Secret(Vec<u8>),
@@ -16,8 +16,8 @@ pub enum Key {
 impl Key {
     /// Reads `whsec_…` or `whpk_…`. Any other text is itself the secret.
     pub fn read(text: &str) -> Key {
-        let coded = |prefix| text.strip_prefix(prefix).and_then(|text| base64(text).ok());
-        match (coded("whsec_"), coded("whpk_")) {
+        let decode = |prefix| text.strip_prefix(prefix).and_then(|text| base64(text).ok());
+        match (decode("whsec_"), decode("whpk_")) {
             (Some(secret), _) => Key::Secret(secret),
             (None, Some(public)) => Key::Public(public),
             (None, None) => Key::Secret(text.as_bytes().to_vec()),
@@ -40,7 +40,7 @@ pub struct Headers<'a> {
     pub id: &'a str,
     /// `webhook-timestamp`
     pub timestamp: &'a str,
-    /// `webhook-signature`: several, while a secret is changed.
+    /// `webhook-signature`, which has several signatures while a secret is being rotated.
     pub signature: &'a str,
 }
 
@@ -50,15 +50,11 @@ pub fn sign(secret: &[u8], id: &str, timestamp: &str, body: &[u8]) -> String {
     format!("v1,{}", STANDARD.encode(mac(secret, &parts)))
 }
 
-pub fn check(key: &Key, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result<(), Fault> {
-    let Headers {
-        id,
-        timestamp,
-        signature,
-    } = headers;
+pub fn check(key: &Key, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result<(), VerifyError> {
+    let Headers { id, timestamp, .. } = headers;
     check_age(timestamp, now_s)?;
     let parts = [id.as_bytes(), b".", timestamp.as_bytes(), b".", body];
-    let fits = |signature: &str| {
+    let is_valid = |signature: &str| {
         let Some((version, signature)) = signature.split_once(',') else {
             return false;
         };
@@ -66,7 +62,7 @@ pub fn check(key: &Key, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result
             return false;
         };
         match (version, key) {
-            ("v1", Key::Secret(secret)) => is_same(mac(secret, &parts).as_ref(), &signature),
+            ("v1", Key::Secret(secret)) => ct_eq(mac(secret, &parts).as_ref(), &signature),
             ("v1a", Key::Public(public)) => {
                 let key = UnparsedPublicKey::new(&ED25519, public);
                 key.verify(&parts.concat(), &signature).is_ok()
@@ -74,8 +70,9 @@ pub fn check(key: &Key, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result
             _ => false,
         }
     };
-    match signature.split_whitespace().any(fits) {
-        true => Ok(()),
-        false => Err(Fault::Wrong),
+    if headers.signature.split_whitespace().any(is_valid) {
+        Ok(())
+    } else {
+        Err(VerifyError::Wrong)
     }
 }

@@ -1,5 +1,5 @@
-//! UnionPay, version 5.1.0: RSA over the SHA-256, in base 16, of the sorted fields. Each message brings the certificate
-//! that it was signed with.
+//! Verifies UnionPay 5.1.0 signatures: RSA over the hexadecimal SHA-256 of the sorted fields. Each message includes its
+//! signing certificate.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use ring::signature::{
     RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY, RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey,
 };
 
-use super::{Fault, check_rsa, der};
+use super::{VerifyError, check_rsa, der};
 
 pub type Fields = BTreeMap<String, String>;
 
@@ -37,22 +37,22 @@ fn joined(fields: &Fields) -> String {
     pairs.join("&")
 }
 
-pub fn check(issuer: &Issuer, fields: &Fields, now_s: u64) -> Result<(), Fault> {
-    let field = |name: &str| fields.get(name).ok_or(Fault::Unreadable);
+pub fn check(issuer: &Issuer, fields: &Fields, now_s: u64) -> Result<(), VerifyError> {
+    let field = |name: &str| fields.get(name).ok_or(VerifyError::Unreadable);
     let (pem, signature) = (field("signPubKeyCert")?, field("signature")?);
     check_certificate(issuer, pem, now_s)?;
-    // Values are joined unescaped. Another merchant could have UnionPay sign our number inside a text of its own, and then
-    // cut the message into other fields. Its own number would still be in there.
+    // Values are joined unescaped. Another merchant could get UnionPay to sign our merchant ID inside a free-text
+    // field, and then split the message into different fields. Its own `merId` would still be present.
     if joined(fields).matches("merId=").count() > 1 {
-        return Err(Fault::Wrong);
+        return Err(VerifyError::Wrong);
     }
     check_rsa(pem, signed_text(fields).as_bytes(), signature)
 }
 
-fn check_certificate(issuer: &Issuer, pem: &str, now_s: u64) -> Result<(), Fault> {
-    let bytes = der::decode(pem).ok_or(Fault::Unreadable)?;
-    let certificate = der::certificate(&bytes).ok_or(Fault::Unreadable)?;
-    let key = der::rsa_key(&issuer.pem).ok_or(Fault::Key)?;
+fn check_certificate(issuer: &Issuer, pem: &str, now_s: u64) -> Result<(), VerifyError> {
+    let bytes = der::decode(pem).ok_or(VerifyError::Unreadable)?;
+    let certificate = der::certificate(&bytes).ok_or(VerifyError::Unreadable)?;
+    let key = der::rsa_key(&issuer.pem).ok_or(VerifyError::Key)?;
     // The authority still issues certificates with SHA-1.
     let algorithms = [
         &RSA_PKCS1_2048_8192_SHA256,
@@ -63,16 +63,16 @@ fn check_certificate(issuer: &Issuer, pem: &str, now_s: u64) -> Result<(), Fault
         key.verify(certificate.signed, certificate.signature)
             .is_ok()
     });
-    // Every merchant has a certificate of the same authority. The holder is the third part of the common name.
+    // Every merchant has a certificate from the same CA. The holder is the third part of the common name.
     let subject = String::from_utf8_lossy(certificate.subject);
     let holder = subject.split('@').nth(2).unwrap_or("");
-    let is_unionpays = holder == HOLDER || (issuer.is_test && holder == TEST_HOLDER);
-    let now = Timestamp::from_second(now_s as i64).map_err(|_| Fault::Unreadable)?;
+    let is_unionpay = holder == HOLDER || (issuer.is_test && holder == TEST_HOLDER);
+    let now = Timestamp::from_second(now_s as i64).map_err(|_| VerifyError::Unreadable)?;
     let now = now.strftime("%Y%m%d%H%M%SZ").to_string();
-    let [from, until] = certificate.life;
-    if is_issued && is_unionpays && (from..=until).contains(&now) {
+    let [from, until] = certificate.validity;
+    if is_issued && is_unionpay && (from..=until).contains(&now) {
         Ok(())
     } else {
-        Err(Fault::Wrong)
+        Err(VerifyError::Wrong)
     }
 }

@@ -1,10 +1,9 @@
-//! WeChat Pay, third version: notices are signed by RSA, and what they are about is sealed with the shop's own key.
+//! Verifies WeChat Pay API v3 messages. They are signed with RSA, and a webhook's payload is also encrypted.
 
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
-use super::{Fault, base64, check_age, check_rsa};
+use super::{VerifyError, base64, check_age, check_rsa};
 
-/// The headers of a notice.
 #[derive(Clone, Copy, Debug)]
 pub struct Headers<'a> {
     /// `Wechatpay-Timestamp`
@@ -15,27 +14,15 @@ pub struct Headers<'a> {
     pub signature: &'a str,
 }
 
-/// `pem` is the certificate whose serial number the notice names.
-pub fn check(pem: &str, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result<(), Fault> {
-    let Headers {
-        timestamp,
-        nonce,
-        signature,
-    } = headers;
-    check_age(timestamp, now_s)?;
-    let signed = [
-        timestamp.as_bytes(),
-        b"\n",
-        nonce.as_bytes(),
-        b"\n",
-        body,
-        b"\n",
-    ]
-    .concat();
-    check_rsa(pem, &signed, signature)
+/// `pem` is the certificate whose serial number the message names.
+pub fn check(pem: &str, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result<(), VerifyError> {
+    check_age(headers.timestamp, now_s)?;
+    let head = format!("{}\n{}\n", headers.timestamp, headers.nonce);
+    let signed = [head.as_bytes(), body, b"\n"].concat();
+    check_rsa(pem, &signed, headers.signature)
 }
 
-/// What a notice is about, as it stands under `resource`.
+/// A webhook's encrypted payload, from its `resource` field.
 #[derive(Clone, Copy, Debug)]
 pub struct Sealed<'a> {
     pub nonce: &'a str,
@@ -43,16 +30,16 @@ pub struct Sealed<'a> {
     pub ciphertext: &'a str,
 }
 
-/// Opens it with the shop's APIv3 key of 32 bytes.
-pub fn open(key: &str, sealed: Sealed<'_>) -> Result<Vec<u8>, Fault> {
-    let key = UnboundKey::new(&AES_256_GCM, key.as_bytes()).map_err(|_| Fault::Key)?;
+/// Decrypts a payload with the merchant's 32-byte APIv3 key.
+pub fn open(key: &str, sealed: Sealed<'_>) -> Result<Vec<u8>, VerifyError> {
+    let key = UnboundKey::new(&AES_256_GCM, key.as_bytes()).map_err(|_| VerifyError::Key)?;
     let nonce: [u8; NONCE_LEN] =
-        (sealed.nonce.as_bytes().try_into()).map_err(|_| Fault::Unreadable)?;
+        (sealed.nonce.as_bytes().try_into()).map_err(|_| VerifyError::Unreadable)?;
     let mut text = base64(sealed.ciphertext)?;
-    let said = Aad::from(sealed.associated_data.as_bytes());
+    let aad = Aad::from(sealed.associated_data.as_bytes());
     let nonce = Nonce::assume_unique_for_key(nonce);
-    let opened = LessSafeKey::new(key).open_in_place(nonce, said, &mut text);
-    let len = opened.map_err(|_| Fault::Wrong)?.len();
+    let plaintext = LessSafeKey::new(key).open_in_place(nonce, aad, &mut text);
+    let len = plaintext.map_err(|_| VerifyError::Wrong)?.len();
     text.truncate(len);
     Ok(text)
 }

@@ -32,7 +32,7 @@ pub struct Attachment {
 
 impl Notice {
     pub fn email(&self) -> Email {
-        let (wording, organiser) = (Wording::of(self), &self.details.organiser);
+        let (wording, organiser) = (Wording::new(self), &self.details.organiser);
         let file = |name: &str, content_type: &str, bytes: &[u8]| {
             (!bytes.is_empty()).then(|| Attachment {
                 name: name.into(),
@@ -43,16 +43,11 @@ impl Notice {
         let logo = organiser.logo.iter().map(|(logo, ..)| logo.clone());
         let codes = (1..)
             .zip(self.shown_tickets())
-            .filter_map(|(number, ticket)| {
-                file(&html::code_name(number, ticket), "image/png", &ticket.png)
-            });
+            .filter_map(|(number, it)| file(&html::code_name(number, it), "image/png", &it.png));
+        let ics = calendar::file(self);
         let attachments = [
             file("tickets.pdf", "application/pdf", &self.details.pdf),
-            file(
-                "event.ics",
-                calendar::CONTENT_TYPE,
-                calendar::file(self).as_bytes(),
-            ),
+            file("event.ics", calendar::CONTENT_TYPE, ics.as_bytes()),
         ];
         Email {
             text: plain::body(self, &wording),
@@ -66,7 +61,7 @@ impl Notice {
     }
 
     pub fn sms(&self) -> String {
-        self.words().short
+        self.plain_text().sms
     }
 }
 

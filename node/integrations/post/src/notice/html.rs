@@ -1,5 +1,5 @@
-//! Lays a notice out as HTML. Email programs drop style sheets and block remote pictures, so the layout is one column of
-//! tables with inline styles, and every picture is a part of the message.
+//! Renders an email as HTML. Email programs drop style sheets and block remote images, so the layout is one column of
+//! tables with inline styles, and every image is embedded in the message.
 
 use super::wording::{Wording, is_web_address};
 use super::{Notice, NoticeTicket, Organiser};
@@ -18,11 +18,8 @@ const LOGO_HEIGHT_MAX: f64 = 64.0;
 
 pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
     let (language, details) = (notice.phrases(), &notice.details);
-    let mut body = element(
-        "h1",
-        "margin:0 0 16px;font-size:26px;line-height:1.25",
-        &wording.title,
-    );
+    let style = "margin:0 0 16px;font-size:26px;line-height:1.25";
+    let mut body = element("h1", style, &wording.title);
     for text in [&wording.greeting, &wording.text, &wording.more] {
         body += &element("p", "margin:0 0 12px", text);
     }
@@ -31,12 +28,9 @@ pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
         section(&bank_details(notice)),
         section(&event(notice)),
     ];
-    rows.extend(
-        wording
-            .link
-            .iter()
-            .map(|(label, address)| section(&button(label, address))),
-    );
+    if let Some((label, address)) = &wording.link {
+        rows.push(section(&button(label, address)));
+    }
     rows.push(section(&lines(&details.organiser.message)));
     for (number, shown) in (1..).zip(notice.shown_tickets()) {
         rows.push(section(&ticket(notice, number, shown)));
@@ -51,27 +45,17 @@ pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
         ("label.refunds", terms.collect()),
     ] {
         if !content.is_empty() {
-            let heading = element(
-                "h2",
-                "margin:8px 0 6px;font-size:17px",
-                language.text(label),
-            );
+            let style = "margin:8px 0 6px;font-size:17px";
+            let heading = element("h2", style, language.text(label));
             rows.push(section(&(heading + &content)));
         }
     }
     let card = format!(
         "padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {ACCENT}"
     );
-    let content = [
-        row(
-            &card,
-            &(masthead(&details.organiser) + &table(&rows.concat())),
-        ),
-        row(
-            &format!("padding:16px 20px;{MUTED}font-size:13px"),
-            &footer(&details.organiser, wording),
-        ),
-    ];
+    let main = masthead(&details.organiser) + &table(&rows.concat());
+    let footer_style = format!("padding:16px 20px;{MUTED}font-size:13px");
+    let content = row(&card, &main) + &row(&footer_style, &footer(&details.organiser, wording));
     format!(
         r#"<!DOCTYPE html>
 <html lang="{tag}" dir="{direction}">
@@ -98,7 +82,6 @@ pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
         subject = escape(&wording.subject),
         preview = escape(&wording.text),
         background = "#eef0f4",
-        content = content.concat(),
     )
 }
 
@@ -124,33 +107,22 @@ fn masthead(organiser: &Organiser) -> String {
             (height * scale).ceil(),
         );
     }
-    content += &element(
-        "div",
-        &format!("font-weight:bold;color:{ACCENT}"),
-        &organiser.name,
-    );
+    let style = format!("font-weight:bold;color:{ACCENT}");
+    content += &element("div", &style, &organiser.name);
     table(&row("padding-bottom:16px", &content))
 }
 
 fn event(notice: &Notice) -> String {
     let details = &notice.details;
-    let mut content = element(
-        "h2",
-        "margin:0 0 4px;font-size:20px;line-height:1.3",
-        &notice.event,
-    );
-    content.extend(
-        details
-            .dates
-            .iter()
-            .map(|date| element("div", "font-weight:bold", date)),
-    );
+    let style = "margin:0 0 4px;font-size:20px;line-height:1.3";
+    let mut content = element("h2", style, &notice.event);
+    for date in &details.dates {
+        content += &element("div", "font-weight:bold", date);
+    }
     content += &element("div", "margin-top:4px", &details.venue);
     content += &element("div", MUTED, &details.address);
-    table(&row(
-        "padding:16px;background-color:#f2f5fc;border-radius:8px",
-        &content,
-    ))
+    let style = "padding:16px;background-color:#f2f5fc;border-radius:8px";
+    table(&row(style, &content))
 }
 
 fn bank_details(notice: &Notice) -> String {
@@ -178,11 +150,8 @@ fn ticket(notice: &Notice, number: usize, ticket: &NoticeTicket) -> String {
         &[("number", &position), ("count", &count)],
     );
     let mut content = element("div", MUTED, &caption);
-    content += &element(
-        "h3",
-        "margin:0 0 4px;font-size:19px;line-height:1.3",
-        &ticket.place,
-    );
+    let style = "margin:0 0 4px;font-size:19px;line-height:1.3";
+    content += &element("h3", style, &ticket.place);
     for (label, value) in &ticket.details {
         content += &element("div", "font-size:14px", &language.labelled(label, value));
     }
@@ -195,35 +164,30 @@ fn ticket(notice: &Notice, number: usize, ticket: &NoticeTicket) -> String {
     }
     if !ticket.number.is_empty() {
         content += &element("div", MUTED, language.text("label.number"));
-        content += &element(
-            "div",
-            "font:bold 18px Consolas,Menlo,monospace;direction:ltr",
-            &ticket.number,
-        );
+        let style = "font:bold 18px Consolas,Menlo,monospace;direction:ltr";
+        content += &element("div", style, &ticket.number);
     }
-    table(&row(
-        &format!("padding:16px 8px;border:{RULE};border-radius:8px;text-align:center"),
-        &content,
-    ))
+    let style = format!("padding:16px 8px;border:{RULE};border-radius:8px;text-align:center");
+    table(&row(&style, &content))
 }
 
 fn price(notice: &Notice) -> String {
     let (mut rows, mut is_below_total) = (String::new(), false);
-    for one in &notice.details.price {
-        let style = if one.is_total {
+    for item in &notice.details.price {
+        let style = if item.is_total {
             format!("font-size:16px;font-weight:bold;border-top:{RULE};")
         } else if is_below_total {
             MUTED.to_owned()
         } else {
             "font-size:15px;".to_owned()
         };
-        is_below_total |= one.is_total;
+        is_below_total |= item.is_total;
         rows += &format!(
             r#"<tr valign="top"><td style="{FONT}{style}padding:4px 0">{}</td>
 <td align="right" style="{FONT}{style}padding:4px 0 4px 12px;white-space:nowrap">{}</td></tr>
 "#,
-            escape(&one.label),
-            escape(&one.amount),
+            escape(&item.label),
+            escape(&item.amount),
         );
     }
     table(&rows)

@@ -28,13 +28,8 @@ type Phrases = BTreeMap<String, String>;
 static BUILT_IN: LazyLock<Languages> = LazyLock::new(|| {
     let all = [("en", ENGLISH), ("zh", CHINESE)].map(|(tag, source)| {
         let phrases = parse(source).expect("the built-in files are valid");
-        (
-            tag.to_owned(),
-            Language {
-                tag: tag.to_owned(),
-                phrases,
-            },
-        )
+        let tag = tag.to_owned();
+        (tag.clone(), Language { tag, phrases })
     });
     Languages(Arc::new(all.into()))
 });
@@ -94,7 +89,9 @@ impl Languages {
             };
             source
                 .and_then(|source| all.insert(tag, &source))
-                .map_err(|why| format!("cannot use the language file {}: {why}", path.display()))?;
+                .map_err(|reason| {
+                    format!("cannot use the language file {}: {reason}", path.display())
+                })?;
         }
         Ok(all)
     }
@@ -150,7 +147,7 @@ impl Language {
         let mut parts = self.text(key).split('{');
         let mut text = parts.next().unwrap_or_default().to_owned();
         for (name, rest) in parts.filter_map(|part| part.split_once('}')) {
-            let value = values.iter().find(|(known, _)| *known == name);
+            let value = values.iter().find(|(it, _)| *it == name);
             debug_assert!(value.is_some(), "{key} needs {name}");
             text += value.map_or("", |(_, value)| *value);
             text += rest;
@@ -290,9 +287,9 @@ mod tests {
         assert!(english.keys().eq(chinese.keys()));
         for (key, phrase) in &chinese {
             check(key, phrase).unwrap();
-            let [ours, theirs] =
+            let [translated, original] =
                 [phrase, &english[key]].map(|text| BTreeSet::from_iter(placeholders(text)));
-            assert!(ours == theirs || key.starts_with("date."), "{key}");
+            assert!(translated == original || key.starts_with("date."), "{key}");
         }
     }
 
@@ -320,7 +317,7 @@ mod tests {
 
     #[test]
     fn invalid_file_is_refused_with_its_name() {
-        for (name, source, why) in [
+        for (name, source, reason) in [
             ("de.toml", "seat.rwo = 'Reihe'", "not a known phrase"),
             ("de.toml", "seat.row = '{row}'", "unknown placeholder {row}"),
             ("de.toml", "seat.row = '{label'", "without a }"),
@@ -328,7 +325,7 @@ mod tests {
             ("german.toml", "", "not a language tag"),
         ] {
             let error = load(&[(name, source)]).unwrap_err();
-            assert!(error.contains(name) && error.contains(why), "{error}");
+            assert!(error.contains(name) && error.contains(reason), "{error}");
         }
     }
 

@@ -1,4 +1,4 @@
-//! Lays a notice out as plain text and as an SMS.
+//! Renders a message to a buyer as plain text and as an SMS.
 
 use super::wording::Wording;
 use super::{About, EventChange, IssueReason, Notice};
@@ -7,19 +7,19 @@ use crate::text::line;
 /// A longer link would cost more than one further SMS segment.
 const SMS_LINK_BYTES_MAX: usize = 150;
 
-pub(crate) struct Words {
+pub(crate) struct PlainText {
     pub subject: String,
     pub text: String,
     /// One line for an SMS, without the codes.
-    pub short: String,
+    pub sms: String,
 }
 
 impl Notice {
-    pub(crate) fn words(&self) -> Words {
-        let wording = Wording::of(self);
-        Words {
+    pub(crate) fn plain_text(&self) -> PlainText {
+        let wording = Wording::new(self);
+        PlainText {
             text: body(self, &wording),
-            short: sms(self, &wording),
+            sms: sms(self, &wording),
             subject: wording.subject,
         }
     }
@@ -35,22 +35,14 @@ pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
         block([&wording.more]),
         block(bank_details(notice)),
         block(event.chain([&details.venue, &details.address])),
-        block(
-            wording
-                .link
-                .iter()
-                .flat_map(|(label, address)| [label, address]),
-        ),
+        block(wording.link.iter().flat_map(|(label, url)| [label, url])),
         paragraphs(&organiser.message),
     ];
     for (number, ticket) in (1..).zip(notice.shown_tickets()) {
         let mut lines = vec![format!("{number}. {}", ticket.place)];
-        lines.extend(
-            ticket
-                .details
-                .iter()
-                .map(|(label, value)| language.labelled(label, value)),
-        );
+        for (label, value) in &ticket.details {
+            lines.push(language.labelled(label, value));
+        }
         if !ticket.number.is_empty() {
             lines.push(language.labelled(language.text("label.number"), &ticket.number));
         }
@@ -60,18 +52,12 @@ pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
         blocks.push(block(lines).replace('\n', "\n   "));
     }
     blocks.push(block([&wording.instructions]));
-    blocks.push(block(
-        details
-            .price
-            .iter()
-            .map(|one| language.labelled(&one.label, &one.amount)),
-    ));
+    let price = details.price.iter();
+    let price = price.map(|it| language.labelled(&it.label, &it.amount));
+    blocks.push(block(price));
     if !details.refund_terms.is_empty() {
-        blocks.push(format!(
-            "{}\n{}",
-            language.text("label.refunds"),
-            block(&details.refund_terms)
-        ));
+        let heading = language.text("label.refunds");
+        blocks.push(format!("{heading}\n{}", block(&details.refund_terms)));
     }
     let postal = [organiser.name.as_str()]
         .into_iter()

@@ -7,7 +7,7 @@ pub struct Wording {
     pub title: String,
     pub subject: String,
     pub greeting: String,
-    /// What has happened. An SMS has only this.
+    /// The main statement. It is the only paragraph that an SMS includes.
     pub text: String,
     pub more: String,
     /// The label and the address of the shop's link.
@@ -19,14 +19,12 @@ pub struct Wording {
 }
 
 impl Wording {
-    pub fn of(notice: &Notice) -> Wording {
+    pub fn new(notice: &Notice) -> Wording {
         let (language, details) = (notice.phrases(), &notice.details);
         let occasion = occasion(notice);
         let title = phrase(notice, &format!("{occasion}.title"));
-        let subject = match language
-            .list(&[&notice.event, &details.short_date])
-            .as_str()
-        {
+        let event = language.list(&[&notice.event, &details.short_date]);
+        let subject = match event.as_str() {
             "" => title.clone(),
             event => language.fill("layout.subject", &[("title", &title), ("event", event)]),
         };
@@ -168,11 +166,9 @@ fn text(notice: &Notice, occasion: &str) -> String {
                 TicketOutcome::ChargedBack => sentences.insert(0, plain(&key)),
                 TicketOutcome::Resold { profit } => {
                     sentences.insert(0, plain(&key));
-                    sentences.extend(
-                        profit
-                            .iter()
-                            .map(|profit| with("resale_sold.profit", "amount", profit)),
-                    );
+                    if let Some(profit) = profit {
+                        sentences.push(with("resale_sold.profit", "amount", profit));
+                    }
                 }
             }
             language.paragraph(&sentences)

@@ -9,15 +9,15 @@ use serde_json::{Value, json};
 use ureq::http::Uri;
 
 use super::{Call, Message, encode, failure, receipt};
-use crate::http::Answer;
+use crate::http::Reply;
 use crate::{
     About, DestinationConfig, EventChange, IssueReason, Notice, Receipt, Undelivered, text,
 };
 
 const ALGORITHM: &str = "ACS3-HMAC-SHA256";
 const VALUE_CHARS_MAX: usize = 35;
-/// Beginnings of the `isv.` errors that no recipient causes.
-const OF_ALL_LETTERS: [&str; 9] = [
+/// Prefixes of the `isv.` errors that concern the account and not the recipient.
+const ACCOUNT_ERRORS: [&str; 9] = [
     "ACCOUNT_",
     "AMOUNT_NOT_ENOUGH",
     "DAY_LIMIT_CONTROL",
@@ -63,7 +63,7 @@ pub struct Template {
     pub variables: Vec<Variable>,
 }
 
-/// A fact of a notice that a template can show.
+/// A value that a template can show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Variable {
@@ -79,7 +79,7 @@ pub enum Variable {
 }
 
 impl Occasion {
-    fn of(notice: &Notice) -> Occasion {
+    fn from_notice(notice: &Notice) -> Occasion {
         match &notice.about {
             About::Issued {
                 reason: IssueReason::Gift,
@@ -165,19 +165,14 @@ impl Variable {
             Variable::Date => ("date", &*notice.details.short_date),
             Variable::Venue => ("venue", &*notice.details.venue),
         };
-        (
-            name,
-            text::line(value).chars().take(VALUE_CHARS_MAX).collect(),
-        )
+        let value = text::line(value).chars().take(VALUE_CHARS_MAX).collect();
+        (name, value)
     }
 }
 
 pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
-    if config
-        .to
-        .parse()
-        .is_ok_and(|uri: Uri| uri.path() != "/" || uri.query().is_some())
-    {
+    let uri = config.to.parse::<Uri>();
+    if uri.is_ok_and(|uri| uri.path() != "/" || uri.query().is_some()) {
         return Err("to: must not have a path or query for this service".into());
     }
     if config.templates.is_empty() {
@@ -186,13 +181,13 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
         );
     }
     for (occasion, template) in &config.templates {
-        let named = json!(occasion);
+        let name = json!(occasion);
         if template.code.is_empty() {
-            return Err(format!("templates: {named} has no code"));
+            return Err(format!("templates: {name} has no code"));
         }
-        if let Some(variable) = template.variables.iter().find(|one| !occasion.has(**one)) {
+        if let Some(variable) = template.variables.iter().find(|it| !occasion.has(**it)) {
             return Err(format!(
-                "templates: {named} has no variable {}",
+                "templates: {name} has no variable {}",
                 json!(variable)
             ));
         }
@@ -206,13 +201,13 @@ pub(super) fn call(
     uri: &Uri,
     message: &Message<'_>,
 ) -> Result<Option<Call>, Undelivered> {
-    let Some(template) = config.templates.get(&Occasion::of(message.notice)) else {
+    let Some(template) = config.templates.get(&Occasion::from_notice(message.notice)) else {
         return Ok(None);
     };
     let values: Value = template
         .variables
         .iter()
-        .map(|one| one.name_and_value(message.notice))
+        .map(|it| it.name_and_value(message.notice))
         .collect();
     // The signature needs these sorted by name.
     let query = encode(&[
@@ -227,12 +222,10 @@ pub(super) fn call(
         .expose();
     let host = uri.authority().map_or("", |authority| authority.as_str());
     let mut headers = headers(host, Timestamp::now(), hex::encode(nonce));
-    headers.push((
-        "authorization",
-        authorization(&config.user, &config.secret, &query, &headers),
-    ));
+    let signature = authorization(&config.user, &config.secret, &query, &headers);
+    headers.push(("authorization", signature));
     Ok(Some(Call {
-        address: format!("{}/?{query}", config.to.trim_end_matches('/')),
+        url: format!("{}/?{query}", config.to.trim_end_matches('/')),
         headers,
         body: String::new(),
     }))
@@ -269,19 +262,19 @@ fn hash(text: &str) -> String {
     hex::encode(digest(&SHA256, text.as_bytes()).as_ref())
 }
 
-pub(super) fn judge(answer: &Answer, said: &Value) -> Result<Receipt, Undelivered> {
-    let code = said["Code"].as_str();
-    if code == Some("OK") && answer.status.is_success() {
-        return Ok(receipt(&said["BizId"]));
+pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Undelivered> {
+    let code = body["Code"].as_str();
+    if code == Some("OK") && reply.status.is_success() {
+        return Ok(receipt(&body["BizId"]));
     }
-    // One number has had its share of messages for this minute, hour or day.
+    // This phone number has reached its limit for the minute, hour or day.
     if code == Some("isv.BUSINESS_LIMIT_CONTROL") {
-        return Err(failure(answer, code, false).into_deferred());
+        return Err(failure(reply, code, false).into_deferred());
     }
-    let callers = code.and_then(|code| code.strip_prefix("isv."));
-    let is_final =
-        callers.is_some_and(|code| !OF_ALL_LETTERS.iter().any(|start| code.starts_with(start)));
-    Err(failure(answer, code, is_final))
+    let client_error = code.and_then(|code| code.strip_prefix("isv."));
+    let is_final = client_error
+        .is_some_and(|code| !ACCOUNT_ERRORS.iter().any(|start| code.starts_with(start)));
+    Err(failure(reply, code, is_final))
 }
 
 #[cfg(test)]
@@ -290,7 +283,7 @@ mod tests {
 
     /// The expected value was computed by Alibaba's Python SDK, `alibabacloud-tea-openapi` 0.4.9.
     #[test]
-    fn the_signature_is_that_of_the_services_own_sdk() {
+    fn signature_matches_official_sdk() {
         let query = encode(&[
             ("OutId", "sms-1"),
             ("PhoneNumbers", "8613800000000"),

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_typed_number_becomes_one_recipient_or_none() {
+    fn input_yields_at_most_one_recipient() {
         for (typed, country, number) in [
             ("+49 (0)170 123-4567", "", Some("491701234567")),
             ("0049 170/1234567", "1", Some("491701234567")),
@@ -73,11 +73,8 @@ mod tests {
             ("+1234567890123456", "", None),
             ("110", "49", None),
         ] {
-            assert_eq!(
-                international(typed, country).ok().as_deref(),
-                number,
-                "{typed}"
-            );
+            let parsed = international(typed, country).ok();
+            assert_eq!(parsed.as_deref(), number, "{typed}");
         }
     }
 }

@@ -1,17 +1,17 @@
-//! Vonage's SMS API: a form, answered with 200 and a status for each part of the message.
+//! Sends an SMS through Vonage's SMS API, which takes a form and responds with 200 and a status for each segment.
 
 use serde_json::Value;
 
 use super::{Call, Message, failure, receipt};
-use crate::http::Answer;
+use crate::http::Reply;
 use crate::{DestinationConfig, Receipt, Undelivered};
 
 /// Statuses that depend on the recipient or the text. 15 is a sender that the recipient's country forbids.
-const OF_ONE_LETTER: [&str; 8] = ["3", "6", "7", "12", "15", "29", "33", "34"];
+const MESSAGE_ERRORS: [&str; 8] = ["3", "6", "7", "12", "15", "29", "33", "34"];
 
 pub(super) fn call(config: &DestinationConfig, message: &Message<'_>) -> Call {
-    let text = message.notice.words().short;
-    // Unicode halves what fits into a part. The GSM alphabet has all of printable ASCII but one sign.
+    let text = message.notice.plain_text().sms;
+    // Unicode halves the capacity of a segment. The GSM alphabet has all printable ASCII except the backtick.
     let is_gsm = text
         .chars()
         .all(|c| (c.is_ascii() && c != '`') || "£¥€äöüÄÖÜßàèéùìòÉñÑåÅæÆøØ".contains(c));
@@ -27,22 +27,19 @@ pub(super) fn call(config: &DestinationConfig, message: &Message<'_>) -> Call {
     )
 }
 
-pub(super) fn judge(answer: &Answer, said: &Value) -> Result<Receipt, Undelivered> {
-    let parts = said["messages"]
+pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Undelivered> {
+    let parts = body["messages"]
         .as_array()
         .filter(|parts| !parts.is_empty());
-    let Some(parts) = parts.filter(|_| answer.status.is_success()) else {
-        return Err(failure(answer, None, false));
+    let Some(parts) = parts.filter(|_| reply.status.is_success()) else {
+        return Err(failure(reply, None, false));
     };
-    match parts
-        .iter()
-        .map(|part| part["status"].as_str())
-        .find(|status| *status != Some("0"))
-    {
+    let mut statuses = parts.iter().map(|part| part["status"].as_str());
+    match statuses.find(|status| *status != Some("0")) {
         None => Ok(receipt(&parts[0]["message-id"])),
         Some(status) => {
-            let is_final = status.is_some_and(|status| OF_ONE_LETTER.contains(&status));
-            Err(failure(answer, status, is_final))
+            let is_final = status.is_some_and(|status| MESSAGE_ERRORS.contains(&status));
+            Err(failure(reply, status, is_final))
         }
     }
 }

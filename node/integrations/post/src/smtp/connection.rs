@@ -24,7 +24,7 @@ use super::{Mailbox, Server};
 use crate::guard::Guard;
 use crate::{DestinationConfig, Undelivered, trust};
 
-const QUIT_LIMIT: Duration = Duration::from_millis(500);
+const QUIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Has no threads of its own. It is static because a runtime must not be dropped inside another.
 static RUNTIME: LazyLock<io::Result<Runtime>> =
@@ -61,7 +61,7 @@ impl Connector {
         let invalid = |error: Error| format!("ca_cert: {error}");
         let mut tls = TlsParameters::builder(server.guard.host.to_str().into_owned())
             .certificate_store(CertificateStore::None);
-        for root in trust::authorities(&config.authority)? {
+        for root in trust::ca_certs(&config.authority)? {
             // One unreadable certificate must not make a whole trust store unusable.
             if RootCertStore::empty().add(root.clone()).is_ok() {
                 tls = tls
@@ -83,14 +83,14 @@ impl Connector {
     pub fn connect(&self, deadline: Instant) -> Result<Connection, Undelivered> {
         let mut client = self.greet(deadline)?;
         if let Some(tokens) = &self.tokens {
-            offered(&client, &[Mechanism::Xoauth2], "XOAUTH2")?;
+            require_auth(&client, &[Mechanism::Xoauth2], "XOAUTH2")?;
             let token = tokens.get(deadline)?;
             let credentials = Credentials::new(self.user.clone(), token.clone());
             let login = present_token(&mut client, credentials);
             // A token can be revoked before it expires.
             expect(Step::Login, &[235], deadline, login).inspect_err(|_| tokens.forget(&token))?;
         } else if !self.user.is_empty() {
-            offered(&client, DEFAULT_MECHANISMS, "PLAIN or LOGIN")?;
+            require_auth(&client, DEFAULT_MECHANISMS, "PLAIN or LOGIN")?;
             let credentials = Credentials::new(self.user.clone(), self.password.clone());
             let login = client.auth(DEFAULT_MECHANISMS, &credentials);
             expect(Step::Login, &[235], deadline, login)?;
@@ -104,7 +104,7 @@ impl Connector {
     fn greet(&self, deadline: Instant) -> Result<AsyncSmtpConnection, Undelivered> {
         let left = || deadline.saturating_duration_since(Instant::now());
         let addresses = self.guard.addresses(left()).map_err(Undelivered::later)?;
-        // A silent address must leave time for the others.
+        // An unresponsive address must leave time for the others.
         let share = left() / addresses.len() as u32;
         let tls = (self.security == Security::Tls).then(|| self.tls.clone());
         let opening = AsyncSmtpConnection::connect_tokio1(
@@ -115,7 +115,7 @@ impl Connector {
             None,
         );
         let mut client = run(Step::Connection, deadline, opening)?;
-        // A login is encrypted whenever the server can do so, even inside the network.
+        // A login is encrypted whenever the server supports it, even on a private network.
         if self.security == Security::StartTls || (!self.user.is_empty() && client.can_starttls()) {
             let upgrade = client.starttls(self.tls.clone(), &self.hello);
             run(Step::StartTls, deadline, upgrade)?;
@@ -147,37 +147,29 @@ impl Connection {
         }
         let sender = Mail::new(Some(from.address.clone()), parameters);
         let recipient = Rcpt::new(to.address.clone(), Vec::new());
-        let accepted = [250, 251, 252];
-        expect(Step::Sender, &accepted, deadline, client.command(sender))?;
-        expect(
-            Step::Recipient,
-            &accepted,
-            deadline,
-            client.command(recipient),
-        )?;
+        let ok = [250, 251, 252];
+        expect(Step::Sender, &ok, deadline, client.command(sender))?;
+        expect(Step::Recipient, &ok, deadline, client.command(recipient))?;
         expect(Step::Data, &[354], deadline, client.command(Data))?;
-        expect(Step::Message, &accepted, deadline, client.message(content))?;
+        expect(Step::Message, &ok, deadline, client.message(content))?;
         self.accepted += 1;
         Ok(())
     }
 
     pub fn close(mut self) {
         // The outcome of every message is known, so a failure here changes nothing.
-        let _ = run(
-            Step::Connection,
-            Instant::now() + QUIT_LIMIT,
-            self.client.quit(),
-        );
+        let deadline = Instant::now() + QUIT_TIMEOUT;
+        let _ = run(Step::Connection, deadline, self.client.quit());
     }
 }
 
-fn offered(
+fn require_auth(
     client: &AsyncSmtpConnection,
-    any: &[Mechanism],
+    mechanisms: &[Mechanism],
     names: &str,
 ) -> Result<(), Undelivered> {
-    let found = client.server_info().get_auth_mechanism(any);
-    found.map(drop).ok_or_else(|| {
+    let mechanism = client.server_info().get_auth_mechanism(mechanisms);
+    mechanism.map(drop).ok_or_else(|| {
         Undelivered::later(format!(
             "SMTP login: the server does not offer AUTH {names}. Check the port, and whether it needs a password or OAuth"
         ))
@@ -222,5 +214,5 @@ fn run<T>(
     runtime
         .block_on(async { tokio::time::timeout_at(deadline.into(), exchange).await })
         .map_err(|_| Failure::new(step, "timed out"))?
-        .map_err(|error| Failure::of(step, &error))
+        .map_err(|error| Failure::from_error(step, &error))
 }

@@ -1,4 +1,4 @@
-//! A notice as a MIME message, and the addresses that may stand in one.
+//! Builds the MIME message for an email, and validates its addresses.
 
 use mail_builder::MessageBuilder;
 use mail_builder::headers::address::Address;
@@ -6,7 +6,7 @@ use mail_builder::headers::content_type::ContentType;
 use mail_builder::headers::raw::Raw;
 use mail_builder::mime::MimePart;
 
-use crate::{Attachment, Email, Letter, Undelivered, text};
+use crate::{Attachment, Email, Notification, Undelivered, text};
 
 /// A name and an address that are safe in headers and commands.
 #[derive(Clone)]
@@ -17,7 +17,7 @@ pub struct Mailbox {
 
 impl Mailbox {
     /// Reads `address` or `Name <address>`.
-    pub fn read(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         match text.rsplit_once('<') {
             Some((name, rest)) => Self::new(name.trim().trim_matches('"'), rest.strip_suffix('>')?),
             None => Self::new("", text),
@@ -50,8 +50,11 @@ impl Mailbox {
 }
 
 /// Returns the recipient and the message.
-pub fn compose(from: &Mailbox, letter: &Letter) -> Result<(Mailbox, Vec<u8>), Undelivered> {
-    let notice = letter
+pub fn compose(
+    from: &Mailbox,
+    notification: &Notification,
+) -> Result<(Mailbox, Vec<u8>), Undelivered> {
+    let notice = notification
         .notice
         .as_ref()
         .ok_or_else(|| Undelivered::refused("the notification has no text to send as an email"))?;
@@ -64,14 +67,15 @@ pub fn compose(from: &Mailbox, letter: &Letter) -> Result<(Mailbox, Vec<u8>), Un
     }
     let reply_to =
         Mailbox::new(&email.from_name, &email.reply_to).filter(|mailbox| !mailbox.needs_utf8());
+    let id = format!(
+        "{}@{}",
+        text::token(&notification.id),
+        from.address.domain()
+    );
     let mut builder = MessageBuilder::new()
         .from(from.header())
         .to(to.header())
-        .message_id(format!(
-            "{}@{}",
-            text::token(&letter.id),
-            from.address.domain()
-        ))
+        .message_id(id)
         .subject(header_text(&email.subject))
         .header("Auto-Submitted", Raw::new("auto-generated"))
         .body(body(&email));
@@ -127,6 +131,6 @@ fn multipart<'a>(
 }
 
 /// Returns one short line. It breaks up `=?`, which a mail program would decode (RFC 2047).
-fn header_text(typed: &str) -> String {
-    text::excerpt(typed).replace("=?", "= ?")
+fn header_text(input: &str) -> String {
+    text::excerpt(input).replace("=?", "= ?")
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use ureq::Agent;
 
 use crate::guard::Guard;
-use crate::http::{self, Answer};
+use crate::http::{self, Reply};
 use crate::{DestinationConfig, Undelivered};
 
 /// A token is replaced this long before it expires.
@@ -33,11 +33,11 @@ impl OAuthConfig {
     /// Errors begin with the key.
     pub(crate) fn check(&self) -> Result<(), &'static str> {
         if !self.token_file.is_empty() {
-            let alone = Self {
+            let file_only = Self {
                 token_file: self.token_file.clone(),
                 ..Self::default()
             };
-            if *self != alone {
+            if *self != file_only {
                 return Err("oauth.token_file: cannot be combined with other oauth keys");
             }
         } else if self.token_url.is_empty() {
@@ -89,9 +89,9 @@ impl Tokens {
             Some(agent) => ("token_url", self.fetch(agent, deadline)),
             None => ("token_file", self.read()),
         };
-        token.map_err(|why| {
+        token.map_err(|reason| {
             Undelivered::later(format!(
-                "cannot get an access token from oauth.{key}: {why}"
+                "cannot get an access token from oauth.{key}: {reason}"
             ))
         })
     }
@@ -133,7 +133,7 @@ impl Tokens {
             .timeout_global(Some(left))
             .build();
         let response = request.send_form(form.into_iter().filter(|(_, value)| !value.is_empty()));
-        let response = Answer::from(response.map_err(|error| error.to_string())?);
+        let response = Reply::from(response.map_err(|error| error.to_string())?);
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let access = body["access_token"].as_str().and_then(token);
         let Some(access) = access.filter(|_| response.status.is_success()) else {

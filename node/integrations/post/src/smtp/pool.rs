@@ -20,7 +20,7 @@ struct State<C> {
     idle: Vec<(Instant, C)>,
     /// The connections that are in use or being opened.
     busy: usize,
-    /// When a connection last failed to open beside others, and how many those were.
+    /// When a connection last failed to open while others were open, and how many were open.
     refused: Option<(Instant, usize)>,
 }
 
@@ -62,7 +62,7 @@ impl<C> Pool<C> {
                 let slot = Slot(self);
                 match connect() {
                     Ok(connection) => return Ok((slot, connection)),
-                    Err(why) => failure = Some(why),
+                    Err(error) => failure = Some(error),
                 }
                 drop(slot);
                 state = self.state();

@@ -13,7 +13,7 @@ use crate::Undelivered;
 const MESSAGE_STATUSES: &[&str] = &[
     "1.1", "1.2", "1.3", "1.6", "1.10", "2.1", "2.2", "2.3", "3.4",
 ];
-/// Those about the sender's address, login or quota, or the whole server. The long ones are Exchange Online's.
+/// Codes about the sender's address, login or quota, or the whole server. The long ones are Exchange Online's.
 const SENDER_STATUSES: &[&str] = &[
     "1.7", "1.8", "3.1", "3.2", "3.5", "4.5", "7.8", "7.9", "7.13", "1.90", "2.252", "7.57",
     "7.60", "7.232", "7.233", "7.705", "7.708",
@@ -78,7 +78,7 @@ impl Failure {
         }
     }
 
-    pub fn of(step: Step, error: &Error) -> Self {
+    pub fn from_error(step: Step, error: &Error) -> Self {
         let cause = error.source().map(ToString::to_string);
         Self {
             step,
@@ -102,10 +102,10 @@ impl From<Failure> for Undelivered {
         let Some(code) = code else {
             return Self::later(format!("SMTP {name}: {text}"));
         };
-        let why = format!("SMTP {name}: {code} {text}");
+        let reason = format!("SMTP {name}: {code} {text}");
         let knows_recipient = matches!(step, Step::Recipient | Step::Data | Step::Message);
         if !knows_recipient || matches!(code, 421 | 432 | 454 | 530..=539) {
-            return Self::later(why);
+            return Self::later(reason);
         }
         // Replies quote the address or its domain, and a buyer's choice of those must not affect the result.
         let is_prose = |word: &&str| !word.trim_end_matches('.').contains(['@', '.']);
@@ -119,13 +119,13 @@ impl From<Failure> for Undelivered {
         let status = status.map_or("", |(_class, rest)| rest);
         let is_about_message = MESSAGE_STATUSES.contains(&status);
         if !is_about_message && (SENDER_STATUSES.contains(&status) || says(SENDER_PHRASES)) {
-            return Self::later(why);
+            return Self::later(reason);
         }
         let may_be_quota = !is_about_message && says(LIMIT_PHRASES) && !says(MESSAGE_LIMIT_PHRASES);
         if code < 500 || may_be_quota || (step == Step::Data && !is_about_message) {
-            Self::deferred(&why)
+            Self::deferred(&reason)
         } else {
-            Self::refused(&why)
+            Self::refused(&reason)
         }
     }
 }

@@ -10,7 +10,7 @@ fn with(key: &str, value: Value) -> serde_json::Result<Config> {
 }
 
 #[test]
-fn a_fault_names_its_key_and_no_secret() {
+fn error_names_its_key_and_no_secret() {
     for (key, value) in [
         ("name", json!("A")),
         ("per_s", json!(0)),
@@ -29,24 +29,20 @@ fn a_fault_names_its_key_and_no_secret() {
         ("to", json!("https://a:hush@a.example")),
     ] {
         let config = with(key, value).unwrap();
-        let fault = config.check().unwrap_err();
-        assert!(fault.contains(&format!("].{key}: ")), "{fault}");
-        assert!(!format!("{fault} {config:?}").contains("hush"));
+        let error = config.check().unwrap_err();
+        assert!(error.contains(&format!("].{key}: ")), "{error}");
+        assert!(!format!("{error} {config:?}").contains("hush"));
     }
 }
 
 #[test]
-fn the_table_is_checked_as_a_whole() {
+fn table_is_validated_as_a_whole() {
     assert!(with("unknown", json!(1)).is_err());
     let mut config = with("to", json!("http://printer")).unwrap();
     config.check().unwrap();
     config.destinations.push(config.destinations[0].clone());
     assert!(config.check().unwrap_err().contains("twice"));
     config.inside.push("10.0.0.0/33".into());
-    assert!(
-        config
-            .check()
-            .unwrap_err()
-            .starts_with("notifications.allow_private")
-    );
+    let error = config.check().unwrap_err();
+    assert!(error.starts_with("notifications.allow_private"));
 }

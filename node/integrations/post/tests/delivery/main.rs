@@ -1,7 +1,7 @@
-//! Delivers letters to loopback servers and folders that the tests set up.
+//! Delivers notifications to loopback servers and temporary directories.
 
 mod config;
-mod folder;
+mod directory;
 mod server;
 mod sms;
 mod smtp;
@@ -10,31 +10,32 @@ mod webhook;
 use std::sync::Arc;
 
 use post::{
-    About, Adapter, Config, DestinationConfig, Letter, Notice, NoticeTicket, Receipt, Undelivered,
+    About, Adapter, Config, DestinationConfig, Notice, NoticeTicket, Notification, Receipt,
+    Undelivered,
 };
 
 fn open(destination: DestinationConfig) -> Arc<dyn Adapter> {
     open_with(&["127.0.0.1"], destination)
 }
 
-fn open_with(inside: &[&str], mut destination: DestinationConfig) -> Arc<dyn Adapter> {
+fn open_with(allowlist: &[&str], mut destination: DestinationConfig) -> Arc<dyn Adapter> {
     destination.name = "test".into();
     let config = Config {
-        inside: inside.iter().map(ToString::to_string).collect(),
+        inside: allowlist.iter().map(ToString::to_string).collect(),
         destinations: vec![destination],
         ..Default::default()
     };
     config.open().unwrap().remove(0).1
 }
 
-fn letter() -> Letter {
+fn message() -> Notification {
     let ticket = NoticeTicket {
         place: "Row 3".into(),
         code: "CODE".into(),
         png: b"PNG".to_vec(),
         ..NoticeTicket::default()
     };
-    Letter {
+    Notification {
         id: "order-7".into(),
         kind: "onsale.order.placed".into(),
         source: "/sales/1".into(),

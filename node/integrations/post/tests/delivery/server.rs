@@ -10,10 +10,10 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use tempfile::NamedTempFile;
 
 /// Returns the server's port.
-pub fn serve(talk: impl FnOnce(TcpStream) -> io::Result<()> + Send + 'static) -> u16 {
+pub fn serve(handler: impl FnOnce(TcpStream) -> io::Result<()> + Send + 'static) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
-    std::thread::spawn(move || talk(listener.accept()?.0));
+    std::thread::spawn(move || handler(listener.accept()?.0));
     port
 }
 
@@ -35,14 +35,14 @@ pub struct Identity {
 
 impl Identity {
     pub fn new(host: &str) -> Self {
-        let made = rcgen::generate_simple_self_signed([host.to_owned()]).unwrap();
+        let certified = rcgen::generate_simple_self_signed([host.to_owned()]).unwrap();
         let mut file = NamedTempFile::new().unwrap();
-        file.write_all(made.cert.pem().as_bytes()).unwrap();
-        let key = PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
+        file.write_all(certified.cert.pem().as_bytes()).unwrap();
+        let key = PrivateKeyDer::Pkcs8(certified.signing_key.serialize_der().into());
         #[allow(deprecated, reason = "ring is the only provider in this workspace")]
         let config = ServerConfig::builder()
             .with_no_client_auth()
-            .with_single_cert(vec![made.cert.der().clone()], key)
+            .with_single_cert(vec![certified.cert.der().clone()], key)
             .unwrap();
         Self {
             file,
@@ -50,7 +50,7 @@ impl Identity {
         }
     }
 
-    pub fn authority(&self) -> String {
+    pub fn ca_cert(&self) -> String {
         self.file.path().display().to_string()
     }
 

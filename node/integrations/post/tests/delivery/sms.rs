@@ -1,15 +1,15 @@
-//! SMS against local servers that answer as the services document it.
+//! Tests SMS delivery against mock servers that respond as the services' documentation describes.
 
 use std::collections::BTreeMap;
 use std::sync::mpsc;
 use std::time::Duration;
 
 use mocks::http::{Request, respond_with};
-use post::{About, Config, DestinationConfig, Letter, Receipt, Undelivered};
+use post::{About, Config, DestinationConfig, Notification, Receipt, Undelivered};
 use serde_json::{Value, json};
 
 use crate::server::{endless, serve};
-use crate::{assert_fails, letter, open};
+use crate::{assert_fails, message, open};
 
 type Fields = BTreeMap<String, String>;
 
@@ -27,39 +27,39 @@ fn settings(service: &str, port: u16) -> Value {
     settings
 }
 
-fn deliver(settings: Value, letter: &Letter) -> Result<Receipt, Undelivered> {
-    open(serde_json::from_value(settings).unwrap()).deliver(letter)
+fn deliver(settings: Value, message: &Notification) -> Result<Receipt, Undelivered> {
+    open(serde_json::from_value(settings).unwrap()).deliver(message)
 }
 
-fn notice(event: &str) -> Letter {
-    let mut letter = letter();
-    let notice = letter.notice.as_mut().unwrap();
+fn notice(event: &str) -> Notification {
+    let mut message = message();
+    let notice = message.notice.as_mut().unwrap();
     (notice.to, notice.event) = (NUMBER.into(), event.into());
-    letter
+    message
 }
 
 /// Answers one request, and reports its head and the fields of its query or form.
 fn service(status: &str, body: &Value) -> (u16, mpsc::Receiver<(String, Fields)>) {
-    let (status, body, (seen, sees)) = (status.to_owned(), body.to_string(), mpsc::channel());
+    let (status, body, (sender, requests)) = (status.to_owned(), body.to_string(), mpsc::channel());
     let port = serve(move |stream| {
         let request = Request::read(&stream)?;
         let fields = request.fields();
-        _ = seen.send((request.head, fields));
+        _ = sender.send((request.head, fields));
         respond_with(&stream, &status, body)
     });
-    (port, sees)
+    (port, requests)
 }
 
 #[test]
-fn twilio_gets_a_form_in_which_typed_text_stays_text() {
+fn twilio_form_escapes_user_input() {
     let pool = format!("MG{}", "0".repeat(32));
     for (field, from) in [("From", "+15005550006"), ("MessagingServiceSid", &pool)] {
-        let (port, sees) = service("201 Created", &json!({ "sid": "SM1", "status": "queued" }));
+        let (port, requests) = service("201 Created", &json!({ "sid": "SM1", "status": "queued" }));
         let mut settings = settings("twilio", port);
         settings["from"] = from.into();
         let receipt = deliver(settings, &notice("A&To=+1 100%\n")).unwrap();
         assert_eq!(receipt.reference, "SM1");
-        let (head, fields) = sees.recv().unwrap();
+        let (head, fields) = requests.recv().unwrap();
         assert!(head.contains("authorization: Basic QUMxOmh1c2g=\r\n"));
         assert!(head.contains("content-type: application/x-www-form-urlencoded\r\n"));
         assert_eq!(
@@ -76,14 +76,10 @@ fn vonage_gets_unicode_only_where_the_text_needs_it() {
     for (event, kind) in [("Walküre", "text"), ("茶花女", "unicode")] {
         let parts =
             json!({ "messages": [{ "status": "0", "message-id": "0C1" }, { "status": "0" }] });
-        let (port, sees) = service("200 OK", &parts);
-        assert_eq!(
-            deliver(settings("vonage", port), &notice(event))
-                .unwrap()
-                .reference,
-            "0C1"
-        );
-        let (head, fields) = sees.recv().unwrap();
+        let (port, requests) = service("200 OK", &parts);
+        let receipt = deliver(settings("vonage", port), &notice(event));
+        assert_eq!(receipt.unwrap().reference, "0C1");
+        let (head, fields) = requests.recv().unwrap();
         assert!(head.contains("authorization: Basic QUMxOmh1c2g=\r\n"));
         assert_eq!(
             ["from", "to", "type", "client-ref"].map(|name| &*fields[name]),
@@ -95,16 +91,14 @@ fn vonage_gets_unicode_only_where_the_text_needs_it() {
 
 #[test]
 fn aliyun_gets_the_template_of_the_occasion_or_nothing() {
-    let (port, sees) = service("200 OK", &json!({ "Code": "OK", "BizId": "9^0" }));
+    let (port, requests) = service("200 OK", &json!({ "Code": "OK", "BizId": "9^0" }));
     let mut cancelled = notice("Aida");
     cancelled.notice.as_mut().unwrap().about = About::Cancelled;
-    assert_eq!(
-        deliver(settings("aliyun", port), &cancelled),
-        Ok(Receipt::default())
-    );
+    let receipt = deliver(settings("aliyun", port), &cancelled);
+    assert_eq!(receipt, Ok(Receipt::default()));
     let receipt = deliver(settings("aliyun", port), &notice(&"\"女".repeat(30)));
     assert_eq!(receipt.unwrap().reference, "9^0");
-    let (head, fields) = sees.recv().unwrap();
+    let (head, fields) = requests.recv().unwrap();
     assert!(head.starts_with("POST /?OutId=order-7&PhoneNumbers=447700900123&SignName="));
     assert!(
         head.contains("authorization: ACS3-HMAC-SHA256 Credential=AC1,") && !head.contains("hush")
@@ -122,10 +116,11 @@ fn aliyun_gets_the_template_of_the_occasion_or_nothing() {
 }
 
 #[test]
-fn a_fault_of_one_recipient_is_final_and_any_other_is_tried_later() {
+fn only_recipient_errors_are_final() {
     let twilio = |code: u32| json!({ "code": code, "message": NUMBER });
     let vonage = |status: &str| json!({ "messages": [{ "status": "0" }, { "status": status, "error-text": NUMBER }] });
     let aliyun = |code: &str| json!({ "Code": code, "Message": NUMBER });
+    let uncoded = "without an error code";
     let mut cases = vec![
         ("twilio", 400, twilio(21211), "refused", "code 21211"),
         ("twilio", 400, twilio(21610), "refused", "code 21610"),
@@ -140,61 +135,22 @@ fn a_fault_of_one_recipient_is_final_and_any_other_is_tried_later() {
         ("vonage", 200, vonage("1"), "postponed", "code 1"),
         ("vonage", 200, vonage("4"), "postponed", "code 4"),
         ("vonage", 200, vonage("9"), "postponed", "code 9"),
-        (
-            "vonage",
-            200,
-            json!({ "messages": [] }),
-            "postponed",
-            "without an error code",
-        ),
-        (
-            "aliyun",
-            200,
-            aliyun("isv.MOBILE_NUMBER_ILLEGAL"),
-            "refused",
-            "NUMBER_ILLEGAL",
-        ),
-        (
-            "aliyun",
-            200,
-            aliyun("isv.BUSINESS_LIMIT_CONTROL"),
-            "deferred",
-            "LIMIT_CONTROL",
-        ),
-        (
-            "aliyun",
-            200,
-            aliyun("isv.AMOUNT_NOT_ENOUGH"),
-            "postponed",
-            "NOT_ENOUGH",
-        ),
-        (
-            "aliyun",
-            200,
-            aliyun("isp.SYSTEM_ERROR"),
-            "postponed",
-            "SYSTEM_ERROR",
-        ),
-        (
-            "aliyun",
-            400,
-            aliyun("SignatureDoesNotMatch"),
-            "postponed",
-            "DoesNotMatch",
-        ),
+        ("vonage", 200, json!({"messages": []}), "postponed", uncoded),
     ];
-    for code in ["isv.DENY_IP_RANGE", "isv.SMS_SIGN_ILLEGAL"] {
-        cases.push(("aliyun", 200, aliyun(code), "postponed", code));
+    for (status, code, kind) in [
+        (200, "isv.MOBILE_NUMBER_ILLEGAL", "refused"),
+        (200, "isv.BUSINESS_LIMIT_CONTROL", "deferred"),
+        (200, "isv.AMOUNT_NOT_ENOUGH", "postponed"),
+        (200, "isv.DENY_IP_RANGE", "postponed"),
+        (200, "isv.SMS_SIGN_ILLEGAL", "postponed"),
+        (200, "isp.SYSTEM_ERROR", "postponed"),
+        (400, "SignatureDoesNotMatch", "postponed"),
+    ] {
+        cases.push(("aliyun", status, aliyun(code), kind, code));
     }
     for name in ["twilio", "vonage", "aliyun"] {
         for status in [200, 302, 400, 503] {
-            cases.push((
-                name,
-                status,
-                json!("<html>"),
-                "postponed",
-                "without an error code",
-            ));
+            cases.push((name, status, json!("<html>"), "postponed", uncoded));
         }
     }
     for (name, status, body, kind, cause) in cases {
@@ -206,11 +162,11 @@ fn a_fault_of_one_recipient_is_final_and_any_other_is_tried_later() {
 }
 
 #[test]
-fn a_pause_is_passed_on_and_an_endless_answer_ends() {
+fn retry_after_is_returned_and_endless_response_times_out() {
     let (port, _) = service("429 -\r\nretry-after: 7", &json!({ "code": 20429 }));
     let Err(Undelivered::Later { after, .. }) = deliver(settings("twilio", port), &notice("Aida"))
     else {
-        panic!("is not postponed");
+        panic!("the message was not postponed");
     };
     assert_eq!(after, Some(Duration::from_secs(7)));
 
@@ -221,17 +177,14 @@ fn a_pause_is_passed_on_and_an_endless_answer_ends() {
 
 #[test]
 fn an_invalid_number_is_refused_without_a_call() {
-    let (port, sees) = service("201 -", &json!({}));
-    assert_fails(
-        deliver(settings("twilio", port), &letter()),
-        "refused",
-        "phone number",
-    );
-    assert!(sees.try_recv().is_err());
+    let (port, requests) = service("201 -", &json!({}));
+    let outcome = deliver(settings("twilio", port), &message());
+    assert_fails(outcome, "refused", "phone number");
+    assert!(requests.try_recv().is_err());
 }
 
 #[test]
-fn a_fault_of_the_settings_names_its_key() {
+fn settings_error_names_its_key() {
     let template =
         |variable: &str| json!({ "cancelled": { "code": "SMS_1", "variables": [variable] } });
     for (name, key, value) in [
@@ -255,8 +208,8 @@ fn a_fault_of_the_settings_names_its_key() {
             destinations: vec![destination],
             ..Default::default()
         };
-        let fault = config.check().unwrap_err();
-        assert!(fault.contains(&format!("].{key}: ")), "{fault}");
-        assert!(!format!("{fault} {config:?}").contains("hush"));
+        let error = config.check().unwrap_err();
+        assert!(error.contains(&format!("].{key}: ")), "{error}");
+        assert!(!format!("{error} {config:?}").contains("hush"));
     }
 }

@@ -1,4 +1,4 @@
-//! Mails against servers that follow a script.
+//! Tests email delivery against scripted SMTP servers.
 
 use std::io::{self, Read, Write};
 use std::net::TcpListener;
@@ -10,7 +10,7 @@ use mocks::http::{Request, respond_with};
 use post::{About, Carries, Config, DestinationConfig, OAuthConfig};
 
 use crate::server::{Identity, endless, read_until, serve};
-use crate::{assert_fails, letter, open};
+use crate::{assert_fails, message, open};
 
 /// The replies to the connection, EHLO, login, sender, recipient, DATA and the message.
 const SCRIPT: [&str; 7] = [
@@ -34,9 +34,9 @@ pub fn relay(port: u16) -> DestinationConfig {
     }
 }
 
-/// Sends the replies in turn and returns the caller's words between them.
+/// Sends the replies in order, and returns everything that the client sent in between.
 fn play(stream: &mut (impl Read + Write), replies: &[&str]) -> io::Result<String> {
-    let mut heard = String::new();
+    let mut transcript = String::new();
     write!(stream, "{}\r\n", replies[0])?;
     for pair in replies.windows(2) {
         let end = if pair[0] == "354 go" {
@@ -44,10 +44,10 @@ fn play(stream: &mut (impl Read + Write), replies: &[&str]) -> io::Result<String
         } else {
             "\r\n"
         };
-        heard += &read_until(stream, end)?;
+        transcript += &read_until(stream, end)?;
         write!(stream, "{}\r\n", pair[1])?;
     }
-    Ok(heard)
+    Ok(transcript)
 }
 
 fn scripted(replies: Vec<&'static str>) -> (DestinationConfig, mpsc::Receiver<String>) {
@@ -58,7 +58,7 @@ fn scripted(replies: Vec<&'static str>) -> (DestinationConfig, mpsc::Receiver<St
 fn scripted_connections(
     scripts: Vec<Vec<&'static str>>,
 ) -> (DestinationConfig, mpsc::Receiver<String>) {
-    let (sender, heard) = mpsc::channel();
+    let (sender, transcript) = mpsc::channel();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let config = relay(listener.local_addr().unwrap().port());
     std::thread::spawn(move || -> io::Result<()> {
@@ -71,51 +71,51 @@ fn scripted_connections(
         }
         Ok(())
     });
-    (config, heard)
+    (config, transcript)
 }
 
 #[test]
 fn attempts_share_a_session_and_a_message_id() {
-    let (config, heard) = scripted([&SCRIPT[..], &SCRIPT[3..]].concat());
+    let (config, transcript) = scripted([&SCRIPT[..], &SCRIPT[3..]].concat());
     let adapter = open(config);
-    adapter.deliver(&letter()).unwrap();
-    adapter.deliver(&letter()).unwrap();
-    let heard = heard.recv().unwrap();
+    adapter.deliver(&message()).unwrap();
+    adapter.deliver(&message()).unwrap();
+    let transcript = transcript.recv().unwrap();
     for part in [
         "Message-ID: <order-7@shop.example>",
         "Subject: Your tickets: Aida",
         "multipart/alternative",
     ] {
-        assert_eq!(heard.matches(part).count(), 2, "{heard}");
+        assert_eq!(transcript.matches(part).count(), 2, "{transcript}");
     }
 }
 
 #[test]
-fn typed_text_stays_text() {
-    let (config, heard) = scripted(SCRIPT.into());
+fn user_input_cannot_inject_headers_or_commands() {
+    let (config, transcript) = scripted(SCRIPT.into());
     let adapter = open(config);
-    let mut letter = letter();
-    let notice = letter.notice.as_mut().unwrap();
+    let mut message = message();
+    let notice = message.notice.as_mut().unwrap();
     notice.name = "Ada\r\nBcc: eve@buyer.example".into();
     notice.event = ".\r\nBcc: =?utf-8?q?x?=".into();
     notice.about = About::Moved {
         to: "May".into(),
         answer_until: String::new(),
     };
-    adapter.deliver(&letter).unwrap();
-    let heard = heard.recv().unwrap();
+    adapter.deliver(&message).unwrap();
+    let transcript = transcript.recv().unwrap();
     assert!(
-        !heard.contains("\nBcc") && heard.contains("\r\n..  Bcc"),
-        "{heard}"
+        !transcript.contains("\nBcc") && transcript.contains("\r\n..  Bcc"),
+        "{transcript}"
     );
     for to in ["", "a@b.example>\r\nRSET", "a@b.example,c@b.example"] {
-        letter.notice.as_mut().unwrap().to = to.into();
-        assert_fails(adapter.deliver(&letter), "refused", "recipient");
+        message.notice.as_mut().unwrap().to = to.into();
+        assert_fails(adapter.deliver(&message), "refused", "recipient");
     }
 }
 
 #[test]
-fn only_a_final_no_to_recipient_or_message_refuses_the_letter() {
+fn only_permanent_recipient_or_message_errors_are_final() {
     for (step, reply, kind) in [
         (0, "554 no", "postponed"),
         (2, "535 no", "postponed"),
@@ -128,19 +128,19 @@ fn only_a_final_no_to_recipient_or_message_refuses_the_letter() {
         (6, "552 no", "refused"),
     ] {
         let (config, _) = scripted([&SCRIPT[..step], &[reply]].concat());
-        assert_fails(open(config).deliver(&letter()), kind, reply);
+        assert_fails(open(config).deliver(&message()), kind, reply);
     }
 }
 
 #[test]
-fn a_slow_or_endless_server_gets_the_letter_later() {
+fn slow_or_endless_server_postpones_the_message() {
     let slow = open(DestinationConfig {
         timeout_ms: 200,
         ..relay(endless("220 ", "x".into()))
     });
-    assert_fails(slow.deliver(&letter()), "postponed", "timed out");
+    assert_fails(slow.deliver(&message()), "postponed", "timed out");
     let wordy = open(relay(endless("", "220-x\r\n".repeat(1000))));
-    assert_fails(wordy.deliver(&letter()), "postponed", "too large");
+    assert_fails(wordy.deliver(&message()), "postponed", "too large");
 }
 
 #[test]
@@ -148,7 +148,7 @@ fn both_kinds_of_tls_check_the_name() {
     for scheme in ["smtps", "smtp"] {
         for host in ["localhost", "other.example"] {
             let identity = Identity::new(host);
-            let authority = identity.authority();
+            let ca_cert = identity.ca_cert();
             let port = serve(move |mut stream| {
                 if scheme == "smtps" {
                     return play(&mut identity.wrap(stream), &SCRIPT).map(drop);
@@ -160,10 +160,10 @@ fn both_kinds_of_tls_check_the_name() {
             });
             let outcome = open(DestinationConfig {
                 to: format!("{scheme}://localhost:{port}"),
-                authority,
+                authority: ca_cert,
                 ..relay(port)
             })
-            .deliver(&letter());
+            .deliver(&message());
             if host == "localhost" {
                 outcome.unwrap();
             } else {
@@ -177,25 +177,25 @@ fn both_kinds_of_tls_check_the_name() {
 fn required_starttls_has_no_fallback() {
     let (mut config, _) = scripted(vec![SCRIPT[0], SCRIPT[1], "502 no"]);
     config.to = config.to.replace("127.0.0.1", "localhost");
-    assert_fails(open(config).deliver(&letter()), "postponed", "STARTTLS");
+    assert_fails(open(config).deliver(&message()), "postponed", "STARTTLS");
 }
 
 #[test]
 fn closed_or_exhausted_connection_is_replaced() {
     let exhausted = [&SCRIPT[..], &["421 too many messages"]].concat();
-    let (config, _heard) = scripted_connections(vec![SCRIPT.into(), exhausted, SCRIPT.into()]);
+    let (config, _transcript) = scripted_connections(vec![SCRIPT.into(), exhausted, SCRIPT.into()]);
     let adapter = open(config);
     for _ in 0..3 {
-        adapter.deliver(&letter()).unwrap();
+        adapter.deliver(&message()).unwrap();
     }
 }
 
 #[test]
 fn international_email_is_ascii_with_nested_parts() {
-    let (mut config, heard) = scripted(SCRIPT.into());
+    let (mut config, transcript) = scripted(SCRIPT.into());
     config.from = "Bühne <karten@bücher.example>".into();
-    let mut letter = letter();
-    let notice = letter.notice.as_mut().unwrap();
+    let mut message = message();
+    let notice = message.notice.as_mut().unwrap();
     (notice.name, notice.to) = ("王小明".into(), "anna@Müller.example".into());
     notice.details.pdf = b"%PDF-\xff".to_vec();
     let ticket = post::NoticeTicket {
@@ -206,10 +206,10 @@ fn international_email_is_ascii_with_nested_parts() {
     notice.about = About::Tickets {
         tickets: vec![ticket],
     };
-    open(config).deliver(&letter).unwrap();
-    let heard = heard.recv().unwrap();
-    assert!(heard.is_ascii() && heard.lines().all(|line| line.len() <= 998));
-    let mut rest = heard.as_str();
+    open(config).deliver(&message).unwrap();
+    let transcript = transcript.recv().unwrap();
+    assert!(transcript.is_ascii() && transcript.lines().all(|line| line.len() <= 998));
+    let mut rest = transcript.as_str();
     for part in [
         "MAIL FROM:<karten@xn--bcher-kva.example>",
         "RCPT TO:<anna@xn--mller-kva.example>",
@@ -224,27 +224,23 @@ fn international_email_is_ascii_with_nested_parts() {
     ] {
         rest = rest
             .split_once(part)
-            .unwrap_or_else(|| panic!("{part}: {heard}"))
+            .unwrap_or_else(|| panic!("{part}: {transcript}"))
             .1;
     }
 }
 
 #[test]
 fn non_ascii_local_part_needs_smtputf8() {
-    let mut letter = letter();
-    letter.notice.as_mut().unwrap().to = "小明@buyer.example".into();
-    let (config, _heard) = scripted(SCRIPT.into());
-    assert_fails(open(config).deliver(&letter), "refused", "SMTPUTF8");
+    let mut message = message();
+    message.notice.as_mut().unwrap().to = "小明@buyer.example".into();
+    let (config, _transcript) = scripted(SCRIPT.into());
+    assert_fails(open(config).deliver(&message), "refused", "SMTPUTF8");
     let mut script = SCRIPT;
     script[1] = "250-hi\r\n250-SMTPUTF8\r\n250 AUTH PLAIN";
-    let (config, heard) = scripted(script.into());
-    open(config).deliver(&letter).unwrap();
-    assert!(
-        heard
-            .recv()
-            .unwrap()
-            .contains(" SMTPUTF8 BODY=8BITMIME\r\nRCPT TO:<小明@buyer.example>")
-    );
+    let (config, transcript) = scripted(script.into());
+    open(config).deliver(&message).unwrap();
+    let commands = transcript.recv().unwrap();
+    assert!(commands.contains(" SMTPUTF8 BODY=8BITMIME\r\nRCPT TO:<小明@buyer.example>"));
 }
 
 /// Answers token requests with the given bodies, and reports their forms.
@@ -281,15 +277,10 @@ fn oauth_script(rest: &[&'static str]) -> Vec<&'static str> {
 }
 
 #[track_caller]
-fn assert_logged_in(heard: &mpsc::Receiver<String>, token: &str) {
+fn assert_logged_in(transcript: &mpsc::Receiver<String>, token: &str) {
     let login = STANDARD.encode(format!("user=shop\x01auth=Bearer {token}\x01\x01"));
-    assert!(
-        heard
-            .recv()
-            .unwrap()
-            .contains(&format!("AUTH XOAUTH2 {login}\r\n")),
-        "{token}"
-    );
+    let command = format!("AUTH XOAUTH2 {login}\r\n");
+    assert!(transcript.recv().unwrap().contains(&command), "{token}");
 }
 
 #[test]
@@ -302,14 +293,14 @@ fn access_token_is_reused_until_it_expires_or_is_rejected() {
     oauth.refresh_token = "first".into();
     let mut scripts = vec![oauth_script(&SCRIPT[2..]); 4];
     scripts[2] = oauth_script(&["334 e30=", "535 revoked"]);
-    let (config, heard) = scripted_connections(scripts);
+    let (config, transcript) = scripted_connections(scripts);
     let adapter = open(with_oauth(config, oauth));
-    adapter.deliver(&letter()).unwrap();
-    adapter.deliver(&letter()).unwrap();
-    assert_fails(adapter.deliver(&letter()), "postponed", "535 revoked");
-    adapter.deliver(&letter()).unwrap();
+    adapter.deliver(&message()).unwrap();
+    adapter.deliver(&message()).unwrap();
+    assert_fails(adapter.deliver(&message()), "postponed", "535 revoked");
+    adapter.deliver(&message()).unwrap();
     for token in ["a", "b", "b", "c"] {
-        assert_logged_in(&heard, token);
+        assert_logged_in(&transcript, token);
     }
     for token in ["first", "second", "second"] {
         let start = format!("grant_type=refresh_token&refresh_token={token}&");
@@ -320,18 +311,11 @@ fn access_token_is_reused_until_it_expires_or_is_rejected() {
 #[test]
 fn rejected_client_credentials_postpone_the_message() {
     let (oauth, forms) = token_endpoint(&[r#"{"error": "invalid_client"}"#]);
-    let (config, _heard) = scripted(oauth_script(&[]));
-    assert_fails(
-        open(with_oauth(config, oauth)).deliver(&letter()),
-        "postponed",
-        "invalid_client",
-    );
-    assert!(
-        forms
-            .recv()
-            .unwrap()
-            .starts_with("grant_type=client_credentials&client_id=onsale")
-    );
+    let (config, _transcript) = scripted(oauth_script(&[]));
+    let outcome = open(with_oauth(config, oauth)).deliver(&message());
+    assert_fails(outcome, "postponed", "invalid_client");
+    let form = forms.recv().unwrap();
+    assert!(form.starts_with("grant_type=client_credentials&client_id=onsale"));
 }
 
 #[test]
@@ -341,12 +325,12 @@ fn token_file_is_read_at_each_login() {
         token_file: file.path().display().to_string(),
         ..Default::default()
     };
-    let (config, heard) = scripted_connections(vec![oauth_script(&SCRIPT[2..]); 2]);
+    let (config, transcript) = scripted_connections(vec![oauth_script(&SCRIPT[2..]); 2]);
     let adapter = open(with_oauth(config, oauth));
     for token in ["a", "b"] {
         std::fs::write(&file, format!("{token}\n")).unwrap();
-        adapter.deliver(&letter()).unwrap();
-        assert_logged_in(&heard, token);
+        adapter.deliver(&message()).unwrap();
+        assert_logged_in(&transcript, token);
     }
 }
 

@@ -9,7 +9,7 @@ use payments::signature::standard::{Headers, Key, check};
 use post::{DestinationConfig, Undelivered};
 
 use crate::server::{Identity, endless, serve};
-use crate::{assert_fails, letter, open, open_with};
+use crate::{assert_fails, message, open, open_with};
 
 const SECRET: &str = "whsec_c2VjcmV0";
 
@@ -37,41 +37,36 @@ fn receive(mut stream: impl Read + Write, status: &str) -> io::Result<()> {
 }
 
 #[test]
-fn signed_letters_share_a_connection() {
+fn signed_webhooks_share_a_connection() {
     let adapter = open(hook(serve(|stream| receive(stream, "200 OK"))));
     for _ in 0..3 {
-        assert_eq!(adapter.deliver(&letter()).unwrap().reference, "T1");
+        assert_eq!(adapter.deliver(&message()).unwrap().reference, "T1");
     }
 }
 
 #[test]
-fn the_status_decides_between_refused_and_later() {
+fn status_decides_whether_to_retry() {
     for status in [302, 307, 400, 401, 403, 404, 408, 410, 422, 423, 429, 500] {
         let port = serve(move |stream| receive(stream, &format!("{status} No\r\nlocation: /b")));
-        let kind = if matches!(status, 400 | 422) {
-            "refused"
-        } else if status == 423 {
-            "deferred"
-        } else {
-            "postponed"
+        let kind = match status {
+            400 | 422 => "refused",
+            423 => "deferred",
+            _ => "postponed",
         };
-        assert_fails(
-            open(hook(port)).deliver(&letter()),
-            kind,
-            &format!("HTTP {status}"),
-        );
+        let outcome = open(hook(port)).deliver(&message());
+        assert_fails(outcome, kind, &format!("HTTP {status}"));
     }
 }
 
 #[test]
-fn a_receiver_can_ask_for_a_bounded_pause() {
+fn retry_after_is_parsed_and_capped() {
     for (value, pause_s) in [
         ("7", Some(7)),
         ("Fri, 01 Jan 2100 00:00:00 GMT", Some(3600)),
         ("soon", None),
     ] {
         let port = serve(move |stream| receive(stream, &format!("429 No\r\nretry-after: {value}")));
-        let Err(Undelivered::Later { after, .. }) = open(hook(port)).deliver(&letter()) else {
+        let Err(Undelivered::Later { after, .. }) = open(hook(port)).deliver(&message()) else {
             panic!("{value}")
         };
         assert_eq!(after, pause_s.map(Duration::from_secs));
@@ -79,43 +74,40 @@ fn a_receiver_can_ask_for_a_bounded_pause() {
 }
 
 #[test]
-fn a_receiver_that_hangs_up_or_drips_gets_the_letter_later() {
-    assert_fails(
-        open(hook(serve(|_| Ok(())))).deliver(&letter()),
-        "postponed",
-        "",
-    );
+fn closed_or_slow_connection_postpones_the_message() {
+    let adapter = open(hook(serve(|_| Ok(()))));
+    assert_fails(adapter.deliver(&message()), "postponed", "");
     for start in ["HTTP/1.1 200 OK\r\nx: ", "HTTP/1.1 200 OK\r\n\r\n"] {
         let adapter = open(DestinationConfig {
             timeout_ms: 200,
             ..hook(endless(start, "x".into()))
         });
-        assert_fails(adapter.deliver(&letter()), "postponed", "timeout");
+        assert_fails(adapter.deliver(&message()), "postponed", "timeout");
     }
 }
 
 #[test]
-fn an_endless_answer_is_cut_off() {
+fn endless_response_is_truncated() {
     let port = endless("HTTP/1.1 200 OK\r\n\r\n", "x".repeat(20_000));
-    assert_eq!(open(hook(port)).deliver(&letter()).unwrap().reference, "");
+    assert_eq!(open(hook(port)).deliver(&message()).unwrap().reference, "");
 }
 
 #[test]
 fn tls_needs_a_trusted_certificate() {
     for is_trusted in [true, false] {
         let identity = Identity::new("localhost");
-        let authority = if is_trusted {
-            identity.authority()
+        let ca_cert = if is_trusted {
+            identity.ca_cert()
         } else {
             String::new()
         };
         let port = serve(move |stream| receive(identity.wrap(stream), "200 OK"));
         let outcome = open(DestinationConfig {
             to: format!("https://localhost:{port}"),
-            authority,
+            authority: ca_cert,
             ..hook(port)
         })
-        .deliver(&letter());
+        .deliver(&message());
         if is_trusted {
             outcome.unwrap();
         } else {
@@ -125,17 +117,14 @@ fn tls_needs_a_trusted_certificate() {
 }
 
 #[test]
-fn a_name_that_resolves_to_the_inside_is_not_called() {
+fn host_with_private_address_is_not_called() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let port = listener.local_addr().unwrap().port();
     for (scheme, mut config) in [("https", hook(port)), ("smtp", crate::smtp::relay(port))] {
         config.to = format!("{scheme}://localhost:{port}");
-        assert_fails(
-            open_with(&[], config).deliver(&letter()),
-            "postponed",
-            "notifications.allow_private",
-        );
+        let outcome = open_with(&[], config).deliver(&message());
+        assert_fails(outcome, "postponed", "notifications.allow_private");
     }
     assert!(listener.accept().is_err());
 }

@@ -31,15 +31,18 @@ impl Format for Alipay {
         ]
     }
 
-    fn frame(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
+    fn read_metadata(
+        &mut self,
+        cells: Cells<'_>,
+        context: &mut Context<'_>,
+    ) -> Result<bool, String> {
         let Some(text) = cells.at(0).strip_prefix('#') else {
             return Ok(false);
         };
         let between = |before, after| {
-            let found = text
-                .split_once(before)
-                .and_then(|(_, rest)| rest.split_once(after));
-            found.map_or("", |(value, _)| value.trim())
+            text.split_once(before)
+                .and_then(|(_, rest)| rest.split_once(after))
+                .map_or("", |(value, _)| value.trim())
         };
         if text.starts_with("起始日期") {
             let (from_ms, _) = context.time_in(between("起始日期：[", ']'), &time::BEIJING)?;
@@ -75,8 +78,8 @@ impl Format for Alipay {
         Ok(Row {
             kind,
             reference: super::reference(cells.id("商户订单号")?),
-            refund: cells.spare_id("退款批次号/请求号")?,
-            theirs: cells.spare_id("支付宝交易号")?,
+            refund: cells.optional_id("退款批次号/请求号")?,
+            theirs: cells.optional_id("支付宝交易号")?,
             at_ms,
             offset_s,
             amount: cells.number("订单金额(元)", Unit::Major("CNY", 2))?,

@@ -7,7 +7,7 @@ use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Row, RowKind, money};
 
-// Folded headings, the best first.
+// Known headings, without case, accents or punctuation (see `fold`), in order of preference.
 const DATE: &str = "bookingdate bookedon postingdate postdate posteddate completeddate datecompleted buchungstag buchungsdatum \
     buchung boekdatum datecomptable datacontabile 记账日期 入账日期 date transactiondate datum dateoperation datedoperation \
     transactiedatum fecha fechaoperacion data 交易日期 交易时间 日期 valuedate valutadatum wertstellung";
@@ -20,7 +20,7 @@ const DIRECTION: &str = "sollhaben sollhabenkennzeichen sh debitcredit creditdeb
 /// Parts of the headings of columns that hold the payer's text.
 const TEXT: &str = "verwendungszweck remittance purpose referen description memo narrative details message text \
     mitteilung beschreibung omschrijving mededeling libelle communication concepto causale descrizione 附言 用途 摘要 备注";
-// Folded values.
+// Known cell values, folded in the same way.
 const OUTGOING: &str = "debit dbit soll af ausgang belastung 支出 借";
 const NOT_BOOKED: &str =
     "pending pdng declined failed reverted cancelled vorgemerkt umsatzvorgemerkt offen";
@@ -42,10 +42,10 @@ impl Bank {
     pub fn new(header: &[String]) -> Option<Self> {
         let (names, mut currencies): (Vec<_>, Vec<_>) =
             header.iter().map(|name| heading(name)).unzip();
-        let find = |known: &str| {
-            known
+        let find = |headings: &str| {
+            headings
                 .split(' ')
-                .find_map(|one| names.iter().position(|name| name == one))
+                .find_map(|heading| names.iter().position(|name| name == heading))
         };
         let pair = find(CREDIT).zip(find(DEBIT));
         let amount = pair
@@ -102,7 +102,7 @@ impl Format for Bank {
         column == self.date
     }
 
-    fn frame(&mut self, cells: Cells<'_>, _: &mut Context<'_>) -> Result<bool, String> {
+    fn read_metadata(&mut self, cells: Cells<'_>, _: &mut Context<'_>) -> Result<bool, String> {
         Ok(self
             .others(cells)
             .any(|cell| is_among(cell, NOT_BOOKED) || is_among(cell, BALANCES)))
@@ -117,7 +117,7 @@ impl Format for Bank {
             .or(self.heading_currency.as_deref())
             .or(context.options.currency.as_deref())
             .ok_or("the row names no currency. Add a Currency column, or set the currency")?;
-        let currency = code(currency).map_or_else(|| money::currency(currency), Ok)?;
+        let currency = currency_code(currency).map_or_else(|| money::currency(currency), Ok)?;
         let (at_ms, offset_s) = context.time(cells.at(self.date))?;
         // The other cells have the payer's name, and may have the reference under an unusual heading.
         let others = self
@@ -146,21 +146,17 @@ fn heading(name: &str) -> (String, Option<String>) {
         .trim_end_matches(')')
         .rsplit_once(['(', '_'])
         .unwrap_or((name, ""));
-    match code(last) {
-        Some(code) => (
-            fold(
-                start
-                    .strip_suffix("_in")
-                    .filter(|rest| !is_among(rest, "paid money"))
-                    .unwrap_or(start),
-            ),
-            Some(code),
-        ),
+    match currency_code(last) {
+        Some(code) => {
+            let stem = start.strip_suffix("_in");
+            let stem = stem.filter(|rest| !is_among(rest, "paid money"));
+            (fold(stem.unwrap_or(start)), Some(code))
+        }
         None => (fold(name.split('(').next().unwrap_or(name)), None),
     }
 }
 
-fn code(text: &str) -> Option<String> {
+fn currency_code(text: &str) -> Option<String> {
     let text = text.to_uppercase();
     let code = match text.as_str() {
         "€" | "EURO" | "EUROS" => "EUR",

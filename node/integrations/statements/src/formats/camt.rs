@@ -23,7 +23,7 @@ pub fn read(text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<boo
         };
         is_known = true;
         context.line = line;
-        statement.close(path, text, context);
+        statement.close_element(path, text, context);
     })?;
     Ok(is_known)
 }
@@ -49,7 +49,7 @@ struct Entry {
 }
 
 impl Statement {
-    fn close(&mut self, path: &str, text: &str, context: &mut Context<'_>) {
+    fn close_element(&mut self, path: &str, text: &str, context: &mut Context<'_>) {
         match path {
             "" => take(self).check(context),
             "/Bal" => {
@@ -91,18 +91,13 @@ impl Statement {
 
     fn check(self, context: &mut Context<'_>) {
         if let Some((opening, closing)) = self.opening.zip(self.closing) {
-            compare(
-                "the closing balance",
-                closing,
-                i128::from(opening) + self.booked,
-                self.decimals,
-                context,
-            );
+            let sum = i128::from(opening) + self.booked;
+            check_total("the closing balance", closing, sum, self.decimals, context);
         }
     }
 }
 
-fn compare(name: &str, stated: i64, sum: i128, decimals: usize, context: &mut Context<'_>) {
+fn check_total(name: &str, stated: i64, sum: i128, decimals: usize, context: &mut Context<'_>) {
     if i128::from(stated) != sum && !context.has_broken_rows {
         let [stated, sum] = [stated.into(), sum].map(|value| money::number(value, decimals));
         context.wrong_total(format!(
@@ -126,13 +121,8 @@ impl Entry {
         context.line = line;
         match self.fields.amount(&self.fields) {
             Ok((amount, currency)) => {
-                compare(
-                    "the sum of a batch",
-                    amount,
-                    self.batch.unwrap_or(0),
-                    money::decimals(&currency),
-                    context,
-                );
+                let (sum, decimals) = (self.batch.unwrap_or(0), money::decimals(&currency));
+                check_total("the sum of a batch", amount, sum, decimals, context);
                 amount.into()
             }
             Err(cause) => {
@@ -171,10 +161,8 @@ impl Entry {
         .join(" ");
         let is_returned = matches!(self.fields.get("RvslInd"), "true" | "1")
             || !transaction.get("RtrInf/Rsn/Cd|RtrInf/Rsn/Prtry").is_empty();
-        match (
-            priced.amount(&self.fields),
-            context.time(self.fields.get("BookgDt/Dt|BookgDt/DtTm|ValDt/Dt")),
-        ) {
+        let date = self.fields.get("BookgDt/Dt|BookgDt/DtTm|ValDt/Dt");
+        match (priced.amount(&self.fields), context.time(date)) {
             (Ok((amount, currency)), Ok((at_ms, offset_s))) => {
                 context.row(Row {
                     kind: if is_returned {
@@ -229,10 +217,8 @@ impl Fields {
     /// Returns the signed amount and its currency. Version 02 gives the direction only in the entry.
     fn amount(&self, entry: &Fields) -> Result<(i64, String), String> {
         let currency = money::currency(self.get("Amt/Ccy|AmtDtls/TxAmt/Amt/Ccy"))?;
-        let amount = money::parse(
-            self.get("Amt|AmtDtls/TxAmt/Amt"),
-            money::decimals(&currency),
-        )?;
+        let decimals = money::decimals(&currency);
+        let amount = money::parse(self.get("Amt|AmtDtls/TxAmt/Amt"), decimals)?;
         match (self.get("CdtDbtInd"), entry.get("CdtDbtInd")) {
             ("CRDT", _) | ("", "CRDT") => Ok((amount, currency)),
             ("DBIT", _) | ("", "DBIT") => Ok((-amount, currency)),

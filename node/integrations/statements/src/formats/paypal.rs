@@ -33,7 +33,11 @@ impl Format for Paypal {
         ]
     }
 
-    fn frame(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
+    fn read_metadata(
+        &mut self,
+        cells: Cells<'_>,
+        context: &mut Context<'_>,
+    ) -> Result<bool, String> {
         match cells.at(0).to_ascii_uppercase().as_str() {
             "SH" => {
                 *self = Self {
@@ -84,11 +88,8 @@ impl Format for Paypal {
         let sums = self.sums.entry(currency.clone()).or_default();
         sums[usize::from(amount < 0)] += i128::from(amount.abs());
         sums[2 + usize::from(fee < 0)] += i128::from(fee.abs());
-        let kind = match cells
-            .get("transaction_event_code")
-            .to_ascii_uppercase()
-            .as_str()
-        {
+        let code = cells.get("transaction_event_code").to_ascii_uppercase();
+        let kind = match code.as_str() {
             "T1107" if amount > 0 => RowKind::RefundFailed,
             "T1107" => RowKind::Refund,
             "T1106" | "T1201" | "T1202" if amount > 0 => RowKind::DisputeWon,
@@ -102,7 +103,7 @@ impl Format for Paypal {
         Ok(Row {
             kind,
             reference: cells.id("invoice_id")?,
-            theirs: cells.spare_id("transaction_id")?,
+            theirs: cells.optional_id("transaction_id")?,
             hints: [cells.get("paypal_reference_id"), cells.get("custom_field")].join(" "),
             at_ms,
             offset_s,
@@ -119,11 +120,9 @@ impl Format for Paypal {
 }
 
 fn minor_units(hundredths: i64, currency: &str) -> Result<i64, String> {
-    money::parse(
-        &money::number(hundredths.into(), 2),
-        money::decimals(currency),
-    )
-    .map_err(|_| format!("{hundredths} hundredths are not a valid amount in {currency}"))
+    let major = money::number(hundredths.into(), 2);
+    money::parse(&major, money::decimals(currency))
+        .map_err(|_| format!("{hundredths} hundredths are not a valid amount in {currency}"))
 }
 
 fn signed(amount: i64, direction: &str) -> Result<i64, String> {

@@ -27,15 +27,15 @@ impl Format for Sandbox {
             _ if is_rounded(cells.get("time")) => context.time(cells.get("time_utc|time"))?,
             _ => context.time(cells.get("time"))?,
         };
-        let theirs = cells.id("id")?;
+        let provider_id = cells.id("id")?;
         Ok(Row {
             kind,
             reference: cells.id("payment")?,
-            hints: theirs
+            hints: provider_id
                 .rsplit_once('/')
                 .map_or("", |(charge, _)| charge)
                 .into(),
-            theirs,
+            theirs: provider_id,
             at_ms,
             offset_s,
             amount: cells.number("amount", Unit::Minor)?,

@@ -15,15 +15,9 @@ pub struct Stripe {
 
 impl Stripe {
     pub fn new(header: &[String]) -> Self {
-        Self {
-            metadata: header
-                .iter()
-                .filter(|name| {
-                    name.starts_with("payment_metadata[") || name.ends_with("(metadata)")
-                })
-                .cloned()
-                .collect(),
-        }
+        let mut metadata = header.to_vec();
+        metadata.retain(|it| it.starts_with("payment_metadata[") || it.ends_with("(metadata)"));
+        Self { metadata }
     }
 
     fn reference(&self, cells: Cells<'_>, context: &Context<'_>) -> Result<String, String> {
@@ -57,10 +51,8 @@ impl Format for Stripe {
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
         let currency = money::currency(cells.get("currency"))?;
         let decimals = money::decimals(&currency);
-        let (mut amount, mut fee) = (
-            cells.number("gross|amount", Unit::Major(&currency, decimals))?,
-            cells.number_or_zero("fee", Unit::Major(&currency, decimals))?,
-        );
+        let mut amount = cells.number("gross|amount", Unit::Major(&currency, decimals))?;
+        let mut fee = cells.number_or_zero("fee", Unit::Major(&currency, decimals))?;
         if !cells.get("net").is_empty()
             && cells.number("net", Unit::Major(&currency, decimals))? != amount - fee
         {
@@ -70,23 +62,20 @@ impl Format for Stripe {
                 cells.get("net")
             ));
         }
-        let mut theirs = cells.id(SOURCE)?;
-        let is_of_dispute = theirs.starts_with("dp_") || theirs.starts_with("du_");
-        let kind = match cells
-            .get("reporting_category|type")
-            .to_ascii_lowercase()
-            .as_str()
-        {
+        let mut provider_id = cells.id(SOURCE)?;
+        let is_dispute = provider_id.starts_with("dp_") || provider_id.starts_with("du_");
+        let category = cells.get("reporting_category|type").to_ascii_lowercase();
+        let kind = match category.as_str() {
             "charge" | "payment" => RowKind::Charge,
             "charge_failure" | "payment_failure_refund" => {
                 // The source may be the reversal instead of the charge.
-                if theirs.starts_with("pyr_") || !cells.get("charge_id").is_empty() {
-                    theirs = cells.id("charge_id")?;
+                if provider_id.starts_with("pyr_") || !cells.get("charge_id").is_empty() {
+                    provider_id = cells.id("charge_id")?;
                 }
                 RowKind::Charge
             }
-            "adjustment" if is_of_dispute && amount < 0 => RowKind::Dispute,
-            "adjustment" if is_of_dispute => RowKind::DisputeWon,
+            "adjustment" if is_dispute && amount < 0 => RowKind::Dispute,
+            "adjustment" if is_dispute => RowKind::DisputeWon,
             "refund" | "payment_refund" => RowKind::Refund,
             "refund_failure" => RowKind::RefundFailed,
             "dispute" => RowKind::Dispute,
@@ -106,7 +95,7 @@ impl Format for Stripe {
         Ok(Row {
             kind,
             reference: self.reference(cells, context)?,
-            theirs,
+            theirs: provider_id,
             hints: [cells.get("charge_id"), cells.get("payment_intent_id")].join(" "),
             at_ms,
             offset_s,

@@ -1,5 +1,5 @@
-//! Reads UnionPay's file of ordinary transactions (`ZM`). It has no header and no totals: each field has a fixed width and
-//! a blank behind it.
+//! Reads UnionPay's file of ordinary transactions (`ZM`). It has no header and no totals. Each field has a fixed width
+//! and is followed by a space.
 
 use std::io::{self, BufRead};
 
@@ -58,8 +58,8 @@ fn is_number(text: &str) -> bool {
 }
 
 fn number(text: &str) -> Result<i64, String> {
-    let read = text.parse().ok().filter(|_| is_number(text));
-    read.ok_or_else(|| format!("{text:?} is not an amount in fen"))
+    let value = text.parse().ok().filter(|_| is_number(text));
+    value.ok_or_else(|| format!("{text:?} is not an amount in fen"))
 }
 
 fn row(line: &str) -> Result<Row, String> {
@@ -86,7 +86,7 @@ fn row(line: &str) -> Result<Row, String> {
             amount,
             ..row
         }),
-        // A refund, or a purchase that was revoked on its day. Each has an order number of its own.
+        // A refund, or a purchase that was voided on the same day. Each has its own order number.
         "04" | "31" => Ok(Row {
             kind: RowKind::Refund,
             refund: fields[ORDER].into(),

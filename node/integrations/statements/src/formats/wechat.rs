@@ -37,7 +37,11 @@ impl Format for Wechat {
         ]
     }
 
-    fn frame(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
+    fn read_metadata(
+        &mut self,
+        cells: Cells<'_>,
+        context: &mut Context<'_>,
+    ) -> Result<bool, String> {
         if cells.at(0) == "总交易单数" {
             self.totals_header = Some(cells.values.iter().map(|name| column(name)).collect());
             return Ok(true);
@@ -84,7 +88,7 @@ impl Format for Wechat {
         match cells.get("交易状态").to_ascii_uppercase().as_str() {
             "SUCCESS" => Ok(Row {
                 kind: RowKind::Charge,
-                theirs: cells.spare_id("微信订单号")?,
+                theirs: cells.optional_id("微信订单号")?,
                 amount: cells.number(AMOUNT, Unit::Major(&currency, decimals))?,
                 ..row
             }),
@@ -98,9 +102,9 @@ impl Format for Wechat {
                 };
                 Ok(Row {
                     kind,
-                    refund: cells.spare_id("商户退款单号")?,
-                    theirs: cells.spare_id("微信退款单号")?,
-                    hints: cells.spare_id("微信订单号")?,
+                    refund: cells.optional_id("商户退款单号")?,
+                    theirs: cells.optional_id("微信退款单号")?,
+                    hints: cells.optional_id("微信订单号")?,
                     amount,
                     is_pending: state == "PROCESSING",
                     ..row

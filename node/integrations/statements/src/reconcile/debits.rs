@@ -1,5 +1,5 @@
-//! Recognises the rows of bank debits that brought no money. Stripe lists a debit as a charge when it is submitted,
-//! and reverses it with a second row if it fails.
+//! Recognises the statement rows of pending and failed bank debits. Stripe lists a debit as a charge when it is
+//! submitted, and reverses it with a second row if it fails.
 
 use std::collections::HashSet;
 
@@ -12,7 +12,7 @@ pub struct Debits {
 }
 
 impl Debits {
-    pub fn note(&mut self, row: &Row) {
+    pub fn record_failure(&mut self, row: &Row) {
         if row.is_failed_charge()
             && let Some(name) = row
                 .names()
@@ -22,7 +22,7 @@ impl Debits {
         }
     }
 
-    /// Returns whether the row is of a pending or failed debit that we have not counted as money either.
+    /// Returns whether the row belongs to a pending or failed debit that we have not counted as paid either.
     pub fn is_unpaid(&self, row: &Row, order: Option<&Order>) -> bool {
         let charges = || {
             let movements = order.into_iter().flat_map(|order| &order.movements);

@@ -5,10 +5,10 @@ use std::mem::take;
 use std::path::PathBuf;
 
 use super::debits::Debits;
-use crate::compare::{Fault, Verdict, compare};
-use crate::coverage::{Coverage, Place};
+use crate::compare::{Finding, Verdict, compare};
+use crate::coverage::{Coverage, Scope};
 use crate::join::{Entry, Joined};
-use crate::proposals::{Likeness, Proposals};
+use crate::proposals::{MatchKey, Proposals};
 use crate::{Difference, DifferenceKind, Options, Order, Row, RowKind, Summary, money, time};
 
 pub struct Tally<'a> {
@@ -18,7 +18,7 @@ pub struct Tally<'a> {
     options: &'a Options,
     report: &'a mut dyn FnMut(Difference),
     proposals: Proposals,
-    /// The number of our movements on each missing day, and the reference of one.
+    /// For each day without a statement, the number of our transactions and one example reference.
     missing_days: BTreeMap<u64, (u64, String)>,
     fees_milli: BTreeMap<String, i128>,
     payouts_milli: BTreeMap<String, i128>,
@@ -46,8 +46,8 @@ impl<'a> Tally<'a> {
     pub fn add(&mut self, joined: Joined, coverage: &Coverage) {
         match joined {
             Joined::Repeated => self.summary.repeated += 1,
-            Joined::Alone(entry) if entry.is_broken => {}
-            Joined::Alone(entry) => self.alone(&entry, coverage),
+            Joined::Unmatched(entry) if entry.is_broken => {}
+            Joined::Unmatched(entry) => self.add_unmatched(&entry, coverage),
             Joined::Order(order, mut entries) => {
                 entries.iter().for_each(|entry| self.sum(&entry.row));
                 let unpaid =
@@ -99,20 +99,18 @@ impl<'a> Tally<'a> {
             Verdict::Matched => self.summary.matched += 1,
             Verdict::Awaited => self.summary.awaited += 1,
             Verdict::Extra(entry, _) if self.is_outside(&entry.row) => self.skip(&entry.row),
-            Verdict::Differs(entry, fault) | Verdict::Extra(entry, fault) => {
-                self.report(self.of_row(reference, entry, fault))
+            Verdict::Differs(entry, finding) | Verdict::Extra(entry, finding) => {
+                self.report(self.row_difference(reference, entry, finding))
             }
             Verdict::Tickets((kind, detail)) => {
                 self.report(Difference::new(kind, detail).about(reference, ""))
             }
-            Verdict::Absent(_, Place::Outside) => self.summary.outside += 1,
-            Verdict::Absent(_, Place::MissingDay(day)) => {
-                self.missing_days
-                    .entry(day)
-                    .or_insert_with(|| (0, reference.clone()))
-                    .0 += 1
+            Verdict::Absent(_, Scope::Outside) => self.summary.outside += 1,
+            Verdict::Absent(_, Scope::MissingDay(day)) => {
+                let entry = self.missing_days.entry(day);
+                entry.or_insert_with(|| (0, reference.clone())).0 += 1;
             }
-            Verdict::Absent(ours, Place::Covered) => {
+            Verdict::Absent(ours, Scope::Covered) => {
                 let detail = format!(
                     "no statement has our {} (valid tickets: {})",
                     ours.describe(),
@@ -120,19 +118,13 @@ impl<'a> Tally<'a> {
                 );
                 let difference = Difference::new(DifferenceKind::WithUsOnly, detail)
                     .about(reference, &ours.theirs);
-                self.hold(
-                    (
-                        time::day(ours.at_ms, coverage.offset_s),
-                        ours.amount,
-                        ours.currency.clone(),
-                    ),
-                    difference,
-                );
+                let day = time::day(ours.at_ms, coverage.offset_s);
+                self.hold((day, ours.amount, ours.currency.clone()), difference);
             }
         }
     }
 
-    fn alone(&mut self, entry: &Entry, coverage: &Coverage) {
+    fn add_unmatched(&mut self, entry: &Entry, coverage: &Coverage) {
         let (row, prefixes) = (&entry.row, &self.options.prefixes);
         self.sum(row);
         let is_ours = |name: &str| prefixes.iter().any(|prefix| name.starts_with(prefix));
@@ -149,19 +141,10 @@ impl<'a> Tally<'a> {
                 "the provider has a {} that matches no order",
                 row.describe()
             );
-            let difference = self.of_row(
-                &row.reference,
-                entry,
-                (DifferenceKind::AtProviderOnly, detail),
-            );
-            self.hold(
-                (
-                    time::day(row.at_ms, coverage.offset_s),
-                    row.amount,
-                    row.currency.clone(),
-                ),
-                difference,
-            );
+            let finding = (DifferenceKind::AtProviderOnly, detail);
+            let difference = self.row_difference(&row.reference, entry, finding);
+            let day = time::day(row.at_ms, coverage.offset_s);
+            self.hold((day, row.amount, row.currency.clone()), difference);
         }
     }
 
@@ -170,14 +153,19 @@ impl<'a> Tally<'a> {
             .contains(&row.at_ms)
     }
 
-    fn of_row(&self, reference: &str, entry: &Entry, (kind, detail): Fault) -> Difference {
+    fn row_difference(
+        &self,
+        reference: &str,
+        entry: &Entry,
+        (kind, detail): Finding,
+    ) -> Difference {
         Difference::new(kind, detail)
             .about(reference, &entry.row.theirs)
             .at(&self.files[entry.file], entry.row.line)
     }
 
-    fn hold(&mut self, likeness: Likeness, difference: Difference) {
-        if let Some(difference) = self.proposals.hold(likeness, difference) {
+    fn hold(&mut self, key: MatchKey, difference: Difference) {
+        if let Some(difference) = self.proposals.hold(key, difference) {
             self.report(difference);
         }
     }

@@ -15,11 +15,11 @@ const PAIRS: usize = 8;
 /// The letters and digits of a row's text, in upper case.
 pub struct Text(String);
 
-/// The references by the ends of their bodies, each with its position.
+/// Maps the first and the last characters of each reference's body to its position and its body.
 pub struct Index<'a>(HashMap<&'a [u8], Vec<(usize, &'a str)>>);
 
 impl Text {
-    pub fn of(row: &Row) -> Self {
+    pub fn from_row(row: &Row) -> Self {
         let text = units::text::fold(&format!("{:.1000}{:.100}", row.hints, row.reference));
         Self(
             text.replace(|letter: char| !letter.is_ascii_alphanumeric(), "")
@@ -27,19 +27,19 @@ impl Text {
         )
     }
 
-    /// Returns the whole references whose check digits are right, whichever event they belong to.
+    /// Returns the complete references with valid ISO 11649 check digits, whichever event they belong to.
     pub fn references(&self) -> impl Iterator<Item = &str> {
         let starts = self.0.match_indices("RF");
         starts
             .filter_map(|(at, _)| self.0.get(at..at + HEAD + BODY))
-            .filter(|found| {
-                let values = found
+            .filter(|candidate| {
+                let values = candidate
                     .chars()
                     .cycle()
                     .skip(HEAD)
-                    .take(found.len())
+                    .take(candidate.len())
                     .filter_map(|it| it.to_digit(36));
-                found[2..HEAD].parse::<u8>().is_ok()
+                candidate[2..HEAD].parse::<u8>().is_ok()
                     && values.fold(0, |rest, value| {
                         (rest * if value < 10 { 10 } else { 100 } + value) % 97
                     }) == 1

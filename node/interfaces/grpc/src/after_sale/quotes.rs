@@ -18,27 +18,30 @@ use crate::status;
 
 pub(super) fn deal(
     sale: &Sale,
-    asked: pb::QuoteDealRequest,
+    message: pb::QuoteDealRequest,
     Reader {
         partner, channel, ..
     }: Reader,
     now_ms: u64,
 ) -> Result<pb::QuoteDealResponse, Status> {
-    let rejected = |why| status::rejected(why, now_ms);
-    let made = asked.deal.map(|deal| match deal {
+    let to_status = |reason| status::rejected(reason, now_ms);
+    let requested = message.deal.map(|deal| match deal {
         Quoted::Exchange(exchange) => Made::Exchange(exchange),
         Quoted::Voucher(code) => Made::Voucher(code),
         Quoted::Resale(resale) => Made::Resale(resale),
     });
     let mut check = Violations::default();
-    let (mut deal, hold, buyer) =
-        check.deal(made.as_ref(), asked.event_id, ("hold_id", &asked.hold_id));
+    let (mut deal, hold, buyer) = check.deal(
+        requested.as_ref(),
+        message.event_id,
+        ("hold_id", &message.hold_id),
+    );
     let mut voucher_balance = 0;
-    if let Some(Made::Voucher(code)) = &made {
+    if let Some(Made::Voucher(code)) = &requested {
         let key = voucher::key_in(sale, code, sale.level());
         let balance = sale.voucher(key).filter(|balance| *balance > 0);
-        voucher_balance = balance.ok_or_else(|| rejected(Rejection::UnknownVoucher))?;
-        if asked.hold_id.is_empty() {
+        voucher_balance = balance.ok_or_else(|| to_status(Rejection::UnknownVoucher))?;
+        if message.hold_id.is_empty() {
             return Ok(pb::QuoteDealResponse {
                 voucher_balance,
                 ..Default::default()
@@ -46,11 +49,11 @@ pub(super) fn deal(
         }
         deal = Deal::Voucher { key };
     }
-    check.none(()).map_err(status::bad_request)?;
+    check.finish(()).map_err(status::bad_request)?;
     let ids = (HoldId(hold.unwrap_or(0)), BuyerId(buyer));
     let quote = sale
         .quote_deal(&deal, ids, (partner, channel), now_ms)
-        .map_err(rejected)?;
+        .map_err(to_status)?;
     let price = quote
         .price
         .map(|priced| price_message(&priced, quote.channel));
@@ -66,18 +69,18 @@ pub(super) fn deal(
 
 pub(super) fn resale(
     sale: &Sale,
-    asked: pb::QuoteResaleRequest,
+    message: pb::QuoteResaleRequest,
     Reader { partner, .. }: Reader,
     now_ms: u64,
 ) -> Result<pb::QuoteResaleResponse, Status> {
     let mut check = Violations::default();
     let ticket = (
-        OrderId(check.uuid("order_id", &asked.order_id)),
-        check.place("place", asked.place),
+        OrderId(check.uuid("order_id", &message.order_id)),
+        check.place("place", message.place),
     );
-    check.none(()).map_err(status::bad_request)?;
-    let quote = sale.quote_resale(ticket, asked.price, partner, now_ms);
-    let quote = quote.map_err(|why| status::rejected(why, now_ms))?;
+    check.finish(()).map_err(status::bad_request)?;
+    let quote = sale.quote_resale(ticket, message.price, partner, now_ms);
+    let quote = quote.map_err(|reason| status::rejected(reason, now_ms))?;
     Ok(pb::QuoteResaleResponse {
         price: quote.price,
         price_max: quote.price_max,

@@ -14,15 +14,15 @@ use crate::status;
 
 pub(super) fn get(
     sale: &Sale,
-    asked: pb::GetTermsRequest,
+    message: pb::GetTermsRequest,
     Reader { partner, .. }: Reader,
     now_ms: u64,
 ) -> Result<pb::GetTermsResponse, Status> {
     let mut check = Violations::default();
     let terms = match (
-        &asked.order_id[..],
-        &asked.hold_id[..],
-        asked.offer.as_str(),
+        &message.order_id[..],
+        &message.hold_id[..],
+        message.offer.as_str(),
     ) {
         ([], [], "") => Ok(sale.terms_of_event(now_ms)),
         (id, [], "") => sale.terms_of_order(OrderId(check.uuid("order_id", id)), partner, now_ms),
@@ -36,11 +36,11 @@ pub(super) fn get(
             Ok(Default::default())
         }
     };
-    check.none(()).map_err(status::bad_request)?;
-    let terms = terms.map_err(|why| status::rejected(why, now_ms))?;
+    check.finish(()).map_err(status::bad_request)?;
+    let terms = terms.map_err(|reason| status::rejected(reason, now_ms))?;
     let money = sale
         .price_list()
-        .map(|(_, known)| (known.list.currency.clone(), u32::from(known.list.decimals)));
+        .map(|(_, it)| (it.list.currency.clone(), u32::from(it.list.decimals)));
     let (currency, decimals) = money.unwrap_or_default();
     let tickets = terms.tickets.into_iter().map(|set| pb::TicketTerms {
         places: set
@@ -66,7 +66,7 @@ pub(super) fn get(
         transfer: transfer.into(),
         full_refund_until_ms: terms.full_refund_until_ms,
         season_refund: terms.season_refund,
-        is_event_cancelled: sale.desk().fate == EventStatus::Cancelled,
+        is_event_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
         needs_document: sale.vault().terms().real_names,
     })
 }

@@ -34,7 +34,7 @@ struct Arrivals {
 }
 
 impl Executor {
-    /// Says whether the next call is short. hyper executes each call right after it has invoked the service.
+    /// Records whether the next call is short. hyper executes each call right after it has invoked the service.
     pub fn announce(&self, is_short: bool) {
         self.0.is_next_short.store(is_short, Relaxed);
     }
@@ -47,8 +47,8 @@ impl Executor {
             state: AtomicU8::new(CONNECTION | RUNNING),
             waker: AtomicWaker::new(),
         });
-        let [calls_waker, connection_waker] =
-            [CALLS, CONNECTION].map(|part| Waker::from(Arc::new(Part(Arc::clone(&task), part))));
+        let [calls_waker, connection_waker] = [CALLS, CONNECTION]
+            .map(|part| Waker::from(Arc::new(PartWaker(Arc::clone(&task), part))));
         let mut turns = 0;
         loop {
             if task.take(CALLS) {
@@ -78,7 +78,7 @@ impl Executor {
                 turns = 0;
                 // A sale that answers one batch has just proposed the next. If Raft sends that batch first, the
                 // followers sync it while these responses are encoded.
-                if task.woken().await & CALLS != 0 && calls.len() >= BUSY_CALLS {
+                if task.wait().await & CALLS != 0 && calls.len() >= BUSY_CALLS {
                     yield_now().await;
                 }
             } else if turns == TURNS_MAX {
@@ -103,20 +103,20 @@ impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for Executo
     }
 }
 
-/// The bits of `Task::state`: the parts that were woken, and whether the task is going to look at them anyway.
+/// The bits of `Task::state`: which parts were woken, and whether the task is running and so needs no wake-up.
 const CALLS: u8 = 1;
 const CONNECTION: u8 = 2;
 const RUNNING: u8 = 4;
 
-/// Keeps wake-ups between the parts from the runtime, which would wake another thread for each.
+/// Handles wake-ups between the calls and the connection without the runtime, which would wake another thread for each.
 struct Task {
     state: AtomicU8,
     waker: AtomicWaker,
 }
 
 impl Task {
-    /// Waits until a part is woken, and returns the parts that are.
-    async fn woken(&self) -> u8 {
+    /// Waits for a wake-up, and returns the bits of the woken parts.
+    async fn wait(&self) -> u8 {
         poll_fn(|cx| {
             self.waker.register(cx.waker());
             if self.state.load(Acquire) == 0 {
@@ -132,11 +132,11 @@ impl Task {
     }
 }
 
-struct Part(Arc<Task>, u8);
+struct PartWaker(Arc<Task>, u8);
 
-impl Wake for Part {
+impl Wake for PartWaker {
     fn wake(self: Arc<Self>) {
-        let Part(task, part) = &*self;
+        let PartWaker(task, part) = &*self;
         if task.state.fetch_or(*part, AcqRel) == 0 {
             task.waker.wake();
         }

@@ -13,19 +13,19 @@ use proto::channel::v1 as pb;
 use crate::output;
 
 /// A response that still lacks the labels of its seats, which the sale does not know.
-pub(super) struct Unnamed {
+pub(super) struct Unlabelled {
     pub response: pb::GetHoldResponse,
     /// Two places for each ticket: where it begins, and where its trip ends.
     pub places: SeatRuns,
 }
 
-impl Unnamed {
-    pub fn read(sale: &Sale, hold: &Hold, now_ms: u64) -> Unnamed {
-        let obstacle = sale.check_checkout_at(hold, now_ms).err();
+impl Unlabelled {
+    pub fn read(sale: &Sale, hold: &Hold, now_ms: u64) -> Unlabelled {
+        let rejection = sale.check_checkout_at(hold, now_ms).err();
         let (details, priced) = (sale.hold_details(hold), sale.price_of_hold(hold.id));
         let trip = details.trip.zip(sale.inventory().line.as_ref());
-        let entered = priced.iter().flat_map(|priced| priced.price.codes.all());
-        let mut codes: Vec<_> = entered
+        let promo_codes = priced.iter().flat_map(|priced| priced.price.codes.all());
+        let mut codes: Vec<_> = promo_codes
             .map(|it| onsale_api::promo_codes::display(&it.code))
             .collect();
         codes.sort_unstable();
@@ -59,10 +59,10 @@ impl Unnamed {
             price: priced.map(|priced| price_message(&priced, hold.channel)),
             open_payment: details
                 .awaited
-                .and_then(|order| payment::told(sale, order, hold.partner).ok()),
-            is_event_cancelled: obstacle == Some(Rejection::EventCancelled),
-            has_no_entry: obstacle == Some(Rejection::NoEntry),
-            entry_ended_ms: match obstacle {
+                .and_then(|order| payment::status(sale, order, hold.partner).ok()),
+            is_event_cancelled: rejection == Some(Rejection::EventCancelled),
+            has_no_entry: rejection == Some(Rejection::NoEntry),
+            entry_ended_ms: match rejection {
                 Some(Rejection::EntryEnded { until_ms }) => Some(until_ms),
                 _ => None,
             },
@@ -74,24 +74,20 @@ impl Unnamed {
                 count: 1,
             })
         });
-        Unnamed {
+        Unlabelled {
             response,
             places: SeatRuns::from_slice(&places.collect::<Vec<_>>()),
         }
     }
 
     /// Adds the labels of the hold's seats and those of `places`. Both lists may be empty.
-    pub fn named(
+    pub fn with_labels(
         mut self,
         seats: Vec<pb::NamedSeats>,
         places: &[pb::NamedSeats],
     ) -> pb::GetHoldResponse {
-        for (ticket, [first, last]) in self
-            .response
-            .tickets
-            .iter_mut()
-            .zip(places.as_chunks::<2>().0)
-        {
+        let tickets = self.response.tickets.iter_mut();
+        for (ticket, [first, last]) in tickets.zip(places.as_chunks::<2>().0) {
             let name = ticket.name.insert(first.clone());
             if first.section != last.section {
                 name.section = through(&first.section, &last.section);

@@ -1,4 +1,4 @@
-//! Gives all events of a season ticket the same contact. An envelope opens only in its own event, so each gets a copy.
+//! Gives all events of a season ticket the same contact. Personal data is encrypted per event, so each gets a copy.
 
 use futures::future::{join_all, try_join_all};
 use onsale_engine::input::{Checkout, Sealed, second_key};
@@ -7,23 +7,24 @@ use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
 use super::Seasons;
-use super::view::{at_event, is_rejection};
+use super::view::{in_event, is_rejection};
 use crate::call::Call;
-use crate::sales::Decided;
+use crate::sales::Executed;
 use crate::{contacts, privacy, status};
 
-type Described = Decided<Sealed<pb::DescribeOrderRequest>>;
+type ContactUpdate = Executed<Sealed<pb::DescribeOrderRequest>>;
 
 impl Seasons {
     pub(super) async fn store_checkout(
         &self,
         call: &Call,
-        (first, others): (u64, &[u64]),
+        first: u64,
+        others: &[u64],
         checkout: &Checkout,
     ) -> Result<(), Status> {
         let store = |event_id: u64| async move {
-            let stored = contacts::store(&self.entrance, call, event_id, checkout).await;
-            stored.map_err(|refused| at_event(event_id, refused))
+            let result = contacts::store(&self.port, call, event_id, checkout).await;
+            result.map_err(|error| in_event(event_id, error))
         };
         store(first).await?;
         let others: Vec<_> = others.iter().copied().map(store).collect();
@@ -37,31 +38,31 @@ impl Seasons {
     pub(crate) async fn share_contact(
         &self,
         call: &Call,
-        described: &Described,
+        update: &ContactUpdate,
     ) -> Result<(), Status> {
-        let asked = &described.asked.0;
-        if asked.contact.is_none() {
+        let message = &update.message.0;
+        if message.contact.is_none() {
             return Ok(());
         }
-        let mut events = match self.events_of(described).await {
+        let mut events = match self.event_ids(update).await {
             Ok(events) => events,
             Err(failure) if is_final(&failure) => return Ok(()),
             Err(_) => return Err(status::unknown()),
         };
-        events.retain(|event_id| *event_id != asked.event_id);
+        events.retain(|event_id| *event_id != message.event_id);
         let describe = |event_id: u64| async move {
             let request = call.with(pb::DescribeOrderRequest {
                 event_id,
-                idempotency_key: second_key(&asked.idempotency_key).into(),
+                idempotency_key: second_key(&message.idempotency_key).into(),
                 referral: String::new(),
-                ..asked.clone()
+                ..message.clone()
             });
-            let request = privacy::seal(&self.entrance, request).await?;
-            self.sales.decide_for(request).await.map(drop)
+            let request = privacy::seal(&self.port, request).await?;
+            self.sales.execute(request).await.map(drop)
         };
         let copies: Vec<_> = events.into_iter().map(describe).collect();
-        for copied in join_all(copies).await {
-            if copied.is_err_and(|failure: Status| !is_final(&failure)) {
+        for result in join_all(copies).await {
+            if result.is_err_and(|failure: Status| !is_final(&failure)) {
                 return Err(status::unknown());
             }
         }
@@ -69,22 +70,17 @@ impl Seasons {
     }
 
     /// Returns the events of a season ticket. Only the first event knows them, and any other names the first.
-    async fn events_of(&self, described: &Described) -> Result<Vec<u64>, Status> {
-        let asked = &described.asked.0;
-        let look = |event_id| {
-            self.look(
-                (event_id, &asked.order_id),
-                described.reader,
-                described.until,
-            )
-        };
-        let season = match look(asked.event_id).await {
+    async fn event_ids(&self, update: &ContactUpdate) -> Result<Vec<u64>, Status> {
+        let message = &update.message.0;
+        let (reader, deadline) = (update.reader, update.deadline);
+        let read = |event_id| self.read(event_id, &message.order_id, reader, deadline);
+        let season = match read(message.event_id).await {
             Ok(season) => season,
-            Err(refused) => {
-                let info = refused.get_details_error_info();
+            Err(error) => {
+                let info = error.get_details_error_info();
                 let first =
                     info.and_then(|info| info.metadata.get("first_event_id")?.parse::<u64>().ok());
-                look(first.ok_or(refused)?).await?
+                read(first.ok_or(error)?).await?
             }
         };
         match season.state() {
@@ -97,7 +93,8 @@ impl Seasons {
     }
 }
 
-/// Returns whether a retry would fail alike: the order is no season ticket, its part was refunded, or the event is gone.
+/// Returns whether a retry would fail in the same way: the order is not a season ticket, its part was refunded, or the
+/// event was deleted.
 fn is_final(failure: &Status) -> bool {
     is_rejection(failure) || failure.code() == Code::NotFound
 }

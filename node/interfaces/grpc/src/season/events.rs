@@ -11,24 +11,24 @@ pub(crate) fn add_to(offer: &mut SaleOffer, event_id: u64, partners: &Partners) 
     let Some(map) = partners.router.cluster().map(cluster::Cluster::map) else {
         return;
     };
-    let Some(own) = map
+    let Some(event) = map
         .sales
         .get(&event_id)
-        .filter(|own| !own.details.season.is_empty())
+        .filter(|event| !event.details.season.is_empty())
     else {
         return;
     };
-    let now_ms = partners.wall.confirmed_ms() as i64;
-    let belongs = |other: &&SaleEntry| {
+    let now_ms = partners.clock.confirmed_ms() as i64;
+    let is_in_season = |other: &&SaleEntry| {
         (&other.details.season, &other.organiser, other.test_mode)
-            == (&own.details.season, &own.organiser, own.test_mode)
+            == (&event.details.season, &event.organiser, event.test_mode)
             && other.state != SaleState::Reserved
             && other.starts_at_ms > now_ms
     };
-    let mut events: Vec<&SaleEntry> = map.sales.values().filter(belongs).collect();
+    let mut events: Vec<&SaleEntry> = map.sales.values().filter(is_in_season).collect();
     events.sort_by_key(|event| event.starts_at_ms);
     if (2..=EVENTS_MAX).contains(&events.len()) {
-        offer.season.clone_from(&own.details.season);
+        offer.season.clone_from(&event.details.season);
         offer.season_event_ids = events.iter().map(|event| event.sale_id).collect();
     }
 }

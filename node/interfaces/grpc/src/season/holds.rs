@@ -1,6 +1,6 @@
-//! `HoldSeason` and `ReleaseSeason`: a plain hold in each event, under the caller's key.
+//! `HoldSeason` and `ReleaseSeason`: an ordinary hold in each event, all under the caller's idempotency key.
 //!
-//! Nothing is kept here. A repeated call goes on where the first one ended, and holds that are left behind end by themselves.
+//! No state is kept here. A retry resumes where the first call stopped, and holds that are left behind expire.
 
 use bytes::Bytes;
 use domain::rejection::Rejection;
@@ -13,9 +13,9 @@ use proto::channel::v1::sales_service_server::SalesService as _;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 
-use super::view::{at_event, is_rejection};
+use super::view::{in_event, is_rejection};
 use super::{Call, Seasons};
-use crate::sales::chosen;
+use crate::sales::id_or_key;
 use crate::status;
 
 impl Seasons {
@@ -23,13 +23,13 @@ impl Seasons {
         &self,
         request: Request<pb::HoldSeasonRequest>,
     ) -> Result<pb::HoldSeasonResponse, Status> {
-        let asked = request.get_ref();
-        let hold = checked(asked.hold.clone())?;
-        let until = self.admit(&request, hold.event_id, &asked.other_event_ids)?;
-        let call = Call::of(&request);
-        let held = self.hold_or_release(&call, hold, &asked.other_event_ids);
-        let in_time = timeout_at(until, held).await;
-        in_time.unwrap_or_else(|_| Err(status::unknown()))
+        let message = request.get_ref();
+        let hold = validate(message.hold.clone())?;
+        let deadline = self.admit(&request, hold.event_id, &message.other_event_ids)?;
+        let call = Call::new(&request);
+        let hold = self.hold_or_release(&call, hold, &message.other_event_ids);
+        let result = timeout_at(deadline, hold).await;
+        result.unwrap_or_else(|_| Err(status::unknown()))
     }
 
     async fn hold_or_release(
@@ -39,46 +39,49 @@ impl Seasons {
         others: &[u64],
     ) -> Result<pb::HoldSeasonResponse, Status> {
         let first = hold.event_id;
-        let placed = self.sales.decide(call.with(hold.clone())).await;
-        let (_, _, done) = placed.map_err(|refused| at_event(first, refused))?;
-        let hold_id = chosen(hold.hold_id.clone(), hold.idempotency_key.clone());
+        let result = self.sales.execute(call.with(hold.clone())).await;
+        let done = result.map_err(|error| in_event(first, error))?.done;
+        let hold_id = id_or_key(hold.hold_id.clone(), hold.idempotency_key.clone());
         let lines = same_seats(&hold.lines, &done.seats);
 
-        let placed = others.iter().map(|event_id| {
-            self.sales.decide(call.with(pb::PlaceHoldRequest {
+        let results = others.iter().map(|event_id| {
+            self.sales.execute(call.with(pb::PlaceHoldRequest {
                 event_id: *event_id,
                 lines: lines.clone(),
                 pass_token: String::new(),
                 ..hold.clone()
             }))
         });
-        let placed = join_all(placed.collect::<Vec<_>>()).await;
-        let (mut held, mut troubles) = (vec![first], Vec::new());
-        for (event, placed) in others.iter().zip(placed) {
-            match placed {
-                Ok(_) => held.push(*event),
-                Err(told) => troubles.push(at_event(*event, told)),
+        let results = join_all(results.collect::<Vec<_>>()).await;
+        let (mut held_in, mut errors) = (vec![first], Vec::new());
+        for (event, result) in others.iter().zip(results) {
+            match result {
+                Ok(_) => held_in.push(*event),
+                Err(error) => errors.push(in_event(*event, error)),
             }
         }
-        let whole = match gravest(troubles) {
-            Some(trouble) => Err(trouble),
-            None => self.read_holds(call, &held, &hold_id, hold.total_max).await,
+        let response = match most_severe(errors) {
+            Some(error) => Err(error),
+            None => {
+                self.read_holds(call, &held_in, &hold_id, hold.total_max)
+                    .await
+            }
         };
-        match whole {
-            Err(refused) if is_rejection(&refused) => {
+        match response {
+            Err(error) if is_rejection(&error) => {
                 let key = release_key(&hold.idempotency_key);
-                // A hold that cannot be released now ends by itself.
-                let _troubles = self.release_in(call, &held, &hold_id, &key).await;
-                Err(refused)
+                // A hold that cannot be released now will expire.
+                self.release_in(call, &held_in, &hold_id, &key).await;
+                Err(error)
             }
             // Some events have their hold, so "nothing happened" would not be true.
             Err(_) => Err(status::unknown()),
-            Ok(whole) => Ok(whole),
+            Ok(response) => Ok(response),
         }
     }
 
-    /// Reads the holds as they are now, for a repeated key is answered as at first even if its hold has ended. Checks that
-    /// they can be paid for and that the plans call the seats the same, and adds the prices up.
+    /// Reads the current holds, because a retry gets its original response even if the hold has since ended. Checks
+    /// that they can be paid for and that their seats have the same labels in all events, and sums the prices.
     pub(super) async fn read_holds(
         &self,
         call: &Call,
@@ -94,14 +97,16 @@ impl Seasons {
             }))
         });
         let read = join_all(read.collect::<Vec<_>>()).await;
-        let mut whole = pb::HoldSeasonResponse {
+        let mut response = pb::HoldSeasonResponse {
             hold_id: hold_id.clone(),
             deadline_ms: u64::MAX,
             ..Default::default()
         };
         for (at, (event_id, read)) in events.iter().copied().zip(read).enumerate() {
-            let hold = read.map_err(|told| at_event(event_id, told))?.into_inner();
-            let refuse = |why| Err(at_event(event_id, status::rejected(why, 0)));
+            let hold = read
+                .map_err(|error| in_event(event_id, error))?
+                .into_inner();
+            let refuse = |reason| Err(in_event(event_id, status::rejected(reason, 0)));
             if hold.is_event_cancelled {
                 return refuse(Rejection::EventCancelled);
             }
@@ -112,55 +117,59 @@ impl Seasons {
                 return refuse(Rejection::EntryEnded { until_ms });
             }
             if at == 0 {
-                (whole.seats, whole.names) = (hold.seats, hold.names);
-            } else if (&whole.seats, &whole.names) != (&hold.seats, &hold.names) {
+                (response.seats, response.names) = (hold.seats, hold.names);
+            } else if (&response.seats, &response.names) != (&hold.seats, &hold.names) {
                 return refuse(Rejection::SeasonSeatsDiffer);
             }
-            whole.deadline_ms = whole.deadline_ms.min(hold.deadline_ms);
+            response.deadline_ms = response.deadline_ms.min(hold.deadline_ms);
             let Some(price) = hold.price else { continue };
-            let mut before = whole.prices.iter().flat_map(|known| &known.price);
-            if before.any(|known| known.currency != price.currency) {
+            let mut earlier = response.prices.iter().flat_map(|it| &it.price);
+            if earlier.any(|it| it.currency != price.currency) {
                 return refuse(Rejection::AnotherCurrency);
             }
-            whole.total = whole.total.saturating_add(price.total);
+            response.total = response.total.saturating_add(price.total);
             let price = Some(price);
-            whole.prices.push(pb::SeasonPrice { event_id, price });
+            response.prices.push(pb::SeasonPrice { event_id, price });
         }
-        if total_max.is_some_and(|most| whole.total > most) {
-            let total = whole.total.unsigned_abs();
+        if total_max.is_some_and(|max| response.total > max) {
+            let total = response.total.unsigned_abs();
             return Err(status::rejected(Rejection::PriceAboveMaximum { total }, 0));
         }
-        Ok(whole)
+        Ok(response)
     }
 
     pub(super) async fn release(
         &self,
         request: Request<pb::ReleaseSeasonRequest>,
     ) -> Result<(), Status> {
-        let asked = request.get_ref();
-        self.admit(&request, asked.event_id, &asked.other_event_ids)?;
-        let events = [&[asked.event_id], &asked.other_event_ids[..]].concat();
-        let call = Call::of(&request);
-        let released = self.release_in(&call, &events, &asked.hold_id, &asked.idempotency_key);
-        let mut troubles = released.await;
-        let have_all_failed = troubles.len() == events.len();
-        let gone = [
+        let message = request.get_ref();
+        self.admit(&request, message.event_id, &message.other_event_ids)?;
+        let events = [&[message.event_id], &message.other_event_ids[..]].concat();
+        let call = Call::new(&request);
+        let results = self.release_in(&call, &events, &message.hold_id, &message.idempotency_key);
+        let mut errors = results.await;
+        let have_all_failed = errors.len() == events.len();
+        let harmless = [
             Rejection::HoldExpired,
             Rejection::HoldReleased,
             Rejection::UnknownHold,
         ];
-        troubles.retain(|told| !gone.iter().any(|why| is_rejected_with(told, *why)));
-        let is_uniform = troubles
+        errors.retain(|error| {
+            !harmless
+                .iter()
+                .any(|reason| is_rejected_with(error, *reason))
+        });
+        let is_uniform = errors
             .windows(2)
-            .all(|two| two[0].code() == two[1].code());
-        match gravest(troubles) {
+            .all(|pair| pair[0].code() == pair[1].code());
+        match most_severe(errors) {
             None => Ok(()),
-            Some(told) if is_rejection(&told) || have_all_failed && is_uniform => Err(told),
+            Some(error) if is_rejection(&error) || have_all_failed && is_uniform => Err(error),
             Some(_) => Err(status::unknown()),
         }
     }
 
-    /// Releases a hold in several events at once. Returns what went wrong.
+    /// Releases a hold in several events concurrently, and returns the errors.
     async fn release_in(
         &self,
         call: &Call,
@@ -168,22 +177,22 @@ impl Seasons {
         hold_id: &Bytes,
         key: &Bytes,
     ) -> Vec<Status> {
-        let released = events.iter().map(|event_id| {
+        let results = events.iter().map(|event_id| {
             self.sales.release_hold(call.with(pb::ReleaseHoldRequest {
                 event_id: *event_id,
                 idempotency_key: key.clone(),
                 hold_id: hold_id.clone(),
             }))
         });
-        let released = join_all(released.collect::<Vec<_>>()).await;
-        let answers = events.iter().zip(released);
-        let troubles = answers.filter_map(|(event, told)| Some(at_event(*event, told.err()?)));
-        troubles.collect()
+        let results = join_all(results.collect::<Vec<_>>()).await;
+        let answers = events.iter().zip(results);
+        let errors = answers.filter_map(|(event, result)| Some(in_event(*event, result.err()?)));
+        errors.collect()
     }
 }
 
 /// Refuses a hold that cannot be repeated in the other events.
-fn checked(hold: Option<pb::PlaceHoldRequest>) -> Result<pb::PlaceHoldRequest, Status> {
+fn validate(hold: Option<pb::PlaceHoldRequest>) -> Result<pb::PlaceHoldRequest, Status> {
     let mut check = Violations::default();
     match &hold {
         None => check.add("hold", "is missing"),
@@ -192,16 +201,16 @@ fn checked(hold: Option<pb::PlaceHoldRequest>) -> Result<pb::PlaceHoldRequest, S
         }
         Some(_) => {}
     }
-    (check.none(hold.unwrap_or_default())).map_err(status::bad_request)
+    (check.finish(hold.unwrap_or_default())).map_err(status::bad_request)
 }
 
 fn is_best_available(line: &pb::HoldLine) -> bool {
     matches!(line.line, Some(Line::BestAvailable(_)))
 }
 
-/// Returns the lines that ask another event for the seats that the first has given.
-fn same_seats(lines: &[pb::HoldLine], given: &domain::outcome::SeatRuns) -> Vec<pb::HoldLine> {
-    let seats = given.as_slice().iter().flat_map(|run| {
+/// Returns the lines that request from another event the same seats that the first event assigned.
+fn same_seats(lines: &[pb::HoldLine], runs: &domain::outcome::SeatRuns) -> Vec<pb::HoldLine> {
+    let seats = runs.as_slice().iter().flat_map(|run| {
         let seats = (run.first..).take(run.count.into());
         seats.map(|seat| pb::SeatRef {
             section: run.section.into(),
@@ -216,12 +225,12 @@ fn same_seats(lines: &[pb::HoldLine], given: &domain::outcome::SeatRuns) -> Vec<
     lines
 }
 
-/// Returns the first rejection, which no retry would mend, or else the first trouble.
-fn gravest(troubles: Vec<Status>) -> Option<Status> {
-    troubles.into_iter().min_by_key(|told| !is_rejection(told))
+/// Returns the first rejection, which no retry would fix, or else the first error.
+fn most_severe(errors: Vec<Status>) -> Option<Status> {
+    errors.into_iter().min_by_key(|error| !is_rejection(error))
 }
 
-/// Returns another UUIDv7 of the same moment, which is the same for every retry.
+/// Derives another UUIDv7 with the same timestamp. Every retry gets the same one.
 fn release_key(key: &[u8]) -> Bytes {
     let tail = xxhash_rust::xxh3::xxh3_64(key).to_be_bytes();
     key.iter().take(9).chain(&tail[1..]).copied().collect()

@@ -1,7 +1,7 @@
-//! `StartSeasonPayment`: one payment in the first event, for the holds in all.
+//! `StartSeasonPayment`: one payment in the first event that covers the holds in all events.
 //!
-//! Each event checks its hold again when the money has come. The look at the holds here only spares the buyer a payment that
-//! would go back.
+//! Each event checks its hold again when the money arrives. The check here only spares the buyer a payment that would
+//! be refunded.
 
 use actors::codec::answer::AnswerDetail;
 use domain::ids::SaleId;
@@ -13,35 +13,31 @@ use proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 
-use super::view::{at_event, is_rejection};
+use super::view::{in_event, is_rejection};
 use super::{Call, Seasons};
 use crate::payment_page::Page;
 use crate::payments::Payments;
-use crate::sales::chosen;
-use crate::{Entrance, status};
+use crate::sales::id_or_key;
+use crate::status;
 
 impl Seasons {
     pub(super) async fn start_payment(
         &self,
         mut request: Request<pb::StartSeasonPaymentRequest>,
     ) -> Result<pb::Payment, Status> {
-        let Entrance::Partners(partners) = &self.entrance else {
-            return Err(Status::unimplemented(
-                "this method is not available on the peer port",
-            ));
-        };
+        let partners = self.port.partners()?;
         let mut check = Violations::default();
         let parts = check.parts(request.get_ref());
-        let parts = check.none(parts).map_err(status::bad_request)?;
+        let parts = check.finish(parts).map_err(status::bad_request)?;
         let payment = request.get_mut().payment.get_or_insert_default();
-        let page = Page::of(payment, partners).map_err(status::bad_request)?;
-        page.must_be_offered()?;
+        let page = Page::new(payment, partners).map_err(status::bad_request)?;
+        page.check_available()?;
         let (first, payment) = (payment.event_id, payment.clone());
-        let until = self.admit(&request, first, &request.get_ref().other_event_ids)?;
-        // Reopening a trial would refund the payment and cancel the parts of real events.
-        let is_trial = |event: SaleId| partners.router.event(event).map(|it| it.test_mode);
+        let deadline = self.admit(&request, first, &request.get_ref().other_event_ids)?;
+        // Resetting a test event would refund the payment and cancel the parts in live events.
+        let is_test = |event: SaleId| partners.router.event(event).map(|it| it.test_mode);
         let mut check = Violations::default();
-        if (parts.iter()).any(|(event, _)| is_trial(*event) != is_trial(SaleId(first))) {
+        if (parts.iter()).any(|(event, _)| is_test(*event) != is_test(SaleId(first))) {
             check.add(
                 "other_event_ids",
                 "must all have the same test mode setting as the first event",
@@ -49,12 +45,8 @@ impl Seasons {
         }
         // All the money goes to one account, so every event must offer it.
         let offers = |event: SaleId| {
-            partners
-                .config
-                .providers
-                .of_event(event)
-                .iter()
-                .any(|it| it.name.is(&payment.provider))
+            let providers = partners.config.providers.of_event(event);
+            providers.iter().any(|it| it.name.is(&payment.provider))
         };
         if offers(SaleId(first)) && !parts.iter().all(|(event, _)| offers(*event)) {
             check.add(
@@ -62,64 +54,64 @@ impl Seasons {
                 "must all offer the payment account that the request names",
             );
         }
-        check.none(()).map_err(status::bad_request)?;
-        let asked = request.get_ref();
-        let checkout = Checkout::read(
-            asked,
-            "payment.",
-            payment.contact.as_deref(),
-            &payment.holders,
-        );
+        check.finish(()).map_err(status::bad_request)?;
+        let message = request.get_ref();
+        let contact = payment.contact.as_deref();
+        let checkout = Checkout::read(message, "payment.", contact, &payment.holders);
         let checkout = checkout.map_err(status::bad_request)?;
 
-        let call = Call::of(&request);
-        let checked = timeout_at(until, self.check_unless_begun(&call, payment, &parts)).await;
-        checked.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
+        let call = Call::new(&request);
+        let result = timeout_at(deadline, self.check_holds(&call, payment, &parts)).await;
+        result.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
         if let Some(checkout) = checkout {
-            self.store_checkout(&call, (first, &asked.other_event_ids), &checkout)
+            self.store_checkout(&call, first, &message.other_event_ids, &checkout)
                 .await?;
         }
-        let begun = self.sales.decide_for(request).await;
-        match begun.map_err(|refused| at_event(first, refused))?.told {
+        let result = self.sales.execute(request).await;
+        match result.map_err(|error| in_event(first, error))?.detail {
             Some(AnswerDetail::Payment(payment)) => page.open(partners, *payment).await,
-            // It was over so long ago that it is forgotten.
+            // The payment ended so long ago that the sale no longer stores it.
             _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
         }
     }
 
-    /// Refuses holds that would not be sold for these prices. A repeated call passes, whatever has become of its holds.
-    async fn check_unless_begun(
+    /// Refuses holds that would not be sold at these prices. A retry of a started payment passes regardless of its
+    /// holds.
+    async fn check_holds(
         &self,
         call: &Call,
         payment: pb::StartPaymentRequest,
         parts: &[(SaleId, i64)],
     ) -> Result<(), Status> {
         let events: Vec<u64> = parts.iter().map(|(event, _)| event.0).collect();
-        let held = self.read_holds(call, &events, &payment.hold_id, None).await;
-        let refusal = match held.and_then(|held| compare(&held.prices, parts)) {
+        let holds = self.read_holds(call, &events, &payment.hold_id, None).await;
+        let refusal = match holds.and_then(|holds| check_prices(&holds.prices, parts)) {
             Err(refusal) if is_rejection(&refusal) => refusal,
             other => return other,
         };
-        let ask = call.with(pb::GetPaymentRequest {
+        let request = call.with(pb::GetPaymentRequest {
             event_id: payment.event_id,
-            order_id: chosen(payment.order_id, payment.idempotency_key),
+            order_id: id_or_key(payment.order_id, payment.idempotency_key),
         });
-        match Payments::new(self.entrance.clone()).get_payment(ask).await {
+        match Payments::new(self.port.clone()).get_payment(request).await {
             Ok(_) => Ok(()),
-            Err(told) if is_rejection(&told) => Err(refusal),
-            Err(told) => Err(told),
+            Err(error) if is_rejection(&error) => Err(refusal),
+            Err(error) => Err(error),
         }
     }
 }
 
-fn compare(prices: &[pb::SeasonPrice], parts: &[(SaleId, i64)]) -> Result<(), Status> {
-    let costs = |event: SaleId| {
-        let known = prices.iter().find(|known| known.event_id == event.0);
-        let price = known.and_then(|known| known.price.as_ref());
+fn check_prices(prices: &[pb::SeasonPrice], parts: &[(SaleId, i64)]) -> Result<(), Status> {
+    let price_of = |event: SaleId| {
+        let entry = prices.iter().find(|entry| entry.event_id == event.0);
+        let price = entry.and_then(|entry| entry.price.as_ref());
         price.map_or(0, |price| price.total)
     };
-    match parts.iter().find(|(event, total)| costs(*event) != *total) {
-        Some((event, _)) => Err(at_event(
+    match parts
+        .iter()
+        .find(|(event, total)| price_of(*event) != *total)
+    {
+        Some((event, _)) => Err(in_event(
             event.0,
             status::rejected(Rejection::SeasonPriceDiffers, 0),
         )),

@@ -1,4 +1,4 @@
-//! A season ticket and its refusals in the partners' messages.
+//! Converts a season ticket and its refusals to the messages and statuses of the partner API.
 
 use domain::rejection::{Packed, Rejection};
 use domain::season::{Refusal, Season, Stage, Standing, Terms};
@@ -52,14 +52,14 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
     }
 }
 
-fn refusal_message(Refusal { event, why }: Refusal) -> pb::SeasonRefusal {
+fn refusal_message(Refusal { event, why: reason }: Refusal) -> pb::SeasonRefusal {
     let Packed {
         reason,
         section,
         seat,
         a,
         b,
-    } = why.pack();
+    } = reason.pack();
     pb::SeasonRefusal {
         event_id: event.0,
         reason: reason.into(),
@@ -68,41 +68,41 @@ fn refusal_message(Refusal { event, why }: Refusal) -> pb::SeasonRefusal {
 }
 
 /// Returns the status for the refusal of a season ticket's last round.
-pub fn refused(seen: &pb::GetSeasonResponse) -> Status {
+pub fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
     let read = || {
-        let refusal = seen.refusal.as_ref()?;
+        let refusal = season.refusal.as_ref()?;
         let [section, seat, a, b] = refusal.facts[..] else {
             return None;
         };
-        let why = Rejection::unpack(Packed {
+        let reason = Rejection::unpack(Packed {
             reason: refusal.reason.try_into().ok()?,
             section: section.try_into().ok()?,
             seat: seat.try_into().ok()?,
             a,
             b,
         })?;
-        Some(at_event(refusal.event_id, status::rejected(why, 0)))
+        Some(in_event(refusal.event_id, status::rejected(reason, 0)))
     };
     read().unwrap_or_else(|| {
         status::internal("cannot decode the reason why the season ticket was rejected")
     })
 }
 
-/// Adds to a status the event that it comes from.
-pub fn at_event(event_id: u64, told: Status) -> Status {
-    let mut details = told.get_error_details();
+/// Adds the ID of the event that raised an error to its details and message.
+pub fn in_event(event_id: u64, error: Status) -> Status {
+    let mut details = error.get_error_details();
     let Some(mut info) = details.error_info().cloned() else {
-        return told;
+        return error;
     };
     info.metadata
         .insert("event_id".into(), event_id.to_string());
     details.set_error_info(info.reason, info.domain, info.metadata);
-    let message = format!("event {event_id}: {}", told.message());
-    Status::with_error_details(told.code(), message, details)
+    let message = format!("event {event_id}: {}", error.message());
+    Status::with_error_details(error.code(), message, details)
 }
 
 /// Returns whether an event has decided against a request, so that sending it again would not help.
-pub fn is_rejection(told: &Status) -> bool {
-    let info = told.get_details_error_info();
+pub fn is_rejection(error: &Status) -> bool {
+    let info = error.get_details_error_info();
     info.is_some_and(|info| info.metadata.contains_key("retry"))
 }

@@ -1,8 +1,7 @@
-//! Answers of one session on their way out: queued by sale actors, taken by the stream.
+//! The outgoing answers of one session. Sale actors queue them, and the stream merges them into messages.
 //!
-//! The queue holds at most as many answers as calls may be outstanding; a call is outstanding
-//! until its answer is taken, so a partner that does not read makes its own calls BUSY and nothing
-//! grows.
+//! The queue has room for every outstanding call, and a call stays outstanding until its answer is dequeued. A partner
+//! that stops reading therefore gets BUSY for further calls, and memory use stays bounded.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,32 +26,32 @@ use crate::{output, status};
 
 /// A message is closed when it has this many bytes of packed answers.
 const MESSAGE_BYTES: usize = 64 << 10;
-/// Queued answers looked at together.
+/// The maximum number of chunks that are dequeued at once.
 const CHUNKS_AT_ONCE: usize = 128;
 
-/// The pages of payments that were asked for in one message, by call id.
+/// The payment pages that one message requested, by call ID.
 pub type Pages = HashMap<u32, Page>;
 
 struct Chunk {
     packed: Bytes,
     count: u32,
-    /// Answers to calls that came as messages.
+    /// Whether the calls were nested messages, so that their answers must be too.
     nested: bool,
     pages: Option<Arc<Pages>>,
     /// An answer that has no packed form.
     result: Option<SessionResult>,
-    /// The span of the message that these answer; it ends when they leave.
-    traced: Option<Arc<CallSpan>>,
+    /// The span of the request message. It ends when these answers are sent.
+    span: Option<Arc<CallSpan>>,
 }
 
-/// Where a sale actor leaves answers.
+/// Receives answers from a sale actor.
 struct Sink {
     queue: mpsc::Sender<Chunk>,
-    /// Calls that found no room anywhere; of a batch either all or none did.
-    refused: Arc<AtomicUsize>,
+    /// Counts the calls that were answered BUSY. In a batch, either all or none are.
+    busy_count: Arc<AtomicUsize>,
     nested: bool,
     pages: Option<Arc<Pages>>,
-    traced: Option<Arc<CallSpan>>,
+    span: Option<Arc<CallSpan>>,
 }
 
 impl Answers for Sink {
@@ -61,30 +60,30 @@ impl Answers for Sink {
             .next()
             .is_some_and(|head| head.ending == Ending::Failed(BUSY))
         {
-            self.refused.fetch_add(count as usize, Ordering::Relaxed);
+            self.busy_count.fetch_add(count as usize, Ordering::Relaxed);
         }
-        // Fails only when the stream is gone, and with it whoever waits.
+        // This fails only if the stream was dropped, in which case nobody is waiting.
         let _ = self.queue.try_send(Chunk {
             packed,
             count,
             nested: self.nested,
             pages: self.pages.clone(),
             result: None,
-            traced: self.traced.clone(),
+            span: self.span.clone(),
         });
     }
 }
 
-/// Where an answer goes that is made beside the sales' actors.
-pub struct Errand {
+/// Delivers the result of a call that is handled outside the sale actors.
+pub struct Responder {
     queue: mpsc::Sender<Chunk>,
     call_id: u32,
     calls: u32,
 }
 
-impl Errand {
+impl Responder {
     pub fn answer(self, result: Outcome) {
-        // Fails only when the stream is gone, and with it whoever waits.
+        // This fails only if the stream was dropped, in which case nobody is waiting.
         let _ = self.queue.try_send(Chunk {
             packed: Bytes::new(),
             count: self.calls,
@@ -94,62 +93,61 @@ impl Errand {
                 call_id: self.call_id,
                 result: Some(result),
             }),
-            traced: None,
+            span: None,
         });
     }
 }
 
 pub struct Replies {
     queue: mpsc::Sender<Chunk>,
-    queued: mpsc::Receiver<Chunk>,
-    taken: Vec<Chunk>,
-    /// How many of `taken` have left.
+    receiver: mpsc::Receiver<Chunk>,
+    batch: Vec<Chunk>,
+    /// How many chunks of `batch` have been sent.
     merged: usize,
-    /// Calls whose answers have not been taken.
+    /// The number of calls whose answers have not been sent.
     outstanding: Arc<AtomicUsize>,
-    /// See `Sink`.
-    refused: Arc<AtomicUsize>,
+    busy_count: Arc<AtomicUsize>,
     calls_max: usize,
-    to_packed: Arc<dyn Answers>,
-    to_nested: Arc<dyn Answers>,
+    packed_sink: Arc<dyn Answers>,
+    nested_sink: Arc<dyn Answers>,
 }
 
 impl Replies {
     pub fn new(calls_max: usize) -> Replies {
-        let (queue, queued) = mpsc::channel(calls_max.max(1));
-        let refused = Arc::new(AtomicUsize::new(0));
+        let (queue, receiver) = mpsc::channel(calls_max.max(1));
+        let busy_count = Arc::new(AtomicUsize::new(0));
         let sink = |nested| {
             Arc::new(Sink {
                 queue: queue.clone(),
-                refused: refused.clone(),
+                busy_count: busy_count.clone(),
                 nested,
                 pages: None,
-                traced: None,
+                span: None,
             })
         };
         Replies {
-            queued,
-            taken: Vec::new(),
+            receiver,
+            batch: Vec::new(),
             merged: 0,
             outstanding: Arc::default(),
             calls_max,
-            to_packed: sink(false),
-            to_nested: sink(true),
+            packed_sink: sink(false),
+            nested_sink: sink(true),
             queue,
-            refused,
+            busy_count,
         }
     }
 
-    /// Calls that were answered BUSY since this was last asked.
-    pub fn take_refused(&self) -> usize {
-        match self.refused.load(Ordering::Relaxed) {
+    /// Returns and resets the number of calls that were answered BUSY.
+    pub fn take_busy_count(&self) -> usize {
+        match self.busy_count.load(Ordering::Relaxed) {
             0 => 0,
-            _ => self.refused.swap(0, Ordering::Relaxed),
+            _ => self.busy_count.swap(0, Ordering::Relaxed),
         }
     }
 
-    /// How many more calls may be outstanding.
-    pub fn room(&self) -> usize {
+    /// Returns how many more calls may be outstanding.
+    pub fn capacity(&self) -> usize {
         self.calls_max
             .saturating_sub(self.outstanding.load(Ordering::Relaxed))
     }
@@ -158,60 +156,60 @@ impl Replies {
         self.outstanding.load(Ordering::Relaxed) == 0
     }
 
-    /// Notes calls as outstanding and says where their answers go.
-    pub fn expect(
+    /// Marks calls as outstanding, and returns the sink for their answers.
+    pub fn register(
         &self,
         calls: usize,
         nested: bool,
         pages: &Option<Arc<Pages>>,
-        traced: &Option<Arc<CallSpan>>,
+        span: &Option<Arc<CallSpan>>,
     ) -> Arc<dyn Answers> {
         self.outstanding.fetch_add(calls, Ordering::Relaxed);
-        if traced.is_some() || pages.is_some() {
+        if span.is_some() || pages.is_some() {
             Arc::new(Sink {
                 queue: self.queue.clone(),
-                refused: self.refused.clone(),
+                busy_count: self.busy_count.clone(),
                 nested,
                 pages: pages.clone(),
-                traced: traced.clone(),
+                span: span.clone(),
             })
         } else if nested {
-            self.to_nested.clone()
+            self.nested_sink.clone()
         } else {
-            self.to_packed.clone()
+            self.packed_sink.clone()
         }
     }
 
-    /// Notes one call, as heavy as several, whose answer is made elsewhere.
-    pub fn send_for(&self, call_id: u32, calls: u32) -> Errand {
+    /// Registers one call that is answered outside the sale actors and counts as `calls` outstanding calls.
+    pub fn responder(&self, call_id: u32, calls: u32) -> Responder {
         self.outstanding
             .fetch_add(calls as usize, Ordering::Relaxed);
-        Errand {
+        Responder {
             queue: self.queue.clone(),
             call_id,
             calls,
         }
     }
 
-    /// What is queued, as one message of some 64 KiB at most.
+    /// Returns queued answers as one message of at most about 64 KiB.
     pub fn poll_message(&mut self, cx: &mut Context<'_>) -> Poll<SessionResponse> {
-        if self.merged == self.taken.len() {
-            self.taken.clear();
+        if self.merged == self.batch.len() {
+            self.batch.clear();
             self.merged = 0;
-            // Never ends: this side holds senders of the queue itself.
+            // The queue never closes, because `self` holds a sender.
             ready!(
-                self.queued
-                    .poll_recv_many(cx, &mut self.taken, CHUNKS_AT_ONCE)
+                self.receiver
+                    .poll_recv_many(cx, &mut self.batch, CHUNKS_AT_ONCE)
             );
         }
         Poll::Ready(self.merge())
     }
 
-    /// Merges what was taken, up to a message's size and at least one chunk.
+    /// Merges dequeued chunks up to the size of a message, but always at least one.
     fn merge(&mut self) -> SessionResponse {
         let (mut bytes, mut packed_bytes, mut answers) = (0, 0, 0);
         let mut chunks = 0;
-        for chunk in &self.taken[self.merged..] {
+        for chunk in &self.batch[self.merged..] {
             bytes += chunk.packed.len();
             if chunks > 0 && bytes > MESSAGE_BYTES {
                 break;
@@ -222,10 +220,10 @@ impl Replies {
         }
         let mut response = SessionResponse::default();
         let mut packed = BytesMut::new();
-        for chunk in &mut self.taken[self.merged..self.merged + chunks] {
+        for chunk in &mut self.batch[self.merged..self.merged + chunks] {
             let bytes = std::mem::take(&mut chunk.packed);
-            if let Some(traced) = chunk.traced.take() {
-                traced.end(false);
+            if let Some(span) = chunk.span.take() {
+                span.end(false);
             }
             response.results.extend(chunk.result.take());
             if chunk.nested {
@@ -247,22 +245,22 @@ impl Replies {
     }
 }
 
-/// Packed answers as messages.
+/// Converts packed answers to nested messages.
 pub fn results(packed: &[u8], pages: Option<&Pages>) -> impl Iterator<Item = SessionResult> {
-    answer::decode_detailed(packed).map(move |(call_id, answer, told)| {
+    answer::decode_detailed(packed).map(move |(call_id, answer, detail)| {
         let page = pages.and_then(|pages| pages.get(&call_id));
         SessionResult {
             call_id,
-            result: Some(result(answer, told, page)),
+            result: Some(result(answer, detail, page)),
         }
     })
 }
 
-pub fn result(answer: Answer, told: Option<AnswerDetail>, page: Option<&Page>) -> Outcome {
-    let cost = match (told, &answer, page) {
+pub fn result(answer: Answer, detail: Option<AnswerDetail>, page: Option<&Page>) -> Outcome {
+    let cost = match (detail, &answer, page) {
         (Some(AnswerDetail::Payment(payment)), Answer::Done { log_index, .. }, Some(page)) => {
             return Outcome::Payment(StartPaymentResponse {
-                payment: Some(page.put_into(*payment)),
+                payment: Some(page.add_url(*payment)),
                 log_index: *log_index,
             });
         }

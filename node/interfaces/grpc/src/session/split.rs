@@ -1,16 +1,16 @@
-//! Packed calls of one message to command records, sale by sale, without an allocation per call or
-//! sale: all that a message brings shares one buffer. The layout of both is written down at
-//! `onsale.channel.v1.SessionRequest` and `onsale.log.v1.Commands`.
+//! Converts a session's packed calls into command records, grouped by sale. All records of a message share one buffer,
+//! so nothing is allocated per call or per sale. The two layouts are documented at `onsale.channel.v1.SessionRequest`
+//! and `onsale.log.v1.Commands`.
 //!
-//! What is no command ends here, on the processor of whoever sent it: the sale's owner reads a record when the log
-//! has it, and only its header before.
+//! Invalid commands are refused here, in the sender's own task, because the sale's leader reads only a record's header
+//! before it is in the log.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use actors::calls::CallIds;
 use actors::codec::answer::{At, put_failed, put_rejected};
-use actors::codec::command::{SAYS_MORE, Scratch, decode_body, may_be_packed};
+use actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body, may_be_packed};
 use actors::codec::record;
 use bytes::{Bytes, BytesMut};
 use cluster::level::{self, Level};
@@ -26,10 +26,9 @@ use proto::channel::v1::FailureReason;
 
 use crate::policy;
 
-/// Bytes of a packed call before its body.
 pub const CALL_HEADER_LEN: usize = 32;
-/// Up to here a slot is found by looking through them; beyond, by a map.
-const FEW: usize = 8;
+/// Up to this many slots are searched linearly. Above that, `slot_by_sale` is used.
+const LINEAR_MAX: usize = 8;
 /// Another message may join the collected calls only below these sizes: for any one sale, and for all.
 const GATHERED_SALE_BYTES: usize = 4 << 10;
 const GATHERED_BYTES: usize = 256 << 10;
@@ -42,7 +41,7 @@ pub struct ForSale {
     pub call_ids: CallIds,
 }
 
-/// How much of a message is for one sale.
+/// The totals of one sale's collected calls.
 struct Slot {
     sale: u64,
     records_len: usize,
@@ -58,31 +57,30 @@ struct Item {
 
 const ID_LEN: usize = 4;
 
-/// What is cut off before its call id can be read: nobody to answer.
+/// The error for a call that is truncated before its ID, and so cannot be answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the packed calls end in the middle of a call's header")]
 pub struct CutOff;
 
-/// Splits messages of one stream; kept between them.
+/// Splits the messages of one stream, and reuses its buffers between them.
 pub struct Splitter {
     stamp: Stamp,
     keys: Arc<dyn PassKeys>,
-    /// The log level that the cluster has reached: what calls may say.
+    /// The cluster's log level, which determines the features that calls may use.
     level: Level,
     /// Set while the node sheds calls.
     shedder: Option<Arc<Shedder>>,
-    /// Whether this message's last join was to an event that asks for a token.
-    gated: Option<(SaleId, bool)>,
+    /// The event of this message's last join, and whether joining it needs a token.
+    last_join: Option<(SaleId, bool)>,
     slots: Vec<Slot>,
-    /// The calls in the sequence they came, and their records one after the other.
+    /// The calls in arrival order. `records` has their records in the same order.
     items: Vec<Item>,
     records: Vec<u8>,
-    /// Sale to slot, once there are more than a few.
-    places: HashMap<u64, usize>,
+    slot_by_sale: HashMap<u64, usize>,
     scratch: Scratch,
-    /// Answers to calls that go nowhere.
-    refused: Vec<u8>,
-    refused_count: u32,
+    /// The packed answers to calls that were refused here.
+    refusals: Vec<u8>,
+    refusal_count: u32,
 }
 
 impl Splitter {
@@ -92,51 +90,54 @@ impl Splitter {
             keys,
             level: level::FIRST,
             shedder: None,
-            gated: None,
+            last_join: None,
             slots: Vec::new(),
             items: Vec::new(),
             records: Vec::new(),
-            places: HashMap::new(),
+            slot_by_sale: HashMap::new(),
             scratch: Scratch::default(),
-            refused: Vec::new(),
-            refused_count: 0,
+            refusals: Vec::new(),
+            refusal_count: 0,
         }
     }
 
-    /// From now on calls may say what came with this log level.
+    /// Allows later calls to use the features of this log level.
     pub fn follow_level(&mut self, level: Level) {
         self.level = level;
     }
 
-    /// Has the calls of the next message shed, if the node sheds any.
+    /// Applies load shedding to the next message, if the node is shedding.
     pub fn follow_shedder(&mut self, shedder: &Arc<Shedder>) {
         self.shedder = shedder.is_shedding().then(|| Arc::clone(shedder));
     }
 
-    /// Takes the packed calls of a message; `room` is how many more may be outstanding, a call
-    /// beyond is answered BUSY. Returns how many were taken.
+    /// Collects the packed calls of a message, and returns how many were accepted. Calls beyond `capacity` get BUSY.
     ///
-    /// A call with a wrong length is answered BAD_REQUEST and ends its message, because where the
-    /// next begins is not known.
-    pub fn packed(&mut self, packed: &[u8], room: usize, busy_ms: u32) -> Result<usize, CutOff> {
+    /// A call with an invalid length gets BAD_REQUEST and ends its message, because the start of the next is unknown.
+    pub fn packed(
+        &mut self,
+        packed: &[u8],
+        capacity: usize,
+        busy_ms: u32,
+    ) -> Result<usize, CutOff> {
         let mut rest = packed;
-        let mut taken = 0;
-        self.gated = None;
+        let mut accepted = 0;
+        self.last_join = None;
         // A record is no longer than its call.
         self.records.reserve(packed.len());
         while !rest.is_empty() {
             let head: &[u8; 8] = rest.first_chunk().ok_or(CutOff)?;
             let call_id = u32::from_le_bytes([head[4], head[5], head[6], head[7]]);
             let len = usize::from(u16::from_le_bytes([head[0], head[1]]));
-            let whole = (len >= CALL_HEADER_LEN)
+            let parts = (len >= CALL_HEADER_LEN)
                 .then(|| rest.split_at_checked(len))
                 .flatten();
-            let Some((call, after)) = whole else {
+            let Some((call, after)) = parts else {
                 self.refuse(call_id, FailureReason::BadRequest, 0);
                 break;
             };
             rest = after;
-            let kind = sound_kind(call);
+            let kind = valid_kind(call);
             if let (Some(shedder), Some(kind)) = (&self.shedder, kind)
                 && let Err(shed) = shedder.admit(policy::class_of_packed(kind))
             {
@@ -145,11 +146,13 @@ impl Splitter {
             }
             match kind {
                 None => self.refuse(call_id, FailureReason::BadRequest, 0),
-                Some(_) if taken == room => self.refuse(call_id, FailureReason::Busy, busy_ms),
-                Some(kind) => taken += usize::from(self.put(call_id, kind, call)),
+                Some(_) if accepted == capacity => {
+                    self.refuse(call_id, FailureReason::Busy, busy_ms)
+                }
+                Some(kind) => accepted += usize::from(self.add_call(call_id, kind, call)),
             }
         }
-        Ok(taken)
+        Ok(accepted)
     }
 
     /// Returns the number of calls that wait for `take_sales`.
@@ -159,7 +162,7 @@ impl Splitter {
 
     /// Returns whether the collected calls are spread so thinly over sales that the next message should join them.
     pub fn is_scattered(&self) -> bool {
-        self.slots.len() > FEW
+        self.slots.len() > LINEAR_MAX
             && self.records.len() < GATHERED_BYTES
             && self
                 .slots
@@ -176,25 +179,25 @@ impl Splitter {
             self.records.truncate(self.records.len() - item.len);
         }
         while let Some(slot) = self.slots.pop_if(|slot| slot.calls == 0) {
-            self.places.remove(&slot.sale);
+            self.slot_by_sale.remove(&slot.sale);
         }
     }
 
-    /// Adds one record made elsewhere.
+    /// Adds a record that is already encoded.
     pub fn record(&mut self, sale: SaleId, call_id: u32, record: &[u8]) {
         self.records.extend_from_slice(record);
-        self.note(sale.0, call_id, record.len());
+        self.track(sale.0, call_id, record.len());
     }
 
-    /// Notes an answer to a call that goes nowhere.
+    /// Answers a call with a failure, without sending it to a sale.
     pub fn refuse(&mut self, call_id: u32, reason: FailureReason, retry_after_ms: u32) {
-        put_failed(call_id, reason, retry_after_ms, &mut self.refused);
-        self.refused_count += 1;
+        put_failed(call_id, reason, retry_after_ms, &mut self.refusals);
+        self.refusal_count += 1;
     }
 
-    /// What was collected, sale by sale.
+    /// Removes and returns the collected calls, grouped by sale.
     pub fn take_sales(&mut self) -> Vec<ForSale> {
-        self.places.clear();
+        self.slot_by_sale.clear();
         let sales = match self.slots.as_slice() {
             [slot] => vec![ForSale {
                 sale: SaleId(slot.sale),
@@ -212,18 +215,18 @@ impl Splitter {
     /// Puts the records and ids of each sale side by side into one buffer that they share.
     fn sort(&self) -> Vec<ForSale> {
         let mut sorted = BytesMut::zeroed(self.records.len() + self.items.len() * ID_LEN);
-        let mut places = Vec::with_capacity(self.slots.len());
+        let mut offsets = Vec::with_capacity(self.slots.len());
         let mut end = 0;
         for slot in &self.slots {
             let (records_at, ids_at) = (end, end + slot.records_len);
             end = ids_at + slot.calls * ID_LEN;
-            places.push((records_at, ids_at));
+            offsets.push((records_at, ids_at));
         }
         let mut rest = self.records.as_slice();
         for item in &self.items {
             let (record, after) = rest.split_at(item.len);
             rest = after;
-            let (records_at, ids_at) = &mut places[item.slot];
+            let (records_at, ids_at) = &mut offsets[item.slot];
             sorted[*records_at..][..item.len].copy_from_slice(record);
             sorted[*ids_at..][..ID_LEN].copy_from_slice(&item.call_id.to_le_bytes());
             *records_at += item.len;
@@ -238,37 +241,37 @@ impl Splitter {
         self.slots.iter().map(for_sale).collect()
     }
 
-    /// Answers to what goes nowhere, and how many they are.
+    /// Removes and returns the answers to refused calls, and their number.
     pub fn take_refused(&mut self) -> Option<(Bytes, u32)> {
-        let count = std::mem::take(&mut self.refused_count);
-        (count > 0).then(|| (std::mem::take(&mut self.refused).into(), count))
+        let count = std::mem::take(&mut self.refusal_count);
+        (count > 0).then(|| (std::mem::take(&mut self.refusals).into(), count))
     }
 
-    /// Notes a rejection of a call that goes nowhere.
+    /// Answers a call with a rejection, without sending it to a sale.
     pub fn reject(&mut self, call_id: u32, rejection: Rejection) {
-        put_rejected(call_id, At::default(), rejection, &mut self.refused);
-        self.refused_count += 1;
+        put_rejected(call_id, At::default(), rejection, &mut self.refusals);
+        self.refusal_count += 1;
     }
 
-    /// Whether joins of this partner need a token, which packed ones do not have.
-    fn is_gated(&mut self, sale: SaleId) -> bool {
-        match self.gated {
-            Some((known, is_gated)) if known == sale => is_gated,
+    /// Returns whether this partner's joins need an enqueue token, which a packed call cannot carry.
+    fn needs_token(&mut self, sale: SaleId) -> bool {
+        match self.last_join {
+            Some((last, needs_token)) if last == sale => needs_token,
             _ => {
                 let policy = JoinPolicy::of(self.keys.as_ref(), sale, self.stamp.partner);
-                self.gated = Some((sale, policy.asks()));
+                self.last_join = Some((sale, policy.asks()));
                 policy.asks()
             }
         }
     }
 
-    /// Adds a call; `false` when it says nothing sound, its pass is refused, or there is none that it needs to join.
-    fn put(&mut self, call_id: u32, kind: CommandKind, call: &[u8]) -> bool {
+    /// Adds a call. Refuses it and returns `false` if it is malformed, has an invalid pass or lacks a required token.
+    fn add_call(&mut self, call_id: u32, kind: CommandKind, call: &[u8]) -> bool {
         let Stamp { partner, channel } = self.stamp;
         let mut event_id = [0; 8];
         event_id.copy_from_slice(&call[8..16]);
         let sale = SaleId(u64::from_le_bytes(event_id));
-        if kind == CommandKind::JoinRoom && self.is_gated(sale) {
+        if kind == CommandKind::JoinRoom && self.needs_token(sale) {
             let fault = PassFault::Missing;
             self.reject(call_id, Rejection::PassInvalid { fault });
             return false;
@@ -282,12 +285,12 @@ impl Splitter {
             Some(_) => CommandKind::PlaceHold,
             None => kind,
         };
-        let may_say = if Feature::PurchaseOptions.is_active_at(self.level) {
-            SAYS_MORE
+        let allowed_flags = if Feature::PurchaseOptions.is_active_at(self.level) {
+            OPTIONS_LEVEL
         } else {
             0
         };
-        let Ok(command) = decode_body(kind, may_say, body, &mut self.scratch) else {
+        let Ok(command) = decode_body(kind, allowed_flags, body, &mut self.scratch) else {
             self.refuse(call_id, FailureReason::BadRequest, 0);
             return false;
         };
@@ -303,65 +306,64 @@ impl Splitter {
         self.records.extend_from_slice(body);
         if let Some(pass) = pass {
             let keys = self.keys.as_ref();
-            let shown = input::show_pass(&mut self.records, start, sale, pass, keys);
-            if let Err(fault) = shown {
+            let result = input::show_pass(&mut self.records, start, sale, pass, keys);
+            if let Err(fault) = result {
                 self.records.truncate(start);
                 self.reject(call_id, Rejection::PassInvalid { fault });
                 return false;
             }
         }
-        self.note(sale.0, call_id, self.records.len() - start);
+        self.track(sale.0, call_id, self.records.len() - start);
         true
     }
 
-    /// Notes a call whose record was just added.
-    fn note(&mut self, sale: u64, call_id: u32, len: usize) {
-        let place = self.place(sale);
-        let slot = &mut self.slots[place];
+    /// Registers a call whose record was just appended.
+    fn track(&mut self, sale: u64, call_id: u32, len: usize) {
+        let index = self.slot_index(sale);
+        let slot = &mut self.slots[index];
         slot.records_len += len;
         slot.calls += 1;
         self.items.push(Item {
-            slot: place,
+            slot: index,
             call_id,
             len,
         });
     }
 
-    /// The sale's slot. Most messages are for one sale, and a call's sale mostly that of the call
-    /// before.
-    fn place(&mut self, sale: u64) -> usize {
+    /// Finds or creates the sale's slot. Most messages are for one sale, and most calls for the same sale as the last.
+    fn slot_index(&mut self, sale: u64) -> usize {
         let next = self.slots.len();
-        let place = if next <= FEW {
+        let index = if next <= LINEAR_MAX {
             self.slots
                 .iter()
                 .rposition(|slot| slot.sale == sale)
                 .unwrap_or(next)
         } else {
-            *self.places.entry(sale).or_insert(next)
+            *self.slot_by_sale.entry(sale).or_insert(next)
         };
-        if place == next {
+        if index == next {
             self.slots.push(Slot {
                 sale,
                 records_len: 0,
                 calls: 0,
             });
-            if place == FEW {
-                self.places
+            if index == LINEAR_MAX {
+                self.slot_by_sale
                     .extend(self.slots.iter().map(|slot| slot.sale).zip(0..));
             }
         }
-        place
+        index
     }
 }
 
-/// The pass before a hold's body, which is there when the call is sound.
+/// Splits off the waiting-room pass that precedes a hold's body. `valid_kind` has checked the lengths.
 fn split_pass(body: &[u8]) -> (Option<&[u8]>, &[u8]) {
     let (len, rest) = body.split_at(2);
     let (pass, body) = rest.split_at(usize::from(u16::from_le_bytes([len[0], len[1]])));
     (Some(pass), body)
 }
 
-/// How many calls a message has, as far as their lengths tell.
+/// Counts the calls in a message by following their length fields.
 pub fn count(packed: &[u8]) -> usize {
     let mut rest = packed;
     let mut calls = 0;
@@ -373,8 +375,8 @@ pub fn count(packed: &[u8]) -> usize {
     calls
 }
 
-/// The kind of a whole call that may become a record: a partner's, the reserved byte zero, its length right.
-fn sound_kind(call: &[u8]) -> Option<CommandKind> {
+/// Returns a call's kind if partners may send it, the reserved byte is zero, and the body has a valid length.
+fn valid_kind(call: &[u8]) -> Option<CommandKind> {
     let kind = CommandKind::from_number(call[2]).filter(|_| call[3] == 0)?;
     may_be_packed(kind, &call[CALL_HEADER_LEN..]).then_some(kind)
 }

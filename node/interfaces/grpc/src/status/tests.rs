@@ -19,7 +19,7 @@ fn every_rejection() -> impl Iterator<Item = Rejection> {
 }
 
 #[test]
-fn every_rejection_says_its_reason_and_whether_to_retry() {
+fn every_rejection_has_a_reason_and_retry_advice() {
     let mut reasons = std::collections::HashSet::new();
     for rejection in every_rejection() {
         let status = rejected(rejection, NOW_MS);
@@ -44,7 +44,7 @@ fn every_rejection_says_its_reason_and_whether_to_retry() {
 }
 
 #[test]
-fn what_is_in_the_way_is_named() {
+fn seat_taken_names_the_seats() {
     let taken = Rejection::SeatTaken {
         seat: domain::ids::SeatRef {
             section: 3,
@@ -61,34 +61,26 @@ fn what_is_in_the_way_is_named() {
     assert_eq!(info.metadata["section"], "3");
     assert_eq!(info.metadata["seat"], "41");
     assert_eq!(info.metadata["count"], "2");
-    assert_eq!(
-        info.metadata["offsets"], "0,2",
-        "of the asked ones from it on"
-    );
+    // The offsets count the requested seats, starting at the named one.
+    assert_eq!(info.metadata["offsets"], "0,2");
     assert_eq!(info.metadata["retry"], "with_other_seats");
 }
 
 #[test]
-fn sold_out_says_when_the_next_hold_ends() {
+fn sold_out_delays_until_the_next_hold_expires() {
     let delay = |next_deadline_ms| {
-        let status = rejected(
-            Rejection::SoldOut {
-                free: 0,
-                held: 4,
-                next_deadline_ms,
-            },
-            NOW_MS,
-        );
-        status
-            .get_details_retry_info()
-            .unwrap()
-            .retry_delay
-            .unwrap()
+        let sold_out = Rejection::SoldOut {
+            free: 0,
+            held: 4,
+            next_deadline_ms,
+        };
+        let info = rejected(sold_out, NOW_MS).get_details_retry_info();
+        info.unwrap().retry_delay.unwrap()
     };
     assert_eq!(delay(NOW_MS + 5000), Duration::from_secs(5));
-    assert_eq!(delay(NOW_MS - 1), LATER_MIN);
-    assert_eq!(delay(0), LATER);
-    assert_eq!(delay(u64::MAX), LATER_MAX);
+    assert_eq!(delay(NOW_MS - 1), DELAY_MIN);
+    assert_eq!(delay(0), DELAY);
+    assert_eq!(delay(u64::MAX), DELAY_MAX);
 }
 
 #[test]

@@ -18,37 +18,36 @@ use proto::channel::v1::{
 };
 use tickets::wallet::{Face, Seat, apple, google};
 use tonic::{Request, Status};
-use tonic_types::FieldViolation;
 
-use super::Tickets;
-use crate::{Entrance, Partners, deadline, status};
+use super::{Tickets, run_blocking};
+use crate::{deadline, status};
 
 impl Tickets {
     pub(super) async fn google_pass(
         &self,
         request: Request<GetGooglePassRequest>,
     ) -> Result<GetGooglePassResponse, Status> {
-        let partners = self.partners()?;
+        let partners = self.port.partners()?;
         let wallets = Arc::clone(&partners.config.wallets);
-        let asked = request.get_ref().clone();
-        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
-        let ours = &wallets.config.google_issuer_id;
-        let issuer_id = own_or(&asked.issuer_id, ours);
+        let message = request.get_ref().clone();
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let operator_id = &wallets.config.google_issuer_id;
+        let issuer_id = non_empty_or(&message.issuer_id, operator_id);
         if !google::is_issuer_id(issuer_id) {
-            return Err(malformed(
+            return Err(status::bad_field(
                 "issuer_id",
                 "must be a numeric issuer ID, or empty if the operator has configured one",
             ));
         }
-        let face = self
-            .face(request.map(|_| one(asked.event_id, &asked.order_id, asked.place)))
-            .await?;
+        let request =
+            request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
+        let face = self.face(request).await?;
         let pass = google::Pass::new(&face, issuer_id);
-        let (is_ours, now_s) = (issuer_id == ours, partners.wall.now_ms() / 1000);
-        aside(move || {
-            let account = wallets.account.as_ref().filter(|_| is_ours);
-            // The other half of the time is for the long link, in case Google does not answer.
-            let limit = (until - tokio::time::Instant::now()) / 2;
+        let (is_operator, now_s) = (issuer_id == operator_id, partners.clock.now_ms() / 1000);
+        run_blocking(move || {
+            let account = wallets.account.as_ref().filter(|_| is_operator);
+            // If Google does not respond, the other half of the time is left to sign a link that embeds the whole pass.
+            let limit = (deadline - tokio::time::Instant::now()) / 2;
             let origins = &wallets.config.google_origins;
             let signed = account.map(|account| match &wallets.google_api {
                 Some(api) if api.store(account, &pass, now_s, limit) => {
@@ -71,47 +70,42 @@ impl Tickets {
         &self,
         request: Request<GetApplePassRequest>,
     ) -> Result<GetApplePassResponse, Status> {
-        let partners = self.partners()?;
-        let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
+        let partners = self.port.partners()?;
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
         let wallets = Arc::clone(&partners.config.wallets);
-        let asked = request.get_ref().clone();
-        let ours = (
+        let message = request.get_ref().clone();
+        let operator_id = (
             &*wallets.config.apple_pass_type_id,
             &*wallets.config.apple_team_id,
         );
-        let (pass_type_id, team_id) = (
-            own_or(&asked.pass_type_id, ours.0),
-            own_or(&asked.team_id, ours.1),
-        );
+        let pass_type_id = non_empty_or(&message.pass_type_id, operator_id.0);
+        let team_id = non_empty_or(&message.team_id, operator_id.1);
         if !apple::is_pass_type_id(pass_type_id) {
-            return Err(malformed(
+            return Err(status::bad_field(
                 "pass_type_id",
                 "must be a pass type ID such as pass.example.tickets, or empty if the \
                  operator has configured one",
             ));
         }
         if !apple::is_team_id(team_id) {
-            return Err(malformed(
+            return Err(status::bad_field(
                 "team_id",
                 "must be ten upper-case letters or digits, or empty if the operator has \
                  configured one",
             ));
         }
-        let face = self
-            .face(request.map(|_| one(asked.event_id, &asked.order_id, asked.place)))
-            .await?;
+        let request =
+            request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
+        let face = self.face(request).await?;
         if face.code.is_empty() {
             return Err(status::rotating_code_only());
         }
         let pass = apple::Pass::new(&face, pass_type_id, team_id, &wallets.images);
-        let signature = match wallets
-            .signer
-            .as_ref()
-            .filter(|_| (pass_type_id, team_id) == ours)
-        {
+        let is_operator = (pass_type_id, team_id) == operator_id;
+        let signature = match wallets.signer.as_ref().filter(|_| is_operator) {
             None => None,
             Some(signer) => {
-                match tokio::time::timeout_at(until, signer.sign(pass.manifest())).await {
+                match tokio::time::timeout_at(deadline, signer.sign(pass.manifest())).await {
                     Ok(Ok(signature)) => Some(signature),
                     Ok(Err(Unsigned::Busy)) => {
                         return Err(status::failed(
@@ -124,11 +118,11 @@ impl Tickets {
                 }
             }
         };
-        aside(move || {
+        run_blocking(move || {
             let packed = pass.pack(signature.as_deref());
             Ok(GetApplePassResponse {
                 pkpass: packed
-                    .map_err(|fault| status::internal(&fault.to_string()))?
+                    .map_err(|error| status::internal(&error.to_string()))?
                     .into(),
                 is_signed: signature.is_some(),
                 manifest: Bytes::copy_from_slice(pass.manifest()),
@@ -137,20 +131,12 @@ impl Tickets {
         .await
     }
 
-    fn partners(&self) -> Result<&Partners, Status> {
-        match &self.entrance {
-            Entrance::Partners(partners) => Ok(partners),
-            Entrance::Peers(_) => Err(Status::unimplemented(
-                "this method is not available on the peer port",
-            )),
-        }
-    }
-
+    /// Reads the data that a pass displays.
     async fn face(&self, request: Request<GetTicketsRequest>) -> Result<Face, Status> {
         let sale = SaleId(request.get_ref().event_id);
         let ticket = self.get_tickets(request).await?.into_inner().tickets.pop();
         let ticket = ticket.ok_or_else(|| status::rejected(Rejection::UnknownTicket, 0))?;
-        let router = self.entrance.router();
+        let router = self.port.router();
         let mut event = router
             .event(sale)
             .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
@@ -170,17 +156,15 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
         ..
     } = Performance::of(&event);
     let listing = event.listing.unwrap_or_default();
-    let (mut head, mut also) = (ticket.seat, ticket.also);
+    let (mut first, mut others) = (ticket.seat, ticket.also);
     // A trip has one seat, so its legs are named as one.
-    if let Some((head, last)) = head
-        .as_mut()
-        .zip(also.last())
-        .filter(|_| ticket.trip.is_some())
+    if ticket.trip.is_some()
+        && let Some((first, last)) = first.as_mut().zip(others.last())
     {
-        head.section = through(&head.section, &last.section);
-        also.clear();
+        first.section = through(&first.section, &last.section);
+        others.clear();
     }
-    let seats = head.into_iter().chain(also).map(|seat| Seat {
+    let seats = first.into_iter().chain(others).map(|seat| Seat {
         section: seat.section,
         row: seat.row,
         number: seat.first,
@@ -204,8 +188,8 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
         city: listing.city.clone(),
         starts_at: (starts_ms != 0).then(|| zone.local(starts_ms).to_string()),
         // A leader of an older version supplies neither the typed number nor the name.
-        number: own_or(&ticket.typed_number, &ticket.number).into(),
-        ticket_type: own_or(&ticket.ticket_type_name, &ticket.ticket_type).into(),
+        number: non_empty_or(&ticket.typed_number, &ticket.number).into(),
+        ticket_type: non_empty_or(&ticket.ticket_type_name, &ticket.ticket_type).into(),
         holder: ticket.holder,
         seats: seats.collect(),
         code: ticket.code,
@@ -214,7 +198,7 @@ fn face(event: EventEntry, ticket: Ticket) -> Result<Face, Status> {
     })
 }
 
-fn one(event_id: u64, order_id: &Bytes, place: u32) -> GetTicketsRequest {
+fn ticket_request(event_id: u64, order_id: &Bytes, place: u32) -> GetTicketsRequest {
     GetTicketsRequest {
         event_id,
         order_id: order_id.clone(),
@@ -223,18 +207,6 @@ fn one(event_id: u64, order_id: &Bytes, place: u32) -> GetTicketsRequest {
     }
 }
 
-fn own_or<'a>(own: &'a str, fallback: &'a str) -> &'a str {
-    if own.is_empty() { fallback } else { own }
-}
-
-fn malformed(field: &str, why: &str) -> Status {
-    status::bad_request(vec![FieldViolation::new(field, why)])
-}
-
-/// Keeps RSA and the packing of images off the threads that sell.
-async fn aside<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, Status> + Send + 'static,
-) -> Result<T, Status> {
-    let done = tokio::task::spawn_blocking(work).await;
-    done.map_err(|fault| status::internal(&fault.to_string()))?
+fn non_empty_or<'a>(value: &'a str, fallback: &'a str) -> &'a str {
+    if value.is_empty() { fallback } else { value }
 }

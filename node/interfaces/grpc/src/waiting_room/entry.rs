@@ -1,5 +1,5 @@
-//! What stands before a visitor who comes to a room: how often anybody may come, the partner's token,
-//! and what comes like a bot. The same for a call alone and for one in a session.
+//! Screens a visitor who joins a waiting room: rate limits, the partner's enqueue token, and bot detection. Unary calls
+//! and sessions share these checks.
 
 use std::sync::Arc;
 
@@ -9,8 +9,8 @@ use domain::waiting_room::options::SLOW_CLASS;
 use onsale_api::feature_flags::Behaviour;
 use onsale_auth::OverLimit;
 use onsale_auth::bugs::{Bug, planted};
-use onsale_auth::captcha::{Asks, Shown};
-use onsale_auth::challenge::Asked;
+use onsale_auth::captcha::{Asks, Submission};
+use onsale_auth::challenge::Solution;
 use onsale_auth::risk::{Arrival, HARDNESS_FIRST, Verdict};
 use onsale_engine::feature_flags::Buyer;
 use onsale_engine::input::{self, Stamp, Violations};
@@ -18,58 +18,57 @@ use proto::channel::v1::{JoinRequest, SessionChallenge};
 use tokio::time::Instant;
 use tonic_types::FieldViolation;
 
-use super::check::{self, Check};
+use super::captcha::{self, CaptchaCheck};
 use crate::Partners;
 
-/// Why a visitor does not come in now; nothing was tried.
-pub enum Obstacle {
+/// The reason why a call was refused before it reached the sale.
+pub enum Refusal {
     Malformed(Vec<FieldViolation>),
     UnknownEvent,
     OverLimit(OverLimit),
     PassInvalid(PassFault),
-    /// Meet it, and join again.
+    /// The visitor must solve this challenge and join again.
     Challenge(SessionChallenge),
 }
 
-/// The one visitor a request names.
-pub fn one(bytes: &[u8]) -> Result<VisitorId, Vec<FieldViolation>> {
+pub fn parse_visitor(bytes: &[u8]) -> Result<VisitorId, Vec<FieldViolation>> {
     let mut violations = Violations::default();
     let visitor = violations.visitor("visitor", bytes);
-    violations.none(visitor)
+    violations.finish(visitor)
 }
 
-/// An address's or a device's hash as it is counted; what is too long for one is refused with the rest.
-fn mark(hash: &[u8]) -> Option<u128> {
+/// Pads the hash of an address or a device to a rate-limit key. A hash that is too long fails validation later.
+fn limit_key(hash: &[u8]) -> Option<u128> {
     let mut padded = [0; 16];
     padded.get_mut(..hash.len())?.copy_from_slice(hash);
     (!hash.is_empty()).then_some(u128::from_be_bytes(padded))
 }
 
 impl Partners {
-    /// Lets a visitor go on to the sale, in the class that is theirs. A returned check must pass first.
+    /// Screens a join and sets its priority class. If a check is returned, it must pass before the join is submitted.
     pub fn let_join(
         &self,
         Stamp { partner, channel }: Stamp,
         message: &mut JoinRequest,
-    ) -> Result<Option<Check>, Obstacle> {
-        let visitor = one(&message.visitor).map_err(Obstacle::Malformed)?;
+    ) -> Result<Option<CaptchaCheck>, Refusal> {
+        let visitor = parse_visitor(&message.visitor).map_err(Refusal::Malformed)?;
         let event = SaleId(message.event_id);
-        // Nothing is noted of who comes to what is no event.
-        if !self.knows(event) {
-            return Err(Obstacle::UnknownEvent);
+        // No rate-limit state is created for unknown events.
+        if !self.has_event(event) {
+            return Err(Refusal::UnknownEvent);
         }
-        let address = mark(&message.address_hash);
+        let address = limit_key(&message.address_hash);
         self.joins
             .check(event, partner, visitor, address)
-            .map_err(Obstacle::OverLimit)?;
-        let (keys, now_ms) = (self.pass_keys.as_ref(), self.wall.now_ms());
-        input::enter(message, partner, keys, now_ms).map_err(Obstacle::PassInvalid)?;
-        let comer = Arrival {
+            .map_err(Refusal::OverLimit)?;
+        let (keys, now_ms) = (self.pass_keys.as_ref(), self.clock.now_ms());
+        input::enter(message, partner, keys, now_ms).map_err(Refusal::PassInvalid)?;
+        let arrival = Arrival {
             event,
             partner,
             visitor,
             address,
-            device: mark(&message.device_hash),
+            device: limit_key(&message.device_hash),
             now: Instant::now(),
         };
         let buyer = Buyer {
@@ -78,33 +77,33 @@ impl Partners {
             channel,
             key: visitor.0,
         };
-        let releases = self.gateway.releases();
-        let Some((release, is_on)) = releases.find(Behaviour::JoinChallenge, &buyer) else {
-            return self.challenge_due(&comer, None, message);
+        let flags = self.gateway.releases();
+        let Some((flag, is_on)) = flags.find(Behaviour::JoinChallenge, &buyer) else {
+            return self.require_challenge(&arrival, None, message);
         };
-        let released = u8::try_from(release.put.value).ok().filter(|_| is_on);
-        let mut due = self.challenge_due(&comer, released, message);
-        match &mut due {
-            Err(_) if is_on => release.observe_challenge(),
-            Ok(Some(check)) if is_on => check.release = Some(release),
-            _ => release.observe_join(is_on),
+        let flag_hardness = u8::try_from(flag.put.value).ok().filter(|_| is_on);
+        let mut result = self.require_challenge(&arrival, flag_hardness, message);
+        match &mut result {
+            Err(_) if is_on => flag.observe_challenge(),
+            Ok(Some(check)) if is_on => check.flag = Some(flag),
+            _ => flag.observe_join(is_on),
         }
-        due
+        result
     }
 
-    /// Asks for the challenge that a visitor has to meet. `released` is its hardness for one who would be welcome.
-    fn challenge_due(
+    /// Determines the visitor's challenge. `flag_hardness` is set if a feature flag also challenges low-risk visitors.
+    fn require_challenge(
         &self,
-        comer: &Arrival,
-        released: Option<u8>,
+        arrival: &Arrival,
+        flag_hardness: Option<u8>,
         message: &mut JoinRequest,
-    ) -> Result<Option<Check>, Obstacle> {
-        let (event, partner, visitor) = (comer.event, comer.partner, comer.visitor);
+    ) -> Result<Option<CaptchaCheck>, Refusal> {
+        let (event, partner, visitor) = (arrival.event, arrival.partner, arrival.visitor);
         let captcha = self.config.captchas.find(event, partner);
-        let asks_all = captcha.is_some_and(|captcha| captcha.config.asks == Asks::Everybody);
-        let hardness = match self.risk.judge(comer) {
-            Verdict::Welcome if asks_all => HARDNESS_FIRST,
-            Verdict::Welcome => match released {
+        let is_for_everyone = captcha.is_some_and(|captcha| captcha.config.asks == Asks::Everybody);
+        let hardness = match self.risk.judge(arrival) {
+            Verdict::Welcome if is_for_everyone => HARDNESS_FIRST,
+            Verdict::Welcome => match flag_hardness {
                 Some(hardness) => hardness,
                 None => return Ok(None),
             },
@@ -116,58 +115,58 @@ impl Partners {
                 hardness
             }
         };
-        let work = self.work_due(comer, hardness, message);
+        let work = self.required_work(arrival, hardness, message);
         let Some(captcha) = captcha else {
-            return work.map_or(Ok(None), |work| Err(Obstacle::Challenge(work)));
+            return work.map_or(Ok(None), |work| Err(Refusal::Challenge(work)));
         };
         if message.captcha_token.is_empty() {
-            return Err(Obstacle::Challenge(check::widget(captcha, "")));
+            return Err(Refusal::Challenge(captcha::widget(captcha, "")));
         }
-        Ok(Some(Check {
+        Ok(Some(CaptchaCheck {
             captcha: Arc::clone(captcha),
-            shown: Shown {
+            token: Submission {
                 event,
                 partner,
                 visitor,
                 token: message.captcha_token.clone(),
             },
             work,
-            release: None,
+            flag: None,
         }))
     }
 
-    fn knows(&self, event: SaleId) -> bool {
+    fn has_event(&self, event: SaleId) -> bool {
         let router = &self.router;
         router.replica(event).is_some() || router.event(event).is_some()
     }
 
-    /// Returns the proof of work that is asked for, unless the join brings it.
-    fn work_due(
+    /// Returns a proof-of-work challenge, unless the join already has a valid solution.
+    fn required_work(
         &self,
-        comer: &Arrival,
+        arrival: &Arrival,
         hardness: u8,
         message: &JoinRequest,
     ) -> Option<SessionChallenge> {
         let keys = self.pass_keys.pass_keys();
-        // Without a key there is no room either: the sale says so.
+        // Without a key there is no waiting room, and the sale rejects the join.
         let key = keys.first()?;
-        let now_ms = self.wall.now_ms();
+        let now_ms = self.clock.now_ms();
         let mut secret = key.secret;
         if planted(Bug::ChallengeOfNode) {
             secret[0] ^= self.tracer.node_id() as u8;
         }
-        let is_met = self.challenge.is_met(&Asked {
+        let is_solved = self.challenge.is_met(&Solution {
             secret: &secret,
-            event: comer.event,
-            visitor: comer.visitor,
+            event: arrival.event,
+            visitor: arrival.visitor,
             hardness,
             answer: &message.proof_of_work,
             now_ms,
         });
-        if is_met {
+        if is_solved {
             return None;
         }
-        let (event, visitor) = (comer.event, comer.visitor);
+        let (event, visitor) = (arrival.event, arrival.visitor);
         let challenge = self.challenge.ask(&secret, event, visitor, now_ms);
         Some(SessionChallenge {
             challenge,

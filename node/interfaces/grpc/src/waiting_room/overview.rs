@@ -10,12 +10,12 @@ use proto::channel::v1 as pb;
 
 use super::position;
 
-/// Until purchases show the demand, one in so many visitors is expected to buy a ticket.
+/// Until purchases show the demand, one in this many visitors is expected to buy a ticket.
 const VISITORS_PER_TICKET: u64 = 4;
 
 /// Reads the lanes, the draw and the organiser's options.
-pub fn of_sale(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
-    let (room, options) = (sale.room()?, &sale.desk().room_options);
+pub fn read(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
+    let (room, options) = (sale.room()?, &sale.after_sale_header().room_options);
     let (seed, beacon) = room.revealed();
     let bytes = |hash: [u8; 32]| Bytes::copy_from_slice(&hash);
     let lanes = room.progress().map(|lane| pb::RoomLane {

@@ -1,4 +1,4 @@
-//! Seals the names that come with a join and the contacts of the waiting list, and makes their commands.
+//! Encrypts the ticket holders of a join and the contacts of the waiting list, and builds their commands.
 
 use domain::command::{CommandKind, Service};
 use onsale_engine::input::{Prepared, Violations};
@@ -7,13 +7,13 @@ use tonic::Status;
 
 use crate::call::Call;
 use crate::privacy::seal_person;
-use crate::{Entrance, status};
+use crate::{Port, status};
 
 const LEVEL: u32 = CommandKind::JoinWithNames.about().level;
 
 /// Returns the command for a join that has holders.
 pub async fn named_join(
-    entrance: &Entrance,
+    port: &Port,
     call: &Call,
     join: &pb::JoinRequest,
 ) -> Result<Prepared, Status> {
@@ -25,8 +25,8 @@ pub async fn named_join(
         check.add("party_size", "must be the number of holders, or 0");
     }
     let mut holders = Vec::new();
-    for (_, person) in check.none(people).map_err(status::bad_request)? {
-        holders.push(seal_person(entrance, call, join.event_id, &person, LEVEL).await?);
+    for (_, person) in check.finish(people).map_err(status::bad_request)? {
+        holders.push(seal_person(port, call, join.event_id, &person, LEVEL).await?);
     }
     Ok(Prepared {
         event_id: join.event_id,
@@ -40,15 +40,15 @@ pub async fn named_join(
 }
 
 pub async fn waitlist_entry(
-    entrance: &Entrance,
+    port: &Port,
     call: &Call,
     join: pb::JoinWaitlistRequest,
 ) -> Result<Prepared, Status> {
     let mut check = Violations::default();
     let party = check.byte("party_size", join.party_size.max(1));
     let person = check.reachable("contact", &join.contact.unwrap_or_default());
-    let person = check.none(person).map_err(status::bad_request)?;
-    let contact = seal_person(entrance, call, join.event_id, &person, LEVEL).await?;
+    let person = check.finish(person).map_err(status::bad_request)?;
+    let contact = seal_person(port, call, join.event_id, &person, LEVEL).await?;
     Ok(Prepared {
         event_id: join.event_id,
         key: None,

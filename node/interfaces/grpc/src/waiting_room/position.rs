@@ -1,5 +1,5 @@
-//! What a visitor is told of their place: the room's own words, the flow, and the truth about the
-//! stock left.
+//! Builds the queue position (`Place`) that a visitor sees: their phase, the estimated wait, and whether the remaining
+//! tickets are likely to last.
 
 use actors::sale::RoomView;
 use domain::ids::PartnerId;
@@ -8,10 +8,10 @@ use domain::waiting_room::{Status, Turn};
 use onsale_engine::wait_times::forecast::Flow;
 use proto::channel::v1::{Place, VisitorPhase};
 
-/// Below so many who have bought or gone the demand of those ahead is anybody's guess.
-const SEEN_LEAST: u64 = 50;
+/// Demand is not estimated until this many admitted visitors have bought or left.
+const SAMPLE_MIN: u64 = 50;
 
-/// A visitor of another partner is none.
+/// Another partner's visitor is reported as unknown.
 pub fn place(
     room: &RoomView,
     flow: Option<Flow>,
@@ -24,7 +24,7 @@ pub fn place(
             ..Place::default()
         };
     };
-    let mut told = Place {
+    let mut message = Place {
         number: status.number,
         lane: status.lane.into(),
         rank: status.rank,
@@ -34,7 +34,7 @@ pub fn place(
     let phase = match status.turn {
         Turn::Lobby if room.sale_phase == Phase::Closed => VisitorPhase::Closed,
         Turn::Lobby => {
-            told.opens_at_ms = room.open_at_ms;
+            message.opens_at_ms = room.open_at_ms;
             VisitorPhase::Lobby
         }
         Turn::Waiting {
@@ -43,41 +43,41 @@ pub fn place(
             before,
             passed_with,
         } => {
-            told.place = Some(place);
-            told.ahead = Some(ahead);
-            told.passed_over_with = passed_with.map(u32::from);
-            told.paused = is_paused(room);
+            message.place = Some(place);
+            message.ahead = Some(ahead);
+            message.passed_over_with = passed_with.map(u32::from);
+            message.paused = is_paused(room);
             let wait = flow
-                .filter(|_| !told.paused)
+                .filter(|_| !message.paused)
                 .and_then(|flow| flow.wait_ms(before));
-            told.wait_ms = wait.map(|(mean, _)| mean);
-            told.wait_p90_ms = wait.map(|(_, p90)| p90);
-            told.out_of_reach = reach(room).is_some_and(|reach| u64::from(before) >= reach);
-            waiting(room)
+            message.wait_ms = wait.map(|(mean, _)| mean);
+            message.wait_p90_ms = wait.map(|(_, p90)| p90);
+            message.out_of_reach = reach(room).is_some_and(|reach| u64::from(before) >= reach);
+            waiting_phase(room)
         }
         Turn::Admitted {
             ends_ms,
             tickets_left,
         } => {
-            told.pass_ends_ms = ends_ms;
-            told.tickets_left = tickets_left.into();
-            told.tickets_max = room.pass_tickets.into();
-            told.pass_from_ms = ends_ms.saturating_sub(room.pass_life_ms.into());
+            message.pass_ends_ms = ends_ms;
+            message.tickets_left = tickets_left.into();
+            message.tickets_max = room.pass_tickets.into();
+            message.pass_from_ms = ends_ms.saturating_sub(room.pass_life_ms.into());
             VisitorPhase::Admitted
         }
         Turn::Served => VisitorPhase::Served,
         Turn::Expired => VisitorPhase::Expired,
         Turn::Left => VisitorPhase::Left,
         Turn::Removed { reason } => {
-            told.removal_reason = reason;
+            message.removal_reason = reason;
             VisitorPhase::Removed
         }
     };
-    told.phase = phase.into();
-    told
+    message.phase = phase.into();
+    message
 }
 
-fn waiting(room: &RoomView) -> VisitorPhase {
+fn waiting_phase(room: &RoomView) -> VisitorPhase {
     if room.sale_phase == Phase::Closed {
         VisitorPhase::Closed
     } else if room.is_sold_out() {
@@ -96,19 +96,19 @@ pub fn is_paused(room: &RoomView) -> bool {
 /// Returns for how many waiting visitors the tickets will last, if they buy as those before them did.
 pub fn reach(room: &RoomView) -> Option<u64> {
     let census = room.census;
-    let seen = census.released.saturating_sub(census.at_the_desk);
+    let finished = census.released.saturating_sub(census.at_the_desk);
     let taken = u64::from(room.sold) + u64::from(room.held);
-    if seen < SEEN_LEAST || taken == 0 {
+    if finished < SAMPLE_MIN || taken == 0 {
         return None;
     }
     let left = u64::from(room.free) + u64::from(room.held) + u64::from(room.later);
-    let visitors = (left + 1).saturating_mul(seen).div_ceil(taken);
-    // Those who have a pass come first.
+    let visitors = (left + 1).saturating_mul(finished).div_ceil(taken);
+    // Admitted visitors who are still checking out come first.
     Some(visitors.saturating_sub(census.at_the_desk))
 }
 
-/// Nothing changes any more for who is told this.
-pub fn is_last(place: &Place) -> bool {
+/// Returns whether the position can no longer change.
+pub fn is_final(place: &Place) -> bool {
     matches!(
         place.phase(),
         VisitorPhase::Served
@@ -139,8 +139,8 @@ mod tests {
         }
     }
 
-    /// In a lane that is one of three of the same weight.
-    fn waits(room: &RoomView, before: u32) -> Place {
+    /// Returns the position of a visitor behind `before` others, in one of three equally weighted lanes.
+    fn queued(room: &RoomView, before: u32) -> Place {
         let status = Status {
             number: 5,
             partner: PartnerId(1),
@@ -162,19 +162,19 @@ mod tests {
     }
 
     #[test]
-    fn the_stock_left_is_told_truthfully() {
-        // 100 have come and taken 200 seats, 100 are at the desk: 600 are left for 300 visitors.
-        assert!(!waits(&room(), 199).out_of_reach);
-        assert!(waits(&room(), 201).out_of_reach);
-        let told = waits(&room(), 1);
-        assert_eq!((told.party_size, told.passed_over_with), (4, Some(3)));
-        let gone = RoomView {
+    fn position_reflects_remaining_stock() {
+        // 100 visitors have taken 200 seats, so the remaining 600 last for 300, of whom 100 are checking out.
+        assert!(!queued(&room(), 199).out_of_reach);
+        assert!(queued(&room(), 201).out_of_reach);
+        let message = queued(&room(), 1);
+        assert_eq!((message.party_size, message.passed_over_with), (4, Some(3)));
+        let sold_out = RoomView {
             free: 0,
             held: 0,
             sold: 700,
             ..room()
         };
-        assert_eq!(waits(&gone, 1).phase(), VisitorPhase::SoldOut);
+        assert_eq!(queued(&sold_out, 1).phase(), VisitorPhase::SoldOut);
         let early = RoomView {
             census: Census {
                 at_the_desk: 180,
@@ -182,18 +182,18 @@ mod tests {
             },
             ..room()
         };
-        assert!(!waits(&early, 700).out_of_reach, "too few have been seen");
+        assert!(!queued(&early, 700).out_of_reach, "the sample is too small");
         let closed = RoomView {
             sale_phase: Phase::Closed,
             ..room()
         };
-        let told = waits(&closed, 1);
-        assert_eq!(told.phase(), VisitorPhase::Closed);
-        assert!(is_last(&told));
+        let message = queued(&closed, 1);
+        assert_eq!(message.phase(), VisitorPhase::Closed);
+        assert!(is_final(&message));
     }
 
     #[test]
-    fn a_batch_to_come_is_stock_that_is_left() {
+    fn future_batch_counts_as_remaining_stock() {
         let between_batches = RoomView {
             free: 0,
             held: 0,
@@ -201,27 +201,27 @@ mod tests {
             later: 600,
             ..room()
         };
-        let told = waits(&between_batches, 199);
+        let message = queued(&between_batches, 199);
         assert_eq!(
-            (told.phase(), told.out_of_reach),
+            (message.phase(), message.out_of_reach),
             (VisitorPhase::Waiting, false)
         );
-        assert!(waits(&between_batches, 201).out_of_reach);
+        assert!(queued(&between_batches, 201).out_of_reach);
     }
 
     #[test]
-    fn the_wait_is_for_all_who_come_in_before() {
-        let told = waits(&room(), 300);
-        assert_eq!(told.ahead, Some(100));
+    fn wait_counts_visitors_in_all_lanes() {
+        let message = queued(&room(), 300);
+        assert_eq!(message.ahead, Some(100));
         assert_eq!(
-            (told.wait_ms, told.wait_p90_ms),
+            (message.wait_ms, message.wait_p90_ms),
             (Some(30_000), Some(60_000))
         );
     }
 
     #[test]
-    fn paused_room_promises_no_wait() {
-        let place = waits(
+    fn paused_room_has_no_wait_estimate() {
+        let place = queued(
             &RoomView {
                 is_paused: true,
                 ..room()
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_is_told_nothing() {
+    fn another_partners_visitor_is_unknown() {
         let status = Status {
             number: 5,
             partner: PartnerId(1),
@@ -241,9 +241,9 @@ mod tests {
             party: 1,
             turn: Turn::Served,
         };
-        let told = place(&room(), None, PartnerId(2), Some(status));
-        assert_eq!(told.phase(), VisitorPhase::Unknown);
-        assert_eq!(told.number, 0);
-        assert_eq!(place(&room(), None, PartnerId(2), None), told);
+        let message = place(&room(), None, PartnerId(2), Some(status));
+        assert_eq!(message.phase(), VisitorPhase::Unknown);
+        assert_eq!(message.number, 0);
+        assert_eq!(place(&room(), None, PartnerId(2), None), message);
     }
 }

@@ -1,4 +1,4 @@
-//! Reads of rooms: from this node's copy, or another node's.
+//! Reads the state of waiting rooms and the queue positions of visitors, from the local replica or from a peer.
 
 use std::sync::Arc;
 
@@ -7,8 +7,7 @@ use domain::rejection::Rejection;
 use onsale_auth::bugs::{Bug, planted};
 use onsale_engine::gateway::PeerChannel;
 use onsale_engine::routing::Owner;
-use onsale_engine::routing::peer::Reader;
-use onsale_engine::routing::peer::passed_on;
+use onsale_engine::routing::peer::{Reader, peer_request};
 use onsale_engine::wait_times::WaitTimes;
 use proto::channel::v1 as pb;
 use proto::channel::v1::StatusManyRequest;
@@ -18,21 +17,21 @@ use tonic::Status;
 
 use super::{overview, position};
 use crate::reads::{self, Consistency, Location};
-use crate::{Entrance, status};
+use crate::{Port, status};
 
-/// The longest wait for the leader where this node has an answer of its own.
+/// How long to wait for the leader when this node's own result can serve as a fallback.
 const LEADER_WAIT: Duration = Duration::from_millis(250);
 
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct Rooms {
-    pub entrance: Entrance,
+    pub port: Port,
     waits: Arc<WaitTimes>,
 }
 
 impl Rooms {
-    pub fn new(entrance: Entrance, waits: Arc<WaitTimes>) -> Rooms {
-        Rooms { entrance, waits }
+    pub fn new(port: Port, waits: Arc<WaitTimes>) -> Rooms {
+        Rooms { port, waits }
     }
 
     /// Returns the state that is the same for all visitors, from any replica.
@@ -40,166 +39,173 @@ impl Rooms {
         &self,
         reader: Reader,
         sale: SaleId,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<pb::GetRoomResponse, Status> {
         let replica =
-            match reads::find(&self.entrance, reader, sale, Consistency::Any, until).await? {
-                Location::Here(replica) => replica,
-                Location::There(channel) => {
-                    let request =
-                        passed_on(pb::GetRoomRequest { event_id: sale.0 }, reader, Some(until));
+            match reads::find(&self.port, reader, sale, Consistency::Any, deadline).await? {
+                Location::Local(replica) => replica,
+                Location::Remote(channel) => {
+                    let request = peer_request(
+                        pb::GetRoomRequest { event_id: sale.0 },
+                        reader,
+                        Some(deadline),
+                    );
                     let mut client = AdmissionServiceClient::new(channel);
-                    return Ok(reads::told_in_time(until, client.get_room(request))
+                    return Ok(reads::await_peer(deadline, client.get_room(request))
                         .await?
                         .into_inner());
                 }
             };
-        let report = reads::in_time(until, replica.room()).await?;
+        let report = reads::await_local(deadline, replica.room()).await?;
         let view = report
             .ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?
             .room;
-        let room = reads::in_time(until, replica.read_now(overview::of_sale)).await?;
+        let room = reads::await_local(deadline, replica.read_now(overview::read)).await?;
         let flow = self.waits.flow(sale, Instant::now(), view.census.released);
         Ok(pb::GetRoomResponse {
             room: room.map(|room| overview::with_view(room, &view, flow)),
         })
     }
 
-    /// Where visitors stand, as any copy has it.
+    /// Returns the visitors' queue positions from any replica.
     pub async fn places(
         &self,
         reader: Reader,
         sale: SaleId,
         visitors: Vec<VisitorId>,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Vec<pb::Place>, Status> {
-        self.read(reader, sale, visitors, Consistency::Any, until)
+        self.read(reader, sale, visitors, Consistency::Any, deadline)
             .await
     }
 
-    /// Where somebody stands who may have been told that they are let in: as the leader has it, and
-    /// when that does not know, as it is proved to be. A leader may be behind its followers, or none
-    /// any more.
-    pub async fn place_to_enter(
+    /// Returns the position of a visitor who may already have been shown as admitted. If the leader disagrees, the read
+    /// is repeated with a proof of leadership, because a leader can apply later than its followers or be deposed.
+    pub async fn place_for_claim(
         &self,
         reader: Reader,
         sale: SaleId,
         visitor: VisitorId,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<pb::Place, Status> {
-        let of_leader = self
-            .of_one(reader, sale, visitor, Consistency::Leaders, until)
+        let place = self
+            .read_one(reader, sale, visitor, Consistency::Leader, deadline)
             .await?;
-        match of_leader.phase() {
-            pb::VisitorPhase::Admitted => Ok(of_leader),
-            _ if planted(Bug::ClaimUnproved) => Ok(of_leader),
+        match place.phase() {
+            pb::VisitorPhase::Admitted => Ok(place),
+            _ if planted(Bug::ClaimUnproved) => Ok(place),
             _ => {
-                self.of_one(reader, sale, visitor, Consistency::Proved, until)
+                self.read_one(reader, sale, visitor, Consistency::Linearizable, deadline)
                     .await
             }
         }
     }
 
-    async fn of_one(
+    async fn read_one(
         &self,
         reader: Reader,
         sale: SaleId,
         visitor: VisitorId,
-        copy: Consistency,
-        until: Instant,
+        consistency: Consistency,
+        deadline: Instant,
     ) -> Result<pb::Place, Status> {
-        let places = self.read(reader, sale, vec![visitor], copy, until).await?;
+        let places = self
+            .read(reader, sale, vec![visitor], consistency, deadline)
+            .await?;
         Ok(places.into_iter().next().unwrap_or_default())
     }
 
-    /// Asks the leader about visitors that this copy does not know: they may have joined a moment ago. They stay unknown
-    /// if it does not answer soon.
-    async fn ask_for_unknown(
+    /// Asks the leader about visitors that this replica does not know, since they may have just joined. They stay
+    /// unknown unless it responds quickly.
+    async fn resolve_unknown(
         &self,
         reader: Reader,
         sale: SaleId,
         visitors: &[VisitorId],
         places: &mut [pb::Place],
-        until: Instant,
+        deadline: Instant,
     ) {
         let all = visitors.iter().copied().zip(places);
         let (visitors, unknown): (Vec<_>, Vec<_>) = all
             .filter(|(_, place)| place.phase() == pb::VisitorPhase::Unknown)
             .unzip();
         if !unknown.is_empty()
-            && let Entrance::Partners(partners) = &self.entrance
+            && let Port::Partners(partners) = &self.port
             && let Owner::There(channel) = partners.router.keeper(sale)
         {
-            let until = until.min(Instant::now() + LEADER_WAIT);
-            let known = ask(channel, reader, sale, visitors, Consistency::Any, until).await;
-            for (place, known) in unknown.into_iter().zip(known.unwrap_or_default()) {
-                *place = known;
+            let deadline = deadline.min(Instant::now() + LEADER_WAIT);
+            let resolved =
+                read_remote(channel, reader, sale, visitors, Consistency::Any, deadline).await;
+            for (place, resolved) in unknown.into_iter().zip(resolved.unwrap_or_default()) {
+                *place = resolved;
             }
         }
     }
 
-    /// Where visitors stand, as such a copy has it.
+    /// Returns the visitors' queue positions with the given consistency.
     pub async fn read(
         &self,
         reader: Reader,
         sale: SaleId,
         visitors: Vec<VisitorId>,
-        copy: Consistency,
-        until: Instant,
+        consistency: Consistency,
+        deadline: Instant,
     ) -> Result<Vec<pb::Place>, Status> {
-        match reads::find(&self.entrance, reader, sale, copy, until).await? {
-            Location::Here(replica) => {
-                if copy == Consistency::Proved && !planted(Bug::PlaceUnproved) {
-                    reads::in_time(until, replica.prove()).await?;
+        match reads::find(&self.port, reader, sale, consistency, deadline).await? {
+            Location::Local(replica) => {
+                if consistency == Consistency::Linearizable && !planted(Bug::PlaceUnproved) {
+                    reads::await_local(deadline, replica.prove()).await?;
                 }
                 let keys: Vec<_> = visitors
                     .iter()
                     .map(|visitor| (*visitor, reader.partner))
                     .collect();
-                let drawn = self.waits.draw(sale, Instant::now(), &keys);
-                let places = reads::in_time(until, replica.places(keys)).await?;
+                let sample = self.waits.draw(sale, Instant::now(), &keys);
+                let places = reads::await_local(deadline, replica.places(keys)).await?;
                 let places = places.ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?;
                 let (now, released) = (Instant::now(), places.room.census.released);
                 let flow = self.waits.flow(sale, now, released);
-                let told = |status| position::place(&places.room, flow, reader.partner, status);
-                let mut told: Vec<_> = places.statuses.iter().copied().map(told).collect();
-                if let Some((at, visitor)) = drawn
-                    && let Some(place) = told.get(at)
+                let position = |status| position::place(&places.room, flow, reader.partner, status);
+                let mut positions: Vec<_> = places.statuses.iter().copied().map(position).collect();
+                if let Some((at, visitor)) = sample
+                    && let Some(place) = positions.get(at)
                 {
                     self.waits.follow(sale, visitor, now, place);
                 }
-                if copy == Consistency::Any {
-                    self.ask_for_unknown(reader, sale, &visitors, &mut told, until)
+                if consistency == Consistency::Any {
+                    self.resolve_unknown(reader, sale, &visitors, &mut positions, deadline)
                         .await;
                 }
-                Ok(told)
+                Ok(positions)
             }
-            Location::There(channel) => ask(channel, reader, sale, visitors, copy, until).await,
+            Location::Remote(channel) => {
+                read_remote(channel, reader, sale, visitors, consistency, deadline).await
+            }
         }
     }
 }
 
 /// Reads places from another node.
-async fn ask(
+async fn read_remote(
     channel: PeerChannel,
     reader: Reader,
     sale: SaleId,
     visitors: Vec<VisitorId>,
-    copy: Consistency,
-    until: Instant,
+    consistency: Consistency,
+    deadline: Instant,
 ) -> Result<Vec<pb::Place>, Status> {
     let message = StatusManyRequest {
         event_id: sale.0,
-        visitors: visitors.into_iter().map(bytes).collect(),
-        linearizable: copy == Consistency::Proved,
+        visitors: visitors.into_iter().map(encode_id).collect(),
+        linearizable: consistency == Consistency::Linearizable,
     };
-    let request = passed_on(message, reader, Some(until));
+    let request = peer_request(message, reader, Some(deadline));
     let mut client = AdmissionServiceClient::new(channel);
-    let answer = reads::told_in_time(until, client.status_many(request)).await?;
-    Ok(answer.into_inner().places)
+    let response = reads::await_peer(deadline, client.status_many(request)).await?;
+    Ok(response.into_inner().places)
 }
 
-/// A visitor's key as it travels.
-pub fn bytes(visitor: VisitorId) -> bytes::Bytes {
+/// Encodes a visitor's ID for a message.
+pub fn encode_id(visitor: VisitorId) -> bytes::Bytes {
     visitor.0.to_be_bytes().to_vec().into()
 }

@@ -1,5 +1,5 @@
-//! Where watched visitors stand: one look a second at all those of an event and partner, however many
-//! streams watch them, and a word to each whose place has changed.
+//! Feeds `WatchPlace` streams. One task per event and partner polls all watched visitors once a second, regardless of
+//! the number of streams, and notifies the streams whose position has changed.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,124 +16,123 @@ use super::VISITORS_MAX;
 use super::reader::Rooms;
 use crate::staleness;
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Looks at an empty board before it is taken down.
-const EMPTY_LOOKS: u32 = 5;
-const READ_LIMIT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// A poller stops after this many polls without any watcher.
+const IDLE_POLLS_MAX: u32 = 5;
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long reads may go unanswered before the streams end.
 const UNANSWERED_MAX: Duration = Duration::from_secs(10);
 
+/// An event and a partner ID.
 type Key = (SaleId, u32);
 
-/// The boards of a node.
+/// A node's watch lists, each of which has its own polling task.
 #[derive(Clone, Default)]
-pub struct Watchers(Arc<Mutex<BTreeMap<Key, Arc<Board>>>>);
+pub struct Watchers(Arc<Mutex<BTreeMap<Key, Arc<WatchList>>>>);
 
 #[derive(Default)]
-struct Board {
-    watched: Mutex<Vec<Watched>>,
+struct WatchList {
+    watches: Mutex<Vec<Watch>>,
 }
 
-struct Watched {
+struct Watch {
     visitor: VisitorId,
-    tell: watch::Sender<Place>,
+    sender: watch::Sender<Place>,
 }
 
 impl Watchers {
-    /// Watches a visitor from a place that is known.
+    /// Subscribes to a visitor's position, starting from `current`.
     pub fn watch(
         &self,
         rooms: &Rooms,
         reader: Reader,
         sale: SaleId,
         visitor: VisitorId,
-        known: Place,
+        current: Place,
     ) -> watch::Receiver<Place> {
-        let (tell, told) = watch::channel(known);
+        let (sender, receiver) = watch::channel(current);
         let key = (sale, reader.partner.0);
-        let mut boards = self.lock();
-        let board = boards.entry(key).or_insert_with(|| {
-            let board = Arc::new(Board::default());
-            let look = look(
+        let mut lists = self.lock();
+        let list = lists.entry(key).or_insert_with(|| {
+            let list = Arc::new(WatchList::default());
+            tokio::spawn(poll(
                 self.clone(),
-                Arc::clone(&board),
+                list.clone(),
                 rooms.clone(),
                 reader,
                 sale,
-            );
-            tokio::spawn(look);
-            board
+            ));
+            list
         });
-        board.lock().push(Watched { visitor, tell });
-        told
+        list.lock().push(Watch { visitor, sender });
+        receiver
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<Key, Arc<Board>>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<Key, Arc<WatchList>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Board {
-    fn lock(&self) -> std::sync::MutexGuard<'_, Vec<Watched>> {
-        self.watched.lock().unwrap_or_else(PoisonError::into_inner)
+impl WatchList {
+    fn lock(&self) -> std::sync::MutexGuard<'_, Vec<Watch>> {
+        self.watches.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes all off the board whom somebody still watches.
-    fn take(&self) -> Vec<Watched> {
-        let mut watched = std::mem::take(&mut *self.lock());
-        watched.retain(|watched| !watched.tell.is_closed());
-        watched
+    /// Empties the list, and returns the entries whose stream is still open.
+    fn take(&self) -> Vec<Watch> {
+        let mut watches = std::mem::take(&mut *self.lock());
+        watches.retain(|it| !it.sender.is_closed());
+        watches
     }
 
-    fn put_back(&self, mut watched: Vec<Watched>) {
+    fn put_back(&self, mut watches: Vec<Watch>) {
         let mut newer = self.lock();
-        watched.append(&mut newer);
-        *newer = watched;
+        watches.append(&mut newer);
+        *newer = watches;
     }
 }
 
-/// Looks until nobody watches any more.
-async fn look(boards: Watchers, board: Arc<Board>, rooms: Rooms, reader: Reader, sale: SaleId) {
-    let mut empty = 0;
+/// Polls the list's visitors until it stays empty.
+async fn poll(lists: Watchers, list: Arc<WatchList>, rooms: Rooms, reader: Reader, sale: SaleId) {
+    let mut idle_polls = 0;
     let mut answered_at = Instant::now();
     loop {
-        tokio::time::sleep(LOOK_EVERY).await;
-        let watched = board.take();
-        if watched.is_empty() {
-            empty += 1;
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let watches = list.take();
+        if watches.is_empty() {
+            idle_polls += 1;
             answered_at = Instant::now();
         } else {
-            empty = 0;
+            idle_polls = 0;
         }
-        for part in watched.chunks(VISITORS_MAX) {
-            let visitors = part.iter().map(|watched| watched.visitor).collect();
-            let until = Instant::now() + READ_LIMIT;
-            let places = rooms.places(reader, sale, visitors, until).await;
+        for batch in watches.chunks(VISITORS_MAX) {
+            let visitors = batch.iter().map(|it| it.visitor).collect();
+            let deadline = Instant::now() + READ_TIMEOUT;
+            let places = rooms.places(reader, sale, visitors, deadline).await;
             if let Err(status) = &places
                 && matches!(status.code(), Code::Unavailable | Code::DeadlineExceeded)
             {
-                // The next look tries again.
+                // The next poll tries again.
                 break;
             }
             answered_at = Instant::now();
             if let Ok(places) = places {
-                for (watched, place) in part.iter().zip(places) {
-                    watched.tell.send_if_modified(|known| {
-                        let is_new = *known != place;
-                        *known = place;
+                for (watch, place) in batch.iter().zip(places) {
+                    watch.sender.send_if_modified(|current| {
+                        let is_new = *current != place;
+                        *current = place;
                         is_new
                     });
                 }
             }
         }
         // Dropping the senders ends their streams.
-        if answered_at.elapsed() < UNANSWERED_MAX && staleness::check(&rooms.entrance, sale).is_ok()
-        {
-            board.put_back(watched);
+        if answered_at.elapsed() < UNANSWERED_MAX && staleness::check(&rooms.port, sale).is_ok() {
+            list.put_back(watches);
         }
-        let mut boards = boards.lock();
-        if empty >= EMPTY_LOOKS && board.lock().is_empty() {
-            boards.remove(&(sale, reader.partner.0));
+        let mut lists = lists.lock();
+        if idle_polls >= IDLE_POLLS_MAX && list.lock().is_empty() {
+            lists.remove(&(sale, reader.partner.0));
             return;
         }
     }

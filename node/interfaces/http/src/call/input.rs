@@ -13,31 +13,31 @@ use onsale_api::problem::{Problem, Reason};
 use serde::de::DeserializeOwned;
 
 /// The size and time limits for the body of an unauthenticated request.
-const UNKNOWN_BODY_BYTES: usize = 256 << 10;
-const UNKNOWN_BODY_LIMIT: Duration = Duration::from_secs(10);
+const PUBLIC_BODY_BYTES: usize = 256 << 10;
+const PUBLIC_BODY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The body of a call that needs no key: small, and soon there.
-pub struct Small(pub Bytes);
+/// Extracts the body of an unauthenticated request, within tight size and time limits.
+pub struct Body(pub Bytes);
 
-impl FromRequest for Small {
+impl FromRequest for Body {
     type Error = Problem;
-    type Future = Pin<Box<dyn Future<Output = Result<Small, Problem>>>>;
+    type Future = Pin<Box<dyn Future<Output = Result<Body, Problem>>>>;
 
     fn from_request(request: &HttpRequest, payload: &mut Payload) -> Self::Future {
         let (request, payload) = (request.clone(), payload.take());
         Box::pin(async move {
-            let body = read(&request, payload, UNKNOWN_BODY_BYTES, UNKNOWN_BODY_LIMIT);
-            body.await.map(Small)
+            let body = read_body(&request, payload, PUBLIC_BODY_BYTES, PUBLIC_BODY_TIMEOUT);
+            body.await.map(Body)
         })
     }
 }
 
-/// At most so much, within a time limit.
-pub(super) async fn read(
+/// Reads a body of at most `max` bytes.
+pub(super) async fn read_body(
     request: &HttpRequest,
     mut payload: Payload,
     max: usize,
-    limit: Duration,
+    timeout: Duration,
 ) -> Result<Bytes, Problem> {
     let too_large = || {
         Problem::new(
@@ -46,43 +46,43 @@ pub(super) async fn read(
         )
         .with("max_bytes", max)
     };
-    // Nothing is ever unpacked: a small body could stand for a huge one.
+    // Bodies are never decompressed, because a small one could expand to a huge one.
     if header(request, "content-encoding").is_some_and(is_compression) {
         return Err(Problem::bad_request(
             "content-encoding: send the body uncompressed",
         ));
     }
-    let announced = header(request, "content-length").and_then(|n| n.parse().ok());
-    if announced.is_some_and(|length: usize| length > max) {
+    let content_length = header(request, "content-length").and_then(|n| n.parse().ok());
+    if content_length.is_some_and(|length: usize| length > max) {
         return Err(too_large());
     }
-    let whole = async {
-        let mut body = BytesMut::with_capacity(announced.unwrap_or(0));
-        while let Some(part) = payload.next().await {
-            let part = part.map_err(|error| {
+    let collect = async {
+        let mut body = BytesMut::with_capacity(content_length.unwrap_or(0));
+        while let Some(chunk) = payload.next().await {
+            let chunk = chunk.map_err(|error| {
                 Problem::bad_request(format!("cannot read the request body: {error}"))
             })?;
-            if body.len() + part.len() > max {
+            if body.len() + chunk.len() > max {
                 return Err(too_large());
             }
-            body.extend_from_slice(&part);
+            body.extend_from_slice(&chunk);
         }
         Ok(body.freeze())
     };
-    actix_web::rt::time::timeout(limit, whole)
+    actix_web::rt::time::timeout(timeout, collect)
         .await
         .map_err(|_| Problem::bad_request("timed out while reading the request body"))?
 }
 
-/// Some clients put their character set into this header, which does no harm.
+/// Recognises only compression codings, because some clients put their character set in `Content-Encoding`.
 fn is_compression(encoding: &str) -> bool {
-    let known = ["gzip", "x-gzip", "deflate", "br", "zstd", "compress"];
-    known
+    let codings = ["gzip", "x-gzip", "deflate", "br", "zstd", "compress"];
+    codings
         .iter()
         .any(|name| encoding.trim().eq_ignore_ascii_case(name))
 }
 
-/// The token of `authorization: Bearer …`.
+/// Returns the token in `authorization: Bearer …`.
 pub(super) fn bearer(request: &HttpRequest) -> Result<&str, Problem> {
     header(request, AUTHORIZATION.as_str())
         .and_then(|value| value.trim_start().split_once(' '))
@@ -102,7 +102,7 @@ pub(super) fn header<'a>(request: &'a HttpRequest, name: &str) -> Option<&'a str
 }
 
 /// Parses a query string. An error names the parameter that causes it on its own, if there is one.
-pub(crate) fn read_query<T: DeserializeOwned>(query: &str) -> Result<T, String> {
+pub(crate) fn parse_query<T: DeserializeOwned>(query: &str) -> Result<T, String> {
     serde_urlencoded::from_str(query).map_err(|error| {
         let fails = |part: &str| serde_urlencoded::from_str::<T>(part).is_err_and(|it| it == error);
         let cause = query.split('&').find(|pair| fails(pair) && !fails(""));
@@ -113,8 +113,9 @@ pub(crate) fn read_query<T: DeserializeOwned>(query: &str) -> Result<T, String> 
     })
 }
 
-/// A key must be a UUIDv7: its time says when it may be forgotten. The draft of the header has it in quotes.
-pub(super) fn read_key(text: &str) -> Result<IdempotencyKey, Problem> {
+/// Parses an idempotency key, which the header's draft standard puts in quotes. It must be a UUIDv7, because its
+/// timestamp determines when it expires.
+pub(super) fn parse_key(text: &str) -> Result<IdempotencyKey, Problem> {
     let bare = text.trim().trim_matches('"');
     uuid::Uuid::try_parse(bare)
         .ok()
@@ -129,7 +130,7 @@ mod tests {
 
     #[test]
     fn query_error_names_its_parameter() {
-        let read = read_query::<std::collections::BTreeMap<String, u32>>;
+        let read = parse_query::<std::collections::BTreeMap<String, u32>>;
         assert_eq!(
             read("page=2&page_size=ten").unwrap_err(),
             "query: page_size: invalid digit found in string"
@@ -137,10 +138,10 @@ mod tests {
     }
 
     #[test]
-    fn a_key_may_stand_in_quotes() {
+    fn idempotency_key_may_be_quoted() {
         let key = "01990000-0000-7000-8000-000000000001";
-        let bare = read_key(key).expect("is a UUIDv7");
-        assert_eq!(read_key(&format!("\"{key}\"")).expect("is the same"), bare);
-        assert!(read_key("\"\"").is_err());
+        let bare = parse_key(key).expect("is a UUIDv7");
+        assert_eq!(parse_key(&format!("\"{key}\"")).expect("is the same"), bare);
+        assert!(parse_key("\"\"").is_err());
     }
 }

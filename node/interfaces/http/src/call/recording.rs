@@ -1,8 +1,9 @@
-//! Brings each call that changes something into an audit trail, without its handler knowing.
+//! Records each write and each sensitive read in the audit log, without help from the handler.
 //!
-//! The door makes a byline, and whatever the call proposes carries it into the same log entry (`cluster::author`). A call
-//! that succeeded without proposing anything gets an entry of its own before it is answered. Calls that are refused before
-//! the log leave no record: else anybody could fill it.
+//! An authorized request gets an `Author`, which identifies the caller. Any command that the request proposes carries
+//! the author into its log entry (`cluster::author`). A request that succeeds without proposing anything gets its own
+//! entry before the response is sent. Requests that are rejected before they reach the log leave no record, because
+//! anyone could otherwise fill it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +32,7 @@ use crate::state::AppState;
 
 const LOG_TARGET: &str = "onsale::http::recording";
 
-/// Routes other than GET that only look, or whose every change is in a log entry.
+/// POST routes that need no entry of their own, because they only read or make every change through the log.
 const QUIET: [&str; 18] = [
     "/v1/audit/checkpoints",
     "/v1/audit/groups/{group_id}/seals",
@@ -53,10 +54,10 @@ const QUIET: [&str; 18] = [
     "/v1/prices/explain",
 ];
 
-/// Routes of the first release that work without the root group, besides those that repair the cluster.
+/// Routes that must keep working while the root Raft group is unavailable, as they did in the first release.
 const WITHOUT_ROOT: [&str; 1] = ["/v1/events/{event_id}/price-decisions"];
 
-/// Rights under which a GET leaves no record. Under any other it does, so a new right begins on the safe side.
+/// Permissions whose GET requests are not recorded. All others are, so a new permission is audited by default.
 const QUIET_READS: [Right; 10] = [
     ReadEvents,
     SellAtCounter,
@@ -88,21 +89,21 @@ const HASHED: [&str; 14] = [
     "PUT /v1/events/{event_id}/rules",
 ];
 
-/// Characters of a name or an id in a record.
+/// The maximum length of a name or ID in a record, in characters.
 const TEXT_MAX: usize = 256;
 
-/// How long an answer waits for its record: where it must, and where it may go without.
-const RECORD_LIMIT: Duration = Duration::from_secs(10);
-const REPAIR_LIMIT: Duration = Duration::from_secs(1);
+/// How long a response waits for a mandatory record, and for a best-effort one.
+const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
+const BEST_EFFORT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What becomes of a successful call that has proposed nothing.
+/// Whether a successful request that proposed no command gets an audit record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Recording {
-    /// It has changed nothing, and leaves no record.
+    /// The request changed nothing, and is not recorded.
     Quiet,
-    /// It gets a record if the root group can take one. Repairs must work while that has no majority.
+    /// The record is best effort, because cluster repairs must work while the root group has no majority.
     IfPossible,
-    /// Its answer is withheld unless it has a record.
+    /// The response is withheld unless the record is written.
     Always,
 }
 
@@ -122,10 +123,11 @@ impl Recording {
     }
 }
 
-/// Makes the byline of a call that was let in. The sale keeps a scanner's scans, so only its corrections get one.
-pub(super) fn open(call: &Call) -> Result<(), Problem> {
-    let (by, policy) = (call.operator()?, call.policy()?);
-    if by.role == Role::Scanner && !policy.is_recorded {
+/// Attaches an `Author` to an authorized request. Scans are stored in the sale, so a scanner gets one only for
+/// corrections.
+pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
+    let (caller, policy) = (call.caller()?, call.policy()?);
+    if caller.role == Role::Scanner && !policy.is_recorded {
         return Ok(());
     }
     let request = &call.request;
@@ -134,12 +136,12 @@ pub(super) fn open(call: &Call) -> Result<(), Problem> {
     let is_hashed = HASHED.contains(&&*route);
     let body_sha256 = is_hashed.then(|| Sha256::digest(&call.body).to_vec());
     let author = Author::new(&Byline {
-        actor: by.key_id.chars().take(TEXT_MAX).collect(),
-        role: by.role.to_string(),
+        actor: caller.key_id.chars().take(TEXT_MAX).collect(),
+        role: caller.role.to_string(),
         route,
         right: policy.right.name().into(),
-        object: object(&path, |name| id_in(call, name)),
-        event_id: call.number("event_id").unwrap_or(0),
+        object: fill_path(&path, |name| safe_id(call, name)),
+        event_id: call.event_id().unwrap_or(0),
         call: call.key.0.to_be_bytes().to_vec().into(),
         body_sha256: body_sha256.unwrap_or_default().into(),
         is_outcome_unknown: false,
@@ -150,15 +152,15 @@ pub(super) fn open(call: &Call) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Returns a part of the call's path if it is an id. Any other text may be a secret or name a buyer.
-fn id_in<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
-    let (text, admin) = (call.text(name), &call.app.admin);
+/// Returns a path parameter if it is an ID. Any other text may be a secret or identify a buyer.
+fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
+    let (text, admin) = (call.param(name), &call.app.admin);
     let is_id = match name {
         "event_id" | "group_id" | "node_id" | "index" | "place" => text.parse::<u64>().is_ok(),
         "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" => {
             requests::id("id", text).is_ok()
         }
-        // A secret has the shape of a name.
+        // A secret looks like any other name, so only existing names count.
         "key_id" => admin.has_key(text),
         "destination" => admin.has_destination(text),
         _ => false,
@@ -166,8 +168,8 @@ fn id_in<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
     is_id.then_some(text)
 }
 
-/// Fills a route's path with ids. Parts without one stay as the table of routes has them.
-fn object<'a>(path: &str, id: impl Fn(&str) -> Option<&'a str>) -> String {
+/// Substitutes IDs into a route pattern. A parameter without an ID keeps its placeholder.
+fn fill_path<'a>(path: &str, id: impl Fn(&str) -> Option<&'a str>) -> String {
     let parts = path.split('/').map(|part| {
         let name = part.strip_prefix('{').and_then(|it| it.strip_suffix('}'));
         match name.and_then(&id) {
@@ -178,28 +180,28 @@ fn object<'a>(path: &str, id: impl Fn(&str) -> Option<&'a str>) -> String {
     parts.collect::<Vec<String>>().join("/")
 }
 
-fn opened(request: &HttpRequest) -> Option<(Arc<Author>, Recording)> {
+fn audit_context(request: &HttpRequest) -> Option<(Arc<Author>, Recording)> {
     request.extensions().get().cloned()
 }
 
 pub(super) fn author(request: &HttpRequest) -> Option<Arc<Author>> {
-    opened(request).map(|(author, _)| author)
+    audit_context(request).map(|(author, _)| author)
 }
 
-/// Records a successful call whose handler did no work through `Call::run`, before its answer leaves.
-pub(crate) async fn close<B: MessageBody>(
+/// Records a successful request whose handler did not use `Call::run`, before its response is sent.
+pub(crate) async fn ensure_recorded<B: MessageBody>(
     response: ServiceResponse<B>,
 ) -> ServiceResponse<EitherBody<B>> {
     if response.status().is_success()
-        && let Some(recorder) = Recorder::of(response.request())
-        && let Err(problem) = recorder.done().await
+        && let Some(recorder) = Recorder::for_request(response.request())
+        && let Err(problem) = recorder.record_success().await
     {
         return response.error_response(problem).map_into_right_body();
     }
     response.map_into_left_body()
 }
 
-/// Writes a call's own entry. It travels with the call's work, which goes on when the caller hangs up.
+/// Writes a request's own audit entry. It moves into the request's task, which continues if the caller disconnects.
 pub(super) struct Recorder {
     admin: Arc<Admin>,
     runtime: Handle,
@@ -211,8 +213,8 @@ pub(super) struct Recorder {
 
 impl Recorder {
     /// Returns `None` for a call that needs no entry of its own.
-    pub(super) fn of(request: &HttpRequest) -> Option<Recorder> {
-        let (author, recording) = opened(request)?;
+    pub(super) fn for_request(request: &HttpRequest) -> Option<Recorder> {
+        let (author, recording) = audit_context(request)?;
         let app = request.app_data::<Data<AppState>>()?;
         (recording != Recording::Quiet && !author.is_recorded()).then(|| Recorder {
             admin: Arc::clone(&app.admin),
@@ -225,43 +227,41 @@ impl Recorder {
     }
 
     /// Records a call that succeeded, unless a proposal has done so. An error withholds the call's answer.
-    pub(super) async fn done(self) -> Result<(), Problem> {
-        let Some(task) = self.begin(Arc::clone(&self.author)) else {
+    pub(super) async fn record_success(self) -> Result<(), Problem> {
+        let Some(task) = self.spawn_write(Arc::clone(&self.author)) else {
             return Ok(());
         };
         if self.recording == Recording::IfPossible {
-            let _logged = timeout(REPAIR_LIMIT, task).await;
+            let _logged = timeout(BEST_EFFORT_TIMEOUT, task).await;
             Ok(())
-        } else if matches!(timeout(RECORD_LIMIT, task).await, Ok(Ok(true))) {
+        } else if matches!(timeout(RECORD_TIMEOUT, task).await, Ok(Ok(true))) {
             Ok(())
         } else if self.method == Method::GET {
-            let why = "this request must be audited, but the root group cannot write the audit \
+            let detail = "this request must be audited, but the root group cannot write the audit \
                  record: try again later";
-            Err(Problem::new(Reason::NoLeader, why))
+            Err(Problem::new(Reason::NoLeader, detail))
         } else {
             Err(Problem::unknown_outcome())
         }
     }
 
     /// Records a call that may have taken effect, unless a proposal has done so. The answer does not wait.
-    pub(super) fn unknown(self) {
-        self.begin(self.author.with_unknown_outcome());
+    pub(super) fn record_unknown_outcome(self) {
+        self.spawn_write(self.author.with_unknown_outcome());
     }
 
-    /// Starts a task that returns whether the entry was written. It goes on when nobody waits for it.
-    fn begin(&self, author: Arc<Author>) -> Option<JoinHandle<bool>> {
+    /// Spawns a task that writes the entry and returns whether it succeeded. Dropping the handle does not cancel it.
+    fn spawn_write(&self, author: Arc<Author>) -> Option<JoinHandle<bool>> {
         if self.author.is_recorded() {
             return None;
         }
         self.author.set_recorded();
-        let (admin, call) = (
-            Arc::clone(&self.admin),
-            format!("{} {}", self.method, self.path),
-        );
+        let admin = Arc::clone(&self.admin);
+        let call = format!("{} {}", self.method, self.path);
         Some(self.runtime.spawn(author::within(Some(author), async move {
             let recorded = admin.record_call().await;
             let warn =
-                |why: &MapFailure| tracing::warn!(target: LOG_TARGET, call, %why, "the audit record of a request may be missing");
+                |error: &MapFailure| tracing::warn!(target: LOG_TARGET, call, why = %error, "the audit record of a request may be missing");
             recorded.inspect_err(warn).is_ok()
         })))
     }
@@ -274,7 +274,7 @@ mod tests {
     use crate::policy::needs;
 
     #[test]
-    fn the_lists_name_only_routes_that_exist() {
+    fn listed_routes_exist() {
         let routes = policies();
         for quiet in QUIET.into_iter().chain(WITHOUT_ROOT) {
             let mut posts = routes.iter().filter(|(method, ..)| method == "POST");
@@ -289,30 +289,30 @@ mod tests {
     }
 
     #[test]
-    fn a_route_that_nobody_has_thought_of_is_recorded() {
-        let of = |method, policy| Recording::of(method, "/v1/new", policy);
-        assert_eq!(of("POST", needs(ReadOrders)), Recording::Always);
-        assert_eq!(of("GET", needs(KeepBooks)), Recording::Always);
-        assert_eq!(of("GET", needs(ReadOrders).recorded()), Recording::Always);
-        assert_eq!(of("GET", needs(ReadOrders)), Recording::Quiet);
+    fn unlisted_route_is_recorded_by_default() {
+        let mode = |method, policy| Recording::of(method, "/v1/new", policy);
+        assert_eq!(mode("POST", needs(ReadOrders)), Recording::Always);
+        assert_eq!(mode("GET", needs(KeepBooks)), Recording::Always);
+        assert_eq!(mode("GET", needs(ReadOrders).recorded()), Recording::Always);
+        assert_eq!(mode("GET", needs(ReadOrders)), Recording::Quiet);
     }
 
     #[test]
     fn prices_are_proposed_and_decided_without_the_root_group() {
-        let of = |end| {
+        let mode = |suffix| {
             Recording::of(
                 "POST",
-                &format!("/v1/events/{{event_id}}/{end}"),
+                &format!("/v1/events/{{event_id}}/{suffix}"),
                 needs(ManageEvents),
             )
         };
-        assert_eq!(of("price-proposals"), Recording::Quiet);
-        assert_eq!(of("price-decisions"), Recording::IfPossible);
+        assert_eq!(mode("price-proposals"), Recording::Quiet);
+        assert_eq!(mode("price-decisions"), Recording::IfPossible);
     }
 
     #[test]
-    fn a_record_keeps_no_part_of_a_path_that_may_name_a_buyer() {
-        let path = object("/v1/events/{event_id}/people/{mail}", |name| {
+    fn record_omits_path_parameters_that_may_identify_a_buyer() {
+        let path = fill_path("/v1/events/{event_id}/people/{mail}", |name| {
             (name == "event_id").then_some("7")
         });
         assert_eq!(path, "/v1/events/7/people/{mail}");

@@ -1,11 +1,11 @@
-//! Compares two OpenAPI documents: does every program that was written against the earlier one work with the later one?
+//! Finds breaking changes between two OpenAPI documents. A client of the earlier one must work with the later one.
 
 use serde_json::{Value, json};
 
 #[derive(Clone, Copy, PartialEq)]
-enum Way {
+enum Kind {
     Request,
-    Answer,
+    Response,
 }
 
 struct Comparison<'d> {
@@ -42,21 +42,21 @@ fn items(value: &Value) -> Vec<&Value> {
     match value {
         Value::Null => Vec::new(),
         Value::Array(items) => items.iter().collect(),
-        one => vec![one],
+        item => vec![item],
     }
 }
 
-fn resolved<'d>(document: &'d Value, value: &'d Value) -> &'d Value {
+fn resolve<'d>(document: &'d Value, value: &'d Value) -> &'d Value {
     let target = value["$ref"]
         .as_str()
         .and_then(|path| document.pointer(&path[1..]));
     target.unwrap_or(value)
 }
 
-/// Returns the schema with its choices folded in: all their types, values and fields.
-fn folded(document: &Value, schema: &Value) -> Value {
-    let schema = resolved(document, schema);
-    let mut all = if schema.is_object() {
+/// Merges the types, values and fields of a schema's `anyOf` and `oneOf` alternatives into one schema.
+fn flatten(document: &Value, schema: &Value) -> Value {
+    let schema = resolve(document, schema);
+    let mut merged = if schema.is_object() {
         schema.clone()
     } else {
         json!({})
@@ -71,27 +71,27 @@ fn folded(document: &Value, schema: &Value) -> Value {
         .into_iter()
         .flat_map(items)
     {
-        let choice = folded(document, choice);
+        let choice = flatten(document, choice);
         types.extend(items(&choice["type"]).into_iter().cloned());
         values.extend(items(&choice["enum"]).into_iter().cloned());
-        fields(&choice).for_each(|(key, value)| all[key] = value.clone());
+        fields(&choice).for_each(|(key, value)| merged[key] = value.clone());
     }
-    (all["type"], all["enum"]) = (types.into(), values.into());
-    all
+    (merged["type"], merged["enum"]) = (types.into(), values.into());
+    merged
 }
 
 impl Comparison<'_> {
-    fn must(&mut self, holds: bool, at: &str, what: &str) {
-        if !holds {
-            self.breaks.push(format!("{at}: {what}"));
+    fn check(&mut self, is_ok: bool, at: &str, message: &str) {
+        if !is_ok {
+            self.breaks.push(format!("{at}: {message}"));
         }
     }
 
     fn operation(&mut self, at: &str, old: &Value, new: &Value) {
         if new.is_null() {
-            return self.must(false, at, "is gone");
+            return self.check(false, at, "is gone");
         }
-        self.must(
+        self.check(
             old["operationId"] == new["operationId"],
             at,
             "has another name",
@@ -99,85 +99,86 @@ impl Comparison<'_> {
         let keeps_roles = items(&old["x-roles"])
             .iter()
             .all(|role| items(&new["x-roles"]).contains(role));
-        self.must(keeps_roles, at, "is for fewer roles");
-        let [asked, asks] = [(self.old, old), (self.new, new)].map(|(document, operation)| {
-            let mut object = json!({ "required": [] });
-            for parameter in items(&operation["parameters"])
-                .into_iter()
-                .map(|one| resolved(document, one))
-            {
-                object["properties"][parameter["name"].as_str().unwrap()] =
-                    parameter["schema"].clone();
-                if parameter["required"] == true {
-                    object["required"]
-                        .as_array_mut()
-                        .unwrap()
-                        .push(parameter["name"].clone());
+        self.check(keeps_roles, at, "is for fewer roles");
+        let [old_params, new_params] =
+            [(self.old, old), (self.new, new)].map(|(document, operation)| {
+                let mut object = json!({ "required": [] });
+                for parameter in items(&operation["parameters"])
+                    .into_iter()
+                    .map(|item| resolve(document, item))
+                {
+                    object["properties"][parameter["name"].as_str().unwrap()] =
+                        parameter["schema"].clone();
+                    if parameter["required"] == true {
+                        object["required"]
+                            .as_array_mut()
+                            .unwrap()
+                            .push(parameter["name"].clone());
+                    }
                 }
-            }
-            object
-        });
-        self.schema(at, Way::Request, &asked, &asks);
-        self.must(
+                object
+            });
+        self.schema(at, Kind::Request, &old_params, &new_params);
+        self.check(
             !old["requestBody"].is_null() || new["requestBody"].is_null(),
             at,
             "needs a body",
         );
-        self.content(at, Way::Request, &old["requestBody"], &new["requestBody"]);
+        self.content(at, Kind::Request, &old["requestBody"], &new["requestBody"]);
         for (event, data) in fields(&old["x-events"]) {
             self.schema(
                 &format!("{at} {event}"),
-                Way::Answer,
+                Kind::Response,
                 data,
                 &new["x-events"][event],
             );
         }
-        for (status, answer) in fields(&old["responses"]) {
-            let (at, now) = (format!("{at} {status}"), &new["responses"][status]);
-            self.must(!now.is_null(), &at, "is gone");
+        for (status, response) in fields(&old["responses"]) {
+            let (at, current) = (format!("{at} {status}"), &new["responses"][status]);
+            self.check(!current.is_null(), &at, "is gone");
             self.content(
                 &at,
-                Way::Answer,
-                resolved(self.old, answer),
-                resolved(self.new, now),
+                Kind::Response,
+                resolve(self.old, response),
+                resolve(self.new, current),
             );
         }
     }
 
-    fn content(&mut self, at: &str, way: Way, old: &Value, new: &Value) {
+    fn content(&mut self, at: &str, kind: Kind, old: &Value, new: &Value) {
         for (media, content) in fields(&old["content"]) {
             self.schema(
                 &format!("{at} {media}"),
-                way,
+                kind,
                 &content["schema"],
                 &new["content"][media]["schema"],
             );
         }
     }
 
-    fn schema(&mut self, at: &str, way: Way, old: &Value, new: &Value) {
+    fn schema(&mut self, at: &str, kind: Kind, old: &Value, new: &Value) {
         if old.is_null() || new.is_null() {
-            return self.must(old.is_null(), at, "is gone");
+            return self.check(old.is_null(), at, "is gone");
         }
-        let (old, new) = (folded(self.old, old), folded(self.new, new));
-        // Everything that one side may send, the other must take.
-        let (sent, taken) = if way == Way::Request {
+        let (old, new) = (flatten(self.old, old), flatten(self.new, new));
+        // The receiver must accept everything that the sender may send.
+        let (sent, accepted) = if kind == Kind::Request {
             (&old, &new)
         } else {
             (&new, &old)
         };
         for key in ["type", "enum"] {
-            let (sent, taken) = (items(&sent[key]), items(&taken[key]));
-            let fits =
-                taken.is_empty() || !sent.is_empty() && sent.iter().all(|one| taken.contains(one));
-            self.must(fits, at, &format!("has another {key}"));
+            let (sent, accepted) = (items(&sent[key]), items(&accepted[key]));
+            let fits = accepted.is_empty()
+                || !sent.is_empty() && sent.iter().all(|item| accepted.contains(item));
+            self.check(fits, at, &format!("has another {key}"));
         }
-        let bound = |schema: &Value, key, none| schema[key].as_f64().unwrap_or(none);
-        let is_within = bound(sent, "minimum", f64::MIN) >= bound(taken, "minimum", f64::MIN)
-            && bound(sent, "maximum", f64::MAX) <= bound(taken, "maximum", f64::MAX);
-        self.must(is_within, at, "has another range");
-        for name in items(&taken["required"]) {
-            self.must(
+        let bound = |schema: &Value, key, default| schema[key].as_f64().unwrap_or(default);
+        let is_within = bound(sent, "minimum", f64::MIN) >= bound(accepted, "minimum", f64::MIN)
+            && bound(sent, "maximum", f64::MAX) <= bound(accepted, "maximum", f64::MAX);
+        self.check(is_within, at, "has another range");
+        for name in items(&accepted["required"]) {
+            self.check(
                 items(&sent["required"]).contains(&name),
                 at,
                 &format!("{name} may be missing"),
@@ -186,18 +187,18 @@ impl Comparison<'_> {
         for (name, field) in fields(&old["properties"]) {
             self.schema(
                 &format!("{at} .{name}"),
-                way,
+                kind,
                 field,
                 &new["properties"][name],
             );
         }
-        self.schema(&format!("{at} []"), way, &old["items"], &new["items"]);
-        for (place, item) in items(&old["prefixItems"]).into_iter().enumerate() {
+        self.schema(&format!("{at} []"), kind, &old["items"], &new["items"]);
+        for (index, item) in items(&old["prefixItems"]).into_iter().enumerate() {
             self.schema(
-                &format!("{at} [{place}]"),
-                way,
+                &format!("{at} [{index}]"),
+                kind,
                 item,
-                &new["prefixItems"][place],
+                &new["prefixItems"][index],
             );
         }
     }

@@ -14,21 +14,21 @@ const MARKER: &str = "<!-- The rest is generated: DOCS=write cargo test --worksp
 fn http_reference_lists_every_route() {
     let page = fs::read_to_string(PAGE).unwrap();
     let (introduction, _) = page.split_once(MARKER).expect("has the marker");
-    let (mut text, mut part) = (format!("{introduction}{MARKER}"), "");
-    for row in crate::routes::rows().iter() {
-        if row.about.part != part {
-            part = row.about.part;
+    let (mut text, mut tag) = (format!("{introduction}{MARKER}"), "");
+    for route in crate::routes::table().iter() {
+        if route.docs.tag != tag {
+            tag = route.docs.tag;
             text +=
-                &format!("\n### {part}\n\n| Route | Permission | Description |\n|---|---|---|\n");
+                &format!("\n### {tag}\n\n| Route | Permission | Description |\n|---|---|---|\n");
         }
-        let path = standard_route(row.path).unwrap_or(row.path);
-        let right = row
+        let path = standard_route(route.path).unwrap_or(route.path);
+        let right = route
             .policy
             .map(|policy| format!("`{}`", policy.right.name()));
         let right = right.as_deref().unwrap_or("No key");
         text += &format!(
             "| `{} {path}` | {right} | {} |\n",
-            row.method, row.about.summary
+            route.method, route.docs.summary
         );
     }
     if std::env::var("DOCS").is_ok_and(|mode| mode == "write") {

@@ -1,15 +1,16 @@
-//! Chooses seats for an exchange. The engine chooses only for a hold, which needs a turn in the waiting room.
+//! Finds the best available seats for an exchange. The engine does this only for a hold, which would require admission
+//! through the waiting room.
 
 use crate::prelude::*;
 
-/// What the buyer asked for, and which seats can be had.
+/// The buyer's request, and the seats that can satisfy it.
 pub struct Search<'a> {
     pub map: &'a api::SeatMap,
     pub wanted: &'a api::BestAvailable,
     /// The sections whose rows are sold only as a whole.
     pub tables: &'a [u32],
     pub is_available: &'a dyn Fn(api::SeatRef, &api::Seat) -> bool,
-    /// Whether a traveller sits there already.
+    /// Whether the buyer already has this seat on the trip that is being exchanged.
     pub is_own: &'a dyn Fn(api::SeatRef) -> bool,
 }
 
@@ -46,15 +47,14 @@ impl Search<'_> {
                 if self.tables.contains(&section) && seats.len() != size {
                     continue;
                 }
-                let stretches = seats.split(|(seat, place)| {
+                let blocks = seats.split(|(seat, place)| {
                     found.contains(place)
                         || !(self.is_available)(*place, seat)
                         || !wanted.accessible && seat.companion
                 });
-                for stretch in
-                    stretches.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after))
+                for block in blocks.flat_map(|it| it.split_inclusive(|(seat, _)| seat.aisle_after))
                 {
-                    for (before, run) in stretch.windows(size).enumerate() {
+                    for (before, run) in block.windows(size).enumerate() {
                         let seats = || run.iter().map(|(seat, _)| *seat);
                         let wheelchairs = seats().filter(|seat| seat.accessible).count();
                         let mut priced = seats().filter(|seat| seat.accessible == needs_wheelchair);
@@ -70,7 +70,7 @@ impl Search<'_> {
                                 .count(),
                             wheelchairs,
                             seats().any(|seat| seat.restricted_view),
-                            before == 1 || stretch.len() - before - size == 1,
+                            before == 1 || block.len() - before - size == 1,
                             seats()
                                 .map(|seat| (seat.x - x).hypot(seat.y - y))
                                 .sum::<f64>(),

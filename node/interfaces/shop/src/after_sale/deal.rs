@@ -1,16 +1,17 @@
-//! Pays for an exchange or a resale offer, and receives the buyer back from the provider.
+//! Pays for a *deal*, which is an exchange or the purchase of a resale offer, and handles the buyer's return from the
+//! payment provider.
 
 use serde::{Deserialize, Serialize};
 
-use super::{money, quoted, reservation};
-use crate::offer::{self, Offered};
+use super::{quoted, reservation};
+use crate::offer::{self, Sale};
 use crate::order_link::OrderLink;
 use crate::prelude::*;
 use crate::{checkout, sandbox};
 
 /// Remembers the open payment, which may have no hold by which it could be found.
 const COOKIE: &str = "deal";
-const PAYING: Duration = Duration::from_secs(600);
+const COOKIE_LIFETIME: Duration = Duration::from_secs(600);
 
 #[derive(Serialize, Deserialize)]
 pub struct Purchase {
@@ -18,7 +19,7 @@ pub struct Purchase {
     pub link: OrderLink,
     /// The order whose tickets are exchanged.
     pub old: Option<OrderLink>,
-    /// The new places are held.
+    /// Whether the new seats are held during the payment.
     pub is_reserved: bool,
 }
 
@@ -32,17 +33,17 @@ struct OpenPayment {
 
 impl Purchase {
     /// Makes the deal at the posted amounts. Redirects to the provider, or to the new order.
-    pub async fn make(
+    pub async fn submit(
         &self,
         cx: &Context,
-        offered: &Offered,
+        sale: &Sale,
         deal: api::make_deal_request::Deal,
         mut contact: api::Contact,
         holders: Vec<api::Holder>,
     ) -> Reply {
         let (due, refund_least, link) = (quoted(cx, "due")?, quoted(cx, "refund")?, self.link);
         if due > 0
-            && !providers(offered)
+            && !providers(sale)
                 .iter()
                 .any(|provider| provider.name == cx.value("provider"))
         {
@@ -72,8 +73,7 @@ impl Purchase {
             refund_least,
             ..Default::default()
         };
-        let changed =
-            |key: &str, was| Error::Invalid(cx.tf(key, &[("was", &money(cx, offered, was))]));
+        let changed = |key: &str, was| Error::Invalid(cx.tf(key, &[("was", &sale.money(cx, was))]));
         let payment = match cx.call(request).await {
             Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
                 return Err(changed("after.price_changed", due));
@@ -81,7 +81,7 @@ impl Purchase {
             Err(refusal) if refusal.is("REFUND_TOO_SMALL") => {
                 return Err(changed("after.refund_changed", refund_least));
             }
-            // A repeated form differs from the first once its reservation has ended.
+            // A resubmitted form produces a different request once its reservation has ended.
             Err(refusal) if refusal.is("KEY_REUSED") => return Ok(Response::redirect(&return_url)),
             result => result?.payment,
         };
@@ -103,7 +103,7 @@ impl Purchase {
         cx.set_cookie(
             COOKIE,
             &cx.seal("open deal", &open, payment.pay_until_ms),
-            Some(PAYING),
+            Some(COOKIE_LIFETIME),
         );
         Ok(Response::redirect(&open.url))
     }
@@ -129,15 +129,15 @@ fn page_hash(cx: &Context) -> [u8; 32] {
     cx.keyed_hash("deal page", &[without_language.as_bytes()])
 }
 
-/// Returns the ways to pay. Neither an exchange nor a resale can wait for a bank transfer.
-fn providers(offered: &Offered) -> Vec<api::ProviderOffer> {
-    let mut providers = offered.offer.providers.clone();
+/// Returns the payment methods. Neither an exchange nor a resale can wait for a bank transfer.
+fn providers(sale: &Sale) -> Vec<api::ProviderOffer> {
+    let mut providers = sale.offer.providers.clone();
     providers.retain(|provider| provider.name != checkout::BANK_TRANSFER);
     providers
 }
 
-/// Renders the way back to a payment that this browser has started on this page, so that it does not pay twice.
-pub async fn resumption(cx: &Context) -> Option<Markup> {
+/// Renders a link to a payment that this browser already started on this page, so that the buyer does not pay twice.
+pub async fn resume_card(cx: &Context) -> Option<Markup> {
     let open = OpenPayment::read(cx).filter(|open| open.page == page_hash(cx))?;
     let (hint, url, label) = match open.link.payment(cx).await.ok()?.state() {
         api::PaymentState::Awaiting => (
@@ -158,8 +158,8 @@ pub async fn resumption(cx: &Context) -> Option<Markup> {
 }
 
 /// Renders the quoted amounts as hidden fields, and the choice of provider if there is one.
-pub fn fields(cx: &Context, offered: &Offered, due: i64, refund: i64) -> Markup {
-    let providers = &providers(offered);
+pub fn fields(cx: &Context, sale: &Sale, due: i64, refund: i64) -> Markup {
+    let providers = &providers(sale);
     html! {
         input type="hidden" name="due" value=(due);
         input type="hidden" name="refund" value=(refund);
@@ -178,24 +178,22 @@ pub fn fields(cx: &Context, offered: &Offered, due: i64, refund: i64) -> Markup 
 pub async fn outcome(cx: Context) -> Reply {
     let purchase: Purchase = cx.open("deal", cx.param("token"))?;
     let (link, event_id) = (purchase.link, purchase.link.event_id);
-    // The payment is read first, so an order that it has placed is found.
+    // Read the payment first, so that the next call finds any order that the payment has placed.
     let payment = match link.payment(&cx).await {
         Err(refusal) if refusal.is("UNKNOWN_PAYMENT") => api::Payment::default(),
         result => result?,
     };
-    match cx
-        .call(api::GetOrderRequest {
-            event_id,
-            order_id: link.id(),
-            name_seats: false,
-        })
-        .await
-    {
+    let request = api::GetOrderRequest {
+        event_id,
+        order_id: link.id(),
+        name_seats: false,
+    };
+    match cx.call(request).await {
         Ok(_) => return purchase.complete(&cx),
         Err(refusal) if refusal.is("UNKNOWN_ORDER") => {}
         Err(refusal) => return Err(refusal.into()),
     }
-    let offered = offer::load(&cx, event_id).await?;
+    let sale = offer::load(&cx, event_id).await?;
     let refund = payment.refund_due + payment.refunded;
     let is_open = refund == 0
         && matches!(
@@ -220,7 +218,7 @@ pub async fn outcome(cx: Context) -> Reply {
     };
     let body = html! {
         h1 data-wait=[is_open.then_some("paying")] { (title) }
-        (ui::event_header(&cx, &offered.event))
+        (ui::event_header(&cx, &sale.event))
         div.card {
             @if is_open {
                 p { (cx.t("checkout.checking_hint")) }
@@ -229,9 +227,9 @@ pub async fn outcome(cx: Context) -> Reply {
                 }
             } @else {
                 @if refund > 0 {
-                    p { (cx.tf("after.too_late", &[("amount", &money(&cx, &offered, refund))])) }
+                    p { (cx.tf("after.too_late", &[("amount", &sale.money(&cx, refund))])) }
                 } @else if payment.unmatched > 0 {
-                    p { (cx.tf("checkout.unmatched", &[("amount", &money(&cx, &offered, payment.unmatched))])) }
+                    p { (cx.tf("checkout.unmatched", &[("amount", &sale.money(&cx, payment.unmatched))])) }
                 } @else if !payment.refusal.is_empty() {
                     p { (cx.t("after.refused")) }
                 } @else {

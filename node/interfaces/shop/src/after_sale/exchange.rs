@@ -1,4 +1,4 @@
-//! Exchanges tickets in three steps: the old tickets, the new places, and the quote.
+//! Exchanges tickets in three steps: selecting the old tickets, choosing new seats, and confirming the quote.
 
 use super::deal::{self, Purchase};
 use super::new_places::{NewPlaces, Proposal};
@@ -17,11 +17,9 @@ pub async fn choose(cx: Context) -> Reply {
     if let Some(sign_in) = change.order.require_owner(&cx) {
         return Ok(sign_in);
     }
-    let (title, places, dates) = (
-        cx.t("orders.exchange"),
-        change.selected(),
-        other_dates(&change).await,
-    );
+    let title = cx.t("orders.exchange");
+    let places = change.selected();
+    let dates = other_dates(&change).await;
     let mut new = None;
     if cx.has("selected") || !places.is_empty() {
         let result = NewPlaces::load(&change, &places).await;
@@ -59,13 +57,8 @@ pub async fn choose(cx: Context) -> Reply {
         (dates)
     };
     let page = Page::new(&cx, title);
-    change
-        .show_in(
-            if has_seat_picker { page } else { page.narrow() },
-            title,
-            body,
-        )
-        .await
+    let page = if has_seat_picker { page } else { page.narrow() };
+    change.show_in(page, title, body).await
 }
 
 fn choice_url(change: &Change<'_>, places: &[u32]) -> String {
@@ -80,7 +73,7 @@ fn choice_url(change: &Change<'_>, places: &[u32]) -> String {
 
 /// Lists the other dates of the series. The engine exchanges only within an event.
 async fn other_dates(change: &Change<'_>) -> Markup {
-    let (cx, series_id) = (change.cx, change.offered.event.series_id);
+    let (cx, series_id) = (change.cx, change.sale.event.series_id);
     if series_id == 0 {
         return html! {};
     }
@@ -111,11 +104,8 @@ async fn other_dates(change: &Change<'_>) -> Markup {
 async fn propose(change: &Change<'_>, new: &NewPlaces) -> Result<String, Error> {
     let proposal = new.propose(change).await?;
     quote(change, &proposal).await?;
-    Ok(change.cx.seal(
-        "exchange",
-        &(change.order.link.order_id, proposal),
-        u64::MAX,
-    ))
+    let value = (change.order.link.order_id, proposal);
+    Ok(change.cx.seal("exchange", &value, u64::MAX))
 }
 
 fn exchange(change: &Change<'_>, proposal: &Proposal) -> Result<api::Exchange, Error> {
@@ -136,14 +126,12 @@ async fn quote(change: &Change<'_>, proposal: &Proposal) -> Result<api::QuoteDea
     let deal = Some(api::quote_deal_request::Deal::Exchange(exchange(
         change, proposal,
     )?));
-    Ok(change
-        .cx
-        .call(api::QuoteDealRequest {
-            event_id: change.event_id,
-            deal,
-            ..Default::default()
-        })
-        .await?)
+    let request = api::QuoteDealRequest {
+        event_id: change.event_id,
+        deal,
+        ..Default::default()
+    };
+    Ok(change.cx.call(request).await?)
 }
 
 pub async fn confirm(cx: Context) -> Reply {
@@ -155,7 +143,7 @@ pub async fn confirm(cx: Context) -> Reply {
     if order_id != change.order.link.order_id {
         return Err(Error::BadLink);
     }
-    let (title, resumption) = (cx.t("after.exchange.check"), deal::resumption(&cx).await);
+    let (title, resumption) = (cx.t("after.exchange.check"), deal::resume_card(&cx).await);
     if let Some(resumption) = resumption {
         return change.show(title, resumption).await;
     }
@@ -177,37 +165,22 @@ pub async fn confirm(cx: Context) -> Reply {
 }
 
 async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup, Error> {
-    let (cx, offered, event) = (change.cx, &change.offered, &change.offered.event);
-    let (quote, plan) = (
-        quote(change, proposal).await?,
-        plan(cx, change.event_id).await?,
-    );
+    let (cx, sale, event) = (change.cx, &change.sale, &change.sale.event);
+    let quote = quote(change, proposal).await?;
+    let plan = plan(cx, change.event_id).await?;
     let name = |&(section, seat): &(u32, u32)| {
         let name = plan.seat_name(cx, event, api::SeatRef { section, seat });
-        match proposal
-            .trip
-            .as_ref()
-            .zip(plan.map.sections.get(section as usize))
-        {
-            Some(((from, to), leg)) => {
-                format!(
-                    "{} → {} · {}",
-                    cx.name(event, from),
-                    cx.name(event, to),
-                    name.replace(
-                        &cx.section(event, &leg.name),
-                        cx.name(event, coach(&leg.name, from))
-                    )
-                )
-            }
-            None => name,
-        }
+        let leg = plan.map.sections.get(section as usize);
+        let (Some((from, to)), Some(leg)) = (&proposal.trip, leg) else {
+            return name;
+        };
+        let coach_name = cx.name(event, coach(&leg.name, from));
+        let name = name.replace(&cx.section(event, &leg.name), coach_name);
+        format!("{} → {} · {name}", cx.name(event, from), cx.name(event, to))
     };
     // The rows add up to the total, whichever way the money goes.
-    let (new, old) = (
-        quote.due + quote.credit,
-        quote.credit + quote.refund + quote.kept,
-    );
+    let new = quote.due + quote.credit;
+    let old = quote.credit + quote.refund + quote.kept;
     let [new_name, old_name, kept_name] = [
         cx.t("after.exchange.new"),
         cx.t("after.exchange.credit"),
@@ -231,8 +204,8 @@ async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup
             (cx.t("after.exchange.final")) " "
             @if quote.due > 0 { (cx.t("after.exchange.not_reserved")) } @else if quote.refund > 0 { (cx.t("after.refund_hint")) }
         }
-        (deal::fields(cx, offered, quote.due, quote.refund))
-        (totals(cx, offered, &rows, total))
+        (deal::fields(cx, sale, quote.due, quote.refund))
+        (totals(cx, sale, &rows, total))
         button.button.primary.wide id="confirm" {
             @if quote.due > 0 {
                 (ui::icon("lock")) (cx.tf("checkout.pay", &[("total", &change.money(quote.due))]))
@@ -251,12 +224,9 @@ async fn confirmation(change: &Change<'_>, proposal: &Proposal) -> Result<Markup
 
 async fn submit(change: &Change<'_>, proposal: &Proposal) -> Reply {
     let (cx, order) = (change.cx, &change.order);
-    let named = exchange(change, proposal)?;
-    cx.limit(
-        &EXCHANGES,
-        sign_in::mailbox(&order.contact.mail).as_bytes(),
-        1,
-    )?;
+    let unreserved = exchange(change, proposal)?;
+    let mailbox = sign_in::mailbox(&order.contact.mail);
+    cx.limit(&EXCHANGES, mailbox.as_bytes(), 1)?;
     let link = order.link.related(change.event_id, &cx.key("exchange"));
     let reserved = reservation::reserve(change, proposal, link, quoted(cx, "due")?).await?;
     let purchase = Purchase {
@@ -264,9 +234,9 @@ async fn submit(change: &Change<'_>, proposal: &Proposal) -> Reply {
         old: Some(order.link),
         is_reserved: reserved.is_some(),
     };
-    let deal = api::make_deal_request::Deal::Exchange(reserved.unwrap_or(named));
+    let deal = api::make_deal_request::Deal::Exchange(reserved.unwrap_or(unreserved));
     let result = purchase
-        .make(cx, &change.offered, deal, order.contact.clone(), Vec::new())
+        .submit(cx, &change.sale, deal, order.contact.clone(), Vec::new())
         .await;
     if purchase.is_reserved && result.as_ref().is_err_and(|error| !error.is_unavailable()) {
         reservation::release(cx, link).await;

@@ -9,11 +9,9 @@ pub async fn page(cx: Context) -> Reply {
     if let Some(sign_in) = change.order.require_owner(&cx) {
         return Ok(sign_in);
     }
-    let (title, place) = (
-        cx.t("after.give.title"),
-        cx.number("place").ok_or(Error::NotFound)?,
-    );
-    // A double click, or a form that is sent again.
+    let title = cx.t("after.give.title");
+    let place = cx.number("place").ok_or(Error::NotFound)?;
+    // Treat a double click or a resubmitted form as a success.
     if cx.is_post()
         && change
             .order
@@ -30,16 +28,16 @@ pub async fn page(cx: Context) -> Reply {
             .get_or_insert_with(|| cx.t("after.not_possible").into());
         return change.show(title, html! {}).await;
     }
-    let offered = Arc::clone(&change.offered);
-    // Nobody would get the new code.
-    if !offered.offer.sends_email {
+    let sale = Arc::clone(&change.sale);
+    // Without email, the recipient would never get the new code.
+    if !sale.offer.sends_email {
         return change
             .show(title, ui::notice(Tone::Info, cx.t("after.give.no_email")))
             .await;
     }
     let person = Person {
         cx: &cx,
-        offer: &offered.offer,
+        offer: &sale.offer,
     };
     let mut form = html! {
         h2 { (cx.t("after.give.who")) }

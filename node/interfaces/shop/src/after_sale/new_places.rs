@@ -1,7 +1,7 @@
 //! Chooses the new places of an exchange: seats, a standing area, a time slot, a pass or a trip.
 //!
-//! Nothing is held yet. The exchange names its places, so it keeps the ticket types, needs no turn in a waiting room,
-//! and works for a buyer who has reached the ticket limit.
+//! Nothing is held yet. The exchange lists its new seats explicitly, so it keeps the ticket types, bypasses the waiting
+//! room, and works for a buyer who has reached the ticket limit.
 
 use api::hold_line::Line;
 use serde::{Deserialize, Serialize};
@@ -17,15 +17,17 @@ use crate::prelude::*;
 /// An exchange that the buyer has not confirmed yet.
 #[derive(Serialize, Deserialize)]
 pub struct Proposal {
+    /// The positions of the old tickets in their order.
     pub places: Vec<u32>,
-    /// A section and a seat for each of `places`, then what those tickets include.
+    /// The new section and seat for each of `places`, followed by the further seats that those tickets include.
     pub seats: Vec<(u32, u32)>,
     pub trip: Option<(String, String)>,
 }
 
 pub struct NewPlaces {
+    /// The positions of the old tickets in their order, without add-ons.
     tickets: Vec<u32>,
-    /// The place and section of each add-on that moves with `tickets`.
+    /// The position and section of each add-on that moves with `tickets`.
     add_ons: Vec<(u32, u32)>,
     /// The first old ticket, and its section.
     first: api::Ticket,
@@ -45,25 +47,11 @@ impl NewPlaces {
         {
             return Err(Error::Invalid(cx.t("after.not_possible").into()));
         }
-        let mut inventory = cx
-            .cached(
-                api::GetInventoryRequest {
-                    event_id,
-                    trip: None,
-                },
-                1,
-            )
-            .await?;
+        let mut inventory = cx.inventory(event_id, 1).await?;
         let section_of = |place: u32| {
             let name = &change.order.ticket(place)?.seat.as_ref()?.section;
-            Some(
-                change
-                    .offered
-                    .offer
-                    .section_names
-                    .iter()
-                    .position(|known| known == name)? as u32,
-            )
+            let names = &change.sale.offer.section_names;
+            Some(names.iter().position(|it| it == name)? as u32)
         };
         let (mut tickets, mut add_ons) = (Vec::new(), Vec::new());
         for place in places {
@@ -83,16 +71,11 @@ impl NewPlaces {
             if cx.has("from") {
                 (trip.from_stop, trip.to_stop) = (cx.value("from").into(), cx.value("to").into());
             }
-            inventory = match cx
-                .cached(
-                    api::GetInventoryRequest {
-                        event_id,
-                        trip: Some(trip.clone()),
-                    },
-                    1,
-                )
-                .await
-            {
+            let request = api::GetInventoryRequest {
+                event_id,
+                trip: Some(trip.clone()),
+            };
+            inventory = match cx.cached(request, 1).await {
                 Err(refusal) if !refusal.is_unavailable() => Arc::default(),
                 result => result?,
             };
@@ -111,7 +94,7 @@ impl NewPlaces {
     pub fn has_seat_picker(&self, change: &Change<'_>) -> bool {
         let is_plain = self.inventory.sections.is_empty()
             || self.section.is_some_and(|section| self.is_seated(section));
-        change.offered.offer.has_seats
+        change.sale.offer.has_seats
             && is_plain
             && self.trip.is_none()
             && self.first.slot_starts_ms == 0
@@ -122,18 +105,18 @@ impl NewPlaces {
             .tickets
             .iter()
             .filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
-        seats.any(|named| {
+        seats.any(|old| {
             let sections = self
                 .plan
                 .map
                 .sections
                 .iter()
-                .filter(|section| section.name == named.section);
+                .filter(|section| section.name == old.section);
             let rows = sections
                 .flat_map(|section| &section.rows)
-                .filter(|row| row.label == named.row);
+                .filter(|row| row.label == old.row);
             rows.flat_map(|row| &row.seats)
-                .any(|seat| seat.accessible && seat.number == named.first)
+                .any(|seat| seat.accessible && seat.number == old.first)
         })
     }
 
@@ -147,24 +130,20 @@ impl NewPlaces {
         if !self.has_seat_picker(change) {
             return Ok(self.sections(change, url));
         }
-        let quantity = Some(self.tickets.len() as u32);
-        picker(
-            cx,
-            Picker {
-                event_id,
-                url,
-                submit: cx.t("after.exchange.quote"),
-                quantity,
-                ..Picker::default()
-            },
-        )
-        .await
+        let options = Picker {
+            event_id,
+            url,
+            submit: cx.t("after.exchange.quote"),
+            quantity: Some(self.tickets.len() as u32),
+            ..Picker::default()
+        };
+        picker(cx, options).await
     }
 
     /// Returns the sections that have room, with the start of their time slot.
     fn available(&self, change: &Change<'_>) -> Vec<(u32, u64)> {
         let mut sections = Vec::new();
-        if change.offered.offer.has_inventory {
+        if change.sale.offer.has_inventory {
             let has_room = |offer: &&api::SectionOffer| {
                 offer.is_on_sale
                     && offer.kind() != api::SectionKind::Addition
@@ -191,7 +170,7 @@ impl NewPlaces {
     }
 
     fn sections(&self, change: &Change<'_>, url: &str) -> Markup {
-        let (cx, event) = (change.cx, &change.offered.event);
+        let (cx, event) = (change.cx, &change.sale.event);
         let zone = &event.time_zone;
         let day_of = |starts_ms: u64| {
             crate::format::zoned(starts_ms as i64, zone)
@@ -256,7 +235,7 @@ impl NewPlaces {
     }
 
     fn label(&self, change: &Change<'_>, section: u32, starts_ms: u64) -> Markup {
-        let (cx, offered) = (change.cx, &change.offered);
+        let (cx, sale) = (change.cx, &change.sale);
         let name = self
             .plan
             .map
@@ -271,17 +250,17 @@ impl NewPlaces {
             .plan
             .category(api::SeatRef { section, seat: 0 })
             .unwrap_or(0);
-        let category_name = offered
+        let category_name = sale
             .offer
             .categories
             .get(category as usize)
             .map_or("", |category| &category.name);
         html! {
             span.grow {
-                b { @if starts_ms > 0 { (cx.time(starts_ms, &offered.event.time_zone)) } @else { (cx.name(&offered.event, name)) } }
-                @if category_name != name { small { (cx.name(&offered.event, category_name)) } }
+                b { @if starts_ms > 0 { (cx.time(starts_ms, &sale.event.time_zone)) } @else { (cx.name(&sale.event, name)) } }
+                @if category_name != name { small { (cx.name(&sale.event, category_name)) } }
             }
-            @if let Some(price) = offered.price(category, Some(section)).filter(|_| self.trip.is_none()) {
+            @if let Some(price) = sale.price(category, Some(section)).filter(|_| self.trip.is_none()) {
                 span.price { (change.money(price)) }
             }
         }
@@ -365,7 +344,7 @@ impl NewPlaces {
                 .tickets
                 .iter()
                 .filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
-            old.any(|named| named.row == row.label && named.first == seat.number)
+            old.any(|it| it.row == row.label && it.first == seat.number)
         };
         let seats = change.order.order.seats.iter().flat_map(|run| {
             (run.first..run.first + run.count).map(|seat| api::SeatRef {
@@ -383,8 +362,8 @@ impl NewPlaces {
         change: &Change<'_>,
         wanted: &api::BestAvailable,
     ) -> Result<Vec<api::SeatRef>, Error> {
-        let (cx, offered) = (change.cx, &change.offered);
-        let available = Availability::load(cx, change.event_id, &offered.offer).await?;
+        let (cx, sale) = (change.cx, &change.sale);
+        let available = Availability::load(cx, change.event_id, &sale.offer).await?;
         let (own, sections) = (self.own_seats(change), self.inventory.sections.iter());
         let tables = sections.filter(|offer| offer.kind() == api::SectionKind::Tables);
         let search = Search {
@@ -393,7 +372,7 @@ impl NewPlaces {
             tables: &Vec::from_iter(tables.map(|offer| offer.section)),
             is_available: &|place, seat| {
                 (wanted.category == Some(seat.category)
-                    || offered.price(seat.category, None).is_some())
+                    || sale.price(seat.category, None).is_some())
                     && self
                         .places_of(place)
                         .all(|it| available.contains(it) || own.contains(&it))

@@ -1,8 +1,8 @@
 //! Lists an event's resale offers, and sells one.
 
 use super::deal::{self, Purchase};
-use super::{Person, money, quoted, totals};
-use crate::offer::{self, Offered};
+use super::{Person, quoted, totals};
+use crate::offer::{self, Sale};
 use crate::order_link::OrderLink;
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
@@ -12,17 +12,16 @@ use crate::{sign_in, terms};
 /// A started payment blocks its offer for ten minutes. The limit is for each client and event.
 const PURCHASES: Limit = Limit::new("resale_purchases", 8, Duration::from_secs(3_600));
 const PAGE_SIZE: usize = 50;
-/// The most pages of the engine that are sorted by price. Each has up to 500 offers.
+/// How many pages of up to 500 offers are fetched from the engine and sorted by price.
 const READS_MAX: usize = 10;
 
 pub async fn list(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
-    let (offered, plan) = (offer::requested(&cx).await?, plan(&cx, event_id).await?);
+    let (sale, plan) = (offer::from_path(&cx).await?, plan(&cx, event_id).await?);
     let (mut pages, mut from) = (Vec::new(), String::new());
     while pages.is_empty() || !from.is_empty() && pages.len() < READS_MAX {
-        let page = cx
-            .cached(api::ListOffersRequest { event_id, from }, 1)
-            .await?;
+        let request = api::ListOffersRequest { event_id, from };
+        let page = cx.cached(request, 1).await?;
         from = page.next.clone();
         pages.push(page);
     }
@@ -31,23 +30,23 @@ pub async fn list(cx: Context) -> Reply {
     let pages_count = offers.len().div_ceil(PAGE_SIZE).max(1);
     let number = (cx.number("page").unwrap_or(1) as usize).clamp(1, pages_count);
     let title = cx.t("after.offers.title");
-    let needs_turn = needs_turn(&cx, event_id).await?;
+    let must_queue = must_queue(&cx, event_id).await?;
     let body = html! {
         h1 { (title) }
-        (ui::event_header(&cx, &offered.event))
+        (ui::event_header(&cx, &sale.event))
         @if offers.is_empty() {
             (ui::empty("tag", cx.t("after.offers.none"), html! {
                 a.button href=(cx.url(format!("/e/{event_id}"))) { (cx.t("after.offers.event")) }
             }))
         } @else {
             p.muted { (cx.t("after.offers.hint")) }
-            @if needs_turn { (ui::notice(Tone::Info, cx.t("after.offers.queue"))) }
+            @if must_queue { (ui::notice(Tone::Info, cx.t("after.offers.queue"))) }
             div.card { ul.list id="offers" {
                 @for offer in offers.iter().skip((number - 1) * PAGE_SIZE).take(PAGE_SIZE) {
                     li {
-                        (label(&cx, &offered, &plan, offer))
+                        (label(&cx, &sale, &plan, offer))
                         a.button.primary[!offer.is_taken] href=(cx.url(format!("/e/{event_id}/resale/{}", offer.ticket))) {
-                            (cx.t("after.offers.buy")) " " (money(&cx, &offered, offer.total))
+                            (cx.t("after.offers.buy")) " " (sale.money(&cx, offer.total))
                         }
                     }
                 }
@@ -62,8 +61,8 @@ pub async fn list(cx: Context) -> Reply {
         .await
 }
 
-fn label(cx: &Context, offered: &Offered, plan: &Plan, offer: &api::Offer) -> Markup {
-    let (run, event) = (offer.seat.unwrap_or_default(), &offered.event);
+fn label(cx: &Context, sale: &Sale, plan: &Plan, offer: &api::Offer) -> Markup {
+    let (run, event) = (offer.seat.unwrap_or_default(), &sale.event);
     let seat = api::SeatRef {
         section: run.section,
         seat: run.first,
@@ -73,7 +72,7 @@ fn label(cx: &Context, offered: &Offered, plan: &Plan, offer: &api::Offer) -> Ma
             @if let Some(trip) = &offer.trip { b { (cx.name(event, &trip.from_stop)) " → " (cx.name(event, &trip.to_stop)) } br; }
             b { (plan.seat_name(cx, event, seat)) } br;
             span.small.muted {
-                (offered.type_name(cx.language(), &offer.ticket_type))
+                (sale.type_name(cx.language(), &offer.ticket_type))
                 @if let Some((_, seat)) = plan.seat(seat) {
                     @if seat.accessible { " · " (cx.t("seats.wheelchair")) }
                     @if seat.companion { " · " (cx.t("seats.companion")) }
@@ -85,8 +84,8 @@ fn label(cx: &Context, offered: &Offered, plan: &Plan, offer: &api::Offer) -> Ma
     }
 }
 
-/// Returns whether a buyer would overtake people in the queue. A sold-out room admits nobody, so it has no turns.
-async fn needs_turn(cx: &Context, event_id: u64) -> Result<bool, Error> {
+/// Returns whether a buyer would overtake people in the queue. A sold-out waiting room admits nobody, so it is ignored.
+async fn must_queue(cx: &Context, event_id: u64) -> Result<bool, Error> {
     let room = queue::room(cx, event_id).await?;
     Ok(room.is_some_and(|room| {
         room.phase() != api::RoomPhase::SoldOut && room.lanes.iter().any(|lane| lane.waiting > 0)
@@ -95,21 +94,21 @@ async fn needs_turn(cx: &Context, event_id: u64) -> Result<bool, Error> {
 
 pub async fn page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
-    let offered = offer::requested(&cx).await?;
+    let sale = offer::from_path(&cx).await?;
     let person = Person {
         cx: &cx,
-        offer: &offered.offer,
+        offer: &sale.offer,
     };
-    let resumption = deal::resumption(&cx).await;
+    let resumption = deal::resume_card(&cx).await;
     if resumption.is_none()
-        && needs_turn(&cx, event_id).await?
+        && must_queue(&cx, event_id).await?
         && let Gate::Queue(path) = queue::gate(&cx, event_id).await?
     {
         return Ok(Response::redirect(&path));
     }
     let mut error = None;
     if cx.is_post() && resumption.is_none() {
-        match buy(&cx, &offered, &person).await {
+        match buy(&cx, &sale, &person).await {
             Ok(response) => return Ok(response),
             Err(failure) => error = Some(cx.recover(failure)?),
         }
@@ -117,12 +116,12 @@ pub async fn page(cx: Context) -> Reply {
     let main = if let Some(resumption) = resumption {
         resumption
     } else {
-        form(&cx, &offered, &person).await?
+        form(&cx, &sale, &person).await?
     };
     let title = cx.t("after.offers.checkout");
     let body = html! {
         h1 { (title) }
-        (ui::event_header(&cx, &offered.event))
+        (ui::event_header(&cx, &sale.event))
         @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
         (main)
         p { a.button.quiet href=(cx.url(format!("/e/{event_id}/resale"))) { (ui::icon("left")) (cx.t("after.offers.all")) } }
@@ -135,18 +134,13 @@ pub async fn page(cx: Context) -> Reply {
         .await
 }
 
-async fn form(cx: &Context, offered: &Offered, person: &Person<'_>) -> Result<Markup, Error> {
-    let (event, event_id, ticket) = (&offered.event, offered.event.event_id, cx.param("ticket"));
-    let page = match cx
-        .cached(
-            api::ListOffersRequest {
-                event_id,
-                from: ticket.into(),
-            },
-            1,
-        )
-        .await
-    {
+async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, Error> {
+    let (event, event_id, ticket) = (&sale.event, sale.event.event_id, cx.param("ticket"));
+    let request = api::ListOffersRequest {
+        event_id,
+        from: ticket.into(),
+    };
+    let page = match cx.cached(request, 1).await {
         Err(refusal) if refusal.is("BAD_REQUEST") => return Err(Error::NotFound),
         result => result?,
     };
@@ -155,17 +149,15 @@ async fn form(cx: &Context, offered: &Offered, person: &Person<'_>) -> Result<Ma
             html! { @if !cx.is_post() { (ui::notice(Tone::Info, cx.explain(&Refusal::new("NOT_ON_OFFER")))) } },
         );
     };
-    let (plan, terms) = (
-        plan(cx, event_id).await?,
-        terms::of_offer(cx, event_id, ticket, &event.time_zone).await,
-    );
+    let plan = plan(cx, event_id).await?;
+    let terms = terms::for_offer(cx, event_id, ticket, &event.time_zone).await;
     let legal = |page: &str| cx.url(format!("/legal/{page}?event={event_id}"));
     Ok(cx.form(cx.path(), html! {
         @if offer.is_taken && !cx.is_post() { (ui::notice(Tone::Warning, cx.explain(&Refusal::new("OFFER_TAKEN")))) }
         section.card {
             h2 { (cx.t("checkout.your_details")) }
             (person.fields(true))
-            (deal::fields(cx, offered, offer.total, 0))
+            (deal::fields(cx, sale, offer.total, 0))
         }
         section.card {
             h2 { (cx.t("checkout.summary")) }
@@ -177,12 +169,12 @@ async fn form(cx: &Context, offered: &Offered, person: &Person<'_>) -> Result<Ma
                     a href=(legal("privacy")) target="_blank" { (cx.t("checkout.privacy")) }
                 }
             }
-            p { (cx.title(event)) br; (label(cx, offered, &plan, offer)) }
-            (totals(cx, offered, &[], (cx.t("checkout.total"), offer.total)))
+            p { (cx.title(event)) br; (label(cx, sale, &plan, offer)) }
+            (totals(cx, sale, &[], (cx.t("checkout.total"), offer.total)))
             input type="hidden" name="asking" value=(offer.price);
             button.button.primary.wide id="pay" {
                 @if offer.total > 0 {
-                    (ui::icon("lock")) (cx.tf("checkout.pay", &[("total", &money(cx, offered, offer.total))]))
+                    (ui::icon("lock")) (cx.tf("checkout.pay", &[("total", &sale.money(cx, offer.total))]))
                 } @else {
                     (cx.t("checkout.get_free"))
                 }
@@ -191,22 +183,22 @@ async fn form(cx: &Context, offered: &Offered, person: &Person<'_>) -> Result<Ma
     }))
 }
 
-async fn buy(cx: &Context, offered: &Offered, person: &Person<'_>) -> Reply {
+async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
     let (contact, price) = (person.contact()?, quoted(cx, "asking")?);
-    if price == 0 || offered.event.test_mode {
+    if price == 0 || sale.event.test_mode {
         sign_in::limit_emails(cx, &contact.mail)?;
     }
-    let client = [&cx.client()[..], &offered.event.event_id.to_be_bytes()[..]].concat();
+    let client = [&cx.client()[..], &sale.event.event_id.to_be_bytes()[..]].concat();
     cx.limit(&PURCHASES, &client, 1)?;
-    let holder = offered.offer.real_names.then(|| api::Holder {
+    let holder = sale.offer.real_names.then(|| api::Holder {
         place: 1,
         name: contact.name.clone(),
         document: cx.value("document").into(),
         subject: contact.subject.clone(),
     });
     // The ticket counts towards the same buyer limit as the visitor's others.
-    let buyer = match offered.event.waiting_room {
-        Some(_) => queue::buyer(cx, offered.event.event_id),
+    let buyer = match sale.event.waiting_room {
+        Some(_) => queue::buyer(cx, sale.event.event_id),
         None => cx.buyer(),
     };
     let resale = api::Resale {
@@ -215,22 +207,15 @@ async fn buy(cx: &Context, offered: &Offered, person: &Person<'_>) -> Reply {
         buyer: Bytes::copy_from_slice(&buyer),
     };
     let purchase = Purchase {
-        link: OrderLink::new(offered.event.event_id, &cx.key("resale"), cx.buyer()),
+        link: OrderLink::new(sale.event.event_id, &cx.key("resale"), cx.buyer()),
         old: None,
         is_reserved: false,
     };
-    purchase
-        .make(
-            cx,
-            offered,
-            api::make_deal_request::Deal::Resale(resale),
-            contact,
-            Vec::from_iter(holder),
-        )
-        .await
-        .inspect_err(|error| {
-            if error.is_unavailable() {
-                cx.refund_limit(&PURCHASES, &client, 1);
-            }
-        })
+    let deal = api::make_deal_request::Deal::Resale(resale);
+    let submit = purchase.submit(cx, sale, deal, contact, Vec::from_iter(holder));
+    submit.await.inspect_err(|error| {
+        if error.is_unavailable() {
+            cx.refund_limit(&PURCHASES, &client, 1);
+        }
+    })
 }

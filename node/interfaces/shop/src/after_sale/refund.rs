@@ -1,4 +1,4 @@
-//! Returns tickets, or a whole season ticket. The order's link is enough, because the money goes to whoever paid.
+//! Refunds tickets, or a whole season ticket. No sign-in is needed, because the money goes to the original payer.
 
 use super::{Change, quoted, totals};
 use crate::prelude::*;
@@ -77,7 +77,7 @@ fn confirmation(change: &Change<'_>, tickets: &Markup, quote: api::QuoteReturnRe
     ];
     let form = html! {
         (tickets)
-        (totals(cx, &change.offered, &rows, (cx.t("after.refund"), refund)))
+        (totals(cx, &change.sale, &rows, (cx.t("after.refund"), refund)))
         p.small.muted { (cx.t("after.return.final")) @if refund > 0 { " " (cx.t("after.refund_hint")) } }
         input type="hidden" name="refund" value=(quote.refund);
         button.button.primary.wide id="confirm" {

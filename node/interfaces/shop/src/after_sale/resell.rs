@@ -12,10 +12,8 @@ pub async fn page(cx: Context) -> Reply {
     if let Some(sign_in) = change.order.require_owner(&cx) {
         return Ok(sign_in);
     }
-    let (title, place) = (
-        cx.t("after.resell.title"),
-        cx.number("place").ok_or(Error::NotFound)?,
-    );
+    let title = cx.t("after.resell.title");
+    let place = cx.number("place").ok_or(Error::NotFound)?;
     if cx.is_post() {
         let result = submit(&change, place).await;
         if let Some(done) = change.attempt(result)? {
@@ -51,9 +49,9 @@ async fn quote(
     change.cx.call(request).await
 }
 
-/// Asks for a price, or shows what the entered price would bring.
+/// Asks for a price, or shows the seller's proceeds at the entered price.
 async fn offer(change: &Change<'_>, place: u32) -> Result<Markup, Error> {
-    let (cx, decimals) = (change.cx, change.offered.offer.decimals);
+    let (cx, decimals) = (change.cx, change.sale.offer.decimals);
     change.check_own(&[place])?;
     let limits = quote(change, place, None).await?;
     let face_value = decimal(limits.price, decimals);
@@ -71,8 +69,8 @@ async fn offer(change: &Change<'_>, place: u32) -> Result<Markup, Error> {
         Some(price) => match quote(change, place, Some(price)).await {
             Ok(quote) => return Ok(confirmation(change, place, quote)),
             Err(refusal) if !refusal.is("AMOUNT_NOT_ALLOWED") => return Err(refusal.into()),
-            Err(refusal) => Some(match refusal.number("most").filter(|most| price > *most) {
-                Some(most) => cx.tf("after.resell.at_most", &[("amount", &change.money(most))]),
+            Err(refusal) => Some(match refusal.number("most").filter(|max| price > *max) {
+                Some(max) => cx.tf("after.resell.at_most", &[("amount", &change.money(max))]),
                 None => cx.tf(
                     "after.resell.step",
                     &[("amount", &change.money(limits.price_step))],
@@ -82,7 +80,7 @@ async fn offer(change: &Change<'_>, place: u32) -> Result<Markup, Error> {
     };
     let label = cx.tf(
         "after.resell.price",
-        &[("currency", &change.offered.offer.currency)],
+        &[("currency", &change.sale.offer.currency)],
     );
     Ok(html! {
         form.stack action=(cx.path()) {
@@ -98,11 +96,11 @@ fn confirmation(change: &Change<'_>, place: u32, quote: api::QuoteResaleResponse
     let url = format!(
         "{}?place={place}&price={}",
         cx.path(),
-        decimal(quote.price, change.offered.offer.decimals)
+        decimal(quote.price, change.sale.offer.decimals)
     );
     let proceeds = (cx.t("after.resell.proceeds"), quote.refund + quote.profit);
     cx.form(&url, html! {
-        (totals(cx, &change.offered, &[(cx.t("after.resell.buyer_pays"), quote.total)], proceeds))
+        (totals(cx, &change.sale, &[(cx.t("after.resell.buyer_pays"), quote.total)], proceeds))
         @if quote.profit > 0 {
             p { (cx.tf("after.resell.profit", &[("refund", &change.money(quote.refund)), ("profit", &change.money(quote.profit))])) }
         } @else if quote.refund > 0 {
@@ -124,7 +122,7 @@ async fn withdrawal(change: &Change<'_>, place: u32, price: i64) -> Markup {
         html! {
             p { (cx.tf("after.resell.offered", &[("amount", &change.money(price))])) }
             @match quote {
-                Ok(quote) => { (totals(cx, &change.offered, &[], (cx.t("after.resell.proceeds"), quote.refund + quote.profit))) }
+                Ok(quote) => { (totals(cx, &change.sale, &[], (cx.t("after.resell.proceeds"), quote.refund + quote.profit))) }
                 Err(refusal) => { @if change.error.is_none() { (ui::notice(Tone::Warning, cx.explain(&refusal))) } }
             }
             input type="hidden" name="withdraw" value="1";
@@ -148,21 +146,18 @@ async fn submit(change: &Change<'_>, place: u32) -> Result<&'static str, Error> 
         {
             return Ok("?done=offered");
         }
-        let now = quote(change, place, Some(price)).await?;
+        let current = quote(change, place, Some(price)).await?;
         for (name, amount) in [
-            ("proceeds", now.refund + now.profit),
-            ("refund", now.refund),
+            ("proceeds", current.refund + current.profit),
+            ("refund", current.refund),
         ] {
             let accepted = quoted(cx, name)?;
             if amount < accepted {
                 return Err(change.refund_changed(accepted));
             }
         }
-        cx.limit(
-            &OFFERS,
-            &[&order_id[..], &place.to_be_bytes()[..]].concat(),
-            1,
-        )?;
+        let ticket_key = [&order_id[..], &place.to_be_bytes()[..]].concat();
+        cx.limit(&OFFERS, &ticket_key, 1)?;
         (Some(price), "?done=offered")
     };
     let idempotency_key = cx.key("offer");

@@ -1,7 +1,7 @@
 //! Holds the new places of an exchange while the buyer pays.
 //!
-//! A hold is subject to the waiting room, the buyer limit and the conditions of ticket types. If it is refused, or would
-//! change the price, the exchange names its places instead.
+//! A hold is subject to the waiting room, the buyer limit and the conditions of ticket types. If it is refused, or
+//! would change the price, the exchange lists its seats explicitly and goes ahead without a hold.
 
 use api::hold_line::Line;
 
@@ -12,7 +12,8 @@ use crate::order_link::OrderLink;
 use crate::plan::plan;
 use crate::prelude::*;
 
-/// Returns the exchange without named places, if the hold of the order `new` has them for `due`.
+/// Holds the proposed seats for the order `new`, and returns an exchange that uses the hold. Returns `None` if no hold
+/// is needed, or if none is possible at the price `due`.
 pub async fn reserve(
     change: &Change<'_>,
     proposal: &Proposal,
@@ -20,7 +21,7 @@ pub async fn reserve(
     due: i64,
 ) -> Result<Option<api::Exchange>, Error> {
     let (cx, event_id) = (change.cx, change.event_id);
-    if due <= 0 || change.offered.event.waiting_room.is_some() {
+    if due <= 0 || change.sale.event.waiting_room.is_some() {
         return Ok(None);
     }
     let plan = plan(cx, event_id).await?;
@@ -41,13 +42,8 @@ pub async fn reserve(
             }],
         })
     };
-    let Some(lines) = proposal
-        .places
-        .iter()
-        .zip(&proposal.seats)
-        .map(line)
-        .collect()
-    else {
+    let pairs = proposal.places.iter().zip(&proposal.seats);
+    let Some(lines) = pairs.map(line).collect() else {
         return Ok(None);
     };
     let trip = proposal.trip.clone();

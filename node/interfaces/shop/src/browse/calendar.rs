@@ -11,18 +11,18 @@ use crate::timetable::ticket_times;
 const LINE_BYTES_MAX: usize = 75;
 
 pub async fn event(cx: Context) -> Reply {
-    let offered = offer::requested(&cx).await?;
-    visits(&cx, &offered.event, &[])
+    let sale = offer::from_path(&cx).await?;
+    event_calendar(&cx, &sale.event, &[])
 }
 
 pub async fn order(cx: Context) -> Reply {
     let order = Order::open(&cx).await?;
     let event = cx.event(order.link.event_id).await?;
-    visits(&cx, &event, &order.tickets)
+    event_calendar(&cx, &event, &order.tickets)
 }
 
-/// Has an entry for each time at which a ticket starts, or else one for the event.
-fn visits(cx: &Context, event: &api::Event, tickets: &[api::Ticket]) -> Reply {
+/// Returns a calendar with an entry for each distinct start time of the tickets, or else one for the event.
+fn event_calendar(cx: &Context, event: &api::Event, tickets: &[api::Ticket]) -> Reply {
     let mut times = BTreeMap::new();
     for (start, end) in tickets.iter().filter_map(|it| ticket_times(event, it)) {
         let latest = times.entry(start).or_insert(end);
@@ -41,19 +41,15 @@ fn visits(cx: &Context, event: &api::Event, tickets: &[api::Ticket]) -> Reply {
     file(cx, event, "event", &times, &lines)
 }
 
-pub async fn sale(cx: Context) -> Reply {
-    let offered = offer::requested(&cx).await?;
-    let event = &offered.event;
+pub async fn sale_opening(cx: Context) -> Reply {
+    let sale = offer::from_path(&cx).await?;
+    let event = &sale.event;
     let title = escape(&cx.tf("browse.reminder.entry", &[("title", &cx.title(event))]));
-    let alarm =
+    let reminder =
         format!("BEGIN:VALARM\nACTION:DISPLAY\nTRIGGER:-PT15M\nDESCRIPTION:{title}\nEND:VALARM");
-    file(
-        &cx,
-        event,
-        "sale",
-        &[(event.sale_opens_at_ms as i64, 0)].into(),
-        &[format!("SUMMARY:{title}"), alarm],
-    )
+    let times = BTreeMap::from([(event.sale_opens_at_ms as i64, 0)]);
+    let lines = [format!("SUMMARY:{title}"), reminder];
+    file(&cx, event, "sale", &times, &lines)
 }
 
 fn file(
@@ -114,12 +110,12 @@ fn stamp(at_ms: i64) -> String {
 
 fn escape(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '\\' | ';' | ',' => escaped.extend(['\\', letter]),
+    for c in text.chars() {
+        match c {
+            '\\' | ';' | ',' => escaped.extend(['\\', c]),
             '\n' => escaped.push_str("\\n"),
-            _ if letter.is_control() => escaped.push(' '),
-            _ => escaped.push(letter),
+            _ if c.is_control() => escaped.push(' '),
+            _ => escaped.push(c),
         }
     }
     escaped
@@ -130,13 +126,13 @@ fn fold(text: &str) -> String {
     let mut folded = String::new();
     for line in text.lines() {
         let mut bytes = 0;
-        for letter in line.chars() {
-            if bytes + letter.len_utf8() > LINE_BYTES_MAX {
+        for c in line.chars() {
+            if bytes + c.len_utf8() > LINE_BYTES_MAX {
                 folded.push_str("\r\n ");
                 bytes = 1;
             }
-            folded.push(letter);
-            bytes += letter.len_utf8();
+            folded.push(c);
+            bytes += c.len_utf8();
         }
         folded.push_str("\r\n");
     }

@@ -1,4 +1,4 @@
-//! Events as cards and as rows.
+//! Renders events as cards and as list rows.
 
 use super::{media, status};
 use crate::prelude::*;

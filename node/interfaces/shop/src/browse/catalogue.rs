@@ -47,22 +47,22 @@ pub async fn find(
 /// Returns the listings' name for a facet in the page's language.
 pub fn facet_name<'a>(cx: &Context, facet: &'a api::Facet) -> &'a str {
     let mut names = facet.names.iter();
-    let named = names.find(|name| cx.language().matches(&name.language));
-    named.map_or(&facet.value, |named| &named.name)
+    let local = names.find(|name| cx.language().matches(&name.language));
+    local.map_or(&facet.value, |local| &local.name)
 }
 
 /// Translates the common kinds of events.
 pub fn kind_name(cx: &Context, kind: &str) -> String {
-    let known = cx.text(&format!("browse.kinds.{}", kind.to_lowercase()));
-    known.map_or_else(|| offer::readable(kind), str::to_owned)
+    let translation = cx.text(&format!("browse.kinds.{}", kind.to_lowercase()));
+    translation.map_or_else(|| offer::humanize(kind), str::to_owned)
 }
 
 /// Returns the path of a search. Empty parameters are left out.
 pub fn search_url(cx: &Context, parameters: &[(&str, &str)]) -> String {
-    let given: Vec<_> = parameters
+    let non_empty: Vec<_> = parameters
         .iter()
         .filter(|(_, value)| !value.is_empty())
         .collect();
-    let query = serde_urlencoded::to_string(given).unwrap_or_default();
+    let query = serde_urlencoded::to_string(non_empty).unwrap_or_default();
     cx.url(format!("/search?{query}").trim_end_matches('?'))
 }

@@ -25,7 +25,7 @@ pub async fn list(cx: Context) -> Reply {
             }
         }
         @if !found.next_page_token.is_empty() {
-            a.button.wide href=(search::changed(&cx, "page", "")) { (cx.t("browse.all_events")) }
+            a.button.wide href=(search::url_with(&cx, "page", "")) { (cx.t("browse.all_events")) }
         }
     };
     let mut page = Page::new(&cx, cx.t("browse.home.next"))
@@ -42,8 +42,8 @@ pub async fn list(cx: Context) -> Reply {
 }
 
 pub async fn button(cx: Context) -> Reply {
-    let offered = match crate::offer::requested(&cx).await {
-        Ok(offered) => offered,
+    let sale = match crate::offer::from_path(&cx).await {
+        Ok(sale) => sale,
         // A browser would refuse to show the usual error page in a frame.
         Err(error) if !error.is_unavailable() => {
             let text = cx.t("browse.notice.not_online");
@@ -57,8 +57,8 @@ pub async fn button(cx: Context) -> Reply {
         }
         Err(error) => return Err(error),
     };
-    let event = &offered.event;
-    let is_on_sale = Status::of(event) == Status::OnSale && status::is_payable(&cx, &offered);
+    let event = &sale.event;
+    let is_on_sale = Status::of(event) == Status::OnSale && status::is_payable(&cx, &sale);
     let body = html! {
         h1.sr-only { (cx.title(event)) }
         a.button.framed.wide.primary[is_on_sale] href=(super::event::link(&cx, event, "")) {

@@ -1,11 +1,12 @@
-//! An event's page. Only the offer is essential: while searches are shed, the page goes without other events.
+//! An event's page. It needs only the event's offer, so it omits related events while the engine sheds searches under
+//! load.
 
 use futures::future::join4;
 
 use super::catalogue::{find, kind_name, search_url};
 use super::status::{self, Status};
 use super::{cards, media, search_engines};
-use crate::offer::{self, Offered};
+use crate::offer::{self, Sale};
 use crate::prelude::*;
 use crate::terms;
 
@@ -13,21 +14,21 @@ const DATES_MAX: u32 = 6;
 const RELATED_MAX: usize = 4;
 
 pub async fn page(cx: Context) -> Reply {
-    let offered = offer::requested(&cx).await?;
-    show(cx, offered).await
+    let sale = offer::from_path(&cx).await?;
+    show(cx, sale).await
 }
 
 pub async fn preview(cx: Context) -> Reply {
-    let offered = offer::load(&cx, crate::preview::event_id(&cx)?).await?;
-    if !offered.is_hidden() {
-        return cx.redirect(format!("/e/{}", offered.event.event_id));
+    let sale = offer::load(&cx, crate::preview::event_id(&cx)?).await?;
+    if !sale.is_hidden() {
+        return cx.redirect(format!("/e/{}", sale.event.event_id));
     }
-    show(cx, offered).await
+    show(cx, sale).await
 }
 
-async fn show(cx: Context, offered: Arc<Offered>) -> Reply {
-    let is_preview = offered.is_hidden();
-    let event = &offered.event;
+async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
+    let is_preview = sale.is_hidden();
+    let event = &sale.event;
     let status = Status::of(event);
     let is_over = status.is_over();
     // Reading the terms of a finished event would load it from the archive.
@@ -35,7 +36,7 @@ async fn show(cx: Context, offered: Arc<Offered>) -> Reply {
         if is_over {
             html! {}
         } else {
-            terms::of_event(&cx, event.event_id, &event.time_zone).await
+            terms::for_event(&cx, event.event_id, &event.time_zone).await
         }
     };
     let (terms, dates, related, has_resale) = join4(
@@ -50,14 +51,14 @@ async fn show(cx: Context, offered: Arc<Offered>) -> Reply {
     let action = match status::action(&cx, event) {
         _ if is_preview => None,
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
-        Some(("waitlist", _)) if !offered.offer.sends_email => None,
-        Some(("tickets", _)) if !status::is_payable(&cx, &offered) => None,
+        Some(("waitlist", _)) if !sale.offer.sends_email => None,
+        Some(("tickets", _)) if !status::is_payable(&cx, &sale) => None,
         action => action,
     };
     let body = html! {
         @if is_preview { (ui::notice(Tone::Warning, cx.t("browse.notice.preview"))) }
-        (hero(&cx, &offered, action, !dates.0.is_empty()))
-        (notices(&cx, &offered))
+        (hero(&cx, &sale, action, !dates.0.is_empty()))
+        (notices(&cx, &sale))
         div.split {
             div.stack.loose {
                 @if !description.is_empty() {
@@ -67,14 +68,14 @@ async fn show(cx: Context, offered: Arc<Offered>) -> Reply {
                 @if !is_over && event.prices.is_some() {
                     section.card {
                         h2 { (cx.t("browse.event.prices")) }
-                        (offer::price_table(&cx, &offered))
-                        @if has_resale && status != Status::OnSale && event.waiting_room.is_none() && offered.offer.sends_email {
+                        (offer::price_table(&cx, &sale))
+                        @if has_resale && status != Status::OnSale && event.waiting_room.is_none() && sale.offer.sends_email {
                             a.button href=(link(&cx, event, "waitlist")) { (ui::icon("bell")) (cx.t("browse.action.waitlist")) }
                         }
                         @if has_resale {
                             a.button href=(link(&cx, event, "resale")) { (ui::icon("swap")) (cx.t("browse.event.resale")) }
                         }
-                        @if !offered.offer.season_event_ids.is_empty() {
+                        @if !sale.offer.season_event_ids.is_empty() {
                             a.button href=(link(&cx, event, "season")) { (ui::icon("calendar")) (cx.t("kinds.season_link")) }
                         }
                     }
@@ -84,7 +85,7 @@ async fn show(cx: Context, offered: Arc<Offered>) -> Reply {
             }
             @if !is_over {
                 div.stack.beside {
-                    (good_to_know(&cx, &offered))
+                    (good_to_know(&cx, &sale))
                     @if !is_preview { (share(&cx, event)) }
                 }
             }
@@ -114,8 +115,8 @@ pub fn link(cx: &Context, event: &api::Event, page: &str) -> String {
     }
 }
 
-fn hero(cx: &Context, offered: &Offered, action: Option<(&str, &str)>, has_dates: bool) -> Markup {
-    let event = &offered.event;
+fn hero(cx: &Context, sale: &Sale, action: Option<(&str, &str)>, has_dates: bool) -> Markup {
+    let event = &sale.event;
     let kind = event.listing.as_ref().map_or("", |listing| &listing.kind);
     let place = cx.place(event);
     html! {
@@ -154,20 +155,20 @@ fn hero(cx: &Context, offered: &Offered, action: Option<(&str, &str)>, has_dates
                         a.button.primary id="buy" href=(link(cx, event, page)) { (label) }
                     }
                 }
-                @if let Some(text) = concession(cx, offered) { p.detail id="concession" { (ui::icon("tag")) " " (text) } }
-                @if offered.offer.has_groups && !Status::of(event).is_over() { p.detail { (ui::icon("info")) " " (cx.t("kinds.group_prices")) } }
+                @if let Some(text) = concession(cx, sale) { p.detail id="concession" { (ui::icon("tag")) " " (text) } }
+                @if sale.offer.has_groups && !Status::of(event).is_over() { p.detail { (ui::icon("info")) " " (cx.t("kinds.group_prices")) } }
             }
         }
     }
 }
 
 /// Names the cheapest concession. The advertised price leaves it out, because not everybody can have it.
-fn concession(cx: &Context, offered: &Offered) -> Option<String> {
-    let price = offered
+fn concession(cx: &Context, sale: &Sale) -> Option<String> {
+    let price = sale
         .concession()
-        .filter(|_| !Status::of(&offered.event).is_over())?;
-    let name = offered.type_name(cx.language(), &price.ticket_type);
-    let amount = cx.money(price.total, &offered.offer.currency, offered.offer.decimals);
+        .filter(|_| !Status::of(&sale.event).is_over())?;
+    let name = sale.type_name(cx.language(), &price.ticket_type);
+    let amount = cx.money(price.total, &sale.offer.currency, sale.offer.decimals);
     Some(cx.tf(
         "browse.event.concession",
         &[("name", &name), ("price", &amount)],
@@ -175,10 +176,8 @@ fn concession(cx: &Context, offered: &Offered) -> Option<String> {
 }
 
 fn period(cx: &Context, event: &api::Event) -> String {
-    let (start, zone) = (
-        cx.date_time(event.starts_at_ms, &event.time_zone),
-        &event.time_zone,
-    );
+    let start = cx.date_time(event.starts_at_ms, &event.time_zone);
+    let zone = &event.time_zone;
     if event.ends_at_ms <= event.starts_at_ms {
         start
     } else if cx.date(event.starts_at_ms, zone) == cx.date(event.ends_at_ms, zone) {
@@ -189,8 +188,8 @@ fn period(cx: &Context, event: &api::Event) -> String {
 }
 
 /// Explains why tickets cannot be bought now, and a change of date.
-fn notices(cx: &Context, offered: &Offered) -> Markup {
-    let Offered { event, offer } = offered;
+fn notices(cx: &Context, sale: &Sale) -> Markup {
+    let Sale { event, offer } = sale;
     let at = |key: &'static str, at_ms: u64| {
         cx.tf(key, &[("time", &cx.date_time(at_ms, &event.time_zone))])
     };
@@ -203,7 +202,7 @@ fn notices(cx: &Context, offered: &Offered) -> Markup {
         }
         Status::Announced => cx.t("browse.notice.announced").to_owned(),
         Status::Paused => cx.t("browse.notice.paused").to_owned(),
-        _ if !status::is_payable(cx, offered) => cx.t("browse.notice.not_online").to_owned(),
+        _ if !status::is_payable(cx, sale) => cx.t("browse.notice.not_online").to_owned(),
         Status::NoneNow | Status::OnSale if offer.next_batch_ms > 0 => {
             at("browse.notice.batch", offer.next_batch_ms)
         }
@@ -225,7 +224,7 @@ fn notices(cx: &Context, offered: &Offered) -> Markup {
     }
 }
 
-fn good_to_know(cx: &Context, Offered { event, offer }: &Offered) -> Markup {
+fn good_to_know(cx: &Context, Sale { event, offer }: &Sale) -> Markup {
     let fact = |icon: &'static str, text: &str| html! { li { (ui::icon(icon)) span { (text) } } };
     let is_accessible = offer
         .categories
@@ -324,7 +323,8 @@ async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
     }
 }
 
-/// Returns what this event's buyers also bought. Until enough of them have, it returns the organiser's popular events.
+/// Renders the events that this event's buyers also bought, or the organiser's popular events if there is too little
+/// data.
 async fn related(cx: &Context, event: &api::Event) -> Markup {
     let popular = api::SearchEventsRequest {
         only_current: true,

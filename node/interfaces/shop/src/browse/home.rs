@@ -56,7 +56,7 @@ pub async fn page(cx: Context) -> Reply {
     };
     let page = Page::new(&cx, cx.t("browse.home.next")).description(cx.t("browse.home.lead"));
     let response = page.style("browse.css").show(body).await?;
-    // Whoever looks at an empty shop is probably about to add its first event.
+    // The visitor of an empty shop is probably the organiser, who is about to add the first event.
     Ok(if next.is_empty() {
         response.short_lived()
     } else {

@@ -17,13 +17,11 @@ pub async fn picture(cx: Context) -> Reply {
     let event_id: u64 = cx.param("event").parse().map_err(|_| Error::NotFound)?;
     let key = format!("{event_id}/{upload_id}");
     let load = async {
-        match cx
-            .call(api::GetUploadRequest {
-                event_id,
-                upload_id,
-            })
-            .await
-        {
+        let request = api::GetUploadRequest {
+            event_id,
+            upload_id,
+        };
+        match cx.call(request).await {
             Ok(file) => {
                 let bytes = file.content.len();
                 Ok((file, bytes))
@@ -79,7 +77,7 @@ pub fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
     pictures.map(url).collect()
 }
 
-/// Returns everything but the cover.
+/// Renders all media except the cover.
 pub fn gallery(cx: &Context, event: &api::Event) -> Markup {
     let (links, uploads): (Vec<_>, Vec<_>) = all(cx, event)
         .into_iter()

@@ -1,27 +1,27 @@
-//! Asks for one email shortly before a sale opens.
+//! The page on which a visitor requests a reminder email shortly before a sale opens.
 
 use super::cards;
 use super::status::Status;
-use crate::offer::{self, Offered};
+use crate::offer::{self, Sale};
 use crate::prelude::*;
 use crate::sign_in;
 
 pub async fn page(cx: Context) -> Reply {
-    let offered = offer::requested(&cx).await?;
-    show(&cx, &offered, None).await
+    let sale = offer::from_path(&cx).await?;
+    show(&cx, &sale, None).await
 }
 
-pub async fn ask(cx: Context) -> Reply {
-    let offered = offer::requested(&cx).await?;
-    if !offered.event.takes_reminders {
-        return show(&cx, &offered, None).await;
+pub async fn submit(cx: Context) -> Reply {
+    let sale = offer::from_path(&cx).await?;
+    if !sale.event.takes_reminders {
+        return show(&cx, &sale, None).await;
     }
-    let event_id = offered.event.event_id;
+    let event_id = sale.event.event_id;
     match subscribe(&cx, event_id).await {
         Ok(()) => cx.redirect(format!("/e/{event_id}/remind?done=1")),
         Err(error) => {
             let message = cx.recover(error)?;
-            show(&cx, &offered, Some(&message)).await
+            show(&cx, &sale, Some(&message)).await
         }
     }
 }
@@ -46,8 +46,8 @@ async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
     }
 }
 
-async fn show(cx: &Context, offered: &Offered, error: Option<&str>) -> Reply {
-    let event = &offered.event;
+async fn show(cx: &Context, sale: &Sale, error: Option<&str>) -> Reply {
+    let event = &sale.event;
     if !event.takes_reminders && Status::of(event) != Status::Announced {
         return cx.redirect(format!("/e/{}", event.event_id));
     }
@@ -63,7 +63,7 @@ async fn show(cx: &Context, offered: &Offered, error: Option<&str>) -> Reply {
                 p { (cx.tf("browse.notice.opens", &[("time", &opens)])) " " (cx.t("browse.reminder.lead")) }
                 (cx.form(format!("{event_url}/remind"), html! {
                     (Field::new(cx, "email", cx.t("browse.reminder.email")).kind("email").autocomplete("email").required().max(254).error(error))
-                    @if let Some(terms) = &offered.offer.reminder_use {
+                    @if let Some(terms) = &sale.offer.reminder_use {
                         p.small.muted { (cx.tn("browse.reminder.privacy", terms.keep_days)) " " (terms.statement) }
                     }
                     button.button.primary.wide { (ui::icon("bell")) (cx.t("browse.action.remind")) }

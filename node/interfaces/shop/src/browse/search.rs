@@ -1,4 +1,4 @@
-//! The search page: words, kind, place, days, price and order.
+//! The search page, with keywords, a sort order, and filters for kind, location, dates and price.
 
 use jiff::civil::Date;
 
@@ -8,7 +8,7 @@ use crate::prelude::*;
 
 /// The engine's limit for search words.
 const TEXT_BYTES_MAX: usize = 200;
-/// The parameters in the panel of filters, and the others that links keep.
+/// The query parameters of the filter panel, and the other parameters that links preserve.
 const FILTERS: [&str; 5] = ["kind", "place", "from", "to", "price"];
 const OTHERS: [&str; 5] = ["q", "sort", "currency", "series", "organiser"];
 
@@ -61,7 +61,7 @@ impl Query {
         let currencies = &catalogue.overview.currencies;
         let chosen = currencies
             .iter()
-            .find(|one| one.value.eq_ignore_ascii_case(cx.value("currency")));
+            .find(|it| it.value.eq_ignore_ascii_case(cx.value("currency")));
         if let Some(currency) = chosen
             .or(currencies.first())
             .filter(|_| !cx.value("price").is_empty())
@@ -102,12 +102,12 @@ fn read_day(text: &str) -> Option<Date> {
 }
 
 /// Returns the path of this search's first page, with one parameter changed.
-pub fn changed(cx: &Context, name: &str, value: &str) -> String {
-    let kept = OTHERS
+pub fn url_with(cx: &Context, name: &str, value: &str) -> String {
+    let others = OTHERS
         .into_iter()
         .chain(FILTERS)
         .filter(|other| *other != name);
-    let mut parameters: Vec<(&str, &str)> = kept.map(|other| (other, cx.value(other))).collect();
+    let mut parameters: Vec<(&str, &str)> = others.map(|other| (other, cx.value(other))).collect();
     parameters.push((name, value));
     search_url(cx, &parameters)
 }
@@ -132,7 +132,7 @@ pub async fn page(cx: Context) -> Reply {
     let body = html! {
         h1 { (cx.t("browse.search.title")) }
         (form(&cx, &catalogue.overview, &query))
-        @if query.errors.is_empty() { (applied(&cx, &catalogue.overview, &query)) }
+        @if query.errors.is_empty() { (active_filters(&cx, &catalogue.overview, &query)) }
         (results)
     };
     Page::new(&cx, cx.t("browse.search.title"))
@@ -143,14 +143,14 @@ pub async fn page(cx: Context) -> Reply {
         .await
 }
 
-/// Returns the search words, with "concerts" or the shop's own translation replaced by the kind that listings have.
+/// Returns the keywords, with a plural or translated kind such as "concerts" replaced by the kind's name in listings.
 fn with_listed_kinds(cx: &Context, kinds: &[api::Facet]) -> String {
     let words = cx.value("q").split_whitespace().map(|word| {
         let singular = word.strip_suffix(['s', 'S']).unwrap_or(word);
-        let meant = kinds
+        let matching = kinds
             .iter()
             .find(|kind| kind_name(cx, &kind.value).eq_ignore_ascii_case(singular));
-        meant.map_or(word, |kind| &kind.value)
+        matching.map_or(word, |kind| &kind.value)
     });
     words.collect::<Vec<_>>().join(" ")
 }
@@ -169,7 +169,7 @@ fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Mark
     let currencies: Vec<_> = facets
         .currencies
         .iter()
-        .map(|one| (one.value.clone(), one.value.clone()))
+        .map(|it| (it.value.clone(), it.value.clone()))
         .collect();
     let price_label = match &currencies[..] {
         [(currency, _)] => cx.tf("browse.search.price_in", &[("currency", currency)]),
@@ -197,7 +197,7 @@ fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Mark
             @if let Some(message) = ["q", "kind", "organiser"].into_iter().find_map(|name| query.error(name)) {
                 (ui::notice(Tone::Danger, message))
             }
-            // The other orders also leave events out, which a new search must not inherit.
+            // The other sort orders also filter events, which a new search must not inherit.
             @if cx.value("sort") == "price" { input type="hidden" name="sort" value="price"; }
             @for name in ["series", "organiser"] {
                 @if !cx.value(name).is_empty() { input type="hidden" name=(name) value=(cx.value(name)); }
@@ -217,7 +217,7 @@ fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Mark
                 @if facets.cities.len() > 1 {
                     nav.chips aria-label=(cx.t("browse.search.cities")) {
                         @for city in facets.cities.iter().take(8) {
-                            a.chip href=(changed(cx, "place", facet_name(cx, city))) { (facet_name(cx, city)) }
+                            a.chip href=(url_with(cx, "place", facet_name(cx, city))) { (facet_name(cx, city)) }
                         }
                     }
                 }
@@ -233,7 +233,7 @@ fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Mark
 }
 
 /// Shows each filter in use as a link that removes it.
-fn applied(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Markup {
+fn active_filters(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Markup {
     let label = |name: &str| {
         let value = cx.value(name);
         let day = read_day(value).map(|day| cx.day(day)).unwrap_or_default();
@@ -251,10 +251,10 @@ fn applied(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> M
                 let currency = facets
                     .currencies
                     .iter()
-                    .find(|one| one.value == query.request.currency);
+                    .find(|it| it.value == query.request.currency);
                 let price = currency.zip(query.request.price_most).map_or_else(
                     || value.to_owned(),
-                    |(currency, most)| cx.money(most, &currency.value, currency.decimals),
+                    |(currency, max)| cx.money(max, &currency.value, currency.decimals),
                 );
                 cx.tf("browse.search.up_to", &[("price", &price)])
             }
@@ -266,7 +266,7 @@ fn applied(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> M
     html! {
         div.row.applied {
             @for name in names.filter(|name| !cx.value(name).is_empty()) {
-                a.chip href=(changed(cx, name, "")) {
+                a.chip href=(url_with(cx, name, "")) {
                     span.sr-only { (cx.t("browse.search.remove")) " " } (label(name)) (ui::icon("close"))
                 }
             }
@@ -287,7 +287,7 @@ fn results(cx: &Context, found: &api::SearchEventsResponse) -> Markup {
             h2 { (cx.tn("browse.search.found", found.total)) }
             nav.tabs.sort aria-label=(cx.t("browse.search.sort")) {
                 @for (order, label) in orders {
-                    a href=(changed(cx, "sort", order)) aria-current=[(order == cx.value("sort")).then_some("true")] { (label) }
+                    a href=(url_with(cx, "sort", order)) aria-current=[(order == cx.value("sort")).then_some("true")] { (label) }
                 }
             }
         }
@@ -303,10 +303,10 @@ fn results(cx: &Context, found: &api::SearchEventsResponse) -> Markup {
         @if page > 1 || has_next {
             nav.row aria-label=(cx.t("browse.search.pages")) {
                 @if page > 1 {
-                    a.button rel="prev" href=(changed(cx, "page", &(page - 1).to_string())) { (ui::icon("left")) (cx.t("browse.search.previous")) }
+                    a.button rel="prev" href=(url_with(cx, "page", &(page - 1).to_string())) { (ui::icon("left")) (cx.t("browse.search.previous")) }
                 }
                 @if has_next {
-                    a.button rel="next" href=(changed(cx, "page", &(page + 1).to_string())) { (cx.t("browse.search.next")) (ui::icon("right")) }
+                    a.button rel="next" href=(url_with(cx, "page", &(page + 1).to_string())) { (cx.t("browse.search.next")) (ui::icon("right")) }
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! What search engines and link previews read: schema.org markup, Open Graph tags, the sitemap and `robots.txt`.
+//! Metadata for search engines and link previews: schema.org markup, Open Graph tags, the sitemap and `robots.txt`.
 
 use serde_json::{Value, json};
 
@@ -116,13 +116,8 @@ fn prune(value: &mut Value) -> bool {
 }
 
 pub async fn sitemap(cx: Context) -> Reply {
-    let ids = cx
-        .memo(
-            "sitemap".to_owned(),
-            Duration::from_secs(10),
-            listed_ids(&cx),
-        )
-        .await?;
+    let ttl = Duration::from_secs(10);
+    let ids = cx.memo("sitemap".to_owned(), ttl, listed_ids(&cx)).await?;
     let urls = html! {
         (PreEscaped(r#"<?xml version="1.0" encoding="UTF-8"?>"#))
         urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
@@ -161,8 +156,10 @@ async fn listed_ids(cx: &Context) -> Result<(Vec<u64>, usize), Error> {
 }
 
 pub async fn robots(cx: Context) -> Reply {
-    let closed = ["c/", "o/", "t/", "q/", "orders", "search?", "e/*/"];
-    let rules = closed.map(|path| format!("Disallow: /*/{path}\n")).concat();
+    let disallowed = ["c/", "o/", "t/", "q/", "orders", "search?", "e/*/"];
+    let rules = disallowed
+        .map(|path| format!("Disallow: /*/{path}\n"))
+        .concat();
     let text = format!(
         "User-agent: *\n{rules}Sitemap: {}/sitemap.xml\n",
         cx.origin()

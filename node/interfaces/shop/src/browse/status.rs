@@ -1,6 +1,6 @@
-//! What a visitor can do about an event now. Badges, the button and the markup for search engines all follow from it.
+//! An event's sales status, which determines its badges, its main button and its markup for search engines.
 
-use crate::offer::Offered;
+use crate::offer::Sale;
 use crate::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl Status {
 }
 
 /// Returns whether a checkout could be completed. Without a provider, that takes a free ticket or a promo code.
-pub fn is_payable(cx: &Context, Offered { offer, .. }: &Offered) -> bool {
+pub fn is_payable(cx: &Context, Sale { offer, .. }: &Sale) -> bool {
     let mut prices = offer
         .categories
         .iter()
@@ -78,7 +78,7 @@ pub fn badges(cx: &Context, event: &api::Event) -> Markup {
     }
 }
 
-/// Returns the path below the event's, and the label, of the one thing to do next.
+/// Returns the main button's path, relative to the event's, and its label.
 pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'static str)> {
     let room = event.waiting_room.as_ref();
     let has_lobby = room.is_some_and(|room| room.lobby_at_ms <= confirmed_ms());

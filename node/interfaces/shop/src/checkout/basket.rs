@@ -1,4 +1,5 @@
-//! The contents of a checkout link: which hold it is, and what the engine does not keep or forgets at expiry.
+//! The basket, which is stored in the checkout link. It identifies a hold, and carries the data that the engine either
+//! never stores or discards when the hold expires.
 
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
@@ -26,14 +27,15 @@ pub struct Basket {
     pub id: BasketId,
     /// The buyer cookie of the browser that began the purchase.
     pub browser: [u8; 16],
-    /// This field and the next two are as last seen, so that they can be held again after expiry.
+    /// The hold's last known tickets. With `codes` and `trip`, they allow the same hold to be placed again after
+    /// expiry.
     pub tickets: Vec<Ticket>,
     pub codes: Vec<String>,
     pub trip: Option<(String, String)>,
     /// The buying group that invited the buyer.
     pub group: String,
     pub voucher: String,
-    /// The limit of the buyer's turn in the waiting room.
+    /// The ticket limit of the buyer's waiting-room pass.
     pub tickets_max: Option<u32>,
     /// In a high-demand sale, the only people who may get these tickets.
     pub registered: Option<Vec<Holder>>,
@@ -108,17 +110,11 @@ impl Basket {
     }
 
     pub fn token(&self, cx: &Context) -> String {
-        let created_ms = self
-            .id
-            .hold
-            .iter()
-            .take(6)
-            .fold(0, |ms, byte| ms << 8 | u64::from(*byte));
-        cx.seal(
-            PURPOSE,
-            self,
-            self.reopened_ms.max(created_ms) + LIFETIME_MS,
-        )
+        // A UUIDv7 starts with its creation time.
+        let timestamp = self.id.hold.iter().take(6);
+        let created_ms = timestamp.fold(0, |ms, byte| ms << 8 | u64::from(*byte));
+        let expires_at_ms = self.reopened_ms.max(created_ms) + LIFETIME_MS;
+        cx.seal(PURPOSE, self, expires_at_ms)
     }
 
     pub fn path(&self, cx: &Context) -> String {
@@ -126,7 +122,7 @@ impl Basket {
     }
 
     /// Returns a link that only leads to the order. It has no personal data and never expires.
-    pub fn lasting_path(&self, cx: &Context) -> String {
+    pub fn permanent_path(&self, cx: &Context) -> String {
         let bare = Basket {
             id: self.id.clone(),
             browser: self.browser,
@@ -137,7 +133,7 @@ impl Basket {
         format!("/c/{}", cx.seal(PURPOSE, &bare, u64::MAX))
     }
 
-    /// Returns the number of the buying group that this basket would found. It is never 0.
+    /// Returns the number of the buying group that this basket would start. It is never 0.
     pub fn own_group(&self, cx: &Context) -> u64 {
         let key = cx.derive_key(&self.id.hold, "group");
         key[10..]
@@ -149,7 +145,7 @@ impl Basket {
         OrderLink::new(self.id.event_id, order_id, self.browser).path(cx)
     }
 
-    pub fn remember(&mut self, hold: &api::GetHoldResponse) {
+    pub fn update_from(&mut self, hold: &api::GetHoldResponse) {
         let prices = hold.price.iter().flat_map(|price| &price.tickets);
         let tickets = hold
             .tickets
@@ -168,18 +164,18 @@ impl Basket {
     /// Keeps each typed name with its seat, because a hold sorts its tickets.
     fn set_tickets(&mut self, tickets: Vec<Ticket>) {
         if self.tickets != tickets && !self.tickets.is_empty() && !self.details.holders.is_empty() {
-            let mut named: Vec<_> = self
+            let mut previous: Vec<_> = self
                 .tickets
                 .iter()
                 .zip(self.details.holders.drain(..))
                 .collect();
             for new in &tickets {
-                let at = named
+                let at = previous
                     .iter()
                     .position(|(old, _)| (old.section, old.seat) == (new.section, new.seat));
                 self.details
                     .holders
-                    .push(at.map(|at| named.remove(at).1).unwrap_or_default());
+                    .push(at.map(|at| previous.remove(at).1).unwrap_or_default());
             }
         }
         self.tickets = tickets;
@@ -192,7 +188,7 @@ impl Basket {
 
     pub fn lines(&self) -> Vec<api::HoldLine> {
         use api::hold_line::Line;
-        let alike = self
+        let groups = self
             .tickets
             .chunk_by(|a, b| a.section == b.section && a.ticket_type == b.ticket_type);
         let line = |tickets: &[Ticket]| {
@@ -217,7 +213,7 @@ impl Basket {
                 }],
             }
         };
-        alike.map(line).collect()
+        groups.map(line).collect()
     }
 
     pub fn trip(&self) -> Option<api::Trip> {

@@ -11,7 +11,7 @@ use crate::prelude::*;
 
 const CODES_MAX: usize = 5;
 
-/// Makes all changes of the form with one call, and returns the hold as it is then.
+/// Applies all of the form's changes with one call, and returns the updated hold.
 pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held, Error> {
     // The holds of a season cannot change together.
     if basket.id.is_season() {
@@ -22,7 +22,7 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
         return Err(Error::Invalid(cx.t("checkout.companion_first").into()));
     }
     let (code, had_post) = (cx.value("code"), held.hold.by_post);
-    let by_post = cx.value("delivery") == "post" && !held.offered.offer.paper_carriers.is_empty();
+    let by_post = cx.value("delivery") == "post" && !held.sale.offer.paper_carriers.is_empty();
     let changed = async {
         if !code.is_empty() {
             enter_code(cx, &mut wanted, code).await?;
@@ -54,7 +54,7 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: Held) -> Result<Held
     }
     *basket = wanted;
     let held = Held::read(cx, basket).await?;
-    basket.remember(&held.hold);
+    basket.update_from(&held.hold);
     Ok(held)
 }
 
@@ -160,7 +160,7 @@ pub async fn extend(cx: &Context, basket: &Basket, held: &Held) -> Result<(), Re
     join_all(calls)
         .await
         .into_iter()
-        .try_for_each(|answer| answer.map(drop))
+        .try_for_each(|result| result.map(drop))
 }
 
 /// Returns the picker that adds tickets to this basket.
@@ -186,13 +186,13 @@ pub fn new_choice_url(cx: &Context, basket: &Basket) -> String {
     }
     let picker = if basket.id.is_season() {
         for ticket in &basket.tickets {
-            let alike = basket
+            let same_type = basket
                 .tickets
                 .iter()
                 .filter(|it| it.ticket_type == ticket.ticket_type);
             query.insert(
                 format!("n.{}", ticket.ticket_type),
-                alike.count().to_string(),
+                same_type.count().to_string(),
             );
         }
         "season"

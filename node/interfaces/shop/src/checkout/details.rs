@@ -1,4 +1,4 @@
-//! What the buyer types at checkout, and what is wrong with it.
+//! The details that the buyer enters at checkout, and their validation errors.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,20 +16,20 @@ pub struct Details {
     pub email: String,
     pub address: String,
     pub provider: String,
-    /// By the position of the ticket.
+    /// The ticket holders, in the order of the tickets.
     pub holders: Vec<Holder>,
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Holder {
-    /// In `Details` of a high-demand sale, the position among the registered people.
+    /// The holder's name. In the `Details` of a high-demand sale, it is instead an index into `Basket::registered`.
     pub name: String,
     pub document: String,
 }
 
 impl Details {
     pub fn read(cx: &Context) -> Details {
-        // One character more than is valid keeps the link short, and still fails validation.
+        // Truncating to one character over the limit keeps the link short, and still fails validation.
         let text =
             |name: &str, max: usize| cx.value(name).chars().take(max + 1).collect::<String>();
         let holder = |at| Holder {
@@ -64,7 +64,7 @@ impl Problems {
         self.0.is_empty()
     }
 
-    pub fn of(&self, field: &str) -> Option<&str> {
+    pub fn get(&self, field: &str) -> Option<&str> {
         self.0
             .iter()
             .find(|(name, _)| name == field)
@@ -76,13 +76,7 @@ impl Problems {
     }
 
     /// Checks that a field has letters or digits, and at most `max` characters.
-    pub fn require(
-        &mut self,
-        cx: &Context,
-        (field, text): (&str, &str),
-        max: usize,
-        missing: &str,
-    ) {
+    pub fn require(&mut self, cx: &Context, field: &str, text: &str, max: usize, missing: &str) {
         if !text.chars().any(char::is_alphanumeric) {
             self.add(field, missing);
         } else if text.chars().count() > max || text.len() > TEXT_BYTES_MAX {
@@ -118,6 +112,6 @@ impl Problems {
     }
 
     pub fn notice(&self) -> Markup {
-        html! { @if let Some(message) = self.of("") { (ui::notice(Tone::Danger, message)) } }
+        html! { @if let Some(message) = self.get("") { (ui::notice(Tone::Danger, message)) } }
     }
 }

@@ -20,8 +20,8 @@ struct Form<'a> {
 
 pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
     let mut basket = basket.clone();
-    basket.remember(&held.hold);
-    let (basket, event) = (&basket, &held.offered.event);
+    basket.update_from(&held.hold);
+    let (basket, event) = (&basket, &held.sale.event);
     let mut form = Form {
         cx,
         basket,
@@ -30,21 +30,13 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
         price_list: None,
     };
     if !basket.codes.is_empty() {
-        form.price_list = cx
-            .cached(
-                api::GetPriceListRequest {
-                    event_id: event.event_id,
-                },
-                5,
-            )
-            .await
-            .ok();
+        let event_id = event.event_id;
+        let request = api::GetPriceListRequest { event_id };
+        form.price_list = cx.cached(request, 5).await.ok();
     }
     let (terms, conditions) = summary::conditions(cx, basket, held).await;
-    let (note, group) = (
-        note(cx, basket, held).await?,
-        super::group::condition(cx, held).await,
-    );
+    let note = note(cx, basket, held).await?;
+    let group = super::group::condition(cx, held).await;
     let body = html! {
         (ui::event_header(cx, &held.dated_event))
         form id="checkout" class="stack" method="post" action=(cx.url(basket.path(cx))) {
@@ -75,13 +67,13 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
 async fn note(cx: &Context, basket: &Basket, held: &Held) -> Result<Markup, Error> {
     if cx.has("returned") {
         let payments = state::payments(cx, basket).await?;
-        let money = summary::stray_money(cx, basket, &payments).await?;
-        let why = match payments.iter().max_by_key(|it| it.started_at_ms) {
+        let money = summary::unused_payment_notice(cx, basket, &payments).await?;
+        let reason = match payments.iter().max_by_key(|it| it.started_at_ms) {
             Some(last) if last.was_processing => cx.t("pending.debit.failed"),
             Some(last) if !last.refusal.is_empty() => cx.t("checkout.refused"),
             _ => cx.t("checkout.not_paid"),
         };
-        return Ok(money.unwrap_or_else(|| ui::notice(Tone::Warning, why)));
+        return Ok(money.unwrap_or_else(|| ui::notice(Tone::Warning, reason)));
     }
     Ok(match (cx.value("note"), cx.value("was").parse::<i64>()) {
         ("changed", _) => ui::notice(Tone::Info, cx.t("checkout.changed")),
@@ -99,21 +91,19 @@ async fn note(cx: &Context, basket: &Basket, held: &Held) -> Result<Markup, Erro
 }
 
 impl Form<'_> {
-    /// Returns a choice of a refused form, unless the tickets have changed since.
+    /// Returns a field's value from a rejected submission, unless the tickets have changed since.
     fn posted(&self, field: &str) -> Option<&str> {
         let is_current = self.cx.value("contents") == self.basket.fingerprint();
         (is_current && self.cx.has(field)).then(|| self.cx.value(field))
     }
 
     fn tickets(&self) -> Markup {
-        let Form {
-            cx, basket, held, ..
-        } = *self;
+        let (cx, basket, held) = (self.cx, self.basket, self.held);
         let (count, can_change) = (basket.tickets.len() as u32, !basket.id.is_season());
         let max = basket
             .tickets_max
             .unwrap_or(TICKETS_MAX)
-            .min(held.offered.tickets_max());
+            .min(held.sale.tickets_max());
         html! {
             section id="tickets" class="card" data-live {
                 div class="row between" {
@@ -123,7 +113,7 @@ impl Form<'_> {
                 ul class="list basket" { @for at in 0..basket.tickets.len() { li { (self.ticket(at, can_change)) } } }
                 @if can_change {
                     div.row {
-                        @if count < max || held.offered.offer.has_inventory {
+                        @if count < max || held.sale.offer.has_inventory {
                             button id="add" class="button small" name="do" value="add" formnovalidate {
                                 (ui::icon("plus")) (cx.t("checkout.add"))
                             }
@@ -151,17 +141,11 @@ impl Form<'_> {
     }
 
     fn ticket(&self, at: usize, can_change: bool) -> Markup {
-        let Form {
-            cx, basket, held, ..
-        } = *self;
-        let (ticket, current) = (
-            &held.hold.tickets[at],
-            basket.tickets[at].ticket_type.as_str(),
-        );
-        let (seat, types) = (
-            seat_name(cx, held, ticket),
-            self.types(ticket.category as usize, current),
-        );
+        let (cx, basket, held) = (self.cx, self.basket, self.held);
+        let ticket = &held.hold.tickets[at];
+        let current = basket.tickets[at].ticket_type.as_str();
+        let seat = seat_name(cx, held, ticket);
+        let types = self.types(ticket.category as usize, current);
         let posted = self.posted(&format!("type{at}"));
         let chosen = posted.filter(|id| types.contains(id)).unwrap_or(current);
         html! {
@@ -188,14 +172,8 @@ impl Form<'_> {
     /// Returns the types of a category that everybody can buy, and those that the basket's codes unlock.
     fn types<'a>(&'a self, category: usize, current: &'a str) -> Vec<&'a str> {
         let price = &self.held.price;
-        let public = self
-            .held
-            .offered
-            .offer
-            .categories
-            .get(category)
-            .into_iter()
-            .flat_map(|it| &it.prices);
+        let offer = self.held.sale.offer.categories.get(category);
+        let public = offer.into_iter().flat_map(|it| &it.prices);
         let mut types: Vec<&str> = public.map(|it| it.ticket_type.as_str()).collect();
         let listed = self
             .price_list
@@ -234,17 +212,11 @@ impl Form<'_> {
         });
         listed
             .cloned()
-            .unwrap_or_else(|| self.held.offered.type_name(language, id))
+            .unwrap_or_else(|| self.held.sale.type_name(language, id))
     }
 
     fn codes(&self) -> Markup {
-        let Form {
-            cx,
-            basket,
-            held,
-            problems,
-            ..
-        } = *self;
+        let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
         let entry = |code: &str, effect: &str, button: &str| {
             html! {
                 li {
@@ -260,7 +232,7 @@ impl Form<'_> {
         html! {
             @if !basket.codes.is_empty() || held.credit > 0 {
                 ul class="list basket" {
-                    @for code in &basket.codes { (entry(code, &self.effect(code), "remove_code")) }
+                    @for code in &basket.codes { (entry(code, &self.code_status(code), "remove_code")) }
                     @if held.credit > 0 { (entry(&basket.voucher, cx.t("checkout.voucher"), "remove_voucher")) }
                 }
             }
@@ -268,7 +240,7 @@ impl Form<'_> {
                 summary { (cx.t("checkout.have_code")) }
                 div.code-entry {
                     (Field::new(cx, "code", cx.t("checkout.code")).autocomplete("off").max(64)
-                        .error(problems.of("code")))
+                        .error(problems.get("code")))
                     button id="apply" class="button" name="do" value="update" formnovalidate {
                         (cx.t("checkout.apply"))
                     }
@@ -277,16 +249,11 @@ impl Form<'_> {
         }
     }
 
-    fn effect(&self, code: &str) -> String {
+    fn code_status(&self, code: &str) -> String {
         use api::SkipReason::*;
         let cx = self.cx;
-        let Some(unused) = self
-            .held
-            .price
-            .unused_codes
-            .iter()
-            .find(|unused| unused.code == code)
-        else {
+        let unused_codes = &self.held.price.unused_codes;
+        let Some(unused) = unused_codes.iter().find(|it| it.code == code) else {
             return cx.t("checkout.code_applied").into();
         };
         let tickets = self.held.hold.tickets.iter();
@@ -306,15 +273,9 @@ impl Form<'_> {
     }
 
     fn contact(&self) -> Markup {
-        let Form {
-            cx,
-            basket,
-            held,
-            problems,
-            ..
-        } = *self;
+        let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
         let details = &basket.details;
-        let hint = if held.offered.offer.sends_email {
+        let hint = if held.sale.offer.sends_email {
             cx.t("checkout.email_hint")
         } else {
             cx.t("checkout.contact_hint")
@@ -326,10 +287,10 @@ impl Form<'_> {
             section.card {
                 h2 { (cx.t("checkout.your_details")) }
                 (Field::new(cx, "name", cx.t("checkout.name")).autocomplete("name").required().max(NAME_MAX)
-                    .value(&details.name).error(problems.of("name")))
+                    .value(&details.name).error(problems.get("name")))
                 (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required()
-                    .max(254).hint(hint).value(&email).error(problems.of("email")))
-                (self.data_use(held.offered.offer.contact_use.as_ref()))
+                    .max(254).hint(hint).value(&email).error(problems.get("email")))
+                (self.data_use(held.sale.offer.contact_use.as_ref()))
             }
         }
     }
@@ -343,9 +304,7 @@ impl Form<'_> {
     }
 
     fn holders(&self) -> Markup {
-        let Form {
-            cx, basket, held, ..
-        } = *self;
+        let (cx, basket, held) = (self.cx, self.basket, self.held);
         let admissions = held
             .hold
             .tickets
@@ -354,10 +313,10 @@ impl Form<'_> {
             .filter(|(_, ticket)| !ticket.is_add_on);
         let fields = html! {
             @for (nth, (at, ticket)) in admissions.enumerate() { (self.holder(at, nth, &seat_name(cx, held, ticket))) }
-            (self.data_use(held.offered.offer.holder_use.as_ref()))
+            (self.data_use(held.sale.offer.holder_use.as_ref()))
         };
         html! {
-            @if basket.registered.is_some() || held.offered.offer.real_names {
+            @if basket.registered.is_some() || held.sale.offer.real_names {
                 section.card {
                     h2 { (cx.t("checkout.holders")) }
                     p.muted {
@@ -378,61 +337,42 @@ impl Form<'_> {
 
     /// Returns the fields for the ticket at `at`, which is the `nth` that is not an add-on.
     fn holder(&self, at: usize, nth: usize, seat: &str) -> Markup {
-        let Form {
-            cx,
-            basket,
-            held,
-            problems,
-            ..
-        } = *self;
-        let (name, document, typed) = (
-            format!("holder{at}"),
-            format!("document{at}"),
-            basket.details.holder(at),
-        );
+        let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
+        let name = format!("holder{at}");
+        let document = format!("document{at}");
+        let typed = basket.details.holder(at);
         if let Some(registered) = &basket.registered {
             let people: Vec<_> = registered
                 .iter()
                 .enumerate()
                 .map(|(at, it)| (at.to_string(), it.name.clone()))
                 .collect();
-            return ui::select(
-                cx,
-                &name,
-                seat,
-                &people,
-                &typed.name.parse().unwrap_or(nth).to_string(),
-            );
+            let selected = typed.name.parse().unwrap_or(nth).to_string();
+            return ui::select(cx, &name, seat, &people, &selected);
         }
         html! {
-            @if held.offered.offer.real_names {
+            @if held.sale.offer.real_names {
                 fieldset {
                     legend { (seat) }
                     div.columns {
                         (Field::new(cx, &name, cx.t("checkout.holder")).required().max(NAME_MAX).value(&typed.name)
-                            .error(problems.of(&name)))
+                            .error(problems.get(&name)))
                         (Field::new(cx, &document, cx.t("checkout.document")).autocomplete("off").required()
-                            .max(DOCUMENT_MAX).value(&typed.document).error(problems.of(&document)))
+                            .max(DOCUMENT_MAX).value(&typed.document).error(problems.get(&document)))
                     }
                 }
             } @else {
-                (Field::new(cx, &name, seat).max(NAME_MAX).value(&typed.name).error(problems.of(&name)))
+                (Field::new(cx, &name, seat).max(NAME_MAX).value(&typed.name).error(problems.get(&name)))
             }
         }
     }
 
     fn delivery(&self) -> Markup {
-        let Form {
-            cx,
-            basket,
-            held,
-            problems,
-            ..
-        } = *self;
-        let (offer, hold) = (&held.offered.offer, &held.hold);
+        let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
+        let (offer, hold) = (&held.sale.offer, &held.hold);
         let by_post = self
             .posted("delivery")
-            .map_or(hold.by_post, |way| way == "post");
+            .map_or(hold.by_post, |method| method == "post");
         let digital = if !offer.sends_email {
             cx.t("checkout.on_screen")
         } else if offer.apple_wallet || offer.google_wallet {
@@ -440,7 +380,7 @@ impl Form<'_> {
         } else {
             cx.t("checkout.by_email")
         };
-        let way = |title: &str, hint: &str, fee: i64| {
+        let method = |title: &str, hint: &str, fee: i64| {
             html! {
                 span.grow { b { (title) } small { (hint) } }
                 span.price { @if fee > 0 { "+" (held.money(cx, fee)) } @else { (cx.t("checkout.free")) } }
@@ -452,14 +392,14 @@ impl Form<'_> {
                 @if !offer.paper_carriers.is_empty() && !basket.id.is_season() {
                     fieldset id="ways" class="choices" aria-labelledby="delivery-title" data-update data-live {
                         (ui::choice("radio", "delivery", "email", !by_post,
-                            way(cx.t("checkout.digital"), digital, 0)))
+                            method(cx.t("checkout.digital"), digital, 0)))
                         (ui::choice("radio", "delivery", "post", by_post,
-                            way(cx.t("checkout.paper"), cx.t("checkout.by_post"), hold.postage)))
+                            method(cx.t("checkout.paper"), cx.t("checkout.by_post"), hold.postage)))
                     }
                     div class="postal stack" {
                         (Field::new(cx, "address", cx.t("checkout.address")).multiline()
                             .autocomplete("street-address").hint(cx.t("checkout.address_hint"))
-                            .value(&basket.details.address).error(problems.of("address")))
+                            .value(&basket.details.address).error(problems.get("address")))
                         (self.update_button())
                     }
                 } @else {
@@ -471,9 +411,7 @@ impl Form<'_> {
     }
 
     fn providers(&self) -> Markup {
-        let Form {
-            cx, basket, held, ..
-        } = *self;
+        let (cx, basket, held) = (self.cx, self.basket, self.held);
         let providers = &held.providers(basket);
         let is_obvious = providers.len() < 2 && providers.iter().all(|it| it.name != BANK_TRANSFER);
         html! {
@@ -502,16 +440,14 @@ impl Form<'_> {
     }
 
     fn summary(&self, terms: &Markup) -> Markup {
-        let Form {
-            cx, basket, held, ..
-        } = *self;
+        let (cx, basket, held) = (self.cx, self.basket, self.held);
         let legal = |page: &str| cx.url(format!("/legal/{page}?event={}", basket.id.event_id));
         html! {
             h2 id="summary-title" { (cx.t("checkout.summary")) }
             div class="conditions stack tight muted" {
                 (terms)
                 p {
-                    @if !cx.when(&held.offered.event).is_empty() { (cx.t("checkout.no_withdrawal")) " " }
+                    @if !cx.when(&held.sale.event).is_empty() { (cx.t("checkout.no_withdrawal")) " " }
                     (cx.t("checkout.accept")) " "
                     a href=(legal("terms")) target="_blank" { (cx.t("checkout.terms")) } " · "
                     a href=(legal("privacy")) target="_blank" { (cx.t("checkout.privacy")) }

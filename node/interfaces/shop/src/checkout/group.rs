@@ -1,4 +1,5 @@
-//! Group offers. An order joins its group when it is paid. The basket's link then shows the invitation.
+//! Group offers, whose tickets require a minimum number of buyers. An order joins its group when it is paid, and the
+//! basket's link then shows the invitation.
 
 use super::basket::Basket;
 use super::state::Held;
@@ -7,15 +8,11 @@ use crate::prelude::*;
 
 /// Says before payment that a basket's tickets depend on a group.
 pub async fn condition(cx: &Context, held: &Held) -> Markup {
-    if !held.offered.offer.has_groups {
+    if !held.sale.offer.has_groups {
         return html! {};
     }
-    let request = api::GetInventoryRequest {
-        event_id: held.offered.event.event_id,
-        trip: None,
-    };
     let terms = cx
-        .cached(request, 5)
+        .inventory(held.sale.event.event_id, 5)
         .await
         .ok()
         .and_then(|inventory| inventory.groups.clone())
@@ -34,11 +31,11 @@ pub async fn condition(cx: &Context, held: &Held) -> Markup {
 }
 
 /// Redirects to the order, unless it waits for its group.
-pub async fn show_or_leave(cx: &Context, basket: &Basket, order_id: Bytes) -> Reply {
+pub async fn show_or_redirect(cx: &Context, basket: &Basket, order_id: Bytes) -> Reply {
     let (event_id, order) = (basket.id.event_id, basket.order_path(cx, &order_id));
     let has_no_groups = offer::load(cx, event_id)
         .await
-        .is_ok_and(|offered| !offered.offer.has_groups);
+        .is_ok_and(|sale| !sale.offer.has_groups);
     let joined = if has_no_groups {
         None
     } else {
@@ -47,12 +44,11 @@ pub async fn show_or_leave(cx: &Context, basket: &Basket, order_id: Bytes) -> Re
     let Some(name) = joined else {
         return cx.redirect(format!("{order}?done=paid"));
     };
-    let group = cx
-        .call(api::GetGroupRequest {
-            event_id,
-            group: name.clone(),
-        })
-        .await?;
+    let request = api::GetGroupRequest {
+        event_id,
+        group: name.clone(),
+    };
+    let group = cx.call(request).await?;
     if group.state() != api::GroupState::Waiting {
         return cx.redirect(order);
     }

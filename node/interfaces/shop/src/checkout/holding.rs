@@ -1,4 +1,4 @@
-//! Turns what a picker has chosen into a basket.
+//! Places the hold for a buyer's selection, and creates its basket.
 //!
 //! A browser has one basket for an event. Choosing again, after going back or in another tab, changes that basket.
 
@@ -75,7 +75,7 @@ pub async fn hold(
 
 /// Returns the seats of the browser's basket, which a new choice would replace.
 pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
-    let Some(id) = in_cookie(cx, event_id) else {
+    let Some(id) = from_cookie(cx, event_id) else {
         return Vec::new();
     };
     id.read(cx, event_id)
@@ -86,8 +86,8 @@ pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
         .unwrap_or_default()
 }
 
-/// Holds the seats of a basket that has ended.
-pub async fn again(cx: &Context, basket: &Basket) -> Result<String, Error> {
+/// Holds the seats of an expired or released basket again.
+pub async fn renew(cx: &Context, basket: &Basket) -> Result<String, Error> {
     if basket.id.is_season() {
         // Its holds do not all expire at the same moment.
         basket.id.release(cx).await?;
@@ -137,7 +137,8 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         other_event_ids,
         hold: request.idempotency_key.to_vec(),
     };
-    // In provisional time, the hold's ID is too old to date the link. Whole days give a repeated form the same link.
+    // While the host's clock is unconfirmed, the timestamp in the hold's ID lags, so the link would expire too early.
+    // Rounding to whole days gives a resubmitted form the same link.
     let today_ms = now_ms() / 86_400_000 * 86_400_000;
     if today_ms > confirmed_ms() {
         basket.reopened_ms = today_ms;
@@ -189,17 +190,16 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         .await?;
     let placed = if basket.id.is_season() {
         let other_event_ids = basket.id.other_event_ids.clone();
-        cx.call(api::HoldSeasonRequest {
+        let request = api::HoldSeasonRequest {
             hold: Some(request),
             other_event_ids,
-        })
-        .await
-        .map(drop)
+        };
+        cx.call(request).await.map(drop)
     } else {
         cx.call(request).await.map(drop)
     };
     drop(unpaid);
-    match (placed, in_cookie(cx, event_id)) {
+    match (placed, from_cookie(cx, event_id)) {
         (Err(refusal), Some(id)) if refusal.is("KEY_REUSED") => {
             finish(cx, Basket { id, ..basket }).await
         }
@@ -208,7 +208,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     }
 }
 
-/// Applies the buyer's turn in the waiting room, if there is one. Returns the queue's path if the buyer has to wait.
+/// Applies the buyer's waiting-room pass, if there is one. Returns the queue's path if the buyer has to wait.
 async fn admit(
     cx: &Context,
     request: &mut api::PlaceHoldRequest,
@@ -234,13 +234,14 @@ async fn admit(
     Ok(None)
 }
 
-/// Finds the browser's basket for the event. The cookie works on every instance, and `unpaid` before it has arrived.
+/// Finds the browser's basket for the event. The cookie works on every instance, and `unpaid` covers requests that were
+/// sent before the browser received the cookie.
 async fn earlier_basket(
     cx: &Context,
     unpaid: &Unpaid,
     new: &Basket,
 ) -> Result<Option<(BasketId, api::GetHoldResponse)>, Error> {
-    let mut candidates = Vec::from_iter(in_cookie(cx, new.id.event_id));
+    let mut candidates = Vec::from_iter(from_cookie(cx, new.id.event_id));
     candidates.extend(unpaid.latest_of(new.browser));
     candidates.dedup();
     for id in candidates {
@@ -255,7 +256,7 @@ async fn earlier_basket(
     Ok(None)
 }
 
-fn in_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
+fn from_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
     cx.open::<BasketId>("basket cookie", cx.cookie(COOKIE)?)
         .ok()
         .filter(|id| id.event_id == event_id)
@@ -278,7 +279,7 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     if selection.trip.is_some() && selection.trip != hold.trip {
         return Err(Error::Invalid(cx.t("checkout.other_trip").into()));
     }
-    basket.remember(&hold);
+    basket.update_from(&hold);
     let mut change = basket.change(cx, hold.by_post);
     change.lines.extend(selection.lines);
     change.codes.extend(
@@ -300,27 +301,20 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
 
 async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
     match basket.id.read(cx, basket.id.event_id).await {
-        Ok(hold) => basket.remember(&hold),
+        Ok(hold) => basket.update_from(&hold),
         Err(refusal) if is_gone(&refusal) => {}
         Err(refusal) => return Err(refusal.into()),
     }
-    cx.set_cookie(
-        COOKIE,
-        &cx.seal("basket cookie", &basket.id, u64::MAX),
-        Some(COOKIE_LIFETIME),
-    );
+    let token = cx.seal("basket cookie", &basket.id, u64::MAX);
+    cx.set_cookie(COOKIE, &token, Some(COOKIE_LIFETIME));
     Ok(cx.url(basket.path(cx)))
 }
 
-/// Returns the number of tickets, if the buyer's turn allows that many.
+/// Returns the number of tickets, if the buyer's waiting-room pass allows that many.
 async fn check_size(cx: &Context, basket: &Basket, lines: &[api::HoldLine]) -> Result<u32, Error> {
-    let (tickets, offered) = (count(lines), offer::load(cx, basket.id.event_id).await?);
+    let (tickets, sale) = (count(lines), offer::load(cx, basket.id.event_id).await?);
     // Add-ons do not count. The engine checks such a basket, and the payment checks its holders.
-    let has_add_ons = offered
-        .offer
-        .categories
-        .iter()
-        .any(|category| category.add_on);
+    let has_add_ons = sale.offer.categories.iter().any(|category| category.add_on);
     match basket.tickets_max {
         Some(max) if tickets > max && !has_add_ons => Err(limits::too_many(cx, max)),
         _ => Ok(tickets),

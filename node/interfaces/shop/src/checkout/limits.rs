@@ -16,8 +16,8 @@ use crate::{offer, sign_in};
 
 /// The most tickets of one basket, including add-ons.
 pub const TICKETS_MAX: u32 = 40;
-/// The tickets that a client may hold however few are left.
-const PARTY: u32 = 12;
+/// A client may always hold this many tickets, however few are left.
+const ALLOWANCE_MIN: u32 = 12;
 const CLIENTS_MAX: usize = 20_000;
 const BASKETS_MAX: usize = 200;
 
@@ -40,7 +40,7 @@ type Clients = HashMap<([u8; 16], u64), Arc<tokio::sync::Mutex<Vec<Entry>>>>;
 #[derive(Default)]
 struct Recent(Mutex<(Clients, Clients)>);
 
-/// A client's holds in one event. Its requests take turns while this exists.
+/// A lock on a client's unpaid holds in one event, which serializes that client's requests.
 pub struct Unpaid(OwnedMutexGuard<Vec<Entry>>);
 
 impl Unpaid {
@@ -75,7 +75,8 @@ impl Unpaid {
             .map(|entry| entry.id.clone())
     }
 
-    /// Checks that a hold may have this many tickets. It counts at once, because a call can succeed without an answer.
+    /// Checks that a hold may have this many tickets, and counts them at once, because a call can succeed although its
+    /// response is lost.
     pub async fn reserve(
         &mut self,
         cx: &Context,
@@ -89,7 +90,7 @@ impl Unpaid {
             return Err(too_many(cx, max));
         }
         let allowed = (available / 20)
-            .clamp(PARTY, 200)
+            .clamp(ALLOWANCE_MIN, 200)
             .saturating_mul(cx.config().limit_factor);
         if self.would_exceed(id, tickets, allowed) {
             self.refresh(cx).await?;
@@ -148,7 +149,7 @@ impl Unpaid {
 }
 
 fn basket_max(available: u32) -> u32 {
-    (available / 2).clamp(PARTY, TICKETS_MAX)
+    (available / 2).clamp(ALLOWANCE_MIN, TICKETS_MAX)
 }
 
 pub fn too_many(cx: &Context, max: u32) -> Error {

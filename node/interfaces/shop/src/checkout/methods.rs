@@ -1,4 +1,4 @@
-//! The choice of a payment method, and what the provider's page is told about the buyer.
+//! Renders the choice of payment method, and builds the options for the provider's payment page.
 
 use crate::prelude::*;
 use crate::sandbox;
@@ -14,16 +14,16 @@ pub fn provider_choices(cx: &Context, providers: &[api::ProviderOffer], chosen: 
         .position(|it| it.name == chosen)
         .unwrap_or(0);
     let label = |provider: &api::ProviderOffer| {
-        let known = if provider.name == sandbox::PROVIDER {
+        let title = if provider.name == sandbox::PROVIDER {
             Some(cx.t("sandbox.name"))
         } else {
             cx.text(&format!("checkout.provider.{}", provider.kind))
         };
-        let alike = providers.iter().filter(|other| other.kind == provider.kind);
-        let is_ambiguous = alike.count() > 1;
+        let same_kind = providers.iter().filter(|other| other.kind == provider.kind);
+        let is_ambiguous = same_kind.count() > 1;
         html! {
             span.grow {
-                b { (known.unwrap_or(&provider.name)) }
+                b { (title.unwrap_or(&provider.name)) }
                 @if is_ambiguous { small { (provider.name) } }
                 @if provider.name == BANK_TRANSFER {
                     small { (cx.tf("pending.transfer.choice", &[("period", &period(cx, provider.pay_within_ms))])) }

@@ -12,8 +12,8 @@ use crate::prelude::*;
 use crate::{sandbox, sign_in, voucher};
 
 const URL_BYTES_MAX: usize = 1_000;
-/// A hold with less time left is extended for the provider's page.
-const PAYING_MS: u64 = 180_000;
+/// A hold with less time left is extended before the buyer goes to the provider's page.
+const TIME_TO_PAY_MS: u64 = 180_000;
 
 /// Returns the URL of the provider's page. Without one, the basket's page shows the outcome or the problems.
 pub async fn start(
@@ -54,22 +54,23 @@ async fn next_attempt(
     held: &Held,
     provider: &str,
 ) -> Result<Option<String>, Error> {
-    if held.left_ms() < PAYING_MS {
+    if held.left_ms() < TIME_TO_PAY_MS {
         // The buyer can still pay in the time that is left.
         let _refusal = change::extend(cx, basket, held).await;
     }
     for order_id in basket.id.attempts(cx) {
         let mut request = request(cx, basket, order_id, provider);
-        describe(cx, basket, held, &mut request);
+        add_details(cx, basket, held, &mut request);
         match send(cx, basket, held, request).await {
-            // The next attempt would be refused as this one has just been.
+            // The provider has just refused this attempt, and would refuse the next one too.
             Ok(Some(payment))
                 if !payment.refusal.is_empty() && payment.started_at_ms >= held.hold.now_ms =>
             {
                 return Err(Error::Invalid(cx.t("after.unsupported").into()));
             }
             Ok(Some(payment)) if payment.state() == api::PaymentState::Over => {}
-            // It was abandoned. A season ticket is also closing once it is paid.
+            // The attempt was abandoned. A season ticket is exempt, because its payment is also `Closing` once it is
+            // paid.
             Ok(Some(payment))
                 if payment.state() == api::PaymentState::Closing && !basket.id.is_season() => {}
             Ok(payment) => return page_url(cx, basket, payment),
@@ -104,7 +105,7 @@ pub async fn resume(
     let mut request = request(cx, basket, open.order_id.clone(), &open.provider);
     if cx.has("email") {
         // The engine refuses details that differ from the payment's, so a correction is never dropped silently.
-        describe(cx, basket, held, &mut request);
+        add_details(cx, basket, held, &mut request);
     }
     match send(cx, basket, held, request).await {
         Ok(payment) => page_url(cx, basket, payment),
@@ -149,16 +150,16 @@ fn request(
 }
 
 /// Adds the buyer's contact, the holders and the buying group.
-fn describe(cx: &Context, basket: &Basket, held: &Held, request: &mut api::StartPaymentRequest) {
+fn add_details(cx: &Context, basket: &Basket, held: &Held, request: &mut api::StartPaymentRequest) {
     let problems = &mut Problems::default();
     let mut contact = contact(cx, &basket.details, held, problems);
-    let link = if held.offered.offer.has_groups {
+    let link = if held.sale.offer.has_groups {
         request.group_number = basket
             .group
             .parse()
             .unwrap_or_else(|_| basket.own_group(cx));
         // The basket's page starts a new group if that one has closed.
-        basket.lasting_path(cx)
+        basket.permanent_path(cx)
     } else {
         basket.order_path(cx, &request.idempotency_key)
     };
@@ -200,14 +201,12 @@ async fn send(
         Ok(cx.call(request).await?.payment)
     } else if held.price.total > 0 {
         let totals = held.totals.clone();
-        Ok(cx
-            .call(api::StartSeasonPaymentRequest {
-                payment: Some(request),
-                other_event_ids,
-                totals,
-            })
-            .await?
-            .payment)
+        let request = api::StartSeasonPaymentRequest {
+            payment: Some(request),
+            other_event_ids,
+            totals,
+        };
+        Ok(cx.call(request).await?.payment)
     } else {
         let confirm = api::ConfirmSeasonRequest {
             event_id: request.event_id,
@@ -237,12 +236,8 @@ fn page_url(
     let Some(payment) = payment.filter(is_agreed) else {
         return Ok(None);
     };
-    let url = sandbox::payment_url(
-        cx,
-        basket.id.event_id,
-        &payment,
-        &return_url(cx, basket, &payment.order_id),
-    );
+    let back = return_url(cx, basket, &payment.order_id);
+    let url = sandbox::payment_url(cx, basket.id.event_id, &payment, &back);
     if url.is_empty() {
         return Err(Error::Invalid(cx.t("checkout.unsupported_amount").into()));
     }
@@ -250,24 +245,16 @@ fn page_url(
 }
 
 fn contact(cx: &Context, details: &Details, held: &Held, problems: &mut Problems) -> api::Contact {
-    problems.require(
-        cx,
-        ("name", &details.name),
-        NAME_MAX,
-        cx.t("checkout.name_missing"),
-    );
+    let missing = cx.t("checkout.name_missing");
+    problems.require(cx, "name", &details.name, NAME_MAX, missing);
     let mail = sign_in::address(&details.email).unwrap_or_default();
     if mail.is_empty() {
         problems.add("email", cx.t("checkout.email_invalid"));
     }
     let mut paper_to = String::new();
     if held.hold.by_post {
-        problems.require(
-            cx,
-            ("address", &details.address),
-            usize::MAX,
-            cx.t("checkout.address_missing"),
-        );
+        let missing = cx.t("checkout.address_missing");
+        problems.require(cx, "address", &details.address, usize::MAX, missing);
         paper_to.clone_from(&details.address);
     }
     api::Contact {
@@ -290,49 +277,32 @@ fn holders(
     let tickets = &held.hold.tickets;
     let (add_ons, admissions): (Vec<usize>, Vec<usize>) =
         (0..tickets.len()).partition(|at| tickets[*at].is_add_on);
-    let mut named: Vec<(usize, Holder)> = Vec::new();
+    let mut assigned: Vec<(usize, Holder)> = Vec::new();
+    let name_missing = cx.t("checkout.holder_missing");
     for at in admissions {
         let (mut holder, field) = (basket.details.holder(at), format!("holder{at}"));
         if let Some(registered) = &basket.registered {
-            match holder
-                .name
-                .parse::<usize>()
-                .ok()
-                .and_then(|chosen| registered.get(chosen))
-            {
+            let index = holder.name.parse::<usize>().ok();
+            match index.and_then(|index| registered.get(index)) {
                 Some(chosen) => holder = chosen.clone(),
                 None => problems.add("", cx.t("checkout.holders_registered")),
             }
-        } else if held.offered.offer.real_names {
-            problems.require(
-                cx,
-                (&field, &holder.name),
-                NAME_MAX,
-                cx.t("checkout.holder_missing"),
-            );
-            problems.require(
-                cx,
-                (&format!("document{at}"), &holder.document),
-                DOCUMENT_MAX,
-                cx.t("checkout.document_missing"),
-            );
+        } else if held.sale.offer.real_names {
+            problems.require(cx, &field, &holder.name, NAME_MAX, name_missing);
+            let (field, missing) = (format!("document{at}"), cx.t("checkout.document_missing"));
+            problems.require(cx, &field, &holder.document, DOCUMENT_MAX, missing);
         } else if holder.name.is_empty() {
             continue;
         } else {
-            problems.require(
-                cx,
-                (&field, &holder.name),
-                NAME_MAX,
-                cx.t("checkout.holder_missing"),
-            );
+            problems.require(cx, &field, &holder.name, NAME_MAX, name_missing);
         }
-        named.push((at, holder));
+        assigned.push((at, holder));
     }
     // A gate asks for a document with add-ons too.
-    if held.offered.offer.real_names {
-        let people: Vec<Holder> = named.iter().map(|(_, holder)| holder.clone()).collect();
-        for of_section in add_ons.chunk_by(|a, b| tickets[*a].section == tickets[*b].section) {
-            named.extend(of_section.iter().copied().zip(people.clone()));
+    if held.sale.offer.real_names {
+        let people: Vec<Holder> = assigned.iter().map(|(_, holder)| holder.clone()).collect();
+        for group in add_ons.chunk_by(|a, b| tickets[*a].section == tickets[*b].section) {
+            assigned.extend(group.iter().copied().zip(people.clone()));
         }
     }
     let message = |(at, Holder { name, document }): (usize, Holder)| api::Holder {
@@ -341,5 +311,5 @@ fn holders(
         document,
         subject: subject.into(),
     };
-    named.into_iter().map(message).collect()
+    assigned.into_iter().map(message).collect()
 }

@@ -1,4 +1,4 @@
-//! The page of a basket whose money takes days: the details for a bank transfer, or a debit that is pending.
+//! The page of a basket whose payment takes days: the instructions for a bank transfer, or a pending direct debit.
 
 use super::basket::{Basket, BasketId};
 use super::details::{Holder, Problems};
@@ -32,15 +32,15 @@ pub async fn reopen(cx: Context) -> Reply {
         reopened_ms: now_ms(),
         ..Basket::default()
     };
-    basket.remember(&hold);
+    basket.update_from(&hold);
     if let Some(room) = queue::room(&cx, event_id).await? {
         basket.tickets_max = Some(basket.tickets.len() as u32);
-        let named = queue::named_by(&cx, event_id, &hold.buyer).into_iter();
-        let named = named.map(|it| Holder {
+        let guests = queue::registered_guests(&cx, event_id, &hold.buyer).into_iter();
+        let guests = guests.map(|it| Holder {
             name: it.name,
             document: it.document,
         });
-        basket.registered = room.high_demand.then(|| named.collect());
+        basket.registered = room.high_demand.then(|| guests.collect());
     }
     cx.redirect(format!("{}?returned=1", basket.path(&cx)))
 }
@@ -72,7 +72,7 @@ pub async fn show(
         @if let Some(transfer) = transfer { (instructions(cx, held, payment, transfer)) }
         @if held.credit > 0 { (ui::notice(Tone::Info, cx.t("pending.voucher"))) }
         p.muted {
-            @if held.offered.offer.sends_email { (cx.t("pending.by_email")) } @else {
+            @if held.sale.offer.sends_email { (cx.t("pending.by_email")) } @else {
                 (cx.t("pending.on_screen")) " " a href=(cx.url(link.path(cx))) { (cx.t("checkout.summary")) }
             }
         }
@@ -126,7 +126,7 @@ fn instructions(
         .filter(|_| account_kind == "iban")
         .and_then(|text| orders::text_code(&text, cx.t("pending.transfer.scan")));
     html! {
-        @if held.offered.event.test_mode { (ui::notice(Tone::Warning, cx.t("pending.transfer.test"))) }
+        @if held.sale.event.test_mode { (ui::notice(Tone::Warning, cx.t("pending.transfer.test"))) }
         @if transfer.received > 0 {
             (ui::notice(Tone::Warning,
                 cx.tf("pending.transfer.received", &[("amount", &held.money(cx, transfer.received))])))

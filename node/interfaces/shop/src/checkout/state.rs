@@ -1,17 +1,18 @@
-//! Asks the engine what has become of a basket. It needs no call that is shed with browsing.
+//! Reads a basket's current state from the engine. It keeps working while the engine sheds browsing requests under
+//! load.
 
 use futures::future::join_all;
 
 use super::basket::Basket;
 use super::methods::BANK_TRANSFER;
-use crate::offer::{self, Offered};
+use crate::offer::{self, Sale};
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
 use crate::{timetable, voucher};
 
 pub enum State {
     Held(Box<Held>),
-    /// The provider, or the events of a season, have not answered yet.
+    /// The payment provider, or one of a season's events, has not confirmed the outcome yet.
     Settling,
     /// The buyer has released the seats, so the payment cannot buy them, although the provider has not closed it yet.
     Cancelled,
@@ -30,14 +31,14 @@ pub struct Held {
     pub price: api::Price,
     /// The total in each event.
     pub totals: Vec<i64>,
-    /// What the buyer's voucher pays.
+    /// The amount that the buyer's voucher covers.
     pub credit: i64,
-    pub offered: Arc<Offered>,
+    pub sale: Arc<Sale>,
     /// The event with the time of the held day, slot or departure.
     pub dated_event: api::Event,
     /// The stops and times of a train trip.
     pub trip: Option<String>,
-    /// Missing without numbered seats, or if the engine sheds it.
+    /// `None` if the event has no numbered seats, or if the engine is shedding load.
     plan: Option<Arc<Plan>>,
 }
 
@@ -70,25 +71,25 @@ impl Held {
                 .await?
                 .unwrap_or(0),
         };
-        let offered = offer::load(cx, id.event_id).await?;
+        let sale = offer::load(cx, id.event_id).await?;
         let trip = match &hold.trip {
-            Some(trip) => timetable::trip_times(cx, &offered.event, trip)
+            Some(trip) => timetable::trip_times(cx, &sale.event, trip)
                 .await
                 .or_else(|| Some(format!("{} → {}", trip.from_stop, trip.to_stop))),
             None => None,
         };
-        let plan = if offered.offer.has_seats {
+        let plan = if sale.offer.has_seats {
             plan(cx, id.event_id).await.ok()
         } else {
             None
         };
         Ok(Held {
-            dated_event: timetable::at_held_time(cx, &offered, &hold).await,
+            dated_event: timetable::at_held_time(cx, &sale, &hold).await,
             hold,
             price,
             totals,
             credit,
-            offered,
+            sale,
             trip,
             plan,
         })
@@ -99,9 +100,9 @@ impl Held {
         Some(self.plan.as_ref()?.seat(api::SeatRef { section, seat })?.1)
     }
 
-    /// Returns the ways to pay. The events of a season ticket cannot wait for a bank transfer.
+    /// Returns the payment methods. A season ticket cannot wait for a bank transfer.
     pub fn providers(&self, basket: &Basket) -> Vec<api::ProviderOffer> {
-        let mut providers = self.offered.offer.providers.clone();
+        let mut providers = self.sale.offer.providers.clone();
         providers.retain(|it| it.name != BANK_TRANSFER || !basket.id.is_season());
         providers
     }
@@ -122,7 +123,7 @@ impl Held {
     pub fn extension_ms(&self) -> u64 {
         // The engine counts from the moment at which the call arrives.
         const MARGIN_MS: u64 = 5_000;
-        let offer = &self.offered.offer;
+        let offer = &self.sale.offer;
         let step_ms =
             (offer.hold_life_max_ms.saturating_sub(offer.hold_ttl_ms) / 10).clamp(20_000, 600_000);
         let room_ms = self
@@ -192,7 +193,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     let ending = match Held::read(cx, basket).await {
         Ok(held) if id.is_season() && held.hold.open_payment.is_none() => {
             // A paid season keeps its holds until every event has agreed.
-            return Ok(paid(cx, basket)
+            return Ok(payment_state(cx, basket)
                 .await?
                 .unwrap_or(State::Held(Box::new(held))));
         }
@@ -204,7 +205,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     if !order_id.is_empty() && !id.is_season() {
         return Ok(State::Ordered(order_id.into()));
     }
-    match paid(cx, basket).await? {
+    match payment_state(cx, basket).await? {
         Some(State::Settling | State::Overdue(_))
             if ending.is("HOLD_RELEASED") && !id.is_season() =>
         {
@@ -216,14 +217,12 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     // The engine forgets old holds, and an order may have no payment or be refunded by now.
     if ending.is("UNKNOWN_HOLD") || ending.is("HOLD_CONFIRMED") {
         for order_id in id.attempts(cx) {
-            match cx
-                .call(api::GetOrderRequest {
-                    event_id: id.event_id,
-                    order_id,
-                    name_seats: false,
-                })
-                .await
-            {
+            let request = api::GetOrderRequest {
+                event_id: id.event_id,
+                order_id,
+                name_seats: false,
+            };
+            match cx.call(request).await {
                 Ok(order) => return Ok(State::Ordered(order.order_id)),
                 Err(refusal) if refusal.is("UNKNOWN_ORDER") => {}
                 Err(refusal) => return Err(refusal.into()),
@@ -236,7 +235,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
 }
 
 /// Returns the state of a basket that is paid, or may be.
-async fn paid(cx: &Context, basket: &Basket) -> Result<Option<State>, Error> {
+async fn payment_state(cx: &Context, basket: &Basket) -> Result<Option<State>, Error> {
     use api::PaymentState::{Awaiting, Closing, Paid, Processing};
     let mut payments = payments(cx, basket).await?;
     // An abandoned attempt may still be closing when a later one is paid.
@@ -256,12 +255,12 @@ async fn paid(cx: &Context, basket: &Basket) -> Result<Option<State>, Error> {
 /// Returns all payments of a basket. A refused attempt leaves a gap, so every ID is tried.
 pub async fn payments(cx: &Context, basket: &Basket) -> Result<Vec<api::Payment>, Error> {
     let event_id = basket.id.event_id;
-    let ask = |order_id| cx.call(api::GetPaymentRequest { event_id, order_id });
-    let calls: Vec<_> = basket.id.attempts(cx).into_iter().map(ask).collect();
+    let fetch = |order_id| cx.call(api::GetPaymentRequest { event_id, order_id });
+    let calls: Vec<_> = basket.id.attempts(cx).into_iter().map(fetch).collect();
     let mut payments = Vec::new();
-    for answer in join_all(calls).await {
-        match answer {
-            Ok(answer) => payments.extend(answer.payment),
+    for response in join_all(calls).await {
+        match response {
+            Ok(response) => payments.extend(response.payment),
             Err(refusal) if refusal.is("UNKNOWN_PAYMENT") => {}
             Err(refusal) => return Err(refusal.into()),
         }

@@ -32,7 +32,7 @@ pub async fn settling(cx: &Context, basket: &Basket) -> Reply {
 /// Leads back to the open payment, which the buyer must give up before starting another.
 pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
     let has_returned = cx.has("returned");
-    let hint = if held.offered.offer.sends_email {
+    let hint = if held.sale.offer.sends_email {
         cx.t("checkout.checking_hint")
     } else {
         cx.t("checkout.settling_hint")
@@ -46,7 +46,7 @@ pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Probl
         button id="release" class="button quiet wide" name="do" value="release" { (cx.t("checkout.cancel")) }
     };
     let mut basket = basket.clone();
-    basket.remember(&held.hold);
+    basket.update_from(&held.hold);
     let body = html! {
         @if has_returned {
             (checking(cx, "paying", hint))
@@ -78,7 +78,7 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Prob
     };
     let event = cx.event(basket.id.event_id).await.ok();
     let payments = payments(cx, basket).await?;
-    let money = summary::stray_money(cx, basket, &payments).await?;
+    let money = summary::unused_payment_notice(cx, basket, &payments).await?;
     let body = html! {
         @if let Some(event) = &event { (ui::event_header(cx, event)) }
         div class="card center" {

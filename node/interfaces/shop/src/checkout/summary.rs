@@ -19,7 +19,7 @@ pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
 
 /// Writes a deadline with the venue's time zone, because the buyer may be in another.
 pub fn deadline(cx: &Context, held: &Held, at_ms: u64) -> String {
-    let zone = held.offered.event.time_zone.as_str();
+    let zone = held.sale.event.time_zone.as_str();
     let name = if zone.is_empty() { "UTC" } else { zone };
     format!("{} ({name})", cx.date_time(at_ms, zone))
 }
@@ -59,7 +59,7 @@ pub fn timer(cx: &Context, held: &Held) -> Markup {
 
 pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String {
     let mut name = ticket.name.clone().unwrap_or_default();
-    name.section = cx.section(&held.offered.event, &name.section);
+    name.section = cx.section(&held.sale.event, &name.section);
     let seat = held.seat(ticket.section, ticket.seat);
     match seat.map(|seat| plan::attributes(cx, seat)) {
         Some(notes) if !notes.is_empty() => format!("{} · {notes}", cx.seats(&name)),
@@ -70,19 +70,19 @@ pub fn seat_name(cx: &Context, held: &Held, ticket: &api::HeldTicket) -> String 
 
 /// Returns the refund terms, and a fingerprint of them, the date and the venue. The buyer agrees to those as shown.
 pub async fn conditions(cx: &Context, basket: &Basket, held: &Held) -> (Markup, String) {
-    let event = &held.offered.event;
+    let event = &held.sale.event;
     let terms = if basket.id.is_season() {
         html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } }
     } else {
-        terms::of_hold(cx, event.event_id, &basket.id.hold, &event.time_zone).await
+        terms::for_hold(cx, event.event_id, &basket.id.hold, &event.time_zone).await
     };
     let shown = fingerprint(&(&terms.0, event.starts_at_ms, &event.venue));
     (terms, shown)
 }
 
-/// Returns what is bought and what it costs. The law wants both directly above the button.
+/// Renders the items and the total, which the law requires directly above the pay button.
 pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
-    let (offered, price, language) = (&held.offered, &held.price, cx.language());
+    let (sale, price, language) = (&held.sale, &held.price, cx.language());
     let mut discounts = Vec::new();
     let mut types = BTreeMap::<&str, (u32, i64)>::new();
     let seats = Vec::from_iter(
@@ -111,15 +111,15 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
     html! {
         p {
             @if basket.id.is_season() {
-                b { (cx.name(&offered.event, &offered.offer.season)) } br;
+                b { (cx.name(&sale.event, &sale.offer.season)) } br;
                 span.muted {
-                    (cx.tf("checkout.season", &[("n", &held.totals.len()), ("date", &cx.when(&offered.event))]))
+                    (cx.tf("checkout.season", &[("n", &held.totals.len()), ("date", &cx.when(&sale.event))]))
                 }
             } @else {
-                b { (cx.title(&offered.event)) } br;
+                b { (cx.title(&sale.event)) } br;
                 span.muted {
-                    @if held.trip.is_some() && offered.event.starts_at_ms != 0 {
-                        (cx.date(held.dated_event.starts_at_ms, &offered.event.time_zone))
+                    @if held.trip.is_some() && sale.event.starts_at_ms != 0 {
+                        (cx.date(held.dated_event.starts_at_ms, &sale.event.time_zone))
                     } @else {
                         (cx.when(&held.dated_event))
                     }
@@ -130,11 +130,11 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
         }
         dl.totals {
             @for (id, (count, amount)) in types {
-                (row(&format!("{count} × {}", offered.type_name(language, id)), amount))
+                (row(&format!("{count} × {}", sale.type_name(language, id)), amount))
             }
-            @for discount in &discounts { (row(&offered.rule_name(language, &discount.name), -discount.amount)) }
+            @for discount in &discounts { (row(&sale.rule_name(language, &discount.name), -discount.amount)) }
             @for fee in price.fees.iter().filter(|fee| fee.amount > 0) {
-                (row(cx.name(&offered.event, &fee.name), fee.amount))
+                (row(cx.name(&sale.event, &fee.name), fee.amount))
             }
             @if added_tax > 0 { (row(cx.t("checkout.tax"), added_tax)) }
             @if held.credit > 0 { (row(cx.t("checkout.voucher"), -held.credit)) }
@@ -148,7 +148,7 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
 }
 
 /// Reports money that arrived for a basket but bought no tickets.
-pub async fn stray_money(
+pub async fn unused_payment_notice(
     cx: &Context,
     basket: &Basket,
     payments: &[api::Payment],
@@ -172,8 +172,8 @@ pub async fn stray_money(
         }
         _ => ("checkout.refunded", refunds),
     };
-    let offered = offer::load(cx, basket.id.event_id).await?;
-    let amount = cx.money(amount, &offered.offer.currency, offered.offer.decimals);
+    let sale = offer::load(cx, basket.id.event_id).await?;
+    let amount = cx.money(amount, &sale.offer.currency, sale.offer.decimals);
     let wait = (key == "checkout.refunding").then_some("refunding");
     Ok(Some(
         html! { div data-wait=[wait] { (ui::notice(Tone::Info, cx.tf(key, &[("amount", &amount)]))) } },

@@ -34,10 +34,8 @@ pub async fn explain(visit: &Visit, inventory: &api::GetInventoryResponse) -> Ma
     };
     match cx.cached(request, 1).await {
         Ok(group) if group.state() == api::GroupState::Waiting => {
-            let (joined, time) = (
-                group.order_ids.len(),
-                cx.date_time(group.until_ms, visit.zone()),
-            );
+            let joined = group.order_ids.len();
+            let time = cx.date_time(group.until_ms, visit.zone());
             ui::notice(
                 Tone::Success,
                 cx.tf(
@@ -62,8 +60,9 @@ pub async fn explain(visit: &Visit, inventory: &api::GetInventoryResponse) -> Ma
     }
 }
 
-/// Leaves an invited visitor only the tickets that join the group, and add-ons. The basket can take others later.
-pub fn narrow(cx: &Context, inventory: &api::GetInventoryResponse, products: &mut [Product]) {
+/// Restricts an invited visitor to the group's ticket types and add-ons. Other tickets can be added to the basket
+/// later.
+pub fn restrict(cx: &Context, inventory: &api::GetInventoryResponse, products: &mut [Product]) {
     let is_invited = !cx.value("group").is_empty() && cx.value("basket").is_empty();
     let Some(terms) = inventory.groups.as_ref().filter(|_| is_invited) else {
         return;

@@ -1,4 +1,5 @@
-//! Turns sections into things to buy, shows a stepper for each ticket type, and reads the steppers as hold lines.
+//! Groups sections into products, renders a quantity stepper for each ticket type, and parses the steppers into hold
+//! lines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +24,8 @@ pub struct Product {
     is_seated: bool,
     pub is_add_on: bool,
     is_on_sale: bool,
-    /// False for what is sold beside time slots, such as a yearly card.
+    /// Whether a quantity may be preselected. It is false for products sold alongside time slots, such as an annual
+    /// pass.
     can_be_preset: bool,
     next_batch_ms: u64,
     /// The seats of each table, if all tables have the same number.
@@ -55,14 +57,14 @@ pub fn list(
     inventory: &api::GetInventoryResponse,
     slot_ms: Option<u64>,
 ) -> Vec<Product> {
-    let offer = &visit.offered.offer;
+    let offer = &visit.sale.offer;
     let mut parts: BTreeMap<u32, Vec<_>> = BTreeMap::new();
-    for (category, sold) in (0_u32..).zip(&offer.categories) {
-        for part in &sold.sections {
+    for (category, listed) in (0_u32..).zip(&offer.categories) {
+        for part in &listed.sections {
             parts
                 .entry(part.section)
                 .or_default()
-                .push((category, sold, part));
+                .push((category, listed, part));
         }
     }
     let mut stocks = inventory.sections.clone();
@@ -84,27 +86,27 @@ pub fn list(
         let Some((section_name, categories)) = name.zip(parts.get(&stock.section)) else {
             continue;
         };
-        for &(category, sold, part) in categories {
+        for &(category, listed, part) in categories {
             let is_seated = part.has_seats;
             let is_leg = stock.kind() == SectionKind::Leg;
             let is_ordinary =
                 matches!(stock.kind(), SectionKind::Single | SectionKind::Unspecified)
                     && stock.starts_ms == 0
-                    && sold.prices.iter().all(|price| price.sections.is_empty());
+                    && listed.prices.iter().all(|price| price.sections.is_empty());
             let own_name = visit.name(plain_name(section_name, stock));
             let (key, name) = if is_seated && (is_leg || is_ordinary) {
-                (format!("c{category}"), visit.name(&sold.name))
+                (format!("c{category}"), visit.name(&listed.name))
             } else if categories.len() > 1 {
                 (
                     format!("{}c{category}", stock.section),
-                    format!("{own_name} · {}", visit.name(&sold.name)),
+                    format!("{own_name} · {}", visit.name(&listed.name)),
                 )
             } else {
                 (stock.section.to_string(), own_name)
             };
             let at = products
                 .iter()
-                .position(|known| known.key == key)
+                .position(|it| it.key == key)
                 .unwrap_or(products.len());
             if at == products.len() {
                 let sizes = table_sizes(visit, stock);
@@ -117,7 +119,7 @@ pub fn list(
                     can_be_preset: !has_slots || stock.starts_ms > 0,
                     is_add_on: stock.kind() == SectionKind::Addition,
                     category,
-                    prices: prices(visit, sold, stock.section),
+                    prices: prices(visit, listed, stock.section),
                     ..Product::default()
                 });
             }
@@ -128,7 +130,7 @@ pub fn list(
             } else {
                 stock.tickets.min(part.tickets)
             };
-            product.left = product.left.saturating_add(left).min(sold.tickets);
+            product.left = product.left.saturating_add(left).min(listed.tickets);
             product.is_on_sale |= stock.is_on_sale;
             product.next_batch_ms = [product.next_batch_ms, stock.next_batch_ms]
                 .into_iter()
@@ -190,7 +192,7 @@ fn note(visit: &Visit, stock: &api::SectionOffer, is_seated: bool) -> String {
     let related = stock
         .related
         .iter()
-        .filter_map(|index| visit.offered.offer.section_names.get(*index as usize));
+        .filter_map(|index| visit.sale.offer.section_names.get(*index as usize));
     let names =
         Vec::from_iter(related.map(|related| visit.name(related))).join(cx.t("kinds.comma"));
     match stock.kind() {
@@ -227,7 +229,7 @@ pub fn cards(visit: &Visit, products: &[Product]) -> Markup {
                 }
             }
         }
-        @if visit.offered.offer.categories.iter().any(|category| category.has_accessible) {
+        @if visit.sale.offer.categories.iter().any(|category| category.has_accessible) {
             (ui::checkbox(cx, "wheelchair", cx.t("kinds.wheelchair")))
         }
     }
@@ -247,7 +249,7 @@ fn row(visit: &Visit, product: &Product, price: &Price, preset: u32) -> Markup {
                     div.small.muted { (cx.t("kinds.price_later")) }
                 }
             }
-            @if product.left > 0 || cx.number(&field).is_some_and(|asked| asked > 0) {
+            @if product.left > 0 || cx.number(&field).is_some_and(|requested| requested > 0) {
                 (ui::stepper(cx, &field, &label, preset, 0, product.left.min(visit.tickets_max)))
             }
         }
@@ -270,7 +272,7 @@ fn badge(visit: &Visit, product: &Product) -> Markup {
 
 /// Reads the posted steppers. The engine decides what is available, so nothing that the buyer asked for is dropped.
 pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, Error> {
-    let (mut lines, mut known) = (Vec::new(), BTreeSet::new());
+    let (mut lines, mut valid_fields) = (Vec::new(), BTreeSet::new());
     for product in products {
         let mut tickets = Vec::new();
         for Price { ticket_type, .. } in &product.prices {
@@ -279,7 +281,7 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
                 ticket_type: ticket_type.clone(),
                 count: count(cx, &field)?,
             });
-            known.insert(field);
+            valid_fields.insert(field);
         }
         let quantity: u32 = tickets.iter().map(|tickets| tickets.count).sum();
         if quantity == 0 {
@@ -311,11 +313,11 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
             tickets,
         });
     }
-    let mut asked = cx
+    let mut requested = cx
         .fields()
         .iter()
         .filter(|(field, value)| field.starts_with("n.") && !matches!(value.trim(), "" | "0"));
-    if asked.any(|(field, _)| !known.contains(field)) {
+    if requested.any(|(field, _)| !valid_fields.contains(field)) {
         return Err(Error::Invalid(cx.t("kinds.withdrawn").into()));
     }
     if lines.is_empty() {
@@ -324,8 +326,9 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
     Ok(lines)
 }
 
-/// Names the product of which too few are left. The engine gives only their number.
-pub fn name_shortage(cx: &Context, products: &[Product], error: Error) -> Error {
+/// Adds the names of the affected products to a `SOLD_OUT` error, in which the engine reports only how many tickets are
+/// left.
+pub fn explain_shortage(cx: &Context, products: &[Product], error: Error) -> Error {
     let refusal = match &error {
         Error::Refused(refusal) if refusal.is("SOLD_OUT") => refusal,
         _ => return error,
@@ -360,10 +363,10 @@ pub fn shown_total(cx: &Context) -> Option<i64> {
     {
         let count = count(cx, field).ok()?;
         if count > 0 {
-            let (price, once) = cx.value(&format!("shown.{field}")).split_once(':')?;
-            let (price, once): (i64, i64) = (price.parse().ok()?, once.parse().ok()?);
-            total = total.checked_add(price.checked_sub(once)?.checked_mul(count.into())?)?;
-            order_fees = once.max(order_fees);
+            let (price, fees) = cx.value(&format!("shown.{field}")).split_once(':')?;
+            let (price, fees): (i64, i64) = (price.parse().ok()?, fees.parse().ok()?);
+            total = total.checked_add(price.checked_sub(fees)?.checked_mul(count.into())?)?;
+            order_fees = fees.max(order_fees);
         }
     }
     total.checked_add(order_fees)

@@ -4,7 +4,7 @@ use super::products::{Price, Product};
 use super::visit::Visit;
 use crate::prelude::*;
 
-async fn one_ticket(
+async fn quote_one(
     visit: &Visit,
     product: &Product,
     ticket_type: &str,
@@ -27,7 +27,7 @@ async fn one_ticket(
     Ok(quote.price.as_ref().map_or(0, |price| price.total))
 }
 
-/// Replaces the price of the cheapest trip with that of this one. Without a quote, the checkout shows it first.
+/// Replaces the cheapest trip's price with this trip's. If the quote fails, the price first appears at checkout.
 pub async fn set_fares(visit: &Visit, trip: &api::Trip, products: &mut [Product]) {
     for product in products {
         for at in 0..product.prices.len() {
@@ -35,7 +35,7 @@ pub async fn set_fares(visit: &Visit, trip: &api::Trip, products: &mut [Product]
                 trip: Some(trip.clone()),
                 ..Default::default()
             };
-            let total = one_ticket(visit, product, &product.prices[at].ticket_type, request).await;
+            let total = quote_one(visit, product, &product.prices[at].ticket_type, request).await;
             product.prices[at].total = total.ok();
         }
     }
@@ -51,7 +51,7 @@ pub async fn unlock(
     if codes.is_empty() {
         return Ok(false);
     }
-    // While quotes are shed, the hold checks the code.
+    // If the engine is shedding quotes, the code is checked when the hold is placed.
     let Ok(list) = visit
         .cx
         .cached(api::GetPriceListRequest { event_id }, 5)
@@ -72,7 +72,7 @@ pub async fn unlock(
             if is_public && is_accepted {
                 continue;
             }
-            let total = match one_ticket(visit, product, &listed.ticket_type, request.clone()).await
+            let total = match quote_one(visit, product, &listed.ticket_type, request.clone()).await
             {
                 Ok(total) => Some(total),
                 Err(refusal) if refusal.reason.contains("CODE") => return Err(refusal.into()),

@@ -10,8 +10,8 @@ use crate::checkout::{Selection, place, with_codes};
 use crate::prelude::*;
 
 pub async fn page(cx: Context) -> Reply {
-    let offered = crate::offer::requested(&cx).await?;
-    let reads: Vec<_> = offered
+    let sale = crate::offer::from_path(&cx).await?;
+    let reads: Vec<_> = sale
         .offer
         .season_event_ids
         .iter()
@@ -22,14 +22,14 @@ pub async fn page(cx: Context) -> Reply {
     events.retain(|event| !event.cancelled && event.phase() != api::EventPhase::Closed);
     let ids: Vec<u64> = events.iter().map(|event| event.event_id).collect();
     if ids.len() < 2 {
-        return cx.redirect(format!("/e/{}", offered.event.event_id));
+        return cx.redirect(format!("/e/{}", sale.event.event_id));
     }
-    let mut visit = match Visit::begin(&cx, ids[0]).await? {
+    let mut visit = match Visit::load(&cx, ids[0]).await? {
         Ok(visit) => visit,
-        Err(elsewhere) => return Ok(Response::redirect(&elsewhere)),
+        Err(path) => return Ok(Response::redirect(&path)),
     };
     if dates.iter().any(|date| date.is_hidden()) {
-        (visit.offered, visit.is_open) = (offered, false);
+        (visit.sale, visit.is_open) = (sale, false);
         return visit
             .show(html! {}, cx.t("kinds.season_link"), None, html! {})
             .await;
@@ -50,18 +50,13 @@ pub async fn page(cx: Context) -> Reply {
     }
     let mut seats = html! {};
     if !party.is_empty() {
-        match with_codes(
-            &cx,
-            visit.codes().len(),
-            Box::pin(priced(&visit, &ids, &party)),
-        )
-        .await
-        {
+        let load = Box::pin(priced_choices(&visit, &ids, &party));
+        match with_codes(&cx, visit.codes().len(), load).await {
             Ok(choices) => seats = seat_form(&visit, size(&party), &choices, problem.as_ref()),
             Err(error) => problem = Some(visit.problem(error, None)?),
         }
     }
-    let name = visit.name(&offered.offer.season);
+    let name = visit.name(&sale.offer.season);
     let prefix = format!("{name}: ");
     let body = html! {
         details.card open[events.len() <= 6] {
@@ -85,7 +80,7 @@ pub async fn page(cx: Context) -> Reply {
     visit.show(html! {}, &title, problem, body).await
 }
 
-/// Places for the whole party.
+/// A set of seats for the whole party.
 struct Choice {
     /// `SECTION.FIRST_SEAT`, or `best.CATEGORY`.
     value: String,
@@ -98,7 +93,7 @@ struct Choice {
 /// Returns each ticket type with its field and its default count.
 fn types(visit: &Visit) -> Vec<(&str, String, u32)> {
     let types = visit
-        .offered
+        .sale
         .offer
         .ticket_types
         .iter()
@@ -146,7 +141,7 @@ fn party_form(visit: &Visit) -> Markup {
                     li { span.grow { (label) } (ui::stepper(cx, &field, &label, default, 0, visit.tickets_max)) }
                 }
             }
-            @if visit.offered.offer.categories.iter().any(|category| category.has_accessible) {
+            @if visit.sale.offer.categories.iter().any(|category| category.has_accessible) {
                 (ui::checkbox(cx, "wheelchair", cx.t("kinds.wheelchair")))
             }
             (visit.code_field(false))
@@ -156,18 +151,16 @@ fn party_form(visit: &Visit) -> Markup {
 }
 
 /// Returns the places that are available on all dates, or `None` while the engine sheds the plan or the seats.
-async fn suggested(visit: &Visit, ids: &[u64], party: u32) -> Option<Vec<Choice>> {
+async fn suggest_seats(visit: &Visit, ids: &[u64], party: u32) -> Option<Vec<Choice>> {
     let (cx, plan) = (&visit.cx, visit.plan.as_ref()?);
     let reads: Vec<_> = ids
         .iter()
         .map(|&event_id| {
-            cx.cached(
-                api::GetSeatsRequest {
-                    event_id,
-                    linearizable: false,
-                },
-                1,
-            )
+            let request = api::GetSeatsRequest {
+                event_id,
+                linearizable: false,
+            };
+            cx.cached(request, 1)
         })
         .collect();
     let dates = try_join_all(reads).await.ok()?;
@@ -192,7 +185,7 @@ async fn suggested(visit: &Visit, ids: &[u64], party: u32) -> Option<Vec<Choice>
 
 /// Leaves the seats to the engine, which chooses them by the first date alone.
 fn best_available(visit: &Visit, party: u32) -> Vec<Choice> {
-    let categories = (0..).zip(&visit.offered.offer.categories);
+    let categories = (0..).zip(&visit.sale.offer.categories);
     categories
         .filter(|(_, category)| category.has_seats && category.tickets >= party)
         .map(|(category, _)| Choice {
@@ -205,12 +198,12 @@ fn best_available(visit: &Visit, party: u32) -> Vec<Choice> {
         .collect()
 }
 
-async fn priced(
+async fn priced_choices(
     visit: &Visit,
     ids: &[u64],
     party: &[api::TicketCount],
 ) -> Result<Vec<Choice>, Error> {
-    let suggested = suggested(visit, ids, size(party)).await;
+    let suggested = suggest_seats(visit, ids, size(party)).await;
     let mut choices = Vec::new();
     for choice in suggested.unwrap_or_else(|| best_available(visit, size(party))) {
         let total = match total(visit, ids, party, &choice).await {
@@ -269,7 +262,7 @@ fn seat_form(visit: &Visit, party: u32, choices: &[Choice], problem: Option<&Pro
         return ui::notice(Tone::Warning, cx.t("kinds.no_season_seats"));
     };
     let label = |choice: &Choice| {
-        let category = visit.offered.offer.categories.get(choice.category as usize);
+        let category = visit.sale.offer.categories.get(choice.category as usize);
         html! {
             span.grow {
                 b { (visit.name(category.map_or("", |category| &category.name))) }
@@ -308,7 +301,7 @@ fn line(visit: &Visit, quantity: u32) -> Option<Line> {
     }
     let section: u32 = section.parse().ok()?;
     let mut parts = visit
-        .offered
+        .sale
         .offer
         .categories
         .iter()

@@ -26,7 +26,7 @@ pub fn calendar(visit: &Visit, inventory: &api::GetInventoryResponse) -> (Markup
             .or_default();
         *day.entry(slot.starts_ms).or_default() += slot.tickets;
     }
-    let asked = cx
+    let requested = cx
         .value("day")
         .parse::<Date>()
         .ok()
@@ -35,7 +35,7 @@ pub fn calendar(visit: &Visit, inventory: &api::GetInventoryResponse) -> (Markup
         .iter()
         .find(|(_, slots)| has_tickets(slots))
         .or(days.first_key_value());
-    let Some((day, slots)) = asked.or(earliest) else {
+    let Some((day, slots)) = requested.or(earliest) else {
         let had_slots = inventory.sections.iter().any(|slot| slot.starts_ms > 0);
         return (
             html! { @if had_slots { (ui::notice(Tone::Info, cx.t("kinds.no_slots"))) } },

@@ -1,6 +1,6 @@
-//! Two stops of a line, and the timetable.
+//! Lets the buyer choose the origin and destination on a train line, and renders its timetable.
 
-use super::visit::{CARRIED, Visit};
+use super::visit::{STICKY_PARAMS, Visit};
 use crate::prelude::*;
 
 /// Returns the positions of the chosen stops. The default is the whole line.
@@ -28,7 +28,7 @@ pub fn chosen(cx: &Context, line: &api::GetInventoryResponse) -> Option<api::Tri
 }
 
 fn time(visit: &Visit, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
-    crate::timetable::time(&visit.cx, &visit.offered.event, line, stop)
+    crate::timetable::time(&visit.cx, &visit.sale.event, line, stop)
 }
 
 pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
@@ -56,7 +56,7 @@ pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
         // All tickets of a basket make the same trip.
         @if cx.value("basket").is_empty() {
             form.card action=(visit.url("places", &[])) data-auto-submit {
-                (visit.hidden(&CARRIED))
+                (visit.hidden(&STICKY_PARAMS))
                 div.columns {
                     (ui::select(cx, "from", cx.t("kinds.from"), earlier, &first.0))
                     (ui::select(cx, "to", cx.t("kinds.to"), later, &last.0))
@@ -66,7 +66,7 @@ pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
         }
         @if let Some((from, to)) = ends {
             // The train may be late, so the trip stays on sale.
-            @if crate::timetable::stop_ms(&visit.offered.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
+            @if crate::timetable::stop_ms(&visit.sale.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
                 (ui::notice(Tone::Warning, cx.t("kinds.departed")))
             }
             p.row {

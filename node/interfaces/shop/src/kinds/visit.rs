@@ -1,18 +1,19 @@
-//! What every picker of this module needs of a request, and the frame of its page.
+//! The request state and the page layout that all pickers in `kinds` share.
 
 use crate::checkout::Selection;
-use crate::offer::Offered;
+use crate::offer::Sale;
 use crate::plan::Plan;
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
 
 /// The parameters that every link and form of a picker passes on.
-pub const CARRIED: [&str; 4] = ["basket", "group", "place", "code"];
+pub const STICKY_PARAMS: [&str; 4] = ["basket", "group", "place", "code"];
 
+/// One request for an event's picker.
 pub struct Visit {
     pub cx: Context,
-    pub offered: Arc<Offered>,
-    /// `None` while the engine sheds browsing.
+    pub sale: Arc<Sale>,
+    /// `None` while the engine sheds browsing requests under load.
     pub plan: Option<Arc<Plan>>,
     pub tickets_max: u32,
     pub is_open: bool,
@@ -26,16 +27,16 @@ pub struct Problem {
 }
 
 impl Visit {
-    /// The inner error is the page that the visitor must go to instead.
-    pub async fn begin(cx: &Context, event_id: u64) -> Result<Result<Visit, String>, Error> {
-        let offered = crate::offer::load(cx, event_id).await?;
-        let mut tickets_max = offered.tickets_max();
-        let mut is_open = offered.event.phase() == api::EventPhase::Open;
+    /// Loads the event's state. The inner `Err` is the path of the queue, if the visitor must wait first.
+    pub async fn load(cx: &Context, event_id: u64) -> Result<Result<Visit, String>, Error> {
+        let sale = crate::offer::load(cx, event_id).await?;
+        let mut tickets_max = sale.tickets_max();
+        let mut is_open = sale.event.phase() == api::EventPhase::Open;
         if cx.value("basket").is_empty() {
             match gate(cx, event_id).await? {
                 Gate::Queue(path) => return Ok(Err(path)),
                 Gate::Open(pass) => {
-                    // A pass is newer than the cached phase.
+                    // A waiting-room pass proves that the sale is open, even if the cached phase is stale.
                     is_open |= pass.is_some();
                     tickets_max = pass.map_or(tickets_max, |pass| pass.tickets_max.min(tickets_max))
                 }
@@ -44,41 +45,37 @@ impl Visit {
         let plan = crate::plan::plan(cx, event_id).await.ok();
         Ok(Ok(Visit {
             cx: cx.clone(),
-            is_open: is_open && !offered.event.cancelled,
-            offered,
+            is_open: is_open && !sale.event.cancelled,
+            sale,
             plan,
             tickets_max,
         }))
     }
 
     pub fn event_id(&self) -> u64 {
-        self.offered.event.event_id
+        self.sale.event.event_id
     }
 
     pub fn zone(&self) -> &str {
-        &self.offered.event.time_zone
+        &self.sale.event.time_zone
     }
 
     /// Translates the name of a section, category or stop.
     pub fn name(&self, raw: &str) -> String {
-        self.cx.name(&self.offered.event, raw).to_owned()
+        self.cx.name(&self.sale.event, raw).to_owned()
     }
 
     pub fn type_name(&self, ticket_type: &str) -> String {
-        self.offered.type_name(self.cx.language(), ticket_type)
+        self.sale.type_name(self.cx.language(), ticket_type)
     }
 
     pub fn money(&self, amount: i64) -> String {
-        self.cx.money(
-            amount,
-            &self.offered.offer.currency,
-            self.offered.offer.decimals,
-        )
+        self.sale.money(&self.cx, amount)
     }
 
     /// Returns the path of one of the event's pages.
     pub fn url(&self, page: &str, parameters: &[(&str, &str)]) -> String {
-        let mut pairs = Vec::from(CARRIED.map(|name| (name, self.cx.value(name))));
+        let mut pairs = Vec::from(STICKY_PARAMS.map(|name| (name, self.cx.value(name))));
         pairs.retain(|(_, value)| !value.is_empty());
         pairs.extend(parameters);
         let query = serde_urlencoded::to_string(pairs).unwrap_or_default();
@@ -103,7 +100,7 @@ impl Visit {
     pub fn code_field(&self, is_open: bool) -> Markup {
         let (cx, has_code) = (&self.cx, !self.codes().is_empty());
         html! {
-            @if self.offered.offer.takes_codes || has_code {
+            @if self.sale.offer.takes_codes || has_code {
                 details open[is_open || has_code] {
                     summary { (cx.t("kinds.has_code")) }
                     div.promo {
@@ -125,7 +122,7 @@ impl Visit {
         }
     }
 
-    /// Returns what the request says of a hold, apart from its places.
+    /// Returns a selection with the request's parameters, and no tickets yet.
     pub fn selection(&self, total_max: Option<i64>) -> Selection {
         let accepted: i64 = self.cx.value("accepted").parse().unwrap_or(0);
         Selection {
@@ -173,7 +170,7 @@ impl Visit {
                 }))
             }
         };
-        Page::new(cx, format!("{title} · {}", cx.title(&self.offered.event)))
+        Page::new(cx, format!("{title} · {}", cx.title(&self.sale.event)))
             .event(self.event_id())
             .style("kinds.css")
             .narrow()
@@ -186,21 +183,17 @@ impl Visit {
 
 pub async fn inventory(
     cx: &Context,
-    offered: &Offered,
+    sale: &Sale,
     trip: Option<api::Trip>,
 ) -> Result<Arc<api::GetInventoryResponse>, Error> {
-    if !offered.offer.has_inventory && !offered.offer.has_groups {
+    if !sale.offer.has_inventory && !sale.offer.has_groups {
         return Ok(Arc::default());
     }
-    Ok(cx
-        .cached(
-            api::GetInventoryRequest {
-                event_id: offered.event.event_id,
-                trip,
-            },
-            1,
-        )
-        .await?)
+    let request = api::GetInventoryRequest {
+        event_id: sale.event.event_id,
+        trip,
+    };
+    Ok(cx.cached(request, 1).await?)
 }
 
 /// Reads a number of tickets. An empty field counts as none.

@@ -14,7 +14,7 @@ struct Problem {
 }
 
 impl Problem {
-    fn of(cx: &Context, error: Error) -> Result<Problem, Error> {
+    fn from_error(cx: &Context, error: Error) -> Result<Problem, Error> {
         if let Error::Refused(refusal) = &error
             && let Some(field) = refusal
                 .fields
@@ -33,7 +33,7 @@ impl Problem {
         })
     }
 
-    fn at(&self, field: &str) -> Option<&str> {
+    fn get(&self, field: &str) -> Option<&str> {
         (self.field == field && !self.message.is_empty()).then_some(self.message.as_str())
     }
 }
@@ -56,7 +56,7 @@ fn required(cx: &Context, field: &str) -> Result<String, Error> {
         .ok_or_else(|| invalid(field))
 }
 
-/// An order without postal delivery has not paid for it.
+/// Returns whether the postal address can still be changed. An order without one has not paid for postage.
 fn can_redirect_paper(order: &Order) -> bool {
     !order.contact.paper_to.is_empty() && order.details.tracking_number.is_empty()
 }
@@ -70,15 +70,15 @@ pub async fn address_page(cx: Context) -> Reply {
     if cx.is_post() {
         match change_address(&cx, &order).await {
             Ok(link) => return cx.redirect(format!("{}?done=contact", link.path(&cx))),
-            Err(error) => problem = Problem::of(&cx, error)?,
+            Err(error) => problem = Problem::from_error(&cx, error)?,
         }
     }
     let fields = html! {
         (Field::new(&cx, "email", cx.t("sign_in.email")).kind("email").autocomplete("email").required().max(254)
-            .hint(cx.t("orders.contact.email_hint")).value(&order.contact.mail).error(problem.at("mail")))
+            .hint(cx.t("orders.contact.email_hint")).value(&order.contact.mail).error(problem.get("mail")))
         @if can_redirect_paper(&order) {
             (Field::new(&cx, "paper_to", cx.t("orders.contact.postal_address")).multiline().autocomplete("street-address")
-                .required().max(400).value(&order.contact.paper_to).error(problem.at("paper_to")))
+                .required().max(400).value(&order.contact.paper_to).error(problem.get("paper_to")))
         }
         (ui::checkbox(&cx, "reissue", cx.t("orders.contact.reissue")))
         @if !order.order.successor_order_ids.is_empty() { (ui::notice(Tone::Warning, cx.t("orders.contact.other_order"))) }
@@ -112,13 +112,12 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
     let (link, first) = (order.link, order.details.season_event_id);
     let mut event_ids = vec![link.event_id];
     if first != 0 {
-        let season = cx
-            .call(api::GetSeasonRequest {
-                event_id: first,
-                order_id: link.id(),
-                with_orders: false,
-            })
-            .await?;
+        let request = api::GetSeasonRequest {
+            event_id: first,
+            order_id: link.id(),
+            with_orders: false,
+        };
+        let season = cx.call(request).await?;
         event_ids = season.parts.iter().map(|part| part.event_id).collect();
     }
     for event_id in event_ids {
@@ -151,27 +150,21 @@ pub async fn billing_page(cx: Context) -> Reply {
     if cx.is_post() {
         match request_invoice(&cx, &order).await {
             Ok(number) => return cx.redirect(format!("{}/invoice/{number}", order.link.path(&cx))),
-            Err(error) => problem = Problem::of(&cx, error)?,
+            Err(error) => problem = Problem::from_error(&cx, error)?,
         }
     }
     let fields = html! {
         (Field::new(&cx, "invoice_to", cx.t("orders.invoice.address")).multiline().autocomplete("street-address").required().max(400)
-            .hint(cx.t("orders.invoice.address_hint")).value(&order.contact.invoice_to).error(problem.at("invoice_to")))
-        (Field::new(&cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(40).value(&order.contact.vat_number).error(problem.at("vat_number")))
+            .hint(cx.t("orders.invoice.address_hint")).value(&order.contact.invoice_to).error(problem.get("invoice_to")))
+        (Field::new(&cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(40).value(&order.contact.vat_number).error(problem.get("vat_number")))
         p.muted.small {
             (cx.t("orders.invoice.delivery"))
             @if order.details.season_event_id != 0 { " " (cx.t("orders.invoice.season")) }
         }
         @if !order.details.invoices.is_empty() { p.muted.small { (cx.t("orders.invoice.correction")) } }
     };
-    show(
-        &cx,
-        &order,
-        invoice::request_title(&cx, &order),
-        &problem,
-        fields,
-    )
-    .await
+    let title = invoice::request_title(&cx, &order);
+    show(&cx, &order, title, &problem, fields).await
 }
 
 /// Returns the position of the invoice among the order's documents, counted from 1.
@@ -188,11 +181,8 @@ async fn request_invoice(cx: &Context, order: &Order) -> Result<usize, Error> {
     };
     save(cx, order, contact).await?;
     let documents = Order::open(cx).await?.details.invoices;
-    Ok(documents
-        .iter()
-        .rposition(|it| !it.is_credit_note)
-        .ok_or_else(|| invalid("invoice_to"))?
-        + 1)
+    let index = documents.iter().rposition(|it| !it.is_credit_note);
+    Ok(index.ok_or_else(|| invalid("invoice_to"))? + 1)
 }
 
 /// Each change sends the order's confirmation again.
@@ -217,14 +207,14 @@ async fn show(
     fields: Markup,
 ) -> Reply {
     let form = cx.form(cx.path(), html! {
-        (Field::new(cx, "name", cx.t("orders.contact.name")).autocomplete("name").required().max(120).value(&order.contact.name).error(problem.at("name")))
+        (Field::new(cx, "name", cx.t("orders.contact.name")).autocomplete("name").required().max(120).value(&order.contact.name).error(problem.get("name")))
         (fields)
         button.button.primary.wide { (cx.t("orders.save")) }
     });
     let body = html! {
         (back_to_order(cx, order))
         h1 { (title) }
-        @if let Some(message) = problem.at("") { (ui::notice(Tone::Danger, message)) }
+        @if let Some(message) = problem.get("") { (ui::notice(Tone::Danger, message)) }
         div.card { (form) }
     };
     Page::new(cx, title)

@@ -21,10 +21,8 @@ pub fn request_title(cx: &Context, order: &Order) -> &'static str {
 }
 
 pub async fn page(cx: Context) -> Reply {
-    let (index, order) = (
-        (cx.id("number")? as usize).wrapping_sub(1),
-        Order::open(&cx).await?,
-    );
+    let index = (cx.id("number")? as usize).wrapping_sub(1);
+    let order = Order::open(&cx).await?;
     let document = order.details.invoices.get(index).ok_or(Error::NotFound)?;
     let event = event(&cx, order.link.event_id).await;
     let seller = cx.profile(event.event_id, cx.language()).await;

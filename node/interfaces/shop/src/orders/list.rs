@@ -8,7 +8,7 @@ use crate::prelude::*;
 use crate::sign_in;
 use crate::timetable::at_ticket_time;
 
-/// Each list searches every event.
+/// Listing is rate-limited, because it searches every event.
 const LISTS: Limit = Limit::new("order_lists", 30, Duration::from_secs(60));
 /// How long after its start an event without an end counts as upcoming.
 const ASSUMED_LENGTH_MS: i64 = 12 * 3_600_000;
@@ -24,19 +24,12 @@ struct Entry {
 }
 
 impl Entry {
-    async fn of(cx: &Context, listed: api::ListedOrder, is_timed: bool) -> Entry {
+    async fn load(cx: &Context, listed: api::ListedOrder, is_timed: bool) -> Entry {
         let (event_id, order) = (listed.event_id, listed.order.unwrap_or_default());
         let (path, mut summary) = if listed.gift_place > 0 {
-            (
-                GiftLink::new(
-                    event_id,
-                    &order.order_id,
-                    listed.gift_place,
-                    &listed.order_url,
-                )
-                .path(cx, &listed.order_url),
-                cx.t("orders.gift_for_you").to_owned(),
-            )
+            let url = &listed.order_url;
+            let link = GiftLink::new(event_id, &order.order_id, listed.gift_place, url);
+            (link.path(cx, url), cx.t("orders.gift_for_you").to_owned())
         } else {
             let link = OrderLink::read(cx, &listed.order_url)
                 .unwrap_or_else(|_| OrderLink::new(0, &[], [0; 16]));
@@ -65,7 +58,7 @@ impl Entry {
         }
     }
 
-    async fn of_link(cx: &Context, link: OrderLink) -> Option<Entry> {
+    async fn from_link(cx: &Context, link: OrderLink) -> Option<Entry> {
         let request = api::GetOrderDetailsRequest {
             event_id: link.event_id,
             order_id: link.id(),
@@ -81,7 +74,7 @@ impl Entry {
             order_url: link.path(cx),
             ticket_count: details.tickets.len() as u32,
         };
-        Some(Entry::of(cx, listed, true).await)
+        Some(Entry::load(cx, listed, true).await)
     }
 
     /// Returns the line of an order that waits for a bank transfer or a debit.
@@ -106,8 +99,8 @@ impl Entry {
 
 pub async fn page(cx: Context) -> Reply {
     let body = match sign_in::email(&cx) {
-        Some(email) => of_buyer(&cx, &email).await?,
-        None => of_browser(&cx).await,
+        Some(email) => buyer_orders(&cx, &email).await?,
+        None => browser_orders(&cx).await,
     };
     let title = cx.t("orders.title");
     let body = html! { h1 { (title) } (confirmation(&cx)) (body) };
@@ -118,13 +111,9 @@ pub async fn page(cx: Context) -> Reply {
         .await
 }
 
-async fn of_browser(cx: &Context) -> Markup {
-    let entries = join_all(
-        recent::all(cx)
-            .into_iter()
-            .map(|link| Entry::of_link(cx, link)),
-    )
-    .await;
+async fn browser_orders(cx: &Context) -> Markup {
+    let links = recent::all(cx).into_iter();
+    let entries = join_all(links.map(|link| Entry::from_link(cx, link))).await;
     html! {
         (section(cx, cx.t("orders.on_this_device"), &Vec::from_iter(entries.into_iter().flatten())))
         section.card {
@@ -135,7 +124,7 @@ async fn of_browser(cx: &Context) -> Markup {
     }
 }
 
-async fn of_buyer(cx: &Context, email: &str) -> Result<Markup, Error> {
+async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
     cx.limit(&LISTS, sign_in::mailbox(email).as_bytes(), 1)?;
     let person = Some(api::Person {
         known_by: Some(api::person::KnownBy::Mail(email.into())),
@@ -143,7 +132,7 @@ async fn of_buyer(cx: &Context, email: &str) -> Result<Markup, Error> {
     let found = cx.call(api::ListOrdersRequest { person }).await?;
     let orders = found.orders.into_iter().enumerate();
     let entries =
-        join_all(orders.map(|(index, listed)| Entry::of(cx, listed, index < TIMED_ORDERS_MAX)))
+        join_all(orders.map(|(index, listed)| Entry::load(cx, listed, index < TIMED_ORDERS_MAX)))
             .await;
     let (mut upcoming, earlier): (Vec<_>, Vec<_>) =
         entries.into_iter().partition(Entry::is_upcoming);

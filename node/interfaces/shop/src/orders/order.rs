@@ -1,4 +1,4 @@
-//! `/o/TOKEN`: an order with its tickets, its money, and what its buyer can do next.
+//! `/o/TOKEN`: an order with its tickets, its amounts, and the actions available to its buyer.
 
 use futures::future::{join_all, join3};
 
@@ -28,16 +28,12 @@ pub async fn page(cx: Context) -> Reply {
     recent::add(&cx, order.link);
     let terms = async {
         match order.details.season_event_id {
-            0 => terms::of_order(&cx, link.event_id, &link.order_id, &event.time_zone).await,
-            _ => terms::of_season_order(&cx, link.event_id, link.id(), &event.time_zone).await,
+            0 => terms::for_order(&cx, link.event_id, &link.order_id, &event.time_zone).await,
+            _ => terms::for_season_order(&cx, link.event_id, link.id(), &event.time_zone).await,
         }
     };
-    let (terms, dates, profile) = join3(
-        terms,
-        season_dates(&cx, &order),
-        cx.profile(link.event_id, cx.language()),
-    )
-    .await;
+    let profile = cx.profile(link.event_id, cx.language());
+    let (terms, dates, profile) = join3(terms, season_dates(&cx, &order), profile).await;
     let view = View {
         cx: &cx,
         order: &order,
@@ -112,7 +108,7 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
         (false, false) if is_slow => ("pending.debit.title", "pending.debit.overdue"),
         (false, _) => ("orders.unpaid.checking", "orders.unpaid.wait"),
     };
-    let is_brief = !is_over && (!is_slow || payment.transfer.is_some());
+    let should_poll = !is_over && (!is_slow || payment.transfer.is_some());
     let body = html! {
         (ui::event_header(cx, event))
         h1 { (cx.t(title)) }
@@ -127,7 +123,7 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
         }
     };
     let page = Page::new(cx, cx.t(title)).event(link.event_id).narrow();
-    let page = if is_brief { page.refresh(3) } else { page };
+    let page = if should_poll { page.refresh(3) } else { page };
     page.show(body).await
 }
 
@@ -135,7 +131,7 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
 async fn successors(cx: &Context, order: &Order) -> Markup {
     let (event_id, mut links) = (order.link.event_id, Vec::new());
     for order_id in &order.order.successor_order_ids {
-        // After an erasure, a successor cannot tell this order's changes of address from its own.
+        // After an erasure, a successor cannot distinguish this order's email changes from its own.
         if order.details.email_changes > 0 {
             let request = api::GetOrderDetailsRequest {
                 event_id,
@@ -161,21 +157,14 @@ async fn season_dates(cx: &Context, order: &Order) -> Markup {
     if event_id == 0 {
         return Markup::default();
     }
-    let season = cx
-        .call(api::GetSeasonRequest {
-            event_id,
-            order_id: link.id(),
-            with_orders: false,
-        })
-        .await;
-    let mut events = join_all(
-        season
-            .unwrap_or_default()
-            .parts
-            .into_iter()
-            .map(|part| event(cx, part.event_id)),
-    )
-    .await;
+    let request = api::GetSeasonRequest {
+        event_id,
+        order_id: link.id(),
+        with_orders: false,
+    };
+    let season = cx.call(request).await;
+    let parts = season.unwrap_or_default().parts.into_iter();
+    let mut events = join_all(parts.map(|part| event(cx, part.event_id))).await;
     events.sort_by_key(|event| event.starts_at_ms);
     html! {
         p.no-print { (cx.t("orders.season_hint")) }
@@ -192,15 +181,8 @@ async fn season_dates(cx: &Context, order: &Order) -> Markup {
 
 impl View<'_> {
     fn status(&self) -> Markup {
-        let (
-            cx,
-            Order {
-                link,
-                order,
-                details,
-                ..
-            },
-        ) = (self.cx, self.order);
+        let (cx, link) = (self.cx, self.order.link);
+        let Order { order, details, .. } = self.order;
         let group = serde_urlencoded::to_string([("group", &details.group)]).unwrap_or_default();
         html! {
             @if let Some([_, text]) = ending(cx, order) {
@@ -240,10 +222,8 @@ impl View<'_> {
 
     fn ticket(&self, ticket: &api::Ticket) -> Markup {
         let (cx, order) = (self.cx, self.order);
-        let (actions, own_page) = (
-            order.actions(place(ticket)),
-            cx.url(order.link.ticket(ticket).path(cx)),
-        );
+        let actions = order.actions(place(ticket));
+        let own_page = cx.url(order.link.ticket(ticket).path(cx));
         let code = if ticket.code.is_empty() {
             html! { p.ticket-note { (cx.t("orders.ticket.rotating_only")) } }
         } else {
@@ -259,7 +239,7 @@ impl View<'_> {
                 a.button.small href={ (self.path) "/resell?place=" (actions.place) } { (ui::icon("tag")) (cx.t("orders.resell")) }
             }
         };
-        ticket_card::card(cx, self.event, (ticket, &order.contact.name), code, buttons)
+        ticket_card::card(cx, self.event, ticket, &order.contact.name, code, buttons)
     }
 
     fn actions(&self) -> Markup {
@@ -335,15 +315,8 @@ impl View<'_> {
     }
 
     fn contact(&self) -> Markup {
-        let (
-            cx,
-            Order {
-                contact,
-                details,
-                tickets,
-                ..
-            },
-        ) = (self.cx, self.order);
+        let (cx, tickets) = (self.cx, &self.order.tickets);
+        let (contact, details) = (&self.order.contact, &self.order.details);
         html! {
             @if !contact.mail.is_empty() {
                 section.card {

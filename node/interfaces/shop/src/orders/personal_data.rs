@@ -20,11 +20,10 @@ pub async fn export(cx: Context) -> Reply {
         return cx.redirect("/orders");
     };
     let person = person(&cx, &email)?;
-    let listed = cx
-        .call(api::ListOrdersRequest {
-            person: person.clone(),
-        })
-        .await?;
+    let request = api::ListOrdersRequest {
+        person: person.clone(),
+    };
+    let listed = cx.call(request).await?;
     let mut orders = Vec::new();
     for listed in listed.orders {
         if let (0, Some(order)) = (listed.gift_place, listed.order) {
@@ -48,7 +47,8 @@ pub async fn export(cx: Context) -> Reply {
 
 fn entry(entry: &api::PersonalEntry) -> Value {
     let mut texts = entry.texts.clone();
-    // The checkout does not verify addresses, so a typing error would give a stranger these numbers.
+    // Mask ID document numbers. The checkout does not verify email addresses, so a typo would expose them to a
+    // stranger.
     if let Some(document) = texts.get_mut("document") {
         let hidden = document.chars().count().saturating_sub(3);
         *document = "*"
@@ -73,11 +73,8 @@ fn id(bytes: &[u8]) -> Option<String> {
 }
 
 fn timestamp(at_ms: u64) -> Option<String> {
-    Some(
-        jiff::Timestamp::from_millisecond(at_ms.try_into().ok()?)
-            .ok()?
-            .to_string(),
-    )
+    let timestamp = jiff::Timestamp::from_millisecond(at_ms.try_into().ok()?).ok()?;
+    Some(timestamp.to_string())
 }
 
 pub async fn erase(cx: Context) -> Reply {

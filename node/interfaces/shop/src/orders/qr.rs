@@ -14,11 +14,8 @@ const QUIET_ZONE: usize = 4;
 const MEDIUM_BYTES_MAX: usize = 42;
 
 pub fn static_code(code: &str, label: &str) -> Option<Markup> {
-    draw(
-        bits::encode_auto(code.as_bytes(), EcLevel::M).ok()?,
-        EcLevel::M,
-        label,
-    )
+    let bits = bits::encode_auto(code.as_bytes(), EcLevel::M).ok()?;
+    draw(bits, EcLevel::M, label)
 }
 
 /// Encodes UTF-8 as plain bytes. The automatic mode could take some of them for Kanji.
@@ -57,12 +54,8 @@ fn value(rotating: &api::RotatingCode, now_ms: u64) -> Option<String> {
     let word = u32::from_be_bytes(*hash[usize::from(hash[19] & 15)..].first_chunk()?);
     let password = format!("{:08}", (word & 0x7fff_ffff) % 100_000_000);
     let seconds = (counter * period_ms / 1_000).to_string();
-    Some(
-        rotating
-            .value_pattern
-            .replace("{totp_value_0}", &password)
-            .replace("{totp_timestamp_seconds}", &seconds),
-    )
+    let code = rotating.value_pattern.replace("{totp_value_0}", &password);
+    Some(code.replace("{totp_timestamp_seconds}", &seconds))
 }
 
 /// The mask is fixed, because scoring all eight would take most of a page's time.

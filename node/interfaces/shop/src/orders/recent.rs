@@ -6,7 +6,7 @@ use crate::prelude::*;
 const COOKIE: &str = "orders";
 const ORDERS_MAX: usize = 8;
 
-/// Newest first.
+/// Returns the orders, newest first.
 pub fn all(cx: &Context) -> Vec<OrderLink> {
     cx.cookie(COOKIE)
         .and_then(|token| cx.open(COOKIE, token).ok())
@@ -15,8 +15,8 @@ pub fn all(cx: &Context) -> Vec<OrderLink> {
 
 pub fn add(cx: &Context, link: OrderLink) {
     let mut links = all(cx);
-    if link.is_of_browser(cx) && !links.contains(&link) {
-        links.retain(|known| known.order_id != link.order_id);
+    if link.belongs_to_browser(cx) && !links.contains(&link) {
+        links.retain(|it| it.order_id != link.order_id);
         links.insert(0, link);
         links.truncate(ORDERS_MAX);
         cx.set_cookie(COOKIE, &cx.seal(COOKIE, &links, u64::MAX), None);

@@ -21,7 +21,8 @@ const GUESSES: Limit = Limit::new(
     Duration::from_secs(VALID_MINUTES * 60),
 );
 
-/// The browser gets it sealed for the code page. Only the email has it sealed for the link page.
+/// A sign-in attempt. The browser gets a token that opens the code page, and only the email has one that opens the link
+/// page.
 #[derive(Serialize, Deserialize)]
 struct Attempt {
     email: String,
@@ -85,14 +86,8 @@ async fn show_address_page(cx: &Context, error: Option<&str>) -> Reply {
         }
         div.card { (address_form(cx, error)) }
     };
-    show(
-        cx,
-        event_id(cx),
-        cx.t("sign_in.title"),
-        error.is_some(),
-        body,
-    )
-    .await
+    let title = cx.t("sign_in.title");
+    show(cx, event_id(cx), title, error.is_some(), body).await
 }
 
 pub async fn send(cx: Context) -> Reply {
@@ -157,7 +152,7 @@ fn code(cx: &Context, email: &str, minute: u64) -> String {
 fn read_code(typed: &str) -> String {
     let letters = typed
         .chars()
-        .map(sign_in::narrow)
+        .map(sign_in::half_width)
         .filter(char::is_ascii_alphanumeric);
     letters
         .collect::<String>()
@@ -173,7 +168,7 @@ fn valid_minutes(now_ms: u64) -> std::ops::RangeInclusive<u64> {
 
 fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
     cx.limit(&GUESSES, &[&cx.client()[..], email.as_bytes()].concat(), 1)?;
-    // Comparing keyed hashes tells nothing through timing.
+    // Comparing keyed hashes leaks nothing through timing.
     let blind = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
     let typed = blind(read_code(cx.value("code")));
     let is_right = valid_minutes(now_ms()).any(|minute| blind(code(cx, email, minute)) == typed);
@@ -204,14 +199,8 @@ pub async fn code_page(cx: Context) -> Reply {
         }
         (attempt.resend_form(&cx))
     };
-    show(
-        &cx,
-        attempt.event_id,
-        cx.t("sign_in.check_email"),
-        error.is_some(),
-        body,
-    )
-    .await
+    let title = cx.t("sign_in.check_email");
+    show(&cx, attempt.event_id, title, error.is_some(), body).await
 }
 
 /// Opening the link changes nothing, because email scanners open links too.
@@ -235,14 +224,8 @@ pub async fn link_page(cx: Context) -> Reply {
             (attempt.resend_form(&cx))
         }
     };
-    show(
-        &cx,
-        attempt.event_id,
-        cx.t("sign_in.title"),
-        !is_valid,
-        body,
-    )
-    .await
+    let title = cx.t("sign_in.title");
+    show(&cx, attempt.event_id, title, !is_valid, body).await
 }
 
 pub async fn sign_out(cx: Context) -> Reply {

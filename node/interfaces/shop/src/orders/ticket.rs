@@ -6,17 +6,17 @@ use crate::prelude::*;
 
 /// Each pass costs a signature.
 const PASSES: Limit = Limit::new("wallet_passes", 20, Duration::from_secs(3_600));
-/// The most orders through whose exchanges a gift is followed.
+/// The maximum number of orders to search when following a gift through exchanges.
 const ORDERS_MAX: usize = 8;
 
-struct Found {
+struct Lookup {
     order_id: Bytes,
     details: api::GetOrderDetailsResponse,
     ticket: api::Ticket,
 }
 
 /// Returns `None` if the ticket no longer belongs to the holder of this link.
-async fn find(cx: &Context, link: TicketLink) -> Result<Option<Found>, Error> {
+async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
     let (event_id, mut pending) = (link.event_id, vec![Bytes::copy_from_slice(&link.order_id)]);
     let renewed = cx.open::<GiftLink>("ticket", cx.param("token")).ok();
     for step in 0..ORDERS_MAX {
@@ -36,17 +36,12 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Found>, Error> {
         });
         let gift = gift.map(|ticket| ticket.place);
         if gift.is_some() || step == 0 {
-            let mut tickets = order_link::tickets(
-                cx,
-                event_id,
-                order_id.clone(),
-                vec![gift.unwrap_or(link.place)],
-            )
-            .await?;
+            let places = vec![gift.unwrap_or(link.place)];
+            let mut tickets = order_link::tickets(cx, event_id, order_id.clone(), places).await?;
             if let Some(ticket) = tickets.pop() {
                 let is_valid = ticket.rotating.is_some()
                     && (gift.is_some() || ticket.generation == link.generation);
-                return Ok(is_valid.then_some(Found {
+                return Ok(is_valid.then_some(Lookup {
                     order_id,
                     details,
                     ticket,
@@ -61,11 +56,11 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Found>, Error> {
 pub async fn page(cx: Context) -> Reply {
     let link = TicketLink::read(&cx)?;
     let event = event(&cx, link.event_id).await;
-    let Some(Found {
+    let Some(Lookup {
         details, ticket, ..
     }) = find(&cx, link).await?
     else {
-        return gone(&cx, &event).await;
+        return invalid_page(&cx, &event).await;
     };
     let buttons = html! {
         (ticket_card::wallet_buttons(&cx, &details, cx.path()))
@@ -79,17 +74,15 @@ pub async fn page(cx: Context) -> Reply {
     let body = html! {
         h1.sr-only { (cx.t("orders.ticket.title")) }
         (ticket_card::warnings(&cx, &event, &details))
-        div.single-ticket { (ticket_card::card(&cx, &event, (&ticket, ""), codes(&cx, &ticket), buttons)) }
+        div.single-ticket { (ticket_card::card(&cx, &event, &ticket, "", codes(&cx, &ticket), buttons)) }
         p.center.small.no-print id="offline" role="status" data-saved=(cx.t("orders.ticket.saved")) data-unsaved=(cx.t("orders.ticket.unsaved")) {}
         template id="saved-heading" { h1 { (cx.t("orders.title")) } p { (cx.t("orders.offline")) } }
         p.center.muted.small.no-print { (cx.t("orders.ticket.link_hint")) }
     };
-    let page = Page::new(
-        &cx,
-        format!("{} · {}", cx.t("orders.ticket.title"), cx.title(&event)),
-    )
-    .event(link.event_id);
-    page.narrow()
+    let title = format!("{} · {}", cx.t("orders.ticket.title"), cx.title(&event));
+    Page::new(&cx, title)
+        .event(link.event_id)
+        .narrow()
         .style("orders.css")
         .script("ticket.js")
         .preload("qr.js")
@@ -100,10 +93,8 @@ pub async fn page(cx: Context) -> Reply {
 
 /// The static code, if there is one, is for paper and for browsers without scripts.
 fn codes(cx: &Context, ticket: &api::Ticket) -> Markup {
-    let (rotating, has_static) = (
-        ticket.rotating.clone().unwrap_or_default(),
-        !ticket.code.is_empty(),
-    );
+    let rotating = ticket.rotating.clone().unwrap_or_default();
+    let has_static = !ticket.code.is_empty();
     let now_ms = now_ms();
     html! {
         div.qr.no-print id="rotating" hidden[has_static] data-pattern=(rotating.value_pattern) data-key=(rotating.key)
@@ -117,7 +108,7 @@ fn codes(cx: &Context, ticket: &api::Ticket) -> Markup {
     }
 }
 
-async fn gone(cx: &Context, event: &api::Event) -> Reply {
+async fn invalid_page(cx: &Context, event: &api::Event) -> Reply {
     let title = cx.t("orders.ticket.gone");
     let body = html! {
         (ui::event_header(cx, event))
@@ -143,7 +134,7 @@ pub async fn worker(_: Context) -> Reply {
 /// Returns the event, the order and the place of a ticket for which a wallet is offered.
 async fn for_wallet(
     cx: &Context,
-    is_offered: fn(&Found) -> bool,
+    is_offered: fn(&Lookup) -> bool,
 ) -> Result<(u64, Bytes, u32), Error> {
     let link = TicketLink::read(cx)?;
     cx.limit(&PASSES, cx.param("token").as_bytes(), 1)?;
@@ -151,24 +142,20 @@ async fn for_wallet(
     if !is_offered(&found) {
         return Err(Error::NotFound);
     }
-    Ok((
-        link.event_id,
-        found.order_id,
-        order_link::place(&found.ticket),
-    ))
+    let place = order_link::place(&found.ticket);
+    Ok((link.event_id, found.order_id, place))
 }
 
 pub async fn apple_pass(cx: Context) -> Reply {
     let (event_id, order_id, place) =
         for_wallet(&cx, |found| found.details.has_apple_wallet).await?;
-    let pass = cx
-        .call(api::GetApplePassRequest {
-            event_id,
-            order_id,
-            place,
-            ..Default::default()
-        })
-        .await?;
+    let request = api::GetApplePassRequest {
+        event_id,
+        order_id,
+        place,
+        ..Default::default()
+    };
+    let pass = cx.call(request).await?;
     Ok(Response::new("application/vnd.apple.pkpass", pass.pkpass)
         .download(&format!("ticket-{place}.pkpass")))
 }
@@ -176,13 +163,12 @@ pub async fn apple_pass(cx: Context) -> Reply {
 pub async fn google_pass(cx: Context) -> Reply {
     let (event_id, order_id, place) =
         for_wallet(&cx, |found| found.details.has_google_wallet).await?;
-    let pass = cx
-        .call(api::GetGooglePassRequest {
-            event_id,
-            order_id,
-            place,
-            ..Default::default()
-        })
-        .await?;
+    let request = api::GetGooglePassRequest {
+        event_id,
+        order_id,
+        place,
+        ..Default::default()
+    };
+    let pass = cx.call(request).await?;
     Ok(Response::redirect(&pass.save_url))
 }

@@ -1,4 +1,4 @@
-//! The look of one ticket, on screen and on paper.
+//! Renders one ticket, for the screen and for print.
 
 use super::qr;
 use crate::order_link::ticket_title;
@@ -9,7 +9,8 @@ use crate::timetable::at_ticket_time;
 pub fn card(
     cx: &Context,
     event: &api::Event,
-    (ticket, buyer): (&api::Ticket, &str),
+    ticket: &api::Ticket,
+    buyer: &str,
     code: Markup,
     buttons: Markup,
 ) -> Markup {
@@ -89,7 +90,7 @@ pub fn wallet_buttons(cx: &Context, details: &api::GetOrderDetailsResponse, path
     }
 }
 
-/// Returns what keeps an order's tickets from opening a gate, and the advice for browsers inside other apps.
+/// Renders notices about anything that would block entry, a changed date, and in-app browsers.
 pub fn warnings(
     cx: &Context,
     event: &api::Event,

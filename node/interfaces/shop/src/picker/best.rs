@@ -5,7 +5,7 @@ use super::{Form, standing_areas};
 use crate::plan::Plan;
 use crate::prelude::*;
 
-/// The number of tickets left is shown from here down.
+/// The number of remaining tickets is shown when it is at most this.
 const FEW: u32 = 10;
 
 struct Entry<'a> {
@@ -28,7 +28,7 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
     let quantity = form
         .picker
         .quantity
-        .unwrap_or(party.min(form.offered.offer.tickets).clamp(1, max));
+        .unwrap_or(party.min(form.sale.offer.tickets).clamp(1, max));
     let is_wheelchair = |area| matches!(area, Area::Wheelchair(_));
     let available = entries.iter().filter(|entry| entry.tickets > 0);
     let checked = available.min_by_key(|entry| {
@@ -50,7 +50,7 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
             } }
         }
         fieldset.choices {
-            legend { (if form.picker.hide_prices || form.offered.is_free() { cx.t("seats.where") } else { cx.t("seats.prices") }) }
+            legend { (if form.sale.is_free() { cx.t("seats.where") } else { cx.t("seats.prices") }) }
             @for entry in &entries {
                 label.choice {
                     input type="radio" name="category" value=(entry.area.value()) checked[checked == Some(entry.area)]
@@ -77,7 +77,7 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
 pub fn options(form: &Form<'_>) -> Markup {
     let cx = form.cx;
     html! {
-        @if form.offered.offer.has_seats {
+        @if form.sale.offer.has_seats {
             div.card {
                 p { @if cx.has("basket") { (cx.t("seats.add_hint")) } @else { (cx.t("seats.best_hint")) } }
                 (ui::checkbox(cx, "split", cx.t("seats.split")))
@@ -87,16 +87,16 @@ pub fn options(form: &Form<'_>) -> Markup {
 }
 
 fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
-    let (cx, offer) = (form.cx, &form.offered.offer);
+    let (cx, offer) = (form.cx, &form.sale.offer);
     let categories = || {
         (0_u32..)
             .zip(&offer.categories)
             .filter(|(index, _)| form.sells(*index))
     };
     let held = |category: u32| {
-        let is_there =
+        let in_category =
             |seat: &api::SeatRef| plan.and_then(|plan| plan.category(*seat)) == Some(category);
-        form.held().filter(is_there).count() as u32
+        form.held().filter(in_category).count() as u32
     };
     let mut entries = Vec::new();
     for (index, category) in categories() {

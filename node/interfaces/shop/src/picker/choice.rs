@@ -1,4 +1,4 @@
-//! What a buyer chose in the picker, read from the form or the query.
+//! The buyer's choice in the seat picker, parsed from the form or the query.
 
 use api::hold_line::Line;
 
@@ -76,7 +76,7 @@ pub struct Choice {
     /// The buyer only asked for another part of the list.
     is_browsing: bool,
     /// Fields that links keep as they were entered.
-    kept: Vec<(&'static str, String)>,
+    params: Vec<(&'static str, String)>,
 }
 
 impl Choice {
@@ -85,8 +85,8 @@ impl Choice {
         let mut seats: Vec<_> = seats.take(TICKETS_MAX as usize + 1).collect();
         seats.sort_unstable_by_key(|seat| (seat.section, seat.seat));
         seats.dedup();
-        let kept = ["quantity", "category", "split", "part", "code"].into_iter();
-        let kept = kept.filter(|name| (1..=200).contains(&cx.value(name).len()));
+        let params = ["quantity", "category", "split", "part", "code"].into_iter();
+        let params = params.filter(|name| (1..=200).contains(&cx.value(name).len()));
         Choice {
             view: match cx.value("view") {
                 "map" => View::Map,
@@ -102,7 +102,9 @@ impl Choice {
             quantity: cx.number("quantity").unwrap_or(0),
             allow_split: cx.has("split"),
             is_browsing: cx.has("show"),
-            kept: kept.map(|name| (name, cx.value(name).to_owned())).collect(),
+            params: params
+                .map(|name| (name, cx.value(name).to_owned()))
+                .collect(),
         }
     }
 
@@ -145,12 +147,12 @@ impl Choice {
     /// Returns the address of the picker at `url` with this choice.
     pub fn url(&self, url: &str) -> String {
         let is_empty = !self.is_browsing && self.count() == 0;
-        self.url_of(self.view, url) + if is_empty { "&empty=1" } else { "" }
+        self.view_url(self.view, url) + if is_empty { "&empty=1" } else { "" }
     }
 
-    pub(super) fn url_of(&self, view: View, url: &str) -> String {
+    pub(super) fn view_url(&self, view: View, url: &str) -> String {
         let mut fields = vec![("view", view.name().to_owned())];
-        fields.extend_from_slice(&self.kept);
+        fields.extend_from_slice(&self.params);
         fields.extend(self.seats.iter().map(|seat| ("seat", seat_value(*seat))));
         let separator = if url.contains('?') { '&' } else { '?' };
         format!(

@@ -10,15 +10,15 @@ const SUGGESTIONS_MAX: usize = 6;
 /// `listed` are the seats that already have a checkbox on the page.
 pub fn render(form: &Form<'_>, seats: &Seats, listed: &[api::SeatRef]) -> Markup {
     let (cx, plan) = (form.cx, &seats.plan);
-    let name = |seat| plan.seat_name(cx, &form.offered.event, seat);
-    let known = form
+    let name = |seat| plan.seat_name(cx, &form.sale.event, seat);
+    let valid = form
         .choice
         .seats
         .iter()
         .copied()
         .filter(|seat| plan.seat(*seat).is_some());
     let (mut shown, taken): (Vec<_>, Vec<_>) =
-        known.partition(|seat| seats.available.contains(*seat));
+        valid.partition(|seat| seats.available.contains(*seat));
     let mut messages = Vec::new();
     for (at, seat) in taken.into_iter().enumerate() {
         messages.push(cx.tf("seats.taken", &[("seat", &name(seat))]));

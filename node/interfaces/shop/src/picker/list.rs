@@ -35,11 +35,11 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> (Markup, Vec<api::SeatRef>) {
             .iter()
             .position(|part| part.seats().any(|(seat, _)| seat == *chosen))
     };
-    let asked = cx
+    let requested = cx
         .number("part")
         .map(|at| at as usize)
         .filter(|at| *at < parts.len());
-    let current = asked
+    let current = requested
         .or_else(with_choice)
         .or_else(|| parts.iter().position(|part| part.available > 0))
         .unwrap_or(0);
@@ -93,7 +93,7 @@ fn render_row(form: &Form<'_>, seats: &Seats, section: u32, first: u32, row: &ap
                         @if has_wheelchair { " · " (cx.t("seats.wheelchair")) }
                     }
                 }
-                @if !form.picker.hide_prices { span { (prices.join(" / ")) } }
+                span { (prices.join(" / ")) }
             }
             div.seats role="group" aria-label=(name) {
                 @for (seat, details) in all() {
@@ -157,8 +157,8 @@ fn parts<'a>(form: &Form<'_>, seats: &'a Seats) -> Vec<Part<'a>> {
             }
             let prices = categories
                 .into_iter()
-                .filter_map(|category| form.offered.price(category, Some(section)));
-            if let Some(lowest) = prices.min().filter(|_| !form.picker.hide_prices) {
+                .filter_map(|category| form.sale.price(category, Some(section)));
+            if let Some(lowest) = prices.min() {
                 labels.push(cx.tf("seats.from", &[("price", &form.money(lowest))]));
             }
             labels.extend(has_wheelchair.then(|| cx.t("seats.wheelchair").to_owned()));

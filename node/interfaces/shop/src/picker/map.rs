@@ -1,4 +1,4 @@
-//! The frame of the live seat map, which `static/seat-map.js` fills.
+//! Renders the container and the data of the live seat map, which `static/seat-map.js` draws.
 
 use serde_json::{Map, Value, json};
 
@@ -34,7 +34,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
             Value::from(cx.text(&format!("seats.{key}"))),
         )
     });
-    let sold_out: Vec<u32> = standing_areas(&form.offered.offer)
+    let sold_out: Vec<u32> = standing_areas(&form.sale.offer)
         .filter(|(category, area)| area.tickets == 0 || !form.sells(*category))
         .map(|(_, area)| area.section)
         .collect();
@@ -51,7 +51,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
     html! {
         @for url in [&plan_url, &seats_url] { link rel="preload" as="fetch" crossorigin href=(url); }
         @for (name, _) in onsale_assets::FILES { link rel="modulepreload" href=(assets::url(name)); }
-        p.no-js-only { a href=(form.choice.url_of(View::List, form.picker.url)) { (cx.t("seats.use_list")) } }
+        p.no-js-only { a href=(form.choice.view_url(View::List, form.picker.url)) { (cx.t("seats.use_list")) } }
         div.map.js-only {
             canvas id="map" tabindex="0" role="application" aria-label=(cx.t("seats.map_label")) aria-busy="true" {}
             div.map-bar {
@@ -67,7 +67,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
 }
 
 pub fn legend(form: &Form<'_>) -> Markup {
-    let (cx, categories) = (form.cx, &form.offered.offer.categories);
+    let (cx, categories) = (form.cx, &form.sale.offer.categories);
     html! {
         ul.card.map-legend.small.js-only {
             @for (index, category) in (0..).zip(categories) {
@@ -109,7 +109,7 @@ fn translated_names(form: &Form<'_>, map: &api::SeatMap) -> Value {
 /// Returns pairs of a section and the uploaded picture whose caption is the section's name.
 fn photos(form: &Form<'_>, map: &api::SeatMap) -> Value {
     let media = form
-        .offered
+        .sale
         .event
         .listing
         .iter()

@@ -1,11 +1,12 @@
-//! Which seats are available now. An instance follows an event with one `WatchSeats`, however many buyers look at it.
+//! Tracks which seats are available. An instance follows an event with one `WatchSeats` stream, however many buyers
+//! view it.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::prelude::*;
 
-/// Further events are polled.
+/// Events beyond this number are polled instead of watched.
 const WATCHES_MAX: usize = 64;
 /// A watch ends after this time, and the next buyer starts another. That also replaces one whose node fell silent.
 const WATCH_LIFETIME: Duration = Duration::from_secs(30);
@@ -32,16 +33,12 @@ impl Availability {
         event_id: u64,
         offer: &api::SaleOffer,
     ) -> Result<Availability, Error> {
-        let mut seats = match watched(shop, event_id) {
+        let mut seats = match from_watch(shop, event_id) {
             Some(seats) => seats,
             None => Availability::new(&*snapshot(shop, event_id).await?),
         };
         if offer.has_inventory {
-            let request = api::GetInventoryRequest {
-                event_id,
-                trip: None,
-            };
-            let inventory = shop.cached(request, 2).await?;
+            let inventory = shop.inventory(event_id, 2).await?;
             for closed in inventory
                 .sections
                 .iter()
@@ -105,18 +102,15 @@ impl Availability {
 }
 
 async fn snapshot(shop: &Shop, event_id: u64) -> Result<Arc<api::GetSeatsResponse>, Refusal> {
-    shop.cached(
-        api::GetSeatsRequest {
-            event_id,
-            linearizable: false,
-        },
-        1,
-    )
-    .await
+    let request = api::GetSeatsRequest {
+        event_id,
+        linearizable: false,
+    };
+    shop.cached(request, 1).await
 }
 
 /// Returns the state of the event's watch, and starts one if there is none.
-fn watched(shop: &Shop, event_id: u64) -> Option<Availability> {
+fn from_watch(shop: &Shop, event_id: u64) -> Option<Availability> {
     let watches = shop.state::<Watches>();
     let mut events = watches.lock();
     if let Some(seats) = events.get(&event_id) {
@@ -140,12 +134,11 @@ fn watched(shop: &Shop, event_id: u64) -> Option<Availability> {
 
 async fn follow(shop: &Shop, watches: &Watches, event_id: u64) -> Result<(), Refusal> {
     let snapshot = snapshot(shop, event_id).await?;
-    let mut stream = shop
-        .watch(api::WatchSeatsRequest {
-            event_id,
-            from_revision: snapshot.revision,
-        })
-        .await?;
+    let request = api::WatchSeatsRequest {
+        event_id,
+        from_revision: snapshot.revision,
+    };
+    let mut stream = shop.watch(request).await?;
     watches
         .lock()
         .insert(event_id, Some(Availability::new(&snapshot)));

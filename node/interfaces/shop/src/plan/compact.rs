@@ -1,4 +1,5 @@
-//! A plan as the browser gets it. Seats are columns of small steps, which compress to about a byte for each seat.
+//! Encodes a seating plan for the browser. Seats are stored as delta-encoded columns, which compress to about a byte
+//! per seat.
 //!
 //! `static/seat-map.js` reads this format.
 
@@ -16,12 +17,12 @@ pub fn encode(map: &api::SeatMap) -> Value {
     let seats: Vec<&api::Seat> = rows.flat_map(|row| &row.seats).collect();
     let unit = usual_distance(&seats) / STEPS_PER_SEAT;
     let (mut x, mut y, mut number) = (0, 0, 0);
-    let step = |last: &mut i64, next: i64| Value::from(next - std::mem::replace(last, next));
-    let column = |of: &mut dyn FnMut(&api::Seat) -> Value| -> Value {
-        seats.iter().map(|seat| of(seat)).collect()
+    let delta = |last: &mut i64, next: i64| Value::from(next - std::mem::replace(last, next));
+    let column = |value: &mut dyn FnMut(&api::Seat) -> Value| -> Value {
+        seats.iter().map(|seat| value(seat)).collect()
     };
     let numbers = column(&mut |seat| match seat.number.parse::<u32>() {
-        Ok(next) if next.to_string() == seat.number => step(&mut number, next.into()),
+        Ok(next) if next.to_string() == seat.number => delta(&mut number, next.into()),
         _ => seat.number.as_str().into(),
     });
     json!({
@@ -29,8 +30,8 @@ pub fn encode(map: &api::SeatMap) -> Value {
         "stage": map.stage.as_ref().map(shape),
         "shapes": map.shapes.iter().map(shape).collect::<Value>(),
         "sections": map.sections.iter().map(section).collect::<Value>(),
-        "x": column(&mut |seat| step(&mut x, (seat.x / unit).round() as i64)),
-        "y": column(&mut |seat| step(&mut y, (seat.y / unit).round() as i64)),
+        "x": column(&mut |seat| delta(&mut x, (seat.x / unit).round() as i64)),
+        "y": column(&mut |seat| delta(&mut y, (seat.y / unit).round() as i64)),
         "numbers": numbers,
         "kinds": column(&mut kind),
     })
@@ -83,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn seats_become_steps_and_keep_their_labels() {
+    fn seats_are_delta_encoded_and_keep_their_labels() {
         let seat = |(at, number): (u32, &str)| api::Seat {
             number: number.into(),
             x: f64::from(at) * 12.0,

@@ -1,4 +1,4 @@
-//! Gathers the joins and the status reads of many visitors into few calls. Each event has one of each in flight.
+//! Batches the joins and status reads of many visitors into few calls. Each queue has at most one call in flight.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -69,13 +69,12 @@ async fn read(shop: &Shop, key: Key, visitor: Bytes) -> Result<api::Place, Refus
             while let Some(jobs) = queues.take(key) {
                 let (visitors, replies): (Vec<_>, Vec<_>) = jobs.into_iter().unzip();
                 // A replica that lags would report the old place of a visitor who has joined again.
-                let result = client
-                    .call(api::StatusManyRequest {
-                        event_id,
-                        visitors,
-                        linearizable: true,
-                    })
-                    .await;
+                let request = api::StatusManyRequest {
+                    event_id,
+                    visitors,
+                    linearizable: true,
+                };
+                let result = client.call(request).await;
                 for (at, reply) in replies.into_iter().enumerate() {
                     let place = result
                         .as_ref()
@@ -108,8 +107,8 @@ pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place,
         });
     }
     match response.await {
-        Ok(decided) => decided?,
-        // The single call retries and fails over.
+        Ok(outcome) => outcome?,
+        // The join was not batched, or its batch failed. A unary call retries and fails over.
         Err(_) => _ = shop.call(request.clone()).await?,
     }
     read(shop, key, request.visitor.clone()).await
@@ -136,11 +135,11 @@ async fn join_in_session(shop: &Shop, jobs: Vec<Job<api::JoinRequest, ()>>) -> O
     let mut responses = shop.stream(requests).await.ok()?;
     while let Some(response) = responses.next().await.ok()? {
         for result in response.results {
-            if let Some((reply, decided)) = replies
+            if let Some((reply, outcome)) = replies
                 .remove(&result.call_id)
                 .zip(result.result.and_then(decision))
             {
-                _ = reply.send(decided);
+                _ = reply.send(outcome);
             }
         }
     }
@@ -157,13 +156,13 @@ fn decision(outcome: Outcome) -> Option<Result<(), Refusal>> {
                 .trim_start_matches("REJECTION_REASON_"),
             rejected.metadata,
         ),
-        Outcome::Challenge(asked) => {
+        Outcome::Challenge(challenge) => {
             let fields = [
-                ("challenge", asked.challenge),
-                ("hardness", asked.hardness.to_string()),
-                ("captcha", asked.captcha),
-                ("site_key", asked.site_key),
-                ("action", asked.action),
+                ("challenge", challenge.challenge),
+                ("hardness", challenge.hardness.to_string()),
+                ("captcha", challenge.captcha),
+                ("site_key", challenge.site_key),
+                ("action", challenge.action),
             ];
             (
                 "CHALLENGE_REQUIRED",

@@ -1,4 +1,4 @@
-//! The page that meets a proof of work or a CAPTCHA, and then posts the visitor's form again.
+//! The page that solves a proof of work or shows a CAPTCHA, and then posts the visitor's form again.
 
 use super::entry::Entry;
 use crate::prelude::*;
@@ -29,8 +29,8 @@ fn service(kind: &str) -> Option<(&'static str, &'static str, &'static [&'static
     })
 }
 
-pub async fn page(cx: &Context, entry: &Entry, asked: &Refusal) -> Reply {
-    let service = service(asked.get("captcha"));
+pub async fn page(cx: &Context, entry: &Entry, refusal: &Refusal) -> Reply {
+    let service = service(refusal.get("captcha"));
     let answer = if service.is_some() {
         "captcha"
     } else {
@@ -47,13 +47,13 @@ pub async fn page(cx: &Context, entry: &Entry, asked: &Refusal) -> Reply {
     }
     let body = html! {
         form.card.center.queue id="challenge" method="post" action=(cx.path())
-            data-challenge=(asked.get("challenge")) data-hardness=(asked.get("hardness")) data-visitor=(hex::encode(entry.visitor))
-            data-captcha=(asked.get("captcha")) data-site-key=(asked.get("site_key")) data-action=(asked.get("action"))
+            data-challenge=(refusal.get("challenge")) data-hardness=(refusal.get("hardness")) data-visitor=(hex::encode(entry.visitor))
+            data-captcha=(refusal.get("captcha")) data-site-key=(refusal.get("site_key")) data-action=(refusal.get("action"))
             data-script=[service.map(|(_, script, _)| script)] {
             div.status-mark { (ui::icon("lock")) }
             h1 { (title) }
             @if let Some((company, _, _)) = service {
-                @if !asked.get("refused").is_empty() { (ui::notice(Tone::Warning, cx.t("queue.challenge.refused"))) }
+                @if !refusal.get("refused").is_empty() { (ui::notice(Tone::Warning, cx.t("queue.challenge.refused"))) }
                 p { (cx.tf("queue.challenge.captcha", &[("company", &company)])) }
                 button.button.primary.js-only id="start" type="button" { (cx.t("queue.challenge.start")) }
                 div id="widget" {}
@@ -66,7 +66,7 @@ pub async fn page(cx: &Context, entry: &Entry, asked: &Refusal) -> Reply {
                 p { (cx.t("queue.challenge.no_script")) }
                 button.button { (cx.t("queue.challenge.again")) }
             }
-            // The key carries the buyer, to whom the challenge is bound, where there are no cookies.
+            // Without cookies, the form key identifies the buyer to whom the challenge is bound.
             (cx.form_key())
             @for (name, value) in cx.fields() {
                 @if name != answer { input type="hidden" name=(name) value=(value); }

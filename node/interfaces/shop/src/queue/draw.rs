@@ -1,4 +1,6 @@
-//! The published draw, repeated for one visitor. Browsers do the same with `draw.js`.
+//! Recomputes one visitor's position in the published shuffle of the lobby (those who joined before the sale opened).
+//!
+//! The shuffle is a Feistel permutation with cycle walking. `draw.js` does the same in the browser.
 
 use ring::digest::{Digest, SHA256, digest};
 use siphasher::sip::SipHasher24;

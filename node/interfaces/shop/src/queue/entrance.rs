@@ -8,7 +8,7 @@ use super::{challenge, join, names};
 use crate::prelude::*;
 use crate::sign_in;
 
-/// A page that is opened this shortly before the lobby reloads itself when the lobby opens.
+/// A page that is opened within this time of the lobby's opening reloads itself when the lobby opens.
 const RELOAD_WITHIN_S: u64 = 6 * 3600;
 const CODE_BYTES_MAX: usize = 64;
 
@@ -27,8 +27,9 @@ pub async fn private_page(cx: Context) -> Reply {
         return cx.redirect(format!("/e/{event_id}"));
     };
     let is_high_demand = overview.room.high_demand;
-    let known = Entry::of_cookie(&cx, event_id).filter(|entry| entry.is_binding || !is_high_demand);
-    match known {
+    let existing =
+        Entry::from_cookie(&cx, event_id).filter(|entry| entry.is_binding || !is_high_demand);
+    match existing {
         Some(entry) if !cx.has("place") => cx.redirect(entry.checked_path(&cx)),
         _ if is_high_demand && sign_in::email(&cx).is_none() => to_sign_in(&cx, event_id),
         _ => show(&cx, &overview, true, None).await,
@@ -57,16 +58,16 @@ pub async fn submit(cx: Context) -> Reply {
     let Some(overview) = Overview::load(&cx, event_id).await? else {
         return cx.redirect(format!("/e/{event_id}"));
     };
-    let read = match (overview.room.high_demand, sign_in::email(&cx)) {
+    let parsed = match (overview.room.high_demand, sign_in::email(&cx)) {
         (true, None) => return to_sign_in(&cx, event_id),
         (true, Some(email)) => read_named(&cx, &overview, email),
         (false, _) => read_anonymous(&cx, &overview),
     };
-    let error = match read {
+    let error = match parsed {
         Err(error) => error,
         Ok((mut entry, email)) => match join::take_place(&cx, &mut entry, &email).await {
             Ok(()) => {
-                entry.remember(&cx, &overview.room);
+                entry.set_cookie(&cx, &overview.room);
                 let query = if email.is_empty() || entry.has_contact {
                     ""
                 } else {
@@ -74,8 +75,8 @@ pub async fn submit(cx: Context) -> Reply {
                 };
                 return cx.redirect(entry.path(&cx) + query);
             }
-            Err(Error::Refused(asked)) if asked.is("CHALLENGE_REQUIRED") => {
-                return challenge::page(&cx, &entry, &asked).await;
+            Err(Error::Refused(refusal)) if refusal.is("CHALLENGE_REQUIRED") => {
+                return challenge::page(&cx, &entry, &refusal).await;
             }
             Err(Error::Refused(refusal)) if refusal.is("DOCUMENT_QUEUED") => {
                 let guest = entry
@@ -95,20 +96,14 @@ pub async fn submit(cx: Context) -> Reply {
     show(&cx, &overview, true, Some(cx.recover(error)?)).await
 }
 
-/// One inbox is one visitor, however its address is spelled.
+/// Builds the entry of a signed-in visitor. All spellings of one mailbox count as the same visitor.
 fn read_named(cx: &Context, overview: &Overview, email: String) -> Result<(Entry, String), Error> {
-    let (event_id, guests) = (
-        overview.event().event_id,
-        names::read(cx, overview.party_max())?,
-    );
+    let event_id = overview.event().event_id;
+    let guests = names::read(cx, overview.party_max())?;
+    let mailbox = sign_in::mailbox(&email);
     let entry = Entry {
         event_id,
-        visitor: join::pseudonym(
-            cx,
-            "queue account",
-            event_id,
-            sign_in::mailbox(&email).as_bytes(),
-        ),
+        visitor: join::pseudonym(cx, "queue account", event_id, mailbox.as_bytes()),
         party: guests.len() as u32,
         guests,
         is_binding: true,
@@ -120,26 +115,24 @@ fn read_named(cx: &Context, overview: &Overview, email: String) -> Result<(Entry
 
 fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), Error> {
     let event_id = overview.event().event_id;
-    let known = Entry::of_visitor(cx, event_id).unwrap_or_else(|| Entry {
+    let existing = Entry::from_request(cx, event_id).unwrap_or_else(|| Entry {
         event_id,
         visitor: join::anonymous_key(cx, event_id),
         ..Entry::default()
     });
-    let party = join::typed_party(cx, overview.party_max())?;
+    let party = join::read_party_size(cx, overview.party_max())?;
     let email = if cx.value("email").is_empty() {
         String::new()
     } else {
-        join::typed_email(cx)?
+        join::read_email(cx)?
     };
-    Ok((
-        Entry {
-            party,
-            is_binding: false,
-            code: code(cx).to_owned(),
-            ..known
-        },
-        email,
-    ))
+    let entry = Entry {
+        party,
+        is_binding: false,
+        code: code(cx).to_owned(),
+        ..existing
+    };
+    Ok((entry, email))
 }
 
 async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option<String>) -> Reply {
@@ -152,7 +145,7 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
     let (title, note) = match room.phase() {
         RoomPhase::Ended => overview.state(cx),
         _ if room.closed => (cx.t("queue.closed.title"), cx.t("queue.closed.note")),
-        RoomPhase::SoldOut if !overview.offered.offer.sends_email => {
+        RoomPhase::SoldOut if !overview.sale.offer.sends_email => {
             (cx.t("queue.waitlist.title"), cx.t("queue.sold_out.note"))
         }
         RoomPhase::SoldOut => (cx.t("queue.waitlist.title"), cx.t("queue.waitlist.note")),
@@ -206,8 +199,8 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
 }
 
 fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
-    let known = Entry::of_visitor(cx, overview.event().event_id).filter(|_| is_private);
-    let most = overview.party_max();
+    let existing = Entry::from_request(cx, overview.event().event_id).filter(|_| is_private);
+    let max = overview.party_max();
     let email = |label| {
         Field::new(cx, "email", label)
             .kind("email")
@@ -219,17 +212,17 @@ fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
         @if overview.room.high_demand {
             h2 { (cx.t("queue.names.title")) }
             p.muted { (cx.t("queue.names.binding")) }
-            (names::fields(cx, most, 1, &known.unwrap_or_default().guests))
-            @if let Some(terms) = overview.offered.offer.holder_use.as_ref().filter(|terms| !terms.statement.is_empty()) {
+            (names::fields(cx, max, 1, &existing.unwrap_or_default().guests))
+            @if let Some(terms) = overview.sale.offer.holder_use.as_ref().filter(|terms| !terms.statement.is_empty()) {
                 p.small.muted { (terms.statement) }
             }
         } @else {
-            @if let Some(known) = &known { input type="hidden" name="place" value=(known.token(cx)); }
+            @if let Some(existing) = &existing { input type="hidden" name="place" value=(existing.token(cx)); }
             div.row.between {
                 b { (cx.t("queue.party")) }
-                (ui::stepper(cx, "party", cx.t("queue.party"), known.map_or(2, |known| known.party).min(most), 1, most))
+                (ui::stepper(cx, "party", cx.t("queue.party"), existing.map_or(2, |existing| existing.party).min(max), 1, max))
             }
-            @if overview.offered.offer.sends_email {
+            @if overview.sale.offer.sends_email {
                 @if overview.is_sold_out() { (email(cx.t("queue.email")).required()) } @else { (email(cx.t("queue.email_optional"))) }
             } @else if overview.is_sold_out() {
                 (ui::notice(Tone::Warning, cx.t("queue.waitlist.no_email")))

@@ -1,4 +1,4 @@
-//! A visitor's place, as it travels in a link and in a cookie.
+//! A visitor's place in the queue, which is stored as a sealed token in a link and in a cookie.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,12 +13,14 @@ pub struct Entry {
     pub event_id: u64,
     /// A keyed hash that differs for each event, because the evidence of the draw publishes it.
     pub visitor: [u8; 16],
+    /// The visitor's number in the whole room, in order of arrival.
     pub number: u32,
     pub lane: u32,
+    /// The order of arrival within the lane, before the shuffle.
     pub rank: u32,
     pub party: u32,
     pub guests: Vec<Guest>,
-    /// The engine registered the guests with this place.
+    /// Whether the engine has registered the guests, so that tickets may be sold only to them.
     pub is_binding: bool,
     pub has_contact: bool,
     /// Set in the cookie after leaving, so that the old address no longer shows an estimated place.
@@ -34,15 +36,15 @@ pub struct Guest {
 }
 
 impl Entry {
-    pub fn of_path(cx: &Context) -> Result<Entry, Error> {
+    pub fn from_path(cx: &Context) -> Result<Entry, Error> {
         cx.open(PURPOSE, cx.param("token"))
     }
 
-    pub fn of_visitor(cx: &Context, event_id: u64) -> Option<Entry> {
-        Entry::read(cx, event_id, cx.value("place")).or_else(|| Entry::of_cookie(cx, event_id))
+    pub fn from_request(cx: &Context, event_id: u64) -> Option<Entry> {
+        Entry::read(cx, event_id, cx.value("place")).or_else(|| Entry::from_cookie(cx, event_id))
     }
 
-    pub fn of_cookie(cx: &Context, event_id: u64) -> Option<Entry> {
+    pub fn from_cookie(cx: &Context, event_id: u64) -> Option<Entry> {
         Entry::read(cx, event_id, cx.cookie(&cookie_name(event_id))?)
     }
 
@@ -52,13 +54,10 @@ impl Entry {
             .filter(|entry| entry.event_id == event_id)
     }
 
-    pub fn remember(&self, cx: &Context, room: &api::Room) {
+    pub fn set_cookie(&self, cx: &Context, room: &api::Room) {
         let until_opening = Duration::from_millis(room.opens_at_ms.saturating_sub(confirmed_ms()));
-        cx.set_cookie(
-            &cookie_name(self.event_id),
-            &self.token(cx),
-            Some(until_opening + COOKIE_LIFETIME),
-        );
+        let lifetime = Some(until_opening + COOKIE_LIFETIME);
+        cx.set_cookie(&cookie_name(self.event_id), &self.token(cx), lifetime);
     }
 
     pub fn token(&self, cx: &Context) -> String {
@@ -69,7 +68,7 @@ impl Entry {
         format!("/q/{}", self.token(cx))
     }
 
-    /// Returns the path of the page that asks the engine, however far back the visitor is.
+    /// Returns a path that makes the page ask the engine for the visitor's status instead of estimating it.
     pub fn checked_path(&self, cx: &Context) -> String {
         format!("{}?check=1", self.path(cx))
     }

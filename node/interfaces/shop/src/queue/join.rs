@@ -1,4 +1,4 @@
-//! The calls that give a visitor a place and a contact.
+//! The engine calls that join or leave a waiting room, and that register a visitor's email address.
 
 use proto::channel::v1::VisitorPhase;
 
@@ -57,7 +57,7 @@ pub async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<
     }
     match add_contact(cx, entry, email).await {
         Err(Error::Refused(refusal)) if refusal.is("NAMES_DIFFER") => Err(refusal.into()),
-        // The place matters more. Its page offers the email again.
+        // The join succeeds even if the address was not saved. The waiting page asks for it again.
         _ => Ok(()),
     }
 }
@@ -105,20 +105,18 @@ pub fn contact(cx: &Context, email: &str, link: String) -> api::Contact {
     }
 }
 
-/// Reads the field `email`.
-pub fn typed_email(cx: &Context) -> Result<String, Error> {
+pub fn read_email(cx: &Context) -> Result<String, Error> {
     sign_in::address(cx.value("email"))
         .ok_or_else(|| Error::Invalid(cx.t("queue.email_invalid").to_owned()))
 }
 
-/// Reads the field `party`.
-pub fn typed_party(cx: &Context, most: u32) -> Result<u32, Error> {
+pub fn read_party_size(cx: &Context, max: u32) -> Result<u32, Error> {
     let party = if cx.has("party") {
         cx.number("party")
     } else {
         Some(1)
     };
     party
-        .filter(|party| (1..=most).contains(party))
-        .ok_or_else(|| Error::Invalid(cx.tf("queue.party_invalid", &[("most", &most)])))
+        .filter(|party| (1..=max).contains(party))
+        .ok_or_else(|| Error::Invalid(cx.tf("queue.party_invalid", &[("most", &max)])))
 }

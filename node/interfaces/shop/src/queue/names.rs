@@ -2,17 +2,17 @@
 
 use super::entry::Guest;
 use crate::prelude::*;
-use crate::sign_in::narrow;
+use crate::sign_in::half_width;
 
-/// These limits keep a place short enough for a cookie and for the link in an email.
+/// These limits keep the queue token short enough for a cookie and for the link in an email.
 pub const GUESTS_MAX: u32 = 10;
 const NAME_BYTES_MAX: usize = 100;
 const DOCUMENT_BYTES_MAX: usize = 32;
 
 /// Shows the first `open` people, and folds the others away until they are filled in.
-pub fn fields(cx: &Context, count: u32, open: u32, known: &[Guest]) -> Markup {
+pub fn fields(cx: &Context, count: u32, open: u32, guests: &[Guest]) -> Markup {
     let person = |at: u32| {
-        let guest = known.get(at as usize).cloned().unwrap_or_default();
+        let guest = guests.get(at as usize).cloned().unwrap_or_default();
         let (name, document) = (format!("holder{at}"), format!("document{at}"));
         let title = cx.tf("queue.names.person", &[("n", &(at + 1))]);
         let inputs = html! {
@@ -68,7 +68,7 @@ pub fn read(cx: &Context, count: u32) -> Result<Vec<Guest>, Error> {
 /// Normalises spaces, and the full-width letters and digits that Chinese keyboards produce.
 fn one_line(text: &str) -> String {
     text.chars()
-        .map(narrow)
+        .map(half_width)
         .collect::<String>()
         .split_whitespace()
         .collect::<Vec<_>>()

@@ -1,15 +1,15 @@
-//! What all visitors of a waiting room see alike: its state, the prices that are left and the organiser's message.
+//! The content that all visitors of a waiting room share: its state, the remaining prices and the organiser's message.
 
 use proto::channel::v1::RoomPhase;
 use serde_json::{Value, json};
 
-use crate::offer::{self, Offered};
+use crate::offer::{self, Sale};
 use crate::prelude::*;
 
 #[derive(Clone)]
 pub struct Overview {
     pub room: Arc<api::Room>,
-    pub offered: Arc<Offered>,
+    pub sale: Arc<Sale>,
 }
 
 pub async fn json(cx: Context) -> Reply {
@@ -25,22 +25,22 @@ impl Overview {
         let Some(mut room) = super::room(cx, event_id).await? else {
             return Ok(None);
         };
-        let offered = offer::load(cx, event_id).await?;
+        let sale = offer::load(cx, event_id).await?;
         // The room also counts the tickets of other channels.
-        if offered.event.sold_out && room.phase() == RoomPhase::Admitting {
+        if sale.event.sold_out && room.phase() == RoomPhase::Admitting {
             Arc::make_mut(&mut room).set_phase(RoomPhase::SoldOut);
         }
-        Ok(Some(Overview { room, offered }))
+        Ok(Some(Overview { room, sale }))
     }
 
     pub fn event(&self) -> &api::Event {
-        &self.offered.event
+        &self.sale.event
     }
 
     pub fn party_max(&self) -> u32 {
         self.room
             .pass_tickets
-            .min(self.offered.tickets_max())
+            .min(self.sale.tickets_max())
             .clamp(1, 255)
     }
 
@@ -71,28 +71,27 @@ impl Overview {
 
     /// Names the all-in prices of the categories that still have tickets.
     fn prices(&self, cx: &Context) -> String {
-        let offer = &self.offered.offer;
+        let offer = &self.sale.offer;
         let categories = || offer.categories.iter().filter(|category| !category.add_on);
         let left = || {
             categories()
                 .filter(|category| category.tickets > 0)
                 .filter_map(|category| category.prices.first())
         };
-        let least = left().map(|price| price.total).min();
-        let Some((least, most)) =
-            least.zip(left().map(|price| price.total_most.max(price.total)).max())
+        let min = left().map(|price| price.total).min();
+        let Some((min, max)) = min.zip(left().map(|price| price.total_most.max(price.total)).max())
         else {
             return String::new();
         };
         let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
-        let range = if least == most {
-            money(least)
+        let range = if min == max {
+            money(min)
         } else {
-            format!("{} – {}", money(least), money(most))
+            format!("{} – {}", money(min), money(max))
         };
         if categories()
             .filter_map(|category| category.prices.first())
-            .any(|price| price.total < least)
+            .any(|price| price.total < min)
         {
             return cx.tf("queue.prices_dearer", &[("range", &range)]);
         }
@@ -100,13 +99,8 @@ impl Overview {
     }
 
     pub fn opening(&self, cx: &Context) -> String {
-        cx.tf(
-            "queue.opens",
-            &[(
-                "time",
-                &cx.date_time(self.room.opens_at_ms, &self.event().time_zone),
-            )],
-        )
+        let time = cx.date_time(self.room.opens_at_ms, &self.event().time_zone);
+        cx.tf("queue.opens", &[("time", &time)])
     }
 
     pub fn announcement(&self, cx: &Context) -> Markup {
@@ -134,7 +128,7 @@ impl Overview {
             section.card {
                 h2 { (cx.t("queue.prices")) }
                 p id="prices" aria-live="polite" { (self.prices(cx)) }
-                div.stack id="price-table" { (offer::price_table(cx, &self.offered)) }
+                div.stack id="price-table" { (offer::price_table(cx, &self.sale)) }
             }
         }
     }

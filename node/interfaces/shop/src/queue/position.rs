@@ -4,7 +4,7 @@ use super::draw;
 use super::entry::Entry;
 use crate::prelude::*;
 
-/// Visitors with at most so many people ahead ask the engine for their own status.
+/// Visitors with at most this many people ahead get their exact status from the engine.
 pub const NEAR: u32 = 200;
 const MINUTE_US: u64 = 60_000_000;
 
@@ -62,7 +62,7 @@ impl Position {
     }
 
     /// Returns how many visitors of all lanes are admitted first.
-    pub fn before(self, room: &api::Room) -> u64 {
+    pub fn total_ahead(self, room: &api::Room) -> u64 {
         let ahead = u64::from(self.ahead);
         let weight = room
             .lanes
@@ -79,28 +79,30 @@ impl Position {
 
     pub fn is_out_of_reach(self, room: &api::Room) -> bool {
         room.phase() == api::RoomPhase::Admitting
-            && room.reach.is_some_and(|reach| self.before(room) >= reach)
+            && room
+                .reach
+                .is_some_and(|reach| self.total_ahead(room) >= reach)
     }
 
     /// Returns the wait as a range of minutes.
     fn minutes(self, room: &api::Room) -> Option<(u64, u64)> {
-        let before = self.before(room);
-        let least = before.saturating_mul(room.wait_per_visitor_us?) / MINUTE_US;
-        let most = before.saturating_mul(room.wait_per_visitor_p90_us?) / MINUTE_US + 1;
-        (room.phase() == api::RoomPhase::Admitting).then_some((least, most))
+        let before = self.total_ahead(room);
+        let min = before.saturating_mul(room.wait_per_visitor_us?) / MINUTE_US;
+        let max = before.saturating_mul(room.wait_per_visitor_p90_us?) / MINUTE_US + 1;
+        (room.phase() == api::RoomPhase::Admitting).then_some((min, max))
     }
 
     pub fn wait(self, cx: &Context, room: &api::Room) -> String {
         match self.minutes(room) {
             None => cx.t("queue.wait.unknown").to_owned(),
             Some((_, 1)) => cx.t("queue.wait.short").to_owned(),
-            Some((least @ ..120, most)) => cx.tf(
+            Some((min @ ..120, max)) => cx.tf(
                 "queue.wait.minutes",
-                &[("least", &least.max(1)), ("most", &most)],
+                &[("least", &min.max(1)), ("most", &max)],
             ),
-            Some((least, most)) => cx.tf(
+            Some((min, max)) => cx.tf(
                 "queue.wait.hours",
-                &[("least", &(least / 60)), ("most", &most.div_ceil(60))],
+                &[("least", &(min / 60)), ("most", &max.div_ceil(60))],
             ),
         }
     }
@@ -112,7 +114,7 @@ mod tests {
 
     #[test]
     fn steady_pace_still_gives_a_range() {
-        for (read_at_ms, least) in [(5_000, 150), (60_000, 400)] {
+        for (read_at_ms, min) in [(5_000, 150), (60_000, 400)] {
             let mut room = api::Room {
                 read_at_ms,
                 wait_per_visitor_us: Some(600),
@@ -122,7 +124,7 @@ mod tests {
             widen_wait(&mut room);
             assert_eq!(
                 room.wait_per_visitor_us.zip(room.wait_per_visitor_p90_us),
-                Some((least, 800))
+                Some((min, 800))
             );
         }
     }
@@ -144,15 +146,12 @@ mod tests {
             reach: Some(900),
             ..Default::default()
         };
-        let position = Position::estimate(
-            &room,
-            &Entry {
-                rank: 400,
-                ..Entry::default()
-            },
-        )
-        .unwrap();
-        assert_eq!((position.ahead, position.before(&room)), (300, 910));
+        let entry = Entry {
+            rank: 400,
+            ..Entry::default()
+        };
+        let position = Position::estimate(&room, &entry).unwrap();
+        assert_eq!((position.ahead, position.total_ahead(&room)), (300, 910));
         assert_eq!(position.minutes(&room), Some((15, 31)));
         assert!(position.is_out_of_reach(&room));
     }

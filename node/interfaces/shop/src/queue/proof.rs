@@ -1,4 +1,4 @@
-//! The page with the values by which a visitor finds their line in the published evidence.
+//! Shows the values that let a visitor find their entry in the published evidence of the queue's shuffle.
 
 use super::entry::Entry;
 use crate::prelude::*;
@@ -7,14 +7,13 @@ use crate::prelude::*;
 const PROOFS: Limit = Limit::new("queue_proof", 20, Duration::from_secs(60));
 
 pub async fn page(cx: Context) -> Reply {
-    let entry = Entry::of_path(&cx)?;
+    let entry = Entry::from_path(&cx)?;
     cx.limit(&PROOFS, &cx.client(), 1)?;
-    let proof = cx
-        .call(api::ProofRequest {
-            event_id: entry.event_id,
-            visitor: entry.key(),
-        })
-        .await?;
+    let request = api::ProofRequest {
+        event_id: entry.event_id,
+        visitor: entry.key(),
+    };
+    let proof = cx.call(request).await?;
     let title = cx.t("queue.draw.entry");
     let body = html! {
         section.card {

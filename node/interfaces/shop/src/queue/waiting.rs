@@ -1,4 +1,4 @@
-//! The page of a place in the queue. Its address moves the place to another device.
+//! The page on which a visitor waits in the queue. Opening its URL on another device transfers the place.
 
 mod shared;
 
@@ -16,7 +16,7 @@ use crate::prelude::*;
 struct Visit {
     entry: Entry,
     overview: Overview,
-    /// The engine's own word, if it was asked.
+    /// The exact status from the engine, if it was fetched.
     place: Option<api::Place>,
     now_ms: u64,
     form_key: OnceLock<Markup>,
@@ -24,14 +24,14 @@ struct Visit {
 
 impl Visit {
     async fn load(cx: &Context) -> Result<Visit, Error> {
-        let mut entry = Entry::of_path(cx)?;
+        let mut entry = Entry::from_path(cx)?;
         let overview = Overview::load(cx, entry.event_id)
             .await?
             .ok_or(Error::NotFound)?;
         let is_near = Position::estimate(&overview.room, &entry)
             .is_some_and(|position| position.ahead <= NEAR);
         let mut place = None;
-        let is_outdated = Entry::of_cookie(cx, entry.event_id).is_some_and(|own| {
+        let is_outdated = Entry::from_cookie(cx, entry.event_id).is_some_and(|own| {
             own.visitor == entry.visitor && (own.has_left || own.number != entry.number)
         });
         if is_near || is_outdated || cx.has("check") || cx.is_post() {
@@ -106,16 +106,16 @@ impl Visit {
 
 pub async fn page(cx: Context) -> Reply {
     let mut visit = match Visit::load(&cx).await {
-        Err(error) if error.is_unavailable() => return interruption(&cx).await,
+        Err(error) if error.is_unavailable() => return outage_page(&cx).await,
         visit => visit?,
     };
     visit.entry.has_left = visit.phase() == VisitorPhase::Left;
     let entry = &visit.entry;
     // Opening a friend's link, or an outdated one, must not replace the browser's own place.
-    if Entry::of_cookie(&cx, entry.event_id)
+    if Entry::from_cookie(&cx, entry.event_id)
         .is_none_or(|own| own.visitor == entry.visitor && own.number <= entry.number)
     {
-        entry.remember(&cx, &visit.overview.room);
+        entry.set_cookie(&cx, &visit.overview.room);
     }
     match shared::page(&cx, &visit).await {
         Some(response) => Ok(response),
@@ -124,7 +124,7 @@ pub async fn page(cx: Context) -> Reply {
 }
 
 /// Reassures a visitor while this instance cannot read the room.
-async fn interruption(cx: &Context) -> Reply {
+async fn outage_page(cx: &Context) -> Reply {
     let title = cx.t("queue.waiting.title");
     let body = html! {
         section.card.center {
@@ -150,20 +150,20 @@ pub async fn notify(cx: Context) -> Reply {
     if visit.phase() != VisitorPhase::Waiting {
         return cx.redirect(visit.entry.checked_path(&cx));
     }
-    let added = match join::typed_email(&cx) {
+    let added = match join::read_email(&cx) {
         Ok(email) => join::add_contact(&cx, &mut visit.entry, &email).await,
         Err(error) => Err(error),
     };
     match added {
         Ok(()) => cx.redirect(visit.entry.path(&cx)),
-        Err(Error::Refused(asked)) if asked.is("CHALLENGE_REQUIRED") => {
-            challenge::page(&cx, &visit.entry, &asked).await
+        Err(Error::Refused(refusal)) if refusal.is("CHALLENGE_REQUIRED") => {
+            challenge::page(&cx, &visit.entry, &refusal).await
         }
         Err(error) => show(&cx, &visit, Some(cx.recover(error)?)).await,
     }
 }
 
-/// Keeps names for the checkout, so that the visitor types them before any clock runs.
+/// Saves attendee names for the checkout, so that the visitor can enter them before the hold's timer starts.
 pub async fn save_names(cx: Context) -> Reply {
     let mut visit = Visit::load(&cx).await?;
     if visit.entry.is_binding {
@@ -187,7 +187,8 @@ pub async fn leave(cx: Context) -> Reply {
     cx.redirect(visit.entry.checked_path(&cx))
 }
 
-/// Whatever this shows of a distant visitor must be among the values or in the key of `shared`.
+/// Renders the page. `shared` reuses it for visitors far back in the queue, so anything that differs between them must
+/// be in that module's personal values or cache key.
 async fn show(cx: &Context, visit: &Visit, error: Option<String>) -> Reply {
     let (overview, event) = (&visit.overview, visit.overview.event());
     let is_waiting = visit.phase() == VisitorPhase::Waiting;
@@ -204,9 +205,9 @@ async fn show(cx: &Context, visit: &Visit, error: Option<String>) -> Reply {
         (card)
         @if is_waiting {
             (overview.resale_link(cx).await)
-            (preparations(cx, visit))
+            (preparation_forms(cx, visit))
             (overview.price_card(cx))
-            (more(cx, visit))
+            (extra_cards(cx, visit))
         } @else {
             p.small.center { a href=(cx.url(visit.entry.path(cx) + "/proof")) { (cx.t("queue.draw.entry")) } }
         }
@@ -311,7 +312,7 @@ fn progress(cx: &Context, visit: &Visit) -> Markup {
                 p.figure id="countdown" role="timer" {}
                 p id="opening" { (overview.opening(cx)) }
             }
-            (figures(cx, visit))
+            (position_panel(cx, visit))
             p id="skipped" hidden[skipped.is_empty()] { (skipped) }
             div id="offline" hidden { (ui::notice(Tone::Warning, cx.t("queue.offline"))) }
             div id="mismatch" hidden { (ui::notice(Tone::Warning, cx.t("queue.draw.mismatch"))) }
@@ -327,12 +328,12 @@ fn progress(cx: &Context, visit: &Visit) -> Markup {
 }
 
 /// Shows the number of people ahead and the wait.
-fn figures(cx: &Context, visit: &Visit) -> Markup {
+fn position_panel(cx: &Context, visit: &Visit) -> Markup {
     let (room, position, skipped) = (&*visit.overview.room, visit.position(), visit.skipped(cx));
     html! {
         div.stack id="position" hidden[position.is_none()] {
             dl.queue-numbers {
-                div { dt { (cx.t("queue.ahead")) } dd.figure id="ahead" { (cx.count(position.map_or(0, |it| it.before(room)))) } }
+                div { dt { (cx.t("queue.ahead")) } dd.figure id="ahead" { (cx.count(position.map_or(0, |it| it.total_ahead(room)))) } }
                 div { dt { (cx.t("queue.wait.title")) } dd id="wait" {
                     @if let Some(it) = position.filter(|_| skipped.is_empty()) { (it.wait(cx, room)) } @else { (cx.t("queue.wait.unknown")) }
                 } }
@@ -345,13 +346,13 @@ fn figures(cx: &Context, visit: &Visit) -> Markup {
 }
 
 /// Offers the email, and shows or asks for the names.
-fn preparations(cx: &Context, visit: &Visit) -> Markup {
+fn preparation_forms(cx: &Context, visit: &Visit) -> Markup {
     let (entry, url) = (&visit.entry, cx.url(visit.entry.path(cx)));
     let email = visit.form(cx, format!("{url}/notify"), html! {
         (Field::new(cx, "email", cx.t("queue.email")).kind("email").autocomplete("email").required().max(254).hint(cx.t("queue.notify.hint")))
         button.button id="notify" { (ui::icon("mail")) (cx.t("queue.notify.submit")) }
     });
-    let sends_email = visit.overview.offered.offer.sends_email;
+    let sends_email = visit.overview.sale.offer.sends_email;
     html! {
         @if sends_email && entry.has_contact {
             details.card open[cx.has("email")] { summary { (cx.t("queue.notify.done")) } p.muted { (cx.t("queue.notify.change")) } (email) }
@@ -363,7 +364,7 @@ fn preparations(cx: &Context, visit: &Visit) -> Markup {
                 h2 { (cx.t("queue.names.title")) }
                 ul.facts { @for guest in &entry.guests { li { (ui::icon("user")) span { (guest.name) } } } }
             }
-        } @else if visit.overview.offered.offer.real_names {
+        } @else if visit.overview.sale.offer.real_names {
             section.card {
                 h2 { (cx.t("queue.names.title")) }
                 @if entry.guests.is_empty() { p.muted { (cx.t("queue.names.optional")) } } @else { (ui::notice(Tone::Success, cx.t("queue.names.saved"))) }
@@ -376,7 +377,7 @@ fn preparations(cx: &Context, visit: &Visit) -> Markup {
     }
 }
 
-fn more(cx: &Context, visit: &Visit) -> Markup {
+fn extra_cards(cx: &Context, visit: &Visit) -> Markup {
     let (room, path) = (&visit.overview.room, visit.entry.path(cx));
     html! {
         details.card {

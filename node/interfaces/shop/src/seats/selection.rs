@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use api::hold_line::Line;
 
 use crate::checkout::Selection;
-use crate::offer::Offered;
+use crate::offer::Sale;
 use crate::picker::{Area, Choice, TICKETS_MAX, View, standing_areas};
 use crate::plan::availability::Availability;
 use crate::plan::{Plan, plan};
@@ -26,14 +26,14 @@ struct Part {
 /// Returns the selection, and its total at the prices that the form showed.
 pub async fn read(
     cx: &Context,
-    offered: &Offered,
+    sale: &Sale,
     choice: &Choice,
 ) -> Result<(Selection, Option<i64>), Error> {
-    let max = offered.tickets_max().min(TICKETS_MAX);
+    let max = sale.tickets_max().min(TICKETS_MAX);
     if choice.count() > max {
         return Err(Error::Invalid(cx.tn("seats.max", max)));
     }
-    let parts = parts(cx, offered, choice).await?;
+    let parts = parts(cx, sale, choice).await?;
     let (basket, code) = (cx.value("basket"), cx.value("code"));
     let shown = shown_total(cx.value("shown"), &parts).filter(|_| basket.is_empty());
     let accepted = cx.value("accepted").parse().unwrap_or(0);
@@ -45,7 +45,7 @@ pub async fn read(
         line,
     } in parts
     {
-        let ticket_type = ticket_type(cx, offered, category).await?;
+        let ticket_type = ticket_type(cx, sale, category).await?;
         let tickets = ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count });
         lines.push(api::HoldLine {
             line,
@@ -53,7 +53,7 @@ pub async fn read(
         });
     }
     let selection = Selection {
-        event_id: offered.event.event_id,
+        event_id: sale.event.event_id,
         lines,
         codes: Vec::from_iter((!code.is_empty()).then(|| code.to_owned())),
         total_max: shown.map(|shown| shown.saturating_add(tolerance).max(accepted)),
@@ -64,17 +64,17 @@ pub async fn read(
     Ok((selection, shown))
 }
 
-async fn parts(cx: &Context, offered: &Offered, choice: &Choice) -> Result<Vec<Part>, Error> {
-    let event_id = offered.event.event_id;
+async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, Error> {
+    let event_id = sale.event.event_id;
     if choice.view == View::Best {
         let category = match choice.area {
-            Area::Standing { section } => standing_areas(&offered.offer)
+            Area::Standing { section } => standing_areas(&sale.offer)
                 .find_map(|(category, area)| (area.section == section).then_some(category)),
             Area::Wheelchair(_) if choice.count() > 1 + COMPANIONS_MAX => {
                 return Err(Error::Invalid(cx.t("seats.too_many_companions").to_owned()));
             }
             Area::Wheelchair(None) => {
-                let mut categories = (0..).zip(&offered.offer.categories);
+                let mut categories = (0..).zip(&sale.offer.categories);
                 categories.find_map(|(index, category)| category.has_accessible.then_some(index))
             }
             area => area.category(),
@@ -87,7 +87,7 @@ async fn parts(cx: &Context, offered: &Offered, choice: &Choice) -> Result<Vec<P
         }]);
     }
     let plan = plan(cx, event_id).await?;
-    check_companions(cx, offered, &plan, &choice.seats).await?;
+    check_companions(cx, sale, &plan, &choice.seats).await?;
     let mut by_category: BTreeMap<Option<u32>, Vec<api::SeatRef>> = BTreeMap::new();
     for seat in &choice.seats {
         by_category
@@ -103,10 +103,10 @@ async fn parts(cx: &Context, offered: &Offered, choice: &Choice) -> Result<Vec<P
     Ok(parts.collect())
 }
 
-/// Keeps a companion seat for a wheelchair user for as long as the place beside it is available.
+/// Rejects a companion seat that is chosen alone while the wheelchair space beside it is still available.
 async fn check_companions(
     cx: &Context,
-    offered: &Offered,
+    sale: &Sale,
     plan: &Plan,
     seats: &[api::SeatRef],
 ) -> Result<(), Error> {
@@ -121,14 +121,14 @@ async fn check_companions(
         if is_accompanied || !plan.seat(chosen).is_some_and(|(_, seat)| seat.companion) {
             continue;
         }
-        let available = Availability::load(cx, offered.event.event_id, &offered.offer).await?;
+        let available = Availability::load(cx, sale.event.event_id, &sale.offer).await?;
         let beside = [chosen.seat.wrapping_sub(1), chosen.seat + 1]
             .map(|seat| api::SeatRef { seat, ..chosen });
         if beside
             .into_iter()
             .any(|seat| is_wheelchair(seat) && available.contains(seat))
         {
-            let name = plan.seat_name(cx, &offered.event, chosen);
+            let name = plan.seat_name(cx, &sale.event, chosen);
             return Err(Error::Invalid(
                 cx.tf("seats.companion_alone", &[("seat", &name)]),
             ));
@@ -140,10 +140,10 @@ async fn check_companions(
 /// Returns the type whose price the form showed. In a presale, which shows none, it is the type that the code unlocks.
 async fn ticket_type(
     cx: &Context,
-    offered: &Offered,
+    sale: &Sale,
     category: Option<u32>,
 ) -> Result<Option<String>, Error> {
-    let (event_id, offer) = (offered.event.event_id, &offered.offer);
+    let (event_id, offer) = (sale.event.event_id, &sale.offer);
     let index = category.unwrap_or(0) as usize;
     if let Some(price) = offer
         .categories

@@ -1,4 +1,4 @@
-//! The server's own rules, over HTTP, with a few small routes and no engine.
+//! Tests the server over HTTP, with a few sample routes and no engine.
 
 use maud::html;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -32,14 +32,14 @@ async fn submit(cx: Context) -> Reply {
     ))
 }
 
-struct Rig {
+struct Fixture {
     address: std::net::SocketAddr,
     registry: prometheus::Registry,
     _silent_node: TcpListener,
 }
 
-impl Rig {
-    async fn start() -> Rig {
+impl Fixture {
+    async fn start() -> Fixture {
         let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let endpoint = tonic::transport::Endpoint::from_shared(format!(
             "http://{}",
@@ -58,7 +58,7 @@ impl Rig {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         tokio::spawn(server.serve(listener, None, std::future::pending().boxed()));
-        Rig {
+        Fixture {
             address,
             registry,
             _silent_node: node,
@@ -94,29 +94,18 @@ fn after<'a>(response: &'a str, start: &str) -> &'a str {
 }
 
 #[tokio::test]
-async fn public_page_is_shared_and_knows_no_visitor() {
-    let rig = Rig::start().await;
-    let first = rig.send("GET /en", "cookie: __Host-secret=mine", "").await;
+async fn public_page_is_shared_and_has_no_visitor_data() {
+    let shop = Fixture::start().await;
+    let first = shop.send("GET /en", "cookie: __Host-secret=mine", "").await;
     for private in ["mine", "set-cookie", "_key", "gzip"] {
         assert!(!first.contains(private), "{first}");
     }
     let validator = format!("if-none-match: W/\"{}\"", after(&first, "etag: W/\""));
-    assert_eq!(
-        after(
-            &rig.send("GET /en?fbclid=1&utm_source=a", &validator, "")
-                .await,
-            " "
-        ),
-        "304"
-    );
-    assert_eq!(
-        after(
-            &rig.send("GET /en", "accept-encoding: br, gzip", "").await,
-            "content-encoding: "
-        ),
-        "gzip"
-    );
-    let private = rig
+    let tracked = "GET /en?fbclid=1&utm_source=a";
+    assert_eq!(after(&shop.send(tracked, &validator, "").await, " "), "304");
+    let compressed = shop.send("GET /en", "accept-encoding: br, gzip", "").await;
+    assert_eq!(after(&compressed, "content-encoding: "), "gzip");
+    let private = shop
         .send("GET /en/form", "cookie: a=é; __Host-secret=mine", "")
         .await;
     for expected in [
@@ -132,7 +121,7 @@ async fn public_page_is_shared_and_knows_no_visitor() {
 
 #[tokio::test]
 async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
-    let rig = Rig::start().await;
+    let shop = Fixture::start().await;
     for (line, header, status) in [
         ("GET /en", "", "200"),
         ("GET /en", "", "200"),
@@ -142,14 +131,11 @@ async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
         ("GET /form", "", "303"),
         ("GET /healthz/sales", "", "503"),
     ] {
-        assert_eq!(
-            after(&rig.send(line, header, "").await, " "),
-            status,
-            "{line}"
-        );
+        let response = shop.send(line, header, "").await;
+        assert_eq!(after(&response, " "), status, "{line}");
     }
     let text = prometheus::TextEncoder::new()
-        .encode_to_string(&rig.registry.gather())
+        .encode_to_string(&shop.registry.gather())
         .unwrap();
     for (series, value) in [
         (r#"requests_total{method="GET",route="/",status="2xx"}"#, 2),
@@ -167,11 +153,11 @@ async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
 
 #[tokio::test]
 async fn abandoned_request_is_timed() {
-    let rig = Rig::start().await;
+    let shop = Fixture::start().await;
     let until_count = async |count: u32| {
         let line = format!(r#"seconds_count{{method="GET",route="/stuck"}} {count}"#);
         for _ in 0..3000 {
-            let text = prometheus::TextEncoder::new().encode_to_string(&rig.registry.gather());
+            let text = prometheus::TextEncoder::new().encode_to_string(&shop.registry.gather());
             if text.unwrap().contains(&line) {
                 return;
             }
@@ -180,7 +166,7 @@ async fn abandoned_request_is_timed() {
         panic!("no {line}");
     };
     tokio::select! {
-        response = rig.send("GET /en/stuck", "", "") => panic!("{response}"),
+        response = shop.send("GET /en/stuck", "", "") => panic!("{response}"),
         () = until_count(0) => {}
     }
     until_count(1).await;
@@ -188,26 +174,26 @@ async fn abandoned_request_is_timed() {
 
 #[tokio::test]
 async fn form_keeps_its_key_through_an_unknown_outcome() {
-    let rig = Rig::start().await;
+    let shop = Fixture::start().await;
     let filled = |page: &str| format!("_key={}&name=Ada", after(page, "name=\"_key\" value=\""));
-    let body = filled(&rig.send("GET /en/form", "", "").await);
-    let first = rig.post("", &body).await;
-    let retry = rig.post("x-fail: 1", &body).await;
+    let body = filled(&shop.send("GET /en/form", "", "").await);
+    let first = shop.post("", &body).await;
+    let retry = shop.post("x-fail: 1", &body).await;
     assert_eq!(after(&retry, " "), "503");
     assert_eq!(after(&retry, "name=\"name\" value=\""), "Ada");
     assert_eq!(
-        after(&rig.post("", &filled(&retry)).await, "location: "),
+        after(&shop.post("", &filled(&retry)).await, "location: "),
         after(&first, "location: ")
     );
     assert_ne!(
-        after(&rig.post("", &(body + "&more=1")).await, "location: "),
+        after(&shop.post("", &(body + "&more=1")).await, "location: "),
         after(&first, "location: ")
     );
 }
 
 #[tokio::test]
 async fn forged_and_oversized_forms_are_refused() {
-    let rig = Rig::start().await;
+    let shop = Fixture::start().await;
     let large = "a".repeat(DISCARDED_BYTES_MAX);
     for (header, body, status) in [
         ("sec-fetch-site: same-origin", "", "303"),
@@ -220,44 +206,39 @@ async fn forged_and_oversized_forms_are_refused() {
         ("", &large[..=BODY_BYTES_MAX], "413"),
         ("", large.as_str(), "413"),
     ] {
-        assert_eq!(
-            after(&rig.post(header, body).await, " "),
-            status,
-            "{header}"
-        );
+        let response = shop.post(header, body).await;
+        assert_eq!(after(&response, " "), status, "{header}");
     }
-    assert!(after(&rig.post("", "name=a%0D%0Ax:y").await, "location: ").ends_with("/a%0Ax:y"));
+    assert!(after(&shop.post("", "name=a%0D%0Ax:y").await, "location: ").ends_with("/a%0Ax:y"));
 }
 
 #[tokio::test]
 async fn incomplete_paths_lead_to_a_page() {
-    let rig = Rig::start().await;
+    let shop = Fixture::start().await;
     for (line, location) in [
         ("GET /", "/zh"),
         ("GET /form?a=1", "/zh/form?a=1"),
         ("GET /en/form/send", "/en/form"),
     ] {
-        assert_eq!(
-            after(
-                &rig.send(line, "accept-language: zh-CN", "").await,
-                "location: "
-            ),
-            location
-        );
+        let response = shop.send(line, "accept-language: zh-CN", "").await;
+        assert_eq!(after(&response, "location: "), location);
     }
     assert_eq!(
-        after(&rig.send("GET //elsewhere.example/form", "", "").await, " "),
+        after(
+            &shop.send("GET //elsewhere.example/form", "", "").await,
+            " "
+        ),
         "404"
     );
-    assert_eq!(after(&rig.send("DELETE /en", "", "").await, " "), "405");
+    assert_eq!(after(&shop.send("DELETE /en", "", "").await, " "), "405");
 }
 
 #[tokio::test]
 async fn idle_connections_leave_room_for_newcomers() {
-    let rig = Rig::start().await;
+    let shop = Fixture::start().await;
     let mut open = Vec::new();
     for number in 1..=6 {
-        let mut stream = TcpStream::connect(rig.address).await.unwrap();
+        let mut stream = TcpStream::connect(shop.address).await.unwrap();
         stream
             .write_all(b"HEAD /en HTTP/1.1\r\nhost: inner\r\n\r\n")
             .await

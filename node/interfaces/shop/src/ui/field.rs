@@ -1,4 +1,4 @@
-//! Form controls. They refill themselves from the request, so a form that is shown again has lost nothing.
+//! Form controls. They take their values from the request, so a form that is shown again keeps its input.
 
 use maud::{Markup, Render, html};
 
@@ -40,61 +40,45 @@ impl Field {
     }
 
     /// Sets the input's `type`.
-    pub fn kind(self, kind: &str) -> Field {
-        Field {
-            kind: Some(kind.into()),
-            ..self
-        }
+    pub fn kind(mut self, kind: &str) -> Field {
+        self.kind = Some(kind.into());
+        self
     }
 
-    pub fn autocomplete(self, purpose: &str) -> Field {
-        Field {
-            autocomplete: Some(purpose.into()),
-            ..self
-        }
+    pub fn autocomplete(mut self, purpose: &str) -> Field {
+        self.autocomplete = Some(purpose.into());
+        self
     }
 
-    pub fn inputmode(self, mode: &str) -> Field {
-        Field {
-            inputmode: Some(mode.into()),
-            ..self
-        }
+    pub fn inputmode(mut self, mode: &str) -> Field {
+        self.inputmode = Some(mode.into());
+        self
     }
 
-    pub fn hint(self, hint: &str) -> Field {
-        Field {
-            hint: Some(hint.into()),
-            ..self
-        }
+    pub fn hint(mut self, hint: &str) -> Field {
+        self.hint = Some(hint.into());
+        self
     }
 
-    pub fn error(self, error: Option<&str>) -> Field {
-        Field {
-            error: error.map(Into::into),
-            ..self
-        }
+    pub fn error(mut self, error: Option<&str>) -> Field {
+        self.error = error.map(Into::into);
+        self
     }
 
     /// Limits the number of characters in the browser. The handler must check it too.
-    pub fn max(self, length: usize) -> Field {
-        Field {
-            length_max: Some(length),
-            ..self
-        }
+    pub fn max(mut self, length: usize) -> Field {
+        self.length_max = Some(length);
+        self
     }
 
-    pub fn required(self) -> Field {
-        Field {
-            is_required: true,
-            ..self
-        }
+    pub fn required(mut self) -> Field {
+        self.is_required = true;
+        self
     }
 
-    pub fn multiline(self) -> Field {
-        Field {
-            is_multiline: true,
-            ..self
-        }
+    pub fn multiline(mut self) -> Field {
+        self.is_multiline = true;
+        self
     }
 }
 

@@ -11,7 +11,7 @@ use anyhow::{Context as _, bail, ensure};
 use onsale_engine::providers::Real;
 use payments::PaymentId;
 use payments::account::wire::Message;
-use payments::account::{Failure, Heard};
+use payments::account::{Failure, WebhookEvent};
 
 use super::Args;
 use crate::config::Config;
@@ -19,57 +19,60 @@ use crate::config::Config;
 const ADVICE: &str = "Check the account's webhook secret, keys and permissions, and the clock";
 
 pub enum Receiver {
-    Here(Data<Inbox>),
-    Nodes { urls: Vec<String>, before: [u64; 2] },
+    Listener(Data<Inbox>),
+    Nodes { urls: Vec<String>, before: Counts },
     Unavailable,
 }
 
+pub struct Counts {
+    accepted: u64,
+    rejected: u64,
+}
+
 pub struct Inbox {
-    real: Arc<Real>,
-    seen: Mutex<Seen>,
+    client: Arc<Real>,
+    state: Mutex<InboxState>,
 }
 
 #[derive(Default)]
-struct Seen {
-    /// The newest test payment that a webhook was about. Their IDs grow with time.
+struct InboxState {
+    /// The newest test payment for which a webhook arrived. Test payment IDs increase over time.
     payment: Option<PaymentId>,
     rejection: Option<Failure>,
 }
 
 impl Receiver {
-    pub fn open(args: &Args, real: &Arc<Real>) -> anyhow::Result<Self> {
+    pub fn open(args: &Args, client: &Arc<Real>) -> anyhow::Result<Self> {
         let provider = &args.named.provider;
         if let Some(address) = args.listen {
             let socket = TcpListener::bind(address);
             let socket = socket.with_context(|| {
                 format!("cannot listen on {address}. If a node runs there, use --node")
             })?;
-            return Self::listen(socket, provider, real);
+            return Self::listen(socket, provider, client);
         }
         if !args.node.is_empty() {
             return Self::watch(args.node.clone());
         }
         let address = Config::read(&args.named.config)?.node.http_address;
         match TcpListener::bind(&address) {
-            Ok(socket) => Self::listen(socket, provider, real),
+            Ok(socket) => Self::listen(socket, provider, client),
             Err(_) => Ok(
-                Self::watch(vec![format!("http://{address}")]).unwrap_or_else(|why| {
-                    eprintln!("warning: cannot observe webhooks: {why:#}");
+                Self::watch(vec![format!("http://{address}")]).unwrap_or_else(|error| {
+                    eprintln!("warning: cannot observe webhooks: {error:#}");
                     Self::Unavailable
                 }),
             ),
         }
     }
 
-    fn listen(socket: TcpListener, provider: &str, real: &Arc<Real>) -> anyhow::Result<Self> {
+    fn listen(socket: TcpListener, provider: &str, client: &Arc<Real>) -> anyhow::Result<Self> {
         let [path, alias] = ["webhook", "news"].map(|name| format!("/payments/{provider}/{name}"));
-        println!(
-            "Listening for webhooks at http://{}{path}",
-            socket.local_addr()?
-        );
+        let address = socket.local_addr()?;
+        println!("Listening for webhooks at http://{address}{path}");
         let inbox = Data::new(Inbox {
-            real: Arc::clone(real),
-            seen: Mutex::default(),
+            client: Arc::clone(client),
+            state: Mutex::default(),
         });
         let shared = inbox.clone();
         let app = move || {
@@ -78,14 +81,9 @@ impl Receiver {
                 .route(&path, web::post().to(receive))
                 .route(&alias, web::post().to(receive))
         };
-        tokio::spawn(
-            HttpServer::new(app)
-                .workers(1)
-                .disable_signals()
-                .listen(socket)?
-                .run(),
-        );
-        Ok(Self::Here(inbox))
+        let server = HttpServer::new(app).workers(1).disable_signals();
+        tokio::spawn(server.listen(socket)?.run());
+        Ok(Self::Listener(inbox))
     }
 
     fn watch(urls: Vec<String>) -> anyhow::Result<Self> {
@@ -100,20 +98,20 @@ impl Receiver {
     /// Returns whether a valid webhook has arrived. Fails if one was rejected.
     pub fn has_accepted(&self, payment: PaymentId) -> anyhow::Result<bool> {
         match self {
-            Self::Here(inbox) => {
-                let seen = inbox.seen();
-                if let Some(why) = &seen.rejection {
-                    bail!("a webhook was rejected: {why}. {ADVICE}");
+            Self::Listener(inbox) => {
+                let state = inbox.state();
+                if let Some(error) = &state.rejection {
+                    bail!("a webhook was rejected: {error}. {ADVICE}");
                 }
-                Ok(seen.payment == Some(payment))
+                Ok(state.payment == Some(payment))
             }
             Self::Nodes { urls, before } => {
-                let [accepted, rejected] = counts(urls)?;
+                let Counts { accepted, rejected } = counts(urls)?;
                 ensure!(
-                    rejected <= before[1],
+                    rejected <= before.rejected,
                     "a webhook was rejected, and the node's log says why. {ADVICE}"
                 );
-                Ok(accepted > before[0])
+                Ok(accepted > before.accepted)
             }
             Self::Unavailable => Ok(false),
         }
@@ -121,8 +119,8 @@ impl Receiver {
 }
 
 impl Inbox {
-    fn seen(&self) -> MutexGuard<'_, Seen> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, InboxState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -134,30 +132,30 @@ async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpR
         headers: headers.collect(),
         body: body.into(),
     };
-    let (payment, (status, text)) = match inbox.real.hear(message).await {
-        Ok((Heard::Stands(standing), receipt)) => (standing.payment.parse().ok(), receipt),
-        Ok((Heard::Approved(payment), receipt)) => (Some(payment), receipt),
-        Ok((Heard::Nothing, receipt)) => (None, receipt),
-        Err(why @ (Failure::Unknown(_) | Failure::Limited(_))) => {
-            eprintln!("warning: cannot check a webhook: {why}");
+    let (payment, (status, text)) = match inbox.client.parse_webhook(message).await {
+        Ok((WebhookEvent::Stands(state), receipt)) => (state.payment.parse().ok(), receipt),
+        Ok((WebhookEvent::Approved(payment), receipt)) => (Some(payment), receipt),
+        Ok((WebhookEvent::Nothing, receipt)) => (None, receipt),
+        Err(error @ (Failure::Unknown(_) | Failure::Limited(_))) => {
+            eprintln!("warning: cannot check a webhook: {error}");
             return HttpResponse::ServiceUnavailable().finish();
         }
-        Err(why) => {
-            inbox.seen().rejection = Some(why);
+        Err(error) => {
+            inbox.state().rejection = Some(error);
             return HttpResponse::Unauthorized().finish();
         }
     };
-    // The provider must repeat the webhook of a real order until a node has it.
+    // Do not acknowledge a real order's webhook: the provider must retry it until a node receives it.
     if payment.is_some_and(|it: PaymentId| it.event != 0) {
         return HttpResponse::ServiceUnavailable().finish();
     }
-    let mut seen = inbox.seen();
-    seen.payment = seen.payment.max(payment);
+    let mut state = inbox.state();
+    state.payment = state.payment.max(payment);
     HttpResponse::build(StatusCode::from_u16(status).unwrap_or(StatusCode::OK)).body(text)
 }
 
 /// Returns how many webhooks the nodes have accepted and rejected.
-fn counts(urls: &[String]) -> anyhow::Result<[u64; 2]> {
+fn counts(urls: &[String]) -> anyhow::Result<Counts> {
     let options = outbound::Options {
         timeout: Some(Duration::from_secs(10)),
         ..outbound::Options::default()
@@ -166,32 +164,32 @@ fn counts(urls: &[String]) -> anyhow::Result<[u64; 2]> {
     let mut metrics = String::new();
     for url in urls {
         let url = format!("{}/metrics", url.trim_end_matches('/'));
-        let mut answer = agent
+        let mut response = agent
             .get(&url)
             .call()
             .with_context(|| format!("cannot read {url}"))?;
-        if answer.status() == 401
+        if response.status() == 401
             && let Ok(key) = std::env::var("ONSALE_KEY")
         {
-            answer = agent
+            response = agent
                 .get(&url)
                 .header("authorization", format!("Bearer {key}"))
                 .call()?;
         }
         ensure!(
-            answer.status() == 200,
+            response.status() == 200,
             "{url} answered {}. Check the address and ONSALE_KEY",
-            answer.status()
+            response.status()
         );
-        metrics += &answer.body_mut().read_to_string()?;
+        metrics += &response.body_mut().read_to_string()?;
     }
-    let own = metrics
+    let samples = metrics
         .lines()
         .filter(|it| it.starts_with("onsale_provider_webhooks_total{"));
-    Ok(["\"accepted\"", "\"rejected\""].map(|outcome| {
-        let lines = own.clone().filter(|it| it.contains(outcome));
-        lines
-            .filter_map(|it| it.rsplit(' ').next()?.parse::<u64>().ok())
-            .sum()
-    }))
+    let [accepted, rejected] = ["\"accepted\"", "\"rejected\""].map(|outcome| {
+        let lines = samples.clone().filter(|it| it.contains(outcome));
+        let values = lines.filter_map(|it| it.rsplit(' ').next()?.parse::<u64>().ok());
+        values.sum::<u64>()
+    });
+    Ok(Counts { accepted, rejected })
 }

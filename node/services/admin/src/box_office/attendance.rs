@@ -1,4 +1,4 @@
-//! Counts the people inside, undoes scans and checks everybody out.
+//! Counts the people inside the venue, undoes scans and checks everybody out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,7 @@ use crate::Admin;
 use crate::box_office::pairing;
 
 /// Returns a page of the tickets that are inside, and the start of the next page.
-fn inside(sale: &Sale, from: TicketNumber) -> (Vec<TicketNumber>, Option<TicketNumber>) {
+fn tickets_inside(sale: &Sale, from: TicketNumber) -> (Vec<TicketNumber>, Option<TicketNumber>) {
     let mut numbers = sale.marked(Mark::Inside, from);
     (
         numbers.by_ref().take(CHECK_OUT_MAX).collect(),
@@ -31,13 +31,11 @@ fn inside(sale: &Sale, from: TicketNumber) -> (Vec<TicketNumber>, Option<TicketN
 pub async fn report(admin: &Admin, event_id: u64) -> Answer<Value> {
     let mut report = admin.gate_report(event_id).await?;
     let replica = admin.replica(event_id)?;
-    let (mut counts, mut next) = (
-        BTreeMap::<Option<u16>, u32>::new(),
-        Some(TicketNumber::default()),
-    );
+    let mut counts = BTreeMap::<Option<u16>, u32>::new();
+    let mut next = Some(TicketNumber::default());
     while let Some(from) = next {
-        let page = admin.look(&replica, move |sale, _| {
-            let (numbers, after) = inside(sale, from);
+        let page = admin.read(&replica, move |sale, _| {
+            let (numbers, after) = tickets_inside(sale, from);
             for number in numbers {
                 let section = sale.ticket(number).ok().map(|ticket| ticket.place.section);
                 *counts.entry(section).or_default() += 1;
@@ -46,21 +44,12 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<Value> {
         });
         (counts, next) = page.await?;
     }
-    let doors = admin.look(&replica, |sale, _| {
-        BTreeSet::from_iter(
-            sale.policy()
-                .entry
-                .ways
-                .iter()
-                .flat_map(|rule| rule.doors.clone()),
-        )
+    let doors = admin.read(&replica, |sale, _| {
+        let rules = &sale.policy().entry.ways;
+        BTreeSet::from_iter(rules.iter().flat_map(|rule| rule.doors.clone()))
     });
     let (doors, map) = (doors.await?, admin.seat_names(&replica).await?);
-    let name = |section: u16| {
-        map.sections
-            .get(usize::from(section))
-            .map(|known| known.name.clone())
-    };
+    let name = |section: u16| Some(map.sections.get(usize::from(section))?.name.clone());
     let areas = Vec::from_iter(counts.iter().map(|(&section, &inside)| AreaAttendance {
         section,
         name: section.and_then(name).unwrap_or_default(),
@@ -73,15 +62,15 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<Value> {
 }
 
 /// Records an exit for everybody inside. After an interruption, another call checks out the rest.
-pub async fn check_out(admin: &Admin, by: &Operator, event_id: u64) -> Answer<CheckedOut> {
-    if pairing::limits(admin, by)?.is_some() {
+pub async fn check_out(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<CheckedOut> {
+    if pairing::limits(admin, caller)?.is_some() {
         return Err(pairing::only_checks_tickets().into());
     }
-    let replica = admin.proved(event_id).await?;
+    let replica = admin.fresh_replica(event_id).await?;
     let (mut checked_out, mut next) = (0, Some(TicketNumber::default()));
     while let Some(from) = next {
         let (tickets, after) = admin
-            .look(&replica, move |sale, _| inside(sale, from))
+            .read(&replica, move |sale, _| tickets_inside(sale, from))
             .await?;
         checked_out += tickets.len();
         admin
@@ -94,38 +83,31 @@ pub async fn check_out(admin: &Admin, by: &Operator, event_id: u64) -> Answer<Ch
 
 pub async fn undo(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     event_id: u64,
     key: IdempotencyKey,
     request: UndoScan,
 ) -> Answer<()> {
-    let UndoScan {
-        ticket,
-        scan_id,
-        gate,
-    } = request;
-    let scan = match (scan_id, gate) {
+    let scan = match (request.scan_id, request.gate) {
         (Some(id), Some(gate)) => {
             let gate = prices::lower(gate_name("gate", &gate)?);
-            pairing::must_be_at(admin, by, [gate.as_str()])?;
+            pairing::must_be_at(admin, caller, [gate.as_str()])?;
             Some(Scan {
                 id,
                 gate,
                 ..Scan::default()
             })
         }
-        (None, None) if pairing::limits(admin, by)?.is_none() => None,
+        (None, None) if pairing::limits(admin, caller)?.is_none() => None,
         _ => return Err(Problem::bad_request("specify both scan_id and gate").into()),
     };
-    let command = admin.report(event_id, move |sale, _| {
-        let ticket = TicketId::find(sale, event_id, &ticket)?;
-        let earlier = sale.stub(ticket).map_or(&[][..], |record| &record.scans);
-        let scan = scan.map(|scan| {
-            (
-                scan.id,
-                tickets::gate_name(&sale.policy().entry, earlier, &scan),
-            )
-        });
+    let command = admin.query(event_id, move |sale, _| {
+        let ticket = TicketId::find(sale, event_id, &request.ticket)?;
+        let earlier = sale
+            .ticket_record(ticket)
+            .map_or(&[][..], |record| &record.scans);
+        let rules = &sale.policy().entry;
+        let scan = scan.map(|scan| (scan.id, tickets::gate_name(rules, earlier, &scan)));
         Some(Service::UndoScan { ticket, scan })
     });
     let command = command

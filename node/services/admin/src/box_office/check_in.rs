@@ -1,11 +1,12 @@
-//! Gates: redeeming a ticket, the kit for scanners, their uploads, and the conflicts among those.
+//! Checks tickets in at the gates, builds the bundle ([`Kit`]) with which scanners work offline, and records their
+//! uploaded scans. A conflict is an offline scan that the sale would have refused.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use actors::SaleHandle;
 use domain::after_sale::{EventStatus, Mark};
-use domain::check_in::{Reason as Why, Scan};
+use domain::check_in::{Reason, Scan};
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
@@ -24,8 +25,8 @@ use tickets::kit::{Kit, Listed, Passage, Passed, Way};
 use tickets::{Claim, CodeKeys, EventKey, NAMESAKES_MAX, TicketId, Verdict};
 
 use crate::Admin;
-use crate::box_office::real_names::Named;
-use crate::replicas::LOOKED_AT;
+use crate::box_office::real_names::HolderRecord;
+use crate::replicas::PAGE_SIZE;
 
 const VENUES_MAX: usize = 64;
 
@@ -38,18 +39,19 @@ pub struct Venue {
 }
 
 #[derive(Default)]
-pub(crate) struct Venues(Mutex<VecDeque<Arc<Venue>>>);
+pub(crate) struct VenueCache(Mutex<VecDeque<Arc<Venue>>>);
 
 impl Admin {
+    /// Returns an event's ticket keys and seat names. Creates its ticket secret on first use.
     pub async fn venue(&self, replica: &SaleHandle, key: IdempotencyKey) -> Answer<Arc<Venue>> {
         let event_id = replica.id().0;
-        let secret = match self.look(replica, |sale, _| sale.ticket_secret()).await? {
+        let secret = match self.read(replica, |sale, _| sale.ticket_secret()).await? {
             Some(secret) => secret,
-            None => self.make_secret(event_id, key).await?,
+            None => self.ensure_secret(event_id, key).await?,
         };
-        let kept = || self.venues.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = kept().iter().find(|known| known.secret == secret) {
-            return Ok(Arc::clone(known));
+        let cache = || self.venues.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(venue) = cache().iter().find(|venue| venue.secret == secret) {
+            return Ok(Arc::clone(venue));
         }
         let key = EventKey::new(event_id, secret);
         let venue = Arc::new(Venue {
@@ -58,87 +60,94 @@ impl Admin {
             key,
             map: self.seat_names(replica).await?,
         });
-        let mut kept = kept();
-        kept.retain(|known| known.secret != secret);
-        kept.push_front(Arc::clone(&venue));
-        kept.truncate(VENUES_MAX);
+        let mut cache = cache();
+        cache.retain(|venue| venue.secret != secret);
+        cache.push_front(Arc::clone(&venue));
+        cache.truncate(VENUES_MAX);
         Ok(venue)
     }
 
-    /// Lets a ticket pass a gate, or says why not.
+    /// Checks a ticket in or out at a gate, or returns the reason for refusing it.
     ///
-    /// Any replica may try, because the log decides. Only the leader refuses: a follower may not know the ticket yet.
-    pub async fn redeem(&self, event_id: u64, key: IdempotencyKey, ask: Redeem) -> Answer<Verdict> {
+    /// Any replica may try to admit a ticket, because the log has the final say. Only the leader refuses one, because a
+    /// follower may not know the ticket yet.
+    pub async fn redeem(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        request: Redeem,
+    ) -> Answer<Verdict> {
         let mut replica = self.replica(event_id)?;
         let venue = self.venue(&replica, key).await?;
-        let mut claim = ask.claim_at(event_id, |code| {
+        let mut claim = request.claim_at(event_id, |code| {
             venue.codes.read(code, self.now_ms(), 0).map(Claim::Code)
         });
         // Another system's barcode can look like a number or a name.
+        let texts = [&request.code, &request.number, &request.name];
         if !matches!(claim, Ok(Claim::Code(_)))
-            && let Some(text) = ask
-                .code
-                .as_ref()
-                .or(ask.number.as_ref())
-                .or(ask.name.as_ref())
+            && let Some(text) = texts.iter().find_map(|text| text.as_ref())
         {
             let barcode = domain::import::barcode_key(text);
-            let imported = self.look(&replica, move |sale, _| Claim::imported_in(sale, barcode));
+            let imported = self.read(&replica, move |sale, _| Claim::imported_in(sale, barcode));
             claim = imported.await?.map_or(claim, Ok);
         }
         let claim = match claim {
             Ok(claim) => claim,
-            Err(fault) => return Ok(fault.into()),
+            Err(error) => return Ok(error.into()),
         };
-        // The log checks generations, but not to which ticket a medium or a name leads.
-        if matches!(claim, Claim::Medium(_) | Claim::Name(_)) || ask.document.is_some() {
-            replica = self.proved(event_id).await?;
+        // The log detects a reissued ticket, but not a wristband or name that now belongs to another ticket.
+        if matches!(claim, Claim::Medium(_) | Claim::Name(_)) || request.document.is_some() {
+            replica = self.fresh_replica(event_id).await?;
         }
         let names = match &claim {
             Claim::Name(name) => self.holder_tags(&replica, name).await?,
             _ => Vec::new(),
         };
-        let scan_id = ask.scan_id_or(key);
+        let scan_id = request.scan_id_or(key);
         let passage = Passage {
             scan_id,
             at_ms: 0,
-            gate: ask.gate_name(),
-            exit: ask.exit,
+            gate: request.gate_name(),
+            exit: request.exit,
         };
         let is_number = matches!(claim, Claim::Number(_));
         for attempt in 0..3 {
-            let (claim, passed, venue) = (claim.clone(), passage.clone(), Arc::clone(&venue));
+            let (claim, passage, venue) = (claim.clone(), passage.clone(), Arc::clone(&venue));
             let names = names.clone();
-            let look = move |sale: &Sale, at_ms| {
-                let scan = Scan::from(&passed);
-                let verdict = judge(
-                    sale,
-                    (&claim, &names),
-                    &venue.map,
-                    &Passage { at_ms, ..passed },
-                );
+            let check = move |sale: &Sale, at_ms| {
+                let scan = Scan::from(&passage);
+                let passage = Passage { at_ms, ..passage };
+                let verdict = check_claim(sale, &claim, &names, &venue.map, &passage);
                 let id = verdict.ticket.parse::<TicketId>().ok();
-                let scan = id.map(|id| (id, at_door(sale, id, scan)));
-                (Named::of(sale, &verdict), verdict, scan)
+                let scan = id.map(|id| (id, with_gate_name(sale, id, scan)));
+                (HolderRecord::read(sale, &verdict), verdict, scan)
             };
-            let (named, verdict, scan) = self.look(&replica, look).await?;
-            if let Some(refusal) = ask.wrong_letters(event_id, &verdict).filter(|_| is_number) {
+            let (holder, verdict, scan) = self.read(&replica, check).await?;
+            if let Some(refusal) = request
+                .wrong_letters(event_id, &verdict)
+                .filter(|_| is_number)
+            {
                 return Ok(refusal);
             }
-            let verdict = self.check_holder(event_id, &ask, named, verdict).await?;
+            let verdict = self
+                .check_holder(event_id, &request, holder, verdict)
+                .await?;
             match scan.filter(|_| verdict.passes) {
                 Some((id, scan)) if self.record_scan(event_id, id, scan.clone()).await? => {
                     return Ok(verdict);
                 }
-                // A wrong document must count once.
-                None if attempt > 0 || ask.document.is_some() => return Ok(verdict),
-                _ => replica = self.proved(event_id).await?,
+                // Another attempt would count a wrong identity document twice.
+                None if attempt > 0 || request.document.is_some() => return Ok(verdict),
+                _ => replica = self.fresh_replica(event_id).await?,
             }
         }
-        Ok(Verdict::refusal(Why::Rules, units::message!("gate.limit")))
+        Ok(Verdict::refusal(
+            Reason::Rules,
+            units::message!("gate.limit"),
+        ))
     }
 
-    /// Returns the name tags of the holders that a typed name means. Holders with that very spelling hide all others.
+    /// Returns the search tags of the ticket holders who match a typed name. An exact match excludes all others.
     async fn holder_tags(&self, replica: &SaleHandle, name: &str) -> Answer<Vec<Tag>> {
         let Some(master) = self.master_of(replica).await? else {
             return Ok(Vec::new());
@@ -147,20 +156,18 @@ impl Admin {
         let mut exact = master
             .equivalent_tags(event_id, Field::Name, name)
             .into_iter();
-        let held = move |sale: &Sale, _| exact.find(|tag| sale.held_by(*tag).next().is_some());
-        if let Some(tag) = self.look(replica, held).await? {
+        let find_exact =
+            move |sale: &Sale, _| exact.find(|tag| sale.held_by(*tag).next().is_some());
+        if let Some(tag) = self.read(replica, find_exact).await? {
             return Ok(vec![tag]);
         }
         let mut found = BTreeSet::new();
-        for tag in master
-            .name_tags(event_id, name)
-            .into_iter()
-            .chain([Tags::UNFOLDED])
-        {
+        let tags = master.name_tags(event_id, name);
+        for tag in tags.into_iter().chain([Tags::UNFOLDED]) {
             let mut next = Some(0);
             while let Some(from) = next {
                 let (page, after) = self
-                    .look(replica, move |sale, _| holders(sale, tag, from))
+                    .read(replica, move |sale, _| holders(sale, tag, from))
                     .await?;
                 for envelope in page {
                     let holder = master
@@ -176,7 +183,7 @@ impl Admin {
         Ok(Vec::from_iter(found))
     }
 
-    /// Returns whether the sale has kept the scan.
+    /// Returns whether the sale accepted the scan.
     async fn record_scan(&self, event_id: u64, id: TicketId, scan: Scan) -> Answer<bool> {
         let record = Service::RecordScan {
             ticket: id.number,
@@ -187,29 +194,24 @@ impl Admin {
             Rejection::EntryRefused,
             Rejection::UnknownTicket,
             Rejection::TooMuchToKeep { max: 0 },
-        ];
+        ]
+        .map(|rejection| Problem::rejected(rejection).reason);
         match self.serve(event_id, IdempotencyKey(0), record).await {
             Ok(_) => Ok(true),
-            Err(Refusal::Problem(problem))
-                if refusals
-                    .iter()
-                    .any(|why| Problem::rejected(*why).reason == problem.reason) =>
-            {
-                Ok(false)
-            }
-            Err(failed) => Err(failed),
+            Err(Refusal::Problem(problem)) if refusals.contains(&problem.reason) => Ok(false),
+            Err(error) => Err(error),
         }
     }
 
-    /// Records what a gate did without a network, and returns the conflicts on those tickets.
+    /// Records the scans that a gate made offline, and returns the conflicts on those tickets.
     pub async fn upload_scans(&self, event_id: u64, upload: Upload) -> Answer<Value> {
-        // Whole seconds, so that the way here does not count as a wrong clock.
+        // Truncate to whole seconds, so that network latency does not count as clock skew.
         let shift_ms = upload.clock_ms.map_or(0, |clock_ms| {
             (self.now_ms() as i64).saturating_sub_unsigned(clock_ms) / 1_000 * 1_000
         });
-        let (replica, sent) = (self.proved(event_id).await?, upload.scans.len());
-        let known = self.look(&replica, move |sale, _| {
-            let known = upload
+        let (replica, total) = (self.fresh_replica(event_id).await?, upload.scans.len());
+        let scans = self.read(&replica, move |sale, _| {
+            let scans = upload
                 .scans
                 .into_iter()
                 .filter_map(|Passed { ticket, passage }| {
@@ -221,56 +223,51 @@ impl Admin {
                         ..Scan::from(&passage)
                     };
                     id.is_of(sale.nth_order(id.number.order)?)
-                        .then(|| (id, at_door(sale, id, scan)))
+                        .then(|| (id, with_gate_name(sale, id, scan)))
                 });
-            known.collect::<Vec<_>>()
+            scans.collect::<Vec<_>>()
         });
-        let known = known.await?;
-        let numbers: BTreeSet<_> = known.iter().map(|(id, _)| id.number).collect();
+        let scans = scans.await?;
+        let numbers: BTreeSet<_> = scans.iter().map(|(id, _)| id.number).collect();
         let recording =
-            futures::stream::iter(known).map(|(id, scan)| self.record_scan(event_id, id, scan));
-        let kept: Vec<bool> = recording.buffer_unordered(128).try_collect().await?;
-        let recorded = kept.iter().filter(|kept| **kept).count();
+            futures::stream::iter(scans).map(|(id, scan)| self.record_scan(event_id, id, scan));
+        let accepted: Vec<bool> = recording.buffer_unordered(128).try_collect().await?;
+        let recorded = accepted.iter().filter(|accepted| **accepted).count();
         let conflicts = self
-            .look(&replica, |sale, _| conflicts(sale, numbers.into_iter()))
+            .read(&replica, |sale, _| conflicts(sale, numbers.into_iter()))
             .await?;
-        Ok(json!({ "recorded": recorded, "unknown": sent - recorded, "conflicts": conflicts }))
+        Ok(json!({ "recorded": recorded, "unknown": total - recorded, "conflicts": conflicts }))
     }
 
     pub async fn gate_report(&self, event_id: u64) -> Answer<Value> {
-        let replica = self.proved(event_id).await?;
+        let replica = self.fresh_replica(event_id).await?;
         let (mut all, mut next) = (Vec::new(), Some(TicketNumber::default()));
         while let Some(from) = next {
-            let page = self.look(&replica, move |sale, _| {
+            let page = self.read(&replica, move |sale, _| {
                 let mut numbers = sale.marked(Mark::Offline, from);
-                (
-                    conflicts(sale, numbers.by_ref().take(LOOKED_AT as usize)),
-                    numbers.next(),
-                )
+                let page = numbers.by_ref().take(PAGE_SIZE as usize);
+                (conflicts(sale, page), numbers.next())
             });
             let (found, after) = page.await?;
             all.extend(found);
             next = after;
         }
-        let (tickets, entered) = self
-            .look(&replica, |sale, _| {
-                (sale.tickets_sold(), sale.desk().tally.entered)
-            })
-            .await?;
+        let counts = |sale: &Sale, _| (sale.tickets_sold(), sale.after_sale_header().tally.entered);
+        let (tickets, entered) = self.read(&replica, counts).await?;
         Ok(json!({ "tickets": tickets, "entered": entered, "conflicts": all }))
     }
 
     /// Returns the keys and rules of an offline bundle, without its tickets.
     pub async fn empty_kit(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
         let (keys, made_at_ms) = (venue.codes.kit(), self.now_ms());
-        let head = self.look(replica, move |sale, _| Kit {
+        let head = self.read(replica, move |sale, _| Kit {
             made_at_ms,
-            is_cancelled: sale.desk().fate == EventStatus::Cancelled,
+            is_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
             real_names: sale.vault().terms().real_names,
             types: sale
                 .price_list()
                 .iter()
-                .flat_map(|(_, known)| &known.list.types)
+                .flat_map(|(_, prices)| &prices.list.types)
                 .map(|kind| kind.id.clone())
                 .collect(),
             ways: sale.policy().entry.ways.iter().cloned().map(Way).collect(),
@@ -282,49 +279,46 @@ impl Admin {
     }
 
     pub async fn kit(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
-        let replica = self.proved(event_id).await?;
+        let replica = self.fresh_replica(event_id).await?;
         let venue = self.venue(&replica, key).await?;
         let mut kit = self.empty_kit(&replica, &venue).await?;
-        let sight = self.sight(event_id);
-        for first in (0..kit.orders).step_by(LOOKED_AT as usize) {
-            let (numbers, map) = (
-                first..kit.orders.min(first + LOOKED_AT),
-                Arc::clone(&venue.map),
-            );
-            let page = self.look(&replica, move |sale, _| {
+        let decryptor = self.decryptor(event_id);
+        for first in (0..kit.orders).step_by(PAGE_SIZE as usize) {
+            let numbers = first..kit.orders.min(first + PAGE_SIZE);
+            let map = Arc::clone(&venue.map);
+            let page = self.read(&replica, move |sale, _| {
                 let tickets =
                     numbers.filter_map(|number| sale.tickets(sale.nth_order(number)?).ok());
-                listed(sale, &map, tickets.flatten())
+                bundle_entries(sale, &map, tickets.flatten())
             });
             for (listed, holder) in page.await? {
-                let holder = sight.open(holder.as_ref()).map_err(Problem::rejected)?.name;
+                let holder = decryptor
+                    .open(holder.as_ref())
+                    .map_err(Problem::rejected)?
+                    .name;
                 kit.tickets.push(Listed { holder, ..listed });
             }
         }
         if kit.tickets.iter().any(|listed| !listed.holder.is_empty()) {
-            self.note_reading(event_id, Reading::Kit).await?;
+            self.audit_read(event_id, Reading::Kit).await?;
         }
-        Ok(Kit {
-            made_at_ms: self.now_ms(),
-            ..kit
-        })
+        kit.made_at_ms = self.now_ms();
+        Ok(kit)
     }
 }
 
-/// Returns a page of the holders' envelopes that have a tag, and the number at which the next page starts.
+/// Returns a page of the encrypted holders with a search tag, and the number at which the next page starts.
 fn holders(sale: &Sale, tag: Tag, from: u32) -> (Vec<Arc<Envelope>>, Option<u32>) {
     let mut numbers = sale.vault().tagged(tag, from);
-    let page = numbers.by_ref().take(LOOKED_AT as usize);
+    let page = numbers.by_ref().take(PAGE_SIZE as usize);
     let page = page.filter_map(|number| sale.vault().get(number));
-    let page = page.filter(|kept| kept.origin.purpose() == Purpose::Admission);
-    (
-        page.map(|kept| Arc::clone(&kept.envelope)).collect(),
-        numbers.next(),
-    )
+    let page = page.filter(|entry| entry.origin.purpose() == Purpose::Admission);
+    let page = page.map(|entry| Arc::clone(&entry.envelope)).collect();
+    (page, numbers.next())
 }
 
-/// Returns tickets with their holders, which are still sealed.
-fn listed(
+/// Returns the offline bundle's entry for each ticket, with its holder still encrypted.
+fn bundle_entries(
     sale: &Sale,
     map: &SeatMap,
     tickets: impl Iterator<Item = Ticket>,
@@ -340,20 +334,23 @@ fn listed(
 }
 
 /// Returns a scan with the gate name under which it is recorded.
-fn at_door(sale: &Sale, id: TicketId, mut scan: Scan) -> Scan {
-    let earlier = sale.stub(id.number).map_or(&[][..], |record| &record.scans);
+fn with_gate_name(sale: &Sale, id: TicketId, mut scan: Scan) -> Scan {
+    let earlier = sale
+        .ticket_record(id.number)
+        .map_or(&[][..], |record| &record.scans);
     scan.gate = tickets::gate_name(&sale.policy().entry, earlier, &scan);
     scan
 }
 
-/// `names` are the tags of a claim by name.
-fn judge(
+/// Decides whether the presented ticket may pass. If the claim is a name, `names` has the matching holders' tags.
+fn check_claim(
     sale: &Sale,
-    (claim, names): (&Claim, &[Tag]),
+    claim: &Claim,
+    names: &[Tag],
     map: &SeatMap,
     passage: &Passage,
 ) -> Verdict {
-    if sale.desk().fate == EventStatus::Cancelled {
+    if sale.after_sale_header().fate == EventStatus::Cancelled {
         return Verdict::event_cancelled();
     }
     let linked = |id: &String| {
@@ -361,7 +358,7 @@ fn judge(
             .next()
     };
     let numbers: Vec<TicketNumber> = match claim {
-        Claim::Code(said) => vec![said.ticket.number],
+        Claim::Code(code) => vec![code.ticket.number],
         Claim::Number(number) => vec![*number],
         Claim::Medium(id) => Vec::from_iter(units::text::encodings(id).iter().find_map(linked)),
         Claim::Name(_) => names
@@ -370,16 +367,11 @@ fn judge(
             .take(NAMESAKES_MAX)
             .collect(),
     };
-    let found: Vec<_> = numbers
-        .into_iter()
-        .map(|number| sale.ticket(number))
-        .collect();
-    let was_issued = found
-        .iter()
-        .any(|found| *found != Err(Rejection::UnknownTicket));
-    let found = listed(sale, map, found.into_iter().flatten());
+    let found = Vec::from_iter(numbers.into_iter().map(|number| sale.ticket(number)));
+    let was_issued = found.iter().any(|it| *it != Err(Rejection::UnknownTicket));
+    let found = bundle_entries(sale, map, found.into_iter().flatten());
     let found: Vec<Listed> = found.into_iter().map(|(listed, _)| listed).collect();
-    Verdict::of(claim, &found, was_issued, &sale.policy().entry, passage)
+    Verdict::decide(claim, &found, was_issued, &sale.policy().entry, passage)
 }
 
 fn conflicts(sale: &Sale, numbers: impl Iterator<Item = TicketNumber>) -> Vec<Value> {

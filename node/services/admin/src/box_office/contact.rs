@@ -1,4 +1,4 @@
-//! Staff read and correct a buyer's contact details, and send an order's tickets again.
+//! Lets staff read and correct a buyer's contact details, and resend an order's tickets.
 
 use domain::Feature;
 use domain::command::Service;
@@ -42,9 +42,9 @@ pub struct OrderContact {
 }
 
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderContact> {
-    let sealed = admin.whole_order(event_id, order).await?.contact;
-    let person = (admin.sight(event_id).open(sealed.as_ref())).map_err(Problem::rejected)?;
-    let season_event_ids = admin.report(event_id, move |sale, _| {
+    let encrypted = admin.whole_order(event_id, order).await?.contact;
+    let person = (admin.decryptor(event_id).open(encrypted.as_ref())).map_err(Problem::rejected)?;
+    let season_event_ids = admin.query(event_id, move |sale, _| {
         let season = sale.season(order).into_iter();
         let events = season.flat_map(|it| std::iter::once(&it.terms.first).chain(&it.others));
         Vec::from_iter(events.map(|event| event.0))
@@ -62,13 +62,13 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderC
             vat_number: Some(person.vat_number),
         },
     };
-    if sealed.is_some() {
-        admin.note_reading(event_id, Reading::Order).await?;
+    if encrypted.is_some() {
+        admin.audit_read(event_id, Reading::Order).await?;
     }
     Ok(contact)
 }
 
-/// Changes the contact in the name of the order's partner. Any change sends the tickets again.
+/// Changes the contact on behalf of the order's partner. Any change resends the tickets.
 pub async fn correct(
     admin: &Admin,
     event_id: u64,
@@ -77,21 +77,18 @@ pub async fn correct(
     details: ContactDetails,
 ) -> Answer<Applied> {
     admin.require_feature(Feature::EmailChanges)?;
-    let whole = admin.whole_order(event_id, order).await?;
-    let known = (admin.sight(event_id).open(whole.contact.as_ref())).map_err(Problem::rejected)?;
-    let (person, seller) = (
-        details.onto(known)?,
-        (whole.order.partner, whole.order.channel),
-    );
+    let stored = admin.whole_order(event_id, order).await?;
+    let current =
+        (admin.decryptor(event_id).open(stored.contact.as_ref())).map_err(Problem::rejected)?;
+    let person = details.apply_to(current)?;
+    let seller = (stored.order.partner, stored.order.channel);
     let describe = Service::DescribeOrder {
         order,
         contact: Some(admin.seal(event_id, seller.0, &person).await?),
         referral: String::new(),
     };
-    Ok(admin
-        .command_as(seller, event_id, key, describe.into())
-        .await?
-        .applied)
+    let result = admin.command_as(seller, event_id, key, describe.into());
+    Ok(result.await?.applied)
 }
 
 /// Queues the order's confirmation again. Refuses if nothing would reach the buyer.
@@ -101,33 +98,31 @@ pub async fn resend(
     key: IdempotencyKey,
     order: OrderId,
 ) -> Answer<Applied> {
-    let whole = admin.whole_order(event_id, order).await?;
+    let stored = admin.whole_order(event_id, order).await?;
     let channels = admin.message_channels(event_id).await?;
-    let contact = whole.contact.unwrap_or_default();
+    let contact = stored.contact.unwrap_or_default();
     let gets_sms = contact.tags.phone != 0 && channels.has_sms();
-    let why = if whole.tickets.is_empty() {
+    let reason = if stored.tickets.is_empty() {
         return Err(Problem::rejected(Rejection::OrderCancelled).into());
-    } else if whole.tickets.iter().all(|ticket| !ticket.is_buyers) {
+    } else if stored.tickets.iter().all(|ticket| !ticket.is_buyers) {
         message!("order.transferred")
     } else if !gets_sms && contact.tags.mail == 0 {
         message!("order.no_address")
     } else if !gets_sms && !channels.has_email() {
         message!("order.no_email")
     } else {
-        let seller = (whole.order.partner, whole.order.channel);
+        let seller = (stored.order.partner, stored.order.channel);
         let resend = Service::ResendOrder { order };
-        return Ok(admin
-            .command_as(seller, event_id, key, resend.into())
-            .await?
-            .applied);
+        let result = admin.command_as(seller, event_id, key, resend.into());
+        return Ok(result.await?.applied);
     };
-    Err(Problem::new(Reason::Conflict, why).into())
+    Err(Problem::new(Reason::Conflict, reason).into())
 }
 
 impl ContactDetails {
-    fn onto(self, mut person: Person) -> Result<Person, Problem> {
+    fn apply_to(self, mut person: Person) -> Result<Person, Problem> {
         let (old_email, old_phone) = (person.mail.to_lowercase(), person.phone.clone());
-        for (field, given, known) in [
+        for (field, input, current) in [
             ("name", self.name, &mut person.name),
             ("email", self.email, &mut person.mail),
             ("phone", self.phone, &mut person.phone),
@@ -141,8 +136,8 @@ impl ContactDetails {
             ("vat_number", self.vat_number, &mut person.vat_number),
         ] {
             // An unchanged address keeps its spelling, or it would cause a second invoice or delivery.
-            if let Some(given) = given.filter(|given| !given.lines().eq(known.lines())) {
-                *known = checked(field, &given)?;
+            if let Some(input) = input.filter(|input| !input.lines().eq(current.lines())) {
+                *current = clean_field(field, &input)?;
             }
         }
         // A partner may have stored a text that this form refuses. It must not block other corrections.
@@ -164,9 +159,9 @@ impl ContactDetails {
     }
 }
 
-/// Trims a text that is to be sealed. Only a postal or billing address may have several lines.
-pub(crate) fn checked(field: &str, given: &str) -> Result<String, Problem> {
-    let lines = given.split(|it: char| it == '\n' && field.ends_with("_address"));
+/// Trims and validates a field of personal data. Only a postal or billing address may have several lines.
+pub(crate) fn clean_field(field: &str, input: &str) -> Result<String, Problem> {
+    let lines = input.split(|it: char| it == '\n' && field.ends_with("_address"));
     let lines = Vec::from_iter(lines.map(str::trim).filter(|line| !line.is_empty()));
     for line in &lines {
         requests::text(field, line, false)?;
@@ -179,15 +174,17 @@ pub(crate) fn checked(field: &str, given: &str) -> Result<String, Problem> {
 }
 
 pub(crate) fn check_addresses(person: &Person) -> Result<(), Problem> {
-    match person.faults().into_iter().next() {
-        Some(("mail", why)) => Err(Problem::bad_request(format!("email: {why}"))),
-        Some((field, why)) => Err(Problem::bad_request(format!("{field}: {why}"))),
+    match person.errors().into_iter().next() {
+        Some(("mail", reason)) => Err(Problem::bad_request(format!("email: {reason}"))),
+        Some((field, reason)) => Err(Problem::bad_request(format!("{field}: {reason}"))),
         None => Ok(()),
     }
 }
 
-/// In Onsale's own shop, the subject is a hash of the email address, and would let the old address export the new
-/// details. The order's link ends too, and only the shop can make another, so the emails lead to its sign-in page.
+/// Revokes the old email address's access to an order from Onsale's own shop.
+///
+/// The shop's subject ID is a hash of the address, and would let the old address export the new details. The order's
+/// link stops working too. Only the shop can create another, so emails link to its sign-in page instead.
 fn detach_from_old_email(person: &mut Person) {
     if let Some((shop, _)) = person.order_url.rsplit_once("/o/")
         && matches!(person.subject.len(), 0 | 32)
@@ -221,14 +218,18 @@ mod tests {
 
     #[test]
     fn new_email_drops_the_shops_subject_but_not_a_customer_number() {
-        let corrected = |person| email(" ada@buyer.example ").onto(person).unwrap();
-        let ours = corrected(buyer(&"a".repeat(32)));
+        let corrected = |person| email(" ada@buyer.example ").apply_to(person).unwrap();
+        let shop_buyer = corrected(buyer(&"a".repeat(32)));
         assert_eq!(
-            [&*ours.mail, &*ours.subject, &*ours.order_url],
+            [
+                &*shop_buyer.mail,
+                &*shop_buyer.subject,
+                &*shop_buyer.order_url
+            ],
             ["ada@buyer.example", "", "https://shop.example/zh/orders"]
         );
         assert!(
-            corrected(ours.clone()) == ours,
+            corrected(shop_buyer.clone()) == shop_buyer,
             "a retry sends the same command"
         );
         assert_eq!(corrected(buyer("4711")).subject, "4711");
@@ -240,13 +241,13 @@ mod tests {
             billing_address: Some("Engines Ltd \n1 High Street".into()),
             ..email("typo@buyer.example")
         };
-        assert!(details.onto(buyer("")).unwrap() == buyer(""));
+        assert!(details.apply_to(buyer("")).unwrap() == buyer(""));
     }
 
     #[test]
     fn bad_or_missing_addresses_are_refused() {
         for address in ["ada@buyer,example", "ada@buyer.example\nBcc: x", ""] {
-            assert!(email(address).onto(buyer("")).is_err(), "{address}");
+            assert!(email(address).apply_to(buyer("")).is_err(), "{address}");
         }
     }
 }

@@ -1,4 +1,6 @@
-//! Carts and sales at the counter. Before log level 3, they are the commands that a partner would send.
+//! Holds and sells tickets at the box office's counter.
+//!
+//! Clusters below log level 3 have no counter commands, so they get the commands that a partner would send.
 
 use actors::codec::command::Scratch;
 use actors::codec::record;
@@ -16,112 +18,103 @@ use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, CounterHold, CounterOrder};
 use onsale_api::responses::{Cart, CartPlace, PrintedOrder, VoucherBalance};
-use onsale_api::text::{id_text, moment_text};
+use onsale_api::text::{id_text, time_text};
 use onsale_engine::input::{Stamp, ToRecord as _};
 use onsale_engine::seat_names::place_name;
 use proto::channel::v1::SeatMap;
 
 use crate::money::till::{self, PaymentMethod};
-use crate::{Admin, Subject, seller, step, unknown, unknown_unless_gone, with_name};
+use crate::refusals::internal;
+use crate::{Admin, Subject, retry_unless_gone, retry_with, seller, step_key, with_name};
 
 fn has_counter_commands(admin: &Admin) -> bool {
-    admin
-        .must_have_reached(CommandKind::SellAtCounter.about().level)
-        .is_ok()
+    let level = CommandKind::SellAtCounter.about().level;
+    admin.require_level(level).is_ok()
 }
 
 /// Returns whether the caller works for the venue, and not for an outside point of sale.
-pub(crate) async fn is_in_house(admin: &Admin, by: &Operator, event_id: u64) -> Answer<bool> {
-    Ok(admin
-        .confined_to(admin.order_scope(by), Some(event_id))
-        .await?
-        .is_none())
+pub(crate) async fn is_in_house(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<bool> {
+    let scope = admin.order_scope(caller);
+    Ok(admin.confined_to(scope, Some(event_id)).await?.is_none())
 }
 
 pub(crate) fn only_in_house() -> Refusal {
-    let why = units::message!("sell.outside");
-    Problem::new(Reason::Forbidden, why).into()
+    Problem::new(Reason::Forbidden, units::message!("sell.outside")).into()
 }
 
-fn must_print(sale: &Sale, seller: PartnerId) -> Result<(), Problem> {
+fn check_printable(sale: &Sale, seller: PartnerId) -> Result<(), Problem> {
     if sale.policy().is_rotating_only_for(seller) {
-        let why = "this partner cannot print tickets, because the event accepts only rotating codes. \
+        let reason = "this partner cannot print tickets, because the event accepts only rotating codes. \
                    Make it a point of sale in the event's policy";
-        return Err(Problem::bad_request(why));
+        return Err(Problem::bad_request(reason));
     }
     Ok(())
 }
 
 pub async fn hold(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     event_id: u64,
     key: IdempotencyKey,
-    asked: CounterHold,
+    request: CounterHold,
 ) -> Answer<Cart> {
-    let ((partner, channel), hold) = (seller(by), HoldId(key.0));
-    let (takes_house_seats, is_complimentary) = (asked.house_seats, asked.complimentary);
-    let replaces = asked
+    let ((partner, channel), hold) = (seller(caller), HoldId(key.0));
+    let (takes_house_seats, is_complimentary) = (request.house_seats, request.complimentary);
+    let replaces = request
         .replaces
         .as_deref()
         .map(|id| requests::id("replaces", id).map(HoldId))
         .transpose()?;
     let mut record = Vec::new();
-    asked
+    request
         .into_request(event_id, key)?
         .to_record(Stamp { partner, channel }, &mut record)
-        .map_err(|faults| {
-            let faults = faults
+        .map_err(|errors| {
+            let errors = errors
                 .iter()
-                .map(|fault| format!("{}: {}", fault.field, fault.description));
-            Problem::bad_request(Vec::from_iter(faults).join("; "))
+                .map(|error| format!("{}: {}", error.field, error.description));
+            Problem::bad_request(Vec::from_iter(errors).join("; "))
         })?;
 
     let replica = admin.leading_replica(event_id)?;
     admin.require_feature(Feature::Prices)?;
     let has_room = admin
-        .look(&replica, move |sale, _| {
-            must_print(sale, partner).map(|()| sale.room().is_some())
+        .read(&replica, move |sale, _| {
+            check_printable(sale, partner).map(|()| sale.room().is_some())
         })
         .await??;
-    let is_in_house = is_in_house(admin, by, event_id).await?;
+    let is_in_house = is_in_house(admin, caller, event_id).await?;
     let is_special = takes_house_seats || is_complimentary;
     if is_special && !is_in_house {
         return Err(only_in_house());
     }
     if let Some(old) = replaces {
-        admin.must_handle(by, event_id, Subject::Hold(old)).await?;
+        admin
+            .must_handle(caller, event_id, Subject::Hold(old))
+            .await?;
     }
-    admin.add_house_box_office(by).await?;
+    admin.add_house_box_office(caller).await?;
     let map = admin.seat_names(&replica).await?;
 
-    let decided = if is_special || (has_counter_commands(admin) && (has_room || replaces.is_some()))
+    let result = if is_special || (has_counter_commands(admin) && (has_room || replaces.is_some()))
     {
         let cart = Box::new(CounterCart {
             replaces,
             takes_house_seats,
             is_complimentary,
             is_in_house,
-            ..contents(&record)?
+            ..decode_cart(&record)?
         });
+        let command = Service::HoldAtCounter { hold, cart }.into();
         admin
-            .command_as(
-                seller(by),
-                event_id,
-                key,
-                Service::HoldAtCounter { hold, cart }.into(),
-            )
+            .command_as(seller(caller), event_id, key, command)
             .await
     } else {
         if let Some(hold) = replaces {
-            // A hold that is not released ends by itself.
+            // A failure is harmless, because the old hold will expire.
+            let (key, release) = (step_key(key, 1), Command::ReleaseHold { hold });
             let _refusal = admin
-                .command_as(
-                    seller(by),
-                    event_id,
-                    step(key, 1),
-                    Command::ReleaseHold { hold },
-                )
+                .command_as(seller(caller), event_id, key, release)
                 .await;
         }
         admin
@@ -129,92 +122,85 @@ pub async fn hold(
             .await
             .map_err(Refusal::from)
     };
-    decided.map_err(|refusal| match refusal {
+    result.map_err(|refusal| match refusal {
         Refusal::Problem(problem) => Refusal::from(with_name(problem, &map)),
         other => other,
     })?;
 
-    let held = admin.look(&replica, move |sale, now_ms| {
+    let held = admin.read(&replica, move |sale, now_ms| {
         let id = replaces
             .filter(|_| sale.hold(hold).is_none())
             .unwrap_or(hold);
         match sale.hold_now(id) {
-            HoldNow::Held(held) => Ok(Held::of(sale, &held, now_ms)),
+            HoldNow::Held(held) => Ok(HoldView::new(sale, &held, now_ms)),
             HoldNow::Ordered(_) => Err(Rejection::HoldConfirmed),
-            HoldNow::Gone(why) => Err(why),
+            HoldNow::Gone(reason) => Err(reason),
         }
     });
-    let held = held.await.map_err(unknown(key))?;
+    let held = held.await.map_err(retry_with(key))?;
     Ok(held.map_err(Problem::rejected)?.cart(&map))
 }
 
-/// Reads the lines of a partner's hold, which were validated when its record was written.
-fn contents(hold: &[u8]) -> Result<CounterCart, Problem> {
+/// Converts an encoded `PlaceHold` command into a cart. Its lines were validated when it was encoded.
+fn decode_cart(hold: &[u8]) -> Result<CounterCart, Problem> {
     let mut scratch = Scratch::default();
-    let Ok(Command::PlaceHold(ask)) =
-        record::decode(hold, &mut scratch).map(|request| request.command)
-    else {
-        return Err(Problem::new(
-            Reason::Internal,
-            "the hold could not be encoded",
-        ));
+    let command = record::decode(hold, &mut scratch).map(|request| request.command);
+    let Ok(Command::PlaceHold(hold)) = command else {
+        let reason = "the hold could not be encoded";
+        return Err(internal(reason));
     };
     Ok(CounterCart {
-        lines: ask.lines.to_vec(),
-        seats: ask.seats.to_vec(),
-        options: ask.wishes.cloned().unwrap_or_default(),
+        lines: hold.lines.to_vec(),
+        seats: hold.seats.to_vec(),
+        options: hold.wishes.cloned().unwrap_or_default(),
         ..CounterCart::default()
     })
 }
 
 pub async fn sell(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     event_id: u64,
     key: IdempotencyKey,
-    asked: CounterOrder,
+    request: CounterOrder,
 ) -> Answer<PrintedOrder> {
-    let method: Method = PaymentMethod::of_reference(&asked.payment_reference).into();
-    let (expected, tendered) = (asked.total, asked.tendered);
-    let code = asked.voucher.clone();
-    let (hold, payment, contact) = asked.into_domain()?;
-    let (partner, order) = (seller(by).0, OrderId(key.0));
+    let method: Method = PaymentMethod::of_reference(&request.payment_reference).into();
+    let (expected, tendered) = (request.total, request.tendered);
+    let code = request.voucher.clone();
+    let (hold, payment, contact) = request.into_domain()?;
+    let (partner, order) = (seller(caller).0, OrderId(key.0));
     if tendered.is_some() && !matches!(method, Method::Cash) {
         return Err(Problem::bad_request("tendered: applies only to cash. Leave it out").into());
     }
-    // First what could refuse the tickets, so that nothing is sold without them.
+    // Check first that the tickets can be issued, so that no order is sold without them.
     admin.require_feature(Feature::Prices)?;
     let replica = admin.leading_replica(event_id)?;
     admin.venue(&replica, key).await?;
-    admin.must_handle(by, event_id, Subject::Hold(hold)).await?;
+    admin
+        .must_handle(caller, event_id, Subject::Hold(hold))
+        .await?;
     let voucher = match (code, expected) {
         (None, _) => None,
         (Some(_), None) => {
-            return Err(Problem::bad_request(
-                "total: is required with a voucher. Give the amount that is left to pay",
-            )
-            .into());
+            let reason = "total: is required with a voucher. Give the amount that is left to pay";
+            return Err(Problem::bad_request(reason).into());
         }
-        (Some(code), Some(rest)) => Some((
-            admin
-                .look(&replica, move |sale, _| voucher_key(sale, &code))
-                .await?,
-            rest,
-        )),
+        (Some(code), Some(rest)) => {
+            let voucher = admin.read(&replica, move |sale, _| voucher_key(sale, &code));
+            Some((voucher.await?, rest))
+        }
     };
-    // A retry finds no hold, and gets the first answer.
+    // On a retry the hold is gone. The checks are skipped, and the sale repeats its first answer.
     let check = move |sale: &Sale, _| {
         sale.hold(hold).map_or(Ok(()), |_| {
-            must_print(sale, partner)?;
-            let total = sale
-                .price_of_hold(hold)
-                .map_or(0, |priced| priced.price.total);
+            check_printable(sale, partner)?;
+            let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
             let credit = voucher.map_or(0, |(key, _)| sale.spendable(key).min(total));
-            must_cover(total - credit, expected, tendered)
+            check_amounts(total - credit, expected, tendered)
         })
     };
-    admin.look(&replica, check).await??;
-    admin.add_house_box_office(by).await?;
+    admin.read(&replica, check).await??;
+    admin.add_house_box_office(caller).await?;
     let contact = if contact == Person::default() {
         None
     } else {
@@ -224,7 +210,7 @@ pub async fn sell(
     if voucher.is_some() || has_counter_commands(admin) {
         let tender = Tender {
             tendered: tendered.unwrap_or(0),
-            ..till::tender(admin, by, event_id, method)
+            ..till::tender(admin, caller, event_id, method)
         };
         let sell = Service::SellAtCounter {
             hold,
@@ -235,20 +221,16 @@ pub async fn sell(
             voucher,
         };
         admin
-            .command_as(seller(by), event_id, key, sell.into())
+            .command_as(seller(caller), event_id, key, sell.into())
             .await?;
     } else {
+        let confirm = Command::ConfirmHold {
+            hold,
+            order,
+            payment,
+        };
         admin
-            .command_as(
-                seller(by),
-                event_id,
-                key,
-                Command::ConfirmHold {
-                    hold,
-                    order,
-                    payment,
-                },
-            )
+            .command_as(seller(caller), event_id, key, confirm)
             .await?;
         if contact.is_some() {
             let describe = Service::DescribeOrder {
@@ -257,15 +239,13 @@ pub async fn sell(
                 referral: String::new(),
             };
             admin
-                .command_as(seller(by), event_id, step(key, 4), describe.into())
+                .command_as(seller(caller), event_id, step_key(key, 4), describe.into())
                 .await
-                .map_err(unknown_unless_gone(key))?;
+                .map_err(retry_unless_gone(key))?;
         }
     }
-    Ok(admin
-        .print_order(event_id, key, order)
-        .await
-        .map_err(unknown_unless_gone(key))?)
+    let printed = admin.print_order(event_id, key, order).await;
+    Ok(printed.map_err(retry_unless_gone(key))?)
 }
 
 fn voucher_key(sale: &Sale, code: &str) -> u128 {
@@ -274,16 +254,16 @@ fn voucher_key(sale: &Sale, code: &str) -> u128 {
 
 pub async fn voucher_balance(admin: &Admin, event_id: u64, code: String) -> Answer<VoucherBalance> {
     admin
-        .report(event_id, move |sale, _| VoucherBalance {
+        .query(event_id, move |sale, _| VoucherBalance {
             balance: sale.spendable(voucher_key(sale, &code)),
         })
         .await
 }
 
-fn must_cover(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Result<(), Problem> {
+fn check_amounts(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Result<(), Problem> {
     if expected.is_some_and(|expected| expected != total) {
-        let why = units::message!("sell.changed");
-        return Err(Problem::new(Reason::Conflict, why));
+        let reason = units::message!("sell.changed");
+        return Err(Problem::new(Reason::Conflict, reason));
     }
     if tendered.is_some_and(|tendered| tendered < total) {
         return Err(Problem::bad_request(format!(
@@ -293,8 +273,8 @@ fn must_cover(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Resul
     Ok(())
 }
 
-/// A hold as it is read on the sale's actor. Its seats are named elsewhere.
-pub(crate) struct Held {
+/// A copy of a hold, taken on the sale's actor so that its seats can be named without blocking the actor.
+pub(crate) struct HoldView {
     hold: Hold,
     /// One place for each ticket. The cart asks for these again when it changes.
     heads: SeatRuns,
@@ -302,9 +282,9 @@ pub(crate) struct Held {
     now_ms: u64,
 }
 
-impl Held {
-    pub(crate) fn of(sale: &Sale, hold: &Hold, now_ms: u64) -> Held {
-        Held {
+impl HoldView {
+    pub(crate) fn new(sale: &Sale, hold: &Hold, now_ms: u64) -> HoldView {
+        HoldView {
             hold: hold.clone(),
             heads: sale.heads(&hold.seats),
             priced: sale.price_of_hold(hold.id),
@@ -312,34 +292,21 @@ impl Held {
         }
     }
 
-    /// Returns the promo codes that its price depends on.
+    /// Returns the promo codes that the hold's price depends on.
     pub(crate) fn codes(&self) -> Vec<String> {
-        let entered = self
-            .priced
-            .iter()
-            .flat_map(|priced| priced.price.codes.all());
-        let mut codes = Vec::from_iter(
-            entered
-                .filter(|code| code.is_counted())
-                .map(|code| code.code.clone()),
-        );
+        let entered = self.priced.iter().flat_map(|it| it.price.codes.all());
+        let counted = entered.filter(|code| code.is_counted());
+        let mut codes = Vec::from_iter(counted.map(|code| code.code.clone()));
         codes.sort_unstable();
         codes.dedup();
         codes
     }
 
     pub(crate) fn cart(&self, map: &SeatMap) -> Cart {
-        let Held {
-            hold,
-            heads,
-            priced,
-            now_ms,
-        } = self;
-        let places = heads.as_slice().iter().flat_map(|run| {
-            let is_seated = map
-                .sections
-                .get(usize::from(run.section))
-                .is_some_and(|section| !section.rows.is_empty());
+        let HoldView { hold, priced, .. } = self;
+        let places = self.heads.as_slice().iter().flat_map(|run| {
+            let section = map.sections.get(usize::from(run.section));
+            let is_seated = section.is_some_and(|section| !section.rows.is_empty());
             (0..u32::from(run.count)).map(move |at| SeatRef {
                 section: run.section,
                 seat: if is_seated { run.first + at } else { 0 },
@@ -350,14 +317,12 @@ impl Held {
             seat: place.seat,
             name: place_name(map, place),
         });
-        let price = priced
-            .as_ref()
-            .map(|priced| price_message(priced, hold.channel));
+        let price = priced.as_ref().map(|it| price_message(it, hold.channel));
         let unused = price.iter().flat_map(|price| &price.unused_codes);
         Cart {
             hold_id: id_text(hold.id.0),
-            deadline: moment_text(hold.deadline_ms),
-            left_ms: hold.deadline_ms.saturating_sub(*now_ms),
+            deadline: time_text(hold.deadline_ms),
+            left_ms: hold.deadline_ms.saturating_sub(self.now_ms),
             places: places.collect(),
             unused_codes: unused.cloned().map(Into::into).collect(),
             price: price.map(Into::into),

@@ -1,4 +1,4 @@
-//! Keeps the ticket lists of door phones current by sending only the orders that have changed.
+//! Keeps the ticket lists on the phones of door staff current, by sending only the orders that have changed.
 //!
 //! The leader remembers a digest of each order, and finds changes by computing the digests again. No command has to
 //! report what it changed, and nothing is replicated: another leader does not know a phone's cursor, and sends everything.
@@ -23,7 +23,7 @@ use tickets::kit::{Kit, Listed};
 
 use crate::Admin;
 
-/// The orders of one read, during which the sale answers nobody else.
+/// Limits one read, because it blocks the sale's actor.
 const ORDERS_PER_READ: usize = 250;
 /// A response ends with the read that reaches this many tickets.
 const TICKETS_PER_RESPONSE: usize = 4_000;
@@ -90,41 +90,41 @@ impl DoorLists {
         key: IdempotencyKey,
         query: DoorQuery,
     ) -> Answer<DoorUpdate> {
-        let replica = admin.proved(event_id).await?;
+        let replica = admin.fresh_replica(event_id).await?;
         let venue = admin.venue(&replica, key).await?;
-        let shared = self.of_event(event_id, key.0);
+        let shared = self.revisions(event_id, key.0);
         let mut revisions = shared.lock().await;
         let age_ms = revisions.refresh(admin, &replica).await?;
-        let mut reached = revisions.read_cursor(&query.cursor);
-        let changed = revisions.since(reached);
-        let (mut orders, mut size, decryptor) = (Vec::new(), 0, admin.sight(event_id));
+        let mut last_sent = revisions.parse_cursor(&query.cursor);
+        let changed = revisions.since(last_sent);
+        let (mut orders, mut size, decryptor) = (Vec::new(), 0, admin.decryptor(event_id));
         for chunk in changed.chunks(ORDERS_PER_READ) {
             let indexes: Vec<u32> = chunk.iter().map(|(_, index)| *index).collect();
-            let read = admin.look(&replica, move |sale, _| {
-                let orders = indexes.iter().map(|index| SealedOrder::of(sale, *index));
+            let read = admin.read(&replica, move |sale, _| {
+                let orders = indexes.iter().map(|index| RawOrder::read(sale, *index));
                 orders.collect::<Vec<_>>()
             });
-            let sealed = read.await?;
-            for (order, (revision, index)) in sealed.into_iter().zip(chunk) {
+            let encrypted = read.await?;
+            for (order, (revision, index)) in encrypted.into_iter().zip(chunk) {
                 // The order may have changed since the comparison, and may change back before the next.
                 revisions.observe(*index, order.digest());
                 size += order.tickets.len().max(1);
-                let order = order.open(*index, &venue.map, &decryptor);
+                let order = order.decrypt(*index, &venue.map, &decryptor);
                 orders.push(order.map_err(Problem::rejected)?);
-                reached = *revision;
+                last_sent = *revision;
             }
             if size >= TICKETS_PER_RESPONSE {
                 break;
             }
         }
-        let cursor = revisions.cursor(reached);
+        let cursor = revisions.cursor(last_sent);
         drop(revisions);
         if orders.iter().any(DoorOrder::has_names) {
-            admin.note_reading(event_id, Reading::Kit).await?;
+            admin.audit_read(event_id, Reading::Kit).await?;
         }
-        let type_names = admin.look(&replica, |sale, _| {
+        let type_names = admin.read(&replica, |sale, _| {
             let prices = sale.price_list();
-            let types = prices.iter().flat_map(|(_, known)| &known.list.types);
+            let types = prices.iter().flat_map(|(_, prices)| &prices.list.types);
             let names =
                 types.map(|kind| (kind.id.clone(), BTreeMap::from_iter(kind.names.clone())));
             BTreeMap::from_iter(names)
@@ -141,7 +141,7 @@ impl DoorLists {
         })
     }
 
-    fn of_event(&self, event_id: u64, epoch: u128) -> SharedRevisions {
+    fn revisions(&self, event_id: u64, epoch: u128) -> SharedRevisions {
         let mut events = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let position = events.iter().position(|(id, _)| *id == event_id);
         let revisions = match position.and_then(|at| events.remove(at)) {
@@ -170,7 +170,7 @@ struct Revisions {
     /// The digest of each order, and the revision at which it last changed.
     orders: Vec<(u64, u64)>,
     /// When the last comparison began, and the sale's counts of erased entries, expired entries and resets.
-    compared: Option<(u64, [u32; 3])>,
+    last_comparison: Option<(u64, [u32; 3])>,
 }
 
 impl Revisions {
@@ -184,36 +184,36 @@ impl Revisions {
     /// Compares all orders with their digests, or returns the age of a comparison that can be reused.
     async fn refresh(&mut self, admin: &Admin, replica: &SaleHandle) -> Answer<u64> {
         let now_ms = admin.now_ms();
-        let counts = admin.look(replica, |sale, _| {
-            let vault = sale.vault().ledger();
-            let removals = [vault.erased, vault.expired, sale.trials()];
+        let counts = admin.read(replica, |sale, _| {
+            let vault = sale.vault().header();
+            let removals = [vault.erased, vault.expired, sale.reset_count()];
             (sale.orders_placed(), removals)
         });
         let (count, removals) = counts.await?;
-        if let Some(age_ms) = self.reusable(now_ms, removals) {
+        if let Some(age_ms) = self.reusable_age(now_ms, removals) {
             return Ok(age_ms);
         }
         self.orders.resize(count as usize, (0, 0));
         for first in (0..count).step_by(ORDERS_PER_READ) {
-            let digests = admin.look(replica, move |sale, _| {
+            let digests = admin.read(replica, move |sale, _| {
                 let indexes = (first..count).take(ORDERS_PER_READ);
-                let digests = indexes.map(|index| SealedOrder::of(sale, index).digest());
+                let digests = indexes.map(|index| RawOrder::read(sale, index).digest());
                 digests.collect::<Vec<_>>()
             });
             for (index, digest) in (first..).zip(digests.await?) {
                 self.observe(index, digest);
             }
         }
-        self.compared = Some((now_ms, removals));
+        self.last_comparison = Some((now_ms, removals));
         Ok(0)
     }
 
     /// Returns the age of the last comparison, unless it is too old or something was erased since.
-    fn reusable(&self, now_ms: u64, removals: [u32; 3]) -> Option<u64> {
-        let (at_ms, known) = self.compared?;
+    fn reusable_age(&self, now_ms: u64, removals: [u32; 3]) -> Option<u64> {
+        let (at_ms, old_removals) = self.last_comparison?;
         let age_ms = now_ms.checked_sub(at_ms)?;
         let age_ms_max = self.orders.len() as u64 / 1_000 * REUSE_MS;
-        (known == removals && age_ms < age_ms_max).then_some(age_ms)
+        (old_removals == removals && age_ms < age_ms_max).then_some(age_ms)
     }
 
     fn observe(&mut self, index: u32, digest: u64) {
@@ -225,9 +225,9 @@ impl Revisions {
     }
 
     /// Returns the revision and index of each order that has changed after a revision, oldest first.
-    fn since(&self, known: u64) -> Vec<(u64, u32)> {
+    fn since(&self, after: u64) -> Vec<(u64, u32)> {
         let all = self.orders.iter().map(|order| order.1).zip(0_u32..);
-        let mut changed: Vec<_> = all.filter(|(revision, _)| *revision > known).collect();
+        let mut changed: Vec<_> = all.filter(|(revision, _)| *revision > after).collect();
         changed.sort_unstable();
         changed
     }
@@ -236,32 +236,32 @@ impl Revisions {
         format!("{:x}-{revision}", self.epoch)
     }
 
-    fn read_cursor(&self, cursor: &str) -> u64 {
+    fn parse_cursor(&self, cursor: &str) -> u64 {
         let revision = cursor.strip_prefix(&format!("{:x}-", self.epoch));
         revision.and_then(|text| text.parse().ok()).unwrap_or(0)
     }
 }
 
-/// An order as the sale has it, with its names still encrypted.
+/// An order as the sale stores it, with its names still encrypted.
 #[derive(Default)]
-struct SealedOrder {
+struct RawOrder {
     issued: u32,
     buyer: Option<Arc<Envelope>>,
-    tickets: Vec<SealedTicket>,
+    tickets: Vec<RawTicket>,
     returned: Vec<u64>,
 }
 
-struct SealedTicket {
+struct RawTicket {
     ticket: Ticket,
     listed: Listed,
     holder: Option<Arc<Envelope>>,
-    is_given: bool,
+    is_transferred: bool,
 }
 
-impl SealedOrder {
-    fn of(sale: &Sale, index: u32) -> SealedOrder {
+impl RawOrder {
+    fn read(sale: &Sale, index: u32) -> RawOrder {
         let Some(id) = sale.nth_order(index) else {
-            return SealedOrder::default();
+            return RawOrder::default();
         };
         let (valid, issued) = (sale.tickets(id).unwrap_or_default(), sale.issued(id));
         let returned = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
@@ -269,19 +269,19 @@ impl SealedOrder {
                 order: index,
                 place,
             };
-            let barcode = sale.stub(number)?.barcode;
+            let barcode = sale.ticket_record(number)?.barcode;
             (barcode != 0 && valid.iter().all(|ticket| ticket.number != number)).then_some(barcode)
         });
         let returned = returned.collect();
-        let tickets = valid.into_iter().map(|ticket| SealedTicket {
+        let tickets = valid.into_iter().map(|ticket| RawTicket {
             listed: Listed::of(sale, &ticket),
             holder: sale.holder(ticket.number).cloned(),
-            is_given: sale
-                .stub(ticket.number)
-                .is_some_and(|record| record.is_given),
+            is_transferred: sale
+                .ticket_record(ticket.number)
+                .is_some_and(|it| it.is_given),
             ticket,
         });
-        SealedOrder {
+        RawOrder {
             issued,
             buyer: sale.contact(id).cloned(),
             tickets: tickets.collect(),
@@ -290,26 +290,18 @@ impl SealedOrder {
     }
 
     fn digest(&self) -> u64 {
-        let print = |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.print);
+        let fingerprint = |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.print);
         let tickets = self.tickets.iter();
         let tickets = tickets.map(|it| {
-            (
-                &it.listed,
-                it.ticket.place.seat,
-                print(&it.holder),
-                it.is_given,
-            )
+            let seat = it.ticket.place.seat;
+            (&it.listed, seat, fingerprint(&it.holder), it.is_transferred)
         });
-        let content = (
-            self.issued,
-            print(&self.buyer),
-            Vec::from_iter(tickets),
-            &self.returned,
-        );
+        let buyer = fingerprint(&self.buyer);
+        let content = (self.issued, buyer, Vec::from_iter(tickets), &self.returned);
         BuildHasherDefault::<DefaultHasher>::default().hash_one(content)
     }
 
-    fn open(
+    fn decrypt(
         self,
         index: u32,
         map: &SeatMap,
@@ -317,13 +309,13 @@ impl SealedOrder {
     ) -> Result<DoorOrder, Rejection> {
         let buyer = decryptor.open(self.buyer.as_ref())?.name;
         let mut tickets = Vec::with_capacity(self.tickets.len());
-        for sealed in self.tickets {
+        for encrypted in self.tickets {
             let listed = Listed {
-                place: ticket_place(map, sealed.ticket.place, sealed.ticket.last_section),
-                holder: decryptor.open(sealed.holder.as_ref())?.name,
-                ..sealed.listed
+                place: ticket_place(map, encrypted.ticket.place, encrypted.ticket.last_section),
+                holder: decryptor.open(encrypted.holder.as_ref())?.name,
+                ..encrypted.listed
             };
-            let buyer = if sealed.is_given {
+            let buyer = if encrypted.is_transferred {
                 String::new()
             } else {
                 buyer.clone()
@@ -334,11 +326,7 @@ impl SealedOrder {
             number: index + 1,
             issued: self.issued,
             tickets,
-            returned: self
-                .returned
-                .iter()
-                .map(|key| format!("{key:016x}"))
-                .collect(),
+            returned: Vec::from_iter(self.returned.iter().map(|key| format!("{key:016x}"))),
         })
     }
 }
@@ -350,7 +338,7 @@ mod tests {
     fn with_orders(count: usize) -> Revisions {
         Revisions {
             orders: vec![(0, 0); count],
-            compared: Some((1_000, [0; 3])),
+            last_comparison: Some((1_000, [0; 3])),
             ..Revisions::new(7)
         }
     }
@@ -368,16 +356,16 @@ mod tests {
     #[test]
     fn cursor_of_another_node_starts_from_the_beginning() {
         let revisions = with_orders(0);
-        assert_eq!(revisions.read_cursor(&revisions.cursor(5)), 5);
-        assert_eq!(revisions.read_cursor(&Revisions::new(8).cursor(5)), 0);
+        assert_eq!(revisions.parse_cursor(&revisions.cursor(5)), 5);
+        assert_eq!(revisions.parse_cursor(&Revisions::new(8).cursor(5)), 0);
     }
 
     #[test]
     fn comparison_of_a_large_event_is_reused_until_an_erasure() {
         let large = with_orders(10_000);
-        assert_eq!(large.reusable(2_999, [0; 3]), Some(1_999));
-        assert_eq!(large.reusable(3_000, [0; 3]), None);
-        assert_eq!(large.reusable(1_000, [1, 0, 0]), None);
-        assert_eq!(with_orders(999).reusable(1_000, [0; 3]), None);
+        assert_eq!(large.reusable_age(2_999, [0; 3]), Some(1_999));
+        assert_eq!(large.reusable_age(3_000, [0; 3]), None);
+        assert_eq!(large.reusable_age(1_000, [1, 0, 0]), None);
+        assert_eq!(with_orders(999).reusable_age(1_000, [0; 3]), None);
     }
 }

@@ -1,6 +1,7 @@
 //! Finds tickets at the door by any part of a buyer's or holder's name.
 //!
-//! The vault indexes only whole words, so a search decrypts the event's names, a page at a time and outside the sale.
+//! The vault of personal data indexes only whole words, so a search has to decrypt all of the event's names. It does so
+//! a page at a time, outside the sale's actor.
 
 use std::sync::Arc;
 
@@ -21,88 +22,78 @@ use tickets::kit::Listed;
 use tickets::{EventKey, NAMESAKES_MAX, TicketId, Verdict};
 use units::text::{self, Search, person};
 
-use crate::{Admin, apart};
+use crate::{Admin, blocking};
 
 const MATCHES_MAX: usize = 100;
 const QUERY_BYTES_MAX: usize = 1_000;
-/// The orders and the tickets after which a page ends.
+/// A page ends after this many orders or tickets.
 const PAGE: u32 = 1_000;
 
-/// A ticket with its names, which are first encrypted and then text.
-struct Named<T> {
+/// A ticket with the names of its holder and buyer, either encrypted or as text.
+struct NamedTicket<T> {
     ticket: Ticket,
     holder: T,
     buyer: T,
 }
 
-type Encrypted = Named<Option<Arc<Envelope>>>;
+type Encrypted = NamedTicket<Option<Arc<Envelope>>>;
 
-fn encrypted(sale: &Sale, ticket: Ticket) -> Encrypted {
+fn with_names(sale: &Sale, ticket: Ticket) -> Encrypted {
     let is_given = sale
-        .stub(ticket.number)
-        .is_some_and(|record| record.is_given);
-    Named {
+        .ticket_record(ticket.number)
+        .is_some_and(|it| it.is_given);
+    NamedTicket {
         ticket,
         holder: sale.holder(ticket.number).cloned(),
         buyer: sale.contact(ticket.order).filter(|_| !is_given).cloned(),
     }
 }
 
-fn decrypt(decryptor: &Decryptor, named: &Encrypted) -> Result<Named<String>, Rejection> {
-    Ok(Named {
+fn decrypt(decryptor: &Decryptor, named: &Encrypted) -> Result<NamedTicket<String>, Rejection> {
+    Ok(NamedTicket {
         ticket: named.ticket,
         holder: decryptor.open(named.holder.as_ref())?.name,
         buyer: decryptor.open(named.buyer.as_ref())?.name,
     })
 }
 
-/// Returns the tickets from an order on, and the order with which the next page starts.
+/// Returns a page of tickets that starts at order number `from`, and the start of the next page.
 fn page(sale: &Sale, from: u32) -> (Vec<Encrypted>, Option<u32>) {
     let mut page = Vec::new();
     for number in from..sale.orders_placed() {
         if number - from >= PAGE || page.len() >= PAGE as usize {
             return (page, Some(number));
         }
-        let tickets = sale
-            .nth_order(number)
-            .and_then(|order| sale.tickets(order).ok());
-        page.extend(
-            tickets
-                .into_iter()
-                .flatten()
-                .map(|ticket| encrypted(sale, ticket)),
-        );
+        let tickets = sale.nth_order(number).and_then(|id| sale.tickets(id).ok());
+        page.extend(tickets.into_iter().flatten().map(|it| with_names(sale, it)));
     }
     (page, None)
 }
 
-/// How well a name matches, the best first.
+/// How well a name matches, best first. Without ranking, many `Oliver`s could crowd out a search for `Li`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     WholeWords,
     Part,
 }
 
-/// Returns the best matches, and one more than `MATCHES_MAX` if there are more. `Oliver` must not hide `Li`.
-async fn by_name(
+/// Returns the best matches. One match beyond `MATCHES_MAX` shows that the list is incomplete.
+async fn find_by_name(
     admin: &Admin,
     replica: &SaleHandle,
     rank: impl Fn(&str) -> Option<Rank> + Clone + Send + 'static,
-) -> Answer<Vec<Named<String>>> {
-    let (mut found, mut next) = (Vec::<(Rank, Named<String>)>::new(), Some(0));
+) -> Answer<Vec<NamedTicket<String>>> {
+    let (mut found, mut next) = (Vec::<(Rank, NamedTicket<String>)>::new(), Some(0));
     while let Some(from) = next {
-        let (tickets, after) = admin.look(replica, move |sale, _| page(sale, from)).await?;
-        let (decryptor, rank) = (admin.sight(replica.id().0), rank.clone());
-        let matching = apart(move || {
+        let (tickets, after) = admin.read(replica, move |sale, _| page(sale, from)).await?;
+        let (decryptor, rank) = (admin.decryptor(replica.id().0), rank.clone());
+        let matching = blocking(move || {
             let mut matching = Vec::new();
             for ticket in &tickets {
                 let named = decrypt(&decryptor, ticket)?;
                 let names = [named.holder.as_str(), named.buyer.as_str()];
-                let best = names
-                    .into_iter()
-                    .filter(|name| !name.is_empty())
-                    .filter_map(&rank)
-                    .min();
+                let names = names.into_iter().filter(|name| !name.is_empty());
+                let best = names.filter_map(&rank).min();
                 matching.extend(best.map(|best| (best, named)));
             }
             Ok::<_, Rejection>(matching)
@@ -118,31 +109,24 @@ async fn by_name(
 async fn describe(
     admin: &Admin,
     replica: &SaleHandle,
-    found: Vec<Named<String>>,
+    found: Vec<NamedTicket<String>>,
 ) -> Answer<DoorMatches> {
     let (event_id, has_more) = (replica.id().0, found.len() > MATCHES_MAX);
     let map = admin.seat_names(replica).await?;
-    let matches = admin.look(replica, move |sale, _| {
-        let tickets = found.into_iter().take(MATCHES_MAX).map(
-            |Named {
-                 ticket,
-                 holder,
-                 buyer,
-             }| {
-                let Listed {
-                    id, kind, scans, ..
-                } = Listed::of(sale, &ticket);
-                DoorMatch {
-                    id,
-                    number: TicketId::typed(event_id, ticket.number, ticket.order),
-                    kind,
-                    place: ticket_place(&map, ticket.place, ticket.last_section),
-                    holder,
-                    buyer,
-                    scans,
-                }
-            },
-        );
+    let matches = admin.read(replica, move |sale, _| {
+        let tickets = found.into_iter().take(MATCHES_MAX).map(|named| {
+            let ticket = named.ticket;
+            let entry = Listed::of(sale, &ticket);
+            DoorMatch {
+                id: entry.id,
+                number: TicketId::typed(event_id, ticket.number, ticket.order),
+                kind: entry.kind,
+                place: ticket_place(&map, ticket.place, ticket.last_section),
+                holder: named.holder,
+                buyer: named.buyer,
+                scans: entry.scans,
+            }
+        });
         DoorMatches {
             tickets: tickets.collect(),
             has_more,
@@ -152,19 +136,14 @@ async fn describe(
 }
 
 /// Returns the ticket that has this number, wristband or current barcode.
-fn identified(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Ticket> {
-    let key = sale
-        .ticket_secret()
-        .map(|secret| EventKey::new(event_id, secret));
-    if let Some(said) = key.and_then(|key| key.read(text, now_ms).ok()) {
-        let ticket = sale.ticket(said.ticket.number).ok();
-        return ticket.filter(|ticket| TicketId::from(ticket) == said.ticket);
+fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Ticket> {
+    let key = sale.ticket_secret().map(|it| EventKey::new(event_id, it));
+    if let Some(code) = key.and_then(|key| key.read(text, now_ms).ok()) {
+        let ticket = sale.ticket(code.ticket.number).ok();
+        return ticket.filter(|ticket| TicketId::from(ticket) == code.ticket);
     }
     match sale.imported_ticket(domain::import::barcode_key(text)) {
-        Some(number) => sale
-            .ticket(number)
-            .ok()
-            .filter(|ticket| ticket.generation == 0),
+        Some(number) => sale.ticket(number).ok().filter(|it| it.generation == 0),
         None => {
             let linked = sale
                 .marked(Mark::medium(text), TicketNumber::default())
@@ -177,84 +156,77 @@ fn identified(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
 
 pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorMatches> {
     if query.len() > QUERY_BYTES_MAX {
-        return Err(Problem::bad_request(format!(
-            "q: {}",
-            units::message!("input.bytes", "1,000")
-        ))
-        .into());
+        let reason = format!("q: {}", units::message!("input.bytes", "1,000"));
+        return Err(Problem::bad_request(reason).into());
     }
-    let (replica, words) = (admin.proved(event_id).await?, Search::new(&query));
+    let (replica, words) = (admin.fresh_replica(event_id).await?, Search::new(&query));
     let typed = text::words(&query);
-    let exact = admin.look(&replica, move |sale, now_ms| {
-        identified(sale, event_id, query.trim(), now_ms).map(|ticket| encrypted(sale, ticket))
+    let exact = admin.read(&replica, move |sale, now_ms| {
+        find_exact(sale, event_id, query.trim(), now_ms).map(|ticket| with_names(sale, ticket))
     });
     let found = match exact.await? {
-        Some(named) => vec![decrypt(&admin.sight(event_id), &named).map_err(Problem::rejected)?],
+        Some(named) => {
+            vec![decrypt(&admin.decryptor(event_id), &named).map_err(Problem::rejected)?]
+        }
         None if words.is_empty() => Vec::new(),
         None => {
             let rank = move |name: &str| {
-                let own = words.matches([name]).then(|| text::words(name))?;
-                Some(if typed.iter().all(|word| own.contains(word)) {
+                let name_words = words.matches([name]).then(|| text::words(name))?;
+                Some(if typed.iter().all(|word| name_words.contains(word)) {
                     Rank::WholeWords
                 } else {
                     Rank::Part
                 })
             };
-            by_name(admin, &replica, rank).await?
+            find_by_name(admin, &replica, rank).await?
         }
     };
     if found
         .iter()
         .any(|named| !named.holder.is_empty() || !named.buyer.is_empty())
     {
-        admin.note_reading(event_id, Reading::List).await?;
+        admin.audit_read(event_id, Reading::List).await?;
     }
     describe(admin, &replica, found).await
 }
 
-/// Checks a ticket in. A whole name that no holder has may be a buyer's, and then stands for that order's next ticket.
+/// Checks a ticket in. A full name that matches no holder may be a buyer's, and then selects that order's next ticket.
 pub async fn redeem(
     admin: &Admin,
     event_id: u64,
     key: IdempotencyKey,
-    mut ask: Redeem,
+    mut request: Redeem,
 ) -> Answer<Verdict> {
-    let verdict = admin.redeem(event_id, key, ask.clone()).await?;
+    let verdict = admin.redeem(event_id, key, request.clone()).await?;
     let is_unknown = verdict.reason == Reason::Invalid.name() && verdict.ticket.is_empty();
-    let Some(typed) = ask.name.take().filter(|_| is_unknown) else {
+    let Some(typed) = request.name.take().filter(|_| is_unknown) else {
         return Ok(verdict);
     };
     let replica = admin.replica(event_id)?;
-    let found = by_name(admin, &replica, move |name: &str| {
+    let found = find_by_name(admin, &replica, move |name: &str| {
         person::same(&typed, name).then_some(Rank::WholeWords)
     })
     .await?;
-    let are_alike = found
+    let interchangeable = found
         .iter()
         .all(|named| named.holder.is_empty() && named.ticket.order == found[0].ticket.order);
     let DoorMatches { tickets, has_more } = describe(admin, &replica, found).await?;
-    if has_more || (tickets.len() > 1 && !are_alike) {
-        let numbers = Vec::from_iter(
-            tickets
-                .iter()
-                .take(NAMESAKES_MAX)
-                .map(|ticket| ticket.number.as_str()),
-        );
+    if has_more || (tickets.len() > 1 && !interchangeable) {
+        let shown = tickets.iter().take(NAMESAKES_MAX);
+        let numbers = Vec::from_iter(shown.map(|ticket| ticket.number.as_str()));
         let advice = units::message!("gate.several", numbers.join(", "));
         return Ok(Verdict::refusal(Reason::Ambiguous, advice));
     }
-    // A retry must come to the same ticket.
+    // A retry must pick the same ticket.
+    let scan_id = request.scan_id_or(key);
     let next = tickets.into_iter().min_by_key(|ticket| {
-        let is_new = ticket
-            .scans
-            .iter()
-            .all(|scan| scan.scan_id != ask.scan_id_or(key));
+        let is_new = ticket.scans.iter().all(|scan| scan.scan_id != scan_id);
         let is_inside = ticket.scans.last().is_some_and(|scan| !scan.exit);
-        (is_new, is_inside != ask.exit, ticket.scans.len())
+        (is_new, is_inside != request.exit, ticket.scans.len())
     });
     let Some(next) = next else {
         return Ok(verdict);
     };
-    ask.number = Some(next.number);
-    admin.redeem(event_id, key, ask).await
+    request.number = Some(next.number);
+    admin.redeem(event_id, key, request).await
 }

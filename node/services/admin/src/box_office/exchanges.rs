@@ -1,4 +1,6 @@
-//! Exchanges at the counter: for other seats in one command, and for another date in the three steps of `Rebook`.
+//! Exchanges tickets at the counter. Other seats in the same event take one command. Another event takes three steps:
+//! the new event sells the tickets, the old one accepts or declines the trade-in, and the new one records that
+//! decision.
 
 use std::sync::Arc;
 
@@ -20,11 +22,11 @@ use units::message;
 
 use crate::box_office::counter::is_in_house;
 use crate::money::refunds::counter::{
-    CounterQuote, check_override, must_be_upgraded, reworded, tender,
+    CounterQuote, check_override, must_be_upgraded, reword, tender,
 };
 use crate::money::refunds::notes;
 use crate::money::till::PaymentMethod;
-use crate::{Admin, seller, unknown, with_name};
+use crate::{Admin, retry_with, seller, with_name};
 
 /// The most tickets that move to another event at once. Their holders have to fit into one command.
 const REBOOKED_MAX: usize = 50;
@@ -66,7 +68,7 @@ pub struct Exchanged {
 }
 
 impl CounterExchange {
-    fn check(&self, admin: &Admin, by: &Operator, event_id: u64) -> Result<(), Problem> {
+    fn check(&self, admin: &Admin, caller: &Operator, event_id: u64) -> Result<(), Problem> {
         must_be_upgraded(admin)?;
         if self.seats.is_empty() == self.other_event.is_none() {
             return Err(Problem::bad_request("specify either seats or other_event"));
@@ -75,7 +77,7 @@ impl CounterExchange {
             return Ok(());
         };
         let (old, new) = (admin.entry(event_id)?, admin.entry(other.event_id)?);
-        let why = if !by.knows(&new.organiser) {
+        let reason = if !caller.can_access(&new.organiser) {
             return Err(Problem::unknown_event(other.event_id));
         } else if other.event_id == event_id {
             "is the order's own event. Specify seats instead"
@@ -88,34 +90,27 @@ impl CounterExchange {
         } else {
             return Ok(());
         };
-        Err(Problem::bad_request(format!("other_event: {why}")))
+        Err(Problem::bad_request(format!("other_event: {reason}")))
     }
 
     /// Returns the command without its note. An exchange for another event uses all of it but the seats.
     async fn command(
         &self,
         admin: &Admin,
-        by: &Operator,
+        caller: &Operator,
         (event_id, order): (u64, OrderId),
         key: IdempotencyKey,
     ) -> Answer<command::CounterExchange> {
-        self.check(admin, by, event_id)?;
-        if self
-            .seats
-            .iter()
-            .map(|span| u64::from(span.count.max(1)))
-            .sum::<u64>()
-            > TICKETS_MAX as u64
-        {
-            return Err(Problem::bad_request(format!(
-                "seats: must list at most {TICKETS_MAX} places"
-            ))
-            .into());
+        self.check(admin, caller, event_id)?;
+        let counts = self.seats.iter().map(|span| u64::from(span.count.max(1)));
+        if counts.sum::<u64>() > TICKETS_MAX as u64 {
+            let reason = format!("seats: must list at most {TICKETS_MAX} places");
+            return Err(Problem::bad_request(reason).into());
         }
         let payment = admin
-            .report(event_id, move |sale, _| payment_reference(sale, order))
+            .query(event_id, move |sale, _| payment_reference(sale, order))
             .await?;
-        let takes_house_seats = is_in_house(admin, by, event_id).await?;
+        let takes_house_seats = is_in_house(admin, caller, event_id).await?;
         let seats = self.seats.iter().map(|span| SeatRun {
             section: span.section,
             count: span.count as u16,
@@ -131,25 +126,25 @@ impl CounterExchange {
             difference: self.difference,
             payment,
             note: None,
-            tender: tender(admin, by, event_id, self.method),
+            tender: tender(admin, caller, event_id, self.method),
         })
     }
 }
 
 /// Returns the new order's reference. Complimentary tickets and imported guests keep theirs.
 fn payment_reference(sale: &Sale, order: OrderId) -> PaymentReference {
-    let kept = sale
+    let inherited = sale
         .order(order)
         .map(|old| old.payment)
         .filter(|payment| matches!(payment.as_bytes(), b"complimentary" | b"guest list"));
-    kept.unwrap_or_else(|| PaymentReference::new(b"exchange").unwrap_or_default())
+    inherited.unwrap_or_else(|| PaymentReference::new(b"exchange").unwrap_or_default())
 }
 
 /// Counts the tickets in the caller's cart, if it exists and this node leads its event.
-async fn cart_size(admin: &Admin, by: &Operator, other: &OtherEvent) -> Option<u32> {
+async fn cart_size(admin: &Admin, caller: &Operator, other: &OtherEvent) -> Option<u32> {
     let id = HoldId(requests::id("hold_id", &other.hold_id).ok()?);
-    let partner = seller(by).0;
-    let size = admin.report(other.event_id, move |sale, _| {
+    let partner = seller(caller).0;
+    let size = admin.query(other.event_id, move |sale, _| {
         let hold = sale.hold(id).filter(|hold| hold.partner == partner)?;
         Some(sale.heads(&hold.seats).seats())
     });
@@ -158,138 +153,146 @@ async fn cart_size(admin: &Admin, by: &Operator, other: &OtherEvent) -> Option<u
 
 pub async fn quote(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     (event_id, order): (u64, OrderId),
     key: IdempotencyKey,
-    asked: CounterExchange,
+    request: CounterExchange,
 ) -> Answer<CounterQuote> {
-    let ask = asked.command(admin, by, (event_id, order), key).await?;
-    let taken = match &asked.other_event {
-        Some(other) => cart_size(admin, by, other).await,
+    let command = request
+        .command(admin, caller, (event_id, order), key)
+        .await?;
+    let taken = match &request.other_event {
+        Some(other) => cart_size(admin, caller, other).await,
         None => None,
     };
-    let total = asked.other_event.map(|other| other.total);
+    let total = request.other_event.map(|other| other.total);
     let map = admin.seat_names(&admin.leading_replica(event_id)?).await?;
-    let quote = admin.report(event_id, move |sale, now_ms| {
+    let quote = admin.query(event_id, move |sale, now_ms| {
         let quote = match total {
-            Some(total) => {
-                sale.quote_trade_in((order, &ask.places), total, ask.is_overridden, now_ms)
-            }
-            None => sale.quote_counter_exchange(&ask, now_ms),
+            Some(total) => sale.quote_trade_in(
+                (order, &command.places),
+                total,
+                command.is_overridden,
+                now_ms,
+            ),
+            None => sale.quote_counter_exchange(&command, now_ms),
         }?;
         if let Some(taken) = taken {
             let mut tickets = sale.tickets(order)?;
-            tickets.retain(|it| ask.places.is_empty() || ask.places.contains(&it.number.place));
+            tickets.retain(|it| {
+                command.places.is_empty() || command.places.contains(&it.number.place)
+            });
             let given = tickets.len() as u32;
             if given != taken {
                 return Err(Rejection::ExchangeUneven { given, taken });
             }
         }
-        Ok(CounterQuote::of(sale, order, quote))
+        Ok(CounterQuote::new(sale, order, quote))
     });
-    quote.await?.map_err(|why| {
-        reworded(
-            with_name(Problem::rejected(why), &map),
-            message!("refund.exchange"),
-        )
+    quote.await?.map_err(|reason| {
+        let problem = with_name(Problem::rejected(reason), &map);
+        reword(problem, message!("refund.exchange"))
     })
 }
 
 pub async fn exchange(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     (event_id, order): (u64, OrderId),
     key: IdempotencyKey,
-    asked: CounterExchange,
+    request: CounterExchange,
 ) -> Answer<Exchanged> {
-    check_override(by, asked.override_policy, &asked.reason)?;
-    let mut ask = asked.command(admin, by, (event_id, order), key).await?;
-    ask.note = notes::seal(admin, event_id, &asked.reason).await?;
-    admin.add_house_box_office(by).await?;
+    check_override(caller, request.override_policy, &request.reason)?;
+    let mut command = request
+        .command(admin, caller, (event_id, order), key)
+        .await?;
+    command.note = notes::encrypt(admin, event_id, &request.reason).await?;
+    admin.add_house_box_office(caller).await?;
     let map = admin.seat_names(&admin.leading_replica(event_id)?).await?;
-    let done = match &asked.other_event {
-        Some(other) => rebook(admin, by, event_id, other, ask).await,
+    let result = match &request.other_event {
+        Some(other) => rebook(admin, caller, event_id, other, command).await,
         None => {
-            let exchange = Service::ExchangeAtCounter { ask: Box::new(ask) };
+            let exchange = Service::ExchangeAtCounter {
+                ask: Box::new(command),
+            };
             admin
-                .command_as(seller(by), event_id, key, exchange.into())
+                .command_as(seller(caller), event_id, key, exchange.into())
                 .await
                 .map(|_| event_id)
         }
     };
-    match done {
+    match result {
         Ok(event_id) => Ok(Exchanged {
             event_id,
             order_id: id_text(key.0),
         }),
-        Err(Refusal::Problem(problem)) => Err(reworded(
+        Err(Refusal::Problem(problem)) => Err(reword(
             with_name(problem, &map),
             message!("refund.exchange"),
         )),
-        Err(elsewhere) => Err(elsewhere),
+        Err(redirect) => Err(redirect),
     }
 }
 
-/// Returns the new order's event.
+/// Exchanges tickets for those of another event, and returns that event's ID.
 async fn rebook(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     event_id: u64,
     other: &OtherEvent,
-    ask: command::CounterExchange,
+    command: command::CounterExchange,
 ) -> Answer<u64> {
-    let (order, new_order, key) = (ask.order, ask.new_order, IdempotencyKey(ask.new_order.0));
-    let (new_event, is_agreed) = match begin(admin, by, event_id, other, ask).await {
-        Ok(trade_in) => (
-            other.event_id,
-            admin
-                .decide_rebooking(event_id, trade_in)
-                .await
-                .map_err(unknown(key))?,
-        ),
-        // A retry finds the old tickets or the hold gone.
+    let (order, new_order, key) = (
+        command.order,
+        command.new_order,
+        IdempotencyKey(command.new_order.0),
+    );
+    let (new_event, is_agreed) = match begin(admin, caller, event_id, other, command).await {
+        Ok(trade_in) => {
+            let decision = admin.decide_rebooking(event_id, trade_in).await;
+            (other.event_id, decision.map_err(retry_with(key))?)
+        }
+        // A retry fails because the old tickets or the hold are gone, so look up the earlier decision.
         Err(refusal) => {
-            let decided = admin
-                .report(event_id, move |sale, _| sale.rebooked(order, new_order))
+            let decision = admin
+                .query(event_id, move |sale, _| sale.rebooked(order, new_order))
                 .await;
-            let decided = decided.map_err(unknown(key))?.ok_or(refusal)?;
-            (decided.event.0, decided.reversal.is_some())
+            let decision = decision.map_err(retry_with(key))?.ok_or(refusal)?;
+            (decision.event.0, decision.reversal.is_some())
         }
     };
     admin
         .finish_rebooking(new_event, new_order, is_agreed)
         .await
-        .map_err(unknown(key))?;
+        .map_err(retry_with(key))?;
     if !is_agreed {
-        let why = message!("refund.undone");
-        return Err(Problem::new(Reason::Conflict, why).into());
+        let reason = message!("refund.undone");
+        return Err(Problem::new(Reason::Conflict, reason).into());
     }
     Ok(new_event)
 }
 
-/// Sells the new tickets, and returns what the old event has to decide.
+/// Sells the new tickets, and returns the trade-in that the old event has to accept or decline.
 async fn begin(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     event_id: u64,
     other: &OtherEvent,
-    ask: command::CounterExchange,
+    command: command::CounterExchange,
 ) -> Answer<TradeIn> {
-    let (hold, payment) = (
-        HoldId(requests::id("hold_id", &other.hold_id)?),
-        ask.payment.clone(),
-    );
+    let hold = HoldId(requests::id("hold_id", &other.hold_id)?);
+    let payment = command.payment.clone();
     let (events, total) = ((event_id, other.event_id), other.total);
-    let read = admin.report(event_id, move |sale, now_ms| {
-        read_old_half(sale, events, total, ask, now_ms)
+    let read = admin.query(event_id, move |sale, now_ms| {
+        prepare_rebooking(sale, events, total, command, now_ms)
     });
     let (price, mut rebooking) = read.await?.map_err(Problem::rejected)?;
     if rebooking.holders.len() > REBOOKED_MAX {
-        let why = message!("refund.many", REBOOKED_MAX);
-        return Err(Problem::bad_request(why).into());
+        let reason = message!("refund.many", REBOOKED_MAX);
+        return Err(Problem::bad_request(reason).into());
     }
-    for envelope in people(&mut rebooking) {
-        *envelope = admin.reseal(envelope, events, seller(by).0)?;
+    for envelope in personal_data(&mut rebooking) {
+        *envelope = admin.reseal(envelope, events, seller(caller).0)?;
     }
     let trade_in = rebooking.trade_in.clone();
     let step = Box::new(RebookStep::Begin {
@@ -298,18 +301,15 @@ async fn begin(
         payment,
         rebooking: Box::new(rebooking),
     });
+    let key = IdempotencyKey(trade_in.new_order.0);
+    let begin = Service::Rebook { step }.into();
     admin
-        .command_as(
-            seller(by),
-            other.event_id,
-            IdempotencyKey(trade_in.new_order.0),
-            Service::Rebook { step }.into(),
-        )
+        .command_as(seller(caller), other.event_id, key, begin)
         .await?;
     Ok(trade_in)
 }
 
-fn people(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Envelope>> {
+fn personal_data(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Envelope>> {
     let holders = rebooking
         .holders
         .iter_mut()
@@ -317,12 +317,12 @@ fn people(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Envelope>>
     holders.chain(&mut rebooking.contact)
 }
 
-/// The people in the result are still sealed for the old event.
-fn read_old_half(
+/// Prices the trade-in in the old event. The personal data in the result is still encrypted for that event.
+fn prepare_rebooking(
     sale: &Sale,
     (old_event, new_event): (u64, u64),
     total: i64,
-    ask: command::CounterExchange,
+    command: command::CounterExchange,
     now_ms: u64,
 ) -> Result<(Money, Rebooking), Rejection> {
     let command::CounterExchange {
@@ -334,7 +334,7 @@ fn read_old_half(
         note,
         tender,
         ..
-    } = ask;
+    } = command;
     // Under a key that was used before, the old decision would pay for a second order.
     if sale.rebooked(order, new_order).is_some() {
         return Err(Rejection::OrderIdInUse);
@@ -344,10 +344,8 @@ fn read_old_half(
     let mut tickets = sale.tickets(order)?;
     tickets.retain(|ticket| places.is_empty() || places.contains(&ticket.number.place));
     let holders = tickets.iter().map(|ticket| {
-        (
-            sale.bearer(ticket).kind.to_owned(),
-            sale.holder(ticket.number).cloned(),
-        )
+        let kind = sale.bearer(ticket).kind.to_owned();
+        (kind, sale.holder(ticket.number).cloned())
     });
     let trade_in = TradeIn {
         order,
@@ -363,7 +361,7 @@ fn read_old_half(
     };
     let currency = sale
         .price_list()
-        .map(|(_, known)| known.list.currency.clone())
+        .map(|(_, prices)| prices.list.currency.clone())
         .unwrap_or_default();
     let rebooking = Rebooking {
         old_event: SaleId(old_event),

@@ -1,4 +1,4 @@
-//! Staff transfer a ticket to another person, or link it to a wristband, as the buyer's shop could.
+//! Lets staff transfer a ticket to another person or link it to a wristband, as the buyer could in a shop.
 
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::Admin;
-use crate::box_office::contact::{check_addresses, checked};
+use crate::box_office::contact::{check_addresses, clean_field};
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -41,26 +41,27 @@ pub async fn transfer(
 ) -> Answer<PrintedOrder> {
     requests::text("holder", &to.holder, true)?;
     requests::text("email", &to.email, true)?;
-    let whole = admin.whole_order(event_id, order).await?;
-    let buyer = (admin.sight(event_id).open(whole.contact.as_ref())).map_err(Problem::rejected)?;
+    let stored = admin.whole_order(event_id, order).await?;
+    let buyer =
+        (admin.decryptor(event_id).open(stored.contact.as_ref())).map_err(Problem::rejected)?;
     let holder = Person {
-        name: checked("holder", &to.holder)?,
-        document: checked("document", &to.document)?,
+        name: clean_field("holder", &to.holder)?,
+        document: clean_field("document", &to.document)?,
         ..Person::default()
     };
     let recipient = Person {
         name: holder.name.clone(),
-        mail: checked("email", &to.email)?,
+        mail: clean_field("email", &to.email)?,
         language: buyer.language,
         ..Person::default()
     };
     check_addresses(&recipient)?;
-    let is_rotating_only = whole.tickets.iter().any(|it| it.listed.is_rotating_only);
+    let is_rotating_only = stored.tickets.iter().any(|it| it.listed.is_rotating_only);
     if is_rotating_only || !admin.message_channels(event_id).await?.has_email() {
-        let why = units::message!("order.no_ticket");
-        return Err(Problem::new(Reason::Conflict, why).into());
+        let reason = units::message!("order.no_ticket");
+        return Err(Problem::new(Reason::Conflict, reason).into());
     }
-    let partner = whole.order.partner;
+    let partner = stored.order.partner;
     let send = Service::SendTicket {
         order,
         place,
@@ -81,7 +82,7 @@ pub async fn link_medium(
         order,
         place,
         holder: None,
-        medium: Some(checked("medium", &medium)?),
+        medium: Some(clean_field("medium", &medium)?),
         by_staff: true,
     };
     admin

@@ -1,4 +1,4 @@
-//! Blocks of seats that a box office sells without a network.
+//! Leases: blocks of seats that are assigned to a box office, which can then sell them offline.
 
 use domain::Sale;
 use domain::after_sale::{Creditor, EventStatus, LeaseStage};
@@ -11,66 +11,55 @@ use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use serde_json::{Value, json};
 
-use crate::Admin;
+use crate::{Admin, retry_with};
 
 impl Admin {
-    /// Leases the seats and returns their tickets with the codes. The call's key is the lease's id.
+    /// Leases seats and returns their tickets and barcodes. The idempotency key becomes the lease's ID.
     pub async fn take_lease(
         &self,
         event_id: u64,
         key: IdempotencyKey,
-        ask: TakeLease,
+        request: TakeLease,
     ) -> Answer<Value> {
         let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
-        let partner = self
-            .parts
-            .cluster
-            .map()
-            .partners
-            .get(&ask.partner_id)
-            .cloned();
+        let partner = self.map().partners.get(&request.partner_id).cloned();
         let partner =
             partner.ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))?;
-        let (order, until_ms) = (OrderId(key.0), ask.until_ms(self.confirmed_ms())?);
+        let (order, until_ms) = (OrderId(key.0), request.until_ms(self.confirmed_ms())?);
         let lease = Service::LeaseSeats {
             order,
-            seats: ask.runs(&venue.map)?,
+            seats: request.runs(&venue.map)?,
             until_ms,
         };
-        self.command_as(
-            (PartnerId(partner.id), ChannelId(partner.channel)),
-            event_id,
-            key,
-            lease.into(),
-        )
-        .await
-        .map_err(|refusal| match refusal {
+        let seller = (PartnerId(partner.id), ChannelId(partner.channel));
+        let result = self.command_as(seller, event_id, key, lease.into()).await;
+        result.map_err(|refusal| match refusal {
             Refusal::Problem(problem) => crate::seats::with_name(problem, &venue.map).into(),
-            elsewhere => elsewhere,
+            redirect => redirect,
         })?;
-        // The seats are leased by now, so the caller has to come again under the same key.
-        let unknown = |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0));
-        let whole = self.whole_order(event_id, order).await.map_err(unknown)?;
-        let ends = self.report(event_id, move |sale, _| {
+        // The seats are now leased, so after a failure the caller must retry with the same key.
+        let stored = self.whole_order(event_id, order).await;
+        let stored = stored.map_err(retry_with(key))?;
+        let ends = self.query(event_id, move |sale, _| {
             let until_ms = sale.lease(order).map_or(until_ms, |lease| lease.until_ms);
             (until_ms, sale.sale_ends_ms(order, until_ms))
         });
-        let (until_ms, sale_ends_ms) = ends.await.map_err(unknown)?;
-        let mut told = whole.json(event_id, &venue.map, Some(&venue.key));
+        let (until_ms, sale_ends_ms) = ends.await.map_err(retry_with(key))?;
+        let mut details = stored.json(event_id, &venue.map, Some(&venue.key));
         Ok(json!({
             "event_id": event_id,
             "event": self.performance(event_id)?.label(),
-            "lease_id": told["order_id"].take(),
+            "lease_id": details["order_id"].take(),
             "made_at_ms": self.now_ms(),
             "until_ms": until_ms,
             "sale_ends_ms": sale_ends_ms,
-            "currency": told["currency"].take(),
-            "tax_is_added": whole.priced.is_some_and(|priced| !priced.by.list.taxes.included),
-            "tickets": told["tickets"].take(),
+            "currency": details["currency"].take(),
+            "tax_is_added": stored.priced.is_some_and(|priced| !priced.by.list.taxes.included),
+            "tickets": details["tickets"].take(),
         }))
     }
 
-    /// Reports on a lease or ends it, and returns how it stands afterwards.
+    /// Records a lease's offline sales or ends it, and returns its new state.
     pub async fn change_lease(
         &self,
         event_id: u64,
@@ -80,19 +69,16 @@ impl Admin {
     ) -> Answer<Value> {
         self.leading_replica(event_id)?;
         self.serve(event_id, key, change).await?;
-        self.report(
-            event_id,
-            move |sale, now_ms| json!({ "leases": [row(sale, order, now_ms)] }),
-        )
-        .await
+        let list = move |sale: &Sale, now_ms| json!({ "leases": [row(sale, order, now_ms)] });
+        self.query(event_id, list).await
     }
 
     /// Lists the event's leases. A box office sees only those of its partner.
-    pub async fn leases(&self, by: &Operator, event_id: u64) -> Answer<Value> {
-        let own = self.order_scope(by).map(|scope| scope.partner);
-        let report = self.report(event_id, move |sale, now_ms| {
+    pub async fn leases(&self, caller: &Operator, event_id: u64) -> Answer<Value> {
+        let own = self.order_scope(caller).map(|scope| scope.partner);
+        let report = self.query(event_id, move |sale, now_ms| {
             let rows = sale
-                .desk()
+                .after_sale_header()
                 .leases
                 .iter()
                 .filter(|id| own.is_none() || own == sale.order(**id).map(|order| order.partner))
@@ -115,8 +101,8 @@ fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Value> {
             LeaseStage::Forced => "ended without report",
         },
         "until": timestamp::show(lease.until_ms as i64),
-        "is_event_cancelled": sale.desk().fate == EventStatus::Cancelled,
-        "currency": sale.price_list().map(|(_, known)| known.list.currency.clone()),
+        "is_event_cancelled": sale.after_sale_header().fate == EventStatus::Cancelled,
+        "currency": sale.price_list().map(|(_, prices)| prices.list.currency.clone()),
         "refund_owed": sale.debt(Creditor::Buyer { order }),
         "leased": sale.issued(order),
         "reported_sold": lease.sold.len(),

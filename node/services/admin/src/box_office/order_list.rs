@@ -1,5 +1,6 @@
-//! Walks through the orders of one event or of all, the newest event and its newest order first. It reads the sales
-//! themselves, not the index: names and tickets are there, and so is an order of a moment ago.
+//! Pages through the orders of one event or of all events, newest first.
+//!
+//! It reads the sales rather than the index, which has no names or tickets and may lack the latest orders.
 
 use std::sync::Arc;
 
@@ -14,15 +15,16 @@ use onsale_reports::order_search::OrderSearch;
 use onsale_reports::{About, EventFacts, OrderFacts, Row};
 
 use crate::Admin;
-use crate::money::reports::LOOKED_AT;
+use crate::money::reports::PAGE_SIZE;
 use crate::order_scope::OrderScope;
 
-/// One step of a walk ends after so many orders, whether they match or not.
-const TRIED_MAX: u32 = 2_000_000;
-/// The orders that one look tries: most of a search does not match, and costs little.
-const TRIED_AT_ONCE: u32 = 8 * LOOKED_AT;
-const DECRYPTED_AT_ONCE: u32 = LOOKED_AT / 4;
+/// A step ends after scanning this many orders, whether or not they match.
+const SCANNED_MAX: u32 = 2_000_000;
+/// The orders scanned in one read. Most orders do not match a search, and are cheap to skip.
+const SCANNED_PER_READ: u32 = 8 * PAGE_SIZE;
+const DECRYPTED_PER_READ: u32 = PAGE_SIZE / 4;
 
+/// A resumable scan of orders.
 pub struct OrderWalk {
     admin: Arc<Admin>,
     pub list: List,
@@ -30,54 +32,49 @@ pub struct OrderWalk {
     filter: Filter,
     is_masked: bool,
     scope: Option<OrderScope>,
-    /// The events that are not begun, each with the number below which it begins. The next is the last.
+    /// A stack of the remaining events' IDs, each with the order number below which its scan starts.
     events: Vec<(u64, u32)>,
-    at: Option<Begun>,
+    current: Option<EventScan>,
 }
 
-struct Begun {
+struct EventScan {
     replica: SaleHandle,
     event: EventFacts,
-    needle: Arc<OrderSearch>,
+    search: Arc<OrderSearch>,
+    /// The orders below this number have not been scanned yet.
     below: u32,
-    /// The log has it that personal data of this event is shown.
-    is_noted: bool,
+    /// Whether the audit log has recorded that this event's personal data was read.
+    is_audited: bool,
 }
 
 impl Admin {
-    /// Begins a walk, or goes on where `OrderWalk::position` stood.
+    /// Starts a scan, or resumes one from an [`OrderWalk::position`].
     pub async fn walk_orders(
         self: Arc<Self>,
-        by: &Operator,
+        caller: &Operator,
         (list, filter): (List, Filter),
         event: Option<u64>,
         start: Option<(u64, u32)>,
     ) -> Answer<OrderWalk> {
         let (about, mut events) = match event {
             Some(event_id) => {
-                if let Some(own) = &by.organiser {
+                if let Some(own) = &caller.organiser {
                     self.must_be_of(event_id, own)?;
                 }
+                let (_, facts) = self.event_facts(event_id).await?;
                 (
-                    self.about(list.name(), Some(&self.event_facts(event_id).await?.1)),
+                    self.report_header(list.name(), Some(&facts)),
                     vec![event_id],
                 )
             }
             None => {
-                let known = self
-                    .events_known_to(by)
-                    .into_iter()
-                    .rev()
-                    .map(|event| event.sale_id);
-                let (here, elsewhere): (Vec<_>, Vec<_>) =
-                    known.partition(|event_id| self.replica(*event_id).is_ok());
-                (
-                    About {
-                        events_elsewhere: elsewhere.len(),
-                        ..self.about(list.name(), None)
-                    },
-                    here,
-                )
+                let visible = self.events_known_to(caller).into_iter().rev();
+                let (local, remote): (Vec<_>, Vec<_>) = visible
+                    .map(|event| event.sale_id)
+                    .partition(|event_id| self.replica(*event_id).is_ok());
+                let mut about = self.report_header(list.name(), None);
+                about.events_elsewhere = remote.len();
+                (about, local)
             }
         };
         let (first, below) = start.unwrap_or((u64::MAX, u32::MAX));
@@ -86,94 +83,87 @@ impl Admin {
             .into_iter()
             .map(|event_id| (event_id, if event_id == first { below } else { u32::MAX }));
         Ok(OrderWalk {
-            scope: self.order_scope(by),
+            scope: self.order_scope(caller),
             admin: self,
             list,
             about,
             filter,
-            is_masked: !by.role.may(Right::ReadPersonal),
+            is_masked: !caller.role.may(Right::ReadPersonal),
             events: events.collect(),
-            at: None,
+            current: None,
         })
     }
 }
 
 impl OrderWalk {
-    /// Returns where the walk goes on; `None` at its end.
+    /// Returns the event ID and order number at which the scan resumes, or `None` at its end.
     pub fn position(&self) -> Option<(u64, u32)> {
-        let begun = self.at.as_ref().map(|at| (at.event.event_id, at.below));
-        begun.or(self.events.last().copied())
+        let current = self
+            .current
+            .as_ref()
+            .map(|it| (it.event.event_id, it.below));
+        current.or(self.events.last().copied())
     }
 
-    /// Returns the rows of the next orders that match, `most` of them at most.
-    pub async fn step(&mut self, mut most: usize) -> Answer<Vec<Row>> {
-        let (mut rows, mut tried) = (Vec::new(), 0);
-        while most > 0 && tried < TRIED_MAX {
-            let mut at = match self.at.take() {
-                Some(at) => at,
+    /// Returns the rows of up to `limit` more matching orders.
+    pub async fn step(&mut self, mut limit: usize) -> Answer<Vec<Row>> {
+        let (mut rows, mut scanned) = (Vec::new(), 0);
+        while limit > 0 && scanned < SCANNED_MAX {
+            let mut scan = match self.current.take() {
+                Some(scan) => scan,
                 None => match self.events.pop() {
                     Some((event_id, below)) => self.begin(event_id, below).await?,
                     None => break,
                 },
             };
-            let (needle, from, scope) = (Arc::clone(&at.needle), at.below, self.scope);
-            let looked = self.admin.look(&at.replica, move |sale, _| {
+            let (search, from, scope) = (Arc::clone(&scan.search), scan.below, self.scope);
+            let page = self.admin.read(&scan.replica, move |sale, _| {
                 let (mut found, mut below) = (Vec::new(), from);
-                let at_once = if needle.decrypts(sale) {
-                    DECRYPTED_AT_ONCE
+                let page_size = if search.decrypts(sale) {
+                    DECRYPTED_PER_READ
                 } else {
-                    TRIED_AT_ONCE
+                    SCANNED_PER_READ
                 };
-                while below > from.saturating_sub(at_once)
-                    && found.len() < most.min(LOOKED_AT as usize)
+                while below > from.saturating_sub(page_size)
+                    && found.len() < limit.min(PAGE_SIZE as usize)
                 {
                     below -= 1;
-                    found.extend(
-                        needle
-                            .finds(sale, below)
-                            .then(|| OrderFacts::of(sale, below))
-                            .flatten()
-                            .filter(|facts| {
-                                !scope.is_some_and(|scope| scope.hides_lease(sale, facts.order.id))
-                            }),
-                    );
+                    if search.finds(sale, below)
+                        && let Some(facts) = OrderFacts::of(sale, below)
+                        && !scope.is_some_and(|scope| scope.hides_lease(sale, facts.order.id))
+                    {
+                        found.push(facts);
+                    }
                 }
                 (found, below)
             });
-            let (mut found, below) = looked.await?;
-            let event_id = at.event.event_id;
-            let sight = self.admin.sight(event_id).masked_if(self.is_masked);
+            let (mut found, below) = page.await?;
+            let event_id = scan.event.event_id;
+            let decryptor = self.admin.decryptor(event_id).masked_if(self.is_masked);
             for order in &mut found {
-                if order.open(&sight).map_err(Problem::rejected)? && !self.is_masked && !at.is_noted
-                {
-                    self.admin.note_reading(event_id, Reading::List).await?;
-                    at.is_noted = true;
+                let has_names = order.open(&decryptor).map_err(Problem::rejected)?;
+                if has_names && !self.is_masked && !scan.is_audited {
+                    self.admin.audit_read(event_id, Reading::List).await?;
+                    scan.is_audited = true;
                 }
             }
-            if !found.is_empty() && at.event.map.sections.is_empty() {
-                at.event = self.admin.with_plan(&at.replica, at.event).await?;
+            if !found.is_empty() && scan.event.map.sections.is_empty() {
+                scan.event = self.admin.with_plan(&scan.replica, scan.event).await?;
             }
-            found
-                .iter()
-                .for_each(|order| self.list.add_rows(&mut rows, &at.event, order));
-            (most, tried) = (most - found.len(), tried + (from - below));
-            self.at = (below > 0).then_some(Begun { below, ..at });
+            for order in &found {
+                self.list.add_rows(&mut rows, &scan.event, order);
+            }
+            (limit, scanned) = (limit - found.len(), scanned + (from - below));
+            self.current = (below > 0).then_some(EventScan { below, ..scan });
         }
         Ok(rows)
     }
 
-    async fn begin(&self, event_id: u64, mut below: u32) -> Answer<Begun> {
-        let moved = || {
-            Problem::new(
-                Reason::NotReady,
-                format!("event {event_id} has just moved off this node. Try again"),
-            )
+    async fn begin(&self, event_id: u64, mut below: u32) -> Answer<EventScan> {
+        let Some((replica, mut event)) = self.admin.local_event_facts(event_id).await? else {
+            let reason = format!("event {event_id} has just moved off this node. Try again");
+            return Err(Problem::new(Reason::NotReady, reason).into());
         };
-        let (replica, mut event) = self
-            .admin
-            .event_facts_if_here(event_id)
-            .await?
-            .ok_or_else(moved)?;
         if self.filter.may_name_seats() && event.orders > 0 {
             event = self.admin.with_plan(&replica, event).await?;
         }
@@ -189,18 +179,16 @@ impl OrderWalk {
             // The caller asks for another partner's orders, so none can match.
             below = 0;
         }
-        let needle = self
-            .admin
-            .look(&replica, move |sale, now_ms| {
-                OrderSearch::new(filter, (event_id, &map), master, sale, now_ms)
-            })
-            .await?;
-        Ok(Begun {
+        let search = self.admin.read(&replica, move |sale, now_ms| {
+            OrderSearch::new(filter, (event_id, &map), master, sale, now_ms)
+        });
+        let needle = search.await?;
+        Ok(EventScan {
             replica,
             below: below.min(event.orders),
             event,
-            needle: Arc::new(needle),
-            is_noted: false,
+            search: Arc::new(needle),
+            is_audited: false,
         })
     }
 }

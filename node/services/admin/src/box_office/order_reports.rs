@@ -1,4 +1,4 @@
-//! Reports on single orders, and lists the unusual ones.
+//! Reads the details of an order, and lists the orders that were flagged for review.
 
 use domain::after_sale::Anomaly;
 use domain::ids::OrderId;
@@ -17,30 +17,33 @@ use crate::order_details::WholeOrder;
 
 impl Admin {
     pub async fn whole_order(&self, event_id: u64, order: OrderId) -> Answer<WholeOrder> {
-        let whole = self
-            .report(event_id, move |sale, _| WholeOrder::of(sale, order))
+        let stored = self
+            .query(event_id, move |sale, _| WholeOrder::of(sale, order))
             .await?;
-        Ok(whole.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
+        Ok(stored.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
     }
 
-    pub async fn case(&self, by: &Operator, event_id: u64, order: OrderId) -> Answer<Value> {
-        let mut whole = self.whole_order(event_id, order).await?;
-        let sight = self
-            .sight(event_id)
-            .masked_if(!by.role.may(Right::ReadPersonal));
-        let has_holders = whole.open_holders(&sight).map_err(Problem::rejected)?;
-        if (has_holders || whole.notes.iter().any(Option::is_some)) && !sight.is_masked() {
-            self.note_reading(event_id, Reading::Order).await?;
+    /// Returns an order with its tickets, refunds and exchanges. Masks personal data that the caller may not read.
+    pub async fn case(&self, caller: &Operator, event_id: u64, order: OrderId) -> Answer<Value> {
+        let mut stored = self.whole_order(event_id, order).await?;
+        let is_masked = !caller.role.may(Right::ReadPersonal);
+        let decryptor = self.decryptor(event_id).masked_if(is_masked);
+        let has_holders = stored.open_holders(&decryptor).map_err(Problem::rejected)?;
+        if (has_holders || stored.notes.iter().any(Option::is_some)) && !decryptor.is_masked() {
+            self.audit_read(event_id, Reading::Order).await?;
         }
         let map = self.seat_names(&self.replica(event_id)?).await?;
-        let mut case = whole.json(event_id, &map, None);
-        case["reversals"] = whole.reversals(&map, &sight).map_err(Problem::rejected)?;
-        Ok(case)
+        let mut details = stored.json(event_id, &map, None);
+        details["reversals"] = stored
+            .reversals(&map, &decryptor)
+            .map_err(Problem::rejected)?;
+        Ok(details)
     }
 
+    /// Lists the unusual orders that staff have not reviewed yet.
     pub async fn unusual(&self, event_id: u64) -> Answer<Value> {
-        let report = self.report(event_id, |sale, now_ms| {
-            let rows = (sale.desk().reviewed..).take(ROWS_MAX).map_while(|number| {
+        let report = self.query(event_id, |sale, now_ms| {
+            let rows = (sale.after_sale_header().reviewed..).take(ROWS_MAX).map_while(|number| {
                 let unusual = sale.unusual(number)?;
                 let (reason, detail) = match unusual.why {
                     Anomaly::PaidSlowly { after_ms } => ("paid_slowly", format!("paid after {} s", after_ms / 1_000)),
@@ -50,7 +53,7 @@ impl Admin {
                 let (order, at) = (id_text(unusual.order.0), timestamp::show(unusual.at_ms as i64));
                 Some(json!({ "number": number + 1, "order_id": order, "at": at, "reason": reason, "detail": detail }))
             });
-            json!({ "waiting": sale.office_counts(now_ms).unusual, "orders": rows.collect::<Value>() })
+            json!({ "waiting": sale.after_sale_counts(now_ms).unusual, "orders": rows.collect::<Value>() })
         });
         report.await
     }

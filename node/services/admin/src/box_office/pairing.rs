@@ -1,4 +1,4 @@
-//! Pairs phones for the door. A pairing is a scanner key that is limited to some events and doors.
+//! Pairs the phones of door staff. A pairing is a scanner API key that is limited to certain events and doors.
 //!
 //! The key's first secret is the pairing code, which permits nothing. The first phone that presents it replaces it with
 //! a secret of its own, so a photograph of a used code is worthless.
@@ -14,7 +14,7 @@ use onsale_api::pairing::{
 };
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use onsale_auth::key;
 use onsale_auth::role::{Right, Role};
 use onsale_auth::secret::random;
@@ -23,14 +23,16 @@ use proto::log::v1::{Access, PairingLimits, PutKey, RevokeKey};
 use units::message;
 
 use crate::Admin;
+use crate::refusals::internal;
 
 const CODE_LIFETIME_MS: u64 = 600_000;
 /// Leaves a phone time to upload its offline scans.
 const AFTER_EVENT_MS: u64 = 86_400_000;
-/// The map is copied for each change, so one organiser must not make it large.
+/// The cluster map is copied on every change, so one organiser must not be able to bloat it.
 const PAIRINGS_MAX: usize = 500;
 
-fn parts(key: &ApiKey) -> Option<(&str, &Access, &PairingLimits)> {
+/// Returns the ID, access and limits of a key, if it is a pairing.
+fn as_pairing(key: &ApiKey) -> Option<(&str, &Access, &PairingLimits)> {
     let access = key.access.as_ref()?;
     Some((&key.key_id, access, access.pairing.as_deref()?))
 }
@@ -41,7 +43,7 @@ fn view((key_id, access, limits): (&str, &Access, &PairingLimits)) -> Pairing {
         name: access.holder.clone(),
         events: limits.events.clone(),
         doors: limits.doors.clone(),
-        until: moment_text(limits.until_ms),
+        until: time_text(limits.until_ms),
         status: if limits.is_paired {
             "paired"
         } else {
@@ -50,23 +52,28 @@ fn view((key_id, access, limits): (&str, &Access, &PairingLimits)) -> Pairing {
     }
 }
 
-pub fn list(admin: &Admin, by: &Operator) -> PairingList {
+pub fn list(admin: &Admin, caller: &Operator) -> PairingList {
     let (map, now_ms) = (admin.map(), admin.now_ms());
-    let all = map.keys.values().filter_map(parts);
-    let own = all.filter(|(_, access, _)| by.knows(&access.organiser) && access.until_ms > now_ms);
+    let all = map.keys.values().filter_map(as_pairing);
+    let own = all
+        .filter(|(_, access, _)| caller.can_access(&access.organiser) && access.until_ms > now_ms);
     let mut pairings: Vec<Pairing> = own.map(view).collect();
-    pairings.sort_by(|one, other| one.name.cmp(&other.name));
+    pairings.sort_by(|a, b| a.name.cmp(&b.name));
     PairingList { pairings }
 }
 
 /// Creates a pairing code. If the answer is lost, the code expires unused.
-pub async fn create(admin: &Admin, by: &Operator, request: CreatePairing) -> Answer<NewPairing> {
+pub async fn create(
+    admin: &Admin,
+    caller: &Operator,
+    request: CreatePairing,
+) -> Answer<NewPairing> {
     admin.require_feature(Feature::PairedPhones)?;
     let request = request.checked()?;
     let mut events = Vec::new();
     for event_id in &request.events {
         let event = admin.entry(*event_id)?;
-        if !by.knows(&event.organiser) {
+        if !caller.can_access(&event.organiser) {
             return Err(Problem::unknown_event(*event_id).into());
         }
         events.push(event);
@@ -76,14 +83,13 @@ pub async fn create(admin: &Admin, by: &Operator, request: CreatePairing) -> Ans
         return Err(Problem::bad_request("events: must all belong to one organiser").into());
     }
     let limits = PairingLimits {
-        until_ms: end_ms(admin, by, request.until.as_deref(), &events).await?,
+        until_ms: expiry_ms(admin, caller, request.until.as_deref(), &events).await?,
         events: request.events,
         doors: request.doors,
         is_paired: false,
     };
     make_room(admin, organiser).await?;
-    let code =
-        key::make(random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?);
+    let code = key::make(random().map_err(internal)?);
     let access = Access {
         role: Role::Scanner.write().into(),
         organiser: organiser.into(),
@@ -115,14 +121,20 @@ pub async fn create(admin: &Admin, by: &Operator, request: CreatePairing) -> Ans
 }
 
 /// Returns when the caller's own key expires, if it does.
-fn own_end_ms(admin: &Admin, by: &Operator) -> Option<u64> {
-    let until_ms = admin.map().keys.get(&by.key_id)?.access.as_ref()?.until_ms;
+fn caller_expiry_ms(admin: &Admin, caller: &Operator) -> Option<u64> {
+    let until_ms = admin
+        .map()
+        .keys
+        .get(&caller.key_id)?
+        .access
+        .as_ref()?
+        .until_ms;
     (until_ms != 0).then_some(until_ms)
 }
 
-async fn end_ms(
+async fn expiry_ms(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     until: Option<&str>,
     events: &[SaleEntry],
 ) -> Result<u64, Problem> {
@@ -132,28 +144,25 @@ async fn end_ms(
             last_ms = last_ms.max(event.starts_at_ms.max(event.details.ends_at_ms).max(0) as u64);
             // Entry rules may admit people for days after the start.
             if let Ok(replica) = admin.replica(event.sale_id) {
-                last_ms = admin
-                    .look(&replica, move |sale, _| sale.ends_ms(last_ms))
-                    .await
-                    .unwrap_or(last_ms);
+                let end = admin.read(&replica, move |sale, _| sale.ends_ms(last_ms));
+                last_ms = end.await.unwrap_or(last_ms);
             }
         }
-        return Ok(own_end_ms(admin, by)
-            .unwrap_or(u64::MAX)
-            .min(last_ms + AFTER_EVENT_MS));
+        let limit_ms = caller_expiry_ms(admin, caller).unwrap_or(u64::MAX);
+        return Ok(limit_ms.min(last_ms + AFTER_EVENT_MS));
     };
     let until_ms = requests::instant("until", until)?;
     if until_ms <= admin.now_ms() {
         return Err(Problem::bad_request(message!("team.past")));
     }
-    admin.must_not_outlive(by, until_ms)?;
+    admin.must_not_outlive(caller, until_ms)?;
     Ok(until_ms)
 }
 
 /// Removes up to two expired pairings for each new one, and enforces the limit.
 async fn make_room(admin: &Admin, organiser: &str) -> Result<(), Problem> {
     let (map, now_ms) = (admin.map(), admin.confirmed_ms());
-    let (expired, current): (Vec<_>, Vec<_>) = (map.keys.values().filter_map(parts))
+    let (expired, current): (Vec<_>, Vec<_>) = (map.keys.values().filter_map(as_pairing))
         .filter(|(_, access, _)| access.organiser == organiser)
         .partition(|(_, access, _)| access.until_ms <= now_ms);
     if current.len() >= PAIRINGS_MAX {
@@ -177,8 +186,8 @@ fn address_problem(url: &str) -> Option<&'static str> {
         Some(rest) => rest.split(']').next()?,
         None => rest.split([':', '/']).next()?,
     };
-    let is_own = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
-    if host.rsplit('.').next() == Some("localhost") || host.parse::<IpAddr>().is_ok_and(is_own) {
+    let is_local = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
+    if host.rsplit('.').next() == Some("localhost") || host.parse::<IpAddr>().is_ok_and(is_local) {
         Some("loopback")
     } else {
         (scheme != "https").then_some("not_https")
@@ -188,35 +197,31 @@ fn address_problem(url: &str) -> Option<&'static str> {
 /// Exchanges a pairing code for the phone's key.
 pub async fn pair(admin: &Admin, request: PairPhone) -> Result<PairedKey, Problem> {
     if !(16..=128).contains(&request.device.len()) {
-        return Err(Problem::bad_request(
-            "device: must have 16 to 128 random ASCII characters",
-        ));
+        let reason = "device: must have 16 to 128 random ASCII characters";
+        return Err(Problem::bad_request(reason));
     }
-    let refused = || {
+    let refusal = || {
         if admin.health().is_ready {
-            let why = message!("pairing.code");
-            Problem::new(Reason::Unauthenticated, why)
+            Problem::new(Reason::Unauthenticated, message!("pairing.code"))
         } else {
-            Problem::new(
-                Reason::NotReady,
-                "this node is not ready to pair phones. Try again shortly",
-            )
+            let reason = "this node is not ready to pair phones. Try again shortly";
+            Problem::new(Reason::NotReady, reason)
         }
     };
     let map = admin.map();
-    let code = key::parse(request.code.trim()).ok_or_else(refused)?;
-    let before = map.keys.get(code.key_id).ok_or_else(refused)?;
-    let current = parts(before).filter(|(_, access, _)| access.until_ms > admin.now_ms());
-    let (_, access, limits) = current.ok_or_else(refused)?;
-    let own = key::derive(code, &request.device, &before.salt);
+    let code = key::parse(request.code.trim()).ok_or_else(refusal)?;
+    let before = map.keys.get(code.key_id).ok_or_else(refusal)?;
+    let current = as_pairing(before).filter(|(_, access, _)| access.until_ms > admin.now_ms());
+    let (_, access, limits) = current.ok_or_else(refusal)?;
+    let phone = key::derive(code, &request.device, &before.salt);
     let is_stored = |text: &str| {
         key::parse(text).is_some_and(|it| key::matches(it, &before.salt, &before.hash))
     };
-    if is_stored(&own.text) {
-        return Ok(PairedKey { key: own.text });
+    if is_stored(&phone.text) {
+        return Ok(PairedKey { key: phone.text });
     }
     if limits.is_paired || !is_stored(request.code.trim()) {
-        return Err(refused());
+        return Err(refusal());
     }
     let access = Access {
         until_ms: limits.until_ms,
@@ -227,53 +232,53 @@ pub async fn pair(admin: &Admin, request: PairPhone) -> Result<PairedKey, Proble
         ..access.clone()
     };
     let after = ApiKey {
-        hash: own.hash,
+        hash: phone.hash,
         access: Some(access),
         ..before.clone()
     };
     admin
         .replace_own_key(before, &after, "/v1/gate/pair")
         .await?;
-    Ok(PairedKey { key: own.text })
+    Ok(PairedKey { key: phone.text })
 }
 
 /// Returns the limits of a paired phone, or `None` for any other caller.
-pub fn limits(admin: &Admin, by: &Operator) -> Result<Option<PairingLimits>, Problem> {
-    if by.role != Role::Scanner {
+pub fn limits(admin: &Admin, caller: &Operator) -> Result<Option<PairingLimits>, Problem> {
+    if caller.role != Role::Scanner {
         return Ok(None);
     }
     let map = admin.map();
-    match map.keys.get(&by.key_id) {
-        Some(key) => Ok(parts(key).map(|(.., limits)| limits.clone())),
+    match map.keys.get(&caller.key_id) {
+        Some(key) => Ok(as_pairing(key).map(|(.., limits)| limits.clone())),
         // A key that is revoked during a request must not lose its limits.
-        None if key::is_id(&by.key_id) => {
+        None if key::is_id(&caller.key_id) => {
             Err(Problem::new(Reason::Unauthenticated, message!("api.key")))
         }
         None => Ok(None),
     }
 }
 
-/// An event that passes to another organiser leaves its pairings.
-fn covers(limits: &PairingLimits, by: &Operator, event: &SaleEntry) -> bool {
-    limits.events.contains(&event.sale_id) && event.organiser == by.tenant()
+/// Returns whether a pairing applies to an event. It stops applying if the event moves to another organiser.
+fn covers(limits: &PairingLimits, caller: &Operator, event: &SaleEntry) -> bool {
+    limits.events.contains(&event.sale_id) && event.organiser == caller.tenant()
 }
 
-/// Refuses a paired phone everything but checking the tickets of its events. Every request passes through here.
+/// Restricts a paired phone to checking the tickets of its events. This runs for every request.
 pub fn must_allow(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     right: Right,
     event_id: Option<u64>,
 ) -> Result<(), Problem> {
-    let Some(limits) = limits(admin, by)? else {
+    let Some(limits) = limits(admin, caller)? else {
         return Ok(());
     };
     if !limits.is_paired {
-        let why = "a pairing code is not an API key. Open its link on the phone";
-        return Err(Problem::new(Reason::Unauthenticated, why));
+        let reason = "a pairing code is not an API key. Open its link on the phone";
+        return Err(Problem::new(Reason::Unauthenticated, reason));
     }
     if let Some(event_id) = event_id
-        && !covers(&limits, by, &admin.entry(event_id)?)
+        && !covers(&limits, caller, &admin.entry(event_id)?)
     {
         return Err(Problem::unknown_event(event_id));
     }
@@ -285,33 +290,28 @@ pub fn must_allow(
 }
 
 pub(crate) fn only_checks_tickets() -> Problem {
-    Problem::new(
-        Reason::Forbidden,
-        "a paired phone can only check tickets at its doors. Use the console for this",
-    )
+    let reason = "a paired phone can only check tickets at its doors. Use the console for this";
+    Problem::new(Reason::Forbidden, reason)
 }
 
-/// Refuses a paired phone the gates of other doors.
+/// Restricts a paired phone to the gates of its own doors.
 pub fn must_be_at<'a>(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     gates: impl IntoIterator<Item = &'a str>,
 ) -> Result<(), Problem> {
-    let doors = limits(admin, by)?.unwrap_or_default().doors;
+    let doors = limits(admin, caller)?.unwrap_or_default().doors;
     let mut gates = Vec::from_iter(gates);
     gates.dedup();
-    if doors.is_empty()
-        || gates
-            .iter()
-            .all(|gate| doors.iter().any(|door| belongs_to(gate, door)))
-    {
+    let is_allowed = |gate: &str| doors.iter().any(|door| belongs_to(gate, door));
+    if doors.is_empty() || gates.into_iter().all(is_allowed) {
         return Ok(());
     }
-    let why = message!("pairing.door", doors.join(", "));
-    Err(Problem::new(Reason::Forbidden, why))
+    let reason = message!("pairing.door", doors.join(", "));
+    Err(Problem::new(Reason::Forbidden, reason))
 }
 
-/// Only a number may follow the door's name, because `North East` can be another door than `North`.
+/// Only a number may follow the door's name, because `North East` can be a different door from `North`.
 fn belongs_to(gate: &str, door: &str) -> bool {
     let unnumbered = gate
         .trim()
@@ -320,30 +320,20 @@ fn belongs_to(gate: &str, door: &str) -> bool {
     units::text::same(door, gate) || units::text::same(door, unnumbered)
 }
 
-pub async fn device(admin: &Admin, by: &Operator) -> Answer<DoorDevice> {
-    let (limits, now_ms) = (limits(admin, by)?, admin.now_ms() as i64);
-    let mut known = admin.events_known_to(by);
-    known.retain(|event| {
-        limits
-            .as_ref()
-            .is_none_or(|limits| covers(limits, by, event))
+pub async fn device(admin: &Admin, caller: &Operator) -> Answer<DoorDevice> {
+    let (limits, now_ms) = (limits(admin, caller)?, admin.now_ms() as i64);
+    let mut visible = admin.events_known_to(caller);
+    visible.retain(|event| limits.as_ref().is_none_or(|it| covers(it, caller, event)));
+    visible.sort_by_key(|event| match event.starts_at_ms {
+        0 => 0,
+        starts_at_ms => starts_at_ms.abs_diff(now_ms),
     });
-    known.sort_by_key(|event| {
-        if event.starts_at_ms == 0 {
-            0
-        } else {
-            event.starts_at_ms.abs_diff(now_ms)
-        }
-    });
-    known.truncate(EVENTS_MAX);
-    known.sort_by_key(|event| (event.starts_at_ms, event.sale_id));
+    visible.truncate(EVENTS_MAX);
+    visible.sort_by_key(|event| (event.starts_at_ms, event.sale_id));
     let mut events = Vec::new();
-    for event in &known {
+    for event in &visible {
         let cancelled = match admin.replica(event.sale_id) {
-            Ok(replica) => replica
-                .remarks()
-                .await
-                .is_ok_and(|remarks| remarks.is_cancelled),
+            Ok(replica) => replica.remarks().await.is_ok_and(|it| it.is_cancelled),
             Err(_) => false,
         };
         events.push(DoorEvent {
@@ -352,10 +342,10 @@ pub async fn device(admin: &Admin, by: &Operator) -> Answer<DoorDevice> {
         });
     }
     Ok(DoorDevice {
-        name: admin.account(by).0,
+        name: admin.account(caller).0,
         is_paired: limits.is_some(),
         doors: limits.unwrap_or_default().doors,
-        until_ms: own_end_ms(admin, by).unwrap_or(0),
+        until_ms: caller_expiry_ms(admin, caller).unwrap_or(0),
         events,
     })
 }
@@ -379,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn gate_belongs_to_the_door_whose_name_it_numbers() {
+    fn numbered_gate_belongs_to_its_door() {
         for (gate, door) in [
             ("North 1", "north"),
             ("north-1", "North 1"),

@@ -1,4 +1,4 @@
-//! Prices at the counter, and what a clerk does with tickets. They are the commands that a partner would send.
+//! Shows prices at the counter, prints tickets and changes them. Changes use the commands that a partner would send.
 
 use domain::command::{Command, Service};
 use domain::ids::{IdempotencyKey, OrderId};
@@ -14,15 +14,15 @@ use onsale_engine::seat_names::ticket_place;
 use tickets::TicketId;
 
 use crate::Admin;
-use crate::commands::unknown_unless_gone;
-use crate::erased::apart;
+use crate::commands::retry_unless_gone;
+use crate::erased::blocking;
 
 impl Admin {
     pub async fn tariff(&self, event_id: u64) -> Answer<Tariff> {
-        let known = self
-            .look(&self.replica(event_id)?, |sale, _| sale.price_list())
+        let prices = self
+            .read(&self.replica(event_id)?, |sale, _| sale.price_list())
             .await?;
-        let Some((_, known)) = known else {
+        let Some((_, prices)) = prices else {
             return Ok(Tariff {
                 currency: String::new(),
                 decimals: 0,
@@ -30,7 +30,7 @@ impl Admin {
                 prices: Vec::new(),
             });
         };
-        let list = &known.list;
+        let list = &prices.list;
         let types = list.types.iter().map(|kind| TariffType {
             ticket_type: kind.id.clone(),
             names: kind.names.iter().cloned().collect(),
@@ -63,7 +63,7 @@ impl Admin {
             .await
     }
 
-    /// Has the sale decide a command about a ticket in the name of the partner that sold it.
+    /// Runs a command on a ticket on behalf of the partner that sold it, and returns the order for printing.
     pub async fn change_ticket(
         &self,
         event_id: u64,
@@ -74,10 +74,8 @@ impl Admin {
         let sold = self.whole_order(event_id, order).await?.order;
         self.command_as((sold.partner, sold.channel), event_id, key, command)
             .await?;
-        Ok(self
-            .print_order(event_id, key, order)
-            .await
-            .map_err(unknown_unless_gone(key))?)
+        let printed = self.print_order(event_id, key, order).await;
+        Ok(printed.map_err(retry_unless_gone(key))?)
     }
 
     pub async fn print_order(
@@ -86,28 +84,24 @@ impl Admin {
         key: IdempotencyKey,
         order: OrderId,
     ) -> Answer<PrintedOrder> {
-        let mut whole = self.whole_order(event_id, order).await?;
-        if whole
-            .open_holders(&self.sight(event_id))
-            .map_err(Problem::rejected)?
-        {
-            self.note_reading(event_id, Reading::Order).await?;
+        let mut stored = self.whole_order(event_id, order).await?;
+        let has_holders = stored.open_holders(&self.decryptor(event_id));
+        if has_holders.map_err(Problem::rejected)? {
+            self.audit_read(event_id, Reading::Order).await?;
         }
-        let first = whole
-            .tickets
-            .first()
-            .ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
+        let first = stored.tickets.first();
+        let first = first.ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
         let number = first.ticket.number.order + 1;
         let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
         let print = move || {
-            let tickets = whole.tickets.iter().map(|one| {
-                let code = one.is_printable().then(|| one.code(&venue.key));
+            let tickets = stored.tickets.iter().map(|item| {
+                let code = item.is_printable().then(|| item.code(&venue.key));
                 PrintedTicket {
-                    number: TicketId::short(one.ticket.number),
-                    typed_number: TicketId::typed(event_id, one.ticket.number, one.ticket.order),
-                    ticket_type: one.listed.kind.clone(),
-                    place: ticket_place(&venue.map, one.ticket.place, one.ticket.last_section),
-                    holder: one.listed.holder.clone(),
+                    number: TicketId::short(item.ticket.number),
+                    typed_number: TicketId::typed(event_id, item.ticket.number, item.ticket.order),
+                    ticket_type: item.listed.kind.clone(),
+                    place: ticket_place(&venue.map, item.ticket.place, item.ticket.last_section),
+                    holder: item.listed.holder.clone(),
                     drawn: code.as_deref().and_then(tickets::svg),
                     code,
                 }
@@ -115,13 +109,13 @@ impl Admin {
             PrintedOrder {
                 order_id: id_text(order.0),
                 number,
-                price: whole
+                price: stored
                     .priced
                     .as_ref()
-                    .map(|priced| price_message(priced, whole.order.channel).into()),
+                    .map(|priced| price_message(priced, stored.order.channel).into()),
                 tickets: tickets.collect(),
             }
         };
-        Ok(apart(print).await?)
+        Ok(blocking(print).await?)
     }
 }

@@ -1,4 +1,5 @@
-//! The real-name check at a gate. It compares keyed hashes, so the gate learns match or no match and never the number.
+//! Checks a ticket holder's identity document at a gate. The gate learns only whether the number matches, and never
+//! sees the stored number.
 
 use std::sync::Arc;
 
@@ -16,20 +17,23 @@ use tickets::{DocumentFault, TicketId, Verdict};
 
 use crate::Admin;
 
-/// What a sale knows about the holder of a ticket that was judged.
-pub(crate) struct Named {
-    /// The envelope with its number.
+/// The stored holder of a scanned ticket.
+pub(crate) struct HolderRecord {
+    /// The holder's entry number in the vault, and their encrypted details.
     holder: Option<(u32, Arc<Envelope>)>,
     real_names: bool,
 }
 
-impl Named {
-    pub fn of(sale: &Sale, verdict: &Verdict) -> Named {
+impl HolderRecord {
+    pub fn read(sale: &Sale, verdict: &Verdict) -> HolderRecord {
         let holder = || {
             let ticket = verdict.ticket.parse::<TicketId>().ok()?.number;
-            Some((sale.stub(ticket)?.holder?, Arc::clone(sale.holder(ticket)?)))
+            Some((
+                sale.ticket_record(ticket)?.holder?,
+                Arc::clone(sale.holder(ticket)?),
+            ))
         };
-        Named {
+        HolderRecord {
             holder: (sale.vault().held() > 0).then(holder).flatten(),
             real_names: sale.vault().terms().real_names,
         }
@@ -41,38 +45,27 @@ impl Admin {
     pub(crate) async fn check_holder(
         &self,
         event_id: u64,
-        ask: &Redeem,
-        named: Named,
+        request: &Redeem,
+        record: HolderRecord,
         mut verdict: Verdict,
     ) -> Answer<Verdict> {
-        let envelope = named.holder.as_ref().map(|(_, envelope)| envelope);
-        verdict.holder = self
-            .sight(event_id)
-            .open(envelope)
-            .map_err(Problem::rejected)?
-            .name;
-        if !verdict.passes || ask.exit || !(named.real_names || ask.document.is_some()) {
+        let envelope = record.holder.as_ref().map(|(_, envelope)| envelope);
+        let holder = self.decryptor(event_id).open(envelope);
+        verdict.holder = holder.map_err(Problem::rejected)?.name;
+        if !verdict.passes || request.exit || !(record.real_names || request.document.is_some()) {
             return Ok(verdict);
         }
-        let Some((number, known)) = named.holder.filter(|(_, known)| known.tags.document != 0)
-        else {
-            return Ok(verdict.but(DocumentFault::Unknown));
+        let Some((number, stored)) = record.holder.filter(|(_, it)| it.tags.document != 0) else {
+            return Ok(verdict.refuse_document(DocumentFault::Unknown));
         };
-        let Some(shown) = &ask.document else {
-            return Ok(verdict.but(DocumentFault::Needed));
+        let Some(document) = &request.document else {
+            return Ok(verdict.refuse_document(DocumentFault::Needed));
         };
-        let master = self
-            .parts
-            .place
-            .master_file()
-            .open()
-            .map_err(Problem::rejected)?;
-        let on_file = master
-            .open(event_id, &known)
-            .map_err(Problem::rejected)?
-            .document;
-        let is_match = master.tag(event_id, Field::Document, shown) == known.tags.document
-            || units::text::fold(shown) == units::text::fold(&on_file);
+        let master = self.router().master_file().open();
+        let master = master.map_err(Problem::rejected)?;
+        let holder = master.open(event_id, &stored).map_err(Problem::rejected)?;
+        let is_match = master.tag(event_id, Field::Document, document) == stored.tags.document
+            || units::text::fold(document) == units::text::fold(&holder.document);
         let check = Service::RecordCheck {
             envelope: number,
             is_match,
@@ -80,20 +73,18 @@ impl Admin {
         let locked = Problem::rejected(Rejection::TooManyGuesses { until_ms: 0 }).reason;
         match self.serve(event_id, IdempotencyKey(0), check).await {
             Ok(_) if is_match => Ok(verdict),
-            Ok(_) => Ok(verdict.but(DocumentFault::Differs)),
+            Ok(_) => Ok(verdict.refuse_document(DocumentFault::Differs)),
             Err(Refusal::Problem(problem)) if problem.reason == locked => {
-                let wait = self.report(event_id, move |sale, now_ms| {
-                    let until_ms = sale
-                        .vault()
-                        .get(number)
-                        .map_or(0, |kept| kept.locked_until_ms());
+                let wait = self.query(event_id, move |sale, now_ms| {
+                    let entry = sale.vault().get(number);
+                    let until_ms = entry.map_or(0, |entry| entry.locked_until_ms());
                     until_ms.saturating_sub(now_ms).div_ceil(1_000)
                 });
-                Ok(verdict.but(DocumentFault::Locked {
+                Ok(verdict.refuse_document(DocumentFault::Locked {
                     wait_s: wait.await?,
                 }))
             }
-            Err(failed) => Err(failed),
+            Err(error) => Err(error),
         }
     }
 }

@@ -1,4 +1,7 @@
-//! Carries an exchange for another event through its later steps, for the clerk's request or in place of a lost one.
+//! Completes a rebooking: an exchange of tickets for those of another event.
+//!
+//! Once the new tickets are sold, the old event accepts or declines the trade-in, and the new event records that
+//! decision. The clerk's request runs both steps. If it is interrupted, the new event's leader resumes them.
 
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::sync::Arc;
@@ -17,14 +20,14 @@ use onsale_engine::routing::Router;
 use crate::Admin;
 
 impl Admin {
-    /// Seals a person of one event for another, without what refers to the old order or its seller.
+    /// Re-encrypts personal data for another event, without the fields that refer to the old order or its seller.
     pub fn reseal(
         &self,
         envelope: &Envelope,
         (from, to): (u64, u64),
         partner: PartnerId,
     ) -> Result<Arc<Envelope>, Problem> {
-        let sealed = self.parts.place.master_file().open().and_then(|master| {
+        let sealed = self.router().master_file().open().and_then(|master| {
             let person = Person {
                 subject: String::new(),
                 order_url: String::new(),
@@ -40,14 +43,9 @@ impl Admin {
         let step = Box::new(RebookStep::Decide {
             trade_in: Box::new(trade_in),
         });
-        let decided = self
-            .carry_out(
-                old_event,
-                IdempotencyKey(0),
-                Service::Rebook { step }.into(),
-            )
-            .await?;
-        Ok(decided.seats.seats() > 0)
+        let command = Service::Rebook { step }.into();
+        let result = self.carry_out(old_event, IdempotencyKey(0), command);
+        Ok(result.await?.seats.seats() > 0)
     }
 
     pub async fn finish_rebooking(
@@ -65,25 +63,25 @@ impl Admin {
     /// Finishes the exchanges into an event that this node leads.
     pub(crate) async fn resume_rebookings(&self, event_id: u64) -> Answer<()> {
         let replica = self.leading_replica(event_id)?;
-        let look = |sale: &Sale, _| sale.desk().rebookings.clone();
+        let read = |sale: &Sale, _| sale.after_sale_header().rebookings.clone();
         // An event with unfinished exchanges is not archived.
-        let found = replica
-            .read_or_note(look, |_: &ArchiveNote| Some(Vec::new()))
+        let pending = replica
+            .read_or_note(read, |_: &ArchiveNote| Some(Vec::new()))
             .await;
         // An old event that is unavailable is asked once, and does not hold up the others.
         let mut failed = BTreeMap::new();
-        for rebooking in found.map_err(|failure| self.read_failed(failure))? {
+        for rebooking in pending.map_err(|failure| self.read_failed(failure))? {
             let (old_event, order) = (rebooking.old_event.0, rebooking.trade_in.new_order);
             let Entry::Vacant(failure) = failed.entry(old_event) else {
                 continue;
             };
             // The tickets of a deleted event are gone, so the buyer keeps the new ones.
-            let decided = if self.entry(old_event).is_err() {
+            let decision = if self.entry(old_event).is_err() {
                 Ok(true)
             } else {
                 self.decide_rebooking(old_event, rebooking.trade_in).await
             };
-            match decided {
+            match decision {
                 Ok(is_agreed) => self.finish_rebooking(event_id, order, is_agreed).await?,
                 Err(refusal) => {
                     failure.insert(refusal);

@@ -1,4 +1,4 @@
-//! An order's receipt: what the buyer has paid and not got back, with the tax by rate as an invoice would state it.
+//! Builds an order's receipt: the amounts paid less refunds, with tax by rate as on an invoice.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use domain::vault::Reading;
 use domain::{Sale, TicketNumber};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use onsale_engine::profile::Profile;
 use onsale_engine::seat_names::ticket_place;
 use proto::channel::v1::SeatMap;
@@ -94,15 +94,16 @@ pub(crate) fn is_credit(entry: &TillEntry) -> bool {
 
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderReceipt> {
     let seats = admin.seat_names(&admin.leading_replica(event_id)?).await?;
-    let read = admin.report(event_id, move |sale, _| {
+    let read = admin.query(event_id, move |sale, _| {
         let billed = sale.contact(order).filter(|it| it.tags.invoice_to != 0);
-        Some((OrderReceipt::of(sale, order, &seats)?, billed.cloned()))
+        Some((OrderReceipt::new(sale, order, &seats)?, billed.cloned()))
     });
     let (mut receipt, billed) =
         (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     if billed.is_some() {
-        let person = (admin.sight(event_id).open(billed.as_ref())).map_err(Problem::rejected)?;
-        admin.note_reading(event_id, Reading::Order).await?;
+        let person =
+            (admin.decryptor(event_id).open(billed.as_ref())).map_err(Problem::rejected)?;
+        admin.audit_read(event_id, Reading::Order).await?;
         receipt.customer = Some(ReceiptParty {
             name: person.name,
             address: person.invoice_to,
@@ -119,12 +120,12 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderR
 }
 
 impl OrderReceipt {
-    fn of(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderReceipt> {
+    fn new(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderReceipt> {
         let number = sale.printed_number(order)?;
         let (amounts, priced) = (sale.paid_amounts(order), sale.price_of_order(order));
         let list = priced.as_ref().map(|priced| &priced.by.list);
-        let lines =
-            (amounts.lines.iter()).filter_map(|line| describe(sale, list, seats, number - 1, line));
+        let lines = (amounts.lines.iter())
+            .filter_map(|line| receipt_line(sale, list, seats, number - 1, line));
         let taxes = amounts
             .by_rate()
             .into_iter()
@@ -134,7 +135,7 @@ impl OrderReceipt {
                 tax: it.tax,
             });
         let payments = sale.till_entries(order).map(|entry| ReceiptPayment {
-            at: moment_text(entry.at_ms),
+            at: time_text(entry.at_ms),
             method: entry.tender.method.into(),
             amount: entry.amount,
             tendered: entry.tender.tendered,
@@ -143,7 +144,7 @@ impl OrderReceipt {
         let payments = payments.chain(refunded_elsewhere(sale, order));
         Some(OrderReceipt {
             number,
-            placed_at: moment_text(sale.order(order)?.placed_at_ms),
+            placed_at: time_text(sale.order(order)?.placed_at_ms),
             currency: list.map(|list| list.currency.clone()).unwrap_or_default(),
             decimals: list.map_or(0, |list| list.decimals),
             lines_include_tax: !amounts.is_net,
@@ -157,7 +158,7 @@ impl OrderReceipt {
     }
 }
 
-/// Sums the refunds of a counter's order that are no longer owed but left no till. It has the date of the last refund.
+/// Sums the refunds of a counter sale that were paid by other means than a till, dated at the last refund.
 fn refunded_elsewhere(sale: &Sale, order: OrderId) -> Option<ReceiptPayment> {
     sale.till_entries(order).next()?;
     let mut refunds = sale.at_partner(order);
@@ -165,7 +166,7 @@ fn refunded_elsewhere(sale: &Sale, order: OrderId) -> Option<ReceiptPayment> {
     let refunded: i64 = refunds.iter().map(|(_, amount)| amount).sum();
     let paid_out: i64 = sale.till_entries(order).map(|it| it.amount.min(0)).sum();
     Some(ReceiptPayment {
-        at: moment_text(refunds.last()?.0),
+        at: time_text(refunds.last()?.0),
         method: PaymentMethod::Other,
         amount: (refunded - paid_out + sale.debt(Creditor::Buyer { order })).min(0),
         tendered: 0,
@@ -173,20 +174,20 @@ fn refunded_elsewhere(sale: &Sale, order: OrderId) -> Option<ReceiptPayment> {
     })
 }
 
-/// `order` is the order's number, counted from 0. Tax has no line.
-fn describe(
+/// Converts an invoice line, or returns `None` for a tax line. `order` is the order's number, counted from 0.
+fn receipt_line(
     sale: &Sale,
     list: Option<&List>,
     seats: &SeatMap,
     order: u32,
     line: &InvoiceLine,
 ) -> Option<ReceiptLine> {
-    let mut described = ReceiptLine {
+    let mut row = ReceiptLine {
         amount: line.amount,
         tax_ppm: line.rate_ppm,
         ..ReceiptLine::default()
     };
-    described.kind = match line.item {
+    row.kind = match line.item {
         InvoiceItem::Ticket {
             place,
             kind,
@@ -195,25 +196,20 @@ fn describe(
             last_section,
         } => {
             if let Some(kind) = list.and_then(|list| list.types.get(usize::from(kind?))) {
-                described.names.insert(String::new(), kind.id.clone());
-                described.names.extend(kind.names.iter().cloned());
+                row.names.insert(String::new(), kind.id.clone());
+                row.names.extend(kind.names.iter().cloned());
             }
-            let slot = sale
-                .policy()
-                .inventory
-                .slots
-                .iter()
-                .find(|slot| slot.section == section);
+            let slots = &sale.policy().inventory.slots;
+            let slot = slots.iter().find(|slot| slot.section == section);
             let starts_ms = slot.map(|slot| slot.starts_ms).or(sale.departs_ms(section));
-            described.starts_at = starts_ms.map(moment_text);
-            described.ticket = TicketId::short(TicketNumber { order, place });
-            described.place = ticket_place(seats, SeatRef { section, seat }, last_section);
+            row.starts_at = starts_ms.map(time_text);
+            row.ticket = TicketId::short(TicketNumber { order, place });
+            row.place = ticket_place(seats, SeatRef { section, seat }, last_section);
             "ticket"
         }
         InvoiceItem::Fee { index } => {
             let fee = list.and_then(|list| list.fees.get(usize::from(index)));
-            described
-                .names
+            row.names
                 .extend(fee.map(|fee| (String::new(), fee.name.clone())));
             "fee"
         }
@@ -222,5 +218,5 @@ fn describe(
         InvoiceItem::Unitemised => "other",
         InvoiceItem::Tax => return None,
     };
-    Some(described)
+    Some(row)
 }

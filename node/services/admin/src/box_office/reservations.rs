@@ -8,69 +8,65 @@ use onsale_api::problem::Problem;
 use onsale_api::requests::Reserve;
 use onsale_api::responses::{Reservation, Reservations};
 
-use crate::box_office::counter::{Held, is_in_house, only_in_house};
-use crate::{Admin, apart, seller};
+use crate::box_office::counter::{HoldView, is_in_house, only_in_house};
+use crate::{Admin, blocking, seller};
 
-/// The longest reservation for an event that never ends.
+/// The longest reservation for an event without an end time.
 const UNDATED_MAX_MS: u64 = 366 * 86_400_000;
 
 pub async fn reserve(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     (event_id, hold): (u64, HoldId),
     key: IdempotencyKey,
-    asked: Reserve,
+    request: Reserve,
 ) -> Answer<()> {
-    let (person, zone) = (asked.person()?, admin.zone(event_id));
+    let (person, zone) = (request.person()?, admin.zone(event_id));
     let replica = admin.leading_replica(event_id)?;
-    if !is_in_house(admin, by, event_id).await? {
+    if !is_in_house(admin, caller, event_id).await? {
         return Err(only_in_house());
     }
     let until_ms = zone
-        .read(asked.until.trim())
+        .read(request.until.trim())
         .ok_or_else(|| Problem::bad_request("until: must be a time such as 2027-02-01T19:00"))?;
     let until_ms = u64::try_from(until_ms).unwrap_or(0);
     let (ends_ms, now_ms) = admin
-        .look(&replica, |sale, now_ms| (sale.event_ends_ms(), now_ms))
+        .read(&replica, |sale, now_ms| (sale.event_ends_ms(), now_ms))
         .await?;
     let latest_ms = ends_ms.unwrap_or(now_ms + UNDATED_MAX_MS);
     if until_ms <= now_ms || until_ms > latest_ms {
-        let why = units::message!("sell.until", zone.show(latest_ms as i64));
-        return Err(Problem::bad_request(why).into());
+        let reason = units::message!("sell.until", zone.show(latest_ms as i64));
+        return Err(Problem::bad_request(reason).into());
     }
-    let contact = admin.seal(event_id, seller(by).0, &person).await?;
+    let contact = admin.seal(event_id, seller(caller).0, &person).await?;
     let reserve = Service::ReserveHold {
         hold,
         until_ms,
         contact,
     };
     admin
-        .command_as(seller(by), event_id, key, reserve.into())
+        .command_as(seller(caller), event_id, key, reserve.into())
         .await
         .map(drop)
 }
 
 /// Returns the reservations, sorted by name. An outside point of sale has none.
-pub async fn list(admin: &Admin, by: &Operator, event_id: u64) -> Answer<Reservations> {
-    let found = admin.report(event_id, |sale, now_ms| {
-        let open = sale
-            .reservations()
-            .into_iter()
-            .filter(|hold| hold.deadline_ms > now_ms);
+pub async fn list(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<Reservations> {
+    let found = admin.query(event_id, |sale, now_ms| {
+        let holds = sale.reservations().into_iter();
+        let open = holds.filter(|hold| hold.deadline_ms > now_ms);
         Vec::from_iter(open.map(|hold| {
-            (
-                Held::of(sale, hold, now_ms),
-                sale.reservation_contact(hold.id).cloned(),
-            )
+            let contact = sale.reservation_contact(hold.id).cloned();
+            (HoldView::new(sale, hold, now_ms), contact)
         }))
     });
     let found = found.await?;
-    if found.is_empty() || !is_in_house(admin, by, event_id).await? {
+    if found.is_empty() || !is_in_house(admin, caller, event_id).await? {
         return Ok(Reservations::default());
     }
-    admin.note_reading(event_id, Reading::List).await?;
+    admin.audit_read(event_id, Reading::List).await?;
     let map = admin.seat_names(&admin.replica(event_id)?).await?;
-    let decryptor = admin.sight(event_id);
+    let decryptor = admin.decryptor(event_id);
     let describe = move || -> Result<Reservations, Problem> {
         let mut reservations = Vec::new();
         for (held, contact) in found {
@@ -88,5 +84,5 @@ pub async fn list(admin: &Admin, by: &Operator, event_id: u64) -> Answer<Reserva
         reservations.sort_by_cached_key(|reservation| units::text::fold(&reservation.name));
         Ok(Reservations { reservations })
     };
-    Ok(apart(describe).await??)
+    Ok(blocking(describe).await??)
 }

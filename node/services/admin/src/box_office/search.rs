@@ -1,47 +1,49 @@
-//! Orders and holds, searched in this node's index. It covers the sales that have a replica here;
-//! what others there are is told with every answer that they could be missing from.
+//! Searches this node's index for orders and holds.
+//!
+//! The index covers only the sales that have a replica on this node. A response that could be incomplete says how many
+//! events were not searched.
 
 use std::collections::BTreeSet;
 
 use cluster::map::{Map, SaleState};
 use cluster::types::NodeId;
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
-use index::{Index, Kind, Page, Query, QueryFault, Row, RowState};
+use index::{Index, Kind, Page, Query, QueryError, Row, RowState};
 use onsale_api::operation::{Answer, Operator, Search};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{HoldPage, HoldRow, OrderPage, OrderRow};
-use onsale_api::text::{id_text, key_text, moment_text};
+use onsale_api::text::{id_text, key_text, time_text};
 
 use crate::Admin;
 
 impl Admin {
-    pub async fn find_orders(&self, search: Search, by: &Operator) -> Answer<OrderPage> {
-        let elsewhere = self.elsewhere_of(&search, by);
-        let page = self.search(Kind::Orders, search, by).await?;
+    pub async fn find_orders(&self, search: Search, caller: &Operator) -> Answer<OrderPage> {
+        let remote = self.count_unsearched(&search, caller);
+        let page = self.search(Kind::Orders, search, caller).await?;
         Ok(OrderPage {
             orders: page.rows.iter().map(order_row).collect(),
             next_page: page.next_page_token,
             events_missing: page.sales_missing,
-            events_elsewhere: elsewhere,
+            events_elsewhere: remote,
         })
     }
 
-    pub async fn find_holds(&self, search: Search, by: &Operator) -> Answer<HoldPage> {
-        let elsewhere = self.elsewhere_of(&search, by);
-        let page = self.search(Kind::Holds, search, by).await?;
+    pub async fn find_holds(&self, search: Search, caller: &Operator) -> Answer<HoldPage> {
+        let remote = self.count_unsearched(&search, caller);
+        let page = self.search(Kind::Holds, search, caller).await?;
         Ok(HoldPage {
             holds: page.rows.iter().map(hold_row).collect(),
             next_page: page.next_page_token,
             events_missing: page.sales_missing,
-            events_elsewhere: elsewhere,
+            events_elsewhere: remote,
         })
     }
 
-    pub async fn find_order(&self, order_id: u128, by: &Operator) -> Answer<OrderRow> {
-        let page = self.ask_as(by, by_id(Kind::Orders, order_id)).await?;
+    pub async fn find_order(&self, order_id: u128, caller: &Operator) -> Answer<OrderRow> {
+        let page = self.query_as(caller, by_id(Kind::Orders, order_id)).await?;
         let Some(row) = page.rows.first() else {
-            let absent = absent(Reason::UnknownOrder, &page, &self.sales_elsewhere(by));
-            return Err(absent.with("order_id", id_text(order_id)).into());
+            let problem = not_found(Reason::UnknownOrder, &page, &self.remote_sales(caller));
+            return Err(problem.with("order_id", id_text(order_id)).into());
         };
         Ok(OrderRow {
             places: self.places_of_order(row.sale, OrderId(order_id)).await,
@@ -49,11 +51,11 @@ impl Admin {
         })
     }
 
-    pub async fn find_hold(&self, hold_id: u128, by: &Operator) -> Answer<HoldRow> {
-        let page = self.ask_as(by, by_id(Kind::Holds, hold_id)).await?;
+    pub async fn find_hold(&self, hold_id: u128, caller: &Operator) -> Answer<HoldRow> {
+        let page = self.query_as(caller, by_id(Kind::Holds, hold_id)).await?;
         let Some(row) = page.rows.first() else {
-            let absent = absent(Reason::UnknownHold, &page, &self.sales_elsewhere(by));
-            return Err(absent.with("hold_id", id_text(hold_id)).into());
+            let problem = not_found(Reason::UnknownHold, &page, &self.remote_sales(caller));
+            return Err(problem.with("hold_id", id_text(hold_id)).into());
         };
         Ok(HoldRow {
             places: self.places_of_hold(row.sale, HoldId(hold_id)).await,
@@ -61,46 +63,48 @@ impl Admin {
         })
     }
 
-    /// Returns whose hold it is or was, if this node's index knows it.
+    /// Returns the partner and channel that placed a hold, if it is in this node's index.
     pub(crate) async fn placed_by(&self, hold: HoldId) -> Option<(PartnerId, ChannelId)> {
-        let page = self.ask(by_id(Kind::Holds, hold.0)).await.ok()?;
+        let page = self.query_index(by_id(Kind::Holds, hold.0)).await.ok()?;
         page.rows.first().map(|row| (row.partner, row.channel))
     }
 
-    /// Sales whose orders are in other nodes' indexes only.
-    fn sales_elsewhere(&self, by: &Operator) -> Elsewhere {
-        let map = self.parts.cluster.map();
-        elsewhere(&map, self.parts.cluster.node_id(), by.organiser.as_deref())
+    fn remote_sales(&self, caller: &Operator) -> RemoteSales {
+        let map = self.map();
+        remote_sales(
+            &map,
+            self.parts.cluster.node_id(),
+            caller.organiser.as_deref(),
+        )
     }
 
-    /// A search in one event is answered where that event is.
-    fn elsewhere_of(&self, search: &Search, by: &Operator) -> usize {
+    /// Counts the events that a search misses. A search within one event misses none, because it is redirected.
+    fn count_unsearched(&self, search: &Search, caller: &Operator) -> usize {
         match search.event {
             Some(_) => 0,
-            None => self.sales_elsewhere(by).sales,
+            None => self.remote_sales(caller).sales,
         }
     }
 
-    /// Returns the events of the caller's organiser; `None` for callers who may know of all.
-    pub(crate) fn events_of(&self, by: &Operator) -> Option<BTreeSet<SaleId>> {
-        let own = by.organiser.as_deref()?;
-        let map = self.parts.cluster.map();
+    /// Returns the events of the caller's organiser, or `None` if the caller may see all events.
+    pub(crate) fn events_of(&self, caller: &Operator) -> Option<BTreeSet<SaleId>> {
+        let own = caller.organiser.as_deref()?;
+        let map = self.map();
         let sales = map.sales.values().filter(|sale| sale.organiser == own);
         Some(sales.map(|sale| SaleId(sale.sale_id)).collect())
     }
 
     /// Searches the events and orders that the caller may see.
-    async fn ask_as(&self, by: &Operator, mut query: Query) -> Answer<Page> {
-        let scope = self.order_scope(by);
-        query.among = self.events_of(by);
-        if let Some(own) = self
-            .confined_to(scope, query.event.map(|sale| sale.0))
-            .await?
+    async fn query_as(&self, caller: &Operator, mut query: Query) -> Answer<Page> {
+        let scope = self.order_scope(caller);
+        query.among = self.events_of(caller);
+        let event_id = query.event.map(|sale| sale.0);
+        if let Some(own) = self.confined_to(scope, event_id).await?
             && *query.partner.get_or_insert(own) != own
         {
             return Ok(Page::default());
         }
-        let mut page = self.ask(query).await?;
+        let mut page = self.query_index(query).await?;
         let sales: BTreeSet<SaleId> = page.rows.iter().map(|row| row.sale).collect();
         for sale in sales {
             if let Some(own) = self.confined_to(scope, Some(sale.0)).await? {
@@ -109,7 +113,7 @@ impl Admin {
             } else if let Some(scope) = scope {
                 let mut rows = std::mem::take(&mut page.rows);
                 page.rows = self
-                    .look(&self.replica(sale.0)?, move |state, _| {
+                    .read(&self.replica(sale.0)?, move |state, _| {
                         rows.retain(|row| {
                             row.sale != sale
                                 || !row.order.is_some_and(|id| scope.hides_lease(state, id))
@@ -122,19 +126,9 @@ impl Admin {
         Ok(page)
     }
 
-    async fn search(&self, kind: Kind, search: Search, by: &Operator) -> Answer<Page> {
-        let Search {
-            event,
-            partner,
-            buyer,
-            state,
-            from_ms,
-            to_ms,
-            page,
-            page_size,
-        } = search;
-        if let Some(event_id) = event {
-            if let Some(own) = &by.organiser {
+    async fn search(&self, kind: Kind, search: Search, caller: &Operator) -> Answer<Page> {
+        if let Some(event_id) = search.event {
+            if let Some(own) = &caller.organiser {
                 self.must_be_of(event_id, own)?;
             }
             // A sale without a replica here is in another node's index.
@@ -142,29 +136,32 @@ impl Admin {
         }
         let query = Query {
             kind,
-            event: event.map(SaleId),
-            partner: partner.map(PartnerId),
-            buyer: buyer.map(BuyerId),
-            states: state.as_deref().map(states).unwrap_or_default(),
-            from_ms,
-            to_ms,
-            limit: page_size,
-            page_token: page,
+            event: search.event.map(SaleId),
+            partner: search.partner.map(PartnerId),
+            buyer: search.buyer.map(BuyerId),
+            states: search
+                .state
+                .as_deref()
+                .map(parse_states)
+                .unwrap_or_default(),
+            from_ms: search.from_ms,
+            to_ms: search.to_ms,
+            limit: search.page_size,
+            page_token: search.page,
             ..Query::default()
         };
-        self.ask_as(by, query).await
+        self.query_as(caller, query).await
     }
 
-    async fn ask(&self, query: Query) -> Result<Page, Problem> {
-        self.index()?.search(query).await.map_err(failed)
+    async fn query_index(&self, query: Query) -> Result<Page, Problem> {
+        self.index()?.search(query).await.map_err(query_problem)
     }
 
     pub(crate) fn index(&self) -> Result<&Index, Problem> {
         self.parts.index.as_ref().ok_or_else(|| {
-            Problem::new(
-                Reason::IndexOff,
-                "search is disabled on this node (index.enabled is false). Use another node",
-            )
+            let reason =
+                "search is disabled on this node (index.enabled is false). Use another node";
+            Problem::new(Reason::IndexOff, reason)
         })
     }
 }
@@ -178,69 +175,64 @@ fn by_id(kind: Kind, id: u128) -> Query {
     }
 }
 
-pub(crate) fn failed(fault: QueryFault) -> Problem {
-    let reason = match fault {
-        QueryFault::Busy => Reason::Busy,
-        QueryFault::Stopped | QueryFault::Unavailable => Reason::NotReady,
-        QueryFault::PageToken => Reason::BadRequest,
+pub(crate) fn query_problem(error: QueryError) -> Problem {
+    let reason = match error {
+        QueryError::Busy => Reason::Busy,
+        QueryError::Stopped | QueryError::Unavailable => Reason::NotReady,
+        QueryError::PageToken => Reason::BadRequest,
     };
-    Problem::new(reason, fault.to_string())
+    Problem::new(reason, error.to_string())
 }
 
-/// What this node's index cannot know.
+/// The sales that are indexed only on other nodes.
 #[derive(Default)]
-struct Elsewhere {
+struct RemoteSales {
     sales: usize,
-    /// A node for each group of them.
+    /// One node from each of their groups.
     nodes: BTreeSet<NodeId>,
 }
 
-fn elsewhere(map: &Map, here: NodeId, organiser: Option<&str>) -> Elsewhere {
-    let mut elsewhere = Elsewhere::default();
+fn remote_sales(map: &Map, here: NodeId, organiser: Option<&str>) -> RemoteSales {
+    let mut remote = RemoteSales::default();
     for sale in map.sales.values() {
-        // What was only reserved has no orders.
+        // A sale whose ID has only been reserved has no orders.
         let group = map.groups.get(&sale.group);
         if let Some(group) = group
             && organiser.is_none_or(|own| own == sale.organiser)
             && sale.state != SaleState::Reserved
             && !group.replicas.contains(&here)
         {
-            elsewhere.sales += 1;
-            elsewhere.nodes.extend(group.replicas.first());
+            remote.sales += 1;
+            remote.nodes.extend(group.replicas.first());
         }
     }
-    elsewhere
+    remote
 }
 
-/// An index that does not cover all events cannot say that there is no such thing.
-fn absent(unknown: Reason, page: &Page, elsewhere: &Elsewhere) -> Problem {
+/// Returns the error for an ID that was not found. Only an index that covers all events can say that it does not exist.
+fn not_found(unknown: Reason, page: &Page, remote: &RemoteSales) -> Problem {
     let missing = page.sales_missing;
     if missing > 0 {
-        return Problem::new(
-            Reason::NotReady,
-            format!(
-                "not found, but this node's index is behind for {missing} or more events. \
-                 Try again shortly"
-            ),
+        let reason = format!(
+            "not found, but this node's index is behind for {missing} or more events. \
+             Try again shortly"
         );
+        return Problem::new(Reason::NotReady, reason);
     }
-    let Elsewhere { sales, nodes } = elsewhere;
+    let RemoteSales { sales, nodes } = remote;
     if *sales > 0 {
         let nodes: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
-        return Problem::new(
-            Reason::NotReady,
-            format!(
-                "not found in this node's index, but {sales} events are on other nodes. \
-                 Search those nodes too"
-            ),
-        )
-        .with("nodes", nodes.join(", "));
+        let reason = format!(
+            "not found in this node's index, but {sales} events are on other nodes. \
+             Search those nodes too"
+        );
+        return Problem::new(Reason::NotReady, reason).with("nodes", nodes.join(", "));
     }
     Problem::new(unknown, "not found in this node's index")
 }
 
 /// The index has one row for a hold and the order it became.
-fn states(text: &str) -> Vec<RowState> {
+fn parse_states(text: &str) -> Vec<RowState> {
     match text {
         "held" => vec![RowState::Held],
         "released" => vec![RowState::Released],
@@ -267,7 +259,7 @@ fn order_row(row: &Row) -> OrderRow {
         }
         .into(),
         seats: row.seats,
-        placed_at: moment_text(row.at_ms),
+        placed_at: time_text(row.at_ms),
         places: Vec::new(),
     }
 }
@@ -288,10 +280,10 @@ fn hold_row(row: &Row) -> HoldRow {
         }
         .into(),
         seats: row.seats,
-        placed_at: moment_text(row.held_at_ms),
+        placed_at: time_text(row.held_at_ms),
         deadline: match row.deadline_ms {
             0 => String::new(),
-            deadline_ms => moment_text(deadline_ms),
+            deadline_ms => time_text(deadline_ms),
         },
         places: Vec::new(),
     }
@@ -304,24 +296,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_index_with_gaps_does_not_deny_an_order() {
+    fn incomplete_index_reports_unavailable_instead_of_not_found() {
         let mut page = Page::default();
-        let mut elsewhere = Elsewhere::default();
-        let denied = absent(Reason::UnknownOrder, &page, &elsewhere);
-        assert_eq!(denied.status, 404);
-        elsewhere.sales = 3;
-        elsewhere.nodes = BTreeSet::from([4, 5]);
-        let others = absent(Reason::UnknownOrder, &page, &elsewhere);
-        assert_eq!((others.status, &*others.in_the_way["nodes"]), (503, "4, 5"));
-        assert!(others.to_string().contains("3 events are on other nodes"));
+        let mut remote = RemoteSales::default();
+        let complete = not_found(Reason::UnknownOrder, &page, &remote);
+        assert_eq!(complete.status, 404);
+        remote.sales = 3;
+        remote.nodes = BTreeSet::from([4, 5]);
+        let partial = not_found(Reason::UnknownOrder, &page, &remote);
+        assert_eq!(
+            (partial.status, &*partial.in_the_way["nodes"]),
+            (503, "4, 5")
+        );
+        assert!(partial.to_string().contains("3 events are on other nodes"));
         page.sales_missing = 2;
-        let later = absent(Reason::UnknownOrder, &page, &elsewhere);
-        assert_eq!(later.status, 503);
-        assert!(later.to_string().contains("2 or more events"), "{later}");
+        let lagging = not_found(Reason::UnknownOrder, &page, &remote);
+        assert_eq!(lagging.status, 503);
+        assert!(
+            lagging.to_string().contains("2 or more events"),
+            "{lagging}"
+        );
     }
 
     #[test]
-    fn sales_without_a_replica_here_are_elsewhere() {
+    fn sales_without_a_local_replica_are_remote() {
         let group = |replicas: &[NodeId]| Placement {
             replicas: replicas.to_vec(),
             epoch: 1,
@@ -348,13 +346,13 @@ mod tests {
         ] {
             map.sales.insert(sale_id, sale(sale_id, group, state));
         }
-        let of = |node| {
-            let Elsewhere { sales, nodes } = elsewhere(&map, node, None);
+        let remote_for = |node| {
+            let RemoteSales { sales, nodes } = remote_sales(&map, node, None);
             (sales, Vec::from_iter(nodes))
         };
-        assert_eq!(of(1), (2, vec![4]));
-        assert_eq!(of(2), (0, vec![]));
-        assert_eq!(of(4), (1, vec![1]));
-        assert_eq!(elsewhere(&map, 1, Some("Circus")).sales, 0);
+        assert_eq!(remote_for(1), (2, vec![4]));
+        assert_eq!(remote_for(2), (0, vec![]));
+        assert_eq!(remote_for(4), (1, vec![1]));
+        assert_eq!(remote_sales(&map, 1, Some("Circus")).sales, 0);
     }
 }

@@ -1,4 +1,4 @@
-//! Tickets at the door: whether a code is one of the event's, and what it is for.
+//! Verifies a ticket's barcode without checking it in, and provides the key with which scanners verify barcodes.
 
 use domain::command::Command;
 use domain::ids::IdempotencyKey;
@@ -6,42 +6,42 @@ use domain::rejection::Rejection;
 use domain::sale::Priced;
 use domain::{Sale, Ticket};
 use onsale_api::operation::Answer;
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use onsale_api::responses;
 use onsale_auth::secret::random;
-use tickets::{EventKey, Said, TicketId};
+use tickets::{EventKey, TicketId, VerifiedCode};
 
 use crate::Admin;
+use crate::refusals::internal;
 use crate::seats::places;
 
-/// What the sale knows of a code that was signed for it.
-struct Found {
-    said: Said,
+/// A verified barcode and its ticket.
+struct ValidTicket {
+    payload: VerifiedCode,
     ticket: Ticket,
     priced: Option<Priced>,
 }
 
 impl Admin {
-    /// Says whether a code is that of a good ticket. Entry rules are not asked, and nothing is noted.
+    /// Reports whether a barcode belongs to a valid ticket. Ignores the entry rules and records nothing.
     pub async fn check_ticket(
         &self,
         event_id: u64,
         code: String,
     ) -> Answer<responses::TicketCheck> {
         let handle = self.leading_replica(event_id)?;
-        let found = self.look(&handle, move |sale, now_ms| {
-            find(sale, event_id, &code, now_ms)
+        let found = self.read(&handle, move |sale, now_ms| {
+            verify(sale, event_id, &code, now_ms)
         });
-        let found = found.await?;
-        let Found {
-            said,
+        let ValidTicket {
+            payload,
             ticket,
             priced,
-        } = match found {
+        } = match found.await? {
             Ok(found) => found,
-            Err(why) => {
+            Err(reason) => {
                 return Ok(responses::TicketCheck {
-                    why,
+                    why: reason,
                     ..responses::TicketCheck::default()
                 });
             }
@@ -52,23 +52,22 @@ impl Admin {
             count: 1,
             first: ticket.place.seat,
         };
-        let types = priced.map(|priced| priced.by.list.types.clone());
-        let kind = types.and_then(|types| {
-            let kind = types.get(usize::from(ticket.kind?))?;
+        let kind = priced.and_then(|priced| {
+            let kind = priced.by.list.types.get(usize::from(ticket.kind?))?;
             Some(kind.id.clone())
         });
         Ok(responses::TicketCheck {
             is_good: true,
             why: String::new(),
-            number: TicketId::short(said.ticket.number),
-            typed_number: TicketId::typed(event_id, said.ticket.number, ticket.order),
+            number: TicketId::short(payload.ticket.number),
+            typed_number: TicketId::typed(event_id, payload.ticket.number, ticket.order),
             ticket_type: kind.unwrap_or_default(),
             place: places(&map, &[run]).pop().map(|place| place.name),
-            is_rotating: said.is_rotating,
+            is_rotating: payload.is_rotating,
         })
     }
 
-    /// Returns the key by which scanners know the event's codes. Whoever asks first has it made.
+    /// Returns the public key that verifies the event's barcodes. The first request creates it.
     pub async fn scanner_key(
         &self,
         event_id: u64,
@@ -76,7 +75,7 @@ impl Admin {
     ) -> Answer<responses::ScannerKey> {
         let secret = match self.ticket_secret(event_id).await? {
             Some(secret) => secret,
-            None => self.make_secret(event_id, key).await?,
+            None => self.ensure_secret(event_id, key).await?,
         };
         Ok(responses::ScannerKey {
             event_id,
@@ -84,15 +83,19 @@ impl Admin {
         })
     }
 
-    /// Gives the event its secret, unless it has one, and returns that.
-    pub(crate) async fn make_secret(&self, event_id: u64, key: IdempotencyKey) -> Answer<[u8; 32]> {
+    /// Creates the event's ticket secret unless it exists, and returns the stored secret.
+    pub(crate) async fn ensure_secret(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+    ) -> Answer<[u8; 32]> {
         self.leading_replica(event_id)?;
-        let secret = random().map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?;
+        let secret = random().map_err(internal)?;
         let set = Command::SetTicketSecret { secret };
-        self.command(event_id, crate::commands::step(key, 1), set)
+        self.command(event_id, crate::commands::step_key(key, 1), set)
             .await?;
-        let known = self.ticket_secret(event_id).await?;
-        Ok(known.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?)
+        let stored = self.ticket_secret(event_id).await?;
+        Ok(stored.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?)
     }
 
     async fn ticket_secret(&self, event_id: u64) -> Answer<Option<[u8; 32]>> {
@@ -102,29 +105,30 @@ impl Admin {
     }
 }
 
-/// Finds the ticket that a code is for, or says why it opens no gate.
-fn find(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<Found, String> {
+/// Returns a barcode's ticket, or the reason why it is not valid.
+fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTicket, String> {
     let secret = sale.ticket_secret().ok_or("the event has no tickets yet")?;
     let key = EventKey::new(event_id, secret);
-    let said = key.read(code, now_ms).map_err(|fault| fault.to_string())?;
-    let ticket = sale.ticket(said.ticket.number);
-    let ticket = ticket.map_err(|why| onsale_api::rejection::sentence(why).into_owned())?;
+    let payload = key.read(code, now_ms).map_err(|error| error.to_string())?;
+    let ticket = sale.ticket(payload.ticket.number);
+    let ticket = ticket.map_err(|reason| onsale_api::rejection::sentence(reason).into_owned())?;
     let current = TicketId::from(&ticket);
-    if current != said.ticket {
-        return Err(match current.print == said.ticket.print {
-            true => "the ticket was reissued, so this code is no longer valid",
-            false => "the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset",
-        }
+    if current != payload.ticket {
+        return Err(if current.print == payload.ticket.print {
+"the ticket was reissued, so this code is no longer valid"
+} else {
+"the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset"
+}
         .to_owned());
     }
-    if !said.is_rotating && sale.is_rotating_only(ticket.order) {
+    if !payload.is_rotating && sale.is_rotating_only(ticket.order) {
         return Err("only the ticket's rotating code is valid".to_owned());
     }
     if let Some(reason) = sale.barred(&ticket) {
         return Err(format!("the ticket is {}", reason.name()));
     }
-    Ok(Found {
-        said,
+    Ok(ValidTicket {
+        payload,
         ticket,
         priced: sale.price_of_order(ticket.order),
     })

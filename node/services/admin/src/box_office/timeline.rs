@@ -1,7 +1,8 @@
 //! An order's timeline: who did what, and which messages went out.
 //!
-//! Nothing is stored for it. The order has its refunds, payments and scans, the outbox has its messages and what the
-//! buyer did, and the audit log names the staff. What one command did has the same timestamp in all of them.
+//! The timeline is not stored, but merged from three sources. The order has its refunds, payments and scans, the outbox
+//! has its messages and the buyer's actions, and the audit log names the staff. Records of the same command are matched
+//! by their timestamp.
 
 use domain::after_sale::{CodeChange, OutboxEntry, OutboxTopic};
 use domain::audit_log::AuditLog;
@@ -14,7 +15,7 @@ use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_api::responses::OrderMessage;
-use onsale_api::text::{id_text, moment_text};
+use onsale_api::text::{id_text, time_text};
 use prost::Message as _;
 use proto::log::v1::Byline;
 use schemars::JsonSchema;
@@ -23,9 +24,9 @@ use tickets::TicketId;
 
 use crate::box_office::receipt::is_credit;
 use crate::money::till::{PaymentMethod, clerk_name};
-use crate::{Admin, apart};
+use crate::{Admin, blocking};
 
-/// The most outbox entries whose messages are looked up, while the sale waits.
+/// The most outbox entries whose messages are looked up. The lookup blocks the sale's actor.
 const ENTRIES_MAX: usize = 100;
 /// The most scans that are listed for one ticket.
 const SCANS_MAX: usize = 20;
@@ -93,24 +94,24 @@ struct RelatedOrder {
 }
 
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeline> {
-    let read = admin.report(event_id, move |sale, _| {
+    let read = admin.query(event_id, move |sale, _| {
         let number = sale.printed_number(order)? - 1;
-        let steps = own_steps(sale, event_id, order, number)?;
-        Some((steps, number, sale.trails(), sale.outbox_of(number)))
+        let steps = stored_steps(sale, event_id, order, number)?;
+        Some((steps, number, sale.audit_log(), sale.outbox_of(number)))
     });
     let (mut steps, number, log, outbox) =
         (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     // Neither list has an index by order, so their copies are searched on another thread.
-    let search = apart(move || {
+    let search = blocking(move || {
         let entries = Vec::from_iter(outbox);
-        add_staff(&mut steps, &log, order, number);
-        add_announced(&mut steps, &entries);
+        add_audit_steps(&mut steps, &log, order, number);
+        add_outbox_steps(&mut steps, &entries);
         (steps, entries)
     });
     let (mut steps, entries) = search.await?;
 
     let channels = admin.message_channels(event_id).await?;
-    let messages = admin.report(event_id, move |sale, _| {
+    let messages = admin.query(event_id, move |sale, _| {
         let newest = &entries[entries.len().saturating_sub(ENTRIES_MAX)..];
         Vec::from_iter(newest.iter().flat_map(|&(index, entry)| {
             (channels.messages(sale, index).into_iter()).map(move |message| Step {
@@ -132,7 +133,7 @@ impl Step {
     fn new(at_ms: u64, kind: Kind) -> Step {
         Step {
             at_ms,
-            at: moment_text(at_ms),
+            at: time_text(at_ms),
             kind,
             ..Step::default()
         }
@@ -155,13 +156,11 @@ fn ticket_number(order: u32, place: Option<u16>) -> String {
 }
 
 /// Returns the steps that are stored with the order. The first is its sale.
-fn own_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<Vec<Step>> {
+fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<Vec<Step>> {
     let at_counter = |at_ms: u64, kind: Kind| {
         let entry = sale.till_entries(order).find(|entry| entry.at_ms == at_ms);
         Step {
-            by: entry
-                .map(|entry| entry.tender.clerk.clone())
-                .unwrap_or_default(),
+            by: entry.map(|it| it.tender.clerk.clone()).unwrap_or_default(),
             ..Step::new(at_ms, kind)
         }
     };
@@ -194,70 +193,57 @@ fn own_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<
         ..at_counter(entry.at_ms, Kind::Payment)
     }));
     for place in (0..=u16::MAX).take(sale.issued(order) as usize) {
-        let record = sale.stub(TicketNumber {
+        let record = sale.ticket_record(TicketNumber {
             order: number,
             place,
         });
-        let scans = record
-            .into_iter()
-            .flat_map(|record| record.scans.iter().rev());
+        let scans = record.into_iter().flat_map(|it| it.scans.iter().rev());
+        let kind = |is_exit| if is_exit { Kind::Left } else { Kind::Entered };
         steps.extend(scans.take(SCANS_MAX).map(|scan| Step {
             ticket: ticket_number(number, Some(place)),
             detail: scan.gate.clone(),
-            ..Step::new(
-                scan.at_ms,
-                if scan.is_exit {
-                    Kind::Left
-                } else {
-                    Kind::Entered
-                },
-            )
+            ..Step::new(scan.at_ms, kind(scan.is_exit))
         }));
     }
     Some(steps)
 }
 
-/// Adds what staff did to the order, and names them on its sale and its reversals.
-fn add_staff(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number: u32) {
+/// Adds the staff's actions on the order, and attributes its sale and its reversals to them.
+fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number: u32) {
     let records = (0..log.records_len()).filter_map(|at| log.record(at));
     for record in
         records.filter(|it| it.rejection == 0 && it.kind != CommandKind::NoteReading as u8)
     {
-        let byline = Byline::decode(record.byline.as_slice()).unwrap_or_default();
-        let after = |name: &str| {
-            byline
-                .object
-                .split('/')
-                .skip_while(|part| *part != name)
-                .nth(1)
+        let principal = Byline::decode(record.byline.as_slice()).unwrap_or_default();
+        let path_param = |name: &str| {
+            let segments = principal.object.split('/');
+            segments.skip_while(|segment| *segment != name).nth(1)
         };
-        let named = after("orders").or(after("debts"));
-        let named = named
-            .and_then(|id| requests::id("order_id", id).ok())
-            .map(OrderId);
-        // The ID of a counter's order is the key of the call that placed it.
-        if byline.call[..] == order.0.to_be_bytes() {
-            steps[0].exchange = named
+        let target = path_param("orders").or(path_param("debts"));
+        let target = target.and_then(|id| requests::id("order_id", id).ok().map(OrderId));
+        // A counter order's ID is the idempotency key of the request that placed it.
+        if principal.call[..] == order.0.to_be_bytes() {
+            steps[0].exchange = target
                 .filter(|old| *old != order)
-                .map(|old| RelatedOrder::new(byline.event_id, old));
-            steps[0].by = byline.actor;
+                .map(|old| RelatedOrder::new(principal.event_id, old));
+            steps[0].by = principal.actor;
             continue;
         }
-        if named != Some(order) {
+        if target != Some(order) {
             continue;
         }
         let kind = match CommandKind::from_number(record.kind) {
             Some(CommandKind::DescribeOrder) => Kind::ContactChanged,
             Some(CommandKind::ResendOrder) => Kind::Resent,
             Some(CommandKind::RecordReceipt) => Kind::ReferenceAdded,
-            Some(CommandKind::DescribeTicket) if byline.route.ends_with("/medium") => {
+            Some(CommandKind::DescribeTicket) if principal.route.ends_with("/medium") => {
                 Kind::MediumChanged
             }
             Some(CommandKind::DescribeTicket) => Kind::Named,
             Some(CommandKind::ReissueTicket) => Kind::Reissued,
             Some(CommandKind::SendTicket) => Kind::Transferred,
             Some(CommandKind::SettleDebts) => Kind::RefundPaid,
-            Some(CommandKind::NoteReversal) if byline.route.ends_with("/note") => {
+            Some(CommandKind::NoteReversal) if principal.route.ends_with("/note") => {
                 Kind::ReasonEdited
             }
             _ => {
@@ -265,22 +251,23 @@ fn add_staff(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number: u32)
                     .iter_mut()
                     .filter(|it| it.kind == Kind::Reversal && it.at_ms == record.at_ms)
                 {
-                    step.by.clone_from(&byline.actor);
+                    step.by.clone_from(&principal.actor);
                 }
                 continue;
             }
         };
-        let place = after("tickets").and_then(|place| place.parse::<u16>().ok()?.checked_sub(1));
+        let place =
+            path_param("tickets").and_then(|place| place.parse::<u16>().ok()?.checked_sub(1));
         steps.push(Step {
-            by: byline.actor,
+            by: principal.actor,
             ticket: ticket_number(number, place),
             ..Step::new(record.at_ms, kind)
         });
     }
 }
 
-/// Adds the changes that only the outbox knows of: those by the buyer, and those to the event.
-fn add_announced(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
+/// Adds the changes that only the outbox records: those made by the buyer, and those to the event.
+fn add_outbox_steps(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
     let by_staff = steps.iter().filter(|step| !step.by.is_empty());
     let by_staff = std::collections::BTreeSet::from_iter(by_staff.map(|step| step.at_ms));
     let mut has_contact = false;

@@ -5,26 +5,26 @@ use domain::Feature;
 use domain::venue::SectionPlan;
 use onsale_api::listing::Listing;
 use onsale_api::operation::{Answer, Operator};
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use onsale_api::responses::{CataloguePage, PlanFile};
 use onsale_api::time_zone::Zone;
-use onsale_engine::catalogue::{self, Fault, Viewer};
+use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::performance::Performance;
 use proto::channel::v1::SearchEventsRequest;
 use proto::log::v1::PutListing;
 use proto::log::v1::map_change::Change;
 
 use crate::Admin;
-use crate::erased::apart;
-use crate::refusals::map_failed;
+use crate::erased::blocking;
+use crate::refusals::internal;
 
 impl Admin {
     pub async fn search_catalogue(
         &self,
         request: SearchEventsRequest,
-        by: &Operator,
+        caller: &Operator,
     ) -> Answer<CataloguePage> {
-        // The page of a series must show what was just done to it.
+        // A series' page must show the latest edits, so it bypasses the cache.
         let uncached = catalogue::Catalogue::default();
         let source = if request.series_id == 0 {
             &self.catalogue
@@ -32,14 +32,14 @@ impl Admin {
             &uncached
         };
         let found = source.search(
-            self.parts.place.as_ref(),
+            self.router().as_ref(),
             &request,
             Viewer::default(),
-            |event| by.knows(&event.organiser),
+            |event| caller.can_access(&event.organiser),
         );
-        let found = found
-            .await
-            .map_err(|Fault(field, why)| Problem::bad_request(format!("{field}: {why}")))?;
+        let found = found.await.map_err(|InvalidField(field, reason)| {
+            Problem::bad_request(format!("{field}: {reason}"))
+        })?;
         Ok(CataloguePage {
             events: found.events.into_iter().map(Into::into).collect(),
             next_page: Some(found.next_page_token).filter(|token| !token.is_empty()),
@@ -50,7 +50,7 @@ impl Admin {
 
     pub fn read_listing(&self, event_id: u64) -> Answer<Listing> {
         let zone = self.zone_of(&self.entry(event_id)?);
-        let map = self.parts.cluster.map();
+        let map = self.map();
         let stored = map.listings.get(&event_id);
         let mut listing = stored
             .map(|stored| Listing::from(catalogue::listing(&stored.0)))
@@ -75,20 +75,15 @@ impl Admin {
                 .filter(|zone| zone != "UTC" && entry.details.zone.is_empty())
                 .unwrap_or_default();
         }
-        let changed = self.parts.cluster.change_map(Change::PutListing(put)).await;
-        changed.map_err(map_failed)?;
+        self.change_map(Change::PutListing(put)).await?;
         self.read_listing(entry.sale_id)
     }
 
     fn check_pictures(&self, put: &PutListing, organiser: &str) -> Result<(), Problem> {
-        let map = self.parts.cluster.map();
+        let map = self.map();
+        let is_own = |id: &str| map.upload(id).is_some_and(|it| it.organiser == organiser);
         let mut ids = put.media.iter().map(|medium| &medium.upload_id);
-        match ids.find(|id| {
-            !id.is_empty()
-                && map
-                    .upload(id)
-                    .is_none_or(|upload| upload.organiser != organiser)
-        }) {
+        match ids.find(|id| !id.is_empty() && !is_own(id)) {
             Some(id) => Err(Problem::bad_request(format!(
                 "media.upload: the event's organiser has no upload {id:?}. See `onsale ctl uploads list`"
             ))),
@@ -97,7 +92,7 @@ impl Admin {
     }
 
     pub fn performance(&self, event_id: u64) -> Answer<Performance> {
-        let performance = Performance::in_map(&self.parts.cluster.map(), event_id);
+        let performance = Performance::in_map(&self.map(), event_id);
         Ok(performance.ok_or_else(|| Problem::unknown_event(event_id))?)
     }
 
@@ -105,22 +100,20 @@ impl Admin {
         self.performance(event_id).unwrap_or_default().zone
     }
 
-    /// Returns `None` if nothing says where the event takes place.
+    /// Returns the event's time zone, or `None` if neither its details nor its listing imply one.
     pub(crate) fn zone_of(&self, entry: &SaleEntry) -> Option<Zone> {
         onsale_api::performance::zone_of(&entry.details, &self.listed_zone(entry.sale_id))
     }
 
     pub(crate) fn listed_zone(&self, event_id: u64) -> String {
-        let map = self.parts.cluster.map();
-        map.listings
-            .get(&event_id)
-            .map(|stored| stored.0.zone.clone())
-            .unwrap_or_default()
+        let map = self.map();
+        let zone = map.listings.get(&event_id).map(|it| it.0.zone.clone());
+        zone.unwrap_or_default()
     }
 
     pub async fn read_plan(&self, event_id: u64) -> Answer<PlanFile> {
         let replica = self.replica(event_id)?;
-        let stage = self.look(&replica, |sale, _| {
+        let stage = self.read(&replica, |sale, _| {
             sale.venue()
                 .sections
                 .iter()
@@ -136,8 +129,8 @@ impl Admin {
                 })
         });
         let (stage, map) = (stage.await?, self.read_layout(event_id).await?.map);
-        let plan = apart(move || serde_json::from_slice(&plan::write(&map))).await?;
-        let plan = plan.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?;
+        let plan = blocking(move || serde_json::from_slice(&plan::write(&map))).await?;
+        let plan = plan.map_err(internal)?;
         Ok(PlanFile { plan, stage })
     }
 }

@@ -1,4 +1,4 @@
-//! Collects what an event needs before it goes on sale, and its links in the shop.
+//! Builds the checklist of what an event needs before it goes on sale, with links to its pages in the shop.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::Admin;
 
 const PREVIEW_LIFETIME_MS: u64 = 7 * 86_400_000;
 
-/// How the node links to its shop.
+/// The settings from which the node builds links to its shop.
 pub struct ShopLinks {
     pub url: String,
     pub is_public: bool,
@@ -27,45 +27,33 @@ impl Admin {
     }
 
     pub async fn checklist(&self, event_id: u64) -> Answer<Checklist> {
-        let read = self.report(event_id, |sale, _| {
-            (
-                sale.price_list(),
-                Arc::clone(sale.policy()),
-                !sale.desk().positions.is_empty(),
-            )
+        let read = self.query(event_id, |sale, _| {
+            let has_destination = !sale.after_sale_header().positions.is_empty();
+            let policy = Arc::clone(sale.policy());
+            (sale.price_list(), policy, has_destination)
         });
         let (prices, policy, has_destination) = read.await?;
         let (entry, shop) = (self.entry(event_id)?, self.shop_links.get());
+        let dispatcher = self.dispatcher();
         let mut checklist = Checklist {
             test_mode: entry.test_mode,
             has_refund_rule: policy.returns.is_some(),
             has_mail_server: self.sends_email(&entry.organiser),
             sends_email: has_destination
-                && self
-                    .parts
-                    .courier
-                    .sends_email(&entry.organiser, &policy.destinations),
-            missing_legal: missing_legal(&Profile::of(&self.parts.cluster.map(), &entry.organiser)),
+                && dispatcher.sends_email(&entry.organiser, &policy.destinations),
+            missing_legal: missing_legal(&Profile::of(&self.map(), &entry.organiser)),
             shop_url: shop.map(|shop| format!("{}/e/{event_id}", shop.url)),
             shop_is_public: shop.is_some_and(|shop| shop.is_public),
             ..Checklist::default()
         };
         checklist.warnings = self.entry_warnings(event_id).await?;
         checklist.preview_url = self.preview_url(event_id).await;
-        let prices =
-            prices.filter(|(_, known)| known.list.prices.iter().flatten().any(Option::is_some));
-        if let Some((_, known)) = prices {
-            let (list, map) = (
-                &known.list,
-                self.seat_names(&self.replica(event_id)?).await?,
-            );
+        let prices = prices.filter(|(_, it)| it.list.prices.iter().flatten().any(Option::is_some));
+        if let Some((_, prices)) = prices {
+            let list = &prices.list;
+            let map = self.seat_names(&self.replica(event_id)?).await?;
             checklist.currency = Some(list.currency.clone());
-            checklist.is_free = list
-                .prices
-                .iter()
-                .flatten()
-                .flatten()
-                .all(|price| *price == 0);
+            checklist.is_free = list.prices.iter().flatten().flatten().all(|it| *it == 0);
             let bands = map.categories.iter().zip(&list.prices);
             let in_use = onsale_api::price_list::categories_in_use(&map);
             let unpriced = bands.filter(|(band, prices)| {
@@ -73,7 +61,7 @@ impl Admin {
             });
             checklist.unpriced_bands = unpriced.map(|(band, _)| band.name.clone()).collect();
         }
-        checklist.payment_providers = self.real_providers(event_id, checklist.currency.as_deref());
+        checklist.payment_providers = self.live_providers(event_id, checklist.currency.as_deref());
         if policy.bank_transfer.is_some() {
             checklist
                 .payment_providers
@@ -82,17 +70,14 @@ impl Admin {
         Ok(checklist)
     }
 
-    fn real_providers(&self, event_id: u64, currency: Option<&str>) -> Vec<String> {
+    fn live_providers(&self, event_id: u64, currency: Option<&str>) -> Vec<String> {
         let mut providers = self.providers().of_event(domain::ids::SaleId(event_id));
         providers.retain(|provider| {
             provider.real().is_some_and(|account| {
                 currency.is_none_or(|currency| account.kind_for(currency).is_some())
             })
         });
-        providers
-            .iter()
-            .map(|it| it.name.as_str().to_owned())
-            .collect()
+        Vec::from_iter(providers.iter().map(|it| it.name.as_str().to_owned()))
     }
 
     async fn preview_url(&self, event_id: u64) -> Option<String> {

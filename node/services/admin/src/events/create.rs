@@ -1,7 +1,8 @@
-//! Creating an event: what can be refused is refused first; then its sale is reserved in the
-//! cluster map and created in its group, what the plan keeps off sale is blocked, and the sale is
-//! marked as opened, before which it cannot go on sale. Each step may be repeated, so a creation
-//! that broke off is finished by repeating it under its key.
+//! Creates events.
+//!
+//! The request is validated first. Then the sale is reserved in the cluster map and created in its group, the seats
+//! that the plan keeps off sale are blocked, and the map entry is marked as opened. Only then can it go on sale. Every
+//! step is idempotent, so a retry with the same key completes an interrupted creation.
 
 mod blueprint;
 
@@ -28,38 +29,38 @@ use tokio::time::timeout;
 
 use self::blueprint::Blueprint;
 use crate::Admin;
-use crate::events::reads::frost as frost_text;
-use crate::refusals::{map_failed, no_leader, too_large, unfinished};
+use crate::events::reads::freeze_reason;
+use crate::refusals::{internal, map_failed, no_leader, plan_too_large, unfinished};
 
 /// How far this node's map may be behind another's.
 const MAP_DELAY_MAX: Duration = Duration::from_secs(2);
 
 impl Admin {
     pub async fn create(&self, mut event: NewEvent) -> Answer<responses::EventSummary> {
-        if let Err(unfinished) = self.require_feature(Feature::Schedules) {
+        if let Err(problem) = self.require_feature(Feature::Schedules) {
             event.details.offset.clear();
             if event.details != log::SaleDetails::default() {
-                return Err(unfinished.into());
+                return Err(problem.into());
             }
         }
         let sale_id = sale_id(event.key);
-        self.must_know(&event.rules)?;
-        let blueprint = self.draw(&event).await?;
+        self.require_rule_support(&event.rules)?;
+        let blueprint = self.build_blueprint(&event).await?;
         let bytes_max = self.parts.cluster.entry_bytes_max();
         if blueprint.entry_bytes > bytes_max {
-            return Err(too_large(blueprint.entry_bytes, bytes_max).into());
+            return Err(plan_too_large(blueprint.entry_bytes, bytes_max).into());
         }
         let entry = self.reserve(sale_id, &event).await?;
         let group = entry.group;
         let cluster = &self.parts.cluster;
         let Some(replica) = cluster.group(group) else {
-            return Err(self.at_leader(group));
+            return Err(self.to_leader(group));
         };
         if cluster.leader(group) != Some(cluster.node_id()) {
-            return Err(self.at_leader(group));
+            return Err(self.to_leader(group));
         }
-        let sales = &self.parts.place.sales;
-        // A sale that was there once and is not now may have moved on: it must not be made a second time.
+        let sales = &self.router().sales;
+        // A sale past this state may have moved to another group, and must not be created again.
         if entry.state == SaleState::Reserved {
             sales
                 .create(
@@ -73,17 +74,17 @@ impl Admin {
                 .await
                 .map_err(|failure| self.create_failed(failure, group))?;
         }
-        // The sale that is there may be from an earlier attempt.
+        // An earlier attempt may have created the sale from different input.
         let handle = sales.get(SaleId(sale_id)).ok_or_else(no_leader)?;
         let exported = handle.export().await;
         let exported = exported.map_err(|failure| self.read_failed(failure))?;
         if exported.state.hash_seed != blueprint.hash_seed {
-            return Err(
-                another(sale_id, "with a different seating plan or different rules").into(),
-            );
+            let difference = "with a different seating plan or different rules";
+            return Err(key_reused(sale_id, difference).into());
         }
         if entry.state == SaleState::Reserved {
-            self.finish(sale_id, event.key, &blueprint.blocked).await?;
+            self.finish_creation(sale_id, event.key, &blueprint.blocked)
+                .await?;
         }
         Ok(responses::EventSummary {
             stage: Some(blueprint.stage),
@@ -92,8 +93,13 @@ impl Admin {
         })
     }
 
-    /// The last steps: from here on the sale can go on sale.
-    async fn finish(&self, sale_id: u64, key: IdempotencyKey, blocked: &[SeatRef]) -> Answer<()> {
+    /// Runs the last steps, after which the event can go on sale.
+    async fn finish_creation(
+        &self,
+        sale_id: u64,
+        key: IdempotencyKey,
+        blocked: &[SeatRef],
+    ) -> Answer<()> {
         for (part, seats) in blocked.chunks(RECORD_SEATS_MAX).enumerate() {
             let block = Command::BlockSeats { seats };
             self.command(sale_id, part_key(key, part), block).await?;
@@ -105,15 +111,15 @@ impl Admin {
             state: log::SaleState::Opened.into(),
         });
         match self.parts.cluster.change_map(opened).await {
-            // A repetition after the event was closed.
+            // `BadSaleState` means that this is a retry, and the event has since been closed.
             Ok(_) | Err(MapFailure::Rejected(MapRejection::BadSaleState)) => Ok(()),
             Err(failure) => Err(map_failed(failure)),
         }
     }
 
-    /// Refuses an event whose creation has not come to its end: seats that its plan keeps off sale
-    /// may still be free. This node's map may be a moment behind.
-    pub(crate) async fn must_be_finished(&self, event_id: u64) -> Result<(), Problem> {
+    /// Refuses an event whose creation is unfinished, because seats that should be blocked may still be available.
+    /// Waits briefly in case this node's map is behind.
+    pub(crate) async fn require_created(&self, event_id: u64) -> Result<(), Problem> {
         let mut version = self.parts.cluster.map_version();
         let finished = async {
             while self.entry(event_id)?.state == SaleState::Reserved {
@@ -123,13 +129,11 @@ impl Admin {
             }
             Ok(())
         };
-        match timeout(MAP_DELAY_MAX, finished).await {
-            Ok(known) => known,
-            Err(_) => Err(unfinished(event_id)),
-        }
+        let result = timeout(MAP_DELAY_MAX, finished).await;
+        result.unwrap_or_else(|_| Err(unfinished(event_id)))
     }
 
-    /// Has every replica take a frozen sale up again, without the command that broke it.
+    /// Unfreezes a sale. Every replica replays its commands, except the one that made it freeze.
     pub async fn release_frozen(&self, event_id: u64) -> Answer<()> {
         let handle = self.leading_replica(event_id)?;
         let summary = handle.summary().await;
@@ -137,79 +141,75 @@ impl Admin {
         if summary.frozen.is_none() {
             return Err(Problem::new(Reason::Conflict, "the sale is not frozen").into());
         }
-        match self.parts.place.sales.release(&handle).await {
+        match self.router().sales.release(&handle).await {
             Proposed::Committed { .. } => {
                 let summary = handle.summary().await;
                 let summary = summary.map_err(|failure| self.read_failed(failure))?;
-                Ok(released(summary.frozen.as_ref())?)
+                Ok(check_unfrozen(summary.frozen.as_ref())?)
             }
-            Proposed::NotLeader { .. } => Err(self.at_leader(handle.group())),
+            Proposed::NotLeader { .. } => Err(self.to_leader(handle.group())),
             Proposed::DiskFull => Err(Problem::new(
                 Reason::DiskFull,
                 "the disk of the group's leader is full, so no changes were made. Free some \
                  disk space and try again",
             )
             .into()),
-            Proposed::TooLarge { .. } => Err(Problem::new(
-                Reason::Internal,
-                "internal error: the unfreeze command is too large",
-            )
-            .into()),
+            Proposed::TooLarge { .. } => {
+                Err(internal("internal error: the unfreeze command is too large").into())
+            }
             Proposed::Unknown => Err(Problem::unknown_outcome().into()),
         }
     }
 
-    /// On a lane of its own: a large plan would hold the runtime up.
-    async fn draw(&self, event: &NewEvent) -> Result<Blueprint, Problem> {
-        let _turn = self.importing.acquire().await;
+    /// Builds the blueprint on a separate thread, because a large plan would block the runtime.
+    async fn build_blueprint(&self, event: &NewEvent) -> Result<Blueprint, Problem> {
+        let _permit = self.importing.acquire().await;
         let event = event.clone();
-        let level = self.parts.cluster.map().log_level();
-        let (done, drawn) = oneshot::channel();
-        let draw = async move {
-            // Who asked may have gone.
-            let _gone = done.send(Blueprint::draw(&event, level));
+        let level = self.map().log_level();
+        let (sender, receiver) = oneshot::channel();
+        let task = async move {
+            // The request may have been cancelled.
+            let _ = sender.send(Blueprint::build(&event, level));
         };
-        self.parts.components.lanes.run("plan", Box::pin(draw));
-        let unread = |_| Problem::new(Reason::Internal, "the seating plan could not be read");
-        drawn.await.map_err(unread)?
+        self.parts.components.lanes.run("plan", Box::pin(task));
+        let failure = |_| internal("the seating plan could not be read");
+        receiver.await.map_err(failure)?
     }
 
-    /// The sale's entry in the map, there before or made now.
+    /// Returns the sale's entry in the cluster map, and creates it if necessary.
     async fn reserve(&self, sale_id: u64, event: &NewEvent) -> Answer<SaleEntry> {
         let cluster = &self.parts.cluster;
-        // A map that is held across changes has to be copied.
-        let known = cluster.map().sales.get(&sale_id).cloned();
-        let entry = match known {
-            Some(known) => known,
+        // Release the map at once: holding it across a change would force a copy.
+        let existing = cluster.map().sales.get(&sale_id).cloned();
+        let entry = match existing {
+            Some(existing) => existing,
             None => {
                 let group = emptiest_group(&cluster.map()).ok_or_else(|| {
-                    Problem::new(
-                        Reason::NotReady,
-                        "the cluster has no sale groups yet. Try again shortly",
-                    )
+                    let reason = "the cluster has no sale groups yet. Try again shortly";
+                    Problem::new(Reason::NotReady, reason)
                 })?;
                 let entry = entry(sale_id, group, event);
                 let reserve = Change::ReserveSale(entry.reserve());
                 match cluster.change_map(reserve).await {
                     Ok(_) => entry,
-                    // Reserved through another node, which this node's map shows by now.
+                    // Another node reserved it first. This node's map has caught up by now.
                     Err(MapFailure::Rejected(MapRejection::SaleExists)) => self.entry(sale_id)?,
                     Err(failure) => return Err(map_failed(failure)),
                 }
             }
         };
-        let mut asked = self::entry(sale_id, entry.group, event);
+        let mut wanted = self::entry(sale_id, entry.group, event);
         // The listing and files that follow a creation may have set the time zone since.
-        asked.details.zone.clone_from(&entry.details.zone);
-        asked.details.file_zone.clone_from(&entry.details.file_zone);
-        asked.details.offset.clone_from(&entry.details.offset);
-        asked.details.open_ended = entry.details.open_ended;
-        if entry.reserve() != asked.reserve() {
-            return Err(another(
-                sale_id,
-                "with a different name, venue, organiser, time or mode",
-            )
-            .into());
+        wanted.details.zone.clone_from(&entry.details.zone);
+        wanted
+            .details
+            .file_zone
+            .clone_from(&entry.details.file_zone);
+        wanted.details.offset.clone_from(&entry.details.offset);
+        wanted.details.open_ended = entry.details.open_ended;
+        if entry.reserve() != wanted.reserve() {
+            let difference = "with a different name, venue, organiser, time or mode";
+            return Err(key_reused(sale_id, difference).into());
         }
         Ok(entry)
     }
@@ -220,10 +220,8 @@ fn emptiest_group(map: &Map) -> Option<GroupId> {
     for sale in map.sales.values() {
         *counts.entry(sale.group).or_default() += 1;
     }
-    map.groups
-        .keys()
-        .copied()
-        .min_by_key(|group| counts.get(group).copied())
+    let groups = map.groups.keys().copied();
+    groups.min_by_key(|group| counts.get(group).copied())
 }
 
 fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
@@ -240,38 +238,32 @@ fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
     }
 }
 
-/// Taking up again fails where what the sale did before breaks it again.
-fn released(frozen: Option<&FreezeState>) -> Result<(), Problem> {
-    let Some(frost) = frozen else {
+/// Unfreezing fails if replaying the earlier commands freezes the sale again.
+fn check_unfrozen(frozen: Option<&FreezeState>) -> Result<(), Problem> {
+    let Some(state) = frozen else {
         return Ok(());
     };
-    Err(Problem::new(
-        Reason::SaleFrozen,
-        "the sale is still frozen, because replaying its commands failed again. See this \
-         node's log for the cause",
-    )
-    .with("frozen", frost_text(frost)))
+    let reason = "the sale is still frozen, because replaying its commands failed again. See this \
+         node's log for the cause";
+    Err(Problem::new(Reason::SaleFrozen, reason).with("frozen", freeze_reason(state)))
 }
 
-fn another(sale_id: u64, how: &str) -> Problem {
-    Problem::new(
-        Reason::AlreadyExists,
-        format!(
-            "this Idempotency-Key was already used to create an event {how}. Use a new \
-         key only if you want a second event"
-        ),
-    )
-    .with("event_id", sale_id)
+fn key_reused(sale_id: u64, difference: &str) -> Problem {
+    let reason = format!(
+        "this Idempotency-Key was already used to create an event {difference}. Use a new \
+     key only if you want a second event"
+    );
+    Problem::new(Reason::AlreadyExists, reason).with("event_id", sale_id)
 }
 
-/// Below 2^53, so that JSON carries it: 41 bits of the key's milliseconds, 11 of its randomness.
-/// The same key is the same event.
+/// Derives an event's ID from its idempotency key: 41 bits of the timestamp and 11 random bits. The ID is below 2^53,
+/// so a JSON number holds it exactly.
 pub(crate) fn sale_id(key: IdempotencyKey) -> u64 {
     let random = (key.0 ^ (key.0 >> 11) ^ (key.0 >> 22) ^ (key.0 >> 33)) as u64;
     ((key.made_at_ms() & ((1 << 41) - 1)) << 11) | (random & 0x7ff)
 }
 
-/// The keys of what a creation does besides: of the same time, distinct, and the same again.
+/// Derives a distinct key, with the same timestamp, for each further command of a creation.
 fn part_key(key: IdempotencyKey, part: usize) -> IdempotencyKey {
     IdempotencyKey(key.0 ^ (part as u128 + 1))
 }
@@ -281,20 +273,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sale_that_is_frozen_still_is_not_said_to_be_released() {
-        assert_eq!(released(None), Ok(()));
-        let frost = FreezeState {
+    fn unfreezing_fails_if_the_sale_is_still_frozen() {
+        assert_eq!(check_unfrozen(None), Ok(()));
+        let state = FreezeState {
             log_index: 11,
             command: 3,
             why: "attempt to add with overflow".into(),
         };
-        let problem = released(Some(&frost)).expect_err("is frozen");
+        let problem = check_unfrozen(Some(&state)).unwrap_err();
         assert_eq!((problem.status, &*problem.reason), (503, "SALE_FROZEN"));
         assert!(problem.in_the_way["frozen"].ends_with("add with overflow"));
     }
 
     #[test]
-    fn an_events_id_is_its_keys_and_fits_json() {
+    fn event_id_derives_from_the_key_and_fits_a_json_number() {
         let key = IdempotencyKey(0x0198_b0a0_7c00_7abc_8def_0123_4567_89ab);
         let id = sale_id(key);
         assert!(id < 1 << 53);

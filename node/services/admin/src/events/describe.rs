@@ -1,4 +1,4 @@
-//! Changing what people read of an event, and deleting one that nobody has anything of.
+//! Changes an event's description, and deletes an event that is not in use.
 
 use cluster::group::Proposed;
 use cluster::map::SaleEntry;
@@ -12,8 +12,7 @@ use proto::log::v1::RemoveSale;
 use proto::log::v1::map_change::Change;
 
 use crate::Admin;
-use crate::events::moves::moving;
-use crate::refusals::map_failed;
+use crate::events::moves::still_moving;
 
 impl Admin {
     /// Stores an event's description. Unless `sets_zone`, the map keeps its time zone, which a listing may have changed.
@@ -22,33 +21,32 @@ impl Admin {
             entry.details.zone.clear();
         }
         let describe = Change::DescribeSale(entry.describe());
-        let described = self.parts.cluster.change_map(describe).await;
-        described.map(drop).map_err(map_failed)
+        self.change_map(describe).await
     }
 
-    /// First its group forgets the sale, then the map: a deletion that broke off is finished by repeating it.
+    /// Deletes the sale from its group, and then from the cluster map. A retry completes an interrupted deletion.
     pub async fn delete(&self, event_id: u64) -> Answer<()> {
         self.require_feature(Feature::EventEditing)?;
-        let (cluster, sales) = (&self.parts.cluster, &self.parts.place.sales);
-        let stay = cluster.map().stay(event_id);
-        let stay = stay.ok_or_else(|| Problem::unknown_event(event_id))?;
-        let group = stay.group;
-        if stay.moving.is_some() {
-            return Err(moving(event_id).into());
+        let (cluster, sales) = (&self.parts.cluster, &self.router().sales);
+        let assignment = cluster.map().assignment(event_id);
+        let assignment = assignment.ok_or_else(|| Problem::unknown_event(event_id))?;
+        let group = assignment.group;
+        if assignment.moving.is_some() {
+            return Err(still_moving(event_id).into());
         }
         if cluster.leader(group) != Some(cluster.node_id()) {
-            return Err(self.at_leader(group));
+            return Err(self.to_leader(group));
         }
         let sale = SaleId(event_id);
-        if let Some(handle) = self.parts.place.placed(sale) {
+        if let Some(handle) = self.router().placed(sale) {
             match sales.delete(&handle).await {
                 Proposed::Committed { .. } if sales.get(sale).is_none() => {}
                 Proposed::Committed { .. } => return Err(self.in_use(event_id).await?.into()),
-                Proposed::NotLeader { .. } => return Err(self.at_leader(group)),
+                Proposed::NotLeader { .. } => return Err(self.to_leader(group)),
                 Proposed::DiskFull => {
-                    let why = "the disk of the group's leader is full, so no changes were made. Free \
+                    let reason = "the disk of the group's leader is full, so no changes were made. Free \
                          some disk space and try again";
-                    return Err(Problem::new(Reason::DiskFull, why).into());
+                    return Err(Problem::new(Reason::DiskFull, reason).into());
                 }
                 Proposed::TooLarge { .. } | Proposed::Unknown => {
                     return Err(Problem::unknown_outcome().into());
@@ -56,17 +54,16 @@ impl Admin {
             }
         }
         if sales.has_copy(group, sale).await {
-            return Err(moving(event_id).into());
+            return Err(still_moving(event_id).into());
         }
         let remove = Change::RemoveSale(RemoveSale {
             sale_id: event_id,
-            moves: stay.moves,
+            moves: assignment.moves,
         });
-        let removed = cluster.change_map(remove).await;
-        removed.map(drop).map_err(map_failed)
+        self.change_map(remove).await
     }
 
-    /// Says what keeps an event.
+    /// Explains why an event cannot be deleted.
     async fn in_use(&self, event_id: u64) -> Answer<Problem> {
         let responses::EventSummary {
             phase,
@@ -75,7 +72,7 @@ impl Admin {
             frozen,
             ..
         } = self.summary(event_id).await?;
-        let why = if frozen.is_some() {
+        let reason = if frozen.is_some() {
             "cannot delete the event: its sale is frozen. Unfreeze it with `onsale ctl \
              events release`"
         } else if orders > 0 {
@@ -85,7 +82,7 @@ impl Admin {
             "cannot delete the event: it is on sale. Close it first with `onsale ctl events \
              close`"
         } else if self
-            .report(event_id, |sale, _| {
+            .query(event_id, |sale, _| {
                 matches!(sale.phase(), Phase::Open | Phase::Paused)
             })
             .await?
@@ -98,7 +95,7 @@ impl Admin {
         } else {
             units::message!("event.holds")
         };
-        let problem = Problem::new(Reason::Conflict, why).with("phase", phase);
+        let problem = Problem::new(Reason::Conflict, reason).with("phase", phase);
         Ok(problem.with("orders", orders).with("holds", holds))
     }
 }

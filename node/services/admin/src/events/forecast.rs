@@ -1,4 +1,4 @@
-//! What is foreseen of a sale that this node leads, what prices follow, and what goes with an event.
+//! Serves sales forecasts, the price proposals that follow from them, and recommendations of related events.
 
 use domain::ids::{IdempotencyKey, SaleId};
 use onsale_api::forecast::Category;
@@ -15,28 +15,26 @@ use onsale_engine::forecast::{Band, State};
 use prices::{Change, PriceList};
 
 use crate::Admin;
+use crate::refusals::internal;
 
 const LOG_TARGET: &str = "onsale::serve::admin::forecast";
 
-/// Events that are recommended at most.
 const RECOMMENDED_MAX: usize = 10;
 
 impl Admin {
-    fn foreseen(&self, event_id: u64) -> Answer<State> {
+    fn forecast_state(&self, event_id: u64) -> Answer<State> {
         self.leading_replica(event_id)?;
         let state = self.parts.forecasts.state(SaleId(event_id));
         let state = state.ok_or_else(|| {
-            Problem::new(
-                Reason::NotReady,
-                "this node has just become the sale's leader and has no statistics for it \
-                 yet. Try again shortly",
-            )
+            let reason = "this node has just become the sale's leader and has no statistics for it \
+                 yet. Try again shortly";
+            Problem::new(Reason::NotReady, reason)
         })?;
         Ok(state)
     }
 
     pub fn read_forecast(&self, event_id: u64) -> Answer<responses::Forecast> {
-        Ok(forecast(event_id, &self.foreseen(event_id)?))
+        Ok(forecast(event_id, &self.forecast_state(event_id)?))
     }
 
     pub fn make_proposal(
@@ -45,19 +43,19 @@ impl Admin {
         key: IdempotencyKey,
         categories: &[Category],
     ) -> Answer<responses::PriceProposal> {
-        let state = self.foreseen(event_id)?;
+        let state = self.forecast_state(event_id)?;
         let proposed =
             Prospect::of(&state).and_then(|prospect| OneStep.propose(&prospect, categories));
-        let (why, suggestions) = match proposed {
+        let (reason, suggestions) = match proposed {
             Ok(proposed) => proposed,
-            Err(unusable @ NoProposal::Unusable(_)) => {
-                return Err(Problem::bad_request(unusable.to_string()).into());
+            Err(error @ NoProposal::Unusable(_)) => {
+                return Err(Problem::bad_request(error.to_string()).into());
             }
-            Err(nothing) => {
+            Err(reason) => {
                 return Ok(responses::PriceProposal {
                     event_id,
                     proposal_id: None,
-                    why: nothing.to_string(),
+                    why: reason.to_string(),
                     categories: Vec::new(),
                 });
             }
@@ -65,57 +63,62 @@ impl Admin {
         let categories = suggestions.iter().map(suggestion).collect();
         let proposal = Proposal {
             id: key.0,
-            made_at_ms: self.parts.components.wall.now_ms(),
-            why,
+            made_at_ms: self.now_ms(),
+            why: reason,
             suggestions,
         };
-        self.desk.put(SaleId(event_id), proposal);
+        self.proposals.put(SaleId(event_id), proposal);
         Ok(responses::PriceProposal {
             event_id,
             proposal_id: Some(id_text(key.0)),
-            why: why.text().into(),
+            why: reason.text().into(),
             categories,
         })
     }
 
-    /// Writes an operator's decision to the log. An approval makes the event's next price list, if it has one.
+    /// Logs an operator's decision on a proposal. An approval also updates the event's price list, if it has one.
     pub async fn decide_prices(
         &self,
         event_id: u64,
         key: IdempotencyKey,
         proposal: u128,
         approve: bool,
-        by: Operator,
+        caller: Operator,
     ) -> Answer<responses::PriceDecision> {
         self.leading_replica(event_id)?;
-        let now_ms = self.parts.components.wall.now_ms();
-        let decided = self.desk.decide(SaleId(event_id), proposal, now_ms);
-        let decided =
-            decided.map_err(|undecided| Problem::new(Reason::Conflict, undecided.to_string()))?;
-        let changed = match approve {
-            true => {
-                self.change_prices(&by, event_id, key, &decided.suggestions)
-                    .await
-            }
-            false => Ok(None),
+        let pending = self
+            .proposals
+            .decide(SaleId(event_id), proposal, self.now_ms());
+        let pending = pending.map_err(|error| Problem::new(Reason::Conflict, error.to_string()))?;
+        let result = if approve {
+            self.change_prices(&caller, event_id, key, &pending.suggestions)
+                .await
+        } else {
+            Ok(None)
         };
-        let version = changed.inspect_err(|_| {
-            // Nothing came of it: it can be decided on again.
-            self.desk.put(SaleId(event_id), decided.clone());
+        let version = result.inspect_err(|_| {
+            // No price has changed, so the proposal can be decided again.
+            self.proposals.put(SaleId(event_id), pending.clone());
         })?;
-        let by = by.key_id;
-        let prices: Vec<(&str, i64, i64)> = decided
+        let key_id = caller.key_id;
+        let prices: Vec<(&str, i64, i64)> = pending
             .suggestions
             .iter()
-            .map(|of| (of.category.name.as_str(), of.category.price, of.proposed))
+            .map(|item| {
+                (
+                    item.category.name.as_str(),
+                    item.category.price,
+                    item.proposed,
+                )
+            })
             .collect();
         tracing::info!(
             target: LOG_TARGET,
             event_id,
-            operator = by,
+            operator = key_id,
             proposal = id_text(proposal),
             approved = approve,
-            why = decided.why.text(),
+            why = pending.why.text(),
             ?prices,
             "prices decided"
         );
@@ -123,7 +126,7 @@ impl Admin {
             event_id,
             proposal_id: id_text(proposal),
             approved: approve,
-            by,
+            by: key_id,
             note: match version {
                 Some(version) => format!("the event now uses price list {version}"),
                 None if approve => {
@@ -136,68 +139,72 @@ impl Admin {
         })
     }
 
-    /// Puts the event's price list with these prices. Returns its number; `None`: the event has none.
+    /// Applies the suggestions to the event's price list. Returns its new version, or `None` if there is no list.
     async fn change_prices(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         suggestions: &[Suggestion],
     ) -> Answer<Option<u32>> {
         let handle = self.leading_replica(event_id)?;
-        let known = handle.read(|sale| sale.price_list()).await;
-        let Some((_, known)) = known.map_err(|failure| self.read_failed(failure))? else {
+        let stored = handle.read(|sale| sale.price_list()).await;
+        let Some((_, stored)) = stored.map_err(|failure| self.read_failed(failure))? else {
             return Ok(None);
         };
         let suggestions = suggestions.to_vec();
         let changed = self.parse(event_id, move || {
-            let written = PriceList::read_stored(&known.source, timestamp::read)
-                .map_err(|faults| Problem::new(Reason::Internal, faults.to_string()))?;
-            let changes = suggestions.iter().map(|of| Change {
-                category: &of.category.name,
-                from: of.category.price,
-                to: of.proposed,
+            let parsed =
+                PriceList::read_stored(&stored.source, timestamp::read).map_err(internal)?;
+            let changes = suggestions.iter().map(|item| Change {
+                category: &item.category.name,
+                from: item.category.price,
+                to: item.proposed,
             });
             let changes: Vec<Change<'_>> = changes.collect();
-            let changed = written.change(&known.source, &changes);
-            changed.map_err(|why| Problem::new(Reason::Conflict, why.to_string()))
+            let changed = parsed.change(&stored.source, &changes);
+            changed.map_err(|reason| Problem::new(Reason::Conflict, reason.to_string()))
         });
         let changed = changed.await??;
-        self.set_prices(by, event_id, key, changed.as_bytes())
+        self.set_prices(caller, event_id, key, changed.as_bytes())
             .await?;
-        let present = handle.read(|sale| sale.price_list()).await;
-        let present = present.map_err(|failure| self.read_failed(failure))?;
-        Ok(present.map(|(version, _)| version))
+        let current = handle.read(|sale| sale.price_list()).await;
+        let current = current.map_err(|failure| self.read_failed(failure))?;
+        Ok(current.map(|(version, _)| version))
     }
 
     pub async fn recommend(
         &self,
         event_id: u64,
-        by: &Operator,
+        caller: &Operator,
     ) -> Answer<responses::RecommendationList> {
         // A sale without a replica here is in another node's index.
         self.replica(event_id)?;
         let index = self.index()?;
-        let key = random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+        let key = random().map_err(internal)?;
         let sale = SaleId(event_id);
-        let scope = (by.tenant(), self.events_of(by));
+        let scope = (caller.tenant(), self.events_of(caller));
         let found = self
             .recommendations
             .within(scope, sale, usize::MAX, index, &key);
-        let found = found.await.map_err(crate::box_office::search::failed)?;
-        let map = self.parts.cluster.map();
-        let named = found.recommendations.iter().filter_map(|of| {
-            let event = map.sales.get(&of.event.0)?;
-            by.knows(&event.organiser).then(|| responses::Recommended {
-                event_id: of.event.0,
-                name: event.name.clone(),
-                starts_at: self.view(event).starts_at_local,
-                likeness: of.likeness,
-            })
+        let found = found
+            .await
+            .map_err(crate::box_office::search::query_problem)?;
+        let map = self.map();
+        let visible = found.recommendations.iter().filter_map(|item| {
+            let event = map.sales.get(&item.event.0)?;
+            caller
+                .can_access(&event.organiser)
+                .then(|| responses::Recommended {
+                    event_id: item.event.0,
+                    name: event.name.clone(),
+                    starts_at: self.view(event).starts_at_local,
+                    likeness: item.likeness,
+                })
         });
         Ok(responses::RecommendationList {
             event_id,
-            recommendations: named.take(RECOMMENDED_MAX).collect(),
+            recommendations: visible.take(RECOMMENDED_MAX).collect(),
             orders: found.orders,
             age_s: found.age.as_secs(),
             events_missing: found.sales_missing,
@@ -205,12 +212,12 @@ impl Admin {
     }
 }
 
-fn suggestion(of: &Suggestion) -> responses::PriceSuggestion {
+fn suggestion(item: &Suggestion) -> responses::PriceSuggestion {
     responses::PriceSuggestion {
-        name: of.category.name.clone(),
-        price: of.category.price,
-        proposed: of.proposed,
-        break_even: (of.break_even * 1000.0).round() / 1000.0,
+        name: item.category.name.clone(),
+        price: item.category.price,
+        proposed: item.proposed,
+        break_even: (item.break_even * 1000.0).round() / 1000.0,
     }
 }
 
@@ -225,7 +232,7 @@ fn forecast(event_id: u64, state: &State) -> responses::Forecast {
         sold_by_close,
     } = state;
     let left = |seconds: f64| (seconds - age_s).max(0.0).round() as u64;
-    // More may have been sold since it was made.
+    // More seats may have been sold since the forecast was made.
     let seats = |band: Band<f64>| {
         let sold = u64::from(now.sold);
         responses::Band {

@@ -1,7 +1,8 @@
-//! Reserves for operators every change that can raise the cost of a platform-funded price rule.
+//! Stops organisers from raising the cost of a discount that the platform pays for. Only operators may do that.
 //!
-//! A funded rule itself is fixed. If no budget caps its cost, so is everything from which its discount is calculated.
-//! Callers hold the event's `editing` lock from reading the `Funding` until their command is decided.
+//! An organiser cannot change a funded price rule. If no budget caps its cost, they also cannot change the inputs of
+//! its discount. Callers must hold the event's `editing` lock from reading the `Funding` until their command is
+//! applied.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use tokio::sync::OwnedMutexGuard;
 
 use crate::Admin;
 
-/// What the platform has agreed to fund for one event.
+/// An event's current policy and prices, which define what the platform has agreed to fund.
 pub(crate) struct Funding {
     policy: Arc<Policy>,
     prices: Option<Arc<PriceList>>,
@@ -25,11 +26,15 @@ pub(crate) struct Funding {
 
 impl Admin {
     /// Returns the agreement that binds the caller, or `None` for an operator.
-    pub(crate) async fn funding(&self, by: &Operator, event_id: u64) -> Answer<Option<Funding>> {
-        if by.role.may(Right::KeepBooks) {
+    pub(crate) async fn funding(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+    ) -> Answer<Option<Funding>> {
+        if caller.role.may(Right::KeepBooks) {
             return Ok(None);
         }
-        let funding = self.report(event_id, |sale, _| Funding {
+        let funding = self.query(event_id, |sale, _| Funding {
             policy: Arc::clone(sale.policy()),
             prices: sale.price_list().map(|(_, prices)| prices),
         });
@@ -39,25 +44,25 @@ impl Admin {
     /// Takes the event's lock for a change to the promo codes of a rule or ticket type.
     pub(crate) async fn lock_codes(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         id: &str,
     ) -> Answer<OwnedMutexGuard<()>> {
-        let turn = self.editing.lock(event_id).await;
-        if let Some(funding) = self.funding(by, event_id).await? {
+        let guard = self.editing.lock(event_id).await;
+        if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_codes(id)?;
         }
-        Ok(turn)
+        Ok(guard)
     }
 
-    /// Refuses to move an event into the slot of a funded rule.
+    /// Refuses to move an event's start into the days or hours (the *slot*) to which a funded rule is limited.
     pub(crate) async fn check_funded_start(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         starts_at_ms: i64,
     ) -> Answer<()> {
-        let funding = self.funding(by, event_id).await?;
+        let funding = self.funding(caller, event_id).await?;
         let Some(Funding {
             policy,
             prices: Some(prices),
@@ -67,16 +72,14 @@ impl Admin {
         };
         let map = self.read_layout(event_id).await?.map;
         let starts = [self.entry(event_id)?.starts_at_ms, starts_at_ms];
-        let checked = self.parse(event_id, move || {
-            let mut written = price_list::read_stored(&prices.source)?;
-            written
-                .list
-                .terms
-                .set_corrected(prices.list.terms.is_corrected());
-            let [old, new] = starts.map(|at_ms| price_list::for_event(&written, &map, at_ms));
+        let result = self.parse(event_id, move || {
+            let mut parsed = price_list::read_stored(&prices.source)?;
+            let is_corrected = prices.list.terms.is_corrected();
+            parsed.list.terms.set_corrected(is_corrected);
+            let [old, new] = starts.map(|at_ms| price_list::for_event(&parsed, &map, at_ms));
             compare(&policy.platform_pays, Some(&old?), &new?)
         });
-        Ok(checked.await??)
+        Ok(result.await??)
     }
 }
 
@@ -87,18 +90,15 @@ impl Funding {
 
     pub(crate) fn check_policy(&self, new: &Policy) -> Result<(), Problem> {
         let ids = |policy: &Policy| -> BTreeSet<String> {
-            policy
-                .platform_pays
-                .iter()
-                .map(|id| id.to_ascii_lowercase())
-                .collect()
+            let funded = policy.platform_pays.iter();
+            funded.map(|id| id.to_ascii_lowercase()).collect()
         };
         if ids(new) != ids(&self.policy) {
-            let why = format!(
+            let reason = format!(
                 "platform_pays: only an operator can change this setting. Leave it as {:?}",
                 self.policy.platform_pays
             );
-            return Err(Problem::new(Reason::Forbidden, why));
+            return Err(Problem::new(Reason::Forbidden, reason));
         }
         match self.rules().find(|rule| rule.limits.budget.is_none()) {
             Some(rule) if new.inventory.line != self.policy.inventory.line => Err(refuse_uncapped(
@@ -110,13 +110,13 @@ impl Funding {
     }
 
     fn check_codes(&self, id: &str) -> Result<(), Problem> {
-        let is_named = |other: &String| other.to_lowercase() == id.trim().to_lowercase();
-        if self.policy.platform_pays.iter().any(is_named) {
+        let is_target = |other: &String| other.to_lowercase() == id.trim().to_lowercase();
+        if self.policy.platform_pays.iter().any(is_target) {
             return Err(refuse(id, "change its promo codes"));
         }
         let mut uncapped = self.rules().filter(|rule| rule.limits.budget.is_none());
         match uncapped
-            .find(|rule| rule.names_types() && rule.types().any(|(_, kind)| is_named(&kind.id)))
+            .find(|rule| rule.names_types() && rule.types().any(|(_, kind)| is_target(&kind.id)))
         {
             Some(rule) => Err(refuse_uncapped(
                 &rule.limits.id,
@@ -130,34 +130,32 @@ impl Funding {
         self.prices.as_ref().map(|prices| &prices.list)
     }
 
-    fn rules(&self) -> impl Iterator<Item = Listed<'_>> {
-        self.policy
-            .platform_pays
-            .iter()
-            .filter_map(|id| Listed::find(self.list()?, id))
+    fn rules(&self) -> impl Iterator<Item = RuleRef<'_>> {
+        let funded = self.policy.platform_pays.iter();
+        funded.filter_map(|id| RuleRef::find(self.list()?, id))
     }
 }
 
 fn refuse(id: &str, action: &str) -> Problem {
-    let why = format!(
+    let reason = format!(
         "the platform funds the rule {id:?}, so only an operator can {action}. Ask an operator to make this change"
     );
-    Problem::new(Reason::Forbidden, why).with("rule", id)
+    Problem::new(Reason::Forbidden, reason).with("rule", id)
 }
 
 fn refuse_uncapped(id: &str, action: &str) -> Problem {
-    let why = format!(
+    let reason = format!(
         "the platform funds the rule {id:?} without a budget, so only an operator can {action}. Ask an \
          operator to make this change or to give the rule a budget"
     );
-    Problem::new(Reason::Forbidden, why).with("rule", id)
+    Problem::new(Reason::Forbidden, reason).with("rule", id)
 }
 
 /// Checks each funded rule of a new list. A rule that was removed costs nothing more.
 fn compare(funded: &[String], old: Option<&List>, new: &List) -> Result<(), Problem> {
-    for new in funded.iter().filter_map(|id| Listed::find(new, id)) {
+    for new in funded.iter().filter_map(|id| RuleRef::find(new, id)) {
         let id = &new.limits.id;
-        let old = old.and_then(|old| Listed::find(old, id));
+        let old = old.and_then(|old| RuleRef::find(old, id));
         let old = old.ok_or_else(|| refuse(id, "add it"))?;
         if let Some(action) = changed_terms(old, new) {
             return Err(refuse(id, action));
@@ -171,8 +169,8 @@ fn compare(funded: &[String], old: Option<&List>, new: &List) -> Result<(), Prob
     Ok(())
 }
 
-/// Describes a change that even a budget does not cover.
-fn changed_terms(old: Listed<'_>, new: Listed<'_>) -> Option<&'static str> {
+/// Describes a change that is forbidden even if the rule has a budget.
+fn changed_terms(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<&'static str> {
     if !new.equals(old) {
         Some("change it")
     } else if old.rule.misses_slot && !new.rule.misses_slot {
@@ -188,7 +186,7 @@ fn changed_terms(old: Listed<'_>, new: Listed<'_>) -> Option<&'static str> {
 }
 
 /// Describes a change outside a rule that makes its discount larger or more widely available.
-fn raised_base(old: Listed<'_>, new: Listed<'_>) -> Option<String> {
+fn raised_base(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
     let (before, after) = (&old.list.terms, &new.list.terms);
     if after.floor() < before.floor() || after.step() != before.step() {
         return Some("lower `floor` or change `step`".into());
@@ -202,10 +200,10 @@ fn raised_base(old: Listed<'_>, new: Listed<'_>) -> Option<String> {
     for (at, kind) in new.types() {
         let same = old
             .types()
-            .find(|(_, known)| known.id.eq_ignore_ascii_case(&kind.id));
+            .find(|(_, other)| other.id.eq_ignore_ascii_case(&kind.id));
         let conditions =
             |kind: &TicketType| (kind.who.clone(), kind.most, kind.from_ms, kind.until_ms);
-        if new.names_types() && same.is_some_and(|(_, known)| conditions(known) != conditions(kind))
+        if new.names_types() && same.is_some_and(|(_, other)| conditions(other) != conditions(kind))
         {
             return Some(format!("change who can buy {:?} tickets", kind.id));
         }
@@ -227,9 +225,9 @@ fn raised_base(old: Listed<'_>, new: Listed<'_>) -> Option<String> {
     }
     // Buyers can leave out a promo code, so the platform could never rely on a rule that needs one.
     let mut relied_on =
-        Listed::all(old.list).filter(|other| other.reduces(old) && !other.limits.who.needs_code());
+        RuleRef::all(old.list).filter(|other| other.reduces(old) && !other.limits.who.needs_code());
     let changed = relied_on.find(|other| {
-        Listed::find(new.list, &other.limits.id).is_none_or(|now| {
+        RuleRef::find(new.list, &other.limits.id).is_none_or(|now| {
             !now.equals(*other) || !now.reduces(new) || now.rivals() != other.rivals()
         })
     });
@@ -241,19 +239,19 @@ fn raised_base(old: Listed<'_>, new: Listed<'_>) -> Option<String> {
     })
 }
 
-/// A rule in its list.
+/// A price rule, with the list that contains it.
 #[derive(Clone, Copy)]
-struct Listed<'a> {
+struct RuleRef<'a> {
     list: &'a List,
     at: usize,
     rule: &'a Rule,
     limits: &'a Limits,
 }
 
-impl<'a> Listed<'a> {
-    fn all(list: &'a List) -> impl Iterator<Item = Listed<'a>> {
+impl<'a> RuleRef<'a> {
+    fn all(list: &'a List) -> impl Iterator<Item = RuleRef<'a>> {
         let rules = list.terms.rules().iter().zip(&list.limits).enumerate();
-        rules.map(move |(at, (rule, limits))| Listed {
+        rules.map(move |(at, (rule, limits))| RuleRef {
             list,
             at,
             rule,
@@ -262,8 +260,8 @@ impl<'a> Listed<'a> {
     }
 
     /// Matches the ID in the same way as the ledger.
-    fn find(list: &'a List, id: &str) -> Option<Listed<'a>> {
-        Listed::all(list).find(|rule| rule.limits.id.eq_ignore_ascii_case(id))
+    fn find(list: &'a List, id: &str) -> Option<RuleRef<'a>> {
+        RuleRef::all(list).find(|rule| rule.limits.id.eq_ignore_ascii_case(id))
     }
 
     fn names_types(self) -> bool {
@@ -290,15 +288,15 @@ impl<'a> Listed<'a> {
 
     /// Returns the IDs of the rules in its `best_of` group.
     fn rivals(self) -> Vec<&'a String> {
-        let group = Listed::all(self.list).filter(|other| {
+        let group = RuleRef::all(self.list).filter(|other| {
             other.rule.best_of.is_some() && other.rule.best_of == self.rule.best_of
         });
         group.map(|other| &other.limits.id).collect()
     }
 
-    /// Returns whether it discounts the tickets of another rule before that rule does, or instead of it.
-    fn reduces(self, other: Listed<'_>) -> bool {
-        // Groups are chosen for the lowest total, so every automatic rule has a say in them.
+    /// Returns whether this rule discounts the tickets of `other` before `other` does, or instead of it.
+    fn reduces(self, other: RuleRef<'_>) -> bool {
+        // Tickets are grouped for the lowest total, so every automatic rule affects the grouping.
         let decides_groups = self.list.terms.is_corrected()
             && other.rule.is_repeatable()
             && (self.rule.is_repeatable() || self.rule.is_per_ticket())
@@ -310,7 +308,7 @@ impl<'a> Listed<'a> {
     }
 
     /// Compares rules of two lists, which may number their ticket types and groups differently.
-    fn equals(self, other: Listed<'_>) -> bool {
+    fn equals(self, other: RuleRef<'_>) -> bool {
         self.limits == other.limits && self.renumbered(other.list) == other.renumbered(other.list)
     }
 
@@ -320,7 +318,7 @@ impl<'a> Listed<'a> {
             let at = like
                 .types
                 .iter()
-                .position(|known| known.id.eq_ignore_ascii_case(id));
+                .position(|other| other.id.eq_ignore_ascii_case(id));
             *kind = at.map_or(u16::MAX, |at| at as u16);
         };
         let mut rule = self.rule.clone();

@@ -14,8 +14,8 @@ use crate::refusals::rejected;
 use crate::{Admin, organiser};
 
 impl Admin {
-    pub fn list_halls(&self, named: Option<String>, by: &Operator) -> Answer<HallList> {
-        let (owner, map) = (organiser(named, by)?, self.parts.cluster.map());
+    pub fn list_halls(&self, filter: Option<String>, caller: &Operator) -> Answer<HallList> {
+        let (owner, map) = (organiser(filter, caller)?, self.map());
         let owner = owner.as_deref();
         let mut halls = Vec::from_iter(map.halls.of(owner).map(HallSummary::from));
         halls.sort_by_cached_key(|hall| hall.name.to_lowercase());
@@ -30,18 +30,18 @@ impl Admin {
         &self,
         id: String,
         mut hall: SaveHall,
-        by: &Operator,
+        caller: &Operator,
     ) -> Answer<SavedHall> {
-        let map = self.parts.cluster.map();
+        let map = self.map();
         let owner = match map.halls.get(&id) {
-            Some(_) => self.hall(&id, by)?.organiser.clone(),
-            None => organiser(hall.organiser.take(), by)?.unwrap_or_default(),
+            Some(_) => self.hall(&id, caller)?.organiser.clone(),
+            None => organiser(hall.organiser.take(), caller)?.unwrap_or_default(),
         };
         let (organiser, now_ms) = (owner.clone(), self.now_ms());
         let (put, warnings) = self
             .parse_for(&owner, move || hall.into_stored(id, organiser, now_ms))
             .await??;
-        // Apply decides, but a hall beyond the quota should not be written to every node's log.
+        // The map enforces the quota, but checking it here keeps an oversized hall out of every node's log.
         map.halls.check(&put).map_err(rejected)?;
         let summary = HallSummary::from(&put);
         self.change_for_organiser(&owner, Change::PutHall(put))
@@ -53,42 +53,39 @@ impl Admin {
     pub async fn read_hall<T: Send + 'static>(
         &self,
         id: &str,
-        by: &Operator,
+        caller: &Operator,
         read: impl FnOnce(&PutHall) -> Result<T, Problem> + Send + 'static,
     ) -> Answer<T> {
-        let hall = self.hall(id, by)?;
+        let hall = self.hall(id, caller)?;
         let owner = hall.organiser.clone();
         Ok(self.parse_for(&owner, move || read(&hall)).await??)
     }
 
-    pub async fn remove_hall(&self, id: String, by: &Operator) -> Answer<()> {
-        let owner = &self.hall(&id, by)?.organiser.clone();
-        self.change_for_organiser(
-            owner,
-            Change::RemoveHall(RemoveHall {
-                id,
-                organiser: owner.clone(),
-            }),
-        )
-        .await
+    pub async fn remove_hall(&self, id: String, caller: &Operator) -> Answer<()> {
+        let owner = &self.hall(&id, caller)?.organiser.clone();
+        let organiser = owner.clone();
+        let remove = Change::RemoveHall(RemoveHall { id, organiser });
+        self.change_for_organiser(owner, remove).await
     }
 
     pub async fn convert_plan(
         &self,
         file: Bytes,
         name: String,
-        by: &Operator,
+        caller: &Operator,
     ) -> Answer<ConvertedPlan> {
-        let owner = by.organiser.as_deref().unwrap_or_default();
-        Ok(self
-            .parse_for(owner, move || ConvertedPlan::of(file.into(), name))
-            .await??)
+        let owner = caller.organiser.as_deref().unwrap_or_default();
+        let convert = move || ConvertedPlan::of(file.into(), name);
+        Ok(self.parse_for(owner, convert).await??)
     }
 
-    /// Another organiser's hall is not found.
-    fn hall(&self, id: &str, by: &Operator) -> Result<Arc<PutHall>, Problem> {
-        let map = self.parts.cluster.map();
-        let hall = map.halls.get(id).filter(|hall| by.knows(&hall.organiser));
+    /// Looks up a hall. Another organiser's hall is reported as not found.
+    fn hall(&self, id: &str, caller: &Operator) -> Result<Arc<PutHall>, Problem> {
+        let map = self.map();
+        let hall = map
+            .halls
+            .get(id)
+            .filter(|hall| caller.can_access(&hall.organiser));
         hall.cloned()
             .ok_or_else(|| Problem::new(Reason::UnknownHall, units::message!("plan.unknown")))
     }

@@ -16,86 +16,73 @@ use onsale_imports::{
 };
 use units::message::Collector;
 
-use crate::refusals::map_failed;
+use crate::refusals::{internal, map_failed};
 use crate::{Admin, shop};
 
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Admin {
     pub async fn read_seat_list(
         &self,
-        by: &Operator,
+        caller: &Operator,
         query: SeatListQuery,
         bytes: Bytes,
     ) -> Answer<ImportReport> {
-        let organiser = by.organiser.as_deref().unwrap_or_default();
-        Ok(self
-            .parse_for(organiser, move || onsale_imports::seat_list(&bytes, query))
-            .await??)
+        let organiser = caller.organiser.as_deref().unwrap_or_default();
+        let read = move || onsale_imports::seat_list(&bytes, query);
+        Ok(self.parse_for(organiser, read).await??)
     }
 
-    /// Imports a file. Without a key, it only reports what that would do.
+    /// Imports a file. Without an idempotency key, this is a dry run.
     pub async fn import_file(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: Option<IdempotencyKey>,
         query: ImportQuery,
         bytes: Bytes,
     ) -> Answer<ImportReport> {
         self.require_feature(Feature::Imports)?;
-        // Before the file is read, because a client waits for a long import by repeating its request.
-        self.report(event_id, |sale, _| sale.check_no_import())
+        // Check this before parsing, because a client waits for a long import by repeating its request.
+        self.query(event_id, |sale, _| sale.check_no_import())
             .await?
             .map_err(Problem::rejected)?;
         let (performances, zone) = (self.related_performances(event_id)?, self.zone(event_id));
         let (kind, now_ms) = (query.kind, self.now_ms());
-        let mut file = self
-            .parse(event_id, move || {
-                File::read(&bytes, query, event_id, performances, &zone, now_ms)
-            })
-            .await??;
+        let read = move || File::read(&bytes, query, event_id, performances, &zone, now_ms);
+        let mut file = self.parse(event_id, read).await??;
         if kind == ImportKind::PromoCodes {
-            return self.import_code_file(by, event_id, key, file).await;
+            return self.import_code_file(caller, event_id, key, file).await;
         }
         if kind == ImportKind::Vouchers {
             for other in self.related_performances(event_id)? {
                 if other.event_id != event_id
                     && let Ok(replica) = self.replica(other.event_id)
                 {
-                    let sale = self.look(&replica, |sale, _| Sale::clone(sale)).await?;
-                    file = self
-                        .parse(event_id, move || {
-                            onsale_imports::refuse_vouchers_of(file, &other, &sale)
-                        })
-                        .await?;
+                    let sale = self.read(&replica, |sale, _| Sale::clone(sale)).await?;
+                    let check = move || onsale_imports::refuse_vouchers_of(file, &other, &sale);
+                    file = self.parse(event_id, check).await?;
                 }
             }
         }
-        let master = agreed_master(Arc::clone(&self.parts.place) as _)
+        let master = agreed_master(Arc::clone(self.router()) as _)
             .await
             .map_err(Problem::rejected)?;
         let mut events = Vec::new();
         for performance in file.events() {
             let event = self.copy_for_import(performance).await?;
-            event
-                .sale
-                .vault()
-                .check_master(master.id())
-                .map_err(Problem::rejected)?;
+            let vault = event.sale.vault();
+            vault.check_master(master.id()).map_err(Problem::rejected)?;
             events.push(event);
         }
-        // Buyers find only the shop's own orders there.
+        // The shop shows buyers only its own orders, so imported orders belong to it.
         let seller = Seller {
             partner: PartnerId(shop::ID.into()),
             channel: ChannelId(shop::ID),
             master,
         };
-        let (report, changes) = self
-            .parse(event_id, move || {
-                onsale_imports::check(file, events, seller)
-            })
-            .await??;
+        let check = move || onsale_imports::check(file, events, seller);
+        let (report, changes) = self.parse(event_id, check).await??;
         if key.is_some() {
             report.must_be_clean()?;
             if report.added > 0 {
@@ -108,12 +95,12 @@ impl Admin {
 
     async fn import_code_file(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: Option<IdempotencyKey>,
         file: File,
     ) -> Answer<ImportReport> {
-        let sale = self.report(event_id, |sale, _| Sale::clone(sale)).await?;
+        let sale = self.query(event_id, |sale, _| Sale::clone(sale)).await?;
         let (report, target, codes) = self
             .parse(event_id, move || onsale_imports::promo_codes(file, &sale))
             .await?;
@@ -121,12 +108,12 @@ impl Admin {
             report.must_be_clean()?;
         }
         if let Some(target) = target {
-            // Also for a check: the counts would reveal codes that the caller may not manage.
-            let editing = self
-                .edit_codes(by, event_id, (target.kind, &target.id))
+            // A dry run needs the permission too, because its counts would reveal which codes exist.
+            let locked = self
+                .edit_codes(caller, event_id, (target.kind, &target.id))
                 .await?;
             let key = key.filter(|_| report.added > 0);
-            self.add_codes(editing, key, move || {
+            self.add_codes(locked, key, move || {
                 Ok(CodeFile {
                     codes,
                     ..CodeFile::default()
@@ -139,7 +126,7 @@ impl Admin {
 
     /// Returns an event and the others of its series or season that have the same organiser and mode.
     fn related_performances(&self, event_id: u64) -> Result<Vec<Performance>, Problem> {
-        let (own, map) = (self.entry(event_id)?, self.parts.cluster.map());
+        let (own, map) = (self.entry(event_id)?, self.map());
         let (series, season) = (map.series_of(event_id), &own.details.season);
         let related = map.sales.values().filter(|other| {
             let is_related = other.sale_id == event_id
@@ -157,18 +144,19 @@ impl Admin {
         })))
     }
 
-    /// A follower's copy will do, because the log checks each item again.
+    /// Copies a sale for validation. A follower's copy is enough, because each item is checked again when it is
+    /// applied.
     async fn copy_for_import(&self, performance: Performance) -> Answer<Event> {
         let replica = self.replica(performance.event_id).map_err(|refusal| match refusal {
             Refusal::Elsewhere { .. } => {
-                let why = "one node needs a current replica of every performance in the file. Try again, import one \
+                let reason = "one node needs a current replica of every performance in the file. Try again, import one \
                            performance at a time, or ask the operator to move them into one group";
-                Refusal::Problem(Problem::new(Reason::Conflict, why).with("event_id", performance.event_id))
+                Refusal::Problem(Problem::new(Reason::Conflict, reason).with("event_id", performance.event_id))
             }
             other => other,
         })?;
         let map = self.seat_names(&replica).await?;
-        let sale = self.look(&replica, |sale, _| Sale::clone(sale)).await?;
+        let sale = self.read(&replica, |sale, _| Sale::clone(sale)).await?;
         Ok(Event {
             performance,
             sale,
@@ -178,10 +166,9 @@ impl Admin {
 
     /// Returns once this node's replicas have applied or undone the import.
     async fn commit_import(&self, changes: Changes) -> Answer<()> {
-        let id = onsale_auth::secret::random()
-            .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+        let id = onsale_auth::secret::random().map_err(internal)?;
         let id = u128::from_le_bytes(id);
-        let reach = Arc::new(Reach {
+        let access = Arc::new(Reach {
             gateway: self.parts.gateway.clone(),
             cluster: self.parts.cluster.clone(),
         });
@@ -189,24 +176,26 @@ impl Admin {
         for (event_id, begin) in changes.beginnings(id) {
             // Only this step carries the caller's name, so each event gets one audit record.
             if let Err(refusal) = self.serve(event_id, IdempotencyKey(0), begin).await {
-                changes.abort(&OtherEvents::through(&reach), id).await;
+                changes.abort(&OtherEvents::through(&access), id).await;
                 return Err(refusal);
             }
             event_ids.push(event_id);
         }
-        // A task of its own outlives a request that times out.
+        // A separate task continues even if the request times out.
         let committing = tokio::spawn(
             Collector::current()
-                .scope(async move { changes.commit(&OtherEvents::through(&reach), id).await }),
+                .scope(async move { changes.commit(&OtherEvents::through(&access), id).await }),
         );
         let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
         for event_id in event_ids {
             while let Ok(replica) = self.replica(event_id)
                 && let Ok(None) = self
-                    .look(&replica, move |sale, _| sale.desk().imports.outcome(id))
+                    .read(&replica, move |sale, _| {
+                        sale.after_sale_header().imports.outcome(id)
+                    })
                     .await
             {
-                tokio::time::sleep(LOOK_EVERY).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
         Ok(result?)

@@ -1,4 +1,4 @@
-//! Moving an event to another group, for operators.
+//! Moves an event to another Raft group at an operator's request.
 
 use actors::moves::{MoveFailure, Moved};
 use cluster::map::{Move, MoveStage};
@@ -13,18 +13,18 @@ use crate::Admin;
 use crate::refusals::map_failed;
 
 impl Admin {
-    /// An event that is in the group already stays there, so the call can be repeated.
+    /// Moves an event. This is idempotent: an event that is already in the group stays there.
     pub async fn move_event(&self, event_id: u64, to: GroupId) -> Answer<responses::Moved> {
         self.require_feature(Feature::Moves)?;
         self.check_group(to)?;
         if to == ROOT_GROUP {
-            let why = "group: the root group cannot hold events. Choose another from `onsale ctl \
+            let reason = "group: the root group cannot hold events. Choose another from `onsale ctl \
                  groups list`";
-            return Err(Problem::bad_request(why).into());
+            return Err(Problem::bad_request(reason).into());
         }
-        self.must_be_finished(event_id).await?;
+        self.require_created(event_id).await?;
         let from = self.entry(event_id)?.group;
-        let stays = responses::Moved {
+        let unmoved = responses::Moved {
             event_id,
             from_group: from,
             to_group: to,
@@ -32,15 +32,15 @@ impl Admin {
             copied_bytes: 0,
             paused_bytes: 0,
         };
-        // The replica that proves to lead has the event, whatever this node's map has missed.
+        // A replica that proves its leadership owns the event, even if this node's map is stale.
         let replica = self.leading_replica(event_id)?;
         if from == to {
-            let proved = async { replica.prove().await.and(replica.read(|_| ()).await) };
-            proved.await.map_err(|failure| self.read_failed(failure))?;
+            let proof = async { replica.prove().await.and(replica.read(|_| ()).await) };
+            proof.await.map_err(|failure| self.read_failed(failure))?;
             if self.is_being_copied(event_id) {
-                return Err(moving(event_id).into());
+                return Err(still_moving(event_id).into());
             }
-            return Ok(stays);
+            return Ok(unmoved);
         }
         match self.parts.mover.move_sale(SaleId(event_id), to).await {
             Ok(Moved {
@@ -53,7 +53,7 @@ impl Admin {
                 pause_ms: pause.map(|pause| pause.as_millis() as u64),
                 copied_bytes,
                 paused_bytes,
-                ..stays
+                ..unmoved
             }),
             Err(failure) => Err(self.move_failed(event_id, failure)),
         }
@@ -62,10 +62,10 @@ impl Admin {
     pub(crate) fn move_failed(&self, event_id: u64, failure: MoveFailure) -> Refusal {
         match failure {
             MoveFailure::UnknownSale => Problem::unknown_event(event_id).into(),
-            MoveFailure::NotLeader(group) => self.at_leader(group),
+            MoveFailure::NotLeader(group) => self.to_leader(group),
             MoveFailure::Map(failure) => map_failed(failure),
-            why @ (MoveFailure::Refused(_) | MoveFailure::Undone(_)) => {
-                Problem::new(Reason::Conflict, why.to_string())
+            error @ (MoveFailure::Refused(_) | MoveFailure::Undone(_)) => {
+                Problem::new(Reason::Conflict, error.to_string())
                     .with("event_id", event_id)
                     .into()
             }
@@ -73,20 +73,15 @@ impl Admin {
     }
 
     fn is_being_copied(&self, event_id: u64) -> bool {
-        let moving = self
-            .parts
-            .cluster
-            .map()
-            .stay(event_id)
-            .and_then(|stay| stay.moving);
+        let moving = self.map().assignment(event_id).and_then(|it| it.moving);
         moving.is_some_and(|moving| moving.stage == MoveStage::Copying)
     }
 }
 
-/// The refusal of what has to wait for the end of a move.
-pub(crate) fn moving(event_id: u64) -> Problem {
-    let why = "the event is still being moved to another group. Try again in a few seconds";
-    Problem::new(Reason::Conflict, why).with("event_id", event_id)
+/// Returns the error for a request that has to wait until a move has finished.
+pub(crate) fn still_moving(event_id: u64) -> Problem {
+    let reason = "the event is still being moved to another group. Try again in a few seconds";
+    Problem::new(Reason::Conflict, reason).with("event_id", event_id)
 }
 
 pub(crate) fn view(Move { from, to, stage }: Move) -> responses::Moving {

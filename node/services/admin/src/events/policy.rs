@@ -1,4 +1,4 @@
-//! An event's policy, and its cancellation.
+//! Reads and sets an event's policy, and cancels events.
 
 use std::sync::Arc;
 
@@ -13,22 +13,22 @@ use onsale_api::ledger::DebtKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::{price_list, responses, timestamp};
-use prices::policy::Known;
+use prices::policy::PolicyContext;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 
 use crate::Admin;
-use crate::events::prices::must_be_original;
+use crate::events::prices::reject_redacted;
 use crate::money::ledger::DebtTotals;
 use crate::notifications::dispatcher::{STORED_SERVER, serves};
 
 impl Admin {
     /// Returns the policy's file, without its referral codes unless the caller may read them.
-    pub async fn read_policy(&self, by: &Operator, event_id: u64) -> Answer<Value> {
+    pub async fn read_policy(&self, caller: &Operator, event_id: u64) -> Answer<Value> {
         let mut source = self
-            .report(event_id, |sale, _| sale.policy().source.clone())
+            .query(event_id, |sale, _| sale.policy().source.clone())
             .await?;
-        if !by.reads_codes() {
+        if !caller.reads_codes() {
             source = self
                 .parse(event_id, move || prices::redact(&source))
                 .await?;
@@ -38,43 +38,38 @@ impl Admin {
 
     pub async fn set_policy(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         file: &[u8],
     ) -> Answer<responses::Applied> {
         let source = price_list::policy_text(file)?;
         self.leading_replica(event_id)?;
-        let _turn = self.editing.lock(event_id).await;
-        self.put_policy(by, event_id, key, source).await
+        let _guard = self.editing.lock(event_id).await;
+        self.put_policy(caller, event_id, key, source).await
     }
 
     /// Sets a policy. The caller holds the event's lock.
     pub(crate) async fn put_policy(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         source: String,
     ) -> Answer<responses::Applied> {
-        must_be_original(&source)?;
-        let replica = self.proved(event_id).await?;
-        // Letters carry codes, so the event has to have its secret.
+        reject_redacted(&source)?;
+        let replica = self.fresh_replica(event_id).await?;
+        // Notifications contain barcodes, so the event needs its ticket secret.
         let venue = self.venue(&replica, key).await?;
-        let (prices, before) = self
-            .look(&replica, |sale, _| {
-                (sale.price_list(), Arc::clone(sale.policy()))
-            })
-            .await?;
-        let (event, list) = (
-            self.entry(event_id)?,
-            prices.as_ref().map(|(_, known)| &known.list),
-        );
-        let known = self.policy_names(&event, &venue.map, list, &before);
-        let read = move || prices::policy::read_with_warnings(&source, &known, timestamp::read);
+        let read = |sale: &domain::Sale, _| (sale.price_list(), Arc::clone(sale.policy()));
+        let (prices, before) = self.read(&replica, read).await?;
+        let event = self.entry(event_id)?;
+        let list = prices.as_ref().map(|(_, prices)| &prices.list);
+        let names = self.policy_names(&event, &venue.map, list, &before);
+        let read = move || prices::policy::read_with_warnings(&source, &names, timestamp::read);
         let read = self.parse(event_id, read).await?;
         let (mut policy, warnings) =
-            read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?;
+            read.map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
         if policy.slow_payment_ms > 0 || policy.bank_transfer.is_some() {
             self.require_feature(Feature::SlowPayments)?;
         }
@@ -83,20 +78,18 @@ impl Admin {
         }
         // Only an event from log level 3 has a default email to turn off.
         let has_default = self
-            .look(&replica, |sale, _| !sale.desk().default_email.is_empty())
+            .read(&replica, |sale, _| {
+                !sale.after_sale_header().default_email.is_empty()
+            })
             .await?;
         policy.is_silent &= has_default;
-        if policy
-            .inventory
-            .line
-            .as_ref()
-            .is_some_and(|line| line.has_added_fields())
-        {
+        let line = policy.inventory.line.as_ref();
+        if line.is_some_and(|line| line.has_added_fields()) {
             self.require_feature(Feature::ExtendedPolicies)?;
         }
         let no_email = self.default_email_warning(&event.organiser, &policy.destinations);
         let policy = Arc::new(policy);
-        if let Some(funding) = self.funding(by, event_id).await? {
+        if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_policy(&policy)?;
         }
         let mut applied = self
@@ -116,63 +109,42 @@ impl Admin {
         map: &SeatMap,
         list: Option<&List>,
         before: &Policy,
-    ) -> Known {
-        let destinations = self
-            .parts
-            .settings
-            .destinations
-            .iter()
-            .filter(|one| serves(one, &event.organiser));
-        let mut known = Known {
+    ) -> PolicyContext {
+        let (cluster_map, sections) = (self.map(), &map.sections);
+        let partners = cluster_map.partners.values();
+        let types = list.iter().flat_map(|list| &list.types);
+        let rules = list.iter().flat_map(|list| &list.limits);
+        let destinations = self.parts.settings.destinations.iter();
+        let mail_server = self.dispatcher().stored_server(&event.organiser);
+        let mut names = PolicyContext {
             currency: list.and_then(|list| prices::Currency::of(&list.currency)),
-            types: list
-                .iter()
-                .flat_map(|list| &list.types)
-                .map(|kind| kind.id.clone())
-                .collect(),
-            rules: list
-                .iter()
-                .flat_map(|list| &list.limits)
-                .map(|rule| rule.id.clone())
-                .collect(),
-            sections: map
-                .sections
-                .iter()
-                .map(|section| section.name.clone())
-                .collect(),
-            seats: (map.sections.iter())
+            types: types.map(|kind| kind.id.clone()).collect(),
+            rules: rules.map(|rule| rule.id.clone()).collect(),
+            sections: sections.iter().map(|it| it.name.clone()).collect(),
+            seats: (sections.iter())
                 .map(|section| section.rows.iter().map(|row| row.seats.len() as u32).sum())
                 .map(|seats: u32| (seats > 0).then_some(seats))
                 .collect(),
-            partners: self
-                .parts
-                .cluster
-                .map()
-                .partners
-                .values()
-                .map(|one| (PartnerId(one.id), one.name.clone()))
+            partners: partners
+                .map(|it| (PartnerId(it.id), it.name.clone()))
                 .collect(),
             destinations: destinations
-                .map(|one| one.name.clone())
-                .chain(
-                    self.parts
-                        .courier
-                        .stored_server(&event.organiser)
-                        .map(|_| STORED_SERVER.to_owned()),
-                )
+                .filter(|it| serves(it, &event.organiser))
+                .map(|it| it.name.clone())
+                .chain(mail_server.map(|_| STORED_SERVER.to_owned()))
                 .collect(),
             starts_at_ms: u64::try_from(event.starts_at_ms).unwrap_or(0),
         };
         // A funded rule may have left the price list, and an organiser cannot remove its ID here.
         for id in &before.platform_pays {
-            if !known.rules.iter().any(|rule| rule.eq_ignore_ascii_case(id)) {
-                known.rules.push(id.clone());
+            if !names.rules.iter().any(|rule| rule.eq_ignore_ascii_case(id)) {
+                names.rules.push(id.clone());
             }
         }
-        known
+        names
     }
 
-    /// Cancels the event, if the caller has its name right: nothing undoes this.
+    /// Cancels an event. This cannot be undone, so the caller has to confirm the event's name.
     pub async fn cancel_event(
         &self,
         event_id: u64,
@@ -180,29 +152,28 @@ impl Admin {
         name: &str,
     ) -> Answer<Value> {
         self.leading_replica(event_id)?;
-        let known = self.entry(event_id)?.name;
-        if !units::text::same_in_order(&known, name) {
-            return Err(
-                Problem::bad_request(units::message!("input.name", known, event_id)).into(),
-            );
+        let expected = self.entry(event_id)?.name;
+        if !units::text::same_in_order(&expected, name) {
+            let reason = units::message!("input.name", expected, event_id);
+            return Err(Problem::bad_request(reason).into());
         }
         self.serve(event_id, key, Service::CancelEvent).await?;
         self.returns(event_id).await
     }
 
-    /// Reports the tickets that came back, and how far a cancellation has got.
+    /// Reports the returned tickets and the progress of a cancellation.
     pub async fn returns(&self, event_id: u64) -> Answer<Value> {
-        let report = self.report(event_id, |sale, _| {
-            let (fate, answer_until) = match sale.desk().fate {
+        let report = self.query(event_id, |sale, _| {
+            let (status, answer_until) = match sale.after_sale_header().fate {
                 EventStatus::AsPlanned => ("as planned", None),
                 EventStatus::Postponed {
                     answer_until_ms, ..
                 } => ("postponed", Some(timestamp::show(answer_until_ms as i64))),
                 EventStatus::Cancelled => ("cancelled", None),
             };
-            let (tally, debts) = (sale.desk().tally, DebtTotals::of(sale));
+            let (tally, debts) = (sale.after_sale_header().tally, DebtTotals::read(sale));
             json!({
-                "fate": fate,
+                "fate": status,
                 "answer_until": answer_until,
                 "orders": sale.orders_placed(),
                 "orders_to_go": sale.unswept(),

@@ -10,10 +10,10 @@ use prices::{PriceList, Quote};
 use crate::Admin;
 
 impl Admin {
-    /// Checks a list by itself, or beside the plan of an event.
+    /// Checks a price list on its own, or against an event's seating plan.
     pub async fn check_prices(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: Option<u64>,
         file: Bytes,
     ) -> Answer<Report> {
@@ -21,27 +21,25 @@ impl Admin {
             Some(event_id) => Some(self.read_layout(event_id).await?.map),
             None => None,
         };
-        Ok(price_preview::report(
-            self.read_aside(by, file).await?,
-            map.as_ref(),
-        ))
+        let list = self.parse_price_list(caller, file).await?;
+        Ok(price_preview::report(list, map.as_ref()))
     }
 
     pub async fn explain_prices(
         &self,
-        by: &Operator,
+        caller: &Operator,
         question: Question,
         file: Bytes,
     ) -> Answer<Quote> {
-        let list = self.read_aside(by, file).await?;
+        let list = self.parse_price_list(caller, file).await?;
         let quote = price_preview::explain(&list, question, self.now_ms() as i64);
-        Ok(quote.map_err(|why| Problem::bad_request(why.to_string()))?)
+        Ok(quote.map_err(|error| Problem::bad_request(error.to_string()))?)
     }
 
     /// Prices an order as a hold would be priced if the event had this list.
     pub async fn explain_event_prices(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         question: Question,
         file: Bytes,
@@ -49,7 +47,7 @@ impl Admin {
         let handle = self.leading_replica(event_id)?;
         let map = self.read_layout(event_id).await?.map;
         let (starts_at_ms, now_ms) = (self.entry(event_id)?.starts_at_ms, self.now_ms() as i64);
-        let mut list = self.read_aside(by, file).await?;
+        let mut list = self.parse_price_list(caller, file).await?;
         list.allow_corrected(self.corrects_prices());
         let prepare = move || {
             price_preview::with_event(&map, starts_at_ms, |event| {
@@ -57,11 +55,11 @@ impl Admin {
             })
         };
         let preview = self.parse(event_id, prepare).await?;
-        let preview = preview.map_err(|why| Problem::bad_request(why.to_string()))?;
+        let preview = preview.map_err(|error| Problem::bad_request(error.to_string()))?;
         let quote = self
-            .look(&handle, move |sale, _| preview.quote(Some(sale)))
+            .read(&handle, move |sale, _| preview.quote(Some(sale)))
             .await?;
-        Ok(quote.map_err(|why| Problem::bad_request(why.0))?)
+        Ok(quote.map_err(|error| Problem::bad_request(error.0))?)
     }
 
     /// Warns of the rules in a list that give no discount in this event.
@@ -76,8 +74,8 @@ impl Admin {
         Ok(self.parse(event_id, check).await??)
     }
 
-    async fn read_aside(&self, by: &Operator, file: Bytes) -> Result<PriceList, Problem> {
+    async fn parse_price_list(&self, caller: &Operator, file: Bytes) -> Result<PriceList, Problem> {
         let read = move || price_list::read(&price_list::text(&file)?);
-        self.parse_for(by.tenant(), read).await?
+        self.parse_for(caller.tenant(), read).await?
     }
 }

@@ -1,4 +1,6 @@
-//! What tickets of an event cost: price lists as organisers write them, and as the sale keeps them.
+//! Sets and reads an event's price lists, and reports its earnings.
+//!
+//! The sale stores both the organiser's file and the list that is compiled from it for the event.
 
 use std::sync::Arc;
 
@@ -6,7 +8,7 @@ use domain::command::Command;
 use domain::ids::IdempotencyKey;
 use domain::price::List;
 use domain::rejection::Rejection;
-use domain::{Earned, Earnings, Feature, PriceList as Kept};
+use domain::{Earned, Earnings, Feature, PriceList};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{price_list, responses};
@@ -15,54 +17,49 @@ use prices::Event;
 use crate::Admin;
 
 impl Admin {
-    /// Sells the event by this price list from now on. The sale's leader does it, as it does `follow_start`.
+    /// Sets the event's price list. Like `refresh_slots`, this runs on the sale's leader.
     pub async fn set_prices(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         file: &[u8],
     ) -> Answer<responses::Applied> {
         let source = price_list::text(file)?;
         self.leading_replica(event_id)?;
-        let _turn = self.editing.lock(event_id).await;
-        self.put_prices(by, event_id, key, source).await
+        let _guard = self.editing.lock(event_id).await;
+        self.put_prices(caller, event_id, key, source).await
     }
 
     /// Sets a price list. The caller holds the event's lock.
     pub(crate) async fn put_prices(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         source: String,
     ) -> Answer<responses::Applied> {
-        must_be_original(&source)?;
-        let list = self
-            .fit(
-                event_id,
-                source.clone(),
-                price_list::read,
-                self.corrects_prices(),
-            )
-            .await?;
-        self.must_have_reached(list.level())?;
+        reject_redacted(&source)?;
+        let is_corrected = self.corrects_prices();
+        let list = self.compile_prices(event_id, source.clone(), price_list::read, is_corrected);
+        let list = list.await?;
+        self.require_level(list.level())?;
         self.must_keep_codes(event_id, &list).await?;
-        if let Some(funding) = self.funding(by, event_id).await? {
+        if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_prices(&list)?;
         }
-        let put = Command::SetPrices(Arc::new(Kept { list, source }));
+        let put = Command::SetPrices(Arc::new(PriceList { list, source }));
         let applied = self.command(event_id, key, put).await?;
         Ok(self.with_file_warnings(applied).await)
     }
 
-    /// Returns whether new lists get the corrected arithmetic, which all nodes must know first.
+    /// Returns whether new lists use the corrected price calculation, which requires all nodes to be upgraded.
     pub(crate) fn corrects_prices(&self) -> bool {
         self.has_feature(Feature::CorrectedPrices)
     }
 
-    /// Works out what the price list says for the event as it is now.
-    async fn fit(
+    /// Compiles a price list for the event's seating plan and current start time.
+    async fn compile_prices(
         &self,
         event_id: u64,
         source: String,
@@ -71,70 +68,60 @@ impl Admin {
     ) -> Answer<List> {
         let map = self.read_layout(event_id).await?.map;
         let starts_at_ms = self.entry(event_id)?.starts_at_ms;
-        let fit = move || {
-            let mut written = read(&source)?;
-            written.allow_corrected(is_corrected);
-            price_list::for_event(&written, &map, starts_at_ms)
+        let compile = move || {
+            let mut parsed = read(&source)?;
+            parsed.allow_corrected(is_corrected);
+            price_list::for_event(&parsed, &map, starts_at_ms)
         };
-        Ok(self.parse(event_id, fit).await??)
+        Ok(self.parse(event_id, compile).await??)
     }
 
-    /// Puts the event's price list anew if one of its rules is for certain days or hours, and the event has moved there or
-    /// away. The caller keeps other lists from being put meanwhile.
-    pub(crate) async fn follow_start(&self, event_id: u64, key: IdempotencyKey) -> Answer<()> {
+    /// Updates the price list if the event has moved into or out of a rule's *slot*: the days or hours to which the
+    /// rule is limited. The caller holds the event's lock.
+    pub(crate) async fn refresh_slots(&self, event_id: u64, key: IdempotencyKey) -> Answer<()> {
         let handle = self.leading_replica(event_id)?;
-        let known = handle.read(|sale| sale.price_list()).await;
-        let Some((_, known)) = known.map_err(|failure| self.read_failed(failure))? else {
+        let stored = handle.read(|sale| sale.price_list()).await;
+        let Some((_, stored)) = stored.map_err(|failure| self.read_failed(failure))? else {
             return Ok(());
         };
-        let mut list = known.list.clone();
-        let moved = self
-            .fit(
-                event_id,
-                known.source.clone(),
-                price_list::read_stored,
-                list.terms.is_corrected(),
-            )
-            .await?;
-        // Only the slots follow: an earlier release may have read the rest of the file differently.
+        let mut list = stored.list.clone();
+        let (source, is_corrected) = (stored.source.clone(), list.terms.is_corrected());
+        let fresh = self.compile_prices(event_id, source, price_list::read_stored, is_corrected);
+        let fresh = fresh.await?;
+        let rules = fresh.terms.rules();
+        // Update only the slots, because an earlier release may have read the rest of the file differently.
         list.terms = list
             .terms
             .for_event(|at, rule| {
-                let rule = moved.terms.rules().get(at).unwrap_or(rule);
+                let rule = rules.get(at).unwrap_or(rule);
                 (rule.sections.clone(), rule.misses_slot)
             })
-            .with_add_on_slots(
-                moved
-                    .terms
-                    .rules()
-                    .iter()
-                    .map(|rule| rule.add_on_slots.clone()),
-            );
-        if list != known.list {
-            let source = known.source.clone();
-            let put = Command::SetPrices(Arc::new(Kept { list, source }));
+            .with_add_on_slots(rules.iter().map(|rule| rule.add_on_slots.clone()));
+        if list != stored.list {
+            let source = stored.source.clone();
+            let put = Command::SetPrices(Arc::new(PriceList { list, source }));
             self.command(event_id, key, put).await?;
         }
         Ok(())
     }
 
-    /// Reads a price list of the event: the present one, or an earlier one by its number.
+    /// Reads the event's current price list, or an earlier version.
     pub async fn read_prices(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         version: Option<u32>,
     ) -> Answer<responses::Prices> {
         let handle = self.replica(event_id)?;
-        let known = handle.read(move |sale| match version {
+        let stored = handle.read(move |sale| match version {
             None => sale.price_list(),
             Some(version) => sale
                 .price_list_of(version)
                 .filter(|list| !list.is_abridged())
                 .map(|list| (version, list)),
         });
-        let known = known.await.map_err(|failure| self.read_failed(failure))?;
-        let (version, known) = known.ok_or_else(|| match version {
+        let stored = stored.await.map_err(|failure| self.read_failed(failure))?;
+        let (version, stored) = stored.ok_or_else(|| match version {
             Some(version) => Problem::new(
                 Reason::Conflict,
                 format!(
@@ -145,29 +132,29 @@ impl Admin {
             None => Problem::rejected(Rejection::NoPrices),
         })?;
         let map = self.read_layout(event_id).await?.map;
-        let outdated = self.corrects_prices() && !known.list.terms.is_corrected();
-        let reads_codes = by.reads_codes();
+        let outdated = self.corrects_prices() && !stored.list.terms.is_corrected();
+        let reads_codes = caller.reads_codes();
         let view = self.parse(event_id, move || {
             let names = map.categories.iter().map(|category| category.name.as_str());
             let event = Event {
                 categories: &names.collect::<Vec<_>>(),
                 ..Event::default()
             };
-            // What was read once is read for ever; and if it were not, the list would still be shown.
-            let written = price_list::read_stored(&known.source);
+            // A stored file should always parse. If it does not, the list is still shown.
+            let parsed = price_list::read_stored(&stored.source);
             // Setting the file again would change nothing if it needs the earlier calculation.
-            let outdated = outdated && written.iter().all(|it| it.list.terms.is_corrected());
-            let unmatched = written.map(|written| written.for_event(&event).1);
+            let outdated = outdated && parsed.iter().all(|it| it.list.terms.is_corrected());
+            let unmatched = parsed.map(|parsed| parsed.for_event(&event).1);
             responses::Prices {
                 event_id,
                 version,
-                currency: known.list.currency.clone(),
+                currency: stored.list.currency.clone(),
                 outdated,
                 not_in_plan: unmatched.unwrap_or_default().not_in_plan,
                 file: if reads_codes {
-                    known.source.clone()
+                    stored.source.clone()
                 } else {
-                    prices::redact(&known.source)
+                    prices::redact(&stored.source)
                 },
             }
         });
@@ -175,19 +162,18 @@ impl Admin {
     }
 }
 
-/// Refuses the copy of a price list or policy that readers without access to its codes get.
-pub(crate) fn must_be_original(source: &str) -> Result<(), Problem> {
+/// Refuses a price list or policy whose codes were redacted for its reader.
+pub(crate) fn reject_redacted(source: &str) -> Result<(), Problem> {
     if prices::is_redacted(source) {
-        return Err(Problem::bad_request(
-            "this file is a redacted copy, which lacks the original's codes and comments. \
-             Download the original with an organiser's or operator's key, and edit that",
-        ));
+        let reason = "this file is a redacted copy, which lacks the original's codes and comments. \
+             Download the original with an organiser's or operator's key, and edit that";
+        return Err(Problem::bad_request(reason));
     }
     Ok(())
 }
 
 impl Admin {
-    /// Tells what paid orders have brought in, by category, type and channel.
+    /// Reports the revenue of paid orders by category, ticket type and channel.
     pub async fn earnings(&self, event_id: u64) -> Answer<responses::Earnings> {
         let handle = self.leading_replica(event_id)?;
         let lists = handle.read(|sale| {
@@ -209,17 +195,17 @@ impl Admin {
             tax,
         } = earnings.map_err(|failure| self.read_failed(failure))?;
         let map = self.read_layout(event_id).await?.map;
-        let row = |one: Earned| {
-            let list = lists.get(one.list_version as usize - 1).cloned().flatten();
+        let row = |sum: Earned| {
+            let list = lists.get(sum.list_version as usize - 1).cloned().flatten();
             let kind = list.as_ref();
-            let kind = kind.and_then(|known| known.list.types.get(usize::from(one.kind)));
-            let category = map.categories.get(usize::from(one.category));
+            let kind = kind.and_then(|it| it.list.types.get(usize::from(sum.kind)));
+            let category = map.categories.get(usize::from(sum.category));
             responses::Earned {
-                category: category.map_or_else(String::new, |known| known.name.clone()),
+                category: category.map_or_else(String::new, |it| it.name.clone()),
                 ticket_type: kind.map_or_else(String::new, |kind| kind.id.clone()),
-                channel: one.channel.0,
-                tickets: one.tickets,
-                amount: one.amount,
+                channel: sum.channel.0,
+                tickets: sum.tickets,
+                amount: sum.amount,
             }
         };
         Ok(responses::Earnings {
@@ -230,13 +216,13 @@ impl Admin {
             orders_without_price: without_price,
             total,
             tax,
-            earned: added_up(earned.into_iter().map(row)),
+            earned: merge_rows(earned.into_iter().map(row)),
         })
     }
 }
 
-/// Sales of one type at several prices are one row.
-fn added_up(rows: impl Iterator<Item = responses::Earned>) -> Vec<responses::Earned> {
+/// Merges the rows that differ only in the price list under which they were sold.
+fn merge_rows(rows: impl Iterator<Item = responses::Earned>) -> Vec<responses::Earned> {
     let mut sums: Vec<responses::Earned> = Vec::new();
     for row in rows {
         let is_same = |sum: &&mut responses::Earned| {

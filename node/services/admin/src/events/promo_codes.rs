@@ -1,4 +1,4 @@
-//! Generates, imports, removes and reports the promo codes that an event keeps beside its price list.
+//! Generates, imports, removes and reports the promo codes that an event stores separately from its price list.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,77 +21,75 @@ use tokio::sync::OwnedMutexGuard;
 use units::text::{find, fold};
 
 use crate::Admin;
-use crate::erased::apart;
-use crate::money::reports::LOOKED_AT;
+use crate::erased::blocking;
+use crate::money::reports::PAGE_SIZE;
 
 /// The codes of one rule or ticket type, locked for a change that the caller may make.
-pub(crate) struct Editing {
+pub(crate) struct LockedCodes {
     event_id: u64,
     target: Target,
     prices: Arc<PriceList>,
     added: AddedCodes,
-    turn: OwnedMutexGuard<()>,
+    guard: OwnedMutexGuard<()>,
 }
 
 impl Admin {
     pub async fn generate_codes(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
-        ask: GenerateCodes,
+        request: GenerateCodes,
     ) -> Answer<CodesAdded> {
-        let editing = self
-            .edit_codes(by, event_id, code_target(&ask.rule, &ask.ticket_type)?)
-            .await?;
-        // A waiting room publishes the seed of its event's ID, so this one belongs to no event.
+        let target = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.edit_codes(caller, event_id, target).await?;
+        // A waiting room publishes the seed for its event's ID. Inverting the ID gives a seed that stays secret.
         let secret = self.seed(!event_id, key).await?.0;
         let make = move || {
-            let codes = generate(&secret, &ask.prefix.unwrap_or_default(), ask.count)?;
+            let codes = generate(&secret, &request.prefix.unwrap_or_default(), request.count)?;
             Ok(CodeFile {
                 codes,
                 ..CodeFile::default()
             })
         };
-        self.add_codes(editing, Some(key), make).await
+        self.add_codes(locked, Some(key), make).await
     }
 
     pub async fn import_codes(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
-        ask: ImportCodes,
+        request: ImportCodes,
         file: Bytes,
     ) -> Answer<CodesAdded> {
-        let editing = self
-            .edit_codes(by, event_id, code_target(&ask.rule, &ask.ticket_type)?)
-            .await?;
-        let key = (!ask.dry_run).then_some(key);
-        self.add_codes(editing, key, move || read_file(&file, &ask))
+        let target = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.edit_codes(caller, event_id, target).await?;
+        let key = (!request.dry_run).then_some(key);
+        self.add_codes(locked, key, move || read_file(&file, &request))
             .await
     }
 
-    /// Adds the codes that `make` returns. Without a key, it only reports what it would add.
+    /// Adds the codes that `make` returns. Without an idempotency key, this is a dry run.
     pub(crate) async fn add_codes(
         &self,
-        editing: Editing,
+        locked: LockedCodes,
         key: Option<IdempotencyKey>,
         make: impl FnOnce() -> Result<CodeFile, Problem> + Send + 'static,
     ) -> Answer<CodesAdded> {
-        let Editing {
+        let LockedCodes {
             event_id,
             target,
             prices,
             added,
-            turn: _turn,
-        } = editing;
+            guard: _guard,
+        } = locked;
         // The closure drops `added`. While it lives, the sale would have to copy all codes to add one.
         let prepare = move || {
-            let who = target.who_in(&prices.list).ok_or_else(|| {
+            let audience = target.who_in(&prices.list).ok_or_else(|| {
                 conflict(format!(
                     "{} needs no promo code. Add `uses_per_code = 1` to it in the price list, and set the list first",
-                    named(&target)
+                    describe(&target)
                 ))
             })?;
             let CodeFile {
@@ -99,10 +97,10 @@ impl Admin {
                 duplicates,
                 notes,
             } = make()?;
-            let known = added.0.get(&target);
+            let existing = added.0.get(&target);
             let new = codes
                 .keys()
-                .filter(|key| known.is_none_or(|it| !it.contains_key(*key)))
+                .filter(|key| existing.is_none_or(|it| !it.contains_key(*key)))
                 .count();
             if added.count() + new > ADDED_MAX {
                 return Err(conflict(format!(
@@ -114,7 +112,7 @@ impl Admin {
                 codes: codes.values().map(|code| display(code)).collect(),
                 added: new,
                 duplicates,
-                uses_per_code: who.code_limit(),
+                uses_per_code: audience.code_limit(),
                 notes,
             };
             Ok((Service::AddCodes { target, codes }, response))
@@ -128,47 +126,47 @@ impl Admin {
 
     pub async fn remove_codes(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
-        ask: RemoveCodes,
+        request: RemoveCodes,
     ) -> Answer<CodesRemoved> {
-        if ask.all != ask.codes.is_empty() {
+        if request.all != request.codes.is_empty() {
             return Err(Problem::bad_request("set either `codes` or `all`").into());
         }
-        let editing = self
-            .edit_codes(by, event_id, code_target(&ask.rule, &ask.ticket_type)?)
-            .await?;
-        let Editing {
+        let target = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.edit_codes(caller, event_id, target).await?;
+        let LockedCodes {
             target,
             prices,
             added,
-            turn: _turn,
+            guard: _guard,
             ..
-        } = editing;
+        } = locked;
         let prepare = move || {
-            let keys: BTreeSet<String> = ask.codes.iter().map(|code| fold(code)).collect();
-            let mut listed = target
-                .who_in(&prices.list)
-                .into_iter()
-                .flat_map(|who| &who.codes);
+            let keys: BTreeSet<String> = request.codes.iter().map(|code| fold(code)).collect();
+            let audience = target.who_in(&prices.list);
+            let mut listed = audience.into_iter().flat_map(|it| &it.codes);
             if let Some(code) = listed.find(|code| keys.contains(&fold(code))) {
                 return Err(conflict(format!(
                     "the code {:?} is written in the price list. Remove it there, and set the list again",
                     display(code)
                 )));
             }
-            let known = added.0.get(&target).cloned().unwrap_or_default();
-            let found = keys.iter().filter(|key| known.contains_key(*key)).count();
+            let existing = added.0.get(&target).cloned().unwrap_or_default();
+            let found = keys
+                .iter()
+                .filter(|key| existing.contains_key(*key))
+                .count();
             let response = CodesRemoved {
-                removed: if ask.all { known.len() } else { found },
-                unknown: ask
+                removed: if request.all { existing.len() } else { found },
+                unknown: request
                     .codes
                     .into_iter()
-                    .filter(|code| !known.contains_key(&fold(code)))
+                    .filter(|code| !existing.contains_key(&fold(code)))
                     .collect(),
             };
-            let keys = (!ask.all).then(|| keys.into_iter().collect());
+            let keys = (!request.all).then(|| keys.into_iter().collect());
             Ok((Service::RemoveCodes { target, keys }, response))
         };
         let (command, response) = self.parse(event_id, prepare).await??;
@@ -178,12 +176,12 @@ impl Admin {
 
     pub(crate) async fn edit_codes(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         (kind, typed): (TargetKind, &str),
-    ) -> Answer<Editing> {
+    ) -> Answer<LockedCodes> {
         self.require_feature(Feature::PromoCodeUses)?;
-        let (prices, added) = self.report(event_id, codes_of).await??;
+        let (prices, added) = self.query(event_id, read_codes).await??;
         let mut ids: Vec<&str> = match kind {
             TargetKind::Rule => prices.list.limits.iter().map(|it| &*it.id).collect(),
             TargetKind::TicketType => prices.list.types.iter().map(|it| &*it.id).collect(),
@@ -200,29 +198,27 @@ impl Admin {
                 noun(kind)
             ))
         })?;
-        let (target, turn) = (
-            Target::new(kind, ids[at]),
-            self.lock_codes(by, event_id, ids[at]).await?,
-        );
-        let (prices, added) = self.report(event_id, codes_of).await??;
-        Ok(Editing {
+        let target = Target::new(kind, ids[at]);
+        let guard = self.lock_codes(caller, event_id, ids[at]).await?;
+        let (prices, added) = self.query(event_id, read_codes).await??;
+        Ok(LockedCodes {
             event_id,
             target,
             prices,
             added,
-            turn,
+            guard,
         })
     }
 
     /// Refuses a price list under which added codes would stop working. The caller holds the event's lock.
     pub(crate) async fn must_keep_codes(&self, event_id: u64, new: &List) -> Answer<()> {
-        let added = self.report(event_id, |sale, _| sale.added_codes()).await?;
+        let added = self.query(event_id, |sale, _| sale.added_codes()).await?;
         match added.0.iter().find(|(target, _)| target.who_in(new).is_none()) {
             None => Ok(()),
             Some((target, codes)) => Err(conflict(format!(
                 "{} has generated or imported promo codes ({}), but the new price list omits it or offers it without a \
                  code. Keep it with its `uses_per_code`, or first run `onsale ctl codes remove {event_id} --{} {:?} --all`",
-                named(target),
+                describe(target),
                 codes.len(),
                 noun(target.kind).replace(' ', "-"),
                 target.id
@@ -232,11 +228,11 @@ impl Admin {
 
     pub async fn code_report(&self, event_id: u64) -> Answer<Table> {
         let (replica, event) = self.event_facts(event_id).await?;
-        let (prices, added) = self.look(&replica, codes_of).await??;
-        let mut report = apart(move || CodeReport::new(prices, &added)).await?;
-        for first in (0..event.orders).step_by(LOOKED_AT as usize) {
-            let numbers = first..event.orders.min(first + LOOKED_AT);
-            let step = self.look(&replica, move |sale, _| {
+        let (prices, added) = self.read(&replica, read_codes).await??;
+        let mut report = blocking(move || CodeReport::new(prices, &added)).await?;
+        for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
+            let numbers = first..event.orders.min(first + PAGE_SIZE);
+            let step = self.read(&replica, move |sale, _| {
                 numbers.for_each(|number| report.add_order(sale, number));
                 report
             });
@@ -244,8 +240,8 @@ impl Admin {
         }
         let mut rows = Vec::new();
         loop {
-            let step = self.look(&replica, move |sale, _| {
-                let rows: Vec<_> = (0..LOOKED_AT)
+            let step = self.read(&replica, move |sale, _| {
+                let rows: Vec<_> = (0..PAGE_SIZE)
                     .map_while(|_| report.next_row(sale))
                     .collect();
                 (report, rows)
@@ -253,25 +249,25 @@ impl Admin {
             let more;
             (report, more) = step.await?;
             if more.is_empty() {
-                let about = self.about("code-usage", Some(&event));
-                return Ok(apart(move || Table::new(about, &COLUMNS, rows)).await?);
+                let about = self.report_header("code-usage", Some(&event));
+                return Ok(blocking(move || Table::new(about, &COLUMNS, rows)).await?);
             }
             rows.extend(more);
         }
     }
 }
 
-fn codes_of(sale: &Sale, _now_ms: u64) -> Result<(Arc<PriceList>, AddedCodes), Problem> {
+fn read_codes(sale: &Sale, _now_ms: u64) -> Result<(Arc<PriceList>, AddedCodes), Problem> {
     let (_, prices) = sale
         .price_list()
         .ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
     Ok((prices, sale.added_codes()))
 }
 
-fn named(target: &Target) -> String {
+fn describe(target: &Target) -> String {
     format!("the {} {:?}", noun(target.kind), target.id)
 }
 
-fn conflict(why: String) -> Problem {
-    Problem::new(Reason::Conflict, why)
+fn conflict(reason: String) -> Problem {
+    Problem::new(Reason::Conflict, reason)
 }

@@ -1,4 +1,4 @@
-//! What is read of events: lists from the cluster map, the rest from this node's replica.
+//! Reads events. Lists come from the cluster map, and everything else from this node's replica.
 
 use actors::SaleHandle;
 use actors::sale::{ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange};
@@ -17,7 +17,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::rejection::phase_name;
 use onsale_api::requests::{Channel, Rules, Span};
 use onsale_api::responses::{self, Feed};
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use onsale_api::timestamp;
 use onsale_engine::routing::Router as _;
 use prost::Message as _;
@@ -25,21 +25,21 @@ use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 
 use crate::Admin;
-use crate::refusals::unfinished;
+use crate::refusals::{internal, unfinished};
 use crate::seats::places;
 
 impl Admin {
     pub fn entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
-        let map = self.parts.cluster.map();
+        let map = self.map();
         let entry = map.sales.get(&event_id).cloned();
         entry.ok_or_else(|| Problem::unknown_event(event_id))
     }
 
-    /// This node's replica, or which node to ask while there is none or it still catches up.
+    /// Returns this node's replica, or a redirect to the leader if it is missing or still catching up.
     pub fn replica(&self, event_id: u64) -> Answer<SaleHandle> {
-        let place = &self.parts.place;
-        if let Some(handle) = place.placed(SaleId(event_id))
-            && place.has_caught_up(&handle)
+        let router = self.router();
+        if let Some(handle) = router.placed(SaleId(event_id))
+            && router.has_caught_up(&handle)
         {
             return Ok(handle);
         }
@@ -47,48 +47,46 @@ impl Admin {
         if entry.state == SaleState::Reserved {
             return Err(unfinished(event_id).into());
         }
-        Err(self.at_leader(entry.group))
+        Err(self.to_leader(entry.group))
     }
 
-    /// Returns the finished events that a caller may know of, the newest first.
-    pub fn events_known_to(&self, by: &Operator) -> Vec<SaleEntry> {
-        let map = self.parts.cluster.map();
-        let known =
-            |sale: &&SaleEntry| sale.state != SaleState::Reserved && by.knows(&sale.organiser);
-        map.sales.values().rev().filter(known).cloned().collect()
+    /// Returns the fully created events that the caller may see, newest first.
+    pub fn events_known_to(&self, caller: &Operator) -> Vec<SaleEntry> {
+        let map = self.map();
+        let visible = |sale: &&SaleEntry| {
+            sale.state != SaleState::Reserved && caller.can_access(&sale.organiser)
+        };
+        map.sales.values().rev().filter(visible).cloned().collect()
     }
 
     pub fn list_events(&self) -> responses::EventList {
-        let map = self.parts.cluster.map();
+        let map = self.map();
         responses::EventList {
             events: map.sales.values().map(|sale| self.view(sale)).collect(),
         }
     }
 
-    /// Returns up to `count` of a caller's events from an ID on, and the ID of the next one.
+    /// Returns up to `count` of the caller's events, starting at the ID `from`, and the ID of the next one.
     pub fn event_page(
         &self,
-        by: &Operator,
+        caller: &Operator,
         from: u64,
         count: usize,
     ) -> (Vec<responses::EventEntry>, Option<u64>) {
-        let map = self.parts.cluster.map();
-        let mut known = map
+        let map = self.map();
+        let mut visible = map
             .sales
             .range(from..)
-            .filter(|(_, sale)| by.knows(&sale.organiser));
-        let events = known.by_ref().take(count).map(|(_, sale)| self.view(sale));
-        (events.collect(), known.next().map(|(id, _)| *id))
+            .filter(|(_, sale)| caller.can_access(&sale.organiser));
+        let events = visible
+            .by_ref()
+            .take(count)
+            .map(|(_, sale)| self.view(sale));
+        (events.collect(), visible.next().map(|(id, _)| *id))
     }
 
     pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
-        let moving = self
-            .parts
-            .cluster
-            .map()
-            .stays
-            .get(&sale.sale_id)
-            .and_then(|it| it.moving);
+        let moving = self.map().stays.get(&sale.sale_id).and_then(|it| it.moving);
         let (zone, details) = (self.zone_of(sale), &sale.details);
         let has_zone = zone.is_some() || self.has_feature(Feature::Schedules);
         let zone = zone.unwrap_or_default();
@@ -107,7 +105,7 @@ impl Admin {
             ends_at: local(details.ends_at_ms),
             sale_opens_at: local(details.sale_opens_at_ms),
             sale_closes_at: local(details.sale_closes_at_ms),
-            series_id: self.parts.cluster.map().series_of(sale.sale_id),
+            series_id: self.map().series_of(sale.sale_id),
             test_mode: sale.test_mode,
             state: match sale.state {
                 SaleState::Reserved => "reserved",
@@ -120,7 +118,7 @@ impl Admin {
         }
     }
 
-    /// Returns once this node's copy has everything that was acknowledged. A follower refers to its leader.
+    /// Waits until this node's replica has every acknowledged change. A follower redirects to its leader.
     pub async fn prove_current(&self, event_id: u64) -> Answer<()> {
         let proof = self.replica(event_id)?.prove().await;
         proof.map(drop).map_err(|failure| self.read_failed(failure))
@@ -154,7 +152,7 @@ impl Admin {
             revision: summary.revision.0,
             applied_index: summary.applied_index,
             digest: format!("{:016x}", summary.digest),
-            frozen: summary.frozen.as_ref().map(frost),
+            frozen: summary.frozen.as_ref().map(freeze_reason),
             cancelled: remarks.is_cancelled,
             has_waiting_room: remarks.has_waiting_room,
             note: remarks.note,
@@ -170,15 +168,17 @@ impl Admin {
         let any_sold = remarks.including_sold != remarks.purposes;
         let including_sold = remarks.including_sold.into_iter().filter(|_| any_sold);
         let purposes = remarks.purposes.into_iter();
-        let purposes: Vec<responses::Kept> = purposes.map(|purpose| kept(purpose, &map)).collect();
-        let named: u64 = purposes.iter().map(|kept| kept.seats).sum();
+        let purposes = Vec::from_iter(purposes.map(|purpose| purpose_view(purpose, &map)));
+        let with_purpose: u64 = purposes.iter().map(|purpose| purpose.seats).sum();
         let seats = u64::from(remarks.blocked);
         Ok(responses::Blocked {
             event_id,
             seats,
-            without_purpose: seats.saturating_sub(named),
+            without_purpose: seats.saturating_sub(with_purpose),
             purposes,
-            including_sold: including_sold.map(|purpose| kept(purpose, &map)).collect(),
+            including_sold: including_sold
+                .map(|purpose| purpose_view(purpose, &map))
+                .collect(),
         })
     }
 
@@ -186,8 +186,7 @@ impl Admin {
         let handle = self.replica(event_id)?;
         let packed = handle.layout().await;
         let packed = packed.map_err(|failure| self.read_failed(failure))?;
-        let (etag, map) = plan::layout_from_bytes(&packed)
-            .map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?;
+        let (etag, map) = plan::layout_from_bytes(&packed).map_err(internal)?;
         Ok(Layout { etag, map })
     }
 
@@ -198,12 +197,13 @@ impl Admin {
         Ok(seats_view(event_id, &seats))
     }
 
+    /// Streams the seat changes after a revision, until the replica becomes stale.
     pub async fn follow(&self, event_id: u64, from: u64) -> Answer<Feed> {
         let handle = self.replica(event_id)?;
         self.must_be_current(event_id)?;
         let stale = self.parts.cluster.clone().until_stale(handle.group());
         match handle.watch(Revision(from)).await {
-            Ok(feed) => Ok(following(feed).take_until(stale).boxed()),
+            Ok(feed) => Ok(change_stream(feed).take_until(stale).boxed()),
             Err(WatchFailure::Compacted) => Err(Problem::new(
                 Reason::Compacted,
                 "the changes after that revision are no longer available. Fetch the seats \
@@ -221,24 +221,21 @@ impl Admin {
         }
     }
 
-    /// Refuses to stream an event from a stale replica, which a client could not tell from a quiet one.
+    /// Refuses to stream from a stale replica, which a client would mistake for an event without activity.
     #[doc(hidden)]
     pub fn must_be_current(&self, event_id: u64) -> Answer<()> {
         if self.parts.cluster.is_stale(self.replica(event_id)?.group()) {
-            let why = "this node has lost contact with the event's leader. Use another node";
-            return Err(Problem::new(Reason::NoLeader, why).into());
+            let reason = "this node has lost contact with the event's leader. Use another node";
+            return Err(Problem::new(Reason::NoLeader, reason).into());
         }
         Ok(())
     }
 
     pub async fn dump_replica(&self, event_id: u64) -> Answer<Dump> {
-        let Some(handle) = self.parts.place.sales.get(SaleId(event_id)) else {
+        let Some(handle) = self.router().sales.get(SaleId(event_id)) else {
             self.entry(event_id)?;
-            return Err(Problem::new(
-                Reason::NoReplicaHere,
-                "this node has no replica of the event's group. Use another node",
-            )
-            .into());
+            let reason = "this node has no replica of the event's group. Use another node";
+            return Err(Problem::new(Reason::NoReplicaHere, reason).into());
         };
         let layout = handle.layout().await;
         let layout = layout.map_err(|failure| self.read_failed(failure))?;
@@ -252,15 +249,17 @@ impl Admin {
         })
     }
 
+    /// Returns this replica's view of a sale, for debugging.
     pub async fn belief(&self, event_id: u64) -> Answer<Value> {
         let handle = self.replica(event_id)?;
         let summary = handle.summary().await;
         let summary = summary.map_err(|failure| self.read_failed(failure))?;
-        Ok(belief(self.parts.cluster.node_id(), event_id, &summary))
+        Ok(debug_view(self.parts.cluster.node_id(), event_id, &summary))
     }
 }
 
-fn kept(purpose: Purpose, map: &SeatMap) -> responses::Kept {
+/// Describes the seats that are blocked for one purpose.
+fn purpose_view(purpose: Purpose, map: &SeatMap) -> responses::Kept {
     let house_seats = purpose.is_house();
     let Purpose { name, seats } = purpose;
     let spans = seats.iter().map(|run| Span {
@@ -277,33 +276,20 @@ fn kept(purpose: Purpose, map: &SeatMap) -> responses::Kept {
     }
 }
 
-fn belief(node_id: u64, event_id: u64, summary: &Summary) -> Value {
-    let Summary {
-        phase,
-        counts,
-        revision,
-        applied_index,
-        digest,
-        now_ms,
-        next_deadline_ms,
-        rules: _,
-        frozen,
-        leads,
-        waiting_commands,
-        in_flight,
-    } = summary;
+fn debug_view(node_id: u64, event_id: u64, summary: &Summary) -> Value {
+    let counts = &summary.counts;
     json!({
         "node_id": node_id,
         "event_id": event_id,
-        "phase": phase_name(*phase),
-        "leads_in_term": leads,
-        "revision": revision.0,
-        "applied_index": applied_index,
-        "digest": format!("{digest:016x}"),
-        "log_time": moment_text(*now_ms),
-        "next_deadline": next_deadline_ms.map(onsale_api::text::moment_text),
-        "waiting_commands": waiting_commands,
-        "proposals_in_flight": in_flight,
+        "phase": phase_name(summary.phase),
+        "leads_in_term": summary.leads,
+        "revision": summary.revision.0,
+        "applied_index": summary.applied_index,
+        "digest": format!("{:016x}", summary.digest),
+        "log_time": time_text(summary.now_ms),
+        "next_deadline": summary.next_deadline_ms.map(time_text),
+        "waiting_commands": summary.waiting_commands,
+        "proposals_in_flight": summary.in_flight,
         "free": counts.free,
         "held": counts.held,
         "sold": counts.sold,
@@ -311,17 +297,13 @@ fn belief(node_id: u64, event_id: u64, summary: &Summary) -> Value {
         "holds": counts.holds,
         "orders": counts.orders,
         "remembered_keys": counts.remembered,
-        "frozen": frozen.as_ref().map(frost),
+        "frozen": summary.frozen.as_ref().map(freeze_reason),
     })
 }
 
-pub(crate) fn frost(frost: &FreezeState) -> String {
-    let FreezeState {
-        log_index,
-        command,
-        why,
-    } = frost;
-    format!("command {command} of entry {log_index}: {why}")
+pub(crate) fn freeze_reason(state: &FreezeState) -> String {
+    let (command, log_index) = (state.command, state.log_index);
+    format!("command {command} of entry {log_index}: {}", state.why)
 }
 
 fn rules(rules: &SaleRules) -> Rules {
@@ -353,7 +335,7 @@ fn rules(rules: &SaleRules) -> Rules {
 }
 
 fn seats_view(event_id: u64, seats: &SeatsView) -> responses::Seats {
-    let plane = |bytes: &Bytes| STANDARD.encode(bytes);
+    let encode = |bytes: &Bytes| STANDARD.encode(bytes);
     let sections = seats.sections.iter().enumerate();
     responses::Seats {
         event_id,
@@ -363,9 +345,9 @@ fn seats_view(event_id: u64, seats: &SeatsView) -> responses::Seats {
             .map(|(section, seats)| responses::SectionSeats {
                 section: section as u32,
                 seat_count: seats.seat_count,
-                held: plane(&seats.held),
-                sold: plane(&seats.sold),
-                blocked: plane(&seats.blocked),
+                held: encode(&seats.held),
+                sold: encode(&seats.sold),
+                blocked: encode(&seats.blocked),
                 capacity: seats.capacity,
                 held_count: seats.held_count,
                 sold_count: seats.sold_count,
@@ -375,15 +357,15 @@ fn seats_view(event_id: u64, seats: &SeatsView) -> responses::Seats {
     }
 }
 
-/// The changes as they come. A feed that has failed has ended.
-fn following(feed: ChangeFeed) -> Feed {
+/// Streams seat changes as they happen. The stream ends at the first error.
+fn change_stream(feed: ChangeFeed) -> Feed {
     let next = |mut feed: ChangeFeed| async move {
         let changes = feed.next().await.ok()?;
-        let told = responses::Changes {
+        let response = responses::Changes {
             revision: changes.last().map_or(0, |change| change.revision.0),
             changes: changes.iter().filter_map(seats_change).collect(),
         };
-        Some((told, feed))
+        Some((response, feed))
     };
     stream::unfold(feed, next).fuse().boxed()
 }

@@ -1,5 +1,8 @@
-//! A rehearsal: simulated visitors come to an event in test mode, wait in its room if it has one, hold, hesitate and buy.
-//! Their commands pass the log like anybody's, as partner 0. It ends when the trial is begun anew, or the node loses the sale.
+//! Simulates visitors for an event in test mode. They wait in its waiting room if it has one, hold seats, hesitate and
+//! buy.
+//!
+//! Their commands go through the log like any others, as partner 0. The simulation stops when the test sale is reset,
+//! or when this node loses its replica.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,28 +23,28 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use crate::Admin;
 use crate::commands::{NO_CHANNEL, OPERATOR};
 
-/// Rehearsals that one node runs at once.
-pub(crate) const AT_ONCE: usize = 4;
+/// The most simulations that one node runs at once.
+pub(crate) const CONCURRENCY: usize = 4;
 const VISITORS_MAX: u16 = 5_000;
-/// All visitors have come within this.
+/// All visitors arrive within this time.
 const ARRIVAL_MS: u64 = 20_000;
-const LOOK_AGAIN: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Visitors who still wait after this stay in the room and buy nothing.
-const LIMIT: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
-/// The hall as the visitors find it.
-struct Stage {
+/// The event's state when the simulation starts.
+struct Target {
     event_id: u64,
-    /// How often the event had been reopened.
-    trials: u32,
+    /// How many times the test sale had been reset.
+    resets: u32,
     has_room: bool,
-    /// The sections for standing, where the hall has no seats.
+    /// The general admission sections. Empty if the venue has any seats.
     areas: Vec<u16>,
     categories: usize,
 }
 
 impl Admin {
-    /// Starts the visitors and returns. The same key brings the same visitors, who buy nothing twice.
+    /// Starts the simulation in the background. A retry with the same key creates the same visitors, and no new orders.
     pub async fn rehearse(
         self: Arc<Self>,
         event_id: u64,
@@ -49,27 +52,24 @@ impl Admin {
         visitors: u16,
     ) -> Answer<()> {
         if !(1..=VISITORS_MAX).contains(&visitors) {
-            return Err(
-                Problem::bad_request(format!("visitors: must be 1 to {VISITORS_MAX}")).into(),
-            );
+            let reason = format!("visitors: must be 1 to {VISITORS_MAX}");
+            return Err(Problem::bad_request(reason).into());
         }
         if !self.entry(event_id)?.test_mode {
             return Err(Problem::rejected(Rejection::OnlyInTestMode).into());
         }
-        let looked = self.report(event_id, move |sale, now_ms| {
+        let read = self.query(event_id, move |sale, now_ms| {
             let sections = (0..).zip(&sale.venue().sections);
-            let areas: Vec<u16> = sections
-                .filter(|(_, one)| matches!(one, SectionPlan::General { .. }))
-                .map(|(at, _)| at)
+            let mut areas: Vec<u16> = sections
+                .filter(|(_, plan)| matches!(plan, SectionPlan::General { .. }))
+                .map(|(index, _)| index)
                 .collect();
-            let areas = if areas.len() == sale.venue().sections.len() {
-                areas
-            } else {
-                Vec::new()
-            };
-            let stage = Stage {
+            if areas.len() != sale.venue().sections.len() {
+                areas.clear();
+            }
+            let target = Target {
                 event_id,
-                trials: sale.trials(),
+                resets: sale.reset_count(),
                 has_room: sale.room().is_some(),
                 areas,
                 categories: sale.venue().categories(),
@@ -82,65 +82,63 @@ impl Admin {
                 }
                 None => sale.phase_at(now_ms) == Phase::Open,
             };
-            takes_visitors.then_some(stage)
+            takes_visitors.then_some(target)
         });
-        let shut = || Problem::new(Reason::Conflict, units::message!("queue.simulate"));
-        let stage = looked.await?.ok_or_else(shut)?;
+        let closed = || Problem::new(Reason::Conflict, units::message!("queue.simulate"));
+        let target = read.await?.ok_or_else(closed)?;
         let organiser = self.entry(event_id)?.organiser;
-        let turn = self.rehearsals.take(&organiser, &event_id.to_string());
-        let why = "too many simulations are running on this node. Wait for one to finish";
-        let turn = turn.map_err(|_| Problem::new(Reason::Busy, why))?;
+        let permit = self.rehearsals.take(&organiser, &event_id.to_string());
+        let reason = "too many simulations are running on this node. Wait for one to finish";
+        let permit = permit.map_err(|_| Problem::new(Reason::Busy, reason))?;
         tokio::spawn(async move {
             let crowd: FuturesUnordered<_> = (0..visitors)
-                .map(|number| self.visit(&stage, key, number))
+                .map(|number| self.simulate_visitor(&target, key, number))
                 .collect();
-            let _over = timeout(LIMIT, crowd.count()).await;
-            drop(turn);
+            let _result = timeout(TIMEOUT, crowd.count()).await;
+            drop(permit);
         });
         Ok(())
     }
 
-    /// Plays one visitor, who goes home at the first refusal.
-    async fn visit(&self, stage: &Stage, rehearsal: IdempotencyKey, number: u16) -> Option<()> {
-        let event_id = stage.event_id;
+    /// Simulates one visitor, who gives up at the first error.
+    async fn simulate_visitor(
+        &self,
+        target: &Target,
+        rehearsal: IdempotencyKey,
+        number: u16,
+    ) -> Option<()> {
+        let event_id = target.event_id;
         let key = |step: u128| IdempotencyKey(rehearsal.0 ^ (u128::from(number) << 4 | step));
-        let draw = |what: u64, below: u64| xxh3_64_with_seed(&key(1).0.to_le_bytes(), what) % below;
-        let (house, person) = ((OPERATOR, NO_CHANNEL), key(1).0);
-        // Most come early.
-        sleep(Duration::from_millis(
-            draw(0, ARRIVAL_MS) * draw(1, 1_000) / 1_000,
-        ))
-        .await;
-        let quantity = [1, 1, 2, 2, 2, 2, 3, 4][draw(2, 8) as usize];
-        if stage.has_room {
+        let random =
+            |seed: u64, bound: u64| xxh3_64_with_seed(&key(1).0.to_le_bytes(), seed) % bound;
+        let (seller, person) = ((OPERATOR, NO_CHANNEL), key(1).0);
+        // Most visitors arrive early.
+        let delay_ms = random(0, ARRIVAL_MS) * random(1, 1_000) / 1_000;
+        sleep(Duration::from_millis(delay_ms)).await;
+        let quantity = [1, 1, 2, 2, 2, 2, 3, 4][random(2, 8) as usize];
+        if target.has_room {
             let visitor = VisitorId(person);
-            self.command_as(
-                house,
-                event_id,
-                key(1),
-                Command::JoinRoom {
-                    visitor,
-                    class: 0,
-                    party: 1,
-                },
-            )
-            .await
-            .ok()?;
+            let join = Command::JoinRoom {
+                visitor,
+                class: 0,
+                party: 1,
+            };
+            self.command_as(seller, event_id, key(1), join).await.ok()?;
             self.wait_for_pass(event_id, visitor).await?;
         }
-        sleep(Duration::from_millis(draw(3, 2_000))).await;
-        // Two in five only look.
-        (draw(4, 5) >= 2 && self.is_same_trial(stage).await).then_some(())?;
-        let line = match stage.areas.as_slice() {
+        sleep(Duration::from_millis(random(3, 2_000))).await;
+        // Two in five visitors only browse.
+        (random(4, 5) >= 2 && self.is_same_run(target).await).then_some(())?;
+        let line = match target.areas.as_slice() {
             [] => HoldLine::BestAvailable {
                 quantity,
-                category: CategoryChoice::AtMost(draw(5, stage.categories.max(1) as u64) as u16),
+                category: CategoryChoice::AtMost(random(5, target.categories.max(1) as u64) as u16),
                 section_count: 0,
                 accessible: false,
                 split: false,
             },
             areas => HoldLine::General {
-                section: areas[draw(5, areas.len() as u64) as usize],
+                section: areas[random(5, areas.len() as u64) as usize],
                 quantity,
             },
         };
@@ -156,56 +154,45 @@ impl Admin {
             wishes: None,
         });
         let mut record = Vec::new();
-        record::encode(
-            &Request {
-                partner: OPERATOR,
-                channel: NO_CHANNEL,
-                key: key(2),
-                hash: 0,
-                command,
-            },
-            &mut record,
-        )
-        .ok()?;
-        if stage.has_room {
+        let request = Request {
+            partner: OPERATOR,
+            channel: NO_CHANNEL,
+            key: key(2),
+            hash: 0,
+            command,
+        };
+        record::encode(&request, &mut record).ok()?;
+        if target.has_room {
             record::note_pass(&mut record);
         }
         self.decide(event_id, key(2), record.into()).await.ok()?;
-        sleep(Duration::from_millis(1_000 + draw(6, 4_000))).await;
-        let end = match draw(7, 8) {
-            mind if mind == 0 || !self.is_same_trial(stage).await => Command::ReleaseHold { hold },
+        sleep(Duration::from_millis(1_000 + random(6, 4_000))).await;
+        let end = match random(7, 8) {
+            roll if roll == 0 || !self.is_same_run(target).await => Command::ReleaseHold { hold },
             _ => Command::ConfirmHold {
                 hold,
                 order: OrderId(key(3).0),
                 payment: PaymentReference::new(b"rehearsal")?,
             },
         };
-        self.command_as(house, event_id, key(3), end)
-            .await
-            .ok()
-            .map(drop)
+        self.command_as(seller, event_id, key(3), end).await.ok()?;
+        Some(())
     }
 
-    /// Whoever begins the trial anew wants an empty hall.
-    async fn is_same_trial(&self, stage: &Stage) -> bool {
-        let Ok(replica) = self.replica(stage.event_id) else {
+    /// Returns false once the test sale has been reset, because a reset should leave the venue empty.
+    async fn is_same_run(&self, target: &Target) -> bool {
+        let Ok(replica) = self.replica(target.event_id) else {
             return false;
         };
-        replica
-            .read(|sale| sale.trials())
-            .await
-            .is_ok_and(|trials| trials == stage.trials)
+        let resets = replica.read(|sale| sale.reset_count()).await;
+        resets.is_ok_and(|resets| resets == target.resets)
     }
 
     async fn wait_for_pass(&self, event_id: u64, visitor: VisitorId) -> Option<()> {
         loop {
-            sleep(LOOK_AGAIN).await;
-            let places = self
-                .replica(event_id)
-                .ok()?
-                .places(vec![(visitor, OPERATOR)])
-                .await
-                .ok()??;
+            sleep(POLL_INTERVAL).await;
+            let replica = self.replica(event_id).ok()?;
+            let places = replica.places(vec![(visitor, OPERATOR)]).await.ok()??;
             match places.statuses.first()?.as_ref()?.turn {
                 Turn::Admitted { .. } => return Some(()),
                 Turn::Lobby | Turn::Waiting { .. } if places.room.sale_phase != Phase::Closed => {}

@@ -1,7 +1,7 @@
-//! Changes an event's details. Every request for another date or venue ends here.
+//! Changes an event's details, including its date and venue.
 //!
-//! All checks come first. One write to the cluster map then decides the change, and `schedule` carries it into the sale:
-//! at once, or in the background if this request is interrupted.
+//! All checks come first. One write to the cluster map then commits the change, and `schedule` applies it to the sale:
+//! immediately, or in the background if this request is interrupted.
 
 use std::sync::Arc;
 
@@ -24,13 +24,13 @@ use serde_json::Value;
 use units::text::same_in_order;
 
 use crate::Admin;
-use crate::commands::step;
+use crate::commands::step_key;
 
-/// How long buyers can ask for a refund if the event has no start ahead of it.
+/// How long buyers can ask for a refund if the event has no start in the future.
 const REFUND_PERIOD_MS: u64 = 14 * 86_400_000;
 
 /// The sale before the change.
-struct Before {
+struct OldState {
     policy: Arc<Policy>,
     status: EventStatus,
     has_buyers: bool,
@@ -38,14 +38,17 @@ struct Before {
     moves: u32,
 }
 
-impl Before {
-    fn of(sale: &Sale, now_ms: u64) -> Before {
-        Before {
+impl OldState {
+    fn read(sale: &Sale, now_ms: u64) -> OldState {
+        OldState {
             policy: Arc::clone(sale.policy()),
-            status: sale.desk().fate,
+            status: sale.after_sale_header().fate,
             has_buyers: sale.orders_placed() > 0 || sale.counts().holds > 0,
             is_over: sale.event_ends_ms().is_some_and(|at_ms| at_ms <= now_ms),
-            moves: sale.desk().schedule.map_or(0, |schedule| schedule.moves),
+            moves: sale
+                .after_sale_header()
+                .schedule
+                .map_or(0, |schedule| schedule.moves),
         }
     }
 
@@ -55,11 +58,11 @@ impl Before {
 }
 
 impl Admin {
-    /// Changes an event. A new date or venue moves what depends on it, notifies the buyers and offers them a refund.
-    /// Repeating a change does none of this again.
+    /// Changes an event. A new date or venue updates the dependent prices and rules, notifies the buyers and offers
+    /// them a refund. A repeated request does none of this again.
     pub async fn change(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         change: EventChange,
@@ -70,24 +73,24 @@ impl Admin {
         } else {
             Feature::EventEditing
         })?;
-        // Its creation is finished by repeating it as it was.
-        self.must_be_finished(event_id).await?;
+        // An unfinished creation can only be retried while the details are unchanged.
+        self.require_created(event_id).await?;
         self.leading_replica(event_id)?;
-        let _turn = self.editing.lock(event_id).await;
-        self.change_locked(by, event_id, key, change).await
+        let _guard = self.editing.lock(event_id).await;
+        self.change_locked(caller, event_id, key, change).await
     }
 
     /// Does the work of `change`. The caller has checked the log level, and holds the event's lock.
     pub(crate) async fn change_locked(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         change: EventChange,
     ) -> Answer<ChangedEvent> {
         let old = self.entry(event_id)?;
-        let mut new = self.changed(&old, &change)?;
-        // A new name or organiser needs nothing of the sale, which may be frozen.
+        let mut new = self.updated_entry(&old, &change)?;
+        // A new name or organiser does not touch the sale, so it works even if that is frozen.
         if change.details == Details::default()
             && change.starts_at.is_none()
             && change.venue.is_none()
@@ -101,8 +104,8 @@ impl Admin {
             });
         }
         let zone = self.zone_of(&new).unwrap_or_default();
-        let before = self.report(event_id, Before::of).await?;
-        let asked_ms = self.asked_deadline(&change, &new, &before, &zone)?;
+        let before = self.query(event_id, OldState::read).await?;
+        let deadline_ms = self.refund_deadline(&change, &new, &before, &zone)?;
         let policy = self.policy_for(&new, &before.policy).await?;
         if new.starts_at_ms != old.starts_at_ms {
             let now_ms = self.confirmed_ms() as i64;
@@ -111,24 +114,21 @@ impl Admin {
                 return Err(Problem::bad_request(format!("starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
                      then, use `onsale ctl events change --correction`", zone.show(new.starts_at_ms))).into());
             }
-            self.check_funded_start(by, event_id, new.starts_at_ms)
+            self.check_funded_start(caller, event_id, new.starts_at_ms)
                 .await?;
-            if before.has_buyers || asked_ms.is_some() {
+            if before.has_buyers || deadline_ms.is_some() {
                 check_entry((&before.policy, &old), (&policy, &new))?;
             }
         }
-        let moved = movement(
-            &old,
-            &new,
-            change.is_correction || before.is_over && new.starts_at_ms == old.starts_at_ms,
-        )
-        .or_else(|| {
-            // Another deadline announces the last change again.
-            let is_new = !before.offers_refunds_until(asked_ms?);
+        let is_same_place =
+            change.is_correction || before.is_over && new.starts_at_ms == old.starts_at_ms;
+        let moved = rescheduling(&old, &new, is_same_place).or_else(|| {
+            // A new refund deadline announces the last change again.
+            let is_new = !before.offers_refunds_until(deadline_ms?);
             is_new.then(|| old.details.last_move.clone().unwrap_or_default())
         });
         let (now_ms, starts_at_ms) = (self.confirmed_ms(), new.starts_at_ms.max(0) as u64);
-        let until_ms = asked_ms.unwrap_or(if starts_at_ms > now_ms {
+        let until_ms = deadline_ms.unwrap_or(if starts_at_ms > now_ms {
             starts_at_ms
         } else {
             now_ms + REFUND_PERIOD_MS
@@ -136,10 +136,10 @@ impl Admin {
         let notifies =
             moved.is_some() && before.has_buyers && before.status != EventStatus::Cancelled;
         let mut warnings = Vec::new();
-        let is_elsewhere = !change.is_correction
+        let has_new_venue = !change.is_correction
             && !old.venue.is_empty()
             && !same_in_order(&old.venue, &new.venue);
-        if is_elsewhere && change.details.address.is_none() && !old.details.address.is_empty() {
+        if has_new_venue && change.details.address.is_none() && !old.details.address.is_empty() {
             new.details.address.clear();
             warnings.push(format!(
                 "the old venue's address, {:?}, was removed. Set the new one",
@@ -147,10 +147,11 @@ impl Admin {
             ));
         }
         if new.starts_at_ms == old.starts_at_ms {
-            let [was, is] = [&self.zone(event_id), &zone].map(|zone| zone.show(new.starts_at_ms));
-            if was != is && starts_at_ms > 0 {
+            let [old_text, new_text] =
+                [&self.zone(event_id), &zone].map(|zone| zone.show(new.starts_at_ms));
+            if old_text != new_text && starts_at_ms > 0 {
                 warnings.push(format!(
-                    "the event has not moved, but its start now reads {is} instead of {was}"
+                    "the event has not moved, but its start now reads {new_text} instead of {old_text}"
                 ));
             }
         } else if policy.entry == before.policy.entry
@@ -182,18 +183,15 @@ impl Admin {
         self.sync_files(event_id).await?;
         self.sync_schedule(event_id).await?;
         // This has no effect if the schedule has already made the same offer.
-        if asked_ms.is_some() || notifies && !keeps_details {
+        if deadline_ms.is_some() || notifies && !keeps_details {
             let postpone = Service::PostponeEvent {
                 starts_at_ms,
                 answer_until_ms: until_ms,
             };
-            self.serve(event_id, step(key, 3), postpone).await?;
+            self.serve(event_id, step_key(key, 3), postpone).await?;
         }
-        warnings.extend(
-            self.change_warnings(event_id, notifies)
-                .await
-                .unwrap_or_default(),
-        );
+        let more = self.change_warnings(event_id, notifies).await;
+        warnings.extend(more.unwrap_or_default());
         Ok(ChangedEvent {
             warnings,
             entry: self.view(&self.entry(event_id)?),
@@ -205,21 +203,21 @@ impl Admin {
     /// Changes the start with a given deadline for refunds, and reports the event's returns.
     pub async fn postpone(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
-        ask: Postpone,
+        request: Postpone,
     ) -> Answer<Value> {
         let change = EventChange {
-            starts_at: Some(ask.starts_at),
-            refund_until: Some(("answer_until", ask.answer_until)),
+            starts_at: Some(request.starts_at),
+            refund_until: Some(("answer_until", request.answer_until)),
             ..EventChange::default()
         };
-        self.change(by, event_id, key, change).await?;
+        self.change(caller, event_id, key, change).await?;
         self.returns(event_id).await
     }
 
-    fn changed(&self, old: &SaleEntry, change: &EventChange) -> Result<SaleEntry, Problem> {
+    fn updated_entry(&self, old: &SaleEntry, change: &EventChange) -> Result<SaleEntry, Problem> {
         let (starts_at, listed_zone) = (change.starts_at.as_deref(), self.listed_zone(old.sale_id));
         let (starts_at_ms, details) =
             change
@@ -236,11 +234,11 @@ impl Admin {
         })
     }
 
-    fn asked_deadline(
+    fn refund_deadline(
         &self,
         change: &EventChange,
         new: &SaleEntry,
-        before: &Before,
+        before: &OldState,
         zone: &Zone,
     ) -> Result<Option<u64>, Problem> {
         let Some((field, text)) = &change.refund_until else {
@@ -251,9 +249,8 @@ impl Admin {
         let has_limit =
             new.starts_at_ms > now_ms || new.starts_at_ms != 0 && change.starts_at.is_some();
         if until_ms < now_ms || has_limit && until_ms > new.starts_at_ms {
-            return Err(Problem::bad_request(format!(
-                "{field}: must be between now and the new start time"
-            )));
+            let reason = format!("{field}: must be between now and the new start time");
+            return Err(Problem::bad_request(reason));
         }
         if before.status == EventStatus::Cancelled {
             return Err(Problem::rejected(Rejection::EventCancelled));
@@ -264,7 +261,7 @@ impl Admin {
     async fn change_warnings(&self, event_id: u64, notifies: bool) -> Answer<Vec<String>> {
         let mut warnings = self.file_warnings(event_id).await?;
         let destinations = self
-            .report(event_id, |sale, _| sale.desk().positions.len())
+            .query(event_id, |sale, _| sale.after_sale_header().positions.len())
             .await?;
         let can_send = !self.parts.settings.destinations.is_empty()
             || self.sends_email(&self.entry(event_id)?.organiser);
@@ -278,19 +275,19 @@ impl Admin {
     }
 }
 
-/// Returns what buyers must be told. A first name or address for the venue, or another spelling, is not a change.
-fn movement(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option<Rescheduling> {
+/// Returns the change to announce to buyers. Setting a venue or address for the first time, or respelling it, is none.
+fn rescheduling(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option<Rescheduling> {
     let has_new_date = old.starts_at_ms != new.starts_at_ms;
     let places = [
         (&old.venue, &new.venue),
         (&old.details.address, &new.details.address),
     ];
-    let left = places
+    let replaced = places
         .into_iter()
         .find(|(old, new)| !is_same_place && !old.is_empty() && !same_in_order(old, new));
-    (has_new_date || left.is_some()).then(|| Rescheduling {
+    (has_new_date || replaced.is_some()).then(|| Rescheduling {
         previous_starts_at_ms: if has_new_date { old.starts_at_ms } else { 0 },
-        previous_venue: left.map(|(old, _)| old.clone()).unwrap_or_default(),
+        previous_venue: replaced.map(|(old, _)| old.clone()).unwrap_or_default(),
         ..Rescheduling::default()
     })
 }
@@ -302,12 +299,12 @@ fn check_entry(old: (&Policy, &SaleEntry), new: (&Policy, &SaleEntry)) -> Result
     if after <= before {
         return Ok(());
     }
-    let why = if new.0.inventory.slots.is_empty() {
+    let reason = if new.0.inventory.slots.is_empty() {
         "an entry rule ends before the new start time, or excludes its weekday. Update the entry times in the event's \
          policy first"
     } else {
         "entry for a time slot ends before the new start time, and the seating plan fixes the dates of slots. Refund \
          or exchange their tickets, and create an event for the new dates"
     };
-    Err(Problem::new(Reason::Conflict, why))
+    Err(Problem::new(Reason::Conflict, reason))
 }

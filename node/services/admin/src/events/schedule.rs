@@ -23,9 +23,9 @@ use tokio::time::{sleep, timeout};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::Admin;
-use crate::commands::step;
+use crate::commands::step_key;
 
-/// The time between two rounds while the map changes, and while it does not.
+/// The time between two rounds: the minimum while the map changes, and the maximum while it does not.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 /// A round reads all events, so a node that leads many waits longer.
@@ -46,46 +46,45 @@ fn schedule_of(entry: &SaleEntry) -> Schedule {
 }
 
 impl Admin {
-    /// Gives the sale the schedule that the map has. The caller keeps that from changing meanwhile.
+    /// Copies the schedule from the map to the sale. The caller must prevent concurrent changes to it.
     pub(crate) async fn sync_schedule(&self, event_id: u64) -> Answer<()> {
         let schedule = schedule_of(&self.entry(event_id)?);
         if self.has_feature(Feature::Schedules)
-            && self.known_schedule(event_id).await? != Some(schedule)
+            && self.stored_schedule(event_id).await? != Some(schedule)
         {
-            self.serve(
-                event_id,
-                IdempotencyKey(0),
-                Service::SetSchedule { schedule },
-            )
-            .await?;
+            let set = Service::SetSchedule { schedule };
+            self.serve(event_id, IdempotencyKey(0), set).await?;
         }
         Ok(())
     }
 
     /// Reads the sale's schedule without loading an archived sale.
-    async fn known_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
+    async fn stored_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
         let replica = self.replica(event_id)?;
-        let known = replica.read_or_note(
+        let stored = replica.read_or_note(
             |sale, _| ArchiveNote::schedule_of(sale),
             |note: &ArchiveNote| Some(note.schedule),
         );
-        known.await.map_err(|failure| self.read_failed(failure))
+        stored.await.map_err(|failure| self.read_failed(failure))
     }
 
-    /// Moves the prices and the policy to the map's start. Call it before `sync_schedule`, which marks the work as done.
+    /// Adjusts the prices and the policy to the start time in the map. Call this before `sync_schedule`, which marks
+    /// the work as done.
     pub(crate) async fn sync_files(&self, event_id: u64) -> Answer<()> {
         let entry = self.entry(event_id)?;
-        // Each attempt compares states, so it must not get the remembered outcome of another.
+        // Each attempt compares states afresh, so it needs its own idempotency key.
         let hash = xxh3_64(&entry.describe().encode_to_vec());
         let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
-        self.follow_start(event_id, key).await?;
-        let known = self
-            .report(event_id, |sale, _| sale.desk().policies.last().cloned())
+        self.refresh_slots(event_id, key).await?;
+        let stored = self
+            .query(event_id, |sale, _| {
+                sale.after_sale_header().policies.last().cloned()
+            })
             .await?;
-        if let Some((_, known)) = known {
-            let policy = self.policy_for(&entry, &known).await?;
-            if policy != known {
-                self.serve(event_id, step(key, 2), Service::SetPolicy { policy })
+        if let Some((_, stored)) = stored {
+            let policy = self.policy_for(&entry, &stored).await?;
+            if policy != stored {
+                self.serve(event_id, step_key(key, 2), Service::SetPolicy { policy })
                     .await?;
             }
         }
@@ -98,11 +97,8 @@ impl Admin {
         entry: &SaleEntry,
         policy: &Arc<Policy>,
     ) -> Answer<Arc<Policy>> {
-        let (from_ms, to_ms, policy) = (
-            policy.starts_at_ms as i64,
-            entry.starts_at_ms,
-            Arc::clone(policy),
-        );
+        let (from_ms, to_ms) = (policy.starts_at_ms as i64, entry.starts_at_ms);
+        let policy = Arc::clone(policy);
         if to_ms <= 0 || to_ms == from_ms {
             return Ok(policy);
         }
@@ -114,7 +110,7 @@ impl Admin {
         Ok(Arc::new(moved.await?))
     }
 
-    /// Gives the map the time zone of the policy or else the price list, and returns a warning for each of them that
+    /// Stores the time zone of the policy, or else of the price list, in the map. Returns a warning for each file that
     /// disagrees with the event. The caller holds the event's lock.
     pub(crate) async fn sync_zone(&self, event_id: u64) -> Answer<Vec<String>> {
         let replica = self.replica(event_id)?;
@@ -134,32 +130,29 @@ impl Admin {
         if files.is_empty() {
             return Ok(Vec::new());
         }
-        let named = self.parse(event_id, move || {
+        let zones = self.parse(event_id, move || {
             let zones = files.iter().filter_map(|(file, source)| {
                 Some((*file, Zone::find(&prices::policy::named_zone(source)?)?))
             });
             zones.collect::<Vec<_>>()
         });
-        let (named, mut entry) = (named.await?, self.entry(event_id)?);
+        let (zones, mut entry) = (zones.await?, self.entry(event_id)?);
         // Price lists are shared between venues, so one must not change the start that the organiser wrote.
         let start_in = |zone: &Zone| zone.local(entry.starts_at_ms);
-        let written =
-            Zone::find(&entry.details.offset).filter(|_| !entry.details.offset.is_empty());
-        let usable = named.iter().find(|(file, zone)| {
+        let offset = Zone::find(&entry.details.offset).filter(|_| !entry.details.offset.is_empty());
+        let usable = zones.iter().find(|(file, zone)| {
             *file == "policy"
-                || written
+                || offset
                     .as_ref()
-                    .is_none_or(|written| start_in(written) == start_in(zone))
+                    .is_none_or(|it| start_in(it) == start_in(zone))
         });
         if let Some((_, zone)) = usable.filter(|(_, zone)| zone.name() != entry.details.file_zone) {
             entry.details.file_zone = zone.name().to_owned();
             self.describe(entry.clone(), false).await?;
         }
-        let (own, at_ms) = (
-            self.zone(event_id),
-            entry.starts_at_ms.max(self.now_ms() as i64),
-        );
-        let others = named
+        let own = self.zone(event_id);
+        let at_ms = entry.starts_at_ms.max(self.now_ms() as i64);
+        let others = zones
             .iter()
             .filter(|(_, zone)| zone.local(at_ms) != own.local(at_ms));
         Ok(Vec::from_iter(others.map(|(file, zone)| {
@@ -184,8 +177,8 @@ impl Admin {
                 let (before, wanted) = (std::mem::take(&mut synced), self.schedules_in(&current.1));
                 complete_for = Some(current);
                 for (event_id, schedule) in wanted {
-                    let known = before.binary_search_by_key(&event_id, |(id, _)| *id);
-                    if known.is_ok_and(|at| before[at].1 == schedule)
+                    let position = before.binary_search_by_key(&event_id, |(id, _)| *id);
+                    if position.is_ok_and(|at| before[at].1 == schedule)
                         || self.repair_schedule(event_id).await.is_ok()
                     {
                         synced.push((event_id, schedule));
@@ -209,7 +202,7 @@ impl Admin {
     }
 
     fn schedules_in(&self, groups: &[GroupId]) -> Vec<(u64, Schedule)> {
-        let map = self.parts.cluster.map();
+        let map = self.map();
         let led = map
             .sales
             .values()
@@ -219,14 +212,14 @@ impl Admin {
     }
 
     async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
-        let _turn = self.editing.lock(event_id).await;
-        let known = self.known_schedule(event_id).await?.unwrap_or_default();
-        let listed = schedule_of(&self.entry(event_id)?);
+        let _guard = self.editing.lock(event_id).await;
+        let stored = self.stored_schedule(event_id).await?.unwrap_or_default();
+        let wanted = schedule_of(&self.entry(event_id)?);
         // A new leader's map may be behind the sale.
-        if listed.moves < known.moves {
+        if wanted.moves < stored.moves {
             return Ok(());
         }
-        if listed.moves > known.moves {
+        if wanted.moves > stored.moves {
             self.sync_files(event_id).await?;
         }
         self.sync_schedule(event_id).await?;

@@ -20,7 +20,7 @@ use onsale_api::{price_list, timestamp};
 use proto::log::v1::PutListing;
 
 use crate::Admin;
-use crate::commands::step;
+use crate::commands::step_key;
 
 pub use self::copy::Original;
 
@@ -28,9 +28,9 @@ pub use self::copy::Original;
 const EARLY_ENTRY_MS: i64 = 12 * 3_600_000;
 
 impl Admin {
-    /// Leaves out performances that were handed to another organiser than the caller's.
-    pub fn series(&self, by: &Operator, event_id: u64) -> Answer<Series> {
-        let (entry, map) = (self.entry(event_id)?, self.parts.cluster.map());
+    /// Lists an event's series, without the performances of organisers that the caller may not see.
+    pub fn series(&self, caller: &Operator, event_id: u64) -> Answer<Series> {
+        let (entry, map) = (self.entry(event_id)?, self.map());
         let series_id = map.series_of(event_id);
         let mut sales = match series_id {
             Some(id) => map
@@ -39,7 +39,7 @@ impl Admin {
                 .collect(),
             None => vec![&entry],
         };
-        sales.retain(|sale| by.knows(&sale.organiser));
+        sales.retain(|sale| caller.can_access(&sale.organiser));
         sales.sort_by_key(|sale| (sale.starts_at_ms, sale.sale_id));
         Ok(Series {
             series_id,
@@ -55,7 +55,7 @@ impl Admin {
     /// Checks a change, and returns the ID of the series with the performances that it selects.
     pub fn select_performances(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         change: &ChangeSeries,
     ) -> Answer<(u64, Vec<EventEntry>)> {
@@ -65,18 +65,16 @@ impl Admin {
             && !change.leave_test_mode
             && change.state.is_none()
         {
-            return Err(Problem::bad_request(
-                "nothing to change: specify prices, policy, published or state",
-            )
-            .into());
+            let reason = "nothing to change: specify prices, policy, published or state";
+            return Err(Problem::bad_request(reason).into());
         }
-        let series = self.series(by, event_id)?;
+        let series = self.series(caller, event_id)?;
         let Some(series_id) = series.series_id else {
             let label = self.performance(event_id)?.label();
-            let why = format!(
+            let reason = format!(
                 "{label} is not part of a series. Create one with `onsale ctl series create`"
             );
-            return Err(Problem::bad_request(why).into());
+            return Err(Problem::bad_request(reason).into());
         };
         Ok((
             series_id,
@@ -84,57 +82,49 @@ impl Admin {
         ))
     }
 
-    /// Applies a change whose files are `written_for` an event, at the performance's leader. Also returns notes.
+    /// Applies a change at the performance's leader, and returns its outcome and notes. The times in the change's files
+    /// refer to the event `written_for`.
     pub async fn change_performance(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         written_for: u64,
         change: &ChangeSeries,
     ) -> Answer<(PerformanceOutcome, Vec<String>)> {
-        let known = self.report(event_id, |sale, _| {
-            (
-                sale.desk().fate,
-                sale.price_list(),
-                Arc::clone(sale.policy()),
-            )
+        let read = self.query(event_id, |sale, _| {
+            let policy = Arc::clone(sale.policy());
+            (sale.after_sale_header().fate, sale.price_list(), policy)
         });
-        let (status, known_prices, known_policy) = known.await?;
+        let (status, old_prices, old_policy) = read.await?;
         let (mut is_changed, mut notes) = (false, Vec::new());
         if change.state == Some(SeriesState::Open) || change.published == Some(true) {
             self.must_be_set_up(event_id)?;
         }
         if status == EventStatus::Cancelled && change.published != Some(false) {
-            return Ok((
-                PerformanceOutcome::Skipped,
-                vec!["the performance is cancelled".into()],
-            ));
+            notes.push("the performance is cancelled".into());
+            return Ok((PerformanceOutcome::Skipped, notes));
         }
         // A new performance takes the original's policy, whatever it says.
-        if let Some(policy) = change
-            .policy
-            .clone()
-            .filter(|_| self.must_be_set_up(event_id).is_ok())
+        if let Some(policy) = change.policy.clone()
+            && self.must_be_set_up(event_id).is_ok()
         {
-            self.must_be_written_for(written_for, policy).await?;
+            self.check_policy_date(written_for, policy).await?;
         }
         let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
         let has_prices = |text: &String| {
-            known_prices
+            old_prices
                 .as_ref()
-                .is_some_and(|(_, known)| known.source == *text && known.list.terms.is_corrected())
+                .is_some_and(|(_, old)| old.source == *text && old.list.terms.is_corrected())
         };
         if let Some(text) = prices.filter(|text| !has_prices(text)) {
-            notes = self
-                .set_prices(by, event_id, step(key, 0x10), text.as_bytes())
-                .await?
-                .warnings;
+            let applied = self.set_prices(caller, event_id, step_key(key, 0x10), text.as_bytes());
+            notes = applied.await?.warnings;
             is_changed = true;
         }
-        if let Some(text) = policy.filter(|text| known_policy.source != *text) {
+        if let Some(text) = policy.filter(|text| old_policy.source != *text) {
             let mut applied = self
-                .set_policy(by, event_id, step(key, 0x20), text.as_bytes())
+                .set_policy(caller, event_id, step_key(key, 0x20), text.as_bytes())
                 .await;
             if let Err(Refusal::Problem(problem)) = &mut applied
                 && change.prices.is_some()
@@ -147,44 +137,37 @@ impl Admin {
             is_changed = true;
         }
         if change.leave_test_mode {
-            let left = Box::pin(self.leave_test_mode(event_id)).await?;
-            is_changed |= left.changed;
-            notes.extend(left.warnings);
+            let result = Box::pin(self.leave_test_mode(event_id)).await?;
+            is_changed |= result.changed;
+            notes.extend(result.warnings);
         }
         if let Some(published) = change.published {
             is_changed |= self.publish(event_id, published).await?;
         }
         let mut outcome = PerformanceOutcome::Unchanged;
         if let Some(state) = change.state {
-            match self
-                .report(event_id, move |sale, now_ms| {
-                    transition(sale, now_ms, state)
-                })
-                .await?
-            {
+            let read = move |sale: &Sale, now_ms| transition(sale, now_ms, state);
+            match self.query(event_id, read).await? {
                 Ok(Some(command)) => {
                     self.command(event_id, key, command).await?;
                     is_changed = true;
                 }
                 Ok(None) => {}
-                Err(why) => {
-                    notes.push(why.into());
+                Err(reason) => {
+                    notes.push(reason.into());
                     outcome = PerformanceOutcome::Skipped;
                 }
             }
         }
-        Ok((
-            if is_changed {
-                PerformanceOutcome::Changed
-            } else {
-                outcome
-            },
-            notes,
-        ))
+        if is_changed {
+            outcome = PerformanceOutcome::Changed;
+        }
+        Ok((outcome, notes))
     }
 
-    /// Refuses a policy with another night's entry times, which would put every performance's on the wrong day.
-    async fn must_be_written_for(&self, event_id: u64, policy: String) -> Answer<()> {
+    /// Refuses a policy whose entry times are for another date. They would be shifted to the wrong day for every
+    /// performance.
+    async fn check_policy_date(&self, event_id: u64, policy: String) -> Answer<()> {
         let event = self.performance(event_id)?;
         let Some(start_ms) = event.starts_at_ms else {
             return Ok(());
@@ -198,11 +181,11 @@ impl Admin {
         if self.parse(event_id, suits).await? {
             return Ok(());
         }
-        let why = format!(
+        let reason = format!(
             "policy: its entry times do not fit {}. Write them for that date, or name the performance that they are for",
             event.label()
         );
-        Err(Problem::bad_request(why).into())
+        Err(Problem::bad_request(reason).into())
     }
 
     /// Returns the price list and the policy with their timestamps moved to a performance.
@@ -212,31 +195,19 @@ impl Admin {
         written_for: u64,
         change: &ChangeSeries,
     ) -> Answer<(Option<String>, Option<String>)> {
-        let list = change
-            .prices
-            .as_ref()
-            .map(|text| price_list::text(text.as_bytes()))
-            .transpose()?;
-        let policy = change
-            .policy
-            .as_ref()
-            .map(|text| price_list::policy_text(text.as_bytes()))
-            .transpose()?;
+        let list = change.prices.as_deref().map(str::as_bytes);
+        let list = list.map(price_list::text).transpose()?;
+        let policy = change.policy.as_deref().map(str::as_bytes);
+        let policy = policy.map(price_list::policy_text).transpose()?;
         let (from, to) = (self.performance(written_for)?, self.performance(event_id)?);
-        let Some((from_ms, to_ms)) = from
-            .starts_at_ms
-            .zip(to.starts_at_ms)
-            .filter(|(from, to)| from != to)
-        else {
+        let starts = from.starts_at_ms.zip(to.starts_at_ms);
+        let Some((from_ms, to_ms)) = starts.filter(|(from, to)| from != to) else {
             return Ok((list, policy));
         };
         let is_fixed = change.fixed_sale_dates;
         let shift = move || {
-            let shifted = |at_ms| {
-                to.zone
-                    .local(to.zone.shift(at_ms, from_ms, to_ms))
-                    .to_string()
-            };
+            let zone = &to.zone;
+            let shifted = |at_ms| zone.local(zone.shift(at_ms, from_ms, to_ms)).to_string();
             if is_fixed {
                 return (
                     list,
@@ -251,15 +222,15 @@ impl Admin {
 
     /// Returns whether the listing changed.
     async fn publish(&self, sale_id: u64, published: bool) -> Answer<bool> {
-        let known = self.performance(sale_id)?.listing.unwrap_or_default();
-        if known.is_draft != published {
+        let listing = self.performance(sale_id)?.listing.unwrap_or_default();
+        if listing.is_draft != published {
             return Ok(false);
         }
         let put = PutListing {
             sale_id,
             is_draft: !published,
             zone: String::new(),
-            ..PutListing::clone(&known)
+            ..PutListing::clone(&listing)
         };
         self.put_listing(put).await?;
         Ok(true)
@@ -267,14 +238,11 @@ impl Admin {
 
     /// Refuses a performance that may still lack its prices, policy or blocked seats.
     fn must_be_set_up(&self, event_id: u64) -> Result<(), Problem> {
-        let map = self.parts.cluster.map();
-        if map
-            .series
-            .get(&event_id)
-            .is_some_and(|member| !member.creation_key.is_empty())
-        {
-            let why = "the creation of this performance was interrupted. Repeat `onsale ctl series create` to finish it";
-            return Err(Problem::new(Reason::Conflict, why).with("event_id", event_id));
+        let map = self.map();
+        let member = map.series.get(&event_id);
+        if member.is_some_and(|member| !member.creation_key.is_empty()) {
+            let reason = "the creation of this performance was interrupted. Repeat `onsale ctl series create` to finish it";
+            return Err(Problem::new(Reason::Conflict, reason).with("event_id", event_id));
         }
         Ok(())
     }

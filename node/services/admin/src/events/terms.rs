@@ -1,4 +1,4 @@
-//! Reads, previews and saves an event's price list, policy and sales window together, for editors.
+//! Reads, previews and saves an event's *terms* for the console's editors: its price list, policy and sales window.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use onsale_api::terms::{
     ChangeTerms, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved,
 };
 
-use crate::commands::step;
+use crate::commands::step_key;
 use crate::{Admin, shop};
 
 impl Admin {
@@ -30,15 +30,13 @@ impl Admin {
         change.on_conflict = Some(OnConflict::Replace);
         let prepare = move || {
             let draft = saved.draft(&change)?;
-            Ok::<_, Problem>((
-                draft.trial(&saved, &change.example.unwrap_or_default(), now_ms),
-                draft,
-            ))
+            let example = draft.trial(&saved, &change.example.unwrap_or_default(), now_ms);
+            Ok::<_, Problem>((example, draft))
         };
-        let (trial, draft) = self.parse(event_id, prepare).await??;
+        let (example, draft) = self.parse(event_id, prepare).await??;
         let replica = self.replica(event_id)?;
-        let examples = self.look(&replica, move |sale, _| {
-            trial.map(|trial| trial.finish(Some(sale)))
+        let examples = self.read(&replica, move |sale, _| {
+            example.map(|example| example.finish(Some(sale)))
         });
         Ok(TermsPreview {
             examples: examples.await?,
@@ -62,37 +60,31 @@ impl Admin {
     /// Merges edits with the saved terms. It writes only what differs, so a request can be repeated under any key.
     pub async fn change_terms(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         change: ChangeTerms,
     ) -> Answer<TermsSaved> {
         self.leading_replica(event_id)?;
-        let _turn = self.editing.lock(event_id).await;
+        let _guard = self.editing.lock(event_id).await;
         let saved = self.saved_terms(event_id).await?;
         let draft = self.parse(event_id, move || saved.draft(&change)).await??;
         draft.check()?;
         let sets_window = draft.window != Details::default();
         if sets_window {
             self.require_feature(Feature::Schedules)?;
-            self.must_be_finished(event_id).await?;
+            self.require_created(event_id).await?;
         }
-        let known = self.file_warnings(event_id).await.unwrap_or_default();
+        let previous = self.file_warnings(event_id).await.unwrap_or_default();
         // Each step warns about all files, so the last one's warnings count.
         let mut warnings = None;
         if draft.sets_prices {
-            warnings = Some(
-                self.put_prices(by, event_id, step(key, 0x10), draft.prices.text)
-                    .await?
-                    .warnings,
-            );
+            let applied = self.put_prices(caller, event_id, step_key(key, 0x10), draft.prices.text);
+            warnings = Some(applied.await?.warnings);
         }
         if draft.sets_policy {
-            warnings = Some(
-                self.put_policy(by, event_id, step(key, 0x20), draft.policy.text)
-                    .await?
-                    .warnings,
-            );
+            let applied = self.put_policy(caller, event_id, step_key(key, 0x20), draft.policy.text);
+            warnings = Some(applied.await?.warnings);
         }
         // The window comes last, because it may open the sale at once.
         if sets_window {
@@ -100,35 +92,31 @@ impl Admin {
                 details: draft.window,
                 ..EventChange::default()
             };
-            warnings = Some(
-                self.change_locked(by, event_id, key, change)
-                    .await?
-                    .warnings,
-            );
+            let applied = self.change_locked(caller, event_id, key, change);
+            warnings = Some(applied.await?.warnings);
         }
         Ok(TermsSaved {
             changed: warnings.is_some(),
-            warnings: new_warnings(warnings.unwrap_or_default(), &known),
+            warnings: new_warnings(warnings.unwrap_or_default(), &previous),
         })
     }
 
     async fn saved_terms(&self, event_id: u64) -> Answer<Saved> {
-        let replica = self.proved(event_id).await?;
-        let read = self.look(&replica, |sale, _| {
+        let replica = self.fresh_replica(event_id).await?;
+        let read = self.read(&replica, |sale, _| {
             let targets = Vec::from_iter(sale.added_codes().0.keys().cloned());
+            let policy = Arc::clone(sale.policy());
             (
                 sale.price_list(),
-                Arc::clone(sale.policy()),
+                policy,
                 targets,
-                sale.desk().fate,
+                sale.after_sale_header().fate,
             )
         });
         let (prices, policy, code_targets, status) = read.await?;
         let (map, event) = (self.seat_names(&replica).await?, self.entry(event_id)?);
         Ok(Saved {
-            prices: prices
-                .map(|(_, list)| list.source.clone())
-                .unwrap_or_default(),
+            prices: prices.map(|(_, it)| it.source.clone()).unwrap_or_default(),
             known: self.policy_names(&event, &map, None, &policy),
             policy,
             map,
@@ -143,15 +131,15 @@ impl Admin {
     }
 }
 
-/// Leaves out the warnings that applied before the change, on whatever line.
-fn new_warnings(mut warnings: Vec<String>, known: &[String]) -> Vec<String> {
+/// Removes the warnings that already applied before the change, ignoring their line numbers.
+fn new_warnings(mut warnings: Vec<String>, previous: &[String]) -> Vec<String> {
     fn text(warning: &str) -> &str {
-        let placed = warning
+        let parts = warning
             .split_once(": ")
-            .filter(|(place, _)| place.contains(", line "));
-        placed.map_or(warning, |(_, text)| text)
+            .filter(|(location, _)| location.contains(", line "));
+        parts.map_or(warning, |(_, text)| text)
     }
-    for old in known {
+    for old in previous {
         if let Some(at) = warnings.iter().position(|new| text(new) == text(old)) {
             warnings.remove(at);
         }

@@ -1,42 +1,35 @@
-//! Takes an event out of test mode. The sale decides, and the cluster map follows it.
+//! Takes an event out of test mode. The sale is the source of truth, and the cluster map is updated to match.
 
 use domain::Feature;
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use onsale_api::checklist::LeftTestMode;
 use onsale_api::operation::Answer;
-use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
 use onsale_engine::archive::ArchiveNote;
 use proto::log::v1::SetTestMode;
 use proto::log::v1::map_change::Change;
 
 use crate::Admin;
-use crate::refusals::map_failed;
+use crate::refusals::internal;
 
 impl Admin {
     /// Deletes everything that was sold in test mode, and leaves the event off sale. A real event is left alone.
     pub async fn leave_test_mode(&self, event_id: u64) -> Answer<LeftTestMode> {
         self.require_feature(Feature::LeavingTestMode)?;
-        self.must_be_finished(event_id).await?;
-        let _turn = self.editing.lock(event_id).await;
-        let read = self.report(event_id, |sale, _| {
+        self.require_created(event_id).await?;
+        let _guard = self.editing.lock(event_id).await;
+        let read = self.query(event_id, |sale, _| {
             (sale.rules().test_mode, sale.has_used_room())
         });
         let (changed, has_used_room) = read.await?;
         let mut warnings = Vec::new();
         if changed {
-            let failed = |_| {
-                Problem::new(
-                    Reason::Internal,
-                    "the operating system provides no randomness",
-                )
-            };
+            let reason = "the operating system provides no randomness";
+            let failed = |_| internal(reason);
             // Each attempt has its own secret, so it needs its own key. The sale accepts only one.
-            let (secret, nonce) = (
-                random().map_err(failed)?,
-                u64::from_le_bytes(random().map_err(failed)?),
-            );
+            let secret = random().map_err(failed)?;
+            let nonce = u64::from_le_bytes(random().map_err(failed)?);
             let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(nonce));
             self.serve(event_id, key, Service::LeaveTestMode { secret })
                 .await?;
@@ -48,25 +41,21 @@ impl Admin {
         Ok(LeftTestMode { changed, warnings })
     }
 
-    /// Gives the map the sale's mode. The caller holds the event's lock.
+    /// Copies the sale's mode to the map. The caller holds the event's lock.
     pub(crate) async fn sync_test_mode(&self, sale_id: u64) -> Answer<()> {
         let replica = self.replica(sale_id)?;
-        let known = replica.read_or_note(
+        let local = replica.read_or_note(
             |sale, _| sale.rules().test_mode,
             |note: &ArchiveNote| Some(note.test_mode),
         );
-        let known = known.await.map_err(|failure| self.read_failed(failure))?;
-        if known != self.entry(sale_id)?.test_mode {
-            // That replica may have been behind.
+        let local = local.await.map_err(|failure| self.read_failed(failure))?;
+        if local != self.entry(sale_id)?.test_mode {
+            // The local replica may be behind, so read again with a proof of leadership.
             let test_mode = self
-                .report(sale_id, |sale, _| sale.rules().test_mode)
+                .query(sale_id, |sale, _| sale.rules().test_mode)
                 .await?;
             let change = Change::SetTestMode(SetTestMode { sale_id, test_mode });
-            self.parts
-                .cluster
-                .change_map(change)
-                .await
-                .map_err(map_failed)?;
+            self.change_map(change).await?;
         }
         Ok(())
     }

@@ -1,5 +1,5 @@
-//! Waiting rooms for operators: what they see of one, the evidence of its shuffle, and the keys that
-//! sign passes.
+//! Lets staff open, configure and watch a waiting room, and export the evidence of its shuffle. Also manages the keys
+//! that sign the passes of admitted visitors.
 
 use actors::SaleHandle;
 use actors::sale::RoomReport;
@@ -21,16 +21,16 @@ use proto::log::v1::map_change::Change;
 use sha2::{Digest as _, Sha256};
 
 use crate::Admin;
-use crate::refusals::{armed, map_failed, named, room_fault, times_fault};
+use crate::refusals::{explain_room, internal, room_error, room_not_open, times_error};
 
 impl Admin {
-    /// The replica that leads the event's sale.
+    /// Returns this node's replica if it leads the event, or else a redirect to the leader.
     pub fn leading_replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let entry = self.entry(event_id)?;
         let cluster = &self.parts.cluster;
-        match self.parts.place.placed(SaleId(event_id)) {
+        match self.router().placed(SaleId(event_id)) {
             Some(handle) if cluster.leader(entry.group) == Some(cluster.node_id()) => Ok(handle),
-            _ => Err(self.at_leader(entry.group)),
+            _ => Err(self.to_leader(entry.group)),
         }
     }
 
@@ -39,7 +39,9 @@ impl Admin {
         let report = handle.room().await;
         let report = report.map_err(|failure| self.read_failed(failure))?;
         let report = report.ok_or_else(no_room)?;
-        let options = handle.read(|sale| sale.desk().room_options.clone()).await;
+        let options = handle
+            .read(|sale| sale.after_sale_header().room_options.clone())
+            .await;
         let options = options.map_err(|failure| self.read_failed(failure))?;
         Ok(view(event_id, &report, options, &handle))
     }
@@ -51,28 +53,19 @@ impl Admin {
         room: NewRoom,
     ) -> Answer<responses::Applied> {
         self.entry(event_id)?;
-        let fault = room_fault(&room, self.now_ms(), &self.zone(event_id));
-        let NewRoom {
-            lobby_at_ms,
-            open_at_ms,
-            waits_for_beacon,
-            pass_life_ms,
-            pass_tickets,
-            ceilings,
-            lanes,
-        } = room;
+        let error = room_error(&room, self.now_ms(), &self.zone(event_id));
         let plan = Plan {
-            lobby_at_ms,
-            open_at_ms,
+            lobby_at_ms: room.lobby_at_ms,
+            open_at_ms: room.open_at_ms,
             seed: self.seed(event_id, key).await?,
-            waits_for_beacon,
-            pass_life_ms,
-            pass_tickets,
-            ceilings,
-            lanes,
+            waits_for_beacon: room.waits_for_beacon,
+            pass_life_ms: room.pass_life_ms,
+            pass_tickets: room.pass_tickets,
+            ceilings: room.ceilings,
+            lanes: room.lanes,
         };
         let open = Command::OpenRoom(Box::new(plan));
-        named(self.command(event_id, key, open).await, fault)
+        explain_room(self.command(event_id, key, open).await, error)
     }
 
     pub async fn open_high_demand_room(
@@ -81,7 +74,7 @@ impl Admin {
         key: IdempotencyKey,
         room: NewRoom,
     ) -> Answer<responses::Applied> {
-        self.must_have_reached(CommandKind::SetRoomOptions.about().level)?;
+        self.require_level(CommandKind::SetRoomOptions.about().level)?;
         self.open_room(event_id, key, room).await?;
         let switch = QueueOptions {
             high_demand: Some(true),
@@ -117,27 +110,24 @@ impl Admin {
         lobby_at_ms: u64,
         open_at_ms: u64,
     ) -> Answer<responses::Applied> {
-        let fault = times_fault(lobby_at_ms, open_at_ms, self.now_ms(), &self.zone(event_id));
-        let moved = Command::MoveRoom {
+        let error = times_error(lobby_at_ms, open_at_ms, self.now_ms(), &self.zone(event_id));
+        let command = Command::MoveRoom {
             lobby_at_ms,
             open_at_ms,
         };
-        named(self.command(event_id, key, moved).await, fault)
+        explain_room(self.command(event_id, key, command).await, error)
     }
 
-    /// An open sale whose waiting room is closed sells nothing, whatever its phase says.
-    pub(crate) async fn must_not_be_armed(&self, event_id: u64) -> Answer<()> {
-        let Ok(handle) = self.replica(event_id) else {
-            return Ok(());
-        };
-        match handle.room().await {
-            Ok(Some(report)) => match armed(&report.room, &self.zone(event_id)) {
-                Some(problem) => Err(problem.into()),
-                None => Ok(()),
-            },
-            // The sale decides.
-            _ => Ok(()),
+    /// Refuses to open a sale before its waiting room opens, because nobody could buy yet.
+    pub(crate) async fn check_room_is_open(&self, event_id: u64) -> Answer<()> {
+        // If the room cannot be read here, the sale decides.
+        if let Ok(handle) = self.replica(event_id)
+            && let Ok(Some(report)) = handle.room().await
+            && let Some(problem) = room_not_open(&report.room, &self.zone(event_id))
+        {
+            return Err(problem.into());
         }
+        Ok(())
     }
 
     pub async fn read_evidence(&self, event_id: u64) -> Answer<Bytes> {
@@ -145,20 +135,17 @@ impl Admin {
         let published = handle.published().await;
         let published = published.map_err(|failure| self.read_failed(failure))?;
         let published = published.ok_or_else(no_room)?;
-        let keys = self.parts.place.pass_keys();
-        let key = keys.last().ok_or_else(|| {
-            Problem::new(
-                Reason::Internal,
-                "cannot sign the evidence: there is no signing key",
-            )
-        })?;
+        let keys = self.router().pass_keys();
+        let key = keys
+            .last()
+            .ok_or_else(|| internal("cannot sign the evidence: there is no signing key"))?;
         let mut file = Evidence::new(event_id, &published, key).to_bytes();
         file.push(b'\n');
         Ok(file.into())
     }
 
     pub fn list_pass_keys(&self) -> responses::PassKeyList {
-        let keys = self.parts.place.pass_keys();
+        let keys = self.router().pass_keys();
         let keys = keys.iter().map(|key| responses::PassKeyView {
             key_id: key.key_id.clone(),
             public_key: hex::encode(key.public),
@@ -169,31 +156,22 @@ impl Admin {
         }
     }
 
-    /// The new key signs once every node knows it; the one before stays good beside it.
+    /// Rotates the signing key. The new key is used once every node has it, and the previous one stays valid.
     pub async fn make_pass_key(&self) -> Answer<responses::PassKeyList> {
-        let secret = random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
-        let made = PassKey::new(secret, self.parts.components.wall.confirmed_ms());
-        let PassKey {
-            key_id,
-            secret,
-            public,
-            made_at_ms,
-        } = made;
+        let secret = random().map_err(internal)?;
+        let key = PassKey::new(secret, self.parts.components.wall.confirmed_ms());
         let put = StoredKey {
-            key_id,
-            secret,
-            public,
-            made_at_ms,
+            key_id: key.key_id,
+            secret: key.secret,
+            public: key.public,
+            made_at_ms: key.made_at_ms,
         }
         .put();
-        self.parts
-            .cluster
-            .change_map(Change::PutPassKey(put))
-            .await
-            .map_err(map_failed)?;
+        self.change_map(Change::PutPassKey(put)).await?;
         Ok(self.list_pass_keys())
     }
 
+    /// Sets or removes the key with which a partner's own tokens are verified for an event.
     pub async fn put_trust(
         &self,
         event_id: u64,
@@ -211,11 +189,10 @@ impl Admin {
             }
             None => StoredTrust::end(event_id, partner_id),
         };
-        let changed = self.parts.cluster.change_map(Change::PutTrust(put)).await;
-        changed.map(|_| ()).map_err(map_failed)
+        self.change_map(Change::PutTrust(put)).await
     }
 
-    /// A room's seed: nobody's to guess, and the same again under the same key.
+    /// Derives a room's shuffle seed. It is unpredictable, but the same for a retry.
     pub(crate) async fn seed(&self, event_id: u64, key: IdempotencyKey) -> Answer<Seed> {
         self.room_secret("onsale lobby seed of an event", event_id, key)
             .await
@@ -228,15 +205,13 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
     ) -> Answer<[u8; 32]> {
-        if self.parts.place.pass_keys().is_empty() {
+        if self.router().pass_keys().is_empty() {
             self.make_pass_key().await?;
         }
-        let keys = self.parts.place.pass_keys();
+        let keys = self.router().pass_keys();
         let secret = keys.first().ok_or_else(|| {
-            Problem::new(
-                Reason::NotReady,
-                "this node has not received the signing key yet. Try again shortly",
-            )
+            let reason = "this node has not received the signing key yet. Try again shortly";
+            Problem::new(Reason::NotReady, reason)
         })?;
         let hash = Sha256::new()
             .chain_update(purpose)
@@ -261,7 +236,7 @@ fn view(
     let RoomReport { room, plan, lanes } = report;
     let (census, flow) = (room.census, handle.flow());
     let per_s = |thousandths: u64| thousandths as f64 / 1000.0;
-    // Of those who have come to an end of their pass, or used it.
+    // The admitted visitors whose pass has expired or has been used.
     let ended = census.released.saturating_sub(census.at_the_desk);
     let used = ended.saturating_sub(census.expired);
     let sold_per_s = per_s(flow.sold_per_1000_s());
@@ -313,16 +288,11 @@ fn view(
 }
 
 fn lane(rules: &LaneRules, waiting: u64) -> responses::QueueLaneView {
-    let LaneRules {
-        channel,
-        class,
-        weight,
-    } = *rules;
     responses::QueueLaneView {
         rules: QueueLane {
-            channel: channel.map(|channel| channel.0),
-            class,
-            weight,
+            channel: rules.channel.map(|channel| channel.0),
+            class: rules.class,
+            weight: rules.weight,
         },
         waiting,
     }

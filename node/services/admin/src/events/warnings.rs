@@ -12,7 +12,7 @@ use crate::Admin;
 impl Admin {
     /// Checks both the price list and the policy, because the policy decides when the event ends.
     pub(crate) async fn with_file_warnings(&self, mut applied: Applied) -> Applied {
-        // The change is made, so a failed check must not look like a refusal.
+        // The change has been applied, so a failed check must not look like a refusal.
         let warnings = self.file_warnings(applied.event_id).await;
         applied.warnings.extend(warnings.unwrap_or_default());
         applied
@@ -22,15 +22,13 @@ impl Admin {
     pub(crate) async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
         const NAMED_MAX: usize = 5;
         let now_ms = self.now_ms();
-        let (gaps, is_late, is_missed) = self
-            .look(&self.replica(event_id)?, move |sale, _| {
-                (
-                    sale.tickets_without_entry(),
-                    sale.has_entry_only_after_event(),
-                    sale.entry_misses_event(now_ms),
-                )
-            })
-            .await?;
+        let replica = self.replica(event_id)?;
+        let read = self.read(&replica, move |sale, _| {
+            let gaps = sale.tickets_without_entry();
+            let is_late = sale.has_entry_only_after_event();
+            (gaps, is_late, sale.entry_misses_event(now_ms))
+        });
+        let (gaps, is_late, is_missed) = read.await?;
         if is_missed {
             let warning = "no entry rule applies during the event, so no ticket can be sold. Correct `from`, `until` and \
                            `weekdays` in the policy, or the event's dates";
@@ -46,11 +44,12 @@ impl Admin {
         }
         let map = self.read_layout(event_id).await?.map;
         let warning = |(kind, sections): (String, Vec<u16>)| {
-            let named = sections
+            let affected = sections
                 .iter()
                 .filter_map(|at| map.sections.get(usize::from(*at)));
             let mut places =
-                Vec::from_iter(named.take(NAMED_MAX).map(|it| format!("{:?}", it.name))).join(", ");
+                Vec::from_iter(affected.take(NAMED_MAX).map(|it| format!("{:?}", it.name)))
+                    .join(", ");
             if sections.len() == map.sections.len() {
                 places = "any section".into();
             } else if sections.len() > NAMED_MAX {
@@ -66,12 +65,12 @@ impl Admin {
         Ok(gaps.into_iter().map(warning).chain(late).collect())
     }
 
-    /// Also gives the event the time zone of its files, so the caller holds the event's lock.
+    /// Lints the price list and the policy. This also stores their time zone, so the caller holds the event's lock.
     pub(crate) async fn file_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
         let other_zones = self.sync_zone(event_id).await.unwrap_or_default();
         let now_ms = self.now_ms();
         let (prices, policy, times) = self
-            .look(&self.replica(event_id)?, move |sale, _| {
+            .read(&self.replica(event_id)?, move |sale, _| {
                 let times = Times {
                     now_ms,
                     starts_ms: sale.event_starts_ms(),
@@ -102,7 +101,7 @@ impl Admin {
 
     pub(crate) fn key_warnings(
         &self,
-        by: &Operator,
+        caller: &Operator,
         organiser: &str,
         until_ms: u64,
     ) -> Vec<String> {
@@ -111,10 +110,11 @@ impl Admin {
             warnings.push("`until` has passed, so the key cannot be used".into());
         }
         // The name separates tenants, so a similar one must not grant access.
-        let map = self.parts.cluster.map();
+        let map = self.map();
         let others = map.sales.values().map(|sale| &sale.organiser);
-        let others =
-            others.filter(|other| !organiser.is_empty() && *other != organiser && by.knows(other));
+        let others = others.filter(|other| {
+            !organiser.is_empty() && *other != organiser && caller.can_access(other)
+        });
         let mut others = std::collections::BTreeSet::from_iter(others).into_iter();
         if let Some(other) = others.find(|other| units::text::same(other, organiser)) {
             warnings.push(format!(

@@ -1,5 +1,7 @@
-//! So many lines a second from each place of the program: a fault that meets every call must not fill
-//! the disk, nor hide what other places have to say. What was left out is counted, and told.
+//! Limits the log lines per second from each call site.
+//!
+//! An error that affects every request must not fill the disk or drown out other messages. Dropped lines are counted
+//! and reported periodically.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,82 +19,84 @@ use super::OPERATORS;
 
 const OWN_TARGET: &str = "onsale::serve::logs::limit";
 
-pub const TELL_EVERY: Duration = Duration::from_secs(10);
+pub const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Asked of each line that the filter lets through.
+/// A layer that rate limits the lines that pass the filter.
 pub struct Limit {
     lines_per_s: u32,
-    left: Arc<Left>,
+    call_sites: Arc<CallSites>,
 }
 
-/// The places that told anything, which are as many as the program has.
+/// The call sites that have logged. The map is bounded by the number of log statements in the program.
 #[derive(Default)]
-pub struct Left {
-    places: Mutex<HashMap<Identifier, Place>>,
+pub struct CallSites {
+    sites: Mutex<HashMap<Identifier, CallSite>>,
 }
 
-struct Place {
-    what: &'static Metadata<'static>,
-    ration: Throttle,
+struct CallSite {
+    metadata: &'static Metadata<'static>,
+    throttle: Throttle,
 }
 
 impl Limit {
-    /// Zero is no limit.
+    /// A rate of zero disables the limit.
     pub fn new(lines_per_s: u32) -> Limit {
         Limit {
             lines_per_s,
-            left: Arc::default(),
+            call_sites: Arc::default(),
         }
     }
 
-    pub fn left(&self) -> Arc<Left> {
-        Arc::clone(&self.left)
+    pub fn call_sites(&self) -> Arc<CallSites> {
+        Arc::clone(&self.call_sites)
     }
 }
 
 impl<S: Subscriber> Layer<S> for Limit {
     fn event_enabled(&self, event: &Event<'_>, _: Context<'_, S>) -> bool {
-        let what = event.metadata();
-        // Traced calls are bounded where they are chosen, and what operators did is told.
-        let is_free = [LOG_TARGET, OPERATORS].contains(&what.target());
-        if self.lines_per_s == 0 || is_free {
+        let metadata = event.metadata();
+        // Traces are already sampled, and staff actions must always be logged.
+        let is_exempt = [LOG_TARGET, OPERATORS].contains(&metadata.target());
+        if self.lines_per_s == 0 || is_exempt {
             return true;
         }
         let now = Instant::now();
-        let mut places = self.left.lock();
-        let place = places.entry(what.callsite()).or_insert_with(|| Place {
-            what,
-            ration: Throttle::new(now),
-        });
-        place.ration.admits(self.lines_per_s, now)
+        let mut sites = self.call_sites.lock();
+        let site = sites
+            .entry(metadata.callsite())
+            .or_insert_with(|| CallSite {
+                metadata,
+                throttle: Throttle::new(now),
+            });
+        site.throttle.admits(self.lines_per_s, now)
     }
 }
 
-impl Left {
-    fn lock(&self) -> MutexGuard<'_, HashMap<Identifier, Place>> {
-        self.places.lock().unwrap_or_else(PoisonError::into_inner)
+impl CallSites {
+    fn lock(&self) -> MutexGuard<'_, HashMap<Identifier, CallSite>> {
+        self.sites.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn take(&self) -> Vec<(&'static Metadata<'static>, u64)> {
-        let mut places = self.lock();
-        let left = places.values_mut().map(|place| {
-            let left_out = place.ration.take_left_out();
-            (place.what, left_out)
+    fn take_dropped(&self) -> Vec<(&'static Metadata<'static>, u64)> {
+        let mut sites = self.lock();
+        let counts = sites.values_mut().map(|site| {
+            let dropped = site.throttle.take_left_out();
+            (site.metadata, dropped)
         });
-        left.filter(|(_, left_out)| *left_out > 0).collect()
+        counts.filter(|(_, dropped)| *dropped > 0).collect()
     }
 }
 
-/// One line for each place that was cut short since the last time.
-pub async fn tell(left: Arc<Left>) {
-    let mut from_time_to_time = tokio::time::interval(TELL_EVERY);
-    from_time_to_time.set_missed_tick_behavior(MissedTickBehavior::Delay);
+/// Periodically logs a warning for each call site that has dropped lines.
+pub(super) async fn report(call_sites: Arc<CallSites>) {
+    let mut interval = tokio::time::interval(REPORT_INTERVAL);
+    interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        from_time_to_time.tick().await;
-        // The places are let go before anything is told: telling looks at them.
-        for (what, lines_left_out) in left.take() {
-            let (target, line) = (what.target(), what.line());
-            let level = what.level().as_str();
+        interval.tick().await;
+        // `take_dropped` releases the lock before this logs, which needs the same lock.
+        for (metadata, lines_left_out) in call_sites.take_dropped() {
+            let (target, line) = (metadata.target(), metadata.line());
+            let level = metadata.level().as_str();
             tracing::warn!(target: OWN_TARGET, lines_left_out, target, line, level, "log lines were dropped by the rate limit");
         }
     }

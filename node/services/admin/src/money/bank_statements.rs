@@ -1,13 +1,14 @@
-//! Pays bank transfers from an uploaded statement. The file is not stored, and no payer's name or text enters the log.
+//! Matches an uploaded bank statement with awaited transfers, and records their payments. The file is not stored, and
+//! no payer's name or text enters the log.
 
 use std::collections::BTreeMap;
 
 use domain::ids::OrderId;
 use domain::{Money, Payment, Stage};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use onsale_api::ledger::shown;
+use onsale_api::ledger::format_amount;
 use onsale_api::operation::{Answer, Refusal};
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use onsale_api::text::id_text;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,6 +18,7 @@ use tokio::sync::Semaphore;
 
 use crate::Admin;
 use crate::money::bank_transfers::{bookings, record, reference};
+use crate::refusals::internal;
 
 const ORDERS_AT_ONCE: usize = 64;
 /// Bounds the memory for unpacked statements.
@@ -79,18 +81,16 @@ pub async fn import(
     query: StatementQuery,
     file: impl AsRef<[u8]> + Send + 'static,
 ) -> Answer<StatementReport> {
-    let date_order = query
-        .date_order
-        .filter(|it| !it.is_empty())
-        .map(|it| it.parse::<statements::DateOrder>());
+    let date_order = query.date_order.filter(|it| !it.is_empty());
+    let date_order = date_order.map(|it| it.parse::<statements::DateOrder>());
     let date_order = date_order.transpose().map_err(Problem::bad_request)?;
-    let turn = READERS.acquire().await;
-    let known = admin.report(event_id, |sale, _| {
+    let permit = READERS.acquire().await;
+    let transfers = admin.query(event_id, |sale, _| {
         sale.bank_transfers()
             .map(|it| (it.order, expected(it)))
             .unzip()
     });
-    let (orders, expected): (Vec<OrderId>, Vec<Expected>) = known.await?;
+    let (orders, expected): (Vec<OrderId>, Vec<Expected>) = transfers.await?;
     let options = Options {
         date_order,
         // `XXX` is the code for no currency.
@@ -98,27 +98,19 @@ pub async fn import(
         ..Options::default()
     };
     let matched = crate::erased::spawn_blocking(move || {
-        let _turn = turn;
-        (
-            match_statement(file.as_ref(), &options, &expected),
-            expected,
-        )
+        let _permit = permit;
+        let findings = match_statement(file.as_ref(), &options, &expected);
+        (findings, expected)
     });
-    let (findings, expected) = matched.await.map_err(|_panicked| {
-        Problem::new(
-            Reason::Internal,
-            "reading the statement failed unexpectedly: check the node's log",
-        )
-    })?;
+    let panicked = "reading the statement failed unexpectedly: check the node's log";
+    let (findings, expected) = matched.await.map_err(|_| internal(panicked))?;
     let findings =
-        findings.map_err(|why| Problem::bad_request(units::message!("payments.statement", why)))?;
+        findings.map_err(|it| Problem::bad_request(units::message!("payments.statement", it)))?;
 
     let (mut lines, mut new) = (Vec::new(), BTreeMap::<usize, Vec<_>>::new());
     for finding in findings {
-        let line = line(
-            &finding,
-            finding.order.map(|at| (orders[at], &expected[at])),
-        );
+        let order = finding.order.map(|at| (orders[at], &expected[at]));
+        let line = line(&finding, order);
         match (finding.order, finding.verdict) {
             (Some(at), Verdict::New(name)) if !query.dry_run => {
                 new.entry(at).or_default().push((name, line))
@@ -126,15 +118,16 @@ pub async fn import(
             _ => lines.push(line),
         }
     }
-    let work = Vec::from_iter(new.into_iter().map(|(at, own)| {
-        record_lines(admin, (event_id, orders[at]), expected[at].is_awaited, own)
+    let work = Vec::from_iter(new.into_iter().map(|(at, lines)| {
+        record_lines(
+            admin,
+            (event_id, orders[at]),
+            expected[at].is_awaited,
+            lines,
+        )
     }));
-    lines.extend(
-        stream::iter(work)
-            .buffered(ORDERS_AT_ONCE)
-            .try_concat()
-            .await?,
-    );
+    let recorded = stream::iter(work).buffered(ORDERS_AT_ONCE).try_concat();
+    lines.extend(recorded.await?);
     lines.sort_by_key(|line| line.line);
     let mut counts = BTreeMap::new();
     for line in &lines {
@@ -153,7 +146,7 @@ fn expected(payment: &Payment) -> Expected {
     }
 }
 
-/// Records the bookings of one order, each with its name.
+/// Records the bookings of one order. Each has a unique name, which prevents it from being recorded twice.
 async fn record_lines(
     admin: &Admin,
     order: (u64, OrderId),
@@ -170,10 +163,8 @@ async fn record_lines(
             }
             // An order that takes no more bookings must not block the others.
             Err(Refusal::Problem(problem)) if problem.status < 500 => {
-                (line.outcome, line.detail) = (
-                    LineOutcome::Unreadable,
-                    format!("not recorded: {}", problem.detail),
-                );
+                line.outcome = LineOutcome::Unreadable;
+                line.detail = format!("not recorded: {}", problem.detail);
             }
             Err(refusal) => return Err(refusal),
         }
@@ -186,27 +177,22 @@ fn outcome(payment: &Payment, money: Money, was_awaited: bool) -> (LineOutcome, 
     let currency = payment.money.currency();
     let owed: i64 = payment.charges.iter().map(|it| it.owed()).sum();
     if money.currency != payment.money.currency {
-        (
-            LineOutcome::WrongCurrency,
-            format!("the order is in {currency}, so the money is unmatched"),
-        )
+        let detail = format!("the order is in {currency}, so the money is unmatched");
+        (LineOutcome::WrongCurrency, detail)
     } else if payment.is_processing() {
-        let rest = shown(payment.money.amount - payment.received(), currency);
-        (
-            LineOutcome::Underpaid,
-            format!("{rest} is still to be paid"),
-        )
+        let rest = format_amount(payment.money.amount - payment.received(), currency);
+        let detail = format!("{rest} is still to be paid");
+        (LineOutcome::Underpaid, detail)
     } else if payment.stage != Stage::Paid || !was_awaited {
-        (
-            LineOutcome::RefundDue,
-            "the order was already paid, has ended or can no longer be fulfilled. Refund the money"
-                .into(),
-        )
+        let detail =
+            "the order was already paid, has ended or can no longer be fulfilled. Refund the money";
+        (LineOutcome::RefundDue, detail.into())
     } else if owed > 0 {
-        (
-            LineOutcome::Overpaid,
-            format!("the order is paid. Refund {}", shown(owed, currency)),
-        )
+        let detail = format!(
+            "the order is paid. Refund {}",
+            format_amount(owed, currency)
+        );
+        (LineOutcome::Overpaid, detail)
     } else {
         (LineOutcome::Paid, String::new())
     }
@@ -218,11 +204,9 @@ fn line(finding: &Finding, order: Option<(OrderId, &Expected)>) -> StatementLine
         Verdict::New(_) => (LineOutcome::Matched, String::new()),
         Verdict::Known => (LineOutcome::AlreadyRecorded, String::new()),
         Verdict::RecordedByHand(amount) => {
-            let amount = shown(*amount, order.map_or("", |(_, it)| &it.currency));
-            (
-                LineOutcome::RecordedByHand,
-                format!("staff recorded {amount}. Check that this is the same money"),
-            )
+            let amount = format_amount(*amount, order.map_or("", |(_, it)| &it.currency));
+            let detail = format!("staff recorded {amount}. Check that this is the same money");
+            (LineOutcome::RecordedByHand, detail)
         }
         Verdict::Returned => (
             LineOutcome::Returned,

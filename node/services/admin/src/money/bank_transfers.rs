@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::text::{id_text, moment_text};
+use onsale_api::text::{id_text, time_text};
 use onsale_engine::privacy::PersonSearch;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -66,20 +66,22 @@ pub struct BankReceipt {
 pub async fn list(
     admin: &Admin,
     event_id: u64,
-    asked: BankTransferSearch,
+    request: BankTransferSearch,
     reads_personal: bool,
 ) -> Answer<BankTransfers> {
-    let typed = asked.search.unwrap_or_default();
-    let search = fold(&typed).to_uppercase();
+    let input = request.search.unwrap_or_default();
+    let search = fold(&input).to_uppercase();
     let master = if reads_personal && !search.is_empty() {
-        admin.master_of(&admin.proved(event_id).await?).await?
+        admin
+            .master_of(&admin.fresh_replica(event_id).await?)
+            .await?
     } else {
         None
     };
-    let person = master.map(|master| PersonSearch::new(master, event_id, typed.trim()));
+    let person = master.map(|master| PersonSearch::new(master, event_id, input.trim()));
     let order = u128::from_str_radix(&search, 16).ok().map(OrderId);
-    let listed = admin.report(event_id, move |sale, _| {
-        let is_meant = |payment: &&Payment| match search.as_str() {
+    let list = admin.query(event_id, move |sale, _| {
+        let matches = |payment: &&Payment| match search.as_str() {
             "" => payment.is_processing(),
             part => {
                 order == Some(payment.order)
@@ -89,17 +91,15 @@ pub async fn list(
                         .is_some_and(|person| sale.payers(payment.order).any(|it| person.finds(it)))
             }
         };
-        let mut found = Vec::from_iter(sale.bank_transfers().filter(is_meant));
+        let mut found = Vec::from_iter(sale.bank_transfers().filter(matches));
         found.sort_unstable_by_key(|payment| (payment.slow_deadline_ms(), payment.order));
+        let awaited = sale.bank_transfers().filter(|it| it.is_processing());
         BankTransfers {
-            awaited: sale
-                .bank_transfers()
-                .filter(|it| it.is_processing())
-                .count(),
+            awaited: awaited.count(),
             transfers: found.into_iter().take(ROWS_MAX).map(view).collect(),
         }
     });
-    listed.await
+    list.await
 }
 
 /// Records money that staff have seen on the account.
@@ -113,22 +113,17 @@ pub async fn record_by_hand(
     let rest = payment.money.amount.saturating_sub(payment.received());
     let amount = receipt.amount.unwrap_or(rest);
     let now = Timestamp::from_millisecond(admin.now_ms() as i64).unwrap_or_default();
+    let today = TimeZone::UTC.to_datetime(now).date();
     let day = match &receipt.booked_on {
         Some(text) => text.trim().parse().map_err(|_| {
             Problem::bad_request(format!("booked_on: {text:?} is not a date like 2026-09-04"))
         })?,
-        None => TimeZone::UTC.to_datetime(now).date(),
+        None => today,
     };
     // Time zones and weekends can put a booking date a few days ahead.
-    if day
-        .duration_since(TimeZone::UTC.to_datetime(now).date())
-        .as_hours()
-        > 4 * 24
-    {
-        return Err(Problem::bad_request(format!(
-            "booked_on: {day} is in the future. Use the date on the statement"
-        ))
-        .into());
+    if day.duration_since(today).as_hours() > 4 * 24 {
+        let reason = format!("booked_on: {day} is in the future. Use the date on the statement");
+        return Err(Problem::bad_request(reason).into());
     }
     // Two people who mark the same order as paid record one booking.
     let name = match (receipt.amount, &receipt.booked_on) {
@@ -136,19 +131,17 @@ pub async fn record_by_hand(
         (Some(amount), Some(_)) => manual_name(day, &amount.to_string()),
         (Some(_), None) => manual_name(day, &id_text(key.0)),
     };
-    if bookings(&payment).iter().any(|(known, _)| *known == name) {
+    if bookings(&payment).iter().any(|(it, _)| *it == name) {
         return Ok(view(&payment));
     }
     if !payment.is_processing() && (receipt.amount.is_none() || receipt.booked_on.is_none()) {
-        let why = "the order no longer awaits a transfer. To record money that must be refunded, give its \
+        let reason = "the order no longer awaits a transfer. To record money that must be refunded, give its \
              amount and booking date";
-        return Err(Problem::new(Reason::Conflict, why).into());
+        return Err(Problem::new(Reason::Conflict, reason).into());
     }
     if !(1..=AMOUNT_MAX).contains(&amount) {
-        return Err(Problem::bad_request(format!(
-            "amount: must be between 1 and {AMOUNT_MAX} minor units"
-        ))
-        .into());
+        let reason = format!("amount: must be between 1 and {AMOUNT_MAX} minor units");
+        return Err(Problem::bad_request(reason).into());
     }
     let money = Money {
         amount,
@@ -157,7 +150,7 @@ pub async fn record_by_hand(
     Ok(view(&record(admin, (event_id, order), &name, money).await?))
 }
 
-/// Records a booking unless its name is known, and returns the payment after that.
+/// Records a booking unless one with this name exists, and returns the updated payment.
 pub(crate) async fn record(
     admin: &Admin,
     (event_id, order): (u64, OrderId),
@@ -179,7 +172,7 @@ pub(crate) async fn record(
 }
 
 async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Payment> {
-    let payment = admin.report(event_id, move |sale, _| sale.payment(order).cloned());
+    let payment = admin.query(event_id, move |sale, _| sale.payment(order).cloned());
     let transfer = payment.await?.filter(|it| it.transfer().is_some());
     Ok(transfer.ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?)
 }
@@ -191,26 +184,17 @@ pub(crate) fn reference(payment: &Payment) -> &str {
 /// Returns the name and amount of each booking, including those in other currencies.
 pub(crate) fn bookings(payment: &Payment) -> Vec<(String, i64)> {
     let own = payment.transfer().into_iter().flat_map(|it| &it.bookings);
-    let foreign = payment
-        .charges
-        .iter()
-        .filter(|it| it.money.currency != payment.money.currency);
+    let charges = payment.charges.iter();
+    let foreign = charges.filter(|it| it.money.currency != payment.money.currency);
     own.map(|(name, amount)| (name, *amount))
         .chain(foreign.map(|it| (&it.reference, it.money.amount)))
-        .map(|(name, amount)| {
-            (
-                String::from_utf8_lossy(name.as_bytes()).into_owned(),
-                amount,
-            )
-        })
+        .map(|(name, amount)| (String::from_utf8_lossy(name.as_bytes()).into(), amount))
         .collect()
 }
 
 fn view(payment: &Payment) -> BankTransfer {
-    let own = payment
-        .charges
-        .iter()
-        .filter(|it| it.money.currency == payment.money.currency);
+    let charges = payment.charges.iter();
+    let own = charges.filter(|it| it.money.currency == payment.money.currency);
     BankTransfer {
         order_id: id_text(payment.order.0),
         hold_id: id_text(payment.hold.0),
@@ -224,6 +208,6 @@ fn view(payment: &Payment) -> BankTransfer {
         received: payment.received(),
         refund_due: own.map(|it| it.owed()).sum(),
         currency: payment.money.currency().into(),
-        deadline: moment_text(payment.slow_deadline_ms()),
+        deadline: time_text(payment.slow_deadline_ms()),
     }
 }

@@ -1,4 +1,5 @@
-//! A buyer's way to a real payment provider and back, and that provider's callbacks. Any node serves them.
+//! Redirects buyers to a payment provider, and handles their return and the provider's webhooks. Any node can serve
+//! these requests.
 
 use std::sync::Arc;
 
@@ -8,82 +9,85 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::{self, Provider, Real};
 use payments::PaymentId;
 use payments::account::wire::Message;
-use payments::account::{Begun, Failure, Heard, Terms};
+use payments::account::{Failure, NextAction, Terms, WebhookEvent};
 use payments::link::Link;
-use payments::sandbox::Standing;
+use payments::sandbox::PaymentStatus;
 
 use crate::Admin;
 
 const LOG_TARGET: &str = "onsale::serve::admin::checkout";
 
-/// A provider with its account.
+/// A payment provider other than the sandbox.
 #[derive(Clone)]
 pub struct Checkout {
     pub(crate) provider: Arc<Provider>,
+    /// The client for the provider's account.
     pub real: Arc<Real>,
 }
 
 /// The state of a payment in this node's copy of its sale.
-enum Seen {
+enum LocalState {
     Awaited(Terms),
-    /// A payment is never awaited again, so this is true even if the copy lags.
+    /// A payment that has ended never reopens, so this is reliable even if the replica lags.
     Ended,
     /// The node has no copy, or one that lags.
-    Not,
+    Unknown,
 }
 
 impl Admin {
     /// Finds a real provider by its name.
     pub fn checkout(&self, name: &str) -> Option<Checkout> {
-        let provider = self
-            .outside
-            .providers
-            .get(name)
-            .filter(|_| !name.is_empty())?;
+        let provider = self.providers().get(name).filter(|_| !name.is_empty())?;
         Some(Checkout {
             real: Arc::clone(provider.real()?),
             provider,
         })
     }
 
-    /// Returns where the buyer of a link pays. The error is `Busy` at a rate limit, `BadRequest` if the provider has
-    /// refused the payment for good, `Conflict` if the account takes no payments at present, and `AlreadyExists` if the
-    /// payment is open on another device.
-    pub async fn send_on(&self, at: &Checkout, link: &Link) -> Result<Begun, Problem> {
+    /// Starts the payment of a link, and returns the page or QR code at which the buyer pays.
+    ///
+    /// The error is `Busy` at a rate limit, `BadRequest` if the provider has refused the payment permanently,
+    /// `Conflict` if the account currently takes no payments, and `AlreadyExists` if the payment is open on another
+    /// device.
+    pub async fn start_payment(
+        &self,
+        checkout: &Checkout,
+        link: &Link,
+    ) -> Result<NextAction, Problem> {
         let is_late = self.now_ms() / 1_000 >= link.until_s;
-        if is_late || matches!(self.see(link.terms.id).await, Seen::Ended) {
-            return Ok(Begun::Ended);
+        if is_late || matches!(self.payment_state(link.terms.id).await, LocalState::Ended) {
+            return Ok(NextAction::Ended);
         }
         if !link.code.is_empty() {
-            return Ok(Begun::Code(link.code.clone()));
+            return Ok(NextAction::Code(link.code.clone()));
         }
-        let begun = at
+        let result = checkout
             .real
             .begin_for(link.terms.clone(), link.until_s, link.purchase.clone())
             .await;
-        let why = match begun {
-            Ok(begun) => {
-                if matches!(begun, Begun::Code(_))
+        let failure = match result {
+            Ok(target) => {
+                if matches!(target, NextAction::Code(_))
                     && link.purchase.phone.is_some()
-                    && at.real.has_mobile_page()
+                    && checkout.real.has_mobile_page()
                 {
                     tracing::warn!(
                         target: LOG_TARGET,
-                        provider = at.provider.name.as_str(), payment = %link.terms.id,
+                        provider = checkout.provider.name.as_str(), payment = %link.terms.id,
                         "a phone got a QR code because H5 was refused. Unless the payment began on a \
                          computer, check the account's H5 contract"
                     );
                 }
-                return Ok(begun);
+                return Ok(target);
             }
-            Err(why @ Failure::BegunElsewhere) => {
-                return Err(Problem::new(Reason::AlreadyExists, why.to_string()));
+            Err(failure @ Failure::BegunElsewhere) => {
+                return Err(Problem::new(Reason::AlreadyExists, failure.to_string()));
             }
-            Err(why) => why,
+            Err(failure) => failure,
         };
-        let problem = at.failed(&why);
-        match why {
-            Failure::Refused(reason) => self.end_refused(at, &link.terms, reason).await,
+        let problem = checkout.to_problem(&failure);
+        match failure {
+            Failure::Refused(reason) => self.end_refused(checkout, &link.terms, reason).await,
             Failure::Blocked(_) => Err(Problem::new(Reason::Conflict, problem.detail)),
             _ => Err(problem),
         }
@@ -92,102 +96,112 @@ impl Admin {
     /// Ends a payment that the provider refuses. Its hold stays, so the buyer can choose another method.
     async fn end_refused(
         &self,
-        at: &Checkout,
+        checkout: &Checkout,
         terms: &Terms,
         reason: String,
-    ) -> Result<Begun, Problem> {
+    ) -> Result<NextAction, Problem> {
         // An earlier visit may have opened a page, which may even be paid.
-        let mut standing = match at.real.close_for_buyer(terms.clone()).await {
-            Ok(standing) => standing,
-            Err(Failure::Refused(_)) => Standing {
+        let mut status = match checkout.real.close_for_buyer(terms.clone()).await {
+            Ok(status) => status,
+            Err(Failure::Refused(_)) => PaymentStatus {
                 payment: terms.id.to_string(),
-                ..Standing::default()
+                ..PaymentStatus::default()
             },
-            Err(why) => return Err(at.failed(&why)),
+            Err(failure) => return Err(checkout.to_problem(&failure)),
         };
-        let is_unpaid = standing.charges.is_empty() && !standing.is_processing;
-        standing.refusal = is_unpaid.then(|| reason.clone());
-        self.record_standing(&at.provider, standing).await?;
+        let is_unpaid = status.charges.is_empty() && !status.is_processing;
+        status.refusal = is_unpaid.then(|| reason.clone());
+        self.record_status(&checkout.provider, status).await?;
         if is_unpaid {
             Err(Problem::bad_request(reason))
         } else {
-            Ok(Begun::Ended)
+            Ok(NextAction::Ended)
         }
     }
 
-    /// Asks about the payment of a buyer who has come back, so that the shop finds the order paid.
-    pub async fn take_back(&self, at: &Checkout, terms: Terms) -> Result<(), Problem> {
-        // Asking may capture, so without a copy of the sale it is left to the sale's cashier.
-        if !matches!(self.see(terms.id).await, Seen::Awaited(_)) {
+    /// Polls the provider when a buyer returns from its page, so that the shop sees the order as paid.
+    pub async fn handle_return(&self, checkout: &Checkout, terms: Terms) -> Result<(), Problem> {
+        // Polling may capture the money. Without a local replica, leave that to the leader's payment worker.
+        if !matches!(self.payment_state(terms.id).await, LocalState::Awaited(_)) {
             return Ok(());
         }
-        let standing = at.real.ask_after_buyer(terms).await;
-        let standing = standing.map_err(|why| at.failed(&why))?;
-        self.record_standing(&at.provider, standing).await
+        let status = checkout.real.ask_after_buyer(terms).await;
+        let status = status.map_err(|failure| checkout.to_problem(&failure))?;
+        self.record_status(&checkout.provider, status).await
     }
 
-    /// Records a callback, and returns the status and the text that its sender wants.
+    /// Records a webhook, and returns the HTTP status and body that the provider expects.
     pub async fn take_callback(
         &self,
-        at: &Checkout,
-        news: Message,
+        checkout: &Checkout,
+        webhook: Message,
     ) -> Result<(u16, &'static str), Problem> {
-        let heard = at.real.hear(news).await;
-        match &heard {
-            Ok(_) => at.provider.note_accepted_webhook(),
-            // The provider sends it again, and then it may pass.
+        let event = checkout.real.parse_webhook(webhook).await;
+        match &event {
+            Ok(_) => checkout.provider.note_accepted_webhook(),
+            // The provider will retry, and that may succeed.
             Err(Failure::Unknown(_) | Failure::Limited(_)) => {}
-            Err(why) => at.provider.note_rejected_webhook(why),
+            Err(failure) => checkout.provider.note_rejected_webhook(failure),
         }
-        let (heard, receipt) = heard.map_err(|why| match why {
-            Failure::Signature(fault) => Problem::new(Reason::Unauthenticated, fault.to_string()),
-            why => at.failed(&why),
+        let (event, receipt) = event.map_err(|failure| match failure {
+            Failure::Signature(error) => Problem::new(Reason::Unauthenticated, error.to_string()),
+            failure => checkout.to_problem(&failure),
         })?;
-        match heard {
-            Heard::Stands(standing) => self.record_standing(&at.provider, standing).await?,
-            Heard::Approved(payment) => {
-                // Without a copy of the sale it is left to the sale's cashier.
-                if let Seen::Awaited(terms) = self.see(payment).await
-                    && self.may_report(&at.provider, payment).await?
+        match event {
+            WebhookEvent::Stands(status) => self.record_status(&checkout.provider, status).await?,
+            WebhookEvent::Approved(payment) => {
+                // Without a local replica, the leader's payment worker captures it.
+                if let LocalState::Awaited(terms) = self.payment_state(payment).await
+                    && self.may_report(&checkout.provider, payment).await?
                 {
-                    self.take_back(at, terms).await?;
+                    self.handle_return(checkout, terms).await?;
                 }
             }
-            Heard::Nothing => {}
+            WebhookEvent::Nothing => {}
         }
         Ok(receipt)
     }
 
-    async fn see(&self, id: PaymentId) -> Seen {
+    async fn payment_state(&self, id: PaymentId) -> LocalState {
         match self.local_payment(id).await {
             Some(payment) if payment.stage == Stage::Awaiting => {
-                Seen::Awaited(providers::terms(id, payment.money, payment.asked_at_ms))
+                LocalState::Awaited(providers::terms(id, payment.money, payment.asked_at_ms))
             }
-            Some(_) => Seen::Ended,
-            None => Seen::Not,
+            Some(_) => LocalState::Ended,
+            None => LocalState::Unknown,
         }
     }
 
     /// Reads a payment from this node's replica, which may lag or be missing.
     pub(crate) async fn local_payment(&self, id: PaymentId) -> Option<Payment> {
-        let copy = self.parts.place.sales.get(SaleId(id.event))?;
-        let read = copy.read(move |sale| sale.payment(OrderId(id.order)).cloned());
-        tokio::time::timeout(SEE_LIMIT, read).await.ok()?.ok()?
+        let replica = self.router().sales.get(SaleId(id.event))?;
+        let read = replica.read(move |sale| sale.payment(OrderId(id.order)).cloned());
+        tokio::time::timeout(READ_TIMEOUT, read).await.ok()?.ok()?
+    }
+
+    #[deprecated = "renamed to `start_payment`"]
+    pub async fn send_on(&self, checkout: &Checkout, link: &Link) -> Result<NextAction, Problem> {
+        self.start_payment(checkout, link).await
+    }
+
+    #[deprecated = "renamed to `handle_return`"]
+    pub async fn take_back(&self, checkout: &Checkout, terms: Terms) -> Result<(), Problem> {
+        self.handle_return(checkout, terms).await
     }
 }
 
-const SEE_LIMIT: std::time::Duration = std::time::Duration::from_secs(2);
+const READ_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
 
 impl Checkout {
-    fn failed(&self, why: &Failure) -> Problem {
+    fn to_problem(&self, failure: &Failure) -> Problem {
         let provider = self.provider.name.as_str();
-        if let Failure::Limited(_) = why {
+        if let Failure::Limited(_) = failure {
             let detail = format!(
                 "the payment provider {provider:?} is at its rate limit. Try again shortly"
             );
             return Problem::new(Reason::Busy, detail);
         }
-        tracing::warn!(target: LOG_TARGET, provider, %why, "a call to a payment provider failed");
+        tracing::warn!(target: LOG_TARGET, provider, why = %failure, "a call to a payment provider failed");
         let detail = format!(
             "the payment provider {provider:?} did not respond or refused the request. Try \
              again later"

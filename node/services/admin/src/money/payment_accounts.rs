@@ -81,8 +81,8 @@ pub struct AccountRemoval {
 }
 
 /// Lists the accounts of one organiser, or else all that the caller may see.
-pub fn list(admin: &Admin, named: Option<String>, by: &Operator) -> Answer<PaymentAccounts> {
-    let (organiser, map) = (crate::organiser(named, by)?, admin.map());
+pub fn list(admin: &Admin, filter: Option<String>, caller: &Operator) -> Answer<PaymentAccounts> {
+    let (organiser, map) = (crate::organiser(filter, caller)?, admin.map());
     let all = || map.payment_accounts.values();
     let own = all().filter(|it| organiser.as_ref().is_none_or(|name| it.organiser == *name));
     let allowed = admin
@@ -95,11 +95,9 @@ pub fn list(admin: &Admin, named: Option<String>, by: &Operator) -> Answer<Payme
             .filter(|name| !map.payment_accounts.contains_key(*name))
             .map(str::to_owned)
             .collect(),
-        platforms: is_operator(by).then(|| {
-            all()
-                .filter(|it| it.kind == stored::PLATFORM)
-                .map(|it| it.name.clone())
-                .collect()
+        platforms: is_operator(caller).then(|| {
+            let platforms = all().filter(|it| it.kind == stored::PLATFORM);
+            platforms.map(|it| it.name.clone()).collect()
         }),
         public_url: admin.public_url().to_owned(),
     })
@@ -109,47 +107,41 @@ pub async fn put(
     admin: &Admin,
     name: &str,
     form: PaymentAccountForm,
-    by: &Operator,
+    caller: &Operator,
 ) -> Answer<PaymentAccount> {
-    let master = master(admin).await?;
-    let account = form.into_stored(admin, name, by, &master)?;
-    admin
-        .providers()
-        .open_stored(&account, &master)
-        .map_err(Problem::bad_request)?;
+    let master = master_key(admin).await?;
+    let account = form.into_stored(admin, name, caller, &master)?;
+    let provider = admin.providers().open_stored(&account, &master);
+    provider.map_err(Problem::bad_request)?;
     store(admin, &account).await?;
     Ok(show(admin, &account))
 }
 
-/// Has the provider check the credentials of an account with the form's changes. Stores nothing.
+/// Tests an account's credentials at its provider, with the form's changes applied. Stores nothing.
 pub async fn test(
     admin: &Admin,
     name: &str,
     query: AccountTestQuery,
     form: PaymentAccountForm,
-    by: &Operator,
+    caller: &Operator,
 ) -> Answer<()> {
-    let master = master(admin).await?;
+    let master = master_key(admin).await?;
     let account = if form == PaymentAccountForm::default() {
-        find(admin, name, by)?
+        find(admin, name, caller)?
     } else {
-        form.into_stored(admin, name, by, &master)?
+        form.into_stored(admin, name, caller, &master)?
     };
-    let provider = admin
-        .providers()
-        .open_stored(&account, &master)
-        .map_err(Problem::bad_request)?;
+    let provider = admin.providers().open_stored(&account, &master);
+    let provider = provider.map_err(Problem::bad_request)?;
     admin.admit_account_test(&account.organiser)?;
-    let Some(real) = provider.real() else {
+    let Some(client) = provider.real() else {
         return Ok(());
     };
-    let failed = |why| {
-        Problem::new(
-            Reason::Conflict,
-            format!("the connection test failed: {why}"),
-        )
+    let failed = |error| {
+        let reason = format!("the connection test failed: {error}");
+        Problem::new(Reason::Conflict, reason)
     };
-    real.test().await.map_err(failed)?;
+    client.test().await.map_err(failed)?;
     if let Some(currency) = query.payment_in {
         let now_ms = admin.now_ms();
         // No cluster has an event 0.
@@ -162,16 +154,15 @@ pub async fn test(
             currency: currency.to_ascii_uppercase(),
             started_s: now_ms / 1_000,
         };
-        if !real.takes(&terms) {
-            return Err(Problem::bad_request(
-                "payment_in: must be a currency that the provider supports",
-            )
-            .into());
+        if !client.takes(&terms) {
+            let reason = "payment_in: must be a currency that the provider supports";
+            return Err(Problem::bad_request(reason).into());
         }
-        real.begin(terms.clone(), terms.started_s + 600)
+        client
+            .begin(terms.clone(), terms.started_s + 600)
             .await
             .map_err(failed)?;
-        real.close(terms).await.map_err(failed)?;
+        client.close(terms).await.map_err(failed)?;
     }
     Ok(())
 }
@@ -189,77 +180,59 @@ pub async fn remove(caller: &Caller, name: &str, query: RemovalQuery) -> Answer<
     let is_unused = removal.paid_orders == 0 && removal.unavailable_events.is_empty();
     removal.is_deleted = removal.unfinished_payments == 0 && (is_unused || query.force);
     if removal.is_deleted {
-        let PutPaymentAccount {
-            name,
-            organiser,
-            revision,
-            ..
-        } = account;
-        store(
-            admin,
-            &PutPaymentAccount {
-                name,
-                organiser,
-                revision: revision + 1,
-                ..Default::default()
-            },
-        )
-        .await?;
+        // An account without a kind is deleted from the map.
+        let tombstone = PutPaymentAccount {
+            name: account.name,
+            organiser: account.organiser,
+            revision: account.revision + 1,
+            ..Default::default()
+        };
+        store(admin, &tombstone).await?;
     }
     Ok(removal)
 }
 
 async fn store(admin: &Admin, account: &PutPaymentAccount) -> Answer<()> {
-    admin
-        .change_for_organiser(
-            &account.organiser,
-            Change::PutPaymentAccount(account.clone()),
-        )
-        .await
+    let put = Change::PutPaymentAccount(account.clone());
+    admin.change_for_organiser(&account.organiser, put).await
 }
 
-async fn master(admin: &Admin) -> Result<Arc<Master>, Problem> {
-    admin.shop_master().await.map_err(|why| {
-        Problem::new(
-            Reason::Conflict,
-            format!("cannot encrypt or decrypt secrets: {why}"),
-        )
+async fn master_key(admin: &Admin) -> Result<Arc<Master>, Problem> {
+    admin.shop_master().await.map_err(|error| {
+        let reason = format!("cannot encrypt or decrypt secrets: {error}");
+        Problem::new(Reason::Conflict, reason)
     })
 }
 
-fn find(admin: &Admin, name: &str, by: &Operator) -> Result<PutPaymentAccount, Problem> {
+fn find(admin: &Admin, name: &str, caller: &Operator) -> Result<PutPaymentAccount, Problem> {
     let map = admin.map();
-    let found = map
-        .payment_accounts
+    map.payment_accounts
         .get(&name.to_ascii_lowercase())
-        .filter(|it| by.knows(&it.organiser));
-    found
+        .filter(|it| caller.can_access(&it.organiser))
         .map(|it| (**it).clone())
         .ok_or_else(|| Problem::new(Reason::UnknownPath, "there is no such payment account"))
 }
 
-fn is_operator(by: &Operator) -> bool {
-    by.organiser.is_none() && by.role.may(Right::ManageNodes)
+fn is_operator(caller: &Operator) -> bool {
+    caller.organiser.is_none() && caller.role.may(Right::ManageNodes)
 }
 
-fn must_manage(admin: &Admin, kind: &str, by: &Operator) -> Result<(), Problem> {
-    // The platform's key reaches every connected account.
-    let why = if [stored::PLATFORM, stored::CONNECTED].contains(&kind) && !is_operator(by) {
+fn must_manage(admin: &Admin, kind: &str, caller: &Operator) -> Result<(), Problem> {
+    // The platform's key has access to every connected account.
+    let reason = if [stored::PLATFORM, stored::CONNECTED].contains(&kind) && !is_operator(caller) {
         "only an operator can change Stripe Connect accounts and their fees. Ask the operator"
-    } else if admin.must_not_outlive(by, 0).is_err() {
+    } else if admin.must_not_outlive(caller, 0).is_err() {
         "a user or key that expires cannot change payment accounts. Ask a colleague whose access does not expire"
     } else {
         return Ok(());
     };
-    Err(Problem::new(Reason::Forbidden, why))
+    Err(Problem::new(Reason::Forbidden, reason))
 }
 
 fn show(admin: &Admin, account: &PutPaymentAccount) -> PaymentAccount {
     let map = admin.map();
-    let receiver = map
-        .payment_accounts
-        .get(&account.platform)
-        .map_or(account, |it| &**it);
+    let platform = map.payment_accounts.get(&account.platform);
+    let receiver = platform.map_or(account, |it| &**it);
     let webhooks = admin.providers().get(&account.name).map(|it| it.webhooks());
     PaymentAccount {
         name: account.name.clone(),

@@ -4,10 +4,11 @@ use domain::{Charge, ChargeDisposition, OutsideKind, Payment, Sale, Stage};
 use onsale_api::responses::{self, OtherRefund, RefusedRefund};
 use onsale_api::text::id_text;
 
-/// Rows of one list.
+/// The most rows in a list.
 pub(crate) const ROWS_MAX: usize = 1_000;
-/// The refused payments that are listed, and the payments among which they are looked for while the sale waits.
+/// The most refused payments in a list.
 const REFUSED_MAX: usize = 20;
+/// How many recent payments are searched for refused ones. The search blocks the sale's actor.
 const SEARCHED_MAX: usize = 50_000;
 
 pub(crate) fn list(sale: &Sale) -> responses::Payments {
@@ -16,22 +17,18 @@ pub(crate) fn list(sale: &Sale) -> responses::Payments {
     let recent = (0..sale.payment_places())
         .rev()
         .take(SEARCHED_MAX)
-        .filter_map(|place| sale.payment_at(place));
+        .filter_map(|index| sale.payment_at(index));
     let mut refused =
         Vec::from_iter(recent.filter(|it| it.charges.is_empty() && !it.refusal().is_empty()));
     refused.sort_by_key(|it| std::cmp::Reverse(it.asked_at_ms));
+    let payments = sale.stopped_payments().chain(others);
     responses::Payments {
         refused: refused.into_iter().take(REFUSED_MAX).map(row).collect(),
         open: counts.open,
         owing: counts.owing,
         unmatched: counts.unmatched,
         stopped: sale.stopped_payments().count() as u32,
-        payments: sale
-            .stopped_payments()
-            .chain(others)
-            .take(ROWS_MAX)
-            .map(row)
-            .collect(),
+        payments: payments.take(ROWS_MAX).map(row).collect(),
     }
 }
 
@@ -52,11 +49,7 @@ pub fn row(payment: &Payment) -> responses::Payment {
         currency: payment.money.currency().to_owned(),
         is_open: payment.is_open,
         refusal: payment.refusal().to_owned(),
-        charges: payment
-            .charges
-            .iter()
-            .map(|it| charge(payment, it))
-            .collect(),
+        charges: Vec::from_iter(payment.charges.iter().map(|it| charge(payment, it))),
     }
 }
 
@@ -70,10 +63,10 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
         ChargeDisposition::Unmatched => "unmatched",
     };
     let refused = |is_temporary: bool| {
-        let meant = charge
+        let matching = charge
             .refused()
             .filter(|(_, stop)| stop.is_temporary == is_temporary);
-        Vec::from_iter(meant.map(|(refund, stop)| RefusedRefund {
+        Vec::from_iter(matching.map(|(refund, stop)| RefusedRefund {
             amount: refund.amount,
             reason: stop.reason.clone(),
             request_id: stop.request_id.clone(),
@@ -81,11 +74,8 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
         }))
     };
     let outside = charge.outside();
-    let others = outside
-        .refunds
-        .iter()
-        .map(|it| ("provider", it))
-        .chain(outside.manual.iter().map(|it| ("bank", it)));
+    let reported = outside.refunds.iter().map(|it| ("provider", it));
+    let others = reported.chain(outside.manual.iter().map(|it| ("bank", it)));
     let others = others.map(|(method, (at_ms, it))| OtherRefund {
         method: if it.kind == OutsideKind::Reversal {
             "reversal"

@@ -1,8 +1,8 @@
-//! Money that came through payment providers: their news on its way into the log, and what somebody has to look at.
+//! Records what payment providers report about payments, and lists the payments that need attention.
 
 use std::sync::Arc;
 
-use actors::codec::answer::Answer as Decided;
+use actors::codec::answer::Answer as Outcome;
 use actors::codec::record;
 use domain::Feature;
 use domain::command::{Command, PaymentReference, Request};
@@ -11,82 +11,79 @@ use domain::rejection::Rejection;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
-use onsale_engine::providers::{NotTaken, Provider};
+use onsale_engine::providers::{Provider, WebhookError};
 use payments::PaymentId;
-use payments::sandbox::{DisputeState, Standing};
+use payments::sandbox::{DisputeState, PaymentStatus};
 use payments::signature::standard::Headers;
 
 use crate::Admin;
-use crate::commands::{NO_CHANNEL, OPERATOR, carried, too_long};
+use crate::commands::{NO_CHANNEL, OPERATOR, to_result, too_long};
 
 const LOG_TARGET: &str = "onsale::serve::admin::payments";
 
-/// What providers send has no key: told again, it changes nothing.
+/// Providers' updates need no idempotency key, because repeating one changes nothing.
 const NO_KEY: IdempotencyKey = IdempotencyKey(0);
 
 impl Admin {
-    /// Reads news, if they are signed by the provider that they are said to be from.
-    pub fn read_news(
+    /// Verifies the signature of a sandbox provider's webhook, and parses it.
+    pub fn verify_webhook(
         &self,
-        provider: &str,
+        name: &str,
         headers: Headers<'_>,
         body: &[u8],
-    ) -> Result<(Arc<Provider>, Standing), Problem> {
-        let known = self
-            .outside
-            .providers
-            .get(provider)
-            .filter(|_| !provider.is_empty());
-        let known = known.ok_or_else(|| {
-            Problem::new(
-                Reason::UnknownPath,
-                format!("there is no payment provider {provider:?}"),
-            )
-        })?;
-        let standing = known.verify(headers, body, self.now_ms()).map_err(|why| {
-            known.note_rejected_webhook(&why);
-            let reason = match why {
-                NotTaken::Signature(_) => Reason::Unauthenticated,
-                NotTaken::Unreadable | NotTaken::NotOurs(_) => Reason::BadRequest,
-            };
-            Problem::new(reason, why.to_string())
-        })?;
-        known.note_accepted_webhook();
-        Ok((known, standing))
+    ) -> Result<(Arc<Provider>, PaymentStatus), Problem> {
+        let Some(provider) = self.providers().get(name).filter(|_| !name.is_empty()) else {
+            let reason = format!("there is no payment provider {name:?}");
+            return Err(Problem::new(Reason::UnknownPath, reason));
+        };
+        let status = provider
+            .verify(headers, body, self.now_ms())
+            .map_err(|error| {
+                provider.note_rejected_webhook(&error);
+                let reason = match error {
+                    WebhookError::Signature(_) => Reason::Unauthenticated,
+                    WebhookError::Unreadable | WebhookError::NotOurs(_) => Reason::BadRequest,
+                };
+                Problem::new(reason, error.to_string())
+            })?;
+        provider.note_accepted_webhook();
+        Ok((provider, status))
     }
 
     /// Records the state of a payment as its provider reports it, after checking the amounts of its refunds.
-    pub async fn record_standing(
+    pub async fn record_status(
         &self,
         provider: &Provider,
-        mut standing: Standing,
+        mut status: PaymentStatus,
     ) -> Result<(), Problem> {
-        if let Ok(id) = standing.payment.parse()
+        if let Ok(id) = status.payment.parse()
             && !self.may_report(provider, id).await?
         {
             return Ok(());
         }
-        if standing.charges.iter().any(|it| !it.refunds.is_empty())
-            && let Ok(id) = standing.payment.parse()
+        if status.charges.iter().any(|it| !it.refunds.is_empty())
+            && let Ok(id) = status.payment.parse()
         {
-            let ours = self.local_payment(id).await;
-            // The cashier never asks about a refund that a lost dispute has replaced. Dropping it would pay it twice.
-            let mut disputes = standing.charges.iter().flat_map(|it| it.dispute);
-            let is_last_word = disputes.any(|it| it.state == DisputeState::Lost);
-            if ours.is_some() || !is_last_word {
-                provider.check_refunds(&mut standing, ours.as_ref());
+            let local = self.local_payment(id).await;
+            // The payment worker never polls a refund that a lost dispute has replaced, so dropping the refund here
+            // would pay it twice.
+            let mut disputes = status.charges.iter().flat_map(|it| it.dispute);
+            let is_final = disputes.any(|it| it.state == DisputeState::Lost);
+            if local.is_some() || !is_final {
+                provider.check_refunds(&mut status, local.as_ref());
             }
         }
-        let read = provider.commands(&standing);
-        let (payment, commands) = read.map_err(|why| Problem::bad_request(why.to_string()))?;
+        let result = provider.commands(&status);
+        let (payment, commands) =
+            result.map_err(|error| Problem::bad_request(error.to_string()))?;
         if commands.is_empty() {
             return Ok(());
         }
-        self.record_news(payment, commands).await
+        self.record_updates(payment, commands).await
     }
 
-    /// Has the sale record what a provider has said of a payment. Of an event that there is not, the cluster keeps it.
-    pub async fn record_news(
+    /// Records a provider's updates in the sale. Money for an unknown event is stored in the cluster map instead.
+    pub async fn record_updates(
         &self,
         payment: PaymentId,
         commands: Vec<Command<'static>>,
@@ -95,12 +92,12 @@ impl Admin {
         if payment.event == 0 {
             return Ok(());
         }
-        if !self.knows(payment.event) {
-            return Box::pin(self.keep_strays(payment, &commands)).await;
+        if !self.has_event(payment.event) {
+            return Box::pin(self.store_unmatched(payment, &commands)).await;
         }
         // Until an upgrade is finished, the sale records what the older release would.
-        let reached = self.parts.cluster.map().log_level();
-        let level = reached.max(Feature::Payments.level());
+        let current = self.map().log_level();
+        let level = current.max(Feature::Payments.level());
         for command in commands.into_iter().filter(|it| it.level() <= level) {
             self.record_update(payment.event, command).await.inspect_err(|problem| {
                 tracing::warn!(target: LOG_TARGET, %payment, %problem, "a payment update could not be recorded");
@@ -110,7 +107,7 @@ impl Admin {
     }
 
     async fn record_update(&self, event_id: u64, command: Command<'static>) -> Result<(), Problem> {
-        self.must_have_reached(command.kind().about().level)?;
+        self.require_level(command.kind().about().level)?;
         let request = Request {
             partner: OPERATOR,
             channel: NO_CHANNEL,
@@ -120,27 +117,24 @@ impl Admin {
         };
         let mut encoded = Vec::with_capacity(256);
         record::encode(&request, &mut encoded).map_err(|_| too_long())?;
-        match self
-            .payment_updates
-            .decide(SaleId(event_id), encoded.into())
-            .await
-        {
+        let updates = &self.payment_updates;
+        match updates.decide(SaleId(event_id), encoded.into()).await {
             // For an unknown payment, a retry would change nothing.
-            Decided::Done { .. }
-            | Decided::Rejected {
+            Outcome::Done { .. }
+            | Outcome::Rejected {
                 rejection: Rejection::UnknownPayment,
                 ..
             } => Ok(()),
-            failed => carried(event_id, NO_KEY, failed).map(drop),
+            failed => to_result(event_id, NO_KEY, failed).map(drop),
         }
     }
 
-    /// Payments that are not at rest: money that fits no order first, then what goes back, then what is awaited.
+    /// Lists unfinished payments: unmatched money first, then pending refunds, then awaited payments.
     pub async fn payments(&self, event_id: u64) -> Answer<responses::Payments> {
-        if !self.knows(event_id) {
-            let strays = self.strays(Some(event_id));
-            if strays.unmatched > 0 {
-                return Ok(strays);
+        if !self.has_event(event_id) {
+            let payments = self.unmatched_payments(Some(event_id));
+            if payments.unmatched > 0 {
+                return Ok(payments);
             }
         }
         let handle = self.leading_replica(event_id)?;
@@ -148,7 +142,7 @@ impl Admin {
         read.map_err(|failure| self.read_failed(failure))
     }
 
-    /// Sends money back that fits no order.
+    /// Refunds a charge that matches no order.
     pub async fn refund_charge(
         &self,
         event_id: u64,
@@ -156,8 +150,8 @@ impl Admin {
         order: u128,
         reference: PaymentReference,
     ) -> Answer<responses::Applied> {
-        if !self.knows(event_id) {
-            return self.refund_stray(event_id, order, reference).await;
+        if !self.has_event(event_id) {
+            return self.refund_unmatched(event_id, order, reference).await;
         }
         let order = OrderId(order);
         let refund = Command::RefundCharge { order, reference };
@@ -165,7 +159,40 @@ impl Admin {
     }
 
     /// Returns whether this node's cluster map has the event.
+    pub fn has_event(&self, event_id: u64) -> bool {
+        self.map().sales.contains_key(&event_id)
+    }
+
+    #[deprecated = "renamed to `verify_webhook`"]
+    pub fn read_news(
+        &self,
+        name: &str,
+        headers: Headers<'_>,
+        body: &[u8],
+    ) -> Result<(Arc<Provider>, PaymentStatus), Problem> {
+        self.verify_webhook(name, headers, body)
+    }
+
+    #[deprecated = "renamed to `record_status`"]
+    pub async fn record_standing(
+        &self,
+        provider: &Provider,
+        status: PaymentStatus,
+    ) -> Result<(), Problem> {
+        self.record_status(provider, status).await
+    }
+
+    #[deprecated = "renamed to `record_updates`"]
+    pub async fn record_news(
+        &self,
+        payment: PaymentId,
+        commands: Vec<Command<'static>>,
+    ) -> Result<(), Problem> {
+        self.record_updates(payment, commands).await
+    }
+
+    #[deprecated = "renamed to `has_event`"]
     pub fn knows(&self, event_id: u64) -> bool {
-        self.parts.cluster.map().sales.contains_key(&event_id)
+        self.has_event(event_id)
     }
 }

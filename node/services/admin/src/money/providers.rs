@@ -1,4 +1,4 @@
-//! Keeps what a payment account reports to its own organiser's events.
+//! Decides which payment account may report on which event, so that one organiser cannot forge another's payments.
 
 use domain::ids::SaleId;
 use onsale_api::problem::{Problem, Reason};
@@ -10,7 +10,7 @@ use crate::{Admin, Checkout};
 
 impl Admin {
     pub fn providers(&self) -> &Providers {
-        &self.outside.providers
+        &self.provider_client.providers
     }
 
     /// Returns `http.public_url`, which may be empty.
@@ -19,27 +19,24 @@ impl Admin {
     }
 
     pub fn admit_account_test(&self, organiser: &str) -> Result<(), Problem> {
-        let admitted = self.account_tests.check(organiser.into(), 1);
-        admitted.map_err(|_| {
-            Problem::new(
-                Reason::Busy,
-                "there were too many connection tests. Try again in a minute",
-            )
-        })?;
+        let result = self.account_tests.check(organiser.into(), 1);
+        let reason = "there were too many connection tests. Try again in a minute";
+        result.map_err(|_| Problem::new(Reason::Busy, reason))?;
         Ok(())
     }
 
     /// Returns the account that receives a webhook. A Stripe platform's endpoint serves all its connected accounts.
-    pub fn webhook_receiver(&self, at: Checkout, webhook: &Message) -> Checkout {
+    pub fn webhook_receiver(&self, endpoint: Checkout, webhook: &Message) -> Checkout {
         let connected = self
             .providers()
-            .connected_account(at.provider.name.as_str(), webhook);
+            .connected_account(endpoint.provider.name.as_str(), webhook);
         connected
             .and_then(|name| self.checkout(&name))
-            .unwrap_or(at)
+            .unwrap_or(endpoint)
     }
 
-    /// Returns whether to believe an account about a payment. Its organiser knows its secrets, and can sign anything.
+    /// Returns whether to trust an account's report on a payment. A valid signature is not enough, because the
+    /// account's organiser knows its secrets.
     pub(crate) async fn may_report(
         &self,
         provider: &Provider,
@@ -56,20 +53,15 @@ impl Admin {
         let Some(payment) = self.local_payment(id).await else {
             if (!may_collect || providers.is_ambiguous(provider, sale))
                 && map.sales.contains_key(&id.event)
-                && self.parts.place.sales.get(sale).is_none()
+                && self.router().sales.get(sale).is_none()
             {
-                return Err(Problem::new(
-                    Reason::NotReady,
-                    "this node has no replica of the event. Try another node",
-                ));
+                let reason = "this node has no replica of the event. Try another node";
+                return Err(Problem::new(Reason::NotReady, reason));
             }
             return Ok(may_collect);
         };
-        let is_own = payment.provider == provider.name
-            || payment
-                .charges
-                .iter()
-                .any(|it| payment.taker(it) == provider.name);
+        let took = |charge| payment.taker(charge) == provider.name;
+        let is_own = payment.provider == provider.name || payment.charges.iter().any(took);
         // A merchant who is connected twice reports each charge twice, and the second would be refunded.
         let is_stored = [payment.provider, provider.name]
             .iter()

@@ -1,6 +1,7 @@
-//! The money at the counter: cash sessions and takings.
+//! Tracks the money at the counter. A `Till` is one cash session: a drawer from its opening to its final count.
 //!
-//! A command that moves money carries a [`tender`], and its sale records the amount. Reports add those records up.
+//! A command that moves money carries a [`tender`], which names the clerk, session and payment method, and its sale
+//! records the amount. Reports add those records up.
 
 pub mod events;
 pub mod sessions;
@@ -35,12 +36,8 @@ pub enum PaymentMethod {
 impl PaymentMethod {
     /// Reads the method from the first word of a payment reference, such as `Card 4411`.
     pub fn of_reference(reference: &str) -> PaymentMethod {
-        match reference
-            .trim()
-            .to_lowercase()
-            .split(|it: char| !it.is_alphabetic())
-            .next()
-        {
+        let reference = reference.trim().to_lowercase();
+        match reference.split(|it: char| !it.is_alphabetic()).next() {
             Some("cash" | "现金") => PaymentMethod::Cash,
             Some("card" | "刷卡" | "银行卡") => PaymentMethod::Card,
             Some("transfer" | "转账") => PaymentMethod::Transfer,
@@ -72,16 +69,16 @@ impl From<Method> for PaymentMethod {
 }
 
 /// Returns the tender for money that the caller handles now, in their current cash session if they have one.
-pub fn tender(admin: &Admin, by: &Operator, event_id: u64, method: Method) -> Tender {
+pub fn tender(admin: &Admin, caller: &Operator, event_id: u64, method: Method) -> Tender {
     let map = admin.map();
-    let till = current(&map, by).filter(|till| {
+    let till = current(&map, caller).filter(|till| {
         map.sales
             .get(&event_id)
             .is_some_and(|event| covers(till, &event.organiser))
     });
     Tender {
-        clerk: by.key_id.clone(),
-        seller: till.map_or(seller(by).0, |till| PartnerId(till.partner_id)),
+        clerk: caller.key_id.clone(),
+        seller: till.map_or(seller(caller).0, |till| PartnerId(till.partner_id)),
         session: till
             .and_then(|till| requests::id("till_id", &till.id).ok())
             .unwrap_or(0),
@@ -102,14 +99,17 @@ pub fn clerk_name(admin: &Admin, key_id: &str) -> String {
 }
 
 /// Returns the open session that the caller opened or joined last.
-fn current<'a>(map: &'a Map, by: &Operator) -> Option<&'a Till> {
-    let open = map.tills.open().filter(|till| by.knows(&till.organiser));
-    let joined = open.filter_map(|till| Some((joined_ms(till, by)?, till)));
+fn current<'a>(map: &'a Map, caller: &Operator) -> Option<&'a Till> {
+    let open = map
+        .tills
+        .open()
+        .filter(|till| caller.can_access(&till.organiser));
+    let joined = open.filter_map(|till| Some((joined_ms(till, caller)?, till)));
     joined.max_by_key(|(at_ms, _)| *at_ms).map(|(_, till)| till)
 }
 
-fn joined_ms(till: &Till, by: &Operator) -> Option<u64> {
-    let own = till.steps.iter().filter(|step| step.clerk == by.key_id);
+fn joined_ms(till: &Till, caller: &Operator) -> Option<u64> {
+    let own = till.steps.iter().filter(|step| step.clerk == caller.key_id);
     own.filter(|step| matches!(step.action(), TillAction::Open | TillAction::Join))
         .map(|step| step.at_ms)
         .max()
@@ -121,24 +121,24 @@ fn covers(till: &Till, organiser: &str) -> bool {
 }
 
 /// A clerk sees the open sessions of their own counter, and those in which they took part.
-fn is_visible(till: &Till, by: &Operator) -> bool {
+fn is_visible(till: &Till, caller: &Operator) -> bool {
     let can_join = Tills::closing(till).is_none()
-        && counter_of(PartnerId(till.partner_id)) == counter_of(seller(by).0);
-    by.knows(&till.organiser)
-        && (by.role.may(Right::ReadMoney)
+        && counter_of(PartnerId(till.partner_id)) == counter_of(seller(caller).0);
+    caller.can_access(&till.organiser)
+        && (caller.role.may(Right::ReadMoney)
             || can_join
-            || till.steps.iter().any(|step| step.clerk == by.key_id))
+            || till.steps.iter().any(|step| step.clerk == caller.key_id))
 }
 
-fn find(admin: &Admin, by: &Operator, id: u128) -> Result<Till, Problem> {
+fn find(admin: &Admin, caller: &Operator, id: u128) -> Result<Till, Problem> {
     let map = admin.map();
     let till = map
         .tills
         .get(&id_text(id))
-        .filter(|till| is_visible(till, by));
-    let why = units::message!("till.unknown");
+        .filter(|it| is_visible(it, caller));
+    let reason = units::message!("till.unknown");
     till.cloned()
-        .ok_or_else(|| Problem::new(Reason::UnknownTill, why))
+        .ok_or_else(|| Problem::new(Reason::UnknownTill, reason))
 }
 
 #[cfg(test)]

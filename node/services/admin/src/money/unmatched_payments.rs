@@ -1,15 +1,17 @@
-//! Money that payment providers have taken for events that there are not (`cluster::map::Stray`).
+//! Records and refunds payments for unknown events, such as events that were deleted or lost in a restore.
+//!
+//! No sale can hold these unmatched charges, so the cluster map stores them.
 
 use std::collections::BTreeMap;
 
 use actors::payment_worker::{Providers as _, Terms};
-use cluster::map::{MapRejection, Stray, StrayId};
+use cluster::map::{MapRejection, UnmatchedId, UnmatchedPayment};
 use cluster::node::MapFailure;
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{OrderId, SaleId};
 use domain::price::Word;
 use domain::rejection::Rejection;
-use domain::sale::Due;
+use domain::sale::PaymentTask;
 use domain::{ChargeName, Feature, Money};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -24,20 +26,20 @@ use crate::money::payment_list::ROWS_MAX;
 use crate::refusals::map_failed;
 
 impl Admin {
-    /// Keeps what a provider has said of a payment for an event that this node does not know.
-    pub(crate) async fn keep_strays(
+    /// Stores a provider's updates about a payment for an unknown event.
+    pub(crate) async fn store_unmatched(
         &self,
         payment: PaymentId,
         commands: &[Command<'_>],
     ) -> Result<(), Problem> {
         self.require_feature(Feature::Payments)?;
-        for stray in strays(payment, commands) {
-            let put = self.parts.cluster.change_map(Change::PutStray(stray));
+        for entry in map_entries(payment, commands) {
+            let put = self.parts.cluster.change_map(Change::PutStray(entry));
             match put.await {
                 Ok(_) => {}
                 Err(MapFailure::Rejected(MapRejection::SaleExists)) => {
-                    let why = "this node does not know the event yet. Try again shortly";
-                    return Err(Problem::new(Reason::NotReady, why));
+                    let reason = "this node does not know the event yet. Try again shortly";
+                    return Err(Problem::new(Reason::NotReady, reason));
                 }
                 Err(failure) => {
                     return Err(match map_failed(failure) {
@@ -50,14 +52,15 @@ impl Admin {
         Ok(())
     }
 
-    /// Lists such money: of one event, or of all.
-    pub fn strays(&self, event_id: Option<u64>) -> responses::Payments {
-        let map = self.parts.cluster.map();
-        let is_meant = |id: &&StrayId| event_id.is_none_or(|event_id| id.sale_id == event_id);
-        let mut orders: BTreeMap<(u64, u128), Vec<(&StrayId, &Stray)>> = BTreeMap::new();
-        for (id, stray) in map.strays.iter().filter(|(id, _)| is_meant(id)) {
+    /// Lists the unmatched payments for one event ID, or for all.
+    pub fn unmatched_payments(&self, event_id: Option<u64>) -> responses::Payments {
+        let map = self.map();
+        let matches = |id: &&UnmatchedId| event_id.is_none_or(|event_id| id.sale_id == event_id);
+        let mut orders: BTreeMap<(u64, u128), Vec<(&UnmatchedId, &UnmatchedPayment)>> =
+            BTreeMap::new();
+        for (id, entry) in map.strays.iter().filter(|(id, _)| matches(id)) {
             let charges = orders.entry((id.sale_id, id.order)).or_default();
-            charges.push((id, stray));
+            charges.push((id, entry));
         }
         let unmatched = u32::try_from(orders.len()).unwrap_or(u32::MAX);
         responses::Payments {
@@ -72,47 +75,51 @@ impl Admin {
         }
     }
 
-    /// Has its provider send such money back.
-    pub(crate) async fn refund_stray(
+    /// Asks the provider to refund an unmatched charge.
+    pub(crate) async fn refund_unmatched(
         &self,
         event_id: u64,
         order: u128,
         reference: PaymentReference,
     ) -> Answer<responses::Applied> {
-        let map = self.parts.cluster.map();
-        let is_meant = |id: &StrayId| {
+        let map = self.map();
+        let matches = |id: &UnmatchedId| {
             (id.sale_id, id.order) == (event_id, order)
                 && id.charge.as_bytes() == reference.as_bytes()
         };
-        let Some((id, stray)) = map.strays.iter().find(|(id, _)| is_meant(id)) else {
-            return Err(match map.strays.keys().any(|id| id.sale_id == event_id) {
-                true => Problem::rejected(Rejection::UnknownPayment).into(),
-                false => Problem::unknown_event(event_id).into(),
+        let Some((id, entry)) = map.strays.iter().find(|(id, _)| matches(id)) else {
+            return Err(if map.strays.keys().any(|id| id.sale_id == event_id) {
+                Problem::rejected(Rejection::UnknownPayment).into()
+            } else {
+                Problem::unknown_event(event_id).into()
             });
         };
         let terms = Terms {
-            money: Money::new(&stray.currency, stray.amount),
+            money: Money::new(&entry.currency, entry.amount),
             ..Terms::default()
         };
-        let refund = Due::Refund {
+        let refund = PaymentTask::Refund {
             order: OrderId(order),
             provider: Word::new(&id.provider).unwrap_or_default(),
             reference,
-            number: u16::try_from(stray.failed_refunds).unwrap_or(u16::MAX),
+            number: u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX),
             money: terms.money,
             is_part: false,
             parts: 0,
         };
-        let told = self.outside.settle(SaleId(event_id), &refund, terms).await;
-        let Some(told) = told.filter(|told| !told.is_empty()) else {
-            let why = format!(
+        let updates = self
+            .provider_client
+            .settle(SaleId(event_id), &refund, terms)
+            .await;
+        let Some(updates) = updates.filter(|updates| !updates.is_empty()) else {
+            let reason = format!(
                 "the payment provider {:?} did not respond or refused the request. Try \
                  again later",
                 id.provider
             );
-            return Err(Problem::new(Reason::NodeUnreachable, why).into());
+            return Err(Problem::new(Reason::NodeUnreachable, reason).into());
         };
-        if let [Command::Service(refusal)] = &told[..]
+        if let [Command::Service(refusal)] = &updates[..]
             && let Service::StopRefund {
                 reason, request_id, ..
             }
@@ -120,17 +127,17 @@ impl Admin {
                 reason, request_id, ..
             } = &**refusal
         {
-            let why = format!(
+            let detail = format!(
                 "the payment provider {:?} refused the refund: {reason} (request ID {request_id:?}). Remove the cause, or \
                  pay it another way and record that",
                 id.provider
             );
-            return Err(Problem::new(Reason::NodeUnreachable, why).into());
+            return Err(Problem::new(Reason::NodeUnreachable, detail).into());
         }
-        self.update_strays(event_id, order, &told).await
+        self.update_unmatched(event_id, order, &updates).await
     }
 
-    /// Records that staff have paid all of such a charge back.
+    /// Records that staff have refunded an unmatched charge in full.
     pub async fn close_stray(
         &self,
         event_id: u64,
@@ -138,27 +145,27 @@ impl Admin {
         charge: Option<&str>,
         amount: Option<i64>,
     ) -> Answer<responses::Applied> {
-        let map = self.parts.cluster.map();
-        let meant = Vec::from_iter(map.strays.iter().filter(|(id, stray)| {
+        let map = self.map();
+        let candidates = Vec::from_iter(map.strays.iter().filter(|(id, entry)| {
             (id.sale_id, id.order) == (event_id, order)
                 && charge.is_none_or(|charge| id.charge == charge.trim())
-                && amount.is_none_or(|amount| amount == stray.amount)
+                && amount.is_none_or(|amount| amount == entry.amount)
         }));
-        let unclear = || {
+        let ambiguous = || {
             Problem::bad_request(
                 "a payment for an unknown event is recorded in full. Name its charge, and omit the amount",
             )
         };
-        let [(id, stray)] = meant[..] else {
-            return Err(unclear().into());
+        let [(id, entry)] = candidates[..] else {
+            return Err(ambiguous().into());
         };
         let charge = Box::new(ChargeName {
             provider: Word::new(&id.provider).unwrap_or_default(),
-            reference: PaymentReference::new(id.charge.as_bytes()).ok_or_else(unclear)?,
+            reference: PaymentReference::new(id.charge.as_bytes()).ok_or_else(ambiguous)?,
         });
-        let money = Money::new(&stray.currency, stray.amount);
-        let number = u16::try_from(stray.failed_refunds).unwrap_or(u16::MAX);
-        let told = [
+        let money = Money::new(&entry.currency, entry.amount);
+        let number = u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX);
+        let updates = [
             Command::RecordCharge {
                 order: OrderId(order),
                 charge: charge.clone(),
@@ -172,23 +179,20 @@ impl Admin {
                 is_done: true,
             },
         ];
-        self.update_strays(event_id, order, &told).await
+        self.update_unmatched(event_id, order, &updates).await
     }
 
-    async fn update_strays(
+    async fn update_unmatched(
         &self,
         event_id: u64,
         order: u128,
-        told: &[Command<'_>],
+        updates: &[Command<'_>],
     ) -> Answer<responses::Applied> {
-        self.keep_strays(
-            PaymentId {
-                event: event_id,
-                order,
-            },
-            told,
-        )
-        .await?;
+        let payment = PaymentId {
+            event: event_id,
+            order,
+        };
+        self.store_unmatched(payment, updates).await?;
         Ok(responses::Applied {
             event_id,
             revision: 0,
@@ -199,60 +203,65 @@ impl Admin {
             warnings: Vec::new(),
         })
     }
+
+    #[deprecated = "renamed to `unmatched_payments`"]
+    pub fn strays(&self, event_id: Option<u64>) -> responses::Payments {
+        self.unmatched_payments(event_id)
+    }
 }
 
-/// Reads how each charge stands off what a sale would have recorded.
-fn strays(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
-    let mut strays: Vec<PutStray> = Vec::new();
-    let mut outside = 0_i64;
+/// Derives the state of each charge from the commands that a sale would have applied.
+fn map_entries(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
+    let mut entries: Vec<PutStray> = Vec::new();
+    let mut refunded = 0_i64;
     for command in commands {
         match command {
             Command::RecordCharge { charge, money, .. } => {
-                let ChargeName {
-                    provider,
-                    reference,
-                } = charge.as_ref();
-                outside = 0;
-                strays.push(PutStray {
+                refunded = 0;
+                entries.push(PutStray {
                     sale_id: payment.event,
                     order_id: payment.order.to_be_bytes().to_vec().into(),
-                    provider: provider.as_str().to_owned(),
-                    charge: String::from_utf8_lossy(reference.as_bytes()).into_owned(),
+                    provider: charge.provider.as_str().to_owned(),
+                    charge: String::from_utf8_lossy(charge.reference.as_bytes()).into_owned(),
                     currency: money.currency().trim_matches('\0').to_owned(),
                     amount: money.amount,
                     failed_refunds: 0,
                     is_refunded: false,
                 });
             }
-            // They stand behind their charge, in the sequence in which they were made.
+            // Refunds follow their charge, in the order in which they were made.
             Command::RecordRefund {
                 number, is_done, ..
             } => {
-                if let Some(stray) = strays.last_mut() {
-                    stray.is_refunded = *is_done;
-                    stray.failed_refunds = u32::from(*number) + u32::from(!is_done);
+                if let Some(entry) = entries.last_mut() {
+                    entry.is_refunded = *is_done;
+                    entry.failed_refunds = u32::from(*number) + u32::from(!is_done);
                 }
             }
             Command::Service(service) => {
                 if let Service::RecordOutsideRefund { refund, .. } = &**service
-                    && let Some(stray) = strays.last_mut().filter(|_| !refund.has_failed)
+                    && let Some(entry) = entries.last_mut().filter(|_| !refund.has_failed)
                 {
-                    outside = outside.saturating_add(refund.amount);
-                    stray.is_refunded |= outside >= stray.amount;
+                    refunded = refunded.saturating_add(refund.amount);
+                    entry.is_refunded |= refunded >= entry.amount;
                 }
             }
-            // No money, nothing to keep.
+            // Other commands move no money.
             _ => {}
         }
     }
-    strays
+    entries
 }
 
-fn row(event_id: u64, order: u128, charges: &[(&StrayId, &Stray)]) -> responses::Payment {
+fn row(
+    event_id: u64,
+    order: u128,
+    charges: &[(&UnmatchedId, &UnmatchedPayment)],
+) -> responses::Payment {
     let (provider, currency) = charges
         .first()
-        .map_or((String::new(), String::new()), |(id, stray)| {
-            (id.provider.clone(), stray.currency.clone())
+        .map_or((String::new(), String::new()), |(id, entry)| {
+            (id.provider.clone(), entry.currency.clone())
         });
     responses::Payment {
         event_id: Some(event_id),
@@ -264,12 +273,12 @@ fn row(event_id: u64, order: u128, charges: &[(&StrayId, &Stray)]) -> responses:
         is_open: false,
         refusal: String::new(),
         charges: (charges.iter())
-            .map(|(id, stray)| responses::Charge {
+            .map(|(id, entry)| responses::Charge {
                 charge: id.charge.clone(),
-                amount: stray.amount,
-                currency: stray.currency.clone(),
+                amount: entry.amount,
+                currency: entry.currency.clone(),
                 state: "unmatched".to_owned(),
-                failed_refunds: u16::try_from(stray.failed_refunds).unwrap_or(u16::MAX),
+                failed_refunds: u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX),
                 provider: id.provider.clone(),
                 ..responses::Charge::default()
             })

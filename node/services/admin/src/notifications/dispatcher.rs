@@ -1,4 +1,5 @@
-//! Delivers the messages of the sales that this node leads, for their outbox workers.
+//! Delivers notifications for the outbox workers of the sales that this node leads. A *destination* is a webhook
+//! endpoint, email server or SMS service.
 //!
 //! ```text
 //! Dispatcher ─► Session (one event, one destination) ─┬─ Queue        what to send next
@@ -34,11 +35,11 @@ use self::destination::{Destination, Rendering};
 pub(crate) use self::mail_servers::STORED_SERVER;
 use self::metrics::DeliveryMetrics;
 use self::session::Session;
-use super::messages::Stationery;
+use super::messages::Resources;
 
 /// The default destination while no email server is configured. No configuration can use this name.
 pub(crate) const NO_SERVER: &str = "(no email server)";
-/// The time between two records of progress. A new leader repeats what was sent after the last one.
+/// How often progress is recorded in the log. A new leader resends what was sent after the last record.
 const RECORD_EVERY: Duration = Duration::from_millis(250);
 
 /// The channels of an order's timeline, each with its stored bit in `OutboxEntry::delivered` and its name.
@@ -51,15 +52,15 @@ pub(crate) const CHANNELS: [(Carries, u8, &str); 5] = [
 ];
 
 pub struct Dispatcher {
-    /// Weak, because the sales keep the dispatcher.
-    place: Weak<ClusterRouter>,
+    /// This is weak because the router's sales own the dispatcher.
+    router: Weak<ClusterRouter>,
     destinations: BTreeMap<String, Arc<Destination>>,
     /// The destinations that can be an event's default, the preferred first.
     defaults: Vec<DestinationConfig>,
     allow_private: Vec<String>,
-    opened: mail_servers::Opened,
+    stored_servers: mail_servers::ServerCache,
     names: SeatNames,
-    stationery: Arc<Stationery>,
+    resources: Arc<Resources>,
     rendering: Rendering,
     sign_ins: sign_in::SignIns,
     #[doc(hidden)]
@@ -75,31 +76,29 @@ pub(crate) fn serves(config: &DestinationConfig, organiser: &str) -> bool {
 impl Dispatcher {
     pub fn new(
         config: &post::Config,
-        place: &Arc<ClusterRouter>,
+        router: &Arc<ClusterRouter>,
         breakers: &Breakers,
     ) -> anyhow::Result<Dispatcher> {
         let metrics = DeliveryMetrics::new()?;
-        let opened = config.open().map_err(|why| anyhow!(why))?;
+        let opened = config.open().map_err(|reason| anyhow!(reason))?;
         let destinations = opened.into_iter().map(|opened| {
             let name = opened.0.name.clone();
             let breaker = breakers.of(Kind::Post, &name);
-            (
-                name,
-                Arc::new(Destination::new(opened, breaker, metrics.clone())),
-            )
+            let destination = Destination::new(opened, breaker, metrics.clone());
+            (name, Arc::new(destination))
         });
         let mut defaults = config.destinations.clone();
         defaults.retain(|it| it.carries == Carries::Mail && it.partner.is_empty());
         defaults.sort_by_key(|it| (it.organiser.is_empty(), destination::is_webhook(it)));
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Ok(Dispatcher {
-            place: Arc::downgrade(place),
+            router: Arc::downgrade(router),
             destinations: destinations.collect(),
             defaults,
             allow_private: config.inside.clone(),
-            opened: Default::default(),
+            stored_servers: Default::default(),
             names: SeatNames::default(),
-            stationery: Arc::new(Stationery::new(config)?),
+            resources: Arc::new(Resources::new(config)?),
             sign_ins: Default::default(),
             own_shop: None,
             rendering: Rendering {
@@ -117,15 +116,15 @@ impl Dispatcher {
         Ok(self)
     }
 
-    pub(crate) fn stationery(&self) -> &Arc<Stationery> {
-        &self.stationery
+    pub(crate) fn resources(&self) -> &Arc<Resources> {
+        &self.resources
     }
 
     pub(crate) fn adapter(&self, name: &str) -> Option<Arc<dyn Adapter>> {
         Some(Arc::clone(&self.destinations.get(name)?.adapter))
     }
 
-    pub(crate) fn carries(&self, name: &str) -> Option<Carries> {
+    pub(crate) fn kind(&self, name: &str) -> Option<Carries> {
         if name == STORED_SERVER {
             return Some(Carries::Mail);
         }
@@ -152,34 +151,36 @@ impl Dispatcher {
         match self.destination(name, &self.organiser(event_id).unwrap_or_default()) {
             Ok(destination) => destination.last_error(),
             Err(_) if name == NO_SERVER => String::new(),
-            Err(why) => why,
+            Err(reason) => reason,
         }
     }
 
     fn organiser(&self, event_id: u64) -> Option<String> {
-        let map = self.place.upgrade()?.map()?;
+        let map = self.router.upgrade()?.map()?;
         Some(map.sales.get(&event_id)?.organiser.clone())
     }
 
-    /// Returns the command that gives an event's default email to a new server, or passes over it if there is none.
+    /// Returns the command that switches an event's default email to a new server, or that skips its pending emails if
+    /// there is no server.
     async fn redirect(&self, sale: &SaleHandle, from: &Position) -> Option<Service> {
         let organiser = self.organiser(sale.id().0)?;
         if self.default_email(&organiser, &from.destination) == NO_SERVER {
             tokio::time::sleep(RECORD_EVERY).await;
             // The map of a node that is starting may lack the organiser's server.
-            self.place.upgrade().filter(|place| place.is_ready())?;
+            self.router.upgrade().filter(|router| router.is_ready())?;
         }
         let read = sale.read(|sale| {
-            (sale.desk().uses_default_email()).then(|| (sale.trials(), sale.news_len()))
+            (sale.after_sale_header().uses_default_email())
+                .then(|| (sale.reset_count(), sale.outbox_len()))
         });
-        let (trials, next) = read.await.ok()??;
+        let (resets, next) = read.await.ok()??;
         let destination = self.default_email(&organiser, &from.destination).to_owned();
         if destination != from.destination {
             return Some(Service::SetDefaultEmail { destination });
         }
         let attempts = Attempts {
             destination,
-            trials,
+            trials: resets,
             from: from.next,
             next,
             ..Attempts::default()
@@ -205,7 +206,7 @@ impl Destinations for Dispatcher {
             let is_outdated = || destination.config.carries == Carries::Mail && stored() != before;
             match Session::run(self, &destination, sale, &from, is_outdated).await {
                 Ok(()) => return Round::default(),
-                Err(why) => destination.note(event_id, why.to_string()),
+                Err(error) => destination.record_error(event_id, error.to_string()),
             }
         }
         Round {

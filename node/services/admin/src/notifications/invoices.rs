@@ -28,11 +28,11 @@ pub struct InvoiceDraft {
     order_number: u32,
     /// `None` if it was erased.
     customer: Option<Arc<Envelope>>,
-    whole: WholeOrder,
+    stored: WholeOrder,
     is_test: bool,
 }
 
-/// What an invoice needs from outside the sale.
+/// The details of an invoice that the sale does not store.
 pub struct EventFacts<'a> {
     pub event_id: u64,
     pub map: &'a SeatMap,
@@ -54,28 +54,28 @@ pub fn event_json(performance: &Performance, language: &str) -> Value {
 }
 
 impl InvoiceDraft {
-    /// Returns `None` if this entry of the outbox is not a document, or belongs to another partner than `only`.
-    pub fn of(sale: &Sale, number: u32, only: Option<PartnerId>) -> Option<InvoiceDraft> {
+    /// Returns `None` if this outbox entry is not an invoice or credit note, or belongs to a partner other than `only`.
+    pub fn read(sale: &Sale, number: u32, only: Option<PartnerId>) -> Option<InvoiceDraft> {
         let issued = sale.invoice_in_outbox(number)?;
-        let whole = WholeOrder::of(sale, issued.order)
+        let stored = WholeOrder::of(sale, issued.order)
             .filter(|it| only.is_none_or(|only| only == it.order.partner))?;
         Some(InvoiceDraft {
             sequence: number + 1,
-            order_number: sale.news(number)?.subject,
+            order_number: sale.outbox_entry(number)?.subject,
             customer: sale
                 .vault()
                 .envelope(Some(issued.document.customer))
                 .cloned(),
             is_test: sale.rules().test_mode,
             issued,
-            whole,
+            stored,
         })
     }
 
     /// Decrypts the customer, who may differ from the order's current contact.
-    pub fn open(&mut self, sight: &Decryptor) -> Result<Person, Rejection> {
-        self.whole.open_holders(sight)?;
-        sight.open(self.customer.as_ref())
+    pub(super) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<Person, Rejection> {
+        self.stored.open_holders(decryptor)?;
+        decryptor.open(self.customer.as_ref())
     }
 
     pub fn kind(&self) -> &'static str {
@@ -159,11 +159,8 @@ impl InvoiceDraft {
 
     /// Writes the fields that all order webhooks have, for the order as it was after this document.
     fn order_json(&self, map: &SeatMap) -> Value {
-        let (order, status, balance) = (
-            &self.whole.order,
-            self.issued.document.status,
-            &self.issued.balance,
-        );
+        let (order, balance) = (&self.stored.order, &self.issued.balance);
+        let status = self.issued.document.status;
         let (mut tickets, mut fees) = (Vec::new(), Vec::new());
         for line in &balance.lines {
             if let Some(ticket) = self.ticket_json(line, map) {
@@ -172,7 +169,7 @@ impl InvoiceDraft {
                 fees.push(json!({ "name": name, "amount": line.amount }));
             }
         }
-        let receipts = self.whole.case.receipts.iter();
+        let receipts = self.stored.case.receipts.iter();
         let receipts = receipts.map(|(name, text)| json!({ "destination": name, "text": text }));
         json!({
             "order_id": id_text(order.id.0),
@@ -208,20 +205,18 @@ impl InvoiceDraft {
         else {
             return None;
         };
-        let found = self
-            .whole
-            .tickets
-            .binary_search_by_key(&place, |it| it.ticket.number.place);
-        let now = found.ok().map(|at| &self.whole.tickets[at].listed);
+        let tickets = &self.stored.tickets;
+        let found = tickets.binary_search_by_key(&place, |it| it.ticket.number.place);
+        let current = found.ok().map(|index| &tickets[index].listed);
         Some(json!({
             "number": TicketId::short(TicketNumber { order: self.order_number, place }),
             "ticket_type": self.type_id(kind).unwrap_or_default(),
             "place": ticket_place(map, SeatRef { section, seat }, last_section),
             "price": kind.map(|_| line.amount),
             "tax_ppm": kind.map(|_| line.rate_ppm),
-            "holder": now.map_or("", |it| &it.holder),
-            "is_blocked": now.is_some_and(|it| it.is_blocked),
-            "entries": now.map_or(0, |it| it.scans.iter().filter(|scan| !scan.exit).count()),
+            "holder": current.map_or("", |it| &it.holder),
+            "is_blocked": current.is_some_and(|it| it.is_blocked),
+            "entries": current.map_or(0, |it| it.scans.iter().filter(|scan| !scan.exit).count()),
         }))
     }
 
@@ -265,7 +260,7 @@ impl InvoiceDraft {
     }
 
     fn list(&self) -> Option<&List> {
-        self.whole.priced.as_ref().map(|priced| &priced.by.list)
+        self.stored.priced.as_ref().map(|priced| &priced.by.list)
     }
 
     fn type_id(&self, kind: Option<u16>) -> Option<&str> {

@@ -1,6 +1,7 @@
-//! Chooses the URL and the secrets with which a message's link to the shop is made.
+//! Renews the link to the shop in a buyer's message.
 //!
-//! A contact stores the link that was valid at the purchase. The shop may have another secret or URL by now.
+//! A contact stores the link that was valid at the time of purchase, but the shop's URL or secret may have changed
+//! since. Shops that run as separate instances announce theirs to the cluster.
 
 use cluster::map::Map;
 use domain::ids::PartnerId;
@@ -20,11 +21,11 @@ pub struct OwnShop {
     pub renew: Renew,
 }
 
-/// Returns the present form of a stored path, given the shop's secrets. Without a target, a token that none of them
-/// opens is not replaced.
+/// Returns the current form of a stored path, given the shop's secrets. Without a target, a token that none of the
+/// secrets decrypts is not replaced.
 type Renew = fn(&str, &[Vec<u8>], Option<LinkTarget>) -> Option<String>;
 
-/// What the recipient of a message may see.
+/// The order or ticket to which the link gives access.
 #[derive(Clone, Copy, Default)]
 pub struct LinkTarget {
     pub event_id: u64,
@@ -49,21 +50,19 @@ impl OwnShop {
             .shops()?
             .of(partner, &map.sales.get(&target.event_id)?.organiser);
         let own_url = (self.partner(&map) == Some(partner.0)).then_some(self.url.as_str());
-        let origin = present_origin(origin, own_url, &announced);
+        let origin = current_origin(origin, own_url, &announced);
         let path = if let Some((instance, _)) = announced.iter().find(|(it, _)| it.url == origin) {
             let secrets = Vec::from_iter(instance.secrets.iter().map(|secret| secret.to_vec()));
             (self.renew)(path, &secrets, Some(target))
         } else if own_url.is_none() {
             None
         } else if self.secrets.is_empty() {
-            // Otherwise an unknown token may be from a separate instance that has not announced its secret yet.
+            // Replace an unknown token only after a revocation. It may belong to an instance that has not announced its
+            // secret yet.
             let master = router.master_file().open().ok()?;
             let is_revoked = self.is_enabled && master.keyring().link_revocations > 0;
-            (self.renew)(
-                path,
-                &[shop::secret(&master).into()],
-                is_revoked.then_some(target),
-            )
+            let secrets = [shop::secret(&master).into()];
+            (self.renew)(path, &secrets, is_revoked.then_some(target))
         } else {
             (self.renew)(path, &self.secrets, Some(target))
         };
@@ -79,7 +78,7 @@ impl OwnShop {
 }
 
 /// Keeps the stored origin while a shop serves it, or if the operator has chosen no other.
-fn present_origin<'a>(
+fn current_origin<'a>(
     stored: &'a str,
     own: Option<&'a str>,
     announced: &'a [(Announced, bool)],
@@ -112,10 +111,10 @@ mod tests {
             (shop("old", true), false),
             (shop("new", true), true),
         ];
-        assert_eq!(present_origin("old", Some(""), &shops), "new");
-        assert_eq!(present_origin("old", Some("own"), &[]), "own");
-        assert_eq!(present_origin("old", None, &shops[..2]), "old");
-        assert_eq!(present_origin("test", Some("own"), &shops), "test");
-        assert_eq!(present_origin("own", Some("own"), &shops), "own");
+        assert_eq!(current_origin("old", Some(""), &shops), "new");
+        assert_eq!(current_origin("old", Some("own"), &[]), "own");
+        assert_eq!(current_origin("old", None, &shops[..2]), "old");
+        assert_eq!(current_origin("test", Some("own"), &shops), "test");
+        assert_eq!(current_origin("own", Some("own"), &shops), "own");
     }
 }

@@ -9,14 +9,16 @@ use proto::log::v1::PutMailServer;
 use proto::log::v1::map_change::Change;
 
 use crate::notifications::StaffEmail;
+use crate::refusals::internal;
 use crate::{Admin, organiser};
 
 impl Admin {
-    pub fn read_mail_server(&self, named: Option<String>, by: &Operator) -> Answer<MailSettings> {
-        let (organiser, map) = (
-            organiser(named, by)?.unwrap_or_default(),
-            self.parts.cluster.map(),
-        );
+    pub fn read_mail_server(
+        &self,
+        owner: Option<String>,
+        caller: &Operator,
+    ) -> Answer<MailSettings> {
+        let (organiser, map) = (organiser(owner, caller)?.unwrap_or_default(), self.map());
         Ok(MailSettings {
             server: map.mail_servers.get(&organiser).map(MailServer::from),
             is_sending: self.sends_email(&organiser),
@@ -25,13 +27,12 @@ impl Admin {
 
     pub async fn put_mail_server(
         &self,
-        named: Option<String>,
+        owner: Option<String>,
         server: MailServer,
-        by: &Operator,
+        caller: &Operator,
     ) -> Answer<MailSettings> {
-        let put = self.stored_mail_server(named, server, by).await?;
-        self.parts
-            .courier
+        let put = self.stored_mail_server(owner, server, caller).await?;
+        self.dispatcher()
             .open_server(&put)
             .map_err(Problem::bad_request)?;
         self.change_for_organiser(&put.organiser, Change::PutMailServer(put.clone()))
@@ -42,8 +43,8 @@ impl Admin {
         })
     }
 
-    pub async fn remove_mail_server(&self, named: Option<String>, by: &Operator) -> Answer<()> {
-        let organiser = organiser(named, by)?.unwrap_or_default();
+    pub async fn remove_mail_server(&self, owner: Option<String>, caller: &Operator) -> Answer<()> {
+        let organiser = organiser(owner, caller)?.unwrap_or_default();
         let put = PutMailServer {
             organiser: organiser.clone(),
             ..Default::default()
@@ -55,14 +56,13 @@ impl Admin {
     /// Sends one email with settings that need not be stored yet.
     pub async fn test_mail_server(
         &self,
-        named: Option<String>,
+        owner: Option<String>,
         test: TestMailServer,
-        by: &Operator,
+        caller: &Operator,
     ) -> Answer<()> {
-        let put = self.stored_mail_server(named, test.server, by).await?;
+        let put = self.stored_mail_server(owner, test.server, caller).await?;
         let (_, adapter) = self
-            .parts
-            .courier
+            .dispatcher()
             .open_server(&put)
             .map_err(Problem::bad_request)?;
         let email = StaffEmail {
@@ -75,43 +75,33 @@ impl Admin {
         Ok(self.send_through(adapter, email).await?)
     }
 
-    /// Returns the settings as the map would keep them.
+    /// Returns the settings as they would be stored in the cluster map.
     async fn stored_mail_server(
         &self,
-        named: Option<String>,
+        owner: Option<String>,
         server: MailServer,
-        by: &Operator,
+        caller: &Operator,
     ) -> Result<PutMailServer, Problem> {
-        let mut put = server.to_stored(organiser(named, by)?.unwrap_or_default())?;
+        let mut put = server.to_stored(organiser(owner, caller)?.unwrap_or_default())?;
         // The owner of a mail server can read the links that reset passwords.
-        self.must_not_outlive(by, 0)
+        self.must_not_outlive(caller, 0)
             .map_err(|_| Problem::new(Reason::Forbidden, units::message!("smtp.expires")))?;
-        put.is_trusted = by.organiser.is_none() && by.role.may(Right::ManageNodes);
-        let known = self
-            .parts
-            .cluster
-            .map()
-            .mail_servers
-            .get(&put.organiser)
-            .cloned();
+        put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
+        let old = self.map().mail_servers.get(&put.organiser).cloned();
         if !server.password.is_empty() {
-            let master = self.shop_master().await.map_err(|why| {
-                Problem::new(
-                    Reason::Conflict,
-                    format!("cannot encrypt the password: {why}"),
-                )
+            let master = self.shop_master().await.map_err(|reason| {
+                let reason = format!("cannot encrypt the password: {reason}");
+                Problem::new(Reason::Conflict, reason)
             })?;
             let encrypted = master.encrypt_secret(&mail_context(&put), &server.password);
             put.encrypted_password = encrypted
-                .ok_or_else(|| Problem::new(Reason::Internal, "cannot encrypt the password"))?
+                .ok_or_else(|| internal("cannot encrypt the password"))?
                 .into();
-        } else if let Some(known) = known.filter(|known| mail_context(known) == mail_context(&put))
-        {
-            (put.encrypted_password, put.is_trusted) = (known.encrypted_password, known.is_trusted);
+        } else if let Some(old) = old.filter(|old| mail_context(old) == mail_context(&put)) {
+            (put.encrypted_password, put.is_trusted) = (old.encrypted_password, old.is_trusted);
         } else if !put.username.is_empty() {
-            return Err(Problem::bad_request(
-                "password: is required for a new server, port, encryption or username",
-            ));
+            let reason = "password: is required for a new server, port, encryption or username";
+            return Err(Problem::bad_request(reason));
         }
         Ok(put)
     }

@@ -1,4 +1,4 @@
-//! Decides which outbox entries a kind of destination gets, and writes the message.
+//! Decides which outbox entries each kind of destination receives, and renders their messages.
 
 use std::sync::Arc;
 
@@ -12,18 +12,18 @@ use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::ClusterRouter;
-use post::{Carries, DestinationConfig, Letter};
+use post::{Carries, DestinationConfig, Notification};
 use serde_json::{Value, json};
 
+pub use super::context::{RenderContext, Resources, SaleFacts};
 use super::invoices::{EventFacts, InvoiceDraft, event_json};
-pub use super::letterhead::{Letterhead, SaleFacts, Stationery};
 use super::links::{LinkTarget, OwnShop};
 use super::message_id::fingerprint;
 use super::notices::{self, Facts, Format};
 use super::reversals;
 use crate::order_details::WholeOrder;
 
-/// The facts for one message, as the sale has them now.
+/// The data for one message, copied from the sale just before it is sent.
 pub struct Draft {
     /// The position of the entry in the outbox, counted from 1.
     pub sequence: u32,
@@ -33,7 +33,7 @@ pub struct Draft {
     order: Option<OrderId>,
     subject: Subject,
     reversal: Option<Reversal>,
-    /// Empty until `open`.
+    /// The recipient. Empty until `decrypt`.
     pub to: Person,
 }
 
@@ -47,49 +47,46 @@ enum Subject {
 }
 
 impl Draft {
-    /// Returns `None` if the entry is nothing for this destination.
-    pub fn of(
+    /// Returns `None` if this kind of destination does not receive the entry. `only` limits it to one partner's orders.
+    pub fn read(
         sale: &Sale,
         number: u32,
         carries: Carries,
         only: Option<PartnerId>,
     ) -> Option<Draft> {
-        let entry = sale.news(number)?;
+        let entry = sale.outbox_entry(number)?;
         let topic = entry.what;
         let has_order = !matches!(topic, OutboxTopic::Posting | OutboxTopic::Reminder)
             && !topic.is_for_visitor();
         let order = sale.nth_order(entry.subject).filter(|_| has_order);
         let reversal = match topic {
             OutboxTopic::Reversed { number } => {
-                let reversal = sale.reversals(order?).get(number as usize);
-                Some(
-                    reversal
-                        .filter(|reversal| reversals::is_for(carries, reversal))?
-                        .clone(),
-                )
+                let reversal = sale.reversals(order?).get(number as usize)?;
+                if !reversals::is_sent_to(carries, reversal) {
+                    return None;
+                }
+                Some(reversal.clone())
             }
             _ => None,
         };
-        let is_meant = |partner: PartnerId| only.is_none_or(|only| only == partner);
-        let whole = || {
+        let is_allowed = |partner: PartnerId| only.is_none_or(|only| only == partner);
+        let read_order = || {
             WholeOrder::of(sale, order?)
-                .filter(|whole| is_meant(whole.order.partner))
+                .filter(|stored| is_allowed(stored.order.partner))
                 .map(Box::new)
         };
         let subject = match (carries, topic) {
             (Carries::Invoices, _) => {
-                Subject::Invoice(Box::new(InvoiceDraft::of(sale, number, only)?))
+                Subject::Invoice(Box::new(InvoiceDraft::read(sale, number, only)?))
             }
             (Carries::Accounting, OutboxTopic::Posting) => {
                 Subject::Posting(posting(sale, entry.subject, only)?)
             }
             (Carries::Paper, OutboxTopic::Addressed { paper: true, .. }) => {
-                Subject::Paper(whole().filter(|whole| {
-                    whole
-                        .contact
-                        .as_ref()
-                        .is_some_and(|contact| contact.tags.paper_to != 0)
-                        && whole.tickets.iter().any(|ticket| ticket.is_printable())
+                Subject::Paper(read_order().filter(|stored| {
+                    let contact = stored.contact.as_ref();
+                    contact.is_some_and(|contact| contact.tags.paper_to != 0)
+                        && stored.tickets.iter().any(|ticket| ticket.is_printable())
                 })?)
             }
             (Carries::Accounting | Carries::Paper, _)
@@ -98,13 +95,13 @@ impl Draft {
                 return None;
             }
             (Carries::Orders, _) if topic.is_for_guest() => return None,
-            (Carries::Orders, _) => Subject::Order(whole()?),
+            (Carries::Orders, _) => Subject::Order(read_order()?),
             (Carries::Mail | Carries::Sms, _) => {
                 // A cancelled event has its own message, and another event may refund a season ticket.
-                if reversal
-                    .as_ref()
-                    .is_some_and(reversals::is_imposed_without_money)
-                    && (sale.desk().fate == EventStatus::Cancelled || sale.season(order?).is_some())
+                if let Some(reversal) = &reversal
+                    && reversals::is_imposed_without_money(reversal)
+                    && (sale.after_sale_header().fate == EventStatus::Cancelled
+                        || sale.season(order?).is_some())
                 {
                     return None;
                 }
@@ -114,15 +111,12 @@ impl Draft {
                 } else {
                     contact.tags.mail
                 };
-                if address == 0 || !is_meant(partner) {
+                if address == 0 || !is_allowed(partner) {
                     return None;
                 }
-                Subject::Notice(
-                    Box::new(Facts::of(sale, entry, reversal.clone())?),
-                    Arc::clone(contact),
-                    partner,
-                    link_target(sale, entry, order),
-                )
+                let facts = Box::new(Facts::read(sale, entry, reversal.clone())?);
+                let target = link_target(sale, entry, order);
+                Subject::Notice(facts, Arc::clone(contact), partner, target)
             }
         };
         Some(Draft {
@@ -136,24 +130,24 @@ impl Draft {
         })
     }
 
-    /// Opens the personal data that the message needs.
-    pub fn open(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
+    /// Decrypts the personal data that the message needs.
+    pub(super) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
         self.to = match &mut self.subject {
-            Subject::Order(whole) | Subject::Paper(whole) => {
-                whole.open_holders(decryptor)?;
-                decryptor.open(whole.contact.as_ref())?
+            Subject::Order(stored) | Subject::Paper(stored) => {
+                stored.open_holders(decryptor)?;
+                decryptor.open(stored.contact.as_ref())?
             }
             Subject::Notice(facts, contact, ..) => {
-                facts.open(decryptor)?;
+                facts.decrypt(decryptor)?;
                 decryptor.open(Some(contact))?
             }
-            Subject::Invoice(invoice) => invoice.open(decryptor)?,
+            Subject::Invoice(invoice) => invoice.decrypt(decryptor)?,
             Subject::Posting(_) => Person::default(),
         };
         Ok(())
     }
 
-    /// Makes the opened contact's link again, if it leads to Onsale's own shop.
+    /// Renews the link in the decrypted contact, if it leads to Onsale's own shop.
     pub fn renew_link(&mut self, shop: Option<&OwnShop>, router: &ClusterRouter, event_id: u64) {
         if let (Some(shop), &Subject::Notice(_, _, partner, target)) = (shop, &self.subject) {
             let target = LinkTarget { event_id, ..target };
@@ -168,20 +162,26 @@ impl Draft {
         self.order
     }
 
-    /// Writes the message. For an email this draws the codes and the PDF, so call it on a thread that may block.
-    pub fn write(&self, head: &Letterhead, to: &DestinationConfig, previous: u32) -> Letter {
+    /// Renders the message. For an email, this draws the barcodes and the PDF, so call it on a thread that may block.
+    pub fn render(
+        &self,
+        context: &RenderContext,
+        to: &DestinationConfig,
+        previous: u32,
+    ) -> Notification {
         let (contact, mut notice) = (&self.to, None);
         let mut data = match &self.subject {
             Subject::Posting(posting) => posting.clone(),
-            Subject::Order(whole) => whole.json(head.event_id, &head.map, None),
-            Subject::Paper(whole) => paper(whole, head, contact),
-            Subject::Invoice(invoice) => invoice.data(contact, &invoice_facts(head)),
+            Subject::Order(stored) => stored.json(context.event_id, &context.map, None),
+            Subject::Paper(stored) => paper(stored, context, contact),
+            Subject::Invoice(invoice) => invoice.data(contact, &invoice_facts(context)),
             Subject::Notice(facts, ..) => {
-                let written = notice.insert(notices::write(facts, head, contact, format_for(to)));
-                json!({ "name": written.name, "to": written.to })
+                let content =
+                    notice.insert(notices::write(facts, context, contact, format_for(to)));
+                json!({ "name": content.name, "to": content.to })
             }
         };
-        data["event_id"] = head.event_id.into();
+        data["event_id"] = context.event_id.into();
         if let OutboxTopic::Returned { amount, credit } = self.entry.what
             && to.carries != Carries::Invoices
         {
@@ -193,12 +193,12 @@ impl Draft {
         let epoch = if self.has_stable_id {
             fingerprint(self.entry, self.order)
         } else {
-            head.trials
+            context.resets
         };
-        Letter {
-            id: format!("{}-{}-{epoch}-{}", to.name, head.event_id, self.sequence),
+        Notification {
+            id: format!("{}-{}-{epoch}-{}", to.name, context.event_id, self.sequence),
             kind: format!("onsale.{}", self.kind()),
-            source: format!("/v1/events/{}", head.event_id),
+            source: format!("/v1/events/{}", context.event_id),
             subject: self.order.map(|order| id_text(order.0)).unwrap_or_default(),
             at_ms: self.entry.at_ms,
             sequence: self.sequence.into(),
@@ -240,12 +240,12 @@ fn recipient(
     entry: OutboxEntry,
     order: Option<OrderId>,
 ) -> Option<(PartnerId, &Arc<Envelope>)> {
-    let kept = match entry.what {
+    let contact = match entry.what {
         OutboxTopic::Reminder => sale.reminder(entry.subject)?,
         topic if topic.is_for_guest() => sale.guest(entry)?,
         _ => return Some((sale.order(order?)?.partner, sale.contact(order?)?)),
     };
-    Some((kept.partner, &kept.envelope))
+    Some((contact.partner, &contact.envelope))
 }
 
 fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkTarget {
@@ -277,7 +277,7 @@ fn format_for(destination: &DestinationConfig) -> Format {
 
 /// Returns a ledger posting. A partner gets only the legs of its own account.
 fn posting(sale: &Sale, number: u32, only: Option<PartnerId>) -> Option<Value> {
-    let mut posting = ledger::posting(sale.books(), number)?;
+    let mut posting = ledger::posting(sale.ledger(), number)?;
     let legs = posting["legs"].as_array_mut()?;
     legs.retain(|leg| {
         only.is_none_or(|partner| leg["account"] == format!("partner:{}", partner.0))
@@ -285,22 +285,22 @@ fn posting(sale: &Sale, number: u32, only: Option<PartnerId>) -> Option<Value> {
     (!legs.is_empty()).then_some(posting)
 }
 
-fn paper(whole: &WholeOrder, head: &Letterhead, contact: &Person) -> Value {
-    let mut data = whole.json(head.event_id, &head.map, head.key.as_ref());
-    data["event"] = event_json(&head.performance, &contact.language);
+fn paper(stored: &WholeOrder, context: &RenderContext, contact: &Person) -> Value {
+    let mut data = stored.json(context.event_id, &context.map, context.key.as_ref());
+    data["event"] = event_json(&context.performance, &contact.language);
     (data["name"], data["to"]) = (contact.name.clone().into(), contact.paper_to.clone().into());
-    for (index, one) in whole.tickets.iter().enumerate() {
-        data["tickets"][index]["seat"] = head.seat_words(&one.ticket, &contact.language).into();
+    for (index, item) in stored.tickets.iter().enumerate() {
+        data["tickets"][index]["seat"] = context.seat_label(&item.ticket, &contact.language).into();
     }
     data
 }
 
-fn invoice_facts(head: &Letterhead) -> EventFacts<'_> {
-    let profile = &head.profile;
+fn invoice_facts(context: &RenderContext) -> EventFacts<'_> {
+    let profile = &context.profile;
     EventFacts {
-        event_id: head.event_id,
-        map: &head.map,
-        performance: &head.performance,
+        event_id: context.event_id,
+        map: &context.map,
+        performance: &context.performance,
         seller: json!({ "name": profile.name, "address": profile.address, "vat_number": profile.vat_number }),
     }
 }

@@ -1,4 +1,5 @@
-//! Puts the facts of an email or SMS into the recipient's language and the venue's time. The crate `post` lays them out.
+//! Builds a *notice*, the content of an email or SMS, in the recipient's language and the venue's time zone. The `post`
+//! crate lays it out.
 
 mod facts;
 mod money;
@@ -21,7 +22,7 @@ use post::{
 use tickets::TicketId;
 
 use self::facts::{Occasion, TypeNames};
-use super::letterhead::Letterhead;
+use super::context::RenderContext;
 use super::reversals;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,15 +37,15 @@ pub enum Format {
 #[derive(Clone, Copy)]
 struct Writer<'a> {
     facts: &'a Facts,
-    head: &'a Letterhead,
+    context: &'a RenderContext,
     language: &'a Language,
     /// The language that the recipient asked for. The organiser's texts may exist in it although no language file does.
     tag: &'a str,
     format: Format,
 }
 
-pub fn write(facts: &Facts, head: &Letterhead, to: &Person, format: Format) -> Notice {
-    let languages = &head.stationery.languages;
+pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format) -> Notice {
+    let languages = &context.resources.languages;
     let language = languages.find(&to.language);
     let tag = if to.language.is_empty() {
         language.tag()
@@ -53,13 +54,16 @@ pub fn write(facts: &Facts, head: &Letterhead, to: &Person, format: Format) -> N
     };
     let writer = Writer {
         facts,
-        head,
+        context,
         language,
         tag,
         format,
     };
-    let (performance, purchase, about) =
-        (&head.performance, facts.purchase.as_ref(), writer.about());
+    let (performance, purchase, about) = (
+        &context.performance,
+        facts.purchase.as_ref(),
+        writer.about(),
+    );
     let mut details = Details {
         languages: languages.clone(),
         organiser: writer.organiser(),
@@ -146,44 +150,39 @@ impl Writer<'_> {
                 at: self.time(opens_at_ms),
             },
             Occasion::YourTurn { until_ms } => About::YourTurn {
-                until: self.end_of_turn(until_ms),
+                until: self.deadline(until_ms),
             },
             Occasion::WaitingList { until_ms } => About::WaitingList {
-                until: self.end_of_turn(until_ms),
+                until: self.deadline(until_ms),
             },
         }
     }
 
     fn change(&self) -> EventChange {
-        let last = self.head.performance.last_move.as_ref();
+        let last = self.context.performance.last_move.as_ref();
         let has_new_date =
             last.is_none_or(|last| last.previous_starts_at_ms.is_some()) && !self.facts.has_slots;
-        match (
-            has_new_date,
-            last.is_some_and(|last| last.previous_venue.is_some()),
-        ) {
+        let has_new_venue = last.is_some_and(|last| last.previous_venue.is_some());
+        match (has_new_date, has_new_venue) {
             (true, _) if self.starts().is_empty() => EventChange::DateRemoved,
             (true, true) => EventChange::DateAndVenue,
             (true, false) => EventChange::Date,
-            (false, true) if !self.head.performance.venue.is_empty() => EventChange::Venue,
+            (false, true) if !self.context.performance.venue.is_empty() => EventChange::Venue,
             (false, _) => EventChange::Other,
         }
     }
 
     fn moved(&self) -> About {
-        let date = self
-            .first_start_ms()
-            .map(|at_ms| self.time(at_ms))
-            .unwrap_or_default();
-        let venue = &self.head.performance.venue;
-        let until_ms = self
-            .facts
-            .purchase
-            .as_ref()
-            .and_then(|purchase| purchase.refund_until_ms);
+        let date = self.first_start_ms().map(|at_ms| self.time(at_ms));
+        let date = date.unwrap_or_default();
+        let venue = &self.context.performance.venue;
+        let purchase = self.facts.purchase.as_ref();
+        let until_ms = purchase.and_then(|purchase| purchase.refund_until_ms);
         About::Moved {
             to: match self.change() {
-                EventChange::Venue => self.language.list(&[venue, &self.head.performance.address]),
+                EventChange::Venue => self
+                    .language
+                    .list(&[venue, &self.context.performance.address]),
                 EventChange::DateAndVenue => self.language.list(&[&date, venue]),
                 _ => date,
             },
@@ -194,27 +193,14 @@ impl Writer<'_> {
     fn remarks(&self, about: &About) -> Vec<String> {
         let (facts, language, mut remarks) = (self.facts, self.language, Vec::new());
         let is_moved = matches!(about, About::Moved { .. });
-        if let Some(last) = self
-            .head
-            .performance
-            .last_move
-            .as_ref()
-            .filter(|_| is_moved)
-        {
-            if let Some(at_ms) = last
-                .previous_starts_at_ms
-                .filter(|at_ms| *at_ms > 0 && facts.own_starts_ms.is_empty())
+        if is_moved && let Some(last) = &self.context.performance.last_move {
+            if let Some(at_ms @ 1..) = last.previous_starts_at_ms
+                && facts.own_starts_ms.is_empty()
             {
-                remarks.push(language.fill(
-                    "remark.previous_date",
-                    &[("time", &self.time(at_ms as u64))],
-                ));
+                let time = self.time(at_ms as u64);
+                remarks.push(language.fill("remark.previous_date", &[("time", &time)]));
             }
-            if let Some(venue) = last
-                .previous_venue
-                .as_deref()
-                .filter(|venue| !venue.is_empty())
-            {
+            if let Some(venue) = last.previous_venue.as_deref().filter(|it| !it.is_empty()) {
                 remarks.push(language.fill("remark.previous_venue", &[("venue", venue)]));
             }
         }
@@ -222,13 +208,9 @@ impl Writer<'_> {
             && reversal.tickets > 0
             && *status != EventStatus::Cancelled
         {
-            if matches!(
-                about,
-                About::Reversal {
-                    tickets: TicketOutcome::Returned,
-                    ..
-                }
-            ) {
+            if let About::Reversal { tickets, .. } = about
+                && matches!(tickets, TicketOutcome::Returned)
+            {
                 let key = if reversal.tickets == 1 {
                     "remark.returned_one"
                 } else {
@@ -237,42 +219,27 @@ impl Writer<'_> {
                 remarks.push(language.fill(key, &[("count", &reversal.tickets.to_string())]));
             }
             if (1..=NoticeTicket::SHOWN_MAX).contains(&facts.tickets.len()) {
-                let names = Vec::from_iter(
-                    facts
-                        .tickets
-                        .iter()
-                        .map(|one| self.ticket_name(one.ticket.number)),
-                );
+                let tickets = facts.tickets.iter();
+                let names = Vec::from_iter(tickets.map(|it| self.ticket_name(it.ticket.number)));
                 remarks.push(language.fill("remark.remaining", &[("tickets", &names.join("; "))]));
             }
         }
         let purchase = facts.purchase.as_ref();
+        let has_codes = facts.occasion.has_codes();
+        let is_waiting = facts.group == Some(GroupStage::Waiting);
+        let has_failed = facts.group == Some(GroupStage::LetGo);
+        let has_hidden = purchase.is_some_and(|it| it.has_hidden_tickets);
+        let is_refunded = *about == About::Cancelled && purchase.is_some_and(|it| it.is_refunded);
+        let updates_calendar =
+            is_moved && self.format == Format::Email && !self.starts().is_empty();
         let conditional = [
-            ("remark.test_mode", self.head.test_mode),
-            (
-                "remark.rotating_only",
-                facts.occasion.has_codes() && facts.is_rotating_only,
-            ),
-            (
-                "remark.group_waiting",
-                facts.occasion.has_codes() && facts.group == Some(GroupStage::Waiting),
-            ),
-            (
-                "remark.group_failed",
-                facts.group == Some(GroupStage::LetGo),
-            ),
-            (
-                "remark.not_shown",
-                purchase.is_some_and(|purchase| purchase.has_hidden_tickets),
-            ),
-            (
-                "remark.refund_follows",
-                *about == About::Cancelled && purchase.is_some_and(|purchase| purchase.is_refunded),
-            ),
-            (
-                "remark.calendar",
-                is_moved && self.format == Format::Email && !self.starts().is_empty(),
-            ),
+            ("remark.test_mode", self.context.test_mode),
+            ("remark.rotating_only", has_codes && facts.is_rotating_only),
+            ("remark.group_waiting", has_codes && is_waiting),
+            ("remark.group_failed", has_failed),
+            ("remark.not_shown", has_hidden),
+            ("remark.refund_follows", is_refunded),
+            ("remark.calendar", updates_calendar),
         ];
         let keys = conditional.into_iter().filter(|(_, applies)| *applies);
         remarks.extend(keys.map(|(key, _)| language.text(key).to_owned()));
@@ -280,7 +247,7 @@ impl Writer<'_> {
     }
 
     fn organiser(&self) -> Organiser {
-        let profile = &self.head.profile;
+        let profile = &self.context.profile;
         let logo = profile
             .logo
             .as_ref()
@@ -319,37 +286,24 @@ impl Writer<'_> {
 
     /// Names a ticket by its seat, and by its number if the seat does not identify it or has left the order.
     fn ticket_name(&self, number: TicketNumber) -> String {
-        let bought = self.facts.purchase.as_ref().map(|purchase| purchase.id);
-        let typed = match self
-            .facts
-            .tickets
-            .first()
-            .map(|one| one.ticket.order)
-            .or(bought)
-        {
-            Some(order) => TicketId::typed(self.head.event_id, number, order),
+        let tickets = &self.facts.tickets;
+        let purchase = self.facts.purchase.as_ref().map(|purchase| purchase.id);
+        let printed = match tickets.first().map(|it| it.ticket.order).or(purchase) {
+            Some(order) => TicketId::typed(self.context.event_id, number, order),
             None => TicketId::short(number),
         };
-        let Some(one) = self
-            .facts
-            .tickets
-            .iter()
-            .find(|one| one.ticket.number == number)
-        else {
-            return typed;
+        let Some(item) = tickets.iter().find(|it| it.ticket.number == number) else {
+            return printed;
         };
-        let seat = self.head.seat_words(&one.ticket, self.tag);
-        match self
-            .head
-            .map
-            .sections
-            .get(usize::from(one.ticket.place.section))
-        {
+        let seat = self.context.seat_label(&item.ticket, self.tag);
+        let sections = &self.context.map.sections;
+        match sections.get(usize::from(item.ticket.place.section)) {
             Some(section) if !section.rows.is_empty() => seat,
-            _ => self.language.list(&[seat, typed]),
+            _ => self.language.list(&[seat, printed]),
         }
     }
 
+    /// Picks a ticket type's name in the recipient's language, or else the listing's translation, or else a fallback.
     fn type_name<'n>(&'n self, names: &'n TypeNames) -> &'n str {
         let Some(((_, id), names)) = names.split_last() else {
             return "";
@@ -368,7 +322,7 @@ impl Writer<'_> {
                 primary(tag) != "en",
             )
         });
-        let listed = self.head.performance.translate(id, self.tag);
+        let listed = self.context.performance.translate(id, self.tag);
         best.filter(|(tag, _)| listed == id || primary(tag) == primary(self.tag))
             .map_or(listed, |(_, name)| name)
     }

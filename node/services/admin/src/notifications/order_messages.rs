@@ -1,4 +1,4 @@
-//! Reports what became of the messages about one order.
+//! Reports the delivery state of the messages about one order.
 
 use domain::Sale;
 use domain::after_sale::UndeliveredMessage;
@@ -10,23 +10,27 @@ use super::dispatcher::CHANNELS;
 use super::messages::Draft;
 use crate::Admin;
 
-/// The names of an event's destinations, with what each carries.
+/// The name and kind of each of an event's destinations.
 pub struct Channels(Vec<(String, Carries)>);
 
 impl Admin {
     pub async fn message_channels(&self, event_id: u64) -> Answer<Channels> {
-        let read = self.report(event_id, |sale, _| {
-            let names = (sale.desk().positions.iter()).map(|it| it.destination.clone());
-            (Vec::from_iter(names), sale.desk().uses_default_email())
+        let read = self.query(event_id, |sale, _| {
+            let names =
+                (sale.after_sale_header().positions.iter()).map(|it| it.destination.clone());
+            (
+                Vec::from_iter(names),
+                sale.after_sale_header().uses_default_email(),
+            )
         });
         let ((names, is_default), organiser) = (read.await?, self.entry(event_id)?.organiser);
-        let dispatcher = &self.parts.courier;
-        let known = names.into_iter().filter_map(|name| {
+        let dispatcher = self.dispatcher();
+        let channels = names.into_iter().filter_map(|name| {
             let default = is_default.then(|| dispatcher.default_email(&organiser, &name));
-            let carries = dispatcher.carries(default.unwrap_or(&name))?;
+            let carries = dispatcher.kind(default.unwrap_or(&name))?;
             Some((name, carries))
         });
-        Ok(Channels(known.collect()))
+        Ok(Channels(channels.collect()))
     }
 }
 
@@ -41,7 +45,10 @@ impl Channels {
 
     /// Returns the messages of an outbox entry, counted from 0. There is at most one for each channel.
     pub fn messages(&self, sale: &Sale, index: u32) -> Vec<OrderMessage> {
-        let (sequence, delivered) = (index + 1, sale.news(index).map_or(0, |it| it.delivered));
+        let (sequence, delivered) = (
+            index + 1,
+            sale.outbox_entry(index).map_or(0, |it| it.delivered),
+        );
         let cause_in = |list: &[UndeliveredMessage]| {
             let at = list
                 .binary_search_by_key(&sequence, |it| it.sequence)
@@ -54,7 +61,7 @@ impl Channels {
             let failed = positions.iter().find_map(|it| cause_in(&it.failed));
             let retried = positions.iter().find_map(|it| cause_in(&it.retrying));
             let is_waiting = retried.is_some() || positions.iter().any(|it| it.next < sequence);
-            let is_needed = || Draft::of(sale, index, carries, None).is_some();
+            let is_needed = || Draft::read(sale, index, carries, None).is_some();
             let state = if failed.is_some() {
                 MessageState::Failed
             } else if delivered & bit != 0 && retried.is_none() {
@@ -63,7 +70,7 @@ impl Channels {
                 MessageState::Waiting
             } else if carries != Carries::Mail || !is_needed() {
                 return None;
-            } else if sale.desk().default_email.is_empty() {
+            } else if sale.after_sale_header().default_email.is_empty() {
                 // The event is older than log level 3, which began to record deliveries.
                 MessageState::Unknown
             } else {

@@ -1,6 +1,6 @@
 //! Shows an event's outgoing emails, with or without an email server.
 //!
-//! They are rendered from the outbox on request. No copy exists that an erasure would have to find.
+//! They are rendered from the outbox on request, so there is no stored copy of personal data to erase.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -15,35 +15,32 @@ use onsale_api::timestamp;
 use post::{Carries, DestinationConfig, Email};
 
 use super::dispatcher::{STORED_SERVER, serves};
-use super::messages::{Draft, Letterhead, SaleFacts};
+use super::messages::{Draft, RenderContext, SaleFacts};
 use crate::Admin;
 
 const PAGE_EMAILS_MAX: usize = 20;
-/// The outbox entries that one page looks through, while the sale waits.
+/// The most outbox entries that are scanned for one page. The scan blocks the sale's actor.
 const PAGE_ENTRIES_MAX: usize = 2_000;
 
 impl Admin {
     pub async fn list_emails(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         before: Option<u32>,
     ) -> Answer<EmailList> {
         let end = before.map_or(u32::MAX, |sequence| sequence.saturating_sub(1));
         let (emails, unread) = self
-            .render_emails(by, event_id, key, 0..end, |summary, _| summary)
+            .render_emails(caller, event_id, key, 0..end, |summary, _| summary)
             .await?;
-        let used = self.report(event_id, |sale, _| {
-            (
-                sale.desk().uses_default_email(),
-                sale.policy().destinations.clone(),
-            )
+        let read = self.query(event_id, |sale, _| {
+            let chosen = sale.policy().destinations.clone();
+            (sale.after_sale_header().uses_default_email(), chosen)
         });
-        let ((uses_default, chosen), organiser) = (used.await?, self.entry(event_id)?.organiser);
+        let ((uses_default, chosen), organiser) = (read.await?, self.entry(event_id)?.organiser);
         let stored = self
-            .parts
-            .courier
+            .dispatcher()
             .stored_server(&organiser)
             .map(|_| DestinationConfig {
                 name: STORED_SERVER.into(),
@@ -52,7 +49,7 @@ impl Admin {
             });
         let servers = self.parts.settings.destinations.iter().chain(&stored);
         let servers = Vec::from_iter(
-            servers.filter(|one| one.carries == Carries::Mail && serves(one, &organiser)),
+            servers.filter(|it| it.carries == Carries::Mail && serves(it, &organiser)),
         );
         Ok(EmailList {
             has_server: !servers.is_empty(),
@@ -67,7 +64,7 @@ impl Admin {
     /// Returns the media type and the content of an email's HTML or of one of its attachments.
     pub async fn email_part(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         sequence: u32,
@@ -84,37 +81,32 @@ impl Admin {
             }
         };
         let entries = sequence.saturating_sub(1)..sequence;
-        let (mut parts, _) = self.render_emails(by, event_id, key, entries, part).await?;
-        let why = "the email or attachment does not exist, or its recipient was erased. List the event's emails again";
-        Ok(parts
-            .pop()
-            .flatten()
-            .ok_or_else(|| Problem::new(Reason::UnknownPath, why))?)
+        let (mut parts, _) = self
+            .render_emails(caller, event_id, key, entries, part)
+            .await?;
+        let reason = "the email or attachment does not exist, or its recipient was erased. List the event's emails again";
+        let part = parts.pop().flatten();
+        Ok(part.ok_or_else(|| Problem::new(Reason::UnknownPath, reason))?)
     }
 
     /// Renders one page from the end of a range of outbox entries. Also returns the end of the unread entries.
     async fn render_emails<T: Send + 'static>(
         &self,
-        by: &Operator,
+        caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         mut entries: Range<u32>,
-        keep: impl Fn(EmailSummary, Email) -> T + Send + 'static,
+        extract: impl Fn(EmailSummary, Email) -> T + Send + 'static,
     ) -> Answer<(Vec<T>, u32)> {
-        let replica = self.proved(event_id).await?;
-        let turn = Arc::clone(&self.previews)
-            .try_acquire_owned()
-            .map_err(|_| {
-                Problem::new(
-                    Reason::Busy,
-                    "the node is rendering other emails. Try again in a moment",
-                )
-            })?;
-        let scope = self.order_scope(by);
-        let read = self.look(&replica, move |sale, _| {
-            entries.end = entries.end.min(sale.news_len());
+        let replica = self.fresh_replica(event_id).await?;
+        let busy = "the node is rendering other emails. Try again in a moment";
+        let permit = Arc::clone(&self.previews).try_acquire_owned();
+        let permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
+        let scope = self.order_scope(caller);
+        let read = self.read(&replica, move |sale, _| {
+            entries.end = entries.end.min(sale.outbox_len());
             let drafts: Vec<Draft> = (entries.by_ref().rev().take(PAGE_ENTRIES_MAX))
-                .filter_map(|number| Draft::of(sale, number, Carries::Mail, None))
+                .filter_map(|number| Draft::read(sale, number, Carries::Mail, None))
                 .filter(|draft| {
                     !scope
                         .zip(draft.order())
@@ -128,31 +120,28 @@ impl Admin {
         if drafts.is_empty() {
             return Ok((Vec::new(), unread));
         }
-        self.note_reading(event_id, Reading::List).await?;
+        self.audit_read(event_id, Reading::List).await?;
         // This creates the secret of the ticket codes, if nothing has needed it yet.
         self.scanner_key(event_id, key).await?;
-        let facts = self.look(&replica, |sale, _| SaleFacts::of(sale)).await?;
+        let facts = self.read(&replica, |sale, _| SaleFacts::read(sale)).await?;
         let seats = self.seat_names(&replica).await?;
-        let (map, event, sight) = (
-            self.parts.cluster.map(),
-            self.entry(event_id)?,
-            self.sight(event_id),
-        );
-        let stationery = Arc::clone(self.parts.courier.stationery());
-        let own_shop = self.parts.courier.own_shop.clone();
-        let router = Arc::clone(&self.parts.place);
+        let (map, event) = (self.map(), self.entry(event_id)?);
+        let decryptor = self.decryptor(event_id);
+        let resources = Arc::clone(self.dispatcher().resources());
+        let own_shop = self.dispatcher().own_shop.clone();
+        let router = Arc::clone(self.router());
         let render = move || -> Result<Vec<T>, Problem> {
-            let _turn = turn;
-            let head = Letterhead::new(&stationery, &map, &event, facts, seats);
+            let _permit = permit;
+            let context = RenderContext::new(&resources, &map, &event, facts, seats);
             let destination = DestinationConfig {
                 carries: Carries::Mail,
                 ..Default::default()
             };
-            let mut kept = Vec::new();
+            let mut results = Vec::new();
             for mut draft in drafts {
-                draft.open(&sight).map_err(Problem::rejected)?;
+                draft.decrypt(&decryptor).map_err(Problem::rejected)?;
                 draft.renew_link(own_shop.as_ref(), &router, event_id);
-                let message = draft.write(&head, &destination, 0);
+                let message = draft.render(&context, &destination, 0);
                 let Some(notice) = message.notice else {
                     continue;
                 };
@@ -164,16 +153,12 @@ impl Admin {
                     to: notice.to,
                     subject: email.subject.clone(),
                     text: email.text.clone(),
-                    attachments: email
-                        .attachments
-                        .iter()
-                        .map(|file| file.name.clone())
-                        .collect(),
+                    attachments: email.attachments.iter().map(|it| it.name.clone()).collect(),
                 };
-                kept.push(keep(summary, email));
+                results.push(extract(summary, email));
             }
-            Ok(kept)
+            Ok(results)
         };
-        Ok((crate::apart(render).await??, unread))
+        Ok((crate::blocking(render).await??, unread))
     }
 }

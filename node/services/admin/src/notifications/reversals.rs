@@ -1,12 +1,13 @@
-//! Tells buyers and other systems where the money of a refund or a cancellation went.
+//! Describes a *reversal*, such as a refund, exchange or chargeback, to buyers and other systems: what happened to the
+//! tickets, and where the money went.
 
 use domain::after_sale::{EventStatus, Reversal, ReversalReason};
-use onsale_api::ledger::shown;
+use onsale_api::ledger::format_amount;
 use post::{About, Carries, RefundMethod, TicketOutcome};
 use serde_json::{Value, json};
 
-/// Returns whether a kind of destination is told of a reversal.
-pub fn is_for(carries: Carries, reversal: &Reversal) -> bool {
+/// Returns whether a kind of destination is notified of a reversal.
+pub fn is_sent_to(carries: Carries, reversal: &Reversal) -> bool {
     match carries {
         Carries::Orders => true,
         Carries::Mail | Carries::Sms => {
@@ -23,7 +24,7 @@ pub fn is_for(carries: Carries, reversal: &Reversal) -> bool {
     }
 }
 
-/// Returns whether tickets were taken from a buyer with nothing to refund, as free tickets are.
+/// Returns whether tickets were cancelled without the buyer's request and with nothing to refund, as with free tickets.
 pub fn is_imposed_without_money(reversal: &Reversal) -> bool {
     reversal.reason == ReversalReason::Imposed
         && reversal.tickets > 0
@@ -50,23 +51,21 @@ pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About
     } else {
         RefundMethod::Voucher
     };
+    let to_provider = reversal.to_provider - reversal.on_hold;
     let parts = [
-        (
-            RefundMethod::Provider,
-            reversal.to_provider - reversal.on_hold,
-        ),
+        (RefundMethod::Provider, to_provider),
         (RefundMethod::AfterDispute, reversal.on_hold),
         (RefundMethod::Seller, reversal.by_partner),
         (voucher, reversal.to_voucher),
     ];
     let parts = parts.into_iter().filter(|(_, amount)| *amount > 0);
     let resold = reversal.resale_profit.map(|profit| TicketOutcome::Resold {
-        profit: (profit > 0).then(|| shown(profit, currency)),
+        profit: (profit > 0).then(|| format_amount(profit, currency)),
     });
     About::Reversal {
-        amount: shown(reversal.amount(), currency),
+        amount: format_amount(reversal.amount(), currency),
         refunds: parts
-            .map(|(method, amount)| (method, shown(amount, currency)))
+            .map(|(method, amount)| (method, format_amount(amount, currency)))
             .collect(),
         tickets: match reversal.reason {
             ReversalReason::Goodwill => TicketOutcome::Unchanged,
@@ -87,12 +86,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn buyer_is_told_when_staff_take_back_free_tickets() {
+    fn buyer_is_notified_when_staff_cancel_free_tickets() {
         let reversal = Reversal {
             tickets: 2,
             ..Reversal::default()
         };
-        assert!(is_for(Carries::Mail, &reversal));
+        assert!(is_sent_to(Carries::Mail, &reversal));
         let about = notice(&reversal, "EUR", EventStatus::AsPlanned);
         assert!(matches!(
             about,
@@ -104,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chargeback_of_kept_money_sends_no_second_email() {
+    fn chargeback_of_retained_money_sends_no_second_email() {
         for (tickets, is_sent) in [(1, true), (0, false)] {
             let reversal = Reversal {
                 reason: ReversalReason::Dispute,
@@ -112,7 +111,7 @@ mod tests {
                 disputed: 200,
                 ..Reversal::default()
             };
-            assert_eq!(is_for(Carries::Mail, &reversal), is_sent);
+            assert_eq!(is_sent_to(Carries::Mail, &reversal), is_sent);
         }
     }
 }

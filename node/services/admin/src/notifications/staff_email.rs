@@ -1,4 +1,4 @@
-//! Emails to staff, such as invitations. They are sent at once and never stored.
+//! Sends emails to staff, such as invitations. They are sent immediately and never stored.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,9 +7,10 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
 use onsale_engine::notifier::Notifications as _;
 use onsale_engine::profile::Profile;
-use post::{About, Adapter, Details, Letter, Notice, Organiser, Undelivered};
+use post::{About, Adapter, Details, Notice, Notification, Organiser, Undelivered};
 
 use crate::Admin;
+use crate::refusals::internal;
 
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
@@ -32,16 +33,15 @@ pub struct StaffEmail {
 impl Admin {
     /// Returns whether a mail server is set up for an organiser.
     pub fn sends_email(&self, organiser: &str) -> bool {
-        self.parts.courier.sends_email(organiser, &[])
+        self.dispatcher().sends_email(organiser, &[])
     }
 
-    /// Makes one attempt.
+    /// Sends an email, without retrying.
     pub async fn send_staff_email(&self, email: StaffEmail) -> Result<(), Problem> {
         let adapter = self
-            .parts
-            .courier
+            .dispatcher()
             .staff_adapter(&email.organiser, email.is_privileged);
-        let adapter = adapter.map_err(|why| Problem::new(Reason::Conflict, why))?;
+        let adapter = adapter.map_err(|reason| Problem::new(Reason::Conflict, reason))?;
         self.send_through(adapter, email).await
     }
 
@@ -51,42 +51,39 @@ impl Admin {
         email: StaffEmail,
     ) -> Result<(), Problem> {
         // An organiser whose server is slow delays only its own emails, and occupies one thread.
-        let turn =
-            tokio::time::timeout(WAIT_MAX, self.staff_emails.lock(email.organiser.clone())).await;
-        let turn = turn.map_err(|_| {
-            Problem::new(
-                Reason::Busy,
-                "another email is still being sent. Try again in a moment",
-            )
-        })?;
+        let busy = "another email is still being sent. Try again in a moment";
+        let permit = self.staff_emails.lock(email.organiser.clone());
+        let permit = tokio::time::timeout(WAIT_MAX, permit).await;
+        let permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
         let message = self.staff_message(email)?;
-        let sending = crate::apart(move || {
-            let _turn = turn;
+        let sending = crate::blocking(move || {
+            let _permit = permit;
             adapter.deliver(&message)
         });
         match sending.await? {
             Ok(_) => Ok(()),
             Err(
-                Undelivered::Refused(why)
-                | Undelivered::Deferred { why, .. }
-                | Undelivered::Later { why, .. },
+                Undelivered::Refused(reason)
+                | Undelivered::Deferred { why: reason, .. }
+                | Undelivered::Later { why: reason, .. },
             ) => Err(Problem::new(
                 Reason::Conflict,
-                format!("cannot send the email: {why}"),
+                format!("cannot send the email: {reason}"),
             )),
         }
     }
 
-    fn staff_message(&self, email: StaffEmail) -> Result<Letter, Problem> {
+    fn staff_message(&self, email: StaffEmail) -> Result<Notification, Problem> {
         let to = email.to.trim().to_owned();
-        units::email::to_ascii(&to).map_err(|why| {
-            Problem::bad_request(format!("to: is not a valid email address, because {why}"))
+        units::email::to_ascii(&to).map_err(|reason| {
+            Problem::bad_request(format!(
+                "to: is not a valid email address, because {reason}"
+            ))
         })?;
-        let id =
-            random::<16>().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
-        let profile = Profile::of(&self.parts.cluster.map(), &email.organiser);
+        let id = random::<16>().map_err(internal)?;
+        let profile = Profile::of(&self.map(), &email.organiser);
         let details = Details {
-            languages: self.parts.courier.stationery().languages.clone(),
+            languages: self.dispatcher().resources().languages.clone(),
             link: email.link,
             organiser: Organiser {
                 name: profile.name,
@@ -96,7 +93,7 @@ impl Admin {
             },
             ..Details::default()
         };
-        Ok(Letter {
+        Ok(Notification {
             id: format!("staff-{}", hex::encode(id)),
             kind: format!("onsale.staff.{}", email.occasion),
             source: format!("/v1/nodes/{}", self.parts.cluster.node_id()),
@@ -113,7 +110,7 @@ impl Admin {
                 },
                 details,
             }),
-            ..Letter::default()
+            ..Notification::default()
         })
     }
 }

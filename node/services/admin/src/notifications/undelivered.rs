@@ -1,4 +1,5 @@
-//! What staff see of delivery, and how they correct, resend or dismiss messages. It also turns on the default email.
+//! Reports the progress of notifications, and lets staff correct, resend or dismiss undelivered messages. Also sets the
+//! destination of an event's default email.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +27,7 @@ use crate::Admin;
 const FOUNDING_MAX: Duration = Duration::from_secs(2);
 
 impl Admin {
-    /// Has a new event email its buyers unless its policy says otherwise.
+    /// Enables emails to buyers for a new event. Its policy can turn them off.
     pub(crate) async fn start_default_email(&self, event_id: u64) -> Answer<()> {
         let cluster = &self.parts.cluster;
         let is_founding = || cluster.map().log_level() == FIRST && cluster.map().sales.len() == 1;
@@ -41,27 +42,23 @@ impl Admin {
     }
 
     async fn set_default_email(&self, event_id: u64, destination: String) -> Answer<Applied> {
-        self.serve(
-            event_id,
-            IdempotencyKey(0),
-            Service::SetDefaultEmail { destination },
-        )
-        .await
+        let set = Service::SetDefaultEmail { destination };
+        self.serve(event_id, IdempotencyKey(0), set).await
     }
 
     fn default_email(&self, event_id: u64, current: &str) -> Answer<String> {
         let organiser = self.entry(event_id)?.organiser;
         Ok(self
-            .parts
-            .courier
+            .dispatcher()
             .default_email(&organiser, current)
             .to_owned())
     }
 
     /// Returns the server that has been configured for an event since its last message, if any.
     async fn new_default_email(&self, event_id: u64) -> Answer<Option<String>> {
-        let read = self.report(event_id, |sale, _| {
-            (sale.desk().uses_default_email()).then(|| sale.desk().default_email.clone())
+        let read = self.query(event_id, |sale, _| {
+            (sale.after_sale_header().uses_default_email())
+                .then(|| sale.after_sale_header().default_email.clone())
         });
         let Some(current) = read.await? else {
             return Ok(None);
@@ -69,7 +66,7 @@ impl Admin {
         Ok(Some(self.default_email(event_id, &current)?).filter(|new| *new != current))
     }
 
-    /// Makes the name that the report shows usable in a command.
+    /// Stores a new default destination in the sale, so that commands can use the name that the report shows.
     async fn sync_default_email(&self, event_id: u64) -> Answer<()> {
         if let Some(destination) = self.new_default_email(event_id).await? {
             self.set_default_email(event_id, destination).await?;
@@ -83,31 +80,26 @@ impl Admin {
         organiser: &str,
         listed: &[String],
     ) -> Option<String> {
-        let dispatcher = &self.parts.courier;
+        let dispatcher = self.dispatcher();
         let default = dispatcher.default_email(organiser, NO_SERVER);
         let has_email = listed
             .iter()
-            .any(|name| dispatcher.carries(name) == Some(Carries::Mail));
+            .any(|name| dispatcher.kind(name) == Some(Carries::Mail));
         (default != NO_SERVER && !listed.is_empty() && !has_email).then(|| {
             format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}")
         })
     }
 
+    /// Reports each destination's progress, and lists the undelivered messages.
     pub async fn post_report(&self, event_id: u64) -> Answer<Value> {
         let new_default = self.new_default_email(event_id).await?;
-        let read = self.report(event_id, |sale, _| {
-            let positions = sale.desk().positions.iter().map(|position| {
-                (
-                    position.clone(),
-                    sale.failed_messages(position),
-                    sale.news(position.oldest_waiting()),
-                )
+        let read = self.query(event_id, |sale, _| {
+            let positions = sale.after_sale_header().positions.iter().map(|position| {
+                let oldest = sale.outbox_entry(position.oldest_waiting());
+                (position.clone(), sale.failed_messages(position), oldest)
             });
-            (
-                Vec::from_iter(positions),
-                sale.news_len(),
-                sale.desk().uses_default_email(),
-            )
+            let is_default = sale.after_sale_header().uses_default_email();
+            (Vec::from_iter(positions), sale.outbox_len(), is_default)
         });
         let (positions, entries, is_default) = read.await?;
         let (mut destinations, mut messages) = (Vec::new(), Vec::new());
@@ -122,12 +114,10 @@ impl Admin {
                 "waiting_since": oldest.map(|entry| timestamp::show(entry.at_ms as i64)),
                 "failed": position.failed_count(),
                 "set_aside": Vec::from_iter(failed.iter().map(|message| message.sequence)),
-                "last_trouble": has_error.then(|| self.parts.courier.last_error(name, event_id)),
+                "last_trouble": has_error.then(|| self.dispatcher().last_error(name, event_id)),
             }));
-            let has_address = matches!(
-                self.parts.courier.carries(name),
-                Some(Carries::Mail | Carries::Sms)
-            );
+            let kind = self.dispatcher().kind(name);
+            let has_address = matches!(kind, Some(Carries::Mail | Carries::Sms));
             let row = |message: &UndeliveredMessage, is_retried: bool| {
                 let due_ms = Some(message.due_ms).filter(|due_ms| is_retried && *due_ms > 0);
                 json!({
@@ -142,11 +132,8 @@ impl Admin {
                 })
             };
             messages.extend(failed.iter().map(|message| row(message, false)));
-            // The others are in flight, or wait for an earlier message of their order.
-            let retried = position
-                .retrying
-                .iter()
-                .filter(|message| !message.cause.is_empty());
+            // Messages without a cause are in flight, or wait for an earlier message of their order.
+            let retried = position.retrying.iter().filter(|it| !it.cause.is_empty());
             messages.extend(retried.map(|message| row(message, true)));
         }
         Ok(json!({ "destinations": destinations, "undelivered": messages }))
@@ -176,26 +163,23 @@ impl Admin {
         self.require_feature(Feature::RetryLists)?;
         self.sync_default_email(event_id).await?;
         let (name, sequence) = (resolution.destination.clone(), resolution.sequence);
-        let read = self.report(event_id, move |sale, _| {
+        let read = self.query(event_id, move |sale, _| {
             let position = sale.position(&name)?;
             let message = sequence.and_then(|sequence| sale.undelivered(position, sequence));
             let has_others =
                 (message.as_ref()).is_some_and(|it| has_other_failures(&position.failed, it));
-            Some((
-                message,
-                has_others,
-                position.retrying.len() + position.failed_count() as usize,
-            ))
+            let count = position.retrying.len() + position.failed_count() as usize;
+            Some((message, has_others, count))
         });
         let (message, has_others, count) = read
             .await?
             .ok_or_else(|| Problem::rejected(Rejection::UnknownDestination))?;
         if let (Some(sequence), None) = (sequence, &message) {
-            let why = format!(
+            let reason = format!(
                 "message {sequence} is not on the list of undelivered messages. It may have been delivered or \
                  dismissed; `onsale ctl notifications show {event_id}` shows the list"
             );
-            return Err(Problem::new(Reason::Conflict, why).into());
+            return Err(Problem::new(Reason::Conflict, reason).into());
         }
         if let Some((message, to)) = message.zip(to) {
             resolution.contact = Some(
@@ -223,25 +207,22 @@ impl Admin {
         message: UndeliveredMessage,
         to: &str,
     ) -> Answer<Arc<Envelope>> {
-        let address: fn(&mut Person) -> &mut String = match self.parts.courier.carries(destination)
-        {
+        let address: fn(&mut Person) -> &mut String = match self.dispatcher().kind(destination) {
             Some(Carries::Mail) => |person| &mut person.mail,
             Some(Carries::Sms) => |person| &mut person.phone,
             _ => {
-                return Err(Problem::bad_request(
-                    "to: only an email or an SMS has an address to correct",
-                )
-                .into());
+                let reason = "to: only an email or an SMS has an address to correct";
+                return Err(Problem::bad_request(reason).into());
             }
         };
-        let mut given = Person::default();
-        *address(&mut given) = to.to_owned();
-        if let Some((_, why)) = given.faults().first() {
-            return Err(Problem::bad_request(format!("to: {why}")).into());
+        let mut candidate = Person::default();
+        *address(&mut candidate) = to.to_owned();
+        if let Some((_, reason)) = candidate.errors().first() {
+            return Err(Problem::bad_request(format!("to: {reason}")).into());
         }
-        let replica = self.proved(event_id).await?;
-        let read = self.look(&replica, move |sale, _| {
-            let entry = sale.news(message.sequence - 1)?;
+        let replica = self.fresh_replica(event_id).await?;
+        let read = self.read(&replica, move |sale, _| {
+            let entry = sale.outbox_entry(message.sequence - 1)?;
             if entry.what.is_for_guest() {
                 return sale.guest(entry).cloned();
             }
@@ -249,16 +230,16 @@ impl Admin {
                 .get(sale.case(message.order?)?.contact?)
                 .cloned()
         });
-        let Some((kept, master)) = read.await?.zip(self.master_of(&replica).await?) else {
-            let why = "the address cannot be corrected, because the message is a reminder, is out of date, or its \
+        let Some((contact, master)) = read.await?.zip(self.master_of(&replica).await?) else {
+            let reason = "the address cannot be corrected, because the message is a reminder, is out of date, or its \
                  contact details were erased. Resend it unchanged, or dismiss it";
-            return Err(Problem::new(Reason::Conflict, why).into());
+            return Err(Problem::new(Reason::Conflict, reason).into());
         };
         let mut person = master
-            .open(event_id, &kept.envelope)
+            .open(event_id, &contact.envelope)
             .map_err(Problem::rejected)?;
         *address(&mut person) = to.to_owned();
-        self.seal(event_id, kept.partner, &person).await
+        self.seal(event_id, contact.partner, &person).await
     }
 }
 

@@ -1,4 +1,4 @@
-//! What somebody should look at, over all events of which this node has a replica.
+//! Lists the issues that need the staff's attention, in all events of which this node has a replica.
 
 use actors::sale::ReadFailure;
 use onsale_api::operation::Operator;
@@ -8,51 +8,45 @@ use onsale_engine::attention::{KINDS, counts};
 
 use crate::Admin;
 
-const MATTERS_MAX: usize = 100;
+const ISSUES_MAX: usize = 100;
 
 impl Admin {
-    pub async fn attention(&self, by: &Operator) -> Attention {
-        let (mut matters, mut events_elsewhere) = (Vec::new(), 0);
-        for event in self.events_known_to(by) {
-            let counted = match self.replica(event.sale_id) {
+    pub async fn attention(&self, caller: &Operator) -> Attention {
+        let (mut issues, mut events_elsewhere) = (Vec::new(), 0);
+        for event in self.events_known_to(caller) {
+            let totals = match self.replica(event.sale_id) {
                 Ok(replica) => {
-                    replica
-                        .read_or_note(counts, |noted: &ArchiveNote| Some(noted.attention))
-                        .await
+                    let if_archived = |note: &ArchiveNote| Some(note.attention);
+                    replica.read_or_note(counts, if_archived).await
                 }
                 Err(_) => Err(ReadFailure::Stopped),
             };
-            let counted = match counted {
-                Ok(counted) => counted,
+            let totals = match totals {
+                Ok(totals) => totals,
+                // The first and most urgent kind is a frozen sale.
                 Err(ReadFailure::Frozen) => std::array::from_fn(|kind| u64::from(kind == 0)),
                 Err(_) => {
                     events_elsewhere += 1;
                     continue;
                 }
             };
-            for (urgency, ((what, right), count)) in KINDS.into_iter().zip(counted).enumerate() {
-                if count > 0 && by.role.may(right) {
-                    matters.push((
-                        urgency,
-                        Matter {
-                            what,
-                            count,
-                            event_id: event.sale_id,
-                            name: event.name.clone(),
-                            starts_at: self.view(&event).starts_at_local,
-                        },
-                    ));
+            for (urgency, ((kind, right), count)) in KINDS.into_iter().zip(totals).enumerate() {
+                if count > 0 && caller.role.may(right) {
+                    let issue = Matter {
+                        what: kind,
+                        count,
+                        event_id: event.sale_id,
+                        name: event.name.clone(),
+                        starts_at: self.view(&event).starts_at_local,
+                    };
+                    issues.push((urgency, issue));
                 }
             }
         }
-        matters.sort_by_key(|(urgency, _)| *urgency);
+        issues.sort_by_key(|(urgency, _)| *urgency);
         Attention {
-            matters_in_all: matters.len(),
-            matters: matters
-                .into_iter()
-                .take(MATTERS_MAX)
-                .map(|(_, matter)| matter)
-                .collect(),
+            matters_in_all: issues.len(),
+            matters: Vec::from_iter(issues.into_iter().take(ISSUES_MAX).map(|(_, it)| it)),
             events_elsewhere,
         }
     }

@@ -1,5 +1,10 @@
-//! Searches, seals and checkpoints of the audit trails. Each group's leader answers for the trails that its group keeps,
-//! and the node that was called puts the answers together. If one group cannot answer, the whole call fails.
+//! Searches and exports the audit logs, and signs their checkpoints.
+//!
+//! The cluster and each event have audit logs, which the API calls *trails*. A checkpoint first records the Merkle tree
+//! head (*seal*) of each event's log in the cluster's log, and then signs the head of that.
+//!
+//! Each group's leader answers for the logs in its group, and the node that was called merges the answers. If one group
+//! cannot answer, the whole request fails.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -31,20 +36,20 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::Admin;
-use crate::erased::apart;
-use crate::refusals::{map_failed, no_leader};
+use crate::erased::blocking;
+use crate::refusals::{internal, no_leader};
 
 pub(crate) type TreesByGroup = Arc<Mutex<BTreeMap<GroupId, Trees>>>;
 
-/// Seals in one log entry.
-const SEALS_MAX: usize = 500;
-/// Records in one answer of an export.
+/// The most tree heads in one log entry.
+const HEADS_MAX: usize = 500;
+/// The most records in one response of an export.
 const LINES_MAX: u64 = 5_000;
-/// How far this node's copy of the cluster's trail may be behind another's.
-const TRAIL_DELAY_MAX: Duration = Duration::from_secs(5);
-/// How long a group's leader is looked for, and the pause between two attempts.
-const LEADER_LIMIT: Duration = Duration::from_secs(10);
-const LEADER_PAUSE: Duration = Duration::from_millis(100);
+/// How long to wait for this node's copy of the cluster's audit log to catch up.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long to wait for a group to have a leader.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(10);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// The result of recording the tree heads of a group's audit logs.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
@@ -54,15 +59,15 @@ pub struct Sealed {
     pub size: u64,
 }
 
-/// Adds the event to the refusal of a frozen sale, since the caller of an export has named none.
+/// Names the event in a frozen sale's error, because a request for an export does not name one.
 fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
     match refusal {
         Refusal::Problem(problem) if problem.is(Reason::SaleFrozen) => {
-            let why = format!(
+            let reason = format!(
                 "the sale of event {event_id} is frozen. Unfreeze it with `onsale ctl \
                  events release`"
             );
-            Problem::new(Reason::SaleFrozen, why)
+            Problem::new(Reason::SaleFrozen, reason)
                 .with("event_id", event_id)
                 .into()
         }
@@ -70,69 +75,73 @@ fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
     }
 }
 
-fn has_moved(event_id: u64) -> Problem {
-    let why = format!("event {event_id} moved to another group during the request. Try again");
-    Problem::new(Reason::Conflict, why).with("event_id", event_id)
+fn event_moved(event_id: u64) -> Problem {
+    let reason = format!("event {event_id} moved to another group during the request. Try again");
+    Problem::new(Reason::Conflict, reason).with("event_id", event_id)
 }
 
 impl Admin {
-    /// Returns the byline for a command that is about to be proposed, if a person asks for it.
-    pub(crate) fn byline(&self) -> Option<Bytes> {
-        author::byline(self.parts.cluster.map().log_level())
+    /// Returns the encoded audit principal of the current request, if a person made it.
+    pub(crate) fn principal(&self) -> Option<Bytes> {
+        author::byline(self.map().log_level())
     }
 
     /// Returns whether this node knows a key or a log-in name.
     pub fn has_key(&self, key_id: &str) -> bool {
-        self.parts.cluster.map().keys.contains_key(key_id)
+        self.map().keys.contains_key(key_id)
     }
 
-    /// Returns whether news goes to a destination of this name.
+    /// Returns whether a notification destination with this name exists.
     pub fn has_destination(&self, name: &str) -> bool {
         let mut destinations = self.parts.settings.destinations.iter();
         name == crate::notifications::dispatcher::STORED_SERVER
             || destinations.any(|destination| destination.name == name)
     }
 
-    /// Writes an entry that holds nothing but the byline of the present call.
+    /// Records the current request in the audit log, with an otherwise empty change.
     pub async fn record_call(&self) -> Result<(), MapFailure> {
         let cluster = &self.parts.cluster;
         if Feature::AuditLog.is_active_at(cluster.map().log_level()) {
-            let nothing = Change::ExtendTrail(ExtendTrail::default());
-            cluster.change_map(nothing).await?;
+            let empty = Change::ExtendTrail(ExtendTrail::default());
+            cluster.change_map(empty).await?;
         }
         Ok(())
     }
 
     pub async fn search_audit(
         &self,
-        by: &Operator,
+        caller: &Operator,
         credentials: &(String, String),
         query: Query,
     ) -> Answer<Page> {
         self.require_feature(Feature::AuditLog)?;
-        let map = self.parts.cluster.map();
-        if let (Some(event_id), Some(organiser)) = (query.event_id, &by.organiser) {
+        let map = self.map();
+        if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {
             self.must_be_of(event_id, organiser)?;
         }
-        let own = by.organiser.as_ref().map(|_| {
-            let own = map.sales.values().filter(|sale| by.knows(&sale.organiser));
+        let own = caller.organiser.as_ref().map(|_| {
+            let own = map
+                .sales
+                .values()
+                .filter(|sale| caller.can_access(&sale.organiser));
             own.map(|sale| sale.sale_id).collect()
         });
-        let mut search = Search::new(query.clone(), by.role, own).map_err(Problem::bad_request)?;
-        search.organiser = by.organiser.as_deref().map(str::to_owned);
+        let mut search =
+            Search::new(query.clone(), caller.role, own).map_err(Problem::bad_request)?;
+        search.organiser = caller.organiser.as_deref().map(str::to_owned);
         if let Some(group) = query.group {
             return self.search_group(group, &search).await;
         }
         let mut pages = Vec::new();
         for group in [ROOT_GROUP].into_iter().chain(map.groups.keys().copied()) {
-            let of_group = Query {
+            let params = Query {
                 group: Some(group),
                 ..query.clone()
             };
-            let of_group = serde_urlencoded::to_string(of_group).unwrap_or_default();
-            let here = || self.search_group(group, &search);
-            let there = ("GET", format!("/v1/audit?{of_group}"));
-            pages.push(self.of_leader(here, there, credentials).await?);
+            let params = serde_urlencoded::to_string(params).unwrap_or_default();
+            let local = || self.search_group(group, &search);
+            let remote = ("GET", format!("/v1/audit?{params}"));
+            pages.push(self.call_leader(local, remote, credentials).await?);
         }
         self.must_not_have_moved(&map)?;
         Ok(search.merge(pages))
@@ -144,28 +153,28 @@ impl Admin {
         } else {
             AuditScope::All
         };
-        let trails = self
-            .trails(group, scope, |id| search.wants_event(id))
+        let logs = self
+            .audit_logs(group, scope, |id| search.wants_event(id))
             .await?;
         let search = search.clone();
-        Ok(apart(move || search.run(&trails)).await?)
+        Ok(blocking(move || search.run(&logs)).await?)
     }
 
-    /// Signs the head of the cluster's trail, once that seals everything that was acknowledged before the call.
+    /// Signs the head of the cluster's audit log, once it covers everything that was acknowledged before this request.
     pub async fn checkpoint(&self, credentials: &(String, String)) -> Answer<Signed> {
         self.require_feature(Feature::AuditLog)?;
         let signer = self.audit_signer().await?;
-        let map = self.parts.cluster.map();
+        let map = self.map();
         let mut size = 0;
         for group in map.groups.keys().copied().chain([ROOT_GROUP]) {
-            let there = ("POST", format!("/v1/audit/groups/{group}/seals"));
-            let sealed = self.of_leader(|| self.seal_trails(group), there, credentials);
-            size = sealed.await?.size.max(size);
+            let remote = ("POST", format!("/v1/audit/groups/{group}/seals"));
+            let result = self.call_leader(|| self.seal_trails(group), remote, credentials);
+            size = result.await?.size.max(size);
         }
         self.must_not_have_moved(&map)?;
-        let trail = self.cluster_trail(size).await?;
-        let size = trail.size() as u64;
-        let root = self.with_trees(ROOT_GROUP, move |trees| trees.root(&trail));
+        let log = self.cluster_audit_log(size).await?;
+        let size = log.size() as u64;
+        let root = self.with_trees(ROOT_GROUP, move |trees| trees.root(&log));
         Ok(Signed {
             checkpoint: signer.checkpoint(size, root.await?),
             key: signer.key.to_string(),
@@ -173,70 +182,71 @@ impl Admin {
         })
     }
 
-    /// Writes the heads of a group's trails into the cluster's, as far as they have grown. A frozen sale keeps its
-    /// earlier seals.
+    /// Records the tree head of each of a group's audit logs that has grown. A frozen sale keeps its earlier heads.
     pub async fn seal_trails(&self, group: GroupId) -> Answer<Sealed> {
         self.require_feature(Feature::AuditLog)?;
         let cluster = &self.parts.cluster;
-        let trails = self.trails(group, AuditScope::Unfrozen, |_| true).await?;
+        let logs = self
+            .audit_logs(group, AuditScope::Unfrozen, |_| true)
+            .await?;
         if group != ROOT_GROUP {
-            let sealed = cluster.trail();
-            let seals = self.with_trees(group, move |trees| trees.seals(group, &trails, &sealed));
-            for seals in seals.await?.chunks(SEALS_MAX) {
-                let seals = seals.to_vec();
-                let extended = cluster.change_map(Change::ExtendTrail(ExtendTrail { seals }));
-                extended.await.map_err(map_failed)?;
+            let cluster_log = cluster.audit_log();
+            let heads =
+                self.with_trees(group, move |trees| trees.seals(group, &logs, &cluster_log));
+            for heads in heads.await?.chunks(HEADS_MAX) {
+                let heads = heads.to_vec();
+                self.change_map(Change::ExtendTrail(ExtendTrail { seals: heads }))
+                    .await?;
             }
         }
-        let size = cluster.trail().len() as u64;
+        let size = cluster.audit_log().len() as u64;
         Ok(Sealed { size })
     }
 
-    pub async fn audit_lines(&self, asked: Lines) -> Answer<String> {
+    pub async fn audit_lines(&self, request: Lines) -> Answer<String> {
         self.require_feature(Feature::AuditLog)?;
-        let name = asked.trail.as_deref().unwrap_or(CLUSTER);
-        let trail = match event_of(name) {
+        let name = request.trail.as_deref().unwrap_or(CLUSTER);
+        let log = match event_of(name) {
             Some(event_id) => {
-                let trails = self.trails(asked.group, AuditScope::All, |id| id == event_id);
-                let trails = trails
+                let logs = self.audit_logs(request.group, AuditScope::All, |id| id == event_id);
+                let logs = logs
                     .await
                     .map_err(|refusal| name_frozen(refusal, event_id))?;
-                let trail = trails.into_iter().find(|trail| trail.name == name);
-                let stay = self.parts.cluster.map().stay(event_id);
-                if trail.is_none() && stay.is_some_and(|it| it.moves > 0 && it.group != asked.group)
+                let log = logs.into_iter().find(|log| log.name == name);
+                let assignment = self.map().assignment(event_id);
+                if log.is_none()
+                    && assignment.is_some_and(|it| it.moves > 0 && it.group != request.group)
                 {
-                    return Err(has_moved(event_id).into());
+                    return Err(event_moved(event_id).into());
                 }
-                trail
+                log
             }
             None if name == CLUSTER => {
-                let own = self.parts.cluster.trail();
-                if asked.through <= Some(own.len() as u64) {
+                let own = self.parts.cluster.audit_log();
+                if request.through <= Some(own.len() as u64) {
                     Some(AuditLog::of_cluster(own))
                 } else {
-                    // This node may be behind, or the trail may end before: the leader knows.
-                    let trails = self.trails(ROOT_GROUP, AuditScope::All, |_| true);
-                    trails.await?.pop()
+                    // Only the leader knows whether this node is behind or the log ends earlier.
+                    let logs = self.audit_logs(ROOT_GROUP, AuditScope::All, |_| true);
+                    logs.await?.pop()
                 }
             }
             None => {
-                return Err(Problem::bad_request(
-                    "trail: must be the name of an audit log, as given in a tree head",
-                )
-                .into());
+                let reason = "trail: must be the name of an audit log, as given in a tree head";
+                return Err(Problem::bad_request(reason).into());
             }
         };
-        let end = asked.after.saturating_add(LINES_MAX);
-        let wanted = asked.after..end.min(asked.through.unwrap_or(u64::MAX));
+        let end = request.after.saturating_add(LINES_MAX);
+        let wanted = request.after..end.min(request.through.unwrap_or(u64::MAX));
         let lines = move || {
-            let lines = wanted.map_while(|at| trail.as_ref()?.line(at as usize));
+            let lines = wanted.map_while(|at| log.as_ref()?.line(at as usize));
             lines.map(|line| line.exported()).collect()
         };
-        Ok(apart(lines).await?)
+        Ok(blocking(lines).await?)
     }
 
-    /// Returns the trails that a group keeps, with all that was acknowledged; or the node that can.
-    async fn trails(
+    /// Returns a group's audit logs with every acknowledged record, or a redirect to its leader.
+    async fn audit_logs(
         &self,
         group: GroupId,
         scope: AuditScope,
@@ -244,84 +254,80 @@ impl Admin {
     ) -> Answer<Vec<AuditLog>> {
         self.check_group(group)?;
         let cluster = &self.parts.cluster;
-        let replica = cluster.group(group).ok_or_else(|| self.at_leader(group))?;
+        let replica = cluster.group(group).ok_or_else(|| self.to_leader(group))?;
         if group == ROOT_GROUP {
             let proof = replica.read_barrier().await;
             proof.map_err(|failure| self.read_failed(ReadFailure::Unproved(failure)))?;
-            return Ok(vec![AuditLog::of_cluster(cluster.trail())]);
+            return Ok(vec![AuditLog::of_cluster(cluster.audit_log())]);
         }
         let sales = self
-            .parts
-            .place
+            .router()
             .sales
             .trails(group, scope, |id| wanted(id.0))
             .await;
         let sales = sales.map_err(|failure| self.read_failed(failure))?;
-        // A sale in the pause of its move is in neither group.
+        // A sale that is paused for a move is in neither group.
         let map = cluster.map();
         let mut placed = map
             .stays
             .iter()
-            .filter(|(id, stay)| stay.group == group && wanted(**id));
-        if placed
-            .any(|(id, stay)| stay.moving.is_some() && sales.iter().all(|(sale, _)| sale.0 != *id))
+            .filter(|(id, it)| it.group == group && wanted(**id));
+        if placed.any(|(id, it)| it.moving.is_some() && sales.iter().all(|(sale, _)| sale.0 != *id))
         {
             return Err(no_leader());
         }
-        let trails = sales
+        let logs = sales
             .iter()
-            .flat_map(|(id, trails)| AuditLog::of_event(id.0, trails));
-        Ok(trails.collect())
+            .flat_map(|(id, logs)| AuditLog::of_event(id.0, logs));
+        Ok(logs.collect())
     }
 
-    /// Fails if an event has changed its group since a map: groups that were asked in turn may both have been without it.
+    /// Fails if an event has changed groups since `before`. Groups are queried one by one, so both may have missed it.
     fn must_not_have_moved(&self, before: &Map) -> Result<(), Problem> {
-        let now = self.parts.cluster.map();
-        let mut stays = now.stays.iter();
-        match stays.find(|(id, stay)| {
+        let now = self.map();
+        let mut assignments = now.stays.iter();
+        match assignments.find(|(id, assignment)| {
             before
-                .stay(**id)
-                .is_some_and(|it| it.came_by != stay.came_by)
+                .assignment(**id)
+                .is_some_and(|it| it.came_by != assignment.came_by)
         }) {
-            Some((event_id, _)) => Err(has_moved(*event_id)),
+            Some((event_id, _)) => Err(event_moved(*event_id)),
             None => Ok(()),
         }
     }
 
-    /// Returns this node's copy of the cluster's trail, once it has so many records.
-    async fn cluster_trail(&self, size: u64) -> Result<AuditLog, Problem> {
+    /// Waits until this node's copy of the cluster's audit log has `size` records, and returns it.
+    async fn cluster_audit_log(&self, size: u64) -> Result<AuditLog, Problem> {
         let cluster = &self.parts.cluster;
         let mut versions = cluster.map_version();
-        let grown = async {
-            while (cluster.trail().len() as u64) < size {
+        let log = async {
+            while (cluster.audit_log().len() as u64) < size {
                 versions.changed().await.ok()?;
             }
-            Some(AuditLog::of_cluster(cluster.trail()))
+            Some(AuditLog::of_cluster(cluster.audit_log()))
         };
-        let grown = timeout(TRAIL_DELAY_MAX, grown).await.ok().flatten();
-        let why = || {
+        let log = timeout(CATCH_UP_TIMEOUT, log).await.ok().flatten();
+        let reason = || {
             format!("the cluster's audit log has fewer than {size} records on this node. Try again")
         };
-        grown.ok_or_else(|| Problem::new(Reason::NotReady, why()))
+        log.ok_or_else(|| Problem::new(Reason::NotReady, reason()))
     }
 
-    /// Returns the signer of checkpoints. The first caller has its key made.
+    /// Returns the signer of checkpoints. The first request creates its key.
     async fn audit_signer(&self) -> Answer<Signer> {
         let cluster = &self.parts.cluster;
-        let internal = |why: String| Problem::new(Reason::Internal, why);
-        if cluster.trail().secret().is_none() {
-            let secret: [u8; 32] = random().map_err(|error| internal(error.to_string()))?;
+        if cluster.audit_log().secret().is_none() {
+            let secret: [u8; 32] = random().map_err(internal)?;
             let secret = secret.to_vec().into();
-            let put = cluster.change_map(Change::PutAuditKey(PutAuditKey { secret }));
-            put.await.map_err(map_failed)?;
+            self.change_map(Change::PutAuditKey(PutAuditKey { secret }))
+                .await?;
         }
-        let secret = cluster.trail().secret();
-        Ok(Signer::new(&secret.ok_or_else(|| {
-            internal("the cluster has no audit key".into())
-        })?))
+        let secret = cluster.audit_log().secret();
+        let secret = secret.ok_or_else(|| internal("the cluster has no audit key"))?;
+        Ok(Signer::new(&secret))
     }
 
-    /// Works with a group's trees on a thread that answers nobody.
+    /// Runs `work` on a group's cached Merkle trees, on a blocking thread.
     async fn with_trees<T: Send + 'static>(
         &self,
         group: GroupId,
@@ -332,44 +338,42 @@ impl Admin {
             let mut trees = trees.lock().unwrap_or_else(PoisonError::into_inner);
             work(trees.entry(group).or_default())
         };
-        apart(work).await
+        blocking(work).await
     }
 
-    /// Returns the answer of a group's leader. It waits out a change of leader, or a call over all groups would fail
-    /// whenever one of them has an election.
-    async fn of_leader<T: DeserializeOwned, F: Future<Output = Answer<T>>>(
+    /// Calls `local`, or sends the `remote` method and path to the group's leader. It retries during an election,
+    /// because a request that spans all groups would otherwise fail whenever one of them has no leader.
+    async fn call_leader<T: DeserializeOwned, F: Future<Output = Answer<T>>>(
         &self,
-        here: impl Fn() -> F,
-        there: (&str, String),
+        local: impl Fn() -> F,
+        remote: (&str, String),
         credentials: &(String, String),
     ) -> Result<T, Problem> {
-        let deadline = Instant::now() + LEADER_LIMIT;
+        let deadline = Instant::now() + LEADER_TIMEOUT;
         loop {
-            match self
-                .or_there(here().await, there.clone(), credentials)
-                .await
-            {
-                Err(problem) if problem.is_passing() && Instant::now() < deadline => {}
+            let result = self.follow_redirect(local().await, remote.clone(), credentials);
+            match result.await {
+                Err(problem) if problem.is_transient() && Instant::now() < deadline => {}
                 answer => return answer,
             }
-            sleep(LEADER_PAUSE).await;
+            sleep(RETRY_PAUSE).await;
         }
     }
 
-    /// Returns this node's answer, or else that of the node which it names, asked with the caller's credentials.
-    async fn or_there<T: DeserializeOwned>(
+    /// Returns the local result, or follows its redirect with the caller's credentials.
+    async fn follow_redirect<T: DeserializeOwned>(
         &self,
-        here: Answer<T>,
+        local: Answer<T>,
         (method, path_and_query): (&str, String),
         credentials: &(String, String),
     ) -> Result<T, Problem> {
-        let (node, address) = match here {
+        let (node, address) = match local {
             Ok(answer) => return Ok(answer),
             Err(Refusal::Problem(problem)) => return Err(problem),
             Err(Refusal::Elsewhere { node, address }) => (node, address),
         };
-        let silent = |why: String| {
-            Problem::new(Reason::NodeUnreachable, format!("node {node} {why}"))
+        let unreachable = |reason: String| {
+            Problem::new(Reason::NodeUnreachable, format!("node {node} {reason}"))
                 .with("node_id", node)
         };
         let hop = Hop {
@@ -378,18 +382,18 @@ impl Admin {
             headers: vec![credentials.clone()],
             body: Bytes::new(),
         };
-        let passed = self.outside.forward.send(&address, hop).await;
-        let passed = passed.map_err(|failure| silent(failure.to_string()))?;
-        let is_answer = passed.status == 200;
-        let parts = passed.into_stream().try_collect::<Vec<Bytes>>().await;
+        let response = self.provider_client.forward.send(&address, hop).await;
+        let response = response.map_err(|failure| unreachable(failure.to_string()))?;
+        let is_success = response.status == 200;
+        let parts = response.into_stream().try_collect::<Vec<Bytes>>().await;
         let body = parts
-            .map_err(|failure| silent(failure.to_string()))?
+            .map_err(|failure| unreachable(failure.to_string()))?
             .concat();
-        let unreadable = |error| silent(format!("returned an invalid response: {error}"));
-        if is_answer {
-            serde_json::from_slice(&body).map_err(unreadable)
+        let invalid = |error| unreachable(format!("returned an invalid response: {error}"));
+        if is_success {
+            serde_json::from_slice(&body).map_err(invalid)
         } else {
-            Err(serde_json::from_slice(&body).map_err(unreadable)?)
+            Err(serde_json::from_slice(&body).map_err(invalid)?)
         }
     }
 }

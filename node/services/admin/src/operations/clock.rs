@@ -1,9 +1,9 @@
-//! Shows a node's clock, and lets an operator confirm it.
+//! Shows a node's clock, and lets an operator confirm it after a jump. Until then, the new time is only provisional.
 
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{ClockState, ClockStatus};
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use onsale_api::timestamp;
 use onsale_engine::clock::NodeClock;
 
@@ -11,13 +11,14 @@ use crate::Admin;
 
 #[doc(hidden)]
 impl Admin {
-    /// Returns the time for idempotency keys, and for whatever is stored or cannot be undone. Unix milliseconds.
+    /// Returns the confirmed time in Unix milliseconds. Use it for idempotency keys, and for anything that is stored or
+    /// cannot be undone.
     pub fn confirmed_ms(&self) -> u64 {
         self.parts.components.wall.confirmed_ms()
     }
 
     pub fn clock_state(&self) -> ClockState {
-        let clock = self.parts.place.clock();
+        let clock = self.router().clock();
         clock.map_or(ClockState::Confirmed, |clock| clock.status().state)
     }
 
@@ -35,30 +36,26 @@ impl Admin {
 
     pub fn confirm_clock(&self, node_id: u64, time: &str) -> Answer<ClockStatus> {
         let Some(stated_ms) = timestamp::read(time).and_then(|ms| u64::try_from(ms).ok()) else {
-            let why =
+            let reason =
                 "time: must be the present time with its offset, such as 2027-01-04T09:30:00+01:00";
-            return Err(Problem::bad_request(why).into());
+            return Err(Problem::bad_request(reason).into());
         };
         let clock = self.clock_of(node_id)?;
         if self.clock_state() == ClockState::Starting {
             return Err(starting().into());
         }
         if !clock.confirm(stated_ms) {
-            if clock.status().disagrees {
-                let why = format!(
-                    "cannot confirm that time on node {node_id}, because the other nodes' clocks show {}. Correct \
-                     the system clocks that are wrong",
-                    in_seconds(clock.status().proposed_ms)
-                );
-                return Err(Problem::new(Reason::Conflict, why).into());
-            }
-            let why = units::message!(
-                "clock.differs",
-                node_id,
-                in_seconds(clock.status().proposed_ms),
-                in_seconds(stated_ms)
-            );
-            return Err(Problem::new(Reason::Conflict, why).into());
+            let status = clock.status();
+            let proposed = in_seconds(status.proposed_ms);
+            let reason = if status.disagrees {
+                format!(
+                    "cannot confirm that time on node {node_id}, because the other nodes' clocks show {proposed}. \
+                     Correct the system clocks that are wrong"
+                )
+            } else {
+                units::message!("clock.differs", node_id, proposed, in_seconds(stated_ms))
+            };
+            return Err(Problem::new(Reason::Conflict, reason).into());
         }
         self.read_clock(node_id)
     }
@@ -68,9 +65,9 @@ impl Admin {
         self.clock_state() == ClockState::Starting && self.map().nodes.len() == 1
     }
 
-    /// Returns the size of an unconfirmed jump. It is rounded, so that the problem stays the same.
+    /// Returns the size of an unconfirmed jump. It is rounded, so that the reported problem does not keep changing.
     pub(crate) fn clock_jump(&self) -> Option<String> {
-        let status = self.parts.place.clock()?.status();
+        let status = self.router().clock()?.status();
         let minutes = (status.proposed_ms as f64 - status.confirmed_ms as f64) / 60_000.0;
         let (size, unit) = if minutes.abs() > 4_000.0 {
             (minutes / 1_440.0, "d")
@@ -84,13 +81,13 @@ impl Admin {
     }
 
     pub(crate) fn events_ahead(&self) -> Vec<String> {
-        let events = self.parts.place.clock().map(|clock| clock.events_ahead());
+        let events = self.router().clock().map(|clock| clock.events_ahead());
         events.iter().flatten().map(u64::to_string).collect()
     }
 
     fn clock_of(&self, node_id: u64) -> Answer<&NodeClock> {
-        self.must_be(node_id)?;
-        let clock = self.parts.place.clock().ok_or_else(starting)?;
+        self.require_local(node_id)?;
+        let clock = self.router().clock().ok_or_else(starting)?;
         Ok(clock.as_ref())
     }
 }
@@ -100,5 +97,5 @@ fn starting() -> Problem {
 }
 
 fn in_seconds(unix_ms: u64) -> String {
-    moment_text(unix_ms / 1_000 * 1_000)
+    time_text(unix_ms / 1_000 * 1_000)
 }

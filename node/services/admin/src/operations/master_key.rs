@@ -1,7 +1,7 @@
 //! Rotates the master key, and revokes the links that were derived from it.
 //!
-//! One change of the map decides a rotation. Leaders then rewrap whatever they find under a retired key, so a crash, a
-//! move or a restore needs no record of progress.
+//! One change to the cluster map commits a rotation. Leaders then re-encrypt (*rewrap*) every data key that is still
+//! under a retired master key, so no progress has to survive a crash, a move or a restore.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -27,18 +27,18 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutKey, PutKeyring};
 use tokio::time::{Instant, sleep};
 
-use crate::refusals::map_failed;
+use crate::refusals::{internal, map_failed};
 use crate::{Admin, shop};
 
 const LOG_TARGET: &str = "onsale::privacy::rotation";
 
-/// The envelopes of one command, which then has about 18 kB.
+/// The encrypted records that one command rewraps. Such a command has about 18 kB.
 const BATCH: u32 = 200;
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
 const IDLE_PAUSE: Duration = Duration::from_secs(60);
 
-fn conflict(why: impl ToString) -> Refusal {
-    Problem::new(Reason::Conflict, why.to_string()).into()
+fn conflict(reason: impl ToString) -> Refusal {
+    Problem::new(Reason::Conflict, reason.to_string()).into()
 }
 
 /// `key_ids` are the cluster's keys, the current one last.
@@ -62,22 +62,22 @@ fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64])
         new_key_id: new_key.map(key_name),
         remaining: status.remaining,
         unread_events: status.unread_event_ids,
-        file_error: Some(status.file_error).filter(|why| !why.is_empty()),
+        file_error: Some(status.file_error).filter(|reason| !reason.is_empty()),
     }
 }
 
 #[doc(hidden)]
 impl Admin {
     pub async fn master_key(&self) -> MasterKey {
-        let (map, router) = (self.parts.cluster.map(), &*self.parts.place);
-        let mut asked = Vec::new();
+        let (map, router) = (self.map(), &**self.router());
+        let mut queries = Vec::new();
         for &node in map.nodes.keys() {
-            asked.push(status_of(router, node));
+            queries.push(status_of(router, node));
         }
-        let answers = join_all(asked).await;
+        let statuses = join_all(queries).await;
         let mut keyring = map.keyring.clone().unwrap_or_default();
         if keyring.key_ids.is_empty() {
-            let matching = answers
+            let matching = statuses
                 .iter()
                 .flatten()
                 .find(|it| it.key_id != 0 && !it.is_mismatched);
@@ -91,7 +91,7 @@ impl Admin {
             let keys = envelope_keys(&sale, 0).await;
             keyring.key_ids.extend(keys.and_then(|(first, _)| first));
         }
-        let nodes = map.nodes.keys().zip(answers);
+        let nodes = map.nodes.keys().zip(statuses);
         let nodes =
             Vec::from_iter(nodes.map(|(id, status)| describe(*id, status, &keyring.key_ids)));
         MasterKey {
@@ -120,7 +120,7 @@ impl Admin {
             )));
         }
         for node in &before.nodes {
-            let fault = match node.state.as_str() {
+            let error = match node.state.as_str() {
                 "unreachable" | "not_ready" => "is not ready. Start it or remove it, and try again",
                 "wrong_key" | "no_key" => "lacks the current key. See `onsale ctl master-key show`",
                 _ if node.new_key_id.as_ref() != Some(&name) => {
@@ -129,7 +129,7 @@ impl Admin {
                 _ => continue,
             };
             return Err(conflict(format!(
-                "cannot rotate to the key {name}: node {} {fault}",
+                "cannot rotate to the key {name}: node {} {error}",
                 node.node_id
             )));
         }
@@ -141,13 +141,13 @@ impl Admin {
     pub async fn revoke_links(&self) -> Answer<MasterKey> {
         self.require_feature(Feature::KeyRotation)?;
         let master = self.shop_master().await.map_err(conflict)?;
-        // The first keyring decides for good which key is the cluster's.
+        // The first keyring permanently decides which key is the cluster's.
         if self.master_key().await.key_id != Some(key_name(master.key_id())) {
             return Err(conflict(
                 "this node lacks the current key. See `onsale ctl master-key show`",
             ));
         }
-        let failed = || Problem::new(Reason::Internal, "cannot generate a random key");
+        let failed = || internal("cannot generate a random key");
         let revoked = master.with_links_revoked().ok_or_else(failed)?;
         let shop_key = shop::new_key(&revoked).map_err(|_| failed())?;
         self.put_keyring(&revoked, Some(shop_key)).await
@@ -156,22 +156,19 @@ impl Admin {
     async fn put_keyring(&self, master: &Master, shop_key: Option<PutKey>) -> Answer<MasterKey> {
         let keyring = Some(master.keyring().clone());
         let change = Change::PutKeyring(PutKeyring { keyring, shop_key });
-        self.parts
-            .cluster
-            .change_map(change)
-            .await
-            .map_err(|failure| match failure {
-                MapFailure::Rejected(MapRejection::KeyExists) => {
-                    conflict("somebody else has just changed the keys. Try again")
-                }
-                failure => map_failed(failure),
-            })?;
+        let result = self.parts.cluster.change_map(change).await;
+        result.map_err(|failure| match failure {
+            MapFailure::Rejected(MapRejection::KeyExists) => {
+                conflict("somebody else has just changed the keys. Try again")
+            }
+            failure => map_failed(failure),
+        })?;
         self.copy_keyring();
         Ok(self.master_key().await)
     }
 
     fn copy_keyring(&self) {
-        if let Err(error) = self.parts.place.master_file().write_keyring_copy() {
+        if let Err(error) = self.router().master_file().write_keyring_copy() {
             tracing::warn!(target: LOG_TARGET, %error, "cannot write the keyring to the data directory. Run `onsale shop --print-secret` on another node");
         }
     }
@@ -191,7 +188,7 @@ impl Admin {
         let (mut keyring, mut due) = (None, Instant::now());
         loop {
             sleep(BUSY_PAUSE).await;
-            let (map, file) = (self.parts.cluster.map(), self.parts.place.master_file());
+            let (map, file) = (self.map(), self.router().master_file());
             if map.keyring != keyring {
                 (keyring, due) = (map.keyring.clone(), Instant::now());
                 self.copy_keyring();
@@ -202,7 +199,7 @@ impl Admin {
             }
             file.needs_attention.store(false, Ordering::Relaxed);
             due = Instant::now() + IDLE_PAUSE;
-            let found = status(&*self.parts.place).await;
+            let found = status(&**self.router()).await;
             mismatch.set(found.is_mismatched.into());
             if found.remaining > 0
                 && found.key_id != 0
@@ -215,7 +212,7 @@ impl Admin {
     }
 
     async fn rewrap(&self, master: &Master) {
-        let (cluster, map) = (&self.parts.cluster, self.parts.cluster.map());
+        let (cluster, map) = (&self.parts.cluster, self.map());
         let leads = |group| cluster.leader(group) == Some(cluster.node_id());
         if leads(ROOT_GROUP) {
             for (context, secret) in stored_secrets(&map) {
@@ -226,22 +223,22 @@ impl Admin {
                 }
             }
         }
-        for sale in self.parts.place.sales.all() {
+        for sale in self.router().sales.all() {
             if leads(sale.group())
                 && matches!(envelope_keys(&sale, master.key_id()).await, Some((Some(first), 1..)) if first == master.id())
                 && let Err(Refusal::Problem(problem)) = self.rewrap_event(&sale, master).await
             {
-                let (event_id, why) = (sale.id().0, problem.detail);
-                tracing::warn!(target: LOG_TARGET, event_id, why, "cannot move an event to the new master key yet");
+                let (event_id, reason) = (sale.id().0, problem.detail);
+                tracing::warn!(target: LOG_TARGET, event_id, why = reason, "cannot move an event to the new master key yet");
             }
         }
     }
 
     async fn rewrap_event(&self, replica: &SaleHandle, master: &Master) -> Answer<()> {
         let event_id = replica.id().0;
-        let end = self.look(replica, |sale, _| sale.vault().taken()).await?;
+        let end = self.read(replica, |sale, _| sale.vault().taken()).await?;
         for from in (0..end).step_by(BATCH as usize) {
-            let read = self.look(replica, move |sale, _| {
+            let read = self.read(replica, move |sale, _| {
                 let envelope =
                     |number| Some((number, Arc::clone(&sale.vault().get(number)?.envelope)));
                 Vec::from_iter((from..from + BATCH).filter_map(envelope))
@@ -258,12 +255,8 @@ impl Admin {
                 }
             }
             if !keys.is_empty() {
-                self.serve(
-                    event_id,
-                    IdempotencyKey(0),
-                    Service::RewrapEnvelopes { keys },
-                )
-                .await?;
+                let rewrap = Service::RewrapEnvelopes { keys };
+                self.serve(event_id, IdempotencyKey(0), rewrap).await?;
             }
         }
         Ok(())

@@ -1,8 +1,8 @@
-//! Nodes and groups: the cluster map beside what this node's replicas say of themselves.
+//! Lists and manages nodes and Raft groups. The lists combine the cluster map with the status of this node's replicas.
 
 use cluster::map::NodeState;
 use cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use cluster::{GroupStatus, ReplicaState, Standing};
+use cluster::{DigestStatus, GroupStatus, ReplicaState};
 use onsale_api::operation::{Answer, NewNode};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::SetAddresses;
@@ -16,45 +16,42 @@ use crate::Admin;
 const LOG_TARGET: &str = "onsale::serve::admin::members";
 
 impl Admin {
-    /// What the node logs, after it was changed; on another node, that one says.
-    pub fn tell(&self, node_id: u64, filter: Option<String>) -> Answer<LogFilter> {
-        self.must_be(node_id)?;
+    /// Returns a node's log filter, after setting it if one is given.
+    pub fn log_filter(&self, node_id: u64, filter: Option<String>) -> Answer<LogFilter> {
+        self.require_local(node_id)?;
         let logs = &self.parts.logs;
         if let Some(filter) = filter {
             logs.set_filter(&filter)
-                .map_err(|why| Problem::bad_request(format!("filter: {why}")))?;
+                .map_err(|reason| Problem::bad_request(format!("filter: {reason}")))?;
             tracing::info!(target: LOG_TARGET, filter, "the log filter was changed");
         }
         let filter = logs.filter();
         Ok(LogFilter { filter })
     }
 
-    /// Which share of calls the node traces, after it was changed; on another node, that one says.
+    /// Returns a node's trace sampling ratio, after setting it if one is given.
     pub fn sample(&self, node_id: u64, ratio: Option<f64>) -> Answer<Sampling> {
-        self.must_be(node_id)?;
+        self.require_local(node_id)?;
         let tracer = &self.parts.tracer;
         if let Some(ratio) = ratio {
             tracer
                 .set_ratio(ratio)
-                .map_err(|why| Problem::bad_request(format!("ratio: {why}")))?;
+                .map_err(|reason| Problem::bad_request(format!("ratio: {reason}")))?;
             tracing::info!(target: LOG_TARGET, ratio, "the trace sampling ratio was changed");
         }
         let ratio = tracer.ratio();
         Ok(Sampling { ratio })
     }
 
-    /// Only this node can answer; another that there is answers itself.
-    pub(crate) fn must_be(&self, node_id: u64) -> Answer<()> {
+    /// Redirects a request that is addressed to another node.
+    pub(crate) fn require_local(&self, node_id: u64) -> Answer<()> {
         if node_id == self.parts.cluster.node_id() {
             return Ok(());
         }
-        let map = self.parts.cluster.map();
-        Err(match map.nodes.contains_key(&node_id) {
-            true => self.elsewhere(node_id),
-            false => {
-                Problem::new(Reason::UnknownNode, format!("there is no node {node_id}")).into()
-            }
-        })
+        if self.is_member(node_id) {
+            return Err(self.redirect_to(node_id));
+        }
+        Err(Problem::new(Reason::UnknownNode, format!("there is no node {node_id}")).into())
     }
 
     pub fn list_nodes(&self) -> NodeList {
@@ -83,10 +80,7 @@ impl Admin {
             absent: map.is_absent(node.id),
             silent: cluster.is_silent(node.id),
             groups: map.holds(node.id).count() as u32,
-            leads: leaders
-                .iter()
-                .filter(|leader| **leader == Some(node.id))
-                .count() as u32,
+            leads: leaders.iter().filter(|it| **it == Some(node.id)).count() as u32,
             answering: node.id == cluster.node_id(),
             lost_folder: replaceable.contains(&node.id),
             knows_log_level: levels.known.get(&node.id).copied().flatten(),
@@ -102,17 +96,18 @@ impl Admin {
         }
     }
 
-    /// Asking again with the same addresses is a success.
-    pub async fn take_in(&self, node: NewNode) -> Answer<()> {
+    /// Adds a node as a learner. Repeating the request with the same addresses succeeds.
+    pub async fn add_node(&self, node: NewNode) -> Answer<()> {
         let cluster = &self.parts.cluster;
         let map = cluster.map();
-        if let Some(known) = map.nodes.get(&node.node_id) {
-            let same = known.peer_address == node.peer_address
-                && known.partner_address == node.partner_address
-                && known.http_address == node.http_address;
-            return match same {
-                true => Ok(()),
-                false => Err(Problem::new(
+        if let Some(existing) = map.nodes.get(&node.node_id) {
+            let same = existing.peer_address == node.peer_address
+                && existing.partner_address == node.partner_address
+                && existing.http_address == node.http_address;
+            return if same {
+                Ok(())
+            } else {
+                Err(Problem::new(
                     Reason::AlreadyExists,
                     "the cluster already has a node with this ID and different addresses. \
                      For a new node, choose another ID. If that node has moved, use `onsale \
@@ -120,8 +115,8 @@ impl Admin {
                       replace`",
                 )
                 .with("node_id", node.node_id)
-                .with("peer_address", &known.peer_address)
-                .into()),
+                .with("peer_address", &existing.peer_address)
+                .into())
             };
         }
         let put = PutNode {
@@ -131,79 +126,73 @@ impl Admin {
             http_address: node.http_address,
             state: proto::log::v1::NodeState::Learner.into(),
         };
-        let added = cluster.add_node(put).await;
-        added.map_err(|failure| self.admin_failed(failure))
+        let result = cluster.add_node(put).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub async fn promote(&self, node_id: u64) -> Answer<()> {
-        let promoted = self.parts.cluster.promote(node_id).await;
-        promoted.map_err(|failure| self.admin_failed(failure))
+        let result = self.parts.cluster.promote(node_id).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub async fn drain(&self, node_id: u64) -> Answer<()> {
-        let drained = self.parts.cluster.drain(node_id).await;
-        drained.map_err(|failure| self.admin_failed(failure))
+        let result = self.parts.cluster.drain(node_id).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
-    /// Has the cluster count on the folder that a node has now; `at` is its peer address, if that changed.
-    pub async fn replace(&self, node_id: u64, at: Option<&str>) -> Answer<()> {
-        let replaced = self.parts.cluster.replace(node_id, at).await;
-        replaced.map_err(|failure| self.admin_failed(failure))
+    /// Accepts a node's new data directory in place of a lost one. `address` is its peer address, if that has changed.
+    pub async fn replace(&self, node_id: u64, address: Option<&str>) -> Answer<()> {
+        let result = self.parts.cluster.replace(node_id, address).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
-    pub async fn set_addresses(&self, node_id: u64, asked: &SetAddresses) -> Answer<()> {
-        let (partner, http) = (
-            asked.partner_address.as_deref(),
-            asked.http_address.as_deref(),
-        );
+    pub async fn set_addresses(&self, node_id: u64, request: &SetAddresses) -> Answer<()> {
+        let partner = request.partner_address.as_deref();
+        let http = request.http_address.as_deref();
         let cluster = &self.parts.cluster;
-        let set = cluster
-            .set_addresses(node_id, &asked.peer_address, partner, http)
+        let result = cluster
+            .set_addresses(node_id, &request.peer_address, partner, http)
             .await;
-        set.map_err(|failure| self.admin_failed(failure))
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub async fn remove(&self, node_id: u64, may_reduce_redundancy: bool) -> Answer<()> {
         if may_reduce_redundancy {
-            let reduced = self.parts.cluster.reduce_redundancy(node_id).await;
-            reduced.map_err(|failure| self.admin_failed(failure))?;
+            let result = self.parts.cluster.reduce_redundancy(node_id).await;
+            result.map_err(|failure| self.admin_failed(failure))?;
         }
-        let removed = self.parts.cluster.remove(node_id).await;
-        removed.map_err(|failure| self.admin_failed(failure))
+        let result = self.parts.cluster.remove(node_id).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub fn list_groups(&self) -> GroupList {
         let cluster = &self.parts.cluster;
         let map = cluster.map();
         let status = cluster.status();
-        let standings = cluster.standings();
-        let here = |group: GroupId| status.iter().find(|status| status.group == group);
+        let digests = cluster.standings();
+        let local_status = |group: GroupId| status.iter().find(|status| status.group == group);
         let root = GroupView {
             group_id: ROOT_GROUP,
             replicas: map.nodes.keys().copied().collect(),
             ..GroupView::default()
         };
-        let placed = map.groups.iter().map(|(group, placement)| GroupView {
+        let sale_groups = map.groups.iter().map(|(group, placement)| GroupView {
             group_id: *group,
             replicas: placement.replicas.clone(),
             epoch: placement.epoch,
-            sales: map
-                .sales
-                .values()
-                .filter(|sale| sale.group == *group)
-                .count() as u64,
+            sales: map.sales.values().filter(|it| it.group == *group).count() as u64,
             ..GroupView::default()
         });
-        let groups = std::iter::once(root).chain(placed).map(|view| {
+        let groups = std::iter::once(root).chain(sale_groups).map(|view| {
             let group = view.group_id;
-            let standing = standings.get(&group);
-            match here(group) {
-                Some(status) => with_replica(view, cluster.node_id(), status, standing),
+            let check = digests.get(&group);
+            match local_status(group) {
+                Some(status) => with_replica(view, cluster.node_id(), status, check),
                 None => GroupView {
                     leader: cluster.leader(group),
-                    members: standing
-                        .filter(|standing| standing.is_stopped())
-                        .map(|standing| stopped(cluster.node_id(), *standing))
+                    members: check
+                        .filter(|check| check.is_stopped())
+                        .map(|check| stopped_member(cluster.node_id(), *check))
                         .into_iter()
                         .collect(),
                     ..view
@@ -216,60 +205,60 @@ impl Admin {
         }
     }
 
+    /// Transfers a group's leadership.
     pub async fn hand_over(&self, group: GroupId, to: NodeId) -> Answer<()> {
         let cluster = &self.parts.cluster;
         let map = cluster.map();
         self.check_group(group)?;
         if !map.nodes.contains_key(&to) {
-            return Err(
-                Problem::new(Reason::UnknownNode, format!("there is no node {to}"))
-                    .with("node_id", to)
-                    .into(),
-            );
+            let problem = Problem::new(Reason::UnknownNode, format!("there is no node {to}"));
+            return Err(problem.with("node_id", to).into());
         }
-        let carries = map
-            .groups
-            .get(&group)
-            .is_none_or(|placement| placement.replicas.contains(&to));
-        if !carries {
-            return Err(Problem::new(
-                Reason::Conflict,
-                format!("node {to} has no replica of group {group}"),
-            )
-            .with("node_id", to)
-            .into());
+        let placement = map.groups.get(&group);
+        if placement.is_some_and(|it| !it.replicas.contains(&to)) {
+            let reason = format!("node {to} has no replica of group {group}");
+            let problem = Problem::new(Reason::Conflict, reason);
+            return Err(problem.with("node_id", to).into());
         }
-        let transferred = cluster.transfer_leader(group, to).await;
-        transferred.map_err(|failure| self.admin_failed(failure))
+        let result = cluster.transfer_leader(group, to).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub async fn take_snapshot(&self, group: GroupId) -> Answer<()> {
         self.check_group(group)?;
-        let taken = self.parts.cluster.snapshot(group).await;
-        taken.map_err(|failure| self.admin_failed(failure))
+        let result = self.parts.cluster.snapshot(group).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub async fn rebuild_replica(&self, group: GroupId) -> Answer<()> {
         self.check_group(group)?;
-        let begun = self.parts.cluster.rebuild(group).await;
-        begun.map_err(|failure| self.admin_failed(failure))
+        let result = self.parts.cluster.rebuild(group).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub(crate) fn check_group(&self, group: GroupId) -> Result<(), Problem> {
-        let map = self.parts.cluster.map();
+        let map = self.map();
         if group == ROOT_GROUP || map.groups.contains_key(&group) {
             return Ok(());
         }
-        Err(
-            Problem::new(Reason::UnknownGroup, format!("there is no group {group}"))
-                .with("group_id", group),
-        )
+        let problem = Problem::new(Reason::UnknownGroup, format!("there is no group {group}"));
+        Err(problem.with("group_id", group))
+    }
+
+    #[deprecated = "renamed to `log_filter`"]
+    pub fn tell(&self, node_id: u64, filter: Option<String>) -> Answer<LogFilter> {
+        self.log_filter(node_id, filter)
+    }
+
+    #[deprecated = "renamed to `add_node`"]
+    pub async fn take_in(&self, node: NewNode) -> Answer<()> {
+        self.add_node(node).await
     }
 }
 
-/// A replica that does not run because it differed from the others.
-fn stopped(node_id: NodeId, standing: Standing) -> MemberView {
-    let (digest, digest_index) = told(standing);
+/// Describes a replica that was stopped because its state differed from that of the others.
+fn stopped_member(node_id: NodeId, check: DigestStatus) -> MemberView {
+    let (digest, digest_index) = digest_status(check);
     MemberView {
         node_id,
         state: "stopped".into(),
@@ -279,45 +268,29 @@ fn stopped(node_id: NodeId, standing: Standing) -> MemberView {
     }
 }
 
-fn told(standing: Standing) -> (&'static str, Option<u64>) {
-    match standing {
-        Standing::Agrees { index } => ("agrees", Some(index)),
-        Standing::Disputed { index } => ("disputed", Some(index)),
-        Standing::Stopped => ("differs", None),
-        Standing::Rebuilding => ("rebuilding", None),
+/// Describes the last comparison of a replica's state digest with its peers', and gives its log index.
+fn digest_status(check: DigestStatus) -> (&'static str, Option<u64>) {
+    match check {
+        DigestStatus::Agrees { index } => ("agrees", Some(index)),
+        DigestStatus::Disputed { index } => ("disputed", Some(index)),
+        DigestStatus::Stopped => ("differs", None),
+        DigestStatus::Rebuilding => ("rebuilding", None),
     }
 }
 
-/// The replica's own word, and what a leader knows of the others.
+/// Adds this node's replica to a group's view. A leader also knows how far the other replicas lag.
 fn with_replica(
     view: GroupView,
     node_id: NodeId,
     status: &GroupStatus,
-    standing: Option<&Standing>,
+    check: Option<&DigestStatus>,
 ) -> GroupView {
-    let GroupStatus {
-        group: _,
-        state,
-        leader,
-        term,
-        last_log,
-        committed,
-        applied,
-        snapshot,
-        purged: _,
-        voters,
-        learners,
-        lag,
-        pending_voters: _,
-        settled,
-        members_index: _,
-    } = status;
-    let (digest, digest_index) = standing.map_or(("", None), |standing| told(*standing));
+    let (digest, digest_index) = check.map_or(("", None), |check| digest_status(*check));
     let own = MemberView {
         node_id,
         digest: digest.into(),
         digest_index,
-        state: match state {
+        state: match status.state {
             ReplicaState::Leader => "leader",
             ReplicaState::Follower => "follower",
             ReplicaState::Candidate => "candidate",
@@ -325,23 +298,23 @@ fn with_replica(
             ReplicaState::Stopped => "stopped",
         }
         .into(),
-        last_log: *last_log,
-        committed: *committed,
-        applied: *applied,
-        snapshot: *snapshot,
+        last_log: status.last_log,
+        committed: status.committed,
+        applied: status.applied,
+        snapshot: status.snapshot,
         lag: None,
     };
-    let others = lag.iter().map(|(node_id, lag)| MemberView {
+    let others = status.lag.iter().map(|(node_id, lag)| MemberView {
         node_id: *node_id,
         lag: Some(*lag),
         ..MemberView::default()
     });
     GroupView {
-        leader: *leader,
-        term: *term,
-        voters: voters.iter().copied().collect(),
-        learners: learners.iter().copied().collect(),
-        members_changing: !settled,
+        leader: status.leader,
+        term: status.term,
+        voters: status.voters.iter().copied().collect(),
+        learners: status.learners.iter().copied().collect(),
+        members_changing: !status.settled,
         members: std::iter::once(own).chain(others).collect(),
         ..view
     }

@@ -1,4 +1,4 @@
-//! Lists the few problems that an operator must hear of without a monitoring system.
+//! Reports the few problems that an operator must know about even without a monitoring system.
 //!
 //! ```text
 //! detect (this node) ──► gossip ──► the list (all nodes) ──┬─► the console and `ctl top`
@@ -66,7 +66,7 @@ pub struct Settings {
     pub recipients: Recipients,
     /// The language of the emails.
     pub language: String,
-    /// Remembers the emails across a restart.
+    /// The file that records the sent emails across a restart.
     pub file: PathBuf,
 }
 
@@ -76,9 +76,9 @@ pub(crate) struct State {
     email_error: Mutex<Option<(String, Instant)>>,
 }
 
-/// What all nodes report of one kind. Both sets are empty if nothing is wrong.
+/// The merged reports of all nodes about one kind of problem. Both sets are empty if nothing is wrong.
 #[derive(Default)]
-struct Found {
+struct Findings {
     nodes: BTreeSet<u64>,
     subjects: BTreeSet<String>,
 }
@@ -94,7 +94,7 @@ impl Admin {
 
     #[doc(hidden)]
     pub fn list_problems(&self, language: &str) -> PlatformProblems {
-        let language = self.parts.courier.stationery().languages.find(language);
+        let language = self.dispatcher().resources().languages.find(language);
         let reports = self.parts.cluster.problem_reports();
         let problems = Kind::ALL.iter().filter_map(|kind| {
             let found = kind.find(&reports);
@@ -108,8 +108,8 @@ impl Admin {
 }
 
 impl Kind {
-    fn find(self, reports: &BTreeMap<u64, ProblemReport>) -> Found {
-        let mut found = Found::default();
+    fn find(self, reports: &BTreeMap<u64, ProblemReport>) -> Findings {
+        let mut found = Findings::default();
         for (node, report) in reports {
             for finding in report.findings.iter().filter(|it| it.kind == self.name) {
                 found.nodes.insert(*node);
@@ -119,13 +119,11 @@ impl Kind {
         found
     }
 
-    fn describe(self, found: &Found, language: &Language) -> PlatformProblem {
+    fn describe(self, found: &Findings, language: &Language) -> PlatformProblem {
         let subjects = Vec::from_iter(found.subjects.iter().filter(|it| !it.is_empty()).cloned());
-        let nodes = name_nodes(
-            &Vec::from_iter(found.nodes.iter().map(u64::to_string)),
-            language,
-        );
-        let named = if self == Kind::NODE_DOWN {
+        let nodes = Vec::from_iter(found.nodes.iter().map(u64::to_string));
+        let nodes = name_nodes(&nodes, language);
+        let names = if self == Kind::NODE_DOWN {
             name_nodes(&subjects, language)
         } else if self == Kind::SHOP_CANNOT_SELL {
             language.list(&Vec::from_iter(
@@ -134,7 +132,7 @@ impl Kind {
         } else {
             language.list(&subjects)
         };
-        let values = [("nodes", nodes.as_str()), ("subjects", named.as_str())];
+        let values = [("nodes", nodes.as_str()), ("subjects", names.as_str())];
         let text = |part: &str| language.fill(&format!("problem_{}.{part}", self.name), &values);
         PlatformProblem {
             kind: self.name.into(),
@@ -174,11 +172,9 @@ mod tests {
     fn every_kind_has_a_cause_and_a_remedy() {
         let languages = post::Languages::default();
         for kind in Kind::ALL {
-            let problem = kind.describe(&Found::default(), languages.find("en"));
-            assert!(
-                problem.cause.ends_with('.') && problem.remedy.ends_with('.'),
-                "{kind:?}"
-            );
+            let problem = kind.describe(&Findings::default(), languages.find("en"));
+            assert!(problem.cause.ends_with('.'), "{kind:?}");
+            assert!(problem.remedy.ends_with('.'), "{kind:?}");
         }
     }
 }

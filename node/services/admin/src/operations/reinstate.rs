@@ -1,9 +1,11 @@
-//! Makes true again what a partner was told and a restore has lost, by the commands that the partner sent.
+//! Recreates an order that was acknowledged to a partner and then lost in a restore, by replaying the partner's
+//! commands.
 //!
-//! Each step looks first at what is there, so a call can be repeated under any key. The event's rules hold as for anybody,
-//! except that the buyer needs no pass. `keep` blocks the seats of an order that cannot come in yet, and hands them over later.
+//! Each step first checks the current state, so a request can be repeated under any idempotency key. The event's rules
+//! apply as usual, except that the buyer needs no waiting-room pass. If an order cannot be reinstated yet, `blocks`
+//! protects its seats until it can.
 
-mod keep;
+mod blocks;
 
 use actors::codec::record;
 use domain::command::{Command, HoldLine, PlaceHold};
@@ -15,111 +17,117 @@ use domain::waiting_room::Token;
 use domain::{ChargeName, Feature, Money};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::{Acknowledged, Lost};
+use onsale_api::requests::{Acknowledged, LostOperation};
 use onsale_api::responses::Reinstated;
 
-use self::keep::{Kept, record_of};
+use self::blocks::{Block, encode};
 use crate::Admin;
-use crate::commands::step;
+use crate::commands::step_key;
 use crate::seats::with_name;
 
-/// The life of the token that takes a buyer past the waiting room.
-const TOKEN_LIFE_MS: u64 = 60_000;
+/// The lifetime of the token with which a buyer bypasses the waiting room.
+const TOKEN_TTL_MS: u64 = 60_000;
 
 impl Admin {
+    /// Brings an order to `lost.told`, the last state that was acknowledged to its partner.
     pub async fn reinstate(
         &self,
         event_id: u64,
         key: IdempotencyKey,
-        lost: Lost,
+        lost: LostOperation,
     ) -> Answer<Reinstated> {
         if lost.only_keeps_seats {
-            return self.keep_seats(event_id, key, &lost).await;
+            return self.block_lost_seats(event_id, key, &lost).await;
         }
         let (partner, order) = (lost.seller.0, lost.order);
-        let known = self
-            .report(event_id, move |sale, _| sale.order(order))
+        let existing = self
+            .query(event_id, move |sale, _| sale.order(order))
             .await?;
-        if partner.0 != 0 && !self.parts.cluster.map().partners.contains_key(&partner.0) {
+        if partner.0 != 0 && !self.map().partners.contains_key(&partner.0) {
             return Err(Problem::new(Reason::UnknownPartner, "there is no such partner").into());
         }
-        let mut done = Reinstated::default();
+        let mut result = Reinstated::default();
         if lost.told == Acknowledged::Released {
-            done.changed = self.release_lost(event_id, key, &lost).await?;
-            return Ok(done);
+            result.changed = self.release_lost(event_id, key, &lost).await?;
+            return Ok(result);
         }
-        let is_another = |known: &Order| known.hold != lost.hold || known.partner != partner;
-        if known.as_ref().is_some_and(is_another) {
-            return Err(
-                Problem::new(Reason::AlreadyExists, "another order has the same ID").into(),
-            );
+        let is_different =
+            |existing: &Order| existing.hold != lost.hold || existing.partner != partner;
+        if existing.as_ref().is_some_and(is_different) {
+            let reason = "another order has the same ID";
+            return Err(Problem::new(Reason::AlreadyExists, reason).into());
         }
-        let kept = self.kept_seats(event_id, &lost).await?;
-        if known.is_none() && lost.told != Acknowledged::Cancelled {
+        let blocks = self.usable_blocks(event_id, &lost).await?;
+        if existing.is_none() && lost.told != Acknowledged::Cancelled {
             self.check_number(event_id, &lost).await?;
-            self.sell_lost(event_id, key, &lost, &kept).await?;
-            done.changed = true;
+            self.sell_lost(event_id, key, &lost, &blocks).await?;
+            result.changed = true;
         }
         if lost.told == Acknowledged::Confirmed {
-            self.free_the_rest(event_id, key, order).await?;
-            let tickets = self.report(event_id, move |sale, _| sale.tickets(order));
+            self.unblock_unused(event_id, key, order).await?;
+            let tickets = self.query(event_id, move |sale, _| sale.tickets(order));
             let tickets = tickets.await?.unwrap_or_default();
-            // A code that was replaced must not be good again.
+            // Repeat the reissues, so that a replaced barcode does not become valid again.
             for ticket in &tickets {
                 let place = ticket.number.place;
                 let wanted = lost.reissues.get(usize::from(place)).copied().unwrap_or(0);
                 for generation in ticket.generation..wanted {
-                    let key = step(key, 8).0 ^ (u128::from(place) << 16 | u128::from(generation));
+                    let key =
+                        step_key(key, 8).0 ^ (u128::from(place) << 16 | u128::from(generation));
                     let reissue = Command::ReissueTicket { order, place };
                     self.command_as(lost.seller, event_id, IdempotencyKey(key), reissue)
                         .await?;
-                    done.changed = true;
+                    result.changed = true;
                 }
             }
             let number = tickets.first().map(|ticket| ticket.number.order + 1);
-            done.has_new_codes = number
-                .zip(lost.number)
-                .is_some_and(|(now, then)| now != then);
-        } else if known.is_none_or(|known| known.state == OrderState::Paid) {
+            result.has_new_codes = number.zip(lost.number).is_some_and(|(new, old)| new != old);
+        } else if existing.is_none_or(|existing| existing.state == OrderState::Paid) {
             let cancel = Command::CancelOrder { order };
-            self.give_back(event_id, step(key, 1), lost.seller, cancel, &kept)
+            self.release_into(event_id, step_key(key, 1), lost.seller, cancel, &blocks)
                 .await?;
-            done.changed = true;
+            result.changed = true;
         }
-        Ok(done)
+        Ok(result)
     }
 
-    async fn check_number(&self, event_id: u64, lost: &Lost) -> Answer<()> {
+    /// Refuses to give the order another number if its barcodes, which contain that number, must stay valid.
+    async fn check_number(&self, event_id: u64, lost: &LostOperation) -> Answer<()> {
         let Some(number) = lost.number.filter(|_| lost.keeps_codes) else {
             return Ok(());
         };
         let next = self
-            .report(event_id, |sale, _| sale.counts().orders + 1)
+            .query(event_id, |sale, _| sale.counts().orders + 1)
             .await?;
         if next == number as usize {
             return Ok(());
         }
-        let why = format!(
+        let reason = format!(
             "the order would get number {next} instead of {number}, which changes its \
              ticket codes. To accept that, pass --allow-new-codes"
         );
-        Err(Problem::new(Reason::Conflict, why).into())
+        Err(Problem::new(Reason::Conflict, reason).into())
     }
 
-    /// Returns whether the hold was still there.
-    async fn release_lost(&self, event_id: u64, key: IdempotencyKey, lost: &Lost) -> Answer<bool> {
+    /// Releases the hold, and returns whether it still existed.
+    async fn release_lost(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        lost: &LostOperation,
+    ) -> Answer<bool> {
         let is_held = self.is_held(event_id, lost).await?;
         if is_held {
             let release = Command::ReleaseHold { hold: lost.hold };
-            self.command_as(lost.seller, event_id, step(key, 2), release)
+            self.command_as(lost.seller, event_id, step_key(key, 2), release)
                 .await?;
         }
         Ok(is_held)
     }
 
-    async fn is_held(&self, event_id: u64, lost: &Lost) -> Answer<bool> {
+    async fn is_held(&self, event_id: u64, lost: &LostOperation) -> Answer<bool> {
         let id = lost.hold;
-        self.report(event_id, move |sale, now_ms| {
+        self.query(event_id, move |sale, now_ms| {
             sale.hold(id).is_some_and(|hold| hold.deadline_ms > now_ms)
         })
         .await
@@ -129,28 +137,28 @@ impl Admin {
         &self,
         event_id: u64,
         key: IdempotencyKey,
-        lost: &Lost,
-        kept: &[Kept],
+        lost: &LostOperation,
+        blocks: &[Block],
     ) -> Answer<()> {
         let (hold, order) = (lost.hold, lost.order);
         if lost.wishes.is_some() || lost.payment.is_long() {
             self.require_feature(Feature::PurchaseOptions)?;
         }
-        let awaited = self.report(event_id, move |sale, _| sale.payment(order).is_some());
+        let awaited = self.query(event_id, move |sale, _| sale.payment(order).is_some());
         let is_awaited = awaited.await? && lost.provider.is_some();
-        // Money that is awaited has its hold, which the restore has prolonged.
+        // A pending payment still has its hold, which the restore has extended.
         if !is_awaited {
             let was_held = self.is_held(event_id, lost).await?;
             if !was_held {
-                self.hold_lost(event_id, key, lost, kept).await?;
+                self.recreate_hold(event_id, key, lost, blocks).await?;
             }
-            if let Some(why) = self.differs(event_id, lost).await? {
+            if let Some(reason) = self.hold_mismatch(event_id, lost).await? {
                 if !was_held {
                     let release = Command::ReleaseHold { hold };
-                    self.give_back(event_id, step(key, 2), lost.seller, release, kept)
+                    self.release_into(event_id, step_key(key, 2), lost.seller, release, blocks)
                         .await?;
                 }
-                return Err(Problem::new(Reason::Conflict, why).into());
+                return Err(Problem::new(Reason::Conflict, reason).into());
             }
         }
         let Some((provider, (total, currency))) = lost.provider.zip(lost.price.as_ref()) else {
@@ -160,7 +168,7 @@ impl Admin {
                 order,
                 payment,
             };
-            self.command_as(lost.seller, event_id, step(key, 3), confirm)
+            self.command_as(lost.seller, event_id, step_key(key, 3), confirm)
                 .await?;
             return Ok(());
         };
@@ -170,7 +178,7 @@ impl Admin {
                 order,
                 provider,
             };
-            self.command_as(lost.seller, event_id, step(key, 4), start)
+            self.command_as(lost.seller, event_id, step_key(key, 4), start)
                 .await?;
         }
         let reference = lost.payment.clone();
@@ -183,46 +191,43 @@ impl Admin {
             money: Money::new(currency, *total),
             is_open: false,
         };
-        self.command(event_id, step(key, 5), charge).await?;
-        let sold = self.report(event_id, move |sale, _| sale.order(order).is_some());
+        self.command(event_id, step_key(key, 5), charge).await?;
+        let sold = self.query(event_id, move |sale, _| sale.order(order).is_some());
         if sold.await? {
             return Ok(());
         }
-        let why =
+        let reason =
             "the payment was recorded, but no order was created. See `onsale ctl payments list`";
-        Err(Problem::new(Reason::Conflict, why).into())
+        Err(Problem::new(Reason::Conflict, reason).into())
     }
 
-    /// Says how the hold is not what the partner was told.
-    async fn differs(&self, event_id: u64, lost: &Lost) -> Answer<Option<String>> {
+    /// Describes how the hold differs from the acknowledged order, if it does.
+    async fn hold_mismatch(&self, event_id: u64, lost: &LostOperation) -> Answer<Option<String>> {
         let lost = lost.clone();
-        self.report(event_id, move |sale, _| {
+        self.query(event_id, move |sale, _| {
             if sale.heads(&sale.hold(lost.hold)?.seats).as_slice() != lost.seats {
                 return Some("the order's hold has different seats".to_owned());
             }
             let priced = sale.price_of_hold(lost.hold);
-            let now = priced.map(|priced| (priced.price.total, priced.by.list.currency.clone()));
-            let then = lost.price.filter(|then| Some(then) != now.as_ref())?;
-            let now = now.map_or("nothing".into(), |(total, currency)| {
-                format!("{total} {currency}")
-            });
+            let new = priced.map(|priced| (priced.price.total, priced.by.list.currency.clone()));
+            let (total, currency) = lost.price.filter(|old| Some(old) != new.as_ref())?;
+            let new = new.map_or("nothing".into(), |(total, code)| format!("{total} {code}"));
             Some(format!(
-                "it cost {} {} in minor units, and would cost {now} now",
-                then.0, then.1
+                "it cost {total} {currency} in minor units, and would cost {new} now"
             ))
         })
         .await
     }
 
-    async fn hold_lost(
+    async fn recreate_hold(
         &self,
         event_id: u64,
         key: IdempotencyKey,
-        lost: &Lost,
-        kept: &[Kept],
+        lost: &LostOperation,
+        blocks: &[Block],
     ) -> Answer<()> {
         let runs = lost.seats.clone();
-        let asked = self.report(event_id, move |sale, now_ms| {
+        let read = self.query(event_id, move |sale, now_ms| {
             let (mut lines, mut seats) = (Vec::new(), Vec::new());
             for run in runs {
                 let (section, quantity) = (run.section, run.count);
@@ -240,13 +245,13 @@ impl Admin {
                 }
             }
             let token = sale.room().map(|_| Token {
-                ends_ms: now_ms + TOKEN_LIFE_MS,
+                ends_ms: now_ms + TOKEN_TTL_MS,
                 tickets: u16::MAX,
             });
             (lines, seats, token)
         });
-        let (lines, seats, token) = asked.await?;
-        let ask = PlaceHold {
+        let (lines, seats, token) = read.await?;
+        let hold = PlaceHold {
             hold: lost.hold,
             buyer: lost.buyer,
             ttl_ms: 0,
@@ -258,34 +263,35 @@ impl Admin {
         };
         let fault = domain::rejection::PassFault::AnotherPassUsed;
         let has_pass = Problem::rejected(Rejection::PassInvalid { fault }).reason;
-        match self
-            .place_lost(event_id, step(key, 6), lost, ask, kept)
-            .await
-        {
-            // A buyer whose own pass still lives has to take the seats on that.
+        let result = self.submit_hold(event_id, step_key(key, 6), lost, hold, blocks);
+        match result.await {
+            // A buyer whose own pass is still valid has to use it instead of the token.
             Err(Refusal::Problem(problem)) if problem.reason == has_pass => {
-                let on_pass = PlaceHold { token: None, ..ask };
-                self.place_lost(event_id, step(key, 7), lost, on_pass, kept)
+                let on_pass = PlaceHold {
+                    token: None,
+                    ..hold
+                };
+                self.submit_hold(event_id, step_key(key, 7), lost, on_pass, blocks)
                     .await
             }
-            placed => placed,
+            result => result,
         }
     }
 
-    async fn place_lost(
+    async fn submit_hold(
         &self,
         event_id: u64,
         key: IdempotencyKey,
-        lost: &Lost,
-        ask: PlaceHold<'_>,
-        kept: &[Kept],
+        lost: &LostOperation,
+        hold: PlaceHold<'_>,
+        blocks: &[Block],
     ) -> Answer<()> {
-        let mut record = record_of(lost.seller, key, Command::PlaceHold(ask)).map_err(|_| {
+        let mut record = encode(lost.seller, key, Command::PlaceHold(hold)).map_err(|_| {
             Problem::bad_request("seats and price: exceed the limits of a single hold")
         })?;
         record::note_pass(&mut record);
         let names = self.seat_names(&self.leading_replica(event_id)?).await?;
-        let placed = self.take_over(event_id, key, record, kept).await;
-        Ok(placed.map_err(|problem| with_name(problem, &names))?)
+        let result = self.hold_blocked(event_id, key, record, blocks).await;
+        Ok(result.map_err(|problem| with_name(problem, &names))?)
     }
 }

@@ -1,7 +1,8 @@
-//! Has the sales that this node leads erase personal data whose retention has ended, or whose order was never paid.
+//! Periodically erases personal data whose retention period has ended, or whose order was never paid, in the sales that
+//! this node leads.
 //!
-//! It is no duty of the sale's actor, because only the cluster map knows when every event starts. The same round finishes
-//! exchanges between events that a failure has interrupted.
+//! This is not a leader task of the sale's actor, because only the cluster map knows the start of every event. The same
+//! loop completes interrupted exchanges between events.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,15 +18,16 @@ use crate::Admin;
 
 const LOG_TARGET: &str = "onsale::serve::admin::retention";
 
-/// The commands for one event in one round. The next round goes on.
-const PIECES_MAX: usize = 200;
+/// The most commands for one event in one round. The next round continues the work.
+const COMMANDS_MAX: usize = 200;
 
 impl Admin {
+    /// Runs the retention loop forever.
     pub async fn keep_retention(self: Arc<Self>) {
-        let every = Duration::from_secs(self.parts.settings.retention_every_s.into());
+        let interval = Duration::from_secs(self.parts.settings.retention_every_s.into());
         loop {
-            tokio::time::sleep(every).await;
-            for sale in self.parts.place.sales.all() {
+            tokio::time::sleep(interval).await;
+            for sale in self.router().sales.all() {
                 let event_id = sale.id().0;
                 let cluster = &self.parts.cluster;
                 if cluster.leader(sale.group()) != Some(cluster.node_id())
@@ -36,15 +38,15 @@ impl Admin {
                     continue;
                 }
                 if let Err(Refusal::Problem(problem)) = self.resume_rebookings(event_id).await {
-                    let why = problem.detail;
-                    tracing::warn!(target: LOG_TARGET, event_id, why, "cannot finish interrupted exchanges yet");
+                    let reason = problem.detail;
+                    tracing::warn!(target: LOG_TARGET, event_id, why = reason, "cannot finish interrupted exchanges yet");
                 }
                 if let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
-                    let why = problem.detail;
+                    let reason = problem.detail;
                     tracing::warn!(
                         target: LOG_TARGET,
                         event_id,
-                        why,
+                        why = reason,
                         "expired personal data could not be erased yet"
                     );
                 }
@@ -54,19 +56,16 @@ impl Admin {
 
     /// Returns whether any step of the round may have work. Most sales have none, and are woken only for this.
     async fn needs_retention(&self, replica: &SaleHandle) -> Answer<bool> {
-        let starts_at_ms = self
-            .entry(replica.id().0)?
-            .starts_at_ms
-            .try_into()
-            .unwrap_or(0);
+        let entry = self.entry(replica.id().0)?;
+        let starts_at_ms = entry.starts_at_ms.try_into().unwrap_or(0);
         let read = move |sale: &Sale, now_ms| {
             has_overdue_data(sale, starts_at_ms, now_ms)
                 || sale.vault().has_checkouts()
-                || !sale.desk().rebookings.is_empty()
+                || !sale.after_sale_header().rebookings.is_empty()
         };
         let now_ms = self.confirmed_ms();
-        let noted = move |noted: &ArchiveNote| Some(noted.expiries.are_due(starts_at_ms, now_ms));
-        let needs = replica.read_or_note(read, noted).await;
+        let archived = move |note: &ArchiveNote| Some(note.expiries.are_due(starts_at_ms, now_ms));
+        let needs = replica.read_or_note(read, archived).await;
         needs.map_err(|failure| self.read_failed(failure))
     }
 
@@ -74,19 +73,19 @@ impl Admin {
         if !self.parts.components.wall.is_confirmed() {
             return Ok(());
         }
-        for _ in 0..PIECES_MAX {
+        for _ in 0..COMMANDS_MAX {
             let starts_at_ms = self.entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
             let replica = self.leading_replica(event_id)?;
             let now_ms = self.confirmed_ms();
-            // An event's time can have been left ahead by a wrong clock.
+            // A wrong clock may have left the sale's time in the future.
             let is_due = move |sale: &Sale, sale_ms: u64| {
                 has_overdue_data(sale, starts_at_ms, sale_ms.min(now_ms))
             };
-            // The note can only say no: the sale decides.
-            let noted = move |noted: &ArchiveNote| {
-                (!noted.expiries.are_due(starts_at_ms, now_ms)).then_some(false)
+            // An archived sale's summary can only rule the work out. Otherwise the sale is loaded and checked.
+            let archived = move |note: &ArchiveNote| {
+                (!note.expiries.are_due(starts_at_ms, now_ms)).then_some(false)
             };
-            let is_due = replica.read_or_note(is_due, noted).await;
+            let is_due = replica.read_or_note(is_due, archived).await;
             if !is_due.map_err(|failure| self.read_failed(failure))? {
                 break;
             }
@@ -100,19 +99,15 @@ impl Admin {
         let mut next = Some(OrderId(0));
         while let Some(from) = next {
             let replica = self.leading_replica(event_id)?;
-            let look = move |sale: &Sale, now_ms| sale.abandoned_checkouts(from, now_ms);
+            let read = move |sale: &Sale, now_ms| sale.abandoned_checkouts(from, now_ms);
             // An event with checkouts is not archived.
             let found = replica
-                .read_or_note(look, |_: &ArchiveNote| Some((Vec::new(), None)))
+                .read_or_note(read, |_: &ArchiveNote| Some((Vec::new(), None)))
                 .await;
             let (orders, rest) = found.map_err(|failure| self.read_failed(failure))?;
             if !orders.is_empty() {
-                self.serve(
-                    event_id,
-                    IdempotencyKey(0),
-                    Service::DropCheckouts { orders },
-                )
-                .await?;
+                let command = Service::DropCheckouts { orders };
+                self.serve(event_id, IdempotencyKey(0), command).await?;
             }
             next = rest;
         }

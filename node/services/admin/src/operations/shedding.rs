@@ -1,4 +1,5 @@
-//! Manual overrides of shedding and breakers. They stand in the cluster map, which every node follows.
+//! Lets operators override load shedding and circuit breakers. Each override (`PutBrake`) is stored in the cluster map,
+//! so it applies to every node.
 
 use domain::Feature;
 use onsale_api::operation::Answer;
@@ -11,39 +12,40 @@ use proto::log::v1::PutBrake;
 use proto::log::v1::map_change::Change;
 
 use crate::Admin;
-use crate::refusals::map_failed;
 
 impl Admin {
     pub fn read_shedding(&self) -> Shedding {
-        let brake = self.brake("");
+        let manual = self.active_override("");
         Shedding {
-            by_hand: brake.as_ref().and_then(|brake| Class::at(brake.classes)),
-            until: brake.as_ref().map(end),
+            by_hand: manual.as_ref().and_then(|manual| Class::at(manual.classes)),
+            until: manual.as_ref().map(expiry),
             node_id: self.parts.cluster.node_id(),
             by_pressure: self.parts.shedder.by_pressure(),
         }
     }
 
-    /// Takes the last class and the seconds; `None` ends the shedding.
-    pub async fn shed(&self, asked: Option<(Class, u32)>) -> Answer<Shedding> {
-        let (class, for_s) = asked.unzip();
+    /// Sheds all request classes up to the given one, for a number of seconds. `None` ends the override.
+    pub async fn shed(&self, request: Option<(Class, u32)>) -> Answer<Shedding> {
+        let (class, for_s) = request.unzip();
         let classes = class.map_or(0, Class::depth);
-        self.put_brake(String::new(), classes, for_s).await?;
+        self.put_override(String::new(), classes, for_s).await?;
         Ok(self.read_shedding())
     }
 
     pub fn list_breakers(&self) -> BreakerList {
         let all = self.parts.breakers.all().into_iter();
         let breakers = all.map(|(name, (_, breaker))| {
-            // So that the answer to a change shows it.
-            let map = self.parts.cluster.map();
+            // Apply the map now, so that the response to a change already shows it.
+            let map = self.map();
             breaker.follow(map.brakes.get(&name), self.confirmed_ms());
             let state = breaker.standing();
-            let brake = self.brake(&name).filter(|_| state == Standing::HeldOpen);
+            let manual = self
+                .active_override(&name)
+                .filter(|_| state == Standing::HeldOpen);
             BreakerView {
                 name,
                 state,
-                until: brake.as_ref().map(end),
+                until: manual.as_ref().map(expiry),
                 failures: breaker.failures(),
                 deferred: breaker.deferred(),
             }
@@ -55,26 +57,26 @@ impl Admin {
     }
 
     pub async fn set_breaker(&self, name: String, open_for_s: Option<u32>) -> Answer<BreakerList> {
-        let known: Vec<String> = self.parts.breakers.all().into_keys().collect();
-        if !known.contains(&name) {
-            let why = format!(
+        let names: Vec<String> = self.parts.breakers.all().into_keys().collect();
+        if !names.contains(&name) {
+            let reason = format!(
                 "name: must be one of this node's circuit breakers: [{}]",
-                known.join(", ")
+                names.join(", ")
             );
-            return Err(Problem::bad_request(why).into());
+            return Err(Problem::bad_request(reason).into());
         }
-        self.put_brake(name, 0, open_for_s).await?;
+        self.put_override(name, 0, open_for_s).await?;
         Ok(self.list_breakers())
     }
 
-    /// Returns a brake that has not ended.
-    fn brake(&self, breaker: &str) -> Option<PutBrake> {
-        let map = self.parts.cluster.map();
-        let brake = map.brakes.get(breaker).cloned();
-        brake.filter(|brake| self.confirmed_ms() < brake.until_ms)
+    /// Returns the unexpired override of a breaker, or that of load shedding if the name is empty.
+    fn active_override(&self, breaker: &str) -> Option<PutBrake> {
+        let map = self.map();
+        let manual = map.brakes.get(breaker).cloned();
+        manual.filter(|manual| self.confirmed_ms() < manual.until_ms)
     }
 
-    async fn put_brake(&self, breaker: String, classes: u8, for_s: Option<u32>) -> Answer<()> {
+    async fn put_override(&self, breaker: String, classes: u8, for_s: Option<u32>) -> Answer<()> {
         self.require_feature(Feature::LoadShedding)?;
         let set_at_ms = self.confirmed_ms();
         let change = Change::PutBrake(PutBrake {
@@ -83,11 +85,10 @@ impl Admin {
             set_at_ms,
             until_ms: for_s.map_or(0, |for_s| set_at_ms + u64::from(for_s) * 1_000),
         });
-        let changed = self.parts.cluster.change_map(change).await;
-        changed.map(drop).map_err(map_failed)
+        self.change_map(change).await
     }
 }
 
-fn end(brake: &PutBrake) -> String {
-    timestamp::show(i64::try_from(brake.until_ms / 1_000 * 1_000).unwrap_or(0))
+fn expiry(manual: &PutBrake) -> String {
+    timestamp::show(i64::try_from(manual.until_ms / 1_000 * 1_000).unwrap_or(0))
 }

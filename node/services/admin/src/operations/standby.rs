@@ -1,8 +1,10 @@
-//! The second site for operators. After a forced takeover the map and the groups may have been cut at different moments:
-//! they are compared here before it ends.
+//! Lets operators set up a standby site, switch to it, or take over by force after a site or a majority is lost.
+//!
+//! A forced takeover may cut off the cluster map and the groups at different points in time, so they are reconciled
+//! before it finishes.
 
 use actors::moves::RelistFailure;
-use cluster::node::{AdminFailure, Loss, Seized, Survey};
+use cluster::node::{AdminFailure, ForcedTakeover, Loss, Survey};
 use domain::ids::SaleId;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
@@ -17,8 +19,8 @@ const LOG_TARGET: &str = "onsale::serve::admin::standby";
 
 impl Admin {
     pub async fn stand_by(&self, node_id: u64) -> Answer<()> {
-        let made = self.parts.cluster.stand_by(node_id).await;
-        made.map_err(|failure| self.admin_failed(failure))
+        let result = self.parts.cluster.stand_by(node_id).await;
+        result.map_err(|failure| self.admin_failed(failure))
     }
 
     pub async fn read_standby(&self, site: Option<&str>) -> Standby {
@@ -26,38 +28,39 @@ impl Admin {
     }
 
     pub async fn switch_site(&self, site: &str) -> Answer<TakenOver> {
-        let switched = self.parts.cluster.switch_site(site).await;
-        switched.map_err(|failure| self.admin_failed(failure))?;
+        let result = self.parts.cluster.switch_site(site).await;
+        result.map_err(|failure| self.admin_failed(failure))?;
         Ok(TakenOver::default())
     }
 
+    /// Makes a site take over by force, accepting the given loss of data.
     pub async fn seize(&self, site: &str, loss: &Loss, without: &[u64]) -> Answer<TakenOver> {
         let (cluster, without) = (&self.parts.cluster, without.iter().copied().collect());
-        let seized = cluster.seize(site, loss, &without).await;
-        self.finish_seizure(seized).await
+        let takeover = cluster.force_takeover(site, loss, &without).await;
+        self.finish_takeover(takeover).await
     }
 
-    pub async fn recover(&self, asked: Recover) -> Answer<TakenOver> {
-        if !asked.accept_data_loss {
-            let why = "nothing was changed. A recovery loses the orders that only the lost nodes had, and those nodes \
+    pub async fn recover(&self, request: Recover) -> Answer<TakenOver> {
+        if !request.accept_data_loss {
+            let reason = "nothing was changed. A recovery loses the orders that only the lost nodes had, and those nodes \
                        can never return with their data. If they are gone for good, pass --accept-data-loss";
-            return Err(Problem::bad_request(why).into());
+            return Err(Problem::bad_request(reason).into());
         }
         let loss = Loss {
             since_ms: 0,
-            sales: asked.lose_events.into_iter().collect(),
+            sales: request.lose_events.into_iter().collect(),
         };
-        let lost = asked.lost_nodes.into_iter().collect();
-        self.finish_seizure(self.parts.cluster.recover(&lost, &loss).await)
+        let lost = request.lost_nodes.into_iter().collect();
+        self.finish_takeover(self.parts.cluster.recover(&lost, &loss).await)
             .await
     }
 
-    async fn finish_seizure(
+    async fn finish_takeover(
         &self,
-        seized: Result<Option<Seized>, AdminFailure>,
+        takeover: Result<Option<ForcedTakeover>, AdminFailure>,
     ) -> Answer<TakenOver> {
         let cluster = &self.parts.cluster;
-        let Some(seized) = seized.map_err(|failure| self.admin_failed(failure))? else {
+        let Some(takeover) = takeover.map_err(|failure| self.admin_failed(failure))? else {
             return Ok(TakenOver::default());
         };
         // Until the takeover is finished this node has a replica of every group.
@@ -65,46 +68,42 @@ impl Admin {
         let relisted = mover.relist().await.map_err(|failure| match failure {
             RelistFailure::Map(failure) => map_failed(failure),
             RelistFailure::Unread(_) => {
-                let why = format!(
+                let reason = format!(
                     "the takeover started but did not finish ({failure}). Repeat the \
                      command"
                 );
-                Problem::new(Reason::Conflict, why).into()
+                Problem::new(Reason::Conflict, reason).into()
             }
         })?;
         let texts = |sales: Vec<SaleId>| sales.iter().map(|sale| sale.0.to_string()).collect();
-        let taken = TakenOver {
+        let report = TakenOver {
             forced_from: Some(Standby {
                 unfinished: false,
-                ..self.standby_view(&seized.survey)
+                ..self.standby_view(&takeover.survey)
             }),
             relisted_events: texts(relisted),
             lost_events: texts(mover.lost().await),
         };
-        // The answer may get lost, and a repetition has nothing to report.
-        tracing::warn!(target: LOG_TARGET, ?taken, "this site is taking over by force");
-        let finished = cluster.finish_seizure(&seized).await;
-        finished.map_err(|failure| self.admin_failed(failure))?;
-        Ok(taken)
+        // Log the report, because the response may get lost and a retry would have nothing to report.
+        tracing::warn!(target: LOG_TARGET, taken = ?report, "this site is taking over by force");
+        let result = cluster.finish_takeover(&takeover).await;
+        result.map_err(|failure| self.admin_failed(failure))?;
+        Ok(report)
     }
 
     fn standby_view(&self, survey: &Survey) -> Standby {
-        let now_ms = self.parts.components.wall.now_ms();
+        let now_ms = self.now_ms();
         let groups = survey.copies.iter().map(|(group, copy)| {
             let until_ms = Some(copy.complete_until_ms).filter(|ms| *ms > 0);
             StandbyGroup {
                 group_id: *group,
                 node_id: copy.node,
                 last_log: copy.last_index,
-                complete_until: until_ms.map(second),
+                complete_until: until_ms.map(show_time),
                 age_s: until_ms.map(|ms| now_ms.saturating_sub(ms) / 1_000),
             }
         });
-        let until_ms = survey
-            .copies
-            .values()
-            .map(|copy| copy.complete_until_ms)
-            .min();
+        let until_ms = survey.copies.values().map(|it| it.complete_until_ms).min();
         let until_ms = until_ms.filter(|_| survey.missing.is_empty()).unwrap_or(0);
         let endangered = survey.endangered_sales(until_ms / 1_000 * 1_000).ok();
         Standby {
@@ -113,14 +112,14 @@ impl Admin {
             silent_nodes: survey.silent.clone(),
             groups: groups.collect(),
             missing_groups: survey.missing.clone(),
-            complete_until: second(until_ms),
+            complete_until: show_time(until_ms),
             endangered_events: endangered.map(|sales| sales.iter().map(u64::to_string).collect()),
             unfinished: survey.is_unfinished,
         }
     }
 }
 
-/// Shows the beginning of a moment's second.
-fn second(unix_ms: u64) -> String {
+/// Formats a timestamp, rounded down to the second.
+fn show_time(unix_ms: u64) -> String {
     timestamp::show((unix_ms / 1_000 * 1_000) as i64)
 }

@@ -1,4 +1,5 @@
-//! The cluster's log level for operators: who is missing, what raising it changes, and raising it.
+//! Finishes a rolling upgrade by raising the cluster's log level. Also shows which nodes are not ready for that, and
+//! how it would affect existing events.
 
 mod effects;
 
@@ -17,8 +18,8 @@ use crate::Admin;
 use crate::refusals::map_failed;
 
 const LOG_TARGET: &str = "onsale::serve::admin::upgrade";
-/// This node and then the others examine their events, and the level is raised, all within one request.
-const EXAMINE_LIMIT: Duration = Duration::from_secs(6);
+/// This is short because one request examines events here, then on the other nodes, and then raises the level.
+const EXAMINE_TIMEOUT: Duration = Duration::from_secs(6);
 const EXAMINED_AT_ONCE: usize = 16;
 
 impl Admin {
@@ -32,16 +33,10 @@ impl Admin {
         let upgrade = self.read_upgrade().await;
         let is_pending =
             |entry: &&SaleEntry| !upgrade.finished && entry.state != SaleState::Reserved;
-        let mut entries: Vec<_> = self
-            .map()
-            .sales
-            .values()
-            .filter(is_pending)
-            .cloned()
-            .collect();
-        // If time runs out, the events that still sell have been examined.
+        let mut entries = Vec::from_iter(self.map().sales.values().filter(is_pending).cloned());
+        // Examine the events that are still selling first, in case time runs out.
         entries.sort_by_key(|entry| entry.state);
-        let (level, deadline) = (upgrade.log_level, Instant::now() + EXAMINE_LIMIT);
+        let (level, deadline) = (upgrade.log_level, Instant::now() + EXAMINE_TIMEOUT);
         let events =
             futures::stream::iter(entries).map(|entry| self.examine(entry, level, deadline));
         let mut events: Vec<_> = events.buffer_unordered(EXAMINED_AT_ONCE).collect().await;
@@ -74,11 +69,11 @@ impl Admin {
     /// Returns the HTTP addresses of the other nodes that respond and run the new version.
     #[doc(hidden)]
     pub fn upgraded_peers(&self, upgrade: &Upgrade) -> Vec<String> {
-        let (map, here) = (self.map(), self.parts.cluster.node_id());
+        let (map, own_id) = (self.map(), self.parts.cluster.node_id());
         let peers = upgrade
             .nodes
             .iter()
-            .filter(|node| node.missing.is_empty() && node.node_id != here);
+            .filter(|node| node.missing.is_empty() && node.node_id != own_id);
         peers
             .filter_map(|node| Some(map.nodes.get(&node.node_id)?.http_address.clone()))
             .collect()
@@ -98,10 +93,10 @@ impl Admin {
 
 fn view(levels: &Levels) -> Upgrade {
     let (highest, missing) = (levels.highest(), levels.missing());
-    let nodes = levels.known.iter().map(|(node, knows)| UpgradedNode {
+    let nodes = levels.known.iter().map(|(node, level)| UpgradedNode {
         node_id: *node,
-        knows_log_level: *knows,
-        missing: match (missing.contains_key(node), knows) {
+        knows_log_level: *level,
+        missing: match (missing.contains_key(node), level) {
             (false, _) => String::new(),
             (true, None) => "it does not answer".into(),
             (true, Some(_)) => "it runs an older version of onsale".into(),

@@ -1,8 +1,8 @@
-//! Who created each key and when, read from the cluster's audit log.
+//! Reconstructs from the cluster's audit log who created each key, and when.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::map::Trail;
+use cluster::map::RootAuditLog;
 use prost::Message as _;
 use proto::log::v1::Byline;
 
@@ -21,18 +21,18 @@ pub(crate) struct Entry {
 }
 
 impl KeyHistory {
-    pub(crate) fn read(trail: &Trail) -> KeyHistory {
+    pub(crate) fn read(audit_log: &RootAuditLog) -> KeyHistory {
         let mut history = KeyHistory::default();
-        for record in trail.iter().filter(|record| record.rejection == 0) {
+        for record in audit_log.iter().filter(|record| record.rejection == 0) {
             match (record.change.as_str(), record.subject.strip_prefix("key ")) {
                 ("put_key", Some(key_id)) => {
-                    let byline = Byline::decode(record.byline.clone()).unwrap_or_default();
-                    let creator = history.find_or_add(&byline.actor);
+                    let principal = Byline::decode(record.byline.clone()).unwrap_or_default();
+                    let creator = history.find_or_add(&principal.actor);
                     history.add(key_id, Some((creator, record.at_ms)));
                 }
                 ("revoke_key", Some(key_id)) => {
-                    let at = history.find_or_add(key_id);
-                    history.entries[at].is_revoked = true;
+                    let index = history.find_or_add(key_id);
+                    history.entries[index].is_revoked = true;
                 }
                 _ => {}
             }
@@ -50,13 +50,13 @@ impl KeyHistory {
     pub(crate) fn descendants(&self, key_id: &str) -> Vec<&str> {
         let mut creators = BTreeSet::from_iter(self.latest.get(key_id).copied());
         let mut found = Vec::new();
-        for (at, entry) in self.entries.iter().enumerate() {
+        for (index, entry) in self.entries.iter().enumerate() {
             if entry
                 .created
                 .is_some_and(|(creator, _)| creators.contains(&creator))
             {
-                creators.insert(at);
-                if !entry.is_revoked && self.latest[&entry.key_id] == at {
+                creators.insert(index);
+                if !entry.is_revoked && self.latest[&entry.key_id] == index {
                     found.push(entry.key_id.as_str());
                 }
             }
@@ -66,20 +66,18 @@ impl KeyHistory {
 
     /// The first key and the users of an identity provider have no record of their creation.
     fn find_or_add(&mut self, key_id: &str) -> usize {
-        self.latest
-            .get(key_id)
-            .copied()
-            .unwrap_or_else(|| self.add(key_id, None))
+        let latest = self.latest.get(key_id).copied();
+        latest.unwrap_or_else(|| self.add(key_id, None))
     }
 
     fn add(&mut self, key_id: &str, created: Option<(usize, u64)>) -> usize {
-        let at = self.entries.len();
-        self.latest.insert(key_id.into(), at);
+        let index = self.entries.len();
+        self.latest.insert(key_id.into(), index);
         self.entries.push(Entry {
             key_id: key_id.into(),
             is_revoked: false,
             created,
         });
-        at
+        index
     }
 }

@@ -1,5 +1,5 @@
-//! Tokens that stand for keys: for people who know a password, and for programs that would rather not send their key
-//! with each call.
+//! Issues access tokens in exchange for a password, or for an API key that a program does not want to send with every
+//! request.
 
 use std::time::Duration;
 
@@ -7,23 +7,29 @@ use cluster::map::ApiKey;
 use onsale_api::operation::Refusal;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::Refused;
-use onsale_auth::password::NotLooked;
+use onsale_auth::password::Throttled;
 
 use crate::team::usernames;
-use crate::{Admin, refused};
+use crate::{Admin, auth_problem};
 
-/// A token and its end, Unix milliseconds.
+/// An access token, and its expiry in Unix milliseconds.
 pub(crate) type Token = (String, u64);
 
-pub(crate) fn not_looked(why: NotLooked) -> Problem {
-    match why {
-        NotLooked::Busy => Problem::new(
+pub(crate) fn no_signing_key() -> Problem {
+    let reason = "the signing key is not available yet. Try again shortly";
+    Problem::new(Reason::NotReady, reason)
+}
+
+/// Returns the error for a password that was not checked or hashed because of a rate limit.
+pub(crate) fn throttled(error: Throttled) -> Problem {
+    match error {
+        Throttled::Busy => Problem::new(
             Reason::Busy,
             "too many people are signing in at once. Try again shortly",
         )
         .retry_after_ms(1000),
-        NotLooked::TooOften(over) => Problem::new(Reason::Busy, units::message!("team.often"))
-            .retry_after_ms(over.retry_after.as_millis() as u32),
+        Throttled::TooOften(limit) => Problem::new(Reason::Busy, units::message!("team.often"))
+            .retry_after_ms(limit.retry_after.as_millis() as u32),
     }
 }
 
@@ -32,16 +38,14 @@ impl Admin {
         &self,
         name: String,
         password: String,
-        life: Duration,
+        lifetime: Duration,
     ) -> Result<Token, Problem> {
         let user = self.check_password(&name, password).await?;
-        let token = self.stand_in(&user.key_id, life).await?;
-        // A password that was replaced during the check must not get a session of the new one.
-        if self.parts.cluster.map().keys.get(&user.key_id) != Some(&user) {
-            return Err(Problem::new(
-                Reason::Conflict,
-                "the account was changed at the same time. Try again",
-            ));
+        let token = self.issue_token(&user.key_id, lifetime).await?;
+        // If the password was changed during the check, the old one must not open a session.
+        if self.map().keys.get(&user.key_id) != Some(&user) {
+            let reason = "the account was changed at the same time. Try again";
+            return Err(Problem::new(Reason::Conflict, reason));
         }
         Ok(token)
     }
@@ -54,60 +58,57 @@ impl Admin {
     ) -> Result<ApiKey, Problem> {
         // The same answer for a wrong name and a wrong password reveals no usernames.
         let mut refusal = Problem::new(Reason::Unauthenticated, "incorrect username or password");
-        let map = self.parts.cluster.map();
+        let map = self.map();
         for key_id in usernames::candidates(&map, name) {
-            let known = self.parts.door.password(&key_id);
-            match self
-                .passwords
-                .are_right(&key_id, password.clone(), known)
-                .await
-            {
+            let hash = self.authenticator().password(&key_id);
+            let check = self.passwords.verify(&key_id, password.clone(), hash);
+            match check.await {
                 Ok(true) => return map.keys.get(&key_id).cloned().ok_or(refusal),
                 Ok(false) => {}
-                Err(why) => refusal = not_looked(why),
+                Err(error) => refusal = throttled(error),
             }
         }
         Err(refusal)
     }
 
-    /// A token for who shows a key, by its id and itself or its secret part.
+    /// Issues a token for an API key. `secret` is either the whole key or its secret part.
     pub async fn exchange(
         &self,
         key_id: &str,
         secret: &str,
-        life: Duration,
+        lifetime: Duration,
     ) -> Result<Token, Problem> {
-        let text = match secret.starts_with("onsale_") {
-            true => secret.to_owned(),
-            false => format!("onsale_{key_id}_{secret}"),
+        let text = if secret.starts_with("onsale_") {
+            secret.to_owned()
+        } else {
+            format!("onsale_{key_id}_{secret}")
         };
         let identity = self
-            .parts
-            .door
-            .identify(Some(&format!("Bearer {text}")))
-            .map_err(refused)?;
+            .authenticator()
+            .identify(Some(&format!("Bearer {text}")));
+        let identity = identity.map_err(auth_problem)?;
         if *identity.key_id != *key_id {
-            return Err(refused(Refused::Invalid));
+            return Err(auth_problem(Refused::Invalid));
         }
-        self.stand_in(key_id, life).await
+        self.issue_token(key_id, lifetime).await
     }
 
-    pub(crate) async fn stand_in(&self, key_id: &str, life: Duration) -> Result<Token, Problem> {
-        let door = &self.parts.door;
-        if let Some(token) = door.stand_in(key_id, life) {
+    pub(crate) async fn issue_token(
+        &self,
+        key_id: &str,
+        lifetime: Duration,
+    ) -> Result<Token, Problem> {
+        let authenticator = self.authenticator();
+        if let Some(token) = authenticator.issue_token(key_id, lifetime) {
             return Ok(token);
         }
-        // The first token of a cluster that never had a waiting room: there is nothing to sign it with.
+        // The cluster has no signing key until its first token or waiting room.
         match self.make_pass_key().await {
             Ok(_) | Err(Refusal::Elsewhere { .. }) => {}
             Err(Refusal::Problem(problem)) => return Err(problem),
         }
-        let signed = door.stand_in(key_id, life);
-        signed.ok_or_else(|| {
-            Problem::new(
-                Reason::NotReady,
-                "the signing key is not available yet. Try again shortly",
-            )
-        })
+        authenticator
+            .issue_token(key_id, lifetime)
+            .ok_or_else(no_signing_key)
     }
 }

@@ -10,7 +10,7 @@ use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::team::{self, EditMember, InviteMember, MemberLink, RenewLink, Team, TeamMember};
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::role::{Role, Roles};
 use onsale_auth::secret::random;
@@ -21,12 +21,14 @@ use units::message;
 
 use crate::Admin;
 use crate::notifications::StaffEmail;
+use crate::refusals::internal;
+use crate::team::login::no_signing_key;
 use crate::team::partners::roles_of;
 use crate::team::usernames::{self, organiser_of};
 
 const INVITATION_MS: u64 = 7 * 24 * 3_600_000;
 const RESET_MS: u64 = 3_600_000;
-/// The map is copied for each change, so one organiser must not make it large.
+/// The cluster map is copied on every change, so one organiser must not be able to bloat it.
 const MEMBERS_MAX: usize = 1_000;
 const NAME_BYTES_MAX: usize = 255;
 
@@ -49,37 +51,40 @@ pub(crate) fn served_by(key: &ApiKey) -> &str {
 
 /// Returns the names of all organisers.
 pub(crate) fn organisers(map: &Map) -> BTreeSet<&str> {
-    let of_events = map.sales.values().map(|sale| sale.organiser.as_str());
-    let names = of_events
+    let from_events = map.sales.values().map(|sale| sale.organiser.as_str());
+    let names = from_events
         .chain(map.keys.values().map(organiser_of))
         .chain(map.profiles.keys().map(String::as_str));
     names.filter(|name| !name.is_empty()).collect()
 }
 
 pub(crate) fn salt() -> Result<[u8; 16], Problem> {
-    random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))
+    random().map_err(internal)
 }
 
-pub(crate) fn console_url(typed: &str) -> Result<&str, Problem> {
-    team::console_url(typed).map_err(|why| Problem::bad_request(format!("console_url: {why}")))
+pub(crate) fn console_url(input: &str) -> Result<&str, Problem> {
+    team::console_url(input)
+        .map_err(|reason| Problem::bad_request(format!("console_url: {reason}")))
 }
 
 impl Admin {
-    pub fn list_team(&self, by: &Operator) -> Team {
-        let map = self.parts.cluster.map();
+    pub fn list_team(&self, caller: &Operator) -> Team {
+        let map = self.map();
         let members = map
             .keys
             .values()
-            .filter(|key| member(key).is_some() && by.knows(organiser_of(key)));
+            .filter(|key| member(key).is_some() && caller.can_access(organiser_of(key)));
         let roles = Role::ALL
             .into_iter()
-            .filter(|role| *role != Role::Partner && by.role.may_manage((*role).into()));
+            .filter(|role| *role != Role::Partner && caller.role.may_manage((*role).into()));
         Team {
-            members: members.map(|key| self.member_view(key, Some(by))).collect(),
+            members: members
+                .map(|key| self.member_view(key, Some(caller)))
+                .collect(),
             grantable_roles: roles.map(Role::name).collect(),
             organisers: organisers(&map)
                 .into_iter()
-                .filter(|name| by.knows(name))
+                .filter(|name| caller.can_access(name))
                 .map(String::from)
                 .collect(),
         }
@@ -87,13 +92,13 @@ impl Admin {
 
     pub async fn invite(
         &self,
-        by: &Operator,
-        call: IdempotencyKey,
+        caller: &Operator,
+        request_key: IdempotencyKey,
         request: InviteMember,
     ) -> Answer<MemberLink> {
         self.require_feature(Feature::Team)?;
-        let named = request.organiser.map(|name| name.trim().to_owned());
-        let organiser = crate::organiser(named, by)?.unwrap_or_default();
+        let owner = request.organiser.map(|name| name.trim().to_owned());
+        let organiser = crate::organiser(owner, caller)?.unwrap_or_default();
         let name = team::username(&request.email)?;
         let mut access = Access {
             organiser: organiser.clone(),
@@ -107,25 +112,18 @@ impl Admin {
             roles: request.roles,
             until: request.until,
         };
-        self.grant(by, &settings, &mut access)?;
-        self.must_have_signing_key().await?;
-        let key_id = if let Some(earlier) = self.key_added_with(by, call).await? {
+        self.grant(caller, &settings, &mut access)?;
+        self.ensure_signing_key().await?;
+        let key_id = if let Some(earlier) = self.key_added_with(caller, request_key).await? {
             earlier
         } else {
-            let map = self.parts.cluster.map();
+            let map = self.map();
             let key_id = usernames::new_id(&map, &name, &organiser)
                 .map_err(|problem| problem.because(message!("team.exists", name)))?;
-            if map
-                .keys
-                .values()
-                .filter(|key| member(key).is_some() && organiser_of(key) == organiser)
-                .count()
-                >= MEMBERS_MAX
-            {
-                return Err(Problem::bad_request(
-                    "a team has at most 1,000 members. Remove some first",
-                )
-                .into());
+            let members = map.keys.values().filter(|key| member(key).is_some());
+            if members.filter(|key| organiser_of(key) == organiser).count() >= MEMBERS_MAX {
+                let reason = "a team has at most 1,000 members. Remove some first";
+                return Err(Problem::bad_request(reason).into());
             }
             let put = PutKey {
                 key_id: key_id.clone(),
@@ -136,30 +134,33 @@ impl Admin {
                 .await?;
             key_id
         };
-        let key = self.managed(by, &key_id)?;
+        let key = self.editable_member(caller, &key_id)?;
         if username::bare(&key_id) != name
             || member(&key).is_some_and(|access| access.invited_until_ms == 0)
         {
             return Err(Problem::rejected(Rejection::KeyReused).into());
         }
-        Ok(self.send_link(&key, Some(by), &request.language).await?)
+        Ok(self
+            .send_link(&key, Some(caller), &request.language)
+            .await?)
     }
 
     pub async fn edit_member(
         &self,
-        by: &Operator,
+        caller: &Operator,
         key_id: &str,
         request: EditMember,
     ) -> Answer<TeamMember> {
-        let before = self.managed(by, key_id)?;
+        let before = self.editable_member(caller, key_id)?;
         let mut after = before.clone();
         let access = after.access.get_or_insert_default();
         let until_ms = access.until_ms;
-        let roles = self.grant(by, &request, access)?;
-        if before.key_id == by.key_id && (!roles.may_manage(by.role) || access.until_ms != until_ms)
+        let roles = self.grant(caller, &request, access)?;
+        if before.key_id == caller.key_id
+            && (!roles.may_manage(caller.role) || access.until_ms != until_ms)
         {
-            let why = message!("team.self");
-            return Err(Problem::new(Reason::Forbidden, why).into());
+            let reason = message!("team.self");
+            return Err(Problem::new(Reason::Forbidden, reason).into());
         }
         if !roles.has(Role::BoxOffice) {
             access.all_orders = None;
@@ -173,21 +174,20 @@ impl Admin {
             access.console_url.clear();
         }
         self.replace_key(&before, &after).await?;
-        Ok(self.member_view(&after, Some(by)))
+        Ok(self.member_view(&after, Some(caller)))
     }
 
     /// Sends another invitation, or a reset link to a member who has joined. Earlier links stop working.
     pub async fn renew_link(
         &self,
-        by: &Operator,
+        caller: &Operator,
         key_id: &str,
         request: RenewLink,
     ) -> Answer<MemberLink> {
-        let before = self.managed(by, key_id)?;
+        let before = self.editable_member(caller, key_id)?;
         if self.member_view(&before, None).status == "expired" {
-            return Err(
-                Problem::bad_request("this member's access has ended. Extend it first").into(),
-            );
+            let reason = "this member's access has ended. Extend it first";
+            return Err(Problem::bad_request(reason).into());
         }
         let mut after = ApiKey {
             salt: salt()?.into(),
@@ -200,75 +200,71 @@ impl Admin {
         if access.invited_until_ms != 0 {
             access.invited_until_ms = self.now_ms() + INVITATION_MS;
         }
-        self.must_have_signing_key().await?;
+        self.ensure_signing_key().await?;
         self.replace_key(&before, &after).await?;
-        Ok(self.send_link(&after, Some(by), &request.language).await?)
+        Ok(self
+            .send_link(&after, Some(caller), &request.language)
+            .await?)
     }
 
     /// Checks that the caller may give these settings, and writes them to `access`.
     fn grant(
         &self,
-        by: &Operator,
+        caller: &Operator,
         settings: &EditMember,
         access: &mut Access,
     ) -> Result<Roles, Problem> {
         let roles = team::roles(&settings.roles, &access.organiser)?;
-        if !by.role.may_manage(roles) {
-            return Err(Problem::new(
-                Reason::Forbidden,
-                "only an operator can give the roles operator, auditor and sre",
-            ));
+        if !caller.role.may_manage(roles) {
+            let reason = "only an operator can give the roles operator, auditor and sre";
+            return Err(Problem::new(Reason::Forbidden, reason));
         }
         requests::text("name", &settings.name, false)?;
         if settings.name.len() > NAME_BYTES_MAX {
             return Err(Problem::bad_request("name: must have at most 255 bytes"));
         }
-        let until_ms = settings
-            .until
-            .as_deref()
-            .map(|text| requests::instant("until", text))
-            .transpose()?;
+        let until = settings.until.as_deref();
+        let until_ms = until.map(|it| requests::instant("until", it)).transpose()?;
         if until_ms.is_some_and(|until_ms| {
             until_ms == 0 || (until_ms != access.until_ms && until_ms <= self.now_ms())
         }) {
             return Err(Problem::bad_request(message!("team.past")));
         }
         access.until_ms = until_ms.unwrap_or(0);
-        self.must_not_outlive(by, access.until_ms)?;
+        self.must_not_outlive(caller, access.until_ms)?;
         access.holder = settings.name.trim().into();
         roles.write(access);
         Ok(roles)
     }
 
-    /// A password link gives access to the account, so the caller must be able to create its equal.
-    fn may_edit(&self, by: &Operator, key: &ApiKey) -> bool {
-        by.role.may_manage(roles_of(key))
-            && (key.partner == 0 || by.role.may_appoint(Role::BoxOffice))
-            && member(key).is_some_and(|access| self.must_not_outlive(by, access.until_ms).is_ok())
+    /// A password link gives access to the account, so the caller must be allowed to create one with the same access.
+    fn may_edit(&self, caller: &Operator, key: &ApiKey) -> bool {
+        caller.role.may_manage(roles_of(key))
+            && (key.partner == 0 || caller.role.may_appoint(Role::BoxOffice))
+            && member(key)
+                .is_some_and(|access| self.must_not_outlive(caller, access.until_ms).is_ok())
     }
 
-    /// Temporary staff must not lock out the members who stay.
-    pub(crate) fn may_remove(&self, by: &Operator, key: &ApiKey) -> bool {
-        by.role.may_manage(roles_of(key))
-            && (by.organiser.is_none()
+    /// Temporary staff must not lock out members whose access lasts longer.
+    pub(crate) fn may_remove(&self, caller: &Operator, key: &ApiKey) -> bool {
+        caller.role.may_manage(roles_of(key))
+            && (caller.organiser.is_none()
                 || member(key)
-                    .is_none_or(|access| self.must_not_outlive(by, access.until_ms).is_ok()))
+                    .is_none_or(|access| self.must_not_outlive(caller, access.until_ms).is_ok()))
     }
 
-    fn managed(&self, by: &Operator, key_id: &str) -> Result<ApiKey, Problem> {
-        let map = self.parts.cluster.map();
-        let key = match &by.organiser {
+    fn editable_member(&self, caller: &Operator, key_id: &str) -> Result<ApiKey, Problem> {
+        let map = self.map();
+        let key = match &caller.organiser {
             Some(own) => usernames::find(&map, key_id, own),
             None => map.keys.get(key_id),
         };
         let key = key
             .filter(|key| member(key).is_some())
             .ok_or_else(|| Problem::new(Reason::UnknownKey, message!("team.unknown")))?;
-        if !self.may_edit(by, key) {
-            return Err(Problem::new(
-                Reason::Forbidden,
-                "this member has more or longer access than you can give. Ask an operator",
-            ));
+        if !self.may_edit(caller, key) {
+            let reason = "this member has more or longer access than you can give. Ask an operator";
+            return Err(Problem::new(Reason::Forbidden, reason));
         }
         Ok(key.clone())
     }
@@ -279,16 +275,11 @@ impl Admin {
             before: Some(before.put().into()),
             after: Some(after.put().into()),
         };
-        match self
-            .change_for_organiser(organiser_of(before), Change::ReplaceKey(replace))
-            .await
-        {
+        let result = self.change_for_organiser(organiser_of(before), Change::ReplaceKey(replace));
+        match result.await {
             Err(Refusal::Problem(problem)) if problem.is(Reason::AlreadyExists) => {
-                Err(Problem::new(
-                    Reason::Conflict,
-                    "the account was changed at the same time. Try again",
-                )
-                .into())
+                let reason = "the account was changed at the same time. Try again";
+                Err(Problem::new(Reason::Conflict, reason).into())
             }
             outcome => outcome,
         }
@@ -298,28 +289,28 @@ impl Admin {
     pub(crate) async fn send_link(
         &self,
         key: &ApiKey,
-        by: Option<&Operator>,
+        caller: Option<&Operator>,
         language: &str,
     ) -> Result<MemberLink, Problem> {
         let access = key.access.clone().unwrap_or_default();
-        let (word, occasion, expires_ms) = if access.invited_until_ms == 0 {
+        let (fragment, occasion, expires_ms) = if access.invited_until_ms == 0 {
             ("reset", "password_reset", self.now_ms() + RESET_MS)
         } else {
             ("invite", "invitation", access.invited_until_ms)
         };
-        let signing = self.parts.place.pass_keys().pop();
-        let signing = signing.ok_or_else(|| {
-            Problem::new(
-                Reason::NotReady,
-                "the signing key is not available yet. Try again shortly",
-            )
-        })?;
+        let signing = self.router().pass_keys().pop();
+        let signing = signing.ok_or_else(no_signing_key)?;
         let token = password_link::sign(&signing, key, expires_ms);
-        let link = format!("{}/#{word}={token}", self.console_url(&access.console_url));
-        let (member, server) = (self.member_view(key, by), served_by(key));
+        let link = format!(
+            "{}/#{fragment}={token}",
+            self.console_url(&access.console_url)
+        );
+        let (member, server) = (self.member_view(key, caller), served_by(key));
         let sent = if !self.sends_email(server) || team::username(&member.username).is_err() {
             None
-        } else if by.is_some_and(|by| self.link_emails.check(by.tenant().into(), 1).is_err()) {
+        } else if caller
+            .is_some_and(|caller| self.link_emails.check(caller.tenant().into(), 1).is_err())
+        {
             Some(Err("a team can send 200 links an hour".to_owned()))
         } else {
             let team = if access.organiser.is_empty() {
@@ -337,38 +328,35 @@ impl Admin {
                 link: link.clone(),
                 is_privileged: server.is_empty(),
             };
-            Some(
-                self.send_staff_email(email)
-                    .await
-                    .map_err(|problem| problem.detail),
-            )
+            let result = self.send_staff_email(email).await;
+            Some(result.map_err(|problem| problem.detail))
         };
         Ok(MemberLink {
             member,
             link,
-            expires_at: moment_text(expires_ms),
+            expires_at: time_text(expires_ms),
             emailed: sent == Some(Ok(())),
             email_error: sent.and_then(Result::err),
         })
     }
 
-    /// Returns `http.public_url`, or else `known`, or else this node's address. A request's `Host` is never used.
-    pub fn console_url(&self, known: &str) -> String {
-        let urls = [self.parts.settings.console_url.as_str(), known];
+    /// Returns `http.public_url`, or else `fallback`, or else this node's address. A request's `Host` is never used.
+    pub fn console_url(&self, fallback: &str) -> String {
+        let urls = [self.parts.settings.console_url.as_str(), fallback];
         if let Some(url) = urls.into_iter().find(|url| !url.is_empty()) {
             return url.into();
         }
-        let (map, scheme) = (
-            self.parts.cluster.map(),
-            if self.speaks_tls() { "https" } else { "http" },
-        );
+        let map = self.map();
+        let scheme = if self.speaks_tls() { "https" } else { "http" };
         let node = map.nodes.get(&self.parts.cluster.node_id());
         format!("{scheme}://{}", node.map_or("", |node| &node.http_address))
     }
 
-    pub(crate) fn member_view(&self, key: &ApiKey, by: Option<&Operator>) -> TeamMember {
+    pub(crate) fn member_view(&self, key: &ApiKey, caller: Option<&Operator>) -> TeamMember {
         let (access, past) = (key.access.clone().unwrap_or_default(), 1..=self.now_ms());
-        let viewer = by.map_or(Some(organiser_of(key)), |by| by.organiser.as_deref());
+        let viewer = caller.map_or(Some(organiser_of(key)), |caller| {
+            caller.organiser.as_deref()
+        });
         TeamMember {
             key_id: username::shown(&key.key_id, viewer).into(),
             username: username::bare(&key.key_id).into(),
@@ -379,26 +367,27 @@ impl Admin {
                 until_ms if past.contains(&until_ms) => "invitation_expired",
                 _ => "invited",
             },
-            until: (access.until_ms != 0).then(|| moment_text(access.until_ms)),
-            can_edit: by.is_some_and(|by| self.may_edit(by, key)),
-            can_remove: by.is_some_and(|by| self.may_remove(by, key)),
+            until: (access.until_ms != 0).then(|| time_text(access.until_ms)),
+            can_edit: caller.is_some_and(|caller| self.may_edit(caller, key)),
+            can_remove: caller.is_some_and(|caller| self.may_remove(caller, key)),
             name: access.holder,
             organiser: access.organiser,
         }
     }
 
     /// Returns the caller's name for display, and whether the caller has a password.
-    pub fn account(&self, by: &Operator) -> (String, bool) {
-        let map = self.parts.cluster.map();
-        let access = map.keys.get(&by.key_id).and_then(|key| key.access.as_ref());
+    pub fn account(&self, caller: &Operator) -> (String, bool) {
+        let map = self.map();
+        let access = map
+            .keys
+            .get(&caller.key_id)
+            .and_then(|key| key.access.as_ref());
         let name = match access {
             Some(access) if !access.holder.is_empty() => access.holder.as_str(),
-            Some(_) => username::bare(&by.key_id),
-            None => username::name_and_subject(&by.key_id)[0],
+            Some(_) => username::bare(&caller.key_id),
+            None => username::name_and_subject(&caller.key_id)[0],
         };
-        (
-            name.into(),
-            access.is_some_and(|access| password::is_set(&access.password_hash)),
-        )
+        let has_password = access.is_some_and(|access| password::is_set(&access.password_hash));
+        (name.into(), has_password)
     }
 }

@@ -1,8 +1,8 @@
-//! Partners and keys: entries of the cluster map.
+//! Adds and lists partners, and creates, lists and revokes API keys. Both are stored in the cluster map.
 
 use actors::sale::ReadFailure;
 use cluster::author;
-use cluster::map::{ApiKey, MapRejection, Partner, Trail};
+use cluster::map::{ApiKey, MapRejection, Partner, RootAuditLog};
 use cluster::node::MapFailure;
 use cluster::types::ROOT_GROUP;
 use domain::Feature;
@@ -11,7 +11,7 @@ use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, KeyToMake, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{KeyList, KeyView, NewKey, PartnerList, PartnerView};
-use onsale_api::text::moment_text;
+use onsale_api::text::time_text;
 use onsale_auth::role::{Role, Roles};
 use onsale_auth::secret::random;
 use onsale_auth::{key, username};
@@ -21,22 +21,22 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutKey, RevokeKey};
 use ring::hmac;
 
-use crate::erased::apart;
-use crate::refusals::map_failed;
+use crate::erased::blocking;
+use crate::refusals::{internal, map_failed};
 use crate::team::key_history::KeyHistory;
-use crate::team::login::not_looked;
+use crate::team::login::throttled;
 use crate::team::usernames::{self, organiser_of};
 use crate::{Admin, house_box_office, shop};
 
 impl Admin {
     pub fn list_partners(&self) -> PartnerList {
-        let map = self.parts.cluster.map();
+        let map = self.map();
         PartnerList {
             partners: map.partners.values().map(view).collect(),
         }
     }
 
-    /// The root group's leader numbers new partners, so that two nodes do not give one number.
+    /// Adds a partner. This runs on the root group's leader, so that two nodes cannot assign the same ID.
     pub async fn put_partner(
         &self,
         key: IdempotencyKey,
@@ -46,17 +46,17 @@ impl Admin {
     ) -> Answer<PartnerView> {
         let cluster = &self.parts.cluster;
         if cluster.leader(ROOT_GROUP) != Some(cluster.node_id()) {
-            return Err(self.at_leader(ROOT_GROUP));
+            return Err(self.to_leader(ROOT_GROUP));
         }
-        let _turn = self.numbering.lock().await;
+        let _guard = self.numbering.lock().await;
         // A new leader may not have applied the first attempt yet.
         let root = cluster
             .group(ROOT_GROUP)
-            .ok_or_else(|| self.at_leader(ROOT_GROUP))?;
+            .ok_or_else(|| self.to_leader(ROOT_GROUP))?;
         let proof = root.read_barrier().await;
         proof.map_err(|failure| self.read_failed(ReadFailure::Unproved(failure)))?;
-        let trail = cluster.trail();
-        let earlier = apart(move || partner_added_with(&trail, key)).await?;
+        let audit_log = cluster.audit_log();
+        let earlier = blocking(move || partner_added_with(&audit_log, key)).await?;
         let map = cluster.map();
         if let Some(added) = earlier.and_then(|id| map.partners.get(&id)) {
             let is_retry = added.name == name
@@ -68,13 +68,10 @@ impl Admin {
                 Err(Problem::rejected(Rejection::KeyReused).into())
             };
         }
-        // The IDs of the shop and the house's box office, which follows it, are neither counted nor assigned.
+        // Skip the reserved IDs of the shop and the venue's own box office, which are consecutive.
         let reserved = [shop::partner(), house_box_office::partner()];
-        let mut last = map
-            .partners
-            .values()
-            .rfind(|known| !reserved.contains(known))
-            .map_or(0, |known| known.id);
+        let last = map.partners.values().rfind(|it| !reserved.contains(it));
+        let mut last = last.map_or(0, |partner| partner.id);
         for partner in &reserved {
             last += u32::from(last == partner.id - 1);
         }
@@ -95,46 +92,44 @@ impl Admin {
             })?,
         };
         let partner = Partner { id, name, channel };
-        if let Some(known) = map.partners.get(&id)
-            && *known != partner
+        if let Some(other) = map.partners.get(&id)
+            && *other != partner
         {
-            return Err(Problem::new(
-                Reason::AlreadyExists,
-                format!("partner {id} already exists with the name {:?}", known.name),
-            )
-            .with("partner_id", id)
-            .into());
+            let reason = format!("partner {id} already exists with the name {:?}", other.name);
+            return Err(Problem::new(Reason::AlreadyExists, reason)
+                .with("partner_id", id)
+                .into());
         }
-        cluster
-            .change_map(Change::PutPartner(partner.put()))
-            .await
-            .map_err(map_failed)?;
+        self.change_map(Change::PutPartner(partner.put())).await?;
         Ok(view(&partner))
     }
 
-    /// Those that a caller may know of.
-    pub async fn list_keys(&self, by: &Operator) -> Answer<KeyList> {
-        let map = self.parts.cluster.map();
+    /// Lists the keys that the caller may see.
+    pub async fn list_keys(&self, caller: &Operator) -> Answer<KeyList> {
+        let map = self.map();
         let history = self.key_history().await?;
-        let keys = map.keys.values().filter(|key| by.knows(organiser_of(key)));
+        let keys = map
+            .keys
+            .values()
+            .filter(|key| caller.can_access(organiser_of(key)));
         Ok(KeyList {
-            keys: keys.map(|key| key_view(key, by, &history)).collect(),
+            keys: keys.map(|key| key_view(key, caller, &history)).collect(),
         })
     }
 
     async fn key_history(&self) -> Result<KeyHistory, Problem> {
-        let trail = self.parts.cluster.trail();
-        apart(move || KeyHistory::read(&trail)).await
+        let audit_log = self.parts.cluster.audit_log();
+        blocking(move || KeyHistory::read(&audit_log)).await
     }
 
-    /// Makes a key for no more than whoever asks may do.
+    /// Creates a key, which cannot have more permissions than the caller.
     ///
     /// A retry gets the same key. Secrets are not stored, so after a restart or at another node it gets a replacement.
     pub async fn make_key(
         &self,
-        by: &Operator,
-        call: IdempotencyKey,
-        asked: KeyToMake,
+        caller: &Operator,
+        request_key: IdempotencyKey,
+        request: KeyToMake,
     ) -> Answer<NewKey> {
         let KeyToMake {
             partner_id,
@@ -145,27 +140,27 @@ impl Admin {
             holder,
             person,
             all_orders,
-        } = asked;
-        if !by.role.may_appoint(role) || !by.knows(&organiser) {
-            let own = by.organiser.as_deref().unwrap_or("all organisers");
-            let why = format!(
+        } = request;
+        if !caller.role.may_appoint(role) || !caller.can_access(&organiser) {
+            let own = caller.organiser.as_deref().unwrap_or("all organisers");
+            let reason = format!(
                 "your key (role {}, for {own}) cannot create this {role} key: a new key \
                  cannot have more permissions or cover other organisers. Ask an operator",
-                by.role
+                caller.role
             );
-            return Err(Problem::new(Reason::Forbidden, why).into());
+            return Err(Problem::new(Reason::Forbidden, reason).into());
         }
-        self.must_not_outlive(by, until_ms)?;
+        self.must_not_outlive(caller, until_ms)?;
         if all_orders.is_some() {
             self.require_feature(Feature::OrderScope)?;
         }
-        let plain = from_ms == 0
+        let is_plain = from_ms == 0
             && until_ms == 0
             && organiser.is_empty()
             && holder.is_empty()
             && person.is_none();
         let access =
-            (!plain || !matches!(role, Role::Partner | Role::Operator)).then(|| log::Access {
+            (!is_plain || !matches!(role, Role::Partner | Role::Operator)).then(|| log::Access {
                 role: role.write().into(),
                 organiser: organiser.clone(),
                 from_ms,
@@ -174,26 +169,33 @@ impl Admin {
                 all_orders,
                 ..Default::default()
             });
-        let failed = |error: anyhow::Error| Problem::new(Reason::Internal, error.to_string());
-        let fresh = random().map_err(failed)?;
+        let fresh = random().map_err(internal)?;
         let seed = hmac::Key::new(hmac::HMAC_SHA512, self.key_seed.get_or_init(|| fresh));
-        let bytes = hmac::sign(&seed, format!("{} {}", call.0, by.key_id).as_bytes());
-        let made = key::make(std::array::from_fn(|at| bytes.as_ref()[at]));
-        let earlier = self.key_added_with(by, call).await?;
+        let bytes = hmac::sign(
+            &seed,
+            format!("{} {}", request_key.0, caller.key_id).as_bytes(),
+        );
+        let new_key = key::make(std::array::from_fn(|index| bytes.as_ref()[index]));
+        let earlier = self.key_added_with(caller, request_key).await?;
         let (put, text) = match (person, access) {
             (Some(person), Some(access)) => {
                 self.require_feature(Feature::Roles)?;
                 let key_id = match &earlier {
                     Some(key_id) if username::bare(key_id) == person.name => key_id.clone(),
-                    _ => usernames::new_id(&self.parts.cluster.map(), &person.name, &organiser)?,
+                    _ => usernames::new_id(&self.map(), &person.name, &organiser)?,
                 };
                 let password = match person.password {
                     Some(password) => password,
-                    None => made.text.rsplit('_').next().unwrap_or_default().to_owned(),
+                    None => new_key
+                        .text
+                        .rsplit('_')
+                        .next()
+                        .unwrap_or_default()
+                        .to_owned(),
                 };
-                let salt = std::array::from_fn(|at| made.salt[at]);
+                let salt = std::array::from_fn(|index| new_key.salt[index]);
                 let hash = self.passwords.hash(password.clone(), salt).await;
-                let hash = hash.map_err(not_looked)?.map_err(failed)?;
+                let hash = hash.map_err(throttled)?.map_err(internal)?;
                 let access = log::Access {
                     password_hash: hash,
                     ..access
@@ -211,33 +213,29 @@ impl Admin {
                     self.require_feature(Feature::Roles)?;
                 }
                 let put = PutKey {
-                    key_id: made.key_id,
+                    key_id: new_key.key_id,
                     partner_id: partner_id.unwrap_or(0),
-                    salt: made.salt.into(),
-                    hash: made.hash.into(),
+                    salt: new_key.salt.into(),
+                    hash: new_key.hash.into(),
                     operator: role == Role::Operator && access.is_none(),
                     access,
                 };
-                (put, made.text)
+                (put, new_key.text)
             }
         };
         if partner_id == Some(u32::from(shop::ID)) {
             self.add_shop_partner().await.map_err(map_failed)?;
         }
         let key_id = put.key_id.clone();
-        let mut map = self.parts.cluster.map();
-        if map
-            .keys
-            .get(&key_id)
-            .is_none_or(|stored| stored.put() != put)
-        {
+        let mut map = self.map();
+        if map.keys.get(&key_id).is_none_or(|it| it.put() != put) {
             if let Some(earlier) = earlier {
                 let first = map
                     .keys
                     .get(&earlier)
                     .filter(|first| without_secret(first.put()) == without_secret(put.clone()));
                 let first = first.ok_or_else(|| Problem::rejected(Rejection::KeyReused))?;
-                self.revoke(by, &earlier, Some(first)).await?;
+                self.revoke(caller, &earlier, Some(first)).await?;
             }
             let put = self.parts.cluster.change_map(Change::PutKey(put));
             map = author::concerning(&organiser, put)
@@ -245,109 +243,115 @@ impl Admin {
                 .map_err(map_failed)?;
         }
         let history = self.key_history().await?;
-        let view = map.keys.get(&key_id).map(|key| key_view(key, by, &history));
+        let view = map
+            .keys
+            .get(&key_id)
+            .map(|key| key_view(key, caller, &history));
         Ok(NewKey {
             view: view.ok_or_else(|| {
                 Problem::new(Reason::UnknownKey, "the new key has already been revoked")
             })?,
             key: text,
-            warnings: self.key_warnings(by, &organiser, until_ms),
+            warnings: self.key_warnings(caller, &organiser, until_ms),
         })
     }
 
     /// Returns the ID of the key or user that an earlier attempt at this request added.
     pub(crate) async fn key_added_with(
         &self,
-        by: &Operator,
-        call: IdempotencyKey,
+        caller: &Operator,
+        request_key: IdempotencyKey,
     ) -> Answer<Option<String>> {
         // Once this empty entry is applied here, so is any earlier attempt.
         author::within(None, self.record_call())
             .await
             .map_err(map_failed)?;
-        let (trail, actor) = (self.parts.cluster.trail(), by.key_id.clone());
+        let (audit_log, actor) = (self.parts.cluster.audit_log(), caller.key_id.clone());
         let find = move || {
-            let own = added_with(&trail, "put_key", call).filter(|(by, _)| *by == actor);
+            let own = added_with(&audit_log, "put_key", request_key).filter(|(it, _)| *it == actor);
             own.last()?.1.strip_prefix("key ").map(String::from)
         };
-        Ok(apart(find).await?)
+        Ok(blocking(find).await?)
     }
 
     /// Refuses a key that would last longer than the key that makes it.
-    pub fn must_not_outlive(&self, by: &Operator, until_ms: u64) -> Result<(), Problem> {
-        let map = self.parts.cluster.map();
-        let own = map.keys.get(&by.key_id).and_then(|key| key.access.as_ref());
+    pub fn must_not_outlive(&self, caller: &Operator, until_ms: u64) -> Result<(), Problem> {
+        let map = self.map();
+        let own = map
+            .keys
+            .get(&caller.key_id)
+            .and_then(|key| key.access.as_ref());
         let ends_ms = own.map_or(0, |access| access.until_ms);
         if ends_ms == 0 || (1..=ends_ms).contains(&until_ms) {
             return Ok(());
         }
-        let why = units::message!("team.outlive", moment_text(ends_ms));
-        Err(Problem::new(Reason::Forbidden, why))
+        let reason = units::message!("team.outlive", time_text(ends_ms));
+        Err(Problem::new(Reason::Forbidden, reason))
     }
 
     /// Revokes a key. `with_created` adds the keys that it created, even if it is already revoked itself.
     pub async fn remove_key(
         &self,
-        by: &Operator,
+        caller: &Operator,
         key_id: String,
         with_created: bool,
     ) -> Answer<()> {
         if key::parse(key_id.trim()).is_some() && !self.has_key(&key_id) {
             // A secret must not reach the log.
-            let why = "this is a complete API key. Specify only its ID, the eight characters after \
+            let reason = "this is a complete API key. Specify only its ID, the eight characters after \
                  `onsale_`";
-            return Err(Problem::new(Reason::UnknownKey, why).into());
+            return Err(Problem::new(Reason::UnknownKey, reason).into());
         }
-        let map = self.parts.cluster.map();
-        let key = match &by.organiser {
+        let map = self.map();
+        let key = match &caller.organiser {
             Some(own) => usernames::find(&map, &key_id, own),
             None => map.keys.get(&key_id),
         };
-        let revoked = self.revoke(by, &key_id, key).await;
+        let result = self.revoke(caller, &key_id, key).await;
         let is_unknown =
-            matches!(&revoked, Err(Refusal::Problem(problem)) if problem.is(Reason::UnknownKey));
-        if !with_created || revoked.is_err() && !is_unknown {
-            return revoked;
+            matches!(&result, Err(Refusal::Problem(problem)) if problem.is(Reason::UnknownKey));
+        if !with_created || result.is_err() && !is_unknown {
+            return result;
         }
         let mut creators = match key {
             Some(key) => vec![key.key_id.clone()],
-            None => vec![username::with_suffix(&key_id, by.tenant()), key_id],
+            None => vec![username::with_suffix(&key_id, caller.tenant()), key_id],
         };
         // An ID that is still in use belongs to somebody whom the caller cannot revoke.
         creators.retain(|id| key.is_some() || !map.keys.contains_key(id));
-        let mut outcome = revoked;
+        let mut outcome = result;
         // Until it is revoked, a key can create more.
         loop {
-            let (history, map) = (self.key_history().await?, self.parts.cluster.map());
+            let (history, map) = (self.key_history().await?, self.map());
             let created: Vec<&ApiKey> = (creators.iter().flat_map(|id| history.descendants(id)))
                 .filter_map(|id| map.keys.get(id))
-                .filter(|key| by.knows(organiser_of(key)) && self.may_remove(by, key))
+                .filter(|key| caller.can_access(organiser_of(key)) && self.may_remove(caller, key))
                 .collect();
             if created.is_empty() {
                 return outcome;
             }
             for key in created {
-                self.revoke(by, &key.key_id, Some(key)).await?;
+                self.revoke(caller, &key.key_id, Some(key)).await?;
             }
             outcome = Ok(());
         }
     }
 
-    /// `key` is what the caller's `name` refers to on this node.
-    async fn revoke(&self, by: &Operator, name: &str, key: Option<&ApiKey>) -> Answer<()> {
-        if by.organiser.is_some() {
-            // A key that this node has not heard of yet may be anybody's.
+    /// Revokes one key. `key` is the entry to which `name` resolves on this node, if any.
+    async fn revoke(&self, caller: &Operator, name: &str, key: Option<&ApiKey>) -> Answer<()> {
+        if caller.organiser.is_some() {
+            // A key that has not reached this node yet may belong to any organiser.
             let unknown = || map_failed(MapFailure::Rejected(MapRejection::UnknownKey));
             let key = key.ok_or_else(unknown)?;
             let role = roles_of(key);
-            if !by.role.may_manage(role) {
-                let why = format!("only an operator can revoke a key with the role {role}");
-                return Err(Problem::new(Reason::Forbidden, why).into());
+            if !caller.role.may_manage(role) {
+                let reason = format!("only an operator can revoke a key with the role {role}");
+                return Err(Problem::new(Reason::Forbidden, reason).into());
             }
-            if !self.may_remove(by, key) {
-                let why =
+            if !self.may_remove(caller, key) {
+                let reason =
                     "this member has more or longer access than you can give. Ask an operator";
-                return Err(Problem::new(Reason::Forbidden, why).into());
+                return Err(Problem::new(Reason::Forbidden, reason).into());
             }
         }
         let key_id = key.map_or(name, |key| &key.key_id).to_owned();
@@ -355,28 +359,29 @@ impl Admin {
             .parts
             .cluster
             .change_map(Change::RevokeKey(RevokeKey { key_id }));
-        let changed = author::concerning(key.map_or("", organiser_of), revoke).await;
-        changed.map(|_| ()).map_err(map_failed)
+        let result = author::concerning(key.map_or("", organiser_of), revoke).await;
+        result.map(|_| ()).map_err(map_failed)
     }
 }
 
 /// Returns the actor and subject of each change made with an idempotency key. A change and its record share a log entry.
 fn added_with<'a>(
-    trail: &'a Trail,
+    audit_log: &'a RootAuditLog,
     change: &'a str,
     key: IdempotencyKey,
 ) -> impl Iterator<Item = (String, &'a str)> {
-    let records = trail
+    let records = audit_log
         .iter()
         .filter(move |record| record.change == change && record.rejection == 0);
     records.filter_map(move |record| {
-        let byline = log::Byline::decode(record.byline.clone()).ok()?;
-        (byline.call[..] == key.0.to_be_bytes()).then_some((byline.actor, record.subject.as_str()))
+        let principal = log::Byline::decode(record.byline.clone()).ok()?;
+        (principal.call[..] == key.0.to_be_bytes())
+            .then_some((principal.actor, record.subject.as_str()))
     })
 }
 
-fn partner_added_with(trail: &Trail, key: IdempotencyKey) -> Option<u32> {
-    let (_, subject) = added_with(trail, "put_partner", key).next()?;
+fn partner_added_with(audit_log: &RootAuditLog, key: IdempotencyKey) -> Option<u32> {
+    let (_, subject) = added_with(audit_log, "put_partner", key).next()?;
     subject.strip_prefix("partner ")?.parse().ok()
 }
 
@@ -402,12 +407,12 @@ pub(crate) fn roles_of(key: &ApiKey) -> Roles {
         .unwrap_or(plain.into())
 }
 
-fn key_view(key: &ApiKey, by: &Operator, history: &KeyHistory) -> KeyView {
-    let shown = |key_id: &str| username::shown(key_id, by.organiser.as_deref()).to_owned();
+fn key_view(key: &ApiKey, caller: &Operator, history: &KeyHistory) -> KeyView {
+    let shown = |key_id: &str| username::shown(key_id, caller.organiser.as_deref()).to_owned();
     let (creator, created_ms) = history.creation(&key.key_id).unzip();
     let access = key.access.clone().unwrap_or_default();
     let role = roles_of(key);
-    let at = |ms: u64| (ms != 0).then(|| moment_text(ms));
+    let at = |ms: u64| (ms != 0).then(|| time_text(ms));
     KeyView {
         key_id: shown(&key.key_id),
         partner_id: key.partner,
@@ -421,7 +426,7 @@ fn key_view(key: &ApiKey, by: &Operator, history: &KeyHistory) -> KeyView {
         holder: access.holder,
         all_orders: access.all_orders,
         created_by: creator.map(|creator| shown(&creator.key_id)),
-        created_at: created_ms.map(moment_text),
+        created_at: created_ms.map(time_text),
         creator_revoked: creator.is_some_and(|creator| creator.is_revoked),
     }
 }

@@ -1,4 +1,4 @@
-//! What members do without a session: accept an invitation, and change or reset a password.
+//! Lets team members accept an invitation, and change or reset their password. None of this needs a session.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,8 @@ use proto::log::v1::Byline;
 use units::message;
 
 use crate::Admin;
-use crate::team::login::{Token, not_looked};
+use crate::refusals::internal;
+use crate::team::login::{Token, throttled};
 use crate::team::members::{member, salt};
 use crate::team::partners::roles_of;
 use crate::team::usernames;
@@ -24,20 +25,20 @@ use crate::team::usernames;
 const LOG_TARGET: &str = "onsale::access::password";
 
 impl Admin {
-    /// Returns whom a link is for, without using it up.
+    /// Returns the member whom a link is for, without using the link up.
     pub fn read_password_link(&self, token: &str) -> Result<TeamMember, Problem> {
-        Ok(self.member_view(&self.linked(token)?, None))
+        Ok(self.member_view(&self.verify_link(token)?, None))
     }
 
-    fn linked(&self, token: &str) -> Result<ApiKey, Problem> {
-        let (map, keys) = (self.parts.cluster.map(), self.parts.place.pass_keys());
+    fn verify_link(&self, token: &str) -> Result<ApiKey, Problem> {
+        let (map, keys) = (self.map(), self.router().pass_keys());
         let key = password_link::verify(&keys, token.trim(), self.now_ms(), |key_id| {
             map.keys.get(key_id)
         });
-        let why = message!("team.link");
-        key.filter(|key| self.parts.door.certified(&key.key_id).is_ok())
+        let reason = message!("team.link");
+        key.filter(|key| self.authenticator().certified(&key.key_id).is_ok())
             .cloned()
-            .ok_or_else(|| Problem::new(Reason::Unauthenticated, why))
+            .ok_or_else(|| Problem::new(Reason::Unauthenticated, reason))
     }
 
     /// Sets a password, which ends the member's sessions and links, and returns a new session.
@@ -48,38 +49,31 @@ impl Admin {
     ) -> Result<Token, Problem> {
         self.require_feature(Feature::Team)?;
         if !password::LEN.contains(&request.new_password.chars().count()) {
-            let (least, most) = password::LEN.into_inner();
-            return Err(Problem::bad_request(message!("team.length", least, most)));
+            let (min, max) = password::LEN.into_inner();
+            return Err(Problem::bad_request(message!("team.length", min, max)));
         }
         let key = match (request.token, request.name, request.password) {
-            (Some(token), None, None) => self.linked(&token)?,
+            (Some(token), None, None) => self.verify_link(&token)?,
             (None, Some(name), Some(current)) => match self.check_password(&name, current).await {
                 // The status 401 would tell the console that its session has ended.
                 Err(problem) if problem.is(Reason::Unauthenticated) => {
                     return Err(Problem::bad_request(message!("team.current")));
                 }
-                checked => checked?,
+                result => result?,
             },
             _ => {
-                return Err(Problem::bad_request(
-                    "body: must contain either `token`, or `name` with `password`",
-                ));
+                let reason = "body: must contain either `token`, or `name` with `password`";
+                return Err(Problem::bad_request(reason));
             }
         };
         if member(&key).is_none() {
-            return Err(Problem::new(
-                Reason::Forbidden,
-                "a partner's password cannot be changed. Ask an operator for a new one",
-            ));
+            let reason = "a partner's password cannot be changed. Ask an operator for a new one";
+            return Err(Problem::new(Reason::Forbidden, reason));
         }
-        let hash = self
-            .passwords
-            .hash(request.new_password, salt()?)
-            .await
-            .map_err(not_looked)?;
-        let hash = hash.map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+        let hash = self.passwords.hash(request.new_password, salt()?).await;
+        let hash = hash.map_err(throttled)?.map_err(internal)?;
         self.activate(&key, hash, "/v1/password").await?;
-        self.stand_in(&key.key_id, lifetime).await
+        self.issue_token(&key.key_id, lifetime).await
     }
 
     /// Stores a password hash and ends the invitation.
@@ -111,8 +105,8 @@ impl Admin {
             call: salt()?.to_vec().into(),
             ..Byline::default()
         });
-        let replaced = author::within(Some(actor), self.replace_key(before, after)).await;
-        replaced.map_err(|refusal| match refusal {
+        let result = author::within(Some(actor), self.replace_key(before, after)).await;
+        result.map_err(|refusal| match refusal {
             Refusal::Problem(problem) => problem,
             Refusal::Elsewhere { .. } => Problem::unknown_outcome(),
         })
@@ -121,9 +115,9 @@ impl Admin {
     /// Emails a link to each account with this address. It does not wait, so its timing reveals no account.
     pub fn forgot_password(self: Arc<Self>, request: ForgotPassword) -> Result<(), Problem> {
         self.require_feature(Feature::Team)?;
-        let map = self.parts.cluster.map();
+        let map = self.map();
         for key_id in usernames::candidates(&map, &request.email) {
-            let is_open = |key: &&ApiKey| match member(key) {
+            let may_reset = |key: &&ApiKey| match member(key) {
                 // Somebody who has only used single sign-on must lose access when the provider's account is closed.
                 Some(access) if access.invited_until_ms == 0 => {
                     password::is_set(&access.password_hash)
@@ -131,8 +125,8 @@ impl Admin {
                 Some(access) => self.now_ms() < access.invited_until_ms,
                 None => false,
             };
-            if let Some(key) = map.keys.get(&key_id).filter(is_open).cloned()
-                && self.parts.door.certified(&key_id).is_ok()
+            if let Some(key) = map.keys.get(&key_id).filter(may_reset).cloned()
+                && self.authenticator().certified(&key_id).is_ok()
                 && self.reset_emails.check(key_id, 1).is_ok()
             {
                 tokio::spawn(Arc::clone(&self).email_link(key, request.language.clone()));
@@ -143,16 +137,16 @@ impl Admin {
 
     async fn email_link(self: Arc<Self>, key: ApiKey, language: String) {
         let sent = async {
-            self.must_have_signing_key().await?;
+            self.ensure_signing_key().await?;
             self.send_link(&key, None, &language).await
         };
-        let why = match sent.await {
+        let reason = match sent.await {
             Ok(link) if link.emailed => return,
             Ok(link) => link
                 .email_error
                 .unwrap_or_else(|| "there is no mail server or email address".into()),
             Err(problem) => problem.detail,
         };
-        tracing::warn!(target: LOG_TARGET, user = key.key_id, why, "cannot email a password reset link");
+        tracing::warn!(target: LOG_TARGET, user = key.key_id, why = reason, "cannot email a password reset link");
     }
 }

@@ -9,26 +9,23 @@ use tickets::pdf::Logo;
 use crate::{Admin, organiser};
 
 impl Admin {
-    pub fn read_profile(&self, named: Option<String>, by: &Operator) -> Answer<Profile> {
-        let (organiser, map) = (
-            organiser(named, by)?.unwrap_or_default(),
-            self.parts.cluster.map(),
-        );
+    pub fn read_profile(&self, owner: Option<String>, caller: &Operator) -> Answer<Profile> {
+        let (organiser, map) = (organiser(owner, caller)?.unwrap_or_default(), self.map());
         Ok(map.profile(&organiser).cloned().unwrap_or_default().into())
     }
 
     pub async fn put_profile(
         &self,
-        named: Option<String>,
+        owner: Option<String>,
         profile: Profile,
-        by: &Operator,
+        caller: &Operator,
     ) -> Answer<Profile> {
-        let put = profile.into_stored(organiser(named, by)?.unwrap_or_default())?;
+        let put = profile.into_stored(organiser(owner, caller)?.unwrap_or_default())?;
         if !put.logo_id.is_empty() {
-            let logo = self.read_upload(&put.logo_id, by).ok();
+            let logo = self.read_upload(&put.logo_id, caller).ok();
             let logo = logo.filter(|logo| logo.organiser == put.organiser).ok_or_else(|| {
-                let why = "logo_id: this organiser has no such upload. Upload the picture for it first";
-                Problem::new(Reason::UnknownUpload, why)
+                let reason = "logo_id: this organiser has no such upload. Upload the picture for it first";
+                Problem::new(Reason::UnknownUpload, reason)
             })?;
             let decoded = self
                 .parse_for(&put.organiser, move || Logo::decode(&logo.content))

@@ -1,4 +1,5 @@
-//! Sessions of the console: a token in a cookie, got for a key, a password or the link of a first start.
+//! Starts console sessions. A session is an access token in a cookie, issued for an API key, a password, or the sign-in
+//! link that a new cluster prints.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -11,11 +12,12 @@ use onsale_auth::{Identity, access_token, key};
 use subtle::ConstantTimeEq as _;
 
 use crate::Admin;
-use crate::team::login::Token;
+use crate::team::login::{Token, no_signing_key};
 
-const LINK_LIFE_MS: u64 = 30 * 60_000;
+const LINK_TTL_MS: u64 = 30 * 60_000;
 
-/// The link that a cluster's first start prints. It lives in that process alone, until it or any key is used.
+/// The sign-in link that a cluster prints at its first start. It exists only in that process's memory, until it or any
+/// key is used.
 #[derive(Default)]
 pub(crate) struct FirstLink(Mutex<Option<Link>>);
 
@@ -30,15 +32,14 @@ impl FirstLink {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn end(&self) {
+    pub(crate) fn revoke(&self) {
         self.lock().take();
     }
 
-    /// Returns the key that the link stands for, once. A wrong guess leaves the link as it is.
+    /// Consumes the link and returns its key's ID. A wrong secret leaves the link valid.
     fn take(&self, secret: &str, now_ms: u64) -> Option<String> {
-        let is_shown =
-            |link: &mut Link| bool::from(link.secret.as_bytes().ct_eq(secret.as_bytes()));
-        let link = self.lock().take_if(is_shown)?;
+        let matches = |link: &mut Link| bool::from(link.secret.as_bytes().ct_eq(secret.as_bytes()));
+        let link = self.lock().take_if(matches)?;
         (now_ms < link.until_ms).then_some(link.key_id)
     }
 }
@@ -47,7 +48,7 @@ impl Admin {
     /// Returns the secret of a link that signs in with this key.
     pub fn offer_link(&self, key_id: String) -> anyhow::Result<String> {
         let secret = hex::encode(random::<16>()?);
-        let until_ms = self.now_ms() + LINK_LIFE_MS;
+        let until_ms = self.now_ms() + LINK_TTL_MS;
         *self.first_link.lock() = Some(Link {
             secret: secret.clone(),
             key_id,
@@ -56,58 +57,55 @@ impl Admin {
         Ok(secret)
     }
 
-    pub async fn session_by_link(&self, secret: &str, life: Duration) -> Result<Token, Problem> {
-        // Before the link is spent, so that a failure here does not cost it.
-        self.must_have_signing_key().await?;
-        let why = units::message!("first.link");
+    pub async fn session_by_link(
+        &self,
+        secret: &str,
+        lifetime: Duration,
+    ) -> Result<Token, Problem> {
+        // Do this first, so that a failure does not use up the link.
+        self.ensure_signing_key().await?;
+        let reason = units::message!("first.link");
         let key_id = self.first_link.take(secret, self.now_ms());
-        self.stand_in(
-            &key_id.ok_or_else(|| Problem::new(Reason::Unauthenticated, why))?,
-            life,
-        )
-        .await
+        let key_id = key_id.ok_or_else(|| Problem::new(Reason::Unauthenticated, reason))?;
+        self.issue_token(&key_id, lifetime).await
     }
 
-    /// Returns a token in place of a key. A token stays as it is, so that no session prolongs another.
-    pub async fn session_by_key(&self, shown: &str, life: Duration) -> Result<Token, Problem> {
-        let (caller, now_ms) = (self.authorize(shown)?, self.now_ms());
-        self.must_have_signing_key().await?;
+    /// Exchanges a key for a token. A token is returned unchanged, so that a session cannot extend itself.
+    pub async fn session_by_key(&self, bearer: &str, lifetime: Duration) -> Result<Token, Problem> {
+        let (caller, now_ms) = (self.authorize(bearer)?, self.now_ms());
+        self.ensure_signing_key().await?;
         let configured = &self.parts.settings.operator_key;
-        if shown == configured {
-            let keys = self.parts.place.pass_keys();
-            let signed =
-                access_token::sign(&keys, &caller.key_id, configured.as_bytes(), life, now_ms);
-            signed.ok_or_else(|| {
-                Problem::new(
-                    Reason::NotReady,
-                    "the signing key is not available yet. Try again shortly",
-                )
-            })
-        } else if key::parse(shown).is_some() {
-            self.stand_in(&caller.key_id, life).await
+        if bearer == configured {
+            let keys = self.router().pass_keys();
+            let signed = access_token::sign(
+                &keys,
+                &caller.key_id,
+                configured.as_bytes(),
+                lifetime,
+                now_ms,
+            );
+            signed.ok_or_else(no_signing_key)
+        } else if key::parse(bearer).is_some() {
+            self.issue_token(&caller.key_id, lifetime).await
         } else {
-            Ok((shown.to_owned(), now_ms + life.as_millis() as u64))
+            Ok((bearer.to_owned(), now_ms + lifetime.as_millis() as u64))
         }
     }
 
-    /// Reads a token that stands for `http.operator_key`, which the cluster map does not know.
+    /// Verifies a token that was issued for `http.operator_key`, which is not in the cluster map.
     pub(crate) fn session_of_first_operator(&self, token: &str) -> Option<Identity> {
-        let (first, configured) = (
-            Identity::first_operator(),
-            &self.parts.settings.operator_key,
-        );
-        let stands =
-            access_token::read(&self.parts.place.pass_keys(), token, self.now_ms()).ok()?;
-        (!configured.is_empty()
-            && *stands.key_id == *first.key_id
-            && stands.is_for(configured.as_bytes()))
-        .then_some(first)
+        let first = Identity::first_operator();
+        let secret = self.parts.settings.operator_key.as_bytes();
+        let claims = access_token::read(&self.router().pass_keys(), token, self.now_ms()).ok()?;
+        let is_valid =
+            !secret.is_empty() && *claims.key_id == *first.key_id && claims.is_for(secret);
+        is_valid.then_some(first)
     }
 
-    /// Returns the names that this cluster's cookie may have, the present one first. Cookies ignore ports, so the name
-    /// tells two clusters on one host apart.
+    /// Returns the names that this cluster's cookie may have, the current one first. Cookies ignore ports, so the name
+    /// has to distinguish two clusters on one host.
     pub fn cookie_names(&self) -> Vec<String> {
-        let keys = self.parts.place.pass_keys();
+        let keys = self.router().pass_keys();
         keys.iter()
             .map(|key| format!("onsale_{}", key.key_id))
             .collect()
@@ -117,8 +115,8 @@ impl Admin {
         self.parts.settings.has_tls
     }
 
-    pub(crate) async fn must_have_signing_key(&self) -> Result<(), Problem> {
-        if self.parts.place.pass_keys().is_empty()
+    pub(crate) async fn ensure_signing_key(&self) -> Result<(), Problem> {
+        if self.router().pass_keys().is_empty()
             && let Err(Refusal::Problem(problem)) = self.make_pass_key().await
         {
             return Err(problem);
@@ -131,7 +129,7 @@ impl Admin {
 mod tests {
     use super::*;
 
-    fn offered() -> FirstLink {
+    fn new_link() -> FirstLink {
         FirstLink(Mutex::new(Some(Link {
             secret: "right".into(),
             key_id: "first".into(),
@@ -140,14 +138,14 @@ mod tests {
     }
 
     #[test]
-    fn a_link_serves_once_in_its_time_and_before_any_key() {
-        let link = offered();
+    fn link_works_once_until_it_expires_or_is_revoked() {
+        let link = new_link();
         assert_eq!(link.take("wrong", 9), None);
         assert_eq!(link.take("right", 9).as_deref(), Some("first"));
         assert_eq!(link.take("right", 9), None);
-        assert_eq!(offered().take("right", 10), None);
-        let link = offered();
-        link.end();
+        assert_eq!(new_link().take("right", 10), None);
+        let link = new_link();
+        link.revoke();
         assert_eq!(link.take("right", 9), None);
     }
 }

@@ -21,7 +21,8 @@ use proto::log::v1::PutIdentityProvider;
 use proto::log::v1::map_change::Change;
 use units::message;
 
-use crate::erased::apart;
+use crate::erased::blocking;
+use crate::refusals::internal;
 use crate::team::login::Token;
 use crate::team::members::{console_url, member, organisers, salt, served_by};
 use crate::team::usernames;
@@ -32,21 +33,19 @@ const LOG_TARGET: &str = "onsale::access::issuer";
 const STORED: &str = "team:";
 const SECRET_BYTES_MAX: usize = 1_024;
 
-fn no_master(why: anyhow::Error) -> Problem {
-    Problem::new(
-        Reason::Conflict,
-        format!("cannot use the client secret: {why}"),
-    )
+fn no_master_key(error: anyhow::Error) -> Problem {
+    let reason = format!("cannot use the client secret: {error}");
+    Problem::new(Reason::Conflict, reason)
 }
 
 impl Admin {
     pub fn identity_provider(
         &self,
-        by: &Operator,
-        named: Option<String>,
+        caller: &Operator,
+        requested: Option<String>,
     ) -> Answer<IdentityProvider> {
         let stored = self
-            .stored_provider(&organiser(named, by)?.unwrap_or_default())
+            .stored_provider(&organiser(requested, caller)?.unwrap_or_default())
             .unwrap_or_default();
         Ok(IdentityProvider {
             has_secret: !stored.sealed_secret.is_empty(),
@@ -60,14 +59,14 @@ impl Admin {
     /// Stores a provider after reading its discovery document. `None` removes it.
     pub async fn set_identity_provider(
         &self,
-        by: &Operator,
-        named: Option<String>,
+        caller: &Operator,
+        requested: Option<String>,
         request: Option<SetIdentityProvider>,
     ) -> Answer<()> {
         self.require_feature(Feature::Team)?;
-        let owner = organiser(named, by)?.unwrap_or_default();
+        let owner = organiser(requested, caller)?.unwrap_or_default();
         // The provider can sign in as any member, for as long as it is set up.
-        self.must_not_outlive(by, 0)
+        self.must_not_outlive(caller, 0)
             .map_err(|problem| problem.because(message!("team.temporary")))?;
         let mut put = PutIdentityProvider {
             organiser: owner.clone(),
@@ -81,7 +80,7 @@ impl Admin {
             ] {
                 requests::text(field, text, true)?;
             }
-            put.is_trusted = by.organiser.is_none() && by.role.may(Right::ManageNodes);
+            put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
             let issuer = request.issuer.trim().trim_end_matches(flow::DISCOVERY_PATH);
             put.issuer = if issuer.contains("://") {
                 issuer.into()
@@ -91,10 +90,8 @@ impl Admin {
             (put.name, put.client_id) =
                 (request.name.trim().into(), request.client_id.trim().into());
             let (client, id) = (self.stored_client(&put), format!("{STORED}{owner}"));
-            put.issuer = self
-                .call_provider(&id, Reason::BadRequest, move || client.discover())
-                .await?
-                .issuer;
+            let document = self.call_provider(&id, Reason::BadRequest, move || client.discover());
+            put.issuer = document.await?.issuer;
             let same = self
                 .stored_provider(&owner)
                 .filter(|old| old.issuer == put.issuer && old.client_id == put.client_id);
@@ -102,22 +99,14 @@ impl Admin {
                 None => same.unwrap_or_default().sealed_secret,
                 Some("") => Default::default(),
                 Some(secret) if secret.len() > SECRET_BYTES_MAX => {
-                    return Err(Problem::bad_request(
-                        "client_secret: must have at most 1,024 bytes",
-                    )
-                    .into());
+                    let reason = "client_secret: must have at most 1,024 bytes";
+                    return Err(Problem::bad_request(reason).into());
                 }
                 Some(secret) => {
-                    let sealed = self
-                        .shop_master()
-                        .await
-                        .map_err(no_master)?
-                        .encrypt_secret(&sign_on_context(&put), secret);
-                    sealed
-                        .ok_or_else(|| {
-                            Problem::new(Reason::Internal, "cannot encrypt the client secret")
-                        })?
-                        .into()
+                    let master = self.shop_master().await.map_err(no_master_key)?;
+                    let encrypted = master.encrypt_secret(&sign_on_context(&put), secret);
+                    let failure = || internal("cannot encrypt the client secret");
+                    encrypted.ok_or_else(failure)?.into()
                 }
             };
         }
@@ -125,23 +114,28 @@ impl Admin {
             .await
     }
 
-    /// Lists the sign-in buttons. Where organisers share a cluster, one's provider appears only if it is asked for.
-    pub fn sign_on_options(&self, named: Option<&str>) -> SignOnOptions {
-        let map = self.parts.cluster.map();
-        let is_shown = |owner: &str| owner.is_empty() || named == Some(owner);
+    /// Lists the sign-in buttons. If several organisers share the cluster, an organiser's provider appears only on
+    /// request.
+    pub fn sign_on_options(&self, requested: Option<&str>) -> SignOnOptions {
+        let map = self.map();
+        let is_shown = |owner: &str| owner.is_empty() || requested == Some(owner);
         let is_alone = !map.identity_providers.is_empty() && organisers(&map).len() <= 1;
         let stored = map
             .identity_providers
             .values()
-            .filter(|one| is_alone || is_shown(&one.organiser));
-        let stored = stored.map(|one| SignOnOption {
-            provider: format!("{STORED}{}", one.organiser),
-            name: one.name.clone(),
+            .filter(|it| is_alone || is_shown(&it.organiser));
+        let stored = stored.map(|it| SignOnOption {
+            provider: format!("{STORED}{}", it.organiser),
+            name: it.name.clone(),
         });
-        let configured = self.parts.door.issuers().clients().map(|one| SignOnOption {
-            provider: one.issuer.clone(),
-            name: one.label().into(),
-        });
+        let configured = self
+            .authenticator()
+            .issuers()
+            .clients()
+            .map(|it| SignOnOption {
+                provider: it.issuer.clone(),
+                name: it.label().into(),
+            });
         SignOnOptions {
             providers: stored.chain(configured).collect(),
         }
@@ -150,10 +144,9 @@ impl Admin {
     pub async fn start_sign_on(&self, request: StartSignOn) -> Result<SignOnStarted, Problem> {
         let secret = hex::encode([salt()?, salt()?].concat());
         let (client, attempt) = self.sign_on(&request, secret.clone()).await?;
+        let start = move || client.start(&attempt);
         let url = self
-            .call_provider(&request.provider, Reason::Unauthenticated, move || {
-                client.start(&attempt)
-            })
+            .call_provider(&request.provider, Reason::Unauthenticated, start)
             .await?;
         Ok(SignOnStarted { url, secret })
     }
@@ -163,24 +156,19 @@ impl Admin {
         request: FinishSignOn,
         lifetime: Duration,
     ) -> Result<Token, Problem> {
-        let FinishSignOn {
-            start,
-            secret,
-            response,
-        } = request;
-        let (client, attempt) = self.sign_on(&start, secret).await?;
+        let (start, response) = (request.start, request.response);
+        let (client, attempt) = self.sign_on(&start, request.secret).await?;
         let (config, now_ms) = (client.config.clone(), self.now_ms());
+        let finish = move || client.finish(&attempt, &response, now_ms);
         let claims = self
-            .call_provider(&start.provider, Reason::Unauthenticated, move || {
-                client.finish(&attempt, &response, now_ms)
-            })
+            .call_provider(&start.provider, Reason::Unauthenticated, finish)
             .await?;
         if let Some(owner) = start.provider.strip_prefix(STORED) {
             return self.member_session(owner, &claims, lifetime).await;
         }
-        self.must_have_signing_key().await?;
-        let session = config.session(&claims, &self.parts.place.pass_keys(), lifetime, now_ms);
-        session.map_err(|why| Problem::new(Reason::Unauthenticated, why.to_string()))
+        self.ensure_signing_key().await?;
+        let session = config.session(&claims, &self.router().pass_keys(), lifetime, now_ms);
+        session.map_err(|reason| Problem::new(Reason::Unauthenticated, reason.to_string()))
     }
 
     async fn member_session(
@@ -189,35 +177,31 @@ impl Admin {
         claims: &Claims,
         lifetime: Duration,
     ) -> Result<Token, Problem> {
-        let refused = |why: String| Problem::new(Reason::Unauthenticated, why);
+        let refuse = |reason: String| Problem::new(Reason::Unauthenticated, reason);
         // Normalising the local part could turn a look-alike address into a member's.
         let email = claims
             .email()
             .filter(|email| email.split('@').next().is_some_and(str::is_ascii));
         let name = email.and_then(|email| team::username(email).ok());
-        let name = name.ok_or_else(|| refused(message!("team.unverified").into()))?;
-        let map = self.parts.cluster.map();
-        let own = usernames::named(&map, &name)
+        let name = name.ok_or_else(|| refuse(message!("team.unverified").into()))?;
+        let map = self.map();
+        let own = usernames::all_named(&map, &name)
             .filter(|key| member(key).is_some() && served_by(key) == owner);
         // The platform's provider may find the address in several teams.
         let key = own.min_by_key(|key| {
-            (
-                self.member_view(key, None).status.ends_with("expired"),
-                !usernames::organiser_of(key).is_empty(),
-            )
+            let is_expired = self.member_view(key, None).status.ends_with("expired");
+            (is_expired, !usernames::organiser_of(key).is_empty())
         });
-        let key = key.ok_or_else(|| refused(message!("team.stranger", name)))?;
+        let key = key.ok_or_else(|| refuse(message!("team.stranger", name)))?;
         match self.member_view(key, None).status {
             "active" => {}
             "invited" => {
                 self.activate(key, password::unset(salt()?), "/v1/sso-session")
                     .await?
             }
-            _ => {
-                return Err(refused(message!("team.expired").into()));
-            }
+            _ => return Err(refuse(message!("team.expired").into())),
         }
-        self.stand_in(&key.key_id, lifetime).await
+        self.issue_token(&key.key_id, lifetime).await
     }
 
     async fn sign_on(
@@ -226,56 +210,45 @@ impl Admin {
         secret: String,
     ) -> Result<(Client, Attempt), Problem> {
         self.require_feature(Feature::Team)?;
-        let redirect_uri = format!(
-            "{}/sso/callback",
-            self.console_url(console_url(&request.console_url)?)
-        );
+        let base = self.console_url(console_url(&request.console_url)?);
+        let redirect_uri = format!("{base}/sso/callback");
         let unknown = || Problem::bad_request("provider: is not set up. Reload the sign-in page");
         let client = if let Some(owner) = request.provider.strip_prefix(STORED) {
             let stored = self.stored_provider(owner).ok_or_else(unknown)?;
             let mut client = self.stored_client(&stored);
             if !stored.sealed_secret.is_empty() {
-                let secret = self
-                    .shop_master()
-                    .await
-                    .map_err(no_master)?
-                    .decrypt_secret(&sign_on_context(&stored), &stored.sealed_secret);
-                let why = "the client secret was saved under another master key. Enter it again on the Team page";
+                let master = self.shop_master().await.map_err(no_master_key)?;
+                let secret =
+                    master.decrypt_secret(&sign_on_context(&stored), &stored.sealed_secret);
+                let reason = "the client secret was saved under another master key. Enter it again on the Team page";
                 client.config.client_secret =
-                    secret.ok_or_else(|| Problem::new(Reason::Conflict, why))?;
+                    secret.ok_or_else(|| Problem::new(Reason::Conflict, reason))?;
             }
             client
         } else {
             let config = self
-                .parts
-                .door
+                .authenticator()
                 .issuers()
                 .clients()
-                .find(|one| one.issuer == request.provider);
+                .find(|it| it.issuer == request.provider);
             Client {
                 config: config.ok_or_else(unknown)?.clone(),
                 connect: Box::new(flow::connect_configured),
             }
         };
-        Ok((
-            client,
-            Attempt {
-                secret,
-                redirect_uri,
-            },
-        ))
+        let attempt = Attempt {
+            secret,
+            redirect_uri,
+        };
+        Ok((client, attempt))
     }
 
     fn stored_provider(&self, owner: &str) -> Option<PutIdentityProvider> {
-        self.parts
-            .cluster
-            .map()
-            .identity_providers
-            .get(owner)
-            .cloned()
+        self.map().identity_providers.get(owner).cloned()
     }
 
-    /// Returns a client without its secret. An organiser's cannot reach the node's private network.
+    /// Returns a client without its secret. A provider that an organiser set up cannot reach the node's private
+    /// network.
     fn stored_client(&self, stored: &PutIdentityProvider) -> Client {
         let allowed = self.parts.settings.allow_private.clone();
         Client {
@@ -292,7 +265,8 @@ impl Admin {
         }
     }
 
-    /// Runs blocking calls to a provider. A slow provider cannot take the turns of the others.
+    /// Runs a blocking call to a provider. Each provider has its own share of threads, so a slow one cannot starve
+    /// others.
     async fn call_provider<T: Send + 'static>(
         &self,
         provider: &str,
@@ -300,23 +274,21 @@ impl Admin {
         call: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
     ) -> Result<T, Problem> {
         let busy = || {
-            Problem::new(
-                Reason::Busy,
-                "too many people are signing in at once. Try again shortly",
-            )
+            let reason = "too many people are signing in at once. Try again shortly";
+            Problem::new(Reason::Busy, reason)
         };
         self.provider_calls
             .check(provider.into(), 1)
             .map_err(|_| busy())?;
-        let turn = self.sign_ons.take(provider, provider).map_err(|_| busy())?;
-        let outcome = apart(move || {
-            let _turn = turn;
+        let permit = self.sign_ons.take(provider, provider).map_err(|_| busy())?;
+        let outcome = blocking(move || {
+            let _permit = permit;
             call()
         });
         outcome.await?.map_err(|error| {
-            let why = format!("{error:#}");
-            tracing::warn!(target: LOG_TARGET, provider, why, "single sign-on failed");
-            Problem::new(reason, why)
+            let detail = format!("{error:#}");
+            tracing::warn!(target: LOG_TARGET, provider, why = detail, "single sign-on failed");
+            Problem::new(reason, detail)
         })
     }
 }

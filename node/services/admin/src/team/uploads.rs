@@ -21,19 +21,19 @@ impl Admin {
         &self,
         query: UploadQuery,
         content: Bytes,
-        by: &Operator,
+        caller: &Operator,
     ) -> Answer<UploadedPicture> {
-        let owner = organiser(query.organiser, by)?.unwrap_or_default();
+        let owner = organiser(query.organiser, caller)?.unwrap_or_default();
         requests::text("name", &query.name, false)?;
         let (organiser, name) = (owner.clone(), query.name);
         let put = self
             .parse_for(&owner, move || describe(organiser, name, content))
             .await??;
-        let map = self.parts.cluster.map();
+        let map = self.map();
         let uploaded = match map.upload(&put.id) {
-            Some(known) => UploadedPicture::from(known),
+            Some(existing) => UploadedPicture::from(existing),
             None => {
-                // Apply decides, but a hopeless file should not be written to every node's log.
+                // The map enforces the quota, but checking it here keeps an oversized file out of every node's log.
                 map.uploads.check(&put).map_err(rejected)?;
                 UploadedPicture::from(&put)
             }
@@ -43,8 +43,8 @@ impl Admin {
         Ok(uploaded)
     }
 
-    pub fn list_uploads(&self, named: Option<String>, by: &Operator) -> Answer<UploadList> {
-        let (owner, map) = (organiser(named, by)?, self.parts.cluster.map());
+    pub fn list_uploads(&self, filter: Option<String>, caller: &Operator) -> Answer<UploadList> {
+        let (owner, map) = (organiser(filter, caller)?, self.map());
         let owner = owner.as_deref();
         let listed = map
             .uploads
@@ -59,36 +59,35 @@ impl Admin {
         })
     }
 
-    /// Returns an upload. Another organiser's is not found.
-    pub fn read_upload(&self, id: &str, by: &Operator) -> Result<PutUpload, Problem> {
-        let map = self.parts.cluster.map();
+    /// Returns an upload. Another organiser's upload is reported as not found.
+    pub fn read_upload(&self, id: &str, caller: &Operator) -> Result<PutUpload, Problem> {
+        let map = self.map();
         let upload = map
             .upload(&id.to_ascii_lowercase())
-            .filter(|upload| by.knows(&upload.organiser));
+            .filter(|upload| caller.can_access(&upload.organiser));
         upload
             .cloned()
             .ok_or_else(|| rejected(MapRejection::UnknownUpload))
     }
 
-    pub async fn remove_upload(&self, id: &str, by: &Operator) -> Answer<()> {
-        let PutUpload { id, organiser, .. } = self.read_upload(id, by)?;
+    pub async fn remove_upload(&self, id: &str, caller: &Operator) -> Answer<()> {
+        let PutUpload { id, organiser, .. } = self.read_upload(id, caller)?;
         self.change_for_organiser(&organiser, Change::RemoveUpload(RemoveUpload { id }))
             .await
     }
 
-    /// Changes an upload or a profile, with an audit record that the organiser can read.
+    /// Changes the cluster map, with an audit record that the organiser can read.
     pub async fn change_for_organiser(&self, organiser: &str, change: Change) -> Answer<()> {
         self.require_feature(Feature::Branding)?;
-        let changed = author::concerning(organiser, self.parts.cluster.change_map(change)).await;
-        changed.map(drop).map_err(map_failed)
+        let result = author::concerning(organiser, self.parts.cluster.change_map(change)).await;
+        result.map(drop).map_err(map_failed)
     }
 }
 
 fn describe(organiser: String, name: String, content: Bytes) -> Result<PutUpload, Problem> {
     if content.is_empty() || content.starts_with(b"--") {
-        return Err(Problem::bad_request(
-            "the request body must be the picture itself, not empty or a multipart form",
-        ));
+        let reason = "the request body must be the picture itself, not empty or a multipart form";
+        return Err(Problem::bad_request(reason));
     }
     let picture =
         Picture::identify(&content).map_err(|error| Problem::bad_request(error.to_string()))?;

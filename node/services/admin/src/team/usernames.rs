@@ -1,4 +1,4 @@
-//! Finds users by name, which several organisers may use. See `onsale_auth::username`.
+//! Finds users by name. Several organisers may have a user of the same name; see `onsale_auth::username`.
 
 use cluster::map::{ApiKey, Map};
 use onsale_api::problem::{Problem, Reason};
@@ -11,7 +11,10 @@ pub(crate) fn organiser_of(key: &ApiKey) -> &str {
     key.access.as_ref().map_or("", |access| &access.organiser)
 }
 
-pub(crate) fn named<'a>(map: &'a Map, name: &str) -> impl Iterator<Item = &'a ApiKey> + use<'a> {
+pub(crate) fn all_named<'a>(
+    map: &'a Map,
+    name: &str,
+) -> impl Iterator<Item = &'a ApiKey> + use<'a> {
     let prefix = format!("{name}{SEPARATOR}");
     let suffixed = map.keys.range(prefix.clone()..).map(|(_, key)| key);
     map.keys
@@ -22,17 +25,17 @@ pub(crate) fn named<'a>(map: &'a Map, name: &str) -> impl Iterator<Item = &'a Ap
 
 /// Finds one of an organiser's keys by its ID or username.
 pub(crate) fn find<'a>(map: &'a Map, name: &str, organiser: &str) -> Option<&'a ApiKey> {
-    named(map, name).find(|key| organiser_of(key) == organiser)
+    all_named(map, name).find(|key| organiser_of(key) == organiser)
 }
 
 /// Chooses the key ID of a new user.
 pub(crate) fn new_id(map: &Map, name: &str, organiser: &str) -> Result<String, Problem> {
     if find(map, name, organiser).is_some() {
-        let why = format!(
+        let reason = format!(
             "the user {name:?} already exists. Choose another name, or remove the user with \
              `onsale ctl keys revoke`"
         );
-        return Err(Problem::new(Reason::AlreadyExists, why));
+        return Err(Problem::new(Reason::AlreadyExists, reason));
     }
     Ok(if map.keys.contains_key(name) {
         with_suffix(name, organiser)
@@ -43,20 +46,17 @@ pub(crate) fn new_id(map: &Map, name: &str, organiser: &str) -> Result<String, P
 
 /// Returns the key IDs to try for a sign-in as `name` or `organiser/name`. There is always at least
 /// one, so that an unknown name takes as long as a wrong password.
-pub(crate) fn candidates(map: &Map, typed: &str) -> Vec<String> {
-    let typed = typed.trim().to_lowercase();
-    let (organiser, name) = typed.rsplit_once('/').unzip();
-    let name = name.unwrap_or(&typed).trim();
+pub(crate) fn candidates(map: &Map, input: &str) -> Vec<String> {
+    let input = input.trim().to_lowercase();
+    let (organiser, name) = input.rsplit_once('/').unzip();
+    let name = name.unwrap_or(&input).trim();
     // An invitation stores an address in its ASCII spelling.
     let ascii = onsale_api::team::username(name)
         .ok()
         .filter(|ascii| ascii != name);
-    let users = named(map, name)
-        .chain(ascii.iter().flat_map(|ascii| named(map, ascii)))
+    let users = all_named(map, name)
+        .chain(ascii.iter().flat_map(|ascii| all_named(map, ascii)))
         .filter(|key| organiser.is_none_or(|own| organiser_of(key).to_lowercase() == own.trim()));
-    let ids: Vec<_> = users
-        .take(CANDIDATES_MAX)
-        .map(|key| key.key_id.clone())
-        .collect();
-    if ids.is_empty() { vec![typed] } else { ids }
+    let ids = Vec::from_iter(users.take(CANDIDATES_MAX).map(|key| key.key_id.clone()));
+    if ids.is_empty() { vec![input] } else { ids }
 }

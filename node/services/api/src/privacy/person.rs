@@ -1,20 +1,24 @@
-//! Personal data in plain text. It exists only in a node's memory, on its way into an envelope or out of one.
+//! Personal data in plain text. It exists only in a node's memory, and is stored in an encrypted record called an
+//! *envelope*.
 
 use domain::Feature;
 use domain::stored::Stored;
 use units::text::person::Terms;
 
-/// Has no `Debug`, so that it cannot end up in a log.
+/// A person's contact details. Does not implement `Debug`, so that they cannot end up in a log.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Person {
-    /// The partner's number for the person.
+    /// The partner's ID for the person.
     pub subject: String,
     pub name: String,
     pub language: String,
     pub mail: String,
     pub phone: String,
+    /// The postal address for paper tickets.
     pub paper_to: String,
+    /// The billing address.
     pub invoice_to: String,
+    /// The number of an identity document.
     pub document: String,
     /// The shop's page that notifications link to.
     pub order_url: String,
@@ -24,14 +28,14 @@ pub struct Person {
 }
 
 const STARS: &str = "***";
-/// The number of texts that log level 2 knows.
-const LEVEL_2_TEXTS: usize = 8;
+/// The number of fields that exist at log level 2.
+const LEVEL_2_FIELDS: usize = 8;
 const URL_BYTES_MAX: usize = 1_000;
 const VAT_BYTES_MAX: usize = 40;
 
 impl Person {
-    /// Returns each text with its name, in the sequence in which they are sealed.
-    fn texts(&self) -> [(&'static str, &String); 11] {
+    /// Returns each field's name and value, in their stored order.
+    fn fields(&self) -> [(&'static str, &String); 11] {
         let Person {
             subject,
             name,
@@ -60,12 +64,12 @@ impl Person {
         ]
     }
 
-    /// Returns the log level from which all nodes can read these texts.
+    /// Returns the lowest log level at which all nodes can read these fields.
     pub fn level(&self) -> u32 {
-        let is_plain = self.texts()[LEVEL_2_TEXTS..]
+        let has_only_old_fields = self.fields()[LEVEL_2_FIELDS..]
             .iter()
             .all(|(_, text)| text.is_empty());
-        let feature = if is_plain {
+        let feature = if has_only_old_fields {
             Feature::PersonalData
         } else {
             Feature::ContactDetails
@@ -73,16 +77,16 @@ impl Person {
         feature.level()
     }
 
-    /// Returns each malformed field with what it must be. No message repeats the field's value.
-    pub fn faults(&self) -> Vec<(&'static str, String)> {
-        let fault = |field, text: &str| match field {
+    /// Returns the name of each invalid field, with an error message that never repeats the value.
+    pub fn errors(&self) -> Vec<(&'static str, String)> {
+        let check = |field, text: &str| match field {
             _ if text.is_empty() => None,
             "mail" => units::email::to_ascii(text)
                 .err()
-                .map(|why| units::message!("order.email", why)),
-            "phone" => units::phone::read(text)
-                .err()
-                .map(|why| format!("must be a phone number such as +44 7700 900123, but {why}")),
+                .map(|error| units::message!("order.email", error)),
+            "phone" => units::phone::read(text).err().map(|error| {
+                format!("must be a phone number such as +44 7700 900123, but {error}")
+            }),
             "order_url" if !is_web_address(text) => Some(format!(
                 "must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces"
             )),
@@ -91,19 +95,17 @@ impl Person {
             }
             _ => None,
         };
-        let texts = self.texts().into_iter();
-        texts
-            .filter_map(|(field, text)| Some((field, fault(field, text)?)))
+        let fields = self.fields().into_iter();
+        fields
+            .filter_map(|(field, text)| Some((field, check(field, text)?)))
             .collect()
     }
 
-    /// Returns the texts that are not empty, by name.
+    /// Returns the names and values of the fields that are not empty.
     pub fn given<C: FromIterator<(String, String)>>(&self) -> C {
-        let given = self
-            .texts()
+        self.fields()
             .into_iter()
-            .filter(|(_, text)| !text.is_empty());
-        given
+            .filter(|(_, text)| !text.is_empty())
             .map(|(name, text)| (name.into(), text.clone()))
             .collect()
     }
@@ -113,7 +115,7 @@ impl Person {
         Terms::new(&format!("{} {}", self.name, self.mail))
     }
 
-    /// Keeps the first letter of the name and of the mail address, and two digits of the phone number.
+    /// Masks the data, keeping the first letter of the name and email address, and the phone number's last two digits.
     pub fn masked(&self) -> Person {
         let mask = |text: &str, first: usize, last: usize| {
             let letters: Vec<char> = text.chars().collect();
@@ -141,8 +143,8 @@ impl Person {
         }
     }
 
-    /// Takes the person out of another service's message, such as a mail server's refusal, before that is logged.
-    pub fn struck_from(&self, message: &str) -> String {
+    /// Redacts this person's data from another service's message, such as an SMTP error, so that it can be logged.
+    pub fn redact(&self, message: &str) -> String {
         let texts = [
             &self.name,
             &self.mail,
@@ -150,19 +152,20 @@ impl Person {
             &self.paper_to,
             &self.invoice_to,
         ];
-        let own: Vec<String> = texts
+        let personal: Vec<String> = texts
             .into_iter()
             .flat_map(|text| units::text::words(text))
             .collect();
-        let strike = |piece| {
+        let redact = |piece| {
             let mut words = units::text::words(piece).into_iter();
-            let is_own = |word: String| {
-                own.iter()
-                    .any(|own| *own == word || own.len() > 3 && word.contains(own))
+            let is_personal = |word: String| {
+                personal
+                    .iter()
+                    .any(|it| *it == word || it.len() > 3 && word.contains(it))
             };
-            if words.any(is_own) { STARS } else { piece }
+            if words.any(is_personal) { STARS } else { piece }
         };
-        message.split(' ').map(strike).collect::<Vec<_>>().join(" ")
+        message.split(' ').map(redact).collect::<Vec<_>>().join(" ")
     }
 
     pub fn to_bytes(&self) -> Vec<u8> {
@@ -171,16 +174,15 @@ impl Person {
         let count = if Feature::ContactDetails.is_active_at(self.level()) {
             usize::MAX
         } else {
-            LEVEL_2_TEXTS
+            LEVEL_2_FIELDS
         };
-        self.texts()
-            .iter()
-            .take(count)
-            .for_each(|(_, text)| text.put(&mut bytes));
+        for (_, text) in self.fields().iter().take(count) {
+            text.put(&mut bytes);
+        }
         bytes
     }
 
-    /// Ignores the padding behind the texts.
+    /// Decodes a person, ignoring any trailing padding.
     pub fn from_bytes(mut bytes: &[u8]) -> Option<Person> {
         let mut next = || String::take(&mut bytes);
         Some(Person {
@@ -196,6 +198,16 @@ impl Person {
             vat_number: next().unwrap_or_default(),
             note: next().unwrap_or_default(),
         })
+    }
+
+    #[deprecated = "renamed to `errors`"]
+    pub fn faults(&self) -> Vec<(&'static str, String)> {
+        self.errors()
+    }
+
+    #[deprecated = "renamed to `redact`"]
+    pub fn struck_from(&self, message: &str) -> String {
+        self.redact(message)
     }
 }
 
@@ -214,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn person_without_added_texts_keeps_the_released_bytes() {
+    fn person_without_newer_fields_keeps_released_encoding() {
         let mut person = Person::default();
         assert_eq!(person.to_bytes(), [0; 32]);
         for padding in 0..10 {
@@ -225,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn link_must_lead_to_a_web_page() {
+    fn order_url_must_be_http_or_https() {
         assert!(is_web_address("HTTPS://shop.example/o/1?t=a&b#c"));
         for url in [
             "javascript://a",
@@ -239,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn masks_and_logs_keep_little_of_a_person() {
+    fn masking_and_redaction_hide_personal_data() {
         let person = Person {
             name: "王芳".into(),
             mail: "Fang.Wang@example.org".into(),
@@ -251,7 +263,7 @@ mod tests {
         let masked: Vec<_> = masked.iter().map(|(_, text)| text.as_str()).collect();
         assert_eq!(masked, ["王***", "F***", "***23", "***"]);
         assert_eq!(
-            person.struck_from("550 <fang.wang@example.org>: no +447700900123 for 王芳"),
+            person.redact("550 <fang.wang@example.org>: no +447700900123 for 王芳"),
             "550 *** no *** for ***"
         );
     }

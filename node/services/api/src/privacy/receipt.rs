@@ -1,4 +1,6 @@
-//! The receipt of an erasure: its log index in each group that carried it out, like `3.120-5.77`.
+//! Formats and parses the receipt for an erasure of personal data.
+//!
+//! A receipt such as `3.120-5.77` lists each Raft group that applied the erasure, with the log index there.
 
 use cluster::node::Indexes;
 
@@ -12,7 +14,7 @@ pub fn write(indexes: &Indexes) -> String {
         .iter()
         .map(|(group, index)| format!("{group}.{index}"))
         .collect();
-    // Index 0 is reached by every node.
+    // Every node has applied index 0, so this receipt is always satisfied.
     if parts.is_empty() {
         "0.0".into()
     } else {
@@ -21,9 +23,9 @@ pub fn write(indexes: &Indexes) -> String {
 }
 
 pub fn read(text: &str) -> Option<Indexes> {
-    let part = |part: &str| {
+    let parse = |part: &str| {
         let (group, index) = part.split_once('.')?;
         Some((group.parse().ok()?, index.parse().ok()?))
     };
-    text.trim().splitn(GROUPS_MAX, '-').map(part).collect()
+    text.trim().splitn(GROUPS_MAX, '-').map(parse).collect()
 }

@@ -1,28 +1,30 @@
-//! Brings the spellings of one text to one form, which is then hashed. Hashes are stored, so these forms must not change.
+//! Normalises personal data before it is hashed for search, so that different spellings match. The hashes are stored,
+//! so these normal forms must not change.
 
 use domain::check_in::folded;
 
 /// The digits at the end of a phone number that its national and its international form share.
 const TAIL_DIGITS: usize = 7;
 
-/// Reads the wide forms that Chinese and Japanese keyboards type as ASCII.
-fn narrow(text: &str) -> String {
-    let narrow = |letter: char| match letter {
+/// Converts the full-width characters that Chinese and Japanese keyboards produce to ASCII.
+fn half_width(text: &str) -> String {
+    let convert = |letter: char| match letter {
         '\u{ff01}'..='\u{ff5e}' => char::from((u32::from(letter) - 0xfee0) as u8),
         _ if letter.is_whitespace() => ' ',
         _ => letter,
     };
-    text.chars().map(narrow).collect()
+    text.chars().map(convert).collect()
 }
 
-/// Drops letter case, blanks and punctuation.
+/// Folds letter case, and removes whitespace and punctuation.
 pub fn bare(text: &str) -> String {
-    folded(&narrow(text))
+    folded(&half_width(text))
 }
 
-/// Returns where a dash or slash divides digits, which [`bare`] drops: house `1-2` is not house `12`.
+/// Returns the positions at which a dash or slash separates digits. [`bare`] removes these, but house number `1-2` must
+/// differ from `12`.
 pub fn number_breaks(text: &str) -> String {
-    let letters = Vec::from_iter(narrow(text).chars().filter(|letter| *letter != ' '));
+    let letters = Vec::from_iter(half_width(text).chars().filter(|letter| *letter != ' '));
     let from_digits = letters.windows(3).filter(|it| it[0].is_ascii_digit());
     let breaks = from_digits
         .enumerate()
@@ -30,21 +32,21 @@ pub fn number_breaks(text: &str) -> String {
     Vec::from_iter(breaks.map(|(at, _)| at.to_string())).join("x")
 }
 
-/// Keeps the punctuation: with another dot it may be another person's address.
+/// Normalises an email address. Punctuation stays, because an extra dot can make it another person's address.
 pub fn mail(text: &str) -> String {
-    narrow(text).trim().to_ascii_lowercase()
+    half_width(text).trim().to_ascii_lowercase()
 }
 
 pub fn words(text: &str) -> impl Iterator<Item = String> + use<> {
-    let text = narrow(text);
+    let text = half_width(text);
     let words = text.split(|letter: char| letter.is_ascii() && !letter.is_ascii_alphanumeric());
     let words: Vec<String> = words.filter(|word| !word.is_empty()).map(folded).collect();
     words.into_iter()
 }
 
-/// Returns the digits without the zeros that dial out, behind a `+` if the number names its country.
+/// Returns a phone number's digits without leading zeros, prefixed with `+` if it has a country code.
 pub fn phone(text: &str) -> String {
-    let text = narrow(text).replace("(0)", "");
+    let text = half_width(text).replace("(0)", "");
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
     let is_international =
         text.trim_start_matches([' ', '(']).starts_with('+') || digits.starts_with("00");
@@ -60,16 +62,16 @@ pub fn phone_tail(text: &str) -> String {
     String::from_iter(&number[number.len().saturating_sub(TAIL_DIGITS)..])
 }
 
-/// Returns whether two spellings can be one number. A national one fits the same digits in any country.
-pub fn is_same_phone(one: &str, other: &str) -> bool {
-    let (one, other) = (phone(one), phone(other));
-    let completes = |long: &str, short: &str| {
+/// Returns whether two spellings can be the same number. A national number matches its digits in any country.
+pub fn is_same_phone(a: &str, b: &str) -> bool {
+    let (a, b) = (phone(a), phone(b));
+    let adds_country_code = |long: &str, short: &str| {
         let country = long
             .strip_prefix('+')
             .and_then(|long| long.strip_suffix(short));
         country.is_some_and(|country| country.len() <= 3)
     };
-    one == other || completes(&one, &other) || completes(&other, &one)
+    a == b || adds_country_code(&a, &b) || adds_country_code(&b, &a)
 }
 
 #[cfg(test)]
@@ -77,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spellings_of_one_text_meet_and_others_do_not() {
+    fn only_equivalent_spellings_match() {
         assert_eq!(bare("ｃ01 x-００t47"), bare("C01X00T47"));
         assert_eq!(bare("ZOË\u{a0}MÜLLER"), bare("Zoë Müller"));
         assert_eq!(mail(" A.B@Example.org"), "a.b@example.org");

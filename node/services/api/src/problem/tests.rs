@@ -1,4 +1,4 @@
-//! The mapping as a table: nothing is answered with a wrong status, word or hint.
+//! Checks the status, error code and retry advice of every rejection and failure.
 
 use actix_web::ResponseError as _;
 use domain::ids::SeatRef;
@@ -13,29 +13,29 @@ const SEAT: SeatRef = SeatRef {
 };
 
 #[test]
-fn every_rejection_has_the_word_partners_see_and_a_status_of_a_refusal() {
+fn every_rejection_has_its_grpc_code_and_an_error_status() {
     for number in Rejection::NUMBERS {
         let packed = Packed {
             reason: *number,
             a: 2,
             ..Packed::default()
         };
-        let rejection = Rejection::unpack(packed).expect("a number of the table");
+        let rejection = Rejection::unpack(packed).expect("a valid rejection number");
         let problem = Problem::rejected(rejection);
         let reason = RejectionReason::try_from(i32::from(*number)).unwrap();
         assert_eq!(
             format!("REJECTION_REASON_{}", problem.reason),
             reason.as_str_name()
         );
-        let bug = rejection == Rejection::Bug;
-        assert_eq!(problem.status >= 500, bug, "{problem}");
+        let is_bug = rejection == Rejection::Bug;
+        assert_eq!(problem.status >= 500, is_bug, "{problem}");
         assert!((400..=599).contains(&problem.status));
         assert_eq!(problem.retry == "later", problem.retry_after_ms.is_some());
     }
 }
 
 #[test]
-fn a_rejection_says_what_is_in_the_way() {
+fn rejection_includes_its_details() {
     let problem = Problem::rejected(Rejection::SeatTaken {
         seat: SEAT,
         count: 2,
@@ -64,9 +64,9 @@ fn every_failure_is_mapped() {
         (FailureReason::Forbidden, 403, "FORBIDDEN"),
         (FailureReason::Unspecified, 500, "INTERNAL"),
     ];
-    for (failure, status, word) in table {
+    for (failure, status, code) in table {
         let problem = Problem::failed(failure, 0);
-        assert_eq!((problem.status, problem.reason.as_str()), (status, word));
+        assert_eq!((problem.status, problem.reason.as_str()), (status, code));
     }
     let busy = Problem::failed(FailureReason::Busy, 1_200);
     assert_eq!(busy.retry_after_ms, Some(1_200));
@@ -79,7 +79,7 @@ fn every_failure_is_mapped() {
 }
 
 #[test]
-fn a_problem_survives_being_written_and_read() {
+fn problem_round_trips_through_json() {
     let problem = Problem::new(Reason::NoLeader, "group 3 has no leader").with("group_id", 3);
     let text = serde_json::to_string(&problem).unwrap();
     assert_eq!(serde_json::from_str::<Problem>(&text).unwrap(), problem);
@@ -94,7 +94,7 @@ fn reasons_are_documented_with_their_status() {
     );
     let page = std::fs::read_to_string(page).unwrap();
     for reason in <Reason as clap::ValueEnum>::value_variants() {
-        let (status, name, ..) = reason.row();
+        let (status, name, ..) = reason.properties();
         let (start, cell) = (format!("| `{name}` |"), format!("| {status} |"));
         let is_listed = page
             .lines()

@@ -1,5 +1,7 @@
-//! Finds the promo codes in an organiser's spreadsheet. A heading or a name that became a code could be guessed, so an
-//! ambiguous file is refused with the option that settles it.
+//! Finds the promo codes in an organiser's spreadsheet.
+//!
+//! A heading or a name that was imported as a code would be easy to guess. An ambiguous file is therefore refused, and
+//! the error names the option that resolves the ambiguity.
 
 use std::collections::BTreeMap;
 
@@ -8,18 +10,18 @@ use domain::promo_codes::Codes;
 use sheets::{Cell, Sheet};
 use units::text::fold;
 
-use super::{BATCH_MAX, stored};
+use super::{BATCH_MAX, to_entry};
 use crate::problem::Problem;
 use crate::requests::ImportCodes;
 
-/// A header is looked for in this many rows that are not blank.
+/// The number of non-blank rows that are searched for a header.
 const HEADER_ROWS_MAX: usize = 20;
 const HEADING_BYTES_MAX: usize = 100;
-/// Folded, and without a plural s.
+/// Common headings of the code column, normalised with `fold` and without a plural s.
 const HEADINGS: &str = "code promocode promotioncode promotionalcode discountcode couponcode vouchercode accesscode \
     coupon voucher gutschein gutscheine gutscheincode rabattcode aktionscode codepromo codigo codice kod kode \
     kortingscode код промокод 优惠码 兑换码 券码 優惠碼";
-/// What people and programs write where a row has no code, folded.
+/// Values that mean that a row has no code, normalised with `fold`.
 const PLACEHOLDERS: &str = "na nan nil null none no nocode tba tbc tbd todo pending unknown undefined missing empty \
     notapplicable notavailable kein keine keiner offen aucun ninguno нет 无 無 待定 なし";
 const FOOTERS: &str = "total totals sum summe gesamt 合计";
@@ -28,7 +30,7 @@ const FOOTERS: &str = "total totals sum summe gesamt 合计";
 pub struct CodeFile {
     pub codes: Codes,
     pub duplicates: usize,
-    /// What was read, skipped and assumed.
+    /// Messages that explain what was read, skipped and assumed.
     pub notes: Vec<String>,
 }
 
@@ -37,15 +39,19 @@ pub fn read_file(file: &[u8], options: &ImportCodes) -> Result<CodeFile, Problem
         let sheets = sheets::read(file).map_err(|error| error.to_string())?;
         read_sheet(choose_sheet(&sheets, options)?, options)
     };
-    read().map_err(|why: String| Problem::bad_request(format!("no codes were imported: {why}")))
+    read()
+        .map_err(|reason: String| Problem::bad_request(format!("no codes were imported: {reason}")))
 }
 
 fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sheet, String> {
-    let fits = |sheet: &&Sheet| match &options.sheet {
+    let matches = |sheet: &&Sheet| match &options.sheet {
         Some(name) => units::text::same(name, &sheet.name),
         None => sheets.len() == 1 || !headings(sheet, options.column.as_deref()).is_empty(),
     };
-    match (&sheets.iter().filter(fits).collect::<Vec<_>>()[..], sheets) {
+    match (
+        &sheets.iter().filter(matches).collect::<Vec<_>>()[..],
+        sheets,
+    ) {
         ([sheet], _) => Ok(*sheet),
         (_, []) => Err(units::message!("import.empty").into()),
         (_, [only]) if only.name.is_empty() => {
@@ -85,16 +91,16 @@ fn is_heading(cell: &Cell) -> bool {
     })
 }
 
-/// Returns the header's cells with this name, or with a usual one. A title above the header can match too.
+/// Returns the header cells that match `name`, or by default one of `HEADINGS`. A title above the header can match too.
 fn headings<'a>(sheet: &'a Sheet, name: Option<&str>) -> Vec<&'a Cell> {
     let name = name.map(fold);
-    let is_meant = |cell: &&Cell| match name {
+    let matches = |cell: &&Cell| match name {
         Some(_) => folded(cell) == name,
         None => is_heading(cell),
     };
     let mut header: &[Cell] = &[];
     for row in rows(sheet).take(HEADER_ROWS_MAX) {
-        if row.iter().any(|cell| is_meant(&cell)) {
+        if row.iter().any(|cell| matches(&cell)) {
             // Below a header of several columns, a word such as "Voucher" is data.
             header = row;
             if row.len() > 1 {
@@ -106,7 +112,7 @@ fn headings<'a>(sheet: &'a Sheet, name: Option<&str>) -> Vec<&'a Cell> {
             break;
         }
     }
-    header.iter().filter(is_meant).collect()
+    header.iter().filter(matches).collect()
 }
 
 fn resembles_code(cell: &Cell) -> bool {
@@ -130,6 +136,7 @@ fn choose_column<'a>(
         }
     };
     let found = find(options.column.as_deref());
+    // Records for each column whether all of its cells look like codes.
     let mut columns: BTreeMap<u32, bool> = BTreeMap::new();
     for cell in sheet
         .cells
@@ -138,14 +145,14 @@ fn choose_column<'a>(
     {
         *columns.entry(cell.column).or_insert(true) &= resembles_code(cell);
     }
-    let mut likely = columns
+    let mut candidates = columns
         .iter()
         .filter(|(_, has_codes)| **has_codes || columns.len() == 1);
     let column = match (&found[..], &options.column) {
         ([heading], _) => return Ok((heading.column, Some(*heading))),
-        ([], None) => likely
+        ([], None) => candidates
             .next()
-            .filter(|_| likely.next().is_none())
+            .filter(|_| candidates.next().is_none())
             .map(|(column, _)| *column),
         (_, Some(name)) => name.parse().ok().or_else(|| sheets::column_number(name)),
         _ => None,
@@ -198,20 +205,20 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
         .ok_or("the file has no codes below its header")?;
     let mut file = CodeFile::default();
     for cell in &cells {
-        let (key, spelling) = code(cell).map_err(|why| fault(cell, &why))?;
+        let (key, spelling) = parse_code(cell).map_err(|reason| cell_error(cell, &reason))?;
         file.codes.entry(key).or_insert(spelling);
     }
     if !options.no_header {
         check_outliers(&cells, heading.is_some())?;
     }
     file.duplicates = cells.len() - file.codes.len();
-    let of_sheet = if sheet.name.is_empty() {
+    let sheet_suffix = if sheet.name.is_empty() {
         String::new()
     } else {
         format!(" of sheet {}", quoted([&*sheet.name]))
     };
     file.notes.push(format!(
-        "Read column {column}{of_sheet}, from {:?} in row {} to {:?} in row {}.",
+        "Read column {column}{sheet_suffix}, from {:?} in row {} to {:?} in row {}.",
         first.text, first.row, last.text, last.row
     ));
     if let Some(row) = skipped.first() {
@@ -254,12 +261,12 @@ fn check_widths(sheet: &Sheet, column: u32, heading: Option<&Cell>) -> Result<()
     )))
 }
 
-/// Returns a cell's code as an entry of `Codes`, or what is wrong with it. A placeholder such as `n/a` is no code.
+/// Parses a cell as an entry of `Codes`. Returns `None` for a placeholder such as `n/a`.
 pub fn code_in(cell: &Cell) -> Option<Result<(String, String), String>> {
-    (!is_placeholder(cell)).then(|| code(cell))
+    (!is_placeholder(cell)).then(|| parse_code(cell))
 }
 
-fn code(cell: &Cell) -> Result<(String, String), String> {
+fn parse_code(cell: &Cell) -> Result<(String, String), String> {
     if !cell.is_exact && cell.text.starts_with('=') {
         return Err("is a formula without a saved result. Recalculate the workbook in a spreadsheet program and save it".into());
     }
@@ -276,10 +283,10 @@ fn code(cell: &Cell) -> Result<(String, String), String> {
         return Err("is a date, an error, or a number that the spreadsheet has formatted or rounded. Format the column \
             as text and enter the codes again".into());
     }
-    stored(text)
+    to_entry(text)
 }
 
-/// Refuses a remark or an unknown heading, which shows by being unlike the codes around it.
+/// Refuses a cell that differs so much from the other codes that it is probably a remark or an unknown heading.
 fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
     let is_rare = |test: &dyn Fn(&str) -> bool| {
         cells.iter().filter(|it| test(&it.text)).count() * 2 <= cells.len()
@@ -291,7 +298,7 @@ fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
         let is_lower = |text: &str| text.contains(char::is_lowercase);
         let is_odd_word = is_rare(&is_word) && first.text.len() != second.text.len();
         if is_word(&first.text) && (is_odd_word || is_lower(&first.text) && is_rare(&is_lower)) {
-            return Err(fault(
+            return Err(cell_error(
                 first,
                 "looks like a heading. If it is one, set the option `column` to it. If it is a \
                 code, set the option `no_header`",
@@ -300,7 +307,7 @@ fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
     }
     let has_space = |text: &str| text.contains(char::is_whitespace);
     match cells.iter().find(|it| has_space(&it.text)) {
-        Some(cell) if is_rare(&has_space) => Err(fault(
+        Some(cell) if is_rare(&has_space) => Err(cell_error(
             cell,
             "looks like a remark. Remove the row or, if it is a \
             code, its spaces. Buyers can still type them",
@@ -326,9 +333,9 @@ fn warning(sheet: &Sheet, cells: &[&Cell]) -> Option<String> {
     })
 }
 
-fn fault(cell: &Cell, why: &str) -> String {
+fn cell_error(cell: &Cell, reason: &str) -> String {
     format!(
-        "row {}, column {}: {} {why}",
+        "row {}, column {}: {} {reason}",
         cell.row,
         cell.column,
         quoted([&*cell.text])

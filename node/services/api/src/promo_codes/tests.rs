@@ -1,10 +1,12 @@
+//! Tests the import of promo codes from spreadsheets, and their generation.
+
 use std::io::{Cursor, Write as _};
 
 use serde_json::{Value, json};
 
 use super::*;
 
-/// Returns the codes, or the refusal.
+/// Returns the codes, or the error message.
 fn read_with(file: impl AsRef<[u8]>, options: Value) -> String {
     match read_file(file.as_ref(), &serde_json::from_value(options).unwrap()) {
         Ok(file) => file
@@ -79,7 +81,7 @@ fn csv_layouts_give_the_same_codes() {
 }
 
 #[test]
-fn doubtful_files_are_refused_with_the_cause() {
+fn ambiguous_files_are_refused_with_the_cause() {
     for (file, cause) in [
         ("\n,,\n", "is empty"),
         ("code\n", "no codes below"),
@@ -105,7 +107,7 @@ fn doubtful_files_are_refused_with_the_cause() {
 }
 
 #[test]
-fn options_settle_doubts() {
+fn options_resolve_ambiguous_files() {
     assert_eq!(
         read_with("Nummer\nAB-12\n", json!({ "column": "nummer" })),
         "AB-12"
@@ -154,6 +156,6 @@ fn generated_codes_depend_only_on_the_secret() {
     assert_eq!((codes.len(), &codes), (500, &again));
     for (key, code) in codes {
         assert!(!others.contains_key(&key) && code.starts_with("VIP-") && code.len() == 18);
-        assert_eq!(stored(&code), Ok((key, code)));
+        assert_eq!(to_entry(&code), Ok((key, code)));
     }
 }

@@ -1,4 +1,5 @@
-//! Bodies about orders after their purchase: returns, the event's fate, leases and post. Places count from 1.
+//! Requests that follow a purchase: refunds, cancelling or postponing an event, leases of seats to offline box offices,
+//! and notifications. A *place* is a ticket's position in its order, starting at 1.
 
 use std::collections::BTreeMap;
 
@@ -103,17 +104,17 @@ pub struct Receipt {
     pub text: String,
 }
 
-/// Counts the places of tickets from 0.
-pub fn places(field: &str, from_one: &[u16]) -> Result<Vec<u16>, Problem> {
-    let places: Option<Vec<u16>> = from_one.iter().map(|place| place.checked_sub(1)).collect();
-    let wrong = || {
+/// Converts ticket positions from one-based to zero-based.
+pub fn places(field: &str, one_based: &[u16]) -> Result<Vec<u16>, Problem> {
+    let places: Option<Vec<u16>> = one_based.iter().map(|place| place.checked_sub(1)).collect();
+    let invalid = || {
         Problem::bad_request(format!(
             "{field}: must list at most 1,000 tickets, numbered from 1"
         ))
     };
     places
         .filter(|places| places.len() <= TICKETS_MAX)
-        .ok_or_else(wrong)
+        .ok_or_else(invalid)
 }
 
 impl TakeLease {
@@ -124,6 +125,7 @@ impl TakeLease {
         })
     }
 
+    /// Resolves the names of seats and standing areas against the seat map.
     pub fn runs(&self, map: &SeatMap) -> Result<Vec<SeatRun>, Problem> {
         if self.seats.len() + self.standing.len() > TICKETS_MAX {
             return Err(Problem::bad_request(
@@ -136,22 +138,18 @@ impl TakeLease {
                 first: span.seat,
                 count: span.count,
             });
-            let named = by_number
-                .or_else(|_| plan::names::numbered(map, name))
-                .map_err(|fault| Problem::bad_request(format!("seats: {fault}")))?;
-            let count = u16::try_from(named.count).unwrap_or(u16::MAX);
+            let range = by_number
+                .or_else(|_| plan::names::resolve(map, name))
+                .map_err(|error| Problem::bad_request(format!("seats: {error}")))?;
+            let count = u16::try_from(range.count).unwrap_or(u16::MAX);
             Ok(SeatRun {
-                section: named.section,
-                first: named.first,
+                section: range.section,
+                first: range.first,
                 count,
             })
         });
-        let areas = Vec::from_iter(
-            map.sections
-                .iter()
-                .enumerate()
-                .filter(|(_, one)| one.rows.is_empty()),
-        );
+        let sections = map.sections.iter().enumerate();
+        let areas = Vec::from_iter(sections.filter(|(_, it)| it.rows.is_empty()));
         let names = units::text::Names::new(areas.iter().map(|(_, area)| &area.name));
         let standing = self.standing.iter().map(|(name, &count)| {
             let found = names.find(name).map(|at| areas[at].0);

@@ -1,4 +1,4 @@
-//! Bodies of a sale at the counter, and of a rehearsal.
+//! Requests for sales at the box office counter, and for rehearsing an on-sale with simulated visitors.
 
 use bytes::Bytes;
 use domain::command::PaymentReference;
@@ -12,8 +12,8 @@ use super::{Span, id, text};
 use crate::privacy::Person;
 use crate::problem::Problem;
 
-/// More would not be printed at a counter; a block for a company is a lease.
-const PLACES_MAX: u64 = 100;
+/// The most tickets that a counter would print in one sale. Use a lease for a larger block.
+const TICKETS_MAX: u64 = 100;
 
 /// The seats to hold. Either all lines succeed or none does.
 #[derive(Deserialize, JsonSchema)]
@@ -53,7 +53,7 @@ pub struct CounterOrder {
     hold_id: String,
     /// How the buyer paid, such as cash or the number of a card receipt.
     pub payment_reference: String,
-    /// The total that the buyer was told, in minor units. If the hold has another, the sale is refused.
+    /// The total that was quoted to the buyer, in minor units. If the hold's total differs, the sale is refused.
     pub total: Option<i64>,
     /// The code of a voucher that pays as much as it can. `total` is then required, and is the rest.
     pub voucher: Option<String>,
@@ -112,15 +112,21 @@ pub struct Rehearsal {
 }
 
 impl CounterHold {
-    /// Returns the request that a partner would send for the same places.
+    /// Returns the request that a partner would send for the same tickets.
     pub fn into_request(
         self,
         event_id: u64,
         key: IdempotencyKey,
     ) -> Result<pb::PlaceHoldRequest, Problem> {
-        if self.lines.iter().map(CounterLine::places).sum::<u64>() > PLACES_MAX {
+        if self
+            .lines
+            .iter()
+            .map(CounterLine::ticket_count)
+            .sum::<u64>()
+            > TICKETS_MAX
+        {
             return Err(Problem::bad_request(format!(
-                "lines: must add up to {PLACES_MAX} tickets or fewer"
+                "lines: must add up to {TICKETS_MAX} tickets or fewer"
             )));
         }
         Ok(pb::PlaceHoldRequest {
@@ -138,22 +144,14 @@ impl CounterHold {
 }
 
 impl CounterLine {
-    fn places(&self) -> u64 {
-        self.seats
-            .iter()
-            .map(|span| u64::from(span.count))
-            .sum::<u64>()
-            + u64::from(self.quantity)
+    fn ticket_count(&self) -> u64 {
+        let seats: u64 = self.seats.iter().map(|span| u64::from(span.count)).sum();
+        seats + u64::from(self.quantity)
     }
 
     fn into_line(self) -> Result<pb::HoldLine, Problem> {
-        let count = self.places() as u32;
-        let line = match (
-            self.seats.as_slice(),
-            self.quantity,
-            self.section,
-            self.category,
-        ) {
+        let count = self.ticket_count() as u32;
+        let line = match (&self.seats[..], self.quantity, self.section, self.category) {
             ([], quantity @ 1.., None, category) => Line::BestAvailable(pb::BestAvailable {
                 quantity,
                 category,
@@ -165,9 +163,9 @@ impl CounterLine {
             }
             (spans @ [_, ..], 0, None, None) => {
                 let seats = spans.iter().flat_map(|span| {
-                    (0..span.count).map(|at| pb::SeatRef {
+                    (0..span.count).map(|offset| pb::SeatRef {
                         section: span.section.into(),
-                        seat: span.seat.saturating_add(at),
+                        seat: span.seat.saturating_add(offset),
                     })
                 });
                 Line::Seats(pb::ChosenSeats {
@@ -210,12 +208,12 @@ impl CounterOrder {
     }
 }
 
-fn phone(typed: &str) -> Result<String, Problem> {
-    let phone = personal("phone", typed)?;
+fn phone(input: &str) -> Result<String, Problem> {
+    let phone = personal("phone", input)?;
     if !phone.is_empty()
-        && let Err(why) = units::phone::read(&phone)
+        && let Err(detail) = units::phone::read(&phone)
     {
-        return Err(Problem::bad_request(units::message!("sell.phone", why)));
+        return Err(Problem::bad_request(units::message!("sell.phone", detail)));
     }
     Ok(phone)
 }
@@ -244,22 +242,22 @@ impl Holder {
     }
 }
 
-/// Checks a text that is to be sealed: a sale cannot.
-fn personal(field: &str, given: &str) -> Result<String, Problem> {
-    text(field, given, false)?;
-    if given.len() > domain::after_sale::TEXT_MAX {
+/// Validates and trims personal data. The sale cannot validate it, because it only receives the ciphertext.
+fn personal(field: &str, value: &str) -> Result<String, Problem> {
+    text(field, value, false)?;
+    if value.len() > domain::after_sale::TEXT_MAX {
         return Err(Problem::bad_request(format!("{field}: is too long")));
     }
-    Ok(given.trim().into())
+    Ok(value.trim().into())
 }
 
-fn email(given: &str) -> Result<String, Problem> {
-    let mail = personal("email", given)?;
+fn email(value: &str) -> Result<String, Problem> {
+    let mail = personal("email", value)?;
     if !mail.is_empty()
-        && let Err(why) = units::email::to_ascii(&mail)
+        && let Err(detail) = units::email::to_ascii(&mail)
     {
         return Err(Problem::bad_request(format!(
-            "email: {mail:?} is not a valid email address: {why}"
+            "email: {mail:?} is not a valid email address: {detail}"
         )));
     }
     Ok(mail)

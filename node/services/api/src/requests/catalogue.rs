@@ -1,4 +1,4 @@
-//! A search of the catalogue, and the check of an event's listing.
+//! The query for searching the event catalogue, and the validation of an event's public listing.
 
 use prost::Message as _;
 use proto::channel::v1::{EventOrder, SearchEventsRequest};
@@ -7,15 +7,15 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use units::message;
 
-use super::{moment, text};
+use super::{parse_time, text};
 use crate::listing::{Listing, Medium, Text};
 use crate::problem::{Problem, Reason};
 use crate::time_zone::Zone;
 
-/// Every node keeps all listings in its cluster map.
+/// The limit exists because every node keeps all listings in its cluster map.
 const LISTING_BYTES_MAX: usize = 16_000;
 
-/// Everything that is given must match. Letter case does not count.
+/// An event must match every filter that is set. Matching ignores letter case.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CatalogueQuery {
@@ -53,15 +53,18 @@ enum CatalogueOrder {
 
 impl CatalogueQuery {
     pub fn into_request(self) -> Result<SearchEventsRequest, Problem> {
-        let at = |field, text: &Option<String>| {
-            text.as_deref().map_or(Ok(0), |text| moment(field, text))
+        let time = |field, text: &Option<String>| {
+            text.as_deref()
+                .map_or(Ok(0), |text| parse_time(field, text))
         };
-        let amount = |field: &str, text: &String| {
+        let amount = |field: &str, text: &Option<String>| {
+            let Some(text) = text else { return Ok(None) };
             let currency = prices::Currency::of(&self.currency);
             let currency =
                 currency.ok_or_else(|| Problem::bad_request(message!("input.currency")))?;
             prices::amount(text, &currency)
-                .map_err(|why| Problem::bad_request(format!("{field}: {why}")))
+                .map(Some)
+                .map_err(|detail| Problem::bad_request(format!("{field}: {detail}")))
         };
         let order = match self.order {
             CatalogueOrder::Start => EventOrder::Start,
@@ -70,18 +73,10 @@ impl CatalogueQuery {
             CatalogueOrder::Upcoming => EventOrder::Upcoming,
         };
         Ok(SearchEventsRequest {
-            from_ms: at("from", &self.from)?,
-            until_ms: at("until", &self.until)?,
-            price_least: self
-                .price_least
-                .as_ref()
-                .map(|text| amount("price_least", text))
-                .transpose()?,
-            price_most: self
-                .price_most
-                .as_ref()
-                .map(|text| amount("price_most", text))
-                .transpose()?,
+            from_ms: time("from", &self.from)?,
+            until_ms: time("until", &self.until)?,
+            price_least: amount("price_least", &self.price_least)?,
+            price_most: amount("price_most", &self.price_most)?,
             words: self.q,
             series_id: self.series,
             kind: self.kind,
@@ -95,7 +90,7 @@ impl CatalogueQuery {
     }
 }
 
-/// Checks a listing and returns it as the cluster map keeps it.
+/// Validates a listing, and returns it in the form that the cluster map stores.
 pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
     let Listing {
         kind,
@@ -144,18 +139,9 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
     Ok(put)
 }
 
-fn listed_text(
-    (
-        tag,
-        Text {
-            title,
-            description,
-            names,
-        },
-    ): (String, Text),
-) -> Result<ListedText, Problem> {
-    text("texts.title", &title, false)?;
-    let description = description.replace("\r\n", "\n");
+fn listed_text((tag, input): (String, Text)) -> Result<ListedText, Problem> {
+    text("texts.title", &input.title, false)?;
+    let description = input.description.replace("\r\n", "\n");
     if description
         .contains(|letter: char| units::text::is_forbidden(letter) && !"\n\t".contains(letter))
     {
@@ -164,39 +150,32 @@ fn listed_text(
              and tabs",
         ));
     }
-    for (name, shown) in &names {
+    for (name, translation) in &input.names {
         text("texts.names", name, true)?;
-        text("texts.names", shown, true)?;
+        text("texts.names", translation, true)?;
     }
+    let names = input
+        .names
+        .into_iter()
+        .map(|(name, text)| ListedName { name, text });
     Ok(ListedText {
-        names: names
-            .into_iter()
-            .map(|(name, text)| ListedName { name, text })
-            .collect(),
+        names: names.collect(),
         language: language("texts", &tag)?,
-        title,
+        title: input.title,
         description,
     })
 }
 
-fn listed_medium(
-    Medium {
-        url,
-        upload,
-        video,
-        language: tag,
-        caption,
-    }: Medium,
-) -> Result<ListedMedium, Problem> {
-    text("media.caption", &caption, false)?;
-    let url = url.trim();
-    // Shops put it into their pages, so no other scheme and nothing that ends an attribute.
+fn listed_medium(medium: Medium) -> Result<ListedMedium, Problem> {
+    text("media.caption", &medium.caption, false)?;
+    let url = medium.url.trim();
+    // Shops embed the URL in HTML, so refuse other schemes and any character that could end an attribute.
     let is_web = url.split_once("://").is_some_and(|(scheme, rest)| {
         ["http", "https"].contains(&scheme.to_lowercase().as_str()) && !rest.is_empty()
     });
-    let upload_id = upload.trim().to_ascii_lowercase();
+    let upload_id = medium.upload.trim().to_ascii_lowercase();
     if !upload_id.is_empty() {
-        if video || !url.is_empty() {
+        if medium.video || !url.is_empty() {
             return Err(Problem::bad_request(
                 "media.upload: an upload is a picture, so leave out url and video",
             ));
@@ -206,21 +185,20 @@ fn listed_medium(
     {
         return Err(Problem::bad_request(message!("input.url", url)));
     }
-    let language = if tag.is_empty() {
-        tag
-    } else {
-        language("media.language", &tag)?
+    let language = match medium.language.as_str() {
+        "" => String::new(),
+        tag => language("media.language", tag)?,
     };
     Ok(ListedMedium {
         url: url.to_owned(),
         upload_id,
-        is_video: video,
+        is_video: medium.video,
         language,
-        caption,
+        caption: medium.caption,
     })
 }
 
-/// Reads `en`, `zh-Hant` or `pt_BR`.
+/// Validates and normalises a language tag, such as `en`, `zh-Hant` or `pt_BR`.
 pub fn language(field: &str, tag: &str) -> Result<String, Problem> {
     let language = tag.trim().to_lowercase().replace('_', "-");
     let mut parts = language.split('-');
@@ -245,19 +223,15 @@ mod tests {
     }
 
     #[test]
-    fn spellings_of_kind_zone_and_language_come_out_alike() {
+    fn kind_zone_and_language_are_normalised() {
         let put = read(json!({ "kind": " Opera", "zone": "asia/shanghai", "texts": { "pt_BR": {}, "EN": {} } })).unwrap();
         assert_eq!((&*put.kind, &*put.zone), ("opera", "Asia/Shanghai"));
-        assert!(
-            put.texts
-                .iter()
-                .map(|text| &text.language)
-                .eq(["en", "pt-br"])
-        );
+        let languages = put.texts.iter().map(|text| &text.language);
+        assert!(languages.eq(["en", "pt-br"]));
     }
 
     #[test]
-    fn a_refusal_names_its_cause() {
+    fn errors_name_their_cause() {
         for (body, cause) in [
             (json!({ "zone": "Berlin" }), "not a valid time zone"),
             (
@@ -278,8 +252,8 @@ mod tests {
                 "not a valid URL",
             ),
         ] {
-            let refused = read(body).unwrap_err();
-            assert!(refused.contains(cause), "{refused}");
+            let error = read(body).unwrap_err();
+            assert!(error.contains(cause), "{error}");
         }
     }
 }

@@ -1,11 +1,11 @@
-//! The messages of scanners.
+//! Requests from ticket scanners: a single scan, and the upload of scans that were made offline.
 
 use domain::after_sale::TEXT_MAX;
 use domain::ids::IdempotencyKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tickets::kit::Passed;
-use tickets::{Claim, Fault, TicketId, Verdict};
+use tickets::{Claim, CodeError, TicketId, Verdict};
 
 use super::text;
 use crate::problem::{Problem, Reason};
@@ -54,19 +54,15 @@ pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
 impl Redeem {
     pub fn checked(mut self) -> Result<Redeem, Problem> {
         gate_name("gate", &self.gate)?;
-        // No stored name or ID is this long, so cutting it changes no verdict. It bounds the cost of folding.
-        for typed in self.name.iter_mut().chain(&mut self.medium) {
-            *typed = typed.chars().take(2 * TEXT_MAX).collect();
+        // No stored name or ID is this long, so truncating cannot change the verdict. It bounds the cost of matching.
+        for input in self.name.iter_mut().chain(&mut self.medium) {
+            *input = input.chars().take(2 * TEXT_MAX).collect();
         }
-        self.document
-            .iter()
-            .try_for_each(|number| text("document", number, true))?;
-        if [&self.code, &self.number, &self.medium, &self.name]
-            .into_iter()
-            .flatten()
-            .count()
-            != 1
-        {
+        if let Some(number) = &self.document {
+            text("document", number, true)?;
+        }
+        let identifiers = [&self.code, &self.number, &self.medium, &self.name];
+        if identifiers.into_iter().flatten().count() != 1 {
             return Err(Problem::bad_request(
                 "specify exactly one of code, number, medium and name",
             ));
@@ -74,43 +70,45 @@ impl Redeem {
         Ok(self)
     }
 
-    /// Returns the gate's name as doors are compared with it.
+    /// Returns the gate's name, normalised for comparison with door names.
     pub fn gate_name(&self) -> String {
         prices::lower(self.gate.trim())
     }
 
-    /// Returns the scan's ID, or derives one from the request's key. JavaScript's numbers hold 53 bits.
+    /// Returns the scan's ID, or derives one from the idempotency key that fits JavaScript's 53-bit integers.
     pub fn scan_id_or(&self, key: IdempotencyKey) -> u64 {
         self.scan_id.unwrap_or(key.0 as u64 & ((1 << 53) - 1))
     }
 
-    /// Refuses a typed number whose letters are not those of the ticket that it led to, as on a test ticket.
+    /// Returns a refusal if the check letters of a typed number do not match the ticket that was found. This happens
+    /// with a test ticket, for example.
     pub fn wrong_letters(&self, event_id: u64, verdict: &Verdict) -> Option<Verdict> {
-        let typed = self.number.as_ref()?;
+        let input = self.number.as_ref()?;
         let found: TicketId = verdict.ticket.parse().ok()?;
-        (!found.is_typed_as(event_id, typed)).then(|| Fault::WrongNumber.into())
+        (!found.is_typed_as(event_id, input)).then(|| CodeError::WrongNumber.into())
     }
 
-    /// Like `claim`, and also reads a number with the check letters of this event.
+    /// Like `claim`, but also accepts a number with this event's check letters.
     pub fn claim_at(
         &self,
         event_id: u64,
-        read_code: impl FnOnce(&str) -> Result<Claim, Fault>,
-    ) -> Result<Claim, Fault> {
+        read_code: impl FnOnce(&str) -> Result<Claim, CodeError>,
+    ) -> Result<Claim, CodeError> {
         match &self.number {
             Some(number) => TicketId::read_typed(event_id, number).map(Claim::Number),
             None => self.claim(read_code),
         }
     }
 
+    /// Returns how the scan identifies its ticket. `read_code` decodes a barcode.
     pub fn claim(
         &self,
-        read_code: impl FnOnce(&str) -> Result<Claim, Fault>,
-    ) -> Result<Claim, Fault> {
+        read_code: impl FnOnce(&str) -> Result<Claim, CodeError>,
+    ) -> Result<Claim, CodeError> {
         match (&self.number, &self.medium, &self.name) {
             (Some(number), _, _) => TicketId::read_short(number)
                 .map(Claim::Number)
-                .ok_or(Fault::NoNumber),
+                .ok_or(CodeError::NoNumber),
             (_, Some(medium), _) => Ok(Claim::Medium(medium.clone())),
             (_, _, Some(name)) => Ok(Claim::Name(name.clone())),
             _ => read_code(self.code.as_deref().unwrap_or_default()),

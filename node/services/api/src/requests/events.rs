@@ -1,5 +1,7 @@
-//! Bodies of the calls that create an event: one JSON body with the plan inside, or the plan as the
-//! body and the rest in the query string.
+//! Requests to create and change an event.
+//!
+//! An event is created either from a JSON body that contains the seating plan, or from a body that is only the plan,
+//! with the other fields in the query string.
 
 use bytes::Bytes;
 use domain::ids::IdempotencyKey;
@@ -48,7 +50,7 @@ pub struct CreateEvent<'a> {
     pub stage: Option<String>,
 }
 
-/// The same when the whole body is the plan.
+/// The fields of a new event when the whole body is the seating plan.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateEventQuery {
@@ -121,13 +123,13 @@ pub struct ChangeEvent {
 
 impl ChangeEvent {
     pub fn into_change(self) -> Result<EventChange, Problem> {
-        for (field, given) in [
+        for (field, value) in [
             ("name", &self.name),
             ("venue", &self.venue),
             ("organiser", &self.organiser),
         ] {
-            if let Some(given) = given {
-                text(field, given, field == "name")?;
+            if let Some(value) = value {
+                text(field, value, field == "name")?;
             }
         }
         if self == ChangeEvent::default() {
@@ -155,14 +157,15 @@ impl ChangeEvent {
 }
 
 impl CreateEvent<'_> {
-    /// `body` is what this was read from: the plan stays a part of it. The query may ask to dedupe too.
+    /// Validates the request. `body` must be the buffer that `self` was parsed from, because the plan is sliced from it
+    /// without a copy. `dedupe` is the query parameter of that name.
     pub fn into_event(
         self,
         key: IdempotencyKey,
         body: &Bytes,
         dedupe: bool,
     ) -> Result<NewEvent, Problem> {
-        let plan = plan_of(body, self.plan);
+        let plan = body.slice_ref(self.plan.get().as_bytes());
         let rules = self.rules.into_domain(self.test_mode)?;
         let details = Details {
             time_zone: self.time_zone,
@@ -173,7 +176,7 @@ impl CreateEvent<'_> {
             season: self.season,
         };
         let (starts_at_ms, details) = details.create(self.starts_at.as_deref())?;
-        checked(NewEvent {
+        validate(NewEvent {
             key,
             name: self.name,
             venue: self.venue,
@@ -208,7 +211,7 @@ impl CreateEventQuery {
             season: self.season,
         };
         let (starts_at_ms, details) = details.create(self.starts_at.as_deref())?;
-        checked(NewEvent {
+        validate(NewEvent {
             key,
             name: self.name.unwrap_or_default(),
             venue: self.venue,
@@ -223,16 +226,11 @@ impl CreateEventQuery {
     }
 }
 
-fn checked(event: NewEvent) -> Result<NewEvent, Problem> {
+fn validate(event: NewEvent) -> Result<NewEvent, Problem> {
     text("name", &event.name, true)?;
     text("venue", &event.venue, false)?;
     text("organiser", &event.organiser, false)?;
     Ok(event)
-}
-
-/// The part of `body` that `raw` was read from, without a copy.
-fn plan_of(body: &Bytes, raw: &RawValue) -> Bytes {
-    body.slice_ref(raw.get().as_bytes())
 }
 
 #[cfg(test)]
@@ -240,14 +238,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_plan_is_the_bytes_that_were_sent() {
+    fn plan_keeps_its_original_bytes() {
         let body =
             Bytes::from_static(br#"{"name": "Aida", "plan": {"name": "plan",  "zones": []}}"#);
-        let create: CreateEvent<'_> = serde_json::from_slice(&body).expect("is a body");
+        let create: CreateEvent<'_> = serde_json::from_slice(&body).unwrap();
         let event = create.into_event(IdempotencyKey(1), &body, false);
-        assert_eq!(
-            event.expect("is one").plan,
-            r#"{"name": "plan",  "zones": []}"#
-        );
+        assert_eq!(event.unwrap().plan, r#"{"name": "plan",  "zones": []}"#);
     }
 }

@@ -1,4 +1,4 @@
-//! The body of the call that releases a behaviour to a share of the buyers.
+//! The request that enables a feature flag for a share of the buyers. The API and the log call a flag a *release*.
 
 use proto::log::v1::PutRelease;
 use schemars::JsonSchema;
@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use crate::feature_flags::Behaviour;
 use crate::problem::{Problem, Reason};
 
-const LISTED_MAX: usize = 100;
-const FIRST_BUCKETS: u32 = 100;
-const FIRST_TOLERANCE: u32 = 5;
+const LIST_LEN_MAX: usize = 100;
+/// One bucket is 0.01% of the buyers.
+const DEFAULT_BUCKETS: u32 = 100;
+const DEFAULT_TOLERANCE: u32 = 5;
 
 /// Creates, changes or removes a feature flag. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -42,20 +43,25 @@ pub struct SetRelease {
 }
 
 impl SetRelease {
-    /// Returns the change of the map. `seed` is taken if there is no release yet.
-    pub fn onto(&self, known: Option<&PutRelease>, seed: [u8; 16]) -> Result<PutRelease, Problem> {
+    /// Applies the request to the existing flag, and returns the record for the cluster map. `seed` is only used for a
+    /// new flag.
+    pub fn onto(
+        &self,
+        existing: Option<&PutRelease>,
+        seed: [u8; 16],
+    ) -> Result<PutRelease, Problem> {
         let name = &self.name;
         let behaviour = Behaviour::of(name)
             .ok_or_else(|| Problem::bad_request(format!("name: must be {}", Behaviour::NAMES)))?;
-        let mut put = known.cloned().unwrap_or_else(|| PutRelease {
+        let mut put = existing.cloned().unwrap_or_else(|| PutRelease {
             name: name.clone(),
             seed: seed.to_vec().into(),
-            buckets: FIRST_BUCKETS,
-            tolerance: FIRST_TOLERANCE,
+            buckets: DEFAULT_BUCKETS,
+            tolerance: DEFAULT_TOLERANCE,
             ..PutRelease::default()
         });
-        if known.is_none() && (self.remove || self.percent == Some(0.0)) {
-            // Else a mistyped name would seem to be switched off.
+        if existing.is_none() && (self.remove || self.percent == Some(0.0)) {
+            // Otherwise, disabling a flag under a mistyped name would appear to succeed.
             return Err(Problem::bad_request(format!(
                 "name: there is no feature flag {name}"
             )));
@@ -71,23 +77,23 @@ impl SetRelease {
         }
         put.sale_ids = self.event_ids.clone().unwrap_or(put.sale_ids);
         check(&put, behaviour)?;
-        let returned = std::mem::take(&mut put.returned);
-        if !returned.is_empty() && put.buckets > 0 && !self.again {
-            let why = format!(
-                "{name} was rolled back ({returned}): pass --again (`again` in the API) to enable it anyway"
+        let rollback_reason = std::mem::take(&mut put.returned);
+        if !rollback_reason.is_empty() && put.buckets > 0 && !self.again {
+            let detail = format!(
+                "{name} was rolled back ({rollback_reason}): pass --again (`again` in the API) to enable it anyway"
             );
-            return Err(Problem::new(Reason::Conflict, why));
+            return Err(Problem::new(Reason::Conflict, detail));
         }
         Ok(put)
     }
 
     fn removal(&self, put: PutRelease) -> Result<PutRelease, Problem> {
-        let alone = SetRelease {
+        let expected = SetRelease {
             name: self.name.clone(),
             remove: true,
             ..SetRelease::default()
         };
-        if *self != alone {
+        if *self != expected {
             return Err(Problem::bad_request(
                 "remove: cannot be combined with any field except name",
             ));
@@ -102,15 +108,15 @@ impl SetRelease {
 fn buckets(percent: f64) -> Result<u32, Problem> {
     let buckets = (percent * 100.0).round();
     if !(0.0..=100.0).contains(&percent) || (buckets - percent * 100.0).abs() > 1e-6 {
-        let why = format!("percent: must be 0 to 100 in steps of 0.01, not {percent}");
-        return Err(Problem::bad_request(why));
+        let detail = format!("percent: must be 0 to 100 in steps of 0.01, not {percent}");
+        return Err(Problem::bad_request(detail));
     }
     Ok(buckets as u32)
 }
 
 fn check(put: &PutRelease, behaviour: Behaviour) -> Result<(), Problem> {
     let (values, meaning) = behaviour.values();
-    let why = if !values.contains(&put.value) {
+    let detail = if !values.contains(&put.value) {
         format!(
             "value: must be {meaning}, {} to {}",
             values.start(),
@@ -118,10 +124,10 @@ fn check(put: &PutRelease, behaviour: Behaviour) -> Result<(), Problem> {
         )
     } else if put.tolerance > 100 {
         format!("tolerance: must be 0 to 100, not {}", put.tolerance)
-    } else if put.channels.len().max(put.sale_ids.len()) > LISTED_MAX {
-        format!("channels and event_ids: each can have at most {LISTED_MAX} entries")
+    } else if put.channels.len().max(put.sale_ids.len()) > LIST_LEN_MAX {
+        format!("channels and event_ids: each can have at most {LIST_LEN_MAX} entries")
     } else {
         return Ok(());
     };
-    Err(Problem::bad_request(why))
+    Err(Problem::bad_request(detail))
 }

@@ -1,4 +1,4 @@
-//! Bodies and queries about the books.
+//! Requests about the ledger: manual transfers, reporting periods, and debts to buyers.
 
 use domain::after_sale::voucher_key;
 use domain::check_in::folded;
@@ -13,7 +13,7 @@ use crate::ledger::DebtKind;
 use crate::problem::Problem;
 
 /// A shorter code could be guessed.
-const VOUCHER_LETTERS_LEAST: usize = 12;
+const VOUCHER_LEN_MIN: usize = 12;
 
 /// A money transfer that is not part of an order.
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
@@ -92,10 +92,10 @@ pub struct RefundPaid {
 
 impl Period {
     pub fn bounds(&self) -> Result<(Option<u64>, Option<u64>), Problem> {
-        let read = |field, text: &Option<String>| {
+        let parse = |field, text: &Option<String>| {
             text.as_deref().map(|text| instant(field, text)).transpose()
         };
-        match (read("from", &self.from)?, read("until", &self.until)?) {
+        match (parse("from", &self.from)?, parse("until", &self.until)?) {
             (from, Some(until)) if until <= from.unwrap_or(0) => {
                 Err(Problem::bad_request("until: must be after from"))
             }
@@ -105,6 +105,7 @@ impl Period {
 }
 
 impl BookTransfer {
+    /// Validates the transfer, and converts it to a command for the sale.
     pub fn into_service(
         self,
         currency: &prices::Currency,
@@ -113,7 +114,7 @@ impl BookTransfer {
     ) -> Result<Service, Problem> {
         text("reference", &self.reference, true)?;
         let rate = self.rate.as_deref().map(prices::percent).transpose();
-        let rate = rate.map_err(|why| Problem::bad_request(format!("rate: {why}")))?;
+        let rate = rate.map_err(|detail| Problem::bad_request(format!("rate: {detail}")))?;
         let kind = self.kind.to_lowercase().replace(['-', ' '], "_");
         let mut direction = 1;
         let transfer = match (kind.as_str(), provider, partner, rate, &self.code) {
@@ -129,7 +130,7 @@ impl BookTransfer {
             ("commission_back", None, Some(partner), None, None) => {
                 Transfer::CommissionBack { partner }
             }
-            // The same two accounts as a commission that goes back, in the other direction.
+            // This uses the same two accounts as a returned commission, in the opposite direction.
             ("counter_cash_kept", None, None | Some(PartnerId(0)), None, None) => {
                 direction = -1;
                 Transfer::CommissionBack {
@@ -138,7 +139,7 @@ impl BookTransfer {
             }
             ("tax_paid", None, None, Some(rate_ppm), None) => Transfer::TaxPaid { rate_ppm },
             ("voucher_sold", provider, None, None, Some(code))
-                if folded(code).len() >= VOUCHER_LETTERS_LEAST =>
+                if folded(code).len() >= VOUCHER_LEN_MIN =>
             {
                 Transfer::VoucherSold {
                     key: voucher_key(code),
@@ -155,7 +156,7 @@ impl BookTransfer {
             }
         };
         let amount = prices::signed_amount(&self.amount, currency)
-            .map_err(|why| Problem::bad_request(format!("amount: {why}")))?;
+            .map_err(|detail| Problem::bad_request(format!("amount: {detail}")))?;
         Ok(Service::RecordTransfer {
             reference: self.reference.trim().to_owned(),
             transfer,

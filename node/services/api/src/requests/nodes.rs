@@ -1,4 +1,4 @@
-//! Bodies of the calls about nodes and who leads.
+//! Requests that manage the cluster: membership, leadership, moving events, site takeover and recovery.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -21,30 +21,23 @@ pub struct Join {
 
 impl Join {
     pub fn into_node(self) -> Result<NewNode, Problem> {
-        let Join {
-            node_id,
-            peer_address,
-            partner_address,
-            http_address,
-        } = self;
-        if node_id == 0 || node_id > u64::from(u32::MAX) {
+        if self.node_id == 0 || self.node_id > u64::from(u32::MAX) {
             return Err(Problem::bad_request("node_id: must be 1 to 4294967295"));
         }
-        for (field, address) in [
-            ("peer_address", &peer_address),
-            ("partner_address", &partner_address),
-            ("http_address", &http_address),
-        ] {
-            crate::setting::check_address(field, address)
-                .map_err(|fault| Problem::bad_request(fault.to_string()))?;
-        }
+        check_address("peer_address", &self.peer_address)?;
+        check_address("partner_address", &self.partner_address)?;
+        check_address("http_address", &self.http_address)?;
         Ok(NewNode {
-            node_id,
-            peer_address,
-            partner_address,
-            http_address,
+            node_id: self.node_id,
+            peer_address: self.peer_address,
+            partner_address: self.partner_address,
+            http_address: self.http_address,
         })
     }
+}
+
+fn check_address(field: &str, address: &str) -> Result<(), Problem> {
+    crate::setting::check_address(field, address).map_err(|it| Problem::bad_request(it.to_string()))
 }
 
 /// Certificates for a joining node.
@@ -58,15 +51,16 @@ pub struct Invite {
 
 impl Invite {
     pub fn into_invitation(self) -> Result<(String, Vec<u8>), Problem> {
-        let is_plain = self.id.len() == 32 && self.id.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let sealed = STANDARD.decode(&self.sealed).ok().filter(|_| is_plain);
-        let wrong = || {
+        let is_valid_id =
+            self.id.len() == 32 && self.id.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let encrypted = STANDARD.decode(&self.sealed).ok().filter(|_| is_valid_id);
+        let invalid = || {
             Problem::bad_request(
                 "invalid invitation: id must have 32 hexadecimal digits, and sealed must be \
                  base64",
             )
         };
-        Ok((self.id, sealed.ok_or_else(wrong)?))
+        Ok((self.id, encrypted.ok_or_else(invalid)?))
     }
 }
 
@@ -96,7 +90,7 @@ pub struct TakeOver {
 }
 
 impl TakeOver {
-    /// Returns the loss that is accepted; `None` for a planned takeover.
+    /// Returns the data loss that the operator accepts, or `None` for a planned takeover.
     pub fn loss(&self) -> Result<Option<Loss>, Problem> {
         let Some(text) = &self.lose_since else {
             if self.without.is_empty() && self.lose_events.is_empty() {
@@ -107,11 +101,11 @@ impl TakeOver {
             ));
         };
         let since_ms = timestamp::read(text).and_then(|ms| u64::try_from(ms).ok());
-        let wrong = || {
+        let invalid = || {
             Problem::bad_request("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z")
         };
         Ok(Some(Loss {
-            since_ms: since_ms.ok_or_else(wrong)?,
+            since_ms: since_ms.ok_or_else(invalid)?,
             sales: self.lose_events.iter().copied().collect(),
         }))
     }
@@ -145,13 +139,12 @@ pub struct SetAddresses {
 
 impl SetAddresses {
     pub fn check(&self) -> Result<(), Problem> {
-        for (field, address) in [
-            ("peer_address", Some(&self.peer_address)),
-            ("partner_address", self.partner_address.as_ref()),
-            ("http_address", self.http_address.as_ref()),
-        ] {
-            let checked = address.map(|address| crate::setting::check_address(field, address));
-            (checked.transpose()).map_err(|fault| Problem::bad_request(fault.to_string()))?;
+        check_address("peer_address", &self.peer_address)?;
+        if let Some(address) = &self.partner_address {
+            check_address("partner_address", address)?;
+        }
+        if let Some(address) = &self.http_address {
+            check_address("http_address", address)?;
         }
         Ok(())
     }

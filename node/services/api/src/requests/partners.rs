@@ -1,4 +1,4 @@
-//! Bodies of the calls about partners and keys.
+//! Requests to add partners, API keys and users, and to revoke keys.
 
 use onsale_auth::password;
 use onsale_auth::role::{Right, Role};
@@ -105,11 +105,11 @@ impl AddKey {
         }
         match (role.may(Right::Sell), partner_id) {
             (true, None) => {
-                let why = format!(
+                let detail = format!(
                     "partner_id: is required, because the role {role} sells on behalf of a \
                      partner"
                 );
-                return Err(Problem::bad_request(why));
+                return Err(Problem::bad_request(detail));
             }
             (false, Some(_)) => {
                 return Err(Problem::bad_request(format!(
@@ -129,12 +129,12 @@ impl AddKey {
         }
         let organiser = organiser.unwrap_or_default().trim().to_owned();
         if role.needs_organiser() && organiser.is_empty() {
-            let why = format!("organiser: is required for the role {role}");
-            return Err(Problem::bad_request(why));
+            let detail = format!("organiser: is required for the role {role}");
+            return Err(Problem::bad_request(detail));
         }
-        let at = |field, text: Option<String>| text.map(|text| instant(field, &text)).transpose();
-        let from_ms = at("from", from)?.unwrap_or(0);
-        let until_ms = at("until", until)?;
+        let time = |field, text: Option<String>| text.map(|text| instant(field, &text)).transpose();
+        let from_ms = time("from", from)?.unwrap_or(0);
+        let until_ms = time("until", until)?;
         if until_ms.is_some_and(|until_ms| until_ms <= from_ms) {
             return Err(Problem::bad_request("until: must be later than from"));
         }
@@ -161,19 +161,21 @@ fn person(log_in: Option<String>, password: Option<String>) -> Result<Option<Per
         };
     };
     let name = name.trim().to_lowercase();
-    let is_plain = |letter: char| letter.is_alphanumeric() || "._-@+".contains(letter);
-    // Eight letters could be the id of a key.
-    if !(2..=100).contains(&name.chars().count()) || !name.chars().all(is_plain) || is_key_id(&name)
+    let is_allowed = |letter: char| letter.is_alphanumeric() || "._-@+".contains(letter);
+    // A name of eight hexadecimal digits could be mistaken for a key ID.
+    if !(2..=100).contains(&name.chars().count())
+        || !name.chars().all(is_allowed)
+        || is_key_id(&name)
     {
-        let why = "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and must not look \
+        let detail = "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and must not look \
              like a key ID";
-        return Err(Problem::bad_request(why));
+        return Err(Problem::bad_request(detail));
     }
-    let is_long = |password: &String| password::LEN.contains(&password.chars().count());
-    if password.as_ref().is_some_and(|password| !is_long(password)) {
-        let (least, most) = (password::LEN.start(), password::LEN.end());
+    let length = password.as_ref().map(|it| it.chars().count());
+    if length.is_some_and(|length| !password::LEN.contains(&length)) {
+        let (min, max) = (password::LEN.start(), password::LEN.end());
         return Err(Problem::bad_request(format!(
-            "password: must have {least} to {most} characters"
+            "password: must have {min} to {max} characters"
         )));
     }
     Ok(Some(Person { name, password }))

@@ -1,4 +1,4 @@
-//! Money that fits no order, to be sent back.
+//! The request to refund a payment that matches no order.
 
 use domain::command::PaymentReference;
 use schemars::JsonSchema;

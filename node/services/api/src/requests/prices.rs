@@ -1,4 +1,4 @@
-//! Bodies of the calls about prices.
+//! Requests to propose price changes, and to approve or reject a proposal.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -40,21 +40,14 @@ impl ProposePrices {
             )));
         }
         let mut categories = Vec::with_capacity(self.categories.len());
-        for PricedCategory {
-            name,
-            price,
-            floor,
-            cap,
-            step,
-        } in self.categories
-        {
-            super::text("categories.name", &name, true)?;
+        for category in self.categories {
+            super::text("categories.name", &category.name, true)?;
             categories.push(Category {
-                name,
-                price,
-                floor,
-                cap,
-                step,
+                name: category.name,
+                price: category.price,
+                floor: category.floor,
+                cap: category.cap,
+                step: category.step,
             });
         }
         Ok(categories)
@@ -62,10 +55,8 @@ impl ProposePrices {
 }
 
 impl DecidePrices {
+    /// Returns the proposal's ID, and whether it is approved.
     pub fn into_decision(self) -> Result<(u128, bool), Problem> {
-        let id = uuid::Uuid::try_parse(&self.proposal_id).map_err(|_| {
-            Problem::bad_request(format!("proposal_id: {:?} is not a UUID", self.proposal_id))
-        })?;
-        Ok((id.as_u128(), self.approve))
+        Ok((super::id("proposal_id", &self.proposal_id)?, self.approve))
     }
 }

@@ -1,4 +1,4 @@
-//! Bodies about personal data. A person is named in a body, never in a path or a query, which proxies log.
+//! Requests about personal data. A person is always identified in the body, because proxies log paths and queries.
 
 use cluster::node::Indexes;
 use domain::ids::PartnerId;
@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::text;
-use crate::privacy::{Field, Wanted, receipt};
+use crate::privacy::{Criterion, Field, receipt};
 use crate::problem::Problem;
 
 /// Changes to an event's personal data settings. Omitted fields are unchanged.
@@ -56,6 +56,7 @@ pub struct ErasureQuery {
 }
 
 impl ChangePrivacy {
+    /// Applies the changes to an event's current settings.
     pub fn onto(self, mut terms: Terms) -> Result<Terms, Problem> {
         terms.real_names = self.real_names.unwrap_or(terms.real_names);
         for (change, term) in [
@@ -83,22 +84,23 @@ impl SubjectQuery {
         self.partner_id.map(PartnerId)
     }
 
-    pub fn wanted(&self) -> Result<Wanted, Problem> {
-        let ways = [
+    /// Returns the search criterion. Exactly one must be set.
+    pub fn wanted(&self) -> Result<Criterion, Problem> {
+        let criteria = [
             ("subject", &self.subject, self.partner().map(Field::Subject)),
             ("email", &self.mail, Some(Field::Mail)),
             ("phone", &self.phone, Some(Field::PhoneTail)),
             ("document", &self.document, Some(Field::Document)),
             ("name", &self.name, Some(Field::Name)),
         ];
-        let given = ways
+        let present = criteria
             .into_iter()
-            .filter_map(|(name, given, field)| Some((name, given.as_ref()?, field)));
-        match (&given.collect::<Vec<_>>()[..], &self.entry) {
-            ([], Some(id)) => Wanted::entry(id)
+            .filter_map(|(name, value, field)| Some((name, value.as_ref()?, field)));
+        match (&present.collect::<Vec<_>>()[..], &self.entry) {
+            ([], Some(id)) => Criterion::entry(id)
                 .ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3")),
-            ([(name, given, Some(field))], None) => {
-                text(name, given, true).map(|()| Wanted::Text(*field, (*given).clone()))
+            ([(name, value, Some(field))], None) => {
+                text(name, value, true).map(|()| Criterion::Text(*field, (*value).clone()))
             }
             ([_], None) => Err(Problem::bad_request(
                 "subject: requires partner_id, because each partner has its own customer \
@@ -123,10 +125,10 @@ impl SubjectQuery {
 
 impl ErasureQuery {
     pub fn indexes(&self) -> Result<Option<Indexes>, Problem> {
-        let unreadable = || Problem::bad_request("receipt: is not a valid erasure receipt");
+        let invalid = || Problem::bad_request("receipt: is not a valid erasure receipt");
         self.receipt
             .as_deref()
-            .map(|text| receipt::read(text).ok_or_else(unreadable))
+            .map(|text| receipt::read(text).ok_or_else(invalid))
             .transpose()
     }
 }

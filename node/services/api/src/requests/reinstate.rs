@@ -1,21 +1,19 @@
-//! One thing that a partner was told and a restore has lost, to be made true again.
+//! Requests to reinstate operations that were acknowledged to a partner, but lost in a restore from backup.
 
 use domain::command::PaymentReference;
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use domain::outcome::SeatRun;
-use domain::price::{PurchaseOptions, TicketChoice, Word};
+use domain::price::{PurchaseOptions, TICKETS_MAX, TicketChoice, Word};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{chosen_key, id};
 use crate::problem::Problem;
 
-/// The most tickets of one order.
-const TICKETS_MAX: usize = domain::price::TICKETS_MAX;
-
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Reinstate {
+    // The operation that was acknowledged to the partner.
     pub told: Acknowledged,
     pub partner_id: u32,
     pub channel: u16,
@@ -76,7 +74,9 @@ pub struct Reapply {
 pub enum Acknowledged {
     Released,
     Cancelled,
+    // Some of the order's tickets were returned.
     Shrunk,
+    // A ticket was transferred.
     Given,
     Confirmed,
     ConfirmedAndCancelled,
@@ -112,9 +112,10 @@ pub struct ReinstatedPrice {
     pub may_differ: bool,
 }
 
-/// A `Reinstate` that was checked.
+/// A validated [`Reinstate`] request.
 #[derive(Clone, Debug)]
-pub struct Lost {
+pub struct LostOperation {
+    /// The operation that was acknowledged to the partner.
     pub told: Acknowledged,
     pub seller: (PartnerId, ChannelId),
     pub hold: HoldId,
@@ -124,8 +125,9 @@ pub struct Lost {
     pub payment: PaymentReference,
     pub seats: Vec<SeatRun>,
     pub reissues: Vec<u16>,
+    /// The ticket types, promo codes, membership and trip of the original purchase.
     pub wishes: Option<PurchaseOptions>,
-    /// The total and currency that it must come to; `None`: any will do.
+    /// The total and currency that the order must have. `None` accepts any price.
     pub price: Option<(i64, String)>,
     pub provider: Option<Word>,
     pub only_keeps_seats: bool,
@@ -133,40 +135,35 @@ pub struct Lost {
 }
 
 impl Reinstate {
-    pub fn checked(self) -> Result<Lost, Problem> {
-        let bad = |why: &str| Problem::bad_request(why);
+    pub fn checked(self) -> Result<LostOperation, Problem> {
+        let invalid = |detail: &str| Problem::bad_request(detail);
         let order = match (&self.order_id, self.told) {
             (_, Acknowledged::Shrunk | Acknowledged::Given) => {
-                return Err(bad(
+                return Err(invalid(
                     "told: only the partner can repeat this kind of request",
                 ));
             }
             (Some(order), _) => id("order_id", order)?,
             (None, Acknowledged::Released) => 0,
-            (None, _) => return Err(bad("order_id: is required")),
+            (None, _) => return Err(invalid("order_id: is required")),
         };
         if self.only_keep_seats && self.told != Acknowledged::Confirmed {
-            return Err(bad(
+            return Err(invalid(
                 "only_keep_seats: only a confirmed order has seats to keep",
             ));
         }
         let tickets: usize = self.seats.iter().map(|run| usize::from(run.count)).sum();
-        let is_sound = |run: &ReinstatedSeats| {
+        let is_valid = |run: &ReinstatedSeats| {
             run.count > 0 && run.first.checked_add(run.count.into()).is_some()
         };
         let needs_seats = self.told >= Acknowledged::Confirmed;
-        if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_sound))
+        if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_valid))
         {
-            return Err(bad("seats: must list 1 to 1000 seats"));
+            return Err(invalid("seats: must list 1 to 1000 seats"));
         }
-        if self
-            .reissues
-            .iter()
-            .map(|count| usize::from(*count))
-            .sum::<usize>()
-            > TICKETS_MAX
-        {
-            return Err(bad("reissues: must add up to 1000 or fewer"));
+        let reissues: usize = self.reissues.iter().copied().map(usize::from).sum();
+        if reissues > TICKETS_MAX {
+            return Err(invalid("reissues: must add up to 1000 or fewer"));
         }
         let seats = self.seats.iter().map(|run| SeatRun {
             section: run.section,
@@ -177,7 +174,7 @@ impl Reinstate {
         let provider = self.price.as_ref().and_then(|it| it.provider.as_deref());
         let price = self.price.as_ref();
         let price = price.filter(|price| !price.may_differ || provider.is_some());
-        Ok(Lost {
+        Ok(LostOperation {
             told: self.told,
             only_keeps_seats: self.only_keep_seats,
             keeps_codes: self.keep_codes,
@@ -186,10 +183,10 @@ impl Reinstate {
             order: OrderId(order),
             number: self.number,
             buyer: BuyerId(chosen_key("buyer", &self.buyer)?),
-            payment: payment.ok_or_else(|| bad("payment_reference: is too long"))?,
+            payment: payment.ok_or_else(|| invalid("payment_reference: is too long"))?,
             seats: seats.collect(),
             reissues: self.reissues.clone(),
-            wishes: self.wishes()?,
+            wishes: self.purchase_options()?,
             price: price.map(|price| (price.total, price.currency.clone())),
             provider: provider
                 .map(|name| word("price.provider", name))
@@ -197,25 +194,25 @@ impl Reinstate {
         })
     }
 
-    fn wishes(&self) -> Result<Option<PurchaseOptions>, Problem> {
-        let mut wishes = PurchaseOptions::default();
+    fn purchase_options(&self) -> Result<Option<PurchaseOptions>, Problem> {
+        let mut options = PurchaseOptions::default();
         match self.trip.as_slice() {
             [] => {}
-            [from, to] => wishes.trip = Some((word("trip", from)?, word("trip", to)?)),
+            [from, to] => options.trip = Some((word("trip", from)?, word("trip", to)?)),
             _ => return Err(Problem::bad_request("trip: must be two stops")),
         }
         if let Some(price) = &self.price {
-            for same in price.ticket_types.chunk_by(|one, next| one == next) {
-                wishes.tickets.push(TicketChoice {
-                    kind: word("price.ticket_types", &same[0])?,
-                    count: u16::try_from(same.len()).unwrap_or(u16::MAX),
+            for group in price.ticket_types.chunk_by(|a, b| a == b) {
+                options.tickets.push(TicketChoice {
+                    kind: word("price.ticket_types", &group[0])?,
+                    count: u16::try_from(group.len()).unwrap_or(u16::MAX),
                 });
             }
             let codes = price.codes.iter().map(|code| word("price.codes", code));
-            wishes.codes = codes.collect::<Result<_, _>>()?;
-            wishes.member = word("price.member", &price.member)?;
+            options.codes = codes.collect::<Result<_, _>>()?;
+            options.member = word("price.member", &price.member)?;
         }
-        Ok((wishes != PurchaseOptions::default()).then_some(wishes))
+        Ok((options != PurchaseOptions::default()).then_some(options))
     }
 }
 

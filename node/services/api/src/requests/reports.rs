@@ -63,17 +63,18 @@ enum ListedState {
 }
 
 impl ReportQuery {
+    /// Parses the IDs of the events to compare with.
     pub fn compared(&self) -> Result<Option<Vec<u64>>, Problem> {
-        let read = |text: &String| {
+        let parse = |text: &String| {
             let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
             let ids: Option<Vec<u64>> = ids.map(|id| id.parse().ok()).collect();
-            let wrong = || {
+            let invalid = || {
                 Problem::bad_request("compare: must be up to five event IDs, separated by commas")
             };
             ids.filter(|ids| ids.len() <= COMPARED_MAX)
-                .ok_or_else(wrong)
+                .ok_or_else(invalid)
         };
-        self.compare.as_ref().map(read).transpose()
+        self.compare.as_ref().map(parse).transpose()
     }
 }
 
@@ -85,9 +86,9 @@ impl OrderQuery {
                 units::message!("input.bytes", WORDS_BYTES_MAX)
             )));
         }
-        let at = |field, text: &Option<String>, none| {
+        let time = |field, text: &Option<String>, default| {
             text.as_deref()
-                .map_or(Ok(none), |text| instant(field, text))
+                .map_or(Ok(default), |text| instant(field, text))
         };
         Ok(Filter {
             words: self.q.clone(),
@@ -96,11 +97,11 @@ impl OrderQuery {
                 ListedState::Cancelled => OrderState::Cancelled,
             }),
             partner: self.partner,
-            placed_ms: at("from", &self.from, 0)?..at("until", &self.until, u64::MAX)?,
+            placed_ms: time("from", &self.from, 0)?..time("until", &self.until, u64::MAX)?,
         })
     }
 
-    /// Returns the page's size, and the event and the order number below which it begins.
+    /// Returns the page size and the cursor. The cursor is an event ID and an exclusive upper bound on order numbers.
     pub fn page(&self) -> Result<(usize, Option<(u64, u32)>), Problem> {
         if self.format.is_some() && (self.page.is_some() || self.page_size.is_some()) {
             return Err(Problem::bad_request(

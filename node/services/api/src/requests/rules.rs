@@ -1,4 +1,4 @@
-//! The rules of a sale as bodies state them.
+//! A sale's hold times, limits and channel quotas as JSON, and their validation.
 
 use domain::ids::ChannelId;
 use domain::rules::{ChannelRules, SaleRules};
@@ -55,9 +55,10 @@ impl Default for Rules {
 }
 
 impl Rules {
-    /// Refuses what contradicts itself. Whether the floors fit into the venue only the event knows.
+    /// Validates that the rules are consistent. Only the sale can check that the channels' minimum quotas (`floor`) fit
+    /// the venue.
     pub fn into_domain(self, test_mode: bool) -> Result<SaleRules, Problem> {
-        let life_s = self.hold_life_max_s;
+        let max_s = self.hold_life_max_s;
         if self.hold_seats_max == 0 {
             return Err(Problem::bad_request(format!(
                 "rules.hold_seats_max: {}",
@@ -71,11 +72,11 @@ impl Rules {
             )));
         }
         let hold_ttl_ms = milliseconds("rules.hold_ttl_s", self.hold_ttl_s)?;
-        let hold_life_max_ms = milliseconds("rules.hold_lifetime_max_s", life_s)?;
-        within_life("rules.hold_ttl_s", self.hold_ttl_s, life_s)?;
+        let hold_life_max_ms = milliseconds("rules.hold_lifetime_max_s", max_s)?;
+        check_ttl("rules.hold_ttl_s", self.hold_ttl_s, max_s)?;
         let mut channels = Vec::with_capacity(self.channels.len());
-        for listed in self.channels {
-            channels.push(listed.into_domain(life_s)?);
+        for channel in self.channels {
+            channels.push(channel.into_domain(max_s)?);
         }
         channels.sort_by_key(|rules| rules.channel);
         if let Some(pair) = channels
@@ -100,7 +101,7 @@ impl Rules {
 }
 
 impl Channel {
-    fn into_domain(self, life_s: u32) -> Result<ChannelRules, Problem> {
+    fn into_domain(self, max_s: u32) -> Result<ChannelRules, Problem> {
         let Channel {
             channel,
             floor,
@@ -108,7 +109,7 @@ impl Channel {
             hold_ttl_s,
         } = self;
         let hold_ttl_ms = milliseconds("rules.channels.hold_ttl_s", hold_ttl_s)?;
-        within_life("rules.channels.hold_ttl_s", hold_ttl_s, life_s)
+        check_ttl("rules.channels.hold_ttl_s", hold_ttl_s, max_s)
             .map_err(|problem| problem.with("channel", channel))?;
         if let Some(cap) = cap
             && floor > cap
@@ -129,13 +130,14 @@ impl Channel {
     }
 }
 
-fn within_life(field: &str, ttl_s: u32, life_s: u32) -> Result<(), Problem> {
-    match ttl_s <= life_s {
-        true => Ok(()),
-        false => Err(
-            Problem::bad_request(message!("input.hold", field, ttl_s, life_s))
+fn check_ttl(field: &str, ttl_s: u32, max_s: u32) -> Result<(), Problem> {
+    if ttl_s <= max_s {
+        Ok(())
+    } else {
+        Err(
+            Problem::bad_request(message!("input.hold", field, ttl_s, max_s))
                 .with("hold_ttl_s", ttl_s)
-                .with("hold_life_max_s", life_s),
-        ),
+                .with("hold_life_max_s", max_s),
+        )
     }
 }

@@ -7,7 +7,7 @@ use super::{chosen_key, instant};
 use crate::operation::Search;
 use crate::problem::Problem;
 
-const PAGE_SIZE: usize = 100;
+const DEFAULT_PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 1_000;
 
 #[derive(Deserialize, JsonSchema)]
@@ -24,7 +24,7 @@ pub struct SearchQuery {
 }
 
 impl SearchQuery {
-    /// `states` are those the kind of row can be in.
+    /// Validates the query. `states` lists the valid states, which differ between orders and holds.
     pub fn into_search(self, states: &[&str]) -> Result<Search, Problem> {
         if let Some(state) = &self.state
             && !states.contains(&state.as_str())
@@ -34,7 +34,7 @@ impl SearchQuery {
                 states.join(", ")
             )));
         }
-        let page_size = self.page_size.unwrap_or(PAGE_SIZE);
+        let page_size = self.page_size.unwrap_or(DEFAULT_PAGE_SIZE);
         if !(1..=PAGE_SIZE_MAX).contains(&page_size) {
             return Err(Problem::bad_request(format!(
                 "page_size: must be 1 to {PAGE_SIZE_MAX}, not {page_size}"
@@ -59,12 +59,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_search_says_all_that_must_match() {
+    fn query_sets_every_filter() {
         let query = "partner=3&buyer=00000000-0000-0000-0000-0000000000ff&state=paid&event=100\
                      &from=1970-01-02&to=1970-01-03&page=x";
-        let query = actix_web::web::Query::<SearchQuery>::from_query(query).expect("is a query");
-        let search = query.into_inner().into_search(&["paid"]).expect("is one");
-        let wanted = Search {
+        let query = actix_web::web::Query::<SearchQuery>::from_query(query).unwrap();
+        let search = query.into_inner().into_search(&["paid"]).unwrap();
+        let expected = Search {
             event: Some(100),
             partner: Some(3),
             buyer: Some(0xff),
@@ -72,13 +72,13 @@ mod tests {
             from_ms: Some(86_400_000),
             to_ms: Some(172_800_000),
             page: Some("x".into()),
-            page_size: PAGE_SIZE,
+            page_size: DEFAULT_PAGE_SIZE,
         };
-        assert_eq!(search, wanted);
+        assert_eq!(search, expected);
     }
 
     #[test]
-    fn a_buyer_is_found_by_the_key_that_the_partner_chose() {
+    fn buyer_key_is_accepted_as_text_or_uuid() {
         let key = |text| chosen_key("buyer", text).map(crate::text::key_text).ok();
         assert_eq!(key("1001"), Some(Some("1001".into())));
         assert_eq!(key("31303031-0000-0000-0000-000000000000"), key("1001"));
@@ -89,9 +89,8 @@ mod tests {
         assert_eq!(key("a key of 17 bytes"), None);
         assert_eq!(key(""), None);
         assert_eq!(key(" 1001\t"), key("1001"));
-        let blank = key("31303031-2000-0000-0000-000000000000");
-        assert_eq!(blank, Some(None), "is told as a UUID, by which it is found");
-        // Bytes that are no text are told as a UUID only.
+        // A key with a trailing space, or one that is not text, is shown only as a UUID.
+        assert_eq!(key("31303031-2000-0000-0000-000000000000"), Some(None));
         assert_eq!(key("00000000-0000-0000-0000-0000000000ff"), Some(None));
     }
 }

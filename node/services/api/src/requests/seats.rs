@@ -1,4 +1,4 @@
-//! Seats as bodies list them, and how many one call may name.
+//! Requests that list seats to block or unblock, and notes for staff.
 
 use domain::ids::SeatRef;
 use proto::channel::v1::SeatMap;
@@ -8,17 +8,17 @@ use serde::{Deserialize, Serialize};
 use super::text;
 use crate::problem::{Problem, Reason};
 
-/// Seats one block or unblock may name.
+/// The maximum number of seats in one request.
 pub const SEATS_MAX: usize = 1_000_000;
-/// Seats that fit one command record; more of them travel as a document.
+/// The number of seats that fit in one command record. A longer list is sent as a separate document.
 pub const RECORD_SEATS_MAX: usize = 10_000;
 
-/// Names one call may give: each is looked for in the whole plan.
+/// The maximum number of names in one request. Each needs a search of the whole seating plan.
 const NAMES_MAX: usize = 1_000;
 
-/// Bytes of a purpose: as many as its length can say.
+/// A purpose's length is stored in one byte.
 const PURPOSE_BYTES_MAX: usize = 255;
-/// Bytes of a note: a page, and it fits one command record.
+/// About a page of text, which fits in one command record.
 const NOTE_BYTES_MAX: usize = 8_000;
 
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -53,11 +53,11 @@ impl SeatList {
         if let Some(purpose) = &self.purpose {
             text("purpose", purpose, true)?;
             if purpose.len() > PURPOSE_BYTES_MAX {
-                let why = format!(
+                let detail = format!(
                     "purpose: {}",
                     units::message!("input.bytes", PURPOSE_BYTES_MAX)
                 );
-                return Err(Problem::bad_request(why));
+                return Err(Problem::bad_request(detail));
             }
         }
         Ok(self.purpose.clone())
@@ -67,47 +67,47 @@ impl SeatList {
         self.seats.is_empty() && self.names.is_empty()
     }
 
-    /// Checks what can be said without the event's plan.
+    /// Runs the checks that do not need the event's seating plan.
     pub fn check(&self) -> Result<(), Problem> {
-        let asked: u64 = self.seats.iter().map(|span| u64::from(span.count)).sum();
-        if asked == 0 && self.names.is_empty() {
+        let count: u64 = self.seats.iter().map(|span| u64::from(span.count)).sum();
+        if count == 0 && self.names.is_empty() {
             return Err(Problem::bad_request("seats: must list at least one seat"));
         }
-        if asked > SEATS_MAX as u64 {
+        if count > SEATS_MAX as u64 {
             return Err(Problem::new(
                 Reason::TooLarge,
                 "a request can list at most 1,000,000 seats: send several requests",
             )
-            .with("asked", asked)
+            .with("asked", count)
             .with("max", SEATS_MAX));
         }
         if self.names.len() > NAMES_MAX {
-            let why = "names: a request can have at most 1,000 names: name whole rows, or send \
+            let detail = "names: a request can have at most 1,000 names: name whole rows, or send \
                  several requests";
-            let problem = Problem::new(Reason::TooLarge, why);
+            let problem = Problem::new(Reason::TooLarge, detail);
             return Err(problem.with("max", NAMES_MAX));
         }
         match self.seats.iter().find(|span| span.end().is_none()) {
             Some(span) => {
-                let why = format!("seats: no section has a seat {}", span.seat);
-                Err(Problem::bad_request(why))
+                let detail = format!("seats: no section has a seat {}", span.seat);
+                Err(Problem::bad_request(detail))
             }
             None => Ok(()),
         }
     }
 
-    /// Finds what is given by name in the event's plan.
+    /// Resolves the names against the seat map, and returns every seat in the list.
     pub fn into_domain(mut self, map: &SeatMap) -> Result<Vec<SeatRef>, Problem> {
         let mut rest = std::collections::BTreeSet::new();
         for name in &self.names {
-            let named = plan::names::numbered(map, name);
-            let named = named.map_err(|fault| Problem::bad_request(format!("names: {fault}")))?;
+            let range = plan::names::resolve(map, name);
+            let range = range.map_err(|error| Problem::bad_request(format!("names: {error}")))?;
             self.seats.push(Span {
-                section: named.section,
-                seat: named.first,
-                count: named.count,
+                section: range.section,
+                seat: range.first,
+                count: range.count,
             });
-            let (section, more) = (named.section, plan::names::rest_of_range(map, named));
+            let (section, more) = (range.section, plan::names::rest_of_range(map, range));
             rest.extend(more.into_iter().map(|seat| SeatRef { section, seat }));
         }
         self.check()?;
@@ -116,7 +116,7 @@ impl SeatList {
             let (section, end) = (span.section, span.end().unwrap_or(span.seat));
             seats.extend((span.seat..end).map(|seat| SeatRef { section, seat }));
         }
-        // The request may also list the other side of an odd and even row.
+        // In a row with odd numbers on one side and even ones on the other, the request may already list the rest.
         for seat in &seats {
             rest.remove(seat);
         }
@@ -128,14 +128,14 @@ impl SeatList {
 impl Span {
     /// Reads `2:15` or `2:15-18`.
     pub fn read(text: &str) -> Result<Span, String> {
-        let wrong =
+        let invalid =
             || format!("{text:?} is not SECTION/ROW/SEAT, SECTION:SEAT or SECTION:FIRST-LAST");
-        let (section, seats) = text.split_once(':').ok_or_else(wrong)?;
+        let (section, seats) = text.split_once(':').ok_or_else(invalid)?;
         let (first, last) = seats.split_once('-').unwrap_or((seats, seats));
-        let section = section.parse().map_err(|_| wrong())?;
-        let first: u32 = first.parse().map_err(|_| wrong())?;
-        let last: u32 = last.parse().map_err(|_| wrong())?;
-        let count = last.checked_sub(first).ok_or_else(wrong)?;
+        let section = section.parse().map_err(|_| invalid())?;
+        let first: u32 = first.parse().map_err(|_| invalid())?;
+        let last: u32 = last.parse().map_err(|_| invalid())?;
+        let count = last.checked_sub(first).ok_or_else(invalid)?;
         Ok(Span {
             section,
             seat: first,
@@ -143,7 +143,7 @@ impl Span {
         })
     }
 
-    /// The number behind its last.
+    /// Returns the exclusive end of the range, or `None` on overflow.
     fn end(&self) -> Option<u32> {
         self.seat.checked_add(self.count)
     }
@@ -161,12 +161,12 @@ impl Note {
     pub fn into_text(self) -> Result<String, Problem> {
         let is_control = |letter: char| units::text::is_forbidden(letter) && letter != '\n';
         if self.note.len() > NOTE_BYTES_MAX {
-            let why = format!("note: {}", units::message!("input.bytes", NOTE_BYTES_MAX));
-            return Err(Problem::bad_request(why));
+            let detail = format!("note: {}", units::message!("input.bytes", NOTE_BYTES_MAX));
+            return Err(Problem::bad_request(detail));
         }
         if self.note.chars().any(is_control) {
-            let why = "note: must not contain control characters other than line breaks";
-            return Err(Problem::bad_request(why));
+            let detail = "note: must not contain control characters other than line breaks";
+            return Err(Problem::bad_request(detail));
         }
         Ok(self.note)
     }
@@ -177,13 +177,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_beyond_a_thousand_are_refused_before_any_is_looked_for() {
+    fn too_many_names_are_refused_before_lookup() {
         let list = |count| SeatList {
             names: vec!["Stalls/A".into(); count],
             ..SeatList::default()
         };
         assert!(list(NAMES_MAX).check().is_ok());
-        let refused = list(NAMES_MAX + 1).check().expect_err("too many");
-        assert_eq!(refused.reason, "TOO_LARGE");
+        let error = list(NAMES_MAX + 1).check().expect_err("too many");
+        assert_eq!(error.reason, "TOO_LARGE");
     }
 }

@@ -1,4 +1,4 @@
-//! Bodies of the calls that shed partners' calls and open breakers.
+//! Requests to shed load and to open circuit breakers manually.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::problem::Problem;
 use crate::shedding::Class;
 
-/// A brake ends by itself within a day, so that it cannot be forgotten.
+/// A manual override expires within a day, so that it cannot be left on by mistake.
 const SECONDS_MAX: u32 = 86_400;
 
 /// Sheds requests on all nodes for a set duration. An empty object stops manual shedding.
@@ -22,7 +22,7 @@ pub struct SetShedding {
 }
 
 impl SetShedding {
-    /// Returns the last class and the seconds; `None`: nothing is to be shed.
+    /// Returns the last class to shed and the duration in seconds, or `None` to stop shedding.
     pub fn checked(self) -> Result<Option<(Class, u32)>, Problem> {
         match (self.through, self.for_s) {
             (Some(class), Some(for_s)) => Ok(Some((class, seconds("for_s", for_s)?))),
@@ -54,8 +54,8 @@ impl SetBreaker {
 
 fn seconds(field: &str, seconds: u32) -> Result<u32, Problem> {
     if !(1..=SECONDS_MAX).contains(&seconds) {
-        let why = format!("{field}: must be between one second and one day, not {seconds} s");
-        return Err(Problem::bad_request(why));
+        let detail = format!("{field}: must be between one second and one day, not {seconds} s");
+        return Err(Problem::bad_request(detail));
     }
     Ok(seconds)
 }

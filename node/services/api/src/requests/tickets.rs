@@ -1,4 +1,4 @@
-//! A ticket's code as a scanner read it.
+//! The request to verify a scanned ticket code.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Bodies of the calls about a waiting room, and whose tokens an event takes.
+//! Requests that configure a waiting room, and the partner keys whose signed tokens an event accepts.
 
 use std::collections::BTreeMap;
 
@@ -83,44 +83,34 @@ impl ArmQueue {
     }
 
     pub fn into_domain(self) -> Result<NewRoom, Problem> {
-        let ArmQueue {
-            lobby_at,
-            opens_at,
-            beacon,
-            pass_life_s,
-            pass_tickets,
-            per_minute,
-            at_the_desk,
-            hold_ms,
-            lanes,
-            high_demand: _,
-        } = self;
-        let times = MoveQueue { lobby_at, opens_at };
+        let times = MoveQueue {
+            lobby_at: self.lobby_at,
+            opens_at: self.opens_at,
+        };
         let (lobby_at_ms, open_at_ms) = times.into_domain()?;
         let lane = |lane: QueueLane| LaneRules {
             channel: lane.channel.map(ChannelId),
             class: lane.class,
             weight: lane.weight,
         };
-        let everybodys = QueueLane {
-            channel: None,
-            class: None,
-            weight: 1,
-        };
-        let lanes = match lanes.is_empty() {
-            true => vec![everybodys],
-            false => lanes,
-        };
+        let mut lanes = self.lanes;
+        if lanes.is_empty() {
+            lanes.push(QueueLane {
+                channel: None,
+                class: None,
+                weight: 1,
+            });
+        }
         Ok(NewRoom {
             lobby_at_ms,
             open_at_ms,
-            waits_for_beacon: beacon,
-            pass_life_ms: milliseconds("pass_ttl_s", pass_life_s)?,
-            pass_tickets,
+            waits_for_beacon: self.beacon,
+            pass_life_ms: milliseconds("pass_ttl_s", self.pass_life_s)?,
+            pass_tickets: self.pass_tickets,
             ceilings: Ceilings {
-                per_minute,
-                at_the_desk,
-                hold_ms,
+                per_minute: self.per_minute,
+                at_the_desk: self.at_the_desk,
+                hold_ms: self.hold_ms,
             },
             lanes: lanes.into_iter().map(lane).collect(),
         })
@@ -128,7 +118,7 @@ impl ArmQueue {
 }
 
 impl NewRoom {
-    /// Returns why a sale would reject these passes or lanes.
+    /// Returns an error message if the sale would reject these pass or lane settings.
     pub fn fault(&self) -> Option<String> {
         let is_for_all = |lane: &LaneRules| lane.channel.is_none() && lane.class.is_none();
         Some(if self.pass_tickets == 0 {
@@ -192,13 +182,9 @@ pub struct QueueOptions {
 
 impl QueueOptions {
     pub fn into_domain(self, alias_secret: [u8; 32]) -> Result<Command<'static>, Problem> {
-        let (high_demand, message) = (
-            self.high_demand,
-            self.message.map(read_message).transpose()?,
-        );
         Ok(Service::SetRoomOptions {
-            high_demand,
-            message,
+            high_demand: self.high_demand,
+            message: self.message.map(read_message).transpose()?,
             alias_secret,
         }
         .into())
@@ -206,7 +192,7 @@ impl QueueOptions {
 }
 
 fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>, Problem> {
-    let refuse = |why: String| Err(Problem::bad_request(format!("message: {why}")));
+    let refuse = |detail: String| Err(Problem::bad_request(format!("message: {detail}")));
     if texts.len() > MESSAGE_LANGUAGES_MAX {
         return refuse(format!(
             "can have at most {MESSAGE_LANGUAGES_MAX} languages"
@@ -214,11 +200,8 @@ fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>
     }
     let mut message = BTreeMap::new();
     for (tag, text) in &texts {
-        let language = tag
-            .split(['-', '_'])
-            .next()
-            .unwrap_or_default()
-            .to_ascii_lowercase();
+        let language = tag.split(['-', '_']).next().unwrap_or_default();
+        let language = language.to_ascii_lowercase();
         if !(2..=3).contains(&language.len())
             || !language.bytes().all(|byte| byte.is_ascii_lowercase())
         {
@@ -236,13 +219,11 @@ fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>
         }
         message.insert(language, text);
     }
-    Ok(message
-        .into_iter()
-        .filter(|(_, text)| !text.is_empty())
-        .collect())
+    message.retain(|_, text| !text.is_empty());
+    Ok(message.into_iter().collect())
 }
 
-/// Reports 0, which means "no limit" elsewhere but would stop admission here.
+/// Returns an error for a limit of 0, which means "no limit" elsewhere but would stop admission here.
 fn check_limits(
     per_minute: Option<u32>,
     max_active: Option<u32>,
@@ -275,11 +256,12 @@ impl MoveQueue {
     pub fn into_domain(self) -> Result<(u64, u64), Problem> {
         let lobby_at = instant("lobby_at", &self.lobby_at)?;
         let opens_at = instant("opens_at", &self.opens_at)?;
-        match opens_at >= lobby_at {
-            true => Ok((lobby_at, opens_at)),
-            false => Err(Problem::bad_request(
+        if opens_at >= lobby_at {
+            Ok((lobby_at, opens_at))
+        } else {
+            Err(Problem::bad_request(
                 "opens_at: must not be before lobby_at",
-            )),
+            ))
         }
     }
 }

@@ -1,5 +1,7 @@
-//! The shapes of answers that the use cases write as plain JSON. They exist for the OpenAPI document; the
-//! matrix of routes (`node/tests/admin/matrix.rs`) holds each answer to them.
+//! Schemas of the responses about orders, refunds, notifications and replica diagnostics.
+//!
+//! The use cases build these responses as untyped JSON, so the structs exist only for the OpenAPI document, which fixes
+//! their names. `node/tests/admin/matrix.rs` checks each response against its schema.
 
 use schemars::JsonSchema;
 
@@ -33,6 +35,7 @@ pub struct PolicyFile {
     pub source: String,
 }
 
+/// An event's refund totals, and the progress of its postponement or cancellation.
 #[derive(JsonSchema)]
 pub struct Returns {
     /// The event's status: `as planned`, `postponed` or `cancelled`.
@@ -128,6 +131,7 @@ pub struct CaseReceipt {
     pub text: String,
 }
 
+/// The delivery status of an event's notifications.
 #[derive(JsonSchema)]
 pub struct PostReport {
     pub destinations: Vec<Destination>,
@@ -153,6 +157,7 @@ pub struct UndeliveredMessage {
 #[derive(JsonSchema)]
 pub struct Destination {
     pub destination: String,
+    /// The sequence number up to which messages are handled.
     pub through: u32,
     pub waiting: u32,
     pub waiting_since: Option<String>,
@@ -160,10 +165,13 @@ pub struct Destination {
     pub is_default: bool,
     /// The number of failed messages. At most 10,000 are listed.
     pub failed: u32,
+    /// The sequence numbers of failed messages.
     pub set_aside: Vec<u32>,
+    /// The last delivery error.
     pub last_trouble: Option<String>,
 }
 
+/// Suspicious orders for staff to review.
 #[derive(JsonSchema)]
 pub struct UnusualList {
     pub waiting: u32,

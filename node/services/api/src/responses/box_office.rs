@@ -1,4 +1,4 @@
-//! What a clerk sees: a hold with its price, and an order with the codes of its tickets.
+//! Responses for the box office: holds with their prices, reservations, and orders with their ticket codes.
 
 use proto::channel::v1 as pb;
 use schemars::JsonSchema;
@@ -116,6 +116,7 @@ pub struct PrintedTicket {
     pub drawn: Option<String>,
 }
 
+/// The amount that returning tickets would refund.
 #[derive(Serialize, JsonSchema)]
 pub struct Worth {
     /// The refund, including fees and taxes.
@@ -144,16 +145,11 @@ fn parts(parts: Vec<pb::PricePart>) -> Vec<NamedAmount> {
 
 impl From<pb::Price> for CartPrice {
     fn from(price: pb::Price) -> CartPrice {
-        let ticket = |pb::TicketPrice {
-                          ticket_type,
-                          list,
-                          price,
-                          off,
-                      }| CartTicket {
-            ticket_type,
-            list,
-            off: parts(off),
-            price,
+        let ticket = |ticket: pb::TicketPrice| CartTicket {
+            ticket_type: ticket.ticket_type,
+            list: ticket.list,
+            off: parts(ticket.off),
+            price: ticket.price,
         };
         CartPrice {
             currency: price.currency,

@@ -1,4 +1,4 @@
-//! Events as the catalogue shows them, and what needs attention.
+//! Responses for the event catalogue, and the list of issues that need staff attention.
 
 use proto::channel::v1 as pb;
 use schemars::JsonSchema;
@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::SeatCounts;
 use crate::listing::Listing;
-use crate::text::moment_text;
+use crate::text::time_text;
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CataloguePage {
@@ -79,6 +79,7 @@ pub struct Attention {
     pub events_elsewhere: usize,
 }
 
+/// An issue of one event that needs attention.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Matter {
     /// frozen, unmatched_money, refunds_owed, unpaid_debts, post_set_aside, overdue_leases, unusual_orders,
@@ -121,28 +122,18 @@ impl From<pb::Event> for CatalogueEvent {
                 sold: seats.sold.into(),
                 blocked: seats.blocked.into(),
             }),
-            prices: event.prices.map(
-                |pb::PriceRange {
-                     currency,
-                     decimals,
-                     least,
-                     most,
-                     all_in_least,
-                     all_in_most,
-                 }| PriceRange {
-                    currency,
-                    decimals,
-                    least,
-                    most,
-                    all_in_least,
-                    all_in_most,
-                },
-            ),
+            prices: event.prices.map(|range| PriceRange {
+                currency: range.currency,
+                decimals: range.decimals,
+                least: range.least,
+                most: range.most,
+                all_in_least: range.all_in_least,
+                all_in_most: range.all_in_most,
+            }),
             popularity: event.popularity,
-            sale_opens_at: (event.sale_opens_at_ms != 0)
-                .then(|| moment_text(event.sale_opens_at_ms)),
+            sale_opens_at: (event.sale_opens_at_ms != 0).then(|| time_text(event.sale_opens_at_ms)),
             sale_closes_at: (event.sale_closes_at_ms != 0)
-                .then(|| moment_text(event.sale_closes_at_ms)),
+                .then(|| time_text(event.sale_closes_at_ms)),
             takes_reminders: event.takes_reminders,
             sold_out: event.sold_out,
         }

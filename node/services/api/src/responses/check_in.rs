@@ -1,4 +1,4 @@
-//! Uploads of scanners and the check-in report. Only the OpenAPI document uses these; see `after_sale`.
+//! Schemas of the check-in report and of the response to an upload of scans. They exist only for the OpenAPI document.
 
 use schemars::JsonSchema;
 

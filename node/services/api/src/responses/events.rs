@@ -7,7 +7,7 @@ use super::Place;
 use super::moves::Moving;
 use crate::requests::Rules;
 
-pub(super) fn is_none(count: &u32) -> bool {
+fn is_zero(count: &u32) -> bool {
     *count == 0
 }
 
@@ -57,7 +57,7 @@ pub struct EventEntry {
 }
 
 impl EventEntry {
-    /// Returns the name with the start in the venue's time, which tells performances apart.
+    /// Returns the name and the local start time, which distinguishes performances of the same production.
     pub fn label(&self) -> String {
         match self.starts_at_local.as_ref().or(self.starts_at.as_ref()) {
             Some(start) => format!("{}, {}", self.name, crate::local_time::at_venue(start)),
@@ -139,7 +139,7 @@ pub struct Applied {
     /// The idempotency key of the command. Use it for retries.
     pub idempotency_key: String,
     /// The number of seats that changed state, for commands that act on seats.
-    #[serde(default, skip_serializing_if = "is_none")]
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub seats: u32,
     /// The names of those seats, limited to the first 100 rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

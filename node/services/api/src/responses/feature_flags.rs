@@ -1,4 +1,4 @@
-//! Feature flags and how their buyers fare.
+//! Responses that list feature flags and their request counts. The API calls a flag a *release*.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

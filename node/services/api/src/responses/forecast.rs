@@ -1,4 +1,4 @@
-//! What is foreseen of a sale, what prices follow from it, and what goes with it.
+//! Responses for sales forecasts, the price proposals based on them, and recommendations of similar events.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

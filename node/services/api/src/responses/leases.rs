@@ -1,4 +1,4 @@
-//! Seats that a box office sells offline. Only the OpenAPI document uses these; see `after_sale`.
+//! Schemas for leases, which are seats that a box office can sell offline. They exist only for the OpenAPI document.
 
 use schemars::JsonSchema;
 

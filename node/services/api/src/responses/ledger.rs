@@ -1,4 +1,4 @@
-//! Balances, postings and settlements. Only the OpenAPI document uses these; see `after_sale`.
+//! Schemas for the ledger's balances, postings and settlements. They exist only for the OpenAPI document.
 
 use schemars::JsonSchema;
 

@@ -1,4 +1,4 @@
-//! Moves of events between groups.
+//! Responses about moving an event from one Raft group to another.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

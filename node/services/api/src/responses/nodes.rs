@@ -1,4 +1,4 @@
-//! Nodes and Raft groups.
+//! Responses that describe the cluster's nodes and Raft groups.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Partners, keys and logins.
+//! Responses that describe partners, API keys and access tokens.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

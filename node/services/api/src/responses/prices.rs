@@ -1,4 +1,4 @@
-//! Price lists and revenue.
+//! Responses with an event's price list and its revenue.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! An event's terms for personal data, a person's entries, and how far an erasure has come.
+//! Responses about personal data: an event's retention settings, a person's stored data, and an erasure's progress.
 
 use std::collections::BTreeMap;
 

@@ -38,12 +38,9 @@ pub struct UnusedCode {
 
 impl From<pb::UnusedCode> for UnusedCode {
     fn from(unused: pb::UnusedCode) -> UnusedCode {
+        let reason = unused.reason().as_str_name();
         UnusedCode {
-            reason: unused
-                .reason()
-                .as_str_name()
-                .trim_start_matches("SKIP_REASON_")
-                .into(),
+            reason: reason.trim_start_matches("SKIP_REASON_").into(),
             code: unused.code,
             name: unused.name,
             message: unused.message,

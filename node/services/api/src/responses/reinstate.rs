@@ -1,4 +1,4 @@
-//! What became of something that a restore had lost.
+//! The results of reinstating operations that were lost in a restore from backup.
 
 use std::collections::{BTreeMap, BTreeSet};
 

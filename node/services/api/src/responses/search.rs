@@ -1,4 +1,4 @@
-//! Pages of orders and holds.
+//! The paged results of searches for orders and holds.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Seating plans, the state of seats, and its changes.
+//! Responses with seating plans, seat availability and the feed of seat changes.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

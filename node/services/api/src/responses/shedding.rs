@@ -1,4 +1,4 @@
-//! Shedding, breakers and releases as operators see them.
+//! Responses with the status of load shedding and circuit breakers.
 
 use onsale_auth::breaker::Standing;
 use schemars::JsonSchema;

@@ -1,4 +1,4 @@
-//! Zones, and how far the standbys have come.
+//! Responses about availability zones, the replication progress of a standby site, and takeovers.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

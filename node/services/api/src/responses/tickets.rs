@@ -1,4 +1,4 @@
-//! Checks of ticket codes.
+//! Responses for verifying ticket codes.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! How far the upgrade of a cluster has come.
+//! Responses with the progress of a cluster upgrade, and its effect on events.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -39,15 +39,16 @@ pub struct UpgradeReport {
 }
 
 impl UpgradeReport {
-    /// Takes another node's results for the events that are not examined yet. The events are sorted by ID.
+    /// Fills in the events that this node could not examine from another node's report. `self.events` must be sorted by
+    /// ID.
     pub fn complete_with(&mut self, other: UpgradeReport) {
         for event in other.events {
-            if let Ok(at) = self
+            if let Ok(index) = self
                 .events
                 .binary_search_by_key(&event.event_id, |it| it.event_id)
-                && !self.events[at].examined
+                && !self.events[index].examined
             {
-                self.events[at] = event;
+                self.events[index] = event;
             }
         }
     }

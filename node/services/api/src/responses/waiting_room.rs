@@ -1,4 +1,4 @@
-//! Waiting rooms and the keys of their passes.
+//! Responses with a waiting room's status, and the public keys that verify its admission passes.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Reads the dates, weekdays and times of day by which performances are created and selected.
+//! Parses the dates, weekdays and times of day that are used to create and select performances.
 
 use std::collections::{BTreeSet, HashSet};
 use std::ops::RangeInclusive;
@@ -21,10 +21,8 @@ const WEEKDAYS: [&str; 7] = [
 /// Reads a whole day, one instant, or `FIRST..LAST`, as wall-clock times.
 pub fn period(field: &str, text: &str, zone: &Zone) -> Result<RangeInclusive<DateTime>, Problem> {
     let (first, last) = text.split_once("..").unwrap_or((text, text));
-    let (first, last) = (
-        bound(field, first, Time::MIN, zone)?,
-        bound(field, last, Time::MAX, zone)?,
-    );
+    let first = bound(field, first, Time::MIN, zone)?;
+    let last = bound(field, last, Time::MAX, zone)?;
     if last < first {
         return Err(Problem::bad_request(format!(
             "{field}: {text:?} ends before it starts"
@@ -40,9 +38,9 @@ pub fn bound(field: &str, text: &str, default: Time, zone: &Zone) -> Result<Date
     let clock = if clock.is_empty() {
         Some(default)
     } else {
-        time(clock)
+        parse_time(clock)
     };
-    let local = date(day)
+    let local = parse_date(day)
         .zip(clock)
         .map(|(day, clock)| day.to_datetime(clock));
     local
@@ -54,16 +52,12 @@ pub fn bound(field: &str, text: &str, default: Time, zone: &Zone) -> Result<Date
         })
 }
 
-/// The year must come first, so that day and month cannot be confused.
-fn date(text: &str) -> Option<Date> {
+/// Parses a date. The year must come first, so that day and month cannot be confused.
+fn parse_date(text: &str) -> Option<Date> {
     let mut parts = text.splitn(3, ['-', '/', '.']);
     let year = parts.next().filter(|year| year.len() == 4)?;
-    Date::new(
-        year.parse().ok()?,
-        parts.next()?.parse().ok()?,
-        parts.next()?.parse().ok()?,
-    )
-    .ok()
+    let (month, day) = (parts.next()?, parts.next()?);
+    Date::new(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?).ok()
 }
 
 /// Returns the date and time of an RFC 3339 timestamp, to the minute.
@@ -90,19 +84,15 @@ pub fn weekdays(texts: &[String]) -> Result<HashSet<Weekday>, Problem> {
     for text in texts {
         let (first, last) = text.split_once(['-', '–']).unwrap_or((text, text));
         let (first, last) = (weekday(first)?, weekday(last)?);
-        days.extend(
-            first
-                .cycle_forward()
-                .take_while(|day| *day != last)
-                .chain([last]),
-        );
+        days.extend(first.cycle_forward().take_while(|day| *day != last));
+        days.insert(last);
     }
     Ok(days)
 }
 
 pub fn times(texts: &[String]) -> Result<BTreeSet<Time>, Problem> {
     let read = |text: &String| {
-        time(text).ok_or_else(|| {
+        parse_time(text).ok_or_else(|| {
             Problem::bad_request(format!(
                 "times: {text:?} is not a valid time of day, such as 19:30"
             ))
@@ -112,11 +102,11 @@ pub fn times(texts: &[String]) -> Result<BTreeSet<Time>, Problem> {
 }
 
 /// Reads `19:30`, `19.30`, `19:30:00` or `7:30 pm`.
-fn time(text: &str) -> Option<Time> {
+fn parse_time(text: &str) -> Option<Time> {
     let text = text.trim().to_lowercase();
-    let (clock, half) = text.split_at(text.find(['a', 'p']).unwrap_or(text.len()));
+    let (clock, am_pm) = text.split_at(text.find(['a', 'p']).unwrap_or(text.len()));
     let mut parts = clock.trim().splitn(3, [':', '.']);
-    let hour = match (parts.next()?.parse::<i8>().ok()?, half) {
+    let hour = match (parts.next()?.parse::<i8>().ok()?, am_pm) {
         (hour, "") => hour,
         (hour @ 1..=12, "am") => hour % 12,
         (hour @ 1..=12, "pm") => hour % 12 + 12,

@@ -82,14 +82,12 @@ impl Repetition {
             .iter()
             .map(|text| calendar::period("except", text, zone));
         let except = except.collect::<Result<Vec<_>, _>>()?;
-        let is_wanted = |start: &DateTime| !except.iter().any(|period| period.contains(start));
+        let is_included = |start: &DateTime| !except.iter().any(|period| period.contains(start));
         let has_rule_parts =
             self.count.is_some() || self.until.is_some() || self.interval.is_some();
-        let mut starts = match self
-            .every
-            .or((!self.weekdays.is_empty()).then_some(Frequency::Week))
-        {
-            Some(every) => self.repeated(every, first_ms, zone, &times, is_wanted)?,
+        let default = (!self.weekdays.is_empty()).then_some(Frequency::Week);
+        let mut starts = match self.every.or(default) {
+            Some(every) => self.expand(every, first_ms, zone, &times, is_included)?,
             None if has_rule_parts || self.dates.is_empty() => {
                 return Err(Problem::bad_request(
                     "every: specify day, week or month, or list only dates",
@@ -100,8 +98,8 @@ impl Repetition {
         for text in &self.dates {
             for time in &times {
                 let start = calendar::bound("dates", text, *time, zone)?;
-                if is_wanted(&start) {
-                    starts.insert(instant(start, zone)?);
+                if is_included(&start) {
+                    starts.insert(to_unix_ms(start, zone)?);
                 }
             }
         }
@@ -115,13 +113,13 @@ impl Repetition {
         }
     }
 
-    fn repeated(
+    fn expand(
         &self,
         every: Frequency,
         first_ms: i64,
         zone: &Zone,
         times: &BTreeSet<Time>,
-        is_wanted: impl Fn(&DateTime) -> bool,
+        is_included: impl Fn(&DateTime) -> bool,
     ) -> Result<BTreeSet<i64>, Problem> {
         let until = match &self.until {
             Some(text) => calendar::bound("until", text, Time::MAX, zone)?,
@@ -132,10 +130,8 @@ impl Repetition {
                 ));
             }
         };
-        let count = self
-            .count
-            .map_or(usize::MAX, |count| count as usize)
-            .min(PERFORMANCES_MAX + 1);
+        let count = self.count.map_or(usize::MAX, |count| count as usize);
+        let count = count.min(PERFORMANCES_MAX + 1);
         let interval = i32::from(self.interval.unwrap_or(1));
         if interval == 0 {
             return Err(Problem::bad_request("interval: must be at least 1"));
@@ -145,14 +141,14 @@ impl Repetition {
             let months =
                 i32::from(day.year() - first.year()) * 12 + i32::from(day.month() - first.month());
             let weeks = (days + i32::from(first.weekday().to_monday_zero_offset())) / 7;
-            let (periods, is_the_day) = match every {
+            let (periods, day_matches) = match every {
                 Frequency::Day => (days, true),
                 Frequency::Week => (weeks, !weekdays.is_empty() || days % 7 == 0),
                 Frequency::Month if weekdays.is_empty() => (months, day.day() == first.day()),
                 Frequency::Month => (months, (day.day() - 1) / 7 == (first.day() - 1) / 7),
             };
             periods % interval == 0
-                && is_the_day
+                && day_matches
                 && (weekdays.is_empty() || weekdays.contains(&day.weekday()))
         };
         let mut starts = BTreeSet::from([first_ms]);
@@ -162,8 +158,8 @@ impl Repetition {
                 if starts.len() >= count || start > until {
                     return Ok(starts);
                 }
-                if start > first && matches(days, day) && is_wanted(&start) {
-                    starts.insert(instant(start, zone)?);
+                if start > first && matches(days, day) && is_included(&start) {
+                    starts.insert(to_unix_ms(start, zone)?);
                 }
             }
         }
@@ -171,8 +167,9 @@ impl Repetition {
     }
 }
 
-/// A time that the clocks skip moves forward by the gap. Of one that occurs twice, the first is used.
-fn instant(start: DateTime, zone: &Zone) -> Result<i64, Problem> {
+/// Converts a local time to Unix milliseconds. At a daylight saving change, a skipped time moves forward by the gap,
+/// and an ambiguous time resolves to its first occurrence.
+fn to_unix_ms(start: DateTime, zone: &Zone) -> Result<i64, Problem> {
     zone.read(&start.to_string())
         .ok_or_else(|| Problem::bad_request(format!("{start} is out of range: check the year")))
 }
@@ -197,15 +194,15 @@ mod tests {
         let starts = rule
             .starts(zone.read(first).unwrap(), &zone)
             .map_err(|problem| problem.detail)?;
-        let shown = starts
+        let texts = starts
             .into_iter()
             .skip(1)
             .map(|at_ms| zone.show(at_ms)[5..].to_owned());
-        Ok(shown.collect::<Vec<_>>().join(", "))
+        Ok(texts.collect::<Vec<_>>().join(", "))
     }
 
     #[test]
-    fn rule_follows_the_venues_clocks() {
+    fn rule_follows_venue_local_time() {
         // The clocks change on 28 March and 31 October. 26 March is the fourth Friday.
         let friday = "2027-03-26T19:30";
         for (first, rule, expected) in [

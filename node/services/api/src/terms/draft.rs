@@ -1,12 +1,13 @@
-//! Applies edits to an event's saved terms, and validates the result with the readers that saving uses.
+//! Applies edits to an event's saved terms (its price list, policy and sales window), and validates the result with the
+//! same parsers that saving uses.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use domain::policy::Policy;
 use domain::promo_codes::Target;
-use prices::policy::Known;
-use prices::{Currency, Faults, PriceList};
+use prices::policy::PolicyContext;
+use prices::{Currency, ParseErrors, PriceList};
 use proto::channel::v1::SeatMap;
 use proto::log::v1::SaleDetails;
 use serde_json::{Value, json};
@@ -14,7 +15,7 @@ use toml::de::DeTable;
 
 use super::merge::Merge;
 use super::rewrite::{keep_comments, rewrite};
-use super::values::{Notation, clock};
+use super::values::{Notation, local_text};
 use super::{
     ChangeTerms, FileEdit, OnConflict, SalesWindow, Terms, TermsConflict, TermsError, TermsFile,
 };
@@ -25,7 +26,7 @@ use crate::{price_list, timestamp};
 
 const ERRORS_MAX: usize = 50;
 
-/// An event's saved terms, and all that their validation needs.
+/// An event's saved terms, and the context that is needed to validate them.
 #[derive(Default)]
 pub struct Saved {
     /// The price list's text, which is empty if there is none.
@@ -37,23 +38,23 @@ pub struct Saved {
     pub starts_at_ms: i64,
     pub details: SaleDetails,
     /// The names that a policy may use, apart from those of the price list.
-    pub known: Known,
+    pub known: PolicyContext,
     /// The rules and ticket types that have generated or imported codes.
     pub code_targets: Vec<Target>,
     pub is_cancelled: bool,
-    /// Whether new price lists get the corrected arithmetic.
+    /// Whether new price lists use the current price calculation, instead of that of version 0.2.
     pub is_corrected: bool,
     pub shop_channel: u16,
 }
 
-/// The terms that saving would give an event.
+/// The terms that an event would have if the edits were saved.
 #[derive(Default)]
 pub struct Draft {
     pub prices: TermsFile,
     pub policy: TermsFile,
     pub sets_prices: bool,
     pub sets_policy: bool,
-    /// The ends of the sales window that change.
+    /// The opening and closing times of the sale, if they change.
     pub window: Details,
     pub errors: Vec<TermsError>,
     pub conflicts: Vec<TermsConflict>,
@@ -99,24 +100,20 @@ impl Saved {
             has_fixed_sale_dates: change.fixed_sale_dates,
             draft: Draft::default(),
         };
-        editor.prices(change.prices.as_ref())?;
-        editor.policy(change.policy.as_ref())?;
-        editor.window(change);
+        editor.edit_prices(change.prices.as_ref())?;
+        editor.edit_policy(change.policy.as_ref())?;
+        editor.edit_window(change);
         editor.draft.conflicts = editor.merge.conflicts;
         Ok(editor.draft)
     }
 
     fn notation(&self) -> Notation<'_> {
-        let categories = self.map.categories.iter().map(|it| it.name.clone());
-        Notation::new(
-            &self.zone,
-            categories.collect(),
-            self.known.sections.clone(),
-        )
+        let categories = Vec::from_iter(self.map.categories.iter().map(|it| it.name.clone()));
+        Notation::new(&self.zone, categories, self.known.sections.clone())
     }
 
     fn window(&self) -> SalesWindow {
-        let show = |at_ms: i64| (at_ms != 0).then(|| clock(&self.zone, at_ms));
+        let show = |at_ms: i64| (at_ms != 0).then(|| local_text(&self.zone, at_ms));
         SalesWindow {
             sale_opens_at: show(self.details.sale_opens_at_ms),
             sale_closes_at: show(self.details.sale_closes_at_ms),
@@ -128,9 +125,9 @@ impl Draft {
     /// Refuses a draft that has a conflict or an error.
     pub fn check(&self) -> Result<(), Problem> {
         if let Some(conflict) = self.conflicts.first() {
-            let why = units::message!("terms.changed");
+            let detail = units::message!("terms.changed");
             return Err(
-                Problem::new(Reason::Conflict, why).with("setting", conflict.path.join("."))
+                Problem::new(Reason::Conflict, detail).with("setting", conflict.path.join("."))
             );
         }
         match self.errors.first() {
@@ -155,16 +152,16 @@ struct Editor<'a> {
     saved: &'a Saved,
     notation: Notation<'a>,
     merge: Merge,
-    /// The start for which the edits' times are written, if it is not this event's.
+    /// The start of the performance on which the edits were made, if it differs from this event's.
     from_ms: Option<i64>,
     has_fixed_sale_dates: bool,
     draft: Draft,
 }
 
 impl Editor<'_> {
-    fn prices(&mut self, edit: Option<&FileEdit>) -> Result<(), Problem> {
+    fn edit_prices(&mut self, edit: Option<&FileEdit>) -> Result<(), Problem> {
         let saved = self.saved;
-        let text = self.edited("prices", &saved.prices, edit)?;
+        let text = self.apply_edit("prices", &saved.prices, edit)?;
         self.draft.prices = file(text.clone(), &mut self.notation);
         self.draft.sets_prices = text != saved.prices;
         if !self.draft.sets_prices {
@@ -172,18 +169,15 @@ impl Editor<'_> {
             return Ok(());
         }
         match PriceList::read_strictly(&text, timestamp::read) {
-            Err(faults) => self.report("prices", &text, faults),
+            Err(errors) => self.report("prices", &text, errors),
             Ok(list) => {
                 if let Err(problem) = price_list::for_event(&list, &saved.map, saved.starts_at_ms) {
                     self.error(&["prices", "prices"], problem.detail);
                 }
-                for target in saved
-                    .code_targets
-                    .iter()
-                    .filter(|it| it.who_in(&list.list).is_none())
-                {
-                    let why = units::message!("terms.added", target.id);
-                    self.error(&["prices", "rule"], why);
+                let targets = saved.code_targets.iter();
+                for target in targets.filter(|it| it.who_in(&list.list).is_none()) {
+                    let detail = units::message!("terms.added", target.id);
+                    self.error(&["prices", "rule"], detail);
                 }
                 self.draft.list = Some(list);
             }
@@ -191,9 +185,9 @@ impl Editor<'_> {
         Ok(())
     }
 
-    fn policy(&mut self, edit: Option<&FileEdit>) -> Result<(), Problem> {
+    fn edit_policy(&mut self, edit: Option<&FileEdit>) -> Result<(), Problem> {
         let saved = self.saved;
-        let mut text = self.edited("policy", &saved.policy.source, edit)?;
+        let mut text = self.apply_edit("policy", &saved.policy.source, edit)?;
         let is_edited = text != saved.policy.source;
         // An empty file causes a warning, so one default is spelled out.
         if is_edited && self.notation.read(&text) == json!({}) {
@@ -204,80 +198,75 @@ impl Editor<'_> {
         if !self.draft.errors.is_empty() || !(is_edited || self.draft.sets_prices) {
             return Ok(());
         }
-        let known = |list: Option<&PriceList>| {
-            let mut known = saved.known.clone();
+        let names = |list: Option<&PriceList>| {
+            let mut names = saved.known.clone();
             if let Some(PriceList { list, .. }) = list {
-                known.currency = Currency::of(&list.currency);
-                known
-                    .types
-                    .extend(list.types.iter().map(|kind| kind.id.clone()));
-                known
-                    .rules
-                    .extend(list.limits.iter().map(|rule| rule.id.clone()));
+                names.currency = Currency::of(&list.currency);
+                let (types, rules) = (list.types.iter(), list.limits.iter());
+                names.types.extend(types.map(|kind| kind.id.clone()));
+                names.rules.extend(rules.map(|rule| rule.id.clone()));
             }
-            known
+            names
         };
-        let read = if is_edited {
+        let parser = if is_edited {
             prices::policy::read_strictly
         } else {
             prices::policy::read
         };
-        let read = |list: Option<&PriceList>| read(&text, &known(list), timestamp::read);
-        let new = read(self.draft.list.as_ref());
+        let parse = |list: Option<&PriceList>| parser(&text, &names(list), timestamp::read);
+        let new = parse(self.draft.list.as_ref());
         // An unedited policy is left alone unless the new price list changes its meaning.
-        if !is_edited && new == read(price_list::read_stored(&saved.prices).ok().as_ref()) {
+        if !is_edited && new == parse(price_list::read_stored(&saved.prices).ok().as_ref()) {
             return Ok(());
         }
         match new {
             Ok(policy) => (self.draft.rules, self.draft.sets_policy) = (Arc::new(policy), true),
-            Err(faults) => self.report("policy", &text, faults),
+            Err(errors) => self.report("policy", &text, errors),
         }
         Ok(())
     }
 
-    fn window(&mut self, change: &ChangeTerms) {
+    fn edit_window(&mut self, change: &ChangeTerms) {
         let saved = self.saved;
         self.draft.details = saved.details.clone();
         let Some(edit) = &change.window else { return };
-        let moved = |text: &Option<String>, moves: bool| {
+        let shift = |text: &Option<String>, moves: bool| {
             let text = text.as_deref().filter(|text| !text.is_empty())?;
-            let at_ms = saved
-                .zone
-                .read(text)
-                .map(|at_ms| if moves { self.moved_ms(at_ms) } else { at_ms });
-            Some(at_ms.map_or(text.to_owned(), |at_ms| clock(&saved.zone, at_ms)))
+            let at_ms = saved.zone.read(text);
+            let at_ms = at_ms.map(|at_ms| if moves { self.shift_ms(at_ms) } else { at_ms });
+            Some(at_ms.map_or(text.to_owned(), |at_ms| local_text(&saved.zone, at_ms)))
         };
         let [base, edited] = [&edit.base, &edit.values].map(|window| {
             json!(SalesWindow {
-                sale_opens_at: moved(&window.sale_opens_at, !self.has_fixed_sale_dates),
-                sale_closes_at: moved(&window.sale_closes_at, true),
+                sale_opens_at: shift(&window.sale_opens_at, !self.has_fixed_sale_dates),
+                sale_closes_at: shift(&window.sale_closes_at, true),
             })
         });
         let old = json!(saved.window());
-        let new = self.merge.of(&["window"], [&base, &edited, &old]);
+        let new = self.merge.merge(&["window"], [&base, &edited, &old]);
         let changed = |key: &str| {
             (new[key] != old[key]).then(|| new[key].as_str().unwrap_or_default().to_owned())
         };
         self.draft.window.sale_opens_at = changed("sale_opens_at");
         self.draft.window.sale_closes_at = changed("sale_closes_at");
-        match self
-            .draft
-            .window
-            .change(None, saved.starts_at_ms, &saved.details, saved.zone.name())
-        {
+        let window = &self.draft.window;
+        match window.change(None, saved.starts_at_ms, &saved.details, saved.zone.name()) {
             Ok((_, details)) => self.draft.details = details,
             Err(problem) => match problem.detail.split_once(": ") {
-                Some((key, why)) => self.error(
+                Some((key, detail)) => self.error(
                     &["window", key],
-                    units::message::reword(why, why.replace("sale_closes_at", "closing time")),
+                    units::message::reword(
+                        detail,
+                        detail.replace("sale_closes_at", "closing time"),
+                    ),
                 ),
                 None => self.error(&["window"], problem.detail.clone()),
             },
         }
     }
 
-    /// Returns a file with both the edit and whatever else was saved since its base.
-    fn edited(
+    /// Applies an edit to a file, merging it with any changes that were saved since the edit's base.
+    fn apply_edit(
         &mut self,
         part: &str,
         saved: &str,
@@ -286,45 +275,42 @@ impl Editor<'_> {
         let Some(edit) = edit else {
             return Ok(saved.to_owned());
         };
-        let typed = edit
-            .text
-            .as_ref()
-            .unwrap_or(&edit.base)
-            .trim_start_matches('\u{feff}');
-        if typed.len().max(edit.base.len()) > prices::BYTES_MAX {
+        let input = edit.text.as_ref().unwrap_or(&edit.base);
+        let input = input.trim_start_matches('\u{feff}');
+        if input.len().max(edit.base.len()) > prices::BYTES_MAX {
             return Err(Problem::bad_request(format!(
                 "{part}: a file can be at most {} bytes",
                 prices::BYTES_MAX
             )));
         }
         let text = match &edit.values {
-            Some(values) => rewrite(typed, &Value::Object(values.clone()), &mut self.notation),
-            None => typed.to_owned(),
+            Some(values) => rewrite(input, &Value::Object(values.clone()), &mut self.notation),
+            None => input.to_owned(),
         };
-        let (base, text) = (self.moved(&edit.base), self.moved(&text));
+        let (base, text) = (self.shift_times(&edit.base), self.shift_times(&text));
         let is_first_list = part == "prices" && saved.is_empty();
         if base == saved || is_first_list || self.merge.on_conflict == OnConflict::Replace {
             return Ok(text);
         }
-        let values = [base.as_str(), text.as_str(), saved].map(|text| self.notation.read(text));
-        if values[1].is_null() {
+        let [base_json, edited_json, saved_json] =
+            [base.as_str(), text.as_str(), saved].map(|text| self.notation.read(text));
+        if edited_json.is_null() {
             return Ok(text);
         }
-        let merged = self.merge.of(&[part], values.each_ref());
+        let versions = [&base_json, &edited_json, &saved_json];
+        let merged = self.merge.merge(&[part], versions);
         let is_repeated =
-            merged == values[2] && keep_comments(saved.to_owned(), &text, &base) == saved;
-        if typed == edit.base || is_repeated {
+            merged == saved_json && keep_comments(saved.to_owned(), &text, &base) == saved;
+        if input == edit.base || is_repeated {
             return Ok(rewrite(saved, &merged, &mut self.notation));
         }
-        Ok(keep_comments(
-            rewrite(&text, &merged, &mut self.notation),
-            saved,
-            &base,
-        ))
+        let text = rewrite(&text, &merged, &mut self.notation);
+        Ok(keep_comments(text, saved, &base))
     }
 
-    fn moved(&self, text: &str) -> String {
-        let shifted = |at_ms| self.saved.zone.local(self.moved_ms(at_ms)).to_string();
+    /// Shifts a file's timestamps from the performance on which it was edited to this one.
+    fn shift_times(&self, text: &str) -> String {
+        let shifted = |at_ms| self.saved.zone.local(self.shift_ms(at_ms)).to_string();
         match self.from_ms {
             None => text.to_owned(),
             Some(_) if self.has_fixed_sale_dates => {
@@ -334,12 +320,10 @@ impl Editor<'_> {
         }
     }
 
-    fn moved_ms(&self, at_ms: i64) -> i64 {
-        self.from_ms.map_or(at_ms, |from_ms| {
-            self.saved
-                .zone
-                .shift(at_ms, from_ms, self.saved.starts_at_ms)
-        })
+    fn shift_ms(&self, at_ms: i64) -> i64 {
+        let (zone, to_ms) = (&self.saved.zone, self.saved.starts_at_ms);
+        self.from_ms
+            .map_or(at_ms, |from_ms| zone.shift(at_ms, from_ms, to_ms))
     }
 
     fn error(&mut self, path: &[&str], message: String) {
@@ -351,29 +335,23 @@ impl Editor<'_> {
         });
     }
 
-    /// Finds the setting at each fault's line and column.
-    fn report(&mut self, part: &str, text: &str, faults: Faults) {
+    /// Records parse errors, each with the path of the setting at its line and column.
+    fn report(&mut self, part: &str, text: &str, errors: ParseErrors) {
         let table = DeTable::parse(text).ok();
-        for fault in faults.0.into_iter().take(ERRORS_MAX) {
-            let line: usize = text
-                .split_inclusive('\n')
-                .take(fault.line - 1)
-                .map(str::len)
-                .sum();
-            let column: usize = text[line..]
-                .chars()
-                .take(fault.column - 1)
-                .map(char::len_utf8)
-                .sum();
+        for error in errors.0.into_iter().take(ERRORS_MAX) {
+            let lines = text.split_inclusive('\n').take(error.line - 1);
+            let line: usize = lines.map(str::len).sum();
+            let chars = text[line..].chars().take(error.column - 1);
+            let column: usize = chars.map(char::len_utf8).sum();
             let found = table
                 .as_ref()
                 .and_then(|table| self.notation.locate(&[], table.get_ref(), line + column));
             let mut path = [vec![part.to_owned()], found.unwrap_or_default()].concat();
-            path.extend(fault.what.strip_suffix(" is missing").map(str::to_owned));
+            path.extend(error.what.strip_suffix(" is missing").map(str::to_owned));
             self.draft.errors.push(TermsError {
                 path,
-                line: Some(fault.line),
-                message: fault.what,
+                line: Some(error.line),
+                message: error.what,
             });
         }
     }

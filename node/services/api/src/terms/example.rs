@@ -1,4 +1,4 @@
-//! Tries an order under unsaved terms, with the code that prices, refunds and admits real ones.
+//! Shows the effect of unsaved terms on an example order, using the code that prices, refunds and admits real orders.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use domain::check_in::{Bearer, CheckInPolicy, Obstacle, Scan};
 use domain::policy::{Policy, RefundTier};
 use domain::price::TICKETS_MAX;
 use domain::schedule::Schedule;
-use prices::{Ask, Asked, NoPrice, Preview, Quote};
+use prices::{NoPrice, Preview, Quote, QuoteRequest, TicketRequest};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +66,7 @@ pub struct ExampleScan {
     pub result: &'static str,
 }
 
-/// An example that lacks only the price, which depends on what the sale has given away.
+/// An example that is complete except for its price, which depends on the discounts that the sale has already given.
 pub struct Trial {
     examples: Examples,
     order: Option<Result<Preview, NoPrice>>,
@@ -75,65 +75,51 @@ pub struct Trial {
 }
 
 impl Draft {
-    /// Returns `None` if the draft has errors.
+    /// Prepares an example. Returns `None` if the draft has errors.
     pub fn trial(&self, saved: &Saved, order: &ExampleOrder, now_ms: u64) -> Option<Trial> {
         if !self.errors.is_empty() {
             return None;
         }
-        let set = |at_ms: i64| (at_ms > 0).then_some(at_ms as u64);
+        let if_set = |at_ms: i64| (at_ms > 0).then_some(at_ms as u64);
         let schedule = Schedule {
-            starts_at_ms: set(saved.starts_at_ms),
-            ends_at_ms: set(self.details.ends_at_ms)
+            starts_at_ms: if_set(saved.starts_at_ms),
+            ends_at_ms: if_set(self.details.ends_at_ms)
                 .or(self.details.open_ended.then_some(Schedule::NO_END)),
-            sale_opens_at_ms: set(self.details.sale_opens_at_ms),
-            sale_closes_at_ms: set(self.details.sale_closes_at_ms),
+            sale_opens_at_ms: if_set(self.details.sale_opens_at_ms),
+            sale_closes_at_ms: if_set(self.details.sale_closes_at_ms),
             ..Schedule::default()
         };
         let section = section_of(saved, &order.category);
-        let slot = self
-            .rules
-            .inventory
-            .slots
-            .iter()
-            .find(|slot| Some(slot.section) == section);
-        let starts_ms = slot
-            .map(|slot| slot.starts_ms)
-            .or(schedule.starts_at_ms)
-            .unwrap_or(now_ms);
-        let tickets = order
-            .tickets
-            .iter()
-            .take(TICKETS_MAX + 1)
-            .map(|kind| Asked {
-                category: &order.category,
-                kind: Some(kind.as_str()),
-                section: section.map(|at| saved.map.sections[usize::from(at)].name.as_str()),
-            });
-        let placed_ms = order
-            .at
-            .as_deref()
+        let slots = &self.rules.inventory.slots;
+        let slot = slots.iter().find(|slot| Some(slot.section) == section);
+        let starts_ms = slot.map_or(schedule.starts_at_ms.unwrap_or(now_ms), |it| it.starts_ms);
+        let kinds = order.tickets.iter().take(TICKETS_MAX + 1);
+        let tickets = kinds.map(|kind| TicketRequest {
+            category: &order.category,
+            kind: Some(kind.as_str()),
+            section: section.map(|at| saved.map.sections[usize::from(at)].name.as_str()),
+        });
+        let placed_at = order.at.as_deref();
+        let placed_ms = placed_at
             .and_then(|at| saved.zone.read(at))
-            .and_then(set);
-        let ask = Ask {
+            .and_then(if_set);
+        let request = QuoteRequest {
             tickets: tickets.collect(),
             now_ms: placed_ms.unwrap_or(now_ms.max(schedule.sale_opens_at_ms.unwrap_or(0))),
             channel: (!order.counter).then_some(saved.shop_channel),
             codes: Vec::from_iter(order.code.clone()),
-            ..Ask::default()
+            ..QuoteRequest::default()
         };
         let kind = prices::lower(order.tickets.first().map_or("", String::as_str));
-        let list = self.list.clone().filter(|_| !ask.tickets.is_empty());
+        let list = self.list.clone().filter(|_| !request.tickets.is_empty());
+        let ticket = Bearer {
+            kind: &kind,
+            section,
+        };
         Some(Trial {
             examples: Examples {
                 decimals: list.as_ref().map_or(0, |it| it.list.decimals),
-                scans: scans(
-                    &self.rules.entry,
-                    Bearer {
-                        kind: &kind,
-                        section,
-                    },
-                    starts_ms,
-                ),
+                scans: scans(&self.rules.entry, ticket, starts_ms),
                 sale_opens_at: schedule.sale_opens_at_ms.map(show),
                 sale_closes_at: schedule.sale_closes_ms(&self.rules).map(show),
                 ..Examples::default()
@@ -141,7 +127,7 @@ impl Draft {
             order: list.map(|mut list| {
                 list.allow_corrected(saved.is_corrected);
                 with_event(&saved.map, saved.starts_at_ms, |event| {
-                    list.preview(&ask, Some(event))
+                    list.preview(&request, Some(event))
                 })
             }),
             policy: Arc::clone(&self.rules),
@@ -152,8 +138,9 @@ impl Draft {
 
 impl Trial {
     pub fn finish(mut self, sale: Option<&Sale>) -> Examples {
-        if let Some(Err(NoPrice(why))) = self.order.take().map(|order| self.price(&order?, sale)) {
-            self.examples.refusal = Some(why);
+        if let Some(Err(NoPrice(detail))) = self.order.take().map(|order| self.price(&order?, sale))
+        {
+            self.examples.refusal = Some(detail);
         }
         self.examples
     }
@@ -161,10 +148,8 @@ impl Trial {
     fn price(&mut self, order: &Preview, sale: Option<&Sale>) -> Result<(), NoPrice> {
         let (quote, price, list) = order.price(sale)?;
         let is_in_order = |kind: &String| {
-            quote
-                .tickets
-                .iter()
-                .any(|it| it.kind.eq_ignore_ascii_case(kind))
+            let mut tickets = quote.tickets.iter();
+            tickets.any(|it| it.kind.eq_ignore_ascii_case(kind))
         };
         let (tiers, with_fees) = match &self.policy.returns {
             None => (&[RefundTier::UNTIL_END][..], true),
@@ -188,11 +173,8 @@ fn show(at_ms: u64) -> String {
 
 /// Returns the first section that has places of a category.
 fn section_of(saved: &Saved, category: &str) -> Option<u16> {
-    let category = saved
-        .map
-        .categories
-        .iter()
-        .position(|it| it.name == category)? as u32;
+    let categories = &saved.map.categories;
+    let category = categories.iter().position(|it| it.name == category)? as u32;
     let section = saved.map.sections.iter().position(|section| {
         let mut seats = section.rows.iter().flat_map(|row| &row.seats);
         seats.any(|seat| seat.category == category)
@@ -201,16 +183,16 @@ fn section_of(saved: &Saved, category: &str) -> Option<u16> {
     u16::try_from(section?).ok()
 }
 
-/// Scans a ticket early, on time and late, and then twice more after the punctual entry.
+/// Simulates scanning a ticket early, on time and late, and then twice more after the on-time entry.
 fn scans(policy: &CheckInPolicy, ticket: Bearer<'_>, starts_ms: u64) -> Vec<ExampleScan> {
     let scan = |at_ms, is_exit| Scan {
         at_ms,
         is_exit,
         ..Scan::default()
     };
-    let judge = |visit, at_ms, before: &[Scan]| {
+    let simulate = |visit, at_ms, history: &[Scan]| {
         let mut door = String::new();
-        let result = match policy.judge(ticket, before, &scan(at_ms, false)) {
+        let result = match policy.evaluate(ticket, history, &scan(at_ms, false)) {
             Ok(()) => "admitted",
             Err(Obstacle::Door { way }) => {
                 door = policy.ways[way].doors.join(", ");
@@ -232,7 +214,7 @@ fn scans(policy: &CheckInPolicy, ticket: Bearer<'_>, starts_ms: u64) -> Vec<Exam
         }
     };
     let mut at_ms = starts_ms.saturating_sub(15 * MINUTE_MS);
-    if let Err(Obstacle::Early { from_ms }) = policy.judge(ticket, &[], &scan(at_ms, false)) {
+    if let Err(Obstacle::Early { from_ms }) = policy.evaluate(ticket, &[], &scan(at_ms, false)) {
         at_ms = from_ms;
     }
     let arrivals = [
@@ -240,11 +222,11 @@ fn scans(policy: &CheckInPolicy, ticket: Bearer<'_>, starts_ms: u64) -> Vec<Exam
         at_ms,
         at_ms + 45 * MINUTE_MS,
     ];
-    let mut scans = Vec::from(arrivals.map(|at_ms| judge("arrives", at_ms, &[])));
+    let mut scans = Vec::from(arrivals.map(|at_ms| simulate("arrives", at_ms, &[])));
     if scans[1].result == "admitted" {
-        let passages = [scan(at_ms, false), scan(at_ms + 75 * MINUTE_MS, true)];
-        scans.push(judge("again", at_ms + 5 * MINUTE_MS, &passages[..1]));
-        scans.push(judge("returns", at_ms + 90 * MINUTE_MS, &passages));
+        let history = [scan(at_ms, false), scan(at_ms + 75 * MINUTE_MS, true)];
+        scans.push(simulate("again", at_ms + 5 * MINUTE_MS, &history[..1]));
+        scans.push(simulate("returns", at_ms + 90 * MINUTE_MS, &history));
     }
     scans
 }

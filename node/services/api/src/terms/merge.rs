@@ -15,27 +15,31 @@ pub(super) struct Merge {
 }
 
 impl Merge {
-    /// Null stands for a missing setting. A conflict yields the edited value, unless the saved one is to be kept.
-    pub fn of(&mut self, path: &[&str], all: [&Value; 3]) -> Value {
-        let [base, edited, saved] = all;
+    /// Merges the base, edited and saved versions of a setting, in that order. Null stands for a missing setting. A
+    /// conflict yields the edited value, except with `OnConflict::Keep`.
+    pub fn merge(&mut self, path: &[&str], versions: [&Value; 3]) -> Value {
+        let [base, edited, saved] = versions;
         if self.on_conflict == OnConflict::Replace || saved == base || saved == edited {
             return edited.clone();
         }
         if edited == base {
             return saved.clone();
         }
-        // The other keys of a rule or fee that both sides added, or of rules of different kinds, must not be mixed.
+        // A row that both sides added, or whose kind differs, is merged as a unit, because its keys must not be mixed.
         let is_row = matches!(path, [_, "type" | "rule" | "fee", _]);
-        let is_whole = is_row && (base.is_null() || edited["kind"] != saved["kind"]);
-        if !is_whole && let (Value::Object(mine), Value::Object(theirs)) = (edited, saved) {
-            let keys = BTreeSet::from_iter(mine.keys().chain(theirs.keys()));
+        let is_atomic = is_row && (base.is_null() || edited["kind"] != saved["kind"]);
+        if !is_atomic && let (Value::Object(ours), Value::Object(theirs)) = (edited, saved) {
+            let keys = BTreeSet::from_iter(ours.keys().chain(theirs.keys()));
             let fields = keys.into_iter().map(|key| {
                 let path = [path, &[key.as_str()]].concat();
-                (key.clone(), self.of(&path, all.map(|table| &table[key])))
+                (
+                    key.clone(),
+                    self.merge(&path, versions.map(|table| &table[key])),
+                )
             });
             return Value::Object(fields.filter(|(_, value)| !value.is_null()).collect());
         }
-        if let Some(rows) = self.rows(path, all) {
+        if let Some(rows) = self.merge_rows(path, versions) {
             return if rows.is_empty() {
                 Value::Null
             } else {
@@ -57,33 +61,32 @@ impl Merge {
     }
 
     /// Merges lists row by row, if every row has an identity. Their order matters, so an edit may only append rows.
-    fn rows(&mut self, path: &[&str], [base, edited, saved]: [&Value; 3]) -> Option<Vec<Value>> {
-        let all = [
-            by_identity(base)?,
-            by_identity(edited)?,
-            by_identity(saved)?,
-        ];
+    fn merge_rows(
+        &mut self,
+        path: &[&str],
+        [base, edited, saved]: [&Value; 3],
+    ) -> Option<Vec<Value>> {
+        let base_rows = by_identity(base)?;
+        let (edited_rows, saved_rows) = (by_identity(edited)?, by_identity(saved)?);
+        let all = [&base_rows, &edited_rows, &saved_rows];
         let old_positions =
-            identities(edited).map(|id| all[0].get(id).map_or(usize::MAX, |(at, _)| *at));
+            identities(edited).map(|id| base_rows.get(id).map_or(usize::MAX, |(index, _)| *index));
         if !old_positions.is_sorted() {
             return None;
         }
         // A fee that one side lacks may have been renamed. If the other side changed it too, it could be charged twice.
-        let is_in_doubt = |id: &&str| {
-            let [base, edited, saved] =
-                all.each_ref().map(|rows| rows.get(id).map(|(_, row)| *row));
+        let is_ambiguous = |id: &&str| {
+            let [base, edited, saved] = all.map(|rows| rows.get(id).map(|(_, row)| *row));
             edited.and(saved).is_none() && edited != base && saved != base
         };
-        let adds = all[1].keys().any(|id| !all[2].contains_key(id));
-        if path == ["prices", "fee"] && adds && all[0].keys().any(is_in_doubt) {
+        let adds_rows = edited_rows.keys().any(|id| !saved_rows.contains_key(id));
+        if path == ["prices", "fee"] && adds_rows && base_rows.keys().any(is_ambiguous) {
             return None;
         }
-        let added = identities(edited).filter(|id| !all[2].contains_key(id));
+        let added = identities(edited).filter(|id| !saved_rows.contains_key(id));
         let rows = identities(saved).chain(added).map(|id| {
-            let versions = all
-                .each_ref()
-                .map(|rows| rows.get(id).map_or(&Value::Null, |(_, row)| *row));
-            self.of(&[path, &[id]].concat(), versions)
+            let versions = all.map(|rows| rows.get(id).map_or(&Value::Null, |(_, row)| *row));
+            self.merge(&[path, &[id]].concat(), versions)
         });
         Some(rows.filter(|row| !row.is_null()).collect())
     }
@@ -93,6 +96,7 @@ fn identities(list: &Value) -> impl Iterator<Item = &str> {
     list.as_array().into_iter().flatten().filter_map(identity)
 }
 
+/// Maps each row's identity to its index and value. Returns `None` unless all identities are present and unique.
 fn by_identity(list: &Value) -> Option<BTreeMap<&str, (usize, &Value)>> {
     if list.is_null() {
         return Some(BTreeMap::new());

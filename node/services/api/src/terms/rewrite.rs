@@ -1,4 +1,4 @@
-//! Writes edited values into a file. Everything else keeps its place, spelling and comments.
+//! Writes edited JSON values back into a TOML file, preserving the order, notation and comments of everything else.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,14 +14,14 @@ const ORDER: [&str; 12] = [
     "id", "name", "kind", "currency", "rate", "type", "prices", "off", "before", "percent", "from",
     "until",
 ];
-/// A longer list is written afresh, because pairing its rows takes quadratic time.
+/// A longer list is replaced as a whole, because matching its old and new rows takes quadratic time.
 const PAIRED_MAX: usize = 200;
-const ORPHANS: &str = "# Comments on settings that were removed or changed:";
+const ORPHAN_HEADING: &str = "# Comments on settings that were removed or changed:";
 
-/// Returns a text that reads as `values`. One that is not TOML stays as it is, for its reader to report.
+/// Edits `source` so that it parses to `values`. Invalid TOML is returned unchanged, for the parser to report.
 pub(super) fn rewrite(source: &str, values: &Value, notation: &mut Notation<'_>) -> String {
     let mut text = source.to_owned();
-    // The second round is for a price that applies to all ticket types, whose meaning changes with them.
+    // A single price stands for all ticket types, so its meaning changes when they do. The second pass handles that.
     for _ in 0..2 {
         let old = notation.read(&text);
         if old != *values
@@ -44,15 +44,15 @@ pub(super) fn rewrite(source: &str, values: &Value, notation: &mut Notation<'_>)
 
 /// Appends the comments of `source` that are neither in `text` nor in `except`.
 pub(super) fn keep_comments(text: String, source: &str, except: &str) -> String {
-    let known = BTreeSet::from_iter(comments(&text).chain(comments(except)));
+    let present = BTreeSet::from_iter(comments(&text).chain(comments(except)));
     let lost =
-        Vec::from_iter(comments(source).filter(|comment| !known.contains(comment))).join("\n");
+        Vec::from_iter(comments(source).filter(|comment| !present.contains(comment))).join("\n");
     if lost.is_empty() {
         text
-    } else if text.contains(ORPHANS) {
+    } else if text.contains(ORPHAN_HEADING) {
         format!("{}\n{lost}\n", text.trim_end())
     } else {
-        format!("{}\n\n{ORPHANS}\n{lost}\n", text.trim_end())
+        format!("{}\n\n{ORPHAN_HEADING}\n{lost}\n", text.trim_end())
     }
 }
 
@@ -102,36 +102,30 @@ impl Notation<'_> {
         let Some(table) = item.as_table_like_mut() else {
             return;
         };
-        let mut written = BTreeMap::from_iter(
-            table
-                .iter()
-                .map(|(key, _)| (self.key(path, key), key.to_owned())),
-        );
+        let keys = table.iter().map(|(key, _)| key);
+        let mut old_keys =
+            BTreeMap::from_iter(keys.map(|key| (self.key(path, key), key.to_owned())));
         for (key, value) in ordered(new) {
             let inner = [path, &[key.as_str()]].concat();
-            if let Some(key_as_written) = written.remove(key)
-                && let Some(item) = table.get_mut(&key_as_written)
+            if let Some(old_key) = old_keys.remove(key)
+                && let Some(item) = table.get_mut(&old_key)
             {
                 self.update(item, &inner, old.get(key).unwrap_or(&Value::Null), value);
                 continue;
             }
-            let item = Item::Value(self.inline(&inner, value));
-            table.insert(
-                key,
-                if path.is_empty() && key != "tax" {
-                    with_headers(item)
-                } else {
-                    item
-                },
-            );
+            let mut item = Item::Value(self.inline(&inner, value));
+            if path.is_empty() && key != "tax" {
+                item = with_headers(item);
+            }
+            table.insert(key, item);
         }
-        for key in written.values() {
+        for key in old_keys.values() {
             table.remove(key);
         }
         if is_inline && !old.keys().eq(new.keys()) {
             table.fmt();
         }
-        // An empty table has a meaning, but would vanish in these two notations.
+        // An empty table is meaningful, but would not be written if it were dotted or implicit.
         if table.is_empty() {
             table.set_dotted(false);
             if let Some(table) = item.as_table_mut() {
@@ -141,7 +135,7 @@ impl Notation<'_> {
     }
 
     fn update_list(&self, item: &mut Item, path: &[&str], old: &[Value], new: &[Value]) {
-        let rows = pairs(old, new).into_iter().zip(new).map(|(at, new)| {
+        let rows = match_rows(old, new).into_iter().zip(new).map(|(at, new)| {
             let Some((at, mut row)) = at.and_then(|at| Some((at, item.get(at)?.clone()))) else {
                 return Item::Value(self.inline(path, new));
             };
@@ -150,16 +144,13 @@ impl Notation<'_> {
         });
         let rows = Vec::from_iter(rows);
         if let Some(array) = item.as_array_mut() {
-            let last = array
-                .iter()
-                .last()
-                .and_then(|value| value.decor().prefix()?.as_str());
+            let last = array.iter().last();
+            let last = last.and_then(|value| value.decor().prefix()?.as_str());
             let indent = last.and_then(|prefix| Some(prefix[prefix.rfind('\n')?..].to_owned()));
             array.clear();
             for mut value in rows.into_iter().filter_map(|row| row.into_value().ok()) {
-                if let Some(indent) = indent
-                    .as_deref()
-                    .filter(|_| value.decor().prefix().is_none())
+                if let Some(indent) = indent.as_deref()
+                    && value.decor().prefix().is_none()
                 {
                     value.decor_mut().set_prefix(indent);
                 }
@@ -181,10 +172,8 @@ impl Notation<'_> {
             Value::Object(table) => {
                 let mut inline = InlineTable::new();
                 for (key, value) in ordered(table) {
-                    inline.insert(
-                        key.as_str(),
-                        self.inline(&[path, &[key.as_str()]].concat(), value),
-                    );
+                    let path = [path, &[key.as_str()]].concat();
+                    inline.insert(key.as_str(), self.inline(&path, value));
                 }
                 inline.into()
             }
@@ -229,19 +218,16 @@ fn with_headers(item: Item) -> Item {
 fn ordered(table: &Map<String, Value>) -> Vec<(&String, &Value)> {
     let mut fields = Vec::from_iter(table.iter().filter(|(_, value)| !value.is_null()));
     fields.sort_by_key(|(key, _)| {
-        ORDER
-            .iter()
-            .position(|known| *known == key.as_str())
-            .unwrap_or(ORDER.len())
+        let position = ORDER.iter().position(|it| *it == key.as_str());
+        position.unwrap_or(ORDER.len())
     });
     fields
 }
 
-/// Returns the old row that each new one continues. Rows that changed their order count as new.
-fn pairs(old: &[Value], new: &[Value]) -> Vec<Option<usize>> {
-    let is_same = |one: &Value, other: &Value| {
-        one == other || identity(one).is_some() && identity(one) == identity(other)
-    };
+/// Returns, for each new row, the index of the corresponding old row. Reordered rows count as new.
+fn match_rows(old: &[Value], new: &[Value]) -> Vec<Option<usize>> {
+    let is_same =
+        |a: &Value, b: &Value| a == b || identity(a).is_some() && identity(a) == identity(b);
     let mut next = 0;
     let pairs = new.iter().map(|row| {
         let same = (next..old.len()).find(|at| is_same(&old[*at], row));

@@ -1,6 +1,8 @@
+//! Tests editing, merging and previewing an event's price list, policy and sales window.
+
 use std::sync::Arc;
 
-use prices::policy::Known;
+use prices::policy::PolicyContext;
 use serde_json::{Value, json};
 
 use super::*;
@@ -22,10 +24,10 @@ fn saved(prices: &str, policy: &str) -> Saved {
             source: policy.into(),
             ..Default::default()
         }),
-        known: Known {
+        known: PolicyContext {
             sections: map.sections.iter().map(|it| it.name.clone()).collect(),
             starts_at_ms: starts_at_ms as u64,
-            ..Known::default()
+            ..PolicyContext::default()
         },
         map: Arc::new(map),
         zone: Zone::find("Europe/Berlin").unwrap(),
@@ -62,10 +64,8 @@ fn rows(list: &mut Value) -> &mut Vec<Value> {
 }
 
 fn paths(draft: &Draft) -> Vec<String> {
-    let (errors, conflicts) = (
-        draft.errors.iter().map(|it| &it.path),
-        draft.conflicts.iter().map(|it| &it.path),
-    );
+    let errors = draft.errors.iter().map(|it| &it.path);
+    let conflicts = draft.conflicts.iter().map(|it| &it.path);
     errors.chain(conflicts).map(|path| path.join(".")).collect()
 }
 
@@ -142,11 +142,8 @@ fn every_notation_takes_edits_and_keeps_its_comments() {
             (draft.policy, change.policy.unwrap()),
         ] {
             assert_eq!(file.values.as_object(), edit.values.as_ref());
-            for comment in edit
-                .base
-                .lines()
-                .filter_map(|line| Some(&line[line.find('#')?..]))
-            {
+            let lines = edit.base.lines();
+            for comment in lines.filter_map(|line| Some(&line[line.find('#')?..])) {
                 assert!(file.text.contains(comment), "{comment} in {}", file.text);
             }
         }
@@ -209,12 +206,9 @@ fn concurrent_edits_merge_and_conflicts_need_a_choice() {
 
     change.prices.as_mut().unwrap().text = Some(format!("# Ada\n{PRICES}"));
     let text = clashing.draft(&change).unwrap().prices.text;
-    assert!(
-        ["# Ada", "# Ben", "= 33", "= 64", "\"ben\""]
-            .iter()
-            .all(|part| text.contains(part)),
-        "{text}"
-    );
+    for part in ["# Ada", "# Ben", "= 33", "= 64", "\"ben\""] {
+        assert!(text.contains(part), "{text}");
+    }
 }
 
 #[test]
@@ -290,12 +284,8 @@ fn example_follows_the_unsaved_terms() {
         at: Some("2083-02-01".into()),
         counter: false,
     };
-    let examples = saved
-        .draft(&change)
-        .unwrap()
-        .trial(&saved, &order, 0)
-        .unwrap()
-        .finish(None);
+    let draft = saved.draft(&change).unwrap();
+    let examples = draft.trial(&saved, &order, 0).unwrap().finish(None);
     assert_eq!(examples.quote.unwrap().total, 9_400);
     let refunds = examples
         .refunds

@@ -1,4 +1,4 @@
-//! Reads a price list or policy as JSON in one notation, however its author wrote it.
+//! Converts a price list or policy from TOML to canonical JSON, resolving shorthands, old key names and spellings.
 
 use domain::price::TYPES_MAX;
 use serde_json::{Map, Value, json};
@@ -11,7 +11,8 @@ use crate::time_zone::Zone;
 /// The longest price that is repeated for each ticket type. No valid one is longer.
 const PRICE_BYTES_MAX: usize = 100;
 
-/// The names and the time zone with which an event's files are read. A path is a value's keys, without positions.
+/// The names and the time zone that are needed to canonicalise an event's files. In its methods, a `path` lists the
+/// keys that lead to a value, without array indices.
 pub(super) struct Notation<'a> {
     pub zone: &'a Zone,
     categories: Spellings,
@@ -19,18 +20,21 @@ pub(super) struct Notation<'a> {
     types: Spellings,
 }
 
-struct Spellings(Names, Vec<String>);
+/// Resolves variant spellings of a set of names.
+struct Spellings {
+    lookup: Names,
+    names: Vec<String>,
+}
 
 impl Spellings {
     fn new(names: Vec<String>) -> Spellings {
-        Spellings(Names::new(&names), names)
+        let lookup = Names::new(&names);
+        Spellings { lookup, names }
     }
 
-    fn of(&self, typed: &str) -> String {
-        self.0
-            .find(typed)
-            .map_or(typed, |at| &self.1[at])
-            .to_owned()
+    fn resolve(&self, input: &str) -> String {
+        let index = self.lookup.find(input);
+        index.map_or(input, |index| &self.names[index]).to_owned()
     }
 }
 
@@ -52,22 +56,19 @@ impl<'a> Notation<'a> {
         let mut keys = file.get_ref().iter();
         if let Some((_, types)) = keys.find(|(key, _)| key.get_ref().eq_ignore_ascii_case("type")) {
             let types = self.field(&["type"], types.get_ref());
-            let ids = types
-                .as_array()
-                .into_iter()
-                .flatten()
-                .filter_map(|row| row["id"].as_str());
+            let rows = types.as_array().into_iter().flatten();
+            let ids = rows.filter_map(|row| row["id"].as_str());
             self.types = Spellings::new(ids.take(TYPES_MAX).map(str::to_owned).collect());
         }
         self.table(&[], file.get_ref())
     }
 
-    /// Returns the name under which a key of the table at `path` appears in the values.
-    pub fn key(&self, path: &[&str], written: &str) -> String {
-        match (path, written.to_ascii_lowercase().as_str()) {
-            (["prices"], _) => self.categories.of(written),
-            (["prices", _] | ["rule", "of"], _) => self.types.of(written),
-            (["type", "name"], _) => written.into(),
+    /// Returns the canonical name of a key in the table at `path`.
+    pub fn key(&self, path: &[&str], raw_key: &str) -> String {
+        match (path, raw_key.to_ascii_lowercase().as_str()) {
+            (["prices"], _) => self.categories.resolve(raw_key),
+            (["prices", _] | ["rule", "of"], _) => self.types.resolve(raw_key),
+            (["type", "name"], _) => raw_key.into(),
             ([], "handover") => "transfer".into(),
             ([], "post") => "notifications".into(),
             (["returns"], "ladder") => "refund_tiers".into(),
@@ -84,12 +85,13 @@ impl<'a> Notation<'a> {
         Value::Object(fields.collect())
     }
 
-    /// Spells out the shorthands.
+    /// Converts a value, and expands it if it is a shorthand.
     fn field(&self, path: &[&str], value: &DeValue<'_>) -> Value {
         match (path, self.value(path, value)) {
             (["tax"], Value::String(rate)) => json!({ "rate": rate }),
             (["prices", _], Value::String(price)) if price.len() <= PRICE_BYTES_MAX => {
-                Map::from_iter(self.types.1.iter().map(|id| (id.clone(), json!(price)))).into()
+                let types = self.types.names.iter();
+                Map::from_iter(types.map(|id| (id.clone(), json!(price)))).into()
             }
             (
                 ["returns" | "slow_payments" | "bank_transfer"] | ["returns", "exchange"],
@@ -104,10 +106,8 @@ impl<'a> Notation<'a> {
         let text = match value {
             DeValue::Table(table) => return self.table(path, table),
             DeValue::Array(items) => {
-                return items
-                    .iter()
-                    .map(|item| self.value(path, item.get_ref()))
-                    .collect();
+                let values = items.iter().map(|item| self.value(path, item.get_ref()));
+                return values.collect();
             }
             DeValue::Boolean(flag) => return Value::Bool(*flag),
             DeValue::String(text) => text.trim().to_owned(),
@@ -116,8 +116,8 @@ impl<'a> Notation<'a> {
             DeValue::Datetime(time) => time.to_string(),
         };
         Value::String(match path {
-            ["rule" | "fee" | "entry", "types"] | ["returns", "never"] => self.types.of(&text),
-            ["rule" | "entry", "sections"] => self.sections.of(&text),
+            ["rule" | "fee" | "entry", "types"] | ["returns", "never"] => self.types.resolve(&text),
+            ["rule" | "entry", "sections"] => self.sections.resolve(&text),
             ["rule", "kind"] | ["fee", "per"] | ["entry", "times"] | ["transfer"] => {
                 text.to_lowercase()
             }
@@ -125,34 +125,32 @@ impl<'a> Notation<'a> {
             _ if is_time(path) => self
                 .zone
                 .read(&text)
-                .map_or(text, |at_ms| clock(self.zone, at_ms)),
+                .map_or(text, |at_ms| local_text(self.zone, at_ms)),
             _ => text,
         })
     }
 
-    /// Returns the keys and positions of what begins at a byte of a file.
+    /// Returns the path, including array indices, of the key or value that starts at a byte offset of the file.
     pub fn locate(&self, path: &[&str], table: &DeTable<'_>, byte: usize) -> Option<Vec<String>> {
-        table.iter().find_map(|(written, value)| {
-            let key = self.key(path, written.get_ref());
+        table.iter().find_map(|(raw_key, value)| {
+            let key = self.key(path, raw_key.get_ref());
             let path = [path, &[key.as_str()]].concat();
             let within = |item: &Spanned<DeValue<'_>>| {
-                let inner = item
-                    .get_ref()
-                    .as_table()
-                    .and_then(|table| self.locate(&path, table, byte));
+                let table = item.get_ref().as_table();
+                let inner = table.and_then(|table| self.locate(&path, table, byte));
                 inner.or((item.span().start == byte).then(Vec::new))
             };
-            let at = |at: usize, item| Some([vec![at.to_string()], within(item)?].concat());
+            let element = |i: usize, item| Some([vec![i.to_string()], within(item)?].concat());
             let rest = match value.get_ref() {
                 DeValue::Array(items) => items
                     .iter()
                     .enumerate()
-                    .find_map(|(position, item)| at(position, item)),
-                _ if is_list(&path) => at(0, value),
+                    .find_map(|(i, item)| element(i, item)),
+                _ if is_list(&path) => element(0, value),
                 _ => within(value),
             };
             // Errors about the whole file are reported at its first byte.
-            let is_here = byte > 0 && [written.span().start, value.span().start].contains(&byte);
+            let is_here = byte > 0 && [raw_key.span().start, value.span().start].contains(&byte);
             Some([vec![key.clone()], rest.or(is_here.then(Vec::new))?].concat())
         })
     }
@@ -178,13 +176,13 @@ pub(super) fn is_time(path: &[&str]) -> bool {
     )
 }
 
-/// Returns what tells a ticket type, rule or fee from the others in its list.
+/// Returns the ID or name that identifies a ticket type, rule or fee in its list.
 pub(super) fn identity(row: &Value) -> Option<&str> {
     row["id"].as_str().or(row["name"].as_str())
 }
 
-/// Writes a time like `2027-02-01T19:30`, with seconds only if it has any.
-pub(super) fn clock(zone: &Zone, at_ms: i64) -> String {
+/// Formats a local time such as `2027-02-01T19:30`. Zero seconds are omitted.
+pub(super) fn local_text(zone: &Zone, at_ms: i64) -> String {
     let text = zone.civil(at_ms).to_string();
     text.strip_suffix(":00").unwrap_or(&text).to_owned()
 }

@@ -1,4 +1,4 @@
-//! The verdict on an export without faults: what is proven, and what is not.
+//! The report on an audit export that passed verification, which states what is proven and what is not.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -8,45 +8,38 @@ use serde::Serialize;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Verdict {
     pub key: String,
-    /// The key was given, or has signed a kept checkpoint.
+    /// Whether the user supplied the key, or a saved checkpoint that it signed.
     pub key_is_known: bool,
+    /// The number of audit logs.
     pub trails: u64,
     pub records: u64,
     pub kept_checkpoints: usize,
-    /// The records that a kept checkpoint covers.
+    /// The number of records that a saved checkpoint covers.
     pub kept_records: u64,
-    /// Trails of money that ended when their event, in test mode, was reopened.
+    /// The ledgers that were discarded when an event's test data was reset.
     pub ended_trials: BTreeSet<String>,
 }
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Verdict {
-            key,
-            key_is_known,
-            trails,
-            records,
-            kept_checkpoints,
-            kept_records,
-            ended_trials,
-        } = self;
-        let word = if *key_is_known {
+        let status = if self.key_is_known {
             "verified"
         } else {
             "consistent"
         };
-        let key = key.escape_debug();
+        let (records, logs, key) = (self.records, self.trails, self.key.escape_debug());
         writeln!(
             f,
-            "{word}: {records} records in {trails} audit logs, signed by {key}"
+            "{status}: {records} records in {logs} audit logs, signed by {key}"
         )?;
-        for trail in ended_trials {
+        for log in &self.ended_trials {
             writeln!(
                 f,
-                "Not checked: {trail:?} was discarded when the event's test data was reset."
+                "Not checked: {log:?} was discarded when the event's test data was reset."
             )?;
         }
-        match (kept_checkpoints, key_is_known) {
+        let covered = self.kept_records;
+        match (self.kept_checkpoints, self.key_is_known) {
             (0, false) => f.write_str(
                 "This proves only that the file is internally consistent. Anyone can write \
                  such a file with their own key. Pass --key, and --checkpoint with a \
@@ -58,9 +51,9 @@ impl fmt::Display for Verdict {
             ),
             _ => write!(
                 f,
-                "{kept_records} records are unchanged since your saved checkpoint. The \
+                "{covered} records are unchanged since your saved checkpoint. The \
                  other {} are protected only by the cluster's key.",
-                records.saturating_sub(*kept_records)
+                records.saturating_sub(covered)
             ),
         }
     }

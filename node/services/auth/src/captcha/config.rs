@@ -1,10 +1,10 @@
-//! One entry of `[[access.captchas]]` in a node's configuration, and which of its values make sense.
+//! An `[[access.captchas]]` entry in a node's configuration, and its validation.
 
 use std::fmt;
-use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
-use ureq::http::Uri;
+
+use crate::issuer::flow::is_secure;
 
 /// A site key at a CAPTCHA service, and the joins that need it.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -14,17 +14,17 @@ pub struct CaptchaConfig {
     /// The public key with which the shop shows the widget.
     pub site_key: String,
     pub secret: String,
-    /// Ids of the partners and events that it is for; empty: all.
+    /// The IDs of the partners that this entry applies to. Empty means all, as it does for `events`.
     #[serde(default)]
     pub partners: Vec<u32>,
     #[serde(default)]
     pub events: Vec<u64>,
     #[serde(default)]
     pub asks: Asks,
-    /// The sites or Android packages where a token may have been made; empty: any that the service allows.
+    /// The sites or Android packages that a token may come from. Empty means any that the service allows.
     #[serde(default)]
     pub hostnames: Vec<String>,
-    /// The action that a token must name; empty: any.
+    /// The action that a token must name. Empty means any.
     #[serde(default)]
     pub action: String,
     /// The lowest score that passes reCAPTCHA v3; 0.5 if absent.
@@ -32,7 +32,7 @@ pub struct CaptchaConfig {
     pub score_min: Option<f64>,
     #[serde(default)]
     pub when_down: WhenDown,
-    /// The address of `siteverify`; empty: the service's own.
+    /// The `siteverify` URL. Empty means the service's default.
     #[serde(default)]
     pub address: String,
     #[serde(default = "timeout_ms")]
@@ -62,7 +62,7 @@ pub enum Asks {
     Everybody,
 }
 
-/// The fate of a join whose token cannot be checked.
+/// What happens to a join whose token cannot be verified.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum WhenDown {
@@ -96,11 +96,11 @@ impl CaptchaConfig {
         }
     }
 
-    /// Returns the first key whose value cannot be used, and the cause.
+    /// Validates the entry. An error has the name of the first invalid setting and a message.
     pub fn check(&self) -> Result<(), (&'static str, &'static str)> {
         let is_v3 = self.service == Service::RecaptchaV3;
         let has_actions = is_v3 || self.service == Service::Turnstile;
-        let faults = [
+        let checks = [
             (self.site_key.is_empty(), "site_key", "must be set"),
             (self.secret.is_empty(), "secret", "must be set"),
             (
@@ -125,7 +125,7 @@ impl CaptchaConfig {
                 "must be 0 to 1",
             ),
             (
-                !is_private_line(self.address()),
+                !is_secure(self.address()),
                 "address",
                 "must begin with https://, unless it is a loopback address",
             ),
@@ -135,21 +135,11 @@ impl CaptchaConfig {
                 "must be 1 to 30000",
             ),
         ];
-        match faults.into_iter().find(|(is_wrong, ..)| *is_wrong) {
-            Some((_, key, why)) => Err((key, why)),
+        match checks.into_iter().find(|(is_wrong, ..)| *is_wrong) {
+            Some((_, key, message)) => Err((key, message)),
             None => Ok(()),
         }
     }
-}
-
-/// Checks that nobody on the way to an address can read the secret.
-fn is_private_line(address: &str) -> bool {
-    let Ok(uri) = address.parse::<Uri>() else {
-        return false;
-    };
-    let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
-    let is_near = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-    uri.scheme_str() == Some("https") || (uri.scheme_str() == Some("http") && is_near)
 }
 
 /// Leaves out the secret.

@@ -1,4 +1,4 @@
-//! The `siteverify` call, which Turnstile, hCaptcha and reCAPTCHA share but for a few fields. Blocks.
+//! A blocking client for the `siteverify` API, which Turnstile, hCaptcha and reCAPTCHA share except for a few fields.
 
 use serde::Deserialize;
 
@@ -6,20 +6,20 @@ use super::{CaptchaConfig, Service};
 
 const LOG_TARGET: &str = "onsale::access::captcha::siteverify";
 
-const ANSWER_BYTES_MAX: u64 = 16 << 10;
+const RESPONSE_BYTES_MAX: u64 = 16 << 10;
 const TURNSTILE_TOKEN_MAX: usize = 2048;
 const SCORE_MIN: f64 = 0.5;
 
-/// Error codes of a service that cannot judge. Over its quota, reCAPTCHA reports success for any token.
-const OF_THE_SERVICE: [&str; 2] = ["internal-error", "Over free quota."];
+/// Codes that mean that the service cannot verify tokens. Over its quota, reCAPTCHA reports success for any token.
+const OUTAGE_CODES: [&str; 2] = ["internal-error", "Over free quota."];
 /// Error codes of wrong keys. A token made for another site can cause some, so they never count as an outage.
-const OF_THE_KEYS: [&str; 4] = [
+const KEY_CODES: [&str; 4] = [
     "missing-input-secret",
     "invalid-input-secret",
     "sitekey-secret-mismatch",
     "not-using-dummy-passcode",
 ];
-const SPENT: [&str; 4] = [
+const SPENT_CODES: [&str; 4] = [
     "timeout-or-duplicate",
     "expired-input-response",
     "already-seen-response",
@@ -32,7 +32,7 @@ pub enum Finding {
     Passed,
     /// One of `invalid`, `spent`, `hostname`, `action`, `score` and `keys`.
     Refused(&'static str),
-    /// The service gave no judgement. The text is for the log, and has neither secret nor token.
+    /// The service gave no result. The message is logged, and contains neither the secret nor the token.
     Down(String),
 }
 
@@ -47,22 +47,21 @@ struct Answer {
     score: Option<f64>,
 }
 
-/// Returns whether a text is worth asking about. A firewall before the service may block any other, which would look like an
-/// outage.
+/// Returns whether a text looks like a token. The service's firewall may block others, which would look like an outage.
 pub(super) fn may_be_token(config: &CaptchaConfig, token: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.:+/=".contains(&byte);
     let is_long = config.service == Service::Turnstile && token.len() > TURNSTILE_TOKEN_MAX;
     !is_long && token.bytes().all(is_plain)
 }
 
-/// Asks about a token. Turnstile repeats its answer to a later call with the same `mark`.
-pub(super) fn ask(
+/// Verifies a token. `digest` is the idempotency key, for which Turnstile repeats its earlier answer.
+pub(super) fn verify(
     agent: &ureq::Agent,
     config: &CaptchaConfig,
     token: &str,
-    mark: [u8; 16],
+    digest: [u8; 16],
 ) -> Finding {
-    let key = uuid::Builder::from_random_bytes(mark)
+    let key = uuid::Builder::from_random_bytes(digest)
         .into_uuid()
         .to_string();
     let mut form = vec![("secret", &*config.secret), ("response", token)];
@@ -73,38 +72,38 @@ pub(super) fn ask(
     }
     let mut response = match agent.post(config.address()).send_form(form) {
         Ok(response) => response,
-        Err(fault) => return Finding::Down(fault.to_string()),
+        Err(error) => return Finding::Down(error.to_string()),
     };
     let status = response.status().as_u16();
     let body = response
         .body_mut()
         .with_config()
-        .limit(ANSWER_BYTES_MAX)
+        .limit(RESPONSE_BYTES_MAX)
         .read_to_vec();
     let answer = body
         .ok()
         .and_then(|body| serde_json::from_slice::<Answer>(&body).ok());
     match (status, answer) {
-        (200, Some(answer)) => judge(config, &answer),
-        (400, Some(answer)) if !answer.success => judge(config, &answer),
+        (200, Some(answer)) => evaluate(config, &answer),
+        (400, Some(answer)) if !answer.success => evaluate(config, &answer),
         (400 | 413, _) => Finding::Refused("invalid"),
         _ => Finding::Down(format!("HTTP {status} without a verification result")),
     }
 }
 
-fn judge(config: &CaptchaConfig, answer: &Answer) -> Finding {
+fn evaluate(config: &CaptchaConfig, answer: &Answer) -> Finding {
     let codes = answer.error_codes.as_deref().unwrap_or_default();
-    let has = |known: &&str| codes.iter().any(|code| code == known);
-    if let Some(code) = OF_THE_SERVICE.into_iter().find(has) {
+    let has = |wanted: &&str| codes.iter().any(|code| code == wanted);
+    if let Some(code) = OUTAGE_CODES.into_iter().find(has) {
         return Finding::Down(code.into());
     }
-    if let Some(code) = OF_THE_KEYS.into_iter().find(has) {
+    if let Some(code) = KEY_CODES.into_iter().find(has) {
         let service = config.service.name();
         tracing::warn!(target: LOG_TARGET, service, code, "a CAPTCHA service rejected the site key or secret");
         return Finding::Refused("keys");
     }
     if !answer.success || !codes.is_empty() {
-        return Finding::Refused(if SPENT.iter().any(has) {
+        return Finding::Refused(if SPENT_CODES.iter().any(has) {
             "spent"
         } else {
             "invalid"
@@ -115,7 +114,7 @@ fn judge(config: &CaptchaConfig, answer: &Answer) -> Finding {
         .as_ref()
         .or(answer.apk_package_name.as_ref());
     let is_origin = |name: &String| origin.is_some_and(|origin| origin.eq_ignore_ascii_case(name));
-    // Under heavy traffic, which an on-sale is, hCaptcha withholds the host. It has compared the site key all the same.
+    // Under heavy traffic, as in an on-sale, hCaptcha withholds the host name. It still checks the site key.
     let is_withheld = config.service == Service::Hcaptcha
         && origin.is_some_and(|origin| origin == "not-provided");
     if !config.hostnames.is_empty() && !is_withheld && !config.hostnames.iter().any(is_origin) {
@@ -124,8 +123,8 @@ fn judge(config: &CaptchaConfig, answer: &Answer) -> Finding {
     if !config.action.is_empty() && answer.action.as_ref() != Some(&config.action) {
         return Finding::Refused("action");
     }
-    let least = config.score_min.unwrap_or(SCORE_MIN);
-    if config.service == Service::RecaptchaV3 && answer.score.is_none_or(|score| score < least) {
+    let min = config.score_min.unwrap_or(SCORE_MIN);
+    if config.service == Service::RecaptchaV3 && answer.score.is_none_or(|score| score < min) {
         return Finding::Refused("score");
     }
     Finding::Passed

@@ -1,4 +1,4 @@
-//! What a verified token says about a person: a name, roles and an organiser.
+//! Validates the claims of an OIDC token, and maps them to a name, roles and an organiser.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::IssuerConfig;
 use crate::identity::{Identity, Refused};
 use crate::role::{Role, Roles};
 
-/// The allowance for clocks that differ.
+/// The tolerance for clock skew.
 const LEEWAY_S: f64 = 30.0;
 /// An audit record must have room for the subject after the name.
 const NAME_CHARS_MAX: usize = 80;
@@ -30,10 +30,7 @@ impl Claims {
         let now_s = now_ms as f64 / 1000.0;
         if self.iss != issuer || self.sub.is_empty() {
             Err(Refused::Invalid)
-        } else if !list(&self.aud)
-            .iter()
-            .any(|one| one.as_str() == Some(audience))
-        {
+        } else if !list(&self.aud).contains(&Value::from(audience)) {
             Err(Refused::OtherAudience)
         } else if self.exp + LEEWAY_S <= now_s {
             Err(Refused::Ended)
@@ -44,18 +41,15 @@ impl Claims {
         }
     }
 
-    /// Returns the values of a claim, which may be one or a list. Dots lead into objects: `realm_access.roles`.
+    /// Returns a claim's value or list of values. Dots select nested fields, as in `realm_access.roles`.
     fn values(&self, name: &str) -> &[Value] {
         let nested = || {
             let mut steps = name.split('.');
             let first = self.more.get(steps.next()?)?;
             steps.try_fold(first, |object, step| object.get(step))
         };
-        self.more
-            .get(name)
-            .or_else(nested)
-            .map(list)
-            .unwrap_or_default()
+        let value = self.more.get(name).or_else(nested);
+        value.map(list).unwrap_or_default()
     }
 
     pub(super) fn text(&self, name: &str) -> Option<&str> {
@@ -86,28 +80,26 @@ impl Claims {
         let letters = name
             .chars()
             .filter(|letter| !units::text::is_forbidden(*letter) && !"()".contains(*letter));
-        format!(
-            "{} ({subject})",
-            String::from_iter(letters.take(NAME_CHARS_MAX))
-        )
+        let name = String::from_iter(letters.take(NAME_CHARS_MAX));
+        format!("{name} ({subject})")
     }
 
     pub(super) fn identity(&self, config: &IssuerConfig) -> Result<Identity, Refused> {
-        let named = self
+        let roles = self
             .values(&config.role_claim)
             .iter()
             .filter_map(|value| config.role(value.as_str()?));
-        let roles = Roles::new(named).ok_or(Refused::NoRole)?;
+        let roles = Roles::new(roles).ok_or(Refused::NoRole)?;
         let organiser = match self.values(&config.organiser_claim) {
             _ if !config.organiser.trim().is_empty() => Some(config.organiser.trim()),
             [] => None,
             [Value::String(name)] => Some(name.trim()).filter(|name| !name.is_empty()),
-            // Taking an unreadable claim as absent would open every organiser's events.
+            // Treating a malformed claim as absent would grant access to every organiser's events.
             _ => return Err(Refused::NoOrganiser),
         };
         let applies = |role: &Role| organiser.is_some() || !role.needs_organiser();
         let roles = Roles::new(roles.iter().filter(applies)).ok_or(Refused::NoOrganiser)?;
-        Ok(Identity::vouched(
+        Ok(Identity::external(
             &self.actor(),
             roles,
             organiser.map(Into::into),

@@ -9,14 +9,15 @@ use crate::role::Role;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct IssuerConfig {
-    /// As its tokens name it.
+    /// The `iss` claim of the issuer's tokens.
     pub issuer: String,
-    /// Whom its tokens must be for.
+    /// The `aud` claim that bearer tokens must have.
     pub audience: String,
-    /// Where its public keys are: `https://…`.
+    /// The HTTPS URL of the issuer's public keys (JWKS).
     pub keys: String,
-    /// The claims that say what somebody may do, and of whose events.
+    /// The claim that lists a user's roles.
     pub role_claim: String,
+    /// The claim that restricts a user to one organiser's events.
     pub organiser_claim: String,
     /// Maps the provider's names to roles. If it has entries, no other name gives a role.
     pub roles: BTreeMap<String, String>,

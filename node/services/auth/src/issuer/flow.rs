@@ -90,17 +90,17 @@ impl Client {
         let issuer = self.config.issuer.trim_end_matches('/');
         let url = format!("{issuer}{DISCOVERY_PATH}");
         let text = self.call(&url, |agent| agent.get(&url).call())?;
-        let found: Discovery =
+        let metadata: Discovery =
             serde_json::from_str(&text).map_err(|_| anyhow!(message!("team.discovery", url)))?;
         ensure!(
-            found.issuer.trim_end_matches('/') == issuer,
-            message!("team.issuer", found.issuer)
+            metadata.issuer.trim_end_matches('/') == issuer,
+            message!("team.issuer", metadata.issuer)
         );
         ensure!(
-            is_secure(&found.authorization_endpoint),
+            is_secure(&metadata.authorization_endpoint),
             "the provider's sign-in page must use https://"
         );
-        Ok(found)
+        Ok(metadata)
     }
 
     /// Returns the address of the provider's sign-in page.
@@ -120,13 +120,11 @@ impl Client {
             ("code_challenge", challenge.as_str()),
             ("code_challenge_method", "S256"),
         ])?;
-        Ok(format!(
-            "{page}{}{query}",
-            if page.contains('?') { '&' } else { '?' }
-        ))
+        let separator = if page.contains('?') { '&' } else { '?' };
+        Ok(format!("{page}{separator}{query}"))
     }
 
-    /// Returns who has signed in. `response` is the query string with which the provider sent the browser back.
+    /// Returns the signed-in user's claims. `response` is the query string of the provider's redirect.
     pub fn finish(&self, attempt: &Attempt, response: &str, now_ms: u64) -> anyhow::Result<Claims> {
         let code = self.code(attempt, response)?;
         let provider = self.discover()?;
@@ -203,10 +201,8 @@ impl Client {
         attempt: &Attempt,
         code: &str,
     ) -> anyhow::Result<Tokens> {
-        let (id, secret) = (
-            self.config.client_id.as_str(),
-            self.config.client_secret.as_str(),
-        );
+        let id = self.config.client_id.as_str();
+        let secret = self.config.client_secret.as_str();
         let verifier = self.derive("verifier", attempt);
         let mut form = vec![
             ("grant_type", "authorization_code"),
@@ -251,7 +247,7 @@ impl Client {
         url: &str,
         send: impl FnOnce(Agent) -> Result<Response<Body>, ureq::Error>,
     ) -> anyhow::Result<String> {
-        let unreachable = |why: String| anyhow!(message!("team.reach", url, why));
+        let unreachable = |cause: String| anyhow!(message!("team.reach", url, cause));
         let agent = (self.connect)(url).map_err(unreachable)?;
         let mut response = send(agent).map_err(|error| unreachable(error.to_string()))?;
         let text = response
@@ -289,13 +285,11 @@ mod tests {
             ..IssuerConfig::default()
         };
         let connect: Connect = Box::new(|_| Err("offline".into()));
-        (
-            Client { config, connect },
-            Attempt {
-                secret: "one".into(),
-                redirect_uri: "here".into(),
-            },
-        )
+        let attempt = Attempt {
+            secret: "one".into(),
+            redirect_uri: "here".into(),
+        };
+        (Client { config, connect }, attempt)
     }
 
     #[test]
@@ -304,10 +298,8 @@ mod tests {
         let response = format!("code=a%2Fb&state={}", client.derive("state", &attempt));
         assert_eq!(client.code(&attempt, &response).unwrap(), "a/b");
         for more in ["&iss=other", "&error=access_denied"] {
-            assert!(
-                client.code(&attempt, &format!("{response}{more}")).is_err(),
-                "{more}"
-            );
+            let response = format!("{response}{more}");
+            assert!(client.code(&attempt, &response).is_err(), "{more}");
         }
         assert!(client.code(&attempt, "code=a").is_err());
         attempt.secret = "two".into();
@@ -320,14 +312,8 @@ mod tests {
         let accepts = |name: &str, value: Value| {
             let mut claims = json!({ "iss": "idp", "sub": "7", "aud": "console", "exp": 200, "nonce": client.derive("nonce", &attempt) });
             claims[name] = value;
-            client
-                .accept(
-                    serde_json::from_value(claims).unwrap(),
-                    "idp",
-                    &attempt,
-                    100_000,
-                )
-                .is_ok()
+            let claims = serde_json::from_value(claims).unwrap();
+            client.accept(claims, "idp", &attempt, 100_000).is_ok()
         };
         assert!(accepts("azp", json!("console")));
         assert!(!accepts("exp", json!(1)) && !accepts("nonce", Value::Null));
@@ -338,19 +324,10 @@ mod tests {
 
     #[test]
     fn plain_http_is_secure_only_on_loopback() {
-        assert!(
-            [
-                "https://idp.example/a",
-                "http://localhost",
-                "http://[::1]:1/"
-            ]
-            .into_iter()
-            .all(is_secure)
-        );
-        assert!(
-            !["http://idp.example", "javascript:a", "idp.example", ""]
-                .into_iter()
-                .any(is_secure)
-        );
+        assert!(is_secure("https://idp.example/a"));
+        assert!(is_secure("http://localhost") && is_secure("http://[::1]:1/"));
+        for url in ["http://idp.example", "javascript:a", "idp.example", ""] {
+            assert!(!is_secure(url), "{url}");
+        }
     }
 }

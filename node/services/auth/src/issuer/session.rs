@@ -6,16 +6,16 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 
 use super::{Claims, IssuerConfig, Issuers};
-use crate::access_token::{self, StandsFor};
+use crate::access_token::{self, AccessClaims};
 use crate::identity::Identity;
 use crate::pass::{PASS_LEN_MAX, PassKey};
 use crate::role::{Role, Roles};
 
-/// Starts the token's subject. No key ID contains a colon.
+/// The prefix of a session token's subject. It cannot match a key ID, which has no colon.
 const PREFIX: &str = "sso:";
 
 impl IssuerConfig {
-    fn mark(&self) -> Vec<u8> {
+    fn fingerprint(&self) -> Vec<u8> {
         let settings = (
             &self.issuer,
             &self.client_id,
@@ -42,7 +42,7 @@ impl IssuerConfig {
             person.organiser.as_deref(),
         );
         let subject = format!("{PREFIX}{}", serde_json::to_string(&fields)?);
-        let token = access_token::sign(keys, &subject, &self.mark(), lifetime, now_ms);
+        let token = access_token::sign(keys, &subject, &self.fingerprint(), lifetime, now_ms);
         let token = token.context("the signing key is not available yet. Try again shortly")?;
         ensure!(
             token.0.len() <= PASS_LEN_MAX,
@@ -53,18 +53,15 @@ impl IssuerConfig {
 }
 
 impl Issuers {
-    pub(crate) fn session(&self, token: &StandsFor) -> Option<Identity> {
+    pub(crate) fn session(&self, token: &AccessClaims) -> Option<Identity> {
         let fields = token.key_id.strip_prefix(PREFIX)?;
-        self.clients().find(|config| token.is_for(&config.mark()))?;
+        self.clients()
+            .find(|config| token.is_for(&config.fingerprint()))?;
         let (actor, roles, organiser): (String, String, Option<String>) =
             serde_json::from_str(fields).ok()?;
         let roles = Roles::new(roles.split('+').filter_map(Role::read))?;
-        Some(Identity::vouched(
-            &actor,
-            roles,
-            organiser.map(Into::into),
-            token.ends_ms,
-        ))
+        let organiser = organiser.map(Into::into);
+        Some(Identity::external(&actor, roles, organiser, token.ends_ms))
     }
 }
 
@@ -81,27 +78,16 @@ mod tests {
             ..IssuerConfig::default()
         };
         let keys = [PassKey::new([1; 32], 0)];
-        let (token, _) = config
-            .session(
-                &serde_json::from_str(claims).unwrap(),
-                &keys,
-                Duration::from_secs(600),
-                0,
-            )
-            .unwrap();
+        let claims: Claims = serde_json::from_str(claims).unwrap();
+        let ttl = Duration::from_secs(600);
+        let (token, _) = config.session(&claims, &keys, ttl, 0).unwrap();
         let token = access_token::read(&keys, &token, 500_000).unwrap();
         let changed = IssuerConfig {
             organiser: "Opera".into(),
             ..config.clone()
         };
-        assert_eq!(
-            Issuers::new(&[config])
-                .session(&token)
-                .unwrap()
-                .role
-                .to_string(),
-            "auditor+sre"
-        );
+        let user = Issuers::new(&[config]).session(&token).unwrap();
+        assert_eq!(user.role.to_string(), "auditor+sre");
         assert!(Issuers::new(&[changed]).session(&token).is_none());
     }
 }

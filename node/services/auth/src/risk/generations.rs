@@ -1,8 +1,8 @@
-//! A table with a bound: when half of it is new since the last time, what was not touched since then
-//! is forgotten. Costs two look-ups and no list of who came when.
+//! A bounded map that approximates an LRU cache with two generations. When the young one is full, it replaces the old
+//! one, which evicts the entries that were not touched meanwhile. An access costs two lookups and needs no list.
 //!
-//! Every hold of a rush passes through such a table on every node, and the standard library's hash was
-//! most of what that cost. Keys come from partners, who see no hash and no time of a look-up.
+//! It uses `foldhash`, because every hold passes through such a map on every node, and SipHash dominated the cost.
+//! Partners choose the keys, but can observe neither hashes nor lookup times.
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -17,44 +17,44 @@ pub struct Generations<K, V> {
 }
 
 impl<K: Hash + Eq, V> Generations<K, V> {
-    /// Keeps `most` entries at most, and at least the half that was touched last.
-    pub fn new(most: usize) -> Generations<K, V> {
+    /// Creates a map of at most `capacity` entries, of which at least the most recently touched half is retained.
+    pub fn new(capacity: usize) -> Generations<K, V> {
         Generations {
             young: HashMap::default(),
             old: HashMap::default(),
-            half: (most / 2).max(1),
+            half: (capacity / 2).max(1),
         }
     }
 
-    /// Looks without touching.
+    /// Returns an entry without marking it as used.
     pub fn get(&self, key: &K) -> Option<&V> {
         self.young.get(key).or_else(|| self.old.get(key))
     }
 
-    /// What is known of the key, or what `begin` makes.
-    pub fn touch(&mut self, key: K, begin: impl FnOnce() -> V) -> &mut V {
+    /// Returns an entry and marks it as used, creating it with `init` if it is absent.
+    pub fn touch(&mut self, key: K, init: impl FnOnce() -> V) -> &mut V {
         if self.young.len() >= self.half && !self.young.contains_key(&key) {
-            self.turn();
+            self.rotate();
         }
         match self.young.entry(key) {
-            Entry::Occupied(known) => known.into_mut(),
+            Entry::Occupied(existing) => existing.into_mut(),
             Entry::Vacant(vacant) => {
-                let known = self.old.remove(vacant.key());
-                vacant.insert(known.unwrap_or_else(begin))
+                let existing = self.old.remove(vacant.key());
+                vacant.insert(existing.unwrap_or_else(init))
             }
         }
     }
 
-    /// Of a key that is not there.
+    /// Inserts a key that must not be present yet.
     pub fn insert(&mut self, key: K, value: V) {
         if self.young.len() >= self.half {
-            self.turn();
+            self.rotate();
         }
         self.young.insert(key, value);
     }
 
-    /// What is young is old, and what was old is forgotten; its memory is used again.
-    fn turn(&mut self) {
+    /// Starts a new generation, reusing the memory of the evicted one.
+    fn rotate(&mut self) {
         std::mem::swap(&mut self.old, &mut self.young);
         self.young.clear();
     }
@@ -64,7 +64,7 @@ impl<K: Hash + Eq, V> Generations<K, V> {
     }
 
     #[cfg(test)]
-    pub fn kept(&self) -> usize {
+    pub fn size(&self) -> usize {
         self.young.len() + self.old.len()
     }
 }
@@ -74,12 +74,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_touched_stays_and_what_is_not_goes() {
+    fn only_untouched_entries_are_evicted() {
         let mut table = Generations::new(8);
         for other in 1..100 {
             *table.touch(0, || 0) += 1;
             table.touch(other, || 0);
-            assert!(table.kept() <= 8);
+            assert!(table.size() <= 8);
         }
         assert_eq!(table.get(&0), Some(&99));
         assert_eq!(table.get(&1), None);
@@ -89,13 +89,13 @@ mod tests {
     }
 
     #[test]
-    fn of_what_is_new_at_least_the_last_half_stays() {
+    fn newest_half_is_always_retained() {
         let mut table = Generations::new(8);
         for new in 0..100 {
             table.insert(new, new);
-            assert!(table.kept() <= 8);
+            assert!(table.size() <= 8);
             let last = new.min(3);
-            assert!((new - last..=new).all(|kept| table.get(&kept) == Some(&kept)));
+            assert!((new - last..=new).all(|key| table.get(&key) == Some(&key)));
         }
     }
 }

@@ -1,8 +1,8 @@
-//! What the reference makes of who comes.
+//! Tests the default risk rules.
 
 use std::time::Duration;
 
-use super::crowd::MARKS_MAX;
+use super::join_rate::SOURCES_MAX;
 use super::*;
 
 const OFF: RiskLimits = RiskLimits {
@@ -13,7 +13,7 @@ const OFF: RiskLimits = RiskLimits {
     abandoned_per_100: 0,
 };
 
-fn comer(visitor: u128, address: Option<u128>, now: Instant) -> Arrival {
+fn arrival(visitor: u128, address: Option<u128>, now: Instant) -> Arrival {
     Arrival {
         event: SaleId(1),
         partner: PartnerId(1),
@@ -27,7 +27,7 @@ fn comer(visitor: u128, address: Option<u128>, now: Instant) -> Arrival {
 fn with_device(visitor: u128, device: u128, now: Instant) -> Arrival {
     Arrival {
         device: Some(device),
-        ..comer(visitor, None, now)
+        ..arrival(visitor, None, now)
     }
 }
 
@@ -40,51 +40,46 @@ fn ended(partner: u32, buyer: u128, fate: Fate) -> HoldEnded {
 }
 
 #[test]
-fn many_from_one_address_prove_themselves_and_then_are_slow() {
+fn busy_address_is_challenged_and_then_slowed() {
     let rules = Rules::new(RiskLimits {
         address_per_min: 10,
         slow_beyond: 8,
         ..OFF
     });
-    let begun = Instant::now();
-    let at = |ms: u64| begun + Duration::from_millis(ms);
-    let mut verdicts = (0..100).map(|n| rules.judge(&comer(n, Some(7), at(100 * n as u64))));
+    let start = Instant::now();
+    let at = |ms: u64| start + Duration::from_millis(ms);
+    let mut verdicts = (0..100).map(|n| rules.judge(&arrival(n, Some(7), at(100 * n as u64))));
     assert!(verdicts.by_ref().take(10).all(|v| v == Verdict::Welcome));
     let hardness = HARDNESS_FIRST;
     assert_eq!(verdicts.next(), Some(Verdict::Prove { hardness }));
-    let last = verdicts.last();
-    assert!(
-        matches!(last, Some(Verdict::Slow { hardness: 19 })),
-        "{last:?}"
-    );
-    assert_eq!(rules.judge(&comer(1, Some(8), at(0))), Verdict::Welcome);
-    assert_eq!(rules.judge(&comer(2, None, at(0))), Verdict::Welcome);
-    let later = rules.judge(&comer(3, Some(7), at(75_000)));
+    assert_eq!(verdicts.last(), Some(Verdict::Slow { hardness: 19 }));
+    assert_eq!(rules.judge(&arrival(1, Some(8), at(0))), Verdict::Welcome);
+    assert_eq!(rules.judge(&arrival(2, None, at(0))), Verdict::Welcome);
+    let later = rules.judge(&arrival(3, Some(7), at(75_000)));
     assert_eq!(later, Verdict::Welcome, "a minute later all is forgotten");
 }
 
 #[test]
-fn who_comes_faster_than_people_counts_double() {
+fn rapid_joins_count_double() {
     let rules = Rules::new(RiskLimits {
         address_per_min: 10,
         ..OFF
     });
     let now = Instant::now();
-    let welcome = (0..10).filter(|n| rules.judge(&comer(*n, Some(7), now)) == Verdict::Welcome);
+    let welcome = (0..10).filter(|n| rules.judge(&arrival(*n, Some(7), now)) == Verdict::Welcome);
     assert_eq!(welcome.count(), 5);
 }
 
-/// A device has a limit of its own, however many addresses it comes from, and both rules count.
 #[test]
-fn a_device_is_counted_by_itself() {
+fn devices_and_addresses_are_limited_independently() {
     let rules = Rules::new(RiskLimits {
         address_per_min: 4,
         device_per_min: 2,
         slow_beyond: 2,
         ..OFF
     });
-    let begun = Instant::now();
-    let at = |n: u64| begun + Duration::from_millis(100 * n);
+    let start = Instant::now();
+    let at = |n: u64| start + Duration::from_millis(100 * n);
     let from = |n: u64| Arrival {
         address: Some(n.into()),
         ..with_device(n.into(), 7, at(n))
@@ -100,52 +95,52 @@ fn a_device_is_counted_by_itself() {
         ..with_device(9, 7, at(4))
     };
     assert_eq!(rules.judge(&other), Verdict::Welcome, "of another event");
-    // The address is over its limit, the device is not, and the other way round.
-    let together = |n: u64| Arrival {
+    // Now the reverse: many devices share one address.
+    let shared = |n: u64| Arrival {
         address: Some(99),
         ..with_device(n.into(), u128::from(n) + 100, at(n))
     };
-    let crowded: Vec<Verdict> = (5..10).map(|n| rules.judge(&together(n))).collect();
+    let crowded: Vec<Verdict> = (5..10).map(|n| rules.judge(&shared(n))).collect();
     assert_eq!(crowded[..4], [Verdict::Welcome; 4]);
     let hardness = HARDNESS_FIRST;
     assert_eq!(crowded[4], Verdict::Prove { hardness });
 }
 
 #[test]
-fn who_lets_holds_go_again_proves_themselves() {
+fn buyer_who_abandons_holds_is_challenged() {
     let rules = Rules::new(RiskLimits {
         abandoned_least: 4,
         abandoned_per_100: 50,
         ..OFF
     });
     let now = Instant::now();
-    let judge = |visitor| rules.judge(&comer(visitor, None, now));
+    let score = |visitor| rules.judge(&arrival(visitor, None, now));
     for _ in 0..3 {
         rules.learn(&ended(1, 7, Fate::Abandoned));
     }
-    assert_eq!(judge(7), Verdict::Welcome, "too few to make anything of");
+    assert_eq!(score(7), Verdict::Welcome, "below the minimum");
     rules.learn(&ended(1, 7, Fate::Abandoned));
     let hardness = HARDNESS_FIRST;
-    assert_eq!(judge(7), Verdict::Prove { hardness });
-    assert_eq!(judge(8), Verdict::Welcome);
+    assert_eq!(score(7), Verdict::Prove { hardness });
+    assert_eq!(score(8), Verdict::Welcome);
     let elsewhere = Arrival {
         partner: PartnerId(2),
-        ..comer(7, None, now)
+        ..arrival(7, None, now)
     };
     assert_eq!(rules.judge(&elsewhere), Verdict::Welcome);
     for _ in 0..4 {
         rules.learn(&ended(1, 7, Fate::Kept));
     }
-    assert_eq!(judge(7), Verdict::Welcome, "half of them were kept");
+    assert_eq!(score(7), Verdict::Welcome, "half of them were kept");
     for _ in 0..12 {
         rules.learn(&ended(1, 7, Fate::Abandoned));
     }
     let hardness = HARDNESS_FIRST + 2;
-    assert_eq!(judge(7), Verdict::Prove { hardness });
+    assert_eq!(score(7), Verdict::Prove { hardness });
     for _ in 0..100 {
         rules.learn(&ended(1, 0, Fate::Abandoned));
     }
-    assert_eq!(judge(0), Verdict::Welcome, "no buyer was named");
+    assert_eq!(score(0), Verdict::Welcome, "no buyer was named");
 }
 
 #[test]
@@ -155,15 +150,15 @@ fn zero_switches_each_rule_off() {
         address: Some(1),
         ..with_device(7, 1, now)
     };
-    let per_100 = RiskLimits {
+    let only_percent = RiskLimits {
         abandoned_per_100: 50,
         ..OFF
     };
-    let least = RiskLimits {
+    let only_count = RiskLimits {
         abandoned_least: 1,
         ..OFF
     };
-    for limits in [OFF, per_100, least] {
+    for limits in [OFF, only_percent, only_count] {
         let rules = Rules::new(limits);
         assert!(!limits.minds_holds());
         for _ in 0..1000 {
@@ -184,7 +179,7 @@ fn the_stricter_verdict_holds() {
 }
 
 #[test]
-fn what_is_kept_is_bounded() {
+fn memory_is_bounded() {
     let rules = Rules::new(RiskLimits {
         address_per_min: 1,
         device_per_min: 1,
@@ -193,14 +188,14 @@ fn what_is_kept_is_bounded() {
         ..OFF
     });
     let now = Instant::now();
-    for mark in 1..(MARKS_MAX as u128 * 2) {
+    for source in 1..(SOURCES_MAX as u128 * 2) {
         rules.judge(&Arrival {
-            device: Some(mark),
-            ..comer(mark, Some(mark), now)
+            device: Some(source),
+            ..arrival(source, Some(source), now)
         });
-        rules.learn(&ended(1, mark, Fate::Abandoned));
+        rules.learn(&ended(1, source, Fate::Abandoned));
     }
-    assert!(rules.addresses.seen.lock().unwrap().kept() <= MARKS_MAX);
-    assert!(rules.devices.seen.lock().unwrap().kept() <= MARKS_MAX);
-    assert!(rules.habit.known() <= MARKS_MAX);
+    assert!(rules.addresses.windows.lock().unwrap().size() <= SOURCES_MAX);
+    assert!(rules.devices.windows.lock().unwrap().size() <= SOURCES_MAX);
+    assert!(rules.holds.size() <= SOURCES_MAX);
 }

@@ -24,30 +24,21 @@ pub struct Roles(u8);
 impl Roles {
     /// Returns `None` if there are no roles.
     pub fn new(roles: impl IntoIterator<Item = Role>) -> Option<Roles> {
-        roles
-            .into_iter()
-            .map(Roles::from)
-            .reduce(|all, one| Roles(all.0 | one.0))
+        let sets = roles.into_iter().map(Roles::from);
+        sets.reduce(|all, next| Roles(all.0 | next.0))
     }
 
     /// Reads the roles of a stored key.
     pub fn of(access: &Access) -> Option<Roles> {
-        Roles::new(
-            access
-                .more_roles()
-                .chain([access.role()])
-                .filter_map(Role::of),
-        )
+        let stored = access.more_roles().chain([access.role()]);
+        Roles::new(stored.filter_map(Role::of))
     }
 
     /// Replaces the roles of a stored key.
     pub fn write(self, access: &mut Access) {
         access.role = self.widest().write().into();
-        access.more_roles = self
-            .iter()
-            .skip(1)
-            .map(|role| role.write().into())
-            .collect();
+        let others = self.iter().skip(1);
+        access.more_roles = others.map(|role| role.write().into()).collect();
     }
 
     /// Lists the roles, the widest first.
@@ -122,11 +113,8 @@ mod tests {
     #[test]
     fn permissions_add_up_and_survive_storage() {
         let roles = Roles::new([Role::Scanner, Role::Auditor, Role::Scanner]).unwrap();
-        assert!(
-            roles.may(Right::CheckTickets)
-                && roles.may(Right::ReadMoney)
-                && !roles.may(Right::Refund)
-        );
+        assert!(roles.may(Right::CheckTickets) && roles.may(Right::ReadMoney));
+        assert!(!roles.may(Right::Refund));
         let mut access = Access::default();
         roles.write(&mut access);
         assert_eq!(Roles::of(&access).unwrap().to_string(), "auditor+scanner");
@@ -142,11 +130,8 @@ mod tests {
         for role in Role::ALL {
             let both = Roles::new([Role::Scanner, role]).unwrap();
             let is_staff = [Role::Scanner, Role::BoxOffice, Role::Organiser].contains(&role);
-            assert_eq!(
-                Roles::from(Role::Organiser).may_manage(both),
-                is_staff,
-                "{role}"
-            );
+            let organiser = Roles::from(Role::Organiser);
+            assert_eq!(organiser.may_manage(both), is_staff, "{role}");
             assert!(!Roles::from(Role::BoxOffice).may_manage(both));
         }
     }

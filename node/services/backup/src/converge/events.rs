@@ -19,7 +19,7 @@ pub type Groups = BTreeMap<GroupId, GroupSnapshot>;
 pub struct Events<'a> {
     stored: BTreeMap<SaleId, &'a SaleSnapshot>,
     unpacked: BTreeMap<SaleId, Sale>,
-    /// Each with the number of envelopes that its vault had taken before.
+    /// The changed events, each with the number of envelopes that its vault had before the change.
     changed: BTreeMap<SaleId, u32>,
 }
 
@@ -47,10 +47,10 @@ impl<'a> Events<'a> {
     }
 
     pub fn get(&mut self, event: SaleId) -> anyhow::Result<Option<&Sale>> {
-        if let (Entry::Vacant(place), Some(stored)) =
+        if let (Entry::Vacant(slot), Some(stored)) =
             (self.unpacked.entry(event), self.stored.get(&event))
         {
-            place.insert(unpack(stored)?);
+            slot.insert(unpack(stored)?);
         }
         Ok(self.unpacked.get(&event))
     }
@@ -86,13 +86,13 @@ impl<'a> Events<'a> {
     /// Erases the personal data that the commands have stored and that the later state no longer has.
     pub fn repeat_erasures(&mut self, later: &mut Events<'_>) -> anyhow::Result<()> {
         for (event, first) in self.changed.clone() {
-            let kept = later
+            let remaining = later
                 .get(event)?
                 .into_iter()
                 .flat_map(|sale| envelopes(sale, first));
-            let kept: BTreeSet<Vec<u8>> = kept.map(|(_, bytes)| bytes).collect();
+            let remaining: BTreeSet<Vec<u8>> = remaining.map(|(_, bytes)| bytes).collect();
             let erased =
-                envelopes(&self.unpacked[&event], first).filter(|it| !kept.contains(&it.1));
+                envelopes(&self.unpacked[&event], first).filter(|it| !remaining.contains(&it.1));
             let erased: Vec<u32> = erased.map(|(number, _)| number).collect();
             for numbers in erased.chunks(AT_ONCE_MAX).map(Vec::from) {
                 self.send(event, 0, Service::EraseEnvelopes { numbers })?;
@@ -119,8 +119,8 @@ pub fn store(groups: &mut Groups, changed: &BTreeMap<SaleId, Sale>) -> anyhow::R
         let level = cluster::level::read(state.log_level.as_ref())?;
         for stored in &mut state.sales {
             if let Some(sale) = changed.get(&SaleId(stored.sale_id)) {
-                let written = snapshot::write(&sale.image().state(), level);
-                (stored.contents, stored.chapters) = (written.contents, written.chapters);
+                let encoded = snapshot::write(&sale.image().state(), level);
+                (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
             }
         }
     }

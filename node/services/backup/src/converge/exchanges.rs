@@ -16,11 +16,11 @@ use super::events::Events;
 
 type EventOrder = (SaleId, OrderId);
 
-/// What is known about exchanges, each under its new order.
+/// The known exchanges, keyed by their new order.
 #[derive(Default)]
 pub struct Exchanges {
     terms: BTreeMap<EventOrder, Rebooking>,
-    /// Those that may lack a step, each with whether it was agreed, if that is known.
+    /// The exchanges that may lack a step, each with whether the old event agreed, if that is known.
     open: BTreeMap<EventOrder, Option<bool>>,
     /// The old orders that have given up their tickets.
     traded_in: BTreeMap<EventOrder, (EventOrder, Reversal)>,
@@ -28,21 +28,18 @@ pub struct Exchanges {
 
 impl Exchanges {
     pub fn add_state(&mut self, event: SaleId, sale: &Sale) {
-        for rebooking in &sale.desk().rebookings {
+        for rebooking in &sale.after_sale_header().rebookings {
             let new = (event, rebooking.trade_in.new_order);
             self.terms.insert(new, rebooking.clone());
             self.open.insert(new, None);
         }
         for order in (0..sale.orders_placed()).filter_map(|number| sale.nth_order(number)) {
             for decision in sale.case(order).into_iter().flat_map(|case| &case.rebooked) {
-                let reversal = decision
-                    .reversal
-                    .and_then(|at| sale.reversals(order).get(at as usize));
-                if let Some(reversal) = reversal {
-                    self.traded_in.insert(
-                        (decision.event, decision.order),
-                        ((event, order), reversal.clone()),
-                    );
+                if let Some(index) = decision.reversal
+                    && let Some(reversal) = sale.reversals(order).get(index as usize)
+                {
+                    let (old, new) = ((event, order), (decision.event, decision.order));
+                    self.traded_in.insert(new, (old, reversal.clone()));
                 }
             }
         }
@@ -85,7 +82,7 @@ impl Exchanges {
         Ok(())
     }
 
-    /// Takes the missing steps, and returns what the operator has to know.
+    /// Applies the missing steps, and returns notes for the operator.
     pub fn settle(&self, events: &mut Events<'_>) -> anyhow::Result<Vec<String>> {
         let (mut open, mut notes) = (Vec::new(), Vec::new());
         for (new, outcome) in &self.open {
@@ -120,7 +117,7 @@ impl Exchanges {
             }
             let prices = events.get(old.0)?.and_then(Sale::price_list);
             let credit = prices.map_or("nothing".to_owned(), |(_, it)| {
-                ledger::shown(reversal.credit, &it.list.currency)
+                ledger::format_amount(reversal.credit, &it.list.currency)
             });
             notes.push(format!(
                 "{} was exchanged for {}, which is not in the backup. The buyer has lost {} tickets, for which \
@@ -145,8 +142,8 @@ fn finish(
     let command = |step| Service::Rebook {
         step: Box::new(step),
     };
-    let known = decision(events, terms)?;
-    let outcome = known.or(outcome);
+    let before = decision(events, terms)?;
+    let outcome = before.or(outcome);
     if outcome.is_none() && !events.takes_commands(old.0) {
         // The running cluster finishes it.
         return Ok(None);
@@ -155,19 +152,16 @@ fn finish(
         let trade_in = Box::new(terms.trade_in.clone());
         events.send(old.0, at_ms, command(RebookStep::Decide { trade_in }))?;
     }
-    let decided = decision(events, terms)?;
-    let (order, is_agreed) = (new.1, outcome.or(decided) == Some(true));
-    events.send(
-        new.0,
-        at_ms,
-        command(RebookStep::Finish { order, is_agreed }),
-    )?;
+    let after = decision(events, terms)?;
+    let (order, is_agreed) = (new.1, outcome.or(after) == Some(true));
+    let step = RebookStep::Finish { order, is_agreed };
+    events.send(new.0, at_ms, command(step))?;
     let has_old_order = events
         .get(old.0)?
         .is_some_and(|sale| sale.order(old.1).is_some());
-    let result = if known.is_some() || outcome == Some(false) {
+    let result = if before.is_some() || outcome == Some(false) {
         return Ok(None);
-    } else if decided == Some(true) {
+    } else if after == Some(true) {
         "The restore has completed that exchange"
     } else if !is_agreed {
         "The old event cannot confirm that exchange, so the new order is void. Notify the buyer, and settle any \
@@ -177,18 +171,15 @@ fn finish(
     } else {
         "The old order is not in the backup, and the new one is valid. Do not enter the exchanged tickets again"
     };
-    Ok(Some(format!(
-        "{} was exchanged for {}. {result}",
-        name(old),
-        name(new)
-    )))
+    let (old, new) = (name(old), name(new));
+    Ok(Some(format!("{old} was exchanged for {new}. {result}")))
 }
 
 /// Returns whether the old event has agreed, once it has decided.
 fn decision(events: &mut Events<'_>, terms: &Rebooking) -> anyhow::Result<Option<bool>> {
-    let (sale, ask) = (events.get(terms.old_event)?, &terms.trade_in);
-    let decision = sale.and_then(|sale| sale.rebooked(ask.order, ask.new_order));
-    Ok(decision.map(|it| it.reversal.is_some() && it.event == ask.new_event))
+    let (sale, trade_in) = (events.get(terms.old_event)?, &terms.trade_in);
+    let decision = sale.and_then(|sale| sale.rebooked(trade_in.order, trade_in.new_order));
+    Ok(decision.map(|it| it.reversal.is_some() && it.event == trade_in.new_event))
 }
 
 fn name((event, order): EventOrder) -> String {

@@ -32,12 +32,9 @@ struct Import {
 
 impl Imports {
     pub fn add_state(&mut self, event: SaleId, sale: &Sale) {
-        let imports = &sale.desk().imports;
-        for (id, _) in imports
-            .ended
-            .iter()
-            .filter(|(_, is_committed)| *is_committed)
-        {
+        let imports = &sale.after_sale_header().imports;
+        let ended = imports.ended.iter();
+        for (id, _) in ended.filter(|(_, is_committed)| *is_committed) {
             let import = self.0.entry(*id).or_default();
             import.is_committed = true;
             import.orders.entry(event).or_default();
@@ -51,7 +48,7 @@ impl Imports {
         }
     }
 
-    /// Call it after `add_state`. A step `is_late` if some log ends before it.
+    /// Records a step from the log, after `add_state`. A step `is_late` if some log ends before it.
     pub fn add_step(&mut self, event: SaleId, command: &Service, is_late: bool) {
         if let Service::Import { id, step } = command
             && let Some(import) = self.0.get_mut(id)
@@ -103,13 +100,13 @@ impl Import {
 
     fn describe(&self) -> String {
         let parts = self.orders.iter().map(|(SaleId(event), orders)| {
-            let named =
+            let ids =
                 Vec::from_iter(orders.iter().take(NAMED_MAX).map(|id| id_text(id.0))).join(", ");
             match orders.len() {
                 0 => format!("event {event}"),
-                1..=NAMED_MAX => format!("event {event} (orders {named})"),
+                1..=NAMED_MAX => format!("event {event} (orders {ids})"),
                 count => format!(
-                    "event {event} (orders {named} and {} more)",
+                    "event {event} (orders {ids} and {} more)",
                     count - NAMED_MAX
                 ),
             }

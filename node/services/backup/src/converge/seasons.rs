@@ -1,7 +1,8 @@
-//! Ends the rounds of season tickets that the ends of the logs have torn, with the commands that a leader would send.
+//! Finishes the season-ticket rounds that the ends of the logs cut short, with the commands that a leader would send.
 //!
-//! A part that is sold or cancelled proves the decision, so the other events follow it. A purchase that some event's log
-//! knows too little of is undone in all of them. Undecided rounds are left to the running cluster.
+//! A *round* is a purchase or a cancellation by two-phase commit: every event pins its *part*, and the first event
+//! decides. A sold or cancelled part proves the decision, so the other events follow it. A purchase that some event's
+//! log cannot complete is undone in all events. Undecided rounds are left to the running cluster.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,21 +44,16 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
         for (order, season) in sale.image().state().seasons {
             let ticket = tickets.entry((season.terms.first, order));
             let (terms, others) = ticket.or_insert_with(|| (season.terms.clone(), BTreeSet::new()));
-            others.extend(
-                season
-                    .others
-                    .iter()
-                    .chain([event])
-                    .filter(|other| **other != terms.first),
-            );
+            let events = season.others.iter().chain([event]);
+            others.extend(events.filter(|other| **other != terms.first));
         }
         sales.insert(*event, sale);
     }
     let (mut notes, mut changed) = (Vec::new(), BTreeSet::new());
     for ((first, order), (terms, mut others)) in tickets {
         for event in others.iter().chain([&first]) {
-            if let (Entry::Vacant(place), Some(packed)) = (sales.entry(*event), stored.get(event)) {
-                place.insert(unpack(packed)?);
+            if let (Entry::Vacant(slot), Some(packed)) = (sales.entry(*event), stored.get(event)) {
+                slot.insert(unpack(packed)?);
             }
         }
         // A deleted or frozen event takes no part.
@@ -69,7 +65,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
             terms,
             others,
         };
-        if has_first && !ticket.is_in_step() {
+        if has_first && !ticket.is_consistent() {
             notes.extend(ticket.settle());
             changed.extend(ticket.events());
         }
@@ -81,11 +77,8 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
 
 impl Ticket<'_> {
     fn events(&self) -> Vec<SaleId> {
-        [&self.terms.first]
-            .into_iter()
-            .chain(&self.others)
-            .copied()
-            .collect()
+        let others = self.others.iter().copied();
+        std::iter::once(self.terms.first).chain(others).collect()
     }
 
     fn part(&self, event: SaleId) -> Option<Season> {
@@ -93,15 +86,15 @@ impl Ticket<'_> {
         part.filter(|part| part.terms == self.terms).cloned()
     }
 
-    fn standing(&self, event: SaleId) -> Standing {
+    fn status(&self, event: SaleId) -> Standing {
         self.part(event)
             .map_or(Standing::Unsold, |part| part.standing)
     }
 
-    fn any_is(&self, standing: Standing) -> bool {
+    fn any_is(&self, status: Standing) -> bool {
         self.events()
             .into_iter()
-            .any(|event| self.standing(event) == standing)
+            .any(|event| self.status(event) == status)
     }
 
     fn is_imported(&self) -> bool {
@@ -110,7 +103,7 @@ impl Ticket<'_> {
         cases.any(|case| case.imported.is_some())
     }
 
-    fn is_in_step(&self) -> bool {
+    fn is_consistent(&self) -> bool {
         let round = self.part(self.terms.first).map(|first| first.round);
         let mut parts = self.events().into_iter().map(|event| self.part(event));
         parts.all(|part| part.is_some_and(|part| part.is_at_rest() && Some(part.round) == round))
@@ -137,7 +130,7 @@ impl Ticket<'_> {
                  remaining ones"
             });
         }
-        // No decision will come for a round that the first event has ended, or has never heard of.
+        // No decision will come for a round that the first event has ended or has no record of.
         let open_round = self
             .part(first)
             .filter(|it| !it.is_at_rest())
@@ -147,22 +140,17 @@ impl Ticket<'_> {
                 .part(event)
                 .filter(|it| it.is_pinned() && Some(it.round) != open_round)
             {
-                self.follow(event, part.round, false);
+                self.settle_part(event, part.round, false);
             }
         }
-        note.map(|note| {
-            format!(
-                "season ticket {} of event {} {note}",
-                id_text(self.order.0),
-                first.0
-            )
-        })
+        let (id, SaleId(event)) = (id_text(self.order.0), first);
+        note.map(|note| format!("season ticket {id} of event {event} {note}"))
     }
 
     /// Completes the purchase in all events. Returns false, and sells nothing, if one cannot have its part.
     fn sell(&mut self) -> bool {
         let (order, first) = (self.order, self.terms.first);
-        let Some(decider) = self.part(first) else {
+        let Some(first_part) = self.part(first) else {
             return false;
         };
         let money = self.sales[&first]
@@ -171,52 +159,48 @@ impl Ticket<'_> {
         for event in self.others.clone() {
             let hold = self.sales[&event].hold(self.terms.hold);
             let seats = hold.map_or_else(Vec::new, |hold| hold.seats.as_slice().to_vec());
-            let kept = decider.kept.iter().find(|(known, _)| *known == event);
-            let paid = kept
+            let share = first_part.kept.iter().find(|(id, _)| *id == event);
+            let paid = share
                 .zip(money)
                 .map(|(&(_, amount), money)| (event, Money { amount, ..money }));
             self.pin(event, PURCHASE, seats, paid);
         }
         let is_ready = |part: Season| part.standing == Standing::Sold || part.is_pinned();
-        if !self
-            .events()
-            .into_iter()
-            .all(|event| self.part(event).is_some_and(is_ready))
-        {
+        let events = self.events();
+        if !events.iter().all(|it| self.part(*it).is_some_and(is_ready)) {
             return false;
         }
-        self.send(
-            first,
-            Service::DecideSeason {
-                order,
-                round: PURCHASE,
-                refusal: None,
-            },
-        );
+        let decide = Service::DecideSeason {
+            order,
+            round: PURCHASE,
+            refusal: None,
+        };
+        self.send(first, decide);
         for event in self.others.clone() {
-            self.follow(event, PURCHASE, true);
+            self.settle_part(event, PURCHASE, true);
         }
         true
     }
 
-    /// Leaves no event with a part. Returns false if an event's policy refuses that.
+    /// Cancels the parts in all events. Returns false if an event's policy refuses that.
     fn cancel(&mut self) -> bool {
         let (order, first) = (self.order, self.terms.first);
-        if self.standing(first) == Standing::Sold {
+        if self.status(first) == Standing::Sold {
             self.finish();
             self.send_as(self.terms.partner, first, Service::CancelSeason { order });
         }
         if let Some(Season { round, .. }) = self.part(first) {
-            let why = Rejection::SeasonTimedOut;
-            let refusal = (round == PURCHASE).then_some(Refusal { event: first, why });
-            self.send(
-                first,
-                Service::DecideSeason {
-                    order,
-                    round,
-                    refusal,
-                },
-            );
+            let reason = Rejection::SeasonTimedOut;
+            let refusal = (round == PURCHASE).then_some(Refusal {
+                event: first,
+                why: reason,
+            });
+            let decide = Service::DecideSeason {
+                order,
+                round,
+                refusal,
+            };
+            self.send(first, decide);
         }
         let round = self.part(first).map_or(PURCHASE, |part| part.round);
         for event in self.others.clone() {
@@ -232,7 +216,7 @@ impl Ticket<'_> {
                 round.max(part.round + 1)
             };
             self.pin(event, round, Vec::new(), None);
-            self.follow(event, round, true);
+            self.settle_part(event, round, true);
         }
         self.finish();
         !self.any_is(Standing::Sold)
@@ -258,37 +242,31 @@ impl Ticket<'_> {
         seats: Vec<SeatRun>,
         paid: Option<(SaleId, Money)>,
     ) {
-        let (order, terms) = (self.order, self.terms.clone());
-        self.send(
-            event,
-            Service::PinSeason {
-                order,
-                round,
-                terms,
-                seats,
-                paid,
-            },
-        );
+        let command = Service::PinSeason {
+            order: self.order,
+            round,
+            terms: self.terms.clone(),
+            seats,
+            paid,
+        };
+        self.send(event, command);
     }
 
-    fn follow(&mut self, event: SaleId, round: u32, is_agreed: bool) {
-        let (order, terms) = (self.order, self.terms.clone());
-        self.send(
-            event,
-            Service::SettleSeason {
-                order,
-                round,
-                terms,
-                is_agreed,
-            },
-        );
+    fn settle_part(&mut self, event: SaleId, round: u32, is_agreed: bool) {
+        let command = Service::SettleSeason {
+            order: self.order,
+            round,
+            terms: self.terms.clone(),
+            is_agreed,
+        };
+        self.send(event, command);
     }
 
     fn send(&mut self, event: SaleId, command: Service) {
         self.send_as(PartnerId(0), event, command);
     }
 
-    /// A refusal needs no answer: each step looks at the parts afterwards.
+    /// Ignores the outcome, because each step checks the parts afterwards.
     fn send_as(&mut self, partner: PartnerId, event: SaleId, command: Service) {
         if let Some(sale) = self.sales.get_mut(&event) {
             apply(sale, partner, command.into());

@@ -1,4 +1,5 @@
-//! Reads the steps of exchanges and imports from the ends of the logs. An event forgets them once its half is done.
+//! Reads the steps of exchanges and imports from the ends of the logs, because an event's state drops them once its own
+//! part is done.
 
 use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
@@ -18,25 +19,19 @@ pub fn read(
     from_ms: u64,
     mut visit: impl FnMut(SaleId, u64, &Service),
 ) -> anyhow::Result<()> {
-    for group in backup
-        .groups()
-        .into_iter()
-        .filter(|group| *group != ROOT_GROUP)
-    {
+    for group in backup.groups().into_iter().filter(|it| *it != ROOT_GROUP) {
         let mut chunks = backup.history(group)?.outer_chunks();
         let last_older = chunks
             .iter()
             .rposition(|(chunk, _)| (1..from_ms).contains(&chunk.as_of_ms));
         chunks.drain(..last_older.map_or(0, |last| last + 1));
         for (_, chunk) in ReadAhead::new(&backup.store, group, chunks) {
-            // The replay has managed without it.
+            // The replay succeeded without this chunk, so it can be skipped.
             if chunk.as_ref().is_err_and(|error| error.is::<Damage>()) {
                 continue;
             }
-            let entries = chunk?
-                .entries
-                .into_iter()
-                .flat_map(|entry| log::Entry::decode(entry.payload));
+            let entries = chunk?.entries.into_iter();
+            let entries = entries.flat_map(|entry| log::Entry::decode(entry.payload));
             for part in entries.flat_map(|entry| entry.parts) {
                 read_part(&part, &mut visit);
             }

@@ -1,4 +1,4 @@
-//! Puts the records of a plan into the current state.
+//! Builds the merged state of an event by writing a [`Plan`]'s order records into its current state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use super::plan::Plan;
 use super::record::{self, FOREIGN, Record, TRANSFERS, Versions, index_or_push, pick};
 use super::seats;
 
-pub fn state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
+pub fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
     let mut state = versions.current.state.clone();
     if plan.report.changes_nothing() {
         return state;
@@ -26,40 +26,32 @@ pub fn state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
     state.revision.0 += 1;
     import_price_lists(&mut state, versions, plan);
     import_envelopes(&mut state, versions, plan);
-    let records: BTreeMap<&OrderId, &Record> = versions
-        .current
-        .records
-        .iter()
-        .chain(&plan.records)
-        .collect();
+    let current = versions.current.records.iter();
+    let records: BTreeMap<&OrderId, &Record> = current.chain(&plan.records).collect();
     put_orders(&mut state, versions, plan);
     put_tables(&mut state, &records, plan);
     if let Some(recorded) = &versions.recorded.state.office {
         let orders = state.orders.len() as u32;
-        let office = state.office.get_or_insert_default();
-        put_tickets(office, &records);
-        put_policies(office, recorded, versions, plan, orders);
-        put_ledger(office, recorded, versions, plan);
-        put_lists(office, recorded, versions, plan);
+        let after_sale = state.office.get_or_insert_default();
+        put_tickets(after_sale, &records);
+        put_policies(after_sale, recorded, versions, plan, orders);
+        put_ledger(after_sale, recorded, versions, plan);
+        put_lists(after_sale, recorded, versions, plan);
     }
-    seats::redraw(&mut state);
+    seats::rebuild_planes(&mut state);
     seats::block_occupied(&mut state, versions.base.state, versions.recorded.state);
     state
 }
 
 /// Adds the price lists that recorded orders were sold by. The current one stays in force.
 fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut Plan) {
-    let (lists, recorded) = (
-        &mut state.prices.lists,
-        &versions.recorded.state.prices.lists,
-    );
+    let lists = &mut state.prices.lists;
+    let recorded = &versions.recorded.state.prices.lists;
     let in_force = lists.last().or(recorded.last()).cloned();
     let mut numbers = BTreeMap::new();
     for price in plan.records.values_mut().flat_map(Record::prices_mut) {
-        if let Some(list) = price
-            .version
-            .checked_sub(FOREIGN + 1)
-            .and_then(|at| recorded.get(at as usize))
+        if let Some(index) = price.version.checked_sub(FOREIGN + 1)
+            && let Some(list) = recorded.get(index as usize)
         {
             let number = numbers
                 .entry(price.version)
@@ -72,64 +64,49 @@ fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut
     }
 }
 
-/// Adds the sealed personal data that recorded orders and tickets refer to.
+/// Adds the envelopes (encrypted personal data) that recorded orders and tickets refer to.
 fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut Plan) {
     let mut checkouts = missing_checkouts(versions, plan);
     let references = plan.records.values_mut().flat_map(Record::envelopes_mut);
     let references = references.chain(&mut checkouts);
     let mut references: Vec<&mut u32> = references.filter(|number| **number >= FOREIGN).collect();
-    let Some(recorded) = versions
-        .recorded
-        .state
-        .vault
-        .as_ref()
-        .filter(|_| !references.is_empty())
-    else {
+    let recorded = versions.recorded.state.vault.as_ref();
+    let Some(recorded) = recorded.filter(|_| !references.is_empty()) else {
         return;
     };
-    let (base, vault) = (
-        versions.base.state.vault.as_ref(),
-        state.vault.get_or_insert_default(),
-    );
+    let base = versions.base.state.vault.as_ref();
+    let vault = state.vault.get_or_insert_default();
     plan.report.has_missed_erasures =
         vault.ledger.erasures > base.map_or(0, |it| it.ledger.erasures);
     let shared = base.map_or(0, |it| it.kept.len() as u32);
-    let newest_ms = vault
-        .kept
-        .iter()
-        .flatten()
-        .next_back()
-        .map_or(0, |kept| kept.at_ms);
+    let newest = vault.kept.iter().flatten().next_back();
+    let newest_ms = newest.map_or(0, |entry| entry.at_ms);
     let envelope = |number: u32| recorded.kept.get(number as usize)?.as_ref();
     references.sort_unstable();
-    for same in references.chunk_by_mut(|one, next| one == next) {
-        let mut kept = envelope(*same[0] - FOREIGN).cloned();
-        if let Some(kept) = &mut kept {
-            kept.at_ms = kept.at_ms.max(newest_ms);
-            // An erasure follows this chain, so it skips the envelopes that do not come back.
-            while let Some(number) = kept.replaces.filter(|number| *number >= shared) {
-                kept.replaces = envelope(number)
+    for same in references.chunk_by_mut(|prev, next| prev == next) {
+        let mut entry = envelope(*same[0] - FOREIGN).cloned();
+        if let Some(entry) = &mut entry {
+            entry.at_ms = entry.at_ms.max(newest_ms);
+            // An erasure follows this chain, so it must skip the envelopes that are not reinstated.
+            while let Some(number) = entry.replaces.filter(|number| *number >= shared) {
+                entry.replaces = envelope(number)
                     .and_then(|it| it.replaces)
                     .filter(|it| *it < number);
             }
         }
         same.iter_mut()
             .for_each(|number| **number = vault.kept.len() as u32);
-        vault.kept.push(kept);
+        vault.kept.push(entry);
     }
 }
 
-/// Returns references to the contacts and holders of unpaid orders that come back.
+/// Returns references to the contacts and holders of reinstated orders that are still unpaid.
 fn missing_checkouts(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
-    let shared = versions
-        .base
-        .state
-        .vault
-        .as_ref()
-        .map_or(0, |it| it.kept.len());
+    let base = versions.base.state.vault.as_ref();
+    let shared = base.map_or(0, |it| it.kept.len());
     let recorded = versions.recorded.state.vault.iter().flat_map(|it| &it.kept);
     let later = (FOREIGN..).zip(recorded).skip(shared);
-    let missing = later.filter_map(|(number, kept)| match kept.as_ref()?.origin {
+    let missing = later.filter_map(|(number, entry)| match entry.as_ref()?.origin {
         Origin::Checkout { order, .. } if plan.records.contains_key(&order) => Some(number),
         _ => None,
     });
@@ -139,10 +116,9 @@ fn missing_checkouts(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
 fn put_orders(state: &mut SaleState, versions: &Versions<'_>, plan: &Plan) {
     for (number, order) in plan.records.values().flat_map(|record| &record.order) {
         for next in state.orders.len()..=*number as usize {
-            let like = versions.recorded.state.orders.get(next).unwrap_or(order);
-            state
-                .orders
-                .push(record::placeholder(next as u32, like.placed_at_ms));
+            let original = versions.recorded.state.orders.get(next).unwrap_or(order);
+            let placeholder = record::placeholder(next as u32, original.placed_at_ms);
+            state.orders.push(placeholder);
         }
         state.orders[*number as usize] = order.clone();
         if (*number as usize) < versions.current.state.orders.len() {
@@ -151,6 +127,7 @@ fn put_orders(state: &mut SaleState, versions: &Versions<'_>, plan: &Plan) {
     }
 }
 
+/// Rebuilds the prices, season tickets, payments, reissued tickets and holds from the records.
 fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan: &Plan) {
     let all = || records.iter().map(|(id, record)| (**id, *record));
     state.prices.of_orders = all()
@@ -163,38 +140,26 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
 
     let mut reissued = Vec::new();
     for (order, record) in all().filter_map(|(_, it)| Some((it.number()?, it))) {
-        reissued.extend(
-            record
-                .generations
-                .iter()
-                .map(|(&place, &generation)| Reissued {
-                    ticket: TicketNumber { order, place },
-                    generation,
-                }),
-        );
+        for (&place, &generation) in &record.generations {
+            let ticket = TicketNumber { order, place };
+            reissued.push(Reissued { ticket, generation });
+        }
     }
     reissued.sort_unstable_by_key(|it| it.ticket);
     state.gate.reissued = Arc::new(reissued);
 
     (state.holds, state.prices.of_holds) = Default::default();
-    for (mut hold, price) in all()
-        .flat_map(|(_, it)| &it.hold)
-        .chain(plan.holds.values())
-        .cloned()
-    {
+    let holds = all().flat_map(|(_, it)| &it.hold);
+    for (mut hold, price) in holds.chain(plan.holds.values()).cloned() {
         if hold.deadline_ms != PINNED_MS {
-            // One that is overdue expires with the next command, and its payment lapses as usual.
+            // An overdue hold expires with the next command, and its payment lapses as usual.
             hold.deadline_ms = hold.deadline_ms.max(state.now_ms + 1);
-            hold.placed_at_ms = hold.placed_at_ms.max(
-                hold.deadline_ms
-                    .saturating_sub(u32::MAX.into())
-                    .min(state.now_ms),
-            );
+            let earliest_ms = hold.deadline_ms.saturating_sub(u32::MAX.into());
+            hold.placed_at_ms = hold.placed_at_ms.max(earliest_ms.min(state.now_ms));
         }
-        state
-            .prices
-            .of_holds
-            .extend(price.map(|price| (hold.id, price)));
+        if let Some(price) = price {
+            state.prices.of_holds.push((hold.id, price));
+        }
         state.holds.push(hold);
     }
     state
@@ -203,173 +168,141 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
     state.prices.of_holds.sort_unstable_by_key(|(id, _)| *id);
 }
 
-fn put_tickets(office: &mut AfterSaleState, records: &BTreeMap<&OrderId, &Record>) {
-    (office.cases, office.stubs) = Default::default();
+fn put_tickets(merged: &mut AfterSaleState, records: &BTreeMap<&OrderId, &Record>) {
+    (merged.cases, merged.stubs) = Default::default();
     for (id, record) in records {
-        office
+        merged
             .cases
             .extend(record.case.clone().map(|case| (id.0, case)));
         if let Some(number) = record.number() {
-            let key = |place: u16| u128::from(number) << 16 | u128::from(place);
-            office.stubs.extend(
-                record
-                    .stubs
-                    .iter()
-                    .map(|(place, stub)| (key(*place), stub.clone())),
-            );
+            for (&place, ticket) in &record.tickets {
+                let key = u128::from(number) << 16 | u128::from(place);
+                merged.stubs.push((key, ticket.clone()));
+            }
         }
     }
-    office.stubs.sort_unstable_by_key(|(key, _)| *key);
-    office.desk.tally.entered = office
-        .stubs
-        .iter()
-        .filter(|(_, stub)| stub.has_entered())
-        .count() as u32;
+    merged.stubs.sort_unstable_by_key(|(key, _)| *key);
+    let entered = merged.stubs.iter().filter(|(_, it)| it.has_entered());
+    merged.desk.tally.entered = entered.count() as u32;
 }
 
 /// Gives each order the policy that it was placed under. The current one stays in force.
 fn put_policies(
-    office: &mut AfterSaleState,
+    merged: &mut AfterSaleState,
     recorded: &AfterSaleState,
     versions: &Versions<'_>,
     plan: &Plan,
     orders: u32,
 ) {
-    let plain = Arc::<Policy>::default();
-    let at = |office: &AfterSaleState, number: u32| {
-        let found = office
-            .desk
-            .policies
-            .iter()
-            .rfind(|(from, _)| *from <= number);
-        Arc::clone(found.map_or(&plain, |(_, policy)| policy))
+    let default = Arc::<Policy>::default();
+    let policy_at = |side: &AfterSaleState, number: u32| {
+        let mut policies = side.desk.policies.iter();
+        let entry = policies.rfind(|(from, _)| *from <= number);
+        Arc::clone(entry.map_or(&default, |(_, policy)| policy))
     };
     let numbers = plan
         .records
         .iter()
-        .filter_map(|(id, it)| it.number().zip(versions.of(*id)[1].number()));
+        .filter_map(|(id, it)| it.number().zip(versions.get(*id)[1].number()));
     let numbers: BTreeMap<u32, u32> = numbers.collect();
-    let (mut policies, mut last) = (Vec::new(), Arc::clone(&plain));
+    let (mut policies, mut last) = (Vec::new(), Arc::clone(&default));
     for number in 0..=orders {
         let policy = match numbers.get(&number) {
-            Some(then) => at(recorded, *then),
+            Some(old_number) => policy_at(recorded, *old_number),
             // A placeholder has no policy of its own.
             None if (versions.current.state.orders.len() as u32..orders).contains(&number) => {
                 continue;
             }
-            None => at(office, number),
+            None => policy_at(merged, number),
         };
         if policy != last {
             policies.push((number, Arc::clone(&policy)));
         }
         last = policy;
     }
-    office.desk.policies = policies;
+    merged.desk.policies = policies;
 }
 
 /// Appends the missing postings, and the notifications that the backed-up cluster had not sent yet.
 fn put_ledger(
-    office: &mut AfterSaleState,
+    merged: &mut AfterSaleState,
     recorded: &AfterSaleState,
     versions: &Versions<'_>,
     plan: &Plan,
 ) {
-    office.providers.clone_from(&versions.providers);
+    merged.providers.clone_from(&versions.providers);
     let mut missing: Vec<_> = plan.records.values().flat_map(|it| &it.postings).collect();
     missing.sort_by_key(|(number, _)| *number);
     let mut legs = missing.iter().flat_map(|(_, posting)| posting.legs.iter());
     // All orders that use vouchers are one family with the transfers.
     if plan.records.contains_key(&TRANSFERS) || legs.any(|leg| leg.account == Account::Vouchers) {
-        office.vouchers.clone_from(&recorded.vouchers);
-        office.voucher_labels.clone_from(&recorded.voucher_labels);
-        office.transfers.clone_from(&recorded.transfers);
+        merged.vouchers.clone_from(&recorded.vouchers);
+        merged.voucher_labels.clone_from(&recorded.voucher_labels);
+        merged.transfers.clone_from(&recorded.transfers);
     }
-    let (mut numbers, closed_ms) = (
-        BTreeMap::new(),
-        office.desk.closed_ms.last().copied().unwrap_or(0),
-    );
+    let mut numbers = BTreeMap::new();
+    let closed_ms = merged.desk.closed_ms.last().copied().unwrap_or(0);
     for (number, mut posting) in missing.into_iter().cloned() {
         // The ledger's time never goes back, and a closed period never changes.
-        posting.at_ms = posting
-            .at_ms
-            .max(closed_ms)
-            .max(office.postings.last().map_or(0, |last| last.at_ms));
-        numbers.insert(number, office.postings.len() as u32);
-        office.postings.push(posting);
+        let last_ms = merged.postings.last().map_or(0, |last| last.at_ms);
+        posting.at_ms = posting.at_ms.max(closed_ms).max(last_ms);
+        numbers.insert(number, merged.postings.len() as u32);
+        merged.postings.push(posting);
     }
 
-    let known = versions
-        .base
-        .state
-        .office
-        .as_ref()
-        .map_or(0, |it| it.news.len());
-    let sent = recorded
-        .desk
-        .positions
+    if merged.desk.positions.is_empty() {
+        return;
+    }
+    let base = versions.base.state.office.as_ref();
+    let shared = base.map_or(0, |it| it.news.len());
+    let positions = &recorded.desk.positions;
+    let sent = positions.iter().map(|it| it.next as usize).min();
+    let sent = sent.unwrap_or(usize::MAX);
+    let undelivered: BTreeSet<usize> = positions
         .iter()
-        .map(|it| it.next as usize)
-        .min();
-    let sent = sent
-        .filter(|_| !office.desk.positions.is_empty())
-        .unwrap_or(usize::MAX);
-    let undelivered: BTreeSet<usize> = (recorded.desk.positions.iter())
-        .filter(|_| !office.desk.positions.is_empty())
         .flat_map(|it| it.retrying.iter().chain(&it.failed))
         .map(|message| message.sequence as usize)
         .collect();
-    office.news.extend(
-        recorded
-            .news
-            .iter()
-            .zip(1_usize..)
-            .skip(known)
-            .filter(|(_, sequence)| *sequence > sent || undelivered.contains(sequence))
-            .filter_map(|(news, _)| {
-                let then = news.subject as usize;
-                let subject = match news.what {
-                    OutboxTopic::Reminder
-                    | OutboxTopic::EventMoved
-                    | OutboxTopic::EventCancelled => return None,
-                    what if what.is_for_visitor() => return None,
-                    OutboxTopic::Posting => *numbers.get(&then)?,
-                    _ => plan
-                        .records
-                        .get(&versions.recorded.state.orders.get(then)?.id)?
-                        .number()?,
-                };
-                Some(OutboxEntry { subject, ..*news })
-            }),
-    );
+    let later = recorded.news.iter().zip(1_usize..).skip(shared);
+    let unsent = later.filter(|(_, sequence)| *sequence > sent || undelivered.contains(sequence));
+    merged.news.extend(unsent.filter_map(|(entry, _)| {
+        let old_number = entry.subject as usize;
+        let subject = match entry.what {
+            OutboxTopic::Reminder | OutboxTopic::EventMoved | OutboxTopic::EventCancelled => {
+                return None;
+            }
+            topic if topic.is_for_visitor() => return None,
+            OutboxTopic::Posting => *numbers.get(&old_number)?,
+            _ => {
+                let order = versions.recorded.state.orders.get(old_number)?;
+                plan.records.get(&order.id)?.number()?
+            }
+        };
+        Some(OutboxEntry { subject, ..*entry })
+    }));
 }
 
 /// Updates the lists and sums that mention orders.
 fn put_lists(
-    office: &mut AfterSaleState,
+    merged: &mut AfterSaleState,
     recorded: &AfterSaleState,
     versions: &Versions<'_>,
     plan: &Plan,
 ) {
     let changed = || plan.records.keys().copied();
     let new: BTreeSet<OrderId> = changed()
-        .filter(|id| versions.of(*id)[2].order.is_none())
+        .filter(|id| versions.get(*id)[2].order.is_none())
         .collect();
-    office
-        .desk
-        .leases
-        .extend(recorded.desk.leases.iter().filter(|id| new.contains(id)));
-    office
-        .unusual
-        .extend(recorded.unusual.iter().filter(|it| new.contains(&it.order)));
-    office.gatherings.extend(
-        recorded
-            .gatherings
-            .iter()
-            .filter(|(_, id)| new.contains(id)),
-    );
-    office.gatherings[office.desk.gathered as usize..].sort_by_key(|(until_ms, _)| *until_ms);
+    let leases = recorded.desk.leases.iter().filter(|id| new.contains(id));
+    merged.desk.leases.extend(leases);
+    let unusual = recorded.unusual.iter().filter(|it| new.contains(&it.order));
+    merged.unusual.extend(unusual);
+    let group_deadlines = recorded.gatherings.iter();
+    let group_deadlines = group_deadlines.filter(|(_, id)| new.contains(id));
+    merged.gatherings.extend(group_deadlines);
+    merged.gatherings[merged.desk.gathered as usize..].sort_by_key(|(until_ms, _)| *until_ms);
 
-    let mut groups: BTreeMap<_, _> = office.groups.drain(..).collect();
+    let mut groups: BTreeMap<_, _> = merged.groups.drain(..).collect();
     for (key, group) in &recorded.groups {
         let is_behind = groups
             .get(key)
@@ -378,21 +311,17 @@ fn put_lists(
             groups.insert(*key, group.clone());
         }
     }
-    office.groups.extend(groups);
+    merged.groups.extend(groups);
 
-    if office.desk.fate == EventStatus::Cancelled {
-        office.desk.swept = 0;
+    if merged.desk.fate == EventStatus::Cancelled {
+        merged.desk.swept = 0;
     }
     // These sums cannot be split by order.
     if plan.is_complete {
-        let base = versions
-            .base
-            .state
-            .office
-            .as_ref()
-            .map_or(&[][..], |it| &it.forfeits);
-        office.forfeits = pick([base, &recorded.forfeits, &office.forfeits]).to_vec();
-        let (tally, later) = (&mut office.desk.tally, recorded.desk.tally);
+        let base = versions.base.state.office.as_ref();
+        let base = base.map_or(&[][..], |it| &it.forfeits);
+        merged.forfeits = pick([base, &recorded.forfeits, &merged.forfeits]).to_vec();
+        let (tally, later) = (&mut merged.desk.tally, recorded.desk.tally);
         tally.returned = tally.returned.max(later.returned);
         tally.exchanged = tally.exchanged.max(later.exchanged);
         tally.resold = tally.resold.max(later.resold);

@@ -1,7 +1,7 @@
-//! Finds the orders that can only come back together, because tickets or money passed between them.
+//! Groups orders into *families*, which can only be reinstated together because tickets or money passed between them.
 //!
-//! A state does not always name the other half of an exchange or a resale. Then every order that could be it belongs to
-//! the family: one that is too large is only refused more often.
+//! A state does not always name the other half of an exchange or a resale. In that case, every candidate joins the
+//! family. This is safe, because a family that is too large is merely refused more often.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use domain::ledger::{Account, Cause};
 
 use super::record::{Record, TRANSFERS, Versions};
 
-/// What orders have in common.
+/// A node of the graph that connects related orders.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Link {
     Order(OrderId),
@@ -27,7 +27,7 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     let (mut certain, mut possible, mut starts) = (Vec::new(), Vec::new(), Vec::new());
     for (side, is_recorded) in [(&versions.recorded, true), (&versions.current, false)] {
         for (&id, record) in &side.records {
-            let [base, ..] = versions.of(id);
+            let [base, ..] = versions.get(id);
             if record != base {
                 certain.extend(links(record, base).into_iter().map(|link| (id, link)));
                 possible.extend(possible_links(record, base).map(|link| (id, link)));
@@ -47,13 +47,13 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     }
 
     starts.sort_unstable_by_key(|(number, id)| (number.unwrap_or(u32::MAX), *id));
-    let mut seen = BTreeSet::new();
+    let mut visited = BTreeSet::new();
     let families = starts.into_iter().map(|(_, id)| {
-        let (mut family, mut waiting) = (Vec::new(), vec![Link::Order(id)]);
-        while let Some(link) = waiting.pop() {
-            waiting.extend(neighbours.remove(&link).unwrap_or_default());
+        let (mut family, mut stack) = (Vec::new(), vec![Link::Order(id)]);
+        while let Some(link) = stack.pop() {
+            stack.extend(neighbours.remove(&link).unwrap_or_default());
             if let Link::Order(id) = link
-                && seen.insert(id)
+                && visited.insert(id)
             {
                 family.push(id);
             }
@@ -67,66 +67,44 @@ fn links(record: &Record, base: &Record) -> Vec<Link> {
     let mut links = Vec::new();
     for (_, posting) in record.postings_beyond(base) {
         links.extend((posting.cause == Cause::Resale).then_some(Link::Resale));
-        let has_voucher = posting
-            .legs
-            .iter()
-            .any(|leg| leg.account == Account::Vouchers);
+        let mut legs = posting.legs.iter();
+        let has_voucher = legs.any(|leg| leg.account == Account::Vouchers);
         links.extend(has_voucher.then_some(Link::Order(TRANSFERS)));
     }
-    let holds = [record, base]
-        .into_iter()
-        .flat_map(|it| &it.hold)
-        .map(|(hold, _)| hold.id);
-    links.extend(
-        holds
-            .chain(record.order.iter().map(|(_, order)| order.hold))
-            .map(Link::Hold),
-    );
+    let holds = record.hold.iter().chain(&base.hold);
+    links.extend(holds.map(|(hold, _)| Link::Hold(hold.id)));
+    links.extend(record.order.iter().map(|(_, order)| Link::Hold(order.hold)));
     for case in record.case.iter().chain(&base.case) {
         links.extend(case.exchanges.iter().map(|(_, new)| Link::Order(*new)));
         links.extend(case.heirs.iter().copied().map(Link::Order));
-        links.extend(
-            case.lineage
-                .as_ref()
-                .and_then(|it| it.first)
-                .map(Link::Order),
-        );
+        let original = case.lineage.as_ref().and_then(|it| it.first);
+        links.extend(original.map(Link::Order));
         links.extend(case.chosen_at_ms.map(Link::Exchange));
         let money = case.money.iter();
-        links.extend(
-            money
-                .clone()
-                .filter_map(|it| Some(Link::Order(it.premium?.seller))),
-        );
+        let sellers = money.clone().filter_map(|it| Some(it.premium?.seller));
+        links.extend(sellers.map(Link::Order));
         for fund in money.flat_map(|it| &it.kept).chain(&case.funds) {
             if let Source::Payment { order } = fund.source {
                 links.push(Link::Order(order));
             }
         }
-        if let (Some(gathering), Some((_, order))) = (&case.gathering, &record.order)
-            && !gathering.group.is_empty()
+        if let (Some(purchase), Some((_, order))) = (&case.gathering, &record.order)
+            && !purchase.group.is_empty()
         {
-            links.push(Link::Group(order.partner, gathering.group.clone()));
+            links.push(Link::Group(order.partner, purchase.group.clone()));
         }
     }
     links
 }
 
-/// Returns where the tickets that an order has lost may have gone. Only a ticket with a stub can have been on offer.
+/// Returns where the tickets that an order has lost may have gone. Only a ticket with its own record can have been
+/// resold.
 fn possible_links(record: &Record, base: &Record) -> impl Iterator<Item = Link> {
-    let price = record
-        .price
-        .iter()
-        .filter(|_| record.has_lost_more_than(base));
-    let mut places = record.stubs.keys();
+    let priced_ms = record.price.as_ref().map(|price| price.at_ms);
+    let chosen_ms = priced_ms.or(record.order.as_ref().map(|(_, order)| order.placed_at_ms));
+    let exchange = chosen_ms.filter(|_| record.has_lost_more_than(base));
+    let mut places = record.tickets.keys();
     let may_be_resold = places.any(|place| record.has_lost(*place) && !base.has_lost(*place));
-    let placed = record
-        .order
-        .iter()
-        .filter(|_| record.price.is_none() && record.has_lost_more_than(base));
-    let placed = placed.map(|(_, order)| Link::Exchange(order.placed_at_ms));
-    let exchange = price.map(|price| Link::Exchange(price.at_ms));
-    exchange
-        .chain(placed)
-        .chain(may_be_resold.then_some(Link::Resale))
+    let resale = may_be_resold.then_some(Link::Resale);
+    exchange.map(Link::Exchange).into_iter().chain(resale)
 }

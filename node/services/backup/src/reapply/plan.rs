@@ -1,4 +1,5 @@
-//! Decides which orders come back, and what each of them is afterwards.
+//! Decides which orders are reinstated, and merges the three versions of each. Orders that depend on each other (a
+//! `family`) are accepted or refused together.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,8 +23,8 @@ pub struct Plan {
     pub report: Report,
 }
 
-/// The order that keeps its family from coming back, and the reason.
-type Obstacle = (OrderId, String);
+/// The order that prevents its family from being reinstated, and the reason.
+type Conflict = (OrderId, String);
 
 pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
     let mut plan = Plan {
@@ -34,7 +35,7 @@ pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
     for family in family::all(versions) {
         match merge_family(versions, &family, choices) {
             Ok(records) => families.push(records),
-            Err(obstacle) => plan.refuse(versions, family, &obstacle, choices),
+            Err(conflict) => plan.refuse(versions, family, &conflict, choices),
         }
     }
     // A family that is refused keeps the seats that it would have freed, which may stop others.
@@ -42,30 +43,22 @@ pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
         let changed = families.iter().flatten().map(|(id, _)| *id);
         plan.report.changed = changed.collect();
         plan.keep_holds(versions, &families, choices);
-        let mut occupancy = Occupancy::of_the_rest(versions, &plan.report.changed, &plan.holds);
+        let mut occupancy = Occupancy::new(versions, &plan.report.changed, &plan.holds);
         let before = families.len();
         families.retain(|records| {
-            let Err(obstacle) = occupancy.add(records) else {
+            let Err(conflict) = occupancy.add(records) else {
                 return true;
             };
-            plan.refuse(
-                versions,
-                records.iter().map(|(id, _)| *id),
-                &obstacle,
-                choices,
-            );
+            let family = records.iter().map(|(id, _)| *id);
+            plan.refuse(versions, family, &conflict, choices);
             false
         });
         if families.len() == before {
             break;
         }
     }
-    let mut next = versions
-        .current
-        .state
-        .orders
-        .len()
-        .max(versions.recorded.state.orders.len()) as u32;
+    let (current, recorded) = (versions.current.state, versions.recorded.state);
+    let mut next = current.orders.len().max(recorded.orders.len()) as u32;
     for (id, mut record) in families.into_iter().flatten() {
         if let Some((number, _)) = &mut record.order
             && is_number_taken(versions, id, *number)
@@ -81,7 +74,7 @@ pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
         // Orders that were never lost may have had their codes from that secret too.
         let recorded = versions.recorded.records.iter();
         for (id, _) in recorded.filter(|(_, it)| it.order.is_some()) {
-            let record = plan.records.get(id).unwrap_or(versions.of(*id)[2]);
+            let record = plan.records.get(id).unwrap_or(versions.get(*id)[2]);
             if record.order.is_some() && !record.is_cancelled() {
                 plan.report.renumbered.insert(*id);
             }
@@ -95,67 +88,58 @@ impl Plan {
         &mut self,
         versions: &Versions<'_>,
         family: impl IntoIterator<Item = OrderId>,
-        (culprit, why): &Obstacle,
+        (culprit, reason): &Conflict,
         choices: &Choices,
     ) {
         self.is_complete = false;
         for id in family {
-            let [base, recorded, current] = versions.of(id);
+            let [base, recorded, current] = versions.get(id);
             // Only the old event knows of an exchange. The caller skips these orders in their own events.
             for new in recorded.rebooked_beyond(current) {
                 if !choices.skipped.contains(&new.order.0) {
-                    let why = format!("it depends on order {}, which {why}", id_text(culprit.0));
-                    self.report.unfit.insert(new.order, why);
+                    let reason =
+                        format!("it depends on order {}, which {reason}", id_text(culprit.0));
+                    self.report.unfit.insert(new.order, reason);
                 }
             }
             if choices.skipped.contains(&id.0) {
                 // Its next refund would reuse this one's number, and the provider would take it for a retry.
                 if current.order.is_some() && recorded.refunded() > current.refunded() {
-                    let why = "it is left out, but the payment provider has paid its refund, which \
+                    let reason = "it is left out, but the payment provider has paid its refund, which \
                          cannot be undone. Put its line back";
-                    self.report.unfit.insert(id, why.into());
+                    self.report.unfit.insert(id, reason.into());
                 }
             } else if id == *culprit {
-                self.report.unfit.insert(id, format!("it {why}"));
+                self.report.unfit.insert(id, format!("it {reason}"));
             } else if base != recorded {
-                let why = format!("it depends on order {}, which {why}", id_text(culprit.0));
-                self.report.unfit.insert(id, why);
+                let reason = format!("it depends on order {}, which {reason}", id_text(culprit.0));
+                self.report.unfit.insert(id, reason);
             }
         }
     }
 
-    /// Holds from before the restore point end or shrink as they did. That of a refused order goes on keeping its seats.
+    /// Ends or shrinks the holds from before the restore point as recorded. A refused order's hold keeps its seats.
     fn keep_holds(
         &mut self,
         versions: &Versions<'_>,
         families: &[Vec<(OrderId, Record)>],
         choices: &Choices,
     ) {
-        let (base, recorded) = (
-            record::holds(versions.base.state),
-            record::holds(versions.recorded.state),
-        );
+        let base = record::holds(versions.base.state);
+        let recorded = record::holds(versions.recorded.state);
         self.holds = record::holds(versions.current.state);
         let changed = families.iter().flatten().map(|(_, record)| record);
-        for (hold, _) in versions
-            .current
-            .records
-            .values()
-            .chain(changed.clone())
-            .flat_map(|it| &it.hold)
-        {
+        let records = versions.current.records.values().chain(changed.clone());
+        for (hold, _) in records.flat_map(|it| &it.hold) {
             self.holds.remove(&hold.id);
         }
         for (_, order) in changed.flat_map(|it| &it.order) {
-            if versions.of(order.id)[2].order.is_none() {
+            if versions.get(order.id)[2].order.is_none() {
                 self.holds.remove(&order.hold);
             }
         }
-        let refused = self
-            .report
-            .unfit
-            .keys()
-            .flat_map(|id| &versions.of(*id)[1].order);
+        let refused = self.report.unfit.keys();
+        let refused = refused.flat_map(|id| &versions.get(*id)[1].order);
         let needed: BTreeSet<HoldId> = refused.map(|(_, order)| order.hold).collect();
         self.report.released.clear();
         self.holds.retain(|id, (hold, price)| {
@@ -163,7 +147,7 @@ impl Plan {
             let is_untouched = base
                 .get(id)
                 .filter(is_same)
-                .is_some_and(|(then, _)| then.seats == hold.seats);
+                .is_some_and(|(old, _)| old.seats == hold.seats);
             if !is_untouched || needed.contains(id) || choices.skipped.contains(&id.0) {
                 return true;
             }
@@ -187,8 +171,8 @@ fn merge_family(
     versions: &Versions<'_>,
     family: &[OrderId],
     choices: &Choices,
-) -> Result<Vec<(OrderId, Record)>, Obstacle> {
-    let members = || family.iter().map(|id| (*id, versions.of(*id)));
+) -> Result<Vec<(OrderId, Record)>, Conflict> {
+    let members = || family.iter().map(|id| (*id, versions.get(*id)));
     let is_ahead = members().any(|(_, [_, recorded, current])| {
         recorded.is_ahead_of(current) || current.is_early_report_of(recorded)
     });
@@ -199,10 +183,8 @@ fn merge_family(
         was_returned || (current.is_ahead_of(recorded) && !current.is_early_report_of(recorded))
     });
     if let Some((id, _)) = overtaken.filter(|_| is_ahead) {
-        return Err((
-            id,
-            "has changed in a conflicting way since the restore".into(),
-        ));
+        let reason = "has changed in a conflicting way since the restore";
+        return Err((id, reason.into()));
     }
     let is_untouched = members().all(|(_, [base, _, current])| {
         (&base.payment, &base.season, &base.hold)
@@ -225,29 +207,28 @@ fn merge_family(
         let mut rebooked = recorded.rebooked_beyond(current).into_iter();
         if let Some(new) = rebooked.find(|new| choices.skipped.contains(&new.order.0)) {
             let (order, event) = (id_text(new.order.0), new.event.0);
-            let why = format!(
+            let reason = format!(
                 "was exchanged for order {order} of event {event}, which is not reinstated"
             );
-            return Err((id, why));
+            return Err((id, reason));
         }
-        if let Some(number) = merged
-            .number()
-            .filter(|number| is_number_taken(versions, id, *number))
+        if let Some(number) = merged.number()
+            && is_number_taken(versions, id, number)
             && !merged.is_cancelled()
             && !choices.allows_new_codes
         {
-            let why = format!(
+            let reason = format!(
                 "would get new ticket codes, because order number {} was reused after the \
                  restore (see --allow-new-codes)",
                 number + 1
             );
-            return Err((id, why));
+            return Err((id, reason));
         }
-        let comes_back =
+        let is_reinstated =
             current.order.is_none() && merged.order.is_some() && !merged.is_cancelled();
-        if comes_back && !choices.allows_new_codes && versions.has_lost_secret() {
-            let why = "would get new ticket codes, because the event's ticket secret was lost (see --allow-new-codes)";
-            return Err((id, why.into()));
+        if is_reinstated && !choices.allows_new_codes && versions.has_lost_secret() {
+            let reason = "would get new ticket codes, because the event's ticket secret was lost (see --allow-new-codes)";
+            return Err((id, reason.into()));
         }
         merged.postings = postings;
         records.push((id, merged));
@@ -255,7 +236,8 @@ fn merge_family(
     Ok(records)
 }
 
-/// Merges everything but the postings. `is_ahead`: the backup has sales, returns or money that the family lacks now.
+/// Merges everything but the postings. `is_ahead` means that the backup has sales, returns or money that the family
+/// lacks now.
 fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Record {
     let [_, recorded, current] = sides;
     let mut merged = current.clone();
@@ -274,7 +256,7 @@ fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Recor
     }
     if let Some(case) = &mut merged.case {
         case.contact = pick(sides.map(|it| it.case.as_ref()?.contact));
-        // Documents that were issued stand, whichever side has the money.
+        // Issued invoices remain valid, regardless of which side's payments are used.
         let invoices = sides.map(|it| it.case.as_ref().map_or(&[][..], |case| &case.invoices));
         case.invoices = pick(invoices).to_vec();
     }
@@ -282,37 +264,32 @@ fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Recor
         let newest = merged.generations.entry(*place).or_default();
         *newest = (*newest).max(*generation);
     }
-    for (place, later) in &recorded.stubs {
-        let stubs = sides.map(|it| it.stubs.get(place));
-        let mut stub = pick(stubs).cloned().unwrap_or_default();
-        stub.holder = pick(stubs.map(|stub| stub?.holder));
-        stub.recipient = pick(stubs.map(|stub| stub?.recipient));
-        stub.is_given |= later.is_given;
+    for (place, later) in &recorded.tickets {
+        let tickets = sides.map(|it| it.tickets.get(place));
+        let mut ticket = pick(tickets).cloned().unwrap_or_default();
+        ticket.holder = pick(tickets.map(|ticket| ticket?.holder));
+        ticket.recipient = pick(tickets.map(|ticket| ticket?.recipient));
+        ticket.is_given |= later.is_given;
         for scan in &later.scans {
-            if !stub
-                .scans
-                .iter()
-                .any(|known| (known.id, &known.gate) == (scan.id, &scan.gate))
-            {
-                let after = stub
-                    .scans
-                    .partition_point(|known| known.at_ms <= scan.at_ms);
-                stub.scans.insert(after, scan.clone());
+            let mut scans = ticket.scans.iter();
+            if !scans.any(|it| (it.id, &it.gate) == (scan.id, &scan.gate)) {
+                let after = ticket.scans.partition_point(|it| it.at_ms <= scan.at_ms);
+                ticket.scans.insert(after, scan.clone());
             }
         }
-        for undone in stubs.into_iter().flatten().flat_map(|side| &side.undone) {
-            stub.undo(undone.clone());
+        for undone in tickets.into_iter().flatten().flat_map(|side| &side.undone) {
+            ticket.undo(undone.clone());
         }
-        merged.stubs.insert(*place, stub);
+        merged.tickets.insert(*place, ticket);
     }
-    let mut stubs = std::mem::take(&mut merged.stubs);
-    for (_, stub) in stubs
+    let mut tickets = std::mem::take(&mut merged.tickets);
+    for (_, ticket) in tickets
         .iter_mut()
         .filter(|(place, _)| merged.has_lost(**place))
     {
-        (stub.offer, stub.medium) = (None, String::new());
+        (ticket.offer, ticket.medium) = (None, String::new());
     }
-    Record { stubs, ..merged }
+    Record { tickets, ..merged }
 }
 
 /// Returns the recorded postings that the ledger lacks, and the reversal of money that is no longer unmatched.
@@ -338,13 +315,17 @@ mod tests {
     #[test]
     fn scan_that_either_side_has_undone_stays_undone() {
         let mut scanned = Record::default();
-        let ticket = scanned.stubs.entry(0).or_default();
+        let ticket = scanned.tickets.entry(0).or_default();
         ticket.scans.push(Scan::default());
         let mut undone = scanned.clone();
-        undone.stubs.entry(0).or_default().undo((0, String::new()));
+        undone
+            .tickets
+            .entry(0)
+            .or_default()
+            .undo((0, String::new()));
         for [recorded, current] in [[&scanned, &undone], [&undone, &scanned]] {
             let merged = merge_record([&Record::default(), recorded, current], false, false);
-            assert_eq!(merged.stubs, undone.stubs);
+            assert_eq!(merged.tickets, undone.tickets);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Everything that an event knows about one order, and how three versions of that compare.
+//! Splits an event's state into one [`Record`] per order, and compares the three versions of a record in a merge.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use domain::state::SaleState;
 use domain::{Charge, ChargeDisposition, Payment, Stage};
 use sha2::{Digest as _, Sha256};
 
-/// The ID under which postings without an order stand.
+/// The pseudo-order that holds the ledger postings without an order.
 pub const TRANSFERS: OrderId = OrderId(0);
 
 /// Marks the number of a price list or an envelope that only the recorded state has.
@@ -30,15 +30,17 @@ pub type PricedHold = (Hold, Option<Arc<Price>>);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record {
-    /// With its number, from 0.
+    /// The order and its zero-based number.
     pub order: Option<(u32, Order)>,
     pub price: Option<Arc<Price>>,
     pub payment: Option<Payment>,
     pub season: Option<Season>,
     /// The hold that waits for the payment, or that the season ticket has pinned.
     pub hold: Option<PricedHold>,
+    /// The order's after-sale data.
     pub case: Option<Case>,
-    pub stubs: BTreeMap<u16, TicketRecord>,
+    /// The tickets' records and reissue counts, by position in the order.
+    pub tickets: BTreeMap<u16, TicketRecord>,
     pub generations: BTreeMap<u16, u16>,
     /// Each with its number in the ledger.
     pub postings: Vec<(usize, Posting)>,
@@ -68,7 +70,7 @@ impl<'a> Versions<'a> {
         let numbers: Vec<u32> = numbers.collect();
         let lists = recorded.prices.lists.iter().zip(&current.prices.lists);
         let is_shared: Vec<bool> = lists
-            .map(|(one, other)| one.is_copy_of(other) || other.is_copy_of(one))
+            .map(|(list, other)| list.is_copy_of(other) || other.is_copy_of(list))
             .collect();
         let envelopes = base.vault.as_ref().map_or(0, |vault| vault.kept.len());
 
@@ -106,7 +108,7 @@ impl<'a> Versions<'a> {
     }
 
     /// Returns an order's base, recorded and current record.
-    pub fn of(&self, id: OrderId) -> [&Record; 3] {
+    pub fn get(&self, id: OrderId) -> [&Record; 3] {
         [&self.base, &self.recorded, &self.current]
             .map(|it| it.records.get(&id).unwrap_or(&it.empty))
     }
@@ -133,7 +135,7 @@ fn renumber_providers(posting: &mut Posting, numbers: &[u32]) {
 }
 
 pub fn index_or_push<T: PartialEq + Clone>(list: &mut Vec<T>, item: &T) -> u32 {
-    let index = list.iter().position(|known| known == item);
+    let index = list.iter().position(|it| it == item);
     if index.is_none() {
         list.push(item.clone());
     }
@@ -153,10 +155,8 @@ pub fn holds(state: &SaleState) -> BTreeMap<HoldId, PricedHold> {
 
 pub fn split(state: &SaleState) -> Records {
     let (mut records, holds) = (Records::new(), holds(state));
-    for (number, order) in (0..)
-        .zip(&state.orders)
-        .filter(|(_, it)| !is_placeholder(it))
-    {
+    let orders = (0..).zip(&state.orders);
+    for (number, order) in orders.filter(|(_, it)| !is_placeholder(it)) {
         records.entry(order.id).or_default().order = Some((number, order.clone()));
     }
     for (id, price) in &state.prices.of_orders {
@@ -177,39 +177,30 @@ pub fn split(state: &SaleState) -> Records {
         }
     }
     for reissued in state.gate.reissued.iter() {
-        let record = records
-            .entry(state.orders[reissued.ticket.order as usize].id)
-            .or_default();
-        record
-            .generations
-            .insert(reissued.ticket.place, reissued.generation);
+        let id = state.orders[reissued.ticket.order as usize].id;
+        let generations = &mut records.entry(id).or_default().generations;
+        generations.insert(reissued.ticket.place, reissued.generation);
     }
-    let Some(office) = &state.office else {
+    let Some(after_sale) = &state.office else {
         return records;
     };
-    for (id, case) in &office.cases {
+    for (id, case) in &after_sale.cases {
         records.entry(OrderId(*id)).or_default().case = Some(case.clone());
     }
-    for (key, stub) in &office.stubs {
+    for (key, ticket) in &after_sale.stubs {
         if let Some(order) = state.orders.get((key >> 16) as usize) {
-            records
-                .entry(order.id)
-                .or_default()
-                .stubs
-                .insert(*key as u16, stub.clone());
+            let record = records.entry(order.id).or_default();
+            record.tickets.insert(*key as u16, ticket.clone());
         }
     }
-    for (number, posting) in office.postings.iter().enumerate() {
-        records
-            .entry(posting.order)
-            .or_default()
-            .postings
-            .push((number, posting.clone()));
+    for (number, posting) in after_sale.postings.iter().enumerate() {
+        let record = records.entry(posting.order).or_default();
+        record.postings.push((number, posting.clone()));
     }
     records
 }
 
-/// Returns a cancelled order of nobody. It occupies a number, so that the orders after it keep theirs.
+/// Returns a cancelled dummy order. It occupies a number, so that the orders after it keep theirs.
 pub fn placeholder(number: u32, placed_at_ms: u64) -> Order {
     let id = PLACEHOLDER | u128::from(number);
     Order {
@@ -246,18 +237,15 @@ impl Record {
             .is_some_and(|(_, order)| order.state == OrderState::Cancelled)
     }
 
-    /// Returns whether the ticket at this place has gone back.
+    /// Returns whether the ticket at this position no longer belongs to the order.
     pub fn has_lost(&self, place: u16) -> bool {
-        self.is_cancelled()
-            || self
-                .case
-                .as_ref()
-                .is_some_and(|case| case.gone.contains(&place))
+        self.is_cancelled() || self.case.iter().any(|case| case.gone.contains(&place))
     }
 
     pub fn has_lost_more_than(&self, other: &Record) -> bool {
-        let mut gone = self.case.iter().flat_map(|case| &case.gone);
-        (self.is_cancelled() && !other.is_cancelled()) || gone.any(|place| !other.has_lost(*place))
+        let mut returned = self.case.iter().flat_map(|case| &case.gone);
+        (self.is_cancelled() && !other.is_cancelled())
+            || returned.any(|place| !other.has_lost(*place))
     }
 
     /// Returns the exchanges for tickets of other events that the other record lacks.
@@ -282,10 +270,8 @@ impl Record {
     /// Returns the postings that the other record lacks, whatever their times.
     pub fn postings_beyond(&self, other: &Record) -> Vec<(usize, Posting)> {
         let key = |posting: &Posting| {
-            let legs = posting
-                .legs
-                .iter()
-                .map(|leg| (leg.account, leg.currency, leg.amount));
+            let legs = posting.legs.iter();
+            let legs = legs.map(|leg| (leg.account, leg.currency, leg.amount));
             (posting.cause, legs.collect::<Vec<_>>())
         };
         let mut unpaired = BTreeMap::<_, i64>::new();
@@ -309,10 +295,8 @@ impl Record {
         reported.stage == Stage::Unknown
             && payment.stage != Stage::Unknown
             && reported.charges.iter().all(|charge| {
-                let is_known = payment
-                    .charges
-                    .iter()
-                    .any(|it| it.reference == charge.reference);
+                let mut charges = payment.charges.iter();
+                let is_known = charges.any(|it| it.reference == charge.reference);
                 charge.lot == ChargeDisposition::Unmatched && (is_known || payment.is_open)
             })
     }
@@ -342,6 +326,7 @@ impl Record {
             .chain(lapsed.map(|it| &mut it.price))
     }
 
+    /// Returns the record's references to envelopes, the encrypted personal data in the vault.
     pub fn envelopes_mut(&mut self) -> impl Iterator<Item = &mut u32> {
         let contact = self.case.iter_mut().flat_map(|case| {
             let customers = case.invoices.iter_mut().map(|it| &mut it.customer);
@@ -349,10 +334,7 @@ impl Record {
             let notes = reversals.filter_map(|it| it.note.as_mut());
             customers.chain(&mut case.contact).chain(notes)
         });
-        contact.chain(
-            self.stubs
-                .values_mut()
-                .flat_map(|stub| stub.holder.iter_mut().chain(&mut stub.recipient)),
-        )
+        let tickets = self.tickets.values_mut();
+        contact.chain(tickets.flat_map(|it| it.holder.iter_mut().chain(&mut it.recipient)))
     }
 }

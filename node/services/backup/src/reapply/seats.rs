@@ -1,4 +1,5 @@
-//! Which places are available to the orders that come back, and the seat planes afterwards.
+//! Checks that reinstated orders can have their seats, and rebuilds the *planes*: each section's bitmaps or counts of
+//! held, sold and blocked seats. A *purpose* is the label under which seats are blocked.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,24 +13,25 @@ use domain::{Purpose, SectionPlanes};
 
 use super::KEPT_FOR;
 use super::record::{PricedHold, Record, Versions};
+use crate::rewind::occupied;
 
-/// Planes in which every place that somebody has counts as sold.
+/// Planes in which both held and sold places count as sold.
 pub struct Occupancy(Vec<SectionPlanes>);
 
 impl Occupancy {
-    /// Starts with all that a plan leaves as it is. Only blocks since the restore count, except those for lost orders.
-    pub fn of_the_rest(
+    /// Starts with the seats that the plan leaves unchanged. Only seats blocked since the restore count as blocked,
+    /// except those reserved for lost orders.
+    pub fn new(
         versions: &Versions<'_>,
         changed: &BTreeSet<OrderId>,
         holds: &BTreeMap<HoldId, PricedHold>,
     ) -> Occupancy {
-        let mut planes = vacated(&versions.current.state.planes);
+        let mut planes = cleared(&versions.current.state.planes);
         for pair in planes.iter_mut().zip(&versions.base.state.planes) {
             if let (Seated { blocked, .. }, Seated { blocked: old, .. }) = pair {
-                blocked
-                    .iter_mut()
-                    .zip(old)
-                    .for_each(|(word, old)| *word &= !old);
+                for (word, old) in blocked.iter_mut().zip(old) {
+                    *word &= !old;
+                }
             }
         }
         let purposes = versions.current.state.purposes.iter();
@@ -41,13 +43,10 @@ impl Occupancy {
                 bits(run).for_each(|(word, bit)| blocked[word] &= !bit);
             }
         }
-        let staying = versions
-            .current
-            .records
-            .iter()
-            .filter(|(id, _)| !changed.contains(id));
+        let records = versions.current.records.iter();
+        let unchanged = records.filter(|(id, _)| !changed.contains(id));
         let held = holds.values().flat_map(|(hold, _)| hold.seats.as_slice());
-        for run in staying.flat_map(|(_, record)| record.seats()).chain(held) {
+        for run in unchanged.flat_map(|(_, record)| record.seats()).chain(held) {
             occupy(&mut planes, run, true);
         }
         Occupancy(planes)
@@ -73,21 +72,18 @@ impl Occupancy {
     }
 }
 
-/// Makes a state's planes and purposes follow its holds and orders.
-pub fn redraw(state: &mut SaleState) {
-    let mut planes = vacated(&state.planes);
-    let paid = state
-        .orders
-        .iter()
-        .filter(|order| order.state == OrderState::Paid);
+/// Recomputes a state's planes and purposes from its holds and orders.
+pub fn rebuild_planes(state: &mut SaleState) {
+    let mut planes = cleared(&state.planes);
+    let orders = state.orders.iter();
+    let paid = orders.filter(|order| order.state == OrderState::Paid);
     let held = state.holds.iter().map(|hold| (&hold.seats, false));
     for (seats, is_sold) in paid.map(|order| (&order.seats, true)).chain(held) {
-        seats
-            .as_slice()
-            .iter()
-            .for_each(|run| occupy(&mut planes, run, is_sold));
+        for run in seats.as_slice() {
+            occupy(&mut planes, run, is_sold);
+        }
     }
-    let cases = state.office.iter().flat_map(|office| &office.cases);
+    let cases = state.office.iter().flat_map(|it| &it.cases);
     for run in cases.flat_map(|(_, case)| case.occupied()) {
         occupy(&mut planes, run, true);
     }
@@ -108,15 +104,16 @@ pub fn redraw(state: &mut SaleState) {
             else {
                 continue;
             };
-            // A house seat that was held or sold keeps its purpose, and is blocked if nobody has it now.
+            // A seat that was held or sold out of a block keeps its purpose, and is blocked again if it is available
+            // now.
             for (word, bit) in bits(&run) {
                 blocked[word] |= bit & !(held[word] | sold[word]);
             }
-            let left = (run.first..)
+            let remaining = (run.first..)
                 .zip(bits(&run))
                 .filter(|(_, (word, bit))| (blocked[*word] | !before[*word]) & bit != 0);
-            let left: Vec<u32> = left.map(|(seat, _)| seat).collect();
-            let runs = left.chunk_by(|one, next| one + 1 == *next);
+            let remaining: Vec<u32> = remaining.map(|(seat, _)| seat).collect();
+            let runs = remaining.chunk_by(|prev, next| prev + 1 == *next);
             purpose.seats.extend(runs.map(|seats| SeatRun {
                 first: seats[0],
                 count: seats.len() as u16,
@@ -131,7 +128,7 @@ pub fn redraw(state: &mut SaleState) {
 /// Blocks the available seats that were blocked as occupied between `base` and `recorded`.
 pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleState) {
     let mut all = occupied(state);
-    let known = all.len();
+    let old_count = all.len();
     for &(section, seat) in occupied(recorded).difference(&occupied(base)) {
         let (word, bit) = bit_of(seat);
         if let Seated {
@@ -146,11 +143,11 @@ pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleSt
             all.insert((section, seat));
         }
     }
-    if all.len() == known {
+    if all.len() == old_count {
         return;
     }
     let all = Vec::from_iter(all);
-    let runs = all.chunk_by(|one, next| (one.0, one.1 + 1) == *next);
+    let runs = all.chunk_by(|prev, next| (prev.0, prev.1 + 1) == *next);
     let runs = runs.flat_map(|seats| seats.chunks(u16::MAX.into()));
     let runs = runs.map(|seats| SeatRun {
         section: seats[0].0,
@@ -162,24 +159,11 @@ pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleSt
         name: OCCUPIED.into(),
         seats: runs.collect(),
     });
-    state
-        .purposes
-        .sort_by(|one, other| one.name.cmp(&other.name));
-}
-
-fn occupied(state: &SaleState) -> BTreeSet<(u16, u32)> {
-    let purposes = state.purposes.iter().filter(|it| it.name == OCCUPIED);
-    let runs = purposes.flat_map(|it| &it.seats);
-    runs.flat_map(|run| {
-        (run.first..)
-            .take(run.count.into())
-            .map(|seat| (run.section, seat))
-    })
-    .collect()
+    state.purposes.sort_by(|a, b| a.name.cmp(&b.name));
 }
 
 /// Returns the planes with nothing held or sold.
-pub fn vacated(planes: &[SectionPlanes]) -> Vec<SectionPlanes> {
+pub fn cleared(planes: &[SectionPlanes]) -> Vec<SectionPlanes> {
     let mut planes = planes.to_vec();
     for section in &mut planes {
         match section {

@@ -1,4 +1,5 @@
-//! Looks after what a node's groups have in the store: has damage repaired, merges small chunks, and enforces retention.
+//! Maintains the backup of the groups that this node leads: requests snapshots to repair damage, merges small chunks,
+//! and enforces retention.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -6,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use cluster::types::{GroupId, ROOT_GROUP};
 
-use super::{Complaints, Shared};
+use super::{ErrorLog, Shared};
 use crate::layout::{self, Chunk, Damage, Object};
 use crate::reader::{read_heads, read_history};
 use crate::{Backup, History, compaction, retention};
@@ -19,45 +20,43 @@ const PASS_ROUNDS: u32 = 30;
 const MERGES_MAX: usize = 10;
 /// The passes for which a chunk outlives the merged one that contains it. A restore may have listed it just before.
 const GRACE_PASSES: u32 = 60;
-const RETENTION_EVERY: Duration = Duration::from_secs(3_600);
+const RETENTION_INTERVAL: Duration = Duration::from_secs(3_600);
 
 #[derive(Default)]
-struct Tended {
-    /// The passes that have seen each chunk inside another.
+struct GroupState {
+    /// For each chunk that lies inside a merged one, the number of passes since that was first seen.
     contained: BTreeMap<Chunk, u32>,
     /// Chunks that a merge could not read.
     damaged: Vec<(Object, Damage)>,
 }
 
-/// Runs until the node ends.
+/// Runs until the node shuts down.
 pub fn run(shared: &Shared) {
-    let mut complaints = Complaints::default();
-    let mut groups = BTreeMap::<GroupId, Tended>::new();
-    let mut pruned: Option<Instant> = None;
-    while !shared.is_ending() {
+    let mut errors = ErrorLog::default();
+    let mut groups = BTreeMap::<GroupId, GroupState>::new();
+    let mut pruned_at: Option<Instant> = None;
+    while !shared.is_stopping() {
         if !shared.cluster.ready() {
-            shared.pause(shared.every);
+            shared.pause(shared.interval);
             continue;
         }
-        let led = shared.led();
-        groups.retain(|group, _| led.contains(group));
-        if !led.contains(&ROOT_GROUP) || !shared.cluster.clock().is_confirmed() {
-            pruned = None;
+        let led_groups = shared.led_groups();
+        groups.retain(|group, _| led_groups.contains(group));
+        if !led_groups.contains(&ROOT_GROUP) || !shared.cluster.clock().is_confirmed() {
+            pruned_at = None;
             shared.metrics.retention_failing.set(0);
-        } else if pruned.is_none_or(|at| at.elapsed() > RETENTION_EVERY) {
-            pruned = Some(Instant::now());
+        } else if pruned_at.is_none_or(|at| at.elapsed() > RETENTION_INTERVAL) {
+            pruned_at = Some(Instant::now());
             let outcome =
                 prune(shared).context("cannot delete backup objects older than backup.keep_days");
-            shared
-                .metrics
-                .retention_failing
-                .set(outcome.is_err().into());
-            complaints.hear(shared, outcome);
+            let has_failed = outcome.is_err();
+            shared.metrics.retention_failing.set(has_failed.into());
+            errors.record(shared, outcome);
         }
-        if !led.is_empty() {
-            complaints.hear(shared, pass(shared, &led, &mut groups));
+        if !led_groups.is_empty() {
+            errors.record(shared, run_pass(shared, &led_groups, &mut groups));
         }
-        shared.pause(shared.every * PASS_ROUNDS);
+        shared.pause(shared.interval * PASS_ROUNDS);
     }
 }
 
@@ -72,45 +71,47 @@ fn prune(shared: &Shared) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Tends each group, whatever becomes of the others. Returns the last failure.
-fn pass(
+/// Maintains each group, even if others fail. Returns the last error.
+fn run_pass(
     shared: &Shared,
-    led: &[GroupId],
-    groups: &mut BTreeMap<GroupId, Tended>,
+    led_groups: &[GroupId],
+    groups: &mut BTreeMap<GroupId, GroupState>,
 ) -> anyhow::Result<()> {
     let store = &shared.store;
     shared.claim()?;
-    let asked = store.list(layout::REPAIRS)?.into_iter();
-    let asked: BTreeSet<GroupId> = asked.filter_map(|(name, _)| name.parse().ok()).collect();
+    let repairs = store.list(layout::REPAIRS)?.into_iter();
+    let repairs: BTreeSet<GroupId> = repairs.filter_map(|(name, _)| name.parse().ok()).collect();
     let (heads, _) = read_heads(store)?;
     let mut outcome = Ok(());
-    for &group in led {
-        let tended = groups.entry(group).or_default();
-        let done = read_history(store, group, &heads).and_then(|mut history| {
-            (tended.damaged).retain(|(object, damage)| history.set_aside(*object, damage.clone()));
-            if asked.contains(&group) || history.needs_snapshot() {
+    for &group in led_groups {
+        let state = groups.entry(group).or_default();
+        let result = read_history(store, group, &heads).and_then(|mut history| {
+            (state.damaged).retain(|(object, damage)| history.exclude(*object, damage.clone()));
+            if repairs.contains(&group) || history.needs_snapshot() {
                 tracing::error!(
                     target: LOG_TARGET,
                     group,
                     "the backup is damaged; a new snapshot will make later states \
                      restorable again"
                 );
-                shared.ask_for_snapshot(group);
+                shared.request_snapshot(group);
                 store.delete(&format!("{}/{group}", layout::REPAIRS))?;
             }
-            tended.delete_contained(shared, group, &history)?;
-            tended.merge(shared, group, &history)
+            state.delete_contained(shared, group, &history)?;
+            state.merge(shared, group, &history)
         });
-        outcome = done.with_context(|| format!("group {group}")).and(outcome);
+        outcome = result
+            .with_context(|| format!("group {group}"))
+            .and(outcome);
     }
     outcome
 }
 
-impl Tended {
+impl GroupState {
     fn merge(&mut self, shared: &Shared, group: GroupId, history: &History) -> anyhow::Result<()> {
         for run in compaction::runs(history).into_iter().take(MERGES_MAX) {
             let merged = compaction::merge(&shared.store, group, run);
-            let (name, bytes) = merged.inspect_err(|error| self.note_damage(error))?;
+            let (name, bytes) = merged.inspect_err(|error| self.record_damage(error))?;
             shared.put(&shared.claim()?, &name, bytes)?;
         }
         Ok(())
@@ -122,11 +123,7 @@ impl Tended {
         group: GroupId,
         history: &History,
     ) -> anyhow::Result<()> {
-        let outer: BTreeSet<Chunk> = history
-            .outer_chunks()
-            .into_iter()
-            .map(|(chunk, _)| chunk)
-            .collect();
+        let outer = BTreeSet::from_iter(history.outer_chunks().into_iter().map(|(it, _)| it));
         let contained = history.chunks.iter().map(|(chunk, _)| *chunk);
         let contained = contained.filter(|chunk| !outer.contains(chunk));
         let passes = |chunk| self.contained.get(&chunk).map_or(1, |passes| passes + 1);
@@ -139,26 +136,23 @@ impl Tended {
         if due.is_empty() {
             return Ok(());
         }
-        // From now on the merged chunks are the only copies.
+        // The merged chunks are about to become the only copies, so they are verified first.
         let contains = |outer: &Chunk| {
             due.iter()
                 .any(|chunk| outer.first <= chunk.first && chunk.last <= outer.last)
         };
         for chunk in outer.iter().filter(|chunk| contains(chunk)) {
             let read = crate::read_ahead::read_chunk(&shared.store, group, *chunk);
-            read.inspect_err(|error| self.note_damage(error))?;
+            read.inspect_err(|error| self.record_damage(error))?;
         }
         shared.confirm(&shared.claim()?)?;
-        let names: Vec<String> = due
-            .iter()
-            .map(|chunk| Object::Chunk(*chunk).name(group))
-            .collect();
+        let names = Vec::from_iter(due.iter().map(|chunk| Object::Chunk(*chunk).name(group)));
         shared.store.delete_all(&names)
     }
 
-    fn note_damage(&mut self, error: &anyhow::Error) {
+    fn record_damage(&mut self, error: &anyhow::Error) {
         if let Some(damage) = error.downcast_ref::<Damage>()
-            && let Some(object) = damage.name.rsplit('/').next().and_then(Object::read)
+            && let Some(object) = damage.name.rsplit('/').next().and_then(Object::parse)
         {
             self.damaged.push((object, damage.clone()));
         }

@@ -1,7 +1,7 @@
-//! Ships one group while this node leads it: committed entries in chunks, and a snapshot now and then.
+//! Uploads one group's committed entries in chunks, and an occasional snapshot (a *base*), while this node leads it.
 //!
-//! It keeps nothing but its place, which it finds again in the store. Two leaders may overlap: they write the same
-//! entries. Its memory is one chunk, however long the store is away.
+//! The only state is a cursor, which can be recovered from the store. Two leaders may overlap, because they write the
+//! same entries. At most one chunk is held in memory, however long the store is unavailable.
 
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -19,38 +19,39 @@ use crate::claim::Claim;
 use crate::layout::{self, Base, Chunk, Damage, Mark, Object};
 use crate::read_ahead::read_chunk;
 use crate::reader::read_heads;
-use crate::{History, moment};
+use crate::{History, format_time};
 
 const LOG_TARGET: &str = "onsale::backup::shipper";
 
 const CHUNK_BYTES: usize = 4 << 20;
-/// A new leader first lists the chunks of so many of the last entries.
+/// A new leader first lists the chunks of this many recent entries.
 const LISTED_ENTRIES: u64 = 4;
-/// A snapshot that the node has taken anyway is shipped after so many bytes of entries. It shortens a restore.
+/// After this many bytes of entries, a snapshot that the node has taken anyway is shipped to speed up restores.
 const BASE_AFTER_BYTES: u64 = 128 << 20;
 /// A group that has changed gets a new snapshot this often, so that retention can delete what is before it.
-const BASE_EVERY_MS: u64 = 86_400_000;
+const BASE_INTERVAL_MS: u64 = 86_400_000;
 
 pub struct Shipper {
     shared: Arc<Shared>,
     group: GroupId,
-    place: Option<Place>,
-    /// A snapshot on its way. The log does not wait for it.
+    cursor: Option<Cursor>,
+    /// The snapshot upload in progress. Log shipping does not wait for it.
     upload: Option<JoinHandle<anyhow::Result<Base>>>,
 }
 
-/// How far the store has the group.
-struct Place {
-    /// The first index that it lacks.
+/// The progress of the group's backup.
+struct Cursor {
+    /// The first index that the store lacks.
     next: u64,
+    /// The time up to which the backup is complete.
     as_of_ms: u64,
     /// The monotonic time of `as_of_ms`, if this process has proved it.
-    proven: Option<Instant>,
-    /// The newest snapshot; without one, the beginning of the log.
+    proved_at: Option<Instant>,
+    /// The newest snapshot, or else the beginning of the log.
     base: Base,
     bytes_since_base: u64,
-    /// The index that a snapshot which was asked for must reach.
-    asked: Option<u64>,
+    /// The index that a requested snapshot must include.
+    requested: Option<u64>,
 }
 
 impl Shipper {
@@ -58,66 +59,69 @@ impl Shipper {
         Shipper {
             shared,
             group,
-            place: None,
+            cursor: None,
             upload: None,
         }
     }
 
-    /// Ships what is committed now. `may_prove`: it also proves that nothing else was acknowledged, as only a leader can.
-    pub fn round(&mut self, may_prove: bool) -> anyhow::Result<()> {
+    /// Ships the committed entries. A leader also proves that nothing else has been acknowledged.
+    pub fn round(&mut self, is_leader: bool) -> anyhow::Result<()> {
         let claim = self.shared.claim()?;
-        let mut place = match self.place.take() {
-            Some(place) => place,
-            None => match self.find_place(&claim)? {
-                Some(place) => place,
+        let mut cursor = match self.cursor.take() {
+            Some(cursor) => cursor,
+            None => match self.find_cursor(&claim)? {
+                Some(cursor) => cursor,
                 None => return Ok(()),
             },
         };
-        // The place outlasts a failure. A write that has arrived all the same is only repeated.
-        let shipped = self.ship(&claim, &mut place, may_prove);
-        self.place = Some(place);
-        shipped
+        // The cursor survives a failure. A write that succeeded despite an error is simply repeated.
+        let result = self.ship(&claim, &mut cursor, is_leader);
+        self.cursor = Some(cursor);
+        result
     }
 
-    fn ship(&mut self, claim: &Claim, place: &mut Place, may_prove: bool) -> anyhow::Result<()> {
-        let begun = Instant::now();
-        let proof = may_prove.then(|| self.prove()).flatten();
-        self.ship_log(claim, place, proof)?;
+    fn ship(&mut self, claim: &Claim, cursor: &mut Cursor, is_leader: bool) -> anyhow::Result<()> {
+        let start = Instant::now();
+        let proof = is_leader.then(|| self.prove()).flatten();
+        self.ship_log(claim, cursor, proof)?;
         // The newest proof counts even if its time is lower: the clock may have been ahead.
-        if let Some(proof) = proof.filter(|proof| proof.index < place.next) {
-            (place.as_of_ms, place.proven) = (proof.as_of_ms, Some(begun));
+        if let Some(proof) = proof.filter(|proof| proof.index < cursor.next) {
+            (cursor.as_of_ms, cursor.proved_at) = (proof.as_of_ms, Some(start));
         }
-        if let Some(index) = place.next.checked_sub(1) {
+        if let Some(index) = cursor.next.checked_sub(1) {
             let digests = self.shared.cluster.digests_from(self.group, index);
             let mark = BackupMark {
                 group_id: self.group,
                 index,
-                as_of_ms: place.as_of_ms,
+                as_of_ms: cursor.as_of_ms,
                 digest: digests.get(&index).copied(),
             };
-            self.shared.note(mark, place.proven);
+            self.shared.set_mark(mark, cursor.proved_at);
         }
-        if may_prove {
-            self.keep_bases(claim, place)?;
+        if is_leader {
+            self.ship_snapshot(claim, cursor)?;
         }
         Ok(())
     }
 
+    /// Uses a read barrier to find an index that covers everything acknowledged until now.
     fn prove(&self) -> Option<Mark> {
         let (as_of_ms, replica) = (self.shared.now_ms(), self.shared.cluster.group(self.group)?);
         let index = self.shared.runtime.block_on(replica.read_barrier()).ok()?;
         Some(Mark { index, as_of_ms })
     }
 
-    /// Lists the end of the group's history, and takes the log before it as whole: all of it may be a million objects.
+    /// Lists only the end of the group's history, which may have a million objects, and assumes that the rest is
+    /// complete.
     fn recent_history(&self) -> anyhow::Result<History> {
         let (store, group) = (&self.shared.store, self.group);
         let (heads, _) = read_heads(store)?;
         let (end, mut window) = (History::new(group, &[], &heads).end(), LISTED_ENTRIES);
         loop {
             let from = end.saturating_sub(window);
-            let listed = store.list_after(&layout::folder(group), &layout::before_chunk(from))?;
-            let mut history = History::new(group, &listed, &heads);
+            let listing =
+                store.list_after(&layout::group_dir(group), &layout::before_chunk(from))?;
+            let mut history = History::new(group, &listing, &heads);
             match history.chunks.first() {
                 _ if from == 0 => return Ok(history),
                 Some((chunk, _)) if chunk.first < end => {
@@ -135,7 +139,7 @@ impl Shipper {
     }
 
     /// Returns `None` while it cannot tell whether the store continues this replica's log.
-    fn find_place(&self, claim: &Claim) -> anyhow::Result<Option<Place>> {
+    fn find_cursor(&self, claim: &Claim) -> anyhow::Result<Option<Cursor>> {
         let history = self.recent_history()?;
         if let Some((newest, _)) = history.chunks.iter().max_by_key(|(chunk, _)| chunk.last)
             && !self.is_same_log(*newest)?
@@ -146,26 +150,26 @@ impl Shipper {
         let next = start.map_or(0, |start| start.end);
         let beginning = Base {
             index: 0,
-            at_ms: claim.begun_ms(),
+            at_ms: claim.started_ms(),
         };
         let base = start.and_then(|start| start.base).unwrap_or(beginning);
         let since = history.chunks.iter();
         let since = since.filter(|(chunk, _)| chunk.last > base.index);
-        Ok(Some(Place {
+        Ok(Some(Cursor {
             next,
-            proven: None,
+            proved_at: None,
             as_of_ms: history.as_of_ms(next),
             base,
             bytes_since_base: since.map(|(_, bytes)| bytes).sum(),
-            asked: None,
+            requested: None,
         }))
     }
 
-    /// Refuses to continue a log that went another way: that of a cluster on older copies of its data. The claim keeps
-    /// out a site that has taken over by force. Returns false while the entry to compare is not applied here.
+    /// Fails if the store's log has diverged, because the cluster runs on older copies of its data. (The claim handles
+    /// forced takeovers.) Returns false while the entry to compare has not been applied here.
     fn is_same_log(&self, newest: Chunk) -> anyhow::Result<bool> {
         let (store, group) = (&self.shared.store, self.group);
-        // The store was listed before this proof, so a leader has applied all that it has.
+        // The store was listed before this proof, so a leader has applied every entry in the listing.
         let proof = self.prove();
         let is_same = match self.read(newest.last, 1)? {
             LogPiece::Nothing if proof.is_none_or(|proof| proof.index >= newest.last) => {
@@ -177,23 +181,23 @@ impl Shipper {
                 entries, last_term, ..
             } => match read_chunk(store, group, newest) {
                 Ok(chunk) => {
-                    let stored = chunk.entries.last().filter(|one| one.index == newest.last);
+                    let stored = chunk.entries.last().filter(|it| it.index == newest.last);
                     chunk.last_term == last_term
-                        && stored.map(|one| &one.payload) == entries.first().map(|one| &one.payload)
+                        && stored.map(|it| &it.payload) == entries.first().map(|it| &it.payload)
                 }
                 Err(error) => {
                     error.downcast::<Damage>()?;
-                    self.shared.ask_for_snapshot(group);
+                    self.shared.request_snapshot(group);
                     true
                 }
             },
         };
         if !is_same {
-            let why = format!(
+            let reason = format!(
                 "the backup contains log entry {}, which this cluster does not have",
                 newest.last
             );
-            return Err(self.shared.note_divergence(why));
+            return Err(self.shared.mark_diverged(reason));
         }
         Ok(true)
     }
@@ -201,28 +205,28 @@ impl Shipper {
     fn ship_log(
         &self,
         claim: &Claim,
-        place: &mut Place,
+        cursor: &mut Cursor,
         proof: Option<Mark>,
     ) -> anyhow::Result<()> {
         let goal = self.status()?.applied.max(proof.map_or(0, |it| it.index));
-        while place.next <= goal {
-            match self.read(place.next, CHUNK_BYTES)? {
+        while cursor.next <= goal {
+            match self.read(cursor.next, CHUNK_BYTES)? {
                 LogPiece::Nothing => break,
-                LogPiece::Purged => self.bridge(claim, place)?,
+                LogPiece::Purged => self.skip_hole(claim, cursor)?,
                 LogPiece::Entries {
                     entries,
                     last_index,
                     last_term,
                 } => {
                     let chunk = Chunk {
-                        first: place.next,
+                        first: cursor.next,
                         last: last_index,
                         as_of_ms: proof
                             .filter(|it| it.index <= last_index)
-                            .map_or(place.as_of_ms, |it| it.as_of_ms),
+                            .map_or(cursor.as_of_ms, |it| it.as_of_ms),
                     };
-                    place.bytes_since_base += self.put_chunk(claim, chunk, last_term, entries)?;
-                    place.next = last_index + 1;
+                    cursor.bytes_since_base += self.put_chunk(claim, chunk, last_term, entries)?;
+                    cursor.next = last_index + 1;
                 }
             }
         }
@@ -257,26 +261,26 @@ impl Shipper {
                 .collect(),
         };
         let name = Object::Chunk(chunk).name(self.group);
-        let bytes = layout::seal(&name, &message);
+        let bytes = layout::encode(&name, &message);
         let length = bytes.len() as u64;
         self.shared.put(claim, &name, bytes)?;
         self.shared.metrics.written.inc_by(length);
         Ok(length)
     }
 
-    /// Goes on from a snapshot, because the log no longer has what the store lacks.
-    fn bridge(&self, claim: &Claim, place: &mut Place) -> anyhow::Result<()> {
-        let (group, as_of_ms) = (self.group, place.as_of_ms);
-        let last = place.next.checked_sub(1);
+    /// Continues from a snapshot, because the entries that the store lacks were purged from the log.
+    fn skip_hole(&self, claim: &Claim, cursor: &mut Cursor) -> anyhow::Result<()> {
+        let (group, as_of_ms) = (self.group, cursor.as_of_ms);
+        let last = cursor.next.checked_sub(1);
         if let Some(index) = last {
-            // The heads that say so now will be replaced.
+            // The mark needs its own object, because the heads that contain it will be replaced.
             let name = Object::Mark(Mark { index, as_of_ms }).name(group);
             self.shared.put(claim, &name, bytes::Bytes::new())?;
         }
-        let base = put_base(&self.shared, claim, group, place.next)?;
+        let base = put_base(&self.shared, claim, group, cursor.next)?;
         if last.is_some() {
             self.shared.metrics.holes.inc();
-            let (from, until) = (moment(as_of_ms), moment(base.at_ms));
+            let (from, until) = (format_time(as_of_ms), format_time(base.at_ms));
             tracing::error!(
                 target: LOG_TARGET,
                 group,
@@ -285,49 +289,50 @@ impl Shipper {
                 "the backup has a hole; no point in time within it can be restored"
             );
         }
-        (place.next, place.base, place.bytes_since_base) = (base.index + 1, base, 0);
+        (cursor.next, cursor.base, cursor.bytes_since_base) = (base.index + 1, base, 0);
         Ok(())
     }
 
-    /// Has a snapshot shipped when one is due.
-    fn keep_bases(&mut self, claim: &Claim, place: &mut Place) -> anyhow::Result<()> {
+    /// Starts a snapshot upload when one is due.
+    fn ship_snapshot(&mut self, claim: &Claim, cursor: &mut Cursor) -> anyhow::Result<()> {
         if let Some(upload) = self.upload.take_if(|upload| upload.is_finished()) {
             let Ok(base) = upload.join() else {
                 bail!("internal error: a thread panicked while uploading a snapshot");
             };
-            (place.base, place.bytes_since_base, place.asked) = (base?, 0, None);
+            (cursor.base, cursor.bytes_since_base, cursor.requested) = (base?, 0, None);
         }
         let (status, group) = (self.status()?, self.group);
         if self.upload.is_some() {
             return Ok(());
         }
         // A snapshot whose time is far ahead was stamped by a wrong clock.
-        let is_old = self.shared.now_ms().abs_diff(place.base.at_ms) >= BASE_EVERY_MS;
-        if self.shared.take_snapshot_request(group) || (is_old && status.applied > place.base.index)
+        let is_old = self.shared.now_ms().abs_diff(cursor.base.at_ms) >= BASE_INTERVAL_MS;
+        if self.shared.take_snapshot_request(group)
+            || (is_old && status.applied > cursor.base.index)
         {
-            place.asked.get_or_insert(status.applied);
+            cursor.requested.get_or_insert(status.applied);
         }
-        let least = if let Some(asked) = place.asked {
-            asked
-        } else if place.bytes_since_base >= BASE_AFTER_BYTES {
-            place.base.index + 1
+        let min_index = if let Some(requested) = cursor.requested {
+            requested
+        } else if cursor.bytes_since_base >= BASE_AFTER_BYTES {
+            cursor.base.index + 1
         } else {
             return Ok(());
         };
-        if status.snapshot >= least {
+        if status.snapshot >= min_index {
             let (shared, claim) = (Arc::clone(&self.shared), claim.clone());
             let thread = std::thread::Builder::new().name("backup-snapshot".into());
-            self.upload = Some(thread.spawn(move || put_base(&shared, &claim, group, least))?);
-        } else if place.asked.is_some() {
-            let taking = self.shared.cluster.snapshot(group);
-            self.shared.runtime.block_on(taking)?;
+            self.upload = Some(thread.spawn(move || put_base(&shared, &claim, group, min_index))?);
+        } else if cursor.requested.is_some() {
+            let snapshot = self.shared.cluster.snapshot(group);
+            self.shared.runtime.block_on(snapshot)?;
         }
         Ok(())
     }
 
     fn read(&self, from: u64, bytes_max: usize) -> anyhow::Result<LogPiece> {
-        let reading = self.shared.cluster.committed(self.group, from, bytes_max);
-        Ok(self.shared.runtime.block_on(reading)?)
+        let read = self.shared.cluster.committed(self.group, from, bytes_max);
+        Ok(self.shared.runtime.block_on(read)?)
     }
 
     fn status(&self) -> anyhow::Result<GroupStatus> {
@@ -337,14 +342,19 @@ impl Shipper {
     }
 }
 
-/// Ships the node's newest snapshot of a group, which must reach the index `least`.
-fn put_base(shared: &Shared, claim: &Claim, group: GroupId, least: u64) -> anyhow::Result<Base> {
+/// Ships the node's newest snapshot of a group, which must include `min_index`.
+fn put_base(
+    shared: &Shared,
+    claim: &Claim,
+    group: GroupId,
+    min_index: u64,
+) -> anyhow::Result<Base> {
     let _only_one_in_memory = lock(&shared.uploading);
-    let reading = shared.cluster.snapshot_file(group);
-    let newest = shared.runtime.block_on(reading)?;
-    let newest = newest.filter(|(index, _)| *index >= least);
+    let read = shared.cluster.snapshot_file(group);
+    let newest = shared.runtime.block_on(read)?;
+    let newest = newest.filter(|(index, _)| *index >= min_index);
     let (index, file) =
-        newest.with_context(|| format!("no snapshot includes entry {least} yet"))?;
+        newest.with_context(|| format!("no snapshot includes entry {min_index} yet"))?;
     let (at_ms, length) = (shared.now_ms(), file.len() as u64);
     let base = Base { index, at_ms };
     let name = Object::Base(base).name(group);

@@ -1,4 +1,4 @@
-//! A store in a bucket of S3, or of a server that speaks like it.
+//! A store in an S3 or S3-compatible bucket.
 //!
 //! Credentials come from the configuration or the environment. Only with `backup.use_role` does the client ask a metadata
 //! service for them.
@@ -16,18 +16,18 @@ use object_store::{
 };
 use tokio::runtime::Runtime;
 
-use super::{Listed, Objects};
+use super::{Backend, ObjectInfo};
 use crate::BackupConfig;
 
-/// A request for a small object that takes longer is given up, so that a dead connection costs little.
-const SMALL_LIMIT: Duration = Duration::from_secs(20);
-/// Larger ones get a second more for each of so many bytes.
+/// The timeout for a small object. It is short, so that a dead connection costs little.
+const TIMEOUT: Duration = Duration::from_secs(20);
+/// Larger objects get enough extra time to be transferred at this rate.
 const BYTES_PER_S_MIN: usize = 256 << 10;
-/// The time that a download or a listing may take.
-const LONG_LIMIT: Duration = Duration::from_secs(3_600);
+/// The timeout for a complete listing.
+const LIST_TIMEOUT: Duration = Duration::from_secs(3_600);
 
-/// The time in which a rival's unconditional write is assumed to arrive.
-const RIVAL_WITHIN: Duration = Duration::from_secs(2);
+/// The time within which a competing unconditional write is assumed to arrive.
+const RACE_WINDOW: Duration = Duration::from_secs(2);
 
 /// The variables by which AWS tells a process where the credentials of its role are.
 const ROLE_VARIABLES: [(&str, AmazonS3ConfigKey); 8] = [
@@ -62,21 +62,21 @@ pub(super) struct Bucket {
 }
 
 impl Bucket {
-    /// `place` is `BUCKET/PREFIX`. `variable` reads the environment.
+    /// `location` is `BUCKET/PREFIX`. `variable` reads the environment.
     pub fn open(
-        place: &str,
+        location: &str,
         config: &BackupConfig,
         variable: impl Fn(&str) -> Option<String>,
     ) -> anyhow::Result<Bucket> {
-        let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
-        let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-._".contains(letter);
+        let (bucket, prefix) = location.split_once('/').unwrap_or((location, ""));
+        let is_plain = |it: char| it.is_ascii_alphanumeric() || "-._".contains(it);
         ensure!(
             !bucket.is_empty() && bucket.chars().all(is_plain),
             "{bucket:?} is not a valid bucket name. Use the form s3://BUCKET/PREFIX"
         );
-        let given = |value: &str| (!value.is_empty()).then(|| value.to_owned());
-        let variable = |name: &str| given(variable(name)?.trim());
-        let region = given(&config.region).or_else(|| variable("AWS_REGION"));
+        let non_empty = |value: &str| (!value.is_empty()).then(|| value.to_owned());
+        let variable = |name: &str| non_empty(variable(name)?.trim());
+        let region = non_empty(&config.region).or_else(|| variable("AWS_REGION"));
         let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
         let region = region.unwrap_or_else(|| "us-east-1".into());
         // The client puts it into a header, and would panic.
@@ -99,7 +99,8 @@ impl Bucket {
             // Some stores lack the bulk delete, and objects are deleted one by one anyway.
             .with_disable_bulk_delete(true);
         let mut builder = with_credentials(builder, config, &variable)?;
-        if let Some(endpoint) = given(&config.endpoint).or_else(|| variable("AWS_ENDPOINT_URL")) {
+        if let Some(endpoint) = non_empty(&config.endpoint).or_else(|| variable("AWS_ENDPOINT_URL"))
+        {
             let uri = endpoint.parse::<ureq::http::Uri>().ok();
             ensure!(
                 uri.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))),
@@ -117,7 +118,7 @@ impl Bucket {
                 .with_allow_http(is_plain_text)
                 .with_endpoint(endpoint);
         }
-        // The HTTP client takes the process's cryptography. It is the same if it was installed before.
+        // The HTTP client uses the process-wide crypto provider. If one is already installed, it is the same.
         let _installed = Arc::unwrap_or_clone(tls::cryptography()).install_default();
         Ok(Bucket {
             client: Arc::new(builder.build()?),
@@ -129,10 +130,10 @@ impl Bucket {
         Path::from_iter(self.prefix.parts().chain(name.split('/').map(Into::into)))
     }
 
-    /// Runs a request on the stores' own thread, and waits for it.
-    fn ask<T: Send + 'static, F>(
+    /// Runs a request on a runtime that all buckets share, and blocks until it finishes.
+    fn run<T: Send + 'static, F>(
         &self,
-        limit: Duration,
+        timeout: Duration,
         request: impl FnOnce(Arc<AmazonS3>) -> F,
     ) -> anyhow::Result<T>
     where
@@ -145,12 +146,12 @@ impl Bucket {
             builder.enable_all().build()
         });
         let runtime = runtime.as_ref().map_err(|error| anyhow!("{error}"))?;
-        let (reply, answer) = mpsc::sync_channel(1);
+        let (reply, response) = mpsc::sync_channel(1);
         let request = request(Arc::clone(&self.client));
         let task = runtime.spawn(async move { reply.send(request.await).is_ok() });
-        let answer = answer.recv_timeout(limit);
+        let response = response.recv_timeout(timeout);
         task.abort();
-        Ok(answer.context("the object store did not respond")??)
+        Ok(response.context("the object store did not respond")??)
     }
 }
 
@@ -176,11 +177,8 @@ fn with_credentials(
         )?;
         (id, secret, variable("AWS_SESSION_TOKEN"))
     } else {
-        (
-            config.access_key_id.clone(),
-            config.secret_access_key.clone(),
-            None,
-        )
+        let secret = config.secret_access_key.clone();
+        (config.access_key_id.clone(), secret, None)
     };
     // The client puts these into headers, and would panic.
     let is_printable = |text: &String| text.bytes().all(|byte| byte.is_ascii_graphic());
@@ -202,24 +200,23 @@ fn is_unsupported(error: &anyhow::Error) -> bool {
     text.contains("NotImplemented") || text.contains("Not Implemented")
 }
 
-/// Returns the time that an object of so many bytes may take.
-fn limit_for(bytes: usize) -> Duration {
-    SMALL_LIMIT + Duration::from_secs((bytes / BYTES_PER_S_MIN) as u64)
+fn timeout_for(bytes: usize) -> Duration {
+    TIMEOUT + Duration::from_secs((bytes / BYTES_PER_S_MIN) as u64)
 }
 
-impl Objects for Bucket {
+impl Backend for Bucket {
     fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
         let path = self.path(name);
-        let found = self.ask(SMALL_LIMIT, |client| async move {
+        let object = self.run(TIMEOUT, |client| async move {
             match client.get(&path).await {
                 Err(Error::NotFound { .. }) => Ok(None),
-                found => found.map(Some),
+                object => object.map(Some),
             }
         })?;
-        let download = |found: object_store::GetResult| {
-            self.ask(limit_for(found.meta.size as usize), |_| found.bytes())
+        let download = |object: object_store::GetResult| {
+            self.run(timeout_for(object.meta.size as usize), |_| object.bytes())
         };
-        found.map(download).transpose()
+        object.map(download).transpose()
     }
 
     fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
@@ -230,66 +227,64 @@ impl Objects for Bucket {
             PutMode::Create
         };
         let payload = bytes.clone().into();
-        let put = self.ask(limit_for(bytes.len()), |client| async move {
+        let result = self.run(timeout_for(bytes.len()), |client| async move {
             match client.put_opts(&path, payload, mode.into()).await {
                 Err(Error::AlreadyExists { .. }) if !replace => Ok(()),
-                put => put.map(drop),
+                result => result.map(drop),
             }
         });
-        if replace || !put.as_ref().is_err_and(is_unsupported) {
-            return put;
+        if replace || !result.as_ref().is_err_and(is_unsupported) {
+            return result;
         }
-        // Without conditional writes the last of several rivals wins. After the pause they all read the same.
+        // Without conditional writes, the last writer wins. After the pause, all writers read the same content.
         if self.get(name)?.is_none() {
             self.put(name, bytes, true)?;
         }
-        std::thread::sleep(RIVAL_WITHIN);
+        std::thread::sleep(RACE_WINDOW);
         Ok(())
     }
 
-    fn list(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>> {
-        let prefix = self.path(folder);
+    fn list(&self, dir: &str, after: &str) -> anyhow::Result<Vec<ObjectInfo>> {
+        let prefix = self.path(dir);
         let mut objects = match after {
             "" => self.client.list(Some(&prefix)),
-            _ => (self.client)
-                .list_with_offset(Some(&prefix), &self.path(&format!("{folder}/{after}"))),
+            _ => {
+                (self.client).list_with_offset(Some(&prefix), &self.path(&format!("{dir}/{after}")))
+            }
         };
-        self.ask(LONG_LIMIT, |_| async move {
-            let mut listed = Vec::new();
+        self.run(LIST_TIMEOUT, |_| async move {
+            let mut listing = Vec::new();
             loop {
-                let next = tokio::time::timeout(SMALL_LIMIT, objects.try_next()).await;
-                let silent = |elapsed| Error::Generic {
+                let next = tokio::time::timeout(TIMEOUT, objects.try_next()).await;
+                let timed_out = |elapsed| Error::Generic {
                     store: "S3",
                     source: Box::new(elapsed),
                 };
-                let Some(object) = next.map_err(silent)?? else {
-                    return Ok(listed);
+                let Some(object) = next.map_err(timed_out)?? else {
+                    return Ok(listing);
                 };
-                listed.extend(
-                    object
-                        .location
-                        .filename()
-                        .map(|name| (name.to_owned(), object.size)),
-                );
+                if let Some(name) = object.location.filename() {
+                    listing.push((name.to_owned(), object.size));
+                }
             }
         })
     }
 
-    fn folders(&self) -> anyhow::Result<Vec<String>> {
+    fn dirs(&self) -> anyhow::Result<Vec<String>> {
         let prefix = self.prefix.clone();
-        let listed = self.ask(SMALL_LIMIT, |client| async move {
+        let listing = self.run(TIMEOUT, |client| async move {
             client.list_with_delimiter(Some(&prefix)).await
         })?;
-        let names = listed.common_prefixes.iter().filter_map(Path::filename);
+        let names = listing.common_prefixes.iter().filter_map(Path::filename);
         Ok(names.map(str::to_owned).collect())
     }
 
     fn delete(&self, name: &str) -> anyhow::Result<()> {
         let path = self.path(name);
-        self.ask(SMALL_LIMIT, |client| async move {
+        self.run(TIMEOUT, |client| async move {
             match client.delete(&path).await {
                 Err(Error::NotFound { .. }) => Ok(()),
-                deleted => deleted,
+                result => result,
             }
         })
     }

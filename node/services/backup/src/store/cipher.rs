@@ -35,17 +35,11 @@ impl Cipher {
         for part in [&MAGIC[..], &nonce, bytes] {
             object.extend_from_slice(part);
         }
-        let (nonce, body) = (
-            Nonce::assume_unique_for_key(nonce),
-            &mut object[MAGIC.len() + NONCE_LEN..],
-        );
-        let tag = self
-            .0
-            .seal_in_place_separate_tag(nonce, Aad::from(name), body);
-        object.extend_from_slice(
-            tag.map_err(|_| anyhow!("it is too large to encrypt"))?
-                .as_ref(),
-        );
+        let nonce = Nonce::assume_unique_for_key(nonce);
+        let (key, body) = (&self.0, &mut object[MAGIC.len() + NONCE_LEN..]);
+        let tag = key.seal_in_place_separate_tag(nonce, Aad::from(name), body);
+        let tag = tag.map_err(|_| anyhow!("it is too large to encrypt"))?;
+        object.extend_from_slice(tag.as_ref());
         Ok(object.into())
     }
 
@@ -53,11 +47,8 @@ impl Cipher {
     pub fn decrypt(&self, name: &str, object: &[u8]) -> Option<Bytes> {
         let (nonce, body) = object.strip_prefix(MAGIC)?.split_first_chunk()?;
         let (nonce, mut body) = (Nonce::assume_unique_for_key(*nonce), body.to_vec());
-        let length = self
-            .0
-            .open_in_place(nonce, Aad::from(name), &mut body)
-            .ok()?
-            .len();
+        let plaintext = self.0.open_in_place(nonce, Aad::from(name), &mut body);
+        let length = plaintext.ok()?.len();
         body.truncate(length);
         Some(body.into())
     }

@@ -1,4 +1,4 @@
-//! A store in a folder. Only the user who runs the node may read what it makes: a backup holds secrets.
+//! A store in a local directory. Its files are readable only by the node's user, because a backup contains secrets.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -9,67 +9,68 @@ use std::time::Duration;
 use bytes::Bytes;
 use onsale_auth::secret::random;
 
-use super::{Listed, Objects};
+use super::{Backend, ObjectInfo};
 
-/// Begins the name of a file that is not complete.
+/// The name prefix of a file that is still being written.
 const DRAFT: &str = ".draft-";
 /// A draft of this age was left by a process that has ended.
 const DRAFT_AGE_MAX: Duration = Duration::from_secs(3_600);
 
-pub(super) struct Folder(pub PathBuf);
+pub(super) struct Directory(pub PathBuf);
 
-impl Objects for Folder {
+impl Backend for Directory {
     fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
         Ok(unless_missing(fs::read(self.0.join(name)))?.map(Bytes::from))
     }
 
     fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
         let path = self.0.join(name);
-        let folder = path.parent().unwrap_or(&self.0);
-        if !folder.is_dir() {
+        let dir = path.parent().unwrap_or(&self.0);
+        if !dir.is_dir() {
             let mut builder = fs::DirBuilder::new();
-            builder.recursive(true).mode(0o700).create(folder)?;
-            sync(&folder.join(".."))?;
+            builder.recursive(true).mode(0o700).create(dir)?;
+            sync(&dir.join(".."))?;
         }
-        let draft = folder.join(format!("{DRAFT}{:x}", u64::from_le_bytes(random()?)));
+        let draft = dir.join(format!("{DRAFT}{:x}", u64::from_le_bytes(random()?)));
         let mut options = fs::OpenOptions::new();
         options.write(true).create_new(true).mode(0o600);
         let mut file = options.open(&draft)?;
         let written = file.write_all(&bytes).and_then(|()| file.sync_all());
-        let named = written.and_then(|()| {
+        let result = written.and_then(|()| {
             if replace {
                 return fs::rename(&draft, &path);
             }
             match fs::hard_link(&draft, &path) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
-                linked => linked,
+                result => result,
             }
         });
-        if named.is_err() || !replace {
-            // One that stays is removed by a later listing.
-            let _stays = fs::remove_file(&draft);
+        if result.is_err() || !replace {
+            // If this fails, a later listing removes the draft.
+            let _ = fs::remove_file(&draft);
         }
-        named?;
-        Ok(sync(folder)?)
+        result?;
+        Ok(sync(dir)?)
     }
 
-    fn list(&self, folder: &str, after: &str) -> anyhow::Result<Vec<Listed>> {
-        let mut listed = Vec::new();
-        for (name, about) in items(&self.0.join(folder), after)? {
+    fn list(&self, dir: &str, after: &str) -> anyhow::Result<Vec<ObjectInfo>> {
+        let mut listing = Vec::new();
+        for (name, metadata) in items(&self.0.join(dir), after)? {
             if !name.starts_with(DRAFT) {
-                listed.push((name, about.len()));
-            } else if about.modified()?.elapsed().unwrap_or_default() > DRAFT_AGE_MAX {
-                // It may hold data that retention has to delete. A reader may lack the right.
-                let _stays = fs::remove_file(self.0.join(folder).join(name));
+                listing.push((name, metadata.len()));
+            } else if metadata.modified()?.elapsed().unwrap_or_default() > DRAFT_AGE_MAX {
+                // It may hold data that retention has to delete. Errors are ignored, because a reader may lack
+                // permission.
+                let _ = fs::remove_file(self.0.join(dir).join(name));
             }
         }
-        Ok(listed)
+        Ok(listing)
     }
 
-    fn folders(&self) -> anyhow::Result<Vec<String>> {
+    fn dirs(&self) -> anyhow::Result<Vec<String>> {
         let items = items(&self.0, "")?.into_iter();
-        let folders = items.filter(|(_, about)| about.is_dir());
-        Ok(folders.map(|(name, _)| name).collect())
+        let dirs = items.filter(|(_, metadata)| metadata.is_dir());
+        Ok(dirs.map(|(name, _)| name).collect())
     }
 
     fn delete(&self, name: &str) -> anyhow::Result<()> {
@@ -78,16 +79,16 @@ impl Objects for Folder {
     }
 }
 
-/// Returns what is in a folder behind a name; nothing if there is no such folder.
-fn items(folder: &Path, after: &str) -> io::Result<Vec<(String, fs::Metadata)>> {
+/// Returns the entries whose names sort after `after`. A missing directory counts as empty.
+fn items(dir: &Path, after: &str) -> io::Result<Vec<(String, fs::Metadata)>> {
     let mut items = Vec::new();
-    for item in unless_missing(fs::read_dir(folder))?.into_iter().flatten() {
+    for item in unless_missing(fs::read_dir(dir))?.into_iter().flatten() {
         let item = item?;
         let name = item.file_name().to_string_lossy().into_owned();
         if name.as_str() > after
-            && let Some(about) = unless_missing(fs::metadata(item.path()))?
+            && let Some(metadata) = unless_missing(fs::metadata(item.path()))?
         {
-            items.push((name, about));
+            items.push((name, metadata));
         }
     }
     Ok(items)
@@ -100,6 +101,6 @@ fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-fn sync(folder: &Path) -> io::Result<()> {
-    fs::File::open(folder)?.sync_all()
+fn sync(dir: &Path) -> io::Result<()> {
+    fs::File::open(dir)?.sync_all()
 }

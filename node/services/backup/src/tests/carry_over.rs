@@ -1,4 +1,4 @@
-//! Tests how a restore handles moves and releases, on logs that are written entry by entry.
+//! Tests how a restore handles moves, feature flags and API keys. Also has the helpers that write logs entry by entry.
 
 use actors::codec::{record, rules, venue};
 use cluster::map::sale_index;
@@ -16,24 +16,24 @@ use proto::log::v1::move_step::Step;
 use proto::log::v1::part::Body;
 
 use super::*;
-use crate::carry_over::mend;
+use crate::carry_over::prepare;
 use crate::cut::Cut;
 
 pub const EVENT: u64 = 7;
 /// The event is created at this time and sells order 1 then.
-pub const BEGUN_MS: u64 = 1_700_000_000_000;
-/// The moment that is restored.
-pub const MOMENT_MS: u64 = BEGUN_MS + 1_000;
+pub const START_MS: u64 = 1_700_000_000_000;
+/// The restore point.
+pub const POINT_MS: u64 = START_MS + 1_000;
 /// The time of order 2.
-pub const LATER_MS: u64 = BEGUN_MS + 2_000;
+pub const LATER_MS: u64 = START_MS + 2_000;
 /// All groups are backed up until then.
-pub const COMPLETE_MS: u64 = BEGUN_MS + 3_000;
+pub const COMPLETE_MS: u64 = START_MS + 3_000;
 
-impl Place {
+impl Fixture {
     /// Returns a backup in which the event sells twice in group 1, and group 2 has nothing. `changes` follow in the map, and
     /// the `steps` of a move in group 1.
-    pub fn selling(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Place {
-        let (place, level) = (Place::new(), || cluster::level::write(2).unwrap());
+    pub fn selling(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Fixture {
+        let (fixture, level) = (Fixture::new(), || cluster::level::write(2).unwrap());
         let node = log::PutNode {
             node_id: 1,
             peer_address: "127.0.0.1:0".into(),
@@ -61,36 +61,30 @@ impl Place {
             Change::SetSaleState(log::SetSaleState { sale_id, state }),
         ];
         let changes = founding
-            .map(|change| (BEGUN_MS, change))
+            .map(|change| (START_MS, change))
             .into_iter()
             .chain(changes);
-        place.log(ROOT_GROUP, 0, changes.map(map_entry));
+        fixture.log(ROOT_GROUP, 0, changes.map(map_entry));
 
         let mut parts = vec![
-            (BEGUN_MS, Body::RaiseLevel(level())),
-            (BEGUN_MS, creation()),
-            command(BEGUN_MS, 1, Command::OpenSale),
+            (START_MS, Body::RaiseLevel(level())),
+            (START_MS, creation()),
+            command(START_MS, 1, Command::OpenSale),
         ];
-        parts.extend(
-            purchase(BEGUN_MS, 1)
-                .into_iter()
-                .chain(purchase(LATER_MS, 2)),
-        );
+        parts.extend(purchase(START_MS, 1));
+        parts.extend(purchase(LATER_MS, 2));
         for (at_ms, step) in steps {
             let step = Some(step);
             parts.push((at_ms, Body::MoveStep(log::MoveStep { number: 1, step })));
         }
-        place.log(1, 0, parts.into_iter().map(sale_entry));
-        place.log(2, 0, [sale_entry((BEGUN_MS, Body::RaiseLevel(level())))]);
-        place
+        fixture.log(1, 0, parts.into_iter().map(sale_entry));
+        fixture.log(2, 0, [sale_entry((START_MS, Body::RaiseLevel(level())))]);
+        fixture
     }
 
     pub fn drill(&self, max_loss_s: u64) -> anyhow::Result<()> {
-        drill::drill(
-            || Backup::of(self.store.clone()),
-            self.folder.path(),
-            max_loss_s,
-        )
+        let open = || Backup::of(self.store.clone());
+        drill::drill(open, self.dir.path(), max_loss_s)
     }
 
     /// Writes entries as one chunk, from the index `first` on.
@@ -128,7 +122,9 @@ impl Place {
             as_of_ms,
         })
         .name(group);
-        self.store.put(&name, layout::seal(&name, &chunk)).unwrap();
+        self.store
+            .put(&name, layout::encode(&name, &chunk))
+            .unwrap();
         name
     }
 }
@@ -139,11 +135,8 @@ pub fn map_entry((at_ms, change): (u64, Change)) -> Bytes {
         change: Some(change),
         ..Default::default()
     };
-    log::MapEntry {
-        changes: vec![change],
-    }
-    .encode_to_vec()
-    .into()
+    let changes = vec![change];
+    log::MapEntry { changes }.encode_to_vec().into()
 }
 
 pub fn sale_entry((at_ms, body): (u64, Body)) -> Bytes {
@@ -195,7 +188,7 @@ pub fn command(at_ms: u64, number: u128, command: Command<'_>) -> (u64, Body) {
 
 pub fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
     let (hold, order) = (HoldId(id), OrderId(id));
-    let place = PlaceHold {
+    let request = PlaceHold {
         token: None,
         wishes: None,
         hold,
@@ -211,18 +204,14 @@ pub fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
         seats: &[],
         sections: &[],
     };
-    let payment = PaymentReference::new(b"paid").unwrap();
+    let confirm = Command::ConfirmHold {
+        hold,
+        order,
+        payment: PaymentReference::new(b"paid").unwrap(),
+    };
     [
-        command(at_ms, 2, Command::PlaceHold(place)),
-        command(
-            at_ms,
-            3,
-            Command::ConfirmHold {
-                hold,
-                order,
-                payment,
-            },
-        ),
+        command(at_ms, 2, Command::PlaceHold(request)),
+        command(at_ms, 3, confirm),
     ]
 }
 
@@ -238,57 +227,52 @@ pub fn fence() -> Step {
 }
 
 #[track_caller]
-fn must_be_the_later_order(lines: &[Line]) {
+fn assert_only_later_order(lines: &[Line]) {
     let text = serde_json::to_string(lines).unwrap();
     assert!(lines.len() == 1 && text.contains(&id_text(2)), "{text}");
 }
 
 #[tokio::test]
-async fn an_event_that_has_left_one_log_and_not_reached_the_other_is_not_taken_as_deleted() {
+async fn event_in_transit_between_groups_is_not_treated_as_deleted() {
     let discard = Step::Discard(log::DiscardCopy {});
-    let place = Place::selling(
-        Vec::new(),
-        vec![(COMPLETE_MS + 1, fence()), (COMPLETE_MS + 2, discard)],
-    );
-    let (backup, folder) = (place.backup(), place.folder.path().join("restored"));
-    let restored = restore::restore(&backup, &at(MOMENT_MS), &folder)
-        .await
-        .unwrap();
+    let steps = vec![(COMPLETE_MS + 1, fence()), (COMPLETE_MS + 2, discard)];
+    let fixture = Fixture::selling(Vec::new(), steps);
+    let restored = fixture.restore(&at(POINT_MS)).await.unwrap();
     assert_eq!((restored.orders(), restored.gap.channels.len()), (1, 1));
-    must_be_the_later_order(&restored.gap.channels[0].lines);
+    assert_only_later_order(&restored.gap.channels[0].lines);
 }
 
 #[tokio::test]
-async fn of_two_later_copies_the_one_that_came_by_the_last_move_counts() {
-    let place = Place::selling(Vec::new(), Vec::new());
+async fn copy_from_the_last_move_is_the_later_state() {
+    let fixture = Fixture::selling(Vec::new(), Vec::new());
     for (stale, newest) in [(1, 2), (2, 1)] {
-        let mut cut = Cut::at(&place.backup(), MOMENT_MS).await.unwrap();
+        let mut cut = Cut::at(&fixture.backup(), POINT_MS).await.unwrap();
         let mut moved = cut.later_groups[&1].clone();
         // The log of its new group is shorter than that of its old one.
         moved.sales[0].applied_index = sale_index(1, 1);
         cut.later_groups = [(stale, cut.groups[&1].clone()), (newest, moved)].into();
-        must_be_the_later_order(&mend(&mut cut).unwrap().gap);
+        assert_only_later_order(&prepare(&mut cut).unwrap().gap);
     }
 }
 
 #[test]
-fn a_drill_passes_although_its_moment_falls_into_the_pause_of_a_move() {
-    let place = Place::selling(Vec::new(), vec![(LATER_MS, fence())]);
-    place.drill(u64::MAX).unwrap();
-    let sealed = place.store.read(layout::DRILL).unwrap();
-    let drill: log::BackupDrill = layout::unseal(layout::DRILL, &sealed).unwrap();
+fn drill_passes_while_an_event_is_fenced_for_a_move() {
+    let fixture = Fixture::selling(Vec::new(), vec![(LATER_MS, fence())]);
+    fixture.drill(u64::MAX).unwrap();
+    let bytes = fixture.store.read(layout::DRILL).unwrap();
+    let drill: log::BackupDrill = layout::decode(layout::DRILL, &bytes).unwrap();
     assert_eq!(drill.orders, 2);
 }
 
 #[tokio::test]
-async fn a_release_that_was_taken_back_later_stays_so_and_none_is_widened() {
+async fn feature_flag_keeps_later_reductions_but_not_increases() {
     let put = |name: &str, buckets| log::PutRelease {
         name: name.into(),
         seed: vec![7; 16].into(),
         buckets,
         ..Default::default()
     };
-    let returned = |name| log::PutRelease {
+    let rolled_back = |name| log::PutRelease {
         returned: "too slow".into(),
         ..put(name, 500)
     };
@@ -296,7 +280,7 @@ async fn a_release_that_was_taken_back_later_stays_so_and_none_is_widened() {
         put("off", 0),
         put("lowered", 100),
         put("raised", 900),
-        returned("returned"),
+        rolled_back("returned"),
         log::PutRelease {
             is_removed: true,
             ..put("removed", 500)
@@ -307,30 +291,28 @@ async fn a_release_that_was_taken_back_later_stays_so_and_none_is_widened() {
         .map(|it| it.name.as_str())
         .chain(["behind a hole"]);
     let mut changes: Vec<_> = names
-        .map(|name| (BEGUN_MS, Change::PutRelease(put(name, 500))))
+        .map(|name| (START_MS, Change::PutRelease(put(name, 500))))
         .collect();
-    let known = Place::selling(changes.clone(), Vec::new())
+    let initial = Fixture::selling(changes.clone(), Vec::new())
         .backup()
         .map()
         .unwrap()
         .releases;
     for put in later.into_iter().chain([put("new", 500)]) {
-        let revision = known.get(&put.name).map_or(0, |known| known.revision);
-        changes.push((
-            LATER_MS,
-            Change::PutRelease(log::PutRelease { revision, ..put }),
-        ));
+        let revision = initial.get(&put.name).map_or(0, |flag| flag.revision);
+        let change = Change::PutRelease(log::PutRelease { revision, ..put });
+        changes.push((LATER_MS, change));
     }
-    let place = Place::selling(changes, Vec::new());
-    let unreached = Change::PutRelease(returned("behind a hole"));
-    place.log(ROOT_GROUP, 100, [map_entry((LATER_MS, unreached))]);
+    let fixture = Fixture::selling(changes, Vec::new());
+    let after_hole = Change::PutRelease(rolled_back("behind a hole"));
+    fixture.log(ROOT_GROUP, 100, [map_entry((LATER_MS, after_hole))]);
 
-    let mut cut = Cut::at(&place.backup(), MOMENT_MS).await.unwrap();
-    assert_eq!(cut.map.releases, known);
-    let notes = mend(&mut cut).unwrap().notes;
-    let releases = cut.map.releases.values();
+    let mut cut = Cut::at(&fixture.backup(), POINT_MS).await.unwrap();
+    assert_eq!(cut.map.releases, initial);
+    let notes = prepare(&mut cut).unwrap().notes;
+    let flags = cut.map.releases.values();
     assert_eq!(
-        Vec::from_iter(releases.map(|it| (it.name.as_str(), it.buckets, it.returned.as_str()))),
+        Vec::from_iter(flags.map(|it| (it.name.as_str(), it.buckets, it.returned.as_str()))),
         [
             ("behind a hole", 500, "too slow"),
             ("lowered", 100, ""),
@@ -340,29 +322,20 @@ async fn a_release_that_was_taken_back_later_stays_so_and_none_is_widened() {
         ]
     );
     let count = |start| notes.iter().filter(|it| it.starts_with(start)).count();
-    assert_eq!(
-        ["kept: feature", "undone: feature"].map(count),
-        [5, 2],
-        "{notes:?}"
-    );
+    let counts = ["kept: feature", "undone: feature"].map(count);
+    assert_eq!(counts, [5, 2], "{notes:?}");
 }
 
 #[tokio::test]
 async fn hole_after_the_restore_point_is_reported() {
-    let place = Place::selling(Vec::new(), Vec::new());
-    place.log(1, 100, purchase(COMPLETE_MS, 3).map(sale_entry));
-    let folder = place.folder.path().join("restored");
-    let restored = restore::restore(&place.backup(), &at(MOMENT_MS), &folder).await;
-    assert!(
-        restored
-            .unwrap()
-            .to_string()
-            .contains("are NOT in gap.json")
-    );
+    let fixture = Fixture::selling(Vec::new(), Vec::new());
+    fixture.log(1, 100, purchase(COMPLETE_MS, 3).map(sale_entry));
+    let restored = fixture.restore(&at(POINT_MS)).await.unwrap();
+    assert!(restored.to_string().contains("are NOT in gap.json"));
 }
 
 #[tokio::test]
-async fn unfenced_copy_names_what_the_running_cluster_still_needs() {
+async fn unfenced_copy_lists_manual_steps_for_the_running_cluster() {
     let key = log::PutKey {
         key_id: "lost".into(),
         operator: true,
@@ -373,24 +346,22 @@ async fn unfenced_copy_names_what_the_running_cluster_still_needs() {
         key_id: "lost".into(),
     };
     let changes = vec![
-        (BEGUN_MS, Change::PutKey(key)),
+        (START_MS, Change::PutKey(key)),
         (LATER_MS, Change::RevokeKey(revocation)),
     ];
-    let place = Place::selling(changes, Vec::new());
+    let fixture = Fixture::selling(changes, Vec::new());
     let later = [
         command(LATER_MS, 90, Command::SetTicketSecret { secret: [7; 32] }),
         command(LATER_MS, 91, domain::command::Service::CancelEvent.into()),
     ];
-    place.log(1, 7, later.map(sale_entry));
-    let directory = place.folder.path().join("scratch");
-    let restored = restore::restore(&place.backup(), &at(MOMENT_MS), &directory).await;
-    let said = restored.unwrap().to_string();
+    fixture.log(1, 7, later.map(sale_entry));
+    let output = fixture.restore(&at(POINT_MS)).await.unwrap().to_string();
     for step in [
         "pause event 7 now",
         "test a ticket code of event 7",
         "revoke key lost again",
     ] {
-        assert!(said.contains(step), "{said}");
+        assert!(output.contains(step), "{output}");
     }
 }
 
@@ -411,18 +382,14 @@ async fn user_who_changed_the_password_later_is_kept() {
     };
     let changes = vec![
         (
-            BEGUN_MS,
+            START_MS,
             Change::RaiseLevel(cluster::level::write(3).unwrap()),
         ),
-        (BEGUN_MS, Change::PutKey(user("old"))),
+        (START_MS, Change::PutKey(user("old"))),
         (LATER_MS, Change::ReplaceKey(replace)),
     ];
-    let place = Place::selling(changes, Vec::new());
-    let directory = place.folder.path().join("scratch");
-    let restored = restore::restore(&place.backup(), &at(MOMENT_MS), &directory).await;
-    let said = restored.unwrap().to_string();
-    assert!(
-        said.contains(" 0 keys revoked") && said.contains("check the roles of anna"),
-        "{said}"
-    );
+    let fixture = Fixture::selling(changes, Vec::new());
+    let output = fixture.restore(&at(POINT_MS)).await.unwrap().to_string();
+    assert!(output.contains(" 0 keys revoked"), "{output}");
+    assert!(output.contains("check the roles of anna"), "{output}");
 }

@@ -8,15 +8,15 @@ use domain::ids::{BuyerId, HoldId};
 use domain::venue::{SectionPlan, Venue};
 use proto::log::v1::part::Body;
 
-use super::carry_over::{BEGUN_MS, command, creation, purchase, sale_entry};
+use super::carry_over::{START_MS, command, creation, purchase, sale_entry};
 use super::mock_store::{Mock, config};
 use super::*;
 
-/// One for every round of 2 s, each with one order.
+/// One chunk with one order for each two-second shipping round.
 const CHUNKS: u64 = 43_200;
 
-fn a_day_of_sales() -> Place {
-    let place = Place::selling(Vec::new(), Vec::new());
+fn day_of_sales() -> Fixture {
+    let fixture = Fixture::selling(Vec::new(), Vec::new());
     let Body::CreateSale(mut create) = creation() else {
         unreachable!()
     };
@@ -27,14 +27,14 @@ fn a_day_of_sales() -> Place {
     create.venue = Some(venue::to_proto(&Venue { sections }));
     let level = Body::RaiseLevel(cluster::level::write(2).unwrap());
     let opening = [
-        (BEGUN_MS, level),
-        (BEGUN_MS, Body::CreateSale(create)),
-        command(BEGUN_MS, 1, Command::OpenSale),
+        (START_MS, level),
+        (START_MS, Body::CreateSale(create)),
+        command(START_MS, 1, Command::OpenSale),
     ];
-    std::fs::remove_dir_all(place.folder.path().join("backup/group-1")).unwrap();
-    place.log_until(1, 0, BEGUN_MS, opening.map(sale_entry));
+    std::fs::remove_dir_all(fixture.dir.path().join("backup/group-1")).unwrap();
+    fixture.log_until(1, 0, START_MS, opening.map(sale_entry));
     for round in 1..=CHUNKS {
-        let (at_ms, id) = (BEGUN_MS + round * 2_000, round.into());
+        let (at_ms, id) = (START_MS + round * 2_000, round.into());
         let hold = PlaceHold {
             hold: HoldId(id),
             buyer: BuyerId(id),
@@ -49,60 +49,49 @@ fn a_day_of_sales() -> Place {
             sections: &[],
         };
         let [_, confirm] = purchase(at_ms, id);
-        place.log_until(
-            1,
-            1 + 2 * round,
-            at_ms,
-            [command(at_ms, 2, Command::PlaceHold(hold)), confirm].map(sale_entry),
-        );
+        let parts = [command(at_ms, 2, Command::PlaceHold(hold)), confirm];
+        fixture.log_until(1, 1 + 2 * round, at_ms, parts.map(sale_entry));
     }
-    place
+    fixture
 }
 
-/// Returns the number of requests.
-fn restore_from_afar(place: &Place, label: &str) -> usize {
+/// Copies the backup to a slow mock bucket, restores from there, and returns the number of requests.
+fn restore_from_bucket(fixture: &Fixture, label: &str) -> usize {
     let (port, mock) = Mock::start();
     mock.lock().unwrap().latency = Duration::from_millis(50);
-    let mut waiting = vec![place.folder.path().join("backup")];
-    while let Some(path) = waiting.pop() {
+    let mut stack = vec![fixture.dir.path().join("backup")];
+    while let Some(path) = stack.pop() {
         if let Ok(directory) = path.read_dir() {
-            waiting.extend(directory.map(|item| item.unwrap().path()));
+            stack.extend(directory.map(|item| item.unwrap().path()));
         } else {
-            let name = format!(
-                "/tickets/{}",
-                path.strip_prefix(place.folder.path()).unwrap().display()
-            );
-            mock.lock()
-                .unwrap()
-                .objects
-                .insert(name, std::fs::read(path).unwrap());
+            let relative = path.strip_prefix(fixture.dir.path()).unwrap();
+            let name = format!("/tickets/{}", relative.display());
+            let bytes = std::fs::read(path).unwrap();
+            mock.lock().unwrap().objects.insert(name, bytes);
         }
     }
-    let (begun, to) = (Instant::now(), "s3://tickets/backup".into());
-    let backup = Backup::of(
-        Store::open(&BackupConfig {
-            to,
-            ..config("127.0.0.1", port)
-        })
-        .unwrap(),
-    )
-    .unwrap();
-    let (options, directory) = (restore::Options::default(), place.folder.path().join(label));
+    let start = Instant::now();
+    let config = BackupConfig {
+        to: "s3://tickets/backup".into(),
+        ..config("127.0.0.1", port)
+    };
+    let backup = Backup::of(Store::open(&config).unwrap()).unwrap();
+    let (options, directory) = (restore::Options::default(), fixture.dir.path().join(label));
     let restored = playback::block_on(restore::restore(&backup, &options, &directory)).unwrap();
     assert_eq!(restored.orders() as u64, CHUNKS);
     let requests = mock.lock().unwrap().requests.len();
-    println!("{label}: {:.1?}, {requests} requests", begun.elapsed());
+    println!("{label}: {:.1?}, {requests} requests", start.elapsed());
     requests
 }
 
 #[test]
 #[ignore = "slow: writes and fetches 43,200 objects"]
 fn day_of_steady_sales_takes_few_requests_once_it_is_merged() {
-    let place = a_day_of_sales();
-    restore_from_afar(&place, "unmerged");
-    for run in compaction::runs(place.backup().history(1).unwrap()) {
-        let (name, bytes) = compaction::merge(&place.store, 1, run).unwrap();
-        place.store.put(&name, bytes).unwrap();
+    let fixture = day_of_sales();
+    restore_from_bucket(&fixture, "unmerged");
+    for run in compaction::runs(fixture.backup().history(1).unwrap()) {
+        let (name, bytes) = compaction::merge(&fixture.store, 1, run).unwrap();
+        fixture.store.put(&name, bytes).unwrap();
     }
-    assert!(restore_from_afar(&place, "merged") < 500);
+    assert!(restore_from_bucket(&fixture, "merged") < 500);
 }

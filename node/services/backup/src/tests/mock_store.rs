@@ -29,7 +29,7 @@ impl Mock {
         let address = serve(move |request, stream| {
             let latency = shared.lock().unwrap().latency;
             std::thread::sleep(latency);
-            shared.lock().unwrap().answer(request, stream)
+            shared.lock().unwrap().respond(request, stream)
         });
         (address.port(), mock)
     }
@@ -38,15 +38,11 @@ impl Mock {
     fn list(&self, path: &str) -> String {
         let (bucket, query) = path.split_once('?').unwrap();
         let query: BTreeMap<String, String> = serde_urlencoded::from_str(query).unwrap();
-        let (prefix, after) = (
-            &query["prefix"],
-            query.get("continuation-token").or(query.get("start-after")),
-        );
+        let prefix = &query["prefix"];
+        let after = query.get("continuation-token").or(query.get("start-after"));
+        let start = format!("{bucket}/{}\0", after.unwrap_or(prefix));
         let (mut items, mut next) = (Vec::new(), String::new());
-        for (name, bytes) in self
-            .objects
-            .range(format!("{bucket}/{}\0", after.unwrap_or(prefix))..)
-        {
+        for (name, bytes) in self.objects.range(start..) {
             let key = &name[bucket.len() + 1..];
             let Some(rest) = key.strip_prefix(prefix) else {
                 break;
@@ -72,13 +68,11 @@ impl Mock {
             }
         }
         items.sort();
-        format!(
-            "<ListBucketResult>{}{next}</ListBucketResult>",
-            items.concat()
-        )
+        let items = items.concat();
+        format!("<ListBucketResult>{items}{next}</ListBucketResult>")
     }
 
-    fn answer(&mut self, request: Request, stream: &TcpStream) -> io::Result<()> {
+    fn respond(&mut self, request: Request, stream: &TcpStream) -> io::Result<()> {
         let head = request.head.to_lowercase();
         let words: Vec<&str> = head.split(' ').collect();
         let (status, body): (u16, Vec<u8>) = match (words[0], words[1]) {

@@ -1,4 +1,4 @@
-//! What a restore to a point does with each kind of later change.
+//! Tests what a point-in-time restore does with each kind of later change.
 
 use std::sync::Arc;
 
@@ -14,26 +14,26 @@ use domain::vault::Terms;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
-use super::carry_over::{BEGUN_MS, COMPLETE_MS, EVENT, MOMENT_MS, purchase, sale_entry};
+use super::carry_over::{COMPLETE_MS, EVENT, POINT_MS, START_MS, purchase, sale_entry};
 use super::*;
-use crate::carry_over::{apply, mend};
+use crate::carry_over::{apply, prepare};
 use crate::cut::{Cut, unpack};
 
 /// A cut at the newest log level, whose two states a test changes.
-struct Story(Cut);
+struct Scenario(Cut);
 
-impl Story {
-    async fn new() -> Story {
+impl Scenario {
+    async fn new() -> Scenario {
         let level = cluster::level::write(cluster::level::HIGHEST);
-        let raise = (BEGUN_MS, Change::RaiseLevel(level.clone().unwrap()));
-        let place = Place::selling(vec![raise], Vec::new());
-        let mut cut = Cut::at(&place.backup(), MOMENT_MS).await.unwrap();
+        let raise = (START_MS, Change::RaiseLevel(level.clone().unwrap()));
+        let fixture = Fixture::selling(vec![raise], Vec::new());
+        let mut cut = Cut::at(&fixture.backup(), POINT_MS).await.unwrap();
         for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
             group.log_level.clone_from(&level);
         }
-        let mut story = Story(cut);
-        story.edit(0..2, |sale| sale.raise_level(cluster::level::HIGHEST));
-        story
+        let mut case = Scenario(cut);
+        case.edit(0..2, |sale| sale.raise_level(cluster::level::HIGHEST));
+        case
     }
 
     /// Side 0 is the restore point, and side 1 the end of the backup.
@@ -61,23 +61,24 @@ impl Story {
 
     fn restore(&mut self) -> (Sale, String) {
         let (cut, mut notes) = (&mut self.0, Vec::new());
-        earlier::add_later_events(cut, &mut notes).unwrap();
-        earlier::keep_events_live(cut, &mut notes).unwrap();
-        notes.extend(mend(cut).unwrap().notes);
+        later_orders::add_later_events(cut, &mut notes).unwrap();
+        later_orders::keep_events_live(cut, &mut notes).unwrap();
+        notes.extend(prepare(cut).unwrap().notes);
         assert_eq!(Map::decode(cut.map.encode()).unwrap(), cut.map);
         (unpack(&cut.groups[&1].sales[0]).unwrap(), notes.join("\n"))
     }
 }
 
+/// A change before the restore point is in both states, and a later one only in the second.
 const BEFORE: std::ops::Range<usize> = 0..2;
 const LATER: std::ops::Range<usize> = 1..2;
 
 #[tokio::test]
-async fn unfinished_season_ticket_meets_its_recorded_part_and_takes_no_later_number() {
-    let place = Place::selling(Vec::new(), Vec::new());
+async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_numbers() {
+    let fixture = Fixture::selling(Vec::new(), Vec::new());
     let [hold, _] = purchase(COMPLETE_MS, 9);
-    place.log(1, 7, [sale_entry(hold)]);
-    let latest = Cut::latest(&place.backup()).await.unwrap();
+    fixture.log(1, 7, [sale_entry(hold)]);
+    let latest = Cut::latest(&fixture.backup()).await.unwrap();
     let mut first = unpack(&latest.groups[&1].sales[0]).unwrap();
     let mut other = first.clone();
     let buy = Service::BuySeason {
@@ -92,22 +93,22 @@ async fn unfinished_season_ticket_meets_its_recorded_part_and_takes_no_later_num
         apply(&mut other, PartnerId(0), pin.into());
     }
     other.raise_level(cluster::level::HIGHEST);
-    let mut story = Story::new().await;
-    story.edit(LATER, |sale| sale.clone_from(&other));
-    let Story(mut cut) = story;
+    let mut case = Scenario::new().await;
+    case.edit(LATER, |sale| sale.clone_from(&other));
+    let Scenario(mut cut) = case;
     cut.later_groups.get_mut(&2).unwrap().sales = vec![log::SaleSnapshot {
         sale_id: 1,
         ..actors::codec::snapshot::write(&first.export(), 2)
     }];
 
-    let mended = mend(&mut cut).unwrap();
+    let report = prepare(&mut cut).unwrap();
     let [restored, last] =
         [&cut.groups, &cut.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap().export());
     assert_eq!(restored.orders.len(), last.orders.len());
     assert_ne!(restored.orders, last.orders);
     assert_eq!(restored.seasons.len(), 1);
     assert_eq!(restored.seasons, last.seasons);
-    let recording = crate::reapply::Recording::decode(&mended.recordings[0].recording).unwrap();
+    let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
     let (merged, _) = recording.merge(&restored, &Default::default()).unwrap();
     assert_eq!(merged.export().orders, last.orders);
 }
@@ -143,7 +144,7 @@ async fn undone_restriction_pauses_the_event() {
         buyer_limit: 1,
         ..Default::default()
     });
-    for (command, listed, phase) in [
+    for (command, expected, phase) in [
         (Command::PauseSale, "is paused", Phase::Paused),
         (Command::CloseSale, "end of the sale", Phase::Paused),
         (Service::CancelEvent.into(), "cancellation", Phase::Paused),
@@ -157,22 +158,20 @@ async fn undone_restriction_pauses_the_event() {
         (prices(20, &[]), "price list", Phase::Open),
         (Command::SetNote { note: "late" }, "note", Phase::Open),
     ] {
-        let mut story = Story::new().await;
-        story.send(BEFORE, prices(30, &[]));
-        story.send(LATER, command);
-        let (sale, notes) = story.restore();
-        assert!(
-            sale.phase() == phase && notes.contains(listed),
-            "{listed}: {notes}"
-        );
+        let mut case = Scenario::new().await;
+        case.send(BEFORE, prices(30, &[]));
+        case.send(LATER, command);
+        let (sale, notes) = case.restore();
+        assert_eq!(sale.phase(), phase, "{expected}: {notes}");
+        assert!(notes.contains(expected), "{expected}: {notes}");
     }
 }
 
 #[tokio::test]
-async fn withdrawn_opening_does_not_happen() {
+async fn scheduled_opening_that_was_removed_later_does_not_happen() {
     for (is_draft, phase) in [(false, Phase::Paused), (true, Phase::Announced)] {
-        let (mut story, opens_ms) = (Story::new().await, BEGUN_MS + 60_000);
-        story.edit(BEFORE, |sale| {
+        let (mut case, opens_ms) = (Scenario::new().await, START_MS + 60_000);
+        case.edit(BEFORE, |sale| {
             let mut state = sale.export();
             state.phase = Phase::Announced;
             *sale = Sale::restore(state).unwrap();
@@ -181,58 +180,45 @@ async fn withdrawn_opening_does_not_happen() {
             sale_opens_at_ms: Some(opens_ms),
             ..Default::default()
         };
-        story.send(0..1, Service::SetSchedule { schedule }.into());
-        story
-            .0
-            .map
-            .sales
-            .get_mut(&EVENT)
-            .unwrap()
-            .details
-            .sale_opens_at_ms = opens_ms as i64;
+        case.send(0..1, Service::SetSchedule { schedule }.into());
+        let entry = case.0.map.sales.get_mut(&EVENT).unwrap();
+        entry.details.sale_opens_at_ms = opens_ms as i64;
         if is_draft {
-            story.change(LATER, draft());
+            case.change(LATER, draft());
         }
-        let (sale, notes) = story.restore();
-        assert_eq!(
-            (sale.phase(), sale.sale_opens_ms().is_none()),
-            (phase, is_draft),
-            "{notes}"
-        );
-        assert_eq!(story.0.map.listings.contains_key(&EVENT), is_draft);
+        let (sale, notes) = case.restore();
+        assert_eq!(sale.phase(), phase, "{notes}");
+        assert_eq!(sale.sale_opens_ms().is_none(), is_draft, "{notes}");
+        assert_eq!(case.0.map.listings.contains_key(&EVENT), is_draft);
     }
 }
 
 #[tokio::test]
 async fn later_event_keeps_its_series_listing_and_accounts() {
-    let mut story = Story::new().await;
-    story.change(0..1, removal());
-    story.0.groups.get_mut(&1).unwrap().sales.clear();
+    let mut case = Scenario::new().await;
+    case.change(0..1, removal());
+    case.0.groups.get_mut(&1).unwrap().sales.clear();
     let (sale_id, names) = (EVENT, vec!["other".into()]);
-    story.change(LATER, draft());
-    story.change(
-        LATER,
-        Change::PutSeriesMember(log::PutSeriesMember {
-            sale_id,
-            series_id: 1,
-            ..Default::default()
-        }),
-    );
-    story.change(
-        LATER,
-        Change::BindPaymentAccounts(log::BindPaymentAccounts { sale_id, names }),
-    );
-    assert_eq!(story.restore().0.phase(), Phase::Paused);
-    assert_eq!(story.0.map, story.0.later_map);
+    case.change(LATER, draft());
+    let member = log::PutSeriesMember {
+        sale_id,
+        series_id: 1,
+        ..Default::default()
+    };
+    case.change(LATER, Change::PutSeriesMember(member));
+    let accounts = log::BindPaymentAccounts { sale_id, names };
+    case.change(LATER, Change::BindPaymentAccounts(accounts));
+    assert_eq!(case.restore().0.phase(), Phase::Paused);
+    assert_eq!(case.0.map, case.0.later_map);
 }
 
 #[tokio::test]
 async fn deleted_event_comes_back_as_a_paused_draft() {
-    let mut story = Story::new().await;
-    story.change(LATER, removal());
-    story.0.later_groups.clear();
-    assert_eq!(story.restore().0.phase(), Phase::Paused);
-    assert!(story.0.map.listings[&EVENT].0.is_draft);
+    let mut case = Scenario::new().await;
+    case.change(LATER, removal());
+    case.0.later_groups.clear();
+    assert_eq!(case.restore().0.phase(), Phase::Paused);
+    assert!(case.0.map.listings[&EVENT].0.is_draft);
 }
 
 #[tokio::test]
@@ -256,25 +242,21 @@ async fn tills_and_sign_on_are_kept_and_profiles_are_listed() {
             ..Default::default()
         })
     };
-    let mut story = Story::new().await;
-    story.change(BEFORE, till(log::TillAction::Open));
-    story.change(BEFORE, provider("old"));
-    story.change(LATER, till(log::TillAction::Close));
-    story.change(LATER, provider("new"));
-    story.change(
-        LATER,
-        Change::PutProfile(log::PutProfile {
-            name: "Opera".into(),
-            ..Default::default()
-        }),
-    );
-    let (sale, notes) = story.restore();
-    assert!(
-        sale.phase() == Phase::Open && notes.contains("undone: profile"),
-        "{notes}"
-    );
-    story.0.later_map.profiles.clear();
-    assert_eq!(story.0.map, story.0.later_map);
+    let mut case = Scenario::new().await;
+    case.change(BEFORE, till(log::TillAction::Open));
+    case.change(BEFORE, provider("old"));
+    case.change(LATER, till(log::TillAction::Close));
+    case.change(LATER, provider("new"));
+    let profile = log::PutProfile {
+        name: "Opera".into(),
+        ..Default::default()
+    };
+    case.change(LATER, Change::PutProfile(profile));
+    let (sale, notes) = case.restore();
+    assert_eq!(sale.phase(), Phase::Open, "{notes}");
+    assert!(notes.contains("undone: profile"), "{notes}");
+    case.0.later_map.profiles.clear();
+    assert_eq!(case.0.map, case.0.later_map);
 }
 
 #[tokio::test]
@@ -285,39 +267,30 @@ async fn event_does_not_return_to_test_mode() {
             test_mode,
         })
     };
-    let mut story = Story::new().await;
-    story.edit(BEFORE, |sale| {
+    let mut case = Scenario::new().await;
+    case.edit(BEFORE, |sale| {
         let mut state = sale.export();
         (state.rules.test_mode, state.gate.secret) = (true, Some([1; 32]));
         *sale = Sale::restore(state).unwrap();
     });
-    story.change(0..1, mode(true));
-    story.send(LATER, Service::LeaveTestMode { secret: [2; 32] }.into());
-    let (sale, _) = story.restore();
-    assert_eq!(
-        (sale.counts().orders, sale.ticket_secret()),
-        (0, Some([2; 32]))
-    );
-    assert!(!sale.rules().test_mode && !story.0.map.sales[&EVENT].test_mode);
+    case.change(0..1, mode(true));
+    case.send(LATER, Service::LeaveTestMode { secret: [2; 32] }.into());
+    let (sale, _) = case.restore();
+    assert_eq!(sale.counts().orders, 0);
+    assert_eq!(sale.ticket_secret(), Some([2; 32]));
+    assert!(!sale.rules().test_mode && !case.0.map.sales[&EVENT].test_mode);
 }
 
 #[tokio::test]
 async fn longer_retention_is_kept_and_a_shorter_one_is_undone() {
-    let (mut story, mut terms) = (Story::new().await, Terms::default());
+    let (mut case, mut terms) = (Scenario::new().await, Terms::default());
     (terms.contact.keep_days, terms.admission.keep_days) = (900, 1);
-    story.send(
-        LATER,
-        Service::SetPrivacy {
-            terms: terms.into(),
-        }
-        .into(),
-    );
-    let (sale, notes) = story.restore();
+    let terms = terms.into();
+    case.send(LATER, Service::SetPrivacy { terms }.into());
+    let (sale, notes) = case.restore();
     let terms = sale.vault().terms();
-    assert_eq!(
-        (terms.contact.keep_days, terms.admission.keep_days),
-        (900, 90)
-    );
+    assert_eq!(terms.contact.keep_days, 900);
+    assert_eq!(terms.admission.keep_days, 90);
     assert!(notes.contains("privacy terms"), "{notes}");
 }
 
@@ -325,16 +298,10 @@ async fn longer_retention_is_kept_and_a_shorter_one_is_undone() {
 async fn orders_after_an_upgrade_are_recorded() {
     use super::carry_over::{LATER_MS, at, sale_entry};
     let level = || cluster::level::write(cluster::level::HIGHEST).unwrap();
-    let place = Place::selling(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
-    place.log(
-        1,
-        7,
-        [sale_entry((LATER_MS, log::part::Body::RaiseLevel(level())))],
-    );
-    let folder = place.folder.path().join("data");
-    let restored = restore::restore(&place.backup(), &at(MOMENT_MS), &folder)
-        .await
-        .unwrap();
+    let fixture = Fixture::selling(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
+    let raise = log::part::Body::RaiseLevel(level());
+    fixture.log(1, 7, [sale_entry((LATER_MS, raise))]);
+    let restored = fixture.restore(&at(POINT_MS)).await.unwrap();
     assert_eq!(restored.gap.recordings.len(), 1);
     assert!(restored.to_string().contains("kept: log level"));
 }

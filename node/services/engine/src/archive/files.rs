@@ -1,6 +1,8 @@
-//! The files of resting events. Each is sealed with a key of its own that only this process has, so one that a crash or a
-//! failed removal leaves behind holds nothing that an erasure would have to reach. Nothing is synced: a restart has the
-//! events from snapshots and the log.
+//! Stores archived events in encrypted files.
+//!
+//! Each file has its own key, which exists only in this process. A file left by a crash or a failed deletion is
+//! therefore unreadable, and erasing personal data can ignore it. Files are not synced: a restart recovers the events
+//! from snapshots and the log.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,22 +15,22 @@ use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 const LOG_TARGET: &str = "onsale::resting::files";
 
 #[derive(Debug)]
-pub struct Folder {
+pub struct Directory {
     path: PathBuf,
     next: AtomicU64,
 }
 
-/// Is removed when it is dropped.
+/// An encrypted file that is deleted on drop.
 pub struct File {
     path: PathBuf,
     secret: [u8; 32],
 }
 
-impl Folder {
-    pub fn open(path: &Path) -> io::Result<Folder> {
+impl Directory {
+    pub fn open(path: &Path) -> io::Result<Directory> {
         match fs::remove_dir_all(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(Folder {
+            _ => Ok(Directory {
                 path: path.to_owned(),
                 next: AtomicU64::new(1),
             }),
@@ -52,7 +54,7 @@ impl Folder {
 }
 
 impl File {
-    /// The key seals one message, so the nonce may be constant.
+    /// Returns the key and nonce. The key encrypts only one message, so a constant nonce is safe.
     fn key(&self) -> io::Result<(LessSafeKey, Nonce)> {
         let key = UnboundKey::new(&AES_256_GCM, &self.secret);
         let key = key.map_err(|_| io::Error::other("the key has the wrong length"))?;
@@ -65,13 +67,13 @@ impl File {
 
 impl ArchivedBytes for File {
     fn read(&self) -> io::Result<Vec<u8>> {
-        let named = |why: &dyn std::fmt::Display| {
-            io::Error::other(format!("{}: {why}", self.path.display()))
+        let with_path = |reason: &dyn std::fmt::Display| {
+            io::Error::other(format!("{}: {reason}", self.path.display()))
         };
-        let mut bytes = fs::read(&self.path).map_err(|error| named(&error))?;
+        let mut bytes = fs::read(&self.path).map_err(|error| with_path(&error))?;
         let (key, nonce) = self.key()?;
         let opened = key.open_in_place(nonce, Aad::empty(), &mut bytes);
-        let len = opened.map_err(|_| named(&"the file is damaged"))?.len();
+        let len = opened.map_err(|_| with_path(&"the file is damaged"))?.len();
         bytes.truncate(len);
         Ok(bytes)
     }

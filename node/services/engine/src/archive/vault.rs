@@ -1,4 +1,5 @@
-//! What stays in memory of an archived event's personal data, so that most searches need not load it.
+//! Summarises an archived event's vault, its store of encrypted personal records (envelopes), so that most searches
+//! need not load the event.
 
 use std::collections::BTreeSet;
 
@@ -7,17 +8,17 @@ use domain::stored::Stored as _;
 use domain::vault::{Tag, Tags, Vault};
 use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
 
-/// `None`: the leader was not reached, or the sale is frozen.
+/// One page of search results, or `None` if the leader is unreachable or the sale is frozen.
 pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;
 
-/// What answers a search of a resting event in which nothing would be found.
+/// Enough of an archived vault to answer the searches that would find nothing.
 pub struct VaultNote {
     pub(crate) master: Option<u64>,
-    /// The number of envelopes that each master key opens.
+    /// The number of envelopes encrypted under each master key.
     pub(crate) by_key: Vec<(u64, u32)>,
     has_taken_any: bool,
     has_unfolded: bool,
-    /// The low bits of all tags, sorted. Tags are keyed hashes, so few others share them.
+    /// The low bits of all search tags, sorted. Tags are keyed hashes, so collisions are rare.
     tags: Box<[u32]>,
 }
 

@@ -6,27 +6,27 @@ use std::collections::BTreeMap;
 use proto::channel::v1::{Facet, LocalName, SearchEventsResponse};
 use units::text::fold;
 
-use super::Found;
+use super::Hit;
 
 const VALUES_MAX: usize = 100;
 
-pub(super) fn add(response: &mut SearchEventsResponse, found: &[Found]) {
-    response.kinds = count(found, |(entry, _)| {
+pub(super) fn add(response: &mut SearchEventsResponse, hits: &[Hit]) {
+    response.kinds = count(hits, |(entry, _)| {
         Some((entry.listing.as_ref()?.kind.as_str(), 0))
     });
-    response.cities = count(found, |(entry, _)| {
+    response.cities = count(hits, |(entry, _)| {
         Some((entry.listing.as_ref()?.city.as_str(), 0))
     });
-    response.currencies = count(found, |(_, summary)| {
+    response.currencies = count(hits, |(_, summary)| {
         let prices = summary.as_ref()?.prices.as_ref()?;
         Some((prices.currency.as_str(), prices.decimals))
     });
 }
 
-fn count(found: &[Found], value_of: fn(&Found) -> Option<(&str, u32)>) -> Vec<Facet> {
+fn count(hits: &[Hit], value_of: fn(&Hit) -> Option<(&str, u32)>) -> Vec<Facet> {
     let mut facets: BTreeMap<String, Facet> = BTreeMap::new();
-    for one in found {
-        let Some((value, decimals)) = value_of(one).filter(|(value, _)| !value.is_empty()) else {
+    for hit in hits {
+        let Some((value, decimals)) = value_of(hit).filter(|(value, _)| !value.is_empty()) else {
             continue;
         };
         let facet = facets.entry(fold(value)).or_insert_with(|| Facet {
@@ -35,19 +35,19 @@ fn count(found: &[Found], value_of: fn(&Found) -> Option<(&str, u32)>) -> Vec<Fa
             ..Facet::default()
         });
         facet.events += 1;
-        for text in one.0.listing.iter().flat_map(|listing| &listing.texts) {
+        for text in hit.0.listing.iter().flat_map(|listing| &listing.texts) {
             if facet
                 .names
                 .iter()
                 .all(|name| name.language != text.language)
-                && let Some(named) = text
+                && let Some(display) = text
                     .names
                     .iter()
-                    .find(|named| named.name.eq_ignore_ascii_case(value))
+                    .find(|display| display.name.eq_ignore_ascii_case(value))
             {
                 facet.names.push(LocalName {
                     language: text.language.clone(),
-                    name: named.text.clone(),
+                    name: display.text.clone(),
                 });
             }
         }

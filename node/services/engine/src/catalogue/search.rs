@@ -1,4 +1,4 @@
-//! Which events a search of the catalogue matches, and in which sequence.
+//! Validates a catalogue search, and filters and sorts events by it.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -21,9 +21,9 @@ const DAY_MS: i64 = 86_400_000;
 /// An event that ends this soon after midnight belongs to the day before.
 const NIGHT_MS: i64 = 6 * 3_600_000;
 
-/// A field of a search that cannot be taken, and why.
+/// An invalid field of a search request: its name and an error message.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Fault(pub &'static str, pub String);
+pub struct InvalidField(pub &'static str, pub String);
 
 pub struct Search {
     words: text::Search,
@@ -47,7 +47,7 @@ pub struct Search {
 }
 
 impl Search {
-    pub fn read(request: &SearchEventsRequest, now_ms: u64) -> Result<Search, Fault> {
+    pub fn parse(request: &SearchEventsRequest, now_ms: u64) -> Result<Search, InvalidField> {
         let SearchEventsRequest {
             words,
             kind,
@@ -72,12 +72,15 @@ impl Search {
             bought_with_event_id: _,
         } = request;
         if event_ids.len() > PAGE_MAX {
-            return Err(Fault(
+            return Err(InvalidField(
                 "event_ids",
                 format!("must have at most {PAGE_MAX} entries"),
             ));
         }
-        let (first_day, last_day) = (day("first_day", first_day)?, day("last_day", last_day)?);
+        let (first_day, last_day) = (
+            parse_day("first_day", first_day)?,
+            parse_day("last_day", last_day)?,
+        );
         for (field, text, max) in [
             ("words", words, WORDS_BYTES_MAX),
             ("kind", kind, NAME_BYTES_MAX),
@@ -85,12 +88,12 @@ impl Search {
             ("organiser", organiser, NAME_BYTES_MAX),
         ] {
             if text.len() > max {
-                return Err(Fault(field, units::message!("input.bytes", max)));
+                return Err(InvalidField(field, units::message!("input.bytes", max)));
             }
         }
         let currency = currency.trim().to_uppercase();
         if currency.is_empty() && price_least.or(*price_most).is_some() {
-            return Err(Fault(
+            return Err(InvalidField(
                 "currency",
                 "is required when filtering by price".into(),
             ));
@@ -120,11 +123,11 @@ impl Search {
                 )
             }),
             order: EventOrder::try_from(*order)
-                .map_err(|_| Fault("order", "is not a supported sort order".into()))?,
+                .map_err(|_| InvalidField("order", "is not a supported sort order".into()))?,
             skip: match page_token.as_str() {
                 "" => 0,
                 token => token.parse().map_err(|_| {
-                    Fault(
+                    InvalidField(
                         "page_token",
                         "must be a page token from an earlier response".into(),
                     )
@@ -133,24 +136,29 @@ impl Search {
             page_size: match *page_size as usize {
                 0 => PAGE_DEFAULT,
                 size @ ..=PAGE_MAX => size,
-                _ => return Err(Fault("page_size", format!("must be at most {PAGE_MAX}"))),
+                _ => {
+                    return Err(InvalidField(
+                        "page_size",
+                        format!("must be at most {PAGE_MAX}"),
+                    ));
+                }
             },
         })
     }
 
-    /// Checks what can be decided without reading the sale.
-    pub fn fits_description(&self, entry: &EventEntry) -> bool {
+    /// Applies the filters that do not need the sale's summary.
+    pub fn matches_entry(&self, entry: &EventEntry) -> bool {
         let kind = entry.listing.as_deref().map_or("", |listing| &listing.kind);
-        let is = |wanted: &Option<text::Names>, name: &str| {
-            wanted
+        let has_name = |filter: &Option<text::Names>, name: &str| {
+            filter
                 .as_ref()
-                .is_none_or(|wanted| wanted.find(name).is_some())
+                .is_none_or(|names| names.find(name).is_some())
         };
         let starts = |range: &RangeInclusive<i64>| {
             entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms)
         };
-        is(&self.kind, kind)
-            && is(&self.organiser, &entry.organiser)
+        has_name(&self.kind, kind)
+            && has_name(&self.organiser, &entry.organiser)
             && self.starts_ms.as_ref().is_none_or(starts)
             && (self.series_id == 0 || entry.series_id == Some(self.series_id))
             && (self.event_ids.is_empty() || self.event_ids.contains(&entry.sale.0))
@@ -161,24 +169,24 @@ impl Search {
             && !(self.only_live && entry.test_mode)
     }
 
-    pub fn fits_words(&self, entry: &EventEntry, figures: Option<&SaleSummary>) -> bool {
+    pub fn matches_words(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
         let listing = entry.listing.as_deref();
         let (kind, city) = listing.map_or(("", ""), |listing| (&listing.kind, &listing.city));
         let texts = listing.map_or(&[][..], |listing| &listing.texts);
         let translated = |names: &[&str]| -> Vec<&str> {
             let all = texts.iter().flat_map(|text| &text.names);
-            let meant = all.filter(|named| {
+            let matching = all.filter(|display| {
                 names
                     .iter()
-                    .any(|name| named.name.eq_ignore_ascii_case(name))
+                    .any(|name| display.name.eq_ignore_ascii_case(name))
             });
-            meant.map(|named| named.text.as_str()).collect()
+            matching.map(|named| named.text.as_str()).collect()
         };
         let mut names = vec![city, entry.venue.as_str()];
         names.extend(
-            figures
+            summary
                 .into_iter()
-                .flat_map(|figures| &figures.stops)
+                .flat_map(|summary| &summary.stops)
                 .map(String::as_str),
         );
         names.extend(translated(&names));
@@ -195,13 +203,14 @@ impl Search {
         self.words.matches(names)
     }
 
-    pub fn fits_days(&self, entry: &EventEntry, figures: Option<&SaleSummary>) -> bool {
+    pub fn matches_days(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
         let starts_ms = entry.starts_at_ms;
         if starts_ms == 0 {
             return self.days.is_none();
         }
-        // The sale closes with the last slot or entry rule. A day after the start is only its default.
-        let closes_ms = figures.map(|figures| figures.sale_closes_at_ms as i64);
+        // A sale closes with its last time slot or entry rule. A day after the start is just the default, so ignore
+        // that.
+        let closes_ms = summary.map(|summary| summary.sale_closes_at_ms as i64);
         let closes_ms = closes_ms.filter(|at_ms| *at_ms != starts_ms + DAY_MS);
         let ends_ms = starts_ms
             .max(entry.details.ends_at_ms)
@@ -214,51 +223,51 @@ impl Search {
             })
     }
 
-    pub fn fits_figures(&self, figures: Option<&SaleSummary>) -> bool {
+    pub fn matches_summary(&self, summary: Option<&SaleSummary>) -> bool {
         let is_affordable = self.price.as_ref().is_none_or(|(currency, range)| {
-            let prices = figures.and_then(|figures| figures.prices.as_ref());
-            prices.is_some_and(|is| {
-                is.currency == *currency
-                    && is.all_in_least <= *range.end()
-                    && is.all_in_most >= *range.start()
+            let prices = summary.and_then(|summary| summary.prices.as_ref());
+            prices.is_some_and(|prices| {
+                prices.currency == *currency
+                    && prices.all_in_least <= *range.end()
+                    && prices.all_in_most >= *range.start()
             })
         });
-        let live = figures.filter(|figures| !figures.cancelled);
+        let live = summary.filter(|summary| !summary.cancelled);
         let has_ended =
-            figures.is_some_and(|figures| figures.cancelled || figures.phase == EventPhase::Closed);
+            summary.is_some_and(|summary| summary.cancelled || summary.phase == EventPhase::Closed);
         is_affordable
             && (self.current_ms.is_none() || !has_ended)
             && match self.order {
-                EventOrder::Hot => live.is_some_and(|figures| match figures.phase {
-                    EventPhase::Announced => figures.popularity > 0,
+                EventOrder::Hot => live.is_some_and(|summary| match summary.phase {
+                    EventPhase::Announced => summary.popularity > 0,
                     phase => phase == EventPhase::Open,
                 }),
                 EventOrder::Upcoming => {
-                    live.is_some_and(|figures| figures.phase == EventPhase::Announced)
+                    live.is_some_and(|summary| summary.phase == EventPhase::Announced)
                 }
                 EventOrder::Unspecified | EventOrder::Start | EventOrder::Price => true,
             }
     }
 
-    /// Returns the key by which events are sorted. What is not known comes last, and the start settles ties.
-    pub fn rank(&self, entry: &EventEntry, figures: Option<&SaleSummary>) -> impl Ord + use<> {
-        let first = figures.and_then(|figures| match self.order {
+    /// Returns the sort key. Unknown values sort last, and the start time breaks ties.
+    pub fn rank(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> impl Ord + use<> {
+        let primary = summary.and_then(|summary| match self.order {
             EventOrder::Unspecified | EventOrder::Start => None,
-            EventOrder::Price => figures
+            EventOrder::Price => summary
                 .prices
                 .as_ref()
                 .map(|prices| (prices.currency.clone(), prices.all_in_least)),
-            EventOrder::Hot => Some((String::new(), -(figures.popularity as i64))),
-            EventOrder::Upcoming => (figures.sale_opens_at_ms != 0)
-                .then(|| (String::new(), figures.sale_opens_at_ms as i64)),
+            EventOrder::Hot => Some((String::new(), -(summary.popularity as i64))),
+            EventOrder::Upcoming => (summary.sale_opens_at_ms != 0)
+                .then(|| (String::new(), summary.sale_opens_at_ms as i64)),
         });
         (
             self.ranking
                 .iter()
                 .flatten()
                 .position(|sale| *sale == entry.sale),
-            first.is_none(),
-            first,
+            primary.is_none(),
+            primary,
             entry.starts_at_ms == 0,
             entry.starts_at_ms,
             entry.sale,
@@ -266,9 +275,9 @@ impl Search {
     }
 }
 
-fn day(field: &'static str, text: &str) -> Result<Option<Date>, Fault> {
+fn parse_day(field: &'static str, text: &str) -> Result<Option<Date>, InvalidField> {
     let day = (!text.is_empty()).then(|| text.parse::<Date>()).transpose();
-    day.map_err(|_| Fault(field, "must be a day such as 2027-02-01".into()))
+    day.map_err(|_| InvalidField(field, "must be a day such as 2027-02-01".into()))
 }
 
 #[cfg(test)]
@@ -280,7 +289,7 @@ mod tests {
 
     use super::*;
 
-    fn season() -> Vec<(EventEntry, Option<SaleSummary>)> {
+    fn sample_events() -> Vec<(EventEntry, Option<SaleSummary>)> {
         let event =
             |id, name: &str, (kind, city, title): (&str, &str, &str), starts_at_ms| EventEntry {
                 sale: SaleId(id),
@@ -301,7 +310,7 @@ mod tests {
                     ..PutListing::default()
                 })),
             };
-        let figures = |phase,
+        let summary = |phase,
                        (currency, least, most): (&str, _, _),
                        popularity,
                        sale_opens_at_ms| SaleSummary {
@@ -322,93 +331,87 @@ mod tests {
         vec![
             (
                 event(1, "Aida", ("opera", "Köln", "阿依达"), 300),
-                Some(figures(Open, ("EUR", 40, 90), 5, 0)),
+                Some(summary(Open, ("EUR", 40, 90), 5, 0)),
             ),
             (
                 event(2, "Derby", ("sport", "Berlin", ""), 100),
-                Some(figures(Open, ("EUR", 10, 30), 70, 0)),
+                Some(summary(Open, ("EUR", 10, 30), 70, 0)),
             ),
             (
                 event(3, "Tosca", ("opera", "Berlin", ""), 0),
-                Some(figures(Announced, ("USD", 5, 20), 0, 9)),
+                Some(summary(Announced, ("USD", 5, 20), 0, 9)),
             ),
             (
                 event(4, "Gala", ("opera", "Wien", ""), 200),
-                Some(figures(Announced, ("EUR", 50, 60), 900, 7)),
+                Some(summary(Announced, ("EUR", 50, 60), 900, 7)),
             ),
             (event(5, "Unread", ("talk", "Wien", ""), 400), None),
         ]
     }
 
-    fn found(change: impl FnOnce(&mut SearchEventsRequest)) -> Result<Vec<u64>, &'static str> {
+    fn find(change: impl FnOnce(&mut SearchEventsRequest)) -> Result<Vec<u64>, &'static str> {
         let mut request = SearchEventsRequest::default();
         change(&mut request);
-        let search = Search::read(&request, 250).map_err(|Fault(field, _)| field)?;
-        let mut events = season();
-        events.retain(|(entry, figures)| {
-            search.fits_description(entry)
-                && search.fits_words(entry, figures.as_ref())
-                && search.fits_days(entry, figures.as_ref())
-                && search.fits_figures(figures.as_ref())
+        let search = Search::parse(&request, 250).map_err(|InvalidField(field, _)| field)?;
+        let mut events = sample_events();
+        events.retain(|(entry, summary)| {
+            search.matches_entry(entry)
+                && search.matches_words(entry, summary.as_ref())
+                && search.matches_days(entry, summary.as_ref())
+                && search.matches_summary(summary.as_ref())
         });
-        events.sort_by_key(|(entry, figures)| search.rank(entry, figures.as_ref()));
+        events.sort_by_key(|(entry, summary)| search.rank(entry, summary.as_ref()));
         Ok(events.iter().map(|(entry, _)| entry.sale.0).collect())
     }
 
     #[test]
-    fn all_that_is_given_must_match() {
-        assert_eq!(found(|ask| ask.words = "KÖLN  aida".into()), Ok(vec![1]));
+    fn all_filters_must_match() {
+        assert_eq!(find(|it| it.words = "KÖLN  aida".into()), Ok(vec![1]));
+        assert_eq!(find(|it| it.words = "Aïda GROSSE koln".into()), Ok(vec![1]));
+        assert_eq!(find(|it| it.place = "Koeln".into()), Ok(vec![1]));
+        assert_eq!(find(|it| it.words = "依达".into()), Ok(vec![1]));
+        assert_eq!(find(|it| it.words = "aida berlin".into()), Ok(vec![]));
         assert_eq!(
-            found(|ask| ask.words = "Aïda GROSSE koln".into()),
-            Ok(vec![1])
-        );
-        assert_eq!(found(|ask| ask.place = "Koeln".into()), Ok(vec![1]));
-        assert_eq!(found(|ask| ask.words = "依达".into()), Ok(vec![1]));
-        assert_eq!(found(|ask| ask.words = "aida berlin".into()), Ok(vec![]));
-        assert_eq!(
-            found(|ask| (ask.kind, ask.place) = ("Opera".into(), "berl".into())),
+            find(|it| (it.kind, it.place) = ("Opera".into(), "berl".into())),
             Ok(vec![3])
         );
         assert_eq!(
-            found(|ask| (ask.from_ms, ask.until_ms) = (100, 300)),
+            find(|it| (it.from_ms, it.until_ms) = (100, 300)),
             Ok(vec![2, 4])
         );
         assert_eq!(
-            found(|ask| (ask.currency, ask.price_most) = ("eur".into(), Some(40))),
+            find(|it| (it.currency, it.price_most) = ("eur".into(), Some(40))),
             Ok(vec![2, 1])
         );
         assert_eq!(
-            found(|ask| (ask.currency, ask.price_least) = ("EUR".into(), Some(61))),
+            find(|it| (it.currency, it.price_least) = ("EUR".into(), Some(61))),
             Ok(vec![1])
         );
     }
 
     #[test]
-    fn each_order_puts_the_unknown_last_or_leaves_it_out() {
-        assert_eq!(found(|_| ()), Ok(vec![2, 4, 1, 5, 3]));
+    fn unknown_values_sort_last_or_are_omitted() {
+        assert_eq!(find(|_| ()), Ok(vec![2, 4, 1, 5, 3]));
         assert_eq!(
-            found(|ask| ask.set_order(EventOrder::Price)),
+            find(|it| it.set_order(EventOrder::Price)),
             Ok(vec![2, 1, 4, 3, 5])
         );
+        assert_eq!(find(|it| it.set_order(EventOrder::Hot)), Ok(vec![4, 2, 1]));
         assert_eq!(
-            found(|ask| ask.set_order(EventOrder::Hot)),
-            Ok(vec![4, 2, 1])
-        );
-        assert_eq!(
-            found(|ask| ask.set_order(EventOrder::Upcoming)),
+            find(|it| it.set_order(EventOrder::Upcoming)),
             Ok(vec![4, 3])
         );
     }
 
     #[test]
     fn events_are_found_by_id_and_while_they_are_current() {
-        assert_eq!(found(|ask| ask.event_ids = vec![3, 2, 9]), Ok(vec![2, 3]));
-        assert_eq!(found(|ask| ask.only_current = true), Ok(vec![1, 5, 3]));
+        assert_eq!(find(|it| it.event_ids = vec![3, 2, 9]), Ok(vec![2, 3]));
+        assert_eq!(find(|it| it.only_current = true), Ok(vec![1, 5, 3]));
     }
 
     #[test]
-    fn days_are_the_venues_and_cover_the_whole_run() {
-        let (mut entry, _) = season().remove(0);
+    fn day_filter_uses_local_time_and_covers_multi_day_events() {
+        let (mut entry, _) = sample_events().remove(0);
         entry.details.zone = "+08:00".into();
         // From 2 January, 07:00, to 6 January, 01:00.
         entry.starts_at_ms = DAY_MS - 3_600_000;
@@ -419,14 +422,16 @@ mod tests {
                 last_day: format!("1970-01-0{day}"),
                 ..SearchEventsRequest::default()
             };
-            Search::read(&request, 0).unwrap().fits_days(&entry, None)
+            Search::parse(&request, 0)
+                .unwrap()
+                .matches_days(&entry, None)
         });
         assert_eq!(days.collect::<Vec<_>>(), [2, 3, 4, 5]);
     }
 
     #[test]
     fn trains_are_found_by_their_stops() {
-        let figures = SaleSummary {
+        let summary = SaleSummary {
             stops: vec!["Zürich".into()],
             ..SaleSummary::default()
         };
@@ -434,20 +439,22 @@ mod tests {
             place: "zurich".into(),
             ..SearchEventsRequest::default()
         };
-        let (search, (entry, _)) = (Search::read(&request, 0).unwrap(), season().remove(0));
-        assert!(search.fits_words(&entry, Some(&figures)) && !search.fits_words(&entry, None));
+        let (search, (entry, _)) = (
+            Search::parse(&request, 0).unwrap(),
+            sample_events().remove(0),
+        );
+        assert!(
+            search.matches_words(&entry, Some(&summary)) && !search.matches_words(&entry, None)
+        );
     }
 
     #[test]
-    fn a_refusal_names_its_field() {
-        assert_eq!(found(|ask| ask.last_day = "soon".into()), Err("last_day"));
-        assert_eq!(
-            found(|ask| ask.event_ids = vec![1; 1_001]),
-            Err("event_ids")
-        );
-        assert_eq!(found(|ask| ask.price_most = Some(1)), Err("currency"));
-        assert_eq!(found(|ask| ask.page_size = 1_001), Err("page_size"));
-        assert_eq!(found(|ask| ask.page_token = "x".into()), Err("page_token"));
-        assert_eq!(found(|ask| ask.order = 99), Err("order"));
+    fn error_names_the_invalid_field() {
+        assert_eq!(find(|it| it.last_day = "soon".into()), Err("last_day"));
+        assert_eq!(find(|it| it.event_ids = vec![1; 1_001]), Err("event_ids"));
+        assert_eq!(find(|it| it.price_most = Some(1)), Err("currency"));
+        assert_eq!(find(|it| it.page_size = 1_001), Err("page_size"));
+        assert_eq!(find(|it| it.page_token = "x".into()), Err("page_token"));
+        assert_eq!(find(|it| it.order = 99), Err("order"));
     }
 }

@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
-/// Returns whether the kernel's clock is synchronised and shows this time. A process can be given another clock.
-pub(crate) fn vouches_for(system_ms: u64) -> bool {
+/// Returns whether the kernel's clock is synchronised and shows this time. The process may be using a fake clock.
+pub(crate) fn confirms(system_ms: u64) -> bool {
     static IS_ALLOWED: LazyLock<bool> = LazyLock::new(is_allowed);
     *IS_ALLOWED
         && synchronised_s().is_some_and(|kernel_s| kernel_s.abs_diff(system_ms / 1_000) <= 1)
@@ -19,7 +19,8 @@ fn synchronised_s() -> Option<u64> {
     is_synchronised.then_some(timex.time.tv_sec as u64)
 }
 
-/// A system call filter may kill the caller, as the systemd unit of release 0.3 does. A child process tries it first.
+/// Tries `adjtimex` in a child process, because a seccomp filter may kill the caller, as release 0.3's systemd unit
+/// does.
 fn is_allowed() -> bool {
     // SAFETY: the child makes only system calls, and exits without running any handler.
     unsafe {

@@ -1,4 +1,4 @@
-//! The clock's decisions, with clocks that are off by a given number of milliseconds.
+//! Tests the node's clock against system clocks that are off by a given number of milliseconds.
 
 use ClockState::{Confirmed, Disagrees, Provisional, Starting};
 
@@ -89,7 +89,7 @@ async fn wrong_clock_at_boot_leaves_no_trace() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn holiday_is_confirmed_by_a_second_source() {
+async fn long_downtime_is_confirmed_by_a_second_source() {
     let gap = 14 * DAY;
     for source in ["operator", "kernel", "standby"] {
         let mut node = Node::start(MARK, &[gap]).await;
@@ -178,6 +178,6 @@ async fn caller_moves_the_time_without_confirming_it() {
 }
 
 #[test]
-fn kernel_does_not_vouch_for_another_time() {
-    assert!(!kernel::vouches_for(1_000));
+fn kernel_does_not_confirm_a_wrong_time() {
+    assert!(!kernel::confirms(1_000));
 }

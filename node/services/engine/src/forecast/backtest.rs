@@ -1,109 +1,103 @@
-//! The forecasters against sales replayed from beginning to end: when a quarter, a half and three
-//! quarters of the seats are sold each is asked when the last one will be, and the answer is compared
-//! with what came. The sales are simulated: visitors let in by the domain's own law of a waiting room, a
-//! rush without one, and some days of trickle with nights. Chance is seeded; the table is printed
-//! (`cargo test --workspace backtest -- --nocapture`).
+//! Backtests the forecasters: partway through a simulated sale, each predicts the sell-out time, which is compared with
+//! the actual one. The seeded scenarios are a waiting room with the real admission controller, a rush without one, and
+//! slow sales over several days. `cargo test --workspace backtest -- --nocapture` prints the scores.
 
 use std::collections::{BTreeMap, VecDeque};
 
-use domain::waiting_room::pace::{Ceilings, Look, Pace as Law};
+use domain::waiting_room::pace::{Ceilings, LoadSample, Pace as Controller};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::curve::{SOLD_OUT, Sample};
 use super::{Curve, Forecaster, Model, Outlook, Pace, Smoothing};
 
-/// Sales of each kind.
-const SALES: u64 = 12;
-/// When they are asked, in hundredths of the seats.
-const ASKED_AT: [u32; 3] = [25, 50, 75];
-/// Of passes in waiting rooms.
-const PASS_LIFE_S: u64 = 600;
-/// A sale that takes longer is no sale.
+const SALES_PER_SCENARIO: u64 = 12;
+/// The percentages of seats taken at which a forecast is made.
+const CHECKPOINTS: [u32; 3] = [25, 50, 75];
+const PASS_TTL_S: u64 = 600;
+/// The test fails if a sale takes longer to sell out.
 const SECONDS_MAX: u64 = 3_000_000;
 
-struct Chance(StdRng);
+struct Random(StdRng);
 
-impl Chance {
-    fn new(seed: u64) -> Chance {
-        Chance(StdRng::seed_from_u64(seed))
+impl Random {
+    fn new(seed: u64) -> Random {
+        Random(StdRng::seed_from_u64(seed))
     }
 
-    /// One to four.
-    fn party(&mut self) -> u64 {
+    fn party_size(&mut self) -> u64 {
         self.0.random_range(1..=4)
     }
 
-    /// In [0, 1).
-    fn share(&mut self) -> f64 {
+    /// Returns a number in [0, 1).
+    fn uniform(&mut self) -> f64 {
         self.0.random()
     }
 
     fn between(&mut self, low: f64, high: f64) -> f64 {
-        low + (high - low) * self.share()
+        low + (high - low) * self.uniform()
     }
 
-    /// How many come when `mean` are expected.
     fn poisson(&mut self, mean: f64) -> u64 {
         if mean > 60.0 {
-            // Close enough, and quick: the sum of twelve is nearly normal.
-            let normal: f64 = (0..12).map(|_| self.share()).sum::<f64>() - 6.0;
+            // A fast normal approximation: the sum of twelve uniform samples is nearly normal.
+            let normal: f64 = (0..12).map(|_| self.uniform()).sum::<f64>() - 6.0;
             return (mean + normal * mean.sqrt()).round().max(0.0) as u64;
         }
-        let (limit, mut product, mut count) = ((-mean).exp(), self.share(), 0);
+        let (limit, mut product, mut count) = ((-mean).exp(), self.uniform(), 0);
         while product > limit {
-            product *= self.share();
+            product *= self.uniform();
             count += 1;
         }
         count
     }
 }
 
-/// Seats between free and sold: parties hold them, then pay, or let them go after some minutes.
+/// Simulated inventory. Each party holds seats, then either pays or lets the hold expire.
 struct Hall {
     capacity: u64,
     free: u64,
     sold: u64,
-    /// Of parties, those that pay.
-    pays: f64,
-    /// Time to pay, seconds; who does not gives the seats back after `lapse_s`.
+    /// The fraction of parties that pay.
+    conversion: f64,
+    /// The mean time to pay.
     pay_s: f64,
-    lapse_s: u64,
-    /// What becomes of held seats when: sold, free again.
+    hold_ttl_s: u64,
+    /// For each future second, the numbers of held seats that are then sold and released.
     due: BTreeMap<u64, (u64, u64)>,
 }
 
 impl Hall {
-    fn new(chance: &mut Chance) -> Hall {
-        let capacity = chance.between(2_000.0, 60_000.0) as u64;
+    fn new(rng: &mut Random) -> Hall {
+        let capacity = rng.between(2_000.0, 60_000.0) as u64;
         Hall {
             capacity,
             free: capacity,
             sold: 0,
-            pays: chance.between(0.8, 0.97),
-            pay_s: chance.between(30.0, 90.0),
-            lapse_s: chance.between(120.0, 600.0) as u64,
+            conversion: rng.between(0.8, 0.97),
+            pay_s: rng.between(30.0, 90.0),
+            hold_ttl_s: rng.between(120.0, 600.0) as u64,
             due: BTreeMap::new(),
         }
     }
 
-    /// A party takes some seats; how many it got.
-    fn serve(&mut self, now_s: u64, chance: &mut Chance) -> u64 {
-        let seats = chance.party().min(self.free);
+    /// Holds seats for one party, and returns their number.
+    fn serve(&mut self, now_s: u64, rng: &mut Random) -> u64 {
+        let seats = rng.party_size().min(self.free);
         if seats == 0 {
             return 0;
         }
         self.free -= seats;
-        if chance.share() < self.pays {
-            let paid_s = (chance.between(0.3, 1.7) * self.pay_s) as u64;
+        if rng.uniform() < self.conversion {
+            let paid_s = (rng.between(0.3, 1.7) * self.pay_s) as u64;
             self.due.entry(now_s + paid_s).or_default().0 += seats;
         } else {
-            self.due.entry(now_s + self.lapse_s).or_default().1 += seats;
+            self.due.entry(now_s + self.hold_ttl_s).or_default().1 += seats;
         }
         seats
     }
 
-    fn pass(&mut self, now_s: u64) {
+    fn advance_to(&mut self, now_s: u64) {
         while let Some(first) = self.due.first_entry()
             && *first.key() <= now_s
         {
@@ -114,14 +108,14 @@ impl Hall {
     }
 }
 
-/// The seats of a sale second by second, until all but the very last are taken for the first time.
+/// One sample for each second of a sale, until it first counts as sold out.
 type Replay = Vec<Sample>;
 
-fn replay(chance: &mut Chance, mut serve: impl FnMut(u64, &mut Hall, &mut Chance)) -> Replay {
-    let mut hall = Hall::new(chance);
+fn replay(rng: &mut Random, mut serve: impl FnMut(u64, &mut Hall, &mut Random)) -> Replay {
+    let mut hall = Hall::new(rng);
     let mut samples = Vec::new();
     for now_s in 0..SECONDS_MAX {
-        hall.pass(now_s);
+        hall.advance_to(now_s);
         let taken = hall.capacity - hall.free;
         samples.push(Sample {
             at_ms: now_s * 1000,
@@ -132,231 +126,212 @@ fn replay(chance: &mut Chance, mut serve: impl FnMut(u64, &mut Hall, &mut Chance
         if taken as f64 >= SOLD_OUT * hall.capacity as f64 {
             return samples;
         }
-        serve(now_s, &mut hall, chance);
+        serve(now_s, &mut hall, rng);
     }
     panic!("never sold out");
 }
 
-/// Visitors are let in by the law of the waiting room, some never show up, the sale serves so many a
-/// second.
-fn behind_a_room(seed: u64) -> Replay {
-    let mut chance = Chance::new(seed);
-    let serves = chance.between(5.0, 60.0);
-    let shows_up = chance.between(0.3, 0.95);
-    let mut law = Law::new(Ceilings::default());
-    // When those come to the desk who were let in, and when passes end that nobody uses.
-    let mut coming: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
-    let mut ends: BTreeMap<u64, u64> = BTreeMap::new();
+/// A waiting room admits visitors, some of whom never show up. The sale has a fixed throughput.
+fn with_waiting_room(seed: u64) -> Replay {
+    let mut rng = Random::new(seed);
+    let throughput = rng.between(5.0, 60.0);
+    let shows_up = rng.between(0.3, 0.95);
+    let mut controller = Controller::new(Ceilings::default());
+    // For each second: the admission times of the visitors who arrive, and the number of unused passes that expire.
+    let mut arrivals: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
+    let mut expiries: BTreeMap<u64, u64> = BTreeMap::new();
     let (mut queue, mut used) = (VecDeque::new(), Vec::new());
-    let mut look = Look {
+    let mut load = LoadSample {
         waiting: u64::from(u32::MAX),
-        ..Look::default()
+        ..LoadSample::default()
     };
-    replay(&mut chance, move |now_s, hall, chance| {
-        queue.extend(coming.remove(&now_s).unwrap_or_default());
-        look.at_the_desk -= ends.remove(&now_s).unwrap_or(0);
+    replay(&mut rng, move |now_s, hall, rng| {
+        queue.extend(arrivals.remove(&now_s).unwrap_or_default());
+        load.at_the_desk -= expiries.remove(&now_s).unwrap_or(0);
         used.clear();
         let mut served = 0;
-        while served < serves as u64
+        while served < throughput as u64
             && let Some(since_ms) = queue.pop_front()
         {
             served += 1;
-            look.at_the_desk -= 1;
-            let seats = hall.serve(now_s, chance);
+            load.at_the_desk -= 1;
+            let seats = hall.serve(now_s, rng);
             if seats > 0 {
-                look.uses += 1;
-                look.tickets += seats;
+                load.uses += 1;
+                load.tickets += seats;
                 used.push(since_ms);
             }
         }
-        let released = law.look(&Look {
+        let released = controller.sample(&LoadSample {
             at_ms: now_s * 1000,
             free: hall.free,
-            busy: (1000.0 * served as f64 / serves).min(1000.0) as u64,
+            busy: (1000.0 * served as f64 / throughput).min(1000.0) as u64,
             hold_p99_ms: 50,
             used: &used,
-            ..look
+            ..load
         });
-        let more = released - look.released;
-        for _ in 0..more {
-            if chance.share() < shows_up {
-                let at_s = now_s + 2 + (chance.share() * 8.0) as u64;
-                coming.entry(at_s).or_default().push(now_s * 1000);
+        let admitted = released - load.released;
+        for _ in 0..admitted {
+            if rng.uniform() < shows_up {
+                let at_s = now_s + 2 + (rng.uniform() * 8.0) as u64;
+                arrivals.entry(at_s).or_default().push(now_s * 1000);
             } else {
-                *ends.entry(now_s + PASS_LIFE_S).or_default() += 1;
+                *expiries.entry(now_s + PASS_TTL_S).or_default() += 1;
             }
         }
-        look.released = released;
-        look.waiting -= more;
-        look.at_the_desk += more;
+        load.released = released;
+        load.waiting -= admitted;
+        load.at_the_desk += admitted;
     })
 }
 
-/// Everybody comes at once, and fewer each minute; the sale serves what it can, the rest tries again.
-fn a_rush(seed: u64) -> Replay {
-    let mut chance = Chance::new(seed);
-    let serves = chance.between(20.0, 300.0);
-    let half_life_s = chance.between(60.0, 600.0);
-    let crowd = chance.between(1.5, 6.0);
-    let mut wait = 0_u64;
-    replay(&mut chance, move |now_s, hall, chance| {
-        let at_first = crowd * hall.capacity as f64 / 2.5 / half_life_s;
-        // A last few come all day.
-        let rate = at_first * 0.5_f64.powf(now_s as f64 / half_life_s) + at_first / 50.0;
-        wait += chance.poisson(rate);
-        let served = wait.min(chance.poisson(serves));
-        wait -= served;
+/// Demand starts at its peak and decays. Buyers whom the sale cannot serve yet try again.
+fn rush(seed: u64) -> Replay {
+    let mut rng = Random::new(seed);
+    let throughput = rng.between(20.0, 300.0);
+    let half_life_s = rng.between(60.0, 600.0);
+    let crowd = rng.between(1.5, 6.0);
+    let mut waiting = 0_u64;
+    replay(&mut rng, move |now_s, hall, rng| {
+        let peak = crowd * hall.capacity as f64 / 2.5 / half_life_s;
+        // A small constant demand remains.
+        let rate = peak * 0.5_f64.powf(now_s as f64 / half_life_s) + peak / 50.0;
+        waiting += rng.poisson(rate);
+        let served = waiting.min(rng.poisson(throughput));
+        waiting -= served;
         for _ in 0..served {
-            hall.serve(now_s, chance);
+            hall.serve(now_s, rng);
         }
     })
 }
 
-/// Buyers over some days: few at night, fewer each day.
-fn a_trickle(seed: u64) -> Replay {
+/// Demand lasts several days, dips at night, and declines each day.
+fn trickle(seed: u64) -> Replay {
     const DAY_S: f64 = 86_400.0;
-    let mut chance = Chance::new(seed);
-    let days = chance.between(2.0, 8.0);
-    let fades = chance.between(0.0, 0.1);
-    replay(&mut chance, move |now_s, hall, chance| {
+    let mut rng = Random::new(seed);
+    let days = rng.between(2.0, 8.0);
+    let decay = rng.between(0.0, 0.1);
+    replay(&mut rng, move |now_s, hall, rng| {
         let day = now_s as f64 / DAY_S;
         let hour = 1.0 - 0.85 * (std::f64::consts::TAU * day).cos();
-        let rate = hall.capacity as f64 / 2.2 / days / DAY_S * hour * (1.0 - fades).powf(day);
-        for _ in 0..chance.poisson(rate) {
-            hall.serve(now_s, chance);
+        let rate = hall.capacity as f64 / 2.2 / days / DAY_S * hour * (1.0 - decay).powf(day);
+        for _ in 0..rng.poisson(rate) {
+            hall.serve(now_s, rng);
         }
     })
 }
 
-/// One answer beside what came.
-struct Answer {
-    model: Model,
-    /// Seconds until the last seat was sold.
-    came: f64,
-    said: Outlook,
+/// A forecast with the actual outcome.
+struct Prediction {
+    /// Seconds until the sale sold out.
+    actual_s: f64,
+    outlook: Outlook,
 }
 
-fn ask(forecaster: &dyn Forecaster, sale: &Replay, hundredths: u32) -> Option<Answer> {
+fn predict(forecaster: &dyn Forecaster, sale: &Replay, percent: u32) -> Option<Prediction> {
     let mut curve = Curve::default();
-    let asked_at = sale
+    let checkpoint = sale
         .iter()
-        .position(|sample| sample.taken * 100 >= sample.capacity * hundredths)?;
-    for (at_s, sample) in sale.iter().enumerate().take(asked_at + 1) {
-        if at_s % 2 == 0 || at_s == asked_at {
+        .position(|sample| sample.taken * 100 >= sample.capacity * percent)?;
+    for (at_s, sample) in sale.iter().enumerate().take(checkpoint + 1) {
+        if at_s % 2 == 0 || at_s == checkpoint {
             curve.note(*sample);
         }
     }
-    let said = forecaster.forecast(&curve, &[])?;
-    Some(Answer {
-        model: said.model,
-        came: (sale.len() - 1 - asked_at) as f64,
-        said,
+    Some(Prediction {
+        actual_s: (sale.len() - 1 - checkpoint) as f64,
+        outlook: forecaster.forecast(&curve, &[])?,
     })
 }
 
 #[derive(Debug)]
 struct Score {
-    /// Median of the error of the time to sell out, relative to it.
+    /// The median relative error of the sell-out time.
     error: f64,
-    /// Share of answers whose band holds what came.
+    /// The fraction of prediction intervals that contain the actual time.
     covered: f64,
     smoothed: f64,
 }
 
-fn score(forecaster: &dyn Forecaster, sales: &[Replay], hundredths: u32) -> Score {
-    let answers: Vec<Answer> = sales
+fn score(forecaster: &dyn Forecaster, sales: &[Replay], percent: u32) -> Score {
+    let cases: Vec<Prediction> = sales
         .iter()
-        .filter_map(|sale| ask(forecaster, sale, hundredths))
+        .filter_map(|sale| predict(forecaster, sale, percent))
         .collect();
-    let mut errors: Vec<f64> = answers
+    let mut errors: Vec<f64> = cases
         .iter()
-        .map(|answer| match answer.said.sell_out_s.likely {
-            Some(said) => (said - answer.came).abs() / answer.came.max(1.0),
+        .map(|case| match case.outlook.sell_out_s.likely {
+            Some(likely) => (likely - case.actual_s).abs() / case.actual_s.max(1.0),
             None => f64::INFINITY,
         })
         .collect();
     errors.sort_by(f64::total_cmp);
-    let share = |is: &dyn Fn(&Answer) -> bool| {
-        answers.iter().filter(|answer| is(answer)).count() as f64 / answers.len().max(1) as f64
+    let share = |test: &dyn Fn(&Prediction) -> bool| {
+        cases.iter().filter(|case| test(case)).count() as f64 / cases.len().max(1) as f64
     };
     Score {
         error: errors.get(errors.len() / 2).copied().unwrap_or(f64::NAN),
-        covered: share(&|answer| {
-            let band = answer.said.sell_out_s;
-            band.low.is_some_and(|low| low <= answer.came)
-                && band.high.is_none_or(|high| answer.came <= high)
+        covered: share(&|case| {
+            let band = case.outlook.sell_out_s;
+            band.low.is_some_and(|low| low <= case.actual_s)
+                && band.high.is_none_or(|high| case.actual_s <= high)
         }),
-        smoothed: share(&|answer| answer.model == Model::Smoothing),
+        smoothed: share(&|case| case.outlook.model == Model::Smoothing),
     }
 }
 
-type Kind = (&'static str, fn(u64) -> Replay);
+type Scenario = (&'static str, fn(u64) -> Replay);
 
-const KINDS: [Kind; 3] = [
-    ("behind a room", behind_a_room),
-    ("a rush", a_rush),
-    ("days of trickle", a_trickle),
+const SCENARIOS: [Scenario; 3] = [
+    ("behind a room", with_waiting_room),
+    ("a rush", rush),
+    ("days of trickle", trickle),
 ];
 
 const FORECASTERS: [(&str, &dyn Forecaster); 3] = [
     ("smoothing", &Smoothing::DEFAULT),
     ("pace", &Pace::DEFAULT),
-    // The last step's rate carried on.
+    // Extrapolates the rate of the last step.
     ("last rate", &Pace { part: usize::MAX }),
 ];
 
 #[test]
-fn forecasts_of_replayed_sales_come_near() {
+fn forecasts_of_simulated_sales_are_accurate() {
     println!("sale             forecaster  taken  error  in band  smoothed");
     let mut scores = BTreeMap::new();
-    for (kind, replayed) in KINDS {
-        let sales: Vec<Replay> = (0..SALES).map(replayed).collect();
+    for (kind, simulate) in SCENARIOS {
+        let sales: Vec<Replay> = (0..SALES_PER_SCENARIO).map(simulate).collect();
         for (name, forecaster) in FORECASTERS {
-            for hundredths in ASKED_AT {
-                let score = score(forecaster, &sales, hundredths);
+            for percent in CHECKPOINTS {
+                let score = score(forecaster, &sales, percent);
                 println!(
-                    "{kind:<16} {name:<10} {hundredths:>5} % {:>4.0} % {:>6.0} % {:>7.0} %",
+                    "{kind:<16} {name:<10} {percent:>5} % {:>4.0} % {:>6.0} % {:>7.0} %",
                     100.0 * score.error,
                     100.0 * score.covered,
                     100.0 * score.smoothed,
                 );
-                scores.insert((kind, name, hundredths), score);
+                scores.insert((kind, name, percent), score);
             }
         }
     }
-    for ((kind, name, hundredths), score) in &scores {
+    for ((kind, name, percent), score) in &scores {
         if *name != "smoothing" {
             continue;
         }
-        let case = format!("{kind} at {hundredths} %: {score:?}");
-        assert!(
-            score.error
-                < if *kind == "days of trickle" {
-                    0.35
-                } else {
-                    0.2
-                },
-            "{case}"
-        );
+        let case = format!("{kind} at {percent} %: {score:?}");
+        let is_trickle = *kind == "days of trickle";
+        assert!(score.error < if is_trickle { 0.35 } else { 0.2 }, "{case}");
         assert!(score.covered >= 0.5 && score.smoothed >= 0.7, "{case}");
-        let naive = &scores[&(*kind, "last rate", *hundredths)];
-        assert!(
-            score.error < naive.error + 0.1,
-            "{case}, last rate: {naive:?}"
-        );
-        if *kind == "days of trickle" {
-            assert!(
-                score.error < 0.7 * naive.error,
-                "{case}, last rate: {naive:?}"
-            );
+        let naive = &scores[&(*kind, "last rate", *percent)];
+        assert!(score.error < naive.error + 0.1, "{case}, {naive:?}");
+        if is_trickle {
+            assert!(score.error < 0.7 * naive.error, "{case}, {naive:?}");
         }
     }
 }
 
-/// Whatever a curve is, there is an estimate or none, and no panic; where the model is of no use the
-/// simple one speaks.
 #[test]
-fn curves_that_are_no_use_are_foreseen_simply_or_not_at_all() {
+fn degenerate_curves_get_a_simple_forecast_or_none() {
     let curve = |taken: &dyn Fn(u32) -> u32, points: u32| {
         let mut curve = Curve::default();
         for point in 0..points {
@@ -377,16 +352,13 @@ fn curves_that_are_no_use_are_foreseen_simply_or_not_at_all() {
     let constant = curve(&|point| 1_000.min(500 * point), 60).expect("has a rate");
     assert_eq!(constant.sell_out_s.likely, None, "nothing is sold any more");
     let explosive = curve(&|point| 2_u32.pow(point.min(19)), 18).expect("has a rate");
-    let likely = explosive.sell_out_s.likely.expect("is in sight");
+    let likely = explosive.sell_out_s.likely.expect("within the horizon");
     assert!(likely > 0.0 && likely < 3_600.0, "{explosive:?}");
     let falling = curve(&|point| 100_000 - 1_000 * point, 50).expect("has a rate");
     assert_eq!(falling.sell_out_s.likely, None, "seats come back");
     for outlook in [few, constant, explosive, falling] {
-        let band = outlook.sold_at[0].expect("a minute is in sight");
-        assert!(
-            band.low <= band.likely && band.likely <= band.high,
-            "{band:?}"
-        );
+        let band = outlook.sold_at[0].expect("a minute is within the horizon");
+        assert!((band.low..=band.high).contains(&band.likely), "{band:?}");
         assert!(band.high <= 1_000_000.0);
     }
 }

@@ -1,31 +1,30 @@
-//! How many seats of one sale were taken and sold when: a bounded history. Points are evenly spaced; when
-//! there is no room for another, every second one is dropped and the space between them doubles, so that a
-//! curve covers all of its sale, be that minutes or weeks. Kept by `book`, read by forecasters.
+//! A fixed-size history of a sale's taken and sold seats. Points are evenly spaced. When the curve is full, every other
+//! point is dropped and the spacing doubles, so that it covers a sale of minutes or of weeks.
 
-/// Points kept at most; an even number.
+/// Must be even.
 pub const POINTS_MAX: usize = 64;
 
-/// A sale counts as sold out with this share of its seats taken: the very last are single ones.
+/// A sale counts as sold out once this fraction is taken, because the last seats are scattered singles.
 pub const SOLD_OUT: f64 = 0.99;
 
-/// Between two points at first, milliseconds: figures are no denser than that.
-const STEP_FIRST_MS: u64 = 2_000;
+/// The initial spacing of points. Samples do not arrive more often.
+const INITIAL_STEP_MS: u64 = 2_000;
 
-/// Seats of a sale at one moment.
+/// A sale's seat counts at one point in time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sample {
     pub at_ms: u64,
     pub sold: u32,
-    /// Sold or held: nobody else can have them.
+    /// Seats that are sold or held.
     pub taken: u32,
-    /// Those that are not blocked.
+    /// Seats that are not blocked.
     pub capacity: u32,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Curve {
-    /// When the first point was, milliseconds of whoever takes samples.
-    began_ms: u64,
+    /// The time of the first point, on the sampler's clock.
+    start_ms: u64,
     step_ms: u64,
     sold: Vec<f64>,
     taken: Vec<f64>,
@@ -33,7 +32,7 @@ pub struct Curve {
 }
 
 impl Curve {
-    /// Samples come in sequence of time. A curve begins with the last one before the first seat was taken.
+    /// Adds a sample, in chronological order. The curve starts at the last sample before any seat was taken.
     pub fn note(&mut self, now: Sample) {
         let last = self.last.replace(now);
         if self.taken.is_empty() {
@@ -41,31 +40,31 @@ impl Curve {
                 return;
             }
             let first = last.unwrap_or(now);
-            (self.began_ms, self.step_ms) = (first.at_ms, STEP_FIRST_MS);
+            (self.start_ms, self.step_ms) = (first.at_ms, INITIAL_STEP_MS);
             self.sold.push(f64::from(first.sold));
             self.taken.push(f64::from(first.taken));
         }
         let Some(before) = last.filter(|before| before.at_ms < now.at_ms) else {
             return;
         };
-        let passed_ms = (now.at_ms - before.at_ms) as f64;
+        let elapsed_ms = (now.at_ms - before.at_ms) as f64;
         while self.next_ms() <= now.at_ms {
             if self.taken.len() == POINTS_MAX {
                 self.halve();
                 continue;
             }
-            let part = self.next_ms().saturating_sub(before.at_ms) as f64 / passed_ms;
-            let between = |from: u32, to: u32| {
+            let part = self.next_ms().saturating_sub(before.at_ms) as f64 / elapsed_ms;
+            let interpolate = |from: u32, to: u32| {
                 let (from, to) = (f64::from(from), f64::from(to));
                 from + part * (to - from)
             };
-            self.sold.push(between(before.sold, now.sold));
-            self.taken.push(between(before.taken, now.taken));
+            self.sold.push(interpolate(before.sold, now.sold));
+            self.taken.push(interpolate(before.taken, now.taken));
         }
     }
 
     fn next_ms(&self) -> u64 {
-        self.began_ms + self.step_ms * self.taken.len() as u64
+        self.start_ms + self.step_ms * self.taken.len() as u64
     }
 
     fn halve(&mut self) {
@@ -83,12 +82,12 @@ impl Curve {
         self.taken.is_empty()
     }
 
-    /// Seats sold, a step apart.
+    /// Returns the seats sold at each point.
     pub fn sold(&self) -> &[f64] {
         &self.sold
     }
 
-    /// Seats sold or held, a step apart.
+    /// Returns the seats sold or held at each point.
     pub fn taken(&self) -> &[f64] {
         &self.taken
     }
@@ -101,15 +100,15 @@ impl Curve {
         self.last.unwrap_or_default()
     }
 
-    /// Seats taken when the sale counts as sold out.
+    /// Returns the number of taken seats at which the sale counts as sold out.
     pub fn goal(&self) -> f64 {
         f64::from(self.last().capacity) * SOLD_OUT
     }
 
-    /// From the last point to the last sample, in seconds.
+    /// Returns the seconds from the last point to the last sample.
     pub fn since_last_point_s(&self) -> f64 {
         let points = self.taken.len() as u64;
-        let last_ms = self.began_ms + self.step_ms * points.saturating_sub(1);
+        let last_ms = self.start_ms + self.step_ms * points.saturating_sub(1);
         self.last().at_ms.saturating_sub(last_ms) as f64 / 1000.0
     }
 }
@@ -136,7 +135,7 @@ mod tests {
         assert!(curve.is_empty());
         curve.note(sample(100_000, 4));
         curve.note(sample(102_000, 8));
-        assert_eq!(curve.taken(), [0.0, 6.0], "from second 99 on, every other");
+        assert_eq!(curve.taken(), [0.0, 6.0], "at seconds 99 and 101");
         assert_eq!(curve.sold(), [0.0, 3.0]);
         assert_eq!(curve.since_last_point_s(), 1.0);
     }
@@ -158,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_is_bridged() {
+    fn gap_between_samples_is_interpolated() {
         let mut curve = Curve::default();
         curve.note(sample(0, 1));
         curve.note(sample(1_000_000_000, 1_000_001));

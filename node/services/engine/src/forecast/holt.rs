@@ -1,19 +1,19 @@
-//! Holt's exponential smoothing: a level and a trend, both led by the errors of one-step forecasts.
+//! Holt's exponential smoothing, which corrects a level and a trend by the errors of one-step forecasts.
 //!
-//! How fast they follow is given; where they began is found exactly, because the errors are linear in it. So a curve
-//! costs three passes, and no search.
+//! The smoothing factors are fixed. The errors are linear in the initial level and trend, so least squares finds those
+//! exactly, in a few passes and without a search.
 
-/// How fast level and trend follow what is new.
+/// The smoothing factors, which set how quickly the level and the trend adapt.
 #[derive(Clone, Copy, Debug)]
-pub struct Pull {
+pub struct Factors {
     pub level: f64,
     pub trend: f64,
 }
 
-/// A smoothed series, from its last point on.
+/// A fitted model, as of the last point of its series.
 #[derive(Clone, Copy, Debug)]
 pub struct Smoothed {
-    pull: Pull,
+    factors: Factors,
     level: f64,
     trend: f64,
     /// The variance of one-step errors.
@@ -21,51 +21,48 @@ pub struct Smoothed {
 }
 
 impl Smoothed {
-    /// `None` when the points say nothing about where they come from.
-    pub fn of(points: &[f64], pull: Pull) -> Option<Smoothed> {
-        // The errors from a beginning at zero, and what a beginning of one adds to each.
-        let (from_zero, ..) = pull.run(points.iter().copied(), (0.0, 0.0));
-        let nothing = || points.iter().map(|_| 0.0);
-        let (by_level, ..) = pull.run(nothing(), (1.0, 0.0));
-        let (by_trend, ..) = pull.run(nothing(), (0.0, 1.0));
-        let sum = |a: &[f64], b: &[f64]| a.iter().zip(b).map(|(a, b)| a * b).sum::<f64>();
-        let (ll, lt, tt) = (
-            sum(&by_level, &by_level),
-            sum(&by_level, &by_trend),
-            sum(&by_trend, &by_trend),
-        );
-        let (l, t) = (sum(&by_level, &from_zero), sum(&by_trend, &from_zero));
-        // The least squares, by Cramer's rule.
+    /// Returns `None` if there are too few points, or the fit is not finite.
+    pub fn fit(points: &[f64], factors: Factors) -> Option<Smoothed> {
+        // The errors from a zero initial state, and what one unit of initial level or trend adds to each.
+        let (from_zero, ..) = factors.run(points.iter().copied(), (0.0, 0.0));
+        let zeros = || points.iter().map(|_| 0.0);
+        let (by_level, ..) = factors.run(zeros(), (1.0, 0.0));
+        let (by_trend, ..) = factors.run(zeros(), (0.0, 1.0));
+        let dot = |a: &[f64], b: &[f64]| a.iter().zip(b).map(|(a, b)| a * b).sum::<f64>();
+        let ll = dot(&by_level, &by_level);
+        let lt = dot(&by_level, &by_trend);
+        let tt = dot(&by_trend, &by_trend);
+        let (l, t) = (dot(&by_level, &from_zero), dot(&by_trend, &from_zero));
+        // Solves the normal equations by Cramer's rule.
         let determinant = ll * tt - lt * lt;
-        let begin = (
+        let initial = (
             (lt * t - tt * l) / determinant,
             (lt * l - ll * t) / determinant,
         );
-        let (errors, level, trend) = pull.run(points.iter().copied(), begin);
+        let (errors, level, trend) = factors.run(points.iter().copied(), initial);
         let freedom = points.len().checked_sub(2).filter(|free| *free > 0)?;
         let smoothed = Smoothed {
-            pull,
+            factors,
             level,
             trend,
-            variance: sum(&errors, &errors) / freedom as f64,
+            variance: dot(&errors, &errors) / freedom as f64,
         };
         (level.is_finite() && trend.is_finite() && smoothed.variance.is_finite())
             .then_some(smoothed)
     }
 
-    /// The forecast for so many steps ahead, and its standard deviation.
-    pub fn ahead(&self, steps: usize) -> (f64, f64) {
-        let (h, Pull { level, trend }) = (steps as f64, self.pull);
-        // What each error on the way adds, squared and summed.
-        let on_the_way =
-            level * level + level * trend * h + trend * trend * h * (2.0 * h - 1.0) / 6.0;
-        let variance = self.variance * (1.0 + (h - 1.0) * on_the_way);
+    /// Returns the forecast `steps` ahead, and its standard deviation.
+    pub fn predict(&self, steps: usize) -> (f64, f64) {
+        let (h, Factors { level, trend }) = (steps as f64, self.factors);
+        // The mean squared weight of the errors of the intervening steps.
+        let weight = level * level + level * trend * h + trend * trend * h * (2.0 * h - 1.0) / 6.0;
+        let variance = self.variance * (1.0 + (h - 1.0) * weight);
         (self.level + h * self.trend, variance.sqrt())
     }
 }
 
-impl Pull {
-    /// The errors of one-step forecasts, and level and trend at the end.
+impl Factors {
+    /// Returns the one-step errors, the final level and the final trend.
     fn run(
         self,
         points: impl Iterator<Item = f64>,
@@ -85,7 +82,7 @@ impl Pull {
 mod tests {
     use super::*;
 
-    const PULL: Pull = Pull {
+    const FACTORS: Factors = Factors {
         level: 0.3,
         trend: 0.01,
     };
@@ -95,45 +92,45 @@ mod tests {
     }
 
     #[test]
-    fn a_straight_line_goes_on_and_is_certain() {
+    fn straight_line_is_extrapolated_exactly() {
         let line: Vec<f64> = (0..20).map(|at| 7.0 + 3.0 * f64::from(at)).collect();
-        let smoothed = Smoothed::of(&line, PULL).unwrap();
+        let smoothed = Smoothed::fit(&line, FACTORS).unwrap();
         for steps in [1, 10] {
-            let (ahead, deviation) = smoothed.ahead(steps);
+            let (ahead, deviation) = smoothed.predict(steps);
             assert!(is_near(ahead, 7.0 + 3.0 * (19 + steps) as f64), "{ahead}");
             assert!(deviation < 1e-6, "{deviation}");
         }
     }
 
     #[test]
-    fn no_other_beginning_has_smaller_errors() {
+    fn initial_state_minimises_squared_errors() {
         let points: Vec<f64> = (0..30_i32)
             .map(|at| f64::from(at * at % 17) + 0.4 * f64::from(at))
             .collect();
-        let best = Smoothed::of(&points, PULL).unwrap().variance * 28.0;
+        let best = Smoothed::fit(&points, FACTORS).unwrap().variance * 28.0;
         for level in -20..20 {
             for trend in -20..20 {
-                let begin = (f64::from(level) / 2.0, f64::from(trend) / 10.0);
-                let (errors, ..) = PULL.run(points.iter().copied(), begin);
+                let initial = (f64::from(level) / 2.0, f64::from(trend) / 10.0);
+                let (errors, ..) = FACTORS.run(points.iter().copied(), initial);
                 let squares: f64 = errors.iter().map(|error| error * error).sum();
-                assert!(squares >= best - 1e-9, "{begin:?}");
+                assert!(squares >= best - 1e-9, "{initial:?}");
             }
         }
     }
 
     #[test]
-    fn what_is_farther_is_less_certain() {
+    fn deviation_grows_with_distance() {
         let points: Vec<f64> = (0..30).map(|at| f64::from(at % 5)).collect();
-        let smoothed = Smoothed::of(&points, PULL).unwrap();
-        let deviations: Vec<f64> = (1..50).map(|steps| smoothed.ahead(steps).1).collect();
+        let smoothed = Smoothed::fit(&points, FACTORS).unwrap();
+        let deviations: Vec<f64> = (1..50).map(|steps| smoothed.predict(steps).1).collect();
         assert!(deviations.is_sorted_by(|a, b| a < b), "{deviations:?}");
         assert!(is_near(deviations[0], smoothed.variance.sqrt()));
     }
 
     #[test]
-    fn too_few_points_say_nothing() {
+    fn fit_needs_three_finite_points() {
         for points in [&[][..], &[1.0], &[1.0, 2.0], &[f64::NAN; 9]] {
-            assert!(Smoothed::of(points, PULL).is_none(), "{points:?}");
+            assert!(Smoothed::fit(points, FACTORS).is_none(), "{points:?}");
         }
     }
 }

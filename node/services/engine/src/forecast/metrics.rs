@@ -1,5 +1,4 @@
-//! What is foreseen of all sales a node leads, by the event's size: a sale has one leader, so the nodes of
-//! a cluster may be added up.
+//! Exports forecasts as metrics, by event size. Only a sale's leader reports it, so nodes can be summed.
 
 use std::time::Duration;
 
@@ -12,39 +11,37 @@ use super::{Band, Model};
 const BOUNDS: [&str; 3] = ["low", "likely", "high"];
 const NO_MODEL: &str = "none";
 
-/// Handles, made once from the node's registry.
 pub struct ForecastMetrics {
-    /// Smoothing, pace, none.
+    /// The number of sales for each model: smoothing, pace and none.
     sales: [IntGauge; 3],
-    by_size: [OfSize; 3],
-    made: IntCounter,
+    by_size: [SizeGauges; 3],
+    forecasts: IntCounter,
     seconds: Counter,
 }
 
-/// Of events of one size.
-struct OfSize {
+struct SizeGauges {
     size: Size,
-    out_of_sight: IntGauge,
-    /// In the sequence of `AHEAD`.
+    beyond_horizon: IntGauge,
+    /// In the order of `AHEAD`.
     sold: [[Gauge; 3]; 2],
     sold_by_close: [Gauge; 3],
     sell_out: [Gauge; 3],
 }
 
-/// What is foreseen of the sales of one size together.
+/// The combined forecast for all sales of one size.
 #[derive(Clone, Copy, Debug, PartialEq)]
-struct Together {
-    out_of_sight: i64,
+struct Totals {
+    beyond_horizon: i64,
     sold: [Band<f64>; 2],
     sold_by_close: Band<f64>,
-    /// Of the sale that takes longest of those that are foreseen; NaN: there is none.
+    /// The latest forecast sell-out, or NaN if there is none.
     sell_out: Band<f64>,
 }
 
-impl Together {
-    fn of(states: &[State], size: Size) -> Together {
-        let mut together = Together {
-            out_of_sight: 0,
+impl Totals {
+    fn new(states: &[State], size: Size) -> Totals {
+        let mut totals = Totals {
+            beyond_horizon: 0,
             sold: Default::default(),
             sold_by_close: Band::default(),
             sell_out: Band {
@@ -55,9 +52,9 @@ impl Together {
         };
         for state in states.iter().filter(|state| state.size == size) {
             let now = f64::from(state.now.sold);
-            let add = |sum: &mut Band<f64>, foreseen: Option<Band<f64>>| {
-                // Of which nothing is foreseen stays as it is.
-                let band = foreseen.unwrap_or(Band {
+            let add = |sum: &mut Band<f64>, forecast: Option<Band<f64>>| {
+                // A sale without a forecast contributes its current count.
+                let band = forecast.unwrap_or(Band {
                     low: now,
                     likely: now,
                     high: now,
@@ -67,11 +64,11 @@ impl Together {
                 sum.high += band.high;
             };
             let outlook = state.outlook.as_ref();
-            for (number, sum) in together.sold.iter_mut().enumerate() {
-                let foreseen = outlook.and_then(|outlook| *outlook.sold_at.get(number)?);
-                add(sum, foreseen);
+            for (index, sum) in totals.sold.iter_mut().enumerate() {
+                let forecast = outlook.and_then(|outlook| *outlook.sold_at.get(index)?);
+                add(sum, forecast);
             }
-            add(&mut together.sold_by_close, state.sold_by_close);
+            add(&mut totals.sold_by_close, state.sold_by_close);
             if !state.is_selling() {
                 continue;
             }
@@ -79,18 +76,18 @@ impl Together {
             let sell_out = outlook.map(|outlook| outlook.sell_out_s);
             match sell_out {
                 Some(band) if band.likely.is_some() => {
-                    // NaN is no maximum of anything.
-                    let longest = |known: &mut f64, seconds: Option<f64>| {
-                        *known = known.max(seconds.map_or(f64::NAN, left));
+                    // `f64::max` ignores NaN.
+                    let raise = |latest: &mut f64, seconds: Option<f64>| {
+                        *latest = latest.max(seconds.map_or(f64::NAN, left));
                     };
-                    longest(&mut together.sell_out.low, band.low);
-                    longest(&mut together.sell_out.likely, band.likely);
-                    longest(&mut together.sell_out.high, band.high);
+                    raise(&mut totals.sell_out.low, band.low);
+                    raise(&mut totals.sell_out.likely, band.likely);
+                    raise(&mut totals.sell_out.high, band.high);
                 }
-                _ => together.out_of_sight += 1,
+                _ => totals.beyond_horizon += 1,
             }
         }
-        together
+        totals
     }
 }
 
@@ -111,7 +108,7 @@ impl ForecastMetrics {
             "Open sales this node leads, by forecast model.",
             "model",
         )?;
-        let out_of_sight = counts(
+        let beyond_horizon = counts(
             "onsale_forecast_out_of_sight_sales",
             "Open sales this node leads whose sell-out time is unknown or beyond the \
              forecast horizon.",
@@ -133,8 +130,8 @@ impl ForecastMetrics {
             "Time until all forecast sales this node leads have sold out, in seconds. NaN without a forecast.",
             &["size", "bound"],
         )?;
-        let made = IntCounter::new("onsale_forecast_made_total", "Forecasts made.")?;
-        registry.register(Box::new(made.clone()))?;
+        let forecasts = IntCounter::new("onsale_forecast_made_total", "Forecasts made.")?;
+        registry.register(Box::new(forecasts.clone()))?;
         let seconds = Counter::new(
             "onsale_forecast_seconds_total",
             "Time spent on forecasts, in seconds.",
@@ -143,9 +140,9 @@ impl ForecastMetrics {
         let models = [Model::Smoothing.name(), Model::Pace.name(), NO_MODEL];
         Ok(ForecastMetrics {
             sales: models.map(|model| sales.with_label_values(&[model])),
-            by_size: Size::ALL.map(|size| OfSize {
+            by_size: Size::ALL.map(|size| SizeGauges {
                 size,
-                out_of_sight: out_of_sight.with_label_values(&[size.name()]),
+                beyond_horizon: beyond_horizon.with_label_values(&[size.name()]),
                 sold: AHEAD.map(|(_, ahead)| {
                     BOUNDS.map(|bound| sold.with_label_values(&[size.name(), ahead, bound]))
                 }),
@@ -153,17 +150,17 @@ impl ForecastMetrics {
                     .map(|bound| sold_by_close.with_label_values(&[size.name(), bound])),
                 sell_out: BOUNDS.map(|bound| sell_out.with_label_values(&[size.name(), bound])),
             }),
-            made,
+            forecasts,
             seconds,
         })
     }
 
-    pub(super) fn count(&self, took: Duration) {
-        self.made.inc();
-        self.seconds.inc_by(took.as_secs_f64());
+    pub(super) fn record_run(&self, elapsed: Duration) {
+        self.forecasts.inc();
+        self.seconds.inc_by(elapsed.as_secs_f64());
     }
 
-    pub(super) fn tell(&self, states: &[State]) {
+    pub(super) fn update(&self, states: &[State]) {
         let mut by_model = [0; 3];
         for state in states.iter().filter(|state| state.is_selling()) {
             let model = match state.outlook.as_ref().map(|outlook| outlook.model) {
@@ -176,14 +173,14 @@ impl ForecastMetrics {
         for (gauge, sales) in self.sales.iter().zip(by_model) {
             gauge.set(sales);
         }
-        for of_size in &self.by_size {
-            let together = Together::of(states, of_size.size);
-            of_size.out_of_sight.set(together.out_of_sight);
-            for (gauges, band) in of_size.sold.iter().zip(together.sold) {
+        for class in &self.by_size {
+            let totals = Totals::new(states, class.size);
+            class.beyond_horizon.set(totals.beyond_horizon);
+            for (gauges, band) in class.sold.iter().zip(totals.sold) {
                 set(gauges, band);
             }
-            set(&of_size.sold_by_close, together.sold_by_close);
-            set(&of_size.sell_out, together.sell_out);
+            set(&class.sold_by_close, totals.sold_by_close);
+            set(&class.sell_out, totals.sell_out);
         }
     }
 }
@@ -232,16 +229,16 @@ mod tests {
     }
 
     #[test]
-    fn sales_are_foreseen_together() {
+    fn forecasts_are_combined_by_event_size() {
         let states = [state(50, Some(30.0)), state(40, Some(20.0)), state(7, None)];
-        let small = Together::of(&states, Size::Small);
-        assert_eq!(small.out_of_sight, 1);
+        let small = Totals::new(&states, Size::Small);
+        assert_eq!(small.beyond_horizon, 1);
         assert_eq!(small.sold[0].low, 90.0 + 90.0 + 7.0);
         assert_eq!(small.sold[1].high, 50.0 + 40.0 + 7.0, "too far off");
         assert_eq!(small.sold_by_close.likely, 95.0 + 95.0 + 7.0);
         assert_eq!((small.sell_out.low, small.sell_out.likely), (11.0, 26.0));
         assert!(small.sell_out.high.is_nan());
-        let large = Together::of(&states, Size::Large);
+        let large = Totals::new(&states, Size::Large);
         assert!(large.sell_out.likely.is_nan() && large.sold[0].likely == 0.0);
     }
 }

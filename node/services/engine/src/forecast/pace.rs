@@ -1,24 +1,23 @@
-//! The simple estimate: seats go on selling at the rate of late. It speaks where smoothing cannot, and is
-//! what smoothing is compared with.
+//! A simple forecaster that extrapolates the recent sales rate. It is the fallback and baseline for smoothing.
 
 use super::{Band, Curve, Forecaster, Model, Outlook};
 
-/// Times the length of the past that is looked into the future.
-pub(super) const REACH: f64 = 20.0;
-/// The band: this many times the rate, and one part in as many of it.
+/// The forecast horizon, as a multiple of the length of the history.
+pub(super) const HORIZON: f64 = 20.0;
+/// The rate is multiplied and divided by this to get the prediction interval.
 const SPREAD: f64 = 2.0;
 
-/// The rate over the last part of the curve.
+/// Extrapolates the rate over the last part of the curve.
 #[derive(Clone, Copy, Debug)]
 pub struct Pace {
-    /// One part in so many of the curve, one step at least.
+    /// The rate is measured over the last `1 / part` of the curve, and over at least one step.
     pub part: usize,
 }
 
 impl Pace {
     pub const DEFAULT: Pace = Pace { part: 3 };
 
-    /// Seats a second.
+    /// Returns the recent rate in seats per second.
     fn rate(&self, points: &[f64], step_s: f64) -> Option<f64> {
         let steps = (points.len() / self.part).max(1);
         let from = points.len().checked_sub(steps + 1)?;
@@ -30,23 +29,21 @@ impl Pace {
 impl Forecaster for Pace {
     fn forecast(&self, curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
         let step_s = curve.step_s();
-        let (taking, selling) = (
-            self.rate(curve.taken(), step_s)?,
-            self.rate(curve.sold(), step_s)?,
-        );
+        let taking = self.rate(curve.taken(), step_s)?;
+        let selling = self.rate(curve.sold(), step_s)?;
         let last = curve.last();
         let (sold, capacity) = (f64::from(last.sold), f64::from(last.capacity));
         let left = (curve.goal() - f64::from(last.taken)).max(0.0);
-        let reach_s = REACH * curve.taken().len() as f64 * step_s;
+        let horizon_s = HORIZON * curve.taken().len() as f64 * step_s;
         let sell_out = |rate: f64| {
             let seconds = left / rate;
-            (seconds.is_finite() && seconds <= reach_s).then_some(seconds)
+            (seconds.is_finite() && seconds <= horizon_s).then_some(seconds)
         };
         let sold_at = |seconds: f64| {
-            let at = |rate: f64| (sold + rate * seconds.min(reach_s)).min(capacity);
-            let is_far = seconds > reach_s;
+            let at = |rate: f64| (sold + rate * seconds.min(horizon_s)).min(capacity);
+            let is_far = seconds > horizon_s;
             let likely = at(selling);
-            // Sold out stays sold out, however far off that is.
+            // A sale that sells out within the horizon stays sold out beyond it.
             (!is_far || likely >= capacity).then(|| Band {
                 low: at(selling / SPREAD),
                 likely,

@@ -1,7 +1,6 @@
-//! A proposal of other prices, made of an outlook: a step up where a sale will have sold out long before it
-//! closes, a step down where it will not by then, even at the band's upper edge; none where the band is too wide
-//! to say. Pure. Nothing is ever changed by itself: an operator decides (`desk`), and an approval makes the event's next
-//! price list, if it has one.
+//! Proposes price changes from a forecast: a step up if the sale will sell out long before it closes, a step down if
+//! even the optimistic bound does not sell out, and nothing if the forecast is too uncertain. Prices never change
+//! automatically. If an operator approves and the event has a price list, a new version of that list is created.
 
 mod proposals;
 
@@ -11,34 +10,37 @@ use super::{Band, SOLD_OUT, State};
 
 pub use self::proposals::{Proposal, Proposals, Undecided};
 
-/// A sale that will have sold out within this share of the time it has is priced too low.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::Reason as Why;
+
+/// A sale that will sell out within this fraction of its remaining time is underpriced.
 const EARLY: f64 = 0.5;
-/// What is sold by the closing must be foreseen within this share of all seats, and the sell-out within
-/// this many times its lower edge.
+/// The widest usable interval for the seats sold at closing, as a fraction of capacity.
 const WIDTH_MAX: f64 = 0.25;
+/// The highest usable ratio between the upper and lower bounds of the sell-out time.
 const SELL_OUT_WIDTH_MAX: f64 = 3.0;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Suggestion {
     pub category: Category,
     pub proposed: i64,
-    /// It pays while sales fall by less than this share of them, or once they grow by more.
+    /// A rise pays off if sales fall by less than this fraction, and a cut if they grow by more.
     pub break_even: f64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Why {
+pub enum Reason {
     SellsOutEarly,
     WillNotSellOut,
 }
 
-impl Why {
+impl Reason {
     pub fn text(self) -> &'static str {
         match self {
-            Why::SellsOutEarly => {
+            Reason::SellsOutEarly => {
                 "the event is forecast to sell out in less than half of the remaining time"
             }
-            Why::WillNotSellOut => {
+            Reason::WillNotSellOut => {
                 "the event will not sell out before it closes, even on the most optimistic \
                  forecast"
             }
@@ -66,16 +68,16 @@ pub enum NoProposal {
     Unusable(String),
 }
 
-/// Proposes prices. What it says is shown to an operator and does nothing.
+/// Proposes prices for an operator to review.
 pub trait Pricer: Send + Sync {
     fn propose(
         &self,
         prospect: &Prospect,
         categories: &[Category],
-    ) -> Result<(Why, Vec<Suggestion>), NoProposal>;
+    ) -> Result<(Reason, Vec<Suggestion>), NoProposal>;
 }
 
-/// What a price is proposed on.
+/// The parts of a forecast that a proposal is based on.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Prospect {
     pub capacity: f64,
@@ -96,7 +98,7 @@ impl Prospect {
     }
 }
 
-/// One step for all categories alike: the forecast does not tell them apart.
+/// Moves every category by one step, because the forecast does not distinguish categories.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OneStep;
 
@@ -105,60 +107,57 @@ impl Pricer for OneStep {
         &self,
         prospect: &Prospect,
         categories: &[Category],
-    ) -> Result<(Why, Vec<Suggestion>), NoProposal> {
+    ) -> Result<(Reason, Vec<Suggestion>), NoProposal> {
         if let Some(unusable) = categories.iter().find(|category| !is_usable(category)) {
             return Err(NoProposal::Unusable(unusable.name.clone()));
         }
-        let why = prospect.judge()?;
+        let reason = prospect.assess()?;
         let suggestions: Vec<Suggestion> = categories
             .iter()
-            .map(|category| moved(category, why))
+            .map(|category| suggest(category, reason))
             .filter(|suggestion| suggestion.proposed != suggestion.category.price)
             .collect();
-        match suggestions.is_empty() {
-            true => Err(NoProposal::NoStepLeft),
-            false => Ok((why, suggestions)),
+        if suggestions.is_empty() {
+            Err(NoProposal::NoStepLeft)
+        } else {
+            Ok((reason, suggestions))
         }
     }
 }
 
 impl Prospect {
-    fn judge(&self) -> Result<Why, NoProposal> {
+    fn assess(&self) -> Result<Reason, NoProposal> {
         let Band { low, high, .. } = self.sell_out_s;
         if let (Some(low), Some(high)) = (low, high)
             && high <= EARLY * self.closes_in_s
         {
-            return match high <= SELL_OUT_WIDTH_MAX * low {
-                true => Ok(Why::SellsOutEarly),
-                false => Err(NoProposal::TooUncertain),
+            return if high <= SELL_OUT_WIDTH_MAX * low {
+                Ok(Reason::SellsOutEarly)
+            } else {
+                Err(NoProposal::TooUncertain)
             };
         }
         let width = (self.sold_by_close.high - self.sold_by_close.low) / self.capacity;
         if width.is_nan() || width > WIDTH_MAX {
             return Err(NoProposal::TooUncertain);
         }
-        match self.sold_by_close.high < SOLD_OUT * self.capacity {
-            true => Ok(Why::WillNotSellOut),
-            false => Err(NoProposal::OnCourse),
+        if self.sold_by_close.high < SOLD_OUT * self.capacity {
+            Ok(Reason::WillNotSellOut)
+        } else {
+            Err(NoProposal::OnCourse)
         }
     }
 }
 
 fn is_usable(category: &Category) -> bool {
-    let Category {
-        name: _,
-        price,
-        floor,
-        cap,
-        step,
-    } = *category;
-    floor > 0 && step > 0 && (floor..=cap).contains(&price)
+    let bounds = category.floor..=category.cap;
+    category.floor > 0 && category.step > 0 && bounds.contains(&category.price)
 }
 
-fn moved(category: &Category, why: Why) -> Suggestion {
-    let proposed = match why {
-        Why::SellsOutEarly => category.price.saturating_add(category.step),
-        Why::WillNotSellOut => category.price.saturating_sub(category.step),
+fn suggest(category: &Category, reason: Reason) -> Suggestion {
+    let proposed = match reason {
+        Reason::SellsOutEarly => category.price.saturating_add(category.step),
+        Reason::WillNotSellOut => category.price.saturating_sub(category.step),
     };
     let proposed = proposed.clamp(category.floor, category.cap);
     Suggestion {
@@ -199,10 +198,10 @@ mod tests {
     #[test]
     fn a_sale_that_sells_out_early_costs_a_step_more() {
         let early = prospect([Some(500.0), Some(800.0), Some(1_200.0)], [1_000.0; 3]);
-        let (why, suggestions) = OneStep
+        let (reason, suggestions) = OneStep
             .propose(&early, &[category(6_000), category(12_000)])
             .unwrap();
-        assert_eq!((why, suggestions.len()), (Why::SellsOutEarly, 1));
+        assert_eq!((reason, suggestions.len()), (Reason::SellsOutEarly, 1));
         assert_eq!(suggestions[0].proposed, 6_500);
         assert!((suggestions[0].break_even - 500.0 / 6_500.0).abs() < 1e-9);
         let capped = OneStep.propose(&early, &[category(12_000)]);
@@ -212,26 +211,28 @@ mod tests {
     #[test]
     fn a_sale_that_will_not_sell_out_costs_a_step_less() {
         let slow = prospect([None; 3], [500.0, 550.0, 600.0]);
-        let (why, suggestions) = OneStep.propose(&slow, &[category(4_200)]).unwrap();
-        assert_eq!((why, suggestions[0].proposed), (Why::WillNotSellOut, 4_000));
+        let (reason, suggestions) = OneStep.propose(&slow, &[category(4_200)]).unwrap();
+        assert_eq!(
+            (reason, suggestions[0].proposed),
+            (Reason::WillNotSellOut, 4_000)
+        );
     }
 
     #[test]
-    fn where_the_band_is_wide_nothing_is_proposed() {
+    fn uncertain_or_on_course_sale_gets_no_proposal() {
         let wide = prospect([Some(500.0), Some(900.0), Some(9_000.0)], [1_000.0; 3]);
-        let answer =
+        let error =
             |prospect: &Prospect| OneStep.propose(prospect, &[category(6_000)]).unwrap_err();
-        assert_eq!(answer(&wide), NoProposal::TooUncertain);
+        assert_eq!(error(&wide), NoProposal::TooUncertain);
         assert_eq!(
-            answer(&prospect([None; 3], [300.0, 500.0, 900.0])),
+            error(&prospect([None; 3], [300.0, 500.0, 900.0])),
             NoProposal::TooUncertain
         );
         let on_course = prospect([Some(7e4), Some(8e4), Some(9e4)], [950.0, 990.0, 1_000.0]);
-        assert_eq!(answer(&on_course), NoProposal::OnCourse);
+        assert_eq!(error(&on_course), NoProposal::OnCourse);
     }
 
     proptest! {
-        /// Whatever is foreseen and whatever the rules are.
         #[test]
         fn a_price_keeps_its_bounds_and_moves_one_step(
             times in prop::array::uniform3(prop::option::of(0.0..1e6_f64)),

@@ -1,27 +1,24 @@
-//! The reference: Holt's exponential smoothing of the sold curve. The band of the time is read off the band of the
-//! curve: with one chance in ten the seats are gone where its upper edge reaches the capacity. Where the model has too
-//! little to go by, or says what a sale cannot do, `Pace` speaks.
+//! The default forecaster, which applies Holt's exponential smoothing to a sale's curve. The bounds of the sell-out
+//! time are where the bounds of the projection reach capacity. With too little data or an implausible result, it falls
+//! back to [`Pace`].
 
-use super::holt::{Pull, Smoothed};
-use super::pace::{Pace, REACH};
+use super::holt::{Factors, Smoothed};
+use super::pace::{HORIZON, Pace};
 use super::{Band, Curve, Forecaster, Model, Outlook};
 
-/// Fewer points say too little.
-const POINTS_LEAST: usize = 12;
-/// Standard deviations from the middle to one in ten, and to nine in ten. If errors did not follow one another, as by
-/// night, 1.28 would do (`backtest`).
-const EDGE: f64 = 2.5;
-/// Fixed, because fitted to each curve it follows the curve's nights and noise (`backtest`).
-const PULL: Pull = Pull {
+const POINTS_MIN: usize = 12;
+/// Standard deviations from the median to the 10th and 90th percentiles. Independent errors would need only 1.28, but
+/// they are correlated, for example overnight (see `backtest`).
+const SIGMAS: f64 = 2.5;
+/// These are fixed, because fitting them to each curve overfits to nights and noise (see `backtest`).
+const FACTORS: Factors = Factors {
     level: 0.3,
     trend: 0.01,
 };
-/// The band is no narrower than this many times its middle, and one part in as many of it: what becomes of a
-/// sale is less certain than its curve is smooth.
+/// The minimum ratio between a bound and the median, because a smooth curve understates the uncertainty.
 const SPREAD: f64 = 1.25;
-/// Smoothing is believed when its sell-out is so many times nearer or farther than at the rate of late, at
-/// most: a sale's first seconds are explosive.
-const APART_MAX: f64 = 4.0;
+/// The sell-out time may differ from that of `Pace` by at most this factor, because early growth is explosive.
+const RATIO_MAX: f64 = 4.0;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Smoothing {
@@ -38,17 +35,17 @@ impl Forecaster for Smoothing {
     fn forecast(&self, curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
         let simple = self.simple.forecast(curve, at_s)?;
         let smoothed = smooth(curve, at_s);
-        let believed = smoothed.filter(|smoothed| is_plausible(smoothed, &simple));
-        Some(believed.unwrap_or(simple))
+        let plausible = smoothed.filter(|smoothed| is_plausible(smoothed, &simple));
+        Some(plausible.unwrap_or(simple))
     }
 }
 
 fn is_plausible(smoothed: &Outlook, simple: &Outlook) -> bool {
     match (smoothed.sell_out_s.likely, simple.sell_out_s.likely) {
         (Some(smoothed), Some(simple)) => {
-            smoothed <= simple * APART_MAX && simple <= smoothed * APART_MAX
+            smoothed <= simple * RATIO_MAX && simple <= smoothed * RATIO_MAX
         }
-        // Nothing has been sold of late: no model knows when that ends.
+        // Sales have stalled, and no model can predict when they will resume.
         (Some(_), None) => false,
         (None, _) => true,
     }
@@ -56,12 +53,12 @@ fn is_plausible(smoothed: &Outlook, simple: &Outlook) -> bool {
 
 fn smooth(curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
     let last = curve.last();
-    let taken = Fan::of(curve.taken(), last.taken, curve)?;
-    let sold = Fan::of(curve.sold(), last.sold, curve)?;
+    let taken = Projection::fit(curve.taken(), last.taken, curve)?;
+    let sold = Projection::fit(curve.sold(), last.sold, curve)?;
     let goal = curve.goal();
     let likely = taken.likely.reaches(goal);
-    let at_most = |edge: f64| likely.map_or(edge, |likely| edge.min(likely / SPREAD));
-    let at_least = |edge: f64| likely.map_or(edge, |likely| edge.max(likely * SPREAD));
+    let at_most = |bound: f64| likely.map_or(bound, |likely| bound.min(likely / SPREAD));
+    let at_least = |bound: f64| likely.map_or(bound, |likely| bound.max(likely * SPREAD));
     Some(Outlook {
         model: Model::Smoothing,
         sell_out_s: Band {
@@ -73,63 +70,63 @@ fn smooth(curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
     })
 }
 
-/// The future of one of a curve's series, with its edges.
-struct Fan {
+/// The projection of one series, with its lower and upper bounds.
+struct Projection {
     low: Path,
     likely: Path,
     high: Path,
 }
 
-impl Fan {
-    fn of(points: &[f64], now: u32, curve: &Curve) -> Option<Fan> {
+impl Projection {
+    fn fit(points: &[f64], now: u32, curve: &Curve) -> Option<Projection> {
         let capacity = f64::from(curve.last().capacity);
-        if points.len() < POINTS_LEAST || capacity <= 0.0 {
+        if points.len() < POINTS_MIN || capacity <= 0.0 {
             return None;
         }
-        // The same model for a theatre and for a stadium.
+        // Percentages make the model independent of the venue's size.
         let shares: Vec<f64> = points
             .iter()
             .map(|seats| 100.0 * seats / capacity)
             .collect();
-        let smoothed = Smoothed::of(&shares, PULL)?;
-        let steps = (REACH * points.len() as f64) as usize;
-        if smoothed.ahead(1).0 > smoothed.ahead(steps).0 {
+        let smoothed = Smoothed::fit(&shares, FACTORS)?;
+        let steps = (HORIZON * points.len() as f64) as usize;
+        if smoothed.predict(1).0 > smoothed.predict(steps).0 {
             return None;
         }
-        let path = |edge: f64| {
+        let path = |sigmas: f64| {
             let shares = (1..=steps).map(|step| {
-                let (likely, deviation) = smoothed.ahead(step);
-                likely + edge * deviation
+                let (likely, deviation) = smoothed.predict(step);
+                likely + sigmas * deviation
             });
             Path::new(shares, f64::from(now), capacity, curve)
         };
-        Some(Fan {
-            low: path(-EDGE)?,
+        Some(Projection {
+            low: path(-SIGMAS)?,
             likely: path(0.0)?,
-            high: path(EDGE)?,
+            high: path(SIGMAS)?,
         })
     }
 
     fn at(&self, seconds: f64) -> Option<Band<f64>> {
         let likely = self.likely.at(seconds)?;
-        let (now, most) = (self.likely.now, self.likely.capacity);
-        let more = likely - now;
-        // Beyond what the edges tell, no seat that is sold comes back and no more than all are sold.
+        let (now, capacity) = (self.likely.now, self.likely.capacity);
+        let growth = likely - now;
+        // Beyond the horizon, sold seats stay sold, and cannot exceed the capacity.
         let low = self.low.at(seconds).or(self.low.seats.last().copied())?;
-        let high = self.high.at(seconds).unwrap_or(most);
+        let high = self.high.at(seconds).unwrap_or(capacity);
         Some(Band {
-            low: low.min(now + more / SPREAD),
+            low: low.min(now + growth / SPREAD),
             likely,
-            high: high.max((now + more * SPREAD).min(most)),
+            high: high.max((now + growth * SPREAD).min(capacity)),
         })
     }
 }
 
-/// Seats over time, from the last sample on; never falling, never above the capacity.
+/// Projected seat counts after the last sample. They never decrease or exceed the capacity.
 struct Path {
     seats: Vec<f64>,
     step_s: f64,
-    /// From the last sample to the first step.
+    /// The seconds from the last sample to the first step.
     first_s: f64,
     now: f64,
     capacity: f64,
@@ -143,13 +140,13 @@ impl Path {
         curve: &Curve,
     ) -> Option<Path> {
         let mut seats = Vec::new();
-        let mut most = now;
+        let mut highest = now;
         for share in shares {
             if !share.is_finite() {
                 return None;
             }
-            most = most.max((share * capacity / 100.0).min(capacity));
-            seats.push(most);
+            highest = highest.max((share * capacity / 100.0).min(capacity));
+            seats.push(highest);
         }
         Some(Path {
             seats,
@@ -160,7 +157,7 @@ impl Path {
         })
     }
 
-    /// When so many are sold.
+    /// Returns the seconds until the count reaches `goal`.
     fn reaches(&self, goal: f64) -> Option<f64> {
         let at = self.seats.iter().position(|seats| *seats >= goal)?;
         let before = at.checked_sub(1).and_then(|at| self.seats.get(at));
@@ -183,7 +180,7 @@ impl Path {
         let (from, to) = (steps.floor() as usize, steps.ceil() as usize);
         match (self.seats.get(from), self.seats.get(to)) {
             (Some(from), Some(to)) => Some(from + steps.fract() * (to - from)),
-            // Sold out stays sold out, however far that is.
+            // A sale that sells out within the horizon stays sold out beyond it.
             _ => self
                 .seats
                 .last()

@@ -1,6 +1,6 @@
-//! The curves of the sales a node leads, and the latest outlook of each. Figures come in every other
-//! second (`monitoring`), outlooks from `work`; read by the cluster API. A curve begins when this node begins
-//! to lead the sale, and is forgotten when it does not any more or the sale has ended.
+//! Stores the curve and latest forecast of each sale that this node leads. `monitoring` adds a sample every two
+//! seconds, `work` adds the forecasts, and the HTTP API reads them. A curve starts when the node becomes the sale's
+//! leader, and is dropped when leadership moves or the sale ends.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -14,53 +14,51 @@ use tokio::time::Instant;
 use super::curve::Sample;
 use super::{Band, Curve, Outlook};
 
-/// An outlook is made anew when it is so old, milliseconds.
-const FRESH_MS: u64 = 5_000;
+/// A forecast is recomputed at this age.
+const REFRESH_MS: u64 = 5_000;
 
-/// Times for which the metrics want the seats sold, in seconds, with their labels.
+/// The look-ahead times of the sold-seats metric, in seconds, with their labels.
 pub const AHEAD: [(f64, &str); 2] = [(60.0, "1m"), (600.0, "10m")];
 
 pub struct ForecastStore {
-    began: Instant,
-    pages: Mutex<BTreeMap<SaleId, Page>>,
+    started: Instant,
+    entries: Mutex<BTreeMap<SaleId, Entry>>,
 }
 
-/// What is known of one sale.
 #[derive(Clone, Debug)]
-struct Page {
+struct Entry {
     size: Size,
     phase: Phase,
     now: Sample,
     curve: Curve,
-    /// When it was made, and what was said.
-    made: Option<(u64, Option<Published>)>,
+    /// The time and result of the last forecast.
+    latest: Option<(u64, Option<Forecast>)>,
 }
 
-/// What was said of one sale.
 #[derive(Clone, Debug, PartialEq)]
-struct Published {
+struct Forecast {
     outlook: Outlook,
     closes_in_s: Option<f64>,
 }
 
-/// What is wanted of a sale's future.
+/// A sale whose forecast needs to be recomputed.
 pub struct Due {
     pub sale: SaleId,
     pub curve: Curve,
 }
 
-/// What the book says of one sale, at this moment.
+/// A snapshot of one sale's counts and forecast.
 #[derive(Clone, Debug, PartialEq)]
 pub struct State {
     pub size: Size,
     pub phase: Phase,
     pub now: Sample,
-    /// `None`: it is not selling, or its curve says too little.
+    /// `None` if the sale is not selling or has too little data.
     pub outlook: Option<Outlook>,
-    /// Since the outlook was made.
+    /// The age of the outlook.
     pub age_s: f64,
     pub closes_in_s: Option<f64>,
-    /// Seats sold by the closing time, if one is known and in sight.
+    /// The seats sold by the closing time, if that is known and within the horizon.
     pub sold_by_close: Option<Band<f64>>,
 }
 
@@ -73,28 +71,29 @@ impl State {
 impl Default for ForecastStore {
     fn default() -> ForecastStore {
         ForecastStore {
-            began: Instant::now(),
-            pages: Mutex::default(),
+            started: Instant::now(),
+            entries: Mutex::default(),
         }
     }
 }
 
 impl ForecastStore {
-    fn pages(&self) -> MutexGuard<'_, BTreeMap<SaleId, Page>> {
-        self.pages.lock().unwrap_or_else(PoisonError::into_inner)
+    fn entries(&self) -> MutexGuard<'_, BTreeMap<SaleId, Entry>> {
+        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn now_ms(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
+        u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// Forgets all other sales.
+    /// Drops every sale that is not in `led`.
     pub fn keep(&self, led: &BTreeSet<SaleId>) {
-        self.pages().retain(|sale, _| led.contains(sale));
+        self.entries().retain(|sale, _| led.contains(sale));
     }
 
-    pub fn note(&self, sale: SaleId, figures: &SaleStats) {
-        let counts = &figures.counts;
+    /// Adds a sample to the sale's curve.
+    pub fn note(&self, sale: SaleId, stats: &SaleStats) {
+        let counts = &stats.counts;
         let taken = counts.held.saturating_add(counts.sold);
         let sample = Sample {
             at_ms: self.now_ms(),
@@ -102,102 +101,103 @@ impl ForecastStore {
             taken,
             capacity: counts.free.saturating_add(taken),
         };
-        let mut pages = self.pages();
-        let page = pages.entry(sale).or_insert_with(|| Page {
+        let mut entries = self.entries();
+        let entry = entries.entry(sale).or_insert_with(|| Entry {
             size: Size::of(counts),
-            phase: figures.phase,
+            phase: stats.phase,
             now: sample,
             curve: Curve::default(),
-            made: None,
+            latest: None,
         });
-        (page.phase, page.now) = (figures.phase, sample);
-        page.curve.note(sample);
-        if figures.phase == Phase::Closed || sample.sold == sample.capacity {
-            (page.curve, page.made) = (Curve::default(), None);
+        (entry.phase, entry.now) = (stats.phase, sample);
+        entry.curve.note(sample);
+        if stats.phase == Phase::Closed || sample.sold == sample.capacity {
+            (entry.curve, entry.latest) = (Curve::default(), None);
         }
     }
 
-    /// The sales whose outlook is oldest, and that have one to be made.
-    pub fn due(&self, most: usize) -> Vec<Due> {
+    /// Returns up to `limit` sales that need a new forecast, stalest first.
+    pub fn due(&self, limit: usize) -> Vec<Due> {
         let now_ms = self.now_ms();
-        let pages = self.pages();
-        let mut due: Vec<_> = pages
+        let entries = self.entries();
+        let mut due: Vec<_> = entries
             .iter()
-            .filter(|(_, page)| page.phase == Phase::Open && !page.curve.is_empty())
-            .map(|(sale, page)| {
-                (
-                    page.made.as_ref().map_or(0, |(at_ms, _)| *at_ms),
-                    *sale,
-                    page,
-                )
+            .filter(|(_, entry)| entry.phase == Phase::Open && !entry.curve.is_empty())
+            .map(|(sale, entry)| {
+                let at_ms = entry.latest.as_ref().map_or(0, |(at_ms, _)| *at_ms);
+                (at_ms, *sale, entry)
             })
-            .filter(|(at_ms, ..)| *at_ms == 0 || at_ms + FRESH_MS <= now_ms)
+            .filter(|(at_ms, ..)| *at_ms == 0 || at_ms + REFRESH_MS <= now_ms)
             .collect();
         due.sort_unstable_by_key(|(at_ms, sale, _)| (*at_ms, *sale));
-        let due = due.into_iter().take(most).map(|(_, sale, page)| Due {
+        let due = due.into_iter().take(limit).map(|(_, sale, entry)| Due {
             sale,
-            curve: page.curve.clone(),
+            curve: entry.curve.clone(),
         });
         due.collect()
     }
 
-    /// `outlook`: at the times of `wanted`.
-    pub fn tell(&self, sale: SaleId, outlook: Option<Outlook>, closes_in_s: Option<f64>) {
+    /// Stores a forecast, which must have been made for `target_times(closes_in_s)`.
+    pub fn publish(&self, sale: SaleId, outlook: Option<Outlook>, closes_in_s: Option<f64>) {
         let now_ms = self.now_ms().max(1);
-        if let Some(page) = self.pages().get_mut(&sale)
+        if let Some(entry) = self.entries().get_mut(&sale)
             // The sale may have ended meanwhile.
-            && !page.curve.is_empty()
+            && !entry.curve.is_empty()
         {
-            let told = outlook.map(|outlook| Published {
+            let forecast = outlook.map(|outlook| Forecast {
                 outlook,
                 closes_in_s,
             });
-            page.made = Some((now_ms, told));
+            entry.latest = Some((now_ms, forecast));
         }
     }
 
     pub fn state(&self, sale: SaleId) -> Option<State> {
         let now_ms = self.now_ms();
-        self.pages().get(&sale).map(|page| page.state(now_ms))
+        self.entries().get(&sale).map(|entry| entry.state(now_ms))
     }
 
     pub(super) fn sale_count(&self) -> usize {
-        self.pages().len()
+        self.entries().len()
     }
 
     pub(super) fn states(&self) -> Vec<State> {
         let now_ms = self.now_ms();
-        self.pages()
+        self.entries()
             .values()
-            .map(|page| page.state(now_ms))
+            .map(|entry| entry.state(now_ms))
             .collect()
+    }
+
+    #[deprecated = "renamed to `publish`"]
+    pub fn tell(&self, sale: SaleId, outlook: Option<Outlook>, closes_in_s: Option<f64>) {
+        self.publish(sale, outlook, closes_in_s)
     }
 }
 
-impl Page {
+impl Entry {
     fn state(&self, now_ms: u64) -> State {
-        let selling = self.phase == Phase::Open;
-        let (made_ms, told) = match (&self.made, selling) {
-            (Some((at_ms, told)), true) => (*at_ms, told.as_ref()),
+        let (made_ms, forecast) = match &self.latest {
+            Some((at_ms, forecast)) if self.phase == Phase::Open => (*at_ms, forecast.as_ref()),
             _ => (now_ms, None),
         };
         State {
             size: self.size,
             phase: self.phase,
             now: self.now,
-            outlook: told.map(|told| told.outlook.clone()),
+            outlook: forecast.map(|forecast| forecast.outlook.clone()),
             age_s: now_ms.saturating_sub(made_ms) as f64 / 1000.0,
-            closes_in_s: told.and_then(|told| told.closes_in_s),
-            sold_by_close: told.and_then(|told| {
-                told.closes_in_s?;
-                told.outlook.sold_at.last().copied().flatten()
+            closes_in_s: forecast.and_then(|forecast| forecast.closes_in_s),
+            sold_by_close: forecast.and_then(|forecast| {
+                forecast.closes_in_s?;
+                forecast.outlook.sold_at.last().copied().flatten()
             }),
         }
     }
 }
 
-/// The times an outlook is asked for: those of `AHEAD`, then the closing time, if one is known.
-pub fn wanted(closes_in_s: Option<f64>) -> Vec<f64> {
+/// Returns the times to forecast: those in `AHEAD`, then the closing time if it is known.
+pub fn target_times(closes_in_s: Option<f64>) -> Vec<f64> {
     let ahead = AHEAD.iter().map(|(seconds, _)| *seconds);
     ahead.chain(closes_in_s).collect()
 }
@@ -211,7 +211,7 @@ mod tests {
     use super::*;
     use crate::forecast::{Forecaster as _, Model, Smoothing};
 
-    fn figures(sold: u32, phase: Phase) -> SaleStats {
+    fn stats(sold: u32, phase: Phase) -> SaleStats {
         SaleStats {
             phase,
             counts: Counts {
@@ -228,55 +228,55 @@ mod tests {
         }
     }
 
-    async fn sell(book: &ForecastStore, sale: SaleId, rounds: u32) {
+    async fn sell(store: &ForecastStore, sale: SaleId, rounds: u32) {
         for round in 0..rounds {
-            book.note(sale, &figures(round * 20, Phase::Open));
+            store.note(sale, &stats(round * 20, Phase::Open));
             tokio::time::advance(Duration::from_secs(2)).await;
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_steady_sale_sells_out_when_it_must() {
-        let book = ForecastStore::default();
+    async fn steady_sale_is_forecast_accurately() {
+        let store = ForecastStore::default();
         let sale = SaleId(1);
-        sell(&book, sale, 101).await;
-        let due = book.due(9);
+        sell(&store, sale, 101).await;
+        let due = store.due(9);
         assert_eq!(due.len(), 1);
         let closes_in_s = Some(100.0);
-        let outlook = Smoothing::DEFAULT.forecast(&due[0].curve, &wanted(closes_in_s));
-        book.tell(sale, outlook, closes_in_s);
-        assert!(book.due(9).is_empty(), "it is fresh");
+        let outlook = Smoothing::DEFAULT.forecast(&due[0].curve, &target_times(closes_in_s));
+        store.publish(sale, outlook, closes_in_s);
+        assert!(store.due(9).is_empty(), "it is fresh");
         tokio::time::advance(Duration::from_secs(6)).await;
-        assert_eq!(book.due(9).len(), 1);
+        assert_eq!(store.due(9).len(), 1);
 
-        let state = book.state(sale).expect("is known");
-        let outlook = state.outlook.expect("is foreseen");
+        let state = store.state(sale).unwrap();
+        let outlook = state.outlook.unwrap();
         assert_eq!(outlook.model, Model::Smoothing);
-        // All but 50 of 3,000 seats are left to sell, ten a second.
-        let likely = outlook.sell_out_s.likely.expect("is in sight");
+        // Another 2,950 seats must be sold, at ten per second.
+        let likely = outlook.sell_out_s.likely.unwrap();
         assert!((likely - 295.0).abs() < 10.0, "{likely}");
-        let ahead = outlook.sold_at[0].expect("is in sight");
+        let ahead = outlook.sold_at[0].unwrap();
         assert!((ahead.likely - 2_600.0).abs() < 20.0, "{ahead:?}");
-        let close = state.sold_by_close.expect("is in sight");
+        let close = state.sold_by_close.unwrap();
         assert!((close.likely - 3_000.0).abs() < 30.0, "{close:?}");
         assert_eq!(state.age_s, 6.0);
     }
 
     #[tokio::test(start_paused = true)]
     async fn sales_that_ended_or_are_led_elsewhere_are_forgotten() {
-        let book = ForecastStore::default();
+        let store = ForecastStore::default();
         for sale in 0..4 {
-            sell(&book, SaleId(sale), 20).await;
+            sell(&store, SaleId(sale), 20).await;
         }
-        assert_eq!(book.due(3).len(), 3, "no more than are asked for");
-        book.note(SaleId(1), &figures(5_000, Phase::Open));
-        book.note(SaleId(2), &figures(400, Phase::Closed));
-        book.note(SaleId(3), &figures(400, Phase::Paused));
-        let due: Vec<SaleId> = book.due(9).iter().map(|due| due.sale).collect();
+        assert_eq!(store.due(3).len(), 3, "no more than are asked for");
+        store.note(SaleId(1), &stats(5_000, Phase::Open));
+        store.note(SaleId(2), &stats(400, Phase::Closed));
+        store.note(SaleId(3), &stats(400, Phase::Paused));
+        let due: Vec<SaleId> = store.due(9).iter().map(|due| due.sale).collect();
         assert_eq!(due, [SaleId(0)]);
-        book.keep(&BTreeSet::from([SaleId(1)]));
-        assert!(book.state(SaleId(0)).is_none());
-        let sold_out = book.state(SaleId(1)).expect("is led");
+        store.keep(&BTreeSet::from([SaleId(1)]));
+        assert!(store.state(SaleId(0)).is_none());
+        let sold_out = store.state(SaleId(1)).unwrap();
         assert!(!sold_out.is_selling() && sold_out.outlook.is_none());
     }
 }

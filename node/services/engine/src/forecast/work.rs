@@ -1,5 +1,5 @@
-//! Makes outlooks for those sales whose outlook is oldest, a few at a time: however many sales a node leads,
-//! forecasting takes a bounded share of one processor. Runs on a thread of its own, started with the node.
+//! The background task that refreshes the stalest forecasts. It runs on its own thread and handles a few sales at a
+//! time, so that its CPU use is bounded however many sales the node leads.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -8,24 +8,24 @@ use cluster::Cluster;
 use cluster::components::WallClock;
 use domain::ids::SaleId;
 
-use super::store::wanted;
+use super::store::target_times;
 use super::{ForecastMetrics, ForecastStore, Forecaster};
 
 const TICK: Duration = Duration::from_millis(500);
-/// So 20 a second: with 1,000 sales an outlook is 50 seconds old at most.
-const AT_A_TICK: usize = 10;
-/// A round reads all sales, so it waits one tick for each so many. Their figures arrive no faster.
+/// At 20 forecasts per second, those of 1,000 sales are at most 50 seconds old.
+const FORECASTS_PER_TICK: usize = 10;
+/// A round scans all sales, so it waits one tick per this many. Samples do not arrive any faster.
 const SALES_PER_TICK: usize = 250;
 
-/// When sales close.
+/// Looks up when sales close.
 pub struct Closing {
     pub cluster: Cluster,
     pub wall: Arc<dyn WallClock>,
 }
 
 impl Closing {
-    /// An event is sold until it begins; `None`: nobody said when that is, or it has begun.
-    fn in_s(&self, sale: SaleId) -> Option<f64> {
+    /// A sale closes when its event starts. Returns `None` if the start is unknown or has passed.
+    fn seconds_left(&self, sale: SaleId) -> Option<f64> {
         let starts_at_ms = self.cluster.map().sales.get(&sale.0)?.starts_at_ms;
         let now_ms = i64::try_from(self.wall.now_ms()).ok()?;
         let left_ms = starts_at_ms.checked_sub(now_ms)?;
@@ -33,23 +33,23 @@ impl Closing {
     }
 }
 
-/// Until the node ends.
+/// Refreshes forecasts and their metrics until shutdown.
 pub async fn work(
-    book: Arc<ForecastStore>,
+    store: Arc<ForecastStore>,
     forecaster: Box<dyn Forecaster>,
     closing: Closing,
     metrics: ForecastMetrics,
 ) {
     loop {
-        let ticks = book.sale_count().div_ceil(SALES_PER_TICK).max(1);
+        let ticks = store.sale_count().div_ceil(SALES_PER_TICK).max(1);
         tokio::time::sleep(TICK * ticks as u32).await;
-        for due in book.due(AT_A_TICK * ticks) {
-            let begun = Instant::now();
-            let closes_in_s = closing.in_s(due.sale);
-            let outlook = forecaster.forecast(&due.curve, &wanted(closes_in_s));
-            book.tell(due.sale, outlook, closes_in_s);
-            metrics.count(begun.elapsed());
+        for due in store.due(FORECASTS_PER_TICK * ticks) {
+            let started = Instant::now();
+            let closes_in_s = closing.seconds_left(due.sale);
+            let outlook = forecaster.forecast(&due.curve, &target_times(closes_in_s));
+            store.publish(due.sale, outlook, closes_in_s);
+            metrics.record_run(started.elapsed());
         }
-        metrics.tell(&book.states());
+        metrics.update(&store.states());
     }
 }

@@ -1,6 +1,6 @@
 //! Combines single commands that arrive together, such as those of payment webhooks, into one batch for each sale.
 //!
-//! A batch crosses to the main runtime, and to the sale's leader, once. It waits for no timer and no earlier batch.
+//! This saves hops to the main runtime and to the sale's leader. A batch never waits for a timer or an earlier batch.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -40,7 +40,7 @@ impl Batcher {
         }
     }
 
-    /// Has a sale decide one command record. May be called on any runtime.
+    /// Submits one command record and returns its answer. May be called on any runtime.
     pub async fn decide(&self, sale: SaleId, record: Bytes) -> Answer {
         let (reply, answer) = oneshot::channel();
         self.add(sale, (record, reply));
@@ -49,8 +49,8 @@ impl Batcher {
 
     fn add(&self, sale: SaleId, call: Queued) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(Ok(room)) = open.get(&sale).map(mpsc::Sender::try_reserve) {
-            return room.send(call);
+        if let Some(Ok(permit)) = open.get(&sale).map(mpsc::Sender::try_reserve) {
+            return permit.send(call);
         }
         let (sender, mut others) = mpsc::channel(BATCH_COMMANDS - 1);
         open.retain(|_, batch| !batch.is_closed());
@@ -64,8 +64,8 @@ impl Batcher {
             let mut calls = vec![call];
             while others.recv_many(&mut calls, BATCH_COMMANDS).await > 0 {}
             let (records, replies): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
-            let decided = async move { gateway.decide_all(sale, &records, deadline).await };
-            let answers = runtime.spawn(decided).await.unwrap_or_default();
+            let task = async move { gateway.decide_all(sale, &records, deadline).await };
+            let answers = runtime.spawn(task).await.unwrap_or_default();
             for (reply, answer) in replies.into_iter().zip(answers) {
                 // The caller may have given up.
                 let _ = reply.send(answer);
@@ -88,7 +88,7 @@ impl Gateway {
             records: records.concat().into(),
             call_ids: (0..missing as u32).collect(),
             deadline,
-            answers: Arc::new(Parts(sender)),
+            answers: Arc::new(AnswerSink(sender)),
             trace: None,
         };
         self.submit_traced(sale, calls, trace::current());
@@ -105,10 +105,10 @@ impl Gateway {
     }
 }
 
-/// Passes on packed answers. The channel has room even if they come one by one.
-struct Parts(mpsc::Sender<Bytes>);
+/// Forwards packed answers. The channel is large enough even if they arrive one by one.
+struct AnswerSink(mpsc::Sender<Bytes>);
 
-impl Answers for Parts {
+impl Answers for AnswerSink {
     fn answer(&self, packed: Bytes, _count: u32) {
         // The caller may have given up.
         let _ = self.0.try_send(packed);

@@ -1,6 +1,5 @@
-//! What calls through each channel came to. Channels are numbered by operators, so there is no end to
-//! them: the first that call have counters of their own, the rest have some together. All calls of a
-//! batch come through one channel.
+//! Counts call outcomes by sales channel. Operators can create any number of channels, so only the first ones to call
+//! get their own series, and the rest share one. All calls in a batch belong to the same channel.
 
 use std::sync::OnceLock;
 
@@ -15,12 +14,12 @@ const OUTCOMES: [&str; 3] = ["placed", "refused", "ordered"];
 
 pub struct ChannelCalls {
     calls: IntCounterVec,
-    /// In the sequence in which they first called.
-    own: [OnceLock<Own>; CHANNELS_MAX],
+    /// Slots are claimed in the order in which channels first call.
+    slots: [OnceLock<Slot>; CHANNELS_MAX],
     others: [IntCounter; 3],
 }
 
-struct Own {
+struct Slot {
     channel: ChannelId,
     counters: [IntCounter; 3],
 }
@@ -36,34 +35,34 @@ impl ChannelCalls {
         Ok(ChannelCalls {
             others: counters(&calls, OTHER_CHANNELS),
             calls,
-            own: Default::default(),
+            slots: Default::default(),
         })
     }
 
     pub fn count(&self, channel: ChannelId, tally: &Tally) {
         let counts = [
             tally.count(Load::Hold, Outcome::Done),
-            tally.with(Outcome::Rejected),
+            tally.for_outcome(Outcome::Rejected),
             tally.count(Load::Checkout, Outcome::Done),
         ];
         if counts == [0; 3] {
             return;
         }
-        for (counter, by) in self.of(channel).iter().zip(counts) {
+        for (counter, by) in self.lookup(channel).iter().zip(counts) {
             if by > 0 {
                 counter.inc_by(by.into());
             }
         }
     }
 
-    fn of(&self, channel: ChannelId) -> &[IntCounter; 3] {
-        let own = || Own {
+    fn lookup(&self, channel: ChannelId) -> &[IntCounter; 3] {
+        let claim = || Slot {
             channel,
             counters: counters(&self.calls, &channel.0.to_string()),
         };
-        let known = self.own.iter().map(|slot| slot.get_or_init(own));
-        let mut of = known.filter(|slot| slot.channel == channel);
-        of.next().map_or(&self.others, |own| &own.counters)
+        let mut slots = self.slots.iter().map(|slot| slot.get_or_init(claim));
+        let slot = slots.find(|slot| slot.channel == channel);
+        slot.map_or(&self.others, |slot| &slot.counters)
     }
 }
 
@@ -77,9 +76,9 @@ mod tests {
     use crate::answers::Ending;
 
     #[test]
-    fn many_channels_are_few_series() {
+    fn number_of_series_is_bounded() {
         let registry = Registry::new();
-        let calls = ChannelCalls::new(&registry).expect("registers");
+        let calls = ChannelCalls::new(&registry).unwrap();
         let mut tally = Tally::default();
         tally.add(Load::Hold, Ending::Done);
         tally.add(Load::Hold, Ending::Rejected);
@@ -88,13 +87,13 @@ mod tests {
         for channel in (0..1000).chain([7, 7]) {
             calls.count(ChannelId(channel), &tally);
         }
-        let told = registry.gather();
-        let told = told[0].get_metric();
-        assert_eq!(told.len(), OUTCOMES.len() * (CHANNELS_MAX + 1));
-        let all: f64 = told.iter().map(|one| one.get_counter().get_value()).sum();
-        assert_eq!(all, 3.0 * 1002.0);
+        let families = registry.gather();
+        let series = families[0].get_metric();
+        assert_eq!(series.len(), OUTCOMES.len() * (CHANNELS_MAX + 1));
+        let total: f64 = series.iter().map(|it| it.get_counter().get_value()).sum();
+        assert_eq!(total, 3.0 * 1002.0);
         assert_eq!(
-            calls.of(ChannelId(7)).each_ref().map(IntCounter::get),
+            calls.lookup(ChannelId(7)).each_ref().map(IntCounter::get),
             [3; 3]
         );
         assert_eq!(calls.others[2].get(), 1000 - CHANNELS_MAX as u64);

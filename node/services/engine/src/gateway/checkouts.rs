@@ -1,14 +1,15 @@
-//! Counts how checkouts fare: the signal by which a node sheds other calls (`shedding/pressure.rs`).
+//! Counts slow and refused checkouts, from which `shedding::pressure` decides when to shed other calls.
 
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
-/// Checkouts of some time. Those that were sent again are left out: they waited for a leader, not for room.
+/// Checkout counts for one interval. Retries are excluded, because they wait for a leader, not for capacity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Checkouts {
     pub answered: u64,
-    /// Those of them that were answered late, and those that found a queue full.
+    /// Answered checkouts that were late.
     pub slow: u64,
+    /// Answered checkouts that hit a full queue.
     pub refused: u64,
 }
 

@@ -1,5 +1,5 @@
-//! Which commands a batch brings and what became of them, for whoever counts calls by command. Reads
-//! of a record its kind alone, and allocates only for batches of more than one command.
+//! Classifies the commands in a batch (hold, checkout, join or other), and tallies their outcomes for metrics. It reads
+//! only each record's kind, and allocates only if a batch mixes classes.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -9,72 +9,72 @@ use domain::command::{CommandKind, Load};
 
 use crate::answers::Ending;
 
-/// Returns what the command of a whole record counts as.
+/// Returns the class of a command record.
 fn load_of(record: &[u8]) -> Load {
     let kind = CommandKind::from_number(record::kind_number(record));
     kind.map_or(Load::Other, |kind| kind.about().load)
 }
 
-/// The commands of a batch, in the sequence of its calls.
+/// The classes of a batch's commands, in call order.
 pub struct Commands {
-    /// In the sequence of `Load::ALL`.
+    /// In the order of `Load::ALL`.
     counts: [u32; 4],
-    each: Each,
+    classes: Classes,
 }
 
-enum Each {
-    Alike(Load),
-    /// Where answers were last found: they mostly come in the sequence of the calls.
-    Own(Box<[Load]>, AtomicUsize),
+enum Classes {
+    Uniform(Load),
+    /// Each call's class, and the index at which the next search starts. Answers mostly arrive in call order.
+    Mixed(Box<[Load]>, AtomicUsize),
 }
 
 impl Commands {
-    pub fn of(records: &[u8], calls: usize) -> Commands {
+    pub fn new(records: &[u8], calls: usize) -> Commands {
         let mut counts = [0; 4];
         let mut commands = Records::new(records).map(load_of);
         let Some(first) = commands.next() else {
-            let each = Each::Alike(Load::Other);
-            return Commands { counts, each };
+            let classes = Classes::Uniform(Load::Other);
+            return Commands { counts, classes };
         };
-        let (mut alike, mut next) = (1, commands.next());
+        let (mut run_len, mut next) = (1, commands.next());
         while next == Some(first) {
-            alike += 1;
+            run_len += 1;
             next = commands.next();
         }
-        counts[first as usize] = alike;
+        counts[first as usize] = run_len;
         let Some(other) = next else {
-            let each = Each::Alike(first);
-            return Commands { counts, each };
+            let classes = Classes::Uniform(first);
+            return Commands { counts, classes };
         };
-        let mut own = Vec::with_capacity(calls);
-        own.resize(alike as usize, first);
+        let mut mixed = Vec::with_capacity(calls);
+        mixed.resize(run_len as usize, first);
         for command in std::iter::once(other).chain(commands) {
             counts[command as usize] += 1;
-            own.push(command);
+            mixed.push(command);
         }
         Commands {
             counts,
-            each: Each::Own(own.into(), AtomicUsize::new(0)),
+            classes: Classes::Mixed(mixed.into(), AtomicUsize::new(0)),
         }
     }
 
-    /// In the sequence of `Load::ALL`.
+    /// Returns the number of calls in each class, in the order of `Load::ALL`.
     pub fn counts(&self) -> [u32; 4] {
         self.counts
     }
 
-    /// The command of one of the calls; `call_ids` are those of the batch.
+    /// Returns the class of one call. `call_ids` must be those of the batch.
     pub fn find(&self, call_ids: &CallIds, call_id: u32) -> Load {
-        let (own, next) = match &self.each {
-            Each::Alike(command) => return *command,
-            Each::Own(own, next) => (own, next),
+        let (mixed, next) = match &self.classes {
+            Classes::Uniform(command) => return *command,
+            Classes::Mixed(mixed, next) => (mixed, next),
         };
         let from = next.load(Ordering::Relaxed);
-        let mut places = (from..own.len()).chain(0..from.min(own.len()));
-        let place = places.find(|place| call_ids.get(*place) == Some(call_id));
-        place.map_or(Load::Other, |place| {
-            next.store(place + 1, Ordering::Relaxed);
-            own[place]
+        let mut indexes = (from..mixed.len()).chain(0..from.min(mixed.len()));
+        let index = indexes.find(|index| call_ids.get(*index) == Some(call_id));
+        index.map_or(Load::Other, |index| {
+            next.store(index + 1, Ordering::Relaxed);
+            mixed[index]
         })
     }
 }
@@ -84,7 +84,7 @@ impl Commands {
 pub enum Outcome {
     Done,
     Rejected,
-    /// Without a decision of the sale.
+    /// The call failed, or its outcome is unknown.
     Undecided,
 }
 
@@ -100,7 +100,7 @@ impl Outcome {
     }
 }
 
-/// Answers of one batch, counted before they are told to the shared counters.
+/// The outcome counts of one batch, collected locally before they are added to the shared counters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     /// By command, then by outcome.
@@ -121,13 +121,11 @@ impl Tally {
         self.answers[command as usize][outcome as usize]
     }
 
-    /// Of a command, however they ended.
-    pub fn of(&self, command: Load) -> u32 {
+    pub fn for_command(&self, command: Load) -> u32 {
         self.answers[command as usize].iter().sum()
     }
 
-    /// Of all commands, with one outcome.
-    pub fn with(&self, outcome: Outcome) -> u32 {
+    pub fn for_outcome(&self, outcome: Outcome) -> u32 {
         let counts = self.answers.iter();
         counts.map(|counts| counts[outcome as usize]).sum()
     }
@@ -156,16 +154,15 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_of_one_command_is_known_by_it() {
-        let commands = Commands::of(&records(&[CommandKind::ConfirmHold; 3]), 3);
+    fn uniform_batch_needs_no_call_ids() {
+        let commands = Commands::new(&records(&[CommandKind::ConfirmHold; 3]), 3);
         assert_eq!(commands.counts(), [0, 3, 0, 0]);
-        assert!(matches!(commands.each, Each::Alike(Load::Checkout)));
-        let nobody = CallIds::default();
-        assert_eq!(commands.find(&nobody, 7), Load::Checkout);
+        assert!(matches!(commands.classes, Classes::Uniform(Load::Checkout)));
+        assert_eq!(commands.find(&CallIds::default(), 7), Load::Checkout);
     }
 
     #[test]
-    fn answers_find_their_commands_in_any_sequence() {
+    fn mixed_batch_is_searched_in_any_order() {
         let kinds = [
             CommandKind::PlaceHold,
             CommandKind::PlaceHoldWithPass,
@@ -173,7 +170,7 @@ mod tests {
             CommandKind::ConfirmHold,
             CommandKind::CancelOrder,
         ];
-        let commands = Commands::of(&records(&kinds), kinds.len());
+        let commands = Commands::new(&records(&kinds), kinds.len());
         assert_eq!(commands.counts(), [2, 1, 1, 1]);
         let ids: CallIds = [50, 51, 52, 53, 54].into_iter().collect();
         for (call_id, command) in [

@@ -1,4 +1,4 @@
-//! Where sales live, as the gateway needs to know it.
+//! The interface through which the gateway locates sales and reaches other nodes.
 
 use actors::calls::Calls;
 use cluster::types::NodeId;
@@ -7,25 +7,25 @@ use tonic::body::Body;
 use tonic::codegen::http;
 use tower::util::{BoxCloneSyncService, ServiceExt as _};
 
-/// What became of calls handed to the directory; it gives back what it did not take.
+/// The result of routing a batch. Calls that were not accepted are handed back.
 pub enum Route {
-    /// The sale's owner is here and has queued them.
+    /// This node leads the sale and has queued the calls.
     Taken,
-    /// The sale's owner is here and its queue is full.
+    /// This node leads the sale, but its queue is full.
     Full(Calls),
-    /// The owner is, to the best of this node's knowledge, another node.
+    /// Another node leads the sale, as far as this node knows.
     Node(NodeId, Calls),
-    /// Nobody leads at the moment, or nobody is known to.
+    /// No leader is currently known.
     NoLeader(Calls),
     /// There is no such sale.
     UnknownSale(Calls),
 }
 
-/// The way to another node's peer listener, whatever it is wrapped in. Called once per stream.
+/// A type-erased channel to another node's peer listener. It is called only once per stream.
 pub type PeerChannel =
     BoxCloneSyncService<http::Request<Body>, http::Response<Body>, tonic::transport::Error>;
 
-/// Hides what a channel is wrapped in.
+/// Erases a channel's type.
 pub fn boxed<S, B>(channel: S) -> PeerChannel
 where
     S: tower::Service<
@@ -43,13 +43,12 @@ where
     BoxCloneSyncService::new(channel.map_response(|response| response.map(Body::new)))
 }
 
-/// The cluster as the gateway sees it. Answers from memory, without waiting.
+/// The gateway's view of the cluster. Its methods read from memory and never block.
 pub trait Directory: Send + Sync + 'static {
-    /// Hands calls to the sale's queue when this node leads its group, else says who does.
+    /// Queues the calls if this node leads the sale, and otherwise returns the leader.
     fn route(&self, sale: SaleId, calls: Calls) -> Route;
 
-    /// Hands calls to the sale's queue when this node leads its group; never names another node.
-    /// What peers forward comes this way, so that calls cannot travel in circles.
+    /// Like `route`, but never returns another node. Forwarded calls use this, so that they cannot loop.
     fn route_here(&self, sale: SaleId, calls: Calls) -> Route {
         match self.route(sale, calls) {
             Route::Node(_, calls) => Route::NoLeader(calls),
@@ -57,6 +56,6 @@ pub trait Directory: Send + Sync + 'static {
         }
     }
 
-    /// The connection to another node; it connects when it is first used.
+    /// Returns a channel to another node, which connects on first use.
     fn peer(&self, node: NodeId) -> Option<PeerChannel>;
 }

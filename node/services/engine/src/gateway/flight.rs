@@ -1,15 +1,12 @@
-//! A batch of calls on its way, kept until it is answered so that it can be sent again.
+//! A *flight* is one delivery attempt of a batch of calls. It keeps the records so that they can be retried.
 //!
-//! What is sent again, with a short pause, until the calls' deadline:
-//! - NO_LEADER: certainly without effect, so a new attempt is the first one;
-//! - unknown: the first attempt may still happen. A new attempt is safe because every command
-//!   carries its idempotency key, and the sale gives the same key the same outcome: whichever
-//!   attempt is decided first, the other gets its answer. Two answers to such an attempt are not
-//!   passed on, because they speak of the new attempt alone: a failure ("certainly without
-//!   effect"), and KEY_EXPIRED (the first one's outcome may have been forgotten). Then, or when
-//!   the time is over, the caller is told what is true: unknown.
+//! Two outcomes are retried, with a short backoff, until the deadline:
+//! - NO_LEADER: the attempt had no effect, so a retry is like a first attempt.
+//! - Unknown: the attempt may still be applied. A retry is safe because the sale returns the same outcome for the same
+//!   idempotency key. However, a failure or KEY_EXPIRED for the retry says nothing about the earlier attempt. In those
+//!   cases, and when time runs out, the caller gets "unknown".
 //!
-//! BUSY is not retried: under overload, the caller must be the one to wait.
+//! BUSY is otherwise not retried: under overload, the caller must back off.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -29,64 +26,64 @@ use tokio::time::Instant;
 use super::Gateway;
 use super::commands::{Commands, Outcome, Tally};
 use super::metrics::{Entry, Full};
-use super::slow::Answered;
+use super::slow::SlowBatch;
 use crate::answers::{BUSY, Ending, Head, NO_LEADER, heads};
 use crate::trace::{CallSpan, Leg};
 
-const PAUSE_FIRST: Duration = Duration::from_millis(20);
-const PAUSE_MAX: Duration = Duration::from_millis(250);
+const BACKOFF_MIN: Duration = Duration::from_millis(20);
+const BACKOFF_MAX: Duration = Duration::from_millis(250);
 
 pub struct Flight {
     gateway: Gateway,
     sale: SaleId,
-    records: Kept,
+    records: Buffer,
     call_ids: CallIds,
     commands: Commands,
-    /// Of the partner; `None` for operators' calls.
+    /// The partner's sales channel, or `None` for operators' calls.
     channel: Option<ChannelId>,
-    /// The link had no room for this attempt.
-    found_link_full: AtomicBool,
+    /// Whether the link to the leader was full for this attempt.
+    link_full: AtomicBool,
     deadline: Instant,
-    /// When the calls were taken, before the first attempt.
-    taken: Instant,
+    /// When the gateway accepted the calls, before the first attempt.
+    started: Instant,
     answers: Arc<dyn Answers>,
     attempt: u32,
-    /// An earlier attempt may still happen.
+    /// Whether an earlier attempt may still be applied.
     uncertain: bool,
-    /// The spans of this attempt, where the calls are traced.
-    leg: Option<Box<Leg>>,
+    /// The trace spans of this attempt, if the calls are traced.
+    span: Option<Box<Leg>>,
 }
 
-/// Records that count among the bytes under way as long as they are kept.
-struct Kept {
+/// Records that count towards the gateway's bytes in flight until they are dropped.
+struct Buffer {
     records: Bytes,
     gateway: Gateway,
 }
 
-impl Kept {
-    fn new(records: Bytes, gateway: &Gateway) -> Kept {
-        let under_way = &gateway.inner.bytes_under_way;
-        under_way.fetch_add(records.len(), Ordering::Relaxed);
-        Kept {
+impl Buffer {
+    fn new(records: Bytes, gateway: &Gateway) -> Buffer {
+        let in_flight = &gateway.inner.bytes_in_flight;
+        in_flight.fetch_add(records.len(), Ordering::Relaxed);
+        Buffer {
             records,
             gateway: gateway.clone(),
         }
     }
 }
 
-impl Drop for Kept {
+impl Drop for Buffer {
     fn drop(&mut self) {
-        let under_way = &self.gateway.inner.bytes_under_way;
-        under_way.fetch_sub(self.records.len(), Ordering::Relaxed);
+        let in_flight = &self.gateway.inner.bytes_in_flight;
+        in_flight.fetch_sub(self.records.len(), Ordering::Relaxed);
     }
 }
 
 /// What to do with one answer.
 enum Verdict {
     Pass,
-    /// The answer is about this attempt only; the caller hears "unknown".
-    Doubt,
-    Again {
+    /// The answer covers only this attempt, so the caller gets "unknown".
+    Unknown,
+    Retry {
         uncertain: bool,
     },
 }
@@ -96,7 +93,7 @@ impl Flight {
         gateway: Gateway,
         sale: SaleId,
         calls: Calls,
-        traced: Option<Arc<CallSpan>>,
+        parent: Option<Arc<CallSpan>>,
     ) -> Arc<Flight> {
         let Calls {
             records,
@@ -105,25 +102,25 @@ impl Flight {
             answers,
             trace: _,
         } = calls;
-        let leg = traced.and_then(|call| call.leg(sale.0, call_ids.len(), 0));
+        let span = parent.and_then(|call| call.leg(sale.0, call_ids.len(), 0));
         let channel = match gateway.entry {
             Entry::Operator => None,
             Entry::Unary | Entry::Session => channel(&records),
         };
         Arc::new(Flight {
-            commands: Commands::of(&records, call_ids.len()),
+            commands: Commands::new(&records, call_ids.len()),
             channel,
-            found_link_full: AtomicBool::new(false),
-            records: Kept::new(records, &gateway),
+            link_full: AtomicBool::new(false),
+            records: Buffer::new(records, &gateway),
             gateway,
             sale,
             call_ids,
             deadline,
-            taken: Instant::now(),
+            started: Instant::now(),
             answers,
             attempt: 0,
             uncertain: false,
-            leg,
+            span,
         })
     }
 
@@ -135,48 +132,48 @@ impl Flight {
         self.call_ids.len()
     }
 
-    /// By command, in the sequence of `Load::ALL`.
+    /// Returns the number of calls in each class, in the order of `Load::ALL`.
     pub fn counts(&self) -> [u32; 4] {
         self.commands.counts()
     }
 
-    /// What answers BUSY of this attempt then mean.
-    pub fn finds_link_full(&self) {
-        self.found_link_full.store(true, Ordering::Relaxed);
+    /// Attributes this attempt's BUSY answers to a full link in the metrics.
+    pub fn mark_link_full(&self) {
+        self.link_full.store(true, Ordering::Relaxed);
     }
 
-    /// The calls as the owner gets them: their answers come back here.
+    /// Returns the calls to send to the leader, with their answers directed to this flight.
     pub fn calls(self: &Arc<Self>) -> Calls {
         Calls {
             records: self.records.records.clone(),
             call_ids: self.call_ids.clone(),
             deadline: self.deadline,
             answers: self.clone(),
-            trace: self.leg.as_ref().map(|leg| leg.traced()),
+            trace: self.span.as_ref().map(|span| span.traced()),
         }
     }
 
-    pub fn goes_to(&self, node: NodeId) {
-        if let Some(leg) = &self.leg {
-            leg.goes_to(node);
+    pub fn set_peer(&self, node: NodeId) {
+        if let Some(span) = &self.span {
+            span.goes_to(node);
         }
     }
 
-    fn pause(&self) -> Duration {
-        (PAUSE_FIRST * (1 << self.attempt.min(8))).min(PAUSE_MAX)
+    fn backoff(&self) -> Duration {
+        (BACKOFF_MIN * (1 << self.attempt.min(8))).min(BACKOFF_MAX)
     }
 
-    fn judge(&self, ending: Ending, time_left: bool) -> Verdict {
+    fn verdict(&self, ending: Ending, time_left: bool) -> Verdict {
         match ending {
             Ending::Failed(_) if planted(Bug::DoubtForgotten) && !time_left => Verdict::Pass,
-            Ending::Failed(NO_LEADER) if time_left => Verdict::Again {
+            Ending::Failed(NO_LEADER) if time_left => Verdict::Retry {
                 uncertain: self.uncertain,
             },
             Ending::Failed(BUSY) if self.uncertain && time_left => {
-                Verdict::Again { uncertain: true }
+                Verdict::Retry { uncertain: true }
             }
-            Ending::Unknown if time_left => Verdict::Again { uncertain: true },
-            Ending::Failed(_) | Ending::KeyExpired if self.uncertain => Verdict::Doubt,
+            Ending::Unknown if time_left => Verdict::Retry { uncertain: true },
+            Ending::Failed(_) | Ending::KeyExpired if self.uncertain => Verdict::Unknown,
             Ending::Done
             | Ending::Rejected
             | Ending::Failed(_)
@@ -185,29 +182,29 @@ impl Flight {
         }
     }
 
-    /// The rare way: some answers are not passed on as they are.
-    fn sort(&self, packed: &[u8]) {
-        let time_left = Instant::now() + self.pause() < self.deadline;
-        let mut times: HashMap<u32, u32> = HashMap::with_capacity(self.call_ids.len());
+    /// The slow path, for answers of which some must be retried or replaced.
+    fn triage(&self, packed: &[u8]) {
+        let time_left = Instant::now() + self.backoff() < self.deadline;
+        let mut id_counts: HashMap<u32, u32> = HashMap::with_capacity(self.call_ids.len());
         for call_id in self.call_ids.iter() {
-            *times.entry(call_id).or_default() += 1;
+            *id_counts.entry(call_id).or_default() += 1;
         }
         let (mut passed, mut passed_count) = (Vec::new(), 0);
-        let mut again: HashMap<u32, bool> = HashMap::new();
+        let mut retries: HashMap<u32, bool> = HashMap::new();
         for Head {
             call_id,
             ending,
             bytes,
         } in heads(packed)
         {
-            match self.judge(ending, time_left) {
-                // A caller that gave two outstanding calls one id cannot be told apart.
-                Verdict::Again { uncertain } if times.get(&call_id) == Some(&1) => {
-                    again.insert(call_id, uncertain);
+            match self.verdict(ending, time_left) {
+                // Calls that share an ID cannot be distinguished, so they are not retried.
+                Verdict::Retry { uncertain } if id_counts.get(&call_id) == Some(&1) => {
+                    retries.insert(call_id, uncertain);
                     continue;
                 }
-                Verdict::Again { .. } if !self.uncertain => passed.extend_from_slice(bytes),
-                Verdict::Again { .. } | Verdict::Doubt => {
+                Verdict::Retry { .. } if !self.uncertain => passed.extend_from_slice(bytes),
+                Verdict::Retry { .. } | Verdict::Unknown => {
                     answer::put_unknown(call_id, &mut passed);
                 }
                 Verdict::Pass => passed.extend_from_slice(bytes),
@@ -219,19 +216,21 @@ impl Flight {
             for head in heads(&passed) {
                 tally.add(self.command(head.call_id), head.ending);
             }
-            self.land(passed.into(), passed_count, &tally);
+            self.deliver(passed.into(), passed_count, &tally);
         }
         for uncertain in [false, true] {
-            self.send_again(uncertain, |call_id| again.get(&call_id) == Some(&uncertain));
+            self.retry(uncertain, |call_id| {
+                retries.get(&call_id) == Some(&uncertain)
+            });
         }
     }
 
-    /// Sends those of the calls that are to go again, in their sequence.
-    fn send_again(&self, uncertain: bool, goes: impl Fn(u32) -> bool) {
+    /// Retries the selected calls, in their original order.
+    fn retry(&self, uncertain: bool, is_selected: impl Fn(u32) -> bool) {
         let mut records = BytesMut::new();
         let mut call_ids = Vec::new();
         for (record, call_id) in Records::new(&self.records.records).zip(self.call_ids.iter()) {
-            if goes(call_id) {
+            if is_selected(call_id) {
                 records.extend_from_slice(record);
                 call_ids.push(call_id);
             }
@@ -243,28 +242,28 @@ impl Flight {
         if planted(Bug::SentAgainUnderNewKey) {
             actors::bugs::rekey(&mut records, self.attempt + 1);
         }
-        self.gateway.inner.metrics.observe_repeat(call_ids.len());
-        let call = self.leg.as_ref().map(|leg| Arc::clone(leg.call()));
+        self.gateway.inner.metrics.observe_retry(call_ids.len());
+        let call = self.span.as_ref().map(|span| Arc::clone(span.call()));
         let mut flight = Flight {
             gateway: self.gateway.clone(),
             sale: self.sale,
-            commands: Commands::of(&records, call_ids.len()),
+            commands: Commands::new(&records, call_ids.len()),
             channel: self.channel,
-            found_link_full: AtomicBool::new(false),
-            records: Kept::new(records.freeze(), &self.gateway),
+            link_full: AtomicBool::new(false),
+            records: Buffer::new(records.freeze(), &self.gateway),
             call_ids: call_ids.into_iter().collect(),
             deadline: self.deadline,
-            taken: self.taken,
+            started: self.started,
             answers: self.answers.clone(),
             attempt: self.attempt + 1,
             uncertain,
-            leg: None,
+            span: None,
         };
-        let pause = self.pause();
-        // As many tasks as flights, which `Config::calls_max` bounds.
+        let backoff = self.backoff();
+        // There is one task per flight, so `Config::calls_max` bounds their number.
         tokio::spawn(async move {
-            tokio::time::sleep(pause).await;
-            flight.leg = call.and_then(|call| {
+            tokio::time::sleep(backoff).await;
+            flight.span = call.and_then(|call| {
                 let (event, calls) = (flight.sale.0, flight.count());
                 call.leg(event, calls, flight.attempt)
             });
@@ -276,7 +275,7 @@ impl Flight {
         self.commands.find(&self.call_ids, call_id)
     }
 
-    /// The rare way: why calls were not decided. Mostly all of a batch for one reason.
+    /// Records why calls were undecided. Most batches have a single reason, so equal runs are counted together.
     fn count_undecided(&self, packed: &[u8]) {
         let mut run: Option<(Load, Option<u16>)> = None;
         let mut calls = 0;
@@ -286,28 +285,29 @@ impl Flight {
                 Ending::Failed(reason) => Some(reason),
                 Ending::Unknown => None,
             };
-            let now = (self.command(head.call_id), failure);
-            if let Some(before) = run.replace(now)
-                && before != now
+            let current = (self.command(head.call_id), failure);
+            if let Some(before) = run.replace(current)
+                && before != current
             {
-                self.tell_undecided(before, calls);
+                self.record_run(before, calls);
                 calls = 0;
             }
             calls += 1;
         }
         if let Some(last) = run {
-            self.tell_undecided(last, calls);
+            self.record_run(last, calls);
         }
     }
 
-    fn tell_undecided(&self, (command, failure): (Load, Option<u16>), calls: u32) {
+    fn record_run(&self, (command, failure): (Load, Option<u16>), calls: u32) {
         let metrics = &self.gateway.inner.metrics;
         metrics.observe_undecided(self.gateway.entry, command, failure, calls);
-        // A caller is told so, whoever said it: an owner on another node may be full as well.
+        // Every BUSY that the caller gets counts, including one from a remote leader.
         if failure == Some(BUSY) {
-            let full = match self.found_link_full.load(Ordering::Relaxed) {
-                true => Full::Link,
-                false => Full::Owner,
+            let full = if self.link_full.load(Ordering::Relaxed) {
+                Full::Link
+            } else {
+                Full::Owner
             };
             metrics.observe_busy(full, calls as usize);
             if command == Load::Checkout && self.attempt == 0 {
@@ -316,32 +316,32 @@ impl Flight {
         }
     }
 
-    fn land(&self, packed: Bytes, count: u32, tally: &Tally) {
-        if tally.with(Outcome::Undecided) > 0 {
+    fn deliver(&self, packed: Bytes, count: u32, tally: &Tally) {
+        if tally.for_outcome(Outcome::Undecided) > 0 {
             self.count_undecided(&packed);
         }
-        let took = self.taken.elapsed();
-        self.gateway.landed(self.channel, count, tally, took);
-        let (inner, checkouts) = (&self.gateway.inner, tally.of(Load::Checkout));
+        let took = self.started.elapsed();
+        self.gateway.finish(self.channel, count, tally, took);
+        let (inner, checkouts) = (&self.gateway.inner, tally.for_command(Load::Checkout));
         if checkouts > 0 && self.attempt == 0 {
             let is_slow = took > inner.config.slow_checkout;
             inner.checkouts.observe_answers(checkouts, is_slow);
         }
-        if self.gateway.entry == Entry::Session && self.gateway.inner.slow.is_slow(took) {
-            let leg = self.leg.as_ref();
-            self.gateway.inner.slow.tell(Answered {
+        if self.gateway.entry == Entry::Session && inner.slow.is_slow(took) {
+            let span = self.span.as_ref();
+            inner.slow.log(SlowBatch {
                 event: self.sale.0,
                 calls: count,
                 attempt: self.attempt,
                 took,
-                trace_id: leg.map(|leg| leg.call().trace_id()),
+                trace_id: span.map(|span| span.call().trace_id()),
             });
         }
         self.answers.answer(packed, count);
     }
 }
 
-/// Through which the calls of a batch came.
+/// Returns the sales channel of a batch.
 fn channel(records: &[u8]) -> Option<ChannelId> {
     let (header, _) = record::split(Records::new(records).next()?)?;
     Some(header.channel)
@@ -349,19 +349,19 @@ fn channel(records: &[u8]) -> Option<ChannelId> {
 
 impl Answers for Flight {
     fn answer(&self, packed: Bytes, count: u32) {
-        if let Some(leg) = &self.leg {
-            leg.answered();
+        if let Some(span) = &self.span {
+            span.answered();
         }
-        // Whether there is time left matters only for what is rare.
-        let (mut plain, mut tally) = (true, Tally::default());
+        // Assume that time is left. Only the slow path needs to check the deadline.
+        let (mut all_pass, mut tally) = (true, Tally::default());
         for head in heads(&packed) {
-            plain &= matches!(self.judge(head.ending, true), Verdict::Pass);
+            all_pass &= matches!(self.verdict(head.ending, true), Verdict::Pass);
             tally.add(self.command(head.call_id), head.ending);
         }
-        if plain {
-            self.land(packed, count, &tally);
+        if all_pass {
+            self.deliver(packed, count, &tally);
         } else {
-            self.sort(&packed);
+            self.triage(&packed);
         }
     }
 }

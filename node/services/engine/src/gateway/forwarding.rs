@@ -1,7 +1,7 @@
-//! The owner's end of a link: what a peer forwards goes to the sales here, and nowhere else.
+//! The receiving end of a gateway link. Calls that a peer forwards go to local sales, and are never forwarded again.
 //!
-//! Served on the peer listener, which lets only nodes of the cluster in. Requests are read only
-//! while answers are being taken, so a peer that does not read its answers is not read from.
+//! The service runs on the peer listener, which admits only cluster nodes. Requests are read only while the response
+//! stream is polled, which applies backpressure to a peer that does not read its answers.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -27,8 +27,7 @@ use super::link::FRAME_BYTES_MAX;
 use crate::answers::failed;
 use crate::trace::{Tracer, Visit};
 
-/// Batches whose answers leave in one frame.
-const ANSWERS_AT_ONCE: usize = 256;
+const ANSWERS_PER_FRAME: usize = 256;
 
 /// `ForwardService` for the peer listener.
 pub struct Forwarding {
@@ -54,7 +53,7 @@ impl Forwarding {
         .max_encoding_message_size(FRAME_BYTES_MAX)
     }
 
-    /// Adds the service to a listener's routes. Doing it here has its codec compiled with this crate's optimisation.
+    /// Adds the service to a listener's routes, so that its codec is compiled at this crate's optimisation level.
     #[inline(never)]
     pub fn add_to(routes: Routes, service: ForwardServiceServer<Forwarding>) -> Routes {
         routes.add_service(service)
@@ -70,14 +69,14 @@ impl ForwardService for Forwarding {
         request: Request<Streaming<ForwardRequest>>,
     ) -> Result<Response<Forwarded>, Status> {
         // Every queued answer is for at least one outstanding call, so this is never full.
-        let (answered, answers) = mpsc::channel(self.calls_max + 1);
+        let (sender, answers) = mpsc::channel(self.calls_max + 1);
         Ok(Response::new(Forwarded {
             requests: request.into_inner(),
             requests_ended: false,
             ready: Vec::new(),
             directory: self.directory.clone(),
             tracer: self.tracer.clone(),
-            answered,
+            sender,
             answers,
             outstanding: Arc::default(),
             calls_max: self.calls_max,
@@ -86,25 +85,25 @@ impl ForwardService for Forwarding {
     }
 }
 
-/// One peer's stream: reading its answers drives its requests.
+/// The response stream for one peer. Polling it also reads the peer's requests.
 pub struct Forwarded {
     requests: Streaming<ForwardRequest>,
     requests_ended: bool,
     directory: Arc<dyn Directory>,
     tracer: Tracer,
-    answered: mpsc::Sender<ForwardAnswers>,
+    sender: mpsc::Sender<ForwardAnswers>,
     answers: mpsc::Receiver<ForwardAnswers>,
-    /// Answers that leave with the next frame.
+    /// Answers for the next frame.
     ready: Vec<ForwardAnswers>,
-    /// Calls whose answers have not been taken.
+    /// The number of calls whose answers have not been dequeued yet.
     outstanding: Arc<AtomicUsize>,
     calls_max: usize,
     busy_retry_ms: u32,
 }
 
 impl Forwarded {
-    /// Hands a batch to its sale; gives back what it can answer at once.
-    fn take(&self, batch: ForwardBatch) -> Result<Option<ForwardAnswers>, Status> {
+    /// Submits a batch to its sale. Returns the answers if it is refused immediately.
+    fn submit(&self, batch: ForwardBatch) -> Result<Option<ForwardAnswers>, Status> {
         let ForwardBatch {
             batch_id,
             sale_id,
@@ -119,7 +118,7 @@ impl Forwarded {
         if Records::new(&records).count() != count {
             return Err(mismatch());
         }
-        let visit = Visit::begin(&self.tracer, &trace, sale_id, count).map(Box::new);
+        let span = Visit::begin(&self.tracer, &trace, sale_id, count).map(Box::new);
         let refuse = |call_ids: &CallIds, reason, retry_after_ms| {
             let (packed, count) = failed(call_ids, reason, retry_after_ms);
             Ok(Some(ForwardAnswers {
@@ -136,17 +135,15 @@ impl Forwarded {
             records,
             call_ids,
             deadline: Instant::now() + Duration::from_millis(timeout_ms.into()),
-            trace: visit.as_ref().map(|visit| visit.traced()),
+            trace: span.as_ref().map(|span| span.traced()),
             answers: Arc::new(Batch {
                 batch_id,
-                answered: self.answered.clone(),
-                visit,
+                sender: self.sender.clone(),
+                span,
             }),
         };
-        let (calls, reason, retry_after_ms) = match self
-            .directory
-            .route_here(SaleId(sale_id), calls)
-        {
+        let route = self.directory.route_here(SaleId(sale_id), calls);
+        let (calls, reason, retry_after_ms) = match route {
             Route::Taken => return Ok(None),
             Route::Full(calls) => (calls, FailureReason::Busy, self.busy_retry_ms),
             Route::NoLeader(calls) | Route::Node(_, calls) => (calls, FailureReason::NoLeader, 0),
@@ -164,8 +161,8 @@ impl Stream for Forwarded {
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let this = &mut *self;
         loop {
-            let room = ANSWERS_AT_ONCE - this.ready.len().min(ANSWERS_AT_ONCE - 1);
-            // Never ends: this side holds a sender of the queue itself.
+            let room = ANSWERS_PER_FRAME - this.ready.len().min(ANSWERS_PER_FRAME - 1);
+            // The queue never closes, because this stream holds a sender.
             if let Poll::Ready(taken) = this.answers.poll_recv_many(cx, &mut this.ready, room) {
                 let taken = &this.ready[this.ready.len() - taken..];
                 let calls: usize = taken.iter().map(|answers| answers.count as usize).sum();
@@ -185,7 +182,7 @@ impl Stream for Forwarded {
             match ready!(Pin::new(&mut this.requests).poll_next(cx)) {
                 Some(Ok(ForwardRequest { batches })) => {
                     for batch in batches {
-                        match this.take(batch) {
+                        match this.submit(batch) {
                             Ok(refused) => this.ready.extend(refused),
                             Err(status) => return Poll::Ready(Some(Err(status))),
                         }
@@ -198,21 +195,21 @@ impl Stream for Forwarded {
     }
 }
 
-/// Where the answers of one batch go.
+/// Sends one batch's answers to the response stream.
 struct Batch {
     batch_id: u64,
-    answered: mpsc::Sender<ForwardAnswers>,
-    /// The spans of this node's part, where the peer traces these calls.
-    visit: Option<Box<Visit>>,
+    sender: mpsc::Sender<ForwardAnswers>,
+    /// This node's trace spans, if the peer traces these calls.
+    span: Option<Box<Visit>>,
 }
 
 impl Answers for Batch {
     fn answer(&self, packed: Bytes, count: u32) {
-        if let Some(visit) = &self.visit {
-            visit.answered();
+        if let Some(span) = &self.span {
+            span.answered();
         }
-        // Fails only when the peer's stream is gone, and with it whoever waits.
-        let _ = self.answered.try_send(ForwardAnswers {
+        // This fails only if the peer's stream has closed, in which case nothing awaits the answers.
+        let _ = self.sender.try_send(ForwardAnswers {
             batch_id: self.batch_id,
             packed,
             count,

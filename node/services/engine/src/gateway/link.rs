@@ -1,7 +1,7 @@
-//! The way to one other node: one `ForwardService` stream carries all its calls.
+//! The sending end of a link: one `ForwardService` stream carries all calls to one peer.
 //!
-//! When the stream fails, what was never sent is answered NO_LEADER (certain), what was sent is
-//! answered unknown; the flight decides what to do about it. Answers are passed on unread.
+//! If the stream fails, unsent calls are answered NO_LEADER, because they certainly had no effect, and sent calls are
+//! answered "unknown". Their `Flight` decides whether to retry. The peer's answers pass through unchanged.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -27,22 +27,21 @@ use super::directory::Directory;
 use crate::answers::{failed, heads, unknown};
 use crate::trace::context;
 
-const CONNECT_MAX: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const RECONNECT_PAUSE: Duration = Duration::from_millis(100);
-/// The owner answers by the deadline; when it has not by then and so long, it is silent.
-const SILENCE_MAX: Duration = Duration::from_millis(250);
+/// How long after a batch's deadline the link stops waiting for its answers.
+const GRACE: Duration = Duration::from_millis(250);
 const SWEEP_EVERY: Duration = Duration::from_millis(100);
-/// Frames handed to the stream and not yet taken by its connection.
+/// The number of frames that may wait for the connection.
 const STREAM_QUEUE: usize = 64;
-/// Batches that travel in one frame, and the bytes after which no more are added.
+/// A frame is full at this many batches, or once it reaches `FRAME_BYTES`.
 const FRAME_BATCHES: usize = 256;
 const FRAME_BYTES: usize = 64 << 10;
-/// Peers trust each other with more than partners; batches are at most a partner's message.
+/// Peers may send larger messages than partners. A single batch is at most the size of a partner's message.
 pub const FRAME_BYTES_MAX: usize = 64 << 20;
 
-/// The links to all other nodes, opened when first used. They stay: there are as many as nodes, and a
-/// silent one costs a parked task. Each stream asks anew where its node is: a folder that was replaced has
-/// another name, and may have another address.
+/// The links to all peers. Each opens on first use and is kept, since an idle one costs only a parked task. Every new
+/// stream looks the peer up again, because a node with a new data directory has a new name and may have moved.
 pub struct Links {
     directory: Arc<dyn Directory>,
     links: ArcSwap<BTreeMap<NodeId, Arc<Link>>>,
@@ -62,7 +61,7 @@ impl Links {
         }
     }
 
-    /// Queues calls for a node; gives them back when there is no room.
+    /// Queues calls for a peer, or hands them back if the link is full.
     pub fn send(&self, node: NodeId, sale: SaleId, calls: Calls) -> Result<(), Calls> {
         if let Some(link) = self.links.load().get(&node) {
             return link.send(sale, calls);
@@ -71,7 +70,7 @@ impl Links {
     }
 
     fn open(&self, node: NodeId) -> Arc<Link> {
-        let _one_at_a_time = self.opening.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.opening.lock().unwrap_or_else(PoisonError::into_inner);
         let links = self.links.load_full();
         if let Some(link) = links.get(&node) {
             return link.clone();
@@ -117,11 +116,11 @@ async fn run(
     mut queued: mpsc::Receiver<(SaleId, Calls)>,
     outstanding: Arc<AtomicUsize>,
 ) {
-    let mut next = VecDeque::new();
+    let mut unsent = VecDeque::new();
     loop {
-        if next.is_empty() {
+        if unsent.is_empty() {
             match queued.recv().await {
-                Some(batch) => next.push_back(batch),
+                Some(batch) => unsent.push_back(batch),
                 None => return,
             }
         }
@@ -133,27 +132,22 @@ async fn run(
                 .max_encoding_message_size(FRAME_BYTES_MAX);
             client.forward(ReceiverStream::new(outgoing)).await.ok()
         };
-        let opening = tokio::time::timeout(CONNECT_MAX, opening);
-        match opened(opening, &mut next, &mut queued, &outstanding).await {
+        let opening = tokio::time::timeout(CONNECT_TIMEOUT, opening);
+        match await_open(opening, &mut unsent, &mut queued, &outstanding).await {
             Ok(Some(response)) => {
                 let mut stream = Stream {
                     requests,
-                    waiting: BTreeMap::new(),
+                    pending: BTreeMap::new(),
                     last_batch_id: 0,
                     outstanding: &outstanding,
                 };
-                stream
-                    .carry(
-                        std::mem::take(&mut next),
-                        &mut queued,
-                        response.into_inner(),
-                    )
-                    .await;
+                let unsent = std::mem::take(&mut unsent);
+                stream.run(unsent, &mut queued, response.into_inner()).await;
             }
             _ => {
-                take_all(&mut next, &mut queued);
-                for (_, calls) in next.drain(..) {
-                    never_sent(&calls, FailureReason::NoLeader, &outstanding);
+                take_all(&mut unsent, &mut queued);
+                for (_, calls) in unsent.drain(..) {
+                    fail_unsent(&calls, FailureReason::NoLeader, &outstanding);
                 }
                 tokio::time::sleep(RECONNECT_PAUSE).await;
             }
@@ -161,11 +155,10 @@ async fn run(
     }
 }
 
-/// Waits for a stream that is being opened. Whose deadline passes meanwhile is told in time, however
-/// long a silent way takes to be given up.
-async fn opened<T>(
+/// Waits for a stream to open. Meanwhile, fails calls at their deadlines, because connecting may hang for longer.
+async fn await_open<T>(
     opening: impl Future<Output = T>,
-    next: &mut VecDeque<(SaleId, Calls)>,
+    unsent: &mut VecDeque<(SaleId, Calls)>,
     queued: &mut mpsc::Receiver<(SaleId, Calls)>,
     outstanding: &AtomicUsize,
 ) -> T {
@@ -175,7 +168,7 @@ async fn opened<T>(
         tokio::select! {
             biased;
             opened = &mut opening => return opened,
-            _ = sweep.tick() => fail_overdue(next, queued, outstanding),
+            _ = sweep.tick() => fail_overdue(unsent, queued, outstanding),
         }
     }
 }
@@ -186,56 +179,56 @@ fn sweep() -> tokio::time::Interval {
     sweep
 }
 
-fn take_all(next: &mut VecDeque<(SaleId, Calls)>, queued: &mut mpsc::Receiver<(SaleId, Calls)>) {
+fn take_all(unsent: &mut VecDeque<(SaleId, Calls)>, queued: &mut mpsc::Receiver<(SaleId, Calls)>) {
     while let Ok(batch) = queued.try_recv() {
-        next.push_back(batch);
+        unsent.push_back(batch);
     }
 }
 
 /// Answers the calls that were not sent by their deadline.
 fn fail_overdue(
-    next: &mut VecDeque<(SaleId, Calls)>,
+    unsent: &mut VecDeque<(SaleId, Calls)>,
     queued: &mut mpsc::Receiver<(SaleId, Calls)>,
     outstanding: &AtomicUsize,
 ) {
-    take_all(next, queued);
+    take_all(unsent, queued);
     let now = Instant::now();
-    next.retain(|(_, calls)| {
+    unsent.retain(|(_, calls)| {
         let is_in_time = calls.deadline > now;
         if !is_in_time {
-            never_sent(calls, FailureReason::DeadlinePassed, outstanding);
+            fail_unsent(calls, FailureReason::DeadlinePassed, outstanding);
         }
         is_in_time
     });
 }
 
-fn never_sent(calls: &Calls, reason: FailureReason, outstanding: &AtomicUsize) {
+fn fail_unsent(calls: &Calls, reason: FailureReason, outstanding: &AtomicUsize) {
     outstanding.fetch_sub(calls.call_ids.len(), Ordering::Relaxed);
     let (packed, count) = failed(&calls.call_ids, reason, 0);
     calls.answers.answer(packed, count);
 }
 
 /// A batch that was sent and is not fully answered.
-struct Waiting {
+struct Pending {
     answers: Arc<dyn Answers>,
-    /// Ids not yet answered.
+    /// The calls that are still unanswered.
     call_ids: CallIds,
-    silent_at: Instant,
+    expires_at: Instant,
 }
 
 /// One stream from its opening to its failure.
 struct Stream<'a> {
     requests: mpsc::Sender<ForwardRequest>,
-    /// In the sequence they were sent: what a stream's end leaves open is sent again in it.
-    waiting: BTreeMap<u64, Waiting>,
+    /// Ordered by batch ID, so that after a failure the batches are retried in their original order.
+    pending: BTreeMap<u64, Pending>,
     last_batch_id: u64,
     outstanding: &'a AtomicUsize,
 }
 
 impl Stream<'_> {
-    async fn carry(
+    async fn run(
         &mut self,
-        mut next: VecDeque<(SaleId, Calls)>,
+        mut unsent: VecDeque<(SaleId, Calls)>,
         queued: &mut mpsc::Receiver<(SaleId, Calls)>,
         mut responses: Streaming<ForwardResponse>,
     ) {
@@ -249,51 +242,51 @@ impl Stream<'_> {
                     }
                     Ok(None) | Err(_) => break,
                 },
-                permit = requests.reserve(), if !next.is_empty() => {
+                permit = requests.reserve(), if !unsent.is_empty() => {
                     let Ok(permit) = permit else { break };
-                    let frame = self.frame(&mut next, queued);
+                    let frame = self.frame(&mut unsent, queued);
                     if !frame.batches.is_empty() {
                         permit.send(frame);
                     }
                 }
-                batch = queued.recv(), if next.is_empty() => match batch {
-                    Some(batch) => next.push_back(batch),
+                batch = queued.recv(), if unsent.is_empty() => match batch {
+                    Some(batch) => unsent.push_back(batch),
                     None => break,
                 },
-                _ = sweep.tick(), if !(self.waiting.is_empty() && next.is_empty()) => {
-                    self.give_up_on_silence();
-                    fail_overdue(&mut next, queued, self.outstanding);
+                _ = sweep.tick(), if !(self.pending.is_empty() && unsent.is_empty()) => {
+                    self.expire_pending();
+                    fail_overdue(&mut unsent, queued, self.outstanding);
                 }
             }
         }
-        for (_, calls) in next {
-            never_sent(&calls, FailureReason::NoLeader, self.outstanding);
+        for (_, calls) in unsent {
+            fail_unsent(&calls, FailureReason::NoLeader, self.outstanding);
         }
-        for (_, waiting) in std::mem::take(&mut self.waiting) {
-            self.doubt(waiting);
+        for (_, pending) in std::mem::take(&mut self.pending) {
+            self.answer_unknown(pending);
         }
     }
 
-    /// What waits, up to one frame's worth and at least one batch of it.
+    /// Builds a frame from the unsent batches. The first batch is taken whatever its size.
     fn frame(
         &mut self,
-        next: &mut VecDeque<(SaleId, Calls)>,
+        unsent: &mut VecDeque<(SaleId, Calls)>,
         queued: &mut mpsc::Receiver<(SaleId, Calls)>,
     ) -> ForwardRequest {
-        let mut batches = Vec::with_capacity((next.len() + queued.len()).min(FRAME_BATCHES));
+        let mut batches = Vec::with_capacity((unsent.len() + queued.len()).min(FRAME_BATCHES));
         let mut bytes = 0;
         while batches.len() < FRAME_BATCHES
             && bytes < FRAME_BYTES
-            && let Some((sale, calls)) = next.pop_front().or_else(|| queued.try_recv().ok())
+            && let Some((sale, calls)) = unsent.pop_front().or_else(|| queued.try_recv().ok())
         {
             bytes += calls.records.len();
-            batches.extend(self.sent(sale, calls));
+            batches.extend(self.register(sale, calls));
         }
         ForwardRequest { batches }
     }
 
-    /// Notes a batch as sent; `None` when nobody waits for it any more.
-    fn sent(&mut self, sale: SaleId, calls: Calls) -> Option<ForwardBatch> {
+    /// Registers a batch as pending and returns its message. Fails the batch instead if its deadline has passed.
+    fn register(&mut self, sale: SaleId, calls: Calls) -> Option<ForwardBatch> {
         let Calls {
             records,
             call_ids,
@@ -315,12 +308,12 @@ impl Stream<'_> {
             context::pack(traced.context())
         });
         self.last_batch_id += 1;
-        self.waiting.insert(
+        self.pending.insert(
             self.last_batch_id,
-            Waiting {
+            Pending {
                 answers,
                 call_ids,
-                silent_at: deadline + SILENCE_MAX,
+                expires_at: deadline + GRACE,
             },
         );
         Some(ForwardBatch {
@@ -339,58 +332,58 @@ impl Stream<'_> {
             packed,
             count,
         } = answers;
-        // An unknown batch was given up on: its callers have been told.
-        let Some(waiting) = self.waiting.get_mut(&batch_id) else {
+        // The batch has timed out, and its callers have already been answered.
+        let Some(pending) = self.pending.get_mut(&batch_id) else {
             return;
         };
-        let whole = count as usize == waiting.call_ids.len();
-        if !whole {
-            waiting.strike(&packed);
+        let is_complete = count as usize == pending.call_ids.len();
+        if !is_complete {
+            pending.remove_answered(&packed);
         }
-        let answers = waiting.answers.clone();
-        if whole || waiting.call_ids.is_empty() {
-            self.waiting.remove(&batch_id);
+        let answers = pending.answers.clone();
+        if is_complete || pending.call_ids.is_empty() {
+            self.pending.remove(&batch_id);
         }
         self.outstanding
             .fetch_sub(count as usize, Ordering::Relaxed);
         answers.answer(packed, count);
     }
 
-    fn give_up_on_silence(&mut self) {
+    fn expire_pending(&mut self) {
         let now = Instant::now();
-        let silent: Vec<u64> = self
-            .waiting
+        let expired: Vec<u64> = self
+            .pending
             .iter()
-            .filter(|(_, waiting)| waiting.silent_at <= now)
+            .filter(|(_, pending)| pending.expires_at <= now)
             .map(|(batch_id, _)| *batch_id)
             .collect();
-        for batch_id in silent {
-            if let Some(waiting) = self.waiting.remove(&batch_id) {
-                self.doubt(waiting);
+        for batch_id in expired {
+            if let Some(pending) = self.pending.remove(&batch_id) {
+                self.answer_unknown(pending);
             }
         }
     }
 
-    fn doubt(&self, waiting: Waiting) {
-        let Waiting {
+    fn answer_unknown(&self, pending: Pending) {
+        let Pending {
             answers,
             call_ids,
-            silent_at: _,
-        } = waiting;
+            expires_at: _,
+        } = pending;
         self.outstanding
             .fetch_sub(call_ids.len(), Ordering::Relaxed);
-        let (packed, count) = match planted(Bug::SentIsNeverSent) {
-            true => failed(&call_ids, FailureReason::NoLeader, 0),
-            false => unknown(&call_ids),
+        let (packed, count) = if planted(Bug::SentIsNeverSent) {
+            failed(&call_ids, FailureReason::NoLeader, 0)
+        } else {
+            unknown(&call_ids)
         };
         answers.answer(packed, count);
     }
 }
 
-impl Waiting {
-    /// Removes the ids that these answers carry. Answers mostly come in the sequence of the
-    /// calls, so each id is looked for where the one before was found.
-    fn strike(&mut self, packed: &[u8]) {
+impl Pending {
+    /// Removes the IDs of these answers. They mostly arrive in call order, so each search resumes after the last.
+    fn remove_answered(&mut self, packed: &[u8]) {
         let mut open: Vec<Option<u32>> = self.call_ids.iter().map(Some).collect();
         let mut at = 0;
         for head in heads(packed) {
@@ -410,9 +403,9 @@ impl Waiting {
 mod tests {
     use super::*;
 
-    struct Nobody;
+    struct Discard;
 
-    impl Answers for Nobody {
+    impl Answers for Discard {
         fn answer(&self, _: bytes::Bytes, _: u32) {}
     }
 
@@ -421,17 +414,17 @@ mod tests {
     }
 
     #[test]
-    fn answered_ids_are_struck_in_any_sequence() {
-        let mut waiting = Waiting {
-            answers: Arc::new(Nobody),
+    fn answered_ids_are_removed_in_any_order() {
+        let mut pending = Pending {
+            answers: Arc::new(Discard),
             call_ids: ids(&[5, 6, 7, 6, 8]),
-            silent_at: Instant::now(),
+            expires_at: Instant::now(),
         };
-        waiting.strike(&unknown(&ids(&[7, 6])).0);
-        assert_eq!(waiting.call_ids, ids(&[5, 6, 8]));
-        waiting.strike(&unknown(&ids(&[99, 8, 5])).0);
-        assert_eq!(waiting.call_ids, ids(&[6]));
-        waiting.strike(&unknown(&ids(&[6])).0);
-        assert!(waiting.call_ids.is_empty());
+        pending.remove_answered(&unknown(&ids(&[7, 6])).0);
+        assert_eq!(pending.call_ids, ids(&[5, 6, 8]));
+        pending.remove_answered(&unknown(&ids(&[99, 8, 5])).0);
+        assert_eq!(pending.call_ids, ids(&[6]));
+        pending.remove_answered(&unknown(&ids(&[6])).0);
+        assert!(pending.call_ids.is_empty());
     }
 }

@@ -1,5 +1,4 @@
-//! What the gateway counts: calls by door, command and how they ended, in steps of a batch, because a batch
-//! is what it handles.
+//! The gateway's metrics: calls by entry point, command and outcome. They are updated once per batch.
 
 use std::time::Duration;
 
@@ -12,12 +11,12 @@ use prometheus::{
 
 use super::channels::ChannelCalls;
 use super::commands::{Outcome, Tally};
-use super::seconds::CallSeconds;
+use super::histogram::BatchHistogram;
 
-/// Through which door calls came to the gateway.
+/// The entry point through which calls reached the gateway.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Entry {
-    /// One gRPC call each.
+    /// Unary gRPC calls.
     Unary,
     /// A partner's session stream.
     Session,
@@ -35,7 +34,7 @@ impl Entry {
     }
 }
 
-/// How calls ended without a decision of their sale: unknown, and certain failures by their numbers.
+/// The labels of undecided calls: "unknown", then each `FailureReason` at the index of its number.
 const ENDINGS: [&str; 9] = [
     "unknown",
     "bad_request",
@@ -48,16 +47,16 @@ const ENDINGS: [&str; 9] = [
     "disk_full",
 ];
 
-/// What had no room for a call.
+/// The limit that caused a BUSY answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Full {
-    /// The calls that a node may have under way.
+    /// The node's limit on calls in flight.
     Calls,
-    /// The bytes of them.
+    /// The node's limit on bytes in flight.
     Bytes,
-    /// The link to the owner's node.
+    /// The link to the sale's leader.
     Link,
-    /// The owner's own queue, on whichever node.
+    /// The sale's own queue, whether local or remote.
     Owner,
 }
 
@@ -74,12 +73,8 @@ impl Full {
     }
 }
 
-/// A door and a command, as they are told together. What operators ask for is told as one.
-#[derive(Clone, Copy)]
-struct Line(usize);
-
-/// The lines of partners' doors come first, by command.
-const LINES: [(Entry, Load); 9] = [
+/// The label pairs that have a series. All operators' commands share the last one.
+const SERIES: [(Entry, Load); 9] = [
     (Entry::Unary, Load::Hold),
     (Entry::Unary, Load::Checkout),
     (Entry::Unary, Load::Join),
@@ -91,41 +86,39 @@ const LINES: [(Entry, Load); 9] = [
     (Entry::Operator, Load::Other),
 ];
 
-impl Line {
-    fn of(entry: Entry, command: Load) -> Line {
-        let commands = Load::ALL.len();
-        Line(match entry {
-            Entry::Unary => command as usize,
-            Entry::Session => commands + command as usize,
-            Entry::Operator => 2 * commands,
-        })
+/// Returns an index into `SERIES`.
+fn series_index(entry: Entry, command: Load) -> usize {
+    let commands = Load::ALL.len();
+    match entry {
+        Entry::Unary => command as usize,
+        Entry::Session => commands + command as usize,
+        Entry::Operator => 2 * commands,
     }
 }
 
-/// Handles, made once from the node's registry.
 pub struct GatewayMetrics {
-    here: To,
-    there: To,
-    /// In the sequence of `Full::ALL`.
+    local: Destination,
+    remote: Destination,
+    /// In the order of `Full::ALL`.
     busy_calls: [IntCounter; 4],
-    repeated_calls: IntCounter,
-    under_way: IntGauge,
-    /// In the sequence of `LINES`.
-    answer_seconds: CallSeconds,
-    /// By line, then in the sequence of `Outcome::ALL`.
-    answered_calls: [[IntCounter; 3]; LINES.len()],
-    /// By line, then in the sequence of `ENDINGS`.
-    undecided_calls: [[IntCounter; ENDINGS.len()]; LINES.len()],
+    retried_calls: IntCounter,
+    in_flight: IntGauge,
+    /// In the order of `SERIES`.
+    answer_seconds: BatchHistogram,
+    /// Indexed like `SERIES`, then like `Outcome::ALL`.
+    answered_calls: [[IntCounter; 3]; SERIES.len()],
+    /// Indexed like `SERIES`, then like `ENDINGS`.
+    undecided_calls: [[IntCounter; ENDINGS.len()]; SERIES.len()],
     channels: ChannelCalls,
 }
 
-struct To {
+struct Destination {
     batches: IntCounter,
-    /// In the sequence of `Load::ALL`.
+    /// In the order of `Load::ALL`.
     calls: [IntCounter; 4],
 }
 
-impl To {
+impl Destination {
     fn count(&self, calls: [u32; 4]) {
         self.batches.inc();
         for (counter, calls) in self.calls.iter().zip(calls) {
@@ -151,7 +144,7 @@ impl GatewayMetrics {
             &["to", "command"],
             registry
         )?;
-        let to = |owner: &str| To {
+        let to = |owner: &str| Destination {
             batches: batches.with_label_values(&[owner]),
             calls: Load::ALL.map(|command| calls.with_label_values(&[owner, command.label()])),
         };
@@ -173,35 +166,35 @@ impl GatewayMetrics {
             &["bound"],
             registry
         )?;
-        let answer_seconds = CallSeconds::new(
+        let answer_seconds = BatchHistogram::new(
             registry,
             "onsale_gateway_answer_seconds",
             "Time from receiving a batch of calls to answering each call, including \
              retries, in seconds.",
             ["command", "entry"],
-            LINES.map(|(entry, command)| [command.label(), entry.label()]),
+            SERIES.map(|(entry, command)| [command.label(), entry.label()]),
         )?;
         Ok(GatewayMetrics {
-            here: to("here"),
-            there: to("there"),
+            local: to("here"),
+            remote: to("there"),
             busy_calls: Full::ALL.map(|full| busy.with_label_values(&[full.label()])),
-            repeated_calls: register_int_counter_with_registry!(
+            retried_calls: register_int_counter_with_registry!(
                 "onsale_gateway_repeated_calls_total",
                 "Calls retried because there was no leader or the outcome was unknown.",
                 registry
             )?,
-            under_way: register_int_gauge_with_registry!(
+            in_flight: register_int_gauge_with_registry!(
                 "onsale_gateway_calls_under_way",
                 "Calls received on this node and not yet answered.",
                 registry
             )?,
             answer_seconds,
-            answered_calls: LINES.map(|(entry, command)| {
+            answered_calls: SERIES.map(|(entry, command)| {
                 let (entry, command) = (entry.label(), command.label());
                 Outcome::ALL
                     .map(|outcome| answered.with_label_values(&[entry, command, outcome.label()]))
             }),
-            undecided_calls: LINES.map(|(entry, command)| {
+            undecided_calls: SERIES.map(|(entry, command)| {
                 let (entry, command) = (entry.label(), command.label());
                 ENDINGS.map(|ending| undecided.with_label_values(&[entry, command, ending]))
             }),
@@ -209,11 +202,11 @@ impl GatewayMetrics {
         })
     }
 
-    pub(super) fn observe_taken(&self, calls: usize) {
-        self.under_way.add(calls as i64);
+    pub(super) fn observe_accepted(&self, calls: usize) {
+        self.in_flight.add(calls as i64);
     }
 
-    /// Answers of one batch that came through `channel`; `None`: it is no partner's.
+    /// Records the answers to one batch. `channel` is `None` for operators' calls.
     pub(super) fn observe_answers(
         &self,
         entry: Entry,
@@ -221,29 +214,29 @@ impl GatewayMetrics {
         tally: &Tally,
         took: Duration,
     ) {
-        let mut all = 0;
+        let mut total = 0;
         for command in Load::ALL {
-            let calls = tally.of(command);
+            let calls = tally.for_command(command);
             if calls == 0 {
                 continue;
             }
-            all += calls;
-            let Line(line) = Line::of(entry, command);
-            self.answer_seconds.observe(line, calls, took);
+            total += calls;
+            let series = series_index(entry, command);
+            self.answer_seconds.observe(series, calls, took);
             for outcome in Outcome::ALL {
                 let calls = tally.count(command, outcome);
                 if calls > 0 {
-                    self.answered_calls[line][outcome as usize].inc_by(calls.into());
+                    self.answered_calls[series][outcome as usize].inc_by(calls.into());
                 }
             }
         }
-        self.under_way.sub(all.into());
+        self.in_flight.sub(total.into());
         if let Some(channel) = channel {
             self.channels.count(channel, tally);
         }
     }
 
-    /// `failure`: the number of its reason; `None` where nobody knows whether it may still happen.
+    /// `failure` is the number of a `FailureReason`, or `None` if the outcome is unknown.
     pub(super) fn observe_undecided(
         &self,
         entry: Entry,
@@ -252,27 +245,26 @@ impl GatewayMetrics {
         calls: u32,
     ) {
         let ending = failure.map_or(0, usize::from);
-        let Line(line) = Line::of(entry, command);
-        if let Some(counter) = self.undecided_calls[line].get(ending) {
+        if let Some(counter) = self.undecided_calls[series_index(entry, command)].get(ending) {
             counter.inc_by(calls.into());
         }
     }
 
-    /// By command, in the sequence of `Load::ALL`.
-    pub(super) fn observe_here(&self, calls: [u32; 4]) {
-        self.here.count(calls);
+    /// `calls` is in the order of `Load::ALL`.
+    pub(super) fn observe_local(&self, calls: [u32; 4]) {
+        self.local.count(calls);
     }
 
-    pub(super) fn observe_there(&self, calls: [u32; 4]) {
-        self.there.count(calls);
+    pub(super) fn observe_remote(&self, calls: [u32; 4]) {
+        self.remote.count(calls);
     }
 
     pub(super) fn observe_busy(&self, full: Full, calls: usize) {
         self.busy_calls[full as usize].inc_by(calls as u64);
     }
 
-    pub(super) fn observe_repeat(&self, calls: usize) {
-        self.repeated_calls.inc_by(calls as u64);
+    pub(super) fn observe_retry(&self, calls: usize) {
+        self.retried_calls.inc_by(calls as u64);
     }
 }
 
@@ -283,21 +275,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_door_and_command_has_its_line() {
-        for (at, (entry, command)) in LINES.into_iter().enumerate() {
-            assert_eq!(Line::of(entry, command).0, at);
+    fn every_entry_and_command_has_a_series() {
+        for (at, (entry, command)) in SERIES.into_iter().enumerate() {
+            assert_eq!(series_index(entry, command), at);
         }
-        assert_eq!(Line::of(Entry::Operator, Load::Hold).0, LINES.len() - 1);
+        assert_eq!(series_index(Entry::Operator, Load::Hold), SERIES.len() - 1);
     }
 
     #[test]
     fn endings_have_the_names_of_their_failures() {
         for (number, ending) in (1..).zip(ENDINGS.iter().skip(1)) {
-            let reason = FailureReason::try_from(number).expect("is a reason");
+            let reason = FailureReason::try_from(number).unwrap();
             let name = format!("FAILURE_REASON_{}", ending.to_uppercase());
             assert_eq!(reason.as_str_name(), name);
         }
-        let next = i32::try_from(ENDINGS.len()).expect("few");
+        let next = i32::try_from(ENDINGS.len()).unwrap();
         assert!(FailureReason::try_from(next).is_err(), "a new reason");
     }
 }

@@ -1,6 +1,5 @@
-//! The log of slow batches of sessions: which event, how many calls, how long, at which attempt, and the
-//! trace where there is one. Nothing of the calls' content. Single calls are told where they come in
-//! (`grpc`). A node on which everything is slow tells ten a second and how many it left out.
+//! Logs slow batches of partners' sessions, without the calls' content. Slow unary calls are logged by the gRPC layer.
+//! The log is rate-limited, and reports how many lines it suppressed.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -11,16 +10,16 @@ use crate::throttle::Throttle;
 
 const LOG_TARGET: &str = "onsale::gateway::slow";
 
-const TOLD_A_SECOND: u32 = 10;
+const LINES_PER_SECOND: u32 = 10;
 
 pub struct SlowBatches {
-    /// Zero is never.
+    /// Zero disables the log.
     limit: Duration,
-    second: Mutex<Throttle>,
+    throttle: Mutex<Throttle>,
 }
 
-/// A batch, or as much of it as was answered together.
-pub struct Answered {
+/// A batch, or the part of one that was answered together.
+pub struct SlowBatch {
     pub event: u64,
     pub calls: u32,
     pub attempt: u32,
@@ -32,7 +31,7 @@ impl SlowBatches {
     pub fn new(limit: Duration) -> SlowBatches {
         SlowBatches {
             limit,
-            second: Mutex::new(Throttle::new(Instant::now())),
+            throttle: Mutex::new(Throttle::new(Instant::now())),
         }
     }
 
@@ -40,26 +39,19 @@ impl SlowBatches {
         took > self.limit && !self.limit.is_zero()
     }
 
-    pub fn tell(&self, answered: Answered) {
-        let mut second = self.second.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(left_out) = second.pass(TOLD_A_SECOND, Instant::now()) else {
+    pub fn log(&self, batch: SlowBatch) {
+        let mut throttle = self.throttle.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(left_out) = throttle.pass(LINES_PER_SECOND, Instant::now()) else {
             return;
         };
-        drop(second);
-        let Answered {
-            event,
-            calls,
-            attempt,
-            took,
-            trace_id,
-        } = answered;
+        drop(throttle);
         tracing::warn!(
             target: LOG_TARGET,
-            event,
-            calls,
-            attempt,
-            took_ms = took.as_millis() as u64,
-            trace_id = trace_id.map(|id| format!("{id:032x}")),
+            event = batch.event,
+            calls = batch.calls,
+            attempt = batch.attempt,
+            took_ms = batch.took.as_millis() as u64,
+            trace_id = batch.trace_id.map(|id| format!("{id:032x}")),
             left_out,
             "slow calls of a session"
         );
@@ -71,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_takes_longer_than_the_limit_is_slow_and_without_one_nothing() {
+    fn batch_is_slow_only_beyond_a_nonzero_limit() {
         let limit = Duration::from_millis(1000);
         let slow = SlowBatches::new(limit);
         assert!(!slow.is_slow(limit));

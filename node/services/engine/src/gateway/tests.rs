@@ -1,6 +1,6 @@
-//! What the gateway makes of answers and of silence.
+//! Tests the gateway's retries, limits and metrics against a scripted directory.
 
-mod hop;
+mod remote;
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -20,29 +20,29 @@ use tokio::time::Instant;
 
 use super::*;
 use crate::trace::Value;
-use crate::trace::kept::tracer;
+use crate::trace::testing::tracer;
 
 const SALE: SaleId = SaleId(9);
 
-/// What happens to one batch, in the sequence they come.
+/// The scripted response to one batch.
 enum Step {
-    /// Answered call by call; `None` is left open.
+    /// One answer for each call.
     Answers(Vec<Answer>),
     NoLeader,
     Full,
-    Unknown,
-    Elsewhere(NodeId),
-    /// Taken and never answered.
+    UnknownSale,
+    Remote(NodeId),
+    /// The batch is accepted and left in `Script::unanswered`.
     Silence,
 }
 
-/// An owner that does what the test says.
+/// A directory that responds to each batch with its next step.
 #[derive(Default)]
 struct Script {
     steps: Mutex<VecDeque<Step>>,
-    /// The keys of each batch that came.
-    seen: Mutex<Vec<Vec<u32>>>,
-    silent: Mutex<Vec<Calls>>,
+    /// The idempotency keys of each batch received.
+    batches: Mutex<Vec<Vec<u32>>>,
+    unanswered: Mutex<Vec<Calls>>,
     peer: Mutex<Option<PeerChannel>>,
 }
 
@@ -54,21 +54,21 @@ impl Script {
         })
     }
 
-    fn seen(&self) -> Vec<Vec<u32>> {
-        self.seen.lock().unwrap().clone()
+    fn batches(&self) -> Vec<Vec<u32>> {
+        self.batches.lock().unwrap().clone()
     }
 }
 
 fn keys(records: &[u8]) -> Vec<u32> {
     Records::new(records)
-        .map(|bytes| record::split(bytes).expect("whole").0.key.0 as u32)
+        .map(|bytes| record::split(bytes).unwrap().0.key.0 as u32)
         .collect()
 }
 
 impl Directory for Script {
     fn route(&self, sale: SaleId, calls: Calls) -> Route {
         assert_eq!(sale, SALE);
-        self.seen.lock().unwrap().push(keys(&calls.records));
+        self.batches.lock().unwrap().push(keys(&calls.records));
         assert_eq!(keys(&calls.records).len(), calls.call_ids.len());
         match self.steps.lock().unwrap().pop_front() {
             Some(Step::Answers(answers)) => {
@@ -81,12 +81,12 @@ impl Directory for Script {
                 Route::Taken
             }
             Some(Step::Silence) => {
-                self.silent.lock().unwrap().push(calls);
+                self.unanswered.lock().unwrap().push(calls);
                 Route::Taken
             }
             Some(Step::Full) => Route::Full(calls),
-            Some(Step::Unknown) => Route::UnknownSale(calls),
-            Some(Step::Elsewhere(node)) => Route::Node(node, calls),
+            Some(Step::UnknownSale) => Route::UnknownSale(calls),
+            Some(Step::Remote(node)) => Route::Node(node, calls),
             Some(Step::NoLeader) | None => Route::NoLeader(calls),
         }
     }
@@ -96,15 +96,16 @@ impl Directory for Script {
     }
 }
 
-/// Where answers arrive.
+/// Decodes answers into an `Inbox`.
 struct Caller(mpsc::UnboundedSender<(u32, Answer)>);
+type Inbox = mpsc::UnboundedReceiver<(u32, Answer)>;
 
 impl Answers for Caller {
     fn answer(&self, packed: Bytes, count: u32) {
         let answers: Vec<_> = answer::decode(&packed).collect();
         assert_eq!(answers.len(), count as usize);
         for answer in answers {
-            self.0.send(answer).expect("the test waits");
+            self.0.send(answer).unwrap();
         }
     }
 }
@@ -124,50 +125,61 @@ fn records(keys: &[u32]) -> Bytes {
     records.into()
 }
 
-/// Submits calls with these ids (their keys are the same numbers) and gathers their answers.
-async fn ask(gateway: &Gateway, ids: &[u32], wait: Duration) -> Vec<(u32, Answer)> {
-    let all = ask_some(gateway, ids, wait).await;
+/// Builds a batch whose call IDs are also its idempotency keys.
+fn batch(ids: &[u32], wait: Duration) -> (Calls, Inbox) {
+    let (sender, inbox) = mpsc::unbounded_channel();
+    let calls = Calls {
+        records: records(ids),
+        call_ids: ids.iter().copied().collect(),
+        deadline: Instant::now() + wait,
+        answers: Arc::new(Caller(sender)),
+        trace: None,
+    };
+    (calls, inbox)
+}
+
+fn enqueue(gateway: &Gateway, ids: &[u32], wait: Duration) -> Inbox {
+    let (calls, inbox) = batch(ids, wait);
+    gateway.submit(SALE, calls);
+    inbox
+}
+
+/// Submits a batch and returns its answers, sorted by call ID.
+async fn send(gateway: &Gateway, ids: &[u32], wait: Duration) -> Vec<(u32, Answer)> {
+    let all = send_concurrently(gateway, ids, wait).await;
     assert_eq!(gateway.calls_under_way(), 0);
     all
 }
 
-/// As `ask`, while others may ask.
-async fn ask_some(gateway: &Gateway, ids: &[u32], wait: Duration) -> Vec<(u32, Answer)> {
-    let (answered, mut answers) = mpsc::unbounded_channel();
-    gateway.submit(
-        SALE,
-        Calls {
-            records: records(ids),
-            call_ids: ids.iter().copied().collect(),
-            deadline: Instant::now() + wait,
-            answers: Arc::new(Caller(answered)),
-            trace: None,
-        },
-    );
+/// Like `send`, but allows other calls to remain in flight.
+async fn send_concurrently(gateway: &Gateway, ids: &[u32], wait: Duration) -> Vec<(u32, Answer)> {
+    let mut answers = enqueue(gateway, ids, wait);
     let mut all = Vec::new();
     for _ in ids {
         let next = tokio::time::timeout(Duration::from_secs(60), answers.recv()).await;
-        all.push(next.expect("every call is answered").expect("once"));
+        all.push(next.expect("every call is answered").unwrap());
     }
     all.sort_by_key(|(call_id, _)| *call_id);
     all
 }
 
-fn metrics() -> GatewayMetrics {
-    GatewayMetrics::new(&prometheus::Registry::new()).expect("registers")
+fn with_metrics(config: Config, script: &Arc<Script>) -> (Gateway, prometheus::Registry) {
+    let registry = prometheus::Registry::new();
+    let metrics = GatewayMetrics::new(&registry).unwrap();
+    (Gateway::new(config, script.clone(), metrics), registry)
 }
 
-/// What a registry tells of one series; 0 when it tells none.
-fn told(registry: &prometheus::Registry, series: &str) -> f64 {
+/// Returns the value of a series, or 0 if it is absent.
+fn metric(registry: &prometheus::Registry, series: &str) -> f64 {
     let text = prometheus::TextEncoder::new()
         .encode_to_string(&registry.gather())
-        .expect("is text");
+        .unwrap();
     let value = text.lines().find_map(|line| line.strip_prefix(series));
     value.map_or(0.0, |value| value.trim().parse().expect("a number"))
 }
 
 fn gateway(script: &Arc<Script>) -> Gateway {
-    Gateway::new(Config::default(), script.clone(), metrics())
+    with_metrics(Config::default(), script).0
 }
 
 fn done() -> Answer {
@@ -194,7 +206,7 @@ fn rejected(rejection: Rejection) -> Answer {
 const WAIT: Duration = Duration::from_secs(2);
 
 #[tokio::test(start_paused = true)]
-async fn a_change_of_leaders_costs_time_and_no_answer() {
+async fn leader_change_delays_a_call_without_failing_it() {
     let script = Script::new([
         Step::NoLeader,
         Step::Answers(vec![no_leader()]),
@@ -202,13 +214,13 @@ async fn a_change_of_leaders_costs_time_and_no_answer() {
         Step::Answers(vec![done()]),
     ]);
     let started = Instant::now();
-    assert_eq!(ask(&gateway(&script), &[5], WAIT).await, [(5, done())]);
-    assert_eq!(script.seen(), vec![vec![5]; 4]);
+    assert_eq!(send(&gateway(&script), &[5], WAIT).await, [(5, done())]);
+    assert_eq!(script.batches(), vec![vec![5]; 4]);
     assert!(started.elapsed() < Duration::from_millis(500));
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_what_failed_goes_again() {
+async fn only_undecided_calls_are_retried() {
     let unknown_hold = rejected(Rejection::UnknownHold);
     let script = Script::new([
         Step::Answers(vec![
@@ -221,7 +233,7 @@ async fn only_what_failed_goes_again() {
         Step::Answers(vec![done(), done()]),
         Step::Answers(vec![unknown_hold.clone()]),
     ]);
-    let answers = ask(&gateway(&script), &[1, 2, 3, 4, 5], WAIT).await;
+    let answers = send(&gateway(&script), &[1, 2, 3, 4, 5], WAIT).await;
     let expected = [
         (1, done()),
         (2, done()),
@@ -230,92 +242,80 @@ async fn only_what_failed_goes_again() {
         (5, done()),
     ];
     assert_eq!(answers, expected);
-    assert_eq!(script.seen(), [vec![1, 2, 3, 4, 5], vec![2, 5], vec![3]]);
+    assert_eq!(script.batches(), [vec![1, 2, 3, 4, 5], vec![2, 5], vec![3]]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn without_a_leader_the_failure_is_certain_at_the_deadline() {
     let script = Script::new([]);
     let started = Instant::now();
-    assert_eq!(ask(&gateway(&script), &[5], WAIT).await, [(5, no_leader())]);
+    assert_eq!(
+        send(&gateway(&script), &[5], WAIT).await,
+        [(5, no_leader())]
+    );
     assert!(started.elapsed() > WAIT - Duration::from_millis(300) && started.elapsed() <= WAIT);
-    assert!(script.seen().len() > 5);
+    assert!(script.batches().len() > 5);
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_may_have_happened_stays_unknown() {
+async fn unknown_outcome_stays_unknown_if_the_retry_fails() {
     for after in [
         // The deadline passes without a leader: the first attempt may still have happened.
         vec![],
-        // The key was forgotten, and with it what the first attempt led to.
+        // The key has expired, so the first attempt's outcome is lost.
         vec![Step::Answers(vec![rejected(Rejection::KeyExpired)])],
         vec![Step::Answers(vec![Answer::Failed {
             reason: FailureReason::DeadlinePassed,
             retry_after_ms: 0,
         }])],
-        vec![Step::Unknown],
+        vec![Step::UnknownSale],
     ] {
         let steps = std::iter::once(Step::Answers(vec![Answer::Unknown])).chain(after);
         let script = Script::new(steps);
         assert_eq!(
-            ask(&gateway(&script), &[5], WAIT).await,
+            send(&gateway(&script), &[5], WAIT).await,
             [(5, Answer::Unknown)]
         );
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_certain_the_first_time_is_told_at_once() {
+async fn definite_failure_of_a_first_attempt_is_not_retried() {
     let cases = [
         (Step::Full, FailureReason::Busy),
-        (Step::Unknown, FailureReason::UnknownEvent),
+        (Step::UnknownSale, FailureReason::UnknownEvent),
     ];
     for (step, expected) in cases {
         let script = Script::new([step]);
-        let answers = ask(&gateway(&script), &[5], WAIT).await;
+        let answers = send(&gateway(&script), &[5], WAIT).await;
         assert!(
             matches!(answers[0].1, Answer::Failed { reason, .. } if reason == expected),
             "{answers:?}"
         );
-        assert_eq!(script.seen().len(), 1);
+        assert_eq!(script.batches().len(), 1);
     }
     let script = Script::new([Step::Answers(vec![rejected(Rejection::KeyExpired)])]);
-    let answers = ask(&gateway(&script), &[5], WAIT).await;
+    let answers = send(&gateway(&script), &[5], WAIT).await;
     assert_eq!(answers, [(5, rejected(Rejection::KeyExpired))]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn two_calls_with_one_id_are_not_sent_again() {
     let script = Script::new([Step::Answers(vec![no_leader(), done()])]);
-    let mut answers = ask(&gateway(&script), &[5, 5], WAIT).await;
+    let mut answers = send(&gateway(&script), &[5, 5], WAIT).await;
     answers.sort_by_key(|(_, answer)| *answer == done());
     assert_eq!(answers, [(5, no_leader()), (5, done())]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn more_calls_than_the_node_bears_are_busy() {
+async fn calls_over_the_count_limit_are_busy() {
     let script = Script::new([Step::Silence, Step::Answers(vec![done(), done()])]);
     let config = Config {
         calls_max: 4,
         ..Config::default()
     };
-    let registry = prometheus::Registry::new();
-    let metrics = GatewayMetrics::new(&registry).expect("registers");
-    let gateway = Gateway::new(config, script.clone(), metrics);
-    let submit = |ids: &[u32]| {
-        let (answered, answers) = mpsc::unbounded_channel();
-        gateway.submit(
-            SALE,
-            Calls {
-                records: records(ids),
-                call_ids: ids.iter().copied().collect(),
-                deadline: Instant::now() + WAIT,
-                answers: Arc::new(Caller(answered)),
-                trace: None,
-            },
-        );
-        answers
-    };
+    let (gateway, registry) = with_metrics(config, &script);
+    let submit = |ids: &[u32]| enqueue(&gateway, ids, WAIT);
     let _waiting = submit(&[1, 2, 3]);
     let busy = Answer::Failed {
         reason: FailureReason::Busy,
@@ -325,10 +325,10 @@ async fn more_calls_than_the_node_bears_are_busy() {
     assert_eq!(refused.recv().await, Some((4, busy.clone())));
     assert_eq!(refused.recv().await, Some((5, busy)));
     let by_calls = "onsale_gateway_busy_calls_total{bound=\"node_calls\"}";
-    assert_eq!(told(&registry, by_calls), 2.0);
+    assert_eq!(metric(&registry, by_calls), 2.0);
     assert_eq!(gateway.calls_under_way(), 3);
     assert!(gateway.is_crowded(), "more than half");
-    let calls = script.silent.lock().unwrap().pop().expect("was taken");
+    let calls = script.unanswered.lock().unwrap().pop().unwrap();
     let (packed, count) = failed(&calls.call_ids, FailureReason::Busy, 1);
     calls.answers.answer(packed, count);
     assert_eq!(gateway.calls_under_way(), 0);
@@ -336,39 +336,26 @@ async fn more_calls_than_the_node_bears_are_busy() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn more_bytes_than_the_node_bears_are_busy() {
+async fn calls_over_the_byte_limit_are_busy() {
     let script = Script::new([
         Step::Answers(vec![no_leader()]),
         Step::Answers(vec![done()]),
         Step::Silence,
         Step::Answers(vec![done()]),
     ]);
-    let one = records(&[1]).len();
+    let record_len = records(&[1]).len();
     let config = Config {
-        call_bytes_max: one,
+        call_bytes_max: record_len,
         ..Config::default()
     };
-    let registry = prometheus::Registry::new();
-    let metrics = GatewayMetrics::new(&registry).expect("registers");
-    let gateway = Gateway::new(config, script.clone(), metrics);
-    let submit = |id: u32| {
-        let (answered, answers) = mpsc::unbounded_channel();
-        let calls = Calls {
-            records: records(&[id]),
-            call_ids: [id].into_iter().collect(),
-            deadline: Instant::now() + WAIT,
-            answers: Arc::new(Caller(answered)),
-            trace: None,
-        };
-        gateway.submit(SALE, calls);
-        answers
-    };
+    let (gateway, registry) = with_metrics(config, &script);
+    let submit = |id: u32| enqueue(&gateway, &[id], WAIT);
     let answer = submit(1).recv().await;
     assert_eq!(answer, Some((1, done())), "after it was sent again");
-    assert_eq!(gateway.bytes_under_way(), 0);
+    assert_eq!(gateway.bytes_in_flight(), 0);
 
     let mut waiting = submit(2);
-    assert_eq!(gateway.bytes_under_way(), one);
+    assert_eq!(gateway.bytes_in_flight(), record_len);
     assert!(gateway.is_crowded(), "more than half");
     let busy = Answer::Failed {
         reason: FailureReason::Busy,
@@ -376,22 +363,20 @@ async fn more_bytes_than_the_node_bears_are_busy() {
     };
     assert_eq!(submit(3).recv().await, Some((3, busy)));
     let by_bytes = "onsale_gateway_busy_calls_total{bound=\"node_bytes\"}";
-    assert_eq!(told(&registry, by_bytes), 1.0);
-    let calls = script.silent.lock().unwrap().pop().expect("was taken");
+    assert_eq!(metric(&registry, by_bytes), 1.0);
+    let calls = script.unanswered.lock().unwrap().pop().unwrap();
     let (packed, count) = failed(&calls.call_ids, FailureReason::SaleFrozen, 0);
     calls.answers.answer(packed, count);
     drop(calls);
     assert!(waiting.recv().await.is_some());
-    assert_eq!(gateway.bytes_under_way(), 0);
+    assert_eq!(gateway.bytes_in_flight(), 0);
     assert_eq!(submit(4).recv().await, Some((4, done())));
 }
 
 #[tokio::test(start_paused = true)]
-async fn calls_are_counted_by_command_however_their_answers_come() {
+async fn calls_are_counted_by_command_when_answered_out_of_order() {
     let script = Script::new([Step::Silence]);
-    let registry = prometheus::Registry::new();
-    let metrics = GatewayMetrics::new(&registry).expect("registers");
-    let gateway = Gateway::new(Config::default(), script.clone(), metrics);
+    let (gateway, registry) = with_metrics(Config::default(), &script);
     let kinds = [
         CommandKind::PlaceHold,
         CommandKind::ConfirmHold,
@@ -409,18 +394,10 @@ async fn calls_are_counted_by_command_however_their_answers_come() {
         };
         record::put_header(&mut records, header, 0).expect("fits");
     }
-    let (answered, mut answers) = mpsc::unbounded_channel();
-    gateway.entered_by(Entry::Session).submit(
-        SALE,
-        Calls {
-            records: records.into(),
-            call_ids: (1..=4).collect(),
-            deadline: Instant::now() + WAIT,
-            answers: Arc::new(Caller(answered)),
-            trace: None,
-        },
-    );
-    let calls = script.silent.lock().unwrap().pop().expect("was taken");
+    let (mut calls, mut answers) = batch(&[1, 2, 3, 4], WAIT);
+    calls.records = records.into();
+    gateway.entered_by(Entry::Session).submit(SALE, calls);
+    let calls = script.unanswered.lock().unwrap().pop().unwrap();
     let failed = Answer::Failed {
         reason: FailureReason::SaleFrozen,
         retry_after_ms: 0,
@@ -438,52 +415,26 @@ async fn calls_are_counted_by_command_however_their_answers_come() {
         calls.answers.answer(packed.into(), part.len() as u32);
     }
     for _ in 0..4 {
-        answers.recv().await.expect("is answered");
+        answers.recv().await.unwrap();
     }
-    for (series, expected) in [
-        ("calls_total{command=\"hold\",to=\"here\"}", 2.0),
-        ("calls_total{command=\"confirm\",to=\"here\"}", 1.0),
-        (
-            "answered_calls_total{command=\"hold\",entry=\"session\",outcome=\"done\"}",
-            1.0,
-        ),
-        (
-            "answered_calls_total{command=\"hold\",entry=\"session\",outcome=\"rejected\"}",
-            1.0,
-        ),
-        (
-            "answered_calls_total{command=\"confirm\",entry=\"session\",outcome=\"done\"}",
-            1.0,
-        ),
-        (
-            "answered_calls_total{command=\"join\",entry=\"session\",outcome=\"undecided\"}",
-            1.0,
-        ),
-        (
-            "undecided_calls_total{command=\"join\",ending=\"sale_frozen\",entry=\"session\"}",
-            1.0,
-        ),
-        (
-            "answer_seconds_count{command=\"hold\",entry=\"session\"}",
-            2.0,
-        ),
-        (
-            "answer_seconds_bucket{command=\"hold\",entry=\"session\",le=\"0.25\"}",
-            1.0,
-        ),
-        ("channel_calls_total{channel=\"9\",outcome=\"placed\"}", 1.0),
-        (
-            "channel_calls_total{channel=\"9\",outcome=\"refused\"}",
-            1.0,
-        ),
-        (
-            "channel_calls_total{channel=\"9\",outcome=\"ordered\"}",
-            1.0,
-        ),
-        ("calls_under_way", 0.0),
+    for sample in [
+        r#"calls_total{command="hold",to="here"} 2"#,
+        r#"calls_total{command="confirm",to="here"} 1"#,
+        r#"answered_calls_total{command="hold",entry="session",outcome="done"} 1"#,
+        r#"answered_calls_total{command="hold",entry="session",outcome="rejected"} 1"#,
+        r#"answered_calls_total{command="confirm",entry="session",outcome="done"} 1"#,
+        r#"answered_calls_total{command="join",entry="session",outcome="undecided"} 1"#,
+        r#"undecided_calls_total{command="join",ending="sale_frozen",entry="session"} 1"#,
+        r#"answer_seconds_count{command="hold",entry="session"} 2"#,
+        r#"answer_seconds_bucket{command="hold",entry="session",le="0.25"} 1"#,
+        r#"channel_calls_total{channel="9",outcome="placed"} 1"#,
+        r#"channel_calls_total{channel="9",outcome="refused"} 1"#,
+        r#"channel_calls_total{channel="9",outcome="ordered"} 1"#,
+        "calls_under_way 0",
     ] {
-        let series = format!("onsale_gateway_{series}");
-        assert_eq!(told(&registry, &series), expected, "{series}");
+        let (series, expected) = sample.split_once(' ').unwrap();
+        let value = metric(&registry, &format!("onsale_gateway_{series}"));
+        assert_eq!(value.to_string(), expected, "{series}");
     }
 }
 
@@ -494,22 +445,15 @@ async fn each_attempt_of_a_traced_call_is_a_span() {
         Step::Answers(vec![no_leader()]),
         Step::Answers(vec![done()]),
     ]);
-    let (tracer, kept) = tracer(1.0, 100);
+    let (tracer, recorder) = tracer(1.0, 100);
     let call = tracer.call("place_hold", None, || None);
-    let (answered, mut answers) = mpsc::unbounded_channel();
-    let calls = Calls {
-        records: records(&[1]),
-        call_ids: [1].into_iter().collect(),
-        deadline: Instant::now() + WAIT,
-        answers: Arc::new(Caller(answered)),
-        trace: None,
-    };
+    let (calls, mut answers) = batch(&[1], WAIT);
     gateway(&script).submit_traced(SALE, calls, call);
     assert_eq!(answers.recv().await, Some((1, done())));
     for _ in 0..100 {
         tokio::task::yield_now().await;
     }
-    let spans = &kept.parts()[0].spans;
+    let spans = &recorder.parts()[0].spans;
     let attempts: Vec<_> = spans
         .iter()
         .filter(|span| span.name == "gateway")
@@ -547,5 +491,5 @@ async fn simultaneous_commands_share_a_batch_and_get_their_own_answers() {
             assert_eq!(call.await, answer(key));
         }
     }
-    assert_eq!(script.seen(), batches.map(Vec::from_iter));
+    assert_eq!(script.batches(), batches.map(Vec::from_iter));
 }

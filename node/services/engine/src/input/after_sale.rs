@@ -1,4 +1,4 @@
-//! The commands that the messages of `AfterSaleService` ask for.
+//! Converts `AfterSaleService` requests to commands. A *deal* is an exchange, a resale or a purchase with a voucher.
 
 use domain::TicketNumber;
 use domain::after_sale::{Deal, TEXT_MAX, voucher_key};
@@ -6,7 +6,7 @@ use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
 use domain::ids::{BuyerId, HoldId, OrderId};
 use domain::price::{TICKETS_MAX, Word};
 use proto::channel::v1 as pb;
-use proto::channel::v1::make_deal_request::Deal as Asked;
+use proto::channel::v1::make_deal_request::Deal as DealKind;
 use proto::channel::v1::{
     AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest,
     JoinGroupRequest, MakeDealRequest, OfferTicketRequest, ReturnTicketsRequest,
@@ -16,32 +16,33 @@ use tickets::TicketId;
 use super::{Lists, Personal as _, ToRecord, Violations};
 
 impl Violations {
+    /// Converts a ticket's one-based position in its order to an index.
     pub fn place(&mut self, field: &str, place: u32) -> u16 {
-        let from_zero = u16::try_from(place)
+        let index = u16::try_from(place)
             .ok()
             .and_then(|place| place.checked_sub(1));
-        if from_zero.is_none() {
+        if index.is_none() {
             self.add(
                 field,
                 "must be the ticket's position in its order, counted from 1",
             );
         }
-        from_zero.unwrap_or(0)
+        index.unwrap_or(0)
     }
 
     pub fn places(&mut self, field: &str, places: &[u32]) -> Vec<u16> {
-        let from_zero = places
+        let indexes = places
             .iter()
             .map(|place| u16::try_from(*place).ok()?.checked_sub(1));
-        let from_zero: Option<Vec<u16>> = from_zero.collect();
-        if from_zero.is_none() || places.len() > TICKETS_MAX {
+        let indexes: Option<Vec<u16>> = indexes.collect();
+        if indexes.is_none() || places.len() > TICKETS_MAX {
             self.add(
                 field,
                 "must list at most 1,000 positions of tickets in their order, counted from \
                  1",
             );
         }
-        from_zero.unwrap_or_default()
+        indexes.unwrap_or_default()
     }
 
     fn typed_ticket(&mut self, field: &str, event_id: u64, text: &str) -> TicketNumber {
@@ -64,13 +65,13 @@ impl Violations {
     /// Reads a deal. Returns it with its hold, if it has one, and the buyer of a resale.
     pub fn deal(
         &mut self,
-        asked: Option<&Asked>,
+        request: Option<&DealKind>,
         event_id: u64,
         (hold_field, hold_id): (&str, &[u8]),
     ) -> (Deal, Option<u128>, u128) {
-        let (hold, buyer) = match asked {
-            Some(Asked::Resale(resale)) => (None, self.padded("resale.buyer", &resale.buyer)),
-            Some(Asked::Exchange(old)) if !old.seats.is_empty() => {
+        let (hold, buyer) = match request {
+            Some(DealKind::Resale(resale)) => (None, self.padded("resale.buyer", &resale.buyer)),
+            Some(DealKind::Exchange(old)) if !old.seats.is_empty() => {
                 if !hold_id.is_empty() {
                     self.add(
                         "exchange.seats",
@@ -81,13 +82,13 @@ impl Violations {
             }
             _ => (Some(self.uuid(hold_field, hold_id)), 0),
         };
-        let deal = match asked {
-            Some(Asked::Exchange(asked)) => self.exchange(asked),
-            Some(Asked::Resale(resale)) => Deal::Resale {
+        let deal = match request {
+            Some(DealKind::Exchange(request)) => self.exchange(request),
+            Some(DealKind::Resale(resale)) => Deal::Resale {
                 ticket: self.typed_ticket("resale.ticket", event_id, &resale.ticket),
                 price: resale.price,
             },
-            Some(Asked::Voucher(code)) => Deal::Voucher {
+            Some(DealKind::Voucher(code)) => Deal::Voucher {
                 key: voucher_key(code),
             },
             None => {
@@ -98,22 +99,23 @@ impl Violations {
         (deal, hold, buyer)
     }
 
-    fn exchange(&mut self, asked: &pb::Exchange) -> Deal {
-        let old = OrderId(self.uuid("exchange.order_id", &asked.order_id));
-        let places = self.places("exchange.places", &asked.places);
-        if asked.seats.is_empty() {
+    fn exchange(&mut self, request: &pb::Exchange) -> Deal {
+        let old = OrderId(self.uuid("exchange.order_id", &request.order_id));
+        let places = self.places("exchange.places", &request.places);
+        if request.seats.is_empty() {
             return Deal::Exchange { old, places };
         }
-        // One run more than may be named is enough for the sale to refuse.
-        let seats = asked
-            .seats
-            .iter()
-            .take(TICKETS_MAX + 1)
-            .map(|run| domain::outcome::SeatRun {
-                section: self.section("exchange.seats", run.section),
-                count: self.quantity("exchange.seats", run.count),
-                first: run.first,
-            });
+        // One run over the limit is enough for the sale to reject the command.
+        let seats =
+            request
+                .seats
+                .iter()
+                .take(TICKETS_MAX + 1)
+                .map(|run| domain::outcome::SeatRun {
+                    section: self.section("exchange.seats", run.section),
+                    count: self.quantity("exchange.seats", run.count),
+                    first: run.first,
+                });
         Deal::Move {
             old,
             places,
@@ -121,6 +123,7 @@ impl Violations {
         }
     }
 
+    /// Reads one trimmed line of text.
     pub fn line(&mut self, field: &str, text: &str) -> String {
         let text = text.trim();
         if text.len() > TEXT_MAX || text.contains(units::text::is_forbidden) {
@@ -134,8 +137,8 @@ impl Violations {
 }
 
 /// Implements `ToRecord` for a message that names an event, a key and an order.
-macro_rules! about_order {
-    ($message:ty, |$asked:ident, $check:ident, $order:ident| $service:expr) => {
+macro_rules! order_request {
+    ($message:ty, |$request:ident, $check:ident, $order:ident| $service:expr) => {
         impl ToRecord for $message {
             fn event_id(&self) -> u64 {
                 self.event_id
@@ -151,54 +154,57 @@ macro_rules! about_order {
                 $check: &mut Violations,
                 _: &'a mut Lists,
             ) -> Command<'a> {
-                let ($asked, $order) = (self, OrderId($check.uuid("order_id", &self.order_id)));
+                let ($request, $order) = (self, OrderId($check.uuid("order_id", &self.order_id)));
                 Command::from($service)
             }
         }
     };
 }
 
-about_order!(ReturnTicketsRequest, |asked, check, order| {
+order_request!(ReturnTicketsRequest, |request, check, order| {
     Service::ReturnTickets {
         order,
-        places: check.places("places", &asked.places),
-        refund_least: asked.refund_least,
+        places: check.places("places", &request.places),
+        refund_least: request.refund_least,
     }
 });
-about_order!(GiveTicketRequest, |asked, check, order| {
+order_request!(GiveTicketRequest, |request, check, order| {
     Service::GiveTicket {
         order,
-        place: check.place("place", asked.place),
-        holder: asked.unsealed(check),
+        place: check.place("place", request.place),
+        holder: request.unsealed(check),
     }
 });
-about_order!(OfferTicketRequest, |asked, check, order| {
+order_request!(OfferTicketRequest, |request, check, order| {
     Service::OfferTicket {
         order,
-        place: check.place("place", asked.place),
-        price: asked.price,
+        place: check.place("place", request.place),
+        price: request.price,
     }
 });
-about_order!(DescribeTicketRequest, |asked, check, order| {
+order_request!(DescribeTicketRequest, |request, check, order| {
     Service::DescribeTicket {
         order,
-        place: check.place("place", asked.place),
-        holder: asked.unsealed(check),
-        medium: asked.medium.as_ref().map(|text| check.line("medium", text)),
+        place: check.place("place", request.place),
+        holder: request.unsealed(check),
+        medium: request
+            .medium
+            .as_ref()
+            .map(|text| check.line("medium", text)),
         by_staff: false,
     }
 });
-about_order!(JoinGroupRequest, |asked, check, order| {
+order_request!(JoinGroupRequest, |request, check, order| {
     Service::JoinGroup {
         order,
-        name: check.line("group", &asked.group),
+        name: check.line("group", &request.group),
     }
 });
-about_order!(DescribeOrderRequest, |asked, check, order| {
+order_request!(DescribeOrderRequest, |request, check, order| {
     Service::DescribeOrder {
         order,
-        contact: asked.unsealed(check),
-        referral: prices::lower(&check.line("referral", &asked.referral)),
+        contact: request.unsealed(check),
+        referral: prices::lower(&check.line("referral", &request.referral)),
     }
 });
 
@@ -220,7 +226,7 @@ impl ToRecord for AskReminderRequest {
 impl ToRecord for MakeDealRequest {
     fn voucher(&self) -> Option<&str> {
         match &self.deal {
-            Some(Asked::Voucher(code)) => Some(code),
+            Some(DealKind::Voucher(code)) => Some(code),
             _ => None,
         }
     }

@@ -1,4 +1,4 @@
-//! Reads the contact and the holders that come with a payment. They go to the sale in a command of their own.
+//! Validates the contact and ticket holders sent with a payment. They reach the sale in a separate command.
 
 use domain::after_sale::Deal;
 use domain::check_in::folded;
@@ -14,7 +14,7 @@ use super::{Lists, Refused, ToRecord, Violations};
 /// Leaves room for the header in a record of 64 KiB.
 const BODY_BYTES_MAX: usize = 60_000;
 
-/// The contents of a `DescribeCheckout`, before they are sealed for an event.
+/// The contents of a `DescribeCheckout` command, before encryption.
 pub struct Checkout {
     pub key: Vec<u8>,
     pub order: OrderId,
@@ -25,7 +25,7 @@ pub struct Checkout {
 }
 
 impl Checkout {
-    /// Validates the whole request, unless it names nobody. `prefix` is the path to `contact` and `holders` in it.
+    /// Validates the whole request, unless it has no personal data. `prefix` is prepended to field names in errors.
     pub fn read(
         request: &impl ToRecord,
         prefix: &str,
@@ -48,11 +48,11 @@ impl Checkout {
             holders: check.holders(&format!("{prefix}holders"), holders, tickets),
             group: 0,
         });
-        check.none(checkout)
+        check.finish(checkout)
     }
 }
 
-/// Returns the order that a command buys, its hold, and the most tickets that it can have. The sale counts a hold's.
+/// Returns a purchase's order, hold and maximum ticket count. For a hold, the sale checks the count instead.
 fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
     let (order, hold) = match command {
         Command::StartPayment { order, hold, .. } => (order, hold),
@@ -79,18 +79,18 @@ impl Violations {
     pub fn holders(
         &mut self,
         field: &str,
-        given: &[pb::Holder],
+        entries: &[pb::Holder],
         tickets: u32,
     ) -> Vec<(u16, Person)> {
         let mut holders: Vec<(u16, Person)> = Vec::new();
-        if given.len() > CHECKOUT_HOLDERS_MAX {
-            let why = format!(
+        if entries.len() > CHECKOUT_HOLDERS_MAX {
+            let message = format!(
                 "must have at most {CHECKOUT_HOLDERS_MAX} entries. Name the others with DescribeTicket"
             );
-            self.add(field, why);
+            self.add(field, message);
             return holders;
         }
-        for (at, holder) in (0_u32..).zip(given) {
+        for (at, holder) in (0_u32..).zip(entries) {
             let field = |name: &str| format!("{field}[{at}].{name}");
             let position = if holder.place == 0 {
                 at + 1
@@ -128,7 +128,7 @@ pub fn second_key(key: &[u8]) -> Vec<u8> {
         .collect()
 }
 
-/// A command whose personal data is sealed already.
+/// A command whose personal data is already encrypted.
 pub struct Prepared {
     pub event_id: u64,
     pub key: Option<Vec<u8>>,

@@ -1,4 +1,4 @@
-//! The lists of a partner's request: which seats a hold asks for, and what else is wanted.
+//! Validates the list fields of a hold request: its seats, ticket types and promo codes.
 
 use actors::codec::command::options::{CODES_MAX, TYPES_MAX};
 use actors::codec::command::place_hold::{LINES_MAX, SEATS_MAX, SECTIONS_MAX};
@@ -12,13 +12,13 @@ use proto::channel::v1::{
 
 use super::Violations;
 
-/// The lists that a command borrows, in the domain's form.
+/// Storage for the lists that a command borrows.
 #[derive(Default)]
 pub struct Lists {
     pub(super) lines: Vec<HoldLine>,
     pub(super) seats: Vec<SeatRef>,
     pub(super) sections: Vec<u16>,
-    pub(super) wishes: PurchaseOptions,
+    pub(super) options: PurchaseOptions,
 }
 
 impl Lists {
@@ -48,26 +48,30 @@ impl Lists {
         }
     }
 
-    /// Reads what is wanted beside seats; `false`: nothing.
-    pub(super) fn wish(&mut self, request: &PlaceHoldRequest, violations: &mut Violations) -> bool {
+    /// Reads the purchase options, and returns whether there are any.
+    pub(super) fn read_options(
+        &mut self,
+        request: &PlaceHoldRequest,
+        violations: &mut Violations,
+    ) -> bool {
         let has_types =
-            (request.lines.iter()).any(|line| line.tickets.iter().any(|wish| wish.count > 0));
-        // Lines that name no types stand among those that do, so that each type finds its place.
+            (request.lines.iter()).any(|line| line.tickets.iter().any(|it| it.count > 0));
+        // Types are matched to seats by position, so a line without types gets a placeholder.
         let lines = request.lines.iter().zip(&self.lines);
-        for (index, (line, asked)) in lines.enumerate().filter(|_| has_types) {
-            let seats = match asked {
+        for (index, (line, parsed)) in lines.enumerate().filter(|_| has_types) {
+            let seats = match parsed {
                 HoldLine::Seats { count } => *count,
                 HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => {
                     *quantity
                 }
             };
             let field = format!("lines[{index}].tickets");
-            let named = self.wishes.tickets.len();
-            read_types(&line.tickets, &field, &mut self.wishes.tickets, violations);
-            let types = &self.wishes.tickets[named..];
-            let tickets: u32 = types.iter().map(|wish| u32::from(wish.count)).sum();
+            let start = self.options.tickets.len();
+            read_types(&line.tickets, &field, &mut self.options.tickets, violations);
+            let types = &self.options.tickets[start..];
+            let tickets: u32 = types.iter().map(|it| u32::from(it.count)).sum();
             if tickets == 0 {
-                self.wishes.tickets.push(TicketChoice {
+                self.options.tickets.push(TicketChoice {
                     kind: Word::default(),
                     count: seats,
                 });
@@ -78,7 +82,7 @@ impl Lists {
                 );
             }
         }
-        if self.wishes.tickets.len() > TYPES_MAX {
+        if self.options.tickets.len() > TYPES_MAX {
             violations.add(
                 "lines",
                 format!("must use at most {TYPES_MAX} ticket types"),
@@ -87,12 +91,12 @@ impl Lists {
         read_buyer(
             &request.codes,
             &request.member,
-            &mut self.wishes,
+            &mut self.options,
             violations,
         );
-        self.wishes.total_max = request.total_max;
-        self.wishes.trip = read_trip(request.trip.as_ref(), violations);
-        self.wishes != PurchaseOptions::default()
+        self.options.total_max = request.total_max;
+        self.options.trip = read_trip(request.trip.as_ref(), violations);
+        self.options != PurchaseOptions::default()
     }
 
     fn chosen(&mut self, field: &str, chosen: &ChosenSeats, violations: &mut Violations) {
@@ -165,11 +169,11 @@ impl Lists {
     }
 }
 
-/// Reads types of tickets with their counts, which may be 0.
+/// Reads ticket types with their counts, which may be 0.
 pub fn read_types(
     tickets: &[TicketCount],
     field: &str,
-    wishes: &mut Vec<TicketChoice>,
+    choices: &mut Vec<TicketChoice>,
     violations: &mut Violations,
 ) {
     for TicketCount { ticket_type, count } in tickets {
@@ -177,18 +181,18 @@ pub fn read_types(
             0 => 0,
             count => violations.quantity(field, count),
         };
-        wishes.push(TicketChoice {
+        choices.push(TicketChoice {
             kind: word(field, ticket_type, violations),
             count,
         });
     }
 }
 
-/// Reads who buys, as far as prices depend on it.
+/// Reads the buyer's promo codes and membership.
 pub fn read_buyer(
     codes: &[String],
     member: &str,
-    wishes: &mut PurchaseOptions,
+    options: &mut PurchaseOptions,
     violations: &mut Violations,
 ) {
     if codes.len() > CODES_MAX {
@@ -196,9 +200,9 @@ pub fn read_buyer(
         return;
     }
     for code in codes {
-        wishes.codes.push(word("codes", code, violations));
+        options.codes.push(word("codes", code, violations));
     }
-    wishes.member = word("member", member, violations);
+    options.member = word("member", member, violations);
 }
 
 /// Reads the stops of a trip.
@@ -217,7 +221,7 @@ pub fn read_trip(trip: Option<&Trip>, violations: &mut Violations) -> Option<(Wo
     })
 }
 
-/// Price lists have letters beyond A to Z in lower case: see `prices::lower`.
+/// Price lists store non-ASCII letters in lower case, so input is folded too. See `prices::lower`.
 fn word(field: &str, text: &str, violations: &mut Violations) -> Word {
     Word::new(&prices::lower(text)).unwrap_or_else(|| {
         violations.add(field, format!("must be at most {} bytes", Word::LEN_MAX));

@@ -1,5 +1,5 @@
-//! The personal data in partners' messages. A message's own command has a blank envelope in its place, which every sale
-//! refuses; `Sealed` puts the real one there. So no way from a message to a record copies plain text.
+//! Validates the personal data in partners' requests. A request's own command holds a blank *envelope* (encrypted
+//! record), which every sale rejects, and [`Sealed`] swaps in the real one. Plain text therefore cannot reach the log.
 
 use std::sync::Arc;
 
@@ -14,18 +14,18 @@ use proto::channel::v1::{
 
 use super::{Lists, ToRecord, Violations};
 
-/// A message that may bring personal data.
+/// A request that may contain personal data.
 pub trait Personal: ToRecord {
-    /// Reads the person, and notes each field that cannot be taken.
+    /// Reads the person, and adds each invalid field to `check`.
     fn person(&self, check: &mut Violations) -> Option<Person>;
 
-    /// Checks the person, and returns the blank envelope that stands for one.
+    /// Validates the person, and returns a blank envelope as a placeholder.
     fn unsealed(&self, check: &mut Violations) -> Option<Arc<Envelope>> {
         self.person(check).map(|_| Arc::default())
     }
 }
 
-/// A message with the envelope of its person.
+/// A request together with its encrypted personal data.
 pub struct Sealed<M>(pub M, pub Option<Arc<Envelope>>);
 
 impl<M: Personal> ToRecord for Sealed<M> {
@@ -54,16 +54,16 @@ impl<M: Personal> ToRecord for Sealed<M> {
 }
 
 impl Violations {
-    /// Reads a buyer's contact. Its phone number can be any text, because it need not be one that takes an SMS.
+    /// Reads a buyer's contact. The phone number may be any text, because it need not receive SMS.
     pub fn contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let person = self.contact_texts(field, contact);
-        self.add_faults(field, &person, |name| name == "phone");
+        self.add_errors(field, &person, |name| name == "phone");
         person
     }
 
-    /// Reads the contact of a call that took any text in release 0.2. The buyer may have paid and left, so a malformed
-    /// email address is refused only if nothing else could be delivered either.
-    fn released_contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
+    /// Reads the contact of an rpc that accepted any text in release 0.2. The buyer may have paid and left, so a
+    /// malformed email address is rejected only if there is no other way to reach them.
+    fn lenient_contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let mut contact = contact.clone();
         for text in [
             &mut contact.name,
@@ -78,16 +78,16 @@ impl Violations {
         let others = [&person.phone, &person.paper_to, &person.invoice_to];
         let is_useful =
             others.iter().any(|text| !text.is_empty()) || is_private_address(&person.mail);
-        self.add_faults(field, &person, |name| {
+        self.add_errors(field, &person, |name| {
             name == "phone" || name == "mail" && is_useful
         });
         person
     }
 
-    fn add_faults(&mut self, field: &str, person: &Person, is_excused: impl Fn(&str) -> bool) {
-        for (name, fault) in person.faults() {
-            if !is_excused(name) {
-                self.add(&format!("{field}.{name}"), fault);
+    fn add_errors(&mut self, field: &str, person: &Person, is_exempt: impl Fn(&str) -> bool) {
+        for (name, error) in person.errors() {
+            if !is_exempt(name) {
+                self.add(&format!("{field}.{name}"), error);
             }
         }
     }
@@ -124,13 +124,13 @@ impl Violations {
     /// Reads a contact whose only purpose is to be notified.
     pub fn reachable(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let person = self.contact_texts(field, contact);
-        self.add_faults(field, &person, |name| {
+        self.add_errors(field, &person, |name| {
             name == "phone" && !person.mail.is_empty()
         });
-        self.with_address(field, person)
+        self.require_address(field, person)
     }
 
-    fn with_address(&mut self, field: &str, person: Person) -> Person {
+    fn require_address(&mut self, field: &str, person: Person) -> Person {
         if person.mail.is_empty() && person.phone.is_empty() {
             self.add(field, "must have an email address or a phone number");
         }
@@ -144,11 +144,11 @@ impl Violations {
             subject: self.line("subject", subject),
             ..Person::default()
         };
-        let is_given = person != Person::default();
-        if is_given && folded(&person.name).is_empty() {
+        let is_present = person != Person::default();
+        if is_present && folded(&person.name).is_empty() {
             self.add("holder", "must be a name");
         }
-        is_given.then_some(person)
+        is_present.then_some(person)
     }
 }
 
@@ -176,14 +176,14 @@ impl Personal for DescribeOrderRequest {
     fn person(&self, check: &mut Violations) -> Option<Person> {
         self.contact
             .as_ref()
-            .map(|contact| check.released_contact("contact", contact))
+            .map(|contact| check.lenient_contact("contact", contact))
     }
 }
 
 impl Personal for AskReminderRequest {
     fn person(&self, check: &mut Violations) -> Option<Person> {
-        let person = check.released_contact("contact", &self.contact.clone().unwrap_or_default());
-        Some(check.with_address("contact", person))
+        let person = check.lenient_contact("contact", &self.contact.clone().unwrap_or_default());
+        Some(check.require_address("contact", person))
     }
 }
 
@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn untidy_field_does_not_lose_the_contact() {
+    fn contact_with_a_malformed_field_is_accepted_if_reachable() {
         for (mail, phone, paper_to, is_accepted) in [
             ("ada@example.org", "020 7946 0123 ext. 12", "", true),
             ("", "ask at reception", "", true),

@@ -1,4 +1,4 @@
-//! What each of a partner's messages asks of a sale.
+//! Converts partners' hold, order and waiting-room requests to commands.
 
 use actors::codec::command::place_hold::SEATS_MAX;
 use domain::command::{ChangeHold, Command, PaymentReference, PlaceHold};
@@ -34,10 +34,10 @@ impl ToRecord for PlaceHoldRequest {
         let hold = HoldId(check.uuid_or("hold_id", &self.hold_id, key));
         let buyer = BuyerId(check.padded("buyer", &self.buyer));
         lists.read(&self.lines, check);
-        let is_picky = lists.wish(self, check);
+        let has_options = lists.read_options(self, check);
         Command::PlaceHold(PlaceHold {
             token: None,
-            wishes: is_picky.then_some(&lists.wishes),
+            wishes: has_options.then_some(&lists.options),
             hold,
             buyer,
             ttl_ms: self.ttl_s.saturating_mul(1000),
@@ -76,13 +76,13 @@ impl ToRecord for ChangeHoldRequest {
             trip: self.trip.clone(),
             ..PlaceHoldRequest::default()
         };
-        lists.wish(&contents, check);
+        lists.read_options(&contents, check);
         Command::ChangeHold(ChangeHold {
             hold,
             lines: &lists.lines,
             seats: &lists.seats,
             sections: &lists.sections,
-            wishes: Some(&lists.wishes),
+            wishes: Some(&lists.options),
             by_post: self.by_post,
         })
     }
@@ -132,10 +132,10 @@ impl ToRecord for ReleaseSeatsRequest {
     fn command<'a>(&'a self, _: u128, check: &mut Violations, _: &'a mut Lists) -> Command<'a> {
         let hold = HoldId(check.uuid("hold_id", &self.hold_id));
         if self.seats.is_empty() || self.seats.len() > SEATS_MAX {
-            let many = self.seats.len();
+            let len = self.seats.len();
             check.add(
                 "seats",
-                format!("must have 1 to {SEATS_MAX} seat runs, but has {many}"),
+                format!("must have 1 to {SEATS_MAX} seat runs, but has {len}"),
             );
             return Command::ReleaseHold { hold };
         }
@@ -165,8 +165,8 @@ impl ToRecord for ConfirmHoldRequest {
         let order = OrderId(check.uuid_or("order_id", &self.order_id, key));
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
         if (payment.as_ref()).is_none_or(|payment| payment.as_bytes().is_empty()) {
-            let most = PaymentReference::LEN_MAX;
-            check.add("payment_reference", format!("must be 1 to {most} bytes"));
+            let max = PaymentReference::LEN_MAX;
+            check.add("payment_reference", format!("must be 1 to {max} bytes"));
         }
         Command::ConfirmHold {
             hold,
@@ -251,8 +251,8 @@ impl ToRecord for JoinRequest {
             );
         }
         if self.captcha_token.len() > TOKEN_BYTES_MAX {
-            let why = format!("must be at most {TOKEN_BYTES_MAX} bytes");
-            check.add("captcha_token", why);
+            let message = format!("must be at most {TOKEN_BYTES_MAX} bytes");
+            check.add("captcha_token", message);
         }
         Command::JoinRoom {
             visitor,

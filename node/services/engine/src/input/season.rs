@@ -1,4 +1,4 @@
-//! The commands that the messages of `SeasonService` ask for.
+//! Converts `SeasonService` requests to commands.
 
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{HoldId, OrderId, SaleId};
@@ -11,13 +11,13 @@ use proto::channel::v1::{
 use super::{Lists, ToRecord, Violations};
 
 impl Violations {
-    /// Returns the events of a season ticket, the first one first.
+    /// Returns the events of a season ticket, starting with `first`.
     pub fn events(&mut self, first: u64, others: &[u64]) -> Vec<SaleId> {
-        let most = EVENTS_MAX - 1;
-        if !(1..=most).contains(&others.len()) {
-            let many = others.len();
-            let why = format!("must have 1 to {most} events, but has {many}");
-            self.add("other_event_ids", why);
+        let max = EVENTS_MAX - 1;
+        if !(1..=max).contains(&others.len()) {
+            let len = others.len();
+            let message = format!("must have 1 to {max} events, but has {len}");
+            self.add("other_event_ids", message);
             return Vec::new();
         }
         let mut events = vec![SaleId(first)];
@@ -31,14 +31,14 @@ impl Violations {
     }
 
     /// Returns each event of a payment with the price of its part.
-    pub fn parts(&mut self, asked: &StartSeasonPaymentRequest) -> Vec<(SaleId, i64)> {
-        if asked.payment.is_none() {
+    pub fn parts(&mut self, request: &StartSeasonPaymentRequest) -> Vec<(SaleId, i64)> {
+        if request.payment.is_none() {
             self.add("payment", "is missing");
         }
-        let events = self.events(asked.event_id(), &asked.other_event_ids);
+        let events = self.events(request.event_id(), &request.other_event_ids);
         let add = |sum: i64, total: &i64| sum.checked_add(*total).filter(|_| *total >= 0);
-        match asked.totals.iter().try_fold(0, add) {
-            _ if asked.totals.len() != 1 + asked.other_event_ids.len() => {
+        match request.totals.iter().try_fold(0, add) {
+            _ if request.totals.len() != 1 + request.other_event_ids.len() => {
                 self.add("totals", "must have one amount for each event");
             }
             None => self.add(
@@ -51,7 +51,7 @@ impl Violations {
             ),
             Some(_) => {}
         }
-        events.into_iter().zip(asked.totals.clone()).collect()
+        events.into_iter().zip(request.totals.clone()).collect()
     }
 }
 
@@ -68,11 +68,11 @@ impl ToRecord for ConfirmSeasonRequest {
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
         let payment = payment.filter(|payment| !payment.as_bytes().is_empty());
         if payment.is_none() {
-            let why = format!(
+            let message = format!(
                 "must be 1 to {} bytes. To pay through a provider, call StartSeasonPayment",
                 PaymentReference::LEN_MAX
             );
-            check.add("payment_reference", why);
+            check.add("payment_reference", message);
         }
         Command::from(Service::BuySeason {
             hold: HoldId(check.uuid("hold_id", &self.hold_id)),

@@ -1,4 +1,4 @@
-//! Good messages become the record they mean; each bad field is named.
+//! Tests that valid requests are encoded correctly, and that errors name each invalid field.
 
 use actors::codec::command::Scratch;
 use actors::codec::command::place_hold::{LINES_MAX, SECTIONS_MAX};
@@ -17,7 +17,7 @@ const STAMP: Stamp = Stamp {
     channel: ChannelId(3),
 };
 
-/// Of version 7.
+/// Returns a UUIDv7.
 fn uuid(byte: u8) -> bytes::Bytes {
     let mut bytes = vec![byte; 16];
     bytes[6] = 0x70 | byte & 0xf;
@@ -57,21 +57,18 @@ fn hold(lines: Vec<LineMessage>) -> PlaceHoldRequest {
 
 fn bad_fields(request: &impl ToRecord) -> Vec<String> {
     let mut out = Vec::new();
-    let violations = request.to_record(STAMP, &mut out).expect_err("is bad");
+    let violations = request.to_record(STAMP, &mut out).unwrap_err();
     assert!(out.is_empty(), "nothing is left behind");
-    violations
-        .into_iter()
-        .map(|violation| violation.field)
-        .collect()
+    violations.into_iter().map(|it| it.field).collect()
 }
 
 #[test]
-fn a_key_of_another_version_is_named() {
+fn idempotency_key_must_be_a_uuid_v7() {
     let mut request = hold(vec![line(Line::BestAvailable(best(1)))]);
     let mut key = vec![1; 16];
     key[6] = 0x41;
     request.idempotency_key = key.into();
-    let violations = request.to_record(STAMP, &mut Vec::new()).expect_err("no");
+    let violations = request.to_record(STAMP, &mut Vec::new()).unwrap_err();
     assert_eq!(violations.len(), 1);
     assert_eq!(violations[0].field, "idempotency_key");
     assert_eq!(
@@ -82,18 +79,10 @@ fn a_key_of_another_version_is_named() {
 
 #[test]
 fn a_hold_becomes_its_record() {
+    let wire_seat = |seat| proto::channel::v1::SeatRef { section: 2, seat };
     let request = hold(vec![
         line(Line::Seats(ChosenSeats {
-            seats: vec![
-                proto::channel::v1::SeatRef {
-                    section: 2,
-                    seat: 70_000,
-                },
-                proto::channel::v1::SeatRef {
-                    section: 2,
-                    seat: 1,
-                },
-            ],
+            seats: vec![wire_seat(70_000), wire_seat(1)],
         })),
         line(Line::BestAvailable(BestAvailable {
             quantity: 4,
@@ -109,17 +98,20 @@ fn a_hold_becomes_its_record() {
         })),
     ]);
     let mut out = Vec::new();
-    request.to_record(STAMP, &mut out).expect("is good");
+    request.to_record(STAMP, &mut out).unwrap();
     let mut scratch = Scratch::default();
-    let read = record::decode(&out, &mut scratch).expect("a record");
+    let decoded = record::decode(&out, &mut scratch).expect("a record");
     let seat = |section, seat| SeatRef { section, seat };
-    assert_eq!((read.partner, read.channel), (PartnerId(7), ChannelId(3)));
+    assert_eq!(
+        (decoded.partner, decoded.channel),
+        (PartnerId(7), ChannelId(3))
+    );
     let key = number(1);
-    assert_eq!(read.key, IdempotencyKey(key));
+    assert_eq!(decoded.key, IdempotencyKey(key));
     let mut buyer = [0; 16];
     buyer[0] = b'b';
     assert_eq!(
-        read.command,
+        decoded.command,
         Command::PlaceHold(PlaceHold {
             token: None,
             wishes: None,
@@ -151,13 +143,8 @@ fn each_bad_field_of_a_hold_is_named() {
     assert_eq!(bad_fields(&hold(vec![])), ["lines"]);
     let too_many = vec![line(Line::BestAvailable(best(1))); LINES_MAX + 1];
     assert_eq!(bad_fields(&hold(too_many)), ["lines"]);
-    assert_eq!(
-        bad_fields(&hold(vec![LineMessage {
-            line: None,
-            ..Default::default()
-        }])),
-        ["lines[0]"]
-    );
+    let blank = vec![LineMessage::default()];
+    assert_eq!(bad_fields(&hold(blank)), ["lines[0]"]);
     for quantity in [0, SEATS_MAX as u32 + 1, u32::MAX] {
         assert_eq!(
             bad_fields(&hold(vec![line(Line::BestAvailable(best(quantity)))])),
@@ -210,15 +197,12 @@ fn a_payment_reference_has_1_to_255_bytes() {
         ["payment_reference"]
     );
     let mut out = Vec::new();
-    confirm(&"x".repeat(255))
-        .to_record(STAMP, &mut out)
-        .expect("is good");
+    let longest = confirm(&"x".repeat(255));
+    longest.to_record(STAMP, &mut out).unwrap();
     let mut scratch = Scratch::default();
-    let Command::ConfirmHold { hold, order, .. } = record::decode(&out, &mut scratch)
-        .expect("a record")
-        .command
-    else {
-        panic!("another command");
+    let decoded = record::decode(&out, &mut scratch).unwrap();
+    let Command::ConfirmHold { hold, order, .. } = decoded.command else {
+        panic!("expected ConfirmHold");
     };
     assert_eq!(hold, HoldId(number(2)));
     assert_eq!(order, OrderId(number(1)));

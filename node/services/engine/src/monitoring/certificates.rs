@@ -1,4 +1,4 @@
-//! How long the node's certificates are good, and who was refused for want of one; read when somebody asks.
+//! Exports the remaining validity of the node's TLS certificates, and the number of refused connections.
 
 use std::sync::Arc;
 
@@ -8,11 +8,11 @@ use prometheus::proto::MetricFamily;
 use prometheus::{GaugeVec, IntCounter, IntGauge, Opts, Registry};
 use tls::Tls;
 
-/// Looks at each scrape.
+/// A collector that refreshes its values on each scrape.
 pub struct Certificates {
     tls: Arc<Tls>,
     wall: Arc<dyn WallClock>,
-    left: GaugeVec,
+    remaining: GaugeVec,
     unusable: IntGauge,
     refused: IntCounter,
 }
@@ -26,7 +26,7 @@ impl Certificates {
         registry.register(Box::new(Certificates {
             tls,
             wall,
-            left: GaugeVec::new(
+            remaining: GaugeVec::new(
                 Opts::new(
                     "onsale_certificate_left_seconds",
                     "Time until each of the node's certificates expires, in seconds.",
@@ -46,12 +46,12 @@ impl Certificates {
         }))
     }
 
-    fn look(&self) {
+    fn refresh(&self) {
         let now_s = self.wall.now_ms() as f64 / 1000.0;
-        for life in self.tls.lives() {
-            self.left
-                .with_label_values(&[life.certificate])
-                .set(life.ends_s as f64 - now_s);
+        for validity in self.tls.expiries() {
+            self.remaining
+                .with_label_values(&[validity.certificate])
+                .set(validity.ends_s as f64 - now_s);
         }
         self.unusable.set(self.tls.fault().is_some().into());
         let refused = self.tls.refused();
@@ -59,19 +59,22 @@ impl Certificates {
             .inc_by(refused.saturating_sub(self.refused.get()));
     }
 
-    fn parts(&self) -> [&dyn Collector; 3] {
-        [&self.left, &self.unusable, &self.refused]
+    fn collectors(&self) -> [&dyn Collector; 3] {
+        [&self.remaining, &self.unusable, &self.refused]
     }
 }
 
 impl Collector for Certificates {
     fn desc(&self) -> Vec<&Desc> {
-        self.parts().into_iter().flat_map(Collector::desc).collect()
+        self.collectors()
+            .into_iter()
+            .flat_map(Collector::desc)
+            .collect()
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
-        self.look();
-        self.parts()
+        self.refresh();
+        self.collectors()
             .into_iter()
             .flat_map(Collector::collect)
             .collect()

@@ -1,19 +1,19 @@
-//! Seats by channel over all sales a node leads. Channels are numbered by operators, so there is no end to
-//! them: the first that are seen have a series of their own, the rest have one together.
+//! Exports the seats held and sold by each sales channel. Operators can create any number of channels, so only the
+//! first ones get their own series, and the rest share one.
 
 use std::collections::BTreeMap;
 
 use domain::ids::ChannelId;
 use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
 
-/// Channels with a series of their own.
+/// The number of channels that get their own series.
 pub const CHANNELS_MAX: usize = 32;
-/// The label of the rest.
+/// The label that all further channels share.
 pub const OTHER_CHANNELS: &str = "other";
 
 pub struct ChannelMetrics {
     seats: IntGaugeVec,
-    told: BTreeMap<ChannelId, IntGauge>,
+    gauges: BTreeMap<ChannelId, IntGauge>,
 }
 
 impl ChannelMetrics {
@@ -29,28 +29,28 @@ impl ChannelMetrics {
         registry.register(Box::new(seats.clone()))?;
         Ok(ChannelMetrics {
             seats,
-            told: BTreeMap::new(),
+            gauges: BTreeMap::new(),
         })
     }
 
-    pub fn tell(&mut self, now: &BTreeMap<ChannelId, u64>) {
-        for gauge in self.told.values() {
+    pub fn update(&mut self, totals: &BTreeMap<ChannelId, u64>) {
+        for gauge in self.gauges.values() {
             gauge.set(0);
         }
         let mut others = 0_u64;
-        for (channel, seats) in now {
-            let has_room = self.told.len() < CHANNELS_MAX;
-            if !self.told.contains_key(channel) && has_room {
+        for (channel, seats) in totals {
+            let has_room = self.gauges.len() < CHANNELS_MAX;
+            if !self.gauges.contains_key(channel) && has_room {
                 let label = channel.0.to_string();
                 let gauge = self.seats.with_label_values(&[label.as_str()]);
-                self.told.insert(*channel, gauge);
+                self.gauges.insert(*channel, gauge);
             }
-            match self.told.get(channel) {
+            match self.gauges.get(channel) {
                 Some(gauge) => gauge.set(i64::try_from(*seats).unwrap_or(i64::MAX)),
                 None => others += seats,
             }
         }
-        if others > 0 || self.told.len() == CHANNELS_MAX {
+        if others > 0 || self.gauges.len() == CHANNELS_MAX {
             let others = i64::try_from(others).unwrap_or(i64::MAX);
             self.seats.with_label_values(&[OTHER_CHANNELS]).set(others);
         }
@@ -62,16 +62,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn many_channels_are_few_series() {
+    fn number_of_series_is_bounded() {
         let registry = Registry::new();
-        let mut metrics = ChannelMetrics::new(&registry).expect("registers");
+        let mut metrics = ChannelMetrics::new(&registry).unwrap();
         let seats = |channels: std::ops::Range<u16>| -> BTreeMap<ChannelId, u64> {
             channels.map(|channel| (ChannelId(channel), 2)).collect()
         };
-        metrics.tell(&seats(7..8));
-        metrics.tell(&seats(100..1000));
+        metrics.update(&seats(7..8));
+        metrics.update(&seats(100..1000));
         let families = registry.gather();
-        let told: BTreeMap<String, i64> = families[0]
+        let series: BTreeMap<String, i64> = families[0]
             .get_metric()
             .iter()
             .map(|metric| {
@@ -79,9 +79,9 @@ mod tests {
                 (label, metric.get_gauge().get_value() as i64)
             })
             .collect();
-        assert_eq!(told.len(), CHANNELS_MAX + 1);
-        assert_eq!(told["7"], 0, "sells nothing any more");
-        assert_eq!(told["100"], 2);
-        assert_eq!(told.values().sum::<i64>(), 1800);
+        assert_eq!(series.len(), CHANNELS_MAX + 1);
+        assert_eq!(series["7"], 0, "sells nothing any more");
+        assert_eq!(series["100"], 2);
+        assert_eq!(series.values().sum::<i64>(), 1800);
     }
 }

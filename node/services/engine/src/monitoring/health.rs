@@ -1,5 +1,4 @@
-//! Whether the node is ready, what its replicas think of each other, and the room on the disk of its
-//! folder; read when somebody asks.
+//! Exports the node's readiness, its diverged replicas, and the disk space of its data directory.
 
 use std::ffi::CString;
 use std::mem::MaybeUninit;
@@ -12,12 +11,12 @@ use prometheus::proto::MetricFamily;
 use prometheus::{Gauge, IntGauge, Registry};
 use tokio::sync::watch;
 
-/// Looks at each scrape.
+/// A collector that refreshes its values on each scrape.
 pub struct Health {
     cluster: Cluster,
     /// True when the node is about to stop.
     leaving: watch::Receiver<bool>,
-    folder: PathBuf,
+    directory: PathBuf,
     ready: IntGauge,
     stopped: IntGauge,
     disputed: IntGauge,
@@ -30,12 +29,12 @@ impl Health {
         registry: &Registry,
         cluster: Cluster,
         leaving: watch::Receiver<bool>,
-        folder: &Path,
+        directory: &Path,
     ) -> prometheus::Result<()> {
         registry.register(Box::new(Health {
             cluster,
             leaving,
-            folder: folder.to_owned(),
+            directory: directory.to_owned(),
             ready: IntGauge::new("onsale_node_ready", "1 while the node is ready, as reported by /readyz.")?,
             stopped: IntGauge::new(
                 "onsale_node_stopped_groups",
@@ -54,19 +53,19 @@ impl Health {
         }))
     }
 
-    fn look(&self) {
+    fn refresh(&self) {
         let ready = !*self.leaving.borrow() && self.cluster.ready();
         self.ready.set(ready.into());
         self.stopped.set(self.cluster.stopped_groups().len() as i64);
         self.disputed
             .set(self.cluster.disputed_groups().len() as i64);
-        if let Some(room) = room(&self.folder) {
-            self.disk_free.set(room.free as f64);
-            self.disk.set(room.all as f64);
+        if let Some(space) = disk_space(&self.directory) {
+            self.disk_free.set(space.free as f64);
+            self.disk.set(space.total as f64);
         }
     }
 
-    fn parts(&self) -> [&dyn Collector; 5] {
+    fn collectors(&self) -> [&dyn Collector; 5] {
         [
             &self.ready,
             &self.stopped,
@@ -79,29 +78,31 @@ impl Health {
 
 impl Collector for Health {
     fn desc(&self) -> Vec<&Desc> {
-        self.parts().into_iter().flat_map(Collector::desc).collect()
+        self.collectors()
+            .into_iter()
+            .flat_map(Collector::desc)
+            .collect()
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
-        self.look();
-        self.parts()
+        self.refresh();
+        self.collectors()
             .into_iter()
             .flat_map(Collector::collect)
             .collect()
     }
 }
 
-/// Of a disk, in bytes.
-struct Room {
+/// Sizes are in bytes.
+struct DiskSpace {
     free: u64,
-    all: u64,
+    total: u64,
 }
 
-fn room(folder: &Path) -> Option<Room> {
-    let path = CString::new(folder.as_os_str().as_bytes()).ok()?;
+fn disk_space(directory: &Path) -> Option<DiskSpace> {
+    let path = CString::new(directory.as_os_str().as_bytes()).ok()?;
     let mut stat = MaybeUninit::<libc::statvfs>::zeroed();
-    // SAFETY: the path ends with a zero, and statvfs fills the struct it is given; an all-zero one is
-    // valid too.
+    // SAFETY: the path is NUL-terminated, and `statvfs` fills the struct, for which all zeros are valid too.
     let stat = unsafe {
         if libc::statvfs(path.as_ptr(), stat.as_mut_ptr()) != 0 {
             return None;
@@ -109,9 +110,9 @@ fn room(folder: &Path) -> Option<Room> {
         stat.assume_init()
     };
     let block = stat.f_frsize;
-    Some(Room {
+    Some(DiskSpace {
         free: stat.f_bavail.saturating_mul(block),
-        all: stat.f_blocks.saturating_mul(block),
+        total: stat.f_blocks.saturating_mul(block),
     })
 }
 
@@ -120,10 +121,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_has_room() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let there = room(folder.path()).expect("a disk");
-        assert!(there.free <= there.all && there.all > 0);
-        assert!(room(&folder.path().join("nowhere")).is_none());
+    fn disk_space_needs_an_existing_directory() {
+        let directory = tempfile::tempdir().unwrap();
+        let space = disk_space(directory.path()).unwrap();
+        assert!(space.free <= space.total && space.total > 0);
+        assert!(disk_space(&directory.path().join("missing")).is_none());
     }
 }

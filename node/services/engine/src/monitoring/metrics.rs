@@ -1,5 +1,5 @@
-//! Gauges and counters over all sales a node leads. A sale has one leader, so the nodes of a cluster
-//! may be added up. What there is of each size of event: `sales`, `rooms`.
+//! Metrics aggregated over the sales that this node leads. A sale has one leader, so they can be summed across nodes.
+//! Those in `sales` and `waiting_room` are labelled by event size.
 
 mod after_sale;
 mod sales;
@@ -29,54 +29,53 @@ pub use self::waiting_room::Pace;
 
 const PHASES: [&str; 3] = ["open", "paused", "closed"];
 
-/// Handles, made once from the node's registry.
+/// The metric handles for the sales that this node leads.
 pub struct LedMetrics {
-    office: after_sale::OfficeMetrics,
+    after_sale: after_sale::AfterSaleMetrics,
     silent: IntGauge,
     oversold: IntGauge,
     queued: IntGauge,
-    queued_most: IntGauge,
-    /// Of the groups that have a replica here.
+    queued_max: IntGauge,
+    /// Has a series for each group with a local replica.
     unapplied: IntGaugeVec,
-    told_groups: Vec<GroupId>,
-    messages_most: IntGauge,
-    looks_due: IntGauge,
+    exported_groups: Vec<GroupId>,
+    messages_max: IntGauge,
+    overdue_rounds: IntGauge,
     stalled: IntGauge,
-    /// In the sequence of `HeldUp::ALL`.
+    /// In the order of `HeldUp::ALL`.
     held_up: [IntGauge; 3],
     phase_changes: [IntCounter; 3],
-    by_size: [OfSize; 3],
+    by_size: [SizeMetrics; 3],
     channels: ChannelMetrics,
     rounds: IntCounter,
 }
 
-/// Of events of one size.
-struct OfSize {
+struct SizeMetrics {
     sales: SaleMetrics,
     rooms: RoomMetrics,
 }
 
-/// What one round over the sales adds up.
+/// The totals of one polling round.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Totals {
-    /// Led here, but gave no answer in time.
+    /// Sales that this node leads, but that did not respond in time.
     pub silent: u64,
     pub oversold: u64,
     pub office: after_sale::OfficeTotals,
     pub queued: u64,
     pub queued_most: u64,
-    /// By group, of the sale that has most of them.
+    /// The largest backlog of log entries of any sale in each group.
     pub unapplied: BTreeMap<GroupId, u64>,
-    /// Of the sale on this node for which most messages wait.
+    /// The longest message queue of any local sale.
     pub messages_most: u64,
-    /// Looks at rooms that wait for the one under way.
+    /// Admission rounds that are waiting for the previous one to finish.
     pub looks_due: u64,
     pub stalled: u64,
-    /// In the sequence of `HeldUp::ALL`.
+    /// Waiting rooms that cannot admit visitors, in the order of `HeldUp::ALL`.
     pub held_up: [u64; 3],
-    /// Opened, paused, closed: since the round before.
+    /// The sales that opened, paused and closed since the previous round.
     pub phase_changes: [u64; 3],
-    /// In the sequence of `Size::ALL`. Money for events that there are not is counted with the smallest.
+    /// In the order of `Size::ALL`. Payments for unknown events count towards the smallest size.
     pub by_size: [OfSizeTotals; 3],
     pub channel_seats: BTreeMap<ChannelId, u64>,
 }
@@ -87,53 +86,53 @@ pub struct OfSizeTotals {
     pub rooms: RoomTotals,
 }
 
-/// Where a sale stood when this node, leading, looked last.
+/// A sale's state when this node last polled it as its leader.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Before {
     pub phase: Phase,
-    /// At nothing, where there was no room.
+    /// The waiting room's counts, which are zero if there was no waiting room.
     pub census: Census,
 }
 
 impl Before {
-    pub fn of(figures: &SaleStats) -> Before {
-        let room = figures.room.as_ref();
+    pub fn new(stats: &SaleStats) -> Before {
+        let room = stats.room.as_ref();
         Before {
-            phase: figures.phase,
+            phase: stats.phase,
             census: room.map_or_else(Census::default, |room| room.census),
         }
     }
 }
 
 impl Totals {
-    pub fn add(&mut self, figures: &SaleStats, before: Option<&Before>, pace: Pace) {
-        self.office.add(&figures.office);
-        self.oversold += figures.oversold_seats;
-        for (channel, seats) in &figures.channel_seats {
+    pub fn add(&mut self, stats: &SaleStats, before: Option<&Before>, pace: Pace) {
+        self.office.add(&stats.office);
+        self.oversold += stats.oversold_seats;
+        for (channel, seats) in &stats.channel_seats {
             *self.channel_seats.entry(*channel).or_default() += u64::from(*seats);
         }
-        if before.is_some_and(|before| before.phase != figures.phase) {
-            self.count_phase(figures.phase);
+        if before.is_some_and(|before| before.phase != stats.phase) {
+            self.count_phase(stats.phase);
         }
-        let size = Size::of(&figures.counts) as usize;
-        let Some(of_size) = self.by_size.get_mut(size) else {
+        let size = Size::of(&stats.counts) as usize;
+        let Some(totals) = self.by_size.get_mut(size) else {
             return;
         };
-        of_size.sales.add(figures);
-        if let Some(room) = &figures.room {
+        totals.sales.add(stats);
+        if let Some(room) = &stats.room {
             let before = before.map(|before| &before.census);
-            of_size.rooms.add(room, before, pace);
+            totals.rooms.add(room, before, pace);
         }
     }
 
-    /// Money that payment providers have taken for events that there are not.
-    pub fn add_strays(&mut self, strays: usize) {
+    /// Counts payments received for unknown events.
+    pub fn add_unmatched(&mut self, count: usize) {
         if let Some(small) = self.by_size.first_mut() {
-            small.sales.payments[2] += strays as u64;
+            small.sales.payments[2] += count as u64;
         }
     }
 
-    /// A sale has come to a phase since the last look.
+    /// Counts a sale that has entered `phase` since the previous round.
     pub fn count_phase(&mut self, phase: Phase) {
         match phase {
             Phase::Announced => {}
@@ -177,7 +176,7 @@ impl LedMetrics {
         )?;
         let (sales, rooms) = (SaleGauges::new(registry)?, RoomGauges::new(registry)?);
         Ok(LedMetrics {
-            office: after_sale::OfficeMetrics::new(registry)?,
+            after_sale: after_sale::AfterSaleMetrics::new(registry)?,
             silent: gauge(
                 "onsale_sale_silent",
                 "Sales this node leads that reported no metrics, because they are frozen or \
@@ -191,18 +190,18 @@ impl LedMetrics {
                 "onsale_sale_queued_commands",
                 "Commands queued by this node's sales, before they are proposed.",
             )?,
-            queued_most: gauge(
+            queued_max: gauge(
                 "onsale_sale_queued_commands_most",
                 "Length of the longest command queue among the sales on this node.",
             )?,
             unapplied,
-            told_groups: Vec::new(),
-            messages_most: gauge(
+            exported_groups: Vec::new(),
+            messages_max: gauge(
                 "onsale_sale_queued_messages_most",
                 "Length of the longest message queue among the sales on this node, \
                  including committed entries.",
             )?,
-            looks_due: gauge(
+            overdue_rounds: gauge(
                 "onsale_queue_looks_due",
                 "Admission rounds that are overdue because the previous round has not \
                  finished, in waiting rooms this node leads.",
@@ -213,53 +212,58 @@ impl LedMetrics {
                  admission intervals at the target rate, although visitors are waiting and \
                  seats are available.",
             )?,
-            held_up: HeldUp::ALL.map(|why| held_up.with_label_values(&[why.name()])),
+            held_up: HeldUp::ALL.map(|reason| held_up.with_label_values(&[reason.name()])),
             phase_changes: PHASES.map(|phase| phase_changes.with_label_values(&[phase])),
-            by_size: Size::ALL.map(|size| OfSize {
-                sales: sales.of(size),
-                rooms: rooms.of(size),
+            by_size: Size::ALL.map(|size| SizeMetrics {
+                sales: sales.for_size(size),
+                rooms: rooms.for_size(size),
             }),
             channels: ChannelMetrics::new(registry)?,
             rounds,
         })
     }
 
-    pub fn tell(&mut self, totals: &Totals) {
+    pub fn update(&mut self, totals: &Totals) {
         self.silent.set(gauge(totals.silent));
         self.oversold.set(gauge(totals.oversold));
         self.queued.set(gauge(totals.queued));
-        self.queued_most.set(gauge(totals.queued_most));
-        self.tell_unapplied(&totals.unapplied);
-        self.messages_most.set(gauge(totals.messages_most));
-        self.looks_due.set(gauge(totals.looks_due));
+        self.queued_max.set(gauge(totals.queued_most));
+        self.update_unapplied(&totals.unapplied);
+        self.messages_max.set(gauge(totals.messages_most));
+        self.overdue_rounds.set(gauge(totals.looks_due));
         self.stalled.set(gauge(totals.stalled));
         set_all(&self.held_up, &totals.held_up);
         for (counter, by) in self.phase_changes.iter().zip(totals.phase_changes) {
             counter.inc_by(by);
         }
         for (handles, totals) in self.by_size.iter().zip(&totals.by_size) {
-            handles.sales.tell(&totals.sales);
-            handles.rooms.tell(&totals.rooms);
+            handles.sales.update(&totals.sales);
+            handles.rooms.update(&totals.rooms);
         }
-        self.channels.tell(&totals.channel_seats);
-        self.office.tell(&totals.office);
+        self.channels.update(&totals.channel_seats);
+        self.after_sale.update(&totals.office);
         self.rounds.inc();
     }
 
-    fn tell_unapplied(&mut self, now: &BTreeMap<GroupId, u64>) {
-        for group in self.told_groups.drain(..) {
-            if !now.contains_key(&group) {
+    fn update_unapplied(&mut self, backlogs: &BTreeMap<GroupId, u64>) {
+        for group in self.exported_groups.drain(..) {
+            if !backlogs.contains_key(&group) {
                 let label = group.to_string();
-                // It was told at the last look.
-                let _gone = self.unapplied.remove_label_values(&[label.as_str()]);
+                // This cannot fail, because the previous round created the series.
+                let _ = self.unapplied.remove_label_values(&[label.as_str()]);
             }
         }
-        for (group, entries) in now {
+        for (group, entries) in backlogs {
             let label = group.to_string();
-            let told = self.unapplied.with_label_values(&[label.as_str()]);
-            told.set(gauge(*entries));
-            self.told_groups.push(*group);
+            let series = self.unapplied.with_label_values(&[label.as_str()]);
+            series.set(gauge(*entries));
+            self.exported_groups.push(*group);
         }
+    }
+
+    #[deprecated = "renamed to `update`"]
+    pub fn tell(&mut self, totals: &Totals) {
+        self.update(totals)
     }
 }
 

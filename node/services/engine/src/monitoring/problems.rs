@@ -1,5 +1,5 @@
-//! Names the events that are in trouble in the log, once a minute each for as long as it lasts: metrics
-//! have no label for an event, so an alarm tells the node, and the node's log the event.
+//! Logs each event that has a problem, once a minute until it is resolved. Metrics have no event label, so an alert
+//! identifies the node, and this log identifies the event.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,65 +11,64 @@ use super::stalls::HeldUp;
 
 const LOG_TARGET: &str = "onsale::observe::trouble";
 
-/// What is over before that is nobody's business.
-const LASTS: Duration = Duration::from_secs(10);
-const TOLD_EVERY: Duration = Duration::from_secs(60);
-/// Lines of one round; the others are counted.
+/// Problems that last less than this are not logged.
+const GRACE: Duration = Duration::from_secs(10);
+const LOG_EVERY: Duration = Duration::from_secs(60);
+/// The most problems logged in one round. The rest are only counted.
 const LINES_MAX: usize = 20;
 
-/// What is wrong with a sale, as far as a look at it tells.
+/// A problem that polling a sale can detect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Trouble {
+pub enum Problem {
     Oversold,
     Frozen,
-    /// It did not answer in time.
+    /// The sale did not respond in time.
     Silent,
-    /// Its room lets nobody in who should come in.
+    /// The waiting room should be admitting visitors, but is not.
     Stalled,
     HeldUp(HeldUp),
-    /// Its room lets nobody in while the node sheds polls.
+    /// The waiting room admits nobody while the node sheds status polls.
     Halted,
 }
 
-impl Trouble {
+impl Problem {
     fn name(self) -> &'static str {
         match self {
-            Trouble::Oversold => "oversold",
-            Trouble::Frozen => "frozen",
-            Trouble::Silent => "silent",
-            Trouble::Stalled => "room_stalled",
-            Trouble::Halted => "room_halted_by_shedding",
-            Trouble::HeldUp(HeldUp::AwaitsBeacon) => "room_awaits_beacon",
-            Trouble::HeldUp(HeldUp::Paused) => "room_paused",
-            Trouble::HeldUp(HeldUp::SaleNotOpen) => "sale_not_open",
+            Problem::Oversold => "oversold",
+            Problem::Frozen => "frozen",
+            Problem::Silent => "silent",
+            Problem::Stalled => "room_stalled",
+            Problem::Halted => "room_halted_by_shedding",
+            Problem::HeldUp(HeldUp::AwaitsBeacon) => "room_awaits_beacon",
+            Problem::HeldUp(HeldUp::Paused) => "room_paused",
+            Problem::HeldUp(HeldUp::SaleNotOpen) => "sale_not_open",
         }
     }
 }
 
 #[derive(Clone, Copy)]
-struct Lasting {
+struct Ongoing {
     since: Instant,
-    told: Option<Instant>,
+    logged_at: Option<Instant>,
 }
 
-/// The troubles of the sales a node leads, from look to look.
+/// Tracks ongoing problems across polling rounds.
 #[derive(Default)]
-pub struct Troubles {
-    lasting: BTreeMap<(SaleId, Trouble), Lasting>,
+pub struct ProblemLog {
+    ongoing: BTreeMap<(SaleId, Problem), Ongoing>,
 }
 
-/// Troubled events, and what is wrong with each.
-type Found = Vec<(SaleId, Trouble)>;
+type Problems = Vec<(SaleId, Problem)>;
 
-impl Troubles {
-    /// `seen`: all that is wrong at this look.
-    pub fn tell(&mut self, seen: &BTreeSet<(SaleId, Trouble)>, now: Instant) {
-        let (due, over) = self.look(seen, now);
-        for (sale, trouble) in due.iter().take(LINES_MAX) {
+impl ProblemLog {
+    /// `current` must hold all problems found in this round.
+    pub fn report(&mut self, current: &BTreeSet<(SaleId, Problem)>, now: Instant) {
+        let (due, resolved) = self.update(current, now);
+        for (sale, problem) in due.iter().take(LINES_MAX) {
             tracing::warn!(
                 target: LOG_TARGET,
                 event = sale.0,
-                why = trouble.name(),
+                why = problem.name(),
                 "an event has a problem"
             );
         }
@@ -77,39 +76,46 @@ impl Troubles {
             let events = due.len() - LINES_MAX;
             tracing::warn!(target: LOG_TARGET, events, "more events have problems");
         }
-        for (sale, trouble) in over.iter().take(LINES_MAX) {
+        for (sale, problem) in resolved.iter().take(LINES_MAX) {
             tracing::info!(
                 target: LOG_TARGET,
                 event = sale.0,
-                why = trouble.name(),
+                why = problem.name(),
                 "an event's problem is resolved"
             );
         }
     }
 
-    /// What is to be told now, and what was told and is over.
-    fn look(&mut self, seen: &BTreeSet<(SaleId, Trouble)>, now: Instant) -> (Found, Found) {
-        let gone = self.lasting.iter().filter(|(key, _)| !seen.contains(key));
-        let over = gone.filter(|(_, lasting)| lasting.told.is_some());
-        let over = over.map(|(key, _)| *key).collect();
-        self.lasting.retain(|key, _| seen.contains(key));
+    /// Returns the problems to log now, and the logged ones that have been resolved.
+    fn update(
+        &mut self,
+        current: &BTreeSet<(SaleId, Problem)>,
+        now: Instant,
+    ) -> (Problems, Problems) {
+        let ended = self
+            .ongoing
+            .iter()
+            .filter(|(key, _)| !current.contains(key));
+        let resolved = ended.filter(|(_, ongoing)| ongoing.logged_at.is_some());
+        let resolved = resolved.map(|(key, _)| *key).collect();
+        self.ongoing.retain(|key, _| current.contains(key));
         let mut due = Vec::new();
-        for key in seen {
-            let new = Lasting {
+        for key in current {
+            let new = Ongoing {
                 since: now,
-                told: None,
+                logged_at: None,
             };
-            let lasting = self.lasting.entry(*key).or_insert(new);
-            let is_due = match lasting.told {
-                Some(told) => now.duration_since(told) >= TOLD_EVERY,
-                None => now.duration_since(lasting.since) >= LASTS,
+            let ongoing = self.ongoing.entry(*key).or_insert(new);
+            let is_due = match ongoing.logged_at {
+                Some(logged_at) => now.duration_since(logged_at) >= LOG_EVERY,
+                None => now.duration_since(ongoing.since) >= GRACE,
             };
             if is_due {
-                lasting.told = Some(now);
+                ongoing.logged_at = Some(now);
                 due.push(*key);
             }
         }
-        (due, over)
+        (due, resolved)
     }
 }
 
@@ -118,36 +124,39 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_lasts_is_told_once_a_minute_and_when_it_is_over() {
-        let begun = Instant::now();
-        let mut troubles = Troubles::default();
-        let frozen = BTreeSet::from([(SaleId(7), Trouble::Frozen)]);
-        let mut told = Vec::new();
+    fn lasting_problem_is_logged_every_minute_and_when_resolved() {
+        let start = Instant::now();
+        let mut problems = ProblemLog::default();
+        let frozen = BTreeSet::from([(SaleId(7), Problem::Frozen)]);
+        let mut logged_at = Vec::new();
         for seconds in (0..=130).step_by(2) {
-            let now = begun + Duration::from_secs(seconds);
-            let (due, over) = troubles.look(&frozen, now);
-            assert!(over.is_empty());
-            told.extend(due.iter().map(|_| seconds));
+            let now = start + Duration::from_secs(seconds);
+            let (due, resolved) = problems.update(&frozen, now);
+            assert!(resolved.is_empty());
+            logged_at.extend(due.iter().map(|_| seconds));
         }
-        assert_eq!(told, [10, 70, 130]);
-        let later = begun + Duration::from_secs(132);
-        let (due, over) = troubles.look(&BTreeSet::new(), later);
-        assert_eq!((due.len(), over), (0, vec![(SaleId(7), Trouble::Frozen)]));
+        assert_eq!(logged_at, [10, 70, 130]);
+        let later = start + Duration::from_secs(132);
+        let (due, resolved) = problems.update(&BTreeSet::new(), later);
+        assert_eq!(
+            (due.len(), resolved),
+            (0, vec![(SaleId(7), Problem::Frozen)])
+        );
     }
 
     #[test]
-    fn what_passes_is_not_told() {
-        let begun = Instant::now();
-        let mut troubles = Troubles::default();
-        let silent = BTreeSet::from([(SaleId(7), Trouble::Silent)]);
+    fn brief_problem_is_not_logged() {
+        let start = Instant::now();
+        let mut problems = ProblemLog::default();
+        let silent = BTreeSet::from([(SaleId(7), Problem::Silent)]);
         for seconds in (0..60).step_by(2) {
-            let now = begun + Duration::from_secs(seconds);
-            let seen = match seconds % 10 {
+            let now = start + Duration::from_secs(seconds);
+            let current = match seconds % 10 {
                 0 => BTreeSet::new(),
                 _ => silent.clone(),
             };
-            let (due, over) = troubles.look(&seen, now);
-            assert!(due.is_empty() && over.is_empty());
+            let (due, resolved) = problems.update(&current, now);
+            assert!(due.is_empty() && resolved.is_empty());
         }
     }
 }

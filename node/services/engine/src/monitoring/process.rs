@@ -1,6 +1,5 @@
-//! The process as the system sees it, under the names that Prometheus' own clients give; read when
-//! somebody asks. Where `/proc` is not there, nothing is told. Beside it what was built, and the
-//! processors that it may use.
+//! Exports Prometheus' standard `process_*` metrics, the build version and the number of usable CPUs. Values that
+//! `/proc` does not provide stay at zero.
 
 use std::{fs, thread};
 
@@ -54,14 +53,14 @@ impl Process {
         build.with_label_values(&[env!("CARGO_PKG_VERSION")]).set(1);
         registry.register(Box::new(build))?;
         let cpus = IntGauge::new("onsale_node_cpus", "Processors that the process may use.")?;
-        // As a container's limits leave it; where they cannot be read nothing is known.
+        // This respects a container's CPU limit. The gauge stays at zero if the count is unknown.
         if let Ok(allowed) = thread::available_parallelism() {
             cpus.set(i64::try_from(allowed.get()).unwrap_or(i64::MAX));
         }
         registry.register(Box::new(cpus))
     }
 
-    fn look(&self) {
+    fn refresh(&self) {
         let read = |name: &str| fs::read_to_string(format!("/proc/self/{name}")).ok();
         if let Some(cpu) = read("stat").as_deref().and_then(cpu_of_stat) {
             self.cpu.reset();
@@ -73,15 +72,15 @@ impl Process {
         if let Ok(files) = fs::read_dir("/proc/self/fd") {
             self.open_files.set(files.count() as f64);
         }
-        if let Some(max) = read("limits").as_deref().and_then(files_of_limits) {
+        if let Some(max) = read("limits").as_deref().and_then(parse_file_limit) {
             self.open_files_max.set(max);
         }
-        if let Some(threads) = read("status").as_deref().and_then(threads_of_status) {
+        if let Some(threads) = read("status").as_deref().and_then(parse_threads) {
             self.threads.set(threads);
         }
     }
 
-    fn parts(&self) -> [&dyn Collector; 6] {
+    fn collectors(&self) -> [&dyn Collector; 6] {
         [
             &self.cpu,
             &self.resident,
@@ -95,12 +94,15 @@ impl Process {
 
 impl Collector for Process {
     fn desc(&self) -> Vec<&Desc> {
-        self.parts().into_iter().flat_map(Collector::desc).collect()
+        self.collectors()
+            .into_iter()
+            .flat_map(Collector::desc)
+            .collect()
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
-        self.look();
-        self.parts()
+        self.refresh();
+        self.collectors()
             .into_iter()
             .flat_map(Collector::collect)
             .collect()
@@ -108,14 +110,14 @@ impl Collector for Process {
 }
 
 /// `Max open files            1024                 524288               files`
-fn files_of_limits(limits: &str) -> Option<f64> {
+fn parse_file_limit(limits: &str) -> Option<f64> {
     let line = limits
         .lines()
         .find_map(|line| line.strip_prefix("Max open files"))?;
     line.split_ascii_whitespace().next()?.parse().ok()
 }
 
-fn threads_of_status(status: &str) -> Option<f64> {
+fn parse_threads(status: &str) -> Option<f64> {
     let line = status
         .lines()
         .find_map(|line| line.strip_prefix("Threads:"))?;
@@ -130,25 +132,20 @@ mod tests {
     fn limits_and_threads_are_read() {
         let limits = "Limit                     Soft Limit           Hard Limit           Units\n\
                       Max open files            1024                 524288               files\n";
-        assert_eq!(files_of_limits(limits), Some(1024.0));
-        assert_eq!(
-            threads_of_status("Name:\tonsale\nThreads:\t17\n"),
-            Some(17.0)
-        );
+        assert_eq!(parse_file_limit(limits), Some(1024.0));
+        assert_eq!(parse_threads("Name:\tonsale\nThreads:\t17\n"), Some(17.0));
     }
 
     #[test]
     fn cpu_never_goes_back() {
         let registry = Registry::new();
-        Process::register(&registry, 1_700_000_000_000).expect("registers");
+        Process::register(&registry, 1_700_000_000_000).unwrap();
         let cpu = || {
             let families = registry.gather();
             let cpu = families
                 .iter()
                 .find(|family| family.name() == "process_cpu_seconds_total");
-            cpu.expect("is told").get_metric()[0]
-                .get_counter()
-                .get_value()
+            cpu.unwrap().get_metric()[0].get_counter().get_value()
         };
         let before = cpu();
         assert!(cpu() >= before);

@@ -1,5 +1,5 @@
-//! Whether a waiting room lets in whom it should: since when it does not, and what keeps it shut after
-//! its opening. Looked at beside each round's figures; decides nothing.
+//! Detects waiting rooms that are *stalled* (they should be admitting visitors but are not) or *held up* (a known
+//! reason keeps them closed after their opening time). The results are used only for metrics and logs.
 
 use std::time::Duration;
 
@@ -8,28 +8,28 @@ use domain::rejection::Phase;
 use domain::waiting_room::RoomPhase;
 use tokio::time::Instant;
 
-/// So long a room may let nobody in, whatever it aims at.
-const PATIENCE_LEAST: Duration = Duration::from_secs(60);
-/// And as long as so many visitors take at the pace that is aimed at.
+/// A room counts as stalled only after at least this long, whatever its target rate.
+const GRACE_MIN: Duration = Duration::from_secs(60);
+/// It must also have missed this many admissions at its target rate.
 const VISITORS_MISSED: u32 = 3;
 
-/// How a room is steered, as its admission tells.
+/// The state of a room's admission controller.
 #[derive(Clone, Copy, Debug)]
-pub struct Steering {
-    /// Somebody lets visitors in here.
+pub struct Controller {
+    /// Whether the controller is running on this node.
     pub is_on: bool,
-    /// The node sheds calls that visitors need, and lets nobody in on purpose.
+    /// Whether admission is deliberately halted, because the node sheds calls that visitors need.
     pub is_halted: bool,
-    /// Visitors a second, in thousandths.
+    /// The target rate, in visitors per 1,000 seconds.
     pub target: u64,
 }
 
-/// What keeps visitors outside after the opening, though seats are free.
+/// The reason that a room admits nobody after its opening time, although seats are available.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HeldUp {
     AwaitsBeacon,
     Paused,
-    /// The room is open and its sale is not, or is paused.
+    /// The room is open, but its sale has not opened or is paused.
     SaleNotOpen,
 }
 
@@ -44,7 +44,7 @@ impl HeldUp {
         }
     }
 
-    fn of(room: &RoomView) -> Option<HeldUp> {
+    fn detect(room: &RoomView) -> Option<HeldUp> {
         if room.census.waiting == 0 || room.free == 0 {
             return None;
         }
@@ -58,59 +58,59 @@ impl HeldUp {
     }
 }
 
-/// A room at the last look.
+/// A room's state as of the last polling round.
 #[derive(Clone, Copy, Debug)]
-pub struct Standing {
+pub struct RoomStatus {
     released: u64,
-    /// Since when nobody was let in who should have been.
+    /// Since when the room has failed to admit anyone.
     since: Option<Instant>,
-    patience: Duration,
+    grace: Duration,
     pub held_up: Option<HeldUp>,
-    /// Visitors would be let in, if the node did not shed.
+    /// Whether only load shedding prevents admissions.
     pub is_halted: bool,
 }
 
-impl Standing {
-    pub fn of(
+impl RoomStatus {
+    pub fn new(
         room: &RoomView,
-        steering: Steering,
-        before: Option<&Standing>,
+        control: Controller,
+        before: Option<&RoomStatus>,
         now: Instant,
-    ) -> Standing {
+    ) -> RoomStatus {
         let released = room.census.released;
         let since = before
             .filter(|before| before.released == released)
             .and_then(|before| before.since);
-        let is_due = should_let_in(room, steering);
-        Standing {
+        let is_due = should_admit(room, control);
+        RoomStatus {
             released,
-            since: (is_due && !steering.is_halted).then_some(since.unwrap_or(now)),
-            is_halted: is_due && steering.is_halted,
-            patience: patience(steering.target),
-            held_up: HeldUp::of(room),
+            since: (is_due && !control.is_halted).then_some(since.unwrap_or(now)),
+            is_halted: is_due && control.is_halted,
+            grace: grace(control.target),
+            held_up: HeldUp::detect(room),
         }
     }
 
-    /// Nobody has been let in for longer than the pace explains.
+    /// Returns whether nobody has been admitted for longer than the target rate explains.
     pub fn is_stalled(&self, now: Instant) -> bool {
         let since = self.since;
-        since.is_some_and(|since| now.duration_since(since) >= self.patience)
+        since.is_some_and(|since| now.duration_since(since) >= self.grace)
     }
 }
 
-fn should_let_in(room: &RoomView, steering: Steering) -> bool {
-    // Nobody is let in on purpose while those at the desk may take what is left; a ceiling of the desk is
-    // another matter.
+fn should_admit(room: &RoomView, control: Controller) -> bool {
+    // A target of zero is intended if admitted visitors could take all remaining seats. If it is caused by the limit on
+    // admitted visitors, it counts as a stall.
     let may_take = room.census.at_the_desk * u64::from(room.pass_tickets);
-    let wants = steering.target > 0 || !steering.is_on || may_take < u64::from(room.free);
+    let is_expected = control.target > 0 || !control.is_on || may_take < u64::from(room.free);
     let finds_seats = room.free > 0 && room.finds_enough;
-    room.lets_in() && !room.is_paused && room.census.waiting > 0 && finds_seats && wants
+    room.lets_in() && !room.is_paused && room.census.waiting > 0 && finds_seats && is_expected
 }
 
-fn patience(target_per_1000_s: u64) -> Duration {
-    let apart_ms = 1_000_000_u64.checked_div(target_per_1000_s).unwrap_or(0);
-    let missed = Duration::from_millis(apart_ms).saturating_mul(VISITORS_MISSED);
-    missed.max(PATIENCE_LEAST)
+fn grace(target_per_1000_s: u64) -> Duration {
+    let interval_ms = 1_000_000_u64.checked_div(target_per_1000_s).unwrap_or(0);
+    let missed = Duration::from_millis(interval_ms).saturating_mul(VISITORS_MISSED);
+    missed.max(GRACE_MIN)
 }
 
 #[cfg(test)]
@@ -120,19 +120,19 @@ mod tests {
     use super::*;
     use crate::example::open_room;
 
-    const ON: Steering = Steering {
+    const ON: Controller = Controller {
         is_on: true,
         is_halted: false,
         target: 1_000,
     };
 
-    fn room(waiting: u64, at_the_desk: u64, free: u32) -> RoomView {
+    fn room(waiting: u64, admitted: u64, free: u32) -> RoomView {
         RoomView {
             pass_tickets: 1,
             census: Census {
                 waiting,
                 released: 10,
-                at_the_desk,
+                at_the_desk: admitted,
                 ..Census::default()
             },
             free,
@@ -140,112 +140,93 @@ mod tests {
         }
     }
 
-    /// After how many seconds of looks every other one a room counts as stalled.
-    fn stalls_after(room: &RoomView, steering: Steering) -> Option<u64> {
-        let begun = Instant::now();
-        let mut standing: Option<Standing> = None;
+    /// Polls a room every two seconds, and returns the second at which it counts as stalled.
+    fn stalls_after(room: &RoomView, control: Controller) -> Option<u64> {
+        let start = Instant::now();
+        let mut status: Option<RoomStatus> = None;
         (0..3_600).step_by(2).find(|seconds| {
-            let now = begun + Duration::from_secs(*seconds);
-            let seen = Standing::of(room, steering, standing.as_ref(), now);
-            standing = Some(seen);
-            seen.is_stalled(now)
+            let now = start + Duration::from_secs(*seconds);
+            let current = RoomStatus::new(room, control, status.as_ref(), now);
+            status = Some(current);
+            current.is_stalled(now)
         })
     }
 
     #[test]
-    fn a_room_is_stalled_when_nobody_comes_in_who_could() {
-        let idle = Steering { target: 0, ..ON };
-        let dead = Steering {
+    fn room_is_stalled_only_if_it_should_be_admitting() {
+        let idle = Controller { target: 0, ..ON };
+        let dead = Controller {
             is_on: false,
             ..idle
         };
-        assert_eq!(
-            stalls_after(&room(9, 0, 5), idle),
-            Some(60),
-            "the desk is empty"
-        );
-        assert_eq!(
-            stalls_after(&room(9, 1, 5), ON),
-            Some(60),
-            "more were to come"
-        );
-        assert_eq!(
-            stalls_after(&room(9, 1, 5), dead),
-            Some(60),
-            "nobody steers"
-        );
-        assert_eq!(
-            stalls_after(&room(9, 5, 5), idle),
-            None,
-            "those at the desk may take what is left"
-        );
-        assert_eq!(
-            stalls_after(&room(9, 4, 5), idle),
-            Some(60),
-            "they may not, and a ceiling of the desk lets in no more"
-        );
+        assert_eq!(stalls_after(&room(9, 0, 5), idle), Some(60), "no buyers");
+        assert_eq!(stalls_after(&room(9, 1, 5), ON), Some(60), "below target");
+        assert_eq!(stalls_after(&room(9, 1, 5), dead), Some(60), "not running");
+        // Five admitted visitors could take all five seats, but four could not.
+        assert_eq!(stalls_after(&room(9, 5, 5), idle), None);
+        assert_eq!(stalls_after(&room(9, 4, 5), idle), Some(60));
         assert_eq!(stalls_after(&room(0, 0, 5), ON), None, "nobody waits");
         assert_eq!(stalls_after(&room(9, 1, 0), ON), None, "sold out");
         let mut too_few = room(9, 1, 1);
         too_few.finds_enough = false;
-        assert_eq!(stalls_after(&too_few, ON), None, "for nobody's party");
+        assert_eq!(stalls_after(&too_few, ON), None, "no party fits");
         let mut paused = room(9, 1, 5);
         paused.is_paused = true;
         assert_eq!(stalls_after(&paused, ON), None, "on purpose");
-        let halted = Steering {
+        let halted = Controller {
             is_halted: true,
             ..idle
         };
         assert_eq!(stalls_after(&room(9, 0, 5), halted), None, "polls are shed");
-        assert!(Standing::of(&room(9, 0, 5), halted, None, Instant::now()).is_halted);
+        assert!(RoomStatus::new(&room(9, 0, 5), halted, None, Instant::now()).is_halted);
     }
 
     #[test]
-    fn a_slow_room_has_the_time_of_three_visitors() {
-        let a_minute = |visitors: u64| Steering {
+    fn slow_room_may_miss_three_admissions() {
+        let per_minute = |visitors: u64| Controller {
             target: visitors * 1_000 / 60,
             ..ON
         };
-        assert_eq!(stalls_after(&room(9, 1, 5), a_minute(10)), Some(60));
-        // 16 thousandths a second: one visitor in 62.5 s.
-        assert_eq!(stalls_after(&room(9, 1, 5), a_minute(1)), Some(188));
+        assert_eq!(stalls_after(&room(9, 1, 5), per_minute(10)), Some(60));
+        // The target rounds to 16 per 1,000 s, or one visitor in 62.5 s.
+        assert_eq!(stalls_after(&room(9, 1, 5), per_minute(1)), Some(188));
     }
 
-    /// Five rooms of ten visitors a minute: in most looks some of them have let nobody in.
+    /// Five rooms admit ten visitors a minute each, so in most rounds some have admitted nobody.
     #[test]
-    fn rooms_that_let_in_now_and_then_are_never_stalled() {
-        let begun = Instant::now();
-        let slow = Steering { target: 166, ..ON };
-        let mut rooms: Vec<(RoomView, Option<Standing>)> = vec![(room(9, 1, 5), None); 5];
+    fn rooms_with_occasional_admissions_are_not_stalled() {
+        let start = Instant::now();
+        let slow = Controller { target: 166, ..ON };
+        let mut rooms: Vec<(RoomView, Option<RoomStatus>)> = vec![(room(9, 1, 5), None); 5];
         for seconds in (0..600).step_by(2) {
-            let now = begun + Duration::from_secs(seconds);
-            for (at, (room, standing)) in (0..).zip(&mut rooms) {
+            let now = start + Duration::from_secs(seconds);
+            for (at, (room, status)) in (0..).zip(&mut rooms) {
                 room.census.released = (seconds + at) / 6;
-                let seen = Standing::of(room, slow, standing.as_ref(), now);
-                assert!(!seen.is_stalled(now), "room {at} after {seconds} s");
-                *standing = Some(seen);
+                let current = RoomStatus::new(room, slow, status.as_ref(), now);
+                assert!(!current.is_stalled(now), "room {at} after {seconds} s");
+                *status = Some(current);
             }
         }
     }
 
     #[test]
-    fn what_keeps_a_room_shut_after_its_opening_is_told() {
+    fn held_up_room_reports_its_reason() {
         use RoomPhase::{AwaitsBeacon, Gathering, Open};
-        let seen = |phase, sale_phase, is_paused, free| {
+        let cause = |phase, sale_phase, is_paused, free| {
             let mut room = room(9, 0, free);
             (room.phase, room.sale_phase, room.is_paused) = (phase, sale_phase, is_paused);
-            HeldUp::of(&room)
+            HeldUp::detect(&room)
         };
-        assert_eq!(seen(Open, Phase::Open, false, 5), None);
-        assert_eq!(seen(Gathering, Phase::Announced, true, 5), None, "not yet");
+        assert_eq!(cause(Open, Phase::Open, false, 5), None);
+        assert_eq!(cause(Gathering, Phase::Announced, true, 5), None, "not yet");
         let beacon = Some(HeldUp::AwaitsBeacon);
-        assert_eq!(seen(AwaitsBeacon, Phase::Open, false, 5), beacon);
-        assert_eq!(seen(AwaitsBeacon, Phase::Open, true, 5), beacon);
-        assert_eq!(seen(Open, Phase::Open, true, 5), Some(HeldUp::Paused));
+        assert_eq!(cause(AwaitsBeacon, Phase::Open, false, 5), beacon);
+        assert_eq!(cause(AwaitsBeacon, Phase::Open, true, 5), beacon);
+        assert_eq!(cause(Open, Phase::Open, true, 5), Some(HeldUp::Paused));
         let not_open = Some(HeldUp::SaleNotOpen);
-        assert_eq!(seen(Open, Phase::Announced, false, 5), not_open);
-        assert_eq!(seen(Open, Phase::Paused, false, 5), not_open);
-        assert_eq!(seen(Open, Phase::Closed, true, 5), None, "it is over");
-        assert_eq!(seen(Open, Phase::Open, true, 0), None, "sold out");
+        assert_eq!(cause(Open, Phase::Announced, false, 5), not_open);
+        assert_eq!(cause(Open, Phase::Paused, false, 5), not_open);
+        assert_eq!(cause(Open, Phase::Closed, true, 5), None, "it is over");
+        assert_eq!(cause(Open, Phase::Open, true, 0), None, "sold out");
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// The name of the process, in brackets, may hold anything: fields are counted behind it.
+/// Parses the CPU time in `/proc/PID/stat`. Fields are counted after the process name, which may contain anything.
 pub fn cpu_of_stat(stat: &str) -> Option<Duration> {
     let mut fields = stat.rsplit_once(')')?.1.split_ascii_whitespace().skip(11);
     let user: u64 = fields.next()?.parse().ok()?;
@@ -10,7 +10,7 @@ pub fn cpu_of_stat(stat: &str) -> Option<Duration> {
     Some(Duration::from_secs(user + system) / ticks_per_s())
 }
 
-/// Bytes in RAM.
+/// Parses the resident memory in `/proc/PID/statm`, in bytes.
 pub fn resident_of_statm(statm: &str) -> Option<u64> {
     let pages: u64 = statm.split_ascii_whitespace().nth(1)?.parse().ok()?;
     Some(pages * page_bytes())
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cpu_is_read_behind_any_name() {
+    fn cpu_time_is_parsed_whatever_the_process_name() {
         let stat = "7 (on) sale (x) S 1 2 3 4 5 6 7 8 9 10 150 50 0 0 20";
         let cpu = cpu_of_stat(stat).unwrap();
         assert_eq!(cpu, Duration::from_secs(200) / ticks_per_s());

@@ -7,11 +7,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct PrivacyConfig {
-    /// The file with the master key. Empty: `master.key` beside the data folder.
+    /// The master key file. If empty, it is `master.key` beside the data directory.
     pub master_key: PathBuf,
-    /// The least time between two scrubs of this node's files.
+    /// The minimum time between two scrubs, which remove erased data from this node's files.
     pub scrub_pause_s: u32,
-    /// The time between two looks for data whose retention has ended.
+    /// The interval between checks for data whose retention period has ended.
     pub retention_every_s: u32,
 }
 
@@ -26,9 +26,9 @@ impl Default for PrivacyConfig {
 }
 
 impl PrivacyConfig {
-    /// Returns the key that cannot be used, and why.
+    /// Validates the section. An error has the name of the setting and a message.
     pub fn check(&self, data_dir: &Path) -> Result<(), (&'static str, &'static str)> {
-        if self.is_named() && self.master_key.starts_with(data_dir) {
+        if self.has_key_path() && self.master_key.starts_with(data_dir) {
             return Err(("privacy.master_key", "must be outside node.data_dir"));
         }
         if self.scrub_pause_s > 86_400 {
@@ -40,7 +40,7 @@ impl PrivacyConfig {
         Ok(())
     }
 
-    pub(super) fn is_named(&self) -> bool {
+    pub(super) fn has_key_path(&self) -> bool {
         !self.master_key.as_os_str().is_empty()
     }
 }

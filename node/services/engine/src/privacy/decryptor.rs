@@ -1,4 +1,4 @@
-//! Opens one event's envelopes for tickets, letters and lists. None of these ever gets a document number.
+//! Decrypts one event's personal data for tickets, notifications and lists. It always omits ID document numbers.
 
 use std::sync::Arc;
 
@@ -16,6 +16,7 @@ pub struct Decryptor {
 }
 
 impl Decryptor {
+    /// Creates a decryptor that does not mask its output.
     pub fn clear(file: Arc<MasterFile>, event_id: u64) -> Decryptor {
         Decryptor {
             file,
@@ -32,7 +33,7 @@ impl Decryptor {
         self.is_masked
     }
 
-    /// Returns a person without any text where there is no envelope. That needs no master key.
+    /// Decrypts an envelope. Without one, returns an empty person and needs no master key.
     pub fn open(&self, envelope: Option<&Arc<Envelope>>) -> Result<Person, Rejection> {
         let Some(envelope) = envelope else {
             return Ok(Person::default());

@@ -1,6 +1,6 @@
-//! The keyring in the cluster map: the retired master keys and the key of links, encrypted under the current key.
+//! The keyring in the cluster map: the retired master keys and the link-signing key, encrypted under the current key.
 //!
-//! The current key therefore opens everything that the cluster ever wrote, and a retired key opens nothing newer.
+//! The current key can therefore decrypt everything that the cluster ever wrote, and a retired key nothing newer.
 
 use onsale_auth::secret::random;
 use proto::log::v1::Keyring;
@@ -74,7 +74,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns what a node has whose file holds only the new key.
+    /// Rotates the key, and returns the state of a node whose file holds only the new one.
     fn rotate(from: &Master, to: u8) -> Master {
         let mut both = from.clone();
         both.spare = vec![Key::new(&[to; 32])];

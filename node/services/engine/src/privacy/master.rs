@@ -1,8 +1,9 @@
-//! Seals and opens envelopes, and computes their tags.
+//! Encrypts and decrypts *envelopes* of personal data, and computes *tags*, the keyed hashes by which they are
+//! searched.
 //!
-//! Each envelope has a random key of its own (AES-256-GCM), so a node seals without reading the sale first. That key is
-//! wrapped under a key derived from the master key, with the event as associated data. Tags are HMAC-SHA256, cut to 128
-//! bits. They include the event, so equal texts in two events cannot be linked without the master key.
+//! Each envelope has its own random AES-256-GCM key, so a node can encrypt without reading the sale. That key is
+//! wrapped under a key derived from the master key, with the event as associated data. Tags are HMAC-SHA256, truncated
+//! to 128 bits. They include the event, so equal texts in two events cannot be linked without the master key.
 //!
 //! After a rotation, the current key wraps and encrypts, while tags and derived IDs still come from the first key.
 
@@ -19,10 +20,10 @@ use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
 use units::text::person::{self, Terms};
 
-/// Sealed texts are padded to a multiple of this, so that their length says little.
+/// Plain text is padded to a multiple of this, to obscure its length.
 const PADDED_BYTES: usize = 64;
 /// An envelope's key encrypts one message only, so its nonce may be fixed.
-const ONLY_NONCE: [u8; NONCE_LEN] = [0; NONCE_LEN];
+const FIXED_NONCE: [u8; NONCE_LEN] = [0; NONCE_LEN];
 
 /// The cluster's master keys.
 #[derive(Clone)]
@@ -32,7 +33,7 @@ pub struct Master {
     /// Other keys from the file. A node may see data under a new key before its map has the rotation.
     pub(super) spare: Vec<Key>,
     pub(super) link_key: [u8; 32],
-    /// The default until a key is rotated or links are revoked.
+    /// Empty until a key is rotated or links are revoked.
     pub(super) keyring: Keyring,
     hashing: hmac::Key,
 }
@@ -148,16 +149,16 @@ impl Master {
         partner: PartnerId,
         person: &Person,
     ) -> Result<Envelope, Rejection> {
-        let mut texts = person.to_bytes();
-        let print = self.hash(event_id, "print", &texts);
-        texts.resize(texts.len().next_multiple_of(PADDED_BYTES), 0);
+        let mut plain = person.to_bytes();
+        let fingerprint = self.hash(event_id, "print", &plain);
+        plain.resize(plain.len().next_multiple_of(PADDED_BYTES), 0);
         let sealed = || {
             let key = random::<32>().ok()?;
             Some(Envelope {
                 master: self.id(),
                 key: self.wrap_key(event_id, key.to_vec())?,
-                sealed: encrypt(&cipher(&key)?, ONLY_NONCE, event_id, texts)?,
-                print,
+                sealed: encrypt(&cipher(&key)?, FIXED_NONCE, event_id, plain)?,
+                print: fingerprint,
                 tags: self.tags(event_id, partner, person),
             })
         };
@@ -166,15 +167,10 @@ impl Master {
 
     pub fn open(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
         let key = self.unwrap_key(event_id, envelope)?;
-        let opened = || {
-            Person::from_bytes(&decrypt(
-                &cipher(&key)?,
-                ONLY_NONCE,
-                event_id,
-                &envelope.sealed,
-            )?)
-        };
-        opened().ok_or(Rejection::NotSealed)
+        let plain =
+            cipher(&key).and_then(|it| decrypt(&it, FIXED_NONCE, event_id, &envelope.sealed));
+        let person = plain.and_then(|bytes| Person::from_bytes(&bytes));
+        person.ok_or(Rejection::NotSealed)
     }
 
     /// Returns an envelope's own key, wrapped under the current master key.
@@ -198,16 +194,14 @@ impl Master {
             .find(|key| key.id == envelope.key_id() && envelope.master == self.id());
         let key = key.ok_or(Rejection::OtherMasterKey)?;
         let unwrapped = || {
-            let (nonce, wrapped) = envelope
-                .key
-                .get(..Envelope::WRAPPED_BYTES)?
-                .split_first_chunk()?;
+            let bytes = envelope.key.get(..Envelope::WRAPPED_BYTES)?;
+            let (nonce, wrapped) = bytes.split_first_chunk()?;
             decrypt(&key.wrapping, *nonce, event_id, wrapped)
         };
         unwrapped().ok_or(Rejection::NotSealed)
     }
 
-    /// Returns the tag of a text, ignoring case and ASCII punctuation; 0 if nothing is left of it.
+    /// Returns the tag of a text, ignoring case and ASCII punctuation, or 0 if nothing else remains.
     pub fn tag(&self, event_id: u64, field: Field, text: &str) -> Tag {
         let (label, form) = match field {
             Field::Subject(partner) => (&*format!("subject {}", partner.0), text.trim().into()),
@@ -256,7 +250,7 @@ impl Master {
         terms.map(|term| self.hash(event_id, "word", term.as_bytes()))
     }
 
-    /// Adds the tags of the folded name, if all of them fit. The others stay, because older nodes search by them.
+    /// Adds the tags of the folded (normalised) name if they all fit. Older nodes still search by the other tags.
     fn with_folded(&self, event_id: u64, person: &Person, words: Vec<Tag>) -> Vec<Tag> {
         let mut all = self.name_tags(event_id, &person.name);
         all.extend(self.term_tags(event_id, &person.terms()).into_all());
@@ -282,13 +276,9 @@ impl Master {
             invoice_to: match tag(Field::Address, &person.invoice_to) {
                 0 => 0,
                 address => {
-                    address
-                        ^ tag(Field::Document, &person.vat_number)
-                        ^ self.tag(
-                            event_id,
-                            Field::Word,
-                            &spelling::number_breaks(&person.invoice_to),
-                        )
+                    let breaks = spelling::number_breaks(&person.invoice_to);
+                    let breaks = self.tag(event_id, Field::Word, &breaks);
+                    address ^ tag(Field::Document, &person.vat_number) ^ breaks
                 }
             },
             document: tag(Field::Document, &person.document),
@@ -335,31 +325,31 @@ mod tests {
     }
 
     #[test]
-    fn an_envelope_opens_only_unchanged_in_its_event_under_its_master_key() {
+    fn envelope_is_bound_to_its_content_event_and_master_key() {
         let (master, shop) = (Master::new(&[1; 32]), PartnerId(1));
         let ada = Person {
             subject: "7".into(),
             name: "Ada Byron".into(),
             ..Person::default()
         };
-        let [one, again] = [(); 2].map(|()| master.seal(5, shop, &ada).unwrap());
-        assert!(master.open(5, &one) == Ok(ada.clone()));
-        assert!(one.key != again.key && one.sealed != again.sealed);
-        assert_eq!((one.print, &one.tags), (again.print, &again.tags));
-        assert_eq!(one.tags.name, master.tag(5, Field::Name, " ada  BYRON"));
+        let [first, second] = [(); 2].map(|()| master.seal(5, shop, &ada).unwrap());
+        assert!(master.open(5, &first) == Ok(ada.clone()));
+        assert!(first.key != second.key && first.sealed != second.sealed);
+        assert_eq!((first.print, &first.tags), (second.print, &second.tags));
+        assert_eq!(first.tags.name, master.tag(5, Field::Name, " ada  BYRON"));
 
-        let of_other_shop = master.seal(5, PartnerId(2), &ada).unwrap();
-        assert_ne!(one.tags.subject, of_other_shop.tags.subject);
-        assert_ne!(one.tags.name, master.tag(6, Field::Name, &ada.name));
+        let other_shop = master.seal(5, PartnerId(2), &ada).unwrap();
+        assert_ne!(first.tags.subject, other_shop.tags.subject);
+        assert_ne!(first.tags.name, master.tag(6, Field::Name, &ada.name));
         let refusal = |master: &Master, event, envelope| master.open(event, envelope).err();
         assert_eq!(
-            refusal(&Master::new(&[2; 32]), 5, &one),
+            refusal(&Master::new(&[2; 32]), 5, &first),
             Some(Rejection::OtherMasterKey)
         );
-        assert_eq!(refusal(&master, 6, &one), Some(Rejection::NotSealed));
+        assert_eq!(refusal(&master, 6, &first), Some(Rejection::NotSealed));
         let mixed = Envelope {
-            key: again.key,
-            ..one.clone()
+            key: second.key,
+            ..first.clone()
         };
         assert_eq!(refusal(&master, 5, &mixed), Some(Rejection::NotSealed));
     }

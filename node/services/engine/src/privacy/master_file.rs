@@ -1,4 +1,4 @@
-//! The file with the master key. It is read when personal data first needs it, so a node that keeps none needs no file.
+//! The master key file. It is read on first use, so a node that stores no personal data needs none.
 //!
 //! It may hold several keys, one on each line. The keyring says which one is current.
 
@@ -19,32 +19,32 @@ use super::{Master, PrivacyConfig};
 
 const LOG_TARGET: &str = "onsale::privacy::master_file";
 
-const USUAL_NAME: &str = "master.key";
+const DEFAULT_NAME: &str = "master.key";
 /// The copy of the keyring in the data directory, for commands that cannot read the cluster map.
 const KEYRING_COPY: &str = "keyring";
 
-/// The default is that of a node without a master key.
+/// The default value represents a node without a master key.
 #[derive(Debug, Default)]
 pub struct MasterFile {
     path: PathBuf,
-    may_make: bool,
+    may_create: bool,
     keyring_copy: PathBuf,
-    known: Mutex<Known>,
+    cache: Mutex<KeyCache>,
     /// A status check has found data under a retired key, or the wrong key.
     #[doc(hidden)]
     pub needs_attention: AtomicBool,
-    /// The cluster's personal data was seen to be sealed under this key.
-    pub(crate) is_agreed: AtomicBool,
+    /// Whether the cluster's existing personal data has been verified to use this key.
+    pub(crate) is_verified: AtomicBool,
 }
 
 #[derive(Debug, Default)]
-struct Known {
+struct KeyCache {
     keyring: Option<Keyring>,
     /// The last keys that worked. They stay in use even if they are removed from the file.
     master: Option<Arc<Master>>,
 }
 
-impl Known {
+impl KeyCache {
     fn revision(&self) -> u64 {
         self.keyring.as_ref().map_or(0, |keyring| keyring.revision)
     }
@@ -63,20 +63,21 @@ impl Known {
 }
 
 impl MasterFile {
-    /// `is_shared` says that no other machine has to have the same key. Only then a missing file is made.
+    /// `is_shared` means that all nodes run on this machine. Only then is a missing file created.
     pub fn new(config: &PrivacyConfig, data_dir: &Path, is_shared: bool) -> anyhow::Result<Self> {
         let data_dir = data_dir.canonicalize()?;
         let path = MasterFile::locate(config, &data_dir);
+        let is_inside = path
+            .canonicalize()
+            .is_ok_and(|it| it.starts_with(&data_dir));
         ensure!(
-            !path
-                .canonicalize()
-                .is_ok_and(|path| path.starts_with(&data_dir)),
+            !is_inside,
             "privacy.master_key must be outside node.data_dir"
         );
         Ok(MasterFile {
             path,
             keyring_copy: data_dir.join(KEYRING_COPY),
-            may_make: is_shared && !config.is_named(),
+            may_create: is_shared && !config.has_key_path(),
             ..MasterFile::default()
         })
     }
@@ -84,14 +85,14 @@ impl MasterFile {
     /// Returns the file's path. The data directory need not exist.
     #[doc(hidden)]
     pub fn locate(config: &PrivacyConfig, data_dir: &Path) -> PathBuf {
-        if config.is_named() {
+        if config.has_key_path() {
             return config.master_key.clone();
         }
         let resolved = data_dir.canonicalize();
         resolved
             .as_deref()
             .unwrap_or(data_dir)
-            .with_file_name(USUAL_NAME)
+            .with_file_name(DEFAULT_NAME)
     }
 
     /// Reads the keys of a file, in their order. There is at least one.
@@ -111,37 +112,34 @@ impl MasterFile {
 
     /// Returns the key, or logs why there is none.
     pub fn open(&self) -> Result<Arc<Master>, Rejection> {
-        self.read().map_err(|why| self.refuse(&why))
+        self.read().map_err(|error| self.refuse(&error))
     }
 
-    /// Works like `open`, but first makes the file if that is allowed.
-    pub(crate) fn open_or_make(&self) -> Result<Arc<Master>, Rejection> {
-        let is_first = matches!(
-            *self.known(),
-            Known {
-                keyring: None,
-                master: None
-            }
-        );
-        if self.may_make && is_first && !self.path.exists() {
-            self.make().map_err(|why| self.refuse(&why))?;
+    /// Like `open`, but first creates the file if that is allowed.
+    pub(crate) fn open_or_create(&self) -> Result<Arc<Master>, Rejection> {
+        let is_first = {
+            let cache = self.cache();
+            cache.keyring.is_none() && cache.master.is_none()
+        };
+        if self.may_create && is_first && !self.path.exists() {
+            self.create().map_err(|error| self.refuse(&error))?;
         }
         self.open()
     }
 
     pub(crate) fn read(&self) -> anyhow::Result<Arc<Master>> {
-        let mut known = self.known();
-        if let Some(master) = &known.master
-            && master.keyring.revision == known.revision()
+        let mut cache = self.cache();
+        if let Some(master) = &cache.master
+            && master.keyring.revision == cache.revision()
         {
             return Ok(Arc::clone(master));
         }
         let file = MasterFile::read_keys(&self.path);
-        if let Some(master) = known.unlock(file.as_deref().unwrap_or_default()) {
+        if let Some(master) = cache.unlock(file.as_deref().unwrap_or_default()) {
             return Ok(master);
         }
         file?;
-        let needed = known.keyring.as_ref().and_then(|it| it.key_ids.last());
+        let needed = cache.keyring.as_ref().and_then(|it| it.key_ids.last());
         anyhow::bail!(
             "the file lacks the cluster's current key, {:016x}",
             needed.unwrap_or(&0)
@@ -151,29 +149,29 @@ impl MasterFile {
     /// Reads the file again. Returns the IDs in it, and the keys that the node uses or would use.
     pub(crate) fn reload(&self) -> (anyhow::Result<Vec<u64>>, Option<Arc<Master>>) {
         let file = MasterFile::read_keys(&self.path);
-        let mut known = self.known();
-        let is_unused = known.master.is_none();
-        let master = known.unlock(file.as_deref().unwrap_or_default());
+        let mut cache = self.cache();
+        let is_unused = cache.master.is_none();
+        let master = cache.unlock(file.as_deref().unwrap_or_default());
         // The operator may still replace a key that nothing has used.
         if is_unused {
-            known.master = None;
+            cache.master = None;
         }
         let ids = file.map(|file| file.iter().map(|it| Master::new(it).id()).collect());
         (ids, master)
     }
 
     /// Uses a keyring from now on, unless a later one is known.
-    pub(crate) fn follow(&self, keyring: &Keyring) {
-        let mut known = self.known();
-        if keyring.revision > known.revision() {
-            known.keyring = Some(keyring.clone());
+    pub(crate) fn set_keyring(&self, keyring: &Keyring) {
+        let mut cache = self.cache();
+        if keyring.revision > cache.revision() {
+            cache.keyring = Some(keyring.clone());
         }
     }
 
     #[doc(hidden)]
     pub fn write_keyring_copy(&self) -> io::Result<()> {
-        let known = self.known();
-        let Some(keyring) = &known.keyring else {
+        let cache = self.cache();
+        let Some(keyring) = &cache.keyring else {
             return Ok(());
         };
         let draft = self.keyring_copy.with_extension("new");
@@ -185,17 +183,17 @@ impl MasterFile {
     #[doc(hidden)]
     pub fn open_offline(&self) -> anyhow::Result<Arc<Master>> {
         if self.keyring_copy.try_exists()? {
-            self.follow(&Keyring::decode(&fs::read(&self.keyring_copy)?[..])?);
+            self.set_keyring(&Keyring::decode(&fs::read(&self.keyring_copy)?[..])?);
         }
         self.read()
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cache(&self) -> MutexGuard<'_, KeyCache> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Nodes of one machine may do this at once: a link gives the name to one whole file only.
-    fn make(&self) -> anyhow::Result<()> {
+    /// Several nodes on one machine may race here. The hard link publishes exactly one complete file.
+    fn create(&self) -> anyhow::Result<()> {
         let digits = hex::encode(random::<32>()?);
         let draft = self
             .path
@@ -220,19 +218,16 @@ impl MasterFile {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             Err(error) => return Err(error.into()),
         }
-        Ok(fs::File::open(
-            self.path
-                .parent()
-                .context("the path has no parent directory")?,
-        )?
-        .sync_all()?)
+        let directory = self.path.parent();
+        let directory = directory.context("the path has no parent directory")?;
+        Ok(fs::File::open(directory)?.sync_all()?)
     }
 
-    fn refuse(&self, why: &anyhow::Error) -> Rejection {
+    fn refuse(&self, error: &anyhow::Error) -> Rejection {
         tracing::error!(
             target: LOG_TARGET,
             file = %self.path.display(),
-            %why,
+            why = %error,
             "cannot process personal data without the master key. Give all nodes the same \
              privacy.master_key file (generate one with `openssl rand -hex 32` only if the \
               cluster never had a key, because a new key cannot decrypt existing data)"
@@ -248,9 +243,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_made_once_beside_the_data_and_only_where_all_nodes_see_it() {
-        let folder = tempfile::tempdir().unwrap();
-        let (data, key) = (folder.path().join("data"), folder.path().join(USUAL_NAME));
+    fn key_is_created_once_and_only_at_a_shared_default_path() {
+        let root = tempfile::tempdir().unwrap();
+        let (data, key) = (root.path().join("data"), root.path().join(DEFAULT_NAME));
         fs::create_dir(&data).unwrap();
         let file = |master_key: &Path, is_shared| {
             let config = PrivacyConfig {
@@ -259,18 +254,18 @@ mod tests {
             };
             MasterFile::new(&config, &data, is_shared)
         };
-        let id = |file: anyhow::Result<MasterFile>| Ok(file.unwrap().open_or_make()?.id());
-        let usual = Path::new("");
-        assert_eq!(id(file(usual, false)), Err(Rejection::NoMasterKey));
+        let id = |file: anyhow::Result<MasterFile>| Ok(file.unwrap().open_or_create()?.id());
+        let unset = Path::new("");
+        assert_eq!(id(file(unset, false)), Err(Rejection::NoMasterKey));
         assert_eq!(id(file(&key, true)), Err(Rejection::NoMasterKey));
-        assert!(file(usual, true).unwrap().open().is_err() && !key.exists());
+        assert!(file(unset, true).unwrap().open().is_err() && !key.exists());
 
-        let made = id(file(usual, true)).unwrap();
-        assert_eq!(id(file(&key, false)), Ok(made));
+        let created = id(file(unset, true)).unwrap();
+        assert_eq!(id(file(&key, false)), Ok(created));
         assert_eq!(key.metadata().unwrap().permissions().mode() & 0o777, 0o600);
         fs::copy(&key, data.join("key")).unwrap();
         assert!(file(&data.join("../data/key"), true).is_err());
         fs::write(&key, "abc").unwrap();
-        assert_eq!(id(file(usual, true)), Err(Rejection::NoMasterKey));
+        assert_eq!(id(file(unset, true)), Err(Rejection::NoMasterKey));
     }
 }

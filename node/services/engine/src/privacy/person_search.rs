@@ -8,7 +8,7 @@ use units::text::person::{self, Terms};
 
 use super::master::Master;
 
-/// A query, prepared for the envelopes of one event.
+/// A query for one event. It matches encrypted records (envelopes) by their keyed hashes (tags) where it can.
 pub struct PersonSearch {
     master: Arc<Master>,
     event_id: u64,
@@ -18,7 +18,7 @@ pub struct PersonSearch {
     name: Tag,
     phone: Tag,
     words: Vec<Tag>,
-    /// The tags of the folded text.
+    /// The tags of the folded text, in which case, accents and other spelling variants are normalised.
     term_tags: Terms<Tag>,
     name_tags: Vec<Tag>,
 }
@@ -60,9 +60,10 @@ impl PersonSearch {
             && self
                 .master
                 .open(self.event_id, envelope)
-                .is_ok_and(|known| {
-                    self.terms.are_in(&Vec::from_iter(known.terms().into_all()))
-                        || person::same(&self.text, &known.name)
+                .is_ok_and(|stored| {
+                    self.terms
+                        .are_in(&Vec::from_iter(stored.terms().into_all()))
+                        || person::same(&self.text, &stored.name)
                 })
     }
 }
@@ -92,12 +93,8 @@ mod tests {
             let mut old = new.clone();
             old.tags.words = master.word_tags(5, name);
             assert!(old.tags.is_unfolded());
-            assert!(
-                old.tags
-                    .words
-                    .iter()
-                    .all(|tag| new.tags.words.contains(tag))
-            );
+            let is_retained = |tag: &Tag| new.tags.words.contains(tag);
+            assert!(old.tags.words.iter().all(is_retained));
             for envelope in [new, old] {
                 let finds = |text| PersonSearch::new(Arc::clone(&master), 5, text).finds(&envelope);
                 assert_eq!(

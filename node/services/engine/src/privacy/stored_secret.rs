@@ -16,14 +16,13 @@ impl Master {
     }
 
     pub fn decrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<String> {
-        String::from_utf8(
-            self.all_keys()
-                .find_map(|key| key.decrypt(context, encrypted))?,
-        )
-        .ok()
+        let secret = self
+            .all_keys()
+            .find_map(|it| it.decrypt(context, encrypted));
+        String::from_utf8(secret?).ok()
     }
 
-    /// Returns the change that moves a secret to the current key, if a retired key opens it.
+    /// Returns the change that re-encrypts a secret under the current key, if it is under a retired one.
     #[doc(hidden)]
     pub fn reencrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<ReplaceSecret> {
         let (_, retired) = self.keys.split_last()?;

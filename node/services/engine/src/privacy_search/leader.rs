@@ -1,4 +1,4 @@
-//! Reads one page of an event's envelopes at its leader, on this node or over the peer listener.
+//! Reads one page of an event's encrypted personal records from its leader, which may be this node or a peer.
 
 use std::time::Duration;
 
@@ -17,16 +17,16 @@ use crate::archive::vault::Page;
 use crate::routing::peer::is_rejected_with;
 use crate::routing::{Owner, Router};
 
-const PAGE: usize = 500;
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const PAGE_SIZE: usize = 500;
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
-/// Waits for a leader until the deadline.
-pub(super) async fn ask(
+/// Fetches a page, retrying until the deadline while no leader answers.
+pub(super) async fn fetch(
     router: &dyn Router,
     request: FindEnvelopesRequest,
-    until: Instant,
+    deadline: Instant,
 ) -> Result<FindEnvelopesResponse, SearchFailure> {
-    let asking = async {
+    let attempts = async {
         loop {
             let page = match router.keeper(SaleId(request.event_id)) {
                 Owner::Here => here(router, request.clone()).await,
@@ -35,30 +35,31 @@ pub(super) async fn ask(
                     .await
                 {
                     Ok(page) => Some(Ok(page.into_inner())),
-                    Err(refused) => is_rejected_with(&refused, Rejection::OtherMasterKey)
+                    Err(status) => is_rejected_with(&status, Rejection::OtherMasterKey)
                         .then_some(Err(Rejection::OtherMasterKey)),
                 },
                 Owner::Nobody => None,
             };
             match page {
                 Some(page) => return page,
-                None => sleep(LOOK_AGAIN).await,
+                None => sleep(RETRY_PAUSE).await,
             }
         }
     };
-    let page = timeout_at(until, asking).await;
+    let page = timeout_at(deadline, attempts).await;
     Ok(page.map_err(|_| SearchFailure::Unread(request.event_id))??)
 }
 
+/// Reads a page from the local replica, after confirming that this node is still the leader.
 pub async fn here(router: &dyn Router, request: FindEnvelopesRequest) -> Page {
     let id = SaleId(request.event_id);
     let starts_at_ms = router.event(id)?.starts_at_ms.try_into().unwrap_or(0);
     let replica = router.replica(id)?;
     replica.prove().await.ok()?;
-    let asked = request.clone();
-    let noted = move |noted: &ArchiveNote| noted.vault.answer(&asked);
+    let query = request.clone();
+    let note = move |note: &ArchiveNote| note.vault.answer(&query);
     replica
-        .read_or_note(move |sale, _| page(sale, &request, starts_at_ms), noted)
+        .read_or_note(move |sale, _| page(sale, &request, starts_at_ms), note)
         .await
         .ok()
 }
@@ -71,25 +72,28 @@ fn page(
     let (vault, ends_ms) = (sale.vault(), sale.ends_ms(starts_at_ms));
     vault.check_master(request.master)?;
     let mut numbers: Vec<u32> = match Tag::from_bytes(&request.tag) {
-        Some(tag) => vault.tagged(tag, request.from).take(PAGE + 1).collect(),
+        Some(tag) => vault
+            .tagged(tag, request.from)
+            .take(PAGE_SIZE + 1)
+            .collect(),
         None => vec![request.from],
     };
-    let next = numbers.get(PAGE).copied();
-    numbers.truncate(PAGE);
+    let next = numbers.get(PAGE_SIZE).copied();
+    numbers.truncate(PAGE_SIZE);
     let found = numbers.into_iter().filter_map(|number| {
-        let kept = vault.get(number)?;
-        let is_theirs = request
+        let record = vault.get(number)?;
+        let is_visible = request
             .partner_id
-            .is_none_or(|partner| partner == kept.partner.0);
-        is_theirs.then(|| FoundEnvelope {
+            .is_none_or(|partner| partner == record.partner.0);
+        is_visible.then(|| FoundEnvelope {
             number,
-            kept: kept.to_bytes().into(),
+            kept: record.to_bytes().into(),
             statement: vault
                 .terms_at(number)
-                .of(kept.origin.purpose())
+                .of(record.origin.purpose())
                 .statement
                 .clone(),
-            until_ms: vault.until_ms(kept, ends_ms),
+            until_ms: vault.until_ms(record, ends_ms),
         })
     });
     Ok(FindEnvelopesResponse {

@@ -1,8 +1,8 @@
-//! The request budget of one account at a payment provider.
+//! Keeps the cluster's requests to one payment account within the provider's rate limits.
 //!
-//! Each priority may use what the more urgent ones leave of a limit, counted over the whole cluster. Buyers are paced
-//! only after a 429, because an account may have higher limits than the default. The budget only computes waiting
-//! times; its callers sleep.
+//! Each priority may use the part of a limit that higher priorities leave unused, counted over all nodes. Buyers are
+//! throttled only after a 429, because an account may have higher limits than the default. The budget only computes
+//! when to send; its callers sleep.
 
 #[cfg(test)]
 mod tests;
@@ -14,19 +14,19 @@ use std::time::Duration;
 use proto::cluster::v1::Usage;
 use tokio::time::Instant;
 
-/// The names of the limit on all endpoints together, and of the waiting rooms' share.
+/// Pseudo-endpoints for the account-wide limit and for the waiting rooms' shares.
 const TOTAL: &str = "total";
 const ROOMS: &str = "rooms";
-/// Anybody's webhook can make a node fetch a PayPal certificate of any name, so these requests must affect no others.
+/// A forged webhook can make a node fetch any PayPal certificate, so these requests must not affect others.
 const CERTIFICATES: &str = "certificates";
 /// Endpoints beyond this number share one limit.
 const ENDPOINTS_MAX: usize = 64;
 
-/// The part of a limit up to which each priority fills it.
+/// The fraction of a limit that each priority may fill.
 const FILL: [f64; 3] = [1.0, 0.95, 0.6];
-/// The part of a limit that a priority keeps under any load.
+/// The fraction of a limit that each priority is guaranteed.
 const FLOOR: f64 = 0.04;
-/// The part of an endpoint's limit that waiting rooms admit. The rest is for reloads and for buyers of other events.
+/// The fraction of an endpoint's limit that waiting rooms may use. The rest is for reloads and other events' buyers.
 const ADMITTED: f64 = 0.8;
 /// A node that uses this much of its allowance claims an equal share.
 const SATURATED: f64 = 0.7;
@@ -43,7 +43,7 @@ const RECOVERY: f64 = 0.02;
 const CAUTION: Duration = Duration::from_secs(10);
 /// `Retry-After` is obeyed up to this.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// A waiting room that has not asked for this long gives up its share.
+/// A waiting room that has not queried its rate for this long loses its share.
 const ROOM_IDLE: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,7 +70,7 @@ pub(super) struct Counts {
 }
 
 pub(super) struct Budget {
-    /// Requests a second. Infinity means no limit.
+    /// Limits in requests per second. Infinity means no limit.
     per_endpoint: f64,
     total: f64,
     state: Mutex<State>,
@@ -80,9 +80,9 @@ pub(super) struct Budget {
 struct State {
     limits: BTreeMap<String, Limit>,
     peers: Vec<Usage>,
-    /// The events whose waiting rooms admit on this node, and when each last asked.
+    /// The events whose waiting rooms are admitting on this node, and when each last queried its rate.
     rooms: BTreeMap<u64, Instant>,
-    /// The slowdown from the 429s that buyers met.
+    /// The slowdown of admissions, caused by 429s on buyers' requests.
     admission: Slowdown,
     counts: Counts,
 }
@@ -90,13 +90,13 @@ struct State {
 #[derive(Clone, Copy, Default)]
 struct Limit {
     rates: [Rate; 3],
-    /// The first unreserved moment of each priority.
+    /// The next unreserved slot of each priority.
     next: [Option<Instant>; 3],
     slowdown: Slowdown,
     paused_until: Option<Instant>,
 }
 
-/// Requests a second, as a moving average with a time constant of one second.
+/// Requests per second, as a moving average with a time constant of one second.
 #[derive(Clone, Copy, Default)]
 struct Rate(Option<(Instant, f64)>);
 
@@ -107,14 +107,14 @@ impl Rate {
     }
 }
 
-/// The time of the last slowdown, and the factor that it left.
+/// The time of the last slowdown, and the rate factor just after it.
 #[derive(Clone, Copy, Default)]
 struct Slowdown(Option<(Instant, f64)>);
 
 impl Slowdown {
     fn factor(self, now: Instant) -> f64 {
-        self.0.map_or(1.0, |(at, left)| {
-            (left + RECOVERY * (now - at).as_secs_f64()).min(1.0)
+        self.0.map_or(1.0, |(at, factor)| {
+            (factor + RECOVERY * (now - at).as_secs_f64()).min(1.0)
         })
     }
 
@@ -171,7 +171,7 @@ impl Budget {
         self.per_endpoint.is_finite()
     }
 
-    /// Returns when to ask again, if it is too early to reserve a request.
+    /// Returns when to try again, if background requests are already reserved beyond `HORIZON`.
     pub fn backlog(&self, endpoint: &str, priority: Priority, now: Instant) -> Option<Instant> {
         let mut state = self.lock();
         let [total, own] = [TOTAL, endpoint].map(|name| state.limit(name).next[priority as usize]);
@@ -189,7 +189,7 @@ impl Budget {
     ) -> Result<Instant, Exhausted> {
         let (mut state, rank) = (self.lock(), priority as usize);
         let earliest = now.checked_sub(BURST).unwrap_or(now);
-        let (mut turn, mut reserved) = (now, Vec::new());
+        let (mut send_at, mut reserved) = (now, Vec::new());
         for name in [TOTAL, endpoint] {
             let limit = *state.limit(name);
             let mut slot = limit
@@ -200,18 +200,18 @@ impl Budget {
                 let allowance = self.allowance(name, &limit, rank, &state.peers, now);
                 reserved.push((name, slot + Duration::from_secs_f64(allowance.recip())));
             }
-            turn = turn.max(slot);
+            send_at = send_at.max(slot);
         }
-        if turn > deadline.max(now) {
+        if send_at > deadline.max(now) {
             return Err(Exhausted);
         }
         for (name, next) in reserved {
             state.limit(name).next[rank] = Some(next);
         }
-        Ok(turn)
+        Ok(send_at)
     }
 
-    /// Counts a request whose turn has come. Returns false if a pause has begun since it was reserved.
+    /// Counts a request that is about to be sent. Returns false if a pause has begun since it was reserved.
     pub fn spend(&self, endpoint: &str, priority: Priority, now: Instant) -> bool {
         let mut state = self.lock();
         if state.limit(endpoint).paused_until > Some(now) {
@@ -243,7 +243,7 @@ impl Budget {
         if status == 429 {
             state.counts.rate_limited += 1;
             state.limit(endpoint).slowdown.deepen(now);
-            // The response need not say which limit was reached. A busy endpoint explains it, and then others keep their pace.
+            // A 429 may not name its limit. If this endpoint is busy enough to explain it, others keep their rate.
             if state.cluster_rate(endpoint, now) < SATURATED * self.per_endpoint {
                 state.limit(TOTAL).slowdown.deepen(now);
             }
@@ -253,22 +253,21 @@ impl Budget {
         }
     }
 
-    /// Returns the payments a second that one event's waiting room may cause. Admitting rooms get equal shares.
+    /// Returns the payments per second that an event's waiting room may cause. Admitting rooms get equal shares.
     pub fn payments_per_s(&self, event: u64, is_admitting: bool, now: Instant) -> f64 {
         let mut state = self.lock();
         state
             .rooms
             .retain(|other, at| *other != event && now - *at < ROOM_IDLE);
-        let elsewhere = state.peers.iter().filter(|it| it.limit == ROOMS);
-        let others =
-            state.rooms.len() as f64 + elsewhere.map(|it| f64::from(it.claims)).sum::<f64>();
+        let remote = state.peers.iter().filter(|it| it.limit == ROOMS);
+        let others = state.rooms.len() as f64 + remote.map(|it| f64::from(it.claims)).sum::<f64>();
         if is_admitting {
             state.rooms.insert(event, now);
         }
         self.per_endpoint * ADMITTED * state.admission.factor(now) / (others + 1.0)
     }
 
-    /// Returns what the other nodes need to know. An idle account has nothing to report.
+    /// Returns this node's usage, to be gossiped to its peers. It is empty for an idle account.
     pub fn usage(&self, account: &str, now: Instant) -> Vec<Usage> {
         if !self.is_limited() {
             return Vec::new();
@@ -304,7 +303,7 @@ impl Budget {
         std::mem::take(&mut self.lock().counts)
     }
 
-    /// Returns the requests a second that this node may send at one priority.
+    /// Returns the requests per second that this node may send at one priority.
     fn allowance(
         &self,
         name: &str,
@@ -313,12 +312,12 @@ impl Budget {
         peers: &[Usage],
         now: Instant,
     ) -> f64 {
-        let whole = if name == TOTAL {
+        let capacity = if name == TOTAL {
             self.total
         } else {
             self.per_endpoint
         };
-        let mut left = whole * FILL[rank];
+        let mut left = capacity * FILL[rank];
         if rank != Priority::Buyer as usize {
             left *= limit.slowdown.factor(now);
         }
@@ -337,7 +336,7 @@ impl Budget {
                 left -= f64::from(peer.requests_per_1000_s) / 1_000.0;
             }
         }
-        left.max(whole * FLOOR) / shares
+        left.max(capacity * FLOOR) / shares
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

@@ -1,20 +1,19 @@
-//! The sandbox that every node has for events in test mode. It keeps no state, and no money moves: a partner says that a
-//! payment was made, and every refund succeeds.
+//! The built-in payment provider for events in test mode. It keeps no state and moves no money: the partner declares a
+//! payment as made, and every refund succeeds.
 
 use domain::command::{Command, PaymentReference};
 use domain::ids::OrderId;
 use domain::price::Word;
-use domain::sale::Due;
+use domain::sale::PaymentTask;
 use domain::{ChargeName, Money};
 
-/// Its name as a provider.
 pub const NAME: &str = domain::Payment::TEST_PROVIDER;
 
 fn provider() -> Word {
     Word::new(NAME).unwrap_or_default()
 }
 
-/// Records that the buyer paid. The reference follows from the order, so paying twice makes one charge.
+/// Records that the buyer paid. The reference is derived from the order, so paying twice creates one charge.
 pub fn pay(order: OrderId, money: Money) -> Command<'static> {
     let reference = PaymentReference::new(format!("test-{:032x}", order.0).as_bytes());
     let reference = reference.expect("a reference can have 37 bytes");
@@ -37,12 +36,12 @@ pub fn close(order: OrderId) -> Command<'static> {
     }
 }
 
-/// Answers the payment worker.
-pub(super) fn settle(due: &Due) -> Vec<Command<'static>> {
+/// Returns the outcome of a step that the payment worker has due.
+pub(super) fn settle(due: &PaymentTask) -> Vec<Command<'static>> {
     match due {
-        Due::Ask { is_over: false, .. } => Vec::new(),
-        Due::Ask { order, .. } => vec![close(*order)],
-        Due::Refund {
+        PaymentTask::Ask { is_over: false, .. } => Vec::new(),
+        PaymentTask::Ask { order, .. } => vec![close(*order)],
+        PaymentTask::Refund {
             order,
             reference,
             number,

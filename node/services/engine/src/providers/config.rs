@@ -10,50 +10,50 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct PaymentConfig {
-    /// Where buyers can pay; the first is taken where a partner names none.
+    /// The providers through which buyers can pay. The first is the default.
     pub providers: Vec<ProviderConfig>,
 }
 
-/// A real provider if it has an `account`, or else one of the kind of `onsale sandbox-pay`.
+/// A real provider if `account` is set, and otherwise a sandbox such as `onsale sandbox-pay`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProviderConfig {
-    /// Partners name it so, and its news come to `/payments/NAME/news`.
+    /// The name that partners use. Webhooks arrive at `/payments/NAME/news`.
     pub name: String,
-    /// Where buyers' browsers find it, like `https://pay.example`. With an account: where they and the provider find the nodes.
+    /// The public URL of the sandbox, such as `https://pay.example`. With an account, the public URL of the nodes.
     pub page: String,
-    /// Where nodes find a sandbox, `host:port`.
+    /// The `host:port` at which nodes reach a sandbox.
     #[serde(default)]
     pub address: String,
-    /// It signs links. A sandbox shares it, and signs its news with it.
+    /// The secret that signs payment links. A sandbox also signs its webhooks with it.
     pub secret: String,
-    /// Decimals that it has beyond those of ISO 4217, by currency; below 0: fewer.
+    /// By currency, how many more decimals the provider uses than ISO 4217. Negative means fewer.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub decimals: BTreeMap<String, i8>,
-    /// The name of the goods on a real provider's page; `None`: "Tickets".
+    /// The product name on a real provider's page. Defaults to "Tickets".
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// The time that one request to it may take; `None`: five seconds.
+    /// The timeout of one request. Defaults to five seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub account: Option<payments::account::AccountConfig>,
-    /// The only organiser whose events may use it; `None`: it is shared.
+    /// The only organiser whose events may use this provider. By default, all may.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub organiser: Option<String>,
-    /// The provider's rate limit for each endpoint, for the whole cluster; 0: none; `None`: the default of its kind.
+    /// The cluster-wide rate limit for each endpoint, or 0 for none. The default depends on the kind of provider.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requests_per_s: Option<u32>,
     #[serde(skip)]
     pub stored: Option<StoredParts>,
 }
 
-/// What an account of the cluster map has beyond a configured one.
+/// The extra settings of an account that is stored in the cluster map instead of a configuration file.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StoredParts {
-    /// The texts of its keys, by the names that stand in place of files.
+    /// The contents of the account's keys, by the placeholder names that replace their file paths.
     pub(super) keys: BTreeMap<String, Secret>,
-    /// The only private addresses that it may call; `None` if an operator chose its addresses.
+    /// The private addresses that the account may call, or `None` if an operator chose its addresses.
     pub(super) allow_private: Option<Vec<String>>,
 }
 
@@ -73,18 +73,12 @@ impl ProviderConfig {
     }
 
     pub(super) fn destination(&self) -> Result<Destination, String> {
-        Ok(
-            match self
-                .stored
-                .as_ref()
-                .and_then(|it| it.allow_private.as_ref())
-            {
-                Some(allowed) => {
-                    Destination::OrganiserAccount(Box::new(post::AddressGuard::new(allowed)?))
-                }
-                None => Destination::PaymentProvider,
-            },
-        )
+        let stored = self.stored.as_ref();
+        let Some(allowed) = stored.and_then(|it| it.allow_private.as_ref()) else {
+            return Ok(Destination::PaymentProvider);
+        };
+        let guard = post::AddressGuard::new(allowed)?;
+        Ok(Destination::OrganiserAccount(Box::new(guard)))
     }
 
     pub fn timeout(&self) -> std::time::Duration {

@@ -1,4 +1,4 @@
-//! Notices an account at which buyers cannot start to pay. Its breaker does not, because a refused key is a response.
+//! Detects an account that cannot start payments. The circuit breaker misses this, since a rejected key is a response.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -6,10 +6,10 @@ use std::time::Duration;
 use payments::account::Failure;
 use tokio::time::Instant;
 
-/// One failure can be the fault of one payment.
+/// A single failure may be specific to its payment.
 const FAILURES_MIN: u32 = 2;
 /// A small venue may have no buyer for hours, which does not show that its account works again.
-const REMEMBERED: Duration = Duration::from_secs(12 * 3_600);
+const FAILURE_TTL: Duration = Duration::from_secs(12 * 3_600);
 
 /// The number of consecutive payments that could not be started, and the time of the last.
 #[derive(Default)]
@@ -17,17 +17,19 @@ pub(super) struct FailedStarts(Mutex<Option<(u32, Instant)>>);
 
 impl FailedStarts {
     pub(super) fn record(&self, failure: Option<&Failure>, now: Instant) {
-        let mut run = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut streak = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         match failure {
-            None => *run = None,
+            None => *streak = None,
             Some(Failure::Limited(_) | Failure::BegunElsewhere) => {}
-            Some(_) => *run = Some((run.map_or(1, |(count, _)| count.saturating_add(1)), now)),
+            Some(_) => {
+                *streak = Some((streak.map_or(1, |(count, _)| count.saturating_add(1)), now))
+            }
         }
     }
 
     pub(super) fn is_failing(&self, now: Instant) -> bool {
-        let run = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        run.is_some_and(|(count, at)| count >= FAILURES_MIN && now - at < REMEMBERED)
+        let streak = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        streak.is_some_and(|(count, at)| count >= FAILURES_MIN && now - at < FAILURE_TTL)
     }
 }
 
@@ -43,7 +45,7 @@ mod tests {
         starts.record(Some(&Failure::Limited(String::new())), now);
         assert!(!starts.is_failing(now));
         starts.record(Some(&expired), now);
-        assert!(starts.is_failing(now) && !starts.is_failing(now + REMEMBERED));
+        assert!(starts.is_failing(now) && !starts.is_failing(now + FAILURE_TTL));
         starts.record(None, now);
         assert!(!starts.is_failing(now));
     }

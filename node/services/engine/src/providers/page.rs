@@ -21,7 +21,7 @@ pub fn notice(text: &str) -> String {
     explanation(&[text], "")
 }
 
-/// Makes a page of paragraphs, with a link to the shop if its address is known.
+/// Renders paragraphs, with a link to the shop if its URL is known.
 pub fn explanation(lines: &[&str], shop: &str) -> String {
     let mut lines: Vec<String> = lines.iter().map(|line| escaped(line)).collect();
     if !shop.is_empty() {
@@ -30,18 +30,18 @@ pub fn explanation(lines: &[&str], shop: &str) -> String {
             escaped(shop)
         ));
     }
-    whole(&format!("<p>{}</p>", lines.join("</p><p>")))
+    document(&format!("<p>{}</p>", lines.join("</p><p>")))
 }
 
-/// Makes a link that follows itself. Unlike a redirect, it makes this page the referrer.
+/// Renders a link that is followed automatically. Unlike a redirect, this makes our page the referrer.
 pub fn link(url: &str) -> String {
-    whole(&format!(
+    document(&format!(
         "<a href=\"{}\">继续支付 · Continue to pay</a><script>{FOLLOW}</script>",
         escaped(url)
     ))
 }
 
-/// Makes a form that posts itself to the provider.
+/// Renders a form that is submitted to the provider automatically.
 pub fn form(url: &str, fields: &[(String, String)]) -> String {
     let inputs = fields.iter().map(|(name, value)| {
         format!(
@@ -50,7 +50,7 @@ pub fn form(url: &str, fields: &[(String, String)]) -> String {
             escaped(value)
         )
     });
-    whole(&format!(
+    document(&format!(
         "<form method=\"post\" action=\"{}\" accept-charset=\"utf-8\">{}\
          <button>继续支付 · Continue to pay</button></form><script>{SUBMIT}</script>",
         escaped(url),
@@ -58,23 +58,23 @@ pub fn form(url: &str, fields: &[(String, String)]) -> String {
     ))
 }
 
-/// Makes a page with a code to scan in WeChat.
+/// Renders a QR code to scan in WeChat.
 pub fn code(title: &str, terms: &Terms, code: &str, back: &str) -> String {
     let price = prices::Currency::of(&terms.currency).map(|currency| currency.show(terms.amount));
-    let drawn = tickets::svg(code).unwrap_or_default();
-    whole(&format!(
+    let svg = tickets::svg(code).unwrap_or_default();
+    document(&format!(
         "<h1>{} {}</h1><p>{}</p><div role=\"img\" aria-label=\"QR\" data-code=\"{}\">{}</div>\
          <p>请用微信扫码支付 · Scan with WeChat to pay</p><p><a href=\"{}\">返回商店 · Back to the shop</a></p>",
         price.unwrap_or_default(),
         escaped(&terms.currency),
         escaped(title),
         escaped(code),
-        &drawn[drawn.find("<svg").unwrap_or(0)..],
+        &svg[svg.find("<svg").unwrap_or(0)..],
         escaped(back),
     ))
 }
 
-fn whole(body: &str) -> String {
+fn document(body: &str) -> String {
     format!(
         "<!doctype html><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">\
          <title>Payment</title><body style=\"font-family:system-ui;text-align:center;margin:3em 1em\">{body}</body>"

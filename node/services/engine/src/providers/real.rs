@@ -1,28 +1,29 @@
-//! An account at a real provider as a node uses it: its keys are read once, and its blocking calls run on a bounded number
-//! of threads.
+//! An async wrapper around an account at a real payment provider. It loads the keys once, and runs each *step* (a
+//! blocking operation of one or more requests) on a bounded number of threads.
 
 use std::sync::{Arc, OnceLock};
 
 use onsale_auth::breaker::Breaker;
 use payments::account::wire::Message;
 use payments::account::{
-    Account, AccountConfig, Begun, Date, Failure, Heard, Purchase, Refunding, Shop, Terms,
+    Account, AccountConfig, Date, Failure, NextAction, Purchase, RefundRequest, Shop, Terms,
+    WebhookEvent,
 };
 use payments::link::Link;
-use payments::sandbox::Standing;
+use payments::sandbox::PaymentStatus;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::ProviderConfig;
 use super::budget::{Budget, Priority};
 use super::failures::FailedStarts;
-use super::wire::{Https, PATIENCE, exhausted, is_up, watched};
+use super::wire::{Https, WAIT_MAX, exhausted, is_up, run_step};
 
-/// Steps under way at once, by priority. Callbacks have turns of their own, for anybody can send one.
+/// The maximum concurrent steps at each priority. Webhooks have their own limit, because anyone can send one.
 const STEPS_MAX: [usize; 3] = [64, 32, 8];
-const CALLBACKS_MAX: usize = 32;
+const WEBHOOKS_MAX: usize = 32;
 /// Apart from waiting for the budget, a step may take as long as this many requests.
-const REQUESTS_A_STEP: u32 = 6;
+const REQUESTS_PER_STEP: u32 = 6;
 
 pub struct Real {
     config: ProviderConfig,
@@ -30,9 +31,9 @@ pub struct Real {
     account: OnceLock<Result<Arc<dyn Account>, String>>,
     budget: Arc<Budget>,
     steps: [Arc<Semaphore>; 3],
-    callbacks: Arc<Semaphore>,
+    webhooks: Arc<Semaphore>,
     pub(super) failed_starts: FailedStarts,
-    /// For steps. Callbacks are always heard.
+    /// Guards steps only. Webhooks are always processed.
     breaker: Breaker,
 }
 
@@ -46,7 +47,7 @@ impl Eq for Real {}
 
 impl Real {
     /// Returns `None` for a sandbox.
-    pub(super) fn of(
+    pub(super) fn new(
         config: &ProviderConfig,
         breaker: &Breaker,
         budget: &Arc<Budget>,
@@ -56,8 +57,8 @@ impl Real {
             config: config.clone(),
             account: OnceLock::new(),
             budget: Arc::clone(budget),
-            steps: STEPS_MAX.map(|most| Arc::new(Semaphore::new(most))),
-            callbacks: Arc::new(Semaphore::new(CALLBACKS_MAX)),
+            steps: STEPS_MAX.map(|max| Arc::new(Semaphore::new(max))),
+            webhooks: Arc::new(Semaphore::new(WEBHOOKS_MAX)),
             failed_starts: FailedStarts::default(),
             breaker: breaker.clone(),
         })
@@ -78,7 +79,7 @@ impl Real {
         self.settings.takes(terms)
     }
 
-    /// Returns the public address below which this provider's routes are.
+    /// Returns the public base URL of this provider's routes.
     pub fn base(&self) -> String {
         let ProviderConfig { page, name, .. } = &self.config;
         format!("{}/payments/{name}", page.trim_end_matches('/'))
@@ -92,14 +93,14 @@ impl Real {
         Link::open(text, self.config.secret.as_bytes())
     }
 
-    /// Returns the address at which a buyer is sent on to the provider.
+    /// Returns the URL that forwards a buyer to the provider.
     pub fn page(&self, link: &Link) -> String {
         format!("{}/page/{}", self.base(), self.seal(link))
     }
 
-    /// Returns the address to which the provider sends the buyer back.
+    /// Returns the URL to which the provider sends the buyer back.
     pub fn back(&self, terms: &Terms) -> String {
-        back(&self.base(), &self.config.secret, terms)
+        return_url(&self.base(), &self.config.secret, terms)
     }
 
     pub fn title(&self) -> &str {
@@ -119,46 +120,47 @@ impl Real {
                 wire: Box::new(wire.map_err(|error| error.to_string())?),
                 title: self.title().to_owned(),
                 news: format!("{base}/news"),
-                back: Box::new(move |terms| back(&base, &secret, terms)),
+                back: Box::new(move |terms| return_url(&base, &secret, terms)),
             })
         };
         self.account.get_or_init(open).clone()
     }
 
-    pub async fn begin(&self, terms: Terms, until_s: u64) -> Result<Begun, Failure> {
+    pub async fn begin(&self, terms: Terms, until_s: u64) -> Result<NextAction, Failure> {
         self.begin_for(terms, until_s, Purchase::default()).await
     }
 
-    /// Like [`Real::begin`], and tells the provider what is bought.
+    /// Like [`Real::begin`], but also describes the purchase to the provider.
     pub async fn begin_for(
         &self,
         terms: Terms,
         until_s: u64,
         purchase: Purchase,
-    ) -> Result<Begun, Failure> {
+    ) -> Result<NextAction, Failure> {
         let begin = move |account: &dyn Account| account.begin_for(&terms, until_s, &purchase);
-        let begun = self.step(Priority::Buyer, begin).await;
-        let failure = begun.as_ref().err();
+        let result = self.step(Priority::Buyer, begin).await;
+        let failure = result.as_ref().err();
         self.failed_starts.record(failure, Instant::now());
-        begun
+        result
     }
 
-    /// Checks the credentials, whatever the breaker says.
+    /// Checks the credentials, bypassing the circuit breaker.
     pub async fn test(&self) -> Result<(), Failure> {
-        self.urgently(|account| account.test()).await
+        self.run_urgent(|account| account.test()).await
     }
 
-    pub async fn ask(&self, terms: Terms) -> Result<Standing, Failure> {
+    /// Polls a payment's status.
+    pub async fn ask(&self, terms: Terms) -> Result<PaymentStatus, Failure> {
         self.step(Priority::Poll, move |account| account.ask(&terms))
             .await
     }
 
-    /// Asks whatever the breaker says: the buyer has just been at the provider, and asking may capture the money.
-    pub async fn ask_after_buyer(&self, terms: Terms) -> Result<Standing, Failure> {
-        self.urgently(move |account| account.ask(&terms)).await
+    /// Polls despite the circuit breaker, because the buyer has just returned and polling may capture the money.
+    pub async fn ask_after_buyer(&self, terms: Terms) -> Result<PaymentStatus, Failure> {
+        self.run_urgent(move |account| account.ask(&terms)).await
     }
 
-    /// Returns the page at which the provider wants the buyer again. It makes no request.
+    /// Returns the provider's page that the buyer must visit again, if any. It makes no request.
     pub fn page_to_revisit(&self, payment: payments::PaymentId) -> Option<String> {
         self.account().ok()?.page_to_revisit(payment)
     }
@@ -181,24 +183,27 @@ impl Real {
     }
 
     /// Closes a payment while its buyer waits.
-    pub async fn close_for_buyer(&self, terms: Terms) -> Result<Standing, Failure> {
-        self.urgently(move |account| account.close(&terms)).await
+    pub async fn close_for_buyer(&self, terms: Terms) -> Result<PaymentStatus, Failure> {
+        self.run_urgent(move |account| account.close(&terms)).await
     }
 
-    pub async fn close(&self, terms: Terms) -> Result<Standing, Failure> {
+    pub async fn close(&self, terms: Terms) -> Result<PaymentStatus, Failure> {
         self.step(Priority::Bulk, move |account| account.close(&terms))
             .await
     }
 
-    pub async fn refund(&self, refund: Refunding) -> Result<Standing, Failure> {
+    pub async fn refund(&self, refund: RefundRequest) -> Result<PaymentStatus, Failure> {
         self.step(Priority::Bulk, move |account| account.refund(&refund))
             .await
     }
 
-    /// Returns what a callback means, and the answer that its sender wants once that is in the log.
-    pub async fn hear(&self, news: Message) -> Result<(Heard, (u16, &'static str)), Failure> {
-        let hear = move |account: &dyn Account| Ok((account.hear(&news)?, account.receipt()));
-        self.run(Priority::Buyer, &self.callbacks, &Breaker::default(), hear)
+    /// Verifies and parses a webhook. Also returns the HTTP status and body to reply with once it is committed.
+    pub async fn parse_webhook(
+        &self,
+        webhook: Message,
+    ) -> Result<(WebhookEvent, (u16, &'static str)), Failure> {
+        let parse = move |account: &dyn Account| Ok((account.hear(&webhook)?, account.receipt()));
+        self.run(Priority::Buyer, &self.webhooks, &Breaker::default(), parse)
             .await
     }
 
@@ -212,66 +217,69 @@ impl Real {
         priority: Priority,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        self.run(
-            priority,
-            &self.steps[priority as usize],
-            &self.breaker,
-            step,
-        )
-        .await
+        let slots = &self.steps[priority as usize];
+        self.run(priority, slots, &self.breaker, step).await
     }
 
-    async fn urgently<T: Send + 'static>(
+    async fn run_urgent<T: Send + 'static>(
         &self,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let turns = &self.steps[Priority::Buyer as usize];
-        self.run(Priority::Buyer, turns, &Breaker::default(), step)
+        let slots = &self.steps[Priority::Buyer as usize];
+        self.run(Priority::Buyer, slots, &Breaker::default(), step)
             .await
     }
 
     async fn run<T: Send + 'static>(
         &self,
         priority: Priority,
-        turns: &Arc<Semaphore>,
+        slots: &Arc<Semaphore>,
         breaker: &Breaker,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
         let account = self.account().map_err(Failure::Blocked)?;
-        let mut deadline = Instant::now() + PATIENCE;
-        let turn = timeout_at(deadline, Arc::clone(turns).acquire_owned()).await;
-        let turn = turn.map_err(|_| exhausted())?;
+        let mut deadline = Instant::now() + WAIT_MAX;
+        let slot = timeout_at(deadline, Arc::clone(slots).acquire_owned()).await;
+        let slot = slot.map_err(|_| exhausted())?;
         if priority != Priority::Buyer {
-            // Nobody waits for this step, and giving up halfway would waste its requests.
-            deadline = Instant::now() + PATIENCE;
+            // No buyer is waiting for this step, and giving up halfway would waste its requests.
+            deadline = Instant::now() + WAIT_MAX;
         }
         let permit = breaker.admit();
         let permit = permit.map_err(|deferred| Failure::Unknown(deferred.to_string()))?;
         let budget = Arc::clone(&self.budget);
         let work = tokio::task::spawn_blocking(move || {
-            // The thread keeps the turn, for it goes on when nobody waits for it any more.
-            let _turn = turn;
-            let (done, last) = watched(priority, deadline, || step(&*account));
-            // A step that makes no request says nothing of the provider.
+            // The thread holds the slot, because it keeps running even if the caller times out.
+            let _slot = slot;
+            let (result, last) = run_step(priority, deadline, || step(&*account));
+            // A step that made no request reveals nothing about the provider's health.
             if let Some(last) = last {
                 permit.settle(last.status.is_some_and(is_up));
                 // Some providers report their rate limit in the body.
-                if let Err(why @ Failure::Limited(_)) = &done
+                if let Err(failure @ Failure::Limited(_)) = &result
                     && last.status != Some(429)
-                    && *why != exhausted()
+                    && *failure != exhausted()
                 {
                     budget.observe(&last.endpoint, priority, 429, "", Instant::now());
                 }
             }
-            done
+            result
         });
-        match timeout(PATIENCE + self.config.timeout() * REQUESTS_A_STEP, work).await {
-            Ok(Ok(done)) => done,
+        match timeout(WAIT_MAX + self.config.timeout() * REQUESTS_PER_STEP, work).await {
+            Ok(Ok(result)) => result,
             _ => Err(Failure::Unknown("the operation timed out".into())),
         }
     }
+
+    #[deprecated = "renamed to `parse_webhook`"]
+    pub async fn hear(
+        &self,
+        webhook: Message,
+    ) -> Result<(WebhookEvent, (u16, &'static str)), Failure> {
+        self.parse_webhook(webhook).await
+    }
 }
 
-fn back(base: &str, secret: &str, terms: &Terms) -> String {
+fn return_url(base: &str, secret: &str, terms: &Terms) -> String {
     format!("{base}/back/{}", Link::bare(terms).seal(secret.as_bytes()))
 }

@@ -1,33 +1,34 @@
-//! Turns a provider's news about refunds into commands, and compares each amount with what the sale owes under that number.
+//! Converts the refunds that a provider reports to commands, and checks each amount against what the sale owes.
 //!
-//! A sale that has lost a refund in a restore uses its number again. The provider takes that for a retry, and reports the
-//! lost refund. Its money counts towards the new one: a new number for the full amount would pay the same tickets twice.
+//! A refund's number is its idempotency key. If a restore loses a refund, the sale reuses its number, and the provider
+//! reports the lost refund as if it were retried. That amount counts towards the new refund, because requesting the
+//! full amount under a new number would refund the same tickets twice.
 
 use actors::payment_worker::Terms;
 use domain::after_sale::TEXT_MAX;
 use domain::command::{Command, Service};
 use domain::ids::OrderId;
-use domain::sale::Due;
+use domain::sale::PaymentTask;
 use domain::{ChargeDisposition, ChargeName, Money, OutsideKind, OutsideRefund, Payment};
 use payments::PaymentId;
-use payments::sandbox::{Charge, DisputeState, Refund, RefundState, Standing};
+use payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState};
 
 use super::{Provider, ProviderClient, Reply};
 
 const LOG_TARGET: &str = "onsale::providers::refunds";
 
-/// Returns the command that stops a refund which the provider will never make. Other steps have none.
-pub fn stop(due: &Due, why: &str) -> Vec<Command<'static>> {
-    refused(due, why, true)
+/// Returns the command that stops a refund which the provider will never make. It is empty for other steps.
+pub fn stop(due: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
+    refusal_for(due, reason, true)
 }
 
 /// Returns the command that notes why a refund has to wait.
-pub fn delay(due: &Due, why: &str) -> Vec<Command<'static>> {
-    refused(due, why, false)
+pub fn delay(due: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
+    refusal_for(due, reason, false)
 }
 
-fn refused(due: &Due, why: &str, is_final: bool) -> Vec<Command<'static>> {
-    let Due::Refund {
+fn refusal_for(due: &PaymentTask, reason: &str, is_final: bool) -> Vec<Command<'static>> {
+    let PaymentTask::Refund {
         order,
         provider,
         reference,
@@ -37,33 +38,28 @@ fn refused(due: &Due, why: &str, is_final: bool) -> Vec<Command<'static>> {
     else {
         return Vec::new();
     };
-    vec![refusal(
-        (
-            order,
-            ChargeName {
-                provider,
-                reference,
-            },
-            number,
-        ),
-        why,
-        is_final,
-    )]
+    let charge = ChargeName {
+        provider,
+        reference,
+    };
+    vec![refusal(order, charge, number, reason, is_final)]
 }
 
 fn refusal(
-    (order, charge, number): (OrderId, ChargeName, u16),
-    why: &str,
+    order: OrderId,
+    charge: ChargeName,
+    number: u16,
+    message: &str,
     is_final: bool,
 ) -> Command<'static> {
-    let parts = why
+    let parts = message
         .strip_suffix(')')
-        .and_then(|why| why.rsplit_once(" (request ID "));
-    let [reason, request_id] = <[&str; 2]>::from(parts.unwrap_or((why, ""))).map(|text| {
-        let kept = text
+        .and_then(|it| it.rsplit_once(" (request ID "));
+    let [reason, request_id] = <[&str; 2]>::from(parts.unwrap_or((message, ""))).map(|text| {
+        let truncated = text
             .char_indices()
             .take_while(|(at, it)| at + it.len_utf8() <= TEXT_MAX);
-        String::from_iter(kept.map(|(_, it)| it))
+        String::from_iter(truncated.map(|(_, it)| it))
     });
     if is_final {
         Service::StopRefund {
@@ -97,15 +93,12 @@ pub(super) fn failure_reason(
         .iter()
         .filter(|it| it.state == RefundState::Failed);
     let number = failed.map(|it| it.number).max()?;
-    Some(refusal(
-        (order, name.clone(), number),
-        charge.refund_failure.as_ref()?,
-        false,
-    ))
+    let reason = charge.refund_failure.as_ref()?;
+    Some(refusal(order, name.clone(), number, reason, false))
 }
 
 impl Provider {
-    /// Returns the commands for the money that left a charge without the sale asking for it.
+    /// Returns the commands for refunds and reversals that the sale did not request.
     pub(super) fn outside_refunds(
         &self,
         order: OrderId,
@@ -118,74 +111,73 @@ impl Provider {
         // Failures come first, or a refund and its replacement could add up to the whole charge.
         let mut all = Vec::from_iter(&charge.outside);
         all.sort_by_key(|it| it.state != RefundState::Failed);
-        Vec::from_iter(all.into_iter().filter_map(|told| {
+        Vec::from_iter(all.into_iter().filter_map(|outside| {
             let amount = self
                 .units
-                .from_provider(&charge.currency, told.amount.min(charge.amount));
-            let kind = match (told.overlaps_dispute, told.is_reversal) {
+                .from_provider(&charge.currency, outside.amount.min(charge.amount));
+            let kind = match (outside.overlaps_dispute, outside.is_reversal) {
                 (true, true) => OutsideKind::Reversal,
                 (true, false) => OutsideKind::Unspecified,
                 (false, _) => OutsideKind::Refund,
             };
             let refund = OutsideRefund {
-                reference: told.id.clone(),
+                reference: outside.id.clone(),
                 amount: amount.filter(|amount| *amount > 0)?,
                 kind,
-                has_failed: told.state == RefundState::Failed
+                has_failed: outside.state == RefundState::Failed
                     || kind == OutsideKind::Reversal && is_won,
             };
-            Some(
-                Service::RecordOutsideRefund {
-                    order,
-                    charge: name.clone(),
-                    refund,
-                }
-                .into(),
-            )
+            Some(Command::from(Service::RecordOutsideRefund {
+                order,
+                charge: name.clone(),
+                refund,
+            }))
         }))
     }
 
-    /// Drops from a webhook the completed refunds that are not known to cover what is owed. The cashier asks about those.
+    /// Removes a webhook's completed refunds unless they are known to cover what is owed. The payment worker polls
+    /// those.
     ///
     /// `payment` may come from a replica that lags, because the amount under a number never changes.
-    pub fn check_refunds(&self, standing: &mut Standing, payment: Option<&Payment>) {
-        for charge in &mut standing.charges {
-            let ours = payment.and_then(|payment| {
-                payment.charges.iter().find(|ours| {
-                    ours.reference.as_bytes() == charge.id.as_bytes()
-                        && payment.taker(ours) == self.name
+    pub fn check_refunds(&self, status: &mut PaymentStatus, payment: Option<&Payment>) {
+        for charge in &mut status.charges {
+            let recorded = payment.and_then(|payment| {
+                payment.charges.iter().find(|it| {
+                    it.reference.as_bytes() == charge.id.as_bytes()
+                        && payment.taker(it) == self.name
                 })
             });
-            self.check_charge(charge, ours);
+            self.check_charge(charge, recorded);
         }
     }
 
-    fn check_charge(&self, charge: &mut Charge, ours: Option<&domain::Charge>) {
+    fn check_charge(&self, charge: &mut Charge, recorded: Option<&domain::Charge>) {
         let owed = |number| {
-            let part = ours?
+            let part = recorded?
                 .parts()
                 .iter()
-                .chain(&ours?.outside().withdrawn)
+                .chain(&recorded?.outside().withdrawn)
                 .find(|part| part.number == number)?;
-            self.units.to_provider(ours?.money.currency(), part.amount)
+            self.units
+                .to_provider(recorded?.money.currency(), part.amount)
         };
         keep_paid(charge, |refund| {
             owed(refund.number).is_some_and(|owed| refund.amount >= owed)
         });
 
-        // The rest of a whole refund was paid under later numbers. If one of those fails, so has the refund.
-        if let Some(ours) = ours.filter(|ours| {
-            ours.lot == ChargeDisposition::Refunded
-                && ours.parts().is_empty()
-                && ours.outside().withdrawn.is_empty()
+        // The remainder of a full refund was paid under later numbers. If one of those fails, the refund has failed.
+        if let Some(recorded) = recorded.filter(|recorded| {
+            recorded.lot == ChargeDisposition::Refunded
+                && recorded.parts().is_empty()
+                && recorded.outside().withdrawn.is_empty()
         }) && !is_repaid(charge)
             && charge
                 .refunds
                 .iter()
-                .any(|it| it.state == RefundState::Failed && it.number > ours.failed)
+                .any(|it| it.state == RefundState::Failed && it.number > recorded.failed)
         {
             charge.refunds.push(Refund {
-                number: ours.failed,
+                number: recorded.failed,
                 state: RefundState::Failed,
                 amount: charge.amount,
             });
@@ -194,16 +186,16 @@ impl Provider {
 }
 
 impl ProviderClient {
-    /// Returns the number of the refund that is due, if it is of this charge and the provider has paid all of it.
+    /// Returns the number of the due refund, if it belongs to this charge and the provider has paid it in full.
     pub(super) async fn paid_refund(
         &self,
         provider: &Provider,
         payment: PaymentId,
-        due: &Due,
+        due: &PaymentTask,
         terms: Terms,
         charge: &Charge,
     ) -> Option<u16> {
-        let Due::Refund {
+        let PaymentTask::Refund {
             reference,
             number,
             money,
@@ -224,19 +216,12 @@ impl ProviderClient {
         if paid == owed || paid == 0 {
             return Some(*number);
         }
-        let is_covered = paid > owed
-            || is_repaid(charge)
-            || (!is_part
-                && self
-                    .pay_rest(
-                        provider,
-                        payment,
-                        due.clone(),
-                        terms,
-                        owed.checked_sub(paid)?,
-                    )
-                    .await
-                    .is_some());
+        let mut is_covered = paid > owed || is_repaid(charge);
+        if !is_covered && !is_part {
+            let rest = owed.checked_sub(paid)?;
+            let top_up = self.pay_rest(provider, payment, due.clone(), terms, rest);
+            is_covered = top_up.await.is_some();
+        }
         let advice = if is_covered {
             "The buyer now has at least what is owed. Run `onsale ctl money reconcile` before this order gets another refund"
         } else {
@@ -259,12 +244,12 @@ impl ProviderClient {
         &self,
         provider: &Provider,
         payment: PaymentId,
-        mut due: Due,
+        mut due: PaymentTask,
         terms: Terms,
         mut rest: i64,
     ) -> Option<()> {
         while rest > 0 {
-            let Due::Refund {
+            let PaymentTask::Refund {
                 reference,
                 number,
                 money,
@@ -278,10 +263,10 @@ impl ProviderClient {
             (*number, *money, *is_part) =
                 (number.checked_add(1)?, Money { amount, ..*money }, true);
             let (reference, number) = (reference.clone(), *number);
-            let Reply::Stands(standing) = self.call(provider, payment, &due, terms).await? else {
+            let Reply::Status(status) = self.call(provider, payment, &due, terms).await? else {
                 return None;
             };
-            let charge = standing
+            let charge = status
                 .charges
                 .iter()
                 .find(|it| it.id.as_bytes() == reference.as_bytes())?;
@@ -291,7 +276,7 @@ impl ProviderClient {
     }
 }
 
-/// Drops the completed refunds that `is_paid` does not confirm, unless the whole charge has gone back.
+/// Removes the completed refunds that `is_paid` does not confirm, unless the whole charge has been refunded.
 pub(super) fn keep_paid(charge: &mut Charge, is_paid: impl Fn(&Refund) -> bool) {
     if !is_repaid(charge) {
         charge

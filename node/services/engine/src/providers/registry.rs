@@ -1,4 +1,5 @@
-//! All payment accounts of a node, from its configuration and from the cluster map, and which of them an event may use.
+//! The registry of payment accounts, and the rules for which of them an event may use. An account is either
+//! *configured* in the node's file, or *stored* in the cluster map.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
@@ -21,7 +22,7 @@ const LOG_TARGET: &str = "onsale::providers";
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// The most charges for unknown events that a stored account may report. The cluster's list of them is shared.
-const STRAYS_MAX: usize = 100;
+const UNMATCHED_MAX: usize = 100;
 
 /// Clones share their accounts, and with them each account's request budget.
 #[derive(Clone, Default)]
@@ -45,14 +46,14 @@ struct Opened {
 }
 
 impl From<&PaymentConfig> for Providers {
-    /// Makes them without breakers.
+    /// Creates a registry without circuit breakers.
     fn from(config: &PaymentConfig) -> Providers {
         Providers::new(config, |_| Breaker::default())
     }
 }
 
 impl Providers {
-    /// Makes them with the node's breakers.
+    /// Creates a registry whose providers use the node's circuit breakers.
     pub fn behind(config: &PaymentConfig, breakers: &Breakers) -> Providers {
         Providers {
             breakers: breakers.clone(),
@@ -62,10 +63,8 @@ impl Providers {
 
     fn new(config: &PaymentConfig, breaker_of: impl Fn(&str) -> Breaker) -> Providers {
         let configured = config.providers.iter().map(|config| {
-            (
-                Arc::new(Provider::new(config, breaker_of(&config.name))),
-                config.organiser.clone(),
-            )
+            let provider = Provider::new(config, breaker_of(&config.name));
+            (Arc::new(provider), config.organiser.clone())
         });
         Providers {
             configured: configured.collect(),
@@ -73,7 +72,7 @@ impl Providers {
         }
     }
 
-    /// Names the private addresses that organisers' accounts may call.
+    /// Sets the private addresses that organisers' accounts may call.
     pub fn allowing(self, allow_private: Vec<String>) -> Providers {
         Providers {
             allow_private,
@@ -93,7 +92,7 @@ impl Providers {
             .try_for_each(|(provider, _)| provider.open())
     }
 
-    /// Finds a configured account by its name; without a name, the first.
+    /// Finds a configured account by name. An empty name selects the first.
     pub fn find(&self, name: &str) -> Option<&Arc<Provider>> {
         let mut configured = self.configured.iter().map(|(provider, _)| provider);
         configured.find(|provider| name.is_empty() || provider.name.is(name))
@@ -140,7 +139,7 @@ impl Providers {
             .collect()
     }
 
-    /// Returns the accounts of an organiser's events that are not bound.
+    /// Returns the accounts used by an organiser's events that are not bound to specific ones.
     pub fn defaults<'a>(&'a self, map: &'a Map, organiser: &'a str) -> Vec<&'a str> {
         // An account that is switched off counts, so that its money does not quietly go to the operator.
         let has_own = map
@@ -180,13 +179,11 @@ impl Providers {
             .filter(|provider| self.serves(provider, sale))
     }
 
-    /// Returns whether an account may hold payments of an event. The operator vouches for a configured one.
+    /// Returns whether an account may hold an event's payments. Configured accounts are always trusted.
     pub fn serves(&self, provider: &Provider, sale: SaleId) -> bool {
         let map = self.map();
-        match (
-            map.payment_accounts.get(provider.name.as_str()),
-            map.sales.get(&sale.0),
-        ) {
+        let account = map.payment_accounts.get(provider.name.as_str());
+        match (account, map.sales.get(&sale.0)) {
             (Some(account), Some(event)) => {
                 account.organiser == event.organiser || account.former_sale_ids.contains(&sale.0)
             }
@@ -194,7 +191,7 @@ impl Providers {
         }
     }
 
-    /// Returns whether an account may report new money for an event: it is shared, or that of the event's organiser.
+    /// Returns whether an account may report new payments for an event. It must be shared, or the organiser's own.
     pub fn may_collect(&self, provider: &Provider, sale: SaleId) -> bool {
         let (map, name) = (self.map(), provider.name.as_str());
         let organiser = map.sales.get(&sale.0).map(|sale| sale.organiser.as_str());
@@ -202,15 +199,15 @@ impl Providers {
             (Some(account), _) if account.kind == stored::PLATFORM => false,
             (Some(account), Some(organiser)) => account.organiser == organiser,
             (Some(_), None) => {
-                map.strays.keys().filter(|id| id.provider == name).count() < STRAYS_MAX
+                map.strays.keys().filter(|id| id.provider == name).count() < UNMATCHED_MAX
             }
-            (None, _) => self.visible(&map).any(|(known, owner)| {
-                known == name && (owner.is_none() || organiser.is_none() || owner == organiser)
+            (None, _) => self.visible(&map).any(|(other, owner)| {
+                other == name && (owner.is_none() || organiser.is_none() || owner == organiser)
             }),
         }
     }
 
-    /// Returns whether an event may know one merchant under two names, each of which gets every webhook.
+    /// Returns whether two of an event's accounts could be the same merchant, so that both receive every webhook.
     pub fn is_ambiguous(&self, provider: &Provider, sale: SaleId) -> bool {
         let map = self.map();
         let organiser = map.sales.get(&sale.0).map_or("", |sale| &sale.organiser);
@@ -234,18 +231,11 @@ impl Providers {
         map.payment_accounts
             .get(platform)
             .filter(|it| it.kind == stored::PLATFORM)?;
-        Some(
-            stored::connected(
-                &map,
-                platform,
-                &payments::account::connected_account(webhook)?,
-            )?
-            .name
-            .clone(),
-        )
+        let id = payments::account::connected_account(webhook)?;
+        Some(stored::connected(&map, platform, &id)?.name.clone())
     }
 
-    /// Opens an account that need not be stored yet, and connects to nothing. An error begins with the field.
+    /// Opens an account that need not be stored yet, without connecting. An error starts with the field's name.
     pub fn open_stored(
         &self,
         account: &PutPaymentAccount,
@@ -284,20 +274,20 @@ impl Providers {
         let platform = map.payment_accounts.get(&account.platform).cloned();
         let link_revocations = map.keyring.as_ref().map_or(0, |it| it.link_revocations);
         let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = opened
+        if let Some(cached) = opened
             .get(&account.name)
             .filter(|it| it.account == *account && it.platform == platform)
             .filter(|it| it.link_revocations == link_revocations)
             .filter(|it| it.provider.is_some() || it.at.elapsed() < RETRY_AFTER)
         {
-            return known.provider.clone();
+            return cached.provider.clone();
         }
         let master = self.router.get()?.upgrade()?.master_file().read();
         let provider = master
-            .map_err(|why| format!("cannot read the master key: {why:#}"))
+            .map_err(|error| format!("cannot read the master key: {error:#}"))
             .and_then(|master| stored::config(account, map, &master, &self.allow_private))
-            .inspect_err(|why| {
-                tracing::error!(target: LOG_TARGET, provider = account.name, why, "this node cannot use a payment account");
+            .inspect_err(|error| {
+                tracing::error!(target: LOG_TARGET, provider = account.name, why = error, "this node cannot use a payment account");
             })
             .map(|config| Arc::new(Provider::new(&config, self.breakers.of(Kind::Payment, &account.name))))
             .ok();

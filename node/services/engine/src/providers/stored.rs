@@ -1,5 +1,5 @@
-//! Turns a payment account of the cluster map into a provider's configuration. Its settings are texts under the names
-//! that [`KINDS`] lists. Keys are among these texts, so a stored account never names a file.
+//! Converts a payment account stored in the cluster map to a provider configuration. Its settings are strings, named as
+//! in [`KINDS`]. Keys are stored inline, so a stored account can never refer to a file.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ pub enum Field {
     Optional,
     /// `true` or `false`, and optional.
     Flag,
-    /// Is encrypted, and never returned.
+    /// Stored encrypted, and never returned.
     Secret,
 }
 
@@ -47,7 +47,7 @@ pub const KINDS: [(&str, &[(&str, Field)]); 7] = {
     ]
 };
 
-/// The secrets for which a node's configuration has files.
+/// The secrets that a node's configuration would read from files.
 const KEYS: [&str; 4] = ["private_key", "alipay_key", "wechatpay_key", "issuer"];
 
 /// Returns nothing for an unknown kind.
@@ -69,7 +69,7 @@ pub fn addresses(account: &PutPaymentAccount) -> Settings {
     settings
 }
 
-/// Secrets cannot be decrypted for another owner or address, so they are never sent elsewhere.
+/// Returns the encryption context. It binds secrets to their owner and addresses, so they cannot be redirected.
 pub(crate) fn context(account: &PutPaymentAccount) -> String {
     json!([
         "payment account",
@@ -101,7 +101,7 @@ pub fn connected<'a>(map: &'a Map, platform: &str, id: &str) -> Option<&'a PutPa
         it.platform == platform
             && settings(it)
                 .get("account_id")
-                .is_some_and(|known| known == id)
+                .is_some_and(|other| other == id)
     })
 }
 
@@ -115,10 +115,10 @@ pub(super) fn check_addresses(
     let guard = AddressGuard::new(allow_private)?;
     addresses(account)
         .iter()
-        .try_for_each(|(name, url)| guard.check(url).map_err(|why| format!("{name}: {why}")))
+        .try_for_each(|(name, url)| guard.check(url).map_err(|error| format!("{name}: {error}")))
 }
 
-/// An error begins with the field, and quotes no value.
+/// An error starts with the field's name, and never quotes a value.
 pub(super) fn config(
     account: &PutPaymentAccount,
     map: &Map,
@@ -170,7 +170,7 @@ pub(super) fn config(
         .map_err(|_| "settings: this version of Onsale cannot read them")?;
     settings
         .check()
-        .map_err(|(name, why)| format!("{name}: {why}"))?;
+        .map_err(|(name, error)| format!("{name}: {error}"))?;
     let owner = format!("{}\n{}", account.name, account.organiser);
     Ok(ProviderConfig {
         name: account.name.clone(),

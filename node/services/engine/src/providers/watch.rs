@@ -13,9 +13,9 @@ use tokio::time::{Instant, sleep};
 use super::Providers;
 use super::budget::Priority;
 
-const EVERY: Duration = Duration::from_millis(250);
+const INTERVAL: Duration = Duration::from_millis(250);
 
-/// Starts a task that runs for as long as the node has its sales.
+/// Spawns a task that runs until `sales` is dropped.
 pub fn spawn(
     providers: Providers,
     sales: Weak<Sales>,
@@ -61,7 +61,7 @@ pub fn spawn(
                 accepted.inc_by(received.accepted);
                 rejected.inc_by(received.rejected);
             }
-            sleep(EVERY).await;
+            sleep(INTERVAL).await;
         }
     });
     Ok(())

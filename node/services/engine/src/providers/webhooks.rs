@@ -10,7 +10,7 @@ use super::Provider;
 
 const LOG_TARGET: &str = "onsale::providers";
 
-/// Anybody can send a webhook, so an account warns at most this often.
+/// Anyone can send a webhook, so the warning is rate-limited for each account.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// The webhooks that this node has received for one account.
@@ -36,7 +36,7 @@ impl Provider {
         self.lock_webhooks().counts.accepted += 1;
     }
 
-    pub fn note_rejected_webhook(&self, why: &dyn Display) {
+    pub fn note_rejected_webhook(&self, reason: &dyn Display) {
         let mut webhooks = self.lock_webhooks();
         webhooks.counts.rejected += 1;
         if webhooks.warned.is_none_or(|at| at.elapsed() >= WARN_EVERY) {
@@ -44,7 +44,7 @@ impl Provider {
             let WebhookCounts { accepted, rejected } = webhooks.counts;
             tracing::warn!(
                 target: LOG_TARGET,
-                provider = self.name.as_str(), %why, accepted, rejected,
+                provider = self.name.as_str(), why = %reason, accepted, rejected,
                 "a payment webhook was rejected, so disputes and refunds may go unnoticed. Check \
                  the account's webhook secret, keys and permissions, and this node's clock"
             );

@@ -1,5 +1,5 @@
-//! The connections to a real provider: HTTPS by the authorities of this machine, with a deadline and a limit on each answer.
-//! Every request waits for its turn in the account's budget, and is repeated after a 429.
+//! The blocking HTTPS client for real payment providers. It uses the system trust store, and limits the time and size
+//! of each response. Every request waits for a slot in the account's budget, and is retried after a 429.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -8,22 +8,22 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use onsale_auth::trust::Trust;
 use payments::account::Failure;
-use payments::account::wire::{Answer, Message, Request, Wire};
+use payments::account::wire::{Message, Request, Response, Transport};
 use tokio::time::Instant;
 use ureq::Agent;
 
 use super::budget::{self, Budget, Priority};
 
-/// A statement may take this long.
-const FILE_LIMIT: Duration = Duration::from_secs(300);
-/// The time that one step may spend waiting for the budget.
-pub const PATIENCE: Duration = Duration::from_secs(15);
+/// The timeout for downloading a statement.
+const FILE_TIMEOUT: Duration = Duration::from_secs(300);
+/// The time that one step, an operation of one or more requests, may wait for the budget.
+pub const WAIT_MAX: Duration = Duration::from_secs(15);
 /// The pauses before a request is repeated after a 429.
 const RETRY_AFTER_MS: [u64; 5] = [200, 400, 800, 1_600, 3_200];
 
-// Adapters know nothing of budgets and breakers, so a step's thread carries these past them.
+// Provider adapters are unaware of budgets and circuit breakers, so this state bypasses them in thread-locals.
 thread_local! {
-    /// The priority of the running step, and the end of its patience.
+    /// The running step's priority, and its deadline for waiting.
     static STEP: Cell<Option<(Priority, Instant)>> = const { Cell::new(None) };
     static LAST: Cell<Option<Exchange>> = const { Cell::new(None) };
 }
@@ -35,22 +35,22 @@ pub struct Exchange {
     pub status: Option<u16>,
 }
 
-/// Returns whether an HTTP status says that the provider is up. A 500 may be the fault of one payment.
+/// Returns whether an HTTP status shows that the provider is up. A 500 may be specific to one payment.
 pub fn is_up(status: u16) -> bool {
     !matches!(status, 502..=504)
 }
 
-/// Does blocking work at a priority, and returns its last request too.
-pub(super) fn watched<T>(
+/// Runs blocking work at a priority. Also returns the last request that it sent.
+pub(super) fn run_step<T>(
     priority: Priority,
     deadline: Instant,
     work: impl FnOnce() -> T,
 ) -> (T, Option<Exchange>) {
     STEP.set(Some((priority, deadline)));
     LAST.set(None);
-    let done = work();
+    let result = work();
     STEP.set(None);
-    (done, LAST.take())
+    (result, LAST.take())
 }
 
 pub fn exhausted() -> Failure {
@@ -65,13 +65,13 @@ pub struct Https {
 impl Https {
     pub(super) fn new(
         destination: outbound::Destination,
-        limit: Duration,
+        timeout: Duration,
         connections: usize,
         budget: Arc<Budget>,
     ) -> anyhow::Result<Https> {
         let options = outbound::Options {
             tls: Some(Trust::default().config()?),
-            timeout: Some(limit),
+            timeout: Some(timeout),
             idle_connections: Some(connections),
             ..Default::default()
         };
@@ -81,27 +81,27 @@ impl Https {
         })
     }
 
-    fn exchange(&self, request: &Request) -> Result<Answer, ureq::Error> {
-        let mut head = ureq::http::Request::builder()
+    fn exchange(&self, request: &Request) -> Result<Response, ureq::Error> {
+        let mut builder = ureq::http::Request::builder()
             .method(request.method)
             .uri(&request.url);
         for (name, value) in &request.message.headers {
-            head = head.header(name, value);
+            builder = builder.header(name, value);
         }
-        let mut answer = match request.method {
-            "GET" => self.run(head.body(())?, request.is_file),
-            _ => self.run(head.body(&request.message.body[..])?, request.is_file),
+        let mut response = match request.method {
+            "GET" => self.run(builder.body(())?, request.is_file),
+            _ => self.run(builder.body(&request.message.body[..])?, request.is_file),
         }?;
-        let headers = (answer.headers().iter())
+        let headers = (response.headers().iter())
             .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())))
             .collect();
-        let body = answer
+        let body = response
             .body_mut()
             .with_config()
             .limit(request.answer_bytes_max());
         let body = body.read_to_vec()?;
-        Ok(Answer {
-            status: answer.status().as_u16(),
+        Ok(Response {
+            status: response.status().as_u16(),
             message: Message { headers, body },
         })
     }
@@ -114,17 +114,17 @@ impl Https {
         if !is_file {
             return self.agent.run(request);
         }
-        let patient = self.agent.configure_request(request);
+        let builder = self.agent.configure_request(request);
         self.agent
-            .run(patient.timeout_global(Some(FILE_LIMIT)).build())
+            .run(builder.timeout_global(Some(FILE_TIMEOUT)).build())
     }
 }
 
-impl Wire for Https {
-    fn send(&self, request: &Request) -> Result<Answer, Failure> {
+impl Transport for Https {
+    fn send(&self, request: &Request) -> Result<Response, Failure> {
         let (priority, deadline) = STEP
             .get()
-            .unwrap_or((Priority::Bulk, Instant::now() + FILE_LIMIT));
+            .unwrap_or((Priority::Bulk, Instant::now() + FILE_TIMEOUT));
         let endpoint = budget::endpoint(request.method, &request.url);
         let mut pauses = RETRY_AFTER_MS.map(Duration::from_millis).into_iter();
         loop {
@@ -133,31 +133,31 @@ impl Wire for Https {
             {
                 sleep(at - Instant::now());
             }
-            let turn = self
+            let slot = self
                 .budget
                 .reserve(&endpoint, priority, Instant::now(), deadline);
-            sleep(turn.map_err(|_| exhausted())? - Instant::now());
+            sleep(slot.map_err(|_| exhausted())? - Instant::now());
             if !self.budget.spend(&endpoint, priority, Instant::now()) {
                 continue;
             }
-            let answer = self.exchange(request);
+            let response = self.exchange(request);
             LAST.set(Some(Exchange {
                 endpoint: endpoint.clone(),
-                status: answer.as_ref().ok().map(|it| it.status),
+                status: response.as_ref().ok().map(|it| it.status),
             }));
-            let answer = answer.map_err(|error| {
+            let response = response.map_err(|error| {
                 Failure::Unknown(match error {
-                    // It would quote the address, which may carry a signature.
+                    // This error would quote the URL, which may contain a signature.
                     ureq::Error::BadUri(_) => "the URL is not valid".into(),
                     error => error.to_string(),
                 })
             })?;
-            let (retry_after, now) = (answer.message.header("retry-after"), Instant::now());
+            let (retry_after, now) = (response.message.header("retry-after"), Instant::now());
             self.budget
-                .observe(&endpoint, priority, answer.status, retry_after, now);
+                .observe(&endpoint, priority, response.status, retry_after, now);
             match pauses.next() {
-                Some(pause) if answer.status == 429 && now + pause < deadline => sleep(pause),
-                _ => return Ok(answer),
+                Some(pause) if response.status == 429 && now + pause < deadline => sleep(pause),
+                _ => return Ok(response),
             }
         }
     }

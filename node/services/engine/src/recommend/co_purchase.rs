@@ -1,6 +1,5 @@
-//! The reference: events that the same buyers bought, ranked by the log-likelihood ratio (Dunning 1993), which
-//! does not take what everybody buys for a likeness. Pairs are counted when they are asked for, so memory
-//! grows by buyers and their events alone, up to a bound.
+//! The default recommender. It ranks events with shared buyers by the log-likelihood ratio (Dunning 1993), which does
+//! not mistake popularity for similarity. Pairs are counted on demand, so only each buyer's events are stored.
 
 use std::collections::HashMap;
 
@@ -8,14 +7,14 @@ use domain::ids::SaleId;
 
 use super::{Pseudonym, Recommendation, Recommender};
 
-/// Buyers who are learned of; later ones are not.
+/// Further buyers are ignored.
 const BUYERS_MAX: usize = 200_000;
-/// Events of one buyer; who buys more is hardly one person.
+/// The most events stored for a buyer. An account that buys more is unlikely to be one person.
 const EVENTS_MAX: usize = 32;
-/// An event is named only when so many bought both: what is said must not tell of anybody.
-const SUPPORT_LEAST: u64 = 5;
-/// Below this ratio it is chance (1 in 100, chi square with one degree of freedom).
-const RATIO_LEAST: f64 = 6.63;
+/// The fewest shared buyers for a recommendation, so that it reveals nothing about an individual.
+const SUPPORT_MIN: u64 = 5;
+/// The significance threshold: p = 0.01 for chi-squared with one degree of freedom.
+const RATIO_MIN: f64 = 6.63;
 
 #[derive(Debug, Default)]
 pub struct CoPurchases {
@@ -33,50 +32,47 @@ impl Recommender for CoPurchases {
         }
     }
 
-    fn recommend(&self, event: SaleId, most: usize) -> Vec<Recommendation> {
-        // By event: buyers of it, and buyers of both.
+    fn recommend(&self, event: SaleId, limit: usize) -> Vec<Recommendation> {
+        // For each other event: all its buyers, and those who also bought `event`.
         let mut counts: HashMap<SaleId, (u64, u64)> = HashMap::new();
-        let mut of_event = 0;
+        let mut buyers = 0;
         for events in self.buyers.values() {
             let bought = events.contains(&event);
-            of_event += u64::from(bought);
+            buyers += u64::from(bought);
             for other in events.iter().filter(|other| **other != event) {
                 let (all, both) = counts.entry(*other).or_default();
                 *all += 1;
                 *both += u64::from(bought);
             }
         }
-        let everybody = self.buyers.len() as u64;
-        let mut found: Vec<(f64, Recommendation)> = counts
+        let total = self.buyers.len() as u64;
+        let mut ranked: Vec<(f64, Recommendation)> = counts
             .into_iter()
-            .filter(|(_, (_, both))| *both >= SUPPORT_LEAST)
-            // More than if one had nothing to do with the other.
-            .filter(|(_, (all, both))| both * everybody > all * of_event)
+            .filter(|(_, (_, both))| *both >= SUPPORT_MIN)
+            // Keep pairs that occur more often than if the events were independent.
+            .filter(|(_, (all, both))| both * total > all * buyers)
             .map(|(other, (all, both))| {
-                let likeness = both as f64 / ((all * of_event) as f64).sqrt();
+                let likeness = both as f64 / ((all * buyers) as f64).sqrt();
                 let recommendation = Recommendation {
                     event: other,
                     likeness: (likeness * 100.0).round() / 100.0,
                 };
-                (ratio(everybody, of_event, all, both), recommendation)
+                (ratio(total, buyers, all, both), recommendation)
             })
-            .filter(|(ratio, _)| *ratio >= RATIO_LEAST)
+            .filter(|(ratio, _)| *ratio >= RATIO_MIN)
             .collect();
-        found.sort_by(|(one, of_one), (other, of_other)| {
-            let by_ratio = other.total_cmp(one);
-            by_ratio.then(of_one.event.cmp(&of_other.event))
-        });
-        let found = found.into_iter().take(most);
-        found.map(|(_, recommendation)| recommendation).collect()
+        ranked.sort_by(|a, b| b.0.total_cmp(&a.0).then(a.1.event.cmp(&b.1.event)));
+        let ranked = ranked.into_iter().take(limit);
+        ranked.map(|(_, recommendation)| recommendation).collect()
     }
 }
 
-/// Twice the log-likelihood ratio of a two by two table.
-fn ratio(everybody: u64, one: u64, other: u64, both: u64) -> f64 {
-    let neither = (everybody + both).saturating_sub(one + other);
-    let cells = [both, one - both, other - both, neither];
-    let rows = [one, everybody - one];
-    let columns = [other, everybody - other];
+/// Returns twice the log-likelihood ratio of a 2×2 contingency table.
+fn ratio(total: u64, first: u64, second: u64, both: u64) -> f64 {
+    let neither = (total + both).saturating_sub(first + second);
+    let cells = [both, first - both, second - both, neither];
+    let rows = [first, total - first];
+    let columns = [second, total - second];
     let entropy = |counts: &[u64]| -> f64 {
         let all: u64 = counts.iter().sum();
         let parts = counts.iter().filter(|count| **count > 0);
@@ -98,54 +94,48 @@ mod tests {
         found.iter().map(|found| found.event.0).collect()
     }
 
-    /// Two tastes, one event that everybody goes to, one that a few buyers of the first bought too.
-    fn town() -> CoPurchases {
-        let mut chance = StdRng::seed_from_u64(7);
-        let mut town = CoPurchases::default();
+    /// Two audiences buy events 1–3 and 4–6. Both buy event 7, and four buyers of event 1 also buy event 8.
+    fn trained() -> CoPurchases {
+        let mut rng = StdRng::seed_from_u64(7);
+        let mut model = CoPurchases::default();
         for buyer in 0..4_000_u64 {
             let taste = if buyer % 2 == 0 { [1, 2, 3] } else { [4, 5, 6] };
             for event in taste {
-                if chance.random_bool(0.3) {
-                    town.learn(Pseudonym(buyer), SaleId(event));
+                if rng.random_bool(0.3) {
+                    model.learn(Pseudonym(buyer), SaleId(event));
                 }
             }
-            if chance.random_bool(0.7) {
-                town.learn(Pseudonym(buyer), SaleId(7));
+            if rng.random_bool(0.7) {
+                model.learn(Pseudonym(buyer), SaleId(7));
             }
         }
         for buyer in 10_000..10_004 {
-            town.learn(Pseudonym(buyer), SaleId(1));
-            town.learn(Pseudonym(buyer), SaleId(8));
+            model.learn(Pseudonym(buyer), SaleId(1));
+            model.learn(Pseudonym(buyer), SaleId(8));
         }
-        town
+        model
     }
 
     #[test]
-    fn what_goes_together_is_found_and_what_everybody_buys_is_not() {
-        let town = town();
-        let mut of_first = events(&town.recommend(SaleId(1), 9));
-        of_first.sort_unstable();
-        assert_eq!(of_first, [2, 3]);
-        let of_fifth = town.recommend(SaleId(5), 1);
-        assert_eq!(of_fifth.len(), 1);
-        assert!([4, 6].contains(&of_fifth[0].event.0));
-        assert!((0.2..0.5).contains(&of_fifth[0].likeness), "{of_fifth:?}");
-        assert!(town.recommend(SaleId(99), 9).is_empty());
+    fn related_events_are_recommended_but_merely_popular_ones_are_not() {
+        let model = trained();
+        let mut related = events(&model.recommend(SaleId(1), 9));
+        related.sort_unstable();
+        assert_eq!(related, [2, 3]);
+        let best = model.recommend(SaleId(5), 1);
+        assert_eq!(best.len(), 1);
+        assert!([4, 6].contains(&best[0].event.0));
+        assert!((0.2..0.5).contains(&best[0].likeness), "{best:?}");
+        assert!(model.recommend(SaleId(99), 9).is_empty());
     }
 
     #[test]
-    fn a_few_buyers_are_not_told_of() {
-        let mut town = town();
-        assert!(
-            !events(&town.recommend(SaleId(8), 9)).contains(&1),
-            "four bought both"
-        );
-        town.learn(Pseudonym(10_004), SaleId(1));
-        town.learn(Pseudonym(10_004), SaleId(8));
-        assert!(
-            events(&town.recommend(SaleId(8), 9)).contains(&1),
-            "five did"
-        );
+    fn recommendation_needs_five_shared_buyers() {
+        let mut model = trained();
+        assert!(!events(&model.recommend(SaleId(8), 9)).contains(&1));
+        model.learn(Pseudonym(10_004), SaleId(1));
+        model.learn(Pseudonym(10_004), SaleId(8));
+        assert!(events(&model.recommend(SaleId(8), 9)).contains(&1));
     }
 
     #[test]
@@ -162,10 +152,10 @@ mod tests {
     }
 
     #[test]
-    fn the_ratio_is_that_of_the_book() {
+    fn ratio_matches_the_textbook_formula() {
         // Independent: 20 of 100 in both rows.
         assert!(ratio(200, 100, 40, 20).abs() < 1e-9);
-        // A table with a known result: 10 both, 10 and 10 of one, 70 of neither.
+        // Of 100 buyers, 10 bought both events, 10 each bought only one, and 70 bought neither.
         let by_hand = 2.0
             * (10.0 * f64::ln(10.0 * 100.0 / 400.0)
                 + 20.0 * f64::ln(10.0 * 100.0 / 1_600.0)

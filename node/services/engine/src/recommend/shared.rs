@@ -1,4 +1,4 @@
-//! Recommendations for partners' searches, which must not wait while the node learns.
+//! Serves recommendations to partners' searches, which must not wait long for the model to be trained.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ const EVENTS_MAX: usize = 200;
 pub struct AlsoBought {
     index: Index,
     recommendations: Recommendations,
-    turns: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
 }
 
 impl AlsoBought {
@@ -28,31 +28,29 @@ impl AlsoBought {
                 is_eager: true,
                 ..Recommendations::default()
             },
-            turns: Arc::new(Semaphore::new(WAITING_MAX)),
+            permits: Arc::new(Semaphore::new(WAITING_MAX)),
         }
     }
 
-    /// Returns the events that go with one, the closest first. Returns `None` if that takes too long; learning continues
-    /// for the next caller. `scope` is as in [`Recommendations::within`].
+    /// Returns the related events, closest first. Returns `None` if that takes too long, but training continues for the
+    /// next caller. `scope` is as in [`Recommendations::within`].
     pub async fn with(
         self: Arc<Self>,
         event: SaleId,
         scope: (String, Option<BTreeSet<SaleId>>),
     ) -> Option<Vec<SaleId>> {
-        let turn = Arc::clone(&self.turns).try_acquire_owned().ok()?;
+        let permit = Arc::clone(&self.permits).try_acquire_owned().ok()?;
         let key: [u8; 32] = onsale_auth::secret::random().ok()?;
-        let learning = tokio::spawn(async move {
-            let (_turn, (organiser, events)) = (turn, scope);
+        let task = tokio::spawn(async move {
+            let (_permit, (organiser, events)) = (permit, scope);
             let scope = (organiser.as_str(), events);
             self.recommendations
                 .within(scope, event, EVENTS_MAX, &self.index, &key)
                 .await
                 .ok()
         });
-        let answer = tokio::time::timeout(WAIT_MAX, learning)
-            .await
-            .ok()?
-            .ok()??;
-        Some(answer.recommendations.iter().map(|one| one.event).collect())
+        let answer = tokio::time::timeout(WAIT_MAX, task).await;
+        let answer = answer.ok()?.ok()??;
+        Some(answer.recommendations.iter().map(|it| it.event).collect())
     }
 }

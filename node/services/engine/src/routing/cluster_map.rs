@@ -1,5 +1,5 @@
-//! Where sales live and who may call, from this node's copy of the cluster map: what the gateway,
-//! the partners' services and the door of the node look up. Answers from memory, never waits.
+//! Answers lookups of events, leaders and API keys from this node's copy of the cluster map. The gateway, the partner
+//! API and the authenticator use it. It reads only from memory, and never blocks.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
@@ -23,7 +23,7 @@ use crate::privacy::MasterFile;
 use crate::recommend::AlsoBought;
 use crate::shops::Shops;
 
-/// Made before the cluster starts, because the cluster's peer listener already serves from it.
+/// The router of a node. It is created before the cluster starts, because the peer listener needs it.
 pub struct ClusterRouter {
     pub sales: Arc<Sales>,
     master: Arc<MasterFile>,
@@ -32,11 +32,11 @@ pub struct ClusterRouter {
     clock: OnceLock<Arc<NodeClock>>,
     /// Weak, so that the router does not keep the index open.
     also_bought: OnceLock<Weak<AlsoBought>>,
-    /// True once the map was seen to be of this node's own time.
+    /// Set once the node takes part in the cluster, and so no longer has only a map from before its restart.
     has_joined: AtomicBool,
 }
 
-/// Who should answer for a sale.
+/// The node that leads a sale.
 pub enum Leader {
     Here,
     There(NodeId),
@@ -56,6 +56,7 @@ impl ClusterRouter {
         }
     }
 
+    /// Sets the master key file, with which personal data is encrypted.
     pub fn sealing_with(self, master: Arc<MasterFile>) -> ClusterRouter {
         ClusterRouter { master, ..self }
     }
@@ -63,13 +64,13 @@ impl ClusterRouter {
     /// Gives partners recommendations from this index, for as long as the caller keeps the result.
     pub fn recommend_from(&self, index: index::Index) -> Arc<AlsoBought> {
         let also_bought = Arc::new(AlsoBought::new(index));
-        let _again = self.also_bought.set(Arc::downgrade(&also_bought));
+        let _already_set = self.also_bought.set(Arc::downgrade(&also_bought));
         also_bought
     }
 
     #[doc(hidden)]
     pub fn set_clock(&self, clock: Arc<NodeClock>) {
-        let _again = self.clock.set(clock);
+        let _already_set = self.clock.set(clock);
     }
 
     #[doc(hidden)]
@@ -77,13 +78,12 @@ impl ClusterRouter {
         self.clock.get()
     }
 
-    /// Before this, nothing is anywhere.
+    /// Connects the router at startup. Until then, no sale has a leader.
     pub fn set_cluster(&self, cluster: Cluster) {
-        // Set once, at start.
-        let _again = self.cluster.set(cluster);
+        let _already_set = self.cluster.set(cluster);
     }
 
-    /// The leader of the sale's group; `None`: there is no such sale.
+    /// Returns the leader of the sale's group, or `None` if the sale is unknown.
     fn leader(&self, sale: SaleId) -> Option<Leader> {
         let Some(cluster) = self.cluster.get() else {
             return Some(Leader::Nobody);
@@ -98,7 +98,7 @@ impl ClusterRouter {
         })
     }
 
-    /// Returns this node's replica of a sale, unless the map has the sale in another group: one of the two is behind a move.
+    /// Returns the local replica, unless the map has the sale in another group because one of the two lags a move.
     pub fn placed(&self, sale: SaleId) -> Option<SaleHandle> {
         let listed = self
             .map()
@@ -111,7 +111,7 @@ impl ClusterRouter {
         self.cluster.get().map(Cluster::map)
     }
 
-    /// Reserved and never opened: its creation has not come to its end.
+    /// Returns whether the sale's ID is reserved, but its creation has not finished.
     fn is_unfinished(&self, sale: SaleId) -> bool {
         let state = self
             .map()
@@ -149,10 +149,7 @@ impl Router for ClusterRouter {
     }
 
     fn events_after(&self, after: SaleId, count: usize) -> Vec<EventEntry> {
-        let Some(map) = self.map() else {
-            return Vec::new();
-        };
-        let Some(first) = after.0.checked_add(1) else {
+        let (Some(map), Some(first)) = (self.map(), after.0.checked_add(1)) else {
             return Vec::new();
         };
         let created = map
@@ -189,7 +186,7 @@ impl Router for ClusterRouter {
         if let Some(map) = self.map()
             && let Some(keyring) = &map.keyring
         {
-            self.master.follow(keyring);
+            self.master.set_keyring(keyring);
         }
         Arc::clone(&self.master)
     }
@@ -244,7 +241,7 @@ pub(crate) fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
 }
 
 impl ClusterRouter {
-    /// Returns whether the cluster has removed this node, which then learns of no revoked key.
+    /// Returns whether the cluster has removed this node, which then no longer learns of revoked keys.
     fn is_removed(&self) -> bool {
         self.cluster.get().is_some_and(Cluster::is_removed)
     }
@@ -252,7 +249,7 @@ impl ClusterRouter {
 
 impl Keys for ClusterRouter {
     fn are_known(&self) -> bool {
-        // Asked until it is so: what tells it takes longer than a call may.
+        // The result is cached once it is true, because the check is too slow for every call.
         if !self.has_joined.load(Ordering::Relaxed) {
             let has_joined = self.cluster.get().is_some_and(Cluster::takes_part);
             self.has_joined.fetch_or(has_joined, Ordering::Relaxed);
@@ -268,7 +265,7 @@ impl Keys for ClusterRouter {
             channel: ChannelId(partner.channel),
             name: partner.name.clone(),
         });
-        let whole = |role| KeyRecord {
+        let base = |role| KeyRecord {
             partner: partner.clone(),
             role,
             organiser: None,
@@ -279,18 +276,19 @@ impl Keys for ClusterRouter {
             password: None,
         };
         let Some(access) = &key.access else {
-            return Some(whole(match key.operator {
-                true => Role::Operator.into(),
-                false => Role::Partner.into(),
+            return Some(base(if key.operator {
+                Role::Operator.into()
+            } else {
+                Role::Partner.into()
             }));
         };
-        let named = |text: &str| (!text.is_empty()).then(|| text.into());
+        let non_empty = |text: &str| (!text.is_empty()).then(|| text.into());
         Some(KeyRecord {
-            organiser: named(&access.organiser),
+            organiser: non_empty(&access.organiser),
             from_ms: access.from_ms,
             until_ms: access.until_ms,
-            password: named(&access.password_hash),
-            ..whole(Roles::of(access)?)
+            password: non_empty(&access.password_hash),
+            ..base(Roles::of(access)?)
         })
     }
 
@@ -322,19 +320,11 @@ impl PassKeys for ClusterRouter {
             return Vec::new();
         };
         let keys = map.pass_keys.iter().cloned();
-        keys.map(|key| {
-            let cluster::map::PassKey {
-                key_id,
-                secret,
-                public,
-                made_at_ms,
-            } = key;
-            PassKey {
-                key_id,
-                secret,
-                public,
-                made_at_ms,
-            }
+        keys.map(|key| PassKey {
+            key_id: key.key_id,
+            secret: key.secret,
+            public: key.public,
+            made_at_ms: key.made_at_ms,
         })
         .collect()
     }

@@ -1,4 +1,4 @@
-//! Reads that one node passes on to another on behalf of a partner.
+//! Forwards reads to another node on behalf of a partner.
 
 use domain::ids::{ChannelId, PartnerId, SaleId};
 use domain::rejection::Rejection;
@@ -13,12 +13,15 @@ use tonic_types::StatusExt as _;
 
 use crate::gateway::PeerChannel;
 
-/// Who reads: what a read may show depends on it.
+#[doc(hidden)] // Former names, kept for compatibility.
+pub use self::peer_request as passed_on;
+
+/// The identity behind a read, which determines what it may see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reader {
     pub partner: PartnerId,
     pub channel: ChannelId,
-    /// Whose events are theirs to know of.
+    /// The organisers whose events the reader may see.
     pub bound: Bound,
 }
 
@@ -41,43 +44,37 @@ impl Reader {
     }
 }
 
-/// The metadata by which a peer names the partner it reads for.
+/// The metadata key that identifies the partner for which a peer reads.
 pub const READER: &str = "x-onsale-reader";
 
-/// The request as it goes to another node: for whom it reads, and how long he still waits.
-pub fn passed_on<T>(message: T, reader: Reader, until: Option<Instant>) -> Request<T> {
+/// Builds a request for a peer, with the reader's identity and the remaining time.
+pub fn peer_request<T>(message: T, reader: Reader, deadline: Option<Instant>) -> Request<T> {
     let mut request = Request::new(message);
-    // Whether the event is theirs to know of was looked at here.
-    let Reader {
-        partner,
-        channel,
-        bound: _,
-    } = reader;
-    if let Ok(value) = MetadataValue::try_from(format!("{}/{}", partner.0, channel.0)) {
+    // `bound` is not sent, because this node has already checked that the reader may see the event.
+    let identity = format!("{}/{}", reader.partner.0, reader.channel.0);
+    if let Ok(value) = MetadataValue::try_from(identity) {
         request.metadata_mut().insert(READER, value);
     }
-    if let Some(until) = until {
-        request.set_timeout(until.duration_since(Instant::now()));
+    if let Some(deadline) = deadline {
+        request.set_timeout(deadline.duration_since(Instant::now()));
     }
     request
 }
 
-/// Asks the node that leads a sale for its event, as a partner sees it, or else as staff do.
+/// Fetches an event from its leader, as `reader` sees it. `None` stands for staff.
 pub async fn event_at_peer(
     channel: PeerChannel,
     sale: SaleId,
     reader: Option<Reader>,
-    until: Instant,
+    deadline: Instant,
 ) -> Option<Event> {
     let reader = reader.unwrap_or_else(Reader::staff);
-    let request = self::passed_on(GetEventRequest { event_id: sale.0 }, reader, Some(until));
-    let answer = CatalogueServiceClient::new(channel)
-        .get_event(request)
-        .await;
-    answer.ok()?.into_inner().event
+    let request = self::peer_request(GetEventRequest { event_id: sale.0 }, reader, Some(deadline));
+    let mut client = CatalogueServiceClient::new(channel);
+    client.get_event(request).await.ok()?.into_inner().event
 }
 
-/// Returns whether a status tells of this rejection.
+/// Returns whether a gRPC status carries this rejection.
 pub fn is_rejected_with(status: &Status, rejection: Rejection) -> bool {
     let info = status.get_details_error_info();
     info.is_some_and(|info| info.reason == rejection::name(rejection))

@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The conditions under which a node sheds calls by itself.
+/// The conditions under which a node sheds load automatically.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SheddingConfig {
     pub automatic: bool,
-    /// A checkout that takes longer suffers.
+    /// A checkout that takes longer than this counts as slow.
     pub slow_ms: u64,
-    /// Slow checkouts count only while this many commands are under way, or this many reads come in a second.
+    /// Slow checkouts count only with this many commands in flight, or more than `reads_per_s_least` reads per second.
     pub calls_least: usize,
     pub reads_per_s_least: u64,
 }

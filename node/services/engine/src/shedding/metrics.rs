@@ -1,4 +1,4 @@
-//! The metrics of shedding and of breakers.
+//! Metrics for load shedding and circuit breakers.
 
 use onsale_api::shedding::Class;
 use onsale_auth::breaker::{Breakers, Kind, Standing};
@@ -8,7 +8,7 @@ use prometheus::{
 };
 
 pub struct ShedMetrics {
-    by_hand: IntGauge,
+    manual: IntGauge,
     by_pressure: IntGauge,
     calls: [IntCounter; Class::ALL.len()],
     open: [IntGauge; Kind::ALL.len()],
@@ -44,7 +44,7 @@ impl ShedMetrics {
             registry
         )?;
         Ok(ShedMetrics {
-            by_hand: classes.with_label_values(&["hand"]),
+            manual: classes.with_label_values(&["hand"]),
             by_pressure: classes.with_label_values(&["pressure"]),
             calls: Class::ALL.map(|class| calls.with_label_values(&[class.name()])),
             open: Kind::ALL.map(|kind| open.with_label_values(&[kind.name()])),
@@ -52,8 +52,8 @@ impl ShedMetrics {
         })
     }
 
-    pub(super) fn observe_depths(&self, by_hand: u8, by_pressure: u8) {
-        self.by_hand.set(by_hand.into());
+    pub(super) fn observe_depths(&self, manual: u8, by_pressure: u8) {
+        self.manual.set(manual.into());
         self.by_pressure.set(by_pressure.into());
     }
 

@@ -1,8 +1,8 @@
-//! Decides how many classes a node sheds by itself. Pure: `watch.rs` brings a look every half second.
+//! Decides how many classes of calls to shed automatically, from a load sample that `watch` takes twice a second.
 //!
-//! The core chain suffers when checkouts find a queue full, or are slow while the node has many calls. Slowness alone is no
-//! reason: shedding would not mend it. Reads are shed whole. Holds and payments are rationed, because a node that refused
-//! them all would sell nothing.
+//! The node is overloaded if checkouts hit a full queue, or are slow while it is busy. Slowness alone does not count,
+//! because shedding would not fix it. Reads are refused entirely. Holds and payments are only *rationed* to a number of
+//! calls in flight, because refusing them all would stop sales.
 
 use std::time::Duration;
 
@@ -11,24 +11,24 @@ use onsale_api::shedding::Class;
 use super::SheddingConfig;
 use crate::gateway::Checkouts;
 
-/// The checkouts that a judgement needs.
-const CHECKOUTS_LEAST: u64 = 10;
-/// Of 100 checkouts more than the first must suffer for a step up, and at most the second for a step down.
-const BAD_PER_100: u64 = 10;
-const CALM_PER_100: u64 = 2;
-/// Judgements in a row for a step up, and calm looks in a row for a step down.
+/// The fewest checkouts needed for an evaluation.
+const CHECKOUTS_MIN: u64 = 10;
+/// Shedding increases above the first percentage of slow or refused checkouts, and decreases at or below the second.
+const BAD_PERCENT: u64 = 10;
+const CALM_PERCENT: u64 = 2;
+/// The consecutive bad evaluations needed to shed more, and the consecutive calm samples needed to shed less.
 const STRIKES: u32 = 2;
-const CALM_LOOKS: u32 = 10;
-/// The fewest calls under way to which a class is rationed.
-const ROOM_LEAST: usize = 256;
+const CALM_SAMPLES: u32 = 10;
+/// The lowest in-flight limit for a rationed class.
+const LIMIT_MIN: usize = 256;
 
-/// A node's load since the look before.
+/// The node's load since the previous sample.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Look {
-    pub lasted: Duration,
+pub struct Sample {
+    pub elapsed: Duration,
     pub checkouts: Checkouts,
-    pub under_way: usize,
-    /// Reads that were let in.
+    pub in_flight: usize,
+    /// Reads that were admitted.
     pub reads: u64,
     /// Calls that were shed, by class.
     pub shed: [u64; Class::ALL.len()],
@@ -37,9 +37,9 @@ pub struct Look {
 pub struct Pressure {
     config: SheddingConfig,
     depth: u8,
-    room: usize,
-    /// Checkouts that are too few to be judged yet.
-    unjudged: Checkouts,
+    limit: usize,
+    /// Checkouts accumulated until there are enough to evaluate.
+    pending: Checkouts,
     strikes: u32,
     calm: u32,
 }
@@ -49,8 +49,8 @@ impl Pressure {
         Pressure {
             config,
             depth: 0,
-            room: 0,
-            unjudged: Checkouts::default(),
+            limit: 0,
+            pending: Checkouts::default(),
             strikes: 0,
             calm: 0,
         }
@@ -61,32 +61,32 @@ impl Pressure {
         self.depth
     }
 
-    /// Returns how many classes are refused whole.
-    pub fn whole(&self) -> u8 {
+    /// Returns how many classes are refused entirely.
+    pub fn blocked(&self) -> u8 {
         self.depth - u8::from(self.is_rationing())
     }
 
-    /// Returns the calls under way beyond which the rationed class is refused.
-    pub fn room(&self) -> usize {
-        self.room
+    /// Returns the number of calls in flight above which the rationed class is refused.
+    pub fn limit(&self) -> usize {
+        self.limit
     }
 
-    pub fn follow(&mut self, look: &Look) {
+    pub fn update(&mut self, load: &Sample) {
         if !self.config.automatic {
             return;
         }
         self.calm = self.calm.saturating_add(1);
-        if self.is_loaded(look) {
-            self.judge(look);
-        } else if look.checkouts.answered > 0 {
-            (self.strikes, self.unjudged) = (0, Checkouts::default());
+        if self.is_loaded(load) {
+            self.evaluate(load);
+        } else if load.checkouts.answered > 0 {
+            (self.strikes, self.pending) = (0, Checkouts::default());
         }
         if self.strikes >= STRIKES {
             self.strikes = 0;
-            self.tighten(look);
-        } else if self.calm >= CALM_LOOKS {
-            (self.calm, self.strikes, self.unjudged) = (0, 0, Checkouts::default());
-            self.loosen(look);
+            self.tighten(load);
+        } else if self.calm >= CALM_SAMPLES {
+            (self.calm, self.strikes, self.pending) = (0, 0, Checkouts::default());
+            self.loosen(load);
         }
     }
 
@@ -94,67 +94,67 @@ impl Pressure {
         self.depth >= Class::Holds.depth()
     }
 
-    /// Counts calls that are shed as well: they would all come back.
-    fn is_loaded(&self, look: &Look) -> bool {
-        let offered = look.reads + look.shed.iter().sum::<u64>();
-        let least = u128::from(self.config.reads_per_s_least) * look.lasted.as_millis();
-        look.checkouts.refused > 0
-            || look.under_way >= self.config.calls_least
-            || u128::from(offered) * 1_000 > least
+    /// Shed calls count as load too, because they would all return if shedding stopped.
+    fn is_loaded(&self, load: &Sample) -> bool {
+        let offered = load.reads + load.shed.iter().sum::<u64>();
+        let min = u128::from(self.config.reads_per_s_least) * load.elapsed.as_millis();
+        load.checkouts.refused > 0
+            || load.in_flight >= self.config.calls_least
+            || u128::from(offered) * 1_000 > min
     }
 
-    fn judge(&mut self, look: &Look) {
-        self.unjudged.answered += look.checkouts.answered;
-        self.unjudged.slow += look.checkouts.slow;
-        self.unjudged.refused += look.checkouts.refused;
-        if self.unjudged.answered < CHECKOUTS_LEAST {
+    fn evaluate(&mut self, load: &Sample) {
+        self.pending.answered += load.checkouts.answered;
+        self.pending.slow += load.checkouts.slow;
+        self.pending.refused += load.checkouts.refused;
+        if self.pending.answered < CHECKOUTS_MIN {
             return;
         }
         let Checkouts {
             answered,
             slow,
             refused,
-        } = std::mem::take(&mut self.unjudged);
-        let exceeds = |per_100: u64| (slow + refused) * 100 > answered * per_100;
-        if exceeds(CALM_PER_100) {
+        } = std::mem::take(&mut self.pending);
+        let exceeds = |percent: u64| (slow + refused) * 100 > answered * percent;
+        if exceeds(CALM_PERCENT) {
             self.calm = 0;
         }
-        self.strikes = if exceeds(BAD_PER_100) {
+        self.strikes = if exceeds(BAD_PERCENT) {
             self.strikes + 1
         } else {
             0
         };
     }
 
-    /// Returns whether commands are the load, so that fewer of them would help.
-    fn is_crowded(&self, look: &Look) -> bool {
-        let least = if self.is_rationing() {
-            self.room / 2
+    /// Returns whether commands, not reads, cause the load, so that rationing them would help.
+    fn is_crowded(&self, load: &Sample) -> bool {
+        let min = if self.is_rationing() {
+            self.limit / 2
         } else {
             self.config.calls_least
         };
-        look.checkouts.refused > 0 || look.under_way >= least
+        load.checkouts.refused > 0 || load.in_flight >= min
     }
 
-    fn tighten(&mut self, look: &Look) {
-        if self.depth >= Class::Polls.depth() && !self.is_crowded(look) {
+    fn tighten(&mut self, load: &Sample) {
+        if self.depth >= Class::Polls.depth() && !self.is_crowded(load) {
             return;
         }
-        if self.is_rationing() && self.room > ROOM_LEAST {
-            self.room = ROOM_LEAST.max(self.room / 2);
+        if self.is_rationing() && self.limit > LIMIT_MIN {
+            self.limit = LIMIT_MIN.max(self.limit / 2);
         } else if self.depth < Class::Payments.depth() {
             self.depth += 1;
             if self.depth == Class::Holds.depth() {
-                self.room = ROOM_LEAST.max(look.under_way / 2);
+                self.limit = LIMIT_MIN.max(load.in_flight / 2);
             }
         }
     }
 
-    /// Widens the ration of holds until it refuses none, so that a flood which still waits does not come in at once.
-    fn loosen(&mut self, look: &Look) {
-        let is_short = look.shed[Class::Holds as usize] > 0 && look.under_way > self.room / 2;
-        if self.depth == Class::Holds.depth() && is_short {
-            self.room += self.room / 2;
+    /// Raises the limit for holds until none is refused, so that the waiting demand does not arrive all at once.
+    fn loosen(&mut self, load: &Sample) {
+        let is_limiting = load.shed[Class::Holds as usize] > 0 && load.in_flight > self.limit / 2;
+        if self.depth == Class::Holds.depth() && is_limiting {
+            self.limit += self.limit / 2;
         } else {
             self.depth = self.depth.saturating_sub(1);
         }
@@ -165,22 +165,22 @@ impl Pressure {
 mod tests {
     use super::*;
 
-    fn look(under_way: usize, reads: u64, [answered, slow, refused]: [u64; 3]) -> Look {
-        Look {
-            lasted: Duration::from_millis(500),
+    fn load(in_flight: usize, reads: u64, [answered, slow, refused]: [u64; 3]) -> Sample {
+        Sample {
+            elapsed: Duration::from_millis(500),
             checkouts: Checkouts {
                 answered,
                 slow,
                 refused,
             },
-            under_way,
+            in_flight,
             reads,
-            ..Look::default()
+            ..Sample::default()
         }
     }
 
-    fn after(pressure: &mut Pressure, looks: u32, look: Look) -> u8 {
-        (0..looks).for_each(|_| pressure.follow(&look));
+    fn after(pressure: &mut Pressure, samples: u32, load: Sample) -> u8 {
+        (0..samples).for_each(|_| pressure.update(&load));
         pressure.depth()
     }
 
@@ -190,48 +190,48 @@ mod tests {
 
     #[test]
     fn neither_a_slow_machine_nor_a_fast_one_at_its_peak_sheds() {
-        let slow_bench = look(4_096, 100, [500, 500, 0]);
-        let fast = look(60_000, 50_000, [50_000, 1_000, 0]);
-        for look in [look(64, 20, [30, 30, 0]), slow_bench, fast] {
-            assert_eq!(after(&mut fresh(), 100, look), 0, "{look:?}");
+        let slow_bench = load(4_096, 100, [500, 500, 0]);
+        let fast = load(60_000, 50_000, [50_000, 1_000, 0]);
+        for load in [load(64, 20, [30, 30, 0]), slow_bench, fast] {
+            assert_eq!(after(&mut fresh(), 100, load), 0, "{load:?}");
         }
         let mut pressure = fresh();
         for _ in 0..50 {
-            after(&mut pressure, 1, look(60_000, 0, [900, 900, 0]));
-            assert_eq!(after(&mut pressure, 1, fast), 0, "one bad look is a hiccup");
+            after(&mut pressure, 1, load(60_000, 0, [900, 900, 0]));
+            assert_eq!(after(&mut pressure, 1, fast), 0, "only one bad sample");
         }
         let mut off = Pressure::new(SheddingConfig {
             automatic: false,
             ..SheddingConfig::default()
         });
-        assert_eq!(after(&mut off, 100, look(60_000, 0, [900, 900, 0])), 0);
+        assert_eq!(after(&mut off, 100, load(60_000, 0, [900, 900, 0])), 0);
     }
 
     #[test]
-    fn full_queues_many_calls_and_many_reads_each_make_suffering_count() {
-        for look in [
-            look(1_000, 0, [100, 0, 11]),
-            look(8_192, 0, [100, 11, 0]),
-            look(5, 501, [100, 11, 0]),
+    fn full_queues_many_calls_or_many_reads_trigger_shedding() {
+        for load in [
+            load(1_000, 0, [100, 0, 11]),
+            load(8_192, 0, [100, 11, 0]),
+            load(5, 501, [100, 11, 0]),
         ] {
-            assert_eq!(after(&mut fresh(), 2, look), 1, "{look:?}");
+            assert_eq!(after(&mut fresh(), 2, load), 1, "{load:?}");
         }
-        let slow_disk = look(5, 5_000, [100, 100, 0]);
+        let slow_disk = load(5, 5_000, [100, 100, 0]);
         assert_eq!(after(&mut fresh(), 100, slow_disk), 3, "holds go on");
         let mut pressure = fresh();
-        after(&mut pressure, 1, look(1_000, 0, [100, 0, 100]));
-        after(&mut pressure, 3, look(0, 0, [0, 0, 0]));
-        assert_eq!(after(&mut pressure, 1, look(1_000, 0, [100, 0, 100])), 1);
-        let few_checkouts = look(5, 5_000, [2, 2, 0]);
+        after(&mut pressure, 1, load(1_000, 0, [100, 0, 100]));
+        after(&mut pressure, 3, load(0, 0, [0, 0, 0]));
+        assert_eq!(after(&mut pressure, 1, load(1_000, 0, [100, 0, 100])), 1);
+        let few_checkouts = load(5, 5_000, [2, 2, 0]);
         assert_eq!(after(&mut fresh(), 10, few_checkouts), 1);
     }
 
     #[test]
-    fn classes_go_in_sequence_and_holds_are_rationed_before_payments_are_touched() {
-        let (mut pressure, bad) = (fresh(), look(2_048, 0, [100, 0, 50]));
+    fn classes_are_shed_in_order_and_holds_are_rationed_before_payments() {
+        let (mut pressure, bad) = (fresh(), load(2_048, 0, [100, 0, 50]));
         let steps = [(); 8].map(|()| {
             let depth = after(&mut pressure, STRIKES, bad);
-            (depth, pressure.whole(), pressure.room())
+            (depth, pressure.blocked(), pressure.limit())
         });
         let reads = [(1, 1, 0), (2, 2, 0), (3, 3, 0)];
         let rations = [
@@ -247,20 +247,20 @@ mod tests {
     #[test]
     fn classes_come_back_one_by_one_and_only_after_calm() {
         let mut pressure = fresh();
-        assert_eq!(after(&mut pressure, 8, look(2_048, 0, [100, 0, 50])), 4);
-        assert_eq!(after(&mut pressure, 50, look(1_000, 0, [100, 0, 5])), 4);
-        let flood_waits = Look {
+        assert_eq!(after(&mut pressure, 8, load(2_048, 0, [100, 0, 50])), 4);
+        assert_eq!(after(&mut pressure, 50, load(1_000, 0, [100, 0, 5])), 4);
+        let backlog = Sample {
             shed: [0, 0, 0, 9_000, 0],
-            ..look(1_024, 0, [100, 0, 0])
+            ..load(1_024, 0, [100, 0, 0])
         };
-        assert_eq!(after(&mut pressure, CALM_LOOKS, flood_waits), 4);
-        assert_eq!(pressure.room(), 1_536);
+        assert_eq!(after(&mut pressure, CALM_SAMPLES, backlog), 4);
+        assert_eq!(pressure.limit(), 1_536);
         // Shed calls without any checkout must not keep the node shedding.
-        let only_reads = Look {
+        let only_reads = Sample {
             shed: [9_000, 0, 0, 0, 0],
-            ..look(0, 0, [0, 0, 0])
+            ..load(0, 0, [0, 0, 0])
         };
-        let depths = [(); 5].map(|()| after(&mut pressure, CALM_LOOKS, only_reads));
+        let depths = [(); 5].map(|()| after(&mut pressure, CALM_SAMPLES, only_reads));
         assert_eq!(depths, [3, 2, 1, 0, 0]);
     }
 }

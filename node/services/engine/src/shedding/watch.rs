@@ -1,4 +1,5 @@
-//! Keeps a node's shedder, breakers and admission up to date: with the brakes in the cluster map, their ends, and the node's load.
+//! Updates the shedder, circuit breakers and waiting-room admission from the node's load, and from operators' manual
+//! overrides, which the cluster map calls brakes.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -11,12 +12,12 @@ use onsale_api::shedding::Class;
 use onsale_auth::breaker::Breakers;
 use tokio::time::{Instant, timeout_at};
 
-use super::pressure::{Look, Pressure};
+use super::pressure::{Pressure, Sample};
 use super::{ShedMetrics, Shedder, SheddingConfig};
 
 const LOG_TARGET: &str = "onsale::shed::watch";
 
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const SAMPLE_EVERY: Duration = Duration::from_millis(500);
 
 pub struct Watch {
     pub config: SheddingConfig,
@@ -33,58 +34,53 @@ impl Watch {
     pub async fn run(self) {
         let mut pressure = Pressure::new(self.config.clone());
         let mut versions = self.cluster.map_version();
-        let mut looked = Instant::now();
-        let mut told = (0, 0);
+        let mut sampled_at = Instant::now();
+        let mut logged = (0, 0);
         loop {
-            if looked.elapsed() >= LOOK_EVERY {
-                pressure.follow(&self.look(looked.elapsed()));
-                looked = Instant::now();
+            if sampled_at.elapsed() >= SAMPLE_EVERY {
+                pressure.update(&self.sample(sampled_at.elapsed()));
+                sampled_at = Instant::now();
             }
-            let by_hand = self.follow_brakes();
-            self.shedder.set(by_hand, &pressure);
-            // From this class on, visitors do not learn of their turn, and their passes would run out unused.
+            let manual = self.apply_overrides();
+            self.shedder.set(manual, &pressure);
+            // While polls are shed, visitors cannot learn that they were admitted, so their passes would expire unused.
             self.admission
-                .set(by_hand.max(pressure.depth()) >= Class::Polls.depth());
-            let depths = (by_hand, pressure.depth());
-            if std::mem::replace(&mut told, depths) != depths {
+                .set(manual.max(pressure.depth()) >= Class::Polls.depth());
+            let depths = (manual, pressure.depth());
+            if std::mem::replace(&mut logged, depths) != depths {
                 let name = |depth: u8| Class::at(depth.into()).map_or("nothing", Class::name);
                 let (by_hand, by_pressure) = (name(depths.0), name(depths.1));
                 tracing::warn!(target: LOG_TARGET, by_hand, by_pressure, "the load-shedding level changed");
             }
             self.metrics.observe_depths(depths.0, depths.1);
             self.metrics.observe_breakers(&self.breakers);
-            if let Ok(Err(_)) = timeout_at(looked + LOOK_EVERY, versions.changed()).await {
+            if let Ok(Err(_)) = timeout_at(sampled_at + SAMPLE_EVERY, versions.changed()).await {
                 return;
             }
         }
     }
 
-    fn look(&self, lasted: Duration) -> Look {
-        let Shedder {
-            gateway,
-            reads,
-            shed,
-            ..
-        } = &*self.shedder;
-        let shed = shed.each_ref().map(|calls| calls.swap(0, Relaxed));
+    fn sample(&self, elapsed: Duration) -> Sample {
+        let shedder = &self.shedder;
+        let shed = shedder.shed.each_ref().map(|calls| calls.swap(0, Relaxed));
         self.metrics.observe_shed(shed);
-        Look {
-            lasted,
-            checkouts: gateway.take_checkouts(),
-            under_way: gateway.calls_under_way(),
-            reads: reads.swap(0, Relaxed),
+        Sample {
+            elapsed,
+            checkouts: shedder.gateway.take_checkouts(),
+            in_flight: shedder.gateway.calls_under_way(),
+            reads: shedder.reads.swap(0, Relaxed),
             shed,
         }
     }
 
-    /// Sets the breakers, and returns how many classes are shed by hand.
-    fn follow_brakes(&self) -> u8 {
+    /// Applies manual overrides to the circuit breakers, and returns how many classes are shed manually.
+    fn apply_overrides(&self) -> u8 {
         let (map, now_ms) = (self.cluster.map(), self.wall.confirmed_ms());
         for (name, (_, breaker)) in self.breakers.all() {
             breaker.follow(map.brakes.get(&name), now_ms);
         }
-        let brake = map.brakes.get("").filter(|brake| now_ms < brake.until_ms);
-        let last = brake.and_then(|brake| Class::at(brake.classes));
+        let manual = map.brakes.get("").filter(|manual| now_ms < manual.until_ms);
+        let last = manual.and_then(|manual| Class::at(manual.classes));
         last.map_or(0, Class::depth)
     }
 }

@@ -5,11 +5,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TraceConfig {
-    /// The share of partners' and operators' calls traced beside those whose caller asks, from 0 to 1.
+    /// The fraction of calls to sample, from 0 to 1, in addition to those whose caller requests a trace.
     pub ratio: f64,
-    /// Calls and messages traced in a second at most, over all callers.
+    /// The maximum number of calls and messages traced per second, across all callers.
     pub calls_per_s: u32,
-    /// Where spans go by OTLP over gRPC; empty: into the log.
+    /// The OTLP/gRPC collector that receives spans. If empty, spans are logged.
     pub otlp_endpoint: String,
 }
 

@@ -1,5 +1,5 @@
-//! W3C Trace Context as it comes and goes: headers of callers, and its packed form between nodes. What
-//! is not well formed is none, as the standard wants it.
+//! Parses and formats W3C Trace Context, as HTTP headers and in the packed form used between nodes. As the standard
+//! requires, a malformed header is treated as absent.
 
 use std::sync::Arc;
 
@@ -9,41 +9,41 @@ use bytes::Bytes;
 pub const TRACE_HEADER: &str = "traceparent";
 pub const STATE_HEADER: &str = "tracestate";
 
-/// A longer one need not be passed on.
+/// The standard allows a longer `tracestate` to be dropped.
 const STATE_LEN_MAX: usize = 512;
 const TRACE_ID_LEN: usize = 16;
 const SPAN_ID_LEN: usize = 8;
 const SAMPLED: u8 = 1;
 
-/// What a `traceparent` says.
+/// A parsed `traceparent` header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Parent {
     pub trace_id: u128,
     pub span_id: u64,
-    /// The caller records this trace, and wishes that others do.
+    /// Whether the caller records this trace, and asks callees to do the same.
     pub is_sampled: bool,
 }
 
 impl Parent {
-    /// With the caller's `tracestate`, if it is one that must be passed on.
+    /// Builds a context, which includes the caller's `tracestate` if that is short and ASCII.
     pub fn context(self, state: Option<&str>) -> Context {
-        let is_fit = |state: &&str| state.len() <= STATE_LEN_MAX && state.is_ascii();
+        let is_valid = |state: &&str| state.len() <= STATE_LEN_MAX && state.is_ascii();
         Context {
             trace_id: self.trace_id,
             span_id: self.span_id,
-            state: Arc::from(state.filter(is_fit).unwrap_or("")),
+            state: Arc::from(state.filter(is_valid).unwrap_or("")),
         }
     }
 }
 
-/// `version-trace-parent-flags`; versions after 00 may say more behind it.
+/// Parses `version-trace-parent-flags`. Versions after 00 may append more fields.
 pub fn read(header: &str) -> Option<Parent> {
     let mut fields = header.split('-');
     let mut number = |digits: usize| {
         let field = fields.next().filter(|field| field.len() == digits)?;
         let is_hex = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
-        let is_sound = field.bytes().all(is_hex);
-        u128::from_str_radix(field, 16).ok().filter(|_| is_sound)
+        let is_valid = field.bytes().all(is_hex);
+        u128::from_str_radix(field, 16).ok().filter(|_| is_valid)
     };
     let version = number(2).filter(|version| *version != 0xff)?;
     let trace_id = number(2 * TRACE_ID_LEN).filter(|id| *id != 0)?;
@@ -59,22 +59,17 @@ pub fn read(header: &str) -> Option<Parent> {
     })
 }
 
-/// Of a span that is recorded.
+/// Formats the `traceparent` of a sampled span.
 pub fn write(trace_id: u128, span_id: u64) -> String {
     format!("00-{trace_id:032x}-{span_id:016x}-01")
 }
 
-/// As it goes to another node (`onsale.cluster.v1.ForwardBatch.trace`).
+/// Encodes a context for `onsale.cluster.v1.ForwardBatch.trace`.
 pub fn pack(context: &Context) -> Bytes {
-    let Context {
-        trace_id,
-        span_id,
-        state,
-    } = context;
-    let mut packed = Vec::with_capacity(TRACE_ID_LEN + SPAN_ID_LEN + state.len());
-    packed.extend_from_slice(&trace_id.to_be_bytes());
-    packed.extend_from_slice(&span_id.to_be_bytes());
-    packed.extend_from_slice(state.as_bytes());
+    let mut packed = Vec::with_capacity(TRACE_ID_LEN + SPAN_ID_LEN + context.state.len());
+    packed.extend_from_slice(&context.trace_id.to_be_bytes());
+    packed.extend_from_slice(&context.span_id.to_be_bytes());
+    packed.extend_from_slice(context.state.as_bytes());
     packed.into()
 }
 
@@ -97,22 +92,22 @@ mod tests {
     const SPAN: &str = "00f067aa0ba902b7";
 
     #[test]
-    fn a_sound_header_is_read_and_written_alike() {
+    fn valid_header_round_trips() {
         let header = format!("00-{TRACE}-{SPAN}-01");
-        let parent = read(&header).expect("sound");
+        let parent = read(&header).unwrap();
         assert!(parent.is_sampled);
         assert_eq!(write(parent.trace_id, parent.span_id), header);
-        let unsampled = read(&format!("00-{TRACE}-{SPAN}-00")).expect("sound");
+        let unsampled = read(&format!("00-{TRACE}-{SPAN}-00")).unwrap();
         assert!(!unsampled.is_sampled);
-        // Other flags are others' business, and a later version may say more.
+        // Unknown flags are ignored, and a later version may have more fields.
         let later = read(&format!("cc-{TRACE}-{SPAN}-03-what-the-future-holds"));
-        assert!(later.expect("sound").is_sampled);
+        assert!(later.unwrap().is_sampled);
     }
 
     #[test]
-    fn what_is_not_sound_is_none() {
+    fn malformed_header_is_ignored() {
         let zeros = "0".repeat(32);
-        for odd in [
+        for header in [
             String::new(),
             "00".into(),
             format!("00-{TRACE}-{SPAN}"),
@@ -126,13 +121,13 @@ mod tests {
             format!("00-{}-{SPAN}-01", &TRACE[1..]),
             "somebody@example.org".into(),
         ] {
-            assert_eq!(read(&odd), None, "{odd}");
+            assert_eq!(read(&header), None, "{header}");
         }
     }
 
     #[test]
-    fn what_goes_to_another_node_comes_back() {
-        let parent = read(&format!("00-{TRACE}-{SPAN}-01")).expect("sound");
+    fn packed_context_round_trips() {
+        let parent = read(&format!("00-{TRACE}-{SPAN}-01")).unwrap();
         for state in [None, Some("vendor=1,other=a:b"), Some("")] {
             let context = parent.context(state);
             let packed = pack(&context);

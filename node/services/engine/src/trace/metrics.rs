@@ -1,4 +1,4 @@
-//! What is counted of the tracing itself: to see why a trace is missing.
+//! Metrics about tracing itself, which show why a trace is missing.
 
 use prometheus::{
     IntCounter, Registry, register_int_counter_vec_with_registry,
@@ -7,11 +7,11 @@ use prometheus::{
 
 #[derive(Clone)]
 pub struct TraceMetrics {
-    asked: IntCounter,
-    drawn: IntCounter,
-    visited: IntCounter,
+    requested: IntCounter,
+    sampled: IntCounter,
+    forwarded: IntCounter,
     over_limit: IntCounter,
-    told: IntCounter,
+    exported: IntCounter,
     dropped: IntCounter,
 }
 
@@ -32,40 +32,45 @@ impl TraceMetrics {
             registry
         )?;
         Ok(TraceMetrics {
-            asked: calls.with_label_values(&["asked"]),
-            drawn: calls.with_label_values(&["drawn"]),
-            visited: calls.with_label_values(&["sent_here"]),
+            requested: calls.with_label_values(&["asked"]),
+            sampled: calls.with_label_values(&["drawn"]),
+            forwarded: calls.with_label_values(&["sent_here"]),
             over_limit: register_int_counter_with_registry!(
                 "onsale_trace_calls_over_limit_total",
                 "Calls and messages not traced because of the limit trace.calls_per_s.",
                 registry
             )?,
-            told: spans.with_label_values(&["told"]),
+            exported: spans.with_label_values(&["told"]),
             dropped: spans.with_label_values(&["dropped"]),
         })
     }
 
-    pub(super) fn observe_taken(&self, is_asked: bool) {
-        if is_asked {
-            self.asked.inc();
+    pub(super) fn observe_started(&self, is_requested: bool) {
+        if is_requested {
+            self.requested.inc();
         } else {
-            self.drawn.inc();
+            self.sampled.inc();
         }
     }
 
     pub(super) fn observe_visit(&self) {
-        self.visited.inc();
+        self.forwarded.inc();
     }
 
     pub(super) fn observe_over_limit(&self) {
         self.over_limit.inc();
     }
 
-    pub fn observe_told(&self, spans: usize) {
-        self.told.inc_by(spans as u64);
+    pub fn observe_exported(&self, spans: usize) {
+        self.exported.inc_by(spans as u64);
     }
 
     pub fn observe_dropped(&self, spans: usize) {
         self.dropped.inc_by(spans as u64);
+    }
+
+    #[deprecated = "renamed to `observe_exported`"]
+    pub fn observe_told(&self, spans: usize) {
+        self.observe_exported(spans)
     }
 }

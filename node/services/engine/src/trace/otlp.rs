@@ -1,6 +1,5 @@
-//! Spans to a collector: OTLP over gRPC, in batches, from a bounded queue. A collector that is slow or
-//! away costs spans, which are counted, and nothing else: no call waits, nothing is kept or tried again.
-//! What waits when the node leaves is told before it goes (`flush`).
+//! Exports spans to an OTLP/gRPC collector, in batches from a bounded queue. If the collector is slow or down, spans
+//! are counted and dropped, so calls never wait. The queue is flushed at shutdown.
 
 use std::time::Duration;
 
@@ -13,7 +12,7 @@ use opentelemetry_proto::tonic::common::v1::{AnyValue, InstrumentationScope, Key
 use opentelemetry_proto::tonic::resource::v1::Resource;
 use opentelemetry_proto::tonic::trace::v1::span::SpanKind;
 use opentelemetry_proto::tonic::trace::v1::status::StatusCode;
-use opentelemetry_proto::tonic::trace::v1::{ResourceSpans, ScopeSpans, Span as Told, Status};
+use opentelemetry_proto::tonic::trace::v1::{ResourceSpans, ScopeSpans, Span as OtlpSpan, Status};
 use tokio::sync::{mpsc, oneshot};
 use tonic::transport::{Channel, Endpoint};
 
@@ -22,14 +21,14 @@ use super::span::{Kind, Sink, Span, TracePart, Value};
 
 const LOG_TARGET: &str = "onsale::trace::otlp";
 
-/// Calls whose spans wait.
+/// The capacity of the queue, in traced calls.
 const QUEUE: usize = 2048;
-/// Calls whose spans travel together.
+/// The maximum number of traced calls in one request.
 const BATCH: usize = 256;
-/// What came in this time travels together.
-const GATHER: Duration = Duration::from_millis(500);
-const CONNECT_LIMIT: Duration = Duration::from_secs(2);
-const ANSWER_LIMIT: Duration = Duration::from_secs(5);
+/// How long a batch waits to fill.
+const LINGER: Duration = Duration::from_millis(500);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// `flags` of a span whose trace is recorded, as in W3C Trace Context.
 const SAMPLED: u32 = 1;
@@ -40,17 +39,17 @@ pub struct Collector {
 
 enum Queued {
     Part(TracePart),
-    /// All before it are to be told at once; answered when they were, or are dropped.
+    /// Sends the current batch immediately, and signals once it has been exported or dropped.
     Flush(oneshot::Sender<()>),
 }
 
 impl Collector {
-    /// Connects when there is something to tell.
+    /// Spawns the exporter, which connects when the first spans arrive.
     pub fn start(endpoint: &str, node_id: u64, metrics: TraceMetrics) -> anyhow::Result<Collector> {
         let channel = Endpoint::from_shared(endpoint.to_owned())
             .with_context(|| format!("trace.otlp_endpoint {endpoint}"))?
-            .connect_timeout(CONNECT_LIMIT)
-            .timeout(ANSWER_LIMIT)
+            .connect_timeout(CONNECT_TIMEOUT)
+            .timeout(REQUEST_TIMEOUT)
             .connect_lazy();
         let (queue, queued) = mpsc::channel(QUEUE);
         tokio::spawn(export(channel, node_id, queued, metrics));
@@ -70,14 +69,13 @@ impl Sink for Collector {
         Box::pin(async {
             let (flushed, is_flushed) = oneshot::channel();
             if self.queue.send(Queued::Flush(flushed)).await.is_ok() {
-                // An error means that nobody exports any more.
+                // An error means that the exporter has stopped.
                 let _ = is_flushed.await;
             }
         })
     }
 }
 
-/// What travels together, and who waits for it.
 #[derive(Default)]
 struct Batch {
     parts: Vec<TracePart>,
@@ -85,7 +83,7 @@ struct Batch {
 }
 
 impl Batch {
-    fn take(&mut self, queued: Queued) {
+    fn push(&mut self, queued: Queued) {
         match queued {
             Queued::Part(part) => self.parts.push(part),
             Queued::Flush(flushed) => self.flushed = Some(flushed),
@@ -97,7 +95,7 @@ impl Batch {
             && self.flushed.is_none()
             && let Some(queued) = queue.recv().await
         {
-            self.take(queued);
+            self.push(queued);
         }
     }
 }
@@ -109,60 +107,51 @@ async fn export(
     metrics: TraceMetrics,
 ) {
     let mut client = TraceServiceClient::new(channel);
-    let mut is_away = false;
+    let mut is_down = false;
     while let Some(first) = queue.recv().await {
         let mut batch = Batch::default();
-        batch.take(first);
-        // What came until then is told.
-        let _time_is_over = tokio::time::timeout(GATHER, batch.gather(&mut queue)).await;
+        batch.push(first);
+        let _elapsed = tokio::time::timeout(LINGER, batch.gather(&mut queue)).await;
         if !batch.parts.is_empty() {
-            tell(&mut client, node_id, batch.parts, &metrics, &mut is_away).await;
+            send(&mut client, node_id, batch.parts, &metrics, &mut is_down).await;
         }
         if let Some(flushed) = batch.flushed {
-            // Who waited may have gone.
+            // The caller may have stopped waiting.
             let _ = flushed.send(());
         }
     }
 }
 
-async fn tell(
+async fn send(
     client: &mut TraceServiceClient<Channel>,
     node_id: u64,
     parts: Vec<TracePart>,
     metrics: &TraceMetrics,
-    is_away: &mut bool,
+    is_down: &mut bool,
 ) {
     let spans = parts.iter().map(|part| part.spans.len()).sum();
     match client.export(request(node_id, parts)).await {
-        Ok(answer) => {
-            let refused = answer.into_inner().partial_success;
-            let refused = refused.map_or(0, |some| some.rejected_spans.max(0) as usize);
-            metrics.observe_told(spans - refused.min(spans));
-            metrics.observe_dropped(refused.min(spans));
-            *is_away = false;
+        Ok(response) => {
+            let rejected = response.into_inner().partial_success;
+            let rejected = rejected.map_or(0, |it| it.rejected_spans.max(0) as usize);
+            metrics.observe_exported(spans - rejected.min(spans));
+            metrics.observe_dropped(rejected.min(spans));
+            *is_down = false;
         }
         Err(status) => {
             metrics.observe_dropped(spans);
-            if !*is_away {
-                let why = status.message();
-                tracing::warn!(target: LOG_TARGET, why, "spans are dropped because the collector is not accepting them");
+            if !*is_down {
+                tracing::warn!(target: LOG_TARGET, why = status.message(), "spans are dropped because the collector is not accepting them");
             }
-            *is_away = true;
+            *is_down = true;
         }
     }
 }
 
 fn request(node_id: u64, parts: Vec<TracePart>) -> ExportTraceServiceRequest {
     let spans = parts.into_iter().flat_map(|part| {
-        let TracePart {
-            node_id: _,
-            trace_id,
-            state,
-            spans,
-        } = part;
-        spans
-            .into_iter()
-            .map(move |span| told(trace_id, &state, span))
+        let spans = part.spans.into_iter();
+        spans.map(move |span| to_otlp(part.trace_id, &part.state, span))
     });
     let scope = InstrumentationScope {
         name: "onsale".into(),
@@ -171,9 +160,9 @@ fn request(node_id: u64, parts: Vec<TracePart>) -> ExportTraceServiceRequest {
     };
     let resource = Resource {
         attributes: vec![
-            word("service.name", "onsale"),
-            word("service.version", env!("CARGO_PKG_VERSION")),
-            word("service.instance.id", &node_id.to_string()),
+            string_attribute("service.name", "onsale"),
+            string_attribute("service.version", env!("CARGO_PKG_VERSION")),
+            string_attribute("service.instance.id", &node_id.to_string()),
         ],
         ..Resource::default()
     };
@@ -190,61 +179,45 @@ fn request(node_id: u64, parts: Vec<TracePart>) -> ExportTraceServiceRequest {
     }
 }
 
-fn told(trace_id: u128, state: &str, span: Span) -> Told {
-    let Span {
-        name,
-        id,
-        parent_id,
-        kind,
-        from_ns,
-        to_ns,
-        is_failed,
-        attributes,
-    } = span;
-    let kind = match kind {
+fn to_otlp(trace_id: u128, state: &str, span: Span) -> OtlpSpan {
+    let kind = match span.kind {
         Kind::Server => SpanKind::Server,
         Kind::Client => SpanKind::Client,
         Kind::Internal => SpanKind::Internal,
     };
-    let code = match is_failed {
-        true => StatusCode::Error,
-        false => StatusCode::Unset,
+    let code = if span.is_failed {
+        StatusCode::Error
+    } else {
+        StatusCode::Unset
     };
-    let attributes = attributes.into_iter().map(|(key, value)| match value {
-        Value::Number(number) => number_of(key, number),
-        Value::Word(text) => word(key, text),
+    let attributes = span.attributes.into_iter().map(|(key, value)| match value {
+        Value::Number(it) => attribute(key, Any::IntValue(it.try_into().unwrap_or(i64::MAX))),
+        Value::Word(text) => string_attribute(key, text),
     });
-    Told {
+    OtlpSpan {
         trace_id: trace_id.to_be_bytes().to_vec(),
-        span_id: id.to_be_bytes().to_vec(),
+        span_id: span.id.to_be_bytes().to_vec(),
         trace_state: state.to_owned(),
-        parent_span_id: match parent_id {
+        parent_span_id: match span.parent_id {
             0 => Vec::new(),
             parent_id => parent_id.to_be_bytes().to_vec(),
         },
         flags: SAMPLED,
-        name: name.into_owned(),
+        name: span.name.into_owned(),
         kind: kind.into(),
-        start_time_unix_nano: from_ns,
-        end_time_unix_nano: to_ns,
+        start_time_unix_nano: span.from_ns,
+        end_time_unix_nano: span.to_ns,
         attributes: attributes.collect(),
         status: Some(Status {
             code: code.into(),
             ..Status::default()
         }),
-        ..Told::default()
+        ..OtlpSpan::default()
     }
 }
 
-fn word(key: &str, text: &str) -> KeyValue {
+fn string_attribute(key: &str, text: &str) -> KeyValue {
     attribute(key, Any::StringValue(text.to_owned()))
-}
-
-fn number_of(key: &str, number: u64) -> KeyValue {
-    attribute(
-        key,
-        Any::IntValue(i64::try_from(number).unwrap_or(i64::MAX)),
-    )
 }
 
 fn attribute(key: &str, value: Any) -> KeyValue {

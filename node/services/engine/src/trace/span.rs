@@ -1,5 +1,4 @@
-//! Spans as they are told: numbers and words of this program only, so that nothing of a buyer, a visitor
-//! or a key can be in them.
+//! The span data model. Attributes hold only numbers and static strings, so they cannot leak personal data or keys.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -10,12 +9,12 @@ use tokio::time::Instant;
 
 use super::metrics::TraceMetrics;
 
-/// What one node tells of one call; the first span holds the others.
+/// One node's spans for one call. The first span is the ancestor of the others.
 #[derive(Clone, Debug)]
 pub struct TracePart {
     pub node_id: u64,
     pub trace_id: u128,
-    /// The caller's, as it came.
+    /// The caller's `tracestate`, unchanged.
     pub state: Arc<str>,
     pub spans: Vec<Span>,
 }
@@ -25,10 +24,10 @@ pub struct Span {
     /// A method, a route's pattern, or a stage.
     pub name: Cow<'static, str>,
     pub id: u64,
-    /// 0: none.
+    /// 0 if the span has no parent.
     pub parent_id: u64,
     pub kind: Kind,
-    /// Unix nanoseconds, by the clock of the node that tells it.
+    /// Unix nanoseconds, on this node's clock.
     pub from_ns: u64,
     pub to_ns: u64,
     pub is_failed: bool,
@@ -37,9 +36,9 @@ pub struct Span {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Somebody outside this node asked.
+    /// This node handles a request.
     Server,
-    /// Somebody outside this node is asked.
+    /// This node sends a request.
     Client,
     Internal,
 }
@@ -50,7 +49,7 @@ pub enum Value {
     Word(&'static str),
 }
 
-/// One moment on both clocks of a node: durations are measured by the one that never jumps.
+/// The same instant on the monotonic and system clocks, so that durations are immune to clock jumps.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Anchor {
     pub at: Instant,
@@ -67,8 +66,8 @@ impl Anchor {
     }
 }
 
-/// What happens from a stage on, until the next that is reached.
-fn after(stage: Stage) -> &'static str {
+/// Returns the name of the interval that starts at a stage.
+fn interval_name(stage: Stage) -> &'static str {
     match stage {
         Stage::Sent => "away",
         Stage::Taken => "collect",
@@ -79,9 +78,8 @@ fn after(stage: Stage) -> &'static str {
     }
 }
 
-/// The time between the stages that were reached, until `ended`: what it was spent on. `first` is what
-/// it was spent on before the first of them.
-pub(super) fn between(
+/// Returns the name, start and end of each interval between the stages reached. `first` names the initial one.
+pub(super) fn intervals(
     traced: &Traced,
     first: &'static str,
     ended: Instant,
@@ -89,9 +87,9 @@ pub(super) fn between(
     let mut reached: Vec<(Instant, &'static str)> = Stage::ALL
         .into_iter()
         .filter(|stage| *stage != Stage::Answered)
-        .filter_map(|stage| Some((traced.reached(stage)?, after(stage))))
+        .filter_map(|stage| Some((traced.reached(stage)?, interval_name(stage))))
         .collect();
-    // What was split may have been proposed, in part, after the other part was committed.
+    // If a batch was split, one part may have been proposed after another was committed.
     reached.sort();
     let mut spent = Vec::with_capacity(reached.len() + 1);
     let (mut from, mut name) = (traced.began(), first);
@@ -103,7 +101,7 @@ pub(super) fn between(
     spent
 }
 
-/// The owner's span of some calls, and those of its stages.
+/// Builds the span of a sale's work on a batch, with a child for each stage.
 pub(super) struct SaleSpan<'a> {
     pub traced: &'a Traced,
     pub id: u64,
@@ -115,7 +113,12 @@ pub(super) struct SaleSpan<'a> {
 }
 
 impl SaleSpan<'_> {
-    pub fn put(&self, anchor: Anchor, mut new_id: impl FnMut() -> u64, spans: &mut Vec<Span>) {
+    pub fn append_to(
+        &self,
+        anchor: Anchor,
+        mut new_id: impl FnMut() -> u64,
+        spans: &mut Vec<Span>,
+    ) {
         let began = self.traced.began();
         let span = |name: &'static str, id, parent_id, kind, from, to, attributes| Span {
             name: name.into(),
@@ -127,28 +130,29 @@ impl SaleSpan<'_> {
             is_failed: false,
             attributes,
         };
-        let mut said = vec![
+        let mut tags = vec![
             ("onsale.event_id", Value::Number(self.event)),
             ("onsale.calls", Value::Number(self.calls)),
         ];
         let entry = self.traced.log_index().map(Value::Number);
-        said.extend(entry.map(|index| ("onsale.log_index", index)));
+        tags.extend(entry.map(|index| ("onsale.log_index", index)));
         let batch = self.traced.batch_commands().map(Value::Number);
-        said.extend(batch.map(|commands| ("onsale.batch_commands", commands)));
+        tags.extend(batch.map(|commands| ("onsale.batch_commands", commands)));
         let (id, parent) = (self.id, self.parent_id);
-        spans.push(span("sale", id, parent, self.kind, began, self.ended, said));
-        for (name, from, to) in between(self.traced, "mailbox", self.ended) {
+        spans.push(span("sale", id, parent, self.kind, began, self.ended, tags));
+        for (name, from, to) in intervals(self.traced, "mailbox", self.ended) {
             let (child, kind) = (new_id(), Kind::Internal);
             spans.push(span(name, child, id, kind, from, to, Vec::new()));
         }
     }
 }
 
-/// Where spans go. Called when a call has ended: it never blocks.
+/// A destination for spans.
 pub trait Sink: Send + Sync + 'static {
+    /// Exports the spans of a finished call. It must not block.
     fn tell(&self, part: TracePart, metrics: &TraceMetrics);
 
-    /// Ends when what was told before has arrived, or is given up.
+    /// Resolves once all earlier spans have been delivered or dropped.
     fn flush(&self) -> BoxFuture<'_, ()> {
         Box::pin(std::future::ready(()))
     }

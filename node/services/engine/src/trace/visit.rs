@@ -1,4 +1,4 @@
-//! The owner's part of calls that another node sent: told by this node, as a child of that node's span.
+//! Traces a *visit*: the leader's work on calls that another node forwarded. It is a child of that node's span.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ pub struct Visit {
 }
 
 impl Visit {
-    /// `None` when the other node does not trace these calls.
+    /// Returns `None` if the forwarding node does not trace these calls.
     pub fn begin(tracer: &Tracer, packed: &[u8], event: u64, calls: usize) -> Option<Visit> {
         if packed.is_empty() {
             return None;
@@ -57,8 +57,8 @@ impl Drop for Visit {
             calls: self.calls as u64,
             ended: answered.unwrap_or_else(Instant::now),
         }
-        .put(self.anchor, || self.tracer.new_id(), &mut spans);
-        self.tracer.tell(TracePart {
+        .append_to(self.anchor, || self.tracer.new_id(), &mut spans);
+        self.tracer.export(TracePart {
             node_id: self.tracer.node_id(),
             trace_id: context.trace_id,
             state: Arc::clone(&context.state),

@@ -1,5 +1,4 @@
-//! How long a place will take: from the flow of the last minute, as this node's own copies of sales
-//! show it. Any node can tell, leader or not.
+//! Estimates waits from the last minute's admission rate. It uses the local replica, so it also works on followers.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, PoisonError};
@@ -8,54 +7,54 @@ use std::time::Duration;
 use domain::ids::SaleId;
 use tokio::time::Instant;
 
-/// Looked at no more often.
 const SAMPLE_EVERY: Duration = Duration::from_secs(1);
-/// Of this time the flow is the mean.
-const MEMORY: Duration = Duration::from_secs(60);
-/// The slowest of stretches of this length stands for a bad case.
-const STRETCH: Duration = Duration::from_secs(10);
+/// The mean rate is measured over this period.
+const WINDOW: Duration = Duration::from_secs(60);
+/// The slowest interval of this length gives the pessimistic estimate.
+const INTERVAL: Duration = Duration::from_secs(10);
 
-/// Visitors let in by the second.
+/// An admission rate, in visitors per second.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Flow {
     pub mean: f64,
-    /// In the slowest ten seconds.
+    /// The rate in the slowest ten seconds.
     pub slow: f64,
 }
 
 impl Flow {
-    /// Milliseconds until so many more were let in; `None` while none are.
+    /// Returns the expected and pessimistic times to admit `ahead` visitors, or `None` if the rate is zero.
     pub fn wait_ms(self, ahead: u32) -> Option<(u64, u64)> {
         let wait = |per_s: f64| Some((f64::from(ahead) / per_s * 1000.0) as u64);
         if self.mean <= 0.0 {
             return None;
         }
         let mean = wait(self.mean)?;
-        // In a minute that had a standstill the bad case is twice the mean.
-        let slow = match self.slow > 0.0 {
-            true => wait(self.slow)?,
-            false => mean * 2,
+        // If admission stopped for a whole interval, assume twice the expected wait.
+        let slow = if self.slow > 0.0 {
+            wait(self.slow)?
+        } else {
+            mean * 2
         };
         Some((mean, slow.max(mean)))
     }
 }
 
-/// The flows of the sales that were asked about on this node.
+/// The admission history of each sale that was recently queried on this node.
 #[derive(Default)]
 pub struct Forecasts(Mutex<BTreeMap<SaleId, Samples>>);
 
-/// (when, how many had been let in)
+/// Timestamps, each with the total number of admissions by then.
 #[derive(Default)]
 struct Samples(VecDeque<(Instant, u64)>);
 
 impl Forecasts {
-    /// Notes how many were let in so far, and tells the flow.
+    /// Records the total number of admissions so far, and returns the admission rate.
     pub fn look(&self, sale: SaleId, now: Instant, released: u64) -> Option<Flow> {
         let mut sales = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let samples = sales.entry(sale).or_default();
-        samples.note(now, released);
+        samples.push(now, released);
         let flow = samples.flow();
-        // Who is not asked about any more needs no memory.
+        // Evict the sales that are no longer queried.
         if sales.len() > 1 {
             sales.retain(|_, samples| samples.is_fresh(now));
         }
@@ -64,16 +63,16 @@ impl Forecasts {
 }
 
 impl Samples {
-    fn note(&mut self, now: Instant, released: u64) {
+    fn push(&mut self, now: Instant, released: u64) {
         if let Some((last, _)) = self.0.back()
             && now.duration_since(*last) < SAMPLE_EVERY
         {
             return;
         }
         self.0.push_back((now, released));
-        // One older than the memory stays, so that it is spanned.
+        // One sample from before the window is kept, so that the whole window is covered.
         while let Some((second, _)) = self.0.get(1)
-            && now.duration_since(*second) >= MEMORY
+            && now.duration_since(*second) >= WINDOW
         {
             self.0.pop_front();
         }
@@ -82,7 +81,7 @@ impl Samples {
     fn is_fresh(&self, now: Instant) -> bool {
         self.0
             .back()
-            .is_some_and(|(last, _)| now.duration_since(*last) < MEMORY)
+            .is_some_and(|(last, _)| now.duration_since(*last) < WINDOW)
     }
 
     fn flow(&self) -> Option<Flow> {
@@ -91,7 +90,7 @@ impl Samples {
         let mut slow = mean;
         let mut begin = first;
         for sample in &self.0 {
-            if sample.0.duration_since(begin.0) >= STRETCH {
+            if sample.0.duration_since(begin.0) >= INTERVAL {
                 slow = slow.min(per_s(begin, sample)?);
                 begin = sample;
             }
@@ -101,8 +100,8 @@ impl Samples {
 }
 
 fn per_s(from: &(Instant, u64), to: &(Instant, u64)) -> Option<f64> {
-    let passed = to.0.duration_since(from.0).as_secs_f64();
-    (passed > 0.0).then(|| to.1.saturating_sub(from.1) as f64 / passed)
+    let elapsed = to.0.duration_since(from.0).as_secs_f64();
+    (elapsed > 0.0).then(|| to.1.saturating_sub(from.1) as f64 / elapsed)
 }
 
 #[cfg(test)]
@@ -110,15 +109,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_flow_of_the_last_minute_says_how_long() {
+    fn wait_follows_the_rate_of_the_last_minute() {
         let forecasts = Forecasts::default();
-        let (sale, begun) = (SaleId(1), Instant::now());
-        let at = |second| begun + Duration::from_secs(second);
-        assert_eq!(
-            forecasts.look(sale, at(0), 0),
-            None,
-            "one look tells nothing"
-        );
+        let (sale, start) = (SaleId(1), Instant::now());
+        let at = |second| start + Duration::from_secs(second);
+        assert_eq!(forecasts.look(sale, at(0), 0), None, "only one sample");
         let mut flow = None;
         let mut released = 0;
         for second in 1..=300 {
@@ -135,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_told_while_nobody_is_let_in() {
+    fn wait_is_unknown_without_admissions() {
         let forecasts = Forecasts::default();
         let now = Instant::now();
         forecasts.look(SaleId(1), now, 7);

@@ -1,30 +1,29 @@
-//! How true the waits were that visitors were told: counted when one that was followed (`waits`) has ended.
+//! Metrics that compare the waits quoted to a sample of visitors with their actual waits.
 
 use std::time::Duration;
 
 use prometheus::{Histogram, HistogramOpts, IntCounter, IntCounterVec, Opts, Registry};
 
-/// Borders of what the wait was off, in seconds.
+/// The buckets of the absolute error.
 const ERROR_SECONDS: [f64; 7] = [1.0, 5.0, 15.0, 60.0, 300.0, 900.0, 3600.0];
-/// Of the wait as a multiple of what was told: a fifth less and a quarter more is still well told.
+/// The buckets of actual over quoted wait. A ratio from 0.8 to 1.25 counts as accurate.
 const RATIOS: [f64; 6] = [0.5, 0.8, 1.0, 1.25, 2.0, 4.0];
 
-const FATES: [&str; 3] = ["let_in", "left", "in_vain"];
+const OUTCOMES: [&str; 3] = ["let_in", "left", "in_vain"];
 
-/// Handles, made once from the node's registry.
 pub struct WaitMetrics {
     error_seconds: Histogram,
     ratio: Histogram,
     beyond_p90: IntCounter,
-    let_in: IntCounter,
+    admitted: IntCounter,
     left: IntCounter,
-    in_vain: IntCounter,
+    never_admitted: IntCounter,
 }
 
 impl WaitMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<WaitMetrics> {
-        let histogram = |name: &str, help: &str, borders: &[f64]| {
-            let options = HistogramOpts::new(name, help).buckets(borders.to_vec());
+        let histogram = |name: &str, help: &str, buckets: &[f64]| {
+            let options = HistogramOpts::new(name, help).buckets(buckets.to_vec());
             let histogram = Histogram::with_opts(options)?;
             registry.register(Box::new(histogram.clone()))?;
             prometheus::Result::Ok(histogram)
@@ -43,7 +42,7 @@ impl WaitMetrics {
             &["fate"],
         )?;
         registry.register(Box::new(ended.clone()))?;
-        let [let_in, left, in_vain] = FATES.map(|fate| ended.with_label_values(&[fate]));
+        let [admitted, left, never_admitted] = OUTCOMES.map(|it| ended.with_label_values(&[it]));
         Ok(WaitMetrics {
             error_seconds: histogram(
                 "onsale_queue_wait_error_seconds",
@@ -58,30 +57,30 @@ impl WaitMetrics {
                 &RATIOS,
             )?,
             beyond_p90,
-            let_in,
+            admitted,
             left,
-            in_vain,
+            never_admitted,
         })
     }
 
-    /// `told` is not zero.
-    pub fn observe_let_in(&self, told: Duration, told_p90: Duration, waited: Duration) {
+    /// `quoted` must not be zero.
+    pub fn observe_admitted(&self, quoted: Duration, quoted_p90: Duration, waited: Duration) {
         self.error_seconds
-            .observe(waited.abs_diff(told).as_secs_f64());
-        self.ratio.observe(waited.div_duration_f64(told));
-        if waited > told_p90 {
+            .observe(waited.abs_diff(quoted).as_secs_f64());
+        self.ratio.observe(waited.div_duration_f64(quoted));
+        if waited > quoted_p90 {
             self.beyond_p90.inc();
         }
-        self.let_in.inc();
+        self.admitted.inc();
     }
 
-    /// They went away or were taken out.
+    /// Counts a visitor who left or was removed.
     pub fn count_left(&self) {
         self.left.inc();
     }
 
-    /// The sale closed first.
-    pub fn count_in_vain(&self) {
-        self.in_vain.inc();
+    /// Counts a visitor who was still waiting when the sale closed, or after a day.
+    pub fn count_never_admitted(&self) {
+        self.never_admitted.inc();
     }
 }

@@ -1,4 +1,4 @@
-//! Who is followed and what is learned of them, without a sale.
+//! Tests which visitors are sampled, and how their waits are measured.
 
 use domain::ids::PartnerId;
 use domain::waiting_room::{Census, RoomPhase};
@@ -30,7 +30,7 @@ fn waits_for(seconds: u64) -> Place {
     }
 }
 
-fn stands(turn: Turn) -> Option<Status> {
+fn status(turn: Turn) -> Option<Status> {
     Some(Status {
         number: 5,
         partner: PartnerId(1),
@@ -41,79 +41,79 @@ fn stands(turn: Turn) -> Option<Status> {
     })
 }
 
-struct House {
+struct Fixture {
     waits: WaitTimes,
     registry: Registry,
-    begun: Instant,
+    start: Instant,
 }
 
-impl House {
-    fn new() -> House {
+impl Fixture {
+    fn new() -> Fixture {
         let registry = Registry::new();
-        House {
-            waits: WaitTimes::new(&registry).expect("registers"),
+        Fixture {
+            waits: WaitTimes::new(&registry).unwrap(),
             registry,
-            begun: Instant::now(),
+            start: Instant::now(),
         }
     }
 
     fn at(&self, second: u64) -> Instant {
-        self.begun + Duration::from_secs(second)
+        self.start + Duration::from_secs(second)
     }
 
-    /// Somebody asks and is told this; whether they are followed.
-    fn tell(&self, second: u64, visitor: u128, place: &Place) -> bool {
+    /// Quotes a wait to a visitor, and returns whether they are now tracked.
+    fn quote(&self, second: u64, visitor: u128, place: &Place) -> bool {
         let (visitors, now) = ([(VisitorId(visitor), PartnerId(1))], self.at(second));
         let before = self.count();
-        if let Some((at, drawn)) = self.waits.draw(SALE, now, &visitors) {
-            assert_eq!((at, drawn), (0, visitors[0]));
-            self.waits.follow(SALE, drawn, now, place);
+        if let Some((at, picked)) = self.waits.draw(SALE, now, &visitors) {
+            assert_eq!((at, picked), (0, visitors[0]));
+            self.waits.follow(SALE, picked, now, place);
         }
         self.count() > before
     }
 
-    /// The sale says of one who is followed where they stand.
-    fn learn(&self, second: u64, visitor: u128, room: RoomView, turn: Turn) {
+    /// Reports a tracked visitor's status, as a poll of the sale would.
+    fn poll(&self, second: u64, visitor: u128, room: RoomView, turn: Turn) {
         let places = Places {
             room,
-            statuses: vec![stands(turn)],
+            statuses: vec![status(turn)],
         };
         let visitors = [(VisitorId(visitor), PartnerId(1))];
-        self.waits.learn(SALE, self.at(second), &visitors, &places);
+        self.waits.update(SALE, self.at(second), &visitors, &places);
     }
 
     fn count(&self) -> usize {
-        let followed = self.waits.lock();
-        let told: usize = followed.sales.values().map(|of| of.told.len()).sum();
-        assert_eq!(told, followed.all);
-        told
+        let tracked = self.waits.lock();
+        let sum: usize = tracked.sales.values().map(|it| it.quotes.len()).sum();
+        assert_eq!(sum, tracked.total);
+        sum
     }
 
-    /// The values of a counter, in the sequence of its labels.
-    fn counted(&self, name: &str) -> Vec<f64> {
+    /// Returns a counter's values, sorted by label.
+    fn counter(&self, name: &str) -> Vec<f64> {
         let metrics = self.metrics(name);
-        let values = metrics
+        metrics
             .iter()
-            .map(|metric| metric.get_counter().get_value());
-        values.collect()
+            .map(|it| it.get_counter().get_value())
+            .collect()
     }
 
-    /// How much a histogram observed, and the sum of it.
-    fn observed(&self, name: &str) -> (u64, f64) {
+    /// Returns a histogram's count and sum.
+    fn histogram(&self, name: &str) -> (u64, f64) {
         let metrics = self.metrics(name);
-        let of = metrics[0].get_histogram();
-        (of.get_sample_count(), of.get_sample_sum())
+        let histogram = metrics[0].get_histogram();
+        (histogram.get_sample_count(), histogram.get_sample_sum())
     }
 
     fn metrics(&self, name: &str) -> Vec<Metric> {
         let families = self.registry.gather();
         let family = families.iter().find(|family| family.name() == name);
-        family.expect("is told").get_metric().to_vec()
+        family.unwrap().get_metric().to_vec()
     }
 }
 
 const ADMITTED: Turn = Turn::Admitted {
-    // Ten seconds before the room's now.
+    // Admitted ten seconds before the room's current time.
     ends_ms: 1_000_000 - 10_000 + 600_000,
     tickets_left: 4,
 };
@@ -125,128 +125,122 @@ const WAITING: Turn = Turn::Waiting {
 };
 
 #[test]
-fn a_wait_is_measured_from_what_was_told_to_when_the_log_let_them_in() {
-    let house = House::new();
-    assert!(house.tell(0, 7, &waits_for(100)));
-    house.learn(60, 7, room(9, 9), WAITING);
-    assert_eq!(house.count(), 1, "still waits");
-    // Ten seconds after it was let in, and 150 after it was told 100.
-    house.learn(160, 7, room(9, 9), ADMITTED);
-    assert_eq!(house.count(), 0);
-    assert_eq!(house.observed("onsale_queue_wait_error_seconds"), (1, 50.0));
-    assert_eq!(house.observed("onsale_queue_wait_ratio"), (1, 1.5));
-    assert_eq!(house.counted("onsale_queue_waits_beyond_p90_total"), [0.0]);
+fn wait_is_measured_from_the_quote_to_the_admission_in_log_time() {
+    let node = Fixture::new();
+    assert!(node.quote(0, 7, &waits_for(100)));
+    node.poll(60, 7, room(9, 9), WAITING);
+    assert_eq!(node.count(), 1, "still waits");
+    // The poll comes 10 s after the admission, so the actual wait was 150 s.
+    node.poll(160, 7, room(9, 9), ADMITTED);
+    assert_eq!(node.count(), 0);
+    assert_eq!(node.histogram("onsale_queue_wait_error_seconds"), (1, 50.0));
+    assert_eq!(node.histogram("onsale_queue_wait_ratio"), (1, 1.5));
+    assert_eq!(node.counter("onsale_queue_waits_beyond_p90_total"), [0.0]);
 
-    assert!(house.tell(200, 8, &waits_for(20)));
-    house.learn(250, 8, room(9, 9), Turn::Served);
-    assert_eq!(house.observed("onsale_queue_wait_error_seconds"), (2, 80.0));
-    assert_eq!(house.observed("onsale_queue_wait_ratio"), (2, 4.0));
-    assert_eq!(house.counted("onsale_queue_waits_beyond_p90_total"), [1.0]);
+    assert!(node.quote(200, 8, &waits_for(20)));
+    node.poll(250, 8, room(9, 9), Turn::Served);
+    assert_eq!(node.histogram("onsale_queue_wait_error_seconds"), (2, 80.0));
+    assert_eq!(node.histogram("onsale_queue_wait_ratio"), (2, 4.0));
+    assert_eq!(node.counter("onsale_queue_waits_beyond_p90_total"), [1.0]);
 }
 
 #[test]
-fn who_is_not_let_in_is_counted_and_no_error() {
-    let house = House::new();
+fn wait_without_an_admission_is_counted_but_not_measured() {
+    let node = Fixture::new();
     for visitor in 0..4 {
-        assert!(house.tell(10 * visitor, visitor.into(), &waits_for(20)));
+        assert!(node.quote(10 * visitor, visitor.into(), &waits_for(20)));
     }
-    house.learn(50, 0, room(9, 9), Turn::Left);
-    house.learn(50, 1, room(9, 9), Turn::Removed { reason: 3 });
-    house.learn(50, 2, room(9, 9), Turn::Expired);
+    node.poll(50, 0, room(9, 9), Turn::Left);
+    node.poll(50, 1, room(9, 9), Turn::Removed { reason: 3 });
+    node.poll(50, 2, room(9, 9), Turn::Expired);
     let closed = RoomView {
         sale_phase: Phase::Closed,
         ..room(9, 9)
     };
-    house.learn(50, 3, closed, WAITING);
-    assert_eq!(house.count(), 0);
-    // In vain, left, let in.
-    let fates = house.counted("onsale_queue_waits_followed_total");
-    assert_eq!(fates, [1.0, 2.0, 0.0]);
-    assert_eq!(house.observed("onsale_queue_wait_error_seconds"), (0, 0.0));
+    node.poll(50, 3, closed, WAITING);
+    assert_eq!(node.count(), 0);
+    // The labels sort as `in_vain`, `left`, `let_in`.
+    let outcomes = node.counter("onsale_queue_waits_followed_total");
+    assert_eq!(outcomes, [1.0, 2.0, 0.0]);
+    assert_eq!(node.histogram("onsale_queue_wait_error_seconds"), (0, 0.0));
 }
 
 #[test]
-fn long_waits_are_followed_as_long_ones_and_memory_is_bounded() {
-    let house = House::new();
-    assert!(!house.tell(0, 1, &waits_for(4)), "over in a moment");
-    let no_use = Place {
+fn long_waits_are_sampled_less_often_and_memory_is_bounded() {
+    let node = Fixture::new();
+    assert!(!node.quote(0, 1, &waits_for(4)), "too short");
+    let hopeless = Place {
         out_of_reach: true,
         ..waits_for(100)
     };
-    assert!(!house.tell(0, 1, &no_use));
+    assert!(!node.quote(0, 1, &hopeless));
     let admitted = Place {
         phase: VisitorPhase::Admitted.into(),
         ..Place::default()
     };
-    assert!(!house.tell(0, 1, &admitted));
+    assert!(!node.quote(0, 1, &admitted));
 
-    // Asked every second for an hour by ever others who are told an hour: about one in 112 seconds.
+    // Each second a new visitor is quoted an hour, so about one in 112 is sampled.
     let hour = 3_600;
-    let followed = (0..hour).filter(|at| house.tell(*at, (*at).into(), &waits_for(hour)));
-    assert_eq!(followed.count(), 32);
-    // They wait longer than they were told.
+    let tracked = (0..hour).filter(|at| node.quote(*at, (*at).into(), &waits_for(hour)));
+    assert_eq!(tracked.count(), 32);
+    // They wait longer than quoted, so the sample grows to its limit.
     for at in hour..10 * hour {
-        house.tell(at, at.into(), &waits_for(hour));
+        node.quote(at, at.into(), &waits_for(hour));
     }
-    assert_eq!(house.count(), EACH_MAX);
-    assert!(!house.tell(10 * hour, 0, &waits_for(hour)), "enough");
+    assert_eq!(node.count(), PER_SALE_MAX);
+    assert!(!node.quote(10 * hour, 0, &waits_for(hour)), "enough");
 
     for sale in 2..200 {
         for at in 0..70 {
-            let (now, visitors) = (house.at(at), [(VisitorId(at.into()), PartnerId(1))]);
-            if let Some((_, drawn)) = house.waits.draw(SaleId(sale), now, &visitors) {
+            let (now, visitors) = (node.at(at), [(VisitorId(at.into()), PartnerId(1))]);
+            if let Some((_, picked)) = node.waits.draw(SaleId(sale), now, &visitors) {
                 let place = waits_for(30);
-                house.waits.follow(SaleId(sale), drawn, now, &place);
+                node.waits.follow(SaleId(sale), picked, now, &place);
             }
         }
     }
-    assert_eq!(house.count(), ALL_MAX);
-    house.waits.forget(SALE);
-    assert_eq!(house.count(), ALL_MAX - EACH_MAX);
+    assert_eq!(node.count(), TOTAL_MAX);
+    node.waits.forget(SALE);
+    assert_eq!(node.count(), TOTAL_MAX - PER_SALE_MAX);
 }
 
 #[test]
-fn who_is_followed_is_drawn_from_all_who_ask() {
-    let house = House::new();
+fn visitors_are_sampled_uniformly() {
+    let node = Fixture::new();
     let visitors: Vec<_> = (0..10)
         .map(|visitor| (VisitorId(visitor), PartnerId(1)))
         .collect();
-    let mut drawn = [0; 10];
+    let mut picks = [0; 10];
     for at in 0..1_000 {
-        let (at, _) = house
-            .waits
-            .draw(SALE, house.at(at), &visitors)
-            .expect("is due");
-        drawn[at] += 1;
+        let (at, _) = node.waits.draw(SALE, node.at(at), &visitors).unwrap();
+        picks[at] += 1;
     }
-    assert!(
-        drawn.iter().all(|times| (60..140).contains(times)),
-        "{drawn:?}"
-    );
-    assert_eq!(house.waits.draw(SALE, house.at(0), &[]), None);
+    assert!(picks.iter().all(|it| (60..140).contains(it)), "{picks:?}");
+    assert_eq!(node.waits.draw(SALE, node.at(0), &[]), None);
 }
 
 #[test]
 fn a_newcomer_waits_behind_all_who_wait() {
-    let house = House::new();
-    let of = |second, room: &RoomView| house.waits.of_newcomer_ms(SALE, house.at(second), room);
-    assert_eq!(of(0, &room(600, 0)), None, "no pace is known");
-    assert_eq!(of(10, &room(500, 100)), Some(50_000));
+    let node = Fixture::new();
+    let wait = |second, room: &RoomView| node.waits.of_newcomer_ms(SALE, node.at(second), room);
+    assert_eq!(wait(0, &room(600, 0)), None, "no pace is known");
+    assert_eq!(wait(10, &room(500, 100)), Some(50_000));
     let paused = RoomView {
         is_paused: true,
         ..room(400, 200)
     };
-    assert_eq!(of(20, &paused), None);
-    assert_eq!(of(30, &room(0, 600)), Some(0));
+    assert_eq!(wait(20, &paused), None);
+    assert_eq!(wait(30, &room(0, 600)), Some(0));
     let sold_out = RoomView {
         free: 0,
         held: 0,
         ..room(9, 600)
     };
-    assert_eq!(of(35, &sold_out), None);
-    let gathers = RoomView {
+    assert_eq!(wait(35, &sold_out), None);
+    let lobby = RoomView {
         phase: RoomPhase::Gathering,
         ..room(9, 0)
     };
-    assert_eq!(of(40, &gathers), None);
+    assert_eq!(wait(40, &lobby), None);
 }

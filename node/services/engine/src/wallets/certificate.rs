@@ -13,7 +13,7 @@ const LOG_TARGET: &str = "onsale::wallets::certificate";
 
 const RENEWAL_S: i64 = 30 * 86_400;
 
-/// Only warns of a certificate that phones will reject, so that its expiry cannot keep a node from starting.
+/// A certificate that phones would reject causes only a warning, so that its expiry cannot prevent startup.
 pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
     let mut chain = Vec::new();
     for (key, file) in [

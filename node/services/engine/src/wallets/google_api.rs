@@ -43,10 +43,10 @@ impl GoogleApi {
     /// Blocks for at most `limit`, and returns whether Google has the pass. The cause of a failure is logged.
     pub fn store(&self, account: &Account, pass: &Pass, now_s: u64, limit: Duration) -> bool {
         let stored = self.try_store(account, pass, now_s, Instant::now() + limit);
-        if let Err(why) = &stored {
+        if let Err(error) = &stored {
             tracing::warn!(
                 target: LOG_TARGET,
-                why = format!("{why:#}"),
+                why = format!("{error:#}"),
                 "cannot store a pass at wallet.google_api_url, so its save link contains the whole pass"
             );
         }
@@ -67,7 +67,7 @@ impl GoogleApi {
             .context("too many calls are in progress")?;
         let bearer = format!("Bearer {}", self.token(account, now_s, deadline)?);
         let send = |request: RequestBuilder<WithBody>, resource: &Value| -> anyhow::Result<u16> {
-            let mut response = until(deadline, request)?
+            let mut response = with_deadline(deadline, request)?
                 .header("authorization", &bearer)
                 .send_json(resource)?;
             // Reading the body lets the next request use the connection.
@@ -95,11 +95,12 @@ impl GoogleApi {
         if now_s < until_s {
             return Ok(token);
         }
-        let assertion = account.assertion(now_s).map_err(|why| anyhow!(why))?;
-        let mut response = until(deadline, self.agent.post(account.token_url()))?.send_form([
-            ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"),
-            ("assertion", assertion.as_str()),
-        ])?;
+        let assertion = account.assertion(now_s).map_err(|error| anyhow!(error))?;
+        let mut response = with_deadline(deadline, self.agent.post(account.token_url()))?
+            .send_form([
+                ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"),
+                ("assertion", assertion.as_str()),
+            ])?;
         ensure!(
             response.status().is_success(),
             "the token request failed with HTTP {}",
@@ -114,7 +115,7 @@ impl GoogleApi {
     }
 }
 
-fn until(
+fn with_deadline(
     deadline: Instant,
     request: RequestBuilder<WithBody>,
 ) -> anyhow::Result<RequestBuilder<WithBody>> {

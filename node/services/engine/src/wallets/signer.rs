@@ -15,7 +15,7 @@ use tokio::sync::Semaphore;
 
 const LOG_TARGET: &str = "onsale::wallets::signer";
 
-/// Signatures that are made at once, and calls that may run or wait for one.
+/// The limits on concurrent signatures, and on calls that are running or waiting.
 const RUNNING_MAX: usize = 4;
 const CALLS_MAX: usize = 64;
 const SIGNATURE_BYTES_MAX: usize = 64 << 10;
@@ -93,8 +93,8 @@ impl Signer {
                 )
             }
         };
-        signed.map_err(|why| {
-            tracing::warn!(target: LOG_TARGET, why = format!("{why:#}"), "wallet.{key} failed to sign a pass");
+        signed.map_err(|error| {
+            tracing::warn!(target: LOG_TARGET, why = format!("{error:#}"), "wallet.{key} failed to sign a pass");
             Unsigned::Failed
         })
     }
@@ -102,7 +102,7 @@ impl Signer {
 
 async fn sign(identity: Arc<Identity>, manifest: Vec<u8>) -> anyhow::Result<Vec<u8>> {
     let signing = tokio::task::spawn_blocking(move || identity.sign(&manifest, super::now_s()));
-    signing.await?.map_err(|why| anyhow!(why))
+    signing.await?.map_err(|error| anyhow!(error))
 }
 
 fn is_installed(program: &str) -> bool {
@@ -123,7 +123,7 @@ impl Program {
             .args(&self.arguments)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            // Its complaints may quote a password.
+            // Its error output may contain a password.
             .stderr(Stdio::null())
             .kill_on_drop(true)
             .spawn()

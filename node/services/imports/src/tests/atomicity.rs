@@ -1,4 +1,4 @@
-//! An import is all or nothing, whichever of its commands is interrupted.
+//! Tests that an import is atomic, whichever of its commands is interrupted.
 
 use std::collections::BTreeSet;
 
@@ -8,53 +8,49 @@ use domain::ids::{BuyerId, HoldId, SeatRef};
 use super::*;
 
 const SEASON: &str = "Order,Barcode,Section,Row,Seat,Price,Name\nS1,1111,Stalls,A,1,100,Ada\nS2,2222,Stalls,A,2,100,Bo\n";
-/// Three events begin, stage, vote and are told; the home decides.
+/// Four commands for each of three events (begin, stage, vote and announce), plus the decision in the home event.
 const COMMANDS: usize = 13;
 
 #[tokio::test]
-async fn death_of_the_importing_node_leaves_all_or_nothing() {
+async fn import_is_atomic_when_its_node_crashes() {
     let house_seats = (
         json!({ "kind": "house-seats", "events": "1,2,3" }),
         "Row,Seat\nB,1-2\n",
         [0, 0, 2],
     );
-    for (query, file, all) in [(kind("season-tickets"), SEASON, [2, 0, 0]), house_seats] {
+    for (query, file, complete) in [(kind("season-tickets"), SEASON, [2, 0, 0]), house_seats] {
         let mut outcomes = BTreeSet::new();
         for at in 0..COMMANDS {
             let theatre = Theatre::new();
             theatre.with(|state| state.interruption = Some((at, |_| true)));
             assert_eq!(theatre.import(query.clone(), file).await, None);
-            let taken = theatre.taken();
-            outcomes.insert(taken);
+            let counts = theatre.counts();
+            outcomes.insert(counts);
 
             // Commands that were delayed change nothing.
             for (event, command) in theatre.with(|state| state.sent.clone()) {
                 let _ = theatre.with(|state| state.apply(event, command));
             }
-            assert_eq!(theatre.taken(), taken);
+            assert_eq!(theatre.counts(), counts);
             theatre.import(query.clone(), file).await.unwrap();
-            assert_eq!(theatre.taken(), [all; 3], "after command {at}");
+            assert_eq!(theatre.counts(), [complete; 3], "after command {at}");
         }
-        assert_eq!(outcomes, BTreeSet::from([[[0; 3]; 3], [all; 3]]));
+        assert_eq!(outcomes, BTreeSet::from([[[0; 3]; 3], [complete; 3]]));
     }
 }
 
 #[tokio::test]
 async fn seat_goes_to_either_a_buyer_or_the_whole_import() {
     fn buy(state: &mut State) -> bool {
-        let (lines, seats) = (
-            &[HoldLine::Seats { count: 1 }],
-            &[SeatRef {
-                section: 0,
-                seat: 1,
-            }],
-        );
         let hold = PlaceHold {
             hold: HoldId(9),
             buyer: BuyerId(9),
             ttl_ms: 0,
-            lines,
-            seats,
+            lines: &[HoldLine::Seats { count: 1 }],
+            seats: &[SeatRef {
+                section: 0,
+                seat: 1,
+            }],
             sections: &[],
             token: None,
             wishes: None,
@@ -66,10 +62,8 @@ async fn seat_goes_to_either_a_buyer_or_the_whole_import() {
     for at in 0..COMMANDS {
         let theatre = Theatre::new();
         theatre.with(|state| state.interruption = Some((at, buy)));
-        outcomes.insert((
-            theatre.import(kind("season-tickets"), SEASON).await,
-            theatre.taken(),
-        ));
+        let result = theatre.import(kind("season-tickets"), SEASON).await;
+        outcomes.insert((result, theatre.counts()));
     }
     assert_eq!(
         outcomes,
@@ -82,7 +76,7 @@ async fn seat_goes_to_either_a_buyer_or_the_whole_import() {
 
 #[tokio::test]
 async fn staged_orders_cannot_be_released_or_reset() {
-    fn meddle(state: &mut State) -> bool {
+    fn interfere(state: &mut State) -> bool {
         let hold = state.sales[1].holds().next().unwrap().id;
         assert!(state.apply(1, Command::ReleaseHold { hold }).is_err());
         assert_eq!(
@@ -92,16 +86,16 @@ async fn staged_orders_cannot_be_released_or_reset() {
         false
     }
     let theatre = Theatre::new();
-    theatre.with(|state| state.interruption = Some((COMMANDS - 3, meddle)));
+    theatre.with(|state| state.interruption = Some((COMMANDS - 3, interfere)));
     assert_eq!(
         theatre.import(kind("season-tickets"), SEASON).await,
         Some((2, 0))
     );
-    assert_eq!(theatre.taken(), [[2, 0, 0]; 3]);
+    assert_eq!(theatre.counts(), [[2, 0, 0]; 3]);
 }
 
 #[tokio::test]
-async fn largest_order_fits_behind_a_full_batch() {
+async fn largest_order_fits_at_end_of_full_batch() {
     let small = (0..60).map(|order| format!("N{order},Pit,1,Guest Number {order}\n"));
     let file = format!(
         "Order,Section,Quantity,Name\n{}Big,Pit,1000,Ada\nLast,Pit,1,Bo\n",
@@ -126,8 +120,6 @@ async fn cancellation_reaches_orders_that_were_still_staged() {
         .await
         .unwrap();
     assert!(theatre.sale(1).is_sweep_due(START_MS));
-    theatre
-        .with(|state| state.apply(1, Service::SweepOrders))
-        .unwrap();
-    assert_eq!(theatre.taken(), [[2, 0, 0], [0; 3], [2, 0, 0]]);
+    theatre.apply(1, Service::SweepOrders);
+    assert_eq!(theatre.counts(), [[2, 0, 0], [0; 3], [2, 0, 0]]);
 }

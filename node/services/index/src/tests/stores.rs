@@ -1,4 +1,4 @@
-//! sled and its twin in memory are one and the same to the index.
+//! Checks that the sled store and the in-memory store behave identically.
 
 use proptest::prelude::*;
 
@@ -16,19 +16,19 @@ fn batches() -> impl Strategy<Value = Vec<Vec<Write>>> {
     prop::collection::vec(batch, 0..8)
 }
 
-fn all(
+fn scan(
     store: &dyn IndexStore,
     from: &[u8],
     end: Option<&[u8]>,
     max: usize,
 ) -> Vec<(Vec<u8>, Vec<u8>)> {
-    let mut all = Vec::new();
+    let mut entries = Vec::new();
     let each: &mut dyn FnMut(&[u8], &[u8]) -> bool = &mut |key, value| {
-        all.push((key.to_vec(), value.to_vec()));
-        all.len() < max
+        entries.push((key.to_vec(), value.to_vec()));
+        entries.len() < max
     };
-    store.scan(from, end, each).expect("a sound store");
-    all
+    store.scan(from, end, each).unwrap();
+    entries
 }
 
 proptest! {
@@ -38,9 +38,9 @@ proptest! {
         batches in batches(),
         scans in prop::collection::vec((key(), prop::option::of(key()), 1..30_usize), 1..8),
     ) {
-        let folder = tempfile::tempdir().expect("a folder");
-        let mut opener = SledOpener::new(folder.path(), 4);
-        let mut sled = opener.open().expect("an empty store opens");
+        let dir = tempfile::tempdir().unwrap();
+        let mut opener = SledOpener::new(dir.path(), 4);
+        let mut sled = opener.open().unwrap();
         let mut memory = MemoryStore::default();
         for (at, writes) in batches.iter().enumerate() {
             let batch = || {
@@ -53,30 +53,30 @@ proptest! {
                 }
                 batch
             };
-            sled.apply(batch()).expect("sled writes");
-            memory.apply(batch()).expect("memory writes");
+            sled.apply(batch()).unwrap();
+            memory.apply(batch()).unwrap();
             if at == batches.len() / 2 {
                 drop(sled);
-                sled = opener.open().expect("it opens again");
+                sled = opener.open().unwrap();
             }
         }
         for (from, end, max) in &scans {
             let end = end.as_deref();
-            prop_assert_eq!(all(&*sled, from, end, *max), all(&memory, from, end, *max));
-            prop_assert_eq!(sled.get(from).expect("sled reads"), memory.get(from).expect("reads"));
+            prop_assert_eq!(scan(&*sled, from, end, *max), scan(&memory, from, end, *max));
+            prop_assert_eq!(sled.get(from).unwrap(), memory.get(from).unwrap());
         }
     }
 }
 
 #[test]
-fn a_renewed_store_is_empty() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let mut opener = SledOpener::new(&folder.path().join("index"), 4);
-    let mut store = opener.open().expect("it opens");
+fn renewed_store_is_empty() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut opener = SledOpener::new(&dir.path().join("index"), 4);
+    let mut store = opener.open().unwrap();
     let mut batch = Batch::default();
     batch.put(vec![1], vec![2]);
-    store.apply(batch).expect("it writes");
+    store.apply(batch).unwrap();
     drop(store);
-    let store = opener.renew().expect("it is made anew");
-    assert_eq!(all(&*store, &[], None, 10), []);
+    let store = opener.renew().unwrap();
+    assert_eq!(scan(&*store, &[], None, 10), []);
 }

@@ -1,4 +1,4 @@
-//! The reports that count people: the funnel, entries, and buyers who come back.
+//! The reports that count people: the conversion funnel, entries at the gates, and returning buyers.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
@@ -10,11 +10,13 @@ use super::{MINUTE_MS, ORDERS, TICKETS, Tally};
 use crate::Kind::{Count, Moment, Share, Text};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 
-/// The stages of a waiting room count visitors; the others count orders. A visitor has held seats whose pass is neither
-/// unused nor expired, as for the room's conversion: `Census::served` waits for the pass to end.
+/// The waiting room's stages count visitors, and the later stages count orders.
+///
+/// As in the room's conversion rate, a visitor reaches `held` if their pass is neither unused nor expired.
+/// `Census::served` would lag, because it waits for the pass to end.
 #[derive(Default)]
 pub struct Funnel {
-    kept: u64,
+    still_paid: u64,
     entered: u64,
 }
 
@@ -32,43 +34,35 @@ impl Tally for Funnel {
 
     fn add(&mut self, _: &EventFacts, order: &OrderFacts) {
         let mut scans = order.scans.iter().flat_map(|(_, scans)| scans);
-        self.kept += u64::from(order.is_paid());
+        self.still_paid += u64::from(order.is_paid());
         self.entered += u64::from(scans.any(|scan| !scan.is_exit));
     }
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
-        let room = event.census.iter().flat_map(|room| {
-            [
-                ("joined", room.joined),
-                ("admitted", room.released),
-                (
-                    "held",
-                    room.released
-                        .saturating_sub(room.at_the_desk + room.expired),
-                ),
-            ]
-        });
-        let stages: Vec<_> = room
-            .chain([
-                ("ordered", event.orders.into()),
-                ("kept", self.kept),
-                ("entered", self.entered),
-            ])
-            .collect();
-        let rows = stages.iter().enumerate().map(|(at, &(stage, count))| {
-            let of = |other: usize| Cell::share(count, stages[other].1);
+        let mut stages = Vec::new();
+        if let Some(room) = &event.census {
+            let unused = room.at_the_desk + room.expired;
+            stages.push(("joined", room.joined));
+            stages.push(("admitted", room.released));
+            stages.push(("held", room.released.saturating_sub(unused)));
+        }
+        stages.push(("ordered", event.orders.into()));
+        stages.push(("kept", self.still_paid));
+        stages.push(("entered", self.entered));
+        let rows = stages.iter().enumerate().map(|(index, &(stage, count))| {
+            let share_of = |other: usize| Cell::share(count, stages[other].1);
             vec![
                 Cell::text(stage),
                 Cell::count(count),
-                of(0),
-                at.checked_sub(1).map_or(Cell::Empty, of),
+                share_of(0),
+                index.checked_sub(1).map_or(Cell::Empty, share_of),
             ]
         });
         rows.collect()
     }
 }
 
-/// First entries, later entries and exits, by quarter of an hour and gate.
+/// The counts of first entries, re-entries and exits, by 15-minute interval and gate.
 #[derive(Default)]
 pub struct Entries(BTreeMap<(i64, String), [u64; 3]>);
 
@@ -102,27 +96,25 @@ impl Tally for Entries {
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let rows = self.0.iter().map(|((from_ms, gate), counts)| {
-            [
-                &[event.moment(*from_ms), Cell::text(gate)][..],
-                &counts.map(Cell::count),
-            ]
-            .concat()
+            let mut row = vec![event.moment(*from_ms), Cell::text(gate)];
+            row.extend(counts.map(Cell::count));
+            row
         });
         rows.collect()
     }
 }
 
-/// The buyers of more than one event. It takes some 40 bytes for each buyer of any event.
+/// Finds the buyers of more than one event. It needs about 40 bytes of memory for every buyer.
 pub struct ReturningBuyers {
     key: [u8; 32],
     buyers: HashMap<Pseudonym, Purchases>,
-    /// The events that were added.
+    /// The number of events that have been completed.
     events: u32,
 }
 
 #[derive(Default)]
 struct Purchases {
-    /// Counted from 1.
+    /// The one-based index of the last event in which the buyer was seen.
     last_event: u32,
     events: u32,
     orders: u32,
@@ -130,7 +122,7 @@ struct Purchases {
 }
 
 impl ReturningBuyers {
-    /// Pseudonyms are made with the key.
+    /// `key` is used to derive the buyers' pseudonyms.
     pub fn new(key: [u8; 32]) -> ReturningBuyers {
         ReturningBuyers {
             key,
@@ -139,32 +131,17 @@ impl ReturningBuyers {
         }
     }
 
-    /// Returns the rows once all events were added, the most faithful buyer first.
+    /// Returns the rows after all events have been added. Buyers with the most events come first.
     pub fn into_rows(self) -> Vec<Row> {
-        let mut back: Vec<_> = self
-            .buyers
-            .into_iter()
-            .filter(|(_, bought)| bought.events > 1)
-            .collect();
-        back.sort_by_key(|(buyer, bought)| (Reverse((bought.events, bought.tickets)), buyer.0));
-        let rows = back.into_iter().map(
-            |(
-                buyer,
-                Purchases {
-                    events,
-                    orders,
-                    tickets,
-                    ..
-                },
-            )| {
-                // The letter keeps a spreadsheet from reading it as a number.
-                [
-                    &[Cell::Text(format!("p{:016x}", buyer.0))][..],
-                    &[events, orders, tickets].map(Cell::count),
-                ]
-                .concat()
-            },
-        );
+        let buyers = self.buyers.into_iter();
+        let mut returning = Vec::from_iter(buyers.filter(|(_, it)| it.events > 1));
+        returning.sort_by_key(|(buyer, it)| (Reverse((it.events, it.tickets)), buyer.0));
+        let rows = returning.into_iter().map(|(buyer, totals)| {
+            // The prefix keeps a spreadsheet from reading the pseudonym as a number.
+            let mut row = vec![Cell::Text(format!("p{:016x}", buyer.0))];
+            row.extend([totals.events, totals.orders, totals.tickets].map(Cell::count));
+            row
+        });
         rows.collect()
     }
 }
@@ -192,15 +169,14 @@ impl Tally for ReturningBuyers {
         } else {
             order.partner
         };
-        let bought = self
-            .buyers
-            .entry(Pseudonym::of(&self.key, partner, order.buyer))
-            .or_default();
-        bought.events += u32::from(
-            std::mem::replace(&mut bought.last_event, self.events + 1) != self.events + 1,
-        );
-        bought.orders += 1;
-        bought.tickets += facts.tickets.len() as u32;
+        let buyer = Pseudonym::of(&self.key, partner, order.buyer);
+        let totals = self.buyers.entry(buyer).or_default();
+        if totals.last_event != self.events + 1 {
+            totals.last_event = self.events + 1;
+            totals.events += 1;
+        }
+        totals.orders += 1;
+        totals.tickets += facts.tickets.len() as u32;
     }
 
     fn rows(&mut self, _: &EventFacts) -> Vec<Row> {

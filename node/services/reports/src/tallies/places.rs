@@ -1,4 +1,4 @@
-//! The reports by section, by row and by price.
+//! The reports of sales by section, by row and by price. A *place* is a seat or a standing place.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +10,12 @@ const SECTION: Column = Column::new("section", Text);
 const PLACES: Column = Column::summed("places", Count);
 const SHARE_SOLD: Column = Column::new("share_sold", Share);
 
-/// For each section what `section_counts` found, and what was sold.
+/// Each section's seat counts from `section_counts`, and its sales.
 pub struct Sections(Vec<([u32; 4], Sum)>);
 
 impl Sections {
     pub fn new(counts: Vec<[u32; 4]>) -> Sections {
-        Sections(
-            counts
-                .into_iter()
-                .map(|counts| (counts, Sum::default()))
-                .collect(),
-        )
+        Sections(counts.into_iter().map(|it| (it, Sum::default())).collect())
     }
 }
 
@@ -52,28 +47,23 @@ impl Tally for Sections {
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let sections = event.map.sections.iter().zip(&self.0);
         let rows = sections.map(|(section, &([places, held, blocked, sold], sum))| {
-            let free = u64::from(places - held - blocked - sold);
-            let counts = [
-                places.into(),
-                sum.tickets,
-                held.into(),
-                blocked.into(),
-                free,
+            vec![
+                Cell::text(&section.name),
+                Cell::count(places),
+                Cell::count(sum.tickets),
+                Cell::count(held),
+                Cell::count(blocked),
+                Cell::count(places - held - blocked - sold),
+                Cell::share(sold.into(), (places - blocked).into()),
+                event.money(sum.amount),
+                event.currency(),
             ]
-            .map(Cell::count);
-            let share = Cell::share(sold.into(), (places - blocked).into());
-            [
-                &[Cell::text(&section.name)][..],
-                &counts,
-                &[share, event.money(sum.amount), event.currency()],
-            ]
-            .concat()
         });
         rows.collect()
     }
 }
 
-/// By category, type, and price from the dearest on.
+/// Sales by category, ticket type and price, with the highest price first.
 #[derive(Default)]
 pub struct Prices(BTreeMap<(u32, String, std::cmp::Reverse<Option<i64>>), Sum>);
 
@@ -104,11 +94,8 @@ impl Tally for Prices {
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let rows = self.0.iter().map(|((category, kind, price), sum)| {
-            let category = event
-                .map
-                .categories
-                .get(*category as usize)
-                .map_or("", |known| &known.name);
+            let category = event.map.categories.get(*category as usize);
+            let category = category.map_or("", |it| &it.name);
             let price = price.0.map_or(Cell::Empty, |price| event.money(price));
             vec![
                 Cell::text(category),
@@ -123,8 +110,8 @@ impl Tally for Prices {
     }
 }
 
-/// For each row of seats and each standing area: the tickets whose first place is there, and the seconds from the event's
-/// first order to the sale of each place.
+/// The data for a heat map, by section and row (`None` for a standing area). Each entry has the number of tickets whose
+/// first place is there, and for each sold place, the seconds between the event's first order and its sale.
 #[derive(Default)]
 pub struct Heat(BTreeMap<(usize, Option<usize>), (u64, Vec<u32>)>);
 
@@ -145,10 +132,10 @@ impl Tally for Heat {
     fn add(&mut self, event: &EventFacts, order: &OrderFacts) {
         let seconds = (order.order.placed_at_ms.saturating_sub(event.span_ms.0) / 1000) as u32;
         for ticket in &order.tickets {
-            for (at, place) in [&ticket.place].into_iter().chain(&ticket.also).enumerate() {
+            for (index, place) in [&ticket.place].into_iter().chain(&ticket.also).enumerate() {
                 let key = (place.section.into(), event.row_and_category(*place).0);
                 let (tickets, times) = self.0.entry(key).or_default();
-                *tickets += u64::from(at == 0);
+                *tickets += u64::from(index == 0);
                 times.push(seconds);
             }
         }
@@ -156,19 +143,15 @@ impl Tally for Heat {
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let mut rows = Vec::new();
-        for (at, section) in event.map.sections.iter().enumerate() {
-            let seated = section
-                .rows
-                .iter()
-                .enumerate()
-                .map(|(at, row)| (Some(at), row.label.as_str(), row.seats.len() as u64));
-            let standing = section
-                .rows
-                .is_empty()
-                .then_some((None, "", section.capacity.into()));
+        for (index, section) in event.map.sections.iter().enumerate() {
+            let seated = section.rows.iter().enumerate();
+            let seated =
+                seated.map(|(i, row)| (Some(i), row.label.as_str(), row.seats.len() as u64));
+            let is_standing = section.rows.is_empty();
+            let standing = is_standing.then_some((None, "", section.capacity.into()));
             for (row, label, places) in seated.chain(standing) {
-                // Sorted, because orders come oldest first.
-                let (tickets, times) = self.0.remove(&(at, row)).unwrap_or_default();
+                // The times are already sorted, because orders are added oldest first.
+                let (tickets, times) = self.0.remove(&(index, row)).unwrap_or_default();
                 let median = times
                     .get(times.len() / 2)
                     .map_or(Cell::Empty, |seconds| Cell::count(*seconds));

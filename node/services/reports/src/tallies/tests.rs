@@ -1,4 +1,4 @@
-//! What needs orders of other days, or of two shops. `node/tests/admin/reports.rs` has the sums of a real sale.
+//! Report tests that need orders from several days or shops. `node/tests/admin/reports.rs` checks a real sale's totals.
 
 use domain::TicketNumber;
 use domain::command::PaymentReference;
@@ -63,8 +63,8 @@ fn in_shanghai() -> EventFacts {
     }
 }
 
-/// Returns these columns of the rows.
-fn tallied(tally: &mut dyn Tally, orders: &[OrderFacts], columns: &[usize]) -> Value {
+/// Runs a report over the orders, and returns the given columns of its rows.
+fn report(tally: &mut dyn Tally, orders: &[OrderFacts], columns: &[usize]) -> Value {
     let event = in_shanghai();
     orders.iter().for_each(|order| tally.add(&event, order));
     let rows = tally.rows(&event).into_iter();
@@ -73,14 +73,14 @@ fn tallied(tally: &mut dyn Tally, orders: &[OrderFacts], columns: &[usize]) -> V
 }
 
 #[test]
-fn a_day_ends_at_the_venues_midnight() {
+fn day_ends_at_local_midnight() {
     let orders = [
         ("2027-01-05T15:59Z", 1),
         ("2027-01-05T16:00Z", 2),
         ("2027-01-06T01:00Z", 3),
     ]
     .map(|(at, tickets)| order(at, tickets, (1, 1)));
-    let days = tallied(&mut Sales::by(Some(Step::Day)), &orders, &[0, 2, 6]);
+    let days = report(&mut Sales::by(Some(Step::Day)), &orders, &[0, 2, 6]);
     assert_eq!(
         days,
         json!([
@@ -91,47 +91,35 @@ fn a_day_ends_at_the_venues_midnight() {
 }
 
 #[test]
-fn pace_has_the_weeks_without_a_sale_and_counts_latecomers_to_the_last() {
+fn pace_includes_empty_weeks_and_counts_late_sales_in_week_zero() {
     let orders = [("2027-01-12", 1), ("2027-01-31", 2), ("2027-02-02", 1)]
         .map(|(at, tickets)| order(at, tickets, (1, 1)));
     assert_eq!(
-        tallied(&mut Pace::default(), &orders, &[2, 3, 5]),
+        report(&mut Pace::default(), &orders, &[2, 3, 5]),
         json!([[2, 1, 0.1], [1, 0, 0.1], [0, 3, 0.4]])
     );
 }
 
 #[test]
-fn a_customer_number_of_two_shops_is_two_buyers() {
+fn same_customer_number_at_two_shops_is_two_buyers() {
     let mut buyers = ReturningBuyers::new([7; 32]);
-    let bought = |who| order("2027-01-12", 2, who);
-    tallied(
-        &mut buyers,
-        &[(1, 1001), (1, 1002), (1, 1003), (1, 1003), (1, 0)].map(bought),
-        &[],
-    );
-    tallied(
-        &mut buyers,
-        &[(1, 1001), (2, 1002), (1, 1001), (1, 0)].map(bought),
-        &[],
-    );
+    let purchase = |buyer| order("2027-01-12", 2, buyer);
+    let first_event = [(1, 1001), (1, 1002), (1, 1003), (1, 1003), (1, 0)];
+    report(&mut buyers, &first_event.map(purchase), &[]);
+    let second_event = [(1, 1001), (2, 1002), (1, 1001), (1, 0)];
+    report(&mut buyers, &second_event.map(purchase), &[]);
     let rows = buyers.into_rows();
     assert_eq!(rows.len(), 1);
     assert_eq!(rows[0][1..], [2, 3, 6].map(Cell::Count));
 }
 
 #[test]
-fn the_unsold_places_of_a_lease_are_no_refunds() {
+fn unsold_lease_seats_are_not_refunds() {
     let shrunk = |is_lease| OrderFacts {
         issued: 3,
         is_lease,
         ..order("2027-01-12", 1, (1, 1))
     };
-    assert_eq!(
-        tallied(
-            &mut Refunds::default(),
-            &[shrunk(true), shrunk(false)],
-            &[1, 2]
-        ),
-        json!([[3, 2]])
-    );
+    let rows = report(&mut Refunds::default(), &[true, false].map(shrunk), &[1, 2]);
+    assert_eq!(rows, json!([[3, 2]]));
 }

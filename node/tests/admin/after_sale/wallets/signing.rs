@@ -7,7 +7,7 @@ use mocks::http::{Request, respond};
 use tickets::wallet::{Face, apple, google};
 
 use super::*;
-use crate::providers::keys::{AUTHORITY, MERCHANT, PROVIDER};
+use crate::providers::keys::{CA, MERCHANT, PROVIDER};
 
 #[tokio::test]
 async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
@@ -20,11 +20,8 @@ async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
         };
         Wallets::open(&config).map(|wallets| wallets.signer.unwrap())
     };
-    let (key, issuer) = (
-        MERCHANT.private_pem(),
-        AUTHORITY.certificate("authority", 49, &AUTHORITY),
-    );
-    let [valid, expired] = [49, 20].map(|year| MERCHANT.certificate("pass", year, &AUTHORITY));
+    let (key, issuer) = (MERCHANT.private_pem(), CA.certificate("authority", 49, &CA));
+    let [valid, expired] = [49, 20].map(|year| MERCHANT.certificate("pass", year, &CA));
     let signer = open(&[&issuer, &key, &valid]).unwrap();
     assert!(apple::is_signature(&signer.sign(b"{}").await.unwrap()));
     let signer = open(&[&expired, &issuer, &key]).unwrap();
@@ -45,13 +42,13 @@ async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
 
 /// Answers each request with the next status, and returns the requests.
 fn google_mock(listener: &TcpListener, statuses: &[u16]) -> Vec<String> {
-    let answer = |status: &u16| {
+    let serve = |status: &u16| {
         let (stream, _) = listener.accept().unwrap();
         let request = Request::read(&stream).unwrap();
         respond(&stream, *status, r#"{"access_token": "granted"}"#).unwrap();
         format!("{}{}", request.head, request.text())
     };
-    statuses.iter().map(answer).collect()
+    statuses.iter().map(serve).collect()
 }
 
 #[test]
@@ -104,30 +101,21 @@ async fn openssl_verifies_a_signature_made_in_the_process() {
         apple_certificate: directory.join("pass.cer"),
         apple_key: directory.join("pass.key"),
         apple_intermediate: directory.join("wwdr.pem"),
-        ..accounts(directory)
+        ..wallet_config(directory)
     };
     config.check().unwrap();
-    shell(
-        directory,
-        "openssl x509 -in pass.pem -outform DER -out pass.cer",
-    )
-    .unwrap();
+    let convert = "openssl x509 -in pass.pem -outform DER -out pass.cer";
+    shell(directory, convert).unwrap();
     let signer = Wallets::open(&config).unwrap().signer.unwrap();
-    std::fs::write(
-        directory.join("signature"),
-        signer.sign(b"{}").await.unwrap(),
-    )
-    .unwrap();
+    let signature = signer.sign(b"{}").await.unwrap();
+    std::fs::write(directory.join("signature"), signature).unwrap();
     let verify = "openssl cms -verify -binary -inform DER -in signature -content manifest -CAfile wwdr.pem -purpose any";
     for (manifest, is_valid) in [("{}", true), ("{ }", false)] {
         std::fs::write(directory.join("manifest"), manifest).unwrap();
         assert_eq!(shell(directory, verify).is_some(), is_valid);
     }
-    let printed = shell(
-        directory,
-        "openssl cms -cmsout -print -inform DER -in signature",
-    )
-    .unwrap();
+    let print = "openssl cms -cmsout -print -inform DER -in signature";
+    let printed = shell(directory, print).unwrap();
     for part in ["signingTime", "eContent: <ABSENT>", "subject: CN=Authority"] {
         assert!(printed.contains(part), "{printed}");
     }

@@ -132,11 +132,11 @@ impl Server {
             .map(OsStr::new)
             .chain([config.as_os_str()])
             .collect();
-        let (log, began) = (self.directory.path().join("log"), Instant::now());
+        let (log, start) = (self.directory.path().join("log"), Instant::now());
         let mut process = Process::run(executable, &arguments, &log)
             .with_context(|| format!("cannot start {}", executable.display()))?;
         while Connection::open(&self.address).await.is_err() {
-            if process.ended()?.is_some() || began.elapsed() > READY_WITHIN {
+            if process.ended()?.is_some() || start.elapsed() > READY_WITHIN {
                 bail!(
                     "{} did not start: {}",
                     executable.display(),

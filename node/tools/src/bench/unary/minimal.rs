@@ -15,7 +15,7 @@ use proto::{PARTNER_METHODS, Rpc};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::{Notify, oneshot};
 
-/// So many calls fit into HTTP/2's initial window, so the client need not track the node's.
+/// This many calls fit into HTTP/2's initial window, so the client need not track flow control for sending.
 pub const CALLS_MAX: u32 = 256;
 
 const HEAD_BYTES: usize = 9;

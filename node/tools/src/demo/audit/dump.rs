@@ -1,5 +1,4 @@
-//! A replica's raw snapshot of one sale (`onsale.log.v1.SaleSnapshot`), read a second time: the
-//! domain's own decoder has no part in it.
+//! Decodes a replica's raw snapshot of one sale (`onsale.log.v1.SaleSnapshot`), independently of the domain's decoder.
 
 use std::collections::HashMap;
 
@@ -9,31 +8,31 @@ use proto::log::v1::{PricesChapter, SaleSnapshot};
 use crate::load::Run;
 use crate::load::call::Id;
 
-/// What one node's replica holds.
+/// The state of the sale on one node.
 #[derive(Clone, Debug, Default)]
 pub struct Replica {
     pub node: u64,
     pub applied_index: u64,
     pub revision: u64,
     pub digest: u64,
-    /// Places the section planes mark as sold.
+    /// The number of places that the sections' bitmaps ("planes") and counters mark as sold.
     pub sold_in_planes: u64,
-    pub orders: Vec<Held>,
+    pub orders: Vec<StoredOrder>,
 }
 
-/// An order as a replica holds it.
+/// An order as it is stored on a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Held {
+pub struct StoredOrder {
     pub order: Id,
     pub hold: Id,
     pub buyer: Id,
     /// Log time, Unix milliseconds.
     pub placed_at_ms: u64,
-    /// The provider's name for the money.
+    /// The payment provider's reference.
     pub payment: String,
     pub cancelled: bool,
     pub seats: Vec<Run>,
-    /// What its buyer paid, in minor units; `None`: it has no price.
+    /// The amount paid in minor units, or `None` if the order has no price.
     pub total: Option<i64>,
 }
 
@@ -86,7 +85,7 @@ pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, Unreadable> {
         .find(|chapter| chapter.kind == PRICES);
     if let Some(prices) = prices {
         let totals = PricesChapter::decode(prices.body.clone()).ok();
-        let totals = totals.and_then(|prices| totals_of(&prices.of_orders));
+        let totals = totals.and_then(|prices| read_totals(&prices.of_orders));
         let totals = totals.ok_or(Unreadable::Prices { node })?;
         for order in &mut orders {
             order.total = totals.get(&order.order).copied();
@@ -102,12 +101,12 @@ pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, Unreadable> {
     })
 }
 
-/// The chapter of prices.
+/// The `kind` of the snapshot chapter that contains the prices.
 const PRICES: u32 = 6;
 
-/// What each order costs: id, version u32, at_ms u64, open rules u64, tax i64, total i64, then tickets of 10 bytes and what
-/// rules took off of 11, each behind their count.
-fn totals_of(bytes: &[u8]) -> Option<HashMap<Id, i64>> {
+/// Returns each order's total. A record has the ID, version u32, at_ms u64, open rules u64, tax i64 and total i64,
+/// followed by count-prefixed lists of tickets (10 bytes each) and discounts (11 bytes each).
+fn read_totals(bytes: &[u8]) -> Option<HashMap<Id, i64>> {
     let mut reader = Reader { bytes, at: 0 };
     let mut totals = HashMap::new();
     while reader.at < bytes.len() {
@@ -116,8 +115,8 @@ fn totals_of(bytes: &[u8]) -> Option<HashMap<Id, i64>> {
         totals.insert(order, i64::from_le_bytes(reader.array()?));
         let tickets = u16::from_le_bytes(reader.array()?);
         reader.skip(usize::from(tickets) * 10)?;
-        let off = u32::from_le_bytes(reader.array()?);
-        reader.skip(off as usize * 11)?;
+        let discounts = u32::from_le_bytes(reader.array()?);
+        reader.skip(discounts as usize * 11)?;
     }
     Some(totals)
 }
@@ -128,9 +127,9 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// id, hold id, buyer, partner u32, channel u16, placed_at_ms u64, state u8, payment reference
-    /// length u8 and bytes, runs.
-    fn order(&mut self) -> Option<Held> {
+    /// Reads an order: ID, hold ID, buyer, partner u32, channel u16, placed_at_ms u64, state u8, the payment reference
+    /// with a u8 length, and the runs of seats.
+    fn order(&mut self) -> Option<StoredOrder> {
         let order: Id = self.array()?;
         let hold: Id = self.array()?;
         let buyer: Id = self.array()?;
@@ -149,8 +148,8 @@ impl Reader<'_> {
                 first: u32::from_le_bytes(self.array()?),
             });
         }
-        // Anything but paid and cancelled is nothing an audit may pass over.
-        (state == 1 || state == 2).then_some(Held {
+        // Treat any state other than paid (1) or cancelled (2) as corruption.
+        (state == 1 || state == 2).then_some(StoredOrder {
             order,
             hold,
             buyer,

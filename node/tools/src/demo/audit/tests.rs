@@ -1,4 +1,4 @@
-//! The audit must find what it looks for: each test plants one fault.
+//! Tests that the audit detects each kind of violation.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -15,7 +15,7 @@ fn run(section: u16, first: u32, count: u16) -> Run {
     }
 }
 
-fn told(order: u8, seats: &[Run]) -> ConfirmedOrder {
+fn confirmed(order: u8, seats: &[Run]) -> ConfirmedOrder {
     ConfirmedOrder {
         order: [order; 16],
         seats: seats.to_vec(),
@@ -38,7 +38,7 @@ fn packed(order: u8, state: u8, seats: &[Run]) -> Vec<u8> {
     bytes
 }
 
-fn dumped(orders: &[Vec<u8>], sold: &[u8], standing_sold: u32) -> SaleSnapshot {
+fn snapshot_of(orders: &[Vec<u8>], sold: &[u8], standing_sold: u32) -> SaleSnapshot {
     SaleSnapshot {
         sale_id: 1,
         applied_index: 40,
@@ -72,26 +72,27 @@ fn standing() -> BTreeMap<u16, u32> {
     BTreeMap::from([(1, 5)])
 }
 
-/// Two orders: seats 0 to 2 and a standing place; seat 8, in two runs of told and held sequence.
-fn good() -> (Vec<ConfirmedOrder>, SaleSnapshot) {
-    let told = vec![
-        told(1, &[run(0, 0, 3), run(1, 0, 1)]),
-        told(2, &[run(0, 8, 2)]),
+/// Returns two confirmed orders and a matching snapshot. The snapshot stores the second order's seats as different
+/// runs, and also has a cancelled order.
+fn valid_sale() -> (Vec<ConfirmedOrder>, SaleSnapshot) {
+    let orders = vec![
+        confirmed(1, &[run(0, 0, 3), run(1, 0, 1)]),
+        confirmed(2, &[run(0, 8, 2)]),
     ];
-    let orders = [
+    let stored = [
         packed(1, 1, &[run(0, 0, 3), run(1, 0, 1)]),
         packed(2, 1, &[run(0, 9, 1), run(0, 8, 1)]),
         packed(3, 2, &[run(0, 0, 1)]),
     ];
-    (told, dumped(&orders, &[0b111, 0b11], 1))
+    (orders, snapshot_of(&stored, &[0b111, 0b11], 1))
 }
 
 #[test]
-fn a_sound_sale_passes() {
-    let (told, snapshot) = good();
+fn valid_sale_passes() {
+    let (orders, snapshot) = valid_sale();
     let replicas: Vec<Replica> = (1..=3).map(|node| replica(node, &snapshot)).collect();
     assert_eq!(replicas[0].orders.len(), 3);
-    let findings = audit(&told, &replicas, &standing());
+    let findings = audit(&orders, &replicas, &standing());
     assert_eq!(findings.faults, Vec::<String>::new());
     assert_eq!((findings.oversold, findings.lost_orders), (0, 0));
     assert!(findings.replicas_agree);
@@ -101,25 +102,25 @@ fn a_sound_sale_passes() {
 
 #[test]
 fn a_seat_sold_twice_is_found() {
-    let (mut told, snapshot) = good();
-    let sound = replica(1, &snapshot);
+    let (mut orders, snapshot) = valid_sale();
+    let valid = replica(1, &snapshot);
     let twice = [
         packed(1, 1, &[run(0, 0, 3), run(1, 0, 1)]),
         packed(2, 1, &[run(0, 2, 1)]),
     ];
-    let broken = replica(2, &dumped(&twice, &[0b111, 0], 1));
-    let findings = audit(&told[..1], &[sound.clone(), broken], &standing());
+    let broken = replica(2, &snapshot_of(&twice, &[0b111, 0], 1));
+    let findings = audit(&orders[..1], &[valid.clone(), broken], &standing());
     assert_eq!(
         findings.oversold, 2,
-        "the seat, and planes that have one less"
+        "the duplicate seat, and the mismatch with the bitmap"
     );
     assert!(
         findings.faults[0].contains("seat 2 of section 0"),
         "{findings:?}"
     );
 
-    told.push(super::tests::told(9, &[run(0, 1, 1)]));
-    let findings = audit(&told, &[sound], &standing());
+    orders.push(super::tests::confirmed(9, &[run(0, 1, 1)]));
+    let findings = audit(&orders, &[valid], &standing());
     assert_eq!(findings.oversold, 1);
     assert_eq!(findings.lost_orders, 1);
     assert!(
@@ -130,22 +131,22 @@ fn a_seat_sold_twice_is_found() {
 
 #[test]
 fn standing_places_beyond_the_capacity_are_found() {
-    let told = [told(1, &[run(1, 0, 4)]), told(2, &[run(1, 0, 3)])];
-    let findings = audit(&told, &[], &standing());
+    let orders = [confirmed(1, &[run(1, 0, 4)]), confirmed(2, &[run(1, 0, 3)])];
+    let findings = audit(&orders, &[], &standing());
     assert_eq!(findings.oversold, 2);
     assert!(!findings.replicas_agree);
 }
 
 #[test]
 fn lost_and_changed_orders_are_found() {
-    let (told, snapshot) = good();
-    let sound = replica(1, &snapshot);
+    let (orders, snapshot) = valid_sale();
+    let valid = replica(1, &snapshot);
     let other_seats = [
         packed(1, 1, &[run(0, 4, 3), run(1, 0, 1)]),
         packed(2, 2, &[run(0, 8, 2)]),
     ];
-    let broken = replica(2, &dumped(&other_seats, &[0b111_0000, 0], 1));
-    let findings = audit(&told, &[sound, broken], &standing());
+    let broken = replica(2, &snapshot_of(&other_seats, &[0b111_0000, 0], 1));
+    let findings = audit(&orders, &[valid, broken], &standing());
     assert_eq!((findings.oversold, findings.lost_orders), (0, 2));
     assert!(
         findings.faults[0].contains("different seats on node 2"),
@@ -159,11 +160,11 @@ fn lost_and_changed_orders_are_found() {
 
 #[test]
 fn replicas_that_differ_are_found() {
-    let (told, snapshot) = good();
+    let (orders, snapshot) = valid_sale();
     let mut other = snapshot.clone();
     other.contents.as_mut().unwrap().digest += 1;
     let findings = audit(
-        &told,
+        &orders,
         &[replica(1, &snapshot), replica(2, &other)],
         &standing(),
     );
@@ -171,7 +172,7 @@ fn replicas_that_differ_are_found() {
     let mut behind = snapshot.clone();
     behind.applied_index -= 1;
     let findings = audit(
-        &told,
+        &orders,
         &[replica(1, &snapshot), replica(2, &behind)],
         &standing(),
     );
@@ -179,8 +180,8 @@ fn replicas_that_differ_are_found() {
 }
 
 #[test]
-fn what_cannot_be_read_is_not_passed_over() {
-    let (_, snapshot) = good();
+fn unreadable_snapshot_is_an_error() {
+    let (_, snapshot) = valid_sale();
     assert!(matches!(read(1, b"\xff"), Err(Unreadable::Envelope { .. })));
     assert!(matches!(read(1, b""), Err(Unreadable::Empty { node: 1 })));
     let mut cut = snapshot.clone();
@@ -200,9 +201,9 @@ fn what_cannot_be_read_is_not_passed_over() {
 
 #[test]
 fn a_buyer_with_more_tickets_than_a_pass_is_counted_once() {
-    let (_, snapshot) = good();
+    let (_, snapshot) = valid_sale();
     let replicas = [replica(1, &snapshot), replica(2, &snapshot)];
-    // All orders of the sample are of one buyer: 4 and 2 tickets, and one that was cancelled.
+    // All sample orders belong to one buyer: 4 tickets, 2 tickets, and a cancelled order.
     assert_eq!(passes_spent_twice(&replicas, 6), 0);
     assert_eq!(passes_spent_twice(&replicas, 5), 1);
 }

@@ -1,4 +1,4 @@
-//! The report's text, its JSON and its claims.
+//! Tests of the report's text, JSON and checks.
 
 use super::*;
 
@@ -14,7 +14,7 @@ fn earned(category: &str, channel: u16, price: i64) -> Earned {
 
 fn report() -> Report {
     Report {
-        figures: Figures {
+        summary: Summary {
             seats_total: 20_000,
             seats_sold: 20_000,
             replicas_agree: true,
@@ -36,7 +36,7 @@ fn report() -> Report {
             late_payments: 41,
             auto_refunds: 3,
             seed: 7,
-            ..Figures::default()
+            ..Summary::default()
         },
         venue: "The Bowl".to_owned(),
         parties: 9100,
@@ -44,10 +44,10 @@ fn report() -> Report {
         hold_max_ms: 2201.0,
         holds: 8900,
         released: 450,
-        went_home: 31,
-        latecomers: 144,
+        found_no_seats: 31,
+        leftover_orders: 144,
         refusals: BTreeMap::from([(17, 100), (13, 1300), (18, 2)]),
-        pressed_twice: 301,
+        duplicates: 301,
         retries: 88,
         unknown: 40,
         kills: 1,
@@ -58,7 +58,7 @@ fn report() -> Report {
             visitors: 100_000,
             listed: 100_000,
             admitted: 11_200,
-            is_proved: true,
+            is_verified: true,
             ..Admissions::default()
         },
         findings: Findings {
@@ -73,7 +73,7 @@ fn report() -> Report {
 }
 
 #[test]
-fn the_report_reads_like_a_box_office() {
+fn text_has_the_expected_layout() {
     let text = "
   SOLD OUT    The Bowl
 
@@ -113,29 +113,29 @@ fn the_report_reads_like_a_box_office() {
     admitted out of order     0, verified from the draw evidence
 ";
     assert_eq!(report().text(), text);
-    assert_eq!(report().broken_claims(), Vec::<String>::new());
+    assert_eq!(report().failures(), Vec::<String>::new());
 }
 
 #[test]
-fn every_claim_can_break() {
+fn failed_checks_are_reported() {
     let mut broken = report();
-    broken.figures.seats_sold -= 1;
-    broken.figures.oversold = 1;
-    broken.figures.lost_orders = 2;
+    broken.summary.seats_sold -= 1;
+    broken.summary.oversold = 1;
+    broken.summary.lost_orders = 2;
     broken.findings.replicas = 2;
-    broken.told_differently = 1;
-    broken.figures.ledger_imbalance = 1;
-    broken.figures.join_lost = 1;
-    broken.figures.passes_spent_twice = 1;
-    broken.admissions.is_proved = false;
-    broken.figures.paid_without_ticket = 1;
-    broken.figures.ticket_without_payment = 1;
-    assert_eq!(broken.broken_claims().len(), 11);
+    broken.inconsistent = 1;
+    broken.summary.ledger_imbalance = 1;
+    broken.summary.join_lost = 1;
+    broken.summary.passes_spent_twice = 1;
+    broken.admissions.is_verified = false;
+    broken.summary.paid_without_ticket = 1;
+    broken.summary.ticket_without_payment = 1;
+    assert_eq!(broken.failures().len(), 11);
     assert!(broken.text().contains("NOT SOLD OUT"));
 }
 
 #[test]
-fn the_json_has_the_keys_that_are_asked_for() {
+fn json_has_the_required_keys() {
     let json: serde_json::Value = serde_json::from_str(&report().json()).unwrap();
     for key in "seats_total seats_sold oversold lost_orders replicas_agree holds_expired \
                     split_groups orphan_seats hold_p50_ms hold_p99_ms sold_per_s \

@@ -1,5 +1,5 @@
-//! The buyers of season tickets. Most pay, at the provider or at the shop. Some first walk away, lose one event's hold before
-//! they pay, press twice, or cancel.
+//! Simulates the buyers of season tickets. Most pay, at the provider or at the shop. Some first abandon a hold, lose
+//! one event's hold before they pay, submit twice, or cancel.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,8 +22,8 @@ use crate::load::Run;
 use crate::load::call::Id;
 use crate::local::{api, provider};
 
-/// The number of buyers whom the shop serves at once. One on the provider's page does not count.
-const DESKS: usize = 8;
+/// The number of buyers that the shop serves at once, not counting those on the provider's page.
+const CONCURRENCY: usize = 8;
 const PARTY_MAX: u8 = 4;
 pub const PARTY_MEAN: f64 = (1 + PARTY_MAX) as f64 / 2.0;
 /// The share of buyers who pay the shop instead of the provider.
@@ -34,7 +34,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 type Seat = (u16, u32);
 
-/// The buyers' experiences beside the orders of the ledger.
+/// Outcomes that the `Ledger` of confirmed orders does not record.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
     /// The total that each order's buyer was quoted, in minor units.
@@ -42,7 +42,7 @@ pub struct Tally {
     pub refused: BTreeSet<Id>,
     pub cancelled: BTreeSet<Id>,
     /// The codes that cancelled season tickets had, by event.
-    pub dead_codes: BTreeMap<u64, Vec<String>>,
+    pub void_codes: BTreeMap<u64, Vec<String>>,
     pub walked_away: u64,
     pub pressed_twice: u64,
 }
@@ -51,16 +51,17 @@ pub struct Crowd {
     pub ledger: Ledger,
     pub shop: Shop,
     seats: Vec<Seat>,
-    desks: Semaphore,
+    permits: Semaphore,
     /// The seats that buyers hold at present.
     paying: Mutex<BTreeSet<Seat>>,
     stop_at: AtomicU64,
     tally: Mutex<Tally>,
 }
 
+/// The way in which a buyer behaves.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Mood {
-    Plain,
+enum Profile {
+    Normal,
     WalksAway,
     LosesAHold,
     Cancels,
@@ -68,7 +69,7 @@ enum Mood {
 }
 
 /// Returns the number of seats that a visitor wants.
-pub fn party(visitor: &Id) -> u8 {
+pub fn party_size(visitor: &Id) -> u8 {
     1 + visitor[0] % PARTY_MAX
 }
 
@@ -94,7 +95,7 @@ impl Crowd {
             ledger: Ledger::new()?,
             shop,
             seats,
-            desks: Semaphore::new(DESKS),
+            permits: Semaphore::new(CONCURRENCY),
             paying: Mutex::default(),
             stop_at: AtomicU64::new(u64::MAX),
             tally: Mutex::default(),
@@ -106,10 +107,10 @@ impl Crowd {
     }
 
     pub fn sold(&self) -> u64 {
-        self.ledger.book().seats_sold
+        self.ledger.stats().seats_sold
     }
 
-    /// Makes buyers wait while so many seats are sold.
+    /// Pauses the buyers once `sold` seats are sold.
     pub fn stop_at(&self, sold: u64) {
         self.stop_at.store(sold, Ordering::Relaxed);
     }
@@ -118,52 +119,55 @@ impl Crowd {
         self.tally.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Plays a visitor who was let in, until the party has its seats, its pass is over, or the season is sold out.
+    /// Simulates an admitted visitor until the party has its seats, its pass expires, or the season is sold out.
     pub async fn serve(self: Arc<Self>, visitor: Admitted, mut rng: StdRng) -> anyhow::Result<()> {
-        // The last seats go to buyers who mean it, or the end would drag on.
+        // Late buyers always complete their purchase, so that the end of the sale does not drag on.
         let is_late = self.sold() > self.for_sale() * 9 / 10;
-        let mut mood = match rng.random_range(if is_late { 3 } else { 0 }..12) {
-            0 => Mood::WalksAway,
-            1 => Mood::LosesAHold,
-            2 => Mood::Cancels,
-            3 => Mood::PressesTwice,
-            _ => Mood::Plain,
+        let mut profile = match rng.random_range(if is_late { 3 } else { 0 }..12) {
+            0 => Profile::WalksAway,
+            1 => Profile::LosesAHold,
+            2 => Profile::Cancels,
+            3 => Profile::PressesTwice,
+            _ => Profile::Normal,
         };
         loop {
             sleep(PAUSE.mul_f64(rng.random_range(0.5..1.5))).await;
-            let desk = self.desks.acquire().await?;
+            let permit = self.permits.acquire().await?;
             if self.sold() == self.for_sale() {
                 return Ok(());
             }
             let is_open = self.sold() < self.stop_at.load(Ordering::Relaxed);
-            let wish = is_open.then(|| self.wish(party(&visitor.visitor).into(), &mut rng));
-            let Some(line) = wish.flatten() else { continue };
-            let ttl_s = if mood == Mood::WalksAway {
+            let choice =
+                is_open.then(|| self.choose_seats(party_size(&visitor.visitor).into(), &mut rng));
+            let Some(line) = choice.flatten() else {
+                continue;
+            };
+            let ttl_s = if profile == Profile::WalksAway {
                 WALK_AWAY_TTL_S
             } else {
                 HOLD_TTL_S
             };
-            let (hold, asked_at) = (self.shop.id(), Instant::now());
-            let held = match self.shop.hold((hold, &visitor), line, ttl_s).await? {
+            let (hold, start) = (self.shop.id(), Instant::now());
+            let held = match self.shop.hold(hold, &visitor, line, ttl_s).await? {
                 Ok(held) => held,
-                Err(why) if why == pb::RejectionReason::PassExpired as u16 => return Ok(()),
-                Err(why) if why == pb::RejectionReason::HoldExpired as u16 => {
+                Err(reason) if reason == pb::RejectionReason::PassExpired as u16 => return Ok(()),
+                Err(reason) if reason == pb::RejectionReason::HoldExpired as u16 => {
                     // A short hold may end before a slow machine has answered.
-                    mood = Mood::Plain;
+                    profile = Profile::Normal;
                     continue;
                 }
                 Err(_) => continue,
             };
-            self.ledger.book().held(asked_at.elapsed(), Instant::now());
+            self.ledger.stats().held(start.elapsed(), Instant::now());
             let seats = runs(&held.seats);
             self.paying().extend(seats_of(&seats));
-            let is_kept = self.buy((hold, &held), (mood, desk), &mut rng).await?;
+            let has_ticket = self.buy(hold, &held, profile, permit, &mut rng).await?;
             seats_of(&seats).for_each(|seat| _ = self.paying().remove(&seat));
-            if is_kept {
+            if has_ticket {
                 return Ok(());
             }
-            // The visitor comes back on the same pass, which is good for two parties.
-            mood = Mood::Plain;
+            // The visitor tries again with the same pass, whose ticket limit covers two purchases.
+            profile = Profile::Normal;
         }
     }
 
@@ -171,23 +175,23 @@ impl Crowd {
         self.paying.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the best seats for a party, or some of those that nobody has bought or is paying for. `None`: there are none.
-    fn wish(&self, quantity: u32, rng: &mut StdRng) -> Option<Line> {
+    /// Requests either the best available seats or specific unsold ones. Returns `None` if all are sold or held.
+    fn choose_seats(&self, quantity: u32, rng: &mut StdRng) -> Option<Line> {
         let mut taken = self.paying().clone();
-        let book = self.ledger.book();
-        taken.extend(book.orders.iter().flat_map(|told| seats_of(&told.seats)));
-        let left = self.seats.iter().filter(|seat| !taken.contains(seat));
-        let left: Vec<&Seat> = left.collect();
-        if left.is_empty() {
+        let stats = self.ledger.stats();
+        taken.extend(stats.orders.iter().flat_map(|it| seats_of(&it.seats)));
+        let available = self.seats.iter().filter(|seat| !taken.contains(seat));
+        let available: Vec<&Seat> = available.collect();
+        if available.is_empty() {
             return None;
         }
-        if left.len() > self.seats.len() / 5 && rng.random_bool(0.5) {
+        if available.len() > self.seats.len() / 5 && rng.random_bool(0.5) {
             return Some(Line::BestAvailable(pb::BestAvailable {
                 quantity,
                 ..Default::default()
             }));
         }
-        let chosen = left[rng.random_range(0..left.len())..].iter();
+        let chosen = available[rng.random_range(0..available.len())..].iter();
         let seats = chosen
             .take(quantity as usize)
             .map(|(section, seat)| pb::SeatRef {
@@ -198,113 +202,114 @@ impl Crowd {
         Some(Line::Seats(pb::ChosenSeats { seats }))
     }
 
-    /// Takes a hold to its end. Returns whether the buyer has a season ticket afterwards.
+    /// Pays for a hold or abandons it. Returns whether the buyer ends up with a season ticket.
     async fn buy(
         &self,
-        (hold, held): (Id, &pb::HoldSeasonResponse),
-        (mood, desk): (Mood, SemaphorePermit<'_>),
+        hold: Id,
+        held: &pb::HoldSeasonResponse,
+        profile: Profile,
+        permit: SemaphorePermit<'_>,
         rng: &mut StdRng,
     ) -> anyhow::Result<bool> {
         let shop = &self.shop;
-        if mood == Mood::WalksAway {
-            drop(desk);
+        if profile == Profile::WalksAway {
+            drop(permit);
             self.tally().walked_away += 1;
             sleep(Duration::from_secs(WALK_AWAY_TTL_S.into())).await;
             return Ok(false);
         }
-        let (order, event) = (
-            shop.id(),
-            shop.events[rng.random_range(0..shop.events.len())],
-        );
+        let order = shop.id();
+        let event = shop.events[rng.random_range(0..shop.events.len())];
         let lose = async {
-            if mood == Mood::LosesAHold {
+            if profile == Profile::LosesAHold {
                 let _released = shop.release_in(event, hold).await?;
             }
             anyhow::Ok(())
         };
         let is_bought = if rng.random_bool(AT_THE_SHOP) {
             lose.await?;
-            self.pay_the_shop((hold, held), order, mood).await?
+            self.pay_the_shop(hold, held, order, profile).await?
         } else {
             let leave = async {
-                drop(desk);
+                drop(permit);
                 lose.await
             };
-            self.pay_the_provider(held, order, mood, leave).await?
+            self.pay_the_provider(held, order, profile, leave).await?
         };
-        self.tally().pressed_twice += u64::from(mood == Mood::PressesTwice);
+        self.tally().pressed_twice += u64::from(profile == Profile::PressesTwice);
         if !is_bought {
             self.tally().refused.insert(order);
             let _released = shop.release(hold).await?;
             return Ok(false);
         }
         ensure!(
-            mood != Mood::LosesAHold,
+            profile != Profile::LosesAHold,
             "a season ticket was sold without one of its holds"
         );
-        if mood == Mood::Cancels {
+        if profile == Profile::Cancels {
             self.cancel(order).await?;
             return Ok(false);
         }
         let seats = runs(&held.seats);
         self.tally().totals.insert(order, held.total);
         self.ledger
-            .book()
+            .stats()
             .sold(ConfirmedOrder { order, seats }, Instant::now());
         Ok(true)
     }
 
     async fn pay_the_shop(
         &self,
-        (hold, held): (Id, &pb::HoldSeasonResponse),
+        hold: Id,
+        held: &pb::HoldSeasonResponse,
         order: Id,
-        mood: Mood,
+        profile: Profile,
     ) -> anyhow::Result<bool> {
         let bought = self.shop.confirm(hold, order).await?;
-        if mood == Mood::PressesTwice {
-            let again = self.shop.confirm(hold, order).await?;
+        if profile == Profile::PressesTwice {
+            let second = self.shop.confirm(hold, order).await?;
             ensure!(
-                again == bought,
-                "one idempotency key got two different responses: {bought:?}, {again:?}"
+                second == bought,
+                "one idempotency key got two different responses: {bought:?}, {second:?}"
             );
         }
-        let is_other = bought
+        let seats_differ = bought
             .as_ref()
             .is_ok_and(|bought| bought.seats != held.seats);
-        ensure!(!is_other, "the seats sold differ from the seats held");
+        ensure!(!seats_differ, "the seats sold differ from the seats held");
         Ok(bought.is_ok())
     }
 
-    /// `meanwhile` happens while the buyer is on the provider's page. The shop only watches from then on.
+    /// Runs `meanwhile` while the buyer is on the provider's page. After that, the shop only polls the payment.
     async fn pay_the_provider(
         &self,
         held: &pb::HoldSeasonResponse,
         order: Id,
-        mood: Mood,
+        profile: Profile,
         meanwhile: impl Future<Output = anyhow::Result<()>>,
     ) -> anyhow::Result<bool> {
-        let Ok(begun) = self.shop.start_payment(held, order).await? else {
+        let Ok(payment) = self.shop.start_payment(held, order).await? else {
             return Ok(false);
         };
         ensure!(
-            begun.amount == held.total,
+            payment.amount == held.total,
             "the payment amount is {}, expected {}",
-            begun.amount,
+            payment.amount,
             held.total
         );
-        if mood == Mood::PressesTwice {
-            let again = self.shop.start_payment(held, order).await?;
-            let is_same = again
+        if profile == Profile::PressesTwice {
+            let second = self.shop.start_payment(held, order).await?;
+            let is_same = second
                 .as_ref()
-                .is_ok_and(|it| it.started_at_ms == begun.started_at_ms);
+                .is_ok_and(|it| it.started_at_ms == payment.started_at_ms);
             ensure!(
                 is_same,
-                "one idempotency key started two payments: {begun:?}, {again:?}"
+                "one idempotency key started two payments: {payment:?}, {second:?}"
             );
         }
         meanwhile.await?;
-        if !begun.url.is_empty() {
-            api::off(move || provider::press(&begun.url)).await?;
+        if !payment.url.is_empty() {
+            api::unblock(move || provider::press(&payment.url)).await?;
         }
         loop {
             sleep(PAUSE).await;
@@ -316,12 +321,12 @@ impl Crowd {
         }
     }
 
-    /// Cancels a season ticket, and keeps its codes for the gates.
+    /// Cancels a season ticket, and keeps its codes to check that the gates reject them.
     async fn cancel(&self, order: Id) -> anyhow::Result<()> {
         for event in &self.shop.events {
             let codes = self.shop.codes(*event, order).await?;
             self.tally()
-                .dead_codes
+                .void_codes
                 .entry(*event)
                 .or_default()
                 .extend(codes);

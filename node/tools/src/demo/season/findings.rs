@@ -1,13 +1,13 @@
-//! The audit of a season: the demo's audit in each event, and then each order across all events' replicas.
+//! Audits a season: runs the demo's audit on each event, and then checks that every order is the same in all events.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
 use super::crowd::Tally;
-use super::night::Night;
+use super::settlement::Settlement;
+use crate::demo::after_sale::AfterSale;
 use crate::demo::audit::{self, Replica};
-use crate::demo::doors::Doors;
 use crate::demo::ledger::ConfirmedOrder;
 use crate::demo::money::euros;
 use crate::demo::report::Admissions;
@@ -17,11 +17,11 @@ use crate::load::call::Id;
 #[derive(Debug, Default, Serialize)]
 pub struct Findings {
     pub events: usize,
-    /// Over all events.
+    /// The total over all events.
     pub replicas: usize,
     pub kills: u32,
     pub seats: u64,
-    /// In the event that has sold the fewest.
+    /// The minimum over all events.
     pub seats_sold: u64,
     pub season_tickets: usize,
     pub refused: usize,
@@ -32,7 +32,7 @@ pub struct Findings {
     pub lost_orders: u64,
     /// Orders that are not the same on every replica of every event.
     pub partly_sold: usize,
-    /// Orders that were refused and exist, or were cancelled and stand.
+    /// Orders that exist although they were rejected, or are active although they were cancelled.
     pub against_the_answer: usize,
     /// Orders whose parts do not add up to the total that was quoted.
     pub mispriced: usize,
@@ -42,26 +42,26 @@ pub struct Findings {
     pub join_lost: u64,
     pub passes_spent_twice: u64,
     #[serde(flatten)]
-    pub night: Night,
-    /// Empty if all is well.
+    pub settlement: Settlement,
+    /// A message for each failed check.
     pub faults: Vec<String>,
 }
 
 impl Findings {
-    /// `replicas` are those of each event, in the sequence of `events`.
-    pub fn of(
-        told: &[ConfirmedOrder],
+    /// `replicas` has one list for each of `events`, in the same order.
+    pub fn new(
+        confirmed: &[ConfirmedOrder],
         tally: &Tally,
         events: &[u64],
         replicas: &[Vec<Replica>],
         seats: u64,
     ) -> Findings {
-        let mut found = Findings {
+        let mut findings = Findings {
             events: events.len(),
             replicas: replicas.iter().map(Vec::len).sum(),
             seats,
             seats_sold: seats,
-            season_tickets: told.len(),
+            season_tickets: confirmed.len(),
             refused: tally.refused.len(),
             cancelled: tally.cancelled.len(),
             walked_away: tally.walked_away,
@@ -69,78 +69,84 @@ impl Findings {
             ..Findings::default()
         };
         for (event, replicas) in events.iter().zip(replicas) {
-            let alone = audit::audit(told, replicas, &BTreeMap::new());
-            found.oversold += alone.oversold;
-            found.lost_orders += alone.lost_orders;
-            found.seats_sold = found.seats_sold.min(alone.seats_sold);
-            let faults = alone.faults.iter();
-            (found.faults).extend(faults.map(|fault| format!("event {event}: {fault}")));
+            let result = audit::audit(confirmed, replicas, &BTreeMap::new());
+            findings.oversold += result.oversold;
+            findings.lost_orders += result.lost_orders;
+            findings.seats_sold = findings.seats_sold.min(result.seats_sold);
+            let faults = result.faults.iter();
+            (findings.faults).extend(faults.map(|text| format!("event {event}: {text}")));
         }
-        found.compare(tally, replicas);
-        for (count, what) in [
-            (found.partly_sold, "orders differ between the events"),
+        findings.compare(tally, replicas);
+        for (count, message) in [
+            (findings.partly_sold, "orders differ between the events"),
             (
-                found.against_the_answer,
+                findings.against_the_answer,
                 "orders contradict the response to the buyer",
             ),
-            (found.mispriced, "order totals differ from the quote"),
-            ((seats - found.seats_sold) as usize, "seats are not sold"),
+            (findings.mispriced, "order totals differ from the quote"),
+            ((seats - findings.seats_sold) as usize, "seats are not sold"),
         ] {
             if count > 0 {
-                found.faults.push(format!("{count} {what}"));
+                findings.faults.push(format!("{count} {message}"));
             }
         }
-        found
+        findings
     }
 
     /// Adds the audits of the waiting room, the money and the gates.
-    pub fn with(mut self, room: &Admissions, night: Night) -> Findings {
-        let doors = &night.doors;
-        for (count, what) in [
-            (room.out_of_sequence, "visitors were admitted out of order"),
-            (u64::from(!room.is_proved), "draw evidence file is invalid"),
+    pub fn with_audits(mut self, room: &Admissions, settlement: Settlement) -> Findings {
+        let after_sale = &settlement.after_sale;
+        for (count, message) in [
+            (room.out_of_order, "visitors were admitted out of order"),
+            (
+                u64::from(!room.is_verified),
+                "draw evidence file is invalid",
+            ),
             (room.join_lost, "visitors lost their queue position"),
             (
                 room.passes_spent_twice,
                 "queue passes were used beyond their ticket limit",
             ),
             (
-                night.paid_without_ticket,
+                settlement.paid_without_ticket,
                 "buyers paid but received no ticket",
             ),
-            (night.ticket_without_payment, "season tickets were not paid"),
             (
-                night.wrong_refunds,
+                settlement.ticket_without_payment,
+                "season tickets were not paid",
+            ),
+            (
+                settlement.wrong_refunds,
                 "payments were not refunded exactly once",
             ),
             (
-                night.ledger_imbalance.unsigned_abs(),
+                settlement.ledger_imbalance.unsigned_abs(),
                 "minor units are missing or extra in the ledger",
             ),
             (
-                doors.wrong_entries,
+                after_sale.wrong_entries,
                 "tickets were wrongly accepted or rejected at check-in",
             ),
             (
-                doors.recon_mismatches,
+                after_sale.recon_mismatches,
                 "mismatches with the provider's statement",
             ),
             (
-                doors.recon_overlooked,
+                after_sale.recon_overlooked,
                 "injected errors were missed by reconciliation",
             ),
         ] {
             if count > 0 {
-                self.faults.push(format!("{count} {what}"));
+                self.faults.push(format!("{count} {message}"));
             }
         }
         Findings {
             visitors: room.visitors,
             admitted: room.admitted,
-            out_of_sequence: room.out_of_sequence,
+            out_of_sequence: room.out_of_order,
             join_lost: room.join_lost,
             passes_spent_twice: room.passes_spent_twice,
-            night,
+            settlement,
             ..self
         }
     }
@@ -148,27 +154,27 @@ impl Findings {
     fn compare(&mut self, tally: &Tally, replicas: &[Vec<Replica>]) {
         // Each order with its state and seats, once for each replica that has it.
         let mut parts: BTreeMap<Id, Vec<(bool, &[Run])>> = BTreeMap::new();
-        for held in replicas.iter().flatten().flat_map(|it| &it.orders) {
-            let part = (held.cancelled, held.seats.as_slice());
-            parts.entry(held.order).or_default().push(part);
+        for stored in replicas.iter().flatten().flat_map(|it| &it.orders) {
+            let part = (stored.cancelled, stored.seats.as_slice());
+            parts.entry(stored.order).or_default().push(part);
         }
-        let is_whole = |parts: &[(bool, &[Run])]| {
+        let is_consistent = |parts: &[(bool, &[Run])]| {
             parts.len() == self.replicas && parts.iter().collect::<BTreeSet<_>>().len() == 1
         };
-        self.partly_sold = parts.values().filter(|parts| !is_whole(parts)).count();
+        self.partly_sold = parts.values().filter(|parts| !is_consistent(parts)).count();
 
         let exists = |order: &&Id| parts.contains_key(*order);
         let is_cancelled = |order: &Id| {
             let parts = parts.get(order);
             parts.is_some_and(|parts| parts.iter().all(|(cancelled, _)| *cancelled))
         };
-        let standing = tally.cancelled.iter().filter(|order| !is_cancelled(order));
-        self.against_the_answer = tally.refused.iter().filter(exists).count() + standing.count();
+        let active = tally.cancelled.iter().filter(|order| !is_cancelled(order));
+        self.against_the_answer = tally.refused.iter().filter(exists).count() + active.count();
 
         let mut totals: BTreeMap<Id, i64> = BTreeMap::new();
-        let one_of_each = replicas.iter().filter_map(|of_event| of_event.first());
-        for held in one_of_each.flat_map(|it| &it.orders) {
-            *totals.entry(held.order).or_default() += held.total.unwrap_or(0);
+        let one_of_each = replicas.iter().filter_map(|copies| copies.first());
+        for stored in one_of_each.flat_map(|it| &it.orders) {
+            *totals.entry(stored.order).or_default() += stored.total.unwrap_or(0);
         }
         let quoted = tally.totals.iter();
         let mispriced = quoted.filter(|(order, total)| totals.get(*order) != Some(total));
@@ -197,10 +203,10 @@ impl Findings {
             out_of_sequence,
             join_lost,
             passes_spent_twice,
-            night,
+            settlement,
             faults,
         } = self;
-        let Night {
+        let Settlement {
             tickets_issued,
             at_provider,
             refunds,
@@ -208,9 +214,9 @@ impl Findings {
             paid_without_ticket,
             ticket_without_payment,
             ledger_imbalance,
-            doors,
-        } = night;
-        let Doors {
+            after_sale,
+        } = settlement;
+        let AfterSale {
             entered,
             refused_entries,
             wrong_entries,
@@ -219,7 +225,7 @@ impl Findings {
             recon_planted,
             recon_overlooked,
             ..
-        } = doors;
+        } = after_sale;
         let (at_provider, ledger_imbalance) = (euros(*at_provider), euros(*ledger_imbalance));
         let verdict = if faults.is_empty() {
             "passed"
@@ -261,10 +267,10 @@ impl Findings {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::demo::audit::Held;
+    use crate::demo::audit::StoredOrder;
 
     #[test]
-    fn an_order_that_one_event_lacks_or_has_cancelled_is_found() {
+    fn order_missing_or_cancelled_in_one_event_is_detected() {
         let seats = vec![Run {
             section: 0,
             count: 2,
@@ -272,43 +278,38 @@ mod tests {
         }];
         let order = [1; 16];
         let event = |cancelled: Option<bool>| {
-            let held = cancelled.map(|cancelled| Held {
+            let stored = cancelled.map(|cancelled| StoredOrder {
                 order,
                 cancelled,
                 seats: seats.clone(),
                 total: Some(50),
-                ..Held::default()
+                ..StoredOrder::default()
             });
             vec![Replica {
                 sold_in_planes: if cancelled == Some(false) { 2 } else { 0 },
-                orders: held.into_iter().collect(),
+                orders: stored.into_iter().collect(),
                 ..Replica::default()
             }]
         };
-        let told = [ConfirmedOrder {
+        let confirmed = [ConfirmedOrder {
             order,
             seats: seats.clone(),
         }];
         let mut tally = Tally::default();
         tally.totals.insert(order, 100);
-        let found = |tally: &Tally, second| {
-            Findings::of(
-                &told,
-                tally,
-                &[1, 2],
-                &[event(Some(false)), event(second)],
-                2,
-            )
+        let check = |tally: &Tally, second| {
+            let replicas = [event(Some(false)), event(second)];
+            Findings::new(&confirmed, tally, &[1, 2], &replicas, 2)
         };
-        assert_eq!(found(&tally, Some(false)).faults, [""; 0]);
-        let lacking = found(&tally, None);
+        assert_eq!(check(&tally, Some(false)).faults, [""; 0]);
+        let lacking = check(&tally, None);
         assert_eq!(
             (lacking.partly_sold, lacking.lost_orders, lacking.mispriced),
             (1, 1, 1)
         );
-        assert_eq!(found(&tally, Some(true)).partly_sold, 1);
+        assert_eq!(check(&tally, Some(true)).partly_sold, 1);
         tally.refused.insert(order);
         tally.cancelled.insert(order);
-        assert_eq!(found(&tally, Some(false)).against_the_answer, 2);
+        assert_eq!(check(&tally, Some(false)).against_the_answer, 2);
     }
 }

@@ -1,4 +1,5 @@
-//! A partner's client for season tickets. It repeats each call under its key, on the next node, until the outcome is certain.
+//! A partner's client for season tickets. It retries each call on the next node, with the same idempotency key, until
+//! the outcome is certain.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -21,10 +22,10 @@ use crate::demo::queue::Admitted;
 use crate::load::call::Id;
 use crate::load::connect::{self, Bearer, MachineClock};
 use crate::load::keys::Keys;
-use crate::load::unary::{Verdict, judge};
+use crate::load::unary::{Verdict, classify};
 use crate::local::Local;
 
-/// The reference of money that the shop has collected itself.
+/// The payment reference for money that the shop has collected itself.
 pub const COLLECTED: &str = "collected";
 
 const ATTEMPT_MAX: Duration = Duration::from_secs(6);
@@ -33,13 +34,13 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 type Node = InterceptedService<Channel, Bearer>;
 
-/// An answer or the number of a `RejectionReason`. The outer error ends the demo.
+/// A response or the number of a `RejectionReason`. The outer error aborts the demo.
 pub type Outcome<T> = anyhow::Result<Result<T, u16>>;
 
 pub struct Shop {
     pub events: Vec<u64>,
     nodes: Vec<Node>,
-    turn: AtomicUsize,
+    next_node: AtomicUsize,
     keys: Mutex<Keys>,
 }
 
@@ -58,7 +59,7 @@ impl Shop {
         Ok(Shop {
             events,
             nodes: nodes.collect::<anyhow::Result<_>>()?,
-            turn: AtomicUsize::new(0),
+            next_node: AtomicUsize::new(0),
             keys: Mutex::new(Keys::new(seed, &wall)),
         })
     }
@@ -69,10 +70,11 @@ impl Shop {
         keys.make()
     }
 
-    /// `hold` names the call and the hold.
+    /// `hold` is both the hold ID and the idempotency key.
     pub async fn hold(
         &self,
-        (hold, visitor): (Id, &Admitted),
+        hold: Id,
+        visitor: &Admitted,
         line: pb::hold_line::Line,
         ttl_s: u32,
     ) -> Outcome<pb::HoldSeasonResponse> {
@@ -124,7 +126,7 @@ impl Shop {
         .await
     }
 
-    /// `order` names the call and the order.
+    /// `order` is both the order ID and the idempotency key.
     pub async fn confirm(&self, hold: Id, order: Id) -> Outcome<pb::ConfirmSeasonResponse> {
         let request = pb::ConfirmSeasonRequest {
             event_id: self.events[0],
@@ -141,13 +143,13 @@ impl Shop {
         .await
     }
 
-    /// Begins the payment at the provider. `order` names the call and the order.
+    /// Starts the payment at the provider. `order` is both the order ID and the idempotency key.
     pub async fn start_payment(
         &self,
         held: &pb::HoldSeasonResponse,
         order: Id,
     ) -> Outcome<pb::Payment> {
-        let prices = held.prices.iter().flat_map(|known| &known.price);
+        let prices = held.prices.iter().flat_map(|it| &it.price);
         let request = pb::StartSeasonPaymentRequest {
             payment: Some(pb::StartPaymentRequest {
                 event_id: self.events[0],
@@ -158,12 +160,12 @@ impl Shop {
             other_event_ids: self.events[1..].to_vec(),
             totals: prices.map(|price| price.total).collect(),
         };
-        let begun = self.call(request, |node, request| async {
+        let reply = self.call(request, |node, request| async {
             SeasonServiceClient::new(node)
                 .start_season_payment(request)
                 .await
         });
-        Ok(begun.await?.map(|told| told.payment.unwrap_or_default()))
+        Ok(reply.await?.map(|reply| reply.payment.unwrap_or_default()))
     }
 
     pub async fn payment(&self, order: Id) -> anyhow::Result<pb::Payment> {
@@ -171,29 +173,33 @@ impl Shop {
             event_id: self.events[0],
             order_id: bytes(order),
         };
-        let told = self.call(request, |node, request| async {
+        let reply = self.call(request, |node, request| async {
             PaymentsServiceClient::new(node).get_payment(request).await
         });
-        let told = told
+        let reply = reply
             .await?
-            .map_err(|why| anyhow!("cannot read a payment: {why}"))?;
-        Ok(told.payment.unwrap_or_default())
+            .map_err(|reason| anyhow!("cannot read a payment: {reason}"))?;
+        Ok(reply.payment.unwrap_or_default())
     }
 
-    /// Returns the codes of one event's part.
+    /// Returns a season ticket's codes for one event.
     pub async fn codes(&self, event_id: u64, order: Id) -> anyhow::Result<Vec<String>> {
         let request = pb::GetTicketsRequest {
             event_id,
             order_id: bytes(order),
             ..Default::default()
         };
-        let told = self.call(request, |node, request| async {
+        let reply = self.call(request, |node, request| async {
             TicketsServiceClient::new(node).get_tickets(request).await
         });
-        let told = told
+        let reply = reply
             .await?
-            .map_err(|why| anyhow!("cannot read an order's tickets: {why}"))?;
-        Ok(told.tickets.into_iter().map(|ticket| ticket.code).collect())
+            .map_err(|reason| anyhow!("cannot read an order's tickets: {reason}"))?;
+        Ok(reply
+            .tickets
+            .into_iter()
+            .map(|ticket| ticket.code)
+            .collect())
     }
 
     pub async fn cancel(&self, order: Id) -> Outcome<pb::CancelSeasonResponse> {
@@ -213,20 +219,20 @@ impl Shop {
         request: M,
         send: fn(Node, M) -> F,
     ) -> Outcome<T> {
-        let until = Instant::now() + CALL_MAX;
-        let mut turn = self.turn.fetch_add(1, Ordering::Relaxed);
+        let deadline = Instant::now() + CALL_MAX;
+        let mut index = self.next_node.fetch_add(1, Ordering::Relaxed);
         loop {
-            turn += 1;
-            let node = self.nodes[turn % self.nodes.len()].clone();
+            index += 1;
+            let node = self.nodes[index % self.nodes.len()].clone();
             let status = match timeout(ATTEMPT_MAX, send(node, request.clone())).await {
                 Ok(Ok(answer)) => return Ok(Ok(answer.into_inner())),
                 Ok(Err(status)) => status,
                 Err(_) => Status::deadline_exceeded("silence"),
             };
-            match judge(&status) {
-                Verdict::Rejected { why, .. } => return Ok(Err(why.reason)),
+            match classify(&status) {
+                Verdict::Rejected { why: rejection, .. } => return Ok(Err(rejection.reason)),
                 Verdict::Final => bail!("a request was rejected: {status}"),
-                _ if Instant::now() > until => bail!("a request got no response: {status}"),
+                _ if Instant::now() > deadline => bail!("a request got no response: {status}"),
                 Verdict::Later(delay) => sleep(delay).await,
                 Verdict::Unknown | Verdict::Elsewhere => sleep(PAUSE).await,
             }

@@ -17,7 +17,7 @@ fn header(length: u16, kind: u8) -> Vec<u8> {
     bytes
 }
 
-fn written(call: &Call) -> Vec<u8> {
+fn encode(call: &Call) -> Vec<u8> {
     let mut writer = Writer::default();
     writer.call(HEAD, call);
     assert_eq!(writer.count(), 1);
@@ -25,7 +25,7 @@ fn written(call: &Call) -> Vec<u8> {
 }
 
 #[test]
-fn a_hold_with_every_kind_of_line() {
+fn hold_encodes_every_kind_of_line() {
     let call = Call::PlaceHold {
         pass: String::new(),
         hold: [1; 16],
@@ -57,11 +57,11 @@ fn a_hold_with_every_kind_of_line() {
     body.extend([3, 9, 0, 6, 0]);
     let mut expected = header(32 + body.len() as u16, 1);
     expected.extend(body);
-    assert_eq!(written(&call), expected);
+    assert_eq!(encode(&call), expected);
 }
 
 #[test]
-fn the_other_calls() {
+fn other_calls_match_their_layouts() {
     let hold = [1; 16];
     let order = [2; 16];
     let payment = "psp-7".to_owned();
@@ -71,7 +71,7 @@ fn the_other_calls() {
     confirm.extend([2; 16]);
     confirm.extend([5, b'p', b's', b'p', b'-', b'7']);
     assert_eq!(
-        written(&Call::ConfirmHold {
+        encode(&Call::ConfirmHold {
             hold,
             order,
             payment
@@ -82,31 +82,26 @@ fn the_other_calls() {
     let mut extend = header(32 + 20, 2);
     extend.extend([1; 16]);
     extend.extend([60, 0, 0, 0]);
-    assert_eq!(written(&Call::ExtendHold { hold, ttl_s: 60 }), extend);
+    assert_eq!(encode(&Call::ExtendHold { hold, ttl_s: 60 }), extend);
 
     let mut release = header(48, 3);
     release.extend([1; 16]);
-    assert_eq!(written(&Call::ReleaseHold { hold }), release);
+    assert_eq!(encode(&Call::ReleaseHold { hold }), release);
 
     let mut cancel = header(48, 5);
     cancel.extend([2; 16]);
-    assert_eq!(written(&Call::CancelOrder { order }), cancel);
+    assert_eq!(encode(&Call::CancelOrder { order }), cancel);
 }
 
 #[test]
-fn the_short_ways_write_the_same_bytes() {
+fn shortcuts_write_the_same_bytes() {
     let mut short = Writer::default();
     short.place_best(HEAD, &[1; 16], &[2; 16], 4, &[]);
     short.place_seat(HEAD, &[1; 16], &[2; 16], 3, 70_000);
     let mut long = Writer::default();
     long.place_hold(HEAD, &[1; 16], &[2; 16], 0, &[Line::best(4)]);
-    long.place_hold(
-        HEAD,
-        &[1; 16],
-        &[2; 16],
-        0,
-        &[Line::Seats(vec![(3, 70_000)])],
-    );
+    let seat = [Line::Seats(vec![(3, 70_000)])];
+    long.place_hold(HEAD, &[1; 16], &[2; 16], 0, &seat);
     assert_eq!(short.take(), long.take());
     assert_eq!(short.count(), 0);
 }
@@ -122,7 +117,7 @@ fn answer(status: u8, retry: u8, body: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn answers_of_every_kind() {
+fn every_kind_of_answer_is_decoded() {
     let mut done = 77u64.to_le_bytes().to_vec();
     done.extend([2, 0]);
     done.extend([1, 0, 4, 0, 8, 0, 0, 0]);
@@ -135,14 +130,15 @@ fn answers_of_every_kind() {
     bytes.extend(answer(2, 0, &[3, 0, 50, 0, 0, 0]));
     bytes.extend(answer(3, 0, &[]));
 
-    let read: Vec<_> = Answers::new(&bytes).map(Result::unwrap).collect();
-    assert_eq!(read.len(), 4);
+    let decoded: Vec<_> = Answers::new(&bytes).map(Result::unwrap).collect();
+    assert_eq!(decoded.len(), 4);
     assert!(
-        read.iter()
-            .all(|one| (one.call_id, one.revision, one.log_index) == (9, 100, 200))
+        decoded
+            .iter()
+            .all(|it| (it.call_id, it.revision, it.log_index) == (9, 100, 200))
     );
-    let Outcome::Done { deadline_ms, runs } = read[0].outcome else {
-        panic!("{:?}", read[0]);
+    let Outcome::Done { deadline_ms, runs } = decoded[0].outcome else {
+        panic!("{:?}", decoded[0]);
     };
     assert_eq!(deadline_ms, 77);
     assert_eq!(runs.seats(), 5);
@@ -151,11 +147,11 @@ fn answers_of_every_kind() {
         .map(|run| (run.section, run.count, run.first))
         .collect();
     assert_eq!(runs, [(1, 4, 8), (2, 1, 65_536)]);
-    let Outcome::Rejected(why) = read[1].outcome else {
-        panic!("{:?}", read[1]);
+    let Outcome::Rejected(rejection) = decoded[1].outcome else {
+        panic!("{:?}", decoded[1]);
     };
     assert_eq!(
-        why,
+        rejection,
         Rejected {
             reason: 17,
             retry: 2,
@@ -166,27 +162,30 @@ fn answers_of_every_kind() {
         }
     );
     assert!(matches!(
-        read[2].outcome,
+        decoded[2].outcome,
         Outcome::Failed {
             reason: 3,
             retry_after_ms: 50
         }
     ));
-    assert!(matches!(read[3].outcome, Outcome::Unknown));
+    assert!(matches!(decoded[3].outcome, Outcome::Unknown));
 }
 
 #[test]
-fn damage_is_named_and_never_panics() {
+fn malformed_answers_are_errors() {
     let mut done = 0u64.to_le_bytes().to_vec();
     done.extend([1, 0, 1, 0, 4, 0, 8, 0, 0, 0]);
     let whole = answer(0, 0, &done);
     for length in 1..whole.len() {
-        let read: Vec<_> = Answers::new(&whole[..length]).collect();
-        assert!(matches!(read[..], [Err(Malformed { at: 0 })]), "{length}");
+        let decoded: Vec<_> = Answers::new(&whole[..length]).collect();
+        assert!(
+            matches!(decoded[..], [Err(Malformed { at: 0 })]),
+            "{length}"
+        );
     }
-    let mut lies = whole.clone();
-    lies[0] = 3;
-    assert!(Answers::new(&lies).next().unwrap().is_err());
+    let mut wrong_length = whole.clone();
+    wrong_length[0] = 3;
+    assert!(Answers::new(&wrong_length).next().unwrap().is_err());
     let mut unknown_status = whole;
     unknown_status[2] = 9;
     assert!(Answers::new(&unknown_status).next().unwrap().is_err());

@@ -1,4 +1,5 @@
-//! What follows a hold: paying, giving up, returning tickets. Each step comes as long after the hold as it did.
+//! Simulates the steps after a hold: paying, giving up and returning tickets. Each step keeps its original delay after
+//! the hold. A buyer without recorded steps copies those of a similar buyer, the *stand-in*.
 
 use actors::codec::command::Scratch;
 use domain::command::{Command, Payer, PaymentReference, Request, Service};
@@ -8,54 +9,56 @@ use domain::rejection::Rejection;
 use domain::venue::SectionPlan;
 use domain::{ChargeName, Stage};
 
-use super::World;
-use super::agenda::{Due, UNRECORDED};
-use crate::replay::ids::{order_of, unsigned};
+use super::Simulation;
+use super::schedule::{Due, UNRECORDED};
+use crate::replay::ids::{internal, order_of};
 use crate::replay::intentions::Step;
 
-impl World<'_> {
-    /// Plans the steps of a hold that was placed now. A want that never got one takes those of a double.
-    pub(super) fn plan_checkout(&mut self, errand: usize, want: usize) {
-        let (meant, of) = (self.script.meant, &self.errands[errand]);
-        let mut like = Some(want);
-        if meant.wants[want].got.is_none() {
+impl Simulation<'_> {
+    /// Schedules the steps for a hold that has just been placed.
+    pub(super) fn plan_checkout(&mut self, task: usize, purchase: usize) {
+        let (intent, state) = (self.inputs.intent, &self.tasks[task]);
+        let mut template = Some(purchase);
+        if intent.purchases[purchase].grant.is_none() {
             self.guesses.holds_never_granted += 1;
-            self.tally.assume(of.hold);
-            like = (self.script.doubles).holder(of.person, &meant.people[of.person]);
+            self.tally.assume(state.hold);
+            template = (self.inputs.stand_ins).holder(state.person, &intent.people[state.person]);
         }
-        let Some((like, Some(got))) = like.map(|like| (like, &meant.wants[like].got)) else {
+        let Some((template, Some(grant))) =
+            template.map(|template| (template, &intent.purchases[template].grant))
+        else {
             return;
         };
-        for (number, (cue, _)) in got.steps.iter().enumerate() {
+        for (number, (time, _)) in grant.steps.iter().enumerate() {
             let due = Due::Step {
-                errand,
-                like,
+                task,
+                template,
                 number,
             };
-            let at_ms = self.now_ms + (cue.at_ms - got.at_ms);
-            self.agenda.add(at_ms, cue.line, due);
+            let at_ms = self.now_ms + (time.at_ms - grant.at_ms);
+            self.schedule.add(at_ms, time.line, due);
         }
     }
 
     pub(super) fn take_step(
         &mut self,
-        errand: usize,
-        like: usize,
+        task: usize,
+        template: usize,
         number: usize,
         scratch: &mut Scratch,
     ) {
-        let (script, of) = (self.script, &self.errands[errand]);
-        let Some(got) = &script.meant.wants[like].got else {
+        let (inputs, state) = (self.inputs, &self.tasks[task]);
+        let Some(grant) = &inputs.intent.purchases[template].grant else {
             return;
         };
-        let ((cue, step), hold) = (got.steps[number], of.hold);
-        let Some(mut request) = script.log.lines[cue.line].request(scratch) else {
+        let ((time, step), hold) = (grant.steps[number], state.hold);
+        let Some(mut request) = inputs.log.lines[time.line].request(scratch) else {
             return;
         };
-        if like != errand {
-            let person = &script.meant.people[of.person];
+        if template != task {
+            let person = &inputs.intent.people[state.person];
             (request.partner, request.channel) = (person.partner, person.channel);
-            if !lend(&mut request.command, hold) {
+            if !retarget(&mut request.command, hold) {
                 return;
             }
         }
@@ -63,29 +66,29 @@ impl World<'_> {
         let order = order_of(&request.command).unwrap_or_default();
         match step {
             Step::Other => return self.take_other_step(request),
-            // The leader closes a payment at its provider when the hold lapses.
-            Step::Charge { was_in_time: true } if self.tally.has_lapsed(hold) => {}
+            // The leader closes the payment at the provider when the hold expires, so this charge never happens.
+            Step::Charge { was_in_time: true } if self.tally.has_expired(hold) => {}
             Step::Charge { .. } => self.charge(order, request),
             Step::Confirm | Step::StartPayment { was_awaited: true } => {
                 self.apply(request);
             }
             Step::StartPayment { was_awaited: false } => {
-                let is_begun = matches!(self.apply(request), Outcome::Done(_));
-                if is_begun && self.sale.payment(order).is_some() {
+                let is_started = matches!(self.apply(request), Outcome::Done(_));
+                if is_started && self.sale.payment(order).is_some() {
                     self.guesses.payments_never_begun += 1;
                     self.tally.assume(hold);
-                    let at_ms = self.now_ms + script.meant.paying_ms;
-                    self.agenda.add(at_ms, UNRECORDED, Due::Pay { order });
+                    let at_ms = self.now_ms + inputs.intent.paying_ms;
+                    self.schedule.add(at_ms, UNRECORDED, Due::Pay { order });
                 }
             }
         }
-        self.tally.pay(hold);
-        if self.tally.is_lost(hold) && got.late_ms.is_none() {
-            self.come_back(errand);
+        self.tally.on_payment(hold);
+        if self.tally.is_lost(hold) && grant.late_ms.is_none() {
+            self.retry_after_expiry(task);
         }
     }
 
-    /// Records a charge of what the order costs on this night.
+    /// Records a charge of the order's price in the scenario.
     fn charge(&mut self, order: OrderId, mut request: Request<'_>) {
         if let Command::RecordCharge { money, .. } = &mut request.command
             && let Some(payment) = self.sale.payment(order)
@@ -105,17 +108,17 @@ impl World<'_> {
                 provider: payment.provider,
                 reference: PaymentReference::new(b"assumed").unwrap_or_default(),
             });
-            self.apply(unsigned(Command::RecordCharge {
+            self.apply(internal(Command::RecordCharge {
                 order,
                 charge,
                 money: payment.money,
                 is_open: false,
             }));
         }
-        self.tally.pay(hold);
+        self.tally.on_payment(hold);
     }
 
-    /// A buyer who gave some seats back gives as many back of those held on this night.
+    /// Applies a step. If it releases seats that the hold lacks in this scenario, releases as many of the held ones.
     fn take_other_step(&mut self, mut request: Request<'_>) {
         let outcome = self.apply(request.clone());
         if let Command::ReleaseSeats { hold, seats } = &mut request.command
@@ -150,8 +153,8 @@ impl World<'_> {
     }
 }
 
-/// Makes a double's step one about another hold, with an order of its own. Returns whether such a step can be copied.
-fn lend(command: &mut Command<'_>, to: HoldId) -> bool {
+/// Rewrites a stand-in's step for the hold `to`, with a new order ID. Returns false if the step cannot be copied.
+fn retarget(command: &mut Command<'_>, to: HoldId) -> bool {
     let (hold, order) = match command {
         Command::ExtendHold { hold, .. }
         | Command::ReleaseHold { hold }
@@ -180,16 +183,16 @@ fn lend(command: &mut Command<'_>, to: HoldId) -> bool {
     true
 }
 
-/// Lifts the amounts that a buyer had agreed to, which were quotes by the real prices.
+/// Removes the buyer's limits on amounts, because they were quoted at the real prices.
 fn agree_to_any_price(command: &mut Command<'_>) {
     let Command::Service(service) = command else {
         return;
     };
     match &mut **service {
         Service::ReturnTickets { refund_least, .. } => *refund_least = 0,
-        Service::MakeDeal { ask } => match &mut ask.payer {
+        Service::MakeDeal { ask: place } => match &mut place.payer {
             Payer::Partner { most, .. } => *most = i64::MAX,
-            &mut Payer::Quoted { provider, .. } => ask.payer = Payer::Provider { provider },
+            &mut Payer::Quoted { provider, .. } => place.payer = Payer::Provider { provider },
             Payer::Provider { .. } => {}
         },
         _ => {}

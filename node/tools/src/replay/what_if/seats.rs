@@ -1,4 +1,4 @@
-//! The seats that a buyer takes when those asked for are gone.
+//! Chooses the substitute seats that a simulated buyer requests when the original ones are taken.
 
 use domain::command::{CategoryChoice, HoldLine, PlaceHold};
 use domain::ids::SeatRef;
@@ -8,49 +8,49 @@ use domain::{Sale, SectionPlanes};
 
 #[derive(Clone, Copy)]
 pub enum Fallback {
-    /// Instead of chosen seats, the best side by side in their category.
+    /// The best adjacent seats in the category of the seats that the buyer picked.
     SameCategory,
-    /// The best of any category, apart if need be.
+    /// The best seats in any category, split up if necessary.
     AnyCategory,
-    /// Whatever the map still shows, for a buyer who chose on the map or wanted to stand.
+    /// Any available places, for a buyer who picked seats on the map or wanted to stand.
     Leftovers,
 }
 
 #[derive(Default)]
-pub struct OtherSeats {
+pub struct Substitute {
     lines: Vec<HoldLine>,
     seats: Vec<SeatRef>,
     sections: Vec<u16>,
 }
 
-impl OtherSeats {
-    pub fn instead_of<'a>(&'a self, ask: PlaceHold<'a>) -> PlaceHold<'a> {
+impl Substitute {
+    pub fn apply_to<'a>(&'a self, hold: PlaceHold<'a>) -> PlaceHold<'a> {
         PlaceHold {
             lines: &self.lines,
             seats: &self.seats,
             sections: &self.sections,
-            ..ask
+            ..hold
         }
     }
 }
 
 impl Fallback {
-    /// In the sequence in which they are tried.
+    /// The order in which fallbacks are tried.
     pub const ALL: [Fallback; 3] = [
         Fallback::SameCategory,
         Fallback::AnyCategory,
         Fallback::Leftovers,
     ];
 
-    /// Returns what to ask for instead; `None` where this fallback has nothing to offer.
-    pub fn of(self, sale: &Sale, ask: &PlaceHold<'_>) -> Option<OtherSeats> {
-        let quantity = ask.lines.iter().map(places).fold(0, u16::saturating_add);
+    /// Returns the seats to request instead, or `None` if this fallback does not apply.
+    pub fn substitute(self, sale: &Sale, hold: &PlaceHold<'_>) -> Option<Substitute> {
+        let quantity = hold.lines.iter().map(places).fold(0, u16::saturating_add);
         if sale.free_to_admit() < u32::from(quantity) {
             return None;
         }
-        // Another section may be another day, another train or a car park.
+        // With special ticket kinds, another section may be another day, another train or a car park.
         let is_plain = *sale.inventory() == Inventory::default();
-        let best = |category, split, sections: Vec<u16>| OtherSeats {
+        let best = |category, split, sections: Vec<u16>| Substitute {
             lines: vec![HoldLine::BestAvailable {
                 quantity,
                 category,
@@ -64,19 +64,18 @@ impl Fallback {
         let needs_access = |line: &HoldLine| matches!(line, HoldLine::BestAvailable { accessible, .. } if *accessible);
         match self {
             Fallback::SameCategory => {
-                let first = ask.seats.first();
-                let first = first.filter(|_| ask.seats.len() == usize::from(quantity))?;
+                let first = hold.seats.first();
+                let first = first.filter(|_| hold.seats.len() == usize::from(quantity))?;
                 let sections = Vec::from_iter((!is_plain).then_some(first.section));
                 let category = CategoryChoice::Exactly(category(sale, *first)?);
                 Some(best(category, false, sections))
             }
-            _ if !is_plain || ask.lines.iter().any(needs_access) => None,
+            _ if !is_plain || hold.lines.iter().any(needs_access) => None,
             Fallback::AnyCategory => Some(best(CategoryChoice::Any, true, Vec::new())),
             Fallback::Leftovers => {
-                // Best available keeps wheelchair places from those who do not ask for them.
-                let leaves_choice =
-                    |line: &HoldLine| matches!(line, HoldLine::BestAvailable { .. });
-                (!ask.lines.iter().any(leaves_choice)).then(|| leftovers(sale, quantity))
+                // Leftovers may be wheelchair spaces, which a best-available request gets only if it asks for them.
+                let is_best = |line: &HoldLine| matches!(line, HoldLine::BestAvailable { .. });
+                (!hold.lines.iter().any(is_best)).then(|| leftovers(sale, quantity))
             }
         }
     }
@@ -98,8 +97,8 @@ fn category(sale: &Sale, seat: SeatRef) -> Option<u16> {
     seats.nth(seat.seat as usize).map(|plan| plan.category)
 }
 
-fn leftovers(sale: &Sale, mut wanted: u16) -> OtherSeats {
-    let mut found = OtherSeats::default();
+fn leftovers(sale: &Sale, mut wanted: u16) -> Substitute {
+    let mut result = Substitute::default();
     for section in 0..=u16::MAX {
         let Some(planes) = sale.planes(section).filter(|_| wanted > 0) else {
             break;
@@ -129,18 +128,18 @@ fn leftovers(sale: &Sale, mut wanted: u16) -> OtherSeats {
                         bits.map(move |bit| word * 64 + bit)
                     });
                 let free = free.take_while(|seat| *seat < seats).take(wanted.into());
-                let before = found.seats.len();
-                found
+                let before = result.seats.len();
+                result
                     .seats
                     .extend(free.map(|seat| SeatRef { section, seat }));
-                let count = (found.seats.len() - before) as u16;
+                let count = (result.seats.len() - before) as u16;
                 HoldLine::Seats { count }
             }
         };
         if places(&line) > 0 {
             wanted -= places(&line);
-            found.lines.push(line);
+            result.lines.push(line);
         }
     }
-    found
+    result
 }

@@ -1,18 +1,20 @@
-//! Money that left a charge without the sale asking for it, from log level 3 on.
+//! Refunds that were made outside the sale, such as in the provider's dashboard, from log level 3 on.
 //!
-//! Such money is an *advance* to the buyer until it is *offset* against a refund, which the provider is then not asked for.
+//! Such money is an *advance* to the buyer until it is *offset* against a refund that the sale owes. That refund is
+//! then not requested from the provider.
 
 use super::{Charge, ChargeDisposition, Dispute, DisputeStage, Refund};
 use crate::price::sum;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outside {
-    /// Each with the log time at which it became known.
+    /// The refunds made at the provider, each with the log time at which it was recorded.
     pub refunds: Vec<(u64, OutsideRefund)>,
-    /// What staff paid from other funds than the provider's, with its log time.
+    /// The refunds that staff paid from other funds, each with its log time.
     pub manual: Vec<(u64, OutsideRefund)>,
-    /// Refunds that are no longer asked for. One that the provider makes all the same is an advance.
+    /// Refund requests that were withdrawn. If the provider executes one anyway, it becomes an advance.
     pub withdrawn: Vec<Refund>,
+    /// The amount that has been offset so far.
     pub offset: i64,
     /// The part of the disputed amount that was counted as a refund first.
     pub of_dispute: i64,
@@ -57,33 +59,27 @@ static NONE: Outside = Outside {
 impl Outside {
     /// Returns the sum of the outside refunds that the provider itself has reported.
     pub fn reported(&self) -> i64 {
-        sum(self
-            .made()
-            .filter(|it| it.kind != OutsideKind::Recorded)
-            .map(|it| it.amount))
+        let reported = self
+            .effective()
+            .filter(|it| it.kind != OutsideKind::Recorded);
+        sum(reported.map(|it| it.amount))
     }
 
-    fn made(&self) -> impl Iterator<Item = &OutsideRefund> {
-        self.refunds
-            .iter()
-            .map(|(_, it)| it)
-            .filter(|it| !it.has_failed)
+    fn effective(&self) -> impl Iterator<Item = &OutsideRefund> {
+        let refunds = self.refunds.iter().map(|(_, refund)| refund);
+        refunds.filter(|refund| !refund.has_failed)
     }
 }
 
 impl Charge {
     pub fn outside(&self) -> &Outside {
-        self.later
-            .as_ref()
-            .and_then(|it| it.outside.as_deref())
-            .unwrap_or(&NONE)
+        let outside = self.later.as_ref().and_then(|it| it.outside.as_deref());
+        outside.unwrap_or(&NONE)
     }
 
     pub(crate) fn outside_mut(&mut self) -> &mut Outside {
-        self.later
-            .get_or_insert_default()
-            .outside
-            .get_or_insert_default()
+        let history = self.later.get_or_insert_default();
+        history.outside.get_or_insert_default()
     }
 
     /// Returns the money that is reported both as a dispute and as a refund.
@@ -91,15 +87,13 @@ impl Charge {
         let Some(dispute) = self.dispute().filter(|it| it.stage != DisputeStage::Won) else {
             return 0;
         };
-        let unspecified = self
-            .outside()
-            .made()
-            .filter(|it| it.kind == OutsideKind::Unspecified);
-        let together = sum(unspecified.map(|it| it.amount));
-        let same = self.outside().made().filter(|it| match it.kind {
+        let refunds = self.outside().effective();
+        let unspecified = refunds.filter(|it| it.kind == OutsideKind::Unspecified);
+        let total = sum(unspecified.map(|it| it.amount));
+        let same = self.outside().effective().filter(|it| match it.kind {
             OutsideKind::Reversal => true,
             OutsideKind::Unspecified => {
-                self.is_lost() && [it.amount, together].contains(&dispute.amount)
+                self.is_lost() && [it.amount, total].contains(&dispute.amount)
             }
             OutsideKind::Refund | OutsideKind::Recorded => false,
         });
@@ -135,12 +129,9 @@ impl Charge {
 
     pub(super) fn refunded_outside(&self) -> i64 {
         let outside = self.outside();
-        let late = outside
-            .withdrawn
-            .iter()
-            .filter(|it| it.is_done)
-            .map(|it| it.amount);
-        sum(outside.made().map(|it| it.amount).chain(late))
+        let executed = outside.withdrawn.iter().filter(|it| it.is_done);
+        let late = executed.map(|it| it.amount);
+        sum(outside.effective().map(|it| it.amount).chain(late))
             .saturating_sub(self.counted_by_dispute())
     }
 
@@ -156,13 +147,14 @@ impl Charge {
             .saturating_add(self.refunded_manually())
     }
 
-    /// Is negative only within a command, after a refund that was offset has failed.
+    /// Returns the outside refunds that are not offset yet. This is negative only within a command, after an offset
+    /// refund has failed.
     pub(crate) fn advance(&self) -> i64 {
         self.refunded_outside()
             .saturating_sub(self.outside().offset)
     }
 
-    /// Returns the money that fits no order and is still there.
+    /// Returns the unrefunded amount of an unmatched charge.
     pub fn unmatched(&self) -> i64 {
         if self.lot != ChargeDisposition::Unmatched || self.is_lost() {
             return 0;
@@ -185,27 +177,25 @@ impl Charge {
     pub(super) fn withdraw(&mut self, refund: Refund) {
         self.failed = self.failed.max(refund.number.saturating_add(1));
         self.take_stop(refund.number);
-        self.forget_part(refund.number);
+        self.remove_part(refund.number);
         self.outside_mut().withdrawn.push(refund);
     }
 
-    /// Drops a part, so that outdated news of it does not count.
-    pub(crate) fn forget_part(&mut self, number: u16) {
-        self.later
-            .get_or_insert_default()
-            .parts
-            .retain(|it| it.number != number);
+    /// Removes a partial refund, so that stale webhooks about it are ignored.
+    pub(crate) fn remove_part(&mut self, number: u16) {
+        let history = self.later.get_or_insert_default();
+        history.parts.retain(|it| it.number != number);
     }
 
-    /// Keeps an outside refund, and returns whether that is news.
-    pub(crate) fn note_outside(&mut self, refund: &OutsideRefund, at_ms: u64) -> bool {
+    /// Stores an outside refund, and returns whether anything changed.
+    pub(crate) fn record_outside(&mut self, refund: &OutsideRefund, at_ms: u64) -> bool {
         let is_recorded = |it: &OutsideRefund| it.kind == OutsideKind::Recorded;
         let counted = self.counted_by_dispute();
         let all = &mut self.outside_mut().refunds;
-        let named = all
+        let index = all
             .iter()
             .position(|(_, it)| !it.reference.is_empty() && it.reference == refund.reference);
-        let Some((_, known)) = named.and_then(|at| all.get_mut(at)) else {
+        let Some((_, existing)) = index.and_then(|at| all.get_mut(at)) else {
             if matches!(refund.kind, OutsideKind::Refund | OutsideKind::Unspecified)
                 && !refund.has_failed
             {
@@ -220,20 +210,20 @@ impl Charge {
             all.push((at_ms, refund.clone()));
             return !refund.has_failed;
         };
-        let before = known.clone();
-        if is_recorded(known) && !is_recorded(refund) {
-            known.clone_from(refund);
+        let before = existing.clone();
+        if is_recorded(existing) && !is_recorded(refund) {
+            existing.clone_from(refund);
         }
         if refund.kind == OutsideKind::Reversal {
-            known.kind = refund.kind;
+            existing.kind = refund.kind;
         }
-        known.has_failed |= refund.has_failed;
-        let is_news = *known != before;
+        existing.has_failed |= refund.has_failed;
+        let has_changed = *existing != before;
         // It was counted as a refund before it turned out to be the money of an open dispute.
         if self.is_disputed() && !refund.has_failed {
             self.outside_mut().of_dispute = self.overlap().saturating_sub(counted);
         }
-        is_news
+        has_changed
     }
 
     /// Offsets the advance against the refunds that are owed.
@@ -246,10 +236,8 @@ impl Charge {
             self.outside_mut().offset = self.refunded_outside();
             let reason = "a refund that was made outside Onsale has failed or was undone";
             let lost = if self.is_lost() { self.disputed() } else { 0 };
-            let left = self
-                .money
-                .amount
-                .saturating_sub(sum([lost, self.settled(), self.owed()]));
+            let spent = sum([lost, self.settled(), self.owed()]);
+            let left = self.money.amount.saturating_sub(spent);
             self.owe_stopped(advance.saturating_neg().min(left), reason, at_ms);
         }
         if self.lot == ChargeDisposition::Unmatched && advance >= self.money.amount {
@@ -261,11 +249,11 @@ impl Charge {
         let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
         owed.sort_by_key(|it| (it.amount == advance, self.is_stopped(it), it.number));
         for refund in owed.into_iter().rev() {
-            let is_meant = is_all
+            let may_replace = is_all
                 || self.is_stopped(&refund)
                 || refund.amount > room
                 || refund.amount == advance;
-            if is_meant && self.advance() > 0 {
+            if may_replace && self.advance() > 0 {
                 // A refund that was refused for being too large can go ahead now.
                 let stop = self
                     .take_stop(refund.number)

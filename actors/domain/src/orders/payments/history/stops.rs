@@ -1,8 +1,9 @@
-//! Refunds that the provider does not make, from log level 3 on. A stopped refund stays owed and waits for staff.
+//! Tracks refunds that a provider has refused, from log level 3 on. A *stopped* refund is no longer retried: it stays
+//! owed and waits for staff.
 
 use super::{Charge, ChargeDisposition, OutsideRefund, Refund};
 
-/// The failures of a charge's refunds at which no further attempt is made.
+/// The number of failed refunds of one charge after which retrying stops.
 const FAILURES_MAX: u16 = 3;
 /// A temporary refusal stops a refund once it has lasted this long.
 const DELAY_MS_MAX: u64 = 7 * 24 * 60 * 60 * 1_000;
@@ -18,7 +19,7 @@ pub struct RefundStop {
     pub at_ms: u64,
     /// The refund is still being tried.
     pub is_temporary: bool,
-    /// It stopped without a final refusal, so the provider may have it.
+    /// It stopped without a final refusal, so the provider may still have received it.
     pub has_timed_out: bool,
 }
 
@@ -36,7 +37,7 @@ impl Charge {
         self.stop_of(refund).is_some_and(|it| !it.is_temporary)
     }
 
-    /// Returns the owed refunds that the provider has refused, for now or for good.
+    /// Returns the owed refunds that the provider has refused, temporarily or permanently.
     pub fn refused(&self) -> impl Iterator<Item = (Refund, &RefundStop)> {
         self.refunds()
             .filter_map(|it| Some((it, self.stop_of(&it)?)))
@@ -53,7 +54,8 @@ impl Charge {
         Some(stops.remove(at))
     }
 
-    /// Does nothing if the refund has stopped. A completed one keeps a temporary reason, for the failure that follows.
+    /// Records a refusal, unless the refund has already stopped. A completed refund accepts a temporary reason, which
+    /// explains the failure that is reported next.
     pub(crate) fn stop(&mut self, mut stop: RefundStop) {
         if !self.refunds().any(|it| {
             it.number == stop.number && (!it.is_done || stop.is_temporary) && !self.is_stopped(&it)
@@ -71,13 +73,13 @@ impl Charge {
 
     /// Counts the failure of refund `number`, which has just been given the highest number.
     pub(crate) fn count_failure(&mut self, number: u16, at_ms: u64) {
-        let known = self.take_stop(number);
-        let later = self.later.get_or_insert_default();
-        later.failures = later.failures.saturating_add(1);
-        let is_temporary = later.failures < FAILURES_MAX;
+        let stop = self.take_stop(number);
+        let history = self.later.get_or_insert_default();
+        history.failures = history.failures.saturating_add(1);
+        let is_temporary = history.failures < FAILURES_MAX;
         let last = self.refunds().map(|it| it.number).max();
-        if let Some(number) = last.filter(|_| !is_temporary || known.is_some()) {
-            let known = known.unwrap_or_else(|| RefundStop {
+        if let Some(number) = last.filter(|_| !is_temporary || stop.is_some()) {
+            let stop = stop.unwrap_or_else(|| RefundStop {
                 reason: "the provider reported that the refund failed".into(),
                 is_temporary: true,
                 ..RefundStop::default()
@@ -85,8 +87,8 @@ impl Charge {
             self.stop(RefundStop {
                 number,
                 at_ms,
-                is_temporary: is_temporary && known.is_temporary,
-                ..known
+                is_temporary: is_temporary && stop.is_temporary,
+                ..stop
             });
         }
     }
@@ -102,7 +104,7 @@ impl Charge {
         });
     }
 
-    /// Owes `amount` under a new number instead of a refund.
+    /// Withdraws a refund, and owes `amount` under a new number instead.
     pub(super) fn replace(
         &mut self,
         refund: Refund,
@@ -118,19 +120,19 @@ impl Charge {
         }
     }
 
-    /// Tries the stopped refunds again. After a final refusal that takes a new number, or the provider would repeat it.
+    /// Retries the stopped refunds. After a final refusal this needs a new number, or the provider would replay the
+    /// refusal.
     pub(crate) fn retry(&mut self, at_ms: u64) {
         for refund in Vec::from_iter(self.stopped().map(|(refund, _)| refund)) {
-            if !self
-                .take_stop(refund.number)
-                .is_some_and(|stop| stop.has_timed_out)
-            {
+            let stop = self.take_stop(refund.number);
+            if !stop.is_some_and(|stop| stop.has_timed_out) {
                 self.replace(refund, refund.amount, None, at_ms);
             }
         }
     }
 
-    /// Takes what staff have paid off the owed refunds, the stopped ones first. The rest of a refund waits for staff too.
+    /// Deducts a manual payment from the owed refunds, stopped ones first. The rest of a partly paid refund is stopped
+    /// too.
     pub(crate) fn pay_manually(&mut self, paid: OutsideRefund, at_ms: u64) {
         if self.unmatched() > 0 {
             self.lot = ChargeDisposition::Owed;
@@ -149,12 +151,8 @@ impl Charge {
                         at_ms,
                         ..RefundStop::default()
                     });
-                self.replace(
-                    refund,
-                    refund.amount.saturating_sub(left),
-                    Some(stop),
-                    at_ms,
-                );
+                let rest = refund.amount.saturating_sub(left);
+                self.replace(refund, rest, Some(stop), at_ms);
                 left = left.saturating_sub(refund.amount);
             }
         }

@@ -2,13 +2,13 @@
 
 use serde_json::{Value, json};
 
-use super::{Paypal, issue, link, read, reason_of, to_theirs};
+use super::{Paypal, error_reason, issue, link, parse, to_paypal};
 use crate::PaymentId;
-use crate::account::known::Known;
-use crate::account::text::{id, items, missing, word};
+use crate::account::cache::Cache;
+use crate::account::text::{id, items, missing, string};
 use crate::account::wire::Request;
 use crate::account::{Failure, Purchase, Terms, refused, unpaid};
-use crate::sandbox::Standing;
+use crate::sandbox::PaymentStatus;
 
 pub const PATH: &str = "/v2/checkout/orders";
 const DESCRIPTION_BYTES_MAX: usize = 127;
@@ -17,36 +17,35 @@ const LOCALES: &str = "en-US en-GB en-AU cs-CZ da-DK de-DE el-GR es-ES fi-FI fr-
 
 #[derive(Default)]
 pub struct Orders {
-    pub ids: Known,
-    /// The page to which the last capture has sent the buyer back, or an empty text.
-    pub pages: Known,
+    pub ids: Cache,
+    /// The page to which the last capture attempt redirected the buyer, or an empty string.
+    pub pages: Cache,
 }
 
 impl Paypal {
-    /// Returns the payment's order as it is now, and creates it if there is none. The inner error is the reason why there
-    /// is none and will be none.
+    /// Fetches the payment's order, and creates it if necessary. The inner error is a permanent refusal.
     pub(super) fn order(
         &self,
         terms: &Terms,
         purchase: &Purchase,
     ) -> Result<Result<Value, String>, Failure> {
-        let name = match self.orders.ids.get(terms.id) {
-            Some(name) => name,
+        let order_id = match self.orders.ids.get(terms.id) {
+            Some(order_id) => order_id,
             None => match self.create(terms, purchase) {
-                Err(Failure::Refused(why)) => return Ok(Err(why)),
-                name => name?,
+                Err(Failure::Refused(reason)) => return Ok(Err(reason)),
+                order_id => order_id?,
             },
         };
-        self.orders.ids.put(terms.id, &name);
-        let order = self.find(&format!("{PATH}/{name}"))?;
+        self.orders.ids.put(terms.id, &order_id);
+        let order = self.find(&format!("{PATH}/{order_id}"))?;
         Ok(order.ok_or_else(|| "the order has expired at PayPal".to_owned()))
     }
 
     fn create(&self, terms: &Terms, purchase: &Purchase) -> Result<String, Failure> {
-        let back = (self.shop.back)(terms);
+        let return_url = (self.shop.back)(terms);
         let mut wallet = json!({ "experience_context": {
-            "return_url": back,
-            "cancel_url": back,
+            "return_url": return_url,
+            "cancel_url": return_url,
             "user_action": "PAY_NOW",
             "shipping_preference": "NO_SHIPPING",
             "payment_method_preference": "IMMEDIATE_PAYMENT_REQUIRED",
@@ -59,26 +58,26 @@ impl Paypal {
         }
         let body = json!({
             "intent": "CAPTURE",
-            "purchase_units": [self.unit(terms, purchase)?],
+            "purchase_units": [self.purchase_unit(terms, purchase)?],
             "payment_source": { "paypal": wallet },
         });
-        let answer = self.post(PATH, &format!("order-{}", terms.id), &body)?;
+        let response = self.post(PATH, &format!("order-{}", terms.id), &body)?;
         // A duplicate means that an order exists, which may be paid.
         let is_final =
-            matches!(answer.status, 400 | 422) && !issue(&answer).starts_with("DUPLICATE");
+            matches!(response.status, 400 | 422) && !issue(&response).starts_with("DUPLICATE");
         if is_final {
-            return Err(Failure::Refused(reason_of(&answer)));
+            return Err(Failure::Refused(error_reason(&response)));
         }
-        Ok(id(&read(answer).map_err(Failure::undecided)?["id"])?.to_owned())
+        Ok(id(&parse(response).map_err(Failure::inconclusive)?["id"])?.to_owned())
     }
 
-    fn unit(&self, terms: &Terms, purchase: &Purchase) -> Result<Value, Failure> {
+    fn purchase_unit(&self, terms: &Terms, purchase: &Purchase) -> Result<Value, Failure> {
         let mut unit = json!({
             "custom_id": terms.id.to_string(),
-            // PayPal captures an invoice once, whatever becomes of request IDs.
+            // PayPal captures an invoice only once, even after its request ID has expired.
             "invoice_id": terms.id.to_string(),
             "description": purchase.summary(&self.shop.title, DESCRIPTION_BYTES_MAX),
-            "amount": to_theirs(terms.amount, &terms.currency)?,
+            "amount": to_paypal(terms.amount, &terms.currency)?,
         });
         if let Some(text) = purchase.statement_text() {
             unit["soft_descriptor"] = text.into();
@@ -86,7 +85,7 @@ impl Paypal {
         Ok(unit)
     }
 
-    /// Adds the description to an order that polling has created before the buyer came.
+    /// Adds the description to an order that polling created before the buyer arrived.
     pub(super) fn describe(
         &self,
         order: &Value,
@@ -99,8 +98,7 @@ impl Paypal {
         }
         let url = format!("{}{PATH}/{}", self.api, id(&order["id"])?);
         let path = "/purchase_units/@reference_id=='default'";
-        let patch =
-            json!([{ "op": "replace", "path": path, "value": self.unit(terms, purchase)? }]);
+        let patch = json!([{ "op": "replace", "path": path, "value": self.purchase_unit(terms, purchase)? }]);
         // The buyer can pay whatever the response is.
         let _ = self.send(|| Request {
             method: "PATCH",
@@ -109,24 +107,28 @@ impl Paypal {
         Ok(())
     }
 
-    /// Takes the money of an approved order.
-    pub(super) fn capture(&self, payment: PaymentId, order: &Value) -> Result<Standing, Failure> {
+    /// Captures the payment for an approved order.
+    pub(super) fn capture(
+        &self,
+        payment: PaymentId,
+        order: &Value,
+    ) -> Result<PaymentStatus, Failure> {
         let path = format!("{PATH}/{}", id(&order["id"])?);
-        let answer = self.post(
+        let response = self.post(
             &format!("{path}/capture"),
             &format!("capture-{payment}"),
             &json!({}),
         )?;
-        if answer.status != 422 {
-            return self.standing(payment, &read(answer)?);
+        if response.status != 422 {
+            return self.order_status(payment, &parse(response)?);
         }
         // Another node may have captured it.
         let order = self.get(&path)?;
         if order["status"] == "COMPLETED" {
-            return self.standing(payment, &order);
+            return self.order_status(payment, &order);
         }
-        let error = answer.message.json();
-        match (issue(&answer).as_str(), page(&error).or(page(&order))) {
+        let error = response.message.json();
+        match (issue(&response).as_str(), page(&error).or(page(&order))) {
             (
                 "PAYER_ACTION_REQUIRED"
                 | "REDIRECT_PAYER_FOR_ALTERNATE_FUNDING"
@@ -141,24 +143,28 @@ impl Paypal {
                 | "ORDER_COMPLETION_IN_PROGRESS"
                 | "PREVIOUS_REQUEST_IN_PROGRESS",
                 _,
-            ) => Err(Failure::Unknown(reason_of(&answer))),
+            ) => Err(Failure::Unknown(error_reason(&response))),
             // Every other issue is final, including those that PayPal adds later.
-            _ => Ok(refused(payment, reason_of(&answer))),
+            _ => Ok(refused(payment, error_reason(&response))),
         }
     }
 
-    pub(super) fn standing(&self, payment: PaymentId, order: &Value) -> Result<Standing, Failure> {
+    pub(super) fn order_status(
+        &self,
+        payment: PaymentId,
+        order: &Value,
+    ) -> Result<PaymentStatus, Failure> {
         let captures = items(&order["purchase_units"][0]["payments"]["captures"]);
-        let read = captures.iter().map(|it| super::captured(payment, it));
-        let read = read.collect::<Result<Vec<_>, _>>()?.into_iter();
+        let statuses = captures.iter().map(|it| super::capture_status(payment, it));
+        let statuses = statuses.collect::<Result<Vec<_>, _>>()?.into_iter();
         // An order has at most one capture that is not declined.
-        let best = read.max_by_key(|it| (it.charges.len(), it.is_processing));
-        match (best, word(&order["status"])) {
-            (Some(mut standing), status) if status == "COMPLETED" || standing.refusal.is_none() => {
-                for charge in &mut standing.charges {
+        let best = statuses.max_by_key(|it| (it.charges.len(), it.is_processing));
+        match (best, string(&order["status"])) {
+            (Some(mut best), status) if status == "COMPLETED" || best.refusal.is_none() => {
+                for charge in &mut best.charges {
                     self.add_refunds(charge, order)?;
                 }
-                Ok(standing)
+                Ok(best)
             }
             (_, "COMPLETED") => Err(missing("the capture of a completed order")),
             (_, status) => Ok(unpaid(payment, status != "VOIDED")),

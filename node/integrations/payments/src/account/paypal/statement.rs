@@ -1,10 +1,11 @@
-//! PayPal's transactions of one day in UTC, from the Transaction Search API. They appear there within three hours.
+//! Fetches PayPal's transactions for one UTC day from the Transaction Search API, which lags by up to three hours.
 
 use jiff::Timestamp;
+use serde_json::Value;
 
-use super::{Paypal, to_ours};
+use super::{Paypal, from_paypal};
 use crate::account::rows::{PAGES_MAX, Row, Rows};
-use crate::account::text::{DAY_S, items, midnight_s, missing, moment, query, word};
+use crate::account::text::{DAY_S, items, midnight_s, missing, query, string, timestamp};
 use crate::account::{Date, Failure};
 
 pub fn fetch(paypal: &Paypal, day: Date) -> Result<Vec<u8>, Failure> {
@@ -12,42 +13,36 @@ pub fn fetch(paypal: &Paypal, day: Date) -> Result<Vec<u8>, Failure> {
     let mut rows = Rows::new();
     let mut periods = vec![(from_s, from_s + DAY_S - 1)];
     while let Some((first_s, last_s)) = periods.pop() {
-        match search(paypal, (first_s, last_s)) {
-            Ok(found) => found.iter().try_for_each(|one| add(&mut rows, one))?,
+        match search(paypal, first_s, last_s) {
+            Ok(entries) => entries.iter().try_for_each(|it| add(&mut rows, it))?,
             // PayPal serves at most 10,000 transactions for one period.
-            Err(why) if first_s < last_s && why.to_string().contains("RESULTSET_TOO_LARGE") => {
+            Err(error) if first_s < last_s && error.to_string().contains("RESULTSET_TOO_LARGE") => {
                 let middle_s = first_s.midpoint(last_s);
                 periods.extend([(middle_s + 1, last_s), (first_s, middle_s)]);
             }
-            Err(why) => return Err(why),
+            Err(error) => return Err(error),
         }
     }
     Ok(rows.into_bytes())
 }
 
 /// Returns the transactions of a period, including those of its last second.
-fn search(
-    paypal: &Paypal,
-    (first_s, last_s): (u64, u64),
-) -> Result<Vec<serde_json::Value>, Failure> {
-    let mut found = Vec::new();
+fn search(paypal: &Paypal, first_s: u64, last_s: u64) -> Result<Vec<Value>, Failure> {
+    let mut entries = Vec::new();
     for page in 1..=PAGES_MAX as u64 {
-        let asked = query([
-            ("start_date", moment(first_s).to_string()),
-            ("end_date", moment(last_s).to_string()),
+        let params = query([
+            ("start_date", timestamp(first_s).to_string()),
+            ("end_date", timestamp(last_s).to_string()),
             ("page_size", "500".to_owned()),
             ("page", page.to_string()),
         ]);
-        let list = paypal.get(&format!("/v1/reporting/transactions?{asked}"))?;
+        let list = paypal.get(&format!("/v1/reporting/transactions?{params}"))?;
         for details in items(&list["transaction_details"]) {
-            found.push(details["transaction_info"].clone());
+            entries.push(details["transaction_info"].clone());
         }
-        if page
-            >= list["total_pages"]
-                .as_u64()
-                .ok_or_else(|| missing("total_pages"))?
-        {
-            return Ok(found);
+        let pages = list["total_pages"].as_u64();
+        if page >= pages.ok_or_else(|| missing("total_pages"))? {
+            return Ok(entries);
         }
     }
     Err(Failure::Unknown(
@@ -55,13 +50,13 @@ fn search(
     ))
 }
 
-fn add(rows: &mut Rows, found: &serde_json::Value) -> Result<(), Failure> {
-    // Denied and pending ones have moved no money.
-    if matches!(word(&found["transaction_status"]), "D" | "P") {
+fn add(rows: &mut Rows, entry: &Value) -> Result<(), Failure> {
+    // Denied and pending transactions have moved no money.
+    if matches!(string(&entry["transaction_status"]), "D" | "P") {
         return Ok(());
     }
-    let (amount, currency) = to_ours(&found["transaction_amount"])?;
-    let kind = match word(&found["transaction_event_code"]) {
+    let (amount, currency) = from_paypal(&entry["transaction_amount"])?;
+    let kind = match string(&entry["transaction_event_code"]) {
         "T1107" if amount > 0 => "refund_failed",
         "T1107" => "refund",
         "T1106" | "T1201" | "T1202" if amount > 0 => "dispute_won",
@@ -69,18 +64,16 @@ fn add(rows: &mut Rows, found: &serde_json::Value) -> Result<(), Failure> {
         code if code.starts_with("T00") && amount >= 0 => "charge",
         _ => return Ok(()),
     };
-    let (own, of) = (
-        word(&found["transaction_id"]),
-        word(&found["paypal_reference_id"]),
-    );
-    let custom = word(&found["custom_field"]);
-    let (payment, number) = custom.rsplit_once('.').unwrap_or((custom, own));
+    let own_id = string(&entry["transaction_id"]);
+    let parent_id = string(&entry["paypal_reference_id"]);
+    let custom = string(&entry["custom_field"]);
+    let (payment, number) = custom.rsplit_once('.').unwrap_or((custom, own_id));
     let id = match kind {
-        "charge" => own.to_owned(),
-        "refund" | "refund_failed" => format!("{of}/{number}"),
-        _ => of.to_owned(),
+        "charge" => own_id.to_owned(),
+        "refund" | "refund_failed" => format!("{parent_id}/{number}"),
+        _ => parent_id.to_owned(),
     };
-    let at = word(&found["transaction_initiation_date"]).parse::<Timestamp>();
+    let at = string(&entry["transaction_initiation_date"]).parse::<Timestamp>();
     rows.add(Row {
         at_ms: at.map_err(|_| missing("a timestamp"))?.as_millisecond(),
         kind,
@@ -88,7 +81,7 @@ fn add(rows: &mut Rows, found: &serde_json::Value) -> Result<(), Failure> {
         id: &id,
         amount,
         currency,
-        fee: to_ours(&found["fee_amount"]).map_or(0, |(fee, _)| fee.saturating_neg()),
+        fee: from_paypal(&entry["fee_amount"]).map_or(0, |(fee, _)| fee.saturating_neg()),
     });
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Amounts as Stripe counts and limits them, and a platform's fee.
+//! Converts amounts to and from Stripe's units, checks Stripe's minimums, and computes a platform's fee.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +20,7 @@ pub struct Connect {
 }
 
 impl Connect {
-    /// Returns the platform's fee, rounded down to what Stripe can count. It never exceeds the payment.
+    /// Returns the platform's fee, rounded down to an amount that Stripe accepts. It never exceeds the payment.
     pub fn fee(&self, terms: &Terms) -> i64 {
         let share = terms.amount.saturating_mul(self.fee_basis_points.into()) / 10_000;
         let fee = share
@@ -56,7 +56,7 @@ pub fn chargeable(amount: i64, currency: &str) -> Result<i64, Failure> {
             "amount_too_small: Stripe's minimum is {minimum} {currency}"
         )));
     }
-    to_theirs(amount, currency)
+    to_stripe(amount, currency)
 }
 
 /// Returns the minor units of which every amount must be a multiple.
@@ -67,7 +67,7 @@ fn step(currency: &str) -> i64 {
     }
 }
 
-/// Returns how many of Stripe's units make how many of ISO 4217.
+/// Returns the same value as a number of Stripe's units and as a number of ISO 4217 minor units.
 fn ratio(currency: &str) -> (i64, i64) {
     match currency {
         "ISK" | "UGX" => (100, 1),
@@ -76,11 +76,11 @@ fn ratio(currency: &str) -> (i64, i64) {
     }
 }
 
-pub fn to_theirs(amount: i64, currency: &str) -> Result<i64, Failure> {
-    let (theirs, ours) = ratio(currency);
+pub fn to_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
+    let (stripe_units, iso_units) = ratio(currency);
     let step = step(currency);
-    let converted = (amount / ours)
-        .checked_mul(theirs)
+    let converted = (amount / iso_units)
+        .checked_mul(stripe_units)
         .filter(|_| amount % step == 0);
     converted.ok_or_else(|| {
         Failure::Refused(format!(
@@ -89,10 +89,10 @@ pub fn to_theirs(amount: i64, currency: &str) -> Result<i64, Failure> {
     })
 }
 
-pub fn to_ours(amount: i64, currency: &str) -> Result<i64, Failure> {
-    let (theirs, ours) = ratio(currency);
-    let converted = (amount / theirs)
-        .checked_mul(ours)
-        .filter(|_| amount % theirs == 0);
+pub fn from_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
+    let (stripe_units, iso_units) = ratio(currency);
+    let converted = (amount / stripe_units)
+        .checked_mul(iso_units)
+        .filter(|_| amount % stripe_units == 0);
     converted.ok_or_else(|| missing("an amount"))
 }

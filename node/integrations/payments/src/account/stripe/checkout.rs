@@ -1,6 +1,6 @@
 //! The parameters of a Checkout Session.
 
-use super::{Stripe, chargeable, to_theirs};
+use super::{Stripe, chargeable, to_stripe};
 use crate::account::{Failure, Purchase, Terms};
 
 pub type Fields = Vec<(String, String)>;
@@ -15,26 +15,21 @@ const LOCALES: &str = "bg cs da de el en en-GB es es-419 et fi fil fr fr-CA hr h
 const NAME_BYTES_MAX: usize = 250;
 
 pub fn fields(stripe: &Stripe, terms: &Terms, purchase: &Purchase) -> Result<Fields, Failure> {
-    let (payment, back) = (terms.id.to_string(), (stripe.shop.back)(terms));
-    let amount = chargeable(terms.amount, &terms.currency)?;
+    let (payment, return_url) = (terms.id.to_string(), (stripe.shop.back)(terms));
+    let amount = chargeable(terms.amount, &terms.currency)?.to_string();
+    let currency = terms.currency.to_ascii_lowercase();
     let name = purchase.summary(&stripe.shop.title, NAME_BYTES_MAX);
     let mut fields = Fields::new();
     let mut add = |name: &str, value: &str| fields.push((name.to_owned(), value.to_owned()));
     add("mode", "payment");
     add("client_reference_id", &payment);
     add("metadata[order]", &payment);
-    add("success_url", &back);
-    add("cancel_url", &back);
+    add("success_url", &return_url);
+    add("cancel_url", &return_url);
     // One line, because the amount includes fees, discounts and vouchers.
     add("line_items[0][quantity]", "1");
-    add(
-        "line_items[0][price_data][currency]",
-        &terms.currency.to_ascii_lowercase(),
-    );
-    add(
-        "line_items[0][price_data][unit_amount]",
-        &amount.to_string(),
-    );
+    add("line_items[0][price_data][currency]", &currency);
+    add("line_items[0][price_data][unit_amount]", &amount);
     add("line_items[0][price_data][product_data][name]", &name);
     add("payment_intent_data[metadata][order]", &payment);
     if !purchase.event.is_empty() {
@@ -56,11 +51,8 @@ pub fn fields(stripe: &Stripe, terms: &Terms, purchase: &Purchase) -> Result<Fie
     }
     let fee = stripe.connect.as_ref().map_or(0, |it| it.fee(terms));
     if fee > 0 {
-        let fee = to_theirs(fee, &terms.currency)?;
-        add(
-            "payment_intent_data[application_fee_amount]",
-            &fee.to_string(),
-        );
+        let fee = to_stripe(fee, &terms.currency)?.to_string();
+        add("payment_intent_data[application_fee_amount]", &fee);
     }
     Ok(fields)
 }

@@ -1,16 +1,16 @@
 //! Creates and finds the one Checkout Session of a payment.
 //!
-//! Stripe cannot look a session up by our reference. Repeating its creation would find it, but that uses up the endpoint
-//! that buyers need, and fails if the description has changed. So a node remembers the IDs that it sees, and learns the
-//! others from the account's list of sessions, a hundred with each request.
+//! Stripe cannot look up a session by our reference. Repeating its creation would find it, but that consumes the rate
+//! limit that buyers need, and fails if the description has changed. So a node caches the IDs that it sees, and finds
+//! the others by scanning the account's list of sessions, a hundred per request.
 
 use std::sync::Mutex;
 
 use serde_json::Value;
 
-use super::{KEYS_MAX, Stripe, checkout, is_mismatch, is_replay, payment_of, read};
-use crate::account::known::{Known, lock};
-use crate::account::text::{id, missing, query, word};
+use super::{KEYS_MAX, Stripe, checkout, is_mismatch, is_replay, parse, payment_id};
+use crate::account::cache::{Cache, lock};
+use crate::account::text::{id, missing, query, string};
 use crate::account::{Failure, Purchase, Terms};
 
 pub const PATH: &str = "/v1/checkout/sessions";
@@ -18,14 +18,14 @@ pub const PATH: &str = "/v1/checkout/sessions";
 const SKEW_S: u64 = 60;
 /// A session may appear in the list this long after a newer one.
 const OVERLAP_S: u64 = 5;
-/// After a longer time without a lookup, the sessions in between are not read.
+/// After a longer gap between lookups, the sessions created during the gap are skipped.
 const GAP_MAX_S: u64 = 600;
-/// Pages that one lookup reads. The next lookup continues from there.
+/// The number of pages that one lookup reads. The next lookup continues from there.
 const PAGES_MAX: usize = 100;
 
 #[derive(Default)]
 pub struct Sessions {
-    ids: Known,
+    ids: Cache,
     listing: Mutex<Listing>,
 }
 
@@ -38,7 +38,7 @@ struct Listing {
     current: Option<Pass>,
 }
 
-/// One walk from the newest session back to `stop_s`. Afterwards all sessions from `from_s` to `until_s` are known.
+/// One scan from the newest session back to `stop_s`. Afterwards all sessions from `from_s` to `until_s` are cached.
 #[derive(Default)]
 struct Pass {
     number: u64,
@@ -50,7 +50,7 @@ struct Pass {
 
 impl Sessions {
     pub fn remember(&self, session: &Value) {
-        if let (Some(payment), Ok(id)) = (payment_of(session), id(&session["id"])) {
+        if let (Some(payment), Ok(id)) = (payment_id(session), id(&session["id"])) {
             self.ids.put(payment, id);
         }
     }
@@ -58,7 +58,7 @@ impl Sessions {
 
 impl Stripe {
     /// Reads the payment's session, if this node knows its ID.
-    pub(super) fn known_session(&self, terms: &Terms) -> Result<Option<Value>, Failure> {
+    pub(super) fn cached_session(&self, terms: &Terms) -> Result<Option<Value>, Failure> {
         let id = self.sessions.ids.get(terms.id);
         id.map(|id| self.get(&format!("{PATH}/{id}"))).transpose()
     }
@@ -72,14 +72,14 @@ impl Stripe {
         let since_s = terms.started_s.saturating_sub(SKEW_S);
         let mut earlier = None;
         for _ in 0..PAGES_MAX {
-            if let Some(session) = self.known_session(terms)? {
+            if let Some(session) = self.cached_session(terms)? {
                 return Ok(Some(session));
             }
             let mut listing = lock(listing);
             if self.sessions.ids.get(terms.id).is_some() {
                 continue;
             }
-            // Only a pass that began after the question shows that there is no session.
+            // Only a pass that began after this lookup can prove that there is no session.
             let earlier = *earlier.get_or_insert(listing.begun);
             if listing.finished.number > earlier && listing.finished.from_s <= since_s {
                 return Ok(None);
@@ -114,64 +114,66 @@ impl Stripe {
                 after: None,
             }
         });
-        let asked = [
+        let params = [
             ("created[gte]", pass.stop_s.to_string()),
             ("limit", "100".to_owned()),
         ];
         let after = pass.after.clone().map(|id| ("starting_after", id));
-        let page = self.get(&format!("{PATH}?{}", query(asked.into_iter().chain(after))))?;
-        let found = page["data"].as_array().ok_or_else(|| missing("a list"))?;
-        for session in found {
+        let page = self.get(&format!(
+            "{PATH}?{}",
+            query(params.into_iter().chain(after))
+        ))?;
+        let sessions = page["data"].as_array().ok_or_else(|| missing("a list"))?;
+        for session in sessions {
             self.sessions.remember(session);
             let created_s = session["created"].as_u64().unwrap_or(0);
             pass.until_s = pass.until_s.max(created_s.saturating_sub(OVERLAP_S));
         }
-        match found.last().filter(|_| page["has_more"] == true) {
+        match sessions.last().filter(|_| page["has_more"] == true) {
             Some(last) => pass.after = Some(id(&last["id"])?.to_owned()),
             None => *finished = current.take().unwrap_or_default(),
         }
         Ok(())
     }
 
-    /// Returns the payment's session as it is now, and creates it if there is none. The inner error is the reason why
-    /// there is none and will be none.
+    /// Fetches the payment's session, and creates it if necessary. The inner error is a permanent refusal.
     pub(super) fn create_session(
         &self,
         terms: &Terms,
         purchase: &Purchase,
     ) -> Result<Result<Value, String>, Failure> {
         let mut fields = match checkout::fields(self, terms, purchase) {
-            Err(Failure::Refused(why)) => return Ok(Err(why)),
+            Err(Failure::Refused(reason)) => return Ok(Err(reason)),
             fields => fields?,
         };
         let mut key = 0;
         while key < KEYS_MAX {
-            let answer = self.post(
-                PATH,
-                &format!("session-{}-{key}", terms.id),
-                query(fields.clone()),
-            )?;
-            let (status, is_replay) = (answer.status, is_replay(&answer));
-            let is_mismatch = is_mismatch(&answer);
+            let idempotency_key = format!("session-{}-{key}", terms.id);
+            let response = self.post(PATH, &idempotency_key, query(fields.clone()))?;
+            let (status, is_replay) = (response.status, is_replay(&response));
+            let is_mismatch = is_mismatch(&response);
             if is_mismatch {
-                // The first request had another description. A pass of its own does not wait behind the polling.
-                let found = self.look_up(terms, &Mutex::default());
-                if let Some(session) = found.map_err(Failure::undecided)? {
+                // The first request had a different description. A separate scan avoids waiting for the pollers.
+                let lookup = self.look_up(terms, &Mutex::default());
+                if let Some(session) = lookup.map_err(Failure::inconclusive)? {
                     return Ok(Ok(session));
                 }
             }
-            // Stripe stores a failure under its key too. No buyer has seen a page of it, so every node takes the next key.
+            // Stripe also stores failures under their key. No page exists, so every node moves to the next key.
             if is_mismatch || (is_replay && status >= 500) {
                 key += 1;
                 continue;
             }
             if status == 400
-                && checkout::omit(&mut fields, word(&answer.message.json()["error"]["param"]))
+                && checkout::omit(
+                    &mut fields,
+                    string(&response.message.json()["error"]["param"]),
+                )
             {
                 continue;
             }
-            let session = match read(answer) {
-                Err(Failure::Refused(why)) if status == 400 => return Ok(Err(why)),
+            let session = match parse(response) {
+                Err(Failure::Refused(reason)) if status == 400 => return Ok(Err(reason)),
                 session => session?,
             };
             let id = id(&session["id"])?;
@@ -181,6 +183,6 @@ impl Stripe {
             }
             return Ok(Ok(session));
         }
-        Ok(Err(super::KEYS_USED.into()))
+        Ok(Err(super::KEYS_EXHAUSTED.into()))
     }
 }

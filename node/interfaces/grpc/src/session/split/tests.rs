@@ -1,4 +1,4 @@
-//! Packed calls become the records they mean, whatever else is in the message.
+//! Tests that valid packed calls become the right records, regardless of what else is in the message.
 
 use actors::codec::answer::{self, Answer};
 use actors::codec::command::Scratch;
@@ -31,31 +31,31 @@ fn release(call_id: u32, sale: u64) -> Vec<u8> {
     call(CommandKind::ReleaseHold, call_id, sale, &[9; 16])
 }
 
-fn refused(splitter: &mut Splitter) -> Vec<(u32, FailureReason)> {
+fn refusals(splitter: &mut Splitter) -> Vec<(u32, FailureReason)> {
     let Some((packed, count)) = splitter.take_refused() else {
         return vec![];
     };
-    let refused: Vec<_> = answer::decode(&packed)
+    let refusals: Vec<_> = answer::decode(&packed)
         .map(|(call_id, answer)| match answer {
             Answer::Failed { reason, .. } => (call_id, reason),
             other => panic!("{other:?}"),
         })
         .collect();
-    assert_eq!(refused.len(), count as usize);
-    refused
+    assert_eq!(refusals.len(), count as usize);
+    refusals
 }
 
 #[test]
-fn calls_of_many_sales_are_kept_apart_and_in_sequence() {
+fn calls_are_grouped_by_sale_in_order() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     for round in 0..3 {
-        let sales = 1 + round * FEW as u64;
+        let sales = 1 + round * LINEAR_MAX as u64;
         let packed: Vec<u8> = (0..60)
             .flat_map(|call_id| release(call_id, u64::from(call_id) % sales))
             .collect();
         assert_eq!(splitter.packed(&packed, 100, 50), Ok(60));
-        assert_eq!(refused(&mut splitter), []);
-        let mut seen = 0;
+        assert_eq!(refusals(&mut splitter), []);
+        let mut count = 0;
         for ForSale {
             sale,
             records,
@@ -67,22 +67,25 @@ fn calls_of_many_sales_are_kept_apart_and_in_sequence() {
             let mut all = Records::new(&records);
             for call_id in call_ids.iter() {
                 assert_eq!(u64::from(call_id) % sales, sale.0);
-                let read = record::decode(all.next().unwrap(), &mut scratch).expect("a record");
-                assert_eq!((read.partner, read.channel), (STAMP.partner, STAMP.channel));
+                let request = record::decode(all.next().unwrap(), &mut scratch).expect("a record");
+                assert_eq!(
+                    (request.partner, request.channel),
+                    (STAMP.partner, STAMP.channel)
+                );
                 let key = u128::from_be_bytes([call_id as u8; 16]);
-                assert_eq!(read.key, IdempotencyKey(key));
+                assert_eq!(request.key, IdempotencyKey(key));
                 let hold = HoldId(u128::from_be_bytes([9; 16]));
-                assert_eq!(read.command, Command::ReleaseHold { hold });
-                seen += 1;
+                assert_eq!(request.command, Command::ReleaseHold { hold });
+                count += 1;
             }
             assert!(all.next().is_none() && all.rest().is_empty());
         }
-        assert_eq!(seen, 60);
+        assert_eq!(count, 60);
     }
 }
 
 #[test]
-fn scattered_messages_merge_without_one_that_is_withdrawn() {
+fn scattered_messages_merge_except_a_truncated_one() {
     let message = |sales: u32| -> Vec<u8> {
         (0..sales)
             .flat_map(|sale| release(sale, sale.into()))
@@ -90,21 +93,21 @@ fn scattered_messages_merge_without_one_that_is_withdrawn() {
     };
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     for sales in [20, 20, 30] {
-        splitter.packed(&message(sales), 100, 50).expect("whole");
+        splitter.packed(&message(sales), 100, 50).unwrap();
         assert!(splitter.is_scattered());
     }
     splitter.truncate(40);
     let counts = |it: &ForSale| (it.call_ids.len(), Records::new(&it.records).count());
-    let taken: Vec<_> = splitter.take_sales().iter().map(counts).collect();
-    assert_eq!(taken, [(2, 2); 20]);
+    let accepted: Vec<_> = splitter.take_sales().iter().map(counts).collect();
+    assert_eq!(accepted, [(2, 2); 20]);
     for message in [message(1).repeat(100), message(20)] {
-        splitter.packed(&message, 100, 50).expect("whole");
+        splitter.packed(&message, 100, 50).unwrap();
         assert!(!splitter.is_scattered(), "one sale has a batch already");
     }
 }
 
 #[test]
-fn a_malformed_call_is_answered_and_the_next_goes_on() {
+fn malformed_call_is_refused_without_affecting_others() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     let mut reserved = release(3, 1);
     reserved[3] = 1;
@@ -124,14 +127,14 @@ fn a_malformed_call_is_answered_and_the_next_goes_on() {
     .concat();
     assert_eq!(splitter.packed(&packed, 100, 50), Ok(2));
     let expected: Vec<_> = (2..=8).map(|id| (id, FailureReason::BadRequest)).collect();
-    assert_eq!(refused(&mut splitter), expected);
+    assert_eq!(refusals(&mut splitter), expected);
     let sales = splitter.take_sales();
     assert_eq!(sales.len(), 1);
     assert!(sales[0].call_ids.iter().eq([1, 9]));
 }
 
 #[test]
-fn a_hold_longer_than_one_may_be_is_refused_before_it_is_queued() {
+fn oversized_hold_is_refused_before_it_is_queued() {
     let pass = |len: u16, body: Vec<u8>| [&len.to_le_bytes()[..], &body].concat();
     for (body, is_refused) in [
         (vec![0; *BODY_LENS.end()], false),
@@ -145,45 +148,45 @@ fn a_hold_longer_than_one_may_be_is_refused_before_it_is_queued() {
             (CommandKind::PlaceHoldWithPass, pass(0, body)),
         ] {
             let hold = call(kind, 1, 1, &body);
-            assert_eq!(sound_kind(&hold).is_none(), is_refused, "{kind:?} {len}");
+            assert_eq!(valid_kind(&hold).is_none(), is_refused, "{kind:?} {len}");
         }
     }
     let longer_than_the_call = call(CommandKind::PlaceHoldWithPass, 1, 1, &pass(60, vec![0; 50]));
-    assert_eq!(sound_kind(&longer_than_the_call), None);
+    assert_eq!(valid_kind(&longer_than_the_call), None);
 }
 
 #[test]
-fn a_call_that_says_nothing_sound_never_reaches_a_sale() {
+fn undecodable_call_never_reaches_a_sale() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
-    // One line, of a kind that there is not.
+    // The hold has one line, of an unknown kind.
     let mut body = vec![9; *BODY_LENS.start()];
     body[36] = 1;
     let packed = [call(CommandKind::PlaceHold, 1, 1, &body), release(2, 1)].concat();
     assert_eq!(splitter.packed(&packed, 100, 50), Ok(1));
-    assert_eq!(refused(&mut splitter), [(1, FailureReason::BadRequest)]);
+    assert_eq!(refusals(&mut splitter), [(1, FailureReason::BadRequest)]);
     assert!(splitter.take_sales()[0].call_ids.iter().eq([2]));
 }
 
 #[test]
-fn a_wrong_length_ends_the_message_with_an_answer() {
-    for wrong in [0_u16, 31, 49, u16::MAX] {
+fn invalid_length_is_refused_and_ends_the_message() {
+    for length in [0_u16, 31, 49, u16::MAX] {
         let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
         let mut packed = [release(1, 1), release(2, 1)].concat();
-        packed[48..50].copy_from_slice(&wrong.to_le_bytes());
+        packed[48..50].copy_from_slice(&length.to_le_bytes());
         assert_eq!(splitter.packed(&packed, 100, 50), Ok(1));
-        assert_eq!(refused(&mut splitter), [(2, FailureReason::BadRequest)]);
+        assert_eq!(refusals(&mut splitter), [(2, FailureReason::BadRequest)]);
     }
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     assert_eq!(splitter.packed(&release(1, 1)[..7], 100, 50), Err(CutOff));
 }
 
 #[test]
-fn calls_beyond_the_room_are_busy() {
+fn calls_beyond_capacity_are_busy() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     let packed: Vec<u8> = (0..5).flat_map(|call_id| release(call_id, 1)).collect();
     assert_eq!(splitter.packed(&packed, 3, 50), Ok(3));
     assert_eq!(
-        refused(&mut splitter),
+        refusals(&mut splitter),
         [(3, FailureReason::Busy), (4, FailureReason::Busy)]
     );
 }
@@ -192,25 +195,25 @@ proptest! {
     #[test]
     fn any_bytes_are_split_without_panic(
         bytes in proptest::collection::vec(any::<u8>(), 0..400),
-        room in 0..8_usize,
+        capacity in 0..8_usize,
     ) {
         let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
-        let taken = splitter.packed(&bytes, room, 50).unwrap_or(0);
-        prop_assert!(taken <= room);
-        let whole = splitter.take_sales().iter().all(|split| {
+        let accepted = splitter.packed(&bytes, capacity, 50).unwrap_or(0);
+        prop_assert!(accepted <= capacity);
+        let is_intact = splitter.take_sales().iter().all(|split| {
             Records::new(&split.records).count() == split.call_ids.len()
         });
-        prop_assert!(whole);
+        prop_assert!(is_intact);
     }
 
-    /// Real calls with one byte changed anywhere: every record that comes out is whole, and every
-    /// call is either taken or answered unless a length broke the frame.
+    /// Corrupts one byte of valid calls. Every resulting record is intact, and every call is either accepted or
+    /// refused, unless the byte was part of a length.
     #[test]
     fn a_changed_byte_never_breaks_a_record(at in 0..(48 * 4_usize), to in any::<u8>()) {
         let mut packed: Vec<u8> = (0..4).flat_map(|call_id| release(call_id, 1)).collect();
         packed[at] = to;
         let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
-        let Ok(taken) = splitter.packed(&packed, 100, 50) else { return Ok(()) };
+        let Ok(accepted) = splitter.packed(&packed, 100, 50) else { return Ok(()) };
         let records: usize = splitter
             .take_sales()
             .iter()
@@ -219,8 +222,8 @@ proptest! {
                 split.call_ids.len()
             })
             .sum();
-        prop_assert_eq!(records, taken);
-        let refused = splitter.take_refused().map_or(0, |(_, count)| count as usize);
-        prop_assert!(at % 48 < 2 || taken + refused == 4);
+        prop_assert_eq!(records, accepted);
+        let refusals = splitter.take_refused().map_or(0, |(_, count)| count as usize);
+        prop_assert!(at % 48 < 2 || accepted + refusals == 4);
     }
 }

@@ -14,7 +14,7 @@ pub struct Suggestion {
     pub names: api::NamedSeats,
 }
 
-/// Returns the best places of each category, each in another row, nearest to the stage first.
+/// Returns the best suggestions for each category, at most one per row, nearest to the stage first.
 pub fn find(
     map: &api::SeatMap,
     dates: &[Arc<api::GetSeatsResponse>],
@@ -39,15 +39,12 @@ pub fn find(
             state.held_count + state.sold_count + state.blocked_count + party <= state.capacity
         });
         if section.rows.is_empty() && has_room {
-            found.push((
-                0.0,
-                section.category,
-                Suggestion {
-                    section: index,
-                    first: 0,
-                    names: names.clone(),
-                },
-            ));
+            let standing = Suggestion {
+                section: index,
+                first: 0,
+                names: names.clone(),
+            };
+            found.push((0.0, section.category, standing));
         }
         let taken = taken_on_any(&states);
         let is_available = |seat: u32| {
@@ -60,23 +57,17 @@ pub fn find(
             let mut runs: Vec<_> = (start..)
                 .zip(row.seats.windows(party as usize))
                 .filter(|(first, run)| {
-                    suits(run, wheelchair) && (*first..first + party).all(is_available)
+                    is_suitable(run, wheelchair) && (*first..first + party).all(is_available)
                 })
                 .map(|(first, run)| {
-                    (
-                        run.iter()
-                            .map(|seat| (seat.x - x).hypot(seat.y - y))
-                            .sum::<f64>(),
-                        first,
-                        run,
-                    )
+                    let distances = run.iter().map(|seat| (seat.x - x).hypot(seat.y - y));
+                    (distances.sum::<f64>(), first, run)
                 })
                 .collect();
-            runs.sort_by(|a, b| {
-                a.2[0]
-                    .category
-                    .cmp(&b.2[0].category)
-                    .then(a.0.total_cmp(&b.0))
+            // Keep the row's nearest run in each category.
+            runs.sort_by(|(a_distance, _, a), (b_distance, _, b)| {
+                let by_category = a[0].category.cmp(&b[0].category);
+                by_category.then(a_distance.total_cmp(b_distance))
             });
             runs.dedup_by_key(|(.., run)| run[0].category);
             for (distance, first, run) in runs {
@@ -86,15 +77,12 @@ pub fn find(
                     last: run[run.len() - 1].number.clone(),
                     ..names.clone()
                 };
-                found.push((
-                    distance,
-                    run[0].category,
-                    Suggestion {
-                        section: index,
-                        first,
-                        names,
-                    },
-                ));
+                let seats = Suggestion {
+                    section: index,
+                    first,
+                    names,
+                };
+                found.push((distance, run[0].category, seats));
             }
             start += row.seats.len() as u32;
         }
@@ -125,7 +113,7 @@ fn taken_on_any(states: &[&api::SectionSeats]) -> Vec<u8> {
     taken
 }
 
-fn suits(run: &[api::Seat], wheelchair: bool) -> bool {
+fn is_suitable(run: &[api::Seat], wheelchair: bool) -> bool {
     let is_together = run
         .windows(2)
         .all(|pair| !pair[0].aisle_after && pair[0].category == pair[1].category);

@@ -1,13 +1,13 @@
-//! Serves the pages of distant visitors from templates, because a crowd's pages differ only in a few values.
+//! Serves visitors far back in the queue from shared templates, because their pages differ in only a few values.
 //!
-//! A template is rendered for a made-up visitor and request, so it holds nothing of the visitor who caused it.
+//! A template is rendered for a dummy visitor and request, so it contains no data of the visitor who triggered it.
 
 use std::sync::OnceLock;
 
 use prost::Message as _;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::{Visit, figures, show};
+use super::{Visit, position_panel, show};
 use crate::cache::{Cache, Value};
 use crate::context::Request;
 use crate::prelude::*;
@@ -17,7 +17,7 @@ use crate::template::Template;
 const CACHE_BYTES: usize = 4 << 20;
 const TTL: Duration = Duration::from_secs(1);
 
-/// A cache of their own, because each state of a room has new templates, which would evict more useful values.
+/// Templates have their own cache, because each state of a room creates new ones, which would evict more useful values.
 struct Templates(Cache);
 
 impl Default for Templates {
@@ -46,10 +46,8 @@ pub(super) async fn page(cx: &Context, visit: &Visit) -> Option<Response> {
         has_contact,
         ..
     } = *entry;
-    let (language, room) = (
-        cx.language().code(),
-        xxh3_64(&visit.overview.room.encode_to_vec()),
-    );
+    let language = cx.language().code();
+    let room = xxh3_64(&visit.overview.room.encode_to_vec());
     let key = format!("{event_id} {lane} {party} {has_contact} {language} {room} {lengths:?}");
     let templates = cx.state::<Templates>();
     let cached = match templates.0.fresh(&key) {
@@ -80,7 +78,7 @@ pub(super) async fn page(cx: &Context, visit: &Visit) -> Option<Response> {
     Some(response.clone().with_body(plain, gzip))
 }
 
-/// Returns all that differs between the pages of one template, as the page spells it.
+/// Returns the values that differ between the pages of one template, exactly as they appear in the HTML.
 fn personal_values(cx: &Context, visit: &Visit) -> Vec<String> {
     let mut values = vec![
         cx.param("token").to_owned(),
@@ -91,7 +89,7 @@ fn personal_values(cx: &Context, visit: &Visit) -> Vec<String> {
     ];
     if visit.position().is_some() {
         // Padding lets most positions share a template.
-        let mut markup = figures(cx, visit).into_string();
+        let mut markup = position_panel(cx, visit).into_string();
         let padding = markup.len().next_multiple_of(64) - markup.len();
         markup.push_str(&" ".repeat(padding));
         values.push(markup);

@@ -1,73 +1,71 @@
-//! What a new event is made of, decided before the cluster is told anything of it: its plan is
-//! read, its sale is made once to see that it can be. Called by `create` alone, on a lane.
+//! Prepares a new event before anything is written to the cluster: parses its seating plan, and builds a throwaway sale
+//! to check that the plan and the rules are valid.
 
 use actors::codec::{rules, venue};
 use bytes::Bytes;
 use cluster::level::Level;
 use domain::ids::{IdempotencyKey, SeatRef};
 use domain::rejection::Rejection;
-use domain::venue::{SectionPlan, Venue, VenueFault};
+use domain::venue::{SectionPlan, Venue, VenueError};
 use domain::{Feature, Sale};
 use onsale_api::operation::NewEvent;
 use onsale_api::problem::{Problem, Reason};
-use plan::{Options, PlanFault, StageChoice};
+use plan::{Options, StageChoice};
 use prost::Message as _;
 use xxhash_rust::xxh3::Xxh3;
 
-use crate::refusals::floors_beyond;
+use crate::refusals::{floors_problem, internal};
 
-/// More than the fields around them take.
-const ENTRY_AROUND: usize = 256;
+/// An upper bound on the size of the log entry apart from its layout, venue and rules.
+const ENTRY_OVERHEAD: usize = 256;
 
 pub(super) struct Blueprint {
     pub venue: Venue,
     pub layout: Bytes,
-    /// What its creation takes in the log.
+    /// The size of the log entry that creates the sale.
     pub entry_bytes: usize,
-    /// What best seats are close to, in words.
+    /// A description of the point to which the best seats are closest.
     pub stage: String,
     pub warnings: Vec<String>,
-    /// What the plan keeps off sale.
+    /// The seats that the plan keeps off sale.
     pub blocked: Vec<SeatRef>,
-    /// Every replica builds its tables with it; partners do not know it. Another plan or other
-    /// rules under the same key have another: it tells a repeated creation from a new one.
+    /// Seeds the hash tables of every replica, and is unknown to partners. It depends on the plan and the rules, so it
+    /// also distinguishes a retry from a different request with the same key.
     pub hash_seed: u64,
 }
 
 impl Blueprint {
-    /// A large plan takes its time.
-    pub fn draw(event: &NewEvent, level: Level) -> Result<Blueprint, Problem> {
+    /// This is slow for a large plan.
+    pub fn build(event: &NewEvent, level: Level) -> Result<Blueprint, Problem> {
         let options = Options {
             dedupe: event.dedupe,
             stage: event.stage.as_deref().map(StageChoice::from),
             ..Options::default()
         };
-        let mut imported = plan::read(&event.plan, &options).map_err(|fault| invalid(&fault))?;
-        let internal = |error: std::io::Error| Problem::new(Reason::Internal, error.to_string());
-        let (_, drawn) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
+        let mut imported = plan::read(&event.plan, &options).map_err(invalid_plan)?;
+        let (_, with_drawing) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         // The seed ignores the drawing, so that a creation begun by an earlier release can be retried.
         (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
         let (etag, plain) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         let layout = if Feature::PlanDrawings.is_active_at(level) {
-            drawn
+            with_drawing
         } else {
             plain
         };
-        if let Some(problem) = floors_beyond(&event.rules, seats_of(&imported.venue)) {
+        if let Some(problem) = floors_problem(&event.rules, capacity(&imported.venue)) {
             return Err(problem);
         }
         let hash_seed = hash_seed(event, &etag, &imported.venue, &imported.blocked);
-        Sale::new(&imported.venue, event.rules.clone(), hash_seed).map_err(
-            |fault| match fault {
-                VenueFault::RulesInvalid => Problem::rejected(Rejection::RulesInvalid),
-                fault => Problem::new(Reason::InvalidPlan, fault.to_string()),
-            },
-        )?;
+        let sale = Sale::new(&imported.venue, event.rules.clone(), hash_seed);
+        sale.map_err(|error| match error {
+            VenueError::RulesInvalid => Problem::rejected(Rejection::RulesInvalid),
+            error => invalid_plan(error),
+        })?;
         let parts = [
             layout.len(),
             venue::to_proto(&imported.venue).encoded_len(),
             rules::to_proto(&event.rules).encoded_len(),
-            ENTRY_AROUND,
+            ENTRY_OVERHEAD,
         ];
         Ok(Blueprint {
             entry_bytes: parts.iter().sum(),
@@ -81,11 +79,11 @@ impl Blueprint {
     }
 }
 
-fn invalid(fault: &PlanFault) -> Problem {
-    Problem::new(Reason::InvalidPlan, fault.to_string())
+fn invalid_plan(error: impl std::fmt::Display) -> Problem {
+    Problem::new(Reason::InvalidPlan, error.to_string())
 }
 
-fn seats_of(venue: &Venue) -> u64 {
+fn capacity(venue: &Venue) -> u64 {
     let seats = venue.sections.iter().map(|section| match section {
         SectionPlan::Seated { rows, .. } => rows.iter().map(|row| row.seats.len() as u64).sum(),
         SectionPlan::General { capacity, .. } => u64::from(*capacity),
@@ -93,17 +91,16 @@ fn seats_of(venue: &Venue) -> u64 {
     seats.sum()
 }
 
-fn hash_seed(event: &NewEvent, etag: &str, of: &Venue, blocked: &[SeatRef]) -> u64 {
+fn hash_seed(event: &NewEvent, etag: &str, venue: &Venue, blocked: &[SeatRef]) -> u64 {
     let mut hasher = Xxh3::with_seed(key_seed(event.key));
     let mut add = |bytes: &[u8]| {
         hasher.update(&(bytes.len() as u64).to_le_bytes());
         hasher.update(bytes);
     };
     add(etag.as_bytes());
-    add(&venue::to_proto(of).encode_to_vec());
+    add(&venue::to_proto(venue).encode_to_vec());
     add(&rules::to_proto(&event.rules).encode_to_vec());
-    for seat in blocked {
-        let SeatRef { section, seat } = *seat;
+    for SeatRef { section, seat } in blocked {
         add(&section.to_le_bytes());
         add(&seat.to_le_bytes());
     }
@@ -136,14 +133,12 @@ mod tests {
     }
 
     fn seed(event: &NewEvent) -> u64 {
-        let drawn = Blueprint::draw(event, 3);
-        drawn.unwrap_or_else(|why| panic!("{why}")).hash_seed
+        Blueprint::build(event, 3).unwrap().hash_seed
     }
 
     #[test]
-    fn the_same_event_has_the_same_seed_and_no_other_has() {
-        let plan = String::from_utf8(plan::theatre().to_json()).expect("is text");
-        let first = event(plan.clone().into_bytes());
+    fn seed_depends_on_the_plan_key_and_rules() {
+        let first = event(plan::theatre().to_json());
         assert_eq!(seed(&first), seed(&first.clone()));
 
         let mut others = vec![event(plan::bowl(500).to_json())];
@@ -166,7 +161,7 @@ mod tests {
     fn drawing_is_stored_from_log_level_3_and_keeps_the_seed() {
         let event = event(plan::theatre().to_json());
         let [before, after] = [2, 3].map(|level| {
-            let blueprint = Blueprint::draw(&event, level).map_err(drop).unwrap();
+            let blueprint = Blueprint::build(&event, level).map_err(drop).unwrap();
             let (_, map) = plan::layout_from_bytes(&blueprint.layout).unwrap();
             (map.stage.is_some(), blueprint.hash_seed)
         });
@@ -176,12 +171,7 @@ mod tests {
     #[test]
     fn floors_that_the_venue_cannot_hold_are_refused_with_both_numbers() {
         let mut event = event(plan::bowl(500).to_json());
-        let seats = seats_of(
-            &Blueprint::draw(&event, 3)
-                .map_err(drop)
-                .expect("fits")
-                .venue,
-        );
+        let seats = capacity(&Blueprint::build(&event, 3).unwrap().venue);
         let floor = |channel, floor| ChannelRules {
             channel: domain::ids::ChannelId(channel),
             floor,
@@ -189,11 +179,11 @@ mod tests {
             hold_ttl_ms: 0,
         };
         event.rules.channels = vec![floor(1, seats as u32), floor(2, 1)];
-        let problem = Blueprint::draw(&event, 3).map(drop).expect_err("too many");
+        let problem = Blueprint::build(&event, 3).map(drop).expect_err("too many");
         assert_eq!((problem.status, &*problem.reason), (422, "RULES_INVALID"));
         assert_eq!(problem.in_the_way["floors"], (seats + 1).to_string());
         assert_eq!(problem.in_the_way["seats"], seats.to_string());
         event.rules.channels.pop();
-        assert!(Blueprint::draw(&event, 3).is_ok());
+        assert!(Blueprint::build(&event, 3).is_ok());
     }
 }

@@ -1,4 +1,4 @@
-//! Which edits of a price list an organiser can make while the platform funds one of its rules.
+//! Tests which edits an organiser can make to a price list while the platform funds one of its rules.
 
 use super::*;
 
@@ -32,11 +32,8 @@ fn is_allowed(old: &str, new: &str) -> bool {
 fn check(expected: [bool; 2], edits: &[(&str, &str)]) {
     for (from, to) in edits {
         let lists = [LIST.to_owned(), LIST.replace(", budget = 300", "")];
-        assert_eq!(
-            lists.map(|old| is_allowed(&old, &old.replace(from, to))),
-            expected,
-            "{to}"
-        );
+        let allowed = lists.map(|old| is_allowed(&old, &old.replace(from, to)));
+        assert_eq!(allowed, expected, "{to}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! The steps that make a new performance from an existing event. Each can be repeated.
+//! Creates a new performance of a series by copying an existing event. Each step is idempotent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,41 +32,38 @@ pub struct Original {
     pub plan: PlanFile,
     pub prices: Option<String>,
     pub policy: Option<String>,
-    /// What the copies will lack.
+    /// Warnings about settings that are not copied.
     pub warnings: Vec<String>,
     listing: Option<Arc<PutListing>>,
     privacy: Arc<Terms>,
-    /// By purpose.
+    /// The blocked seats, grouped by purpose.
     blocked: Vec<(Option<String>, Vec<SeatRef>)>,
 }
 
 impl Admin {
     /// Reads an event at its leader, and refuses one that cannot be repeated.
-    pub async fn original(&self, by: &Operator, event_id: u64) -> Answer<Original> {
+    pub async fn original(&self, caller: &Operator, event_id: u64) -> Answer<Original> {
         self.require_feature(Feature::Series)?;
-        self.must_be_finished(event_id).await?;
+        self.require_created(event_id).await?;
         self.must_be_set_up(event_id)?;
-        let replica = self.proved(event_id).await?;
-        let read = self.look(&replica, |sale, _| {
+        let replica = self.fresh_replica(event_id).await?;
+        let read = self.read(&replica, |sale, _| {
             let privacy = Arc::new(sale.vault().terms().clone());
-            (
-                sale.price_list(),
-                Arc::clone(sale.policy()),
-                privacy,
-                sale.purposes().to_vec(),
-                sale.room().is_some(),
-            )
+            let (policy, has_room) = (Arc::clone(sale.policy()), sale.room().is_some());
+            let purposes = sale.purposes().to_vec();
+            (sale.price_list(), policy, privacy, purposes, has_room)
         });
         let (prices, policy, privacy, purposes, has_room) = read.await?;
         let event = self.performance(event_id)?;
-        let refuse = |why| Problem::bad_request(format!("cannot repeat {}: {why}", event.label()));
+        let refuse =
+            |reason| Problem::bad_request(format!("cannot repeat {}: {reason}", event.label()));
         let starts_at_ms = event.starts_at_ms.ok_or_else(|| {
             refuse("it has no start time. Set one with `onsale ctl events change --starts-at`")
         })?;
         if !policy.inventory.slots.is_empty() {
             return Err(refuse("the dates of its time slots are part of its seating plan. Create an event with a plan for the new dates").into());
         }
-        if !policy.platform_pays.is_empty() && self.funding(by, event_id).await?.is_some() {
+        if !policy.platform_pays.is_empty() && self.funding(caller, event_id).await?.is_some() {
             return Err(refuse(
                 "the platform funds some of its discounts. Ask an operator to create the series",
             )
@@ -83,19 +80,14 @@ impl Admin {
             .seats(false)
             .await
             .map_err(|failure| self.read_failed(failure))?;
-        let series_id = self
-            .parts
-            .cluster
-            .map()
-            .series_of(event_id)
-            .unwrap_or(event_id);
+        let series_id = self.map().series_of(event_id).unwrap_or(event_id);
         Ok(Original {
             series_id,
             starts_at_ms,
             zone: event.zone,
             summary: self.summary(event_id).await?,
             plan: self.read_plan(event_id).await?,
-            prices: prices.map(|(_, known)| known.source.clone()),
+            prices: prices.map(|(_, list)| list.source.clone()),
             policy: onsale_api::price_list::policy_text(policy.source.as_bytes()).ok(),
             warnings,
             listing: event.listing,
@@ -104,9 +96,9 @@ impl Admin {
         })
     }
 
-    /// Returns the start from which a rule counts. Moving one performance must not move the rule's other dates.
+    /// Returns the start from which a recurrence rule counts. Moving one performance must not move the other dates.
     pub fn rule_start_ms(&self, original: &Original) -> i64 {
-        let (map, event_id) = (self.parts.cluster.map(), original.summary.entry.event_id);
+        let (map, event_id) = (self.map(), original.summary.entry.event_id);
         let has_others = map.series_members(original.series_id).count() > 1;
         let own = map
             .series_members(original.series_id)
@@ -118,11 +110,11 @@ impl Admin {
     /// Returns the performance that starts at this time, or else the one that was planned for it and has moved.
     pub fn find_performance(
         &self,
-        by: &Operator,
+        caller: &Operator,
         series_id: u64,
         start_ms: i64,
     ) -> Result<Option<PutSeriesMember>, Problem> {
-        let map = self.parts.cluster.map();
+        let map = self.map();
         let sale = |member: &PutSeriesMember| map.sales.get(&member.sale_id);
         let found = map
             .series_members(series_id)
@@ -133,10 +125,10 @@ impl Admin {
             });
         if found
             .and_then(sale)
-            .is_some_and(|sale| !by.knows(&sale.organiser))
+            .is_some_and(|it| !caller.can_access(&it.organiser))
         {
-            let why = "this performance now belongs to another organiser. Leave its date out with `except`";
-            return Err(Problem::new(Reason::Forbidden, why));
+            let reason = "this performance now belongs to another organiser. Leave its date out with `except`";
+            return Err(Problem::new(Reason::Forbidden, reason));
         }
         Ok(found.cloned())
     }
@@ -144,17 +136,17 @@ impl Admin {
     /// Reserves a date for the event that `key` will create. Returns the earlier reservation if there is one.
     pub async fn plan_performance(
         &self,
-        by: &Operator,
+        caller: &Operator,
         original: &Original,
         start_ms: i64,
         key: IdempotencyKey,
     ) -> Answer<PutSeriesMember> {
         let Original { series_id, .. } = *original;
-        if let Some(known) = self.find_performance(by, series_id, start_ms)? {
-            return Ok(known);
+        if let Some(existing) = self.find_performance(caller, series_id, start_ms)? {
+            return Ok(existing);
         }
         let first = original.summary.entry.event_id;
-        if self.parts.cluster.map().series_of(first).is_none() {
+        if self.map().series_of(first).is_none() {
             let member = PutSeriesMember {
                 sale_id: first,
                 series_id,
@@ -169,23 +161,13 @@ impl Admin {
             planned_start_ms: start_ms,
             creation_key: key.0.to_be_bytes().to_vec().into(),
         };
-        match self
-            .parts
-            .cluster
-            .change_map(Change::PutSeriesMember(member.clone()))
-            .await
-        {
+        let put = Change::PutSeriesMember(member.clone());
+        match self.parts.cluster.change_map(put).await {
             Ok(_) => Ok(member),
             Err(MapFailure::Rejected(MapRejection::SaleExists)) => {
-                let busy = || {
-                    Problem::new(
-                        Reason::Busy,
-                        "another request is creating this performance. Try again shortly",
-                    )
-                };
-                Ok(self
-                    .find_performance(by, series_id, start_ms)?
-                    .ok_or_else(busy)?)
+                let reason = "another request is creating this performance. Try again shortly";
+                let existing = self.find_performance(caller, series_id, start_ms)?;
+                Ok(existing.ok_or_else(|| Problem::new(Reason::Busy, reason))?)
             }
             Err(failure) => Err(map_failed(failure)),
         }
@@ -204,7 +186,7 @@ impl Admin {
         sale_id: u64,
         key: impl Fn() -> IdempotencyKey,
     ) -> Answer<()> {
-        self.must_be_finished(sale_id).await?;
+        self.require_created(sale_id).await?;
         if let Some(listing) = &original.listing {
             let put = PutListing {
                 sale_id,
@@ -213,10 +195,8 @@ impl Admin {
             };
             self.put_listing(put).await?;
         }
-        let (terms, note) = (
-            Arc::clone(&original.privacy),
-            original.summary.note.as_str(),
-        );
+        let terms = Arc::clone(&original.privacy);
+        let note = original.summary.note.as_str();
         self.serve(sale_id, key(), Service::SetPrivacy { terms })
             .await?;
         if !note.is_empty() {
@@ -224,7 +204,7 @@ impl Admin {
                 .await?;
         }
         for (purpose, seats) in &original.blocked {
-            // The rest of each record is room for the purpose and the audit record.
+            // Leave half of each command record for the purpose and the audit principal.
             for seats in seats.chunks(RECORD_SEATS_MAX / 2) {
                 let block = match purpose {
                     Some(purpose) => Command::BlockSeatsFor { purpose, seats },
@@ -244,12 +224,7 @@ impl Admin {
     /// Records that a performance is fully set up, after which creating the series again leaves it alone.
     pub async fn finish_performance(&self, mut member: PutSeriesMember) -> Answer<()> {
         member.creation_key.clear();
-        let changed = self
-            .parts
-            .cluster
-            .change_map(Change::PutSeriesMember(member))
-            .await;
-        changed.map(drop).map_err(map_failed)
+        self.change_map(Change::PutSeriesMember(member)).await
     }
 }
 
@@ -262,11 +237,8 @@ fn blocked(seats: &SeatsView, purposes: Vec<Purpose>) -> Vec<(Option<String>, Ve
                 .get(*seat as usize / 8)
                 .is_some_and(|byte| (byte >> (seat % 8)) & 1 == 1)
         };
-        unnamed.extend(
-            (0..view.seat_count)
-                .filter(is_blocked)
-                .map(|seat| SeatRef { section, seat }),
-        );
+        let seats = (0..view.seat_count).filter(is_blocked);
+        unnamed.extend(seats.map(|seat| SeatRef { section, seat }));
     }
     let mut groups = Vec::new();
     for Purpose { name, seats } in purposes {

@@ -1,4 +1,4 @@
-//! Money owed to buyers that no payment provider pays out.
+//! Lists the money that is owed to buyers and that no payment provider will pay out.
 
 use std::collections::BTreeMap;
 
@@ -15,14 +15,14 @@ use crate::money::payment_list::ROWS_MAX;
 
 /// The number and the sum of an event's debts of each kind.
 pub(crate) struct DebtTotals {
-    /// The listed resale profit that was paid without naming its sellers. `kinds` excludes it.
+    /// Resale profit that is still listed as debts, but was paid out without naming its sellers. `kinds` excludes it.
     unassigned: i64,
     currency: String,
     kinds: BTreeMap<DebtKind, (u64, i64)>,
 }
 
 impl DebtTotals {
-    pub(crate) fn of(sale: &Sale) -> DebtTotals {
+    pub(crate) fn read(sale: &Sale) -> DebtTotals {
         let mut kinds = BTreeMap::<_, (u64, i64)>::new();
         for debt in sale.debts() {
             let (count, sum) = kinds.entry(DebtKind::of(debt.creditor).0).or_default();
@@ -54,17 +54,14 @@ impl DebtTotals {
 
 impl Admin {
     pub async fn debts(&self, event_id: u64, query: DebtQuery) -> Answer<Value> {
-        let id = query
-            .debt_id
-            .as_deref()
-            .map(|id| requests::id("debt_id", id));
-        let id = id.transpose()?;
+        let id = query.debt_id.as_deref();
+        let id = id.map(|id| requests::id("debt_id", id)).transpose()?;
         let partner = query.partner_id.map(|id| self.partner_id(id)).transpose()?;
         let is_wanted = move |debt: &Debt| {
             id.is_none_or(|id| id == DebtKind::of(debt.creditor).1)
                 && (partner.is_none() || partner == debt.partner)
         };
-        let list = self.report(event_id, move |sale, _| {
+        let list = self.query(event_id, move |sale, _| {
             let (mut rows, mut count, mut total) = (Vec::new(), 0, 0_i64);
             for debt in sale.debts().filter(is_wanted) {
                 (count, total) = (count + 1, total.saturating_add(debt.amount));
@@ -72,7 +69,7 @@ impl Admin {
                     rows.push(row(sale, debt));
                 }
             }
-            let DebtTotals { currency, unassigned, .. } = DebtTotals::of(sale);
+            let DebtTotals { currency, unassigned, .. } = DebtTotals::read(sale);
             if id.is_none() && partner.is_none() {
                 total -= unassigned;
             }

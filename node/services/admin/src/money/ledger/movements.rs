@@ -1,4 +1,5 @@
-//! Our side of a reconciliation: for each order, the money that should stand in a statement and the tickets that it pays for.
+//! Builds Onsale's side of a reconciliation: for each order, the movements of money that a statement should show, and
+//! the number of tickets that they pay for.
 
 use std::collections::HashMap;
 
@@ -10,19 +11,19 @@ use domain::{ChargeDisposition, DisputeStage, Payment, Sale};
 use payments::PaymentId;
 use statements::{Kind, Movement, Order};
 
-/// The party whose statement is compared.
+/// The party that collected the money, and whose statement is compared.
 #[derive(Clone, Debug)]
 pub enum Collector {
     Provider(String),
     Partner(PartnerId),
 }
 
-/// The amounts that moved at providers for each order, with their times.
-pub type Times = HashMap<OrderId, Vec<(i64, u64)>>;
+/// The amount and timestamp of each ledger entry on a provider's account, by order.
+pub type PostingTimes = HashMap<OrderId, Vec<(i64, u64)>>;
 
-pub fn times(books: &Ledger) -> Times {
-    let mut times = Times::new();
-    for posting in books.postings() {
+pub fn posting_times(ledger: &Ledger) -> PostingTimes {
+    let mut times = PostingTimes::new();
+    for posting in ledger.postings() {
         let at_provider = posting
             .legs
             .iter()
@@ -38,8 +39,8 @@ pub fn times(books: &Ledger) -> Times {
 }
 
 impl Collector {
-    /// Returns the number of places to go through.
-    pub fn places(&self, sale: &Sale) -> u32 {
+    /// Returns the upper bound of the indexes for `order_at`.
+    pub fn count(&self, sale: &Sale) -> u32 {
         match self {
             Collector::Provider(_) => sale.payment_places(),
             Collector::Partner(_) => sale.orders_placed(),
@@ -49,64 +50,45 @@ impl Collector {
     pub fn order_at(
         &self,
         (event, sale): (u64, &Sale),
-        place: u32,
-        times: &Times,
+        index: u32,
+        times: &PostingTimes,
     ) -> Option<Order> {
         let (id, source, reference, mut movements) = match self {
             Collector::Provider(name) => {
-                let payment = sale.payment_at(place)?;
+                let payment = sale.payment_at(index)?;
                 let order = payment.order;
                 let times = times.get(&order).cloned().unwrap_or_default();
-                let reference = PaymentId {
+                let id = PaymentId {
                     event,
                     order: order.0,
-                }
-                .to_string();
-                let reference = payment
-                    .transfer()
-                    .map_or(reference, |it| it.reference.clone());
-                (
-                    order,
-                    Source::Payment { order },
-                    reference,
-                    at_provider(payment, name, times, sale.now_ms()),
-                )
+                };
+                let reference = payment.transfer().map(|it| it.reference.clone());
+                let reference = reference.unwrap_or_else(|| id.to_string());
+                let movements = provider_movements(payment, name, times, sale.now_ms());
+                (order, Source::Payment { order }, reference, movements)
             }
             Collector::Partner(partner) => {
-                let order = sale.order(sale.nth_order(place)?)?;
+                let order = sale.order(sale.nth_order(index)?)?;
                 if order.partner != *partner || sale.lease(order.id).is_ok() {
                     return None;
                 }
                 let reference = String::from_utf8_lossy(order.payment.as_bytes()).into_owned();
-                (
-                    order.id,
-                    Source::Partner,
-                    reference,
-                    at_partner(sale, order.id)?,
-                )
+                let movements = partner_movements(sale, order.id)?;
+                (order.id, Source::Partner, reference, movements)
             }
         };
-        let heirs = sale
-            .case(id)
-            .into_iter()
-            .flat_map(|case| &case.heirs)
-            .copied();
+        // After an exchange, the money pays for the tickets of the new orders.
+        let successors = sale.case(id).into_iter().flat_map(|it| &it.heirs).copied();
         let is_funded =
             |order: &OrderId| sale.funds(*order).iter().any(|fund| fund.source == source);
-        let funded: Vec<OrderId> = heirs.chain([id]).filter(is_funded).collect();
+        let funded: Vec<OrderId> = successors.chain([id]).filter(is_funded).collect();
         let tickets = funded.iter().filter_map(|order| sale.tickets(*order).ok());
         let parts = season_parts(sale, id);
-        let has_charge = movements
-            .iter()
-            .any(|movement| movement.kind == Kind::Charge);
-        let net = movements
-            .iter()
-            .map(|movement| movement.amount)
-            .fold(0, i64::saturating_add);
+        let has_charge = movements.iter().any(|it| it.kind == Kind::Charge);
+        let has_refund = movements.iter().any(|it| it.kind == Kind::Refund);
+        let amounts = movements.iter().map(|movement| movement.amount);
+        let net = amounts.fold(0, i64::saturating_add);
         let pays_for_tickets = !funded.is_empty() || parts > 0;
-        let has_refund = movements
-            .iter()
-            .any(|movement| movement.kind == Kind::Refund);
         if net > 0 && !pays_for_tickets && !has_refund && is_retained(sale, id) {
             movements.push(Movement {
                 kind: Kind::Refund,
@@ -133,10 +115,7 @@ impl Collector {
 
 /// Returns whether money that pays for no ticket was kept on purpose, as when tickets are voided or exchanged.
 fn is_retained(sale: &Sale, order: OrderId) -> bool {
-    let mut charges = sale
-        .payment(order)
-        .into_iter()
-        .flat_map(|payment| &payment.charges);
+    let mut charges = sale.payment(order).into_iter().flat_map(|it| &it.charges);
     sale.case(order).is_some() && charges.all(|charge| charge.lot != ChargeDisposition::Unmatched)
 }
 
@@ -146,32 +125,27 @@ fn season_parts(sale: &Sale, order: OrderId) -> usize {
         .season(order)
         .filter(|it| it.standing == Standing::Sold);
     let shares = sold.into_iter().flat_map(|season| &season.kept);
-    shares.filter(|(_, kept)| *kept > 0).count()
+    shares.filter(|(_, amount)| *amount > 0).count()
 }
 
-fn at_provider(
+fn provider_movements(
     payment: &Payment,
     provider: &str,
     mut times: Vec<(i64, u64)>,
     now_ms: u64,
 ) -> Vec<Movement> {
     let mut movements = Vec::new();
-    for charge in payment
-        .charges
-        .iter()
-        .filter(|charge| payment.taker(charge).is(provider))
-    {
+    let charges = payment.charges.iter();
+    for charge in charges.filter(|charge| payment.taker(charge).is(provider)) {
         let id = String::from_utf8_lossy(charge.reference.as_bytes());
-        let mut add = |kind, theirs: String, amount: i64, fee: Option<i64>, is_done: bool| {
-            let moved = amount.wrapping_sub(fee.unwrap_or(0));
-            let posted = times
-                .iter()
-                .rposition(|(known, _)| *known == moved && is_done);
+        let mut add = |kind, their_id: String, amount: i64, fee: Option<i64>, is_done: bool| {
+            let net = amount.wrapping_sub(fee.unwrap_or(0));
+            let posted = times.iter().rposition(|(it, _)| *it == net && is_done);
             let at_ms = posted.map_or(now_ms, |at| times.remove(at).1);
             let currency = charge.money.currency().to_owned();
             movements.push(Movement {
                 kind,
-                theirs,
+                theirs: their_id,
                 amount,
                 currency,
                 at_ms,
@@ -179,61 +153,38 @@ fn at_provider(
                 fee,
             });
         };
-        // Money that is also reported as a refund or a reversal is listed as that.
-        if let Some(dispute) = charge
-            .dispute()
-            .filter(|it| it.amount > charge.overlap() || it.fee != 0)
+        // Money that is also reported as a refund or a reversal is listed only as that.
+        if let Some(dispute) = charge.dispute()
+            && (dispute.amount > charge.overlap() || dispute.fee != 0)
         {
             if dispute.stage == DisputeStage::Won {
                 add(Kind::DisputeWon, id.to_string(), dispute.amount, None, true);
             }
-            add(
-                Kind::Dispute,
-                id.to_string(),
-                charge.overlap().wrapping_sub(dispute.amount),
-                Some(dispute.fee),
-                true,
-            );
+            let amount = charge.overlap().wrapping_sub(dispute.amount);
+            let fee = Some(dispute.fee);
+            add(Kind::Dispute, id.to_string(), amount, fee, true);
         }
         for refund in charge.refunds() {
-            add(
-                Kind::Refund,
-                format!("{id}/{}", refund.number),
-                refund.amount.wrapping_neg(),
-                None,
-                refund.is_done,
-            );
+            let id = format!("{id}/{}", refund.number);
+            let amount = refund.amount.wrapping_neg();
+            add(Kind::Refund, id, amount, None, refund.is_done);
         }
         let outside = charge.outside();
         if outside.reinstated > 0 {
-            add(
-                Kind::DisputeWon,
-                id.to_string(),
-                outside.reinstated,
-                None,
-                true,
-            );
+            let amount = outside.reinstated;
+            add(Kind::DisputeWon, id.to_string(), amount, None, true);
         }
         for refund in outside.withdrawn.iter().filter(|it| it.is_done) {
-            add(
-                Kind::Refund,
-                format!("{id}/{}", refund.number),
-                -refund.amount,
-                None,
-                true,
-            );
+            let id = format!("{id}/{}", refund.number);
+            add(Kind::Refund, id, -refund.amount, None, true);
         }
         // Only the bank's own statement shows what staff paid by hand.
         let sign = i64::from(provider == Payment::BANK_TRANSFER);
-        let manual = outside
-            .manual
-            .iter()
-            .map(|(at_ms, it)| (*at_ms, it, it.amount * sign));
-        let made = outside.refunds.iter().filter(|(_, it)| !it.has_failed);
-        for (at_ms, refund, amount) in made
-            .map(|(at_ms, it)| (*at_ms, it, it.amount))
-            .chain(manual)
-        {
+        let manual = outside.manual.iter();
+        let manual = manual.map(|(at_ms, it)| (*at_ms, it, it.amount * sign));
+        let reported = outside.refunds.iter().filter(|(_, it)| !it.has_failed);
+        let reported = reported.map(|(at_ms, it)| (*at_ms, it, it.amount));
+        for (at_ms, refund, amount) in reported.chain(manual) {
             movements.push(Movement {
                 kind: if refund.kind == domain::OutsideKind::Reversal {
                     Kind::Dispute
@@ -248,10 +199,8 @@ fn at_provider(
                 fee: None,
             });
         }
-        // A failed refund comes back with the charge's amount, and is later.
-        let first = times
-            .iter()
-            .position(|(known, _)| *known == charge.money.amount);
+        // Take the first match, because a failed refund later posts the same amount as the charge.
+        let first = times.iter().position(|(it, _)| *it == charge.money.amount);
         movements.push(Movement {
             kind: Kind::Charge,
             theirs: id.into_owned(),
@@ -268,7 +217,7 @@ fn at_provider(
     movements
 }
 
-/// Lists the money of a slow payment as statements do, which is not when or how we recorded it.
+/// Lists a bank transfer or direct debit as statements do, which differs from when and how the ledger recorded it.
 fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
     let charge = |amount, at_ms, is_done| Movement {
         kind: Kind::Charge,
@@ -296,7 +245,7 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
     }
 }
 
-fn at_partner(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
+fn partner_movements(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
     let currency = &sale.price_of_order(order)?.by.list.currency;
     let movements = sale
         .at_partner(order)

@@ -43,21 +43,14 @@ pub struct BindAccounts {
     pub accounts: Vec<String>,
 }
 
-pub async fn show(admin: &Admin, event_id: u64, by: &Operator) -> Answer<EventAccounts> {
+pub async fn show(admin: &Admin, event_id: u64, caller: &Operator) -> Answer<EventAccounts> {
     let usage = read(admin, event_id, |_| false, |sale, _| count(sale)).await?;
-    let (organiser, map, providers) = (
-        admin.entry(event_id)?.organiser,
-        admin.map(),
-        admin.providers(),
-    );
+    let organiser = admin.entry(event_id)?.organiser;
+    let accounts = admin.providers().of_event(SaleId(event_id));
     Ok(EventAccounts {
-        accounts: providers
-            .of_event(SaleId(event_id))
-            .iter()
-            .map(|it| it.name.as_str().to_owned())
-            .collect(),
-        is_bound: map.payment_bindings.contains_key(&event_id),
-        available: available(admin, event_id, &organiser, by),
+        accounts: accounts.iter().map(|it| it.name.as_str().into()).collect(),
+        is_bound: admin.map().payment_bindings.contains_key(&event_id),
+        available: available(admin, event_id, &organiser, caller),
         organiser,
         usage,
     })
@@ -67,15 +60,15 @@ pub async fn bind(
     admin: &Admin,
     event_id: u64,
     request: BindAccounts,
-    by: &Operator,
+    caller: &Operator,
 ) -> Answer<()> {
     let organiser = admin.entry(event_id)?.organiser;
-    let allowed = available(admin, event_id, &organiser, by);
+    let allowed = available(admin, event_id, &organiser, caller);
     let mut names: Vec<String> = Vec::new();
-    for typed in &request.accounts {
+    for input in &request.accounts {
         let name = allowed
             .iter()
-            .find(|name| name.eq_ignore_ascii_case(typed.trim()))
+            .find(|name| name.eq_ignore_ascii_case(input.trim()))
             .ok_or_else(|| {
                 Problem::bad_request(format!(
                     "accounts: must be active accounts of the event's organiser: [{}]",
@@ -93,8 +86,9 @@ pub async fn bind(
     admin.change_for_organiser(&organiser, change).await
 }
 
-/// Only an operator can add a shared account for an organiser that has its own, because that avoids the platform's fee.
-fn available(admin: &Admin, event_id: u64, organiser: &str, by: &Operator) -> Vec<String> {
+/// Returns the accounts that the caller may bind. If the organiser has accounts of its own, only an operator can add a
+/// shared one, because that would avoid the platform's fee.
+fn available(admin: &Admin, event_id: u64, organiser: &str, caller: &Operator) -> Vec<String> {
     let map = admin.map();
     let defaults = admin.providers().defaults(&map, organiser);
     let bound = map.payment_bindings.get(&event_id);
@@ -104,7 +98,7 @@ fn available(admin: &Admin, event_id: u64, organiser: &str, by: &Operator) -> Ve
         .into_iter()
         .map(str::to_owned);
     all.filter(|name| {
-        is_operator(by)
+        is_operator(caller)
             || defaults.contains(&name.as_str())
             || bound.is_some_and(|it| it.contains(name))
     })
@@ -117,33 +111,29 @@ pub(super) async fn usage(
     account: &PutPaymentAccount,
 ) -> Result<AccountRemoval, Problem> {
     let (admin, map) = (&*caller.admin, caller.admin.map());
-    let events = map
+    let events: Vec<_> = map
         .sales
         .values()
-        .filter(|it| it.state != cluster::map::SaleState::Reserved);
-    let events: Vec<_> = events
+        .filter(|it| it.state != cluster::map::SaleState::Reserved)
         .filter(|it| {
             it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id)
         })
         .cloned()
         .collect();
-    let (read, unavailable) = caller
+    let (results, unavailable) = caller
         .each(&events, "payment-accounts", |event_id| {
             show(admin, event_id, &caller.by).boxed()
         })
         .await?;
-    let usages = || {
-        read.iter()
-            .filter_map(|event| event.usage.get(&account.name))
-    };
-    let strays = map
+    let usages = || results.iter().filter_map(|it| it.usage.get(&account.name));
+    let unmatched = map
         .strays
         .keys()
         .filter(|id| id.provider == account.name)
         .count() as u64;
     Ok(AccountRemoval {
         is_deleted: false,
-        unfinished_payments: strays + usages().map(|it| it.unfinished_payments).sum::<u64>(),
+        unfinished_payments: unmatched + usages().map(|it| it.unfinished_payments).sum::<u64>(),
         paid_orders: usages().map(|it| it.paid_orders).sum(),
         unavailable_events: unavailable.iter().map(|it| it.event_id).collect(),
     })
@@ -151,12 +141,10 @@ pub(super) async fn usage(
 
 fn count(sale: &Sale) -> BTreeMap<String, AccountUsage> {
     let mut usage: BTreeMap<String, AccountUsage> = BTreeMap::new();
-    for payment in (0..sale.payment_places()).filter_map(|place| sale.payment_at(place)) {
+    for payment in (0..sale.payment_places()).filter_map(|index| sale.payment_at(index)) {
         if payment.is_open {
-            usage
-                .entry(payment.provider.as_str().to_owned())
-                .or_default()
-                .unfinished_payments += 1;
+            let name = payment.provider.as_str().to_owned();
+            usage.entry(name).or_default().unfinished_payments += 1;
         }
         for charge in &payment.charges {
             let usage = usage

@@ -15,6 +15,7 @@ use serde_json::json;
 
 use super::{is_operator, must_manage};
 use crate::Admin;
+use crate::refusals::internal;
 
 const NAME_MAX: usize = 20;
 const SECRET_BYTES_MAX: usize = 8 << 10;
@@ -49,35 +50,34 @@ enum AccountSetting {
 }
 
 impl PaymentAccountForm {
-    /// Returns the account as the map would keep it.
+    /// Returns the account as it would be stored in the cluster map.
     pub(super) fn into_stored(
         self,
         admin: &Admin,
         name: &str,
-        by: &Operator,
+        caller: &Operator,
         master: &Master,
     ) -> Result<PutPaymentAccount, Problem> {
         let (name, map) = (name.to_ascii_lowercase(), admin.map());
-        let organiser = crate::organiser(self.organiser, by)?;
+        let organiser = crate::organiser(self.organiser, caller)?;
         let kind = self.kind.map(|kind| kind.trim().to_ascii_lowercase());
         let mut account = match map.payment_accounts.get(&name) {
-            Some(known) if organiser.as_ref().is_some_and(|it| *it != known.organiser) => {
-                return Err(taken());
+            Some(old) if organiser.as_ref().is_some_and(|it| *it != old.organiser) => {
+                return Err(name_in_use());
             }
-            Some(known) if kind.as_ref().is_some_and(|it| *it != known.kind) => {
-                return Err(Problem::bad_request(
-                    "kind: cannot be changed. Add another account",
-                ));
+            Some(old) if kind.as_ref().is_some_and(|it| *it != old.kind) => {
+                let reason = "kind: cannot be changed. Add another account";
+                return Err(Problem::bad_request(reason));
             }
-            Some(known) => (**known).clone(),
-            None => new(
+            Some(old) => (**old).clone(),
+            None => new_account(
                 admin,
                 name,
                 organiser.unwrap_or_default(),
                 kind.unwrap_or_default(),
             )?,
         };
-        must_manage(admin, &account.kind, by)?;
+        must_manage(admin, &account.kind, caller)?;
         account.revision += 1;
         account.is_active = self.is_active.unwrap_or(account.is_active);
         account.requests_per_s = self.requests_per_s.or(account.requests_per_s);
@@ -87,7 +87,7 @@ impl PaymentAccountForm {
         }
         if let Some(url) = self.public_url.filter(|url| !url.trim().is_empty()) {
             account.public_url = team::console_url(&url)
-                .map_err(|why| Problem::bad_request(format!("public_url: {why}")))?
+                .map_err(|reason| Problem::bad_request(format!("public_url: {reason}")))?
                 .to_owned();
         }
 
@@ -95,58 +95,52 @@ impl PaymentAccountForm {
         let (settings, entered) = merge(&account, self.settings)?;
         account.settings = json!(settings).to_string();
         if stored::addresses(&account) != addresses {
-            account.is_trusted = is_operator(by);
+            account.is_trusted = is_operator(caller);
         }
         let mut secrets = stored::decrypt(&account, master).unwrap_or_default();
         secrets.extend(entered);
         for (name, field) in stored::fields(&account.kind) {
-            let why = match field {
+            let reason = match field {
                 Field::Address | Field::Text if !settings.contains_key(*name) => "is required",
                 Field::Secret if !secrets.contains_key(*name) => {
                     units::message!("accounts.again")
                 }
                 _ => continue,
             };
-            return Err(Problem::bad_request(format!("{name}: {why}")));
+            return Err(Problem::bad_request(format!("{name}: {reason}")));
         }
         if let (Some(platform), Some(id)) = (settings.get("platform"), settings.get("account_id")) {
             account.platform = platform.to_ascii_lowercase();
             if let Some(other) =
                 stored::connected(&map, &account.platform, id).filter(|it| it.name != account.name)
             {
-                return Err(Problem::bad_request(format!(
-                    "account_id: is already connected as {}",
-                    other.name
-                )));
+                let reason = format!("account_id: is already connected as {}", other.name);
+                return Err(Problem::bad_request(reason));
             }
         }
         let encrypted = stored::encrypt(&account, &secrets, master);
         account.encrypted_secrets = encrypted
-            .ok_or_else(|| Problem::new(Reason::Internal, "cannot encrypt the secrets"))?
+            .ok_or_else(|| internal("cannot encrypt the secrets"))?
             .into();
         Ok(account)
     }
 }
 
-fn new(
+fn new_account(
     admin: &Admin,
     name: String,
     organiser: String,
     kind: String,
 ) -> Result<PutPaymentAccount, Problem> {
-    if !(1..=NAME_MAX).contains(&name.len())
-        || !name
-            .bytes()
-            .all(|it| it.is_ascii_alphanumeric() || it == b'-')
-    {
-        return Err(Problem::bad_request(format!(
-            "name: must be 1 to {NAME_MAX} letters, digits or hyphens"
-        )));
+    let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
+    if !(1..=NAME_MAX).contains(&name.len()) || !name.bytes().all(is_valid) {
+        let reason = format!("name: must be 1 to {NAME_MAX} letters, digits or hyphens");
+        return Err(Problem::bad_request(reason));
     }
     if [Payment::TEST_PROVIDER, "sandbox"].contains(&name.as_str())
         || admin.providers().find(&name).is_some()
     {
-        return Err(taken());
+        return Err(name_in_use());
     }
     if stored::fields(&kind).is_empty() {
         return Err(Problem::bad_request(format!(
@@ -169,11 +163,9 @@ fn new(
     })
 }
 
-fn taken() -> Problem {
-    Problem::new(
-        Reason::AlreadyExists,
-        "name: is already in use. Choose another",
-    )
+fn name_in_use() -> Problem {
+    let reason = "name: is already in use. Choose another";
+    Problem::new(Reason::AlreadyExists, reason)
 }
 
 /// Returns all plain settings, and the secrets that were entered.
@@ -184,7 +176,7 @@ fn merge(
     let fields = stored::fields(&account.kind);
     let (mut settings, mut secrets) = (stored::settings(account), Settings::new());
     for (name, value) in changes {
-        let Some((_, field)) = fields.iter().find(|(known, _)| *known == name) else {
+        let Some((_, field)) = fields.iter().find(|(it, _)| *it == name) else {
             let names: Vec<&str> = fields.iter().map(|(name, _)| *name).collect();
             return Err(Problem::bad_request(format!(
                 "settings: a {} account has only {}",
@@ -196,16 +188,18 @@ fn merge(
             AccountSetting::Text(text) => text.trim_start_matches('\u{feff}').trim().to_owned(),
             other => json!(other).to_string(),
         };
-        let wrong = |why: &str| Err(Problem::bad_request(format!("{name}: {why}")));
+        let invalid = |reason: &str| Err(Problem::bad_request(format!("{name}: {reason}")));
         match field {
             _ if text.is_empty() => settings.remove(&name),
             Field::Secret if text.len() > SECRET_BYTES_MAX => {
-                return wrong("must be at most 8 KiB");
+                return invalid("must be at most 8 KiB");
             }
             Field::Secret => secrets.insert(name, text),
-            Field::Flag if text.parse::<bool>().is_err() => return wrong("must be true or false"),
+            Field::Flag if text.parse::<bool>().is_err() => {
+                return invalid("must be true or false");
+            }
             Field::Address if text.contains(['@', '?', '#', ' ']) => {
-                return wrong("must be a URL without credentials, query or fragment");
+                return invalid("must be a URL without credentials, query or fragment");
             }
             _ => {
                 requests::text(&name, &text, true)?;

@@ -1,4 +1,4 @@
-//! Voids and refunds at the counter. The refund, its reason and its till entry are one command.
+//! Voids and refunds orders at the counter. One command records the refund, its reason and its till entry.
 
 use domain::Sale;
 use domain::command::{self, CommandKind, Service};
@@ -72,74 +72,68 @@ impl From<RefundTerms> for command::RefundTerms {
 }
 
 impl CounterQuote {
-    pub(crate) fn of(
+    pub(crate) fn new(
         sale: &Sale,
         order: OrderId,
         quote: domain::sale::CounterQuote,
     ) -> CounterQuote {
-        let domain::sale::CounterQuote {
-            due,
-            credit,
-            refund,
-            at_counter,
-            kept,
-        } = quote;
         CounterQuote {
             difference: quote.difference(),
-            due,
-            credit,
-            refund,
-            at_counter,
-            kept,
-            method: paid_by(sale, order),
+            due: quote.due,
+            credit: quote.credit,
+            refund: quote.refund,
+            at_counter: quote.at_counter,
+            kept: quote.kept,
+            method: payment_method(sale, order),
         }
     }
 }
 
-fn paid_by(sale: &Sale, order: OrderId) -> Option<PaymentMethod> {
+fn payment_method(sale: &Sale, order: OrderId) -> Option<PaymentMethod> {
     let paid = sale.till_entries(order).rfind(|entry| entry.amount > 0)?;
     let is_credit = paid.purpose == Purpose::Exchange && paid.tender.method == Method::Other;
     (!is_credit).then(|| paid.tender.method.into())
 }
 
 pub(crate) fn must_be_upgraded(admin: &Admin) -> Result<(), Problem> {
-    admin.must_have_reached(CommandKind::RefundAtCounter.about().level)
+    admin.require_level(CommandKind::RefundAtCounter.about().level)
 }
 
 pub(crate) fn check_override(
-    by: &Operator,
+    caller: &Operator,
     is_overridden: bool,
     reason: &str,
 ) -> Result<(), Problem> {
-    if is_overridden && !by.role.may(Right::Refund) {
-        let why = "overriding the event policy requires the permission money:refund. Ask a manager";
-        return Err(Problem::new(Reason::Forbidden, why).with("right", Right::Refund));
+    if is_overridden && !caller.role.may(Right::Refund) {
+        let detail =
+            "overriding the event policy requires the permission money:refund. Ask a manager";
+        return Err(Problem::new(Reason::Forbidden, detail).with("right", Right::Refund));
     }
     requests::text("reason", reason, is_overridden)
 }
 
 pub(crate) fn tender(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     event_id: u64,
     method: Option<PaymentMethod>,
 ) -> Tender {
     Tender {
         defers_refund: method.is_none(),
-        ..till::tender(admin, by, event_id, method.unwrap_or_default().into())
+        ..till::tender(admin, caller, event_id, method.unwrap_or_default().into())
     }
 }
 
-/// Puts a sale's refusal into the counter's words. `not_allowed` says why the terms do not apply.
-pub(crate) fn reworded(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal {
+/// Rewords a sale's rejection for clerks. `not_allowed` explains why the refund terms do not apply.
+pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal {
     let problem = match refusal.into() {
         Refusal::Problem(problem) => problem,
-        elsewhere => return elsewhere,
+        redirect => return redirect,
     };
-    let why = match problem.reason.as_str() {
+    let reason = match problem.reason.as_str() {
         "AMOUNT_NOT_ALLOWED" => {
-            let why = message!("refund.changed");
-            return Problem::new(Reason::Conflict, why).into();
+            let reason = message!("refund.changed");
+            return Problem::new(Reason::Conflict, reason).into();
         }
         "NOT_RETURNABLE" => not_allowed,
         "PART_OF_SEASON" => message!("refund.season"),
@@ -151,7 +145,7 @@ pub(crate) fn reworded(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusa
         "TICKET_USED" => message!("refund.used"),
         _ => return problem.into(),
     };
-    problem.because(why).into()
+    problem.because(reason).into()
 }
 
 impl RefundTerms {
@@ -168,59 +162,55 @@ pub async fn quote(
     admin: &Admin,
     event_id: u64,
     order: OrderId,
-    asked: CounterRefund,
+    request: CounterRefund,
 ) -> Answer<CounterQuote> {
     must_be_upgraded(admin)?;
-    let (places, terms) = (requests::places("places", &asked.places)?, asked.terms);
-    let quote = admin.report(event_id, move |sale, now_ms| {
+    let (places, terms) = (requests::places("places", &request.places)?, request.terms);
+    let quote = admin.query(event_id, move |sale, now_ms| {
         let quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
-        Ok::<_, Rejection>(CounterQuote::of(sale, order, quote))
+        Ok::<_, Rejection>(CounterQuote::new(sale, order, quote))
     });
     quote
         .await?
-        .map_err(|why| reworded(Problem::rejected(why), terms.not_allowed()))
+        .map_err(|reason| reword(Problem::rejected(reason), terms.not_allowed()))
 }
 
 pub async fn refund(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     (event_id, order): (u64, OrderId),
     key: IdempotencyKey,
-    asked: CounterRefund,
+    request: CounterRefund,
 ) -> Answer<Applied> {
-    check_override(by, asked.terms == RefundTerms::Full, &asked.reason)?;
-    let places = requests::places("places", &asked.places)?;
-    let note = notes::seal(admin, event_id, &asked.reason).await?;
-    admin.add_house_box_office(by).await?;
-    let ask = Box::new(command::CounterRefund {
+    check_override(caller, request.terms == RefundTerms::Full, &request.reason)?;
+    let places = requests::places("places", &request.places)?;
+    let note = notes::encrypt(admin, event_id, &request.reason).await?;
+    admin.add_house_box_office(caller).await?;
+    let refund = Box::new(command::CounterRefund {
         order,
         places,
-        terms: asked.terms.into(),
-        difference: asked.difference,
+        terms: request.terms.into(),
+        difference: request.difference,
         note,
-        tender: tender(admin, by, event_id, asked.method),
+        tender: tender(admin, caller, event_id, request.method),
     });
-    let done = admin
-        .command_as(
-            seller(by),
-            event_id,
-            key,
-            Service::RefundAtCounter { ask }.into(),
-        )
+    let command = Service::RefundAtCounter { ask: refund }.into();
+    let result = admin
+        .command_as(seller(caller), event_id, key, command)
         .await;
-    let done = done.map_err(|refusal| reworded(refusal, asked.terms.not_allowed()))?;
-    Ok(admin.with_places(done).await)
+    let result = result.map_err(|refusal| reword(refusal, request.terms.not_allowed()))?;
+    Ok(admin.with_places(result).await)
 }
 
-/// Voids a fresh sale at the counter, and cancels any other order in the name of its partner.
+/// Voids a recent counter sale, or cancels any other order on behalf of its partner.
 pub async fn cancel(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     event_id: u64,
     key: IdempotencyKey,
     order: OrderId,
 ) -> Answer<Applied> {
-    let found = admin.report(event_id, move |sale, now_ms| {
+    let found = admin.query(event_id, move |sale, now_ms| {
         // A retry has to send the same command again.
         let is_void = sale
             .till_entries(order)
@@ -228,7 +218,7 @@ pub async fn cancel(
             || sale
                 .quote_counter_refund(order, &[], command::RefundTerms::Void, now_ms)
                 .is_ok();
-        is_void.then(|| paid_by(sale, order))
+        is_void.then(|| payment_method(sale, order))
     });
     let Some(method) = found.await? else {
         return admin.cancel_order(event_id, key, order).await;
@@ -238,5 +228,5 @@ pub async fn cancel(
         method,
         ..CounterRefund::default()
     };
-    refund(admin, by, (event_id, order), key, void).await
+    refund(admin, caller, (event_id, order), key, void).await
 }

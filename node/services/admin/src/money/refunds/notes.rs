@@ -1,4 +1,5 @@
-//! The reasons that staff give for refunds and exchanges. A reason can name a person, so it is sealed like a contact.
+//! Stores the reasons that staff give for refunds and exchanges. A reason can name a person, so it is encrypted like
+//! contact details.
 
 use std::sync::Arc;
 
@@ -9,15 +10,15 @@ use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::responses::Applied;
 
-use crate::{Admin, step, unknown};
+use crate::{Admin, retry_with, step_key};
 
 /// Returns `None` for an empty note.
-pub(crate) async fn seal(
+pub(crate) async fn encrypt(
     admin: &Admin,
     event_id: u64,
     note: &str,
 ) -> Answer<Option<Arc<Envelope>>> {
-    admin.must_have_reached(CommandKind::NoteReversal.about().level)?;
+    admin.require_level(CommandKind::NoteReversal.about().level)?;
     let person = Person {
         note: note.trim().into(),
         ..Person::default()
@@ -36,25 +37,17 @@ pub async fn edit(
     (order, index): (OrderId, u32),
     note: &str,
 ) -> Answer<Applied> {
-    let note = seal(admin, event_id, note).await?;
-    let applied = admin
-        .serve(
-            event_id,
-            key,
-            Service::NoteReversal {
-                order,
-                index: Some(index),
-                note,
-            },
-        )
-        .await?;
+    let note = encrypt(admin, event_id, note).await?;
+    let index = Some(index);
+    let command = Service::NoteReversal { order, index, note };
+    let applied = admin.serve(event_id, key, command).await?;
     let scrub = Service::EraseEnvelopes {
         numbers: Vec::new(),
     };
     admin
         .serve(event_id, IdempotencyKey(0), scrub)
         .await
-        .map_err(unknown(key))?;
+        .map_err(retry_with(key))?;
     Ok(applied)
 }
 
@@ -66,29 +59,27 @@ pub async fn explained(
     reason: &str,
     refund: impl Future<Output = Answer<Applied>>,
 ) -> Answer<Applied> {
-    // Only the event's leader seals.
+    // Only the event's leader can encrypt the note.
     admin.leading_replica(event_id)?;
-    let note = seal(admin, event_id, reason).await.ok();
+    let note = encrypt(admin, event_id, reason).await.ok();
     let mut applied = refund.await?;
     let is_stored = match note {
-        Some(note) => admin
-            .serve(
-                event_id,
-                step(key, 1),
-                Service::NoteReversal {
-                    order,
-                    index: None,
-                    note,
-                },
-            )
-            .await
-            .is_ok(),
+        Some(note) => {
+            let command = Service::NoteReversal {
+                order,
+                index: None,
+                note,
+            };
+            admin
+                .serve(event_id, step_key(key, 1), command)
+                .await
+                .is_ok()
+        }
         None => false,
     };
     if !is_stored {
-        applied
-            .warnings
-            .push("the refund was made, but its reason was not stored".into());
+        let warning = "the refund was made, but its reason was not stored";
+        applied.warnings.push(warning.into());
     }
     Ok(applied)
 }

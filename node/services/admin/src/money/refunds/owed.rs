@@ -65,11 +65,11 @@ pub struct PayOutRefund {
 }
 
 pub async fn of_all(caller: &Caller) -> Answer<RefundsOwed> {
-    let (admin, by) = (&*caller.admin, &caller.by);
-    let events = admin.events_known_to(by);
+    let (admin, user) = (&*caller.admin, &caller.by);
+    let events = admin.events_known_to(user);
     let (mut events, unavailable) = caller
         .each(&events, "refunds-owed", move |id| {
-            of_event(admin, by, id).boxed()
+            of_event(admin, user, id).boxed()
         })
         .await?;
     events.retain(|event| event.count > 0);
@@ -79,9 +79,9 @@ pub async fn of_all(caller: &Caller) -> Answer<RefundsOwed> {
     })
 }
 
-pub async fn of_event(admin: &Admin, by: &Operator, event_id: u64) -> Answer<EventRefundsOwed> {
-    let (own, scope) = (seller(by).0, admin.order_scope(by));
-    let look = move |sale: &Sale, _: u64| {
+pub async fn of_event(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<EventRefundsOwed> {
+    let (own, scope) = (seller(caller).0, admin.order_scope(caller));
+    let select = move |sale: &Sale, _: u64| {
         let is_confined = scope.is_some_and(|scope| scope.is_confined(sale));
         list(sale, |order, partner| {
             let is_at_counter = counter_of(partner) == PartnerId(0)
@@ -92,17 +92,16 @@ pub async fn of_event(admin: &Admin, by: &Operator, event_id: u64) -> Answer<Eve
         })
     };
     // An event is not archived while it owes refunds.
-    let (mut owed, contacts) = read(admin, event_id, |_| false, look).await?;
-    owed.event = TillEvent::of(admin, event_id)?;
-    let sight = admin
-        .sight(event_id)
-        .masked_if(!by.role.may(Right::ReadPersonal));
-    if !sight.is_masked() && contacts.iter().any(Option::is_some) {
-        admin.note_reading(event_id, Reading::List).await?;
+    let (mut owed, contacts) = read(admin, event_id, |_| false, select).await?;
+    owed.event = TillEvent::load(admin, event_id)?;
+    let is_masked = !caller.role.may(Right::ReadPersonal);
+    let decryptor = admin.decryptor(event_id).masked_if(is_masked);
+    if !decryptor.is_masked() && contacts.iter().any(Option::is_some) {
+        admin.audit_read(event_id, Reading::List).await?;
     }
     for (refund, contact) in owed.refunds.iter_mut().zip(contacts) {
         // The amounts matter even on a node that cannot decrypt the names.
-        refund.name = sight.open(contact.as_ref()).unwrap_or_default().name;
+        refund.name = decryptor.open(contact.as_ref()).unwrap_or_default().name;
     }
     Ok(owed)
 }
@@ -112,15 +111,8 @@ fn list(
     sale: &Sale,
     is_wanted: impl Fn(OrderId, PartnerId) -> bool,
 ) -> (EventRefundsOwed, Vec<Option<Arc<Envelope>>>) {
-    let (currency, decimals) = currency(sale);
-    let (mut owed, mut contacts) = (
-        EventRefundsOwed {
-            currency,
-            decimals,
-            ..EventRefundsOwed::default()
-        },
-        Vec::new(),
-    );
+    let (mut owed, mut contacts) = (EventRefundsOwed::default(), Vec::new());
+    (owed.currency, owed.decimals) = currency(sale);
     for debt in sale.debts() {
         if let Some((order, partner)) = debt.order.zip(debt.partner)
             && is_wanted(order, partner)
@@ -156,7 +148,7 @@ fn refund(sale: &Sale, order: OrderId) -> Option<RefundOwed> {
 
 pub async fn of_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<RefundOwed> {
     let found = admin
-        .report(event_id, move |sale, _| refund(sale, order))
+        .query(event_id, move |sale, _| refund(sale, order))
         .await?;
     Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
 }
@@ -168,24 +160,24 @@ pub async fn pay_out(
     order: OrderId,
     body: PayOutRefund,
 ) -> Answer<Applied> {
-    let Caller { admin, by, .. } = caller;
-    let (amount, tender) = (body.amount, tender(admin, by, event_id, body.method.into()));
-    admin.add_house_box_office(by).await?;
-    let mut paid = admin
-        .serve(
-            event_id,
-            key,
-            Service::PayOut {
-                order,
-                amount,
-                tender,
-            },
-        )
-        .await;
-    if let Err(Refusal::Problem(problem)) = &mut paid
+    let Caller {
+        admin, by: user, ..
+    } = caller;
+    let (amount, tender) = (
+        body.amount,
+        tender(admin, user, event_id, body.method.into()),
+    );
+    admin.add_house_box_office(user).await?;
+    let command = Service::PayOut {
+        order,
+        amount,
+        tender,
+    };
+    let mut result = admin.serve(event_id, key, command).await;
+    if let Err(Refusal::Problem(problem)) = &mut result
         && problem.reason == Problem::rejected(Rejection::AmountNotAllowed { most: 0 }).reason
     {
         problem.detail = units::message!("till.paid").into();
     }
-    paid
+    result
 }

@@ -1,10 +1,10 @@
-//! What staff do about a refund that the provider does not make: try it again, or record that it was made another way.
+//! Lets staff retry a refund that the provider has not made, or record that it was made another way.
 
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
 use domain::{Charge, ChargeName, Payment};
-use onsale_api::ledger::shown;
+use onsale_api::ledger::format_amount;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{requests, responses};
@@ -48,7 +48,7 @@ pub enum ManualRefundMethod {
 
 pub async fn payment(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Payment> {
     let found = admin
-        .report(event_id, move |sale, _| sale.payment(order).cloned())
+        .query(event_id, move |sale, _| sale.payment(order).cloned())
         .await?;
     Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?)
 }
@@ -58,13 +58,12 @@ pub async fn retry(
     event_id: u64,
     key: IdempotencyKey,
     order: OrderId,
-    ask: RetryRefund,
+    request: RetryRefund,
 ) -> Answer<responses::Applied> {
     let payment = payment(admin, event_id, order).await?;
-    let (charge, _) = choose(&payment, ask.charge.as_deref())?;
-    let answer = admin
-        .command(event_id, key, Service::RetryRefund { order, charge }.into())
-        .await;
+    let (charge, _) = select_charge(&payment, request.charge.as_deref())?;
+    let retry = Service::RetryRefund { order, charge };
+    let answer = admin.serve(event_id, key, retry).await;
     explain(answer, |_| {
         "no refund of this charge has stopped. It is paid, or is still being tried".into()
     })
@@ -75,69 +74,63 @@ pub async fn record(
     event_id: u64,
     key: IdempotencyKey,
     order: OrderId,
-    ask: ManualRefund,
+    request: ManualRefund,
 ) -> Answer<responses::Applied> {
-    let reference = ask.reference.trim();
+    let reference = request.reference.trim();
     requests::text("reference", reference, false)?;
-    if ask.amount.is_some_and(|amount| amount <= 0) {
+    if request.amount.is_some_and(|amount| amount <= 0) {
         return Err(Problem::bad_request(format!("amount: {}", message!("money.positive"))).into());
     }
-    if admin
-        .strays(Some(event_id))
-        .payments
-        .iter()
-        .any(|it| it.order_id == onsale_api::text::id_text(order.0))
-    {
+    let order_id = onsale_api::text::id_text(order.0);
+    let unmatched = admin.unmatched_payments(Some(event_id)).payments;
+    if unmatched.iter().any(|it| it.order_id == order_id) {
         return admin
-            .close_stray(event_id, order.0, ask.charge.as_deref(), ask.amount)
+            .close_stray(event_id, order.0, request.charge.as_deref(), request.amount)
             .await;
     }
     let payment = payment(admin, event_id, order).await?;
-    let (name, charge) = choose(&payment, ask.charge.as_deref())?;
-    let at_provider = ask.method == ManualRefundMethod::Provider;
+    let (name, charge) = select_charge(&payment, request.charge.as_deref())?;
+    let at_provider = request.method == ManualRefundMethod::Provider;
     let record = Service::RecordManualRefund {
         order,
         charge: name,
-        amount: ask.amount.unwrap_or(0),
+        amount: request.amount.unwrap_or(0),
         reference: reference.to_owned(),
         at_provider,
-        force: ask.force,
+        force: request.force,
     };
-    explain(admin.command(event_id, key, record.into()).await, |most| {
-        let mut known = charge
-            .outside()
-            .manual
-            .iter()
-            .chain(&charge.outside().refunds);
-        if !reference.is_empty() && known.any(|(_, it)| it.reference == reference) {
+    explain(admin.command(event_id, key, record.into()).await, |max| {
+        let outside = charge.outside();
+        let mut recorded = outside.manual.iter().chain(&outside.refunds);
+        if !reference.is_empty() && recorded.any(|(_, it)| it.reference == reference) {
             message!("payments.reference").into()
-        } else if at_provider && !ask.force && charge.outside().reported() > 0 {
+        } else if at_provider && !request.force && charge.outside().reported() > 0 {
             format!(
                 "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
                  further one, repeat with force",
-                shown(charge.outside().reported(), charge.money.currency())
+                format_amount(charge.outside().reported(), charge.money.currency())
             )
-        } else if !at_provider && most < charge.owed() {
+        } else if !at_provider && max < charge.owed() {
             message!("payments.twice").into()
-        } else if most == 0 {
+        } else if max == 0 {
             "no refund of this charge is due. Check whether it is already recorded, or refund the tickets first".into()
         } else {
-            message!("payments.most", shown(most, charge.money.currency()))
+            message!("payments.most", format_amount(max, charge.money.currency()))
         }
     })
 }
 
-fn choose<'a>(
+fn select_charge<'a>(
     payment: &'a Payment,
-    named: Option<&str>,
+    reference: Option<&str>,
 ) -> Result<(ChargeName, &'a Charge), Problem> {
     // Paid refunds count too, so that a repeated request means the same charge.
-    let goes_back = |it: &Charge| it.owed() > 0 || it.refunded() > 0 || it.unmatched() > 0;
-    let meant = payment.charges.iter().filter(|it| match named {
+    let has_refund = |it: &Charge| it.owed() > 0 || it.refunded() > 0 || it.unmatched() > 0;
+    let candidates = payment.charges.iter().filter(|it| match reference {
         Some(name) => it.reference.as_bytes() == name.trim().as_bytes(),
-        None => payment.charges.len() == 1 || goes_back(it),
+        None => payment.charges.len() == 1 || has_refund(it),
     });
-    if named.is_none() && payment.charges.len() > 1 && meant.clone().count() != 1 {
+    if reference.is_none() && payment.charges.len() > 1 && candidates.clone().count() != 1 {
         let ids = payment
             .charges
             .iter()
@@ -148,29 +141,25 @@ fn choose<'a>(
         )));
     }
     // Two providers may use the same ID.
-    let charge = meant
+    let charge = candidates
         .max_by_key(|it| it.owed())
         .ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?;
-    Ok((
-        ChargeName {
-            provider: payment.taker(charge),
-            reference: charge.reference.clone(),
-        },
-        charge,
-    ))
+    let name = ChargeName {
+        provider: payment.taker(charge),
+        reference: charge.reference.clone(),
+    };
+    Ok((name, charge))
 }
 
-/// Replaces the general text of a refused amount. `why` gets the most that is allowed.
-fn explain<T>(mut answer: Answer<T>, why: impl FnOnce(i64) -> String) -> Answer<T> {
+/// Replaces the generic message for a refused amount. `describe` receives the maximum allowed amount.
+fn explain<T>(mut answer: Answer<T>, describe: impl FnOnce(i64) -> String) -> Answer<T> {
     if let Err(Refusal::Problem(problem)) = &mut answer
         && problem.reason == "AMOUNT_NOT_ALLOWED"
     {
-        let most = problem
-            .in_the_way
-            .remove("most")
-            .and_then(|most| most.parse().ok());
-        problem.detail = why(most.unwrap_or(0));
-        if most.unwrap_or(0) == 0 {
+        let max = problem.in_the_way.remove("most");
+        let max = max.and_then(|text| text.parse().ok()).unwrap_or(0);
+        problem.detail = describe(max);
+        if max == 0 {
             return Err(Problem::new(Reason::Conflict, problem.detail.clone()).into());
         }
     }

@@ -1,4 +1,4 @@
-//! Reads all of a caller's events, each at its leader. Archived events stay archived.
+//! Runs a read on each of a caller's events at its leader, which may be another node. Archived events stay archived.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::Admin;
 
-const AT_ONCE: usize = 16;
+const CONCURRENCY: usize = 16;
 const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A caller, and the means to ask other nodes in their name.
+/// An authenticated caller, with the client and credentials to query other nodes on their behalf.
 pub struct Caller {
     pub admin: Arc<Admin>,
     pub by: Operator,
@@ -37,26 +37,21 @@ pub struct TillEvent {
 }
 
 impl TillEvent {
-    pub(crate) fn of(admin: &Admin, event_id: u64) -> Result<TillEvent, Problem> {
-        let SaleEntry {
-            name,
-            starts_at_ms,
-            test_mode,
-            ..
-        } = admin.entry(event_id)?;
-        let starts_at_local = (starts_at_ms != 0).then(|| admin.zone(event_id).show(starts_at_ms));
+    pub(crate) fn load(admin: &Admin, event_id: u64) -> Result<TillEvent, Problem> {
+        let entry = admin.entry(event_id)?;
+        let start_ms = entry.starts_at_ms;
         Ok(TillEvent {
             event_id,
-            name,
-            starts_at_local,
-            test_mode,
+            name: entry.name,
+            starts_at_local: (start_ms != 0).then(|| admin.zone(event_id).show(start_ms)),
+            test_mode: entry.test_mode,
         })
     }
 }
 
 impl Caller {
-    /// Calls `local` for each event. Where another node leads it, that node gets the request `route` under the event.
-    /// Returns the answers, and the events that are unavailable.
+    /// Calls `local` for each event, or requests `/v1/events/{id}/{route}` from its leader if that is another node.
+    /// Returns the results, and the events that are unavailable.
     pub async fn each<'a, T: DeserializeOwned>(
         &self,
         events: &[SaleEntry],
@@ -64,23 +59,23 @@ impl Caller {
         local: impl Fn(u64) -> BoxFuture<'a, Answer<T>>,
     ) -> Result<(Vec<T>, Vec<TillEvent>), Problem> {
         let (mut all, mut unavailable) = (Vec::new(), Vec::new());
-        for some in events.chunks(AT_ONCE) {
+        for chunk in events.chunks(CONCURRENCY) {
             let mut reads = Vec::new();
-            for event in some {
-                reads.push(self.one(event, route, local(event.sale_id)));
+            for event in chunk {
+                reads.push(self.read_event(event, route, local(event.sale_id)));
             }
             let reads = join_all(reads).await;
-            for (event, read) in some.iter().zip(reads) {
+            for (event, read) in chunk.iter().zip(reads) {
                 match read? {
                     Some(found) => all.push(found),
-                    None => unavailable.push(TillEvent::of(&self.admin, event.sale_id)?),
+                    None => unavailable.push(TillEvent::load(&self.admin, event.sale_id)?),
                 }
             }
         }
         Ok((all, unavailable))
     }
 
-    async fn one<T: DeserializeOwned>(
+    async fn read_event<T: DeserializeOwned>(
         &self,
         event: &SaleEntry,
         route: &str,
@@ -100,17 +95,15 @@ impl Caller {
     }
 }
 
-/// Reads everything that the event has acknowledged. Returns the default for an archived event unless `is_relevant`.
+/// Reads an event at its leader. For an archived event, returns the default unless `is_relevant` accepts its summary.
 pub async fn read<T: Default + Send + 'static>(
     admin: &Admin,
     event_id: u64,
     is_relevant: impl FnOnce(&ArchiveNote) -> bool + Send + 'static,
-    look: impl FnOnce(&Sale, u64) -> T + Send + 'static,
+    read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
 ) -> Answer<T> {
-    let noted = move |note: &ArchiveNote| (!is_relevant(note)).then(T::default);
-    let replica = admin.proved(event_id).await?;
-    replica
-        .read_or_note(look, noted)
-        .await
-        .map_err(|failure| admin.read_failed(failure))
+    let if_archived = move |note: &ArchiveNote| (!is_relevant(note)).then(T::default);
+    let replica = admin.fresh_replica(event_id).await?;
+    let result = replica.read_or_note(read, if_archived).await;
+    result.map_err(|failure| admin.read_failed(failure))
 }

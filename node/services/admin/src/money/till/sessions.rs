@@ -5,7 +5,7 @@ use domain::ids::IdempotencyKey;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
-use onsale_api::text::{id_text, moment_text};
+use onsale_api::text::{id_text, time_text};
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{Till, TillAction, TillStep};
 use schemars::JsonSchema;
@@ -117,19 +117,20 @@ pub struct TillReport {
     unavailable: Vec<TillEvent>,
 }
 
-pub fn list(admin: &Admin, by: &Operator, query: &TillQuery) -> Answer<TillList> {
-    let first = query
-        .page
-        .as_deref()
-        .map(|id| requests::id("page", id).map(id_text))
-        .transpose()?;
+pub fn list(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillList> {
+    let first = query.page.as_deref().map(|id| requests::id("page", id));
+    let first = first.transpose()?.map(id_text);
     let map = admin.map();
-    let visible = map.tills.iter().rev().filter(|till| is_visible(till, by));
+    let visible = map
+        .tills
+        .iter()
+        .rev()
+        .filter(|till| is_visible(till, caller));
     let (open, mut closed): (Vec<&Till>, Vec<&Till>) =
         visible.partition(|till| Tills::closing(till).is_none());
     closed.retain(|till| first.as_ref().is_none_or(|first| till.id <= *first));
     Ok(TillList {
-        current: current(&map, by).map(|till| till.id.clone()),
+        current: current(&map, caller).map(|till| till.id.clone()),
         next_page: closed.get(PAGE_SIZE).map(|till| till.id.clone()),
         open: open.into_iter().map(|till| view(admin, till)).collect(),
         closed: closed
@@ -158,17 +159,9 @@ pub async fn open(caller: &Caller, key: IdempotencyKey, body: OpenTill) -> Answe
         test_mode: body.test_mode,
         steps: Vec::new(),
     };
-    let amount = in_range("float", body.float, 0)?;
-    append(
-        caller,
-        key.0,
-        till,
-        TillStep {
-            amount,
-            ..step(caller, key, TillAction::Open)
-        },
-    )
-    .await
+    let mut step = step(caller, key, TillAction::Open);
+    step.amount = in_range("float", body.float, 0)?;
+    append(caller, key.0, till, step).await
 }
 
 pub async fn join(caller: &Caller, key: IdempotencyKey, id: u128) -> Answer<TillSession> {
@@ -188,17 +181,9 @@ pub async fn move_cash(
     if amount == 0 {
         return Err(Problem::bad_request(message!("till.zero")).into());
     }
-    append(
-        caller,
-        id,
-        till,
-        TillStep {
-            amount,
-            note,
-            ..step(caller, key, TillAction::MoveCash)
-        },
-    )
-    .await
+    let mut step = step(caller, key, TillAction::MoveCash);
+    (step.amount, step.note) = (amount, note);
+    append(caller, id, till, step).await
 }
 
 pub async fn close(
@@ -210,39 +195,26 @@ pub async fn close(
     let till = find(&caller.admin, &caller.by, id)?;
     requests::text("note", &body.note, false)?;
     let (amount, note) = (in_range("counted", body.counted, 0)?, body.note);
-    let TillReport {
-        expected,
-        unavailable,
-        ..
-    } = report(caller, id).await?;
-    let is_open = Tills::closing(&till).is_none();
+    let report = report(caller, id).await?;
+    let (expected, is_open) = (report.expected, Tills::closing(&till).is_none());
     if is_open
         && !body.allow_incomplete
-        && let Some(event) = unavailable.first()
+        && let Some(event) = report.unavailable.first()
     {
-        let why = message!("till.incomplete");
-        return Err(Problem::new(Reason::Conflict, why)
-            .with("event_id", event.event_id)
-            .into());
+        let problem = Problem::new(Reason::Conflict, message!("till.incomplete"));
+        return Err(problem.with("event_id", event.event_id).into());
     }
-    if is_open && body.expected.is_some_and(|shown| shown != expected) {
-        let why = message!("till.changed");
-        return Err(Problem::new(Reason::TillChanged, why)
-            .with("expected", expected)
-            .into());
+    if is_open && body.expected.is_some_and(|amount| amount != expected) {
+        let problem = Problem::new(Reason::TillChanged, message!("till.changed"));
+        return Err(problem.with("expected", expected).into());
     }
-    append(
-        caller,
-        id,
-        till,
-        TillStep {
-            amount,
-            expected,
-            note,
-            ..step(caller, key, TillAction::Close)
-        },
-    )
-    .await
+    let step = TillStep {
+        amount,
+        expected,
+        note,
+        ..step(caller, key, TillAction::Close)
+    };
+    append(caller, id, till, step).await
 }
 
 pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
@@ -264,11 +236,7 @@ pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
     let (cash_taken, cash_paid_out) = cash.fold((0_i64, 0_i64), |(taken, paid), total| {
         (taken + total.taken, paid + total.paid_out)
     });
-    let moved: i64 = session
-        .movements
-        .iter()
-        .map(|movement| movement.amount)
-        .sum();
+    let moved: i64 = session.movements.iter().map(|it| it.amount).sum();
     let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
     Ok(TillReport {
         session,
@@ -281,11 +249,10 @@ pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
     })
 }
 
-fn in_range(field: &str, amount: i64, least: i64) -> Result<i64, Problem> {
-    if !(least..=AMOUNT_MAX).contains(&amount) {
-        return Err(Problem::bad_request(format!(
-            "{field}: must be between {least} and {AMOUNT_MAX} minor units"
-        )));
+fn in_range(field: &str, amount: i64, min: i64) -> Result<i64, Problem> {
+    if !(min..=AMOUNT_MAX).contains(&amount) {
+        let reason = format!("{field}: must be between {min} and {AMOUNT_MAX} minor units");
+        return Err(Problem::bad_request(reason));
     }
     Ok(amount)
 }
@@ -314,7 +281,7 @@ async fn append(caller: &Caller, id: u128, till: Till, step: TillStep) -> Answer
 
 fn view(admin: &Admin, till: &Till) -> TillSession {
     let record = |step: &TillStep| CashRecord {
-        at: moment_text(step.at_ms),
+        at: time_text(step.at_ms),
         clerk: clerk_name(admin, &step.clerk),
         amount: step.amount,
         note: step.note.clone(),

@@ -1,4 +1,4 @@
-//! Adds up the till entries of a cash session or a period, and compares each event's with its ledger.
+//! Adds up the till entries of a cash session or a period, and reconciles them with each event's ledger.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,7 @@ use onsale_api::accounting::LocalPeriod;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::requests;
-use onsale_api::text::{id_text, moment_text};
+use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
 use onsale_auth::role::Right;
 use onsale_engine::archive::ArchiveNote;
@@ -100,10 +100,8 @@ pub struct TillReconciliation {
 
 impl TakingsQuery {
     fn session(&self) -> Result<Option<u128>, Problem> {
-        self.till_id
-            .as_deref()
-            .map(|id| requests::id("till_id", id))
-            .transpose()
+        let id = self.till_id.as_deref();
+        id.map(|id| requests::id("till_id", id)).transpose()
     }
 
     fn period(&self) -> LocalPeriod {
@@ -115,20 +113,18 @@ impl TakingsQuery {
 }
 
 pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
-    let (admin, by) = (&*caller.admin, &caller.by);
+    let (admin, user) = (&*caller.admin, &caller.by);
     query.period().at(&Zone::default())?;
-    let mut events = admin.events_known_to(by);
+    let mut events = admin.events_known_to(user);
     if let Some(id) = query.session()? {
-        let till = find(admin, by, id)?;
+        let till = find(admin, user, id)?;
         events.retain(|event| covers(&till, &event.organiser));
     }
-    let route = format!(
-        "takings?{}",
-        serde_urlencoded::to_string(query).expect("has only strings")
-    );
+    let params = serde_urlencoded::to_string(query).expect("the query has only strings");
+    let route = format!("takings?{params}");
     let (mut events, unavailable) = caller
         .each(&events, &route, move |id| {
-            of_event(admin, by, id, query).boxed()
+            of_event(admin, user, id, query).boxed()
         })
         .await?;
     events.retain(|event| !event.totals.is_empty());
@@ -140,22 +136,21 @@ pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
 
 pub async fn of_event(
     admin: &Admin,
-    by: &Operator,
+    caller: &Operator,
     event_id: u64,
     query: &TakingsQuery,
 ) -> Answer<EventTakings> {
     let (session, period) = (query.session()?, query.period().at(&admin.zone(event_id))?);
     let (mut from_ms, mut until_ms) = (period.start, period.end);
     if let Some(id) = session {
-        let till = find(admin, by, id)?;
-        from_ms = till
-            .steps
-            .first()
-            .map_or(0, |step| step.at_ms.saturating_sub(SLACK_MS));
+        let till = find(admin, caller, id)?;
+        let opened_ms = till.steps.first().map_or(0, |step| step.at_ms);
+        from_ms = opened_ms.saturating_sub(SLACK_MS);
         until_ms =
             Tills::closing(&till).map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
     }
-    let clerk = (session.is_none() && !by.role.may(Right::ReadMoney)).then(|| by.key_id.clone());
+    let clerk =
+        (session.is_none() && !caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone());
     let is_wanted = move |entry: &TillEntry| {
         entry.amount != 0
             && period.contains(&entry.at_ms)
@@ -166,11 +161,9 @@ pub async fn of_event(
         note.till_period_ms
             .is_some_and(|(first, last)| from_ms <= last && first < until_ms)
     };
-    let mut takings = read(admin, event_id, is_relevant, move |sale, _| {
-        add_up(sale, is_wanted)
-    })
-    .await?;
-    takings.event = TillEvent::of(admin, event_id)?;
+    let sum = move |sale: &Sale, _| add_up(sale, is_wanted);
+    let mut takings = read(admin, event_id, is_relevant, sum).await?;
+    takings.event = TillEvent::load(admin, event_id)?;
     for total in &mut takings.totals {
         total.clerk = clerk_name(admin, &total.key_id);
     }
@@ -223,7 +216,7 @@ fn payment(sale: &Sale, entry: &TillEntry) -> TillPayment {
         Purpose::Payout => "payout",
     };
     TillPayment {
-        at: moment_text(entry.at_ms),
+        at: time_text(entry.at_ms),
         order_id: id_text(entry.order.0),
         number: sale.printed_number(entry.order).unwrap_or(0),
         clerk: entry.tender.clerk.clone(),
@@ -252,7 +245,7 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry]) -> TillReconciliation {
         .sum();
     // A transfer without an order is a settlement.
     let postings = sale
-        .books()
+        .ledger()
         .postings()
         .filter(|it| (it.cause, it.order) != (Cause::Transfer, OrderId(0)));
     let ledger: i64 = postings

@@ -1,6 +1,6 @@
-//! One destination of this node, shared by all events: its connections, its rate limit, and a single attempt.
+//! Renders and sends single messages to one destination. All events on this node share its connections and rate limit.
 
-use std::sync::{Arc, LazyLock, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use actors::SaleHandle;
@@ -11,19 +11,20 @@ use onsale_api::privacy::Person;
 use onsale_auth::breaker::Breaker;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::ClusterRouter;
-use post::{Adapter, Carries, DestinationConfig, Letter, Undelivered};
+use post::{Adapter, Carries, DestinationConfig, Notification, Undelivered};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
 
 use super::metrics::DeliveryMetrics;
 use super::priority;
-use super::queue::{Outcome, Turn};
+use super::queue::{Job, Outcome};
+use crate::locks::lock;
 use crate::notifications::links::OwnShop;
-use crate::notifications::messages::{Draft, Letterhead};
+use crate::notifications::messages::{Draft, RenderContext};
 
 const LOG_TARGET: &str = "onsale::office::courier";
 
-/// The events that call a webhook at once, if each uses one connection.
+/// How many events can call a webhook at once, if each uses one connection.
 const EVENTS_MAX: usize = 4;
 
 pub struct Destination {
@@ -43,25 +44,26 @@ pub struct Rendering {
     pub niceness: i32,
 }
 
-pub type MakeLetterhead = Box<dyn FnOnce() -> anyhow::Result<Letterhead> + Send>;
+pub type MakeContext = Box<dyn FnOnce() -> anyhow::Result<RenderContext> + Send>;
 
-/// What the attempts for one event share.
-pub struct Source {
+/// The state that all attempts for one event share.
+pub struct EventState {
     pub sale: SaleHandle,
-    pub trials: u32,
-    /// A forced takeover or a recovery may have lost messages without changing `trials`.
+    /// How many times the test sale had been reset. A further reset makes its messages obsolete.
+    pub resets: u32,
+    /// A forced takeover or a recovery may have lost messages without changing `resets`.
     pub follows_takeover: bool,
     pub partner: Option<PartnerId>,
     pub decryptor: Decryptor,
     pub router: Arc<ClusterRouter>,
     pub own_shop: Option<OwnShop>,
     pub rendering: Rendering,
-    /// Made by the first sending thread that needs it.
-    pub head: LazyLock<anyhow::Result<Letterhead>, MakeLetterhead>,
+    /// The first sending thread that needs this builds it.
+    pub context: LazyLock<anyhow::Result<RenderContext>, MakeContext>,
 }
 
 /// The outcome of an attempt, and the command that stores the receiver's reference.
-pub type Attempted = (Outcome, Option<Service>);
+pub type AttemptResult = (Outcome, Option<Service>);
 
 /// Returns whether a destination is a webhook or a directory, which a program reads.
 pub fn is_webhook(config: &DestinationConfig) -> bool {
@@ -74,9 +76,9 @@ impl Destination {
         breaker: Breaker,
         metrics: DeliveryMetrics,
     ) -> Destination {
-        let least = if is_webhook(&config) { EVENTS_MAX } else { 1 };
+        let min = if is_webhook(&config) { EVENTS_MAX } else { 1 };
         Destination {
-            connections: Arc::new(Semaphore::new(config.connections().max(least))),
+            connections: Arc::new(Semaphore::new(config.connections().max(min))),
             config,
             adapter,
             breaker,
@@ -86,15 +88,15 @@ impl Destination {
         }
     }
 
-    pub async fn attempt(self: Arc<Self>, source: Arc<Source>, turn: Turn) -> Attempted {
-        let event_id = source.sale.id().0;
-        match Arc::clone(&self).start(source, turn).await {
-            Ok(attempted) => attempted,
+    pub async fn attempt(self: Arc<Self>, event: Arc<EventState>, job: Job) -> AttemptResult {
+        let event_id = event.sale.id().0;
+        match Arc::clone(&self).start(event, job).await {
+            Ok(result) => result,
             Err(mut error) => {
                 self.metrics
                     .count_attempt(self.config.carries, Some(&error));
                 let cause = cause_of(&mut error);
-                self.note(event_id, cause.clone());
+                self.record_error(event_id, cause.clone());
                 *cause = storable(cause, is_webhook(&self.config));
                 (Outcome::Undelivered(error), None)
             }
@@ -103,77 +105,76 @@ impl Destination {
 
     async fn start(
         self: Arc<Self>,
-        source: Arc<Source>,
-        turn: Turn,
-    ) -> Result<Attempted, Undelivered> {
+        event: Arc<EventState>,
+        job: Job,
+    ) -> Result<AttemptResult, Undelivered> {
         let connection = Arc::clone(&self.connections).acquire_owned().await;
-        self.keep_pace().await;
-        let (carries, partner, trials) = (self.config.carries, source.partner, source.trials);
+        self.throttle().await;
+        let (carries, partner, resets) = (self.config.carries, event.partner, event.resets);
+        let threads = Arc::clone(&event.rendering.threads);
         let renderer = match carries {
-            Carries::Mail => Arc::clone(&source.rendering.threads)
-                .acquire_owned()
-                .await
-                .ok(),
+            Carries::Mail => threads.acquire_owned().await.ok(),
             _ => None,
         };
         // Reading only now lets a correction or an erasure apply to a message that has waited.
-        let draft = source.sale.read(move |sale| {
-            Draft::of(sale, turn.sequence - 1, carries, partner).filter(|_| sale.trials() == trials)
+        let draft = event.sale.read(move |sale| {
+            Draft::read(sale, job.sequence - 1, carries, partner)
+                .filter(|_| sale.reset_count() == resets)
         });
         let Some(draft) = draft.await.map_err(unavailable)? else {
             return Ok((Outcome::Obsolete, None));
         };
-        // A thread cannot raise its priority again, so the runtime's pool is no place for this.
-        let (reply, replied) = oneshot::channel();
+        // A thread cannot raise its priority again, so this must not run on the runtime's blocking pool.
+        let (sender, receiver) = oneshot::channel();
         let thread = std::thread::Builder::new().name("notification".into());
         let send = move || {
-            let sent = self.send(&source, draft, turn.previous, renderer);
+            let result = self.send(&event, draft, job.previous, renderer);
             drop(connection);
-            let _abandoned = reply.send(sent);
+            let _abandoned = sender.send(result);
         };
         thread.spawn(send).map_err(unavailable)?;
         let panicked = |_| {
             Undelivered::Refused("the message could not be rendered; see the node's log".into())
         };
-        replied.await.map_err(panicked)?
+        receiver.await.map_err(panicked)?
     }
 
     fn send(
         &self,
-        source: &Source,
+        event: &EventState,
         mut draft: Draft,
         previous: u32,
         renderer: Option<OwnedSemaphorePermit>,
-    ) -> Result<Attempted, Undelivered> {
-        draft.has_stable_id |= source.follows_takeover;
-        let niceness = source.rendering.niceness;
+    ) -> Result<AttemptResult, Undelivered> {
+        draft.has_stable_id |= event.follows_takeover;
+        let niceness = event.rendering.niceness;
         if renderer.is_some() {
             priority::lower(niceness);
         }
-        let head = source.head.as_ref().map_err(unavailable)?;
-        let opened = draft.open(&source.decryptor);
-        opened.map_err(|why| unavailable(onsale_api::rejection::sentence(why)))?;
-        draft.renew_link(source.own_shop.as_ref(), &source.router, head.event_id);
-        let write = || draft.write(head, &self.config, previous);
+        let context = event.context.as_ref().map_err(unavailable)?;
+        let result = draft.decrypt(&event.decryptor);
+        result.map_err(|reason| unavailable(onsale_api::rejection::sentence(reason)))?;
+        draft.renew_link(event.own_shop.as_ref(), &event.router, context.event_id);
+        let render = || draft.render(context, &self.config, previous);
         // Emails without an order, such as "your turn", are cheap and urgent.
         let message = if renderer.is_some() && niceness == priority::IDLE && draft.order().is_some()
         {
-            priority::when_idle(write).map_err(unavailable)?
+            priority::when_idle(render).map_err(unavailable)?
         } else {
-            write()
+            render()
         };
         drop(renderer);
         let receipt = self.adapter.deliver(&message).map_err(|mut error| {
             let cause = cause_of(&mut error);
-            *cause = without_addresses(&draft.to.struck_from(cause));
+            *cause = without_addresses(&draft.to.redact(cause));
             error
         })?;
         self.metrics.count_attempt(self.config.carries, None);
-        let is_kept = matches!(self.config.carries, Carries::Paper | Carries::Invoices)
+        let has_receipt = matches!(self.config.carries, Carries::Paper | Carries::Invoices)
             && !receipt.reference.is_empty();
         let record = draft
             .order()
-            .filter(|_| is_kept)
+            .filter(|_| has_receipt)
             .map(|order| Service::RecordReceipt {
                 order,
                 destination: self.config.name.clone(),
@@ -183,34 +184,35 @@ impl Destination {
     }
 
     /// Makes one attempt at a message that is in no outbox.
-    pub async fn send_directly(&self, message: Letter, to: &Person) -> Result<(), Undelivered> {
+    pub async fn send_directly(
+        &self,
+        message: Notification,
+        to: &Person,
+    ) -> Result<(), Undelivered> {
         let _connection = self.connections.acquire().await;
-        self.keep_pace().await;
+        self.throttle().await;
         let permit = self
             .breaker
             .admit()
             .map_err(|_| unavailable("the circuit breaker is open"))?;
         let adapter = Arc::clone(&self.adapter);
-        let sent = tokio::task::spawn_blocking(move || adapter.deliver(&message)).await;
-        let mut sent = sent.map_err(unavailable)?.map(drop);
-        permit.settle(!matches!(sent, Err(Undelivered::Later { .. })));
+        let result = tokio::task::spawn_blocking(move || adapter.deliver(&message)).await;
+        let mut result = result.map_err(unavailable)?.map(drop);
+        permit.settle(!matches!(result, Err(Undelivered::Later { .. })));
         self.metrics
-            .count_attempt(self.config.carries, sent.as_ref().err());
-        if let Err(error) = &mut sent {
+            .count_attempt(self.config.carries, result.as_ref().err());
+        if let Err(error) = &mut result {
             // A webhook's response could quote the sign-in link.
-            let cause = without_addresses(&to.struck_from(cause_of(error)));
-            self.note(0, storable(&cause, is_webhook(&self.config)));
+            let cause = without_addresses(&to.redact(cause_of(error)));
+            self.record_error(0, storable(&cause, is_webhook(&self.config)));
         }
-        sent
+        result
     }
 
-    async fn keep_pace(&self) {
+    async fn throttle(&self) {
         let now = Instant::now();
         let start = {
-            let mut next = self
-                .next_start
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner);
+            let mut next = lock(&self.next_start);
             let start = now.max(*next);
             *next = start + Duration::from_secs(1) / self.config.per_s.max(1);
             start
@@ -222,64 +224,51 @@ impl Destination {
     }
 
     pub fn last_error(&self) -> String {
-        self.last_error
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        lock(&self.last_error).clone()
     }
 
-    /// Names the breaker as the cause, unless a failure has opened it.
-    pub fn note_breaker(&self) {
+    /// Records an open circuit breaker as the last error, unless a failure opened it.
+    pub fn record_open_breaker(&self) {
         if self.breaker.failures() == 0 {
-            let mut error = self
-                .last_error
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner);
-            *error = "an operator has opened its circuit breaker".into();
+            *lock(&self.last_error) = "an operator has opened its circuit breaker".into();
         }
     }
 
-    pub fn note(&self, event_id: u64, why: String) {
+    pub fn record_error(&self, event_id: u64, reason: String) {
         tracing::warn!(
             target: LOG_TARGET,
             destination = self.config.name,
             event_id,
-            why,
+            why = reason,
             "a notification could not be delivered"
         );
-        *self
-            .last_error
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner) = why;
+        *lock(&self.last_error) = reason;
     }
 }
 
-fn unavailable(why: impl ToString) -> Undelivered {
+fn unavailable(reason: impl ToString) -> Undelivered {
     Undelivered::Later {
-        why: why.to_string(),
+        why: reason.to_string(),
         after: None,
     }
 }
 
 fn cause_of(error: &mut Undelivered) -> &mut String {
-    let (Undelivered::Refused(why)
-    | Undelivered::Deferred { why, .. }
-    | Undelivered::Later { why, .. }) = error;
-    why
+    let (Undelivered::Refused(reason)
+    | Undelivered::Deferred { why: reason, .. }
+    | Undelivered::Later { why: reason, .. }) = error;
+    reason
 }
 
-/// Masks addresses that a server quotes in another form than the buyer typed.
+/// Masks addresses that a server quotes in a different form from the one that the buyer typed.
 fn without_addresses(cause: &str) -> String {
     let is_address = |word: &str| word.len() > 1 && word.contains('@') || word.contains("xn--");
-    Vec::from_iter(
-        cause
-            .split(' ')
-            .map(|word| if is_address(word) { "***" } else { word }),
-    )
-    .join(" ")
+    let mask = |word| if is_address(word) { "***" } else { word };
+    Vec::from_iter(cause.split(' ').map(mask)).join(" ")
 }
 
-/// Returns the part of a cause that may outlive an erasure. A webhook's response can quote anything from its payload.
+/// Returns the part of a cause that is safe to keep after personal data is erased. A webhook's response can quote
+/// anything from its payload.
 fn storable(cause: &str, is_webhook: bool) -> String {
     let words_max = if is_webhook && cause.starts_with("HTTP ") {
         2
@@ -298,7 +287,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stored_causes_are_short_and_name_nobody() {
+    fn stored_causes_are_short_and_anonymous() {
         assert_eq!(
             without_addresses("550 <a@b.example> at xn--mller-kva.example"),
             "550 *** at ***"

@@ -1,7 +1,8 @@
-//! The destinations for the mail servers in the cluster map. Each is opened at its first use, and again after a change.
+//! Provides destinations for the mail servers that are stored in the cluster map. Each is opened on first use, and
+//! again after a change.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use onsale_auth::breaker::{Breakers, Kind};
 use onsale_engine::master_key::mail_context;
@@ -11,18 +12,19 @@ use proto::log::v1::{MailSecurity, PutMailServer};
 
 use super::destination::Destination;
 use super::{Dispatcher, NO_SERVER};
+use crate::locks::lock;
 
 /// The name by which every event knows its organiser's server. No configuration can use this name.
 pub(crate) const STORED_SERVER: &str = "console.email";
 const NOT_SET_UP: &str = "no mail server is set up. Add one under Settings in the console";
 
-/// By organiser.
-pub(super) type Opened = Mutex<BTreeMap<String, (PutMailServer, Arc<Destination>)>>;
+/// The open destination of each organiser, with the settings from which it was opened.
+pub(super) type ServerCache = Mutex<BTreeMap<String, (PutMailServer, Arc<Destination>)>>;
 
 impl Dispatcher {
     /// Returns the organiser's own server, or the shared one unless the configuration has one just for this organiser.
     pub(crate) fn stored_server(&self, organiser: &str) -> Option<PutMailServer> {
-        let map = self.place.upgrade()?.map()?;
+        let map = self.router.upgrade()?.map()?;
         let is_configured = self.defaults.iter().any(|it| it.organiser == organiser);
         let shared = map.mail_servers.get("").filter(|_| !is_configured);
         map.mail_servers.get(organiser).or(shared).cloned()
@@ -34,44 +36,36 @@ impl Dispatcher {
         organiser: &str,
     ) -> Result<Arc<Destination>, String> {
         if name != STORED_SERVER {
-            let why = if name == NO_SERVER {
+            let reason = if name == NO_SERVER {
                 NOT_SET_UP
             } else {
                 "the leader's configuration has no such destination"
             };
-            return self
-                .destinations
-                .get(name)
-                .cloned()
-                .ok_or_else(|| why.to_owned());
+            let destination = self.destinations.get(name).cloned();
+            return destination.ok_or_else(|| reason.to_owned());
         }
         let server = self.stored_server(organiser).ok_or(NOT_SET_UP)?;
-        let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, destination)) = opened
-            .get(&server.organiser)
-            .filter(|(known, _)| *known == server)
+        let mut cache = lock(&self.stored_servers);
+        if let Some((old, destination)) = cache.get(&server.organiser)
+            && *old == server
         {
             return Ok(Arc::clone(destination));
         }
-        opened.retain(|owner, (known, _)| self.stored_server(owner).as_ref() == Some(&*known));
-        // A breaker of its own, because neither other organisers nor corrected settings share its failures.
+        cache.retain(|owner, (old, _)| self.stored_server(owner).as_ref() == Some(&*old));
+        // It gets its own breaker, so that its failures affect neither other organisers nor corrected settings.
         let breaker = Breakers::default().of(Kind::Post, STORED_SERVER);
-        let destination = Arc::new(Destination::new(
-            self.open_server(&server)?,
-            breaker,
-            self.metrics.clone(),
-        ));
-        opened.insert(server.organiser.clone(), (server, Arc::clone(&destination)));
+        let adapter = self.open_server(&server)?;
+        let destination = Arc::new(Destination::new(adapter, breaker, self.metrics.clone()));
+        cache.insert(server.organiser.clone(), (server, Arc::clone(&destination)));
         Ok(destination)
     }
 
-    /// A buyer's sign-in link opens their orders with every organiser, so no competitor's own server may carry it.
+    /// A buyer's sign-in link opens their orders with every organiser, so it must not pass through a server that one of
+    /// several organisers controls.
     pub(super) fn sign_in_destination(&self, organiser: &str) -> Option<Arc<Destination>> {
-        let map = self.place.upgrade()?.map()?;
-        let is_own = map
-            .mail_servers
-            .get(organiser)
-            .is_some_and(|server| !server.is_trusted);
+        let map = self.router.upgrade()?.map()?;
+        let server = map.mail_servers.get(organiser);
+        let is_own = server.is_some_and(|server| !server.is_trusted);
         let has_others = || {
             map.sales
                 .values()
@@ -89,10 +83,10 @@ impl Dispatcher {
         self.destination(name, owner).ok()
     }
 
-    /// Names the mail servers at which this node's last attempts have failed. A refused address is no such failure.
+    /// Lists the mail servers at which this node's latest attempts have failed. A rejected address does not count.
     pub(crate) fn failing_mail_servers(&self) -> Vec<String> {
-        let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
-        let stored = opened
+        let cache = lock(&self.stored_servers);
+        let stored = cache
             .values()
             .filter(|(server, _)| self.stored_server(&server.organiser).as_ref() == Some(server))
             .map(|(server, destination)| match server.organiser.as_str() {
@@ -123,7 +117,7 @@ impl Dispatcher {
         }
     }
 
-    /// Checks a server's settings, and connects to nothing.
+    /// Validates a server's settings and creates its adapter, without connecting.
     pub(crate) fn open_server(&self, server: &PutMailServer) -> Result<post::Destination, String> {
         let password = self
             .password(server)
@@ -153,7 +147,7 @@ impl Dispatcher {
         if server.encrypted_password.is_empty() {
             return Some(String::new());
         }
-        let master = self.place.upgrade()?.master_file().open().ok()?;
+        let master = self.router.upgrade()?.master_file().open().ok()?;
         master.decrypt_secret(&mail_context(server), &server.encrypted_password)
     }
 }

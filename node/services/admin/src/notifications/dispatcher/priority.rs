@@ -7,7 +7,7 @@ pub const IDLE: i32 = 19;
 /// The highest niceness for work that has a deadline.
 const TIMELY_MAX: i32 = 10;
 
-/// Lowers the calling thread's priority for good, but not so far that a busy machine makes it time out.
+/// Lowers the calling thread's priority permanently, but not so far that it times out on a busy machine.
 pub fn lower(niceness: i32) {
     // Only Linux gives each thread its own priority.
     if cfg!(target_os = "linux") {
@@ -15,8 +15,8 @@ pub fn lower(niceness: i32) {
     }
 }
 
-/// Does work on a thread that every other thread interrupts at once. A thread that is only nice finishes its time
-/// slice first, which is about as long as an email takes.
+/// Runs `work` on an idle-priority thread, which any other thread preempts immediately. A thread that only has a high
+/// niceness would first finish its time slice, which is about as long as rendering an email.
 pub fn when_idle<T: Send>(work: impl FnOnce() -> T + Send) -> io::Result<T> {
     thread::scope(|scope| {
         let worker = thread::Builder::new().spawn_scoped(scope, || {

@@ -1,4 +1,7 @@
-//! Decides which of an event's messages a destination gets next, and what a failure means. It does no I/O.
+//! Decides which of an event's messages a destination gets next, and how to react to a failure. It does no I/O.
+//!
+//! The sale stores each destination's position in the outbox. Undelivered messages before that position are *listed* in
+//! its retry list. Each message names the `previous` one, so that a receiver can detect gaps.
 //!
 //! An error often does not say whether the message or the destination is at fault. The queue then pauses, and *probes*
 //! with messages of other orders. If a probe is accepted, the message was at fault and gets its own backoff.
@@ -11,7 +14,7 @@ use domain::command::Attempts;
 use domain::ids::OrderId;
 use post::Undelivered;
 
-/// The most new messages in the queue, and the most listed ones in a record. Together they fit a record of 64 KiB.
+/// The most new messages in the queue, and the most listed ones in a progress record. Both together fit into 64 KiB.
 pub const BATCH_MAX: usize = 128;
 const PAUSE_MS_MIN: u64 = 500;
 const RETRY_MS_MIN: u64 = 2_000;
@@ -19,7 +22,7 @@ const BACKOFF_MS_MAX: u64 = 300_000;
 /// A recipient that is deferred this often, which takes about a day, has failed.
 const ATTEMPTS_MAX: u32 = 300;
 const PROBES_MAX: u32 = 4;
-/// So many recipients in a row may fail in an unclear way before the destination is suspected.
+/// How many recipients in a row may fail ambiguously before the destination is suspected.
 const SUSPECTS_MAX: u32 = 3;
 
 /// How readily a message may overtake an earlier one of another order.
@@ -27,7 +30,7 @@ const SUSPECTS_MAX: u32 = 3;
 pub enum Overtaking {
     /// The receiver needs strict order, or the log level cannot store a retry list.
     Never,
-    /// Only after repeated failures, because the receiver may follow `previous`.
+    /// Only after repeated failures, because the receiver may rely on `previous`.
     LastResort,
     Free,
 }
@@ -39,28 +42,29 @@ pub enum Outcome {
     Undelivered(Undelivered),
 }
 
+/// One attempt to send a message.
 #[derive(Clone, Copy, Debug)]
-pub struct Turn {
+pub struct Job {
     pub sequence: u32,
     pub previous: u32,
     pub is_probe: bool,
-    /// The value of `Queue::answers` when the attempt began.
-    answers: u64,
+    /// The value of `Queue::responses` when the attempt began.
+    responses: u64,
 }
 
 pub struct Queue {
     overtaking: Overtaking,
     connections: usize,
     items: BTreeMap<u32, Item>,
-    /// The destination's position as the sale has it.
+    /// The destination's position as recorded in the sale.
     recorded: u32,
     /// The number of outbox entries that have been examined, and the last message among them.
     scanned: u32,
     previous: u32,
     sending: usize,
     /// The number of attempts that have shown the destination to work.
-    answers: u64,
-    /// The recipients that have failed in an unclear way since the last such attempt.
+    responses: u64,
+    /// The number of recipients that have failed ambiguously since the last such attempt.
     suspects: u32,
     /// The end of a pause that the destination asked for.
     quiet_until_ms: u64,
@@ -111,7 +115,7 @@ impl Queue {
             scanned: position.next,
             previous: position.previous,
             sending: 0,
-            answers: 0,
+            responses: 0,
             suspects: 0,
             quiet_until_ms: 0,
             outage: None,
@@ -130,13 +134,13 @@ impl Queue {
         self.scanned
     }
 
-    /// Returns the number of new messages that `extend` takes.
-    pub fn room(&self) -> usize {
+    /// Returns how many more messages `extend` accepts.
+    pub fn capacity(&self) -> usize {
         let new = self.items.range(self.recorded + 1..).count();
         (BATCH_MAX.saturating_sub(new)).min(RETRYING_MAX.saturating_sub(self.items.len()))
     }
 
-    /// Returns whether a connection is idle for want of a message.
+    /// Returns whether a connection is idle because no message is ready.
     pub fn is_starved(&self, now_ms: u64) -> bool {
         self.outage.is_none()
             && self.sending < self.connections
@@ -144,7 +148,7 @@ impl Queue {
     }
 
     /// Adopts the sale's retry list, which staff may have edited. An edit ends a pause.
-    pub fn follow(&mut self, retrying: Vec<UndeliveredMessage>) {
+    pub(super) fn sync_retries(&mut self, retrying: Vec<UndeliveredMessage>) {
         let is_busy = |item: &Item| item.is_changed || item.state == State::Sending;
         let before = self.items.len();
         self.items.retain(|sequence, item| {
@@ -169,7 +173,8 @@ impl Queue {
 
     /// Adds the messages among the outbox entries up to `scanned`.
     pub fn extend(&mut self, messages: &[(u32, Option<OrderId>)], scanned: u32, now_ms: u64) {
-        // The pause may be due to the only messages there were. Those go first, in case the destination has recovered.
+        // If every waiting message has failed, the pause may be their fault, so new messages end it. The old ones still
+        // go first, in case the destination has recovered.
         if !messages.is_empty()
             && self.ready(now_ms).all(|item| item.failures > 0)
             && let Some(outage) = self.outage.as_mut().filter(|outage| outage.probes > 0)
@@ -197,7 +202,7 @@ impl Queue {
     }
 
     /// Returns the message to attempt now, if any.
-    pub fn next(&self, now_ms: u64) -> Option<Turn> {
+    pub fn next(&self, now_ms: u64) -> Option<Job> {
         let limit = if self.outage.is_some() {
             1
         } else {
@@ -214,24 +219,24 @@ impl Queue {
                 .filter(|item| !pause.tried.contains(&item.message.sequence))
                 .min_by_key(|item| item.failures)?,
         };
-        Some(Turn {
+        Some(Job {
             sequence: item.message.sequence,
             previous: item.message.previous,
             is_probe: pause.is_some(),
-            answers: self.answers,
+            responses: self.responses,
         })
     }
 
-    pub fn begin(&mut self, turn: Turn) {
+    pub fn begin(&mut self, job: Job) {
         self.sending += 1;
-        self.item(turn).state = State::Sending;
+        self.item(job).state = State::Sending;
     }
 
     /// Ends an attempt. Returns whether the destination works, if the attempt shows that.
-    pub fn settle(&mut self, turn: Turn, outcome: Outcome, now_ms: u64) -> Option<bool> {
+    pub fn finish(&mut self, job: Job, outcome: Outcome, now_ms: u64) -> Option<bool> {
         self.sending -= 1;
         let is_free = self.overtaking == Overtaking::Free;
-        let item = self.item(turn);
+        let item = self.item(job);
         item.state = State::Waiting;
         match outcome {
             Outcome::Delivered => {
@@ -240,7 +245,7 @@ impl Queue {
             }
             Outcome::Obsolete => {
                 item.end(State::Finished);
-                self.unlink(turn);
+                self.unlink(job);
                 return None;
             }
             Outcome::Undelivered(_) if item.is_superseded => {
@@ -248,24 +253,27 @@ impl Queue {
                 return None;
             }
             // A receiver may refuse a probe only because it is out of order.
-            Outcome::Undelivered(Undelivered::Refused(why)) if is_free || !turn.is_probe => {
-                item.defer(why, now_ms);
+            Outcome::Undelivered(Undelivered::Refused(reason)) if is_free || !job.is_probe => {
+                item.defer(reason, now_ms);
                 item.end(State::Failed);
             }
-            Outcome::Undelivered(Undelivered::Deferred { why, after }) if is_free => {
-                item.defer(why, now_ms + after.unwrap_or_default().as_millis() as u64);
+            Outcome::Undelivered(Undelivered::Deferred { why: reason, after }) if is_free => {
+                item.defer(
+                    reason,
+                    now_ms + after.unwrap_or_default().as_millis() as u64,
+                );
                 if item.message.attempts >= ATTEMPTS_MAX {
                     item.end(State::Failed);
                 }
             }
-            Outcome::Undelivered(error) => return self.settle_unclear(turn, error, now_ms),
+            Outcome::Undelivered(error) => return self.finish_ambiguous(job, error, now_ms),
         }
-        self.answers += 1;
+        self.responses += 1;
         self.suspects = 0;
         if self.outage.take().is_some() {
             for (sequence, item) in &mut self.items {
                 let has_failed = std::mem::take(&mut item.failures) > 0;
-                if has_failed && item.state == State::Waiting && *sequence < turn.sequence {
+                if has_failed && item.state == State::Waiting && *sequence < job.sequence {
                     item.defer(item.error.clone(), now_ms);
                 }
             }
@@ -274,39 +282,41 @@ impl Queue {
     }
 
     /// Handles a failure that may be the message's or the destination's.
-    fn settle_unclear(&mut self, turn: Turn, error: Undelivered, now_ms: u64) -> Option<bool> {
-        let (why, after, suggests_message) = match error {
-            Undelivered::Refused(why) => (why, None, true),
-            Undelivered::Deferred { why, after } => (why, after, true),
-            Undelivered::Later { why, after } => (why.clone(), after, why.starts_with("HTTP 500")),
+    fn finish_ambiguous(&mut self, job: Job, error: Undelivered, now_ms: u64) -> Option<bool> {
+        let (reason, after, suggests_message) = match error {
+            Undelivered::Refused(reason) => (reason, None, true),
+            Undelivered::Deferred { why: reason, after } => (reason, after, true),
+            Undelivered::Later { why: reason, after } => {
+                (reason.clone(), after, reason.starts_with("HTTP 500"))
+            }
         };
-        let asked_ms = after.map_or(0, |after| now_ms + after.as_millis() as u64);
-        self.quiet_until_ms = self.quiet_until_ms.max(asked_ms);
+        let retry_at_ms = after.map_or(0, |after| now_ms + after.as_millis() as u64);
+        self.quiet_until_ms = self.quiet_until_ms.max(retry_at_ms);
         if let Some(pause) = self.outage.as_mut().filter(|it| now_ms < it.until_ms) {
-            pause.tried.push(turn.sequence);
+            pause.tried.push(job.sequence);
         }
-        let others_pass = self.answers > turn.answers;
+        let others_succeed = self.responses > job.responses;
         let is_out_of_order = self
             .items
             .values()
             .any(|item| item.message.attempts > 0 && item.is_open());
         let suspects_recipient = self.overtaking == Overtaking::Free
             && self.suspects < SUSPECTS_MAX
-            && why.starts_with("SMTP recipient");
-        let item = self.item(turn);
-        if others_pass || item.message.attempts > 0 {
-            item.defer(why, now_ms);
+            && reason.starts_with("SMTP recipient");
+        let item = self.item(job);
+        if others_succeed || item.message.attempts > 0 {
+            item.defer(reason, now_ms);
             return None;
         }
         if suspects_recipient {
-            item.defer(why, now_ms);
+            item.defer(reason, now_ms);
             self.suspects += 1;
             return None;
         }
-        (item.failures, item.error) = (item.failures + 1, why);
+        (item.failures, item.error) = (item.failures + 1, reason);
         let failures = item.failures;
         let outage = self.outage.get_or_insert_default();
-        if turn.is_probe || now_ms < outage.until_ms {
+        if job.is_probe || now_ms < outage.until_ms {
             return None;
         }
         outage.probes = match self.overtaking {
@@ -319,17 +329,18 @@ impl Queue {
             Overtaking::LastResort => u32::from(failures >= 6),
         };
         outage.until_ms = now_ms + backoff_ms(PAUSE_MS_MIN, outage.pauses);
-        (outage.pauses, outage.tried) = (outage.pauses + 1, vec![turn.sequence]);
+        (outage.pauses, outage.tried) = (outage.pauses + 1, vec![job.sequence]);
         if outage.probes > 0 {
             // Listing the message shows it to staff, and keeps the rest of its order from filling the queue.
-            let item = self.item(turn);
+            let item = self.item(job);
             (item.message.cause, item.is_changed) = (Arc::new(item.error.clone()), true);
             item.message.due_ms = now_ms;
         }
         Some(false)
     }
 
-    /// Returns the progress since the last call, without its destination and trial, and treats it as recorded.
+    /// Returns the progress since the last call and treats it as recorded. The caller adds the destination and reset
+    /// count.
     pub fn take_progress(&mut self) -> Option<Attempts> {
         let (next, previous) = self.frontier();
         let from = std::mem::replace(&mut self.recorded, next);
@@ -360,22 +371,16 @@ impl Queue {
         (next > from || listed > 0).then_some(progress)
     }
 
-    /// Returns the position after the last attempted message, and after the following ones that wait for their order.
+    /// Returns the next position to record, and the message before it. The position passes the last attempted message,
+    /// and any following ones that wait behind an earlier message of their order.
     fn frontier(&self) -> (u32, u32) {
         let changed = self.items.iter().rfind(|(_, item)| item.is_changed);
-        let passed = changed
-            .map_or(0, |(sequence, _)| *sequence)
-            .max(self.recorded);
-        let open = self
-            .items
-            .range(..=passed)
-            .filter(|(_, item)| item.is_open());
-        let held: HashSet<OrderId> = open.filter_map(|(_, item)| item.message.order).collect();
-        let mut rest = self
-            .items
-            .range(passed + 1..)
-            .map(|(_, item)| &item.message);
-        let first = rest.find(|message| message.order.is_none_or(|order| !held.contains(&order)));
+        let passed = changed.map_or(0, |(sequence, _)| *sequence);
+        let passed = passed.max(self.recorded);
+        let open = self.items.range(..=passed).filter(|(_, it)| it.is_open());
+        let blocked: HashSet<OrderId> = open.filter_map(|(_, item)| item.message.order).collect();
+        let mut rest = self.items.range(passed + 1..).map(|(_, it)| &it.message);
+        let first = rest.find(|it| it.order.is_none_or(|order| !blocked.contains(&order)));
         first.map_or((self.scanned, self.previous), |first| {
             (first.sequence - 1, first.previous)
         })
@@ -393,21 +398,17 @@ impl Queue {
     }
 
     /// Keeps a message that is never sent out of the chain of `previous`.
-    fn unlink(&mut self, turn: Turn) {
-        let links = self
-            .items
-            .values_mut()
-            .map(|item| &mut item.message.previous);
-        for link in links
-            .chain([&mut self.previous])
-            .filter(|link| **link == turn.sequence)
-        {
-            *link = turn.previous;
+    fn unlink(&mut self, job: Job) {
+        let links = self.items.values_mut().map(|it| &mut it.message.previous);
+        for link in links.chain([&mut self.previous]) {
+            if *link == job.sequence {
+                *link = job.previous;
+            }
         }
     }
 
-    fn item(&mut self, turn: Turn) -> &mut Item {
-        self.items.entry(turn.sequence).or_default()
+    fn item(&mut self, job: Job) -> &mut Item {
+        self.items.entry(job.sequence).or_default()
     }
 }
 

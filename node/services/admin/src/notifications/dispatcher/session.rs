@@ -1,4 +1,4 @@
-//! Takes one destination through one event's outbox: fills the queue, starts its attempts and records their outcomes.
+//! Delivers one event's outbox to one destination: fills the queue, starts the attempts and records their outcomes.
 
 use std::collections::HashSet;
 use std::sync::{Arc, LazyLock};
@@ -18,10 +18,10 @@ use post::Carries;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use super::destination::{Attempted, Destination, MakeLetterhead, Source, is_webhook};
-use super::queue::{Overtaking, Queue, Turn};
+use super::destination::{AttemptResult, Destination, EventState, MakeContext, is_webhook};
+use super::queue::{Job, Overtaking, Queue};
 use super::{CHANNELS, Dispatcher, RECORD_EVERY, serves};
-use crate::notifications::messages::{Draft, Letterhead, SaleFacts};
+use crate::notifications::messages::{Draft, RenderContext, SaleFacts};
 
 /// The most outbox entries that one read of the sale examines.
 const ENTRIES_MAX: u32 = 1_000;
@@ -30,12 +30,13 @@ pub struct Session<'a> {
     dispatcher: &'a Dispatcher,
     destination: &'a Arc<Destination>,
     sale: &'a SaleHandle,
-    trials: u32,
+    /// The sale's count of test resets, and its log level. The session ends if either changes.
+    resets: u32,
     level: u32,
     queue: Queue,
-    attempts: JoinSet<(Turn, Option<Permit>, Attempted)>,
+    attempts: JoinSet<(Job, Option<Permit>, AttemptResult)>,
     receipts: Vec<Service>,
-    /// The sale's time at the last read, Unix milliseconds.
+    /// When the sale was last read, and its clock at that time in Unix milliseconds.
     read_at: (Instant, u64),
     /// The outbox had entries that the last read did not reach.
     is_behind: bool,
@@ -60,14 +61,11 @@ impl<'a> Session<'a> {
         is_outdated: impl Fn() -> bool + Send,
     ) -> anyhow::Result<()> {
         let read = sale.read(|sale| {
-            (
-                sale.trials(),
-                sale.level(),
-                sale.ticket_secret().is_some(),
-                sale.desk().default_email.is_empty(),
-            )
+            let has_secret = sale.ticket_secret().is_some();
+            let is_older_event = sale.after_sale_header().default_email.is_empty();
+            (sale.reset_count(), sale.level(), has_secret, is_older_event)
         });
-        let (trials, level, has_secret, is_older_event) = read.await?;
+        let (resets, level, has_secret, is_older_event) = read.await?;
         if !has_secret {
             make_ticket_secret(sale).await?;
         }
@@ -77,7 +75,7 @@ impl<'a> Session<'a> {
             dispatcher,
             destination,
             sale,
-            trials,
+            resets,
             level,
             queue: Queue::new(from, overtaking, connections),
             attempts: JoinSet::new(),
@@ -85,10 +83,10 @@ impl<'a> Session<'a> {
             read_at: (Instant::now(), 0),
             is_behind: false,
         };
-        while let Some(source) = session.refill().await? {
+        while let Some(event) = session.refill().await? {
             // Attempts in flight finish first, or the next session would repeat them.
             let is_ending = is_outdated();
-            session.send(&source, is_ending).await?;
+            session.send(&event, is_ending).await?;
             session.record_progress().await?;
             if session.queue.is_empty() || (is_ending && session.attempts.is_empty()) {
                 break;
@@ -97,92 +95,75 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    async fn refill(&mut self) -> anyhow::Result<Option<Arc<Source>>> {
+    async fn refill(&mut self) -> anyhow::Result<Option<Arc<EventState>>> {
+        const STOPPING: &str = "the node is shutting down";
+        const NO_EVENT: &str = "the event is not in the cluster map";
         let (config, event_id) = (&self.destination.config, self.sale.id().0);
-        let place = self
-            .dispatcher
-            .place
-            .upgrade()
-            .context("the node is shutting down")?;
-        let map = place.map().context("the node is shutting down")?;
-        let decryptor = Decryptor::clear(place.master_file(), event_id);
-        let event = map
-            .sales
-            .get(&event_id)
-            .context("the event is not in the cluster map")?;
+        let router = self.dispatcher.router.upgrade().context(STOPPING)?;
+        let map = router.map().context(STOPPING)?;
+        let decryptor = Decryptor::clear(router.master_file(), event_id);
+        let event = map.sales.get(&event_id).context(NO_EVENT)?;
         ensure!(
             serves(config, &event.organiser),
             "the destination is restricted to another organiser"
         );
-        let named = &config.partner;
-        let partners = (map.partners.values())
-            .filter(|one| one.name == *named || one.id.to_string() == *named);
+        let wanted = &config.partner;
+        let partners =
+            (map.partners.values()).filter(|it| it.name == *wanted || it.id.to_string() == *wanted);
         let partner = match partners.collect::<Vec<_>>()[..] {
-            _ if named.is_empty() => None,
+            _ if wanted.is_empty() => None,
             [partner] => Some(PartnerId(partner.id)),
-            _ => anyhow::bail!("{named:?} does not identify exactly one partner"),
+            _ => anyhow::bail!("{wanted:?} does not identify exactly one partner"),
         };
 
         let (name, carries) = (config.name.clone(), config.carries);
-        let expected = (self.trials, self.level, self.queue.recorded());
-        let (first, room) = (self.queue.scanned(), self.queue.room());
+        let expected = (self.resets, self.level, self.queue.recorded());
+        let (first, capacity) = (self.queue.scanned(), self.queue.capacity());
         let read = self.sale.read_now(move |sale, now_ms| {
             let position = sale.position(&name)?;
-            ((sale.trials(), sale.level(), position.next) == expected).then(|| {
-                (
-                    Scan::of(sale, position, (carries, partner), first, room),
-                    SaleFacts::of(sale),
-                    now_ms,
-                )
+            ((sale.reset_count(), sale.level(), position.next) == expected).then(|| {
+                let scan = Scan::read(sale, position, carries, partner, first, capacity);
+                (scan, SaleFacts::read(sale), now_ms)
             })
         });
         let Some((scan, facts, now_ms)) = read.await? else {
             return Ok(None);
         };
-        (self.read_at, self.is_behind) = ((Instant::now(), now_ms), scan.is_behind && room > 0);
-        self.queue.follow(scan.retrying);
+        (self.read_at, self.is_behind) = ((Instant::now(), now_ms), scan.is_behind && capacity > 0);
+        self.queue.sync_retries(scan.retrying);
         self.queue.extend(&scan.messages, scan.end, now_ms);
         for sequence in scan.superseded {
             self.queue.supersede(sequence);
         }
 
         // A change of venue reaches the map before the outbox, so the map must not be older than the read.
-        let map = place.map().context("the node is shutting down")?;
-        let event = map
-            .sales
-            .get(&event_id)
-            .cloned()
-            .context("the event is not in the cluster map")?;
+        let map = router.map().context(STOPPING)?;
+        let event = map.sales.get(&event_id).cloned().context(NO_EVENT)?;
         let (names, layout) = (self.dispatcher.names.clone(), self.sale.layout().await?);
-        let stationery = Arc::clone(&self.dispatcher.stationery);
-        let head: MakeLetterhead = Box::new(move || {
-            Ok(Letterhead::new(
-                &stationery,
-                &map,
-                &event,
-                facts,
-                names.map(&layout)?,
-            ))
+        let resources = Arc::clone(&self.dispatcher.resources);
+        let context: MakeContext = Box::new(move || {
+            let seats = names.map(&layout)?;
+            Ok(RenderContext::new(&resources, &map, &event, facts, seats))
         });
-        Ok(Some(Arc::new(Source {
+        Ok(Some(Arc::new(EventState {
             sale: self.sale.clone(),
-            trials: self.trials,
-            follows_takeover: place.cluster().is_some_and(|it| it.seizure_term() > 0),
+            resets: self.resets,
+            follows_takeover: router.cluster().is_some_and(|it| it.takeover_term() > 0),
             partner,
             decryptor,
-            router: place,
+            router,
             own_shop: self.dispatcher.own_shop.clone(),
             rendering: self.dispatcher.rendering.clone(),
-            head: LazyLock::new(head),
+            context: LazyLock::new(context),
         })))
     }
 
     /// Keeps the connections busy until it is time to record. Attempts in flight continue afterwards.
-    async fn send(&mut self, source: &Arc<Source>, is_ending: bool) -> anyhow::Result<()> {
+    async fn send(&mut self, event: &Arc<EventState>, is_ending: bool) -> anyhow::Result<()> {
         let until = Instant::now() + RECORD_EVERY;
         loop {
             if !is_ending {
-                self.start_attempts(source);
+                self.start_attempts(event);
             }
             if !is_ending && self.is_behind && self.queue.is_starved(self.now_ms()) {
                 return Ok(());
@@ -191,8 +172,8 @@ impl<'a> Session<'a> {
                 sleep_until(until).await;
                 return Ok(());
             };
-            let (turn, permit, (outcome, receipt)) = joined?;
-            let works = self.queue.settle(turn, outcome, self.now_ms());
+            let (job, permit, (outcome, receipt)) = joined?;
+            let works = self.queue.finish(job, outcome, self.now_ms());
             if let Some((permit, works)) = permit.zip(works) {
                 permit.settle(works);
             }
@@ -200,33 +181,33 @@ impl<'a> Session<'a> {
         }
     }
 
-    fn start_attempts(&mut self, source: &Arc<Source>) {
+    fn start_attempts(&mut self, event: &Arc<EventState>) {
         let breaker = &self.destination.breaker;
-        while let Some(turn) = self.queue.next(self.now_ms()) {
+        while let Some(job) = self.queue.next(self.now_ms()) {
             let permit = breaker.admit().ok();
             // The message that a probe tests may itself have opened the breaker.
-            if permit.is_none() && (!turn.is_probe || breaker.standing() == Standing::HeldOpen) {
-                return self.destination.note_breaker();
+            if permit.is_none() && (!job.is_probe || breaker.standing() == Standing::HeldOpen) {
+                return self.destination.record_open_breaker();
             }
-            self.queue.begin(turn);
-            let attempt = Arc::clone(self.destination).attempt(Arc::clone(source), turn);
+            self.queue.begin(job);
+            let attempt = Arc::clone(self.destination).attempt(Arc::clone(event), job);
             self.attempts
-                .spawn(async move { (turn, permit, attempt.await) });
+                .spawn(async move { (job, permit, attempt.await) });
         }
     }
 
     async fn record_progress(&mut self) -> anyhow::Result<()> {
         for receipt in std::mem::take(&mut self.receipts) {
-            must_record(self.sale, receipt.into()).await?;
+            record_with_retries(self.sale, receipt.into()).await?;
         }
         let Some(progress) = self.queue.take_progress() else {
             return Ok(());
         };
-        let (destination, trials) = (self.destination.config.name.clone(), self.trials);
+        let (destination, resets) = (self.destination.config.name.clone(), self.resets);
         let service = if !Feature::RetryLists.is_active_at(self.level) {
             let delivery = Delivery {
                 destination,
-                trials,
+                trials: resets,
                 from: progress.from,
                 next: progress.next,
                 previous: progress.previous,
@@ -238,12 +219,12 @@ impl<'a> Session<'a> {
             let attempts = Attempts {
                 channel: (CHANNELS.iter().find(|it| it.0 == carries)).map_or(0, |it| it.1),
                 destination,
-                trials,
+                trials: resets,
                 ..progress
             };
             Service::RecordAttempts { attempts }
         };
-        must_record(self.sale, service.into()).await
+        record_with_retries(self.sale, service.into()).await
     }
 
     fn now_ms(&self) -> u64 {
@@ -251,7 +232,7 @@ impl<'a> Session<'a> {
     }
 }
 
-/// Gives the event its secret. An email can be the first thing that needs a ticket's code.
+/// Creates the event's ticket secret. An email can be the first thing that needs a barcode.
 async fn make_ticket_secret(sale: &SaleHandle) -> anyhow::Result<()> {
     let now_ms = sale.read_now(|_, now_ms| now_ms).await?;
     let unique = u64::from_le_bytes(onsale_auth::secret::random()?);
@@ -266,8 +247,8 @@ async fn make_ticket_secret(sale: &SaleHandle) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Records a command that may be repeated. It waits for a busy sale, because giving up would send messages twice.
-async fn must_record(sale: &SaleHandle, command: Command<'static>) -> anyhow::Result<()> {
+/// Submits an idempotent command. It keeps retrying while the sale is busy, because giving up would resend messages.
+async fn record_with_retries(sale: &SaleHandle, command: Command<'static>) -> anyhow::Result<()> {
     for _ in 0..240 {
         if record(sale, command.clone()).await {
             return Ok(());
@@ -278,40 +259,34 @@ async fn must_record(sale: &SaleHandle, command: Command<'static>) -> anyhow::Re
 }
 
 impl Scan {
-    fn of(
+    fn read(
         sale: &Sale,
         position: &Position,
-        (carries, partner): (Carries, Option<PartnerId>),
+        carries: Carries,
+        partner: Option<PartnerId>,
         first: u32,
-        room: usize,
+        capacity: usize,
     ) -> Scan {
-        let mut numbers = first..sale.news_len().min(first.saturating_add(ENTRIES_MAX));
+        let mut numbers = first..sale.outbox_len().min(first.saturating_add(ENTRIES_MAX));
         let messages = numbers.by_ref().filter_map(|number| {
-            let (draft, entry) = (
-                Draft::of(sale, number, carries, partner)?,
-                sale.news(number)?,
-            );
+            let draft = Draft::read(sale, number, carries, partner)?;
+            let entry = sale.outbox_entry(number)?;
             let order = match entry.what {
-                OutboxTopic::Posting => sale.books().posting(entry.subject).map(|it| it.order),
-                what if what.is_for_guest() && !what.is_for_visitor() => {
+                OutboxTopic::Posting => sale.ledger().posting(entry.subject).map(|it| it.order),
+                topic if topic.is_for_guest() && !topic.is_for_visitor() => {
                     sale.nth_order(entry.subject)
                 }
                 _ => draft.order(),
             };
             Some((number + 1, order.filter(|order| order.0 != 0)))
         });
-        let messages: Vec<_> = messages.take(room).collect();
+        let messages: Vec<_> = messages.take(capacity).collect();
 
         // A buyer's new contact gets its own confirmation, which replaces an undelivered one.
         let is_confirmation = |sequence: u32| {
-            let topic = sale.news(sequence - 1).map(|entry| entry.what);
-            matches!(
-                (carries, topic),
-                (
-                    Carries::Mail | Carries::Sms,
-                    Some(OutboxTopic::Addressed { .. })
-                )
-            )
+            let topic = sale.outbox_entry(sequence - 1).map(|entry| entry.what);
+            matches!(carries, Carries::Mail | Carries::Sms)
+                && matches!(topic, Some(OutboxTopic::Addressed { .. }))
         };
         let confirmations = messages
             .iter()
@@ -323,7 +298,7 @@ impl Scan {
         Scan {
             superseded: superseded.map(|it| it.sequence).collect(),
             retrying: position.retrying.clone(),
-            is_behind: numbers.start < sale.news_len(),
+            is_behind: numbers.start < sale.outbox_len(),
             end: numbers.start,
             messages,
         }
@@ -337,10 +312,7 @@ fn overtaking(config: &post::DestinationConfig, level: u32, is_older_event: bool
         Overtaking::Never
     } else if !is_webhook(config) {
         Overtaking::Free
-    } else if config
-        .connections
-        .map_or(is_older_event, |count| count == 1)
-    {
+    } else if config.connections.map_or(is_older_event, |it| it == 1) {
         Overtaking::Never
     } else {
         Overtaking::LastResort
@@ -364,10 +336,8 @@ mod tests {
                 connections,
                 ..Default::default()
             };
-            assert_eq!(
-                overtaking(&config, Feature::HIGHEST_LEVEL, is_older_event),
-                expected
-            );
+            let actual = overtaking(&config, Feature::HIGHEST_LEVEL, is_older_event);
+            assert_eq!(actual, expected);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Sends shops' sign-in emails. They belong to no event and soon expire, so they wait in memory and not in an outbox.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use domain::after_sale::key_of;
@@ -11,12 +11,13 @@ use onsale_auth::RateLimit;
 use onsale_auth::breaker::Standing;
 use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
 use onsale_engine::profile::Profile;
-use post::{About, Carries, Details, Letter, Notice, Organiser, Undelivered};
+use post::{About, Carries, Details, Notice, Notification, Organiser, Undelivered};
 use tokio::sync::Semaphore;
 
 use super::{Dispatcher, NO_SERVER};
+use crate::locks::lock;
 
-/// The most emails that wait on one node, and the number of keys that it remembers.
+/// The most emails that can wait on one node, and the number of idempotency keys that it remembers.
 const WAITING_MAX: usize = 2_000;
 const PER_MAILBOX_AND_HOUR: u32 = 20;
 /// The pause before each attempt.
@@ -43,29 +44,18 @@ impl Notifications for Dispatcher {
         let destination = self
             .sign_in_destination(&email.organiser)
             .ok_or(NotQueued::NoServer)?;
-        let map = self
-            .place
-            .upgrade()
-            .and_then(|router| router.map())
-            .ok_or(NotQueued::Busy)?;
-        let SignIns {
-            waiting,
-            recent,
-            limit,
-        } = &self.sign_ins;
-        let mut recent = recent.lock().unwrap_or_else(PoisonError::into_inner);
+        let map = self.router.upgrade().and_then(|router| router.map());
+        let map = map.ok_or(NotQueued::Busy)?;
+        let SignIns { waiting, limit, .. } = &self.sign_ins;
+        let mut recent = lock(&self.sign_ins.recent);
         if recent.contains(&(email.partner, email.key)) {
             return Ok(());
         }
-        let is_down = matches!(
-            destination.breaker.standing(),
-            Standing::Open | Standing::HeldOpen
-        );
-        let slot = Arc::clone(waiting)
-            .try_acquire_owned()
-            .ok()
-            .filter(|_| !is_down)
-            .ok_or(NotQueued::Busy)?;
+        if let Standing::Open | Standing::HeldOpen = destination.breaker.standing() {
+            return Err(NotQueued::Busy);
+        }
+        let slot = Arc::clone(waiting).try_acquire_owned();
+        let slot = slot.map_err(|_| NotQueued::Busy)?;
         limit
             .check((email.partner, mailbox(&email.to.mail)), 1)
             .map_err(NotQueued::OverLimit)?;
@@ -78,8 +68,8 @@ impl Notifications for Dispatcher {
             let _slot = slot;
             for pause_s in PAUSES_S {
                 tokio::time::sleep(Duration::from_secs(pause_s)).await;
-                let sent = destination.send_directly(message.clone(), &email.to).await;
-                if matches!(sent, Ok(()) | Err(Undelivered::Refused(_))) {
+                let result = destination.send_directly(message.clone(), &email.to).await;
+                if matches!(result, Ok(()) | Err(Undelivered::Refused(_))) {
                     break;
                 }
             }
@@ -95,26 +85,23 @@ impl Notifications for Dispatcher {
         }
         listed
             .iter()
-            .any(|name| self.carries(name) == Some(Carries::Mail))
+            .any(|name| self.kind(name) == Some(Carries::Mail))
     }
 
     fn carries_paper(&self, destination: &str) -> bool {
-        self.carries(destination) == Some(Carries::Paper)
+        self.kind(destination) == Some(Carries::Paper)
     }
 }
 
 impl Dispatcher {
-    fn sign_in_message(&self, email: &SignInEmail, profile: Profile) -> Letter {
-        let (to, languages) = (&email.to, &self.stationery.languages);
+    fn sign_in_message(&self, email: &SignInEmail, profile: Profile) -> Notification {
+        let (to, languages) = (&email.to, &self.resources.languages);
         let minutes = email.valid_minutes.to_string();
+        let language = languages.find(&to.language);
         let details = Details {
             languages: languages.clone(),
             link: to.order_url.clone(),
-            remarks: vec![
-                languages
-                    .find(&to.language)
-                    .fill("sign_in.expiry", &[("count", &minutes)]),
-            ],
+            remarks: vec![language.fill("sign_in.expiry", &[("count", &minutes)])],
             organiser: Organiser {
                 footer: profile.footer(&to.language).to_owned(),
                 name: profile.name,
@@ -124,7 +111,7 @@ impl Dispatcher {
             },
             ..Details::default()
         };
-        Letter {
+        Notification {
             id: format!("sign-in-{}-{:032x}", email.partner.0, email.key.0),
             kind: "onsale.sign_in.requested".into(),
             source: format!("/v1/partners/{}", email.partner.0),
@@ -140,12 +127,12 @@ impl Dispatcher {
                 },
                 details,
             }),
-            ..Letter::default()
+            ..Notification::default()
         }
     }
 }
 
-/// Returns one key for the spellings that many servers deliver to one inbox.
+/// Returns the same rate-limit key for all aliases of an address, which many servers deliver to one inbox.
 fn mailbox(address: &str) -> u128 {
     let address = units::email::to_ascii(address)
         .map_or_else(|_| address.to_owned(), |it| spelling::mail(&it));

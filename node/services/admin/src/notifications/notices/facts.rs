@@ -1,4 +1,4 @@
-//! Reads from a sale what one email or SMS says. Times are Unix milliseconds, and amounts are in minor units.
+//! Reads the facts for one email or SMS from a sale. Times are Unix milliseconds, and amounts are in minor units.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub struct Facts {
     pub starts_at_ms: Option<u64>,
     /// Sections with the times that apply to them in place of the event's start.
     pub own_starts_ms: BTreeSet<(u16, u64)>,
-    /// Those times are slots, which stay when the event's start changes.
+    /// Whether those times are time slots, which do not move when the event's start changes.
     pub has_slots: bool,
     /// `None` unless the recipient is the buyer.
     pub purchase: Option<Purchase>,
@@ -39,6 +39,7 @@ pub struct Facts {
     pub is_bank_transfer: bool,
 }
 
+/// The reason for a message.
 #[derive(Clone, Default)]
 pub enum Occasion {
     #[default]
@@ -65,7 +66,7 @@ pub enum Occasion {
     },
 }
 
-/// What only the buyer may know.
+/// The details of an order that only its buyer may see.
 #[derive(Clone)]
 pub struct Purchase {
     pub id: OrderId,
@@ -76,7 +77,7 @@ pub struct Purchase {
     pub is_refunded: bool,
     /// Some tickets were given away or are offered for resale.
     pub has_hidden_tickets: bool,
-    /// The end of the full refund that a move has offered.
+    /// The deadline of the full refund that is offered after the event was rescheduled.
     pub refund_until_ms: Option<u64>,
 }
 
@@ -91,7 +92,7 @@ pub struct Bill {
     pub is_tax_added: bool,
     pub total: i64,
     pub by_voucher: i64,
-    /// What the buyer paid on top of the old tickets, including the exchange fee.
+    /// The amount that the buyer paid on top of the old tickets, including the exchange fee.
     pub for_exchange: i64,
 }
 
@@ -103,12 +104,12 @@ pub struct TicketFacts {
     pub ticket: Ticket,
     pub terms: Arc<Terms>,
     pub price: Option<i64>,
-    pub sealed_holder: Option<Arc<Envelope>>,
-    /// Empty until `Facts::open`.
+    pub encrypted_holder: Option<Arc<Envelope>>,
+    /// Empty until `Facts::decrypt`.
     pub holder: String,
 }
 
-/// What an order's tickets of one type and section share.
+/// The terms that an order's tickets of one type and section share.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Terms {
     pub names: TypeNames,
@@ -116,7 +117,7 @@ pub struct Terms {
     pub own_start_ms: Option<u64>,
     /// The periods in which the gates admit them. 0 is an open end.
     pub entry_ms: BTreeSet<(u64, u64)>,
-    /// Each tier after its end.
+    /// The deadline of each refund tier, and the tier.
     pub refunds: Vec<(u64, RefundTier)>,
     pub refunds_fees: bool,
     pub is_pass: bool,
@@ -124,9 +125,7 @@ pub struct Terms {
 
 impl Terms {
     pub fn has_entry_times(&self) -> bool {
-        self.entry_ms
-            .first()
-            .is_some_and(|period| *period != (0, 0))
+        self.entry_ms.first().is_some_and(|it| *it != (0, 0))
     }
 }
 
@@ -150,9 +149,9 @@ impl Occasion {
 
 impl Facts {
     /// Returns `None` if the entry needs no message, or if its message would no longer be true.
-    pub fn of(sale: &Sale, entry: OutboxEntry, reversal: Option<Reversal>) -> Option<Facts> {
+    pub fn read(sale: &Sale, entry: OutboxEntry, reversal: Option<Reversal>) -> Option<Facts> {
         let order = || sale.order(sale.nth_order(entry.subject)?);
-        let status = sale.desk().fate;
+        let status = sale.after_sale_header().fate;
         let slow = sale.slow_payment_of(entry);
         let hold = match slow.map(|payment| sale.hold_now(payment.hold)) {
             Some(HoldNow::Held(hold)) => Some(hold),
@@ -160,19 +159,19 @@ impl Facts {
             Some(HoldNow::Ordered(_)) => return None,
             _ => None,
         };
+        let ticket = |place| TicketNumber {
+            order: entry.subject,
+            place,
+        };
         let (occasion, place) = match entry.what {
             OutboxTopic::Addressed { .. } => (purchase_occasion(sale, &order()?), None),
             OutboxTopic::Reissued => (Occasion::Reissued, None),
             OutboxTopic::CodeChanged { place, cause } => {
-                let ticket = TicketNumber {
-                    order: entry.subject,
-                    place,
-                };
                 let occasion = match cause {
                     CodeChange::Replaced => Occasion::Issued(IssueReason::Replaced),
                     CodeChange::Withdrawn => Occasion::Issued(IssueReason::Withdrawn),
-                    CodeChange::Given => Occasion::Given(ticket),
-                    CodeChange::Offered { price } => Occasion::Offered(ticket, price),
+                    CodeChange::Given => Occasion::Given(ticket(place)),
+                    CodeChange::Offered { price } => Occasion::Offered(ticket(place), price),
                 };
                 (occasion, Some(place))
             }
@@ -183,42 +182,33 @@ impl Facts {
             }
             OutboxTopic::SlowPayment { stage, .. } => {
                 let held_until_ms = hold.as_ref().map(|hold| hold.deadline_ms);
-                let payment = SlowPayment::of(slow?, stage, entry.at_ms, held_until_ms);
+                let payment = SlowPayment::new(slow?, stage, entry.at_ms, held_until_ms);
                 (Occasion::SlowPayment(Box::new(payment)), None)
             }
             _ if status == EventStatus::Cancelled => return None,
             OutboxTopic::HolderNamed { place } => {
                 (Occasion::Issued(IssueReason::Named), Some(place))
             }
-            OutboxTopic::GiftPassedOn { place, .. } => (
-                Occasion::Given(TicketNumber {
-                    order: entry.subject,
-                    place,
-                }),
-                Some(place),
-            ),
+            OutboxTopic::GiftPassedOn { place, .. } => {
+                (Occasion::Given(ticket(place)), Some(place))
+            }
             OutboxTopic::EventMoved => (Occasion::Moved, None),
             OutboxTopic::GiftMoved { place } => (Occasion::Moved, Some(place)),
             OutboxTopic::Given { place, .. } => (Occasion::Issued(IssueReason::Gift), Some(place)),
             OutboxTopic::Reminder if sale.phase() == Phase::Closed => return None,
-            OutboxTopic::Reminder => (
-                Occasion::Reminder {
-                    opens_at_ms: sale.reminder_times().map_or(0, |(_, opens_ms)| opens_ms),
-                },
-                None,
-            ),
+            OutboxTopic::Reminder => {
+                let opens_at_ms = sale.reminder_times().map_or(0, |(_, opens_ms)| opens_ms);
+                (Occasion::Reminder { opens_at_ms }, None)
+            }
             OutboxTopic::Admitted { until_ms } => (Occasion::YourTurn { until_ms }, None),
             OutboxTopic::AvailableAgain { until_ms } => (Occasion::WaitingList { until_ms }, None),
             _ => return None,
         };
+        let schedule = sale.after_sale_header().schedule;
         let mut facts = Facts {
             occasion,
             at_ms: entry.at_ms,
-            starts_at_ms: sale
-                .desk()
-                .schedule
-                .as_ref()
-                .and_then(|schedule| schedule.starts_at_ms),
+            starts_at_ms: schedule.and_then(|schedule| schedule.starts_at_ms),
             ..Facts::default()
         };
         if let Some(hold) = &hold {
@@ -230,9 +220,9 @@ impl Facts {
         Some(facts)
     }
 
-    pub fn open(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
+    pub(crate) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
         for ticket in &mut self.tickets {
-            ticket.holder = decryptor.open(ticket.sealed_holder.as_ref())?.name;
+            ticket.holder = decryptor.open(ticket.encrypted_holder.as_ref())?.name;
         }
         Ok(())
     }
@@ -248,10 +238,10 @@ impl Facts {
         let is_buyer = !entry.what.is_for_guest();
         let mut tickets = tickets_of(sale, order.id);
         let bill = is_buyer.then(|| bill(sale, order, &tickets)).flatten();
-        tickets.retain(|one| place.is_none_or(|place| place == one.ticket.number.place));
+        tickets.retain(|item| place.is_none_or(|place| place == item.ticket.number.place));
         let starts = tickets
             .iter()
-            .filter_map(|one| Some((one.ticket.place.section, one.terms.own_start_ms?)));
+            .filter_map(|item| Some((item.ticket.place.section, item.terms.own_start_ms?)));
         self.own_starts_ms = starts.collect();
         if tickets.is_empty() {
             self.own_starts_ms = own_starts_of(sale, &order.seats);
@@ -263,11 +253,11 @@ impl Facts {
             .any(|(section, _)| slots.iter().any(|slot| slot.section == *section));
         let count = tickets.len();
         if self.occasion.has_codes() {
-            tickets.retain(|one| {
-                let record = sale.stub(one.ticket.number);
+            tickets.retain(|item| {
+                let record = sale.ticket_record(item.ticket.number);
                 record.is_none_or(|record| record.offer.is_none() && !(is_buyer && record.is_given))
             });
-            // The buyer hears of a move even if others have all the tickets, because the refund is the buyer's.
+            // The buyer is notified of a move even after giving away every ticket, because any refund goes to them.
             if count == 0
                 || tickets.is_empty() && !(is_buyer && matches!(self.occasion, Occasion::Moved))
             {
@@ -281,10 +271,10 @@ impl Facts {
             is_season: sale.season(order.id).is_some(),
             is_refunded: sale.case(order.id).is_some_and(|case| case.returned > 0),
             has_hidden_tickets: tickets.len() < count,
-            refund_until_ms: match sale.desk().fate {
+            refund_until_ms: match sale.after_sale_header().fate {
                 EventStatus::Postponed {
                     answer_until_ms, ..
-                } if sale.is_excused(order.id, entry.at_ms) => Some(answer_until_ms),
+                } if sale.has_full_refund(order.id, entry.at_ms) => Some(answer_until_ms),
                 _ => None,
             },
         });
@@ -325,17 +315,13 @@ fn rebooking_credit(sale: &Sale, order: OrderId) -> Option<i64> {
 
 fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
     let priced = sale.price_of_order(order);
-    let (priced, mut known) = (priced.as_ref(), BTreeMap::new());
-    let tickets = sale
-        .tickets(order)
-        .unwrap_or_default()
-        .into_iter()
-        .enumerate();
-    Vec::from_iter(tickets.map(|(index, ticket)| {
+    let (priced, mut cache) = (priced.as_ref(), BTreeMap::new());
+    let tickets = sale.tickets(order).unwrap_or_default();
+    Vec::from_iter(tickets.into_iter().enumerate().map(|(index, ticket)| {
         let (refunds, refunds_fees) = sale.refund_terms(&ticket);
         // An exchange can have ended some tiers for single tickets.
         let ends_ms = Vec::from_iter(refunds.iter().map(|(end_ms, _)| *end_ms));
-        let terms = known
+        let terms = cache
             .entry((ticket.place.section, ticket.kind, ends_ms))
             .or_insert_with(|| {
                 let kind =
@@ -359,7 +345,7 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
             ticket,
             terms: Arc::clone(terms),
             price: priced.and_then(|priced| Some(priced.price.tickets.get(index)?.price)),
-            sealed_holder: sale.holder(ticket.number).cloned(),
+            encrypted_holder: sale.holder(ticket.number).cloned(),
             holder: String::new(),
         }
     }))
@@ -367,10 +353,10 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
 
 /// Returns when the gates admit a section's tickets of one type, or of any.
 fn entry_periods(sale: &Sale, section: u16, kind: Option<&str>) -> BTreeSet<(u64, u64)> {
-    let is_named = |named: &String| kind.is_none_or(|kind| named.eq_ignore_ascii_case(kind));
+    let matches = |id: &String| kind.is_none_or(|kind| id.eq_ignore_ascii_case(kind));
     let rules = sale.policy().entry.ways.iter().filter(|rule| {
         (rule.sections.is_empty() || rule.sections.contains(&section))
-            && (rule.types.is_empty() || rule.types.iter().any(is_named))
+            && (rule.types.is_empty() || rule.types.iter().any(matches))
     });
     rules.map(|rule| (rule.from_ms, rule.until_ms)).collect()
 }
@@ -389,12 +375,8 @@ fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
 }
 
 fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> Option<u64> {
-    let slot = sale
-        .policy()
-        .inventory
-        .slots
-        .iter()
-        .find(|slot| slot.section == section);
+    let slots = &sale.policy().inventory.slots;
+    let slot = slots.iter().find(|slot| slot.section == section);
     let first_ms = entry_ms.first().map(|(from_ms, _)| *from_ms);
     let later_ms = first_ms.filter(|from_ms| *from_ms > sale.section_starts_ms(section));
     slot.map(|slot| slot.starts_ms)
@@ -404,24 +386,18 @@ fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> O
 
 fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
     let priced = sale.price_of_order(order.id)?;
-    let (price, premium) = (
-        price_message(&priced, order.channel),
-        sale.premium(order.id),
-    );
+    let price = price_message(&priced, order.channel);
+    let premium = sale.premium(order.id);
     let mut lines = BTreeMap::new();
-    for one in tickets {
+    for item in tickets {
         *lines
-            .entry((one.terms.names.clone(), one.price.unwrap_or(0)))
+            .entry((item.terms.names.clone(), item.price.unwrap_or(0)))
             .or_default() += 1;
     }
-    let vouchers = sale
-        .funds(order.id)
-        .into_iter()
-        .filter(|fund| matches!(fund.source, Source::Voucher { .. }));
-    let is_exchange = matches!(
-        purchase_occasion(sale, order),
-        Occasion::Issued(IssueReason::Exchange)
-    );
+    let funds = sale.funds(order.id).into_iter();
+    let vouchers = funds.filter(|fund| matches!(fund.source, Source::Voucher { .. }));
+    let occasion = purchase_occasion(sale, order);
+    let is_exchange = matches!(occasion, Occasion::Issued(IssueReason::Exchange));
     let charged = match sale.payment(order.id) {
         Some(payment) => Some(payment.money.amount),
         // A seller's refunds are negative, and follow what it collected.
@@ -434,11 +410,7 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
         for_exchange: charged.filter(|_| is_exchange).map_or(0, |it| it - credit),
         currency: price.currency,
         tickets: lines,
-        fees: price
-            .fees
-            .into_iter()
-            .map(|fee| (fee.name, fee.amount))
-            .collect(),
+        fees: Vec::from_iter(price.fees.into_iter().map(|fee| (fee.name, fee.amount))),
         premium,
         tax: price.tax,
         is_tax_added: !priced.by.list.taxes.included,

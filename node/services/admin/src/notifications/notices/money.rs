@@ -1,8 +1,8 @@
-//! The price and the refund terms of a notice.
+//! Writes the price and the refund terms in an email or SMS.
 
 use domain::policy::RefundTier;
 use domain::price::WHOLE_PPM;
-use onsale_api::ledger::shown;
+use onsale_api::ledger::format_amount;
 use post::PriceLine;
 
 use super::Writer;
@@ -18,19 +18,14 @@ impl Writer<'_> {
     }
 
     pub(super) fn amount(&self, amount: i64) -> String {
-        shown(amount, self.currency())
+        format_amount(amount, self.currency())
     }
 
-    /// Writes a price in the terms of the price list, which may add tax to it.
+    /// Formats a ticket's price, and says so if tax is added to it.
     pub(super) fn ticket_price(&self, price: i64) -> String {
-        let amount = self.amount(price);
-        if self
-            .bill()
-            .is_some_and(|bill| bill.is_tax_added && bill.tax > 0)
-        {
-            return self
-                .language
-                .fill("price.before_tax", &[("amount", &amount)]);
+        let (amount, language) = (self.amount(price), self.language);
+        if self.bill().is_some_and(|it| it.is_tax_added && it.tax > 0) {
+            return language.fill("price.before_tax", &[("amount", &amount)]);
         }
         amount
     }
@@ -49,17 +44,13 @@ impl Writer<'_> {
             |key: &str, amount: i64| (amount != 0).then(|| line(self.language.text(key), amount));
         let tickets = bill.tickets.iter();
         let mut lines = Vec::from_iter(tickets.map(|((names, price), count)| {
-            line(
-                &format!("{count} × {}", self.type_name(names)),
-                price * count,
-            )
+            let label = format!("{count} × {}", self.type_name(names));
+            line(&label, price * count)
         }));
-        let fees = bill.fees.iter().filter(|(_, amount)| *amount != 0);
-        lines.extend(
-            fees.map(|(name, amount)| {
-                line(self.head.performance.translate(name, self.tag), *amount)
-            }),
-        );
+        for (name, amount) in bill.fees.iter().filter(|(_, amount)| *amount != 0) {
+            let label = self.context.performance.translate(name, self.tag);
+            lines.push(line(label, *amount));
+        }
         lines.extend(optional("price.premium", bill.premium));
         lines.extend(optional("price.tax", bill.tax).filter(|_| bill.is_tax_added));
         lines.push(PriceLine {
@@ -73,20 +64,16 @@ impl Writer<'_> {
     }
 
     pub(super) fn refund_terms(&self) -> Vec<String> {
-        let (Some(purchase), Some(bill)) = (
-            &self.facts.purchase,
-            self.bill().filter(|bill| bill.total > 0),
-        ) else {
+        let bill = self.bill().filter(|bill| bill.total > 0);
+        let (Some(purchase), Some(bill)) = (&self.facts.purchase, bill) else {
             return Vec::new();
         };
         let (language, mut lines) = (self.language, Vec::new());
         if let Some(until_ms) = purchase.refund_until_ms {
-            lines.push(language.fill(
-                "terms.moved",
-                &[("time", &self.date("date.short", until_ms))],
-            ));
+            let time = self.date("date.short", until_ms);
+            lines.push(language.fill("terms.moved", &[("time", &time)]));
         }
-        let mut distinct = Vec::from_iter(self.facts.tickets.iter().map(|one| &*one.terms));
+        let mut distinct = Vec::from_iter(self.facts.tickets.iter().map(|item| &*item.terms));
         distinct.dedup();
         let is_uniform = distinct
             .windows(2)
@@ -107,11 +94,9 @@ impl Writer<'_> {
                 lines.push(line);
             }
         }
-        lines.extend(
-            purchase
-                .is_season
-                .then(|| language.text("terms.season").to_owned()),
-        );
+        if purchase.is_season {
+            lines.push(language.text("terms.season").to_owned());
+        }
         lines
     }
 
@@ -141,10 +126,8 @@ impl Writer<'_> {
                 if until_ms <= from_ms {
                     return Vec::new();
                 }
-                lines.push(language.fill(
-                    "terms.full",
-                    &[("time", &self.date("date.short", until_ms))],
-                ));
+                let time = self.date("date.short", until_ms);
+                lines.push(language.fill("terms.full", &[("time", &time)]));
                 break;
             }
             let key = if tier.share_ppm == WHOLE_PPM && tier.fee == 0 {

@@ -1,10 +1,10 @@
-//! The notices about a bank transfer or a pending debit, which has no order yet.
+//! Writes the messages about a slow payment: a bank transfer or a pending debit, which has no order yet.
 
 use domain::after_sale::SlowStage;
 use domain::ids::OrderId;
 use domain::policy::BankAccount;
 use domain::{Money, Payment};
-use onsale_api::ledger::shown;
+use onsale_api::ledger::format_amount;
 use post::About;
 
 use super::Writer;
@@ -13,16 +13,16 @@ use super::Writer;
 pub struct SlowPayment {
     pub stage: SlowStage,
     pub order: OrderId,
-    /// What is still to be paid.
+    /// The amount that is still to be paid.
     pub due: Money,
-    /// `None` if the seats are no longer kept.
+    /// The deadline, or `None` if the seats are no longer held.
     pub until_ms: Option<u64>,
     /// The account and the reference.
     pub transfer: Option<(BankAccount, String)>,
 }
 
 impl SlowPayment {
-    pub fn of(
+    pub fn new(
         payment: &Payment,
         stage: SlowStage,
         at_ms: u64,
@@ -59,7 +59,7 @@ impl Writer<'_> {
             (Failed, None) if payment.until_ms.is_some() => ("debit_failed", None),
             (Failed, None) => ("debit_failed_late", None),
         };
-        let amount = shown(payment.due.amount, payment.due.currency());
+        let amount = format_amount(payment.due.amount, payment.due.currency());
         let rows = transfer.into_iter().flat_map(|(account, reference)| {
             [
                 ("bank.amount", amount.clone()),

@@ -1,4 +1,4 @@
-//! A sample of every occasion. With `EMAIL_SAMPLES=DIRECTORY`, the first test also writes them to files.
+//! Renders and checks a sample of every kind of email and SMS. Set `EMAIL_SAMPLES=DIRECTORY` to also save the samples.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use tickets::EventKey;
 
 use super::facts::{Bill, Purchase, Terms, TicketFacts};
 use super::*;
-use crate::notifications::letterhead::Stationery;
+use crate::notifications::context::Resources;
 
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
@@ -25,7 +25,7 @@ const START_MS: u64 = 1_930_156_200_000;
 const NOW_MS: u64 = START_MS - 30 * DAY_MS;
 const ORDER: OrderId = OrderId(0x01a2_b710_7ad6_7e8e_b64b_5400_ee5c_be77);
 
-fn head() -> Letterhead {
+fn context() -> RenderContext {
     let seats = (18..50).map(|number| Seat {
         number: format!("{number}"),
         ..Seat::default()
@@ -42,9 +42,9 @@ fn head() -> Letterhead {
     let mut profile = Profile::default();
     profile.name = "Riverside Company".into();
     profile.email = "tickets@riverside.example".into();
-    Letterhead {
+    RenderContext {
         event_id: 7,
-        trials: 0,
+        resets: 0,
         test_mode: false,
         map: Arc::new(SeatMap {
             sections,
@@ -62,7 +62,7 @@ fn head() -> Letterhead {
             ..Performance::default()
         },
         profile,
-        stationery: Arc::new(Stationery::new(&post::Config::default()).unwrap()),
+        resources: Arc::new(Resources::new(&post::Config::default()).unwrap()),
     }
 }
 
@@ -72,14 +72,12 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
         .map(|(tag, name)| (tag.to_owned(), name.to_owned()))
         .to_vec();
     let tier = |before_ms: u64, share_ppm, fee| {
-        (
-            START_MS - before_ms,
-            RefundTier {
-                before_ms,
-                share_ppm,
-                fee,
-            },
-        )
+        let tier = RefundTier {
+            before_ms,
+            share_ppm,
+            fee,
+        };
+        (START_MS - before_ms, tier)
     };
     let terms = Arc::new(Terms {
         names: names.clone(),
@@ -105,7 +103,7 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
         },
         terms: Arc::clone(&terms),
         price: Some(4_500),
-        sealed_holder: None,
+        encrypted_holder: None,
         holder: String::new(),
     });
     let count = i64::from(count);
@@ -151,169 +149,107 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
         purchase: None,
         ..facts(occasion, count)
     };
-    let reversal = |left, change: fn(&mut Reversal)| {
+    let reversal = |remaining, change: fn(&mut Reversal)| {
         let mut reversal = Reversal {
             reason: ReversalReason::Requested,
             tickets: 1,
             ..Reversal::default()
         };
         change(&mut reversal);
-        facts(Occasion::Reversal(reversal, EventStatus::AsPlanned), left)
+        facts(
+            Occasion::Reversal(reversal, EventStatus::AsPlanned),
+            remaining,
+        )
     };
-    let stranded = Reversal {
+    let to_voucher = Reversal {
         to_voucher: 4_500,
         ..Reversal::default()
     };
-    let (ticket, until_ms) = (
-        TicketNumber {
-            order: 41,
-            place: 0,
-        },
-        NOW_MS + HOUR_MS / 4,
-    );
+    let ticket = TicketNumber {
+        order: 41,
+        place: 0,
+    };
+    let until_ms = NOW_MS + HOUR_MS / 4;
+    let opens_at_ms = until_ms;
+
+    let confirmation = facts(Occasion::Confirmation, 2);
+    let reissue = issued(IssueReason::Replaced);
+    let gift_sent = facts(Occasion::Given(ticket), 1);
+    let gift_received = guest(Occasion::Issued(IssueReason::Gift), 1);
+    let offer = facts(Occasion::Offered(ticket, 4_000), 1);
+    let withdrawal = issued(IssueReason::Withdrawn);
+    let resale_purchase = issued(IssueReason::Resale);
+    let resale = reversal(0, |it| {
+        (it.by_partner, it.resale_profit) = (4_500, Some(500))
+    });
+    let provider = reversal(1, |it| it.to_provider = 4_500);
+    let mut transfer = provider.clone();
+    transfer.is_bank_transfer = true;
+    let dispute = reversal(0, |it| (it.to_provider, it.on_hold) = (4_500, 4_500));
+    let cash = reversal(0, |it| it.by_partner = 4_500);
+    let voucher = reversal(0, |it| it.to_voucher = 4_500);
+    let payout = facts(Occasion::Reversal(to_voucher, EventStatus::Cancelled), 0);
+    let exchange = reversal(0, |it| (it.by_partner, it.credit) = (500, 4_000));
+    let goodwill = reversal(1, |it| {
+        (it.reason, it.tickets, it.by_partner) = (ReversalReason::Goodwill, 0, 500)
+    });
+    let void = reversal(1, |it| it.reason = ReversalReason::Voided);
+    let chargeback = reversal(0, |it| it.reason = ReversalReason::Dispute);
+    let reminder = guest(Occasion::Reminder { opens_at_ms }, 0);
+    let admission = guest(Occasion::YourTurn { until_ms }, 0);
+    let waiting_list = guest(Occasion::WaitingList { until_ms }, 0);
+    let rescheduling = facts(Occasion::Moved, 1);
+    let cancellation = facts(Occasion::Cancelled, 0);
     vec![
-        (
-            "confirmation",
-            facts(Occasion::Confirmation, 2),
-            "The total is 94.00 EUR",
-        ),
+        ("confirmation", confirmation, "The total is 94.00 EUR"),
         ("named", issued(IssueReason::Named), "now has a name"),
         ("season", issued(IssueReason::Season), "season ticket"),
         ("exchange", issued(IssueReason::Exchange), "Your exchange"),
-        (
-            "reissue",
-            issued(IssueReason::Replaced),
-            "old code no longer works",
-        ),
-        (
-            "gift-given",
-            facts(Occasion::Given(ticket), 1),
-            "(Stalls, Row 6, Seat 18)",
-        ),
-        (
-            "gift-received",
-            guest(Occasion::Issued(IssueReason::Gift), 1),
-            "been given a ticket",
-        ),
-        (
-            "resale-offered",
-            facts(Occasion::Offered(ticket, 4_000), 1),
-            "at 40.00 EUR",
-        ),
-        (
-            "resale-withdrawn",
-            issued(IssueReason::Withdrawn),
-            "no longer for sale",
-        ),
-        (
-            "resale-bought",
-            issued(IssueReason::Resale),
-            "bought a resale ticket",
-        ),
-        (
-            "resale-sold",
-            reversal(0, |it| {
-                (it.by_partner, it.resale_profit) = (4_500, Some(500))
-            }),
-            "profit of 5.00",
-        ),
-        (
-            "refund-provider",
-            reversal(1, |it| it.to_provider = 4_500),
-            "on its way",
-        ),
-        (
-            "refund-transfer",
-            Facts {
-                is_bank_transfer: true,
-                ..reversal(1, |it| it.to_provider = 4_500)
-            },
-            "by bank transfer",
-        ),
-        (
-            "refund-disputed",
-            reversal(0, |it| (it.to_provider, it.on_hold) = (4_500, 4_500)),
-            "on hold",
-        ),
-        (
-            "refund-cash",
-            reversal(0, |it| it.by_partner = 4_500),
-            "where you paid",
-        ),
-        (
-            "refund-voucher",
-            reversal(0, |it| it.to_voucher = 4_500),
-            "credited to your voucher",
-        ),
-        (
-            "refund-payout",
-            facts(Occasion::Reversal(stranded, EventStatus::Cancelled), 0),
-            "balance paid out",
-        ),
-        (
-            "refund-exchange",
-            reversal(0, |it| (it.by_partner, it.credit) = (500, 4_000)),
-            "difference",
-        ),
-        (
-            "refund-goodwill",
-            reversal(1, |it| {
-                (it.reason, it.tickets, it.by_partner) = (ReversalReason::Goodwill, 0, 500)
-            }),
-            "does not cancel",
-        ),
-        (
-            "voided",
-            reversal(1, |it| it.reason = ReversalReason::Voided),
-            "without a refund",
-        ),
-        (
-            "chargeback",
-            reversal(0, |it| it.reason = ReversalReason::Dispute),
-            "after a chargeback",
-        ),
-        (
-            "reminder",
-            guest(
-                Occasion::Reminder {
-                    opens_at_ms: until_ms,
-                },
-                0,
-            ),
-            "19:45",
-        ),
-        (
-            "your-turn",
-            guest(Occasion::YourTurn { until_ms }, 0),
-            "until 19:45 (Europe/Berlin)",
-        ),
-        (
-            "waiting-list",
-            guest(Occasion::WaitingList { until_ms }, 0),
-            "available again",
-        ),
-        ("new-date", facts(Occasion::Moved, 1), "ask for a refund by"),
-        (
-            "new-venue",
-            facts(Occasion::Moved, 1),
-            "moved to The Playhouse",
-        ),
-        (
-            "cancellation",
-            facts(Occasion::Cancelled, 0),
-            "has been cancelled",
-        ),
+        ("reissue", reissue, "old code no longer works"),
+        ("gift-given", gift_sent, "(Stalls, Row 6, Seat 18)"),
+        ("gift-received", gift_received, "been given a ticket"),
+        ("resale-offered", offer, "at 40.00 EUR"),
+        ("resale-withdrawn", withdrawal, "no longer for sale"),
+        ("resale-bought", resale_purchase, "bought a resale ticket"),
+        ("resale-sold", resale, "profit of 5.00"),
+        ("refund-provider", provider, "on its way"),
+        ("refund-transfer", transfer, "by bank transfer"),
+        ("refund-disputed", dispute, "on hold"),
+        ("refund-cash", cash, "where you paid"),
+        ("refund-voucher", voucher, "credited to your voucher"),
+        ("refund-payout", payout, "balance paid out"),
+        ("refund-exchange", exchange, "difference"),
+        ("refund-goodwill", goodwill, "does not cancel"),
+        ("voided", void, "without a refund"),
+        ("chargeback", chargeback, "after a chargeback"),
+        ("reminder", reminder, "19:45"),
+        ("your-turn", admission, "until 19:45 (Europe/Berlin)"),
+        ("waiting-list", waiting_list, "available again"),
+        ("new-date", rescheduling.clone(), "ask for a refund by"),
+        ("new-venue", rescheduling, "moved to The Playhouse"),
+        ("cancellation", cancellation, "has been cancelled"),
     ]
+}
+
+fn render(name: &str, facts: &Facts, context: &RenderContext, tag: &str) -> (Email, String) {
+    let email = write(facts, context, &ada(tag), Format::Email).email();
+    let sms = write(facts, context, &ada(tag), Format::Sms).sms();
+    if let Some(directory) = std::env::var_os("EMAIL_SAMPLES") {
+        save(&Path::new(&directory).join(tag).join(name), &email, &sms);
+    }
+    (email, sms)
+}
+
+fn email_as(format: Format, facts: &Facts) -> Email {
+    write(facts, &context(), &ada(""), format).email()
 }
 
 fn save(directory: &Path, email: &Email, sms: &str) {
     std::fs::create_dir_all(directory).unwrap();
     let save = |name: &str, bytes: &[u8]| std::fs::write(directory.join(name), bytes).unwrap();
     save("email.html", email.standalone_html().as_bytes());
-    save(
-        "email.txt",
-        format!("{}\n\n{}", email.subject, email.text).as_bytes(),
-    );
+    let text = format!("{}\n\n{}", email.subject, email.text);
+    save("email.txt", text.as_bytes());
     save("sms.txt", sms.as_bytes());
     for file in &email.attachments {
         save(&file.name, &file.bytes);
@@ -326,9 +262,9 @@ fn calendar(email: &Email) -> &str {
 
 #[test]
 fn email_samples_say_what_happened_and_when() {
-    let mut head = head();
+    let mut context = context();
     for (name, facts, words) in samples() {
-        head.performance.last_move = Some(Move {
+        context.performance.last_move = Some(Move {
             number: 1,
             previous_starts_at_ms: (name == "new-date").then_some((START_MS - 7 * DAY_MS) as i64),
             previous_venue: (name == "new-venue").then(|| "Town Hall".into()),
@@ -338,34 +274,20 @@ fn email_samples_say_what_happened_and_when() {
             ("zh-CN", "2031年3月1日 19:30", "正在原路", "退款"),
         ];
         for (tag, date, under_way, refund) in languages {
-            let email = write(&facts, &head, &ada(tag), Format::Email).email();
-            let sms = write(&facts, &head, &ada(tag), Format::Sms).sms();
-            if let Some(directory) = std::env::var_os("EMAIL_SAMPLES") {
-                save(&Path::new(&directory).join(tag).join(name), &email, &sms);
-            }
-            assert!(
-                email.subject.contains(date) && sms.contains(date),
-                "{name}: {sms}"
-            );
+            let (email, sms) = render(name, &facts, &context, tag);
+            assert!(email.subject.contains(date), "{name}: {}", email.subject);
+            assert!(sms.contains(date), "{name}: {sms}");
             for text in [&email.text, &email.html, &sms] {
                 assert!(tag != "en" || text.contains(words), "{name}: {text}");
-                assert_eq!(
-                    text.contains(under_way),
-                    name == "refund-provider",
-                    "{text}"
-                );
+                let is_under_way = name == "refund-provider";
+                assert_eq!(text.contains(under_way), is_under_way, "{text}");
                 assert!(name != "chargeback" || !text.contains(refund), "{text}");
                 assert!(facts.purchase.is_some() || !text.contains("EUR"), "{text}");
             }
-            let has_pdf = email
-                .attachments
-                .iter()
-                .any(|file| file.bytes.starts_with(b"%PDF"));
-            assert_eq!(
-                [has_pdf, !email.inline.is_empty()],
-                [facts.occasion.has_codes(); 2],
-                "{name}"
-            );
+            let (files, has_codes) = (&email.attachments, facts.occasion.has_codes());
+            let has_pdf = files.iter().any(|file| file.bytes.starts_with(b"%PDF"));
+            assert_eq!(has_pdf, has_codes, "{name}");
+            assert_eq!(!email.inline.is_empty(), has_codes, "{name}");
         }
     }
 }
@@ -379,7 +301,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
         bic: String::new(),
         bank_name: "Uferbank".into(),
     };
-    let (head, week_ms) = (head(), Some(NOW_MS + 7 * DAY_MS));
+    let (context, week_ms) = (context(), Some(NOW_MS + 7 * DAY_MS));
     for (name, stage, until_ms, words) in [
         ("transfer", Started, week_ms, "Please transfer 94.00 EUR"),
         ("transfer-reminder", Reminder, week_ms, "6 Feb"),
@@ -405,11 +327,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
         };
         let is_expected = is_transfer && !matches!(stage, Lapsed | Cancelled);
         for tag in ["en", "zh-CN"] {
-            let email = write(&facts, &head, &ada(tag), Format::Email).email();
-            let sms = write(&facts, &head, &ada(tag), Format::Sms).sms();
-            if let Some(directory) = std::env::var_os("EMAIL_SAMPLES") {
-                save(&Path::new(&directory).join(tag).join(name), &email, &sms);
-            }
+            let (email, sms) = render(name, &facts, &context, tag);
             for text in [&email.text, &email.html, &sms] {
                 assert!(tag != "en" || text.contains(words), "{name}: {text}");
                 let has = ["DE89 3704 0044 0532 0130 00", "RF18 5390 0754 7034"]
@@ -424,8 +342,8 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
 
 #[test]
 fn confirmation_has_seats_price_and_open_refund_tiers() {
-    let (facts, head) = (facts(Occasion::Confirmation, 2), head());
-    let text = write(&facts, &head, &ada(""), Format::Text).email().text;
+    let (facts, context) = (facts(Occasion::Confirmation, 2), context());
+    let text = email_as(Format::Text, &facts).text;
     for words in [
         "Twelfth Night\nSaturday, 1 March 2031, 19:30\nThe Playhouse\n",
         "2. Stalls, Row 6, Seat 19\n   Ticket type: Adult\n   Ticket number: 42-2-",
@@ -435,13 +353,13 @@ fn confirmation_has_seats_price_and_open_refund_tiers() {
     ] {
         assert!(text.contains(words), "{words} is not in {text}");
     }
-    let sms = write(&facts, &head, &Person::default(), Format::Sms).sms();
+    let sms = write(&facts, &context, &Person::default(), Format::Sms).sms();
     assert!(sms.is_ascii() && sms.len() <= 160, "{sms}");
 }
 
 #[test]
 fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
-    let mut head = head();
+    let mut context = context();
     for (occasion, expected) in [
         (
             Occasion::Confirmation,
@@ -450,15 +368,13 @@ fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
         (Occasion::Moved, ["SEQUENCE:1", "DTSTART:20310302T183000Z"]),
         (Occasion::Cancelled, ["SEQUENCE:2", "STATUS:CANCELLED"]),
     ] {
-        let email = write(&facts(occasion, 1), &head, &ada(""), Format::Email).email();
+        let email = write(&facts(occasion, 1), &context, &ada(""), Format::Email).email();
         let file = calendar(&email);
         assert!(expected.iter().all(|line| file.contains(line)), "{file}");
-        assert!(
-            file.contains("07-0-1\r\n") && !file.contains("shop.example"),
-            "{file}"
-        );
-        head.performance.starts_at_ms = Some((START_MS + DAY_MS) as i64);
-        head.performance.last_move = Some(Move {
+        assert!(file.contains("07-0-1\r\n"), "{file}");
+        assert!(!file.contains("shop.example"), "{file}");
+        context.performance.starts_at_ms = Some((START_MS + DAY_MS) as i64);
+        context.performance.last_move = Some(Move {
             number: 1,
             ..Move::default()
         });
@@ -469,7 +385,7 @@ fn calendar_entry_keeps_its_id_through_a_move_and_a_cancellation() {
 fn full_refund_after_a_move_hides_the_tiers_that_end_before_it() {
     let mut facts = facts(Occasion::Confirmation, 1);
     facts.purchase.as_mut().unwrap().refund_until_ms = Some(START_MS - 2 * DAY_MS);
-    let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
+    let text = email_as(Format::Text, &facts).text;
     assert!(text.contains("50%") && !text.contains("80%"), "{text}");
 }
 
@@ -478,25 +394,17 @@ fn default_terms_promise_a_refund_only_until_the_start() {
     let mut facts = facts(Occasion::Confirmation, 1);
     Arc::make_mut(&mut facts.tickets[0].terms).refunds =
         vec![(START_MS + DAY_MS, RefundTier::UNTIL_END)];
-    let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
-    assert!(
-        text.contains("Until 1 Mar 2031 19:30: full") && !text.contains("No refund"),
-        "{text}"
-    );
+    let text = email_as(Format::Text, &facts).text;
+    assert!(text.contains("Until 1 Mar 2031 19:30: full"), "{text}");
+    assert!(!text.contains("No refund"), "{text}");
 }
 
 #[test]
 fn exchange_names_what_was_charged() {
     let mut facts = facts(Occasion::Issued(IssueReason::Exchange), 1);
-    facts
-        .purchase
-        .as_mut()
-        .unwrap()
-        .bill
-        .as_mut()
-        .unwrap()
-        .for_exchange = 200;
-    let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
+    let purchase = facts.purchase.as_mut().unwrap();
+    purchase.bill.as_mut().unwrap().for_exchange = 200;
+    let text = email_as(Format::Text, &facts).text;
     assert!(text.contains("including any fee: 2.00 EUR"), "{text}");
 }
 
@@ -506,7 +414,7 @@ fn slot_ticket_has_its_own_time() {
     facts.own_starts_ms.insert((0, slot_ms));
     let terms = Arc::make_mut(&mut facts.tickets[0].terms);
     (terms.own_start_ms, terms.entry_ms) = (Some(slot_ms), [(slot_ms, slot_ms + HOUR_MS)].into());
-    let email = write(&facts, &head(), &ada(""), Format::Email).email();
+    let email = email_as(Format::Email, &facts);
     assert_eq!(email.subject, "Your order: Twelfth Night, 9 Jun 2031 20:30");
     assert!(
         email.text.contains("Entry: 9 Jun 2031 20:30 – 21:30") && !email.text.contains("March")
@@ -514,7 +422,7 @@ fn slot_ticket_has_its_own_time() {
     assert!(calendar(&email).contains("DTSTART:20310609T183000Z"));
 
     (facts.occasion, facts.has_slots) = (Occasion::Moved, true);
-    let sms = write(&facts, &head(), &ada(""), Format::Sms).sms();
+    let sms = write(&facts, &context(), &ada(""), Format::Sms).sms();
     assert!(sms.contains("9 Jun") && !sms.contains("has moved"), "{sms}");
 }
 
@@ -524,24 +432,22 @@ fn pass_keeps_the_first_day_beside_a_later_day_ticket() {
     facts.own_starts_ms.insert((0, START_MS + DAY_MS));
     Arc::make_mut(&mut facts.tickets[0].terms).is_pass = true;
     Arc::make_mut(&mut facts.tickets[1].terms).own_start_ms = Some(START_MS + DAY_MS);
-    let email = write(&facts, &head(), &ada(""), Format::Text).email();
+    let email = email_as(Format::Text, &facts);
     assert_eq!(email.subject, "Your order: Twelfth Night, 1 Mar 2031 19:30");
 }
 
 #[test]
 fn season_ticket_promises_no_partial_refund() {
     let facts = facts(Occasion::Issued(IssueReason::Season), 1);
-    let text = write(&facts, &head(), &ada(""), Format::Text).email().text;
-    assert!(
-        text.contains("as a whole") && !text.contains("80%"),
-        "{text}"
-    );
+    let text = email_as(Format::Text, &facts).text;
+    assert!(text.contains("as a whole"), "{text}");
+    assert!(!text.contains("80%"), "{text}");
 }
 
 #[test]
-fn typed_text_stays_text() {
-    let (mut head, mut to, mut facts) = (head(), ada(""), facts(Occasion::Confirmation, 1));
-    let (performance, profile) = (&mut head.performance, &mut head.profile);
+fn user_input_is_escaped() {
+    let (mut context, mut to, mut facts) = (context(), ada(""), facts(Occasion::Confirmation, 1));
+    let (performance, profile) = (&mut context.performance, &mut context.profile);
     let holder = &mut facts.tickets[0].holder;
     for field in [
         &mut performance.name,
@@ -554,25 +460,16 @@ fn typed_text_stays_text() {
         *field = "\"><script>{amount}\r\nBcc: x".into();
     }
     to.order_url = "javascript://%0Aalert(1)".into();
-    let email = write(&facts, &head, &to, Format::Email).email();
+    let email = write(&facts, &context, &to, Format::Email).email();
     assert!(!email.html.contains("<script") && !email.html.contains("javascript"));
-    assert!(
-        email
-            .html
-            .contains("order for &quot;&gt;&lt;script&gt;{amount}")
-    );
+    let escaped = "order for &quot;&gt;&lt;script&gt;{amount}";
+    assert!(email.html.contains(escaped));
     assert!(!email.subject.contains('\n') && !email.from_name.contains('\n'));
 }
 
 #[test]
 fn large_order_leaves_further_tickets_to_the_pdf() {
-    let email = write(
-        &facts(Occasion::Confirmation, 23),
-        &head(),
-        &ada(""),
-        Format::Email,
-    )
-    .email();
+    let email = email_as(Format::Email, &facts(Occasion::Confirmation, 23));
     assert_eq!(email.inline.len(), NoticeTicket::SHOWN_MAX);
     assert!(email.html.contains("attached PDF: 3.") && email.html.len() < 50_000);
 }
@@ -595,7 +492,7 @@ fn closed_sale_sends_no_reminder() {
         what: OutboxTopic::Reminder,
         delivered: 0,
     };
-    assert!(Facts::of(&sale, reminder, None).is_some());
+    assert!(Facts::read(&sale, reminder, None).is_some());
     let close = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
@@ -604,5 +501,5 @@ fn closed_sale_sends_no_reminder() {
         command: Command::CloseSale,
     };
     let outcome = sale.apply(NOW_MS, &close, &mut Vec::new());
-    assert!(Facts::of(&sale, reminder, None).is_none(), "{outcome:?}");
+    assert!(Facts::read(&sale, reminder, None).is_none(), "{outcome:?}");
 }

@@ -1,4 +1,4 @@
-//! The tickets of a notice, for its body and as the pages of its PDF.
+//! Renders the tickets of an email, both for its body and as the pages of its PDF.
 
 use domain::after_sale::GroupStage;
 use post::NoticeTicket;
@@ -10,9 +10,9 @@ use super::{Format, Writer};
 impl Writer<'_> {
     pub(super) fn tickets(&self) -> Vec<NoticeTicket> {
         let has_several_dates = self.starts().len() > 1;
-        Vec::from_iter(self.facts.tickets.iter().enumerate().map(|(index, one)| {
-            let mut ticket = self.ticket(one);
-            if let Some(at_ms) = one.terms.own_start_ms.filter(|_| has_several_dates) {
+        Vec::from_iter(self.facts.tickets.iter().enumerate().map(|(index, item)| {
+            let mut ticket = self.ticket(item);
+            if let Some(at_ms) = item.terms.own_start_ms.filter(|_| has_several_dates) {
                 ticket
                     .details
                     .insert(0, self.detail("label.date", self.date("date.short", at_ms)));
@@ -27,23 +27,23 @@ impl Writer<'_> {
         }))
     }
 
-    fn ticket(&self, one: &TicketFacts) -> NoticeTicket {
-        let (head, ticket) = (self.head, &one.ticket);
-        let code = head
+    fn ticket(&self, item: &TicketFacts) -> NoticeTicket {
+        let (context, ticket) = (self.context, &item.ticket);
+        let code = context
             .key
             .as_ref()
             .filter(|_| !self.facts.is_rotating_only)
             .map(|key| key.code(TicketId::from(ticket), ticket.kind.unwrap_or(0)));
         let mut details = vec![
-            self.detail("label.type", self.type_name(&one.terms.names).to_owned()),
-            self.detail("label.holder", one.holder.clone()),
-            self.detail("label.entry", self.entry(&one.terms)),
+            self.detail("label.type", self.type_name(&item.terms.names).to_owned()),
+            self.detail("label.holder", item.holder.clone()),
+            self.detail("label.entry", self.entry_times(&item.terms)),
         ];
         details.retain(|(_, value)| !value.is_empty());
         NoticeTicket {
-            place: head.seat_words(ticket, self.tag),
+            place: context.seat_label(ticket, self.tag),
             code: code.unwrap_or_default(),
-            number: TicketId::typed(head.event_id, ticket.number, ticket.order),
+            number: TicketId::typed(context.event_id, ticket.number, ticket.order),
             details,
             ..NoticeTicket::default()
         }
@@ -57,12 +57,12 @@ impl Writer<'_> {
     pub(super) fn pdf(&self) -> Vec<u8> {
         if !self.facts.occasion.has_codes()
             || self.facts.tickets.is_empty()
-            || self.head.key.is_none()
+            || self.context.key.is_none()
             || self.facts.is_rotating_only
         {
             return Vec::new();
         }
-        let stationery = &self.head.stationery;
+        let resources = &self.context.resources;
         let samples = [
             "label.type",
             "seat.row",
@@ -72,12 +72,12 @@ impl Writer<'_> {
         ];
         if samples
             .iter()
-            .all(|key| stationery.printer.can_print(self.language.text(key)))
+            .all(|key| resources.printer.can_print(self.language.text(key)))
         {
             return self.print();
         }
         Writer {
-            language: stationery.languages.find("en"),
+            language: resources.languages.find("en"),
             tag: "en",
             ..*self
         }
@@ -85,25 +85,23 @@ impl Writer<'_> {
     }
 
     fn print(&self) -> Vec<u8> {
-        let (language, profile, performance) =
-            (self.language, &self.head.profile, &self.head.performance);
+        let (language, profile, performance) = (
+            self.language,
+            &self.context.profile,
+            &self.context.performance,
+        );
         let count = self.facts.tickets.len().to_string();
         let first_date = self.dates().into_iter().next().unwrap_or_default();
-        let pages = self.facts.tickets.iter().enumerate().map(|(index, one)| {
-            let NoticeTicket {
-                place,
-                code,
-                number,
-                mut details,
-                ..
-            } = self.ticket(one);
-            if let Some(price) = one.price.filter(|_| self.bill().is_some()) {
+        let pages = self.facts.tickets.iter().enumerate().map(|(index, item)| {
+            let ticket = self.ticket(item);
+            let mut details = ticket.details;
+            if let Some(price) = item.price.filter(|_| self.bill().is_some()) {
                 details.push(self.detail("label.price", self.ticket_price(price)));
             }
             details.push(self.detail("label.order", self.order_number()));
             pdf::Ticket {
                 title: performance.title(self.tag).to_owned(),
-                when: one
+                when: item
                     .terms
                     .own_start_ms
                     .map_or_else(|| first_date.clone(), |at_ms| self.time(at_ms)),
@@ -111,46 +109,36 @@ impl Writer<'_> {
                     .translate(&performance.venue, self.tag)
                     .to_owned(),
                 address: performance.address.clone(),
-                seat: place,
+                seat: ticket.place,
                 details,
-                code,
-                number,
+                code: ticket.code,
+                number: ticket.number,
                 caption: language.fill(
                     "ticket.caption",
                     &[("number", &(index + 1).to_string()), ("count", &count)],
                 ),
             }
         });
-        let only_if = |applies: bool, text: &str| {
-            if applies {
-                text.to_owned()
-            } else {
-                String::new()
-            }
-        };
-        let message = profile.message(self.tag);
-        let mut notes = vec![
-            only_if(self.head.test_mode, language.text("remark.test_mode")),
-            only_if(
-                self.facts.group == Some(GroupStage::Waiting),
-                language.text("remark.group_waiting"),
-            ),
-            only_if(
-                message
-                    .lines()
-                    .all(|line| self.head.stationery.printer.can_print(line)),
-                message,
-            ),
-            language.paragraph(&self.refund_terms()),
-            language.list(&[
-                &profile.name,
-                &profile.email,
-                &profile.phone,
-                &profile.website,
-            ]),
-        ];
+        let (message, printer) = (profile.message(self.tag), &self.context.resources.printer);
+        let mut notes = Vec::new();
+        if self.context.test_mode {
+            notes.push(language.text("remark.test_mode").to_owned());
+        }
+        if self.facts.group == Some(GroupStage::Waiting) {
+            notes.push(language.text("remark.group_waiting").to_owned());
+        }
+        if message.lines().all(|line| printer.can_print(line)) {
+            notes.push(message.to_owned());
+        }
+        notes.push(language.paragraph(&self.refund_terms()));
+        notes.push(language.list(&[
+            &profile.name,
+            &profile.email,
+            &profile.phone,
+            &profile.website,
+        ]));
         notes.retain(|note| !note.is_empty());
-        self.head.stationery.printer.print(&pdf::Document {
+        printer.print(&pdf::Document {
             language: language.tag(),
             organiser: &profile.name,
             logo: profile.logo.as_ref().map(|logo| &logo.content[..]),

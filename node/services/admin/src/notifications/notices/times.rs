@@ -1,4 +1,4 @@
-//! The dates of a notice, in the venue's time, and its calendar entries.
+//! Formats the dates of an email or SMS in the venue's time zone, and builds its calendar entries.
 
 use std::collections::BTreeMap;
 
@@ -7,19 +7,20 @@ use post::{Calendar, CalendarEntry};
 use super::facts::{Occasion, Terms};
 use super::{Format, Writer};
 
-/// A ticket with more periods of entry lists none.
+/// A ticket with more entry periods than this lists none of them.
 const PERIODS_MAX: usize = 4;
 
 impl Writer<'_> {
-    /// Returns `None` for UTC, which is also the zone of an event that has none. Each time then names it.
+    /// Returns `None` for UTC, which is also the zone of an event that has none. `date` then appends `UTC` to each
+    /// time.
     pub(super) fn zone_name(&self) -> Option<&str> {
-        Some(self.head.performance.zone.name()).filter(|name| *name != "UTC")
+        Some(self.context.performance.zone.name()).filter(|name| *name != "UTC")
     }
 
     pub(super) fn date(&self, pattern: &str, at_ms: u64) -> String {
         let text = self
             .language
-            .date(pattern, self.head.performance.zone.civil(at_ms as i64));
+            .date(pattern, self.context.performance.zone.civil(at_ms as i64));
         if self.zone_name().is_some() {
             text
         } else {
@@ -29,19 +30,16 @@ impl Writer<'_> {
 
     /// Writes a time for use in a sentence.
     pub(super) fn time(&self, at_ms: u64) -> String {
-        self.date(
-            if self.format == Format::Sms {
-                "date.short"
-            } else {
-                "date.long"
-            },
-            at_ms,
-        )
+        match self.format {
+            Format::Sms => self.date("date.short", at_ms),
+            Format::Email | Format::Text => self.date("date.long", at_ms),
+        }
     }
 
-    /// Writes a time that is often minutes away. It names the zone, because the visitor may be in another.
-    pub(super) fn end_of_turn(&self, until_ms: u64) -> String {
-        let time = self.end_after(self.facts.at_ms, until_ms);
+    /// Writes the deadline of an admitted visitor, which is often minutes away. It names the time zone, because the
+    /// visitor may be in another.
+    pub(super) fn deadline(&self, until_ms: u64) -> String {
+        let time = self.period_end(self.facts.at_ms, until_ms);
         match self.zone_name() {
             Some(zone) => format!("{time} ({zone})"),
             None => time,
@@ -49,22 +47,21 @@ impl Writer<'_> {
     }
 
     /// Writes the end of a period, without the date if the period began on that day.
-    fn end_after(&self, from_ms: u64, until_ms: u64) -> String {
-        let day = |at_ms: u64| self.head.performance.zone.civil(at_ms as i64).date();
-        self.date(
-            if day(from_ms) == day(until_ms) {
-                "date.time"
-            } else {
-                "date.short"
-            },
-            until_ms,
-        )
+    fn period_end(&self, from_ms: u64, until_ms: u64) -> String {
+        let day = |at_ms: u64| self.context.performance.zone.civil(at_ms as i64).date();
+        let is_same_day = day(from_ms) == day(until_ms);
+        let pattern = if is_same_day {
+            "date.time"
+        } else {
+            "date.short"
+        };
+        self.date(pattern, until_ms)
     }
 
     fn period(&self, pattern: &str, from_ms: u64, until_ms: Option<u64>) -> String {
         let from = self.date(pattern, from_ms);
         match until_ms {
-            Some(until_ms) => format!("{from} – {}", self.end_after(from_ms, until_ms)),
+            Some(until_ms) => format!("{from} – {}", self.period_end(from_ms, until_ms)),
             None => from,
         }
     }
@@ -72,23 +69,14 @@ impl Writer<'_> {
     /// Returns each time at which the recipient is expected, with its section unless it is the event's start.
     pub(super) fn starts(&self) -> BTreeMap<u64, Option<u16>> {
         let facts = self.facts;
-        let own = facts
-            .own_starts_ms
-            .iter()
-            .map(|(section, at_ms)| (*at_ms, Some(*section)));
-        let mut starts = BTreeMap::from_iter(own);
-        // A ticket with no times at all, such as an add-on, goes with the others. A pass does not.
-        let mut terms = facts.tickets.iter().map(|one| &one.terms);
-        if starts.is_empty()
-            || terms.any(|terms| {
-                terms.own_start_ms.is_none() && (terms.is_pass || terms.has_entry_times())
-            })
-        {
-            let listed_ms = self
-                .head
-                .performance
-                .starts_at_ms
-                .and_then(|at_ms| u64::try_from(at_ms).ok());
+        let own = facts.own_starts_ms.iter();
+        let mut starts = BTreeMap::from_iter(own.map(|(section, at_ms)| (*at_ms, Some(*section))));
+        // A ticket with no times at all, such as an add-on, goes with the others. A festival pass does not.
+        let uses_event_start =
+            |it: &Terms| it.own_start_ms.is_none() && (it.is_pass || it.has_entry_times());
+        if starts.is_empty() || facts.tickets.iter().any(|it| uses_event_start(&it.terms)) {
+            let listed_ms = self.context.performance.starts_at_ms;
+            let listed_ms = listed_ms.and_then(|at_ms| u64::try_from(at_ms).ok());
             starts.extend(facts.starts_at_ms.or(listed_ms).map(|at_ms| (at_ms, None)));
         }
         starts
@@ -99,17 +87,13 @@ impl Writer<'_> {
     }
 
     fn end_ms(&self, start_ms: u64, section: Option<u16>) -> Option<u64> {
-        let end_ms = u64::try_from(self.head.performance.ends_at_ms?).ok()?;
+        let end_ms = u64::try_from(self.context.performance.ends_at_ms?).ok()?;
         (section.is_none() && end_ms > start_ms).then_some(end_ms)
     }
 
     pub(super) fn dates(&self) -> Vec<String> {
-        let starts = self.starts().into_iter();
-        Vec::from_iter(
-            starts.map(|(at_ms, section)| {
-                self.period("date.long", at_ms, self.end_ms(at_ms, section))
-            }),
-        )
+        let show = |(at_ms, section)| self.period("date.long", at_ms, self.end_ms(at_ms, section));
+        self.starts().into_iter().map(show).collect()
     }
 
     pub(super) fn short_date(&self) -> String {
@@ -118,17 +102,17 @@ impl Writer<'_> {
             .unwrap_or_default()
     }
 
-    pub(super) fn entry(&self, terms: &Terms) -> String {
+    pub(super) fn entry_times(&self, terms: &Terms) -> String {
         if !terms.has_entry_times() || terms.entry_ms.len() > PERIODS_MAX {
             return String::new();
         }
-        let open = |key: &str, at_ms: u64| {
+        let open_ended = |key: &str, at_ms: u64| {
             self.language
                 .fill(key, &[("time", &self.date("date.short", at_ms))])
         };
         let periods = terms.entry_ms.iter().map(|period| match *period {
-            (0, until_ms) => open("ticket.until", until_ms),
-            (from_ms, 0) => open("ticket.from", from_ms),
+            (0, until_ms) => open_ended("ticket.until", until_ms),
+            (from_ms, 0) => open_ended("ticket.from", from_ms),
             (from_ms, until_ms) => self.period("date.short", from_ms, Some(until_ms)),
         });
         self.language.list(&Vec::from_iter(periods))
@@ -139,13 +123,14 @@ impl Writer<'_> {
         if !is_cancelled && !self.facts.occasion.has_codes() {
             return Calendar::default();
         }
-        // An ID must survive a move, so it has the section and not the time. Ticket types may differ within a section.
+        // An ID must survive rescheduling, so it has the section instead of the time. The counter is for ticket types
+        // that start at different times in one section.
         let mut counts: BTreeMap<u32, u32> = BTreeMap::new();
         let mut id = |section: Option<u16>| {
             let section = section.map_or(0, |section| u32::from(section) + 1);
             let count = counts.entry(section).or_default();
             *count += 1;
-            format!("{:032x}-{section}-{count}", self.head.calendar_id)
+            format!("{:032x}-{section}-{count}", self.context.calendar_id)
         };
         let entries = self
             .starts()
@@ -155,12 +140,8 @@ impl Writer<'_> {
                 starts_at_ms: at_ms as i64,
                 ends_at_ms: self.end_ms(at_ms, section).map(|end_ms| end_ms as i64),
             });
-        let moves = self
-            .head
-            .performance
-            .last_move
-            .as_ref()
-            .map_or(0, |last| last.number);
+        let last_move = self.context.performance.last_move.as_ref();
+        let moves = last_move.map_or(0, |last| last.number);
         Calendar {
             entries: entries.collect(),
             revision: moves + u32::from(is_cancelled),

@@ -21,22 +21,22 @@ const SUBJECTS_MAX: usize = 20;
 
 impl Admin {
     pub(super) async fn detect_problems(self: Arc<Self>, registry: Registry, has_backup: bool) {
-        let mut before = Vec::new();
+        let mut previous = Vec::new();
         while !*self.parts.leaving.borrow() {
             let registry = registry.clone();
             // Gathering asks the file system for its free space, which can block.
             let metrics = tokio::task::spawn_blocking(move || registry.gather()).await;
-            let now = self.own_problems(&metrics.unwrap_or_default());
-            // A finding counts from its second round, so that a start or an election shows nothing.
+            let current = self.own_problems(&metrics.unwrap_or_default());
+            // A finding must last for two rounds, so that a startup or an election does not raise one.
             let mut findings =
-                Vec::from_iter(now.iter().filter(|it| before.contains(*it)).cloned());
+                Vec::from_iter(current.iter().filter(|it| previous.contains(*it)).cloned());
             if !has_backup {
                 findings.push(finding(Kind::NO_BACKUP, String::new()));
             }
             self.parts
                 .cluster
                 .update_problem_report(|report| report.findings = findings);
-            before = now;
+            previous = current;
             tokio::time::sleep(ROUND).await;
         }
     }
@@ -47,23 +47,17 @@ impl Admin {
             Some(family.get_metric().first()?.get_gauge().get_value())
         });
         let mut findings = Vec::from_iter(own.into_iter().map(|kind| finding(kind, String::new())));
+        let mail_servers = self.dispatcher().failing_mail_servers();
         for (kind, subjects) in [
             (Kind::NODE_DOWN, self.unreachable_peers()),
             (Kind::CLOCK_PROVISIONAL, Vec::from_iter(self.clock_jump())),
             (Kind::EVENT_CLOCK_AHEAD, self.events_ahead()),
             (Kind::SHOP_CANNOT_SELL, shop_reasons(metrics)),
             (Kind::PAYMENTS_FAILING, self.failing_payment_accounts()),
-            (
-                Kind::EMAIL_FAILING,
-                self.parts.courier.failing_mail_servers(),
-            ),
+            (Kind::EMAIL_FAILING, mail_servers),
         ] {
-            findings.extend(
-                subjects
-                    .into_iter()
-                    .take(SUBJECTS_MAX)
-                    .map(|it| finding(kind, it)),
-            );
+            let subjects = subjects.into_iter().take(SUBJECTS_MAX);
+            findings.extend(subjects.map(|subject| finding(kind, subject)));
         }
         findings
     }
@@ -143,10 +137,8 @@ mod tests {
         );
         let reference = std::fs::read_to_string(path).unwrap();
         let found = from_gauges(|name| {
-            assert!(
-                reference.contains(&format!("| `{name}` | gauge |  |")),
-                "{name}"
-            );
+            let row = format!("| `{name}` | gauge |  |");
+            assert!(reference.contains(&row), "{name}");
             None
         });
         assert!(found.is_empty());

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::str::FromStr;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_api::platform_problems::ProblemEmails;
@@ -15,8 +15,9 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use super::schedule::{Occasion, Round, Schedule};
-use super::{Found, Kind, ROUND};
+use super::{Findings, Kind, ROUND};
 use crate::Admin;
+use crate::locks::lock;
 use crate::notifications::StaffEmail;
 use crate::team::members::{member, organisers};
 use crate::team::partners::roles_of;
@@ -26,7 +27,7 @@ const LOG_TARGET: &str = "onsale::problems";
 /// The saved ages of the emails are at most this much out of date.
 const SAVE_EVERY: Duration = Duration::from_secs(600);
 /// Nothing clears the error of an email that is no longer due, so it expires.
-const ERROR_SHOWN: Duration = Duration::from_secs(3_600);
+const ERROR_TTL: Duration = Duration::from_secs(3_600);
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Recipients {
@@ -40,22 +41,20 @@ impl FromStr for Recipients {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Recipients, String> {
-        let address = |typed: &str| match units::email::to_ascii(typed) {
-            Ok(_) => Ok(typed.to_owned()),
-            Err(why) => Err(format!(
-                "\"{typed}\" is not a valid email address, because {why}. List addresses with \
+        let address = |input: &str| match units::email::to_ascii(input) {
+            Ok(_) => Ok(input.to_owned()),
+            Err(reason) => Err(format!(
+                "\"{input}\" is not a valid email address, because {reason}. List addresses with \
                  commas between them, or write `off`"
             )),
         };
         Ok(match text.trim() {
             "" => Recipients::Team,
             "off" => Recipients::Off,
-            list => Recipients::Named(
-                list.split(',')
-                    .map(str::trim)
-                    .map(address)
-                    .collect::<Result<_, _>>()?,
-            ),
+            list => {
+                let addresses = list.split(',').map(str::trim).map(address);
+                Recipients::Named(addresses.collect::<Result<_, _>>()?)
+            }
         })
     }
 }
@@ -75,17 +74,18 @@ impl Admin {
         let count =
             |report: &ProblemReport| report.emails.iter().map(|it| it.sequence).sum::<u64>();
         while !*self.parts.leaving.borrow() && !cluster.is_removed() {
-            let mut known = ProblemReport::default();
+            let mut current = ProblemReport::default();
             for schedule in &mut schedules {
                 self.email_if_due(schedule, &language).await;
-                known.emails.extend(schedule.last_email(Instant::now()));
+                current.emails.extend(schedule.last_email(Instant::now()));
             }
-            cluster.update_problem_report(|report| report.emails.clone_from(&known.emails));
-            if count(&known) != count(&saved) || (known != saved && saved_at.elapsed() > SAVE_EVERY)
+            cluster.update_problem_report(|report| report.emails.clone_from(&current.emails));
+            if count(&current) != count(&saved)
+                || (current != saved && saved_at.elapsed() > SAVE_EVERY)
             {
-                let (file, bytes) = (file.clone(), known.encode_to_vec());
+                let (file, bytes) = (file.clone(), current.encode_to_vec());
                 spawn_blocking(move || std::fs::write(file, bytes));
-                (saved, saved_at) = (known, Instant::now());
+                (saved, saved_at) = (current, Instant::now());
             }
             sleep(ROUND).await;
         }
@@ -106,26 +106,24 @@ impl Admin {
         if let Some(occasion) = schedule.poll(&found.subjects, &round)
             && self.email_problem(kind, &found, occasion, language).await
         {
-            schedule.sent(occasion, found.subjects, round.now);
+            schedule.mark_sent(occasion, found.subjects, round.now);
         }
     }
 
-    /// Returns whether anybody was reached. One dead address must not make the others get the email again.
+    /// Returns whether any recipient was reached. One dead address must not make the others get the email again.
     async fn email_problem(
         &self,
         kind: Kind,
-        found: &Found,
+        found: &Findings,
         occasion: Occasion,
         language: &str,
     ) -> bool {
         let Some(organiser) = self.problem_mail_server() else {
             return false;
         };
-        let problem = kind.describe(
-            found,
-            self.parts.courier.stationery().languages.find(language),
-        );
-        let email = StaffEmail {
+        let languages = &self.dispatcher().resources().languages;
+        let problem = kind.describe(found, languages.find(language));
+        let mut email = StaffEmail {
             organiser,
             language: language.into(),
             occasion: match occasion {
@@ -143,13 +141,8 @@ impl Admin {
         };
         let (mut is_sent, mut error) = (false, None);
         for to in self.problem_recipients() {
-            match self
-                .send_staff_email(StaffEmail {
-                    to,
-                    ..email.clone()
-                })
-                .await
-            {
+            email.to = to;
+            match self.send_staff_email(email.clone()).await {
                 Ok(()) => is_sent = true,
                 Err(failure) => {
                     tracing::warn!(target: LOG_TARGET, kind = kind.name, why = failure.detail, "cannot email a problem to an operator");
@@ -157,11 +150,7 @@ impl Admin {
                 }
             }
         }
-        *self
-            .problems
-            .email_error
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner) = error;
+        *lock(&self.problems.email_error) = error;
         is_sent
     }
 
@@ -186,7 +175,7 @@ impl Admin {
                     member(key)
                         .is_some_and(|it| it.organiser.is_empty() && it.invited_until_ms == 0)
                         && roles_of(key).may(Right::ManageNodes)
-                        && self.parts.door.certified(&key.key_id).is_ok()
+                        && self.authenticator().certified(&key.key_id).is_ok()
                 });
                 operators
                     .map(|key| username::bare(&key.key_id).to_owned())
@@ -200,15 +189,10 @@ impl Admin {
 
     pub(super) fn problem_emails(&self) -> ProblemEmails {
         let recipients = Vec::from_iter(self.problem_recipients());
-        let error = self
-            .problems
-            .email_error
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone();
+        let error = lock(&self.problems.email_error).clone();
         let error = error
-            .filter(|(_, at)| at.elapsed() < ERROR_SHOWN)
-            .map(|(why, _)| why);
+            .filter(|(_, at)| at.elapsed() < ERROR_TTL)
+            .map(|(reason, _)| reason);
         let state = if self.problems.recipients.get() == Some(&Recipients::Off) {
             "off"
         } else if recipients.is_empty() {

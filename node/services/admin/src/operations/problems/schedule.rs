@@ -28,7 +28,7 @@ pub(super) enum Occasion {
     Resolved,
 }
 
-/// What a node knows in one round.
+/// This node's view of the cluster in one round of polling.
 pub(super) struct Round {
     pub now: Instant,
     /// The number of nodes whose turn comes first.
@@ -42,7 +42,7 @@ pub(super) struct Schedule {
     last: ProblemEmail,
     sent_at: Instant,
     /// The time for which the problem has been present, apart from short interruptions.
-    lasted: Duration,
+    duration: Duration,
     seen_at: Instant,
     polled_at: Instant,
     turn_at: Option<Instant>,
@@ -57,22 +57,22 @@ impl Schedule {
                 ..ProblemEmail::default()
             },
             sent_at: now,
-            lasted: Duration::ZERO,
+            duration: Duration::ZERO,
             seen_at: now,
             polled_at: now,
             turn_at: None,
         }
     }
 
-    /// Returns the email to send now. Unless `sent` follows, it is returned again after a pause.
+    /// Returns the email to send now. Unless `mark_sent` follows, it is returned again after a pause.
     pub fn poll(&mut self, subjects: &BTreeSet<String>, round: &Round) -> Option<Occasion> {
         let now = round.now;
         let elapsed = now - std::mem::replace(&mut self.polled_at, now);
         if !subjects.is_empty() {
-            self.lasted += elapsed;
+            self.duration += elapsed;
             self.seen_at = now;
         } else if now - self.seen_at >= OVER_AFTER {
-            self.lasted = Duration::ZERO;
+            self.duration = Duration::ZERO;
         }
         if !round.is_complete && self.is_open() {
             self.seen_at = now;
@@ -105,7 +105,7 @@ impl Schedule {
             } else {
                 HOUR
             };
-            (self.lasted >= limit).then_some(Occasion::Began)
+            (self.duration >= limit).then_some(Occasion::Began)
         } else if subjects.iter().any(|it| !self.last.subjects.contains(it)) {
             // One organiser's broken account must not hide another's for a day.
             (age >= HOUR).then_some(Occasion::Began)
@@ -118,8 +118,7 @@ impl Schedule {
         !self.last.subjects.is_empty()
     }
 
-    /// Records this node's email.
-    pub fn sent(&mut self, occasion: Occasion, mut subjects: BTreeSet<String>, now: Instant) {
+    pub fn mark_sent(&mut self, occasion: Occasion, mut subjects: BTreeSet<String>, now: Instant) {
         if !self.is_open() {
             self.last.is_recurring = self.last.sequence > 0 && now - self.sent_at < DAY;
         }
@@ -188,16 +187,15 @@ mod tests {
             let is_complete = (scenario.is_complete)(minute);
             for (rank, node) in (0..).zip(&mut nodes) {
                 node.adopt(&gossip, now);
-                if let Some(occasion) = node.poll(
-                    &subjects,
-                    &Round {
-                        now,
-                        rank,
-                        is_complete,
-                    },
-                ) && (scenario.can_send)(rank, minute)
+                let round = Round {
+                    now,
+                    rank,
+                    is_complete,
+                };
+                if let Some(occasion) = node.poll(&subjects, &round)
+                    && (scenario.can_send)(rank, minute)
                 {
-                    node.sent(occasion, subjects.clone(), now);
+                    node.mark_sent(occasion, subjects.clone(), now);
                     emails.push((minute, occasion));
                 }
             }
@@ -218,24 +216,14 @@ mod tests {
     fn short_problems_send_nothing() {
         let subjects = |minute: u32| if minute % 10 == 1 { "a" } else { "" };
         assert!(emails(Scenario { subjects, ..OUTAGE }).is_empty());
-        assert_eq!(
-            emails(Scenario {
-                kind: Kind::NO_BACKUP,
-                ..OUTAGE
-            })[0],
-            (60, Began)
-        );
+        let kind = Kind::NO_BACKUP;
+        assert_eq!(emails(Scenario { kind, ..OUTAGE })[0], (60, Began));
     }
 
     #[test]
     fn failed_email_is_sent_by_the_next_node_or_later() {
-        assert_eq!(
-            emails(Scenario {
-                can_send: |rank, _| rank > 0,
-                ..OUTAGE
-            })[0],
-            (3, Began)
-        );
+        let can_send = |rank: u32, _: u32| rank > 0;
+        assert_eq!(emails(Scenario { can_send, ..OUTAGE })[0], (3, Began));
         let can_send = |rank: u32, minute: u32| rank == 0 && minute >= 30;
         assert_eq!(emails(Scenario { can_send, ..OUTAGE })[0], (30, Began));
     }
@@ -243,11 +231,8 @@ mod tests {
     #[test]
     fn flapping_problem_is_announced_without_a_storm() {
         let occasions = |subjects: fn(u32) -> &'static str| {
-            Vec::from_iter(
-                emails(Scenario { subjects, ..OUTAGE })
-                    .into_iter()
-                    .map(|it| it.1),
-            )
+            let sent = emails(Scenario { subjects, ..OUTAGE });
+            Vec::from_iter(sent.into_iter().map(|(_, occasion)| occasion))
         };
         let fast = occasions(|minute| if minute % 2 == 1 { "a" } else { "" });
         assert_eq!(fast, [Began, Reminder, Reminder]);

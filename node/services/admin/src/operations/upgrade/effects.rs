@@ -1,4 +1,4 @@
-//! Says for each feature which existing events behave differently once it is active.
+//! Lists, for each feature of a log level, the existing events that behave differently once it is active.
 
 use cluster::map::SaleEntry;
 use domain::policy::TransferPolicy;
@@ -12,7 +12,8 @@ type Affects = fn(&Sale, &SaleEntry) -> bool;
 /// A description, and the events to which it applies.
 type Effect = (&'static str, Affects);
 
-/// Returns what changes for an event when the log level rises from `level`. Without an event, returns all that may.
+/// Returns what changes for an event when the log level rises from `level`. Without an event, returns every possible
+/// change.
 pub fn changes(level: u32, event: Option<(&Sale, &SaleEntry)>) -> Vec<BehaviourChange> {
     let mut changes = Vec::new();
     for &feature in Feature::ALL.iter().filter(|it| !it.is_active_at(level)) {
@@ -81,7 +82,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
             when(|sale, _| sale.payment_places() > 0 && sale.orders().any(|it| sale.season(it.id).is_some())),
         Reversals | NetOrderPrices | TicketRefundDeadlines | ExcusedReturns | OccupiedPlaces | ExchangesKeepTerms =>
             when(|sale, _| is_in_use(sale) && sale.price_list().is_some()),
-        UnsoldLeaseTickets => when(|sale, _| !sale.desk().leases.is_empty()),
+        UnsoldLeaseTickets => when(|sale, _| !sale.after_sale_header().leases.is_empty()),
         ResaleLimits | ResalePremiums => when(|sale, _| resells(sale)),
         StoredInvoices | TicketNotifications => when(|sale, _| notifies(sale)),
         RetryLists => vec![
@@ -112,9 +113,9 @@ fn notifies(sale: &Sale) -> bool {
     !sale.policy().destinations.is_empty()
 }
 
-fn has_seat(sale: &Sale, is_meant: fn(&SeatPlan) -> bool) -> bool {
+fn has_seat(sale: &Sale, matches: fn(&SeatPlan) -> bool) -> bool {
     sale.venue().sections.iter().any(|section| match section {
-        SectionPlan::Seated { rows, .. } => rows.iter().flat_map(|row| &row.seats).any(is_meant),
+        SectionPlan::Seated { rows, .. } => rows.iter().flat_map(|row| &row.seats).any(matches),
         SectionPlan::General { .. } => false,
     })
 }

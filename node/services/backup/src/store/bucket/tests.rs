@@ -1,4 +1,4 @@
-//! Buckets against a mock server on loopback, which lacks what some real stores lack.
+//! Tests buckets against a mock server on loopback, which omits the features that some real stores lack.
 
 use super::*;
 use crate::tests::mock_store::{Mock, config};
@@ -10,8 +10,8 @@ fn bucket_without_credentials_is_refused() {
         ..BackupConfig::default()
     };
     let only_an_id = |name: &str| (name == "AWS_ACCESS_KEY_ID").then(|| "id".to_owned());
-    let refused = Bucket::open("tickets/a", &config, only_an_id).err();
-    assert!(refused.unwrap().to_string().contains("needs credentials"));
+    let error = Bucket::open("tickets/a", &config, only_an_id).err();
+    assert!(error.unwrap().to_string().contains("needs credentials"));
     assert!(Bucket::open("tickets/a", &config, |_| Some("x".into())).is_ok());
     assert!(Bucket::open("/a", &config, |_| Some("x".into())).is_err());
 }

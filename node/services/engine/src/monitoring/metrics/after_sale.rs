@@ -1,4 +1,4 @@
-//! The gauges of all offices of the sales that a node leads: tickets after their sale, books, post.
+//! The `onsale_office_*` gauges: after-sale ticket states, ledger imbalance and notification lag.
 
 use domain::sale::AfterSaleCounts;
 use prometheus::{IntGauge, Registry, register_int_gauge_with_registry};
@@ -10,14 +10,14 @@ pub struct OfficeTotals {
     tickets: [u64; 4],
     waiting: [u64; 3],
     imbalance: u64,
-    post_behind_ms: u64,
+    outbox_lag_ms: u64,
 }
 
-pub struct OfficeMetrics {
+pub struct AfterSaleMetrics {
     tickets: [IntGauge; 4],
     waiting: [IntGauge; 3],
     imbalance: IntGauge,
-    post_behind: IntGauge,
+    outbox_lag: IntGauge,
 }
 
 impl OfficeTotals {
@@ -30,33 +30,24 @@ impl OfficeTotals {
             set_aside,
             post_behind_ms,
         } = *counts;
-        let tickets = self.tickets.iter_mut().zip([
-            tally.entered,
-            tally.returned,
-            tally.exchanged,
-            tally.resold,
-        ]);
-        for (sum, count) in
-            tickets.chain(
-                self.waiting
-                    .iter_mut()
-                    .zip([unusual, overdue_leases, set_aside]),
-            )
-        {
+        let tickets = [tally.entered, tally.returned, tally.exchanged, tally.resold];
+        let waiting = [unusual, overdue_leases, set_aside];
+        let tickets = self.tickets.iter_mut().zip(tickets);
+        for (sum, count) in tickets.chain(self.waiting.iter_mut().zip(waiting)) {
             *sum += u64::from(count);
         }
         self.imbalance = self.imbalance.saturating_add(imbalance);
-        self.post_behind_ms = self.post_behind_ms.max(post_behind_ms);
+        self.outbox_lag_ms = self.outbox_lag_ms.max(post_behind_ms);
     }
 }
 
-impl OfficeMetrics {
-    pub fn new(registry: &Registry) -> prometheus::Result<OfficeMetrics> {
+impl AfterSaleMetrics {
+    pub fn new(registry: &Registry) -> prometheus::Result<AfterSaleMetrics> {
         let help = "Tickets in sales this node leads, by after-sale state.";
         let tickets = gauges(registry, "onsale_office_tickets", help, &["state"])?;
         let help = "Items that need attention from staff, in sales this node leads.";
         let waiting = gauges(registry, "onsale_office_waiting", help, &["reason"])?;
-        Ok(OfficeMetrics {
+        Ok(AfterSaleMetrics {
             tickets: ["entered", "returned", "exchanged", "resold"]
                 .map(|state| tickets.with_label_values(&[state])),
             waiting: ["unusual_order", "overdue_lease", "refused_letter"]
@@ -67,7 +58,7 @@ impl OfficeMetrics {
                  Always 0.",
                 registry
             )?,
-            post_behind: register_int_gauge_with_registry!(
+            outbox_lag: register_int_gauge_with_registry!(
                 "onsale_office_post_behind_seconds",
                 "Age of the oldest undelivered webhook or notification in sales this node \
                  leads, in seconds.",
@@ -76,10 +67,10 @@ impl OfficeMetrics {
         })
     }
 
-    pub fn tell(&self, totals: &OfficeTotals) {
+    pub fn update(&self, totals: &OfficeTotals) {
         set_all(&self.tickets, &totals.tickets);
         set_all(&self.waiting, &totals.waiting);
         self.imbalance.set(gauge(totals.imbalance));
-        self.post_behind.set(gauge(totals.post_behind_ms / 1_000));
+        self.outbox_lag.set(gauge(totals.outbox_lag_ms / 1_000));
     }
 }

@@ -1,4 +1,4 @@
-//! Of all sales of events of one size that a node leads: seats, holds, orders.
+//! Gauges for the seats, holds, orders and payments of the sales that this node leads, by event size.
 
 use actors::sale::SaleStats;
 use actors::size::Size;
@@ -13,30 +13,30 @@ const PAYMENT_STATES: [&str; 3] = ["open", "refund_due", "unmatched"];
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SaleTotals {
     pub sales: u64,
-    /// Free, held, sold, blocked.
+    /// In the order of `SEAT_STATES`.
     pub seats: [u64; 4],
     pub orphans: u64,
     pub holds: u64,
-    /// Paid, cancelled.
+    /// In the order of `ORDER_STATES`.
     pub orders: [u64; 2],
-    /// Open at their provider, with money that goes back, with money that fits no order.
+    /// In the order of `PAYMENT_STATES`.
     pub payments: [u64; 3],
 }
 
 impl SaleTotals {
-    pub fn add(&mut self, figures: &SaleStats) {
-        let counts = &figures.counts;
+    pub fn add(&mut self, stats: &SaleStats) {
+        let counts = &stats.counts;
         self.sales += 1;
         let seats = [counts.free, counts.held, counts.sold, counts.blocked];
         for (sum, seats) in self.seats.iter_mut().zip(seats) {
             *sum += u64::from(seats);
         }
-        self.orphans += u64::from(figures.orphan_seats);
+        self.orphans += u64::from(stats.orphan_seats);
         self.holds += counts.holds as u64;
         let paid = counts.orders.saturating_sub(counts.orders_cancelled);
         self.orders[0] += paid as u64;
         self.orders[1] += counts.orders_cancelled as u64;
-        let payments = figures.payments;
+        let payments = stats.payments;
         let payments = [payments.open, payments.owing, payments.unmatched];
         for (sum, payments) in self.payments.iter_mut().zip(payments) {
             *sum += u64::from(payments);
@@ -44,7 +44,7 @@ impl SaleTotals {
     }
 }
 
-/// The metrics, of all sizes.
+/// The metric families, which cover all event sizes.
 pub struct SaleGauges {
     sales: IntGaugeVec,
     seats: IntGaugeVec,
@@ -54,7 +54,7 @@ pub struct SaleGauges {
     payments: IntGaugeVec,
 }
 
-/// Of one size.
+/// The series for one event size.
 pub struct SaleMetrics {
     sales: IntGauge,
     seats: [IntGauge; 4],
@@ -108,7 +108,7 @@ impl SaleGauges {
         })
     }
 
-    pub fn of(&self, size: Size) -> SaleMetrics {
+    pub fn for_size(&self, size: Size) -> SaleMetrics {
         let size = size.name();
         SaleMetrics {
             sales: self.sales.with_label_values(&[size]),
@@ -122,20 +122,12 @@ impl SaleGauges {
 }
 
 impl SaleMetrics {
-    pub fn tell(&self, totals: &SaleTotals) {
-        let SaleTotals {
-            sales,
-            seats,
-            orphans,
-            holds,
-            orders,
-            payments,
-        } = totals;
-        self.sales.set(gauge(*sales));
-        set_all(&self.seats, seats);
-        self.orphans.set(gauge(*orphans));
-        self.holds.set(gauge(*holds));
-        set_all(&self.orders, orders);
-        set_all(&self.payments, payments);
+    pub fn update(&self, totals: &SaleTotals) {
+        self.sales.set(gauge(totals.sales));
+        set_all(&self.seats, &totals.seats);
+        self.orphans.set(gauge(totals.orphans));
+        self.holds.set(gauge(totals.holds));
+        set_all(&self.orders, &totals.orders);
+        set_all(&self.payments, &totals.payments);
     }
 }

@@ -1,5 +1,4 @@
-//! Of all waiting rooms of events of one size that a node leads: who waits, who came in, and how fast they
-//! are let in.
+//! Metrics for the visitors and admission rates of the waiting rooms that this node leads, by event size.
 
 use actors::sale::RoomView;
 use actors::size::Size;
@@ -16,37 +15,32 @@ const VISITOR_EVENTS: [&str; 6] = ["joined", "released", "served", "no_show", "l
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RoomTotals {
-    /// Gathering, awaiting a beacon, open, paused.
+    /// In the order of `ROOM_STATES`.
     pub rooms: [u64; 4],
-    /// Waiting, at the desk.
+    /// The visitors who are waiting, and those who hold an unused pass.
     pub visitors: [u64; 2],
-    /// Joined, released, served, no-shows, left, removed: since the round before.
+    /// The counts since the previous round, in the order of `VISITOR_EVENTS`.
     pub visitor_events: [u64; 6],
-    /// Visitors a second, in thousandths.
+    /// The target admission rate, in visitors per 1,000 seconds.
     pub target: u64,
     pub capacity: u64,
-    /// Of the room with the longest wait; `None`: of none it is known.
+    /// The longest expected wait in any room, if one is known.
     pub wait_ms: Option<u64>,
 }
 
-/// How fast a sale's room lets in, which is in no figures of the sale.
+/// A waiting room's admission rates, which are not part of its sale's statistics.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Pace {
-    /// Visitors a second, in thousandths.
+    /// The target admission rate, in visitors per 1,000 seconds.
     pub target: u64,
     pub capacity: u64,
-    /// Of who comes now.
+    /// The expected wait of a visitor who joins now.
     pub wait_ms: Option<u64>,
 }
 
 impl RoomTotals {
-    /// `before`: what was counted when this node, leading, looked last.
+    /// `before` is the census of the previous round, if this node led the sale then.
     pub fn add(&mut self, room: &RoomView, before: Option<&Census>, pace: Pace) {
-        let Pace {
-            target,
-            capacity,
-            wait_ms,
-        } = pace;
         let census = &room.census;
         let state = match room.phase {
             _ if room.is_paused => 3,
@@ -57,24 +51,24 @@ impl RoomTotals {
         self.rooms[state] += 1;
         self.visitors[0] += census.waiting;
         self.visitors[1] += census.at_the_desk;
-        self.capacity += capacity;
-        // `None` is less than any.
-        self.wait_ms = self.wait_ms.max(wait_ms);
-        let lets_in = room.lets_in() && !room.is_paused && census.waiting > 0;
-        // With nothing left the law's last word stands, and nobody is let in.
-        if lets_in && room.free > 0 {
-            self.target += target;
+        self.capacity += pace.capacity;
+        // `None` compares as less than any `Some`.
+        self.wait_ms = self.wait_ms.max(pace.wait_ms);
+        let is_admitting = room.lets_in() && !room.is_paused && census.waiting > 0;
+        // Without available seats, the controller keeps its last target but admits nobody.
+        if is_admitting && room.free > 0 {
+            self.target += pace.target;
         }
         let Some(before) = before else { return };
-        let changes = steps(census).into_iter().zip(steps(before));
+        let changes = counts(census).into_iter().zip(counts(before));
         for (sum, (now, before)) in self.visitor_events.iter_mut().zip(changes) {
             *sum += now.saturating_sub(before);
         }
     }
 }
 
-/// In the sequence of `VISITOR_EVENTS`.
-fn steps(census: &Census) -> [u64; 6] {
+/// Returns the cumulative counts in the order of `VISITOR_EVENTS`.
+fn counts(census: &Census) -> [u64; 6] {
     [
         census.joined,
         census.released,
@@ -85,7 +79,7 @@ fn steps(census: &Census) -> [u64; 6] {
     ]
 }
 
-/// The metrics, of all sizes.
+/// The metric families, which cover all event sizes.
 pub struct RoomGauges {
     rooms: IntGaugeVec,
     visitors: IntGaugeVec,
@@ -95,7 +89,7 @@ pub struct RoomGauges {
     wait: GaugeVec,
 }
 
-/// Of one size.
+/// The series for one event size.
 pub struct RoomMetrics {
     rooms: [IntGauge; 4],
     visitors: [IntGauge; 2],
@@ -151,7 +145,7 @@ impl RoomGauges {
         })
     }
 
-    pub fn of(&self, size: Size) -> RoomMetrics {
+    pub fn for_size(&self, size: Size) -> RoomMetrics {
         let size = size.name();
         RoomMetrics {
             rooms: ROOM_STATES.map(|state| self.rooms.with_label_values(&[size, state])),
@@ -166,23 +160,15 @@ impl RoomGauges {
 }
 
 impl RoomMetrics {
-    pub fn tell(&self, totals: &RoomTotals) {
-        let RoomTotals {
-            rooms,
-            visitors,
-            visitor_events,
-            target,
-            capacity,
-            wait_ms,
-        } = totals;
-        set_all(&self.rooms, rooms);
-        set_all(&self.visitors, visitors);
-        for (counter, by) in self.visitor_events.iter().zip(visitor_events) {
-            counter.inc_by(*by);
+    pub fn update(&self, totals: &RoomTotals) {
+        set_all(&self.rooms, &totals.rooms);
+        set_all(&self.visitors, &totals.visitors);
+        for (counter, count) in self.visitor_events.iter().zip(totals.visitor_events) {
+            counter.inc_by(count);
         }
-        self.target.set(*target as f64 / 1000.0);
-        self.capacity.set(*capacity as f64 / 1000.0);
-        let wait = wait_ms.map(|wait_ms| wait_ms as f64 / 1000.0);
+        self.target.set(totals.target as f64 / 1000.0);
+        self.capacity.set(totals.capacity as f64 / 1000.0);
+        let wait = totals.wait_ms.map(|wait_ms| wait_ms as f64 / 1000.0);
         self.wait.set(wait.unwrap_or(f64::NAN));
     }
 }

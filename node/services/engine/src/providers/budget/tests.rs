@@ -1,4 +1,4 @@
-//! Budgets of several nodes against a provider's token bucket, in simulated time.
+//! Tests the budgets of several nodes against a provider's token bucket, in simulated time.
 
 use super::Priority::{Bulk, Buyer, Poll};
 use super::*;
@@ -16,8 +16,8 @@ fn gossip(nodes: &[Budget], now: Instant) {
     }
 }
 
-/// Each source is a node, a priority, a number of callers, and the milliseconds between one caller's requests. Returns
-/// each source's successes a second and all 429s, in the minute after a warm-up.
+/// Each source is (node, priority, number of callers, milliseconds between a caller's requests). Returns each source's
+/// successes per second and the total number of 429s, measured for a minute after a warm-up.
 fn run<const N: usize>(allowed: f64, sources: [(usize, Priority, u32, u64); N]) -> ([f64; N], u32) {
     let (nodes, start) = ([stripe(), stripe(), stripe()], Instant::now());
     let callers =
@@ -33,15 +33,15 @@ fn run<const N: usize>(allowed: f64, sources: [(usize, Priority, u32, u64); N]) 
         if ms == 30_000 {
             (rates, refused) = ([0.0; N], 0);
         }
-        for (source, at, has_turn) in &mut callers {
+        for (source, at, has_slot) in &mut callers {
             let (node, priority, _, gap_ms) = sources[*source];
-            if *at <= now && !*has_turn {
-                let turn = nodes[node].reserve("e", priority, now, now + SECOND * 20);
-                (*has_turn, *at) = (turn.is_ok(), turn.unwrap_or(now + SECOND));
+            if *at <= now && !*has_slot {
+                let slot = nodes[node].reserve("e", priority, now, now + SECOND * 20);
+                (*has_slot, *at) = (slot.is_ok(), slot.unwrap_or(now + SECOND));
             }
             if *at <= now {
                 assert!(nodes[node].spend("e", priority, now));
-                (*has_turn, *at) = (false, now + Duration::from_millis(gap_ms));
+                (*has_slot, *at) = (false, now + Duration::from_millis(gap_ms));
                 if tokens >= 1.0 {
                     tokens -= 1.0;
                     rates[*source] += 1.0 / 60.0;
@@ -60,28 +60,22 @@ fn refunds_use_most_of_the_limit_on_one_node_or_three() {
     let ([alone], refused) = run(25.0, [(0, Bulk, 32, 150)]);
     assert!(alone > 23.0 && refused == 0, "{alone} {refused}");
     let (rates, refused) = run(25.0, [0, 1, 2].map(|node| (node, Bulk, 32, 150)));
-    assert!(
-        rates.iter().all(|rate| *rate > 7.0) && refused == 0,
-        "{rates:?} {refused}"
-    );
+    assert!(rates.iter().all(|rate| *rate > 7.0), "{rates:?}");
+    assert_eq!(refused, 0);
 }
 
 #[test]
 fn a_node_with_little_to_do_leaves_its_share_to_the_others() {
     let ([busy, quiet], refused) = run(25.0, [(0, Bulk, 32, 150), (1, Bulk, 1, 1_000)]);
-    assert!(
-        busy > 21.0 && quiet > 0.9 && refused == 0,
-        "{busy} {quiet} {refused}"
-    );
+    assert!(busy > 21.0 && quiet > 0.9, "{busy} {quiet}");
+    assert_eq!(refused, 0);
 }
 
 #[test]
 fn buyers_come_before_refunds_and_refunds_before_polls_on_any_node() {
     for [a, b, c] in [[0, 0, 0], [0, 1, 2]] {
-        let (rates, refused) = run(
-            25.0,
-            [(a, Buyer, 1, 100), (b, Bulk, 32, 150), (c, Poll, 8, 150)],
-        );
+        let sources = [(a, Buyer, 1, 100), (b, Bulk, 32, 150), (c, Poll, 8, 150)];
+        let (rates, refused) = run(25.0, sources);
         let [buyers, refunds, polls] = rates;
         assert!(
             buyers > 9.7 && refunds > 11.0 && (0.5..2.0).contains(&polls),
@@ -108,14 +102,9 @@ fn retry_after_pauses_one_endpoint_for_a_minute_at_most() {
     let (budget, now) = (stripe(), Instant::now());
     budget.observe("e", Poll, 429, "3600", now);
     assert!(!budget.spend("e", Poll, now));
-    assert_eq!(
-        budget.reserve("e", Buyer, now, now + SECOND),
-        Err(Exhausted)
-    );
-    assert_eq!(
-        budget.reserve("e", Buyer, now, now + PAUSE_MAX),
-        Ok(now + PAUSE_MAX)
-    );
+    let reserve = |wait: Duration| budget.reserve("e", Buyer, now, now + wait);
+    assert_eq!(reserve(SECOND), Err(Exhausted));
+    assert_eq!(reserve(PAUSE_MAX), Ok(now + PAUSE_MAX));
     assert_eq!(budget.reserve("other", Buyer, now, now), Ok(now));
 }
 
@@ -135,15 +124,8 @@ fn waiting_rooms_share_an_account_across_nodes() {
     let rate =
         |node: usize, event, now| nodes[node].payments_per_s(event, true, now).round() as u32;
     nodes[0].payments_per_s(9, false, now);
-    assert_eq!(
-        [
-            rate(0, 1, now),
-            rate(0, 2, now),
-            rate(1, 3, now),
-            rate(1, 4, now)
-        ],
-        [20, 10, 20, 10]
-    );
+    assert_eq!([rate(0, 1, now), rate(0, 2, now)], [20, 10]);
+    assert_eq!([rate(1, 3, now), rate(1, 4, now)], [20, 10]);
     gossip(&nodes, now);
     assert_eq!([rate(0, 1, now), rate(1, 3, now)], [5, 5]);
 
@@ -151,10 +133,8 @@ fn waiting_rooms_share_an_account_across_nodes() {
     gossip(&nodes, later);
     assert_eq!(rate(0, 1, later), 20);
     nodes[0].observe("e", Buyer, 429, "", later);
-    assert_eq!(
-        [rate(0, 1, later), rate(0, 1, later + SECOND * 10)],
-        [16, 20]
-    );
+    assert_eq!(rate(0, 1, later), 16);
+    assert_eq!(rate(0, 1, later + SECOND * 10), 20);
 }
 
 #[test]
@@ -165,17 +145,13 @@ fn an_endpoint_has_no_ids_and_no_query() {
 
 #[test]
 fn refunds_regain_their_pace_after_a_burst_of_buyers() {
-    let (budget, start) = (Budget::new(Some("stripe"), None), Instant::now());
+    let (budget, start) = (stripe(), Instant::now());
     for _ in 0..200 {
-        budget.spend("sessions", Priority::Buyer, start);
+        budget.spend("sessions", Buyer, start);
     }
-    let (mut now, deadline) = (start, start + Duration::from_secs(4));
+    let (mut now, deadline) = (start, start + SECOND * 4);
     for _ in 0..32 {
-        now = budget
-            .backlog("refunds", Priority::Bulk, now)
-            .unwrap_or(now);
-        budget
-            .reserve("refunds", Priority::Bulk, now, deadline)
-            .unwrap();
+        now = budget.backlog("refunds", Bulk, now).unwrap_or(now);
+        budget.reserve("refunds", Bulk, now, deadline).unwrap();
     }
 }

@@ -1,5 +1,5 @@
-//! The span of one call, from its coming in to its answer's leaving. It is told when the last who works
-//! for the call lets it go, which may be after its caller has gone.
+//! The root span of one call, from its arrival until its response. It is exported when the last reference is dropped,
+//! which may be after the caller has disconnected.
 
 pub(crate) mod leg;
 
@@ -14,33 +14,32 @@ use super::Tracer;
 use crate::trace::span::{Anchor, Kind, Span, TracePart, Value};
 use crate::trace::{Leg, context};
 
-/// Spans told of one call.
+/// The maximum number of child spans exported for one call.
 const SPANS_MAX: usize = 64;
-/// Attempts told of one call: a message of a session may be for a thousand sales, and what other nodes
-/// tell of it is bounded here alone.
+/// The maximum number of gateway attempts traced for one call. A session message may address a thousand sales, and this
+/// is the only limit on the spans that other nodes export for it.
 const LEGS_MAX: u32 = 16;
 
 pub struct CallSpan {
     pub(super) tracer: Tracer,
-    /// Whose trace it is part of; its parent.
+    /// The trace and parent span.
     context: Context,
     pub(super) id: u64,
     pub(super) anchor: Anchor,
     legs: AtomicU32,
-    course: Mutex<Course>,
+    state: Mutex<State>,
 }
 
-/// How it has gone so far.
-struct Course {
+struct State {
     name: Cow<'static, str>,
-    /// When the last answer of its sales came.
+    /// When the last answer from a sale arrived.
     answered: Option<Instant>,
     ended: Option<Instant>,
     is_failed: bool,
     attributes: Vec<(&'static str, Value)>,
     spans: Vec<Span>,
-    left_out: u64,
-    is_forgotten: bool,
+    dropped: u64,
+    is_discarded: bool,
 }
 
 impl CallSpan {
@@ -51,15 +50,15 @@ impl CallSpan {
             tracer,
             context,
             legs: AtomicU32::new(0),
-            course: Mutex::new(Course {
+            state: Mutex::new(State {
                 name: name.into(),
                 answered: None,
                 ended: None,
                 is_failed: false,
                 attributes: Vec::new(),
                 spans: Vec::new(),
-                left_out: 0,
-                is_forgotten: false,
+                dropped: 0,
+                is_discarded: false,
             }),
         })
     }
@@ -68,12 +67,12 @@ impl CallSpan {
         self.context.trace_id
     }
 
-    /// What a callee, or the caller, is told of this span.
+    /// Returns the `traceparent` header that identifies this span.
     pub fn traceparent(&self) -> String {
         context::write(self.context.trace_id, self.id)
     }
 
-    /// As `traceparent`, between nodes.
+    /// Returns the context of a child span, to send to another node.
     pub(super) fn child_context(&self, span_id: u64) -> Context {
         Context {
             span_id,
@@ -81,67 +80,60 @@ impl CallSpan {
         }
     }
 
-    /// A name that is known only at the end: never what a caller sent.
+    /// Sets a name that was not known at the start. It must never contain the caller's input.
     pub fn rename(&self, name: String) {
-        self.course().name = name.into();
+        self.state().name = name.into();
     }
 
     pub fn note(&self, attribute: &'static str, value: Value) {
-        self.course().attributes.push((attribute, value));
+        self.state().attributes.push((attribute, value));
     }
 
-    /// An answer leaves; of several, the last ends the call.
+    /// Records that a response was sent. If there are several, the last one ends the span.
     pub fn end(&self, is_failed: bool) {
-        let mut course = self.course();
-        course.ended = course.ended.max(Some(Instant::now()));
-        course.is_failed |= is_failed;
+        let mut state = self.state();
+        state.ended = state.ended.max(Some(Instant::now()));
+        state.is_failed |= is_failed;
     }
 
-    /// Nothing is told of it: who called is nobody.
+    /// Discards the span, because the caller turned out to be unauthenticated.
     pub fn forget(&self) {
-        self.course().is_forgotten = true;
-        self.tracer.give_back();
+        self.state().is_discarded = true;
+        self.tracer.refund();
     }
 
-    /// One attempt to have its calls decided by their sale; `None`: as many as are told were made.
+    /// Starts a span for one gateway attempt, or returns `None` if the limit on those is reached.
     pub fn leg(self: &Arc<Self>, event: u64, calls: usize, attempt: u32) -> Option<Box<Leg>> {
         if self.legs.fetch_add(1, Ordering::Relaxed) >= LEGS_MAX {
-            self.tracer.left_out(1);
+            self.tracer.count_dropped(1);
             return None;
         }
-        Some(Box::new(leg::begin(
-            Arc::clone(self),
-            event,
-            calls,
-            attempt,
-        )))
+        let leg = leg::begin(Arc::clone(self), event, calls, attempt);
+        Some(Box::new(leg))
     }
 
     pub(super) fn add(&self, spans: Vec<Span>, answered: Instant) {
-        let mut course = self.course();
-        course.answered = course.answered.max(Some(answered));
-        if course.spans.len() + spans.len() > SPANS_MAX {
-            course.left_out += spans.len() as u64;
+        let mut state = self.state();
+        state.answered = state.answered.max(Some(answered));
+        if state.spans.len() + spans.len() > SPANS_MAX {
+            state.dropped += spans.len() as u64;
         } else {
-            course.spans.extend(spans);
+            state.spans.extend(spans);
         }
     }
 
-    fn course(&self) -> MutexGuard<'_, Course> {
-        self.course.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Drop for CallSpan {
     fn drop(&mut self) {
-        let course = self
-            .course
-            .get_mut()
-            .unwrap_or_else(PoisonError::into_inner);
-        if course.is_forgotten {
+        let state = self.state.get_mut().unwrap_or_else(PoisonError::into_inner);
+        if state.is_discarded {
             return;
         }
-        let ended = course.ended.unwrap_or_else(Instant::now);
+        let ended = state.ended.unwrap_or_else(Instant::now);
         let anchor = self.anchor;
         let span = |name, id, parent_id, kind, from| Span {
             name,
@@ -153,19 +145,19 @@ impl Drop for CallSpan {
             is_failed: false,
             attributes: Vec::new(),
         };
-        let name = std::mem::take(&mut course.name);
+        let name = std::mem::take(&mut state.name);
         let mut spans = vec![Span {
-            is_failed: course.is_failed,
-            attributes: std::mem::take(&mut course.attributes),
+            is_failed: state.is_failed,
+            attributes: std::mem::take(&mut state.attributes),
             ..span(name, self.id, self.context.span_id, Kind::Server, anchor.at)
         }];
-        spans.append(&mut course.spans);
-        if let Some(answered) = course.answered.filter(|answered| *answered <= ended) {
+        spans.append(&mut state.spans);
+        if let Some(answered) = state.answered.filter(|answered| *answered <= ended) {
             let id = self.tracer.new_id();
             spans.push(span("reply".into(), id, self.id, Kind::Internal, answered));
         }
-        self.tracer.left_out(course.left_out);
-        self.tracer.tell(TracePart {
+        self.tracer.count_dropped(state.dropped);
+        self.tracer.export(TracePart {
             node_id: self.tracer.node_id(),
             trace_id: self.context.trace_id,
             state: Arc::clone(&self.context.state),
@@ -178,7 +170,7 @@ tokio::task_local! {
     static CURRENT: Arc<CallSpan>;
 }
 
-/// Does the work of a call of the HTTP API; what it brings to the gateway finds its span by `current`.
+/// Runs an HTTP handler with `call` as its [`current`] span, which calls to the gateway pick up.
 pub async fn within<F: Future>(call: Option<Arc<CallSpan>>, work: F) -> F::Output {
     match call {
         Some(call) => CURRENT.scope(call, work).await,

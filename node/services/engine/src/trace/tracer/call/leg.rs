@@ -1,5 +1,4 @@
-//! One attempt of the gateway to have calls decided: by the sale here, or by the node that owns it. Its
-//! spans are made when the gateway lets it go.
+//! Traces a *leg*: one attempt by the gateway to deliver calls to a local or remote sale. Spans are built on drop.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,7 +7,7 @@ use actors::trace::{Stage, Traced};
 use tokio::time::Instant;
 
 use super::CallSpan;
-use crate::trace::span::{Kind, SaleSpan, Span, Value, between};
+use crate::trace::span::{Kind, SaleSpan, Span, Value, intervals};
 
 pub struct Leg {
     call: Arc<CallSpan>,
@@ -17,7 +16,7 @@ pub struct Leg {
     event: u64,
     calls: usize,
     attempt: u32,
-    /// Zero: the sale is owned here.
+    /// The node that the calls were forwarded to, or 0 if the sale is local.
     to_node: AtomicU64,
 }
 
@@ -39,7 +38,7 @@ impl Leg {
         &self.call
     }
 
-    /// Travels with the calls.
+    /// Returns the stage timestamps, which travel with the calls.
     pub fn traced(&self) -> Arc<Traced> {
         Arc::clone(&self.traced)
     }
@@ -95,8 +94,8 @@ impl Drop for Leg {
                 calls: self.calls as u64,
                 ended,
             }
-            .put(anchor, new_id, &mut spans);
-        } else if let Some((_, _, sent)) = between(traced, "link", ended).first() {
+            .append_to(anchor, new_id, &mut spans);
+        } else if let Some((_, _, sent)) = intervals(traced, "link", ended).first() {
             spans.push(Span {
                 is_failed: traced.reached(Stage::Sent).is_none(),
                 ..span("link", new_id(), self.id, Kind::Internal, *sent)

@@ -1,0 +1,427 @@
+//! Random actions of buyers, gates, box offices and organisers. Each one checks its outcome against the model.
+//!
+//! A parameter named `at` or `old_ticket` is an index into the model's list of tickets.
+
+use std::sync::Arc;
+
+use domain::Feature;
+use domain::after_sale::Deal;
+use domain::check_in::Scan;
+use domain::command::{
+    CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Service,
+    Transfer,
+};
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::outcome::SeatRun;
+use rand::RngExt as _;
+
+use super::{ModelTicket, Simulation, provider};
+use crate::fuzz::samples::services;
+
+const VOUCHER: u128 = 7;
+
+/// Seats that are assigned to a box office, which sells them offline.
+pub(super) struct Lease {
+    order: OrderId,
+    until_ms: u64,
+    reported: Vec<u16>,
+}
+
+impl Simulation {
+    pub(super) fn step(&mut self) {
+        // Recent tickets are the most likely to be valid.
+        let count = self.tickets.len();
+        let at = self
+            .rng
+            .random_range(count.saturating_sub(14)..count.max(1));
+        match self.rng.random_range(0..112) {
+            _ if count == 0 => self.buy(),
+            0..14 => self.buy(),
+            14..30 => self.pay(),
+            30..42 => self.scan(at),
+            42..56 => self.return_ticket(at),
+            56..66 => self.exchange(at),
+            66..78 => self.transfer_or_resell(at),
+            78..84 => self.process_refunds(),
+            84..88 => self.dispute(),
+            88..95 => self.advance_lease(),
+            95..97 => self.change_policy(),
+            97..100 => self.take_back(at),
+            _ if !self.sale.has(Feature::Reversals) => {}
+            100..103 => self.goodwill(at),
+            103..105 => self.void(at),
+            105..109 => self.refund_outside(),
+            109..111 => self.debit(),
+            _ => self.pay_debts(),
+        }
+    }
+
+    pub(super) fn change_policy(&mut self) {
+        self.refund_percent = 10 * self.rng.random_range(0..=10);
+        let lines = services::POLICY
+            .lines()
+            .filter(|line| !line.starts_with("entry"));
+        let text = lines
+            .collect::<Vec<_>>()
+            .join("\n")
+            .replace("80, fee = 1", &self.refund_percent.to_string());
+        let mut policy = services::policy(&text).expect("the policy is valid");
+        if self.sale.has(Feature::SlowPayments) {
+            policy.slow_payment_ms = 300_000;
+        }
+        self.service(Service::SetPolicy {
+            policy: Arc::new(policy),
+        });
+        let reference = self.next_id().to_string();
+        let transfer = Transfer::VoucherSold {
+            key: VOUCHER,
+            provider: None,
+        };
+        self.service(Service::RecordTransfer {
+            reference,
+            transfer,
+            amount: 700,
+        });
+    }
+
+    fn hold(&mut self, quantity: u16) -> HoldId {
+        let hold = HoldId(self.next_id());
+        let best = HoldLine::BestAvailable {
+            quantity,
+            category: CategoryChoice::Any,
+            section_count: 0,
+            accessible: false,
+            split: true,
+        };
+        let lines = &[if self.rng.random() {
+            best
+        } else {
+            HoldLine::General {
+                section: 1,
+                quantity,
+            }
+        }];
+        self.apply(Command::PlaceHold(PlaceHold {
+            hold,
+            buyer: BuyerId(hold.0),
+            ttl_ms: 90_000,
+            lines,
+            seats: &[],
+            sections: &[],
+            token: None,
+            wishes: None,
+        }));
+        hold
+    }
+
+    fn buy(&mut self) {
+        let quantity = self.rng.random_range(1..=4);
+        let (hold, order) = (self.hold(quantity), OrderId(self.next_id()));
+        match self.rng.random_range(0..4) {
+            0 => return self.deal(hold, Deal::Voucher { key: VOUCHER }, None),
+            1 => self.apply(Command::ConfirmHold {
+                hold,
+                order,
+                payment: PaymentReference::default(),
+            }),
+            _ => self.apply(Command::StartPayment {
+                hold,
+                order,
+                provider: provider::name(),
+            }),
+        };
+        self.track_order(order, None);
+        self.service(Service::DescribeOrder {
+            order,
+            contact: None,
+            referral: "RADIO".into(),
+        });
+    }
+
+    /// Buys with a voucher, or makes an exchange or resale that replaces `old_ticket`.
+    fn deal(&mut self, hold: HoldId, deal: Deal, old_ticket: Option<usize>) {
+        let order = OrderId(self.next_id());
+        let payer = match self.rng.random_range(0..3) {
+            0 => Payer::Partner {
+                reference: PaymentReference::default(),
+                most: i64::MAX,
+            },
+            _ => Payer::Provider {
+                provider: provider::name(),
+            },
+        };
+        let was_allowed = old_ticket.is_none_or(|at| self.can_give_up(at));
+        if self.service(Service::MakeDeal {
+            ask: MakeDeal {
+                order,
+                hold,
+                buyer: BuyerId(order.0),
+                deal,
+                payer,
+            },
+        }) {
+            self.expect("whether the old ticket was released", true, was_allowed);
+            self.track_order(order, old_ticket);
+        }
+    }
+
+    /// Records an order in the model. A placed order replaces `old_ticket`, and an unpaid one opens a checkout.
+    pub(super) fn track_order(&mut self, order: OrderId, old_ticket: Option<usize>) {
+        if !self.add_tickets(order) {
+            let unpaid = self
+                .sale
+                .payment(order)
+                .filter(|payment| payment.charges.is_empty());
+            if let Some(payment) = unpaid {
+                let money = payment.money;
+                self.provider.checkouts.push(provider::Checkout {
+                    order,
+                    money,
+                    old_ticket,
+                });
+            }
+        } else if let Some(at) = old_ticket {
+            let is_unused = self.tickets[at].is_valid && !self.tickets[at].has_entered;
+            self.expect("whether the old ticket was usable", is_unused, true);
+            self.tickets[at].is_valid = false;
+            if self.sale.has(Feature::ExchangesKeepTerms) {
+                // The new order keeps the refund terms of the old one.
+                let refund_percent = self.tickets[at].refund_percent;
+                let new = self
+                    .tickets
+                    .iter_mut()
+                    .filter(|it| it.ticket.order == order);
+                let money = self.sale.case(order).and_then(|case| case.money.as_ref());
+                for model in new {
+                    model.refund_percent = refund_percent;
+                    model
+                        .paid
+                        .take_if(|_| money.is_some_and(|it| it.goodwill > 0));
+                }
+            }
+        }
+    }
+
+    pub(super) fn is_leased(&self, order: OrderId) -> bool {
+        self.lease.as_ref().is_some_and(|it| it.order == order)
+    }
+
+    /// Returns whether the buyer may return, exchange, transfer or resell a ticket.
+    fn can_give_up(&self, at: usize) -> bool {
+        let model = self.tickets[at];
+        model.is_valid
+            && !model.has_entered
+            && !self.is_leased(model.ticket.order)
+            && !self.is_disputed(model.ticket.order)
+    }
+
+    pub(super) fn order_and_place(&self, at: usize) -> (OrderId, u16) {
+        let ticket = self.tickets[at].ticket;
+        (ticket.order, ticket.number.place)
+    }
+
+    fn scan(&mut self, at: usize) {
+        let ModelTicket {
+            ticket,
+            is_valid,
+            has_entered,
+            offer,
+            ..
+        } = self.tickets[at];
+        let generation = self
+            .rng
+            .random_range(ticket.generation.saturating_sub(1)..=ticket.generation);
+        let is_admissible = is_valid
+            && generation == ticket.generation
+            && offer.is_none()
+            && !self.is_disputed(ticket.order);
+        let (is_offline, id) = (self.rng.random_bool(0.3), self.next_id() as u64);
+        let at_ms = self.now_ms - self.rng.random_range(0..200_000);
+        let scan = Scan {
+            id,
+            at_ms,
+            gate: "north".into(),
+            is_offline,
+            ..Scan::default()
+        };
+        let was_admissible = is_valid
+            && is_offline
+            && generation < ticket.generation
+            && at_ms < self.tickets[at].reissued_ms;
+        let is_used = is_admissible
+            || was_admissible
+            || is_valid && is_offline && generation == ticket.generation;
+        let enters = (is_admissible || was_admissible) && !has_entered;
+        let before = self.sale.conflicts(ticket.number).len();
+        for _ in 0..self.rng.random_range(1..=2) {
+            let is_stored = self.service(Service::RecordScan {
+                ticket: ticket.number,
+                generation,
+                scan: scan.clone(),
+            });
+            self.expect("whether a scan is stored", is_stored, enters || is_offline);
+        }
+        // The scan of a blocked ticket is a conflict itself, and may turn a later entry into one. An earlier entry may
+        // do neither, so only a lower bound is known.
+        let conflicts = self.sale.conflicts(ticket.number).len();
+        if is_offline && !enters {
+            let has_conflict = conflicts >= before.max(1);
+            self.expect("whether there is a conflict", has_conflict, true);
+        } else {
+            self.expect("the number of conflicts", conflicts, before);
+        }
+        self.tickets[at].has_entered |= is_used;
+        self.tickets[at].offer.take_if(|_| is_used);
+    }
+
+    fn return_ticket(&mut self, at: usize) {
+        let ((order, place), model) = (self.order_and_place(at), self.tickets[at]);
+        let premium = self.refundable_premium(order);
+        let service = Service::ReturnTickets {
+            order,
+            places: vec![place],
+            refund_least: 0,
+        };
+        let refund =
+            |paid: i64| ((paid + premium).min(model.list_price) * model.refund_percent + 50) / 100;
+        self.refund(at, service, self.can_give_up(at), model.paid.map(refund));
+    }
+
+    /// Applies a command that invalidates a ticket, and checks its outcome and the refunded amount.
+    pub(super) fn refund(
+        &mut self,
+        at: usize,
+        service: Service,
+        is_allowed: bool,
+        amount: Option<i64>,
+    ) {
+        let returned = |sim: &Simulation| {
+            sim.sale
+                .case(sim.order_and_place(at).0)
+                .map_or(0, |case| case.returned)
+        };
+        let before = returned(self);
+        let succeeded = self.service(service);
+        self.expect("whether a ticket is returned", succeeded, is_allowed);
+        self.tickets[at].is_valid &= !succeeded;
+        if succeeded
+            && self.has_flat_prices
+            && let Some(amount) = amount
+        {
+            self.expect("the refund", returned(self) - before, amount);
+        }
+    }
+
+    fn exchange(&mut self, at: usize) {
+        let (old, place) = self.order_and_place(at);
+        let (places, quantity) = (vec![place], self.rng.random_range(0..=2));
+        let seats = vec![SeatRun {
+            section: 0,
+            count: 1,
+            first: self.rng.random_range(0..16),
+        }];
+        let (hold, deal) = match quantity {
+            0 => (HoldId(self.next_id()), Deal::Move { old, places, seats }),
+            quantity => (self.hold(quantity), Deal::Exchange { old, places }),
+        };
+        self.deal(hold, deal, Some(at));
+    }
+
+    fn transfer_or_resell(&mut self, at: usize) {
+        let ((order, place), model) = (self.order_and_place(at), self.tickets[at]);
+        if let Some(price) = model.offer.filter(|_| self.rng.random_bool(0.8)) {
+            let hold = HoldId(self.next_id());
+            let ticket = model.ticket.number;
+            return self.deal(hold, Deal::Resale { ticket, price }, Some(at));
+        }
+        let price = self
+            .rng
+            .random_bool(0.7)
+            .then(|| 100 * self.rng.random_range(0..15));
+        let is_allowed =
+            self.can_give_up(at) && !self.sale.is_taken(model.ticket.number, self.now_ms);
+        let succeeded = self.service(match price {
+            None => Service::GiveTicket {
+                order,
+                place,
+                holder: None,
+            },
+            price => Service::OfferTicket {
+                order,
+                place,
+                price,
+            },
+        });
+        self.expect("whether a ticket changes hands", succeeded, is_allowed);
+        if succeeded {
+            self.tickets[at].offer = price;
+            self.tickets[at].ticket.generation += 1;
+            self.tickets[at].reissued_ms = self.now_ms;
+        }
+    }
+
+    /// Starts a lease if there is none. Otherwise reports a sale under the lease, or tries to end it by force.
+    fn advance_lease(&mut self) {
+        let Some(Lease {
+            order,
+            until_ms,
+            mut reported,
+        }) = self.lease.take()
+        else {
+            let (order, until_ms) = (OrderId(self.next_id()), self.now_ms + 100_000);
+            self.service(Service::LeaseSeats {
+                order,
+                seats: vec![SeatRun {
+                    section: 1,
+                    count: 4,
+                    first: 0,
+                }],
+                until_ms,
+            });
+            self.lease = self.add_tickets(order).then_some(Lease {
+                order,
+                until_ms,
+                reported: Vec::new(),
+            });
+            return;
+        };
+        let (is_forced, is_last) = (self.rng.random_bool(0.3), self.rng.random_bool(0.3));
+        let sold = if is_forced {
+            Vec::new()
+        } else {
+            vec![self.rng.random_range(0..4)]
+        };
+        reported.extend(&sold);
+        let is_unsold = |model: &ModelTicket| {
+            model.ticket.order == order
+                && !model.has_entered
+                && !reported.contains(&model.ticket.number.place)
+        };
+        let unreported = self.tickets.iter().filter(|model| is_unsold(model)).count() as u32;
+        let succeeded = self.service(if is_forced {
+            Service::EndLease { order, unreported }
+        } else {
+            Service::ReportLease {
+                order,
+                sold,
+                is_last,
+            }
+        });
+        self.expect(
+            "whether a lease is reported or ended",
+            succeeded,
+            !is_forced || self.now_ms >= until_ms,
+        );
+        if succeeded && (is_forced || is_last) {
+            self.tickets
+                .iter_mut()
+                .for_each(|model| model.is_valid &= !is_unsold(model));
+        } else {
+            self.lease = Some(Lease {
+                order,
+                until_ms,
+                reported,
+            });
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! A node's endpoint for payment webhooks. Like the HTTP API, it verifies the provider's signature, and responds with
+//! success only after the commands are committed.
+
+use bytes::Bytes;
+use cluster::types::NodeId;
+use domain::rejection::Rejection;
+use hyper::Request;
+use onsale_engine::providers::Provider;
+use payments::signature::standard::Headers;
+
+use crate::sim::components::SimNet;
+use crate::sim::computer::{Computer, NodeHandle, host_name};
+use crate::sim::http::{self, Reply};
+use crate::sim::setup::{Decision, submit};
+
+/// The same route as in the HTTP API.
+pub const PATH: &str = "/payments/{provider}/news";
+const PORT: u16 = 7401;
+/// A repeated webhook changes nothing, so it needs no idempotency key.
+const NO_KEY: u128 = 0;
+
+pub fn address(id: NodeId) -> String {
+    format!("{}:{PORT}", host_name(id))
+}
+
+pub async fn listen(
+    net: SimNet,
+    computer: std::sync::Arc<Computer>,
+    handle: NodeHandle,
+    provider: std::sync::Arc<Provider>,
+) {
+    let local = address(computer.id);
+    let handler = move |request| {
+        let (computer, handle, provider) = (computer.clone(), handle.clone(), provider.clone());
+        async move { receive(&provider, computer.wall_ms(), &handle, request).await }
+    };
+    // If the listener fails, the node still learns of payments by polling.
+    let _ = http::serve(&net, &local, handler).await;
+}
+
+async fn receive(
+    provider: &Provider,
+    now_ms: u64,
+    handle: &NodeHandle,
+    request: Request<Bytes>,
+) -> Reply {
+    let header = |name| {
+        let value = request.headers().get(name);
+        value.and_then(|value| value.to_str().ok()).unwrap_or("")
+    };
+    let headers = Headers {
+        id: header("webhook-id"),
+        timestamp: header("webhook-timestamp"),
+        signature: header("webhook-signature"),
+    };
+    let Ok((payment, commands)) = provider.read(headers, request.body(), now_ms) else {
+        return (401, Vec::new());
+    };
+    for command in commands {
+        match submit(handle, payment.event, NO_KEY, command).await {
+            Some(Decision::Done { .. } | Decision::Rejected(Rejection::UnknownPayment)) => {}
+            Some(Decision::Rejected(_)) | None => return (503, Vec::new()),
+        }
+    }
+    (204, Vec::new())
+}

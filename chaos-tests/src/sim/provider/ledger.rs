@@ -1,0 +1,253 @@
+//! The simulated provider's record of charges and refunds. It is the ground truth for checking the sales.
+
+use std::collections::BTreeMap;
+
+use payments::PaymentId;
+use payments::sandbox::{
+    AskRefund, Charge, Dispute, DisputeState, OutsideRefund, PaymentStatus, Refund, RefundState,
+};
+
+#[derive(Clone, Debug, Default)]
+pub struct ProviderLedger {
+    accounts: BTreeMap<PaymentId, Account>,
+    /// Requests that a correct node would not have made.
+    pub violations: Vec<String>,
+}
+
+/// The state of one payment.
+#[derive(Clone, Debug, Default)]
+pub struct Account {
+    pub charges: Vec<Charge>,
+    /// Charges that a buyer has authorised but that have not arrived yet. Closing the payment does not stop them.
+    pending_charges: u32,
+    is_closed: bool,
+    is_debit: bool,
+}
+
+/// Returns whether money has left a charge without a node asking for it.
+pub fn is_reversed_outside(charge: &Charge) -> bool {
+    charge.dispute.is_some() || !charge.outside.is_empty()
+}
+
+impl Account {
+    /// Returns whether more charges may arrive.
+    fn is_open(&self) -> bool {
+        !self.is_closed || self.pending_charges > 0
+    }
+}
+
+impl ProviderLedger {
+    pub fn accounts(&self) -> impl Iterator<Item = (PaymentId, &Account)> {
+        self.accounts.iter().map(|(id, account)| (*id, account))
+    }
+
+    /// Counts the refunds that are done and were for less than their charge.
+    pub fn partial_refunds(&self) -> u64 {
+        let charges = self.accounts.values().flat_map(|account| &account.charges);
+        let parts = charges.flat_map(|charge| {
+            let refunds = charge.refunds.iter();
+            refunds
+                .filter(|refund| refund.state == RefundState::Done && refund.amount < charge.amount)
+        });
+        parts.count() as u64
+    }
+
+    /// Returns whether a buyer may still pay. An unknown payment is open, because its page is just a signed link.
+    pub fn accepts(&self, id: PaymentId) -> bool {
+        self.accounts.get(&id).is_none_or(|it| !it.is_closed)
+    }
+
+    pub fn expect_charges(&mut self, id: PaymentId, times: u32, stays_open: bool) {
+        let account = self.accounts.entry(id).or_default();
+        account.pending_charges += times;
+        account.is_closed |= !stays_open;
+    }
+
+    /// Records the arrival of a pending charge.
+    pub fn add_charge(&mut self, id: PaymentId, charge: Charge) {
+        let account = self.accounts.entry(id).or_default();
+        account.pending_charges = account.pending_charges.saturating_sub(1);
+        account.charges.push(charge);
+    }
+
+    /// Returns `false` if the payment has been paid in another way.
+    pub fn start_debit(&mut self, id: PaymentId) -> bool {
+        let debit = Account {
+            pending_charges: 1,
+            is_closed: true,
+            is_debit: true,
+            ..Account::default()
+        };
+        self.accounts.entry(id).or_insert(debit).is_debit
+    }
+
+    pub fn bounce(&mut self, id: PaymentId) {
+        self.accounts.entry(id).or_default().pending_charges = 0;
+    }
+
+    fn first_charge(&mut self, id: PaymentId) -> Option<&mut Charge> {
+        self.accounts.get_mut(&id)?.charges.first_mut()
+    }
+
+    /// Refunds a fraction of what is left, and returns whether there was anything.
+    pub fn refund_outside(&mut self, id: PaymentId, divisor: i64) -> bool {
+        let Some(charge) = self.first_charge(id).filter(|it| it.left() >= divisor) else {
+            return false;
+        };
+        charge.outside.push(OutsideRefund {
+            id: format!("re_{}", charge.outside.len()),
+            state: RefundState::Done,
+            amount: charge.left() / divisor,
+            is_reversal: false,
+            overlaps_dispute: false,
+        });
+        true
+    }
+
+    pub fn open_dispute(&mut self, id: PaymentId) {
+        if let Some(charge) = self.first_charge(id).filter(|it| it.left() > 0) {
+            let (state, amount) = (DisputeState::Open, charge.left());
+            charge.dispute = Some(Dispute {
+                state,
+                amount,
+                fee: 0,
+            });
+        }
+    }
+
+    /// Gives the buyer a fifth of the disputed amount, and returns whether there was a dispute.
+    pub fn settle_dispute(&mut self, id: PaymentId) -> bool {
+        let Some(dispute) = self.first_charge(id).and_then(|it| it.dispute.as_mut()) else {
+            return false;
+        };
+        (dispute.state, dispute.amount) = (DisputeState::Lost, dispute.amount / 5);
+        true
+    }
+
+    pub fn close(&mut self, id: PaymentId) {
+        self.accounts.entry(id).or_default().is_closed = true;
+    }
+
+    pub fn status(&self, id: PaymentId) -> PaymentStatus {
+        let account = self.accounts.get(&id);
+        PaymentStatus {
+            payment: id.to_string(),
+            is_open: account.is_none_or(Account::is_open),
+            charges: account.map_or_else(Vec::new, |account| account.charges.clone()),
+            is_processing: account.is_some_and(|it| it.is_debit && it.is_open()),
+            refusal: account
+                .filter(|it| it.is_debit && !it.is_open() && it.charges.is_empty())
+                .map(|_| "insufficient funds".into()),
+        }
+    }
+
+    /// Refunds a charge, and returns whether a refund was created, or `None` if the charge is unknown.
+    ///
+    /// The refund's number is its idempotency key. A new number creates a refund regardless of earlier ones, so that a
+    /// sale which refunds twice is detected.
+    pub fn refund(
+        &mut self,
+        id: PaymentId,
+        request: &AskRefund,
+        state: RefundState,
+    ) -> Option<bool> {
+        let account = self.accounts.get_mut(&id)?;
+        let mut charges = account.charges.iter_mut();
+        let charge = charges.find(|charge| charge.id == request.charge)?;
+        let mut existing = charge.refunds.iter();
+        if existing.any(|refund| refund.number == request.number) {
+            return Some(false);
+        }
+        let amount = request.amount.unwrap_or(charge.amount);
+        if amount > charge.left() {
+            // The sale may not know of the dispute or dashboard refund yet.
+            if is_reversed_outside(charge) {
+                return Some(false);
+            }
+            let violation = format!("{} of payment {id} is refunded twice", request.charge);
+            self.violations.push(violation);
+        }
+        let number = request.number;
+        charge.refunds.push(Refund {
+            number,
+            state,
+            amount,
+        });
+        Some(true)
+    }
+
+    /// Sets a refund's final state, even if it was already reported as done.
+    pub fn end_refund(&mut self, id: PaymentId, request: &AskRefund, state: RefundState) {
+        let charges = self.accounts.get_mut(&id).map(|it| &mut it.charges);
+        let mut charges = charges.into_iter().flatten();
+        let charge = charges.find(|charge| charge.id == request.charge);
+        let mut refunds = charge.into_iter().flat_map(|charge| &mut charge.refunds);
+        if let Some(refund) = refunds.find(|refund| refund.number == request.number) {
+            refund.state = state;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ID: PaymentId = PaymentId { event: 7, order: 1 };
+
+    fn charged_ledger() -> ProviderLedger {
+        let mut ledger = ProviderLedger::default();
+        ledger.expect_charges(ID, 1, false);
+        let charge = Charge {
+            id: "ch_1".into(),
+            amount: 500,
+            currency: "EUR".into(),
+            ..Charge::default()
+        };
+        assert!(ledger.status(ID).is_open, "a charge is pending");
+        ledger.add_charge(ID, charge);
+        ledger
+    }
+
+    fn request(number: u16) -> AskRefund {
+        AskRefund {
+            payment: ID.to_string(),
+            charge: "ch_1".into(),
+            number,
+            amount: None,
+        }
+    }
+
+    #[test]
+    fn closed_payment_still_accepts_pending_charges() {
+        let mut ledger = charged_ledger();
+        assert!(!ledger.status(ID).is_open && !ledger.accepts(ID));
+        let other = PaymentId { order: 2, ..ID };
+        assert!(ledger.accepts(other) && ledger.status(other).is_open);
+        ledger.close(other);
+        assert!(!ledger.accepts(other) && !ledger.status(other).is_open);
+    }
+
+    #[test]
+    fn double_refund_is_detected() {
+        let mut ledger = charged_ledger();
+        assert_eq!(
+            ledger.refund(ID, &request(0), RefundState::Done),
+            Some(true)
+        );
+        assert_eq!(
+            ledger.refund(ID, &request(0), RefundState::Done),
+            Some(false)
+        );
+        ledger.end_refund(ID, &request(0), RefundState::Failed);
+        assert_eq!(
+            ledger.refund(ID, &request(1), RefundState::Done),
+            Some(true)
+        );
+        assert!(ledger.violations.is_empty(), "{:?}", ledger.violations);
+        assert_eq!(
+            ledger.refund(ID, &request(2), RefundState::Done),
+            Some(true)
+        );
+        assert_eq!(ledger.violations.len(), 1);
+    }
+}

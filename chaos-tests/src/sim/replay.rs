@@ -1,0 +1,346 @@
+//! Replays a run's whole log on the pure domain, without nodes, snapshots or restarts. The replicas' final state must
+//! equal the result. A sale that meets a poison pill skips commands until it is released.
+//!
+//! The replay also checks every admission from a waiting room: parties are admitted whole and in queue order, and a
+//! skipped party goes first once enough tickets are available.
+
+mod money;
+mod moves;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use actors::codec::command::Scratch;
+use actors::codec::record::{self, Records};
+use actors::codec::{rules, venue};
+use bytes::Bytes;
+use cluster::types::GroupId;
+use domain::Sale;
+use domain::command::Command;
+use domain::waiting_room::VisitorPhase;
+use domain::waiting_room::shuffle::Line;
+use prost::Message as _;
+use proto::log::v1 as log;
+use proto::log::v1::part::Body;
+
+use super::coverage::{Activity, Counts};
+use super::fault::POISON_KEY;
+use super::verdict::Replica;
+use super::verdict::money::discount_usage;
+
+#[derive(Default)]
+pub struct Replay {
+    sales: BTreeMap<u64, Sale>,
+    /// Sales that met a poison pill and have not been released.
+    frozen: BTreeSet<u64>,
+    /// Each sale's applied index when its replicas were inspected. Later entries are ignored.
+    last_index: BTreeMap<u64, u64>,
+    /// The current log level.
+    level: u32,
+    pub coverage: Counts,
+    violations: Vec<String>,
+}
+
+/// Replays `(group, index, payload)` entries, which must be in log order, as far as the replicas have applied them.
+pub fn replay_log(entries: &[(GroupId, u64, Bytes)], replicas: &[Replica]) -> Replay {
+    let last_index = replicas
+        .iter()
+        .map(|replica| (replica.sale, replica.summary.applied_index));
+    let mut replay = Replay {
+        last_index: last_index.collect(),
+        ..Replay::default()
+    };
+    let mut moves = moves::MoveTracker::default();
+    for (group, index, payload) in entries {
+        match log::Entry::decode(payload.clone()) {
+            Ok(entry) => entry
+                .parts
+                .into_iter()
+                .filter_map(|part| moves.route(*group, *index, part))
+                .for_each(|part| replay.apply_part(*index, part)),
+            Err(reason) => replay
+                .violations
+                .push(format!("entry {index} cannot be read: {reason}")),
+        }
+    }
+    for (index, part) in moves.into_deferred() {
+        replay.apply_part(index, part);
+    }
+    replay.count_discounts();
+    replay
+}
+
+impl Replay {
+    fn apply_part(&mut self, index: u64, part: log::Part) {
+        let log::Part {
+            sale_id,
+            at_ms,
+            body,
+            ..
+        } = part;
+        if self
+            .last_index
+            .get(&sale_id)
+            .is_some_and(|last_index| index > *last_index)
+        {
+            return;
+        }
+        match body {
+            Some(Body::CreateSale(create)) if !self.sales.contains_key(&sale_id) => {
+                if let Some(mut sale) = create_sale(&create) {
+                    sale.raise_level(self.level);
+                    self.sales.insert(sale_id, sale);
+                }
+            }
+            Some(Body::Commands(log::Commands { records, .. })) => {
+                let sale = self.sales.get_mut(&sale_id);
+                if let Some(sale) = sale.filter(|_| !self.frozen.contains(&sale_id)) {
+                    let result = apply(sale, at_ms, &records, &mut self.coverage);
+                    let violations = result.violations.into_iter();
+                    self.violations.extend(
+                        violations.map(|it| format!("sale {sale_id}, entry {index}: {it}")),
+                    );
+                    if result.has_pill {
+                        self.frozen.insert(sale_id);
+                    }
+                }
+            }
+            Some(Body::ReleaseSale(_)) => {
+                self.frozen.remove(&sale_id);
+            }
+            Some(Body::RaiseLevel(raise)) => {
+                self.level = self.level.max(raise.level);
+                for sale in self.sales.values_mut() {
+                    sale.raise_level(self.level);
+                }
+            }
+            // Documents and deletions do not matter here.
+            Some(
+                Body::CreateSale(_) | Body::Document(_) | Body::DeleteSale(_) | Body::MoveStep(_),
+            )
+            | None => {}
+        }
+    }
+
+    /// Counts the discounts in the final state.
+    fn count_discounts(&mut self) {
+        for usage in self
+            .sales
+            .values()
+            .flat_map(|sale| discount_usage(sale).into_values())
+        {
+            self.coverage.add(Activity::Discount, usage.orders.into());
+            self.coverage
+                .add(Activity::DiscountUsedUp, usage.is_used_up().into());
+        }
+    }
+
+    /// Returns the replay's own violations, and one for each replica that differs from it.
+    pub fn compare(self, replicas: &[Replica]) -> Vec<String> {
+        let (sales, mut violations) = (self.sales, self.violations);
+        for replica in replicas {
+            let Replica {
+                node,
+                sale,
+                summary,
+                full_hash,
+                ..
+            } = replica;
+            let Some(replay) = sales.get(sale) else {
+                violations.push(format!("sale {sale} on n{node} was never created"));
+                continue;
+            };
+            let expected = (replay.revision(), replay.digest(), replay.full_hash());
+            let actual = (summary.revision, summary.digest, full_hash.unwrap_or(0));
+            if summary.frozen.is_none() && expected != actual {
+                violations.push(format!(
+                    "sale {sale} on n{node} has {actual:?}, but replaying its log gives {expected:?}"
+                ));
+            }
+        }
+        violations
+    }
+}
+
+fn create_sale(create: &log::CreateSale) -> Option<Sale> {
+    let plan = venue::from_proto(create.venue.as_ref()?)?;
+    let rules = rules::from_proto(create.rules.as_ref()?)?;
+    Sale::new(&plan, rules, create.hash_seed).ok()
+}
+
+#[derive(Default)]
+struct BatchResult {
+    violations: Vec<String>,
+    /// Whether the batch stopped at a poison pill.
+    has_pill: bool,
+}
+
+fn apply(sale: &mut Sale, at_ms: u64, records: &[u8], coverage: &mut Counts) -> BatchResult {
+    let mut scratch = Scratch::default();
+    let mut changes = Vec::new();
+    let mut result = BatchResult::default();
+    for bytes in Records::new(records) {
+        let Ok(request) = record::decode(bytes, &mut scratch) else {
+            continue;
+        };
+        if request.key == POISON_KEY {
+            result.has_pill = true;
+            break;
+        }
+        let up_to = match request.command {
+            Command::ReleaseVisitors { up_to } => Some(up_to),
+            _ => None,
+        };
+        let before = sale.room().map(|room| room.census().released);
+        let money = money::ChargeBefore::capture(sale, at_ms, &request.command);
+        changes.clear();
+        match record::principal(bytes) {
+            [] => sale.apply(at_ms, &request, &mut changes),
+            principal => sale.apply_by(at_ms, &request, principal, &mut changes),
+        };
+        let activity = money.and_then(|before| before.classify(sale));
+        activity
+            .into_iter()
+            .for_each(|activity| coverage.add(activity, 1));
+        let room = sale.room().zip(before);
+        if let (Some((room, before)), Some(up_to)) = (room, up_to)
+            && room.census().released > before
+        {
+            let visitors = room.export().visitors;
+            let waiting: Vec<bool> = visitors
+                .iter()
+                .map(|visitor| visitor.phase == VisitorPhase::Waiting)
+                .collect();
+            // Admitting visitors takes no seats, so this count also held before the command.
+            let free = sale.counts().free;
+            let checker = AdmissionCheck {
+                lines: &room.lines(),
+                waiting: &waiting,
+                free,
+                before,
+            };
+            result.violations.extend(checker.check(up_to, coverage));
+        }
+    }
+    result
+}
+
+/// Checks the admissions of one `ReleaseVisitors` command.
+struct AdmissionCheck<'a> {
+    /// The queue entries of all visitors, by number.
+    lines: &'a [Line],
+    /// Whether each visitor is still waiting after the command.
+    waiting: &'a [bool],
+    /// The number of available places.
+    free: u32,
+    /// The number of admissions before the command.
+    before: u64,
+}
+
+impl AdmissionCheck<'_> {
+    fn check(&self, up_to: u64, coverage: &mut Counts) -> Option<String> {
+        let mut admitted: Vec<(u64, &Line)> = self
+            .lines
+            .iter()
+            .filter_map(|line| Some((line.released_as?, line)))
+            .filter(|(rank, _)| *rank >= self.before)
+            .collect();
+        admitted.sort_unstable_by_key(|(rank, _)| *rank);
+        let total = self.before + admitted.len() as u64;
+        if total > up_to {
+            return Some(format!("{total} were admitted, but the limit is {up_to}"));
+        }
+        admitted
+            .iter()
+            .find_map(|(rank, line)| self.check_party(*rank, line, coverage))
+    }
+
+    fn check_party(&self, rank: u64, line: &Line, coverage: &mut Counts) -> Option<String> {
+        let free = self.free;
+        if u32::from(line.party) > free {
+            return Some(format!("{line:?} was admitted with only {free} left"));
+        }
+        // The others who were waiting at that time either still wait or were admitted later.
+        let others = self
+            .lines
+            .iter()
+            .zip(self.waiting)
+            .filter(|(other, waiting)| {
+                let is_later = other.released_as.is_some_and(|other| other > rank);
+                other.lane == line.lane && (**waiting || is_later)
+            });
+        let (mut skipped, mut behind) = (0, 0);
+        for (other, _) in others {
+            if other.place > line.place {
+                behind += 1;
+            } else if u32::from(other.party) <= free {
+                return Some(format!(
+                    "{line:?} was admitted before {other:?} with {free} left"
+                ));
+            } else {
+                skipped += 1;
+            }
+        }
+        coverage.add(Activity::SkipParty, skipped);
+        let comes_first = line.passed_with.is_some() && behind > 0;
+        coverage.add(Activity::AdmitSkipped, u64::from(comes_first));
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::ids::VisitorId;
+
+    use super::*;
+
+    fn line(place: u32, party: u8, passed_with: Option<u8>, released_as: Option<u64>) -> Line {
+        Line {
+            visitor: VisitorId(u128::from(place)),
+            lane: 0,
+            place,
+            party,
+            passed_with,
+            released_as,
+        }
+    }
+
+    fn check(lines: &[Line], free: u32, before: u64, up_to: u64) -> (Option<String>, Counts) {
+        let waiting: Vec<bool> = lines
+            .iter()
+            .map(|line| line.released_as.is_none())
+            .collect();
+        let mut coverage = Counts::default();
+        let checker = AdmissionCheck {
+            lines,
+            waiting: &waiting,
+            free,
+            before,
+        };
+        (checker.check(up_to, &mut coverage), coverage)
+    }
+
+    #[test]
+    fn admission_check_enforces_queue_order() {
+        // The first party wants three tickets but two are left, so it is skipped for the second.
+        let skipped = [line(0, 3, Some(2), None), line(1, 2, None, Some(5))];
+        let (error, coverage) = check(&skipped, 2, 5, 6);
+        assert_eq!(error, None);
+        assert_eq!(coverage.get(Activity::SkipParty), 1);
+        // With three left, the first party must not be skipped.
+        assert!(check(&skipped, 3, 5, 6).0.is_some());
+        // Admissions by earlier commands are not checked again.
+        assert_eq!(check(&skipped, 3, 6, 6).0, None);
+        let first = [
+            line(0, 3, Some(2), Some(6)),
+            line(1, 2, None, Some(5)),
+            line(2, 1, None, None),
+        ];
+        let (error, coverage) = check(&first, 3, 6, 7);
+        assert_eq!(error, None);
+        assert_eq!(coverage.get(Activity::AdmitSkipped), 1);
+        assert!(check(&first, 2, 6, 7).0.is_some(), "too large a party");
+        assert!(check(&first, 3, 6, 6).0.is_some(), "too many admitted");
+        // One command admits both, in the wrong order.
+        assert!(check(&first, 3, 5, 7).0.is_some());
+    }
+}

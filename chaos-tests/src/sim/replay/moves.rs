@@ -1,0 +1,65 @@
+//! Joins the log entries of a moved sale from all its groups into one sequence. It ignores the state that the moves
+//! copied, so the replay shows whether those copies were correct.
+
+use std::collections::BTreeMap;
+
+use cluster::map::sale_index;
+use cluster::types::GroupId;
+use proto::log::v1 as log;
+use proto::log::v1::move_step::Step;
+use proto::log::v1::part::Body;
+
+#[derive(Default)]
+pub(super) struct MoveTracker {
+    /// The state of each sale in each group.
+    assignments: BTreeMap<(GroupId, u64), Assignment>,
+    deferred: Vec<(u64, log::Part)>,
+}
+
+/// The numbers of the moves that brought a sale to a group and fenced it there, or 0. A sale that has left stays
+/// fenced.
+#[derive(Default)]
+struct Assignment {
+    arrived_by: u32,
+    fenced_by: u32,
+    is_discarded: bool,
+}
+
+impl MoveTracker {
+    /// Returns the part if it applies in the sale's original group. Parts from later groups are deferred, and parts for
+    /// a fenced sale are dropped.
+    pub fn route(&mut self, group: GroupId, index: u64, part: log::Part) -> Option<log::Part> {
+        let state = self.assignments.entry((group, part.sale_id)).or_default();
+        let Some(Body::MoveStep(log::MoveStep { number, step })) = &part.body else {
+            if state.fenced_by == 0 && state.arrived_by > 0 {
+                self.deferred
+                    .push((sale_index(state.arrived_by, index), part));
+                return None;
+            }
+            return (state.fenced_by == 0).then_some(part);
+        };
+        match step.as_ref()? {
+            Step::Fence(fence) if state.fenced_by == 0 && fence.came_by == state.arrived_by => {
+                state.fenced_by = *number;
+            }
+            Step::Lift(_) if state.fenced_by == *number && !state.is_discarded => {
+                state.fenced_by = 0
+            }
+            Step::Discard(_) if state.fenced_by == *number => state.is_discarded = true,
+            Step::Open(_) if *number > state.arrived_by.max(state.fenced_by) => {
+                *state = Assignment {
+                    arrived_by: *number,
+                    ..Assignment::default()
+                };
+            }
+            _ => {}
+        }
+        None
+    }
+
+    /// Returns the deferred parts, sorted by the log index that their sale reports for them.
+    pub fn into_deferred(mut self) -> Vec<(u64, log::Part)> {
+        self.deferred.sort_by_key(|(index, _)| *index);
+        self.deferred
+    }
+}

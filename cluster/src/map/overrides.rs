@@ -1,0 +1,72 @@
+//! Temporary manual overrides (`PutBrake`), with which an operator sheds classes of partner calls, or opens the circuit
+//! breaker of an external service. Each node checks their expiry against its own clock.
+
+use proto::log::v1::PutBrake;
+
+use super::{Map, MapRejection};
+
+const OVERRIDES_MAX: usize = 1_000;
+const NAME_MAX: usize = 200;
+/// A lifted override is retained this long, so that every node sees that it was lifted.
+const RETAIN_MS: u64 = 3_600_000;
+
+impl Map {
+    pub(super) fn put_override(&mut self, put: &PutBrake) -> Result<(), MapRejection> {
+        self.insert_override(put)?;
+        self.brakes.retain(|_, entry| {
+            entry
+                .until_ms
+                .max(entry.set_at_ms.saturating_add(RETAIN_MS))
+                >= put.set_at_ms
+        });
+        Ok(())
+    }
+
+    pub(super) fn insert_override(&mut self, put: &PutBrake) -> Result<(), MapRejection> {
+        let has_room = self.brakes.len() < OVERRIDES_MAX || self.brakes.contains_key(&put.breaker);
+        if !has_room || put.breaker.len() > NAME_MAX {
+            return Err(MapRejection::BadValue);
+        }
+        self.brakes.insert(put.breaker.clone(), put.clone());
+        Ok(())
+    }
+}
+
+/// Describes a change for its audit record.
+pub(super) fn subject(put: &PutBrake) -> String {
+    let seconds = put.until_ms.saturating_sub(put.set_at_ms) / 1_000;
+    match (put.breaker.as_str(), put.until_ms) {
+        ("", 0) => "shedding off".into(),
+        ("", _) => format!("shedding of {} classes for {seconds} s", put.classes),
+        (breaker, 0) => format!("breaker {breaker} closed"),
+        (breaker, _) => format!("breaker {breaker} open for {seconds} s"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::log::v1::map_change::Change;
+
+    use super::*;
+
+    #[test]
+    fn overrides_survive_a_snapshot_and_old_ones_are_dropped() {
+        let mut map = Map::default();
+        for (breaker, set_at_ms, until_ms) in [
+            ("lifted long ago", 1, 0),
+            ("", 1, 3 * RETAIN_MS),
+            ("lifted recently", RETAIN_MS, 0),
+            ("new", 2 * RETAIN_MS, 0),
+        ] {
+            let put = PutBrake {
+                breaker: breaker.into(),
+                classes: 0,
+                set_at_ms,
+                until_ms,
+            };
+            map.apply(&Change::PutBrake(put)).unwrap();
+        }
+        assert!(map.brakes.keys().eq(["", "lifted recently", "new"]));
+        assert_eq!(Map::decode(map.encode()).unwrap(), map);
+    }
+}

@@ -1,0 +1,233 @@
+//! Authenticates every request on the peer listener. It rejects a request that lacks the shared secret, claims another
+//! node ID than its certificate, comes from a data directory that a takeover has expelled, or is addressed to another
+//! data directory than this node's (see `data_dir.rs`).
+
+use std::collections::BTreeMap;
+use std::future::{Ready, ready};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures::future::Either;
+use tokio::time::Instant;
+use tonic::Status;
+use tonic::body::Body;
+use tonic::codegen::http;
+use tower::{Layer, Service};
+
+use super::fence::{EXPELLED, Fence};
+use super::introduction::{FROM, RUN, TO, WRONG_INCARNATION};
+use super::secret::PeerSecret;
+use crate::bugs::{Bug, planted};
+use crate::components::Certified;
+use crate::data_dir::{DataDir, Identity};
+
+/// The only rpc that is served regardless of its addressee, because nodes use it to learn each other's identities.
+const MEET: &str = "/onsale.cluster.v1.PeerService/Meet";
+
+/// Remembers the last call that had this node's ID, but another incarnation ID.
+#[derive(Default)]
+pub(crate) struct Misaddressed(Mutex<Option<MisaddressedCall>>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct MisaddressedCall {
+    pub(crate) caller: Option<Identity>,
+    at: Instant,
+}
+
+impl Misaddressed {
+    /// Returns the last call that has not expired. This reads no clock, because the simulator checks readiness from
+    /// outside the node, where time stands still.
+    pub(crate) fn last(&self) -> Option<MisaddressedCall> {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Forgets a call older than `limit`. Peers that still expect another data directory keep calling.
+    pub(crate) fn expire(&self, limit: Duration) {
+        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        last.take_if(|last| last.at.elapsed() >= limit);
+    }
+
+    fn record(&self, call: MisaddressedCall) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(call);
+    }
+}
+
+/// Tracks the processes that call under each identity. If two keep calling, a data directory has been copied.
+#[derive(Default)]
+pub(crate) struct Callers(Mutex<BTreeMap<Identity, Vec<Caller>>>);
+
+struct Caller {
+    run_id: u64,
+    first_call: Instant,
+    last_call: Instant,
+}
+
+/// Another process that uses the same identity.
+pub(crate) struct OtherCaller {
+    /// The time since its last call.
+    pub(crate) silent_for: Duration,
+    /// Whether it started calling before the process that it is compared with.
+    pub(crate) is_older: bool,
+}
+
+/// The number of most recent processes to track for each identity.
+const RUNS_MAX: usize = 4;
+/// The number of identities to track, which exceeds any cluster's size.
+const IDENTITIES_MAX: usize = 1_024;
+
+impl Callers {
+    /// Returns the process, other than `run_id`, that most recently called as `id`.
+    pub(crate) fn other(&self, id: Identity, run_id: u64) -> Option<OtherCaller> {
+        let by_id = self.lock();
+        let callers = by_id.get(&id)?;
+        let others = callers.iter().filter(|caller| caller.run_id != run_id);
+        let other = others.max_by_key(|caller| caller.last_call)?;
+        let this = callers.iter().find(|caller| caller.run_id == run_id);
+        Some(OtherCaller {
+            silent_for: other.last_call.elapsed(),
+            is_older: this.is_none_or(|this| other.first_call < this.first_call),
+        })
+    }
+
+    fn record(&self, id: Identity, run_id: u64) {
+        let mut by_id = self.lock();
+        if by_id.len() >= IDENTITIES_MAX && !by_id.contains_key(&id) {
+            by_id.pop_first();
+        }
+        let callers = by_id.entry(id).or_default();
+        let now = Instant::now();
+        match callers.iter_mut().find(|caller| caller.run_id == run_id) {
+            Some(caller) => caller.last_call = now,
+            None => {
+                callers.truncate(RUNS_MAX - 1);
+                let caller = Caller {
+                    run_id,
+                    first_call: now,
+                    last_call: now,
+                };
+                callers.insert(0, caller);
+            }
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<Identity, Vec<Caller>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct GuardLayer {
+    secret: PeerSecret,
+    dir: DataDir,
+    misaddressed: Arc<Misaddressed>,
+    callers: Arc<Callers>,
+    fence: Arc<Fence>,
+}
+
+impl GuardLayer {
+    pub(crate) fn new(
+        secret: PeerSecret,
+        dir: DataDir,
+        misaddressed: Arc<Misaddressed>,
+        callers: Arc<Callers>,
+        fence: Arc<Fence>,
+    ) -> Self {
+        GuardLayer {
+            secret,
+            dir,
+            misaddressed,
+            callers,
+            fence,
+        }
+    }
+
+    fn check<B>(&self, request: &http::Request<B>) -> Result<(), Status> {
+        let headers = request.headers();
+        if !self.secret.verify(headers) {
+            return Err(Status::unauthenticated(
+                "the caller is not authenticated as a peer",
+            ));
+        }
+        let text = |header| headers.get(header).and_then(|value| value.to_str().ok());
+        let identity = |header| text(header).and_then(Identity::parse);
+        if let Some(Certified::Node(certified)) = request.extensions().get()
+            && identity(FROM).is_none_or(|from| from.node != *certified)
+        {
+            return Err(Status::unauthenticated(format!(
+                "the caller has the certificate of node {certified} but claims to be \
+                 another node"
+            )));
+        }
+        if request.uri().path() == MEET {
+            return Ok(());
+        }
+        if identity(FROM).is_some_and(|from| self.fence.expels(from)) {
+            return Err(Status::failed_precondition(EXPELLED));
+        }
+        if let (Some(from), Some(run)) =
+            (identity(FROM), text(RUN).and_then(|run| run.parse().ok()))
+        {
+            self.callers.record(from, run);
+        }
+        // Versions without incarnation IDs do not send this header.
+        let to = identity(TO).unwrap_or(Identity {
+            node: self.dir.id.node,
+            incarnation: 0,
+        });
+        let is_addressed = self.dir.matches(to.incarnation) || planted(Bug::NameUnchecked);
+        if to.node == self.dir.id.node && is_addressed {
+            return Ok(());
+        }
+        if to.node == self.dir.id.node {
+            let at = Instant::now();
+            self.misaddressed.record(MisaddressedCall {
+                caller: identity(FROM),
+                at,
+            });
+        }
+        let here = self.dir.id;
+        Err(Status::failed_precondition(format!(
+            "{WRONG_INCARNATION}: this is {here}, not {to}"
+        )))
+    }
+}
+
+impl<S> Layer<S> for GuardLayer {
+    type Service = Guarded<S>;
+
+    fn layer(&self, inner: S) -> Guarded<S> {
+        Guarded {
+            inner,
+            guard: self.clone(),
+        }
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct Guarded<S> {
+    inner: S,
+    guard: GuardLayer,
+}
+
+impl<S, B> Service<http::Request<B>> for Guarded<S>
+where
+    S: Service<http::Request<B>, Response = http::Response<Body>>,
+    S::Future: Send + 'static,
+    S::Error: Send + 'static,
+{
+    type Response = http::Response<Body>;
+    type Error = S::Error;
+    type Future = Either<Ready<Result<Self::Response, Self::Error>>, S::Future>;
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
+        self.inner.poll_ready(cx)
+    }
+
+    fn call(&mut self, request: http::Request<B>) -> Self::Future {
+        match self.guard.check(&request) {
+            Ok(()) => Either::Right(self.inner.call(request)),
+            Err(status) => Either::Left(ready(Ok(status.into_http()))),
+        }
+    }
+}

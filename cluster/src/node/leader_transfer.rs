@@ -1,0 +1,167 @@
+//! Transfers leadership, but only to a node that is ready to lead. A failed transfer leaves the group leaderless until
+//! the next election, so the successor is checked first.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use proto::cluster::v1 as pb;
+use tokio::time::{sleep, timeout};
+
+use super::admin::AdminFailure;
+use super::reachability::{Reachability, lacks_majority};
+use super::{Node, Replica};
+use crate::replica::{GroupStatus, HandOverRefused, ReplicaState};
+use crate::types::{GroupId, NodeId};
+
+impl Node {
+    /// Returns whether a peer answers now.
+    pub(super) async fn is_reachable(&self, node: NodeId) -> bool {
+        node == self.config.node_id || self.fetch_report(node).await.is_ok()
+    }
+
+    /// Checks that a node would lead a group if it were handed over now.
+    pub(super) async fn check_successor(
+        &self,
+        node: NodeId,
+        group: GroupId,
+    ) -> Result<(), HandOverRefused> {
+        let is_ready = if node == self.config.node_id {
+            self.replicas.electable().contains(&group)
+        } else {
+            let report = self.fetch_report(node).await?;
+            let silent = report.outlook.unwrap_or_default().silent;
+            let replica = self.replicas.get(group);
+            let would_lose = replica.is_some_and(|it| lacks_majority(&silent, &it.status().voters));
+            // Older versions do not report this, and stand for election as soon as they run.
+            !would_lose && report.able.is_none_or(|it| it.groups.contains(&group))
+        };
+        is_ready.then_some(()).ok_or(HandOverRefused::NotAble(node))
+    }
+
+    async fn fetch_report(
+        &self,
+        node: NodeId,
+    ) -> Result<pb::ListLedGroupsResponse, HandOverRefused> {
+        let link = self.link(node).ok_or(HandOverRefused::NotAVoter(node))?;
+        let mut client = link.client();
+        let call = client.list_led_groups(pb::ListLedGroupsRequest::default());
+        match timeout(self.config.election_min(), call).await {
+            Ok(Ok(report)) => Ok(report.into_inner()),
+            Ok(Err(_)) | Err(_) => Err(HandOverRefused::Silent(node)),
+        }
+    }
+
+    /// Asks `leader` to transfer a group's leadership to the node `to`.
+    pub(super) async fn request_transfer(
+        &self,
+        leader: NodeId,
+        group: GroupId,
+        to: NodeId,
+    ) -> Result<(), AdminFailure> {
+        use pb::hand_over_response::Outcome;
+        let refused = |error: HandOverRefused| AdminFailure::Refused(error.to_string());
+        self.check_successor(to, group).await.map_err(refused)?;
+        if leader == self.config.node_id {
+            let replica = self.replicas.get(group);
+            let replica = replica.ok_or(AdminFailure::UnknownGroup(group))?;
+            return replica.transfer_to(to).await.map_err(|error| match error {
+                HandOverRefused::NotLeader { .. } => AdminFailure::NoLeader(group),
+                error => refused(error),
+            });
+        }
+        let link = self.link(leader).ok_or(AdminFailure::NoLeader(group))?;
+        let mut client = link.client();
+        let call = client.hand_over(pb::HandOverRequest {
+            group_id: group,
+            to,
+        });
+        let response = match timeout(self.config.request_timeout(), call).await {
+            Ok(Ok(response)) => response.into_inner(),
+            Ok(Err(status)) => return Err(AdminFailure::Refused(status.message().into())),
+            Err(_) => return Err(AdminFailure::NoLeader(group)),
+        };
+        match response.outcome {
+            Some(Outcome::Begun(_)) => Ok(()),
+            Some(Outcome::NotLeader(_)) | None => Err(AdminFailure::NoLeader(group)),
+            Some(Outcome::Refused(reason)) => Err(AdminFailure::Refused(reason)),
+        }
+    }
+
+    /// Transfers all leaderships away from this node, and gives up after the time that an election would take.
+    pub(super) async fn transfer_all(&self) {
+        let transfers = async {
+            let mut started = BTreeSet::new();
+            loop {
+                let led = self.transferable();
+                if led.is_empty() {
+                    return;
+                }
+                for (replica, status) in led {
+                    if !started.contains(&status.group)
+                        && self.try_transfer(&*replica, &status).await
+                    {
+                        started.insert(status.group);
+                    }
+                }
+                sleep(self.config.heartbeat() / 4).await;
+            }
+        };
+        timeout(self.config.election_max(), transfers).await.ok();
+    }
+
+    /// Transfers each group that is led here to a better connected voter, if there is one.
+    pub(super) async fn transfer_to_better_peers(&self, reachability: &Reachability) {
+        for (replica, status) in self.transferable() {
+            let group = status.group;
+            // Openraft reports this node as the leader until its successor contacts it.
+            if !status.settled || self.leader(group) != Some(self.config.node_id) {
+                continue;
+            }
+            let mut successors = reachability.successors(group, &status.voters);
+            // The order varies by group, to spread the leaders.
+            let first = group as usize % successors.len().max(1);
+            successors.rotate_left(first);
+            for to in successors {
+                if replica.transfer_to(to).await.is_ok() {
+                    break;
+                }
+            }
+        }
+    }
+
+    /// Returns the groups that this node leads and that have another voter.
+    fn transferable(&self) -> Vec<(Arc<dyn Replica>, GroupStatus)> {
+        let all = self.replicas.all().into_iter();
+        all.map(|(_, replica)| (replica.status(), replica))
+            .filter(|(status, _)| {
+                let mut voters = status.voters.iter();
+                let others = voters.any(|voter| *voter != self.config.node_id);
+                status.state == ReplicaState::Leader && others
+            })
+            .map(|(status, replica)| (replica, status))
+            .collect()
+    }
+
+    /// Starts a transfer to the best candidate that is ready, and returns whether there was one.
+    async fn try_transfer(&self, replica: &dyn Replica, status: &GroupStatus) -> bool {
+        for to in self.candidates(status) {
+            if self.check_successor(to, status.group).await.is_ok()
+                && replica.transfer_to(to).await.is_ok()
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Returns the other live voters that have disk space, ordered by replication lag.
+    fn candidates(&self, status: &GroupStatus) -> Vec<NodeId> {
+        let (alive, full) = (self.alive(), self.gossip.full());
+        let others = status.voters.iter().copied().filter(|voter| {
+            *voter != self.config.node_id && alive.contains(voter) && !full.contains(voter)
+        });
+        let mut nodes: Vec<NodeId> = others.collect();
+        nodes.sort_by_key(|voter| (status.lag.get(voter).copied().unwrap_or(u64::MAX), *voter));
+        nodes
+    }
+}

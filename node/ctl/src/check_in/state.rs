@@ -1,0 +1,172 @@
+//! The local state of one gate: its offline bundle ([`Kit`]), and a journal of accepted scans. A scan is synced to disk
+//! before the visitor is let through.
+
+use std::fs::File;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, ensure};
+use onsale_api::requests::{Redeem, UPLOAD_MAX};
+use serde::{Deserialize, Serialize};
+use tickets::kit::{Kit, Passage, Passed};
+use tickets::{Scanner, Verdict};
+
+use crate::files;
+
+const BUNDLE: &str = "kit.json";
+/// The file with the cluster's time minus this computer's, in milliseconds.
+const CLOCK: &str = "clock.json";
+const JOURNAL: &str = "scans.jsonl";
+
+pub struct State {
+    pub dir: PathBuf,
+    /// The index of the node in use, or `None` while offline.
+    pub node: Option<usize>,
+    /// The number of offline scans uploaded. It restarts at 0 with the process, because uploads are idempotent.
+    pub sent: usize,
+    bundle: Option<Bundle>,
+    lines: Vec<Line>,
+    journal: File,
+    _lock: File,
+}
+
+pub struct Bundle {
+    scanner: Scanner,
+    shift_ms: i64,
+}
+
+/// A journal line: one accepted scan, timed by this computer's clock.
+#[derive(Serialize, Deserialize)]
+struct Line {
+    passed: Passed,
+    is_offline: bool,
+}
+
+/// Saves a newly downloaded bundle and the clock offset.
+pub fn store(dir: &Path, kit: Kit) -> anyhow::Result<Bundle> {
+    let shift_ms = kit.made_at_ms as i64 - files::now_ms() as i64;
+    files::write(&dir.join(BUNDLE), &kit)?;
+    files::write(&dir.join(CLOCK), &shift_ms)?;
+    Bundle::new(kit, shift_ms)
+}
+
+impl Bundle {
+    fn new(kit: Kit, shift_ms: i64) -> anyhow::Result<Bundle> {
+        Ok(Bundle {
+            scanner: Scanner::new(kit).context("the offline bundle is corrupt")?,
+            shift_ms,
+        })
+    }
+
+    fn apply(&mut self, line: &Line) {
+        let mut passed = line.passed.clone();
+        passed.passage.at_ms = passed.passage.at_ms.saturating_add_signed(self.shift_ms);
+        self.scanner.note(&passed);
+    }
+}
+
+fn passage(request: &Redeem, shift_ms: i64) -> Passage {
+    let at_ms = files::now_ms().saturating_add_signed(shift_ms);
+    Passage {
+        scan_id: request.scan_id.unwrap_or(0),
+        at_ms,
+        gate: request.gate_name(),
+        exit: request.exit,
+    }
+}
+
+/// Room for several million scans.
+const JOURNAL_BYTES_MAX: usize = 1 << 30;
+
+impl State {
+    pub fn open(dir: PathBuf, event_id: u64) -> anyhow::Result<State> {
+        std::fs::create_dir_all(&dir).with_context(|| dir.display().to_string())?;
+        let file = dir.join(JOURNAL);
+        let lock = files::lock(&file)?;
+        let journal = File::options().append(true).create(true).open(&file)?;
+        let text = files::bytes(&file, JOURNAL_BYTES_MAX)?;
+        // A power cut may have torn the last line. That visitor was not let through, so it can be dropped.
+        let intact = text
+            .iter()
+            .rposition(|byte| *byte == b'\n')
+            .map_or(0, |at| at + 1);
+        journal.set_len(intact as u64)?;
+        let lines: Result<_, _> = serde_json::Deserializer::from_slice(&text[..intact])
+            .into_iter()
+            .collect();
+        let lines = lines.with_context(|| file.display().to_string())?;
+        let mut state = State {
+            dir,
+            node: None,
+            sent: 0,
+            bundle: None,
+            lines,
+            journal,
+            _lock: lock,
+        };
+        if state.dir.join(BUNDLE).exists() {
+            let kit: Kit = files::read(&state.dir.join(BUNDLE))?;
+            ensure!(
+                kit.event_id == event_id,
+                "{} is the data directory for event {}. Choose another with --data-dir",
+                state.dir.display(),
+                kit.event_id
+            );
+            let shift_ms = files::read(&state.dir.join(CLOCK)).unwrap_or(0);
+            state.set_bundle(Bundle::new(kit, shift_ms)?);
+        }
+        Ok(state)
+    }
+
+    pub fn has_bundle(&self) -> bool {
+        self.bundle.is_some()
+    }
+
+    pub fn set_bundle(&mut self, mut bundle: Bundle) {
+        self.lines.iter().for_each(|line| bundle.apply(line));
+        self.bundle = Some(bundle);
+    }
+
+    pub fn decide(&self, request: &Redeem) -> anyhow::Result<Verdict> {
+        let bundle = self.bundle.as_ref();
+        let Bundle { scanner, shift_ms } = bundle.context("the gate has no offline bundle")?;
+        let passage = passage(request, *shift_ms);
+        let claim = request.claim_at(scanner.event_id(), |code| scanner.read(code, passage.at_ms));
+        let verdict = claim.map_or_else(Verdict::from, |claim| scanner.judge(&claim, &passage));
+        Ok(request
+            .wrong_letters(scanner.event_id(), &verdict)
+            .unwrap_or(verdict))
+    }
+
+    pub fn record(
+        &mut self,
+        request: &Redeem,
+        verdict: &Verdict,
+        is_offline: bool,
+    ) -> anyhow::Result<()> {
+        if verdict.passes {
+            let line = Line {
+                passed: Passed {
+                    ticket: verdict.ticket.clone(),
+                    passage: passage(request, 0),
+                },
+                is_offline,
+            };
+            self.journal
+                .write_all((serde_json::to_string(&line)? + "\n").as_bytes())?;
+            self.journal.sync_data()?;
+            self.bundle
+                .iter_mut()
+                .for_each(|bundle| bundle.apply(&line));
+            self.lines.push(line);
+        }
+        Ok(())
+    }
+
+    /// Returns the scans of the next upload.
+    pub fn unsent(&self) -> Vec<Passed> {
+        let offline = self.lines.iter().filter(|line| line.is_offline);
+        let unsent = offline.skip(self.sent).take(UPLOAD_MAX);
+        unsent.map(|line| line.passed.clone()).collect()
+    }
+}

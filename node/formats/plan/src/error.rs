@@ -1,0 +1,55 @@
+//! Errors from importing a plan. Where possible, an error has the path of the offending field.
+
+use super::report::Duplicate;
+
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+pub enum PlanError {
+    #[error("the file has {bytes} bytes, but the limit is {max}")]
+    TooLong { bytes: usize, max: usize },
+    /// Not JSON, or JSON of the wrong shape.
+    #[error("{place}: {what} (line {line}, column {column})")]
+    Malformed {
+        /// The JSON path, such as `zones[2].rows[5].seats[3].category`. The root is `plan`.
+        place: String,
+        what: String,
+        line: usize,
+        column: usize,
+    },
+    #[error("{place}: more than {max} {what}")]
+    TooMany {
+        place: String,
+        what: &'static str,
+        max: u32,
+    },
+    /// The JSON has the right shape, but a value is not acceptable.
+    #[error("{place}: {what}")]
+    Invalid { place: String, what: String },
+    #[error(
+        "{seats} seats share {ids} ids, but each seat needs its own: {}. Import with the \
+         dedupe option to give them unique ids",
+        name_duplicates(.ids, .sample)
+    )]
+    Duplicates {
+        /// The number of IDs (`seat_guid` or `uuid`) that more than one seat has.
+        ids: u32,
+        /// The number of seats that have such an ID.
+        seats: u32,
+        /// The first duplicates, in file order.
+        sample: Vec<Duplicate>,
+    },
+    #[error("the plan has neither seats nor standing areas")]
+    Empty,
+}
+
+/// Keeps the message short enough for a terminal. `ctl plan check --dedupe` lists the remaining duplicates.
+const SHOWN_MAX: usize = 20;
+
+fn name_duplicates(ids: &u32, sample: &[Duplicate]) -> String {
+    let examples = sample.iter().take(SHOWN_MAX);
+    let examples: Vec<String> = examples.map(Duplicate::to_string).collect();
+    let rest = (*ids as usize).saturating_sub(examples.len());
+    match rest {
+        0 => examples.join("; "),
+        rest => format!("{}; and {rest} more", examples.join("; ")),
+    }
+}

@@ -1,0 +1,142 @@
+//! The state that all serde seeds share while a plan is parsed: the current JSON path, element counts and warnings.
+//! After an error, the path still points at the value that caused it.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::sync::Arc;
+
+use super::super::error::PlanError;
+use super::super::report::{Topic, Warnings};
+
+/// A segment of a JSON path.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Step {
+    Field(&'static str),
+    Index(usize),
+}
+
+/// A kind of element whose total number in a plan is limited.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Counted {
+    Seats,
+    Rows,
+    Zones,
+    Areas,
+    Categories,
+    /// The categories that seats name, whether they are declared or not.
+    UsedCategories,
+    Points,
+}
+
+impl Counted {
+    const KINDS: usize = 7;
+
+    fn noun(self) -> &'static str {
+        match self {
+            Counted::Seats => "seats",
+            Counted::Rows => "rows",
+            Counted::Zones => "zones",
+            Counted::Areas => "areas",
+            Counted::Categories | Counted::UsedCategories => "categories",
+            Counted::Points => "polygon points",
+        }
+    }
+
+    fn max(self, seats_max: u32) -> u32 {
+        match self {
+            Counted::Seats | Counted::Rows => seats_max,
+            Counted::Zones | Counted::Areas => 20_000,
+            Counted::Categories | Counted::UsedCategories => 1_000,
+            Counted::Points => 200_000,
+        }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Context {
+    steps: RefCell<Vec<Step>>,
+    warnings: RefCell<Warnings>,
+    /// An exceeded limit, which serde's error type cannot carry.
+    error: RefCell<Option<PlanError>>,
+    counts: [Cell<u32>; Counted::KINDS],
+    seats_max: u32,
+    /// Interned category names.
+    names: RefCell<BTreeSet<Arc<str>>>,
+}
+
+impl Context {
+    pub fn new(seats_max: u32) -> Context {
+        Context {
+            seats_max,
+            ..Context::default()
+        }
+    }
+
+    pub fn enter(&self, step: Step) {
+        self.steps.borrow_mut().push(step);
+    }
+
+    pub fn leave(&self) {
+        self.steps.borrow_mut().pop();
+    }
+
+    /// Counts an element, and fails if that exceeds its limit.
+    pub fn count<E: serde::de::Error>(&self, counted: Counted) -> Result<(), E> {
+        let count = &self.counts[counted as usize];
+        let max = counted.max(self.seats_max);
+        count.set(count.get().saturating_add(1));
+        if count.get() <= max {
+            return Ok(());
+        }
+        *self.error.borrow_mut() = Some(PlanError::TooMany {
+            place: self.path(),
+            what: counted.noun(),
+            max,
+        });
+        Err(E::custom("too many"))
+    }
+
+    /// Returns the interned copy of a category name.
+    pub fn name<E: serde::de::Error>(&self, name: &str) -> Result<Arc<str>, E> {
+        let mut names = self.names.borrow_mut();
+        if let Some(interned) = names.get(name) {
+            return Ok(interned.clone());
+        }
+        self.count::<E>(Counted::UsedCategories)?;
+        let name: Arc<str> = name.into();
+        names.insert(name.clone());
+        Ok(name)
+    }
+
+    pub fn warn(&self, topic: Topic, message: impl FnOnce() -> String) {
+        let mut warnings = self.warnings.borrow_mut();
+        warnings.add(topic, || format!("{}: {}", self.path(), message()));
+    }
+
+    pub fn take_error(&self) -> Option<PlanError> {
+        self.error.borrow_mut().take()
+    }
+
+    pub fn into_warnings(self) -> Warnings {
+        self.warnings.into_inner()
+    }
+
+    /// Formats the current path, such as `zones[2].rows[5].seats[3].category`.
+    pub fn path(&self) -> String {
+        let mut text = String::new();
+        for step in self.steps.borrow().iter() {
+            // Writing into a string does not fail.
+            let _ = match step {
+                Step::Field(name) if text.is_empty() => write!(text, "{name}"),
+                Step::Field(name) => write!(text, ".{name}"),
+                Step::Index(index) => write!(text, "[{index}]"),
+            };
+        }
+        if text.is_empty() {
+            "plan".to_owned()
+        } else {
+            text
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! Reads PayPal's refunds, reversals and disputes.
+//!
+//! PayPal reports the money of a lost dispute a second time, as a refund or a reversal that does not name the dispute.
+
+use jiff::Timestamp;
+use serde_json::Value;
+
+use super::{Paypal, from_paypal, orders, refund_state};
+use crate::PaymentId;
+use crate::account::text::{id, items, reason, string};
+use crate::account::{Failure, outside_refund};
+use crate::sandbox::{Charge, Dispute, DisputeState, OutsideRefund, Refund, RefundState};
+
+pub const DISPUTES: &str = "/v1/customer/disputes";
+
+impl Paypal {
+    /// Adds all refunds of a capture, which only its order lists.
+    pub(super) fn list_refunds(&self, charge: &mut Charge) -> Result<(), Failure> {
+        let capture = self
+            .find(&format!("/v2/payments/captures/{}", charge.id))?
+            .unwrap_or_default();
+        if let Ok(order_id) = id(&capture["supplementary_data"]["related_ids"]["order_id"])
+            && let Some(order) = self.find(&format!("{}/{order_id}", orders::PATH))?
+        {
+            self.add_refunds(charge, &order)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn add_refunds(&self, charge: &mut Charge, order: &Value) -> Result<(), Failure> {
+        for listed in items(&order["purchase_units"][0]["payments"]["refunds"]) {
+            // The order's copy may lack the `custom_id` that identifies our own refunds.
+            if let Some(refund) =
+                self.find(&format!("/v2/payments/refunds/{}", id(&listed["id"])?))?
+            {
+                self.add_refund(charge, &refund, false)?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn add_refund(
+        &self,
+        charge: &mut Charge,
+        refund: &Value,
+        is_reversal: bool,
+    ) -> Result<(), Failure> {
+        if let Some(number) = refund_number(refund).filter(|_| !is_reversal) {
+            return add_own_refund(charge, number, refund);
+        }
+        let (signed, _) = from_paypal(&refund["amount"])?;
+        let (amount, is_reversal) = (signed.saturating_abs(), is_reversal || signed < 0);
+        let overlaps_dispute = match self.latest_dispute(&charge.id) {
+            Ok(None) => is_reversal,
+            Ok(Some(case)) => {
+                let dispute = *charge.dispute.insert(parse_dispute(&case)?);
+                let seconds = |time: &Value| string(time).parse().ok().map(Timestamp::as_second);
+                let days_after = |field: &str| {
+                    let elapsed = seconds(&refund["create_time"])? - seconds(&case[field])?;
+                    Some(elapsed.div_euclid(86_400))
+                };
+                let is_later = days_after("update_time") > Some(0);
+                match dispute.state {
+                    DisputeState::Won | DisputeState::Lost if is_later => false,
+                    // The dispute already accounts for the reversal, and restores the money if it is won.
+                    _ if is_reversal => return Ok(()),
+                    _ if days_after("create_time").is_some_and(i64::is_negative) => false,
+                    DisputeState::Open => true,
+                    DisputeState::Won => false,
+                    DisputeState::Lost => amount == dispute.amount,
+                }
+            }
+            // The app may lack the permission to list disputes.
+            Err(Failure::Refused(_) | Failure::Blocked(_)) => true,
+            Err(error) => return Err(error),
+        };
+        charge.outside.push(OutsideRefund {
+            overlaps_dispute,
+            is_reversal,
+            ..outside_refund(id(&refund["id"])?, refund_state(refund), amount)
+        });
+        Ok(())
+    }
+
+    fn latest_dispute(&self, capture: &str) -> Result<Option<Value>, Failure> {
+        let list = self.get(&format!("{DISPUTES}?disputed_transaction_id={capture}"))?;
+        match items(&list["items"])
+            .iter()
+            .max_by_key(|it| string(&it["create_time"]))
+        {
+            Some(latest) => self.find(&format!("{DISPUTES}/{}", id(&latest["dispute_id"])?)),
+            None => Ok(None),
+        }
+    }
+}
+
+/// Returns the number of a refund that Onsale has made.
+fn refund_number(refund: &Value) -> Option<u16> {
+    let (payment, number) = string(&refund["custom_id"]).rsplit_once('.')?;
+    payment.parse::<PaymentId>().ok().and(number.parse().ok())
+}
+
+pub fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -> Result<(), Failure> {
+    let (state, (amount, _)) = (refund_state(refund), from_paypal(&refund["amount"])?);
+    if state == RefundState::Failed {
+        let code = format!(
+            "{} {}",
+            string(&refund["status"]),
+            string(&refund["status_details"]["reason"])
+        );
+        charge.refund_failure = Some(reason(
+            &code,
+            &format!("refund {}", string(&refund["id"])),
+            "",
+        ));
+    }
+    charge.refunds.push(Refund {
+        number,
+        state,
+        amount,
+    });
+    Ok(())
+}
+
+pub fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
+    let (claimed, currency) = from_paypal(&case["dispute_amount"])?;
+    let amount_of = |money: &Value| {
+        from_paypal(money)
+            .ok()
+            .filter(|it| it.1 == currency)
+            .map(|it| it.0.saturating_abs())
+    };
+    // Sums the fees or the settlements that the seller has paid, if PayPal lists them.
+    let paid = |is_fee: bool| {
+        (items(&case["money_movements"]).iter())
+            .filter(|it| it["affected_party"] == "SELLER")
+            .filter(|it| match string(&it["reason"]) {
+                "DISPUTE_FEE" | "CHARGEBACK_FEE" => is_fee,
+                reason => reason == "DISPUTE_SETTLEMENT" && !is_fee,
+            })
+            .filter_map(|it| {
+                Some(amount_of(&it["amount"])? * if it["type"] == "CREDIT" { -1 } else { 1 })
+            })
+            .reduce(i64::saturating_add)
+    };
+    let lost = amount_of(&case["dispute_outcome"]["amount_refunded"]).or(paid(false));
+    let (state, amount) = match (dispute_state(case), lost) {
+        (DisputeState::Lost, Some(..=0)) => (DisputeState::Won, claimed),
+        (DisputeState::Lost, Some(lost)) => (DisputeState::Lost, lost),
+        (state, _) => (state, claimed),
+    };
+    Ok(Dispute {
+        state,
+        amount,
+        fee: paid(true).unwrap_or(0).max(0),
+    })
+}
+
+fn dispute_state(dispute: &Value) -> DisputeState {
+    match string(&dispute["dispute_outcome"]["outcome_code"]) {
+        _ if dispute["status"] != "RESOLVED" => DisputeState::Open,
+        "RESOLVED_BUYER_FAVOUR" | "ACCEPTED" => DisputeState::Lost,
+        "RESOLVED_SELLER_FAVOUR" | "RESOLVED_WITH_PAYOUT" | "CANCELED_BY_BUYER" | "DENIED" => {
+            DisputeState::Won
+        }
+        // A new dispute about the same payment has replaced this one.
+        _ => DisputeState::Open,
+    }
+}

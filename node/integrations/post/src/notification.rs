@@ -1,0 +1,88 @@
+//! A notification, the trait that delivers it, and the outcomes of an attempt.
+
+use std::time::Duration;
+
+use crate::{Notice, text};
+
+/// The transport to one destination.
+pub trait Adapter: Send + Sync {
+    /// Makes one blocking delivery attempt. The message may have arrived even if this fails.
+    fn deliver(&self, message: &Notification) -> Result<Receipt, Undelivered>;
+}
+
+/// One message to one destination.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Notification {
+    /// The idempotency key, the same on every attempt. Webhooks need visible ASCII.
+    pub id: String,
+    /// The type of the event, such as `onsale.order.placed`.
+    pub kind: String,
+    /// A URI reference to the origin of the event.
+    pub source: String,
+    pub subject: String,
+    /// The time of the event since the Unix epoch.
+    pub at_ms: u64,
+    pub sequence: u64,
+    /// The sequence number of the previous message to this destination, so that the receiver can detect gaps.
+    pub previous: u64,
+    pub data: serde_json::Value,
+    /// The content of an email or SMS.
+    pub notice: Option<Notice>,
+}
+
+/// The receiver's acknowledgement.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Receipt {
+    /// A tracking number or an invoice's number of at most 128 bytes, or empty.
+    pub reference: String,
+}
+
+/// The failure of an attempt.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Undelivered {
+    /// This message will never be accepted. Other messages can still be sent.
+    #[error("refused: {0}")]
+    Refused(String),
+    /// This message may be accepted later. Others can still be sent. `after` is the delay that the receiver asked for.
+    #[error("deferred: {why}")]
+    Deferred {
+        why: String,
+        after: Option<Duration>,
+    },
+    /// The destination accepts no messages for now. `after` is the delay that it asked for.
+    #[error("postponed: {why}")]
+    Later {
+        why: String,
+        after: Option<Duration>,
+    },
+}
+
+impl Undelivered {
+    pub(crate) fn later(reason: impl ToString) -> Self {
+        Self::Later {
+            why: text::excerpt(&reason.to_string()),
+            after: None,
+        }
+    }
+
+    pub(crate) fn deferred(reason: &str) -> Self {
+        Self::Deferred {
+            why: text::excerpt(reason),
+            after: None,
+        }
+    }
+
+    /// Turns a failure into a temporary one that concerns only this message.
+    pub(crate) fn into_deferred(self) -> Self {
+        match self {
+            Self::Refused(why) => Self::Deferred { why, after: None },
+            Self::Later { why, after } | Self::Deferred { why, after } => {
+                Self::Deferred { why, after }
+            }
+        }
+    }
+
+    pub(crate) fn refused(reason: &str) -> Self {
+        Self::Refused(text::excerpt(reason))
+    }
+}

@@ -1,0 +1,97 @@
+//! Ends a payment and keeps its hold, so that the buyer can pay in another way.
+
+use std::time::Duration;
+
+use actors::codec::record;
+use domain::command::{Command, Service};
+use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use domain::price::Word;
+use domain::{Feature, PaymentNote};
+use proto::channel::v1::{AbandonPaymentRequest, GetPaymentRequest, Payment, PaymentState};
+use tokio::time::Instant;
+use tonic::{Request, Status};
+
+use super::Payments;
+use crate::payment_page::Page;
+use crate::sales::parse_id;
+use crate::{Lane, Partners, reads, status, unary};
+
+const REFUSAL_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl Payments {
+    pub(super) async fn abandon(
+        &self,
+        request: Request<AbandonPaymentRequest>,
+    ) -> Result<Payment, Status> {
+        let partners = self.port.partners()?;
+        let (reader, deadline) = reads::admit(&self.port, Lane::Selling, &request)?;
+        let AbandonPaymentRequest { event_id, order_id } = request.into_inner();
+        let query = GetPaymentRequest { event_id, order_id };
+        let payment = self.read(query.clone(), reader, deadline).await?;
+        if payment.state() != PaymentState::Awaiting {
+            return Ok(payment);
+        }
+        let (order, provider) = order_and_provider(&payment)?;
+        let command = Service::NotePayment {
+            order,
+            provider,
+            note: PaymentNote::Abandoned,
+        };
+        submit_as_provider(partners, SaleId(event_id), command.into(), deadline).await?;
+        self.read(query, reader, deadline).await
+    }
+}
+
+impl Page {
+    /// Adds the page's URL to a new payment, or ends the payment if the provider cannot take the amount.
+    pub(crate) async fn open(
+        &self,
+        partners: &Partners,
+        payment: Payment,
+    ) -> Result<Payment, Status> {
+        let mut payment = self.add_url(payment);
+        let is_refused = payment.state() == PaymentState::Awaiting
+            && payment.url.is_empty()
+            && !payment.refusal.is_empty();
+        if is_refused && Feature::PaymentRefusals.is_active_at(partners.router.log_level()) {
+            let (order, provider) = order_and_provider(&payment)?;
+            let deadline = Instant::now() + REFUSAL_TIMEOUT;
+            let add_note = Service::NotePayment {
+                order,
+                provider,
+                note: PaymentNote::refused(&payment.refusal),
+            };
+            for command in [add_note.into(), Command::ClosePayment { order, provider }] {
+                submit_as_provider(partners, SaleId(self.event_id), command, deadline).await?;
+            }
+            payment.set_state(PaymentState::Over);
+            payment.pay_until_ms = 0;
+        }
+        Ok(payment)
+    }
+}
+
+fn order_and_provider(payment: &Payment) -> Result<(OrderId, Word), Status> {
+    let order = OrderId(parse_id("order_id", &payment.order_id)?);
+    Ok((order, Word::new(&payment.provider).unwrap_or_default()))
+}
+
+/// Submits a command on a provider's behalf. Such commands need no idempotency key.
+pub(super) async fn submit_as_provider(
+    partners: &Partners,
+    sale: SaleId,
+    command: Command<'static>,
+    deadline: Instant,
+) -> Result<(), Status> {
+    let request = domain::command::Request {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        key: IdempotencyKey(0),
+        hash: 0,
+        command,
+    };
+    let mut encoded = Vec::new();
+    record::encode(&request, &mut encoded).map_err(|error| status::internal(&error.to_string()))?;
+    let answer = unary::submit(&partners.gateway, sale, encoded, deadline, None).await;
+    status::into_result(answer, partners.clock.now_ms()).map(drop)
+}

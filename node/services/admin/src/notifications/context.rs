@@ -1,0 +1,115 @@
+//! The data that is shared when rendering messages: the node's languages and fonts, and the details of one event.
+
+use std::sync::Arc;
+
+use cluster::map::{Map, SaleEntry};
+use domain::after_sale::key_of;
+use domain::{Sale, Ticket};
+use onsale_engine::performance::Performance;
+use onsale_engine::profile::Profile;
+use onsale_engine::seat_names::through;
+use plan::names::{Numbered, seat_names};
+use post::Languages;
+use proto::channel::v1::SeatMap;
+use tickets::EventKey;
+use tickets::pdf::{Fonts, Printer};
+
+const LOG_TARGET: &str = "onsale::office::courier";
+
+/// A node's languages and fonts.
+pub struct Resources {
+    pub languages: Languages,
+    pub printer: Printer,
+}
+
+/// The part of a `RenderContext` that comes from the sale.
+#[derive(Clone)]
+pub struct SaleFacts {
+    resets: u32,
+    secret: Option<[u8; 32]>,
+    tables: Vec<u16>,
+}
+
+pub struct RenderContext {
+    pub event_id: u64,
+    /// How many times the test sale has been reset.
+    pub resets: u32,
+    pub test_mode: bool,
+    pub map: Arc<SeatMap>,
+    /// The sections whose rows are tables.
+    pub tables: Vec<u16>,
+    pub key: Option<EventKey>,
+    /// Distinguishes this event from those of other clusters in a buyer's calendar.
+    pub calendar_id: u128,
+    pub performance: Performance,
+    pub profile: Profile,
+    pub resources: Arc<Resources>,
+}
+
+impl Resources {
+    pub fn new(config: &post::Config) -> anyhow::Result<Resources> {
+        let languages = Languages::load(&config.languages_dir).map_err(anyhow::Error::msg)?;
+        let fonts = Fonts::load(&config.fonts)?;
+        if let Some(warning) = fonts.warning() {
+            tracing::warn!(target: LOG_TARGET, "{warning}");
+        }
+        Ok(Resources {
+            languages,
+            printer: Printer::new(fonts),
+        })
+    }
+}
+
+impl SaleFacts {
+    pub fn read(sale: &Sale) -> SaleFacts {
+        SaleFacts {
+            resets: sale.reset_count(),
+            secret: sale.ticket_secret(),
+            tables: sale.policy().inventory.tables.clone(),
+        }
+    }
+}
+
+impl RenderContext {
+    pub fn new(
+        resources: &Arc<Resources>,
+        cluster: &Map,
+        event: &SaleEntry,
+        facts: SaleFacts,
+        map: Arc<SeatMap>,
+    ) -> RenderContext {
+        let (event_id, secret) = (event.sale_id, facts.secret.unwrap_or_default());
+        RenderContext {
+            event_id,
+            resets: facts.resets,
+            test_mode: event.test_mode,
+            map,
+            tables: facts.tables,
+            key: facts.secret.map(|secret| EventKey::new(event_id, secret)),
+            calendar_id: key_of([&b"calendar"[..], &event_id.to_le_bytes(), &secret].concat()),
+            performance: Performance::in_map(cluster, event_id).unwrap_or_default(),
+            profile: Profile::of(cluster, &event.organiser),
+            resources: Arc::clone(resources),
+        }
+    }
+
+    /// Names a seat, such as `Stalls, Row 6, Seat 18`. For a trip, the section names the first and the last stop.
+    pub fn seat_label(&self, ticket: &Ticket, language: &str) -> String {
+        let (section, first) = (ticket.place.section, ticket.place.seat);
+        let run = Numbered {
+            section,
+            first,
+            count: 1,
+        };
+        let Some(seat) = seat_names(&self.map, run).pop() else {
+            return String::new();
+        };
+        let name = match self.map.sections.get(usize::from(ticket.last_section)) {
+            Some(last) if last.name != seat.section => through(seat.section, &last.name),
+            _ => seat.section.to_owned(),
+        };
+        let name = self.performance.translate_section(&name, language);
+        let language = self.resources.languages.find(language);
+        language.seat(&name, seat.row, seat.first, self.tables.contains(&section))
+    }
+}

@@ -1,0 +1,76 @@
+//! The risk rule for buyers who abandon most of their holds, and so block seats for others. It remembers only recent
+//! buyers, and only holds that ended while this node was running.
+
+use std::sync::{Mutex, PoisonError};
+
+use domain::ids::{PartnerId, VisitorId};
+
+use super::{Fate, Generations, HoldEnded, RiskLimits, Verdict, hardness_for};
+
+/// Beyond this number, the least recently active buyers are evicted.
+const BUYERS_MAX: usize = 1 << 16;
+
+pub(super) struct Abandonment {
+    /// The number of abandoned holds from which the rule applies.
+    count_min: u32,
+    /// The highest acceptable percentage of abandoned holds.
+    percent_max: u32,
+    is_on: bool,
+    holds: Mutex<Generations<(PartnerId, u128), Holds>>,
+}
+
+#[derive(Default)]
+struct Holds {
+    ordered: u32,
+    abandoned: u32,
+}
+
+impl Abandonment {
+    pub fn new(limits: &RiskLimits) -> Abandonment {
+        Abandonment {
+            count_min: limits.abandoned_least,
+            percent_max: limits.abandoned_per_100,
+            is_on: limits.minds_holds(),
+            holds: Mutex::new(Generations::new(BUYERS_MAX)),
+        }
+    }
+
+    pub fn learn(&self, ended: &HoldEnded) {
+        // Buyer 0 means that the hold was anonymous.
+        if !self.is_on || ended.buyer.0 == 0 {
+            return;
+        }
+        let key = (ended.partner, ended.buyer.0);
+        let mut table = self.holds.lock().unwrap_or_else(PoisonError::into_inner);
+        let holds = table.touch(key, Holds::default);
+        let count = match ended.fate {
+            Fate::Kept => &mut holds.ordered,
+            Fate::Abandoned => &mut holds.abandoned,
+        };
+        *count = count.saturating_add(1);
+    }
+
+    #[cfg(test)]
+    pub fn size(&self) -> usize {
+        self.holds.lock().unwrap().size()
+    }
+
+    pub fn score(&self, partner: PartnerId, visitor: VisitorId) -> Verdict {
+        if !self.is_on {
+            return Verdict::Welcome;
+        }
+        let table = self.holds.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(Holds { ordered, abandoned }) = table.get(&(partner, visitor.0)) else {
+            return Verdict::Welcome;
+        };
+        let all = u64::from(*ordered) + u64::from(*abandoned);
+        let is_too_many = u64::from(*abandoned) * 100 > all * u64::from(self.percent_max);
+        if *abandoned >= self.count_min && is_too_many {
+            Verdict::Prove {
+                hardness: hardness_for(*abandoned / self.count_min),
+            }
+        } else {
+            Verdict::Welcome
+        }
+    }
+}

@@ -1,0 +1,261 @@
+//! Prepares a point-in-time restore so that the orders placed after the restore point can be reinstated under their
+//! original numbers. `reapply` does that from the [`Recording`] that is made here.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use actors::codec::snapshot;
+use cluster::types::GroupId;
+use domain::after_sale::{AfterSaleHeader, AfterSaleState, Deal};
+use domain::season::PURCHASE;
+use domain::state::SaleState;
+use domain::vault::VaultState;
+use domain::{Feature, Sale};
+use proto::log::v1 as log;
+
+use crate::cut::{Cut, unpack};
+use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
+
+/// Raises all events to the backup's last log level, which their later orders need.
+pub fn keep_log_level(cut: &mut Cut) -> anyhow::Result<()> {
+    let level = cut.later_map.log_level();
+    for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
+        if cluster::level::read(group.log_level.as_ref())? >= level {
+            continue;
+        }
+        group.log_level = cluster::level::write(level);
+        for stored in &mut group.sales {
+            let mut sale = unpack(stored)?;
+            sale.raise_level(level);
+            let encoded = snapshot::write(&sale.export(), level);
+            (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
+            stored.frozen.iter_mut().for_each(|it| it.journal.clear());
+        }
+    }
+    Ok(())
+}
+
+/// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
+pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
+    let existing = cut.groups.values().flat_map(|state| &state.sales);
+    let mut existing: BTreeSet<u64> = existing.map(|sale| sale.sale_id).collect();
+    for (group, later) in &cut.later_groups {
+        for stored in later
+            .sales
+            .iter()
+            .filter(|sale| existing.insert(sale.sale_id))
+        {
+            let event = stored.sale_id;
+            let entry = cut.map.sales.get(&event);
+            let group = entry.map_or(*group, |entry| entry.group);
+            let last = unpack(stored)?.export();
+            let state = cut.groups.get_mut(&group);
+            let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
+                continue;
+            };
+            let level = cluster::level::read(state.log_level.as_ref())?;
+            if level < last.level || !cut.map.groups.contains_key(&group) {
+                continue;
+            }
+            state.sales.push(log::SaleSnapshot {
+                sale_id: event,
+                layout: stored.layout.clone(),
+                ..snapshot::write(&settings_of(last)?, level)
+            });
+            cut.adopted.insert(event);
+            notes.push(format!(
+                "event {event} was created later. It is restored with its latest settings, and is not on sale"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Resets the events that left test mode later to their last settings, without orders. Their test tickets would
+/// otherwise be valid instead of the real ones.
+pub fn keep_events_live(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
+    for group in cut.groups.values_mut() {
+        let level = cluster::level::read(group.log_level.as_ref())?;
+        for stored in &mut group.sales {
+            let event = stored.sale_id;
+            let modes =
+                [&cut.map, &cut.later_map].map(|map| map.sales.get(&event).map(|it| it.test_mode));
+            let mut later = cut.later_groups.values().flat_map(|group| &group.sales);
+            if modes == [Some(true), Some(false)]
+                && let Some(last) = later.find(|it| it.sale_id == event)
+                && let last = unpack(last)?.export()
+                && !last.rules.test_mode
+                && last.level <= level
+                && let base = unpack(stored)?.export()
+                && base.rules.test_mode
+            {
+                let state = SaleState {
+                    trail: base.trail,
+                    ..settings_of(last)?
+                };
+                let encoded = snapshot::write(&state, level);
+                (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
+                stored.frozen = None;
+                cut.adopted.insert(event);
+                notes.push(format!(
+                    "kept: the end of test mode in event {event}, and its latest settings"
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns a state with the settings of `last`, but without its orders, holds and personal data.
+fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
+    let mut state = SaleState {
+        phase: last.phase,
+        now_ms: last.now_ms,
+        level: last.level,
+        planes: last.planes,
+        purposes: last.purposes,
+        note: last.note,
+        ..Sale::new(&last.venue, last.rules, last.hash_seed)?.export()
+    };
+    rebuild_planes(&mut state);
+    state.feed.trials = last.feed.trials;
+    state.prices.lists = last.prices.lists;
+    state.prices.codes = last.prices.codes;
+    state.office = last.office.map(
+        |AfterSaleState {
+             desk: mut header, ..
+         }| {
+            for position in &mut header.positions {
+                *position = domain::after_sale::Position {
+                    destination: std::mem::take(&mut position.destination),
+                    ..Default::default()
+                };
+            }
+            let header = AfterSaleHeader {
+                policies: Vec::from_iter(header.policies.pop().map(|(_, policy)| (0, policy))),
+                positions: header.positions,
+                default_email: header.default_email,
+                schedule: header.schedule,
+                ..AfterSaleHeader::default()
+            };
+            AfterSaleState {
+                desk: header,
+                ..AfterSaleState::default()
+            }
+        },
+    );
+    state.vault = last.vault.map(|mut last| {
+        let mut vault = VaultState::default();
+        let terms = last.ledger.terms.pop().map(|(_, terms)| (0, terms));
+        vault.ledger.terms.extend(terms);
+        vault
+    });
+    Ok(state)
+}
+
+/// Returns the season tickets that are being bought at the restore point.
+pub fn seasons_in_flight(
+    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
+) -> anyhow::Result<BTreeSet<u128>> {
+    let mut orders = BTreeSet::new();
+    for stored in groups.values().flat_map(|state| &state.sales) {
+        if snapshot::chapters::has_seasons(&stored.chapters) {
+            let seasons = snapshot::chapters::read(&stored.chapters)?
+                .seasons
+                .into_iter();
+            let open =
+                seasons.filter(|(_, season)| season.round == PURCHASE && !season.is_at_rest());
+            orders.extend(open.map(|(order, _)| order.0));
+        }
+    }
+    Ok(orders)
+}
+
+/// Returns for each event the season tickets that another event may still complete, because their purchase or their
+/// payment is open.
+pub fn awaited_seasons(
+    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
+) -> anyhow::Result<BTreeMap<u64, BTreeSet<u128>>> {
+    let mut awaited = BTreeMap::<u64, BTreeSet<u128>>::new();
+    for stored in groups.values().flat_map(|state| &state.sales) {
+        let state = unpack(stored)?.export();
+        for (order, season) in &state.seasons {
+            if season.round == PURCHASE && !season.is_at_rest() {
+                for event in &season.others {
+                    awaited.entry(event.0).or_default().insert(order.0);
+                }
+            }
+        }
+        for payment in state.payments.iter().filter(|it| it.is_open) {
+            if let Some(Deal::Season { parts }) = payment.deal.as_deref() {
+                for (event, _) in parts.iter().skip(1) {
+                    awaited.entry(event.0).or_default().insert(payment.order.0);
+                }
+            }
+        }
+    }
+    Ok(awaited)
+}
+
+/// Prepares an event for season tickets that may reach it before it is reinstated, which a pause does not prevent. Their
+/// parts take their recorded state, and placeholders reserve the numbers of later orders. `placed_ms` has the time of
+/// every order in the backup.
+pub fn prepare_for_seasons(
+    state: &mut SaleState,
+    recording: &Recording,
+    orders: &BTreeSet<u128>,
+    placed_ms: &[u64],
+) {
+    merge_only(state, recording, orders);
+    for (number, &at_ms) in (0..).zip(placed_ms).skip(state.orders.len()) {
+        state.orders.push(placeholder(number, at_ms));
+        state.now_ms = state.now_ms.max(at_ms);
+    }
+}
+
+/// Records the changes after the restore point. Anything that became an order by itself would take a later order's
+/// number, so season tickets in flight are completed as recorded, and open payments are left to the recording.
+pub fn record(
+    state: &mut SaleState,
+    last: SaleState,
+    in_flight: &BTreeSet<u128>,
+) -> Option<Recording> {
+    if !Feature::Moves.is_active_at(state.level) || last.level > state.level {
+        return None;
+    }
+    let recording = Recording::new(state.clone(), last.clone()).filter(Recording::has_changes)?;
+    if last.seasons.iter().any(|(id, _)| in_flight.contains(&id.0)) {
+        merge_only(state, &recording, in_flight);
+    }
+    let ids = |state: &SaleState| Vec::from_iter(state.orders.iter().map(|order| order.id));
+    if ids(state) != ids(&last) {
+        state
+            .payments
+            .retain(|it| !it.is_open || !it.charges.is_empty());
+    }
+    Recording::new(state.clone(), last)
+}
+
+/// Reinstates only these orders, immediately. One that cannot be merged on its own is left to the running cluster.
+fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u128>) {
+    let choices = Choices {
+        skipped: &recording.ids() - orders,
+        allows_new_codes: false,
+    };
+    if let Ok((sale, _)) = recording.merge(state, &choices) {
+        *state = sale.export();
+    }
+}
+
+/// Adds a second sale group if there is only one, because a recording is installed by moving the event.
+pub fn ensure_two_groups(cut: &mut Cut) {
+    if let [only] = Vec::from_iter(cut.map.groups.keys().copied())[..] {
+        cut.map
+            .groups
+            .insert(only + 1, cut.map.groups[&only].clone());
+        let empty = log::GroupSnapshot {
+            log_level: cut.groups[&only].log_level.clone(),
+            ..Default::default()
+        };
+        cut.groups.insert(only + 1, empty);
+    }
+}

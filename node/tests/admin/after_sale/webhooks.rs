@@ -1,0 +1,156 @@
+//! Webhooks to a receiver that is down, stalls, or rejects or loses a message. File destinations are not delayed by it.
+
+use std::io;
+use std::net::TcpStream;
+use std::sync::{Arc, Mutex};
+
+use mocks::http::{self, Request};
+
+use super::*;
+
+#[derive(Default)]
+struct Receiver {
+    /// The HTTP status to respond with, or 0 to never respond.
+    status: u16,
+    attempts: u32,
+    messages: Vec<Value>,
+}
+
+fn respond(request: &Request, stream: &TcpStream, receiver: &Mutex<Receiver>) -> io::Result<()> {
+    let mut receiver = receiver.lock().unwrap();
+    receiver.attempts += 1;
+    let status = receiver.status;
+    if status == 200 {
+        receiver.messages.push(request.json());
+    }
+    drop(receiver);
+    match status {
+        0 => http::stall(stream),
+        _ => http::respond(stream, status, r#"{"reference":"SF1"}"#),
+    }
+}
+
+#[test]
+fn every_message_arrives_despite_receiver_failures() {
+    let directory = tempfile::tempdir().unwrap();
+    let receiver = Arc::new(Mutex::new(Receiver::default()));
+    let shared = Arc::clone(&receiver);
+    let address = http::serve(move |request, stream| respond(&request, stream, &shared));
+    let mut config = String::from("[post]\ninside = [\"127.0.0.1\"]\n");
+    for name in ["orders", "paper", "mail", "invoices", "accounting"] {
+        config += &format!("[[post.destinations]]\nname = {name:?}\ncarries = {name:?}\n");
+        config += &match name {
+            "orders" | "paper" => format!(
+                "to = \"http://{address}\"\nsecret = \"whsec_{}\"\ntimeout_ms = 1000\npartner = \"Shop\"\n",
+                "A".repeat(44)
+            ),
+            _ => format!("to = \"file:{}/{name}\"\n", directory.path().display()),
+        };
+    }
+    let policy = "post = [\"orders\", \"paper\", \"mail\", \"invoices\", \"accounting\"]\nreminder = { at = 2020-01-01T00:00:00Z, sale_opens = 2099-01-01T10:00:00Z }";
+    let mut sale = TestSale::open(toml::from_str(&config).unwrap(), policy);
+
+    let contact = Some(pb::Contact {
+        mail: "buyer@shop.example".into(),
+        paper_to: "Street 1\r\nTown".into(),
+        invoice_to: "Firm".into(),
+        ..Default::default()
+    });
+    let reminder = pb::AskReminderRequest {
+        event_id: sale.event,
+        contact: contact.clone(),
+    };
+    rpc!(sale, AfterSale.ask_reminder, reminder).unwrap();
+    let bought = sale.wait(sale.shop.buy(2));
+    sale.set_contact(bought.order_id.clone(), contact);
+    sale.wait(sale.shop.give_back(&bought.order_id, &[1]));
+    sale.ctl("returns postpone EVENT --to 2099-06-01T19:30Z --answer-until 2099-02-01");
+    for (name, parts) in [
+        (
+            "mail",
+            &[
+                "1 January 2099, 10:00 UTC",
+                &bought.tickets[1].code,
+                "order.returned",
+                "1 June 2099, 19:30 UTC",
+            ][..],
+        ),
+        ("invoices", &["invoice.requested", "invoice.credited"]),
+        ("accounting", &["\"sale\"", "\"return\""]),
+    ] {
+        until(name, || {
+            let files = directory.path().join(name).read_dir().ok()?.flatten();
+            let texts: Vec<String> = files
+                .filter_map(|file| std::fs::read_to_string(file.path()).ok())
+                .collect();
+            (texts.len() == parts.len() && parts.iter().all(|word| texts.concat().contains(word)))
+                .then_some(())
+        });
+    }
+    let orders = |sale: &TestSale| sale.ctl("post show EVENT")["destinations"][0].take();
+    until("the slow receiver is listed", || {
+        orders(&sale)["last_trouble"]
+            .as_str()
+            .filter(|error| !error.is_empty())
+            .map(drop)
+    });
+    *receiver.lock().unwrap() = Receiver {
+        status: 503,
+        ..Receiver::default()
+    };
+    sale.restart_leader();
+    until("the next leader tries", || {
+        (receiver.lock().unwrap().attempts > 0).then_some(())
+    });
+
+    let drain = |sale: &TestSale, status| {
+        receiver.lock().unwrap().status = status;
+        until("no message is waiting", || {
+            Some(orders(sale)).filter(|response| response["waiting"] == 0)
+        })
+    };
+    let received = || {
+        let messages = std::mem::take(&mut receiver.lock().unwrap().messages)
+            .into_iter()
+            .filter(|message| message["type"] != "onsale.paper.requested");
+        let headers = messages.map(|message| {
+            ["sequence", "previous", "id", "type"]
+                .map(|field| message[field].as_str().unwrap().to_owned())
+        });
+        Vec::from_iter(headers.collect::<std::collections::BTreeSet<_>>())
+    };
+    drain(&sale, 200);
+    let first = received();
+    assert_eq!(
+        first.iter().map(|header| &header[3]).collect::<Vec<_>>(),
+        [
+            "onsale.order.placed",
+            "onsale.order.returned",
+            "onsale.event.moved"
+        ]
+    );
+    assert!(
+        first.windows(2).all(|pair| pair[0][0] == pair[1][1]),
+        "a loss shows as a broken chain"
+    );
+    let case = pb::GetCaseRequest {
+        event_id: sale.event,
+        order_id: bought.order_id,
+    };
+    let tracked = until("the parcel is tracked", || {
+        rpc!(sale, AfterSale.get_case, case.clone())
+            .unwrap()
+            .receipts
+            .remove("paper")
+    });
+    assert_eq!(tracked, "SF1");
+
+    drain(&sale, 422);
+    sale.wait(sale.shop.buy(1));
+    assert_eq!(drain(&sale, 422)["set_aside"].as_array().unwrap().len(), 1);
+    drain(&sale, 200);
+    sale.ctl("post rewind EVENT orders --through 0");
+    assert_eq!(drain(&sale, 200)["set_aside"], serde_json::json!([]));
+    let redelivered = received();
+    assert_eq!((&redelivered[..3], redelivered.len()), (&first[..], 4));
+}

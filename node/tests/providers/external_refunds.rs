@@ -1,0 +1,145 @@
+//! Tests money that moves at a provider without a request from Onsale: dashboard refunds, reversals and disputes.
+
+use payments::account::wire::Message;
+use payments::account::{RefundRequest, WebhookEvent};
+use payments::sandbox::{Charge, DisputeState, RefundState};
+use serde_json::json;
+
+use crate::providers::mock_apis::{now_s, paypal, stripe};
+use crate::providers::quirks::new_client;
+use crate::providers::test_env::TestEnv;
+
+/// Pays 100.00, and returns a request to refund all of it.
+pub fn paid_order(name: &str) -> (TestEnv, RefundRequest) {
+    let env = TestEnv::new(name);
+    let terms = env.terms(10_000, "CNY");
+    let refund = RefundRequest {
+        charge: env.buy(&terms),
+        terms,
+        number: 0,
+        amount: 10_000,
+        numbered_s: now_s(),
+    };
+    (env, refund)
+}
+
+fn charge_from(env: &TestEnv, webhook: &Message) -> Charge {
+    match new_client(env, 0).hear(webhook) {
+        Ok(WebhookEvent::Stands(mut status)) => status.charges.remove(0),
+        other => panic!("{}: {other:?}", env.config.name),
+    }
+}
+
+fn refund_in_dashboard(env: &TestEnv, amount: i64) -> Message {
+    let index = env.server.store().refund_in_dashboard(0, amount);
+    env.server.refund_webhook(index).unwrap()
+}
+
+fn paypal_reversal(env: &TestEnv, amount: i64) -> Message {
+    let mut store = env.server.store();
+    let index = store.refund_in_dashboard(0, amount);
+    let refund = paypal::refund(&store, index);
+    paypal::event(&store, "PAYMENT.CAPTURE.REVERSED", "refund", refund)
+}
+
+fn paypal_dispute(env: &TestEnv) -> Message {
+    let resource = json!({ "dispute_id": "PP-D-000000" });
+    let store = env.server.store();
+    paypal::event(&store, "CUSTOMER.DISPUTE.UPDATED", "dispute", resource)
+}
+
+#[test]
+fn dashboard_refunds_are_reported_with_their_own_ids_and_amounts() {
+    for name in ["stripe", "paypal", "alipay", "wechatpay"] {
+        let (env, _) = paid_order(name);
+        let ids = [1_000, 9_000].map(|amount| {
+            let webhook = refund_in_dashboard(&env, amount);
+            let mut charge = charge_from(&env, &webhook);
+            assert_eq!(charge, charge_from(&env, &webhook), "{name}");
+            assert_eq!(charge.refunds, [], "{name}");
+            let last = charge.outside.pop().unwrap();
+            assert_eq!(
+                (last.amount, last.state, last.overlaps_dispute),
+                (amount, RefundState::Done, false),
+                "{name}"
+            );
+            last.id
+        });
+        assert_ne!(ids[0], ids[1], "{name}");
+    }
+}
+
+#[test]
+fn refund_discovers_a_dashboard_refund_whose_webhook_was_lost() {
+    for name in ["stripe", "paypal"] {
+        let (env, mut refund) = paid_order(name);
+        refund_in_dashboard(&env, 1_000);
+        let account = new_client(&env, 0);
+        let charge = account.refund(&refund).unwrap().charges.remove(0);
+        assert_eq!((charge.left(), charge.refunds.len()), (9_000, 0), "{name}");
+        (refund.number, refund.amount) = (1, 9_000);
+        account.refund(&refund).unwrap();
+        assert_eq!(env.tally(&refund.terms).refunds, [1_000, 9_000], "{name}");
+    }
+}
+
+#[test]
+fn lost_dispute_has_the_amount_that_moved() {
+    for (name, quirk) in [
+        ("stripe", "dispute lost"),
+        ("paypal", "dispute RESOLVED_BUYER_FAVOUR"),
+    ] {
+        let (env, refund) = paid_order(name);
+        env.server.store().quirk = quirk;
+        env.server.store().settled = Some(2_000);
+        let webhook = match name {
+            "stripe" => stripe::event(
+                &env.server.store(),
+                json!({ "object": "dispute", "charge": refund.charge }),
+            ),
+            _ => paypal_dispute(&env),
+        };
+        let dispute = charge_from(&env, &webhook).dispute.unwrap();
+        assert_eq!(
+            (dispute.state, dispute.amount),
+            (DisputeState::Lost, 2_000),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn paypal_dispute_counts_once_and_a_further_refund_is_added() {
+    for report in [refund_in_dashboard, paypal_reversal] {
+        let (env, _) = paid_order("paypal");
+        env.server.store().quirk = "dispute RESOLVED_BUYER_FAVOUR";
+        env.server.store().settled = Some(2_000);
+        assert_eq!(charge_from(&env, &report(&env, 2_000)).left(), 8_000);
+        assert_eq!(
+            charge_from(&env, &refund_in_dashboard(&env, 500)).left(),
+            7_500
+        );
+    }
+}
+
+#[test]
+fn paypal_reversal_counts_if_the_api_confirms_it() {
+    let (env, _) = paid_order("paypal");
+    let webhook = paypal_reversal(&env, 10_000);
+    for quirk in ["", "knows no refunds"] {
+        env.server.store().quirk = quirk;
+        assert_eq!(charge_from(&env, &webhook).left(), 0);
+    }
+    env.server.store().refunds.clear();
+    assert!(new_client(&env, 0).hear(&webhook).is_err());
+}
+
+#[test]
+fn paypal_dispute_about_an_unknown_transaction_is_ignored() {
+    let (env, _) = paid_order("paypal");
+    env.server.store().quirk = "knows no captures";
+    assert_eq!(
+        new_client(&env, 0).hear(&paypal_dispute(&env)),
+        Ok(WebhookEvent::Nothing)
+    );
+}

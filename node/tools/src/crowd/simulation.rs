@@ -1,0 +1,372 @@
+//! Simulates one on-sale in virtual time, using the real sale, waiting room and admission controller.
+
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, VecDeque};
+
+use anyhow::{Context as _, ensure};
+use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
+use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
+use domain::outcome::Outcome;
+use domain::rules::SaleRules;
+use domain::venue::{SectionPlan, Venue};
+use domain::waiting_room::pace::{Ceilings, LoadSample, Pace};
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{Plan, Turn};
+use domain::{Feature, Sale};
+
+use super::people::{Crowd, Entrant, Kind, LOBBY_MS};
+use super::screening::Screening;
+use super::setting::Setting;
+
+const LOBBY_AT_MS: u64 = 1_800_000_000_000;
+const OPEN_AT_MS: u64 = LOBBY_AT_MS + LOBBY_MS;
+/// The admission actor's interval.
+const TICK_MS: u64 = 250;
+/// How long one purchase keeps the sale's actor busy.
+const PURCHASE_US: u64 = 20;
+const PASS_TTL_MS: u32 = 600_000;
+const RUN_MAX_MS: u64 = 12 * 3_600_000;
+const OPERATOR: PartnerId = PartnerId(0);
+
+/// When bots use their passes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tactic {
+    AtOnce,
+    /// Bots pose as no-shows, so that more visitors are admitted, and buy once they can take all remaining tickets.
+    LieLow,
+}
+
+/// Results, summed over several runs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Tally {
+    pub runs: u64,
+    /// Tickets bought, indexed by `Kind`.
+    pub tickets: [u64; 5],
+    pub newcomers: Fans,
+    pub regulars: Fans,
+    /// Fans who failed a challenge or had no account.
+    pub excluded: u64,
+    /// Fans who got a pass and then found too few tickets.
+    pub found_no_seats: u64,
+    /// The time from the opening to the last purchase.
+    pub selling_ms: u64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Fans {
+    pub total: u64,
+    pub bought: u64,
+}
+
+impl Tally {
+    fn fan_group(&mut self, fan: &Entrant) -> &mut Fans {
+        if fan.is_regular {
+            &mut self.regulars
+        } else {
+            &mut self.newcomers
+        }
+    }
+}
+
+struct Simulation<'a> {
+    sale: Sale,
+    now_ms: u64,
+    requests: u64,
+    entrants: Vec<Entrant>,
+    /// Scheduled purchases: the time of the purchase, the visitor's index, and the time of admission.
+    purchases: BinaryHeap<Reverse<(u64, usize, u64)>>,
+    tactic: Tactic,
+    /// Bots that lie low: when each got its pass, and its index.
+    lying_low: VecDeque<(u64, usize)>,
+    tickets_lying_low: u64,
+    seats: u64,
+    sold: u64,
+    orders: u64,
+    last_order_ms: u64,
+    tally: &'a mut Tally,
+}
+
+/// Simulates one on-sale, and adds its results to `tally`.
+pub fn run(
+    crowd: &Crowd,
+    setting: &Setting,
+    tactic: Tactic,
+    seed: u64,
+    tally: &mut Tally,
+) -> anyhow::Result<()> {
+    let sections = vec![SectionPlan::General {
+        capacity: crowd.seats,
+        category: 0,
+    }];
+    let rules = SaleRules {
+        buyer_limit: setting.pass_tickets.into(),
+        shared_buyers: setting.shares_buyers,
+        ..SaleRules::default()
+    };
+    let mut sale = Sale::new(&Venue { sections }, rules, seed)?;
+    sale.raise_level(Feature::BuyersPerPartner.level());
+    let entrants = crowd.generate(setting, seed);
+    for fan in entrants.iter().filter(|entrant| entrant.kind == Kind::Fan) {
+        tally.fan_group(fan).total += 1;
+    }
+    let mut sim = Simulation {
+        sale,
+        now_ms: LOBBY_AT_MS,
+        requests: 0,
+        entrants,
+        purchases: BinaryHeap::new(),
+        tactic: if setting.has_room {
+            tactic
+        } else {
+            Tactic::AtOnce
+        },
+        lying_low: VecDeque::new(),
+        tickets_lying_low: 0,
+        seats: crowd.seats.into(),
+        sold: 0,
+        orders: 0,
+        last_order_ms: OPEN_AT_MS,
+        tally,
+    };
+    if setting.has_room {
+        let lanes = sim.fill_lobby(setting, seed)?;
+        sim.admit(setting, lanes)?;
+    } else {
+        sim.rush();
+    }
+    let violations = domain::invariants::check(&sim.sale);
+    ensure!(
+        violations.is_empty(),
+        "the sale violates its invariants: {violations:?}"
+    );
+    sim.tally.runs += 1;
+    sim.tally.selling_ms += sim.last_order_ms - OPEN_AT_MS;
+    Ok(())
+}
+
+impl Simulation<'_> {
+    /// Opens the sale to everyone at once, without a waiting room.
+    fn rush(&mut self) {
+        self.now_ms = OPEN_AT_MS;
+        self.apply(OPERATOR, Command::OpenSale);
+        for index in 0..self.entrants.len() {
+            self.on_admitted(index);
+        }
+        self.buy_until(u64::MAX);
+    }
+
+    /// Fills and shuffles the lobby. Returns the indexes of each lane's visitors, in queue order.
+    fn fill_lobby(&mut self, setting: &Setting, seed: u64) -> anyhow::Result<Vec<VecDeque<usize>>> {
+        let plan = Plan {
+            lobby_at_ms: LOBBY_AT_MS,
+            open_at_ms: OPEN_AT_MS,
+            seed: Seed([seed as u8; 32]),
+            waits_for_beacon: false,
+            pass_life_ms: PASS_TTL_MS,
+            pass_tickets: setting.pass_tickets.into(),
+            ceilings: Ceilings::default(),
+            lanes: setting.lanes(),
+        };
+        let mut lanes = vec![VecDeque::new(); plan.lanes.len()];
+        ensure!(
+            self.apply(OPERATOR, Command::OpenRoom(Box::new(plan))),
+            "cannot enable the waiting room"
+        );
+        let (mut screening, mut joined) = (Screening::new(), Vec::new());
+        for index in 0..self.entrants.len() {
+            let entrant = self.entrants[index];
+            let is_fan = entrant.kind == Kind::Fan;
+            let Some(class) = screening.class_of(&entrant, setting) else {
+                self.tally.excluded += u64::from(is_fan);
+                continue;
+            };
+            self.now_ms = LOBBY_AT_MS + entrant.arrival_ms;
+            let join = Command::JoinRoom {
+                visitor: VisitorId(entrant.key),
+                class,
+                // Touts join as a party of one, which is never skipped for lack of seats.
+                party: if is_fan { entrant.tickets } else { 1 },
+            };
+            if self.apply(entrant.shop, join) {
+                joined.push(index);
+            }
+        }
+        self.now_ms = OPEN_AT_MS;
+        self.apply(OPERATOR, Command::ExpireHolds);
+        let lines = self
+            .sale
+            .room()
+            .context("the waiting room no longer exists")?
+            .lines();
+        ensure!(
+            lines.len() == joined.len(),
+            "the waiting room contains unexpected visitors"
+        );
+        let mut places: Vec<_> = lines.iter().zip(joined).collect();
+        places.sort_by_key(|(line, _)| line.place);
+        for (line, index) in places {
+            lanes[usize::from(line.lane)].push_back(index);
+        }
+        Ok(lanes)
+    }
+
+    /// Admits visitors as the admission actor would, until the event sells out or the queue is empty.
+    fn admit(&mut self, setting: &Setting, mut lanes: Vec<VecDeque<usize>>) -> anyhow::Result<()> {
+        let mut pace = Pace::new(Ceilings::default());
+        while self.sold < self.seats && self.now_ms < OPEN_AT_MS + RUN_MAX_MS {
+            self.wake_bots(false);
+            let used = self.buy_until(self.now_ms + TICK_MS);
+            self.apply(OPERATOR, Command::ExpireHolds);
+            let room = self
+                .sale
+                .room()
+                .context("the waiting room no longer exists")?;
+            let census = room.census();
+            if census.waiting == 0 {
+                break;
+            }
+            let up_to = pace.sample(&LoadSample {
+                at_ms: self.now_ms,
+                waiting: census.waiting,
+                released: census.released,
+                at_the_desk: census.at_the_desk,
+                used: &used,
+                uses: self.orders,
+                tickets: self.sold,
+                free: self.seats - self.sold,
+                busy: used.len() as u64 * PURCHASE_US / TICK_MS,
+                hold_p99_ms: 10,
+                pass_life_ms: PASS_TTL_MS,
+                pass_tickets: setting.pass_tickets.into(),
+                let_in_lately: room.let_in_lately(self.now_ms),
+            });
+            if up_to > census.released {
+                self.apply(OPERATOR, Command::ReleaseVisitors { up_to });
+                lanes.iter_mut().for_each(|lane| self.find_admitted(lane));
+            }
+        }
+        self.wake_bots(true);
+        self.buy_until(u64::MAX);
+        Ok(())
+    }
+
+    /// Schedules the purchases of bots that lie low: all of them if they can take every remaining ticket or the queue
+    /// has ended, and otherwise those whose passes are about to expire.
+    fn wake_bots(&mut self, is_last_chance: bool) {
+        let wakes_all = is_last_chance || self.tickets_lying_low >= self.seats - self.sold;
+        while let Some(&(admitted_ms, index)) = self.lying_low.front()
+            && (wakes_all || self.now_ms + 1_000 >= admitted_ms + u64::from(PASS_TTL_MS))
+        {
+            self.lying_low.pop_front();
+            self.tickets_lying_low -= u64::from(self.entrants[index].tickets);
+            self.purchases
+                .push(Reverse((self.now_ms, index, admitted_ms)));
+        }
+    }
+
+    /// Takes the visitors who now have a pass from the front of a lane.
+    fn find_admitted(&mut self, lane: &mut VecDeque<usize>) {
+        let mut skipped = Vec::new();
+        while let Some(&index) = lane.front() {
+            let Entrant { key, shop, .. } = self.entrants[index];
+            let room = self.sale.room();
+            let status = room.and_then(|room| room.status(VisitorId(key), shop));
+            match status.map(|status| status.turn) {
+                Some(Turn::Admitted { .. }) => self.on_admitted(index),
+                Some(Turn::Waiting {
+                    passed_with: Some(_),
+                    ..
+                }) => skipped.push(index),
+                _ => break,
+            }
+            lane.pop_front();
+        }
+        for index in skipped.into_iter().rev() {
+            lane.push_front(index);
+        }
+    }
+
+    fn on_admitted(&mut self, index: usize) {
+        let entrant = self.entrants[index];
+        let is_bot = !matches!(entrant.kind, Kind::Fan | Kind::Reseller);
+        if is_bot && self.tactic == Tactic::LieLow {
+            self.lying_low.push_back((self.now_ms, index));
+            self.tickets_lying_low += u64::from(entrant.tickets);
+        } else if let Some(delay_ms) = entrant.delay_ms {
+            let visit = (self.now_ms + delay_ms, index, self.now_ms);
+            self.purchases.push(Reverse(visit));
+        }
+    }
+
+    /// Advances time and makes the purchases that are due. Returns the admission time of each successful buyer.
+    fn buy_until(&mut self, until_ms: u64) -> Vec<u64> {
+        let mut used = Vec::new();
+        while let Some(&Reverse((at_ms, index, admitted_ms))) = self.purchases.peek()
+            && at_ms <= until_ms
+        {
+            self.purchases.pop();
+            self.now_ms = at_ms;
+            let entrant = self.entrants[index];
+            let has_bought = self.buy(&entrant);
+            if has_bought {
+                used.push(admitted_ms);
+            }
+            if entrant.kind == Kind::Fan {
+                self.tally.fan_group(&entrant).bought += u64::from(has_bought);
+                self.tally.found_no_seats += u64::from(!has_bought);
+            }
+        }
+        self.now_ms = until_ms;
+        used
+    }
+
+    fn buy(&mut self, entrant: &Entrant) -> bool {
+        let mut tickets = u64::from(entrant.tickets);
+        if entrant.kind != Kind::Fan {
+            tickets = tickets.min(self.seats - self.sold).max(1);
+        }
+        let id = u128::from(self.now_ms) << 80 | u128::from(self.requests);
+        let place = PlaceHold {
+            token: None,
+            wishes: None,
+            hold: HoldId(id),
+            buyer: BuyerId(entrant.key),
+            ttl_ms: 0,
+            lines: &[HoldLine::General {
+                section: 0,
+                quantity: tickets as u16,
+            }],
+            seats: &[],
+            sections: &[],
+        };
+        let confirm = Command::ConfirmHold {
+            hold: HoldId(id),
+            order: OrderId(id),
+            payment: PaymentReference::new(b"paid").expect("a short reference"),
+        };
+        if !self.apply(entrant.shop, Command::PlaceHold(place))
+            || !self.apply(entrant.shop, confirm)
+        {
+            return false;
+        }
+        self.sold += tickets;
+        self.orders += 1;
+        self.last_order_ms = self.now_ms;
+        self.tally.tickets[entrant.kind as usize] += tickets;
+        true
+    }
+
+    /// Applies a command, and returns whether it succeeded.
+    fn apply(&mut self, partner: PartnerId, command: Command<'_>) -> bool {
+        self.requests += 1;
+        let request = Request {
+            partner,
+            channel: ChannelId(partner.0 as u16),
+            key: IdempotencyKey(u128::from(self.now_ms) << 80 | u128::from(self.requests)),
+            hash: self.requests,
+            command,
+        };
+        let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
+        matches!(outcome, Outcome::Done(_))
+    }
+}

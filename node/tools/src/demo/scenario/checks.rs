@@ -1,0 +1,117 @@
+//! The scenario's final checks: reads every replica, and runs each audit on it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::Scenario;
+use crate::demo::audit::{self, Findings, Replica};
+use crate::demo::report::{Admissions, Revenue};
+use crate::demo::takings::{self, Takings};
+use crate::demo::{HOLD_TTL_S, after_sale, queue};
+use crate::load::call::Id;
+use crate::local::api::{self, Api};
+
+impl Scenario {
+    /// Reads all replicas, and retries until they are at the same log index.
+    async fn replicas(&self) -> anyhow::Result<Vec<Replica>> {
+        let nodes: Vec<(String, u64)> = self
+            .cluster
+            .local
+            .nodes()
+            .iter()
+            .map(|node| (node.http_address.clone(), node.id))
+            .collect();
+        // The last expiries and leader changes may still be replicating.
+        for _ in 0..60 {
+            let (api, nodes, event) = (self.api.clone(), nodes.clone(), self.sale.event);
+            let replicas = api::unblock(move || read_all(&api, &nodes, event)).await?;
+            let first = replicas.first().map(|replica| replica.applied_index);
+            if replicas
+                .iter()
+                .all(|replica| Some(replica.applied_index) == first)
+            {
+                return Ok(replicas);
+            }
+            tokio::time::sleep(Duration::from_millis(250)).await;
+        }
+        anyhow::bail!("cannot compare the replicas: they were never read at the same log index")
+    }
+
+    /// Audits the sale, runs the after-sale phase, and audits the money again. Returns the findings, the number of
+    /// overspent passes, and the revenue.
+    pub(super) async fn audit(&self) -> anyhow::Result<(Findings, u64, Revenue)> {
+        let replicas = self.replicas().await?;
+        let standing: BTreeMap<u16, u32> = self.sale.offer.standing.iter().copied().collect();
+        let confirmed = std::mem::take(&mut self.sale.ledger.stats().orders);
+        let mut findings = audit::audit(&confirmed, &replicas, &standing);
+        self.sale.ledger.stats().orders = confirmed;
+        let uncounted = self.sale.ledger.stats().uncounted.clone();
+        let runs = replicas[0].orders.iter().flat_map(|order| &order.seats);
+        let excluded = runs.filter(|run| uncounted.contains(&run.section));
+        findings.seats_sold -= excluded.map(|run| u64::from(run.count)).sum::<u64>();
+        let by_tickets = |with_additions| -> Vec<Replica> {
+            let convert = |replica: &Replica| match &self.sale.kinds {
+                Some(kinds) => kinds.by_tickets(replica, with_additions),
+                None => replica.clone(),
+            };
+            replicas.iter().map(convert).collect()
+        };
+        let spent_twice = audit::passes_spent_twice(&by_tickets(false), queue::PASS_TICKETS);
+        let checked = replicas.iter().map(|replica| self.prices.check(replica));
+        let (revenue, error) = checked.max_by_key(|(_, error)| *error).unwrap_or_default();
+        let (api, event) = (self.api.clone(), self.sale.event);
+        let earnings = api::unblock(move || api.earnings(event)).await?;
+        let statement = self.cluster.provider.statement()?;
+        let hold_ttl_ms = u64::from(HOLD_TTL_S) * 1_000;
+        let compared = (by_tickets(true).into_iter())
+            .map(|replica| takings::compare(&replica, &statement, hold_ttl_ms));
+        let mismatches =
+            |takings: &Takings| takings.paid_without_ticket + takings.ticket_without_payment;
+        eprintln!("  Refunding some tickets and checking in at two gates ...");
+        let mut results = after_sale::run(
+            &self.cluster,
+            &replicas[0].orders,
+            self.sale.kinds.is_some(),
+        )
+        .await?;
+        let later = self.replicas().await?;
+        findings.replicas_agree &= later
+            .iter()
+            .all(|replica| replica.digest == later[0].digest);
+        let (remaining, later_error) = self.prices.check(&later[0]);
+        let error = error
+            + later_error
+            + after_sale::audit(
+                &self.cluster,
+                &mut results,
+                &replicas[0],
+                &later[0],
+                remaining,
+            )?;
+        let summary = Revenue {
+            after_sale: results,
+            takings: compared.max_by_key(mismatches).unwrap_or_default(),
+            revenue,
+            imbalance: error + (revenue - earnings.total).abs(),
+            earnings,
+        };
+        Ok((findings, spent_twice, summary))
+    }
+
+    /// Checks the waiting room's published evidence against the joins that were acknowledged.
+    pub(super) async fn audit_room(&self, joined: Vec<Id>) -> anyhow::Result<Admissions> {
+        let (api, event) = (self.api.clone(), self.sale.event);
+        let file = api::unblock(move || api.evidence(event)).await?;
+        queue::audit(&file, &joined)
+    }
+}
+
+fn read_all(api: &Api, nodes: &[(String, u64)], event: u64) -> anyhow::Result<Vec<Replica>> {
+    nodes
+        .iter()
+        .map(|(address, node)| {
+            let dump = api.dump(address, *node, event)?;
+            Ok(audit::read(dump.node, &dump.bytes)?)
+        })
+        .collect()
+}

@@ -1,0 +1,335 @@
+//! The sandbox provider's in-memory ledger: each payment's charges, refunds and disputes.
+
+use std::collections::HashMap;
+use std::fmt::Write as _;
+
+use payments::sandbox::{
+    AskRefund, Charge, Dispute, DisputeState, OutsideRefund, PaymentRequest, PaymentStatus, Refund,
+    RefundState,
+};
+use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
+
+use super::Switches;
+
+pub struct Ledger {
+    pub switches: Switches,
+    payments: HashMap<String, PaymentStatus>,
+    /// The pending debits.
+    debits: HashMap<String, PaymentRequest>,
+    /// The number in the most recent charge or refund ID.
+    number: u64,
+    rng: StdRng,
+    rows: Rows,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PayError {
+    #[error("This order has already been paid.")]
+    Paid,
+    #[error("This payment has expired. You have not been charged.")]
+    Expired,
+    #[error("A bank debit for this order is pending.")]
+    Pending,
+}
+
+/// The way in which one webhook is delivered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Delivery {
+    Normal,
+    Twice,
+    /// Delayed by this many seconds.
+    Late(u64),
+    Lost,
+}
+
+const LATE_MAX_S: u64 = 20;
+
+impl Ledger {
+    /// IDs start after `number`, so that different runs can use different IDs.
+    pub fn new(switches: Switches, seed: u64, number: u64) -> Ledger {
+        Ledger {
+            switches,
+            payments: HashMap::new(),
+            debits: HashMap::new(),
+            number,
+            rows: Rows::default(),
+            rng: StdRng::seed_from_u64(seed),
+        }
+    }
+
+    fn happens(&mut self, probability: f64) -> bool {
+        probability > 0.0 && self.rng.random_bool(probability)
+    }
+
+    /// Returns a payment's status. An unknown payment is open, because it exists only as a signed link until it is
+    /// used.
+    pub fn status(&self, payment: &str) -> PaymentStatus {
+        let existing = self.payments.get(payment).cloned();
+        existing.unwrap_or_else(|| PaymentStatus {
+            payment: payment.to_owned(),
+            is_open: true,
+            is_processing: self.debits.contains_key(payment),
+            ..PaymentStatus::default()
+        })
+    }
+
+    /// Checks that a payment can be made now.
+    pub fn check(&self, link: &PaymentRequest, now_s: u64) -> Result<(), PayError> {
+        let status = self.status(&link.payment);
+        match status.is_open {
+            _ if status.is_processing => Err(PayError::Pending),
+            true if now_s < link.until_s => Ok(()),
+            false if !status.charges.is_empty() => Err(PayError::Paid),
+            _ => Err(PayError::Expired),
+        }
+    }
+
+    pub fn pay(&mut self, link: &PaymentRequest, now_s: u64) -> Result<PaymentStatus, PayError> {
+        self.check(link, now_s)?;
+        let Switches { short, twice, .. } = self.switches;
+        let missing = i64::from(self.happens(short));
+        let times = 1 + usize::from(self.happens(twice));
+        let mut status = self.status(&link.payment);
+        status.charges.reserve_exact(times);
+        for _ in 0..times {
+            self.number += 1;
+            let charge = Charge {
+                id: format!("ch_{:08}", self.number),
+                amount: link.amount - missing,
+                currency: link.currency.clone(),
+                ..Charge::default()
+            };
+            let amount = charge.amount;
+            self.rows.add("charge", &link.payment, &charge, amount, 0);
+            status.charges.push(charge);
+        }
+        status.is_open = false;
+        self.payments.insert(link.payment.clone(), status.clone());
+        Ok(status)
+    }
+
+    pub fn start_debit(
+        &mut self,
+        link: &PaymentRequest,
+        now_s: u64,
+    ) -> Result<PaymentStatus, PayError> {
+        self.check(link, now_s)?;
+        self.debits.insert(link.payment.clone(), link.clone());
+        Ok(self.status(&link.payment))
+    }
+
+    /// Clears or fails a pending debit, however long ago its page expired.
+    pub fn end_debit(&mut self, payment: &str, clears: bool) -> Option<PaymentStatus> {
+        let link = self.debits.remove(payment)?;
+        if clears {
+            return self.pay(&link, 0).ok();
+        }
+        self.close(payment);
+        self.payments.get_mut(payment)?.refusal = Some("the bank returned the debit".into());
+        Some(self.status(payment))
+    }
+
+    /// Refunds an amount of a payment's first charge, as staff would in a provider's dashboard.
+    pub fn refund_outside(&mut self, payment: &str, amount: i64) -> Option<PaymentStatus> {
+        let charge = self.payments.get_mut(payment)?.charges.first_mut();
+        let charge = charge.filter(|charge| (1..=charge.left()).contains(&amount))?;
+        self.number += 1;
+        let id = format!("re_{:08}", self.number);
+        let row = Charge {
+            id: id.clone(),
+            ..charge.clone()
+        };
+        self.rows.add("refund", payment, &row, -amount, 0);
+        charge.outside.push(OutsideRefund {
+            id,
+            state: RefundState::Done,
+            amount,
+            is_reversal: false,
+            overlaps_dispute: false,
+        });
+        Some(self.status(payment))
+    }
+
+    /// Closes a payment, so that it can no longer be paid. Has no effect while a debit is pending.
+    pub fn close(&mut self, payment: &str) -> PaymentStatus {
+        if self.debits.contains_key(payment) {
+            return self.status(payment);
+        }
+        let status = PaymentStatus {
+            is_open: false,
+            ..self.status(payment)
+        };
+        self.payments.insert(payment.to_owned(), status.clone());
+        status
+    }
+
+    /// Refunds all or part of a charge. A repeated refund number, or an amount above what is left, changes nothing.
+    /// Returns `None` if the charge does not exist.
+    pub fn refund(&mut self, request: &AskRefund) -> Option<PaymentStatus> {
+        let fails = self.happens(self.switches.refund_fails);
+        let returns = self.happens(self.switches.refund_returns);
+        let status = self.payments.get_mut(&request.payment)?;
+        let mut charges = status.charges.iter_mut();
+        let charge = charges.find(|charge| charge.id == request.charge)?;
+        let amount = request.amount.unwrap_or(charge.amount);
+        let is_duplicate = charge.refunds.iter().any(|it| it.number == request.number);
+        if !is_duplicate && (0..=charge.left()).contains(&amount) {
+            if !fails && !returns {
+                let mut row = charge.clone();
+                row.id = format!("{}/{}", charge.id, request.number);
+                self.rows.add("refund", &request.payment, &row, -amount, 0);
+            }
+            charge.refunds.push(Refund {
+                amount,
+                number: request.number,
+                state: match (fails, returns) {
+                    (true, _) => RefundState::Failed,
+                    (false, true) => RefundState::Pending,
+                    (false, false) => RefundState::Done,
+                },
+            });
+        }
+        Some(status.clone())
+    }
+
+    pub fn fail_pending_refunds(&mut self, payment: &str) -> PaymentStatus {
+        if let Some(status) = self.payments.get_mut(payment) {
+            let refunds = status.charges.iter_mut().flat_map(|it| &mut it.refunds);
+            let pending = refunds.filter(|refund| refund.state == RefundState::Pending);
+            pending.for_each(|refund| refund.state = RefundState::Failed);
+        }
+        self.status(payment)
+    }
+
+    /// Decides at random how the next webhook is delivered.
+    pub fn next_delivery(&mut self) -> Delivery {
+        if self.switches.is_down {
+            return Delivery::Lost;
+        }
+        if !self.happens(self.switches.misbehave) {
+            return Delivery::Normal;
+        }
+        match self.rng.random_range(0..3) {
+            0 => Delivery::Twice,
+            1 => Delivery::Late(self.rng.random_range(1..=LATE_MAX_S)),
+            _ => Delivery::Lost,
+        }
+    }
+
+    /// Returns all transactions as CSV.
+    pub fn statement(&self) -> String {
+        format!("time,kind,payment,id,amount,currency,fee\n{}", self.rows.0)
+    }
+
+    /// Opens or decides a dispute about the remainder of a payment's first charge. `max` caps the amount that the buyer
+    /// claims or gets.
+    pub fn dispute(
+        &mut self,
+        payment: &str,
+        state: DisputeState,
+        max: i64,
+    ) -> Option<PaymentStatus> {
+        let status = self.payments.get_mut(payment)?;
+        let charge = status.charges.first_mut()?;
+        let opened = Dispute {
+            state: DisputeState::Open,
+            amount: charge.left().min(max),
+            fee: DISPUTE_FEE,
+        };
+        if charge.dispute.is_none() {
+            let (amount, fee) = (opened.amount, opened.fee);
+            self.rows.add("dispute", payment, charge, -amount, fee);
+        }
+        let existing = charge.dispute.unwrap_or(opened);
+        if existing.state == DisputeState::Open {
+            let (amount, released) = match state {
+                DisputeState::Open => (existing.amount, 0),
+                DisputeState::Won => (existing.amount, existing.amount),
+                DisputeState::Lost => (existing.amount.min(max), (existing.amount - max).max(0)),
+            };
+            charge.dispute = Some(Dispute {
+                state,
+                amount,
+                ..existing
+            });
+            if released > 0 {
+                self.rows.add("dispute_won", payment, charge, released, 0);
+            }
+        }
+        Some(status.clone())
+    }
+}
+
+const DISPUTE_FEE: i64 = 2_000;
+
+/// The statement's CSV rows.
+#[derive(Default)]
+struct Rows(String);
+
+impl Rows {
+    fn add(&mut self, kind: &str, payment: &str, charge: &Charge, amount: i64, fee: i64) {
+        let (Charge { id, currency, .. }, at_ms) = (charge, super::now_s() * 1_000);
+        // Writing to a string does not fail.
+        let _ = writeln!(
+            self.0,
+            "{at_ms},{kind},{payment},{id},{amount},{currency},{fee}"
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn link() -> PaymentRequest {
+        PaymentRequest {
+            payment: "7-01".into(),
+            amount: 500,
+            currency: "EUR".into(),
+            until_s: 100,
+            back: String::new(),
+            options: String::new(),
+        }
+    }
+
+    #[test]
+    fn payment_is_charged_once_and_refunded_once() {
+        let mut ledger = Ledger::new(Switches::default(), 1, 0);
+        assert_eq!(ledger.check(&link(), 100), Err(PayError::Expired));
+        let paid = ledger.pay(&link(), 99).expect("in time");
+        assert_eq!((paid.is_open, paid.charges.len()), (false, 1));
+        assert_eq!(ledger.pay(&link(), 99), Err(PayError::Paid));
+        let refund = |number| AskRefund {
+            payment: "7-01".into(),
+            charge: paid.charges[0].id.clone(),
+            number,
+            amount: None,
+        };
+        for number in [0, 0, 1] {
+            let status = ledger.refund(&refund(number)).expect("a charge");
+            assert_eq!(status.charges[0].refunds.len(), 1);
+        }
+        let statement = ledger.statement();
+        assert!(statement.contains("refund,7-01,ch_00000001/0,-500,EUR,0"));
+    }
+
+    #[test]
+    fn pending_debit_cannot_be_closed_or_paid_again() {
+        let mut ledger = Ledger::new(Switches::default(), 1, 0);
+        ledger.start_debit(&link(), 99).unwrap();
+        assert!(ledger.close("7-01").is_open);
+        assert_eq!(ledger.pay(&link(), 99), Err(PayError::Pending));
+        let paid = ledger.end_debit("7-01", true).unwrap();
+        assert!(!paid.is_open && !paid.is_processing && paid.charges.len() == 1);
+        assert_eq!(ledger.end_debit("7-01", false), None);
+    }
+
+    #[test]
+    fn closed_payment_cannot_be_paid() {
+        let mut ledger = Ledger::new(Switches::default(), 1, 0);
+        assert!(ledger.status("7-01").is_open);
+        assert!(!ledger.close("7-01").is_open);
+        assert_eq!(ledger.pay(&link(), 1), Err(PayError::Expired));
+    }
+}
